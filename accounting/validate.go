@@ -3,6 +3,8 @@ package accounting
 import (
 	"math"
 	"unicode/utf8"
+
+	"starling/federation/text"
 )
 
 // Validate is described at Command.
@@ -234,9 +236,4 @@ func validateText(subject, what, text string) error {
 }
 
 // Clip keeps what a stranger sent from filling the log.
-func Clip(text string) string {
-	if len(text) > 40 {
-		return text[:40] + "…"
-	}
-	return text
-}
+func Clip(sent string) string { return text.Clip(sent, 40) }

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"starling/federation/text"
 )
 
 // Bounds of what a node records, in bytes. It refuses the whole report that passes one.
@@ -23,13 +25,11 @@ const (
 
 // Clip makes a text of any bytes one that a node records: UTF-8, and no longer than
 // so many bytes.
-func Clip(text string, most int) string {
-	const cut = "…"
-	text = strings.ToValidUTF8(text, "\uFFFD")
-	if len(text) <= most {
-		return text
+func Clip(said string, most int) string {
+	if said = strings.ToValidUTF8(said, "\uFFFD"); len(said) <= most {
+		return said
 	}
-	return strings.ToValidUTF8(text[:most-len(cut)], "") + cut
+	return text.Clip(said, most-len("…"))
 }
 
 // Check says why a node would not list a file; nil: it would.

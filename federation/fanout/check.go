@@ -107,7 +107,7 @@ func (c *checker) answer(body []byte) (Answer, error) {
 	a := Answer{Set: id, Messages: messages(set.Meta.Messages)}
 	switch {
 	case set.Result == ivoa.Yes && len(set.Offers) == 0, set.Result == ivoa.No && len(set.Offers) > 0, set.Result != ivoa.Yes && set.Result != ivoa.No:
-		return Answer{}, fault(Broken, "its answer says %s, with %d offers", clip(string(set.Result), 20), len(set.Offers))
+		return Answer{}, fault(Broken, "its answer says %s, with %d offers", short(string(set.Result), 20), len(set.Offers))
 	case len(set.Offers) > mostOffers:
 		return Answer{}, fault(Broken, "it makes %d offers", len(set.Offers))
 	case set.Result == ivoa.No && len(a.Messages) == 0:
@@ -166,7 +166,7 @@ func (c *checker) offer(o *ivoa.Session) error {
 	case o.Kind != ivoa.KindScheduledSession:
 		return fault(Wrong, "it offers something that is no session")
 	case o.Phase != ivoa.SessionOffered:
-		return fault(Wrong, "it offers a session that is %s", clip(string(o.Phase), 20))
+		return fault(Wrong, "it offers a session that is %s", short(string(o.Phase), 20))
 	case len(o.Connectors) > 0 || o.Repeats != nil && o.Repeats.Completed+o.Repeats.Failed > 0:
 		return fault(Wrong, "it offers a session that runs already")
 	}

@@ -48,7 +48,7 @@ func (c *checker) extras(extras []ivoa.Extra) error {
 	}
 	for name, wanted := range c.wanted.Attributes {
 		if len(despatch.Matching(has, name, wanted)) == 0 {
-			return fault(Wrong, "its offer has no %s %s", clip(name, 100), clip(wanted, 100))
+			return fault(Wrong, "its offer has no %s %s", short(name, 100), short(wanted, 100))
 		}
 	}
 	return nil

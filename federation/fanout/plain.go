@@ -3,7 +3,6 @@ package fanout
 import (
 	"strings"
 	"unicode"
-	"unicode/utf8"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
@@ -37,7 +36,7 @@ func plain(said string) string {
 		}
 		said = said[:from] + "(URL)" + said[at+to:]
 	}
-	return clip(said, mostText)
+	return text.Clip(said, mostText)
 }
 
 // visible puts text on one line, and leaves out what people don't see and terminals
@@ -45,17 +44,7 @@ func plain(said string) string {
 func visible(said string) string { return text.Line(said, len(said)) }
 
 // short is what is kept of words that may name URLs.
-func short(text string, most int) string { return clip(visible(text), most) }
-
-func clip(text string, most int) string {
-	if len(text) <= most {
-		return text
-	}
-	for most > 0 && !utf8.RuneStart(text[most]) {
-		most--
-	}
-	return text[:most] + "…"
-}
+func short(said string, most int) string { return text.Clip(visible(said), most) }
 
 // messages keeps what is well-formed and bounded of another node's messages. They
 // may name URLs of the user's own data; those of nodes have no business there.

@@ -6,9 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"strings"
 
 	"starling/federation/identity"
+	"starling/federation/text"
 )
 
 // A frame is the magic, the version, the size of what follows, and that: strings,
@@ -58,18 +58,18 @@ func readHello(r io.Reader) (hello, error) {
 // validate bounds what is believed of a hello so far: that it can be logged.
 func (h hello) validate() error {
 	if h.protocol != protocolRaft && h.protocol != protocolHTTP {
-		return fmt.Errorf("%q is no protocol of the line", clean(h.protocol, 16))
+		return fmt.Errorf("%q is no protocol of the line", text.Line(h.protocol, 16))
 	}
 	if err := errors.Join(identity.NodeName(h.from).Validate(), identity.NodeName(h.to).Validate()); err != nil {
 		return err
 	}
-	if len(h.federation) > 64 || h.federation != clean(h.federation, 64) {
+	if len(h.federation) > 64 || h.federation != text.Line(h.federation, 64) {
 		return errors.New("the federation's id: want at most 64 characters of ASCII")
 	}
 	return nil
 }
 
-func (a answer) encode() []byte { return frame(string(a.reason), clean(a.message, 255)) }
+func (a answer) encode() []byte { return frame(string(a.reason), text.Line(a.message, 255)) }
 
 func readAnswer(r io.Reader) (answer, error) {
 	fields, err := readFrame(r, 2)
@@ -77,7 +77,7 @@ func readAnswer(r io.Reader) (answer, error) {
 		return answer{}, err
 	}
 	// It goes into logs and onto screens of people who didn't ask this node.
-	return answer{Reason(clean(fields[0], 32)), clean(fields[1], 255)}, nil
+	return answer{Reason(text.Line(fields[0], 32)), text.Line(fields[1], 255)}, nil
 }
 
 // frame encodes strings of at most 255 bytes.
@@ -125,15 +125,4 @@ func readFrame(r io.Reader, count int) ([]string, error) {
 		return nil, fmt.Errorf("a greeting of %d parts: want %d", len(fields), count)
 	}
 	return fields, nil
-}
-
-// clean is a text of graphic ASCII, cut to so many bytes.
-func clean(text string, most int) string {
-	text = strings.Map(func(r rune) rune {
-		if r < ' ' || r > '~' {
-			return '?'
-		}
-		return r
-	}, text)
-	return text[:min(len(text), most)]
 }

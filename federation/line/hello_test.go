@@ -7,6 +7,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"starling/federation/text"
 )
 
 // What follows a hello is the next protocol's: not a byte of it is taken.
@@ -40,7 +42,7 @@ func FuzzHello(f *testing.F) {
 		}
 		assert.NoError(t, got.validate())
 		assert.True(t, bytes.HasPrefix(sent, got.encode()))
-		assert.Equal(t, clean(got.federation, 64), got.federation)
+		assert.Equal(t, text.Line(got.federation, 64), got.federation)
 	})
 }
 
@@ -51,8 +53,8 @@ func FuzzAnswer(f *testing.F) {
 	f.Fuzz(func(t *testing.T, sent []byte) {
 		got, err := readAnswer(bytes.NewReader(sent))
 		if err == nil {
-			assert.Equal(t, clean(got.message, 255), got.message)
-			assert.Equal(t, clean(string(got.reason), 32), string(got.reason))
+			assert.Equal(t, text.Line(got.message, 255), got.message)
+			assert.Equal(t, text.Line(string(got.reason), 32), string(got.reason))
 		}
 	})
 }

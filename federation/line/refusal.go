@@ -9,6 +9,8 @@ import (
 	"net"
 	"os"
 	"syscall"
+
+	"starling/federation/text"
 )
 
 // Reason is why a connection isn't made, in a word: for programs and metrics.
@@ -100,7 +102,7 @@ func failedCall(node, address string, err error) error {
 	case errors.As(err, &record):
 		return fmt.Errorf("%s: it does not speak TLS; is it another program, or a node with --dev?", at)
 	case errors.As(err, &host) && len(host.Certificate.DNSNames) > 0:
-		return &Impostor{Node: node, Address: address, Name: clean(host.Certificate.DNSNames[0], 255)}
+		return &Impostor{Node: node, Address: address, Name: text.Line(host.Certificate.DNSNames[0], 255)}
 	case errors.As(err, &op) && op.Op == "remote error":
 		return fmt.Errorf("%s: it refuses this node's certificate (%w); is it of the same CA, and its time not over?", at, err)
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, syscall.ECONNRESET):

@@ -29,6 +29,14 @@ func Line(text string, most int) string {
 	return strings.ToValidUTF8(text[:min(len(text), most)], "")
 }
 
+// Clip cuts text after so many bytes, between two characters, and marks the cut with "…".
+func Clip(text string, most int) string {
+	if len(text) <= most {
+		return text
+	}
+	return strings.ToValidUTF8(text[:most], "") + "…"
+}
+
 // isPlain reports whether text is letters, digits and signs of ASCII, as most is.
 func isPlain(text string) bool {
 	for i := range len(text) {

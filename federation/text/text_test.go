@@ -21,6 +21,12 @@ func TestLine(t *testing.T) {
 	assert.Equal(t, "Gr", Line("Größe", 3), "no half of a letter")
 }
 
+func TestClipCutsNoCharacterInTwo(t *testing.T) {
+	assert.Equal(t, "Größe", Clip("Größe", 7))
+	assert.Equal(t, "Grö…", Clip("Größe", 4))
+	assert.Equal(t, "Grö…", Clip("Größe", 5))
+}
+
 func FuzzLine(f *testing.F) {
 	f.Add("a\x00b\u2028", 2)
 	f.Fuzz(func(t *testing.T, text string, most int) {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"starling/federation/identity"
+	"starling/federation/text"
 )
 
 // Query reads the parameters of a request, remembering the first that is wrong.
@@ -227,12 +228,7 @@ func (v *Context) IdempotencyKey() (string, error) {
 }
 
 // Clip keeps what a stranger sent from filling an answer.
-func Clip(text string) string {
-	if len(text) > 64 {
-		return text[:64] + "…"
-	}
-	return text
-}
+func Clip(sent string) string { return text.Clip(sent, 64) }
 
 // defaultPage is the length of a list when none is asked for.
 const defaultPage = 100

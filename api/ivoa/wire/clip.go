@@ -1,12 +1,6 @@
 package wire
 
-import "strings"
+import "starling/federation/text"
 
-// Clip shortens text that goes into a message.
-func Clip(s string) string {
-	const most = 64
-	if len(s) <= most {
-		return s
-	}
-	return strings.ToValidUTF8(s[:most], "") + "…"
-}
+// Clip shortens a value that goes into a message.
+func Clip(value string) string { return text.Clip(value, 64) }

@@ -12,9 +12,9 @@ import (
 	"strings"
 	"sync"
 	"time"
-	"unicode/utf8"
 
 	"starling/federation/identity"
+	"starling/federation/text"
 )
 
 const (
@@ -129,12 +129,5 @@ func (c *client) leaveAlone(seconds string, why *refusal) {
 	c.rest, c.cause = c.now().Add(min(time.Duration(min(n, 3600))*time.Second, maxRest)), why
 }
 
-// plain makes one line of a text that others have written.
-func plain(text string) string {
-	text = strings.Join(strings.Fields(strings.ToValidUTF8(text, "\uFFFD")), " ")
-	for len(text) > maxReason {
-		_, size := utf8.DecodeLastRuneInString(text)
-		text = text[:len(text)-size]
-	}
-	return text
-}
+// plain makes one line of what the platform says.
+func plain(said string) string { return text.Line(strings.Join(strings.Fields(said), " "), maxReason) }
