@@ -95,12 +95,17 @@ func Run(ctx context.Context, o Options) (r Report, err error) {
 			cluster.stop()
 		}
 		for _, nodes := range sites {
-			for _, n := range nodes {
-				err = errors.Join(err, n.stop())
-			}
+			err = errors.Join(err, stopAll(nodes))
 		}
 	}()
 	for _, kind := range kinds {
+		if kind.at != full { // or what was submitted there runs on, beside what is measured next
+			nodes := sites[full]
+			delete(sites, full)
+			if err := stopAll(nodes); err != nil {
+				return r, err
+			}
+		}
 		if len(o.Only) > 0 && !slices.Contains(o.Only, kind.name) {
 			continue
 		}
@@ -153,6 +158,13 @@ func Run(ctx context.Context, o Options) (r Report, err error) {
 	return r, nil
 }
 
+func stopAll(nodes []*node) (err error) {
+	for _, n := range nodes {
+		err = errors.Join(err, n.stop())
+	}
+	return err
+}
+
 // rival is who does something in turn with others.
 type rival struct {
 	name      string
@@ -163,7 +175,7 @@ type rival struct {
 // rivals are the nodes, which all do the same.
 func (o Options) rivals(nodes []*node, do func(*node, context.Context) error) (rivals []rival) {
 	for i, n := range nodes {
-		rivals = append(rivals, rival{o.Programs[i], n.does(do), []int{n.Pid()}})
+		rivals = append(rivals, rival{o.Programs[i], n.does(do), n.processes()})
 	}
 	return rivals
 }

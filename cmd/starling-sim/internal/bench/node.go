@@ -113,6 +113,14 @@ func (n *node) does(do func(*node, context.Context) error) func(context.Context)
 	return func(ctx context.Context) error { return do(n, ctx) }
 }
 
+// processes are those of the node and of the other one, whose time counts, too.
+func (n *node) processes() []int {
+	if n.other == nil {
+		return []int{n.Pid()}
+	}
+	return []int{n.Pid(), n.other.Pid()}
+}
+
 func (n *node) stop() error {
 	n.idle()
 	n.http.CloseIdleConnections()
