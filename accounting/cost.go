@@ -6,6 +6,8 @@ import (
 	"math/bits"
 	"slices"
 	"time"
+
+	"starling/scheduling"
 )
 
 // A CostModel says what work costs. It is evaluated by the node that owns a
@@ -97,8 +99,8 @@ const (
 
 // A Footprint is what a session occupies while it runs.
 type Footprint struct {
-	Cores, MemoryGiB, StorageGiB, GPUs int64
-	BytesStaged                        int64 // altogether
+	scheduling.Resources
+	BytesStaged int64 // altogether
 }
 
 // Usage is what the footprint amounts to over a duration: the usage to estimate
@@ -114,8 +116,8 @@ func (f Footprint) Usage(d time.Duration) ([]Quantity, error) {
 	}{
 		{TotalTime, Seconds, 1},
 		{CoreSeconds, Seconds, f.Cores},
-		{MemoryGiBSeconds, GiBSeconds, f.MemoryGiB},
-		{StorageGiBSeconds, GiBSeconds, f.StorageGiB},
+		{MemoryGiBSeconds, GiBSeconds, f.Memory},
+		{StorageGiBSeconds, GiBSeconds, f.Storage},
 		{GPUSeconds, Seconds, f.GPUs},
 	}
 	var usage []Quantity

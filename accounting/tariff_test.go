@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	. "starling/accounting"
+	"starling/scheduling"
 )
 
 // night is a tariff of 0.36 EUR an hour and core, half of it by night.
@@ -83,7 +84,7 @@ func TestACutAnywhereChangesNoPrice(t *testing.T) {
 		one := time.Duration(rapid.Int64Range(1, int64(72*time.Hour)).Draw(rt, "one")).Truncate(time.Millisecond)
 		two := time.Duration(rapid.Int64Range(1, int64(72*time.Hour)).Draw(rt, "two")).Truncate(time.Millisecond)
 		cost := func(from time.Time, d time.Duration) Amount {
-			usage, err := Footprint{Cores: 7}.Usage(d)
+			usage, err := Footprint{Resources: scheduling.Resources{Cores: 7}}.Usage(d)
 			require.NoError(rt, err)
 			bill, err := tr.Charge(Work{Usage: usage, Start: from, End: from.Add(d)})
 			require.NoError(rt, err)
@@ -143,15 +144,15 @@ func TestABadTariffNamesItsKey(t *testing.T) {
 }
 
 func TestAFootprintIsWhatItOccupiesOverTime(t *testing.T) {
-	usage, err := Footprint{Cores: 2, MemoryGiB: 4, BytesStaged: 10}.Usage(90 * time.Second)
+	usage, err := Footprint{Resources: scheduling.Resources{Cores: 2, Memory: 4}, BytesStaged: 10}.Usage(90 * time.Second)
 	require.NoError(t, err)
 	assert.Equal(t, []Quantity{
 		quantity(t, TotalTime, "90", "s"), quantity(t, CoreSeconds, "180", "s"),
 		quantity(t, MemoryGiBSeconds, "360", "GiB s"), quantity(t, BytesStaged, "10", Bytes),
 	}, usage)
-	_, err = Footprint{Cores: 1 << 60}.Usage(time.Hour)
+	_, err = Footprint{Resources: scheduling.Resources{Cores: 1 << 60}}.Usage(time.Hour)
 	assert.ErrorIs(t, err, ErrOverflow)
-	_, err = Footprint{Cores: -1}.Usage(time.Hour)
+	_, err = Footprint{Resources: scheduling.Resources{Cores: -1}}.Usage(time.Hour)
 	assert.ErrorIs(t, err, ErrInvalid)
 	_, err = Footprint{}.Usage(-1)
 	assert.ErrorIs(t, err, ErrInvalid)
@@ -174,7 +175,7 @@ func ExampleTariff_Charge() {
 		"core-seconds": {Per: "3600", Price: "0.03"}, // by the core-hour
 	}})
 	start := time.Date(2026, 11, 18, 12, 0, 0, 0, time.UTC)
-	usage, _ := Footprint{Cores: 8}.Usage(30 * time.Minute)
+	usage, _ := Footprint{Resources: scheduling.Resources{Cores: 8}}.Usage(30 * time.Minute)
 	bill, _ := tr.Charge(Work{Usage: usage, Start: start, End: start.Add(30 * time.Minute)})
 	for _, c := range bill.Charges {
 		fmt.Println(c.Name, c.Amount.Format(c.Unit), c.Unit)

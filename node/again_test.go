@@ -14,13 +14,12 @@ import (
 	"starling/api/ivoa"
 	"starling/node/events"
 	"starling/node/sessions"
-	"starling/node/store"
 )
 
 // startingWithin asks for a start between now and a span from now.
 func (w *world) startingWithin(span time.Duration) func(*ivoa.ExecutionRequest) {
 	return func(r *ivoa.ExecutionRequest) {
-		from := store.Wall(w.site.Now())
+		from := w.site.Now().Time()
 		r.Schedule.Requested.Start = ivoa.FormatInterval(ivoa.Interval{Start: from, End: from.Add(span)})
 	}
 }
@@ -133,7 +132,7 @@ func TestWhoWatchesHearsOfAFailedAttemptAndOfTheNext(t *testing.T) {
 		d := w.takeWork()
 		_, err := w.complete(d, abandoned(d, time.Hour))
 		require.NoError(t, err)
-		next := ivoa.FormatInstant(store.Wall(w.site.Now() + 3600_000))
+		next := ivoa.FormatInstant(w.site.Now().Add(3600_000).Time())
 		assert.Equal(t, []string{"attempt 1 ABANDONED: cloud (code 660); next try at " + next}, w.texts(s))
 		time.Sleep(time.Hour)
 		w.register()
@@ -251,7 +250,7 @@ func TestReportedTimesTellThePhasesApart(t *testing.T) {
 		s := w.accepted(alice, request(1))
 		d := w.takeWork()
 		time.Sleep(20 * time.Second)
-		now := store.Wall(w.site.Now())
+		now := w.site.Now().Time()
 		report := despatch.Updates{Fence: d.Fence, Updates: []despatch.Update{
 			{Key: "1", Type: despatch.ActionStarted, Action: "run", Time: now.Add(-15 * time.Second)},
 			{Key: "2", Type: despatch.ActionCompleted, Action: "run", Time: now.Add(-5 * time.Second)},
@@ -262,7 +261,7 @@ func TestReportedTimesTellThePhasesApart(t *testing.T) {
 		require.NoError(t, err)
 		at := map[ivoa.SessionPhase]time.Time{}
 		for _, step := range stored.Trail {
-			at[step.Phase] = store.Wall(step.At)
+			at[step.Phase] = step.At.Time()
 		}
 		assert.Equal(t, now.Add(-15*time.Second), at[ivoa.SessionRunning])
 		assert.Equal(t, now.Add(-5*time.Second), at[ivoa.SessionReleasing])
@@ -315,7 +314,7 @@ func TestALeaseIsWhatTheExecutorAsksForWithinBounds(t *testing.T) {
 			answer, err := w.Report(context.Background(), robot, ref(t, d), despatch.Updates{Fence: d.Fence}, 0)
 			require.NoError(t, err)
 			assert.Equal(t, want, answer.Lease.Seconds)
-			assert.Equal(t, store.Wall(w.site.Now()).Add(time.Duration(want)*time.Second), answer.Lease.Expires)
+			assert.Equal(t, w.site.Now().Time().Add(time.Duration(want)*time.Second), answer.Lease.Expires)
 		})
 	}
 }

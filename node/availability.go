@@ -3,7 +3,6 @@ package node
 import (
 	"starling/api/despatch"
 	"starling/federation/digest"
-	"starling/node/site"
 )
 
 // Availability is what a node has to give, how busy it is and what it asks, as
@@ -45,15 +44,15 @@ type Level struct {
 // AvailabilityOf puts a digest into plain words; slow is nil while it isn't known.
 func AvailabilityOf(fast digest.Fast, slow *digest.Slow) Availability {
 	a := Availability{
-		Capacity: site.WireCapacity(fast.Capacity), Free: site.WireCapacity(fast.Free), Largest: site.WireCapacity(fast.Largest),
+		Capacity: despatch.Capacity(fast.Capacity), Free: despatch.Capacity(fast.Free), Largest: despatch.Capacity(fast.Largest),
 		Queue: fast.Queue, Running: fast.Running, Executors: fast.Executors, Closed: fast.Closed, Kinds: []string{},
 	}
 	for _, p := range fast.Profile {
-		a.Profile = append(a.Profile, Level{AfterSeconds: p.After.Duration().Seconds(), Free: site.WireCapacity(p.Free)})
+		a.Profile = append(a.Profile, Level{AfterSeconds: p.After.Duration().Seconds(), Free: despatch.Capacity(p.Free)})
 	}
 	if slow != nil {
 		if len(slow.Machines) > 0 {
-			a.Largest = site.WireCapacity(fast.Largest.Min(slow.Sizes().Most()))
+			a.Largest = despatch.Capacity(fast.Largest.Min(slow.Sizes().Most()))
 		}
 		a.Kinds = append(a.Kinds, slow.Kinds...)
 		a.Simulated, a.Schemes, a.Elements, a.Links, a.Rates = slow.Simulated, slow.Schemes, slow.Elements, slow.Links, slow.Rates

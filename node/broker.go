@@ -23,6 +23,7 @@ import (
 	"starling/node/steps"
 	"starling/node/store"
 	"starling/node/stores"
+	"starling/scheduling"
 )
 
 var (
@@ -60,7 +61,7 @@ func New(ctx context.Context, options Options) (*Broker, error) {
 	if err := options.Name.Validate(); err != nil {
 		return nil, err
 	}
-	var highWater, uncompared store.Millis
+	var highWater, uncompared scheduling.Instant
 	if err := options.Store.View(func(disk *store.Tx) (err error) {
 		highWater = disk.HighWater()
 		uncompared, err = disk.Uncompared()
@@ -69,7 +70,7 @@ func New(ctx context.Context, options Options) (*Broker, error) {
 		return nil, fmt.Errorf("read the session store: %w", err)
 	}
 	// A second of room: components are minted after the session that has them.
-	b, err := assemble(site.New(options, highWater+1000))
+	b, err := assemble(site.New(options, highWater.Add(scheduling.Second)))
 	if err != nil {
 		return nil, err
 	}
@@ -119,7 +120,7 @@ func assemble(node *site.Node) (*Broker, error) {
 }
 
 // start begins what a broker does by itself.
-func (b *Broker) start(ctx context.Context, uncompared store.Millis) {
+func (b *Broker) start(ctx context.Context, uncompared scheduling.Instant) {
 	ctx, b.cancel = context.WithCancel(ctx)
 	b.aside = func(do func(context.Context)) { b.done.Go(func() { do(ctx) }) }
 	b.aside(b.site.Engine.Run)

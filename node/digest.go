@@ -12,7 +12,6 @@ import (
 	"starling/federation/text"
 	"starling/node/booking"
 	"starling/node/engine"
-	"starling/node/site"
 	"starling/scheduling"
 	"starling/scheduling/transfer"
 )
@@ -65,7 +64,7 @@ func (b *Broker) Digest() (digest.Fast, digest.Slow) {
 				}
 				alive++
 				r := e.Registration
-				given = given.Max(site.CapacityOf(r.Capacity))
+				given = given.Max(scheduling.Resources(r.Capacity))
 				for _, k := range r.Kinds {
 					abilities[k] = abilities[k] || !r.Simulated
 				}
@@ -101,11 +100,11 @@ func (b *Broker) Digest() (digest.Fast, digest.Slow) {
 			}
 			fast.Capacity = fast.Capacity.Add(capacity)
 			fast.Largest = fast.Largest.Max(capacity)
-			free := p.Timeline.Free(scheduling.Instant(now)).Min(capacity).Max(scheduling.Resources{})
+			free := p.Timeline.Free(now).Min(capacity).Max(scheduling.Resources{})
 			fast.Free = fast.Free.Add(free)
 			best.consider(p, free)
 		}
-		window := scheduling.Instant(now).From(outlook)
+		window := now.From(outlook)
 		for _, l := range scheduling.Outline(best.lines(), window, digest.MaxPoints) {
 			fast.Profile = append(fast.Profile, digest.Point{After: l.At.Sub(window.Start), Free: l.Free.Min(fast.Largest).Max(scheduling.Resources{})})
 		}
@@ -133,7 +132,7 @@ func (b *Broker) Digest() (digest.Fast, digest.Slow) {
 	}
 	if clusters {
 		for _, m := range machines {
-			slow.Machines = append(slow.Machines, site.WireCapacity(m))
+			slow.Machines = append(slow.Machines, despatch.Capacity(m))
 		}
 		slices.SortFunc(slow.Machines, func(a, b despatch.Capacity) int { // so that the same are told in the same words
 			return cmp.Or(cmp.Compare(b.Cores, a.Cores), cmp.Compare(b.Memory, a.Memory), cmp.Compare(b.Storage, a.Storage), cmp.Compare(b.GPUs, a.GPUs))

@@ -83,7 +83,7 @@ func TestADigestOfSeveralPools(t *testing.T) {
 			again, _ := w.Digest()
 			assert.False(t, again.News(fast, 0))
 		}
-		time.Sleep(booking.AliveMillis * time.Millisecond)
+		time.Sleep(booking.AliveFor.Duration())
 		fast, slow = w.Digest()
 		assert.Zero(t, fast.Executors)
 		assert.Empty(t, slow.Kinds)
@@ -165,7 +165,7 @@ func BenchmarkDigest(b *testing.B) {
 		release := w.hold()
 		line := w.booking.Pools(w.tx)[identity.UUID{}].Timeline
 		for i := range 2000 {
-			start := scheduling.Instant(w.site.Now()).Add(scheduling.Span(i%1000) * 80 * scheduling.Second)
+			start := w.site.Now().Add(scheduling.Span(i%1000) * 80 * scheduling.Second)
 			require.NoError(b, line.Book(scheduling.Booking{
 				ID:   scheduling.EntryID{byte(i), byte(i >> 8)},
 				Slot: scheduling.Slot{Window: start.From(scheduling.Span(i+1) * 7 * scheduling.Second), Resources: scheduling.Resources{Cores: 3}},

@@ -11,7 +11,6 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/node/maintenance"
-	"starling/node/store"
 )
 
 // Maintenance of one executor: what waits for it begins at another, what runs is told.
@@ -76,7 +75,7 @@ func TestMaintenanceIsShown(t *testing.T) {
 		w := onlyLent(t)
 		w.lend()
 		w.lend(second)
-		from := store.Wall(w.site.Now()).Add(time.Hour)
+		from := w.site.Now().Time().Add(time.Hour)
 		warned := w.Warnings()
 		_, err := w.Maintenance().Drain(t.Context(), operator, maintenance.Closure{Executor: "lt-1", From: from, Reason: "new disks"})
 		require.NoError(t, err)
@@ -107,7 +106,7 @@ func TestMaintenanceIsShown(t *testing.T) {
 func TestPlannedMaintenanceIsWorkedAround(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := newWorld(t)
-		from := store.Wall(w.site.Now()).Add(20 * time.Minute)
+		from := w.site.Now().Time().Add(20 * time.Minute)
 		_, err := w.Maintenance().Drain(t.Context(), operator, maintenance.Closure{From: from, To: from.Add(time.Hour)})
 		require.NoError(t, err)
 		assert.True(t, w.startsNow(w.offer(alice, request(1))))

@@ -10,13 +10,12 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
-	"starling/node/store"
 )
 
 // expecting lends an executor that has nothing free until a time, since others use its machines.
 func (w *world) expecting(until time.Time) func(*despatch.Registration) {
 	return func(r *despatch.Registration) {
-		r.Expected = []despatch.Level{{From: store.Wall(w.site.Now())}, {From: until, Free: r.Capacity}}
+		r.Expected = []despatch.Level{{From: w.site.Now().Time()}, {From: until, Free: r.Capacity}}
 	}
 }
 
@@ -25,7 +24,7 @@ func (w *world) expecting(until time.Time) func(*despatch.Registration) {
 func TestStartsAreExpectedWhereOthersUseTheMachines(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := onlyLent(t)
-		free := store.Wall(w.site.Now()).Add(time.Hour)
+		free := w.site.Now().Time().Add(time.Hour)
 		e := w.lend(w.expecting(free))
 		s := w.offer(alice, request(2))
 		assert.Equal(t, free, startOf(t, s))
@@ -38,7 +37,7 @@ func TestStartsAreExpectedWhereOthersUseTheMachines(t *testing.T) {
 		synctest.Wait()
 		assert.Equal(t, free.Add(time.Hour), startOf(t, w.session(s)))
 		assert.Contains(t, w.lastMessage(s), "the start moves to ")
-		w.lend(w.expecting(store.Wall(w.site.Now()).Add(time.Second)))
+		w.lend(w.expecting(w.site.Now().Time().Add(time.Second)))
 		time.Sleep(2 * time.Second)
 		d := w.pollFor(e)
 		require.NotNil(t, d, "it begins as soon as there is room")

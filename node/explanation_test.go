@@ -12,7 +12,6 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/node/chronicle"
-	"starling/node/store"
 )
 
 // explained is why a session waited, by chapters: "PHASE seconds: reason; reason".
@@ -53,7 +52,7 @@ func TestAnExplanationTellsOfALostLease(t *testing.T) {
 func TestAnExplanationTellsWhenTheExecutorWorks(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := onlyLent(t)
-		opens := store.Wall(w.site.Now()).Add(time.Hour)
+		opens := w.site.Now().Time().Add(time.Hour)
 		e := w.lend(func(r *despatch.Registration) {
 			r.Windows = []despatch.Window{{Start: opens, End: opens.Add(2 * time.Hour)}}
 		})
@@ -90,7 +89,7 @@ func TestAnExplanationTellsHowLongDataTook(t *testing.T) {
 func TestAnExplanationTellsOfEachExecutionOfASeries(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := newWorld(t)
-		first := store.Wall(w.site.Now()).Truncate(time.Hour).Add(time.Hour)
+		first := w.site.Now().Time().Truncate(time.Hour).Add(time.Hour)
 		s := w.accepted(alice, request(2, timed(monitor("PT1H", "PT10M", 2)), func(r *ivoa.ExecutionRequest) {
 			r.Schedule.Requested.Start = ivoa.FormatInstant(first) + "/P1D"
 		}))

@@ -44,14 +44,14 @@ func (w *world) poll(executor identity.UUID) (*despatch.Despatch, despatch.Reaso
 // onlyLent is a world whose own executor takes nothing that is asked here.
 func onlyLent(t *testing.T, edit ...func(*site.Options)) *world {
 	w := newWorld(t, edit...)
-	time.Sleep(2 * booking.AliveMillis * time.Millisecond) // its registration lapses
+	time.Sleep(2 * booking.AliveFor.Duration()) // its registration lapses
 	return w
 }
 
 func TestALentExecutorsWindowsAreKept(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := onlyLent(t)
-		opens := store.Wall(w.site.Now()).Add(time.Hour)
+		opens := w.site.Now().Time().Add(time.Hour)
 		e := w.lend(func(r *despatch.Registration) {
 			r.Windows = []despatch.Window{{Start: opens, End: opens.Add(2 * time.Hour)}}
 		})
@@ -74,7 +74,7 @@ func TestALapsedRegistrationOffersNothing(t *testing.T) {
 		w := onlyLent(t)
 		w.lend()
 		w.offer(alice, request(1))
-		time.Sleep(booking.AliveMillis * time.Millisecond)
+		time.Sleep(booking.AliveFor.Duration())
 		set := w.ask(alice, request(1))
 		assert.Equal(t, ivoa.No, set.Result)
 		assert.Contains(t, set.Meta.Messages[0].Text, "its executors run: nothing at present")
@@ -117,7 +117,7 @@ func TestASmallerExecutorHasItsBookingsMoved(t *testing.T) {
 func TestAMissedWindowIsSaidAndMadeGood(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := onlyLent(t)
-		from := store.Wall(w.site.Now())
+		from := w.site.Now().Time()
 		e := w.lend(func(r *despatch.Registration) {
 			r.Windows = []despatch.Window{{Start: from, End: from.Add(10 * time.Minute)}, {Start: from.Add(time.Hour), End: from.Add(2 * time.Hour)}}
 		})

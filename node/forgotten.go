@@ -16,6 +16,7 @@ import (
 	"starling/node/engine"
 	"starling/node/record"
 	"starling/node/store"
+	"starling/scheduling"
 )
 
 // The store leads the record: what is recorded of this node's sessions was in its store
@@ -127,7 +128,7 @@ const compareAgain = 10 * time.Second
 
 // runComparison compares the record with the store from a time on, and closes what is
 // open there and forgotten here.
-func (r recovery) runComparison(ctx context.Context, since store.Millis) {
+func (r recovery) runComparison(ctx context.Context, since scheduling.Instant) {
 	if !r.close(ctx, leftovers{
 		node: r.site.Name, since: since, why: "its node was restored from a backup of before, or has lost its store",
 		ownAttempt: func(tx *store.Tx, ref identity.UUID) (bool, error) {

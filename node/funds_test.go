@@ -193,7 +193,7 @@ func TestAnAllowanceSurvivesACrashAndIsReturnedWhenIdle(t *testing.T) {
 		w.register()
 		w.accepted(alice, request(1))
 		assert.Equal(t, "1.2", euros(w.budget(accounting.User("alice")).Entrusted))
-		time.Sleep(3 * billing.AllowanceIdle * time.Millisecond)
+		time.Sleep(3 * billing.AllowanceIdle.Duration())
 		after := w.budget(accounting.User("alice"))
 		assert.Equal(t, "0", euros(after.Entrusted))
 		w.audit()

@@ -25,8 +25,8 @@ type yard struct {
 	*world
 	machines []*machine
 	asked    []*ivoa.Session
-	idle     map[identity.UUID]store.Millis // sessions that could begin, and since when
-	promised map[identity.UUID]store.Millis // the start that was shown last
+	idle     map[identity.UUID]scheduling.Instant // sessions that could begin, and since when
+	promised map[identity.UUID]scheduling.Instant // the start that was shown last
 	fault    string
 }
 
@@ -84,7 +84,7 @@ func TestPromise10WhoWaitedForAnExecutorIsTold(t *testing.T) {
 // faultOf is what is wrong at a site where one thing happens after the other.
 func faultOf(t *testing.T, events []event) (fault string) {
 	inTime(t, func(t *testing.T) {
-		y := &yard{world: onlyLent(t), idle: map[identity.UUID]store.Millis{}, promised: map[identity.UUID]store.Millis{}}
+		y := &yard{world: onlyLent(t), idle: map[identity.UUID]scheduling.Instant{}, promised: map[identity.UUID]scheduling.Instant{}}
 		y.join(4)
 		for _, e := range events {
 			y.happens(e)
@@ -202,8 +202,8 @@ func (y *yard) look() {
 	now := y.site.Now()
 	for id, s := range y.tx.Sessions() {
 		if said, known := y.promised[id]; known && store.InProgress(s) {
-			if s.Attempt.Started > said+within.Milliseconds() && len(s.Waited) == 0 && !told(s) {
-				y.fault = fmt.Sprintf("session %s was to begin at %s, began at %s, and nobody says why", id, store.Wall(said), store.Wall(s.Attempt.Started))
+			if s.Attempt.Started > said.Add(scheduling.SpanOf(within)) && len(s.Waited) == 0 && !told(s) {
+				y.fault = fmt.Sprintf("session %s was to begin at %s, began at %s, and nobody says why", id, said.Time(), s.Attempt.Started.Time())
 			}
 			delete(y.promised, id)
 		}
@@ -211,8 +211,8 @@ func (y *yard) look() {
 			delete(y.idle, id)
 			continue
 		}
-		if said, known := y.promised[id]; known && s.Plan.Start > said+within.Milliseconds() && len(s.Waited) == 0 && !told(s) {
-			y.fault = fmt.Sprintf("session %s moves from %s to %s, and nobody says why", id, store.Wall(said), store.Wall(s.Plan.Start))
+		if said, known := y.promised[id]; known && s.Plan.Start > said.Add(scheduling.SpanOf(within)) && len(s.Waited) == 0 && !told(s) {
+			y.fault = fmt.Sprintf("session %s moves from %s to %s, and nobody says why", id, said.Time(), s.Plan.Start.Time())
 		}
 		y.promised[id] = s.Plan.Start
 		m := y.couldRun(s, now)
@@ -223,9 +223,9 @@ func (y *yard) look() {
 		if y.idle[id] == 0 {
 			y.idle[id] = now
 		}
-		if now-y.idle[id] > within.Milliseconds() {
-			y.fault = fmt.Sprintf("session %s (%d cores, %s, booked at %s for %s) has waited since %s beside %s, which has room", id, s.Plan.Cores,
-				store.Duration(store.Millis(store.SpanOf(s))), y.booking.PoolName(y.tx, s.Plan.Pool), store.Wall(s.Plan.Start), store.Wall(y.idle[id]), m.name)
+		if now.Sub(y.idle[id]) > scheduling.SpanOf(within) {
+			y.fault = fmt.Sprintf("session %s (%d cores, %s, booked at %s for %s) has waited since %s beside %s, which has room", id, s.Plan.Resources.Cores,
+				store.Duration(store.SpanOf(s)), y.booking.PoolName(y.tx, s.Plan.Pool), s.Plan.Start.Time(), y.idle[id].Time(), m.name)
 		}
 	}
 }
@@ -240,14 +240,14 @@ func told(s *store.Session) bool {
 }
 
 // couldRun finds a machine that has room for a session from now on.
-func (y *yard) couldRun(s *store.Session, now store.Millis) *machine {
+func (y *yard) couldRun(s *store.Session, now scheduling.Instant) *machine {
 	for _, m := range y.machines {
 		e := y.booking.Executors(y.tx)[m.id]
-		if m.gone || e.Unable(&booking.Line{Like: s}) != "" || !store.ResourcesOf(s.Plan).Add(e.Pool.Running).Fits(e.Pool.Timeline.Capacity()) {
+		if m.gone || e.Unable(&booking.Line{Like: s}) != "" || !s.Plan.Resources.Add(e.Pool.Running).Fits(e.Pool.Timeline.Capacity()) {
 			continue
 		}
 		if _, fits := e.Pool.Timeline.EarliestFit(scheduling.Query{
-			Need: store.ResourcesOf(s.Plan), Duration: store.SpanOf(s), NotBefore: scheduling.Instant(now), NotAfter: scheduling.Instant(now),
+			Need: s.Plan.Resources, Duration: store.SpanOf(s), NotBefore: now, NotAfter: now,
 		}); fits {
 			return m
 		}

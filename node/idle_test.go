@@ -13,7 +13,6 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/booking"
-	"starling/node/store"
 )
 
 // within is how soon promise 10 has whoever may begin begin.
@@ -34,7 +33,7 @@ func TestPromise10AnAcceptTellsTheStartThatComes(t *testing.T) {
 		w.offer(alice, request(4))
 		later := w.offer(bob, request(4))
 		assert.False(t, w.startsNow(later), "others hold as much as they may")
-		assert.Contains(t, w.lastMessage(later), "accepted at once, it begins at "+ivoa.FormatInstant(store.Wall(w.site.Now())))
+		assert.Contains(t, w.lastMessage(later), "accepted at once, it begins at "+ivoa.FormatInstant(w.site.Now().Time()))
 		accepted, err := w.update(bob, later, ivoa.SessionAccepted)
 		require.NoError(t, err)
 		assert.True(t, w.startsNow(accepted))
@@ -103,7 +102,7 @@ func TestPromise10WindowsThatHavePassedEndNoSession(t *testing.T) {
 		e := w.lend()
 		s := w.accepted(alice, request(1, w.startingWithin(7*24*time.Hour)))
 		passed := func(r *despatch.Registration) {
-			r.Windows = []despatch.Window{{Start: store.Wall(w.site.Now()).Add(-time.Hour), End: store.Wall(w.site.Now()).Add(-time.Minute)}}
+			r.Windows = []despatch.Window{{Start: w.site.Now().Time().Add(-time.Hour), End: w.site.Now().Time().Add(-time.Minute)}}
 		}
 		w.lend(passed)
 		synctest.Wait()

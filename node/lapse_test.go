@@ -30,7 +30,7 @@ func TestPromise9WhatNobodyComesForFailsAndSaysSo(t *testing.T) {
 		e := w.lend()
 		s := w.accepted(alice, request(3))
 		later := w.accepted(alice, request(4, func(r *ivoa.ExecutionRequest) {
-			from := store.Wall(w.site.Now()).Add(30 * time.Hour)
+			from := w.site.Now().Time().Add(30 * time.Hour)
 			r.Schedule.Requested.Start = ivoa.FormatInterval(ivoa.Interval{Start: from, End: from.Add(time.Hour)})
 		}))
 		time.Sleep(2*time.Hour + 2*time.Minute)
@@ -53,7 +53,7 @@ func TestPromise9WhatNobodyComesForFailsAndSaysSo(t *testing.T) {
 func TestOffersOfALapsedExecutorAreWithdrawn(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := newWorld(t, func(o *site.Options) { o.Offers.HoldTime = 24 * time.Hour })
-		time.Sleep(2 * booking.AliveMillis * time.Millisecond)
+		time.Sleep(2 * booking.AliveFor.Duration())
 		w.lend()
 		s := w.offer(alice, request(1))
 		time.Sleep(2*time.Hour + 2*time.Minute)

@@ -22,7 +22,7 @@ func TestPromise3ASessionThatIsLateIsDespatchedOnce(t *testing.T) {
 		time.Sleep(time.Hour)
 		w.register()
 		w.offer(alice, request(1)) // whatever is over is dropped from the timeline now
-		time.Sleep(2 * booking.TidyMillis * time.Millisecond)
+		time.Sleep(2 * booking.TidyEvery.Duration())
 		d := w.takeWork()
 		again, _, err := w.Despatch(context.Background(), builtIn, w.executor, 0)
 		require.NoError(t, err)

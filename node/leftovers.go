@@ -11,6 +11,7 @@ import (
 	"starling/node/engine"
 	"starling/node/site"
 	"starling/node/store"
+	"starling/scheduling"
 )
 
 // leftovers are what is open on record under a node's name and closed by nobody, since
@@ -19,8 +20,8 @@ import (
 // STALLED may still be completed.
 type leftovers struct {
 	node  identity.NodeName
-	since store.Millis // opened from then on; 0: ever
-	why   string       // for the history
+	since scheduling.Instant // opened from then on; 0: ever
+	why   string             // for the history
 	// ownAttempt and ownHold say what is none, as the node itself sees to it.
 	ownAttempt func(*store.Tx, identity.UUID) (bool, error)
 	ownHold    func(tx *store.Tx, session identity.UUID, hold accounting.HoldID) (bool, error)
@@ -119,7 +120,7 @@ func (l leftovers) attempts() pages[accounting.HistoryEntry] {
 }
 
 func (l leftovers) holds(offered time.Duration) pages[accounting.Hold] {
-	from := accounting.HoldID(identity.FirstUUID(max(0, l.since-offered.Milliseconds())).String())
+	from := accounting.HoldID(store.FirstID(max(0, l.since.Add(-scheduling.SpanOf(offered)))).String())
 	return func(view accounting.View, cursor accounting.Cursor) ([]accounting.Hold, accounting.Cursor, error) {
 		return ledger.PendingHolds(view, accounting.NodeName(l.node), from, cursor, accounting.MaxLimit)
 	}

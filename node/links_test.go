@@ -11,7 +11,6 @@ import (
 	"starling/api/despatch"
 	"starling/federation/identity"
 	"starling/node/sessions"
-	"starling/node/store"
 )
 
 // connecting is a world with a session of alice's that has a connector.
@@ -85,7 +84,7 @@ func TestALinkWorksOnceWithinAMinuteAndForItsConnector(t *testing.T) {
 		secret, expires, err := w.Link(ctx, alice, s, "notebook")
 		require.NoError(t, err)
 		assert.Len(t, secret, 43, "256 bits")
-		assert.Equal(t, time.Minute, expires.Sub(store.Wall(w.site.Now())))
+		assert.Equal(t, time.Minute, expires.Sub(w.site.Now().Time()))
 		_, err = w.Enter(ctx, s, "other", secret)
 		assert.Equal(t, CodeGone, codeOf(err))
 		_, err = w.Enter(ctx, identity.UUID{}, "notebook", secret)

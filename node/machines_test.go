@@ -9,7 +9,6 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
-	"starling/node/store"
 )
 
 // A cluster has more than any of its machines: what none of them holds is refused at once, and what
@@ -40,7 +39,7 @@ func TestASessionIsNoLargerThanAMachineOfTheCluster(t *testing.T) {
 		assert.EqualValues(t, 64, offered)
 
 		later := func(r *ivoa.ExecutionRequest) {
-			r.Schedule.Requested.Start = ivoa.FormatInstant(store.Wall(w.site.Now()).Add(10*time.Minute)) + "/PT1H"
+			r.Schedule.Requested.Start = ivoa.FormatInstant(w.site.Now().Time().Add(10*time.Minute)) + "/PT1H"
 		}
 		s, fits := w.accepted(alice, request(64, later)), w.accepted(alice, request(32, later))
 		e := w.lend(cluster(small))

@@ -13,7 +13,6 @@ import (
 	"starling/api/ivoa"
 	"starling/node/offers"
 	"starling/node/site"
-	"starling/node/store"
 )
 
 // startsNow reports whether an offer or a session begins at once.
@@ -21,7 +20,7 @@ func (w *world) startsNow(s *ivoa.Session) bool {
 	w.t.Helper()
 	at, err := ivoa.ParseInterval(s.Schedule.Available.Start)
 	require.NoError(w.t, err)
-	return at.Start.Sub(store.Wall(w.site.Now())) < time.Second
+	return at.Start.Sub(w.site.Now().Time()) < time.Second
 }
 
 // Promise 10: whoever asks again isn't told to wait for the offers that she left unanswered.
@@ -83,7 +82,7 @@ func TestAnOfferExpiresWithItsLastStart(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := newWorld(t)
 		s := w.offer(alice, request(8, w.startingWithin(time.Minute)))
-		assert.LessOrEqual(t, s.Expires.Time.Sub(store.Wall(w.site.Now())), time.Minute)
+		assert.LessOrEqual(t, s.Expires.Time.Sub(w.site.Now().Time()), time.Minute)
 		time.Sleep(time.Minute + time.Second)
 		synctest.Wait()
 		assert.Equal(t, ivoa.SessionExpired, w.session(s).Phase)

@@ -14,7 +14,6 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/sessions"
-	"starling/node/store"
 )
 
 // enrolled is a world in which proposal JL1, which alice works for, belongs to a
@@ -97,7 +96,7 @@ func TestAllThatWasReportedCanBeReadInPages(t *testing.T) {
 			var updates []despatch.Update
 			for i := range each {
 				updates = append(updates, despatch.Update{
-					Key: fmt.Sprintf("%d-%d", r, i), Type: despatch.ExposureTaken, Action: "run", Time: store.Wall(w.site.Now()).Add(-time.Second),
+					Key: fmt.Sprintf("%d-%d", r, i), Type: despatch.ExposureTaken, Action: "run", Time: w.site.Now().Time().Add(-time.Second),
 					Exposure: &despatch.Exposure{ID: fmt.Sprintf("E%d", i/2), Files: []despatch.File{{Name: "f", Bytes: 1}}},
 				})
 			}
@@ -115,7 +114,7 @@ func TestAllThatWasReportedCanBeReadInPages(t *testing.T) {
 			require.NoError(t, err)
 			for _, u := range page {
 				seen[u.Key] = true
-				assert.Equal(t, accounting.Instant(w.site.Now()-1000), u.Time)
+				assert.Equal(t, accounting.Instant(w.site.Now().Add(-1000)), u.Time)
 				assert.Equal(t, accounting.Instant(w.site.Now()), u.Recorded)
 			}
 			if cursor = next; next == "" {
@@ -134,7 +133,7 @@ func TestAFailedActionIsPartOfTheRecord(t *testing.T) {
 		w.accepted(alice, request(1))
 		d := w.takeWork()
 		_, err := w.Report(context.Background(), builtIn, ref(t, d), despatch.Updates{Fence: d.Fence, Updates: []despatch.Update{
-			{Key: "1", Type: despatch.ActionFailed, Action: "run", Message: "cloud", Time: store.Wall(w.site.Now())},
+			{Key: "1", Type: despatch.ActionFailed, Action: "run", Message: "cloud", Time: w.site.Now().Time()},
 		}}, 0)
 		require.NoError(t, err)
 		entry, err := w.HistoryEntry(context.Background(), alice, nil, ref(t, d))

@@ -17,7 +17,6 @@ import (
 	"starling/node/offers"
 	"starling/node/policy"
 	"starling/node/site"
-	"starling/scheduling"
 )
 
 // under is a world with a policy.
@@ -322,7 +321,7 @@ func TestTheTallyIsWhatARestartWouldCount(t *testing.T) {
 	require.NoError(t, err)
 	standing := func() []policy.Standing {
 		defer w.hold()()
-		now := scheduling.Instant(w.site.Now())
+		now := w.site.Now()
 		return append(w.booking.Tally(w.tx).Standings(policy.Party{User: "alice"}, policy.Want{}, now), w.booking.Tally(w.tx).Standings(policy.Party{User: "bob"}, policy.Want{}, now)...)
 	}
 	before := standing()

@@ -21,7 +21,7 @@ func TestASiteWithoutExecutorsSaysSo(t *testing.T) {
 		w := newWorld(t)
 		assert.Empty(t, w.Warnings())
 		s := w.accepted(alice, request(1))
-		time.Sleep(2 * booking.AliveMillis * time.Millisecond)
+		time.Sleep(2 * booking.AliveFor.Duration())
 		fast, _ := w.Digest()
 		assert.Zero(t, fast.Capacity.Cores, "nobody is there")
 		require.Len(t, w.Warnings(), 2)

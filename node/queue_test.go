@@ -38,7 +38,7 @@ func TestAQueuedSessionSaysWhyItWaitsAndWhenItBegins(t *testing.T) {
 		s := w.accepted(alice, request(4, lasting("PT10M")))
 		d := w.pollFor(e)
 		require.NotNil(t, d)
-		start := store.Wall(w.site.Now()).Add(3 * time.Hour)
+		start := w.site.Now().Time().Add(3 * time.Hour)
 		w.waits(d, "it waits for free machines.", time.Time{})
 		assert.Equal(t, []string{"test: it waits in the queue of a batch system: it waits for free machines"}, queueMessages(w.session(s)))
 		w.waits(d, "others come first", start)

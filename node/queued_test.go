@@ -12,7 +12,6 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/federation/identity"
-	"starling/node/store"
 )
 
 // tells has an executor that was lent say something of an attempt.
@@ -98,7 +97,7 @@ func TestABatchSystemSharesNothingWithTheNodesMachine(t *testing.T) {
 func TestSessionsJoinTheQueueOfABatchSystemAtOnce(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := onlyLent(t)
-		free := store.Wall(w.site.Now()).Add(5 * time.Hour)
+		free := w.site.Now().Time().Add(5 * time.Hour)
 		e := w.lend(w.expecting(free), func(r *despatch.Registration) { r.Elsewhere = true })
 		later := w.accepted(bob, request(1, func(r *ivoa.ExecutionRequest) {
 			r.Schedule.Requested.Start = ivoa.FormatInstant(free.Add(time.Hour)) + "/PT1M"

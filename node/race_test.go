@@ -130,7 +130,7 @@ func (w *world) checkPromise1() {
 	now := w.site.Now()
 	var booked []store.Plan
 	held := map[scheduling.EntryID][]store.Plan{}
-	var instants []store.Millis
+	var instants []scheduling.Instant
 	for _, s := range w.tx.Sessions() {
 		switch {
 		case s.Plan.End <= now:
@@ -148,20 +148,20 @@ func (w *world) checkPromise1() {
 		var total scheduling.Resources
 		for _, p := range booked {
 			if p.Start <= at && at < p.End {
-				total = total.Add(store.ResourcesOf(p))
+				total = total.Add(p.Resources)
 			}
 		}
 		for _, plans := range held {
 			var most scheduling.Resources
 			for _, p := range plans {
 				if p.Start <= at && at < p.End {
-					most = most.Max(store.ResourcesOf(p))
+					most = most.Max(p.Resources)
 				}
 			}
 			total = total.Add(most)
 		}
 		if !total.Fits(capacity) {
-			w.t.Errorf("%v is taken at %v, of %v", total, store.Wall(at), capacity)
+			w.t.Errorf("%v is taken at %v, of %v", total, at.Time(), capacity)
 			return
 		}
 	}

@@ -104,7 +104,7 @@ func (r recovery) reload(tx *engine.Tx) error {
 	r.dispatch.RecallLearned(tx, learned)
 	r.place(tx, sessions, sets, reported)
 	r.offers.RestoreNotices(notices)
-	tx.At(tx.Now()+r.booking.Lapses.PatrolMillis(), r.booking.Lapses.Patrol)
+	tx.At(tx.Now().Add(r.booking.Lapses.PatrolEvery()), r.booking.Lapses.Patrol)
 	return nil
 }
 
@@ -129,14 +129,14 @@ func (r recovery) openPools(tx *engine.Tx, executors []*store.Executor, sessions
 		id := identity.UUID{}
 		if e.OnItsOwn() {
 			id = e.ID
-			if err := r.booking.OpenPool(tx, id, site.CapacityOf(e.Registration.Capacity), dispatch.WindowsOf(e.Registration)...); err != nil {
+			if err := r.booking.OpenPool(tx, id, scheduling.Resources(e.Registration.Capacity), dispatch.WindowsOf(e.Registration)...); err != nil {
 				return err
 			}
 		}
 		if r.returns(e) {
 			e.Seen = tx.Now() // a restart is no silence of the executor's
 		} else {
-			e.Seen = min(e.Seen, tx.Now()-booking.AliveMillis)
+			e.Seen = min(e.Seen, tx.Now().Add(-booking.AliveFor))
 		}
 		r.booking.Pools(tx)[id].Enrol(tx, e)
 		if e.OnItsOwn() {

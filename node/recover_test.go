@@ -37,7 +37,7 @@ func TestPromise2ACrashAtEveryStepLosesNothing(t *testing.T) {
 				_, err := w.update(alice, s, ivoa.SessionAccepted)
 				require.NoError(t, err)
 				crashAfter("accepted")
-				time.Sleep(2 * booking.AwaitDelay * time.Millisecond)
+				time.Sleep(2 * booking.AwaitDelay.Duration())
 				assert.Equal(t, ivoa.SessionWaiting, w.session(s).Phase)
 				crashAfter("waiting")
 				d := w.takeWork()

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"math"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -22,6 +21,7 @@ import (
 	"starling/node/booking"
 	"starling/node/sessions"
 	"starling/node/store"
+	"starling/scheduling"
 )
 
 func timed(timing ivoa.Timing) func(*ivoa.ExecutionRequest) {
@@ -56,15 +56,15 @@ func (w *world) execute(outcome despatch.Outcome) *despatch.Despatch {
 func (w *world) await() *despatch.Despatch {
 	w.t.Helper()
 	release := w.hold()
-	next := int64(math.MaxInt64)
+	next := scheduling.Forever
 	for _, s := range w.tx.Sessions() {
 		if store.Despatchable(s) {
 			next = min(next, s.Plan.Start)
 		}
 	}
 	release()
-	require.NotEqual(w.t, int64(math.MaxInt64), next, "nothing waits to be despatched")
-	time.Sleep(time.Duration(next-w.site.Now()) * time.Millisecond)
+	require.NotEqual(w.t, scheduling.Forever, next, "nothing waits to be despatched")
+	time.Sleep(next.Sub(w.site.Now()).Duration())
 	w.register()
 	return w.takeWork()
 }
@@ -103,7 +103,7 @@ func (w *world) ledger(s *ivoa.Session) (attempts, charged int, held []string) {
 func TestAMonitorIsExecutedInEachOfItsWindows(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := newWorld(t)
-		first := store.Wall(w.site.Now()).Truncate(time.Hour).Add(time.Hour)
+		first := w.site.Now().Time().Truncate(time.Hour).Add(time.Hour)
 		s := w.accepted(alice, request(2, timed(monitor("PT1H", "PT10M", 3)), func(r *ivoa.ExecutionRequest) {
 			r.Schedule.Requested.Start = ivoa.FormatInstant(first) + "/P1D"
 		}))
@@ -119,7 +119,7 @@ func TestAMonitorIsExecutedInEachOfItsWindows(t *testing.T) {
 			assert.Equal(t, []string{"1.2"}, held, "two cores for a minute, of one execution")
 			w.crash()
 			d := w.await()
-			assert.Equal(t, window, store.Wall(w.site.Now()))
+			assert.Equal(t, window, w.site.Now().Time())
 			assert.Equal(t, n+1, d.Attempt)
 			w.crash()
 			w.register()
@@ -153,10 +153,10 @@ func TestAnIntervalIsKeptBetweenExecutions(t *testing.T) {
 		w := newWorld(t)
 		s := w.accepted(alice, request(1, timed(spaced("PT2H", 2))))
 		w.execute(despatch.Completed)
-		ended := store.Wall(w.site.Now())
+		ended := w.site.Now().Time()
 		assert.Equal(t, ended.Add(2*time.Hour), w.starts(s))
 		w.execute(despatch.Completed)
-		assert.Equal(t, ended.Add(2*time.Hour), store.Wall(w.site.Now()))
+		assert.Equal(t, ended.Add(2*time.Hour), w.site.Now().Time())
 		assert.Equal(t, ivoa.SessionCompleted, w.session(s).Phase)
 		w.audit()
 	})
@@ -295,11 +295,11 @@ func TestAFullPoolCostsAWindow(t *testing.T) {
 		s := w.accepted(alice, request(8, timed(monitor("PT1H", "PT10M", 2))))
 		d := w.await()
 		other := w.accepted(bob, request(8, func(r *ivoa.ExecutionRequest) {
-			from := store.Wall(w.site.Now()).Add(50 * time.Minute)
+			from := w.site.Now().Time().Add(50 * time.Minute)
 			r.Schedule.Requested.Start = ivoa.FormatInstant(from) + "/PT1M"
 			r.Schedule.Requested.Duration = "PT30M"
 		}))
-		began := store.Wall(w.site.Now())
+		began := w.site.Now().Time()
 		_, err := w.complete(d, completion(d, despatch.Completed))
 		require.NoError(t, err)
 		assert.Equal(t, began.Add(2*time.Hour), w.starts(s))
@@ -311,7 +311,7 @@ func TestAFullPoolCostsAWindow(t *testing.T) {
 func TestAFixedTimingIsKeptOrRefused(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := newWorld(t)
-		at := store.Wall(w.site.Now()).Add(time.Hour)
+		at := w.site.Now().Time().Add(time.Hour)
 		fixed := func(slack string) *ivoa.FixedTiming {
 			f := &ivoa.FixedTiming{At: ivoa.At(at), Slack: slack}
 			f.Kind = ivoa.KindFixedTiming
@@ -325,7 +325,7 @@ func TestAFixedTimingIsKeptOrRefused(t *testing.T) {
 		text := no.Meta.Messages[len(no.Meta.Messages)-1].Text
 		assert.Contains(t, text, "the earliest possible is ", "promise 9")
 		w.execute(despatch.Completed)
-		assert.Equal(t, at, store.Wall(w.site.Now()))
+		assert.Equal(t, at, w.site.Now().Time())
 		late := w.accepted(alice, request(1, func(r *ivoa.ExecutionRequest) {
 			at = at.Add(time.Hour)
 			r.Schedule.Timing = fixed("PT1M")
@@ -339,7 +339,7 @@ func TestAFixedTimingIsKeptOrRefused(t *testing.T) {
 func TestAnEphemerisIsOfferedAtItsPhase(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := newWorld(t)
-		now := store.Wall(w.site.Now())
+		now := w.site.Now().Time()
 		phase, width := 0.5, 0.1
 		e := &ivoa.EphemerisTiming{Epoch: ivoa.At(now.Add(-100 * 10 * time.Hour)), Cycle: "PT10H", Phase: &phase, Window: &width}
 		e.Kind = ivoa.KindEphemerisTiming

@@ -6,7 +6,6 @@ import (
 	"starling/federation/identity"
 	"starling/node/booking"
 	"starling/node/engine"
-	"starling/node/store"
 	"starling/scheduling"
 )
 
@@ -63,7 +62,7 @@ func (g *resourceGauges) Collect(metrics chan<- prometheus.Metric) {
 	}
 }
 
-func alive(p *booking.Pool, now store.Millis) bool {
+func alive(p *booking.Pool, now scheduling.Instant) bool {
 	for _, e := range p.Executors {
 		if e.Alive(now) {
 			return true
@@ -73,18 +72,18 @@ func alive(p *booking.Pool, now store.Millis) bool {
 }
 
 // shares parts what a pool has now. What overruns its booking is used all the same, and isn't free.
-func shares(p *booking.Pool, now store.Millis) (free, booked, used scheduling.Resources) {
+func shares(p *booking.Pool, now scheduling.Instant) (free, booked, used scheduling.Resources) {
 	capacity := scheduling.Resources{}
 	if p.Working(now) {
 		capacity = p.Timeline.Capacity()
 	}
 	used = p.Running
-	taken := capacity.Sub(p.Timeline.Free(scheduling.Instant(now))).Max(used)
+	taken := capacity.Sub(p.Timeline.Free(now)).Max(used)
 	return capacity.Sub(taken).Max(scheduling.Resources{}), taken.Sub(used), used
 }
 
 // stranded counts the sessions that are due and that no executor of their pool which is alive could run.
-func stranded(pools map[identity.UUID]*booking.Pool, now store.Millis) (n int) {
+func stranded(pools map[identity.UUID]*booking.Pool, now scheduling.Instant) (n int) {
 	for _, p := range pools {
 		if p.Queue.Due == 0 {
 			continue
@@ -98,7 +97,7 @@ func stranded(pools map[identity.UUID]*booking.Pool, now store.Millis) (n int) {
 	return n
 }
 
-func able(p *booking.Pool, l *booking.Line, now store.Millis) bool {
+func able(p *booking.Pool, l *booking.Line, now scheduling.Instant) bool {
 	for _, e := range p.Executors {
 		if e.Alive(now) && e.Unable(l) == "" {
 			return true

@@ -59,7 +59,7 @@ func TestMetricsTellWhatTheExecutorsHave(t *testing.T) {
 		require.NoError(t, err)
 		assert.Equal(t, [3]float64{12, 0, 0}, cores(), "after %s", s.UUID())
 
-		time.Sleep(2 * booking.AliveMillis * time.Millisecond)
+		time.Sleep(2 * booking.AliveFor.Duration())
 		synctest.Wait()
 		assert.Equal(t, [3]float64{}, cores(), "nobody is there")
 	})
@@ -74,7 +74,7 @@ func TestMetricsTellOfWorkThatNobodyCanDo(t *testing.T) {
 		g := gauges(t, registry)
 		assert.Equal(t, []float64{1, 0}, []float64{g["starling_sessions_due"], g["starling_sessions_stranded"]})
 
-		time.Sleep(2 * booking.AliveMillis * time.Millisecond)
+		time.Sleep(2 * booking.AliveFor.Duration())
 		synctest.Wait()
 		assert.Equal(t, 1.0, gauges(t, registry)["starling_sessions_stranded"], "the executor is lost")
 		w.register()

@@ -18,7 +18,9 @@ import (
 	"starling/node/policy"
 	"starling/node/sessions"
 	"starling/node/site"
+	"starling/node/store"
 	"starling/node/workflow"
+	"starling/scheduling"
 )
 
 // withEngine gives a site an engine that sends its steps to it.
@@ -229,19 +231,19 @@ func TestAnEngineThatFailedOverARestartIsStartedAgain(t *testing.T) {
 func TestNoStepOutlivesAnEngineElsewhere(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := newWorld(t)
-		mint := identity.NewMint("far", time.Now().UnixMilli())
-		run := identity.Run{Session: mint.New(time.Now().UnixMilli()), Attempt: mint.New(time.Now().UnixMilli())}
+		mint := store.NewMint("far", scheduling.InstantOf(time.Now()))
+		run := identity.Run{Session: mint.New(scheduling.InstantOf(time.Now())), Attempt: mint.New(scheduling.InstantOf(time.Now()))}
 		asks := alice
 		asks.Run, asks.Via = run, []identity.NodeName{"far"}
 		step := w.accepted(asks, request(1, func(r *ivoa.ExecutionRequest) { r.PartOf = run.Session.String() }))
 		attempt := accounting.OpenAttempt{
 			Ref: accounting.Ref(run.Attempt.String()), Session: accounting.SessionID(run.Session.String()), Attempt: 1, Node: "far",
-			Owners: accounting.Owners{User: accounting.Party{ID: "alice"}}, Period: "2026B", Time: accounting.Instant(time.Now().UnixMilli()),
+			Owners: accounting.Owners{User: accounting.Party{ID: "alice"}}, Period: "2026B", Time: accounting.At(time.Now()),
 		}
 		w.tell(attempt)
 		time.Sleep(time.Minute)
 		assert.NotEqual(t, ivoa.SessionCancelled, w.session(step).Phase)
-		w.tell(accounting.CompleteAttempt{Ref: attempt.Ref, Outcome: accounting.Abandoned, Time: accounting.Instant(time.Now().UnixMilli()), Recorded: accounting.Instant(time.Now().UnixMilli())})
+		w.tell(accounting.CompleteAttempt{Ref: attempt.Ref, Outcome: accounting.Abandoned, Time: accounting.At(time.Now()), Recorded: accounting.At(time.Now())})
 		time.Sleep(5 * time.Second)
 		assert.Equal(t, ivoa.SessionCancelled, w.session(step).Phase)
 	})

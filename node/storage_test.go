@@ -18,7 +18,6 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/offers"
-	"starling/node/store"
 )
 
 // withKept registers the world's built-in executor again, as one that keeps
@@ -69,7 +68,7 @@ func TestAnOfferSaysHowLongStorageIsKept(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.withKept()
-		now := store.Wall(w.site.Now())
+		now := w.site.Now().Time()
 		for name, c := range map[string]struct {
 			available ivoa.StartDuration
 			lasts     time.Duration // from the session's beginning
@@ -152,7 +151,7 @@ func TestKeptStorageIsServedUntilItsTimeIsUp(t *testing.T) {
 		w := newWorld(t)
 		w.withKept()
 		s := w.accepted(alice, request(1, storing(2, ivoa.StartDuration{Duration: "PT1H"})))
-		began := store.Wall(w.site.Now())
+		began := w.site.Now().Time()
 		d := w.ended(s)
 		assert.Equal(t, []despatch.Storage{
 			{ID: results(s).UUID(), Name: "results", Size: 2, KeepSeconds: 3540, KeepUntil: began.Add(time.Hour)},
@@ -226,7 +225,7 @@ func TestALaterSessionOfTheOwnerUsesKeptStorageAgain(t *testing.T) {
 		w.withKept()
 		first := w.accepted(alice, request(1, storing(2, ivoa.StartDuration{Duration: "PT1H"})))
 		kept := w.ended(first).Storage[0].ID
-		until := store.Wall(w.site.Now()).Add(time.Hour)
+		until := w.site.Now().Time().Add(time.Hour)
 		said := func(caller identity.Caller, edit func(*ivoa.ExecutionRequest)) string {
 			set := w.ask(caller, request(1, edit))
 			require.Equal(t, ivoa.No, set.Result)

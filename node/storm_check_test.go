@@ -21,7 +21,7 @@ import (
 	"starling/scheduling"
 )
 
-func instantOf(ms store.Millis) scheduling.Instant { return scheduling.Instant(ms) }
+func instantOf(ms scheduling.Instant) scheduling.Instant { return ms }
 
 func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
 
@@ -54,18 +54,18 @@ func (s *storm) slots(pool identity.UUID) (booked []store.Plan, held map[schedul
 	return booked, held
 }
 
-func takenAt(at store.Millis, booked []store.Plan, held map[scheduling.EntryID][]store.Plan) scheduling.Resources {
+func takenAt(at scheduling.Instant, booked []store.Plan, held map[scheduling.EntryID][]store.Plan) scheduling.Resources {
 	var total scheduling.Resources
 	for _, p := range booked {
 		if p.Start <= at && at < p.End {
-			total = total.Add(store.ResourcesOf(p))
+			total = total.Add(p.Resources)
 		}
 	}
 	for _, plans := range held {
 		var most scheduling.Resources
 		for _, p := range plans {
 			if p.Start <= at && at < p.End {
-				most = most.Max(store.ResourcesOf(p))
+				most = most.Max(p.Resources)
 			}
 		}
 		total = total.Add(most)
@@ -79,13 +79,13 @@ func (s *storm) checkTimelines() {
 	now := s.site.Now()
 	for poolID, p := range s.booking.Pools(s.tx) {
 		booked, held := s.slots(poolID)
-		instants := []store.Millis{now}
+		instants := []scheduling.Instant{now}
 		plans := booked
 		for _, h := range held {
 			plans = append(plans, h...)
 		}
 		for _, x := range plans {
-			instants = append(instants, x.Start, x.End, x.End-1)
+			instants = append(instants, x.Start, x.End, x.End.Add(-1))
 		}
 		for _, at := range instants {
 			if at < now {
@@ -98,12 +98,12 @@ func (s *storm) checkTimelines() {
 			}) {
 				capacity = scheduling.Resources{}
 			}
-			require.Equal(s.t, capacity.Sub(taken), free, "free at %v (now %v), of pool %s", store.Wall(at), store.Wall(now), poolID)
+			require.Equal(s.t, capacity.Sub(taken), free, "free at %v (now %v), of pool %s", at.Time(), now.Time(), poolID)
 			if poolID.IsZero() {
-				require.True(s.t, taken.Fits(capacity), "%v is taken at %v, of %v", taken, store.Wall(at), capacity)
+				require.True(s.t, taken.Fits(capacity), "%v is taken at %v, of %v", taken, at.Time(), capacity)
 			}
 			waiting := takenAt(at, s.waiting(poolID), nil)
-			require.True(s.t, waiting.Fits(capacity), "%v is booked at %v, of %v", waiting, store.Wall(at), capacity)
+			require.True(s.t, waiting.Fits(capacity), "%v is booked at %v, of %v", waiting, at.Time(), capacity)
 		}
 		if poolID.IsZero() {
 			require.True(s.t, p.Running.Fits(p.Timeline.Capacity()), "%v is running", p.Running)
@@ -141,7 +141,7 @@ func (s *storm) checkCounts() {
 			require.NotNil(s.t, a, "attempt %s of session %s", x.Attempt.Ref, x.ID)
 			require.Equal(s.t, x.ID, a.Session)
 			require.Equal(s.t, x.Fence, a.Fence)
-			running[x.Plan.Pool] = running[x.Plan.Pool].Add(store.ResourcesOf(x.Plan))
+			running[x.Plan.Pool] = running[x.Plan.Pool].Add(x.Plan.Resources)
 			byExecutor[a.Executor]++
 		}
 	}

@@ -20,7 +20,7 @@ import (
 	"starling/federation/identity"
 	"starling/node/offers"
 	"starling/node/site"
-	"starling/node/store"
+	"starling/scheduling"
 )
 
 // Promises 1 to 4: whatever users, executors, the clock and the disk do, in
@@ -116,7 +116,7 @@ func (s *storm) randomRequest() *ivoa.ExecutionRequest {
 		r.Compute.(*ivoa.SimpleComputeResource).Cores = &ivoa.Range{Min: ptr(1 + s.random.Int64N(most)), Max: &most}
 		r.Schedule.Requested.Duration = []string{"PT1S", "PT10S", "PT5M", "PT1H"}[s.random.IntN(4)]
 		if s.random.IntN(4) == 0 {
-			from := store.Wall(s.site.Now()).Add(time.Duration(s.random.IntN(3600)) * time.Second)
+			from := s.site.Now().Time().Add(time.Duration(s.random.IntN(3600)) * time.Second)
 			r.Schedule.Requested.Start = ivoa.FormatInterval(ivoa.Interval{Start: from, End: from.Add(time.Duration(1+s.random.IntN(7200)) * time.Second)})
 		}
 		if s.random.IntN(3) == 0 {
@@ -134,7 +134,7 @@ func (s *storm) randomRequest() *ivoa.ExecutionRequest {
 func (s *storm) randomTiming() ivoa.Timing {
 	switch s.random.IntN(5) {
 	case 0:
-		at := &ivoa.FixedTiming{At: ivoa.At(store.Wall(s.site.Now()).Add(time.Duration(s.random.IntN(3600)) * time.Second)), Slack: "PT5M"}
+		at := &ivoa.FixedTiming{At: ivoa.At(s.site.Now().Time().Add(time.Duration(s.random.IntN(3600)) * time.Second)), Slack: "PT5M"}
 		at.Kind = ivoa.KindFixedTiming
 		return at
 	case 1, 2:
@@ -359,7 +359,7 @@ func (s *storm) registerSome() {
 	r.Capacity.Cores = 1 + s.random.Int64N(8)
 	r.LeaseSeconds = s.random.IntN(200)
 	for at := s.random.IntN(3); at > 0 && len(r.Windows) < 2; at-- {
-		start := store.Wall(s.site.Now()).Add(time.Duration(s.random.IntN(7200)-3600)*time.Second + time.Duration(len(r.Windows))*4*time.Hour)
+		start := s.site.Now().Time().Add(time.Duration(s.random.IntN(7200)-3600)*time.Second + time.Duration(len(r.Windows))*4*time.Hour)
 		r.Windows = append(r.Windows, despatch.Window{Start: start, End: start.Add(time.Duration(1+s.random.IntN(3600)) * time.Second)})
 	}
 	s.registerExternal(r)
@@ -410,7 +410,7 @@ func (s *storm) calm() {
 	s.steps = append(s.steps, "calm")
 	began := s.site.Now()
 	for s.busy() {
-		require.Less(s.t, s.site.Now()-began, int64(24*3600*1000), "sessions never end: %v", s.stuck())
+		require.Less(s.t, s.site.Now().Sub(began), scheduling.Day, "sessions never end: %v", s.stuck())
 		s.register()
 		for _, name := range sortedKeys(s.external) {
 			s.registerExternal(s.externalRegistration(name))

@@ -43,7 +43,7 @@ func (s sweeper) run(ctx context.Context) {
 				homes = time.Now()
 				s.sweepHomes(ctx, homes)
 			}
-			s.site.Engine.Decide(func(tx *engine.Tx) { s.booking.Tally(tx).Forget(scheduling.Instant(tx.Now())) })
+			s.site.Engine.Decide(func(tx *engine.Tx) { s.booking.Tally(tx).Forget(tx.Now()) })
 		}
 	}
 }
@@ -53,7 +53,7 @@ func (s sweeper) run(ctx context.Context) {
 // begins behind the set given, and returns behind which to begin next.
 func (s sweeper) sweep(ctx context.Context, from identity.UUID) identity.UUID {
 	// A set is stored when other nodes have answered, some time after its UUID was made.
-	before := s.site.Now() - max(s.site.Sessions.OfferRetention, sweepEvery).Milliseconds()
+	before := s.site.Now().Add(-scheduling.SpanOf(max(s.site.Sessions.OfferRetention, sweepEvery)))
 	after, open := from, false
 	for ctx.Err() == nil && s.site.Store.Failed() == nil {
 		old, err := s.oldSets(after, before)
@@ -95,9 +95,9 @@ func (s sweeper) forget(ctx context.Context, rows func(*store.Tx) error) error {
 	})
 }
 
-// keyMillis is how long an idempotency key is remembered: by then, whoever didn't
+// keyLifetime is how long an idempotency key is remembered: by then, whoever didn't
 // get the answer has asked again.
-const keyMillis = 24 * 3600 * 1000
+const keyLifetime = scheduling.Day
 
 // sweepKeys forgets old idempotency keys.
 func (s sweeper) sweepKeys(ctx context.Context) {
@@ -105,7 +105,7 @@ func (s sweeper) sweepKeys(ctx context.Context) {
 	for ctx.Err() == nil && s.site.Store.Failed() == nil {
 		var old [][]byte
 		if err := s.site.Store.View(func(tx *store.Tx) error {
-			old, from = tx.OldKeys(from, s.site.Now()-keyMillis, sweepKeysBatch)
+			old, from = tx.OldKeys(from, s.site.Now().Add(-keyLifetime), sweepKeysBatch)
 			return nil
 		}); err != nil {
 			s.site.Log.Error("old idempotency keys can't be read", "error", err)
@@ -157,7 +157,7 @@ type oldSets struct {
 }
 
 // oldSets looks at the offer sets behind one, as many as fit into a pass.
-func (s sweeper) oldSets(after identity.UUID, before store.Millis) (oldSets, error) {
+func (s sweeper) oldSets(after identity.UUID, before scheduling.Instant) (oldSets, error) {
 	old := oldSets{last: after}
 	err := s.site.Store.View(func(tx *store.Tx) error {
 		return tx.OfferSetsAfter(after, before, func(set *store.OfferSet) (bool, error) {

@@ -12,7 +12,6 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/federation/identity"
-	"starling/node/store"
 )
 
 // polled is the answer to a poll.
@@ -44,7 +43,7 @@ func TestPromise9TheReasonsCountAllThatMayCome(t *testing.T) {
 		_, err := w.complete(d, abandoned(d, time.Hour))
 		require.NoError(t, err)
 		w.accepted(alice, request(2, func(r *ivoa.ExecutionRequest) {
-			from := store.Wall(w.site.Now()).Add(20 * time.Minute)
+			from := w.site.Now().Time().Add(20 * time.Minute)
 			r.Schedule.Requested.Start = ivoa.FormatInterval(ivoa.Interval{Start: from, End: from.Add(time.Hour)})
 		}))
 		w.accepted(alice, request(8))

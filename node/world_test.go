@@ -281,7 +281,7 @@ func (w *world) audit() {
 // free is what the node's own pool has free now.
 func (w *world) freeCores() int64 {
 	defer w.hold()()
-	return w.booking.Pools(w.tx)[identity.UUID{}].Timeline.Free(scheduling.Instant(w.site.Now())).Cores
+	return w.booking.Pools(w.tx)[identity.UUID{}].Timeline.Free(w.site.Now()).Cores
 }
 
 // inTime runs a test in a bubble in which time passes when all wait.

@@ -6,12 +6,12 @@ import (
 	"slices"
 )
 
-// Resources is an amount of everything that a pool books together.
+// Resources is an amount of everything that a pool books together. Nodes store it by these names.
 type Resources struct {
-	Cores   int64
-	Memory  int64 // GiB
-	Storage int64 // GiB
-	GPUs    int64
+	Cores   int64 `json:"cores,omitzero"`
+	Memory  int64 `json:"memory,omitzero"`  // GiB
+	Storage int64 `json:"storage,omitzero"` // GiB
+	GPUs    int64 `json:"gpus,omitzero"`
 }
 
 // maxAmount bounds each resource, so that no sum over a timeline can overflow.

@@ -11,6 +11,7 @@ import (
 
 	"starling/accounting"
 	. "starling/accounting/costs"
+	"starling/scheduling"
 )
 
 // rates are 0.36 EUR and 0.01 kWh an hour and core.
@@ -38,7 +39,7 @@ func work(t require.TestingT, start, end time.Time) accounting.Work {
 			TAG: accounting.Party{ID: "T"}, Programme: accounting.Party{ID: "survey"},
 			Proposal: accounting.Party{ID: "P-7"}, User: accounting.Party{ID: "alice"},
 		},
-		Size: accounting.Footprint{Cores: 8, MemoryGiB: 32},
+		Size: accounting.Footprint{Resources: scheduling.Resources{Cores: 8, Memory: 32}},
 	}
 	var err error
 	w.Usage, err = w.Size.Usage(end.Sub(start))

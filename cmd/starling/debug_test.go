@@ -12,6 +12,7 @@ import (
 	"starling/cmd/starling/site"
 	"starling/federation/identity"
 	"starling/node/store"
+	"starling/scheduling"
 )
 
 // stored makes a data directory with two sessions, and leaves it open.
@@ -23,7 +24,7 @@ func stored(t *testing.T) (dir string, s *store.Store) {
 	mint := identity.NewMint("dev", 0)
 	for _, phase := range []ivoa.SessionPhase{ivoa.SessionRunning, ivoa.SessionCompleted} {
 		session := &store.Session{
-			ID: mint.New(noon.UnixMilli()), Phase: phase, Modified: noon.UnixMilli(),
+			ID: mint.New(noon.UnixMilli()), Phase: phase, Modified: scheduling.InstantOf(noon),
 			Owners: accounting.Owners{User: accounting.Party{ID: "alice"}},
 		}
 		session.Attempt.Ended = true

@@ -21,6 +21,7 @@ import (
 	"starling/api/ivoa"
 	"starling/deploy/launch"
 	"starling/node/config"
+	"starling/scheduling"
 )
 
 // Nothing in an example is misspelt: an unknown property would be a notice.
@@ -190,7 +191,7 @@ func TestTheExampleConfigurationIsGood(t *testing.T) {
 	tuesday := time.Date(2026, 11, 17, 0, 0, 0, 0, time.UTC)
 	work := accounting.Work{
 		Owners: accounting.Owners{Programme: accounting.Party{ID: "commissioning"}},
-		Size:   accounting.Footprint{Cores: 10, MemoryGiB: 100, StorageGiB: 240},
+		Size:   accounting.Footprint{Resources: scheduling.Resources{Cores: 10, Memory: 100, Storage: 240}},
 	}
 	for hour, want := range map[int]string{2: "0.075", 12: "0.225"} { // by night, by day
 		work.Start = tuesday.Add(time.Duration(hour) * time.Hour)

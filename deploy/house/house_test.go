@@ -49,7 +49,7 @@ var rooms = []struct {
 	{"node/credentials", nil},
 	{"node/chronicle", []string{"node/chronicle", "node/store", "accounting"}},
 	{"scheduling", []string{"scheduling"}},
-	{"accounting", []string{"accounting"}},
+	{"accounting", []string{"accounting", "scheduling"}},
 	{"consensus", []string{"consensus", "accounting"}},
 	{"federation", []string{"federation", "scheduling"}},
 	{"node/executor", []string{"node/executor"}},

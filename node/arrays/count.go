@@ -9,6 +9,7 @@ import (
 	"starling/node/engine"
 	"starling/node/events"
 	"starling/node/store"
+	"starling/scheduling"
 )
 
 // A run of this node's is counted in the decision that accepts it, and again in the one
@@ -138,14 +139,14 @@ func (svc *Service) ended(tx *engine.Tx, id, run identity.UUID, phase ivoa.Sessi
 	})
 	said := strconv.Itoa(s.Array.Completed) + " of " + strconv.Itoa(s.Array.Total) + " completed"
 	tx.OnDurable(func() {
-		svc.Hub.Pass(id, []events.Event{{Time: store.Wall(now), Type: events.EventProgress, Progress: s.Progress, Message: said}})
+		svc.Hub.Pass(id, []events.Event{{Time: now.Time(), Type: events.EventProgress, Progress: s.Progress, Message: said}})
 	})
 	svc.stateOf(tx, s).pausedUntil = 0
 	svc.enqueue(tx, id)
 }
 
 // finish ends an array all of whose runs have: it is COMPLETED if all of them are.
-func finish(s *store.Session, now store.Millis) {
+func finish(s *store.Session, now scheduling.Instant) {
 	if s.Array.Failed == 0 {
 		store.Advance(s, ivoa.SessionCompleted, now)
 		return
@@ -208,10 +209,10 @@ func (svc *Service) reconciled(tx *engine.Tx, id identity.UUID, more bool) {
 	}
 	due := t.pausedUntil
 	if len(s.Array.After) > 0 || slices.ContainsFunc(s.Array.Running, svc.elsewhere) {
-		due = tx.Now() + observeEvery
+		due = tx.Now().Add(observeEvery)
 	}
 	if at := store.CancelledAt(s); at > 0 { // those that can't be reached aren't besieged
-		due = tx.Now() + min(max(tx.Now()-at, observeEvery), longest)
+		due = tx.Now().Add(min(max(tx.Now().Sub(at), observeEvery), longest))
 	}
 	if t.next = due; due == 0 {
 		return

@@ -19,17 +19,18 @@ import (
 	"starling/node/record"
 	"starling/node/site"
 	"starling/node/store"
+	"starling/scheduling"
 )
 
-// How often arrays are reconciled, in milliseconds.
+// How often arrays are reconciled.
 const (
-	observeEvery store.Millis = 1000 // at what other nodes have
+	observeEvery = scheduling.Second // at what other nodes have
 	// unheard is after how long a run is asked for at its node of which the record
 	// says nothing.
-	unheard store.Millis = 60_000
+	unheard = scheduling.Minute
 	// The pauses while no run can be made.
-	shortest store.Millis = 1000
-	longest  store.Millis = 60_000
+	shortest = scheduling.Second
+	longest  = scheduling.Minute
 )
 
 // How many runs there are at a time. Those that wait keep their place in a queue; more of
@@ -146,7 +147,7 @@ func (svc *Service) taken(tx *engine.Tx, s *store.Session, run store.Run, before
 }
 
 // startOf is when a session is to begin.
-func startOf(s *ivoa.Session) store.Millis {
+func startOf(s *ivoa.Session) scheduling.Instant {
 	if s.Schedule == nil || s.Schedule.Available == nil {
 		return 0
 	}
@@ -154,7 +155,7 @@ func startOf(s *ivoa.Session) store.Millis {
 	if err != nil {
 		return 0
 	}
-	return interval.Start.UnixMilli()
+	return scheduling.InstantOf(interval.Start)
 }
 
 // refused notes that no run can be made at present. Where none could for long, and none is
@@ -162,7 +163,7 @@ func startOf(s *ivoa.Session) store.Millis {
 func (svc *Service) refused(tx *engine.Tx, s *store.Session, why error) {
 	now, reason := tx.Now(), reasonOf(why)
 	if len(s.Array.Running) > 0 { // they may be in each other's way, as quotas have it: the next is asked for when one has ended
-		svc.stateOf(tx, s).pausedUntil = now + longest
+		svc.stateOf(tx, s).pausedUntil = now.Add(longest)
 		return
 	}
 	s = change(tx, s, func(s *store.Session, a *store.Array) {
@@ -170,14 +171,14 @@ func (svc *Service) refused(tx *engine.Tx, s *store.Session, why error) {
 			a.Refused = now
 			store.Tell(s, now, ivoa.LevelWarn, "no run can begin at present: {reason}", "reason", reason)
 		}
-		if now-a.Refused >= svc.Sessions.Lapse.Milliseconds() {
+		if now.Sub(a.Refused) >= scheduling.SpanOf(svc.Sessions.Lapse) {
 			store.Tell(s, now, ivoa.LevelError, "no run could begin for {time}, and {left} are given up: {reason}",
 				"time", svc.Sessions.Lapse.String(), "left", strconv.Itoa(a.Total-a.Made), "reason", reason)
 			a.Failed, a.Made = a.Failed+a.Total-a.Made, a.Total
 			finish(s, now)
 		}
 	})
-	svc.stateOf(tx, s).pausedUntil = now + min(max(now-s.Array.Refused, shortest), longest)
+	svc.stateOf(tx, s).pausedUntil = now.Add(min(max(now.Sub(s.Array.Refused), shortest), longest))
 }
 
 // reasonOf says why there is no run: of a NO, the first reason.
@@ -266,7 +267,7 @@ func (svc *Service) ends(ctx context.Context, s *store.Session, runs []store.Run
 			if phase != "" {
 				ends[run.ID] = phase
 			}
-			if !known && svc.Now()-run.Made > unheard {
+			if !known && svc.Now().Sub(run.Made) > unheard {
 				silent = append(silent, run)
 			}
 		}

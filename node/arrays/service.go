@@ -15,7 +15,7 @@ import (
 	"starling/node/offers"
 	"starling/node/sessions"
 	"starling/node/site"
-	"starling/node/store"
+	"starling/scheduling"
 )
 
 // Service looks after arrays.
@@ -32,10 +32,10 @@ type Service struct {
 // state is what is remembered of a live array beside what is stored.
 type state struct {
 	indices     ivoa.Indices
-	busy        bool         // it is being reconciled
-	again       bool         // something has happened meanwhile
-	next        store.Millis // when the next round is due; 0: when something happens
-	pausedUntil store.Millis // until when no run is asked for, since none was to be had
+	busy        bool               // it is being reconciled
+	again       bool               // something has happened meanwhile
+	next        scheduling.Instant // when the next round is due; 0: when something happens
+	pausedUntil scheduling.Instant // until when no run is asked for, since none was to be had
 }
 
 // New returns a service.

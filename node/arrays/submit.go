@@ -66,7 +66,7 @@ func (svc *Service) Direct(ctx context.Context, caller identity.Caller, request 
 			return nil, err
 		}
 		if slices.Contains(q.DataKinds, despatch.KindDataToken) || q.Lent {
-			q.Objections = append(q.Objections, ivoa.NewMessage(store.Wall(svc.Now()), ivoa.LevelError, ivoa.MessageNotSupported,
+			q.Objections = append(q.Objections, ivoa.NewMessage(svc.Now().Time(), ivoa.LevelError, ivoa.MessageNotSupported,
 				"some of the data need a token of yours, which this node doesn't keep until the runs of an array begin: run them one by one"))
 		}
 		if request.Executable != nil {
@@ -116,8 +116,8 @@ func (svc *Service) fill(tx *engine.Tx, s *store.Session, q *offers.Inquiry, tri
 	s.Owners, s.Groups, s.Kind, s.Created, s.Modified = q.Owners, q.Groups, q.Kind, now, now
 	s.Staging = q.Staging // so that files which the user has sent are kept until the last run
 	s.Plan = store.Plan{
-		Cores: d.Min.Cores, Memory: d.Min.Memory, Storage: d.Min.Storage, GPUs: d.Min.GPUs, Start: now, Latest: now, End: now + store.Millis(d.Total()),
-		Preparing: store.Millis(d.Preparing), Duration: store.Millis(d.Duration), Releasing: store.Millis(d.Releasing),
+		Resources: d.Min, Start: now, Latest: now, End: now.Add(d.Total()),
+		Preparing: d.Preparing, Duration: d.Duration, Releasing: d.Releasing,
 	}
 	template, pairs := "{runs} runs, each of which is held and charged by itself", []string{"runs", strconv.Itoa(s.Array.Total)}
 	costs := ": about {price} {unit} for one, {total} {unit} for all"
@@ -133,7 +133,7 @@ func (svc *Service) fill(tx *engine.Tx, s *store.Session, q *offers.Inquiry, tri
 		c.Value = all
 		s.Costs = append(s.Costs, c)
 	}
-	s.Messages = []ivoa.Message{ivoa.NewMessage(store.Wall(now), ivoa.LevelInfo, store.MessageRepeats, template, pairs...)}
+	s.Messages = []ivoa.Message{ivoa.NewMessage(now.Time(), ivoa.LevelInfo, store.MessageRepeats, template, pairs...)}
 	store.Enter(s, ivoa.SessionAccepted, now)
 	store.Enter(s, ivoa.SessionWaiting, now)
 }

@@ -5,12 +5,12 @@ import (
 	"time"
 
 	"starling/accounting"
-	"starling/node/store"
+	"starling/scheduling"
 )
 
 const (
-	// noteMillis is for how long the same is one record.
-	noteMillis = 60_000
+	// noteFor is for how long the same is one record.
+	noteFor = scheduling.Minute
 	// MaxNotes is how many different ones there may be at a time: more are only counted.
 	MaxNotes = 4096
 )
@@ -35,13 +35,13 @@ type noteKey struct {
 type noted struct {
 	accounting.AuditRecord
 	count, written int
-	until          store.Millis
+	until          scheduling.Instant
 }
 
 func newNotes() notes { return notes{wake: make(chan struct{}, 1), open: map[noteKey]*noted{}} }
 
 // add notes something, and reports whether there was room for it.
-func (n *notes) add(key noteKey, now store.Millis, first func() accounting.AuditRecord) bool {
+func (n *notes) add(key noteKey, now scheduling.Instant, first func() accounting.AuditRecord) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if same := n.open[key]; same != nil {
@@ -52,7 +52,7 @@ func (n *notes) add(key noteKey, now store.Millis, first func() accounting.Audit
 	if len(n.open) >= MaxNotes {
 		return false
 	}
-	n.open[key] = &noted{AuditRecord: first(), count: 1, until: now + noteMillis}
+	n.open[key] = &noted{AuditRecord: first(), count: 1, until: now.Add(noteFor)}
 	select {
 	case n.wake <- struct{}{}:
 	default:
@@ -62,7 +62,7 @@ func (n *notes) add(key noteKey, now store.Millis, first func() accounting.Audit
 
 // due is what is to be written now, or all that isn't written, and for how long
 // nothing else will be.
-func (n *notes) due(now store.Millis, all bool) (list []accounting.AuditRecord, next time.Duration) {
+func (n *notes) due(now scheduling.Instant, all bool) (list []accounting.AuditRecord, next time.Duration) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	next = time.Hour
@@ -70,13 +70,13 @@ func (n *notes) due(now store.Millis, all bool) (list []accounting.AuditRecord, 
 		if same.count > same.written && (same.written == 0 || now >= same.until || all) {
 			list = append(list, same.AuditRecord)
 		}
-		next = min(next, max(0, time.Duration(same.until-now)*time.Millisecond))
+		next = min(next, max(0, same.until.Sub(now).Duration()))
 	}
 	return list, next
 }
 
 // settle remembers what was written, and forgets that of which the time is over.
-func (n *notes) settle(list []accounting.AuditRecord, now store.Millis) {
+func (n *notes) settle(list []accounting.AuditRecord, now scheduling.Instant) {
 	written := make(map[accounting.AuditID]int, len(list))
 	for _, r := range list {
 		written[r.ID] = max(1, r.Count)

@@ -11,7 +11,7 @@ import (
 	"starling/federation/text"
 	"starling/node/engine"
 	"starling/node/problem"
-	"starling/node/store"
+	"starling/scheduling"
 )
 
 // The audit trail says who did what at this node, and who was refused. What was
@@ -72,7 +72,7 @@ type Event struct {
 func Object(kind string, id interface{ String() string }) string { return kind + ":" + id.String() }
 
 // audited is an event as the record keeps it.
-func (svc *Service) audited(d Event, decision accounting.Verdict, now store.Millis) accounting.AuditRecord {
+func (svc *Service) audited(d Event, decision accounting.Verdict, now scheduling.Instant) accounting.AuditRecord {
 	r := accounting.AuditRecord{
 		ID: accounting.AuditID(svc.Mint.New(now).String()), Time: accounting.Instant(now), Node: accounting.NodeName(svc.Name),
 		User: accounting.OwnerID(text.Line(d.Caller.User, 256)), Issuer: text.Line(d.Caller.Subject.Issuer, 256),

@@ -13,11 +13,11 @@ import (
 	"starling/node/problem"
 	"starling/node/site"
 	"starling/node/store"
+	"starling/scheduling"
 )
 
-// AllowanceIdle is how long an allowance is kept that nothing is spent of, in
-// milliseconds. Others can't have it meanwhile.
-const AllowanceIdle = 10 * 60 * 1000
+// AllowanceIdle is how long an allowance is kept that nothing is spent of. Others can't have it meanwhile.
+const AllowanceIdle = 10 * scheduling.Minute
 
 // allowance is the node's own count of what it may spend of a hard-limited
 // budget, with what the record has granted as far as that was read. Nothing is credited while a command of the node about it is under way:
@@ -162,7 +162,7 @@ func (svc *Service) KeepAllowances(tx *engine.Tx, changed ...store.Allowance) {
 	}
 	if len(changed) > 0 && !svc.state(tx).returning {
 		svc.state(tx).returning = true
-		tx.At(tx.Now()+AllowanceIdle, svc.returnIdle)
+		tx.At(tx.Now().Add(AllowanceIdle), svc.returnIdle)
 	}
 }
 
@@ -281,7 +281,7 @@ func QuantityOf(id accounting.BudgetID, a accounting.Amount) accounting.Quantity
 // there is nothing more.
 func (svc *Service) returnIdle(tx *engine.Tx) {
 	svc.state(tx).returning = false
-	svc.giveBack(tx, tx.Now()-AllowanceIdle)
+	svc.giveBack(tx, tx.Now().Add(-AllowanceIdle))
 }
 
 // ReturnAllowances gives back all that this node may spend of hard limits, before it
@@ -294,7 +294,7 @@ func (svc *Service) ReturnAllowances() error {
 }
 
 // giveBack gives back what nothing was spent of since a time.
-func (svc *Service) giveBack(tx *engine.Tx, since store.Millis) {
+func (svc *Service) giveBack(tx *engine.Tx, since scheduling.Instant) {
 	for id, a := range svc.state(tx).allowances {
 		if a.Remaining == 0 && !a.Asked {
 			continue
@@ -302,7 +302,7 @@ func (svc *Service) giveBack(tx *engine.Tx, since store.Millis) {
 		if a.Used > since {
 			if !svc.state(tx).returning {
 				svc.state(tx).returning = true
-				tx.At(tx.Now()+AllowanceIdle, svc.returnIdle)
+				tx.At(tx.Now().Add(AllowanceIdle), svc.returnIdle)
 			}
 			continue
 		}

@@ -9,6 +9,7 @@ import (
 	"starling/node/engine"
 	"starling/node/site"
 	"starling/node/store"
+	"starling/scheduling"
 )
 
 // Charge prices what an attempt used from when to when, and puts it into the
@@ -16,9 +17,9 @@ import (
 // what was used is worth more than the money, and an operator can correct it.
 // It returns the commands that go before it, to say so, and those after it,
 // which give discounts.
-func (svc *Service) Charge(tx *engine.Tx, s *store.Session, c *accounting.CompleteAttempt, began, ended store.Millis) (before, after []accounting.Command) {
+func (svc *Service) Charge(tx *engine.Tx, s *store.Session, c *accounting.CompleteAttempt, began, ended scheduling.Instant) (before, after []accounting.Command) {
 	work := svc.Work(tx, s)
-	work.Usage, work.Start, work.End = c.Resources, store.Wall(began), store.Wall(ended)
+	work.Usage, work.Start, work.End = c.Resources, began.Time(), ended.Time()
 	bill, err := svc.Costs().Charge(work)
 	c.Charges, c.Estimate, c.Tariff = bill.Charges, svc.EstimateOf(tx, s), svc.Costs().Hash()
 	if err != nil {
@@ -47,12 +48,12 @@ func (svc *Service) PriceMessages(tx *engine.Tx, s *store.Session) []ivoa.Messag
 	bill, err := svc.bill(tx, s)
 	var said []ivoa.Message
 	for _, d := range bill.Discounts {
-		said = append(said, ivoa.NewMessage(store.Wall(now), ivoa.LevelInfo, store.MessagePrice, "discount {discount}: {amount} {unit} off; the price says what is left",
+		said = append(said, ivoa.NewMessage(now.Time(), ivoa.LevelInfo, store.MessagePrice, "discount {discount}: {amount} {unit} off; the price says what is left",
 			"discount", d.Name, "amount", string(d.Off.Amount.Format(d.Off.Unit)), "unit", string(d.Off.Unit)))
 	}
 	if err != nil {
 		svc.Log.ErrorContext(site.ThreadOf(s), "an offer can't be priced", "session", s.ID.String(), "error", err)
-		said = append(said, ivoa.NewMessage(store.Wall(now), ivoa.LevelWarn, store.MessagePrice, "{site} can't say all of what this costs: its tariff has an error, of which its operator knows",
+		said = append(said, ivoa.NewMessage(now.Time(), ivoa.LevelWarn, store.MessagePrice, "{site} can't say all of what this costs: its tariff has an error, of which its operator knows",
 			"site", string(svc.Name)))
 	}
 	return said

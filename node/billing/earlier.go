@@ -2,22 +2,22 @@ package billing
 
 import (
 	"slices"
-	"time"
 
 	"starling/accounting"
 	"starling/node/store"
+	"starling/scheduling"
 )
 
 // EarliestAtPrice is how early a plan for some work may start, so that it costs no more than it
 // does: no earlier than the plan says, which is since the price changed last. Where it changes
 // while the work runs, that may cost more the sooner it begins.
-func EarliestAtPrice(costs accounting.CostModel, work accounting.Work, plan store.Plan, now store.Millis) store.Millis {
+func EarliestAtPrice(costs accounting.CostModel, work accounting.Work, plan store.Plan, now scheduling.Instant) scheduling.Instant {
 	start, length, from := plan.Start, plan.Preparing+plan.Duration, max(plan.Earliest, now)
-	if from >= start || len(costs.Changes(store.Wall(start+plan.Preparing+1), store.Wall(start+length))) == 0 {
+	if from >= start || len(costs.Changes(start.Add(plan.Preparing).Add(1).Time(), start.Add(length).Time())) == 0 {
 		return plan.Earliest
 	}
-	billFrom := func(start store.Millis) (accounting.Bill, error) {
-		return Estimate(costs, work, store.Wall(start+plan.Preparing), time.Duration(plan.Duration)*time.Millisecond)
+	billFrom := func(start scheduling.Instant) (accounting.Bill, error) {
+		return Estimate(costs, work, start.Add(plan.Preparing).Time(), plan.Duration.Duration())
 	}
 	planned, err := billFrom(start)
 	if err != nil {
@@ -25,9 +25,9 @@ func EarliestAtPrice(costs accounting.CostModel, work accounting.Work, plan stor
 	}
 	// The cost grows or falls steadily between the starts at which a change of the price
 	// comes to lie at the end.
-	starts := []store.Millis{from}
-	for _, change := range costs.Changes(store.Wall(from+length), store.Wall(start+length)) {
-		starts = append(starts, store.Millis(change.UnixMilli())-length)
+	starts := []scheduling.Instant{from}
+	for _, change := range costs.Changes(from.Add(length).Time(), start.Add(length).Time()) {
+		starts = append(starts, scheduling.InstantOf(change).Add(-length))
 	}
 	for _, earlier := range slices.Backward(starts) {
 		if bill, err := billFrom(earlier); err != nil || dearer(bill.Net(), planned.Net()) {

@@ -13,6 +13,7 @@ import (
 	"starling/node/engine"
 	"starling/node/problem"
 	"starling/node/store"
+	"starling/scheduling"
 )
 
 // Funds is what the record says of those who pay for a session: all limits on
@@ -24,7 +25,7 @@ type Funds struct {
 	allowances map[accounting.BudgetID]accounting.Allowance
 	// apart is since when others may have spent what this node doesn't know of; 0 if
 	// it hears them.
-	apart store.Millis
+	apart scheduling.Instant
 }
 
 // FundsOf reads what the record says of those who pay.
@@ -61,13 +62,13 @@ func (svc *Service) FundsOf(ctx context.Context, o accounting.Owners) (Funds, er
 const maxApart = 10 * time.Second
 
 // apart is since when the node has heard nothing from the federation, 0 if it does.
-func (svc *Service) apart() store.Millis {
+func (svc *Service) apart() scheduling.Instant {
 	status := svc.Record.Status()
 	age := time.Duration(status.AgeSeconds * float64(time.Second))
 	if status.Leader != "" && age <= maxApart {
 		return 0
 	}
-	return svc.Now() - age.Milliseconds()
+	return svc.Now().Add(-scheduling.SpanOf(age))
 }
 
 // A verdict is what limits mean for one estimate.
@@ -182,7 +183,7 @@ const (
 )
 
 // Message says what a shortage is.
-func (x Shortage) Message(now store.Millis, level ivoa.Level) ivoa.Message {
+func (x Shortage) Message(now scheduling.Instant, level ivoa.Level) ivoa.Message {
 	unit := string(x.budget.Unit)
 	template := shortTemplate
 	switch {
@@ -192,7 +193,7 @@ func (x Shortage) Message(now store.Millis, level ivoa.Level) ivoa.Message {
 		template = overdrawnTemplate
 	}
 	amount := func(t accounting.Total) string { return fmt.Sprintf("%s %s", t.Format(x.budget.Unit), unit) }
-	return ivoa.NewMessage(store.Wall(now), level, store.MessageFunds, template,
+	return ivoa.NewMessage(now.Time(), level, store.MessageFunds, template,
 		"account", x.budget.Owner.String(), "resource", string(x.budget.Resource), "period", string(x.budget.Period),
 		"asked", amount(accounting.TotalOf(x.asked.Amount)), "allocated", amount(x.budget.Allocated), "charged", amount(x.budget.Charged),
 		"held", amount(x.budget.Held), "entrusted", amount(x.budget.Entrusted),
@@ -200,6 +201,6 @@ func (x Shortage) Message(now store.Millis, level ivoa.Level) ivoa.Message {
 }
 
 // Refusal is a shortage as the reason why an offer can't be accepted.
-func (x Shortage) Refusal(now store.Millis) *problem.Problem {
+func (x Shortage) Refusal(now scheduling.Instant) *problem.Problem {
 	return &problem.Problem{Code: problem.CodeFunds, Detail: x.Message(now, ivoa.LevelError).Text}
 }

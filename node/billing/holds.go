@@ -5,6 +5,7 @@ import (
 	"starling/federation/identity"
 	"starling/node/engine"
 	"starling/node/store"
+	"starling/scheduling"
 )
 
 // Period is the accounting period that a session is charged in: the one that was
@@ -13,11 +14,11 @@ func (svc *Service) Period(s *store.Session) accounting.Period {
 	if s.Period != "" {
 		return s.Period
 	}
-	return accounting.PeriodAt(store.Wall(s.Created))
+	return accounting.PeriodAt(s.Created.Time())
 }
 
 // PlaceHold holds what a session's next execution is expected to cost.
-func (svc *Service) PlaceHold(s *store.Session, estimate []accounting.Quantity, draws []accounting.Draw, f Funds, now store.Millis) accounting.PlaceHold {
+func (svc *Service) PlaceHold(s *store.Session, estimate []accounting.Quantity, draws []accounting.Draw, f Funds, now scheduling.Instant) accounting.PlaceHold {
 	return accounting.PlaceHold{
 		Hold: store.HoldOf(s), Session: accounting.SessionID(s.ID.String()), Node: accounting.NodeName(svc.Name),
 		Owners: s.Owners, Period: svc.Period(s), Estimate: estimate, Tariff: svc.Costs().Hash(),
@@ -26,7 +27,7 @@ func (svc *Service) PlaceHold(s *store.Session, estimate []accounting.Quantity, 
 }
 
 // VoidHold gives back what a session holds, if it does.
-func (svc *Service) VoidHold(s *store.Session, now store.Millis) []accounting.Command {
+func (svc *Service) VoidHold(s *store.Session, now scheduling.Instant) []accounting.Command {
 	if s.Times.Unpaid {
 		return nil
 	}
@@ -34,7 +35,7 @@ func (svc *Service) VoidHold(s *store.Session, now store.Millis) []accounting.Co
 }
 
 // VoidAdded gives back what a session holds for added time. Its completion settles the rest.
-func (svc *Service) VoidAdded(s *store.Session, now store.Millis) []accounting.Command {
+func (svc *Service) VoidAdded(s *store.Session, now scheduling.Instant) []accounting.Command {
 	var added []accounting.HoldID
 	for _, id := range s.Added {
 		added = append(added, accounting.HoldID(id.String()))
@@ -43,11 +44,11 @@ func (svc *Service) VoidAdded(s *store.Session, now store.Millis) []accounting.C
 }
 
 // HoldResults places the hold of a session whose results are sent from now on, of nothing.
-func (svc *Service) HoldResults(s *store.Session, now store.Millis) accounting.PlaceHold {
+func (svc *Service) HoldResults(s *store.Session, now scheduling.Instant) accounting.PlaceHold {
 	return svc.PlaceHold(s, nil, nil, Funds{}, now)
 }
 
-func void(holds []accounting.HoldID, now store.Millis) (commands []accounting.Command) {
+func void(holds []accounting.HoldID, now scheduling.Instant) (commands []accounting.Command) {
 	for _, id := range holds {
 		commands = append(commands, accounting.VoidHold{Hold: id, Time: accounting.Instant(now)})
 	}
@@ -66,7 +67,7 @@ func (svc *Service) HoldMore(tx *engine.Tx, f Funds, s, longer *store.Session) (
 			more = append(more, q)
 		}
 	}
-	v := svc.weighPeriod(tx, f, svc.Period(s), more, accounting.Instant(s.Plan.Start+s.Plan.Preparing))
+	v := svc.weighPeriod(tx, f, svc.Period(s), more, accounting.Instant(s.Plan.Start.Add(s.Plan.Preparing)))
 	if v.Short != nil {
 		return hold, nil, v.Short.Refusal(now)
 	}

@@ -81,15 +81,13 @@ func (svc *Service) Work(tx *engine.Tx, s *store.Session) accounting.Work {
 	}
 	return accounting.Work{
 		Kind: s.Kind, Site: accounting.NodeName(svc.Name), Pool: pool, Owners: s.Owners,
-		Size: accounting.Footprint{
-			Cores: s.Plan.Cores, MemoryGiB: s.Plan.Memory, StorageGiB: s.Plan.Storage, GPUs: s.Plan.GPUs, BytesStaged: s.Plan.Bytes,
-		},
+		Size: accounting.Footprint{Resources: s.Plan.Resources, BytesStaged: s.Plan.Bytes},
 	}
 }
 
 // bill is what a session's plan is expected to be charged.
 func (svc *Service) bill(tx *engine.Tx, s *store.Session) (accounting.Bill, error) {
-	return Estimate(svc.Costs(), svc.Work(tx, s), store.Wall(s.Plan.Start+s.Plan.Preparing), time.Duration(s.Plan.Duration)*time.Millisecond)
+	return Estimate(svc.Costs(), svc.Work(tx, s), s.Plan.Start.Add(s.Plan.Preparing).Time(), s.Plan.Duration.Duration())
 }
 
 // EstimateOf is what a session's plan is expected to be charged, discounts off.

@@ -8,6 +8,7 @@ import (
 	"starling/accounting"
 	"starling/federation/digest"
 	"starling/federation/identity"
+	"starling/scheduling"
 )
 
 // Rates is what this site's tariff asks for an hour at present, for others to compare
@@ -39,9 +40,9 @@ func (r *Rates) ask(start time.Time) []digest.Rate {
 	if changes := costs.Changes(start.Add(time.Millisecond), start.Add(time.Hour)); len(changes) > 0 {
 		start = changes[0].Add(-time.Hour)
 	}
-	bare := r.hour(costs, start, accounting.Footprint{})
-	core, memory := r.hour(costs, start, accounting.Footprint{Cores: 1}), r.hour(costs, start, accounting.Footprint{MemoryGiB: 1})
-	storage, gpu := r.hour(costs, start, accounting.Footprint{StorageGiB: 1}), r.hour(costs, start, accounting.Footprint{GPUs: 1})
+	bare := r.hour(costs, start, scheduling.Resources{})
+	core, memory := r.hour(costs, start, scheduling.Resources{Cores: 1}), r.hour(costs, start, scheduling.Resources{Memory: 1})
+	storage, gpu := r.hour(costs, start, scheduling.Resources{Storage: 1}), r.hour(costs, start, scheduling.Resources{GPUs: 1})
 	var list []digest.Rate
 	for _, q := range costs.Units() {
 		base, priced := ValueOf(bare, q.Name)
@@ -62,7 +63,7 @@ func (r *Rates) ask(start time.Time) []digest.Rate {
 }
 
 // hour is what an hour of some resources is charged.
-func (r *Rates) hour(costs accounting.CostModel, start time.Time, size accounting.Footprint) []accounting.Quantity {
-	bill, _ := Estimate(costs, accounting.Work{Site: accounting.NodeName(r.Site), Size: size}, start, time.Hour) // what can't be priced is left out
+func (r *Rates) hour(costs accounting.CostModel, start time.Time, size scheduling.Resources) []accounting.Quantity {
+	bill, _ := Estimate(costs, accounting.Work{Site: accounting.NodeName(r.Site), Size: accounting.Footprint{Resources: size}}, start, time.Hour) // what can't be priced is left out
 	return bill.Net()
 }

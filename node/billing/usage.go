@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"fmt"
 	"math/big"
-	"time"
 
 	"starling/accounting"
 	"starling/accounting/units"
 	"starling/node/problem"
 	"starling/node/site"
 	"starling/node/store"
+	"starling/scheduling"
 )
 
 // CountUsage puts what an executor reports as used into the units that prices are for.
@@ -29,10 +29,8 @@ func (svc *Service) CountUsage(used []accounting.Quantity) error {
 }
 
 // footprint is what a session's booking amounts to over a time.
-func (svc *Service) footprint(s *store.Session, ran store.Millis) []accounting.Quantity {
-	r := store.ResourcesOf(s.Plan)
-	measured, err := accounting.Footprint{Cores: r.Cores, MemoryGiB: r.Memory, StorageGiB: r.Storage, GPUs: r.GPUs}.Usage(
-		time.Duration(max(0, ran)) * time.Millisecond)
+func (svc *Service) footprint(s *store.Session, ran scheduling.Span) []accounting.Quantity {
+	measured, err := accounting.Footprint{Resources: s.Plan.Resources}.Usage(max(0, ran).Duration())
 	if err != nil {
 		svc.Log.ErrorContext(site.ThreadOf(s), "usage can't be counted", "session", s.ID.String(), "error", err)
 	}
@@ -41,7 +39,7 @@ func (svc *Service) footprint(s *store.Session, ran store.Millis) []accounting.Q
 
 // WithFootprint adds to what an executor reports as used what it leaves out of
 // that which a node measures itself: cores, memory, storage and GPUs over time.
-func (svc *Service) WithFootprint(s *store.Session, reported []accounting.Quantity, ran store.Millis) []accounting.Quantity {
+func (svc *Service) WithFootprint(s *store.Session, reported []accounting.Quantity, ran scheduling.Span) []accounting.Quantity {
 	has := map[accounting.Resource]bool{}
 	for _, q := range reported {
 		has[q.Name] = true
@@ -58,14 +56,14 @@ func (svc *Service) WithFootprint(s *store.Session, reported []accounting.Quanti
 // UsedUntil is what of the usage that an executor reports falls into the time up to a
 // cancel: of what the node measures itself at most that, and of all else the share that
 // the time has, as if it had been used evenly. Data were staged before the work began.
-func (svc *Service) UsedUntil(s *store.Session, reported []accounting.Quantity, began, cancelled, ended store.Millis) []accounting.Quantity {
+func (svc *Service) UsedUntil(s *store.Session, reported []accounting.Quantity, began, cancelled, ended scheduling.Instant) []accounting.Quantity {
 	most := map[accounting.Resource]accounting.Amount{}
-	for _, q := range svc.footprint(s, cancelled-began) {
+	for _, q := range svc.footprint(s, cancelled.Sub(began)) {
 		most[q.Name] = q.Amount
 	}
 	share := big.NewRat(1, 1)
 	if ended > cancelled {
-		share.SetFrac64(int64(cancelled-began), int64(ended-began))
+		share.SetFrac64(int64(cancelled.Sub(began)), int64(ended.Sub(began)))
 	}
 	var used []accounting.Quantity
 	for _, q := range reported {

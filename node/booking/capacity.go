@@ -1,8 +1,8 @@
 package booking
 
 import (
+	"starling/api/despatch"
 	"starling/node/engine"
-	"starling/node/site"
 	"starling/scheduling"
 )
 
@@ -43,7 +43,7 @@ func (p *Pool) Share(tx *engine.Tx, capacity scheduling.Resources) error {
 // give has an executor register what the pool has, where that was changed.
 func (p *Pool) give(e *Executor, capacity scheduling.Resources) {
 	changed, gpus := *e.Executor, e.Registration.Capacity.GPUs // containers have none
-	changed.Registration.Capacity = site.WireCapacity(capacity)
+	changed.Registration.Capacity = despatch.Capacity(capacity)
 	changed.Registration.Capacity.GPUs = min(gpus, capacity.GPUs)
 	e.Executor = &changed
 }

@@ -38,7 +38,7 @@ func (svc *Closures) List(tx *engine.Tx) []store.Closure {
 func (svc *Closures) apply(tx *engine.Tx) {
 	now := tx.Now()
 	for _, c := range svc.state(tx).closures {
-		for _, at := range []store.Millis{c.From, c.To} {
+		for _, at := range []scheduling.Instant{c.From, c.To} {
 			if at > now {
 				tx.At(at, svc.apply)
 			}
@@ -110,16 +110,16 @@ func (svc *Closures) open(tx *engine.Tx, p *Pool, windows []scheduling.Window) [
 }
 
 // never is a window for a pool that doesn't work at all: having none means always.
-var never = scheduling.Window{Start: scheduling.Beginning, End: scheduling.Beginning + 1}
+var never = scheduling.Window{Start: scheduling.Beginning, End: scheduling.Beginning.Add(1)}
 
 // without leaves a closure out of the windows in which a pool works.
 func without(windows []scheduling.Window, c store.Closure) (rest []scheduling.Window) {
 	if len(windows) == 0 {
 		windows = []scheduling.Window{{Start: scheduling.Beginning, End: scheduling.Forever}}
 	}
-	from, to := scheduling.Instant(c.From), scheduling.Forever
+	from, to := c.From, scheduling.Forever
 	if c.To != 0 {
-		to = scheduling.Instant(c.To)
+		to = c.To
 	}
 	for _, w := range windows {
 		for _, part := range []scheduling.Window{{Start: w.Start, End: min(w.End, from)}, {Start: max(w.Start, to), End: w.End}} {
@@ -150,7 +150,7 @@ func (svc *Closures) RunningInto(tx *engine.Tx, c store.Closure) (list []*store.
 	for i, s := range list {
 		list[i] = tx.Change(s, func(s *store.Session) {
 			store.Tell(s, now, ivoa.LevelWarn, "{site} does maintenance from {from} on, while this is planned to run{reason}: save by then what you need",
-				"site", string(svc.Name), "from", ivoa.FormatInstant(store.Wall(max(c.From, now))), "reason", because(c))
+				"site", string(svc.Name), "from", ivoa.FormatInstant(max(c.From, now).Time()), "reason", because(c))
 		})
 	}
 	return list
@@ -165,28 +165,28 @@ func because(c store.Closure) string {
 }
 
 // Message says that a site takes no work for a time; what for, if anybody said so.
-func (svc *Closures) Message(c store.Closure, name string, now store.Millis, level ivoa.Level) ivoa.Message {
+func (svc *Closures) Message(c store.Closure, name string, now scheduling.Instant, level ivoa.Level) ivoa.Message {
 	template, pairs := "{site} takes no new work", []string{"site", string(svc.Name)}
 	if name != "" {
 		template, pairs = "executor {executor} of {site} takes no new work", append(pairs, "executor", name)
 	}
 	if c.From > now {
-		template, pairs = template+" from {from}", append(pairs, "from", ivoa.FormatInstant(store.Wall(c.From)))
+		template, pairs = template+" from {from}", append(pairs, "from", ivoa.FormatInstant(c.From.Time()))
 	}
 	if c.To != 0 {
-		template, pairs = template+" until {to}", append(pairs, "to", ivoa.FormatInstant(store.Wall(c.To)))
+		template, pairs = template+" until {to}", append(pairs, "to", ivoa.FormatInstant(c.To.Time()))
 	}
 	if c.Reason != "" {
 		template, pairs = template+": {reason}", append(pairs, "reason", c.Reason)
 	}
-	return ivoa.NewMessage(store.Wall(now), level, ivoa.MessageResourceLimit, template, pairs...)
+	return ivoa.NewMessage(now.Time(), level, ivoa.MessageResourceLimit, template, pairs...)
 }
 
 // Messages tell of the closures that are in the way of work which could begin now otherwise.
-func (svc *Closures) Messages(tx *engine.Tx, length store.Millis, level ivoa.Level) (list []ivoa.Message) {
+func (svc *Closures) Messages(tx *engine.Tx, length scheduling.Span, level ivoa.Level) (list []ivoa.Message) {
 	now := tx.Now()
 	for _, c := range svc.List(tx) {
-		if c.From < now+length {
+		if c.From < now.Add(length) {
 			list = append(list, svc.Message(c, svc.PoolName(tx, c.Executor), now, level))
 		}
 	}

@@ -8,7 +8,6 @@ import (
 	"starling/federation/identity"
 	"starling/node/engine"
 	"starling/node/store"
-	"starling/scheduling"
 )
 
 // displace books anew what no longer fits into a pool that has become smaller, or
@@ -16,13 +15,13 @@ import (
 // accepted sessions come before them.
 func (p *Pool) displace(tx *engine.Tx) {
 	now := tx.Now()
-	for _, id := range p.Timeline.OverCapacity(scheduling.Instant(now)) {
+	for _, id := range p.Timeline.OverCapacity(now) {
 		if s := tx.Session(identity.UUID(id)); s != nil && s.Phase == ivoa.SessionOffered && !postponeOffer(p, tx, s) {
 			p.svc.Holds.Withdraw(tx, p.svc.state(tx).sets[s.OfferSet], p, NoRoom)
 		}
 	}
 	var displaced []*store.Session
-	for _, id := range p.Timeline.OverCapacity(scheduling.Instant(now)) {
+	for _, id := range p.Timeline.OverCapacity(now) {
 		if s := tx.Session(identity.UUID(id)); s != nil && store.Despatchable(s) {
 			displaced = append(displaced, s)
 		}
@@ -40,7 +39,7 @@ func (p *Pool) displace(tx *engine.Tx) {
 				why = "others use the machines for longer than was expected: the start moves to {start}"
 			}
 			tx.Change(s, func(s *store.Session) {
-				store.Retell(s, now, ivoa.LevelWarn, why, "start", ivoa.FormatInstant(store.Wall(s.Plan.Start+s.Plan.Preparing)))
+				store.Retell(s, now, ivoa.LevelWarn, why, "start", ivoa.FormatInstant(s.Plan.Start.Add(s.Plan.Preparing).Time()))
 			})
 		}
 	}
@@ -78,7 +77,7 @@ func (svc *Holds) withdraw(tx *engine.Tx, s *store.Session, why string) {
 	now := tx.Now()
 	_ = svc.state(tx).pools[s.Plan.Pool].Timeline.DropAlternative(store.EntryID(s.ID)) // after a restart it may not be held
 	tx.Change(s, func(s *store.Session) {
-		s.Messages = store.AppendMessage(s.Messages, ivoa.NewMessage(store.Wall(now), ivoa.LevelWarn, store.MessagePhase,
+		s.Messages = store.AppendMessage(s.Messages, ivoa.NewMessage(now.Time(), ivoa.LevelWarn, store.MessagePhase,
 			"withdrawn: "+why, "site", string(svc.Name)))
 		store.Enter(s, ivoa.SessionExpired, now)
 	})
@@ -101,13 +100,13 @@ const maxWay = 256
 // would ever run. What runs or is offered makes no way.
 func (p *Pool) MakeWay(tx *engine.Tx, s *store.Session) (*store.Session, bool) {
 	now := tx.Now()
-	length := s.Plan.End - s.Plan.Start
+	length := s.Plan.End.Sub(s.Plan.Start)
 	others := p.following(tx, s)
 	for _, o := range append(others[:len(others):len(others)], s) {
 		p.svc.Unbook(tx, o)
 	}
 	started := *s
-	started.Plan.Start, started.Plan.Latest, started.Plan.End = now, now, now+length
+	started.Plan.Start, started.Plan.Latest, started.Plan.End = now, now, now.Add(length)
 	begins := p.svc.Book(tx, &started) == nil
 	if begins {
 		s = tx.Change(s, func(s *store.Session) { s.Plan = started.Plan })
@@ -116,7 +115,7 @@ func (p *Pool) MakeWay(tx *engine.Tx, s *store.Session) (*store.Session, bool) {
 		if again := p.svc.Place(tx, o, max(now, o.Plan.Start)); again.Plan.Start > o.Plan.Start {
 			tx.Change(again, func(s *store.Session) {
 				s.Waited = slices.DeleteFunc(slices.Clone(s.Waited), func(w store.Wait) bool { return w.At == now }) // for want of room, but for whom is known
-				s.Waits(store.Wait{At: now, From: o.Plan.Start, Until: s.Plan.Start + s.Plan.Preparing, Cause: store.Gave})
+				s.Waits(store.Wait{At: now, From: o.Plan.Start, Until: s.Plan.Start.Add(s.Plan.Preparing), Cause: store.Gave})
 			})
 		}
 	}

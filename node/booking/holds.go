@@ -52,7 +52,7 @@ func (svc *Holds) Reopen(tx *engine.Tx, set *store.OfferSet) (full []*Pool) {
 	return full
 }
 
-func alternativesIn(p *Pool, sessions []*store.Session, now store.Millis) (list []scheduling.Alternative) {
+func alternativesIn(p *Pool, sessions []*store.Session, now scheduling.Instant) (list []scheduling.Alternative) {
 	for _, s := range sessions {
 		if s.Plan.Pool == p.ID {
 			list = append(list, alternative(s, now))
@@ -62,9 +62,9 @@ func alternativesIn(p *Pool, sessions []*store.Session, now store.Millis) (list 
 }
 
 // alternative is what is left to be held of an offer.
-func alternative(s *store.Session, now store.Millis) scheduling.Alternative {
+func alternative(s *store.Session, now scheduling.Instant) scheduling.Alternative {
 	slot := store.SlotOf(s.Plan)
-	slot.Start = max(slot.Start, scheduling.Instant(now))
+	slot.Start = max(slot.Start, now)
 	return scheduling.Alternative{ID: store.EntryID(s.ID), Slot: slot}
 }
 
@@ -218,31 +218,31 @@ func (p *Pool) HoldRest(tx *engine.Tx, user string, accepted *store.OfferSet) {
 func (p *Pool) holdLater(tx *engine.Tx, s *store.Session, why string) bool {
 	now := tx.Now()
 	slot, found := p.Timeline.EarliestFit(scheduling.Query{
-		Need: store.ResourcesOf(s.Plan), Duration: store.SpanOf(s), HeldUntil: scheduling.Instant(s.Expires),
-		NotBefore: scheduling.Instant(max(now, s.Plan.Start)), NotAfter: store.LatestStart(s),
+		Need: s.Plan.Resources, Duration: store.SpanOf(s), HeldUntil: s.Expires,
+		NotBefore: max(now, s.Plan.Start), NotAfter: store.LatestStart(s),
 	})
-	start := store.Millis(slot.Start)
-	if !found || s.Times.Timing.Kind != "" || len(p.svc.Costs().Changes(store.Wall(s.Plan.Start), store.Wall(start))) > 0 ||
+	start := slot.Start
+	if !found || s.Times.Timing.Kind != "" || len(p.svc.Costs().Changes(s.Plan.Start.Time(), start.Time())) > 0 ||
 		p.Timeline.Hold(store.EntryID(s.ID), 0, scheduling.Alternative{ID: store.EntryID(s.ID), Slot: slot}) != nil {
 		return false
 	}
 	tx.Change(s, func(s *store.Session) {
-		s.Plan.Start, s.Plan.End = start, store.Millis(slot.End)
-		s.Plan.Latest = s.Plan.End - store.Millis(store.SpanOf(s))
-		s.Messages = store.RestateMessage(s.Messages, ivoa.NewMessage(store.Wall(now), ivoa.LevelWarn, store.MessageOffer,
-			why, "start", ivoa.FormatInstant(store.Wall(start+s.Plan.Preparing))))
+		s.Plan.Start, s.Plan.End = start, slot.End
+		s.Plan.Latest = s.Plan.End.Add(-store.SpanOf(s))
+		s.Messages = store.RestateMessage(s.Messages, ivoa.NewMessage(now.Time(), ivoa.LevelWarn, store.MessageOffer,
+			why, "start", ivoa.FormatInstant(start.Add(s.Plan.Preparing).Time())))
 	})
 	return true
 }
 
 // Sooner is when an offer would begin in its pool if it were accepted now, where that is before
 // the start that can be held for it.
-func (svc *Holds) Sooner(tx *engine.Tx, s *store.Session) (start store.Millis, found bool) {
+func (svc *Holds) Sooner(tx *engine.Tx, s *store.Session) (start scheduling.Instant, found bool) {
 	slot, found := svc.state(tx).pools[s.Plan.Pool].Timeline.EarliestFit(scheduling.Query{
-		Need: store.ResourcesOf(s.Plan), Duration: store.SpanOf(s),
-		NotBefore: max(scheduling.Instant(tx.Now()), store.NotBefore(s)), NotAfter: scheduling.Instant(s.Plan.Start - soon),
+		Need: s.Plan.Resources, Duration: store.SpanOf(s),
+		NotBefore: max(tx.Now(), store.NotBefore(s)), NotAfter: s.Plan.Start.Add(-soon),
 	})
-	return store.Millis(slot.Start), found
+	return slot.Start, found
 }
 
 // OpenSet notes that a set's offers are open, and when they expire.

@@ -7,6 +7,7 @@ import (
 	"starling/federation/identity"
 	"starling/node/engine"
 	"starling/node/store"
+	"starling/scheduling"
 )
 
 // Sessions wait for an executor that may never come back. Now and then the
@@ -15,8 +16,8 @@ import (
 // fails and says why. What is booked for later stays: its executor may be off
 // until then.
 
-// forgetMillis is how long a lapsed executor stays in the list: a day.
-const forgetMillis = 24 * 3600 * 1000
+// forgetAfter is how long a lapsed executor stays in the list.
+const forgetAfter = scheduling.Day
 
 // Patrol looks after what waits in vain, and comes again.
 func (svc *Lapses) Patrol(tx *engine.Tx) {
@@ -26,27 +27,27 @@ func (svc *Lapses) Patrol(tx *engine.Tx) {
 		p.endLate(tx)
 		svc.Vacate(tx, p, "its executor isn't heard of any more")
 		p.endForsaken(tx)
-		if p.lapsed(now, svc.millis(), (*Executor).anything) {
+		if p.lapsed(now, svc.lapse(), (*Executor).anything) {
 			p.withdrawAll(tx, "the executor that would run this at {site} isn't heard of any more")
 		}
 	}
 	svc.Stranded.Reconsider(tx)
 	svc.forgetExecutors(tx)
 	tx.OnDurable(func() {}) // a sign of life, where there is no other
-	tx.At(now+svc.PatrolMillis(), svc.Patrol)
+	tx.At(now.Add(svc.PatrolEvery()), svc.Patrol)
 }
 
-func (svc *Lapses) millis() store.Millis { return svc.Sessions.Lapse.Milliseconds() }
+func (svc *Lapses) lapse() scheduling.Span { return scheduling.SpanOf(svc.Sessions.Lapse) }
 
-// PatrolMillis is how often patrol comes: a few times in a lapse, and often
+// PatrolEvery is how often patrol comes: a few times in a lapse, and often
 // enough that nobody waits long for what is decided anyhow.
-func (svc *Lapses) PatrolMillis() store.Millis { return min(svc.millis()/4, 60_000) }
+func (svc *Lapses) PatrolEvery() scheduling.Span { return min(svc.lapse()/4, scheduling.Minute) }
 
 // lapsed reports whether no executor of a pool that is fit for something has
 // been heard of for a time. One that has work is heard of by that.
-func (p *Pool) lapsed(now, silence store.Millis, fit func(*Executor) bool) bool {
+func (p *Pool) lapsed(now scheduling.Instant, silence scheduling.Span, fit func(*Executor) bool) bool {
 	for _, e := range p.Executors {
-		if fit(e) && (e.Running > 0 || now-e.Seen < silence) {
+		if fit(e) && (e.Running > 0 || now.Sub(e.Seen) < silence) {
 			return false
 		}
 	}
@@ -84,11 +85,11 @@ func (p *Pool) endForsaken(tx *engine.Tx) {
 	for _, key := range slices.Sorted(maps.Keys(p.Queue.Lines)) {
 		l := p.Queue.Lines[key]
 		able := func(e *Executor) bool { return e.Unable(l) == "" }
-		if l.Due == 0 || !p.lapsed(tx.Now(), p.svc.Lapses.millis(), able) {
+		if l.Due == 0 || !p.lapsed(tx.Now(), p.svc.Lapses.lapse(), able) {
 			continue
 		}
 		for _, s := range waiting(tx, &p.Queue, l) {
-			if tx.Now()-s.Plan.Start >= p.svc.Lapses.millis() { // an executor may come when there is something to do
+			if tx.Now().Sub(s.Plan.Start) >= p.svc.Lapses.lapse() { // an executor may come when there is something to do
 				p.svc.Stranded.Despair(tx, s)
 			}
 		}
@@ -126,10 +127,10 @@ func (svc *Lapses) forgetExecutors(tx *engine.Tx) {
 	var gone []identity.UUID
 	for _, id := range slices.SortedFunc(maps.Keys(svc.state(tx).executors), store.CompareUUIDs) {
 		e := svc.state(tx).executors[id]
-		if now-e.Seen < max(forgetMillis, svc.millis()) || needed[id] {
+		if now.Sub(e.Seen) < max(forgetAfter, svc.lapse()) || needed[id] {
 			continue
 		}
-		svc.Log.Info("an executor is forgotten", "executor", id.String(), "name", e.Registration.Name, "lastSeen", store.Wall(e.Seen))
+		svc.Log.Info("an executor is forgotten", "executor", id.String(), "name", e.Registration.Name, "lastSeen", e.Seen.Time())
 		gone = append(gone, id)
 		delete(svc.state(tx).executors, id)
 		delete(e.Pool.Executors, id)

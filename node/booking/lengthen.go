@@ -10,30 +10,29 @@ import (
 
 // Late is how much later than it is booked a session ends that ought to have begun; one that
 // has begun ends as it is booked.
-func Late(tx *engine.Tx, s *store.Session) store.Millis {
+func Late(tx *engine.Tx, s *store.Session) scheduling.Span {
 	if !store.Despatchable(s) {
 		return 0
 	}
-	return max(0, tx.Now()-s.Plan.Start)
+	return max(0, tx.Now().Sub(s.Plan.Start))
 }
 
 // Lengthen books more time behind a session, if nobody has booked or holds it.
 // Otherwise it returns how much there is, in whole minutes.
-func Lengthen(tx *engine.Tx, p *Pool, s *store.Session, by store.Millis) (most store.Millis, fits bool) {
-	const minute = 60_000
+func Lengthen(tx *engine.Tx, p *Pool, s *store.Session, by scheduling.Span) (most scheduling.Span, fits bool) {
 	booked, found := p.Timeline.Booking(store.EntryID(s.ID))
 	if !found {
 		return 0, false
 	}
 	end, late := booked.Slot.End, Late(tx, s)
-	free := func(more store.Millis) bool {
-		behind := end.From(scheduling.Span(late + more))
+	free := func(more scheduling.Span) bool {
+		behind := end.From(late + more)
 		return booked.Slot.Resources.Fits(p.Timeline.Spare(behind, 0))
 	}
 	if free(by) {
-		longer := scheduling.Window{Start: booked.Slot.Start, End: end.Add(scheduling.Span(by))}
+		longer := scheduling.Window{Start: booked.Slot.Start, End: end.Add(by)}
 		return by, p.Timeline.Move(store.EntryID(s.ID), longer) == nil
 	}
-	minutes := sort.Search(int(by/minute), func(i int) bool { return !free(store.Millis(i+1) * minute) })
-	return store.Millis(minutes) * minute, false
+	minutes := sort.Search(int(by/scheduling.Minute), func(i int) bool { return !free(scheduling.Span(i+1) * scheduling.Minute) })
+	return scheduling.Span(minutes) * scheduling.Minute, false
 }

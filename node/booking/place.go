@@ -18,7 +18,7 @@ import (
 // that waits is booked where it can begin first, and again whenever that changes.
 
 // runs reports whether a pool has an executor, there at present, that can run a session.
-func (p *Pool) runs(s *store.Session, now store.Millis) bool {
+func (p *Pool) runs(s *store.Session, now scheduling.Instant) bool {
 	l := Line{Like: s}
 	for _, e := range p.Executors {
 		if e.There(now) && e.Unable(&l) == "" {
@@ -34,17 +34,17 @@ func (p *Pool) avoids(s *store.Session) bool {
 	return failed && len(p.Executors) == 1
 }
 
-// avoidMillis is how much later a session may begin to avoid the executor at which its last
+// avoidFor is how much later a session may begin to avoid the executor at which its last
 // attempt failed: longer, and that one is tried again.
-const avoidMillis = 10 * 60 * 1000
+const avoidFor = 10 * scheduling.Minute
 
 // first finds the pool in which a session can begin first, of those that have an executor
 // for it. Nil: there is none.
-func (svc *Service) first(tx *engine.Tx, s *store.Session, from store.Millis) (to *Pool, slot scheduling.Slot) {
+func (svc *Service) first(tx *engine.Tx, s *store.Session, from scheduling.Instant) (to *Pool, slot scheduling.Slot) {
 	now, pools := tx.Now(), svc.state(tx).pools
 	query := scheduling.Query{
-		Need: store.ResourcesOf(s.Plan), Duration: store.SpanOf(s),
-		NotBefore: scheduling.Instant(from), NotAfter: store.LatestStart(s),
+		Need: s.Plan.Resources, Duration: store.SpanOf(s),
+		NotBefore: from, NotAfter: store.LatestStart(s),
 	}
 	var avoided bool
 	at, slot, found := svc.state(tx).site.Earliest(query, func(id scheduling.PoolID) bool {
@@ -55,7 +55,7 @@ func (svc *Service) first(tx *engine.Tx, s *store.Session, from store.Millis) (t
 		avoided = avoided || p.avoids(s)
 		return !p.avoids(s)
 	})
-	if found && (!avoided || slot.Start <= query.NotBefore.Add(avoidMillis)) {
+	if found && (!avoided || slot.Start <= query.NotBefore.Add(avoidFor)) {
 		return pools[identity.UUID(at)], slot
 	}
 	if avoided {
@@ -69,8 +69,8 @@ func (svc *Service) first(tx *engine.Tx, s *store.Session, from store.Millis) (t
 
 // closed reports whether no executor that could run a session works at any time at which
 // that may begin.
-func (svc *Service) closed(tx *engine.Tx, s *store.Session, from store.Millis) bool {
-	may := scheduling.Window{Start: scheduling.Instant(from), End: store.LatestStart(s) + 1}
+func (svc *Service) closed(tx *engine.Tx, s *store.Session, from scheduling.Instant) bool {
+	may := scheduling.Window{Start: from, End: store.LatestStart(s).Add(1)}
 	for _, p := range svc.state(tx).pools {
 		if !p.runs(s, tx.Now()) {
 			continue
@@ -85,9 +85,9 @@ func (svc *Service) closed(tx *engine.Tx, s *store.Session, from store.Millis) b
 
 // Place books a session that waits where it can begin first, from an instant on. Where
 // nobody at the site can run it at present, it waits for who can.
-func (svc *Service) Place(tx *engine.Tx, s *store.Session, from store.Millis) *store.Session {
+func (svc *Service) Place(tx *engine.Tx, s *store.Session, from scheduling.Instant) *store.Session {
 	home := svc.state(tx).pools[s.Plan.Pool]
-	_ = home.Timeline.End(store.EntryID(s.ID), scheduling.Instant(min(from, s.Plan.Start))) // it may be pruned already
+	_ = home.Timeline.End(store.EntryID(s.ID), min(from, s.Plan.Start)) // it may be pruned already
 	to, slot := svc.first(tx, s, from)
 	if to == nil && !svc.closed(tx, s, from) && (s.Plan.NotAfter > 0 || store.Repeats(s)) {
 		return svc.Unstartable(tx, s)
@@ -95,8 +95,8 @@ func (svc *Service) Place(tx *engine.Tx, s *store.Session, from store.Millis) *s
 	if to == nil { // its executor may come back, and have room for it
 		var fits bool
 		slot, fits = home.Timeline.EarliestFit(scheduling.Query{
-			Need: store.ResourcesOf(s.Plan), Duration: store.SpanOf(s),
-			NotBefore: scheduling.Instant(from), NotAfter: store.LatestStart(s),
+			Need: s.Plan.Resources, Duration: store.SpanOf(s),
+			NotBefore: from, NotAfter: store.LatestStart(s),
 		})
 		if !fits {
 			return svc.Stranded.strand(tx, s, from)
@@ -121,7 +121,7 @@ func (svc *Service) settle(tx *engine.Tx, s *store.Session, to *Pool, start sche
 	delete(svc.state(tx).stranded, s.ID)
 	plan, was := s.Plan, s.Plan.Start
 	plan.Pool = to.ID
-	plan.Start, plan.Latest, plan.End = store.Millis(start), store.Millis(start), store.Millis(start.Add(store.SpanOf(s)))
+	plan.Start, plan.Latest, plan.End = start, start, start.Add(store.SpanOf(s))
 	if plan == s.Plan {
 		return s
 	}
@@ -138,12 +138,12 @@ func (svc *Service) settle(tx *engine.Tx, s *store.Session, to *Pool, start sche
 // Advance books a session earlier, in any pool, if it can begin before it is to: an offer
 // has room for being accepted late, which it needs no more.
 func (svc *Service) Advance(tx *engine.Tx, s *store.Session) *store.Session {
-	from := max(tx.Now(), store.Millis(store.NotBefore(s)))
-	if s.Plan.Start-from <= soon {
+	from := max(tx.Now(), store.NotBefore(s))
+	if s.Plan.Start.Sub(from) <= soon {
 		return s
 	}
 	to, slot := svc.first(tx, s, from)
-	if to == nil || store.Millis(slot.Start) >= s.Plan.Start {
+	if to == nil || slot.Start >= s.Plan.Start {
 		return s
 	}
 	svc.Unbook(tx, s)
@@ -154,7 +154,7 @@ func (svc *Service) Advance(tx *engine.Tx, s *store.Session) *store.Session {
 // pull has what waits for later, in any pool, begin in this one where it can at once.
 func (p *Pool) pull(tx *engine.Tx) {
 	svc, now := p.svc, tx.Now()
-	for _, m := range svc.state(tx).site.Pull(scheduling.PoolID(p.ID), scheduling.Instant(now), compressBudget, func(id scheduling.EntryID) bool {
+	for _, m := range svc.state(tx).site.Pull(scheduling.PoolID(p.ID), now, compressBudget, func(id scheduling.EntryID) bool {
 		s := tx.Session(identity.UUID(id))
 		return s != nil && p.runs(s, now) && !p.avoids(s)
 	}) {
@@ -168,7 +168,7 @@ func (p *Pool) pull(tx *engine.Tx) {
 
 // strand lets a session wait that no executor of the site can run at present, whatever the
 // time: it is booked when one comes that can, or fails when none has for sessions.lapse.
-func (svc *Stranded) strand(tx *engine.Tx, s *store.Session, from store.Millis) *store.Session {
+func (svc *Stranded) strand(tx *engine.Tx, s *store.Session, from scheduling.Instant) *store.Session {
 	now := tx.Now()
 	svc.state(tx).pools[s.Plan.Pool].Queue.Postpone(s.ID)
 	if _, already := svc.state(tx).stranded[s.ID]; already {
@@ -183,13 +183,13 @@ func (svc *Stranded) strand(tx *engine.Tx, s *store.Session, from store.Millis) 
 			store.Note(s, store.Step{At: now, Message: m.Text})
 		})
 	}
-	until := since + svc.Lapses.millis()
+	until := since.Add(svc.Lapses.lapse())
 	if s.Plan.NotAfter > 0 {
 		until = s.Plan.NotAfter
 	}
 	return tx.Change(s, func(s *store.Session) {
 		store.Tell(s, now, ivoa.LevelWarn, "no executor of {site} has {resources} for this at present: it begins when one has, and fails at {until} if none comes",
-			"site", string(svc.Name), "resources", store.ResourcesOf(s.Plan).String(), "until", ivoa.FormatInstant(store.Wall(until)))
+			"site", string(svc.Name), "resources", s.Plan.Resources.String(), "until", ivoa.FormatInstant(until.Time()))
 	})
 }
 
@@ -206,13 +206,13 @@ func (svc *Stranded) Reconsider(tx *engine.Tx) {
 			s = svc.bookAt(tx, s, to, slot.Start)
 			tx.Change(s, func(s *store.Session) {
 				store.Tell(s, now, ivoa.LevelInfo, "an executor has come that can run this: the start is {start}",
-					"start", ivoa.FormatInstant(store.Wall(s.Plan.Start+s.Plan.Preparing)))
+					"start", ivoa.FormatInstant(s.Plan.Start.Add(s.Plan.Preparing).Time()))
 			})
 		case svc.TooLate(s, now):
 			delete(svc.state(tx).stranded, s.ID)
 			svc.Unstartable(tx, s)
 		case svc.Closures.bar(tx, s): // until whoever ordered the maintenance ends it
-		case s.Plan.NotAfter == 0 && now-svc.state(tx).stranded[s.ID] >= svc.Lapses.millis():
+		case s.Plan.NotAfter == 0 && now.Sub(svc.state(tx).stranded[s.ID]) >= svc.Lapses.lapse():
 			delete(svc.state(tx).stranded, s.ID)
 			svc.Despair(tx, s)
 		}
@@ -258,7 +258,7 @@ func (svc *Service) Vacate(tx *engine.Tx, p *Pool, why string) {
 	moved := 0
 	for _, s := range leaving {
 		if moved == moveBudget {
-			tx.At(now+compressDelay, func(tx *engine.Tx) {
+			tx.At(now.Add(compressDelay), func(tx *engine.Tx) {
 				if svc.state(tx).pools[p.ID] == p {
 					svc.Vacate(tx, p, why)
 				}
@@ -273,10 +273,10 @@ func (svc *Service) Vacate(tx *engine.Tx, p *Pool, why string) {
 		moved++
 		svc.Unbook(tx, s)
 		s = svc.bookAt(tx, s, to, slot.Start)
-		if s.Plan.Start > planned+soon {
+		if s.Plan.Start > planned.Add(soon) {
 			tx.Change(s, func(s *store.Session) {
 				store.Tell(s, now, ivoa.LevelWarn, why+": another takes this over, and the start moves to {start}",
-					"start", ivoa.FormatInstant(store.Wall(s.Plan.Start+s.Plan.Preparing)))
+					"start", ivoa.FormatInstant(s.Plan.Start.Add(s.Plan.Preparing).Time()))
 			})
 		}
 	}
@@ -311,14 +311,14 @@ func (svc *Service) Adopt(tx *engine.Tx, e *Executor) *store.Session {
 				if m == nil || m.Came != at.came {
 					continue
 				}
-				if now-m.since < adoptDelay {
+				if now.Sub(m.since) < adoptDelay {
 					break // so are those behind it
 				}
 				s := tx.Session(at.ID)
 				if earlier(first, s) {
 					break // than those behind it, too
 				}
-				if s.Avoid == e.ID && now-m.since < avoidMillis || s.Times.Unpaid || svc.TooLate(s, now) {
+				if s.Avoid == e.ID && now.Sub(m.since) < avoidFor || s.Times.Unpaid || svc.TooLate(s, now) {
 					continue
 				}
 				if p.fitsNow(s, now) {
@@ -336,7 +336,7 @@ func (svc *Service) Adopt(tx *engine.Tx, e *Executor) *store.Session {
 	first = tx.Change(first, func(s *store.Session) { s.Waits(late) })
 	svc.Unbook(tx, first)
 	home.Free(tx)
-	return svc.bookAt(tx, first, p, scheduling.Instant(now))
+	return svc.bookAt(tx, first, p, now)
 }
 
 // earlier reports whether a session has been due for longer than another; nil hasn't.
@@ -345,9 +345,9 @@ func earlier(s, other *store.Session) bool {
 }
 
 // fitsNow reports whether a pool has room for a session of another from now on.
-func (p *Pool) fitsNow(s *store.Session, now store.Millis) bool {
+func (p *Pool) fitsNow(s *store.Session, now scheduling.Instant) bool {
 	_, fits := p.Timeline.EarliestFit(scheduling.Query{
-		Need: store.ResourcesOf(s.Plan), Duration: store.SpanOf(s), NotBefore: scheduling.Instant(now), NotAfter: scheduling.Instant(now),
+		Need: s.Plan.Resources, Duration: store.SpanOf(s), NotBefore: now, NotAfter: now,
 	})
 	return fits
 }
@@ -381,7 +381,7 @@ func (svc *Service) closePool(tx *engine.Tx, id identity.UUID) {
 
 // Unbook takes a session that waits off the timeline of its pool; it may be pruned already.
 func (svc *Service) Unbook(tx *engine.Tx, s *store.Session) {
-	_ = svc.state(tx).pools[s.Plan.Pool].Timeline.End(store.EntryID(s.ID), scheduling.Instant(min(tx.Now(), s.Plan.Start)))
+	_ = svc.state(tx).pools[s.Plan.Pool].Timeline.End(store.EntryID(s.ID), min(tx.Now(), s.Plan.Start))
 }
 
 // Book places a session's slot as it was.

@@ -10,7 +10,6 @@ import (
 	"starling/federation/identity"
 	"starling/node/engine"
 	"starling/node/request"
-	"starling/node/site"
 	"starling/node/store"
 	"starling/scheduling"
 )
@@ -27,12 +26,12 @@ type Pool struct {
 	// Running is what attempts in progress really take. A slot may be free on
 	// the timeline while whoever had it before is still being stopped.
 	Running scheduling.Resources
-	Queue   queue        // sessions to despatch
-	Waiters []*Waiter    // polls that wait for them, who came first first
-	Serving bool         // to give them something is on the agenda
-	crowded store.Millis // when something was due last for which there was no room, though it was booked
-	dirty   bool         // room has appeared; bookings may move forward
-	tidied  bool         // pruning is on the agenda
+	Queue   queue              // sessions to despatch
+	Waiters []*Waiter          // polls that wait for them, who came first first
+	Serving bool               // to give them something is on the agenda
+	crowded scheduling.Instant // when something was due last for which there was no room, though it was booked
+	dirty   bool               // room has appeared; bookings may move forward
+	tidied  bool               // pruning is on the agenda
 }
 
 // Executor is a registered executor.
@@ -40,8 +39,8 @@ type Executor struct {
 	*store.Executor
 	Pool    *Pool
 	Running int
-	Closed  *store.Closure // it takes no new work, though others of its pool do
-	HungUp  store.Millis   // when its poll was cut off, with no sign of life since; 0: it wasn't
+	Closed  *store.Closure     // it takes no new work, though others of its pool do
+	HungUp  scheduling.Instant // when its poll was cut off, with no sign of life since; 0: it wasn't
 }
 
 // newPool returns a pool without executors. In calling it stands while anything is due.
@@ -60,23 +59,25 @@ func newPool(svc *Service, id identity.UUID, timeline *scheduling.Timeline, call
 // RenewSeconds is how often an executor must register again.
 const RenewSeconds = 30
 
-// AliveMillis is how long an executor is believed in without a sign of life:
+// AliveFor is how long an executor is believed in without a sign of life:
 // three renewals.
-const AliveMillis = 3 * RenewSeconds * 1000
+const AliveFor = 3 * RenewSeconds * scheduling.Second
 
 // Alive reports whether an executor has not signed off, and was heard of.
-func (e *Executor) Alive(now store.Millis) bool { return e.Left == 0 && now-e.Seen < AliveMillis }
+func (e *Executor) Alive(now scheduling.Instant) bool {
+	return e.Left == 0 && now.Sub(e.Seen) < AliveFor
+}
 
-// HungUpMillis is how long an executor may take to ask again when its poll was cut off.
-const HungUpMillis = 10_000
+// HungUpFor is how long an executor may take to ask again when its poll was cut off.
+const HungUpFor = 10 * scheduling.Second
 
 // There reports whether an executor can be counted on for new work.
-func (e *Executor) There(now store.Millis) bool {
-	return e.Alive(now) && e.Closed == nil && (e.HungUp == 0 || e.Running > 0 || now-e.HungUp < HungUpMillis)
+func (e *Executor) There(now scheduling.Instant) bool {
+	return e.Alive(now) && e.Closed == nil && (e.HungUp == 0 || e.Running > 0 || now.Sub(e.HungUp) < HungUpFor)
 }
 
 // Heard notes a sign of life.
-func (e *Executor) Heard(now store.Millis) { e.Seen, e.HungUp = now, 0 }
+func (e *Executor) Heard(now scheduling.Instant) { e.Seen, e.HungUp = now, 0 }
 
 // is reports whether the executor is the one that is wanted; zero wants any.
 func (e *Executor) is(wanted identity.UUID) bool { return wanted.IsZero() || wanted == e.ID }
@@ -156,7 +157,7 @@ func (e *Executor) Lacks(needs []string) (n int) {
 
 // Able is the executor by which a pool would run a question's executable: one that runs
 // things, or else one that simulates; of several the largest. Nil: there is none.
-func (p *Pool) Able(q *request.Parsed, now store.Millis) (best *Executor) {
+func (p *Pool) Able(q *request.Parsed, now scheduling.Instant) (best *Executor) {
 	for _, e := range p.Executors {
 		if e.Alive(now) && e.is(q.Executor) && e.takes(q.Kind, q.DataKinds, q.Schemes) && (best == nil || e.better(best, q)) {
 			best = e
@@ -188,7 +189,7 @@ func (e *Executor) better(other *Executor, q *request.Parsed) bool {
 			return engine
 		}
 	}
-	return site.CapacityOf(other.Registration.Capacity).Fits(site.CapacityOf(e.Registration.Capacity))
+	return scheduling.Resources(other.Registration.Capacity).Fits(scheduling.Resources(e.Registration.Capacity))
 }
 
 // Free marks that room has appeared in a pool, and puts it on the agenda to
@@ -198,31 +199,31 @@ func (p *Pool) Free(tx *engine.Tx) {
 		return
 	}
 	p.dirty = true
-	tx.At(tx.Now()+compressDelay, func(tx *engine.Tx) { p.compress(tx) })
+	tx.At(tx.Now().Add(compressDelay), func(tx *engine.Tx) { p.compress(tx) })
 }
 
 const (
 	// compressDelay gathers the ends of a few milliseconds.
-	compressDelay = 5
+	compressDelay = 5 * scheduling.Millisecond
 	// compressBudget bounds one pass to about a millisecond of the lock, with
 	// 10,000 bookings waiting; what is left out moves with the next end.
 	compressBudget = 256
-	// TidyMillis is how often what is over is dropped from a timeline.
-	TidyMillis = 2000
+	// TidyEvery is how often what is over is dropped from a timeline.
+	TidyEvery = 2 * scheduling.Second
 )
 
 // compress moves bookings forward into room that has appeared, what others wait for too.
 func (p *Pool) compress(tx *engine.Tx) {
 	p.dirty = false
 	p.pull(tx)
-	for _, m := range p.Timeline.Compress(scheduling.Instant(tx.Now()), compressBudget) {
+	for _, m := range p.Timeline.Compress(tx.Now(), compressBudget) {
 		s := tx.Session(identity.UUID(m.ID))
 		if s == nil {
 			continue
 		}
 		s = tx.Change(s, func(s *store.Session) {
-			s.Plan.End -= s.Plan.Start - store.Millis(m.To)
-			s.Plan.Start = store.Millis(m.To)
+			s.Plan.End = s.Plan.End.Add(-s.Plan.Start.Sub(m.To))
+			s.Plan.Start = m.To
 			s.Plan.Latest = s.Plan.Start
 		})
 		p.Expect(tx, s)
@@ -232,10 +233,10 @@ func (p *Pool) compress(tx *engine.Tx) {
 // dueAt is when a session is to be despatched: at its start, but to a system with a queue of its
 // own as soon as its user lets it begin. There it waits its turn, which would never come if it
 // joined the queue when it is expected to begin.
-func dueAt(p *Pool, s *store.Session) store.Millis {
+func dueAt(p *Pool, s *store.Session) scheduling.Instant {
 	for _, e := range p.Executors {
 		if e.Registration.Elsewhere && e.is(s.Pinned) && len(e.Registration.Expected) > 0 {
-			return min(s.Plan.Start, store.Millis(store.NotBefore(s)))
+			return min(s.Plan.Start, store.NotBefore(s))
 		}
 	}
 	return s.Plan.Start
@@ -259,7 +260,7 @@ func (p *Pool) Expect(tx *engine.Tx, s *store.Session) {
 		p.svc.due(tx, p)
 		return
 	}
-	look := min(due, now+p.svc.LeaseMillis())
+	look := min(due, now.Add(p.svc.Lease()))
 	if m.look != 0 && m.look <= look {
 		return
 	}
@@ -279,10 +280,10 @@ func (p *Pool) tidy(tx *engine.Tx) {
 		return
 	}
 	p.tidied = true
-	tx.At(tx.Now()+TidyMillis, func(tx *engine.Tx) {
+	tx.At(tx.Now().Add(TidyEvery), func(tx *engine.Tx) {
 		now := tx.Now()
 		p.tidied = false
-		p.Timeline.Prune(scheduling.Instant(now))
+		p.Timeline.Prune(now)
 	})
 }
 
@@ -290,12 +291,12 @@ func (p *Pool) tidy(tx *engine.Tx) {
 // runs: its slot may be free on the timeline while whoever had it before is still
 // being stopped.
 func (p *Pool) room(l *Line) bool {
-	return store.ResourcesOf(l.Like.Plan).Add(p.Running).Fits(p.Timeline.Capacity())
+	return l.Like.Plan.Resources.Add(p.Running).Fits(p.Timeline.Capacity())
 }
 
 // Oldest finds the session that has waited longest of those that an executor can
 // have now.
-func (p *Pool) Oldest(e *Executor, now store.Millis) (first place, found bool) {
+func (p *Pool) Oldest(e *Executor, now scheduling.Instant) (first place, found bool) {
 	if p.Queue.Due == 0 {
 		return first, false
 	}
@@ -316,28 +317,28 @@ func (p *Pool) Oldest(e *Executor, now store.Millis) (first place, found bool) {
 
 // Extend lets a running session's booking end later, if there is room. One that
 // had none for a while is booked again.
-func (p *Pool) Extend(s *store.Session, now, end store.Millis) bool {
+func (p *Pool) Extend(s *store.Session, now, end scheduling.Instant) bool {
 	booked, found := p.Timeline.Booking(store.EntryID(s.ID))
 	if !found {
 		slot := store.SlotOf(s.Plan)
-		slot.Window = scheduling.Window{Start: scheduling.Instant(now), End: scheduling.Instant(end)}
+		slot.Window = scheduling.Window{Start: now, End: end}
 		return p.Timeline.Book(scheduling.Booking{ID: store.EntryID(s.ID), Slot: slot}) == nil
 	}
-	return p.Timeline.Move(store.EntryID(s.ID), scheduling.Window{Start: booked.Slot.Start, End: scheduling.Instant(end)}) == nil
+	return p.Timeline.Move(store.EntryID(s.ID), scheduling.Window{Start: booked.Slot.Start, End: end}) == nil
 }
 
 // Await lets an accepted session wait for its turn.
 func (p *Pool) Await(tx *engine.Tx, id identity.UUID) {
 	p.svc.state(tx).accepted = append(p.svc.state(tx).accepted, id)
 	if len(p.svc.state(tx).accepted) == 1 {
-		tx.At(tx.Now()+AwaitDelay, p.svc.awaitAccepted)
+		tx.At(tx.Now().Add(AwaitDelay), p.svc.awaitAccepted)
 	}
 	p.Expect(tx, tx.Session(id))
 }
 
-// AwaitDelay gathers what has been accepted, in milliseconds: one write tells of
+// AwaitDelay gathers what has been accepted: one write tells of
 // all of it, and what is despatched meanwhile needs none.
-const AwaitDelay = 50
+const AwaitDelay = 50 * scheduling.Millisecond
 
 // awaitAccepted makes of ACCEPTED, which the answers to the users say, WAITING.
 // Nobody waits for that.
@@ -357,7 +358,7 @@ func (svc *Service) Release(tx *engine.Tx, s *store.Session) {
 		return
 	}
 	// A booking that has run out is pruned, and there is nothing left to free.
-	if err := p.Timeline.End(store.EntryID(s.ID), scheduling.Instant(tx.Now())); err == nil {
+	if err := p.Timeline.End(store.EntryID(s.ID), tx.Now()); err == nil {
 		p.Free(tx)
 		p.tidy(tx)
 	}
@@ -384,10 +385,10 @@ func (p *Pool) Enrol(tx *engine.Tx, e *store.Executor) *Executor {
 }
 
 // Working reports whether a pool works at an instant.
-func (p *Pool) Working(now store.Millis) bool {
+func (p *Pool) Working(now scheduling.Instant) bool {
 	windows := p.Timeline.Windows()
 	for _, w := range windows {
-		if w.Contains(scheduling.Window{Start: scheduling.Instant(now), End: scheduling.Instant(now + 1)}) {
+		if w.Contains(scheduling.Window{Start: now, End: now.Add(1)}) {
 			return true
 		}
 	}

@@ -7,8 +7,8 @@ import (
 	"starling/api/despatch"
 	"starling/federation/identity"
 	"starling/node/engine"
-	"starling/node/site"
 	"starling/node/store"
+	"starling/scheduling"
 )
 
 // queue is the sessions of a pool that are still to be despatched, in lines:
@@ -43,9 +43,9 @@ type place struct {
 type member struct {
 	Line   *Line
 	Came   uint64 // when it became due, counted in sessions of the queue; 0: it isn't
-	since  store.Millis
+	since  scheduling.Instant
 	Vetoed bool
-	look   store.Millis // when the agenda looks next whether it is due; 0: it doesn't
+	look   scheduling.Instant // when the agenda looks next whether it is due; 0: it doesn't
 }
 
 func newQueue(calling func(bool)) queue {
@@ -82,7 +82,7 @@ func (q *queue) leave(id identity.UUID) {
 }
 
 // call makes a session due: it waits for an executor from now on.
-func (q *queue) call(id identity.UUID, now store.Millis) {
+func (q *queue) call(id identity.UUID, now scheduling.Instant) {
 	m := q.Members[id]
 	if m == nil || m.Came != 0 {
 		return
@@ -139,8 +139,8 @@ func (q *queue) next(l *Line) (place, bool) {
 
 // LineKey tells apart what sessions ask of an executor.
 func LineKey(s *store.Session) string {
-	p := s.Plan
-	return fmt.Sprintf("%t %d %d %d %d %s %s\x00%s\x00%s", p.Simulated, p.Cores, p.Memory, p.Storage, p.GPUs, s.Pinned, s.Kind,
+	r := s.Plan.Resources
+	return fmt.Sprintf("%t %d %d %d %d %s %s\x00%s\x00%s", s.Plan.Simulated, r.Cores, r.Memory, r.Storage, r.GPUs, s.Pinned, s.Kind,
 		strings.Join(s.Data, " "), strings.Join(s.Schemes, " "))
 }
 
@@ -175,7 +175,7 @@ func (e *Executor) Unable(l *Line) string {
 	switch {
 	case e.Registration.Simulated != l.Like.Plan.Simulated || !e.is(l.Like.Pinned) || !e.takes(l.Like.Kind, l.Like.Data, l.Like.Schemes):
 		return despatch.ReasonWrongKind
-	case !store.ResourcesOf(l.Like.Plan).Fits(site.CapacityOf(e.Registration.Capacity)) || !e.Pool.Timeline.Machines.Hold(store.ResourcesOf(l.Like.Plan)):
+	case !l.Like.Plan.Resources.Fits(scheduling.Resources(e.Registration.Capacity)) || !e.Pool.Timeline.Machines.Hold(l.Like.Plan.Resources):
 		return despatch.ReasonTooLarge
 	}
 	return ""

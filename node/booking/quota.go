@@ -31,17 +31,17 @@ func (svc *Service) count(tx *engine.Tx, s *store.Session) {
 		svc.state(tx).tally.Put(s.ID, bookingOf(s))
 		return
 	}
-	svc.state(tx).tally.End(s.ID, scheduling.Instant(s.Modified))
+	svc.state(tx).tally.End(s.ID, s.Modified)
 }
 
 // bookingOf is what a session has, for quotas.
 func bookingOf(s *store.Session) policy.Booking {
 	b := policy.Booking{
 		Party:   partyOf(s),
-		Offered: s.Phase == ivoa.SessionOffered, Size: store.ResourcesOf(s.Plan), Slot: store.SlotOf(s.Plan).Window,
+		Offered: s.Phase == ivoa.SessionOffered, Size: s.Plan.Resources, Slot: store.SlotOf(s.Plan).Window,
 	}
 	if s.Times.Done.Count > 0 {
-		b.Past = scheduling.Window{Start: s.Times.Done.First, End: max(s.Times.Done.Ended, s.Times.Done.First+1)}
+		b.Past = scheduling.Window{Start: s.Times.Done.First, End: max(s.Times.Done.Ended, s.Times.Done.First.Add(1))}
 		b.Ran = scheduling.Span(s.Times.Done.Count) * store.SpanOf(s)
 	}
 	return b
@@ -51,9 +51,9 @@ func partyOf(s *store.Session) policy.Party {
 	return policy.Party{User: string(s.Owners.User.ID), Proposal: string(s.Owners.Proposal.ID), Groups: s.Groups, Workflow: s.Kind == ivoa.KindWorkflow}
 }
 
-func QuotaMessage(site identity.NodeName, s policy.Standing, now store.Millis) ivoa.Message {
+func QuotaMessage(site identity.NodeName, s policy.Standing, now scheduling.Instant) ivoa.Message {
 	m := s.Message()
-	return ivoa.NewMessage(store.Wall(now), ivoa.LevelError, MessageQuota, "{site}: "+m.Template, slices.Concat([]string{"site", string(site)}, m.Pairs)...)
+	return ivoa.NewMessage(now.Time(), ivoa.LevelError, MessageQuota, "{site}: "+m.Template, slices.Concat([]string{"site", string(site)}, m.Pairs)...)
 }
 
 // OverQuota says why quotas forbid that a session is accepted with a plan, or gets another
@@ -62,8 +62,8 @@ func (svc *Service) OverQuota(tx *engine.Tx, s *store.Session, plan store.Plan) 
 	now := tx.Now()
 	svc.state(tx).tally.Drop(s.ID) // it doesn't count beside itself
 	defer svc.count(tx, s)
-	want := policy.Want{Sessions: 1, Size: store.ResourcesOf(plan), Time: scheduling.Span(plan.End - plan.Start)}
-	for _, standing := range svc.state(tx).tally.Standings(partyOf(s), want, scheduling.Instant(now)) {
+	want := policy.Want{Sessions: 1, Size: plan.Resources, Time: plan.End.Sub(plan.Start)}
+	for _, standing := range svc.state(tx).tally.Standings(partyOf(s), want, now) {
 		if standing.Over() {
 			svc.Counts.Denied(standing.Quota)
 			return problem.New(problem.CodeQuota, "%s", QuotaMessage(svc.Name, standing, now).Text)
@@ -79,10 +79,10 @@ func (svc *Service) SpentBefore(tx *store.Tx, spent func(policy.Booking)) error 
 	if back == 0 {
 		return nil
 	}
-	since := svc.Now() - back.Milliseconds()
+	since := svc.Now().Add(-scheduling.SpanOf(back))
 	longest := svc.Offers.Horizon + svc.Offers.MaxDuration + maxLateness
 	return tx.SessionsOf("", identity.UUID{}, func(l store.Listed) (more bool, err error) {
-		if l.ID.Milliseconds() < since-longest.Milliseconds() {
+		if store.MadeAt(l.ID) < since.Add(-scheduling.SpanOf(longest)) {
 			return false, nil
 		}
 		if !store.Terminal(l.Phase) || l.Phase == ivoa.SessionRejected || l.Phase == ivoa.SessionExpired {
@@ -93,7 +93,7 @@ func (svc *Service) SpentBefore(tx *store.Tx, spent func(policy.Booking)) error 
 			return false, fmt.Errorf("read session %s: %w", l.ID, err)
 		}
 		if ended := bookingOf(s); s.Array == nil && !s.Live() && s.Modified > since {
-			ended.Slot.End = max(ended.Slot.Start, min(ended.Slot.End, scheduling.Instant(s.Modified)))
+			ended.Slot.End = max(ended.Slot.Start, min(ended.Slot.End, s.Modified))
 			spent(ended)
 		}
 		return true, nil

@@ -14,10 +14,10 @@ import (
 
 // EndExecution brings a session to the phase in which its execution has ended.
 // One that is to be executed again waits instead: CarryOn books that.
-func EndExecution(s *store.Session, phase ivoa.SessionPhase, now store.Millis) {
+func EndExecution(s *store.Session, phase ivoa.SessionPhase, now scheduling.Instant) {
 	if store.Repeats(s) {
 		countExecution(s, phase, now)
-		if _, more := s.Times.Timing.Next(scheduling.Instant(now), s.Times.Done); more {
+		if _, more := s.Times.Timing.Next(now, s.Times.Done); more {
 			if phase == ivoa.SessionCompleted {
 				store.Advance(s, ivoa.SessionReleasing, now)
 			}
@@ -36,14 +36,14 @@ func EndExecution(s *store.Session, phase ivoa.SessionPhase, now store.Millis) {
 
 // countExecution notes that an execution has ended. One that began a moment
 // outside of its window has used that up all the same.
-func countExecution(s *store.Session, phase ivoa.SessionPhase, now store.Millis) {
+func countExecution(s *store.Session, phase ivoa.SessionPhase, now scheduling.Instant) {
 	began := s.Attempt.Running
 	if began == 0 {
 		began = s.Attempt.Started
 	}
 	t := &s.Times
-	t.Done.Last = min(max(scheduling.Instant(began), t.Window.Earliest), t.Window.Latest)
-	t.Done.Ended = scheduling.Instant(now)
+	t.Done.Last = min(max(began, t.Window.Earliest), t.Window.Latest)
+	t.Done.Ended = now
 	if t.Done.Count++; t.Done.Count == 1 {
 		t.Done.First = t.Done.Last
 	}
@@ -65,12 +65,12 @@ func phaseOfAll(s *store.Session) ivoa.SessionPhase {
 
 // CarryOn books the next execution of a session of which one has just ended, and
 // tells those who watch.
-func (svc *Series) CarryOn(tx *engine.Tx, s *store.Session, veto store.Millis) *store.Session {
+func (svc *Series) CarryOn(tx *engine.Tx, s *store.Session, veto scheduling.Span) *store.Session {
 	now := tx.Now()
 	if !store.Repeats(s) || store.Terminal(s.Phase) || s.Delivery != nil {
 		return s
 	}
-	return svc.bookNext(tx, s, now+veto, news{"execution {execution} {outcome}", []string{"execution", store.NumberOf(s, now), "outcome", s.Times.Outcome()}})
+	return svc.bookNext(tx, s, now.Add(veto), news{"execution {execution} {outcome}", []string{"execution", store.NumberOf(s, now), "outcome", s.Times.Outcome()}})
 }
 
 // skip gives up the window in which a session was to be executed, and books the
@@ -81,7 +81,7 @@ func (svc *Series) skip(tx *engine.Tx, s *store.Session) *store.Session {
 	tx.Record(svc.billing.VoidHold(s, now)...)
 	if s.Tries > 0 {
 		s = tx.Change(s, func(s *store.Session) { countExecution(s, ivoa.SessionFailed, now) })
-		return svc.CarryOn(tx, s, max(0, s.NotBefore-now))
+		return svc.CarryOn(tx, s, max(0, s.NotBefore.Sub(now)))
 	}
 	missed := news{"no execution could begin", nil}
 	if w := documents.IntervalOf(s.Times.Window); w != "" {
@@ -103,14 +103,14 @@ func (n news) and(template string, pairs ...string) news {
 // bookNext books a session's next execution in the first window in which there
 // is room for it, from an instant on, and has it paid for. Where there is no such
 // window, the session ends.
-func (svc *Series) bookNext(tx *engine.Tx, s *store.Session, from store.Millis, so news) *store.Session {
+func (svc *Series) bookNext(tx *engine.Tx, s *store.Session, from scheduling.Instant, so news) *store.Session {
 	now := tx.Now()
 	p, t := svc.state(tx).pools[s.Plan.Pool], s.Times
-	length, preparing := store.SpanOf(s), scheduling.Span(s.Plan.Preparing)
+	length, preparing := store.SpanOf(s), s.Plan.Preparing
 	svc.Unbook(tx, s)
 	slot, found := p.Timeline.EarliestFit(scheduling.Query{
-		Need: store.ResourcesOf(s.Plan), Duration: length, NotBefore: scheduling.Instant(from),
-		NotAfter: scheduling.Forever - scheduling.Instant(2*length), Starts: t.Timing.Starts(t.Done).Earlier(preparing),
+		Need: s.Plan.Resources, Duration: length, NotBefore: from,
+		NotAfter: scheduling.Forever.Add(-2 * length), Starts: t.Timing.Starts(t.Done).Earlier(preparing),
 	})
 	if !found {
 		return svc.endSeries(tx, s, so, "no window is left in which there is room for another")
@@ -127,7 +127,7 @@ func (svc *Series) bookNext(tx *engine.Tx, s *store.Session, from store.Millis, 
 		s.Times.Window, s.Times.Unpaid = window, true
 		s.Times.Missed += missed
 		s.NotBefore = from
-		s.Plan.Start, s.Plan.Latest, s.Plan.End = store.Millis(slot.Start), store.Millis(slot.Start), store.Millis(slot.Start.Add(length))
+		s.Plan.Start, s.Plan.Latest, s.Plan.End = slot.Start, slot.Start, slot.Start.Add(length)
 		s.Plan.Earliest, s.Plan.NotAfter = svc.Bounds(window, slot.Start, preparing)
 		s.Plan.Earliest = billing.EarliestAtPrice(svc.Costs(), svc.billing.Work(tx, s), s.Plan, now)
 		store.Tell(s, now, level, so.template, so.pairs...)
@@ -142,16 +142,16 @@ func (svc *Series) bookNext(tx *engine.Tx, s *store.Session, from store.Millis, 
 // Bounds is when a plan may start so that the work begins in a window: no
 // earlier than the tariff last changed, either, which may be when the work is to
 // begin, and no later than notAfter, 0 where the window has no end.
-func (svc *Series) Bounds(window scheduling.StartInterval, start scheduling.Instant, preparing scheduling.Span) (earliest, notAfter store.Millis) {
-	bound := max(window.Earliest-scheduling.Instant(preparing), 0)
+func (svc *Series) Bounds(window scheduling.StartInterval, start scheduling.Instant, preparing scheduling.Span) (earliest, notAfter scheduling.Instant) {
+	bound := max(window.Earliest.Add(-preparing), 0)
 	begins := start.Add(preparing)
-	if changes := svc.Costs().Changes(store.Wall(svc.Now()), (begins + 1).Time()); len(changes) > 0 {
+	if changes := svc.Costs().Changes(svc.Now().Time(), begins.Add(1).Time()); len(changes) > 0 {
 		bound = max(bound, scheduling.InstantOf(changes[len(changes)-1]).Add(-preparing))
 	}
 	if window.Latest < scheduling.Forever {
-		notAfter = max(1, store.Millis(window.Latest)-store.Millis(preparing))
+		notAfter = max(1, window.Latest.Add(-preparing))
 	}
-	return store.Millis(bound), notAfter
+	return bound, notAfter
 }
 
 // endSeries ends a session for which there is no further execution.
@@ -177,7 +177,7 @@ func (svc *Series) SeriesMessage(s *store.Session) ivoa.Message {
 			}
 		}
 	}
-	return ivoa.NewMessage(store.Wall(s.Created), ivoa.LevelInfo, store.MessageRepeats, template, pairs...)
+	return ivoa.NewMessage(s.Created.Time(), ivoa.LevelInfo, store.MessageRepeats, template, pairs...)
 }
 
 // PriceOf writes a price with cents, or where it has none with all that is

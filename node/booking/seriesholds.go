@@ -12,6 +12,7 @@ import (
 	"starling/node/problem"
 	"starling/node/site"
 	"starling/node/store"
+	"starling/scheduling"
 )
 
 // Each execution of a series has a hold of its own. That of the first is placed
@@ -44,8 +45,8 @@ func (svc *Series) RunPayer(ctx context.Context) {
 	}
 }
 
-// payAgainMillis is when it is tried again to pay what couldn't be asked for.
-const payAgainMillis = 10_000
+// payAgainAfter is when it is tried again to pay what couldn't be asked for.
+const payAgainAfter = 10 * scheduling.Second
 
 // pay places the hold of a session's next execution. Where nobody can pay for
 // it, the series has come to its end; where that can't be found out, it is tried
@@ -72,7 +73,7 @@ func (svc *Series) pay(ctx context.Context, id identity.UUID) {
 	default:
 		svc.Log.Warn("the next execution can't be paid for yet", "session", id.String(), "error", err)
 		svc.Engine.Decide(func(tx *engine.Tx) {
-			tx.At(tx.Now()+payAgainMillis, func(tx *engine.Tx) { svc.PayNext(tx, id) })
+			tx.At(tx.Now().Add(payAgainAfter), func(tx *engine.Tx) { svc.PayNext(tx, id) })
 		})
 	}
 }
@@ -102,7 +103,7 @@ func (svc *Series) payFrom(tx *engine.Tx, f billing.Funds, id identity.UUID) err
 		return nil
 	}
 	estimate := svc.billing.EstimateOf(tx, s)
-	v := svc.billing.Weigh(tx, f, estimate, store.Wall(s.Plan.Start+s.Plan.Preparing))
+	v := svc.billing.Weigh(tx, f, estimate, s.Plan.Start.Add(s.Plan.Preparing).Time())
 	if v.Short != nil {
 		return v.Short.Refusal(now)
 	}

@@ -50,12 +50,12 @@ type state struct {
 	site      *scheduling.Site   // their timelines
 	calling   map[*Pool]struct{} // those in which something is due
 	executors map[identity.UUID]*Executor
-	stranded  map[identity.UUID]store.Millis    // sessions that nobody can run at present, and since when
-	sets      map[identity.UUID]*store.OfferSet // with offers that are open
-	made      map[identity.UUID]identity.UUID   // those of sets, by the set of another node that they are for
-	open      map[string][]*store.OfferSet      // open offer sets by user, the oldest first
-	kept      map[identity.UUID]*store.Kept     // storage that outlives its session
-	accepted  []identity.UUID                   // since WAITING was last written
+	stranded  map[identity.UUID]scheduling.Instant // sessions that nobody can run at present, and since when
+	sets      map[identity.UUID]*store.OfferSet    // with offers that are open
+	made      map[identity.UUID]identity.UUID      // those of sets, by the set of another node that they are for
+	open      map[string][]*store.OfferSet         // open offer sets by user, the oldest first
+	kept      map[identity.UUID]*store.Kept        // storage that outlives its session
+	accepted  []identity.UUID                      // since WAITING was last written
 	closures  []store.Closure
 	unpaid    []identity.UUID // sessions whose next execution is to be paid for
 	tally     *policy.Tally   // what quotas count
@@ -90,7 +90,7 @@ func (svc *Service) state(tx *engine.Tx) *state { return svc.memory.In(tx) }
 func (svc *Service) Reset(tx *engine.Tx) {
 	*svc.state(tx) = state{
 		pools: map[identity.UUID]*Pool{}, site: scheduling.NewSite(), calling: map[*Pool]struct{}{}, executors: map[identity.UUID]*Executor{},
-		stranded: map[identity.UUID]store.Millis{},
+		stranded: map[identity.UUID]scheduling.Instant{},
 		sets:     map[identity.UUID]*store.OfferSet{}, made: map[identity.UUID]identity.UUID{}, open: map[string][]*store.OfferSet{},
 		kept: map[identity.UUID]*store.Kept{}, tally: policy.NewTally(svc.Policy()), stopping: svc.state(tx).stopping,
 	}

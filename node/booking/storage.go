@@ -9,6 +9,7 @@ import (
 	"starling/node/engine"
 	"starling/node/problem"
 	"starling/node/store"
+	"starling/scheduling"
 )
 
 // Leave notes what storage a session leaves behind as it ends. It
@@ -65,7 +66,7 @@ func (svc *Kept) KeptGiB(tx *engine.Tx) (sum int64) {
 }
 
 // Released marks in a copy of a session what storage has been released by now.
-func Released(s *store.Session, now store.Millis) *store.Session {
+func Released(s *store.Session, now scheduling.Instant) *store.Session {
 	over := func(st store.Storage) bool { return st.Until > 0 && now >= st.Until }
 	if !slices.ContainsFunc(s.Storage, over) {
 		return s

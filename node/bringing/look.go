@@ -16,21 +16,22 @@ import (
 	"starling/node/engine"
 	"starling/node/request"
 	"starling/node/store"
+	"starling/scheduling"
 )
 
 const (
 	// patience is how long a service may take to answer.
 	patience = time.Minute
-	// The pauses between two looks, in milliseconds: a twentieth of the time that it has taken.
-	shortest store.Millis = 5_000
-	longest  store.Millis = 300_000
-	// silence is how long a service may not answer before a session is given up, in milliseconds:
+	// The pauses between two looks: a twentieth of the time that it has taken.
+	shortest = 5 * scheduling.Second
+	longest  = 5 * scheduling.Minute
+	// silence is how long a service may not answer before a session is given up:
 	// one that fails on a Saturday is back on Monday.
-	silence store.Millis = 48 * 3_600_000
-	// settling is how long a catalogue may take to tell where data are that have come, in milliseconds.
-	settling store.Millis = 3_600_000
-	// keeping is for how much longer than their session data are asked for, in seconds.
-	keeping = 86_400
+	silence = 2 * scheduling.Day
+	// settling is how long a catalogue may take to tell where data are that have come.
+	settling = scheduling.Hour
+	// keeping is for how much longer than their session data are asked for.
+	keeping = scheduling.Day
 	// mostSaid is how much is told of what a service says, in bytes.
 	mostSaid = 300
 )
@@ -58,7 +59,7 @@ func (svc *Service) look(ctx context.Context, id identity.UUID) {
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		if s := tx.Session(id); s != nil && ctx.Err() == nil {
 			if at := next(s); at > 0 || store.Terminal(s.Phase) && len(s.Bringing) > 0 {
-				svc.due(tx, id, max(at, tx.Now()+1))
+				svc.due(tx, id, max(at, tx.Now().Add(1)))
 			}
 		}
 	})
@@ -129,9 +130,9 @@ func (svc *Service) proceed(ctx context.Context, s *store.Session, b store.Bring
 	}
 	d := asked.Data[b.Data]
 	if b.Job == "" {
-		to := catalogue.Destination{Element: b.Element, Session: s.ID, Seconds: (s.Plan.End-now)/1000 + keeping}
+		to := catalogue.Destination{Element: b.Element, Session: s.ID, Seconds: int64((s.Plan.End.Sub(now) + keeping) / scheduling.Second)}
 		if b.Job, err = bringer.Bring(ctx, d, to, as); err == nil {
-			b.Since, b.Next, b.Silent = now, now+shortest, 0
+			b.Since, b.Next, b.Silent = now, now.Add(shortest), 0
 			svc.log(s, svc.note(s, b))
 			return
 		}
@@ -155,7 +156,7 @@ func (svc *Service) proceed(ctx context.Context, s *store.Session, b store.Bring
 		svc.failed(ctx, s, b, errNowhere)
 	default:
 		b.Part, b.Silent = min(max(p.Part, 0), 1), 0
-		b.Next = now + min(max((now-b.Since)/20, shortest), longest)
+		b.Next = now.Add(min(max(now.Sub(b.Since)/20, shortest), longest))
 		svc.log(s, svc.note(s, b))
 		svc.live(s, func(tx *engine.Tx, s *store.Session) { svc.booking.Progress(tx, s, b.Catalogue, b.Part, p.Message) })
 	}
@@ -182,14 +183,14 @@ func (svc *Service) failed(ctx context.Context, s *store.Session, b store.Bringi
 	now, token := svc.Now(), new(credentials.Error)
 	b.Silent = cmp.Or(b.Silent, now)
 	why := text.Line(err.Error(), mostSaid)
-	if errors.Is(err, catalogue.ErrUnknown) || errors.As(err, &token) && !token.Passing() || now-b.Silent > silence || err == errNowhere && now-b.Silent > settling {
+	if errors.Is(err, catalogue.ErrUnknown) || errors.As(err, &token) && !token.Passing() || now.Sub(b.Silent) > silence || err == errNowhere && now.Sub(b.Silent) > settling {
 		svc.lose(s, b, why)
 		return
 	}
 	if err != errNowhere {
 		why = "it can't be asked now: " + why
 	}
-	b.Next = now + min(max(now-b.Silent, shortest), longest)
+	b.Next = now.Add(min(max(now.Sub(b.Silent), shortest), longest))
 	svc.log(s, svc.note(s, b))
 	svc.live(s, func(tx *engine.Tx, s *store.Session) {
 		svc.booking.Progress(tx, s, b.Catalogue, b.Part, why)
@@ -198,7 +199,7 @@ func (svc *Service) failed(ctx context.Context, s *store.Session, b store.Bringi
 
 // arrived notes where data are that have come; false: they can't be read there yet.
 func (svc *Service) arrived(s *store.Session, b store.Bringing, asked *ivoa.ExecutionRequest, files []ivoa.FoundFile) bool {
-	found := ivoa.Found{Catalogue: b.Catalogue, Asked: ivoa.At(store.Wall(svc.Now())), Files: files}
+	found := ivoa.Found{Catalogue: b.Catalogue, Asked: ivoa.At(svc.Now().Time()), Files: files}
 	staging, there := request.Arrived(asked.Data[b.Data], s.Staging[b.Data], found)
 	if !there {
 		return false

@@ -9,6 +9,7 @@ import (
 	"starling/node/engine"
 	"starling/node/site"
 	"starling/node/store"
+	"starling/scheduling"
 )
 
 // Service has data brought for the sessions of this node.
@@ -42,7 +43,7 @@ func (svc *Service) Changed(tx *engine.Tx, was, is *store.Session) {
 }
 
 // next is when something is to be done for a session next.
-func next(s *store.Session) (at store.Millis) {
+func next(s *store.Session) (at scheduling.Instant) {
 	for i, b := range s.Bringing {
 		if !b.Here && (i == 0 || at == 0 || b.Next < at) {
 			at = b.Next
@@ -52,7 +53,7 @@ func next(s *store.Session) (at store.Millis) {
 }
 
 // due looks after a session from a time on.
-func (svc *Service) due(tx *engine.Tx, id identity.UUID, at store.Millis) {
+func (svc *Service) due(tx *engine.Tx, id identity.UUID, at scheduling.Instant) {
 	if at <= tx.Now() {
 		svc.queue.Add(id)
 		return

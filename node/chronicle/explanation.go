@@ -6,6 +6,7 @@ import (
 	"starling/federation/identity"
 	"starling/node/chronicle/told"
 	"starling/node/store"
+	"starling/scheduling"
 )
 
 // What is told of a session.
@@ -26,7 +27,7 @@ const (
 
 // Material is what an explanation is made of.
 type Material struct {
-	Now  store.Millis
+	Now  scheduling.Instant
 	ID   identity.UUID
 	Node identity.NodeName // whose session it is
 	// Session is nil where this node hasn't it, or no longer. Set is that which offered it.

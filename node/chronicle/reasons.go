@@ -8,6 +8,7 @@ import (
 	"starling/accounting"
 	"starling/api/ivoa"
 	"starling/node/store"
+	"starling/scheduling"
 )
 
 // explain gives a chapter its reasons.
@@ -37,10 +38,10 @@ func (t *teller) queued(c *Chapter, last bool) {
 	if t.Session == nil || c.Phase == phaseWaiting {
 		return
 	}
-	for _, w := range t.waits(store.Millis(c.From)+1, t.end(c)) {
+	for _, w := range t.waits(scheduling.Instant(c.From).Add(1), t.end(c)) {
 		if w.Cause == store.Queued {
-			t.inQueue(seconds(w.At-w.From), w.Why)
-			template, pairs := said("it waited in the queue of a batch system for {time}", w.Why, "time", span(seconds(w.At-w.From)))
+			t.inQueue(seconds(w.At.Sub(w.From)), w.Why)
+			template, pairs := said("it waited in the queue of a batch system for {time}", w.Why, "time", span(seconds(w.At.Sub(w.From))))
 			t.add(c, w.At, kindWait, template, pairs...)
 		}
 	}
@@ -48,8 +49,8 @@ func (t *teller) queued(c *Chapter, last bool) {
 	if !last || a.Queued == 0 {
 		return
 	}
-	t.inQueue(seconds(t.Now-a.Queued), a.Why)
-	template, pairs := said("it has waited in the queue of a batch system for {time}", a.Why, "time", span(seconds(t.Now-a.Queued)))
+	t.inQueue(seconds(t.Now.Sub(a.Queued)), a.Why)
+	template, pairs := said("it has waited in the queue of a batch system for {time}", a.Why, "time", span(seconds(t.Now.Sub(a.Queued))))
 	if a.Begins > t.Now {
 		template, pairs = template+"; it is expected to begin at {start}", append(pairs, "start", instant(a.Begins))
 	}
@@ -73,8 +74,8 @@ func said(template, why string, pairs ...string) (string, []string) {
 }
 
 // add adds a reason to a chapter.
-func (t *teller) add(c *Chapter, at store.Millis, kind, template string, pairs ...string) {
-	c.Reasons = append(c.Reasons, ivoa.NewMessage(wall(at), ivoa.LevelInfo, kind, template, pairs...))
+func (t *teller) add(c *Chapter, at scheduling.Instant, kind, template string, pairs ...string) {
+	c.Reasons = append(c.Reasons, ivoa.NewMessage(at.Time(), ivoa.LevelInfo, kind, template, pairs...))
 }
 
 // offered says who asked, what was offered, and why not elsewhere.
@@ -82,7 +83,7 @@ func (t *teller) offered(c *Chapter) {
 	if t.Session == nil {
 		return
 	}
-	s, at := t.Session, store.Millis(c.From)
+	s, at := t.Session, scheduling.Instant(c.From)
 	if t.Set != nil && t.Set.For.Node != "" {
 		t.add(c, at, kindEvent, "asked by {user} at {node}, which put this offer beside those of other sites; its offer set {set} says how it ranks there",
 			"user", string(s.Owners.User.ID), "node", string(t.Set.For.Node), "set", t.Set.For.Set.String())
@@ -90,7 +91,7 @@ func (t *teller) offered(c *Chapter) {
 		t.add(c, at, kindEvent, "asked by {user} here", "user", string(s.Owners.User.ID))
 	}
 	for _, m := range s.Messages {
-		if m.Time.UnixMilli() == s.Created && (m.Level == ivoa.LevelInfo || m.Level == ivoa.LevelWarn) {
+		if scheduling.InstantOf(m.Time.Time) == s.Created && (m.Level == ivoa.LevelInfo || m.Level == ivoa.LevelWarn) {
 			c.Reasons = append(c.Reasons, m)
 		}
 	}
@@ -101,18 +102,18 @@ func (t *teller) offered(c *Chapter) {
 
 // waited says why a session began no earlier.
 func (t *teller) waited(c *Chapter, last, began bool) {
-	from, until := store.Millis(c.From), t.end(c)
-	var plan store.Millis
+	from, until := scheduling.Instant(c.From), t.end(c)
+	var plan scheduling.Instant
 	for _, w := range t.waits(from, until) {
 		if w.Cause == store.Queued { // that was after its despatch
 			continue
 		}
 		if w.Cause == store.After {
-			t.add(c, w.At, kindWait, "it was to begin after session {session}, which ended {time} later", "session", w.Why, "time", span(seconds(w.At-w.From)))
+			t.add(c, w.At, kindWait, "it was to begin after session {session}, which ended {time} later", "session", w.Why, "time", span(seconds(w.At.Sub(w.From))))
 			continue
 		}
 		if w.Cause == store.Nobody || w.Cause == store.Crowded || w.Cause == store.Unpaid {
-			if w.At-w.From < 1000 { // it took a moment
+			if w.At.Sub(w.From) < scheduling.Second { // it took a moment
 				continue
 			}
 			template, pairs := late(w)
@@ -123,9 +124,9 @@ func (t *teller) waited(c *Chapter, last, began bool) {
 		t.add(c, w.At, kindWait, template, pairs...)
 		plan = w.Until
 	}
-	begun := until + t.preparing()
-	if plan > 0 && began && begun+1000 < plan {
-		t.add(c, until, kindEvent, "it began {time} sooner than it was booked: there was room earlier", "time", span(seconds(plan-begun)))
+	begun := until.Add(t.preparing())
+	if plan > 0 && began && begun.Add(scheduling.Second) < plan {
+		t.add(c, until, kindEvent, "it began {time} sooner than it was booked: there was room earlier", "time", span(seconds(plan.Sub(begun))))
 	}
 	if last && t.Session != nil && t.Session.Array != nil {
 		for _, before := range t.Session.Array.After {
@@ -138,7 +139,7 @@ func (t *teller) waited(c *Chapter, last, began bool) {
 }
 
 // waits are the reasons that were noted within a time.
-func (t *teller) waits(from, until store.Millis) (list []store.Wait) {
+func (t *teller) waits(from, until scheduling.Instant) (list []store.Wait) {
 	if t.Session == nil {
 		return nil
 	}
@@ -183,7 +184,7 @@ func because(w store.Wait) (template string, pairs []string) {
 
 // late is why a session that was due wasn't despatched then.
 func late(w store.Wait) (template string, pairs []string) {
-	template, pairs = "it was due at {due}, and ", []string{"due", instant(w.From), "time", span(seconds(w.At - w.From))}
+	template, pairs = "it was due at {due}, and ", []string{"due", instant(w.From), "time", span(seconds(w.At.Sub(w.From)))}
 	switch w.Cause {
 	case store.Crowded:
 		return template + "the session before it took {time} longer", pairs
@@ -196,12 +197,12 @@ func late(w store.Wait) (template string, pairs []string) {
 // present says what a session waits for now.
 func (t *teller) present(c *Chapter) {
 	s, p := t.Session, t.Present
-	start := s.Plan.Start + s.Plan.Preparing
+	start := s.Plan.Start.Add(s.Plan.Preparing)
 	switch {
 	case s.Times.Unpaid:
 		t.add(c, t.Now, kindWait, "it waits until the cost of its next execution is held")
 	case s.Plan.Start > t.Now:
-		t.add(c, t.Now, kindEvent, "it is expected to begin at {start}, in {time}", "start", instant(start), "time", span(seconds(start-t.Now)))
+		t.add(c, t.Now, kindEvent, "it is expected to begin at {start}, in {time}", "start", instant(start), "time", span(seconds(start.Sub(t.Now))))
 	default:
 		template, pairs := "it has been due since {due}; ", []string{"due", instant(s.Plan.Start)}
 		switch {
@@ -240,9 +241,9 @@ func (t *teller) despatched(c *Chapter) {
 	if who == "" {
 		who = "an executor"
 	}
-	t.add(c, store.Millis(c.From), kindEvent, "attempt {attempt}: given to {executor} of {node}", "attempt", count(a.Attempt), "executor", who, "node", string(a.Node))
+	t.add(c, scheduling.Instant(c.From), kindEvent, "attempt {attempt}: given to {executor} of {node}", "attempt", count(a.Attempt), "executor", who, "node", string(a.Node))
 	if ran := a.Ended - a.Started; a.Started > 0 && ran > 0 && !t.wasQueued(a) {
-		t.add(c, store.Millis(a.Started), kindEvent, "it ran for {time} by its executor's clock", "time", span(seconds(store.Millis(ran))))
+		t.add(c, scheduling.Instant(a.Started), kindEvent, "it ran for {time} by its executor's clock", "time", span(seconds(scheduling.Span(ran))))
 	}
 	if a.Phase == accounting.Stalled {
 		why := "the lease was lost"
@@ -251,15 +252,15 @@ func (t *teller) despatched(c *Chapter) {
 				why = reason
 			}
 		}
-		t.add(c, store.Millis(a.Stalled), kindEvent, "it was STALLED at {time}: {reason}", "time", instant(store.Millis(a.Stalled)), "reason", why)
+		t.add(c, scheduling.Instant(a.Stalled), kindEvent, "it was STALLED at {time}: {reason}", "time", instant(scheduling.Instant(a.Stalled)), "reason", why)
 	}
 }
 
 // wasQueued reports whether an attempt was in the queue of a batch system, which its executor's
 // clock counts.
 func (t *teller) wasQueued(a *accounting.HistoryEntry) bool {
-	return slices.ContainsFunc(t.waits(store.Millis(a.Opened), t.Now), func(w store.Wait) bool {
-		return w.Cause == store.Queued && w.From <= store.Millis(a.Ended)
+	return slices.ContainsFunc(t.waits(scheduling.Instant(a.Opened), t.Now), func(w store.Wait) bool {
+		return w.Cause == store.Queued && w.From <= scheduling.Instant(a.Ended)
 	})
 }
 
@@ -278,7 +279,7 @@ func (t *teller) outages(c *Chapter, last bool) {
 		return
 	}
 	for _, o := range t.Outages {
-		if o.From < t.end(c) && o.Until > store.Millis(c.From) {
+		if o.From < t.end(c) && o.Until > scheduling.Instant(c.From) {
 			t.add(c, o.Until, kindWait, "{node} was down from {from} to {until}", "node", string(t.Node), "from", instant(o.From), "until", instant(o.Until))
 		}
 	}
@@ -296,7 +297,7 @@ func (t *teller) events(c *Chapter, last bool) {
 			continue
 		}
 		told[step.Message] = true
-		if step.At >= store.Millis(c.From) && (step.At < t.end(c) || last) {
+		if step.At >= scheduling.Instant(c.From) && (step.At < t.end(c) || last) {
 			t.add(c, step.At, kindEvent, "{event}", "event", step.Message)
 		}
 	}
@@ -304,7 +305,7 @@ func (t *teller) events(c *Chapter, last bool) {
 		return
 	}
 	for _, m := range t.Session.Messages {
-		if m.Time.UnixMilli() >= int64(c.From) && !told[m.Text] && m.Time.UnixMilli() > t.Session.Created {
+		if at := scheduling.InstantOf(m.Time.Time); at >= scheduling.Instant(c.From) && !told[m.Text] && at > t.Session.Created {
 			c.Reasons = append(c.Reasons, m)
 		}
 	}
@@ -317,7 +318,7 @@ func (t *teller) failure(c *Chapter, last bool) {
 		return
 	}
 	for _, n := range a.Notes {
-		t.add(c, store.Millis(n.Time), kindEvent, "attempt {attempt}: {event}", "attempt", count(a.Attempt), "event", n.Text)
+		t.add(c, scheduling.Instant(n.Time), kindEvent, "attempt {attempt}: {event}", "attempt", count(a.Attempt), "event", n.Text)
 	}
 	if a.Failure == nil {
 		return
@@ -330,14 +331,14 @@ func (t *teller) failure(c *Chapter, last bool) {
 }
 
 // end is when a chapter ended, or else now.
-func (t *teller) end(c *Chapter) store.Millis {
+func (t *teller) end(c *Chapter) scheduling.Instant {
 	if c.Until > 0 {
-		return store.Millis(c.Until)
+		return scheduling.Instant(c.Until)
 	}
 	return t.Now
 }
 
-func (t *teller) preparing() store.Millis {
+func (t *teller) preparing() scheduling.Span {
 	if t.Session == nil {
 		return 0
 	}

@@ -7,7 +7,7 @@ import (
 
 	"starling/accounting"
 	"starling/federation/text"
-	"starling/node/store"
+	"starling/scheduling"
 )
 
 // mostStaged bounds how many data are told of one by one.
@@ -42,7 +42,7 @@ func (t *teller) prepared(c *Chapter) {
 	}
 	for i, d := range data {
 		if i == mostStaged {
-			t.add(c, store.Millis(c.From), kindData, "and further data; the history of the attempt has them all")
+			t.add(c, scheduling.Instant(c.From), kindData, "and further data; the history of the attempt has them all")
 			return
 		}
 		t.staged(c, d)
@@ -96,7 +96,7 @@ func (t *teller) staged(c *Chapter, d *datum) {
 	if files = max(files, d.files); files > 1 {
 		name, pairs = name+" ({files} files)", append(pairs, "files", count(files))
 	}
-	at := store.Millis(d.began)
+	at := scheduling.Instant(d.began)
 	switch {
 	case d.problem != "":
 		t.add(c, at, kindData, name+" from {source}: {problem}", append(pairs, "problem", d.problem)...)
@@ -105,7 +105,7 @@ func (t *teller) staged(c *Chapter, d *datum) {
 	case d.here < files:
 		t.add(c, at, kindData, name+" from {source}: {here} are here", append(pairs, "here", count(d.here))...)
 	default:
-		took := seconds(store.Millis(d.ended - d.began))
+		took := seconds(scheduling.Span(d.ended - d.began))
 		template := name + " from {source} took {time}"
 		pairs = append(pairs, "time", span(took))
 		if bytes > 0 {
@@ -130,7 +130,7 @@ func (t *teller) released(c *Chapter) {
 	for _, f := range a.Files {
 		bytes += float64(f.Bytes)
 	}
-	t.add(c, store.Millis(c.From), kindEvent, "files kept: {count} ({amount})", "count", count(len(a.Files)+a.Omitted), "amount", text.Bytes(bytes))
+	t.add(c, scheduling.Instant(c.From), kindEvent, "files kept: {count} ({amount})", "count", count(len(a.Files)+a.Omitted), "amount", text.Bytes(bytes))
 }
 
 // account says what each attempt was charged, at the end.

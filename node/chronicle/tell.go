@@ -11,6 +11,7 @@ import (
 	"starling/federation/identity"
 	"starling/federation/text"
 	"starling/node/store"
+	"starling/scheduling"
 )
 
 // Tell tells what became of a session.
@@ -64,7 +65,7 @@ func (t *teller) divide() {
 	t.despatches(end)
 	if n := len(t.out.Chapters); n > 0 && !store.Terminal(t.Session.Phase) {
 		last := &t.out.Chapters[n-1]
-		last.Seconds = seconds(t.Now - store.Millis(last.From))
+		last.Seconds = seconds(t.Now.Sub(scheduling.Instant(last.From)))
 	}
 }
 
@@ -75,10 +76,10 @@ func (t *teller) waiting() bool {
 }
 
 // begin begins a chapter, and ends the one before. One that took no time is left out.
-func (t *teller) begin(phase string, at store.Millis, attempt int) {
+func (t *teller) begin(phase string, at scheduling.Instant, attempt int) {
 	if n := len(t.out.Chapters); n > 0 {
 		last := &t.out.Chapters[n-1]
-		last.Until, last.Seconds = accounting.Instant(at), seconds(at-store.Millis(last.From))
+		last.Until, last.Seconds = accounting.Instant(at), seconds(at.Sub(scheduling.Instant(last.From)))
 		if last.Until == last.From && last.Phase != phaseOffered && last.Phase != phaseWaiting {
 			t.out.Chapters = t.out.Chapters[:n-1]
 		}
@@ -87,14 +88,14 @@ func (t *teller) begin(phase string, at store.Millis, attempt int) {
 }
 
 // despatches puts in the despatches that fall into the chapter of waiting that ends now.
-func (t *teller) despatches(until store.Millis) {
+func (t *teller) despatches(until scheduling.Instant) {
 	n := len(t.out.Chapters)
 	if n == 0 || t.out.Chapters[n-1].Phase != phaseWaiting {
 		return
 	}
-	from := store.Millis(t.out.Chapters[n-1].From)
+	from := scheduling.Instant(t.out.Chapters[n-1].From)
 	for _, a := range t.Attempts {
-		opened := store.Millis(a.Opened)
+		opened := scheduling.Instant(a.Opened)
 		if opened < from || opened > until {
 			continue
 		}
@@ -106,20 +107,20 @@ func (t *teller) despatches(until store.Millis) {
 }
 
 // ended is when an attempt had come to its end, 0: it hasn't.
-func ended(a accounting.HistoryEntry) store.Millis {
+func ended(a accounting.HistoryEntry) scheduling.Instant {
 	switch {
 	case a.Phase == accounting.Stalled:
-		return store.Millis(a.Stalled)
+		return scheduling.Instant(a.Stalled)
 	case a.Phase.Terminal():
-		return store.Millis(cmp.Or(a.Updated, a.Ended))
+		return scheduling.Instant(cmp.Or(a.Updated, a.Ended))
 	}
 	return 0
 }
 
 // attemptAt is the number of the attempt that was under way at an instant.
-func (t *teller) attemptAt(at store.Millis) (number int) {
+func (t *teller) attemptAt(at scheduling.Instant) (number int) {
 	for _, a := range t.Attempts {
-		if store.Millis(a.Opened) <= at {
+		if scheduling.Instant(a.Opened) <= at {
 			number = a.Attempt
 		}
 	}
@@ -129,9 +130,9 @@ func (t *teller) attemptAt(at store.Millis) (number int) {
 // recount makes chapters of the history alone.
 func (t *teller) recount() {
 	for i, a := range t.Attempts {
-		t.begin(phaseDespatched, store.Millis(a.Opened), a.Attempt)
+		t.begin(phaseDespatched, scheduling.Instant(a.Opened), a.Attempt)
 		if a.Started > 0 {
-			t.begin(phaseRunning, max(store.Millis(a.Started), store.Millis(a.Opened)), a.Attempt)
+			t.begin(phaseRunning, max(scheduling.Instant(a.Started), scheduling.Instant(a.Opened)), a.Attempt)
 		}
 		over := ended(a)
 		switch {
@@ -191,7 +192,7 @@ func (t *teller) began() string {
 	chapters := t.out.Chapters
 	accepted := chapters[max(0, slices.IndexFunc(chapters, func(c Chapter) bool { return c.Phase != phaseOffered }))].From
 	for _, c := range chapters {
-		after := seconds(store.Millis(c.From - accepted))
+		after := seconds(scheduling.Span(c.From - accepted))
 		switch {
 		case c.Phase != phaseRunning && c.Phase != string(ivoa.SessionCompleted):
 		case after < 1:
@@ -223,14 +224,12 @@ func mainly(reasons []ivoa.Message) int {
 }
 
 func (t *teller) unknown(template string, pairs ...string) {
-	t.out.Unknown = append(t.out.Unknown, ivoa.NewMessage(wall(t.Now), ivoa.LevelInfo, kindUnknown, template, pairs...))
+	t.out.Unknown = append(t.out.Unknown, ivoa.NewMessage(t.Now.Time(), ivoa.LevelInfo, kindUnknown, template, pairs...))
 }
 
-func wall(ms store.Millis) time.Time { return time.UnixMilli(ms).UTC() }
+func instant(at scheduling.Instant) string { return ivoa.FormatInstant(at.Time()) }
 
-func instant(ms store.Millis) string { return ivoa.FormatInstant(wall(ms)) }
-
-func seconds(ms store.Millis) float64 { return float64(max(ms, 0)) / 1000 }
+func seconds(s scheduling.Span) float64 { return float64(max(s, 0)) / float64(scheduling.Second) }
 
 // span is a time for people: 3m25s, or 0.4s.
 func span(s float64) string {

@@ -12,18 +12,19 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/store"
+	"starling/scheduling"
 )
 
-const noon store.Millis = 1_795_000_000_000
+const noon scheduling.Instant = 1_795_000_000_000
 
 // at is so many seconds after noon.
-func at(seconds store.Millis) store.Millis { return noon + 1000*seconds }
+func at(seconds scheduling.Span) scheduling.Instant { return noon.Add(1000 * seconds) }
 
 // session went through phases at times, in seconds.
 func session(steps ...any) *store.Session {
 	s := &store.Session{ID: identity.UUID{1}, Created: noon, Owners: accounting.Owners{User: accounting.Party{ID: "alice"}}}
 	for i := 0; i < len(steps); i += 2 {
-		step := store.Step{Seq: uint64(i + 1), At: at(store.Millis(steps[i].(int)))}
+		step := store.Step{Seq: uint64(i + 1), At: at(scheduling.Span(steps[i].(int)))}
 		switch what := steps[i+1].(type) {
 		case ivoa.SessionPhase:
 			step.Phase, s.Phase, s.Modified = what, what, step.At
@@ -35,7 +36,7 @@ func session(steps ...any) *store.Session {
 	return s
 }
 
-func attempt(number int, opened, ended store.Millis, phase accounting.Phase) accounting.HistoryEntry {
+func attempt(number int, opened, ended scheduling.Span, phase accounting.Phase) accounting.HistoryEntry {
 	a := accounting.HistoryEntry{Attempt: number, Node: "kth", ExecutorName: "lab-7", Phase: phase, Opened: accounting.Instant(at(opened))}
 	switch {
 	case phase == accounting.Stalled:
@@ -137,9 +138,9 @@ func TestWhatItWaitsForNow(t *testing.T) {
 // From offer to charge, with data on the way.
 func TestTheWholeStory(t *testing.T) {
 	s := session(0, offered, 5, accepted, 5, waiting, 31, preparing, 71, available, 72, running, 100, releasing, 101, completed)
-	s.Messages = []ivoa.Message{ivoa.NewMessage(wall(noon), ivoa.LevelInfo, "urn:starling:message:offer", "kth: earliest start here")}
+	s.Messages = []ivoa.Message{ivoa.NewMessage(noon.Time(), ivoa.LevelInfo, "urn:starling:message:offer", "kth: earliest start here")}
 	s.Staging = []store.Staging{{Source: "UKSRC_RAL", Bytes: 40 << 30}, {}}
-	set := &store.OfferSet{Messages: []ivoa.Message{ivoa.NewMessage(wall(noon), ivoa.LevelInfo, "urn:starling:message:not-asked", "jpsrc: not asked: it is too small")}}
+	set := &store.OfferSet{Messages: []ivoa.Message{ivoa.NewMessage(noon.Time(), ivoa.LevelInfo, "urn:starling:message:not-asked", "jpsrc: not asked: it is too small")}}
 	a := attempt(1, 30, 101, accounting.Completed)
 	a.Actions = []accounting.Action{
 		{ID: "stage-1", Started: accounting.Instant(at(31)), Completed: accounting.Instant(at(71))}, {ID: "stage-2", Started: accounting.Instant(at(71))}, {ID: "run"},
@@ -226,7 +227,7 @@ func TestWhatNeverRan(t *testing.T) {
 		assert.Zero(t, told.WaitedSeconds)
 	}
 	s := session(0, offered, 1, accepted, 31, cancelled)
-	s.Messages = []ivoa.Message{ivoa.NewMessage(wall(at(31)), ivoa.LevelInfo, "k", "cancelled by alice")}
+	s.Messages = []ivoa.Message{ivoa.NewMessage(at(31).Time(), ivoa.LevelInfo, "k", "cancelled by alice")}
 	assert.Equal(t, []string{"OFFERED 1s: asked by alice here", "WAITING 30s", "CANCELLED 0s: cancelled by alice"}, tell(Material{Now: at(1000), Session: s}))
 	assert.Equal(t, "it waited 30s; the reason is not on record", Tell(Material{Now: at(1000), Session: s}).Summary)
 }
@@ -264,10 +265,10 @@ func TestAnOfferForAnotherNode(t *testing.T) {
 func TestWhatIsKeptIsBounded(t *testing.T) {
 	s := new(store.Session)
 	for n := range 1000 {
-		s.Waits(store.Wait{At: store.Millis(n + 1)})
+		s.Waits(store.Wait{At: scheduling.Instant(n + 1)})
 	}
 	require.Len(t, s.Waited, 64)
 	assert.EqualValues(t, 1, s.Waited[0].At)
 	assert.EqualValues(t, 1000, s.Waited[63].At)
-	assert.True(t, slices.IsSortedFunc(s.Waited, func(a, b store.Wait) int { return int(a.At - b.At) }))
+	assert.True(t, slices.IsSortedFunc(s.Waited, func(a, b store.Wait) int { return int(a.At.Sub(b.At)) }))
 }

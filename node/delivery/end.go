@@ -60,10 +60,10 @@ func (svc *Service) endAgain(tx *engine.Tx, s *store.Session, why string, missin
 	}
 	tx.Change(s, func(s *store.Session) {
 		s.Delivery, s.Unsent = nil, nil
-		m := ivoa.NewMessage(store.Wall(now), ivoa.LevelInfo, store.MessageResults, "all results have arrived now: {files} files", "files", strconv.Itoa(d.Files))
+		m := ivoa.NewMessage(now.Time(), ivoa.LevelInfo, store.MessageResults, "all results have arrived now: {files} files", "files", strconv.Itoa(d.Files))
 		if missing > 0 {
 			s.Unsent = d
-			m = ivoa.NewMessage(store.Wall(now), ivoa.LevelError, store.MessageResults, notSent, pairs(s, d, why)...)
+			m = ivoa.NewMessage(now.Time(), ivoa.LevelError, store.MessageResults, notSent, pairs(s, d, why)...)
 		}
 		s.Messages = store.AppendMessage(s.Messages, m)
 		store.Note(s, store.Step{At: now, Message: m.Text})

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
@@ -19,6 +18,7 @@ import (
 	"starling/node/sessions"
 	"starling/node/site"
 	"starling/node/store"
+	"starling/scheduling"
 )
 
 const (
@@ -26,9 +26,9 @@ const (
 	// atOnce how many of them at a time, so that small ones aren't one round trip after the other.
 	batch  = 64
 	atOnce = 4
-	// The pauses after a failure, in milliseconds.
-	shortest store.Millis = 1000
-	longest  store.Millis = 300_000
+	// The pauses after a failure.
+	shortest = scheduling.Second
+	longest  = 5 * scheduling.Minute
 )
 
 // try sends what is left of a session's results, and decides what follows.
@@ -161,7 +161,7 @@ func (svc *Service) progress(id identity.UUID, r *round, now store.Delivery) {
 		sent := now.Files - left
 		done := float64(sent) / float64(now.Files)
 		svc.Hub.Pass(id, []events.Event{{
-			Time: store.Wall(svc.Now()), Type: events.EventProgress, Progress: &done, Message: fmt.Sprintf("%d of %d files sent", sent, now.Files),
+			Time: svc.Now().Time(), Type: events.EventProgress, Progress: &done, Message: fmt.Sprintf("%d of %d files sent", sent, now.Files),
 		}})
 	}
 }
@@ -174,7 +174,7 @@ func (svc *Service) settle(tx *engine.Tx, s *store.Session, err error) {
 		return
 	}
 	now, why := tx.Now(), text.Line(reasonOf(err), maxReason)
-	patience := svc.Results.Patience.Milliseconds()
+	patience := scheduling.SpanOf(svc.Results.Patience)
 	if !passing(err) {
 		svc.end(tx, s, why)
 		return
@@ -182,19 +182,19 @@ func (svc *Service) settle(tx *engine.Tx, s *store.Session, err error) {
 	pause := min(shortest<<min(s.Delivery.Failures, 20), longest)
 	var told *problem.Problem
 	if errors.As(err, &told) {
-		pause = max(pause, min(told.RetryAfter.Milliseconds(), longest))
+		pause = max(pause, min(scheduling.SpanOf(told.RetryAfter), longest))
 	}
-	if now+pause >= s.Delivery.Since+patience {
+	if now.Add(pause) >= s.Delivery.Since.Add(patience) {
 		svc.end(tx, s, fmt.Sprintf("%s; given up after %s", why, text.Duration(svc.Results.Patience)))
 		return
 	}
-	svc.Log.InfoContext(site.ThreadOf(s), "results can't be sent at present", "session", s.ID.String(), "why", why, "again", time.Duration(pause)*time.Millisecond)
+	svc.Log.InfoContext(site.ThreadOf(s), "results can't be sent at present", "session", s.ID.String(), "why", why, "again", pause.Duration())
 	s = change(tx, s, func(s *store.Session, d *store.Delivery) {
 		if d.Failures++; d.Failures == tellAfter {
 			store.Tell(s, now, ivoa.LevelWarn, tryingAgain,
-				"end", ivoa.FormatInstant(store.Wall(d.Since+patience)), "reason", why)
+				"end", ivoa.FormatInstant(d.Since.Add(patience).Time()), "reason", why)
 		}
-		d.Next = now + pause
+		d.Next = now.Add(pause)
 	})
 	svc.due(tx, s.ID, s.Delivery.Next)
 }

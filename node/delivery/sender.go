@@ -156,7 +156,7 @@ func (t *tokens) to(ctx context.Context, location string) (identity.Secret, erro
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	now := store.Wall(t.svc.Now())
+	now := t.svc.Now().Time()
 	found, is := t.now.ToWrite(location)
 	if t.asked.IsZero() || is && found.Expires.Before(now.Add(margin)) && now.Sub(t.asked) > mostRenewed {
 		fresh, err := t.svc.dispatch.Tokens(ctx, t.session)

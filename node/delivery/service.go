@@ -16,6 +16,7 @@ import (
 	"starling/node/site"
 	"starling/node/store"
 	"starling/node/stores"
+	"starling/scheduling"
 )
 
 // Service sends the results of this node's sessions, and takes those that other nodes send to
@@ -71,7 +72,7 @@ func (svc *Service) Changed(tx *engine.Tx, was, is *store.Session) {
 }
 
 // due has a session's results sent from a time on.
-func (svc *Service) due(tx *engine.Tx, id identity.UUID, at store.Millis) {
+func (svc *Service) due(tx *engine.Tx, id identity.UUID, at scheduling.Instant) {
 	if at <= tx.Now() {
 		svc.queue.Add(id)
 		return

@@ -12,6 +12,7 @@ import (
 	"starling/node/booking"
 	"starling/node/engine"
 	"starling/node/store"
+	"starling/scheduling"
 )
 
 // Bounds of one attempt.
@@ -28,11 +29,11 @@ type Attempt struct {
 	Session  identity.UUID
 	Executor identity.UUID
 	Fence    uint64
-	Span     store.Millis        // how long its lease is
-	Lease    store.Millis        // when it ends without another report
-	Grace    store.Millis        // before this it isn't stopped for having used up its time
+	Span     scheduling.Span     // how long its lease is
+	Lease    scheduling.Instant  // when it ends without another report
+	Grace    scheduling.Instant  // before this it isn't stopped for having used up its time
 	disowned bool                // since its last report, its executor has said that it doesn't have it
-	saving   store.Millis        // when it first sent a file after its work had ended; 0: it has not
+	saving   scheduling.Instant  // when it first sent a file after its work had ended; 0: it has not
 	Overrun  bool                // its booking is extended from moment to moment
 	takes    bool                // what it has booked is in use: it doesn't wait in a queue
 	warned   bool                // its user was told that its time is nearly up
@@ -41,7 +42,7 @@ type Attempt struct {
 	Staging  Begun               // the data that are being staged
 	dated    accounting.Instant  // the time of the newest update on record
 	known    accounting.Instant  // when the node got the first, since which it runs on record
-	heardOf  store.Millis        // when it last reported more than that it lives
+	heardOf  scheduling.Instant  // when it last reported more than that it lives
 	Stop     *despatch.Stop
 	Stopped  chan struct{} // closed when stop is set, or the attempt has ended
 	longer   chan struct{} // closed, and replaced, when it is given more time
@@ -49,11 +50,11 @@ type Attempt struct {
 }
 
 // NewAttempt is the attempt that a session is under, with a fresh lease.
-func (svc *Service) NewAttempt(s *store.Session, now, span store.Millis) *Attempt {
+func (svc *Service) NewAttempt(s *store.Session, now scheduling.Instant, span scheduling.Span) *Attempt {
 	return &Attempt{
 		svc: svc,
 		Ref: s.Attempt.Ref, Session: s.ID, Executor: s.Attempt.Executor, Fence: s.Attempt.Fence,
-		Span: span, Lease: now + span,
+		Span: span, Lease: now.Add(span),
 		Seen: map[uint64]struct{}{}, Files: map[uint64]struct{}{}, Stopped: make(chan struct{}), longer: make(chan struct{}),
 	}
 }
@@ -79,9 +80,9 @@ func (a *Attempt) Keep(files []despatch.File) []despatch.File {
 }
 
 // Renew gives an attempt another lease, and says until when.
-func (a *Attempt) Renew(now store.Millis) despatch.Lease {
-	a.Lease, a.disowned = now+a.Span, false
-	return despatch.Lease{Seconds: int(a.Span / 1000), Expires: store.Wall(a.Lease)}
+func (a *Attempt) Renew(now scheduling.Instant) despatch.Lease {
+	a.Lease, a.disowned = now.Add(a.Span), false
+	return despatch.Lease{Seconds: int(a.Span / scheduling.Second), Expires: a.Lease.Time()}
 }
 
 // Order tells the executor to stop, once.
@@ -94,13 +95,13 @@ func (a *Attempt) Order(tx *engine.Tx, stop despatch.Stop) {
 }
 
 // mostStopping is how long programs that are told to stop may go on where they are booked
-// for longer, in milliseconds. All have the grace of the configuration.
-const mostStopping = 60_000
+// for longer. All have the grace of the configuration.
+const mostStopping = scheduling.Minute
 
 // StopBy is until when the program of a session that is told to stop now may go on.
 func (a *Attempt) StopBy(s *store.Session) time.Time {
-	now, grace := a.svc.Now(), a.svc.Sessions.Grace.Milliseconds()
-	return store.Wall(max(now+grace, min(s.Plan.End, now+mostStopping)))
+	now, grace := a.svc.Now(), scheduling.SpanOf(a.svc.Sessions.Grace)
+	return max(now.Add(grace), min(s.Plan.End, now.Add(mostStopping))).Time()
 }
 
 // letGo answers the reports that are held back.
@@ -119,17 +120,17 @@ func DigestOf(key string) uint64 {
 	return binary.BigEndian.Uint64(sum[:8])
 }
 
-// maxSaving is how long an attempt may send files after its work has ended, in
-// milliseconds. Meanwhile its session's time may be over: what was done within
+// maxSaving is how long an attempt may send files after its work has ended.
+// Meanwhile its session's time may be over: what was done within
 // it is not lost for a slow line.
-const maxSaving = 3_600_000
+const maxSaving = scheduling.Hour
 
 // letSave gives an attempt whose work has ended time to send what came out.
-func (a *Attempt) letSave(now store.Millis) {
+func (a *Attempt) letSave(now scheduling.Instant) {
 	if a.saving == 0 {
 		a.saving = now
 	}
-	a.Grace = max(a.Grace, min(now+a.Span, a.saving+maxSaving))
+	a.Grace = max(a.Grace, min(now.Add(a.Span), a.saving.Add(maxSaving)))
 }
 
 // sift tells the new updates of a report from those that came before. After maxUpdates
@@ -160,9 +161,9 @@ func (a *Attempt) sift(updates []despatch.Update) (fresh []despatch.Update, dige
 // so that what comes in one report doesn't seem to be of one instant. Its clock
 // is believed between what happened before and now, and not where it is further
 // off than a lease.
-func (a *Attempt) timeOf(s *store.Session, u despatch.Update, now store.Millis) store.Millis {
-	at := u.Time.UnixMilli()
-	if at > now || at < now-a.Span {
+func (a *Attempt) timeOf(s *store.Session, u despatch.Update, now scheduling.Instant) scheduling.Instant {
+	at := scheduling.InstantOf(u.Time)
+	if at > now || at < now.Add(-a.Span) {
 		return now
 	}
 	if n := len(s.Trail); n > 0 {
@@ -192,5 +193,5 @@ func (a *Attempt) date(r *accounting.Update, began accounting.Instant) {
 // Begun is an action that stages data, and when it began; zero: none has.
 type Begun struct {
 	Number int
-	At     store.Millis
+	At     scheduling.Instant
 }

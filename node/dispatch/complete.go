@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
-	"time"
 
 	"starling/accounting"
 	"starling/accounting/ledger"
@@ -21,6 +20,7 @@ import (
 	"starling/node/record"
 	"starling/node/store"
 	"starling/node/uploads"
+	"starling/scheduling"
 )
 
 // Complete takes the final report of an attempt. The end of the session, the
@@ -192,9 +192,9 @@ func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command account
 	}
 	command.Time = max(command.Time, a.dated, a.known)
 	if cancelled != 0 {
-		command.Resources = a.svc.billing.UsedUntil(s, command.Resources, began, until, store.Millis(command.Time))
+		command.Resources = a.svc.billing.UsedUntil(s, command.Resources, began, until, scheduling.Instant(command.Time))
 	}
-	command.Resources = a.svc.billing.WithFootprint(s, command.Resources, until-began)
+	command.Resources = a.svc.billing.WithFootprint(s, command.Resources, until.Sub(began))
 	notes, discounts := a.svc.billing.Charge(tx, s, &command, began, until)
 	tx.Record(recordUpdates(a.Ref, files)...)
 	tx.Record(notes...)
@@ -241,24 +241,24 @@ func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command account
 	}
 	tx.Record(command)
 	tx.Record(discounts...)
-	a.svc.Counts.Completed(string(c.Outcome), now-began)
+	a.svc.Counts.Completed(string(c.Outcome), now.Sub(began))
 	return entry
 }
 
 // endSession brings a session to its last phase, unless it is there already
 // because its owner has cancelled it.
-func (a *Attempt) endSession(s *store.Session, c despatch.Completion, now store.Millis) {
+func (a *Attempt) endSession(s *store.Session, c despatch.Completion, now scheduling.Instant) {
 	outcome := c.Outcome
 	switch {
 	case store.Terminal(s.Phase):
 	case a.Stop != nil && a.Stop.Reason == despatch.StopWalltime && !achieved(c):
-		s.Messages = store.AppendMessage(s.Messages, ivoa.NewMessage(store.Wall(now), ivoa.LevelError, store.MessageAttempt,
+		s.Messages = store.AppendMessage(s.Messages, ivoa.NewMessage(now.Time(), ivoa.LevelError, store.MessageAttempt,
 			"stopped: it ran for longer than the {booked} that were booked; ask for more",
-			"booked", text.Duration(time.Duration(s.Plan.Duration)*time.Millisecond), "duration", store.Duration(s.Plan.Duration)))
+			"booked", text.Duration(s.Plan.Duration.Duration()), "duration", store.Duration(s.Plan.Duration)))
 		booking.EndExecution(s, ivoa.SessionFailed, now)
 	case outcome == despatch.Completed || outcome == despatch.Partial:
 		if outcome == despatch.Partial {
-			s.Messages = store.AppendMessage(s.Messages, ivoa.NewMessage(store.Wall(now), ivoa.LevelWarn, store.MessageAttempt, "the executor completed only a part of it"))
+			s.Messages = store.AppendMessage(s.Messages, ivoa.NewMessage(now.Time(), ivoa.LevelWarn, store.MessageAttempt, "the executor completed only a part of it"))
 		}
 		if s.Attempt.Running == 0 {
 			s.Attempt.Running = s.Attempt.Started
@@ -317,7 +317,7 @@ func (a *Attempt) dismiss(tx *engine.Tx, s *store.Session) {
 }
 
 // recordFiles makes updates of the files of a completion.
-func recordFiles(files []despatch.File, now store.Millis) ([]accounting.Update, error) {
+func recordFiles(files []despatch.File, now scheduling.Instant) ([]accounting.Update, error) {
 	updates := make([]accounting.Update, 0, len(files))
 	for i, f := range files {
 		if err := f.Check(); err != nil {

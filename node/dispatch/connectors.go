@@ -13,6 +13,7 @@ import (
 	"starling/node/engine"
 	"starling/node/problem"
 	"starling/node/store"
+	"starling/scheduling"
 )
 
 // Bounds of what executors report as connectors.
@@ -165,7 +166,7 @@ func connectorName(name string) bool {
 }
 
 // putConnector adds a connector to a list, or replaces the one of its name.
-func putConnector(list []store.Connector, c despatch.Connector, now store.Millis) []store.Connector {
+func putConnector(list []store.Connector, c despatch.Connector, now scheduling.Instant) []store.Connector {
 	kept := slices.Clone(list)
 	opened := store.Connector{Connector: c, Opened: now}
 	for i := range kept {
@@ -178,7 +179,7 @@ func putConnector(list []store.Connector, c despatch.Connector, now store.Millis
 }
 
 // closeConnector marks the connector of a name as closed.
-func closeConnector(list []store.Connector, name string, now store.Millis) []store.Connector {
+func closeConnector(list []store.Connector, name string, now scheduling.Instant) []store.Connector {
 	kept := slices.Clone(list)
 	for i := range kept {
 		if kept[i].Name == name && kept[i].Closed == 0 {

@@ -112,7 +112,7 @@ func (svc *Service) onTime(tx *engine.Tx, p *booking.Pool, s *store.Session) *st
 		booking.Brought{Service: svc.booking}.Delay(tx, s)
 		return nil
 	}
-	if now-s.Plan.Start <= booking.OnTimeMillis {
+	if now.Sub(s.Plan.Start) <= booking.OnTimeWithin {
 		return s
 	}
 	if svc.booking.TooLate(s, now) {
@@ -121,10 +121,10 @@ func (svc *Service) onTime(tx *engine.Tx, p *booking.Pool, s *store.Session) *st
 	}
 	late := p.Lateness(s, now)
 	s = tx.Change(s, func(s *store.Session) { s.Waits(late) })
-	length := s.Plan.End - s.Plan.Start
-	window := scheduling.Instant(now).From(scheduling.Span(length))
+	length := s.Plan.End.Sub(s.Plan.Start)
+	window := now.From(length)
 	if err := p.Timeline.Move(store.EntryID(s.ID), window); err == nil {
-		return tx.Change(s, func(s *store.Session) { s.Plan.Start, s.Plan.Latest, s.Plan.End = now, now, now+length })
+		return tx.Change(s, func(s *store.Session) { s.Plan.Start, s.Plan.Latest, s.Plan.End = now, now, now.Add(length) })
 	}
 	s, begins := p.MakeWay(tx, s)
 	if begins {
@@ -188,12 +188,12 @@ func (svc *Service) Begin(tx *engine.Tx, p *booking.Pool, e *booking.Executor, s
 
 // LeaseOf is how long an executor may keep silent: what it asked for, within the
 // node's bounds.
-func (svc *Service) LeaseOf(e *booking.Executor) store.Millis {
+func (svc *Service) LeaseOf(e *booking.Executor) scheduling.Span {
 	if e == nil || e.Registration.LeaseSeconds <= 0 {
-		return svc.booking.LeaseMillis()
+		return svc.booking.Lease()
 	}
 	limits := svc.Sessions
-	return min(max(store.Millis(e.Registration.LeaseSeconds)*1000, limits.LeaseMin.Milliseconds()), limits.LeaseMax.Milliseconds())
+	return min(max(scheduling.Span(e.Registration.LeaseSeconds)*scheduling.Second, scheduling.SpanOf(limits.LeaseMin)), scheduling.SpanOf(limits.LeaseMax))
 }
 
 // handOver waits until an attempt is durable and says what to do. An executor
@@ -216,7 +216,7 @@ func (svc *Service) handOver(ctx context.Context, h booking.Handover) (*despatch
 	}
 	var start *workflow.Start
 	if w, is := asked.Executable.(*ivoa.Workflow); is {
-		if start, err = svc.Workflows.Start(ctx, w, s.ID, s.Attempt.Ref, s.Plan.Cores); err != nil {
+		if start, err = svc.Workflows.Start(ctx, w, s.ID, s.Attempt.Ref, s.Plan.Resources.Cores); err != nil {
 			svc.giveUp(s.Attempt.Ref, "can't be done: "+err.Error())
 			return nil, err
 		}
@@ -244,15 +244,13 @@ func (svc *Service) handOver(ctx context.Context, h booking.Handover) (*despatch
 	if err != nil {
 		return nil, err
 	}
-	svc.Counts.Despatched(svc.Now() - s.Plan.Start)
+	svc.Counts.Despatched(svc.Now().Sub(s.Plan.Start))
 	return &despatch.Despatch{
 		HistoryRef: s.Attempt.Ref.String(), Fence: s.Fence, Attempt: s.Attempt.Number,
-		Lease:          lease,
-		Session:        despatch.SessionRef{UUID: s.ID.String(), URL: site.SessionPath(s.ID)},
-		Identification: audit.Identification(audit.OwnersOf(s)),
-		Resources: despatch.Capacity{
-			Cores: s.Plan.Cores, Memory: s.Plan.Memory, Storage: s.Plan.Storage, GPUs: s.Plan.GPUs,
-		},
+		Lease:           lease,
+		Session:         despatch.SessionRef{UUID: s.ID.String(), URL: site.SessionPath(s.ID)},
+		Identification:  audit.Identification(audit.OwnersOf(s)),
+		Resources:       despatch.Capacity(s.Plan.Resources),
 		Attributes:      attributes,
 		Queue:           s.Queue,
 		WalltimeSeconds: walltimeOf(s),

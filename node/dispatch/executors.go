@@ -172,14 +172,14 @@ func (svc Registry) register(tx *engine.Tx, caller identity.Caller, builtIn bool
 	pool := identity.UUID{}
 	if record.OnItsOwn() {
 		pool = record.ID
-		if err := svc.booking.OpenPool(tx, pool, site.CapacityOf(r.Capacity), WindowsOf(r)...); err != nil {
+		if err := svc.booking.OpenPool(tx, pool, scheduling.Resources(r.Capacity), WindowsOf(r)...); err != nil {
 			return nil, false, &problem.Problem{Code: problem.CodeInvalid, Field: "/windows", Detail: err.Error()}
 		}
 	}
 	svc.Log.Info("an executor has registered", "executor", record.ID.String(), "name", r.Name, "builtIn", builtIn)
 	e = svc.booking.Pools(tx)[pool].Enrol(tx, record)
 	if record.OnItsOwn() { // there may be maintenance
-		if err := e.Pool.Occupy(tx, site.CapacityOf(r.Capacity), site.MachinesOf(r), OccupiedBy(r), WindowsOf(r)...); err != nil {
+		if err := e.Pool.Occupy(tx, scheduling.Resources(r.Capacity), site.MachinesOf(r), OccupiedBy(r), WindowsOf(r)...); err != nil {
 			svc.Log.Error("an executor can't be closed for maintenance", "executor", record.ID.String(), "error", err)
 		}
 	}
@@ -213,7 +213,7 @@ func (svc Registry) renew(tx *engine.Tx, e *booking.Executor, r despatch.Registr
 	before := e.Executor
 	e.Executor = &changed
 	if !e.Pool.ID.IsZero() {
-		if err := e.Pool.Occupy(tx, site.CapacityOf(r.Capacity), site.MachinesOf(r), OccupiedBy(r), WindowsOf(r)...); err != nil {
+		if err := e.Pool.Occupy(tx, scheduling.Resources(r.Capacity), site.MachinesOf(r), OccupiedBy(r), WindowsOf(r)...); err != nil {
 			e.Executor = before
 			return &problem.Problem{Code: problem.CodeInvalid, Field: "/windows", Detail: err.Error()}
 		}
@@ -237,7 +237,7 @@ func (svc Registry) loseAllBut(tx *engine.Tx, holding []string, e *booking.Execu
 		}
 		if !e.BuiltIn && e.Registration.Instance == "" {
 			if !a.disowned {
-				a.disowned, a.Lease = true, min(a.Lease, tx.Now()+a.Span/2)
+				a.disowned, a.Lease = true, min(a.Lease, tx.Now().Add(a.Span/2))
 				a.watchLease(tx)
 			}
 			continue
@@ -248,13 +248,13 @@ func (svc Registry) loseAllBut(tx *engine.Tx, holding []string, e *booking.Execu
 
 // OccupiedBy is what others take of an executor's capacity, by what it expects.
 func OccupiedBy(r despatch.Registration) (slots []scheduling.Slot) {
-	capacity := site.CapacityOf(r.Capacity)
+	capacity := scheduling.Resources(r.Capacity)
 	for i, level := range r.Expected {
 		until := scheduling.Forever
 		if i+1 < len(r.Expected) {
 			until = scheduling.InstantOf(r.Expected[i+1].From)
 		}
-		taken := capacity.Sub(site.CapacityOf(level.Free).Min(capacity)).Max(scheduling.Resources{})
+		taken := capacity.Sub(scheduling.Resources(level.Free).Min(capacity)).Max(scheduling.Resources{})
 		slot := scheduling.Slot{Window: scheduling.Window{Start: scheduling.InstantOf(level.From), End: until}, Resources: taken}
 		if !slot.Empty() && !taken.IsZero() {
 			slots = append(slots, slot)
@@ -307,7 +307,7 @@ func (svc Registry) Executors(ctx context.Context, caller identity.Caller) ([]Ex
 			list = append(list, Executor{
 				UUID: e.ID.String(), Name: r.Name, Kinds: r.Kinds, Capacity: r.Capacity, Machines: r.Machines, Windows: r.Windows, Simulated: r.Simulated,
 				Attributes: r.Attributes, Shared: len(r.Expected) > 0,
-				Alive: e.Alive(tx.Now()), SignedOff: e.Left != 0, LastSeen: store.Wall(e.Seen), Running: e.Running,
+				Alive: e.Alive(tx.Now()), SignedOff: e.Left != 0, LastSeen: e.Seen.Time(), Running: e.Running,
 				Closures: maintenance.Of(tx, svc.booking, e.ID),
 			})
 		}

@@ -17,7 +17,7 @@ import (
 
 // learn notes when an action that stages data begins, and learns from its end. It
 // returns what is to be stored.
-func (a *Attempt) learn(tx *engine.Tx, s *store.Session, u despatch.Update, at store.Millis) []transfer.Change {
+func (a *Attempt) learn(tx *engine.Tx, s *store.Session, u despatch.Update, at scheduling.Instant) []transfer.Change {
 	n, _ := request.Staged(s, u.Action)
 	if n == 0 || s.Plan.Simulated {
 		return nil
@@ -37,11 +37,11 @@ func (a *Attempt) learn(tx *engine.Tx, s *store.Session, u despatch.Update, at s
 	if len(staging.Files) > 0 { // the bytes are those of one file
 		bytes = max(u.Bytes, 0)
 	}
-	if (bytes-1)/request.Gib >= s.Plan.Storage {
+	if (bytes-1)/request.Gib >= s.Plan.Resources.Storage {
 		return nil
 	}
 	next, change, learned := a.svc.state(tx).transfers.Learn(transfer.Staging{
-		Source: staging.Source, Bytes: bytes, Took: scheduling.Span(at - before.At), At: scheduling.Instant(at),
+		Source: staging.Source, Bytes: bytes, Took: at.Sub(before.At), At: at,
 		Private: staging.Host, // from a URL of some user's
 	})
 	if !learned {

@@ -9,6 +9,7 @@ import (
 	"starling/node/engine"
 	"starling/node/site"
 	"starling/node/store"
+	"starling/scheduling"
 )
 
 // watchLease puts the end of an attempt's lease on the agenda.
@@ -36,19 +37,19 @@ func (a *Attempt) watchLease(tx *engine.Tx) {
 }
 
 // maxSilence is how long an executor that was to stop may do nothing but say that it lives
-// once the deadline has passed, in milliseconds. Listing many files takes its time.
-const maxSilence = 600_000
+// once the deadline has passed. Listing many files takes its time.
+const maxSilence = 10 * scheduling.Minute
 
 // watchStop takes an attempt for lost whose executor was told to stop and doesn't come to an
 // end: or what it has would never be free again.
 func (a *Attempt) watchStop(tx *engine.Tx) {
-	ref, deadline := a.Ref, a.Stop.Deadline.UnixMilli()
-	tx.At(min(max(deadline, a.heardOf)+maxSilence, deadline+maxSaving), func(tx *engine.Tx) {
+	ref, deadline := a.Ref, scheduling.InstantOf(a.Stop.Deadline)
+	tx.At(min(max(deadline, a.heardOf).Add(maxSilence), deadline.Add(maxSaving)), func(tx *engine.Tx) {
 		a := a.svc.state(tx).attempts[ref]
 		if a == nil {
 			return
 		}
-		if now := tx.Now(); now < min(a.heardOf+maxSilence, deadline+maxSaving) {
+		if now := tx.Now(); now < min(a.heardOf.Add(maxSilence), deadline.Add(maxSaving)) {
 			a.watchStop(tx)
 			return
 		}
@@ -75,8 +76,8 @@ func (a *Attempt) lose(tx *engine.Tx, why string) {
 }
 
 // stall ends an attempt without a report. The session is despatched again, after a
-// veto in milliseconds, or has failed.
-func (a *Attempt) stall(tx *engine.Tx, why string, again bool, veto store.Millis) {
+// veto, or has failed.
+func (a *Attempt) stall(tx *engine.Tx, why string, again bool, veto scheduling.Span) {
 	s, now := tx.Session(a.Session), tx.Now()
 	voided := a.svc.billing.VoidHold(s, now)
 	s = tx.Change(s, func(s *store.Session) {
@@ -90,7 +91,7 @@ func (a *Attempt) stall(tx *engine.Tx, why string, again bool, veto store.Millis
 		}
 	})
 	a.svc.Log.WarnContext(site.ThreadOf(s), "an attempt is lost", "session", s.ID.String(), "attempt", a.Ref.String(), "again", again, "why", why)
-	a.svc.Counts.Completed(site.OutcomeStalled, now-s.Attempt.Started)
+	a.svc.Counts.Completed(site.OutcomeStalled, now.Sub(s.Attempt.Started))
 	a.Finish(tx, s)
 	a.recordStall(tx, "stalled", why)
 	tx.Store(func(disk *store.Tx) error { return disk.DeleteUpdates(a.Ref) })
@@ -126,7 +127,7 @@ func (a *Attempt) takeBack(tx *engine.Tx) {
 		s.Tries--
 		s.Unheard++
 	})
-	a.svc.Counts.Completed(site.OutcomeStalled, tx.Now()-s.Attempt.Started)
+	a.svc.Counts.Completed(site.OutcomeStalled, tx.Now().Sub(s.Attempt.Started))
 	a.dismiss(tx, s)
 	a.recordStall(tx, "unheard", why)
 	a.svc.booking.Unbook(tx, s)
@@ -144,13 +145,13 @@ func (a *Attempt) takeBack(tx *engine.Tx) {
 // It looks once in a lease at least, so that no event outlives a session that
 // ended early by more than that, however long it was booked for.
 func (a *Attempt) watchSlot(tx *engine.Tx, s *store.Session) {
-	svc, ref, next := a.svc, a.Ref, s.Plan.End-s.Plan.Releasing
-	if warning := next - noticeOf(s); tx.Now() < warning {
+	svc, ref, next := a.svc, a.Ref, s.Plan.End.Add(-s.Plan.Releasing)
+	if warning := next.Add(-noticeOf(s)); tx.Now() < warning {
 		next = warning
 	} else if !a.warned && a.NearlyUp(tx, s) { // the node was down meanwhile
 		next = tx.Now()
 	}
-	tx.At(min(next, tx.Now()+svc.booking.LeaseMillis()), func(tx *engine.Tx) {
+	tx.At(min(next, tx.Now().Add(svc.booking.Lease())), func(tx *engine.Tx) {
 		now := tx.Now()
 		a := svc.state(tx).attempts[ref]
 		if a == nil {
@@ -162,7 +163,7 @@ func (a *Attempt) watchSlot(tx *engine.Tx, s *store.Session) {
 			a.watchSlot(tx, tx.Session(s.ID))
 			return
 		}
-		if now < s.Plan.End-s.Plan.Releasing {
+		if now < s.Plan.End.Add(-s.Plan.Releasing) {
 			a.warn(tx, s)
 			a.watchSlot(tx, tx.Session(s.ID))
 			return
@@ -184,7 +185,7 @@ func (a *Attempt) watchSlot(tx *engine.Tx, s *store.Session) {
 
 // noticeOf is how long before a session's time is up its user is told: a tenth of it, and ten
 // minutes at most. 0: it is so short that no user could do anything.
-func noticeOf(s *store.Session) store.Millis {
+func noticeOf(s *store.Session) scheduling.Span {
 	const least, most = 30_000, 600_000
 	notice := min(s.Plan.Duration/10, most)
 	if notice < least && s.OpenEnd == nil {
@@ -196,7 +197,7 @@ func noticeOf(s *store.Session) store.Millis {
 // NearlyUp reports whether the time of a running session is.
 func (a *Attempt) NearlyUp(tx *engine.Tx, s *store.Session) bool {
 	notice := noticeOf(s)
-	return notice > 0 && tx.Now() >= s.Plan.End-s.Plan.Releasing-notice && s.Phase == ivoa.SessionRunning && a.Stop == nil
+	return notice > 0 && tx.Now() >= s.Plan.End.Add(-s.Plan.Releasing).Add(-notice) && s.Phase == ivoa.SessionRunning && a.Stop == nil
 }
 
 // warn tells the user of a session once that its time is nearly up. One with an open end is
@@ -217,7 +218,7 @@ func (a *Attempt) warn(tx *engine.Tx, s *store.Session) {
 // more; "": it hasn't tried.
 func (a *Attempt) Warn(tx *engine.Tx, s *store.Session, why string) {
 	tx.Change(s, func(s *store.Session) {
-		text, values := "its time is up at {end}: it is stopped then", []string{"end", ivoa.FormatInstant(store.Wall(s.Plan.End - s.Plan.Releasing))}
+		text, values := "its time is up at {end}: it is stopped then", []string{"end", ivoa.FormatInstant(s.Plan.End.Add(-s.Plan.Releasing).Time())}
 		if why != "" {
 			text, values = text+", since it can't be given more time: {reason}", append(values, "reason", why)
 		} else if lengthens(s) && !store.Repeats(s) {
@@ -231,13 +232,13 @@ func (a *Attempt) Warn(tx *engine.Tx, s *store.Session, why string) {
 func (a *Attempt) keepBooked(tx *engine.Tx) {
 	now := tx.Now()
 	s := tx.Session(a.Session)
-	if s.Plan.End-now < 2*booking.TidyMillis {
-		end := now + 4*booking.TidyMillis
+	if s.Plan.End.Sub(now) < 2*booking.TidyEvery {
+		end := now.Add(4 * booking.TidyEvery)
 		if a.svc.booking.Pools(tx)[s.Plan.Pool].Extend(s, now, end) {
 			tx.Change(s, func(s *store.Session) { s.Plan.End = end })
 		}
 	}
-	tx.At(now+booking.TidyMillis, func(tx *engine.Tx) {
+	tx.At(now.Add(booking.TidyEvery), func(tx *engine.Tx) {
 		if a.svc.state(tx).attempts[a.Ref] == a {
 			a.keepBooked(tx)
 		}
@@ -247,7 +248,7 @@ func (a *Attempt) keepBooked(tx *engine.Tx) {
 // stretch gives a session that begins to run later than planned, since its data
 // came late, its full time all the same, if nobody else has booked it.
 func (svc *Service) stretch(tx *engine.Tx, s *store.Session) {
-	end := s.Attempt.Running + s.Plan.Duration + s.Plan.Releasing
+	end := s.Attempt.Running.Add(s.Plan.Duration).Add(s.Plan.Releasing)
 	if end <= s.Plan.End {
 		return
 	}

@@ -5,6 +5,7 @@ import (
 	"starling/node/booking"
 	"starling/node/engine"
 	"starling/node/store"
+	"starling/scheduling"
 )
 
 // matcher finds work for executors that ask for it.
@@ -50,7 +51,7 @@ func (svc *matcher) nextOfAny(tx *engine.Tx, e *booking.Executor) *store.Session
 // reasons counts why an executor gets none of the sessions of its pool, of all
 // that may come to it some time: those that are booked for later, or for which
 // others must end first, are not-yet, and outside-window while it doesn't work.
-func (svc *matcher) reasons(e *booking.Executor, now store.Millis) despatch.Reasons {
+func (svc *matcher) reasons(e *booking.Executor, now scheduling.Instant) despatch.Reasons {
 	p, later := e.Pool, despatch.ReasonNotYet
 	if !p.Working(now) {
 		later = despatch.ReasonOutsideWindow
@@ -91,8 +92,8 @@ func (svc *matcher) serve(tx *engine.Tx, p *booking.Pool) {
 	})
 }
 
-// aroundMillis is how often what is due is offered to polls of other pools.
-const aroundMillis = 1000
+// aroundEvery is how often what is due is offered to polls of other pools.
+const aroundEvery = scheduling.Second
 
 // handAround gives what has been due for a while, and nobody of its own pool came for, to
 // polls that wait in others; again and again, while there is anything.
@@ -101,7 +102,7 @@ func (svc *matcher) handAround(tx *engine.Tx) {
 		return
 	}
 	svc.state(tx).around = true
-	tx.At(tx.Now()+aroundMillis, func(tx *engine.Tx) {
+	tx.At(tx.Now().Add(aroundEvery), func(tx *engine.Tx) {
 		svc.state(tx).around = false
 		if !svc.booking.Calling(tx) {
 			return

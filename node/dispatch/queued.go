@@ -11,19 +11,20 @@ import (
 	"starling/node/engine"
 	"starling/node/request"
 	"starling/node/store"
+	"starling/scheduling"
 )
 
 // An executor may hand its work on to a batch system, in whose queue it waits for a machine.
 // That takes none of the time that the session's program was booked for, costs nothing, and
 // takes no room from others: the booking moves to when the program is expected to begin.
 
-// Bounds of what a batch system expects, in milliseconds.
+// Bounds of what a batch system expects.
 const (
 	// furthestStart is how far ahead a start is believed.
-	furthestStart = 365 * 24 * 3600 * 1000
+	furthestStart = 365 * scheduling.Day
 	// leastDelay is how much later a program is booked at least that hasn't begun when it was
 	// to; the longer it has waited, the more, so that others' bookings seldom move.
-	leastDelay = 60_000
+	leastDelay = scheduling.Minute
 )
 
 // mostReason is how much is kept of what a program waits for, in bytes.
@@ -31,7 +32,7 @@ const mostReason = 300
 
 // queue notes that a program of a session waits, and why, by what its executor says of an action
 // that hasn't begun.
-func (svc *Service) queue(s *store.Session, u despatch.Update, now store.Millis) {
+func (svc *Service) queue(s *store.Session, u despatch.Update, now scheduling.Instant) {
 	main, _ := request.IsMain(s, u.Action)
 	began := s.Attempt.Queued == 0
 	if !main || u.Progress != nil || store.Terminal(s.Phase) || began && s.Attempt.Running != 0 && !betweenSteps(s) {
@@ -41,8 +42,8 @@ func (svc *Service) queue(s *store.Session, u despatch.Update, now store.Millis)
 		s.Attempt.Queued, s.Attempt.Begins = now, now
 	}
 	s.Attempt.Why = strings.TrimSuffix(text.Line(u.Message, mostReason), ".")
-	start := store.Millis(0)
-	if at := u.Start.UnixMilli(); !u.Start.IsZero() && at > now && at < now+furthestStart {
+	start := scheduling.Instant(0)
+	if at := scheduling.InstantOf(u.Start); !u.Start.IsZero() && at > now && at < now.Add(furthestStart) {
 		start = at
 	}
 	if start != 0 || began {
@@ -53,9 +54,9 @@ func (svc *Service) queue(s *store.Session, u despatch.Update, now store.Millis)
 		template, pairs = template+": {reason}", append(pairs, "reason", s.Attempt.Why)
 	}
 	if start != 0 {
-		template, pairs = template+"; it is expected to begin at {start}", append(pairs, "start", ivoa.FormatInstant(store.Wall(start)))
+		template, pairs = template+"; it is expected to begin at {start}", append(pairs, "start", ivoa.FormatInstant(start.Time()))
 	}
-	s.Messages = store.AppendMessage(withoutQueue(s.Messages), ivoa.NewMessage(store.Wall(now), ivoa.LevelInfo, store.MessageQueued, template, pairs...))
+	s.Messages = store.AppendMessage(withoutQueue(s.Messages), ivoa.NewMessage(now.Time(), ivoa.LevelInfo, store.MessageQueued, template, pairs...))
 }
 
 // withoutQueue leaves out why a session waits, which holds only while it does.
@@ -70,18 +71,18 @@ func betweenSteps(s *store.Session) bool {
 }
 
 // postpone has a session's program begin at an instant, with all of its time.
-func postpone(s *store.Session, at store.Millis) {
+func postpone(s *store.Session, at scheduling.Instant) {
 	if s.Attempt.Running == 0 {
-		s.Plan.Start = at - s.Plan.Preparing
-		s.Plan.Latest, s.Plan.End = s.Plan.Start, at+s.Plan.Duration+s.Plan.Releasing
+		s.Plan.Start = at.Add(-s.Plan.Preparing)
+		s.Plan.Latest, s.Plan.End = s.Plan.Start, at.Add(s.Plan.Duration).Add(s.Plan.Releasing)
 	} else { // a later step of a task, which has what the others left
-		s.Plan.End = max(s.Plan.End+at-s.Attempt.Begins, at+s.Plan.Releasing)
+		s.Plan.End = max(s.Plan.End.Add(at.Sub(s.Attempt.Begins)), at.Add(s.Plan.Releasing))
 	}
 	s.Attempt.Begins = at
 }
 
 // dequeue notes that the program of a session begins that has waited, or never will.
-func dequeue(s *store.Session, now store.Millis) {
+func dequeue(s *store.Session, now scheduling.Instant) {
 	if s.Attempt.Queued == 0 {
 		return
 	}
@@ -110,10 +111,10 @@ func (a *Attempt) occupy(tx *engine.Tx, s *store.Session, takes bool) {
 	}
 	a.takes = takes
 	if takes {
-		p.Running = p.Running.Add(store.ResourcesOf(s.Plan))
+		p.Running = p.Running.Add(s.Plan.Resources)
 		return
 	}
-	p.Running = p.Running.Sub(store.ResourcesOf(s.Plan))
+	p.Running = p.Running.Sub(s.Plan.Resources)
 }
 
 // delay books a session anew that hasn't begun when it was expected to.
@@ -122,6 +123,6 @@ func (a *Attempt) delay(tx *engine.Tx, s *store.Session) {
 	if s.Attempt.Begins > now || a.Stop != nil {
 		return
 	}
-	later := tx.Change(s, func(s *store.Session) { postpone(s, now+max(leastDelay, (now-s.Attempt.Queued)/4)) })
+	later := tx.Change(s, func(s *store.Session) { postpone(s, now.Add(max(leastDelay, now.Sub(s.Attempt.Queued)/4))) })
 	a.follow(tx, s, later)
 }

@@ -9,7 +9,7 @@ import (
 	"starling/api/despatch"
 	"starling/federation/identity"
 	"starling/node/problem"
-	"starling/node/store"
+	"starling/scheduling"
 )
 
 // The record knows the despatch protocol's reports in its own terms; this is
@@ -42,7 +42,7 @@ func Recordable(owners accounting.Owners, executor string) error {
 const maxUpdateBytes = accounting.MaxCommandBytes / 8
 
 // recorded is an update as the record keeps it.
-func recorded(u despatch.Update, now store.Millis) accounting.Update {
+func recorded(u despatch.Update, now scheduling.Instant) accounting.Update {
 	r := accounting.Update{
 		Key: accounting.Key(u.Key), Type: accounting.UpdateType(u.Type), Action: u.Action,
 		Time: accounting.At(u.Time), Recorded: accounting.Instant(now),
@@ -131,7 +131,7 @@ func recordUpdates(ref identity.UUID, updates []accounting.Update) []accounting.
 // RecordCompletion translates what an executor says of the end of an attempt.
 // Charges and the hold are left to the caller. The error says which of the
 // reported amounts is none.
-func RecordCompletion(ref identity.UUID, c despatch.Completion, now store.Millis) (accounting.CompleteAttempt, error) {
+func RecordCompletion(ref identity.UUID, c despatch.Completion, now scheduling.Instant) (accounting.CompleteAttempt, error) {
 	r := accounting.CompleteAttempt{
 		Ref: accounting.Ref(ref.String()), Key: accounting.Key(c.Key), Time: accounting.At(c.Time), Recorded: accounting.Instant(now),
 		Outcome: accounting.Phase(c.Outcome), ExitCode: c.ExitCode,

@@ -18,6 +18,7 @@ import (
 	"starling/node/problem"
 	"starling/node/request"
 	"starling/node/store"
+	"starling/scheduling"
 	"starling/scheduling/transfer"
 )
 
@@ -80,7 +81,7 @@ func (svc *Service) Report(ctx context.Context, caller identity.Caller, ref iden
 // awaitOrder waits until there is an order for an attempt's executor, or it may take longer.
 func (a *Attempt) awaitOrder(ctx context.Context, longer <-chan struct{}, patience time.Duration) {
 	// A report that is held for longer than half a lease would risk it.
-	patience = min(patience, MaxWait, time.Duration(a.Span)*time.Millisecond/2)
+	patience = min(patience, MaxWait, a.Span.Duration()/2)
 	if patience <= 0 {
 		return
 	}
@@ -209,7 +210,7 @@ func (a *Attempt) take(tx *engine.Tx, fresh []despatch.Update, digests []uint64)
 	now := tx.Now()
 	a.heardOf = now
 	if len(digests) > 0 && len(a.Seen) == MaxUpdates { // with the last of them, and so once
-		fresh = append(fresh, despatch.Update{Key: "last-line", Type: despatch.LogLine, Time: store.Wall(now),
+		fresh = append(fresh, despatch.Update{Key: "last-line", Type: despatch.LogLine, Time: now.Time(),
 			Message: fmt.Sprintf("there have been %d reports of this attempt: further lines of its log are not kept", MaxUpdates)})
 	}
 	updates := make([]accounting.Update, 0, len(fresh))
@@ -269,7 +270,7 @@ func filesOf(u despatch.Update) []despatch.File {
 
 // applyUpdate changes a session as an update says, and returns the passing
 // event that those who watch it should see, if it is one.
-func (svc *Service) applyUpdate(tx *engine.Tx, s *store.Session, u despatch.Update, now store.Millis) (events.Event, bool) {
+func (svc *Service) applyUpdate(tx *engine.Tx, s *store.Session, u despatch.Update, now scheduling.Instant) (events.Event, bool) {
 	switch u.Type {
 	case despatch.ActionStarted, despatch.ActionCompleted:
 		svc.applyAction(tx, s, u, now)
@@ -278,23 +279,23 @@ func (svc *Service) applyUpdate(tx *engine.Tx, s *store.Session, u despatch.Upda
 		noteUpdate(s, u, now)
 	case despatch.ConnectorOpened:
 		s.Connectors = putConnector(s.Connectors, *u.Connector, now)
-		return events.Event{Time: store.Wall(now), Type: events.EventLog, Message: textOf(u)}, true
+		return events.Event{Time: now.Time(), Type: events.EventLog, Message: textOf(u)}, true
 	case despatch.ConnectorClosed:
 		s.Connectors = closeConnector(s.Connectors, u.Connector.Name, now)
-		return events.Event{Time: store.Wall(now), Type: events.EventLog, Message: textOf(u)}, true
+		return events.Event{Time: now.Time(), Type: events.EventLog, Message: textOf(u)}, true
 	case despatch.Progressed:
 		svc.queue(s, u, now)
 		s.Progress = u.Progress
-		return events.Event{Time: store.Wall(now), Type: events.EventProgress, Progress: u.Progress, Message: u.Message, Start: u.Start}, true
+		return events.Event{Time: now.Time(), Type: events.EventProgress, Progress: u.Progress, Message: u.Message, Start: u.Start}, true
 	case despatch.LogLine:
-		return events.Event{Time: store.Wall(now), Type: events.EventLog, Message: u.Message}, true
+		return events.Event{Time: now.Time(), Type: events.EventLog, Message: u.Message}, true
 	}
 	return events.Event{}, false
 }
 
 // applyAction moves a session's phase as its actions go on. The user may have
 // cancelled it meanwhile: a terminal phase stays.
-func (svc *Service) applyAction(tx *engine.Tx, s *store.Session, u despatch.Update, now store.Millis) {
+func (svc *Service) applyAction(tx *engine.Tx, s *store.Session, u despatch.Update, now scheduling.Instant) {
 	started := u.Type == despatch.ActionStarted
 	stage, complete := request.Staged(s, u.Action)
 	main, last := request.IsMain(s, u.Action)

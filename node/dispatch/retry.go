@@ -7,6 +7,7 @@ import (
 	"starling/api/ivoa"
 	"starling/node/engine"
 	"starling/node/store"
+	"starling/scheduling"
 )
 
 // Whether an attempt that came to nothing is followed by another is decided in this file
@@ -31,36 +32,36 @@ func (a *Attempt) wasCutOff(s *store.Session) bool {
 	return s.For != nil && s.Attempt.Started < a.svc.began
 }
 
-// Bounds of the pause after a failure for which the executor wants none in particular, in
-// milliseconds. It grows with each: what was away for a moment mustn't cost a session all
+// Bounds of the pause after a failure for which the executor wants none in particular.
+// It grows with each: what was away for a moment mustn't cost a session all
 // its attempts.
 const (
-	firstPause = 5_000
-	mostPause  = 600_000
+	firstPause = 5 * scheduling.Second
+	mostPause  = 10 * scheduling.Minute
 )
 
 // veto is how long after a failed attempt a session isn't tried again.
-func veto(s *store.Session, c despatch.Completion) store.Millis {
+func veto(s *store.Session, c despatch.Completion) scheduling.Span {
 	switch {
 	case c.Failure == nil:
 		return 0
 	case c.Failure.VetoSeconds > 0:
-		return c.Failure.VetoSeconds * 1000
+		return scheduling.Span(c.Failure.VetoSeconds) * scheduling.Second
 	case !c.Failure.Retry:
 		return 0
 	}
-	return min(store.Millis(firstPause)<<(2*min(max(s.Tries, 1)-1, 10)), mostPause)
+	return min(firstPause<<(2*min(max(s.Tries, 1)-1, 10)), mostPause)
 }
 
 // tryAgain books a session anew, after a veto, and tells those who watch it why,
 // and when it is tried next. One that can't begin as late as that has failed.
-func (svc *Service) tryAgain(tx *engine.Tx, s *store.Session, why string, veto store.Millis) *store.Session {
+func (svc *Service) tryAgain(tx *engine.Tx, s *store.Session, why string, veto scheduling.Span) *store.Session {
 	now := tx.Now()
 	s = tx.Change(s, func(s *store.Session) {
-		s.NotBefore, s.Avoid = now+veto, s.Attempt.Executor
+		s.NotBefore, s.Avoid = now.Add(veto), s.Attempt.Executor
 		store.Advance(s, ivoa.SessionWaiting, now)
 	})
-	s = svc.booking.Place(tx, s, now+veto)
+	s = svc.booking.Place(tx, s, now.Add(veto))
 	if store.Terminal(s.Phase) {
 		return tx.Change(s, func(s *store.Session) {
 			s.Messages = store.AppendMessage(s.Messages, store.AttemptMessage(s, ivoa.LevelWarn, why, now))
@@ -68,6 +69,6 @@ func (svc *Service) tryAgain(tx *engine.Tx, s *store.Session, why string, veto s
 	}
 	return tx.Change(s, func(s *store.Session) {
 		store.Tell(s, now, ivoa.LevelWarn, "attempt {attempt} {reason}; next try at {start}", "attempt", strconv.Itoa(s.Attempt.Number), "reason", why,
-			"start", ivoa.FormatInstant(store.Wall(s.Plan.Start)))
+			"start", ivoa.FormatInstant(s.Plan.Start.Time()))
 	})
 }

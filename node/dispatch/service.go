@@ -15,6 +15,7 @@ import (
 	"starling/node/record"
 	"starling/node/site"
 	"starling/node/stores"
+	"starling/scheduling"
 	"starling/scheduling/transfer"
 )
 
@@ -33,8 +34,8 @@ type Service struct {
 	networks address.Ranges
 	// Ending are sessions with an open end whose time is nearly up.
 	Ending *engine.Queue
-	claims site.Claims // sessions for which tokens are being fetched
-	began  int64       // the service, in milliseconds
+	claims site.Claims        // sessions for which tokens are being fetched
+	began  scheduling.Instant // the service
 }
 
 type state struct {

@@ -9,6 +9,7 @@ import (
 	"starling/node/problem"
 	"starling/node/request"
 	"starling/node/store"
+	"starling/scheduling"
 )
 
 // checkSteps refuses what makes no sense of how a task's steps went.
@@ -42,10 +43,10 @@ func noteStep(s *store.Session, step despatch.Step) {
 }
 
 // noteUpdate notes what an update says of a step: that it has begun, or how it went.
-func noteUpdate(s *store.Session, u despatch.Update, now store.Millis) {
+func noteUpdate(s *store.Session, u despatch.Update, now scheduling.Instant) {
 	switch {
 	case u.Type == despatch.ActionStarted:
-		noteStep(s, despatch.Step{Action: u.Action, Start: store.Wall(now)})
+		noteStep(s, despatch.Step{Action: u.Action, Start: now.Time()})
 	case u.Step != nil:
 		noteStep(s, *u.Step)
 	}

@@ -11,6 +11,7 @@ import (
 	"starling/node/engine"
 	"starling/node/problem"
 	"starling/node/store"
+	"starling/scheduling"
 )
 
 // tokens gets what servers of users' data want to see.
@@ -111,9 +112,9 @@ func (svc tokens) replaceTokens(ctx context.Context, id identity.UUID, sealed []
 	})
 }
 
-// Pauses before a session is tried again whose issuer is away, in milliseconds.
+// Pauses before a session is tried again whose issuer is away.
 const (
-	tokenPause    = 60_000
+	tokenPause    = scheduling.Minute
 	maxTokenPause = 15 * tokenPause
 )
 
@@ -131,7 +132,7 @@ func (svc tokens) withhold(ref identity.UUID, why string, passing bool) {
 			a.stall(tx, why, false, 0)
 			return
 		}
-		pause := min(store.Millis(tokenPause)<<min(s.Unheard, 10), maxTokenPause)
+		pause := min(tokenPause<<min(s.Unheard, 10), maxTokenPause)
 		tx.Change(s, func(s *store.Session) {
 			s.Tries--
 			s.Unheard++

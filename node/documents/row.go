@@ -24,7 +24,7 @@ func ViewListed(l store.Listed) *ivoa.Session {
 func ViewRow(l store.Listed, at identity.NodeName, caller identity.Caller) *ivoa.Session {
 	view := ViewListed(l)
 	view.Summary = l.Summary
-	view.Meta.Created = ivoa.At(store.Wall(l.ID.Milliseconds()))
+	view.Meta.Created = ivoa.At(store.MadeAt(l.ID).Time())
 	tell := func(kind, name, value string) {
 		view.Meta.Messages = append(view.Meta.Messages, ivoa.Message{
 			Kind: kind, Time: view.Meta.Created, Level: ivoa.LevelInfo, Template: "{" + name + "}", Text: value, Values: map[string]string{name: value},

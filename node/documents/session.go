@@ -120,7 +120,7 @@ func optionsIn(phase ivoa.SessionPhase) []ivoa.Option {
 // TellUser says first whose a session is, where it isn't the caller's own.
 func TellUser(view *ivoa.Session, s *store.Session, caller identity.Caller) {
 	if user := string(s.Owners.User.ID); anothers(caller, user) {
-		whose := ivoa.NewMessage(store.Wall(s.Created), ivoa.LevelInfo, store.MessageUser, "it is {user}'s", "user", user)
+		whose := ivoa.NewMessage(s.Created.Time(), ivoa.LevelInfo, store.MessageUser, "it is {user}'s", "user", user)
 		view.Meta.Messages = append([]ivoa.Message{whose}, view.Meta.Messages...)
 		hideSignatures(view)
 	}
@@ -177,7 +177,7 @@ func fillComponents(view *ivoa.Session, s *store.Session) {
 		}
 		switch c := c.(type) {
 		case *ivoa.SimpleComputeResource:
-			c.Cores, c.Memory = ivoa.Exactly(s.Plan.Cores), ivoa.Exactly(s.Plan.Memory)
+			c.Cores, c.Memory = ivoa.Exactly(s.Plan.Resources.Cores), ivoa.Exactly(s.Plan.Resources.Memory)
 			c.Extras = extras(s)
 			c.Costs, c.Metrics = view.Costs, view.Metrics
 			c.Schedule = schedule(s)
@@ -221,15 +221,15 @@ func lifecycle(s *store.Session) ivoa.LifecyclePhase {
 // start at any time of its interval: an offer stays good until it expires.
 func schedule(s *store.Session) *ivoa.Schedule {
 	p := s.Plan
-	earliest, latest := p.Start+p.Preparing, max(p.Latest, p.Start)+p.Preparing
-	releasing := p.Start + p.Preparing + p.Duration
+	earliest, latest := p.Start.Add(p.Preparing), max(p.Latest, p.Start).Add(p.Preparing)
+	releasing := p.Start.Add(p.Preparing).Add(p.Duration)
 	return &ivoa.Schedule{
-		Preparing: &ivoa.StartDuration{Start: ivoa.FormatInstant(store.Wall(p.Start)), Duration: store.Duration(p.Preparing)},
+		Preparing: &ivoa.StartDuration{Start: ivoa.FormatInstant(p.Start.Time()), Duration: store.Duration(p.Preparing)},
 		Available: &ivoa.StartDuration{
-			Start:    ivoa.FormatStart(ivoa.Interval{Start: store.Wall(earliest), End: store.Wall(latest)}),
+			Start:    ivoa.FormatStart(ivoa.Interval{Start: earliest.Time(), End: latest.Time()}),
 			Duration: store.Duration(p.Duration),
 		},
-		Releasing: &ivoa.StartDuration{Start: ivoa.FormatInstant(store.Wall(releasing)), Duration: store.Duration(p.Releasing)},
+		Releasing: &ivoa.StartDuration{Start: ivoa.FormatInstant(releasing.Time()), Duration: store.Duration(p.Releasing)},
 	}
 }
 

@@ -19,9 +19,9 @@ func fillStorage(view *ivoa.Session, s *store.Session) {
 		next++
 		c.Size = ivoa.Exactly(st.Size)
 		c.Schedule = schedule(s)
-		begin := s.Plan.Start + s.Plan.Preparing
-		release := max(st.Lasts(begin+s.Plan.Duration), begin+s.Plan.Duration)
-		c.Schedule.Available.Duration = store.Duration(release - begin)
+		begin := s.Plan.Start.Add(s.Plan.Preparing)
+		release := max(st.Lasts(begin.Add(s.Plan.Duration)), begin.Add(s.Plan.Duration))
+		c.Schedule.Available.Duration = store.Duration(release.Sub(begin))
 		if st.Until > 0 {
 			release = st.Until
 			c.Phase = ivoa.LifecycleAvailable
@@ -29,6 +29,6 @@ func fillStorage(view *ivoa.Session, s *store.Session) {
 				c.Phase = ivoa.LifecycleCompleted
 			}
 		}
-		c.Schedule.Releasing.Start = ivoa.FormatInstant(store.Wall(release))
+		c.Schedule.Releasing.Start = ivoa.FormatInstant(release.Time())
 	}
 }

@@ -5,7 +5,7 @@ import (
 	"context"
 	"time"
 
-	"starling/node/store"
+	"starling/scheduling"
 )
 
 // agenda is what is to be decided at certain times: offers expire, sessions are due,
@@ -17,14 +17,14 @@ type agenda struct {
 }
 
 type event struct {
-	at store.Millis
+	at scheduling.Instant
 	do func(*Tx)
 }
 
 func newAgenda() agenda { return agenda{wake: make(chan struct{}, 1)} }
 
 // At has something decided at a time.
-func (tx *Tx) At(when store.Millis, do func(*Tx)) {
+func (tx *Tx) At(when scheduling.Instant, do func(*Tx)) {
 	a := &tx.engine.agenda
 	heap.Push(&a.events, event{when, do})
 	if a.events[0].at == when {
@@ -67,7 +67,7 @@ func (e *Engine) doDue() time.Duration {
 		}
 		tx := e.begin()
 		if first := e.events[0]; first.at > tx.now {
-			return time.Duration(first.at-tx.now) * time.Millisecond
+			return first.at.Sub(tx.now).Duration()
 		}
 		heap.Pop(&e.events).(event).do(tx)
 		e.submit(tx)

@@ -26,6 +26,7 @@ import (
 	"starling/federation/tracing"
 	"starling/node/problem"
 	"starling/node/store"
+	"starling/scheduling"
 )
 
 // Outbox takes commands for the record in the transaction of the change that caused them.
@@ -66,8 +67,8 @@ func (e *Engine) OnChange(changed func(tx *Tx, was, is *store.Session)) {
 // OnCrash replaces what happens when a decision panics, which is that the process ends.
 func (e *Engine) OnCrash(crash func(reason any, stack []byte)) { e.crash = crash }
 
-// Now is the time, in milliseconds.
-func (e *Engine) Now() store.Millis { return e.options.Now().UnixMilli() }
+// Now is the time of the node.
+func (e *Engine) Now() scheduling.Instant { return scheduling.InstantOf(e.options.Now()) }
 
 // Do makes a decision and waits until it is durable, and everything before it. An error
 // of the decision is returned at once; what it had changed by then is written all the

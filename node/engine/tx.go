@@ -7,13 +7,14 @@ import (
 	"starling/accounting"
 	"starling/federation/identity"
 	"starling/node/store"
+	"starling/scheduling"
 )
 
 // Tx is one decision: the only way to change what the node knows. It is good until the
 // decision returns.
 type Tx struct {
 	engine   *Engine
-	now      store.Millis
+	now      scheduling.Instant
 	sessions []*store.Session // as they are now, each once
 	at       map[identity.UUID]int
 	rows     []func(*store.Tx) error
@@ -24,8 +25,8 @@ type Tx struct {
 
 func (e *Engine) begin() *Tx { return &Tx{engine: e, now: e.Now()} }
 
-// Now is the time of the decision, in milliseconds.
-func (tx *Tx) Now() store.Millis { return tx.now }
+// Now is the time of the decision.
+func (tx *Tx) Now() scheduling.Instant { return tx.now }
 
 // Session returns a live session, nil where there is none. It must not be changed: Change
 // puts a copy in its place, so that what was submitted stays as it was decided.

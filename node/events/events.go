@@ -30,7 +30,7 @@ type Event struct {
 }
 
 func EventOf(step store.Step) Event {
-	e := Event{Seq: step.Seq, Time: store.Wall(step.At), Type: EventPhase, Phase: step.Phase, Message: step.Message}
+	e := Event{Seq: step.Seq, Time: step.At.Time(), Type: EventPhase, Phase: step.Phase, Message: step.Message}
 	if step.Phase == "" {
 		e.Type = EventMessage
 	}

@@ -13,7 +13,6 @@ import (
 	"starling/node/offers"
 	"starling/node/policy"
 	"starling/node/request"
-	"starling/node/store"
 	"starling/scheduling"
 )
 
@@ -78,10 +77,10 @@ func (svc *Service) CheckPolicy(ctx context.Context, caller identity.Caller, who
 		return nil, err
 	}
 	if at.IsZero() {
-		at = store.Wall(svc.Now())
+		at = svc.Now().Time()
 	}
 	notices = append(notices, offers.Software{Service: svc.offers}.Install(ctx, caller, req)...)
-	parsed, err := request.Parse(req, notices, store.Wall(svc.Now()), svc.Offers, svc.offers.Known(ctx, as, req))
+	parsed, err := request.Parse(req, notices, svc.Now().Time(), svc.Offers, svc.offers.Known(ctx, as, req))
 	if err != nil {
 		return nil, err
 	}
@@ -142,7 +141,7 @@ func (c *PolicyCheck) no(rule, why string) {
 func (e Explainer) quotas(check *PolicyCheck, as identity.Caller, q *offers.Inquiry, d *policy.Decision, tally *policy.Tally, at time.Time) scheduling.Resources {
 	q.Demand.Max = d.Max.Max(q.Demand.Min)
 	q.Owners, q.Groups = audit.Owners(as), e.Policy.Counted(as.Groups)
-	r := offers.RoomIn(tally, q, e.Offers.PerRequest, store.Millis(at.UnixMilli()))
+	r := offers.RoomIn(tally, q, e.Offers.PerRequest, scheduling.InstantOf(at))
 	check.Quotas = r.Standings
 	for _, s := range r.Standings {
 		if s.Over() {

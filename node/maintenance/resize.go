@@ -9,8 +9,8 @@ import (
 	"starling/node/engine"
 	"starling/node/problem"
 	"starling/node/request"
-	"starling/node/site"
 	"starling/node/store"
+	"starling/scheduling"
 )
 
 // Resize gives the built-in executors more or less of their machine: what is absent stays. What
@@ -50,7 +50,7 @@ func (svc *Service) Resize(ctx context.Context, caller identity.Caller, order Re
 func (svc *Service) resize(ctx context.Context, order Resize) (now despatch.Capacity, err error) {
 	err = svc.Engine.Do(ctx, func(tx *engine.Tx) error {
 		own := svc.booking.Pools(tx)[identity.UUID{}]
-		now = site.WireCapacity(own.Timeline.Capacity())
+		now = despatch.Capacity(own.Timeline.Capacity())
 		for name, change := range map[string]struct {
 			to *int64
 			of *int64
@@ -63,9 +63,9 @@ func (svc *Service) resize(ctx context.Context, order Resize) (now despatch.Capa
 			}
 			*change.of = *change.to
 		}
-		kept := store.Resized{Configured: site.WireCapacity(svc.Capacity()), To: now}
+		kept := store.Resized{Configured: despatch.Capacity(svc.Capacity()), To: now}
 		tx.Store(func(disk *store.Tx) error { return disk.PutResized(kept) })
-		return own.Share(tx, site.CapacityOf(now))
+		return own.Share(tx, scheduling.Resources(now))
 	})
 	return now, err
 }
@@ -76,9 +76,9 @@ func (svc *Service) Restore(tx *engine.Tx, r store.Resized) error {
 	if r == (store.Resized{}) {
 		return nil
 	}
-	if r.Configured != site.WireCapacity(svc.Capacity()) {
+	if r.Configured != despatch.Capacity(svc.Capacity()) {
 		tx.Store(func(disk *store.Tx) error { return disk.PutResized(store.Resized{}) })
 		return nil
 	}
-	return svc.booking.Pools(tx)[identity.UUID{}].Share(tx, site.CapacityOf(r.To))
+	return svc.booking.Pools(tx)[identity.UUID{}].Share(tx, scheduling.Resources(r.To))
 }

@@ -17,6 +17,7 @@ import (
 	"starling/node/problem"
 	"starling/node/site"
 	"starling/node/store"
+	"starling/scheduling"
 )
 
 // Orders is what a node does for its operators and users.
@@ -82,11 +83,11 @@ func (svc *Service) Drain(ctx context.Context, caller identity.Caller, order Clo
 	order.Reason = text.Line(order.Reason, maxReason)
 	err = svc.Engine.Do(ctx, func(tx *engine.Tx) error {
 		c := store.Closure{From: tx.Now(), Reason: order.Reason, By: caller.User}
-		if order.From.After(store.Wall(c.From)) {
-			c.From = order.From.UnixMilli()
+		if order.From.After(c.From.Time()) {
+			c.From = scheduling.InstantOf(order.From)
 		}
 		if !order.To.IsZero() {
-			c.To = order.To.UnixMilli()
+			c.To = scheduling.InstantOf(order.To)
 		}
 		if c.To != 0 && c.To <= c.From {
 			return &problem.Problem{Code: problem.CodeInvalid, Field: "/to", Detail: "it ends at " + ivoa.FormatInstant(order.To) + ", before it begins"}
@@ -102,7 +103,7 @@ func (svc *Service) Drain(ctx context.Context, caller identity.Caller, order Clo
 		svc.booking.Closures.Put(tx, append(rest, c))
 		answer = Drained{Closure: view(tx, svc.booking, c), Running: []Running{}}
 		for _, s := range running {
-			answer.Running = append(answer.Running, Running{UUID: s.ID.String(), User: string(s.Owners.User.ID), Name: s.Name, Ends: store.Wall(s.Plan.End)})
+			answer.Running = append(answer.Running, Running{UUID: s.ID.String(), User: string(s.Owners.User.ID), Name: s.Name, Ends: s.Plan.End.Time()})
 		}
 		return nil
 	})
@@ -163,9 +164,9 @@ func Of(tx *engine.Tx, booking *booking.Service, executor identity.UUID) (list [
 }
 
 func view(tx *engine.Tx, booking *booking.Service, c store.Closure) Closure {
-	view := Closure{Executor: booking.PoolName(tx, c.Executor), From: store.Wall(c.From), Reason: c.Reason, By: c.By}
+	view := Closure{Executor: booking.PoolName(tx, c.Executor), From: c.From.Time(), Reason: c.Reason, By: c.By}
 	if c.To != 0 {
-		view.To = store.Wall(c.To)
+		view.To = c.To.Time()
 	}
 	return view
 }

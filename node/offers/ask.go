@@ -112,7 +112,7 @@ func (svc *Service) Inquire(ctx context.Context, caller identity.Caller, req *iv
 			return nil, err
 		}
 	}
-	parsed, err := request.Parse(req, notices, store.Wall(svc.Now()), svc.Offers, svc.Known(ctx, caller, req))
+	parsed, err := request.Parse(req, notices, svc.Now().Time(), svc.Offers, svc.Known(ctx, caller, req))
 	if err != nil {
 		return nil, err
 	}
@@ -131,7 +131,7 @@ func (svc *Service) Inquire(ctx context.Context, caller identity.Caller, req *iv
 		q.Hopeless, q.Objections = true, append(q.Objections, missing...)
 	}
 	if err := svc.Record.Err(); err != nil { // what ran here couldn't be recorded
-		q.Objections = append(q.Objections, ivoa.NewMessage(store.Wall(svc.Now()), ivoa.LevelError, ivoa.MessageResourceLimit,
+		q.Objections = append(q.Objections, ivoa.NewMessage(svc.Now().Time(), ivoa.LevelError, ivoa.MessageResourceLimit,
 			"{site} takes no new work: it can't write the record of history and accounts. Its operators are told why", "site", string(svc.Name)))
 	}
 	q.judge(caller)
@@ -199,7 +199,7 @@ func (svc *Service) propose(tx *engine.Tx, caller identity.Caller, q *Inquiry) (
 	now := tx.Now()
 	set = &store.OfferSet{
 		ID: q.set, User: caller.User, Created: now, Request: q.encoded, For: q.Asked,
-		Expires: now + svc.Offers.HoldTime.Milliseconds(), Messages: slices.Clone(q.Remarks),
+		Expires: now.Add(scheduling.SpanOf(svc.Offers.HoldTime)), Messages: slices.Clone(q.Remarks),
 	}
 	own := svc.prospects(tx, caller, q, set)
 	sessions = q.choose(tx, set, own)
@@ -263,7 +263,7 @@ func (svc *Service) taken(tx *engine.Tx, q *Inquiry) bool {
 func (q *Inquiry) unable(tx *engine.Tx) ivoa.Message {
 	now := tx.Now()
 	if q.Executor != (identity.UUID{}) {
-		return ivoa.NewMessage(store.Wall(now), ivoa.LevelError, ivoa.MessageNotSupported,
+		return ivoa.NewMessage(now.Time(), ivoa.LevelError, ivoa.MessageNotSupported,
 			"{site}: the executor that keeps the storage to be used again can't run this, or isn't there at present", "site", string(q.svc.Name))
 	}
 	var kinds []string
@@ -295,7 +295,7 @@ func (q *Inquiry) unable(tx *engine.Tx) ivoa.Message {
 	if known == "" {
 		known = "nothing at present"
 	}
-	return ivoa.NewMessage(store.Wall(now), ivoa.LevelError, ivoa.MessageNotSupported,
+	return ivoa.NewMessage(now.Time(), ivoa.LevelError, ivoa.MessageNotSupported,
 		"{site} has no executor that runs {program}; its executors run: {kinds}", "site", string(q.svc.Name), "program", program, "kind", q.Kind, "kinds", known)
 }
 
@@ -312,26 +312,26 @@ func (q *Inquiry) unstageable(tx *engine.Tx, e *booking.Executor) ivoa.Message {
 			return q.withoutAttribute(tx, name, wanted)
 		}
 		if kind == despatch.KindKeptStorage && !slices.Contains(e.Registration.Kinds, kind) {
-			return ivoa.NewMessage(store.Wall(q.svc.Now()), ivoa.LevelError, ivoa.MessageNotSupported,
+			return ivoa.NewMessage(q.svc.Now().Time(), ivoa.LevelError, ivoa.MessageNotSupported,
 				"{site} has no executor that runs {program} and keeps storage after the session's end", "site", string(q.svc.Name), "program", ivoa.ShortKind(q.Kind), "kind", q.Kind)
 		}
 		if kind == despatch.KindDataToken && !slices.Contains(e.Registration.Kinds, kind) {
-			return ivoa.NewMessage(store.Wall(q.svc.Now()), ivoa.LevelError, ivoa.MessageNotSupported,
+			return ivoa.NewMessage(q.svc.Now().Time(), ivoa.LevelError, ivoa.MessageNotSupported,
 				"{site} has no executor that runs {program} and fetches data that need a token", "site", string(q.svc.Name), "program", ivoa.ShortKind(q.Kind), "kind", q.Kind)
 		}
 		if strings.HasPrefix(kind, despatch.KindChecksums) && !e.Stages(kind) {
-			return ivoa.NewMessage(store.Wall(q.svc.Now()), ivoa.LevelError, ivoa.MessageNotSupported,
+			return ivoa.NewMessage(q.svc.Now().Time(), ivoa.LevelError, ivoa.MessageNotSupported,
 				"{site} has no executor that runs {program} and compares checksums other than SHA-256", "site", string(q.svc.Name), "program", ivoa.ShortKind(q.Kind), "kind", q.Kind)
 		}
 		if name, scheme, located := strings.Cut(kind, request.LocatedAt); !e.Stages(kind) && located {
-			return ivoa.NewMessage(store.Wall(q.svc.Now()), ivoa.LevelError, ivoa.MessageNotSupported,
+			return ivoa.NewMessage(q.svc.Now().Time(), ivoa.LevelError, ivoa.MessageNotSupported,
 				"{site} can't fetch {data} by {schemes}", "site", string(q.svc.Name), "data", ivoa.ShortKind(name), "kind", name, "schemes", scheme)
 		} else if !e.Stages(kind) {
-			return ivoa.NewMessage(store.Wall(q.svc.Now()), ivoa.LevelError, ivoa.MessageNotSupported,
+			return ivoa.NewMessage(q.svc.Now().Time(), ivoa.LevelError, ivoa.MessageNotSupported,
 				"{site} can't fetch the data ({data}): none of its catalogues says where they are", "site", string(q.svc.Name), "data", ivoa.ShortKind(name), "kind", name)
 		}
 	}
-	return ivoa.NewMessage(store.Wall(q.svc.Now()), ivoa.LevelError, ivoa.MessageNotSupported,
+	return ivoa.NewMessage(q.svc.Now().Time(), ivoa.LevelError, ivoa.MessageNotSupported,
 		"{site} can't fetch data from {schemes}; it can from {known}", "site", string(q.svc.Name),
 		"schemes", strings.Join(q.Schemes, " "), "known", strings.Join(e.Registration.Schemes, " "))
 }
@@ -342,7 +342,7 @@ func (q *Inquiry) unrunnable(e *booking.Executor, need string) *ivoa.Message {
 		return nil
 	}
 	no := func(template string, pairs ...string) *ivoa.Message {
-		m := ivoa.NewMessage(store.Wall(q.svc.Now()), ivoa.LevelError, ivoa.MessageNotSupported, "{site} "+template,
+		m := ivoa.NewMessage(q.svc.Now().Time(), ivoa.LevelError, ivoa.MessageNotSupported, "{site} "+template,
 			append([]string{"site", string(q.svc.Name), "program", ivoa.ShortKind(q.Kind), "kind", q.Kind}, pairs...)...)
 		return &m
 	}
@@ -378,7 +378,7 @@ var refusalKinds = map[scheduling.Code]string{
 }
 
 // refusal makes a message of a timeline's reason.
-func (svc *Service) refusal(r scheduling.Refusal, now store.Millis) ivoa.Message {
+func (svc *Service) refusal(r scheduling.Refusal, now scheduling.Instant) ivoa.Message {
 	pairs := []string{"site", string(svc.Name), "reason", string(r.Code)}
 	for _, name := range slices.Sorted(maps.Keys(r.Reason.Values)) {
 		value := r.Reason.Values[name]
@@ -391,7 +391,7 @@ func (svc *Service) refusal(r scheduling.Refusal, now store.Millis) ivoa.Message
 		}
 		pairs = append(pairs, name, value)
 	}
-	return ivoa.NewMessage(store.Wall(now), ivoa.LevelError, refusalKinds[r.Code], "{site}: "+r.Reason.Template, pairs...)
+	return ivoa.NewMessage(now.Time(), ivoa.LevelError, refusalKinds[r.Code], "{site}: "+r.Reason.Template, pairs...)
 }
 
 // offer makes a session of a proposal.
@@ -402,11 +402,11 @@ func (q *Inquiry) offer(set *store.OfferSet, p scheduling.Proposal) *store.Sessi
 		Groups: q.Groups, Phase: ivoa.SessionOffered, Asked: q.trace, Created: set.Created, Modified: set.Created, Expires: set.Expires,
 		Costs: q.svc.amounts(p.Quote.Costs), Metrics: q.svc.amounts(p.Quote.Metrics),
 		Plan: store.Plan{
-			Cores: p.Resources.Cores, Memory: p.Resources.Memory, Storage: p.Resources.Storage, GPUs: p.Resources.GPUs,
-			Start:     store.Millis(p.Preparing.Start),
-			End:       store.Millis(p.Slot.End),
-			Latest:    store.Millis(p.Start.Latest.Add(-q.Demand.Preparing)),
-			Preparing: store.Millis(q.Demand.Preparing), Duration: store.Millis(q.Demand.Duration), Releasing: store.Millis(q.Demand.Releasing),
+			Resources: p.Resources,
+			Start:     p.Preparing.Start,
+			End:       p.Slot.End,
+			Latest:    p.Start.Latest.Add(-q.Demand.Preparing),
+			Preparing: q.Demand.Preparing, Duration: q.Demand.Duration, Releasing: q.Demand.Releasing,
 			Bytes: q.Bytes, Label: string(p.Label),
 		},
 	}
@@ -419,7 +419,7 @@ func (q *Inquiry) offer(set *store.OfferSet, p scheduling.Proposal) *store.Sessi
 		s.Plan.Earliest = max(s.Plan.Earliest, s.Plan.Start)
 	}
 	if q.Bringing > 0 {
-		s.NotBefore = set.Created + store.Millis(q.Bringing)
+		s.NotBefore = set.Created.Add(q.Bringing)
 	}
 	if q.Times.Kind != "" {
 		s.Times = store.Times{Timing: q.Times, Window: window}
@@ -435,7 +435,7 @@ func (q *Inquiry) offer(set *store.OfferSet, p scheduling.Proposal) *store.Sessi
 	s.Pinned, s.Results, s.Lent, s.OpenEnd = q.Executor, q.Results, q.Lent, q.openEnd
 	s.Storage = request.StoragesOf(&q.Parsed, s)
 	pairs := pairsOf(p.Reason.Values, "site", string(q.svc.Name), "label", string(p.Label))
-	s.Messages = []ivoa.Message{ivoa.NewMessage(store.Wall(set.Created), ivoa.LevelInfo, store.MessageOffer, "{site}: "+p.Reason.Template, pairs...)}
+	s.Messages = []ivoa.Message{ivoa.NewMessage(set.Created.Time(), ivoa.LevelInfo, store.MessageOffer, "{site}: "+p.Reason.Template, pairs...)}
 	if store.Repeats(s) {
 		s.Messages = append(s.Messages, q.svc.booking.Series.SeriesMessage(s))
 	}

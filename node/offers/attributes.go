@@ -7,7 +7,6 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/node/engine"
-	"starling/node/store"
 )
 
 // mostValues bounds the values that a NO lists.
@@ -44,7 +43,7 @@ func (q *Inquiry) withoutAttribute(tx *engine.Tx, name, wanted string) ivoa.Mess
 	if name == despatch.AttributeGPUModel && !gpus {
 		template = "{site} has no GPUs for this, and {wanted} is needed"
 	}
-	return ivoa.NewMessage(store.Wall(now), ivoa.LevelError, ivoa.MessageNotSupported, template,
+	return ivoa.NewMessage(now.Time(), ivoa.LevelError, ivoa.MessageNotSupported, template,
 		"site", string(q.svc.Name), "what", what, "attribute", name, "wanted", strings.ReplaceAll(wanted, ",", " or "), "there", there)
 }
 

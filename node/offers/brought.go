@@ -28,15 +28,15 @@ func ServicesOf(svc *Service, staging []store.Staging) []credentials.Need {
 
 // bringFirst lets a session begin when its data can be here; with a reason, where that is later than
 // its user wants.
-func (q *Inquiry) bringFirst(demand *scheduling.Demand, now store.Millis) (late []ivoa.Message) {
+func (q *Inquiry) bringFirst(demand *scheduling.Demand, now scheduling.Instant) (late []ivoa.Message) {
 	if q.Bringing == 0 {
 		return nil
 	}
-	earliest := scheduling.Instant(now).Add(q.Bringing + demand.Preparing)
+	earliest := now.Add(q.Bringing + demand.Preparing)
 	if latest := demand.Start.Latest; latest != 0 && latest < earliest {
-		return append(q.bringMessages(now), ivoa.NewMessage(store.Wall(now), ivoa.LevelError, MessageBringing,
+		return append(q.bringMessages(now), ivoa.NewMessage(now.Time(), ivoa.LevelError, MessageBringing,
 			"{site}: the session can't begin before {earliest}, and has to by {latest}", "site", string(q.svc.Name),
-			"earliest", ivoa.FormatInstant(store.Wall(store.Millis(earliest))), "latest", ivoa.FormatInstant(store.Wall(store.Millis(latest)))))
+			"earliest", ivoa.FormatInstant(earliest.Time()), "latest", ivoa.FormatInstant(latest.Time())))
 	}
 	demand.Start.Earliest = max(demand.Start.Earliest, earliest)
 	return nil
@@ -46,7 +46,7 @@ func (q *Inquiry) bringFirst(demand *scheduling.Demand, now store.Millis) (late 
 const MessageBringing = "urn:starling:message:bringing"
 
 // bringMessages say which data have to be brought first, and how long that takes.
-func (q *Inquiry) bringMessages(now store.Millis) []ivoa.Message {
+func (q *Inquiry) bringMessages(now scheduling.Instant) []ivoa.Message {
 	if q.Bringing == 0 {
 		return nil
 	}
@@ -60,6 +60,6 @@ func (q *Inquiry) bringMessages(now store.Millis) []ivoa.Message {
 			elements = request.AddOnce(elements, s.BringTo)
 		}
 	}
-	return []ivoa.Message{ivoa.NewMessage(store.Wall(now), ivoa.LevelInfo, MessageBringing, template,
+	return []ivoa.Message{ivoa.NewMessage(now.Time(), ivoa.LevelInfo, MessageBringing, template,
 		"site", string(q.svc.Name), "element", strings.Join(elements, " and "), "time", text.Duration(q.Bringing.Duration().Round(time.Second)))}
 }

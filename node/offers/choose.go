@@ -32,12 +32,12 @@ func (q *Inquiry) choose(tx *engine.Tx, set *store.OfferSet, own prospects) []*s
 	var options []placement.Option
 	for _, s := range own.sessions {
 		choices = append(choices, choice{own: s})
-		options = append(options, q.optionOf(s, scheduling.Instant(set.Created)))
+		options = append(options, q.optionOf(s, set.Created))
 	}
 	for _, a := range q.Others.answers {
 		for _, s := range a.Offers {
 			choices = append(choices, choice{foreign: s, node: a.Node, set: a.Set})
-			options = append(options, foreignOption(q, a.Node, s, scheduling.Instant(set.Created)))
+			options = append(options, foreignOption(q, a.Node, s, set.Created))
 		}
 	}
 	if len(choices) == 0 {
@@ -78,7 +78,7 @@ func (svc *Service) heldAt(node identity.NodeName, set *store.OfferSet, o placem
 	slot := scheduling.Slot{Window: scheduling.Window{Start: o.Start.Add(-o.Transfer), End: o.End}, Resources: o.Resources}
 	svc.placing.Lock()
 	defer svc.placing.Unlock()
-	svc.unconfirmed.Sent(node, store.EntryID(set.ID), slot, scheduling.Instant(set.Created))
+	svc.unconfirmed.Sent(node, store.EntryID(set.ID), slot, set.Created)
 }
 
 // mostOffers is how many offers an answer may have. Another node ranks them itself,
@@ -91,12 +91,12 @@ func (q *Inquiry) mostOffers() int {
 }
 
 func (q *Inquiry) optionOf(s *store.Session, now scheduling.Instant) placement.Option {
-	start := scheduling.Instant(s.Plan.Start + s.Plan.Preparing)
+	start := s.Plan.Start.Add(s.Plan.Preparing)
 	return placement.Option{
 		Site: string(q.svc.Name), Asked: max(now, q.Demand.Start.Earliest),
-		Start: start, End: start.Add(scheduling.Span(s.Plan.Duration)),
+		Start: start, End: start.Add(s.Plan.Duration),
 		Transfer: q.Transfer.Span, Moved: q.Transfer.Moved, Bytes: q.Transfer.Bytes,
-		Resources: store.ResourcesOf(s.Plan),
+		Resources: s.Plan.Resources,
 		Quote:     scheduling.Quote{Costs: quoted(s.Costs), Metrics: quoted(s.Metrics)},
 	}
 }
@@ -131,9 +131,9 @@ func foreignOption(q *Inquiry, node identity.NodeName, s *ivoa.Session, now sche
 }
 
 // placeMessage says why an offer is where it is among all.
-func placeMessage(at identity.NodeName, now store.Millis, place int, r placement.Ranked) ivoa.Message {
+func placeMessage(at identity.NodeName, now scheduling.Instant, place int, r placement.Ranked) ivoa.Message {
 	values := pairsOf(r.Reason.Values, "site", string(at), "rank", strconv.Itoa(place+1))
-	return ivoa.NewMessage(store.Wall(now), ivoa.LevelInfo, MessagePlace, "{site}: "+r.Reason.Template, values...)
+	return ivoa.NewMessage(now.Time(), ivoa.LevelInfo, MessagePlace, "{site}: "+r.Reason.Template, values...)
 }
 
 // pairsOf appends a reason's values to names and values that come first.

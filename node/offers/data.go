@@ -15,7 +15,6 @@ import (
 	"starling/node/config"
 	"starling/node/engine"
 	"starling/node/request"
-	"starling/node/store"
 	"starling/scheduling"
 )
 
@@ -47,7 +46,7 @@ func (svc *Service) Locates(r despatch.Registration) bool {
 const MessageTransfer = "urn:starling:message:transfer"
 
 // transferMessages say how the data of a question would come here.
-func (q *Inquiry) transferMessages(now store.Millis) []ivoa.Message {
+func (q *Inquiry) transferMessages(now scheduling.Instant) []ivoa.Message {
 	plan := q.Transfer
 	if len(plan.Fetches) == 0 {
 		return nil
@@ -85,7 +84,7 @@ func (q *Inquiry) transferMessages(now store.Millis) []ivoa.Message {
 	if len(far) == 0 {
 		amount = plan.Bytes
 	}
-	return []ivoa.Message{ivoa.NewMessage(store.Wall(now), ivoa.LevelInfo, MessageTransfer, template,
+	return []ivoa.Message{ivoa.NewMessage(now.Time(), ivoa.LevelInfo, MessageTransfer, template,
 		"site", string(q.svc.Name), "items", strconv.Itoa(len(plan.Fetches)), "here", strconv.Itoa(local), "source", strings.Join(source, ", "),
 		"bytes", strconv.FormatInt(plan.Bytes, 10), "moved", strconv.FormatInt(plan.Moved, 10),
 		"seconds", strconv.FormatFloat(plan.Span.Duration().Seconds(), 'f', -1, 64),

@@ -11,6 +11,7 @@ import (
 	"starling/federation/identity"
 	"starling/node/site"
 	"starling/node/store"
+	"starling/scheduling"
 	"starling/scheduling/placement"
 )
 
@@ -18,7 +19,7 @@ import (
 func (c choice) foreignOffer(set *store.OfferSet, place int, r placement.Ranked) store.Foreign {
 	id, _ := identity.ParseUUID(c.foreign.UUID()) // package fanout has read it
 	return store.Foreign{
-		ID: id, Node: c.node, Set: c.set, Place: place, Expires: c.foreign.Expires.UnixMilli(), Offer: snapshot(c.foreign),
+		ID: id, Node: c.node, Set: c.set, Place: place, Expires: scheduling.InstantOf(c.foreign.Expires.Time), Offer: snapshot(c.foreign),
 		Messages: []ivoa.Message{placeMessage(c.node, set.Created, place, r)},
 	}
 }
@@ -115,7 +116,7 @@ func (svc *Service) lastKnown(set *store.OfferSet, f store.Foreign, why error, r
 	if now >= f.Expires {
 		s.Phase, s.Expires = ivoa.SessionExpired, ivoa.Time{}
 	}
-	s.AddMessages(ivoa.NewMessage(store.Wall(now), ivoa.LevelWarn, messageStale, "{site} can't say how this offer stands: {reason}. It is shown as it was at {time}",
-		"site", string(f.Node), "reason", reason, "time", ivoa.FormatInstant(store.Wall(set.Created))))
+	s.AddMessages(ivoa.NewMessage(now.Time(), ivoa.LevelWarn, messageStale, "{site} can't say how this offer stands: {reason}. It is shown as it was at {time}",
+		"site", string(f.Node), "reason", reason, "time", ivoa.FormatInstant(set.Created.Time())))
 	return s
 }

@@ -39,12 +39,12 @@ func (q *Inquiry) roomFor(tx *engine.Tx) room {
 }
 
 // RoomIn says what a tally leaves for a question, and for at most so many offers.
-func RoomIn(tally *policy.Tally, q *Inquiry, offers int, now store.Millis) room {
+func RoomIn(tally *policy.Tally, q *Inquiry, offers int, now scheduling.Instant) room {
 	r := room{Max: q.Demand.Max, offers: cmp.Or(offers, scheduling.DefaultMaxOffers)}
 	_, flow := q.Request.Executable.(*ivoa.Workflow)
 	party := policy.Party{User: string(q.Owners.User.ID), Proposal: string(q.Owners.Proposal.ID), Groups: q.Groups, Workflow: flow}
 	want := policy.Want{Sessions: 1, Offers: 1, Size: q.Demand.Min, Time: q.Demand.Total()}
-	r.Standings = tally.Standings(party, want, scheduling.Instant(now))
+	r.Standings = tally.Standings(party, want, now)
 	for _, s := range r.Standings {
 		left := int64(min(s.Left(), math.MaxInt32))
 		switch s.What {
@@ -72,7 +72,7 @@ func (q *Inquiry) afford(tx *engine.Tx, s *store.Session) *billing.Shortage {
 	if len(q.Funds.Budgets) == 0 {
 		return nil
 	}
-	v := q.svc.billing.Weigh(tx, q.Funds, q.svc.billing.EstimateOf(tx, s), store.Wall(s.Plan.Start+s.Plan.Preparing))
+	v := q.svc.billing.Weigh(tx, q.Funds, q.svc.billing.EstimateOf(tx, s), s.Plan.Start.Add(s.Plan.Preparing).Time())
 	if v.Short == nil && v.Overdrawn != nil {
 		s.Messages = store.AppendMessage(s.Messages, v.Overdrawn.Message(s.Created, ivoa.LevelWarn))
 	}
@@ -102,7 +102,7 @@ func (q *Inquiry) fullOfKept(tx *engine.Tx) []ivoa.Message {
 	if kept+want <= limit {
 		return nil
 	}
-	return []ivoa.Message{ivoa.NewMessage(store.Wall(now), ivoa.LevelError, ivoa.MessageResourceLimit,
+	return []ivoa.Message{ivoa.NewMessage(now.Time(), ivoa.LevelError, ivoa.MessageResourceLimit,
 		"{site} keeps at most {limit} GiB of storage after its sessions' ends, of which {kept} GiB are taken: {want} GiB more can't be kept",
 		"site", string(q.svc.Name), "limit", strconv.FormatInt(limit, 10), "kept", strconv.FormatInt(kept, 10), "want", strconv.FormatInt(want, 10))}
 }
@@ -115,9 +115,9 @@ func (q *Inquiry) inUse(tx *engine.Tx) (objections []ivoa.Message) {
 			continue
 		}
 		if s := q.svc.booking.Kept.UserOf(tx, w.Existing.ID, identity.UUID{}); s != nil {
-			objections = append(objections, ivoa.NewMessage(store.Wall(now), ivoa.LevelError, ivoa.MessageResourceLimit,
+			objections = append(objections, ivoa.NewMessage(now.Time(), ivoa.LevelError, ivoa.MessageResourceLimit,
 				"{path}: storage {uuid} is in use by session {session}, which is planned to end at {end}", "path", w.Path, "uuid", w.Existing.ID.String(),
-				"session", s.ID.String(), "end", ivoa.FormatInstant(store.Wall(s.Plan.End))))
+				"session", s.ID.String(), "end", ivoa.FormatInstant(s.Plan.End.Time())))
 		}
 	}
 	return objections

@@ -12,7 +12,6 @@ import (
 	"starling/federation/outbound"
 	"starling/federation/tracing"
 	"starling/node/request"
-	"starling/node/store"
 )
 
 // MessageCatalogue says what a catalogue of data could not tell.
@@ -51,7 +50,7 @@ func (svc Located) locate(ctx context.Context, caller identity.Caller, req *ivoa
 		}
 		called := cmp.Or(req.Data[i].Base().Name(), strconv.Itoa(i+1))
 		pairs := []string{"path", "/data/" + strconv.Itoa(i), "data", called, "catalogue", f.Catalogue, "reason", outbound.Plain(f.Err).Error()}
-		now := store.Wall(svc.Now())
+		now := svc.Now().Time()
 		switch {
 		case f.Final():
 			missing = append(missing, ivoa.NewMessage(now, ivoa.LevelError, ivoa.MessageResourceNotFound, "data {data}: {reason}, says the catalogue {catalogue}", pairs...))

@@ -1,8 +1,6 @@
 package offers
 
 import (
-	"time"
-
 	"starling/accounting"
 	"starling/api/ivoa"
 	"starling/federation/identity"
@@ -31,11 +29,11 @@ func openEnd(caller identity.Caller, r *request.Parsed) *store.Subject {
 // MayLast says why an accepted session may not have the longer plan that it is given with;
 // nil: it may. The policy judges it as if it were asked for now.
 func (svc *Service) MayLast(tx *engine.Tx, caller identity.Caller, longer *store.Session, asked *ivoa.ExecutionRequest) error {
-	length := time.Duration(longer.Plan.Duration) * time.Millisecond
+	length := longer.Plan.Duration.Duration()
 	if length > svc.Offers.MaxDuration {
 		return problem.New(problem.CodeConflict, "%s runs nothing for longer than %s", svc.Name, text.Duration(svc.Offers.MaxDuration))
 	}
-	size := store.ResourcesOf(longer.Plan)
+	size := longer.Plan.Resources
 	others := svc.booking.Tally(tx).Sessions(string(longer.Owners.User.ID)) - 1
 	r := policy.Request{Caller: caller, Min: size, Max: size, Duration: length, Sessions: others}
 	r.Executable, r.Data = policy.Describe(asked)
@@ -43,7 +41,7 @@ func (svc *Service) MayLast(tx *engine.Tx, caller identity.Caller, longer *store
 	svc.noteFailed(decision.Failed)
 	rule, why := decision.Rule, decision.Message
 	if decision.Allowed && decision.Judged() {
-		start := store.Wall(longer.Plan.Start + longer.Plan.Preparing)
+		start := longer.Plan.Start.Add(longer.Plan.Preparing).Time()
 		v := decision.Offer(policy.Offer{
 			Start: start, End: start.Add(length), Size: size, Price: PricesOf(svc.Costs(), scheduling.Quote{Costs: quoted(longer.Costs)}),
 		})

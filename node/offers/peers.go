@@ -74,7 +74,7 @@ func (q *Inquiry) hear(a fanout.Answer) {
 	q.leaveOld(&a)
 	said := SiteAnswer{Site: a.Node, Offers: a.Offers}
 	if len(a.Offers) == 0 {
-		why := withoutOffers(a, ivoa.LevelInfo, store.Wall(q.svc.Now()))
+		why := withoutOffers(a, ivoa.LevelInfo, q.svc.Now().Time())
 		said.Why = &why
 	}
 	q.heard(said)
@@ -114,7 +114,7 @@ func (q *Inquiry) whomToAsk() (nodes []identity.NodeName, others []left) {
 	q.svc.placing.Lock()
 	chosen, rest := shortlist.Choose(shortlist.Request{
 		Demand: q.Demand, Kind: q.Kind, Data: q.PlainKinds(), Attributes: q.Attributes(), Schemes: q.Schemes, Items: q.Items, Constraints: q.Constraints,
-		Policy: q.policy, Ask: q.svc.Placement.Ask, Now: scheduling.Instant(now),
+		Policy: q.policy, Ask: q.svc.Placement.Ask, Now: now,
 	}, known, q.svc.unconfirmed, rand.IntN)
 	q.svc.placing.Unlock()
 	for _, c := range chosen {
@@ -213,7 +213,7 @@ func (o others) Sessions(set *store.OfferSet) map[identity.UUID]*ivoa.Session {
 // where those aren't all.
 func (o others) unwanted(set *store.OfferSet) (list []*store.OfferNotice) {
 	for _, a := range o.answers {
-		t := store.OfferNotice{Node: a.Node, Set: set.ID, Until: set.Created + MostHeldMillis}
+		t := store.OfferNotice{Node: a.Node, Set: set.ID, Until: set.Created.Add(LongestHold)}
 		for _, f := range set.Elsewhere {
 			if f.Node == a.Node {
 				t.Keep = append(t.Keep, f.ID)
@@ -226,13 +226,13 @@ func (o others) unwanted(set *store.OfferSet) (list []*store.OfferNotice) {
 	return list
 }
 
-// MostHeldMillis is how long any node may hold offers.
-const MostHeldMillis = 24 * 3600 * 1000
+// LongestHold is how long any node may hold offers.
+const LongestHold = scheduling.Day
 
 // messagesOfOthers says what came of the other sites: of each one that isn't among
 // the offers, why.
 func (q *Inquiry) messagesOfOthers(set *store.OfferSet, level ivoa.Level) (list []ivoa.Message) {
-	now := store.Wall(set.Created)
+	now := set.Created.Time()
 	for _, a := range q.Others.answers {
 		kept := slices.ContainsFunc(set.Elsewhere, func(f store.Foreign) bool { return f.Node == a.Node })
 		site := string(a.Node)

@@ -12,7 +12,6 @@ import (
 	"starling/node/policy"
 	"starling/node/request"
 	"starling/node/request/urls"
-	"starling/node/store"
 )
 
 // needPlaces objects to results that can't be sent where the request wants them. Whether a store
@@ -21,7 +20,7 @@ func (q *Inquiry) needPlaces(caller identity.Caller) {
 	for _, sending := range request.Sendings(q.Request) {
 		if err := q.svc.takes(caller, sending.Location); err != nil {
 			q.Hopeless = true
-			q.Objections = append(q.Objections, ivoa.NewMessage(store.Wall(q.svc.Now()), ivoa.LevelError, ivoa.MessageInvalidValue, "{place}: {reason}",
+			q.Objections = append(q.Objections, ivoa.NewMessage(q.svc.Now().Time(), ivoa.LevelError, ivoa.MessageInvalidValue, "{place}: {reason}",
 				"path", sending.At, "place", sending.Called, "reason", err.Error()))
 		}
 	}

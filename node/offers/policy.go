@@ -11,7 +11,6 @@ import (
 	"starling/node/billing"
 	"starling/node/engine"
 	"starling/node/policy"
-	"starling/node/store"
 	"starling/scheduling"
 )
 
@@ -19,8 +18,8 @@ import (
 const MessagePolicy = "urn:starling:message:policy"
 
 // policyMessage is a message of the policy as the API shows it.
-func policyMessage(site identity.NodeName, m policy.Message, now store.Millis, level ivoa.Level) ivoa.Message {
-	return ivoa.NewMessage(store.Wall(now), level, MessagePolicy, "{site}: "+m.Template, slices.Concat([]string{"site", string(site)}, m.Pairs)...)
+func policyMessage(site identity.NodeName, m policy.Message, now scheduling.Instant, level ivoa.Level) ivoa.Message {
+	return ivoa.NewMessage(now.Time(), level, MessagePolicy, "{site}: "+m.Template, slices.Concat([]string{"site", string(site)}, m.Pairs)...)
 }
 
 // Judged is a question as the policy sees it.

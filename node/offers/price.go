@@ -6,7 +6,6 @@ import (
 	"starling/node/billing"
 	"starling/node/booking"
 	"starling/node/engine"
-	"starling/node/site"
 	"starling/scheduling"
 )
 
@@ -24,7 +23,7 @@ type siteMetrics struct{ computePerformance, ioThroughput float64 }
 
 func (q *Inquiry) terms(tx *engine.Tx, e *booking.Executor) scheduling.Terms {
 	return Terms{
-		Costs: q.svc.Costs(), Bytes: q.Bytes, most: site.CapacityOf(e.Registration.Capacity),
+		Costs: q.svc.Costs(), Bytes: q.Bytes, most: scheduling.Resources(e.Registration.Capacity),
 		Work: accounting.Work{Kind: q.Kind, Site: accounting.NodeName(q.svc.Name), Pool: q.svc.booking.PoolName(tx, e.Pool.ID), Owners: q.Owners},
 		site: siteMetrics{q.svc.Site.ComputePerformance, q.svc.Site.IOThroughput},
 	}
@@ -35,10 +34,7 @@ func (q *Inquiry) terms(tx *engine.Tx, e *booking.Executor) scheduling.Terms {
 // can't be priced is not quoted, so that none can.
 func (t Terms) Quote(p scheduling.Plan) scheduling.Quote {
 	work := t.Work
-	work.Size = accounting.Footprint{
-		Cores: p.Resources.Cores, MemoryGiB: p.Resources.Memory, StorageGiB: p.Resources.Storage, GPUs: p.Resources.GPUs,
-		BytesStaged: t.Bytes,
-	}
+	work.Size = accounting.Footprint{Resources: p.Resources, BytesStaged: t.Bytes}
 	bill, err := billing.Estimate(t.Costs, work, p.Available.Start.Time(), p.Available.Length().Duration())
 	net := bill.Net()
 	var quote scheduling.Quote

@@ -29,12 +29,12 @@ func (svc *Service) prospects(tx *engine.Tx, caller identity.Caller, q *Inquiry,
 		return own
 	}
 	if q.keeper != (identity.Tag{}) && q.keeper != svc.Name.Tag() && svc.AsksOthers(caller) {
-		own.reasons = []ivoa.Message{ivoa.NewMessage(store.Wall(now), ivoa.LevelError, ivoa.MessageNotSupported,
+		own.reasons = []ivoa.Message{ivoa.NewMessage(now.Time(), ivoa.LevelError, ivoa.MessageNotSupported,
 			"{site} doesn't have the storage that is to be used again", "site", string(svc.Name))}
 		return own
 	}
 	if !q.mayOffer(svc.Name) {
-		own.reasons = []ivoa.Message{ivoa.NewMessage(store.Wall(now), ivoa.LevelError, ivoa.MessageNotSupported,
+		own.reasons = []ivoa.Message{ivoa.NewMessage(now.Time(), ivoa.LevelError, ivoa.MessageNotSupported,
 			"{site} was not asked: the request is for {sites}", "site", string(svc.Name), "sites", q.wantedSites())}
 		return own
 	}
@@ -56,7 +56,7 @@ func (svc *Service) prospects(tx *engine.Tx, caller identity.Caller, q *Inquiry,
 	q.lendTokens(tx, caller)
 	candidates, pools, able := svc.candidates(tx, caller, q)
 	if len(candidates) == 0 {
-		own.reasons = append([]ivoa.Message{q.unable(tx)}, svc.booking.Closures.Messages(tx, store.Millis(demand.Total()), ivoa.LevelError)...)
+		own.reasons = append([]ivoa.Message{q.unable(tx)}, svc.booking.Closures.Messages(tx, demand.Total(), ivoa.LevelError)...)
 		return own
 	}
 	at := search{Inquiry: q, tx: tx, caller: caller, set: set, candidates: candidates, pools: pools, able: able, offers: room.offers}
@@ -76,7 +76,7 @@ func (svc *Service) prospects(tx *engine.Tx, caller identity.Caller, q *Inquiry,
 		}
 		own.reasons = append(own.reasons, svc.refusal(r, now))
 	}
-	own.reasons = append(own.reasons, svc.booking.Closures.Messages(tx, store.Millis(demand.Total()), ivoa.LevelError)...)
+	own.reasons = append(own.reasons, svc.booking.Closures.Messages(tx, demand.Total(), ivoa.LevelError)...)
 	own.reasons = append(append(own.reasons, found.unpaid...), found.forbidden...)
 	own.sessions, own.pools, own.short = found.sessions, pools, len(found.unpaid) > 0
 	return own
@@ -107,8 +107,8 @@ type found struct {
 func (at search) look(demand scheduling.Demand) (seen found) {
 	svc, now := at.svc, at.set.Created
 	proposals, refusals := scheduling.Propose(at.candidates, demand, at.Constraints, scheduling.Limits{
-		Now:       scheduling.Instant(now),
-		HeldUntil: scheduling.Instant(at.set.Expires),
+		Now:       now,
+		HeldUntil: at.set.Expires,
 		Horizon:   scheduling.SpanOf(svc.Offers.Horizon),
 		HoldShare: at.holdShare(),
 		MaxOffers: at.offers,
@@ -142,7 +142,7 @@ func (at search) look(demand scheduling.Demand) (seen found) {
 func (at search) remarks(s *store.Session, e *booking.Executor, pool *booking.Pool) (list []ivoa.Message) {
 	svc, now := at.svc, at.set.Created
 	say := func(level ivoa.Level, kind, template string, pairs ...string) {
-		list = append(list, ivoa.NewMessage(store.Wall(now), level, kind, template, append(pairs, "site", string(svc.Name))...))
+		list = append(list, ivoa.NewMessage(now.Time(), level, kind, template, append(pairs, "site", string(svc.Name))...))
 	}
 	if s.Plan.Simulated {
 		say(ivoa.LevelWarn, store.MessageSimulated, "{site} has no executor that runs {program}: this is only a simulation, and nothing really runs",
@@ -155,7 +155,7 @@ func (at search) remarks(s *store.Session, e *booking.Executor, pool *booking.Po
 		say(ivoa.LevelWarn, store.MessageExpected, "{site} shares these machines with others: the start is expected, not promised")
 	}
 	if start, sooner := svc.booking.Holds.Sooner(at.tx, s); sooner {
-		say(ivoa.LevelInfo, store.MessageOffer, "{site}: accepted at once, it begins at {sooner}", "sooner", ivoa.FormatInstant(store.Wall(start+s.Plan.Preparing)))
+		say(ivoa.LevelInfo, store.MessageOffer, "{site}: accepted at once, it begins at {sooner}", "sooner", ivoa.FormatInstant(start.Add(s.Plan.Preparing).Time()))
 	}
 	list = append(append(list, at.transferMessages(now)...), at.bringMessages(now)...)
 	list = append(list, svc.billing.PriceMessages(at.tx, s)...)
@@ -177,7 +177,7 @@ func (at search) allowedLater(seen found, demand scheduling.Demand) (start sched
 	p, length := *seen.denied, seen.denied.Available.Length()
 	price := PricesOf(at.svc.Costs(), p.Quote)
 	end := p.Start.Earliest.Add(min(mostPutOff, scheduling.SpanOf(at.svc.Offers.Horizon)))
-	for start = p.Start.Earliest - p.Start.Earliest%scheduling.Instant(putOff) + scheduling.Instant(putOff); start < end; start = start.Add(putOff) {
+	for start = p.Start.Earliest.Add(putOff - p.Start.Earliest.Sub(0)%putOff); start < end; start = start.Add(putOff) {
 		if demand.Start.Latest != 0 && start > demand.Start.Latest {
 			return 0, false
 		}

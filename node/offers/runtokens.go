@@ -11,7 +11,6 @@ import (
 	"starling/node/credentials"
 	"starling/node/engine"
 	"starling/node/request"
-	"starling/node/store"
 )
 
 // Some executors run programs at a service as their users, and want a token for there. A question
@@ -60,7 +59,7 @@ func (q *Inquiry) unlent(e *booking.Executor) *ivoa.Message {
 		if !is || slices.Contains(q.DataKinds, kind) || q.lacks == nil {
 			continue
 		}
-		m := ivoa.NewMessage(store.Wall(q.svc.Now()), ivoa.LevelError, MessageToken,
+		m := ivoa.NewMessage(q.svc.Now().Time(), ivoa.LevelError, MessageToken,
 			"{site} runs programs at {service} as their users, which needs a token; {reason}", "site", string(q.svc.Name), "service", service, "reason", q.lacks.Error())
 		return &m
 	}

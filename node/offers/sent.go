@@ -3,7 +3,6 @@ package offers
 import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
-	"starling/node/store"
 	"starling/node/uploads"
 )
 
@@ -12,7 +11,7 @@ import (
 func (q *Inquiry) needSent(caller identity.Caller) {
 	object := func(template string, f ivoa.SentFile) {
 		q.Hopeless = true
-		q.Objections = append(q.Objections, ivoa.NewMessage(store.Wall(q.svc.Now()), ivoa.LevelError, ivoa.MessageResourceNotFound,
+		q.Objections = append(q.Objections, ivoa.NewMessage(q.svc.Now().Time(), ivoa.LevelError, ivoa.MessageResourceNotFound,
 			template, "file", f.Name, "sha256", f.SHA256, "node", f.Node))
 	}
 	for _, s := range q.Staging {

@@ -8,6 +8,7 @@ import (
 	"starling/federation/identity"
 	"starling/node/engine"
 	"starling/node/store"
+	"starling/scheduling"
 )
 
 // When an offer is accepted its siblings are rejected, wherever they are. Its owner
@@ -18,7 +19,7 @@ import (
 // that accepts it.
 func (svc *Service) Siblings(set *store.OfferSet, accepted identity.UUID) []*store.OfferNotice {
 	if !set.For.Set.IsZero() {
-		return []*store.OfferNotice{{Node: set.For.Node, Set: set.For.Set, Accepted: accepted, Until: set.Expires + MostHeldMillis}}
+		return []*store.OfferNotice{{Node: set.For.Node, Set: set.For.Set, Accepted: accepted, Until: set.Expires.Add(LongestHold)}}
 	}
 	return svc.notWanted(set, "")
 }
@@ -36,7 +37,7 @@ func Traced(caller identity.Caller, notices []*store.OfferNotice) []*store.Offer
 func (svc *Service) notWanted(set *store.OfferSet, but identity.NodeName) (list []*store.OfferNotice) {
 	svc.placing.Lock()
 	defer svc.placing.Unlock()
-	until := map[identity.NodeName]store.Millis{}
+	until := map[identity.NodeName]scheduling.Instant{}
 	for _, f := range set.Elsewhere {
 		until[f.Node] = max(until[f.Node], f.Expires)
 	}

@@ -13,7 +13,6 @@ import (
 	"starling/federation/identity"
 	"starling/node/problem"
 	"starling/node/request"
-	"starling/node/store"
 	"starling/node/stores"
 )
 
@@ -64,7 +63,7 @@ func (svc *Service) lookUp(ctx context.Context, caller identity.Caller, req *ivo
 	all.Wait()
 	for i, err := range errs {
 		if err != nil {
-			missing = append(missing, ivoa.NewMessage(store.Wall(svc.Now()), ivoa.LevelError, ivoa.MessageResourceNotFound, "{path}: {reason}",
+			missing = append(missing, ivoa.NewMessage(svc.Now().Time(), ivoa.LevelError, ivoa.MessageResourceNotFound, "{path}: {reason}",
 				"path", "/data/"+strconv.Itoa(i)+"/location", "reason", cmp.Or(problem.Reason(err), err.Error())))
 		}
 	}

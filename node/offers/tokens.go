@@ -11,6 +11,7 @@ import (
 	"starling/node/request"
 	"starling/node/site"
 	"starling/node/store"
+	"starling/scheduling"
 )
 
 // Data that are given only to who shows a token of the user's (package
@@ -27,7 +28,7 @@ func (q *Inquiry) needTokens(caller identity.Caller) {
 		return
 	}
 	say := func(level ivoa.Level, template string, pairs ...string) ivoa.Message {
-		return ivoa.NewMessage(store.Wall(q.svc.Now()), level, MessageToken, template, append(pairs, "site", string(q.svc.Name))...)
+		return ivoa.NewMessage(q.svc.Now().Time(), level, MessageToken, template, append(pairs, "site", string(q.svc.Name))...)
 	}
 	for _, n := range ServicesOf(q.svc, q.Staging) {
 		if err := q.svc.Credentials.Missing(caller, n); err != nil {
@@ -106,12 +107,12 @@ func Locations(req *ivoa.ExecutionRequest, staging []store.Staging) []string {
 }
 
 // tokenMessages warns of an offer that begins when its user's token is over.
-func tokenMessages(q *Inquiry, s *store.Session, now store.Millis) []ivoa.Message {
-	reads := s.Plan.Start + s.Plan.Preparing
-	if !store.WantsToken(s) || q.tokenEnds.IsZero() || q.tokenEnds.UnixMilli() >= reads {
+func tokenMessages(q *Inquiry, s *store.Session, now scheduling.Instant) []ivoa.Message {
+	reads := s.Plan.Start.Add(s.Plan.Preparing)
+	if !store.WantsToken(s) || q.tokenEnds.IsZero() || scheduling.InstantOf(q.tokenEnds) >= reads {
 		return nil
 	}
-	return []ivoa.Message{ivoa.NewMessage(store.Wall(now), ivoa.LevelWarn, MessageToken,
+	return []ivoa.Message{ivoa.NewMessage(now.Time(), ivoa.LevelWarn, MessageToken,
 		"the data need a token until {reads}, and yours ends at {ends}: whether your issuer gives one that lasts shows when you accept",
-		"reads", ivoa.FormatInstant(store.Wall(reads)), "ends", ivoa.FormatInstant(q.tokenEnds))}
+		"reads", ivoa.FormatInstant(reads.Time()), "ends", ivoa.FormatInstant(q.tokenEnds))}
 }

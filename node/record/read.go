@@ -7,7 +7,6 @@ import (
 	"starling/accounting/ledger"
 	"starling/federation/identity"
 	"starling/node/audit"
-	"starling/node/store"
 )
 
 // What callers read of the record, each as the Look says; nil: locally.
@@ -80,7 +79,7 @@ func (svc *Service) Statement(ctx context.Context, caller identity.Caller, how *
 		filter.Owner = accounting.User(accounting.OwnerID(caller.User))
 	}
 	if filter.Period == "" {
-		filter.Period = accounting.PeriodAt(store.Wall(svc.Now()))
+		filter.Period = accounting.PeriodAt(svc.Now().Time())
 	}
 	err = svc.Look(ctx, how, func(view accounting.View) (err error) {
 		statement, err = ledger.MakeStatement(view, filter, cursor, limit)

@@ -11,6 +11,7 @@ import (
 	"starling/federation/identity"
 	"starling/federation/text"
 	"starling/node/store"
+	"starling/scheduling"
 )
 
 // What the record says of results that are sent once a session's attempt has ended: a hold of
@@ -22,7 +23,7 @@ const (
 )
 
 // ResultsLost records why a session's results are not where they belong.
-func ResultsLost(s *store.Session, now store.Millis, why string) accounting.AddNote {
+func ResultsLost(s *store.Session, now scheduling.Instant, why string) accounting.AddNote {
 	return accounting.AddNote{
 		Ref: accounting.Ref(s.Attempt.Ref.String()), Key: "results", Time: accounting.Instant(now),
 		Text: text.Line(resultsLost+why, accounting.MaxText),
@@ -30,7 +31,7 @@ func ResultsLost(s *store.Session, now store.Millis, why string) accounting.AddN
 }
 
 // ResultsSent records that a session's results are where they belong.
-func ResultsSent(s *store.Session, now store.Millis, files int) accounting.AddNote {
+func ResultsSent(s *store.Session, now scheduling.Instant, files int) accounting.AddNote {
 	note := ResultsLost(s, now, "")
 	note.Text = resultsSent + strconv.Itoa(files) + " files"
 	return note
@@ -63,7 +64,7 @@ func EndOf(view accounting.View, who accounting.Caller, execution identity.UUID,
 
 // ResultsSentLater records that a session's results are where they belong, which had ended without.
 // The phase of its end stays.
-func ResultsSentLater(s *store.Session, now store.Millis, files int) accounting.AddNote {
+func ResultsSentLater(s *store.Session, now scheduling.Instant, files int) accounting.AddNote {
 	note := ResultsLost(s, now, "")
 	note.Key, note.Text = "results-later", "its results were sent later: "+strconv.Itoa(files)+" files"
 	return note

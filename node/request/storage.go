@@ -51,7 +51,7 @@ func (r *reader) lifetimes() error {
 		w := &r.Storages[i]
 		if w.Existing != nil {
 			r.keep(w)
-			r.beginBefore(store.Wall(w.Existing.Until), w)
+			r.beginBefore(w.Existing.Until.Time(), w)
 		}
 		schedule := r.components[w.Place].(documents.Living).Life().Schedule
 		if schedule == nil || schedule.Available == nil {
@@ -65,7 +65,7 @@ func (r *reader) lifetimes() error {
 			r.object(ivoa.MessageInvalidValue, "{path} is {value}: it must be more than 0", "path", path+"/duration", "value", schedule.Available.Duration)
 			continue
 		}
-		session := time.Duration(r.Demand.Duration) * time.Millisecond
+		session := r.Demand.Duration.Duration()
 		beyond := w.beyond(session, r.now.Add(session))
 		if beyond > r.offers.MaxStorageLifetime {
 			r.objectHere(ivoa.MessageResourceLimit, "{path} reaches {value} beyond the session's end: this site keeps storage for {limit} at most", "path", path,
@@ -144,24 +144,24 @@ func StoragesOf(q *Parsed, s *store.Session) []store.Storage {
 	if len(q.Storages) == 0 {
 		return nil
 	}
-	end := store.Wall(s.Plan.Start + s.Plan.Preparing + s.Plan.Duration)
+	end := s.Plan.Start.Add(s.Plan.Preparing).Add(s.Plan.Duration).Time()
 	least, most := make([]int64, len(q.Storages)), make([]int64, len(q.Storages))
 	for i, w := range q.Storages {
 		least[i], most[i] = w.Least, w.most
 	}
-	sizes := sizesOf(s.Plan.Storage, least, most)
+	sizes := sizesOf(s.Plan.Resources.Storage, least, most)
 	all := make([]store.Storage, len(q.Storages))
 	for i, w := range q.Storages {
 		all[i] = store.Storage{ID: s.Components[w.Place], Name: w.name, Size: sizes[i]}
 		if w.Existing != nil {
 			all[i].Existing, all[i].KeepUntil = true, w.Existing.Until
 		}
-		switch beyond := w.beyond(time.Duration(s.Plan.Duration)*time.Millisecond, end); {
+		switch beyond := w.beyond(s.Plan.Duration.Duration(), end); {
 		case beyond == 0:
 		case w.until.IsZero():
-			all[i].Keep = beyond.Milliseconds()
+			all[i].Keep = scheduling.SpanOf(beyond)
 		default:
-			all[i].KeepUntil = max(all[i].KeepUntil, w.until.UnixMilli())
+			all[i].KeepUntil = max(all[i].KeepUntil, scheduling.InstantOf(w.until))
 		}
 	}
 	return all
@@ -187,10 +187,10 @@ func DespatchedStorage(s *store.Session) []despatch.Storage {
 	var all []despatch.Storage
 	for _, st := range s.Storage {
 		told := despatch.Storage{
-			ID: st.ID.String(), Name: st.Name, Size: st.Size, Existing: st.Existing, KeepSeconds: (st.Keep + 999) / 1000,
+			ID: st.ID.String(), Name: st.Name, Size: st.Size, Existing: st.Existing, KeepSeconds: int64((st.Keep + scheduling.Second - 1) / scheduling.Second),
 		}
 		if st.KeepUntil > 0 {
-			told.KeepUntil = store.Wall(st.KeepUntil)
+			told.KeepUntil = st.KeepUntil.Time()
 		}
 		all = append(all, told)
 	}

@@ -134,7 +134,7 @@ func (svc *Service) withSession(ctx context.Context, caller identity.Caller, id 
 	case problem.CodeQuota:
 		kind = booking.MessageQuota
 	}
-	s.AddMessages(ivoa.NewMessage(store.Wall(svc.Now()), ivoa.LevelError, kind, p.Detail))
+	s.AddMessages(ivoa.NewMessage(svc.Now().Time(), ivoa.LevelError, kind, p.Detail))
 	p.Session = s
 	return p
 }
@@ -145,7 +145,7 @@ func (svc *Service) Decide(tx *engine.Tx, caller identity.Caller, s *store.Sessi
 	did := audit.Event{Caller: caller, Action: permissionFor(phase).action, Object: audit.Object("session", s.ID), Rule: audit.RuleOf(caller, string(s.Owners.User.ID), true)}
 	if s.Phase == ivoa.SessionOffered && tx.Now() >= s.Expires {
 		svc.booking.Holds.ExpireOffer(tx, s.ID)
-		return nil, problem.New(problem.CodeConflict, "the offer expired at %s; ask again for new ones", ivoa.FormatInstant(store.Wall(s.Expires)))
+		return nil, problem.New(problem.CodeConflict, "the offer expired at %s; ask again for new ones", ivoa.FormatInstant(s.Expires.Time()))
 	}
 	if again := brought.key != "" && brought.key == s.AcceptKey && phase == ivoa.SessionAccepted; again {
 		return nil, nil
@@ -180,11 +180,11 @@ func (svc *Service) accept(tx *engine.Tx, did audit.Event, s *store.Session, f b
 	start := max(s.Plan.Start, now)
 	if start > max(s.Plan.Latest, s.Plan.Start) {
 		return nil, problem.New(problem.CodeConflict, "the session had to start by %s, which has passed; ask again for new offers",
-			ivoa.FormatInstant(store.Wall(s.Plan.Latest+s.Plan.Preparing)))
+			ivoa.FormatInstant(s.Plan.Latest.Add(s.Plan.Preparing).Time()))
 	}
 	plan := s.Plan
 	plan.Start, plan.Latest = start, start
-	plan.End = start + plan.Preparing + plan.Duration + plan.Releasing
+	plan.End = start.Add(plan.Preparing).Add(plan.Duration).Add(plan.Releasing)
 	if err := brought.lasts(s, plan); err != nil {
 		return nil, err
 	}
@@ -197,7 +197,7 @@ func (svc *Service) accept(tx *engine.Tx, did audit.Event, s *store.Session, f b
 	planned := *s
 	planned.Plan = plan
 	estimate := svc.billing.EstimateOf(tx, &planned)
-	verdict := svc.billing.Weigh(tx, f, estimate, store.Wall(plan.Start+plan.Preparing))
+	verdict := svc.billing.Weigh(tx, f, estimate, plan.Start.Add(plan.Preparing).Time())
 	if verdict.Short != nil {
 		return nil, verdict.Short.Refusal(now)
 	}
@@ -268,7 +268,7 @@ func (svc *Service) cancelSession(tx *engine.Tx, did audit.Event, s *store.Sessi
 	running := svc.dispatch.Attempts(tx)[s.Attempt.Ref]
 	cancelled := tx.Change(s, func(s *store.Session) {
 		store.Enter(s, ivoa.SessionCancelled, tx.Now())
-		s.Messages = store.AppendMessage(s.Messages, ivoa.NewMessage(store.Wall(tx.Now()), ivoa.LevelInfo, store.MessagePhase, "cancelled by {user}", "user", did.Caller.User))
+		s.Messages = store.AppendMessage(s.Messages, ivoa.NewMessage(tx.Now().Time(), ivoa.LevelInfo, store.MessagePhase, "cancelled by {user}", "user", did.Caller.User))
 		if running != nil {
 			s.Attempt.Stop = despatch.StopCancelled
 		}

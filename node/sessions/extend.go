@@ -15,6 +15,7 @@ import (
 	"starling/node/engine"
 	"starling/node/problem"
 	"starling/node/store"
+	"starling/scheduling"
 )
 
 // extends reports whether an update is about how long a session may run.
@@ -81,7 +82,7 @@ func mayGrow(tx *engine.Tx, s *store.Session, a *dispatch.Attempt) error {
 // lengthen decides whether a session gets more time: if the site's rules, quotas and whoever
 // pays allow it, and nobody else has booked what follows.
 func lengthen(tx *engine.Tx, svc *Service, did audit.Event, s *store.Session, asked *ivoa.ExecutionRequest, length time.Duration, f billing.Funds) (*store.Session, error) {
-	by := length.Milliseconds() - s.Plan.Duration
+	by := scheduling.SpanOf(length) - s.Plan.Duration
 	if by == 0 {
 		return s, nil
 	}
@@ -94,7 +95,7 @@ func lengthen(tx *engine.Tx, svc *Service, did audit.Event, s *store.Session, as
 	}
 	longer := *s
 	longer.Plan.Duration += by
-	longer.Plan.End += by
+	longer.Plan.End = longer.Plan.End.Add(by)
 	longer.Costs = svc.billing.CostsOf(tx, &longer)
 	if err := svc.offers.MayLast(tx, did.Caller, &longer, asked); err != nil {
 		return nil, err
@@ -104,9 +105,9 @@ func lengthen(tx *engine.Tx, svc *Service, did audit.Event, s *store.Session, as
 	}
 	p, now := svc.booking.Pools(tx)[s.Plan.Pool], tx.Now()
 	if most, fits := booking.Lengthen(tx, p, s, by); !fits {
-		end := s.Plan.End - s.Plan.Releasing + most + booking.Late(tx, s)
+		end := s.Plan.End.Add(-s.Plan.Releasing).Add(most).Add(booking.Late(tx, s))
 		return nil, problem.New(problem.CodeConflict, "there is no room for so much: the session can go on until %s, for %s in all",
-			ivoa.FormatInstant(store.Wall(end)), store.Duration(s.Plan.Duration+most))
+			ivoa.FormatInstant(end.Time()), store.Duration(s.Plan.Duration+most))
 	}
 	hold, overdrawn, err := svc.billing.HoldMore(tx, f, s, &longer)
 	if err != nil {

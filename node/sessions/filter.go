@@ -9,6 +9,7 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/store"
+	"starling/scheduling"
 )
 
 // SessionFilter says which sessions are wanted. Empty fields want any.
@@ -38,17 +39,17 @@ func (f *SessionFilter) end() identity.UUID {
 	if f.Until.IsZero() {
 		return identity.UUID{}
 	}
-	return identity.FirstUUID(max(1, f.Until.Add(time.Millisecond-1).UnixMilli()))
+	return store.FirstID(max(1, scheduling.InstantOf(f.Until.Add(time.Millisecond-1))))
 }
 
 // tooOld reports whether neither a session nor any older one is wanted.
 func (f *SessionFilter) tooOld(id identity.UUID) bool {
-	return !f.Since.IsZero() && id.Milliseconds() < f.Since.UnixMilli()
+	return !f.Since.IsZero() && store.MadeAt(id) < scheduling.InstantOf(f.Since)
 }
 
 // mayWant reports whether a session may be wanted by what the index says of it.
 func (f *SessionFilter) mayWant(l store.Listed) bool {
-	at := store.Wall(l.ID.Milliseconds())
+	at := store.MadeAt(l.ID).Time()
 	switch {
 	case !f.Since.IsZero() && at.Before(f.Since), !f.Until.IsZero() && !at.Before(f.Until):
 		return false

@@ -13,6 +13,7 @@ import (
 	"starling/node/audit"
 	"starling/node/engine"
 	"starling/node/store"
+	"starling/scheduling"
 )
 
 // A browser sends no bearer token. So its user, or a program of hers, asks for a
@@ -22,9 +23,9 @@ import (
 
 // Bounds of links and grants.
 const (
-	linkMillis = 60_000
-	MaxLinks   = 16 // of one session that are open; the oldest falls out
-	MaxGrants  = 32 // of one session; likewise
+	linkLifetime = scheduling.Minute
+	MaxLinks     = 16 // of one session that are open; the oldest falls out
+	MaxGrants    = 32 // of one session; likewise
 	// secretBytes is how long a secret is, in random bytes.
 	secretBytes = 32
 )
@@ -34,7 +35,7 @@ type link struct {
 	hash      string
 	connector string
 	did       audit.Event // for whom it was made, and by which rule
-	expires   store.Millis
+	expires   scheduling.Instant
 }
 
 // Link makes a one-time way into a connector, for those who may use it. It
@@ -50,11 +51,11 @@ func (svc Connections) Link(ctx context.Context, caller identity.Caller, id iden
 	did := audit.Event{Caller: caller, Action: audit.ActionLink, Object: audit.Object("session", s.ID), Rule: audit.RuleOf(caller, string(s.Owners.User.ID), true)}
 	secret = newSecret()
 	svc.Engine.Decide(func(tx *engine.Tx) {
-		until := tx.Now() + linkMillis
+		until := tx.Now().Add(linkLifetime)
 		open := append(svc.state(tx).links[s.ID], link{hash: HashOf(secret), connector: name, did: did, expires: until})
 		svc.state(tx).links[s.ID] = open[max(0, len(open)-MaxLinks):]
 		tx.At(until, func(tx *engine.Tx) { svc.forgetLinks(tx, s.ID) })
-		expires = store.Wall(until)
+		expires = until.Time()
 	})
 	return secret, expires, nil
 }

@@ -12,7 +12,6 @@ import (
 	"starling/federation/fanout"
 	"starling/federation/identity"
 	"starling/node/site"
-	"starling/node/store"
 )
 
 // Sessions of all nodes are one list, ordered by UUID, which begins with the time. So
@@ -66,7 +65,7 @@ func (s Stretch) page(messages []ivoa.Message) SessionPage {
 
 // othersSessions lists what other nodes have, and says of which ones that is missing.
 func (svc *Service) othersSessions(ctx context.Context, caller identity.Caller, filter SessionFilter, before identity.UUID, limit int) (lists []Stretch, messages []ivoa.Message) {
-	now := store.Wall(svc.Now())
+	now := svc.Now().Time()
 	missing := func(node identity.NodeName, level ivoa.Level, reason string) {
 		messages = append(messages, ivoa.NewMessage(now, level, MessageMissing, "the sessions of {site} are missing: {reason}", "site", string(node), "reason", reason))
 	}

@@ -72,7 +72,7 @@ func (svc OpenEnds) ending(tx *engine.Tx, id identity.UUID) (*store.Session, *di
 func (svc OpenEnds) GoOnBeyond(ctx context.Context, id identity.UUID, end time.Time) error {
 	return svc.double(ctx, id, func(tx *engine.Tx) *store.Session {
 		s := tx.Session(id)
-		if s == nil || s.OpenEnd == nil || !store.InProgress(s) || store.Terminal(s.Phase) || store.Wall(s.Plan.End-s.Plan.Releasing-1).After(end) {
+		if s == nil || s.OpenEnd == nil || !store.InProgress(s) || store.Terminal(s.Phase) || s.Plan.End.Add(-s.Plan.Releasing).Add(-1).Time().After(end) {
 			return nil
 		}
 		return s
@@ -88,7 +88,7 @@ func (svc *Service) FitsBesideEngines(tx *engine.Tx, need scheduling.Resources) 
 	}
 	for _, a := range svc.dispatch.Attempts(tx) {
 		if s := tx.Session(a.Session); s != nil && s.For != nil {
-			free[s.Plan.Pool] = free[s.Plan.Pool].Sub(store.ResourcesOf(s.Plan))
+			free[s.Plan.Pool] = free[s.Plan.Pool].Sub(s.Plan.Resources)
 		}
 	}
 	return slices.ContainsFunc(slices.Collect(maps.Values(free)), need.Fits)
@@ -114,7 +114,7 @@ func (svc OpenEnds) double(ctx context.Context, id identity.UUID, find func(*eng
 			if s == nil {
 				return nil
 			}
-			had := time.Duration(s.Plan.Duration) * time.Millisecond
+			had := s.Plan.Duration.Duration()
 			length := 2 * had
 			if most := svc.Offers.MaxDuration; had < most {
 				length = min(length, most)

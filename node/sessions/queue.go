@@ -7,6 +7,7 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/store"
+	"starling/scheduling"
 )
 
 // whyWaits is a session's reason for waiting in a word or two, for a column.
@@ -17,7 +18,7 @@ var whyWaits = map[store.Cause]string{
 }
 
 // tellPlace says where a session that hasn't ended is, and why it waits.
-func tellPlace(view *ivoa.Session, s *store.Session, names map[identity.UUID]string, now store.Millis) {
+func tellPlace(view *ivoa.Session, s *store.Session, names map[identity.UUID]string, now scheduling.Instant) {
 	if names == nil || store.Terminal(s.Phase) || s.Phase == ivoa.SessionOffered {
 		return
 	}
@@ -34,6 +35,6 @@ func tellPlace(view *ivoa.Session, s *store.Session, names map[identity.UUID]str
 			break
 		}
 	}
-	view.AddMessages(ivoa.NewMessage(store.Wall(now), ivoa.LevelDebug, store.MessageQueue, "{user} has it at {executor}; {reason}",
+	view.AddMessages(ivoa.NewMessage(now.Time(), ivoa.LevelDebug, store.MessageQueue, "{user} has it at {executor}; {reason}",
 		"user", string(s.Owners.User.ID), "executor", executor, "reason", reason))
 }

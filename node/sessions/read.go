@@ -97,7 +97,7 @@ func (svc *Service) Sessions(ctx context.Context, caller identity.Caller, filter
 			return SessionPage{}, &problem.Problem{Code: problem.CodeInvalid, Field: "cursor", Detail: "this is not a cursor from a list"}
 		}
 	}
-	if made := store.Wall(filter.PartOf.Milliseconds()); !filter.PartOf.IsZero() && filter.Since.Before(made) {
+	if made := store.MadeAt(filter.PartOf).Time(); !filter.PartOf.IsZero() && filter.Since.Before(made) {
 		filter.Since = made.Add(-skew)
 	}
 	if limit <= 0 {

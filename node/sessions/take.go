@@ -124,7 +124,7 @@ func (svc taking) takeAgain(ctx context.Context, caller identity.Caller, id iden
 	}
 	ctx, cancel := context.WithTimeout(ctx, takePatience)
 	defer cancel()
-	s, err := svc.takeElsewhere(ctx, caller, &store.Foreign{ID: id, Node: node, Expires: id.Milliseconds() + offers.MostHeldMillis}, key)
+	s, err := svc.takeElsewhere(ctx, caller, &store.Foreign{ID: id, Node: node, Expires: store.MadeAt(id).Add(offers.LongestHold)}, key)
 	var refused *problem.Problem
 	switch {
 	case !errors.As(err, &refused) || refused.Code != problem.CodeConflict:

@@ -80,7 +80,7 @@ func (w written) open(f despatch.File) (io.ReadSeekCloser, time.Time, error) {
 	case f.Location != "":
 		return nil, time.Time{}, elsewhere()
 	case f.SHA256 == "" && !w.ended:
-		return emptyFile{bytes.NewReader(nil)}, store.Wall(w.session.Modified), nil // nothing has come yet
+		return emptyFile{bytes.NewReader(nil)}, w.session.Modified.Time(), nil // nothing has come yet
 	}
 	return nil, time.Time{}, problem.New(problem.CodeGone, "this node doesn't have the file: the executor didn't send it, or it was deleted")
 }

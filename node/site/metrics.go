@@ -9,6 +9,7 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/fanout"
 	"starling/node/store"
+	"starling/scheduling"
 )
 
 // counts is what a broker counts.
@@ -143,9 +144,11 @@ func (m *counts) Denied(rule string) { m.denials.WithLabelValues(rule).Inc() }
 
 func (m *counts) Updates(n int) { m.reports.Add(float64(n)) }
 
-func (m *counts) Despatched(late store.Millis) { m.lateness.Observe(float64(max(0, late)) / 1000) }
+func (m *counts) Despatched(late scheduling.Span) {
+	m.lateness.Observe(max(0, late).Duration().Seconds())
+}
 
-func (m *counts) Completed(outcome string, took store.Millis) {
+func (m *counts) Completed(outcome string, took scheduling.Span) {
 	m.outcomes.WithLabelValues(outcome).Inc()
-	m.ran.Observe(float64(took) / 1000)
+	m.ran.Observe(took.Duration().Seconds())
 }

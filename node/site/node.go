@@ -7,10 +7,11 @@ import (
 	"sync/atomic"
 	"time"
 
-	"starling/federation/identity"
 	"starling/node/engine"
 	"starling/node/events"
 	"starling/node/policy"
+	"starling/node/store"
+	"starling/scheduling"
 )
 
 // Node is what the parts of one node share.
@@ -18,14 +19,14 @@ type Node struct {
 	Options
 	Engine *engine.Engine
 	Log    *slog.Logger
-	Mint   *identity.Mint
+	Mint   store.Mint
 	Counts *counts
 	Hub    *events.Hub
 	terms  atomic.Pointer[Terms]
 }
 
-// New completes options. The first UUIDs are newer than a time, in milliseconds.
-func New(options Options, highWater int64) *Node {
+// New completes options. The first UUIDs are newer than a time.
+func New(options Options, highWater scheduling.Instant) *Node {
 	if options.Now == nil {
 		options.Now = SteadyClock(time.Now)
 	}
@@ -35,7 +36,7 @@ func New(options Options, highWater int64) *Node {
 	node := &Node{
 		Options: options,
 		Engine:  engine.New(engine.Options{Store: options.Store, Outbox: options.Outbox, Log: options.Logger, Now: options.Now}),
-		Log:     options.Logger, Mint: identity.NewMint(options.Name, highWater),
+		Log:     options.Logger, Mint: store.NewMint(options.Name, highWater),
 		Counts: newCounts(options.Metrics, options.Policy.Rules()), Hub: events.NewHub(),
 	}
 	node.SetTerms(Terms{options.Policy, options.Costs, options.Capacity})

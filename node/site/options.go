@@ -120,8 +120,8 @@ type Options struct {
 	Now func() time.Time
 }
 
-// Now is the time, in milliseconds.
-func (n *Node) Now() store.Millis { return n.Engine.Now() }
+// Now is the time of the node.
+func (n *Node) Now() scheduling.Instant { return n.Engine.Now() }
 
 // Network is the other nodes of the federation, as a broker deals with them. What it
 // does on behalf of a caller the other node judges by its own rules.

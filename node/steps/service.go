@@ -61,7 +61,7 @@ func (svc *Service) Caller(token string) (caller identity.Caller, err error) {
 		caller.Run = identity.Run{Session: session, Attempt: attempt}
 		caller.Subject.Run = caller.Run
 		if !caller.Subject.Expires.IsZero() { // her login may end long before the run that she has accepted
-			caller.Subject.Expires = store.Wall(max(caller.Subject.Expires.UnixMilli(), s.Plan.End+longestEnd.Milliseconds()))
+			caller.Subject.Expires = max(scheduling.InstantOf(caller.Subject.Expires), s.Plan.End.Add(scheduling.SpanOf(longestEnd))).Time()
 		}
 	})
 	return caller, err
@@ -101,7 +101,7 @@ func (svc *Service) fitsBeside(step []byte) (fits bool) {
 	if _, err := ivoa.Decode(ivoa.JSON, step, site.StoredLimits, asked); err != nil {
 		return false
 	}
-	parsed, err := request.Parse(asked, nil, store.Wall(svc.Now()), svc.Offers)
+	parsed, err := request.Parse(asked, nil, svc.Now().Time(), svc.Offers)
 	if err != nil {
 		return false
 	}
@@ -115,7 +115,7 @@ func (svc *Service) direct(ctx context.Context, caller identity.Caller, request 
 	if err != nil {
 		return nil, end, err
 	}
-	if err := beginBefore(request, store.Wall(svc.Now()), end); err != nil {
+	if err := beginBefore(request, svc.Now().Time(), end); err != nil {
 		return nil, end, err
 	}
 	made, err := svc.sessions.Direct(ctx, caller, request, notices, key, how)
@@ -135,7 +135,7 @@ func (svc *Service) endOf(run identity.Run) (end time.Time, err error) {
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		s := tx.Session(run.Session)
 		if err = errEnded; s != nil && s.Attempt.Ref == run.Attempt && store.InProgress(s) && !store.Terminal(s.Phase) {
-			end, err = store.Wall(s.Plan.End-s.Plan.Releasing-1), nil
+			end, err = s.Plan.End.Add(-s.Plan.Releasing).Add(-1).Time(), nil
 		}
 	})
 	return end, err

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"starling/federation/identity"
+	"starling/scheduling"
 )
 
 // Part says of which session another one is part, and names the part in it: a run of an
@@ -32,16 +33,16 @@ type Array struct {
 	Completed int   `json:"completed,omitzero"`
 	Failed    int   `json:"failed,omitzero"`
 	// Refused is since when none could be made, though it was tried; 0: the last could.
-	Refused Millis `json:"refused,omitzero"`
+	Refused scheduling.Instant `json:"refused,omitzero"`
 }
 
 // Run is a run of an array that was accepted and hasn't ended.
 type Run struct {
-	ID   identity.UUID `json:"id"`
-	Name string        `json:"name,omitzero"`
-	Made Millis        `json:"made"`
+	ID   identity.UUID      `json:"id"`
+	Name string             `json:"name,omitzero"`
+	Made scheduling.Instant `json:"made"`
 	// Start is when it is to begin, where another node has it.
-	Start Millis `json:"start,omitzero"`
+	Start scheduling.Instant `json:"start,omitzero"`
 }
 
 // Subject is somebody on whose behalf something is done later: what her issuer said of her,
@@ -51,13 +52,13 @@ type Subject struct {
 	Groups   []string `json:"groups,omitempty"`
 	Proposal string   `json:"proposal,omitzero"`
 
-	Issuer       string          `json:"issuer,omitzero"`
-	Name         string          `json:"name,omitzero"`
-	Entitlements []string        `json:"entitlements,omitempty"`
-	Capabilities []string        `json:"capabilities,omitempty"`
-	Expires      Millis          `json:"expires,omitzero"`
-	Roles        []identity.Role `json:"roles,omitempty"` // that she claims
-	Claims       string          `json:"claims,omitzero"` // to be of this proposal
+	Issuer       string             `json:"issuer,omitzero"`
+	Name         string             `json:"name,omitzero"`
+	Entitlements []string           `json:"entitlements,omitempty"`
+	Capabilities []string           `json:"capabilities,omitempty"`
+	Expires      scheduling.Instant `json:"expires,omitzero"`
+	Roles        []identity.Role    `json:"roles,omitempty"` // that she claims
+	Claims       string             `json:"claims,omitzero"` // to be of this proposal
 }
 
 // SubjectOf is what is kept of a caller.
@@ -67,7 +68,7 @@ func SubjectOf(c identity.Caller) Subject {
 		Capabilities: c.Subject.Capabilities, Roles: c.Subject.Claims.Roles, Claims: c.Subject.Claims.Proposal,
 	}
 	if !c.Subject.Expires.IsZero() {
-		s.Expires = c.Subject.Expires.UnixMilli()
+		s.Expires = scheduling.InstantOf(c.Subject.Expires)
 	}
 	return s
 }
@@ -80,7 +81,7 @@ func (s Subject) Caller() identity.Caller {
 		Claims: identity.Claims{Roles: s.Roles, Proposal: s.Claims},
 	}
 	if s.Expires != 0 {
-		c.Subject.Expires = Wall(s.Expires)
+		c.Subject.Expires = s.Expires.Time()
 	}
 	return c
 }

@@ -3,19 +3,20 @@ package store
 import (
 	"starling/api/despatch"
 	"starling/federation/identity"
+	"starling/scheduling"
 )
 
 // Closure is a time in which no new work begins.
 type Closure struct {
-	Executor identity.UUID `json:"executor,omitzero"` // zero: the whole node
-	From     Millis        `json:"from"`
-	To       Millis        `json:"to,omitzero"` // 0: until somebody resumes
-	Reason   string        `json:"reason,omitzero"`
-	By       string        `json:"by"`
+	Executor identity.UUID      `json:"executor,omitzero"` // zero: the whole node
+	From     scheduling.Instant `json:"from"`
+	To       scheduling.Instant `json:"to,omitzero"` // 0: until somebody resumes
+	Reason   string             `json:"reason,omitzero"`
+	By       string             `json:"by"`
 }
 
 // Covers reports whether an instant is within the time.
-func (c Closure) Covers(at Millis) bool { return c.From <= at && (c.To == 0 || at < c.To) }
+func (c Closure) Covers(at scheduling.Instant) bool { return c.From <= at && (c.To == 0 || at < c.To) }
 
 var keyClosures = []byte("closures")
 

@@ -6,12 +6,13 @@ import (
 	"starling/accounting"
 	"starling/api/ivoa"
 	"starling/federation/identity"
+	"starling/scheduling"
 )
 
 // Delivery is the way of a session's results to where its request wants them. Its attempt has
 // ended by then: it is charged, and its resources are free.
 type Delivery struct {
-	Since Millis `json:"since"`
+	Since scheduling.Instant `json:"since"`
 	// Files is how many there are, and Sent how many of them have been tried, in the order in which
 	// they are sent.
 	Files int `json:"files,omitzero"`
@@ -20,8 +21,8 @@ type Delivery struct {
 	Refused []int  `json:"refused,omitempty"`
 	Why     string `json:"why,omitzero"`
 	// Failures are those since a file arrived last. Nothing is sent before Next.
-	Failures int    `json:"failures,omitzero"`
-	Next     Millis `json:"next,omitzero"`
+	Failures int                `json:"failures,omitzero"`
+	Next     scheduling.Instant `json:"next,omitzero"`
 	// Hold is set where the session had ended before: its results are sent again, and it stays as
 	// it is. Again are the files that weren't taken then, and come before those from Sent on.
 	Hold  identity.UUID `json:"hold,omitzero"`
@@ -57,7 +58,7 @@ func (d *Delivery) Tried(places, refused []int, why string) {
 func (d *Delivery) Missing() int { return len(d.Refused) + len(d.Again) + d.Files - d.Sent }
 
 // Resume begins to send what has not arrived, for a session that has ended.
-func (d *Delivery) Resume(hold identity.UUID, now Millis) *Delivery {
+func (d *Delivery) Resume(hold identity.UUID, now scheduling.Instant) *Delivery {
 	return &Delivery{
 		Since: now, Files: d.Files, Sent: d.Sent, Hold: hold,
 		Again: slices.Sorted(slices.Values(slices.Concat(d.Refused, d.Again))),
@@ -65,7 +66,7 @@ func (d *Delivery) Resume(hold identity.UUID, now Millis) *Delivery {
 }
 
 // Deliver brings a session that has run into the phase in which its results are sent.
-func Deliver(s *Session, now Millis) {
+func Deliver(s *Session, now scheduling.Instant) {
 	Advance(s, ivoa.SessionReleasing, now)
 	s.Delivery = &Delivery{Since: now}
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"starling/api/ivoa"
+	"starling/scheduling"
 )
 
 // Transitions is the one table of the phases that may follow a phase. The first
@@ -24,7 +25,7 @@ func MayFollow(from, to ivoa.SessionPhase) bool { return slices.Contains(Transit
 // Advance brings a session to a phase, through the phases that lie between: a
 // report that comes later implies the earlier ones. A session that is there
 // already, or beyond, stays as it is. It reports whether the phase is reached.
-func Advance(s *Session, to ivoa.SessionPhase, at Millis) bool {
+func Advance(s *Session, to ivoa.SessionPhase, at scheduling.Instant) bool {
 	for s.Phase != to {
 		next := to
 		if !MayFollow(s.Phase, to) {
@@ -54,7 +55,7 @@ func leadsTo(from, to ivoa.SessionPhase) bool {
 }
 
 // Enter puts a session into a phase and notes it in its trail.
-func Enter(s *Session, phase ivoa.SessionPhase, at Millis) {
+func Enter(s *Session, phase ivoa.SessionPhase, at scheduling.Instant) {
 	s.Phase, s.Modified = phase, at
 	if phase != ivoa.SessionOffered {
 		s.Expires = 0
@@ -63,7 +64,7 @@ func Enter(s *Session, phase ivoa.SessionPhase, at Millis) {
 }
 
 // CancelledAt is when a session was cancelled; 0: it was not.
-func CancelledAt(s *Session) Millis {
+func CancelledAt(s *Session) scheduling.Instant {
 	if s.Phase != ivoa.SessionCancelled {
 		return 0
 	}

@@ -1,37 +1,30 @@
 package store
 
 import (
-	"time"
-
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/scheduling"
 )
 
-// ResourcesOf is what a plan books.
-func ResourcesOf(p Plan) scheduling.Resources {
-	return scheduling.Resources{Cores: p.Cores, Memory: p.Memory, Storage: p.Storage, GPUs: p.GPUs}
-}
-
 // SlotOf is where a plan lies on its timeline.
 func SlotOf(p Plan) scheduling.Slot {
 	return scheduling.Slot{
-		Window:    scheduling.Window{Start: scheduling.Instant(p.Start), End: scheduling.Instant(p.End)},
-		Resources: ResourcesOf(p),
+		Window:    scheduling.Window{Start: p.Start, End: p.End},
+		Resources: p.Resources,
 	}
 }
 
 func EntryID(id identity.UUID) scheduling.EntryID { return scheduling.EntryID(id) }
 
-func Wall(ms Millis) time.Time { return time.UnixMilli(ms).UTC() }
-
-func Instant(ms Millis) ivoa.Time {
-	if ms == 0 {
+// Instant is an instant as documents have it. In all records, zero means "not yet".
+func Instant(at scheduling.Instant) ivoa.Time {
+	if at == 0 {
 		return ivoa.Time{}
 	}
-	return ivoa.At(Wall(ms))
+	return ivoa.At(at.Time())
 }
 
-func Duration(ms Millis) string {
-	return ivoa.FormatDuration(time.Duration(ms) * time.Millisecond)
+// Duration is a span as documents have it.
+func Duration(s scheduling.Span) string {
+	return ivoa.FormatDuration(s.Duration())
 }

@@ -8,17 +8,14 @@ import (
 	"starling/scheduling"
 )
 
-// Millis is a time in milliseconds since 1970, UTC; zero means not yet.
-type Millis = int64
-
 // OfferSet is what was asked and the answer to it. Its offers are sessions.
 type OfferSet struct {
-	ID       identity.UUID   `json:"id"`
-	User     string          `json:"user"`
-	Created  Millis          `json:"created"`
-	Expires  Millis          `json:"expires,omitzero"`
-	Offers   []identity.UUID `json:"offers,omitempty"` // best first; none: the answer was NO
-	Messages []ivoa.Message  `json:"messages,omitempty"`
+	ID       identity.UUID      `json:"id"`
+	User     string             `json:"user"`
+	Created  scheduling.Instant `json:"created"`
+	Expires  scheduling.Instant `json:"expires,omitzero"`
+	Offers   []identity.UUID    `json:"offers,omitempty"` // best first; none: the answer was NO
+	Messages []ivoa.Message     `json:"messages,omitempty"`
 	// Request is what was asked, as JSON of package ivoa, with every reference
 	// by name made good.
 	Request []byte `json:"request,omitempty"`
@@ -44,7 +41,7 @@ type Foreign struct {
 	Set   identity.UUID     `json:"set"`   // the node's own, of which the offer is
 	Place int               `json:"place"` // among all offers of the answer, from 0
 	// Expires is when it does, by its node's clock.
-	Expires Millis `json:"expires"`
+	Expires scheduling.Instant `json:"expires"`
 	// Offer is what was offered, as JSON of package ivoa, without what the request
 	// says by itself.
 	Offer []byte `json:"offer,omitempty"`
@@ -58,9 +55,9 @@ type OfferNotice struct {
 	Set  identity.UUID     `json:"set"`
 	// Accepted is the offer of this node's that was accepted, for the other's set; zero:
 	// Keep are the other's offers that are still wanted, for this node's.
-	Accepted identity.UUID   `json:"accepted,omitzero"`
-	Keep     []identity.UUID `json:"keep,omitempty"`
-	Until    Millis          `json:"until"` // when it doesn't matter any more
+	Accepted identity.UUID      `json:"accepted,omitzero"`
+	Keep     []identity.UUID    `json:"keep,omitempty"`
+	Until    scheduling.Instant `json:"until"` // when it doesn't matter any more
 	// Trace is that of the request by which it came to be so, and Span the part of it
 	// that this node has recorded, if any.
 	Trace identity.Trace `json:"trace,omitzero"`
@@ -85,12 +82,12 @@ type Session struct {
 	Phase ivoa.SessionPhase `json:"phase"`
 	// Asked and Accepted are the traces of the requests that made the session, and
 	// that accepted it; Span is the part of the latter that this node has recorded.
-	Asked    identity.Trace `json:"asked,omitzero"`
-	Accepted identity.Trace `json:"accepted,omitzero"`
-	Span     identity.Span  `json:"span,omitzero"`
-	Created  Millis         `json:"created"`
-	Modified Millis         `json:"modified"`
-	Expires  Millis         `json:"expires,omitzero"` // of the offer
+	Asked    identity.Trace     `json:"asked,omitzero"`
+	Accepted identity.Trace     `json:"accepted,omitzero"`
+	Span     identity.Span      `json:"span,omitzero"`
+	Created  scheduling.Instant `json:"created"`
+	Modified scheduling.Instant `json:"modified"`
+	Expires  scheduling.Instant `json:"expires,omitzero"` // of the offer
 
 	// Part says that this is part of another session; Array, that others are parts of it.
 	Part Part `json:"part,omitzero"`
@@ -134,11 +131,11 @@ type Session struct {
 	Trail     []Step         `json:"trail,omitempty"`
 	Waited    []Wait         `json:"waited,omitempty"` // why it began no earlier; see Waits
 
-	Attempt   Attempt `json:"attempt,omitzero"`
-	Fence     uint64  `json:"fence,omitzero"`     // of the newest attempt; never falls
-	Tries     int     `json:"tries,omitzero"`     // attempts that count against sessions.attempts
-	Unheard   int     `json:"unheard,omitzero"`   // despatches that nobody heard of
-	NotBefore Millis  `json:"notBefore,omitzero"` // a veto: no despatch before it
+	Attempt   Attempt            `json:"attempt,omitzero"`
+	Fence     uint64             `json:"fence,omitzero"`     // of the newest attempt; never falls
+	Tries     int                `json:"tries,omitzero"`     // attempts that count against sessions.attempts
+	Unheard   int                `json:"unheard,omitzero"`   // despatches that nobody heard of
+	NotBefore scheduling.Instant `json:"notBefore,omitzero"` // a veto: no despatch before it
 	// Avoid is the executor at which the last attempt failed.
 	Avoid identity.UUID `json:"avoid,omitzero"`
 	// Rates is the pool by whose name its offer was priced, where it has moved since.
@@ -153,17 +150,17 @@ type Session struct {
 
 // Grant lets whoever knows a secret use one connector of the session.
 type Grant struct {
-	Hash      string `json:"hash"` // SHA-256 of the secret, hexadecimal
-	Connector string `json:"connector"`
-	User      string `json:"user"` // for whom it was made
-	Made      Millis `json:"made"`
+	Hash      string             `json:"hash"` // SHA-256 of the secret, hexadecimal
+	Connector string             `json:"connector"`
+	User      string             `json:"user"` // for whom it was made
+	Made      scheduling.Instant `json:"made"`
 }
 
 // Connector is a way into what runs in a session, as its executor reported it.
 type Connector struct {
 	despatch.Connector
-	Opened Millis `json:"opened"`
-	Closed Millis `json:"closed,omitzero"` // by the executor, before the attempt's end
+	Opened scheduling.Instant `json:"opened"`
+	Closed scheduling.Instant `json:"closed,omitzero"` // by the executor, before the attempt's end
 }
 
 // Plan is where and when a session runs. While it is OFFERED the slot is held;
@@ -171,25 +168,23 @@ type Connector struct {
 type Plan struct {
 	Pool      identity.UUID `json:"pool,omitzero"` // zero: the node's own capacity
 	Simulated bool          `json:"simulated,omitzero"`
-	Cores     int64         `json:"cores,omitzero"`
-	Memory    int64         `json:"memory,omitzero"`  // GiB
-	Storage   int64         `json:"storage,omitzero"` // GiB
-	GPUs      int64         `json:"gpus,omitzero"`
+	// Resources are stored as members of the plan itself.
+	Resources scheduling.Resources `json:",embed"`
 	// Start and End bound the slot: preparation, the run and release.
-	Start Millis `json:"start"`
-	End   Millis `json:"end"`
+	Start scheduling.Instant `json:"start"`
+	End   scheduling.Instant `json:"end"`
 	// Latest is the last instant at which preparation may begin: an offer can
 	// be taken up at any time before it expires.
-	Latest Millis `json:"latest"`
+	Latest scheduling.Instant `json:"latest"`
 	// Earliest is how far the plan may be moved forward when others end early.
-	Earliest Millis `json:"earliest,omitzero"`
+	Earliest scheduling.Instant `json:"earliest,omitzero"`
 	// NotAfter is the last instant at which the user lets preparation begin;
 	// zero: any.
-	NotAfter  Millis `json:"notAfter,omitzero"`
-	Preparing Millis `json:"preparing,omitzero"` // spans, milliseconds
-	Duration  Millis `json:"duration"`
-	Releasing Millis `json:"releasing,omitzero"`
-	Bytes     int64  `json:"bytes,omitzero"` // to be staged, as far as is known
+	NotAfter  scheduling.Instant `json:"notAfter,omitzero"`
+	Preparing scheduling.Span    `json:"preparing,omitzero"`
+	Duration  scheduling.Span    `json:"duration"`
+	Releasing scheduling.Span    `json:"releasing,omitzero"`
+	Bytes     int64              `json:"bytes,omitzero"` // to be staged, as far as is known
 	// Label says what is good about the offer: earliest, larger, …
 	Label string `json:"label,omitzero"`
 }
@@ -201,23 +196,23 @@ type Storage struct {
 	Size int64         `json:"size"` // GiB
 	// Keep is how long after the session's end it is kept, KeepUntil until when
 	// at least. Neither: as the executor keeps outputs.
-	Keep      Millis `json:"keep,omitzero"`
-	KeepUntil Millis `json:"keepUntil,omitzero"`
+	Keep      scheduling.Span    `json:"keep,omitzero"`
+	KeepUntil scheduling.Instant `json:"keepUntil,omitzero"`
 	// Existing says that an earlier session has left it.
 	Existing bool `json:"existing,omitzero"`
 	// Until is when it is released, once the session has ended and left it.
-	Until Millis `json:"until,omitzero"`
+	Until scheduling.Instant `json:"until,omitzero"`
 	// Released says that it has been, by the time it is looked at.
 	Released bool `json:"-"`
 }
 
 // Lasts returns until when the storage is kept of a session that ends at a time;
 // zero: it isn't kept.
-func (s Storage) Lasts(end Millis) Millis {
+func (s Storage) Lasts(end scheduling.Instant) scheduling.Instant {
 	if s.Keep == 0 && s.KeepUntil == 0 {
 		return 0
 	}
-	return max(end+s.Keep, s.KeepUntil)
+	return max(end.Add(s.Keep), s.KeepUntil)
 }
 
 // Kept is storage that outlives its session.
@@ -285,25 +280,25 @@ type Amount struct {
 
 // Step is one event of a session's life: a phase it came to, or a message.
 type Step struct {
-	Seq     uint64            `json:"seq"`
-	At      Millis            `json:"at"`
-	Phase   ivoa.SessionPhase `json:"phase,omitzero"`
-	Message string            `json:"message,omitzero"`
+	Seq     uint64             `json:"seq"`
+	At      scheduling.Instant `json:"at"`
+	Phase   ivoa.SessionPhase  `json:"phase,omitzero"`
+	Message string             `json:"message,omitzero"`
 }
 
 // Attempt is the despatch that a session is under, or was last.
 type Attempt struct {
-	Ref      identity.UUID `json:"ref,omitzero"`
-	Number   int           `json:"number,omitzero"`
-	Fence    uint64        `json:"fence,omitzero"`
-	Executor identity.UUID `json:"executor,omitzero"`
-	Started  Millis        `json:"started,omitzero"`
-	Running  Millis        `json:"running,omitzero"` // when the run action began
-	Queued   Millis        `json:"queued,omitzero"`  // since when its next program waits for a machine of a batch system; 0: it doesn't
-	Begins   Millis        `json:"begins,omitzero"`  // when it is booked to begin then
-	Why      string        `json:"why,omitzero"`     // what it waits for there, in its executor's words
-	Stop     string        `json:"stop,omitzero"`    // the reason of an order to stop
-	Ended    bool          `json:"ended,omitzero"`   // nothing of it is running any more
+	Ref      identity.UUID      `json:"ref,omitzero"`
+	Number   int                `json:"number,omitzero"`
+	Fence    uint64             `json:"fence,omitzero"`
+	Executor identity.UUID      `json:"executor,omitzero"`
+	Started  scheduling.Instant `json:"started,omitzero"`
+	Running  scheduling.Instant `json:"running,omitzero"` // when the run action began
+	Queued   scheduling.Instant `json:"queued,omitzero"`  // since when its next program waits for a machine of a batch system; 0: it doesn't
+	Begins   scheduling.Instant `json:"begins,omitzero"`  // when it is booked to begin then
+	Why      string             `json:"why,omitzero"`     // what it waits for there, in its executor's words
+	Stop     string             `json:"stop,omitzero"`    // the reason of an order to stop
+	Ended    bool               `json:"ended,omitzero"`   // nothing of it is running any more
 	// Protocol is the version that its executor spoke when it was given the work.
 	Protocol int `json:"protocol,omitzero"`
 	// Steps are those of a task that have begun. The last has no end while it runs.
@@ -330,7 +325,7 @@ type Allowance struct {
 	Credited  accounting.Amount   `json:"credited"`       // of all that the record has ever granted
 	Number    uint64              `json:"number"`         // of the newest command about it
 	Asked     bool                `json:"asked,omitzero"` // what was granted to it may not be credited yet
-	Used      Millis              `json:"used,omitzero"`
+	Used      scheduling.Instant  `json:"used,omitzero"`
 }
 
 // Executor is a registered executor.
@@ -339,8 +334,8 @@ type Executor struct {
 	Owner        string                `json:"owner"` // the user whose token registered it
 	BuiltIn      bool                  `json:"builtIn,omitzero"`
 	Registration despatch.Registration `json:"registration"`
-	Seen         Millis                `json:"seen"`
-	Left         Millis                `json:"left,omitzero"` // when it signed off; 0: it didn't
+	Seen         scheduling.Instant    `json:"seen"`
+	Left         scheduling.Instant    `json:"left,omitzero"` // when it signed off; 0: it didn't
 }
 
 // OnItsOwn reports whether the executor's capacity is not that of the node's machine, which

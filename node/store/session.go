@@ -12,19 +12,19 @@ import (
 )
 
 // AttemptMessage says what became of a session's attempt.
-func AttemptMessage(s *Session, level ivoa.Level, why string, now Millis) ivoa.Message {
-	return ivoa.NewMessage(Wall(now), level, MessageAttempt, "attempt {attempt} {reason}", "attempt", strconv.Itoa(s.Attempt.Number), "reason", why)
+func AttemptMessage(s *Session, level ivoa.Level, why string, now scheduling.Instant) ivoa.Message {
+	return ivoa.NewMessage(now.Time(), level, MessageAttempt, "attempt {attempt} {reason}", "attempt", strconv.Itoa(s.Attempt.Number), "reason", why)
 }
 
 // Tell adds a message to a session, for those who read it and those who watch.
-func Tell(s *Session, now Millis, level ivoa.Level, template string, pairs ...string) {
-	m := ivoa.NewMessage(Wall(now), level, MessageAttempt, template, pairs...)
+func Tell(s *Session, now scheduling.Instant, level ivoa.Level, template string, pairs ...string) {
+	m := ivoa.NewMessage(now.Time(), level, MessageAttempt, template, pairs...)
 	s.Messages = AppendMessage(s.Messages, m)
 	Note(s, Step{At: now, Message: m.Text})
 }
 
 // Retell tells something in place of what was told with earlier values.
-func Retell(s *Session, now Millis, level ivoa.Level, template string, pairs ...string) {
+func Retell(s *Session, now scheduling.Instant, level ivoa.Level, template string, pairs ...string) {
 	before, told := s.Messages, len(s.Trail)
 	Tell(s, now, level, template, pairs...)
 	m := s.Messages[len(s.Messages)-1]
@@ -38,14 +38,14 @@ func Retell(s *Session, now Millis, level ivoa.Level, template string, pairs ...
 // LatestStart is the last instant at which a session may begin.
 func LatestStart(s *Session) scheduling.Instant {
 	if s.Plan.NotAfter > 0 {
-		return scheduling.Instant(s.Plan.NotAfter)
+		return s.Plan.NotAfter
 	}
-	return scheduling.Forever - scheduling.Instant(2*SpanOf(s))
+	return scheduling.Forever.Add(-2 * SpanOf(s))
 }
 
 // SpanOf is how long a session's slot is.
 func SpanOf(s *Session) scheduling.Span {
-	return scheduling.Span(s.Plan.Preparing + s.Plan.Duration + s.Plan.Releasing)
+	return s.Plan.Preparing + s.Plan.Duration + s.Plan.Releasing
 }
 
 // WantsToken reports whether data of a session want a token, or a service that is to run it.
@@ -72,7 +72,7 @@ func Despatchable(s *Session) bool {
 
 // NotBefore is how far a session's booking may be moved forward.
 func NotBefore(s *Session) scheduling.Instant {
-	return scheduling.Instant(max(s.Plan.Earliest, s.NotBefore))
+	return max(s.Plan.Earliest, s.NotBefore)
 }
 
 // Accepted reports whether a session has ever been.
@@ -129,8 +129,8 @@ func HoldsOf(s *Session) []accounting.HoldID {
 
 // MostOf is how many executions of a session there can be in all, those that
 // were and those to come; 0 where there is no limit.
-func MostOf(s *Session, now Millis) int64 {
-	left, limited := s.Times.Timing.Most(scheduling.Instant(max(now, s.NotBefore)), SpanOf(s), s.Times.Done)
+func MostOf(s *Session, now scheduling.Instant) int64 {
+	left, limited := s.Times.Timing.Most(max(now, s.NotBefore), SpanOf(s), s.Times.Done)
 	if !limited {
 		return 0
 	}
@@ -138,7 +138,7 @@ func MostOf(s *Session, now Millis) int64 {
 }
 
 // NumberOf is which execution has ended last: "3 of 10".
-func NumberOf(s *Session, now Millis) string {
+func NumberOf(s *Session, now scheduling.Instant) string {
 	number := strconv.Itoa(s.Times.Done.Count)
 	if most := MostOf(s, now); most > 0 {
 		number += " of " + strconv.FormatInt(most, 10)
@@ -149,11 +149,11 @@ func NumberOf(s *Session, now Millis) string {
 // KeptFrom is a session's storage as an attempt at it begins. What is kept for a
 // while from the session's beginning is so whether that takes all of its time or
 // not.
-func KeptFrom(s *Session, now Millis) []Storage {
+func KeptFrom(s *Session, now scheduling.Instant) []Storage {
 	all := slices.Clone(s.Storage)
 	for i := range all {
 		if all[i].Keep > 0 {
-			all[i].KeepUntil = all[i].Lasts(now + s.Plan.Preparing + s.Plan.Duration)
+			all[i].KeepUntil = all[i].Lasts(now.Add(s.Plan.Preparing).Add(s.Plan.Duration))
 		}
 	}
 	return all

@@ -26,6 +26,7 @@ import (
 
 	"starling/consensus/journal"
 	"starling/consensus/outbox"
+	"starling/scheduling"
 )
 
 // ErrUnavailable says that the store takes no writes: the disk failed, or the
@@ -222,7 +223,7 @@ func (s *Store) finish() error {
 		// So that the next start need not read the whole file to find out which pages
 		// are free. Where that can't be written it does.
 		s.db.NoFreelistSync = false
-		_ = s.db.Update(func(tx *bbolt.Tx) error { return Of(tx).alive(s.options.Now().UnixMilli()) })
+		_ = s.db.Update(func(tx *bbolt.Tx) error { return Of(tx).alive(scheduling.InstantOf(s.options.Now())) })
 	}
 	return errors.Join(err, s.db.Close())
 }
@@ -287,7 +288,7 @@ func (s *Store) commit(batch []*Ticket) error {
 		}
 	}
 	// It shares a page that each commit writes anyhow.
-	if err := disk.alive(s.options.Now().UnixMilli()); err != nil {
+	if err := disk.alive(scheduling.InstantOf(s.options.Now())); err != nil {
 		return errors.Join(err, tx.Rollback())
 	}
 	commands()

@@ -15,6 +15,7 @@ import (
 	"starling/consensus/journal"
 	"starling/consensus/seal"
 	"starling/federation/identity"
+	"starling/scheduling"
 )
 
 // The buckets. UUIDs are keys as 16 bytes and sort by time.
@@ -213,7 +214,7 @@ func (tx sessionRows) LiveSessions(visit func(*Session) error) error {
 
 // OfferSetsAfter calls visit with the offer sets behind one (zero: all) that were
 // made before a time, oldest first, until visit returns false.
-func (tx sessionRows) OfferSetsAfter(after identity.UUID, before Millis, visit func(*OfferSet) (more bool, err error)) error {
+func (tx sessionRows) OfferSetsAfter(after identity.UUID, before scheduling.Instant, visit func(*OfferSet) (more bool, err error)) error {
 	cursor := tx.Bucket(bucketOfferSets).Cursor()
 	key, _ := cursor.Seek(after[:])
 	if key != nil && bytes.Equal(key, after[:]) {
@@ -221,7 +222,7 @@ func (tx sessionRows) OfferSetsAfter(after identity.UUID, before Millis, visit f
 	}
 	for ; key != nil; key, _ = cursor.Next() {
 		id := identity.UUID(key)
-		if id.Milliseconds() >= before {
+		if MadeAt(id) >= before {
 			return nil
 		}
 		set, err := tx.OfferSet(id)
@@ -320,12 +321,12 @@ func (tx sessionRows) Key(user, key string) identity.UUID {
 
 // OldKeys finds the keys of sessions that were made before a time, looking at so
 // many keys from a place on. It also returns where to go on; nil at the end.
-func (tx sessionRows) OldKeys(from []byte, before Millis, most int) (old [][]byte, next []byte) {
+func (tx sessionRows) OldKeys(from []byte, before scheduling.Instant, most int) (old [][]byte, next []byte) {
 	cursor := tx.Bucket(bucketKeys).Cursor()
 	key, value := cursor.Seek(from)
 	for ; key != nil && most > 0; key, value = cursor.Next() {
 		most--
-		if len(value) != len(identity.UUID{}) || identity.UUID(value).Milliseconds() < before {
+		if len(value) != len(identity.UUID{}) || MadeAt(identity.UUID(value)) < before {
 			old = append(old, bytes.Clone(key))
 		}
 	}
@@ -355,24 +356,23 @@ func (tx siteRows) Allowances() (map[accounting.BudgetID]Allowance, error) {
 	return all, err
 }
 
-// HighWater returns the time of the newest UUID that the store has seen, in
-// Unix milliseconds.
-func (tx *Tx) HighWater() Millis {
-	var high Millis
+// HighWater returns the time of the newest UUID that the store has seen.
+func (tx *Tx) HighWater() scheduling.Instant {
+	var high scheduling.Instant
 	for _, name := range [][]byte{bucketOfferSets, bucketSessions, bucketAttempts, bucketExecutors} {
 		if key, _ := tx.Bucket(name).Cursor().Last(); key != nil {
-			high = max(high, identity.UUID(key).Milliseconds())
+			high = max(high, MadeAt(identity.UUID(key)))
 		}
 	}
 	if value := tx.Bucket(bucketMeta).Get([]byte("highwater")); len(value) == 8 {
-		high = max(high, Millis(binary.BigEndian.Uint64(value)))
+		high = max(high, scheduling.Instant(binary.BigEndian.Uint64(value)))
 	}
 	return high
 }
 
 // PutHighWater remembers the time of the newest UUID, before what bears it is
 // deleted.
-func (tx *Tx) PutHighWater(high Millis) error {
+func (tx *Tx) PutHighWater(high scheduling.Instant) error {
 	return tx.Bucket(bucketMeta).Put([]byte("highwater"), binary.BigEndian.AppendUint64(nil, uint64(high)))
 }
 

@@ -1,14 +1,18 @@
 package store
 
-import "slices"
+import (
+	"slices"
+
+	"starling/scheduling"
+)
 
 // Wait is why a session was to begin no earlier than it was, as of when that was
 // decided. It names no other session: only how many there were.
 type Wait struct {
-	At    Millis `json:"at"`             // when it was decided, or noticed
-	From  Millis `json:"from,omitzero"`  // since when it might have begun but for that
-	Until Millis `json:"until,omitzero"` // when it was to begin by then
-	Cause Cause  `json:"cause"`
+	At    scheduling.Instant `json:"at"`             // when it was decided, or noticed
+	From  scheduling.Instant `json:"from,omitzero"`  // since when it might have begun but for that
+	Until scheduling.Instant `json:"until,omitzero"` // when it was to begin by then
+	Cause Cause              `json:"cause"`
 	// Lacks are the resources of which there was too little, and Others how many
 	// bookings and open offers were to end until then; More: there were more.
 	Lacks  []string `json:"lacks,omitempty"`
@@ -52,8 +56,8 @@ func (s *Session) Waits(w Wait) {
 
 // Outage is a time in which the node was down.
 type Outage struct {
-	From  Millis `json:"from"` // the last sign of life before
-	Until Millis `json:"until"`
+	From  scheduling.Instant `json:"from"` // the last sign of life before
+	Until scheduling.Instant `json:"until"`
 }
 
 // maxOutages bounds how many are remembered.
@@ -65,10 +69,10 @@ var (
 )
 
 // alive notes that the node is.
-func (tx *Tx) alive(now Millis) error { return tx.put(bucketMeta, keyAlive, now) }
+func (tx *Tx) alive(now scheduling.Instant) error { return tx.put(bucketMeta, keyAlive, now) }
 
 // Alive is when the node wrote something last; 0: it never did.
-func (tx *Tx) Alive() (last Millis, err error) {
+func (tx *Tx) Alive() (last scheduling.Instant, err error) {
 	_, err = tx.get(bucketMeta, keyAlive, &last)
 	return last, err
 }

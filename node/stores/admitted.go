@@ -7,6 +7,7 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/store"
+	"starling/scheduling"
 )
 
 // A store may be for the members of a group, or for whom an issuer knows. When a session reads
@@ -24,7 +25,7 @@ const (
 func (svc *Service) OpenFor(owners accounting.Owners, at ivoa.Stored, want Access) (Store, error) {
 	caller := identity.Caller{User: string(owners.User.ID), Proposal: string(owners.Proposal.ID)}
 	return svc.open(at, want, caller, func(n *named) bool {
-		return n.serves.Admits(caller) || svc.node.Now()-svc.admitted(n, caller.User) < admittedFor.Milliseconds()
+		return n.serves.Admits(caller) || svc.node.Now().Sub(svc.admitted(n, caller.User)) < scheduling.SpanOf(admittedFor)
 	})
 }
 
@@ -37,7 +38,7 @@ func (svc *Service) admits(n *named, caller identity.Caller) bool {
 	}
 	now, before := svc.node.Now(), svc.admitted(n, caller.User)
 	switch {
-	case admitted && now-before > notedAgain.Milliseconds():
+	case admitted && now.Sub(before) > scheduling.SpanOf(notedAgain):
 		before = now
 	case !admitted && before != 0:
 		before = 0
@@ -51,7 +52,7 @@ func (svc *Service) admits(n *named, caller identity.Caller) bool {
 	return admitted
 }
 
-func (svc *Service) admitted(n *named, user string) (at store.Millis) {
+func (svc *Service) admitted(n *named, user string) (at scheduling.Instant) {
 	if err := svc.node.Store.View(func(tx *store.Tx) (err error) {
 		at, err = tx.Admitted(n.Name, user)
 		return err

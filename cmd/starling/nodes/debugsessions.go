@@ -119,7 +119,7 @@ func storedTable(sessions []*store.Session, now time.Time) *table.Table {
 		table.Column{Name: "user", Flexible: true},
 	)
 	for _, s := range sessions {
-		t.Add(s.ID.String(), string(s.Phase), words.Instant(time.UnixMilli(s.Modified), now), string(s.Owners.User.ID))
+		t.Add(s.ID.String(), string(s.Phase), words.Instant(s.Modified.Time(), now), string(s.Owners.User.ID))
 	}
 	return t
 }

@@ -151,9 +151,7 @@ func termsOf(c config.Config) (terms node.Terms, err error) {
 	if err != nil {
 		return terms, fmt.Errorf("read the configuration: %w", err)
 	}
-	return node.Terms{Policy: rules, Costs: costs, Capacity: scheduling.Resources{
-		Cores: c.Capacity.Cores, Memory: c.Capacity.Memory, Storage: c.Capacity.Storage, GPUs: c.Capacity.GPUs,
-	}}, nil
+	return node.Terms{Policy: rules, Costs: costs, Capacity: scheduling.Resources(c.Capacity)}, nil
 }
 
 // troubles say what an operator should look at, for /readyz.
