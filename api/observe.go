@@ -26,7 +26,6 @@ func (s *Server) receive(next echo.HandlerFunc) echo.HandlerFunc {
 		if s.private {
 			v.Header().Set("Strict-Transport-Security", strictTransport)
 		}
-		adaptTo(v)
 		s.metrics.inFlight.Inc()
 		defer s.leave(v)
 		if err := s.admit(v); err != nil {
