@@ -67,7 +67,7 @@ func (svc *Service) HoldMore(tx *engine.Tx, f Funds, s, longer *store.Session) (
 			more = append(more, q)
 		}
 	}
-	v := svc.weighPeriod(tx, f, svc.Period(s), more, accounting.Instant(s.Plan.Start.Add(s.Plan.Preparing)))
+	v := svc.weighPeriod(tx, f, svc.Period(s), more, accounting.Instant(s.Plan.RunStart()))
 	if v.Short != nil {
 		return hold, nil, v.Short.Refusal(now)
 	}

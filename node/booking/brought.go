@@ -21,7 +21,7 @@ func (svc Brought) Delay(tx *engine.Tx, s *store.Session) {
 		return
 	}
 	tx.Change(s, func(s *store.Session) {
-		store.Retell(s, now, ivoa.LevelInfo, "its data are still on their way: the start moves to {start}", "start", ivoa.FormatInstant(s.Plan.Start.Add(s.Plan.Preparing).Time()))
+		store.Retell(s, now, ivoa.LevelInfo, "its data are still on their way: the start moves to {start}", "start", ivoa.FormatInstant(s.Plan.RunStart().Time()))
 	})
 }
 
@@ -37,7 +37,7 @@ func (svc Brought) Arrived(tx *engine.Tx, s *store.Session) {
 		return
 	}
 	tx.Change(s, func(s *store.Session) {
-		store.Tell(s, now, ivoa.LevelInfo, "its data are here: the start is {start}", "start", ivoa.FormatInstant(s.Plan.Start.Add(s.Plan.Preparing).Time()))
+		store.Tell(s, now, ivoa.LevelInfo, "its data are here: the start is {start}", "start", ivoa.FormatInstant(s.Plan.RunStart().Time()))
 	})
 }
 

@@ -39,7 +39,7 @@ func (p *Pool) displace(tx *engine.Tx) {
 				why = "others use the machines for longer than was expected: the start moves to {start}"
 			}
 			tx.Change(s, func(s *store.Session) {
-				store.Retell(s, now, ivoa.LevelWarn, why, "start", ivoa.FormatInstant(s.Plan.Start.Add(s.Plan.Preparing).Time()))
+				store.Retell(s, now, ivoa.LevelWarn, why, "start", ivoa.FormatInstant(s.Plan.RunStart().Time()))
 			})
 		}
 	}
@@ -115,7 +115,7 @@ func (p *Pool) MakeWay(tx *engine.Tx, s *store.Session) (*store.Session, bool) {
 		if again := p.svc.Place(tx, o, max(now, o.Plan.Start)); again.Plan.Start > o.Plan.Start {
 			tx.Change(again, func(s *store.Session) {
 				s.Waited = slices.DeleteFunc(slices.Clone(s.Waited), func(w store.Wait) bool { return w.At == now }) // for want of room, but for whom is known
-				s.Waits(store.Wait{At: now, From: o.Plan.Start, Until: s.Plan.Start.Add(s.Plan.Preparing), Cause: store.Gave})
+				s.Waits(store.Wait{At: now, From: o.Plan.Start, Until: s.Plan.RunStart(), Cause: store.Gave})
 			})
 		}
 	}

@@ -206,7 +206,7 @@ func (svc *Stranded) Reconsider(tx *engine.Tx) {
 			s = svc.bookAt(tx, s, to, slot.Start)
 			tx.Change(s, func(s *store.Session) {
 				store.Tell(s, now, ivoa.LevelInfo, "an executor has come that can run this: the start is {start}",
-					"start", ivoa.FormatInstant(s.Plan.Start.Add(s.Plan.Preparing).Time()))
+					"start", ivoa.FormatInstant(s.Plan.RunStart().Time()))
 			})
 		case svc.TooLate(s, now):
 			delete(svc.state(tx).stranded, s.ID)
@@ -276,7 +276,7 @@ func (svc *Service) Vacate(tx *engine.Tx, p *Pool, why string) {
 		if s.Plan.Start > planned.Add(soon) {
 			tx.Change(s, func(s *store.Session) {
 				store.Tell(s, now, ivoa.LevelWarn, why+": another takes this over, and the start moves to {start}",
-					"start", ivoa.FormatInstant(s.Plan.Start.Add(s.Plan.Preparing).Time()))
+					"start", ivoa.FormatInstant(s.Plan.RunStart().Time()))
 			})
 		}
 	}
@@ -287,7 +287,7 @@ func (svc *Service) Vacate(tx *engine.Tx, p *Pool, why string) {
 
 // adoptDelay is how long a session that is due is left to the pool that it is booked in,
 // before any other may take it.
-const adoptDelay = 1000
+const adoptDelay = scheduling.Second
 
 // mostAdopted bounds the sessions of one line at which an executor of another pool looks.
 const mostAdopted = 64

@@ -222,7 +222,7 @@ func (p *Pool) compress(tx *engine.Tx) {
 			continue
 		}
 		s = tx.Change(s, func(s *store.Session) {
-			s.Plan.End = s.Plan.End.Add(-s.Plan.Start.Sub(m.To))
+			s.Plan.End = s.Plan.End.Add(m.To.Sub(s.Plan.Start))
 			s.Plan.Start = m.To
 			s.Plan.Latest = s.Plan.Start
 		})

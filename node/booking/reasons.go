@@ -64,7 +64,7 @@ func (p *Pool) moved(s *store.Session, was, now scheduling.Instant) {
 		if s.Plan.Start.Sub(was) <= soon || len(s.Waited) > 0 || !s.Attempt.Ref.IsZero() { // or else it has been told why
 			return
 		}
-		w = store.Wait{At: now, From: was, Until: s.Plan.Start.Add(s.Plan.Preparing), Cause: store.Nobody}
+		w = store.Wait{At: now, From: was, Until: s.Plan.RunStart(), Cause: store.Nobody}
 	}
 	if w.Cause == store.Offered {
 		w.Cause = store.Moved

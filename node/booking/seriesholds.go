@@ -103,7 +103,7 @@ func (svc *Series) payFrom(tx *engine.Tx, f billing.Funds, id identity.UUID) err
 		return nil
 	}
 	estimate := svc.billing.EstimateOf(tx, s)
-	v := svc.billing.Weigh(tx, f, estimate, s.Plan.Start.Add(s.Plan.Preparing).Time())
+	v := svc.billing.Weigh(tx, f, estimate, s.Plan.RunStart().Time())
 	if v.Short != nil {
 		return v.Short.Refusal(now)
 	}

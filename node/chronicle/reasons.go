@@ -197,7 +197,7 @@ func late(w store.Wait) (template string, pairs []string) {
 // present says what a session waits for now.
 func (t *teller) present(c *Chapter) {
 	s, p := t.Session, t.Present
-	start := s.Plan.Start.Add(s.Plan.Preparing)
+	start := s.Plan.RunStart()
 	switch {
 	case s.Times.Unpaid:
 		t.add(c, t.Now, kindWait, "it waits until the cost of its next execution is held")

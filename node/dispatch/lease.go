@@ -145,7 +145,7 @@ func (a *Attempt) takeBack(tx *engine.Tx) {
 // It looks once in a lease at least, so that no event outlives a session that
 // ended early by more than that, however long it was booked for.
 func (a *Attempt) watchSlot(tx *engine.Tx, s *store.Session) {
-	svc, ref, next := a.svc, a.Ref, s.Plan.End.Add(-s.Plan.Releasing)
+	svc, ref, next := a.svc, a.Ref, s.Plan.RunEnd()
 	if warning := next.Add(-noticeOf(s)); tx.Now() < warning {
 		next = warning
 	} else if !a.warned && a.NearlyUp(tx, s) { // the node was down meanwhile
@@ -163,7 +163,7 @@ func (a *Attempt) watchSlot(tx *engine.Tx, s *store.Session) {
 			a.watchSlot(tx, tx.Session(s.ID))
 			return
 		}
-		if now < s.Plan.End.Add(-s.Plan.Releasing) {
+		if now < s.Plan.RunEnd() {
 			a.warn(tx, s)
 			a.watchSlot(tx, tx.Session(s.ID))
 			return
@@ -197,7 +197,7 @@ func noticeOf(s *store.Session) scheduling.Span {
 // NearlyUp reports whether the time of a running session is.
 func (a *Attempt) NearlyUp(tx *engine.Tx, s *store.Session) bool {
 	notice := noticeOf(s)
-	return notice > 0 && tx.Now() >= s.Plan.End.Add(-s.Plan.Releasing).Add(-notice) && s.Phase == ivoa.SessionRunning && a.Stop == nil
+	return notice > 0 && tx.Now() >= s.Plan.RunEnd().Add(-notice) && s.Phase == ivoa.SessionRunning && a.Stop == nil
 }
 
 // warn tells the user of a session once that its time is nearly up. One with an open end is
@@ -218,7 +218,7 @@ func (a *Attempt) warn(tx *engine.Tx, s *store.Session) {
 // more; "": it hasn't tried.
 func (a *Attempt) Warn(tx *engine.Tx, s *store.Session, why string) {
 	tx.Change(s, func(s *store.Session) {
-		text, values := "its time is up at {end}: it is stopped then", []string{"end", ivoa.FormatInstant(s.Plan.End.Add(-s.Plan.Releasing).Time())}
+		text, values := "its time is up at {end}: it is stopped then", []string{"end", ivoa.FormatInstant(s.Plan.RunEnd().Time())}
 		if why != "" {
 			text, values = text+", since it can't be given more time: {reason}", append(values, "reason", why)
 		} else if lengthens(s) && !store.Repeats(s) {

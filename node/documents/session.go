@@ -221,8 +221,8 @@ func lifecycle(s *store.Session) ivoa.LifecyclePhase {
 // start at any time of its interval: an offer stays good until it expires.
 func schedule(s *store.Session) *ivoa.Schedule {
 	p := s.Plan
-	earliest, latest := p.Start.Add(p.Preparing), max(p.Latest, p.Start).Add(p.Preparing)
-	releasing := p.Start.Add(p.Preparing).Add(p.Duration)
+	earliest, latest := p.RunStart(), max(p.Latest, p.Start).Add(p.Preparing)
+	releasing := p.RunStart().Add(p.Duration)
 	return &ivoa.Schedule{
 		Preparing: &ivoa.StartDuration{Start: ivoa.FormatInstant(p.Start.Time()), Duration: store.Duration(p.Preparing)},
 		Available: &ivoa.StartDuration{

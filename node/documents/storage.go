@@ -19,7 +19,7 @@ func fillStorage(view *ivoa.Session, s *store.Session) {
 		next++
 		c.Size = ivoa.Exactly(st.Size)
 		c.Schedule = schedule(s)
-		begin := s.Plan.Start.Add(s.Plan.Preparing)
+		begin := s.Plan.RunStart()
 		release := max(st.Lasts(begin.Add(s.Plan.Duration)), begin.Add(s.Plan.Duration))
 		c.Schedule.Available.Duration = store.Duration(release.Sub(begin))
 		if st.Until > 0 {

@@ -91,7 +91,7 @@ func (q *Inquiry) mostOffers() int {
 }
 
 func (q *Inquiry) optionOf(s *store.Session, now scheduling.Instant) placement.Option {
-	start := s.Plan.Start.Add(s.Plan.Preparing)
+	start := s.Plan.RunStart()
 	return placement.Option{
 		Site: string(q.svc.Name), Asked: max(now, q.Demand.Start.Earliest),
 		Start: start, End: start.Add(s.Plan.Duration),

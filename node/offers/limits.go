@@ -72,7 +72,7 @@ func (q *Inquiry) afford(tx *engine.Tx, s *store.Session) *billing.Shortage {
 	if len(q.Funds.Budgets) == 0 {
 		return nil
 	}
-	v := q.svc.billing.Weigh(tx, q.Funds, q.svc.billing.EstimateOf(tx, s), s.Plan.Start.Add(s.Plan.Preparing).Time())
+	v := q.svc.billing.Weigh(tx, q.Funds, q.svc.billing.EstimateOf(tx, s), s.Plan.RunStart().Time())
 	if v.Short == nil && v.Overdrawn != nil {
 		s.Messages = store.AppendMessage(s.Messages, v.Overdrawn.Message(s.Created, ivoa.LevelWarn))
 	}

@@ -41,7 +41,7 @@ func (svc *Service) MayLast(tx *engine.Tx, caller identity.Caller, longer *store
 	svc.noteFailed(decision.Failed)
 	rule, why := decision.Rule, decision.Message
 	if decision.Allowed && decision.Judged() {
-		start := longer.Plan.Start.Add(longer.Plan.Preparing).Time()
+		start := longer.Plan.RunStart().Time()
 		v := decision.Offer(policy.Offer{
 			Start: start, End: start.Add(length), Size: size, Price: PricesOf(svc.Costs(), scheduling.Quote{Costs: quoted(longer.Costs)}),
 		})

@@ -108,7 +108,7 @@ func Locations(req *ivoa.ExecutionRequest, staging []store.Staging) []string {
 
 // tokenMessages warns of an offer that begins when its user's token is over.
 func tokenMessages(q *Inquiry, s *store.Session, now scheduling.Instant) []ivoa.Message {
-	reads := s.Plan.Start.Add(s.Plan.Preparing)
+	reads := s.Plan.RunStart()
 	if !store.WantsToken(s) || q.tokenEnds.IsZero() || scheduling.InstantOf(q.tokenEnds) >= reads {
 		return nil
 	}

@@ -144,7 +144,7 @@ func StoragesOf(q *Parsed, s *store.Session) []store.Storage {
 	if len(q.Storages) == 0 {
 		return nil
 	}
-	end := s.Plan.Start.Add(s.Plan.Preparing).Add(s.Plan.Duration).Time()
+	end := s.Plan.RunStart().Add(s.Plan.Duration).Time()
 	least, most := make([]int64, len(q.Storages)), make([]int64, len(q.Storages))
 	for i, w := range q.Storages {
 		least[i], most[i] = w.Least, w.most

@@ -197,7 +197,7 @@ func (svc *Service) accept(tx *engine.Tx, did audit.Event, s *store.Session, f b
 	planned := *s
 	planned.Plan = plan
 	estimate := svc.billing.EstimateOf(tx, &planned)
-	verdict := svc.billing.Weigh(tx, f, estimate, plan.Start.Add(plan.Preparing).Time())
+	verdict := svc.billing.Weigh(tx, f, estimate, plan.RunStart().Time())
 	if verdict.Short != nil {
 		return nil, verdict.Short.Refusal(now)
 	}

@@ -106,7 +106,7 @@ func (svc Connections) target(s *store.Session, name, user string) (Target, erro
 		}
 		open.Done = a.Stopped
 		if a.NearlyUp(tx, s) {
-			open.Ends = s.Plan.End.Add(-s.Plan.Releasing).Time()
+			open.Ends = s.Plan.RunEnd().Time()
 		}
 	})
 	if err != nil {

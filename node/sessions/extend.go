@@ -105,7 +105,7 @@ func lengthen(tx *engine.Tx, svc *Service, did audit.Event, s *store.Session, as
 	}
 	p, now := svc.booking.Pools(tx)[s.Plan.Pool], tx.Now()
 	if most, fits := booking.Lengthen(tx, p, s, by); !fits {
-		end := s.Plan.End.Add(-s.Plan.Releasing).Add(most).Add(booking.Late(tx, s))
+		end := s.Plan.RunEnd().Add(most).Add(booking.Late(tx, s))
 		return nil, problem.New(problem.CodeConflict, "there is no room for so much: the session can go on until %s, for %s in all",
 			ivoa.FormatInstant(end.Time()), store.Duration(s.Plan.Duration+most))
 	}

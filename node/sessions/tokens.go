@@ -92,7 +92,7 @@ func (a Acceptance) lasts(s *store.Session, plan store.Plan) error {
 	if !store.WantsToken(s) {
 		return nil
 	}
-	reads := plan.Start.Add(plan.Preparing).Time()
+	reads := plan.RunStart().Time()
 	switch {
 	case a.sealed == nil:
 		return problem.New(problem.CodeConflict, "the data of session %s need a token, and this site no longer gets tokens; ask again for new offers", s.ID)

@@ -135,7 +135,7 @@ func (svc *Service) endOf(run identity.Run) (end time.Time, err error) {
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		s := tx.Session(run.Session)
 		if err = errEnded; s != nil && s.Attempt.Ref == run.Attempt && store.InProgress(s) && !store.Terminal(s.Phase) {
-			end, err = s.Plan.End.Add(-s.Plan.Releasing).Add(-1).Time(), nil
+			end, err = s.Plan.RunEnd().Add(-1).Time(), nil
 		}
 	})
 	return end, err

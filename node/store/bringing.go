@@ -32,7 +32,7 @@ func ToBring(s *Session, now scheduling.Instant) (all []Bringing) {
 	takes := max(s.NotBefore.Sub(s.Created), 0)
 	for i, staging := range s.Staging {
 		if staging.BringTo != "" {
-			all = append(all, Bringing{Data: i, Catalogue: staging.By, Element: staging.BringTo, Next: max(now, s.Plan.Start.Add(-(2 * takes)).Add(-spare))})
+			all = append(all, Bringing{Data: i, Catalogue: staging.By, Element: staging.BringTo, Next: max(now, s.Plan.Start.Add(-2*takes-spare))})
 		}
 	}
 	return all

@@ -6,6 +6,12 @@ import (
 	"starling/scheduling"
 )
 
+// RunStart is when the program begins, once all is prepared.
+func (p Plan) RunStart() scheduling.Instant { return p.Start.Add(p.Preparing) }
+
+// RunEnd is when the program's time is up.
+func (p Plan) RunEnd() scheduling.Instant { return p.End.Add(-p.Releasing) }
+
 // SlotOf is where a plan lies on its timeline.
 func SlotOf(p Plan) scheduling.Slot {
 	return scheduling.Slot{
@@ -14,6 +20,7 @@ func SlotOf(p Plan) scheduling.Slot {
 	}
 }
 
+// EntryID is what timelines call a session.
 func EntryID(id identity.UUID) scheduling.EntryID { return scheduling.EntryID(id) }
 
 // Instant is an instant as documents have it. In all records, zero means "not yet".
