@@ -137,6 +137,9 @@ func TestWhatIsForbiddenByDayIsOfferedForTheEvening(t *testing.T) {
 		accepted, err := w.update(alice, evening, ivoa.SessionAccepted)
 		require.NoError(t, err)
 		assert.Equal(t, evening.Schedule, accepted.Schedule, "it doesn't begin before")
+		check := w.check(alice, offers.PolicySubject{}, request(3), time.Time{})
+		assert.Equal(t, ivoa.No, check.Result, "now")
+		assert.Contains(t, check.Messages, "it is allowed from "+ivoa.FormatInstant(startOf(t, evening))+", and would be offered for then")
 
 		urgent := request(3, func(r *ivoa.ExecutionRequest) {
 			now := time.Now().UTC()

@@ -122,7 +122,11 @@ func (e Explainer) explain(as identity.Caller, q *offers.Inquiry, at time.Time, 
 	v := d.Offer(offer)
 	check.Rules = v.Trace()
 	if !v.Allowed {
+		possible := check.Result == ivoa.Yes && e.Policy.JudgesTimes(v.Rule)
 		check.no(v.Rule, v.Message.String())
+		if start, allowed := offers.PutOff(d, offer, q.Demand, e.Offers.Horizon); possible && allowed {
+			check.Messages = append(check.Messages, "it is allowed from "+ivoa.FormatInstant(start)+", and would be offered for then")
+		}
 	} else if check.Result == ivoa.Yes {
 		check.Rule = v.Rule
 	}

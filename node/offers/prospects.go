@@ -2,6 +2,7 @@ package offers
 
 import (
 	"sync"
+	"time"
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
@@ -162,28 +163,28 @@ func (at search) remarks(s *store.Session, e *booking.Executor, pool *booking.Po
 	return append(list, tokenMessages(at.Inquiry, s, now)...)
 }
 
-// How far ahead, and how often, it is tried whether the policy lets work begin later.
-const (
-	mostPutOff = 7 * scheduling.Day
-	putOff     = scheduling.Hour
-)
-
-// allowedLater is the next full hour at which the site's policy lets work begin that it forbids
-// now: rules have times of the day and of the week.
+// allowedLater is the next full hour at which the site's policy lets work begin that it forbids now.
 func (at search) allowedLater(seen found, demand scheduling.Demand) (start scheduling.Instant, allowed bool) {
-	if len(seen.sessions) > 0 || seen.denied == nil || demand.Starts != nil {
+	if len(seen.sessions) > 0 || seen.denied == nil {
 		return 0, false
 	}
-	p, length := *seen.denied, seen.denied.Available.Length()
-	price := PricesOf(at.svc.Costs(), p.Quote)
-	end := p.Start.Earliest.Add(min(mostPutOff, scheduling.SpanOf(at.svc.Offers.Horizon)))
-	for start = p.Start.Earliest.Add(putOff - p.Start.Earliest.Sub(0)%putOff); start < end; start = start.Add(putOff) {
-		if demand.Start.Latest != 0 && start > demand.Start.Latest {
-			return 0, false
-		}
-		if at.decision.Offer(policy.Offer{Start: start.Time(), End: start.Add(length).Time(), Size: p.Resources, Price: price}).Allowed {
-			return start, true
-		}
+	p := seen.denied
+	offer := policy.Offer{
+		Start: p.Start.Earliest.Time(), End: p.Start.Earliest.Add(p.Available.Length()).Time(), Size: p.Resources, Price: PricesOf(at.svc.Costs(), p.Quote),
 	}
-	return 0, false
+	later, allowed := PutOff(at.decision, offer, demand, at.svc.Offers.Horizon)
+	return scheduling.InstantOf(later), allowed
+}
+
+// PutOff is when an offer that is forbidden could begin instead, within what was asked for and the
+// site's horizon.
+func PutOff(d *policy.Decision, o policy.Offer, demand scheduling.Demand, horizon time.Duration) (start time.Time, allowed bool) {
+	if demand.Starts != nil {
+		return time.Time{}, false
+	}
+	latest := scheduling.InstantOf(o.Start.Add(horizon))
+	if demand.Start.Latest != 0 {
+		latest = min(latest, demand.Start.Latest)
+	}
+	return d.NextAllowed(o, latest.Time())
 }

@@ -3,6 +3,7 @@ package policy
 import (
 	"slices"
 	"strconv"
+	"time"
 
 	"starling/api/despatch"
 	"starling/api/ivoa/imagename"
@@ -199,6 +200,22 @@ func (d *Decision) Offer(o Offer) Verdict {
 		}
 	}
 	return verdict
+}
+
+// mostPutOff is how far ahead rules are tried: they have times of the day and of the week.
+const mostPutOff = 7 * 24 * time.Hour
+
+// NextAllowed is the first full hour after the start of an offer, and no later than latest, at which
+// the same offer would be allowed.
+func (d *Decision) NextAllowed(o Offer, latest time.Time) (start time.Time, allowed bool) {
+	length, end := o.End.Sub(o.Start), o.Start.Add(mostPutOff)
+	for start = o.Start.Truncate(time.Hour).Add(time.Hour); start.Before(end) && !start.After(latest); start = start.Add(time.Hour) {
+		o.Start, o.End = start, start.Add(length)
+		if d.Offer(o).Allowed {
+			return start, true
+		}
+	}
+	return time.Time{}, false
 }
 
 // Judged reports whether there is anything to say of offers beside what was said
