@@ -205,6 +205,23 @@ func TestAStepWaitsForAnotherOfItsRun(t *testing.T) {
 	})
 }
 
+func TestARunGetsAsMuchTimeAsItsStepWaits(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := newWorld(t, withResults, withEngine)
+		run, _, asks := w.engineLasting(alice, "")
+		w.submitted(bob, request(7, lasting("PT5H")))
+
+		_, err := w.direct(asks, request(7, sending(), func(r *ivoa.ExecutionRequest) {
+			r.Schedule.Requested.Start = ivoa.FormatInterval(ivoa.Interval{Start: time.Now(), End: time.Now().Add(time.Minute)})
+		}), "")
+		require.Error(t, err)
+		assert.Equal(t, "PT1H", lengthOf(w.session(run)), "more time is of no use to a step that can't wait")
+
+		w.submitted(asks, request(7, sending(), lasting("")))
+		assert.Equal(t, "PT8H", lengthOf(w.session(run)))
+	})
+}
+
 // An engine may give up while its node is away. It goes on where it was.
 func TestAnEngineThatFailedOverARestartIsStartedAgain(t *testing.T) {
 	inTime(t, func(t *testing.T) {

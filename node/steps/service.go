@@ -79,26 +79,46 @@ func (svc *Service) Direct(ctx context.Context, caller identity.Caller, request 
 		return nil, err
 	}
 	asked = bytes.Clone(asked) // before it is read, which changes it
-	made, end, err := svc.direct(ctx, caller, request, notices, key, how)
-	if !beginsLate(err) || !svc.fitsBeside(asked) || (sessions.OpenEnds{Service: svc.sessions}).GoOnBeyond(ctx, caller.Run.Session, end) != nil {
-		return made, err
+	for {
+		end, err := svc.endOf(caller.Run)
+		if err != nil {
+			return nil, err
+		}
+		cut, err := beginBefore(request, svc.Now().Time(), end)
+		if err != nil {
+			return nil, err
+		}
+		made, refusal := svc.sessions.Direct(ctx, caller, request, notices, key, how)
+		if !cut || !beginsLate(refusal) || !svc.fitsBeside(asked) || !svc.lengthen(ctx, caller.Run, end) {
+			return made, refusal
+		}
+		if request, err = decode(asked); err != nil {
+			return nil, err
+		}
 	}
-	if longer, _ := svc.endOf(caller.Run); !longer.After(end) {
-		return made, err
+}
+
+// decode reads a request again as it came.
+func decode(asked []byte) (*ivoa.ExecutionRequest, error) {
+	request := new(ivoa.ExecutionRequest)
+	_, err := ivoa.Decode(ivoa.JSON, asked, site.StoredLimits, request)
+	return request, err
+}
+
+// lengthen doubles the time of a run, and reports whether it ends later now than it did.
+func (svc *Service) lengthen(ctx context.Context, run identity.Run, end time.Time) bool {
+	if (sessions.OpenEnds{Service: svc.sessions}).GoOnBeyond(ctx, run.Session, end) != nil {
+		return false
 	}
-	again := new(ivoa.ExecutionRequest)
-	if _, err := ivoa.Decode(ivoa.JSON, asked, site.StoredLimits, again); err != nil {
-		return nil, err
-	}
-	made, _, err = svc.direct(ctx, caller, again, notices, key, how)
-	return made, err
+	longer, _ := svc.endOf(run)
+	return longer.After(end)
 }
 
 // fitsBeside reports whether this node has room for a step beside all engines that run: otherwise they
 // would wait for each other, whatever time they have.
 func (svc *Service) fitsBeside(step []byte) (fits bool) {
-	asked := new(ivoa.ExecutionRequest)
-	if _, err := ivoa.Decode(ivoa.JSON, step, site.StoredLimits, asked); err != nil {
+	asked, err := decode(step)
+	if err != nil {
 		return false
 	}
 	parsed, err := request.Parse(asked, nil, svc.Now().Time(), svc.Offers)
@@ -107,19 +127,6 @@ func (svc *Service) fitsBeside(step []byte) (fits bool) {
 	}
 	svc.Engine.Decide(func(tx *engine.Tx) { fits = svc.sessions.FitsBesideEngines(tx, parsed.Demand.Min) })
 	return fits
-}
-
-// direct makes a step that begins before the end of its run, which it returns.
-func (svc *Service) direct(ctx context.Context, caller identity.Caller, request *ivoa.ExecutionRequest, notices []ivoa.Notice, key string, how offers.Asking) (*ivoa.Session, time.Time, error) {
-	end, err := svc.endOf(caller.Run)
-	if err != nil {
-		return nil, end, err
-	}
-	if err := beginBefore(request, svc.Now().Time(), end); err != nil {
-		return nil, end, err
-	}
-	made, err := svc.sessions.Direct(ctx, caller, request, notices, key, how)
-	return made, end, err
 }
 
 // beginsLate reports whether a request was refused for when it could begin.
@@ -142,8 +149,9 @@ func (svc *Service) endOf(run identity.Run) (end time.Time, err error) {
 }
 
 // beginBefore has a step begin within the time of its run, or not at all: where engines hold
-// all that their steps need, they are told at once, rather than wait for each other.
-func beginBefore(request *ivoa.ExecutionRequest, now, end time.Time) error {
+// all that their steps need, they are told at once, rather than wait for each other. It reports
+// whether the step by itself could have begun later.
+func beginBefore(request *ivoa.ExecutionRequest, now, end time.Time) (cut bool, err error) {
 	if request.Schedule == nil {
 		request.Schedule = &ivoa.RequestSchedule{}
 	}
@@ -155,13 +163,13 @@ func beginBefore(request *ivoa.ExecutionRequest, now, end time.Time) error {
 	if asked.Start != "" {
 		read, err := ivoa.ParseInterval(asked.Start)
 		if err != nil {
-			return &problem.Problem{Code: problem.CodeInvalid, Field: "/schedule/requested/start", Detail: err.Error()}
+			return false, &problem.Problem{Code: problem.CodeInvalid, Field: "/schedule/requested/start", Detail: err.Error()}
 		}
 		if !read.End.IsZero() && read.End.Before(end) {
-			return nil
+			return false, nil
 		}
 		interval.Start = read.Start
 	}
 	asked.Start = ivoa.FormatInterval(interval)
-	return nil
+	return true, nil
 }
