@@ -93,7 +93,7 @@ func (q *Request) Build(a *cli.App, cmd *cobra.Command, command []string) (clien
 		if cmd.Flags().Changed("array") && strings.TrimSpace(q.Wish.Array) == "" {
 			return client.Request{}, cli.Usage("--array is empty: write the indices, as 1-50")
 		}
-		if q.Wish.Image == "" && len(command) == 1 && strings.Contains(command[0], " ") && strings.ContainsAny(command[0], "|;&<>") {
+		if q.Wish.Image == "" && !q.Wish.Notebook && len(command) == 1 && isShellLine(command[0]) {
 			return client.Request{}, cli.Usage("%q is no program: for a line of a shell, write sh -c before it", command[0])
 		}
 		if err := forgotten(command, cmd.ArgsLenAtDash() == 0); err != nil {
@@ -289,4 +289,13 @@ func outlasting(ctx context.Context, more time.Duration) (context.Context, conte
 	longer, end := context.WithCancel(context.WithoutCancel(ctx))
 	forget := context.AfterFunc(ctx, func() { time.AfterFunc(more, end) })
 	return longer, func() { forget(); end() }
+}
+
+// isShellLine reports whether a word is a line for a shell, rather than the name of a file.
+func isShellLine(word string) bool {
+	if !strings.Contains(word, " ") || !strings.ContainsAny(word, "|;&<>") {
+		return false
+	}
+	_, err := os.Stat(word)
+	return err != nil
 }
