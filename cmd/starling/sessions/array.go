@@ -89,13 +89,33 @@ type runs struct {
 
 // tellSpent says what all attempts at the runs have used and cost, as far as that is known.
 func (r *runs) tellSpent(ctx context.Context) {
+	var attempts []accounting.HistoryEntry
+	whole := await(r.app, ctx, func() bool {
+		attempts = r.attempts(ctx)
+		return allOnRecord(r.list, attempts)
+	})
 	var all accounting.HistoryEntry
-	for _, h := range r.attempts(ctx) {
+	for _, h := range attempts {
 		all.Charges, all.Estimate, all.Resources = plus(all.Charges, h.Billed()), plus(all.Estimate, h.Estimate), plus(all.Resources, h.Resources)
 	}
 	if len(all.Resources)+len(all.Charges) > 0 {
 		tellAttempt(r.app, &all)
 	}
+	if !whole {
+		point(r.app, "record", "some runs are not on record yet, and not counted here; `starling statement` will have them")
+	}
+}
+
+// allOnRecord reports whether all attempts have ended, and each run that has completed has one.
+func allOnRecord(runs []*ivoa.Session, attempts []accounting.HistoryEntry) bool {
+	ran := map[string]bool{}
+	for _, h := range attempts {
+		if h.Ended.IsZero() && h.Stalled.IsZero() {
+			return false
+		}
+		ran[string(h.Session)] = true
+	}
+	return !slices.ContainsFunc(runs, func(run *ivoa.Session) bool { return run.Phase == ivoa.SessionCompleted && !ran[run.UUID()] })
 }
 
 // fewRuns are asked for one by one; for more, all that ran meanwhile is listed.

@@ -49,12 +49,24 @@ const recordPatience = 3 * time.Second
 
 // awaitRecord waits for it.
 func awaitRecord(a *cli.App, ctx context.Context, c *client.Client, id string) {
+	await(a, ctx, func() bool {
+		last := lastAttempt(ctx, c, id)
+		return last != nil && !last.Ended.IsZero()
+	})
+}
+
+// await reports whether something comes on record within recordPatience.
+func await(a *cli.App, ctx context.Context, recorded func() bool) bool {
 	const looks = 30
 	for range looks {
-		if last := lastAttempt(ctx, c, id); last != nil && !last.Ended.IsZero() || a.Sleep(ctx, recordPatience/looks) != nil {
-			return
+		if recorded() {
+			return true
+		}
+		if a.Sleep(ctx, recordPatience/looks) != nil {
+			break
 		}
 	}
+	return false
 }
 
 // times says how long a session waited and ran.
