@@ -64,7 +64,7 @@ func (h hello) validate() error {
 		return err
 	}
 	if len(h.federation) > 64 || h.federation != text.Line(h.federation, 64) {
-		return errors.New("the federation's id: want at most 64 characters of ASCII")
+		return errors.New("the federation's id: want at most 64 bytes of printable text")
 	}
 	return nil
 }

@@ -25,5 +25,6 @@
 //
 // A note is a few hundred bytes that mean nothing here. Of two notes of a node
 // the later one counts (by the node's start, then by number), however often and
-// in whatever order they arrive.
+// in whatever order they arrive. We spread notes ourselves: memberlist's broadcasts
+// take seconds where that takes a millisecond, and send more than twice as much.
 package membership

@@ -16,4 +16,7 @@
 // must name the very issuer that was configured, all of its URLs are https (or, in
 // development, of loopback), nothing is redirected. To which addresses it may lead
 // is for the HTTP client that it is given to decide; see federation/outbound.
+//
+// github.com/coreos/go-oidc isn't used: it fetches keys for every token whose key it doesn't
+// know, and has the request wait for that.
 package oidc
