@@ -91,7 +91,7 @@ func (r recovery) recordedPhase(view accounting.View, s *store.Session) (ivoa.Se
 func (r recovery) cancelledSince(view accounting.View, s *store.Session, settled accounting.Instant) (bool, error) {
 	filter := accounting.AuditFilter{
 		Caller: accounting.Everyone(), Node: accounting.NodeName(r.site.Name), Action: string(audit.ActionCancel), Object: audit.Object("session", s.ID),
-		Decision: accounting.Allowed, Since: accounting.Instant(s.Modified), Until: settled + 1000,
+		Decision: accounting.Allowed, Since: accounting.Instant(s.Modified), Until: settled + accounting.Instant(scheduling.Second),
 	}
 	for cursor := accounting.Cursor(""); ; {
 		cancels, rest, err := ledger.AuditTrail(view, filter, cursor, 1)

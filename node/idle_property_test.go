@@ -224,7 +224,7 @@ func (y *yard) look() {
 			y.idle[id] = now
 		}
 		if now.Sub(y.idle[id]) > scheduling.SpanOf(within) {
-			y.fault = fmt.Sprintf("session %s (%d cores, %s, booked at %s for %s) has waited since %s beside %s, which has room", id, s.Plan.Resources.Cores,
+			y.fault = fmt.Sprintf("session %s (%d cores, %s, booked at %s for %s) has waited since %s beside %s, which has room", id, s.Plan.Cores,
 				store.Duration(store.SpanOf(s)), y.booking.PoolName(y.tx, s.Plan.Pool), s.Plan.Start.Time(), y.idle[id].Time(), m.name)
 		}
 	}

@@ -27,7 +27,7 @@ func stored(t *testing.T) (dir string, s *store.Store) {
 			ID: mint.New(noon.UnixMilli()), Phase: phase, Modified: scheduling.InstantOf(noon),
 			Owners: accounting.Owners{User: accounting.Party{ID: "alice"}},
 		}
-		session.Attempt.Ended = true
+		session.Attempt.Ended, session.Plan.Cores = true, 2
 		require.NoError(t, s.Submit(func(tx *store.Tx) error { return tx.PutSession(session) }, nil).Wait())
 	}
 	return dir, s
@@ -51,6 +51,7 @@ func TestDebugReadsTheSessionsOfANodeThatIsDown(t *testing.T) {
 	got = starling(t, "", "debug", "session", id.String(), "--data", dir)
 	require.Equal(t, 0, got.status, got.err)
 	assert.Contains(t, got.out, `"phase": "RUNNING"`)
+	assert.Regexp(t, `"plan": {\s+"cores": 2,`, got.out)
 
 	got = starling(t, "", "debug", "session", nextID, "--data", dir)
 	assert.Equal(t, 1, got.status)

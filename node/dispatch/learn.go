@@ -37,7 +37,7 @@ func (a *Attempt) learn(tx *engine.Tx, s *store.Session, u despatch.Update, at s
 	if len(staging.Files) > 0 { // the bytes are those of one file
 		bytes = max(u.Bytes, 0)
 	}
-	if (bytes-1)/request.Gib >= s.Plan.Resources.Storage {
+	if (bytes-1)/request.Gib >= s.Plan.Storage {
 		return nil
 	}
 	next, change, learned := a.svc.state(tx).transfers.Learn(transfer.Staging{

@@ -186,7 +186,7 @@ func (a *Attempt) watchSlot(tx *engine.Tx, s *store.Session) {
 // noticeOf is how long before a session's time is up its user is told: a tenth of it, and ten
 // minutes at most. 0: it is so short that no user could do anything.
 func noticeOf(s *store.Session) scheduling.Span {
-	const least, most = 30_000, 600_000
+	const least, most = 30 * scheduling.Second, 10 * scheduling.Minute
 	notice := min(s.Plan.Duration/10, most)
 	if notice < least && s.OpenEnd == nil {
 		return 0

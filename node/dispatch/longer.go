@@ -40,7 +40,7 @@ func (a *Attempt) Lengthen() {
 }
 
 // walltimeOf is how many seconds the program of a session may run.
-func walltimeOf(s *store.Session) float64 { return float64(s.Plan.Duration) / 1000 }
+func walltimeOf(s *store.Session) float64 { return s.Plan.Duration.Duration().Seconds() }
 
 // changedWalltime is that of a session whose user has asked for more; 0: she has not.
 func changedWalltime(s *store.Session) float64 {

@@ -12,8 +12,8 @@ import (
 // extras are what a session has beside cores and memory.
 func extras(s *store.Session) (list []ivoa.Extra) {
 	attributes := store.NeededAttributes(s.Data)
-	if s.Plan.Resources.GPUs > 0 {
-		list = append(list, &ivoa.GPUs{ExtraKind: ivoa.ExtraKind{Kind: ivoa.KindGPUs}, Count: ivoa.Exactly(s.Plan.Resources.GPUs), Model: attributes[despatch.AttributeGPUModel]})
+	if s.Plan.GPUs > 0 {
+		list = append(list, &ivoa.GPUs{ExtraKind: ivoa.ExtraKind{Kind: ivoa.KindGPUs}, Count: ivoa.Exactly(s.Plan.GPUs), Model: attributes[despatch.AttributeGPUModel]})
 		delete(attributes, despatch.AttributeGPUModel)
 	}
 	for _, name := range slices.Sorted(maps.Keys(attributes)) {

@@ -168,8 +168,7 @@ type Connector struct {
 type Plan struct {
 	Pool      identity.UUID `json:"pool,omitzero"` // zero: the node's own capacity
 	Simulated bool          `json:"simulated,omitzero"`
-	// Resources are stored as members of the plan itself.
-	Resources scheduling.Resources `json:",embed"`
+	scheduling.Resources
 	// Start and End bound the slot: preparation, the run and release.
 	Start scheduling.Instant `json:"start"`
 	End   scheduling.Instant `json:"end"`
