@@ -47,7 +47,7 @@ var rooms = []struct {
 	{"node/policy", []string{"scheduling"}},
 	{"accounting/expression", nil},
 	{"node/credentials", nil},
-	{"node/chronicle", []string{"node/chronicle", "node/store", "accounting"}},
+	{"node/chronicle", []string{"node/chronicle", "node/store", "accounting", "scheduling"}},
 	{"scheduling", []string{"scheduling"}},
 	{"accounting", []string{"accounting", "scheduling"}},
 	{"consensus", []string{"consensus", "accounting"}},

@@ -225,7 +225,7 @@ func TestARefusalsWordsAreCleaned(t *testing.T) {
 		_ = conn.Close()
 	}()
 	_, err = w.port("a", "f").Stream().Dial("b", listener.Addr().String(), soon)
-	w.refused(err, "evil?[2J", "?[31m?level=ERROR")
+	w.refused(err, "evil[2J", ": [31m level=ERROR")
 }
 
 // authority are files with the CA's own certificate and key.

@@ -96,7 +96,7 @@ type Cluster struct {
 	counts      counts
 	describing  describing
 	// acquaintances are the nodes as their notes say.
-	acquaintances atomic.Pointer[[]acquaintance]
+	acquaintances atomic.Pointer[acquaintances]
 	slows         slows
 	lookNow       chan struct{} // holds a token when they are to be looked at again
 	leaving       sync.Once

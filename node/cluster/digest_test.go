@@ -306,7 +306,7 @@ func BenchmarkKnown(b *testing.B) {
 		b.Run(fmt.Sprint("nodes=", nodes), func(b *testing.B) {
 			c := &Cluster{now: time.Now}
 			heap := allocated()
-			list := make([]acquaintance, nodes)
+			list := make(acquaintances, nodes)
 			for i := range list {
 				d := &described{}
 				eight(int64(i%8))(&d.fast, &d.slow)

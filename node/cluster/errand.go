@@ -29,7 +29,7 @@ func (c *Cluster) RoundTrip(r *http.Request) (*http.Response, error) {
 // error may be delegation.ErrLoop or ErrExpired.
 func (c *Cluster) Authorize(_ context.Context, r *http.Request, caller identity.Caller, to identity.NodeName) error {
 	assertion, err := c.signer.Sign(delegation.Errand{
-		Subject: caller.Subject, Via: caller.Via, Method: r.Method, Target: r.URL.RequestURI(), Again: c.acquaintance(to).again,
+		Subject: caller.Subject, Via: caller.Via, Method: r.Method, Target: r.URL.RequestURI(), Again: c.acquaintances.Load().of(to).again,
 	}, to)
 	if err != nil {
 		return err
@@ -43,7 +43,7 @@ func (c *Cluster) Authorize(_ context.Context, r *http.Request, caller identity.
 func (c *Cluster) Delegated(r *http.Request) (identity.Subject, []identity.NodeName, error) {
 	from := delegation.Peer{Node: identity.NodeName(line.PeerOf(r.Context())), Key: line.KeyOf(r.Context())}
 	if c.credentials == nil {
-		if from.Key = c.acquaintance(from.Node).key; from.Key == nil {
+		if from.Key = c.acquaintances.Load().of(from.Node).key; from.Key == nil {
 			from.Key = gossipedKey(r.Context(), c.gossip.Load(), string(from.Node))
 		}
 	}

@@ -43,9 +43,11 @@ func (c *Cluster) Known() []digest.Known {
 	return known
 }
 
-// acquaintance is what there is of a node; nothing of one that isn't known.
-func (c *Cluster) acquaintance(node identity.NodeName) acquaintance {
-	list := *c.acquaintances.Load()
+// acquaintances are all nodes that gossip knows of.
+type acquaintances []acquaintance
+
+// of is what there is of a node; nothing of one that isn't known.
+func (list acquaintances) of(node identity.NodeName) acquaintance {
 	if i := slices.IndexFunc(list, func(a acquaintance) bool { return a.Node == node }); i >= 0 {
 		return list[i]
 	}
@@ -79,7 +81,7 @@ func (c *Cluster) acquaint(ctx context.Context) time.Duration {
 			before[string(a.Node)] = a
 		}
 	}
-	var list []acquaintance
+	var list acquaintances
 	for _, m := range c.gossip.Load().Members() {
 		a := before[m.Name]
 		if a.Node == "" {
