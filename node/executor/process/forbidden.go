@@ -5,14 +5,16 @@ import (
 	"strings"
 )
 
-// forbidden says what keeps bubblewrap from working on this machine, as far as the kernel's
-// settings tell, and how to allow it.
-func forbidden(settings string) string {
+// forbidden says what keeps bubblewrap from working on this machine, as far as its error and
+// the kernel's settings tell, and how to allow it.
+func forbidden(said error, settings string) string {
 	is := func(name, value string) bool {
 		text, err := os.ReadFile(settings + "/" + name)
 		return err == nil && strings.TrimSpace(string(text)) == value
 	}
 	switch {
+	case strings.Contains(said.Error(), "Function not implemented"):
+		return "it needs the system call openat2, which Linux has since 5.6, and which systemd forbids with RestrictSUIDSGID: set RestrictSUIDSGID=no in the unit"
 	case is("kernel/apparmor_restrict_unprivileged_userns", "1"):
 		return "AppArmor forbids it user namespaces, as Ubuntu does: give /usr/bin/bwrap a profile that allows them (docs/configure.md has one), or `sysctl kernel.apparmor_restrict_unprivileged_userns=0` for all programs"
 	case is("kernel/unprivileged_userns_clone", "0"):

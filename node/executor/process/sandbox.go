@@ -56,7 +56,7 @@ func newSandbox(o Options) (*sandbox, error) {
 		s.direct = true
 		return s, nil
 	}
-	why := forbidden("/proc/sys")
+	why := forbidden(err, "/proc/sys")
 	if o.Sandbox == SandboxTry {
 		o.Logger.Warn("programs run without a sandbox, with the rights of this node: bubblewrap doesn't work here", "error", err, "why", why)
 		return nil, nil

@@ -3,6 +3,7 @@
 package process
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -65,8 +66,9 @@ func TestWhatForbidsBubblewrapIsNamedWithItsRemedy(t *testing.T) {
 		name, value, _ := strings.Cut(setting, "=")
 		require.NoError(t, os.MkdirAll(filepath.Dir(filepath.Join(settings, name)), 0o700))
 		require.NoError(t, os.WriteFile(filepath.Join(settings, name), []byte(value+"\n"), 0o600))
-		assert.Contains(t, forbidden(settings), want)
+		assert.Contains(t, forbidden(errors.New("bwrap: Operation not permitted"), settings), want)
 	}
+	assert.Contains(t, forbidden(errors.New("bwrap: Can't open source /usr: Function not implemented"), t.TempDir()), "RestrictSUIDSGID=no")
 }
 
 // The file that says how names are looked up may be a link to anywhere.
