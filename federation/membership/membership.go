@@ -190,8 +190,11 @@ func (m *Membership) begin(keys [][]byte, advertise string) error {
 	config.Delegate, config.Events, config.Alive, config.Merge, config.Conflict = d, d, d, d, d
 	config.Logger = (&listener{log: m.log, metrics: m.metrics, now: m.now}).logger()
 	m.broadcastSurely(m.tell(nil))
-	m.list, err = memberlist.Create(config)
-	return err
+	if m.list, err = memberlist.Create(config); err != nil {
+		return err
+	}
+	m.wire.handOver()
+	return nil
 }
 
 // Federation is the id of the federation that this node belongs to.

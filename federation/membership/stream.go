@@ -113,6 +113,10 @@ func (w *wire) greet(s *stream) {
 		return
 	}
 	_ = s.SetDeadline(time.Time{})
+	if !w.awaitReady() {
+		_ = s.Close()
+		return
+	}
 	select {
 	case w.streams <- s:
 	case <-w.closing.Done():

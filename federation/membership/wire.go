@@ -41,6 +41,7 @@ type wire struct {
 
 	packets chan *memberlist.Packet
 	streams chan net.Conn
+	ready   chan struct{} // closed when memberlist may have them
 
 	closing context.Context
 	quit    context.CancelFunc
@@ -58,7 +59,7 @@ var _ memberlist.NodeAwareTransport = (*wire)(nil)
 func listen(ctx context.Context, address string, options wireOptions) (*wire, error) {
 	w := &wire{
 		wireOptions: options,
-		packets:     make(chan *memberlist.Packet), streams: make(chan net.Conn),
+		packets:     make(chan *memberlist.Packet), streams: make(chan net.Conn), ready: make(chan struct{}),
 		gate: line.NewGate(mostStreams, mostStreamsHost), open: map[*stream]struct{}{},
 	}
 	if err := w.bind(ctx, address); err != nil {
@@ -116,6 +117,20 @@ func (w *wire) PacketCh() <-chan *memberlist.Packet { return w.packets }
 // StreamCh is the same for connections.
 func (w *wire) StreamCh() <-chan net.Conn { return w.streams }
 
+// handOver lets memberlist have what comes in. It reads before it has declared its own node alive,
+// and if it hears of that node meanwhile, it takes it for dead for ever.
+func (w *wire) handOver() { close(w.ready) }
+
+// awaitReady waits for handOver; false: the wire was shut down.
+func (w *wire) awaitReady() bool {
+	select {
+	case <-w.ready:
+		return true
+	case <-w.closing.Done():
+		return false
+	}
+}
+
 // WriteTo sends a packet.
 func (w *wire) WriteTo(b []byte, address string) (time.Time, error) {
 	return w.WriteToAddress(b, memberlist.Address{Addr: address})
@@ -153,6 +168,9 @@ func (w *wire) receive() {
 		if err != nil {
 			w.metrics.refuse(err)
 			continue
+		}
+		if !w.awaitReady() {
+			return
 		}
 		select {
 		case w.packets <- &memberlist.Packet{Buf: packet, From: net.UDPAddrFromAddrPort(from), Timestamp: time.Now()}:

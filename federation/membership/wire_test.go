@@ -20,6 +20,7 @@ func newWire(t *testing.T, federation string, encrypted bool) *wire {
 	})
 	require.NoError(t, err)
 	t.Cleanup(func() { assert.NoError(t, w.Shutdown()) })
+	w.handOver()
 	return w
 }
 
