@@ -21,9 +21,10 @@ A session is all of it: ask, accept, poll and complete. Direct requests, and tas
 service, are accepted in one request each; pages list the latest tasks. Programs are tasks
 that run true in a sandbox, until their clients see that they are complete; one program is
 the time that each takes when there is no other. Busy asks are answered while 64 programs
-compute, and submissions are the programs that run meanwhile. Commands and lists are whole
-processes, as users start them; lists are of 10,000 sessions that have run. CORE is the node's own
-processor time for each, which other work on the machine hardly changes.
+compute, and submissions are the programs that run meanwhile: for these, each has the machine
+to itself. Commands and lists are whole processes, as users start them; lists are of 10,000
+sessions that have run. CORE is the node's own processor time for each, which other work on
+the machine hardly changes.
 
 Where Debian's slurmctld, slurmd and slurm-client are installed, a Slurm of this machine does the
 same in turn, by its commands: sbatch for commands and submissions, srun for programs.

@@ -4,7 +4,8 @@
 // over HTTP. Only what is released is used of it, so that programs of different ages can be
 // compared: they take turns every hundred requests, and whatever else the machine does slows
 // both. The number of requests is fixed, not the time: a faster program would otherwise have
-// more in its store than a slower one.
+// more in its store than a slower one. Whoever is measured is stopped as soon as no row needs it:
+// what it was given to do would run on, at the cost of the next.
 package bench
 
 import (
@@ -30,53 +31,6 @@ type Options struct {
 // batch is how many requests a program answers before it is the other's turn.
 const batch = 100
 
-// kinds are what is measured, in this order: what was asked for is accepted, and what was accepted
-// is polled for. A session is all of it. Direct requests and tasks are accepted at once, and wait
-// for nobody; a page lists the latest tasks. Programs are tasks that the node itself runs, seen
-// through to their end; one program at a time tells how long each takes. Busy asks are for offers
-// while programs compute, and busy directs accept at once then; submissions are the programs that
-// run meanwhile. Commands are `starling accept`, lists `starling sessions --all-pages`, and
-// history `starling history --all-pages`, both of 10,000 sessions, from the start of the process to
-// its end. Reads are of a session, at its node and at another.
-var kinds = []struct {
-	name  string
-	do    func(*node, context.Context) error
-	at    site                                // where it is done
-	tes   bool                                // it needs GA4GH's Task Execution Service, which the first releases don't have
-	alone bool                                // by one client
-	busy  bool                                // while programs compute
-	few   bool                                // a batch of them is enough
-	first func(*node, context.Context) error  // as often, and not measured
-	slurm func(*slurm, context.Context) error // does the same in a Slurm, if there is one
-}{
-	{name: "asks", do: (*node).askForLater},
-	{name: "accepts", do: (*node).acceptNext},
-	{name: "polls", do: func(n *node, ctx context.Context) error { _, err := n.poll(ctx); return err }},
-	{name: "sessions", do: (*node).session},
-	{name: "direct", do: (*node).direct},
-	{name: "one direct", do: (*node).direct, alone: true},
-	{name: "commands", do: (*node).acceptByCommand, first: (*node).askForLater, alone: true, few: true, slurm: (*slurm).hold},
-	{name: "lists", do: (*node).list, at: grown, alone: true, few: true},
-	{name: "history", do: (*node).listAttempts, at: grown, alone: true, few: true},
-	{name: "tasks", do: (*node).task, tes: true},
-	{name: "pages", do: (*node).page, tes: true},
-	{name: "programs", do: (*node).program, at: running, tes: true, slurm: (*slurm).program},
-	{name: "one program", do: (*node).programAlone, at: running, tes: true, alone: true, slurm: (*slurm).program},
-	{name: "submissions", do: (*node).directToRun, at: full, slurm: (*slurm).submit},
-	{name: "busy asks", do: (*node).askToRun, at: full, tes: true, busy: true},
-	{name: "busy direct", do: (*node).directToRun, at: full, tes: true, busy: true},
-	{name: "reads", do: (*node).read, at: paired, alone: true},
-	{name: "reads elsewhere", do: (*node).readElsewhere, at: paired, alone: true},
-}
-
-// Kinds are the names of what can be measured.
-func Kinds() (names []string) {
-	for _, kind := range kinds {
-		names = append(names, kind.name)
-	}
-	return names
-}
-
 // Run measures the programs in turn.
 func Run(ctx context.Context, o Options) (r Report, err error) {
 	if o.Times < batch || o.Clients < 1 || o.Executors < 0 {
@@ -88,81 +42,105 @@ func Run(ctx context.Context, o Options) (r Report, err error) {
 		}
 	}
 	r = Report{Options: o, Machine: machine(o.Dir)}
-	sites := map[site][]*node{}
-	cluster, absent := (*slurm)(nil), error(nil)
-	defer func() {
-		if cluster != nil {
-			cluster.stop()
-		}
-		for _, nodes := range sites {
-			err = errors.Join(err, stopAll(nodes))
-		}
-	}()
-	for _, kind := range kinds {
-		if kind.at != full { // or what was submitted there runs on, beside what is measured next
-			nodes := sites[full]
-			delete(sites, full)
-			if err := stopAll(nodes); err != nil {
-				return r, err
-			}
-		}
-		if len(o.Only) > 0 && !slices.Contains(o.Only, kind.name) {
-			continue
-		}
-		nodes, there := sites[kind.at]
-		for i := 0; !there && i < len(o.Programs); i++ {
-			n, err := kind.at.start(ctx, o.Programs[i], o)
-			if err != nil {
-				return r, fmt.Errorf("start %s: %w", o.Programs[i], err)
-			}
-			nodes = append(nodes, n)
-			sites[kind.at] = nodes
-		}
-		if kind.tes && slices.ContainsFunc(nodes, func(n *node) bool { return n.page(ctx) != nil }) {
-			fmt.Fprintf(o.Progress, "leaving out %s: not all programs take tasks\n", kind.name)
-			continue
-		}
-		fmt.Fprintf(o.Progress, "measuring %s\n", kind.name)
-		how := o
-		if kind.alone {
-			how.Clients = 1
-		}
-		if kind.few {
-			how.Times = batch
-		}
-		if kind.first != nil {
-			if _, err := how.measure(ctx, o.rivals(nodes, kind.first)); err != nil {
-				return r, fmt.Errorf("prepare %s: %w", kind.name, err)
-			}
-		}
-		if kind.slurm != nil && cluster == nil && absent == nil {
-			if cluster, absent = startSlurm(o.Progress); absent != nil {
-				fmt.Fprintln(o.Progress, "leaving out Slurm:", absent)
-			}
-		}
-		rivals := o.rivals(nodes, kind.do)
-		if kind.slurm != nil && cluster != nil {
-			rivals = append(rivals, rival{cluster.Version, func(ctx context.Context) error { return kind.slurm(cluster, ctx) }, cluster.Daemons()})
-		}
+	chosen := slices.DeleteFunc(slices.Clone(kinds), func(k kind) bool { return len(o.Only) > 0 && !slices.Contains(o.Only, k.name) })
+	sites := sites{}
+	defer func() { err = errors.Join(err, sites.keepFor(nil)) }()
+	for i, k := range chosen {
+		fmt.Fprintf(o.Progress, "measuring %s\n", k.name)
 		var samples []sample
-		if kind.busy {
-			samples, err = how.measureBusy(ctx, nodes, rivals)
+		if k.at == full {
+			samples, err = o.oneByOne(ctx, k)
 		} else {
-			samples, err = how.measure(ctx, rivals)
+			samples, err = o.inTurn(ctx, k, sites)
 		}
-		if err != nil {
-			return r, fmt.Errorf("measure %s: %w", kind.name, err)
+		switch {
+		case errors.Is(err, errNoTasks):
+			fmt.Fprintf(o.Progress, "leaving out %s: %v\n", k.name, err)
+		case err != nil:
+			return r, fmt.Errorf("measure %s: %w", k.name, err)
+		default:
+			r.samples, r.kinds = append(r.samples, samples), append(r.kinds, k.name)
 		}
-		r.samples, r.kinds = append(r.samples, samples), append(r.kinds, kind.name)
+		if err := sites.keepFor(chosen[i+1:]); err != nil {
+			return r, err
+		}
 	}
 	return r, nil
 }
 
-func stopAll(nodes []*node) (err error) {
-	for _, n := range nodes {
-		err = errors.Join(err, n.stop())
+var errNoTasks = errors.New("not all programs take tasks")
+
+// inTurn measures all side by side.
+func (o Options) inTurn(ctx context.Context, k kind, sites sites) ([]sample, error) {
+	nodes, err := sites.nodes(ctx, k.at, o)
+	if err != nil {
+		return nil, err
 	}
-	return err
+	if k.tes && slices.ContainsFunc(nodes, func(n *node) bool { return n.page(ctx) != nil }) {
+		return nil, errNoTasks
+	}
+	if k.alone {
+		o.Clients = 1
+	}
+	if k.few {
+		o.Times = batch
+	}
+	if k.first != nil {
+		if _, err := o.measure(ctx, o.rivals(nodes, k.first)); err != nil {
+			return nil, fmt.Errorf("prepare: %w", err)
+		}
+	}
+	return o.withSlurm(ctx, k, o.rivals(nodes, k.do))
+}
+
+// oneByOne gives each the machine to itself. That is for kinds in which programs run on when the
+// requests are answered: in turn, each would be measured beside the programs of the others.
+func (o Options) oneByOne(ctx context.Context, k kind) (all []sample, err error) {
+	for _, program := range o.Programs {
+		n, err := k.at.start(ctx, program, o)
+		if err != nil {
+			return nil, fmt.Errorf("start %s: %w", program, err)
+		}
+		samples, err := o.alone(ctx, k, n, program)
+		if err == nil {
+			err = n.awaitIdle(ctx)
+		}
+		if err := errors.Join(err, n.stop()); err != nil {
+			return nil, err
+		}
+		all = append(all, samples...)
+	}
+	samples, err := o.withSlurm(ctx, k, nil)
+	return append(all, samples...), err
+}
+
+func (o Options) alone(ctx context.Context, k kind, n *node, program string) (samples []sample, err error) {
+	if k.tes && n.page(ctx) != nil {
+		return nil, errNoTasks
+	}
+	if k.busy {
+		stop, failed := n.compute(ctx)
+		if failed != nil {
+			return nil, fmt.Errorf("have programs compute: %w", failed)
+		}
+		defer func() { err = errors.Join(err, stop()) }()
+	}
+	return o.measure(ctx, []rival{{program, n.does(k.do), n.processes()}})
+}
+
+// withSlurm measures rivals and a Slurm, if it is installed and does the same.
+func (o Options) withSlurm(ctx context.Context, k kind, rivals []rival) ([]sample, error) {
+	if k.slurm == nil {
+		return o.measure(ctx, rivals)
+	}
+	cluster, err := startSlurm(o.Progress)
+	if err != nil {
+		fmt.Fprintln(o.Progress, "leaving out Slurm:", err)
+		return o.measure(ctx, rivals)
+	}
+	defer cluster.stop()
+	do := func(ctx context.Context) error { return k.slurm(cluster, ctx) }
+	return o.measure(ctx, append(rivals, rival{cluster.Version, do, cluster.Daemons()}))
 }
 
 // rival is who does something in turn with others.
@@ -178,22 +156,6 @@ func (o Options) rivals(nodes []*node, do func(*node, context.Context) error) (r
 		rivals = append(rivals, rival{o.Programs[i], n.does(do), n.processes()})
 	}
 	return rivals
-}
-
-// measureBusy measures one node after the other, each while its programs compute.
-func (o Options) measureBusy(ctx context.Context, nodes []*node, rivals []rival) (all []sample, err error) {
-	for i, n := range nodes {
-		stop, err := n.compute(ctx)
-		if err != nil {
-			return nil, fmt.Errorf("have programs compute: %w", err)
-		}
-		samples, err := o.measure(ctx, rivals[i:i+1])
-		if err := errors.Join(err, stop()); err != nil {
-			return nil, err
-		}
-		all = append(all, samples...)
-	}
-	return all, nil
 }
 
 // measure has all do the same, a batch at a time.

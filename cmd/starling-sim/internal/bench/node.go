@@ -307,6 +307,17 @@ func (n *node) await(ctx context.Context, state string, paths []string) error {
 	return nil
 }
 
+// awaitIdle waits until all that was accepted has ended. Programs would outlive the node.
+func (n *node) awaitIdle(ctx context.Context) error {
+	for {
+		answer, err := n.call(ctx, http.MethodGet, "/sessions?limit=1&phase=ACCEPTED,WAITING,PREPARING,AVAILABLE,RUNNING,RELEASING", "", http.StatusOK)
+		if err != nil || !strings.Contains(string(answer), `"uuid"`) {
+			return err
+		}
+		time.Sleep(lookAgain)
+	}
+}
+
 // askToRun asks where a program can run.
 func (n *node) askToRun(ctx context.Context) error {
 	_, err := n.post(ctx, "/requests", process, http.StatusSeeOther)

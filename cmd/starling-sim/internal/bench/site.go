@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"time"
 
 	"starling/deploy/launch"
@@ -23,6 +24,35 @@ const (
 
 // manySessions are as many as one user has after some busy months.
 const manySessions = 10_000
+
+// sites are the nodes that run, one of each program.
+type sites map[site][]*node
+
+// nodes are those of a site, which are started if they don't run yet.
+func (s sites) nodes(ctx context.Context, at site, o Options) ([]*node, error) {
+	for _, program := range o.Programs[len(s[at]):] {
+		n, err := at.start(ctx, program, o)
+		if err != nil {
+			return nil, fmt.Errorf("start %s: %w", program, err)
+		}
+		s[at] = append(s[at], n)
+	}
+	return s[at], nil
+}
+
+// keepFor stops the nodes that none of these kinds needs.
+func (s sites) keepFor(kinds []kind) (err error) {
+	for at, nodes := range s {
+		if slices.ContainsFunc(kinds, func(k kind) bool { return k.at == at }) {
+			continue
+		}
+		delete(s, at)
+		for _, n := range nodes {
+			err = errors.Join(err, n.stop())
+		}
+	}
+	return err
+}
 
 // start starts a node, and warms it up.
 func (s site) start(ctx context.Context, program string, o Options) (*node, error) {
