@@ -38,6 +38,11 @@ func Lasting(ctx context.Context) context.Context {
 	return context.WithValue(ctx, lastingKey{}, true)
 }
 
+const (
+	keepIdle          = time.Minute
+	mostAnswerHeaders = 64 << 10 // bytes
+)
+
 // caller keeps the connections that were made with the same credentials.
 type caller struct {
 	port *Port
@@ -45,36 +50,54 @@ type caller struct {
 
 	mu      sync.Mutex
 	edition int // of the credentials
-	brief   *http.Transport
-	lasting *http.Transport
+	kept    *pools
+}
+
+// pools are the connections of one edition of the credentials.
+type pools struct {
+	brief, lasting *http.Transport
+	inline         *inline
 }
 
 // RoundTrip is described at http.RoundTripper.
 func (c *caller) RoundTrip(r *http.Request) (*http.Response, error) {
-	brief, lasting := c.present()
+	kept := c.present()
 	if r.Context().Value(lastingKey{}) != nil {
-		return lasting.RoundTrip(r)
+		return kept.lasting.RoundTrip(r)
 	}
-	return brief.RoundTrip(r)
+	if answer, err := kept.inline.roundTrip(r); err != errDeclined {
+		return answer, err
+	}
+	return kept.brief.RoundTrip(r)
 }
 
 // present is what uses the present credentials. Requests under way go on with the
 // old ones.
-func (c *caller) present() (brief, lasting *http.Transport) {
+func (c *caller) present() *pools {
 	edition := 0
 	if c.port.credentials != nil {
 		edition = c.port.credentials.Edition()
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.brief == nil || edition != c.edition {
-		if c.brief != nil {
-			c.brief.CloseIdleConnections()
-			c.lasting.CloseIdleConnections()
+	if c.kept == nil || edition != c.edition {
+		if c.kept != nil {
+			c.kept.brief.CloseIdleConnections()
+			c.kept.lasting.CloseIdleConnections()
+			c.kept.inline.closeIdle()
 		}
-		c.edition, c.brief, c.lasting = edition, c.transport(mostBrief), c.transport(MostLasting)
+		c.edition = edition
+		c.kept = &pools{c.transport(mostBrief), c.transport(MostLasting), &inline{dial: c.dial, kept: map[string]*keptConn{}}}
 	}
-	return c.brief, c.lasting
+	return c.kept
+}
+
+func (c *caller) dial(ctx context.Context, node string) (net.Conn, error) {
+	address, ok := c.find(node)
+	if !ok {
+		return nil, fmt.Errorf("call %s: no node of this name is known", node)
+	}
+	return c.port.dial(ctx, protocolHTTP, node, address)
 }
 
 // transport makes so many connections to a node. One that was upgraded is not
@@ -86,11 +109,7 @@ func (c *caller) transport(most int) *http.Transport {
 			if err != nil {
 				return nil, err
 			}
-			address, ok := c.find(node)
-			if !ok {
-				return nil, fmt.Errorf("call %s: no node of this name is known", node)
-			}
-			return c.port.dial(ctx, protocolHTTP, node, address)
+			return c.dial(ctx, node)
 		},
 		DialTLSContext: func(context.Context, string, string) (net.Conn, error) {
 			return nil, fmt.Errorf("requests to nodes are written http://NODE/…: the line is private already")
@@ -98,7 +117,7 @@ func (c *caller) transport(most int) *http.Transport {
 		DisableCompression:     true,
 		MaxConnsPerHost:        most,
 		MaxIdleConnsPerHost:    16,
-		IdleConnTimeout:        time.Minute,
-		MaxResponseHeaderBytes: 64 << 10,
+		IdleConnTimeout:        keepIdle,
+		MaxResponseHeaderBytes: mostAnswerHeaders,
 	}
 }
