@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"fmt"
 	"os"
 	"os/exec"
@@ -23,6 +24,10 @@ func TestTheSmallProgramStartsTheWholeOne(t *testing.T) {
 	build.Env = append(os.Environ(), "CGO_ENABLED=0")
 	out, err := build.CombinedOutput()
 	require.NoError(t, err, "%s", out)
+	program, err := os.ReadFile(small)
+	require.NoError(t, err)
+	assert.False(t, bytes.Contains(program, []byte("reflect.Value.MethodByName")),
+		"something calls methods by their names, as text/template does: so the linker keeps all, and the program is a quarter larger")
 	echo, err := os.ReadFile("/bin/echo")
 	require.NoError(t, err)
 	run := func(args ...string) string {

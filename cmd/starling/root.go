@@ -1,13 +1,9 @@
 package main
 
 import (
-	"fmt"
-	"strings"
-
 	"github.com/spf13/cobra"
 
 	"starling/cmd/starling/internal/cli"
-	"starling/cmd/starling/internal/words"
 	"starling/cmd/starling/record"
 	"starling/cmd/starling/sessions"
 )
@@ -30,12 +26,7 @@ a program can run, and what that costs. You accept an offer, and it runs.
 	}
 	a.Flags(root)
 	root.SetFlagErrorFunc(cli.FlagErrorOf)
-	help := root.HelpFunc()
-	root.SetHelpFunc(func(cmd *cobra.Command, args []string) {
-		cmd.Long = words.Fill(cmd.Long, a.HelpWidth())
-		help(cmd, args)
-	})
-	root.SetUsageTemplate(strings.ReplaceAll(root.UsageTemplate(), ".FlagUsages", fmt.Sprintf(".FlagUsagesWrapped %d", a.HelpWidth())))
+	fitHelp(root, a)
 
 	root.AddGroup(
 		&cobra.Group{ID: groupRun, Title: "Run something:"},
