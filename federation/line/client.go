@@ -84,7 +84,7 @@ func (c *caller) present() *pools {
 		if c.kept != nil {
 			c.kept.brief.CloseIdleConnections()
 			c.kept.lasting.CloseIdleConnections()
-			c.kept.inline.closeIdle()
+			c.kept.inline.retire()
 		}
 		c.edition = edition
 		c.kept = &pools{c.transport(mostBrief), c.transport(MostLasting), &inline{dial: c.dial, kept: map[string]*keptConn{}}}

@@ -18,7 +18,7 @@ type inlineKey struct{}
 // Inline marks a request that soon ends, and has the time to make a connection of its own.
 // If it is a GET, the caller's goroutine may then send it and read its answer. http.Transport
 // has two others for that, and on an idle node it takes longer to wake their threads than to
-// send the request.
+// send the request. Its answer must repeat its X-Request-Id.
 func Inline(ctx context.Context) context.Context {
 	return context.WithValue(ctx, inlineKey{}, true)
 }
@@ -28,8 +28,9 @@ func Inline(ctx context.Context) context.Context {
 type inline struct {
 	dial func(ctx context.Context, node string) (net.Conn, error)
 
-	mu   sync.Mutex
-	kept map[string]*keptConn // by node; nil while it is in use
+	mu      sync.Mutex
+	kept    map[string]*keptConn // by node; nil while it is in use
+	retired bool                 // nothing is kept any more
 }
 
 // keptConn is a connection that nobody reads between requests.
@@ -41,13 +42,17 @@ type keptConn struct {
 	expiry *time.Timer // closes it when it has long been idle
 }
 
+// requestID ties an answer to its request. Since nobody reads in between, an answer too many
+// would otherwise be taken for the next, and each of those after it go to the wrong user.
+const requestID = "X-Request-Id"
+
 // errDeclined says that a request is left to http.Transport.
 var errDeclined = errors.New("not made inline")
 
 // roundTrip is as described at http.RoundTripper, or returns errDeclined.
 func (i *inline) roundTrip(r *http.Request) (*http.Response, error) {
 	ctx, node := r.Context(), r.URL.Hostname()
-	if ctx.Value(inlineKey{}) == nil || r.Method != http.MethodGet || r.Body != nil && r.Body != http.NoBody || r.URL.Scheme != "http" {
+	if !suitsInline(r) {
 		return nil, errDeclined
 	}
 	conn, free := i.take(node)
@@ -84,10 +89,19 @@ func (i *inline) roundTrip(r *http.Request) (*http.Response, error) {
 		}
 		return nil, fmt.Errorf("ask %s: %w", node, err)
 	}
+	if reused && answer.Header.Get(requestID) != r.Header.Get(requestID) {
+		end(false)
+		return nil, errDeclined
+	}
 	answer.Body = &inlineBody{ctx: ctx, body: answer.Body, whole: answer.Body == http.NoBody, end: func(whole bool) {
 		end(whole && !answer.Close && answer.StatusCode != http.StatusSwitchingProtocols)
 	}}
 	return answer, nil
+}
+
+func suitsInline(r *http.Request) bool {
+	return r.Context().Value(inlineKey{}) != nil && r.Context().Err() == nil && r.URL.Scheme == "http" &&
+		r.Method == http.MethodGet && (r.Body == nil || r.Body == http.NoBody) && r.Header.Get(requestID) != ""
 }
 
 // take has the caller use the connection to a node, or make it if that is nil, until release.
@@ -113,14 +127,19 @@ func (i *inline) release(node string, conn *keptConn) {
 		delete(i.kept, node)
 		return
 	}
-	conn.expiry = time.AfterFunc(keepIdle, func() { _ = conn.Close() })
+	idle := keepIdle
+	if i.retired {
+		idle = 0
+	}
+	conn.expiry = time.AfterFunc(idle, func() { _ = conn.Close() })
 	i.kept[node] = conn
 }
 
-// closeIdle has the connections expire that are not in use.
-func (i *inline) closeIdle() {
+// retire has all connections expire, as soon as they are not in use.
+func (i *inline) retire() {
 	i.mu.Lock()
 	defer i.mu.Unlock()
+	i.retired = true
 	for node, conn := range i.kept {
 		if conn != nil {
 			conn.expiry.Reset(0)

@@ -2,12 +2,15 @@ package line
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -22,13 +25,17 @@ type pair struct {
 
 func (w world) pair(answer http.HandlerFunc) pair {
 	a, b := w.port("a", "f"), w.port("b", "f")
-	b.Serve(answer)
+	b.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set(requestID, r.Header.Get(requestID))
+		answer(w, r)
+	}))
 	return pair{w, a, b, a.Client(at(map[string]string{"b": b.Addr()}))}
 }
 
 func (p pair) ask(ctx context.Context, path string) (*http.Response, error) {
 	request, err := http.NewRequestWithContext(Inline(ctx), http.MethodGet, "http://b"+path, nil)
 	require.NoError(p, err)
+	request.Header.Set(requestID, rand.Text())
 	return p.client.Do(request)
 }
 
@@ -86,6 +93,7 @@ func TestOnlyReadsThatAreMarkedGoInline(t *testing.T) {
 	for method, ctx := range map[string]context.Context{http.MethodGet: t.Context(), http.MethodPost: Inline(t.Context())} {
 		request, err := http.NewRequestWithContext(ctx, method, "http://b/", nil)
 		require.NoError(t, err)
+		request.Header.Set(requestID, "1")
 		answer, err := p.client.Do(request)
 		require.NoError(t, err)
 		assert.IsNotType(t, &inlineBody{}, answer.Body, method)
@@ -153,6 +161,46 @@ func TestAReadIsMadeAgainWhereTheOtherHasClosedTheConnection(t *testing.T) {
 	})
 }
 
+func TestAnAnswerTooManyGoesToNobody(t *testing.T) {
+	both(t, func(w world) {
+		read, sent := make(chan struct{}), make(chan struct{})
+		p := w.pair(func(answer http.ResponseWriter, r *http.Request) {
+			if r.URL.Path != "/twice" {
+				greet(answer, r)
+				return
+			}
+			conn, _, err := http.NewResponseController(answer).Hijack()
+			require.NoError(w, err)
+			defer conn.Close()
+			text := fmt.Sprintf("HTTP/1.1 200 OK\r\n%s: %s\r\nContent-Length: 5\r\n\r\ntwice", requestID, r.Header.Get(requestID))
+			_, _ = io.WriteString(conn, text)
+			<-read
+			_, _ = io.WriteString(conn, text)
+			close(sent)
+			_, _ = io.Copy(io.Discard, conn)
+		})
+		p.read("/twice")
+		close(read)
+		<-sent
+		got, _ := p.read("/next")
+		assert.Equal(w, "hello a, of /next", got)
+	})
+}
+
+func TestAReadThatIsCancelledIsNotSent(t *testing.T) {
+	p := dev(t).pair(func(w http.ResponseWriter, r *http.Request) {
+		assert.NotEqual(t, "/cancelled", r.URL.Path)
+		whence(w, r)
+	})
+	before, _ := p.read("/")
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	_, err := p.ask(ctx, "/cancelled")
+	assert.ErrorIs(t, err, context.Canceled)
+	after, _ := p.read("/")
+	assert.Equal(t, before, after, "nor is the connection lost")
+}
+
 func TestAnInlineReadEndsWithItsContext(t *testing.T) {
 	both(t, func(w world) {
 		asked, tired := make(chan struct{}), errors.New("tired")
@@ -189,5 +237,13 @@ func TestOtherCredentialsGetAnotherInlineConnection(t *testing.T) {
 	after, inline := p.read("/")
 	assert.True(t, inline)
 	assert.NotEqual(t, before, after)
-	w.eventually(func() bool { return p.a.metric(t, "starling_line_connections", "out", "http") == 1 }, "the old one is closed")
+	alone := func() bool { return p.a.metric(t, "starling_line_connections", "out", "http") == 1 }
+	require.Eventually(t, alone, keepIdle/2, time.Millisecond, "the old one is closed")
+
+	underWay, err := p.ask(t.Context(), "/empty")
+	require.NoError(t, err)
+	require.NoError(t, p.a.credentials.Reload())
+	p.read("/")
+	require.NoError(t, underWay.Body.Close())
+	require.Eventually(t, alone, keepIdle/2, time.Millisecond, "also one that was in use")
 }

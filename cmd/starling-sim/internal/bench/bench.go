@@ -54,7 +54,7 @@ func Run(ctx context.Context, o Options) (r Report, err error) {
 			samples, err = o.inTurn(ctx, k, sites)
 		}
 		switch {
-		case errors.Is(err, errNoTasks):
+		case err == errNoTasks:
 			fmt.Fprintf(o.Progress, "leaving out %s: %v\n", k.name, err)
 		case err != nil:
 			return r, fmt.Errorf("measure %s: %w", k.name, err)
@@ -103,9 +103,12 @@ func (o Options) oneByOne(ctx context.Context, k kind) (all []sample, err error)
 		}
 		samples, err := o.alone(ctx, k, n, program)
 		if err == nil {
-			err = n.awaitIdle(ctx)
+			err = n.awaitIdle(ctx, o.Times)
 		}
-		if err := errors.Join(err, n.stop()); err != nil {
+		if failed := n.stop(); failed != nil {
+			err = errors.Join(err, failed)
+		}
+		if err != nil {
 			return nil, err
 		}
 		all = append(all, samples...)

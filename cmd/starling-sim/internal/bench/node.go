@@ -307,8 +307,10 @@ func (n *node) await(ctx context.Context, state string, paths []string) error {
 	return nil
 }
 
-// awaitIdle waits until all that was accepted has ended. Programs would outlive the node.
-func (n *node) awaitIdle(ctx context.Context) error {
+// awaitIdle waits until so many sessions, all that were accepted, have ended. Programs would outlive the node.
+func (n *node) awaitIdle(ctx context.Context, sessions int) error {
+	ctx, cancel := context.WithTimeout(ctx, patience+time.Duration(sessions)*time.Second/10)
+	defer cancel()
 	for {
 		answer, err := n.call(ctx, http.MethodGet, "/sessions?limit=1&phase=ACCEPTED,WAITING,PREPARING,AVAILABLE,RUNNING,RELEASING", "", http.StatusOK)
 		if err != nil || !strings.Contains(string(answer), `"uuid"`) {
