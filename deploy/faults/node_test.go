@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"log/slog"
-	"net"
 	"net/http"
 	"sync/atomic"
 	"testing"
@@ -18,6 +17,7 @@ import (
 	"starling/cmd/starling/site"
 	"starling/deploy/faults/check"
 	"starling/deploy/faults/load"
+	"starling/deploy/launch"
 	"starling/node/config"
 )
 
@@ -25,14 +25,14 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // open runs a whole node in this process, and returns it as users reach it.
 func open(t *testing.T, executors []string, now func() time.Time) load.Site {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	address, release, err := launch.Reserve()
 	require.NoError(t, err)
+	t.Cleanup(release)
 	c := config.Default(true)
 	c.Name, c.Data, c.Executors = "a", t.TempDir(), executors
 	c.Capacity = config.Capacity{Cores: 8, Memory: 16, Storage: 100}
-	c.HTTP, c.URL = listener.Addr().String(), "http://"+listener.Addr().String()
+	c.HTTP, c.URL = address, "http://"+address
 	c.Offers.HoldTime, c.Offers.HoldGroupsPerUser = 10*time.Second, 1000
-	require.NoError(t, listener.Close())
 	log := slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelWarn}))
 	running, err := site.Open(t.Context(), site.Options{Config: c, Version: "test", Log: log, Now: now})
 	require.NoError(t, err)

@@ -138,10 +138,11 @@ func TestABadCollectorHoldsNobodyUp(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			collector := otlptest.NewCollector(t)
 			collector.Answer(answer)
-			if answer == nil {
-				collector.Close()
+			url := collector.URL
+			if answer == nil { // its own port at another address: one that is closed may become another test's
+				url = strings.Replace(url, "127.0.0.1", "127.0.0.3", 1)
 			}
-			w := newWorld(t, collector.URL, func(o *Options) { o.Timing.Farewell = 50 * time.Millisecond })
+			w := newWorld(t, url, func(o *Options) { o.Timing.Farewell = 50 * time.Millisecond })
 			const traces, parts = 100, 99
 			began := time.Now()
 			for range traces {
