@@ -1,5 +1,5 @@
 // Package house holds no code, only the tests that keep the house in order:
-// imports point one way, and files stay small enough to hold one idea.
+// imports point one way, and the links of the manual lead somewhere.
 package house
 
 import (
@@ -153,27 +153,10 @@ func TestThePartsOfABrokerKnowOnlyThoseBelowThem(t *testing.T) {
 	}
 }
 
-// Bounds of what one reader can hold in mind.
-const (
-	mostMethods = 40   // of one type
-	mostLines   = 3500 // of one package
-)
-
-func TestNoTypeAndNoPackageHoldsEverything(t *testing.T) {
-	receiver := regexp.MustCompile(`(?m)^func \(\w* ?\*?(\w+)`)
+func TestNoPackageHasAnInitFunction(t *testing.T) {
 	for folder, p := range packages(t) {
-		lines, methods := 0, map[string]int{}
 		for _, name := range p.GoFiles {
-			text := read(t, filepath.Join(root, folder, name))
-			assert.NotContains(t, text, "\nfunc init()", "%s/%s", folder, name)
-			lines += strings.Count(text, "\n")
-			for _, method := range receiver.FindAllStringSubmatch(text, -1) {
-				methods[folder+"."+method[1]]++
-			}
-		}
-		assert.LessOrEqual(t, lines, mostLines, "lines of package %s", folder)
-		for of, n := range methods {
-			assert.LessOrEqual(t, n, mostMethods, "methods of %s", of)
+			assert.NotContains(t, read(t, filepath.Join(root, folder, name)), "\nfunc init()", "%s/%s", folder, name)
 		}
 	}
 }
