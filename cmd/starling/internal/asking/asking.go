@@ -55,7 +55,7 @@ func (q *Request) Flags(cmd *cobra.Command) {
 	f.StringVar(&q.Wish.GPUs, "gpus", "", "GPUs, N or MIN:MAX")
 	f.StringVar(&q.Wish.GPUModel, "gpu-model", "", "model of the GPUs, or a part of its name: A100; several with commas: any of them")
 	f.StringArrayVar(&q.Wish.Attributes, "attribute", nil, "what else the machine must have, NAME=VALUE: instrument=IO:O")
-	f.StringVar(&q.Wish.Storage, "storage", "", "size of the first --output, N or MIN:MAX, in GiB or with a unit")
+	f.StringVar(&q.Wish.Storage, "storage", "", "room in the working directory and the first --output, N or MIN:MAX, in GiB or with a unit")
 	f.StringVar(&q.Wish.For, "for", "", "maximum run time: 10m, 2h, 1d, 1:30:00")
 	f.StringVar(&q.Wish.Start, "start", "", "when to start, in UTC: 18:00, \"tomorrow 8:00\", now+2h, or an interval: 2026-12-01/P1D")
 	f.StringArrayVar(&q.Wish.Data, "data", nil, "input data, in /input: a local file or directory, URL[#sha256=…&size=BYTES], or SCOPE:NAME of a catalogue; add :/path for another place")

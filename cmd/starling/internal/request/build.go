@@ -1,6 +1,7 @@
 package request
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -66,12 +67,11 @@ func (w Wish) Build(ctx context.Context) (client.Request, error) {
 		b.data(data)
 	}
 	b.mountData()
-	if w.Storage != "" && len(w.Outputs) == 0 {
-		b.wrong("--storage", errors.New("is the size of an --output, and there is none"))
-	}
+	var first *ivoa.SimpleStorageResource
 	for i, out := range w.Outputs {
-		b.output(i, out, w.Storage, targets[i])
+		first = cmp.Or(first, b.output(out, targets[i]))
 	}
+	b.sizeStorage(w.Storage, first)
 	b.schedule(w)
 	b.array(w)
 	if w.MaxCost > 0 {
@@ -249,11 +249,12 @@ func splitMount(text string) (location, at string) {
 	return text[:i], text[i+1:]
 }
 
-func (b *builder) output(n int, at, size string, to target) {
+// output adds a directory that is kept, and returns its storage.
+func (b *builder) output(at string, to target) *ivoa.SimpleStorageResource {
 	if !strings.HasPrefix(at, "/") { // beside the user's files
 		if at = path.Clean(at); !filepath.IsLocal(at) || at == "." && to.name == "" {
 			b.wrong("--output", fmt.Errorf("%q lies outside of where the program starts; name a directory, as results or /output", at))
-			return
+			return nil
 		}
 		at = path.Join(workdir, at)
 	}
@@ -267,14 +268,10 @@ func (b *builder) output(n int, at, size string, to target) {
 	} else if to.location == "" {
 		b.wrong("--output", fmt.Errorf("%s is named twice", at))
 	}
-	if n == 0 && size != "" {
-		var err error
-		storage.Size, err = gibibytes.readRange(size, b.told("--storage"))
-		b.wrong("--storage", err)
-	}
 	if to.location != "" {
 		b.send(at, storage.Name(), to)
 	}
+	return storage
 }
 
 // unique makes a name for a component that no other has.

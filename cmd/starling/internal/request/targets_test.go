@@ -1,6 +1,7 @@
 package request
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -29,7 +30,8 @@ func TestOutputsAreSentToURLs(t *testing.T) {
 		assert.Equal(t, want, [2]string{r.Data[0].(*ivoa.SimpleDataResource).Location, last.Path}, typed)
 		assert.Equal(t, ivoa.WriteOnly, last.Mode)
 		assert.Equal(t, r.Data[0].Base().Name(), last.Resource)
-		kept := volumes[len(volumes)-2].(*ivoa.SimpleVolumeMount)
+		at := slices.IndexFunc(volumes, func(v ivoa.VolumeMount) bool { return v.(*ivoa.SimpleVolumeMount).Path == last.Path })
+		kept := volumes[at].(*ivoa.SimpleVolumeMount)
 		assert.Equal(t, []any{last.Path, ivoa.ReadWrite, r.Data[0].Place().Storage}, []any{kept.Path, kept.Mode, kept.Resource}, "it is kept, too")
 	}
 }
