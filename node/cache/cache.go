@@ -76,6 +76,8 @@ func (w Want) known() bool { return w.SHA256 != "" || len(w.Checksums) > 0 }
 // Reader is for whom a file is read.
 type Reader struct {
 	User string
+	// Attempt names the attempt that reads. A file without a checksum is revalidated for each.
+	Attempt string
 	// Bearer gets the token that the file's server wants to see of her.
 	Bearer func(context.Context) (stage.Bearer, error)
 }
@@ -228,7 +230,11 @@ func (c *Cache) admit(ctx, reading context.Context, e *entry, w Want, as Reader)
 	if e.err != nil {
 		return nil, e.err
 	}
-	if at, before := e.admitted[as.User]; !before || c.Now().Sub(at) > trusted {
+	who := admission{as.User, as.Attempt}
+	if w.known() {
+		who.attempt = ""
+	}
+	if at, before := e.admitted[who]; !before || c.Now().Sub(at) > trusted {
 		whole, origin := e.whole, e.version
 		c.mu.Unlock()
 		err := c.look(ctx, w, as, origin)
@@ -236,9 +242,9 @@ func (c *Cache) admit(ctx, reading context.Context, e *entry, w Want, as Reader)
 		switch {
 		case err == errUntold && whole:
 			return nil, errChanged
-		case err == errUntold:
+		case err == errUntold, err == errChanged && !whole && origin != "": // it is fetched anew after this transfer
 			return nil, ErrLate
-		case err != nil && (whole || err != errChanged): // what still comes was the same a moment ago
+		case err != nil && (whole || err != errChanged): // without a version, a transfer under way counts as current
 			return nil, err
 		}
 		e.admit(as, c.Now())

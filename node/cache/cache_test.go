@@ -3,6 +3,7 @@ package cache
 import (
 	"context"
 	"crypto/md5"
+	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
 	"io"
@@ -222,6 +223,66 @@ func TestWhatHasChangedComesAnew(t *testing.T) {
 		require.NoError(t, err)
 	}
 	assert.Equal(t, 4, o.fetched())
+}
+
+// attempt is one attempt of a user who needs no token.
+func attempt(id string) Reader {
+	r := user("ada")
+	r.Attempt = id
+	return r
+}
+
+func TestPromise14AFileWithoutAChecksumIsRevalidatedForEachAttempt(t *testing.T) {
+	for name, versions := range map[string][2]string{"ETag": {`"1"`, `"2"`}, "no validator": {"", ""}} {
+		t.Run(name, func(t *testing.T) {
+			o := newOrigin(t, "old")
+			o.version = versions[0]
+			c := openCache(t, t.TempDir(), 1<<20)
+			for range 2 { // as when it resumes
+				_, err := read(t, c, o.want("a"), attempt("first"))
+				require.NoError(t, err)
+			}
+			assert.Equal(t, 1, o.fetched())
+			o.content, o.version = "new", versions[1]
+			text, err := read(t, c, o.want("a"), attempt("second"))
+			require.NoError(t, err)
+			assert.Equal(t, "new", text)
+		})
+	}
+}
+
+func TestAFileWithAChecksumNeedsNoRevalidation(t *testing.T) {
+	o := newOrigin(t, "fixed")
+	c := openCache(t, t.TempDir(), 1<<20)
+	w := o.want("a")
+	w.SHA256 = fmt.Sprintf("%x", sha256.Sum256([]byte("fixed")))
+	for _, id := range []string{"first", "second"} {
+		_, err := read(t, c, w, attempt(id))
+		require.NoError(t, err)
+	}
+	assert.Len(t, o.asked, 1)
+}
+
+func TestNobodyJoinsTheTransferOfAFileThatHasChanged(t *testing.T) {
+	o := newOrigin(t, "old one")
+	o.gate = make(chan struct{})
+	release := sync.OnceFunc(func() { close(o.gate) })
+	defer release()
+	c := openCache(t, t.TempDir(), 1<<20)
+	first, err := c.Open(t.Context(), t.Context(), o.want("a"), attempt("first"))
+	require.NoError(t, err)
+	defer first.Close()
+	o.mu.Lock()
+	o.content, o.version = "new one", `"2"`
+	o.mu.Unlock()
+	_, err = c.Open(t.Context(), t.Context(), o.want("a"), attempt("second"))
+	require.ErrorIs(t, err, ErrLate)
+	release()
+	_, err = io.ReadAll(first)
+	require.NoError(t, err)
+	text, err := read(t, c, o.want("a"), attempt("second"))
+	require.NoError(t, err)
+	assert.Equal(t, "new one", text)
 }
 
 func TestATransferGoesOnWhereItBrokeOffWithAnotherToken(t *testing.T) {

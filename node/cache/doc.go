@@ -12,4 +12,7 @@
 // which also says whether the file is still the same. That holds for an hour, as long as a token
 // does. Requests that expect different contents of one URL, by size or checksum, have files of
 // their own: nobody can spoil another's.
+//
+// Without a checksum, only the server knows whether a file is current. It is asked for each attempt,
+// and a file for which it gives neither an ETag nor Last-Modified is fetched again.
 package cache

@@ -26,9 +26,9 @@ type entry struct {
 	used    time.Time
 
 	readers  int
-	left     time.Time            // when the last reader did, or it failed
-	admitted map[string]time.Time // users whom its server has let in, and when
-	as       Reader               // whose token is used to fetch it
+	left     time.Time               // when the last reader did, or it failed
+	admitted map[admission]time.Time // users whom its server has let in, and when
+	as       Reader                  // whose token is used to fetch it
 
 	data  *os.File // while it comes
 	have  int64
@@ -36,8 +36,11 @@ type entry struct {
 	news  *sync.Cond // that more is here, or that no more comes
 }
 
+// admission is a user whom a file's server has let in: for one attempt, or for any ("").
+type admission struct{ user, attempt string }
+
 func newEntry(c *Cache, key string, bytes int64) *entry {
-	return &entry{cache: c, key: key, bytes: bytes, used: c.Now(), left: c.Now(), admitted: map[string]time.Time{}, news: sync.NewCond(&c.mu)}
+	return &entry{cache: c, key: key, bytes: bytes, used: c.Now(), left: c.Now(), admitted: map[admission]time.Time{}, news: sync.NewCond(&c.mu)}
 }
 
 func (e *entry) wake() {
@@ -56,7 +59,8 @@ func (e *entry) admit(as Reader, now time.Time) {
 	if len(e.admitted) >= mostAdmitted {
 		clear(e.admitted)
 	}
-	e.admitted[as.User], e.as = now, as
+	e.admitted[admission{as.User, ""}], e.admitted[admission{as.User, as.Attempt}] = now, now
+	e.as = as
 }
 
 // abandoned is for how long a file still comes that nobody reads.
@@ -131,6 +135,9 @@ type File struct {
 func (e *entry) open(ctx context.Context) (*File, error) {
 	if e.err != nil {
 		return nil, e.err
+	}
+	if e.gone { // another reader has found it out of date meanwhile
+		return nil, errChanged
 	}
 	data, err := os.Open(e.cache.pathOf(e))
 	if err != nil {

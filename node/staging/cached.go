@@ -71,7 +71,7 @@ func (svc *Service) cached(ctx context.Context, s *store.Session, action string)
 	soon, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	file, err := svc.node.Cache.Open(soon, ctx, cache.WantOf(*wanted), cache.Reader{
-		User: string(s.Owners.User.ID),
+		User: string(s.Owners.User.ID), Attempt: s.Attempt.Ref.String(),
 		Bearer: func(ctx context.Context) (stage.Bearer, error) {
 			return p.bearer(ctx, wanted.Location, func(ctx context.Context) (credentials.Tokens, error) {
 				return dispatch.DataTokens(ctx, svc.dispatch, s)
