@@ -133,6 +133,26 @@ paths:
           content:
             application/json: {schema: {$ref: "#/components/schemas/FoundData"}}
         default: {$ref: "#/components/responses/ProblemAnswer"}
+  /stores/{store}/access:
+    parameters: [{name: store, in: path, required: true, schema: {type: string}}]
+    get:
+      tags: [broker]
+      operationId: getStoreAccess
+      summary: Whether the caller may send results to a store of this node
+      description: >-
+        Other nodes ask this before they make offers. A store that doesn't exist looks like one that isn't for the caller.
+      responses:
+        "200":
+          description: The answer, with the reason if it is no.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [writable]
+                properties:
+                  writable: {type: boolean}
+                  reason: {type: string}
+        default: {$ref: "#/components/responses/ProblemAnswer"}
   /offersets/{uuid}:
     parameters: [{$ref: "#/components/parameters/PathUUID"}]
     get:

@@ -7,6 +7,7 @@ import (
 	"starling/api/internal/discovery"
 	"starling/api/internal/proxy"
 	"starling/api/internal/web"
+	"starling/federation/fanout"
 	"starling/api/wes"
 )
 
@@ -54,6 +55,7 @@ func (s *Server) routes() []route {
 		{get, proxy.HomeBare, (*web.Context).AddSlash},
 		{put, proxy.HomePath, home.write},
 		{http.MethodDelete, proxy.HomePath, home.remove},
+		{get, fanout.AccessRoute, s.storeAccess},
 
 		// What runs in sessions.
 		{get, connect.ConnectBare, s.connectors.AddSlash},

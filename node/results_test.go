@@ -295,6 +295,9 @@ func (unreachable) Owner(identity.Tag) (identity.NodeName, bool) { return "b", t
 func (unreachable) Ask(context.Context, identity.Caller, fanout.Question, []identity.NodeName) []fanout.Answer {
 	return nil
 }
+func (unreachable) StoreAccess(context.Context, identity.Caller, identity.NodeName, string) (fanout.StoreAccess, error) {
+	return fanout.StoreAccess{}, errors.New("nobody answers")
+}
 func (unreachable) SendResult(context.Context, identity.NodeName, fanout.Result, io.Reader) error {
 	return errors.New("nobody answers")
 }
@@ -528,5 +531,14 @@ func TestResultsThatArriveLaterAreNotSaidToWait(t *testing.T) {
 		for _, m := range w.session(s).Meta.Messages {
 			assert.NotContains(t, m.Text, "at present")
 		}
+	})
+}
+
+func TestAStoreWhoseNodeDoesNotAnswerGetsAWarning(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := newSender(t, func(o *site.Options) { o.Network, o.Placement = unreachable{}, config.Default(true).Placement })
+		set := w.ask(alice, request(1, sending(ivoa.TaskResult{Path: "/out/a", Location: "starling://b/shared/a"})))
+		require.NotEmpty(t, set.Offers)
+		assert.Contains(t, fmt.Sprint(set.Meta.Messages), "b could not confirm that you may write to its store shared (nobody answers)")
 	})
 }

@@ -56,3 +56,30 @@ func TestPromise2ResultsReachANodeThatWasAway(t *testing.T) {
 	}
 	f.agree(id)
 }
+
+// Promise 11: a store that the user may not write to is a NO, also through a node that doesn't have it.
+func TestPromise11AForbiddenStoreIsRefusedThroughAnyNode(t *testing.T) {
+	dir, config := t.TempDir(), filepath.Join(t.TempDir(), "stores.yaml")
+	require.NoError(t, os.WriteFile(config, []byte(strings.ReplaceAll(`
+stores:
+  - {name: open, directory: DIR}
+  - {name: archive, directory: DIR, readOnly: true, url: "https://example.org/archive/"}
+  - {name: theirs, directory: DIR, serves: {groups: [others]}, url: "https://example.org/theirs/"}
+`, "DIR", dir)), 0o600))
+	f := federate(t, 1, "--config", config, "--executors", "")
+	f.add(t.TempDir(), "--set", "placement.deadline=10s")
+	f.last().Start()
+	run := func(at *Node, store string, flags ...string) said {
+		args := append([]string{"run", "--output", "/output=starling://" + f.Nodes[0].Name + "/" + store + "/"}, flags...)
+		return at.starling(append(args, "--", "sh", "-c", "echo 1 >$STARLING_OUTPUT/a")...)
+	}
+	eventually(t, "a result to reach the open store", func() bool { return run(f.last(), "open").status == 0 })
+	assert.FileExists(t, filepath.Join(dir, "a"))
+	for _, at := range f.nodes {
+		for store, why := range map[string]string{"archive": "is read-only", "theirs": "isn't for you", "none": "has no store none"} {
+			got := run(at, store, "--detach")
+			assert.Equal(t, 1, got.status, store)
+			assert.Contains(t, strings.Join(strings.Fields(got.err), " "), why)
+		}
+	}
+}

@@ -125,7 +125,7 @@ func (svc *Service) Inquire(ctx context.Context, caller identity.Caller, req *iv
 	}
 	q.needTokens(caller)
 	q.needSent(caller)
-	q.needPlaces(caller)
+	q.needPlaces(ctx, caller)
 	q.Remarks = append(q.Remarks, untold...)
 	if len(missing) > 0 {
 		q.Hopeless, q.Objections = true, append(q.Objections, missing...)

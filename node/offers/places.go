@@ -1,32 +1,80 @@
 package offers
 
 import (
+	"cmp"
+	"context"
+	"errors"
 	"fmt"
+	"maps"
 	"net/url"
 	"slices"
 	"strings"
 
+	"golang.org/x/sync/errgroup"
+
 	"starling/api/ivoa"
+	"starling/federation/fanout"
 	"starling/federation/identity"
-	"starling/node/config"
-	"starling/node/policy"
+	"starling/node/problem"
 	"starling/node/request"
 	"starling/node/request/urls"
+	"starling/node/stores"
 )
 
-// needPlaces objects to results that can't be sent where the request wants them. Whether a store
-// of another node takes them, that one says when they come.
-func (q *Inquiry) needPlaces(caller identity.Caller) {
+// needPlaces objects to results that can't be sent where the request wants them.
+func (q *Inquiry) needPlaces(ctx context.Context, caller identity.Caller) {
+	remote := map[ivoa.Stored]request.Sending{} // the first result for each store of another node
 	for _, sending := range request.Sendings(q.Request) {
 		if err := q.svc.takes(caller, sending.Location); err != nil {
-			q.Hopeless = true
-			q.Objections = append(q.Objections, ivoa.NewMessage(q.svc.Now().Time(), ivoa.LevelError, ivoa.MessageInvalidValue, "{place}: {reason}",
-				"path", sending.At, "place", sending.Called, "reason", err.Error()))
+			q.objectTo(sending, err.Error())
+			continue
+		}
+		at, stored, _ := ivoa.ParseStored(sending.Location)
+		store := ivoa.Stored{Node: at.Node, Store: at.Store}
+		if _, seen := remote[store]; !seen && stored && identity.NodeName(at.Node) != q.svc.Name && at.Store != ivoa.StoreHome {
+			remote[store] = sending
+		}
+	}
+	if len(remote) > 0 && q.svc.AsksOthers(caller) && !q.Hopeless { // a node that asks this one has done it
+		q.checkRemoteStores(ctx, caller, remote)
+	}
+}
+
+func (q *Inquiry) objectTo(sending request.Sending, reason string) {
+	q.Hopeless = true
+	q.Objections = append(q.Objections, ivoa.NewMessage(q.svc.Now().Time(), ivoa.LevelError, ivoa.MessageInvalidValue, "{place}: {reason}",
+		"path", sending.At, "place", sending.Called, "reason", reason))
+}
+
+// checkRemoteStores asks other nodes whether the caller may write to their stores. One that doesn't
+// answer gets a warning and no refusal: it may be back when the results are sent.
+func (q *Inquiry) checkRemoteStores(ctx context.Context, caller identity.Caller, first map[ivoa.Stored]request.Sending) {
+	ctx, cancel := context.WithTimeout(ctx, q.svc.Placement.Deadline)
+	defer cancel()
+	places := slices.SortedFunc(maps.Keys(first), func(a, b ivoa.Stored) int { return strings.Compare(a.Location(), b.Location()) })
+	answers, errs := make([]fanout.StoreAccess, len(places)), make([]error, len(places))
+	var calls errgroup.Group
+	calls.SetLimit(mostLookedUp)
+	for i, at := range places {
+		calls.Go(func() error {
+			answers[i], errs[i] = q.svc.Network.StoreAccess(ctx, caller, identity.NodeName(at.Node), at.Store)
+			return nil
+		})
+	}
+	_ = calls.Wait()
+	for i, at := range places {
+		switch {
+		case errs[i] != nil:
+			q.Remarks = append(q.Remarks, ivoa.NewMessage(q.svc.Now().Time(), ivoa.LevelWarn, messageAsked,
+				"{node} could not confirm that you may write to its store {store} ({reason}); if you may not, the session fails when its results are sent",
+				"node", at.Node, "store", at.Store, "reason", errs[i].Error()))
+		case !answers[i].Writable:
+			q.objectTo(first[at], answers[i].Reason)
 		}
 	}
 }
 
-// takes says why a location takes no results of a caller's.
+// takes says why a location takes no results of a caller's, as far as this node knows.
 func (svc *Service) takes(caller identity.Caller, location string) error {
 	at, stored, err := ivoa.ParseStored(location)
 	if err != nil {
@@ -35,22 +83,12 @@ func (svc *Service) takes(caller identity.Caller, location string) error {
 	if !stored {
 		return svc.named(caller, location)
 	}
-	node := identity.NodeName(at.Node)
-	if node != svc.Name {
+	if node := identity.NodeName(at.Node); node != svc.Name {
 		return svc.known(node)
 	}
-	if at.Store == ivoa.StoreHome {
-		if svc.Home == "" {
-			return fmt.Errorf("node %s keeps no files of users", node)
-		}
-		return nil
-	}
-	i := slices.IndexFunc(svc.Stores, func(s config.Store) bool { return s.Name == at.Store })
-	switch {
-	case i < 0 || !policy.Serves(svc.Stores[i].Serves).Admits(caller) && len(caller.Via) == 0:
-		return fmt.Errorf("node %s has no store %s, or it isn't for you", node, at.Store)
-	case svc.Stores[i].ReadOnly:
-		return fmt.Errorf("store %s of node %s is read-only", at.Store, node)
+	// Open also records that the caller was admitted: her groups aren't known when the results come.
+	if _, err := svc.stores.Open(caller, at, stores.ToWrite); err != nil {
+		return errors.New(cmp.Or(problem.Reason(err), err.Error()))
 	}
 	return nil
 }

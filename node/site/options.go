@@ -136,6 +136,7 @@ type Network interface {
 	Accept(ctx context.Context, caller identity.Caller, node identity.NodeName, id identity.UUID, key string) (s *ivoa.Session, refused bool, err error)
 	Cancel(ctx context.Context, caller identity.Caller, node identity.NodeName, id identity.UUID) (s *ivoa.Session, refused bool, err error)
 	Session(ctx context.Context, caller identity.Caller, node identity.NodeName, id identity.UUID) (*ivoa.Session, error)
+	StoreAccess(ctx context.Context, caller identity.Caller, node identity.NodeName, store string) (fanout.StoreAccess, error)
 	Tell(ctx context.Context, node identity.NodeName, notices []fanout.OfferNotice) error
 	// StoredVersion and StoredFile get what a session reads from a store of another node.
 	StoredVersion(ctx context.Context, f fanout.StoredFile) (version string, bytes int64, err error)
