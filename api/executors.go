@@ -15,6 +15,7 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/internal/web"
+	"starling/api/ivoa"
 	"starling/api/ivoa/spelling"
 	"starling/node"
 )
@@ -167,6 +168,11 @@ const tellUnwanted = time.Second
 func readPoll(body []byte, into *despatch.Poll) error {
 	if !bytes.Contains(body, []byte(`"holding"`)) {
 		return nil
+	}
+	limits := ivoa.DefaultLimits()
+	limits.Entries = limits.Values // one executor may have more attempts than other lists have entries
+	if err := web.CheckJSON(body, limits); err != nil {
+		return err
 	}
 	if err := json.Unmarshal(body, into); err != nil {
 		return web.Invalid("/holding", "want a list of the historyRefs of all attempts that the executor has")

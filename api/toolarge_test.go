@@ -7,6 +7,8 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"runtime"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -43,4 +45,47 @@ func TestWhoSendsTooMuchReadsWhy(t *testing.T) {
 	w.broker.err = &node.Problem{Code: node.CodeConflict, Detail: "lost"}
 	answer, body := send("PUT", "/history/"+attemptID.String()+"/files/a?fence=7", much)
 	assert.Equal(t, http.StatusConflict, answer.StatusCode, body)
+}
+
+// repeated is a JSON document with n entries between its start and its end. %d in the entry is its index.
+func repeated(start, entry string, n int, end string) string {
+	entries := make([]string, n)
+	for i := range entries {
+		entries[i] = strings.ReplaceAll(entry, "%d", strconv.Itoa(i))
+	}
+	return start + strings.Join(entries, ",") + end
+}
+
+func TestLongListsAreRefusedBeforeTheyAreDecoded(t *testing.T) {
+	const task = `{"executors":[{"image":"a","command":["b"]}],`
+	attempt := "/history/" + attemptID.String()
+	for field, test := range map[string]struct{ path, body string }{
+		"/tags":            {"/tasks", repeated(task+`"tags":{`, `"%d":""`, 200_000, `}}`)},
+		"/inputs":          {"/tasks", repeated(task+`"inputs":[`, `{}`, 500_000, `]}`)},
+		"/executors/0/env": {"/tasks", repeated(`{"executors":[{"env":{`, `"%d":0`, 200_000, `}}]}`)},
+		"/updates":         {attempt + "/updates", repeated(`{"updates":[`, `{}`, 300_000, `]}`)},
+		"/files":           {attempt + "/completion", repeated(`{"files":[`, `{}`, 300_000, `]}`)},
+		"/workflow_params": {"/ga4gh/wes/v1/runs", repeated(`{"workflow_params":{`, `"%d":0`, 90_000, `}}`)},
+	} {
+		t.Run(field, func(t *testing.T) {
+			w := newWorld(t)
+			var before, after runtime.MemStats
+			runtime.ReadMemStats(&before)
+			answer := w.do(call{method: "POST", path: test.path, body: test.body, header: map[string]string{"Content-Type": "application/json"}})
+			runtime.ReadMemStats(&after)
+			assert.Equal(t, http.StatusBadRequest, answer.StatusCode)
+			assert.Contains(t, text(t, answer), field+" has more than 10000 entries")
+			assert.Less(t, after.TotalAlloc-before.TotalAlloc, uint64(5*len(test.body)))
+		})
+	}
+}
+
+func TestOnlyTheContentOfInputsMayMakeATaskLarge(t *testing.T) {
+	const task = `{"executors":[{"image":"a","command":["b"]}],`
+	w, long := withTask(t), strings.Repeat("x", 3<<20)
+	answer := w.post("/tasks", task+`"tags":{"note":"`+long+`"}}`)
+	assert.Equal(t, http.StatusRequestEntityTooLarge, answer.StatusCode)
+	assert.Contains(t, text(t, answer), "move long texts into an input")
+	answer = w.post("/tasks", task+`"inputs":[{"path":"/d/note","content":"`+long+`"}]}`)
+	assert.Equal(t, http.StatusOK, answer.StatusCode, text(t, answer))
 }

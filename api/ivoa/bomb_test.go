@@ -29,7 +29,8 @@ func TestBombsAreRefused(t *testing.T) {
 	}{
 		"json depth":         {JSON, strings.Repeat("[", mega/2), "nested more than 32"},
 		"json objects":       {JSON, strings.Repeat(`{"a":`, mega/6), "nested more than 32"},
-		"json values":        {JSON, "[" + strings.Repeat("0,", mega/2-10) + "0]", "more than 100000 values"},
+		"json values":        {JSON, "[" + strings.Repeat("["+strings.Repeat("0,", 999)+"0],", 200) + "0]", "more than 100000 values"},
+		"json list":          {JSON, "[" + strings.Repeat("0,", mega/2-10) + "0]", "more than 10000 entries"},
 		"json entries":       {JSON, command, "more than 10000 entries"},
 		"json entries apart": {JSON, `{"data":[` + strings.Repeat(`{"kind":"k","x":[0,0,0]},`, 2600) + `{"kind":"k"}]}`, "more than 10000 entries"},
 		"json map":           {JSON, `{"executable":{"kind":"` + KindProcess + `","environment":{` + manyNames() + `}}}`, "more than 10000 entries"},
@@ -45,8 +46,9 @@ func TestBombsAreRefused(t *testing.T) {
 		"yaml values":        {YAML, "[" + strings.Repeat("0,", mega/2-10) + "0]", "more than 100000 values"},
 		"xml depth":          {XML, strings.Repeat("<a>", mega/4), "nested more than 32"},
 		"xml laughs":         {XML, `<!DOCTYPE x [<!ENTITY a "aaaa"><!ENTITY b "&a;&a;">]><x>&b;</x>`, "document types"},
-		"xml elements":       {XML, "<x>" + strings.Repeat("<a/>", mega/5) + "</x>", "more than 100000 values"},
-		"xml attributes":     {XML, "<x " + strings.Repeat("a='' ", mega/6) + "/>", "more than 100000 values"},
+		"xml elements":       {XML, "<x>" + strings.Repeat("<a/>", mega/5) + "</x>", "more than 10000 entries"},
+		"xml attributes":     {XML, "<x " + strings.Repeat("a='' ", mega/6) + "/>", "more than 10000 entries"},
+		"xml values":         {XML, "<x>" + strings.Repeat("<b>"+strings.Repeat("<a/>", 1000)+"</b>", 200) + "</x>", "more than 100000 values"},
 		"xml entries":        {XML, `<offers-request><executable kind="` + KindDockerContainer + `">` + strings.Repeat("<command/>", 10_001) + "</executable></offers-request>", "more than 10000 entries"},
 	}
 	for name, test := range tests {

@@ -2,6 +2,7 @@ package tes
 
 import (
 	"fmt"
+	"net/http"
 	"path"
 	"slices"
 	"strconv"
@@ -32,6 +33,17 @@ func (t *Task) check() error {
 	}
 	c.resources(t.Resources)
 	return c.err
+}
+
+// checkSize refuses a task that has more than limit bytes without the content of its inputs.
+func (t *Task) checkSize(limit int) error {
+	kept, err := t.keep(make([]string, len(t.Inputs)))
+	if err != nil || len(kept) <= limit {
+		return err
+	}
+	return &web.Fault{Status: http.StatusRequestEntityTooLarge, Code: "too-large", Detail: fmt.Sprintf(
+		"the task has %d bytes without the content of its inputs, and may have %d; move long texts into an input, or name directories instead of their files",
+		len(kept), limit)}
 }
 
 func at(list string, i int) string { return list + "/" + strconv.Itoa(i) }

@@ -21,9 +21,9 @@ import (
 
 const (
 	// maxBody is how many bytes a task may have, with the content of its inputs, and maxTask
-	// how many without: other nodes are asked about it with as little as about any session.
+	// how many without, unless the site takes larger bodies: its session keeps several copies.
 	maxBody = 16 << 20
-	maxTask = 256 << 10
+	maxTask = 2 << 20
 	// patience is how long a task is seen through whose client has left: it is whole or none.
 	patience = 30 * time.Second
 )
@@ -68,6 +68,9 @@ func baseOf(path string) string { return strings.TrimSuffix(path, "/tasks") }
 // accept has a task accepted where that is best, and returns its id.
 func (h *Handlers) accept(v *web.Context, task *Task, key string) (string, error) {
 	if err := task.check(); err != nil {
+		return "", err
+	}
+	if err := task.checkSize(max(maxTask, v.Service.Bodies.Bytes)); err != nil {
 		return "", err
 	}
 	wishes, err := task.wishes(v.Began)

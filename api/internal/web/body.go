@@ -136,7 +136,7 @@ func (v *Context) DecodeJSON(into any, options ...json.Options) error {
 
 // ReadJSON reads a JSON document of a body. The error says where it is at fault.
 func (v *Context) ReadJSON(body []byte, into any, options ...json.Options) error {
-	if err := shallow(body, v.Service.Bodies.Depth); err != nil {
+	if err := CheckJSON(body, v.jsonLimits()); err != nil {
 		return err
 	}
 	if err := json.Unmarshal(body, into, options...); err != nil {
@@ -145,31 +145,18 @@ func (v *Context) ReadJSON(body []byte, into any, options ...json.Options) error
 	return nil
 }
 
+// jsonLimits are the site's limits for bodies, but no lower than the default ones for lists: the
+// despatch protocol and TES promise those.
+func (v *Context) jsonLimits() ivoa.Limits {
+	limits, defaults := v.Service.Bodies, ivoa.DefaultLimits()
+	limits.Entries = max(limits.Entries, defaults.Entries)
+	limits.Values = max(limits.Values, defaults.Values, limits.Entries)
+	return limits
+}
+
 func unsupported(wanted string) error {
 	return &Fault{Status: http.StatusUnsupportedMediaType, Code: "unsupported", Field: "Content-Type",
 		Detail: "this resource accepts " + wanted}
-}
-
-// shallow refuses a document that nests deeper than the limit, before anything
-// that recurses reads it. Brackets within strings do not count.
-func shallow(body []byte, limit int) error {
-	depth, inString := 0, false
-	for i := 0; i < len(body); i++ {
-		switch c := body[i]; {
-		case inString && c == '\\':
-			i++
-		case c == '"':
-			inString = !inString
-		case inString:
-		case c == '{' || c == '[':
-			if depth++; depth > limit {
-				return Invalid("", "the document nests deeper than "+strconv.Itoa(limit)+" levels")
-			}
-		case c == '}' || c == ']':
-			depth--
-		}
-	}
-	return nil
 }
 
 // wanted says what a value should have been.

@@ -73,6 +73,9 @@ func (r *jsonReader) container(depth int) (Node, error) {
 	}
 	names, nodes := len(r.names), len(r.nodes)
 	for kind := r.dec.PeekKind(); kind != ']' && kind != '}'; kind = r.dec.PeekKind() {
+		if err := r.budget.checkWidth(len(r.nodes) - nodes + 1); err != nil {
+			return Node{}, err
+		}
 		if err := r.member(n.Form, depth); err != nil {
 			return Node{}, err
 		}

@@ -64,6 +64,19 @@ func (b *budget) spend(depth, length int) error {
 	return nil
 }
 
+// minWidth is how many members any object may have, however few entries the limits allow: a
+// reader can't tell a map from an object with fixed members.
+const minWidth = 1000
+
+// checkWidth refuses a list or an object that has grown to n entries. The binder limits all of
+// them together, but only after the whole tree is in memory.
+func (b *budget) checkWidth(n int) error {
+	if n <= max(b.limits.Entries, minWidth) {
+		return nil
+	}
+	return &SyntaxError{Limit: true, Message: fmt.Sprintf("a list or an object has more than %d entries", b.limits.Entries)}
+}
+
 // trail is the way from the document's root to a value.
 type trail []step
 

@@ -25,7 +25,7 @@ type attribute struct{ name, value string }
 // parseXML reads a body as one element. Document types, and with them all
 // entities but XML's own five, and processing instructions are refused.
 func parseXML(body []byte, b *budget) (*element, error) {
-	p := xmlParser{dec: xml.NewDecoder(bytes.NewReader(body)), budget: b}
+	p := xmlParser{dec: xml.NewDecoder(bytes.NewReader(body)), body: body, budget: b}
 	p.dec.CharsetReader = func(declared string, rest io.Reader) (io.Reader, error) {
 		if strings.HasPrefix(strings.ToUpper(declared), "UTF-16") || isASCII(body) { // it is UTF-8 by now
 			return rest, nil
@@ -46,6 +46,7 @@ func isASCII(body []byte) bool {
 
 type xmlParser struct {
 	dec    *xml.Decoder
+	body   []byte
 	budget *budget
 	begun  bool // something other than the declaration was seen
 	open   []*element
@@ -53,6 +54,9 @@ type xmlParser struct {
 
 func (p *xmlParser) document() (root *element, err error) {
 	for {
+		if err := p.budget.checkWidth(countAttributes(p.body[p.dec.InputOffset():])); err != nil {
+			return nil, err
+		}
 		token, err := p.dec.Token()
 		if err == io.EOF && root != nil {
 			return root, nil
@@ -89,12 +93,31 @@ func (p *xmlParser) document() (root *element, err error) {
 	}
 }
 
+// countAttributes counts those of the tag at the start of rest, if there is one. The decoder would
+// build them all before it returns the tag.
+func countAttributes(rest []byte) (n int) {
+	if len(rest) < 2 || rest[0] != '<' || rest[1] == '!' || rest[1] == '?' {
+		return 0
+	}
+	for {
+		i := bytes.IndexAny(rest, `"'>`)
+		if i < 0 || rest[i] == '>' {
+			return n
+		}
+		_, rest, _ = bytes.Cut(rest[i+1:], rest[i:i+1])
+		n++
+	}
+}
+
 // start opens an element, as a child of the one that is open.
 func (p *xmlParser) start(t xml.StartElement) (*element, error) {
 	e := &element{name: t.Name.Local, pos: int(p.dec.InputOffset())}
 	if len(p.open) > 0 {
 		parent := p.open[len(p.open)-1]
 		parent.children = append(parent.children, e)
+		if err := p.budget.checkWidth(len(parent.children) - minWidth); err != nil { // a list, beside other members
+			return nil, err
+		}
 	}
 	p.open = append(p.open, e)
 	if err := p.budget.spend(len(p.open), 0); err != nil {
