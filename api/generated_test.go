@@ -19,7 +19,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/node"
-	"starling/node/uploads"
+	"starling/node/data/blob"
 )
 
 func loadDocument(t *testing.T) *openapi3.T {
@@ -60,7 +60,7 @@ func TestAClientIsGeneratedFromTheDocument(t *testing.T) {
 	socket, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	url := "http://" + socket.Addr().String()
-	files, err := uploads.Open(uploads.Options{Dir: t.TempDir(), Space: 1 << 20})
+	files, err := blob.Open(blob.Options{Dir: t.TempDir(), Space: 1 << 20})
 	require.NoError(t, err)
 	broker := realBroker(t, t.TempDir(), func(o *node.Options) { o.Uploads = files })
 	w := newWorld(t, func(o *Options) {

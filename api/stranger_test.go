@@ -27,7 +27,7 @@ import (
 	"starling/federation/identity"
 	"starling/node"
 	"starling/node/config"
-	"starling/node/uploads"
+	"starling/node/data/blob"
 )
 
 // passports is an authenticator that takes a bearer token for the name of one of a
@@ -160,9 +160,9 @@ var theScenes = map[string]bool{"itself": false, "through another node": true}
 
 func prepareScene(t *testing.T, through bool) *scene {
 	area := t.TempDir()
-	sent, err := uploads.Open(uploads.Options{Dir: t.TempDir(), Space: 1 << 30})
+	sent, err := blob.Open(blob.Options{Dir: t.TempDir(), Space: 1 << 30})
 	require.NoError(t, err)
-	own, err := uploads.Open(uploads.Options{Dir: t.TempDir(), Space: 1 << 30})
+	own, err := blob.Open(blob.Options{Dir: t.TempDir(), Space: 1 << 30})
 	require.NoError(t, err)
 	broker := realBroker(t, area, func(o *node.Options) {
 		o.Connect, o.Uploads, o.UserFiles = config.Connect{Networks: []string{"127.0.0.0/8"}}, sent, own

@@ -18,13 +18,13 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/federation/identity"
+	"starling/node/data/blob"
 	"starling/node/site"
-	"starling/node/uploads"
 )
 
 // remote is a world in which one lent executor has taken up alice's session.
 func remote(t *testing.T, retention time.Duration) (*world, *ivoa.Session, *despatch.Despatch) {
-	sent, err := uploads.Open(uploads.Options{Dir: t.TempDir(), Space: 1 << 30})
+	sent, err := blob.Open(blob.Options{Dir: t.TempDir(), Space: 1 << 30})
 	require.NoError(t, err)
 	w := onlyLent(t, func(o *site.Options) { o.Uploads, o.UploadRetention = sent, retention })
 	e := w.lend()

@@ -16,13 +16,13 @@ import (
 	"starling/federation/fanout"
 	"starling/federation/identity"
 	"starling/node/config"
+	"starling/node/data/blob"
 	"starling/node/site"
-	"starling/node/uploads"
 )
 
 func TestAnOperatorHearsThatFilesAreRefused(t *testing.T) {
 	free := uint64(10)
-	files, err := uploads.Open(uploads.Options{Dir: t.TempDir(), Space: 50, Reserve: 10, Free: func() (uint64, error) { return free, nil }})
+	files, err := blob.Open(blob.Options{Dir: t.TempDir(), Space: 50, Reserve: 10, Free: func() (uint64, error) { return free, nil }})
 	require.NoError(t, err)
 	w := newWorld(t, func(o *site.Options) { o.UserFiles = files })
 	assert.Empty(t, w.Warnings())
@@ -33,7 +33,7 @@ func TestAnOperatorHearsThatFilesAreRefused(t *testing.T) {
 
 // withUserFiles has a node take files of up to ten bytes, and twenty of each user.
 func withUserFiles(t *testing.T) func(*site.Options) {
-	files, err := uploads.Open(uploads.Options{Dir: t.TempDir(), Space: 1 << 20})
+	files, err := blob.Open(blob.Options{Dir: t.TempDir(), Space: 1 << 20})
 	require.NoError(t, err)
 	return func(o *site.Options) {
 		o.UserFiles, o.UserFileLimits = files, config.UserFiles{Largest: 10, PerUser: 20}
@@ -155,7 +155,7 @@ func TestFilesComeToWhereASessionIsBookedLongBeforeItStarts(t *testing.T) {
 			})
 			require.NoError(t, a.sendOwn(alice, "hers"))
 			if there != "" {
-				_, err := b.options.UserFiles.Put(uploads.OfUser(alice.User, sumOf("hers")), uploads.Piece{Body: strings.NewReader(there), Limit: 10})
+				_, err := b.options.UserFiles.Put(blob.OfUser(alice.User, sumOf("hers")), blob.Piece{Body: strings.NewReader(there), Limit: 10})
 				require.NoError(t, err)
 			}
 			s := b.accepted(alice, request(1, nextWeek("hers", 0)))

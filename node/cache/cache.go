@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"starling/api/despatch"
-	"starling/node/executor/stage"
+	"starling/node/data/transfer"
 )
 
 // Options say where files are kept, and how much of them.
@@ -30,7 +30,7 @@ type Options struct {
 	Free    func() (uint64, error)
 	Reserve uint64
 	// Stager fetches files from their servers.
-	Stager *stage.Stager
+	Stager *transfer.Stager
 	Now    func() time.Time // nil: time.Now
 }
 
@@ -79,7 +79,7 @@ type Reader struct {
 	// Attempt names the attempt that reads. A file without a checksum is revalidated for each.
 	Attempt string
 	// Bearer gets the token that the file's server wants to see of her.
-	Bearer func(context.Context) (stage.Bearer, error)
+	Bearer func(context.Context) (transfer.Bearer, error)
 }
 
 // Why a file can't be had now.
@@ -156,7 +156,7 @@ func (c *Cache) Takes(w Want) bool {
 const trusted = time.Hour
 
 // Open opens a file on behalf of a reader, once its first bytes are here; it waits for that as long
-// as ctx lasts, and reads as long as reading does. Errors of the file's server are *stage.Error.
+// as ctx lasts, and reads as long as reading does. Errors of the file's server are *transfer.Error.
 func (c *Cache) Open(ctx, reading context.Context, w Want, as Reader) (*File, error) {
 	for {
 		e, err := c.claim(w, as)
@@ -258,7 +258,7 @@ func (c *Cache) look(ctx context.Context, w Want, as Reader, origin string) erro
 	if err != nil {
 		return err
 	}
-	version, bytes, err := c.Stager.Look(ctx, stage.Request{URL: w.URL, Bytes: w.Bytes, Bearer: bearer})
+	version, bytes, err := c.Stager.Look(ctx, transfer.Request{URL: w.URL, Bytes: w.Bytes, Bearer: bearer})
 	switch {
 	case err != nil:
 		return err

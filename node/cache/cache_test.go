@@ -22,7 +22,7 @@ import (
 	"go.uber.org/goleak"
 
 	"starling/federation/identity"
-	"starling/node/executor/stage"
+	"starling/node/data/transfer"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -95,7 +95,7 @@ func (o *origin) want(path string) Want {
 }
 
 func openCache(t *testing.T, dir string, space int64) *Cache {
-	stager := stage.New(stage.Options{AllowPrivate: true, MinBackoff: time.Millisecond, Tries: 2})
+	stager := transfer.New(transfer.Options{AllowPrivate: true, MinBackoff: time.Millisecond, Tries: 2})
 	t.Cleanup(stager.Close)
 	c, err := Open(Options{Dir: dir, Space: space, Largest: space, Stager: stager})
 	require.NoError(t, err)
@@ -105,12 +105,12 @@ func openCache(t *testing.T, dir string, space int64) *Cache {
 
 func user(name string, tokens ...string) Reader {
 	var n atomic.Int32
-	return Reader{User: name, Bearer: func(context.Context) (stage.Bearer, error) {
+	return Reader{User: name, Bearer: func(context.Context) (transfer.Bearer, error) {
 		if len(tokens) == 0 {
-			return stage.Bearer{}, nil
+			return transfer.Bearer{}, nil
 		}
 		i := min(int(n.Add(1)), len(tokens))
-		b := stage.Bearer{Token: identity.NewSecret(tokens[i-1]), Expires: time.Now().Add(time.Hour)}
+		b := transfer.Bearer{Token: identity.NewSecret(tokens[i-1]), Expires: time.Now().Add(time.Hour)}
 		if i < len(tokens) { // there are others, since this one ends
 			b.Expires = time.Now().Add(20 * time.Millisecond)
 		}
@@ -292,7 +292,7 @@ func TestATransferGoesOnWhereItBrokeOffWithAnotherToken(t *testing.T) {
 	c := openCache(t, t.TempDir(), 1<<20)
 	as := user("ada", "first", "second")
 	bearer := as.Bearer
-	as.Bearer = func(ctx context.Context) (stage.Bearer, error) {
+	as.Bearer = func(ctx context.Context) (transfer.Bearer, error) {
 		b, err := bearer(ctx)
 		if b.Token.Reveal() == "second" {
 			o.mu.Lock()

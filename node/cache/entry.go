@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"starling/node/executor/stage"
+	"starling/node/data/transfer"
 )
 
 // entry is a file that is here, or on its way. The cache's lock guards it.
@@ -68,7 +68,7 @@ const abandoned = 10 * time.Minute
 
 var errAbandoned = errors.New("nobody waits for it any more")
 
-// Write implements stage.Part.
+// Write implements transfer.Part.
 func (e *entry) Write(piece []byte) (int, error) {
 	n, err := e.data.WriteAt(piece, e.have) // nobody else changes have
 	e.cache.mu.Lock()
@@ -81,7 +81,7 @@ func (e *entry) Write(piece []byte) (int, error) {
 	return n, err
 }
 
-// Restart implements stage.Part. Whoever has read a beginning has read another file, perhaps.
+// Restart implements transfer.Part. Whoever has read a beginning has read another file, perhaps.
 func (e *entry) Restart(version string) error {
 	e.cache.mu.Lock()
 	defer e.cache.mu.Unlock()
@@ -94,7 +94,7 @@ func (e *entry) Restart(version string) error {
 
 // fetch gets a file from its server.
 func (c *Cache) fetch(e *entry, w Want) {
-	renew := func(ctx context.Context) (stage.Bearer, error) {
+	renew := func(ctx context.Context) (transfer.Bearer, error) {
 		c.mu.Lock()
 		as := e.as
 		c.mu.Unlock()
@@ -102,7 +102,7 @@ func (c *Cache) fetch(e *entry, w Want) {
 	}
 	bearer, err := renew(c.ctx)
 	if err == nil {
-		_, err = c.Stager.Stream(c.ctx, stage.Request{
+		_, err = c.Stager.Stream(c.ctx, transfer.Request{
 			URL: w.URL, Bytes: w.Bytes, Limit: w.Bytes, SHA256: w.SHA256, Checksums: w.Checksums, Bearer: bearer, Renew: renew,
 		}, e)
 	}

@@ -15,11 +15,11 @@ import (
 	"starling/federation/text"
 	"starling/node/audit"
 	"starling/node/booking"
+	"starling/node/data/blob"
 	"starling/node/engine"
 	"starling/node/problem"
 	"starling/node/record"
 	"starling/node/store"
-	"starling/node/uploads"
 	"starling/scheduling"
 )
 
@@ -105,7 +105,7 @@ func (svc *Service) sent(ctx context.Context, caller identity.Caller, ref identi
 	if svc.Uploads == nil {
 		return false
 	}
-	kept := uploads.File{Attempt: ref, Role: cmp.Or(f.Role, despatch.RoleOutput), Name: f.Name}
+	kept := blob.File{Attempt: ref, Role: cmp.Or(f.Role, despatch.RoleOutput), Name: f.Name}
 	if file, err := svc.Uploads.Open(kept, f.SHA256); err == nil {
 		file.Close()
 		return true

@@ -12,9 +12,9 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/federation/identity"
+	"starling/node/data/blob"
 	"starling/node/engine"
 	"starling/node/problem"
-	"starling/node/uploads"
 )
 
 // maxFileName bounds the name of a file, in bytes.
@@ -55,14 +55,14 @@ func (svc *Service) Receive(ctx context.Context, caller identity.Caller, ref ide
 
 	if piece.Archive {
 		received, err := unpack(body, func(f despatch.File, content string) error {
-			_, err := svc.Uploads.Put(uploads.File{Attempt: a.Ref, Role: despatch.RoleOutput, Name: f.Name}, uploads.Piece{
+			_, err := svc.Uploads.Put(blob.File{Attempt: a.Ref, Role: despatch.RoleOutput, Name: f.Name}, blob.Piece{
 				Body: strings.NewReader(content), Bytes: f.Bytes, SHA256: f.SHA256, Limit: limit,
 			})
 			return err
 		})
 		return received, receiveProblem(err)
 	}
-	have, err := svc.Uploads.Put(uploads.File{Attempt: a.Ref, Role: piece.Role, Name: piece.Name}, uploads.Piece{
+	have, err := svc.Uploads.Put(blob.File{Attempt: a.Ref, Role: piece.Role, Name: piece.Name}, blob.Piece{
 		Offset: piece.Offset, Body: body, Bytes: piece.Bytes, SHA256: piece.SHA256, Limit: limit,
 	})
 	return despatch.Received{Bytes: have}, receiveProblem(err)
@@ -84,7 +84,7 @@ func checkPiece(p despatch.Piece) error {
 		return invalid("offset", "a piece doesn't begin before its file")
 	case p.Bytes < 0:
 		return invalid("bytes", "a file has no less than 0 bytes")
-	case p.SHA256 != "" && !uploads.Checksum(p.SHA256):
+	case p.SHA256 != "" && !blob.Checksum(p.SHA256):
 		return invalid("sha256", "want 64 lower-case hexadecimal digits")
 	}
 	return nil
@@ -93,13 +93,13 @@ func checkPiece(p despatch.Piece) error {
 // receiveProblem says in words for people why a piece was not taken.
 func receiveProblem(err error) error {
 	switch {
-	case errors.Is(err, uploads.ErrBusy):
+	case errors.Is(err, blob.ErrBusy):
 		return &problem.Problem{Code: problem.CodeUnavailable, Detail: err.Error() + "; try again when it has ended", RetryAfter: time.Second}
-	case errors.Is(err, uploads.ErrFull):
+	case errors.Is(err, blob.ErrFull):
 		return &problem.Problem{Code: problem.CodeUnavailable, Detail: "this node keeps no more files for now: " + err.Error(), RetryAfter: 30 * time.Second}
-	case errors.Is(err, uploads.ErrTooLarge):
+	case errors.Is(err, blob.ErrTooLarge):
 		return problem.New(problem.CodeTooLarge, "%v; a session's files have as much room as it has booked storage, and 1 GiB at least", err)
-	case errors.Is(err, uploads.ErrDiffers):
+	case errors.Is(err, blob.ErrDiffers):
 		return &problem.Problem{Code: problem.CodeInvalid, Field: "sha256", Detail: err.Error() + "; it is thrown away, send it anew"}
 	}
 	return err

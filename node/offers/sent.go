@@ -3,7 +3,7 @@ package offers
 import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
-	"starling/node/uploads"
+	"starling/node/data/blob"
 )
 
 // needSent objects to files that should have been sent to this node, and aren't here, or to
@@ -31,7 +31,7 @@ func (q *Inquiry) needSent(caller identity.Caller) {
 		}
 		there := false
 		if q.svc.UserFiles != nil {
-			_, there = q.svc.UserFiles.Touch(uploads.OfUser(caller.User, f.SHA256), f.SHA256)
+			_, there = q.svc.UserFiles.Touch(blob.OfUser(caller.User, f.SHA256), f.SHA256)
 		}
 		if !there {
 			object("file {file} is not at {node}: send it with PUT /uploads/{sha256}", f)

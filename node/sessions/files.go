@@ -17,9 +17,9 @@ import (
 
 	"starling/api/despatch"
 	"starling/federation/identity"
+	"starling/node/data/blob"
 	"starling/node/problem"
 	"starling/node/store"
-	"starling/node/uploads"
 )
 
 // File is something that a session has written.
@@ -115,11 +115,11 @@ func (svc Outputs) openOf(caller identity.Caller, id identity.UUID, attempt []id
 }
 
 // openSent opens a file that an executor has sent.
-func openSent(sent *uploads.Store, ref identity.UUID, f despatch.File) (*os.File, error) {
+func openSent(sent *blob.Store, ref identity.UUID, f despatch.File) (*os.File, error) {
 	if sent == nil {
 		return nil, fs.ErrNotExist
 	}
-	return sent.Open(uploads.File{Attempt: ref, Role: cmp.Or(f.Role, despatch.RoleOutput), Name: f.Name}, f.SHA256)
+	return sent.Open(blob.File{Attempt: ref, Role: cmp.Or(f.Role, despatch.RoleOutput), Name: f.Name}, f.SHA256)
 }
 
 func elsewhere() error {

@@ -21,11 +21,11 @@ import (
 	"starling/node/cache"
 	"starling/node/config"
 	"starling/node/credentials"
+	"starling/node/data/blob"
 	"starling/node/engine"
 	"starling/node/notebook"
 	"starling/node/policy"
 	"starling/node/store"
-	"starling/node/uploads"
 	"starling/node/workflow"
 	"starling/scheduling"
 	"starling/scheduling/transfer"
@@ -96,11 +96,11 @@ type Options struct {
 
 	// Uploads keeps the files that executors of other machines send; nil: none
 	// are taken. They are kept for UploadRetention after the last has come.
-	Uploads         *uploads.Store
+	Uploads         *blob.Store
 	UploadRetention time.Duration
 
 	// UserFiles keeps the files that users send for their sessions; nil: none are taken.
-	UserFiles      *uploads.Store
+	UserFiles      *blob.Store
 	UserFileLimits config.UserFiles
 	// Home is the directory with the homes of users; "": they have none. Stores are those that
 	// the site has beside.

@@ -12,8 +12,8 @@ import (
 	"starling/federation/identity"
 	"starling/node/cache"
 	"starling/node/credentials"
+	"starling/node/data/transfer"
 	"starling/node/dispatch"
-	"starling/node/executor/stage"
 	"starling/node/problem"
 	"starling/node/request"
 	"starling/node/store"
@@ -72,7 +72,7 @@ func (svc *Service) cached(ctx context.Context, s *store.Session, action string)
 	defer cancel()
 	file, err := svc.node.Cache.Open(soon, ctx, cache.WantOf(*wanted), cache.Reader{
 		User: string(s.Owners.User.ID), Attempt: s.Attempt.Ref.String(),
-		Bearer: func(ctx context.Context) (stage.Bearer, error) {
+		Bearer: func(ctx context.Context) (transfer.Bearer, error) {
 			return p.bearer(ctx, wanted.Location, func(ctx context.Context) (credentials.Tokens, error) {
 				return dispatch.DataTokens(ctx, svc.dispatch, s)
 			})
@@ -86,31 +86,31 @@ func (svc *Service) cached(ctx context.Context, s *store.Session, action string)
 
 // bearer gets the token that the server of a location wants to see; others of the attempt use it
 // as long as it lasts.
-func (p *plan) bearer(ctx context.Context, location string, fresh func(context.Context) (credentials.Tokens, error)) (stage.Bearer, error) {
+func (p *plan) bearer(ctx context.Context, location string, fresh func(context.Context) (credentials.Tokens, error)) (transfer.Bearer, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	t, found := p.tokens.For(location)
 	if !p.asked || found && !time.Now().Before(t.Expires) { // by the machine's clock, as whoever fetches goes by it
 		var err error
 		if p.tokens, err = fresh(ctx); err != nil {
-			return stage.Bearer{}, err
+			return transfer.Bearer{}, err
 		}
 		p.asked = true
 		t, _ = p.tokens.For(location)
 	}
-	return stage.Bearer{Token: t.Secret, Expires: t.Expires}, nil
+	return transfer.Bearer{Token: t.Secret, Expires: t.Expires}, nil
 }
 
 // notCached says in words for people why a file can't be had. An executor waits for as long as it
 // is told when to come again.
 func notCached(err error) error {
-	failure, token := new(stage.Error), new(credentials.Error)
+	failure, token := new(transfer.Error), new(credentials.Error)
 	switch {
 	case errors.Is(err, cache.ErrLate):
 		return &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: time.Second, Detail: err.Error()}
 	case errors.Is(err, cache.ErrFull):
 		return &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: 10 * time.Second, Detail: err.Error()}
-	case errors.As(err, &failure) && !stage.Retryable(err):
+	case errors.As(err, &failure) && !transfer.Retryable(err):
 		return problem.New(problem.CodeGone, "%v", failure)
 	case errors.As(err, &failure):
 		return problem.New(problem.CodeUnavailable, "%v", failure)

@@ -11,12 +11,12 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/federation/identity"
+	"starling/node/data/blob"
 	"starling/node/dispatch"
 	"starling/node/problem"
 	"starling/node/record"
 	"starling/node/site"
 	"starling/node/stores"
-	"starling/node/uploads"
 )
 
 // Service has the files that users have sent.
@@ -31,7 +31,7 @@ type Service struct {
 
 // New returns a service. Run does its work.
 func New(node *site.Node, record *record.Service, dispatch *dispatch.Service, stores *stores.Service) *Service {
-	return &Service{node: node, record: record, dispatch: dispatch, stores: stores, transfers: transfers{wanted: make(chan *transfer), under: map[uploads.File]*transfer{}}, plans: newPlans()}
+	return &Service{node: node, record: record, dispatch: dispatch, stores: stores, transfers: transfers{wanted: make(chan *borrowing), under: map[blob.File]*borrowing{}}, plans: newPlans()}
 }
 
 // Room is what a user may send.
@@ -52,7 +52,7 @@ func (svc *Service) RoomFor(caller identity.Caller) (Room, error) {
 	if err != nil {
 		return Room{}, err
 	}
-	used, err := svc.node.UserFiles.UsedBy(uploads.Owner(user))
+	used, err := svc.node.UserFiles.UsedBy(blob.Owner(user))
 	limits := svc.node.UserFileLimits
 	return Room{svc.node.Name, int64(limits.Largest), int64(limits.PerUser), used, limits.Retention}, err
 }
@@ -66,14 +66,14 @@ func (svc *Service) Send(caller identity.Caller, piece despatch.Piece, body io.R
 	}
 	limits := svc.node.UserFileLimits
 	switch {
-	case !uploads.Checksum(piece.SHA256):
+	case !blob.Checksum(piece.SHA256):
 		return despatch.Received{}, &problem.Problem{Code: problem.CodeInvalid, Field: "sha256", Detail: "want 64 lower-case hexadecimal digits"}
 	case piece.Offset < 0 || piece.Bytes < 0 || piece.Offset > piece.Bytes:
 		return despatch.Received{}, &problem.Problem{Code: problem.CodeInvalid, Field: "bytes", Detail: "say how many bytes the whole file has"}
 	case piece.Bytes > int64(limits.Largest):
 		return despatch.Received{}, problem.New(problem.CodeTooLarge, "the file has %d bytes; this node takes files of up to %s (userFiles.largest)", piece.Bytes, limits.Largest)
 	}
-	have, err := svc.node.UserFiles.Put(uploads.OfUser(user, piece.SHA256), uploads.Piece{
+	have, err := svc.node.UserFiles.Put(blob.OfUser(user, piece.SHA256), blob.Piece{
 		Offset: piece.Offset, Body: io.LimitReader(body, piece.Bytes-piece.Offset+1), Bytes: piece.Bytes, SHA256: piece.SHA256, Limit: int64(limits.PerUser),
 	})
 	return despatch.Received{Bytes: have}, svc.refusal(err)
@@ -83,13 +83,13 @@ func (svc *Service) Send(caller identity.Caller, piece despatch.Piece, body io.R
 func (svc *Service) refusal(err error) error {
 	limits := svc.node.UserFileLimits
 	switch {
-	case errors.Is(err, uploads.ErrBusy):
+	case errors.Is(err, blob.ErrBusy):
 		return &problem.Problem{Code: problem.CodeUnavailable, Detail: "this file is being sent already; try again when that has ended", RetryAfter: time.Second}
-	case errors.Is(err, uploads.ErrTooLarge):
+	case errors.Is(err, blob.ErrTooLarge):
 		return problem.New(problem.CodeTooLarge, "your files here would have more than %s (userFiles.perUser); those that no session uses go after %s", limits.PerUser, limits.Retention)
-	case errors.Is(err, uploads.ErrFull):
+	case errors.Is(err, blob.ErrFull):
 		return &problem.Problem{Code: problem.CodeUnavailable, Detail: "this node has no room for more files at present", RetryAfter: 30 * time.Second}
-	case errors.Is(err, uploads.ErrDiffers):
+	case errors.Is(err, blob.ErrDiffers):
 		return &problem.Problem{Code: problem.CodeInvalid, Field: "sha256", Detail: err.Error() + "; it is thrown away, send it anew"}
 	}
 	return err
@@ -106,8 +106,8 @@ func (svc *Service) Sent(caller identity.Caller, sha256 string) (*os.File, error
 
 func (svc *Service) open(user, sha256 string) (*os.File, error) {
 	missing := problem.New(problem.CodeNotFound, "there is no such file here; send it with PUT")
-	f := uploads.OfUser(user, sha256)
-	if !uploads.Checksum(sha256) {
+	f := blob.OfUser(user, sha256)
+	if !blob.Checksum(sha256) {
 		return nil, missing
 	}
 	if _, found := svc.node.UserFiles.Touch(f, sha256); !found {

@@ -12,10 +12,10 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/fanout"
 	"starling/federation/identity"
+	"starling/node/data/blob"
 	"starling/node/problem"
 	"starling/node/store"
 	"starling/node/stores"
-	"starling/node/uploads"
 )
 
 // What lies in a store of this node is read there. What lies at another node is brought here
@@ -44,7 +44,7 @@ func (svc *Service) stored(ctx context.Context, s *store.Session, at ivoa.Stored
 		if err != nil {
 			return nil, away(at, err)
 		}
-		kept := uploads.File{Attempt: uploads.Owner(string(s.Owners.User.ID)), Role: roleStored, Name: at.Location() + "\x00" + version}
+		kept := blob.File{Attempt: blob.Owner(string(s.Owners.User.ID)), Role: roleStored, Name: at.Location() + "\x00" + version}
 		file, err := svc.node.UserFiles.Whole(kept)
 		if err != nil {
 			return nil, err
@@ -54,7 +54,7 @@ func (svc *Service) stored(ctx context.Context, s *store.Session, at ivoa.Stored
 		}
 		of := wanted
 		of.Version = version
-		if err := svc.await(ctx, &transfer{file: kept, from: at.Node, name: at.Path, get: func(ctx context.Context) error {
+		if err := svc.await(ctx, &borrowing{file: kept, from: at.Node, name: at.Path, get: func(ctx context.Context) error {
 			return svc.borrow(ctx, kept, of, bytes)
 		}}); err != nil {
 			return nil, err
@@ -85,14 +85,14 @@ func (svc *Service) openStored(ctx context.Context, owners accounting.Owners, at
 }
 
 // borrow gets a version of a file, from where an earlier transfer ended.
-func (svc *Service) borrow(ctx context.Context, kept uploads.File, of fanout.StoredFile, bytes int64) error {
+func (svc *Service) borrow(ctx context.Context, kept blob.File, of fanout.StoredFile, bytes int64) error {
 	of.From = svc.begun(kept)
 	body, err := svc.node.Network.StoredFile(ctx, of)
 	if err != nil {
 		return err
 	}
 	defer body.Close()
-	have, err := svc.node.UserFiles.Put(kept, uploads.Piece{Offset: of.From, Body: body, Bytes: bytes, Whole: true, Limit: math.MaxInt64})
+	have, err := svc.node.UserFiles.Put(kept, blob.Piece{Offset: of.From, Body: body, Bytes: bytes, Whole: true, Limit: math.MaxInt64})
 	if err == nil && have < bytes {
 		err = fmt.Errorf("%d of %d bytes came", have, bytes)
 	}

@@ -12,11 +12,11 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/fanout"
 	"starling/federation/identity"
+	"starling/node/data/blob"
 	"starling/node/engine"
 	"starling/node/problem"
 	"starling/node/request"
 	"starling/node/store"
-	"starling/node/uploads"
 )
 
 const (
@@ -31,14 +31,14 @@ const (
 
 // transfers are the files that are on their way here from other nodes.
 type transfers struct {
-	wanted chan *transfer
+	wanted chan *borrowing
 	mu     sync.Mutex
-	under  map[uploads.File]*transfer
+	under  map[blob.File]*borrowing
 }
 
-type transfer struct {
-	file       uploads.File // as it is kept here
-	name, from string       // of the file for users, and the node that has it
+type borrowing struct {
+	file       blob.File // as it is kept here
+	name, from string    // of the file for users, and the node that has it
 	get        func(context.Context) error
 	done       chan struct{} // once it is begun
 	err        error         // once it is done
@@ -60,7 +60,7 @@ func actionOf(i int) string { return request.StagePrefix + strconv.Itoa(i+1) }
 
 // bring makes sure that a session's file is here, and waits a while for it.
 func (svc *Service) bring(ctx context.Context, s *store.Session, f ivoa.SentFile) error {
-	file := uploads.OfUser(string(s.Owners.User.ID), f.SHA256)
+	file := blob.OfUser(string(s.Owners.User.ID), f.SHA256)
 	if _, found := svc.node.UserFiles.Touch(file, f.SHA256); found {
 		return nil
 	}
@@ -71,13 +71,13 @@ func (svc *Service) bring(ctx context.Context, s *store.Session, f ivoa.SentFile
 }
 
 // transferOf gets a file that a session's user has sent to another node.
-func (svc *Service) transferOf(s *store.Session, f ivoa.SentFile) *transfer {
-	file, hold := uploads.OfUser(string(s.Owners.User.ID), f.SHA256), string(store.HoldOf(s))
-	return &transfer{file: file, name: f.Name, from: f.Node, get: func(ctx context.Context) error { return svc.fetch(ctx, file, f, hold) }}
+func (svc *Service) transferOf(s *store.Session, f ivoa.SentFile) *borrowing {
+	file, hold := blob.OfUser(string(s.Owners.User.ID), f.SHA256), string(store.HoldOf(s))
+	return &borrowing{file: file, name: f.Name, from: f.Node, get: func(ctx context.Context) error { return svc.fetch(ctx, file, f, hold) }}
 }
 
 // await has a file fetched, and waits a while for it.
-func (svc *Service) await(ctx context.Context, wanted *transfer) error {
+func (svc *Service) await(ctx context.Context, wanted *borrowing) error {
 	t := svc.begin(ctx, wanted)
 	late := time.NewTimer(patience)
 	defer late.Stop()
@@ -92,7 +92,7 @@ func (svc *Service) await(ctx context.Context, wanted *transfer) error {
 }
 
 // begin has a file fetched, unless it is under way.
-func (svc *Service) begin(ctx context.Context, t *transfer) *transfer {
+func (svc *Service) begin(ctx context.Context, t *borrowing) *borrowing {
 	svc.mu.Lock()
 	if under := svc.under[t.file]; under != nil {
 		svc.mu.Unlock()
@@ -109,7 +109,7 @@ func (svc *Service) begin(ctx context.Context, t *transfer) *transfer {
 	return t
 }
 
-func (svc *Service) end(t *transfer, err error) {
+func (svc *Service) end(t *borrowing, err error) {
 	svc.mu.Lock()
 	delete(svc.under, t.file)
 	svc.mu.Unlock()
@@ -141,7 +141,7 @@ func (svc *Service) Run(ctx context.Context) {
 }
 
 // work gets a file from the node that has it. The error is for users.
-func (svc *Service) work(ctx context.Context, t *transfer) error {
+func (svc *Service) work(ctx context.Context, t *borrowing) error {
 	ctx, cancel := context.WithTimeout(ctx, longest)
 	defer cancel()
 	err := svc.node.Barrier(ctx) // the other one looks the session up there
@@ -157,7 +157,7 @@ func (svc *Service) work(ctx context.Context, t *transfer) error {
 
 // begun is from where a transfer goes on that has ended early: from the last byte that is here,
 // since after a crash there may be all of them, and they were not compared.
-func (svc *Service) begun(file uploads.File) int64 {
+func (svc *Service) begun(file blob.File) int64 {
 	part, err := svc.node.UserFiles.Open(file, "")
 	if err != nil {
 		return 0
@@ -171,14 +171,14 @@ func (svc *Service) begun(file uploads.File) int64 {
 }
 
 // fetch gets a file that was sent to another node, from where an earlier transfer ended.
-func (svc *Service) fetch(ctx context.Context, file uploads.File, f ivoa.SentFile, hold string) error {
+func (svc *Service) fetch(ctx context.Context, file blob.File, f ivoa.SentFile, hold string) error {
 	from := svc.begun(file)
 	body, total, err := svc.node.Network.SentFile(ctx, identity.NodeName(f.Node), fanout.SentFile{Hold: hold, SHA256: f.SHA256, From: from})
 	if err != nil {
 		return err
 	}
 	defer body.Close()
-	have, err := svc.node.UserFiles.Put(file, uploads.Piece{Offset: from, Body: body, Bytes: total, SHA256: f.SHA256, Limit: math.MaxInt64})
+	have, err := svc.node.UserFiles.Put(file, blob.Piece{Offset: from, Body: body, Bytes: total, SHA256: f.SHA256, Limit: math.MaxInt64})
 	if err == nil && have < total {
 		err = fmt.Errorf("%d of %d bytes came", have, total)
 	}
@@ -200,15 +200,15 @@ func (svc *Service) Sweep(ctx context.Context) {
 	if svc.node.UserFiles == nil {
 		return
 	}
-	kept := map[uploads.File]bool{}
-	coming := map[uploads.File]*transfer{} // in no order, so that none waits for ever behind others
+	kept := map[blob.File]bool{}
+	coming := map[blob.File]*borrowing{} // in no order, so that none waits for ever behind others
 	svc.node.Engine.Decide(func(tx *engine.Tx) {
 		for _, s := range tx.Sessions() {
 			for _, f := range sentFiles(s) {
 				if f == (ivoa.SentFile{}) {
 					continue
 				}
-				file := uploads.OfUser(string(s.Owners.User.ID), f.SHA256)
+				file := blob.OfUser(string(s.Owners.User.ID), f.SHA256)
 				if store.Accepted(s) && s.Array == nil && identity.NodeName(f.Node) != svc.node.Name {
 					coming[file] = svc.transferOf(s, f)
 				}
@@ -231,7 +231,7 @@ func (svc *Service) Sweep(ctx context.Context) {
 	// Files bear the system's time, not the broker's.
 	before := time.Now().Add(-svc.node.UserFileLimits.Retention)
 	if err := svc.node.UserFiles.Expire(before, func(owner identity.UUID, sha256 string) bool {
-		return kept[uploads.File{Attempt: owner, Role: uploads.RoleUser, Name: sha256}]
+		return kept[blob.File{Attempt: owner, Role: blob.RoleUser, Name: sha256}]
 	}); err != nil {
 		svc.node.Log.Error("files of users that nobody uses can't be removed", "error", err)
 	}

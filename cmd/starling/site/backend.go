@@ -12,10 +12,10 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/node/config"
+	"starling/node/data/transfer"
 	"starling/node/executor"
 	"starling/node/executor/process"
 	"starling/node/executor/simulator"
-	"starling/node/executor/stage"
 )
 
 // A Backend runs the work of an executor, built into a node or in a process of its
@@ -101,8 +101,8 @@ func processOptions(c config.Config, log *slog.Logger) process.Options {
 }
 
 // newStager makes what fetches data, for any backend.
-func newStager(c config.Config, client *despatch.Client, stops *stack) *stage.Stager {
-	stager := stage.New(stage.Options{
+func newStager(c config.Config, client *despatch.Client, stops *stack) *transfer.Stager {
+	stager := transfer.New(transfer.Options{
 		Allow: c.Outbound.Ranges(), AllowPrivate: c.Executor.Staging.AllowPrivate, Overall: c.Executor.Staging.Timeout, MaxBytes: int64(c.Executor.Staging.MaxBytes),
 		Node: client.Fetch,
 	})

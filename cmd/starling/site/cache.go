@@ -9,7 +9,7 @@ import (
 	"starling/node/cache"
 	"starling/node/config"
 	"starling/node/config/machine"
-	"starling/node/executor/stage"
+	"starling/node/data/transfer"
 )
 
 // openCache opens the cache of the data that sessions read; nil where the site has none.
@@ -18,7 +18,7 @@ func openCache(c config.Config, metrics prometheus.Registerer, stops *stack) (*c
 		return nil, nil
 	}
 	dir := cmp.Or(c.Cache.Dir, filepath.Join(c.Data, cacheDir))
-	stager := stage.New(stage.Options{
+	stager := transfer.New(transfer.Options{
 		Allow: c.Outbound.Ranges(), AllowPrivate: c.Executor.Staging.AllowPrivate, Overall: c.Executor.Staging.Timeout, MaxBytes: c.Cache.Most(),
 		Tries: 30, // a quarter of an hour: what has come of a large file is worth waiting for
 	})

@@ -8,7 +8,7 @@ import (
 
 	"starling/consensus"
 	"starling/node/config/machine"
-	"starling/node/uploads"
+	"starling/node/data/blob"
 )
 
 // measureData registers what an operator wants to know of the data directory before
@@ -43,7 +43,7 @@ func measureData(data, version string, metrics prometheus.Registerer) {
 }
 
 // measureUploads registers how much room the files of executors take.
-func measureUploads(s *uploads.Store, metrics prometheus.Registerer) {
+func measureUploads(s *blob.Store, metrics prometheus.Registerer) {
 	metrics.MustRegister(
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "starling_uploads_bytes", Help: "Bytes of the files that executors of other machines have sent.",

@@ -33,8 +33,8 @@ import (
 	"starling/node/config"
 	"starling/node/config/machine"
 	"starling/node/credentials"
+	"starling/node/data/blob"
 	"starling/node/store"
-	"starling/node/uploads"
 	"starling/node/workflow"
 )
 
@@ -280,7 +280,7 @@ func startBroker(o Options, sessions *store.Store, shared *record, others node.N
 		}
 		areas = append(areas, dir)
 	}
-	sent, err := uploads.Open(uploads.Options{
+	sent, err := blob.Open(blob.Options{
 		Dir: filepath.Join(c.Data, filesDir), Space: int64(c.Uploads.Space), Reserve: reserve,
 		Free: func() (uint64, error) { return machine.FreeSpace(c.Data) },
 	})

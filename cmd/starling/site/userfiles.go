@@ -7,15 +7,15 @@ import (
 
 	"starling/node/config"
 	"starling/node/config/machine"
-	"starling/node/uploads"
+	"starling/node/data/blob"
 )
 
 // openUserFiles opens the store of the files that users send; nil where none are taken.
-func openUserFiles(c config.Config, metrics prometheus.Registerer) (*uploads.Store, error) {
+func openUserFiles(c config.Config, metrics prometheus.Registerer) (*blob.Store, error) {
 	if c.UserFiles.Space == 0 {
 		return nil, nil
 	}
-	s, err := uploads.Open(uploads.Options{
+	s, err := blob.Open(blob.Options{
 		Dir: filepath.Join(c.Data, userFilesDir), Space: int64(c.UserFiles.Space), Reserve: reserve,
 		Free: func() (uint64, error) { return machine.FreeSpace(c.Data) },
 	})

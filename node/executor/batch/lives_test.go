@@ -18,9 +18,9 @@ import (
 	"pgregory.net/rapid"
 
 	"starling/api/despatch"
+	"starling/node/data/transfer"
 	"starling/node/executor"
 	"starling/node/executor/executortest"
-	"starling/node/executor/stage"
 )
 
 // story is what happens to a session: what its program does, what goes wrong with the system,
@@ -168,7 +168,7 @@ type life struct {
 
 func begin(t *testing.T, dir string, system System, node http.Handler, kill kill, timing Timing) *life {
 	l := &life{System: system, kill: kill, killed: make(chan struct{}, 1), release: make(chan struct{}), ended: make(chan error, 1)}
-	stager := stage.New(stage.Options{})
+	stager := transfer.New(transfer.Options{})
 	defer stager.Close()
 	var err error
 	quiet := slog.New(slog.DiscardHandler)

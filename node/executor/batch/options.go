@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"starling/api/despatch"
+	"starling/node/data/transfer"
 	"starling/node/executor"
-	"starling/node/executor/stage"
 )
 
 // Options says how a Backend works; each zero value but those of System, Root and Stager
@@ -21,7 +21,7 @@ type Options struct {
 	// attempts' directories are such that nobody guesses another's.
 	Open bool
 	// Stager fetches data.
-	Stager *stage.Stager
+	Stager *transfer.Stager
 	// Home says that programs run in their work directory: where a session has no READWRITE
 	// volume, everything in it is output.
 	Home bool

@@ -8,9 +8,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
+	"starling/node/data/transfer"
 	"starling/node/executor"
 	"starling/node/executor/executortest"
-	"starling/node/executor/stage"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -18,7 +18,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 // open makes a backend that the test closes.
 func open(t testing.TB, system System, root string, timing Timing) *Backend {
 	t.Helper()
-	stager := stage.New(stage.Options{AllowPrivate: true, Tries: 1})
+	stager := transfer.New(transfer.Options{AllowPrivate: true, Tries: 1})
 	b, err := New(Options{System: system, Root: root, Stager: stager, Logger: slog.New(slog.DiscardHandler), Timing: timing})
 	require.NoError(t, err)
 	t.Cleanup(stager.Close)

@@ -23,8 +23,8 @@ import (
 	"go.uber.org/goleak"
 
 	"starling/api/despatch"
+	"starling/node/data/transfer"
 	"starling/node/executor/executortest"
-	"starling/node/executor/stage"
 )
 
 // patience is how long a test waits for what must come, poll how often it looks.
@@ -179,7 +179,7 @@ func newBackend(t testing.TB, root string, change ...func(*Options)) *Backend {
 	l := engineOf(t)
 	o := Options{
 		Root: root, NoPull: true, Network: NetworkNone, Logger: slog.New(slog.DiscardHandler),
-		Stager: stage.New(stage.Options{AllowPrivate: true, Tries: 1}),
+		Stager: transfer.New(transfer.Options{AllowPrivate: true, Tries: 1}),
 	}
 	for _, c := range change {
 		c(&o)

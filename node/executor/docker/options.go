@@ -5,10 +5,10 @@ import (
 	"log/slog"
 	"time"
 
+	"starling/node/data/transfer"
 	"starling/node/executor"
 	"starling/node/executor/container"
 	"starling/node/executor/gpu"
-	"starling/node/executor/stage"
 )
 
 // Kind is the executable kind that this backend runs.
@@ -31,7 +31,7 @@ type Options struct {
 	// engine must see it under the same path.
 	Root string
 	// Stager fetches data.
-	Stager *stage.Stager
+	Stager *transfer.Stager
 	// Host is where the engine listens: DOCKER_HOST, or its usual socket.
 	Host string
 	// NoPull says that only images that the engine has are run.

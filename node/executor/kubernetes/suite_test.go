@@ -21,12 +21,12 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
+	"starling/node/data/transfer"
 	"starling/node/executor"
 	"starling/node/executor/batch"
 	"starling/node/executor/container"
 	"starling/node/executor/executortest"
 	"starling/node/executor/kubernetes/kubernetestest"
-	"starling/node/executor/stage"
 )
 
 // patience is how long a test waits for what must come.
@@ -128,8 +128,8 @@ func newSystem(t testing.TB, c *kubernetestest.Cluster, change ...func(*Options)
 	return s
 }
 
-func newStager(t testing.TB) *stage.Stager {
-	stager := stage.New(stage.Options{AllowPrivate: true, Tries: 1})
+func newStager(t testing.TB) *transfer.Stager {
+	stager := transfer.New(transfer.Options{AllowPrivate: true, Tries: 1})
 	t.Cleanup(stager.Close)
 	return stager
 }

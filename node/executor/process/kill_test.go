@@ -15,7 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/api/despatch"
-	"starling/node/executor/stage"
+	"starling/node/data/transfer"
 )
 
 // patient is a program that ends when it finds a file.
@@ -26,7 +26,7 @@ func patient() *despatch.Despatch {
 // live is a life of a broker, in a process of its own, that is going to be
 // killed: see TestMain.
 func live(root string) int {
-	b, err := New(Options{Root: root, Shim: []string{"/proc/self/exe", "shim"}, Stager: stage.New(stage.Options{}),
+	b, err := New(Options{Root: root, Shim: []string{"/proc/self/exe", "shim"}, Stager: transfer.New(transfer.Options{}),
 		Sandbox: Sandbox(os.Getenv("SANDBOX")), Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)

@@ -5,10 +5,10 @@ import (
 	"log/slog"
 	"time"
 
+	"starling/node/data/transfer"
 	"starling/node/executor"
 	"starling/node/executor/container/rootless"
 	"starling/node/executor/gpu"
-	"starling/node/executor/stage"
 )
 
 // Sandbox says whether programs run in bubblewrap.
@@ -38,7 +38,7 @@ type Options struct {
 	// {"/proc/self/exe", "shim"} is this same program.
 	Shim []string
 	// Stager fetches data.
-	Stager *stage.Stager
+	Stager *transfer.Stager
 
 	Sandbox Sandbox // auto
 	// GPUs are those of the machine, each for one program at a time. nil: it isn't known which

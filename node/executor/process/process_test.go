@@ -17,10 +17,10 @@ import (
 	"go.uber.org/goleak"
 
 	"starling/api/despatch"
+	"starling/node/data/transfer"
 	"starling/node/executor"
 	"starling/node/executor/executortest"
 	"starling/node/executor/shim"
-	"starling/node/executor/stage"
 )
 
 func TestMain(m *testing.M) {
@@ -45,7 +45,7 @@ func newBackend(t testing.TB, root string, change ...func(*Options)) *Backend {
 	o := Options{
 		Root:   root,
 		Shim:   shimCommand(t),
-		Stager: stage.New(stage.Options{AllowPrivate: true, Tries: 1}),
+		Stager: transfer.New(transfer.Options{AllowPrivate: true, Tries: 1}),
 		Logger: slog.New(slog.DiscardHandler),
 	}
 	for _, c := range change {

@@ -15,10 +15,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/api/despatch"
+	"starling/node/data/transfer"
 	"starling/node/executor"
 	"starling/node/executor/executortest"
 	"starling/node/executor/gpu"
-	"starling/node/executor/stage"
 	"starling/node/executor/work"
 )
 
@@ -27,7 +27,7 @@ func TestPromise8BubblewrapThatIsForbiddenIsNotLeftOut(t *testing.T) {
 	bin := t.TempDir()
 	t.Setenv("PATH", bin)
 	open := func(s Sandbox) (*Backend, error) {
-		b, err := New(Options{Root: t.TempDir(), Shim: shimCommand(t), Stager: stage.New(stage.Options{}), Sandbox: s})
+		b, err := New(Options{Root: t.TempDir(), Shim: shimCommand(t), Stager: transfer.New(transfer.Options{}), Sandbox: s})
 		if err == nil {
 			t.Cleanup(b.Close)
 		}

@@ -8,11 +8,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"starling/node/data/transfer"
 	"starling/node/executor"
 	"starling/node/executor/batch"
 	"starling/node/executor/executortest"
 	"starling/node/executor/skaha/skahatest"
-	"starling/node/executor/stage"
 )
 
 // quick is for a platform that answers at once.
@@ -21,7 +21,7 @@ var quick = batch.Timing{Look: time.Second, Poll: 20 * time.Millisecond, Soon: 5
 // backend makes one that the test closes, on a platform.
 func backend(t testing.TB, s *System) *batch.Backend {
 	t.Helper()
-	stager := stage.New(stage.Options{AllowPrivate: true, Tries: 1})
+	stager := transfer.New(transfer.Options{AllowPrivate: true, Tries: 1})
 	b, err := batch.New(batch.Options{System: s, Root: s.Directory, Home: true, Open: true, Stager: stager, Logger: slog.New(slog.DiscardHandler), Timing: quick})
 	require.NoError(t, err)
 	t.Cleanup(stager.Close)

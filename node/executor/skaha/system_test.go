@@ -18,10 +18,10 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/federation/identity"
+	"starling/node/data/transfer"
 	"starling/node/executor/batch"
 	"starling/node/executor/executortest"
 	"starling/node/executor/skaha/skahatest"
-	"starling/node/executor/stage"
 	"starling/node/executor/work"
 )
 
@@ -68,7 +68,7 @@ func containing(command ...string) jsontext.Value {
 // jobOf is a job that is about to be submitted.
 func jobOf(t testing.TB, s *System, d *despatch.Despatch) *batch.Job {
 	t.Helper()
-	stager := stage.New(stage.Options{})
+	stager := transfer.New(transfer.Options{})
 	t.Cleanup(stager.Close)
 	area, err := work.Open(work.Options{Root: filepath.Join(s.Directory, d.HistoryRef), Stager: stager, Logger: slog.New(slog.DiscardHandler)})
 	require.NoError(t, err)

@@ -12,12 +12,12 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
+	"starling/node/data/transfer"
 	"starling/node/executor"
 	"starling/node/executor/batch"
 	"starling/node/executor/executortest"
 	"starling/node/executor/process"
 	"starling/node/executor/slurm/slurmtest"
-	"starling/node/executor/stage"
 )
 
 func TestMain(m *testing.M) {
@@ -46,7 +46,7 @@ var quick = batch.Timing{Look: time.Second, Poll: 200 * time.Millisecond, Soon: 
 
 func backend(t testing.TB, s *System) *batch.Backend {
 	t.Helper()
-	stager := stage.New(stage.Options{AllowPrivate: true, Tries: 1})
+	stager := transfer.New(transfer.Options{AllowPrivate: true, Tries: 1})
 	t.Cleanup(stager.Close)
 	b, err := batch.New(batch.Options{System: s, Root: s.Root, Home: true, Stager: stager, Timing: quick, Logger: slog.New(slog.DiscardHandler)})
 	require.NoError(t, err)

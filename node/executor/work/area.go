@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"starling/api/despatch"
+	"starling/node/data/transfer"
 	"starling/node/executor"
-	"starling/node/executor/stage"
 )
 
 // Options says what an Area is; each zero value but those of Root and Stager
@@ -23,7 +23,7 @@ type Options struct {
 	// Root is the directory of everything. One area has it at a time.
 	Root string
 	// Stager fetches data.
-	Stager *stage.Stager
+	Stager *transfer.Stager
 	// Home says that programs run in their work directory: where a session has
 	// no READWRITE volume, everything in it is output.
 	Home bool

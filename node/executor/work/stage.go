@@ -11,8 +11,8 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
+	"starling/node/data/transfer"
 	"starling/node/executor"
-	"starling/node/executor/stage"
 )
 
 // stage fetches a data resource, unless an earlier life has come further.
@@ -40,7 +40,7 @@ func (a *Attempt) stage(ctx context.Context, id string, s *despatch.Stage) (*des
 	if err := a.Keep(); err != nil {
 		return Failure(executor.CodeInternal, true, err), nil
 	}
-	got, err := sent{a}.fetch(ctx, s, stage.Request{
+	got, err := sent{a}.fetch(ctx, s, transfer.Request{
 		URL:    s.Location,
 		Name:   s.File,
 		Dir:    filepath.Join(a.Dir.Work(), where),
@@ -58,7 +58,7 @@ func (a *Attempt) stage(ctx context.Context, id string, s *despatch.Stage) (*des
 		return Stopped(ctx)
 	}
 	if err != nil {
-		return Failure(stagingCode(err), stage.Retryable(err) || errors.Is(err, stage.ErrExpired), err), nil
+		return Failure(stagingCode(err), transfer.Retryable(err) || errors.Is(err, transfer.ErrExpired), err), nil
 	}
 	if !got.Checked {
 		a.Report.Log(id, fmt.Sprintf("%s has no checksum to compare with; its SHA-256 is %s", filepath.Base(got.Path), got.SHA256))
@@ -102,16 +102,16 @@ func isProgram(path string) bool {
 
 // bearerOf is the token that an action has for its data's server, or why it can't
 // be used.
-func bearerOf(a *despatch.Authorization) (stage.Bearer, *despatch.Completion) {
+func bearerOf(a *despatch.Authorization) (transfer.Bearer, *despatch.Completion) {
 	switch {
 	case a == nil:
-		return stage.Bearer{}, nil
+		return transfer.Bearer{}, nil
 	case a.Scheme != despatch.SchemeBearer:
-		return stage.Bearer{}, Failure(executor.CodeUnsupported, false, fmt.Errorf("this executor can't fetch data that need an authorization of scheme %q", a.Scheme))
+		return transfer.Bearer{}, Failure(executor.CodeUnsupported, false, fmt.Errorf("this executor can't fetch data that need an authorization of scheme %q", a.Scheme))
 	case a.Token.IsZero():
-		return stage.Bearer{}, Failure(executor.CodeStaging, true, errors.New("the executor has no token for the data: it was restarted, or it doesn't use the node's https URL"))
+		return transfer.Bearer{}, Failure(executor.CodeStaging, true, errors.New("the executor has no token for the data: it was restarted, or it doesn't use the node's https URL"))
 	}
-	return stage.Bearer{Token: a.Token.Secret, Expires: a.Expires}, nil
+	return transfer.Bearer{Token: a.Token.Secret, Expires: a.Expires}, nil
 }
 
 // stagingCode is the code of data that couldn't be staged.

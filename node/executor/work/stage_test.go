@@ -15,9 +15,9 @@ import (
 
 	"starling/api/despatch"
 	"starling/federation/identity"
+	"starling/node/data/transfer"
 	"starling/node/executor"
 	"starling/node/executor/executortest"
-	"starling/node/executor/stage"
 )
 
 // staging is a despatch of which one action fetches data.
@@ -38,7 +38,7 @@ func TestPromise8ATokenIsInNoFileOfTheAttempt(t *testing.T) {
 		_, _ = w.Write([]byte("data"))
 	}))
 	defer server.Close()
-	a := newArea(t, func(o *Options) { o.Stager = stage.New(stage.Options{AllowPrivate: true}) })
+	a := newArea(t, func(o *Options) { o.Stager = transfer.New(transfer.Options{AllowPrivate: true}) })
 	d := staging(server.URL+"/x.fits", &despatch.Authorization{
 		Scheme: despatch.SchemeBearer, Token: despatch.NewToken(identity.NewSecret(secret)), Expires: time.Now().Add(time.Hour),
 	})
@@ -85,7 +85,7 @@ func TestHowMuchWasFetchedIsReported(t *testing.T) {
 		_, _ = w.Write([]byte("data"))
 	}))
 	defer server.Close()
-	a := newArea(t, func(o *Options) { o.Stager = stage.New(stage.Options{AllowPrivate: true}) })
+	a := newArea(t, func(o *Options) { o.Stager = transfer.New(transfer.Options{AllowPrivate: true}) })
 	fetched := map[string]int64{}
 	attempt, err := a.Attempt(staging(server.URL+"/x.fits", nil), func(u despatch.Update) {
 		if u.Type == despatch.ActionCompleted {

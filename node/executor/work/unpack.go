@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"starling/api/despatch"
-	"starling/node/executor/stage"
+	"starling/node/data/transfer"
 )
 
 // sent is what an attempt's user has sent: directories that were packed up on her machine.
@@ -34,7 +34,7 @@ const (
 )
 
 // unpack fetches a directory that its user has sent, and puts what it holds in its place.
-func (a sent) unpack(ctx context.Context, from stage.Request, where string) (stage.Result, error) {
+func (a sent) unpack(ctx context.Context, from transfer.Request, where string) (transfer.Result, error) {
 	from.Dir, from.Name = a.Dir.Join(archivesDir), "archive.tar"
 	defer removeAll(from.Dir)
 	got, err := a.Stager.Fetch(ctx, from)
@@ -270,9 +270,9 @@ func (a sent) remove() {
 }
 
 // fetch stages what an action asks for: a file, or a directory that its user has sent.
-func (a sent) fetch(ctx context.Context, s *despatch.Stage, r stage.Request, where string) (stage.Result, error) {
+func (a sent) fetch(ctx context.Context, s *despatch.Stage, r transfer.Request, where string) (transfer.Result, error) {
 	if link := a.Dir.link(where); link != "" { // of what was unpacked before
-		return stage.Result{}, fmt.Errorf("nothing can be put into /%s: /%s is a link", where, link)
+		return transfer.Result{}, fmt.Errorf("nothing can be put into /%s: /%s is a link", where, link)
 	}
 	r.Here = s.Here
 	if !s.Unpack {

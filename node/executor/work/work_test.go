@@ -15,9 +15,9 @@ import (
 	"go.uber.org/goleak"
 
 	"starling/api/despatch"
+	"starling/node/data/transfer"
 	"starling/node/executor"
 	"starling/node/executor/executortest"
-	"starling/node/executor/stage"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -25,7 +25,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 // newArea is an area that is closed with its test.
 func newArea(t *testing.T, change ...func(*Options)) *Area {
 	t.Helper()
-	o := Options{Root: t.TempDir(), Stager: stage.New(stage.Options{}), Logger: slog.New(slog.DiscardHandler)}
+	o := Options{Root: t.TempDir(), Stager: transfer.New(transfer.Options{}), Logger: slog.New(slog.DiscardHandler)}
 	for _, c := range change {
 		c(&o)
 	}

@@ -1,4 +1,4 @@
-package uploads
+package blob
 
 import (
 	"errors"

@@ -1,4 +1,4 @@
-package stage
+package transfer
 
 import (
 	"context"
@@ -35,7 +35,7 @@ func (f file) Restart(string) error {
 func (s *Stager) Stream(ctx context.Context, r Request, into Part) (Result, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.Overall)
 	defer cancel()
-	t, err := newTransfer(s, r, into)
+	t, err := newFetch(s, r, into)
 	if err == nil {
 		err = t.run(ctx)
 	}
@@ -50,7 +50,7 @@ func (s *Stager) Stream(ctx context.Context, r Request, into Part) (Result, erro
 // server doesn't say, and its size, 0 where it doesn't. Of the file itself one byte is fetched: not
 // all servers answer HEAD, and a signed URL is for GET alone.
 func (s *Stager) Look(ctx context.Context, r Request) (version string, bytes int64, err error) {
-	t := &transfer{Stager: s, Request: r}
+	t := &fetch{Stager: s, Request: r}
 	version, bytes, err = t.look(ctx)
 	if err != nil {
 		err = t.explain(err)
@@ -58,7 +58,7 @@ func (s *Stager) Look(ctx context.Context, r Request) (version string, bytes int
 	return version, bytes, err
 }
 
-func (t *transfer) look(ctx context.Context) (tag string, bytes int64, err error) {
+func (t *fetch) look(ctx context.Context) (tag string, bytes int64, err error) {
 	ctx, cancel := context.WithTimeout(ctx, t.Headers)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, t.URL, nil)

@@ -1,4 +1,4 @@
-package stage
+package transfer
 
 import (
 	"context"
@@ -40,7 +40,7 @@ func Retryable(err error) bool {
 
 // explain names the URL, and takes it out of the cause, where net/http has put
 // it with everything that may be secret.
-func (t *transfer) explain(err error) error {
+func (t *fetch) explain(err error) error {
 	var inner *url.Error
 	if errors.As(err, &inner) {
 		again := Retryable(err)

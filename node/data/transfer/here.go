@@ -1,4 +1,4 @@
-package stage
+package transfer
 
 import (
 	"encoding/json"
@@ -12,7 +12,7 @@ import (
 
 // do makes a request of a transfer: to the executor's own node by the way that the
 // executor has there, or else to where users' URLs may lead.
-func (t *transfer) do(r *http.Request) (*http.Response, error) {
+func (t *fetch) do(r *http.Request) (*http.Response, error) {
 	switch {
 	case !t.Request.Here:
 		return t.http.Do(r)
@@ -23,7 +23,7 @@ func (t *transfer) do(r *http.Request) (*http.Response, error) {
 }
 
 // refusal says what an answer means that is not the file. The executor's own node says it in words.
-func (t *transfer) refusal(resp *http.Response) error {
+func (t *fetch) refusal(resp *http.Response) error {
 	err := t.Bearer.statusError(resp.StatusCode)
 	if !t.Here {
 		return err

@@ -1,4 +1,4 @@
-package stage
+package transfer
 
 import (
 	"context"
@@ -13,8 +13,8 @@ import (
 	"time"
 )
 
-// transfer is one file on its way, over as many requests as it takes.
-type transfer struct {
+// fetch is one file on its way, over as many requests as it takes.
+type fetch struct {
 	*Stager
 	Request
 	part     Part
@@ -26,8 +26,8 @@ type transfer struct {
 	told     time.Time
 }
 
-func newTransfer(s *Stager, r Request, part Part) (*transfer, error) {
-	t := &transfer{Stager: s, Request: r, part: part, total: r.Bytes, expected: map[string]string{}}
+func newFetch(s *Stager, r Request, part Part) (*fetch, error) {
+	t := &fetch{Stager: s, Request: r, part: part, total: r.Bytes, expected: map[string]string{}}
 	maps.Copy(t.expected, r.Checksums)
 	if r.SHA256 != "" {
 		t.expected["sha256"] = r.SHA256
@@ -38,7 +38,7 @@ func newTransfer(s *Stager, r Request, part Part) (*transfer, error) {
 }
 
 // run makes requests until the file is whole. Any gain renews its patience.
-func (t *transfer) run(ctx context.Context) error {
+func (t *fetch) run(ctx context.Context) error {
 	wait := t.MinBackoff
 	for failures := 0; ; {
 		before := t.have
@@ -77,7 +77,7 @@ func (t *transfer) run(ctx context.Context) error {
 }
 
 // once makes one request and takes what it gives.
-func (t *transfer) once(ctx context.Context) error {
+func (t *fetch) once(ctx context.Context) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, t.URL, nil)
@@ -120,7 +120,7 @@ var errIdle = errors.New("the server fell silent")
 
 // begin reads the head of an answer: whether it goes on or starts anew, how
 // large the file is, and its checksum.
-func (t *transfer) begin(resp *http.Response) error {
+func (t *fetch) begin(resp *http.Response) error {
 	switch resp.StatusCode {
 	case http.StatusOK:
 		t.have, t.total = 0, t.Bytes
@@ -163,7 +163,7 @@ func (t *transfer) begin(resp *http.Response) error {
 }
 
 // take streams a body into the file.
-func (t *transfer) take(body io.Reader, idle *time.Timer) error {
+func (t *fetch) take(body io.Reader, idle *time.Timer) error {
 	buffer := make([]byte, 64<<10)
 	for {
 		n, err := body.Read(buffer)
@@ -186,19 +186,19 @@ func (t *transfer) take(body io.Reader, idle *time.Timer) error {
 	}
 }
 
-func (t *transfer) tell() {
+func (t *fetch) tell() {
 	if t.Progress != nil && time.Since(t.told) >= time.Second {
 		t.told = time.Now()
 		t.Progress(t.have, t.total)
 	}
 }
 
-func (t *transfer) tooLarge() error {
+func (t *fetch) tooLarge() error {
 	return permanent(fmt.Errorf("it is larger than the %d bytes of storage that are booked; ask for more", t.Limit))
 }
 
 // verify compares size and checksum with what was announced.
-func (t *transfer) verify() error {
+func (t *fetch) verify() error {
 	if t.Bytes > 0 && t.have != t.Bytes {
 		return permanent(fmt.Errorf("it is %d bytes long and should be %d", t.have, t.Bytes))
 	}

@@ -1,4 +1,4 @@
-package stage
+package transfer
 
 import (
 	"crypto/sha256"
@@ -30,8 +30,8 @@ func sum(text string) string {
 	return hex.EncodeToString(s[:])
 }
 
-// fetch fetches from a handler with a stager that may use loopback.
-func fetch(t *testing.T, handler http.HandlerFunc, r Request, change ...func(*Options)) (Result, error) {
+// fetchOne fetches from a handler with a stager that may use loopback.
+func fetchOne(t *testing.T, handler http.HandlerFunc, r Request, change ...func(*Options)) (Result, error) {
 	t.Helper()
 	server := httptest.NewServer(handler)
 	defer server.Close()
@@ -54,7 +54,7 @@ func fetch(t *testing.T, handler http.HandlerFunc, r Request, change ...func(*Op
 func whole(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, table) }
 
 func TestFileBearsTheNameOfItsURL(t *testing.T) {
-	got, err := fetch(t, whole, Request{URL: "/a/table%20one.csv?sig=x"})
+	got, err := fetchOne(t, whole, Request{URL: "/a/table%20one.csv?sig=x"})
 	require.NoError(t, err)
 	assert.Equal(t, "table one.csv", filepath.Base(got.Path))
 	assert.Equal(t, sum(table), got.SHA256)
@@ -76,7 +76,7 @@ func TestWrongChecksumLeavesNoFile(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			c.request.Dir = t.TempDir()
-			_, err := fetch(t, func(w http.ResponseWriter, r *http.Request) {
+			_, err := fetchOne(t, func(w http.ResponseWriter, r *http.Request) {
 				if c.header[0] != "" {
 					w.Header().Set(c.header[0], c.header[1])
 				}
@@ -96,7 +96,7 @@ func digestOf(text string) string {
 }
 
 func TestServersDigestIsChecked(t *testing.T) {
-	got, err := fetch(t, func(w http.ResponseWriter, r *http.Request) {
+	got, err := fetchOne(t, func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Repr-Digest", "sha-512=:AA==:, sha-256=:"+digestOf(table)+":")
 		whole(w, r)
 	}, Request{})
@@ -131,7 +131,7 @@ func broken(requests *[]string, version func(n int) (tag, text string)) http.Han
 
 func TestBrokenConnectionIsTakenUpWhereItBroke(t *testing.T) {
 	var requests []string
-	got, err := fetch(t, broken(&requests, func(int) (string, string) { return `"one"`, table }), Request{SHA256: sum(table)})
+	got, err := fetchOne(t, broken(&requests, func(int) (string, string) { return `"one"`, table }), Request{SHA256: sum(table)})
 	require.NoError(t, err)
 	assert.Equal(t, int64(len(table)), got.Bytes)
 	assert.Equal(t, []string{"", "bytes=10-", "bytes=20-"}, requests)
@@ -140,7 +140,7 @@ func TestBrokenConnectionIsTakenUpWhereItBroke(t *testing.T) {
 func TestFileThatChangesMeanwhileIsFetchedAnew(t *testing.T) {
 	var requests []string
 	other := strings.ToUpper(table)
-	got, err := fetch(t, broken(&requests, func(n int) (string, string) {
+	got, err := fetchOne(t, broken(&requests, func(n int) (string, string) {
 		if n == 0 {
 			return `"one"`, table
 		}
@@ -152,7 +152,7 @@ func TestFileThatChangesMeanwhileIsFetchedAnew(t *testing.T) {
 
 func TestServerWithoutRangesIsAskedForEverythingAgain(t *testing.T) {
 	n := 0
-	got, err := fetch(t, func(w http.ResponseWriter, r *http.Request) {
+	got, err := fetchOne(t, func(w http.ResponseWriter, r *http.Request) {
 		if n++; n == 1 {
 			w.Header().Set("Content-Length", fmt.Sprint(len(table)))
 			fmt.Fprint(w, table[:7])
@@ -168,7 +168,7 @@ func TestServerWithoutRangesIsAskedForEverythingAgain(t *testing.T) {
 func TestBusyServerIsAskedAgainAndAMissingFileIsNot(t *testing.T) {
 	for status, want := range map[int]int{503: 3, 500: 3, 429: 3, 404: 1, 403: 1, 410: 1} {
 		n := 0
-		_, err := fetch(t, func(w http.ResponseWriter, _ *http.Request) {
+		_, err := fetchOne(t, func(w http.ResponseWriter, _ *http.Request) {
 			n++
 			w.WriteHeader(status)
 		}, Request{}, func(o *Options) { o.Tries = 3 })
@@ -191,18 +191,18 @@ func TestAFileThatIsOnItsWayToTheNodeIsWaitedFor(t *testing.T) {
 	}
 	node := func(o *Options) { o.Tries, o.Node = 3, http.DefaultTransport.RoundTrip }
 	t.Cleanup(http.DefaultClient.CloseIdleConnections)
-	got, err := fetch(t, coming, Request{Here: true}, node)
+	got, err := fetchOne(t, coming, Request{Here: true}, node)
 	require.NoError(t, err)
 	assert.Equal(t, sum(table), got.SHA256)
 	n = 0
-	_, err = fetch(t, coming, Request{}, node)
+	_, err = fetchOne(t, coming, Request{}, node)
 	require.Error(t, err, "other servers are given up")
 }
 
 func TestFileOverTheLimitIsRefused(t *testing.T) {
-	_, err := fetch(t, whole, Request{Limit: 10})
+	_, err := fetchOne(t, whole, Request{Limit: 10})
 	require.ErrorContains(t, err, "10 bytes")
-	_, err = fetch(t, func(w http.ResponseWriter, r *http.Request) { // of no announced length
+	_, err = fetchOne(t, func(w http.ResponseWriter, r *http.Request) { // of no announced length
 		for range 10 {
 			whole(w, r)
 			w.(http.Flusher).Flush()
@@ -212,7 +212,7 @@ func TestFileOverTheLimitIsRefused(t *testing.T) {
 }
 
 func TestSilentServerIsGivenUp(t *testing.T) {
-	_, err := fetch(t, func(w http.ResponseWriter, r *http.Request) {
+	_, err := fetchOne(t, func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Length", "100")
 		fmt.Fprint(w, "some")
 		w.(http.Flusher).Flush()
@@ -224,14 +224,14 @@ func TestSilentServerIsGivenUp(t *testing.T) {
 
 func TestRedirectsAreFewAndGuarded(t *testing.T) {
 	n := 0
-	_, err := fetch(t, func(w http.ResponseWriter, r *http.Request) {
+	_, err := fetchOne(t, func(w http.ResponseWriter, r *http.Request) {
 		n++
 		http.Redirect(w, r, fmt.Sprint("/", n), http.StatusFound)
 	}, Request{}, func(o *Options) { o.Tries = 1 })
 	require.ErrorContains(t, err, "redirects")
 	assert.Equal(t, 6, n)
 	for _, to := range []string{"http://169.254.169.254/latest", "ftp://example.org/x", "file:///etc/passwd", "http://[::ffff:169.254.1.1]/"} {
-		_, err := fetch(t, func(w http.ResponseWriter, r *http.Request) {
+		_, err := fetchOne(t, func(w http.ResponseWriter, r *http.Request) {
 			http.Redirect(w, r, to, http.StatusFound)
 		}, Request{})
 		require.Error(t, err, to)
@@ -240,7 +240,7 @@ func TestRedirectsAreFewAndGuarded(t *testing.T) {
 }
 
 func TestLoopbackIsForbiddenUnlessAllowed(t *testing.T) {
-	_, err := fetch(t, whole, Request{}, func(o *Options) { o.AllowPrivate = false })
+	_, err := fetchOne(t, whole, Request{}, func(o *Options) { o.AllowPrivate = false })
 	require.ErrorAs(t, err, new(*outbound.Refusal))
 	require.ErrorContains(t, err, "outbound.allow")
 	assert.False(t, Retryable(err))
@@ -249,7 +249,7 @@ func TestLoopbackIsForbiddenUnlessAllowed(t *testing.T) {
 func TestSitesOwnAddressMayBeAllowed(t *testing.T) {
 	ranges, _, err := address.ParseRanges([]string{"127.0.0.0/8"})
 	require.NoError(t, err)
-	_, err = fetch(t, whole, Request{}, func(o *Options) { o.AllowPrivate, o.Allow = false, ranges })
+	_, err = fetchOne(t, whole, Request{}, func(o *Options) { o.AllowPrivate, o.Allow = false, ranges })
 	require.NoError(t, err)
 }
 

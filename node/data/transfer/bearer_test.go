@@ -1,4 +1,4 @@
-package stage
+package transfer
 
 import (
 	"net/http"
@@ -20,7 +20,7 @@ func hunter() Bearer {
 }
 
 func TestATokenIsShownToTheServerOfTheLocation(t *testing.T) {
-	got, err := fetch(t, func(w http.ResponseWriter, r *http.Request) {
+	got, err := fetchOne(t, func(w http.ResponseWriter, r *http.Request) {
 		if r.Header.Get("Authorization") != "Bearer hunter2" {
 			http.Error(w, "no", http.StatusUnauthorized)
 			return
@@ -53,7 +53,7 @@ func TestPromise8ATokenFollowsNoRedirectToAnotherOrigin(t *testing.T) {
 		other.URL + "/back": {"/a.csv Bearer hunter2", "/back ", "/last "},
 	} {
 		seen = nil
-		_, err := fetch(t, func(w http.ResponseWriter, r *http.Request) {
+		_, err := fetchOne(t, func(w http.ResponseWriter, r *http.Request) {
 			note(r)
 			home = "http://" + r.Host
 			if r.URL.Path == "/a.csv" {
@@ -91,15 +91,15 @@ func TestPromise8ATokenIsNotSentInClear(t *testing.T) {
 func TestATokenThatIsNotTakenIsExplained(t *testing.T) {
 	for _, status := range []int{http.StatusUnauthorized, http.StatusForbidden} {
 		refuse := func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(status) }
-		_, err := fetch(t, refuse, Request{URL: "/a", Bearer: hunter()})
+		_, err := fetchOne(t, refuse, Request{URL: "/a", Bearer: hunter()})
 		assert.ErrorContains(t, err, "doesn't take the token")
 		assert.NotContains(t, err.Error(), "hunter2")
 		assert.NotErrorIs(t, err, ErrExpired)
-		_, err = fetch(t, refuse, Request{URL: "/a"})
+		_, err = fetchOne(t, refuse, Request{URL: "/a"})
 		assert.ErrorContains(t, err, "no credentials")
 		over := hunter()
 		over.Expires = time.Now().Add(-time.Second)
-		_, err = fetch(t, refuse, Request{URL: "/a", Bearer: over})
+		_, err = fetchOne(t, refuse, Request{URL: "/a", Bearer: over})
 		assert.ErrorIs(t, err, ErrExpired)
 		assert.False(t, Retryable(err), "not with the same token")
 	}

@@ -1,4 +1,4 @@
-package stage
+package transfer
 
 import (
 	"context"
@@ -34,7 +34,7 @@ func (b Bearer) show(r *http.Request) error {
 }
 
 // renew gets another token where the one that there is has expired.
-func (t *transfer) renew(ctx context.Context) error {
+func (t *fetch) renew(ctx context.Context) error {
 	if t.Renew == nil || t.Bearer.Token.IsZero() || time.Now().Before(t.Bearer.Expires) {
 		return nil
 	}

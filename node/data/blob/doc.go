@@ -1,4 +1,4 @@
-// Package uploads keeps the files of sessions that ran on machines with which
+// Package blob keeps the files of sessions that ran on machines with which
 // the node shares no file system: their executors send them, piece by piece.
 //
 // A piece says where in the file it belongs. What is there already is skipped,
@@ -12,4 +12,4 @@
 //
 //	DIR/<historyRef>/<hash>.part      so far
 //	DIR/<historyRef>/<hash>.<sha256>  whole, with this checksum, and on disk
-package uploads
+package blob

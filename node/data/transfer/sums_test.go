@@ -1,4 +1,4 @@
-package stage
+package transfer
 
 import (
 	"crypto/md5"
@@ -24,23 +24,23 @@ func TestPromise11EveryChecksumIsCompared(t *testing.T) {
 		"sha1": hex.EncodeToString(one[:]), "md5": hex.EncodeToString(two[:]), "sha512": hex.EncodeToString(long[:]),
 		"adler32": fmt.Sprintf("%08x", adler32.Checksum([]byte(table))), "sha256": sum(table),
 	}
-	got, err := fetch(t, whole, Request{Checksums: right})
+	got, err := fetchOne(t, whole, Request{Checksums: right})
 	require.NoError(t, err)
 	assert.True(t, got.Checked)
 	for algorithm, value := range right {
 		wrong := map[string]string{algorithm: "0" + value[:len(value)-1]}
-		_, err := fetch(t, whole, Request{Checksums: wrong})
+		_, err := fetchOne(t, whole, Request{Checksums: wrong})
 		require.ErrorContains(t, err, fmt.Sprintf("its %s is %s and should be %s", names[algorithm], value, wrong[algorithm]))
 		assert.False(t, Retryable(err))
 	}
-	_, err = fetch(t, whole, Request{Checksums: map[string]string{"crc32": "0"}})
+	_, err = fetchOne(t, whole, Request{Checksums: map[string]string{"crc32": "0"}})
 	require.ErrorContains(t, err, "unknown algorithm")
 }
 
 // A file that the server keeps compressed arrives as it lies there, and one that it
 // would compress for the way doesn't.
 func TestContentEncodingChangesNoFile(t *testing.T) {
-	got, err := fetch(t, func(w http.ResponseWriter, r *http.Request) {
+	got, err := fetchOne(t, func(w http.ResponseWriter, r *http.Request) {
 		assert.Equal(t, "identity", r.Header.Get("Accept-Encoding"))
 		w.Header().Set("Content-Encoding", "gzip")
 		w.Write([]byte("\x1f\x8b, and so on"))
@@ -55,7 +55,7 @@ func TestContentEncodingChangesNoFile(t *testing.T) {
 func TestRetryAfterIsHeeded(t *testing.T) {
 	var first time.Time
 	n := 0
-	_, err := fetch(t, func(w http.ResponseWriter, r *http.Request) {
+	_, err := fetchOne(t, func(w http.ResponseWriter, r *http.Request) {
 		if n++; n == 1 {
 			first = time.Now()
 			w.Header().Set("Retry-After", "1")

@@ -1,4 +1,4 @@
-package stage
+package transfer
 
 import (
 	"cmp"
@@ -105,7 +105,7 @@ func (s *Stager) Fetch(ctx context.Context, r Request) (Result, error) {
 	defer os.Remove(part.Name())
 	defer part.Close()
 
-	t, err := newTransfer(s, r, file{part})
+	t, err := newFetch(s, r, file{part})
 	if err == nil {
 		err = t.run(ctx)
 	}
