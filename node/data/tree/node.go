@@ -1,0 +1,143 @@
+package tree
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// Node is something in an open directory on disk. It is valid until the function returns that
+// was given it.
+type Node struct {
+	Name  string
+	Depth int // 0 in the top directory
+	Stat  unix.Stat_t
+
+	dir  int // descriptor
+	path []byte
+}
+
+// Path is where the node lies below the top directory.
+func (n *Node) Path() string { return string(n.path) }
+
+// PathLength is len(Path()), without the cost of making it.
+func (n *Node) PathLength() int { return len(n.path) }
+
+// Kind is Omitted for named pipes, sockets and devices.
+func (n *Node) Kind() Kind {
+	switch n.Stat.Mode & unix.S_IFMT {
+	case unix.S_IFREG:
+		return File
+	case unix.S_IFDIR:
+		return Directory
+	case unix.S_IFLNK:
+		return Link
+	}
+	return Omitted
+}
+
+// Mode returns the permission bits.
+func (n *Node) Mode() fs.FileMode { return fs.FileMode(n.Stat.Mode).Perm() }
+
+// Changed is when the node was last written, renamed or given another mode. No program can set it.
+func (n *Node) Changed() time.Time { return time.Unix(n.Stat.Ctim.Unix()) }
+
+// Entry describes the node, without a checksum.
+func (n *Node) Entry() (Entry, error) {
+	e := Entry{Path: n.Path(), Kind: n.Kind(), Mode: n.Mode(), Modified: time.Unix(n.Stat.Mtim.Unix())}
+	switch e.Kind {
+	case File:
+		e.Size = n.Stat.Size
+	case Link:
+		target := make([]byte, MaxPath)
+		length, err := unix.Readlinkat(n.dir, n.Name, target)
+		if err != nil {
+			return e, n.fail("readlink", err)
+		}
+		e.Target = string(target[:length])
+	case Omitted:
+		e.Reason = "it is a named pipe, a socket or a device"
+	}
+	return e, nil
+}
+
+// ErrNoFile is the error of opening what is not a regular file.
+var ErrNoFile = errors.New("it is not a regular file")
+
+// Open opens a regular file for reading, and updates Stat. It doesn't wait where a program has
+// put a named pipe in its place.
+func (n *Node) Open() (*os.File, error) {
+	fd, err := openat(n.dir, n.Name, unix.O_RDONLY|unix.O_NONBLOCK, 0)
+	if err != nil {
+		return nil, n.fail("open", err)
+	}
+	if err = unix.Fstat(fd, &n.Stat); err == nil && n.Kind() != File {
+		err = ErrNoFile
+	}
+	if err != nil {
+		unix.Close(fd)
+		return nil, n.fail("open", err)
+	}
+	return os.NewFile(uintptr(fd), n.Name), nil
+}
+
+// Chmod sets the permission bits of a file or a directory.
+func (n *Node) Chmod(mode fs.FileMode) error {
+	return n.fail("chmod", chmodat(n.dir, n.Name, mode))
+}
+
+// Remove removes a file, a link or an empty directory.
+func (n *Node) Remove() error {
+	flags := 0
+	if n.Kind() == Directory {
+		flags = unix.AT_REMOVEDIR
+	}
+	return n.fail("remove", unix.Unlinkat(n.dir, n.Name, flags))
+}
+
+func (n *Node) lstat() error {
+	for {
+		if err := unix.Fstatat(n.dir, n.Name, &n.Stat, unix.AT_SYMLINK_NOFOLLOW); err != unix.EINTR {
+			return n.fail("stat", err)
+		}
+	}
+}
+
+func (n *Node) fail(op string, err error) error {
+	if err == nil {
+		return nil
+	}
+	return &fs.PathError{Op: op, Path: string(n.path[:min(len(n.path), MaxPath)]), Err: err}
+}
+
+// openat opens a name in a directory, unless it is a link.
+func openat(dir int, name string, flags int, mode uint32) (int, error) {
+	for {
+		fd, err := unix.Openat(dir, name, flags|unix.O_NOFOLLOW|unix.O_CLOEXEC, mode)
+		if err != unix.EINTR { // as network file systems answer when a signal comes
+			return fd, err
+		}
+	}
+}
+
+func openDirectory(dir int, name string) (int, error) {
+	return openat(dir, name, unix.O_RDONLY|unix.O_DIRECTORY, 0)
+}
+
+// chmodat changes a mode through a descriptor, since older kernels would follow a link that a
+// program has just put there. What can't be opened becomes its owner's alone first, which does no
+// harm to whatever such a link leads to.
+func chmodat(dir int, name string, mode fs.FileMode) error {
+	fd, err := openat(dir, name, unix.O_RDONLY|unix.O_NONBLOCK, 0)
+	if err == unix.EACCES && unix.Fchmodat(dir, name, 0o700, 0) == nil {
+		fd, err = openat(dir, name, unix.O_RDONLY|unix.O_NONBLOCK, 0)
+	}
+	if err != nil {
+		return err
+	}
+	defer unix.Close(fd)
+	return unix.Fchmod(fd, uint32(mode.Perm()))
+}
