@@ -26,7 +26,8 @@ func NewExec(a *cli.App) *cobra.Command {
 		Short: "Run a command as if it ran here: for scripts and pipes",
 		Long: `Run a command at the best site as if it ran here. The command reads the standard
 input of starling exec. Its output appears unchanged on standard output and
-standard error. Starling prints messages of its own only if something goes wrong.
+standard error. Starling prints messages of its own only if something goes wrong,
+or if a file that the command names isn't sent.
 
 The command begins when all of the standard input has been read. Add < /dev/null
 if it needs none and something else keeps that open, as ssh does.
@@ -48,6 +49,7 @@ a second later, ends the wait.`,
 			signal.Ignore(syscall.SIGPIPE)
 			defer signal.Reset(syscall.SIGPIPE)
 			quiet := a.WithNotes(io.Discard, 0)
+			q.Warnings = a.Err
 			session, err := q.Take(cmd.Context(), quiet, cmd, args)
 			var no *client.Refused
 			if errors.As(err, &no) {

@@ -54,7 +54,7 @@ func TestAScriptCarriesItsOptions(t *testing.T) {
 		{typed: `starling run --for 30m --print-request job.sh`, files: map[string]string{"job.sh": job}, out: with("PT30M", "my job", "min: 2")},
 		{typed: `starling run job.sh`, files: map[string]string{"job.sh": "#!/bin/sh\n\n#STARLING --coers 2\n"}, status: 2, out: exactly(""), err: with("job.sh:3: unknown flag: --coers")},
 		{typed: `starling run --print-request job.sh`, files: map[string]string{"job.sh": "#!/bin/bash -l\n#SBATCH --time=90 --mem 4000 -c4\n#SBATCH --partition=main\n"},
-			out: with("PT1H30M", "min: 4"), err: with("job.sh: not taken of #SBATCH: --partition=main")},
+			out: with("PT1H30M", "min: 4"), err: with("job.sh: these #SBATCH options have no effect here: --partition=main")},
 		{typed: `starling run --print-request job.sh`, files: map[string]string{"job.sh": "#!/bin/bash\n#SBATCH --gres=gpu:a100:2\n"}, out: with("min: 2", "model: a100")},
 	})
 }
@@ -62,7 +62,7 @@ func TestAScriptCarriesItsOptions(t *testing.T) {
 func TestATimeOfSlurmsMeansWhatItMeansThere(t *testing.T) {
 	var lines []line
 	for text, want := range map[string]string{
-		"90": "PT1H30M", "30:00": "PT30M", "1:30:00": "PT1H30M", "1-12": "P1DT12H", "1-2:03": "P1DT2H3M", "1-2:03:04": "P1DT2H3M4S",
+		"90": "PT1H30M", "30:00": "PT30M", "1:30:00": "PT1H30M", "1-12": "P1DT12H", "1-2:03": "P1DT2H3M", "1-2:03:04": "P1DT2H4M",
 	} {
 		lines = append(lines, line{typed: `starling run --print-request job.sh`, files: map[string]string{"job.sh": "#!/bin/bash\n#SBATCH --time=" + text + "\n"},
 			out: with("duration: " + want + "\n")})

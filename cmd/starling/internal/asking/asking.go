@@ -1,9 +1,11 @@
 package asking
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -35,6 +37,9 @@ type Request struct {
 	// Input says when the program gets this one's standard input.
 	Input sending.Input
 	Wish  request.Wish
+	// Warnings, if not nil, gets the messages about what the program may miss, in the place of the
+	// app's standard error.
+	Warnings io.Writer
 	// lines are those of a script that have set flags, by the flags' names.
 	lines map[string]string
 }
@@ -101,11 +106,15 @@ func (q *Request) Build(a *cli.App, cmd *cobra.Command, command []string) (clien
 		}
 		q.Wish.Command, q.Wish.Now = command, a.Now()
 		q.Wish.Tell = func(what string) { cli.Say(a.Err, "%s", what) }
+		q.Wish.Warn = func(what string) { q.warn(a, "%s", what) }
 		if err := q.findAfter(a, cmd.Context()); err != nil {
 			return client.Request{}, err
 		}
 		sender := sending.Sender{Connect: a.Connect, Tell: q.Wish.Tell}
 		q.Wish.Send, q.Wish.Stdin = sender.Send, q.Input.Of(a.In, command)
+		if q.Wish.Stdin == nil && !q.Wish.Notebook && isUnreadPipe(a.In) {
+			q.warn(a, "the standard input is a pipe, and is not sent: `starling exec` passes it to the program; < /dev/null silences this message")
+		}
 		built, err := q.Wish.Build(cmd.Context())
 		var unsent request.Unsent
 		switch {
@@ -132,7 +141,15 @@ func (q *Request) Build(a *cli.App, cmd *cobra.Command, command []string) (clien
 			return client.Request{}, cli.Usage("--%s builds a request; it changes nothing in that of -f %s", name, q.file)
 		}
 	}
+	if q.file != "-" && q.file != "/dev/stdin" && isUnreadPipe(a.In) {
+		q.warn(a, "the standard input is a pipe, and is not sent with -f %s: `starling exec -- COMMAND` passes it to a program", q.file)
+	}
 	return request.Read(q.file, a.In)
+}
+
+// warn says that the program may miss something.
+func (q *Request) warn(a *cli.App, format string, args ...any) {
+	cli.Say(cmp.Or(q.Warnings, a.Err), format, args...)
 }
 
 // findAfter finds the sessions that --after names.
@@ -146,7 +163,7 @@ func (q *Request) findAfter(a *cli.App, ctx context.Context) error {
 	}
 	for i, typed := range q.Wish.After {
 		if q.Wish.After[i], err = a.Find(ctx, c, typed); err != nil {
-			return fmt.Errorf("--after: %w", err)
+			return fmt.Errorf("%s: %w", cmp.Or(q.lines["--after"], "--after"), err)
 		}
 	}
 	return nil

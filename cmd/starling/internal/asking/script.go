@@ -1,11 +1,10 @@
 package asking
 
 import (
-	"bufio"
-	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -16,6 +15,8 @@ import (
 
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/request"
+	"starling/cmd/starling/internal/request/sbatch"
+	"starling/federation/text"
 )
 
 // A job script is a program whose head carries the options of the request:
@@ -34,24 +35,17 @@ func (q *Request) script(a *cli.App, cmd *cobra.Command, command []string) ([]st
 	}
 	info, err := os.Stat(path)
 	if err != nil || !info.Mode().IsRegular() {
-		return command, nil
+		return command, q.checkInvoked(a, command)
 	}
-	file, err := os.Open(path)
+	text, err := readScript(path)
 	if err != nil {
 		return nil, err
 	}
-	defer file.Close()
-	lines := bufio.NewReader(file)
-	start, _ := lines.Peek(len(request.ByteOrderMark + "#!"))
-	unmarked := bytes.TrimPrefix(start, []byte(request.ByteOrderMark))
-	if !bytes.HasPrefix(unmarked, []byte("#!")) {
-		return command, q.runnable(path, info)
+	text, marked := strings.CutPrefix(text, request.ByteOrderMark)
+	if !strings.HasPrefix(text, "#!") {
+		return command, cmp.Or(q.runnable(path, info, text), q.checkInvoked(a, command))
 	}
-	if len(unmarked) < len(start) {
-		_, _ = lines.Discard(len(request.ByteOrderMark))
-		q.Wish.Marked = path
-	}
-	first, err := lines.ReadString('\n')
+	first, _, _ := strings.Cut(text, "\n")
 	interpreter := strings.Fields(strings.TrimPrefix(first, "#!"))
 	if len(interpreter) == 0 {
 		return nil, cli.Usage("%s:1: #! names no program that runs the script, as #!/bin/sh does", path)
@@ -59,6 +53,33 @@ func (q *Request) script(a *cli.App, cmd *cobra.Command, command []string) ([]st
 	if slices.ContainsFunc(interpreter, func(word string) bool { return filepath.Base(word) == "starling" }) {
 		return command, nil // a request that runs itself: #!/usr/bin/env -S starling run -f
 	}
+	if err := checkLineEnds(path, text, slices.ContainsFunc(interpreter, isShell)); err != nil {
+		return nil, err
+	}
+	if marked {
+		q.Wish.Marked = path
+	}
+	if !isInstalled(path) || directiveLine().MatchString(text) {
+		q.Wish.Script = path
+		if err := q.readHead(a, cmd, path, text); err != nil {
+			return nil, err
+		}
+	}
+	if q.file == "" {
+		command = command[1:]
+	}
+	q.file = ""
+	return slices.Concat(interpreter, []string{path}, command), nil
+}
+
+// isInstalled reports whether a script is part of this machine's software. Sites have their own.
+func isInstalled(path string) bool {
+	return slices.ContainsFunc([]string{"/bin/", "/sbin/", "/usr/", "/opt/", "/cvmfs/"}, func(dir string) bool { return strings.HasPrefix(path, dir) })
+}
+
+// readHead takes the options of a script. The command line wins over #STARLING lines, and these
+// over #SBATCH lines, so that one script can serve both systems.
+func (q *Request) readHead(a *cli.App, cmd *cobra.Command, path, text string) error {
 	q.lines = map[string]string{}
 	set := options{flags: cmd.LocalNonPersistentFlags(), lines: q.lines}
 	for _, name := range []string{"file", "print-request", "help"} { // of the command line alone
@@ -69,24 +90,53 @@ func (q *Request) script(a *cli.App, cmd *cobra.Command, command []string) ([]st
 			set.typed = append(set.typed, f)
 		}
 	})
-	for n := 2; err == nil; n++ {
-		var line string
-		if line, err = lines.ReadString('\n'); strings.TrimSpace(line) != "" && line[0] != '#' {
+	read := map[int]bool{}
+	for n, line := range sbatch.Head(text) {
+		set.line, read[n] = fmt.Sprintf("%s:%d", path, n), strings.HasPrefix(line, "#S")
+		if err := set.read(line); err != nil {
+			return cli.Usage("%s: %v", set.line, err)
+		}
+	}
+	for i, line := range strings.Split(text, "\n") {
+		if found := directiveLine().FindStringSubmatch(line); found != nil && !read[i+1] {
+			cli.Say(a.Err, "%s:%d: this %s line is not read: only #SBATCH and #STARLING lines count that begin in the first column, above the first command", path, i+1, found[1])
 			break
 		}
-		set.line = fmt.Sprintf("%s:%d", path, n)
-		if wrong := set.read(line); wrong != nil {
-			return nil, cli.Usage("%s: %v", set.line, wrong)
+	}
+	if !sbatch.IsJob(text) {
+		return nil
+	}
+	return q.slurmJob(a, cmd, path, text)
+}
+
+// directiveLine is a line with options for Starling or a batch system.
+var directiveLine = text.Pattern(`(?m)^[ \t]*(#(?:SBATCH|STARLING|PBS|BSUB))[ \t]*-`)
+
+// slurmJob applies the #SBATCH lines of a script.
+func (q *Request) slurmJob(a *cli.App, cmd *cobra.Command, path, text string) error {
+	q.Wish.Now = a.Now()
+	job, err := sbatch.Apply(text, &q.Wish, a.Environ())
+	if err != nil {
+		return cli.Usage("%s:%v", path, err)
+	}
+	for _, flag := range slices.Sorted(maps.Keys(job.Origins)) {
+		d := job.Origins[flag]
+		q.lines[flag] = fmt.Sprintf("%s:%d: %s", path, d.Line, d.Written)
+		if cmd.Flags().Lookup(strings.TrimPrefix(flag, "--")) == nil {
+			return cli.Usage("%s: `starling %s` can't honour this; use `starling run`", q.lines[flag], cmd.Name())
 		}
 	}
-	if len(set.left) > 0 {
-		cli.Say(a.Err, "%s: not taken of #SBATCH: %s", path, strings.Join(set.left, ", "))
+	var ignored []string
+	for _, d := range job.Ignored {
+		ignored = append(ignored, d.String())
 	}
-	if q.file == "" {
-		command = command[1:]
+	if len(ignored) > 0 {
+		cli.Say(a.Err, "%s: these #SBATCH options have no effect here: %s", path, strings.Join(ignored, ", "))
 	}
-	q.file = ""
-	return slices.Concat(interpreter, []string{path}, command), nil
+	for _, warning := range job.Warnings {
+		q.warn(a, "%s %s", path, warning)
+	}
+	return nil
 }
 
 // located is what is wrong with a request, with the line of the script that says it.
@@ -102,8 +152,11 @@ func (q *Request) located(wrong error) string {
 var scripts = map[string]string{".sh": "bash", ".bash": "bash", ".py": "python3", ".pl": "perl", ".R": "Rscript"}
 
 // runnable says so where a command is a script here without a #! line, which nothing can run.
-func (q *Request) runnable(path string, info os.FileInfo) error {
+func (q *Request) runnable(path string, info os.FileInfo, text string) error {
 	program := scripts[filepath.Ext(path)]
+	if q.file == "" && directiveLine().MatchString(text) {
+		return cli.Usage("%s has options in comments, but its first line is no #! line: begin it with #!/bin/bash", path)
+	}
 	if program == "" || q.file != "" || q.Wish.Image != "" || filepath.IsAbs(path) || strings.Contains(path, "/") && info.Mode()&0o111 != 0 {
 		return nil
 	}
@@ -114,24 +167,15 @@ func (q *Request) runnable(path string, info os.FileInfo) error {
 type options struct {
 	flags          *pflag.FlagSet
 	typed, refused []*pflag.Flag
-	left           []string // what was meant for a batch system, and has no equivalent
-	// line is where the script is read, and batched the option of sbatch there that sets a flag; lines are
-	// those that have set flags.
-	line, batched string
-	lines         map[string]string
+	// line is where the script is read; lines are those that have set flags.
+	line  string
+	lines map[string]string
 }
 
 // read sets what a line of the head says.
 func (o *options) read(line string) error {
-	if said, ok := strings.CutPrefix(line, "#SBATCH "); ok {
-		words, err := split(said)
-		if err != nil {
-			return err
-		}
-		return o.batch(words)
-	}
-	said, ok := strings.CutPrefix(line, "#STARLING ")
-	if !ok {
+	said, ok := strings.CutPrefix(line, "#STARLING")
+	if !ok || strings.IndexAny(said, " \t-") != 0 {
 		return nil
 	}
 	words, err := split(said)
@@ -153,7 +197,7 @@ func (o *options) parse(words []string) error {
 		case slices.Contains(o.typed, f) && !list:
 			return nil
 		case !list: // whose values may be of several lines
-			o.lines["--"+f.Name] = o.line + ": " + cmp.Or(o.batched, "--"+f.Name)
+			o.lines["--"+f.Name] = o.line + ": --" + f.Name
 		}
 		return parser.Set(f.Name, value)
 	})
@@ -161,33 +205,6 @@ func (o *options) parse(words []string) error {
 		err = fmt.Errorf("%q is no option", parser.Arg(0))
 	}
 	return cli.FlagError(err)
-}
-
-// batch takes those options of sbatch that have a plain equivalent, and notes the others.
-func (o *options) batch(words []string) error {
-	for len(words) > 0 {
-		word := words[0]
-		words = words[1:]
-		name, value, given := strings.Cut(strings.TrimLeft(word, "-"), "=")
-		if !strings.HasPrefix(word, "--") && len(name) > 1 { // -c4
-			name, value, given = name[:1], name[1:], true
-		}
-		if !given && len(words) > 0 && !strings.HasPrefix(words[0], "-") {
-			value, words = words[0], words[1:]
-		}
-		flag, same, ok := request.OfSlurm(name, value)
-		if !ok || o.flags.Lookup(flag) == nil {
-			o.left = append(o.left, word)
-			continue
-		}
-		o.batched = word[:strings.Index(word, name)+len(name)]
-		err := o.parse([]string{"--" + flag + "=" + same})
-		o.batched = ""
-		if err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // split takes a line apart as a shell does, but for anything that a shell would work out.

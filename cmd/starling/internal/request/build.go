@@ -24,6 +24,12 @@ type Wish struct {
 	Name    string
 	Image   string   // a container's; empty: a process of the node
 	Command []string // the program and its arguments
+	// Script is the word of Command that names a job script here. It is sent wherever it lies.
+	Script string
+	// Launcher goes before Command, and Reads are files here that it reads.
+	Launcher, Reads []string
+	// Chdir is the directory below Workdir to which the launcher changes; "": none.
+	Chdir string
 	// Workflow is to be run instead of a command.
 	Workflow *ivoa.Workflow
 	// Notebook says that Jupyter is to be opened, with the notebook that Command names, if any.
@@ -53,11 +59,13 @@ type Wish struct {
 	Send func(context.Context, sending.Parcel) (location string, err error)
 	// Tell, if not nil, hears what is done otherwise than it was typed.
 	Tell func(string)
+	// Warn, if not nil, hears in the place of Tell what the program may miss.
+	Warn func(string)
 }
 
 // Build makes a request of a wish, in YAML. Errors name the flag at fault.
 func (w Wish) Build(ctx context.Context) (client.Request, error) {
-	b := &builder{names: map[string]bool{}, tell: w.Tell}
+	b := &builder{names: map[string]bool{}, tell: w.Tell, warn: w.Warn, script: placeScript(w)}
 	var targets []target
 	w.Outputs, targets = splitOutputs(w.Outputs)
 	b.run(w)
@@ -96,6 +104,8 @@ type builder struct {
 	request ivoa.ExecutionRequest
 	names   map[string]bool
 	tell    func(string)
+	warn    func(string)
+	script  scriptPlace
 	// readings are data by where they are to be found, deliveries those that are here.
 	readings   []reading
 	deliveries []delivery
@@ -138,7 +148,7 @@ func (b *builder) run(w Wish) {
 	if w.Image != "" {
 		b.request.Executable = &ivoa.DockerContainer{
 			Component: withKind(named, ivoa.KindDockerContainer),
-			Image:     &ivoa.DockerImage{Locations: []string{w.Image}}, Command: w.Command, Environment: env,
+			Image:     &ivoa.DockerImage{Locations: []string{w.Image}}, Command: b.command(w), Environment: env,
 		}
 		return
 	}
@@ -146,7 +156,7 @@ func (b *builder) run(w Wish) {
 		b.wrong("nothing to run", errors.New("give a command after --, or a request with -f FILE"))
 	}
 	b.request.Executable = &ivoa.Process{
-		Component: withKind(named, ivoa.KindProcess), Command: w.Command, Environment: env,
+		Component: withKind(named, ivoa.KindProcess), Command: b.command(w), Environment: env,
 	}
 }
 

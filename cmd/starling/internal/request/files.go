@@ -10,7 +10,6 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"starling/api/ivoa"
@@ -90,7 +89,7 @@ func (b *builder) start(w Wish) {
 	for _, out := range w.Outputs {
 		relative = relative || !strings.HasPrefix(out, "/")
 	}
-	if tree == nil && !relative {
+	if tree == nil && !relative && !b.script.apart {
 		return
 	}
 	var bytes int64
@@ -100,13 +99,14 @@ func (b *builder) start(w Wish) {
 			tree.Skip(script, int64(len(ByteOrderMark)))
 		}
 		for _, what := range tree.LeftOut {
-			b.told("not sent")(what)
+			b.hint("not sent: %s", what)
 		}
 		for _, p := range tree.Parcels("", label) {
 			b.bring(p, storage.Name())
 		}
 		bytes = tree.Bytes()
 	}
+	b.bringScript(w, storage.Name())
 	storage.Size = ivoa.Exactly(1 + 2*bytes>>30) // as much again may be written
 	b.request.Storage = append(b.request.Storage, storage)
 	b.mount(storage.Name(), workdir, ivoa.ReadWrite)
@@ -121,34 +121,6 @@ func (b *builder) setting() *ivoa.Setting {
 		return &e.Setting
 	}
 	return new(ivoa.Setting)
-}
-
-// named are the files here that a command names by relative paths. What a container has is
-// its image's: there, nothing is sent along unasked.
-func (b *builder) named(w Wish) (files []string) {
-	for i, word := range w.Command {
-		if word == "" || word[0] == '-' || filepath.IsAbs(word) || i == 0 && !strings.Contains(word, "/") || inVolume(w, word) || i > 0 && isWritten(w.Command[i-1]) {
-			continue
-		}
-		info, err := os.Stat(word)
-		switch {
-		case err != nil, word == ".", word == "..":
-		case w.Image != "":
-			b.hint("%s is here, and isn't sent to a container: --workdir . sends this directory, --data %s puts it into /input", word, word)
-		case info.IsDir():
-			b.hint("%s is a directory here, and isn't sent along: --workdir . sends all of this one, --data %s puts it into /input", word, word)
-		case !info.Mode().IsRegular():
-		case !filepath.IsLocal(word):
-			b.hint("%s isn't sent along, since it lies outside of this directory: --data %s puts it into /input", word, word)
-		default:
-			files = append(files, word)
-		}
-	}
-	if len(files) > 0 && startsBesideVolumes(w) {
-		b.hint("%s isn't sent along, since the command names a volume by a relative path; name it by its whole path, as /input", strings.Join(files, ", "))
-		return nil
-	}
-	return files
 }
 
 // markedProgram is the program of a command where that is a script here behind a ByteOrderMark; "": it isn't.
@@ -166,47 +138,6 @@ func markedProgram(command []string) string {
 		return ""
 	}
 	return command[0]
-}
-
-// foreign tells of files that a command names by their whole paths here, where they aren't found elsewhere.
-func (b *builder) foreign(w Wish) {
-	sent, err := filepath.Abs(w.Workdir)
-	if err != nil || sent == "/" {
-		return
-	}
-	for _, word := range w.Command {
-		info, err := os.Stat(word)
-		if !filepath.IsAbs(word) || err != nil || !info.Mode().IsRegular() || inVolume(w, word[1:]) {
-			continue
-		}
-		name, err := filepath.Rel(sent, word)
-		switch {
-		case err != nil || !filepath.IsLocal(name):
-		case w.Image != "" && w.Workdir == "":
-			b.hint("%s is a path of this machine's: write %s, and --workdir . to send this directory", word, name)
-		default:
-			b.hint("%s is a path of this machine's: write %s, which is sent along", word, name)
-		}
-	}
-}
-
-// isWritten reports whether a word of a command says that the next one is a file to write: it
-// may be here from the last time.
-func isWritten(before string) bool {
-	return slices.Contains([]string{"-o", "-O", "--output", "--out"}, before)
-}
-
-// startsBesideVolumes reports whether a command leads into a volume by a relative path, as
-// input/table.vot does, which is right where programs start that have no files of their user's.
-func startsBesideVolumes(w Wish) bool {
-	w.Outputs = slices.DeleteFunc(slices.Clone(w.Outputs), func(at string) bool { return !path.IsAbs(at) })
-	return slices.ContainsFunc(w.Command, func(word string) bool { return inVolume(w, word) })
-}
-
-func (b *builder) hint(format string, values ...any) {
-	if b.tell != nil {
-		b.tell(fmt.Sprintf(format, values...))
-	}
 }
 
 // inVolume reports whether a relative path means something in one of the session's volumes,
@@ -256,7 +187,7 @@ func (b *builder) local(text string) (name, at string, err error) {
 		return "", "", err
 	}
 	for _, what := range tree.LeftOut {
-		b.told("not sent")(what)
+		b.hint("not sent: %s", what)
 	}
 	parcels := tree.Parcels(called+"/", location)
 	for _, p := range parcels[1:] {

@@ -1,0 +1,325 @@
+package sbatch
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"starling/api/ivoa"
+	"starling/cmd/starling/internal/request"
+	"starling/federation/text"
+)
+
+// Result tells what Apply did.
+type Result struct {
+	// Origins are the directives that set flags, by the flags' names: "--for".
+	Origins map[string]Directive
+	// Ignored are the directives that have no effect here, and don't change what is computed.
+	Ignored []Directive
+	// Warnings name what the script may miss here.
+	Warnings []string
+}
+
+// job is a script while it is applied to a request.
+type job struct {
+	Result
+	script     string
+	wish       *request.Wish
+	environ    []string             // of the submitting shell
+	directives map[string]Directive // by name; the last one counts
+	tasks      int64
+	variables  map[string]string // known now
+	launcher   launcher
+	err        error // the first
+}
+
+// IsJob reports whether a script is written for Slurm. One without directives counts if it reads
+// Slurm's variables: its options may always have been given on the command line.
+func IsJob(script string) bool {
+	directives, err := Read(script)
+	return len(directives) > 0 || err != nil || strings.Contains(script, "SLURM_")
+}
+
+// Apply fills in what a script's directives ask for. What the wish already has wins, as sbatch's
+// command line does; a directive that is overridden so is not refused. Errors are of type *Error.
+func Apply(script string, w *request.Wish, environ []string) (Result, error) {
+	directives, err := Read(script)
+	if err != nil {
+		return Result{}, err
+	}
+	j := &job{
+		Result: Result{Origins: map[string]Directive{}}, script: script, wish: w, environ: environ,
+		directives: map[string]Directive{}, variables: map[string]string{},
+	}
+	for _, d := range directives {
+		switch o, _ := longOption(d.Name); {
+		case o.refusal != "":
+			return Result{}, d.errorf("%s", o.refusal)
+		case !o.honoured:
+			j.Ignored = append(j.Ignored, d)
+		}
+		j.directives[d.Name] = d
+	}
+	j.identity()
+	j.resources()
+	j.timeLimit()
+	j.array()
+	j.dependency()
+	j.begin()
+	j.export()
+	j.container()
+	j.directory()
+	j.streams()
+	j.commands()
+	j.inherited()
+	var env []string
+	for _, name := range slices.Sorted(maps.Keys(j.variables)) {
+		env = append(env, name+"="+j.variables[name])
+	}
+	w.Env, w.Launcher = append(env, w.Env...), j.launcher.command()
+	return j.Result, j.err
+}
+
+func (j *job) refuse(d Directive, format string, args ...any) {
+	if j.err == nil {
+		j.err = d.errorf(format, args...)
+	}
+}
+
+func (j *job) warn(format string, args ...any) {
+	j.Warnings = append(j.Warnings, fmt.Sprintf(format, args...))
+}
+
+// set gives a flag the value that a directive asks for, unless it has one.
+func (j *job) set(flag string, field *string, value string, d Directive) {
+	if *field == "" {
+		*field, j.Origins[flag] = value, d
+	}
+}
+
+// pass copies a directive's value to a variable, if the script has that directive.
+func (j *job) pass(name, variable string) {
+	if d, has := j.directives[name]; has {
+		j.variables[variable] = d.Value
+	}
+}
+
+// Job ids are numbers, since scripts compute with them and use them as seeds. They lie above
+// the largest that Slurm gives out, so that none names a real job on a cluster that runs the
+// session, and fit 31 bits also with an array index added.
+const (
+	firstJobID = 100_000_000
+	jobIDs     = 1_900_000_000
+)
+
+func (j *job) identity() {
+	if d, has := j.directives["job-name"]; has {
+		j.set("--name", &j.wish.Name, d.Value, d)
+	}
+	j.launcher.id = firstJobID + rand.Int64N(jobIDs)
+	maps.Copy(j.variables, map[string]string{
+		"SLURM_JOB_NAME": cmp.Or(j.wish.Name, filepath.Base(j.wish.Script)), "SLURM_CLUSTER_NAME": "starling",
+		"SLURM_JOB_NUM_NODES": "1", "SLURM_NNODES": "1", "SLURM_NODEID": "0", "SLURM_PROCID": "0", "SLURM_LOCALID": "0",
+		"SLURM_JOB_PARTITION": "starling",
+	})
+	j.pass("partition", "SLURM_JOB_PARTITION")
+	j.pass("account", "SLURM_JOB_ACCOUNT")
+	j.pass("qos", "SLURM_JOB_QOS")
+}
+
+func (j *job) timeLimit() {
+	d, has := j.directives["time"]
+	if !has || j.wish.For != "" {
+		return
+	}
+	limit, ok := Minutes(d.Value)
+	switch {
+	case !ok: // --for reads more forms, as 2h, and explains what it can't read
+		j.set("--for", &j.wish.For, cmp.Or(d.Value, "none"), d)
+	case limit == 0:
+		j.refuse(d, "every session has a time limit; give one here, or with --for")
+	default:
+		j.set("--for", &j.wish.For, fmt.Sprintf("%dm", limit), d)
+	}
+}
+
+// Minutes reads a time limit, rounded up to whole minutes as in Slurm; 0 is no limit. The forms
+// are M, M:S, H:M:S, D-H, D-H:M and D-H:M:S.
+func Minutes(value string) (minutes int64, ok bool) {
+	if slices.Contains([]string{"-1", "infinite", "unlimited"}, strings.ToLower(value)) {
+		return 0, true
+	}
+	days, clock, hasDays := strings.Cut(value, "-")
+	parts, units := strings.Split(days, ":"), []int64{60, 1}
+	if hasDays {
+		parts, units = append([]string{days}, strings.Split(clock, ":")...), []int64{86400, 3600, 60, 1}
+	} else if len(parts) > 2 {
+		units = []int64{3600, 60, 1}
+	}
+	var seconds int64
+	for i, part := range parts {
+		n, err := strconv.ParseUint(part, 10, 31)
+		if err != nil || i == len(units) {
+			return 0, false
+		}
+		seconds += int64(n) * units[i]
+	}
+	return (seconds + 59) / 60, true
+}
+
+var arrayStep = text.Pattern(`:([0-9]+)`)
+
+func (j *job) array() {
+	if d, has := j.directives["array"]; has {
+		j.set("--array", &j.wish.Array, cmp.Or(strings.NewReplacer("[", "", "]", "").Replace(d.Value), "none"), d)
+	}
+	indices, err := ivoa.ParseIndices(j.wish.Array)
+	if err != nil { // there is no array, or building the request will explain
+		return
+	}
+	first, last, step := indices.At(0), indices.At(0), "1"
+	for n := range indices.Count {
+		first, last = min(first, indices.At(n)), max(last, indices.At(n))
+	}
+	if found := arrayStep().FindStringSubmatch(j.wish.Array); found != nil {
+		step = found[1]
+	}
+	j.launcher.array = true
+	maps.Copy(j.variables, map[string]string{
+		"SLURM_ARRAY_JOB_ID": strconv.FormatInt(j.launcher.id, 10), "SLURM_ARRAY_TASK_COUNT": strconv.Itoa(indices.Count),
+		"SLURM_ARRAY_TASK_MIN": strconv.Itoa(first), "SLURM_ARRAY_TASK_MAX": strconv.Itoa(last), "SLURM_ARRAY_TASK_STEP": step,
+	})
+}
+
+func (j *job) dependency() {
+	d, has := j.directives["dependency"]
+	if !has || d.Value == "" || len(j.wish.After) > 0 {
+		return
+	}
+	for condition := range strings.SplitSeq(d.Value, ",") {
+		sessions, ok := strings.CutPrefix(condition, "afterok:")
+		if !ok || strings.Contains(condition, "?") {
+			j.refuse(d, "a session can only wait until others have completed: write afterok:SESSION, or use --after")
+			return
+		}
+		j.wish.After = append(j.wish.After, strings.Split(sessions, ":")...)
+	}
+	j.Origins["--after"] = d
+}
+
+var delay = text.Pattern(`^now(?:\+([0-9]{1,6})(?:(second|minute|hour|day|week)s?)?)?$`)
+
+// begin has the session start at the earliest after a time. Slurm's times are local.
+func (j *job) begin() {
+	d, has := j.directives["begin"]
+	if !has || j.wish.Start != "" {
+		return
+	}
+	at, ok := beginning(d.Value, j.wish.Now)
+	switch {
+	case !ok:
+		j.refuse(d, "write the time as 16:00, 2030-01-20T12:00 or now+2hours, or use --start")
+	case at.After(j.wish.Now):
+		j.set("--start", &j.wish.Start, at.UTC().Format(time.RFC3339)+"/P7D", d)
+	}
+}
+
+func beginning(value string, now time.Time) (time.Time, bool) {
+	if found := delay().FindStringSubmatch(strings.ToLower(value)); found != nil {
+		n, _ := strconv.Atoi(found[1])
+		seconds := map[string]int{"": 1, "second": 1, "minute": 60, "hour": 3600, "day": 86400, "week": 7 * 86400}[found[2]]
+		return time.Unix(now.Unix()+int64(n*seconds), 0), true
+	}
+	for _, layout := range []string{"2006-01-02", "2006-01-02T15:04", "2006-01-02T15:04:05"} {
+		if at, err := time.ParseInLocation(layout, value, now.Location()); err == nil {
+			return at, true
+		}
+		if at, err := time.ParseInLocation(layout, now.Format("2006-01-02T")+value, now.Location()); err == nil {
+			if at.Before(now) { // a time of day that has passed means tomorrow
+				at = at.AddDate(0, 0, 1)
+			}
+			return at, true
+		}
+	}
+	return time.Time{}, false
+}
+
+// export sets the variables that --export names. ALL sends nothing: the environment of a login
+// shell holds secrets, and paths that mean nothing at another site.
+func (j *job) export() {
+	for entry := range strings.SplitSeq(j.directives["export"].Value, ",") {
+		name, value, hasValue := strings.Cut(entry, "=")
+		if !hasValue {
+			value, hasValue = j.getenv(name)
+		}
+		if hasValue && !slices.Contains([]string{"", "ALL", "NONE", "NIL"}, strings.ToUpper(name)) {
+			j.variables[name] = value
+		}
+	}
+}
+
+func (j *job) getenv(name string) (string, bool) {
+	for _, entry := range j.environ {
+		if value, found := strings.CutPrefix(entry, name+"="); found {
+			return value, true
+		}
+	}
+	return "", false
+}
+
+func (j *job) container() {
+	if d, has := j.directives["container"]; has && j.wish.Image == "" {
+		j.refuse(d, "a bundle on your cluster can't be used; name a container image with --image")
+	}
+}
+
+// directory honours --chdir for a directory that is sent.
+func (j *job) directory() {
+	d, has := j.directives["chdir"]
+	if !has {
+		return
+	}
+	top, dir := cmp.Or(j.wish.Workdir, "."), d.Value
+	if !filepath.IsAbs(dir) {
+		dir = filepath.Join(top, dir)
+	}
+	name, inside := request.Within(top, dir)
+	if info, err := os.Stat(dir); !inside || err != nil || !info.IsDir() || name != "." && j.wish.Workdir == "" {
+		j.refuse(d, "the session has no such directory; send it, or one above it, with --workdir")
+		return
+	}
+	if name != "." {
+		j.launcher.directory, j.wish.Chdir = name, name
+	}
+}
+
+// streams honours --input, --output and --error for files in the working directory.
+func (j *job) streams() {
+	if d, has := j.directives["input"]; has && d.Value != os.DevNull {
+		if !filepath.IsLocal(d.Value) {
+			j.refuse(d, "the file lies outside the working directory; name it by a relative path")
+		}
+		j.launcher.input = d.Value
+		j.wish.Reads = append(j.wish.Reads, d.Value)
+	}
+	file := func(name string) string {
+		d, has := j.directives[name]
+		if has && !filepath.IsLocal(d.Value) { // the text is still in the session's log
+			j.Ignored = append(j.Ignored, d)
+			return ""
+		}
+		return d.Value
+	}
+	j.launcher.output, j.launcher.errors = file("output"), file("error")
+	if _, separate := j.directives["error"]; !separate {
+		j.launcher.errors = j.launcher.output
+	}
+	j.launcher.append = strings.HasPrefix(strings.ToLower(j.directives["open-mode"].Value), "a")
+}

@@ -1,0 +1,113 @@
+package sbatch
+
+import (
+	_ "embed"
+	"fmt"
+	"strings"
+
+	"starling/federation/text"
+)
+
+var (
+	//go:embed srun.sh
+	srunScript string
+	//go:embed supervise.sh
+	superviseScript string
+)
+
+// launcher is the shell code that starts a script. It sets the variables whose values are known
+// only in the session.
+type launcher struct {
+	id    int64
+	array bool
+	gpus  bool
+	// shareCores and bookedMemory say that flags replace the script's directives, so that
+	// the variables follow what was booked.
+	shareCores, bookedMemory bool
+	directory                string // to change to
+	input, output, errors    string // file name patterns
+	append                   bool
+	srun                     bool
+}
+
+// command goes before the script's own command.
+func (l launcher) command() []string {
+	var b strings.Builder
+	line := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
+	if l.array {
+		line(`export SLURM_ARRAY_TASK_ID="$STARLING_ARRAY_INDEX" SLURM_JOB_ID=$((%d + STARLING_ARRAY_INDEX))`, l.id)
+	} else {
+		line(`export SLURM_JOB_ID=%d`, l.id)
+	}
+	line(`export SLURM_JOBID="$SLURM_JOB_ID" SLURM_JOB_USER="$USER" SLURM_SUBMIT_DIR="$PWD" SLURMD_NODENAME="$(uname -n)"`)
+	line(`export SLURM_JOB_NODELIST="$SLURMD_NODENAME" SLURM_NODELIST="$SLURMD_NODENAME" SLURM_SUBMIT_HOST="$SLURMD_NODENAME"`)
+	line(`export SLURM_CPUS_ON_NODE="$STARLING_CORES" SLURM_JOB_CPUS_PER_NODE="$STARLING_CORES"`)
+	line(`[ "${STARLING_ATTEMPT:-1}" = 1 ] || export SLURM_RESTART_COUNT=$((STARLING_ATTEMPT - 1))`)
+	if l.shareCores {
+		line(`export SLURM_CPUS_PER_TASK=$((STARLING_CORES > SLURM_TASKS_PER_NODE ? STARLING_CORES / SLURM_TASKS_PER_NODE : 1))`)
+	}
+	if l.bookedMemory {
+		line(`export SLURM_MEM_PER_NODE=$((STARLING_MEMORY_GIB * 1024)) SLURM_MEM_PER_CPU=$((STARLING_MEMORY_GIB * 1024 / STARLING_CORES))`)
+	}
+	if l.gpus {
+		line(`export SLURM_GPUS_ON_NODE="$STARLING_GPUS"`)
+	}
+	if l.directory != "" {
+		line(`cd %s || exit`, quote("./"+l.directory))
+	}
+	if l.input != "" {
+		line(`exec <%s`, l.fileName(l.input))
+	}
+	if l.output == "" && l.errors == "" && !l.srun {
+		return []string{"sh", "-c", b.String() + `exec "$@"`, "sbatch"}
+	}
+	line(`_out=%s _err=%s _append=%t _srun=`, l.fileName(l.output), l.fileName(l.errors), l.append)
+	if l.srun {
+		line(`_srun=%s`, quote("#!/bin/sh\n"+withoutComments(srunScript)))
+	}
+	return []string{"sh", "-c", b.String() + withoutComments(superviseScript), "sbatch"}
+}
+
+// withoutComments keeps requests small: each run of an array stores the launcher.
+func withoutComments(script string) string {
+	var b strings.Builder
+	for line := range strings.Lines(script) {
+		if line = strings.TrimSpace(line); line != "" && line[0] != '#' {
+			b.WriteString(line + "\n")
+		}
+	}
+	return b.String()
+}
+
+func quote(word string) string { return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'" }
+
+var placeholder = text.Pattern(`%([0-9]*)([%AaJjNnstux])`)
+
+// noArrayIndex is what Slurm puts for %a in a job that is not an array.
+const noArrayIndex = "4294967294"
+
+// fileName turns a file name pattern of sbatch into a shell word.
+func (l launcher) fileName(pattern string) string {
+	if pattern == "" {
+		return "''"
+	}
+	if strings.Contains(pattern, `\`) { // turns all placeholders off
+		return quote("./" + strings.ReplaceAll(pattern, `\`, ""))
+	}
+	numbers := map[string]string{
+		"j": "$SLURM_JOB_ID", "J": "$SLURM_JOB_ID", "A": "${SLURM_ARRAY_JOB_ID:-$SLURM_JOB_ID}",
+		"a": "${SLURM_ARRAY_TASK_ID:-" + noArrayIndex + "}", "n": "0", "t": "0",
+	}
+	texts := map[string]string{"%": "%", "N": "${SLURMD_NODENAME%%.*}", "s": "batch", "u": "$USER", "x": "$SLURM_JOB_NAME"}
+	return placeholder().ReplaceAllStringFunc(quote("./"+pattern), func(found string) string {
+		width, letter := strings.TrimLeft(found[1:len(found)-1], "0"), found[len(found)-1:]
+		number, isNumber := numbers[letter]
+		if !isNumber {
+			return `'"` + texts[letter] + `"'`
+		}
+		if len(width) > 1 { // Slurm pads to ten digits at most
+			width = "10"
+		}
+		return `'"$(printf %0` + width + `d "` + number + `")"'`
+	})
+}

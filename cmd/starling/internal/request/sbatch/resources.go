@@ -1,0 +1,180 @@
+package sbatch
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"strconv"
+	"strings"
+
+	"starling/federation/text"
+)
+
+// resources books one machine with room for all tasks.
+func (j *job) resources() {
+	gpus := j.countTasksAndGPUs()
+	j.oneNode()
+	cores := j.cores(gpus)
+	j.memory(cores, gpus)
+}
+
+// count reads a directive's positive number; it is 0 if the script doesn't have the directive.
+func (j *job) count(name string) int64 {
+	d, has := j.directives[name]
+	if !has {
+		return 0
+	}
+	n, err := strconv.ParseUint(d.Value, 10, 20)
+	if err != nil || n == 0 {
+		j.refuse(d, "write a whole number from 1 to a million")
+	}
+	return int64(n)
+}
+
+// first returns the first of these directives that the script has.
+func (j *job) first(names ...string) (Directive, bool) {
+	for _, name := range names {
+		if d, has := j.directives[name]; has {
+			return d, true
+		}
+	}
+	return Directive{}, false
+}
+
+func (j *job) countTasksAndGPUs() (gpus int64) {
+	d, has := j.first("gpus", "gpus-per-node", "gres", "gpus-per-task")
+	if gres, hasGres := j.directives["gres"]; hasGres {
+		if name, _, _ := strings.Cut(gres.Value, ":"); name != "gpu" && name != "none" || strings.Contains(gres.Value, ",") {
+			j.refuse(gres, "of generic resources only GPUs of one model can be booked; for disk space use --storage")
+		}
+	}
+	value := d.Value
+	if d.Name == "gres" {
+		has, value = has && value != "none", strings.TrimPrefix(strings.TrimPrefix(value, "gpu"), ":")
+	}
+	model, number := "", cmp.Or(value, "1")
+	if _, err := strconv.Atoi(number); err != nil {
+		model, number, _ = strings.Cut(value, ":")
+	}
+	n, err := strconv.ParseUint(cmp.Or(number, "1"), 10, 20)
+	if has && err != nil {
+		j.refuse(d, "write a number of GPUs, or one model and a number: a100:2")
+	}
+	if has {
+		gpus = int64(n)
+	}
+	j.tasks = cmp.Or(j.count("ntasks"), j.count("ntasks-per-node"), j.count("ntasks-per-gpu")*largest(j.wish.GPUs, gpus))
+	if d.Name == "gpus-per-task" {
+		if j.tasks = cmp.Or(j.tasks, 1); j.count("ntasks-per-gpu") > 0 {
+			j.refuse(d, "it can't be combined with --ntasks-per-gpu")
+		}
+		gpus *= j.tasks
+	}
+	if j.tasks > 0 {
+		j.variables["SLURM_NTASKS"] = strconv.FormatInt(j.tasks, 10)
+		j.variables["SLURM_NPROCS"] = j.variables["SLURM_NTASKS"]
+	}
+	j.tasks = max(j.tasks, 1)
+	j.variables["SLURM_TASKS_PER_NODE"] = strconv.FormatInt(j.tasks, 10)
+	j.pass("ntasks-per-node", "SLURM_NTASKS_PER_NODE")
+	j.pass("ntasks-per-gpu", "SLURM_NTASKS_PER_GPU")
+	j.pass("gpus-per-task", "SLURM_GPUS_PER_TASK")
+	if has && j.wish.GPUs == "" {
+		if j.wish.GPUModel != "" {
+			model = ""
+		}
+		j.set("--gpus", &j.wish.GPUs, strings.TrimPrefix(fmt.Sprintf("%s:%d", model, gpus), ":"), d)
+		j.pass("gpus", "SLURM_GPUS")
+		j.pass("gpus-per-node", "SLURM_GPUS_PER_NODE")
+	}
+	gpus = largest(j.wish.GPUs, gpus)
+	j.launcher.gpus = gpus > 0
+	return gpus
+}
+
+// largest is the upper end of a flag's N or MIN:MAX, or else the fallback.
+func largest(flag string, fallback int64) int64 {
+	flag = strings.TrimSuffix(flag, ":")
+	n, err := strconv.ParseUint(flag[strings.LastIndex(flag, ":")+1:], 10, 20)
+	if err != nil {
+		return fallback
+	}
+	return int64(n)
+}
+
+// oneNode refuses a job that needs several machines.
+func (j *job) oneNode() {
+	const reason = "a session runs on one machine; write --nodes=1, and the total of tasks with --ntasks"
+	if d, has := j.directives["nodes"]; has && j.count("ntasks") != 1 { // Slurm gives one task one node
+		if least, _, _ := strings.Cut(d.Value, "-"); strings.TrimLeft(least, "0") != "1" {
+			j.refuse(d, reason)
+		}
+	}
+	if perNode := j.count("ntasks-per-node"); perNode > 0 && j.tasks > perNode {
+		j.refuse(j.directives["ntasks-per-node"], "%d tasks need several nodes, and "+reason, j.tasks)
+	}
+}
+
+func (j *job) cores(gpus int64) int64 {
+	perTask := j.count("cpus-per-task")
+	cores := max(j.tasks*max(perTask, 1), j.count("cpus-per-gpu")*gpus, j.count("mincpus"))
+	j.pass("cpus-per-gpu", "SLURM_CPUS_PER_GPU")
+	if j.wish.Cores != "" {
+		j.launcher.shareCores = true
+		return largest(j.wish.Cores, cores)
+	}
+	if perTask > 0 {
+		j.variables["SLURM_CPUS_PER_TASK"] = strconv.FormatInt(perTask, 10)
+	}
+	if d, has := j.first("cpus-per-task", "ntasks", "ntasks-per-node", "ntasks-per-gpu", "cpus-per-gpu", "mincpus"); has {
+		j.set("--cores", &j.wish.Cores, strconv.FormatInt(cores, 10), d)
+	}
+	return cores
+}
+
+func (j *job) memory(cores, gpus int64) {
+	if j.wish.Memory != "" {
+		j.launcher.bookedMemory = true
+		return
+	}
+	for _, per := range []struct {
+		name, variable string
+		times          int64
+	}{{"mem", "SLURM_MEM_PER_NODE", 1}, {"mem-per-cpu", "SLURM_MEM_PER_CPU", cores}, {"mem-per-gpu", "SLURM_MEM_PER_GPU", gpus}} {
+		d, has := j.directives[per.name]
+		if !has {
+			continue
+		}
+		size, ok := Mebibytes(d.Value)
+		switch {
+		case j.wish.Memory != "":
+			j.refuse(d, "only one of --mem, --mem-per-cpu and --mem-per-gpu may be given")
+		case !ok || float64(size)*float64(per.times) > 1<<50:
+			j.refuse(d, "write a size as 4000, 500M or 30G")
+		case size == 0:
+			j.refuse(d, "all of a machine's memory can't be booked; give a size here, or with --memory")
+		case per.times == 0:
+			j.refuse(d, "the job has no GPUs; write --mem")
+		}
+		total := fmt.Sprintf("%dM", size*per.times)
+		if size*per.times%1024 == 0 {
+			total = strconv.FormatInt(size*per.times/1024, 10)
+		}
+		j.set("--memory", &j.wish.Memory, total, d)
+		j.variables[per.variable] = strconv.FormatInt(size, 10)
+	}
+}
+
+var size = text.Pattern(`^([0-9]{1,12}(?:\.[0-9]{1,6})?)(?:([kmgt])(?:i?b)?)?$`)
+
+// Mebibytes reads a size of memory, rounded up. Slurm's units are binary however they are
+// spelled: 30GB is 30 GiB.
+func Mebibytes(value string) (int64, bool) {
+	found := size().FindStringSubmatch(strings.ToLower(value))
+	if found == nil {
+		return 0, false
+	}
+	n, err := strconv.ParseFloat(found[1], 64)
+	n *= map[string]float64{"k": 1. / 1024, "": 1, "m": 1, "g": 1 << 10, "t": 1 << 20}[found[2]]
+	return int64(math.Ceil(n)), err == nil
+}

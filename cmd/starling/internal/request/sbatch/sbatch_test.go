@@ -1,0 +1,128 @@
+package sbatch
+
+import (
+	"bufio"
+	"io"
+	"os/exec"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+	"unicode/utf8"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"mvdan.cc/sh/v3/syntax"
+
+	"starling/cmd/starling/internal/request"
+)
+
+func apply(w request.Wish, directives string) (request.Wish, error) {
+	w.Now = time.Date(2030, 1, 20, 15, 0, 0, 0, time.FixedZone("", 3600))
+	_, err := Apply("#!/bin/sh\n#SBATCH "+directives+"\n", &w, nil)
+	w.Env, w.Launcher, w.Now = nil, nil, time.Time{}
+	return w, err
+}
+
+func TestDirectivesBecomeFlags(t *testing.T) {
+	for directives, want := range map[string]request.Wish{
+		"-n4 -c2 --mem-per-cpu=1500":                    {Cores: "8", Memory: "12000M"},
+		"-N1-4 --tasks-per-node 3 --mem=30gb":           {Cores: "3", Memory: "30"},
+		"-N2 -n1":                                       {Cores: "1"},
+		"--gres=gpu --cpus-per-gpu=4":                   {Cores: "4", GPUs: "1"},
+		"--gres=gpu:a100":                               {GPUs: "a100:1"},
+		"-n2 --gpus-per-task=a100:2 --mem-per-gpu=8G":   {Cores: "2", GPUs: "a100:4", Memory: "32"},
+		"-G2 --ntasks-per-gpu=3":                        {Cores: "6", GPUs: "2"},
+		"-t 10\n  # or rather\n\n#SBATCH\t-t 1:01 # ok": {For: "2m"},
+		"-t 2h":                                 {For: "2h"},
+		"-c2\ntrue\n#SBATCH -c3":                {Cores: "2"},
+		"-a [1-5]%2 -d afterok:a:b,afterok:c":   {Array: "1-5%2", After: []string{"a", "b", "c"}},
+		"--begin=now+2hours":                    {Start: "2030-01-20T16:00:00Z/P7D"},
+		"--begin=08:00":                         {Start: "2030-01-21T07:00:00Z/P7D"},
+		"--begin=2029-01-01 --exclusive -p big": {},
+	} {
+		got, err := apply(request.Wish{}, directives)
+		require.NoError(t, err, directives)
+		assert.Equal(t, want, got, directives)
+	}
+}
+
+func TestWhatCannotBeHonouredIsRefused(t *testing.T) {
+	for directives, want := range map[string]string{
+		"--nodes=2":                   "2: --nodes=2: a session runs on one machine",
+		"-n8 --ntasks-per-node=4":     "8 tasks need several nodes",
+		"-d afterany:a":               "write afterok:SESSION",
+		"-d afterok:a?afterok:b":      "write afterok:SESSION",
+		"-d singleton":                "write afterok:SESSION",
+		"--mem=0":                     "all of a machine's memory",
+		"--mem=1G --mem-per-cpu=1G":   "only one of",
+		"-t UNLIMITED":                "every session has a time limit",
+		"--gres=gpu:1,scratch:50":     "only GPUs",
+		"-c1\n#SBATCH hetjob":         "3: heterogeneous jobs",
+		"--hold":                      "can't be held",
+		"--container=/bundles/casa":   "--image",
+		"-D /":                        "--workdir",
+		"-i /data/list":               "outside the working directory",
+		"--begin=teatime":             "--start",
+		"--cpus=2":                    "ambiguous",
+		"--container-image=casa.sqsh": "not an option of sbatch",
+		"-c two":                      "whole number",
+		"-t":                          "-t needs a value",
+	} {
+		_, err := apply(request.Wish{}, directives)
+		assert.ErrorContains(t, err, want, directives)
+	}
+}
+
+func TestFlagsOverrideDirectives(t *testing.T) {
+	typed := request.Wish{For: "1h", Memory: "4", After: []string{"a"}}
+	got, err := apply(typed, "-t 0 --mem=0 -d singleton")
+	require.NoError(t, err)
+	assert.Equal(t, typed, got)
+
+	got, err = apply(request.Wish{Cores: "2:6"}, "-c1 --mem-per-cpu=1G")
+	require.NoError(t, err)
+	assert.Equal(t, request.Wish{Cores: "2:6", Memory: "6"}, got, "memory for as many cores as may be booked")
+}
+
+// Container engines signal only the first process, which is the launcher.
+func TestTheLauncherPassesSIGTERMOn(t *testing.T) {
+	command := append(launcher{output: "out"}.command(), "sh", "-c", "trap 'echo saved; exit 7' TERM; echo ready; read never")
+	cmd := exec.CommandContext(t.Context(), command[0], command[1:]...)
+	cmd.Dir = t.TempDir()
+	stdin, err := cmd.StdinPipe()
+	require.NoError(t, err)
+	defer stdin.Close()
+	stdout, err := cmd.StdoutPipe()
+	require.NoError(t, err)
+	require.NoError(t, cmd.Start())
+	printed := bufio.NewReader(stdout)
+	_, err = printed.ReadString('\n')
+	require.NoError(t, err)
+	require.NoError(t, cmd.Process.Signal(syscall.SIGTERM))
+	rest, err := io.ReadAll(printed)
+	require.NoError(t, err)
+	assert.Equal(t, "saved\n", string(rest))
+	assert.EqualError(t, cmd.Wait(), "exit status 7")
+}
+
+// Whatever a head says, it is refused with a line number, or its launcher is valid shell code.
+func FuzzApply(f *testing.F) {
+	for _, seed := range []string{"-n2 -c 3 --mem=1.5G", `-o "it's %5j%x%%" -e a\\%j`, "-a 1-9:2%3 -t 1-2:3", "--gres=gpu:a:1 -Qi in\nsrun a", "-b now+9weeks --export=A=b"} {
+		f.Add(seed)
+	}
+	f.Fuzz(func(t *testing.T, directives string) {
+		var w request.Wish
+		_, err := Apply("#!/bin/sh\n#SBATCH "+directives, &w, []string{"A=1"})
+		if err != nil {
+			var located *Error
+			require.ErrorAs(t, err, &located)
+			require.GreaterOrEqual(t, located.Line, 2)
+			return
+		}
+		if utf8.ValidString(directives) && !strings.ContainsAny(directives, "\x00\ufffd") { // which the parser refuses
+			_, err = syntax.NewParser(syntax.Variant(syntax.LangPOSIX)).Parse(strings.NewReader(w.Launcher[2]), "")
+			require.NoError(t, err, w.Launcher[2])
+		}
+	})
+}

@@ -1,0 +1,113 @@
+package request
+
+import (
+	"archive/tar"
+	"bytes"
+	"cmp"
+	"errors"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"starling/cmd/starling/internal/sending"
+)
+
+// scriptPlace is where a session finds its job script.
+type scriptPlace struct {
+	name string // relative to the working directory; "": there is no script
+	// apart says that it lies outside the directory whose files are sent, and goes by itself.
+	apart bool
+}
+
+func placeScript(w Wish) scriptPlace {
+	if w.Script == "" {
+		return scriptPlace{}
+	}
+	top := cmp.Or(w.Workdir, ".")
+	if name, inside := Within(top, w.Script); inside {
+		if w.Workdir == "" && filepath.IsLocal(w.Script) || filepath.Clean(w.Script) == name {
+			name = w.Script // $0 stays as it was typed
+		}
+		return scriptPlace{name: name}
+	}
+	name := filepath.Base(w.Script)
+	for exists(filepath.Join(top, name)) || name[0] == '.' || name[0] == '-' { // neither hidden nor an option
+		name = "script-" + name
+	}
+	return scriptPlace{name: name, apart: true}
+}
+
+func exists(path string) bool {
+	_, err := os.Lstat(path)
+	return err == nil
+}
+
+// Within returns the name of a file relative to a directory, and whether it lies in there.
+// Links to directories are followed.
+func Within(dir, path string) (name string, inside bool) {
+	resolve := func(path string) string {
+		path, _ = filepath.EvalSymlinks(path) // "" if it is missing
+		if filepath.IsAbs(path) || path == "" {
+			return path
+		}
+		here, _ := os.Getwd()
+		here, _ = filepath.EvalSymlinks(here)
+		return filepath.Join(here, path)
+	}
+	parent, base := filepath.Split(path)
+	if info, err := os.Stat(path); err == nil && info.IsDir() {
+		parent, base = path, ""
+	}
+	name, err := filepath.Rel(resolve(dir), filepath.Join(resolve(cmp.Or(parent, ".")), base))
+	return name, err == nil && filepath.IsLocal(name)
+}
+
+// command is the command as the session runs it.
+func (b *builder) command(w Wish) []string {
+	command := slices.Clone(w.Command)
+	if i := slices.Index(command, w.Script); i >= 0 && w.Script != "" {
+		command[i] = b.script.name
+		if w.Chdir != "" {
+			command[i], _ = filepath.Rel(w.Chdir, b.script.name) // both lie in the working directory
+		}
+	}
+	return slices.Concat(w.Launcher, command)
+}
+
+// bringScript sends a script that lies elsewhere into the storage of the working directory. It
+// goes as an archive like the user's other files: a single file there would count as a result.
+func (b *builder) bringScript(w Wish, storage string) {
+	if !b.script.apart {
+		return
+	}
+	archive, err := packScript(w.Script, b.script.name)
+	if err != nil {
+		b.wrong("send the script", err)
+		return
+	}
+	p := sending.File(w.Script, "", int64(len(archive)))
+	p.Open = func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(archive)), nil }
+	b.bring(p, storage)
+}
+
+func packScript(path, name string) ([]byte, error) {
+	info, err := os.Stat(path)
+	if err != nil {
+		return nil, err
+	}
+	body, err := os.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	body = bytes.TrimPrefix(body, []byte(ByteOrderMark))
+	var archive bytes.Buffer
+	out := tar.NewWriter(&archive)
+	header := &tar.Header{Name: name, Mode: int64(info.Mode().Perm()), ModTime: info.ModTime(), Size: int64(len(body)), Format: tar.FormatPAX}
+	if err := out.WriteHeader(header); err != nil {
+		return nil, err
+	}
+	_, err = out.Write(body)
+	err = errors.Join(err, out.Close())
+	return archive.Bytes(), err
+}
