@@ -2,6 +2,7 @@ package line
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"net/http"
@@ -92,10 +93,13 @@ func (c *caller) present() *pools {
 	return c.kept
 }
 
+// ErrUnknownNode is the error of calling a node that neither gossip nor the log knows.
+var ErrUnknownNode = errors.New("no node of this name is known")
+
 func (c *caller) dial(ctx context.Context, node string) (net.Conn, error) {
 	address, ok := c.find(node)
 	if !ok {
-		return nil, fmt.Errorf("call %s: no node of this name is known", node)
+		return nil, fmt.Errorf("call %s: %w", node, ErrUnknownNode)
 	}
 	return c.port.dial(ctx, protocolHTTP, node, address)
 }

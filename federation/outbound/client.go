@@ -45,6 +45,7 @@ func (o Options) transport() *http.Transport {
 		ForceAttemptHTTP2:      true,
 		DisableCompression:     true,
 		TLSHandshakeTimeout:    o.Connect,
+		ExpectContinueTimeout:  time.Second, // as curl waits
 		ResponseHeaderTimeout:  o.Headers,
 		MaxResponseHeaderBytes: o.MaxHeader,
 		IdleConnTimeout:        30 * time.Second,

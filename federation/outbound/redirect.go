@@ -18,6 +18,7 @@ func (o Options) follow(r *http.Request, via []*http.Request) error {
 	case from.URL.Scheme == "https" && r.URL.Scheme != "https":
 		return &Refusal{Host: from.URL.Host, Why: "redirects from https to " + quoted(r.URL.Scheme) + ", where everybody on the way can read and change it"}
 	case via[0].Method == http.MethodPut && r.Method == http.MethodPut: // a file, for whoever keeps it there
+	case via[0].Method == "MKCOL" && r.Method == "MKCOL": // and its directory
 	case via[0].Method != http.MethodGet && via[0].Method != http.MethodHead:
 		return &Refusal{Host: from.URL.Host, Why: "redirects a " + via[0].Method + ", whose body is for nobody else"}
 	}

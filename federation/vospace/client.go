@@ -53,7 +53,7 @@ func (r *Refusal) Error() string {
 
 // Passing reports whether the same may be done a little later.
 func (r *Refusal) Passing() bool {
-	return r.Status >= 500 || r.Status == http.StatusTooManyRequests || r.Status == http.StatusRequestTimeout ||
+	return r.Status >= 500 && r.Status != http.StatusNotImplemented || r.Status == http.StatusTooManyRequests || r.Status == http.StatusRequestTimeout ||
 		strings.Contains(r.Said, "NodeBusy") || strings.Contains(r.Said, "Node Busy") || strings.Contains(r.Said, "InternalFault")
 }
 
@@ -67,7 +67,7 @@ func (c *Client) Push(ctx context.Context, target string, bytes int64) ([]Endpoi
 	}
 	// What lacks a directory is refused in different ways. Where all are there, others that are sent at
 	// the same time may just have made them.
-	if err := c.makeParents(ctx, target); err != nil {
+	if err := c.makeDirectories(ctx, target, 1); err != nil {
 		return nil, err
 	}
 	return c.negotiate(ctx, target, bytes)
@@ -162,14 +162,19 @@ func (c *Client) byJob(ctx context.Context, question transfer) ([]Endpoint, erro
 	}
 }
 
-// makeParents makes the directories above a node that lack.
-func (c *Client) makeParents(ctx context.Context, target string) error {
+// MakeDirectory makes a container node and those above it, unless they exist.
+func (c *Client) MakeDirectory(ctx context.Context, target string) error {
+	return c.makeDirectories(ctx, target, 0)
+}
+
+// makeDirectories makes the missing directories of a path, without its last so many names.
+func (c *Client) makeDirectories(ctx context.Context, target string, without int) error {
 	u, err := url.Parse(target)
 	if err != nil {
 		return err
 	}
 	names := strings.Split(strings.Trim(u.EscapedPath(), "/"), "/")
-	names = names[:len(names)-1]
+	names = names[:len(names)-without]
 	there := len(names)
 	for ; there > 0; there-- {
 		_, err := c.send(ctx, http.MethodGet, c.at("nodes", names[:there]...)+"?detail=min&limit=0", nil)

@@ -7,9 +7,11 @@ import (
 	"errors"
 	"hash"
 	"io"
+	"io/fs"
 	"time"
 
 	"starling/api/despatch"
+	"starling/node/data/tree"
 	"starling/node/problem"
 )
 
@@ -23,7 +25,7 @@ type source struct {
 func (s source) body(stop context.CancelCauseFunc) (*body, error) {
 	content, err := s.open(s.File)
 	if err != nil {
-		return nil, err
+		return nil, unreadable(s.Name, err)
 	}
 	b := &body{source: s, content: content, sum: sha256.New(), also: io.Discard}
 	if stop != nil {
@@ -32,6 +34,16 @@ func (s source) body(stop context.CancelCauseFunc) (*body, error) {
 		})
 	}
 	return b, nil
+}
+
+// unreadable makes the error of opening a result final, unless its disk may come back.
+func unreadable(name string, err error) error {
+	for _, final := range []error{fs.ErrNotExist, fs.ErrPermission, tree.ErrNoFile, tree.ErrNoDirectory, tree.ErrChanged} {
+		if errors.Is(err, final) {
+			return problem.New(problem.CodeGone, "the file /%s can't be read at this site any more: %v", name, final)
+		}
+	}
+	return err
 }
 
 // body is an open file that is being sent. It must be what the record says of it: a later

@@ -9,6 +9,7 @@ import (
 
 	"starling/federation/catalogue/rucio"
 	"starling/federation/identity"
+	"starling/federation/outbound"
 	"starling/node/problem"
 )
 
@@ -33,7 +34,7 @@ func (s *sender) toRucio(ctx context.Context, location string, f source) error {
 		Element: service.Element, Scope: scope, Name: name, Dataset: u.Query().Get("dataset"), Bytes: f.Bytes,
 		Open: func() (io.ReadCloser, error) { return f.body(nil) },
 	})
-	if errors.Is(err, rucio.ErrRefused) {
+	if errors.Is(err, rucio.ErrRefused) || outbound.Permanent(err) != nil {
 		return problem.New(problem.CodeForbidden, "%v", err)
 	}
 	return err

@@ -30,10 +30,11 @@ type sender struct {
 	open    opener
 	tokens  tokens
 	buckets buckets
+	web     web
 }
 
 func (svc *Service) senderFor(s *store.Session, open opener) *sender {
-	return &sender{Service: svc, session: s, open: open, tokens: tokens{svc: svc, session: s}}
+	return &sender{Service: svc, session: s, open: open, tokens: tokens{svc: svc, session: s}, web: web{client: svc.client}}
 }
 
 // sendAll sends several files. Refused are the places of those that are not taken, whoever sends them
@@ -110,7 +111,7 @@ func (s *sender) deliver(ctx context.Context, p Parcel) error {
 	if err != nil {
 		return err
 	}
-	return s.put(ctx, p.Location, f, token)
+	return s.web.put(ctx, p.Location, f, token)
 }
 
 // whole judges a file that was sent, and has not arrived whole.

@@ -48,7 +48,7 @@ func (s *sender) toSpace(ctx context.Context, location string, f source) error {
 				return err
 			}
 		}
-		if err = s.put(ctx, e.URL, f, shown); err == nil {
+		if err = s.web.put(ctx, e.URL, f, shown); err == nil {
 			return nil
 		}
 	}

@@ -6,12 +6,16 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/http/httptrace"
 	"net/url"
 	"strconv"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"starling/federation/identity"
+	"starling/federation/line"
 	"starling/federation/outbound"
 	"starling/node/problem"
 )
@@ -29,40 +33,106 @@ func client(o outbound.Options) *http.Client {
 	return outbound.New(o)
 }
 
+// web sends files to URLs, for one round.
+type web struct {
+	client *http.Client
+	// impatient has the hosts that ignore or refuse "Expect: 100-continue". Waiting for them
+	// would cost a second for each file.
+	impatient sync.Map
+	// making lets one MKCOL run at a time: servers refuse the loser of a race in many ways.
+	making sync.Mutex
+}
+
 // put sends a file to a URL, and looks whether it is there. Errors name its host alone: the rest may
 // be a secret.
-func (svc *Service) put(ctx context.Context, location string, f source, token identity.Secret) error {
-	ctx, stop := context.WithCancelCause(ctx)
-	defer stop(nil)
-	content, err := f.body(stop)
+func (w *web) put(ctx context.Context, location string, f source, token identity.Secret) error {
+	to, err := url.Parse(location)
+	if err != nil {
+		return errNoURL
+	}
+	answer, sent, err := w.upload(ctx, to, f, token)
+	if err == nil && answer.StatusCode == http.StatusExpectationFailed {
+		answer, sent, err = w.upload(ctx, to, f, token)
+	}
+	if err == nil && mayLackDirectory(answer.StatusCode) {
+		switch made := w.makeCollection(ctx, parentOf(to), token); {
+		case made == nil:
+			answer, sent, err = w.upload(ctx, to, f, token)
+		case answer.StatusCode != http.StatusConflict: // it may be no WebDAV server: its first answer stands
+		case passing(made):
+			return made
+		default:
+			return problem.New(problem.CodeForbidden, "%s answers %s, and its directory can't be made: %s", to.Host, status(answer.StatusCode), reasonOf(made))
+		}
+	}
 	if err != nil {
 		return err
 	}
-	r, err := http.NewRequestWithContext(ctx, http.MethodPut, location, content)
+	if err := judge(to.Host, answer, time.Now()); err != nil || to.RawQuery != "" || sent.confirmed(answer.Header) {
+		return err // a URL with a signature lets nobody look
+	}
+	return w.look(ctx, location, f, token, sent)
+}
+
+var errNoURL = problem.New(problem.CodeInvalid, "the location of a result is no URL")
+
+// upload makes one PUT, and returns its answer and the checksums of what was sent.
+func (w *web) upload(ctx context.Context, to *url.URL, f source, token identity.Secret) (*http.Response, sums, error) {
+	ctx, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
+	var continued atomic.Bool
+	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{Got100Continue: func() { continued.Store(true) }})
+	r, err := http.NewRequestWithContext(ctx, http.MethodPut, to.String(), http.NoBody)
 	if err != nil {
-		return errors.Join(problem.New(problem.CodeInvalid, "the location of a result is no URL"), content.Close())
+		return nil, nil, errNoURL
 	}
-	if r.ContentLength = f.Bytes; f.Bytes == 0 { // else it would be sent in chunks, which not every server takes
+	content, err := f.body(stop)
+	if err != nil {
+		return nil, nil, err
+	}
+	sent := content.sums()
+	if f.Bytes == 0 { // with a body it would be sent in chunks, which not every server takes
 		_ = content.Close()
-		r.Body = http.NoBody
+	} else {
+		r.Body, r.ContentLength = content, f.Bytes
+		r.GetBody = func() (io.ReadCloser, error) { return f.body(stop) } // for a redirect
 	}
-	r.GetBody = func() (io.ReadCloser, error) { return f.body(stop) } // for a redirect
+	_, impatient := w.impatient.Load(to.Host)
+	expect := f.Bytes > 0 && !impatient
+	if expect { // so that a refusal or a redirect comes before the content is sent
+		r.Header.Set("Expect", "100-continue")
+	}
 	r.Header.Set("Content-Type", "application/octet-stream")
-	authorise(r, token)
-	sums := content.sums()
 	if f.SHA256 != "" {
 		r.Header.Set("Repr-Digest", reprDigest(f.SHA256))
 	}
-	answer, err := svc.client.Do(r)
+	answer, err := w.do(r, token)
 	if err != nil {
-		return unsent(ctx, r.URL.Host, err)
+		return nil, nil, err
+	}
+	if expect && (answer.StatusCode == http.StatusExpectationFailed || succeeded(answer) && !continued.Load()) {
+		w.impatient.Store(to.Host, true)
+	}
+	if !succeeded(answer) { // the content may still be being read
+		return answer, nil, nil
+	}
+	return answer, sent(), nil
+}
+
+// do makes a request, and returns its answer without the body.
+func (w *web) do(r *http.Request, token identity.Secret) (*http.Response, error) {
+	authorise(r, token)
+	answer, err := w.client.Do(r)
+	if err != nil {
+		return nil, unsent(r.Context(), r.URL.Host, err)
 	}
 	defer answer.Body.Close()
 	_, _ = io.Copy(io.Discard, answer.Body) // so that the connection can be used again
-	if err := judge(r.URL.Host, answer, time.Now()); err != nil || r.URL.RawQuery != "" || sums().confirmed(answer.Header) {
-		return err // a URL with a signature lets nobody look
-	}
-	return svc.look(ctx, location, f, token, sums())
+	return answer, nil
+}
+
+func succeeded(answer *http.Response) bool {
+	return answer.StatusCode >= 200 && answer.StatusCode < 300
 }
 
 // authorise shows a server the user's token, if there is one for it.
@@ -73,7 +143,7 @@ func authorise(r *http.Request, token identity.Secret) {
 }
 
 // look asks a server what it has kept. Not all tell: some take files that nobody can read there.
-func (svc *Service) look(ctx context.Context, location string, f source, token identity.Secret, sent sums) error {
+func (w *web) look(ctx context.Context, location string, f source, token identity.Secret, sent sums) error {
 	ctx, cancel := context.WithTimeout(ctx, stall)
 	defer cancel()
 	r, err := http.NewRequestWithContext(ctx, http.MethodHead, location, nil)
@@ -83,7 +153,7 @@ func (svc *Service) look(ctx context.Context, location string, f source, token i
 	authorise(r, token)
 	r.Header.Set("Want-Repr-Digest", "sha-256=9, md5=1")
 	r.Header.Set("Want-Digest", "adler32,md5;q=0.5")
-	answer, err := svc.client.Do(r)
+	answer, err := w.client.Do(r)
 	if err != nil {
 		return nil
 	}
@@ -106,13 +176,16 @@ func unsent(ctx context.Context, host string, err error) error {
 		err = cause
 	}
 	var told *problem.Problem
-	var refusal *outbound.Refusal
 	var about *url.Error
-	switch {
+	switch refusal := outbound.Permanent(err); {
 	case errors.As(err, &told):
 		return told
-	case errors.As(err, &refusal):
+	case errors.As(err, new(*outbound.Refusal)): // which names the host itself
 		return problem.New(problem.CodeForbidden, "%v", refusal)
+	case refusal != nil:
+		return problem.New(problem.CodeForbidden, "%s can't be reached: %v", host, refusal)
+	case errors.Is(err, line.ErrUnknownNode):
+		return problem.New(problem.CodeNotFound, "there is no %s in this federation", host)
 	case errors.As(err, &about):
 		err = about.Err // without the URL
 	}
@@ -122,9 +195,9 @@ func unsent(ctx context.Context, host string, err error) error {
 // judge says what an answer means.
 func judge(host string, answer *http.Response, now time.Time) error {
 	switch code := answer.StatusCode; {
-	case code >= 200 && code < 300:
+	case succeeded(answer):
 		return nil
-	case code == http.StatusNotImplemented, code == http.StatusHTTPVersionNotSupported: // tomorrow, too
+	case code == http.StatusNotImplemented, code == http.StatusHTTPVersionNotSupported, code > http.StatusInsufficientStorage && code <= http.StatusNotExtended: // tomorrow, too
 		return problem.New(problem.CodeForbidden, "%s answers %s", host, status(code))
 	case code >= 500, code == http.StatusTooManyRequests, code == http.StatusRequestTimeout, code == http.StatusTooEarly:
 		return &problem.Problem{

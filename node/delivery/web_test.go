@@ -48,7 +48,7 @@ func putsWith(t *testing.T, o outbound.Options, at string, token identity.Secret
 			arrived = append(arrived, r.URL.Path+" "+string(body))
 		}
 	}))
-	svc := &Service{client: client(o)}
+	svc := &web{client: client(o)}
 	err = svc.put(t.Context(), server.URL+at, f, token)
 	svc.client.CloseIdleConnections()
 	server.Close() // waits for the handlers

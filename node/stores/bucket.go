@@ -11,6 +11,7 @@ import (
 	"os"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
@@ -40,6 +41,8 @@ const (
 	// partBytes is the size of the parts of a file whose own size isn't known: there can be
 	// 10,000 of them, and each is held in memory.
 	partBytes = 64 << 20
+	// maxKey is the longest key that S3 takes, in bytes.
+	maxKey = 1024
 )
 
 func openBucket(c config.Store) (*Bucket, error) {
@@ -99,7 +102,11 @@ func (b *Bucket) key(at string) (string, error) {
 	if err := ivoa.CheckStoredPath(at); err != nil {
 		return "", &problem.Problem{Code: problem.CodeInvalid, Field: "path", Detail: err.Error()}
 	}
-	return b.prefix + strings.TrimSuffix(at, "/"), nil
+	key := b.prefix + strings.TrimSuffix(at, "/")
+	if !utf8.ValidString(key) || len(key) > maxKey {
+		return "", problem.New(problem.CodeInvalid, "a bucket can't hold %.200s: its keys are UTF-8 of at most %d bytes", quoted(at), maxKey)
+	}
+	return key, nil
 }
 
 // Stat implements Store.
@@ -252,13 +259,12 @@ func (b *Bucket) failure(at string, err error) error {
 		return nil
 	}
 	answer := minio.ToErrorResponse(err)
-	var refusal *outbound.Refusal
-	switch {
+	switch refusal := outbound.Permanent(err); {
 	case absent(err):
 		return problem.New(problem.CodeNotFound, "there is no %s", quoted(at))
-	case errors.As(err, &refusal):
+	case refusal != nil:
 		return problem.New(problem.CodeForbidden, "%s can't be reached: %v", b.called(), refusal)
-	case answer.StatusCode >= 500, answer.StatusCode == 429, answer.StatusCode == 0:
+	case answer.StatusCode >= 500 && answer.StatusCode != 501, answer.StatusCode == 429, answer.StatusCode == 0:
 		return &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: 5 * time.Second, Detail: b.called() + " doesn't answer at present" + coded(answer.Code)}
 	case b.public != "":
 		return problem.New(problem.CodeForbidden, "%s takes nothing from who has no key%s: use a presigned URL, or have the site's operator make it a store", b.called(), coded(answer.Code))
