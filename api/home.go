@@ -34,6 +34,7 @@ type homeFile struct {
 	Location string `json:"location"`
 	Bytes    int64  `json:"bytes"`
 	Modified string `json:"modified,omitempty"`
+	Link     string `json:"link,omitempty"` // the target of a symbolic link
 }
 
 // open finds the place that a request is about, and the store that has it.
@@ -117,7 +118,8 @@ func (s homes) list(v *web.Context, at ivoa.Stored, home stores.Store, limit int
 func homeFileOf(v *web.Context, at ivoa.Stored, info stores.Info) homeFile {
 	f := homeFile{
 		Name: strings.ToValidUTF8(at.Name(), "\uFFFD"), Location: at.Location(), Bytes: info.Bytes,
-		URL: v.Absolute("/home/" + web.Escape(at.Path) + "?" + url.Values{proxy.NodeParameter: {at.Node}}.Encode()),
+		Link: strings.ToValidUTF8(info.Link, "\uFFFD"),
+		URL:  v.Absolute("/home/" + web.Escape(at.Path) + "?" + url.Values{proxy.NodeParameter: {at.Node}}.Encode()),
 	}
 	if at.Directory() {
 		f.Name += "/"

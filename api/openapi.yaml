@@ -2165,6 +2165,7 @@ components:
         location: {type: string, format: uri, description: "By which sessions read it, and send results there."}
         bytes: {type: integer, description: "0 for a directory."}
         modified: {$ref: "#/components/schemas/Time"}
+        link: {type: string, description: "The target of a symbolic link. The other fields describe what it leads to, if that is in the home."}
     HomeList:
       allOf:
         - {$ref: "#/components/schemas/HomeFile"}

@@ -5,13 +5,11 @@ import (
 	"context"
 	"errors"
 	"io/fs"
-	"os"
-	"path/filepath"
+	"slices"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"starling/federation/identity"
+	"starling/node/data/tree"
 )
 
 // runsDirectory is where the runs of workflows have directories in a home, each called as its
@@ -20,92 +18,73 @@ const runsDirectory = ".runs"
 
 // Sweep removes from homes the files that nobody has written or read for long enough, and
 // directories that are left empty. Those of runs go earlier, but none while live says that its
-// session has not ended.
+// session has not ended. It also removes what broken writes have left in any store.
 func (svc *Service) Sweep(ctx context.Context, now time.Time, live func(run identity.UUID) bool) error {
-	if svc.homes == nil || svc.node.UserFileLimits.HomeRetention == 0 {
-		return nil
+	homes, err := svc.homes.all()
+	errs := []error{err}
+	for _, n := range svc.named {
+		if t, ok := n.Place.(*Tree); ok && !t.ReadOnly {
+			errs = append(errs, t.sweepScratch(now))
+		}
 	}
-	users, err := os.ReadDir(svc.homes.dir)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil // nobody has one yet
-	}
-	for _, user := range users {
-		home, failed := os.OpenRoot(filepath.Join(svc.homes.dir, user.Name()))
-		if failed != nil {
-			err = errors.Join(err, failed)
+	retention := svc.node.UserFileLimits.HomeRetention
+	for _, home := range homes {
+		errs = append(errs, home.sweepScratch(now))
+		if retention == 0 {
 			continue
 		}
-		s := sweep{ctx, now.Add(-svc.node.UserFileLimits.HomeRetention)}
-		err = errors.Join(err, s.directory(home, 0, func(name string) bool { return name == runsDirectory }))
-		if runs, none := home.OpenRoot(runsDirectory); none == nil {
-			s.before = now.Add(-cmp.Or(svc.node.RunRetention, svc.node.UserFileLimits.HomeRetention))
-			err = errors.Join(err, s.directory(runs, 0, func(name string) bool {
-				id, other := identity.ParseUUID(name)
-				return other == nil && live(id)
-			}), runs.Close())
-		}
-		err = errors.Join(err, home.Close())
+		errs = append(errs, sweep(ctx, home.Dir, "", now.Add(-retention), func(name string) bool {
+			return name == runsDirectory || name == scratch
+		}), sweep(ctx, home.Dir, runsDirectory, now.Add(-cmp.Or(svc.node.RunRetention, retention)), func(name string) bool {
+			id, err := identity.ParseUUID(name)
+			return err == nil && live(id)
+		}))
 	}
-	return err
+	return errors.Join(errs...)
 }
 
-// sweep removes what was last used before a time.
-type sweep struct {
-	ctx    context.Context
-	before time.Time
-}
-
-// directory sweeps a directory, but for the names that are spared. Programs may change it
-// meanwhile: nothing outside of it is touched, whatever links they make.
-func (s sweep) directory(dir *os.Root, depth int, spared func(name string) bool) error {
-	names, err := namesIn(dir)
-	if err != nil || depth > mostDepth {
+// sweep removes what was last used before a time from a directory of a home, except the names
+// directly in it that are spared.
+func sweep(ctx context.Context, home, dir string, before time.Time, spared func(name string) bool) error {
+	root, err := tree.OpenRoot(home)
+	if err != nil {
 		return err
 	}
-	for _, name := range names {
-		if s.ctx.Err() != nil {
-			return s.ctx.Err()
-		}
-		if spared != nil && spared(name) {
-			continue
-		}
-		used, directory, gone := lastUse(dir, name)
-		if gone != nil {
-			continue
-		}
-		if directory {
-			if below, failed := dir.OpenRoot(name); failed == nil {
-				err = errors.Join(err, s.directory(below, depth+1, nil), below.Close())
+	defer root.Close()
+	locked := func(n *tree.Node) bool { return n.Mode()&0o700 != 0o700 }
+	err = root.Walk(dir, tree.Visitor{
+		Enter: func(n *tree.Node) error {
+			switch {
+			case n.Depth == 0 && spared(n.Name):
+				return fs.SkipDir
+			case !lastUse(n).Before(before):
+			case n.Kind() != tree.Directory:
+				_ = n.Remove()
+			case locked(n): // else nothing in it could go
+				_ = n.Chmod(n.Mode() | 0o700)
 			}
-		}
-		if used.Before(s.before) {
-			_ = dir.Remove(name) // a directory stays unless it is empty
-		}
+			return ctx.Err()
+		},
+		Leave: func(n *tree.Node) error {
+			if lastUse(n).Before(before) && n.Remove() != nil && locked(n) { // it stays unless it is empty
+				_ = n.Chmod(n.Mode())
+			}
+			return nil
+		},
+		Failed: func(*tree.Node, error) error { return nil },
+	})
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, tree.ErrNoDirectory) {
+		return nil
 	}
 	return err
 }
 
 // lastUse is when a file was last written, read, moved or made; of a directory, when anything
 // in it was made or removed.
-func lastUse(dir *os.Root, name string) (used time.Time, directory bool, err error) {
-	in, err := dir.Open(".")
-	if err != nil {
-		return used, false, err
+func lastUse(n *tree.Node) time.Time {
+	times := []time.Time{n.Changed(), time.Unix(n.Stat.Mtim.Unix())}
+	if n.Kind() != tree.Directory { // which the sweep reads itself
+		times = append(times, time.Unix(n.Stat.Atim.Unix()))
 	}
-	defer in.Close()
-	var stat unix.Stat_t
-	if err := unix.Fstatat(int(in.Fd()), name, &stat, unix.AT_SYMLINK_NOFOLLOW); err != nil {
-		return used, false, err
-	}
-	directory = stat.Mode&unix.S_IFMT == unix.S_IFDIR
-	times := []unix.Timespec{stat.Mtim, stat.Ctim}
-	if !directory { // which this reads itself
-		times = append(times, stat.Atim)
-	}
-	for _, t := range times {
-		if at := time.Unix(t.Unix()); at.After(used) {
-			used = at
-		}
-	}
-	return used, directory, nil
+	return slices.MaxFunc(times, time.Time.Compare)
 }

@@ -34,8 +34,8 @@ func TestFilesGoThatNobodyUses(t *testing.T) {
 		require.NoError(t, err)
 		return append(namesOf(top), namesOf(runs)...)
 	}
-	assert.Equal(t, []string{".runs", "a", "d", running, ended}, after(6))
-	assert.Equal(t, []string{".runs", "a", "d", running}, after(8))
+	assert.Equal(t, []string{".runs", "a", "d", "link", running, ended}, after(6))
+	assert.Equal(t, []string{".runs", "a", "d", "link", running}, after(8))
 
 	// What is read is used, also where the disk doesn't note it.
 	file := filepath.Join(s.(*Tree).Dir, "d")
@@ -47,7 +47,7 @@ func TestFilesGoThatNobodyUses(t *testing.T) {
 	future := time.Now().Add(50 * day)
 	require.NoError(t, os.Chtimes(file, future, time.Time{}))
 
-	assert.Equal(t, []string{".runs", "a", "d", running}, after(89))
+	assert.Equal(t, []string{".runs", "a", "d", "link", running}, after(89))
 	assert.Equal(t, []string{".runs", "d", running}, after(91))
 	assert.Equal(t, []string{".runs", running}, after(141))
 	assert.FileExists(t, outside)

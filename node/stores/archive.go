@@ -1,49 +1,35 @@
 package stores
 
 import (
-	"archive/tar"
-	"bytes"
-	"cmp"
 	"context"
 	"crypto/sha256"
+	"encoding/binary"
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"hash"
 	"io"
+	"io/fs"
+	"os"
 	"path"
 	"path/filepath"
-	"slices"
 	"strings"
+	"time"
 
+	"starling/node/data/tree"
 	"starling/node/problem"
 )
 
-// archive is a directory as a tar archive, which is made while it is read. Its size is known
-// before, and one can begin anywhere in it: nothing of it has to be kept.
-type archive struct {
-	ctx     context.Context // of who reads it
-	store   Store
+// maxPaths bounds the bytes of all paths of an archive, which are kept in memory while it is read.
+const maxPaths = 512 << 20
+
+// listing gathers the entries of a directory that is read as an archive.
+type listing struct {
 	dir     string
-	entries []entry
-	size    int64
-	at      int64
-	rest    io.ReadCloser // of the entry at that place; nil: it isn't open
+	entries []tree.Entry
+	paths   int       // bytes
+	inodes  hash.Hash // of the files, for the version
 }
-
-// entry is a file, a directory or a link of an archive.
-type entry struct {
-	Info
-	name  string // below the directory
-	begin int64  // of its header in the archive
-	head  int64  // bytes of its header
-}
-
-const (
-	// mostEntries is how many an archive may have: executors unpack no more.
-	mostEntries = 200_000
-	mostDepth   = 100
-	block       = 512 // bytes, of which an archive has whole ones
-)
 
 // pack opens a directory as an archive.
 func pack(ctx context.Context, s Store, dir string) (*Content, error) {
@@ -51,184 +37,143 @@ func pack(ctx context.Context, s Store, dir string) (*Content, error) {
 	if err != nil {
 		return nil, err
 	}
-	a := &archive{ctx: ctx, store: s, dir: strings.TrimSuffix(dir, "/")}
-	if err := a.add("", 0); err != nil {
+	l := &listing{dir: strings.TrimSuffix(dir, "/"), inodes: sha256.New()}
+	open := func(e tree.Entry) (io.ReadSeekCloser, error) { return openListed(ctx, s, l.dir, e) }
+	release := func() error { return nil }
+	if t, ok := s.(*Tree); ok {
+		open, release, err = t.walk(ctx, l, open)
+	} else {
+		err = l.addListed(ctx, s, "")
+	}
+	if err != nil {
 		return nil, err
 	}
-	version := sha256.New()
-	for i := range a.entries {
-		e := &a.entries[i]
-		head, err := e.header()
-		if err != nil {
-			return nil, problem.New(problem.CodeInvalid, "%s can't be put into an archive: %v", quoted(e.name), err)
-		}
-		version.Write(head)
-		e.begin, e.head = a.size, int64(len(head))
-		a.size += e.head + padded(e.content())
-	}
-	a.size += 2 * block // an archive ends with zeros
-	return &Content{a, info, a.size, hex.EncodeToString(version.Sum(nil))}, nil
-}
-
-func padded(bytes int64) int64 { return (bytes + block - 1) / block * block }
-
-// add finds all that lies in a directory.
-func (a *archive) add(below string, depth int) error {
-	list, err := a.store.List(a.ctx, path.Join(a.dir, below), "", mostEntries+1)
+	a, err := tree.NewArchive(l.entries, open)
 	if err != nil {
-		return err
+		return nil, errors.Join(problem.New(problem.CodeInvalid, "in %s, %v; remove it, or name another directory", quoted(dir), err), release())
 	}
-	if len(a.entries)+len(list) > mostEntries || depth > mostDepth {
-		return problem.New(problem.CodeTooLarge, "%s has more than %d files, or lies deeper than %d directories: name a smaller directory", quoted(a.dir), mostEntries, mostDepth)
-	}
-	for _, info := range list {
-		if err := a.ctx.Err(); err != nil {
-			return err
-		}
-		e := entry{Info: info, name: path.Join(below, info.Name)}
-		if e.Link != "" && !filepath.IsLocal(path.Join(below, e.Link)) {
-			e.Link = "" // it leads out of the archive: what is there is taken
-		}
-		if e.Directory && e.Link == "" && info.Link != "" {
-			continue // which might hold this one
-		}
-		a.entries = append(a.entries, e)
-		if e.Directory && e.Link == "" {
-			if err := a.add(e.name, depth+1); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
+	l.inodes.Write([]byte(a.Version()))
+	return &Content{&archive{a, release}, info, a.Size(), hex.EncodeToString(l.inodes.Sum(nil))}, nil
 }
 
-// content is how many bytes follow the header.
-func (e *entry) content() int64 {
-	if e.Link != "" || e.Directory {
-		return 0
-	}
-	return e.Bytes
-}
-
-func (e *entry) header() ([]byte, error) {
-	h := &tar.Header{Name: e.name, Mode: 0o644, ModTime: e.Modified, Format: tar.FormatPAX, Typeflag: tar.TypeReg, Size: e.content()}
-	switch {
-	case e.Link != "":
-		h.Typeflag, h.Linkname = tar.TypeSymlink, e.Link
-	case e.Directory:
-		h.Typeflag, h.Name, h.Mode = tar.TypeDir, h.Name+"/", 0o755
-	case e.Program:
-		h.Mode = 0o755
-	}
-	var head bytes.Buffer
-	err := tar.NewWriter(&head).WriteHeader(h)
-	return head.Bytes(), err
-}
-
-// Seek implements io.Seeker.
-func (a *archive) Seek(offset int64, whence int) (int64, error) {
-	switch whence {
-	case io.SeekCurrent:
-		offset += a.at
-	case io.SeekEnd:
-		offset += a.size
-	}
-	if offset < 0 {
-		return 0, errors.New("a place before the beginning of an archive")
-	}
-	if offset != a.at {
-		a.at = offset
-		return offset, a.Close()
-	}
-	return offset, nil
+// archive is an open archive, with the directory that it reads.
+type archive struct {
+	*tree.Archive
+	release func() error
 }
 
 // Close implements io.Closer.
-func (a *archive) Close() error {
-	if a.rest == nil {
-		return nil
+func (a *archive) Close() error { return errors.Join(a.Archive.Close(), a.release()) }
+
+func (l *listing) add(e tree.Entry, inode uint64) error {
+	switch l.paths += len(e.Path) + len(e.Target); {
+	case len(e.Path) > tree.MaxPath:
+		return problem.New(problem.CodeTooLarge, "%s has a path of more than %d bytes, %.80q…: name another directory", quoted(l.dir), tree.MaxPath, e.Path)
+	case len(l.entries) == tree.MaxEntries || l.paths > maxPaths:
+		return problem.New(problem.CodeTooLarge, "%s has more than %d files, or %d MiB of paths: name a smaller directory", quoted(l.dir), tree.MaxEntries, maxPaths>>20)
 	}
-	rest := a.rest
-	a.rest = nil
-	return rest.Close()
+	l.entries = append(l.entries, e)
+	l.inodes.Write(binary.BigEndian.AppendUint64(nil, inode))
+	return nil
 }
 
-// Read implements io.Reader.
-func (a *archive) Read(b []byte) (int, error) {
-	if len(b) == 0 {
-		return 0, nil
-	}
-	for a.at < a.size {
-		if a.rest == nil {
-			var err error
-			if a.rest, err = a.open(); err != nil {
-				return 0, err
-			}
+// addListed adds a directory of a store that has neither modes nor links.
+func (l *listing) addListed(ctx context.Context, s Store, below string) error {
+	list, err := s.List(ctx, tree.Join(l.dir, below), "", tree.MaxEntries+1)
+	for _, info := range list {
+		e := tree.Entry{Path: tree.Join(below, info.Name), Kind: tree.File, Mode: 0o644, Modified: info.Modified, Size: info.Bytes}
+		if info.Directory {
+			e.Kind, e.Mode = tree.Directory, 0o755
 		}
-		n, err := a.rest.Read(b)
-		a.at += int64(n)
-		if errors.Is(err, io.EOF) {
-			err = a.Close()
+		if err := l.add(e, 0); err != nil {
+			return err
 		}
-		if n > 0 || err != nil {
-			return n, err
+		if !info.Directory {
+			continue
+		}
+		if err := l.addListed(ctx, s, e.Path); err != nil {
+			return err
 		}
 	}
-	return 0, io.EOF
+	return err
 }
 
-// open opens the rest of the entry in which the archive is read.
-func (a *archive) open() (io.ReadCloser, error) {
-	i, found := slices.BinarySearchFunc(a.entries, a.at, func(e entry, at int64) int { return cmp.Compare(e.begin, at) })
-	if !found {
-		i--
+// openListed opens a file by way of its store, unless it has changed since it was listed.
+func openListed(ctx context.Context, s Store, dir string, e tree.Entry) (io.ReadSeekCloser, error) {
+	file, info, err := s.Open(ctx, tree.Join(dir, e.Path))
+	if err == nil && info.Bytes != e.Size {
+		return nil, errors.Join(changed(e), file.Close())
 	}
-	if i < 0 || a.at >= a.entries[i].begin+a.entries[i].head+padded(a.entries[i].content()) {
-		return io.NopCloser(io.LimitReader(zeros{}, a.size-a.at)), nil
-	}
-	e := &a.entries[i]
-	skip := a.at - e.begin
-	if skip < e.head {
-		head, err := e.header()
-		return io.NopCloser(bytes.NewReader(head[skip:])), err
-	}
-	skip -= e.head
-	if skip >= e.Bytes {
-		return io.NopCloser(io.LimitReader(zeros{}, padded(e.Bytes)-skip)), nil
-	}
-	file, info, err := a.store.Open(a.ctx, path.Join(a.dir, e.name))
+	return file, err
+}
+
+func changed(e tree.Entry) error { return fmt.Errorf("%q %w", e.Path, tree.ErrChanged) }
+
+// walk lists a directory of the tree, and returns how its files are opened until release is
+// called. Linked opens those that stand for a link.
+func (t *Tree) walk(ctx context.Context, l *listing, linked tree.Opener) (open tree.Opener, release func() error, err error) {
+	files, err := tree.OpenRoot(t.Dir)
 	if err != nil {
-		return nil, err
+		return nil, nil, failure("", err)
 	}
-	if _, err := file.Seek(skip, io.SeekStart); err != nil || info.Bytes != e.Bytes {
-		return nil, errors.Join(fmt.Errorf("%q was changed while it was read", e.name), err, file.Close())
+	var real string
+	followed := map[string]bool{}
+	err = t.in(l.dir, func(root *os.Root, name string) (err error) {
+		if real, err = t.resolve(root, name); err != nil {
+			return err
+		}
+		return files.Walk(real, tree.Visitor{
+			Enter: func(n *tree.Node) error {
+				if real == "" && isScratch(n) {
+					return fs.SkipDir
+				}
+				e, err := n.Entry()
+				if err != nil {
+					return failure(e.Path, err)
+				}
+				full, inode := e.Path, n.Stat.Ino
+				if e.Path = strings.TrimPrefix(full[len(real):], "/"); leaves(e) {
+					if found, err := root.Stat(full); err == nil && found.Mode().IsRegular() {
+						info, _ := infoOf(full, found)
+						e = tree.Entry{Path: e.Path, Kind: tree.File, Mode: found.Mode().Perm(), Modified: info.Modified, Size: info.Bytes}
+						followed[e.Path], inode = true, info.inode
+					}
+				}
+				if e.Kind == tree.File && time.Since(time.Unix(n.Stat.Atim.Unix())) > time.Hour {
+					t.markRead(root, full)
+				}
+				if err := l.add(e, inode); err != nil {
+					return err
+				}
+				return ctx.Err()
+			},
+			Failed: func(n *tree.Node, err error) error { return failure(n.Path(), err) },
+		})
+	})
+	if err != nil {
+		_ = files.Close()
+		return nil, nil, err
 	}
-	return &exact{file, e.name, e.Bytes - skip}, nil
+	return func(e tree.Entry) (io.ReadSeekCloser, error) {
+		if followed[e.Path] {
+			return linked(e)
+		}
+		return openUnchanged(files, tree.Join(real, e.Path), e)
+	}, files.Close, nil
 }
 
-// exact is the rest of a file, which must have so many bytes.
-type exact struct {
-	io.ReadCloser
-	name string
-	left int64
+// leaves reports whether an entry is a link that leads out of its archive.
+func leaves(e tree.Entry) bool {
+	return e.Kind == tree.Link && !filepath.IsLocal(path.Join(path.Dir(e.Path), e.Target))
 }
 
-// Read implements io.Reader.
-func (e *exact) Read(b []byte) (int, error) {
-	if e.left == 0 {
-		return 0, io.EOF
+func openUnchanged(files *tree.Root, name string, e tree.Entry) (io.ReadSeekCloser, error) {
+	file, err := files.Open(name)
+	if err != nil {
+		return nil, failure(name, err)
 	}
-	n, err := e.ReadCloser.Read(b[:min(int64(len(b)), e.left)])
-	if e.left -= int64(n); e.left > 0 && errors.Is(err, io.EOF) {
-		err = fmt.Errorf("%q was changed while it was read", e.name)
+	if found, err := file.Stat(); err != nil || found.Size() != e.Size || !found.ModTime().Equal(e.Modified) {
+		return nil, errors.Join(changed(e), file.Close())
 	}
-	return n, err
-}
-
-type zeros struct{}
-
-// Read implements io.Reader.
-func (zeros) Read(b []byte) (int, error) {
-	clear(b)
-	return len(b), nil
+	return file, nil
 }

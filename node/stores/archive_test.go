@@ -42,7 +42,7 @@ func TestADirectoryIsReadAsAnArchive(t *testing.T) {
 	begin()
 	assert.True(t, iotest.TestReader(c, whole) == nil, "it can be read from anywhere") // the error would print it
 
-	found := map[string]string{}
+	found, links := map[string]string{}, map[string]string{}
 	begin()
 	for in := tar.NewReader(c); ; {
 		h, err := in.Next()
@@ -57,10 +57,11 @@ func TestADirectoryIsReadAsAnArchive(t *testing.T) {
 			found[h.Name] = string(text)
 			assert.Equal(t, h.Name == "b/run.sh", h.Mode&0o111 != 0, h.Name)
 		case tar.TypeSymlink:
-			assert.Equal(t, "inner b/run.sh", h.Name+" "+h.Linkname)
+			links[h.Name] = h.Linkname
 		}
 	}
 	assert.Equal(t, files, found)
+	assert.Equal(t, map[string]string{"inner": "b/run.sh", "loop": "..", "out": "/etc/passwd"}, links)
 
 	again, err := pack(ctx, s, "run 7/")
 	require.NoError(t, err)

@@ -33,8 +33,8 @@ func Read(ctx context.Context, s Store, path string) (*Content, error) {
 	return &Content{file, info, info.Bytes, versionOf(info)}, nil
 }
 
-// versionOf tells versions of a file apart, by its size and the time of its last change.
+// versionOf tells versions of a file apart, by its size, its time and its inode.
 func versionOf(info Info) string {
-	sum := sha256.Sum256(fmt.Appendf(nil, "%q %d %s", info.Name, info.Bytes, info.Modified.UTC().Format(time.RFC3339Nano)))
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q %d %s %d", info.Name, info.Bytes, info.Modified.UTC().Format(time.RFC3339Nano), info.inode))
 	return hex.EncodeToString(sum[:])
 }

@@ -13,6 +13,7 @@ import (
 
 	"starling/node/config"
 	"starling/node/config/machine"
+	"starling/node/data/tree"
 	"starling/node/problem"
 )
 
@@ -64,6 +65,23 @@ func (h *homes) of(user string) (*Tree, error) {
 	return &Tree{Dir: dir, Take: func(n, file int64) error { return h.take(dir, n, file) }}, nil
 }
 
+// all lists the homes that exist. There are none where h is nil.
+func (h *homes) all() (trees []*Tree, err error) {
+	if h == nil {
+		return nil, nil
+	}
+	users, err := os.ReadDir(h.dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	for _, user := range users {
+		if user.IsDir() {
+			trees = append(trees, &Tree{Dir: filepath.Join(h.dir, user.Name())})
+		}
+	}
+	return trees, err
+}
+
 // take counts bytes of a home that are about to be written, if they may be.
 func (h *homes) take(dir string, n, file int64) error {
 	used, err := h.usedBy(dir)
@@ -99,20 +117,13 @@ func (h *homes) usedBy(dir string) (int64, error) {
 	if known && time.Since(c.at) < countAgain {
 		return c.bytes, nil
 	}
-	c = counted{at: time.Now()}
-	err := filepath.WalkDir(dir, func(_ string, entry fs.DirEntry, err error) error {
-		if errors.Is(err, fs.ErrNotExist) {
-			return nil // it was removed meanwhile
-		}
-		if err != nil || entry.IsDir() {
-			return err
-		}
-		if info, err := entry.Info(); err == nil {
-			c.bytes += info.Size()
-		}
-		return nil
-	})
+	root, err := tree.OpenRoot(dir)
 	if err != nil {
+		return 0, failure("", err)
+	}
+	defer root.Close()
+	c.bytes, err = weigh(root, "")
+	if c.at = time.Now(); err != nil {
 		return 0, failure("", err)
 	}
 	h.mu.Lock()

@@ -22,6 +22,10 @@ type Store interface {
 	// how many bytes there must be, -1 where that isn't known. An error of the body comes
 	// back as it is.
 	Write(ctx context.Context, path string, body io.Reader, size int64) (Info, error)
+	// Unpack writes the entries of a tar archive, whose paths are those in the store. They are
+	// on disk when it returns nil; after an error some may have been written. An error of the
+	// archive's reader comes back as it is.
+	Unpack(ctx context.Context, b Batch, archive io.Reader) error
 	// MakeDirectory makes a directory, and those above it, unless it is there.
 	MakeDirectory(ctx context.Context, path string) error
 	// Remove removes a file; or, where the path ends with a slash, a directory with all that
@@ -35,8 +39,28 @@ type Info struct {
 	Directory bool
 	Bytes     int64 // 0 for a directory
 	Modified  time.Time
-	Program   bool // a file that can be run
-	// Link is where a link leads, from the directory in which it is; all else is of what is
-	// there. "": it is none, or is to be taken for what it leads to.
+	// Link is the target of a symbolic link. The other fields describe what it leads to, if that
+	// is in the store.
 	Link string
+	// inode tells a file from one that has replaced it with the same size and time.
+	inode uint64
+}
+
+// Batch describes an archive that is unpacked into a store.
+type Batch struct {
+	// Dir is the directory in which all entries lie; it may be one of them. Links in its own
+	// path are followed, and none below it.
+	Dir string
+	// Resume is set for an archive with one large file, which is kept if the transfer breaks.
+	Resume Resume
+}
+
+// Resume says where the transfer of a large file goes on.
+type Resume struct {
+	// Transfer names it among all transfers to the store.
+	Transfer string
+	// SHA256 is that of the whole file.
+	SHA256 string
+	// Offset is how many bytes the store has already. The archive has the rest.
+	Offset int64
 }

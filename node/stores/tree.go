@@ -7,13 +7,16 @@ import (
 	"io/fs"
 	"os"
 	"path"
+	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
 
 	"starling/api/ivoa"
+	"starling/node/data/tree"
 	"starling/node/problem"
 )
 
@@ -30,25 +33,48 @@ type Tree struct {
 	Take func(bytes, file int64) error
 }
 
-// scratch is the directory within a tree in which files are written until they are whole. It
-// isn't listed, and no user's file is in it.
-const scratch = ".starling"
-
 // in opens the tree for what is done with one path, as names without a slash at the end.
 func (t *Tree) in(at string, do func(root *os.Root, name string) error) error {
-	if err := ivoa.CheckStoredPath(at); err != nil {
-		return &problem.Problem{Code: problem.CodeInvalid, Field: "path", Detail: err.Error()}
-	}
-	name := path.Clean(at) // "" is "."
-	if first, _, _ := strings.Cut(name, "/"); first == scratch {
-		return problem.New(problem.CodeForbidden, "the directory %s is the node's own", scratch)
+	if err := checkPath(at); err != nil {
+		return err
 	}
 	root, err := os.OpenRoot(t.Dir)
 	if err != nil {
 		return failure("", err)
 	}
 	defer root.Close()
-	return failure(at, do(root, name))
+	return failure(at, do(root, path.Clean(at))) // "" is "."
+}
+
+// checkPath says why users can't have a file at a path.
+func checkPath(at string) error {
+	if err := ivoa.CheckStoredPath(at); err != nil {
+		return &problem.Problem{Code: problem.CodeInvalid, Field: "path", Detail: err.Error()}
+	}
+	if tree.Within(at, scratch) {
+		return problem.New(problem.CodeForbidden, "the directory %s is the node's own", scratch)
+	}
+	return nil
+}
+
+// resolve returns the path without links of an existing directory, "" for the top: package tree
+// follows none. If a program swaps a directory for a link afterwards, that fails there.
+func (t *Tree) resolve(root *os.Root, dir string) (string, error) {
+	if _, err := root.Stat(dir + "/"); err != nil { // which refuses links that lead out
+		return "", err
+	}
+	top, err := filepath.EvalSymlinks(t.Dir)
+	if err != nil {
+		return "", err
+	}
+	real, err := filepath.EvalSymlinks(filepath.Join(top, dir))
+	if err != nil || real == top {
+		return "", err
+	}
+	if real, err = filepath.Rel(top, real); err != nil {
+		return "", err
+	}
+	return real, checkPath(real)
 }
 
 // Stat implements Store.
@@ -75,7 +101,10 @@ func infoOf(at string, found fs.FileInfo) (Info, error) {
 	case strings.HasSuffix(at, "/"):
 		return info, unix.ENOTDIR
 	}
-	info.Bytes, info.Program = found.Size(), found.Mode()&0o111 != 0
+	info.Bytes = found.Size()
+	if stat, ok := found.Sys().(*syscall.Stat_t); ok {
+		info.inode = stat.Ino
+	}
 	return info, nil
 }
 
@@ -96,16 +125,21 @@ func (t *Tree) Open(_ context.Context, at string) (file io.ReadSeekCloser, info 
 		if err != nil {
 			return errors.Join(err, opened.Close())
 		}
-		if t.Take != nil { // it is of a home, from which files go that nobody reads
-			_ = root.Chtimes(name, time.Now(), time.Time{})
-		}
+		t.markRead(root, name)
 		file = opened
 		return nil
 	})
 	return file, info, err
 }
 
-// List implements Store. Links that lead nowhere, or out of the tree, are left out.
+// markRead keeps a file of a home from being swept, also on a disk that notes no reading.
+func (t *Tree) markRead(root *os.Root, name string) {
+	if t.Take != nil {
+		_ = root.Chtimes(name, time.Now(), time.Time{})
+	}
+}
+
+// List implements Store.
 func (t *Tree) List(_ context.Context, at, after string, limit int) (list []Info, err error) {
 	err = t.in(at, func(root *os.Root, name string) error {
 		dir, err := root.OpenRoot(name)
@@ -157,13 +191,11 @@ func entryOf(root, dir *os.Root, at, name string) (Info, error) {
 	if found.Mode()&fs.ModeSymlink == 0 {
 		return infoOf(name, found)
 	}
-	if found, err = root.Stat(path.Join(at, name)); err != nil {
-		return Info{}, err
+	info := Info{Name: name, Modified: found.ModTime()}
+	if found, err = root.Stat(path.Join(at, name)); err == nil {
+		info, _ = infoOf(name, found)
 	}
-	info, err := infoOf(name, found)
-	if link, unread := dir.Readlink(name); unread == nil && !path.IsAbs(link) && path.Clean(link) == link {
-		info.Link = link
-	}
+	info.Link, err = dir.Readlink(name)
 	return info, err
 }
 
@@ -183,26 +215,57 @@ func (t *Tree) Remove(_ context.Context, at string) error {
 		case !strings.HasSuffix(at, "/") && found.IsDir():
 			return problem.New(problem.CodeConflict, "%s is a directory; with a slash at its end, it is removed with all that is in it", quoted(at))
 		}
-		bytes := weigh(root, name)
-		t.count(-bytes)
-		if err = root.RemoveAll(name); err != nil {
-			t.count(weigh(root, name))
+		dir, err := t.resolve(root, path.Dir(name))
+		if err != nil {
+			return err
 		}
-		return err
+		return t.removeAll(tree.Join(dir, path.Base(name)))
 	})
 }
 
-// weigh is how many bytes the files have at a path, or below it.
-func weigh(root *os.Root, name string) (bytes int64) {
-	_ = fs.WalkDir(root.FS(), name, func(_ string, entry fs.DirEntry, err error) error {
-		if err == nil && !entry.IsDir() {
-			if info, err := entry.Info(); err == nil {
-				bytes += info.Size()
-			}
+// removeAll removes a path without links, and counts its bytes out.
+func (t *Tree) removeAll(name string) error {
+	if err := checkPath(name); err != nil {
+		return err
+	}
+	root, err := tree.OpenRoot(t.Dir)
+	if err != nil {
+		return err
+	}
+	defer root.Close()
+	if t.Take == nil {
+		return root.RemoveAll(name)
+	}
+	before, _ := weigh(root, name) // what can't be read now wasn't counted in, either
+	err = root.RemoveAll(name)
+	after, _ := weigh(root, name)
+	t.count(after - before)
+	return err
+}
+
+// weigh is how many bytes the files have at a path or below it, without the scratch directory.
+func weigh(root *tree.Root, name string) (bytes int64, err error) {
+	add := func(n *tree.Node) error {
+		if name == "" && isScratch(n) {
+			return fs.SkipDir
 		}
-		return nil // what can't be read isn't removed, either
-	})
-	return bytes
+		if n.Kind() == tree.File {
+			bytes += n.Stat.Size
+		}
+		return nil
+	}
+	if name != "" {
+		top, err := root.Lookup(name)
+		if err != nil {
+			return 0, err
+		}
+		if top.Kind() != tree.Directory {
+			err = add(top)
+			return bytes, err
+		}
+	}
+	err = root.Walk(name, tree.Visitor{Enter: add})
+	return bytes, err
 }
 
 // MakeDirectory implements Store.

@@ -115,7 +115,8 @@ func TestNoLinkLeadsOutOfAStore(t *testing.T) {
 	assert.FileExists(t, filepath.Join(outside, "secret"))
 	list, err := s.List(ctx, "", "", 10)
 	require.NoError(t, err)
-	assert.Equal(t, []string{"good", "in"}, namesOf(list))
+	assert.Equal(t, []string{"good", "in", "up"}, namesOf(list))
+	assert.Equal(t, Info{Name: "up", Link: "../../../../../../etc", Modified: list[2].Modified}, list[2])
 }
 
 func TestDirectoriesAndFilesAreToldApart(t *testing.T) {

@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"starling/node/data/tree"
 	"starling/node/problem"
 )
 
@@ -25,31 +26,10 @@ func (t *Tree) Write(_ context.Context, at string, body io.Reader, size int64) (
 		if name == "." || strings.HasSuffix(at, "/") {
 			return problem.New(problem.CodeInvalid, "%s names a directory; a file's name has no slash at its end", quoted(at))
 		}
-		before := int64(0) // of bytes that are replaced
-		if there, err := root.Lstat(name); err == nil && there.Mode().IsRegular() {
-			before = there.Size()
-		}
-		if there, err := root.Stat(name); err == nil && there.IsDir() {
-			return unix.EISDIR
-		}
-		if err := root.MkdirAll(path.Dir(name), 0o755); err != nil {
+		if err := t.replace(root, name, func(part string) error { return t.fill(root, part, body, size) }); err != nil {
 			return err
 		}
-		if err := root.Mkdir(scratch, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
-			return err
-		}
-		t.count(-before)
-		part := path.Join(scratch, rand.Text())
-		err := t.fill(root, part, body, size)
-		if err == nil {
-			err = root.Rename(part, name)
-		}
-		if err != nil {
-			_ = root.Remove(part)
-			t.count(before)
-			return err
-		}
-		if err := syncDirectory(root, path.Dir(name)); err != nil {
+		if err := syncPath(root, path.Dir(name)); err != nil {
 			return err
 		}
 		there, err := root.Stat(name)
@@ -59,6 +39,38 @@ func (t *Tree) Write(_ context.Context, at string, body io.Reader, size int64) (
 		return err
 	})
 	return info, err
+}
+
+// replace has a file made in the scratch directory, and moves it to its name. Fill counts the
+// file's bytes in if it succeeds.
+func (t *Tree) replace(root *os.Root, name string, fill func(part string) error) error {
+	before := int64(0) // of bytes that are replaced
+	if there, err := root.Lstat(name); err == nil && there.Mode().IsRegular() {
+		before = there.Size()
+	}
+	if there, err := root.Stat(name); err == nil && there.IsDir() {
+		return unix.EISDIR
+	}
+	if err := root.MkdirAll(path.Dir(name), 0o755); err != nil {
+		return err
+	}
+	if err := root.Mkdir(scratch, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
+		return err
+	}
+	t.count(-before)
+	part := path.Join(scratch, rand.Text())
+	err := fill(part)
+	if err == nil {
+		if err = root.Rename(part, name); err == nil {
+			return nil
+		}
+		if made, gone := root.Lstat(part); gone == nil {
+			t.count(-made.Size())
+		}
+	}
+	_ = root.Remove(part)
+	t.count(before)
+	return err
 }
 
 // fill writes a new file, and to the disk.
@@ -80,7 +92,7 @@ func (t *Tree) fill(root *os.Root, name string, body io.Reader, size int64) (err
 		return err
 	}
 	defer file.Close()
-	n, err := io.Copy(file, source)
+	n, err := io.Copy(&tree.SparseWriter{File: file}, source)
 	switch {
 	case err != nil:
 		return err
@@ -148,10 +160,10 @@ type bodyError struct{ error }
 
 func (b bodyError) Unwrap() error { return b.error }
 
-func syncDirectory(root *os.Root, name string) error {
-	dir, err := root.Open(name)
+func syncPath(root *os.Root, name string) error {
+	file, err := root.OpenFile(name, os.O_RDONLY|unix.O_NONBLOCK, 0)
 	if err != nil {
 		return err
 	}
-	return errors.Join(dir.Sync(), dir.Close())
+	return errors.Join(file.Sync(), file.Close())
 }
