@@ -69,7 +69,7 @@ func (a *App) Flags(root *cobra.Command) {
 	flags := root.PersistentFlags()
 	flags.StringVar(&a.Node, "node", "", "URL of the node to ask (STARLING_NODE; default "+defaultNode+")")
 	flags.StringVar(&a.Token, "token", "", "bearer token (STARLING_TOKEN; default: your login)")
-	flags.StringVar(&a.tokenFile, "token-file", "", "file that contains the token, mode 0600")
+	flags.StringVar(&a.tokenFile, "token-file", "", "file that contains the token, mode 0600; it may be renewed meanwhile")
 	flags.StringVar(&a.Proposal, "proposal", "", "the proposal that pays (STARLING_PROPOSAL; default: the one in your token)")
 	flags.StringVar(&a.ca, "ca", "", "PEM file of a further CA to trust, for nodes and issuers (STARLING_CA)")
 	flags.DurationVar(&a.Timeout, "timeout", 30*time.Second, "how long to wait for an answer")

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"fmt"
 
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/client"
@@ -17,6 +18,9 @@ func (a *App) Find(ctx context.Context, c *client.Client, typed string, phases .
 	if found.ID == "" {
 		for _, m := range found.Missing {
 			Say(a.Err, "! %s", m.Text)
+		}
+		if offer := found.Declined; offer != nil {
+			return "", fmt.Errorf("no accepted session named %q was found, only offer %s, which is %s", typed, offer.UUID(), offer.Phase)
 		}
 		return "", Usage("no session has the id or the name %q; `starling sessions` lists yours", typed)
 	}

@@ -6,8 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 
 	"starling/cmd/starling/internal/login"
 )
@@ -30,8 +32,7 @@ func (a *App) FindToken(node string) (func(context.Context) (string, error), err
 		return fixed(a.Token), nil
 	}
 	if a.tokenFile != "" {
-		token, err := readToken(a.tokenFile)
-		return fixed(token), err
+		return fromFile(a.tokenFile)
 	}
 	origin, err := login.Origin(node)
 	if err != nil {
@@ -54,11 +55,35 @@ func (a *App) FindToken(node string) (func(context.Context) (string, error), err
 	if !a.isUsual(origin) {
 		return nil, nil
 	}
-	token, err := readToken(filepath.Join(filepath.Dir(logins.Dir), "token"))
+	token, err := fromFile(filepath.Join(filepath.Dir(logins.Dir), "token"))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
-	return fixed(token), err
+	return token, err
+}
+
+// fromFile reads a token's file again for every request, since an agent may renew it while a
+// command runs. The last token serves while the file is empty or missing, as it is for a moment
+// when it is rewritten, and where it is a pipe, which can be read only once.
+func fromFile(path string) (func(context.Context) (string, error), error) {
+	last, err := readToken(path)
+	if err != nil {
+		return nil, err
+	}
+	var mu sync.Mutex
+	return func(context.Context) (string, error) {
+		mu.Lock()
+		defer mu.Unlock()
+		if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
+			return last, nil
+		}
+		token, err := readToken(path)
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return "", err
+		}
+		last = cmp.Or(token, last)
+		return last, nil
+	}, nil
 }
 
 func fixed(token string) func(context.Context) (string, error) {

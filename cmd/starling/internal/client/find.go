@@ -21,6 +21,9 @@ type Found struct {
 	Newest bool
 	// Missing says which sites' sessions were not looked at.
 	Missing []ivoa.Message
+	// Declined is set in the place of ID where only rejected or expired offers have the name: the
+	// newest of them.
+	Declined *ivoa.Session
 }
 
 // Ran are the phases of sessions that were accepted.
@@ -31,7 +34,8 @@ var Ran = []ivoa.SessionPhase{
 
 // Find returns the session that a user means by a text: its UUID or the beginning of that,
 // its name, or the UUID of one of its attempts or of the offer set that it was chosen from.
-// Sessions that were accepted are preferred, and of those with one name the newest. Where
+// Sessions that were accepted are preferred, and of those with one name the newest; a name never
+// means an offer that was rejected or has expired. Where
 // phases are given, sessions in these are preferred, and it is an error if several fit. Of an
 // array's runs each is meant by the array and its index: fit_17.
 func (c *Client) Find(ctx context.Context, text string, phases ...ivoa.SessionPhase) (Found, error) {
@@ -144,7 +148,11 @@ func (c *Client) findName(ctx context.Context, name string, phases []ivoa.Sessio
 	}
 	filter := SessionFilter{Name: name, Owner: who.User, Limit: 2}
 	var missing []ivoa.Message
-	for i, wanted := range preferences(phases) {
+	// An offer may be accepted between two of these queries, so the one for open offers takes
+	// accepted sessions too. The last one, for any phase, only serves the error message.
+	order := preferences(phases)
+	order = slices.Insert(order, len(order)-1, append(Names(Ran), string(ivoa.SessionOffered)))
+	for i, wanted := range order {
 		filter.Phases = wanted
 		list, err := c.someSessions(ctx, filter)
 		if err != nil {
@@ -155,6 +163,8 @@ func (c *Client) findName(ctx context.Context, name string, phases []ivoa.Sessio
 		case len(list.Sessions) == 0:
 		case len(phases) > 0 && i == 0:
 			return one(list.Sessions, name)
+		case list.Sessions[0].Phase == ivoa.SessionRejected, list.Sessions[0].Phase == ivoa.SessionExpired:
+			return Found{Declined: list.Sessions[0], Missing: missing}, nil
 		default:
 			return Found{ID: list.Sessions[0].UUID(), Name: name, Newest: len(list.Sessions) > 1, Missing: missing}, nil
 		}
