@@ -3,7 +3,9 @@ package export
 import (
 	"encoding/csv"
 	"io"
+	"strconv"
 	"strings"
+	"unicode"
 
 	"starling/accounting"
 )
@@ -69,11 +71,26 @@ func lineCells(l accounting.StatementLine, row []string) []string {
 	return row
 }
 
-// csvText keeps a spreadsheet from taking a name, which anybody may have chosen,
-// for a formula: it is quoted where it begins like one.
-func csvText(text string) string {
-	if text != "" && strings.ContainsRune("=+-@\t\r\n", rune(text[0])) {
-		return "'" + text
+// csvText makes a text that anybody may have chosen safe to open and to print. It is quoted where
+// a spreadsheet would take it for a formula, and what a terminal would obey is spelled out.
+func csvText(value string) string {
+	value = escapeControls(value)
+	if value != "" && strings.ContainsRune("=+-@\t\n", rune(value[0])) {
+		return "'" + value
 	}
-	return text
+	return value
+}
+
+// escapeControls writes control characters and those that reorder text as \x1b or \u202e, so that
+// nothing is lost. Tabs and line feeds stay: CSV has its own way to hold them.
+func escapeControls(value string) string {
+	var b strings.Builder
+	for _, r := range value { // an invalid byte becomes U+FFFD
+		if r == '\t' || r == '\n' || !unicode.IsControl(r) && !unicode.Is(unicode.Bidi_Control, r) {
+			b.WriteRune(r)
+			continue
+		}
+		b.WriteString(strings.Trim(strconv.QuoteRuneToASCII(r), "'"))
+	}
+	return b.String()
 }

@@ -186,6 +186,19 @@ func TestRejectGivesBackAWholeSet(t *testing.T) {
 	assert.Equal(t, ivoa.SessionRejected, n.sessions[firstID].Phase)
 }
 
+func TestRejectPrintsTheSetForPrograms(t *testing.T) {
+	n := newFakeNode(t).offering()
+	n.sessions[nextID].Phase = ivoa.SessionExpired
+	got := starling(t, n.URL, "reject", "-o", "json", setID)
+	require.Equal(t, 0, got.status, got.err)
+	var set ivoa.OfferSet
+	_, err := ivoa.Decode(ivoa.JSON, []byte(got.out), ivoa.Limits{}, &set)
+	require.NoError(t, err)
+	require.Len(t, set.Offers, 2)
+	assert.Equal(t, ivoa.SessionRejected, set.Offers[0].Phase)
+	assert.Equal(t, ivoa.SessionExpired, set.Offers[1].Phase)
+}
+
 func TestCancelGoesOnAfterOneThatFails(t *testing.T) {
 	n := newFakeNode(t).offering()
 	n.sessions[firstID].Phase, n.sessions[nextID].Phase = ivoa.SessionCompleted, ivoa.SessionRunning

@@ -1,6 +1,7 @@
 package sessions
 
 import (
+	"context"
 	"errors"
 
 	"github.com/spf13/cobra"
@@ -33,25 +34,36 @@ func NewReject(a *cli.App) *cobra.Command {
 			if !client.NotFound(err) {
 				return err
 			}
-			set, err := c.OfferSet(cmd.Context(), id)
-			if err != nil {
-				return err
-			}
-			given := 0
-			for _, offer := range set.Offers {
-				_, err := c.SetPhase(cmd.Context(), offer.UUID(), ivoa.SessionRejected)
-				var conflict *client.Conflict
-				switch {
-				case err == nil:
-					given++
-				case !errors.As(err, &conflict): // one that is taken or gone stays as it is
-					return err
-				}
-			}
-			cli.Say(a.Err, "%s given back", words.Many(given, "offer"))
-			return nil
+			return rejectSet(cmd.Context(), a, c, id)
 		},
 	}
+}
+
+// rejectSet gives back the open offers of a set. Programs get the set as it is afterwards.
+func rejectSet(ctx context.Context, a *cli.App, c *client.Client, id string) error {
+	set, err := c.OfferSet(ctx, id)
+	if err != nil {
+		return err
+	}
+	given := 0
+	for i, offer := range set.Offers {
+		session, err := c.SetPhase(ctx, offer.UUID(), ivoa.SessionRejected)
+		var conflict *client.Conflict
+		switch {
+		case err == nil:
+			set.Offers[i] = session
+			given++
+		case errors.As(err, &conflict): // one that is taken or gone stays as it is
+			set.Offers[i] = conflict.Session
+		default:
+			return err
+		}
+	}
+	if a.ForPrograms() {
+		return a.WriteIVOA(set)
+	}
+	cli.Say(a.Err, "%s given back", words.Many(given, "offer"))
+	return nil
 }
 
 // printPhase says what has become of a session.
