@@ -2040,6 +2040,7 @@ components:
             typeVersion: {type: string}
             url: {type: string, description: "That of the workflow, or the name of an attachment."}
             parameters: {description: "The workflow's own: any JSON value."}
+            parametersText: {type: string, description: "The file, in YAML or JSON, that parameters were made from. Engines that read YAML get it instead."}
             engineParameters: {type: object, additionalProperties: {type: string}}
             labels: {type: object, additionalProperties: {type: string}, description: "The user's own."}
             attachments:

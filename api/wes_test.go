@@ -302,6 +302,18 @@ func TestOutputsAreURLsThatWork(t *testing.T) {
 	assert.Equal(t, 200, w.get(strings.TrimPrefix(at, testBase)+"m%2031.txt").StatusCode)
 }
 
+func TestNumbersAmongOutputsKeepTheirDigits(t *testing.T) {
+	w, r := newRuns(t)
+	r.phase, r.output = ivoa.SessionCompleted, []byte(`{"sources": [{"id": 4295806720123456789}, 1.0, 1e400, NaN, "\"NaN"]}`)
+	assert.Contains(t, text(t, w.get(wes.Base+"/runs/"+sessionID.String())), `"sources":[{"id":4295806720123456789},1.0,1e400,"NaN","\"NaN"]`)
+}
+
+func TestOutputsThatAreTooLargeAreSaidToBeMissing(t *testing.T) {
+	w, r := newRuns(t)
+	r.phase, r.output = ivoa.SessionCompleted, []byte(`{"a": "`+strings.Repeat("a", 5<<20)+`"}`)
+	assert.Contains(t, object(t, w.get(wes.Base+"/runs/"+sessionID.String()))["outputs_incomplete"], "more than 4 MiB")
+}
+
 // Any node answers for any run, with URLs of its own.
 func TestRunsOfOtherNodesAreToBeHad(t *testing.T) {
 	s := newSites(t)

@@ -60,7 +60,10 @@ type Workflow struct {
 	// URL is that of the workflow, or the name of an attachment.
 	URL string `json:"url,omitempty"`
 	// Parameters are the workflow's own, any JSON value.
-	Parameters       Raw               `json:"parameters,omitempty"`
+	Parameters Raw `json:"parameters,omitempty"`
+	// ParametersText is the file, in YAML or JSON, that Parameters were made from. Engines that
+	// read YAML get it instead: they differ in what they make of 0123 or 2024-03-01.
+	ParametersText   string            `json:"parametersText,omitempty"`
 	EngineParameters map[string]string `json:"engineParameters,omitempty"`
 	Attachments      []Attachment      `json:"attachments,omitempty" xml:"attachments>attachment"`
 	// Labels are the user's own.

@@ -33,6 +33,13 @@ func TestYAMLNumbersOfEveryNotation(t *testing.T) {
 	}
 }
 
+func TestYAMLNumbersAmongParametersKeepTheirDigits(t *testing.T) {
+	var r ExecutionRequest
+	_, err := Decode(YAML, []byte("executable: {kind: '"+KindWorkflow+"', parameters: [+1.0, -012, 2., -.10000000000000000001]}"), Limits{}, &r)
+	require.NoError(t, err)
+	assert.Equal(t, "[1.0,-12,2.0,-0.10000000000000000001]", string(r.Executable.(*Workflow).Parameters))
+}
+
 func TestYAMLAliasesAreFollowed(t *testing.T) {
 	var request ExecutionRequest
 	_, err := Decode(YAML, []byte("data:\n- &d {kind: k, meta: {name: a}}\n- *d\n"), Limits{}, &request)

@@ -68,6 +68,8 @@ type RunLog struct {
 	Log      Log            `json:"run_log"`
 	TasksURL string         `json:"task_logs_url"`
 	Outputs  jsontext.Value `json:"outputs,omitempty"`
+	// OutputsIncomplete is ours: it says why Outputs lack values that the engine has reported.
+	OutputsIncomplete string `json:"outputs_incomplete,omitempty"`
 }
 
 // Log is what a program did.

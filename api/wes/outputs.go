@@ -1,6 +1,9 @@
 package wes
 
 import (
+	"bytes"
+	"errors"
+	"fmt"
 	"net/url"
 	"path"
 	"slices"
@@ -12,6 +15,7 @@ import (
 	"starling/api/internal/web"
 	"starling/api/ivoa"
 	"starling/federation/identity"
+	"starling/federation/text"
 	"starling/node/workflow"
 )
 
@@ -19,27 +23,32 @@ import (
 const mostOutputs = 4 << 20
 
 // outputs are the results of a run that has ended: what its engine has printed, if that is a
-// JSON object, as cwltool's is, or else the files that it has left.
-func (h *Handlers) outputs(v *web.Context, session *ivoa.Session, w *ivoa.Workflow) (jsontext.Value, error) {
+// JSON object, as cwltool's is, or else the files that it has left. Incomplete says so where these
+// stand in for an object that is too large.
+func (h *Handlers) outputs(v *web.Context, session *ivoa.Session, w *ivoa.Workflow) (_ jsontext.Value, incomplete string, err error) {
 	if state := stateOf(session); state != Complete && state != ExecutorError {
-		return nil, nil
+		return nil, "", nil
 	}
 	id, err := identity.ParseUUID(session.UUID())
 	if err != nil {
-		return nil, err
+		return nil, "", err
 	}
 	printed, err := h.Broker.Printed(v.Request().Context(), v.Caller, id, mostOutputs)
 	if err != nil {
-		return nil, err
+		return nil, "", err
 	}
 	var outputs map[string]any
-	if json.Unmarshal(printed, &outputs) == nil && outputs != nil {
+	if json.Unmarshal(quoteNonFinite(printed), &outputs, numbersAsText()) == nil && outputs != nil {
 		locate(outputs, func(path string) string { return v.Absolute(web.FilePath(id, path, v.Request().URL)) })
-		return json.Marshal(outputs, web.JSONOptions)
+		located, err := json.Marshal(outputs, web.JSONOptions)
+		return located, "", err
+	}
+	if bytes.HasPrefix(printed, []byte("{")) && len(printed) >= mostOutputs {
+		incomplete = fmt.Sprintf("only files are listed: the engine's outputs have more than %d MiB, and are in its standard output", mostOutputs>>20)
 	}
 	files, err := h.Broker.Listed(v.Request().Context(), v.Caller, id)
 	if err != nil {
-		return nil, err
+		return nil, "", err
 	}
 	made := map[string]any{}
 	for _, f := range files {
@@ -49,7 +58,33 @@ func (h *Handlers) outputs(v *web.Context, session *ivoa.Session, w *ivoa.Workfl
 		}
 		made[name] = file{"File", v.Absolute(web.FilePath(id, f.Name, v.Request().URL)), path.Base(name), f.Bytes}
 	}
-	return json.Marshal(made, web.JSONOptions)
+	listed, err := json.Marshal(made, web.JSONOptions)
+	return listed, incomplete, err
+}
+
+var stringOrNonFinite = text.Pattern(`"(?:[^"\\]|\\.)*"|NaN|-?Infinity`)
+
+// quoteNonFinite makes strings of NaN and Infinity, which Python writes and JSON doesn't have.
+func quoteNonFinite(document []byte) []byte {
+	return stringOrNonFinite().ReplaceAllFunc(document, func(found []byte) []byte {
+		if found[0] == '"' {
+			return found
+		}
+		return []byte(`"` + string(found) + `"`)
+	})
+}
+
+// numbersAsText has numbers in values of any type read as jsontext.Value. As float64, a source id
+// of 19 digits would lose its last ones.
+func numbersAsText() json.Options {
+	return json.WithUnmarshalers(json.UnmarshalFromFunc(func(dec *jsontext.Decoder, value *any) error {
+		if dec.PeekKind() != '0' {
+			return errors.ErrUnsupported // read it as usual
+		}
+		number, err := dec.ReadValue()
+		*value = number.Clone()
+		return err
+	}))
 }
 
 // file is a file among outputs, as CWL has it.

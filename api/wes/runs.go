@@ -160,13 +160,13 @@ func (h *Handlers) log(v *web.Context) error {
 	if err != nil {
 		return err
 	}
-	outputs, err := h.outputs(v, session, w)
+	outputs, incomplete, err := h.outputs(v, session, w)
 	if err != nil {
 		return err
 	}
 	return v.AnswerJSON(http.StatusOK, RunLog{
 		RunStatus: RunStatus{session.UUID(), stateOf(session)}, Request: requestOf(w), Log: logOf(v, session),
-		TasksURL: v.Absolute(Base + "/runs/" + session.UUID() + "/tasks"), Outputs: outputs,
+		TasksURL: v.Absolute(Base + "/runs/" + session.UUID() + "/tasks"), Outputs: outputs, OutputsIncomplete: incomplete,
 	})
 }
 

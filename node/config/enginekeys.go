@@ -10,6 +10,7 @@ type Engine struct {
 	Versions []string `key:"versions" optional:"yes"`
 	// The command that runs a workflow, in the run's directory. In it, {workflow} is
 	// the workflow's file or URL, {parameters} a JSON file with its parameters,
+	// {original} a file with them as their user wrote them, in YAML or JSON,
 	// {options} what the user adds, {outputs} the directory for results, {tes} the
 	// URL to which steps are sent, {cores} the number of cores that are booked.
 	// Without {tes}, the engine runs the steps itself.

@@ -36,9 +36,14 @@ func (r *reader) workflow(w *ivoa.Workflow) {
 	if w.Engine == "" {
 		r.need(at+"/type", w.Type)
 	}
-	if len(w.Parameters) > maxParameters {
+	if size := max(len(w.Parameters), len(w.ParametersText)); size > maxParameters {
 		r.object(ivoa.MessageResourceLimit, "{path} has {count} bytes; at most {limit} are taken: send larger ones as an attachment",
-			"path", at+"/parameters", "count", strconv.Itoa(len(w.Parameters)), "limit", strconv.Itoa(maxParameters))
+			"path", at+"/parameters", "count", strconv.Itoa(size), "limit", strconv.Itoa(maxParameters))
+	} else {
+		r.wrong(at+"/parametersText", program.Argument(w.ParametersText))
+	}
+	if w.ParametersText != "" && len(w.Parameters) == 0 {
+		r.object(ivoa.MessageInvalidValue, "{path} needs the same values in parameters, for engines that read only JSON", "path", at+"/parametersText")
 	}
 	for _, name := range slices.Sorted(maps.Keys(w.EngineParameters)) {
 		r.wrong(at+"/engineParameters/"+name, workflow.CheckOption(name))

@@ -37,6 +37,7 @@ const (
 	wordWorkflow   = "{workflow}"
 	wordFile       = "{file}"
 	wordParameters = "{parameters}"
+	wordOriginal   = "{original}"
 	wordSettings   = "{settings}"
 	wordOptions    = "{options}"
 	wordDirectory  = "{directory}"
@@ -119,9 +120,9 @@ var name = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
 func known(text string) error {
 	for _, found := range word.FindAllString(text, -1) {
 		switch found {
-		case wordWorkflow, wordFile, wordParameters, wordSettings, wordOptions, wordDirectory, wordOutputs, wordTES, wordCores, wordToken:
+		case wordWorkflow, wordFile, wordParameters, wordOriginal, wordSettings, wordOptions, wordDirectory, wordOutputs, wordTES, wordCores, wordToken:
 		default:
-			return fmt.Errorf("%s means nothing here; there are {workflow}, {file}, {parameters}, {settings}, {options}, {directory}, {outputs}, {tes}, {cores} and {token}", found)
+			return fmt.Errorf("%s means nothing here; there are {workflow}, {file}, {parameters}, {original}, {settings}, {options}, {directory}, {outputs}, {tes}, {cores} and {token}", found)
 		}
 	}
 	return nil

@@ -12,7 +12,7 @@ func Known() []Engine {
 	return []Engine{
 		{
 			Name: "cwltool", Type: "CWL", Versions: []string{"v1.0", "v1.1", "v1.2"},
-			Command: []string{"cwltool", "--no-container", "--disable-color", "--outdir", wordOutputs, wordOptions, wordWorkflow, wordParameters},
+			Command: []string{"cwltool", "--no-container", "--disable-color", "--outdir", wordOutputs, wordOptions, wordWorkflow, wordOriginal},
 			Version: []string{"cwltool", "--version"}, Outputs: OutputsStdout,
 			Exits: map[string]string{"33": "the workflow needs something that cwltool can't do"},
 		},
@@ -20,20 +20,33 @@ func Known() []Engine {
 			Name: "toil-cwl-runner", Type: "CWL", Versions: []string{"v1.0", "v1.1", "v1.2"},
 			// What an earlier attempt has done is in the job store.
 			Command: []string{"sh", "-c", `[ ! -d "$0" ] || set -- --restart "$@"; exec toil-cwl-runner --jobStore "$0" "$@"`, wordDirectory + "/.toil",
-				"--batchSystem", "tes", "--tesEndpoint", wordTES, "--clean", "onSuccess", "--no-container", "--outdir", wordOutputs, wordOptions, wordWorkflow, wordParameters},
+				"--batchSystem", "tes", "--tesEndpoint", wordTES, "--clean", "onSuccess", "--no-container", "--outdir", wordOutputs, wordOptions, wordWorkflow, wordOriginal},
 			Environment: map[string]string{"TOIL_TES_BEARER_TOKEN": wordToken},
 			Needs:       modules("tes", "toil"), Version: []string{"toil-cwl-runner", "--version"}, Outputs: OutputsStdout,
 			Exits: map[string]string{"33": "the workflow needs something that Toil can't do"},
 		},
 		{
 			Name: "snakemake", Type: "SMK",
-			Command: []string{"snakemake", "--tes", wordTES, "--jobs", "100", "--nolock", "--rerun-incomplete",
-				"--snakefile", wordFile, wordOptions, "--config", wordSettings},
+			Command: []string{"sh", "-c", snakemake, wordOriginal, "--tes", wordTES, "--jobs", "100", "--nolock", "--rerun-incomplete",
+				"--snakefile", wordFile, wordOptions},
 			Environment: map[string]string{"TES_TOKEN": wordToken},
 			Needs:       modules("tes", "snakemake"), Version: []string{"snakemake", "--version"}, Outputs: OutputsFiles,
 		},
 	}
 }
+
+// snakemake starts Snakemake with the parameters in the file $0 as its configuration. With --config
+// it would turn nested numbers into strings.
+//
+// Every step starts Snakemake again, in another directory and with the same absolute path of the
+// configuration. So that path leads through the current directory, and the steps' job script
+// puts the file there.
+const snakemake = `name=$(basename "$0")
+if [ "$(cat "$0")" != '{}' ]; then
+  printf '%s\n' '#!/bin/sh' "echo $(base64 "$0" | tr -d '\n') | base64 -d >$name" '{exec_job}' >` + Reserved + `job.sh
+  set -- --configfile "/proc/self/cwd/$name" --jobscript "$PWD/` + Reserved + `job.sh" "$@"
+fi
+exec snakemake "$@"`
 
 // modules is a command that succeeds where Python has all of these modules. It doesn't load
 // them: that can take longer than a client waits.

@@ -34,7 +34,11 @@ func SharedAt(node identity.NodeName, run identity.UUID) ivoa.Stored {
 // Reserved begins the names of files that a run keeps for itself.
 const Reserved = ".starling-"
 
-const parametersFile = Reserved + "parameters.json"
+// The files with a run's parameters: in JSON, and as their user wrote them.
+const (
+	parametersFile = Reserved + "parameters.json"
+	originalFile   = Reserved + "parameters.yaml"
+)
 
 // begin puts what was sent, and the parameters, into the engine's directory, once: an engine
 // that is started again finds what it has left.
@@ -43,10 +47,11 @@ if [ ! -e ` + Reserved + `begun ]; then
   [ ! -d ` + Attachments + ` ] || cp -RL ` + Attachments + `/. .
   chmod -R u+w .
   printf %s "$WORKFLOW_PARAMETERS" >` + parametersFile + `
+  [ -z "$WORKFLOW_ORIGINAL" ] || printf %s "$WORKFLOW_ORIGINAL" >` + originalFile + `
   : >` + Reserved + `begun
 fi
 mkdir -p ` + Results + `/outputs
-unset WORKFLOW_PARAMETERS
+unset WORKFLOW_PARAMETERS WORKFLOW_ORIGINAL
 set +e
 "$@"
 code=$?
@@ -115,10 +120,17 @@ func (e *Start) Program(w *ivoa.Workflow) (p *ivoa.Process, secrets map[string]s
 	if !isWeb(w.URL) || e.Fetches() {
 		file = path.Join(e.directory(), FileOf(w))
 	}
-	put := strings.NewReplacer(wordWorkflow, file, wordFile, file, wordParameters, path.Join(e.directory(), parametersFile), wordDirectory, e.directory(),
+	original, isYAML := parametersFile, w.ParametersText != "" && !isJSON(w.ParametersText)
+	if isYAML {
+		original = originalFile
+	}
+	put := strings.NewReplacer(wordOriginal, path.Join(e.directory(), original), wordWorkflow, file, wordFile, file, wordParameters, path.Join(e.directory(), parametersFile), wordDirectory, e.directory(),
 		wordOutputs, Results+"/outputs", wordTES, e.TES, wordCores, strconv.FormatInt(e.Cores, 10), wordToken, e.Token)
 	p = &ivoa.Process{Command: []string{"sh", "-c", e.script(), e.Name}, Environment: map[string]string{"WORKFLOW_PARAMETERS": parametersOf(w)}}
 	p.Kind = ivoa.KindProcess
+	if isYAML {
+		p.Environment["WORKFLOW_ORIGINAL"] = w.ParametersText
+	}
 	for _, part := range e.Command {
 		if part == wordOptions {
 			p.Command = append(p.Command, optionsOf(w)...)
@@ -141,7 +153,13 @@ func (e *Start) Program(w *ivoa.Workflow) (p *ivoa.Process, secrets map[string]s
 	return p, secrets
 }
 
+func isJSON(text string) bool { return jsontext.Value(text).IsValid() }
+
+// parametersOf returns a run's parameters in JSON: the user's own text, if that is JSON.
 func parametersOf(w *ivoa.Workflow) string {
+	if isJSON(w.ParametersText) {
+		return w.ParametersText
+	}
 	if len(w.Parameters) == 0 || string(w.Parameters) == "null" {
 		return "{}"
 	}

@@ -80,7 +80,7 @@ func (c *Codec) Decode(media Media, body []byte, limits Limits, into any) ([]Not
 	if len(body) > limits.Bytes {
 		return nil, fmt.Errorf("%w: %d bytes, where %d are allowed", ErrTooLarge, len(body), limits.Bytes)
 	}
-	body, err := plain(body)
+	body, err := UTF8(body)
 	if err != nil {
 		return nil, err
 	}

@@ -8,10 +8,10 @@ import (
 	"unicode/utf8"
 )
 
-// plain returns a body as UTF-8 without a byte-order mark. Windows saves files in
+// UTF8 returns a body as UTF-8 without a byte-order mark. Windows saves files in
 // UTF-16, and marks those in UTF-8, too; without a mark, UTF-16 is told by the zero
 // byte of its first character, which is an ASCII one in every form of ours.
-func plain(body []byte) ([]byte, error) {
+func UTF8(body []byte) ([]byte, error) {
 	switch {
 	case bytes.HasPrefix(body, []byte("\xff\xfe")):
 		return fromUTF16(body[2:], binary.LittleEndian)

@@ -228,7 +228,7 @@ func yamlNumber(y *yaml.Node) (number string, finite bool, err error) {
 	if isJSONNumber(y.Value) {
 		return y.Value, true, nil
 	}
-	if decimal := strings.TrimLeft(y.Value, "0"); strings.Trim(decimal, "0123456789") == "" && decimal != "" {
+	if decimal := plainDecimal(y.Value); isJSONNumber(decimal) {
 		return decimal, true, nil
 	}
 	var value any
@@ -245,6 +245,24 @@ func yamlNumber(y *yaml.Node) (number string, finite bool, err error) {
 		return fmt.Sprint(v), true, nil
 	}
 	return "", false, fmt.Errorf("%T is not a number", value)
+}
+
+// plainDecimal rewrites +1.0, -012, .5 and 2. as JSON has them, with all their digits.
+func plainDecimal(s string) string {
+	sign := ""
+	if strings.HasPrefix(s, "-") {
+		sign = "-"
+	}
+	if s = strings.TrimPrefix(strings.TrimPrefix(s, sign), "+"); !strings.ContainsAny(s, "0123456789") {
+		return ""
+	}
+	if s = strings.TrimLeft(s, "0"); s == "" || s[0] == '.' {
+		s = "0" + s
+	}
+	if strings.HasSuffix(s, ".") {
+		s += "0"
+	}
+	return sign + s
 }
 
 // isJSONNumber reports whether text is a number as JSON writes it.

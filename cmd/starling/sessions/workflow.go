@@ -2,8 +2,8 @@ package sessions
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
+	"fmt"
 
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/cli"
@@ -41,8 +41,8 @@ func watchWorkflow(a *cli.App, ctx context.Context, c *client.Client, session *i
 		}
 		err = tellOutputs(a, ctx, c, id)
 	}
-	if err == nil && dir != "" {
-		err = download(a, ctx, c, id, dir)
+	if dir != "" { // also if the outputs couldn't be shown
+		err = errors.Join(err, download(a, ctx, c, id, dir))
 	}
 	if err == nil && session.Phase != ivoa.SessionCompleted {
 		return cli.ErrSaid
@@ -57,14 +57,12 @@ func tellOutputs(a *cli.App, ctx context.Context, c *client.Client, id string) e
 		cli.Say(a.Err, "`starling files %s --all -d DIR` fetches the files", id)
 		return nil
 	}
-	if err != nil || len(outputs) == 0 {
-		return err
+	if err == nil && len(outputs.Values) > 0 {
+		err = a.WriteDocument(outputs.Values)
+		cli.Say(a.Err, "`starling files %s --all -d DIR` fetches the files", id)
 	}
-	text, err := json.MarshalIndent(outputs, "", "  ")
-	if err != nil {
-		return err
+	if err == nil && outputs.Incomplete != "" {
+		return fmt.Errorf("%s: `starling logs %s` prints them", outputs.Incomplete, id)
 	}
-	cli.Say(a.Out, "%s", text)
-	cli.Say(a.Err, "`starling files %s --all -d DIR` fetches the files", id)
-	return nil
+	return err
 }

@@ -8,6 +8,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"unicode"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -95,9 +96,22 @@ func (a *App) writeIndented(body []byte) error {
 	if err := json.Indent(&b, body, "", "  "); err != nil {
 		return err
 	}
-	b.WriteByte('\n')
-	_, err := b.WriteTo(a.Out)
+	_, err := io.WriteString(a.Out, escapeControls(b.String())+"\n")
 	return err
+}
+
+// escapeControls escapes the characters that JSON allows in strings and that a terminal obeys.
+// The document's values stay the same.
+func escapeControls(document string) string {
+	var b strings.Builder
+	for _, r := range document {
+		if r >= 0x7f && (unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r)) {
+			fmt.Fprintf(&b, `\u%04x`, r)
+			continue
+		}
+		b.WriteRune(r)
+	}
+	return b.String()
 }
 
 // WriteTable writes a table for people, or says that there is nothing.

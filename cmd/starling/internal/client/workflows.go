@@ -7,15 +7,16 @@ import (
 	"net/url"
 )
 
-// WorkflowOutputs are the results of a workflow that has ended, by their names. Of files they
-// say where these are.
-func (c sessions) WorkflowOutputs(ctx context.Context, id string) (map[string]any, error) {
-	got, err := c.do(ctx, call{method: http.MethodGet, path: "/ga4gh/wes/v1/runs/" + url.PathEscape(id)})
-	if err != nil {
-		return nil, err
-	}
-	var run struct {
-		Outputs map[string]any `json:"outputs"`
-	}
-	return run.Outputs, json.Unmarshal(got.body, &run)
+// RunOutputs are the results of a workflow that has ended.
+type RunOutputs struct {
+	// Values stay text, so that no number is rounded. Of files they say where these are.
+	Values map[string]json.RawMessage `json:"outputs"`
+	// Incomplete says why values are missing; "": none is.
+	Incomplete string `json:"outputs_incomplete"`
+}
+
+// WorkflowOutputs returns the results of a workflow.
+func (c sessions) WorkflowOutputs(ctx context.Context, id string) (outputs RunOutputs, err error) {
+	err = c.read(ctx, call{method: http.MethodGet, path: "/ga4gh/wes/v1/runs/" + url.PathEscape(id)}, &outputs)
+	return outputs, err
 }

@@ -3,6 +3,7 @@ package workflow
 import (
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -12,17 +13,7 @@ import (
 
 // read reads a document in YAML or JSON.
 func read(path string) (document any, err error) {
-	info, err := os.Stat(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("there is no file %s", path)
-	}
-	if err != nil {
-		return nil, err
-	}
-	if info.Size() > mostRead {
-		return nil, fmt.Errorf("%s has more than %d MiB: that is no document of a workflow", path, mostRead>>20)
-	}
-	body, err := os.ReadFile(path)
+	body, err := readFile(path)
 	if err != nil {
 		return nil, err
 	}
@@ -30,6 +21,23 @@ func read(path string) (document any, err error) {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	return document, nil
+}
+
+// readFile reads a document, which may come through a pipe.
+func readFile(path string) ([]byte, error) {
+	file, err := os.Open(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("there is no file %s", path)
+	}
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	body, err := io.ReadAll(io.LimitReader(file, mostRead+1))
+	if len(body) > mostRead {
+		return nil, fmt.Errorf("%s has more than %d MiB: that is no document of a workflow", path, mostRead>>20)
+	}
+	return body, err
 }
 
 // cwl adds a CWL document, with all that it names. What it calls the secondary files of others is
@@ -85,46 +93,4 @@ func each(value any, visit func(in map[string]any, member, text string) error) e
 		}
 	}
 	return nil
-}
-
-// mention is a file that parameters name.
-type mention struct {
-	in     map[string]any
-	member string
-	path   string
-}
-
-// parameters reads a workflow's parameters, and adds the files among them.
-func (f files) parameters(path, language, workdir string, patterns map[string]bool) (map[string]any, []mention, error) {
-	document, err := read(path)
-	if err != nil {
-		return nil, nil, err
-	}
-	values, ok := document.(map[string]any)
-	if !ok {
-		return nil, nil, fmt.Errorf("%s has no parameters; write one a line, as `name: value`", path)
-	}
-	if language == SMK {
-		return values, nil, f.configured(values, workdir)
-	}
-	var mentions []mention
-	err = each(values, func(in map[string]any, member, name string) error {
-		if class := in["class"]; class != "File" && class != "Directory" || member != "location" && member != "path" {
-			return nil
-		}
-		at := here(name, filepath.Dir(path))
-		if at == "" {
-			return nil
-		}
-		mentions = append(mentions, mention{in, member, at})
-		_, err := f.add(at)
-		if err == nil {
-			err = f.secondary(at, patterns)
-		}
-		if absent(err) {
-			return fmt.Errorf("%s names %s, which isn't there", path, name)
-		}
-		return err
-	})
-	return values, mentions, err
 }

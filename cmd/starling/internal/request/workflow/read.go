@@ -2,7 +2,6 @@ package workflow
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"path/filepath"
 	"strings"
@@ -35,10 +34,9 @@ func (s Source) Read(ctx context.Context) (*ivoa.Workflow, error) {
 			return nil, err
 		}
 	}
-	var values map[string]any
-	var mentions []mention
+	var values *parameters
 	if s.Parameters != "" {
-		if values, mentions, err = sent.parameters(here(s.Parameters, workdir), w.Type, workdir, patterns); err != nil {
+		if values, err = sent.parameters(here(s.Parameters, workdir), w.Type, workdir, patterns); err != nil {
 			return nil, err
 		}
 	}
@@ -56,11 +54,8 @@ func (s Source) Read(ctx context.Context) (*ivoa.Workflow, error) {
 			w.URL += "#" + part
 		}
 	}
-	for _, m := range mentions {
-		m.in[m.member] = below(m.path)
-	}
 	if values != nil {
-		if w.Parameters, err = json.Marshal(values); err != nil {
+		if w.ParametersText, w.Parameters, err = values.relocate(below); err != nil {
 			return nil, fmt.Errorf("%s: %w", s.Parameters, err)
 		}
 	}
