@@ -19,9 +19,11 @@ import (
 	"starling/federation/identity"
 	"starling/node"
 	"starling/node/chronicle"
+	"starling/node/data/tree"
 	"starling/node/maintenance"
 	"starling/node/offers"
 	"starling/node/policy"
+	"starling/node/sessions"
 	"starling/node/staging"
 	"starling/scheduling"
 )
@@ -386,6 +388,16 @@ func (f *fake) Files(_ context.Context, caller identity.Caller, id identity.UUID
 		return nil, err
 	}
 	return []node.File{f.sampleFile("maps/m 1.fits")}, nil
+}
+
+func (f *fake) ListFiles(_ context.Context, caller identity.Caller, id identity.UUID, _ string, _ int, _ ...identity.UUID) (sessions.Listing, error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	file := f.sampleFile("maps/m 1.fits")
+	return sessions.Listing{Open: file.Open, Totals: tree.Totals{Files: 1, Bytes: file.Bytes}, Entries: []tree.Entry{
+		{Path: "maps/last.fits", Kind: tree.Link, Target: "m 1.fits"},
+		{Path: file.Name, Kind: tree.File, Size: file.Bytes, SHA256: file.SHA256, Modified: file.Modified},
+	}}, f.mine(caller, id)
 }
 
 func (f *fake) OpenFile(_ context.Context, caller identity.Caller, id identity.UUID, name string, _ ...identity.UUID) (io.ReadSeekCloser, node.File, error) {

@@ -24,8 +24,8 @@ import (
 // something shows that he can read them, and kernels talk over WebSockets to its own pages.
 func notebook(t *testing.T) node.Target {
 	mux := http.NewServeMux()
-	mux.Handle("/{$}", http.RedirectHandler("/tree", http.StatusFound))
-	mux.HandleFunc("/tree", func(w http.ResponseWriter, _ *http.Request) {
+	mux.Handle("/{$}", http.RedirectHandler("/jsonObject", http.StatusFound))
+	mux.HandleFunc("/jsonObject", func(w http.ResponseWriter, _ *http.Request) {
 		http.SetCookie(w, &http.Cookie{Name: "_xsrf", Value: "2|abc", Path: "/"})
 		w.Header().Set("Content-Security-Policy", "frame-ancestors 'self'")
 		fmt.Fprint(w, `<body data-base-url="/"><script src="/static/main.js"></script>`)
@@ -75,8 +75,8 @@ func TestANotebookWorksAsItComes(t *testing.T) {
 	here, hereURL := connected(t, own)
 	far := farAway(t, own)
 	mux := http.NewServeMux()
-	mux.Handle(on("/connect/lab/{$}"), http.RedirectHandler(on("/connect/lab/tree"), http.StatusFound))
-	mux.HandleFunc(on("/connect/lab/tree"), func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "tree") })
+	mux.Handle(on("/connect/lab/{$}"), http.RedirectHandler(on("/connect/lab/jsonObject"), http.StatusFound))
+	mux.HandleFunc(on("/connect/lab/jsonObject"), func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "jsonObject") })
 	server := httptest.NewServer(mux)
 	t.Cleanup(server.Close)
 	told := netip.MustParseAddrPort(server.Listener.Addr().String())
@@ -106,7 +106,7 @@ func TestANotebookWorksAsItComes(t *testing.T) {
 			link := object(t, fetch(t, "POST", c.url+on("/links/lab"), "", "Authorization", byAlice))
 			resp, page := send("GET", link["url"].(string))
 			require.Equal(t, 200, resp.StatusCode, page)
-			assert.Equal(t, origin+"/tree", resp.Request.URL.String())
+			assert.Equal(t, origin+"/jsonObject", resp.Request.URL.String())
 			assert.Equal(t, []string{"frame-ancestors 'self'"}, resp.Header["Content-Security-Policy"])
 			script := regexp.MustCompile(`src="([^"]+)"`).FindStringSubmatch(page)[1]
 			_, code := send("GET", origin+script)
@@ -132,31 +132,31 @@ func TestANotebookWorksAsItComes(t *testing.T) {
 			assert.Equal(t, 403, resp.StatusCode)
 			resp, _ = send("POST", origin+"/api/kernels", "Origin", foreign, "Sec-Fetch-Site", "same-site", "X-XSRFToken", "2|abc")
 			assert.Equal(t, 403, resp.StatusCode)
-			resp, _ = send("GET", foreign+"/tree")
+			resp, _ = send("GET", foreign+"/jsonObject")
 			assert.Equal(t, 401, resp.StatusCode, "its cookies stay at its host")
 
 			// One that was told the path under which other hosts show it answers there only.
 			c.has.broker.target.To = told
 			resp, page = send("GET", origin)
-			assert.Equal(t, "tree", page)
-			assert.Equal(t, origin+on("/connect/lab/tree"), resp.Request.URL.String())
+			assert.Equal(t, "jsonObject", page)
+			assert.Equal(t, origin+on("/connect/lab/jsonObject"), resp.Request.URL.String())
 			c.has.broker.target = notebook(t)
 
 			// Pages may begin elsewhere than at the root, and what shares its origin with others
 			// is shown without them.
-			c.has.broker.target.Path = "/tree/"
+			c.has.broker.target.Path = "/jsonObject/"
 			resp, _ = send("GET", origin+"/static/main.js")
 			assert.Equal(t, 200, resp.StatusCode)
 			c.has.broker.target.Whole = false
 			browser.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
 			for _, path := range []string{"/", "/static/main.js"} {
 				resp, _ = send("GET", origin+path)
-				assert.Equal(t, "/tree/", resp.Header.Get("Location"), path)
+				assert.Equal(t, "/jsonObject/", resp.Header.Get("Location"), path)
 			}
-			resp, _ = send("GET", origin+"/tree")
+			resp, _ = send("GET", origin+"/jsonObject")
 			assert.Equal(t, 200, resp.StatusCode)
 			for _, up := range []string{"..", "%2e%2e", "..;x"} {
-				resp, _ = send("GET", origin+"/tree/"+up+"/static/main.js")
+				resp, _ = send("GET", origin+"/jsonObject/"+up+"/static/main.js")
 				assert.Equal(t, 400, resp.StatusCode, up)
 			}
 		})

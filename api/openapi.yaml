@@ -326,12 +326,46 @@ paths:
       tags: [sessions]
       operationId: listFiles
       summary: The files that a session has written
-      parameters: [{$ref: "#/components/parameters/OfAttempt"}]
+      description: Without a limit all are listed. More than 20,000 are a 400 then.
+      parameters:
+        - {$ref: "#/components/parameters/OfAttempt"}
+        - {name: limit, in: query, description: "How many results a page has; 1000 at most.", schema: {type: integer, minimum: 1}}
+        - {name: after, in: query, description: "The path after which the page begins, as in next.", schema: {type: string}}
       responses:
         "200":
-          description: All of them.
+          description: All of them, or a page.
           content:
             application/json: {schema: {$ref: "#/components/schemas/FileList"}}
+        default: {$ref: "#/components/responses/ProblemAnswer"}
+  /sessions/{uuid}/manifest:
+    parameters: [{$ref: "#/components/parameters/PathUUID"}]
+    get:
+      tags: [sessions]
+      operationId: getManifest
+      summary: All results of a session, with directories, links, modes and times
+      description: |
+        One line for each, as docs/executor.md describes. It is a 404 while the attempt runs, and where its executor makes none.
+      parameters: [{$ref: "#/components/parameters/OfAttempt"}, {$ref: "#/components/parameters/RangeHeader"}]
+      responses:
+        "200": {$ref: "#/components/responses/Bytes"}
+        "206": {$ref: "#/components/responses/Bytes"}
+        "304": {description: It is still what you have.}
+        "416": {description: There is no such range.}
+        default: {$ref: "#/components/responses/ProblemAnswer"}
+  /sessions/{uuid}/pack:
+    parameters: [{$ref: "#/components/parameters/PathUUID"}]
+    get:
+      tags: [sessions]
+      operationId: getPack
+      summary: The content of a session's small files, in one piece
+      description: |
+        Each file of the manifest that has a checksum and at most 1 MiB lies at its offset.
+      parameters: [{$ref: "#/components/parameters/OfAttempt"}, {$ref: "#/components/parameters/RangeHeader"}]
+      responses:
+        "200": {$ref: "#/components/responses/Bytes"}
+        "206": {$ref: "#/components/responses/Bytes"}
+        "304": {description: It is still what you have.}
+        "416": {description: There is no such range.}
         default: {$ref: "#/components/responses/ProblemAnswer"}
   /sessions/{uuid}/files/{name}:
     parameters:
@@ -390,8 +424,8 @@ paths:
       description: |
         Files that are sent here can be data of your sessions at every site of the federation, as a simple data resource with
         the location LOCATION + SHA256 + "/" + NAME. It is staged under that name. A name that ends with a slash is a
-        directory's, and the file a tar archive of what is in it: files, directories and symbolic links that don't lead out of
-        it. Without a name it is an archive of what is to lie in the volume itself.
+        directory's, and the file a tar archive of what is in it: files, directories and symbolic links.
+        Without a name it is an archive of what is to lie in the volume itself.
       responses:
         "200":
           description: What is taken, and what you have here.
@@ -716,7 +750,7 @@ paths:
         answer is 503. Send files before the completion, and list them in it without a location.
       parameters:
         - {name: fence, in: query, required: true, description: "Of the despatch.", schema: {type: integer, minimum: 1}}
-        - {name: role, in: query, schema: {type: string, enum: [output, stdout, stderr], default: output}}
+        - {name: role, in: query, schema: {type: string, enum: [output, stdout, stderr, manifest, pack], default: output}}
         - {name: offset, in: query, description: "Of the piece's first byte in the file.", schema: {type: integer, minimum: 0, default: 0}}
         - {name: bytes, in: query, description: "Of the whole file.", schema: {type: integer, minimum: 0}}
         - {name: sha256, in: query, description: "Of the whole file.", schema: {type: string, pattern: "^[0-9a-f]{64}$"}}
@@ -2157,6 +2191,22 @@ components:
               sha256: {type: string}
               modified: {$ref: "#/components/schemas/Time"}
               open: {type: boolean, description: "It is still being written."}
+        others:
+          type: array
+          description: Links, empty directories, and what could not be kept.
+          items:
+            type: object
+            required: [name, kind]
+            properties:
+              name: {type: string}
+              kind: {type: string, enum: [link, directory, omitted]}
+              target: {type: string, description: "Of a link."}
+              reason: {type: string, description: "Why it is omitted."}
+        attempt: {type: string, description: "Whose results these are."}
+        open: {type: boolean, description: "The attempt has not ended: there may be more later."}
+        totalFiles: {type: integer, description: "On all pages."}
+        totalBytes: {type: integer}
+        next: {$ref: "#/components/schemas/Next"}
     HomeFile:
       type: object
       required: [name, url, location, bytes]
@@ -2314,6 +2364,7 @@ components:
       type: object
       required: [historyRef, fence, attempt, lease, session, identification, resources, sequence]
       properties:
+        delivered: {type: array, items: {type: string}, description: "Paths whose content the node sends on: what was staged there is a result, changed or not."}
         historyRef: {$ref: "#/components/schemas/UUID"}
         fence: {type: integer, description: "Goes into every report."}
         attempt: {type: integer}
@@ -2474,7 +2525,7 @@ components:
         location: {type: string, description: "A URL; what is file:// in the node's work directory the node serves itself."}
         bytes: {type: integer}
         sha256: {type: string}
-        role: {type: string, enum: [output, stdout, stderr]}
+        role: {type: string, enum: [output, stdout, stderr, manifest, pack]}
         storage: {type: string, description: "The storage that holds it and outlives the session: the file is listed as long as that is kept."}
     SoftwareList:
       type: object
@@ -2548,6 +2599,15 @@ components:
         resources: {type: array, items: {$ref: "#/components/schemas/UsedResource"}}
         quality: {type: array, items: {$ref: "#/components/schemas/Quality"}}
         files: {type: array, items: {$ref: "#/components/schemas/File"}}
+        manifest:
+          type: object
+          description: All results as a tree, from version 4 of the protocol on. See docs/executor.md.
+          required: [file]
+          properties:
+            file: {$ref: "#/components/schemas/File"}
+            pack: {$ref: "#/components/schemas/File"}
+            places: {type: array, items: {$ref: "#/components/schemas/File"}}
+            unlisted: {type: integer, description: "How many results are not among the completion's files."}
         exitCode: {type: integer}
         steps: {type: array, description: "The run actions of a task that have ended, in their order.", items: {$ref: "#/components/schemas/ReportedStep"}}
     UsedResource:

@@ -22,59 +22,59 @@ import (
 	"starling/node"
 )
 
-type tree = map[string]any
+type jsonObject = map[string]any
 
 // openAPIDocument is our document, with a validator for the part of JSON Schema
 // that it uses. Unlike JSON Schema, it refuses properties that no schema names:
 // what a handler returns and the document leaves out is a fault of one of them.
-type openAPIDocument struct{ root tree }
+type openAPIDocument struct{ root jsonObject }
 
 func readDocument(t testing.TB) openAPIDocument {
 	t.Helper()
-	var root tree
+	var root jsonObject
 	require.NoError(t, yaml.UnmarshalStrict(OpenAPI(), &root))
 	return openAPIDocument{root}
 }
 
 // resolve follows references.
-func (d openAPIDocument) resolve(value any) tree {
-	n, _ := value.(tree)
+func (d openAPIDocument) resolve(value any) jsonObject {
+	n, _ := value.(jsonObject)
 	for n["$ref"] != nil {
 		var at any = d.root
 		for part := range strings.SplitSeq(strings.TrimPrefix(n["$ref"].(string), "#/"), "/") {
-			at = at.(tree)[part]
+			at = at.(jsonObject)[part]
 		}
 		if at == nil {
 			panic("dangling " + n["$ref"].(string))
 		}
-		n = at.(tree)
+		n = at.(jsonObject)
 	}
 	return n
 }
 
 // properties are all that a schema names, by way of allOf too; open is true if
 // it admits others.
-func (d openAPIDocument) properties(schema tree) (named tree, open bool) {
+func (d openAPIDocument) properties(schema jsonObject) (named jsonObject, open bool) {
 	schema = d.resolve(schema)
-	named = maps.Clone(tree{})
+	named = maps.Clone(jsonObject{})
 	for name, property := range asTree(schema["properties"]) {
 		named[name] = property
 	}
 	_, open = schema["additionalProperties"]
 	for _, part := range asList(schema["allOf"]) {
-		more, alsoOpen := d.properties(part.(tree))
+		more, alsoOpen := d.properties(part.(jsonObject))
 		maps.Copy(named, more)
 		open = open || alsoOpen
 	}
 	return named, open
 }
 
-func asTree(value any) tree  { n, _ := value.(tree); return n }
-func asList(value any) []any { l, _ := value.([]any); return l }
+func asTree(value any) jsonObject { n, _ := value.(jsonObject); return n }
+func asList(value any) []any      { l, _ := value.([]any); return l }
 
 // check returns what is wrong with a value, whole for a value that no allOf
 // splits up.
-func (d openAPIDocument) check(at string, schema tree, value any, whole bool) (wrong []string) {
+func (d openAPIDocument) check(at string, schema jsonObject, value any, whole bool) (wrong []string) {
 	schema = d.resolve(schema)
 	complain := func(format string, values ...any) {
 		wrong = append(wrong, at+": "+fmt.Sprintf(format, values...))
@@ -95,12 +95,12 @@ func (d openAPIDocument) check(at string, schema tree, value any, whole bool) (w
 		}
 	}
 	for _, part := range asList(schema["allOf"]) {
-		wrong = append(wrong, d.check(at, part.(tree), value, false)...)
+		wrong = append(wrong, d.check(at, part.(jsonObject), value, false)...)
 	}
 	if choices := asList(schema["anyOf"]); choices != nil {
 		var reasons []string
 		for _, choice := range choices {
-			reason := d.check(at, choice.(tree), value, true)
+			reason := d.check(at, choice.(jsonObject), value, true)
 			if len(reason) == 0 {
 				return wrong
 			}
@@ -108,7 +108,7 @@ func (d openAPIDocument) check(at string, schema tree, value any, whole bool) (w
 		}
 		return append(wrong, reasons...)
 	}
-	if object, ok := value.(tree); ok {
+	if object, ok := value.(jsonObject); ok {
 		wrong = append(wrong, d.checkObject(at, schema, object, whole)...)
 	}
 	if list, ok := value.([]any); ok {
@@ -119,7 +119,7 @@ func (d openAPIDocument) check(at string, schema tree, value any, whole bool) (w
 	return wrong
 }
 
-func (d openAPIDocument) checkObject(at string, schema, object tree, whole bool) (wrong []string) {
+func (d openAPIDocument) checkObject(at string, schema, object jsonObject, whole bool) (wrong []string) {
 	for _, name := range asList(schema["required"]) {
 		if _, there := object[name.(string)]; !there {
 			wrong = append(wrong, at+": "+name.(string)+" is missing")
@@ -128,8 +128,8 @@ func (d openAPIDocument) checkObject(at string, schema, object tree, whole bool)
 	named, open := d.properties(schema)
 	for name, value := range object {
 		if property, ok := asTree(schema["properties"])[name]; ok {
-			wrong = append(wrong, d.check(at+"/"+name, property.(tree), value, true)...)
-		} else if more, ok := schema["additionalProperties"].(tree); ok {
+			wrong = append(wrong, d.check(at+"/"+name, property.(jsonObject), value, true)...)
+		} else if more, ok := schema["additionalProperties"].(jsonObject); ok {
 			wrong = append(wrong, d.check(at+"/"+name, more, value, true)...)
 		} else if _, somewhere := named[name]; whole && !open && !somewhere {
 			wrong = append(wrong, at+": the document names no "+name)
@@ -140,7 +140,7 @@ func (d openAPIDocument) checkObject(at string, schema, object tree, whole bool)
 
 func isA(kind, value any) bool {
 	switch v := value.(type) {
-	case tree:
+	case jsonObject:
 		return kind == "object"
 	case []any:
 		return kind == "array"
@@ -159,7 +159,7 @@ var (
 	timeForm = regexp.MustCompile(`^[0-9-]{10}T[0-9:]{8}\.[0-9]{3}Z$`)
 )
 
-func checkFormat(schema tree, text string) error {
+func checkFormat(schema jsonObject, text string) error {
 	if pattern, ok := schema["pattern"].(string); ok && !regexp.MustCompile(pattern).MatchString(text) {
 		return fmt.Errorf("%q does not match %s", text, pattern)
 	}
@@ -180,8 +180,8 @@ var parameterForm = regexp.MustCompile(`:(\w+)`)
 func TestDocumentAndRouterAgree(t *testing.T) {
 	w := newWorld(t)
 	described := map[string]bool{}
-	for path, item := range readDocument(t).root["paths"].(tree) {
-		for method := range item.(tree) {
+	for path, item := range readDocument(t).root["paths"].(jsonObject) {
+		for method := range item.(jsonObject) {
 			if method != "parameters" {
 				described[strings.ToUpper(method)+" "+path] = true
 			}
@@ -208,9 +208,9 @@ func template(path string) string {
 // Every parameter of a path is declared.
 func TestDocumentDeclaresThePathsParameters(t *testing.T) {
 	d := readDocument(t)
-	for path, item := range d.root["paths"].(tree) {
+	for path, item := range d.root["paths"].(jsonObject) {
 		declared := map[string]bool{}
-		for _, p := range asList(item.(tree)["parameters"]) {
+		for _, p := range asList(item.(jsonObject)["parameters"]) {
 			declared[d.resolve(p)["name"].(string)] = true
 		}
 		for _, m := range regexp.MustCompile(`\{(\w+)\}`).FindAllStringSubmatch(path, -1) {
@@ -369,10 +369,10 @@ func TestDocumentDescribesWhatHandlersReturn(t *testing.T) {
 		}
 		var value any
 		require.NoError(t, json.Unmarshal([]byte(body), &value), label)
-		assert.Empty(t, d.check("", asTree(media)["schema"].(tree), value, true), label)
+		assert.Empty(t, d.check("", asTree(media)["schema"].(jsonObject), value, true), label)
 	}
-	for path, item := range d.root["paths"].(tree) {
-		for method := range item.(tree) {
+	for path, item := range d.root["paths"].(jsonObject) {
+		for method := range item.(jsonObject) {
 			if method != "parameters" {
 				op := strings.ToUpper(method) + " " + path
 				assert.True(t, seen[op], "no sample of %s", op)
@@ -385,10 +385,10 @@ func TestDocumentDescribesEvents(t *testing.T) {
 	d := readDocument(t)
 	data, err := json.Marshal(node.Event{Seq: 1, Time: time.Now().UTC().Truncate(time.Hour), Type: "phase", Phase: ivoa.SessionRunning, Message: "m", Progress: ptr(0.5)})
 	require.NoError(t, err)
-	var value tree
+	var value jsonObject
 	require.NoError(t, json.Unmarshal(data, &value))
 	value["time"] = "2026-11-22T12:00:00.000Z"
-	assert.Empty(t, d.check("", tree{"$ref": "#/components/schemas/Event"}, value, true))
+	assert.Empty(t, d.check("", jsonObject{"$ref": "#/components/schemas/Event"}, value, true))
 }
 
 // The validator of this file notices what it is there to notice.
@@ -402,6 +402,6 @@ func TestDocumentsValidatorBites(t *testing.T) {
 	} {
 		var value any
 		require.NoError(t, json.Unmarshal([]byte(bad), &value))
-		assert.NotEmpty(t, d.check("", tree{"$ref": "#/components/schemas/Index"}, value, true), bad)
+		assert.NotEmpty(t, d.check("", jsonObject{"$ref": "#/components/schemas/Index"}, value, true), bad)
 	}
 }

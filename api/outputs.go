@@ -3,6 +3,7 @@ package api
 import (
 	"encoding/base64"
 	"encoding/hex"
+	"fmt"
 	"io"
 	"net/http"
 	"net/url"
@@ -14,6 +15,8 @@ import (
 	"starling/api/internal/web"
 	"starling/federation/identity"
 	"starling/node"
+	"starling/node/data/tree"
+	"starling/node/sessions"
 )
 
 // outputs is what sessions have written, while they run and after.
@@ -32,18 +35,76 @@ func (s outputs) files(v *web.Context) error {
 	if err != nil {
 		return err
 	}
-	files, err := s.Broker.Files(v.Request().Context(), v.Caller, id, attempt...)
+	limit, paged := maxFileList, v.QueryParam("limit") != ""
+	if paged {
+		q := v.Query("limit", "after", web.AttemptParameter)
+		if limit = q.Limit(maxFilePage); q.Err != nil {
+			return q.Err
+		}
+	}
+	query := v.Request().URL.Query()
+	page, err := s.Broker.ListFiles(v.Request().Context(), v.Caller, id, query.Get("after"), limit, attempt...) // any bytes, as paths are
 	if err != nil {
 		return err
 	}
-	list := web.FileList{Files: make([]web.ListedFile, 0, len(files))}
-	for _, f := range files {
-		list.Files = append(list.Files, web.ListedFile{
-			Name: f.Name, URL: v.Absolute(web.FilePath(id, f.Name, v.Request().URL)),
-			Bytes: f.Bytes, SHA256: f.SHA256, Modified: f.Modified, Open: f.Open,
-		})
+	if page.More && !paged { // a client that knows of no pages would take the first for all
+		return &web.Fault{Status: http.StatusBadRequest, Code: "invalid", Field: "limit", Detail: fmt.Sprintf(
+			"the session has more than %d results: list them in pages, with ?limit=%d, or use a newer starling", maxFileList, maxFilePage)}
+	}
+	list := fileListOf(v, id, page)
+	if page.More {
+		query.Set("after", page.Entries[len(page.Entries)-1].Path)
+		query.Set(web.AttemptParameter, list.Attempt)
+		list.Next = v.Request().URL.EscapedPath() + "?" + query.Encode()
 	}
 	return v.AnswerJSON(http.StatusOK, list)
+}
+
+// How many results are listed without pages, and on one page. Nodes pass on lists of 8 MiB.
+const (
+	maxFileList = 20_000
+	maxFilePage = 1000
+)
+
+func fileListOf(v *web.Context, id identity.UUID, page sessions.Listing) web.FileList {
+	list := web.FileList{Files: []web.ListedFile{}, Open: page.Open, TotalFiles: page.Totals.Files, TotalBytes: page.Totals.Bytes}
+	if !page.Attempt.IsZero() {
+		list.Attempt = page.Attempt.String()
+	}
+	for _, e := range page.Entries {
+		if e.Kind != tree.File {
+			list.Others = append(list.Others, web.ListedOther{
+				Name: tree.Printable(e.Path), Kind: e.Kind.String(), Target: tree.Printable(e.Target), Reason: tree.Printable(e.Reason),
+			})
+			continue
+		}
+		list.Files = append(list.Files, web.ListedFile{
+			Name: e.Name(), URL: v.Absolute(web.FilePath(id, e.Path, v.Request().URL)),
+			Bytes: e.Size, SHA256: e.SHA256, Modified: e.Modified.UTC(), Open: page.Open && e.SHA256 == "",
+		})
+	}
+	return list
+}
+
+// treeFile answers GET /sessions/{uuid}/manifest or …/pack, by role.
+func (s outputs) treeFile(role, mediaType string) handler {
+	return func(v *web.Context) error {
+		id, err := v.Uuid("uuid")
+		if err != nil {
+			return err
+		}
+		attempt, err := attemptOf(v)
+		if err != nil {
+			return err
+		}
+		content, file, err := s.Broker.OpenOutput(v.Request().Context(), v.Caller, id, role, attempt...)
+		if err != nil {
+			return err
+		}
+		defer content.Close()
+		serve(v, content, file, mediaType)
+		return nil
+	}
 }
 
 // attemptOf is the attempt whose files are meant, where one is named.

@@ -3,12 +3,13 @@ package api
 import (
 	"net/http"
 
+	"starling/api/despatch"
 	"starling/api/internal/connect"
 	"starling/api/internal/discovery"
 	"starling/api/internal/proxy"
 	"starling/api/internal/web"
-	"starling/federation/fanout"
 	"starling/api/wes"
+	"starling/federation/fanout"
 )
 
 // route is one operation. HEAD goes wherever GET does.
@@ -43,6 +44,8 @@ func (s *Server) routes() []route {
 		{get, "/sessions/:uuid/stderr", written.stderr},
 		{get, "/sessions/:uuid/files", written.files},
 		{get, "/sessions/:uuid/files/*", written.file},
+		{get, proxy.ManifestPath, written.treeFile(despatch.RoleManifest, web.PlainText)},
+		{get, proxy.PackPath, written.treeFile(despatch.RolePack, "application/octet-stream")},
 
 		// What users send for their sessions.
 		{get, "/uploads", own.room},

@@ -65,7 +65,7 @@ func readStandard(t *testing.T, name string) standard {
 	loader.ReadFromURIFunc = func(*openapi3.Loader, *url.URL) ([]byte, error) { return info, nil }
 	document, err := loader.LoadFromData(text)
 	require.NoError(t, err)
-	var root, common tree
+	var root, common jsonObject
 	require.NoError(t, yaml.Unmarshal(info, &common))
 	within := strings.ReplaceAll(string(text), "https://raw.githubusercontent.com/ga4gh-discovery/ga4gh-service-info/v1.0.0/service-info.yaml#/", "#/")
 	require.NoError(t, yaml.Unmarshal([]byte(within), &root))

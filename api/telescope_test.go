@@ -138,7 +138,7 @@ func (o *observatory) history(work *despatch.Despatch) accounting.HistoryEntry {
 	require.Equal(o, http.StatusOK, status, body)
 	var value any
 	require.NoError(o, json.Unmarshal([]byte(body), &value))
-	assert.Empty(o, o.document.check("", tree{"$ref": "#/components/schemas/HistoryEntry"}, value, true), body)
+	assert.Empty(o, o.document.check("", jsonObject{"$ref": "#/components/schemas/HistoryEntry"}, value, true), body)
 	var entry accounting.HistoryEntry
 	require.NoError(o, json.Unmarshal([]byte(body), &entry))
 	return entry

@@ -180,13 +180,13 @@ func (w *world) checkRecord(ref string) {
 		answer := text(w, w.get(path))
 		var value any
 		require.NoError(w, json.Unmarshal([]byte(answer), &value), answer)
-		assert.Empty(w, d.check("", tree{"$ref": "#/components/schemas/" + schema}, value, true), "%s: %s", path, answer)
+		assert.Empty(w, d.check("", jsonObject{"$ref": "#/components/schemas/" + schema}, value, true), "%s: %s", path, answer)
 	}
 	for path, schema := range map[string]string{"/history": "HistoryRows", "/sessions": "SessionRows"} {
 		answer := w.do(call{path: path + "?limit=1", header: map[string]string{"Accept": ivoa.RowsType + ", application/json;q=0.9"}})
 		assert.Equal(w, ivoa.RowsType, answer.Header.Get("Content-Type"))
 		var rows struct {
-			Rows []tree
+			Rows []jsonObject
 			Next string
 		}
 		said := text(w, answer)
@@ -197,7 +197,7 @@ func (w *world) checkRecord(ref string) {
 		}
 		var value any
 		require.NoError(w, json.Unmarshal([]byte(said), &value))
-		assert.Empty(w, d.check("", tree{"$ref": "#/components/schemas/" + schema}, value, true), "%s: %s", path, said)
+		assert.Empty(w, d.check("", jsonObject{"$ref": "#/components/schemas/" + schema}, value, true), "%s: %s", path, said)
 	}
 	statement := text(w, w.get("/statements"))
 	assert.Contains(w, statement, `"used":"12.5"`)

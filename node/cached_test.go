@@ -18,7 +18,7 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/cache"
-	data "starling/node/data/transfer"
+	fetching "starling/node/data/transfer"
 	"starling/node/offers"
 	"starling/node/site"
 	"starling/scheduling/transfer"
@@ -26,7 +26,7 @@ import (
 
 func withCache(t *testing.T, dir string) func(*site.Options) {
 	return func(o *site.Options) {
-		stager := data.New(data.Options{AllowPrivate: true, MinBackoff: time.Millisecond})
+		stager := fetching.New(fetching.Options{AllowPrivate: true, MinBackoff: time.Millisecond})
 		t.Cleanup(stager.Close)
 		kept, err := cache.Open(cache.Options{Dir: dir, Space: 1 << 30, Largest: 1 << 30, Stager: stager})
 		require.NoError(t, err)

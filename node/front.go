@@ -93,6 +93,16 @@ func (b *Broker) Files(ctx context.Context, caller identity.Caller, id identity.
 	return sessions.Outputs{Service: b.sessions}.Files(ctx, caller, id, attempt...)
 }
 
+// Results opens the tree that a session has written. The caller closes it.
+func (b *Broker) Results(ctx context.Context, caller identity.Caller, id identity.UUID, attempt ...identity.UUID) (*sessions.Results, error) {
+	return sessions.Outputs{Service: b.sessions}.Results(ctx, caller, id, attempt...)
+}
+
+// ListFiles lists at most limit results of a session that come after a path.
+func (b *Broker) ListFiles(ctx context.Context, caller identity.Caller, id identity.UUID, after string, limit int, attempt ...identity.UUID) (sessions.Listing, error) {
+	return sessions.Outputs{Service: b.sessions}.List(ctx, caller, id, after, limit, attempt...)
+}
+
 // OpenFile opens a session's output file by the name that Files gives it.
 func (b *Broker) OpenFile(ctx context.Context, caller identity.Caller, id identity.UUID, name string, attempt ...identity.UUID) (io.ReadSeekCloser, File, error) {
 	return sessions.Outputs{Service: b.sessions}.OpenFile(ctx, caller, id, name, attempt...)

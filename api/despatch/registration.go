@@ -78,7 +78,8 @@ type Registration struct {
 //	2  Registration.Protocol, Stop.Deadline, Poll.Holding, archives of files
 //	3  Updates.WalltimeSeconds and UpdatesAnswer.WalltimeSeconds: an executor that registers
 //	   it gives a program that runs more time when the node says so
-const Protocol = 3
+//	4  Completion.Manifest and Despatch.Delivered
+const Protocol = 4
 
 // ProtocolLonger is the version from which on executors give more time to what runs.
 const ProtocolLonger = 3

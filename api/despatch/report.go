@@ -155,6 +155,8 @@ type Completion struct {
 	Quality   []Quality         `json:"quality,omitempty"`
 	// Files lists all that is kept, with size and checksum.
 	Files []File `json:"files,omitempty"`
+	// Manifest describes the results, where Files can't. Nodes before ProtocolManifest ignore it.
+	Manifest *Manifest `json:"manifest,omitempty"`
 	// ExitCode is the program's exit status, where it had one.
 	ExitCode *int `json:"exitCode,omitempty"`
 	// Steps are the run actions of a task that have ended, in their order.

@@ -18,7 +18,7 @@ import (
 // Bounds of one attempt.
 const (
 	MaxUpdates = 100_000 // by which it is known what came before
-	MaxFiles   = 10_000
+	MaxFiles   = despatch.MaxListed
 )
 
 // Attempt is an attempt in progress: what must be known of it between reports.
@@ -47,6 +47,9 @@ type Attempt struct {
 	Stopped  chan struct{} // closed when stop is set, or the attempt has ended
 	longer   chan struct{} // closed, and replaced, when it is given more time
 	Waiting  int           // reports that are being held back
+
+	overflowed bool           // it has listed more than MaxFiles
+	results    *store.Results // of its completion
 }
 
 // NewAttempt is the attempt that a session is under, with a fresh lease.
@@ -65,12 +68,13 @@ func (a *Attempt) Kept(e *booking.Executor) store.AttemptRef {
 }
 
 // Keep counts files in that are new, and returns those that are to be stored;
-// what is beyond maxFiles is not kept, here alone.
+// what is beyond MaxFiles is not kept, and fails the attempt.
 func (a *Attempt) Keep(files []despatch.File) []despatch.File {
 	kept := files[:0:0]
 	for _, f := range files {
 		digest := DigestOf(store.FileKey(f))
 		if _, known := a.Files[digest]; !known && len(a.Files) >= MaxFiles {
+			a.overflowed = true
 			continue
 		}
 		a.Files[digest] = struct{}{}

@@ -54,7 +54,14 @@ func (svc *Service) Complete(ctx context.Context, caller identity.Caller, ref id
 	if err != nil {
 		return none, err
 	}
-	missing := unsent(c.Files, func(f despatch.File) bool { return svc.sent(ctx, caller, ref, c.Fence, f) })
+	results, err := svc.readManifest(caller, ref, c.Manifest)
+	if err != nil {
+		return none, err
+	}
+	missing := unsent(c.Files, func(f despatch.File) bool {
+		inManifest := results != nil && cmp.Or(f.Role, despatch.RoleOutput) == despatch.RoleOutput
+		return inManifest || svc.sent(ctx, caller, ref, c.Fence, f)
+	})
 	var answer accounting.HistoryEntry
 	var late error // it is no attempt in progress, or not the caller's
 	err = svc.Engine.Do(ctx, func(tx *engine.Tx) error {
@@ -66,6 +73,7 @@ func (svc *Service) Complete(ctx context.Context, caller identity.Caller, ref id
 		if err := audit.CheckIDs(c.IDs, tx.Session(a.Session)); err != nil {
 			return err
 		}
+		a.results = results
 		answer = a.Conclude(tx, c, command, files)
 		return nil
 	})
@@ -183,6 +191,12 @@ func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command account
 		}
 	}
 	digest := command.Digest() // of what was reported, before anything is changed
+	written := a.Keep(c.Files)
+	if a.overflowed && c.Manifest == nil && achieved(c) {
+		c.Outcome, c.Failure = despatch.Failed, &despatch.Failure{Code: despatch.CodeResults, Message: fmt.Sprintf(
+			"the executor has listed more than %d files, and sends no manifest: the others are lost. Put them into an archive, or have the executor upgraded", MaxFiles)}
+		command.Outcome, command.Failure = accounting.Phase(c.Outcome), &accounting.Failure{Code: c.Failure.Code, Message: c.Failure.Message}
+	}
 	command.Started = accounting.Instant(began)
 	if command.Time < command.Started || command.Time > command.Recorded { // of a wrong clock
 		command.Time = command.Recorded
@@ -198,6 +212,10 @@ func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command account
 	notes, discounts := a.svc.billing.Charge(tx, s, &command, began, until)
 	tx.Record(recordUpdates(a.Ref, files)...)
 	tx.Record(notes...)
+	if a.results != nil && a.results.Manifest.Unlisted > 0 {
+		tx.Record(accounting.AddNote{Ref: command.Ref, Key: "unlisted", Time: command.Recorded, Text: fmt.Sprintf(
+			"the history doesn't list %d of the results; `starling files` lists all", a.results.Manifest.Unlisted)})
+	}
 
 	again, hold := a.mayTryAgain(s, c), store.HoldOf(s)
 	command.Draws = a.svc.billing.DrawExcess(tx, s, command.Charges, held(command.Estimate, again))
@@ -215,9 +233,8 @@ func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command account
 	})
 	a.Finish(tx, s)
 	entry := a.svc.entryOf(tx, s, a, command)
-	written := a.Keep(c.Files)
 	ref, kept := a.Ref, a.Kept(a.svc.booking.Executors(tx)[a.Executor])
-	kept.Completion = digest
+	kept.Completion, kept.Results = digest, a.results
 	tx.Store(func(disk *store.Tx) error {
 		if err := disk.DeleteUpdates(ref); err != nil {
 			return err

@@ -258,6 +258,7 @@ func (svc *Service) handOver(ctx context.Context, h booking.Handover) (*despatch
 		Span:            span.ID(),
 		Storage:         request.DespatchedStorage(s),
 		Sequence:        sequence,
+		Delivered:       delivered(asked),
 	}, nil
 }
 

@@ -78,8 +78,8 @@ func checkPiece(p despatch.Piece) error {
 		return invalid("name", fmt.Sprintf("a file has a name of 1 to %d bytes", maxFileName))
 	case slices.Contains(strings.Split(p.Name, "/"), ".."):
 		return invalid("name", "the name leads out of the work directory: write it without ..")
-	case p.Role != despatch.RoleOutput && p.Role != despatch.RoleStdout && p.Role != despatch.RoleStderr:
-		return invalid("role", fmt.Sprintf("%q is no role of a file: it is output, stdout or stderr", p.Role))
+	case !slices.Contains([]string{despatch.RoleOutput, despatch.RoleStdout, despatch.RoleStderr, despatch.RoleManifest, despatch.RolePack}, p.Role):
+		return invalid("role", fmt.Sprintf("%q is no role of a file: it is output, stdout, stderr, manifest or pack", p.Role))
 	case p.Offset < 0:
 		return invalid("offset", "a piece doesn't begin before its file")
 	case p.Bytes < 0:

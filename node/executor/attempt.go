@@ -146,6 +146,9 @@ func (a *attempt) detach() {
 func (a *attempt) complete(done despatch.Completion) {
 	done.Fence = a.despatch.Fence
 	done.Key = "completion"
+	if a.speaks.readsNoManifest() {
+		dropManifest(&done)
+	}
 	if done.Time.IsZero() {
 		done.Time = time.Now().UTC()
 	}

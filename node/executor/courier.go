@@ -1,20 +1,20 @@
 package executor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
 	"net/url"
-	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"starling/api/despatch"
+	"starling/node/data/tree"
 )
 
 const (
@@ -35,7 +35,7 @@ type courier struct {
 	client *despatch.Client
 	timing Timing
 	log    *slog.Logger
-	speaks *atomic.Int64 // the version of the protocol that the node speaks
+	speaks *protocol
 }
 
 // Run implements Backend.
@@ -83,50 +83,73 @@ func (e *errand) follow(running context.Context, f despatch.File) {
 	}
 	e.followed[f.Role] = true
 	e.following.Go(func() {
-		err := (&parcel{errand: e, file: f}).follow(running)
+		err := e.sendGrowing(running, f)
 		if err != nil && running.Err() == nil {
 			e.log.Warn("what a program prints can't be sent while it runs", "ref", e.despatch.HistoryRef, "file", f.Name, "error", err)
 		}
 	})
 }
 
-// deliver sends every file of a completion and returns it as the node is to see
-// it. An attempt of which a file can't be sent has been done in part.
+// deliver sends every file of a completion, and returns it as the node is to see it. An attempt
+// fails of which a file can't be sent.
 func (e *errand) deliver(ctx context.Context, done despatch.Completion) (despatch.Completion, error) {
 	sending, cancel := soonAfter(ctx)
 	defer cancel()
-	files := slices.Clone(done.Files) // with their locations
-	var wanted []int
-	for n, f := range files {
-		if local(f) {
-			done.Files[n].Location = ""
-			if done.Files[n].Check() == nil { // else it won't be listed, whoever has it
-				wanted = append(wanted, n)
-			}
-		}
+	if e.speaks.readsNoManifest() {
+		dropManifest(&done)
 	}
-	var missing sync.Map
-	var parcels errgroup.Group
-	parcels.SetLimit(atOnce)
-	for _, n := range e.sendSmall(sending, files, wanted) {
-		parcels.Go(func() error {
-			if err := (&parcel{errand: e, file: files[n]}).send(sending); err != nil {
-				missing.Store(files[n].Name, err)
+	unsent := e.sendAll(sending, &done)
+	if errors.Is(context.Cause(ctx), ErrDetached) && sending.Err() != nil {
+		return done, ErrDetached
+	}
+	for _, why := range unsent[:min(len(unsent), maxUnsentLogged)] {
+		e.report.Log(despatch.ActionSave, why)
+	}
+	if len(unsent) > 0 {
+		failResults(&done, "the results are incomplete: %s", unsent[0])
+	}
+	return done, nil
+}
+
+const maxUnsentLogged = 100
+
+// sendAll sends the files of a completion and takes their locations out of it. It returns why some
+// were not sent.
+func (e *errand) sendAll(ctx context.Context, done *despatch.Completion) (unsent []string) {
+	var mu sync.Mutex
+	var uploads errgroup.Group
+	uploads.SetLimit(atOnce)
+	send := func(name string, send func() error) {
+		uploads.Go(func() error {
+			if err := send(); err != nil {
+				mu.Lock()
+				defer mu.Unlock()
+				unsent = append(unsent, fmt.Sprintf("%s could not be sent to the node: %v", name, err))
 			}
 			return nil
 		})
 	}
-	_ = parcels.Wait() // they return none
-	if errors.Is(context.Cause(ctx), ErrDetached) && sending.Err() != nil {
-		return done, ErrDetached
-	}
-	for name, err := range missing.Range {
-		e.report.Log(despatch.ActionSave, fmt.Sprintf("%s could not be sent to the node: %v", name, err))
-		if done.Outcome == despatch.Completed {
-			done.Outcome = despatch.Partial
+	for n, f := range done.Files {
+		if !local(f) {
+			continue
+		}
+		done.Files[n].Location = ""
+		inManifest := done.Manifest != nil && cmp.Or(f.Role, despatch.RoleOutput) == despatch.RoleOutput
+		if !inManifest && done.Files[n].Check() == nil { // else it won't be listed, whoever has it
+			send(f.Name, func() error { return e.sendFile(ctx, f) })
 		}
 	}
-	return done, nil
+	if m := done.Manifest; m != nil {
+		from := &places{manifest: *m, roots: map[string]*tree.Root{}}
+		defer from.close()
+		var err error
+		if done.Manifest, err = e.sendTree(ctx, *m, from, send); err != nil {
+			done.Manifest = nil
+			send("the manifest with the small files", func() error { return err })
+		}
+	}
+	_ = uploads.Wait() // they return none
+	return unsent
 }
 
 // soonAfter returns a context that ends some time after another; at once where

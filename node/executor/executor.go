@@ -17,15 +17,15 @@ type Executor struct {
 	slots chan struct{} // one for each attempt that may run
 
 	id         atomic.Pointer[string] // as which the node knows us; nil before it does
-	speaks     *atomic.Int64          // the version of the protocol that the node speaks
-	registered chan struct{}          // closed when it first does
-	lost       chan struct{}          // asks for a registration at once
-	changed    chan struct{}          // has a token when there is another to make
-	surveyor   Surveyor               // says what it is; nil: it stays as it is
-	heard      atomic.Int64           // when a poll was last answered, Unix nanoseconds
-	more       chan struct{}          // calls for another to ask beside poll
-	taking     sync.RWMutex           // held while work is asked for and taken up; whole for a recount
-	doubtful   atomic.Bool            // whether an answer to that got lost, and perhaps work with it
+	speaks     *protocol
+	registered chan struct{} // closed when it first does
+	lost       chan struct{} // asks for a registration at once
+	changed    chan struct{} // has a token when there is another to make
+	surveyor   Surveyor      // says what it is; nil: it stays as it is
+	heard      atomic.Int64  // when a poll was last answered, Unix nanoseconds
+	more       chan struct{} // calls for another to ask beside poll
+	taking     sync.RWMutex  // held while work is asked for and taken up; whole for a recount
+	doubtful   atomic.Bool   // whether an answer to that got lost, and perhaps work with it
 
 	asking context.Context // of the requests for work
 	noMore context.CancelFunc
@@ -44,7 +44,7 @@ func New(o Options) (*Executor, error) {
 	}
 	o.Logger = o.Logger.With("executor", o.Registration.Name)
 	o.Registration.Protocol = cmp.Or(o.Registration.Protocol, despatch.Protocol)
-	speaks := new(atomic.Int64)
+	speaks := new(protocol)
 	surveyor, _ := o.Backend.(Surveyor)
 	if o.SendFiles {
 		o.Backend = &courier{Backend: o.Backend, client: o.Client, timing: o.Timing, log: o.Logger, speaks: speaks}

@@ -76,7 +76,7 @@ func (e *Executor) register(ctx context.Context, r despatch.Registration) (despa
 	defer cancel()
 	answer, err := e.Client.Register(ctx, r)
 	if err == nil {
-		e.speaks.Store(int64(answer.Protocol))
+		e.speaks.Store(int64(max(answer.Protocol, 1)))
 	}
 	return answer, err
 }

@@ -172,17 +172,15 @@ func (a *attempt) strip(why error) bool {
 	a.bare = true
 	a.log.Warn("the node doesn't take this completion; it is sent without files", "files", len(a.completion.Files), "error", why)
 	done := *a.completion
-	if len(done.Files) > 0 {
+	if len(done.Files) > 0 || done.Manifest != nil {
 		a.outbox.put(despatch.Update{Type: despatch.LogLine, Key: "unlisted", Action: despatch.ActionSave, Time: done.Time,
 			Message: "the files of this attempt are not listed: " + why.Error()})
-		if done.Outcome == despatch.Completed {
-			done.Outcome = despatch.Partial
-		}
+		failResults(&done, "the node doesn't take the list of the results: %v", why)
 	}
 	if done.Failure != nil {
 		done.Failure = shortened(*done.Failure, 200)
 	}
-	done.Files, done.Quality = nil, nil
+	done.Files, done.Manifest, done.Quality = nil, nil, nil
 	a.completion = &done
 	return true
 }

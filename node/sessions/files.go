@@ -2,24 +2,15 @@ package sessions
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"io"
-	"io/fs"
-	"net/url"
-	"os"
-	"path/filepath"
-	"strings"
 	"time"
-
-	"golang.org/x/sys/unix"
 
 	"starling/api/despatch"
 	"starling/federation/identity"
-	"starling/node/data/blob"
+	"starling/node/data/tree"
 	"starling/node/problem"
-	"starling/node/store"
 )
 
 // File is something that a session has written.
@@ -32,53 +23,97 @@ type File struct {
 // Outputs is what sessions have written.
 type Outputs struct{ *Service }
 
-// Files lists the files that a session has written, as far as its executor has
-// said: in its last attempt, or in the one that is named. What its program prints is
-// no file: OpenOutput has it.
+// Listing is one page of the results of an attempt.
+type Listing struct {
+	Attempt identity.UUID // zero: there has been none
+	// Open says that the attempt has not ended, so that there may be more later.
+	Open   bool
+	Totals tree.Totals
+	// Entries has no directories but the empty ones.
+	Entries []tree.Entry
+	More    bool
+}
+
+// List lists at most limit results that come after a path: of a session's last attempt, or of the
+// one that is named. What its program prints is no result: OpenOutput has it.
+func (svc Outputs) List(ctx context.Context, caller identity.Caller, id identity.UUID, after string, limit int, attempt ...identity.UUID) (Listing, error) {
+	r, err := svc.Results(ctx, caller, id, attempt...)
+	if err != nil {
+		return Listing{}, err
+	}
+	defer r.Close()
+	page := Listing{Attempt: r.ref, Open: !r.ref.IsZero() && !r.ended}
+	for e, err := range r.Entries(after) {
+		if err != nil {
+			return Listing{}, err
+		}
+		if last := len(page.Entries) - 1; last >= 0 && page.Entries[last].Kind == tree.Directory && tree.Within(e.Path, page.Entries[last].Path) {
+			page.Entries = page.Entries[:last]
+		}
+		if page.More = len(page.Entries) == limit; page.More {
+			break
+		}
+		if e.Path != after {
+			page.Entries = append(page.Entries, e)
+		}
+	}
+	page.Totals, err = r.Totals()
+	return page, err
+}
+
+// Files lists all files of an attempt.
 func (svc Outputs) Files(ctx context.Context, caller identity.Caller, id identity.UUID, attempt ...identity.UUID) ([]File, error) {
-	s, err := svc.Stored(caller, ToRead, id)
-	if err != nil {
-		return nil, err
-	}
-	from, err := svc.writtenBy(s, attempt)
-	if err != nil {
-		return nil, err
-	}
+	all, err := svc.List(ctx, caller, id, "", tree.MaxEntries+1, attempt...)
 	files := []File{}
-	err = svc.Store.View(func(tx *store.Tx) error {
-		return from.files(tx, func(f despatch.File) bool {
-			if isOutput(f) && !from.gone(f) {
-				files = append(files, File{File: f, Open: !from.ended && f.SHA256 == ""})
-			}
-			return true
-		})
-	})
+	for _, e := range all.Entries {
+		if e.Kind == tree.File {
+			f := fileOf(e)
+			f.Open = all.Open && e.SHA256 == ""
+			files = append(files, f)
+		}
+	}
 	return files, err
+}
+
+func fileOf(e tree.Entry) File {
+	return File{File: despatch.File{Name: e.Name(), Bytes: e.Size, SHA256: e.SHA256, Role: despatch.RoleOutput}, Modified: e.Modified}
 }
 
 func isOutput(f despatch.File) bool { return f.Role == "" || f.Role == despatch.RoleOutput }
 
-// OpenFile opens a session's output file by the name that Files gives it.
-func (svc Outputs) OpenFile(ctx context.Context, caller identity.Caller, id identity.UUID, name string, attempt ...identity.UUID) (io.ReadSeekCloser, File, error) {
-	return svc.openOf(caller, id, attempt, func(f despatch.File) bool {
-		return f.Name == name && isOutput(f)
-	}, name)
+// OpenFile opens a session's output file by its name or its path.
+func (svc Outputs) OpenFile(_ context.Context, caller identity.Caller, id identity.UUID, name string, attempt ...identity.UUID) (io.ReadSeekCloser, File, error) {
+	return svc.openIn(caller, id, attempt, func(r *Results) (io.ReadSeekCloser, File, error) {
+		if r.manifestFile == nil {
+			return r.openListed(despatch.File{Name: name})
+		}
+		e, found, err := r.find(name)
+		if err != nil {
+			return nil, File{}, err
+		}
+		if !found {
+			return nil, File{}, r.noFile(name)
+		}
+		content, err := r.Open(e)
+		return content, fileOf(e), err
+	})
 }
 
-// OpenOutput opens what a session's program has printed: stdout or stderr, by
-// its role. As long as there is nothing, it is empty.
-func (svc Outputs) OpenOutput(ctx context.Context, caller identity.Caller, id identity.UUID, role string, attempt ...identity.UUID) (io.ReadSeekCloser, File, error) {
-	content, f, err := svc.openOf(caller, id, attempt, func(f despatch.File) bool { return f.Role == role }, role)
-	var p *problem.Problem
-	if !errors.As(err, &p) || p.Code != problem.CodeNotFound || f.Name == "" {
-		return content, f, err
+// OpenOutput opens a file of a session by its role. As long as its program has printed nothing,
+// stdout and stderr are empty.
+func (svc Outputs) OpenOutput(_ context.Context, caller identity.Caller, id identity.UUID, role string, attempt ...identity.UUID) (io.ReadSeekCloser, File, error) {
+	if role == despatch.RoleManifest || role == despatch.RolePack {
+		return svc.openIn(caller, id, attempt, func(r *Results) (io.ReadSeekCloser, File, error) {
+			if r.manifestFile == nil {
+				return nil, File{}, problem.New(problem.CodeNotFound, "session %s has no manifest: list its files, and fetch them one by one", id)
+			}
+			if role == despatch.RoleManifest {
+				return closing{r.manifestFile, emptyFile{}}, File{File: r.results.Manifest.File}, nil
+			}
+			pack, err := r.openPack()
+			return pack, File{}, err
+		})
 	}
-	return emptyFile{bytes.NewReader(nil)}, f, nil
-}
-
-// openOf opens the file of a session that is meant. Where the session is there
-// but not the file, what is known of the file is returned with the error.
-func (svc Outputs) openOf(caller identity.Caller, id identity.UUID, attempt []identity.UUID, meant func(despatch.File) bool, name string) (io.ReadSeekCloser, File, error) {
 	s, err := svc.Stored(caller, toOpen, id)
 	if err != nil {
 		return nil, File{}, err
@@ -87,120 +122,40 @@ func (svc Outputs) openOf(caller identity.Caller, id identity.UUID, attempt []id
 	if err != nil {
 		return nil, File{}, err
 	}
-	running := from.last && !store.Terminal(s.Phase) || !from.ref.IsZero() && !from.ended
-	var f despatch.File
-	found := false
-	if err := svc.Store.View(func(tx *store.Tx) error {
-		return from.files(tx, func(of despatch.File) bool {
-			if found = meant(of); found {
-				f = of
-			}
-			return !found
-		})
-	}); err != nil {
-		return nil, File{}, err
+	f, found, err := from.row(despatch.File{Role: role})
+	if err == nil && !found {
+		return emptyFile{bytes.NewReader(nil)}, File{File: despatch.File{Name: role, Role: role}, Open: from.running()}, nil
 	}
-	if !found {
-		absent := File{File: despatch.File{Name: name, Role: name}, Open: running}
-		return nil, absent, problem.New(problem.CodeNotFound, "session %s has no file %q", s.ID, name)
-	}
-	if from.gone(f) {
-		return nil, File{}, problem.New(problem.CodeGone, "file %q is gone: its storage was released, or used by a later session", f.Name)
-	}
-	content, modified, err := from.open(f)
 	if err != nil {
 		return nil, File{}, err
 	}
-	return content, File{File: f, Modified: modified, Open: running && f.SHA256 == ""}, nil
+	return from.openRow(f)
 }
 
-// openSent opens a file that an executor has sent.
-func openSent(sent *blob.Store, ref identity.UUID, f despatch.File) (*os.File, error) {
-	if sent == nil {
-		return nil, fs.ErrNotExist
+// openIn opens something of an attempt's results, which stay open until that is closed.
+func (svc Outputs) openIn(caller identity.Caller, id identity.UUID, attempt []identity.UUID, open func(*Results) (io.ReadSeekCloser, File, error)) (io.ReadSeekCloser, File, error) {
+	s, err := svc.Stored(caller, toOpen, id)
+	if err != nil {
+		return nil, File{}, err
 	}
-	return sent.Open(blob.File{Attempt: ref, Role: cmp.Or(f.Role, despatch.RoleOutput), Name: f.Name}, f.SHA256)
+	r, err := ResultsOf(svc.Service, s, attempt...)
+	if err != nil {
+		return nil, File{}, err
+	}
+	content, f, err := open(r)
+	if err != nil {
+		r.Close()
+		return nil, File{}, err
+	}
+	return openResult{content, r}, f, nil
 }
 
-func elsewhere() error {
-	return problem.New(problem.CodeNotFound, "this node doesn't have the file; the executor keeps it elsewhere")
+type openResult struct {
+	io.ReadSeekCloser
+	of *Results
 }
 
-// OpenLocation opens a file of one of the areas that this node serves from.
-func (svc *Service) OpenLocation(location string) (*os.File, fs.FileInfo, error) {
-	u, err := url.Parse(location)
-	if err != nil || u.Scheme != "file" || u.Host != "" {
-		return nil, nil, elsewhere()
-	}
-	for _, area := range svc.Areas {
-		inside, ok := insideOf(area, filepath.Clean(u.Path))
-		if !ok {
-			continue
-		}
-		file, err := openInside(area, inside)
-		if errors.Is(err, fs.ErrNotExist) {
-			return nil, nil, problem.New(problem.CodeGone, "this file was deleted")
-		}
-		if err != nil { // there is a link on the way, say
-			return nil, nil, problem.New(problem.CodeNotFound, "this file can't be read")
-		}
-		info, err := file.Stat()
-		if err != nil || !info.Mode().IsRegular() {
-			return nil, nil, errors.Join(problem.New(problem.CodeNotFound, "this is not a regular file"), err, file.Close())
-		}
-		return file, info, nil
-	}
-	return nil, nil, elsewhere()
-}
-
-// insideOf is the path of a file within an area. Locations are recorded as they were: where the data
-// directory has been moved since, they end with the area's own name and the path within it.
-func insideOf(area, path string) (inside string, is bool) {
-	area = filepath.Clean(area)
-	if inside, is = strings.CutPrefix(path, area+string(filepath.Separator)); is {
-		return inside, true
-	}
-	name := string(filepath.Separator) + filepath.Base(area) + string(filepath.Separator)
-	for {
-		if _, inside, is = strings.Cut(path, name); !is {
-			return "", false
-		}
-		if _, err := os.Lstat(filepath.Join(area, inside)); err == nil {
-			return inside, true
-		}
-		path = string(filepath.Separator) + inside
-	}
-}
-
-// openInside opens a file of an area, and follows no link, wherever it leads: the
-// area has everybody's files, and a session that uses storage again may have put a
-// link to another's where a file was listed.
-func openInside(area, name string) (*os.File, error) {
-	at, err := os.Open(area)
-	for part := range strings.SplitSeq(name, string(filepath.Separator)) {
-		if err != nil {
-			return nil, err
-		}
-		dir := at
-		at, err = openIn(dir, part)
-		dir.Close()
-	}
-	return at, err
-}
-
-// openIn opens what a directory has under a name, but no link. It doesn't wait for
-// who writes into a named pipe that a program has put there.
-func openIn(dir *os.File, name string) (*os.File, error) {
-	for {
-		fd, err := unix.Openat(int(dir.Fd()), name, unix.O_RDONLY|unix.O_NOFOLLOW|unix.O_NONBLOCK|unix.O_CLOEXEC, 0)
-		if err == nil {
-			return os.NewFile(uintptr(fd), filepath.Join(dir.Name(), name)), nil
-		}
-		if err != unix.EINTR { // as some file systems answer while a signal comes
-			return nil, err
-		}
-	}
-}
+func (o openResult) Close() error { return errors.Join(o.ReadSeekCloser.Close(), o.of.Close()) }
 
 // emptyFile is output of which there is nothing yet.
 type emptyFile struct{ *bytes.Reader }

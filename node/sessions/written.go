@@ -2,14 +2,18 @@ package sessions
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"io"
 	"io/fs"
+	"os"
 	"time"
 
 	"starling/api/despatch"
 	"starling/federation/identity"
+	"starling/node/data/blob"
 	"starling/node/problem"
+	"starling/node/site"
 	"starling/node/store"
 )
 
@@ -23,6 +27,7 @@ type written struct {
 	ended   bool
 	builtIn bool // its executor shares the node's disk
 	storage map[string]bool
+	results *store.Results // nil: it has no manifest
 }
 
 // writtenBy finds an attempt of a session: the last, unless one is named.
@@ -39,7 +44,7 @@ func (svc Outputs) writtenBy(s *store.Session, named []identity.UUID) (written, 
 		if len(named) > 0 && (!found || by.Session != s.ID) {
 			return problem.New(problem.CodeNotFound, "session %s has no attempt %s", s.ID, w.ref)
 		}
-		w.builtIn = by.BuiltIn
+		w.builtIn, w.results = by.BuiltIn, by.Results
 		return nil
 	})
 }
@@ -57,17 +62,69 @@ func (w written) gone(f despatch.File) bool {
 	return w.storage[f.Storage] || !w.last && f.Storage != ""
 }
 
+// running reports whether the attempt may write more.
+func (w written) running() bool {
+	return w.last && !store.Terminal(w.session.Phase) || !w.ref.IsZero() && !w.ended
+}
+
+// row reads what the executor has listed of a file.
+func (w written) row(wanted despatch.File) (f despatch.File, found bool, err error) {
+	err = w.svc.Store.View(func(tx *store.Tx) (err error) {
+		if f, found, err = tx.File(w.ref, wanted); !found && err == nil && w.last { // as the first release stored it
+			f, found, err = tx.File(w.session.ID, wanted)
+		}
+		return err
+	})
+	return f, found, err
+}
+
+// openListed opens a file that the executor has listed.
+func (w written) openListed(wanted despatch.File) (io.ReadSeekCloser, File, error) {
+	f, found, err := w.row(wanted)
+	if err != nil {
+		return nil, File{}, err
+	}
+	if !found || wanted.Name == "" {
+		return nil, File{}, w.noFile(wanted.Name)
+	}
+	return w.openRow(f)
+}
+
+func (w written) openRow(f despatch.File) (io.ReadSeekCloser, File, error) {
+	if w.gone(f) {
+		return nil, File{}, goneWithStorage(f.Name)
+	}
+	content, modified, err := w.open(f)
+	if err != nil {
+		return nil, File{}, err
+	}
+	return content, File{File: f, Modified: modified, Open: w.running() && f.SHA256 == ""}, nil
+}
+
+func (w written) noFile(name string) error {
+	return problem.New(problem.CodeNotFound, "session %s has no file %q", w.session.ID, name)
+}
+
+func goneWithStorage(name string) error {
+	return problem.New(problem.CodeGone, "file %q is gone: its storage was released, or used by a later session", name)
+}
+
+// content is an open file.
+type content interface {
+	io.ReadSeekCloser
+	io.ReaderAt
+}
+
 // open opens a file where it is kept. Locations are believed of
 // built-in executors alone: another's might be those of somebody else's files.
-func (w written) open(f despatch.File) (io.ReadSeekCloser, time.Time, error) {
-	if w.builtIn {
-		file, info, err := w.svc.OpenLocation(f.Location)
-		if err != nil {
-			return nil, time.Time{}, err
-		}
-		return file, info.ModTime(), nil
+func (w written) open(f despatch.File) (content, time.Time, error) {
+	file, err := (*os.File)(nil), fs.ErrNotExist
+	switch {
+	case w.builtIn:
+		file, err = w.svc.OpenLocation(f.Location)
+	case w.svc.Uploads != nil:
+		file, err = w.svc.Uploads.Open(blob.File{Attempt: w.ref, Role: cmp.Or(f.Role, despatch.RoleOutput), Name: f.Name}, f.SHA256)
 	}
-	file, err := openSent(w.svc.Uploads, w.ref, f)
 	switch {
 	case err == nil:
 		info, err := file.Stat()
@@ -78,7 +135,7 @@ func (w written) open(f despatch.File) (io.ReadSeekCloser, time.Time, error) {
 	case !errors.Is(err, fs.ErrNotExist):
 		return nil, time.Time{}, err
 	case f.Location != "":
-		return nil, time.Time{}, elsewhere()
+		return nil, time.Time{}, site.Elsewhere()
 	case f.SHA256 == "" && !w.ended:
 		return emptyFile{bytes.NewReader(nil)}, w.session.Modified.Time(), nil // nothing has come yet
 	}

@@ -55,6 +55,20 @@ func (tx sessionRows) Files(ref identity.UUID, visit func(despatch.File) (more b
 	return nil
 }
 
+// File reads a file of an attempt by its role and name; without a name, the first of the role.
+func (tx sessionRows) File(ref identity.UUID, wanted despatch.File) (f despatch.File, found bool, err error) {
+	key := append(ref[:len(ref):len(ref)], FileKey(wanted)...)
+	if wanted.Name == "" {
+		first, _ := tx.Bucket(bucketFiles).Cursor().Seek(key)
+		if !bytes.HasPrefix(first, key) {
+			return f, false, nil
+		}
+		key = first
+	}
+	found, err = tx.get(bucketFiles, key, &f)
+	return f, found, err
+}
+
 // DeleteFiles forgets the files that an earlier program has stored under a session's UUID.
 func (tx sessionRows) DeleteFiles(session identity.UUID) error {
 	return tx.Bucket(bucketFiles).DeleteAll(session[:])

@@ -314,6 +314,8 @@ type AttemptRef struct {
 	Fence   uint64 `json:"fence"`
 	// Completion is the digest of the completion that was taken, if any.
 	Completion string `json:"completion,omitzero"`
+	// Results is nil where the completion had no manifest.
+	Results *Results `json:"results,omitempty"`
 }
 
 // Allowance is the node's own count of what it may spend of a budget with a

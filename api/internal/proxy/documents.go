@@ -110,9 +110,6 @@ func (p *proxiedRequest) checkJSON(body []byte) ([]byte, error) {
 	case connect.LinkPath:
 		return p.rewriteLink(body)
 	case "/sessions/:uuid/files":
-		if UrlsBeginWith(body, p.Base) {
-			return body, nil
-		}
 		return p.rewriteFiles(body)
 	case HomePath:
 		return p.checkHome(body)
@@ -240,6 +237,12 @@ func (p *proxiedRequest) rewriteFiles(body []byte) ([]byte, error) {
 	var list web.FileList
 	if err := json.Unmarshal(body, &list); err != nil {
 		return nil, badAnswer{"it can't be read: " + err.Error()}
+	}
+	if list.Next != "" && !strings.HasPrefix(list.Next, p.Request().URL.EscapedPath()+"?") {
+		return nil, badAnswer{"its list goes on elsewhere"}
+	}
+	if UrlsBeginWith(body, p.Base) {
+		return body, nil
 	}
 	for i := range list.Files {
 		list.Files[i].URL = p.Absolute(web.FilePath(id, list.Files[i].Name, p.Request().URL))

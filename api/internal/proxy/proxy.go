@@ -181,7 +181,7 @@ func formOf(v *web.Context) form {
 		return asProgram
 	case connect.EnterPath:
 		return asEntry
-	case "/sessions/:uuid/events", "/sessions/:uuid/stdout", "/sessions/:uuid/stderr", "/sessions/:uuid/files/*", StagedPath:
+	case "/sessions/:uuid/events", "/sessions/:uuid/stdout", "/sessions/:uuid/stderr", "/sessions/:uuid/files/*", ManifestPath, PackPath, StagedPath:
 		return asStream
 	}
 	return asDocument
@@ -326,7 +326,7 @@ func OwnedParameter(method, path string) string {
 	}
 	switch path {
 	case "/offersets/:uuid", "/sessions/:uuid", ExplanationPath, "/sessions/:uuid/results", "/sessions/:uuid/events", "/sessions/:uuid/stdout", "/sessions/:uuid/stderr",
-		"/sessions/:uuid/files", "/sessions/:uuid/files/*", connect.LinkPath, connect.EnterPath, connect.ConnectBare, connect.ConnectInside, "/executors/:uuid", "/executors/:uuid/despatch":
+		"/sessions/:uuid/files", "/sessions/:uuid/files/*", ManifestPath, PackPath, connect.LinkPath, connect.EnterPath, connect.ConnectBare, connect.ConnectInside, "/executors/:uuid", "/executors/:uuid/despatch":
 		return "uuid"
 	case "/history/:ref/completion", "/history/:ref/files/*", "/history/:ref/files", StagedPath:
 		return "ref"
@@ -340,6 +340,12 @@ func OwnedParameter(method, path string) string {
 
 // ExplanationPath is where it is told what became of a session, and why.
 const ExplanationPath = "/sessions/:uuid/explanation"
+
+// Where the results of a session are to be had as a tree.
+const (
+	ManifestPath = "/sessions/:uuid/manifest"
+	PackPath     = "/sessions/:uuid/pack"
+)
 
 // TaskPath ends the paths at which GA4GH's clients find a session that is a task.
 const TaskPath = "/tasks/:uuid"

@@ -10,7 +10,21 @@ import (
 
 // FileList is what GET /sessions/{uuid}/files answers.
 type FileList struct {
-	Files []ListedFile `json:"files"`
+	Files      []ListedFile  `json:"files"`
+	Others     []ListedOther `json:"others,omitempty"`
+	Attempt    string        `json:"attempt,omitempty"`
+	Open       bool          `json:"open,omitzero"` // the attempt has not ended
+	TotalFiles int64         `json:"totalFiles,omitzero"`
+	TotalBytes int64         `json:"totalBytes,omitzero"`
+	Next       string        `json:"next,omitempty"`
+}
+
+// ListedOther is a link, an empty directory, or something that could not be kept.
+type ListedOther struct {
+	Name   string `json:"name"`
+	Kind   string `json:"kind"`
+	Target string `json:"target,omitempty"`
+	Reason string `json:"reason,omitempty"`
 }
 
 // ListedFile is a file with where to get it.

@@ -1,8 +1,7 @@
-// Package transfer fetches simple data resources over HTTP into a directory.
+// Package transfer moves files and trees over connections that break. Every transfer resumes where
+// it broke, verifies what arrived, retries what may pass (Retry) and reports its progress.
 //
-// A file is streamed into a temporary file beside its destination, and renamed
-// when its size and checksum are right, so that what bears the name is whole.
-// A connection that breaks is taken up where it broke, if the server says that
-// the file is still the same; a server that is busy is asked again. Where it may
-// lead is package outbound's to say.
+// A Stager fetches users' URLs; where those may lead is package outbound's to say. An Upload sends
+// a file to a node, and a Download fetches a tree from one. A file gets its name only when it is
+// whole.
 package transfer

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"math/rand/v2"
 	"net/http"
 	"strconv"
 	"strings"
@@ -37,43 +36,19 @@ func newFetch(s *Stager, r Request, part Part) (*fetch, error) {
 	return t, err
 }
 
-// run makes requests until the file is whole. Any gain renews its patience.
+// run makes requests until the file is whole.
 func (t *fetch) run(ctx context.Context) error {
-	wait := t.MinBackoff
-	for failures := 0; ; {
+	retry := Retry{Temporary: Retryable, Tries: t.Tries, MinBackoff: t.MinBackoff, MaxBackoff: t.MaxBackoff}
+	err := retry.Do(ctx, func() (bool, error) {
 		before := t.have
 		err := t.once(ctx)
-		if err == nil {
-			return t.verify()
-		}
-		if ctx.Err() != nil || !Retryable(err) {
-			return err
-		}
-		failures++
-		asked := busyError{}
-		waits := errors.As(err, &asked)
-		switch {
-		case t.have > before:
-			failures, wait = 1, t.MinBackoff
-		case waits && t.Here: // its own node has it on its way, which takes as long as it takes
-			failures, wait = 0, t.MinBackoff
-		}
-		if failures >= t.Tries {
-			return err
-		}
-		pause := wait - rand.N(wait/2+1)
-		if waits {
-			pause = max(pause, asked.after)
-		}
-		timer := time.NewTimer(pause)
-		select {
-		case <-timer.C:
-		case <-ctx.Done():
-			timer.Stop()
-			return err
-		}
-		wait = min(2*wait, t.MaxBackoff)
+		// Its own node has the file on its way, which takes as long as it takes.
+		return t.have > before || t.Here && errors.As(err, new(busyError)), err
+	})
+	if err != nil {
+		return err
 	}
+	return t.verify()
 }
 
 // once makes one request and takes what it gives.

@@ -6,9 +6,10 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"os"
 	"strconv"
 	"strings"
+
+	"starling/node/data/tree"
 )
 
 // Part takes a file as it comes.
@@ -20,15 +21,12 @@ type Part interface {
 }
 
 // file is a Part on disk.
-type file struct{ *os.File }
+type file struct{ tree.SparseWriter }
 
 // Restart implements Part.
-func (f file) Restart(string) error {
-	if err := f.Truncate(0); err != nil {
-		return err
-	}
-	_, err := f.Seek(0, io.SeekStart)
-	return err
+func (f *file) Restart(string) error {
+	f.Offset = 0
+	return f.File.Truncate(0)
 }
 
 // Stream is Fetch into a Part. What it has got is whole only if there is no error.

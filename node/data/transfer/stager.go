@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"starling/federation/address"
+	"starling/node/data/tree"
 )
 
 // Options of a Stager; each zero value means the default.
@@ -105,7 +106,7 @@ func (s *Stager) Fetch(ctx context.Context, r Request) (Result, error) {
 	defer os.Remove(part.Name())
 	defer part.Close()
 
-	t, err := newFetch(s, r, file{part})
+	t, err := newFetch(s, r, &file{tree.SparseWriter{File: part}})
 	if err == nil {
 		err = t.run(ctx)
 	}

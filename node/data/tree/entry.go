@@ -7,6 +7,8 @@ import (
 	"io/fs"
 	"strings"
 	"time"
+	"unicode"
+	"unicode/utf8"
 )
 
 // Kind is the type of an entry.
@@ -117,22 +119,38 @@ func CheckPath(path string) error {
 
 // Totals count the entries of a tree.
 type Totals struct {
-	Entries int64
-	Files   int64
-	Bytes   int64 // of all files
-	Packed  int64 // bytes of the pack
-	Omitted int64
+	Entries int64 `json:"entries"`
+	Files   int64 `json:"files"`
+	Bytes   int64 `json:"bytes"`  // of all files
+	Packed  int64 `json:"packed"` // bytes of the pack
 }
 
 // Add counts an entry.
 func (t *Totals) Add(e Entry) {
 	t.Entries++
-	switch e.Kind {
-	case File:
+	if e.Kind == File {
 		t.Files++
 		t.Bytes += e.Size
 		t.Packed += e.packedSize()
-	case Omitted:
-		t.Omitted++
 	}
+}
+
+// Printable writes the bytes of a name that don't print as in a URL: a tab is %09.
+func Printable(name string) string {
+	if utf8.ValidString(name) && !strings.ContainsFunc(name, unicode.IsControl) {
+		return name
+	}
+	var out strings.Builder
+	for name != "" {
+		r, size := utf8.DecodeRuneInString(name)
+		if r == utf8.RuneError && size == 1 || unicode.IsControl(r) {
+			for _, b := range []byte(name[:size]) {
+				fmt.Fprintf(&out, "%%%02X", b)
+			}
+		} else {
+			out.WriteString(name[:size])
+		}
+		name = name[size:]
+	}
+	return out.String()
 }

@@ -103,10 +103,17 @@ func (r *Root) Lookup(path string) (*Node, error) {
 }
 
 // Open opens a regular file for reading.
-func (r *Root) Open(path string) (*os.File, error) {
-	n, err := r.node(path, false)
+func (r *Root) Open(path string) (*os.File, error) { return r.OpenBelow("", path) }
+
+// OpenBelow is Open for a path within a directory. Together they may be longer than MaxPath.
+func (r *Root) OpenBelow(dir, path string) (*os.File, error) {
+	if err := CheckPath(path); err != nil {
+		return nil, &fs.PathError{Op: "open", Path: path, Err: err}
+	}
+	parent, name := Split(path)
+	fd, err := r.directory(Join(dir, parent), false)
 	if err != nil {
 		return nil, err
 	}
-	return n.Open()
+	return (&Node{Name: name, dir: fd, path: []byte(path)}).Open()
 }

@@ -88,7 +88,7 @@ func contentFrom(open Opener, e Entry, offset int64) (io.ReadCloser, error) {
 }
 
 // ErrChanged is the error of a file that is not what its entry says.
-var ErrChanged = errors.New("was changed while it was read")
+var ErrChanged = errors.New("it was changed while it was read")
 
 type exact struct {
 	io.ReadCloser
@@ -102,7 +102,7 @@ func (e *exact) Read(p []byte) (int, error) {
 	}
 	n, err := e.ReadCloser.Read(p[:min(int64(len(p)), e.left)])
 	if e.left -= int64(n); e.left > 0 && err == io.EOF {
-		err = fmt.Errorf("%q %w", e.path, ErrChanged)
+		err = fmt.Errorf("%q: %w", e.path, ErrChanged)
 	}
 	return n, err
 }

@@ -55,6 +55,9 @@ func (j *job) run(ctx context.Context, id string, r *despatch.Run) (*despatch.Co
 		if ctx.Err() != nil {
 			return work.Stopped(ctx)
 		}
+		if s, is := j.System.(Impersonator); is && s.MayRunAsOtherUser(j.Despatch) {
+			j.Access = work.AsOtherUser
+		}
 		if err := j.Begin(id, endedFile, noteFile); err != nil {
 			return work.Failure(executor.CodeInternal, true, err), nil
 		}

@@ -64,6 +64,13 @@ type Extender interface {
 	Extend(ctx context.Context, job *Job) error
 }
 
+// Impersonator is a System whose programs don't always run as the executor's own user.
+type Impersonator interface {
+	System
+	// MayRunAsOtherUser reports whether any program of an attempt may.
+	MayRunAsOtherUser(*despatch.Despatch) bool
+}
+
 // Job is a run of an attempt, as a system gets it.
 type Job struct {
 	// Name has the session's UUID, the attempt and the step: the same in every life of the

@@ -11,6 +11,7 @@ import (
 	"github.com/moby/moby/api/types/mount"
 	"github.com/moby/moby/client"
 
+	"starling/api/despatch"
 	"starling/node/executor/container"
 	"starling/node/executor/gpu"
 	"starling/node/executor/work"
@@ -135,4 +136,15 @@ func (j *job) bound(target, dir string, empty bool) mount.Mount {
 			DriverConfig: &mount.Driver{Name: "local", Options: map[string]string{"type": "none", "o": "bind", "device": dir}},
 		},
 	}
+}
+
+// access says whether the container runs as the owner of its files. The later steps of a task have
+// images of their own, which aren't known yet.
+func (j *job) access(image *picture) work.Access {
+	task := slices.ContainsFunc(j.Despatch.Sequence, func(a despatch.Action) bool { return a.Run != nil && a.Run.Step > 1 })
+	root := image.Config == nil || slices.Contains([]string{"", "0", "0:0", "root", "root:root"}, image.Config.User)
+	if j.owner != "" || root && !task {
+		return work.AsOwner
+	}
+	return work.AsOtherUser
 }

@@ -13,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"starling/api/despatch"
 	"starling/node/executor/batch"
 	"starling/node/executor/container"
 	"starling/node/executor/kubernetes/kube"
@@ -207,3 +208,6 @@ func (s *System) Watch(ctx context.Context, changed func()) {
 	tasks.Go(func() { s.jobs.Watch(ctx, tell) })
 	s.pods.Watch(ctx, tell)
 }
+
+// MayRunAsOtherUser implements batch.Impersonator: where the executor is root, the image chooses.
+func (s *System) MayRunAsOtherUser(*despatch.Despatch) bool { return s.user == nil }

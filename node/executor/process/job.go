@@ -105,6 +105,9 @@ func (j *job) launch(ctx context.Context, id string, r *despatch.Run) (<-chan *s
 	if err := executable.take(r.Secrets); err != nil {
 		return nil, work.Failure(executor.CodeStaging, true, err)
 	}
+	if !j.machine.Sandboxed() {
+		j.Access = work.Unconfined
+	}
 	if err := j.Begin(id, shim.ExitFile); err != nil {
 		return nil, work.Failure(executor.CodeInternal, true, err)
 	}

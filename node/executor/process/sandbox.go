@@ -21,7 +21,7 @@ import (
 )
 
 // home is where a sandboxed program finds its work directory.
-const home = "/session"
+const home = work.Home
 
 // sandbox wraps commands in bubblewrap; nil wraps nothing.
 type sandbox struct {

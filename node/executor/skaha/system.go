@@ -123,3 +123,6 @@ func (s *System) seen(file string) (string, error) {
 	}
 	return s.Seen + "/" + filepath.ToSlash(below), nil
 }
+
+// MayRunAsOtherUser implements batch.Impersonator: the platform runs programs as its own users.
+func (s *System) MayRunAsOtherUser(*despatch.Despatch) bool { return true }

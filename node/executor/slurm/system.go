@@ -9,10 +9,13 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync/atomic"
 	"time"
 
+	"starling/api/despatch"
 	"starling/node/executor/batch"
+	"starling/node/executor/container"
 )
 
 // System is a batch.System, a batch.Watcher, a batch.Extender and a batch.Connecter.
@@ -47,4 +50,15 @@ func New(o Options) (*System, error) {
 		return nil, fmt.Errorf("find starling for Slurm's machines: %w", err)
 	}
 	return &System{Options: o, environment: environment(o.Config)}, nil
+}
+
+// MayRunAsOtherUser implements batch.Impersonator: an image may name a user.
+func (s *System) MayRunAsOtherUser(d *despatch.Despatch) bool {
+	return slices.ContainsFunc(d.Sequence, func(a despatch.Action) bool {
+		if a.Run == nil {
+			return false
+		}
+		_, err := container.Parse(a.Run.Executable)
+		return err == nil
+	})
 }

@@ -18,6 +18,8 @@ type Attempt struct {
 	State    *State
 	Report   executor.Reporter
 	Mounts   Mounts // of the run
+	// Access is what the program needs of modes. The backend sets it before Begin.
+	Access Access
 	// Ended is how the run's program ended, well or not; nil where none has run.
 	Ended *Ended
 	// Queued is how long the run waited for a machine, which is no use of any.
@@ -27,8 +29,10 @@ type Attempt struct {
 	announced bool                 // what is printed can be read
 	failure   *despatch.Completion // the first; nil while all is well
 	files     []despatch.File
-	summed    int64 // bytes that were read for checksums
-	stopped   bool  // by the node, before it came to saving
+	manifest  *despatch.Manifest // nil: there are no results
+	buffer    []byte             // for checksums
+	summed    int64              // bytes that were read for checksums
+	stopped   bool               // by the node, before it came to saving
 }
 
 // Run runs an attempt's program, or finds again one that an earlier life has
@@ -123,7 +127,7 @@ func (a *Attempt) act(ctx context.Context, action despatch.Action, run Run) (*de
 	case action.Kind == despatch.ActionRun && action.Run != nil:
 		return runner{a}.run(ctx, action, run)
 	case action.Kind == despatch.ActionSave:
-		return nil, a.save(ctx, action.ID)
+		return a.save(ctx, action.ID)
 	case action.Kind == despatch.ActionRelease:
 		return a.release(), nil
 	}
@@ -146,7 +150,10 @@ func (a *Attempt) Begin(id string, leftovers ...string) error {
 		if err := makeMounts(a.Dir.Work(), a.Mounts); err != nil {
 			return err
 		}
-		if err := (sent{a}).seal(); err != nil {
+		if err := a.grantAccess(); err != nil {
+			return fmt.Errorf("set the modes in the volumes: %w", err)
+		}
+		if err := a.seal(); err != nil {
 			return err
 		}
 	}
@@ -169,7 +176,7 @@ func (a *Attempt) release() *despatch.Completion {
 	}
 	empty(a.Dir.Tmp())
 	a.removeInputs()
-	sent{a}.remove()
+	a.removeUnchanged()
 	a.removeScratch(".")
 	return nil
 }

@@ -6,11 +6,9 @@ import (
 	"encoding/hex"
 	"errors"
 	"io"
-	"os"
-	"path/filepath"
-	"syscall"
 
 	"starling/api/despatch"
+	"starling/node/data/tree"
 	"starling/node/executor"
 )
 
@@ -19,15 +17,15 @@ const (
 	// to end: that takes no time.
 	readAnyway = 16 << 20
 	// readAtOnce is how many are read before it is looked again whether it is.
-	readAtOnce = 1 << 20
+	readAtOnce = 32 << 10
 )
 
 // describe reads a file for its checksum. There is none where the session's files are
 // larger than its storage, since what has holes may take days to read, and where the
 // work is stopped meanwhile. The error is executor.ErrDetached when the executor is
 // ending: its next life does it.
-func (a *Attempt) describe(ctx context.Context, root *os.Root, name string, sync bool) (despatch.File, error) {
-	in, err := root.OpenFile(name, os.O_RDONLY|syscall.O_NOFOLLOW|syscall.O_NONBLOCK, 0)
+func (a *Attempt) describe(ctx context.Context, root *tree.Root, name string, sync bool) (despatch.File, error) {
+	in, err := root.Open(name)
 	if err != nil {
 		return despatch.File{}, err
 	}
@@ -36,12 +34,7 @@ func (a *Attempt) describe(ctx context.Context, root *os.Root, name string, sync
 	if err != nil {
 		return despatch.File{}, err
 	}
-	f := despatch.File{
-		Name:     name,
-		Location: location(filepath.Join(root.Name(), name)),
-		Bytes:    info.Size(),
-		Role:     despatch.RoleOutput,
-	}
+	f := despatch.File{Name: name, Bytes: info.Size()}
 	if a.summed+f.Bytes <= a.Storage() {
 		f.SHA256, err = a.checksum(ctx, in)
 	}
@@ -58,10 +51,14 @@ func (a *Attempt) checksum(ctx context.Context, in io.Reader) (string, error) {
 	if a.stopped {
 		reading = executor.Life(ctx)
 	}
+	if a.buffer == nil {
+		a.buffer = make([]byte, readAtOnce)
+	}
 	sum := sha256.New()
 	for a.summed <= readAnyway || reading.Err() == nil {
-		n, err := io.CopyN(sum, in, readAtOnce)
-		a.summed += n
+		n, err := in.Read(a.buffer)
+		sum.Write(a.buffer[:n])
+		a.summed += int64(n)
 		if err == io.EOF {
 			return hex.EncodeToString(sum.Sum(nil)), nil
 		}

@@ -63,6 +63,6 @@ func (a *Attempt) completion(ctx context.Context) (despatch.Completion, error) {
 	usage.Total = max(usage.Run, done.Time.Sub(a.State.Began)-a.Steps.queued()-a.Queued)
 	done.Resources, done.Quality = usage.Resources(), usage.Quality()
 	streams, err := a.finalStreams(ctx)
-	done.Files = append(streams, a.files...)
+	done.Files, done.Manifest = append(streams, a.files...), a.manifest
 	return done, err
 }

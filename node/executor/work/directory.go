@@ -19,6 +19,7 @@ import (
 	jsonv1 "github.com/go-json-experiment/json/v1"
 
 	"starling/api/despatch"
+	"starling/node/data/tree"
 )
 
 // Names within an attempt's directory.
@@ -103,7 +104,7 @@ func (d Dir) Open() bool {
 }
 
 // Remove removes the directory.
-func (d Dir) Remove() error { return removeAll(string(d)) }
+func (d Dir) Remove() error { return tree.RemoveAll(string(d)) }
 
 var errBadSession = errors.New("the session's UUID is no name for a directory")
 
@@ -219,4 +220,15 @@ func syncPath(path string) error {
 // settle marks the attempt as done with. Its directory's age counts from now.
 func (d Dir) settle() error {
 	return os.Rename(d.Join(stateFile), d.Join(settledFile))
+}
+
+// empty removes everything in a directory.
+func empty(dir string) {
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		return
+	}
+	for _, entry := range entries {
+		tree.RemoveAll(filepath.Join(dir, entry.Name()))
+	}
 }

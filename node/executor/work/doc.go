@@ -7,6 +7,7 @@
 //
 //	state.json    what is being done; settled.json once the node has the completion
 //	stdout stderr where the program can't reach them
+//	manifest      of the results
 //	work/         where volumes and data lie: a volume mounted at /input is work/input
 //	tmp/          for what is not kept
 //

@@ -2,7 +2,6 @@ package work
 
 import (
 	"fmt"
-	"io/fs"
 	"os"
 	"path"
 	"path/filepath"
@@ -10,6 +9,7 @@ import (
 	"strings"
 
 	"starling/api/despatch"
+	"starling/node/data/tree"
 )
 
 // Mount is a volume of the session.
@@ -55,23 +55,11 @@ func mounts(run *despatch.Run) (Mounts, error) {
 	return all, nil
 }
 
-// makeMounts creates what isn't there yet, protects what may only be read, and
-// lets everybody write where the session may, since its program may be of
-// another user; nobody else comes past the attempt's own directory. Mode bits
-// don't bind root; there it is the sandbox that protects.
+// makeMounts creates the volumes that aren't there yet.
 func makeMounts(work string, all []Mount) error {
 	for _, m := range all {
 		if err := os.MkdirAll(filepath.Join(work, m.Path), 0o755); err != nil {
 			return fmt.Errorf("make volume /%s: %w", m.Path, err)
-		}
-	}
-	for _, m := range all { // the outer before the inner
-		directories, files := fs.FileMode(0o555), fs.FileMode(0o444)
-		if m.Writable {
-			directories, files = 0o777, 0o666
-		}
-		if err := setMode(filepath.Join(work, m.Path), directories, files); err != nil {
-			return fmt.Errorf("set the mode of volume /%s: %w", m.Path, err)
 		}
 	}
 	return nil
@@ -94,15 +82,20 @@ func (all Mounts) within(outer Mount) (inner Mounts) {
 // homeIsOutput reports whether the work directory itself is the session's output.
 func (a *Attempt) homeIsOutput() bool { return a.Home && !a.Mounts.hasWritable() }
 
-// inWritable reports whether the innermost volume around a path is READWRITE.
-func (all Mounts) inWritable(name string) bool {
-	writable := false
+// around finds the innermost volume that holds a path.
+func (all Mounts) around(name string) (inner Mount, found bool) {
 	for _, m := range all { // the outer before the inner
 		if below(name, m.Path) {
-			writable = m.Writable
+			inner, found = m, true
 		}
 	}
-	return writable
+	return inner, found
+}
+
+// inWritable reports whether the innermost volume around a path is READWRITE.
+func (all Mounts) inWritable(name string) bool {
+	m, _ := all.around(name)
+	return m.Writable
 }
 
 // holdsWritable reports whether a READWRITE volume lies within a volume.
@@ -120,7 +113,7 @@ func (a *Attempt) removeInputs() {
 	}
 	for _, m := range a.Mounts {
 		if !m.Writable && !a.Mounts.holdsWritable(m.Path) && a.Dir.link(path.Dir(m.Path)) == "" {
-			removeAll(filepath.Join(a.Dir.Work(), m.Path))
+			tree.RemoveAll(filepath.Join(a.Dir.Work(), m.Path))
 		}
 	}
 }
@@ -139,14 +132,14 @@ func (a *Attempt) removeScratch(dir string) {
 		case entry.IsDir() && a.Mounts.holdsWritable(name):
 			a.removeScratch(name)
 		default:
-			removeAll(filepath.Join(a.Dir.Work(), name))
+			tree.RemoveAll(filepath.Join(a.Dir.Work(), name))
 		}
 	}
 }
 
 // below reports whether a path is another or lies within it.
 func below(name, dir string) bool {
-	return name == dir || strings.HasPrefix(name, path.Clean(dir)+"/")
+	return dir == "." || dir != "" && tree.Within(name, dir)
 }
 
 // Live are those that are directories which others have, too.

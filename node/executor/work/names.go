@@ -9,10 +9,9 @@ import (
 	"path"
 	"slices"
 	"strings"
-	"unicode"
-	"unicode/utf8"
 
 	"starling/api/despatch"
+	"starling/node/data/tree"
 )
 
 // walk is fs.WalkDir below a root, for names of any bytes.
@@ -69,47 +68,37 @@ func readDir(root *os.Root, name string) ([]fs.DirEntry, error) {
 	return entries, err
 }
 
-// giveNames makes the names of files such that a node lists them, each with its own: what
-// doesn't print is written as in a URL, as %E9.
-func giveNames(files []despatch.File) {
-	taken := map[string]bool{}
-	for _, f := range files {
-		taken[f.Name] = true
+// giveAliases gives each file whose path a node can't list a name of its own: what doesn't print is
+// written as in a URL, as %E9.
+func giveAliases(entries []tree.Entry) {
+	given := map[string]bool{}
+	taken := func(name string) bool {
+		_, found := slices.BinarySearchFunc(entries, name, func(e tree.Entry, path string) int { return tree.Compare(e.Path, path) })
+		return found || given[name]
 	}
-	for i := range files {
-		name := printable(files[i].Name)
-		if name == files[i].Name {
+	for i, e := range entries {
+		plain := printable(e.Path)
+		if plain == e.Path || e.Kind != tree.File {
 			continue
 		}
-		for n := 2; taken[name]; n++ {
-			name = fmt.Sprintf("%s~%d", printable(files[i].Name), n)
+		name := plain
+		for n := 2; taken(name); n++ {
+			name = fmt.Sprintf("%s~%d", plain, n)
 		}
-		files[i].Name, taken[name] = name, true
+		entries[i].Alias, given[name] = name, true
 	}
 }
 
-// roomForNumbers is what giveNames may add, in bytes.
+// roomForNumbers is what giveAliases may add, in bytes.
 const roomForNumbers = 10
 
-// printable writes the bytes of a name that don't print as in a URL. Of a name that is too
-// long a part is replaced by its hash.
+// printable is tree.Printable, but a part of a name that is too long is replaced by its hash.
 func printable(name string) string {
-	var out strings.Builder
-	for rest := name; rest != ""; {
-		r, size := utf8.DecodeRuneInString(rest)
-		if r == utf8.RuneError && size == 1 || unicode.IsControl(r) {
-			for _, b := range []byte(rest[:size]) {
-				fmt.Fprintf(&out, "%%%02X", b)
-			}
-		} else {
-			out.WriteString(rest[:size])
-		}
-		rest = rest[size:]
-	}
-	if out.Len() <= despatch.MaxName {
-		return out.String()
+	out := tree.Printable(name)
+	if len(out) <= despatch.MaxName {
+		return out
 	}
 	sum := sha256.Sum256([]byte(name))
 	hash := "~" + hex.EncodeToString(sum[:8])
-	return strings.ToValidUTF8(out.String()[:despatch.MaxName-len(hash)-roomForNumbers], "") + hash
+	return strings.ToValidUTF8(out[:despatch.MaxName-len(hash)-roomForNumbers], "") + hash
 }

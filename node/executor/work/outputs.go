@@ -3,130 +3,134 @@
 package work
 
 import (
+	"cmp"
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
 	"fmt"
-	"io/fs"
+	"io"
 	"os"
-	"slices"
+	"path/filepath"
 	"strings"
 
 	"golang.org/x/sys/unix"
 
+	"starling/api/despatch"
+	"starling/node/data/tree"
 	"starling/node/executor"
 )
 
 const (
-	// maxFiles is how many outputs are listed.
-	maxFiles = 10_000
+	manifestFile = "manifest"
+	// maxListed is how many outputs a completion lists beside stdout and stderr.
+	maxListed = despatch.MaxListed - 2
 	// maxSyncs is how many files are synced one by one; beyond, the whole file
 	// system is, which is faster.
 	maxSyncs = 8
 )
 
-// save lists the outputs with size and checksum, and sees to it that they are
-// on disk before the node is told that they are there. The error is
-// executor.ErrDetached or nil.
-func (a *Attempt) save(ctx context.Context, id string) error {
-	root, err := os.OpenRoot(a.Dir.Work())
+// save writes the manifest of the results, and sees to it that they are on disk before the node is
+// told that they are there. It fails if a result can't be kept. The error is executor.ErrDetached
+// or nil.
+func (a *Attempt) save(ctx context.Context, id string) (*despatch.Completion, error) {
+	f, err := a.findResults()
+	if len(f.hidden) > 0 {
+		a.Report.Log(id, "these directories are not kept, since their names begin with a dot: "+strings.Join(f.hidden[:min(len(f.hidden), 10)], ", "))
+	}
+	if err == nil && len(f.found) > 0 {
+		err = cmp.Or(a.restoreModes(f.found), f.writeManifest(ctx))
+	}
+	switch {
+	case errors.Is(err, executor.ErrDetached):
+		return nil, executor.ErrDetached
+	case err != nil:
+		return Failure(executor.CodeResults, false, fmt.Errorf("the results can't be listed: %w", tree.Cause(err))), nil
+	case len(f.lost) > 0:
+		return Failure(executor.CodeResults, false, fmt.Errorf("%d of the results can't be kept, such as %.300q: %s", len(f.lost), f.lost[0].Path, f.lost[0].Reason)), nil
+	}
+	return nil, nil
+}
+
+func (f *finder) writeManifest(ctx context.Context) error {
+	root, err := tree.OpenRoot(f.Dir.Work())
 	if err != nil {
-		a.Report.Log(id, "the outputs can't be listed: "+err.Error())
-		return nil
+		return err
 	}
 	defer root.Close()
-	for _, place := range a.places() {
-		err := walk(root, place, func(name string, entry fs.DirEntry, err error) error {
-			return a.visit(ctx, root, id, name, entry, err)
-		})
-		if err == executor.ErrDetached {
+	file, err := os.Create(f.Dir.Join(manifestFile))
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	sum := sha256.New()
+	out, few := tree.NewManifestWriter(io.MultiWriter(file, sum)), len(f.found) <= maxSyncs
+	m := &despatch.Manifest{Places: f.places()}
+	giveAliases(f.found)
+	for i, e := range f.found {
+		if e.Kind == tree.File {
+			if e, err = f.withChecksum(ctx, root, e, few); err != nil {
+				return err
+			}
+		}
+		holdsMore := i+1 < len(f.found) && tree.Within(f.found[i+1].Path, e.Path)
+		if !f.list(e) && !holdsMore {
+			m.Unlisted++
+		}
+		if err := out.Add(e); err != nil {
 			return err
 		}
-		if err == errTooMany {
-			a.Report.Log(id, fmt.Sprintf("there are more than %d files; the others are kept but not listed", maxFiles))
-			break
-		}
-		if err != nil {
-			a.Report.Log(id, "not all outputs can be listed: "+err.Error())
-		}
 	}
-	giveNames(a.files)
-	if len(a.files) > maxSyncs {
-		syncAll(a.Dir.Work())
+	if err := out.Flush(); err != nil {
+		return err
 	}
-	return nil
+	size, err := file.Seek(0, io.SeekCurrent)
+	m.File = despatch.File{Name: manifestFile, Role: despatch.RoleManifest, Location: location(file.Name()), Bytes: size, SHA256: hex.EncodeToString(sum.Sum(nil))}
+	f.manifest = m
+	if few {
+		return cmp.Or(err, file.Sync())
+	}
+	return cmp.Or(err, unix.Syncfs(int(file.Fd())))
 }
 
-var errTooMany = fmt.Errorf("more than %d files", maxFiles)
-
-// visit adds a regular file to the outputs. Links are not followed: what a
-// program links to is not its output, and may not be its to see.
-func (a *Attempt) visit(ctx context.Context, root *os.Root, id, name string, entry fs.DirEntry, err error) error {
-	switch {
-	case err != nil && entry != nil && entry.IsDir():
-		a.Report.Log(id, "not listed: "+err.Error())
-		return fs.SkipDir
-	case err != nil:
-		return err
-	case entry.IsDir() && (a.excluded(name) || a.private(name)):
-		return fs.SkipDir
-	case !entry.Type().IsRegular() || a.input(name) || (sent{a}).untouched(name, entry):
-		return nil
-	case len(a.files) == maxFiles:
-		return errTooMany
-	}
-	f, err := a.describe(ctx, root, name, len(a.files) < maxSyncs)
+// withChecksum reads a file. One that can't be read is omitted.
+func (f *finder) withChecksum(ctx context.Context, root *tree.Root, e tree.Entry, sync bool) (tree.Entry, error) {
+	described, err := f.describe(ctx, root, e.Path, sync)
 	if err == executor.ErrDetached {
-		return err
+		return e, err
 	}
 	if err != nil {
-		a.Report.Log(id, "not listed: "+err.Error())
+		e = tree.Entry{Path: e.Path, Kind: tree.Omitted, Reason: "it can't be read: " + tree.Cause(err).Error()}
+		f.lost = append(f.lost, e)
+		return e, nil
+	}
+	e.Size, e.SHA256 = described.Bytes, described.SHA256
+	return e, nil
+}
+
+// list adds a file to those that the history shows, while there is room.
+func (f *finder) list(e tree.Entry) bool {
+	if e.Kind != tree.File || len(f.files) == maxListed {
+		return false
+	}
+	file, storage := f.whereKept(e.Path)
+	listed := despatch.File{
+		Name: e.Name(), Location: location(file), Bytes: e.Size, SHA256: e.SHA256, Role: despatch.RoleOutput, Storage: storage,
+		Untouched: e.SHA256 != "" && e.SHA256 == f.State.Sums[e.Path],
+	}
+	if listed.Check() != nil { // its location is too long
+		return false
+	}
+	f.files = append(f.files, listed)
+	return true
+}
+
+// places are where the results lie once storage is kept.
+func (a *Attempt) places() []despatch.File {
+	places := []despatch.File{{Location: location(a.Dir.Work())}}
+	_ = a.keeping(func(s despatch.Storage, m Mount) error {
+		places = append(places, despatch.File{Name: m.Path, Location: location(filepath.Join(a.storagePath(s.ID), storageData)), Storage: s.ID})
 		return nil
-	}
-	f.Untouched = f.SHA256 != "" && f.SHA256 == a.State.Sums[name]
-	file, storage := a.whereKept(name)
-	f.Location, f.Storage = location(file), storage
-	a.files = append(a.files, f)
-	return nil
-}
-
-// places are where outputs are looked for, below the work directory.
-func (a *Attempt) places() []string {
-	var places []string
-	for _, m := range a.Mounts {
-		if m.Writable && !slices.ContainsFunc(places, func(p string) bool { return below(m.Path, p) }) {
-			places = append(places, m.Path)
-		}
-	}
-	if a.homeIsOutput() {
-		return []string{"."}
-	}
-	return places
-}
-
-// excluded reports whether a directory is a READONLY volume.
-func (a *Attempt) excluded(name string) bool {
-	return slices.ContainsFunc(a.Mounts, func(m Mount) bool {
-		return m.Path == name && !m.Writable && !a.Mounts.holdsWritable(m.Path)
 	})
-}
-
-// private reports whether a directory is one that programs leave for themselves in their home
-// directory, such as a cache: there, they have names that begin with a dot. A file of such a
-// name may be a result, as R's .RData is.
-func (a *Attempt) private(name string) bool {
-	return a.homeIsOutput() && name != "." && strings.HasPrefix(name, ".")
-}
-
-// input reports whether a file was staged for reading only.
-func (a *Attempt) input(name string) bool {
-	return slices.Contains(a.State.Staged, name) && !a.Mounts.inWritable(name)
-}
-
-// syncAll writes a directory's whole file system to disk.
-func syncAll(path string) {
-	dir, err := os.Open(path)
-	if err != nil {
-		return
-	}
-	defer dir.Close()
-	unix.Syncfs(int(dir.Fd()))
+	return places
 }

@@ -40,7 +40,7 @@ func (a *Attempt) stage(ctx context.Context, id string, s *despatch.Stage) (*des
 	if err := a.Keep(); err != nil {
 		return Failure(executor.CodeInternal, true, err), nil
 	}
-	got, err := sent{a}.fetch(ctx, s, transfer.Request{
+	got, err := a.fetch(ctx, s, transfer.Request{
 		URL:    s.Location,
 		Name:   s.File,
 		Dir:    filepath.Join(a.Dir.Work(), where),
@@ -58,7 +58,7 @@ func (a *Attempt) stage(ctx context.Context, id string, s *despatch.Stage) (*des
 		return Stopped(ctx)
 	}
 	if err != nil {
-		return Failure(stagingCode(err), transfer.Retryable(err) || errors.Is(err, transfer.ErrExpired), err), nil
+		return Failure(stagingCode(err), transfer.Retryable(err) || errors.Is(err, transfer.ErrExpired) || errors.Is(err, errReplaced), err), nil
 	}
 	if !got.Checked {
 		a.Report.Log(id, fmt.Sprintf("%s has no checksum to compare with; its SHA-256 is %s", filepath.Base(got.Path), got.SHA256))

@@ -14,6 +14,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"starling/api/despatch"
+	"starling/node/data/tree"
 	"starling/node/executor"
 )
 
@@ -78,7 +79,7 @@ func (a *Attempt) takeStorage() *despatch.Completion {
 		from, to := filepath.Join(a.storagePath(s.ID), storageData), filepath.Join(a.Dir.Work(), m.Path)
 		switch _, err := os.Lstat(from); {
 		case err == nil && !s.Existing && !a.State.Run: // an earlier attempt at this session has left it
-			return removeAll(a.storagePath(s.ID))
+			return tree.RemoveAll(a.storagePath(s.ID))
 		case err == nil: // or an earlier life of this attempt, which had it released but not settled
 			if err := a.Dir.save(a.State); err != nil { // who finds it there must know whose it is
 				return err
@@ -201,7 +202,7 @@ func (a *Area) sweepStorage(ctx context.Context, now time.Time) (next time.Time)
 			}
 			continue
 		}
-		if err := removeAll(a.storagePath(entry.Name())); err != nil {
+		if err := tree.RemoveAll(a.storagePath(entry.Name())); err != nil {
 			a.Logger.Error("storage that has been kept long enough can't be removed", "storage", entry.Name(), "error", err)
 		}
 	}

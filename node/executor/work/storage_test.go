@@ -12,6 +12,7 @@ import (
 
 	"starling/api/despatch"
 	"starling/consensus/consensustest"
+	"starling/node/data/tree"
 	"starling/node/executor"
 	"starling/node/executor/executortest"
 )
@@ -89,7 +90,7 @@ func TestALaterSessionFindsWhatAnEarlierHasLeft(t *testing.T) {
 	assert.Equal(t, k.Expires, after.Expires, "it is kept no shorter than it was to be")
 	assert.Equal(t, "session-of-second", after.Session)
 
-	require.NoError(t, removeAll(a.storagePath("019a-storage")))
+	require.NoError(t, tree.RemoveAll(a.storagePath("019a-storage")))
 	attempt, err := a.Attempt(keeping("third", despatch.Storage{Existing: true}), func(despatch.Update) {})
 	require.NoError(t, err)
 	done, err = attempt.Perform(t.Context(), func(context.Context, string, *despatch.Run) (*despatch.Completion, error) {

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"starling/api/despatch"
+	"starling/node/data/tree"
 	"starling/node/executor"
 )
 
@@ -45,7 +46,7 @@ func (a *Attempt) streams() []despatch.File {
 // finalStreams are stdout and stderr with their checksums. The error is
 // executor.ErrDetached or nil.
 func (a *Attempt) finalStreams(ctx context.Context) ([]despatch.File, error) {
-	root, err := os.OpenRoot(string(a.Dir))
+	root, err := tree.OpenRoot(string(a.Dir))
 	if err != nil {
 		return nil, nil
 	}
@@ -57,7 +58,7 @@ func (a *Attempt) finalStreams(ctx context.Context) ([]despatch.File, error) {
 		case err == executor.ErrDetached:
 			return nil, err
 		case err == nil:
-			whole.Role = files[n].Role
+			whole.Role, whole.Location = files[n].Role, files[n].Location
 			files[n] = whole
 		}
 	}

@@ -5,6 +5,8 @@ import (
 	"os"
 	"path/filepath"
 	"time"
+
+	"starling/node/data/tree"
 )
 
 // sweepEvery is how often what has been kept long enough is removed.
@@ -59,7 +61,7 @@ func (a *Area) sweepOnce(ctx context.Context, before time.Time) {
 		if !attempt.IsDir() || attempt.Name() == storageDir || !a.due(attempt, before) {
 			continue
 		}
-		if err := removeAll(filepath.Join(a.Root, attempt.Name())); err != nil {
+		if err := tree.RemoveAll(filepath.Join(a.Root, attempt.Name())); err != nil {
 			a.Logger.Error("outputs that have been kept long enough can't be removed", "error", err)
 		}
 	}

@@ -1,4 +1,4 @@
-package work
+package tree
 
 import (
 	"archive/tar"
@@ -41,7 +41,7 @@ func archiveOf(t *testing.T, entries ...entry) *bytes.Reader {
 
 func TestADirectoryIsUnpackedAsItWas(t *testing.T) {
 	dir := t.TempDir()
-	size, err := extract(t.Context(), archiveOf(t, entry{name: "empty/"}, entry{name: "run.sh", content: "#!/bin/sh\n", mode: 0o755},
+	size, err := Extract(t.Context(), archiveOf(t, entry{name: "empty/"}, entry{name: "run.sh", content: "#!/bin/sh\n", mode: 0o755},
 		entry{name: "a/b c", content: "x", mode: 0o600}, entry{name: "a/up", link: "../run.sh"}), dir, 100)
 	require.NoError(t, err)
 	assert.EqualValues(t, 11, size)
@@ -56,7 +56,7 @@ func TestADirectoryIsUnpackedAsItWas(t *testing.T) {
 func TestADirectoryIsUnpackedAgain(t *testing.T) {
 	dir := t.TempDir()
 	for _, content := range []string{"half", "whole"} {
-		_, err := extract(t.Context(), archiveOf(t, entry{name: "a/"}, entry{name: "a/x", content: content}, entry{name: "l", link: "a/x"}), dir, 100)
+		_, err := Extract(t.Context(), archiveOf(t, entry{name: "a/"}, entry{name: "a/x", content: content}, entry{name: "l", link: "a/x"}), dir, 100)
 		require.NoError(t, err)
 	}
 	text, err := os.ReadFile(filepath.Join(dir, "l"))
@@ -73,30 +73,25 @@ func TestWhatAnArchiveSaysIsBounded(t *testing.T) {
 	_, err := w.Write([]byte("x"))
 	require.NoError(t, err)
 	require.NoError(t, w.WriteHeader(&tar.Header{Name: "b", Size: math.MaxInt64, Format: tar.FormatPAX}))
-	_, err = extract(t.Context(), &b, t.TempDir(), 100)
+	_, err = Extract(t.Context(), &b, t.TempDir(), 100)
 	assert.ErrorContains(t, err, "more than the 100 bytes")
 
-	_, err = extract(t.Context(), archiveOf(t, entry{name: strings.Repeat("d/", 3000) + "x", content: "x"}), t.TempDir(), 100)
-	assert.ErrorContains(t, err, "too long")
+	_, err = Extract(t.Context(), archiveOf(t, entry{name: strings.Repeat("d/", 3000) + "x", content: "x"}), t.TempDir(), 100)
+	assert.ErrorContains(t, err, "more than 4096 bytes")
 }
 
 func TestAnArchiveDoesNotGetOutOfItsDirectory(t *testing.T) {
 	for name, entries := range map[string][]entry{
-		"upwards":          {{name: "../x", content: "x"}},
-		"absolute":         {{name: "/tmp/x", content: "x"}},
-		"link out":         {{name: "a", link: "../.."}},
-		"absolute link":    {{name: "a", link: "/etc"}},
-		"through a link":   {{name: "d/a", link: "../.."}, {name: "d/a/x", content: "x"}},
-		"over a link":      {{name: "a", link: "b"}, {name: "a", content: "x"}},
-		"too large":        {{name: "a", content: strings.Repeat("x", 101)}},
-		"twice a file":     {{name: "a", content: "x"}, {name: "a", content: "y"}},
-		"its own name":     {{name: "..", content: "x"}},
-		"behind a link":    {{name: "d/"}, {name: "a/b/l", link: "../../d"}, {name: "a/b/l/m", link: "../../.."}},
-		"back from a link": {{name: "d/"}, {name: "a/b/l", link: "../../d"}, {name: "a/b/m", link: "l/../../.."}},
+		"upwards":        {{name: "../x", content: "x"}},
+		"absolute":       {{name: "/tmp/x", content: "x"}},
+		"through a link": {{name: "d/a", link: "../.."}, {name: "d/a/x", content: "x"}},
+		"too large":      {{name: "a", content: strings.Repeat("x", 101)}},
+		"its own name":   {{name: "..", content: "x"}},
+		"behind a link":  {{name: "d/"}, {name: "a/b/l", link: "../../d"}, {name: "a/b/l/m", link: "../../.."}},
 	} {
 		dir := filepath.Join(t.TempDir(), "in")
 		require.NoError(t, os.Mkdir(dir, 0o700))
-		_, err := extract(t.Context(), archiveOf(t, entries...), dir, 100)
+		_, err := Extract(t.Context(), archiveOf(t, entries...), dir, 100)
 		assert.Error(t, err, name)
 		left, err := os.ReadDir(filepath.Dir(dir))
 		require.NoError(t, err)

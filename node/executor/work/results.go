@@ -1,0 +1,186 @@
+package work
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"starling/node/data/tree"
+)
+
+// finder finds an attempt's results: what its program has made or changed where it could write.
+type finder struct {
+	*Attempt
+	staged  map[string]bool
+	found   []tree.Entry
+	parents []parent // of the entry that is being visited
+	hidden  []string // directories that were left out as private
+	lost    []tree.Entry
+}
+
+// parent is a directory that is being visited.
+type parent struct {
+	index int // in found; -1: it is no result, though it holds some
+	// optional says that it is listed only for the sake of results in it.
+	optional bool
+	partial  bool
+	tooDeep  bool // it holds something whose path is too long
+}
+
+var errTooMany = fmt.Errorf("there are more than %d results; put them into an archive", tree.MaxEntries)
+
+func (a *Attempt) findResults() (*finder, error) {
+	f := &finder{Attempt: a, staged: map[string]bool{}}
+	for _, name := range a.State.Staged {
+		f.staged[name] = true
+	}
+	err := tree.Walk(a.Dir.Work(), tree.Visitor{Enter: f.enter, Leave: f.leave, Failed: f.failed})
+	if errors.Is(err, errTooMany) {
+		err = nil
+	}
+	return f, err
+}
+
+func (f *finder) enter(n *tree.Node) error {
+	if n.PathLength() > tree.MaxPath {
+		f.parents[len(f.parents)-1].tooDeep = true
+		return fs.SkipDir
+	}
+	path := n.Path()
+	if n.Kind() == tree.Directory && f.private(path) {
+		f.hidden = append(f.hidden, path)
+		return fs.SkipDir
+	}
+	if !f.holdsResults(path) {
+		if n.Kind() != tree.Directory || !f.Mounts.holdsWritable(path) {
+			return fs.SkipDir
+		}
+		f.parents = append(f.parents, parent{index: -1})
+		return nil
+	}
+	unchanged := f.unchanged(path, n)
+	if n.Kind() != tree.Directory && unchanged {
+		f.markPartial()
+		return nil
+	}
+	return f.add(n, unchanged)
+}
+
+func (f *finder) add(n *tree.Node, unchanged bool) error {
+	e, err := n.Entry()
+	if len(f.found) == tree.MaxEntries {
+		f.lose(e.Path, errTooMany.Error())
+		return errTooMany
+	}
+	if err != nil {
+		return f.failed(n, err)
+	}
+	switch e.Kind {
+	case tree.Directory:
+		ours := slices.ContainsFunc(f.Mounts, func(m Mount) bool { return below(m.Path, e.Path) })
+		f.parents = append(f.parents, parent{index: len(f.found), optional: unchanged || ours})
+		letOwner(n, 0o500)
+	case tree.File:
+		letOwner(n, 0o400)
+	case tree.Link:
+		e.Target = f.portable(e)
+	}
+	f.found = append(f.found, e)
+	return nil
+}
+
+// letOwner lets this user read a result that its program has locked. The entry has the true mode.
+func letOwner(n *tree.Node, bits fs.FileMode) {
+	if n.Mode()&bits != bits && os.Geteuid() != 0 {
+		_ = n.Chmod(n.Mode() | bits) // else reading fails, and says so
+	}
+}
+
+func (f *finder) leave(n *tree.Node) error {
+	done := f.parents[len(f.parents)-1]
+	f.parents = f.parents[:len(f.parents)-1]
+	if done.index < 0 {
+		return nil
+	}
+	e := &f.found[done.index]
+	if done.tooDeep {
+		f.found = f.found[:done.index]
+		f.lose(n.Path(), fmt.Sprintf("it holds paths of more than %d bytes", tree.MaxPath))
+		return nil
+	}
+	volume := slices.ContainsFunc(f.Mounts, func(m Mount) bool { return m.Path == e.Path })
+	e.Partial = done.partial && !volume // everybody expects that of the directory that was sent
+	if done.optional && done.index == len(f.found)-1 && e.Kind == tree.Directory {
+		done.partial = done.partial || f.unchanged(e.Path, n)
+		f.found = f.found[:done.index]
+	}
+	if done.partial {
+		f.markPartial()
+	}
+	return nil
+}
+
+func (f *finder) markPartial() {
+	if len(f.parents) > 0 {
+		f.parents[len(f.parents)-1].partial = true
+	}
+}
+
+func (f *finder) failed(n *tree.Node, err error) error {
+	why := "it can't be read: " + tree.Cause(err).Error()
+	if last := len(f.found) - 1; last >= 0 && f.found[last].Path == n.Path() { // a directory
+		f.found = f.found[:last]
+	}
+	f.lose(n.Path(), why)
+	return nil
+}
+
+// lose lists something that has content, and can't be kept.
+func (f *finder) lose(path, why string) {
+	e := tree.Entry{Path: path, Kind: tree.Omitted, Reason: why}
+	f.found, f.lost = append(f.found, e), append(f.lost, e)
+}
+
+// holdsResults reports whether what is at a path of the work directory may be a result.
+func (f *finder) holdsResults(path string) bool {
+	if m, mounted := f.Mounts.around(path); mounted {
+		return m.Writable && m.Live == nil
+	}
+	return f.homeIsOutput() && !f.staged[path]
+}
+
+// private reports whether a directory is one that programs leave for themselves in their home
+// directory, such as a cache: there, they have names that begin with a dot. A file of such a
+// name may be a result, as R's .RData is.
+func (a *Attempt) private(name string) bool {
+	return a.homeIsOutput() && name != "." && strings.HasPrefix(name, ".")
+}
+
+// Home is where a sandboxed program finds its work directory.
+const Home = "/session"
+
+// portable is the target of a link, made relative where it is an absolute path among the results:
+// that path exists in the session alone.
+func (f *finder) portable(link tree.Entry) string {
+	if !filepath.IsAbs(link.Target) {
+		return link.Target
+	}
+	target := filepath.Clean(link.Target)
+	path, known := strings.CutPrefix(target, f.Dir.Work()+"/")
+	if !known {
+		path, known = strings.CutPrefix(target, Home+"/")
+	}
+	if !known {
+		path = target[1:]
+		_, known = f.Mounts.around(path)
+	}
+	relative, err := filepath.Rel(filepath.Dir(link.Path), path)
+	if !known || !f.holdsResults(path) || err != nil {
+		return link.Target
+	}
+	return relative
+}

@@ -1,0 +1,72 @@
+package work
+
+import (
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"starling/node/data/tree"
+)
+
+// What a program leaves unchanged of a directory that it was sent is no result. Such an entry
+// keeps the time of its last change of status, which no program can set.
+
+// seal notes the time from which on changes are the program's.
+func (a *Attempt) seal() error {
+	if len(a.State.Unpacked) == 0 {
+		return nil
+	}
+	last, err := a.Dir.now()
+	for until := time.Now().Add(time.Second); err == nil && time.Now().Before(until); { // as coarse as the file system's clock is
+		var now time.Time
+		if now, err = a.Dir.now(); now.After(last) {
+			a.State.Sealed = now
+			return nil
+		}
+		time.Sleep(time.Millisecond)
+	}
+	return err
+}
+
+// now is the time that the file system gives to a change.
+func (d Dir) now() (time.Time, error) {
+	const probe = "sealed"
+	if err := os.WriteFile(d.Join(probe), []byte("."), 0o600); err != nil {
+		return time.Time{}, err
+	}
+	root, err := tree.OpenRoot(string(d))
+	if err != nil {
+		return time.Time{}, err
+	}
+	defer root.Close()
+	n, err := root.Lookup(probe)
+	if err != nil {
+		return time.Time{}, err
+	}
+	return n.Changed(), n.Remove()
+}
+
+// unchanged reports whether an entry is as it was sent, and isn't delivered either.
+func (a *Attempt) unchanged(path string, n *tree.Node) bool {
+	sent := func(dir string) bool { return below(path, dir) }
+	delivered := func(dir string) bool { return tree.Within(path, strings.Trim(dir, "/")) }
+	return n.Changed().Before(a.State.Sealed) && slices.ContainsFunc(a.State.Unpacked, sent) && !slices.ContainsFunc(a.Despatch.Delivered, delivered)
+}
+
+// removeUnchanged removes the files that were sent and are no results. What stays is removed with
+// the attempt.
+func (a *Attempt) removeUnchanged() {
+	if a.State.Sealed.IsZero() {
+		return
+	}
+	_ = tree.Walk(a.Dir.Work(), tree.Visitor{
+		Enter: func(n *tree.Node) error {
+			if n.Kind() == tree.File && n.PathLength() <= tree.MaxPath && a.unchanged(n.Path(), n) {
+				_ = n.Remove()
+			}
+			return nil
+		},
+		Failed: func(*tree.Node, error) error { return nil },
+	})
+}

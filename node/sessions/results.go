@@ -1,0 +1,212 @@
+package sessions
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"iter"
+	"slices"
+	"strings"
+	"sync"
+
+	"starling/api/despatch"
+	"starling/federation/identity"
+	"starling/node/data/tree"
+	"starling/node/problem"
+	"starling/node/site"
+	"starling/node/store"
+)
+
+// Results is the tree that one attempt has written. Its entries are those of the attempt's
+// manifest; without one, they are the files that the executor has listed one by one. It is safe
+// for concurrent use.
+type Results struct {
+	written
+	manifest     tree.Manifest
+	manifestFile io.ReadSeekCloser // nil: there is none to be read
+
+	mu    sync.Mutex
+	areas map[string]area // by the location of a place
+}
+
+// area is a place of the manifest on the node's own disk.
+type area struct {
+	*tree.Root
+	path string
+}
+
+// Results opens what a session has written: in its last attempt, or in the one that is named. The
+// caller closes it.
+func (svc Outputs) Results(_ context.Context, caller identity.Caller, id identity.UUID, attempt ...identity.UUID) (*Results, error) {
+	s, err := svc.Stored(caller, ToRead, id)
+	if err != nil {
+		return nil, err
+	}
+	return ResultsOf(svc.Service, s, attempt...)
+}
+
+// ResultsOf is Results for the node itself.
+func ResultsOf(svc *Service, s *store.Session, attempt ...identity.UUID) (*Results, error) {
+	from, err := Outputs{svc}.writtenBy(s, attempt)
+	if err != nil {
+		return nil, err
+	}
+	r := &Results{written: from, areas: map[string]area{}}
+	if from.results == nil {
+		return r, nil
+	}
+	file, _, err := from.open(from.results.Manifest.File)
+	if errors.As(err, new(*problem.Problem)) { // it has expired, or is kept elsewhere
+		return r, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	r.manifest, r.manifestFile = tree.Manifest{File: file, Size: from.results.Manifest.File.Bytes}, file
+	return r, nil
+}
+
+// Close implements io.Closer.
+func (r *Results) Close() error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, a := range r.areas {
+		a.Close()
+	}
+	if r.manifestFile == nil {
+		return nil
+	}
+	return r.manifestFile.Close()
+}
+
+// Entries yields the entries from a path on, all for "", but for those whose storage is gone. An
+// error comes last.
+func (r *Results) Entries(from string) iter.Seq2[tree.Entry, error] {
+	if r.manifestFile == nil {
+		return r.listed(from)
+	}
+	return func(yield func(tree.Entry, error) bool) {
+		for e, err := range r.manifest.From(from) {
+			if place, _ := r.results.Manifest.PlaceOf(e.Path); (err != nil || !r.gone(place)) && !yield(e, err) {
+				return
+			}
+		}
+	}
+}
+
+// listed yields the files that were listed one by one.
+func (r *Results) listed(from string) iter.Seq2[tree.Entry, error] {
+	return func(yield func(tree.Entry, error) bool) {
+		var all []tree.Entry
+		if err := r.svc.Store.View(func(tx *store.Tx) error {
+			return r.files(tx, func(f despatch.File) bool {
+				if isOutput(f) && !r.gone(f) {
+					all = append(all, tree.Entry{Path: f.Name, Kind: tree.File, Mode: 0o644, Size: f.Bytes, SHA256: f.SHA256})
+				}
+				return true
+			})
+		}); err != nil {
+			yield(tree.Entry{}, err)
+			return
+		}
+		if r.results != nil && r.results.Manifest.Unlisted > 0 {
+			all = append(all, tree.Entry{Path: "…", Kind: tree.Omitted, Reason: fmt.Sprintf(
+				"%d more results can't be listed: their manifest has expired, or the executor keeps it elsewhere", r.results.Manifest.Unlisted)})
+		}
+		slices.SortFunc(all, func(a, b tree.Entry) int { return tree.Compare(a.Path, b.Path) })
+		for _, e := range all {
+			if tree.Compare(e.Path, from) >= 0 && !yield(e, nil) {
+				return
+			}
+		}
+	}
+}
+
+// Totals counts the entries.
+func (r *Results) Totals() (totals tree.Totals, err error) {
+	if r.manifestFile != nil && !slices.ContainsFunc(r.results.Manifest.Places, r.gone) {
+		return r.results.Totals, nil
+	}
+	for e, err := range r.Entries("") {
+		if err != nil {
+			return totals, err
+		}
+		totals.Add(e)
+	}
+	return totals, nil
+}
+
+// Open opens a file of the entries.
+func (r *Results) Open(e tree.Entry) (io.ReadSeekCloser, error) {
+	if r.manifestFile == nil {
+		content, _, err := r.openListed(despatch.File{Name: e.Path})
+		return content, err
+	}
+	place, path := r.results.Manifest.PlaceOf(e.Path)
+	switch {
+	case r.gone(place):
+		return nil, goneWithStorage(e.Name())
+	case r.builtIn:
+		return r.openInArea(place, path)
+	case !e.Packed():
+		content, _, err := r.open(despatch.File{Name: e.Name(), SHA256: e.SHA256})
+		return content, err
+	}
+	pack, _, err := r.open(*r.results.Manifest.Pack)
+	if err != nil {
+		return nil, err
+	}
+	return closing{io.NewSectionReader(pack, e.Offset, e.Size), pack}, nil
+}
+
+func (r *Results) openInArea(place despatch.File, path string) (io.ReadSeekCloser, error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	a, open := r.areas[place.Location]
+	if !open {
+		var err error
+		if a.Root, a.path, err = r.svc.OpenArea(place.Location); err != nil {
+			return nil, err
+		}
+		r.areas[place.Location] = a
+	}
+	file, err := a.OpenBelow(a.path, path)
+	if err != nil {
+		return nil, site.Unreadable(err)
+	}
+	return file, nil
+}
+
+// find looks a file of the manifest up by its path, or by its alias.
+func (r *Results) find(name string) (tree.Entry, bool, error) {
+	if e, found, err := r.manifest.Find(name); found || err != nil {
+		return e, found && e.Kind == tree.File, err
+	}
+	differs := strings.IndexAny(name, "%~") // up to there, an alias is the path
+	if differs < 0 {
+		return tree.Entry{}, false, nil
+	}
+	plain := name[:differs]
+	for e, err := range r.manifest.From(plain) {
+		if err != nil || e.Alias == name || !strings.HasPrefix(e.Path, plain) {
+			return e, err == nil && e.Alias == name, err
+		}
+	}
+	return tree.Entry{}, false, nil
+}
+
+// openPack opens the content of all small files in one piece.
+func (r *Results) openPack() (io.ReadSeekCloser, error) {
+	if r.builtIn || slices.ContainsFunc(r.results.Manifest.Places, r.gone) {
+		return r.manifest.Pack(r.results.Totals.Packed, r.Open), nil
+	}
+	pack, _, err := r.open(*r.results.Manifest.Pack)
+	return pack, err
+}
+
+// closing is a reader whose Close is that of what it reads from.
+type closing struct {
+	io.ReadSeeker
+	io.Closer
+}
