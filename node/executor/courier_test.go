@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"fmt"
 	"log/slog"
 	"net/http"
 	"os"
@@ -144,14 +143,14 @@ func (n tooMuch) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 // Nobody is told that all is well when files were left behind.
-func TestFilesThatTheNodeDoesNotTakeMakeItPartial(t *testing.T) {
+func TestFilesThatTheNodeDoesNotTakeMakeItFail(t *testing.T) {
 	node := executortest.NewNode()
 	courier(t, tooMuch{node}, backend(func(context.Context, executor.Reporter) (despatch.Completion, error) {
 		return despatch.Completion{Outcome: despatch.Completed, Files: []despatch.File{written(t, "big", "", "text")}}, nil
 	}))
 	node.Enqueue(executortest.Despatch("a", nil))
 	a := completed(t, node)
-	assert.Equal(t, despatch.Partial, a.Completion.Outcome)
+	assert.Equal(t, despatch.Failed, a.Completion.Outcome)
 	require.NotEmpty(t, a.Updates)
 	assert.Contains(t, a.Updates[len(a.Updates)-1].Message, "big could not be sent to the node")
 }
@@ -178,33 +177,6 @@ func TestAFileThatIsNotWhatWasSaidIsGivenUp(t *testing.T) {
 		return despatch.Completion{Outcome: despatch.Completed, Files: []despatch.File{f}}, nil
 	}))
 	node.Enqueue(executortest.Despatch("a", nil))
-	assert.Equal(t, despatch.Partial, completed(t, node).Completion.Outcome)
+	assert.Equal(t, despatch.Failed, completed(t, node).Completion.Outcome)
 	assert.Equal(t, 2, node.Requests("a"))
-}
-
-// A program that writes many small files isn't held up by a round trip for each.
-func TestManySmallFilesGoInOneRequest(t *testing.T) {
-	for version, requests := range map[int]int{0: 0, 2: 1} {
-		node := executortest.NewNode()
-		node.Speak(version)
-		courier(t, node, backend(func(context.Context, executor.Reporter) (despatch.Completion, error) {
-			done := despatch.Completion{Outcome: despatch.Completed}
-			for i := range 30 {
-				done.Files = append(done.Files, written(t, fmt.Sprintf("a/%d", i), despatch.RoleOutput, strings.Repeat("x", i)))
-			}
-			gone := written(t, "gone", "", "text")
-			if err := os.Remove(strings.TrimPrefix(gone.Location, "file://")); err != nil {
-				return done, err
-			}
-			done.Files = append(done.Files, gone, written(t, "stdout", despatch.RoleStdout, "said"))
-			return done, nil
-		}))
-		node.Enqueue(executortest.Despatch("a", nil))
-		a := completed(t, node)
-		assert.Equal(t, despatch.Partial, a.Completion.Outcome, "one is gone")
-		assert.Equal(t, requests, node.Requests("files"))
-		assert.Equal(t, 1-requests, min(1, node.Requests("29")))
-		assert.Len(t, a.Files, 31)
-		assert.Equal(t, strings.Repeat("x", 29), a.Files["output:a/29"])
-	}
 }

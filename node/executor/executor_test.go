@@ -267,7 +267,7 @@ func TestPromise3ACompletionThatIsRefusedIsSentWithoutItsFiles(t *testing.T) {
 	}), "", executor.Timing{Short: never})
 	node.Enqueue(executortest.Despatch("a", nil))
 	a := completed(t, node)
-	assert.Equal(t, despatch.Partial, a.Completion.Outcome)
+	assert.Equal(t, despatch.Failed, a.Completion.Outcome)
 	assert.Equal(t, used, a.Completion.Resources)
 	require.Len(t, a.Updates, 1)
 	assert.Contains(t, a.Updates[0].Message, "the files of this attempt are not listed: the node answered 400")

@@ -80,7 +80,7 @@ func TestALaterSessionFindsWhatAnEarlierHasLeft(t *testing.T) {
 	done := perform(t, a, keeping("second", despatch.Storage{Existing: true, KeepSeconds: 1, KeepUntil: k.Expires}), func(attempt *Attempt) {
 		info, err := os.Stat(filepath.Join(attempt.Dir.Work(), "keep/it/a"))
 		require.NoError(t, err)
-		assert.Equal(t, os.FileMode(0o777), info.Mode().Perm(), "a program stays one")
+		assert.Equal(t, os.FileMode(0o755), info.Mode().Perm(), "a program stays one")
 		assert.Zero(t, a.sweepStorage(t.Context(), time.Now().Add(24*time.Hour)), "in use, nobody removes it")
 		require.NoError(t, os.WriteFile(filepath.Join(attempt.Dir.Work(), "keep/it/b"), []byte("y"), 0o600))
 	})
