@@ -31,7 +31,7 @@ func main() {
 func newWhole(a *cli.App) *cobra.Command {
 	root := newRoot(a, light)
 	add(root, groupRun, discovery.NewData(a), discovery.NewSoftware(a))
-	add(root, groupNode, setup.NewInit(a), setup.NewInvite(a), nodes.NewServe(a), nodes.NewHealth(a), nodes.NewNodes(a), nodes.NewLeave(a), nodes.NewExecutor(a), nodes.NewExecutors(a), nodes.NewDrain(a), nodes.NewResume(a), nodes.NewResize(a), nodes.NewBackup(a), nodes.NewConfig(a), nodes.NewPolicy(a), credentials.NewToken(a), credentials.NewIssuer(a), credentials.NewKeygen(a), nodes.NewDebug(a))
+	add(root, groupNode, setup.NewInit(a), setup.NewInvite(a), nodes.NewServe(a), nodes.NewHealth(a), nodes.NewNodes(a), nodes.NewLeave(a), nodes.NewExecutor(a), nodes.NewExecutors(a), nodes.NewDrain(a), nodes.NewResume(a), nodes.NewResize(a), nodes.NewBackup(a), nodes.NewRestore(a), nodes.NewConfig(a), nodes.NewPolicy(a), credentials.NewToken(a), credentials.NewIssuer(a), credentials.NewKeygen(a), nodes.NewDebug(a))
 	add(root, groupLogin, credentials.NewLogin(a), credentials.NewLogout(a), credentials.NewWhoami(a))
 	root.AddCommand(newManual())
 	complete(a, root)

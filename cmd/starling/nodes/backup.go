@@ -1,6 +1,9 @@
 package nodes
 
 import (
+	"fmt"
+	"strings"
+
 	"github.com/spf13/cobra"
 
 	"starling/cmd/starling/internal/cli"
@@ -18,8 +21,8 @@ func NewBackup(a *cli.App) *cobra.Command {
 go on running: its databases are copied as they are at one moment. Run this as the
 user of the node, or as root.
 
-To restore the node, stop it, put the copy in the place of its data directory, and
-start it. Never run two nodes from the same backup. The copy has the tokens and files
+To restore the node, stop it and run starling restore.
+Never run two nodes from the same backup. The copy has the tokens and files
 of users, and the key credentials.key that opens the tokens: keep it as safe as the
 node. Data that the node can fetch again (cache) are left out, and so are the log and
 the record of a federation, which the other nodes have.`,
@@ -33,14 +36,51 @@ the record of a federation, which the other nodes have.`,
 			if err != nil {
 				return err
 			}
-			if a.ForPrograms() {
-				return a.WriteDocument(made)
-			}
-			cli.Say(a.Out, "%s has %s, %s", made.Directory, words.Many(made.Files, "file"), words.Size(made.Bytes))
-			return nil
+			return reportCopy(a, made)
 		},
 	}
 	cmd.Flags().StringVar(&data, "data", "./starling-data", "data directory of the node")
 	_ = cmd.MarkFlagDirname("data")
 	return cmd
+}
+
+// NewRestore returns the command that copies a backup into an empty data directory.
+func NewRestore(a *cli.App) *cobra.Command {
+	var data string
+	cmd := &cobra.Command{
+		Use:   "restore DIRECTORY",
+		Short: "Copy a backup into a node's empty data directory",
+		Long: `Copy a backup, or a snapshot of a data directory, into a data directory that is
+empty or doesn't exist. Unlike cp, this copies directories of any depth. Run it as the
+user of the node, or as root, and then start the node. Never run two nodes from the
+same backup.`,
+		Example: `  starling restore --data /var/lib/starling /backup/starling-2026-11-22`,
+		Args:    cobra.MaximumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) == 0 {
+				return cli.Usage("the directory of the backup is missing")
+			}
+			made, err := site.Restore(cmd.Context(), args[0], data)
+			if err != nil {
+				return err
+			}
+			return reportCopy(a, made)
+		},
+	}
+	cmd.Flags().StringVar(&data, "data", "./starling-data", "data directory of the node")
+	_ = cmd.MarkFlagDirname("data")
+	return cmd
+}
+
+// reportCopy prints what was copied. It returns an error if anything was left out.
+func reportCopy(a *cli.App, made site.Backup) error {
+	if !a.ForPrograms() {
+		cli.Say(a.Out, "%s has %s, %s", made.Directory, words.Many(made.Files, "file"), words.Size(made.Bytes))
+	} else if err := a.WriteDocument(made); err != nil {
+		return err
+	}
+	if len(made.Unreadable) == 0 {
+		return nil
+	}
+	return fmt.Errorf("the copy is usable, but lacks what could not be read (root can read everything):\n  %s", strings.Join(made.Unreadable, "\n  "))
 }

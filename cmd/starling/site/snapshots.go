@@ -8,8 +8,6 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"path/filepath"
-	"strings"
 	"time"
 
 	"go.etcd.io/bbolt"
@@ -100,64 +98,3 @@ type heldIn struct {
 
 // Close implements net.Listener.
 func (h heldIn) Close() error { return errors.Join(h.Listener.Close(), h.dir.Close()) }
-
-// Backup is what a backup has come to.
-type Backup struct {
-	Directory string `json:"directory"`
-	Running   bool   `json:"running"` // whether the node was
-	Files     int    `json:"files"`
-	Bytes     int64  `json:"bytes"`
-}
-
-// MakeBackup copies a node's data directory to one that isn't there yet, whether the node runs or
-// not. The databases come first: what they name is still there when the files are copied. Of a
-// node in a federation, the log and the record are left out: it gets them from the others.
-func MakeBackup(ctx context.Context, data, to string) (b Backup, err error) {
-	to = filepath.Clean(to) // DIRECTORY/ is DIRECTORY
-	b.Directory = to
-	if _, err := os.Lstat(to); !errors.Is(err, os.ErrNotExist) {
-		return b, fmt.Errorf("%s is there already; name a directory that isn't", to)
-	}
-	if _, err := os.Stat(SessionsPath(data)); err != nil {
-		return b, fmt.Errorf("find the node's data (--data): %w", err)
-	}
-	part := to + ".part"
-	if err := os.RemoveAll(part); err != nil {
-		return b, err
-	}
-	if err := os.Mkdir(part, 0o700); err != nil {
-		return b, err
-	}
-	defer func() {
-		if err != nil { // half a backup is no use, and has users' secrets
-			err = errors.Join(err, os.RemoveAll(part))
-		}
-	}()
-	c := copying{ctx: ctx, from: data, to: part, done: &b}
-	if err := errors.Join(c.databases(), ctx.Err()); err != nil {
-		return b, fmt.Errorf("copy the databases: %w", err)
-	}
-	if err := c.files(); err != nil {
-		return b, fmt.Errorf("copy the files: %w", err)
-	}
-	return b, os.Rename(part, to)
-}
-
-// left are what no backup has, by their paths in the data directory.
-func left(path string) bool {
-	switch path {
-	case sessionsFile, consensus.StateFile, consensus.LogFile, cacheDir:
-		return true
-	}
-	if strings.HasPrefix(path, sessionsFile+".") { // its journal, without which the copy is whole
-		return true
-	}
-	return strings.HasSuffix(path, ".sock") || strings.HasSuffix(path, ".lock")
-}
-
-// sibling keeps a backup from copying itself.
-func sibling(path, to string) bool {
-	absolute, err := filepath.Abs(path)
-	own, wrong := filepath.Abs(to)
-	return err == nil && wrong == nil && absolute == own
-}

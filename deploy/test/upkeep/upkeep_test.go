@@ -169,7 +169,7 @@ func (f *federation) restore(t *testing.T) {
 
 	c.Kill()
 	require.NoError(t, os.RemoveAll(c.Data))
-	run(t, "cp", "-a", f.path("backup"), c.Data)
+	run(t, f.program, "restore", "--data", c.Data, f.path("backup"))
 	require.NoError(t, c.Start())
 	f.together(t)
 	assert.NotEqual(t, server, f.members(t, 0)["c"].Server, "it votes as another server, which has forgotten nothing")
