@@ -83,6 +83,10 @@ type File struct {
 	Untouched bool `json:"untouched,omitempty"`
 }
 
+// StorageMargin is how many bytes an attempt may have beyond the storage that it has booked. A
+// session whose data fill that exactly still has a script, and prints a log.
+const StorageMargin = 16 << 20
+
 // Piece is a part of a file that an executor sends to a node with which it shares
 // no file system. Where the whole file is known, so are its Bytes and SHA256.
 type Piece struct {

@@ -40,7 +40,7 @@ func (svc *Service) Receive(ctx context.Context, caller identity.Caller, ref ide
 			return
 		}
 		s := tx.Session(a.Session)
-		limit = max(s.Plan.Storage, 1) << 30
+		limit = max(s.Plan.Storage, 1)<<30 + despatch.StorageMargin
 		if s.Phase == ivoa.SessionReleasing {
 			a.letSave(tx.Now())
 		}

@@ -90,7 +90,7 @@ func (w *watch) wait(ctx context.Context) (refused *ending, err error) {
 				w.stop(work.Failure(executor.CodeWalltime, false, fmt.Errorf("the walltime of %v is over", seconds(w.State.Walltime()))), w.Grace)
 			}
 		case err := <-full:
-			w.stop(work.Failure(executor.CodeSpace, false, err), w.Grace)
+			w.stop(work.Failure(executor.CodeSpace, false, err), min(w.Grace, work.FullGrace))
 		case found := <-ways:
 			w.connect(found)
 		case longer := <-executor.Walltimes(ctx):

@@ -11,6 +11,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"starling/node/executor"
+	"starling/node/executor/work"
 	"starling/node/executor/container"
 )
 
@@ -61,6 +62,9 @@ func (w *watch) wait(ctx context.Context) (*containertypes.State, error) {
 	stop := func() {
 		if late == nil {
 			grace = executor.Grace(w.why.stopped, w.Grace)
+			if w.why.full != nil {
+				grace = min(grace, work.FullGrace)
+			}
 			late = time.After(grace + w.stuck)
 			refused := errors.Is(w.why.stopped, executor.ErrRefused)
 			w.tasks.Go(func() { w.stop(watching, refused, grace, told) })

@@ -74,7 +74,7 @@ func (e *errand) contain(a *work.Attempt, o Options, d *doors) (*shim.Exit, erro
 			c.Defaults = append(c.Defaults, variable)
 		}
 	}
-	c.GPUs = a.Despatch.Resources.GPUs > 0
+	c.GPUs, c.MemoryGiB = a.Despatch.Resources.GPUs > 0, a.Despatch.Resources.Memory
 	if err := c.Prepare(string(a.Dir)); err != nil {
 		return nil, err
 	}

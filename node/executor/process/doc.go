@@ -17,9 +17,9 @@
 // namespaces either, STARLING_INPUT and STARLING_OUTPUT lead to them.
 //
 // Limits: a session that uses more memory than is booked is killed by the shim, which
-// counts what all its processes really use; no process may write files larger than the
-// booked storage (RLIMIT_FSIZE), and a session that takes more than it has booked is
-// stopped. No core dumps are written. The shim ends the whole tree of processes when the
+// counts what all its processes and its files in memory really use. One that takes more storage
+// than it has booked is stopped, and a cgroup or CPU affinity holds it to its cores.
+// No core dumps are written. The shim ends the whole tree of processes when the
 // program ends, when the walltime is over, and on the node's order; then programs have
 // Options.Grace to save what they have.
 package process

@@ -54,7 +54,7 @@ func (j *job) run(ctx context.Context, id string, r *despatch.Run) (*despatch.Co
 			j.shim.lengthen(j.Dir, left(j.Attempt, walltime)) // first: what is noted isn't told again
 			j.State.SetWalltime(j.Dir, walltime)
 		case j.full = <-full:
-			j.shim.stop(j.Dir, j.Grace)
+			j.shim.stop(j.Dir, min(j.Grace, work.FullGrace))
 		case <-done:
 			if errors.Is(context.Cause(ctx), executor.ErrDetached) {
 				return nil, executor.ErrDetached
@@ -123,6 +123,7 @@ func (j *job) launch(ctx context.Context, id string, r *despatch.Run) (<-chan *s
 	if err != nil {
 		return nil, work.Failure(executor.CodeStaging, false, err)
 	}
+	order.Cores, order.Cgroup = int(j.Despatch.Resources.Cores), j.cgroup // elsewhere, the batch system limits cores
 	exit, err := j.shim.start(order)
 	if err == nil {
 		for _, c := range connectors {

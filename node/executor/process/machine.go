@@ -76,8 +76,11 @@ func (m machine) order(a *work.Attempt, e *Executable, gpus []gpu.GPU) (*shim.Jo
 	argv, cwd := work.Strings(e.Command), cmp.Or(e.Workdir, home)
 	switch {
 	case m.sandbox != nil:
-		order.Argv, order.Env = m.sandbox.wrap(a.Dir, a.Mounts, devices, made, cwd, m.environment(a, e, home, "/tmp"), argv)
-		order.Depth, order.Direct = 2, m.sandbox.direct
+		order.Argv, order.Env = m.sandbox.wrap(a.Dir, a.Mounts, order.Memory, devices, made, cwd, m.environment(a, e, home, "/tmp"), argv)
+		order.Depth, order.Direct, order.Tmpfs = 2, m.sandbox.direct, []string{"/"}
+		if !a.InVolume(sharedMemory) {
+			order.Tmpfs = append(order.Tmpfs, sharedMemory)
+		}
 	case m.views:
 		order.View, order.Env = true, m.environment(a, e, home, tmp(a))
 		order.Argv, err = viewOf(a.Dir, a.Mounts, cwd).Command(m.options.Shim, argv)
@@ -95,22 +98,19 @@ func (m machine) order(a *work.Attempt, e *Executable, gpus []gpu.GPU) (*shim.Jo
 	return order, err
 }
 
-// limits are a job's, without its program.
+// limits are a job's, without its program. There is no RLIMIT_FSIZE: it kills the process that
+// passes it, and only that one's parent knows, so a script would go on with a truncated file.
+// The storage is measured instead (work.Attempt.Watch).
 func (o Options) limits(a *work.Attempt) *shim.Job {
 	return &shim.Job{
 		Dir:             string(a.Dir),
 		Cwd:             a.Dir.Work(),
 		Memory:          uint64(max(0, a.Despatch.Resources.Memory)) << 30,
-		FileSize:        uint64(a.Storage()) + fileSlack,
 		Processes:       o.Processes,
 		WalltimeSeconds: left(a, a.State.Walltime()),
 		GraceSeconds:    o.Grace.Seconds(),
 	}
 }
-
-// fileSlack is how much larger than all of its storage a program's file may
-// become, in bytes, before it is stopped: so much that it is seen to be too large.
-const fileSlack = 1 << 20
 
 // tmp is where a program with a view of its own finds a directory for temporary files: its own,
 // unless a volume hides that.

@@ -77,7 +77,7 @@ func misfortune(a *work.Attempt, exit *shim.Exit) *despatch.Completion {
 	// A sandbox passes a signal on as a shell does.
 	if signal := syscall.Signal(exit.Code - 128); signal > 0 && signal <= 31 && (exit.Signal > 0 || exit.Sandboxed) {
 		if signal == syscall.SIGXFSZ {
-			return work.Failure(executor.CodeSpace, false, fmt.Errorf("a file would have become larger than the %d GiB of storage that the session may use; book more", a.Storage()>>30))
+			return work.Failure(executor.CodeSpace, false, errors.New("a file would have become larger than the file size limit (ulimit -f) that the program or the machine has set"))
 		}
 		return work.Failure(exit.Code, false, fmt.Errorf("ended by %s (%v)", unix.SignalName(signal), signal))
 	}

@@ -11,6 +11,7 @@ import (
 
 	"starling/api/despatch"
 	"starling/node/executor"
+	"starling/node/executor/shim"
 	"starling/node/executor/work"
 )
 
@@ -20,6 +21,7 @@ type Backend struct {
 	Options
 	*work.Area
 	machine
+	cgroup     string // in which programs get cgroups of their own; "": they get CPU affinity
 	ports      ports
 	supervisor *supervisor
 	former     []*supervisor // of programs that earlier versions have started
@@ -53,6 +55,11 @@ func New(o Options) (*Backend, error) {
 		Area:       area,
 		machine:    machine,
 		supervisor: &supervisor{root: area.Root, name: shimName, argv: o.Shim},
+	}
+	if b.cgroup, err = shim.OpenCgroup(); err != nil {
+		o.Logger.Info("cores are limited by CPU affinity", "reason", err)
+	} else {
+		o.Logger.Info("cores are limited by cgroups", "cgroup", b.cgroup)
 	}
 	for _, name := range formerShims {
 		b.former = append(b.former, &supervisor{root: area.Root, name: name})

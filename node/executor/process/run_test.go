@@ -213,7 +213,7 @@ func TestFailuresAreExplained(t *testing.T) {
 		"not found":      {[]string{"no-such-program"}, 127, "no-such-program"},
 		"not there":      {[]string{"/no/such"}, 127, "/no/such"},
 		"not executable": {[]string{"/etc/passwd"}, 126, "/etc/passwd"},
-		"file too large": {[]string{"sh", "-c", "exec dd if=/dev/zero of=big bs=1M seek=1100 count=1"}, executor.CodeSpace, "1 GiB"},
+		"file too large": {[]string{"sh", "-c", "ulimit -f 1; exec dd if=/dev/zero of=big bs=1M count=1"}, executor.CodeSpace, "file size limit"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			modes(t, func(t *testing.T, b *Backend) {
@@ -439,7 +439,7 @@ func TestOutputThatWasCutIsToldOf(t *testing.T) {
 	done := run(t, b, shell(`fallocate -l 1020M /dev/stdout; dd if=/dev/zero bs=1M seek=1020 count=80 conv=notrunc 2>/dev/null; exit 0`))
 	require.NotNil(t, done.Failure)
 	assert.Equal(t, executor.CodeSpace, done.Failure.Code)
-	assert.Contains(t, done.Failure.Message, "its storage is full: the session takes 1.00 GiB of the 1 GiB of storage that it may use")
+	assert.Contains(t, done.Failure.Message, "its storage is full: the session takes 1.07 GiB of the 1 GiB of storage that it may use")
 }
 
 func TestMemoryThatIsOnlyReservedIsFree(t *testing.T) {

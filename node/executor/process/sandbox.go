@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -29,6 +30,7 @@ type sandbox struct {
 	// What is the same for every program: arguments that show the machine's files, and those that
 	// then hide some.
 	shown, common []string
+	sized         bool // bubblewrap can limit a tmpfs, as it can since 0.7
 	direct        bool // the shim does as well without bubblewrap, and is faster
 }
 
@@ -47,8 +49,12 @@ func newSandbox(o Options) (*sandbox, error) {
 		o.Logger.Warn("programs run without a sandbox, with the rights of this node: bubblewrap isn't installed")
 		return nil, nil
 	}
-	s := &sandbox{bwrap: bwrap, shown: shown(o), common: common(o)}
-	if err = s.try(); err == nil {
+	s := &sandbox{bwrap: bwrap, shown: shown(o), common: common(o), sized: true}
+	if err = s.try(); err != nil {
+		s.sized = false
+		err = s.try()
+	}
+	if err == nil {
 		if err := direct.Try(s.command("--chdir", "/", "--", "/bin/sh", "-c", ":")); err != nil {
 			o.Logger.Info("programs are shut in with bubblewrap, which takes longer than without: this machine doesn't allow that", "error", err)
 			return s, nil
@@ -77,11 +83,27 @@ func (s *sandbox) try() error {
 }
 
 // command is bubblewrap's command line.
-func (s *sandbox) command(more ...string) []string { return s.with(nil, more...) }
+func (s *sandbox) command(more ...string) []string { return s.with(tmpfsSlack, nil, more...) }
 
 // with is bubblewrap's command line where some of the machine's directories have room for others.
-func (s *sandbox) with(room []string, more ...string) []string {
-	return slices.Concat([]string{s.bwrap}, s.shown, room, s.common, more)
+// memory is the program's limit in bytes, or 0.
+func (s *sandbox) with(memory uint64, room []string, more ...string) []string {
+	return slices.Concat([]string{s.bwrap}, s.tmpfs("/", memory), s.shown, room, s.common, s.tmpfs(sharedMemory, memory), more)
+}
+
+const (
+	sharedMemory = "/dev/shm"
+	// tmpfsSlack is by how many bytes a tmpfs is larger than the session's memory. A full one is
+	// then over the limit, and fails the session even if a script ignores the failed write.
+	tmpfsSlack = 1 << 20
+)
+
+// tmpfs returns the options that mount a file system in memory.
+func (s *sandbox) tmpfs(at string, memory uint64) []string {
+	if !s.sized || memory == 0 {
+		return []string{"--tmpfs", at}
+	}
+	return []string{"--size", strconv.FormatUint(memory+tmpfsSlack, 10), "--tmpfs", at}
 }
 
 // system are the directories of the machine that programs see, read-only.
@@ -154,8 +176,8 @@ func visible(path string) bool {
 // Variables that would act upon bubblewrap itself, outside the sandbox, are
 // arguments; all others are not, since everybody on the machine can read those. A directory
 // that isn't "" is made, where there is none.
-func (s *sandbox) wrap(dir work.Dir, mounts []work.Mount, devices []string, made, cwd string, env, argv []string) (command, outer []string) {
-	args := s.with(roomFor(mounts))
+func (s *sandbox) wrap(dir work.Dir, mounts []work.Mount, memory uint64, devices []string, made, cwd string, env, argv []string) (command, outer []string) {
+	args := s.with(memory, roomFor(mounts))
 	for _, device := range devices {
 		args = append(args, "--dev-bind-try", device, device)
 	}
@@ -170,6 +192,7 @@ func (s *sandbox) wrap(dir work.Dir, mounts []work.Mount, devices []string, made
 	if made != "" {
 		args = append(args, "--dir", made)
 	}
+	args = append(args, "--remount-ro", "/dev") // a tmpfs, too, whose size can't be set
 	args = append(args, "--chdir", cwd, "--unsetenv", shim.TokenVariable)
 	for _, variable := range env {
 		name, value, _ := strings.Cut(variable, "=")

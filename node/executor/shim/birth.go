@@ -33,7 +33,7 @@ func (s *server) bear(j *job) error {
 
 // fork starts processes, one after the other, on one thread that never ends:
 // PR_SET_PDEATHSIG is sent when the thread that forked is gone, not the
-// process; and limits are set on this process for the child to inherit.
+// process; and the child inherits this thread's cgroup and CPU affinity.
 func (s *server) fork() {
 	runtime.LockOSThread()
 	for b := range s.births {
@@ -65,12 +65,12 @@ func (s *server) forkOne(j *job) error {
 		defer in.Close()
 	}
 
+	defer s.enterCores(j)()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if j.whyStopped() != "" {
 		return errStopped
 	}
-	limit(unix.RLIMIT_FSIZE, j.FileSize)
 	attributes := &syscall.SysProcAttr{Setsid: true, Pdeathsig: syscall.SIGKILL}
 	if j.View {
 		attributes = Namespaces(attributes)
@@ -84,7 +84,6 @@ func (s *server) forkOne(j *job) error {
 	if err != nil {
 		return err
 	}
-	limitHard(pid, unix.RLIMIT_FSIZE, j.FileSize)
 	limitHard(pid, unix.RLIMIT_NPROC, j.Processes)
 	j.pid = pid
 	j.beNice()
@@ -95,7 +94,7 @@ func (s *server) forkOne(j *job) error {
 // start starts a job's first process.
 func (j *job) start(path string, attributes syscall.ProcAttr) (pid int, err error) {
 	if j.Direct {
-		j.sandbox, err = sandbox.New(sandbox.Program{Command: j.Argv, Env: j.Env, FileSize: j.FileSize, Processes: j.Processes})
+		j.sandbox, err = sandbox.New(sandbox.Program{Command: j.Argv, Env: j.Env, Processes: j.Processes})
 		if err != nil {
 			return 0, err
 		}
@@ -113,22 +112,8 @@ func create(dir, name string) (*os.File, error) {
 	return os.OpenFile(filepath.Join(dir, name), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
 }
 
-// limit sets this process's soft limit, which a child inherits from its first
-// instruction on. The shim itself needs far less than any job may be given.
-func limit(resource int, bytes uint64) {
-	var now unix.Rlimit
-	if unix.Getrlimit(resource, &now) != nil {
-		return
-	}
-	now.Cur = now.Max
-	if bytes > 0 {
-		now.Cur = min(bytes, now.Max)
-	}
-	unix.Setrlimit(resource, &now)
-}
-
-// limitHard lowers a child's hard limit too, so that it can't raise its soft
-// one. The shim can't do that to itself: nobody but root may raise it again.
+// limitHard lowers a child's soft and hard limit. The shim can't do that to itself for the child
+// to inherit: only root may raise it again.
 func limitHard(pid, resource int, bytes uint64) {
 	if bytes > 0 {
 		unix.Prlimit(pid, resource, &unix.Rlimit{Cur: bytes, Max: bytes}, nil)

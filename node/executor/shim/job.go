@@ -25,6 +25,8 @@ type job struct {
 	// sandbox is that of a Direct job; nil: it is run as any.
 	sandbox *sandbox.Sandbox
 	ended   chan struct{}
+	cores   coreLimit
+	tmpfs   tmpfsUsage
 
 	mu     sync.Mutex
 	reason string      // why it is being stopped; empty while it isn't
@@ -89,6 +91,7 @@ func (s *server) run(j *job) *Exit {
 
 // perform has a job's program run, and returns why it couldn't be started.
 func (s *server) perform(j *job, exit *Exit) error {
+	defer s.releaseCores(j)
 	if err := s.bear(j); err != nil {
 		return err
 	}
@@ -102,12 +105,10 @@ func (s *server) perform(j *job, exit *Exit) error {
 // watch waits for a job's first process and then ends all others.
 func (s *server) watch(j *job, exit *Exit) {
 	defer s.limit(j).Stop()
-	if j.Memory > 0 {
-		done := make(chan struct{})
-		var bound sync.WaitGroup
-		bound.Go(func() { s.boundMemory(j, done) })
-		defer func() { close(done); bound.Wait() }()
-	}
+	done := make(chan struct{})
+	var enforcing sync.WaitGroup
+	enforcing.Go(func() { s.enforce(j, done) })
+	defer func() { close(done); enforcing.Wait() }()
 	for {
 		pid, status, err := waitGroup(j.pid, exit)
 		if err != nil {

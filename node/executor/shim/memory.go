@@ -5,95 +5,99 @@ package shim
 import (
 	"fmt"
 	"os"
-	"runtime"
 	"strconv"
 	"strings"
-	"syscall"
-	"time"
 
 	"golang.org/x/sys/unix"
 )
 
-const (
-	// measureEvery is how often a job's memory is measured, and measureShare how many
-	// times longer than the work for that the pause after it is at least.
-	measureEvery = 200 * time.Millisecond
-	measureShare = 50
-)
+// overMemory reports whether a job uses more memory than it may. Memory that is only reserved,
+// and mapped files on disk, don't count.
+func (s *server) overMemory(j *job) bool {
+	if j.Memory == 0 {
+		return false
+	}
+	// The first sum counts shared pages once for each process. The exact one is expensive.
+	return s.memory(j, resident) > j.Memory && s.memory(j, proportional) > j.Memory
+}
 
-// boundMemory kills a job that uses more memory than it may, until done is closed.
-func (s *server) boundMemory(j *job, done <-chan struct{}) {
-	for pause := measureEvery; ; {
-		select {
-		case <-done:
+// memory adds up what a job's processes and its files in memory use.
+func (s *server) memory(j *job, of func(pid int) (private, shared uint64)) uint64 {
+	var private, shared uint64
+	s.visit(j, func(pid, depth int) {
+		if depth >= j.Depth { // above, the sandbox may not be complete yet
+			j.tmpfs.open(pid, j.Tmpfs)
+		}
+		p, s := of(pid)
+		private, shared = private+p, shared+s
+	})
+	return private + max(shared, j.tmpfs.bytes()) // a mapped file of /dev/shm is in both
+}
+
+// resident is the anonymous and the shared memory that a process has mapped.
+func resident(pid int) (private, shared uint64) {
+	private, shared, _ = readSizes(fmt.Sprintf("/proc/%d/status", pid), "RssAnon:", "RssShmem:")
+	return private, shared
+}
+
+// proportional is like resident, but divides each page among the processes that map it.
+func proportional(pid int) (private, shared uint64) {
+	private, shared, found := readSizes(fmt.Sprintf("/proc/%d/smaps_rollup", pid), "Pss_Anon:", "Pss_Shmem:")
+	if !found { // an older kernel
+		return resident(pid)
+	}
+	return private, shared
+}
+
+// readSizes reads two lines like "RssAnon: 12 kB" of a file in /proc, and returns bytes.
+func readSizes(file, first, second string) (a, b uint64, found bool) {
+	text, _ := os.ReadFile(file) // a process that is gone uses nothing
+	size := func(name string) uint64 {
+		_, rest, there := strings.Cut(string(text), "\n"+name)
+		kib, _, _ := strings.Cut(rest, "kB")
+		n, _ := strconv.ParseUint(strings.TrimSpace(kib), 10, 64)
+		found = found || there
+		return n << 10
+	}
+	a, b = size(first), size(second)
+	return a, b, found
+}
+
+// tmpfsUsage measures a sandbox's file systems in memory. It keeps them open, so that they can
+// still be measured when the job has ended.
+type tmpfsUsage struct{ fds []int }
+
+// open opens the file systems at the paths that a process sees, unless they are open.
+func (t *tmpfsUsage) open(pid int, paths []string) {
+	if len(t.fds) == len(paths) {
+		return
+	}
+	for _, path := range paths {
+		fd, err := unix.Open(fmt.Sprintf("/proc/%d/root%s", pid, path), unix.O_PATH|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
+		if err != nil { // the process has ended; the next one will do
+			t.close()
 			return
-		case <-time.After(pause):
 		}
-		over, cost := s.overMemory(j)
-		if over {
-			j.stopping(ReasonMemory) // one that is being stopped keeps its reason, and may use no more than before
-			s.signal(j, syscall.SIGKILL)
-			syscall.Kill(-j.pid, syscall.SIGKILL)
-			return
-		}
-		pause = max(measureEvery, measureShare*cost)
+		t.fds = append(t.fds, fd)
 	}
 }
 
-// overMemory reports whether a job uses more memory than it may, and what it cost to find out:
-// processor time, since on a busy machine any look takes long, and the next is as urgent.
-func (s *server) overMemory(j *job) (over bool, cost time.Duration) {
-	runtime.LockOSThread()
-	defer runtime.UnlockOSThread()
-	began := threadTime()
-	// What processes share counts for each of them at first: to look closer is dear.
-	over = s.memory(j, anonymous) > j.Memory && s.memory(j, proportional) > j.Memory
-	return over, threadTime() - began
-}
+// inodeBytes is about how much of the kernel's memory an empty file takes.
+const inodeBytes = 1 << 10
 
-// threadTime is the processor time that this thread has used.
-func threadTime() time.Duration {
-	var used unix.Rusage
-	if unix.Getrusage(unix.RUSAGE_THREAD, &used) != nil {
-		return 0
-	}
-	return time.Duration(used.Utime.Nano() + used.Stime.Nano())
-}
-
-// memory adds up what a job's processes use.
-func (s *server) memory(j *job, of func(pid int) uint64) (bytes uint64) {
-	s.visit(j, func(pid, _ int) { bytes += of(pid) })
-	return bytes
-}
-
-// anonymous is how much memory of its own a process uses. What it has only reserved,
-// and files that it has mapped, are not counted.
-func anonymous(pid int) uint64 {
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/statm", pid))
-	if err != nil {
-		return 0
-	}
-	pages := strings.Fields(string(text)) // size, resident, shared, …
-	if len(pages) < 3 {
-		return 0
-	}
-	resident, _ := strconv.ParseUint(pages[1], 10, 64)
-	shared, _ := strconv.ParseUint(pages[2], 10, 64)
-	return (resident - min(resident, shared)) * uint64(os.Getpagesize())
-}
-
-// proportional is anonymous, but of what a process shares with others, as after a fork,
-// its part alone.
-func proportional(pid int) uint64 {
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/smaps_rollup", pid))
-	if err != nil {
-		return anonymous(pid)
-	}
-	for line := range strings.Lines(string(text)) {
-		if kib, ok := strings.CutPrefix(line, "Pss_Anon:"); ok {
-			n, _ := strconv.ParseUint(strings.TrimSpace(strings.TrimSuffix(strings.TrimSpace(kib), "kB")), 10, 64)
-			return n << 10
+func (t *tmpfsUsage) bytes() (used uint64) {
+	for _, fd := range t.fds {
+		var fs unix.Statfs_t
+		if unix.Fstatfs(fd, &fs) == nil && fs.Type == unix.TMPFS_MAGIC {
+			used += (fs.Blocks-fs.Bfree)*uint64(fs.Bsize) + (fs.Files-fs.Ffree)*inodeBytes
 		}
 	}
-	return anonymous(pid) // an older kernel
+	return used
+}
+
+func (t *tmpfsUsage) close() {
+	for _, fd := range t.fds {
+		unix.Close(fd)
+	}
+	t.fds = nil
 }

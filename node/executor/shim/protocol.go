@@ -30,10 +30,15 @@ type Job struct {
 	Direct bool `json:"direct,omitempty"`
 	// View says that Argv is the command of a View.
 	View bool `json:"view,omitempty"`
-	// Memory limits what all processes use together, in bytes, FileSize the files that
-	// they write; 0 is no limit.
-	Memory   uint64 `json:"memory,omitempty"`
-	FileSize uint64 `json:"fileSize,omitempty"`
+	// Memory limits what all processes use together, in bytes; 0 is no limit.
+	Memory uint64 `json:"memory,omitempty"`
+	// Tmpfs lists the sandbox's own file systems in memory, as the program sees them. Their
+	// files count as its memory.
+	Tmpfs []string `json:"tmpfs,omitempty"`
+	// Cores limits the CPU of all processes together; 0 is no limit. The limit is a quota in a
+	// new cgroup below the directory Cgroup, or CPU affinity if that is "".
+	Cores  int    `json:"cores,omitempty"`
+	Cgroup string `json:"cgroup,omitempty"`
 	// Processes limits how many its user may have, all in all.
 	Processes uint64 `json:"processes,omitempty"`
 	// Nice is the niceness of its processes; nil: the shim's.

@@ -30,6 +30,8 @@ type server struct {
 	foreground bool         // it has one job, and nobody connects: see Run
 	unfit      func() error // see Run; nil in the background
 
+	cpus cpuPool
+
 	mu      sync.Mutex
 	jobs    map[string]*job // by directory
 	mains   map[int]*job    // by the pid of their first process

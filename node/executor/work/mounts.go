@@ -69,16 +69,6 @@ func (all Mounts) hasWritable() bool {
 	return slices.ContainsFunc(all, func(m Mount) bool { return m.Writable })
 }
 
-// within are the volumes that lie in another, but for those that lie in one of these.
-func (all Mounts) within(outer Mount) (inner Mounts) {
-	for _, m := range all { // the outer before the inner
-		if m.Path != outer.Path && below(m.Path, outer.Path) && !slices.ContainsFunc(inner, func(o Mount) bool { return below(m.Path, o.Path) }) {
-			inner = append(inner, m)
-		}
-	}
-	return inner
-}
-
 // homeIsOutput reports whether the work directory itself is the session's output.
 func (a *Attempt) homeIsOutput() bool { return a.Home && !a.Mounts.hasWritable() }
 

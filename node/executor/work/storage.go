@@ -150,24 +150,6 @@ func (a *Attempt) whereKept(name string) (file, id string) {
 	return file, id
 }
 
-// overrun says which storage holds more than its size; nil: none does.
-func (a *Attempt) overrun(ctx context.Context) error {
-	for _, s := range a.Despatch.Storage {
-		m, ok := a.mounted(s)
-		if !ok {
-			continue
-		}
-		used := usage(ctx, filepath.Join(a.Dir.Work(), m.Path))
-		for _, inner := range a.Mounts.within(m) { // which have sizes of their own
-			used -= usage(ctx, filepath.Join(a.Dir.Work(), inner.Path))
-		}
-		if limit := s.Size << 30; used > limit && ctx.Err() == nil {
-			return fmt.Errorf("storage %s has %d GiB, and %d bytes (%.2f GiB) were written to it; ask for more", nameOf(s), s.Size, used, float64(used)/(1<<30))
-		}
-	}
-	return nil
-}
-
 // nameOf is what people call a storage.
 func nameOf(s despatch.Storage) string {
 	if s.Name != "" {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -163,10 +164,10 @@ func TestMoreThanItsSizeInAStorageIsAFailureThatNamesIt(t *testing.T) {
 	a := newArea(t)
 	d := keeping("first", despatch.Storage{Name: "results"})
 	d.Storage[0].Size = 0
-	done := perform(t, a, d, write(t, "more than nothing"))
+	done := perform(t, a, d, write(t, strings.Repeat("x", margin+1)))
 	require.NotNil(t, done.Failure)
 	assert.Equal(t, executor.CodeSpace, done.Failure.Code)
-	assert.Regexp(t, `^storage results has 0 GiB, and \d+ bytes \(0.00 GiB\) were written to it; ask for more$`, done.Failure.Message)
+	assert.Regexp(t, `^storage results is full: it holds 0.02 GiB and has 0 GiB`, done.Failure.Message)
 	assert.Equal(t, []string{"keep/it/a"}, names(done), "what there is can be seen")
 }
 

@@ -3,20 +3,29 @@ package work
 import (
 	"context"
 	"fmt"
-	"io/fs"
-	"os"
+	"path/filepath"
 	"sync"
-	"syscall"
 	"time"
+
+	"golang.org/x/sys/unix"
+
+	"starling/api/despatch"
 )
 
 const (
-	// lookShare is how many times longer than a look at an attempt's storage the pause
-	// after it is at least: a tree of a million files isn't walked all the time.
-	lookShare = 20
-	// entryBytes is what each directory entry counts beside its content, so that
-	// empty files are not free.
-	entryBytes = 512
+	// FullGrace is the longest grace period of a program that has exceeded its storage: it goes
+	// on writing meanwhile, and has no room to save anything.
+	FullGrace = 2 * time.Second
+
+	// The pause after a measurement is idleShare times as long as it took, so that a million
+	// files aren't walked all the time. It is hurriedShare times as long if the file system loses
+	// more space meanwhile than the session has left.
+	idleShare    = 20
+	hurriedShare = 4
+
+	margin = despatch.StorageMargin
+	// entriesPerGiB limits files, directories and links, which take disk space even when empty.
+	entriesPerGiB = 1 << 21
 )
 
 // Watch measures now and then how much storage the attempt takes: its directory,
@@ -28,67 +37,104 @@ func (a *Attempt) Watch(ctx context.Context, extra func(context.Context) int64) 
 	over := make(chan error, 1)
 	var looking sync.WaitGroup
 	looking.Go(func() {
-		for pause := a.Look; ; {
-			timer := time.NewTimer(pause)
+		ticker := time.NewTicker(a.Look)
+		defer ticker.Stop()
+		var last measurement
+		for {
 			select {
-			case <-timer.C:
+			case <-ticker.C:
 			case <-ctx.Done():
-				timer.Stop()
 				return
 			}
-			began := time.Now()
+			began, free := time.Now(), freeBytes(string(a.Dir))
+			if !last.due(began, free) {
+				continue
+			}
 			beside := int64(0)
 			if extra != nil {
 				beside = extra(ctx)
 			}
-			if err := a.overfull(ctx, beside); err != nil {
+			left, err := a.checkStorage(ctx, beside)
+			if err != nil {
 				over <- err
 				return
 			}
-			pause = max(a.Look, lookShare*time.Since(began))
+			last = measurement{ended: time.Now(), took: time.Since(began), free: free, left: left}
 		}
 	})
 	return over, func() { cancel(); looking.Wait() }
 }
 
-// overfull says that the session takes more storage than it may, or which storage holds
-// more than its size; nil: neither. Some bytes lie beside its directory.
+// measurement is what decides when storage is measured next.
+type measurement struct {
+	ended time.Time
+	took  time.Duration
+	free  int64 // bytes, on the file system
+	left  int64 // bytes that the session could still write
+}
+
+func (m measurement) due(now time.Time, free int64) bool {
+	if m.free-free > m.left {
+		return now.Sub(m.ended) >= hurriedShare*m.took
+	}
+	return now.Sub(m.ended) >= idleShare*m.took
+}
+
+// freeBytes is the free space of a directory's file system; 0 if that isn't known.
+func freeBytes(dir string) int64 {
+	var fs unix.Statfs_t
+	if unix.Statfs(dir, &fs) != nil {
+		return 0
+	}
+	return int64(fs.Bfree) * int64(fs.Bsize)
+}
+
+// overfull returns an error if the session, or one of its storages, holds more than it may. So
+// many bytes lie beside its directory.
 func (a *Attempt) overfull(ctx context.Context, beside int64) error {
-	used := usage(ctx, string(a.Dir)) + beside
-	if used > a.Storage() && ctx.Err() == nil {
-		return fmt.Errorf("its storage is full: the session takes %.2f GiB of the %d GiB of storage that it may use, so files may be incomplete; book more", float64(used)/(1<<30), a.Storage()>>30)
+	_, err := a.checkStorage(ctx, beside)
+	return err
+}
+
+// checkStorage is overfull, and also returns how many bytes the session has left.
+func (a *Attempt) checkStorage(ctx context.Context, beside int64) (left int64, err error) {
+	storages := map[string]string{}
+	for _, m := range a.Mounts {
+		storages[workPath(a.Dir, m)] = m.Storage
+	}
+	all, byStorage := measure(ctx, string(a.Dir), filepath.Base(a.Dir.Tmp()), storages)
+	if ctx.Err() != nil {
+		return 0, nil
+	}
+	used, booked := all.bytes+beside, a.Storage()>>30
+	if used > a.Storage()+margin {
+		return 0, fmt.Errorf("its storage is full: the session takes %.2f GiB of the %d GiB of storage that it may use, so files may be incomplete; %s", inGiB(used), booked, bookAtLeast(used))
+	}
+	if all.entries > booked*entriesPerGiB {
+		return 0, fmt.Errorf("its storage is full: the session has %d files and directories, and may have %d for each GiB of storage; book more (starling run --storage)", all.entries, entriesPerGiB)
+	}
+	for _, s := range a.Despatch.Storage {
+		if used := byStorage[s.ID]; s.ID != "" && used > s.Size<<30+margin {
+			return 0, fmt.Errorf("storage %s is full: it holds %.2f GiB and has %d GiB, so files may be incomplete; %s", nameOf(s), inGiB(used), s.Size, bookAtLeast(used))
+		}
 	}
 	for _, m := range a.Mounts.Live() {
-		if used := usage(ctx, m.Live.Root); m.Live.Limit > 0 && used > m.Live.Limit && ctx.Err() == nil {
-			return fmt.Errorf("the place of %s is full: it has %d MiB of the %d MiB that it may have, so files may be incomplete; remove what isn't needed",
+		if m.Live.Limit <= 0 {
+			continue
+		}
+		shared, _ := measure(ctx, m.Live.Root, "", nil)
+		if used := max(shared.bytes, shared.entries*(1<<30/entriesPerGiB)); used > m.Live.Limit && ctx.Err() == nil {
+			return 0, fmt.Errorf("the place of %s is full: it has %d MiB of the %d MiB that it may have, so files may be incomplete; remove what isn't needed",
 				m.Live.Location, used>>20, m.Live.Limit>>20)
 		}
 	}
-	return a.overrun(ctx)
+	return a.Storage() + margin - used, nil
 }
 
-// usage is how many bytes of disk a tree takes. It doesn't leave the tree,
-// whatever a program does to it meanwhile.
-func usage(ctx context.Context, dir string) (bytes int64) {
-	root, err := os.OpenRoot(dir)
-	if err != nil {
-		return 0
-	}
-	defer root.Close()
-	walk(root, ".", func(_ string, entry fs.DirEntry, err error) error {
-		if ctx.Err() != nil {
-			return fs.SkipAll
-		}
-		if err != nil {
-			return nil // it is gone, or can't be read: what can't be counted is not
-		}
-		bytes += entryBytes
-		if info, err := entry.Info(); err == nil {
-			if stat, ok := info.Sys().(*syscall.Stat_t); ok {
-				bytes += stat.Blocks * 512
-			}
-		}
-		return nil
-	})
-	return bytes
+func inGiB(bytes int64) float64 { return float64(bytes) / (1 << 30) }
+
+// bookAtLeast says what to book. A program that was stopped may need more than it had written.
+func bookAtLeast(used int64) string {
+	gib := (used - margin + 1<<30 - 1) >> 30
+	return fmt.Sprintf("book at least %d GiB (starling run --storage %d)", gib, gib)
 }

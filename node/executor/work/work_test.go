@@ -199,7 +199,7 @@ func TestStorageIsMeasuredWithEverythingInIt(t *testing.T) {
 	a := newArea(t)
 	d := executortest.Despatch("a", nil)
 	perform(t, a, d, func(attempt *Attempt) {
-		full, end := attempt.Watch(t.Context(), func(context.Context) int64 { return 1 << 30 })
+		full, end := attempt.Watch(t.Context(), func(context.Context) int64 { return 1<<30 + margin })
 		defer end()
 		require.NoError(t, os.WriteFile(attempt.Dir.Join(StdoutFile), []byte("said"), 0o600))
 		select {
@@ -209,16 +209,6 @@ func TestStorageIsMeasuredWithEverythingInIt(t *testing.T) {
 			t.Error("it was not noticed")
 		}
 	})
-}
-
-func TestUsageCountsEmptyFilesAndDoesNotFollowLinks(t *testing.T) {
-	dir, elsewhere := t.TempDir(), t.TempDir()
-	require.NoError(t, os.WriteFile(filepath.Join(elsewhere, "big"), make([]byte, 1<<20), 0o600))
-	require.NoError(t, os.Symlink(elsewhere, filepath.Join(dir, "link")))
-	before := usage(t.Context(), dir)
-	assert.Less(t, before, int64(1<<20))
-	require.NoError(t, os.WriteFile(filepath.Join(dir, "empty"), nil, 0o600))
-	assert.Equal(t, before+entryBytes, usage(t.Context(), dir))
 }
 
 func TestTheLastLineOfStderrIsFound(t *testing.T) {

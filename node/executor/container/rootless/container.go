@@ -30,6 +30,7 @@ type Container struct {
 	Workdir     string   `json:"workdir,omitempty"`
 	Binds       []Bind   `json:"binds"` // the outer before the inner
 	GPUs        bool     `json:"gpus,omitempty"`
+	MemoryGiB   int64    `json:"memoryGiB,omitempty"`
 	Offline     bool     `json:"offline,omitempty"` // it gets no network
 
 	dir string

@@ -46,6 +46,7 @@ func (podman) command(c *Container, image string) (argv, environment []string, e
 		"--cap-drop=all", "--security-opt=no-new-privileges",
 		"--security-opt=label=disable", // SELinux would hide the session's directories
 		"--env-file=" + variables,
+		fmt.Sprintf("--shm-size=%dg", max(c.MemoryGiB, 1)), // as in Docker and Kubernetes
 	}
 	for name, resource := range map[string]int{"nofile": unix.RLIMIT_NOFILE, "nproc": unix.RLIMIT_NPROC} {
 		// Podman would raise them, which only some machines let it do.

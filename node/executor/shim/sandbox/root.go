@@ -67,6 +67,11 @@ func (b *builder) protect(at string, attributes uint64) {
 	b.add("protect "+at, unix.SYS_MOUNT_SETATTR, here, b.text(within+at), unix.AT_RECURSIVE, b.words(attributes, 0, 0, 0), 32)
 }
 
+// remountReadOnly leaves the mounts below as they are, as bubblewrap does.
+func (b *builder) remountReadOnly(at string) {
+	b.add("protect "+at, unix.SYS_MOUNT_SETATTR, here, b.text(within+at), 0, b.words(unix.MOUNT_ATTR_RDONLY, 0, 0, 0), 32)
+}
+
 func (b *builder) symlink(target, at string) {
 	b.mkdir(path.Dir(at))
 	b.add("link "+at, unix.SYS_SYMLINKAT, b.text(target), here, b.text(within+at))
@@ -78,7 +83,13 @@ func (b *builder) mountNew(kind, at string, flags uint64, data string) {
 	b.add("mount "+at, unix.SYS_MOUNT, b.text(kind), b.text(within+at), b.text(kind), unix.MS_NOSUID|flags, b.text(data))
 }
 
-func (b *builder) tmpfs(at string) { b.mountNew("tmpfs", at, unix.MS_NODEV, "mode=0755") }
+func (b *builder) tmpfs(at, size string) {
+	data := "mode=0755"
+	if size != "" {
+		data += ",size=" + size
+	}
+	b.mountNew("tmpfs", at, unix.MS_NODEV, data)
+}
 
 // proc shows the sandbox's processes. What in it acts upon the machine is read-only.
 func (b *builder) proc(at string) {
@@ -94,7 +105,7 @@ func (b *builder) proc(at string) {
 
 // dev makes the devices that every program may have.
 func (b *builder) dev(at string) {
-	b.tmpfs(at)
+	b.tmpfs(at, "")
 	for _, name := range []string{"null", "zero", "full", "random", "urandom", "tty"} {
 		b.bind(machine+"/dev/"+name, at+"/"+name, false, unix.MOUNT_ATTR_NOSUID)
 	}

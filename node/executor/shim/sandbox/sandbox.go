@@ -18,9 +18,8 @@ type Program struct {
 	// Command is bubblewrap's command line, and Env the environment that it would be given.
 	Command []string
 	Env     []string
-	// FileSize limits the files that the program writes, in bytes, and Processes how many its
-	// user may have; 0 is no other limit than this process's.
-	FileSize, Processes uint64
+	// Processes limits how many the program's user may have; 0 is no other limit than this process's.
+	Processes uint64
 }
 
 // New makes a sandbox. Start it. What can't be made so may be for bubblewrap to make, or to refuse.
@@ -64,6 +63,7 @@ type builder struct {
 	dirs    []string          // to be made in that
 	made    map[string]bool   // directories that are there
 	env     map[string]string // of the program
+	size    string            // of the next --tmpfs, in bytes; "": the kernel's default
 	cwd     string
 	argv    []string
 }
@@ -96,6 +96,8 @@ func (b *builder) read(args []string) error {
 			b.env[values[0]] = values[1]
 		case "--unsetenv":
 			delete(b.env, values[0])
+		case "--size":
+			b.size = values[0]
 		case "--chdir":
 			b.cwd = values[0]
 		case "--":
@@ -116,7 +118,7 @@ func (b *builder) read(args []string) error {
 var options = map[string]int{
 	"--die-with-parent": 0, "--unshare-pid": 0, "--unshare-ipc": 0, "--unshare-net": 0, "--cap-drop": 1,
 	"--symlink": 2, "--ro-bind": 2, "--ro-bind-try": 2, "--bind": 2, "--dev-bind-try": 2,
-	"--tmpfs": 1, "--remount-ro": 1, "--proc": 1, "--dev": 1, "--dir": 1,
+	"--size": 1, "--tmpfs": 1, "--remount-ro": 1, "--proc": 1, "--dev": 1, "--dir": 1,
 	"--setenv": 2, "--unsetenv": 1, "--chdir": 1, "--": 0,
 }
 
@@ -131,9 +133,11 @@ func (b *builder) mount(option string, values []string) error {
 	case "--symlink":
 		show = func() { b.symlink(values[0], to) }
 	case "--tmpfs":
-		show = func() { b.tmpfs(to) }
+		size := b.size
+		b.size = ""
+		show = func() { b.tmpfs(to, size) }
 	case "--remount-ro":
-		show = func() { b.protect(to, unix.MOUNT_ATTR_RDONLY) }
+		show = func() { b.remountReadOnly(to) }
 	case "--proc":
 		show = func() { b.proc(to) }
 	case "--dev":
@@ -196,7 +200,6 @@ func (b *builder) build(user bool) {
 	b.add("keep this process from the program", unix.SYS_PRCTL, unix.PR_SET_DUMPABLE, 0)
 	// The program's process borrows the memory of the sandbox's first until it has its own.
 	b.add("start a process", unix.SYS_CLONE, unix.CLONE_VM|unix.CLONE_VFORK|uint64(unix.SIGCHLD))
-	b.limit(unix.RLIMIT_FSIZE, b.FileSize)
 	b.limit(unix.RLIMIT_NPROC, b.Processes)
 	b.execute()
 }

@@ -40,7 +40,7 @@ type start func(syscall.ProcAttr) (pid int, err error)
 var environment = []string{"PATH=/no/such/directory:/usr/bin:/bin", "TOKEN=secret", "MINE=1"}
 
 func directly(t testing.TB, command []string) (start, func() error) {
-	s, err := New(Program{Command: command, Env: environment, FileSize: 1 << 20, Processes: 1000})
+	s, err := New(Program{Command: command, Env: environment, Processes: 1000})
 	require.NoError(t, err)
 	return s.Start, s.Failure
 }
@@ -92,7 +92,7 @@ var views = map[string]string{
 	"session, terminal": `test "$(cut -d' ' -f6 /proc/self/stat)" = $$ && echo leads; cut -d' ' -f7 /proc/self/stat; cat /dev/tty 2>&1`,
 	"environment":       `env | sort; pwd; umask`,
 	"signals":           `grep -E 'Sig(Blk|Ign|Cgt)' /proc/self/status`,
-	"limits":            `grep -Ev 'Max (file size|processes)' /proc/self/limits`,
+	"limits":            `grep -v 'Max processes' /proc/self/limits`,
 	// Without those of containers, which come and go.
 	"network": `cut -d: -f1 /proc/net/dev | grep -v 'veth\|br-' | sort; grep -o '127.0.0.1' /proc/net/fib_trie | uniq;`,
 }
@@ -140,9 +140,9 @@ func TestSandboxHasLimitsAndNoCapabilityToGainAndNoOthersFiles(t *testing.T) {
 	require.NoError(t, err)
 	defer unix.Close(left)
 	for script, want := range map[string]string{
-		`grep CapBnd /proc/self/status`:                         "CapBnd:\t0000000000000000\n",
-		`grep -E 'Max (file size|processes)' /proc/self/limits`: "Max file size             1048576              1048576              bytes     \nMax processes             1000                 1000                 processes \n",
-		`ls /proc/self/fd; readlink /proc/self/fd/0`:            "0\n1\n2\n3\n/dev/null\n",
+		`grep CapBnd /proc/self/status`:              "CapBnd:\t0000000000000000\n",
+		`grep 'Max processes' /proc/self/limits`:     "Max processes             1000                 1000                 processes \n",
+		`ls /proc/self/fd; readlink /proc/self/fd/0`: "0\n1\n2\n3\n/dev/null\n",
 	} {
 		out, _, err := run(t, directly, commandLine(t, "--", "sh", "-c", script))
 		require.NoError(t, err)
@@ -243,7 +243,7 @@ func TestPromise8WhatFailsRefusesTheSandbox(t *testing.T) {
 		unix.SYS_MKDIRAT: "it is there", unix.SYS_MKNODAT: "it is there", unix.SYS_FACCESSAT: "not every machine has it",
 		unix.SYS_PRLIMIT64: "there is a lower limit already", unix.SYS_EXECVE: "the program is elsewhere", onlyAfter: "see execute",
 	}
-	b := &builder{Program: Program{Command: commandLine(t, "--unshare-net", "--", "true"), FileSize: 1, Processes: 1}, made: map[string]bool{}, env: map[string]string{}}
+	b := &builder{Program: Program{Command: commandLine(t, "--unshare-net", "--", "true"), Processes: 1}, made: map[string]bool{}, env: map[string]string{}}
 	require.NoError(t, b.read(b.Command[1:]))
 	b.build(true)
 	for i, c := range b.calls {
