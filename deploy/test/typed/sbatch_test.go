@@ -25,6 +25,13 @@ func TestPromise14ASlurmScriptFindsItsVariables(t *testing.T) {
 	})
 }
 
+func TestASlurmScriptRunsInAContainer(t *testing.T) {
+	typedAt(t, []*site{docker}, []line{
+		{typed: `starling run --image "$IMAGE" --download got job.sh && cat got/work/out`,
+			files: job("#SBATCH -c2 -o out\nsrun echo $SLURM_CPUS_PER_TASK $SLURM_SUBMIT_DIR"), out: with("2 /work\n", "\n2 /work\n")},
+	})
+}
+
 func TestASlurmScriptWritesItsOutputFiles(t *testing.T) {
 	typedAt(t, processes, []line{
 		{typed: `starling run --download got job.sh && cat "got/work/logs/my fit.txt"`, files: job("#SBATCH -J 'my fit' -o logs/%x.txt\necho a; echo b >&2"), out: exactly("a\nb\na\nb\n")},
@@ -86,6 +93,8 @@ func TestPromise14FilesInArgumentsAreSentOrNamed(t *testing.T) {
 		{typed: `starling exec -- true msin=obs.ms`, files: files, err: with("obs.ms is a directory here, and isn't sent")},
 		{typed: `starling exec -- true "msin=$PWD/obs.ms"`, files: files, err: with("write obs.ms, and --workdir .")},
 		{typed: `starling exec -- sh -c 'cat a.txt >b.txt; true'`, files: files, err: all(with("a.txt is here, and isn't sent"), without("b.txt"))},
+		{typed: `cd obs.ms; starling exec --workdir . -- true --config=../a.txt`, files: files, err: with("../a.txt isn't sent along")},
+		{typed: `cd obs.ms; starling run -- true --config="$OLDPWD/a.txt" /etc/passwd`, files: files, err: all(with("/a.txt: this isn't sent along"), without("passwd"))},
 		{typed: `starling run job.sh`, files: files, status: 1, err: with("job.sh names files here that aren't sent along (a.txt)")},
 	})
 }

@@ -59,7 +59,7 @@ func (q *Request) script(a *cli.App, cmd *cobra.Command, command []string) ([]st
 	if marked {
 		q.Wish.Marked = path
 	}
-	if !isInstalled(path) || directiveLine().MatchString(text) {
+	if !request.IsInstalled(path) || directiveLine().MatchString(text) {
 		q.Wish.Script = path
 		if err := q.readHead(a, cmd, path, text); err != nil {
 			return nil, err
@@ -70,11 +70,6 @@ func (q *Request) script(a *cli.App, cmd *cobra.Command, command []string) ([]st
 	}
 	q.file = ""
 	return slices.Concat(interpreter, []string{path}, command), nil
-}
-
-// isInstalled reports whether a script is part of this machine's software. Sites have their own.
-func isInstalled(path string) bool {
-	return slices.ContainsFunc([]string{"/bin/", "/sbin/", "/usr/", "/opt/", "/cvmfs/"}, func(dir string) bool { return strings.HasPrefix(path, dir) })
 }
 
 // readHead takes the options of a script. The command line wins over #STARLING lines, and these

@@ -136,7 +136,8 @@ func (b *builder) withScript(w Wish, files []string, seen map[string]bool) []str
 	return append([]string{b.script.name}, files...)
 }
 
-// foreign warns of files that a command names by their whole paths here, which sessions don't have.
+// foreign warns of files that a command names by their whole paths here, or by paths that lead out
+// of --workdir. Sessions don't have them.
 func (b *builder) foreign(w Wish) {
 	sent, err := filepath.Abs(w.Workdir)
 	if err != nil || sent == "/" {
@@ -144,18 +145,33 @@ func (b *builder) foreign(w Wish) {
 	}
 	for _, m := range mentions(w.Command) {
 		info, err := os.Stat(m.name)
-		if !filepath.IsAbs(m.name) || err != nil || m.name == w.Script || inVolume(w, m.name[1:]) {
+		if err != nil || m.name == w.Script || inVolume(w, strings.TrimPrefix(m.name, "/")) || strings.Trim(m.name, "./") == "" {
 			continue
 		}
 		name, err := filepath.Rel(sent, m.name)
 		switch {
-		case err != nil || !filepath.IsLocal(name) || name == ".":
+		case !filepath.IsAbs(m.name):
+			if w.Workdir != "" && !m.written && !filepath.IsLocal(m.name) {
+				b.hint("%s isn't sent along, since it lies outside of --workdir: --data %[1]s puts it into /input", m.name)
+			}
+		case err != nil || name == ".":
+		case !filepath.IsLocal(name):
+			if !IsInstalled(m.name) && filepath.Dir(m.name) != "/" && !m.written { // only a note: the site may have it too
+				b.told(m.name)("this isn't sent along; unless the site has it too, --data " + m.name + " puts it into /input")
+			}
 		case w.Workdir == "" && (w.Image != "" || m.loose || !info.Mode().IsRegular()):
 			b.hint("%s is a path of this machine's: write %s, and --workdir . to send this directory", m.name, name)
 		default:
 			b.hint("%s is a path of this machine's: write %s, which is sent along", m.name, name)
 		}
 	}
+}
+
+// IsInstalled reports whether a path belongs to this machine's system or software, of which
+// sites have their own.
+func IsInstalled(path string) bool {
+	top, _, _ := strings.Cut(strings.TrimPrefix(path, "/"), "/")
+	return filepath.IsAbs(path) && slices.Contains([]string{"bin", "cvmfs", "dev", "etc", "lib", "lib64", "opt", "proc", "sbin", "sys", "usr"}, top)
 }
 
 // startsBesideVolumes reports whether a command leads into a volume by a relative path, as
