@@ -16,6 +16,7 @@ import (
 	"starling/node"
 	"starling/node/chronicle"
 	"starling/node/cluster"
+	"starling/node/data/blob"
 	"starling/node/sessions"
 	"starling/node/staging"
 )
@@ -62,6 +63,11 @@ type UserFiles interface {
 	// Send takes a piece of a file; an error of the body comes back as it is.
 	Send(caller identity.Caller, piece despatch.Piece, body io.Reader) (despatch.Received, error)
 	Sent(caller identity.Caller, sha256 string) (*os.File, error)
+	// DeleteUploads deletes the caller's uploads that nothing needs, and DeleteUpload one of them.
+	DeleteUploads(ctx context.Context, caller identity.Caller) (blob.Removal, error)
+	DeleteUpload(ctx context.Context, caller identity.Caller, sha256 string) error
+	// Inputs follows the files that come with one request.
+	Inputs(caller identity.Caller) *staging.Inputs
 	// Staged opens what an action of an attempt is to fetch, for its executor.
 	Staged(ctx context.Context, caller identity.Caller, ref identity.UUID, action string) (*staging.File, error)
 }

@@ -19,6 +19,7 @@ import (
 	"starling/federation/identity"
 	"starling/node"
 	"starling/node/chronicle"
+	"starling/node/data/blob"
 	"starling/node/data/tree"
 	"starling/node/maintenance"
 	"starling/node/offers"
@@ -510,6 +511,16 @@ func (f *fake) RoomFor(caller identity.Caller) (staging.Room, error) {
 func (f *fake) Send(caller identity.Caller, piece despatch.Piece, body io.Reader) (despatch.Received, error) {
 	return f.Receive(context.Background(), caller, identity.UUID{}, 0, piece, body)
 }
+
+func (f *fake) DeleteUploads(_ context.Context, caller identity.Caller) (blob.Removal, error) {
+	return blob.Removal{}, f.enter(caller)
+}
+
+func (f *fake) DeleteUpload(_ context.Context, caller identity.Caller, _ string) error {
+	return f.enter(caller)
+}
+
+func (f *fake) Inputs(identity.Caller) *staging.Inputs { return nil }
 
 // Sent has a file of everybody's.
 func (f *fake) Sent(caller identity.Caller, _ string) (*os.File, error) {

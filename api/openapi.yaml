@@ -432,6 +432,20 @@ paths:
           content:
             application/json: {schema: {$ref: "#/components/schemas/Uploads"}}
         default: {$ref: "#/components/responses/ProblemAnswer"}
+    delete:
+      tags: [sessions]
+      operationId: deleteUploads
+      summary: Delete what you have sent to this node, unless a session needs it
+      description: |
+        Parts of broken uploads go too, and the node's copies of your files at other nodes. A file stays if a session that hasn't
+        ended, or an open offer, names it at any node. While a node of the federation doesn't answer, only the parts of broken
+        uploads are deleted, and the answer is 503.
+      responses:
+        "200":
+          description: What was deleted, and what stays.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/DeletedUploads"}}
+        default: {$ref: "#/components/responses/ProblemAnswer"}
   /uploads/{sha256}:
     parameters:
       - {name: sha256, in: path, required: true, description: "Of the whole file.", schema: {type: string, pattern: "^[0-9a-f]{64}$"}}
@@ -446,6 +460,16 @@ paths:
         "206": {$ref: "#/components/responses/Bytes"}
         "304": {description: It is still what you have.}
         "416": {description: There is no such range.}
+        default: {$ref: "#/components/responses/ProblemAnswer"}
+    delete:
+      tags: [sessions]
+      operationId: deleteUpload
+      summary: Delete a file that you have sent, or the part of it that has arrived
+      description: |
+        Refused if a session that hasn't ended, or an open offer, names it at any node (409), and while a node of the federation
+        doesn't answer (503).
+      responses:
+        "204": {description: It is gone.}
         default: {$ref: "#/components/responses/ProblemAnswer"}
     put:
       tags: [sessions]
@@ -2563,6 +2587,14 @@ components:
         spaceBytes: {type: integer, description: "Of all your files here."}
         usedBytes: {type: integer}
         retentionSeconds: {type: number, description: "How long a file is kept that no session uses."}
+    DeletedUploads:
+      type: object
+      required: [deletedFiles, deletedBytes, keptFiles, keptBytes]
+      properties:
+        deletedFiles: {type: integer}
+        deletedBytes: {type: integer}
+        keptFiles: {type: integer, description: "Those that sessions or offers need, or that are being sent."}
+        keptBytes: {type: integer}
     Received:
       type: object
       required: [bytes]

@@ -261,6 +261,8 @@ var sampled = []struct {
 	{op: "POST /software", path: "/software", body: `{"image": "images.example.org/wsclean:3.4"}`},
 	{op: "GET /uploads", path: "/uploads"},
 	{op: "PUT /uploads/{sha256}", path: "/uploads/" + strings.Repeat("0a", 32) + "?bytes=4", body: "text"},
+	{op: "DELETE /uploads", path: "/uploads"},
+	{op: "DELETE /uploads/{sha256}", path: "/uploads/" + strings.Repeat("0a", 32)},
 	{op: "GET /uploads/{sha256}", path: "/uploads/" + strings.Repeat("0a", 32)},
 	{op: "PUT /home/{name}", path: "/home/a/b.txt", body: "text"},
 	{op: "PUT /home/{name}", path: "/home/a/"},

@@ -51,6 +51,8 @@ func (s *Server) routes() []route {
 		{get, "/uploads", own.room},
 		{put, "/uploads/:sha256", own.send},
 		{get, "/uploads/:sha256", own.open},
+		{http.MethodDelete, "/uploads", own.deleteAll},
+		{http.MethodDelete, "/uploads/:sha256", own.deleteOne},
 		{get, proxy.StagedPath, own.staged},
 
 		// What users have by name.

@@ -77,6 +77,38 @@ func (s userFiles) open(v *web.Context) error {
 	return serveSent(v, file, sum)
 }
 
+// deletedAnswer is what DELETE /uploads has done.
+type deletedAnswer struct {
+	DeletedFiles int   `json:"deletedFiles"`
+	DeletedBytes int64 `json:"deletedBytes"`
+	KeptFiles    int   `json:"keptFiles"`
+	KeptBytes    int64 `json:"keptBytes"`
+}
+
+// deleteAll answers DELETE /uploads.
+func (s userFiles) deleteAll(v *web.Context) error {
+	if err := v.OnlyJSON(); err != nil {
+		return err
+	}
+	if err := v.Query().Err; err != nil { // a parameter may have been meant to narrow it
+		return err
+	}
+	v.LiftWriteDeadline()
+	r, err := s.Broker.DeleteUploads(v.Request().Context(), v.Caller)
+	if err != nil {
+		return err
+	}
+	return v.AnswerJSON(http.StatusOK, deletedAnswer{r.Removed.Files, r.Removed.Bytes, r.Kept.Files, r.Kept.Bytes})
+}
+
+// deleteOne answers DELETE /uploads/{sha256}.
+func (s userFiles) deleteOne(v *web.Context) error {
+	if err := s.Broker.DeleteUpload(v.Request().Context(), v.Caller, v.Param("sha256")); err != nil {
+		return err
+	}
+	return v.NoContent(http.StatusNoContent)
+}
+
 // staged answers GET /history/{ref}/data/{action}/…: an executor fetches what the user
 // has sent for a session.
 func (s userFiles) staged(v *web.Context) error {

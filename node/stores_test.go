@@ -203,8 +203,10 @@ func TestAStoredFileIsBroughtOnceForEachVersion(t *testing.T) {
 		f := withHomes(t, "a", "b")
 		a, b := f.worlds["a"], f.worlds["b"]
 		location := homeAt("a", "x").Location()
-		for _, text := range []string{"first", "first", "second"} {
-			a.keeps(alice, "x", text)
+		for i, text := range []string{"first", "first", "second"} {
+			if i != 1 {
+				a.keeps(alice, "x", text)
+			}
 			require.NoError(t, os.Chtimes(filepath.Join(a.options.Home, onlyIn(t, a.options.Home), "x"), time.Time{}, time.Unix(int64(len(text)), 0)))
 			b.accepted(alice, request(1, reads(location, ivoa.ReadOnly)))
 			d := b.takeWork()

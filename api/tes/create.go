@@ -17,6 +17,7 @@ import (
 	"starling/api/internal/web"
 	"starling/api/ivoa"
 	"starling/node"
+	"starling/node/staging"
 )
 
 const (
@@ -66,7 +67,7 @@ func (h *Handlers) create(v *web.Context) error {
 func baseOf(path string) string { return strings.TrimSuffix(path, "/tasks") }
 
 // accept has a task accepted where that is best, and returns its id.
-func (h *Handlers) accept(v *web.Context, task *Task, key string) (string, error) {
+func (h *Handlers) accept(v *web.Context, task *Task, key string) (_ string, err error) {
 	if err := task.check(); err != nil {
 		return "", err
 	}
@@ -80,7 +81,9 @@ func (h *Handlers) accept(v *web.Context, task *Task, key string) (string, error
 	if err := h.Charge(v, wishes.proposal); err != nil {
 		return "", err
 	}
-	found, err := h.find(v, task)
+	inputs := h.Broker.Inputs(v.Caller)
+	defer func() { inputs.Settle(err) }()
+	found, err := h.find(v, task, inputs)
 	if err != nil {
 		return "", err
 	}
@@ -121,11 +124,11 @@ func refusal(err error) error {
 }
 
 // find brings what a task sends along to this node, and finds out where everything else is.
-func (h *Handlers) find(v *web.Context, task *Task) (found places, err error) {
+func (h *Handlers) find(v *web.Context, task *Task, inputs *staging.Inputs) (found places, err error) {
 	for i, in := range task.Inputs {
 		var location string
 		if in.Content != nil {
-			location, err = h.send(v, path.Base(in.Path), *in.Content)
+			location, err = h.send(v, inputs, path.Base(in.Path), *in.Content)
 		} else {
 			location, err = h.locate(v, at("/inputs", i), in.URL)
 			if in.Type == Directory {
@@ -169,10 +172,11 @@ func (h *Handlers) locate(v *web.Context, member, url string) (string, error) {
 }
 
 // send keeps the content of an input with the user's files, where nodes find it.
-func (h *Handlers) send(v *web.Context, name, content string) (string, error) {
+func (h *Handlers) send(v *web.Context, inputs *staging.Inputs, name, content string) (string, error) {
 	sum := sha256.Sum256([]byte(content))
 	f := ivoa.SentFile{Node: string(h.Node), SHA256: hex.EncodeToString(sum[:]), Name: name}
 	size := int64(len(content))
+	inputs.Add(f.SHA256)
 	got, err := h.Broker.Send(v.Caller, despatch.Piece{SHA256: f.SHA256, Bytes: size}, strings.NewReader(content))
 	if err == nil && got.Bytes != size {
 		err = errors.New("a task's input was not kept whole")

@@ -14,6 +14,7 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node"
+	"starling/node/staging"
 	"starling/node/stores"
 )
 
@@ -40,6 +41,7 @@ type Broker interface {
 	OpenOutput(ctx context.Context, caller identity.Caller, id identity.UUID, role string, attempt ...identity.UUID) (io.ReadSeekCloser, node.File, error)
 	Files(ctx context.Context, caller identity.Caller, id identity.UUID, attempt ...identity.UUID) ([]node.File, error)
 	Send(caller identity.Caller, piece despatch.Piece, body io.Reader) (despatch.Received, error)
+	Inputs(caller identity.Caller) *staging.Inputs
 	Sent(caller identity.Caller, sha256 string) (*os.File, error)
 }
 

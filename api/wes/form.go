@@ -14,15 +14,16 @@ import (
 
 	"starling/api/internal/web"
 	"starling/api/ivoa"
+	"starling/node/staging"
 )
 
 // read reads a request in whichever form it comes, and keeps the files that come with it.
-func (h *Handlers) read(v *web.Context) (RunRequest, []ivoa.Attachment, error) {
+func (h *Handlers) read(v *web.Context, inputs *staging.Inputs) (RunRequest, []ivoa.Attachment, error) {
 	kind, parameters, err := mime.ParseMediaType(v.Request().Header.Get("Content-Type"))
 	f, attachments := fields{}, []ivoa.Attachment(nil)
 	switch {
 	case err == nil && kind == "multipart/form-data" && parameters["boundary"] != "":
-		attachments, err = h.readForm(v, f, parameters["boundary"])
+		attachments, err = h.readForm(v, inputs, f, parameters["boundary"])
 	case err == nil && kind == "application/x-www-form-urlencoded": // what clients send that attach nothing
 		err = readEncoded(v, f)
 	case err == nil && kind == "application/json":
@@ -60,7 +61,7 @@ func readEncoded(v *web.Context, f fields) error {
 
 // readForm reads a form part by part. Files are kept as they come, so that none needs to fit
 // into memory.
-func (h *Handlers) readForm(v *web.Context, f fields, boundary string) (files []ivoa.Attachment, err error) {
+func (h *Handlers) readForm(v *web.Context, inputs *staging.Inputs, f fields, boundary string) (files []ivoa.Attachment, err error) {
 	v.LiftWriteDeadline()
 	body := v.PatientBody()
 	defer body.End()
@@ -103,7 +104,7 @@ func (h *Handlers) readForm(v *web.Context, f fields, boundary string) (files []
 		if err != nil {
 			return nil, err
 		}
-		location, err := h.keep(v, at, part)
+		location, err := h.keep(v, inputs, at, part)
 		if err != nil {
 			return nil, err
 		}

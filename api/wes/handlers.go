@@ -42,6 +42,7 @@ type Broker interface {
 	Listed(ctx context.Context, caller identity.Caller, id identity.UUID) ([]web.ListedFile, error)
 	RoomFor(caller identity.Caller) (staging.Room, error)
 	Send(caller identity.Caller, piece despatch.Piece, body io.Reader) (despatch.Received, error)
+	Inputs(caller identity.Caller) *staging.Inputs
 }
 
 // Engines are those that run workflows at this node.

@@ -14,6 +14,7 @@ import (
 	"starling/api/despatch"
 	"starling/api/internal/web"
 	"starling/api/ivoa"
+	"starling/node/staging"
 )
 
 // inMemory is up to how many bytes a file is held in memory until its checksum is known, by
@@ -22,7 +23,7 @@ const inMemory = 1 << 20
 
 // keep has the node keep a file that came with a workflow, for its sender, and returns its
 // location.
-func (h *Handlers) keep(v *web.Context, name string, body io.Reader) (string, error) {
+func (h *Handlers) keep(v *web.Context, inputs *staging.Inputs, name string, body io.Reader) (string, error) {
 	room, err := h.Broker.RoomFor(v.Caller)
 	if err != nil {
 		return "", err
@@ -38,6 +39,7 @@ func (h *Handlers) keep(v *web.Context, name string, body io.Reader) (string, er
 			Detail: fmt.Sprintf("%s has more than %d bytes, which is what this node takes of one file; put it where sites can fetch it, and give its URL", web.Clip(name), room.Largest)}
 	}
 	sum := hex.EncodeToString(hash.Sum(nil))
+	inputs.Add(sum)
 	if _, err := h.Broker.Send(v.Caller, despatch.Piece{SHA256: sum, Bytes: size}, content); err != nil {
 		return "", err
 	}

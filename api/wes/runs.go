@@ -16,12 +16,14 @@ import (
 )
 
 // start answers POST /runs.
-func (h *Handlers) start(v *web.Context) error {
+func (h *Handlers) start(v *web.Context) (err error) {
 	key, err := v.IdempotencyKey()
 	if err != nil {
 		return err
 	}
-	r, attachments, err := h.read(v)
+	inputs := h.Broker.Inputs(v.Caller)
+	defer func() { inputs.Settle(err) }()
+	r, attachments, err := h.read(v, inputs)
 	if err != nil {
 		return err
 	}
@@ -33,6 +35,7 @@ func (h *Handlers) start(v *web.Context) error {
 	if err != nil {
 		return refusal(err)
 	}
+	inputs.Settle(nil) // also if the answer is lost
 	return v.AnswerJSON(http.StatusOK, RunID{session.UUID()})
 }
 

@@ -71,6 +71,7 @@ var light = []command{
 	{"logs", groupSession, sessions.NewLogs},
 	{"files", groupSession, sessions.NewFiles},
 	{"send", groupSession, sessions.NewSend},
+	{"uploads", groupSession, sessions.NewUploads},
 	{"connect", groupSession, sessions.NewConnect},
 	{"sessions", groupSession, sessions.NewSessions},
 	{"explain", groupSession, sessions.NewExplain},

@@ -54,7 +54,7 @@ func (w *web) put(ctx context.Context, location string, f source, token identity
 	if err == nil && answer.StatusCode == http.StatusExpectationFailed {
 		answer, sent, err = w.upload(ctx, to, f, token)
 	}
-	if err == nil && mayLackDirectory(answer.StatusCode) {
+	if err == nil && mayLackDirectory(answer.StatusCode) && parentOf(to).Path != "/" {
 		switch made := w.makeCollection(ctx, parentOf(to), token); {
 		case made == nil:
 			answer, sent, err = w.upload(ctx, to, f, token)

@@ -11,6 +11,7 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/federation/identity"
+	"starling/federation/text"
 	"starling/node/data/blob"
 	"starling/node/dispatch"
 	"starling/node/problem"
@@ -27,11 +28,13 @@ type Service struct {
 	stores   *stores.Service
 	transfers
 	plans
+	provisional
 }
 
 // New returns a service. Run does its work.
 func New(node *site.Node, record *record.Service, dispatch *dispatch.Service, stores *stores.Service) *Service {
-	return &Service{node: node, record: record, dispatch: dispatch, stores: stores, transfers: transfers{wanted: make(chan *borrowing), under: map[blob.File]*borrowing{}}, plans: newPlans()}
+	return &Service{node: node, record: record, dispatch: dispatch, stores: stores, transfers: transfers{wanted: make(chan *borrowing), under: map[blob.File]*borrowing{}}, plans: newPlans(),
+		provisional: provisional{waiting: map[blob.File]*int{}}}
 }
 
 // Room is what a user may send.
@@ -57,6 +60,10 @@ func (svc *Service) RoomFor(caller identity.Caller) (Room, error) {
 	return Room{svc.node.Name, int64(limits.Largest), int64(limits.PerUser), used, limits.Retention}, err
 }
 
+// staleAfter is how long after its last byte a broken upload gives way to others. A client that
+// is still at it resumes sooner.
+const staleAfter = time.Minute
+
 // Send takes a piece of a file, and says how much of it is there. An error of the body
 // comes back as it is.
 func (svc *Service) Send(caller identity.Caller, piece despatch.Piece, body io.Reader) (despatch.Received, error) {
@@ -73,7 +80,12 @@ func (svc *Service) Send(caller identity.Caller, piece despatch.Piece, body io.R
 	case piece.Bytes > int64(limits.Largest):
 		return despatch.Received{}, problem.New(problem.CodeTooLarge, "the file has %d bytes; this node takes files of up to %s (userFiles.largest)", piece.Bytes, limits.Largest)
 	}
-	have, err := svc.node.UserFiles.Put(blob.OfUser(user, piece.SHA256), blob.Piece{
+	file := blob.OfUser(user, piece.SHA256)
+	// Files bear the system's time, not the broker's.
+	if err := svc.node.UserFiles.MakeRoom(file, piece.Bytes, int64(limits.PerUser), time.Now().Add(-staleAfter)); err != nil {
+		return despatch.Received{}, svc.refusal(err)
+	}
+	have, err := svc.node.UserFiles.Put(file, blob.Piece{
 		Offset: piece.Offset, Body: io.LimitReader(body, piece.Bytes-piece.Offset+1), Bytes: piece.Bytes, SHA256: piece.SHA256, Limit: int64(limits.PerUser),
 	})
 	return despatch.Received{Bytes: have}, svc.refusal(err)
@@ -85,8 +97,10 @@ func (svc *Service) refusal(err error) error {
 	switch {
 	case errors.Is(err, blob.ErrBusy):
 		return &problem.Problem{Code: problem.CodeUnavailable, Detail: "this file is being sent already; try again when that has ended", RetryAfter: time.Second}
+	case errors.Is(err, blob.ErrTooMany):
+		return problem.New(problem.CodeTooLarge, "you have %d uploads at this node, which is the most it keeps; %s", blob.MaxFiles, svc.howToFree())
 	case errors.Is(err, blob.ErrTooLarge):
-		return problem.New(problem.CodeTooLarge, "your files here would have more than %s (userFiles.perUser); those that no session uses go after %s", limits.PerUser, limits.Retention)
+		return problem.New(problem.CodeTooLarge, "your files here would have more than %s (userFiles.perUser); %s", limits.PerUser, svc.howToFree())
 	case errors.Is(err, blob.ErrFull):
 		return &problem.Problem{Code: problem.CodeUnavailable, Detail: "this node has no room for more files at present", RetryAfter: 30 * time.Second}
 	case errors.Is(err, blob.ErrDiffers):
@@ -95,12 +109,17 @@ func (svc *Service) refusal(err error) error {
 	return err
 }
 
+func (svc *Service) howToFree() string {
+	return "`starling uploads --delete` (DELETE /uploads) deletes those that no session needs, which otherwise go after " + text.Duration(svc.node.UserFileLimits.Retention)
+}
+
 // Sent opens a file that the caller has sent.
 func (svc *Service) Sent(caller identity.Caller, sha256 string) (*os.File, error) {
 	user, err := svc.sender(caller)
 	if err != nil {
 		return nil, err
 	}
+	svc.confirm(blob.OfUser(user, sha256)) // she may count on it now
 	return svc.open(user, sha256)
 }
 

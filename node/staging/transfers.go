@@ -158,16 +158,7 @@ func (svc *Service) work(ctx context.Context, t *borrowing) error {
 // begun is from where a transfer goes on that has ended early: from the last byte that is here,
 // since after a crash there may be all of them, and they were not compared.
 func (svc *Service) begun(file blob.File) int64 {
-	part, err := svc.node.UserFiles.Open(file, "")
-	if err != nil {
-		return 0
-	}
-	defer part.Close()
-	info, err := part.Stat()
-	if err != nil {
-		return 0
-	}
-	return max(0, info.Size()-1)
+	return max(0, svc.node.UserFiles.Received(file)-1)
 }
 
 // fetch gets a file that was sent to another node, from where an earlier transfer ended.

@@ -7,6 +7,7 @@ import (
 	"os"
 
 	"starling/federation/identity"
+	"starling/node/data/tree"
 )
 
 // File names a file of an attempt.
@@ -33,6 +34,7 @@ type Piece struct {
 var (
 	ErrBusy     = errors.New("another piece of this file is being written")
 	ErrTooLarge = errors.New("the attempt has sent as much as it may")
+	ErrTooMany  = errors.New("there are too many files") // and is an ErrTooLarge, too
 	ErrFull     = errors.New("there is no room for more files")
 	ErrDiffers  = errors.New("the file is not what its sender said")
 )
@@ -116,9 +118,10 @@ func (s *Store) countIn(f File) error {
 	defer s.mu.Unlock()
 	u := s.attempts[f.Attempt]
 	if u.files >= MaxFiles {
-		return fmt.Errorf("%w: %d files", ErrTooLarge, MaxFiles)
+		return fmt.Errorf("%w: %w: %d", ErrTooLarge, ErrTooMany, MaxFiles)
 	}
 	u.files++
+	u.add(f.key(), partSuffix)
 	return nil
 }
 
@@ -136,13 +139,13 @@ func (s *Store) write(f File, out *os.File, have int64, p Piece) (int64, error) 
 	if err := s.Spare(); err != nil {
 		return have, err
 	}
-	buffer := make([]byte, 64<<10)
+	buffer, sparse := make([]byte, 64<<10), tree.SparseWriter{File: out, Offset: have}
 	for {
 		n, read := p.Body.Read(buffer)
 		if err := s.take(f, int64(n), p.Limit); err != nil {
 			return have, err
 		}
-		written, err := out.WriteAt(buffer[:n], have)
+		written, err := sparse.Write(buffer[:n])
 		have += int64(written)
 		s.giveBack(f, int64(n-written))
 		switch {

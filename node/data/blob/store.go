@@ -6,9 +6,11 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 
 	"starling/federation/identity"
+	"starling/node/data/tree"
 )
 
 // Options says where files are kept, and how much of them.
@@ -23,8 +25,8 @@ type Options struct {
 	Reserve uint64
 }
 
-// MaxFiles is how many files one attempt may send.
-const MaxFiles = 10_000
+// MaxFiles is how many files one attempt, or one user, may have.
+const MaxFiles = tree.MaxEntries
 
 // Store keeps files. It is safe for concurrent use.
 type Store struct {
@@ -40,6 +42,33 @@ type usage struct {
 	files int
 	busy  map[string]bool // files that are being written
 	ended bool
+	// parts and sums spare reading the directory for each file. Sums has the checksums of whole
+	// files by their keys, except for those of users, which are called by their checksums.
+	parts map[string]bool
+	sums  map[string]string
+}
+
+func newUsage() *usage {
+	return &usage{busy: map[string]bool{}, parts: map[string]bool{}, sums: map[string]string{}}
+}
+
+// add notes a file by the two halves of its name on disk.
+func (u *usage) add(key, suffix string) {
+	switch {
+	case suffix == partSuffix:
+		u.parts[key] = true
+	case key != File{Role: RoleUser, Name: suffix}.key():
+		u.sums[key] = suffix
+	}
+}
+
+// drop is the reverse of add.
+func (u *usage) drop(key, suffix string) {
+	if suffix == partSuffix {
+		delete(u.parts, key)
+	} else if u.sums[key] == suffix {
+		delete(u.sums, key)
+	}
 }
 
 // Open returns the store of a directory, having counted what is in it.
@@ -64,7 +93,7 @@ func Open(o Options) (*Store, error) {
 
 // count looks at what an attempt has sent.
 func count(dir string) (*usage, error) {
-	u := &usage{busy: map[string]bool{}}
+	u := newUsage()
 	files, err := os.ReadDir(dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return u, nil
@@ -79,6 +108,8 @@ func count(dir string) (*usage, error) {
 		}
 		u.bytes += info.Size()
 		u.files++
+		key, suffix, _ := strings.Cut(f.Name(), ".")
+		u.add(key, suffix)
 	}
 	return u, err
 }

@@ -148,7 +148,8 @@ func TestRoomIsBounded(t *testing.T) {
 
 func TestAnAttemptHasSoManyFiles(t *testing.T) {
 	s := open(t, t.TempDir())
-	s.attempts[ref] = &usage{files: MaxFiles - 1, busy: map[string]bool{}}
+	s.attempts[ref] = newUsage()
+	s.attempts[ref].files = MaxFiles - 1
 	for n, want := range []error{nil, ErrTooLarge} {
 		_, err := s.Put(named(fmt.Sprint(n)), piece("text", 0, 2))
 		require.ErrorIs(t, err, want)

@@ -2,11 +2,7 @@ package blob
 
 import (
 	"crypto/sha256"
-	"errors"
-	"io/fs"
 	"os"
-	"path/filepath"
-	"strings"
 	"time"
 
 	"starling/federation/identity"
@@ -51,60 +47,4 @@ func (s *Store) Touch(f File, sum string) (size int64, found bool) {
 		return 0, false
 	}
 	return info.Size(), true
-}
-
-// Expire removes every file that was neither written nor touched since a time, whole or
-// not, but those to be kept.
-func (s *Store) Expire(before time.Time, keep func(owner identity.UUID, sha256 string) bool) error {
-	owners, err := os.ReadDir(s.Dir)
-	if err != nil {
-		return err
-	}
-	var errs []error
-	for _, owner := range owners {
-		ref, err := identity.ParseUUID(owner.Name())
-		if err != nil {
-			continue // what isn't ours stays
-		}
-		files, err := os.ReadDir(s.dir(ref))
-		errs = append(errs, err)
-		for _, file := range files {
-			_, sum, _ := strings.Cut(file.Name(), ".")
-			info, err := file.Info()
-			if err != nil || !info.ModTime().Before(before) || keep(ref, sum) {
-				continue
-			}
-			errs = append(errs, s.expire(ref, file.Name(), before))
-		}
-	}
-	return errors.Join(errs...)
-}
-
-// expire removes a file, unless somebody goes on with it just now.
-func (s *Store) expire(ref identity.UUID, name string, before time.Time) error {
-	key, _, _ := strings.Cut(name, ".")
-	done, err := s.claim(ref, key)
-	if errors.Is(err, ErrBusy) {
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	defer done()
-	path := filepath.Join(s.dir(ref), name)
-	file, err := os.Lstat(path)
-	if errors.Is(err, fs.ErrNotExist) || err == nil && !file.ModTime().Before(before) {
-		return nil
-	}
-	if err = errors.Join(err, os.Remove(path)); err != nil {
-		return err
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.used -= file.Size()
-	if u := s.attempts[ref]; u != nil {
-		u.bytes -= file.Size()
-		u.files--
-	}
-	return nil
 }

@@ -8,8 +8,9 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"strings"
 	"time"
+
+	"starling/node/data/tree"
 )
 
 // key is what a file is called in its attempt's directory.
@@ -18,8 +19,11 @@ func (f File) key() string {
 	return hex.EncodeToString(sum[:16])
 }
 
+// partSuffix stands in the place of the checksum in the name of a file that isn't whole.
+const partSuffix = "part"
+
 func (s *Store) partPath(f File) string {
-	return filepath.Join(s.dir(f.Attempt), f.key()+".part")
+	return filepath.Join(s.dir(f.Attempt), f.key()+"."+partSuffix)
 }
 
 // wholePath is where a file with a checksum is; the caller has made sure that it
@@ -29,10 +33,7 @@ func (s *Store) wholePath(f File, sum string) string {
 }
 
 // Checksum reports whether a text is a SHA-256 in lower-case hexadecimal.
-func Checksum(text string) bool {
-	sum, err := hex.DecodeString(text)
-	return err == nil && len(sum) == sha256.Size && hex.EncodeToString(sum) == text
-}
+func Checksum(text string) bool { return tree.IsChecksum(text) }
 
 // seal compares a file with what its sender said of it. One that differs is
 // removed: no part of it can be trusted.
@@ -51,10 +52,20 @@ func (s *Store) seal(f File, out *os.File, have int64, p Piece) error {
 	if err := out.Sync(); err != nil {
 		return err
 	}
-	if err := os.Rename(s.partPath(f), s.wholePath(f, p.SHA256)); err != nil {
+	// The checksum is noted first, so that a reader who misses the part finds the whole file.
+	s.note(f, func(u *usage) { u.add(f.key(), sum) })
+	if err := os.Rename(s.partPath(f), s.wholePath(f, sum)); err != nil {
 		return err
 	}
+	s.note(f, func(u *usage) { u.drop(f.key(), partSuffix) })
 	return syncDirectory(s.dir(f.Attempt))
+}
+
+// note changes what is known of the attempt of a file that has been claimed.
+func (s *Store) note(f File, change func(*usage)) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	change(s.attempts[f.Attempt])
 }
 
 func (s *Store) discard(f File, have int64) error {
@@ -62,9 +73,10 @@ func (s *Store) discard(f File, have int64) error {
 		return err
 	}
 	s.giveBack(f, have)
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.attempts[f.Attempt].files--
+	s.note(f, func(u *usage) {
+		u.files--
+		u.drop(f.key(), partSuffix)
+	})
 	return nil
 }
 
@@ -78,28 +90,50 @@ func (s *Store) Open(f File, sum string) (*os.File, error) {
 	if err == nil || !errors.Is(err, os.ErrNotExist) {
 		return file, err
 	}
-	return s.openWhole(f, err)
+	return s.openWhole(f)
 }
 
-// openWhole opens a file that has become whole just now, or returns the error.
-func (s *Store) openWhole(f File, absent error) (*os.File, error) {
-	entries, err := os.ReadDir(s.dir(f.Attempt))
+// openWhole opens a whole file whose checksum the caller doesn't know.
+func (s *Store) openWhole(f File) (*os.File, error) {
+	sum, err := s.checksumOf(f)
 	if err != nil {
 		return nil, err
 	}
-	for _, entry := range entries {
-		if key, sum, _ := strings.Cut(entry.Name(), "."); key == f.key() && Checksum(sum) {
-			return os.Open(s.wholePath(f, sum))
-		}
+	if !Checksum(sum) {
+		return nil, os.ErrNotExist
 	}
-	return nil, absent
+	return os.Open(s.wholePath(f, sum))
 }
 
-// Whole opens a file that is whole, and notes that it is still wanted; nil where it isn't.
+// checksumOf is "" where the file isn't whole.
+func (s *Store) checksumOf(f File) (string, error) {
+	if f.Role == RoleUser {
+		return f.Name, nil
+	}
+	s.mu.Lock()
+	if u := s.attempts[f.Attempt]; u != nil {
+		defer s.mu.Unlock()
+		return u.sums[f.key()], nil
+	}
+	s.mu.Unlock()
+	u, err := count(s.dir(f.Attempt)) // rare: an attempt that has ended has listed its checksums
+	if err != nil {
+		return "", err
+	}
+	return u.sums[f.key()], nil
+}
+
+// Whole opens a file of a user that is whole, and notes that it is still wanted; nil where it isn't.
 func (s *Store) Whole(f File) (*os.File, error) {
-	file, err := s.openWhole(f, nil)
-	if errors.Is(err, os.ErrNotExist) || file == nil {
+	if err := s.know(f.Attempt); err != nil {
+		return nil, err
+	}
+	file, err := s.openWhole(f)
+	if errors.Is(err, os.ErrNotExist) {
 		return nil, nil
+	}
+	if err != nil {
+		return nil, err
 	}
 	now := time.Now()
 	_ = os.Chtimes(file.Name(), now, now) // else it goes earlier
