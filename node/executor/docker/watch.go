@@ -11,8 +11,8 @@ import (
 	"github.com/moby/moby/client"
 
 	"starling/node/executor"
-	"starling/node/executor/work"
 	"starling/node/executor/container"
+	"starling/node/executor/work"
 )
 
 const (

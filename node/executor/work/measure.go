@@ -7,7 +7,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	filetree "starling/node/data/tree"
+	"starling/node/data/tree"
 )
 
 // usage is how much storage a directory takes.
@@ -23,23 +23,23 @@ func measure(ctx context.Context, dir, scratch string, storages map[string]strin
 		longest = max(longest, len(path))
 	}
 	owners, inScratch := []string{""}, false // the storage of each open directory, by depth
-	_ = filetree.Walk(dir, filetree.Visitor{
-		Failed: func(*filetree.Node, error) error { return nil },
-		Enter: func(n *filetree.Node) error {
+	_ = tree.Walk(dir, tree.Visitor{
+		Failed: func(*tree.Node, error) error { return nil },
+		Enter: func(n *tree.Node) error {
 			all.entries++
 			owner := owners[n.Depth]
 			if n.Depth == 0 {
 				inScratch = n.Name == scratch
 			}
 			switch n.Kind() {
-			case filetree.Directory:
+			case tree.Directory:
 				if n.PathLength() <= longest { // else a deep tree would cost the square of its depth
 					if id, isVolume := storages[n.Path()]; isVolume {
 						owner = id
 					}
 				}
 				owners = append(owners[:n.Depth+1], owner)
-			case filetree.File:
+			case tree.File:
 				bytes := countedBytes(&n.Stat, inScratch)
 				all.bytes = min(all.bytes+bytes, maxCounted)
 				byStorage[owner] = min(byStorage[owner]+bytes, maxCounted)

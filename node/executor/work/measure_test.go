@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"starling/api/despatch"
-	filetree "starling/node/data/tree"
+	"starling/node/data/tree"
 	"starling/node/executor"
 )
 
@@ -77,7 +77,7 @@ func TestFilesCountByTheirLength(t *testing.T) {
 
 func TestFilesCountAtAnyDepth(t *testing.T) {
 	dir := t.TempDir()
-	t.Cleanup(func() { assert.NoError(t, filetree.RemoveAll(dir)) })
+	t.Cleanup(func() { assert.NoError(t, tree.RemoveAll(dir)) })
 	t.Chdir(dir)
 	const depth = 3000 // paths are longer than the kernel takes
 	for range depth {

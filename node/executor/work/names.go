@@ -4,69 +4,12 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
-	"io/fs"
-	"os"
-	"path"
 	"slices"
 	"strings"
 
 	"starling/api/despatch"
 	"starling/node/data/tree"
 )
-
-// walk is fs.WalkDir below a root, for names of any bytes.
-func walk(root *os.Root, name string, visit fs.WalkDirFunc) error {
-	info, err := root.Lstat(name)
-	if err != nil {
-		return ended(visit(name, nil, err))
-	}
-	return ended(descend(root, name, fs.FileInfoToDirEntry(info), visit))
-}
-
-func ended(err error) error {
-	if err == fs.SkipDir || err == fs.SkipAll {
-		return nil
-	}
-	return err
-}
-
-func descend(root *os.Root, name string, entry fs.DirEntry, visit fs.WalkDirFunc) error {
-	if err := visit(name, entry, nil); err != nil || !entry.IsDir() {
-		if err == fs.SkipDir && entry.IsDir() {
-			return nil
-		}
-		return err
-	}
-	entries, err := readDir(root, name)
-	if err != nil {
-		if err = visit(name, entry, err); err != nil {
-			if err == fs.SkipDir {
-				return nil
-			}
-			return err
-		}
-	}
-	for _, below := range entries {
-		if err := descend(root, path.Join(name, below.Name()), below, visit); err != nil {
-			if err == fs.SkipDir {
-				return nil
-			}
-			return err
-		}
-	}
-	return nil
-}
-
-func readDir(root *os.Root, name string) ([]fs.DirEntry, error) {
-	dir, err := root.Open(name)
-	if err != nil {
-		return nil, err
-	}
-	defer dir.Close()
-	entries, err := dir.ReadDir(-1)
-	slices.SortFunc(entries, func(a, b fs.DirEntry) int { return strings.Compare(a.Name(), b.Name()) })
-	return entries, err
-}
 
 // giveAliases gives each file whose path a node can't list a name of its own: what doesn't print is
 // written as in a URL, as %E9.
