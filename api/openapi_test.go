@@ -244,6 +244,8 @@ var sampled = []struct {
 		f.missing = []ivoa.Message{ivoa.NewMessage(noonUTC, ivoa.LevelWarn, "urn:x", "{site} is away", "site", "b")}
 	}},
 	{op: "GET /sessions/{uuid}/files", path: on("/files")},
+	{op: "GET /sessions/{uuid}/manifest", path: on("/manifest")},
+	{op: "GET /sessions/{uuid}/pack", path: on("/pack")},
 	{op: "GET /sessions/{uuid}/explanation", path: on("/explanation")},
 	{op: "GET /executors", path: "/executors"},
 	{op: "POST /executors", path: "/executors", body: `{"name": "lt-1"}`},

@@ -482,6 +482,8 @@ func auditors(t *testing.T, sc *scene) {
 				assert.Equal(t, http.StatusForbidden, resp.StatusCode, label)
 			case strings.HasPrefix(o.path, "/home/"), strings.Contains(o.path, "/uploads/"), strings.Contains(o.path, "/data/"): // which users have sent for their sessions alone
 				assert.Contains(t, []int{http.StatusBadRequest, http.StatusForbidden, http.StatusNotFound}, resp.StatusCode, label)
+			case strings.HasSuffix(o.path, "/manifest"), strings.HasSuffix(o.path, "/pack"):
+				assert.Contains(t, body, "has no manifest", label)
 			case o.method != http.MethodGet && o.names():
 				assert.Contains(t, []int{http.StatusForbidden, http.StatusNotFound}, resp.StatusCode, label)
 			case o.method != http.MethodGet:

@@ -71,7 +71,7 @@ func TestPromise8OnlyFilesOfAnAreaAreServed(t *testing.T) {
 		"%zz":                                         CodeNotFound,
 		"":                                            CodeNotFound,
 	} {
-		file, _, err := w.sessions.OpenLocation(location)
+		file, err := w.sessions.OpenLocation(location)
 		assert.Equal(t, want, codeOf(err), "%s: %v", location, err)
 		if err != nil {
 			continue
@@ -218,10 +218,10 @@ func TestFilesAreFoundWhereTheDataDirectoryWasMovedTo(t *testing.T) {
 	require.NoError(t, os.MkdirAll(filepath.Join(area, "attempt", "output"), 0o700))
 	require.NoError(t, os.WriteFile(filepath.Join(area, "attempt", "output", "table"), []byte("text"), 0o600))
 	for _, old := range []string{"/old/starling", "/old/work/of/starling", "/work"} {
-		file, _, err := w.sessions.OpenLocation("file://" + old + "/work/attempt/output/table")
+		file, err := w.sessions.OpenLocation("file://" + old + "/work/attempt/output/table")
 		require.NoError(t, err, old)
 		require.NoError(t, file.Close())
 	}
-	_, _, err := w.sessions.OpenLocation("file:///old/work/attempt/output/other")
+	_, err := w.sessions.OpenLocation("file:///old/work/attempt/output/other")
 	assert.Equal(t, CodeNotFound, codeOf(err))
 }

@@ -22,7 +22,7 @@ import (
 
 // watchArray follows an array to its end, and tells how its runs ended. Of a lone run that began
 // after others it shows what that has printed.
-func watchArray(a *cli.App, ctx context.Context, c *client.Client, session *ivoa.Session, tail bool, dir string) error {
+func watchArray(a *cli.App, ctx context.Context, c *client.Client, session *ivoa.Session, tail bool, results destination) error {
 	id := session.UUID()
 	_, err := followSession(a, ctx, c, session, progress.NewLine(a.Err, a.ErrWidth > 0, a.ErrWidth), nil)
 	if errors.Is(err, context.Canceled) {
@@ -45,8 +45,11 @@ func watchArray(a *cli.App, ctx context.Context, c *client.Client, session *ivoa
 		printMessages(a, warnings(messagesOf(&session.Component)))
 		err = all.tell(ctx, tail)
 	}
-	if err == nil && dir != "" {
-		err = all.download(ctx, dir)
+	if err == nil && results.sync != nil && all.lone() {
+		err = results.sync.writeBack(a, ctx, c, all.list[0])
+	}
+	if err == nil && results.dir != "" {
+		err = all.download(ctx, results.dir)
 	}
 	if err == nil && session.Phase != ivoa.SessionCompleted {
 		return cli.ErrSaid
@@ -85,6 +88,8 @@ type runs struct {
 	of     string
 	since  time.Time // when it was asked for
 	list   []*ivoa.Session
+	// missing says which runs have begun and are not in the list, and unfinished which have not ended.
+	missing, unfinished error
 }
 
 // tellSpent says what all attempts at the runs have used and cost, as far as that is known.
@@ -172,7 +177,24 @@ func runsOf(a *cli.App, ctx context.Context, c *client.Client, id string) (*runs
 	if made, err := identity.ParseUUID(session.UUID()); err == nil {
 		since = time.UnixMilli(made.Milliseconds())
 	}
-	return &runs{a, c, words.Ids([]string{session.UUID()})[0], since, list.Sessions}, nil
+	r := &runs{app: a, client: c, of: words.Ids([]string{session.UUID()})[0], since: since, list: list.Sessions}
+	array := session.Array
+	if lacking := int(array.Completed) - countIn(list.Sessions, ivoa.SessionCompleted); lacking > 0 || len(warnings(list.Messages)) > 0 && len(list.Sessions) < int(array.Runs) {
+		r.missing = fmt.Errorf("only %d of %s can be reached at present; try again when all sites answer", len(list.Sessions), words.Many(int(array.Runs), "run"))
+	}
+	if !client.Terminal(session.Phase) {
+		r.unfinished = fmt.Errorf("the array has not ended: %s; `starling wait %s` waits for it", arrayText(array), r.of)
+	}
+	return r, nil
+}
+
+func countIn(list []*ivoa.Session, phase ivoa.SessionPhase) (n int) {
+	for _, s := range list {
+		if s.Phase == phase {
+			n++
+		}
+	}
+	return n
 }
 
 // files lists what the runs have written, each file below its run's index, or fetches all.
@@ -187,7 +209,11 @@ func (r *runs) files(ctx context.Context, get []string, all bool, dir string) er
 	}
 	found := &client.FileList{Files: []client.File{}}
 	for _, run := range r.list {
-		list, err := r.client.Files(ctx, run.UUID())
+		results, err := r.client.Results(ctx, run.UUID(), "")
+		var list *client.FileList
+		if err == nil {
+			list, err = results.List(ctx)
+		}
 		if err != nil {
 			return fmt.Errorf("run %s: %w", run.Part, err)
 		}
@@ -195,25 +221,36 @@ func (r *runs) files(ctx context.Context, get []string, all bool, dir string) er
 			f.Name = path.Join(run.Part, f.Name)
 			found.Files = append(found.Files, f)
 		}
+		for _, o := range list.Others {
+			o.Name = path.Join(run.Part, o.Name)
+			found.Others = append(found.Others, o)
+		}
 	}
-	if r.app.ForPrograms() {
-		return r.app.WriteDocument(found)
-	}
-	return r.app.WriteTable(fileTable(found.Files, r.app.Now()), "no files")
+	return errors.Join(printFiles(r.app, found), r.missing)
 }
 
-// download fetches what the runs have written, into a directory for each.
+// download fetches what the runs have written, into a directory for each. It fails unless that is
+// all that the array writes.
 func (r *runs) download(ctx context.Context, dir string) error {
+	var failed []string
 	for _, run := range r.list {
-		list, err := r.client.Files(ctx, run.UUID())
-		if err == nil && len(list.Files) > 0 {
-			err = fetchFiles(r.app, ctx, r.client, run.UUID(), list.Files, filepath.Join(dir, run.Part))
+		results, err := finalResults(r.app, ctx, r.client, run.UUID(), "")
+		if err == nil && !results.Empty() {
+			err = (&downloader{app: r.app, dir: filepath.Join(dir, run.Part)}).run(ctx, results)
+		}
+		if ctx.Err() != nil {
+			return ctx.Err()
 		}
 		if err != nil {
-			return fmt.Errorf("run %s: %w", run.Part, err)
+			cli.Say(r.app.Err, "run %s: %v", run.Part, err)
+			failed = append(failed, run.Part)
 		}
 	}
-	return nil
+	var incomplete error
+	if len(failed) > 0 {
+		incomplete = fmt.Errorf("the files of %s are incomplete: %s", words.Many(len(failed), "run"), words.Some(failed, 10))
+	}
+	return errors.Join(incomplete, r.missing, r.unfinished)
 }
 
 // print prints what all runs have written to an output, with its run's index before each line.
@@ -237,7 +274,7 @@ func (r *runs) print(ctx context.Context, output string, follow bool) error {
 			return fmt.Errorf("run %s: %w", run.Part, err)
 		}
 	}
-	return nil
+	return r.missing
 }
 
 // labelled writes a label before each line.

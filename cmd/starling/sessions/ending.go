@@ -30,8 +30,8 @@ func tellAttempts(a *cli.App, ctx context.Context, c *client.Client, id string) 
 	if last := lastAttempt(ctx, c, id); last != nil {
 		tellAttempt(a, last)
 	}
-	if files, err := c.Files(ctx, id); err == nil {
-		tellFiles(a, id, files.Files)
+	if results, err := c.Results(ctx, id, ""); err == nil {
+		tellFiles(a, id, results)
 	}
 }
 
@@ -120,21 +120,28 @@ func only(list []accounting.Quantity, names ...accounting.Resource) []accounting
 const maxNamed = 10
 
 // tellFiles names what a session has left, but for the output that was shown.
-func tellFiles(a *cli.App, id string, files []client.File) {
-	files = slices.DeleteFunc(files, func(f client.File) bool { return f.Name == client.Stdout || f.Name == client.Stderr })
-	if len(files) == 0 {
+func tellFiles(a *cli.App, id string, results *client.Results) {
+	count, total := int(results.TotalFiles), results.TotalBytes
+	files := slices.DeleteFunc(results.Files, func(f client.File) bool {
+		printed := f.Name == client.Stdout || f.Name == client.Stderr
+		if printed {
+			count, total = count-1, total-f.Bytes
+		}
+		return printed
+	})
+	if count+len(results.Others) == 0 {
 		return
 	}
-	var total int64
+	point(a, "files", words.Many(count, "file")+", "+words.Size(total)+":")
+	files = files[:min(len(files), maxNamed)]
 	for _, f := range files {
-		total += f.Bytes
-	}
-	point(a, "files", words.Many(len(files), "file")+", "+words.Size(total)+":")
-	for _, f := range files[:min(len(files), maxNamed)] {
 		point(a, "", f.Name+", "+words.Size(f.Bytes))
 	}
-	if len(files) > maxNamed {
-		point(a, "", "and "+words.Many(len(files)-maxNamed, "more file"))
+	if count > len(files) {
+		point(a, "", "and "+words.Many(count-len(files), "more file"))
+	}
+	for _, o := range results.Others[:min(len(results.Others), maxNamed)] {
+		point(a, "", otherText(o))
 	}
 	point(a, "", "`starling files "+id+" --all -d DIR` fetches them")
 }

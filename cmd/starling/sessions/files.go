@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -12,6 +14,7 @@ import (
 	"starling/cmd/starling/internal/client"
 	"starling/cmd/starling/internal/table"
 	"starling/cmd/starling/internal/words"
+	"starling/node/data/tree"
 )
 
 func NewFiles(a *cli.App) *cobra.Command {
@@ -31,35 +34,36 @@ func NewFiles(a *cli.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			id, err := a.Find(cmd.Context(), c, args[0])
+			found, err := a.FindWithAttempt(cmd.Context(), c, args[0])
 			if err != nil {
 				return err
 			}
 			if into != "" {
 				all, dir = true, into
 			}
-			if array, err := runsOf(a, cmd.Context(), c, id); err != nil || array != nil {
-				return errors.Join(err, array.files(cmd.Context(), get, all, dir))
+			ctx := cmd.Context()
+			if array, err := runsOf(a, ctx, c, found.ID); err != nil || array != nil {
+				return errors.Join(err, array.files(ctx, get, all, dir))
 			}
-			list, err := c.Files(cmd.Context(), id)
+			if all {
+				return download(a, ctx, c, found.ID, found.AttemptID(), dir)
+			}
+			results, err := finalResults(a, ctx, c, found.ID, found.AttemptID())
 			if err != nil {
 				return err
 			}
-			if len(get) == 0 && !all {
-				if a.ForPrograms() {
-					return a.WriteDocument(list)
-				}
-				return a.WriteTable(fileTable(list.Files, a.Now()), "no files")
+			if len(get) > 0 {
+				return downloadSome(a, ctx, results, get, dir)
 			}
-			wanted, err := wantedFiles(list.Files, get, all)
+			list, err := results.List(ctx)
 			if err != nil {
 				return err
 			}
-			return fetchFiles(a, cmd.Context(), c, id, wanted, dir)
+			return printFiles(a, list)
 		},
 	}
 	f := cmd.Flags()
-	f.StringArrayVar(&get, "get", nil, "download this file; repeat it for more")
+	f.StringArrayVar(&get, "get", nil, "download this file or directory; repeat it for more")
 	f.BoolVar(&all, "all", false, "download all files")
 	f.StringVarP(&dir, "directory", "d", ".", "directory for the downloaded files")
 	f.StringVar(&into, "download", "", "download all files into this directory; an array's runs have one each in it")
@@ -71,58 +75,63 @@ func NewFiles(a *cli.App) *cobra.Command {
 	return cmd
 }
 
-func fileTable(files []client.File, now time.Time) *table.Table {
+func printFiles(a *cli.App, list *client.FileList) error {
+	if a.ForPrograms() {
+		return a.WriteDocument(list)
+	}
+	return a.WriteTable(fileTable(list, a.Now()), "no files")
+}
+
+func fileTable(list *client.FileList, now time.Time) *table.Table {
 	t := table.New(
 		table.Column{Name: "name", Flexible: true},
 		table.Column{Name: "size", Right: true},
 		table.Column{Name: "modified", Right: true, Optional: true},
 		table.Column{Name: "sha256", Optional: true},
 	)
-	for _, f := range files {
+	for _, f := range list.Files {
 		sum := words.Cut(f.SHA256, 13)
 		if f.Open {
 			sum = "being written"
 		}
 		t.Add(f.Name, words.Size(f.Bytes), words.Instant(f.Modified, now), sum)
 	}
+	for _, o := range list.Others {
+		t.Add(otherText(o), "", "", "")
+	}
 	return t
 }
 
-// wantedFiles picks files by their names.
-func wantedFiles(files []client.File, names []string, all bool) ([]client.File, error) {
-	if all {
-		return files, nil
+// otherText writes a link or a directory as ls does, and says why something is omitted.
+func otherText(o client.Other) string {
+	switch o.Kind {
+	case tree.Link.String():
+		return o.Name + " -> " + o.Target
+	case tree.Directory.String():
+		return o.Name + "/"
 	}
-	byName := map[string]client.File{}
-	for _, f := range files {
-		byName[f.Name] = f
-	}
-	var wanted []client.File
-	for _, name := range names {
-		f, ok := byName[name]
-		if !ok {
-			return nil, fmt.Errorf("the session has no file %q; leave --get out to list its files", name)
-		}
-		wanted = append(wanted, f)
-	}
-	return wanted, nil
+	return o.Name + " is not kept: " + o.Reason
 }
 
-// fetchFiles saves files below a directory and says which.
-func fetchFiles(a *cli.App, ctx context.Context, c *client.Client, id string, files []client.File, dir string) error {
-	if len(files) == 0 {
-		cli.Say(a.Err, "session %s has no files", id)
-	}
-	for _, f := range files {
-		path, err := c.Save(ctx, id, f, dir)
+// downloadSome fetches files and directories by their names, once it has found all of them.
+func downloadSome(a *cli.App, ctx context.Context, results *client.Results, names []string, dir string) error {
+	holds := func(name string, e *tree.Entry) bool { return tree.Within(e.Name(), path.Clean(name)) }
+	missing := slices.Clone(names)
+	for e, err := range results.Entries(ctx) {
 		if err != nil {
 			return err
 		}
-		checked := "checksum verified"
-		if f.SHA256 == "" {
-			checked = "it has no checksum"
+		if missing = slices.DeleteFunc(missing, func(name string) bool { return holds(name, &e) }); len(missing) == 0 {
+			break
 		}
-		cli.Say(a.Err, "%s  %s, %s", words.Clean(path), words.Size(f.Bytes), checked)
 	}
-	return nil
+	if len(missing) > 0 {
+		return fmt.Errorf("the session has no file %q; leave --get out to list its files", missing[0])
+	}
+	return (&downloader{app: a, dir: dir, place: func(_ *tree.Writer, e *tree.Entry) string {
+		if slices.ContainsFunc(names, func(name string) bool { return holds(name, e) }) {
+			return path.Clean(e.Path)
+		}
+		return ""
+	}}).run(ctx, results)
 }

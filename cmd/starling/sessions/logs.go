@@ -27,15 +27,18 @@ line after the index of its run; SESSION_INDEX is one run.`,
 			if stderr {
 				output = client.Stderr
 			}
-			id, err := a.Find(cmd.Context(), c, args[0])
+			found, err := a.FindWithAttempt(cmd.Context(), c, args[0])
 			if err != nil {
 				return err
 			}
-			array, err := runsOf(a, cmd.Context(), c, id)
+			if found.Attempt != nil && (!follow || !found.Attempt.Ended.IsZero()) {
+				return c.CopyAttemptOutput(cmd.Context(), found.ID, found.AttemptID(), output, a.Out)
+			}
+			array, err := runsOf(a, cmd.Context(), c, found.ID)
 			if err != nil || array != nil {
 				return errors.Join(err, array.print(cmd.Context(), output, follow))
 			}
-			return c.CopyOutput(cmd.Context(), id, output, follow, a.Out)
+			return c.CopyOutput(cmd.Context(), found.ID, output, follow, a.Out)
 		},
 	}
 	cmd.Flags().BoolVarP(&follow, "follow", "f", false, "continue until the session ends")

@@ -12,6 +12,7 @@ import (
 	"starling/cmd/starling/internal/asking"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/client"
+	"starling/cmd/starling/internal/sending"
 	"starling/cmd/starling/internal/words"
 )
 
@@ -46,6 +47,7 @@ exit status of the program.`,
   starling run -f workflow.cwl --params in.yaml
   starling run -- echo hello
   starling run job.sh
+  starling run --workdir . --sync calibrate.sh
   starling run --notebook --cores 4 --memory 16 --workdir .
   starling run --cores 2 --memory 4 --for 10m --output /output \
       --data https://example.org/table.vot \
@@ -63,6 +65,9 @@ exit status of the program.`,
 				if err := cmd.ValidateFlagGroups(); err != nil {
 					return cli.Usage("%v", err)
 				}
+			}
+			if r.sync {
+				r.Wish.Sync = new(sending.Tree)
 			}
 			session, err := r.accept(cmd.Context(), a, cmd, args)
 			var no *client.Refused
@@ -82,9 +87,12 @@ exit status of the program.`,
 	f.StringVar(&r.Wish.Idle, "idle", "", "end the notebook when no kernel has worked for so long: 30m, 8h, never (default: the site's choice)")
 	f.StringVar(&r.pick, "pick", "", "the offer to accept: earliest, cheapest or its number (default: the best)")
 	f.StringVar(&r.dir, "download", "", "download the files of the session to this directory when it has ended")
+	f.BoolVar(&r.sync, "sync", false, "write what the session has made or changed back into the directory of --workdir")
 	f.BoolVarP(&r.quiet, "quiet", "q", false, "don't show the output of the program")
 	f.BoolVar(&r.detach, "detach", false, "print the id of the session, and don't wait for it")
 	cmd.MarkFlagsMutuallyExclusive("detach", "download")
+	cmd.MarkFlagsMutuallyExclusive("detach", "sync")
+	cmd.MarkFlagsMutuallyExclusive("file", "sync")
 	_ = cmd.MarkFlagDirname("download")
 	_ = cmd.RegisterFlagCompletionFunc("pick", cobra.FixedCompletions([]string{"earliest", "cheapest", "1", "2"}, cobra.ShellCompDirectiveNoFileComp))
 	return cmd
@@ -93,8 +101,8 @@ exit status of the program.`,
 // run is one `starling run`.
 type run struct {
 	asking.Request
-	pick, dir     string
-	quiet, detach bool
+	pick, dir           string
+	quiet, detach, sync bool
 }
 
 // accept has a session accepted, and shows what was offered. The error is a *client.Refused
@@ -149,7 +157,11 @@ func (r *run) follow(ctx context.Context, a *cli.App, session *ivoa.Session) err
 	}
 	f := factsOf(session)
 	cli.Say(a.Err, "accepted %s: starts %s%s", session.UUID(), words.Start(f.start, a.Now()), at(f.site))
-	return watchSession(a, ctx, c, session, !r.quiet && !a.ForPrograms(), r.dir)
+	results := destination{dir: r.dir}
+	if r.Wish.Sync != nil {
+		results.sync = &workdir{r.Wish.Workdir, r.Wish.Sync}
+	}
+	return watchSession(a, ctx, c, session, !r.quiet && !a.ForPrograms(), results)
 }
 
 // acceptPicked accepts one of the offers, and gives all back where that fails.

@@ -35,22 +35,22 @@ couldn't show the whole output.`,
 			if err != nil {
 				return err
 			}
-			return watchSession(a, cmd.Context(), c, session, tail && !a.ForPrograms(), "")
+			return watchSession(a, cmd.Context(), c, session, tail && !a.ForPrograms(), destination{})
 		},
 	}
 	cmd.Flags().BoolVar(&tail, "tail", false, "also show the output of the program")
 	return cmd
 }
 
-// watchSession follows a session, tells its end and fetches its files if there is a
-// directory for them. Any end but COMPLETED is errSaid, and so is an output that was
+// watchSession follows a session, tells its end and fetches its files if they have a
+// destination. Any end but COMPLETED is errSaid, and so is an output that was
 // not shown to its end.
-func watchSession(a *cli.App, ctx context.Context, c *client.Client, session *ivoa.Session, tail bool, dir string) error {
+func watchSession(a *cli.App, ctx context.Context, c *client.Client, session *ivoa.Session, tail bool, results destination) error {
 	if session.Array != nil {
-		return watchArray(a, ctx, c, session, tail, dir)
+		return watchArray(a, ctx, c, session, tail, results)
 	}
 	if _, ok := session.Executable.(*ivoa.Workflow); ok {
-		return watchWorkflow(a, ctx, c, session, dir)
+		return watchWorkflow(a, ctx, c, session, results.dir)
 	}
 	id := session.UUID()
 	line := progress.NewLine(a.Err, a.ErrWidth > 0, a.ErrWidth)
@@ -86,8 +86,8 @@ func watchSession(a *cli.App, ctx context.Context, c *client.Client, session *iv
 		tellAttempts(a, ctx, c, id)
 	}
 	lost := tellLost(a, id, told.lost)
-	if err == nil && dir != "" {
-		err = download(a, ctx, c, id, dir)
+	if err == nil {
+		err = results.fetch(a, ctx, c, session)
 	}
 	if err == nil && (lost || session.Phase != ivoa.SessionCompleted) {
 		return cli.ErrSaid
@@ -107,13 +107,4 @@ func tellLost(a *cli.App, id string, why error) bool {
 	}
 	cli.Say(a.Err, "not all that it printed was shown: %v\n`starling logs %s` shows it", why, id)
 	return true
-}
-
-// download fetches all that a session has written.
-func download(a *cli.App, ctx context.Context, c *client.Client, id, dir string) error {
-	list, err := c.Files(ctx, id)
-	if err != nil {
-		return err
-	}
-	return fetchFiles(a, ctx, c, id, list.Files, dir)
 }

@@ -42,7 +42,7 @@ func watchWorkflow(a *cli.App, ctx context.Context, c *client.Client, session *i
 		err = tellOutputs(a, ctx, c, id)
 	}
 	if dir != "" { // also if the outputs couldn't be shown
-		err = errors.Join(err, download(a, ctx, c, id, dir))
+		err = errors.Join(err, download(a, ctx, c, id, "", dir))
 	}
 	if err == nil && session.Phase != ivoa.SessionCompleted {
 		return cli.ErrSaid

@@ -23,9 +23,12 @@ type Download struct {
 	Retry
 	Idle time.Duration // how long a request may stand still
 	Into *tree.Writer
-	// File returns the opener of one file. Pack opens the pack; nil: there is none.
+	// File returns the opener of one file, and Pack that of the pack; nil where there is none.
 	File func(tree.Entry) Opener
-	Pack Opener
+	Pack func() Opener
+	// MayReplace, if not nil, says why a file or a link may not be written at a path. It is asked
+	// again when a large file has arrived.
+	MayReplace func(path string) error
 	// Progress is told of every byte that arrives or is found to be here already.
 	Progress func(bytes int64)
 
@@ -42,11 +45,19 @@ func (d *Download) Fetch(ctx context.Context, e tree.Entry, path string) error {
 	switch {
 	case e.Kind == tree.Omitted:
 		return errors.New(e.Reason)
-	case e.Kind != tree.File:
+	case e.Kind == tree.Directory:
 		return d.Into.Put(local, nil)
-	case d.Has(e, path):
-		d.Progress(e.Size)
+	case d.has(e, path):
+		if d.Progress(e.Size); e.Kind == tree.Link {
+			return nil
+		}
 		return d.Into.Restore(local)
+	}
+	if err := d.mayReplace(path); err != nil {
+		return err
+	}
+	if e.Kind == tree.Link {
+		return d.Into.Put(local, nil)
 	}
 	if content, found := d.fromPack(ctx, e); found {
 		d.Progress(e.Size)
@@ -55,9 +66,20 @@ func (d *Download) Fetch(ctx context.Context, e tree.Entry, path string) error {
 	return d.fetchAlone(ctx, e, local)
 }
 
-// Has reports whether the file at a path has an entry's content.
-func (d *Download) Has(e tree.Entry, path string) bool {
+func (d *Download) mayReplace(path string) error {
+	if d.MayReplace == nil {
+		return nil
+	}
+	return d.MayReplace(path)
+}
+
+// has reports whether what is at a path has an entry's content, or its target.
+func (d *Download) has(e tree.Entry, path string) bool {
 	found, err := d.Into.Lookup(path)
+	if err == nil && e.Kind == tree.Link {
+		here, err := found.Entry()
+		return err == nil && here.Target == e.Target
+	}
 	if err != nil || e.SHA256 == "" || found.Stat.Size != e.Size {
 		return false
 	}
@@ -83,14 +105,14 @@ const maxSkipped = 1 << 20
 
 // fromPack reads a file from the pack. Where that fails, a request for the file alone tells why.
 func (d *Download) fromPack(ctx context.Context, e tree.Entry) (content []byte, found bool) {
-	if d.Pack == nil || !e.Packed() {
+	if !e.Packed() || d.pack == nil && d.Pack() == nil {
 		return nil, false
 	}
 	if gap := e.Offset - d.packOffset; d.pack == nil || gap < 0 || gap > maxSkipped {
 		d.Close()
 		once := d.Retry
 		once.Tries, once.MinBackoff = 2, 0
-		d.packRequest, d.packOffset = NewReader(ctx, once, d.Idle, e.Offset, d.Pack), e.Offset
+		d.packRequest, d.packOffset = NewReader(ctx, once, d.Idle, e.Offset, d.Pack()), e.Offset
 		d.pack = bufio.NewReaderSize(d.packRequest, 256<<10)
 	}
 	content = d.scratch()[:e.Size]
@@ -121,10 +143,14 @@ func (d *Download) fetchAlone(ctx context.Context, e, local tree.Entry) error {
 	if resumed && errors.Is(err, errChecksum) {
 		_, err = d.fill(ctx, e, partial, false)
 	}
+	whole := err == nil
+	if whole {
+		err = d.mayReplace(local.Path)
+	}
 	if err == nil {
 		err = d.Into.Commit(partial, local)
 	}
-	if info, unknown := partial.Stat(); err != nil && (unknown != nil || info.Size() == 0 || e.SHA256 == "" || errors.Is(err, errChecksum)) {
+	if info, unknown := partial.Stat(); err != nil && (whole || unknown != nil || info.Size() == 0 || e.SHA256 == "" || errors.Is(err, errChecksum)) {
 		_ = d.Into.RemoveAll(path) // nothing of it is of use
 	}
 	return err

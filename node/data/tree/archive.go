@@ -50,7 +50,7 @@ func (a *Archive) Version() string { return a.version }
 // ArchivedSize is the most that an entry adds to an archive, in bytes.
 func ArchivedSize(e Entry) int64 {
 	const extendedHeader = 200 // its keys, the time and the size
-	return 2*tarBlock + padded(int64(extendedHeader+len(e.Path)+len(e.Target))) + padded(e.Size)
+	return 2*tarBlock + padded(int64(extendedHeader+len(e.Path)+2*len(e.Target))) + padded(e.Size)
 }
 
 func header(e Entry) ([]byte, error) {
@@ -62,6 +62,9 @@ func header(e Entry) ([]byte, error) {
 		h.Typeflag, h.Name = tar.TypeDir, e.Path+"/"
 	case Link:
 		h.Typeflag, h.Linkname = tar.TypeSymlink, e.Target
+		if e.Fallback != "" {
+			h.Linkname, h.PAXRecords = e.Fallback, map[string]string{targetRecord: e.Target}
+		}
 	default:
 		return nil, errors.New(e.Reason)
 	}

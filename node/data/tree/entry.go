@@ -54,6 +54,7 @@ type Entry struct {
 	Size     int64     // of a file, in bytes
 	SHA256   string    // of a file, in hexadecimal; "": unknown
 	Target   string    // of a link
+	Fallback string    // see WithFallback
 	Reason   string    // why an entry is omitted
 	// Alias is the name under which a file is listed whose path can't be printed.
 	Alias string

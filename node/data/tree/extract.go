@@ -3,6 +3,7 @@ package tree
 import (
 	"archive/tar"
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -50,7 +51,7 @@ func entryOf(h *tar.Header) (Entry, error) {
 	case tar.TypeDir:
 		e.Kind = Directory
 	case tar.TypeSymlink:
-		e.Kind, e.Target = Link, h.Linkname
+		e.Kind, e.Target = Link, cmp.Or(h.PAXRecords[targetRecord], h.Linkname)
 	default:
 		return e, errors.New("it is neither a file, a directory nor a symbolic link")
 	}

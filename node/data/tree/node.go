@@ -139,5 +139,10 @@ func chmodat(dir int, name string, mode fs.FileMode) error {
 		return err
 	}
 	defer unix.Close(fd)
-	return unix.Fchmod(fd, uint32(mode.Perm()))
+	bits := uint32(mode.Perm())
+	var stat unix.Stat_t
+	if unix.Fstat(fd, &stat) == nil && stat.Mode&unix.S_IFMT == unix.S_IFDIR { // groups share directories by these
+		bits |= uint32(stat.Mode) & (unix.S_ISGID | unix.S_ISVTX)
+	}
+	return unix.Fchmod(fd, bits)
 }

@@ -18,6 +18,7 @@ import (
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/client"
+	"starling/cmd/starling/internal/progress"
 	"starling/cmd/starling/internal/request"
 	"starling/cmd/starling/internal/request/workflow"
 	"starling/cmd/starling/internal/sending"
@@ -110,7 +111,7 @@ func (q *Request) Build(a *cli.App, cmd *cobra.Command, command []string) (clien
 		if err := q.findAfter(a, cmd.Context()); err != nil {
 			return client.Request{}, err
 		}
-		sender := sending.Sender{Connect: a.Connect, Tell: q.Wish.Tell}
+		sender := newSender(a)
 		q.Wish.Send, q.Wish.Stdin = sender.Send, q.Input.Of(a.In, command)
 		if q.Wish.Stdin == nil && !q.Wish.Notebook && isUnreadPipe(a.In) {
 			q.warn(a, "the standard input is a pipe, and is not sent: `starling exec` passes it to the program; < /dev/null silences this message")
@@ -150,6 +151,12 @@ func (q *Request) Build(a *cli.App, cmd *cobra.Command, command []string) (clien
 // warn says that the program may miss something.
 func (q *Request) warn(a *cli.App, format string, args ...any) {
 	cli.Say(cmp.Or(q.Warnings, a.Err), format, args...)
+}
+
+func newSender(a *cli.App) *sending.Sender {
+	return &sending.Sender{
+		Connect: a.Connect, Tell: func(what string) { cli.Say(a.Err, "%s", what) }, Line: progress.NewLine(a.Err, a.ErrWidth > 0, a.ErrWidth),
+	}
 }
 
 // findAfter finds the sessions that --after names.

@@ -21,7 +21,7 @@ func (q *Request) workflow(a *cli.App, cmd *cobra.Command) (client.Request, erro
 			return client.Request{}, cli.Usage("--%s is for commands; the steps of a workflow say themselves what they need", name)
 		}
 	}
-	sender := sending.Sender{Connect: a.Connect, Tell: func(what string) { cli.Say(a.Err, "%s", what) }}
+	sender := newSender(a)
 	source := workflow.Source{File: q.file, Parameters: q.parameters, Send: sender.Send}
 	if q.Print {
 		source.Send = func(_ context.Context, p sending.Parcel) (string, error) { return "file:" + p.Label, nil }

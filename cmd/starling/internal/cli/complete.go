@@ -80,7 +80,7 @@ func (a *App) CompleteFiles() cobra.CompletionFunc {
 			if err != nil || found.ID == "" {
 				return nil, err
 			}
-			list, err := c.Files(ctx, found.ID)
+			list, err := c.Results(ctx, found.ID, found.AttemptID())
 			if err != nil {
 				return nil, err
 			}

@@ -11,21 +11,27 @@ import (
 // Find returns the UUID of the session that a user means: see client.Find. It says which one
 // is meant by a name that several have.
 func (a *App) Find(ctx context.Context, c *client.Client, typed string, phases ...ivoa.SessionPhase) (string, error) {
+	found, err := a.FindWithAttempt(ctx, c, typed, phases...)
+	return found.ID, err
+}
+
+// FindWithAttempt is Find for commands that tell the attempts of a session apart.
+func (a *App) FindWithAttempt(ctx context.Context, c *client.Client, typed string, phases ...ivoa.SessionPhase) (client.Found, error) {
 	found, err := c.Find(ctx, typed, phases...)
 	if err != nil {
-		return "", err
+		return found, err
 	}
 	if found.ID == "" {
 		for _, m := range found.Missing {
 			Say(a.Err, "! %s", m.Text)
 		}
 		if offer := found.Declined; offer != nil {
-			return "", fmt.Errorf("no accepted session named %q was found, only offer %s, which is %s", typed, offer.UUID(), offer.Phase)
+			return found, fmt.Errorf("no accepted session named %q was found, only offer %s, which is %s", typed, offer.UUID(), offer.Phase)
 		}
-		return "", Usage("no session has the id or the name %q; `starling sessions` lists yours", typed)
+		return found, Usage("no session has the id or the name %q; `starling sessions` lists yours", typed)
 	}
 	if found.Newest {
 		Say(a.Err, "%s is session %s, the newest of that name", found.Name, found.ID)
 	}
-	return found.ID, nil
+	return found, nil
 }

@@ -15,6 +15,8 @@ import (
 // Found is the session that a user means.
 type Found struct {
 	ID string // "": there is none
+	// Attempt is set where it was found by one of its attempts.
+	Attempt *accounting.HistoryEntry
 	// Name is set where it was found by its name, and Newest where there are older ones of
 	// that name.
 	Name   string
@@ -69,7 +71,7 @@ func (c *Client) find(ctx context.Context, text string, phases []ivoa.SessionPha
 	case err != nil:
 		return Found{}, err
 	case len(attempts) == 1:
-		return Found{ID: string(attempts[0].Session)}, nil
+		return Found{ID: string(attempts[0].Session), Attempt: &attempts[0]}, nil
 	}
 	return found, nil
 }
@@ -81,7 +83,7 @@ func (c *Client) findWhole(ctx context.Context, id string, phases []ivoa.Session
 		return Found{ID: id}, nil
 	}
 	if entry, err := c.HistoryEntry(ctx, id); err == nil {
-		return Found{ID: string(entry.Session)}, nil
+		return Found{ID: string(entry.Session), Attempt: entry}, nil
 	}
 	set, err := c.OfferSet(ctx, id)
 	if err != nil || len(set.Offers) == 0 {
@@ -258,4 +260,12 @@ func (c *Client) attempts(ctx context.Context, s span) ([]accounting.HistoryEntr
 func atMillis(ms int64) time.Time {
 	const last = 7_258_118_400_000 // the year 2200
 	return time.UnixMilli(min(max(ms, 1), last))
+}
+
+// AttemptID is the attempt by which the session was found; "": by none.
+func (f Found) AttemptID() string {
+	if f.Attempt == nil {
+		return ""
+	}
+	return string(f.Attempt.HistoryRef)
 }

@@ -7,52 +7,10 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"strings"
 	"time"
+
+	"starling/node/data/transfer"
 )
-
-// File is something that a session has written.
-type File struct {
-	Name     string    `json:"name"`
-	Bytes    int64     `json:"bytes"`
-	SHA256   string    `json:"sha256,omitempty"` // hexadecimal; empty while it is written
-	URL      string    `json:"url,omitempty"`
-	Modified time.Time `json:"modified,omitzero"`
-	Open     bool      `json:"open,omitempty"` // still being written
-}
-
-// FileList is all that a session has written.
-type FileList struct {
-	Files []File `json:"files"`
-}
-
-// Files lists what a session has written.
-func (c sessions) Files(ctx context.Context, id string) (*FileList, error) {
-	list := new(FileList)
-	return list, c.getJSON(ctx, sessionPath(id)+"/files", nil, list)
-}
-
-// OpenFile opens one of a session's files. The caller closes it. The outputs,
-// which are listed among the files, have resources of their own.
-func (c sessions) OpenFile(ctx context.Context, id, name string) (io.ReadCloser, error) {
-	parts := strings.Split(name, "/")
-	for i := range parts {
-		parts[i] = url.PathEscape(parts[i])
-	}
-	what := call{
-		method: http.MethodGet, path: sessionPath(id) + "/files/" + strings.Join(parts, "/"),
-		header: http.Header{"Accept": {"*/*"}},
-	}
-	resp, err := c.open(ctx, what)
-	if NotFound(err) && (name == Stdout || name == Stderr) {
-		what.path = sessionPath(id) + "/" + name
-		resp, err = c.open(ctx, what)
-	}
-	if err != nil {
-		return nil, err
-	}
-	return resp.Body, nil
-}
 
 // The outputs of a session.
 const (
@@ -82,6 +40,15 @@ func (c sessions) CopyOutput(ctx context.Context, id, output string, follow bool
 		case <-time.After(pause):
 		}
 	}
+}
+
+// CopyAttemptOutput writes an output of one attempt to w.
+func (c sessions) CopyAttemptOutput(ctx context.Context, id, attempt, output string, w io.Writer) error {
+	of := &Results{conn: c.conn, session: id, Attempt: attempt}
+	content := transfer.NewReader(ctx, c.retry(), c.idle(), 0, of.opener("/"+output))
+	defer content.Close()
+	_, err := io.Copy(w, content)
+	return err
 }
 
 // passing reports whether an error may be gone in a while.

@@ -55,6 +55,8 @@ type Wish struct {
 	MaxCost    float64  // 0: whatever it costs
 	Now        time.Time
 	Stdin      io.Reader // what it is to read; nil: nothing
+	// Sync, if not nil, receives what is sent of Workdir, so that results can be written back there.
+	Sync *sending.Tree
 	// Send sends what is here to the node, and returns its location.
 	Send func(context.Context, sending.Parcel) (location string, err error)
 	// Tell, if not nil, hears what is done otherwise than it was typed.
@@ -266,7 +268,7 @@ func (b *builder) output(at string, to target) *ivoa.SimpleStorageResource {
 			b.wrong("--output", fmt.Errorf("%q lies outside of where the program starts; name a directory, as results or /output", at))
 			return nil
 		}
-		at = path.Join(workdir, at)
+		at = path.Join(Workdir, at)
 	}
 	storage := b.mounted(at)
 	if storage == nil {

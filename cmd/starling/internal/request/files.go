@@ -19,8 +19,8 @@ import (
 // What a user has on her own machine goes along with a request: what --data and --workdir
 // name, the files that the command names, and the standard input.
 
-// workdir is where a program starts that finds files of its user's there.
-const workdir = "/work"
+// Workdir is where a program starts that finds files of its user's there.
+const Workdir = "/work"
 
 // ByteOrderMark is what some editors begin a file with. Nothing runs a script whose #! stands behind it.
 const ByteOrderMark = "\ufeff"
@@ -71,6 +71,12 @@ func (b *builder) start(w Wish) {
 	tree, label, flag := (*sending.Tree)(nil), w.Workdir, "--workdir"
 	var err error
 	b.foreign(w)
+	if w.Sync != nil && w.Workdir == "" {
+		b.wrong("--sync", errors.New("it writes back into the directory of --workdir: name one"))
+	}
+	if w.Sync != nil && w.Array != "" {
+		b.wrong("--sync", errors.New("the runs of an array would write over each other: use --download DIR"))
+	}
 	if w.Workdir != "" {
 		if info, wrong := os.Stat(w.Workdir); wrong == nil && !info.IsDir() {
 			err = fmt.Errorf("%s is no directory", w.Workdir)
@@ -98,8 +104,9 @@ func (b *builder) start(w Wish) {
 		if script := cmp.Or(w.Marked, markedProgram(w.Command)); script != "" {
 			tree.Skip(script, int64(len(ByteOrderMark)))
 		}
-		for _, what := range tree.LeftOut {
-			b.hint("not sent: %s", what)
+		b.describe(tree, label)
+		if w.Sync != nil {
+			*w.Sync = *tree
 		}
 		for _, p := range tree.Parcels("", label) {
 			b.bring(p, storage.Name())
@@ -109,8 +116,8 @@ func (b *builder) start(w Wish) {
 	b.bringScript(w, storage.Name())
 	storage.Size = ivoa.Exactly(1 + 2*bytes>>30) // as much again may be written
 	b.request.Storage = append(b.request.Storage, storage)
-	b.mount(storage.Name(), workdir, ivoa.ReadWrite)
-	b.setting().Workdir = workdir
+	b.mount(storage.Name(), Workdir, ivoa.ReadWrite)
+	b.setting().Workdir = Workdir
 }
 
 func (b *builder) setting() *ivoa.Setting {
@@ -186,14 +193,23 @@ func (b *builder) local(text string) (name, at string, err error) {
 	if err != nil {
 		return "", "", err
 	}
+	b.describe(tree, location)
+	parcels := tree.Parcels(called+"/", location)
+	last := len(parcels) - 1
+	for _, p := range parcels[:last] {
+		b.read(b.bring(p, "").Name(), at)
+	}
+	return b.bring(parcels[last], "").Name(), at, nil
+}
+
+// describe says what is left out of a directory, and what makes it large.
+func (b *builder) describe(tree *sending.Tree, label string) {
 	for _, what := range tree.LeftOut {
 		b.hint("not sent: %s", what)
 	}
-	parcels := tree.Parcels(called+"/", location)
-	for _, p := range parcels[1:] {
-		b.read(b.bring(p, "").Name(), at)
+	if summary := tree.Summary(label); summary != "" && b.tell != nil {
+		b.tell(summary)
 	}
-	return b.bring(parcels[0], "").Name(), at, nil
 }
 
 // stdin is where the standard input lies: in a volume of its own, so that nothing appears

@@ -113,7 +113,7 @@ func looksLikePath(word string) bool {
 // withScript adds the job script to the files that are sent, and warns of those that its text names.
 func (b *builder) withScript(w Wish, files []string, seen map[string]bool) []string {
 	if startsBesideVolumes(w, files) {
-		b.hint("the script starts in %s, where relative paths don't lead to volumes: name those by their whole paths, as /input", workdir)
+		b.hint("the script starts in %s, where relative paths don't lead to volumes: name those by their whole paths, as /input", Workdir)
 	}
 	var missing []string
 	body, _ := os.ReadFile(w.Script) // sending it reports an error

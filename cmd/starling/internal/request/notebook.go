@@ -35,7 +35,7 @@ func (b *builder) notebook(w Wish, named ivoa.Component, env map[string]string) 
 	case len(w.Command) == 1:
 		at, err := inWorkdir(w, w.Command[0])
 		b.wrong("--notebook", err)
-		n.Location = (&url.URL{Scheme: "file", Path: path.Join(workdir, at)}).String()
+		n.Location = (&url.URL{Scheme: "file", Path: path.Join(Workdir, at)}).String()
 	}
 }
 

@@ -1,11 +1,7 @@
 package request
 
 import (
-	"archive/tar"
-	"bytes"
 	"cmp"
-	"errors"
-	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -81,33 +77,15 @@ func (b *builder) bringScript(w Wish, storage string) {
 	if !b.script.apart {
 		return
 	}
-	archive, err := packScript(w.Script, b.script.name)
+	tree, err := sending.Renamed(w.Script, b.script.name)
 	if err != nil {
 		b.wrong("send the script", err)
 		return
 	}
-	p := sending.File(w.Script, "", int64(len(archive)))
-	p.Open = func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(archive)), nil }
-	b.bring(p, storage)
-}
-
-func packScript(path, name string) ([]byte, error) {
-	info, err := os.Stat(path)
-	if err != nil {
-		return nil, err
+	if w.Marked != "" || markedProgram([]string{w.Script}) != "" {
+		tree.Skip(w.Script, int64(len(ByteOrderMark)))
 	}
-	body, err := os.ReadFile(path)
-	if err != nil {
-		return nil, err
+	for _, p := range tree.Parcels("", w.Script) {
+		b.bring(p, storage)
 	}
-	body = bytes.TrimPrefix(body, []byte(ByteOrderMark))
-	var archive bytes.Buffer
-	out := tar.NewWriter(&archive)
-	header := &tar.Header{Name: name, Mode: int64(info.Mode().Perm()), ModTime: info.ModTime(), Size: int64(len(body)), Format: tar.FormatPAX}
-	if err := out.WriteHeader(header); err != nil {
-		return nil, err
-	}
-	_, err = out.Write(body)
-	err = errors.Join(err, out.Close())
-	return archive.Bytes(), err
 }

@@ -15,7 +15,7 @@ func (b *builder) sizeStorage(flag string, output *ivoa.SimpleStorageResource) {
 	if size == nil || b.err != nil {
 		return
 	}
-	start := b.mounted(workdir)
+	start := b.mounted(Workdir)
 	switch {
 	case start == nil && output == nil:
 		// Without a volume, the program starts in a directory that may take all that is booked.

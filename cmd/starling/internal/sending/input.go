@@ -57,14 +57,18 @@ func ReadInput(in io.Reader, name string) (Parcel, error) {
 		return p, fmt.Errorf("read the standard input: %w", err)
 	}
 	p.Bytes = size
-	p.Open = func() (io.ReadCloser, error) { return section{io.NewSectionReader(file, from, size)}, nil }
+	p.Open = func() (io.ReadSeekCloser, error) {
+		// Others may read on.
+		return section{io.NewSectionReader(file, from, size), io.NopCloser(nil)}, nil
+	}
 	return p, nil
 }
 
-// section is part of a file that others read on.
-type section struct{ *io.SectionReader }
-
-func (section) Close() error { return nil }
+// section is a part of a file.
+type section struct {
+	*io.SectionReader
+	io.Closer
+}
 
 func wholeFile(in io.Reader) (file *os.File, from, size int64, err error) {
 	if file, ok := in.(*os.File); ok {

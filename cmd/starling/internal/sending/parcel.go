@@ -1,16 +1,19 @@
 package sending
 
 import (
+	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"errors"
 	"fmt"
 	"io"
 	"os"
+	"time"
 
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/client"
+	"starling/cmd/starling/internal/progress"
 	"starling/cmd/starling/internal/words"
 )
 
@@ -22,13 +25,7 @@ type Parcel struct {
 	Label string
 	// Bytes is how much room it takes in the session.
 	Bytes int64
-	// Open reads it from its beginning.
-	Open func() (io.ReadCloser, error)
-}
-
-// openFile opens a file to be sent, which must not change meanwhile.
-func openFile(path string) func() (io.ReadCloser, error) {
-	return func() (io.ReadCloser, error) { return os.Open(path) }
+	Open  func() (io.ReadSeekCloser, error)
 }
 
 // A Sender sends parcels to the user's node.
@@ -36,6 +33,8 @@ type Sender struct {
 	Connect func() (*client.Client, error)
 	// Tell hears what takes long.
 	Tell func(string)
+	// Line shows the progress; nil: nothing does.
+	Line *progress.Line
 	room *client.Uploads
 }
 
@@ -58,23 +57,30 @@ func (s *Sender) Send(ctx context.Context, p Parcel) (location string, err error
 		}
 		s.room = room
 	}
-	if p.Bytes > s.room.LargestBytes {
-		return "", TooLarge(p.Label, p.Bytes, s.room.LargestBytes)
-	}
-	sum, size, err := checksum(ctx, p)
+	content, err := p.Open()
 	if err != nil {
 		return "", fmt.Errorf("read %s: %w", p.Label, err)
 	}
-	if size > s.room.LargestBytes {
+	defer content.Close()
+	size, err := content.Seek(0, io.SeekEnd)
+	if err == nil && size > s.room.LargestBytes {
 		return "", TooLarge(p.Label, size, s.room.LargestBytes)
+	}
+	if s.Line == nil {
+		s.Line = progress.NewLine(io.Discard, false, 0)
+	}
+	defer s.Line.Clear()
+	sum, again, err := checksum(ctx, content, size, s.progress("reading "+p.Label, size))
+	if err != nil {
+		return "", fmt.Errorf("read %s: %w", p.Label, err)
 	}
 	if there, err := c.HasUpload(ctx, sum); err != nil {
 		return "", err
 	} else if !there {
-		if size > worthTelling && s.Tell != nil {
+		if size > worthTelling && s.Tell != nil && !s.Line.Terminal() {
 			s.Tell("sending " + p.Label + ", " + words.Size(size))
 		}
-		if err := c.Upload(ctx, client.Upload{SHA256: sum, Bytes: size, Open: p.from}); err != nil {
+		if err := c.Upload(ctx, sum, again, size, s.progress("sending "+p.Label, size)); err != nil {
 			return "", fmt.Errorf("send %s: %w", p.Label, err)
 		}
 	}
@@ -88,45 +94,44 @@ func TooLarge(label string, size, most int64) error {
 		label, words.Size(size), words.Size(most))
 }
 
-// from reads a parcel from a byte on.
-func (p Parcel) from(at int64) (io.ReadCloser, error) {
-	body, err := p.Open()
-	if err != nil || at == 0 {
-		return body, err
+// progress returns a function that shows how far something is, once that takes a while.
+func (s *Sender) progress(what string, size int64) func(done int64) {
+	shown := time.Now()
+	return func(done int64) {
+		if time.Since(shown) >= progress.Every {
+			shown = time.Now()
+			s.Line.Show(progress.Transfer(what, done, size))
+		}
 	}
-	if file, ok := body.(io.Seeker); ok {
-		_, err = file.Seek(at, io.SeekCurrent)
-	} else {
-		_, err = io.CopyN(io.Discard, body, at)
-	}
-	if err != nil {
-		return nil, errors.Join(err, body.Close())
-	}
-	return body, nil
 }
 
-// checksum reads a parcel for its SHA-256 and size.
-func checksum(ctx context.Context, p Parcel) (sum string, size int64, err error) {
-	body, err := p.Open()
-	if err != nil {
-		return "", 0, err
+// maxBuffered is the size up to which a parcel is read once and sent from memory. Opening thousands
+// of small files again would take longer than sending them.
+const maxBuffered = 64 << 20
+
+// checksum reads content for its SHA-256, and returns from where to read it again.
+func checksum(ctx context.Context, content io.ReadSeeker, size int64, progress func(int64)) (sum string, again io.ReadSeeker, err error) {
+	if _, err := content.Seek(0, io.SeekStart); err != nil {
+		return "", nil, err
 	}
-	defer body.Close()
-	hash := sha256.New()
-	for ctx.Err() == nil {
-		n, err := io.CopyN(hash, body, 4<<20)
-		size += n
-		if errors.Is(err, io.EOF) {
-			return hex.EncodeToString(hash.Sum(nil)), size, nil
-		}
-		if err != nil {
-			return "", 0, err
-		}
+	hash, buffer := sha256.New(), make([]byte, 1<<20)
+	if again = content; size <= maxBuffered {
+		buffer = make([]byte, size)
+		again = bytes.NewReader(buffer)
 	}
-	return "", 0, ctx.Err()
+	for done := int64(0); done < size; {
+		chunk := buffer[:min(int64(len(buffer)), size-done)]
+		if _, err := io.ReadFull(content, chunk); err != nil || ctx.Err() != nil {
+			return "", nil, cmp.Or(ctx.Err(), err)
+		}
+		hash.Write(chunk)
+		done += int64(len(chunk))
+		progress(done)
+	}
+	return hex.EncodeToString(hash.Sum(nil)), again, nil
 }
 
 // File is a file as it is.
 func File(path, name string, size int64) Parcel {
-	return Parcel{Name: name, Label: path, Bytes: size, Open: openFile(path)}
+	return Parcel{Name: name, Label: path, Bytes: size, Open: func() (io.ReadSeekCloser, error) { return os.Open(path) }}
 }

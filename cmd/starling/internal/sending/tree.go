@@ -1,46 +1,39 @@
 package sending
 
 import (
-	"archive/tar"
 	"cmp"
+	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"syscall"
+	"time"
+
+	"starling/cmd/starling/internal/words"
+	"starling/node/data/tree"
 )
 
-// entry is a file, a directory or a link that is to be sent.
-type entry struct {
-	name string // below the directory that is sent
-	path string // here
-	info fs.FileInfo
-	link string // of a link: where it leads to, from where it is
-	skip int64  // how many bytes at its beginning aren't sent
-}
-
-func (e entry) size() int64 {
-	if e.link != "" || !e.info.Mode().IsRegular() {
-		return 0
-	}
-	return max(0, e.info.Size()-e.skip)
-}
-
-// maxEntries is how many of them a directory may have: executors unpack no more.
-const maxEntries = 200_000
-
-// Tree is what lies in a directory, ready to be sent.
+// Tree is a directory of this machine as it was when it was read, ready to be sent.
 type Tree struct {
-	entries []entry
+	Dir string // absolute, without links; "": it has single files
 	// LeftOut says what isn't sent, and why.
 	LeftOut []string
+
+	entries []tree.Entry // in the order of tree.Compare
+	changed []time.Time  // of each entry
+	// sources are the files that don't lie at their paths below Dir, and skipped how many bytes at
+	// the beginning of a file aren't sent.
+	sources map[string]string
+	skipped map[string]int64
 }
 
-// Directory finds all that lies in a directory. A link that leads out of it to a file is
-// sent as that file.
+func newTree(dir string) *Tree {
+	return &Tree{Dir: dir, sources: map[string]string{}, skipped: map[string]int64{}}
+}
+
+// Directory finds all that lies in a directory, but for what an IgnoreFile names.
 func Directory(dir string) (*Tree, error) {
 	top, err := filepath.Abs(dir)
 	if err == nil {
@@ -49,161 +42,139 @@ func Directory(dir string) (*Tree, error) {
 	if err != nil {
 		return nil, err
 	}
-	t := &Tree{}
-	return t, filepath.WalkDir(top, func(path string, d fs.DirEntry, err error) error {
-		if err != nil || path == top {
-			return err
-		}
-		info, err := d.Info()
-		if err != nil {
-			return err
-		}
-		name, err := filepath.Rel(top, path)
-		if err != nil {
-			return err
-		}
-		if len(t.entries) == maxEntries {
-			return fmt.Errorf("%s has more than %d files: name a smaller directory", dir, maxEntries)
-		}
-		t.add(top, entry{name: name, path: path, info: info})
-		return nil
-	})
+	s := &scan{Tree: newTree(top)}
+	if err := s.readRules(""); err != nil {
+		return nil, err
+	}
+	err = tree.Walk(top, tree.Visitor{Enter: s.enter, Leave: s.leave})
+	if errors.Is(err, fs.ErrPermission) {
+		return nil, fmt.Errorf("%w; name it in %s to leave it out", err, IgnoreFile)
+	}
+	if len(s.ignored) > 0 {
+		s.LeftOut = append(s.LeftOut, fmt.Sprintf("%s, as %s says", words.Some(s.ignored, 5), IgnoreFile))
+	}
+	return s.Tree, err
 }
 
-func (t *Tree) add(top string, e entry) {
-	switch mode := e.info.Mode(); {
-	case mode.IsRegular(), mode.IsDir():
-	case mode&fs.ModeSymlink != 0:
-		to, err := filepath.EvalSymlinks(e.path)
-		if err != nil {
-			t.LeftOut = append(t.LeftOut, e.name+" is a link to nothing")
-			return
-		}
-		info, err := os.Stat(to)
-		inside, rel := filepath.Rel(top, to)
-		switch {
-		case err != nil:
-			t.LeftOut = append(t.LeftOut, e.name+" can't be read")
-			return
-		case rel == nil && filepath.IsLocal(inside):
-			e.link, _ = filepath.Rel(filepath.Dir(e.name), inside)
-		case info.Mode().IsRegular():
-			e.path, e.info = to, info
-		default:
-			t.LeftOut = append(t.LeftOut, e.name+" is a link to "+to+", which lies elsewhere; --data "+to+" sends it")
-			return
-		}
-	default:
-		t.LeftOut = append(t.LeftOut, e.name+" is no file")
-		return
+// scan is a tree that is being read.
+type scan struct {
+	*Tree
+	rules   rules
+	ignored []string
+}
+
+func (s *scan) readRules(dir string) error {
+	more, err := readRules(filepath.Join(s.Dir, dir, IgnoreFile), dir)
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENAMETOOLONG) {
+		return nil
 	}
-	t.entries = append(t.entries, e)
+	s.rules = append(s.rules, more...)
+	return err
+}
+
+func (s *scan) enter(n *tree.Node) error {
+	e, err := n.Entry()
+	switch {
+	case err != nil:
+		return err
+	case s.rules.ignore(e.Path, e.Kind == tree.Directory):
+		s.ignored = append(s.ignored, e.Path)
+		return fs.SkipDir
+	case len(s.entries) == tree.MaxEntries:
+		return fmt.Errorf("%s has more than %d files: name a smaller directory, or leave some out with %s", s.Dir, tree.MaxEntries, IgnoreFile)
+	case len(e.Path) > tree.MaxPath:
+		return fmt.Errorf("%.100s… has a path of more than %d bytes: name it in %s to leave it out", e.Path, tree.MaxPath, IgnoreFile)
+	case e.Kind == tree.Omitted:
+		s.LeftOut = append(s.LeftOut, e.Path+": "+e.Reason)
+		return nil
+	case e.Kind == tree.Link:
+		e = s.link(e)
+	case e.Kind == tree.Directory:
+		err = s.readRules(e.Path)
+	}
+	s.entries, s.changed = append(s.entries, e), append(s.changed, n.Changed())
+	return err
+}
+
+func (s *scan) leave(n *tree.Node) error {
+	dir := n.Path()
+	s.rules = slices.DeleteFunc(s.rules, func(r rule) bool { return r.dir == dir })
+	return nil
+}
+
+// link makes a link work at another machine. It stays as it is, unless it reaches into the tree
+// from outside, or leads to a file outside: it is sent as that file then.
+func (s *scan) link(e tree.Entry) tree.Entry {
+	to, err := filepath.EvalSymlinks(filepath.Join(s.Dir, e.Path))
+	if err != nil {
+		return e
+	}
+	if inside, err := filepath.Rel(s.Dir, to); err == nil && filepath.IsLocal(inside) {
+		if !tree.StaysInside(e) {
+			e.Target, _ = filepath.Rel(filepath.Dir(e.Path), inside) // both are relative
+		}
+		return e
+	}
+	if info, err := os.Stat(to); err == nil && info.Mode().IsRegular() {
+		s.sources[e.Path] = to
+		return fileEntry(e.Path, info)
+	}
+	s.LeftOut = append(s.LeftOut, fmt.Sprintf("%s, to which the link %s leads; --data %s sends it", to, e.Path, to))
+	return e
+}
+
+func fileEntry(path string, info fs.FileInfo) tree.Entry {
+	return tree.Entry{Path: path, Kind: tree.File, Mode: info.Mode().Perm(), Modified: info.ModTime(), Size: info.Size()}
 }
 
 // Files is a tree of some files alone, by their names from a directory.
 func Files(names []string) (*Tree, error) {
-	t := &Tree{}
+	t := newTree("")
 	for _, name := range names {
-		info, err := os.Stat(name)
-		if err != nil {
+		if err := t.add(name, filepath.Clean(name)); err != nil {
 			return nil, err
 		}
-		t.entries = append(t.entries, entry{name: filepath.Clean(name), path: name, info: info})
 	}
+	slices.SortFunc(t.entries, func(a, b tree.Entry) int { return tree.Compare(a.Path, b.Path) })
 	return t, nil
 }
 
+// Renamed is a tree of one file, under another path.
+func Renamed(file, path string) (*Tree, error) {
+	t := newTree("")
+	return t, t.add(file, path)
+}
+
+func (t *Tree) add(file, path string) error {
+	info, err := os.Stat(file)
+	if _, twice := t.sources[path]; err == nil && !twice {
+		t.entries, t.sources[path] = append(t.entries, fileEntry(path, info)), file
+	}
+	return err
+}
+
 // Skip leaves out so many bytes at the beginning of a file.
-func (t *Tree) Skip(path string, bytes int64) {
-	info, err := os.Stat(path)
-	for i := range t.entries {
-		if err == nil && os.SameFile(info, t.entries[i].info) {
-			t.entries[i].skip = bytes
-		}
+func (t *Tree) Skip(file string, bytes int64) {
+	info, err := os.Stat(file)
+	if err != nil {
+		return
 	}
-}
-
-// Bytes is how much room the tree takes.
-func (t *Tree) Bytes() (sum int64) {
-	for _, e := range t.entries {
-		sum += e.size()
-	}
-	return sum
-}
-
-const (
-	// large files go by themselves, so that they needn't be sent again when others change.
-	large = 8 << 20
-	// mostApart of them do.
-	mostApart = 15
-)
-
-// Parcels are archives of all that is in the tree. They are unpacked in one place, by a
-// name as ivoa.SentFile has it.
-func (t *Tree) Parcels(name, label string) []Parcel {
-	bySize := slices.SortedStableFunc(slices.Values(t.entries), func(a, b entry) int { return cmp.Compare(b.size(), a.size()) })
-	apart := 0
-	for apart < min(len(bySize), mostApart) && bySize[apart].size() > large {
-		apart++
-	}
-	var all []Parcel
-	for _, e := range bySize[:apart] {
-		all = append(all, parcelOf([]entry{e}, name, filepath.Join(label, e.name)))
-	}
-	rest := slices.SortedFunc(slices.Values(bySize[apart:]), func(a, b entry) int { return strings.Compare(a.name, b.name) })
-	if len(rest) > 0 || len(all) == 0 {
-		all = append(all, parcelOf(rest, name, label))
-	}
-	return all
-}
-
-func parcelOf(entries []entry, name, label string) Parcel {
-	p := Parcel{Name: name, Label: label, Open: func() (io.ReadCloser, error) {
-		archive, in := io.Pipe() // who closes it ends the writing
-		go func() { in.CloseWithError(write(in, entries)) }()
-		return archive, nil
-	}}
-	for _, e := range entries {
-		p.Bytes += e.size()
-	}
-	return p
-}
-
-// write writes an archive, the same of the same files every time.
-func write(to io.Writer, entries []entry) error {
-	out := tar.NewWriter(to)
-	for _, e := range entries {
-		h := &tar.Header{Name: filepath.ToSlash(e.name), Mode: int64(e.info.Mode().Perm()), ModTime: e.info.ModTime(), Format: tar.FormatPAX, Typeflag: tar.TypeReg, Size: e.size()}
-		switch {
-		case e.link != "":
-			h.Typeflag, h.Linkname = tar.TypeSymlink, filepath.ToSlash(e.link)
-		case e.info.IsDir():
-			h.Typeflag, h.Name = tar.TypeDir, h.Name+"/"
-		}
-		if err := out.WriteHeader(h); err != nil {
-			return err
-		}
-		if h.Typeflag != tar.TypeReg {
+	for i, e := range t.entries {
+		if e.Kind != tree.File || e.Size != info.Size() || !e.Modified.Equal(info.ModTime()) {
 			continue
 		}
-		if err := copyFile(out, e); err != nil {
-			return err
+		if same, err := os.Stat(cmp.Or(t.sources[e.Path], filepath.Join(t.Dir, e.Path))); err == nil && os.SameFile(info, same) {
+			t.skipped[e.Path] = bytes
+			t.entries[i].Size -= bytes
 		}
 	}
-	return out.Close()
 }
 
-func copyFile(out io.Writer, e entry) error {
-	file, err := os.OpenFile(e.path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
-	if err != nil {
-		return err
+// Sent returns the entry that was sent for a path, and when that had last been changed here.
+func (t *Tree) Sent(path string) (e tree.Entry, changed time.Time, found bool) {
+	i, found := slices.BinarySearchFunc(t.entries, path, func(e tree.Entry, path string) int { return tree.Compare(e.Path, path) })
+	if !found {
+		return e, changed, false
 	}
-	defer file.Close()
-	if _, err := file.Seek(e.skip, io.SeekStart); err != nil {
-		return err
-	}
-	if n, err := io.Copy(out, io.LimitReader(file, e.size())); err != nil || n < e.size() {
-		return fmt.Errorf("%s was changed while it was read: %w", e.name, cmp.Or(err, io.ErrUnexpectedEOF))
-	}
-	return nil
+	return t.entries[i], t.changed[i], true
 }

@@ -250,3 +250,11 @@ func Ids(list []string) []string {
 
 // idParts are where a UUID can be cut: behind its time, and behind what numbers those of a millisecond.
 var idParts = []int{13, 23}
+
+// Some names the first items of a list, and counts the others.
+func Some(items []string, most int) string {
+	if len(items) <= most {
+		return Clean(strings.Join(items, ", "))
+	}
+	return fmt.Sprintf("%s and %d more", Clean(strings.Join(items[:most], ", ")), len(items)-most)
+}

@@ -1,0 +1,180 @@
+package sessions
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"time"
+
+	"starling/cmd/starling/internal/cli"
+	"starling/cmd/starling/internal/client"
+	"starling/cmd/starling/internal/progress"
+	"starling/cmd/starling/internal/words"
+	"starling/node/data/transfer"
+	"starling/node/data/tree"
+)
+
+// finalResults finds the results of an attempt; "": of the last. A session that is cancelled has
+// ended before its program has saved its work: that is waited for.
+func finalResults(a *cli.App, ctx context.Context, c *client.Client, id, attempt string) (*client.Results, error) {
+	for pause := firstLook; ; pause = min(2*pause, time.Second) {
+		results, err := c.Results(ctx, id, attempt)
+		if err != nil || !results.Open {
+			return results, err
+		}
+		session, err := c.Session(ctx, id)
+		if err != nil || !client.Terminal(session.Phase) {
+			return results, err
+		}
+		if pause == 4*firstLook {
+			cli.Say(a.Err, "waiting for the program to stop, and for its files")
+		}
+		if err := a.Sleep(ctx, pause); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// download fetches all that a session has written.
+func download(a *cli.App, ctx context.Context, c *client.Client, id, attempt, dir string) error {
+	results, err := finalResults(a, ctx, c, id, attempt)
+	switch {
+	case err != nil:
+		return err
+	case results.Empty() && results.Open:
+		return fmt.Errorf("session %s has not ended, and has no files yet; `starling wait %s` waits for it", id, id)
+	case results.Empty():
+		cli.Say(a.Err, "session %s has no files", id)
+		return nil
+	case results.Open:
+		cli.Say(a.Err, "session %s has not ended: these are its files so far", id)
+	}
+	return (&downloader{app: a, dir: dir}).run(ctx, results)
+}
+
+// downloader writes results into a directory, and reports on it. It goes on after an entry fails.
+type downloader struct {
+	app *cli.App
+	dir string
+	// place says where below dir an entry belongs; "": nowhere. Without it, all keep their paths.
+	place func(*tree.Writer, *tree.Entry) string
+	// mayReplace is that of transfer.Download.
+	mayReplace func(into *tree.Writer, path string) error
+
+	line             *progress.Line
+	done             tree.Totals
+	arrived, total   int64 // bytes
+	shown            time.Time
+	failed           int
+	partial, outside []string // directories that lack unchanged files; links that lead elsewhere
+}
+
+const (
+	// maxSaid is how many files get a line each, and how many failures.
+	maxSaid = 50
+	// maxUnanswered is how many files in a row may get no answer before the node counts as away.
+	maxUnanswered = 2
+)
+
+func (d *downloader) run(ctx context.Context, results *client.Results) error {
+	into, err := tree.NewWriter(d.dir)
+	if err != nil {
+		return fmt.Errorf("save the files: %w", err)
+	}
+	d.line, d.total = progress.NewLine(d.app.Err, d.app.ErrWidth > 0, d.app.ErrWidth), results.TotalBytes
+	fetcher := results.Download(into, d.progress)
+	if d.mayReplace != nil {
+		fetcher.MayReplace = func(path string) error { return d.mayReplace(into, path) }
+	}
+	err = d.fetchAll(ctx, results, fetcher)
+	fetcher.Close()
+	d.line.Clear()
+	if err = errors.Join(err, into.Close()); err != nil {
+		return err
+	}
+	return d.report()
+}
+
+func (d *downloader) fetchAll(ctx context.Context, results *client.Results, fetcher *transfer.Download) error {
+	unanswered := 0
+	for e, err := range results.Entries(ctx) {
+		if err != nil {
+			return fmt.Errorf("the download is incomplete: %w", err)
+		}
+		path := filepath.Clean(e.Path)
+		if d.place != nil {
+			path = d.place(fetcher.Into, &e)
+		}
+		if path == "" {
+			continue
+		}
+		err := fetcher.Fetch(ctx, e, path)
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		if err == nil {
+			d.fetched(e, path)
+			unanswered = 0
+			continue
+		}
+		d.fail(e, err)
+		if errors.As(err, new(*client.Unreachable)) || errors.Is(err, transfer.ErrStalled) {
+			unanswered++
+		}
+		if unanswered == maxUnanswered {
+			return errors.New("the download is incomplete; `starling files` with the same directory goes on where it broke off")
+		}
+	}
+	return nil
+}
+
+func (d *downloader) progress(bytes int64) {
+	d.arrived += bytes
+	if !d.line.Terminal() || time.Since(d.shown) < progress.Every {
+		return
+	}
+	d.shown = time.Now()
+	d.line.Show(progress.Transfer("fetching", d.arrived, d.total) + ", " + words.Many(int(d.done.Files), "file"))
+}
+
+func (d *downloader) fetched(e tree.Entry, path string) {
+	d.done.Add(e)
+	here := words.Clean(filepath.Join(d.dir, tree.Printable(path)))
+	switch {
+	case e.Partial && (len(d.partial) == 0 || !tree.Within(here, d.partial[len(d.partial)-1])):
+		d.partial = append(d.partial, here)
+	case e.Kind == tree.Link && !tree.StaysInside(tree.Entry{Path: path, Target: e.Target}):
+		d.outside = append(d.outside, here)
+	case e.Kind != tree.File || d.done.Files > maxSaid:
+	case e.SHA256 == "":
+		d.line.Say(fmt.Sprintf("%s  %s, it has no checksum", here, words.Size(e.Size)))
+	default:
+		d.line.Say(fmt.Sprintf("%s  %s, checksum verified", here, words.Size(e.Size)))
+	}
+}
+
+func (d *downloader) fail(e tree.Entry, err error) {
+	if errors.Is(err, tree.ErrEscapes) {
+		err = fmt.Errorf("it would lie outside of %s", d.dir)
+	}
+	if d.failed++; d.failed <= maxSaid {
+		d.line.Say(fmt.Sprintf("%s is not saved: %v", tree.Printable(e.Name()), tree.Cause(err)))
+	}
+}
+
+func (d *downloader) report() error {
+	if d.done.Files > maxSaid {
+		cli.Say(d.app.Err, "… in all %s, %s, in %s", words.Many(int(d.done.Files), "file"), words.Size(d.done.Bytes), d.dir)
+	}
+	if len(d.partial) > 0 {
+		cli.Say(d.app.Err, "partial: %s. What you sent there and the session left unchanged is not fetched; `starling run --workdir . --sync` writes the changes into the original", words.Some(d.partial, 5))
+	}
+	if len(d.outside) > 0 {
+		cli.Say(d.app.Err, "these links lead out of the results, and their targets are not fetched: %s", words.Some(d.outside, 5))
+	}
+	if d.failed > 0 {
+		return fmt.Errorf("%d of the results could not be saved", d.failed)
+	}
+	return nil
+}
