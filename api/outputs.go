@@ -87,7 +87,7 @@ func fileListOf(v *web.Context, id identity.UUID, page sessions.Listing) web.Fil
 }
 
 // treeFile answers GET /sessions/{uuid}/manifest or …/pack, by role.
-func (s outputs) treeFile(role, mediaType string) handler {
+func (s outputs) treeFile(role string) handler {
 	return func(v *web.Context) error {
 		id, err := v.Uuid("uuid")
 		if err != nil {
@@ -102,7 +102,7 @@ func (s outputs) treeFile(role, mediaType string) handler {
 			return err
 		}
 		defer content.Close()
-		serve(v, content, file, mediaType)
+		serve(v, content, file, "application/octet-stream")
 		return nil
 	}
 }

@@ -44,8 +44,8 @@ func (s *Server) routes() []route {
 		{get, "/sessions/:uuid/stderr", written.stderr},
 		{get, "/sessions/:uuid/files", written.files},
 		{get, "/sessions/:uuid/files/*", written.file},
-		{get, proxy.ManifestPath, written.treeFile(despatch.RoleManifest, web.PlainText)},
-		{get, proxy.PackPath, written.treeFile(despatch.RolePack, "application/octet-stream")},
+		{get, proxy.ManifestPath, written.treeFile(despatch.RoleManifest)},
+		{get, proxy.PackPath, written.treeFile(despatch.RolePack)},
 
 		// What users send for their sessions.
 		{get, "/uploads", own.room},

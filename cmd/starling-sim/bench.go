@@ -26,6 +26,10 @@ to itself. Commands and lists are whole processes, as users start them; lists ar
 sessions that have run. CORE is the node's own processor time for each, which other work on
 the machine hardly changes.
 
+Files are whole commands that send or fetch 9,000 files of 4 kB, or one of 1 GB, five times
+each, in turn with tar | tar, or with curl | tee | openssl sha256. On the way up the time is that
+of a session that runs true.
+
 Where Debian's slurmctld, slurmd and slurm-client are installed, a Slurm of this machine does the
 same in turn, by its commands: sbatch for commands and submissions, srun for programs.
 

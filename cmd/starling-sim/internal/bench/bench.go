@@ -65,7 +65,11 @@ func Run(ctx context.Context, o Options) (r Report, err error) {
 			return r, err
 		}
 	}
-	return r, nil
+	if len(o.Only) == 0 || slices.Contains(o.Only, filesKind) {
+		fmt.Fprintf(o.Progress, "measuring %s\n", filesKind)
+		r.moves, err = o.measureFiles(ctx)
+	}
+	return r, err
 }
 
 var errNoTasks = errors.New("not all programs take tasks")

@@ -49,5 +49,5 @@ func Kinds() (names []string) {
 	for _, kind := range kinds {
 		names = append(names, kind.name)
 	}
-	return names
+	return append(names, filesKind)
 }

@@ -14,15 +14,30 @@ type Report struct {
 	Machine string
 	kinds   []string
 	samples [][]sample // by kind and program
+	moves   []timedMove
 }
 
-// Write writes the report as a table.
+// Write writes the report as tables.
 func (r Report) Write(out io.Writer) error {
+	fmt.Fprintln(out, r.Machine)
+	if len(r.kinds) > 0 {
+		if err := r.writeRequests(out); err != nil {
+			return err
+		}
+	}
+	if len(r.moves) == 0 {
+		return nil
+	}
+	fmt.Fprintln(out)
+	return writeMoves(out, r.moves)
+}
+
+func (r Report) writeRequests(out io.Writer) error {
 	others := ""
 	if r.Executors > 0 {
 		others = fmt.Sprintf(", with %d other executors", r.Executors)
 	}
-	fmt.Fprintf(out, "%s\n%d requests of each kind, by %d clients at a time%s\n\n", r.Machine, r.Times, r.Clients, others)
+	fmt.Fprintf(out, "%d requests of each kind, by %d clients at a time%s\n\n", r.Times, r.Clients, others)
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprint(table, "\tPROGRAM\tA SECOND\tP50\tP99\tCORE")
 	compared := slices.ContainsFunc(r.samples, func(samples []sample) bool { return len(samples) > 1 })

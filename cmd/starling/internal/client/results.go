@@ -63,7 +63,7 @@ func (c sessions) Results(ctx context.Context, id, attempt string) (*Results, er
 	r := &Results{conn: c.conn, session: id, Attempt: attempt}
 	query := r.query()
 	query.Set("limit", strconv.Itoa(filePage))
-	if err := c.getJSON(ctx, sessionPath(id)+"/files", query, r); err != nil {
+	if err := r.readPage(ctx, sessionPath(id)+"/files", query, r); err != nil {
 		return nil, err
 	}
 	if r.Next == "" { // earlier releases have no totals, and no pages
@@ -73,6 +73,13 @@ func (c sessions) Results(ctx context.Context, id, attempt string) (*Results, er
 		}
 	}
 	return r, nil
+}
+
+// readPage reads a page of the list, again where the connection breaks.
+func (r *Results) readPage(ctx context.Context, path string, query url.Values, into *Results) error {
+	retry := r.retry()
+	retry.Tries, retry.Temporary = 3, isUnreachable
+	return retry.Do(ctx, func() (bool, error) { return false, r.getJSON(ctx, path, query, into) })
 }
 
 // Empty reports whether the attempt has written nothing.
@@ -94,7 +101,7 @@ func (r *Results) List(ctx context.Context) (*FileList, error) {
 			return nil, err
 		}
 		var page Results
-		if err := r.getJSON(ctx, path, query, &page); err != nil {
+		if err := r.readPage(ctx, path, query, &page); err != nil {
 			return nil, err
 		}
 		all.Files, all.Others, next = append(all.Files, page.Files...), append(all.Others, page.Others...), page.Next
