@@ -51,7 +51,7 @@ type Sessions interface {
 
 // Outputs reads what sessions have written: in their last attempt, or in the one that is named.
 type Outputs interface {
-	Files(ctx context.Context, caller identity.Caller, id identity.UUID, attempt ...identity.UUID) ([]node.File, error)
+	Results(ctx context.Context, caller identity.Caller, id identity.UUID, attempt ...identity.UUID) (*sessions.Results, error)
 	ListFiles(ctx context.Context, caller identity.Caller, id identity.UUID, after string, limit int, attempt ...identity.UUID) (sessions.Listing, error)
 	OpenFile(ctx context.Context, caller identity.Caller, id identity.UUID, name string, attempt ...identity.UUID) (io.ReadSeekCloser, node.File, error)
 	OpenOutput(ctx context.Context, caller identity.Caller, id identity.UUID, role string, attempt ...identity.UUID) (io.ReadSeekCloser, node.File, error)

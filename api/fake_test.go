@@ -391,6 +391,10 @@ func (f *fake) Files(_ context.Context, caller identity.Caller, id identity.UUID
 	return []node.File{f.sampleFile("maps/m 1.fits")}, nil
 }
 
+func (f *fake) Results(context.Context, identity.Caller, identity.UUID, ...identity.UUID) (*sessions.Results, error) {
+	return nil, errors.ErrUnsupported
+}
+
 func (f *fake) ListFiles(_ context.Context, caller identity.Caller, id identity.UUID, _ string, _ int, _ ...identity.UUID) (sessions.Listing, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

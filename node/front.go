@@ -162,6 +162,16 @@ func (b *Broker) TakeResult(ctx context.Context, peer identity.NodeName, f fanou
 	return b.delivery.TakeResult(ctx, peer, f, body)
 }
 
+// StoreAbility tells another node what a store of this one takes of a session's results.
+func (b *Broker) StoreAbility(ctx context.Context, peer identity.NodeName, batch fanout.Batch) (fanout.Ability, error) {
+	return b.delivery.StoreAbility(ctx, peer, batch)
+}
+
+// TakeBatch is TakeResult for a tar archive of results.
+func (b *Broker) TakeBatch(ctx context.Context, peer identity.NodeName, batch fanout.Batch, archive io.Reader) error {
+	return b.delivery.TakeBatch(ctx, peer, batch, archive)
+}
+
 // Hear takes what another node tells of offers.
 func (b *Broker) Hear(ctx context.Context, peer identity.NodeName, notices []fanout.OfferNotice) error {
 	return b.offers.Hear(ctx, peer, notices)

@@ -298,6 +298,9 @@ func (unreachable) Ask(context.Context, identity.Caller, fanout.Question, []iden
 func (unreachable) StoreAccess(context.Context, identity.Caller, identity.NodeName, string) (fanout.StoreAccess, error) {
 	return fanout.StoreAccess{}, errors.New("nobody answers")
 }
+func (unreachable) StoreAbility(context.Context, identity.NodeName, fanout.Batch) (fanout.Ability, error) {
+	return fanout.Ability{}, nil // as a node of an older release
+}
 func (unreachable) SendResult(context.Context, identity.NodeName, fanout.Result, io.Reader) error {
 	return errors.New("nobody answers")
 }

@@ -14,6 +14,7 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node"
+	"starling/node/sessions"
 	"starling/node/staging"
 	"starling/node/stores"
 )
@@ -39,7 +40,7 @@ type Broker interface {
 	History(ctx context.Context, caller identity.Caller, how *node.Look, filter accounting.HistoryFilter, cursor accounting.Cursor, limit int) ([]accounting.HistoryEntry, accounting.Cursor, error)
 	HistoryEntry(ctx context.Context, caller identity.Caller, how *node.Look, ref identity.UUID) (accounting.HistoryEntry, error)
 	OpenOutput(ctx context.Context, caller identity.Caller, id identity.UUID, role string, attempt ...identity.UUID) (io.ReadSeekCloser, node.File, error)
-	Files(ctx context.Context, caller identity.Caller, id identity.UUID, attempt ...identity.UUID) ([]node.File, error)
+	Results(ctx context.Context, caller identity.Caller, id identity.UUID, attempt ...identity.UUID) (*sessions.Results, error)
 	Send(caller identity.Caller, piece despatch.Piece, body io.Reader) (despatch.Received, error)
 	Inputs(caller identity.Caller) *staging.Inputs
 	Sent(caller identity.Caller, sha256 string) (*os.File, error)

@@ -3,10 +3,10 @@ package tes
 import (
 	"strings"
 
-	"starling/api/despatch"
 	"starling/api/internal/web"
 	"starling/api/ivoa"
 	"starling/federation/identity"
+	"starling/node/data/tree"
 	"starling/node/delivery"
 )
 
@@ -19,22 +19,17 @@ func (h *Handlers) outputs(v *web.Context, session *ivoa.Session, program *ivoa.
 	if session.Phase != ivoa.SessionCompleted || len(program.Results) == 0 || err != nil || unread != nil {
 		return logs
 	}
-	listed, err := h.Broker.Files(v.Request().Context(), v.Caller, id)
+	results, err := h.Broker.Results(v.Request().Context(), v.Caller, id)
 	if err != nil {
 		return logs
 	}
-	files := make([]despatch.File, len(listed))
-	for i, f := range listed {
-		files[i] = f.File
-	}
-	for i, result := range program.Results {
-		sent, err := delivery.Matching(result, files)
-		if err != nil || i >= len(asked.Outputs) {
+	defer results.Close()
+	for sent, err := range delivery.Matching(program.Results, results) {
+		if err != nil || sent.Result >= len(asked.Outputs) || sent.Kind == tree.Directory {
 			continue
 		}
-		for _, parcel := range sent {
-			logs = append(logs, OutputFileLog{URL: urlOf(asked.Outputs[i].URL, result.Location, parcel.Location), Path: "/" + parcel.File.Name, Size: parcel.File.Bytes})
-		}
+		url := urlOf(asked.Outputs[sent.Result].URL, program.Results[sent.Result].Location, sent.Location)
+		logs = append(logs, OutputFileLog{URL: url, Path: "/" + sent.Name(), Size: sent.Size})
 	}
 	return logs
 }

@@ -40,11 +40,15 @@ func (u *Unstored) Error() string { return string(u.Node) + ": " + u.Said }
 // answered.
 func (p *Peers) SendResult(ctx context.Context, node identity.NodeName, f Result, body io.Reader) error {
 	query := url.Values{"hold": {f.Hold}, "store": {f.Store}, "path": {f.Path}}
-	r, err := http.NewRequestWithContext(line.Lasting(ctx), http.MethodPut, "http://"+string(node)+ResultPath+"?"+query.Encode(), io.NopCloser(body))
+	return p.put(ctx, node, ResultPath, query, body, f.Bytes)
+}
+
+func (p *Peers) put(ctx context.Context, node identity.NodeName, path string, query url.Values, body io.Reader, bytes int64) error {
+	r, err := http.NewRequestWithContext(line.Lasting(ctx), http.MethodPut, "http://"+string(node)+path+"?"+query.Encode(), io.NopCloser(body))
 	if err != nil {
 		return err
 	}
-	if r.ContentLength = f.Bytes; f.Bytes == 0 {
+	if r.ContentLength = bytes; bytes == 0 {
 		r.Body = http.NoBody
 	}
 	answer, err := p.Transport.RoundTrip(r)
@@ -55,6 +59,11 @@ func (p *Peers) SendResult(ctx context.Context, node identity.NodeName, f Result
 	if answer.StatusCode == http.StatusNoContent {
 		return nil
 	}
+	return unstored(node, answer)
+}
+
+// unstored reads a node's refusal.
+func unstored(node identity.NodeName, answer *http.Response) error {
 	said, err := io.ReadAll(io.LimitReader(answer.Body, mostText))
 	if err != nil {
 		return err
@@ -83,22 +92,27 @@ func Taking(t Taker) http.Handler {
 		query, control := r.URL.Query(), http.NewResponseController(w)
 		f := Result{Hold: query.Get("hold"), Store: query.Get("store"), Path: query.Get("path"), Bytes: r.ContentLength}
 		err := t.TakeResult(r.Context(), peer, f, &patientReader{Reader: r.Body, control: control})
-		_ = control.SetWriteDeadline(time.Now().Add(stall))
-		var refused *Unstored
-		switch {
-		case err == nil:
-			w.WriteHeader(http.StatusNoContent)
-		case errors.As(err, &refused):
-			status := http.StatusForbidden
-			if refused.Passing {
-				status = http.StatusServiceUnavailable
-				w.Header().Set("Retry-After", strconv.Itoa(int(refused.After.Seconds())))
-			}
-			http.Error(w, refused.Said, status)
-		default:
-			http.Error(w, "the file can't be stored at present", http.StatusServiceUnavailable)
-		}
+		answerSender(w, err)
 	})
+}
+
+// answerSender tells a node what has become of what it sent.
+func answerSender(w http.ResponseWriter, err error) {
+	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(stall))
+	var refused *Unstored
+	switch {
+	case err == nil:
+		w.WriteHeader(http.StatusNoContent)
+	case errors.As(err, &refused):
+		status := http.StatusForbidden
+		if refused.Passing {
+			status = http.StatusServiceUnavailable
+			w.Header().Set("Retry-After", strconv.Itoa(int(refused.After.Seconds())))
+		}
+		http.Error(w, refused.Said, status)
+	default:
+		http.Error(w, "the file can't be stored at present", http.StatusServiceUnavailable)
+	}
 }
 
 // patientReader lets a body take as long as it likes, as long as it comes.

@@ -36,7 +36,7 @@ func (c *Cluster) handler() http.Handler {
 	mux.Handle("GET "+slowPath, &c.describing)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
-		case fanout.TellPath, fanout.SentPath, fanout.ResultPath, fanout.LendPath:
+		case fanout.TellPath, fanout.SentPath, fanout.ResultPath, fanout.BatchPath, fanout.LendPath:
 			c.guests.ServeHTTP(w, r)
 			return
 		}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync"
 
+	"starling/node/data/tree"
 	"starling/node/problem"
 	"starling/node/request/urls"
 	"starling/node/stores"
@@ -17,12 +18,9 @@ type buckets struct {
 	open map[string]*stores.Bucket
 }
 
-// toBucket writes a file to a bucket: by way of a store of this site, which has its key, or as anybody
-// may who has none.
+// toBucket writes a file or an empty directory to a bucket that is no store of this site, as anybody
+// may who has no key.
 func (s *sender) toBucket(ctx context.Context, location string, f source) error {
-	if at, found := s.stores.OfBucket(location); found {
-		return s.keep(ctx, at, f)
-	}
 	u, err := url.Parse(strings.TrimPrefix(location, urls.SchemeS3))
 	if err != nil || u.Scheme == "s3" {
 		return problem.New(problem.CodeNotFound, "%s: this site has no store in that bucket", shown(location))
@@ -32,16 +30,19 @@ func (s *sender) toBucket(ctx context.Context, location string, f source) error 
 	if err != nil {
 		return problem.New(problem.CodeInvalid, "%s: %v", shown(location), err)
 	}
+	if f.Kind == tree.Directory {
+		return bucket.MakeDirectory(ctx, key)
+	}
 	body, err := f.body(nil)
 	if err != nil {
 		return err
 	}
 	defer body.Close()
-	written, err := bucket.Write(ctx, key, body, f.Bytes)
+	written, err := bucket.Write(ctx, key, body, f.Size)
 	if err != nil {
 		return err
 	}
-	if info, err := bucket.Stat(ctx, key); err == nil && info.Bytes != f.Bytes || written.Bytes != f.Bytes {
+	if info, err := bucket.Stat(ctx, key); err == nil && info.Bytes != f.Size || written.Bytes != f.Size {
 		return &damaged{u.Host + " has not kept all of the file"}
 	}
 	return nil

@@ -1,13 +1,16 @@
 package delivery
 
 import (
+	"cmp"
 	"strconv"
 
 	"starling/api/ivoa"
+	"starling/federation/text"
 	"starling/node/booking"
 	"starling/node/engine"
 	"starling/node/record"
 	"starling/node/store"
+	"starling/scheduling"
 )
 
 // end ends a delivery, and with it the session's execution: why is the reason why not all results
@@ -21,14 +24,18 @@ func (svc *Service) end(tx *engine.Tx, s *store.Session, why string) {
 		return
 	}
 	phase := ivoa.SessionCompleted
-	if missing > 0 || why != "" { // it may not even be known what is to be sent
+	if missing > 0 || why != "" || d.Lost.Count > 0 { // it may not even be known what is to be sent
 		phase = ivoa.SessionFailed
-		tx.Record(record.ResultsLost(s, now, why))
+		tx.Record(record.ResultsLost(s, now, cmp.Or(why, text.Line("left out: "+listed(d.Lost.First, d.Lost.Count), maxReason))))
 	} else {
 		tx.Record(record.ResultsSent(s, now, d.Files))
 	}
 	s = tx.Change(s, func(s *store.Session) {
 		s.Delivery = nil
+		tellChanges(s, now, d)
+		if d.Lost.Count > 0 {
+			store.Tell(s, now, ivoa.LevelError, "the programs have ended well, but "+leftOut, lostPairs(s, d)...)
+		}
 		switch {
 		case d.Files == 0 && why != "":
 			store.Tell(s, now, ivoa.LevelError, "the programs have ended well, but their results were not sent: {reason}. "+
@@ -48,6 +55,23 @@ func (svc *Service) end(tx *engine.Tx, s *store.Session, why string) {
 const notSent = "{missing} of {files} files were not sent: {reason}. They are kept here: " +
 	"`starling send {session}` sends them again, `starling files {session} --all -d DIR` fetches them"
 
+const leftOut = "some results were left out, because the target can't hold them or the site couldn't keep them: {names}. " +
+	"`starling files {session} --all -d DIR` fetches all that the site has; a home or a directory store holds links and empty directories"
+
+func lostPairs(s *store.Session, d *store.Delivery) []string {
+	return []string{"names", listed(d.Lost.First, d.Lost.Count), "session", s.ID.String()}
+}
+
+// tellChanges says what has arrived in another form than it was written.
+func tellChanges(s *store.Session, now scheduling.Instant, d *store.Delivery) {
+	if d.Plain != "" {
+		store.Retell(s, now, ivoa.LevelInfo, "{place} doesn't keep the modes and times of files", "place", d.Plain)
+	}
+	if d.Followed.Count > 0 {
+		store.Retell(s, now, ivoa.LevelInfo, "links were sent as the files that they lead to: {names}", "names", listed(d.Followed.First, d.Followed.Count))
+	}
+}
+
 func pairs(s *store.Session, d *store.Delivery, why string) []string {
 	return []string{"missing", strconv.Itoa(d.Missing()), "files", strconv.Itoa(d.Files), "reason", why, "session", s.ID.String()}
 }
@@ -55,12 +79,16 @@ func pairs(s *store.Session, d *store.Delivery, why string) []string {
 // endAgain ends a delivery that was asked for when the session had ended. It stays as it is.
 func (svc *Service) endAgain(tx *engine.Tx, s *store.Session, why string, missing int) {
 	now, d := tx.Now(), s.Delivery
-	if missing == 0 {
+	if missing == 0 && d.Lost.Count == 0 {
 		tx.Record(record.ResultsSentLater(s, now, d.Files))
 	}
 	tx.Change(s, func(s *store.Session) {
 		s.Delivery, s.Unsent = nil, nil
 		m := ivoa.NewMessage(now.Time(), ivoa.LevelInfo, store.MessageResults, "all results have arrived now: {files} files", "files", strconv.Itoa(d.Files))
+		tellChanges(s, now, d)
+		if d.Lost.Count > 0 {
+			m = ivoa.NewMessage(now.Time(), ivoa.LevelError, store.MessageResults, leftOut, lostPairs(s, d)...)
+		}
 		if missing > 0 {
 			s.Unsent = d
 			m = ivoa.NewMessage(now.Time(), ivoa.LevelError, store.MessageResults, notSent, pairs(s, d, why)...)

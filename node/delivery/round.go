@@ -1,6 +1,7 @@
 package delivery
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,9 +23,8 @@ import (
 )
 
 const (
-	// batch is how many files are sent before it is written down that they have arrived, and
-	// atOnce how many of them at a time, so that small ones aren't one round trip after the other.
-	batch  = 64
+	// atOnce is how many files are sent to URLs at a time, so that small ones aren't one round trip
+	// after the other.
 	atOnce = 4
 	// The pauses after a failure.
 	shortest = scheduling.Second
@@ -58,48 +58,58 @@ func (svc *Service) try(ctx context.Context, id identity.UUID) {
 	})
 }
 
-// send sends the files that haven't been tried yet.
+// send sends the results that haven't been tried yet.
 func (svc *Service) send(ctx context.Context, s *store.Session, r *round) error {
 	asked, err := svc.RequestOf(s)
 	if err != nil {
 		return err
 	}
-	kept, err := sessions.KeptOf(svc.sessions, s)
+	written, err := sessions.ResultsOf(svc.sessions, s)
 	if err != nil {
 		return err
 	}
-	all, err := parcels(request.Sendings(asked), kept.Files, writable(asked))
+	defer written.Close()
+	results, err := openResults(written)
 	if err != nil {
-		return problem.New(problem.CodeConflict, "%v", err)
+		return err
 	}
 	d := *s.Delivery
+	p := &plan{results: results, sendings: request.Sendings(asked), volumes: writable(asked), legacy: d.Files > 0 && !d.Trees}
+	count, places, err := survey(ctx, p)
 	switch {
+	case err != nil:
+		return err
 	case d.Files == 0:
-		d.Files = len(all)
-		svc.announce(s.ID, r, all)
-	case d.Files != len(all):
-		return problem.New(problem.CodeGone, "of the %d files that are to be sent, the site has %d left", d.Files, len(all))
+		d.Files, d.Trees = count, true
+		svc.announce(s.ID, r, count, places)
+	case d.Files != count:
+		return problem.New(problem.CodeGone, "of the %d files that are to be sent, the site has %d left", d.Files, count)
 	}
-	sender := svc.senderFor(s, kept.Open)
-	for {
-		places := d.Left(batch)
-		if len(places) == 0 {
-			return nil
-		}
-		refused, why, err := sender.sendAll(ctx, all, places)
-		if err != nil {
-			return err
-		}
-		d.Tried(places, refused, why)
-		svc.progress(s.ID, r, d)
-		if len(refused) == len(places) && len(places) > 1 || len(d.Refused) > mostRefused { // the next ones would fare no better
-			return nil
-		}
+	b := &batcher{sender: svc.senderFor(s, results), delivery: d, save: func(d store.Delivery) { svc.progress(s.ID, r, d) }}
+	if err := b.sendAll(ctx, p); err != errGivenUp {
+		return err
 	}
+	return nil
 }
 
-// mostRefused is how many files may be refused before a delivery is given up.
-const mostRefused = 500
+// survey reads a plan to its end, so that nothing is sent of one that is wrong. It returns how many
+// parcels there are, and for which places.
+func survey(ctx context.Context, p *plan) (count int, places []string, err error) {
+	root := ""
+	for parcel, err := range p.parcels() {
+		if err := cmp.Or(err, ctx.Err()); err != nil {
+			return 0, nil, err
+		}
+		if count++; parcel.root != "" && parcel.root == root {
+			continue
+		}
+		root = parcel.root
+		if at := placeOf(cmp.Or(root, parcel.Location)); !slices.Contains(places, at) {
+			places = append(places, at)
+		}
+	}
+	return count, places, nil
+}
 
 // writable are the paths of the volumes to which a session could write.
 func writable(request *ivoa.ExecutionRequest) (paths []string) {
@@ -132,16 +142,10 @@ func change(tx *engine.Tx, s *store.Session, edit func(*store.Session, *store.De
 }
 
 // announce says once where the results are sent.
-func (svc *Service) announce(id identity.UUID, r *round, all []Parcel) {
-	var places []string
-	for _, p := range all {
-		if at := placeOf(p.Location); !slices.Contains(places, at) {
-			places = append(places, at)
-		}
-	}
+func (svc *Service) announce(id identity.UUID, r *round, count int, places []string) {
 	svc.during(id, r, func(s *store.Session, d *store.Delivery) {
-		if d.Files = len(all); d.Files > 0 {
-			store.Tell(s, svc.Now(), ivoa.LevelInfo, "sending results to {places}: {files} files", "places", named(places), "files", strconv.Itoa(len(all)))
+		if d.Files, d.Trees = count, true; count > 0 {
+			store.Tell(s, svc.Now(), ivoa.LevelInfo, "sending results to {places}: {files} files", "places", named(places), "files", strconv.Itoa(count))
 		}
 	})
 }
@@ -210,7 +214,10 @@ const (
 // passing reports whether a file may arrive when it is sent again.
 func passing(err error) bool {
 	var told *problem.Problem
-	return !errors.As(err, &told) || told.Code == problem.CodeUnavailable
+	if errors.As(err, &told) {
+		return told.Code == problem.CodeUnavailable
+	}
+	return !errors.As(err, new(unheld))
 }
 
 // reasonOf is an error in words for the session's user.

@@ -10,11 +10,15 @@ import (
 	"starling/federation/catalogue/rucio"
 	"starling/federation/identity"
 	"starling/federation/outbound"
+	"starling/node/data/tree"
 	"starling/node/problem"
 )
 
 // toRucio has a file stored at one of the site's storage elements, and registered.
 func (s *sender) toRucio(ctx context.Context, location string, f source) error {
+	if f.Kind == tree.Directory {
+		return errNoDirectories
+	}
 	u, err := url.Parse(location)
 	if err != nil {
 		return problem.New(problem.CodeInvalid, "the location of a result is no URL")
@@ -31,7 +35,7 @@ func (s *sender) toRucio(ctx context.Context, location string, f source) error {
 		return s.tokens.to(ctx, at)
 	}
 	err = service.Upload(ctx, tokens, rucio.Upload{
-		Element: service.Element, Scope: scope, Name: name, Dataset: u.Query().Get("dataset"), Bytes: f.Bytes,
+		Element: service.Element, Scope: scope, Name: name, Dataset: u.Query().Get("dataset"), Bytes: f.Size,
 		Open: func() (io.ReadCloser, error) { return f.body(nil) },
 	})
 	if errors.Is(err, rucio.ErrRefused) || outbound.Permanent(err) != nil {

@@ -3,68 +3,109 @@ package delivery
 import (
 	"context"
 	"errors"
-	"io"
 	"strings"
 	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
-	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/federation/identity"
-	"starling/federation/text"
 	"starling/node/credentials"
+	"starling/node/data/tree"
 	"starling/node/problem"
 	"starling/node/request/urls"
 	"starling/node/store"
 )
 
-// opener opens a file that a session has written.
-type opener = func(despatch.File) (io.ReadSeekCloser, error)
-
-// sender sends the files of one session in one round.
+// sender sends the results of one session in one round.
 type sender struct {
 	*Service
 	session *store.Session
-	open    opener
+	results *results
+	targets map[storeName]*target
 	tokens  tokens
 	buckets buckets
 	web     web
 }
 
-func (svc *Service) senderFor(s *store.Session, open opener) *sender {
-	return &sender{Service: svc, session: s, open: open, tokens: tokens{svc: svc, session: s}, web: web{client: svc.client}}
+func (svc *Service) senderFor(s *store.Session, results *results) *sender {
+	return &sender{
+		Service: svc, session: s, results: results, targets: map[storeName]*target{},
+		tokens: tokens{svc: svc, session: s}, web: web{client: svc.client},
+	}
 }
 
-// sendAll sends several files. Refused are the places of those that are not taken, whoever sends them
-// again, and why says it of the first. The error is one that passes.
-func (s *sender) sendAll(ctx context.Context, all []Parcel, places []int) (refused []int, why string, err error) {
+// item is a parcel on its way.
+type item struct {
+	Parcel
+	place int // in the plan
+	// target is the store to which it is sent, at this path and within this directory; nil: a URL.
+	target    *target
+	path, dir string
+	// err is why it wasn't sent, and wouldn't be at another try.
+	err error
+}
+
+// unheld is the error of an entry that its target can't hold. It says what the entry is.
+type unheld string
+
+func (u unheld) Error() string { return string(u) }
+
+const errNoDirectories = unheld("an empty directory")
+
+// prepare finds out how a parcel is sent. The error is one that passes.
+func (s *sender) prepare(ctx context.Context, p Parcel, place int) (*item, error) {
+	it := &item{Parcel: p, place: place}
+	err := s.aim(ctx, it)
+	switch {
+	case err != nil:
+	case it.Kind == tree.Omitted:
+		err = unheld(it.Reason)
+	case it.Kind == tree.Link && !it.keepsAll():
+		err = s.follow(it)
+	}
+	if err != nil && passing(err) {
+		return nil, err
+	}
+	it.err = about(it.Entry, err)
+	return it, nil
+}
+
+// keepsAll reports whether an item's target holds links, modes and times.
+func (it *item) keepsAll() bool { return it.target != nil && it.target.Links }
+
+// follow puts the file that a link leads to in the link's place.
+func (s *sender) follow(it *item) error {
+	e, found, err := s.results.resolve(it.Path)
+	if err != nil {
+		return err
+	}
+	if !found || e.Kind != tree.File {
+		return unheld("a link to " + it.Target)
+	}
+	it.link, it.Entry = it.Path, e
+	return nil
+}
+
+// sendEach sends items one by one, several at a time. The error is one that passes.
+func (s *sender) sendEach(ctx context.Context, items []*item) error {
 	sending, ctx := errgroup.WithContext(ctx)
 	sending.SetLimit(atOnce)
-	failures := make([]error, len(places))
-	for i, place := range places {
+	for _, it := range items {
+		if it.err != nil {
+			continue
+		}
 		sending.Go(func() error {
-			err := about(all[place].File, s.whole(s.deliver(ctx, all[place])))
-			if err == nil || passing(err) {
+			err := about(it.Entry, s.whole(s.deliver(ctx, it)))
+			if err != nil && passing(err) {
 				return err
 			}
-			failures[i] = err
+			it.err = err
 			return nil
 		})
 	}
-	if err := sending.Wait(); err != nil {
-		return nil, "", err
-	}
-	for i, err := range failures {
-		if err == nil {
-			continue
-		}
-		if refused = append(refused, places[i]); why == "" {
-			why = text.Line(reasonOf(err), maxReason)
-		}
-	}
-	return refused, why, nil
+	return sending.Wait()
 }
 
 // damaged is what a server says that took a file, and hasn't got it now. That may be tried again.
@@ -76,42 +117,44 @@ func (d *damaged) Error() string { return d.what }
 const mostDamaged = 3
 
 // about says in an error which file it is about.
-func about(f despatch.File, err error) error {
+func about(e tree.Entry, err error) error {
 	var told *problem.Problem
-	if err == nil || !errors.As(err, &told) || strings.Contains(told.Detail, "/"+f.Name) {
+	if err == nil || !errors.As(err, &told) || strings.Contains(told.Detail, "/"+e.Name()) {
 		return err
 	}
 	named := *told
-	named.Detail = "/" + f.Name + ": " + told.Detail
+	named.Detail = "/" + e.Name() + ": " + told.Detail
 	return &named
 }
 
-// deliver sends one file.
-func (s *sender) deliver(ctx context.Context, p Parcel) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, s.Results.Patience, problem.New(problem.CodeUnavailable, "%s has not taken a file within %s", placeOf(p.Location), s.Results.Patience))
+// patiently bounds the time that a target may take for one request.
+func (s *sender) patiently(ctx context.Context, location string) (context.Context, context.CancelFunc) {
+	return context.WithTimeoutCause(ctx, s.Results.Patience, problem.New(problem.CodeUnavailable, "%s has not taken a file within %s", placeOf(location), s.Results.Patience))
+}
+
+// deliver sends one file or empty directory to a target that takes no archives.
+func (s *sender) deliver(ctx context.Context, it *item) error {
+	ctx, cancel := s.patiently(ctx, it.Location)
 	defer cancel()
-	f := source{p.File, s.open}
-	at, stored, err := ivoa.ParseStored(p.Location)
-	scheme, _, _ := strings.Cut(strings.ToLower(p.Location), "://")
-	switch {
-	case err != nil:
-		return problem.New(problem.CodeInvalid, "%s: %v", shown(p.Location), err)
-	case stored && identity.NodeName(at.Node) == s.Name:
-		return s.keep(ctx, at, f)
-	case stored:
-		return s.sendTo(ctx, at, f)
+	f := source{it.Entry, s.results.Open}
+	switch scheme, _, _ := strings.Cut(strings.ToLower(it.Location), "://"); {
+	case it.target != nil:
+		return s.sendFile(ctx, it, f)
 	case scheme == "s3" || strings.HasPrefix(scheme, urls.SchemeS3):
-		return s.toBucket(ctx, p.Location, f)
+		return s.toBucket(ctx, it.Location, f)
 	case scheme == urls.SchemeVOSpace:
-		return s.toSpace(ctx, p.Location, f)
+		return s.toSpace(ctx, it.Location, f)
 	case scheme == urls.SchemeRucio:
-		return s.toRucio(ctx, p.Location, f)
+		return s.toRucio(ctx, it.Location, f)
 	}
-	token, err := s.tokens.to(ctx, p.Location)
+	token, err := s.tokens.to(ctx, it.Location)
 	if err != nil {
 		return err
 	}
-	return s.web.put(ctx, p.Location, f, token)
+	if it.Kind == tree.Directory {
+		return s.web.putDirectory(ctx, it.Location, token)
+	}
+	return s.web.put(ctx, it.Location, f, token)
 }
 
 // whole judges a file that was sent, and has not arrived whole.

@@ -20,7 +20,7 @@ func (b *body) sums() func() sums {
 	adler, md := adler32.New(), md5.New()
 	b.also = io.MultiWriter(adler, md)
 	return func() sums {
-		if b.read != b.Bytes { // it was opened again, for a redirect
+		if b.read != b.Size { // it was opened again, for a redirect
 			return sums{"sha-256": fromHex(b.SHA256)}
 		}
 		return sums{"sha-256": b.sum.Sum(nil), "md5": md.Sum(nil), "adler32": adler.Sum(nil)}

@@ -8,13 +8,14 @@ import (
 
 	"starling/federation/identity"
 	"starling/federation/vospace"
+	"starling/node/data/tree"
 	"starling/node/problem"
 )
 
 // negotiating is how long a VOSpace may take to say where a file can be put.
 const negotiating = 2 * time.Minute
 
-// toSpace puts a file into a VOSpace.
+// toSpace puts a file or an empty directory into a VOSpace.
 func (s *sender) toSpace(ctx context.Context, location string, f source) error {
 	u, err := url.Parse(location)
 	if err != nil {
@@ -31,15 +32,12 @@ func (s *sender) toSpace(ctx context.Context, location string, f source) error {
 	client := &vospace.Client{URL: service, HTTP: s.client, Token: token}
 	asking, cancel := context.WithTimeout(ctx, negotiating)
 	defer cancel()
-	endpoints, err := client.Push(asking, location, f.Bytes)
-	var refusal *vospace.Refusal
-	switch {
-	case errors.As(err, &refusal) && refusal.Passing():
-		return problem.New(problem.CodeUnavailable, "%s answers %v", u.Host, refusal)
-	case errors.As(err, &refusal):
-		return problem.New(problem.CodeForbidden, "%s answers %v", u.Host, refusal)
-	case err != nil:
-		return unsent(asking, u.Host, err)
+	if f.Kind == tree.Directory {
+		return spaceError(asking, u.Host, client.MakeDirectory(asking, location))
+	}
+	endpoints, err := client.Push(asking, location, f.Size)
+	if err != nil {
+		return spaceError(asking, u.Host, err)
 	}
 	for _, e := range endpoints {
 		shown := identity.Secret{}
@@ -53,6 +51,20 @@ func (s *sender) toSpace(ctx context.Context, location string, f source) error {
 		}
 	}
 	return err
+}
+
+// spaceError says what an error of a VOSpace means.
+func spaceError(ctx context.Context, host string, err error) error {
+	var refusal *vospace.Refusal
+	switch {
+	case err == nil:
+		return nil
+	case !errors.As(err, &refusal):
+		return unsent(ctx, host, err)
+	case refusal.Passing():
+		return problem.New(problem.CodeUnavailable, "%s answers %v", host, refusal)
+	}
+	return problem.New(problem.CodeForbidden, "%s answers %v", host, refusal)
 }
 
 // tokenAt is the one for a URL that a VOSpace has named: its own at its own host, and elsewhere

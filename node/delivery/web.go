@@ -36,9 +36,9 @@ func client(o outbound.Options) *http.Client {
 // web sends files to URLs, for one round.
 type web struct {
 	client *http.Client
-	// impatient has the hosts that ignore or refuse "Expect: 100-continue". Waiting for them
-	// would cost a second for each file.
-	impatient sync.Map
+	// ignoring has the hosts that ignore "Expect: 100-continue": waiting for them would cost a
+	// second for each small file. refusing has those that answer it with 417.
+	ignoring, refusing sync.Map
 	// making lets one MKCOL run at a time: servers refuse the loser of a race in many ways.
 	making sync.Mutex
 }
@@ -54,8 +54,8 @@ func (w *web) put(ctx context.Context, location string, f source, token identity
 	if err == nil && answer.StatusCode == http.StatusExpectationFailed {
 		answer, sent, err = w.upload(ctx, to, f, token)
 	}
-	if err == nil && mayLackDirectory(answer.StatusCode) && parentOf(to).Path != "/" {
-		switch made := w.makeCollection(ctx, parentOf(to), token); {
+	if err == nil && mayLackDirectory(answer.StatusCode) && !atTop(to) {
+		switch made := w.makeParents(ctx, to, token); {
 		case made == nil:
 			answer, sent, err = w.upload(ctx, to, f, token)
 		case answer.StatusCode != http.StatusConflict: // it may be no WebDAV server: its first answer stands
@@ -91,14 +91,15 @@ func (w *web) upload(ctx context.Context, to *url.URL, f source, token identity.
 		return nil, nil, err
 	}
 	sent := content.sums()
-	if f.Bytes == 0 { // with a body it would be sent in chunks, which not every server takes
+	if f.Size == 0 { // with a body it would be sent in chunks, which not every server takes
 		_ = content.Close()
 	} else {
-		r.Body, r.ContentLength = content, f.Bytes
+		r.Body, r.ContentLength = content, f.Size
 		r.GetBody = func() (io.ReadCloser, error) { return f.body(stop) } // for a redirect
 	}
-	_, impatient := w.impatient.Load(to.Host)
-	expect := f.Bytes > 0 && !impatient
+	_, ignores := w.ignoring.Load(to.Host)
+	_, refuses := w.refusing.Load(to.Host)
+	expect := f.Size > 0 && !refuses && (!ignores || f.Size >= minResumed)
 	if expect { // so that a refusal or a redirect comes before the content is sent
 		r.Header.Set("Expect", "100-continue")
 	}
@@ -110,8 +111,11 @@ func (w *web) upload(ctx context.Context, to *url.URL, f source, token identity.
 	if err != nil {
 		return nil, nil, err
 	}
-	if expect && (answer.StatusCode == http.StatusExpectationFailed || succeeded(answer) && !continued.Load()) {
-		w.impatient.Store(to.Host, true)
+	if answer.StatusCode == http.StatusExpectationFailed {
+		w.refusing.Store(to.Host, true)
+	}
+	if expect && succeeded(answer) && !continued.Load() {
+		w.ignoring.Store(to.Host, true)
 	}
 	if !succeeded(answer) { // the content may still be being read
 		return answer, nil, nil
@@ -162,8 +166,8 @@ func (w *web) look(ctx context.Context, location string, f source, token identit
 	switch {
 	case answer.StatusCode != http.StatusOK:
 		return nil
-	case isFile && answer.Header.Get("Content-Encoding") == "" && answer.ContentLength >= 0 && answer.ContentLength != f.Bytes:
-		return &damaged{fmt.Sprintf("%s has taken %d bytes, and kept %d", r.URL.Host, f.Bytes, answer.ContentLength)}
+	case isFile && answer.Header.Get("Content-Encoding") == "" && answer.ContentLength >= 0 && answer.ContentLength != f.Size:
+		return &damaged{fmt.Sprintf("%s has taken %d bytes, and kept %d", r.URL.Host, f.Size, answer.ContentLength)}
 	case sent.contradicted(answer.Header) != "":
 		return &damaged{fmt.Sprintf("%s has kept something else than was sent: its %s checksum differs", r.URL.Host, sent.contradicted(answer.Header))}
 	}

@@ -15,9 +15,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
-	"starling/api/despatch"
 	"starling/federation/identity"
 	"starling/federation/outbound"
+	"starling/node/data/tree"
 	"starling/node/problem"
 )
 
@@ -26,7 +26,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 // sourceOf is a file whose record says that it has a text, and that has another by now.
 func sourceOf(said, has string) source {
 	sum := sha256.Sum256([]byte(said))
-	return source{despatch.File{Name: "out/a", Bytes: int64(len(said)), SHA256: hex.EncodeToString(sum[:])}, func(despatch.File) (io.ReadSeekCloser, error) {
+	return source{tree.Entry{Path: "out/a", Kind: tree.File, Size: int64(len(said)), SHA256: hex.EncodeToString(sum[:])}, func(tree.Entry) (io.ReadSeekCloser, error) {
 		return readSeekCloser{strings.NewReader(has)}, nil
 	}}
 }
@@ -123,7 +123,7 @@ func TestABrokenConnectionIsTriedAgain(t *testing.T) {
 	assert.True(t, passing(err))
 	assert.NotContains(t, err.Error(), "secret")
 
-	away := source{open: func(despatch.File) (io.ReadSeekCloser, error) { return nil, errors.New("the disk is away") }}
+	away := source{open: func(tree.Entry) (io.ReadSeekCloser, error) { return nil, errors.New("the disk is away") }}
 	_, err = puts(t, open, away, nil)
 	assert.EqualError(t, err, "the disk is away")
 }

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"starling/federation/identity"
-	"starling/node/problem"
 )
 
 // mayLackDirectory reports whether a server may answer a PUT so because the file's directory is
@@ -27,50 +26,59 @@ func parentOf(u *url.URL) *url.URL {
 	return &parent
 }
 
-// makeCollection makes a directory and those above it. It also returns nil where the server
-// doesn't know MKCOL, which it says with the same status as that the directory exists.
-func (w *web) makeCollection(ctx context.Context, dir *url.URL, token identity.Secret) error {
+// putDirectory makes an empty directory.
+func (w *web) putDirectory(ctx context.Context, location string, token identity.Secret) error {
+	dir, err := url.Parse(within(location, ""))
+	if err != nil {
+		return errNoURL
+	}
+	answer, err := w.makeCollection(ctx, dir, token)
+	if err != nil || answer.StatusCode == http.StatusCreated || w.hasCollection(ctx, dir, token) {
+		return err
+	}
+	switch code := answer.StatusCode; {
+	case succeeded(answer), code == http.StatusBadRequest, code == http.StatusMethodNotAllowed, code == http.StatusNotImplemented:
+		return errNoDirectories // it is no WebDAV server
+	}
+	return judge(dir.Host, answer, time.Now())
+}
+
+// makeParents makes the directories above a file. It also returns nil where the server doesn't
+// know MKCOL, which it says with the same status as that the directory exists.
+func (w *web) makeParents(ctx context.Context, file *url.URL, token identity.Secret) error {
+	answer, err := w.makeCollection(ctx, parentOf(file), token)
+	// Another session, such as a run of the same array, may have made it at the same moment.
+	if err != nil || succeeded(answer) || answer.StatusCode == http.StatusMethodNotAllowed || w.hasCollection(ctx, parentOf(file), token) {
+		return err
+	}
+	return judge(file.Host, answer, time.Now())
+}
+
+// makeCollection makes a directory and those above it, and returns the answer about the directory.
+func (w *web) makeCollection(ctx context.Context, dir *url.URL, token identity.Secret) (*http.Response, error) {
 	w.making.Lock()
 	defer w.making.Unlock()
 	return w.mkcol(ctx, dir, token)
 }
 
-func (w *web) mkcol(ctx context.Context, dir *url.URL, token identity.Secret) error {
-	if strings.Trim(dir.Path, "/") == "" {
-		return nil
-	}
+func (w *web) mkcol(ctx context.Context, dir *url.URL, token identity.Secret) (*http.Response, error) {
 	answer, err := w.ask(ctx, "MKCOL", dir, token)
-	if err != nil {
-		return err
+	if err != nil || answer.StatusCode != http.StatusConflict && answer.StatusCode != http.StatusNotFound || atTop(dir) {
+		return answer, err
 	}
-	switch answer.StatusCode {
-	case http.StatusConflict, http.StatusNotFound:
-		if err := w.mkcol(ctx, parentOf(dir), token); err != nil {
-			return err
-		}
-		if answer, err = w.ask(ctx, "MKCOL", dir, token); err != nil {
-			return err
-		}
+	if above, err := w.mkcol(ctx, parentOf(dir), token); err != nil || above.StatusCode >= 500 {
+		return above, err
 	}
-	// Another session, such as a run of the same array, may have made it at the same moment.
-	if succeeded(answer) || answer.StatusCode == http.StatusMethodNotAllowed || w.findCollection(ctx, dir, token) == nil {
-		return nil
-	}
-	return judge(dir.Host, answer, time.Now())
+	return w.ask(ctx, "MKCOL", dir, token)
 }
 
-// findCollection returns nil if a WebDAV server has a directory.
-func (w *web) findCollection(ctx context.Context, dir *url.URL, token identity.Secret) error {
+// atTop reports whether a URL has no directory above it that could be missing.
+func atTop(u *url.URL) bool { return strings.Trim(parentOf(u).Path, "/") == "" }
+
+// hasCollection reports whether a WebDAV server says that it has a directory.
+func (w *web) hasCollection(ctx context.Context, dir *url.URL, token identity.Secret) bool {
 	answer, err := w.ask(ctx, "PROPFIND", dir, token)
-	switch {
-	case err != nil:
-		return err
-	case answer.StatusCode == http.StatusMultiStatus:
-		return nil
-	case succeeded(answer):
-		return problem.New(problem.CodeForbidden, "%s is no WebDAV server", dir.Host)
-	}
-	return judge(dir.Host, answer, time.Now())
+	return err == nil && answer.StatusCode == http.StatusMultiStatus
 }
 
 // ask makes a request without a body.

@@ -16,9 +16,9 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"starling/api/despatch"
 	"starling/federation/identity"
 	"starling/federation/line"
+	"starling/node/data/tree"
 )
 
 // strictServer takes a file only into a directory that exists, and answers missing otherwise.
@@ -90,11 +90,15 @@ func TestAFileKeepsItsLengthAfterARedirect(t *testing.T) {
 func TestARefusedFileIsNotRead(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		assert.Equal(t, "100-continue", r.Header.Get("Expect"))
+		if r.URL.Path != "/there" {
+			http.Redirect(w, r, "/there", http.StatusTemporaryRedirect)
+			return
+		}
 		w.WriteHeader(http.StatusUnauthorized)
 	}))
 	content := strings.NewReader("one")
 	f := sourceOf("one", "one")
-	f.open = func(despatch.File) (io.ReadSeekCloser, error) { return readSeekCloser{content}, nil }
+	f.open = func(tree.Entry) (io.ReadSeekCloser, error) { return readSeekCloser{content}, nil }
 	require.ErrorContains(t, webFor(t, server).put(t.Context(), server.URL+"/a", f, identity.Secret{}), "401")
 	assert.Equal(t, 3, content.Len())
 }
@@ -137,6 +141,16 @@ func TestAnErrorThatCannotPassIsFinal(t *testing.T) {
 	} {
 		assert.Equal(t, passes, passing(unsent(t.Context(), "there", &url.Error{Err: &net.OpError{Op: "dial", Err: cause}})), cause)
 	}
-	gone := source{open: func(despatch.File) (io.ReadSeekCloser, error) { return nil, fs.ErrNotExist }}
+	gone := source{open: func(tree.Entry) (io.ReadSeekCloser, error) { return nil, fs.ErrNotExist }}
 	assert.False(t, passing(w.put(t.Context(), server.URL, gone, identity.Secret{})))
+}
+
+func TestAnEmptyDirectoryIsMade(t *testing.T) {
+	strict := &strictServer{has: map[string]string{"/": "/"}}
+	server := httptest.NewServer(strict)
+	w := webFor(t, server)
+	for range 2 { // the second time it exists
+		require.NoError(t, w.putDirectory(t.Context(), server.URL+"/front/a/b?authz=x", identity.Secret{}))
+	}
+	assert.Equal(t, map[string]string{"/": "/", "/a": "/", "/a/b": "/"}, strict.has)
 }

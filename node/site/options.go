@@ -145,4 +145,7 @@ type Network interface {
 	SentFile(ctx context.Context, node identity.NodeName, f fanout.SentFile) (io.ReadCloser, int64, error)
 	// SendResult sends a session's result to a store of another node.
 	SendResult(ctx context.Context, node identity.NodeName, f fanout.Result, body io.Reader) error
+	// StoreAbility and SendBatch do so for many results at a time, with their modes and links.
+	StoreAbility(ctx context.Context, node identity.NodeName, b fanout.Batch) (fanout.Ability, error)
+	SendBatch(ctx context.Context, node identity.NodeName, b fanout.Batch, archive io.Reader, bytes int64) error
 }

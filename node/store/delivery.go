@@ -27,26 +27,40 @@ type Delivery struct {
 	// it is. Again are the files that weren't taken then, and come before those from Sent on.
 	Hold  identity.UUID `json:"hold,omitzero"`
 	Again []int         `json:"again,omitempty"`
+	// Trees says that links and empty directories have places too. Deliveries that older releases
+	// have begun count files alone, in another order.
+	Trees bool `json:"trees,omitzero"`
+	// Lost are the entries that were left out for good, and Followed the links that were sent as files.
+	Lost     Names `json:"lost,omitzero"`
+	Followed Names `json:"followed,omitzero"`
+	// Plain is a target that has got files without their modes and times.
+	Plain string `json:"plain,omitzero"`
 }
 
-// Left are the places of the files that are to be sent next, at most so many.
-func (d *Delivery) Left(most int) (places []int) {
-	if len(d.Again) > 0 {
-		return d.Again[:min(most, len(d.Again))]
-	}
-	for i := d.Sent; i < min(d.Sent+most, d.Files); i++ {
-		places = append(places, i)
-	}
-	return places
+// Names counts things, and keeps the names of the first ones for a message.
+type Names struct {
+	Count int      `json:"count"`
+	First []string `json:"first"`
 }
 
-// Tried notes that those that Left has returned were sent, but for some that were refused.
-func (d *Delivery) Tried(places, refused []int, why string) {
-	if len(d.Again) > 0 {
-		d.Again = slices.Clone(d.Again[len(places):])
-	} else {
-		d.Sent += len(places)
+// Add counts one more, and keeps its name if it is among the first so many.
+func (n *Names) Add(name string, keep int) {
+	if n.Count++; len(n.First) < keep {
+		n.First = append(slices.Clip(n.First), name) // stored sessions share the array
 	}
+}
+
+// Due reports whether the file at a place has yet to be sent.
+func (d *Delivery) Due(place int) bool {
+	_, again := slices.BinarySearch(d.Again, place)
+	return again || place >= d.Sent
+}
+
+// Tried notes that the next files that were due have been sent, but for some that were refused.
+func (d *Delivery) Tried(tried int, refused []int, why string) {
+	again := min(len(d.Again), tried)
+	d.Again = slices.Clone(d.Again[again:])
+	d.Sent += tried - again
 	if len(refused) > 0 && len(d.Refused) == 0 {
 		d.Why = why
 	}
@@ -61,6 +75,7 @@ func (d *Delivery) Missing() int { return len(d.Refused) + len(d.Again) + d.File
 func (d *Delivery) Resume(hold identity.UUID, now scheduling.Instant) *Delivery {
 	return &Delivery{
 		Since: now, Files: d.Files, Sent: d.Sent, Hold: hold,
+		Trees: d.Trees, Lost: d.Lost, Followed: d.Followed, Plain: d.Plain,
 		Again: slices.Sorted(slices.Values(slices.Concat(d.Refused, d.Again))),
 	}
 }

@@ -123,6 +123,7 @@ func (r *record) answerOthers(broker *node.Broker, server *api.Server, stops *st
 	own.Handle(fanout.TellPath, fanout.Listener(broker))
 	own.Handle(fanout.SentPath, fanout.Lending(broker))
 	own.Handle(fanout.ResultPath, fanout.Taking(broker))
+	own.Handle(fanout.BatchPath, fanout.TakingBatches(broker))
 	own.Handle(fanout.LendPath, fanout.LendingStored(broker))
 	stop := r.cluster.ServeAPI(server.Peer(), own)
 	stops.push(func() error {
