@@ -367,8 +367,8 @@ func TestAFileThatLeadsOutOfTheDirectoryIsRefused(t *testing.T) {
 	dir := t.TempDir()
 	require.NoError(t, os.Symlink(t.TempDir(), filepath.Join(dir, "link")))
 	for name, want := range map[string]string{
-		"../a": "it is not fetched", "/etc/a": "it is not fetched", "x/../../a": "it is not fetched", "": "it is not fetched",
-		"link/a": "path escapes from parent",
+		"../a": "would lie outside", "/etc/a": "would lie outside", "x/../../a": "would lie outside", "": "would lie outside",
+		"link/a": "link is a link or a file, where a directory is needed",
 	} {
 		n.files = []client.File{{Name: name}}
 		got := starling(t, n.URL, "files", firstID, "--all", "-d", dir)

@@ -1,6 +1,7 @@
 package request
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"net/url"
@@ -86,13 +87,29 @@ func (r *reader) attachments(w *ivoa.Workflow) {
 	taken := map[string]bool{}
 	for i, a := range w.Attachments {
 		entry := at + "/" + strconv.Itoa(i)
-		r.wrong(entry+"/name", workflow.CheckName(a.Name))
+		r.wrong(entry+"/name", checkAttachment(a))
 		if taken[a.Name] {
 			r.object(ivoa.MessageDuplicateResource, "{path}: another attachment is called {name}, too", "path", entry+"/name", "name", fmt.Sprintf("%.100q", a.Name))
 		}
 		taken[a.Name] = true
 		r.location(entry+"/location", a.Location)
 	}
+}
+
+// checkAttachment says why an attachment can't have its name. That of a directory ends with a
+// slash, and ./ is the workflow's own.
+func checkAttachment(a ivoa.Attachment) error {
+	name, directory := strings.CutSuffix(a.Name, "/")
+	if !directory {
+		return workflow.CheckName(name)
+	}
+	if f, sent, _ := ivoa.ParseSent(a.Location); !sent || !f.Directory() {
+		return errors.New("it ends with a slash, and its location is not that of a directory that was sent to a node")
+	}
+	if name == "." {
+		return nil
+	}
+	return workflow.CheckName(name)
 }
 
 // besideFile is a file that comes to a session with its workflow, as data do.
@@ -109,12 +126,28 @@ func beside(w *ivoa.Workflow, e workflow.Engine) (files []besideFile) {
 		all = append(slices.Clone(all), ivoa.Attachment{Name: workflow.FileOf(w), Location: w.URL})
 	}
 	for _, a := range all {
-		d := &ivoa.SimpleDataResource{Location: called(a.Location, path.Base(a.Name))}
+		name, directory := strings.CutSuffix(a.Name, "/")
+		d := &ivoa.SimpleDataResource{Location: called(a.Location, path.Base(name))}
+		if directory {
+			d.Location = unpackedAs(a.Location, path.Base(name))
+		}
 		d.Kind = ivoa.KindSimpleData
 		d.NeedMeta().Name = a.Name
-		files = append(files, besideFile{d, path.Join(workflow.Attachments, path.Dir(a.Name))})
+		files = append(files, besideFile{d, path.Join(workflow.Attachments, path.Dir(name))})
 	}
 	return files
+}
+
+// unpackedAs gives a directory that was sent another name; . puts its content into the volume itself.
+func unpackedAs(location, name string) string {
+	f, _, _ := ivoa.ParseSent(location)
+	if f.Name = name + "/"; name == "." {
+		f.Name = ""
+	}
+	if _, known, found := strings.Cut(location, "#"); found {
+		return f.Location() + "#" + known
+	}
+	return f.Location()
 }
 
 // called gives data another name than their location ends with.

@@ -44,7 +44,7 @@ const (
 // that is started again finds what it has left.
 const begin = `
 if [ ! -e ` + Reserved + `begun ]; then
-  [ ! -d ` + Attachments + ` ] || cp -RL ` + Attachments + `/. .
+  [ ! -d ` + Attachments + ` ] || cp -RP ` + Attachments + `/. .
   chmod -R u+w .
   printf %s "$WORKFLOW_PARAMETERS" >` + parametersFile + `
   [ -z "$WORKFLOW_ORIGINAL" ] || printf %s "$WORKFLOW_ORIGINAL" >` + originalFile + `

@@ -78,3 +78,21 @@ func TestACWLScatterOverTenFilesThroughWES(t *testing.T) {
 	assert.Len(t, made, 11)
 	assert.Equal(t, wanted(t, dir, "slopes.cwl"), made)
 }
+
+func TestPromise14ADirectoryAmongAWorkflowsInputsArrivesWhole(t *testing.T) {
+	t.Parallel()
+	installed(t, "cwltool")
+	const tool = `cwlVersion: v1.2
+class: CommandLineTool
+inputs: {table: {type: Directory, inputBinding: {position: 1}}}
+baseCommand: [sh, -c, 'cd "$0" && find . -mindepth 1 -printf "%p %y %l\n" | sort']
+stdout: found
+outputs: {found: stdout}
+`
+	dir := t.TempDir()
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "list.cwl"), []byte(tool), 0o600))
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "in.yaml"), []byte("table: {class: Directory, path: obs.ms}"), 0o600))
+	well(t, types(t, dir, `sh -c 'mkdir -p obs.ms/POINTING && touch obs.ms/table.dat && ln -s table.dat obs.ms/latest'`))
+	well(t, types(t, dir, "starling run -f list.cwl --params in.yaml --download got", "STARLING_NODE="+started(t)[0].URL))
+	assert.Equal(t, "./POINTING d \n./latest l table.dat\n./table.dat f \n", read(t, dir, "got/workflow/outputs/found"))
+}

@@ -42,6 +42,9 @@ type Download struct {
 func (d *Download) Fetch(ctx context.Context, e tree.Entry, path string) error {
 	local := e
 	local.Path = path
+	if err := tree.CheckPath(path); err != nil {
+		return err
+	}
 	switch {
 	case e.Kind == tree.Omitted:
 		return errors.New(e.Reason)

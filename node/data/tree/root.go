@@ -2,6 +2,7 @@ package tree
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"strings"
@@ -46,7 +47,7 @@ func (r *Root) forget() {
 }
 
 // ErrNoDirectory is the error of a path that leads through a link or a file.
-var ErrNoDirectory = errors.New("it is a link or a file, where a directory is needed")
+var ErrNoDirectory = errors.New("a link or a file, where a directory is needed")
 
 // directory returns the descriptor of a directory, which is valid until the next call.
 func (r *Root) directory(dir string, create bool) (int, error) {
@@ -72,7 +73,7 @@ func (r *Root) directory(dir string, create bool) (int, error) {
 			}
 		}
 		if err == unix.ENOTDIR || err == unix.ELOOP {
-			err = ErrNoDirectory
+			err = fmt.Errorf("%s is %w", Printable(path), ErrNoDirectory)
 		}
 		if err != nil {
 			return -1, &fs.PathError{Op: "open", Path: path, Err: err}

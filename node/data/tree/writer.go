@@ -57,7 +57,7 @@ func (w *Writer) putDirectory(n *Node, e Entry) error {
 		if err := n.lstat(); err != nil {
 			return err
 		}
-		if err = ErrNoDirectory; n.Kind() == Directory {
+		if err = fmt.Errorf("it is %w", ErrNoDirectory); n.Kind() == Directory {
 			err = nil
 			unlock(n)
 		}
@@ -171,7 +171,7 @@ func (w *Writer) Close() (first error) {
 func Cause(err error) error {
 	for {
 		path, is := err.(*fs.PathError)
-		if !is || path.Err == ErrNoDirectory { // whose path is that of a parent
+		if !is {
 			return err
 		}
 		err = path.Err

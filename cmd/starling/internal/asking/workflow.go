@@ -22,7 +22,7 @@ func (q *Request) workflow(a *cli.App, cmd *cobra.Command) (client.Request, erro
 		}
 	}
 	sender := newSender(a)
-	source := workflow.Source{File: q.file, Parameters: q.parameters, Send: sender.Send}
+	source := workflow.Source{File: q.file, Parameters: q.parameters, Send: sender.Send, Warn: func(what string) { q.warn(a, "%s", what) }}
 	if q.Print {
 		source.Send = func(_ context.Context, p sending.Parcel) (string, error) { return "file:" + p.Label, nil }
 	}

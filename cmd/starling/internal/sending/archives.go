@@ -102,14 +102,18 @@ func (t *Tree) open(root *tree.Root, e tree.Entry) (_ io.ReadSeekCloser, err err
 // Bytes is how much room the tree takes.
 func (t *Tree) Bytes() int64 { return room(t.entries) }
 
-// room is what entries take on a disk, or in an archive if that is more.
 func room(entries []tree.Entry) (sum int64) {
-	const block = 4096
 	for _, e := range entries {
-		sum += (tree.ArchivedSize(e) + block - 1) / block * block
+		sum += e.Size
 	}
 	return sum
 }
+
+// A tree is worth a summary from so many bytes or files on.
+const (
+	manyBytes = 100 << 20
+	manyFiles = 50_000
+)
 
 // Summary names the largest parts of a tree that takes long to send; "": it is small.
 func (t *Tree) Summary(label string) string {
@@ -120,7 +124,7 @@ func (t *Tree) Summary(label string) string {
 		parts[top] += e.Size
 		all.Add(e)
 	}
-	if t.Dir == "" || t.Bytes() < 5*worthTelling {
+	if t.Dir == "" || all.Bytes < manyBytes && all.Files < manyFiles {
 		return ""
 	}
 	names := slices.SortedFunc(maps.Keys(parts), func(a, b string) int { return cmp.Or(cmp.Compare(parts[b], parts[a]), cmp.Compare(a, b)) })
@@ -130,4 +134,9 @@ func (t *Tree) Summary(label string) string {
 	}
 	return fmt.Sprintf("%s has %s in %s; the largest parts are %s. What %s names is left out",
 		label, words.Size(all.Bytes), words.Many(int(all.Files), "file"), strings.Join(names, ", "), IgnoreFile)
+}
+
+// Archive is all of the tree in one archive.
+func (t *Tree) Archive(name, label string) Parcel {
+	return t.parcel(t.entries, name, label)
 }

@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"starling/node/data/tree"
 )
 
 // mostFiles go along with one workflow.
@@ -16,6 +18,9 @@ const mostFiles = 1000
 
 // files are those that go along with a workflow: their bytes, by their absolute paths.
 type files map[string]int64
+
+// wholeDirectory stands in the place of the bytes of a directory that is sent as a tree.
+const wholeDirectory = -1
 
 // add takes a file, or all that lies in a directory, and reports whether it is new.
 func (f files) add(path string) (fresh bool, err error) {
@@ -26,16 +31,42 @@ func (f files) add(path string) (fresh bool, err error) {
 	if info.Mode().IsRegular() {
 		return true, f.put(path, info)
 	}
-	return false, filepath.WalkDir(path, func(at string, entry fs.DirEntry, err error) error {
-		if err != nil || !entry.Type().IsRegular() {
-			return err
-		}
-		info, err := entry.Info()
-		if err != nil {
-			return err
-		}
-		return f.put(at, info)
+	plain, err := plainFiles(path)
+	if plain == nil || len(f)+len(plain) > mostFiles {
+		f[path] = wholeDirectory
+		return false, err
+	}
+	maps.Copy(f, plain)
+	return false, err
+}
+
+// plainFiles lists a directory that can be sent file by file, which nodes of every release take.
+// It is nil for one that would lose something: a link, an empty directory, or a program's mode.
+func plainFiles(dir string) (files, error) {
+	plain, empty := files{}, true // the directory that was entered last
+	errNotPlain := errors.New("not plain")
+	err := tree.Walk(dir, tree.Visitor{
+		Enter: func(n *tree.Node) error {
+			if empty = n.Kind() == tree.Directory; empty {
+				return nil
+			}
+			if n.Kind() != tree.File || n.Mode()&0o111 != 0 || len(plain) == mostFiles {
+				return errNotPlain
+			}
+			plain[filepath.Join(dir, n.Path())] = n.Stat.Size
+			return nil
+		},
+		Leave: func(*tree.Node) error {
+			if empty {
+				return errNotPlain
+			}
+			return nil
+		},
 	})
+	if err == errNotPlain || err == nil && empty {
+		return nil, nil
+	}
+	return plain, err
 }
 
 func (f files) put(path string, info fs.FileInfo) error {

@@ -16,6 +16,8 @@ type Source struct {
 	File, Parameters string
 	// Send sends what is here to the node, and returns its location.
 	Send func(context.Context, sending.Parcel) (location string, err error)
+	// Warn is told what is left out of a directory.
+	Warn func(string)
 }
 
 // Read makes an executable of a workflow. What it and its parameters name here is sent along.
@@ -60,13 +62,31 @@ func (s Source) Read(ctx context.Context) (*ivoa.Workflow, error) {
 		}
 	}
 	for _, path := range sent.sorted() {
-		location, err := s.Send(ctx, sending.File(path, filepath.Base(path), sent[path]))
+		attachment, err := s.attach(ctx, path, below(path), sent[path])
 		if err != nil {
 			return nil, err
 		}
-		w.Attachments = append(w.Attachments, ivoa.Attachment{Name: below(path), Location: location})
+		w.Attachments = append(w.Attachments, attachment)
 	}
 	return w, nil
+}
+
+// attach sends a file or a whole directory.
+func (s Source) attach(ctx context.Context, path, name string, size int64) (a ivoa.Attachment, err error) {
+	parcel := sending.File(path, filepath.Base(path), size)
+	if size == wholeDirectory {
+		dir, err := sending.Directory(path)
+		if err != nil {
+			return a, err
+		}
+		for _, what := range dir.LeftOut {
+			s.Warn("not sent: " + what)
+		}
+		parcel, name = dir.Archive(parcel.Name+"/", path), name+"/"
+	}
+	a.Name = name
+	a.Location, err = s.Send(ctx, parcel)
+	return a, err
 }
 
 // workflow adds the file of a workflow, with what it names.
