@@ -73,6 +73,9 @@
 // at most after the work has ended. Many small files may come in one archive instead, of
 // MaxArchived plain files of MaxArchivedFile bytes: each is whole at once.
 //
+// An attempt lists MaxListed files at most. More, and links, directories, modes and times, are
+// described by the Manifest of its completion.
+//
 // COMPLETED and PARTIAL make the session COMPLETED; FAILED and ABANDONED make it
 // FAILED, or have it tried again where the failure says so, after the veto. The
 // node decides how often, and never later than the user lets it begin. A
