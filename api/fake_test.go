@@ -382,15 +382,6 @@ func (f *fake) sampleFile(name string) node.File {
 	}
 }
 
-func (f *fake) Files(_ context.Context, caller identity.Caller, id identity.UUID, _ ...identity.UUID) ([]node.File, error) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if err := f.mine(caller, id); err != nil {
-		return nil, err
-	}
-	return []node.File{f.sampleFile("maps/m 1.fits")}, nil
-}
-
 func (f *fake) Results(context.Context, identity.Caller, identity.UUID, ...identity.UUID) (*sessions.Results, error) {
 	return nil, errors.ErrUnsupported
 }

@@ -16,6 +16,7 @@ import (
 
 	"starling/api/despatch"
 	"starling/federation/identity"
+	"starling/node/data/tree"
 	"starling/node/events"
 	"starling/node/sessions"
 	"starling/node/store"
@@ -224,4 +225,16 @@ func TestFilesAreFoundWhereTheDataDirectoryWasMovedTo(t *testing.T) {
 	}
 	_, err := w.sessions.OpenLocation("file:///old/work/attempt/output/other")
 	assert.Equal(t, CodeNotFound, codeOf(err))
+}
+
+// Files lists all files of an attempt.
+func (b *Broker) Files(ctx context.Context, caller identity.Caller, id identity.UUID, attempt ...identity.UUID) ([]File, error) {
+	all, err := b.ListFiles(ctx, caller, id, "", tree.MaxEntries, attempt...)
+	files := []File{}
+	for _, e := range all.Entries {
+		if e.Kind == tree.File {
+			files = append(files, File{File: despatch.File{Name: e.Name(), Bytes: e.Size, SHA256: e.SHA256, Role: despatch.RoleOutput}, Open: all.Open && e.SHA256 == ""})
+		}
+	}
+	return files, err
 }

@@ -87,12 +87,6 @@ func (b *Broker) Events(ctx context.Context, caller identity.Caller, id identity
 	return b.sessions.Events(ctx, caller, id, after)
 }
 
-// Files lists the files that a session has written, as far as its executor has said: in its
-// last attempt, or in the one that is named.
-func (b *Broker) Files(ctx context.Context, caller identity.Caller, id identity.UUID, attempt ...identity.UUID) ([]File, error) {
-	return sessions.Outputs{Service: b.sessions}.Files(ctx, caller, id, attempt...)
-}
-
 // Results opens the tree that a session has written. The caller closes it.
 func (b *Broker) Results(ctx context.Context, caller identity.Caller, id identity.UUID, attempt ...identity.UUID) (*sessions.Results, error) {
 	return sessions.Outputs{Service: b.sessions}.Results(ctx, caller, id, attempt...)

@@ -47,6 +47,9 @@ func (h *Handlers) outputs(v *web.Context, session *ivoa.Session, w *ivoa.Workfl
 		incomplete = fmt.Sprintf("only files are listed: the engine's outputs have more than %d MiB, and are in its standard output", mostOutputs>>20)
 	}
 	files, err := h.Broker.Listed(v.Request().Context(), v.Caller, id)
+	if fault := new(web.Fault); errors.As(err, &fault) && fault.Field == "limit" {
+		return jsontext.Value("{}"), "the run has left too many files to be listed here: `starling files` lists them", nil
+	}
 	if err != nil {
 		return nil, "", err
 	}

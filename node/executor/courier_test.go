@@ -180,3 +180,21 @@ func TestAFileThatIsNotWhatWasSaidIsGivenUp(t *testing.T) {
 	assert.Equal(t, despatch.Failed, completed(t, node).Completion.Outcome)
 	assert.Equal(t, 2, node.Requests("a"))
 }
+
+func TestResultsThatAnOlderNodeCannotListFailTheAttempt(t *testing.T) {
+	for unlisted, want := range []despatch.Outcome{despatch.Completed, despatch.Failed} {
+		node := executortest.NewNode()
+		node.Speak(despatch.ProtocolManifest - 1)
+		courier(t, node, backend(func(context.Context, executor.Reporter) (despatch.Completion, error) {
+			return despatch.Completion{
+				Outcome: despatch.Completed, Files: []despatch.File{written(t, "a", despatch.RoleOutput, "text")},
+				Manifest: &despatch.Manifest{Unlisted: int64(unlisted)},
+			}, nil
+		}))
+		node.Enqueue(executortest.Despatch("a", nil))
+		a := completed(t, node)
+		assert.Equal(t, want, a.Completion.Outcome)
+		assert.Nil(t, a.Completion.Manifest)
+		assert.Equal(t, "text", a.Files["output:a"], "what it can list, it gets")
+	}
+}

@@ -61,20 +61,6 @@ func (svc Outputs) List(ctx context.Context, caller identity.Caller, id identity
 	return page, err
 }
 
-// Files lists all files of an attempt.
-func (svc Outputs) Files(ctx context.Context, caller identity.Caller, id identity.UUID, attempt ...identity.UUID) ([]File, error) {
-	all, err := svc.List(ctx, caller, id, "", tree.MaxEntries+1, attempt...)
-	files := []File{}
-	for _, e := range all.Entries {
-		if e.Kind == tree.File {
-			f := fileOf(e)
-			f.Open = all.Open && e.SHA256 == ""
-			files = append(files, f)
-		}
-	}
-	return files, err
-}
-
 func fileOf(e tree.Entry) File {
 	return File{File: despatch.File{Name: e.Name(), Bytes: e.Size, SHA256: e.SHA256, Role: despatch.RoleOutput}, Modified: e.Modified}
 }

@@ -86,9 +86,13 @@ export async function files(place, shown, id, signal, ended, heard) {
   };
   const line = (file) => el("li", {}, act(file.name, () => open(file), { class: "link" }), el("span", { class: "soft" }, size(file.bytes)), act("Save", () => save(id, file), { class: "link", "aria-label": `Save ${file.name}` }));
   const read = async () => {
-    const written = (await get(`/sessions/${id}/files`, { signal }).catch(() => ({}))).files ?? [];
+    const page = await get(`/sessions/${id}/files?limit=1000`, { signal }).catch(() => ({}));
+    const written = page.files ?? [], others = page.others?.length ?? 0;
     renew(list, written.map(({ name, bytes: its }) => ({ name, bytes: its })), (file) => file.name, line);
-    none.textContent = written.length ? "" : ended() ? "It has written none." : "None yet.";
+    const rest = `“starling files ${id}” lists all.`;
+    if (page.next) none.textContent = `These are the first of ${page.totalFiles} files. ${rest}`;
+    else if (others) none.textContent = `Links and empty directories are not shown. ${rest}`;
+    else none.textContent = written.length ? "" : ended() ? "It has written none." : "None yet.";
   };
   let wake = () => {};
   heard(() => wake());

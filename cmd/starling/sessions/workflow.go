@@ -62,7 +62,7 @@ func tellOutputs(a *cli.App, ctx context.Context, c *client.Client, id string) e
 		cli.Say(a.Err, "`starling files %s --all -d DIR` fetches the files", id)
 	}
 	if err == nil && outputs.Incomplete != "" {
-		return fmt.Errorf("%s: `starling logs %s` prints them", outputs.Incomplete, id)
+		return fmt.Errorf("%s; `starling logs %s` shows what the engine printed", outputs.Incomplete, id)
 	}
 	return err
 }

@@ -12,6 +12,7 @@ func TestFilesOfTheUsersAreWhereHerProgramRuns(t *testing.T) {
 		{typed: `cat fit.py | starling run -- python3 /dev/stdin`, files: fit, out: exactly("fits nothing\n")},
 		{typed: `printf 'one\ntwo\n' > list; while read x; do starling run -- echo $x; done < list`, out: exactly("one\ntwo\n")},
 		{typed: `starling run --data a.txt --data . -- sh -c 'cat input/a.txt input/*/fit.py | wc -l'`, files: fit, out: exactly("3\n")},
+		{typed: `starling run --name src --data src -- cat input/src/a.txt`, files: tree, out: exactly("M31\n")},
 		{typed: `starling run --workdir . -- make -s all`, files: tree, out: exactly("M31\n"), err: with("work/made")},
 		{typed: `starling run -- ls src`, files: tree, status: 1, err: with("src is a directory here, and isn't sent along: --workdir . ")},
 		{typed: `starling run --print-request -- cat "$PWD/a.txt"`, files: fit, err: with("/a.txt is a path of this machine's: write a.txt, which is sent along")},

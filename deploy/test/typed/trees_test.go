@@ -21,7 +21,6 @@ for _ in range(30): os.mkdir("d"*200); os.chdir("d"*200)'`,
 	})
 }
 
-// A container's user may not own its files, so that they are opened to all while it runs.
 func TestPromise14AContainersResultsKeepTheirModes(t *testing.T) {
 	typedAt(t, []*site{docker}, []line{
 		{typed: `echo a > key; chmod 600 key; starling run --image "$IMAGE" --workdir . --sync -- sh -c 'echo b >> key' >&2 && cat key && stat -c %a key`, out: exactly("a\nb\n600\n")},

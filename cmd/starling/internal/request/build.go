@@ -67,7 +67,7 @@ type Wish struct {
 
 // Build makes a request of a wish, in YAML. Errors name the flag at fault.
 func (w Wish) Build(ctx context.Context) (client.Request, error) {
-	b := &builder{names: map[string]bool{}, tell: w.Tell, warn: w.Warn, script: placeScript(w)}
+	b := &builder{names: map[string]bool{w.Name: true}, tell: w.Tell, warn: w.Warn, script: placeScript(w)}
 	var targets []target
 	w.Outputs, targets = splitOutputs(w.Outputs)
 	b.run(w)
