@@ -70,7 +70,7 @@ demo:
 	$(GO) build -trimpath $(STAMP) -o bin/ ./cmd/starling ./deploy/demo
 	bin/demo bin/starling deploy/examples
 
-# Five sites in Docker, with TLS, tokens and networks of their own: see README.md. They
+# Five sites in Docker, with TLS, tokens and networks of their own: see CONTRIBUTING.md. They
 # stay until cluster-down, which removes the keys and the data too, unless KEEP=1.
 CLUSTER := $(GO) run $(STAMP) ./deploy/cluster/control $(if $(KEEP),-keep)
 

@@ -63,7 +63,7 @@ var rooms = []struct {
 func TestImportsPointOneWay(t *testing.T) {
 	for folder, p := range packages(t) {
 		room := roomOf(folder)
-		require.NotNil(t, room, "%s is in no room of the house: see the table in README.md", folder)
+		require.NotNil(t, room, "%s is in no room of the house: see the table in docs/architecture.md", folder)
 		for _, imported := range p.Imports {
 			ours, ok := strings.CutPrefix(imported, "starling/")
 			if !ok || ours == folder {
@@ -74,12 +74,12 @@ func TestImportsPointOneWay(t *testing.T) {
 	}
 }
 
-// Whoever reads the README's table from above meets nothing that he doesn't know yet.
-func TestImportsPointDownTheTableOfTheREADME(t *testing.T) {
+// Whoever reads the architecture's table from above meets nothing that he doesn't know yet.
+func TestImportsPointDownTheTableOfTheArchitecture(t *testing.T) {
 	rows := map[string]int{} // by folder
-	for i, row := range regexp.MustCompile("(?m)^\\| (\\[`.*?) \\|").FindAllStringSubmatch(read(t, filepath.Join(root, "README.md")), -1) {
+	for i, row := range regexp.MustCompile("(?m)^\\| (\\[`.*?) \\|").FindAllStringSubmatch(read(t, filepath.Join(root, "docs/architecture.md")), -1) {
 		for _, link := range links.FindAllStringSubmatch(row[1], -1) {
-			rows[link[1]] = i
+			rows[strings.TrimPrefix(link[1], "../")] = i
 		}
 	}
 	rowOf := func(folder string) int {

@@ -1,4 +1,4 @@
-// Package check holds sites to their promises (1 to 9 in README.md) from outside: by the
+// Package check holds sites to their promises (1 to 9 in docs/architecture.md) from outside: by the
 // record of a load, which has every answer that users and executors were given, and by what
 // each site tells now over its API.
 //

@@ -116,7 +116,7 @@ func TestEveryCommandOfTheDocsRuns(t *testing.T) {
 			dir := t.TempDir()
 			request := yamlBlock.FindStringSubmatch(document(t, "docs/astronomer.md"))[1]
 			require.NoError(t, os.WriteFile(filepath.Join(dir, "request.yaml"), []byte(request), 0o600))
-			for _, script := range []string{"job.sh", "fit.sh", "plot.sh", "fit.py", "one.py", "two.py"} { // the reader's own
+			for _, script := range []string{"job.sh", "calibrate.sh", "fit.sh", "plot.sh", "fit.py", "one.py", "two.py"} { // the reader's own
 				content := "print(5)\n"
 				if strings.HasSuffix(script, ".sh") {
 					content = "#!/bin/sh\necho 5\n"
