@@ -4,6 +4,7 @@ import (
 	"context"
 	"strings"
 	"testing"
+	"testing/iotest"
 	"time"
 
 	"github.com/stretchr/testify/assert"
@@ -64,7 +65,8 @@ func TestAFileThatDoesNotFitLeavesNoPart(t *testing.T) {
 	w := newWorld(t, withUserFiles(t))
 	require.NoError(t, w.sendOwn(alice, "ten bytes."))
 	w.sendHalf("0123456789")
-	assert.ErrorContains(t, w.sendOwn(alice, "no room"), "starling uploads --delete")
+	_, err := w.Send(alice, despatch.Piece{SHA256: sumOf("no room"), Bytes: 7}, iotest.OneByteReader(strings.NewReader("no room")))
+	assert.ErrorContains(t, err, "starling uploads --delete")
 	assert.EqualValues(t, 15, w.usedByAlice())
 	require.NoError(t, w.sendOwn(alice, "0123456789"), "what is there counts once")
 	require.NoError(t, w.sendOwn(alice, "ten bytes."))

@@ -2,6 +2,7 @@ package node
 
 import (
 	"bytes"
+	"crypto/x509"
 	"fmt"
 	"io"
 	"net/http"
@@ -19,10 +20,14 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
+	"starling/federation/catalogue/s3/s3test"
 	"starling/federation/fanout"
 	"starling/federation/identity"
+	"starling/federation/vospace/vospacetest"
 	"starling/node/data/tree"
 	"starling/node/data/tree/treetest"
+	"starling/node/problem"
+	"starling/node/site"
 )
 
 // writesTree runs a task that sends /out/run to a location, and whose program is fill. It returns
@@ -144,6 +149,42 @@ func TestPromise14WhatATargetCannotHoldIsNamed(t *testing.T) {
 	})
 	check(older, "starling://b/home/run")
 	assert.Equal(t, []string{"last", "last"}, []string{older.inHome("run/link"), older.inHome("run/z")})
+}
+
+func TestEmptyDirectoriesArriveInBucketsAndVOSpaces(t *testing.T) {
+	bucket, space := s3test.New(t), vospacetest.New(t)
+	bucket.Open = true
+	for _, location := range []string{"s3+" + bucket.URL + "/bucket/run", "vos://example.org~vospace/home/ada/run"} {
+		w := newSender(t, func(o *site.Options) {
+			o.Outbound.RootCAs = x509.NewCertPool()
+			o.Outbound.RootCAs.AddCert(bucket.Certificate())
+			o.Results.VOSpaces = map[string]string{space.Authority: space.URL + "/vospace"}
+		})
+		s, _ := w.writesTree(location, func(dir string) { require.NoError(t, os.MkdirAll(dir+"/a/empty", 0o755)) })
+		w.until(s, ivoa.SessionCompleted)
+	}
+	assert.Equal(t, []string{"run/a/empty/"}, bucket.Keys())
+	assert.True(t, space.HasDirectory("home/ada/run/a/empty"))
+}
+
+// An executor doesn't wait for an input that another node will never have.
+func TestAnInputThatIsGoneAtAnotherNodeFailsAtOnce(t *testing.T) {
+	f := withHomes(t, "a", "b")
+	a, b := f.worlds["a"], f.worlds["b"]
+	a.keeps(alice, "x", "text")
+	f.lies["a"] = func(w http.ResponseWriter, r *http.Request) bool {
+		if r.URL.Path == fanout.LendPath { // b's record has the hold, and its home no such file
+			r.URL.RawQuery = strings.Replace(r.URL.RawQuery, "%2Fa%2F", "%2Fb%2F", 1)
+			fanout.LendingStored(b.Broker).ServeHTTP(w, r)
+		}
+		return r.URL.Path == fanout.LendPath
+	}
+	b.accepted(alice, request(1, reads(homeAt("a", "x").Location(), ivoa.ReadOnly)))
+	ref, err := identity.ParseUUID(b.takeWork().HistoryRef)
+	require.NoError(t, err)
+	_, err = b.Staged(t.Context(), builtIn, ref, "stage-1")
+	assert.Equal(t, problem.CodeGone, codeOf(err))
+	assert.ErrorContains(t, err, `there is no "x"`)
 }
 
 func TestOneRefusedFileOfABatchKeepsNoOtherBack(t *testing.T) {

@@ -52,6 +52,9 @@ func (p *Peers) SentFile(ctx context.Context, node identity.NodeName, f SentFile
 		}
 	}
 	defer answer.Body.Close()
+	if answer.Header.Get(finalHeader) != "" {
+		return nil, 0, refusedLoan(answer, answer.Header.Get(reasonHeader))
+	}
 	said, _ := io.ReadAll(io.LimitReader(answer.Body, mostText))
 	return nil, 0, fmt.Errorf("it answers %s: %s", answer.Status, plain(string(said)))
 }
@@ -72,7 +75,7 @@ func Lending(l Lender) http.Handler {
 		query := r.URL.Query()
 		file, err := l.Lend(r.Context(), peer, SentFile{Hold: query.Get("hold"), SHA256: query.Get("sha256")})
 		if err != nil {
-			http.Error(w, err.Error(), http.StatusNotFound)
+			refuseLoan(w, err)
 			return
 		}
 		defer file.Close()

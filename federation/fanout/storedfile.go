@@ -2,6 +2,7 @@ package fanout
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -59,8 +60,29 @@ func (p *Peers) StoredFile(ctx context.Context, f StoredFile) (io.ReadCloser, er
 // reasonHeader has why a file isn't lent: who asks for its version gets no body.
 const reasonHeader = "Starling-Reason"
 
+// Final is a reason for not lending a file that would be the same at another try.
+type Final string
+
+// Error implements error.
+func (f Final) Error() string { return string(f) }
+
+// finalHeader marks such a refusal. Its status is 404 like that of any other, as older nodes expect.
+const finalHeader = "Starling-Final"
+
+// refuseLoan tells another node why it doesn't get a file.
+func refuseLoan(w http.ResponseWriter, err error) {
+	w.Header().Set(reasonHeader, url.PathEscape(err.Error()))
+	if errors.As(err, new(Final)) {
+		w.Header().Set(finalHeader, "true")
+	}
+	http.Error(w, err.Error(), http.StatusNotFound)
+}
+
 func refusedLoan(answer *http.Response, reason string) error {
 	if reason, err := url.PathUnescape(reason); err == nil && reason != "" {
+		if answer.Header.Get(finalHeader) != "" {
+			return Final(plain(reason))
+		}
 		return fmt.Errorf("it answers: %s", plain(reason))
 	}
 	return fmt.Errorf("it answers %s", answer.Status)
@@ -101,8 +123,7 @@ func LendingStored(l StoreLender) http.Handler {
 		}
 		file, version, err := l.LendStored(r.Context(), peer, query.Get("hold"), at)
 		if err != nil {
-			w.Header().Set(reasonHeader, url.PathEscape(err.Error()))
-			http.Error(w, err.Error(), http.StatusNotFound)
+			refuseLoan(w, err)
 			return
 		}
 		defer file.Close()

@@ -72,8 +72,9 @@ func (s *sender) targetOf(ctx context.Context, at ivoa.Stored) (*target, error) 
 	t := &target{storeName: name}
 	switch {
 	case name.node == s.Name:
-		t.local, t.refusal = s.stores.OpenFor(s.session.Owners, at, stores.ToWrite)
-		t.Ability = abilityOf(t.local, stores.Resume{})
+		if t.local, t.refusal = s.stores.OpenFor(s.session.Owners, at, stores.ToWrite); t.refusal == nil {
+			t.Ability = abilityOf(t.local, stores.Resume{})
+		}
 	case s.Network == nil:
 		t.refusal = problem.New(problem.CodeNotFound, "there is no node %s in this federation", at.Node)
 	default:

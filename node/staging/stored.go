@@ -68,6 +68,9 @@ func (svc *Service) stored(ctx context.Context, s *store.Session, at ivoa.Stored
 const mostVersions = 3
 
 func away(at ivoa.Stored, err error) error {
+	if errors.As(err, new(fanout.Final)) {
+		return problem.New(problem.CodeGone, "%s can't be read: %v", at.Location(), err)
+	}
 	return &problem.Problem{Code: problem.CodeUnavailable, Detail: fmt.Sprintf("%s can't be had at present: %v", at.Location(), err)}
 }
 
@@ -107,6 +110,10 @@ func (svc *Service) LendStored(ctx context.Context, peer identity.NodeName, hold
 		return nil, "", errors.New(problem.Reason(err))
 	}
 	file, err := svc.openStored(ctx, owners, at)
+	var told *problem.Problem
+	if errors.As(err, &told) && told.Code != problem.CodeUnavailable {
+		return nil, "", fanout.Final(told.Detail)
+	}
 	if err != nil {
 		return nil, "", errors.New(cmp.Or(problem.Reason(err), "it can't be read"))
 	}

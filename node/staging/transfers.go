@@ -2,6 +2,7 @@ package staging
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math"
 	"os"
@@ -148,6 +149,9 @@ func (svc *Service) work(ctx context.Context, t *borrowing) error {
 	if err == nil {
 		err = t.get(ctx)
 	}
+	if errors.As(err, new(fanout.Final)) {
+		return problem.New(problem.CodeGone, "file %q can't be had from node %s: %v", t.name, t.from, err)
+	}
 	if err != nil {
 		svc.node.Log.InfoContext(ctx, "a user's file can't be had from another node at present", "node", t.from, "file", t.name, "error", err)
 		return &problem.Problem{Code: problem.CodeUnavailable, Detail: fmt.Sprintf("file %q can't be had from node %s at present: %v", t.name, t.from, err)}
@@ -182,7 +186,11 @@ func (svc *Service) Lend(ctx context.Context, peer identity.NodeName, wanted fan
 	if err != nil {
 		return nil, err
 	}
-	return svc.open(user, wanted.SHA256)
+	file, err := svc.open(user, wanted.SHA256)
+	if errors.As(err, new(*problem.Problem)) {
+		return nil, fanout.Final("it has expired there, or was deleted")
+	}
+	return file, err
 }
 
 // Sweep removes files that no session has used for long enough, and has those fetched that

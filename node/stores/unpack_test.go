@@ -73,6 +73,22 @@ func TestABatchStaysInItsStore(t *testing.T) {
 	assert.Equal(t, "b", get(t, s, "real/b"))
 }
 
+func TestABucketTakesTheFilesAndDirectoriesOfABatch(t *testing.T) {
+	from := tempTree(t)
+	large := strings.Repeat("x", tree.MaxPacked+1)
+	put(t, from, "small", "small")
+	put(t, from, "large", large)
+	require.NoError(t, from.MakeDirectory(ctx, "empty/"))
+	content, err := Read(ctx, from, "")
+	require.NoError(t, err)
+	defer content.Close()
+	b, service := newBucket(t)
+	require.NoError(t, b.Unpack(ctx, Batch{}, content))
+	assert.ElementsMatch(t, []string{"below/empty/", "below/large", "below/small"}, service.Keys())
+	assert.True(t, get(t, b, "small") == "small" && get(t, b, "large") == large)
+	assert.Equal(t, problem.CodeInvalid, codeOf(t, b.Unpack(ctx, Batch{}, archiveOf(t, "\xff", ""))))
+}
+
 func TestAFileWithTheSameSizeAndTimeIsAnotherVersion(t *testing.T) {
 	s, versions := tempTree(t), map[string]bool{}
 	for _, text := range []string{"one", "two"} {

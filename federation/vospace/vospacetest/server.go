@@ -57,6 +57,13 @@ func (s *Space) Files() map[string]string {
 	return maps.Clone(s.files)
 }
 
+// HasDirectory reports whether there is a container node at a path, such as home/ada.
+func (s *Space) HasDirectory(at string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.dirs[at]
+}
+
 // ServeHTTP implements http.Handler.
 func (s *Space) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	body, err := io.ReadAll(r.Body)
