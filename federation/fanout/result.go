@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/url"
 	"strconv"
+	"strings"
 	"time"
 
 	"starling/federation/identity"
@@ -69,7 +70,7 @@ func unstored(node identity.NodeName, answer *http.Response) error {
 		return err
 	}
 	after, _ := strconv.ParseUint(answer.Header.Get("Retry-After"), 10, 31)
-	return &Unstored{Node: node, Said: plain(string(said)), Passing: answer.StatusCode >= 500, After: time.Duration(after) * time.Second}
+	return &Unstored{Node: node, Said: plain(strings.TrimSpace(string(said))), Passing: answer.StatusCode >= 500, After: time.Duration(after) * time.Second}
 }
 
 // Taker takes files that other nodes send to this one's stores. An *Unstored says why not.
