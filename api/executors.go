@@ -20,12 +20,9 @@ import (
 	"starling/node"
 )
 
-// executorCalls is what executors ask of a node.
-type executorCalls struct{ *Server }
-
 // register answers POST /executors: 201 for a new executor, 200 for one that
 // renews.
-func (s executorCalls) register(v *web.Context) error {
+func (s *Server) register(v *web.Context) error {
 	if err := v.OnlyJSON(); err != nil {
 		return err
 	}
@@ -84,7 +81,7 @@ type executorList struct {
 }
 
 // executors answers GET /executors.
-func (s executorCalls) executors(v *web.Context) error {
+func (s *Server) executors(v *web.Context) error {
 	if err := v.OnlyJSON(); err != nil {
 		return err
 	}
@@ -96,7 +93,7 @@ func (s executorCalls) executors(v *web.Context) error {
 }
 
 // signOff answers DELETE /executors/{uuid}.
-func (s executorCalls) signOff(v *web.Context) error {
+func (s *Server) signOff(v *web.Context) error {
 	id, err := v.Uuid("uuid")
 	if err != nil {
 		return err
@@ -109,7 +106,7 @@ func (s executorCalls) signOff(v *web.Context) error {
 
 // despatch answers POST /executors/{uuid}/despatch: work, or 204 with the
 // reasons why there is none.
-func (s executorCalls) despatch(v *web.Context) error {
+func (s *Server) despatch(v *web.Context) error {
 	if err := v.OnlyJSON(); err != nil {
 		return err
 	}
@@ -182,7 +179,7 @@ func readPoll(body []byte, into *despatch.Poll) error {
 
 // report answers POST /history/{ref}/updates. With a wait, the answer is held
 // back until there is an order for the executor.
-func (s executorCalls) report(v *web.Context) error {
+func (s *Server) report(v *web.Context) error {
 	if err := v.OnlyJSON(); err != nil {
 		return err
 	}
@@ -208,7 +205,7 @@ func (s executorCalls) report(v *web.Context) error {
 }
 
 // complete answers POST /history/{ref}/completion with the history entry.
-func (s executorCalls) complete(v *web.Context) error {
+func (s *Server) complete(v *web.Context) error {
 	if err := v.OnlyJSON(); err != nil {
 		return err
 	}
@@ -227,7 +224,7 @@ func (s executorCalls) complete(v *web.Context) error {
 	return v.AnswerJSON(http.StatusOK, answer)
 }
 
-func (s executorCalls) wait(v *web.Context) (time.Duration, error) {
+func (s *Server) wait(v *web.Context) (time.Duration, error) {
 	q := v.Query("wait")
 	wait := q.Wait(s.Limits.Wait)
 	return wait, q.Err

@@ -12,7 +12,7 @@ import (
 
 // followOutput answers ?follow=true: what a session has written, then what it
 // writes, until it has ended.
-func (s outputs) followOutput(v *web.Context, id identity.UUID, role string) error {
+func (s *Server) followOutput(v *web.Context, id identity.UUID, role string) error {
 	streams := s.Streams
 	if err := streams.Enter(v.Caller.User); err != nil {
 		return err

@@ -16,9 +16,6 @@ import (
 	"starling/node/stores"
 )
 
-// homes are the handlers of what each user has by name, at each node.
-type homes struct{ *Server }
-
 // homeList is what a directory has.
 type homeList struct {
 	homeFile
@@ -37,8 +34,8 @@ type homeFile struct {
 	Link     string `json:"link,omitempty"` // the target of a symbolic link
 }
 
-// open finds the place that a request is about, and the store that has it.
-func (s homes) open(v *web.Context, want stores.Access) (at ivoa.Stored, home stores.Store, err error) {
+// openHome finds the place that a request is about, and the store that has it.
+func (s *Server) openHome(v *web.Context, want stores.Access) (at ivoa.Stored, home stores.Store, err error) {
 	named := identity.NodeName(v.Request().URL.Query().Get(proxy.NodeParameter))
 	if named != "" && named != s.Node { // else it would have been passed on
 		return at, nil, &web.Fault{Status: http.StatusNotFound, Code: "not-found", Field: proxy.NodeParameter,
@@ -62,19 +59,19 @@ func (s homes) open(v *web.Context, want stores.Access) (at ivoa.Stored, home st
 	return at, home, err
 }
 
-// read answers GET /home/{path}: a file, or what a directory has.
-func (s homes) read(v *web.Context) error {
+// readHome answers GET /home/{path}: a file, or what a directory has.
+func (s *Server) readHome(v *web.Context) error {
 	q := v.Query(proxy.NodeParameter, proxy.ArchiveParameter, "after", "limit")
 	archive, limit := q.Flag(proxy.ArchiveParameter), q.Limit(s.Limits.Page)
 	if q.Err != nil {
 		return q.Err
 	}
-	at, home, err := s.open(v, stores.ToRead)
+	at, home, err := s.openHome(v, stores.ToRead)
 	if err != nil {
 		return err
 	}
 	if at.Directory() && !archive {
-		return s.list(v, at, home, limit)
+		return s.listHome(v, at, home, limit)
 	}
 	content, err := stores.Read(v.Request().Context(), home, at.Path)
 	if err != nil {
@@ -91,8 +88,8 @@ func (s homes) read(v *web.Context) error {
 	return nil
 }
 
-// list answers with one page of what a directory has.
-func (s homes) list(v *web.Context, at ivoa.Stored, home stores.Store, limit int) error {
+// listHome answers with one page of what a directory has.
+func (s *Server) listHome(v *web.Context, at ivoa.Stored, home stores.Store, limit int) error {
 	query := v.Request().URL.Query()
 	found, err := home.List(v.Request().Context(), at.Path, query.Get("after"), limit+1) // any bytes, as names are
 	if err != nil {
@@ -130,9 +127,9 @@ func homeFileOf(v *web.Context, at ivoa.Stored, info stores.Info) homeFile {
 	return f
 }
 
-// write answers PUT /home/{path}: the whole file is replaced, or a directory made.
-func (s homes) write(v *web.Context) error {
-	at, home, err := s.change(v)
+// writeHome answers PUT /home/{path}: the whole file is replaced, or a directory made.
+func (s *Server) writeHome(v *web.Context) error {
+	at, home, err := s.openHomeToChange(v)
 	if err != nil {
 		v.Discard()
 		return err
@@ -158,9 +155,9 @@ func (s homes) write(v *web.Context) error {
 	return v.AnswerJSON(http.StatusOK, homeFileOf(v, at, info))
 }
 
-// remove answers DELETE /home/{path}.
-func (s homes) remove(v *web.Context) error {
-	at, home, err := s.change(v)
+// removeFromHome answers DELETE /home/{path}.
+func (s *Server) removeFromHome(v *web.Context) error {
+	at, home, err := s.openHomeToChange(v)
 	if err != nil {
 		return err
 	}
@@ -173,8 +170,8 @@ func (s homes) remove(v *web.Context) error {
 // unsupportedByHomes are headers that would have a change mean something else.
 var unsupportedByHomes = []string{"Content-Range", "Content-Encoding", "If-Match", "If-None-Match", "If-Unmodified-Since"}
 
-// change is open for a request that changes something.
-func (s homes) change(v *web.Context) (at ivoa.Stored, home stores.Store, err error) {
+// openHomeToChange is openHome for a request that changes something.
+func (s *Server) openHomeToChange(v *web.Context) (at ivoa.Stored, home stores.Store, err error) {
 	if err := v.Query(proxy.NodeParameter).Err; err != nil {
 		return at, nil, err
 	}
@@ -183,5 +180,5 @@ func (s homes) change(v *web.Context) (at ivoa.Stored, home stores.Store, err er
 			return at, nil, web.Invalid(name, "files are sent whole, as they are and without conditions; leave this header out")
 		}
 	}
-	return s.open(v, stores.ToWrite)
+	return s.openHome(v, stores.ToWrite)
 }

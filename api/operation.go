@@ -12,11 +12,8 @@ import (
 	"starling/federation/identity"
 )
 
-// about is what a node says of itself, to those who run it or look for one.
-type about struct{ *Server }
-
 // healthy answers GET /healthz: the process answers, and that is all it says.
-func (s about) healthy(v *web.Context) error {
+func (s *Server) healthy(v *web.Context) error {
 	return v.Send(http.StatusOK, web.PlainText, []byte("ok\n"))
 }
 
@@ -33,7 +30,7 @@ type readiness struct {
 
 // ready answers GET /readyz: 200 while the node takes work, 503 with the
 // reasons while it doesn't; and what somebody should look at.
-func (s about) ready(v *web.Context) error {
+func (s *Server) ready(v *web.Context) error {
 	r := s.readiness()
 	status := http.StatusOK
 	if !r.Ready {
@@ -43,7 +40,7 @@ func (s about) ready(v *web.Context) error {
 }
 
 // readiness is how the node is.
-func (s about) readiness() readiness {
+func (s *Server) readiness() readiness {
 	wrong := s.Broker.Ready()
 	if s.Streams.Stopping() {
 		wrong = append(wrong, "the node is stopping")
@@ -62,7 +59,7 @@ func (s about) readiness() readiness {
 }
 
 // measure tells of the readiness in the metrics, too.
-func (s about) measure(into prometheus.Registerer) error {
+func (s *Server) measure(into prometheus.Registerer) error {
 	return errors.Join(
 		into.Register(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "starling_ready", Help: "1 while the node takes work; GET /readyz says why it doesn't.",
@@ -84,7 +81,7 @@ func ShowsMetrics(r *http.Request) bool {
 }
 
 // showMetrics answers GET /metrics in Prometheus' format.
-func (s about) showMetrics(v *web.Context) error {
+func (s *Server) showMetrics(v *web.Context) error {
 	options := promhttp.HandlerOpts{ErrorHandling: promhttp.ContinueOnError, MaxRequestsInFlight: 4}
 	promhttp.HandlerFor(s.Gatherer, options).ServeHTTP(v.Response(), v.Request())
 	return nil
@@ -97,7 +94,7 @@ var openAPI []byte
 func OpenAPI() []byte { return openAPI }
 
 // document answers GET /openapi.yaml.
-func (s about) document(v *web.Context) error {
+func (s *Server) document(v *web.Context) error {
 	return v.Send(http.StatusOK, "application/yaml", openAPI)
 }
 
@@ -117,7 +114,7 @@ type indexPage struct {
 }
 
 // index answers GET /.
-func (s about) index(v *web.Context) error {
+func (s *Server) index(v *web.Context) error {
 	if err := v.OnlyJSON(); err != nil {
 		return err
 	}

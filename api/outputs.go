@@ -19,11 +19,8 @@ import (
 	"starling/node/sessions"
 )
 
-// outputs is what sessions have written, while they run and after.
-type outputs struct{ *Server }
-
 // files answers GET /sessions/{uuid}/files.
-func (s outputs) files(v *web.Context) error {
+func (s *Server) files(v *web.Context) error {
 	if err := v.OnlyJSON(); err != nil {
 		return err
 	}
@@ -87,7 +84,7 @@ func fileListOf(v *web.Context, id identity.UUID, page sessions.Listing) web.Fil
 }
 
 // treeFile answers GET /sessions/{uuid}/manifest or …/pack, by role.
-func (s outputs) treeFile(role string) handler {
+func (s *Server) treeFile(role string) handler {
 	return func(v *web.Context) error {
 		id, err := v.Uuid("uuid")
 		if err != nil {
@@ -121,7 +118,7 @@ func attemptOf(v *web.Context) ([]identity.UUID, error) {
 }
 
 // file answers GET /sessions/{uuid}/files/{name}.
-func (s outputs) file(v *web.Context) error {
+func (s *Server) file(v *web.Context) error {
 	id, err := v.Uuid("uuid")
 	if err != nil {
 		return err
@@ -145,10 +142,10 @@ func (s outputs) file(v *web.Context) error {
 }
 
 // stdout and stderr answer GET /sessions/{uuid}/stdout and …/stderr.
-func (s outputs) stdout(v *web.Context) error { return s.output(v, despatch.RoleStdout) }
-func (s outputs) stderr(v *web.Context) error { return s.output(v, despatch.RoleStderr) }
+func (s *Server) stdout(v *web.Context) error { return s.output(v, despatch.RoleStdout) }
+func (s *Server) stderr(v *web.Context) error { return s.output(v, despatch.RoleStderr) }
 
-func (s outputs) output(v *web.Context, role string) error {
+func (s *Server) output(v *web.Context, role string) error {
 	id, err := v.Uuid("uuid")
 	if err != nil {
 		return err

@@ -11,7 +11,7 @@ import (
 // receiveFile answers PUT /history/{ref}/files/{name}: it takes a piece of a file,
 // and says how much of the file is there; and PUT /history/{ref}/files, which takes an
 // archive of many. The body goes to disk as it comes.
-func (s executorCalls) receiveFile(v *web.Context) error {
+func (s *Server) receiveFile(v *web.Context) error {
 	if err := v.OnlyJSON(); err != nil {
 		return err
 	}

@@ -22,7 +22,7 @@ type route struct {
 // their own. openapi.yaml describes the same, and a test compares them.
 func (s *Server) routes() []route {
 	const get, post, put = http.MethodGet, http.MethodPost, http.MethodPut
-	own, home, written, executors, about, find := userFiles{s}, homes{s}, outputs{s}, executorCalls{s}, about{s}, discovery.Handlers{Broker: s.Broker}
+	find := discovery.Handlers{Broker: s.Broker}
 	return []route{
 		// IVOA ExecutionBroker 1.0.
 		{post, "/requests", find.Ask},
@@ -40,26 +40,26 @@ func (s *Server) routes() []route {
 		{get, proxy.ExplanationPath, s.explanation},
 		{post, "/sessions/:uuid/results", theSession(s.Broker.SendResults)},
 		{get, "/sessions/:uuid/events", s.events},
-		{get, "/sessions/:uuid/stdout", written.stdout},
-		{get, "/sessions/:uuid/stderr", written.stderr},
-		{get, "/sessions/:uuid/files", written.files},
-		{get, "/sessions/:uuid/files/*", written.file},
-		{get, proxy.ManifestPath, written.treeFile(despatch.RoleManifest)},
-		{get, proxy.PackPath, written.treeFile(despatch.RolePack)},
+		{get, "/sessions/:uuid/stdout", s.stdout},
+		{get, "/sessions/:uuid/stderr", s.stderr},
+		{get, "/sessions/:uuid/files", s.files},
+		{get, "/sessions/:uuid/files/*", s.file},
+		{get, proxy.ManifestPath, s.treeFile(despatch.RoleManifest)},
+		{get, proxy.PackPath, s.treeFile(despatch.RolePack)},
 
 		// What users send for their sessions.
-		{get, "/uploads", own.room},
-		{put, "/uploads/:sha256", own.send},
-		{get, "/uploads/:sha256", own.open},
-		{http.MethodDelete, "/uploads", own.deleteAll},
-		{http.MethodDelete, "/uploads/:sha256", own.deleteOne},
-		{get, proxy.StagedPath, own.staged},
+		{get, "/uploads", s.uploadRoom},
+		{put, "/uploads/:sha256", s.receiveUpload},
+		{get, "/uploads/:sha256", s.readUpload},
+		{http.MethodDelete, "/uploads", s.deleteUploads},
+		{http.MethodDelete, "/uploads/:sha256", s.deleteUpload},
+		{get, proxy.StagedPath, s.staged},
 
 		// What users have by name.
-		{get, proxy.HomePath, home.read},
+		{get, proxy.HomePath, s.readHome},
 		{get, proxy.HomeBare, (*web.Context).AddSlash},
-		{put, proxy.HomePath, home.write},
-		{http.MethodDelete, proxy.HomePath, home.remove},
+		{put, proxy.HomePath, s.writeHome},
+		{http.MethodDelete, proxy.HomePath, s.removeFromHome},
 		{get, fanout.AccessRoute, s.storeAccess},
 
 		// What runs in sessions.
@@ -74,14 +74,14 @@ func (s *Server) routes() []route {
 		{get, connect.EnterPath, s.connectors.Enter},
 
 		// The despatch protocol.
-		{post, "/executors", executors.register},
-		{get, "/executors", executors.executors},
-		{http.MethodDelete, "/executors/:uuid", executors.signOff},
-		{post, "/executors/:uuid/despatch", executors.despatch},
-		{post, "/history/:ref/updates", executors.report},
-		{post, "/history/:ref/completion", executors.complete},
-		{put, "/history/:ref/files/*", executors.receiveFile},
-		{put, "/history/:ref/files", executors.receiveFile},
+		{post, "/executors", s.register},
+		{get, "/executors", s.executors},
+		{http.MethodDelete, "/executors/:uuid", s.signOff},
+		{post, "/executors/:uuid/despatch", s.despatch},
+		{post, "/history/:ref/updates", s.report},
+		{post, "/history/:ref/completion", s.complete},
+		{put, "/history/:ref/files/*", s.receiveFile},
+		{put, "/history/:ref/files", s.receiveFile},
 
 		// The record.
 		{get, "/history", s.records.History},
@@ -116,14 +116,14 @@ func (s *Server) routes() []route {
 		{post, "/maintenance/capacity", s.federation.Resize},
 
 		// VOSI 1.1, and what there is to know of the node.
-		{get, availabilityPath, about.availability},
-		{get, capabilitiesPath, about.capabilities},
-		{get, healthPath, about.healthy},
-		{get, readyPath, about.ready},
-		{get, metricsPath, about.showMetrics},
-		{get, documentPath, about.document},
+		{get, availabilityPath, s.availability},
+		{get, capabilitiesPath, s.capabilities},
+		{get, healthPath, s.healthy},
+		{get, readyPath, s.ready},
+		{get, metricsPath, s.showMetrics},
+		{get, documentPath, s.document},
 		{get, web.ResourcePath, s.resource},
-		{get, "/", about.index},
+		{get, "/", s.index},
 	}
 }
 

@@ -62,7 +62,7 @@ func New(o Options) (*Server, error) {
 		return nil, fmt.Errorf("register the metrics of the API: %w", err)
 	}
 	s.Received = s.metrics.read
-	if err := (about{s}).measure(o.Registerer); err != nil {
+	if err := s.measure(o.Registerer); err != nil {
 		return nil, fmt.Errorf("register the metrics of the API: %w", err)
 	}
 	base, _ := url.Parse(o.BaseURL) // complete has parsed it

@@ -21,11 +21,8 @@ type roomAnswer struct {
 	RetentionSeconds float64 `json:"retentionSeconds"`
 }
 
-// userFiles are the handlers of what users send for their sessions.
-type userFiles struct{ *Server }
-
-// room answers GET /uploads.
-func (s userFiles) room(v *web.Context) error {
+// uploadRoom answers GET /uploads.
+func (s *Server) uploadRoom(v *web.Context) error {
 	if err := v.OnlyJSON(); err != nil {
 		return err
 	}
@@ -39,9 +36,9 @@ func (s userFiles) room(v *web.Context) error {
 	})
 }
 
-// send answers PUT /uploads/{sha256}: it takes a piece of a file, and says how much
+// receiveUpload answers PUT /uploads/{sha256}: it takes a piece of a file, and says how much
 // of it is there.
-func (s userFiles) send(v *web.Context) error {
+func (s *Server) receiveUpload(v *web.Context) error {
 	if err := v.OnlyJSON(); err != nil {
 		return err
 	}
@@ -67,8 +64,8 @@ func (s userFiles) send(v *web.Context) error {
 	return v.AnswerJSON(http.StatusOK, received)
 }
 
-// open answers GET /uploads/{sha256}.
-func (s userFiles) open(v *web.Context) error {
+// readUpload answers GET /uploads/{sha256}.
+func (s *Server) readUpload(v *web.Context) error {
 	sum := v.Param("sha256")
 	file, err := s.Broker.Sent(v.Caller, sum)
 	if err != nil {
@@ -85,8 +82,8 @@ type deletedAnswer struct {
 	KeptBytes    int64 `json:"keptBytes"`
 }
 
-// deleteAll answers DELETE /uploads.
-func (s userFiles) deleteAll(v *web.Context) error {
+// deleteUploads answers DELETE /uploads.
+func (s *Server) deleteUploads(v *web.Context) error {
 	if err := v.OnlyJSON(); err != nil {
 		return err
 	}
@@ -101,8 +98,8 @@ func (s userFiles) deleteAll(v *web.Context) error {
 	return v.AnswerJSON(http.StatusOK, deletedAnswer{r.Removed.Files, r.Removed.Bytes, r.Kept.Files, r.Kept.Bytes})
 }
 
-// deleteOne answers DELETE /uploads/{sha256}.
-func (s userFiles) deleteOne(v *web.Context) error {
+// deleteUpload answers DELETE /uploads/{sha256}.
+func (s *Server) deleteUpload(v *web.Context) error {
 	if err := s.Broker.DeleteUpload(v.Request().Context(), v.Caller, v.Param("sha256")); err != nil {
 		return err
 	}
@@ -111,7 +108,7 @@ func (s userFiles) deleteOne(v *web.Context) error {
 
 // staged answers GET /history/{ref}/data/{action}/…: an executor fetches what the user
 // has sent for a session.
-func (s userFiles) staged(v *web.Context) error {
+func (s *Server) staged(v *web.Context) error {
 	ref, err := v.Uuid("ref")
 	if err != nil {
 		return err

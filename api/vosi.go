@@ -28,7 +28,7 @@ type vosi struct {
 
 // availability answers GET /availability: whether the service takes work, and
 // if not, why.
-func (s about) availability(v *web.Context) error {
+func (s *Server) availability(v *web.Context) error {
 	if err := onlyXML(v); err != nil {
 		return err
 	}
@@ -47,7 +47,7 @@ func (s about) availability(v *web.Context) error {
 
 // capabilities answers GET /capabilities: which standards the service speaks,
 // and where.
-func (s about) capabilities(v *web.Context) error {
+func (s *Server) capabilities(v *web.Context) error {
 	if err := onlyXML(v); err != nil {
 		return err
 	}

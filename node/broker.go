@@ -128,7 +128,7 @@ func (b *Broker) start(ctx context.Context, uncompared scheduling.Instant) {
 	b.aside(sweeper{b}.run)
 	b.aside(b.booking.Series.RunPayer)
 	b.aside(b.audit.Run)
-	b.aside(sessions.OpenEnds{Service: b.sessions}.Run)
+	b.aside(b.sessions.Run)
 	b.aside(b.arrays.Run)
 	b.aside(b.delivery.Run)
 	b.aside(b.steps.Run)

@@ -53,7 +53,7 @@ func (b *Broker) OfferSet(ctx context.Context, caller identity.Caller, id identi
 
 // Whereabouts says where data are that somebody has named, and how far from each site.
 func (b *Broker) Whereabouts(ctx context.Context, caller identity.Caller, names []string, data []ivoa.DataResource) []offers.Whereabouts {
-	return offers.Located{Service: b.offers}.Whereabouts(ctx, caller, names, data)
+	return b.offers.Whereabouts(ctx, caller, names, data)
 }
 
 // CheckPolicy says what the site's policy makes of a request without asking for offers.
@@ -89,22 +89,22 @@ func (b *Broker) Events(ctx context.Context, caller identity.Caller, id identity
 
 // Results opens the tree that a session has written. The caller closes it.
 func (b *Broker) Results(ctx context.Context, caller identity.Caller, id identity.UUID, attempt ...identity.UUID) (*sessions.Results, error) {
-	return sessions.Outputs{Service: b.sessions}.Results(ctx, caller, id, attempt...)
+	return b.sessions.Results(ctx, caller, id, attempt...)
 }
 
 // ListFiles lists at most limit results of a session that come after a path.
 func (b *Broker) ListFiles(ctx context.Context, caller identity.Caller, id identity.UUID, after string, limit int, attempt ...identity.UUID) (sessions.Listing, error) {
-	return sessions.Outputs{Service: b.sessions}.List(ctx, caller, id, after, limit, attempt...)
+	return b.sessions.List(ctx, caller, id, after, limit, attempt...)
 }
 
 // OpenFile opens a session's output file by the name that Files gives it.
 func (b *Broker) OpenFile(ctx context.Context, caller identity.Caller, id identity.UUID, name string, attempt ...identity.UUID) (io.ReadSeekCloser, File, error) {
-	return sessions.Outputs{Service: b.sessions}.OpenFile(ctx, caller, id, name, attempt...)
+	return b.sessions.OpenFile(ctx, caller, id, name, attempt...)
 }
 
 // OpenOutput opens what a session's program has printed.
 func (b *Broker) OpenOutput(ctx context.Context, caller identity.Caller, id identity.UUID, role string, attempt ...identity.UUID) (io.ReadSeekCloser, File, error) {
-	return sessions.Outputs{Service: b.sessions}.OpenOutput(ctx, caller, id, role, attempt...)
+	return b.sessions.OpenOutput(ctx, caller, id, role, attempt...)
 }
 
 // SendResults has the results of a session sent that have not arrived.
@@ -115,22 +115,22 @@ func (b *Broker) SendResults(ctx context.Context, caller identity.Caller, id ide
 // Connect returns where a connector leads, for the session's owner and the site's
 // operators.
 func (b *Broker) Connect(ctx context.Context, caller identity.Caller, id identity.UUID, name string) (Target, error) {
-	return sessions.Connections{Service: b.sessions}.Connect(ctx, caller, id, name)
+	return b.sessions.Connect(ctx, caller, id, name)
 }
 
 // Link makes a one-time way into a connector, for those who may use it.
 func (b *Broker) Link(ctx context.Context, caller identity.Caller, id identity.UUID, name string) (secret string, expires time.Time, err error) {
-	return sessions.Connections{Service: b.sessions}.Link(ctx, caller, id, name)
+	return b.sessions.Link(ctx, caller, id, name)
 }
 
 // Enter uses a link up, and returns a grant.
 func (b *Broker) Enter(ctx context.Context, id identity.UUID, name, secret string) (grant string, err error) {
-	return sessions.Connections{Service: b.sessions}.Enter(ctx, id, name, secret)
+	return b.sessions.Enter(ctx, id, name, secret)
 }
 
 // ConnectGranted is Connect for who shows a grant instead of a token.
 func (b *Broker) ConnectGranted(ctx context.Context, grant string, id identity.UUID, name string) (Target, error) {
-	return sessions.Connections{Service: b.sessions}.ConnectGranted(ctx, grant, id, name)
+	return b.sessions.ConnectGranted(ctx, grant, id, name)
 }
 
 // Maintenance takes executors, or the whole node, out of service for a time.

@@ -45,7 +45,7 @@ func (svc *Service) Direct(ctx context.Context, caller identity.Caller, request 
 		if err != nil {
 			return nil, err
 		}
-		notices = append(notices, offers.Software{Service: svc.offers}.Install(ctx, caller, request)...) // the same for all runs
+		notices = append(notices, svc.offers.Install(ctx, caller, request)...) // the same for all runs
 		plain, err := ivoa.Encode(ivoa.JSON, request)
 		if err != nil {
 			return nil, err

@@ -79,7 +79,7 @@ func (svc *Service) CheckPolicy(ctx context.Context, caller identity.Caller, who
 	if at.IsZero() {
 		at = svc.Now().Time()
 	}
-	notices = append(notices, offers.Software{Service: svc.offers}.Install(ctx, caller, req)...)
+	notices = append(notices, svc.offers.Install(ctx, caller, req)...)
 	parsed, err := request.Parse(req, notices, svc.Now().Time(), svc.Offers, svc.offers.Known(ctx, as, req))
 	if err != nil {
 		return nil, err

@@ -101,9 +101,9 @@ func (svc *Service) Inquire(ctx context.Context, caller identity.Caller, req *iv
 	if err := svc.Engine.Writable(); err != nil {
 		return nil, err
 	}
-	notices = append(notices, Software{svc}.Install(ctx, caller, req)...)
+	notices = append(notices, svc.Install(ctx, caller, req)...)
 	missing := svc.lookUp(ctx, caller, req)
-	unknown, untold := Located{svc}.locate(ctx, caller, req)
+	unknown, untold := svc.locate(ctx, caller, req)
 	missing = append(missing, unknown...)
 	var plain []byte
 	keeper := svc.keeperOf(req)

@@ -17,13 +17,10 @@ import (
 // MessageCatalogue says what a catalogue of data could not tell.
 const MessageCatalogue = "urn:starling:message:catalogue"
 
-// Located asks where data are.
-type Located struct{ *Service }
-
 // locate asks the catalogues where the data of a request are, and writes what they know into the
 // request, for this node and for those that it asks. Missing is what there isn't; remarks is what
 // nobody could tell in time.
-func (svc Located) locate(ctx context.Context, caller identity.Caller, req *ivoa.ExecutionRequest) (missing, remarks []ivoa.Message) {
+func (svc *Service) locate(ctx context.Context, caller identity.Caller, req *ivoa.ExecutionRequest) (missing, remarks []ivoa.Message) {
 	findings, written := make([]catalogue.Finding, len(req.Data)), request.Written(req)
 	places := make(chan struct{}, mostLookedUp)
 	var all sync.WaitGroup
@@ -65,7 +62,7 @@ func (svc Located) locate(ctx context.Context, caller identity.Caller, req *ivoa
 }
 
 // tokensOf gets tokens for services on behalf of a caller.
-func (svc Located) tokensOf(caller identity.Caller) catalogue.Tokens {
+func (svc *Service) tokensOf(caller identity.Caller) catalogue.Tokens {
 	return func(ctx context.Context, service string) (identity.Secret, error) {
 		token, err := svc.Credentials.Token(ctx, caller, service)
 		if err != nil && ctx.Err() != nil {

@@ -16,17 +16,14 @@ import (
 	"starling/federation/text"
 )
 
-// Software finds the programs that requests name.
-type Software struct{ *Service }
-
 // Install replaces the names of programs that a request has for images, such as
 // ska:wsclean@3.4, by images, and has the request ask for what those need where it leaves that open.
 // The notices say so. Where another node asks, that has been done.
-func (svc Software) Install(ctx context.Context, caller identity.Caller, req *ivoa.ExecutionRequest) []ivoa.Notice {
-	if svc.Service.Software == nil || len(caller.Via) > 0 {
+func (svc *Service) Install(ctx context.Context, caller identity.Caller, req *ivoa.ExecutionRequest) []ivoa.Notice {
+	if svc.Software == nil || len(caller.Via) > 0 {
 		return nil
 	}
-	s := installer{Finder: svc.Service.Software, ctx: ctx, caller: caller, found: map[string]software.Choice{}}
+	s := installer{Finder: svc.Software, ctx: ctx, caller: caller, found: map[string]software.Choice{}}
 	s.executable("/executable", req.Executable)
 	s.reserve(req)
 	return s.notices

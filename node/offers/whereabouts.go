@@ -46,7 +46,7 @@ type Distance struct {
 }
 
 // Whereabouts asks the catalogues where data are.
-func (svc Located) Whereabouts(ctx context.Context, caller identity.Caller, names []string, data []ivoa.DataResource) []Whereabouts {
+func (svc *Service) Whereabouts(ctx context.Context, caller identity.Caller, names []string, data []ivoa.DataResource) []Whereabouts {
 	all := make([]Whereabouts, len(data))
 	places := make(chan struct{}, mostLookedUp)
 	var asking sync.WaitGroup
@@ -61,7 +61,7 @@ func (svc Located) Whereabouts(ctx context.Context, caller identity.Caller, name
 	return all
 }
 
-func (svc Located) whereabouts(ctx context.Context, caller identity.Caller, name string, d ivoa.DataResource) Whereabouts {
+func (svc *Service) whereabouts(ctx context.Context, caller identity.Caller, name string, d ivoa.DataResource) Whereabouts {
 	w := Whereabouts{Name: name}
 	if !svc.Catalogues.Knows(d) {
 		w.Problem = "this node has no catalogue for such data; its operator can name one at `catalogues`"
@@ -103,7 +103,7 @@ func copiesIn(found *ivoa.Found) (all []Copies) {
 }
 
 // distances estimates how long data take to each site, by what that tells of its links.
-func (svc Located) distances(items []transfer.Item) (all []Distance) {
+func (svc *Service) distances(items []transfer.Item) (all []Distance) {
 	add := func(node identity.NodeName, model *transfer.Model) {
 		plan := model.Estimate(items)
 		all = append(all, Distance{Node: node, Seconds: plan.Span.Duration().Seconds(), Moved: plan.Moved})

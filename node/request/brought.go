@@ -25,7 +25,7 @@ type brought struct {
 }
 
 // bring finds out whether a piece of data has to be brought.
-func (r nearby) bring(d ivoa.DataResource) (b brought, is bool) {
+func (r *reader) bring(d ivoa.DataResource) (b brought, is bool) {
 	found := d.Place().Found
 	if found == nil {
 		return b, false
@@ -56,7 +56,7 @@ func (r nearby) bring(d ivoa.DataResource) (b brought, is bool) {
 	return b, true
 }
 
-func (r nearby) bringsAll(d ivoa.DataResource) bool {
+func (r *reader) bringsAll(d ivoa.DataResource) bool {
 	by, is := r.catalogues.Bringer(d)
 	return is && by.BringAll
 }
@@ -67,7 +67,7 @@ func dataName(d ivoa.DataResource) string {
 
 // stageBrought says how a piece of data comes that is brought first: it is read in its element then.
 // Where there nobody knows before.
-func (r nearby) stageBrought(i int, d ivoa.DataResource, b brought) {
+func (r *reader) stageBrought(i int, d ivoa.DataResource, b brought) {
 	f := &r.Transfer.Fetches[i]
 	f.Local, f.Moved = false, f.Bytes
 	r.Transfer.Moved += f.Bytes

@@ -20,12 +20,9 @@ import (
 // What a site's cache has counts as lying there. Executors read it from their node, which also
 // fetches for them what the cache takes.
 
-// nearby knows what a site has of data, beside its storage elements.
-type nearby struct{ *reader }
-
 // andCached adds to the copies of a file the one that the site's cache has. No replica is called
 // as that is.
-func (r nearby) andCached(found []copied, stage despatch.Stage) []copied {
+func (r *reader) andCached(found []copied, stage despatch.Stage) []copied {
 	found = slices.DeleteFunc(found, func(c copied) bool { return c.source == transfer.Cache })
 	for _, c := range found {
 		stage.Location = c.location

@@ -146,8 +146,8 @@ func (r *reader) fetch() {
 	first := map[int]brought{}    // what has to be brought first
 	live := append(unstaged(r), make([]bool, len(r.beside))...)
 	for i, d := range data {
-		found := nearby{r}.andCached(fetchable(copiesOf(d, r.elements)), wholeOf(d))
-		if b, is := (nearby{r}).bring(d); is {
+		found := r.andCached(fetchable(copiesOf(d, r.elements)), wholeOf(d))
+		if b, is := r.bring(d); is {
 			first[i], found = b, []copied{{source: b.by.BringTo}}
 		}
 		item := itemOf(i, d, found)
@@ -155,7 +155,7 @@ func (r *reader) fetch() {
 			item.Bytes = 1 // nothing has to come; 0 would be unknown
 		}
 		if several := filesOf(d); len(several) > 0 && first[i].by.Name == "" {
-			item.Parts, files[i] = partsOf(several, nearby{r}.andCached)
+			item.Parts, files[i] = partsOf(several, r.andCached)
 		}
 		copies, here = append(copies, found), append(here, item)
 	}
@@ -167,7 +167,7 @@ func (r *reader) fetch() {
 			continue
 		}
 		if b, is := first[i]; is {
-			nearby{r}.stageBrought(i, data[i], b)
+			r.stageBrought(i, data[i], b)
 			continue
 		}
 		s := store.Staging{Source: f.Source, Bytes: here[i].Bytes, Local: f.Local}

@@ -50,10 +50,7 @@ func (q *Parsed) promised(needs []string, r despatch.Registration) []string {
 // Attributes are those that the request asks for.
 func (q *Parsed) Attributes() map[string]string { return store.NeededAttributes(q.DataKinds) }
 
-// machine reads what a compute resource is to have beside cores and memory.
-type machine struct{ *reader }
-
-func (r machine) extras(extras []ivoa.Extra) {
+func (r *reader) extras(extras []ivoa.Extra) {
 	seen := map[string]bool{}
 	for i, extra := range extras {
 		path := fmt.Sprintf("/compute/extras/%d", i)
@@ -90,7 +87,7 @@ func (r machine) extras(extras []ivoa.Extra) {
 }
 
 // attribute asks for an attribute.
-func (r machine) attribute(path, name, wanted string) {
+func (r *reader) attribute(path, name, wanted string) {
 	values := strings.Split(wanted, ",")
 	if err := despatch.CheckAttributes(map[string][]string{name: values}); err != nil {
 		r.wrong(path, err)

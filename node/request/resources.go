@@ -57,7 +57,7 @@ func (r *reader) compute() {
 	case *ivoa.SimpleComputeResource:
 		r.Demand.Min.Cores, r.Demand.Max.Cores = r.size("/compute/cores", c.Cores, defaultCores)
 		r.Demand.Min.Memory, r.Demand.Max.Memory = r.size("/compute/memory", c.Memory, defaultMemory)
-		machine{r}.extras(c.Extras)
+		r.extras(c.Extras)
 	default:
 		r.unknown("compute resource", c.Base().Kind)
 	}

@@ -146,7 +146,7 @@ func (svc *Service) offerSet(caller identity.Caller, id identity.UUID) (set *sto
 
 // granted finds the session that a grant is for, and the grant: whoever shows it
 // may use one connector.
-func (svc Connections) granted(grant string, id identity.UUID, connector string) (*store.Session, store.Grant, error) {
+func (svc *Service) granted(grant string, id identity.UUID, connector string) (*store.Session, store.Grant, error) {
 	refused := problem.New(problem.CodeForbidden, "this grant is not for connector %s of session %s; ask for a new link", connector, id)
 	var s *store.Session
 	if err := svc.Store.View(func(tx *store.Tx) (err error) {
@@ -168,7 +168,7 @@ func (svc Connections) granted(grant string, id identity.UUID, connector string)
 
 // entered finds the live session that a one-time link leads into, and uses the link
 // up.
-func (svc Connections) entered(tx *engine.Tx, secret string, id identity.UUID, connector string) (*store.Session, link, error) {
+func (svc *Service) entered(tx *engine.Tx, secret string, id identity.UUID, connector string) (*store.Session, link, error) {
 	svc.forgetLinks(tx, id)
 	open, hash := svc.state(tx).links[id], HashOf(secret)
 	at := slices.IndexFunc(open, func(l link) bool { return l.connector == connector && l.hash == hash })

@@ -40,12 +40,9 @@ type Target struct {
 	Done <-chan struct{}
 }
 
-// Connections are the ways into what runs in sessions.
-type Connections struct{ *Service }
-
 // Connect returns where a connector leads, for the session's owner and the
 // site's operators.
-func (svc Connections) Connect(ctx context.Context, caller identity.Caller, id identity.UUID, name string) (Target, error) {
+func (svc *Service) Connect(ctx context.Context, caller identity.Caller, id identity.UUID, name string) (Target, error) {
 	s, err := svc.Stored(caller, toUse, id)
 	if err != nil {
 		return Target{}, err
@@ -55,7 +52,7 @@ func (svc Connections) Connect(ctx context.Context, caller identity.Caller, id i
 
 // ConnectGranted is Connect for who shows a grant instead of a token. A grant
 // is good for one connector of one session, as long as that lasts.
-func (svc Connections) ConnectGranted(ctx context.Context, grant string, id identity.UUID, name string) (Target, error) {
+func (svc *Service) ConnectGranted(ctx context.Context, grant string, id identity.UUID, name string) (Target, error) {
 	s, g, err := svc.granted(grant, id, name)
 	if err != nil {
 		return Target{}, err
@@ -64,7 +61,7 @@ func (svc Connections) ConnectGranted(ctx context.Context, grant string, id iden
 }
 
 // target finds where a connector of a session leads, or says why nowhere.
-func (svc Connections) target(s *store.Session, name, user string) (Target, error) {
+func (svc *Service) target(s *store.Session, name, user string) (Target, error) {
 	at := slices.IndexFunc(s.Connectors, func(c store.Connector) bool { return c.Name == name })
 	switch {
 	case at < 0 && store.Terminal(s.Phase):

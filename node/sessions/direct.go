@@ -69,7 +69,7 @@ func directly(ctx context.Context, svc *Service, caller identity.Caller, req *iv
 	case refused != nil:
 		return nil, refused
 	}
-	taken, err := taking{svc}.takeBest(ctx, caller, ranking(set), key)
+	taken, err := svc.takeBest(ctx, caller, ranking(set), key)
 	if err == nil {
 		taken.OfferSet = set.ID.String() // another node has put it in one of its own
 	}
@@ -105,7 +105,7 @@ func (svc *Service) madeBefore(ctx context.Context, caller identity.Caller, key 
 		return nil, err
 	}
 	if id.Owner() != svc.Name.Tag() {
-		return taking{svc}.takeAgain(ctx, caller, id, key)
+		return svc.takeAgain(ctx, caller, id, key)
 	}
 	made, err := svc.Session(ctx, caller, id)
 	var gone *problem.Problem

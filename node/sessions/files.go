@@ -20,9 +20,6 @@ type File struct {
 	Open     bool      `json:"open,omitempty"` // it may still grow
 }
 
-// Outputs is what sessions have written.
-type Outputs struct{ *Service }
-
 // Listing is one page of the results of an attempt.
 type Listing struct {
 	Attempt identity.UUID // zero: there has been none
@@ -36,7 +33,7 @@ type Listing struct {
 
 // List lists at most limit results that come after a path: of a session's last attempt, or of the
 // one that is named. What its program prints is no result: OpenOutput has it.
-func (svc Outputs) List(ctx context.Context, caller identity.Caller, id identity.UUID, after string, limit int, attempt ...identity.UUID) (Listing, error) {
+func (svc *Service) List(ctx context.Context, caller identity.Caller, id identity.UUID, after string, limit int, attempt ...identity.UUID) (Listing, error) {
 	r, err := svc.Results(ctx, caller, id, attempt...)
 	if err != nil {
 		return Listing{}, err
@@ -68,7 +65,7 @@ func fileOf(e tree.Entry) File {
 func isOutput(f despatch.File) bool { return f.Role == "" || f.Role == despatch.RoleOutput }
 
 // OpenFile opens a session's output file by its name or its path.
-func (svc Outputs) OpenFile(_ context.Context, caller identity.Caller, id identity.UUID, name string, attempt ...identity.UUID) (io.ReadSeekCloser, File, error) {
+func (svc *Service) OpenFile(_ context.Context, caller identity.Caller, id identity.UUID, name string, attempt ...identity.UUID) (io.ReadSeekCloser, File, error) {
 	return svc.openIn(caller, id, attempt, func(r *Results) (io.ReadSeekCloser, File, error) {
 		if r.manifestFile == nil {
 			return r.openListed(despatch.File{Name: name})
@@ -87,7 +84,7 @@ func (svc Outputs) OpenFile(_ context.Context, caller identity.Caller, id identi
 
 // OpenOutput opens a file of a session by its role. As long as its program has printed nothing,
 // stdout and stderr are empty.
-func (svc Outputs) OpenOutput(_ context.Context, caller identity.Caller, id identity.UUID, role string, attempt ...identity.UUID) (io.ReadSeekCloser, File, error) {
+func (svc *Service) OpenOutput(_ context.Context, caller identity.Caller, id identity.UUID, role string, attempt ...identity.UUID) (io.ReadSeekCloser, File, error) {
 	if role == despatch.RoleManifest || role == despatch.RolePack {
 		return svc.openIn(caller, id, attempt, func(r *Results) (io.ReadSeekCloser, File, error) {
 			if r.manifestFile == nil {
@@ -119,12 +116,12 @@ func (svc Outputs) OpenOutput(_ context.Context, caller identity.Caller, id iden
 }
 
 // openIn opens something of an attempt's results, which stay open until that is closed.
-func (svc Outputs) openIn(caller identity.Caller, id identity.UUID, attempt []identity.UUID, open func(*Results) (io.ReadSeekCloser, File, error)) (io.ReadSeekCloser, File, error) {
+func (svc *Service) openIn(caller identity.Caller, id identity.UUID, attempt []identity.UUID, open func(*Results) (io.ReadSeekCloser, File, error)) (io.ReadSeekCloser, File, error) {
 	s, err := svc.Stored(caller, toOpen, id)
 	if err != nil {
 		return nil, File{}, err
 	}
-	r, err := ResultsOf(svc.Service, s, attempt...)
+	r, err := ResultsOf(svc, s, attempt...)
 	if err != nil {
 		return nil, File{}, err
 	}

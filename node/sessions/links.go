@@ -40,7 +40,7 @@ type link struct {
 
 // Link makes a one-time way into a connector, for those who may use it. It
 // returns the secret and until when it is good.
-func (svc Connections) Link(ctx context.Context, caller identity.Caller, id identity.UUID, name string) (secret string, expires time.Time, err error) {
+func (svc *Service) Link(ctx context.Context, caller identity.Caller, id identity.UUID, name string) (secret string, expires time.Time, err error) {
 	s, err := svc.Stored(caller, toUse, id)
 	if err != nil {
 		return "", time.Time{}, err
@@ -61,12 +61,12 @@ func (svc Connections) Link(ctx context.Context, caller identity.Caller, id iden
 }
 
 // forgetLinks drops the links of a session that have expired.
-func (svc Connections) forgetLinks(tx *engine.Tx, id identity.UUID) {
+func (svc *Service) forgetLinks(tx *engine.Tx, id identity.UUID) {
 	now := tx.Now()
 	svc.keepLinks(tx, id, slices.DeleteFunc(svc.state(tx).links[id], func(l link) bool { return now >= l.expires }))
 }
 
-func (svc Connections) keepLinks(tx *engine.Tx, id identity.UUID, left []link) {
+func (svc *Service) keepLinks(tx *engine.Tx, id identity.UUID, left []link) {
 	if len(left) == 0 {
 		delete(svc.state(tx).links, id)
 		return
@@ -76,7 +76,7 @@ func (svc Connections) keepLinks(tx *engine.Tx, id identity.UUID, left []link) {
 
 // Enter uses a link up, and returns a grant. Whoever has the secret is the one
 // that it was made for.
-func (svc Connections) Enter(ctx context.Context, id identity.UUID, name, secret string) (grant string, err error) {
+func (svc *Service) Enter(ctx context.Context, id identity.UUID, name, secret string) (grant string, err error) {
 	if err := svc.Engine.Writable(); err != nil {
 		return "", err
 	}

@@ -18,11 +18,8 @@ import (
 	"starling/scheduling"
 )
 
-// OpenEnds gives more time to sessions of which nobody has said how long they may run.
-type OpenEnds struct{ *Service }
-
 // Run does so when their time is nearly up, until ctx ends.
-func (svc OpenEnds) Run(ctx context.Context) {
+func (svc *Service) Run(ctx context.Context) {
 	var under sync.WaitGroup
 	defer under.Wait()
 	for {
@@ -38,7 +35,7 @@ func (svc OpenEnds) Run(ctx context.Context) {
 }
 
 // goOn gives a session more time, or tells its user why it can't have any.
-func (svc OpenEnds) goOn(ctx context.Context, id identity.UUID) {
+func (svc *Service) goOn(ctx context.Context, id identity.UUID) {
 	err := svc.double(ctx, id, func(tx *engine.Tx) *store.Session { s, _ := svc.ending(tx, id); return s })
 	if err == nil || ctx.Err() != nil {
 		return
@@ -55,7 +52,7 @@ func (svc OpenEnds) goOn(ctx context.Context, id identity.UUID) {
 }
 
 // ending finds a session whose time is nearly up; nil: it has ended, or has more by now.
-func (svc OpenEnds) ending(tx *engine.Tx, id identity.UUID) (*store.Session, *dispatch.Attempt) {
+func (svc *Service) ending(tx *engine.Tx, id identity.UUID) (*store.Session, *dispatch.Attempt) {
 	s := tx.Session(id)
 	if s == nil {
 		return nil, nil
@@ -69,7 +66,7 @@ func (svc OpenEnds) ending(tx *engine.Tx, id identity.UUID) (*store.Session, *di
 
 // GoOnBeyond gives a session that runs with an open end as much time again as it has had, since
 // others need it beyond an instant; nothing is done if it has that time already.
-func (svc OpenEnds) GoOnBeyond(ctx context.Context, id identity.UUID, end time.Time) error {
+func (svc *Service) GoOnBeyond(ctx context.Context, id identity.UUID, end time.Time) error {
 	return svc.double(ctx, id, func(tx *engine.Tx) *store.Session {
 		s := tx.Session(id)
 		if s == nil || s.OpenEnd == nil || !store.InProgress(s) || store.Terminal(s.Phase) || s.Plan.RunEnd().Add(-1).Time().After(end) {
@@ -96,7 +93,7 @@ func (svc *Service) FitsBesideEngines(tx *engine.Tx, need scheduling.Resources) 
 
 // double gives a session as much time again as it has had, or what the site lets it have. Nothing
 // is done when it isn't found any more.
-func (svc OpenEnds) double(ctx context.Context, id identity.UUID, find func(*engine.Tx) *store.Session) error {
+func (svc *Service) double(ctx context.Context, id identity.UUID, find func(*engine.Tx) *store.Session) error {
 	var s *store.Session
 	svc.Engine.Decide(func(tx *engine.Tx) { s = find(tx) })
 	if s == nil {
@@ -119,7 +116,7 @@ func (svc OpenEnds) double(ctx context.Context, id identity.UUID, find func(*eng
 			if most := svc.Offers.MaxDuration; had < most {
 				length = min(length, most)
 			}
-			_, err := lengthen(tx, svc.Service, did, s, asked, length, f)
+			_, err := lengthen(tx, svc, did, s, asked, length, f)
 			return err
 		})
 	})

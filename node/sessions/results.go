@@ -38,17 +38,17 @@ type area struct {
 
 // Results opens what a session has written: in its last attempt, or in the one that is named. The
 // caller closes it.
-func (svc Outputs) Results(_ context.Context, caller identity.Caller, id identity.UUID, attempt ...identity.UUID) (*Results, error) {
+func (svc *Service) Results(_ context.Context, caller identity.Caller, id identity.UUID, attempt ...identity.UUID) (*Results, error) {
 	s, err := svc.Stored(caller, ToRead, id)
 	if err != nil {
 		return nil, err
 	}
-	return ResultsOf(svc.Service, s, attempt...)
+	return ResultsOf(svc, s, attempt...)
 }
 
 // ResultsOf is Results for the node itself.
 func ResultsOf(svc *Service, s *store.Session, attempt ...identity.UUID) (*Results, error) {
-	from, err := Outputs{svc}.writtenBy(s, attempt)
+	from, err := svc.writtenBy(s, attempt)
 	if err != nil {
 		return nil, err
 	}

@@ -50,12 +50,9 @@ const (
 	takePause    = 200 * time.Millisecond
 )
 
-// taking accepts offers on behalf of who asked to have the best, here or at another node.
-type taking struct{ *Service }
-
 // takeBest accepts the first of the offers that can be had. The key is for the one
 // that is being tried.
-func (svc taking) takeBest(ctx context.Context, caller identity.Caller, offers []ranked, key string) (s *ivoa.Session, err error) {
+func (svc *Service) takeBest(ctx context.Context, caller identity.Caller, offers []ranked, key string) (s *ivoa.Session, err error) {
 	ctx, cancel := context.WithTimeout(ctx, takePatience)
 	defer cancel()
 	for i, offer := range offers {
@@ -82,7 +79,7 @@ func (svc taking) takeBest(ctx context.Context, caller identity.Caller, offers [
 
 // takeElsewhere accepts an offer of another node's. The error is a conflict where it
 // can't be had any more.
-func (svc taking) takeElsewhere(ctx context.Context, caller identity.Caller, f *store.Foreign, key string) (*ivoa.Session, error) {
+func (svc *Service) takeElsewhere(ctx context.Context, caller identity.Caller, f *store.Foreign, key string) (*ivoa.Session, error) {
 	if key == "" {
 		key = "direct " + f.ID.String()
 	}
@@ -113,7 +110,7 @@ func (svc taking) takeElsewhere(ctx context.Context, caller identity.Caller, f *
 
 // takeAgain is for an idempotency key that has been used before, for an offer of
 // another node's. What came of it that node says; nil: nothing, and nothing will.
-func (svc taking) takeAgain(ctx context.Context, caller identity.Caller, id identity.UUID, key string) (*ivoa.Session, error) {
+func (svc *Service) takeAgain(ctx context.Context, caller identity.Caller, id identity.UUID, key string) (*ivoa.Session, error) {
 	gone := problem.New(problem.CodeUnavailable, "the node that has session %s, which this Idempotency-Key was used for, isn't known here at the moment", id)
 	if svc.Network == nil {
 		return nil, gone

@@ -107,7 +107,7 @@ func decode(asked []byte) (*ivoa.ExecutionRequest, error) {
 
 // lengthen doubles the time of a run, and reports whether it ends later now than it did.
 func (svc *Service) lengthen(ctx context.Context, run identity.Run, end time.Time) bool {
-	if (sessions.OpenEnds{Service: svc.sessions}).GoOnBeyond(ctx, run.Session, end) != nil {
+	if svc.sessions.GoOnBeyond(ctx, run.Session, end) != nil {
 		return false
 	}
 	longer, _ := svc.endOf(run)

@@ -68,7 +68,7 @@ func (a *Attempt) Perform(ctx context.Context, run Run) (despatch.Completion, er
 			a.stopped = errors.As(context.Cause(ctx), &stop)
 		}
 		if action.Kind == despatch.ActionRun {
-			runner{a}.tell(action.ID, failure)
+			a.tell(action.ID, failure)
 			a.failure = failure
 			continue
 		}
@@ -125,7 +125,7 @@ func (a *Attempt) act(ctx context.Context, action despatch.Action, run Run) (*de
 	case action.Kind == despatch.ActionStageData && action.Stage != nil:
 		return a.stage(ctx, action.ID, action.Stage)
 	case action.Kind == despatch.ActionRun && action.Run != nil:
-		return runner{a}.run(ctx, action, run)
+		return a.run(ctx, action, run)
 	case action.Kind == despatch.ActionSave:
 		return a.save(ctx, action.ID)
 	case action.Kind == despatch.ActionRelease:
@@ -143,7 +143,7 @@ func (a *Attempt) Keep() error { return a.Dir.save(a.State) }
 // which its end would be found again.
 func (a *Attempt) Begin(id string, leftovers ...string) error {
 	if len(a.Steps) > 0 {
-		if err := (runner{a}).next(leftovers); err != nil {
+		if err := a.next(leftovers); err != nil {
 			return err
 		}
 	} else {

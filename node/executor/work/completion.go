@@ -59,7 +59,7 @@ func (a *Attempt) completion(ctx context.Context) (despatch.Completion, error) {
 		usage.Run = max(0, e.End.Sub(e.Start)-a.Steps.between())
 		done.Time, done.ExitCode = e.End, e.ExitCode
 	}
-	done.Steps = runner{a}.told()
+	done.Steps = a.told()
 	usage.Total = max(usage.Run, done.Time.Sub(a.State.Began)-a.Steps.queued()-a.Queued)
 	done.Resources, done.Quality = usage.Resources(), usage.Quality()
 	streams, err := a.finalStreams(ctx)

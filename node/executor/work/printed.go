@@ -23,11 +23,8 @@ func settingOf(run *despatch.Run) Setting {
 	return has.Setting
 }
 
-// printed is what the programs of an attempt have printed.
-type printed struct{ *Attempt }
-
-// copy writes what a run has printed to the files of the session that its user wants.
-func (a printed) copy(set Setting, step despatch.Step) error {
+// copyPrinted writes what a run has printed to the files of the session that its user wants.
+func (a *Attempt) copyPrinted(set Setting, step despatch.Step) error {
 	outputs := []struct {
 		to, from string
 		part     despatch.Part
@@ -46,7 +43,7 @@ func (a printed) copy(set Setting, step despatch.Step) error {
 
 // copyPart writes a part of a file of the attempt to one of the session's, which programs have
 // left there as anything.
-func (a printed) copyPart(to, from string, part despatch.Part, behind bool) error {
+func (a *Attempt) copyPart(to, from string, part despatch.Part, behind bool) error {
 	if _, err := a.inVolume(to); err != nil {
 		return err
 	}

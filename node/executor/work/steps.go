@@ -96,11 +96,8 @@ func (s *State) Started(id string) bool {
 	return s.Run && (s.Action == id || s.Action == "") // earlier versions don't say it: they had one run
 }
 
-// runner runs the programs of an attempt.
-type runner struct{ *Attempt }
-
 // run runs a program, unless an earlier life has seen its end and gone on with the next.
-func (a runner) run(ctx context.Context, action despatch.Action, run Run) (*despatch.Completion, error) {
+func (a *Attempt) run(ctx context.Context, action despatch.Action, run Run) (*despatch.Completion, error) {
 	if n := len(a.Steps); n < len(a.State.Steps) {
 		a.Steps = append(a.Steps, a.State.Steps[n])
 		return nil, nil
@@ -127,7 +124,7 @@ func (a runner) run(ctx context.Context, action despatch.Action, run Run) (*desp
 		return failure, nil
 	}
 	step := a.ended(action.ID)
-	if err := printed(a).copy(set, step.Step); err != nil && (failure == nil || ignored) {
+	if err := a.copyPrinted(set, step.Step); err != nil && (failure == nil || ignored) {
 		failure, ignored = Failure(executor.CodeStaging, false, err), false
 	}
 	if ignored {
@@ -139,7 +136,7 @@ func (a runner) run(ctx context.Context, action despatch.Action, run Run) (*desp
 
 // misled says that an earlier step has put a link where a volume lies: backends would mount what
 // that leads to on this machine. Nil: none has.
-func (a runner) misled() error {
+func (a *Attempt) misled() error {
 	for _, m := range a.Mounts {
 		if link := a.Dir.link(m.Path); link != "" {
 			return fmt.Errorf("volume /%s can't be mounted: an earlier step has left a link at /%s", m.Path, link)
@@ -149,7 +146,7 @@ func (a runner) misled() error {
 }
 
 // ended is the run that has just ended.
-func (a runner) ended(id string) Step {
+func (a *Attempt) ended(id string) Step {
 	part := func(name string) despatch.Part {
 		from := a.Steps.Printed(name)
 		to := from
@@ -171,7 +168,7 @@ func (a runner) ended(id string) Step {
 
 // told are the steps of a task as the node hears of them; nil where there is one run that is
 // no step.
-func (a runner) told() []despatch.Step {
+func (a *Attempt) told() []despatch.Step {
 	var all []despatch.Step
 	for _, s := range a.Steps {
 		if a.isStep(s.Action) {
@@ -181,14 +178,14 @@ func (a runner) told() []despatch.Step {
 	return all
 }
 
-func (a runner) isStep(id string) bool {
+func (a *Attempt) isStep(id string) bool {
 	return slices.ContainsFunc(a.Despatch.Sequence, func(action despatch.Action) bool {
 		return action.ID == id && action.Run != nil && action.Run.Step > 0
 	})
 }
 
 // tell reports how a run went.
-func (a runner) tell(id string, failure *despatch.Completion) {
+func (a *Attempt) tell(id string, failure *despatch.Completion) {
 	u := despatch.Update{Type: despatch.ActionCompleted, Action: id}
 	if n := len(a.Steps); n > 0 && a.Steps[n-1].Action == id {
 		if a.isStep(id) {
@@ -206,7 +203,7 @@ func (a runner) tell(id string, failure *despatch.Completion) {
 
 // next makes ready for the run after another: what is known of that is on the disk before its
 // files go, by which an earlier life would find it.
-func (a runner) next(leftovers []string) error {
+func (a *Attempt) next(leftovers []string) error {
 	a.State.Steps = a.Steps
 	if err := a.Keep(); err != nil {
 		return err

@@ -44,9 +44,9 @@ func (f AuditFilter) query() url.Values {
 }
 
 // Audit lists audit records, the newest first, one page of them or all.
-func (c record) Audit(ctx context.Context, filter AuditFilter, all bool) (*AuditList, error) {
+func (c *Client) Audit(ctx context.Context, filter AuditFilter, all bool) (*AuditList, error) {
 	list := &AuditList{Audit: []accounting.AuditEntry{}}
-	next, err := pages(ctx, c.conn, filter.path(), filter.query(), all, func(page *AuditList) string {
+	next, err := pages(ctx, c, filter.path(), filter.query(), all, func(page *AuditList) string {
 		list.Audit = append(list.Audit, page.Audit...)
 		return page.Next
 	})

@@ -41,21 +41,6 @@ const busyPatience = 20 * time.Second
 
 // Client speaks to one node.
 type Client struct {
-	*conn
-	sessions
-	record
-	nodes
-}
-
-// The calls, by what they are about.
-type (
-	sessions struct{ *conn } // requests, offers and sessions, with their files
-	record   struct{ *conn } // history, ledger and audit trail
-	nodes    struct{ *conn } // the federation, its nodes, their executors and policies
-)
-
-// conn is the way to a node that all calls share.
-type conn struct {
 	// Base is the node's URL, without a trailing slash.
 	Base string
 	// Token is asked for the bearer token to send, each time: it may be another one
@@ -86,7 +71,7 @@ func New(base string, timeout time.Duration) (*Client, error) {
 	}
 	transport := http.DefaultTransport.(*http.Transport).Clone()
 	transport.DialContext = localhost.Aware(transport.DialContext)
-	c := &conn{
+	c := &Client{
 		Base:      strings.TrimRight(base, "/"),
 		Timeout:   timeout,
 		Trace:     tracing.Of(tracing.Begin(context.Background())),
@@ -98,16 +83,16 @@ func New(base string, timeout time.Duration) (*Client, error) {
 			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 		},
 	}
-	return &Client{c, sessions{c}, record{c}, nodes{c}}, nil
+	return c, nil
 }
 
 // Trust has the client believe these CAs of nodes that speak TLS.
-func (c *conn) Trust(authorities *x509.CertPool) {
+func (c *Client) Trust(authorities *x509.CertPool) {
 	c.transport.TLSClientConfig = &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: authorities}
 }
 
 // Close ends idle connections.
-func (c *conn) Close() { c.http.CloseIdleConnections() }
+func (c *Client) Close() { c.http.CloseIdleConnections() }
 
 // call is one request to the node.
 type call struct {
@@ -126,7 +111,7 @@ type reply struct {
 }
 
 // do makes a call and reads its answer. Answers of 400 and above are errors.
-func (c *conn) do(ctx context.Context, what call) (*reply, error) {
+func (c *Client) do(ctx context.Context, what call) (*reply, error) {
 	if c.Timeout > 0 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, c.Timeout)
@@ -154,7 +139,7 @@ func (c *conn) do(ctx context.Context, what call) (*reply, error) {
 }
 
 // read makes a call and decodes its answer, which is JSON.
-func (c *conn) read(ctx context.Context, what call, into any) error {
+func (c *Client) read(ctx context.Context, what call, into any) error {
 	got, err := c.do(ctx, what)
 	if err != nil {
 		return err
@@ -166,7 +151,7 @@ func (c *conn) read(ctx context.Context, what call, into any) error {
 }
 
 // authorize adds the token to a request.
-func (c *conn) authorize(r *http.Request) error {
+func (c *Client) authorize(r *http.Request) error {
 	if c.Token == nil {
 		return nil
 	}
@@ -179,7 +164,7 @@ func (c *conn) authorize(r *http.Request) error {
 
 // open makes a call whose answer is a stream; the caller closes it. Only ctx
 // bounds it.
-func (c *conn) open(ctx context.Context, what call) (*http.Response, error) {
+func (c *Client) open(ctx context.Context, what call) (*http.Response, error) {
 	resp, err := c.send(ctx, what)
 	if err != nil {
 		return nil, err
@@ -195,7 +180,7 @@ func (c *conn) open(ctx context.Context, what call) (*http.Response, error) {
 	return nil, problemOf(resp, body)
 }
 
-func (c *conn) send(ctx context.Context, what call) (*http.Response, error) {
+func (c *Client) send(ctx context.Context, what call) (*http.Response, error) {
 	address := c.Base + what.path
 	if len(what.query) > 0 {
 		address += "?" + what.query.Encode()

@@ -243,7 +243,7 @@ func TestATokenDoesNotFollowARedirect(t *testing.T) {
 }
 
 func TestTheNextPageMustBeThisNodes(t *testing.T) {
-	c := &conn{Base: "http://here"}
+	c := &Client{Base: "http://here"}
 	for next, want := range map[string]string{"/sessions?cursor=a%2Fb": "a/b", "http://here/sessions?cursor=c": "c"} {
 		path, query, err := c.following(next)
 		require.NoError(t, err)

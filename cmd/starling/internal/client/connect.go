@@ -16,7 +16,7 @@ type Link struct {
 }
 
 // Link asks for a one-time link into a connector of a session.
-func (c sessions) Link(ctx context.Context, session, connector string) (Link, error) {
+func (c *Client) Link(ctx context.Context, session, connector string) (Link, error) {
 	var link Link
 	err := c.read(ctx, call{method: http.MethodPost, path: sessionPath(session) + "/links/" + url.PathEscape(connector)}, &link)
 	return link, err

@@ -22,10 +22,10 @@ type Copy struct {
 }
 
 // Read is what the answers from the record were read from so far, at the worst.
-func (c *conn) Read() Copy { return c.copy }
+func (c *Client) Read() Copy { return c.copy }
 
 // noteCopy takes up what an answer says of it.
-func (c *conn) noteCopy(h http.Header) {
+func (c *Client) noteCopy(h http.Header) {
 	if seconds, err := strconv.Atoi(h.Get("Starling-Age")); err == nil {
 		c.copy.Age = max(c.copy.Age, time.Duration(seconds)*time.Second)
 	}
@@ -36,7 +36,7 @@ func (c *conn) noteCopy(h http.Header) {
 }
 
 // asWanted adds how the record is to be read to a query.
-func (c *conn) asWanted(query url.Values) url.Values {
+func (c *Client) asWanted(query url.Values) url.Values {
 	if c.Consistency == "" {
 		return query
 	}
@@ -55,7 +55,7 @@ type Exportable interface {
 
 // Export writes all rows that a filter chooses, in a media type: JSON lines or
 // CSV. If the error is not nil, what was written is not all.
-func (c record) Export(ctx context.Context, filter Exportable, mediaType string, to io.Writer) error {
+func (c *Client) Export(ctx context.Context, filter Exportable, mediaType string, to io.Writer) error {
 	resp, err := c.open(ctx, call{
 		method: http.MethodGet, path: filter.path(), query: c.asWanted(filter.query()), header: http.Header{"Accept": {mediaType}},
 	})

@@ -15,7 +15,7 @@ type FoundData struct {
 }
 
 // FindData asks where data are, by their names.
-func (c nodes) FindData(ctx context.Context, names []string) (*FoundData, error) {
+func (c *Client) FindData(ctx context.Context, names []string) (*FoundData, error) {
 	found := new(FoundData)
 	return found, c.getJSON(ctx, "/data", url.Values{"name": names}, found)
 }

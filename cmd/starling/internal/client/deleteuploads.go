@@ -14,7 +14,7 @@ type DeletedUploads struct {
 }
 
 // DeleteUploads deletes the user's uploads that no session needs.
-func (c sessions) DeleteUploads(ctx context.Context) (*DeletedUploads, error) {
+func (c *Client) DeleteUploads(ctx context.Context) (*DeletedUploads, error) {
 	deleted := new(DeletedUploads)
 	return deleted, c.read(ctx, call{method: http.MethodDelete, path: "/uploads"}, deleted)
 }

@@ -21,7 +21,7 @@ func (r *Refused) Error() string { return "nothing can be offered" }
 // Direct asks, and accepts the best offer in the same step. Where the answer is lost it is
 // asked for again, with a key by which the node knows that it is the same request. The error
 // is a *Refused where the answer is NO.
-func (c sessions) Direct(ctx context.Context, request Request) (*ivoa.Session, error) {
+func (c *Client) Direct(ctx context.Context, request Request) (*ivoa.Session, error) {
 	what := request.post("/direct")
 	what.header.Set("Idempotency-Key", rand.Text())
 	got, err := c.do(ctx, what)
@@ -61,13 +61,13 @@ func lost(err error) bool {
 }
 
 // OffersOf returns the offers of which a session was accepted.
-func (c sessions) OffersOf(ctx context.Context, session *ivoa.Session) *ivoa.OfferSet {
+func (c *Client) OffersOf(ctx context.Context, session *ivoa.Session) *ivoa.OfferSet {
 	return c.offersOf(ctx, session, ivoa.Yes)
 }
 
 // offersOf asks for the offer set of a session. An older node doesn't say which it is; then
 // the session is all that is known.
-func (c sessions) offersOf(ctx context.Context, session *ivoa.Session, result ivoa.Result) *ivoa.OfferSet {
+func (c *Client) offersOf(ctx context.Context, session *ivoa.Session, result ivoa.Result) *ivoa.OfferSet {
 	if session.OfferSet != "" {
 		if set, err := c.OfferSet(ctx, session.OfferSet); err == nil {
 			return set

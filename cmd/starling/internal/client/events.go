@@ -57,7 +57,7 @@ const (
 // happens, until its terminal phase or the end of ctx. A broken stream is taken
 // up where it broke; with a broker that has none the session is looked at now
 // and then. The error, if there is one, comes last.
-func (c sessions) Watch(ctx context.Context, id string) iter.Seq2[Event, error] {
+func (c *Client) Watch(ctx context.Context, id string) iter.Seq2[Event, error] {
 	return func(yield func(Event, error) bool) {
 		w := &watcher{client: c, id: id, yield: yield, pause: firstPause}
 		for !w.over {
@@ -75,7 +75,7 @@ func (c sessions) Watch(ctx context.Context, id string) iter.Seq2[Event, error] 
 
 // watcher is one Watch under way.
 type watcher struct {
-	client  sessions
+	client  *Client
 	id      string
 	yield   func(Event, error) bool
 	last    uint64 // sequence number of the last event

@@ -7,7 +7,7 @@ import (
 )
 
 // Explanation tells what became of a session, and why it waited.
-func (c sessions) Explanation(ctx context.Context, id string) (*told.Explanation, error) {
+func (c *Client) Explanation(ctx context.Context, id string) (*told.Explanation, error) {
 	explanation := new(told.Explanation)
 	return explanation, c.getJSON(ctx, sessionPath(id)+"/explanation", nil, explanation)
 }

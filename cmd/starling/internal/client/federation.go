@@ -14,7 +14,7 @@ import (
 
 // Leave takes the node that is asked out of its federation; with force even if
 // sessions have not ended there.
-func (c nodes) Leave(ctx context.Context, force bool) error {
+func (c *Client) Leave(ctx context.Context, force bool) error {
 	query := url.Values{}
 	if force {
 		query.Set("force", "true")
@@ -24,19 +24,19 @@ func (c nodes) Leave(ctx context.Context, force bool) error {
 }
 
 // Drain has an executor, or the whole node, take no new work for a time.
-func (c nodes) Drain(ctx context.Context, order maintenance.Closure) (*maintenance.Drained, error) {
+func (c *Client) Drain(ctx context.Context, order maintenance.Closure) (*maintenance.Drained, error) {
 	out := new(maintenance.Drained)
 	return out, c.order(ctx, "/maintenance", order, "", out)
 }
 
 // Resize gives a node's built-in executors more or less of their machine.
-func (c nodes) Resize(ctx context.Context, order maintenance.Resize) (*maintenance.Resized, error) {
+func (c *Client) Resize(ctx context.Context, order maintenance.Resize) (*maintenance.Resized, error) {
 	out := new(maintenance.Resized)
 	return out, c.order(ctx, "/maintenance/capacity", order, "", out)
 }
 
 // Resume has it take work again.
-func (c nodes) Resume(ctx context.Context, executor string) error {
+func (c *Client) Resume(ctx context.Context, executor string) error {
 	query := url.Values{}
 	if executor != "" {
 		query.Set("executor", executor)
@@ -46,7 +46,7 @@ func (c nodes) Resume(ctx context.Context, executor string) error {
 }
 
 // Revocations lists the certificates of nodes that were revoked.
-func (c nodes) Revocations(ctx context.Context) (*RevocationList, error) {
+func (c *Client) Revocations(ctx context.Context) (*RevocationList, error) {
 	list := new(RevocationList)
 	return list, c.getJSON(ctx, "/federation/revocations", nil, list)
 }
@@ -57,7 +57,7 @@ type RevocationList struct {
 }
 
 // Revoke has certificates of a node be good for nothing any more.
-func (c nodes) Revoke(ctx context.Context, r cluster.Revocation) (*cluster.Exclusion, error) {
+func (c *Client) Revoke(ctx context.Context, r cluster.Revocation) (*cluster.Exclusion, error) {
 	out := new(cluster.Exclusion)
 	return out, c.order(ctx, "/federation/revocations", r, "", out)
 }

@@ -35,14 +35,14 @@ type BudgetList struct {
 
 // Budgets lists where owners stand whom anything was allocated to, one page of
 // them or all. Of the filter, side is not used.
-func (c record) Budgets(ctx context.Context, filter AccountFilter, all bool) (*BudgetList, error) {
+func (c *Client) Budgets(ctx context.Context, filter AccountFilter, all bool) (*BudgetList, error) {
 	query := limited(filter.Limit)
 	query.Set("limited", "true")
 	setUnlessEmpty(query, "owner", filter.Owner)
 	setUnlessEmpty(query, "period", filter.Period)
 	setUnlessEmpty(query, "resource", filter.Resource)
 	list := new(BudgetList)
-	next, err := pages(ctx, c.conn, "/budgets", query, all, func(page *BudgetList) string {
+	next, err := pages(ctx, c, "/budgets", query, all, func(page *BudgetList) string {
 		list.Budgets = append(list.Budgets, page.Budgets...)
 		return page.Next
 	})
@@ -59,9 +59,9 @@ type Statement struct {
 // Statement returns what an owner was estimated, used and was charged in a
 // period, with one page of the sessions or all. Empty values mean the caller,
 // and now.
-func (c record) Statement(ctx context.Context, owner, period string, all bool) (*Statement, error) {
+func (c *Client) Statement(ctx context.Context, owner, period string, all bool) (*Statement, error) {
 	var statement *Statement
-	next, err := pages(ctx, c.conn, "/statements", ofWhom(owner, period), all, func(page *Statement) string {
+	next, err := pages(ctx, c, "/statements", ofWhom(owner, period), all, func(page *Statement) string {
 		if statement == nil {
 			statement = page
 			return string(page.Next)
@@ -77,7 +77,7 @@ func (c record) Statement(ctx context.Context, owner, period string, all bool) (
 }
 
 // StatementCSV writes a whole statement as CSV.
-func (c record) StatementCSV(ctx context.Context, owner, period string, to io.Writer) error {
+func (c *Client) StatementCSV(ctx context.Context, owner, period string, to io.Writer) error {
 	path, query := "/statements", c.asWanted(ofWhom(owner, period))
 	for {
 		got, err := c.do(ctx, call{method: http.MethodGet, path: path, query: query, header: http.Header{"Accept": {"text/csv"}}})
@@ -113,13 +113,13 @@ type AllocationAnswer struct {
 
 // Allocate grants, raises or lowers what an owner may be charged. With a key it
 // may be repeated.
-func (c record) Allocate(ctx context.Context, order map[string]any, key string) (*AllocationAnswer, error) {
+func (c *Client) Allocate(ctx context.Context, order map[string]any, key string) (*AllocationAnswer, error) {
 	answer := new(AllocationAnswer)
 	return answer, c.order(ctx, "/allocations", order, key, answer)
 }
 
 // Enrol gives an owner a name and a place in the tree.
-func (c record) Enrol(ctx context.Context, order accounting.OwnerRecord) (*accounting.OwnerRecord, error) {
+func (c *Client) Enrol(ctx context.Context, order accounting.OwnerRecord) (*accounting.OwnerRecord, error) {
 	answer := new(accounting.OwnerRecord)
 	return answer, c.order(ctx, "/owners", order, "", answer)
 }
@@ -132,13 +132,13 @@ type Adjusted struct {
 
 // Adjust orders a correction, a refund or a discount of an attempt: what is the
 // end of its path.
-func (c record) Adjust(ctx context.Context, ref, what string, order map[string]any, key string) (*Adjusted, error) {
+func (c *Client) Adjust(ctx context.Context, ref, what string, order map[string]any, key string) (*Adjusted, error) {
 	answer := new(Adjusted)
 	return answer, c.order(ctx, "/history/"+url.PathEscape(ref)+"/"+what, order, key, answer)
 }
 
 // order posts an order and reads the answer.
-func (c *conn) order(ctx context.Context, path string, order any, key string, into any) error {
+func (c *Client) order(ctx context.Context, path string, order any, key string, into any) error {
 	body, err := json.Marshal(order)
 	if err != nil {
 		return err

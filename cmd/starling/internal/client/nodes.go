@@ -33,14 +33,14 @@ type NodeList struct {
 }
 
 // Nodes lists the nodes of the federation.
-func (c nodes) Nodes(ctx context.Context) (*NodeList, error) {
+func (c *Client) Nodes(ctx context.Context) (*NodeList, error) {
 	list := new(NodeList)
 	return list, c.getJSON(ctx, "/federation/nodes", nil, list)
 }
 
 // Expel takes another node out, that is gone for good, and returns the nodes that
 // go on listing it.
-func (c nodes) Expel(ctx context.Context, node string) ([]Remembering, error) {
+func (c *Client) Expel(ctx context.Context, node string) ([]Remembering, error) {
 	answer, err := c.do(ctx, call{method: http.MethodDelete, path: "/federation/nodes/" + url.PathEscape(node)})
 	if err != nil || len(answer.body) == 0 {
 		return nil, err
@@ -69,7 +69,7 @@ type NodeChange struct {
 
 // FollowNodes tells of the nodes, and then what changes, until ctx ends. A stream
 // that breaks is begun again. The error, if there is one, comes last.
-func (c nodes) FollowNodes(ctx context.Context) iter.Seq2[NodeChange, error] {
+func (c *Client) FollowNodes(ctx context.Context) iter.Seq2[NodeChange, error] {
 	return func(yield func(NodeChange, error) bool) {
 		pause, known := firstPause, false
 		for {
@@ -108,7 +108,7 @@ func cause(ctx context.Context, err error) error {
 
 // followNodes reads one stream. It reports whether anything came, and whether who
 // reads it wants no more.
-func (c nodes) followNodes(ctx context.Context, tell func(NodeChange) bool) (heard, over bool, err error) {
+func (c *Client) followNodes(ctx context.Context, tell func(NodeChange) bool) (heard, over bool, err error) {
 	resp, err := c.open(ctx, call{method: http.MethodGet, path: "/federation/nodes", header: http.Header{"Accept": {"text/event-stream"}}})
 	if err != nil {
 		return false, false, err
@@ -156,7 +156,7 @@ type ExecutorList struct {
 }
 
 // Executors lists the executors that the caller may see.
-func (c nodes) Executors(ctx context.Context) (*ExecutorList, error) {
+func (c *Client) Executors(ctx context.Context) (*ExecutorList, error) {
 	list := new(ExecutorList)
 	return list, c.getJSON(ctx, "/executors", nil, list)
 }

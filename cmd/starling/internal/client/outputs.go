@@ -21,7 +21,7 @@ const (
 // CopyOutput writes one of a session's outputs to w: what there is, or with
 // follow all until the session ends. A connection that breaks is taken up where
 // it broke, and a node that is starting or stopping is asked again.
-func (c sessions) CopyOutput(ctx context.Context, id, output string, follow bool, w io.Writer) error {
+func (c *Client) CopyOutput(ctx context.Context, id, output string, follow bool, w io.Writer) error {
 	var offset int64
 	for pause := firstPause; ; pause = min(2*pause, lastPause) {
 		n, err := c.copyFrom(ctx, id, output, follow, offset, w)
@@ -43,8 +43,8 @@ func (c sessions) CopyOutput(ctx context.Context, id, output string, follow bool
 }
 
 // CopyAttemptOutput writes an output of one attempt to w.
-func (c sessions) CopyAttemptOutput(ctx context.Context, id, attempt, output string, w io.Writer) error {
-	of := &Results{conn: c.conn, session: id, Attempt: attempt}
+func (c *Client) CopyAttemptOutput(ctx context.Context, id, attempt, output string, w io.Writer) error {
+	of := &Results{Client: c, session: id, Attempt: attempt}
 	content := transfer.NewReader(ctx, c.retry(), c.idle(), 0, of.opener("/"+output))
 	defer content.Close()
 	_, err := io.Copy(w, content)
@@ -59,12 +59,12 @@ func passing(err error) bool {
 
 // over reports whether a session has ended: there may be no more to read, and more
 // to come.
-func (c sessions) over(ctx context.Context, id string) bool {
+func (c *Client) over(ctx context.Context, id string) bool {
 	session, err := c.Session(ctx, id)
 	return err == nil && Terminal(session.Phase)
 }
 
-func (c sessions) copyFrom(ctx context.Context, id, output string, follow bool, offset int64, w io.Writer) (int64, error) {
+func (c *Client) copyFrom(ctx context.Context, id, output string, follow bool, offset int64, w io.Writer) (int64, error) {
 	what := call{method: http.MethodGet, path: sessionPath(id) + "/" + output, header: http.Header{"Accept": {"*/*"}}}
 	if follow {
 		what.query = url.Values{"follow": {"true"}}
@@ -110,6 +110,6 @@ func (f *failing) Read(p []byte) (int, error) {
 	return n, err
 }
 
-func (c *conn) getJSON(ctx context.Context, path string, query url.Values, into any) error {
+func (c *Client) getJSON(ctx context.Context, path string, query url.Values, into any) error {
 	return c.read(ctx, call{method: http.MethodGet, path: path, query: query}, into)
 }

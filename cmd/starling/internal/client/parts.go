@@ -12,7 +12,7 @@ import (
 // Parts returns the sessions that are part of another one, as the runs of an array are, the
 // first one first, and says which sites' are missing. Those that were offered before since are
 // left out.
-func (c sessions) Parts(ctx context.Context, of string, since time.Time) (*ivoa.SessionList, error) {
+func (c *Client) Parts(ctx context.Context, of string, since time.Time) (*ivoa.SessionList, error) {
 	list, err := c.Sessions(ctx, SessionFilter{PartOf: of, Phases: Names(Ran), Since: since, Limit: 1000}, true)
 	if err != nil {
 		return nil, err

@@ -13,7 +13,7 @@ import (
 
 // CheckPolicy returns what a node's policy makes of a request: on behalf of the
 // caller, where whom is zero, and as if an offer began at a time; zero is now.
-func (c nodes) CheckPolicy(ctx context.Context, request Request, whom broker.PolicySubject, at time.Time) (*broker.PolicyCheck, error) {
+func (c *Client) CheckPolicy(ctx context.Context, request Request, whom broker.PolicySubject, at time.Time) (*broker.PolicyCheck, error) {
 	query := url.Values{}
 	setUnlessEmpty(query, "user", whom.User)
 	setUnlessEmpty(query, "issuer", whom.Issuer)

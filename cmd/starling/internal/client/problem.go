@@ -125,7 +125,7 @@ func (u *Unreachable) Error() string {
 func (u *Unreachable) Unwrap() error { return u.Err }
 
 // unreachable keeps a cancellation what it is: the user's own doing.
-func (c *conn) unreachable(err error) error {
+func (c *Client) unreachable(err error) error {
 	var u *url.Error
 	if errors.As(err, &u) {
 		err = u.Err

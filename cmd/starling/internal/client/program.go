@@ -17,7 +17,7 @@ func connectorPath(session, connector string) string {
 }
 
 // Answers reports whether a notebook in a session answers. The error says why it never will.
-func (c sessions) Answers(ctx context.Context, session, connector, path string) (bool, error) {
+func (c *Client) Answers(ctx context.Context, session, connector, path string) (bool, error) {
 	_, err := c.do(ctx, call{method: http.MethodGet, path: connectorPath(session, connector) + path})
 	var refused *Problem
 	if errors.As(err, &refused) && refused.Status < 500 && refused.Status != http.StatusNotFound && refused.Status != http.StatusTooManyRequests {
@@ -28,7 +28,7 @@ func (c sessions) Answers(ctx context.Context, session, connector, path string) 
 
 // Program leads requests to what runs in a session, with the rights of the client's user. Who may
 // send some, the caller sees to.
-func (c sessions) Program(session, connector string) (http.Handler, error) {
+func (c *Client) Program(session, connector string) (http.Handler, error) {
 	node, err := url.Parse(c.Base)
 	if err != nil {
 		return nil, err

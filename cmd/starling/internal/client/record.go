@@ -42,9 +42,9 @@ func (f HistoryFilter) query() url.Values {
 }
 
 // History lists attempts, the newest first, one page of them or all.
-func (c record) History(ctx context.Context, filter HistoryFilter, all bool) (*HistoryList, error) {
+func (c *Client) History(ctx context.Context, filter HistoryFilter, all bool) (*HistoryList, error) {
 	list := &HistoryList{History: []accounting.HistoryEntry{}}
-	next, err := pages(ctx, c.conn, filter.path(), filter.query(), all, func(page *HistoryList) string {
+	next, err := pages(ctx, c, filter.path(), filter.query(), all, func(page *HistoryList) string {
 		list.History = append(list.History, page.History...)
 		return page.Next
 	})
@@ -53,7 +53,7 @@ func (c record) History(ctx context.Context, filter HistoryFilter, all bool) (*H
 }
 
 // HistoryEntry returns the record of one attempt in full.
-func (c record) HistoryEntry(ctx context.Context, ref string) (*accounting.HistoryEntry, error) {
+func (c *Client) HistoryEntry(ctx context.Context, ref string) (*accounting.HistoryEntry, error) {
 	entry := new(accounting.HistoryEntry)
 	return entry, c.getJSON(ctx, "/history/"+url.PathEscape(ref), c.asWanted(nil), entry)
 }
@@ -66,9 +66,9 @@ type UpdateList struct {
 
 // Updates lists what was reported of an attempt, in order, one page of it or
 // all.
-func (c record) Updates(ctx context.Context, ref string, limit int, all bool) (*UpdateList, error) {
+func (c *Client) Updates(ctx context.Context, ref string, limit int, all bool) (*UpdateList, error) {
 	list := new(UpdateList)
-	next, err := pages(ctx, c.conn, "/history/"+url.PathEscape(ref)+"/updates", limited(limit), all, func(page *UpdateList) string {
+	next, err := pages(ctx, c, "/history/"+url.PathEscape(ref)+"/updates", limited(limit), all, func(page *UpdateList) string {
 		list.Updates = append(list.Updates, page.Updates...)
 		return page.Next
 	})
@@ -89,14 +89,14 @@ type AccountFilter struct {
 }
 
 // Accounts lists accounts, one page of them or all.
-func (c record) Accounts(ctx context.Context, filter AccountFilter, all bool) (*AccountList, error) {
+func (c *Client) Accounts(ctx context.Context, filter AccountFilter, all bool) (*AccountList, error) {
 	query := limited(filter.Limit)
 	setUnlessEmpty(query, "owner", filter.Owner)
 	setUnlessEmpty(query, "period", filter.Period)
 	setUnlessEmpty(query, "resource", filter.Resource)
 	setUnlessEmpty(query, "side", filter.Side)
 	list := new(AccountList)
-	next, err := pages(ctx, c.conn, "/accounts", query, all, func(page *AccountList) string {
+	next, err := pages(ctx, c, "/accounts", query, all, func(page *AccountList) string {
 		list.Accounts = append(list.Accounts, page.Accounts...)
 		return page.Next
 	})
@@ -113,7 +113,7 @@ func limited(limit int) url.Values {
 }
 
 // pages gets one page, or all; it returns where the rest begins.
-func pages[Page any](ctx context.Context, c *conn, path string, query url.Values, all bool, take func(*Page) string) (string, error) {
+func pages[Page any](ctx context.Context, c *Client, path string, query url.Values, all bool, take func(*Page) string) (string, error) {
 	query = c.asWanted(query)
 	if all && !query.Has("limit") {
 		query.Set("limit", strconv.Itoa(mostOnPage))

@@ -50,7 +50,7 @@ type Results struct {
 	TotalBytes int64  `json:"totalBytes"`
 	Next       string `json:"next"`
 
-	*conn
+	*Client
 	session  string
 	unpacked bool // Entries has found no manifest
 }
@@ -59,8 +59,8 @@ type Results struct {
 const filePage = 1000
 
 // Results finds what a session has written in an attempt; "": in its last.
-func (c sessions) Results(ctx context.Context, id, attempt string) (*Results, error) {
-	r := &Results{conn: c.conn, session: id, Attempt: attempt}
+func (c *Client) Results(ctx context.Context, id, attempt string) (*Results, error) {
+	r := &Results{Client: c, session: id, Attempt: attempt}
 	query := r.query()
 	query.Set("limit", strconv.Itoa(filePage))
 	if err := r.readPage(ctx, sessionPath(id)+"/files", query, r); err != nil {
@@ -204,9 +204,9 @@ func (r *Results) opener(path string) transfer.Opener {
 // transferTries is how often in a row a transfer may fail without a byte gained.
 const transferTries = 7
 
-func (c *conn) retry() transfer.Retry {
+func (c *Client) retry() transfer.Retry {
 	return transfer.Retry{Temporary: passing, Tries: transferTries, MinBackoff: firstPause, MaxBackoff: lastPause}
 }
 
 // idle is how long a transfer may stand still.
-func (c *conn) idle() time.Duration { return max(c.Timeout, time.Minute) }
+func (c *Client) idle() time.Duration { return max(c.Timeout, time.Minute) }

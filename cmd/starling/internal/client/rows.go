@@ -17,7 +17,7 @@ import (
 
 // SessionRows has take take of the newest sessions what a table shows, one page of them or all. It
 // returns where the rest begins, and what is missing.
-func (c sessions) SessionRows(ctx context.Context, filter SessionFilter, all bool, take func(ivoa.SessionRow)) (next string, messages []ivoa.Message, err error) {
+func (c *Client) SessionRows(ctx context.Context, filter SessionFilter, all bool, take func(ivoa.SessionRow)) (next string, messages []ivoa.Message, err error) {
 	var rows []ivoa.SessionRow
 	next, err = c.rows(ctx, "/sessions", filter.query(), all, func(got *reply) (string, error) {
 		page := &ivoa.SessionRows{Rows: rows[:0]}
@@ -38,7 +38,7 @@ func (c sessions) SessionRows(ctx context.Context, filter SessionFilter, all boo
 
 // HistoryRows has take take of the newest attempts what a table shows, one page of them or all. It
 // returns where the rest begins.
-func (c record) HistoryRows(ctx context.Context, filter HistoryFilter, all bool, take func(accounting.HistoryRow)) (next string, err error) {
+func (c *Client) HistoryRows(ctx context.Context, filter HistoryFilter, all bool, take func(accounting.HistoryRow)) (next string, err error) {
 	type historyRows struct {
 		Rows []accounting.HistoryRow `json:"rows"`
 		Next string                  `json:"next"`
@@ -62,7 +62,7 @@ func (c record) HistoryRows(ctx context.Context, filter HistoryFilter, all bool,
 
 // rows gets one page of a list's rows, or all, and has read read each, which returns where the rest
 // begins. The next page comes meanwhile.
-func (c *conn) rows(ctx context.Context, path string, query url.Values, all bool, read func(*reply) (next string, err error)) (string, error) {
+func (c *Client) rows(ctx context.Context, path string, query url.Values, all bool, read func(*reply) (next string, err error)) (string, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	query = c.asWanted(query)

@@ -36,7 +36,7 @@ func (r Request) post(path string) call {
 }
 
 // Ask sends a request and returns the offers, or the NO.
-func (c sessions) Ask(ctx context.Context, request Request) (*ivoa.OfferSet, error) {
+func (c *Client) Ask(ctx context.Context, request Request) (*ivoa.OfferSet, error) {
 	got, err := c.do(ctx, request.post("/requests"))
 	if err != nil {
 		return nil, err
@@ -52,13 +52,13 @@ func (c sessions) Ask(ctx context.Context, request Request) (*ivoa.OfferSet, err
 }
 
 // OfferSet returns the answer to an earlier request.
-func (c sessions) OfferSet(ctx context.Context, id string) (*ivoa.OfferSet, error) {
+func (c *Client) OfferSet(ctx context.Context, id string) (*ivoa.OfferSet, error) {
 	set := new(ivoa.OfferSet)
 	return set, c.get(ctx, "/offersets/"+url.PathEscape(id), nil, set)
 }
 
 // Session returns a session as it is now.
-func (c sessions) Session(ctx context.Context, id string) (*ivoa.Session, error) {
+func (c *Client) Session(ctx context.Context, id string) (*ivoa.Session, error) {
 	session := new(ivoa.Session)
 	return session, c.get(ctx, sessionPath(id), nil, session)
 }
@@ -76,7 +76,7 @@ func (c *Conflict) Error() string {
 
 // SetPhase accepts, rejects or cancels a session, and returns it as it is
 // then. Where the session doesn't allow that the error is a *Conflict.
-func (c sessions) SetPhase(ctx context.Context, id string, phase ivoa.SessionPhase) (*ivoa.Session, error) {
+func (c *Client) SetPhase(ctx context.Context, id string, phase ivoa.SessionPhase) (*ivoa.Session, error) {
 	session, fits, err := c.update(ctx, id, ivoa.SetPhase(phase))
 	if err == nil && !fits {
 		return nil, &Conflict{phase, session}
@@ -86,7 +86,7 @@ func (c sessions) SetPhase(ctx context.Context, id string, phase ivoa.SessionPha
 
 // SetDuration gives a session that waits more time, so much in all, and returns it as it is
 // then. Why is what the node has against that; "": it was done.
-func (c sessions) SetDuration(ctx context.Context, id string, d time.Duration) (session *ivoa.Session, why string, err error) {
+func (c *Client) SetDuration(ctx context.Context, id string, d time.Duration) (session *ivoa.Session, why string, err error) {
 	session, fits, err := c.update(ctx, id, ivoa.SetDuration(d))
 	if err != nil || fits {
 		return session, "", err
@@ -99,7 +99,7 @@ func (c sessions) SetDuration(ctx context.Context, id string, d time.Duration) (
 }
 
 // SendResults has the results of a session sent that have not arrived, and returns it as it is then.
-func (c sessions) SendResults(ctx context.Context, id string) (*ivoa.Session, error) {
+func (c *Client) SendResults(ctx context.Context, id string) (*ivoa.Session, error) {
 	session := new(ivoa.Session)
 	got, err := c.do(ctx, call{method: http.MethodPost, path: sessionPath(id) + "/results"})
 	if err != nil {
@@ -109,7 +109,7 @@ func (c sessions) SendResults(ctx context.Context, id string) (*ivoa.Session, er
 }
 
 // update changes a session. One that the update doesn't fit is returned as it stands.
-func (c sessions) update(ctx context.Context, id string, update ivoa.Update) (session *ivoa.Session, fits bool, err error) {
+func (c *Client) update(ctx context.Context, id string, update ivoa.Update) (session *ivoa.Session, fits bool, err error) {
 	go ivoa.Ready() // to read the answer, while the node is at work
 	body, err := json.Marshal(update)
 	if err != nil {
@@ -166,7 +166,7 @@ func (f SessionFilter) query() url.Values {
 
 // Sessions returns the newest sessions, one page of them or all. Messages say what is
 // missing on any of the pages.
-func (c sessions) Sessions(ctx context.Context, filter SessionFilter, all bool) (*ivoa.SessionList, error) {
+func (c *Client) Sessions(ctx context.Context, filter SessionFilter, all bool) (*ivoa.SessionList, error) {
 	list := new(ivoa.SessionList)
 	path, query := "/sessions", filter.query()
 	for {
@@ -197,7 +197,7 @@ func withMessages(messages, more []ivoa.Message) []ivoa.Message {
 
 // following turns the "next" of a page into the next call. Nodes give paths; a
 // URL counts only if it is this node's.
-func (c *conn) following(next string) (string, url.Values, error) {
+func (c *Client) following(next string) (string, url.Values, error) {
 	u, err := url.Parse(strings.TrimPrefix(next, c.Base))
 	if err != nil || u.Host != "" || !strings.HasPrefix(u.Path, "/") {
 		return "", nil, fmt.Errorf("the next page lies at %q, which is not this node's", next)
@@ -205,7 +205,7 @@ func (c *conn) following(next string) (string, url.Values, error) {
 	return u.EscapedPath(), u.Query(), nil
 }
 
-func (c *conn) get(ctx context.Context, path string, query url.Values, into any) error {
+func (c *Client) get(ctx context.Context, path string, query url.Values, into any) error {
 	got, err := c.do(ctx, call{method: http.MethodGet, path: path, query: query})
 	if err != nil {
 		return err

@@ -18,7 +18,7 @@ type SoftwareList struct {
 }
 
 // Software lists the programs in whose names or descriptions a text stands.
-func (c sessions) Software(ctx context.Context, search string) (*SoftwareList, error) {
+func (c *Client) Software(ctx context.Context, search string) (*SoftwareList, error) {
 	list := new(SoftwareList)
 	return list, c.getJSON(ctx, "/software", url.Values{"search": {search}}, list)
 }
@@ -30,7 +30,7 @@ type SoftwareRegistration struct {
 }
 
 // RegisterSoftware has a service list an image: the first that takes any, unless it is named.
-func (c sessions) RegisterSoftware(ctx context.Context, r SoftwareRegistration) (done SoftwareRegistration, err error) {
+func (c *Client) RegisterSoftware(ctx context.Context, r SoftwareRegistration) (done SoftwareRegistration, err error) {
 	body, err := json.Marshal(r)
 	if err != nil {
 		return done, err

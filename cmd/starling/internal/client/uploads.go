@@ -22,13 +22,13 @@ type Uploads struct {
 }
 
 // Uploads says how much the user may send.
-func (c sessions) Uploads(ctx context.Context) (*Uploads, error) {
+func (c *Client) Uploads(ctx context.Context) (*Uploads, error) {
 	room := new(Uploads)
 	return room, c.getJSON(ctx, "/uploads", nil, room)
 }
 
 // HasUpload reports whether the node has a file already.
-func (c sessions) HasUpload(ctx context.Context, sha256 string) (bool, error) {
+func (c *Client) HasUpload(ctx context.Context, sha256 string) (bool, error) {
 	_, err := c.do(ctx, call{method: http.MethodHead, path: "/uploads/" + sha256})
 	if NotFound(err) {
 		return false, nil
@@ -37,7 +37,7 @@ func (c sessions) HasUpload(ctx context.Context, sha256 string) (bool, error) {
 }
 
 // Upload sends a file. Where the connection breaks it goes on from what has arrived.
-func (c sessions) Upload(ctx context.Context, sha256 string, content io.ReadSeeker, size int64, progress func(sent int64)) error {
+func (c *Client) Upload(ctx context.Context, sha256 string, content io.ReadSeeker, size int64, progress func(sent int64)) error {
 	err := transfer.Upload{
 		Retry: c.retry(), Idle: c.idle(), Content: content, Size: size, Progress: progress,
 		Put: func(ctx context.Context, from int64, body io.Reader, n int64) (int64, error) {
@@ -51,7 +51,7 @@ func (c sessions) Upload(ctx context.Context, sha256 string, content io.ReadSeek
 }
 
 // sendPiece sends a piece of a file, and returns how much of it the node has.
-func (c sessions) sendPiece(ctx context.Context, sha256 string, size, from int64, body io.Reader, n int64) (int64, error) {
+func (c *Client) sendPiece(ctx context.Context, sha256 string, size, from int64, body io.Reader, n int64) (int64, error) {
 	query := url.Values{"bytes": {strconv.FormatInt(size, 10)}, "offset": {strconv.FormatInt(from, 10)}}
 	if n == 0 {
 		body = http.NoBody

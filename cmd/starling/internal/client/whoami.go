@@ -13,7 +13,7 @@ type Who struct {
 }
 
 // Whoami asks the node whom it takes the caller for.
-func (c *conn) Whoami(ctx context.Context) (*Who, error) {
+func (c *Client) Whoami(ctx context.Context) (*Who, error) {
 	who := new(Who)
 	return who, c.getJSON(ctx, "/", nil, who)
 }

@@ -16,7 +16,7 @@ type RunOutputs struct {
 }
 
 // WorkflowOutputs returns the results of a workflow.
-func (c sessions) WorkflowOutputs(ctx context.Context, id string) (outputs RunOutputs, err error) {
+func (c *Client) WorkflowOutputs(ctx context.Context, id string) (outputs RunOutputs, err error) {
 	err = c.read(ctx, call{method: http.MethodGet, path: "/ga4gh/wes/v1/runs/" + url.PathEscape(id)}, &outputs)
 	return outputs, err
 }
