@@ -68,7 +68,7 @@ func (r *reader) files() {
 			mounts[v.Resource] = strings.TrimSuffix(v.Path, "/")
 		}
 	}
-	taken := map[string]string{}
+	taken, archives := map[string]string{}, map[string]bool{}
 	n := 0
 	for i, c := range r.components {
 		d, ok := c.(ivoa.DataResource)
@@ -86,11 +86,14 @@ func (r *reader) files() {
 			continue
 		}
 		called := r.entry("data", n-1)
+		sent, isSent, _ := ivoa.ParseSent(heldLocation(d))
+		archive := isSent && sent.Directory()
 		for _, name := range fileNames(d, r.Staging[n-1].Location) {
-			if first := taken[at+"/"+name]; first != "" {
+			// A large directory is sent as several archives, which are unpacked in one place.
+			if first := taken[at+"/"+name]; first != "" && !(archive && archives[at+"/"+name]) {
 				r.object(ivoa.MessageDuplicateResource, "{first} and {second} would both be the file {file}: mount one of them at another path", "first", first, "second", called, "file", at+"/"+name)
 			}
-			taken[at+"/"+name] = called
+			taken[at+"/"+name], archives[at+"/"+name] = called, archive
 		}
 	}
 }

@@ -11,6 +11,9 @@ func TestPromise14ResultsKeepLinksDirectoriesAndModes(t *testing.T) {
 		},
 		{typed: `echo k > key; chmod 400 key; mkdir -m 700 private; starling run --workdir . -- stat -c %a key private`, out: exactly("400\n700\n")},
 		{typed: `ln -s ./nowhere/ a; ln -s /usr/share b; starling run --workdir . -- readlink a b`, out: exactly("./nowhere/\n/usr/share\n"), err: with("not sent: /usr/share, to which the link b leads")},
+		{typed: `mkdir ms ms/sub; truncate -s 9M ms/sub/large; touch ms/small; touch -d @5 ms/sub; starling run --data ms -- sh -c 'cd input/ms; ls . sub; stat -c "%Y" sub'`,
+			out: exactly(".:\nsmall\nsub\n\nsub:\nlarge\n5\n")},
+		{typed: `mkdir -p a/ms b/ms; starling run --data a/ms --data b/ms -- true`, status: 2, err: with("a/ms and b/ms would both be /input/ms")},
 		{typed: `starling run --download got -- ln -s /etc/hosts hosts && readlink got/hosts`, out: exactly("/etc/hosts\n"), err: with("lead out of the results")},
 		{typed: `starling run --download got -- sh -c 'mkfifo pipe; echo x > rest'; s=$?; cat got/rest; exit $s`, status: 1, out: exactly("x\n"), err: with("pipe is not saved: it is a named pipe")},
 		{

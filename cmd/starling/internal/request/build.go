@@ -67,7 +67,7 @@ type Wish struct {
 
 // Build makes a request of a wish, in YAML. Errors name the flag at fault.
 func (w Wish) Build(ctx context.Context) (client.Request, error) {
-	b := &builder{names: map[string]bool{w.Name: true}, tell: w.Tell, warn: w.Warn, script: placeScript(w)}
+	b := &builder{names: map[string]bool{w.Name: true}, directories: map[string]string{}, tell: w.Tell, warn: w.Warn, script: placeScript(w)}
 	var targets []target
 	w.Outputs, targets = splitOutputs(w.Outputs)
 	b.run(w)
@@ -103,11 +103,12 @@ func (w Wish) Build(ctx context.Context) (client.Request, error) {
 
 // builder makes one request and remembers the first thing that was wrong.
 type builder struct {
-	request ivoa.ExecutionRequest
-	names   map[string]bool
-	tell    func(string)
-	warn    func(string)
-	script  scriptPlace
+	directories map[string]string // those of --data, by their paths in the session
+	request     ivoa.ExecutionRequest
+	names       map[string]bool
+	tell        func(string)
+	warn        func(string)
+	script      scriptPlace
 	// readings are data by where they are to be found, deliveries those that are here.
 	readings   []reading
 	deliveries []delivery

@@ -189,6 +189,11 @@ func (b *builder) local(text string) (name, at string, err error) {
 	case called == "/":
 		return "", "", errors.New("all of this machine can't be sent")
 	}
+	place := path.Join(at, called)
+	if first, taken := b.directories[place]; taken { // a node would unpack one over the other
+		return "", "", fmt.Errorf("%s and %s would both be %s: add :/path to one of them", first, location, place)
+	}
+	b.directories[place] = location
 	tree, err := sending.Directory(location)
 	if err != nil {
 		return "", "", err
