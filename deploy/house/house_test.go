@@ -23,7 +23,7 @@ const root = "../.."
 var leaves = []string{
 	"accounting/expression", "api/auth/exchange", "api/despatch", "api/ivoa", "api/ivoa/imagename", "api/ivoa/program", "api/ivoa/spelling", "api/ivoa/wire",
 	"federation/address", "federation/identity", "federation/outbound", "federation/text", "federation/tracing",
-	"node/data/tree", "node/data/transfer",
+	"node/data/atomicfile", "node/data/tree", "node/data/transfer",
 }
 
 // rooms says what each room may import beside the leaves. A room is its folder

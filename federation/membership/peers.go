@@ -7,10 +7,11 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
+
+	"starling/node/data/atomicfile"
 )
 
 // peersLayout is the layout of the file of peers, mostPeersFile its largest size.
@@ -170,7 +171,7 @@ func (m *Membership) write() {
 	m.mu.Unlock()
 	b, err := json.MarshalIndent(known, "", "  ")
 	if err == nil {
-		err = replace(m.file, append(b, '\n'))
+		err = atomicfile.Write(m.file, append(b, '\n'), 0o600)
 	}
 	if err != nil && m.complaints.fresh("file of peers", err.Error()) {
 		m.log.Warn("peers can't be remembered", "file", m.file, "reason", err)
@@ -190,25 +191,4 @@ func (r *roster) peers(now time.Time) []peer {
 	}
 	slices.SortFunc(all, func(a, b peer) int { return strings.Compare(a.Name, b.Name) })
 	return all
-}
-
-// replace writes a file beside the old one and puts it in its place.
-func replace(path string, b []byte) error {
-	file, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*")
-	if err != nil {
-		return err
-	}
-	_, err = file.Write(b)
-	err = errors.Join(err, file.Sync(), file.Close())
-	if err == nil {
-		err = os.Rename(file.Name(), path)
-	}
-	if err != nil {
-		return errors.Join(err, os.Remove(file.Name()))
-	}
-	dir, err := os.Open(filepath.Dir(path))
-	if err != nil {
-		return err
-	}
-	return errors.Join(dir.Sync(), dir.Close())
 }

@@ -11,6 +11,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"starling/node/data/atomicfile"
 )
 
 // KeyFile is the name of the key in the data directory.
@@ -55,24 +57,8 @@ func readKey(path string) (key [keyBytes]byte, err error) {
 // Only one process has the data directory.
 func createKey(path string) error {
 	var key [keyBytes]byte
-	_, _ = rand.Read(key[:])                                          // never fails
-	temporary, err := os.CreateTemp(filepath.Dir(path), KeyFile+".*") // mode 0600
-	if err != nil {
-		return err
-	}
-	defer os.Remove(temporary.Name())
-	_, err = temporary.WriteString(base64.StdEncoding.EncodeToString(key[:]) + "\n")
-	if err := errors.Join(err, temporary.Sync(), temporary.Close()); err != nil {
-		return err
-	}
-	if err := os.Rename(temporary.Name(), path); err != nil {
-		return err
-	}
-	dir, err := os.Open(filepath.Dir(path))
-	if err != nil {
-		return err
-	}
-	return errors.Join(dir.Sync(), dir.Close())
+	_, _ = rand.Read(key[:]) // never fails
+	return atomicfile.Write(path, []byte(base64.StdEncoding.EncodeToString(key[:])+"\n"), 0o600)
 }
 
 // Derive returns a key for one purpose, which tells nothing of the others. The data directory

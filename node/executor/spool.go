@@ -14,6 +14,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"starling/api/despatch"
+	"starling/node/data/atomicfile"
 )
 
 // maxRecord bounds a file of the spool, in bytes.
@@ -113,21 +114,10 @@ func (s *spool) write(r *record, durable bool) error {
 		return err
 	}
 	path := s.path(r.Despatch.HistoryRef)
-	f, err := os.OpenFile(path+".part", os.O_CREATE|os.O_WRONLY|os.O_TRUNC, 0o600)
-	if err != nil {
-		return err
+	if durable {
+		return atomicfile.Write(path, text, 0o600)
 	}
-	_, err = f.Write(text)
-	if err == nil && durable {
-		err = f.Sync()
-	}
-	if err := errors.Join(err, f.Close()); err != nil {
-		return err
-	}
-	if err := os.Rename(path+".part", path); err != nil || !durable {
-		return err
-	}
-	return syncDirectory(s.dir)
+	return atomicfile.WriteUnsynced(path, text, 0o600)
 }
 
 func (s *spool) remove(ref string) error {
@@ -135,12 +125,4 @@ func (s *spool) remove(ref string) error {
 		return err
 	}
 	return nil
-}
-
-func syncDirectory(path string) error {
-	dir, err := os.Open(path)
-	if err != nil {
-		return err
-	}
-	return errors.Join(dir.Sync(), dir.Close())
 }

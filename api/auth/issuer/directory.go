@@ -12,6 +12,8 @@ import (
 	"sync"
 	"time"
 
+	"starling/node/data/atomicfile"
+
 	"golang.org/x/sys/unix"
 )
 
@@ -94,7 +96,7 @@ func MakeDirectory(path string, id Identity, algorithm Algorithm, now func() tim
 	}
 	secret := filepath.Join(path, SecretFile)
 	if _, err := os.Stat(secret); errors.Is(err, fs.ErrNotExist) {
-		if err := replace(secret, []byte(rand.Text()+"\n")); err != nil {
+		if err := atomicfile.Write(secret, []byte(rand.Text()+"\n"), 0o600); err != nil {
 			return nil, fmt.Errorf("make the administrator's secret: %w", err)
 		}
 	}
@@ -164,5 +166,5 @@ func (d *Directory) change(edit func(*state) error) error {
 	if err != nil {
 		return err
 	}
-	return replace(filepath.Join(d.path, stateFile), append(text, '\n'))
+	return atomicfile.Write(filepath.Join(d.path, stateFile), append(text, '\n'), 0o600)
 }

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"starling/node/data/atomicfile"
 	"starling/node/data/tree"
 )
 
@@ -58,7 +59,7 @@ func (s *Store) seal(f File, out *os.File, have int64, p Piece) error {
 		return err
 	}
 	s.note(f, func(u *usage) { u.drop(f.key(), partSuffix) })
-	return syncDirectory(s.dir(f.Attempt))
+	return atomicfile.SyncDirectory(s.dir(f.Attempt))
 }
 
 // note changes what is known of the attempt of a file that has been claimed.
@@ -138,12 +139,4 @@ func (s *Store) Whole(f File) (*os.File, error) {
 	now := time.Now()
 	_ = os.Chtimes(file.Name(), now, now) // else it goes earlier
 	return file, err
-}
-
-func syncDirectory(path string) error {
-	dir, err := os.Open(path)
-	if err != nil {
-		return err
-	}
-	return errors.Join(dir.Sync(), dir.Close())
 }

@@ -14,6 +14,7 @@ import (
 	"syscall"
 	"time"
 
+	"starling/node/data/atomicfile"
 	"starling/node/executor/batch"
 	"starling/node/executor/work"
 )
@@ -44,7 +45,7 @@ func (f files) make(job *batch.Job, script string) error {
 			return err
 		}
 	}
-	if err := errors.Join(write(f.join(runFile), script), f.allow(job.Walltime)); err != nil {
+	if err := errors.Join(atomicfile.WriteUnsynced(f.join(runFile), []byte(script), 0o644), f.allow(job.Walltime)); err != nil {
 		return err
 	}
 	for _, file := range []string{f.join(begunFile), f.join(endedFile), job.Dir.Join(work.StdoutFile), job.Dir.Join(work.StderrFile)} {
@@ -64,19 +65,6 @@ func (f files) make(job *batch.Job, script string) error {
 	return nil
 }
 
-// write replaces a file that sessions read, whole or not at all. Their modes don't depend on
-// this process's umask.
-func write(file, text string) error {
-	part := file + ".part"
-	if err := os.WriteFile(part, []byte(text), 0o600); err != nil {
-		return err
-	}
-	if err := os.Chmod(part, 0o644); err != nil {
-		return err
-	}
-	return os.Rename(part, file)
-}
-
 // late is how much longer the session lets a program run than the node, which ends it in time
 // while it is there.
 const late = time.Minute
@@ -92,7 +80,7 @@ func (f files) allow(walltime time.Duration) error {
 
 // ration says so in seconds. The session reads it now and then.
 func (f files) ration(seconds int64) error {
-	return write(f.join(timeFile), fmt.Sprintln(seconds))
+	return atomicfile.WriteUnsynced(f.join(timeFile), fmt.Appendln(nil, seconds), 0o644)
 }
 
 // began is when the program did; zero: it hasn't.

@@ -19,6 +19,7 @@ import (
 	jsonv1 "github.com/go-json-experiment/json/v1"
 
 	"starling/api/despatch"
+	"starling/node/data/atomicfile"
 	"starling/node/data/tree"
 )
 
@@ -193,28 +194,10 @@ func (d Dir) replace(name string, value any, durable bool) error {
 	if err != nil {
 		return err
 	}
-	path := d.Join(name)
-	if err := os.WriteFile(path+".part", text, 0o600); err != nil {
-		return err
+	if durable {
+		return atomicfile.Write(d.Join(name), text, 0o600)
 	}
-	if durable { // or after a power cut the new name may be that of an empty file
-		if err := syncPath(path + ".part"); err != nil {
-			return err
-		}
-	}
-	if err := os.Rename(path+".part", path); err != nil || !durable {
-		return err
-	}
-	return syncPath(string(d))
-}
-
-// syncPath has the disk keep what a file holds, or which names a directory has.
-func syncPath(path string) error {
-	f, err := os.Open(path)
-	if err != nil {
-		return err
-	}
-	return errors.Join(f.Sync(), f.Close())
+	return atomicfile.WriteUnsynced(d.Join(name), text, 0o600)
 }
 
 // settle marks the attempt as done with. Its directory's age counts from now.

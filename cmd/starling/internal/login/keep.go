@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"starling/federation/identity"
+	"starling/node/data/atomicfile"
 )
 
 // Login is a token that is for one node, and how to get the next.
@@ -137,23 +138,10 @@ func (s Store) write(l Login) error {
 	if err != nil {
 		return err
 	}
-	if err := replace(s.path(l.Node), append(text, '\n')); err != nil {
+	if err := atomicfile.Write(s.path(l.Node), append(text, '\n'), 0o600); err != nil {
 		return fmt.Errorf("keep the login: %w", err)
 	}
 	return nil
-}
-
-func replace(path string, text []byte) error {
-	f, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*") // mode 0600
-	if err != nil {
-		return err
-	}
-	defer os.Remove(f.Name())
-	_, err = f.Write(text)
-	if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
-		return err
-	}
-	return os.Rename(f.Name(), path)
 }
 
 // lockPause is the time between two tries to get the lock, which whoever has it
