@@ -20,6 +20,7 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/consensus"
+	"starling/consensus/outbox"
 	"starling/node"
 	"starling/node/config"
 	"starling/node/store"
@@ -33,7 +34,7 @@ func realBroker(t testing.TB, area string, edit ...func(*node.Options)) *node.Br
 	sessions, err := store.Open(store.Options{Path: filepath.Join(dir, "sessions.db")})
 	require.NoError(t, err)
 	t.Cleanup(func() { assert.NoError(t, sessions.Close()) })
-	outbox, err := consensus.NewOutbox(sessions.DB(), consensus.OutboxOptions{})
+	outbox, err := outbox.NewOutbox(sessions.DB(), outbox.OutboxOptions{})
 	require.NoError(t, err)
 	record, err := consensus.OpenLocal(consensus.Options{Node: "kth", Dir: dir, Outbox: outbox, NoSync: true})
 	require.NoError(t, err)

@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
-
-	"starling/api/ivoa/wire"
 )
 
 // ArrayTiming runs the same many times at once. Each run is a session of its own,
@@ -67,20 +65,20 @@ func ParseIndices(text string) (i Indices, err error) {
 	list, atOnce, limited := strings.Cut(text, "%")
 	if limited {
 		if i.AtOnce, err = wholeNumber(atOnce); err != nil || i.AtOnce == 0 {
-			return i, fmt.Errorf("%q: %w", wire.Clip(text), errIndices)
+			return i, fmt.Errorf("%q: %w", Clip(text), errIndices)
 		}
 	}
 	parts := strings.Split(list, ",")
 	if len(parts) > maxIndexRanges {
-		return i, fmt.Errorf("%q: an array has at most %d ranges of indices", wire.Clip(text), maxIndexRanges)
+		return i, fmt.Errorf("%q: an array has at most %d ranges of indices", Clip(text), maxIndexRanges)
 	}
 	for _, part := range parts {
 		r, err := parseRange(strings.TrimSpace(part))
 		if err != nil {
-			return i, fmt.Errorf("%q: %w", wire.Clip(text), err)
+			return i, fmt.Errorf("%q: %w", Clip(text), err)
 		}
 		if i.Count += r.count; i.Count > MaxRuns {
-			return i, fmt.Errorf("%q: an array has at most %d runs", wire.Clip(text), MaxRuns)
+			return i, fmt.Errorf("%q: an array has at most %d runs", Clip(text), MaxRuns)
 		}
 		i.ranges = append(i.ranges, r)
 	}
@@ -89,7 +87,7 @@ func ParseIndices(text string) (i Indices, err error) {
 		for n := range r.count {
 			index := r.first + n*r.step
 			if seen[index] {
-				return i, fmt.Errorf("%q has index %d twice", wire.Clip(text), index)
+				return i, fmt.Errorf("%q has index %d twice", Clip(text), index)
 			}
 			seen[index] = true
 		}

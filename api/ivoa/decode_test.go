@@ -6,8 +6,6 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
-
-	"starling/api/ivoa/wire"
 )
 
 // docker builds a JSON request around one part, so that a table shows only that.
@@ -177,8 +175,8 @@ func TestNoticesAreBounded(t *testing.T) {
 	}
 	notices, err := Decode(JSON, append(body, '}'), Limits{}, &ExecutionRequest{})
 	require.NoError(t, err)
-	require.Len(t, notices, wire.MaxNotices+1)
-	assert.Equal(t, "more unknown properties ignored", notices[wire.MaxNotices].Message)
+	require.Len(t, notices, MaxNotices+1)
+	assert.Equal(t, "more unknown properties ignored", notices[MaxNotices].Message)
 }
 
 func TestUnknownKindsKeepWhatTheyCameWith(t *testing.T) {

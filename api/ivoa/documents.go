@@ -2,13 +2,11 @@ package ivoa
 
 import (
 	"sync"
-
-	"starling/api/ivoa/wire"
 )
 
 // codec knows all types of this package that are on the wire. Commands that read none of them
 // don't wait for it.
-var codec = sync.OnceValue(func() *wire.Codec { return wire.New(families(), documents()) })
+var codec = sync.OnceValue(func() *Codec { return New(families(), documents()) })
 
 // Ready makes ready what Decode and Encode need. The first of them would wait a millisecond for it.
 func Ready() { codec() }

@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"strings"
 	"time"
-
-	"starling/api/ivoa/wire"
 )
 
 // MaxDuration bounds every duration on the wire: ten years, leap days included.
@@ -37,7 +35,7 @@ func ParseDuration(s string) (time.Duration, error) {
 	}
 	d, err := p.Fixed()
 	if err != nil {
-		return 0, fmt.Errorf("duration %q: %w", wire.Clip(s), err)
+		return 0, fmt.Errorf("duration %q: %w", Clip(s), err)
 	}
 	return d, nil
 }

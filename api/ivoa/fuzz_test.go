@@ -6,8 +6,6 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-
-	"starling/api/ivoa/wire"
 )
 
 // Property: reading never panics, and what is read is the same when it is
@@ -34,7 +32,7 @@ func fuzzDecode(f *testing.F, media Media, others ...Media) {
 				written, err := Encode(again, value.Interface())
 				require.NoError(t, err)
 				back := reflect.New(typ)
-				notices, err := Decode(again, written, wire.Unlimited, back.Interface())
+				notices, err := Decode(again, written, Unlimited, back.Interface())
 				require.NoError(t, err, "%s", written)
 				require.Empty(t, notices)
 				if !reflect.DeepEqual(value.Interface(), back.Interface()) {

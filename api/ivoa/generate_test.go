@@ -8,8 +8,6 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
-
-	"starling/api/ivoa/wire"
 )
 
 // arbitrary makes values of any shape: every kind, every property, and texts
@@ -27,57 +25,57 @@ func (a *arbitrary) draw(g *rapid.Generator[int]) int {
 func (a *arbitrary) upTo(n int) int { return a.draw(rapid.IntRange(0, n)) }
 
 // value sets v, which is zero, to anything of its shape.
-func (a *arbitrary) value(s *wire.Shape, v reflect.Value) {
+func (a *arbitrary) value(s *Shape, v reflect.Value) {
 	if s.Pointer {
 		v.Set(reflect.New(s.Typ))
 		v = v.Elem()
 	}
 	switch s.Form {
-	case wire.ObjectForm:
+	case ObjectForm:
 		a.object(s, v)
-	case wire.FamilyForm:
+	case FamilyForm:
 		selected, kind := a.kind(s)
 		value := reflect.New(selected.Typ)
 		a.object(selected, value.Elem())
 		value.Elem().FieldByName("Kind").SetString(kind)
 		v.Set(value)
-	case wire.ListForm:
+	case ListForm:
 		if n := a.upTo(2); n > 0 {
 			v.Set(reflect.MakeSlice(s.Typ, n, n))
 		}
 		for i := range v.Len() {
 			a.value(s.Elem, v.Index(i))
 		}
-	case wire.MapForm:
+	case MapForm:
 		if n := a.upTo(3); n > 0 {
 			v.Set(reflect.MakeMap(s.Typ))
 			for range n {
 				v.SetMapIndex(reflect.ValueOf(a.text()), reflect.ValueOf(a.text()))
 			}
 		}
-	case wire.RawForm:
+	case RawForm:
 		n := a.node(3)
-		v.SetBytes(wire.AppendNode(nil, &n))
-	case wire.TextForm:
+		v.SetBytes(AppendNode(nil, &n))
+	case TextForm:
 		v.SetString(a.text())
-	case wire.BoolForm:
+	case BoolForm:
 		v.SetBool(a.upTo(1) == 1)
-	case wire.IntForm:
+	case IntForm:
 		v.SetInt(rapid.Int64().Draw(a.t, "integer") >> (64 - s.Bits))
-	case wire.FloatForm:
+	case FloatForm:
 		v.SetFloat(rapid.Float64().Draw(a.t, "float"))
-	case wire.TimeForm:
+	case TimeForm:
 		ms := rapid.Int64Range(-62135596800000+1, 253402300799999).Draw(a.t, "instant")
 		v.Set(reflect.ValueOf(At(time.UnixMilli(ms))))
 	}
 }
 
-func (a *arbitrary) object(s *wire.Shape, v reflect.Value) {
+func (a *arbitrary) object(s *Shape, v reflect.Value) {
 	for _, f := range s.Fields {
 		if f.Required || f.Always || a.upTo(1) == 1 {
 			a.value(f.Shape, v.FieldByIndex(f.Index))
 		}
-		if raw := v.FieldByIndex(f.Index); f.Shape.Form == wire.RawForm && string(raw.Bytes()) == "null" {
+		if raw := v.FieldByIndex(f.Index); f.Shape.Form == RawForm && string(raw.Bytes()) == "null" {
 			raw.SetZero() // a property that is null is read as an absent one
 		}
 	}
@@ -88,14 +86,14 @@ func (a *arbitrary) object(s *wire.Shape, v reflect.Value) {
 		return
 	}
 	if n := a.content(s); len(n.Names) > 0 {
-		v.FieldByIndex(s.Rest).SetBytes(wire.AppendNode(nil, &n))
+		v.FieldByIndex(s.Rest).SetBytes(AppendNode(nil, &n))
 	}
 }
 
 // content makes the members of an unknown kind, not those that every kind has.
-func (a *arbitrary) content(s *wire.Shape) wire.Node {
+func (a *arbitrary) content(s *Shape) Node {
 	n := a.members(3)
-	kept := wire.Node{Form: wire.ObjectForm}
+	kept := Node{Form: ObjectForm}
 	for i, name := range n.Names {
 		if _, known := s.ByName[name]; !known {
 			kept.Add(name, n.Items[i])
@@ -104,7 +102,7 @@ func (a *arbitrary) content(s *wire.Shape) wire.Node {
 	return kept
 }
 
-func (a *arbitrary) kind(s *wire.Shape) (*wire.Shape, string) {
+func (a *arbitrary) kind(s *Shape) (*Shape, string) {
 	kinds := []string{"urn:unheard-of", Schema + "/data/abstract-data-resource.yaml"}
 	for kind := range s.Kinds {
 		kinds = append(kinds, kind)
@@ -115,17 +113,17 @@ func (a *arbitrary) kind(s *wire.Shape) (*wire.Shape, string) {
 }
 
 // node makes any JSON value.
-func (a *arbitrary) node(depth int) wire.Node {
+func (a *arbitrary) node(depth int) Node {
 	switch n := a.upTo(6); {
 	case n == 0:
-		return wire.Node{}
+		return Node{}
 	case n == 1:
-		return wire.Node{Form: wire.BoolForm, Text: [...]string{"true", "false"}[a.upTo(1)]}
+		return Node{Form: BoolForm, Text: [...]string{"true", "false"}[a.upTo(1)]}
 	case n == 2:
 		number := [...]string{"0", "-1", "1.50", "1e3", "12345678901234567890", "-0.0"}[a.upTo(5)]
-		return wire.Node{Form: wire.NumberForm, Text: number, Number: number}
+		return Node{Form: NumberForm, Text: number, Number: number}
 	case n == 3 && depth > 0:
-		list := wire.Node{Form: wire.ListForm}
+		list := Node{Form: ListForm}
 		for range a.upTo(3) {
 			list.Items = append(list.Items, a.node(depth-1))
 		}
@@ -133,11 +131,11 @@ func (a *arbitrary) node(depth int) wire.Node {
 	case n == 4 && depth > 0:
 		return a.members(depth - 1)
 	}
-	return wire.Node{Form: wire.TextForm, Text: a.text()}
+	return Node{Form: TextForm, Text: a.text()}
 }
 
-func (a *arbitrary) members(depth int) wire.Node {
-	n := wire.Node{Form: wire.ObjectForm}
+func (a *arbitrary) members(depth int) Node {
+	n := Node{Form: ObjectForm}
 	for range a.upTo(3) {
 		if name := a.text(); n.Member(name) == nil {
 			n.Add(name, a.node(depth))

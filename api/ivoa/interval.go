@@ -5,8 +5,6 @@ import (
 	"strconv"
 	"strings"
 	"time"
-
-	"starling/api/ivoa/wire"
 )
 
 // Interval is a span of time between two instants in UTC. It may be reversed:
@@ -25,11 +23,11 @@ func (i Interval) Reversed() bool { return i.End.Before(i.Start) }
 func ParseInterval(s string) (Interval, error) {
 	first, second, found := strings.Cut(s, "/")
 	if !found {
-		return Interval{}, fmt.Errorf("%w: %q is not an interval, as 2026-12-01T00:00:00Z/P1D is", ErrISO8601, wire.Clip(s))
+		return Interval{}, fmt.Errorf("%w: %q is not an interval, as 2026-12-01T00:00:00Z/P1D is", ErrISO8601, Clip(s))
 	}
 	i, err := parseEnds(first, second)
 	if err != nil {
-		return Interval{}, fmt.Errorf("interval %q: %w", wire.Clip(s), err)
+		return Interval{}, fmt.Errorf("interval %q: %w", Clip(s), err)
 	}
 	return i, nil
 }
@@ -111,15 +109,15 @@ func ParseInstant(s string) (time.Time, error) {
 	}
 	clock, offset, err := cutZone(clock)
 	if err != nil {
-		return time.Time{}, fmt.Errorf("instant %q: %w", wire.Clip(s), err)
+		return time.Time{}, fmt.Errorf("instant %q: %w", Clip(s), err)
 	}
 	since, err := parseClock(clock)
 	if err != nil {
-		return time.Time{}, fmt.Errorf("instant %q: %w", wire.Clip(s), err)
+		return time.Time{}, fmt.Errorf("instant %q: %w", Clip(s), err)
 	}
 	t = t.Add(since - offset)
 	if y := t.Year(); y < 1 || y > 9999 {
-		return time.Time{}, fmt.Errorf("%w: %q is outside the years 1 to 9999", ErrTooLong, wire.Clip(s))
+		return time.Time{}, fmt.Errorf("%w: %q is outside the years 1 to 9999", ErrTooLong, Clip(s))
 	}
 	return t, nil
 }
@@ -127,7 +125,7 @@ func ParseInstant(s string) (time.Time, error) {
 func parseDate(s string) (time.Time, error) {
 	t, err := time.Parse(time.DateOnly, s)
 	if err != nil || t.Year() < 1 {
-		return time.Time{}, fmt.Errorf("%w: %q is not a date, as 2026-12-01 is", ErrISO8601, wire.Clip(s))
+		return time.Time{}, fmt.Errorf("%w: %q is not a date, as 2026-12-01 is", ErrISO8601, Clip(s))
 	}
 	return t, nil
 }
@@ -143,7 +141,7 @@ func cutZone(s string) (clock string, offset time.Duration, err error) {
 	}
 	zone := s[at+1:]
 	if len(zone) != 5 || zone[2] != ':' {
-		return "", 0, fmt.Errorf("%w: the zone %q is not of the form +01:00", ErrISO8601, wire.Clip(s[at:]))
+		return "", 0, fmt.Errorf("%w: the zone %q is not of the form +01:00", ErrISO8601, Clip(s[at:]))
 	}
 	hours, err := twoDigits(zone[:2], 23)
 	if err != nil {
@@ -165,7 +163,7 @@ func parseClock(s string) (time.Duration, error) {
 	whole, fraction, pointed := strings.Cut(s, ".")
 	parts := strings.Split(whole, ":")
 	if len(parts) < 2 || len(parts) > 3 || pointed && (len(parts) != 3 || fraction == "" || digits(fraction) != len(fraction)) {
-		return 0, fmt.Errorf("%w: %q is not a time of day, as 12:00:00 is", ErrISO8601, wire.Clip(s))
+		return 0, fmt.Errorf("%w: %q is not a time of day, as 12:00:00 is", ErrISO8601, Clip(s))
 	}
 	units := [3]time.Duration{time.Hour, time.Minute, time.Second}
 	most := [3]int{23, 59, 59}
@@ -186,13 +184,13 @@ func parseClock(s string) (time.Duration, error) {
 func twoDigits(s string, most int) (time.Duration, error) {
 	n, err := strconv.Atoi(s)
 	if err != nil || len(s) != 2 || digits(s) != 2 || n > most {
-		return 0, fmt.Errorf("%w: %q is not a number from 00 to %d", ErrISO8601, wire.Clip(s), most)
+		return 0, fmt.Errorf("%w: %q is not a number from 00 to %d", ErrISO8601, Clip(s), most)
 	}
 	return time.Duration(n), nil
 }
 
 // FormatInstant writes an instant as RFC 3339 in UTC with milliseconds.
-func FormatInstant(t time.Time) string { return t.UTC().Format(wire.InstantLayout) }
+func FormatInstant(t time.Time) string { return t.UTC().Format(InstantLayout) }
 
 // FormatStart writes within which interval something starts, as the reference reads it: by its
 // beginning and its length, which may be PT0S.

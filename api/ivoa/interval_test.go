@@ -9,8 +9,6 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
-
-	"starling/api/ivoa/wire"
 )
 
 func TestDurationsOfEveryForm(t *testing.T) {
@@ -76,7 +74,7 @@ func TestDurationsThatAreNoneAreRefused(t *testing.T) {
 		"PT" + strings.Repeat("9", 1<<16) + "S": ErrTooLong,
 	} {
 		_, err := ParseDuration(text)
-		require.ErrorIs(t, err, want, wire.Clip(text))
+		require.ErrorIs(t, err, want, Clip(text))
 		assert.Less(t, len(err.Error()), 300)
 	}
 }

@@ -6,8 +6,6 @@ import (
 	"strconv"
 	"strings"
 	"time"
-
-	"starling/api/ivoa/wire"
 )
 
 // Period is an ISO 8601 duration as its author meant it: months have the length
@@ -27,18 +25,18 @@ func ParsePeriod(s string) (Period, error) {
 	rest, negative := strings.CutPrefix(s, "-")
 	rest, ok := strings.CutPrefix(rest, "P")
 	if !ok {
-		return Period{}, fmt.Errorf("%w: %q is not a duration, as PT30M is", ErrISO8601, wire.Clip(s))
+		return Period{}, fmt.Errorf("%w: %q is not a duration, as PT30M is", ErrISO8601, Clip(s))
 	}
 	p := Period{Negative: negative}
 	date, clock, _ := strings.Cut(rest, "T")
 	if date == "" && clock == "" {
-		return Period{}, fmt.Errorf("%w: the duration %q has no amount", ErrISO8601, wire.Clip(s))
+		return Period{}, fmt.Errorf("%w: the duration %q has no amount", ErrISO8601, Clip(s))
 	}
 	if err := p.add(date, dateUnits); err != nil {
-		return Period{}, fmt.Errorf("duration %q: %w", wire.Clip(s), err)
+		return Period{}, fmt.Errorf("duration %q: %w", Clip(s), err)
 	}
 	if err := p.add(clock, clockUnits); err != nil {
-		return Period{}, fmt.Errorf("duration %q: %w", wire.Clip(s), err)
+		return Period{}, fmt.Errorf("duration %q: %w", Clip(s), err)
 	}
 	return p, nil
 }
@@ -66,7 +64,7 @@ func (p *Period) add(text string, units []unit) error {
 		}
 		at := slices.IndexFunc(units, func(u unit) bool { return u.symbol == a.symbol })
 		if at < 0 {
-			return fmt.Errorf("%w: the unit in %q is unknown or out of order", ErrISO8601, wire.Clip(text))
+			return fmt.Errorf("%w: the unit in %q is unknown or out of order", ErrISO8601, Clip(text))
 		}
 		if a.pointed && a.symbol != 'S' {
 			return fmt.Errorf("%w: write PT1H30M for PT1.5H", ErrFraction)
@@ -114,7 +112,7 @@ type amount struct {
 func nextAmount(text string) (a amount, rest string, err error) {
 	end := digits(text)
 	if end == 0 {
-		return a, "", fmt.Errorf("%w: a number is missing before %q", ErrISO8601, wire.Clip(text))
+		return a, "", fmt.Errorf("%w: a number is missing before %q", ErrISO8601, Clip(text))
 	}
 	if a.whole, err = parseWhole(text[:end]); err != nil {
 		return a, "", err
@@ -130,7 +128,7 @@ func nextAmount(text string) (a amount, rest string, err error) {
 		a.fraction, rest = milliseconds(rest[:n]), rest[n:]
 	}
 	if rest == "" {
-		return a, "", fmt.Errorf("%w: the unit is missing after %q", ErrISO8601, wire.Clip(text))
+		return a, "", fmt.Errorf("%w: the unit is missing after %q", ErrISO8601, Clip(text))
 	}
 	a.symbol = rest[0]
 	return a, rest[1:], nil

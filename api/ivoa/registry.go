@@ -3,14 +3,12 @@ package ivoa
 import (
 	"reflect"
 	"strings"
-
-	"starling/api/ivoa/wire"
 )
 
 // families is the registry of kinds. The schema's abstract kinds are left out:
 // a document that names one says nothing that could be carried out.
-func families() []wire.Family {
-	families := []wire.Family{
+func families() []Family {
+	families := []Family{
 		{Iface: typeOf[Executable](), Kinds: map[string]reflect.Type{
 			KindDockerContainer:      typeOf[DockerContainer](),
 			KindSingularityContainer: typeOf[SingularityContainer](),
@@ -77,8 +75,8 @@ func families() []wire.Family {
 	return families
 }
 
-func documents() []wire.Document {
-	return []wire.Document{
+func documents() []Document {
+	return []Document{
 		{Typ: typeOf[ExecutionRequest](), Root: "offers-request"},
 		{Typ: typeOf[OfferSet](), Root: "offers-response", Kind: KindOfferSet},
 		{Typ: typeOf[Session](), Root: "execution", Kind: KindScheduledSession, Must: true},

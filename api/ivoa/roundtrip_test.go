@@ -8,8 +8,6 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
-
-	"starling/api/ivoa/wire"
 )
 
 func forms() []Media { return []Media{JSON, YAML, XML} }
@@ -38,7 +36,7 @@ func TestEveryValueSurvivesEveryForm(t *testing.T) {
 					body, err := Encode(media, value.Interface())
 					require.NoError(t, err)
 					back := reflect.New(root)
-					notices, err := Decode(media, body, wire.Unlimited, back.Interface())
+					notices, err := Decode(media, body, Unlimited, back.Interface())
 					require.NoError(t, err, "%s", body)
 					require.Empty(t, notices, "%s", body)
 					if !reflect.DeepEqual(value.Interface(), back.Interface()) {
@@ -98,10 +96,10 @@ func scribble(v reflect.Value) {
 }
 
 // full is a value of a shape with every property set to something sensible.
-func full(s *wire.Shape, name string) reflect.Value {
+func full(s *Shape, name string) reflect.Value {
 	v := reflect.New(s.Typ).Elem()
 	switch s.Form {
-	case wire.ObjectForm:
+	case ObjectForm:
 		for _, f := range s.Fields {
 			v.FieldByIndex(f.Index).Set(full(f.Shape, f.Name))
 		}
@@ -111,11 +109,11 @@ func full(s *wire.Shape, name string) reflect.Value {
 		if f := v.FieldByName("Quantity"); f.IsValid() {
 			f.FieldByName("Type").SetString(CostCarbon)
 		}
-	case wire.FamilyForm:
+	case FamilyForm:
 		v.Set(fullOf(s, kindsOf(s)[0]))
-	case wire.ListForm:
+	case ListForm:
 		list := reflect.MakeSlice(s.Typ, 0, 2)
-		if s.Elem.Form != wire.FamilyForm {
+		if s.Elem.Form != FamilyForm {
 			v.Set(reflect.Append(list, full(s.Elem, name)))
 			break
 		}
@@ -126,20 +124,20 @@ func full(s *wire.Shape, name string) reflect.Value {
 			list = reflect.Append(list, fullOf(s.Elem, kind))
 		}
 		v.Set(list)
-	case wire.MapForm:
+	case MapForm:
 		v.Set(reflect.ValueOf(map[string]string{"NAME": "value"}))
-	case wire.TextForm:
+	case TextForm:
 		v.SetString(sensible(name))
-	case wire.BoolForm:
+	case BoolForm:
 		v.SetBool(true)
-	case wire.IntForm:
+	case IntForm:
 		v.SetInt(7)
-	case wire.FloatForm:
+	case FloatForm:
 		v.SetFloat(2.5)
-	case wire.TimeForm:
+	case TimeForm:
 		at, _ := ParseInstant("2026-12-01T00:00:00Z")
 		v.Set(reflect.ValueOf(At(at)))
-	case wire.RawForm:
+	case RawForm:
 		v.SetBytes([]byte(`{"id":"E1"}`))
 	}
 	if s.Pointer {
@@ -150,13 +148,13 @@ func full(s *wire.Shape, name string) reflect.Value {
 	return v
 }
 
-func fullOf(s *wire.Shape, kind string) reflect.Value {
+func fullOf(s *Shape, kind string) reflect.Value {
 	v := reflect.New(s.Of(kind).Typ)
 	v.Elem().Set(full(s.Of(kind), ""))
 	return v
 }
 
-func kindsOf(s *wire.Shape) []string {
+func kindsOf(s *Shape) []string {
 	var kinds []string
 	for kind := range s.Kinds {
 		kinds = append(kinds, kind)

@@ -12,7 +12,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/api/conformance"
-	"starling/api/ivoa/wire"
 )
 
 // schemaNode is as much of a JSON schema as the comparison looks at.
@@ -68,47 +67,47 @@ func (set schemaSet) properties(n schemaNode) map[string]schemaNode {
 }
 
 // compare walks a schema and a shape side by side.
-func (set schemaSet) compare(t *testing.T, at string, n schemaNode, s *wire.Shape) {
+func (set schemaSet) compare(t *testing.T, at string, n schemaNode, s *Shape) {
 	if n.Ref != "" {
 		// One type serves every kind of session, and the scheduled has all properties.
 		n = set.named(strings.Replace(n.Ref, "AbstractExecutionSession", "ScheduledExecutionSession", 1))
 	}
 	switch {
-	case s.Form == wire.FamilyForm:
+	case s.Form == FamilyForm:
 		set.compareFamily(t, at, n, s)
 	case n.Type == "array":
-		require.Equal(t, wire.ListForm, s.Form, at)
+		require.Equal(t, ListForm, s.Form, at)
 		set.compare(t, at+"[]", *n.Items, s.Elem)
 	case n.Type == "object" && n.Additional != nil:
-		assert.Equal(t, wire.MapForm, s.Form, at)
+		assert.Equal(t, MapForm, s.Form, at)
 	case n.Type == "object":
-		require.Equal(t, wire.ObjectForm, s.Form, at)
+		require.Equal(t, ObjectForm, s.Form, at)
 		set.compareObject(t, at, n, s)
 	default:
 		assert.Equal(t, scalarForm(n), s.Form, at)
-		if s.Form == wire.IntForm {
+		if s.Form == IntForm {
 			assert.Equal(t, n.Format, "int"+reflectBits(s), at)
 		}
 	}
 }
 
-func reflectBits(s *wire.Shape) string { return strings.TrimPrefix(s.Typ.Kind().String(), "int") }
+func reflectBits(s *Shape) string { return strings.TrimPrefix(s.Typ.Kind().String(), "int") }
 
-func scalarForm(n schemaNode) wire.Form {
+func scalarForm(n schemaNode) Form {
 	switch {
 	case n.Format == "date-time":
-		return wire.TimeForm
+		return TimeForm
 	case n.Type == "integer":
-		return wire.IntForm
+		return IntForm
 	case n.Type == "number":
-		return wire.FloatForm
+		return FloatForm
 	case n.Type == "boolean":
-		return wire.BoolForm
+		return BoolForm
 	}
-	return wire.TextForm
+	return TextForm
 }
 
-func (set schemaSet) compareFamily(t *testing.T, at string, n schemaNode, s *wire.Shape) {
+func (set schemaSet) compareFamily(t *testing.T, at string, n schemaNode, s *Shape) {
 	require.NotEmpty(t, n.Discriminator.Mapping, at)
 	for kind, ref := range n.Discriminator.Mapping {
 		if strings.Contains(kind, "/abstract-") {
@@ -132,7 +131,7 @@ var ours = map[reflect.Type][]string{
 	typeOf[SimpleDataResource](): {"found"}, typeOf[S3DataResource](): {"found"}, typeOf[RucioDataResource](): {"found"}, typeOf[IvoaDataResource](): {"found", "cutout"}, typeOf[SkaoDataResource](): {"found"},
 }
 
-func (set schemaSet) compareObject(t *testing.T, at string, n schemaNode, s *wire.Shape) {
+func (set schemaSet) compareObject(t *testing.T, at string, n schemaNode, s *Shape) {
 	properties := set.properties(n)
 	for _, f := range s.Fields {
 		p, ok := properties[f.Name]
@@ -148,9 +147,9 @@ func (set schemaSet) compareObject(t *testing.T, at string, n schemaNode, s *wir
 }
 
 // compareXML holds our tags to the schema's xml entries.
-func (set schemaSet) compareXML(t *testing.T, at string, p schemaNode, f wire.Field) {
+func (set schemaSet) compareXML(t *testing.T, at string, p schemaNode, f Field) {
 	assert.Equal(t, p.XML.Attribute, f.Attr, "%s: attribute", at)
-	if f.Shape.Form != wire.ListForm {
+	if f.Shape.Form != ListForm {
 		return
 	}
 	list := p

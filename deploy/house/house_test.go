@@ -21,7 +21,7 @@ const root = "../.."
 
 // The leaves import nothing of ours; any room may use them.
 var leaves = []string{
-	"accounting/expression", "api/auth/exchange", "api/despatch", "api/ivoa", "api/ivoa/imagename", "api/ivoa/program", "api/ivoa/spelling", "api/ivoa/wire",
+	"accounting/expression", "api/auth/exchange", "api/despatch", "api/ivoa", "api/ivoa/imagename", "api/ivoa/program", "api/ivoa/spelling",
 	"federation/address", "federation/identity", "federation/outbound", "federation/text", "federation/tracing",
 	"node/data/atomicfile", "node/data/tree", "node/data/transfer",
 }

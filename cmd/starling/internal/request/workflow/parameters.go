@@ -14,7 +14,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"starling/api/ivoa/wire"
+	"starling/api/ivoa"
 	"starling/federation/text"
 )
 
@@ -37,7 +37,7 @@ func (f files) parameters(file, language, workdir string, patterns map[string]bo
 	if err != nil {
 		return nil, err
 	}
-	if body, err = wire.UTF8(body); err != nil {
+	if body, err = ivoa.UTF8(body); err != nil {
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}
 	p := &parameters{text: string(body)}

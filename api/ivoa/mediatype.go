@@ -1,4 +1,4 @@
-package wire
+package ivoa
 
 // Media is one of the three forms that documents take.
 type Media uint8

@@ -1,4 +1,4 @@
-package wire
+package ivoa
 
 // Raw is one JSON value, kept as it came but for white space.
 type Raw []byte

@@ -1,4 +1,4 @@
-package wire
+package ivoa
 
 import (
 	"errors"
@@ -46,7 +46,7 @@ func (b *binder) integer(s *Shape, n *Node, v reflect.Value) error {
 	}
 	i, err := strconv.ParseInt(n.Number, 10, s.Bits)
 	if errors.Is(err, strconv.ErrSyntax) {
-		i, err = wholeNumber(n.Number, s.Bits)
+		i, err = exactInteger(n.Number, s.Bits)
 	}
 	switch {
 	case errors.Is(err, strconv.ErrRange):
@@ -58,9 +58,9 @@ func (b *binder) integer(s *Shape, n *Node, v reflect.Value) error {
 	return nil
 }
 
-// wholeNumber reads a number with a fraction or an exponent. Beyond 2⁵³ such a
+// exactInteger reads a number with a fraction or an exponent. Beyond 2⁵³ such a
 // number isn't exact, and refused.
-func wholeNumber(text string, bits int) (int64, error) {
+func exactInteger(text string, bits int) (int64, error) {
 	f, err := strconv.ParseFloat(text, 64)
 	if err != nil {
 		return 0, err
