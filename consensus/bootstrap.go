@@ -7,9 +7,9 @@ import (
 	"github.com/hashicorp/raft"
 
 	"starling/consensus/entries"
-	"starling/consensus/membership"
 	"starling/consensus/raftdb"
 	"starling/consensus/statedb"
+	"starling/consensus/votes"
 )
 
 // belong settles that this node's log and state belong together.
@@ -17,7 +17,7 @@ func (r *Raft) belong(options RaftOptions) (err error) {
 	if r.id, err = raftdb.ServerID(r.disk, options.Node, options.Random); err != nil {
 		return err
 	}
-	if node := membership.NodeOf(r.id); node != options.Node {
+	if node := votes.NodeOf(r.id); node != options.Node {
 		return fmt.Errorf("%w: %s is of node %s, and this is %s", entries.ErrStateLost, raftdb.LogFile, node, options.Node)
 	}
 	if err := raftdb.FinishRecovery(r.state, r.disk); err != nil {
@@ -53,7 +53,7 @@ func (r *Raft) found(options RaftOptions) error {
 	if err := r.disk.SetUint64(raftdb.TermKey, raftdb.FirstTerm); err != nil {
 		return err
 	}
-	self := raft.Server{Suffrage: raft.Voter, ID: raft.ServerID(r.id), Address: membership.ServerAddress(r.id, options.Stream.Addr().String())}
+	self := raft.Server{Suffrage: raft.Voter, ID: raft.ServerID(r.id), Address: votes.ServerAddress(r.id, options.Stream.Addr().String())}
 	r.log.Info("a new federation begins", "server", r.id)
 	return r.state.Update(func(c *statedb.Change) error {
 		defer r.state.LoadOrigin(c.Tx)

@@ -21,10 +21,10 @@ import (
 	"starling/accounting/accountingtest"
 	"starling/consensus/consensustest"
 	"starling/consensus/entries"
-	"starling/consensus/membership"
 	"starling/consensus/outbox"
 	"starling/consensus/raftdb"
 	"starling/consensus/statedb"
+	"starling/consensus/votes"
 )
 
 // patience is how long a test waits for what must come.
@@ -57,8 +57,8 @@ type cluster struct {
 	linger  time.Duration
 	sync    bool
 	log     *slog.Logger
-	gossip  func() []membership.Member // what the nodes know of each other
-	policy  membership.Policy
+	gossip  func() []votes.Member // what the nodes know of each other
+	policy  votes.Policy
 	memory  string                // where nodes have their directories that aren't flushed
 	admit   func(Candidate) error // what a leader says to those who join
 	applied func(accounting.View) // who looks at the nodes' states
@@ -139,7 +139,7 @@ func (c *cluster) dir() string {
 }
 
 // add has the leader add a node.
-func (c *cluster) add(m *member, add func(*Raft, context.Context, membership.Server) error) {
+func (c *cluster) add(m *member, add func(*Raft, context.Context, votes.Server) error) {
 	c.eventually(m.name+" is admitted", func() error {
 		leader := c.leader()
 		if leader == nil {

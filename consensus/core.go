@@ -9,11 +9,11 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"starling/consensus/membership"
 	"starling/consensus/outbox"
 	"starling/consensus/raftdb"
 	"starling/consensus/raftnet"
 	"starling/consensus/statedb"
+	"starling/consensus/votes"
 )
 
 // core is what all parts of a node's replicated log share.
@@ -26,7 +26,7 @@ type core struct {
 	version   func() int // of the newest commands that the log may hold
 	now       func() time.Time
 	forwarder Forwarder
-	members   func() []membership.Member
+	members   func() []votes.Member
 
 	state     *statedb.File
 	disk      raftdb.Disk

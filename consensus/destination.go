@@ -1,7 +1,7 @@
 package consensus
 
 import (
-	"starling/consensus/membership"
+	"starling/consensus/votes"
 )
 
 // A server's address in raft's configuration is its id and the address under which
@@ -16,7 +16,7 @@ func (r *Raft) locate(id, joined string) string {
 		return joined
 	}
 	for _, m := range r.members() {
-		if m.Node == membership.NodeOf(id) && m.Address != "" && (m.Server == "" || m.Server == id) {
+		if m.Node == votes.NodeOf(id) && m.Address != "" && (m.Server == "" || m.Server == id) {
 			return m.Address
 		}
 	}

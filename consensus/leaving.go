@@ -7,8 +7,8 @@ import (
 	"github.com/hashicorp/raft"
 
 	"starling/consensus/entries"
-	"starling/consensus/membership"
 	"starling/consensus/pause"
+	"starling/consensus/votes"
 )
 
 // Leave takes this node out of the log for good: when its outbox is applied, and
@@ -49,7 +49,7 @@ func (r *admission) takeOut(ctx context.Context, node string) error {
 
 func (r *admission) askToLeave(ctx context.Context, node string) error {
 	if node == r.node && r.raft.State() == raft.Leader {
-		if err := membership.Removal(r.Servers(), r.id, r.living()); err != nil {
+		if err := votes.Removal(r.Servers(), r.id, r.living()); err != nil {
 			return err
 		}
 		return errors.Join(entries.ErrNotLeader, r.Resign(ctx)) // who leads next is asked next
@@ -81,7 +81,7 @@ func (r *admission) release(ctx context.Context, from, node string) error {
 			if from != node && (node == r.node || r.members != nil && alive(s)) {
 				return entries.Refuse("%s is alive; let it leave by itself, or stop it, and try again a minute later", node)
 			}
-			if err := membership.Removal(r.Servers(), s.ID, alive); err != nil {
+			if err := votes.Removal(r.Servers(), s.ID, alive); err != nil {
 				return err
 			}
 			r.log.Info("a node is taken out of the log", "server", s.ID, "by", from)

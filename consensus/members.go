@@ -2,20 +2,20 @@ package consensus
 
 import (
 	"starling/accounting"
-	"starling/consensus/membership"
+	"starling/consensus/votes"
 )
 
 // living finds out which servers are alive, as of now. Of a node that came back as
 // another server the one that it was is dead.
-func (r *core) living() func(membership.Server) bool {
+func (r *core) living() func(votes.Server) bool {
 	if r.members == nil {
-		return func(membership.Server) bool { return true }
+		return func(votes.Server) bool { return true }
 	}
-	found := make(map[string]membership.Member)
+	found := make(map[string]votes.Member)
 	for _, m := range r.members() {
 		found[m.Node] = m
 	}
-	return func(s membership.Server) bool { return s.ID == r.id || found[s.Node].Is(s) }
+	return func(s votes.Server) bool { return s.ID == r.id || found[s.Node].Is(s) }
 }
 
 // commandVersion is the newest version of commands that may be put into the log:
@@ -24,5 +24,5 @@ func (r *core) commandVersion() int {
 	if r.members == nil {
 		return accounting.Version
 	}
-	return max(membership.CommonVersion(accounting.Version, r.Servers(), r.id, r.members()), r.state.Version())
+	return max(votes.CommonVersion(accounting.Version, r.Servers(), r.id, r.members()), r.state.Version())
 }

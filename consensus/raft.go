@@ -13,11 +13,11 @@ import (
 
 	"starling/accounting"
 	"starling/consensus/boltfile"
-	"starling/consensus/membership"
 	"starling/consensus/raftdb"
 	"starling/consensus/raftnet"
 	"starling/consensus/statedb"
 	"starling/consensus/statemachine"
+	"starling/consensus/votes"
 )
 
 // A Forwarder carries requests from node to node, over what its maker trusts to
@@ -55,9 +55,9 @@ type RaftOptions struct {
 	// Members are the nodes as this one knows them beside the log, by which it places
 	// votes while it leads. nil: nothing is known; all are taken to be there, and
 	// votes stay where they are.
-	Members func() []membership.Member
+	Members func() []votes.Member
 	// Policy is how votes are placed; what is zero is DefaultPolicy's.
-	Policy membership.Policy
+	Policy votes.Policy
 	// Timing is LAN() if zero.
 	Timing Timing
 	// Now tells nodes that are to let this one in what its clock says; time.Now if

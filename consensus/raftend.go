@@ -10,8 +10,8 @@ import (
 	"starling/accounting"
 	"starling/consensus/boltfile"
 	"starling/consensus/entries"
-	"starling/consensus/membership"
 	"starling/consensus/statedb"
+	"starling/consensus/votes"
 )
 
 // Who finds that something is wrong.
@@ -124,7 +124,7 @@ func (r *Raft) Rejections(limit int) ([]statedb.Rejection, error) { return r.sta
 func (r *Raft) Status() Status {
 	s := r.outboxStatus()
 	_, leader := r.raft.LeaderWithID()
-	s.Node, s.Leader, s.Term = r.node, membership.NodeOf(string(leader)), r.raft.CurrentTerm()
+	s.Node, s.Leader, s.Term = r.node, votes.NodeOf(string(leader)), r.raft.CurrentTerm()
 	s.Role, s.Commit = r.role(), max(r.raft.CommitIndex(), s.Applied)
 	_ = boltfile.Guard(func() (err error) { // what is wrong with the file is noticed elsewhere
 		if s.First, err = r.disk.FirstIndex(); err != nil {

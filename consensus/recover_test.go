@@ -17,10 +17,10 @@ import (
 	"starling/consensus/boltfile"
 	"starling/consensus/consensustest"
 	"starling/consensus/entries"
-	"starling/consensus/membership"
 	"starling/consensus/raftdb"
 	"starling/consensus/recovery"
 	"starling/consensus/statedb"
+	"starling/consensus/votes"
 )
 
 // survey is what is left of a node that is down.
@@ -95,7 +95,7 @@ func TestALostMajorityIsRecovered(t *testing.T) {
 		after := left[0].survey()
 		assert.Equal(t, most.LastIndex+1, after.Applied, "the log's tail is kept")
 		assert.Equal(t, uint64(1), after.Recoveries)
-		assert.Equal(t, []membership.Server{{ID: most.Server, Node: left[0].name, Address: left[0].name, Voter: true}}, after.Servers)
+		assert.Equal(t, []votes.Server{{ID: most.Server, Node: left[0].name, Address: left[0].name, Voter: true}}, after.Servers)
 		left[0].up(false)
 		left[0].barrier()
 		assert.Equal(t, most.Federation, left[0].log.Federation(), "it is the same federation")
@@ -179,7 +179,7 @@ func TestARecoveryThatWasCutShortIsFinished(t *testing.T) {
 	})
 }
 
-func names(servers []membership.Server) (list []string) {
+func names(servers []votes.Server) (list []string) {
 	for _, s := range servers {
 		list = append(list, s.Node)
 	}

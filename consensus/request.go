@@ -9,7 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"starling/consensus/entries"
-	"starling/consensus/membership"
+	"starling/consensus/votes"
 	"starling/federation/text"
 )
 
@@ -158,9 +158,9 @@ func (r *core) atLeader(ctx context.Context, request []byte, g entries.Group, he
 	case r.id:
 		return here(ctx)
 	default:
-		data, err := r.forwarder.Forward(ctx, membership.NodeOf(leader), request)
+		data, err := r.forwarder.Forward(ctx, votes.NodeOf(leader), request)
 		if err != nil {
-			return 0, fmt.Errorf("%w: ask the leader %s: %w", entries.ErrUnknownOutcome, membership.NodeOf(leader), err)
+			return 0, fmt.Errorf("%w: ask the leader %s: %w", entries.ErrUnknownOutcome, votes.NodeOf(leader), err)
 		}
 		return readAnswer(data, g)
 	}

@@ -21,9 +21,9 @@ import (
 	"starling/accounting"
 	"starling/consensus/consensustest"
 	"starling/consensus/entries"
-	"starling/consensus/membership"
 	"starling/consensus/raftdb"
 	"starling/consensus/statedb"
+	"starling/consensus/votes"
 )
 
 // storm is one run: sessions are written at any node while things go wrong, by a
@@ -42,9 +42,9 @@ type storm struct {
 
 // stormNode is what a storm knows of a member.
 type stormNode struct {
-	lost    bool                // its server is gone for good, and another not yet admitted
-	removed bool                // it was taken out, or never was a member
-	servers []membership.Server // the members, as it knew last
+	lost    bool           // its server is gone for good, and another not yet admitted
+	removed bool           // it was taken out, or never was a member
+	servers []votes.Server // the members, as it knew last
 	backup  map[string]string
 }
 

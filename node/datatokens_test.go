@@ -20,7 +20,7 @@ import (
 	"starling/api/auth/exchange"
 	"starling/api/despatch"
 	"starling/api/ivoa"
-	"starling/consensus"
+	"starling/consensus/statedb"
 	"starling/federation/identity"
 	"starling/node/credentials"
 	"starling/node/offers"
@@ -228,7 +228,7 @@ func TestPromise8NoTokenIsShown(t *testing.T) {
 			seen = append(seen, string(text), fmt.Sprintf("%+v", entry))
 		}
 		w.stop()
-		for _, name := range []string{"sessions.db", consensus.StateFile} {
+		for _, name := range []string{"sessions.db", statedb.FileName} {
 			text, err := os.ReadFile(filepath.Join(w.dir, name))
 			require.NoError(t, err)
 			seen = append(seen, string(text))

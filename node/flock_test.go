@@ -18,6 +18,8 @@ import (
 	"starling/api/ivoa"
 	"starling/consensus"
 	"starling/consensus/consensustest"
+	"starling/consensus/entries"
+	"starling/consensus/outbox"
 	"starling/federation/identity"
 	"starling/node/config"
 	"starling/node/offers"
@@ -89,7 +91,7 @@ func (s *member) start(bootstrap bool) {
 	s.options.Store, err = store.Open(store.Options{Path: filepath.Join(s.dir, "sessions.db")})
 	require.NoError(s.t, err)
 	s.options.Store.DB().NoSync = true
-	outbox, err := consensus.NewOutbox(s.options.Store.DB(), consensus.OutboxOptions{})
+	outbox, err := outbox.NewOutbox(s.options.Store.DB(), outbox.OutboxOptions{})
 	require.NoError(s.t, err)
 	stream, err := network.Listen(s.name)
 	require.NoError(s.t, err)
@@ -157,7 +159,7 @@ func (f *flock) admit(s *member) {
 	f.eventually(s.name+" is admitted", func() error {
 		leader := f.leader()
 		if leader == nil {
-			return consensus.ErrNotLeader
+			return entries.ErrNotLeader
 		}
 		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 		defer cancel()
@@ -171,7 +173,7 @@ func (f *flock) minority() (cut *member, others []*member) {
 	var leader *member
 	f.eventually("somebody leads", func() error {
 		if leader = f.leader(); leader == nil {
-			return consensus.ErrNotLeader
+			return entries.ErrNotLeader
 		}
 		return nil
 	})

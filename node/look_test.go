@@ -11,6 +11,7 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/consensus"
+	"starling/consensus/entries"
 	"starling/node/record"
 	"starling/node/store"
 )
@@ -19,7 +20,7 @@ import (
 // who waits for that waits for long.
 type cutOff struct{ *consensus.Local }
 
-func (c cutOff) Strong(ctx context.Context) error { return consensus.ErrNotLeader }
+func (c cutOff) Strong(ctx context.Context) error { return entries.ErrNotLeader }
 
 func (c cutOff) Status() consensus.Status {
 	s := c.Local.Status()

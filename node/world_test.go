@@ -19,6 +19,8 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/consensus"
+	"starling/consensus/outbox"
+	"starling/consensus/statedb"
 	"starling/federation/identity"
 	"starling/node/config"
 	"starling/node/engine"
@@ -98,7 +100,7 @@ func (w *world) start() {
 	require.NoError(w.t, err)
 	_, measured := w.t.(*testing.B)
 	w.options.Store.DB().NoSync = !measured // a crash here loses what is in memory, not what the system has yet to write
-	outbox, err := consensus.NewOutbox(w.options.Store.DB(), consensus.OutboxOptions{})
+	outbox, err := outbox.NewOutbox(w.options.Store.DB(), outbox.OutboxOptions{})
 	require.NoError(w.t, err)
 	w.log, err = consensus.OpenLocal(consensus.Options{Node: "test", Dir: w.dir, Outbox: outbox, Log: w.options.Logger, NoSync: true})
 	require.NoError(w.t, err)
@@ -157,7 +159,7 @@ func (w *world) backup() (copied string) {
 // restore goes on with another session store, and the record as it is.
 func (w *world) restore(copied string) {
 	w.stop()
-	require.NoError(w.t, os.Rename(filepath.Join(w.dir, consensus.StateFile), filepath.Join(copied, consensus.StateFile)))
+	require.NoError(w.t, os.Rename(filepath.Join(w.dir, statedb.FileName), filepath.Join(copied, statedb.FileName)))
 	w.dir = copied
 	w.start()
 }

@@ -14,6 +14,8 @@ import (
 	"starling/cmd/starling/site"
 	"starling/consensus"
 	"starling/consensus/consensustest"
+	"starling/consensus/outbox"
+	"starling/consensus/statedb"
 	"starling/node/store"
 )
 
@@ -22,7 +24,7 @@ func federated(t *testing.T, dir string) (end func()) {
 	t.Helper()
 	sessions, err := store.Open(store.Options{Path: site.SessionsPath(dir)})
 	require.NoError(t, err)
-	outbox, err := consensus.NewOutbox(sessions.DB(), consensus.OutboxOptions{})
+	outbox, err := outbox.NewOutbox(sessions.DB(), outbox.OutboxOptions{})
 	require.NoError(t, err)
 	network := consensustest.NewNetwork(1)
 	stream, err := network.Listen("one")
@@ -73,6 +75,6 @@ $`, got.out)
 	got = starling(t, "", "debug", "recover", "--rejoin", "--yes", "--data", dir)
 	require.Equal(t, 0, got.status, got.err)
 	assert.Equal(t, 2, strings.Count(got.out, "moved aside: "+dir))
-	assert.NoFileExists(t, filepath.Join(dir, consensus.StateFile))
+	assert.NoFileExists(t, filepath.Join(dir, statedb.FileName))
 	assert.FileExists(t, site.SessionsPath(dir))
 }

@@ -12,7 +12,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"starling/consensus/membership"
+	"starling/consensus/votes"
 )
 
 // StreamLayer is what raft's transport speaks over: a Stream whose connections begin with
@@ -45,13 +45,13 @@ func (l *StreamLayer) Dial(to raft.ServerAddress, timeout time.Duration) (net.Co
 	if closed {
 		return nil, net.ErrClosed
 	}
-	server, joined := membership.ParseAddress(to)
+	server, joined := votes.ParseAddress(to)
 	hello, err := greeting{server, l.lineage()}.encode()
 	if err != nil {
 		return nil, err
 	}
 	end := time.Now().Add(timeout)
-	conn, err := l.Stream.Dial(membership.NodeOf(server), l.locate(server, joined), timeout)
+	conn, err := l.Stream.Dial(votes.NodeOf(server), l.locate(server, joined), timeout)
 	if err != nil {
 		return nil, unreachable{err}
 	}

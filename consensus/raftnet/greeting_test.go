@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/consensus/consensustest"
-	"starling/consensus/membership"
+	"starling/consensus/votes"
 )
 
 // A connection is for one server of one federation. Any other's is closed, before
@@ -33,13 +33,13 @@ func TestAConnectionMeantForAnotherServerIsRefused(t *testing.T) {
 			n := consensustest.NewLoopback(1)
 			lines := map[string]*StreamLayer{}
 			for server, lineage := range map[string]string{"a.00000001": test.lineage, "b.00000002": test.SetServer} {
-				stream, err := n.Listen(membership.NodeOf(server))
+				stream, err := n.Listen(votes.NodeOf(server))
 				require.NoError(t, err)
 				l := NewStreamLayer(stream, server, func() string { return lineage }, func(_, joined string) string { return joined }, consensustest.Quiet())
 				defer l.Close()
-				lines[membership.NodeOf(server)] = l
+				lines[votes.NodeOf(server)] = l
 			}
-			conn, err := lines["a"].Dial(membership.ServerAddress(test.to, "b:1"), time.Minute)
+			conn, err := lines["a"].Dial(votes.ServerAddress(test.to, "b:1"), time.Minute)
 			require.NoError(t, err)
 			defer conn.Close()
 			_, err = conn.Write([]byte("raft"))
@@ -79,7 +79,7 @@ func TestWhoIsBeingCalledWhenTheLineClosesIsCalledNoLonger(t *testing.T) {
 				l := NewStreamLayer(stream, "a.00000001", func() string { return "f" }, func(_, joined string) string { return joined }, consensustest.Quiet())
 				time.AfterFunc(moment, func() { _ = l.Close() })
 				began := time.Now()
-				_, err = l.Dial(membership.ServerAddress("b.00000002", "b:1"), time.Minute)
+				_, err = l.Dial(votes.ServerAddress("b.00000002", "b:1"), time.Minute)
 				require.Error(t, err)
 				assert.Equal(t, moment, time.Since(began))
 			})

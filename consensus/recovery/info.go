@@ -12,10 +12,10 @@ import (
 	"starling/consensus/boltfile"
 	"starling/consensus/entries"
 	"starling/consensus/journal"
-	"starling/consensus/membership"
 	"starling/consensus/outbox"
 	"starling/consensus/raftdb"
 	"starling/consensus/statedb"
+	"starling/consensus/votes"
 )
 
 // Info is what the directory of a node that is down has of the log. Of those
@@ -30,7 +30,7 @@ type Info struct {
 	Applied    uint64 `json:"applied"` // the last entry that the state has
 	Outbox     int    `json:"outbox"`  // records of this node that the state lacks
 	// Servers are the members as this node knew them last.
-	Servers []membership.Server `json:"servers"`
+	Servers []votes.Server `json:"servers"`
 }
 
 // Survey looks into the directory of a node that is down, and at the outbox in its
@@ -60,7 +60,7 @@ func Survey(dir, sessions string) (found Info, err error) {
 	}
 	if last != nil {
 		found.LastIndex, found.LastTerm = last.Index, last.Term
-		found.Servers = membership.ServersOf(last.Configuration)
+		found.Servers = votes.ServersOf(last.Configuration)
 	}
 	if err := found.readLog(filepath.Join(dir, raftdb.LogFile)); err != nil {
 		return found, err
@@ -96,7 +96,7 @@ func (found *Info) readLog(path string) error {
 			}
 			found.LastIndex, found.LastTerm = entry.Index, entry.Term
 			if entry.Type == raft.LogConfiguration {
-				found.Servers = membership.ServersOf(raft.DecodeConfiguration(entry.Data))
+				found.Servers = votes.ServersOf(raft.DecodeConfiguration(entry.Data))
 			}
 		}
 		return nil

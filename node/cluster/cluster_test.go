@@ -11,7 +11,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"starling/consensus"
+	"starling/consensus/raftdb"
+	"starling/consensus/statedb"
 	"starling/federation/membership"
 )
 
@@ -113,7 +114,7 @@ func TestWhoBeganAFederationAndLostTheLogBeginsNoOther(t *testing.T) {
 	b.eventually("the record", func() bool { return b.has(1) })
 	a.eventually("to remember them", func() bool { return membership.Belongs(filepath.Join(a.dir, PeersFile)) != "" })
 	a.down()
-	for _, file := range []string{consensus.LogFile, consensus.StateFile} {
+	for _, file := range []string{raftdb.LogFile, statedb.FileName} {
 		require.NoError(t, os.Remove(filepath.Join(a.dir, file)))
 	}
 	a.up()

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"starling/consensus"
+	"starling/consensus/entries"
 	"starling/federation/membership"
 )
 
@@ -21,7 +22,7 @@ func (c *Cluster) enter(ctx context.Context) error {
 		if err == nil {
 			break
 		}
-		if errors.Is(err, consensus.ErrRefused) {
+		if errors.Is(err, entries.ErrRefused) {
 			return fmt.Errorf("join the federation %s: %w", c.Federation(), err)
 		}
 		if said != err.Error() {
@@ -111,7 +112,7 @@ func (c *Cluster) keepPlace(ctx context.Context) {
 		err := c.askForPlace(ctx)
 		switch {
 		case err == nil || ctx.Err() != nil || err.Error() == said:
-		case errors.Is(err, consensus.ErrRefused):
+		case errors.Is(err, entries.ErrRefused):
 			said = err.Error()
 			c.refusal.Store(&err)
 			c.slog.Error("the federation refuses this node; trying again", "error", err)

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"starling/consensus"
+	"starling/consensus/entries"
 )
 
 var (
@@ -81,7 +81,7 @@ func (c *Cluster) Expel(ctx context.Context, node string) error {
 // where nobody answered in time.
 func explained(err error) error {
 	switch {
-	case errors.Is(err, consensus.ErrRefused):
+	case errors.Is(err, entries.ErrRefused):
 		return refusal{err}
 	case errors.Is(err, context.DeadlineExceeded):
 		return fmt.Errorf("%w: within %s none has answered, which takes a majority of the voters (starling nodes shows who is there)", ErrLeaderless, departurePatience)

@@ -20,7 +20,7 @@ import (
 
 	"starling/accounting"
 	"starling/accounting/ledger"
-	"starling/consensus"
+	"starling/consensus/outbox"
 	"starling/federation/identity"
 	"starling/node/config"
 )
@@ -50,7 +50,7 @@ type site struct {
 	now     func() time.Time
 	dir     string
 	db      *bbolt.DB
-	outbox  *consensus.Outbox
+	outbox  *outbox.Outbox
 	metrics *prometheus.Registry
 	cluster *Cluster
 	teller  teller
@@ -98,7 +98,7 @@ func (s *site) try() (err error) {
 	s.Helper()
 	s.db, err = bbolt.Open(filepath.Join(s.dir, "sessions.db"), 0o600, &bbolt.Options{Timeout: time.Second, NoSync: true})
 	require.NoError(s, err)
-	s.outbox, err = consensus.NewOutbox(s.db, consensus.OutboxOptions{})
+	s.outbox, err = outbox.NewOutbox(s.db, outbox.OutboxOptions{})
 	require.NoError(s, err)
 	ctx, cancel := context.WithTimeout(context.Background(), s.opens)
 	defer cancel()

@@ -21,7 +21,7 @@ import (
 	"go.etcd.io/bbolt"
 
 	"starling/accounting"
-	"starling/consensus"
+	"starling/consensus/entries"
 	"starling/federation/identity"
 	"starling/federation/tracing"
 	"starling/node/problem"
@@ -31,7 +31,7 @@ import (
 
 // Outbox takes commands for the record in the transaction of the change that caused them.
 type Outbox interface {
-	Append(tx *bbolt.Tx, commands ...accounting.Command) (consensus.Sequence, error)
+	Append(tx *bbolt.Tx, commands ...accounting.Command) (entries.Sequence, error)
 }
 
 // Options is what an engine needs.

@@ -12,7 +12,7 @@ import (
 	"starling/accounting/ledger"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/record"
-	"starling/consensus"
+	"starling/consensus/statedb"
 )
 
 func newDebugHistory(a *cli.App, data *string) *cobra.Command {
@@ -68,10 +68,10 @@ func newDebugAudit(a *cli.App, data *string) *cobra.Command {
 // inspect opens the record for reading only, which fails while a node has it
 // open.
 func inspect(data string, read func(accounting.View) error) error {
-	err := consensus.Inspect(recordDir(data), read)
+	err := statedb.Inspect(recordDir(data), read)
 	var opening *fs.PathError
 	if errors.As(err, &opening) || errors.Is(err, berrors.ErrTimeout) {
-		return explainOpen(data, filepath.Join(recordDir(data), consensus.StateFile), err)
+		return explainOpen(data, filepath.Join(recordDir(data), statedb.FileName), err)
 	}
 	return err
 }

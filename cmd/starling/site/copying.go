@@ -15,7 +15,8 @@ import (
 
 	"go.etcd.io/bbolt"
 
-	"starling/consensus"
+	"starling/consensus/raftdb"
+	"starling/consensus/statedb"
 	"starling/node/store"
 )
 
@@ -29,8 +30,8 @@ type copying struct {
 // databases copies them. The record comes before the sessions, whose outbox then has whatever it
 // lacks.
 func (c copying) databases() error {
-	names := []string{consensus.StateFile, sessionsFile}
-	if _, err := os.Stat(filepath.Join(c.from, consensus.LogFile)); err == nil {
+	names := []string{statedb.FileName, sessionsFile}
+	if _, err := os.Stat(filepath.Join(c.from, raftdb.LogFile)); err == nil {
 		names = names[1:]
 	}
 	dir, err := os.Open(c.from)
@@ -78,7 +79,7 @@ func (c copying) closed(name string) error {
 		return err
 	}
 	db, err := bbolt.Open(path, 0o600, &bbolt.Options{ReadOnly: true, Timeout: time.Second})
-	if errors.Is(err, fs.ErrNotExist) && name == consensus.StateFile {
+	if errors.Is(err, fs.ErrNotExist) && name == statedb.FileName {
 		return nil // it is made again, from the sessions' outbox
 	}
 	if err != nil {

@@ -16,6 +16,9 @@ import (
 	"starling/api"
 	"starling/api/auth"
 	"starling/consensus"
+	"starling/consensus/boltfile"
+	"starling/consensus/outbox"
+	"starling/consensus/raftdb"
 	"starling/federation/fanout"
 	"starling/federation/identity"
 	"starling/node"
@@ -27,7 +30,7 @@ import (
 // record is the node's part of the record of history and accounts, and the
 // federation that it shares it with.
 type record struct {
-	outbox *consensus.Outbox
+	outbox *outbox.Outbox
 	log    recordLog
 	// cluster is nil for a node that is alone.
 	cluster *cluster.Cluster
@@ -45,7 +48,7 @@ type recordLog interface {
 // the node's own, or the one that it shares with a federation.
 func openRecord(ctx context.Context, o Options, sessions *store.Store, metrics prometheus.Registerer, stops *stack) (*record, error) {
 	c := o.Config
-	outbox, err := consensus.NewOutbox(sessions.DB(), consensus.OutboxOptions{Keep: c.Federation.Alone(), Now: o.Now})
+	outbox, err := outbox.NewOutbox(sessions.DB(), outbox.OutboxOptions{Keep: c.Federation.Alone(), Now: o.Now})
 	if err != nil {
 		return nil, err
 	}
@@ -64,7 +67,7 @@ func openRecord(ctx context.Context, o Options, sessions *store.Store, metrics p
 
 func (r *record) openAlone(c config.Config, metrics prometheus.Registerer, log *slog.Logger, stops *stack) error {
 	// Its own log would go on from the federation's, and never fit to it again.
-	if _, err := os.Stat(filepath.Join(c.Data, consensus.LogFile)); !errors.Is(err, fs.ErrNotExist) {
+	if _, err := os.Stat(filepath.Join(c.Data, raftdb.LogFile)); !errors.Is(err, fs.ErrNotExist) {
 		return inFederation(c.Data)
 	}
 	local, err := consensus.OpenLocal(consensus.Options{Node: c.Name, Dir: c.Data, Outbox: r.outbox, Log: log, Registerer: metrics})
@@ -77,7 +80,7 @@ func (r *record) openAlone(c config.Config, metrics prometheus.Registerer, log *
 }
 
 func inFederation(data string) error {
-	return fmt.Errorf("the node in %s belongs to a federation (there is a %s): start it with --gossip and --raft, or with another --data", data, consensus.LogFile)
+	return fmt.Errorf("the node in %s belongs to a federation (there is a %s): start it with --gossip and --raft, or with another --data", data, raftdb.LogFile)
 }
 
 func (r *record) openShared(ctx context.Context, o Options, metrics prometheus.Registerer, stops *stack) (err error) {
@@ -105,7 +108,7 @@ func (r *record) openShared(ctx context.Context, o Options, metrics prometheus.R
 // wayOut adds to the error of a damaged file what helps a node whose record others
 // have, too.
 func wayOut(c config.Config, err error) error {
-	if c.Federation.Alone() || !errors.Is(err, consensus.ErrCorrupt) {
+	if c.Federation.Alone() || !errors.Is(err, boltfile.ErrCorrupt) {
 		return err
 	}
 	return fmt.Errorf("%w; or have the record from the other nodes: `starling debug recover --rejoin --yes --data %s`, and start it again", err, c.Data)

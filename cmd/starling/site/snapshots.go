@@ -13,6 +13,7 @@ import (
 	"go.etcd.io/bbolt"
 
 	"starling/consensus"
+	"starling/consensus/statedb"
 	"starling/node/store"
 )
 
@@ -25,7 +26,7 @@ const snapshotSocket = "snapshots.sock"
 func serveSnapshots(o Options, sessions *store.Store, shared *record, stops *stack) {
 	databases := map[string]func(io.Writer) error{sessionsFile: copied(sessions.DB().View)}
 	if local, alone := shared.log.(*consensus.Local); alone {
-		databases[consensus.StateFile] = copied(local.Snapshot)
+		databases[statedb.FileName] = copied(local.Snapshot)
 	}
 	socket, err := listenIn(o.Config.Data)
 	if err != nil {

@@ -1,4 +1,4 @@
-package membership
+package votes
 
 import (
 	"starling/consensus/entries"

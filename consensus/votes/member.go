@@ -1,6 +1,6 @@
-// Package membership decides who votes, by what the leader sees. raft-autopilot has every
+// Package votes decides who votes, by what the leader sees. raft-autopilot has every
 // stable server vote, and removes the dead; here a few vote, and the dead stay members.
-package membership
+package votes
 
 import (
 	"strings"
