@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"math"
+
 	"starling/accounting"
 
 	"starling/api/ivoa"
@@ -80,7 +81,7 @@ func (svc *Service) openStored(ctx context.Context, owners accounting.Owners, at
 	if err != nil {
 		return nil, err
 	}
-	content, err := stores.Read(ctx, place, at.Path)
+	content, err := stores.ReadForExecutor(ctx, place, at.Path)
 	if err != nil {
 		return nil, err
 	}

@@ -32,7 +32,7 @@ type listing struct {
 }
 
 // pack opens a directory as an archive.
-func pack(ctx context.Context, s Store, dir string) (*Content, error) {
+func pack(ctx context.Context, s Store, dir string, prepare func(tree.Entry) tree.Entry) (*Content, error) {
 	info, err := s.Stat(ctx, dir)
 	if err != nil {
 		return nil, err
@@ -47,6 +47,9 @@ func pack(ctx context.Context, s Store, dir string) (*Content, error) {
 	}
 	if err != nil {
 		return nil, err
+	}
+	for i, e := range l.entries {
+		l.entries[i] = prepare(e)
 	}
 	a, err := tree.NewArchive(l.entries, open)
 	if err != nil {

@@ -30,7 +30,7 @@ func TestADirectoryIsReadAsAnArchive(t *testing.T) {
 	require.NoError(t, os.Chmod(filepath.Join(s.Dir, "run 7/b/run.sh"), 0o750))
 	files["outer"] = "this one"
 
-	c, err := pack(ctx, s, "run 7/")
+	c, err := pack(ctx, s, "run 7/", tree.WithFallback)
 	require.NoError(t, err)
 	whole, err := io.ReadAll(c)
 	require.NoError(t, err)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"starling/api/ivoa"
+	"starling/node/data/tree"
 )
 
 // Content is a file of a store, or a directory with all that is in it, as a tar archive.
@@ -23,8 +24,17 @@ type Content struct {
 
 // Read opens what is at a path of a store.
 func Read(ctx context.Context, s Store, path string) (*Content, error) {
+	return read(ctx, s, path, func(e tree.Entry) tree.Entry { return e })
+}
+
+// ReadForExecutor is Read with archives that executors of earlier releases take, too.
+func ReadForExecutor(ctx context.Context, s Store, path string) (*Content, error) {
+	return read(ctx, s, path, tree.WithFallback)
+}
+
+func read(ctx context.Context, s Store, path string, prepare func(tree.Entry) tree.Entry) (*Content, error) {
 	if (ivoa.Stored{Path: path}).Directory() {
-		return pack(ctx, s, path)
+		return pack(ctx, s, path, prepare)
 	}
 	file, info, err := s.Open(ctx, path)
 	if err != nil {
