@@ -11,8 +11,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/api/despatch"
+	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/dispatch"
+	"starling/node/engine"
 )
 
 // Promise 2: a mistake of ours within a decision doesn't freeze the node, nor
@@ -57,4 +59,24 @@ func TestBadInputEndsNothing(t *testing.T) {
 // crashed lets a test fail where a broker would end the process.
 func (w *world) crashed(t *testing.T) {
 	w.site.Engine.OnCrash(func(reason any, _ []byte) { t.Errorf("the process would have ended: %v", reason) })
+}
+
+// A transaction that returns an error writes nothing, even if it broke the rule and made changes first.
+func TestATransactionThatReturnsAnErrorWritesNothing(t *testing.T) {
+	w := newWorld(t)
+	offer := w.offer(alice, request(1))
+	crashed := false
+	w.site.Engine.OnCrash(func(any, []byte) { crashed = true })
+
+	assert.ErrorIs(t, w.site.Engine.Do(t.Context(), func(*engine.Tx) error { return assert.AnError }), assert.AnError)
+	assert.False(t, crashed, "an error before any change is an ordinary refusal")
+
+	err := w.site.Engine.Do(t.Context(), func(tx *engine.Tx) error {
+		w.booking.Holds.ExpireOffer(tx, id(t, offer))
+		return assert.AnError
+	})
+	assert.ErrorIs(t, err, assert.AnError)
+	require.NoError(t, w.site.Engine.Settle(t.Context()))
+	assert.Equal(t, ivoa.SessionOffered, w.session(offer).Phase)
+	assert.True(t, crashed, "memory no longer matches the disk")
 }

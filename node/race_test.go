@@ -60,7 +60,7 @@ func TestPromise1NoDoubleBookingWith64Clients(t *testing.T) {
 	cancel()
 	release := w.hold()
 	for _, p := range w.booking.Pools(w.tx) {
-		p.Scatter()
+		p.Scatter(w.tx)
 	}
 	release()
 	executors.Wait()

@@ -317,7 +317,7 @@ func (p *Pool) Oldest(e *Executor, now scheduling.Instant) (first place, found b
 
 // Extend lets a running session's booking end later, if there is room. One that
 // had none for a while is booked again.
-func (p *Pool) Extend(s *store.Session, now, end scheduling.Instant) bool {
+func (p *Pool) Extend(_ *engine.Tx, s *store.Session, now, end scheduling.Instant) bool {
 	booked, found := p.Timeline.Booking(store.EntryID(s.ID))
 	if !found {
 		slot := store.SlotOf(s.Plan)

@@ -130,7 +130,7 @@ func (svc *Service) Stop(tx *engine.Tx) {
 // LetPollsGo answers all polls that are held back.
 func (svc *Service) LetPollsGo(tx *engine.Tx) {
 	for _, p := range svc.state(tx).pools {
-		p.Scatter()
+		p.Scatter(tx)
 	}
 }
 

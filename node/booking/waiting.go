@@ -3,6 +3,7 @@ package booking
 import (
 	"slices"
 
+	"starling/node/engine"
 	"starling/node/store"
 )
 
@@ -19,14 +20,14 @@ type Handover struct {
 }
 
 // Wait lets a poll wait for its turn.
-func (p *Pool) Wait(e *Executor) *Waiter {
+func (p *Pool) Wait(_ *engine.Tx, e *Executor) *Waiter {
 	w := &Waiter{Executor: e, Given: make(chan Handover, 1)}
 	p.Waiters = append(p.Waiters, w)
 	return w
 }
 
 // Leave ends a poll's waiting. False means that it has its answer already.
-func (p *Pool) Leave(w *Waiter) bool {
+func (p *Pool) Leave(_ *engine.Tx, w *Waiter) bool {
 	i := slices.Index(p.Waiters, w)
 	if i < 0 {
 		return false
@@ -36,7 +37,7 @@ func (p *Pool) Leave(w *Waiter) bool {
 }
 
 // Scatter lets every poll that waits look again.
-func (p *Pool) Scatter() {
+func (p *Pool) Scatter(*engine.Tx) {
 	for _, w := range p.Waiters {
 		close(w.Given)
 	}

@@ -73,7 +73,7 @@ func (svc *Service) poll(caller identity.Caller, id identity.UUID, left time.Dur
 			reasons = svc.matcher.reasons(e, tx.Now())
 			return
 		}
-		waiting = e.Pool.Wait(e)
+		waiting = e.Pool.Wait(tx, e)
 	})
 	return given, waiting, reasons, err
 }
@@ -90,7 +90,7 @@ func (svc *Service) awaitTurn(ctx context.Context, w *booking.Waiter, patience t
 	}
 	left := false
 	svc.Engine.Decide(func(tx *engine.Tx) {
-		if left = w.Executor.Pool.Leave(w); left && ctx.Err() != nil {
+		if left = w.Executor.Pool.Leave(tx, w); left && ctx.Err() != nil {
 			svc.hungUp(tx, w.Executor)
 		}
 	})

@@ -234,7 +234,7 @@ func (a *Attempt) keepBooked(tx *engine.Tx) {
 	s := tx.Session(a.Session)
 	if s.Plan.End.Sub(now) < 2*booking.TidyEvery {
 		end := now.Add(4 * booking.TidyEvery)
-		if a.svc.booking.Pools(tx)[s.Plan.Pool].Extend(s, now, end) {
+		if a.svc.booking.Pools(tx)[s.Plan.Pool].Extend(tx, s, now, end) {
 			tx.Change(s, func(s *store.Session) { s.Plan.End = end })
 		}
 	}
@@ -252,7 +252,7 @@ func (svc *Service) stretch(tx *engine.Tx, s *store.Session) {
 	if end <= s.Plan.End {
 		return
 	}
-	if svc.booking.Pools(tx)[s.Plan.Pool].Extend(s, s.Attempt.Running, end) {
+	if svc.booking.Pools(tx)[s.Plan.Pool].Extend(tx, s, s.Attempt.Running, end) {
 		s.Plan.End = end
 	}
 }

@@ -70,12 +70,18 @@ func (e *Engine) OnCrash(crash func(reason any, stack []byte)) { e.crash = crash
 // Now is the time of the node.
 func (e *Engine) Now() scheduling.Instant { return scheduling.InstantOf(e.options.Now()) }
 
-// Do makes a decision and waits until it is durable, and everything before it. An error
-// of the decision is returned at once; what it had changed by then is written all the
-// same.
+// Do runs a transaction and waits until it, and every one before it, is durable.
+//
+// If the function returns an error, nothing is written and Do returns the error at once. There
+// is no rollback of memory, so the function must check first and change afterwards. An error
+// after a change is a bug and is treated like a panic: the node restarts from the disk.
 func (e *Engine) Do(ctx context.Context, decide func(*Tx) error) error {
 	var refused error
-	ticket := e.Decide(func(tx *Tx) { refused = decide(tx) })
+	ticket := e.Decide(func(tx *Tx) {
+		if refused = decide(tx); refused != nil && tx.hasWrites() {
+			panic(fmt.Errorf("a transaction made changes and then returned an error: %w", refused))
+		}
+	})
 	if refused != nil {
 		return refused
 	}

@@ -107,10 +107,15 @@ func (tx *Tx) Reset() {
 	tx.engine.events = nil
 }
 
+// hasWrites reports whether the transaction has anything to commit, or anyone waiting for its commit.
+func (tx *Tx) hasWrites() bool {
+	return len(tx.sessions)+len(tx.rows)+len(tx.commands)+len(tx.durable) > 0 || tx.ticket != nil
+}
+
 // submit queues what a decision has changed as one write; nil: nothing has.
 func (e *Engine) submit(tx *Tx) *store.Ticket {
-	commands := e.sound(tx.commands)
-	if len(tx.sessions)+len(tx.rows)+len(commands)+len(tx.durable) == 0 && tx.ticket == nil {
+	tx.commands = e.sound(tx.commands)
+	if !tx.hasWrites() {
 		return nil
 	}
 	ticket := tx.Ticket()
@@ -125,10 +130,10 @@ func (e *Engine) submit(tx *Tx) *store.Ticket {
 				return err
 			}
 		}
-		if len(commands) == 0 {
+		if len(tx.commands) == 0 {
 			return nil
 		}
-		_, err := e.options.Outbox.Append(disk.Tx, commands...)
+		_, err := e.options.Outbox.Append(disk.Tx, tx.commands...)
 		return err
 	}, func() {
 		for _, do := range tx.durable {

@@ -63,9 +63,12 @@ func (svc *Service) resize(ctx context.Context, order Resize) (now despatch.Capa
 			}
 			*change.of = *change.to
 		}
+		if err := own.Share(tx, scheduling.Resources(now)); err != nil {
+			return err
+		}
 		kept := store.Resized{Configured: despatch.Capacity(svc.Capacity()), To: now}
 		tx.Store(func(disk *store.Tx) error { return disk.PutResized(kept) })
-		return own.Share(tx, scheduling.Resources(now))
+		return nil
 	})
 	return now, err
 }

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -167,10 +166,11 @@ func (svc *Service) Answer(ctx context.Context, caller identity.Caller, q *Inqui
 	ctx, span := tracing.Start(ctx, "make offers")
 	defer func() { span.Count(tracing.Offers, len(sessions)); span.End() }()
 	for fresh := false; ; fresh = true {
-		short := false
+		short, stale := false, false
 		err = svc.Engine.Do(ctx, func(tx *engine.Tx) error {
 			if set, sessions, short = svc.propose(tx, caller, q); short && !set.Yes() && !fresh {
-				return errStale
+				stale = true // decide again once the record has caught up
+				return nil   // not an error: propose may have withdrawn the user's oldest offers
 			}
 			tx.Store(func(disk *store.Tx) error { return disk.PutOfferSet(set) })
 			svc.Notify(tx, Traced(caller, q.Others.unwanted(set))...)
@@ -179,7 +179,7 @@ func (svc *Service) Answer(ctx context.Context, caller identity.Caller, q *Inqui
 			}
 			return nil
 		})
-		if err != errStale {
+		if err != nil || !stale {
 			return set, sessions, err
 		}
 		_ = svc.billing.CatchUp(ctx, site.RecordPatience)
@@ -188,10 +188,6 @@ func (svc *Service) Answer(ctx context.Context, caller identity.Caller, q *Inqui
 		}
 	}
 }
-
-// errStale says that a NO for want of funds is to be decided again, with a record that has
-// caught up.
-var errStale = errors.New("the record may be behind")
 
 // propose decides on offers, beside those of other nodes, and holds its own. The sessions of a NO are none; short says that some were left out since
 // nobody could pay for them.

@@ -48,12 +48,21 @@ func (svc *Service) Update(ctx context.Context, caller identity.Caller, id ident
 		return nil, svc.withSession(ctx, caller, id, err)
 	}
 	var s *store.Session
+	var expired error // the update is refused, but the expiry must be committed
 	err = svc.billing.Funded(ctx, payers, func(f billing.Funds) error {
 		return svc.decided(ctx, caller, permissionFor(phase), id, func(tx *engine.Tx, found *store.Session) (err error) {
+			if found.Phase == ivoa.SessionOffered && tx.Now() >= found.Expires {
+				svc.booking.Holds.ExpireOffer(tx, found.ID)
+				expired = problem.New(problem.CodeConflict, "the offer expired at %s; ask again for new ones", ivoa.FormatInstant(found.Expires.Time()))
+				return nil
+			}
 			s, err = svc.Decide(tx, caller, found, phase, f, brought)
 			return err
 		})
 	})
+	if err == nil {
+		err = expired
+	}
 	if err != nil {
 		return nil, svc.withSession(ctx, caller, id, err)
 	}
@@ -143,10 +152,6 @@ func (svc *Service) withSession(ctx context.Context, caller identity.Caller, id 
 // then; nil: nothing has to change.
 func (svc *Service) Decide(tx *engine.Tx, caller identity.Caller, s *store.Session, phase ivoa.SessionPhase, f billing.Funds, brought Acceptance) (*store.Session, error) {
 	did := audit.Event{Caller: caller, Action: permissionFor(phase).action, Object: audit.Object("session", s.ID), Rule: audit.RuleOf(caller, string(s.Owners.User.ID), true)}
-	if s.Phase == ivoa.SessionOffered && tx.Now() >= s.Expires {
-		svc.booking.Holds.ExpireOffer(tx, s.ID)
-		return nil, problem.New(problem.CodeConflict, "the offer expired at %s; ask again for new ones", ivoa.FormatInstant(s.Expires.Time()))
-	}
 	if again := brought.key != "" && brought.key == s.AcceptKey && phase == ivoa.SessionAccepted; again {
 		return nil, nil
 	}

@@ -111,7 +111,7 @@ func lengthen(tx *engine.Tx, svc *Service, did audit.Event, s *store.Session, as
 	}
 	hold, overdrawn, err := svc.billing.HoldMore(tx, f, s, &longer)
 	if err != nil {
-		p.Extend(s, now, s.Plan.End) // as it was
+		p.Extend(tx, s, now, s.Plan.End) // as it was
 		return nil, err
 	}
 	tx.Record(svc.audit.Allowed(did))
