@@ -52,3 +52,32 @@ func TestAFailedAttemptIsFollowedByOneAtAnotherExecutor(t *testing.T) {
 		assert.Equal(t, s.UUID(), d.Session.UUID)
 	})
 }
+
+// A broken executor is always free. A session waits for a busy one rather than spend its last attempt there.
+func TestTheLastAttemptIsNotSpentOnTheExecutorThatFailed(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := onlyLent(t)
+		sound := w.lend(second)
+		w.accepted(bob, request(4, func(r *ivoa.ExecutionRequest) { r.Schedule.Requested.Duration = "PT1H" }))
+		long, _ := w.poll(sound)
+		require.NotNil(t, long)
+		broken := w.lend()
+		s := w.accepted(alice, request(1))
+		for range 30 {
+			if d, _ := w.poll(broken); d != nil {
+				c := completion(d, despatch.Failed)
+				c.Failure = &despatch.Failure{Code: 1, Message: "no space left", Retry: true}
+				_, err := w.Complete(t.Context(), robot, ref(t, d), c)
+				require.NoError(t, err)
+			}
+			time.Sleep(time.Second) // virtual time
+		}
+		require.Equal(t, ivoa.SessionWaiting, w.session(s).Phase)
+
+		_, err := w.Complete(t.Context(), robot, ref(t, long), completion(long, despatch.Completed))
+		require.NoError(t, err)
+		d := w.pollFor(sound)
+		require.NotNil(t, d)
+		assert.Equal(t, s.UUID(), d.Session.UUID)
+	})
+}

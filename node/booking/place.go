@@ -38,6 +38,9 @@ func (p *Pool) avoids(s *store.Session) bool {
 // attempt failed: longer, and that one is tried again.
 const avoidFor = 10 * scheduling.Minute
 
+// lastAttempt reports whether a session fails for good if its next attempt does.
+func (svc *Service) lastAttempt(s *store.Session) bool { return s.Tries+1 >= svc.Sessions.Attempts }
+
 // first finds the pool in which a session can begin first, of those that have an executor
 // for it. Nil: there is none.
 func (svc *Service) first(tx *engine.Tx, s *store.Session, from scheduling.Instant) (to *Pool, slot scheduling.Slot) {
@@ -55,7 +58,7 @@ func (svc *Service) first(tx *engine.Tx, s *store.Session, from scheduling.Insta
 		avoided = avoided || p.avoids(s)
 		return !p.avoids(s)
 	})
-	if found && (!avoided || slot.Start <= query.NotBefore.Add(avoidFor)) {
+	if found && (!avoided || svc.lastAttempt(s) || slot.Start <= query.NotBefore.Add(avoidFor)) {
 		return pools[identity.UUID(at)], slot
 	}
 	if avoided {
@@ -318,7 +321,7 @@ func (svc *Service) Adopt(tx *engine.Tx, e *Executor) *store.Session {
 				if earlier(first, s) {
 					break // than those behind it, too
 				}
-				if s.Avoid == e.ID && now.Sub(m.since) < avoidFor || s.Times.Unpaid || svc.TooLate(s, now) {
+				if s.Avoid == e.ID && (svc.lastAttempt(s) || now.Sub(m.since) < avoidFor) || s.Times.Unpaid || svc.TooLate(s, now) {
 					continue
 				}
 				if p.fitsNow(s, now) {
