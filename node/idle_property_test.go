@@ -14,7 +14,6 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/federation/identity"
-	"starling/node/booking"
 	"starling/node/offers"
 	"starling/node/store"
 	"starling/scheduling"
@@ -243,7 +242,7 @@ func told(s *store.Session) bool {
 func (y *yard) couldRun(s *store.Session, now scheduling.Instant) *machine {
 	for _, m := range y.machines {
 		e := y.booking.Executors(y.tx)[m.id]
-		if m.gone || e.Unable(&booking.Line{Like: s}) != "" || !s.Plan.Resources.Add(e.Pool.Running).Fits(e.Pool.Timeline.Capacity()) {
+		if m.gone || e.Unable(s) != "" || !s.Plan.Resources.Add(e.Pool.Running).Fits(e.Pool.Timeline.Capacity()) {
 			continue
 		}
 		if _, fits := e.Pool.Timeline.EarliestFit(scheduling.Query{

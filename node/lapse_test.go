@@ -126,7 +126,7 @@ func TestABuiltInExecutorThatIsNotStartedAgainIsNotThere(t *testing.T) {
 // disk that is full by then leaves both as they were.
 func TestPromise2AFullDiskLeavesASessionItsHold(t *testing.T) {
 	for name, end := range map[string]func(*world, *engine.Tx, *store.Session){
-		"nobody came": func(w *world, tx *engine.Tx, s *store.Session) { w.booking.Stranded.Despair(tx, s) },
+		"nobody came": func(w *world, tx *engine.Tx, s *store.Session) { w.booking.FailUnschedulable(tx, s) },
 		"too late":    func(w *world, tx *engine.Tx, s *store.Session) { w.booking.Unstartable(tx, s) },
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -88,18 +88,18 @@ func stranded(pools map[identity.UUID]*booking.Pool, now scheduling.Instant) (n 
 		if p.Queue.Due == 0 {
 			continue
 		}
-		for _, l := range p.Queue.Lines {
-			if l.Due > 0 && !able(p, l, now) {
-				n += l.Due
+		for _, class := range p.Queue.Classes {
+			if class.Due() > 0 && !able(p, class.Sample, now) {
+				n += class.Due()
 			}
 		}
 	}
 	return n
 }
 
-func able(p *booking.Pool, l *booking.Line, now scheduling.Instant) bool {
+func able(p *booking.Pool, j *scheduling.Job, now scheduling.Instant) bool {
 	for _, e := range p.Executors {
-		if e.Alive(now) && e.Unable(l) == "" {
+		if e.Alive(now) && e.CanRun(j) {
 			return true
 		}
 	}

@@ -168,37 +168,38 @@ func (s *storm) checkQueues() {
 			continue
 		}
 		waiting[x.Plan.Pool]++
-		m := s.booking.Pools(s.tx)[x.Plan.Pool].Queue.Members[x.ID]
+		m := s.booking.Pools(s.tx)[x.Plan.Pool].Queue.Members[store.EntryID(x.ID)]
 		require.NotNil(s.t, m, "session %s is in no line", x.ID)
-		require.Equal(s.t, booking.LineKey(x), m.Line.Key)
-		require.Equal(s.t, x.NotBefore > s.site.Now(), m.Vetoed, "session %s", x.ID)
+		require.Equal(s.t, booking.ClassOf(x), m.Class.Sample.Class)
+		require.Equal(s.t, x.NotBefore > s.site.Now(), m.BackingOff, "session %s", x.ID)
 		if x.Plan.Start > s.site.Now() {
-			require.Zero(s.t, m.Came, "session %s is not due yet", x.ID)
+			require.False(s.t, m.Due(), "session %s is not due yet", x.ID)
 		}
 	}
 	for poolID, p := range s.booking.Pools(s.tx) {
 		q := &p.Queue
 		require.Len(s.t, q.Members, waiting[poolID])
-		counted := map[*booking.Line]*booking.Line{}
+		type counts struct{ All, Due, Vetoed int }
+		counted := map[*scheduling.Class]*counts{}
 		due := 0
 		for _, m := range q.Members {
-			if counted[m.Line] == nil {
-				counted[m.Line] = &booking.Line{}
+			if counted[m.Class] == nil {
+				counted[m.Class] = &counts{}
 			}
-			c := counted[m.Line]
+			c := counted[m.Class]
 			c.All++
-			if m.Came != 0 {
+			if m.Due() {
 				c.Due++
 				due++
 			}
-			if m.Vetoed {
+			if m.BackingOff {
 				c.Vetoed++
 			}
 		}
 		require.Equal(s.t, due, q.Due)
-		require.Len(s.t, q.Lines, len(counted))
+		require.Len(s.t, q.Classes, len(counted))
 		for l, c := range counted {
-			require.Equal(s.t, []int{c.All, c.Due, c.Vetoed}, []int{l.All, l.Due, l.Vetoed}, "line %s", l.Key)
+			require.Equal(s.t, []int{c.All, c.Due, c.Vetoed}, []int{l.All, l.Due(), l.BackingOff}, "class %s", l.Sample.Class)
 		}
 	}
 }

@@ -70,6 +70,7 @@ func (t *Timeline) End(id EntryID, at Instant) error {
 		t.remove(e)
 		return nil
 	}
+	t.record(id)
 	e.Slot.End = at
 	heap.Fix(&t.ends, e.place)
 	t.fix(e)
@@ -97,6 +98,7 @@ func (t *Timeline) Move(id EntryID, to Window) error {
 		return fmt.Errorf("move %s: %w", id, ErrNoRoom)
 	}
 	t.take(next, +1)
+	t.record(id)
 	t.site.unfollow(t, e)
 	e.Slot = next
 	heap.Fix(&t.ends, e.place)
@@ -116,6 +118,7 @@ func (t *Timeline) Fix(id EntryID) error {
 }
 
 func (t *Timeline) fix(e *entry) {
+	t.record(e.ID)
 	e.Movable = false
 	t.movable.drop(e)
 	t.site.unfollow(t, e)

@@ -15,6 +15,7 @@ type Moved struct {
 // It makes at most budget searches (none or less: as many as there are bookings), so that one early end on a long
 // timeline costs bounded time. Bookings left out keep their place; the room stays open to new ones.
 func (t *Timeline) Compress(now Instant, budget int) []Moved {
+	t.recordCounters()
 	room := t.freed.Intersect(Window{max(now, t.floor), Forever})
 	t.freed = Window{}
 	if room.Empty() {
@@ -75,6 +76,7 @@ func (t *Timeline) advance(e *entry, start Instant) {
 	gained, left := e.Slot, e.Slot
 	gained.Window = Window{start, min(e.Slot.Start, start.Add(length))}
 	left.Start = max(e.Slot.Start, start.Add(length))
+	t.record(e.ID)
 	t.take(gained, +1)
 	t.take(left, -1)
 	t.site.unfollow(t, e)

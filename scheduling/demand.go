@@ -44,15 +44,15 @@ func (d Demand) Check() error {
 	return nil
 }
 
-// Plan is one definite way to run a demand: how much, and when which phase would be if it starts at once.
-type Plan struct {
+// Phases is one way to run a demand: its size, and the time of each phase if it starts at once.
+type Phases struct {
 	Resources                       Resources
 	Preparing, Available, Releasing Window
 }
 
 // plan returns the phases of the demand at a size from the start of its slot on.
-func (d Demand) plan(size Resources, start Instant) Plan {
+func (d Demand) plan(size Resources, start Instant) Phases {
 	preparing := start.From(d.Preparing)
 	available := preparing.End.From(d.Duration)
-	return Plan{size, preparing, available, available.End.From(d.Releasing)}
+	return Phases{size, preparing, available, available.End.From(d.Releasing)}
 }

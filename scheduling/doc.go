@@ -1,4 +1,7 @@
-// Package scheduling decides where and when work fits.
+// Package scheduling decides where and when work runs.
+//
+// [Schedule] is the scheduler: from a [Site] and what has happened there it makes a [Plan], which says which waiting
+// jobs start, move or fail, and why.
 //
 // A pool of resources has one [Timeline]: how much is free at every instant, cut by the [Window]s in which the pool
 // works. Everything that takes part of a pool is one entry of its timeline. A question is answered by [Propose],

@@ -160,7 +160,7 @@ func between(from, to Resources, part, whole int64) Resources {
 	}
 }
 
-func (p *prober) quote(plan Plan) Quote {
+func (p *prober) quote(plan Phases) Quote {
 	if p.terms == nil {
 		return Quote{}
 	}
@@ -185,7 +185,7 @@ func (p *prober) offer(label Label, start Instant, size Resources) bool {
 	latest := max(start, min(q.HeldUntil, q.NotAfter))
 	p.found = append(p.found, Proposal{
 		Candidate: p.index,
-		Plan:      plan,
+		Phases:    plan,
 		Start:     StartInterval{start.Add(p.demand.Preparing), latest.Add(p.demand.Preparing)},
 		Slot:      Slot{Window{start, latest.Add(q.Duration)}, size},
 		Quote:     quote,

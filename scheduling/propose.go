@@ -22,10 +22,10 @@ type Limits struct {
 // Proposal is one way to run the demand, not yet held.
 type Proposal struct {
 	Candidate int           // index of the candidate
-	Plan                    // if it starts at once
+	Phases                  // if it starts at once
 	Start     StartInterval // when the work may begin, within the slot
 	Slot      Slot          // what to hold
-	Quote     Quote         // for Plan
+	Quote     Quote         // for Phases
 	Label     Label
 	Reason    Reason
 }

@@ -18,7 +18,7 @@ type tariff struct {
 	changes []Instant
 }
 
-func (f tariff) Quote(p Plan) Quote {
+func (f tariff) Quote(p Phases) Quote {
 	cost := 0.0
 	for i, rate := range f.rates {
 		w := Window{Beginning, Forever}
@@ -79,7 +79,7 @@ func told(proposals []Proposal) []string {
 	var out []string
 	for _, p := range proposals {
 		start := float64(p.Available.Start-noon) / float64(Hour)
-		out = append(out, fmt.Sprintf("%s +%gh %dc %g", p.Label, start, p.Plan.Resources.Cores, price(p)))
+		out = append(out, fmt.Sprintf("%s +%gh %dc %g", p.Label, start, p.Phases.Resources.Cores, price(p)))
 	}
 	return out
 }
@@ -299,9 +299,9 @@ func TestProposalsCanBeHeldAsOneGroup(t *testing.T) {
 		var group []Alternative
 		for i, p := range proposals {
 			group = append(group, Alternative{EntryID{2, byte(i)}, p.Slot})
-			require.True(t, d.Min.Fits(p.Plan.Resources) && p.Plan.Resources.Fits(d.Max.Max(d.Min)), "%v", p)
+			require.True(t, d.Min.Fits(p.Phases.Resources) && p.Phases.Resources.Fits(d.Max.Max(d.Min)), "%v", p)
 			require.Nil(t, c.broken(p.Quote))
-			require.Equal(t, p.Quote, terms.Quote(p.Plan))
+			require.Equal(t, p.Quote, terms.Quote(p.Phases))
 			require.GreaterOrEqual(t, p.Start.Earliest, d.Start.Earliest)
 			require.GreaterOrEqual(t, p.Start.Latest, p.Start.Earliest)
 			if d.Start.Latest != 0 {

@@ -1,48 +1,148 @@
 package scheduling
 
-import "sort"
+import "container/list"
 
-// queue is the movable bookings in the order in which they were made.
-//
-// Bookings are appended and leave from anywhere. A place that was left stays as a gap until gaps are the majority, so
-// that both take constant time on average.
-type queue struct {
-	places []*entry
-	gaps   int
-	orders []uint64 // of the places, in order: also of those left
+// Queue holds the jobs that are booked in a pool, by class: a poll looks at the head of each class, however many jobs
+// wait. Its fields are read-only; the methods of [Site] below maintain them.
+type Queue struct {
+	Members map[EntryID]*Member
+	Classes map[string]*Class
+	Due     int // jobs that wait for an executor now
 }
 
-// track appends a booking if it is movable.
-func (q *queue) track(e *entry) {
-	if !e.Movable {
-		return
-	}
-	q.places = append(q.places, e)
-	q.orders = append(q.orders, e.order)
+// Class is the jobs of a queue that have the same [Job.Class].
+type Class struct {
+	Sample     *Job // stands for all of them in [Executor.CanRun]
+	All        int
+	BackingOff int       // jobs in the back-off before a retry
+	due        list.List // of *Member, in the order in which they became due
 }
 
-// drop takes a booking out if it is in.
-func (q *queue) drop(e *entry) {
-	i := sort.Search(len(q.orders), func(k int) bool { return q.orders[k] >= e.order })
-	if i == len(q.orders) || q.places[i] != e {
-		return
-	}
-	q.places[i] = nil
-	q.gaps++
-	if q.gaps > len(q.places)/2 {
-		q.tidy()
-	}
+// Due returns how many of the class's jobs wait for an executor now.
+func (c *Class) Due() int { return c.due.Len() }
+
+// Member is a job's place in a queue.
+type Member struct {
+	Job        *Job
+	Class      *Class
+	BackingOff bool
+
+	due      *list.Element // nil: not due
+	dueSince Instant
+	turn     uint64 // orders due jobs across classes
 }
 
-func (q *queue) tidy() {
-	kept := 0
-	for _, e := range q.places {
-		if e == nil {
-			continue
+// Due reports whether the job waits for an executor now.
+func (m *Member) Due() bool { return m.due != nil }
+
+// Job returns a waiting job, or nil.
+func (s *Site) Job(id EntryID) *Job {
+	if m := s.jobs[id]; m != nil {
+		return m.Job
+	}
+	return nil
+}
+
+// Put adds a waiting job or replaces it. The job keeps its turn if it stays in its pool and is still due. Put books
+// nothing.
+func (s *Site) Put(j *Job, now Instant) {
+	p, m := s.Pool(j.Pool), s.jobs[j.ID]
+	if m != nil && m.Job.Pool == j.Pool {
+		m.Job = j
+		if m.Due() && (j.Unpaid || p.DueAt(j) > now) {
+			s.postpone(m)
 		}
-		q.places[kept], q.orders[kept] = e, e.order
-		kept++
+		return
 	}
-	clear(q.places[kept:])
-	q.places, q.orders, q.gaps = q.places[:kept], q.orders[:kept], 0
+	s.dequeue(m)
+	class := p.Queue.Classes[j.Class]
+	if class == nil {
+		class = &Class{Sample: j}
+		p.Queue.Classes[j.Class] = class
+	}
+	class.All++
+	m = &Member{Job: j, Class: class}
+	s.jobs[j.ID], p.Queue.Members[j.ID] = m, m
+}
+
+// Forget removes a job that has started or ended. It leaves the job's booking alone.
+func (s *Site) Forget(id EntryID) {
+	s.dequeue(s.jobs[id])
+	delete(s.unschedulable, id)
+}
+
+// MarkDue puts a job at the end of the due jobs, unless it is among them. The caller, who has the clock, calls it at
+// [Pool.DueAt].
+func (s *Site) MarkDue(id EntryID, now Instant) {
+	m := s.jobs[id]
+	if m == nil || m.Due() {
+		return
+	}
+	s.SetBackingOff(id, false)
+	s.turns++
+	m.due, m.dueSince, m.turn = m.Class.due.PushBack(m), now, s.turns
+	p := s.Pool(m.Job.Pool)
+	p.Queue.Due++
+	s.withDue[p] = struct{}{}
+}
+
+// SetBackingOff records whether a job is in the back-off before a retry. It only affects the counts.
+func (s *Site) SetBackingOff(id EntryID, backingOff bool) {
+	m := s.jobs[id]
+	if m == nil || m.BackingOff == backingOff {
+		return
+	}
+	if m.BackingOff = backingOff; backingOff {
+		m.Class.BackingOff++
+		return
+	}
+	m.Class.BackingOff--
+}
+
+// AnyDue reports whether a job is due in any pool.
+func (s *Site) AnyDue() bool { return len(s.withDue) > 0 }
+
+// Unschedulable reports whether a job has no slot because no executor can run it at present.
+func (s *Site) Unschedulable(id EntryID) bool {
+	_, parked := s.unschedulable[id]
+	return parked
+}
+
+// WithoutExecutor counts the unschedulable jobs, and the due jobs that no available executor of their pool can run.
+func (s *Site) WithoutExecutor(now Instant) int {
+	n := len(s.unschedulable)
+	for p := range s.withDue {
+		for _, class := range p.Queue.Classes {
+			if class.Due() > 0 && !p.CanRun(class.Sample, now) {
+				n += class.Due()
+			}
+		}
+	}
+	return n
+}
+
+func (s *Site) postpone(m *Member) {
+	if !m.Due() {
+		return
+	}
+	m.Class.due.Remove(m.due)
+	m.due = nil
+	p := s.Pool(m.Job.Pool)
+	if p.Queue.Due--; p.Queue.Due == 0 {
+		delete(s.withDue, p)
+	}
+}
+
+func (s *Site) dequeue(m *Member) {
+	if m == nil {
+		return
+	}
+	s.SetBackingOff(m.Job.ID, false)
+	s.postpone(m)
+	q := &s.Pool(m.Job.Pool).Queue
+	delete(q.Members, m.Job.ID)
+	delete(s.jobs, m.Job.ID)
+	if m.Class.All--; m.Class.All == 0 {
+		delete(q.Classes, m.Class.Sample.Class)
+	}
 }

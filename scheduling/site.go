@@ -7,83 +7,100 @@ import (
 	"github.com/google/btree"
 )
 
-// PoolID names a pool of a site.
-type PoolID [16]byte
-
-// Site is the timelines of pools between which bookings can move while they wait: as long as they are movable and
-// haven't begun.
+// Site is what the scheduler works on: pools, and the jobs that wait for them. A booking can move between pools as long
+// as it is movable and hasn't begun.
 //
 // Bookings are made, moved and ended on the timelines; the site follows by itself. Like a Timeline, it is not safe for
 // concurrent use.
 type Site struct {
-	pools   []sitePool // in the order of their identifiers
+	pools   []*Pool // in the order of their identifiers
+	byID    map[PoolID]*Pool
 	waiting *btree.BTreeG[waiting]
+
+	jobs          map[EntryID]*Member
+	withDue       map[*Pool]struct{}  // the pools in which a job is due
+	turns         uint64              // how many jobs have become due
+	unschedulable map[EntryID]Instant // parked jobs, and since when
+
+	trying bool
+	trial  Changes
 }
 
-type sitePool struct {
-	id   PoolID
-	line *Timeline
+// NewSite returns a site without pools.
+func NewSite() *Site {
+	return &Site{
+		byID: map[PoolID]*Pool{}, waiting: btree.NewG(32, waiting.before),
+		jobs: map[EntryID]*Member{}, withDue: map[*Pool]struct{}{}, unschedulable: map[EntryID]Instant{},
+	}
 }
 
-func (p sitePool) compare(id PoolID) int { return slices.Compare(p.id[:], id[:]) }
+// Pool returns a pool of the site, or nil.
+func (s *Site) Pool(id PoolID) *Pool { return s.byID[id] }
 
 // waiting is a movable booking.
 type waiting struct {
 	start Instant
 	need  Resources // beside the entry's, since most searches look no further
 	*entry
-	pool sitePool
+	pool *Pool
 }
 
 // before puts the earliest start first. Among equals the identifiers decide, so that the order depends on nothing else.
 func (w waiting) before(v waiting) bool {
-	return cmp.Or(cmp.Compare(w.start, v.start), slices.Compare(w.ID[:], v.ID[:]), w.pool.compare(v.pool.id)) < 0
+	if w.start != v.start {
+		return w.start < v.start
+	}
+	return cmp.Or(compareIDs(w.ID, v.ID), w.pool.compare(v.pool.ID)) < 0
 }
-
-// NewSite returns a site without pools.
-func NewSite() *Site { return &Site{waiting: btree.NewG(32, waiting.before)} }
 
 // Add takes in a pool with all that is booked there, in place of one with the same identifier. A timeline belongs to
 // one site at most.
-func (s *Site) Add(id PoolID, line *Timeline) {
+func (s *Site) Add(id PoolID, line *Timeline) *Pool {
 	s.Remove(id)
-	i, _ := slices.BinarySearchFunc(s.pools, id, sitePool.compare)
-	s.pools = slices.Insert(s.pools, i, sitePool{id, line})
-	line.site, line.pool = s, id
+	p := &Pool{ID: id, Timeline: line, Queue: Queue{Members: map[EntryID]*Member{}, Classes: map[string]*Class{}}}
+	i, _ := slices.BinarySearchFunc(s.pools, id, (*Pool).compare)
+	s.pools = slices.Insert(s.pools, i, p)
+	s.byID[id] = p
+	line.site, line.pool = s, p
 	for _, e := range line.movable.places {
 		if e != nil {
 			s.follow(line, e)
 		}
 	}
+	return p
 }
 
-// Remove leaves out a pool, if it is there, with all that is booked there.
+// Remove leaves out a pool, if it is there, with its bookings and jobs.
 func (s *Site) Remove(id PoolID) {
-	i, found := slices.BinarySearchFunc(s.pools, id, sitePool.compare)
+	i, found := slices.BinarySearchFunc(s.pools, id, (*Pool).compare)
 	if !found {
 		return
 	}
-	line := s.pools[i].line
+	line := s.pools[i].Timeline
 	for _, e := range line.movable.places {
 		if e != nil {
 			s.unfollow(line, e)
 		}
 	}
+	for job := range s.pools[i].Queue.Members {
+		s.Forget(job)
+	}
 	line.site = nil
+	delete(s.byID, id)
 	s.pools = slices.Delete(s.pools, i, i+1)
 }
 
 // follow takes a booking into the index if it is movable. Timelines that belong to no site call it, too.
 func (s *Site) follow(line *Timeline, e *entry) {
 	if s != nil && e.Movable {
-		s.waiting.ReplaceOrInsert(waiting{e.Slot.Start, e.Slot.Resources, e, sitePool{line.pool, line}})
+		s.waiting.ReplaceOrInsert(waiting{e.Slot.Start, e.Slot.Resources, e, line.pool})
 	}
 }
 
 // unfollow takes an entry out of the index if it is there. Its start must be what it was.
 func (s *Site) unfollow(line *Timeline, e *entry) {
 	if s != nil {
-		s.waiting.Delete(waiting{e.Slot.Start, e.Slot.Resources, e, sitePool{line.pool, line}})
+		s.waiting.Delete(waiting{e.Slot.Start, e.Slot.Resources, e, line.pool})
 	}
 }
 
@@ -92,16 +109,16 @@ func (s *Site) unfollow(line *Timeline, e *entry) {
 func (s *Site) Earliest(q Query, may func(PoolID) bool) (pool PoolID, first Slot, found bool) {
 	fewest := int64(0)
 	for _, p := range s.pools {
-		if !q.Need.Fits(p.line.capacity) || may != nil && !may(p.id) {
+		if !q.Need.Fits(p.Timeline.capacity) || may != nil && !may(p.ID) {
 			continue
 		}
-		slot, ok := p.line.EarliestFit(q)
+		slot, ok := p.Timeline.EarliestFit(q)
 		if !ok || found && slot.Start > first.Start {
 			continue
 		}
-		free := p.line.free.level(slot.Start).Cores
+		free := p.Timeline.free.level(slot.Start).Cores
 		if !found || slot.Start < first.Start || free < fewest {
-			pool, first, found, fewest = p.id, slot, true, free
+			pool, first, found, fewest = p.ID, slot, true, free
 		}
 		if q.HeldUntil == 0 { // else the slot's length depends on the latest start
 			q.NotAfter = min(q.NotAfter, slot.Start)
@@ -124,16 +141,16 @@ type Pulled struct {
 // something is free: then those that were promised the earliest starts have the first choice, wherever they wait, and
 // the pool's own move up behind them. The pools that lost a booking have room then, for Compress.
 func (s *Site) Pull(into PoolID, now Instant, budget int, may func(EntryID) bool) []Pulled {
-	i, found := slices.BinarySearchFunc(s.pools, into, sitePool.compare)
+	i, found := slices.BinarySearchFunc(s.pools, into, (*Pool).compare)
 	if !found {
 		return nil
 	}
-	line := s.pools[i].line
+	line := s.pools[i].Timeline
 	if budget <= 0 {
 		budget = s.waiting.Len()
 	}
 	free := line.Free(now)
-	at := waiting{start: now + 1, entry: &entry{}} // what starts by now needs no other start
+	at := waiting{start: now + 1, entry: &entry{}, pool: &Pool{}} // what starts by now needs no other start
 	var pulled []Pulled
 	for budget > 0 && free.Cores > 0 {
 		found := false
@@ -143,14 +160,14 @@ func (s *Site) Pull(into PoolID, now Instant, budget int, may func(EntryID) bool
 				return true
 			}
 			budget--
-			found = w.canBegin(line, now) && (w.pool.line == line || may == nil || may(w.ID))
+			found = w.canBegin(line, now) && (w.pool.Timeline == line || may == nil || may(w.ID))
 			return !found && budget > 0
 		})
 		if !found {
 			break
 		}
 		at.begin(line, now)
-		pulled = append(pulled, Pulled{Moved{at.ID, at.start, now}, at.pool.id})
+		pulled = append(pulled, Pulled{Moved{at.ID, at.start, now}, at.pool.ID})
 		free = line.Free(now)
 	}
 	return pulled
@@ -158,7 +175,7 @@ func (s *Site) Pull(into PoolID, now Instant, budget int, may func(EntryID) bool
 
 // canBegin reports whether a timeline, which may be another, has room for a booking to begin now.
 func (w waiting) canBegin(line *Timeline, now Instant) bool {
-	if w.pool.line == line {
+	if w.pool.Timeline == line {
 		_, ok := line.earlier(w.entry, now, now)
 		return ok
 	}
@@ -167,12 +184,12 @@ func (w waiting) canBegin(line *Timeline, now Instant) bool {
 
 // begin moves a booking that can begin now.
 func (w waiting) begin(line *Timeline, now Instant) {
-	if w.pool.line == line {
+	if w.pool.Timeline == line {
 		line.advance(w.entry, now)
 		return
 	}
-	w.pool.line.take(w.Slot, -1)
-	w.pool.line.remove(w.entry)
+	w.pool.Timeline.take(w.Slot, -1)
+	w.pool.Timeline.remove(w.entry)
 	b := w.Booking
 	b.Slot.Window = now.From(b.Slot.Length())
 	line.take(b.Slot, +1)

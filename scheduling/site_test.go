@@ -88,7 +88,7 @@ func (b *branch) check(t require.TestingT) {
 				m.bookings = append(m.bookings, booking)
 				if booking.Movable {
 					movable++
-					require.True(t, b.waiting.Has(waiting{booking.Slot.Start, booking.Slot.Resources, line.entries[id], sitePool{poolID(i), line}}))
+					require.True(t, b.waiting.Has(waiting{booking.Slot.Start, booking.Slot.Resources, line.entries[id], line.pool}))
 				}
 			}
 		}

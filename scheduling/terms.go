@@ -20,7 +20,7 @@ type Terms interface {
 	// Most is as much as one plan can have, if the pool has it.
 	Most() Resources
 	// Quote prices a plan.
-	Quote(Plan) Quote
+	Quote(Phases) Quote
 	// Changes returns, in order, at most limit instants in the window at which the tariff changes.
 	Changes(w Window, limit int) []Instant
 }

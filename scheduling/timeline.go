@@ -24,12 +24,13 @@ type Timeline struct {
 	entries map[EntryID]*entry
 	groups  map[EntryID]*group
 	ends    byEnd
-	movable queue
+	movable movables
 	made    uint64 // bookings ever made
 	freed   Window // where room has appeared since the last compression
 
-	site *Site // that the pool belongs to, or nil
-	pool PoolID
+	site   *Site // that the pool belongs to, or nil
+	pool   *Pool
+	marked bool // its counters are saved in the site's trial
 }
 
 // MaxWindows is how many windows a pool may have.
@@ -111,6 +112,7 @@ func (t *Timeline) forgetOffer(e *entry) {
 
 // take changes what is free by the slot's resources: less for sign +1, more for −1.
 func (t *Timeline) take(s Slot, sign int64) {
+	t.recordCounters()
 	s.Start = max(s.Start, t.floor)
 	if s.Empty() {
 		return
@@ -141,17 +143,25 @@ func (t *Timeline) lay(peak []Slot, sign int64) {
 
 // insert and remove keep the indices; they take and free nothing.
 func (t *Timeline) insert(e *entry) {
-	t.entries[e.ID] = e
-	heap.Push(&t.ends, e)
+	t.record(e.ID)
 	if e.group == nil {
 		t.made++
 		e.order = t.made
+	}
+	t.index(e)
+}
+
+func (t *Timeline) index(e *entry) {
+	t.entries[e.ID] = e
+	heap.Push(&t.ends, e)
+	if e.group == nil {
 		t.movable.track(e)
 		t.site.follow(t, e)
 	}
 }
 
 func (t *Timeline) remove(e *entry) {
+	t.record(e.ID)
 	delete(t.entries, e.ID)
 	heap.Remove(&t.ends, e.place)
 	t.movable.drop(e)

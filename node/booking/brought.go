@@ -12,15 +12,15 @@ import (
 type Brought struct{ *Service }
 
 // Delay books a session for later whose data are still on their way.
-func (svc Brought) Delay(tx *engine.Tx, s *store.Session) {
+func (svc Brought) Delay(tx *engine.Tx, s *store.Session) *store.Session {
 	now := tx.Now()
 	at := store.Arrival(s, now)
 	s = tx.Change(s, func(s *store.Session) { s.NotBefore = at })
 	s = svc.Place(tx, s, at)
 	if store.Terminal(s.Phase) {
-		return
+		return s
 	}
-	tx.Change(s, func(s *store.Session) {
+	return tx.Change(s, func(s *store.Session) {
 		store.Retell(s, now, ivoa.LevelInfo, "its data are still on their way: the start moves to {start}", "start", ivoa.FormatInstant(s.Plan.RunStart().Time()))
 	})
 }

@@ -36,7 +36,7 @@ func (p *Pool) Share(tx *engine.Tx, capacity scheduling.Resources) error {
 	if err := p.Resize(tx, capacity, p.windows...); err != nil {
 		return err
 	}
-	p.svc.Stranded.Reconsider(tx)
+	p.svc.ExecutorsChanged(tx)
 	return nil
 }
 

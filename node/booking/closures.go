@@ -56,7 +56,7 @@ func (svc *Closures) apply(tx *engine.Tx) {
 		}
 		svc.Vacate(tx, p, "its executor takes no new work")
 	}
-	svc.Stranded.Reconsider(tx)
+	svc.ExecutorsChanged(tx)
 }
 
 // Now is the closure by which a pool does no work at present; none: it does.
@@ -76,21 +76,8 @@ func (svc *Closures) Node(tx *engine.Tx) bool {
 
 // Forsaken counts the sessions that are due, or could be, and that no executor which is there
 // can run.
-func (svc *Closures) Forsaken(tx *engine.Tx) (n int) {
-	for p := range svc.state(tx).calling {
-		for _, l := range p.Queue.Lines {
-			if l.Due > 0 && !p.runs(l.Like, tx.Now()) {
-				n += l.Due
-			}
-		}
-	}
-	return n + len(svc.state(tx).stranded)
-}
-
-// bar reports whether maintenance keeps a session waiting.
-func (svc *Closures) bar(tx *engine.Tx, s *store.Session) bool {
-	_, closed := svc.Now(tx, svc.state(tx).pools[s.Plan.Pool])
-	return closed
+func (svc *Closures) Forsaken(tx *engine.Tx) int {
+	return svc.state(tx).site.WithoutExecutor(tx.Now())
 }
 
 // concerns reports whether a closure is one of all executors of a pool.

@@ -240,7 +240,7 @@ func (p *Pool) holdLater(tx *engine.Tx, s *store.Session, why string) bool {
 func (svc *Holds) Sooner(tx *engine.Tx, s *store.Session) (start scheduling.Instant, found bool) {
 	slot, found := svc.state(tx).pools[s.Plan.Pool].Timeline.EarliestFit(scheduling.Query{
 		Need: s.Plan.Resources, Duration: store.SpanOf(s),
-		NotBefore: max(tx.Now(), store.NotBefore(s)), NotAfter: s.Plan.Start.Add(-soon),
+		NotBefore: max(tx.Now(), store.NotBefore(s)), NotAfter: s.Plan.Start.Add(-scheduling.Soon),
 	})
 	return slot.Start, found
 }

@@ -10,31 +10,34 @@ import (
 	"starling/scheduling"
 )
 
-// Sessions wait for an executor that may never come back. Now and then the
-// broker looks after them: what another executor can run moves there, and one that
-// has been due for sessions.lapse, in which none that could run it was heard of,
-// fails and says why. What is booked for later stays: its executor may be off
-// until then.
-
 // forgetAfter is how long a lapsed executor stays in the list.
 const forgetAfter = scheduling.Day
 
-// Patrol looks after what waits in vain, and comes again.
+// Patrol has the scheduler check its timeouts, withdraws the offers of silent executors, and
+// sets a timer to run again.
 func (svc *Lapses) Patrol(tx *engine.Tx) {
-	now := tx.Now()
-	for _, id := range slices.SortedFunc(maps.Keys(svc.state(tx).pools), store.CompareUUIDs) {
-		p := svc.state(tx).pools[id]
-		p.endLate(tx)
-		svc.Vacate(tx, p, "its executor isn't heard of any more")
-		p.endForsaken(tx)
-		if p.lapsed(now, svc.lapse(), (*Executor).anything) {
+	now, pools := tx.Now(), inOrder(svc.state(tx).pools)
+	state := scheduling.State{CheckTimeouts: true, InMaintenance: svc.inMaintenance(tx)}
+	for _, p := range pools {
+		if p.silent(now, svc.lapse()) {
 			p.withdrawAll(tx, "the executor that would run this at {site} isn't heard of any more")
 		}
+		state.Deserted = append(state.Deserted, p.Pool)
 	}
-	svc.Stranded.Reconsider(tx)
+	svc.vacate(tx, state, "its executor isn't heard of any more")
 	svc.forgetExecutors(tx)
 	tx.OnDurable(func() {}) // a sign of life, where there is no other
 	tx.At(now.Add(svc.PatrolEvery()), svc.Patrol)
+}
+
+// silent reports whether all executors of a pool have been silent for the timeout.
+func (p *Pool) silent(now scheduling.Instant, timeout scheduling.Span) bool {
+	for _, e := range p.Executors {
+		if e.Silence(now) < timeout {
+			return false
+		}
+	}
+	return true
 }
 
 func (svc *Lapses) lapse() scheduling.Span { return scheduling.SpanOf(svc.Sessions.Lapse) }
@@ -42,59 +45,6 @@ func (svc *Lapses) lapse() scheduling.Span { return scheduling.SpanOf(svc.Sessio
 // PatrolEvery is how often patrol comes: a few times in a lapse, and often
 // enough that nobody waits long for what is decided anyhow.
 func (svc *Lapses) PatrolEvery() scheduling.Span { return min(svc.lapse()/4, scheduling.Minute) }
-
-// lapsed reports whether no executor of a pool that is fit for something has
-// been heard of for a time. One that has work is heard of by that.
-func (p *Pool) lapsed(now scheduling.Instant, silence scheduling.Span, fit func(*Executor) bool) bool {
-	for _, e := range p.Executors {
-		if fit(e) && (e.Running > 0 || now.Sub(e.Seen) < silence) {
-			return false
-		}
-	}
-	return true
-}
-
-func (e *Executor) anything() bool { return true }
-
-// waiting lists the sessions of a line that are due.
-func waiting(tx *engine.Tx, q *queue, l *Line) []*store.Session {
-	var list []*store.Session
-	for _, at := range l.first {
-		if m := q.Members[at.ID]; m != nil && m.Came == at.came {
-			list = append(list, tx.Session(at.ID))
-		}
-	}
-	return list
-}
-
-// endLate ends sessions that are due but can't begin any more as their users
-// want.
-func (p *Pool) endLate(tx *engine.Tx) {
-	for _, key := range slices.Sorted(maps.Keys(p.Queue.Lines)) {
-		for _, s := range waiting(tx, &p.Queue, p.Queue.Lines[key]) {
-			if p.svc.TooLate(s, tx.Now()) {
-				p.svc.Unstartable(tx, s)
-			}
-		}
-	}
-}
-
-// endForsaken ends sessions that are due, and for which nobody comes: others that could run
-// them would have taken them over.
-func (p *Pool) endForsaken(tx *engine.Tx) {
-	for _, key := range slices.Sorted(maps.Keys(p.Queue.Lines)) {
-		l := p.Queue.Lines[key]
-		able := func(e *Executor) bool { return e.Unable(l) == "" }
-		if l.Due == 0 || !p.lapsed(tx.Now(), p.svc.Lapses.lapse(), able) {
-			continue
-		}
-		for _, s := range waiting(tx, &p.Queue, l) {
-			if tx.Now().Sub(s.Plan.Start) >= p.svc.Lapses.lapse() { // an executor may come when there is something to do
-				p.svc.Stranded.Despair(tx, s)
-			}
-		}
-	}
-}
 
 // withdrawAll ends all offers of a pool whose executors are gone.
 func (p *Pool) withdrawAll(tx *engine.Tx, why string) {
@@ -108,7 +58,7 @@ func (p *Pool) withdrawAll(tx *engine.Tx, why string) {
 func (svc *Lapses) Gone(tx *engine.Tx, p *Pool, why string) {
 	svc.Vacate(tx, p, why)
 	for _, e := range p.Executors {
-		if e.There(tx.Now()) {
+		if e.Available(tx.Now()) {
 			return
 		}
 	}
@@ -134,6 +84,7 @@ func (svc *Lapses) forgetExecutors(tx *engine.Tx) {
 		gone = append(gone, id)
 		delete(svc.state(tx).executors, id)
 		delete(e.Pool.Executors, id)
+		e.Pool.RemoveExecutor(e.Key())
 		if e.OnItsOwn() {
 			svc.closePool(tx, id)
 		}

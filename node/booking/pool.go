@@ -2,6 +2,7 @@ package booking
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -15,23 +16,18 @@ import (
 )
 
 // Pool is resources that are booked together: those that the built-in executors
-// share, or those of one other executor.
+// share, or those of one other executor. It adds the node's side to the scheduler's pool.
 type Pool struct {
+	*scheduling.Pool
 	svc       *Service
-	ID        identity.UUID // zero: the node's own
-	Timeline  *scheduling.Timeline
+	ID        identity.UUID       // zero: the node's own
 	windows   []scheduling.Window // in which it works but for closures; none: always
 	Executors map[identity.UUID]*Executor
 	shared    *scheduling.Resources // what its executors have together, where that was changed
-	// Running is what attempts in progress really take. A slot may be free on
-	// the timeline while whoever had it before is still being stopped.
-	Running scheduling.Resources
-	Queue   queue              // sessions to despatch
-	Waiters []*Waiter          // polls that wait for them, who came first first
-	Serving bool               // to give them something is on the agenda
-	crowded scheduling.Instant // when something was due last for which there was no room, though it was booked
-	dirty   bool               // room has appeared; bookings may move forward
-	tidied  bool               // pruning is on the agenda
+	Waiters   []*Waiter             // polls that wait for work, the oldest first
+	Serving   bool                  // a timer is set to answer them
+	freed     bool                  // a timer is set to backfill
+	tidied    bool                  // a timer is set to prune
 }
 
 // Executor is a registered executor.
@@ -41,19 +37,6 @@ type Executor struct {
 	Running int
 	Closed  *store.Closure     // it takes no new work, though others of its pool do
 	HungUp  scheduling.Instant // when its poll was cut off, with no sign of life since; 0: it wasn't
-}
-
-// newPool returns a pool without executors. In calling it stands while anything is due.
-func newPool(svc *Service, id identity.UUID, timeline *scheduling.Timeline, calling map[*Pool]struct{}) *Pool {
-	p := &Pool{svc: svc, ID: id, Timeline: timeline, Executors: map[identity.UUID]*Executor{}}
-	p.Queue = newQueue(func(due bool) {
-		if due {
-			calling[p] = struct{}{}
-			return
-		}
-		delete(calling, p)
-	})
-	return p
 }
 
 // RenewSeconds is how often an executor must register again.
@@ -71,8 +54,8 @@ func (e *Executor) Alive(now scheduling.Instant) bool {
 // HungUpFor is how long an executor may take to ask again when its poll was cut off.
 const HungUpFor = 10 * scheduling.Second
 
-// There reports whether an executor can be counted on for new work.
-func (e *Executor) There(now scheduling.Instant) bool {
+// Available reports whether an executor can be counted on for new work.
+func (e *Executor) Available(now scheduling.Instant) bool {
 	return e.Alive(now) && e.Closed == nil && (e.HungUp == 0 || e.Running > 0 || now.Sub(e.HungUp) < HungUpFor)
 }
 
@@ -192,87 +175,8 @@ func (e *Executor) better(other *Executor, q *request.Parsed) bool {
 	return scheduling.Resources(other.Registration.Capacity).Fits(scheduling.Resources(e.Registration.Capacity))
 }
 
-// Free marks that room has appeared in a pool, and puts it on the agenda to
-// move bookings forward. Many ends close together cost one pass.
-func (p *Pool) Free(tx *engine.Tx) {
-	if p.dirty {
-		return
-	}
-	p.dirty = true
-	tx.At(tx.Now().Add(compressDelay), func(tx *engine.Tx) { p.compress(tx) })
-}
-
-const (
-	// compressDelay gathers the ends of a few milliseconds.
-	compressDelay = 5 * scheduling.Millisecond
-	// compressBudget bounds one pass to about a millisecond of the lock, with
-	// 10,000 bookings waiting; what is left out moves with the next end.
-	compressBudget = 256
-	// TidyEvery is how often what is over is dropped from a timeline.
-	TidyEvery = 2 * scheduling.Second
-)
-
-// compress moves bookings forward into room that has appeared, what others wait for too.
-func (p *Pool) compress(tx *engine.Tx) {
-	p.dirty = false
-	p.pull(tx)
-	for _, m := range p.Timeline.Compress(tx.Now(), compressBudget) {
-		s := tx.Session(identity.UUID(m.ID))
-		if s == nil {
-			continue
-		}
-		s = tx.Change(s, func(s *store.Session) {
-			s.Plan.End = s.Plan.End.Add(m.To.Sub(s.Plan.Start))
-			s.Plan.Start = m.To
-			s.Plan.Latest = s.Plan.Start
-		})
-		p.Expect(tx, s)
-	}
-}
-
-// dueAt is when a session is to be despatched: at its start, but to a system with a queue of its
-// own as soon as its user lets it begin. There it waits its turn, which would never come if it
-// joined the queue when it is expected to begin.
-func dueAt(p *Pool, s *store.Session) scheduling.Instant {
-	for _, e := range p.Executors {
-		if e.Registration.Elsewhere && e.is(s.Pinned) && len(e.Registration.Expected) > 0 {
-			return min(s.Plan.Start, store.NotBefore(s))
-		}
-	}
-	return s.Plan.Start
-}
-
-// Expect puts it on the agenda to despatch a booked session when it is due.
-//
-// It looks once in a lease at least. A booking that moves forward day by day, as
-// others end early, is looked for soon enough by then, and leaves nothing behind.
-func (p *Pool) Expect(tx *engine.Tx, s *store.Session) {
-	if _, stranded := p.svc.state(tx).stranded[s.ID]; stranded || s.Times.Unpaid { // it is expected once it has a place, and is paid for
-		return
-	}
-	m, now := p.Queue.Members[s.ID], tx.Now()
-	if m == nil {
-		return
-	}
-	due := dueAt(p, s)
-	if due <= now {
-		p.Queue.call(s.ID, now)
-		p.svc.due(tx, p)
-		return
-	}
-	look := min(due, now.Add(p.svc.Lease()))
-	if m.look != 0 && m.look <= look {
-		return
-	}
-	m.look = look
-	id := s.ID
-	tx.At(look, func(tx *engine.Tx) {
-		if m := p.Queue.Members[id]; m != nil && m.look == look && p.svc.state(tx).pools[p.ID] == p {
-			m.look = 0
-			p.Expect(tx, tx.Session(id))
-		}
-	})
-}
+// TidyEvery is how often what is over is dropped from a timeline.
+const TidyEvery = 2 * scheduling.Second
 
 // tidy drops what is over from a pool's timeline, now and then.
 func (p *Pool) tidy(tx *engine.Tx) {
@@ -285,34 +189,6 @@ func (p *Pool) tidy(tx *engine.Tx) {
 		p.tidied = false
 		p.Timeline.Prune(now)
 	})
-}
-
-// room reports whether a pool has room for a session of a line beside what really
-// runs: its slot may be free on the timeline while whoever had it before is still
-// being stopped.
-func (p *Pool) room(l *Line) bool {
-	return l.Like.Plan.Resources.Add(p.Running).Fits(p.Timeline.Capacity())
-}
-
-// Oldest finds the session that has waited longest of those that an executor can
-// have now.
-func (p *Pool) Oldest(e *Executor, now scheduling.Instant) (first place, found bool) {
-	if p.Queue.Due == 0 {
-		return first, false
-	}
-	for _, l := range p.Queue.Lines {
-		if l.Due == 0 || e.Unable(l) != "" {
-			continue
-		}
-		if !p.room(l) {
-			p.crowded = now
-			continue
-		}
-		if at, any := p.Queue.next(l); any && (!found || at.came < first.came) {
-			first, found = at, true
-		}
-	}
-	return first, found
 }
 
 // Extend lets a running session's booking end later, if there is room. One that
@@ -369,17 +245,29 @@ func (svc *Service) OpenPool(tx *engine.Tx, id identity.UUID, capacity schedulin
 	if err != nil {
 		return fmt.Errorf("open a timeline: %w", err)
 	}
-	p := newPool(svc, id, timeline, svc.state(tx).calling)
-	p.windows = windows
-	svc.state(tx).pools[id] = p
-	svc.state(tx).site.Add(scheduling.PoolID(id), timeline)
+	svc.state(tx).pools[id] = &Pool{
+		Pool: svc.state(tx).site.Add(scheduling.PoolID(id), timeline),
+		svc:  svc, ID: id, windows: windows, Executors: map[identity.UUID]*Executor{},
+	}
 	return nil
+}
+
+// closePool forgets a pool.
+func (svc *Service) closePool(tx *engine.Tx, id identity.UUID) {
+	delete(svc.state(tx).pools, id)
+	svc.state(tx).site.Remove(scheduling.PoolID(id))
+}
+
+// inOrder lists pools by their ids.
+func inOrder(pools map[identity.UUID]*Pool) []*Pool {
+	return slices.SortedFunc(maps.Values(pools), func(x, y *Pool) int { return store.CompareUUIDs(x.ID, y.ID) })
 }
 
 // Enrol adds an executor to a pool.
 func (p *Pool) Enrol(tx *engine.Tx, e *store.Executor) *Executor {
 	enrolled := &Executor{Executor: e, Pool: p}
 	p.Executors[e.ID] = enrolled
+	p.AddExecutor(enrolled)
 	p.svc.state(tx).executors[e.ID] = enrolled
 	return enrolled
 }

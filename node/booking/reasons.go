@@ -16,20 +16,17 @@ import (
 // mostCounted bounds how many bookings are counted that are in the way.
 const mostCounted = 1000
 
-// soon is what nobody calls waiting.
-const soon = scheduling.Second
-
 // Wherefore is why a session that is booked begins when it does, and not at an instant
 // before; nothing where that is soon.
 func (p *Pool) Wherefore(s *store.Session, from, now scheduling.Instant) (w store.Wait, waits bool) {
 	start := s.Plan.Start
-	if start.Sub(from) <= soon {
+	if start.Sub(from) <= scheduling.Soon {
 		return w, false
 	}
 	w = store.Wait{At: now, From: from, Until: start.Add(s.Plan.Preparing)}
 	o := p.Timeline.Obstacle(s.Plan.Resources, from, start, mostCounted)
 	switch {
-	case s.NotBefore > now && s.NotBefore >= start.Add(-soon) && slices.ContainsFunc(s.Staging, func(st store.Staging) bool { return st.BringTo != "" }):
+	case s.NotBefore > now && s.NotBefore >= start.Add(-scheduling.Soon) && slices.ContainsFunc(s.Staging, func(st store.Staging) bool { return st.BringTo != "" }):
 		w.Cause = store.Brought
 	case s.Plan.Earliest >= start:
 		w.Cause = store.Wanted
@@ -48,20 +45,11 @@ func (p *Pool) Wherefore(s *store.Session, from, now scheduling.Instant) (w stor
 	return w, true
 }
 
-// Lateness is why a session that is due wasn't despatched when it was to be.
-func (p *Pool) Lateness(s *store.Session, now scheduling.Instant) store.Wait {
-	w := store.Wait{At: now, From: s.Plan.Start, Until: now.Add(s.Plan.Preparing), Cause: store.Nobody}
-	if p.crowded >= s.Plan.Start {
-		w.Cause = store.Crowded
-	}
-	return w
-}
-
 // moved notes that a session was booked anew, for later than it was.
 func (p *Pool) moved(s *store.Session, was, now scheduling.Instant) {
 	w, waits := p.Wherefore(s, max(was, now), now)
 	if !waits {
-		if s.Plan.Start.Sub(was) <= soon || len(s.Waited) > 0 || !s.Attempt.Ref.IsZero() { // or else it has been told why
+		if s.Plan.Start.Sub(was) <= scheduling.Soon || len(s.Waited) > 0 || !s.Attempt.Ref.IsZero() { // or else it has been told why
 			return
 		}
 		w = store.Wait{At: now, From: was, Until: s.Plan.RunStart(), Cause: store.Nobody}
@@ -77,7 +65,7 @@ func (svc *Service) NoteOutage(tx *engine.Tx) {
 	now := tx.Now()
 	tx.Store(func(disk *store.Tx) error {
 		last, err := disk.Alive()
-		if err != nil || last == 0 || now.Sub(last) <= soon {
+		if err != nil || last == 0 || now.Sub(last) <= scheduling.Soon {
 			return err
 		}
 		return disk.PutOutage(store.Outage{From: last, Until: now})

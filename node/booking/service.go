@@ -1,6 +1,6 @@
-// Package booking keeps the timelines of a node: what is held for offers, what is booked
-// for sessions, in which pool of executors, and what moves when something ends early or
-// comes late. Sessions that are executed again and again get their next execution here.
+// Package booking connects a node to its scheduler. It describes sessions and executors to
+// package scheduling, runs a cycle when something happens, and applies the plan. It also keeps
+// the holds of offers, maintenance windows, and the next execution of repeated sessions.
 package booking
 
 import (
@@ -25,8 +25,6 @@ type Service struct {
 	Series   *Series
 	Kept     *Kept
 	Lapses   *Lapses
-	Stranded *Stranded
-
 	Closures *Closures
 }
 
@@ -42,15 +40,11 @@ type Kept struct{ *Service }
 // Lapses is what becomes of work whose executors aren't heard of.
 type Lapses struct{ *Service }
 
-// Stranded is the sessions that no executor can run at present.
-type Stranded struct{ *Service }
-
 type state struct {
 	pools     map[identity.UUID]*Pool
-	site      *scheduling.Site   // their timelines
-	calling   map[*Pool]struct{} // those in which something is due
+	site      *scheduling.Site // the scheduler's view of them, and of the sessions that wait
 	executors map[identity.UUID]*Executor
-	stranded  map[identity.UUID]scheduling.Instant // sessions that nobody can run at present, and since when
+	dueTimers map[identity.UUID]scheduling.Instant // when each waiting session is next checked for being due
 	sets      map[identity.UUID]*store.OfferSet    // with offers that are open
 	made      map[identity.UUID]identity.UUID      // those of sets, by the set of another node that they are for
 	open      map[string][]*store.OfferSet         // open offer sets by user, the oldest first
@@ -66,8 +60,7 @@ type state struct {
 func New(node *site.Node, billing *billing.Service) *Service {
 	svc := &Service{Node: node, billing: billing, payments: make(chan struct{}, 1)}
 	svc.Holds, svc.Series, svc.Kept = &Holds{svc}, &Series{svc}, &Kept{svc}
-	svc.Lapses, svc.Stranded = &Lapses{svc}, &Stranded{svc}
-	svc.Closures = &Closures{svc}
+	svc.Lapses, svc.Closures = &Lapses{svc}, &Closures{svc}
 	billing.NamePools(svc.PoolName)
 	return svc
 }
@@ -89,9 +82,9 @@ func (svc *Service) state(tx *engine.Tx) *state { return svc.memory.In(tx) }
 // Reset forgets everything, before it is read anew.
 func (svc *Service) Reset(tx *engine.Tx) {
 	*svc.state(tx) = state{
-		pools: map[identity.UUID]*Pool{}, site: scheduling.NewSite(), calling: map[*Pool]struct{}{}, executors: map[identity.UUID]*Executor{},
-		stranded: map[identity.UUID]scheduling.Instant{},
-		sets:     map[identity.UUID]*store.OfferSet{}, made: map[identity.UUID]identity.UUID{}, open: map[string][]*store.OfferSet{},
+		pools: map[identity.UUID]*Pool{}, site: scheduling.NewSite(), executors: map[identity.UUID]*Executor{},
+		dueTimers: map[identity.UUID]scheduling.Instant{},
+		sets:      map[identity.UUID]*store.OfferSet{}, made: map[identity.UUID]identity.UUID{}, open: map[string][]*store.OfferSet{},
 		kept: map[identity.UUID]*store.Kept{}, tally: policy.NewTally(svc.Policy()), stopping: svc.state(tx).stopping,
 	}
 }
@@ -140,5 +133,5 @@ func (svc *Service) Changed(tx *engine.Tx, was, is *store.Session) {
 		svc.state(tx).tally.Put(is.ID, bookingOf(is))
 	}
 	svc.count(tx, is)
-	svc.line(tx, was, is)
+	svc.updateJob(tx, was, is)
 }

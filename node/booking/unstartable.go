@@ -2,14 +2,11 @@ package booking
 
 import (
 	"starling/api/ivoa"
+	"starling/federation/text"
 	"starling/node/engine"
 	"starling/node/store"
 	"starling/scheduling"
 )
-
-// OnTimeWithin is how late a despatch is still in time: the time for release has
-// as much to spare.
-const OnTimeWithin = scheduling.Second
 
 // Unstartable ends a session that can't begin any more within the time that its
 // user wants; one that is executed again and again takes its next window.
@@ -23,19 +20,10 @@ func (svc *Service) Unstartable(tx *engine.Tx, s *store.Session) *store.Session 
 
 func (svc *Service) Lease() scheduling.Span { return scheduling.SpanOf(svc.Sessions.Lease) }
 
-// TooLate reports whether a session can't begin any more as its user wants. An
-// executor that comes a moment late is forgiven, by as much as one that keeps
-// silent is; but a timing means what it says.
-func (svc *Service) TooLate(s *store.Session, now scheduling.Instant) bool {
-	return s.Plan.NotAfter > 0 && now > s.Plan.NotAfter.Add(svc.tolerance(s))
-}
-
-// tolerance is how long after its latest start a session may be despatched.
-func (svc *Service) tolerance(s *store.Session) scheduling.Span {
-	if s.Times.Timing.Kind != "" {
-		return OnTimeWithin
-	}
-	return svc.Lease()
+// FailUnschedulable ends a session for which no executor has come.
+func (svc *Service) FailUnschedulable(tx *engine.Tx, s *store.Session) *store.Session {
+	return svc.abandon(tx, s, "no executor has come for it in {time}, and no other here can run it",
+		"time", text.Duration(svc.Sessions.Lapse))
 }
 
 // abandon ends a session that waits, and can't be run any more.

@@ -43,3 +43,14 @@ func (p *Pool) Scatter(*engine.Tx) {
 	}
 	p.Waiters = nil
 }
+
+// Idle lists the pools in which polls wait.
+func (svc *Service) Idle(tx *engine.Tx) (pools []*Pool) {
+	for _, p := range svc.state(tx).pools {
+		if len(p.Waiters) > 0 {
+			pools = append(pools, p)
+		}
+	}
+	slices.SortFunc(pools, func(x, y *Pool) int { return store.CompareUUIDs(x.ID, y.ID) })
+	return pools
+}

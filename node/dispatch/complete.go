@@ -316,7 +316,7 @@ func (a *Attempt) Finish(tx *engine.Tx, s *store.Session) {
 	a.dismiss(tx, s)
 	if p := a.svc.booking.Pools(tx)[s.Plan.Pool]; p != nil {
 		a.svc.booking.Release(tx, s)
-		a.svc.matcher.serve(tx, p)
+		a.svc.serve(tx, p)
 	}
 }
 

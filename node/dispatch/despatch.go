@@ -65,12 +65,12 @@ func (svc *Service) poll(caller identity.Caller, id identity.UUID, left time.Dur
 			reasons = despatch.Reasons{despatch.ReasonSignedOff: 1}
 			return
 		}
-		if s := svc.matcher.nextOfAny(tx, e); s != nil {
+		if s := svc.next(tx, e); s != nil {
 			given = booking.Handover{Session: s, Ticket: tx.Ticket()}
 			return
 		}
 		if svc.booking.Stopping(tx) || left <= 0 {
-			reasons = svc.matcher.reasons(e, tx.Now())
+			reasons = whyNoWork(e, tx.Now())
 			return
 		}
 		waiting = e.Pool.Wait(tx, e)
@@ -100,43 +100,6 @@ func (svc *Service) awaitTurn(ctx context.Context, w *booking.Waiter, patience t
 	return <-w.Given // it was given something, or let go, at this very moment
 }
 
-// onTime makes sure that a session that is despatched late still has all of its
-// time: its booking is moved to now, or, where others are in the way, to when
-// there is room. It returns nil in that case.
-func (svc *Service) onTime(tx *engine.Tx, p *booking.Pool, s *store.Session) *store.Session {
-	now := tx.Now()
-	if s.Times.Unpaid {
-		return nil
-	}
-	if store.AwaitsData(s) {
-		booking.Brought{Service: svc.booking}.Delay(tx, s)
-		return nil
-	}
-	if now.Sub(s.Plan.Start) <= booking.OnTimeWithin {
-		return s
-	}
-	if svc.booking.TooLate(s, now) {
-		svc.booking.Unstartable(tx, s)
-		return nil
-	}
-	late := p.Lateness(s, now)
-	s = tx.Change(s, func(s *store.Session) { s.Waits(late) })
-	length := s.Plan.End.Sub(s.Plan.Start)
-	window := now.From(length)
-	if err := p.Timeline.Move(store.EntryID(s.ID), window); err == nil {
-		return tx.Change(s, func(s *store.Session) { s.Plan.Start, s.Plan.Latest, s.Plan.End = now, now, now.Add(length) })
-	}
-	s, begins := p.MakeWay(tx, s)
-	if begins {
-		return s
-	}
-	s = svc.booking.Place(tx, s, now)
-	if store.Despatchable(s) && s.Plan.Start <= now && s.Plan.Pool == p.ID {
-		return s
-	}
-	return nil
-}
-
 // open starts an attempt at a session: its history entry, lease and fence.
 func (svc *Service) open(tx *engine.Tx, e *booking.Executor, s *store.Session) *store.Session {
 	now := tx.Now()
@@ -150,9 +113,6 @@ func (svc *Service) open(tx *engine.Tx, e *booking.Executor, s *store.Session) *
 		s.Progress, s.ExitCode, s.Connectors = nil, nil, nil
 		s.Storage = store.KeptFrom(s, now)
 	})
-	if err := p.Timeline.Fix(store.EntryID(s.ID)); err != nil {
-		svc.Log.ErrorContext(site.ThreadOf(s), "a despatched session has no booking", "session", s.ID.String(), "error", err)
-	}
 	a := svc.NewAttempt(s, now, svc.LeaseOf(e))
 	svc.Begin(tx, p, e, s, a)
 	ref, kept := s.Attempt.Ref, a.Kept(e)

@@ -84,7 +84,7 @@ func (svc Registry) Register(ctx context.Context, caller identity.Caller, r desp
 				Caller: caller, Action: audit.ActionRegister, Object: audit.Object("executor", kept.ID), Rule: audit.RuleOfRole(identity.RoleExecutor),
 			}))
 		}
-		svc.matcher.serve(tx, e.Pool)
+		svc.serve(tx, e.Pool)
 		answer = despatch.Registered{UUID: kept.ID.String(), RenewSeconds: booking.RenewSeconds, Messages: messages, Protocol: despatch.Protocol}
 		return nil
 	})
@@ -183,7 +183,7 @@ func (svc Registry) register(tx *engine.Tx, caller identity.Caller, builtIn bool
 			svc.Log.Error("an executor can't be closed for maintenance", "executor", record.ID.String(), "error", err)
 		}
 	}
-	svc.booking.Stranded.Reconsider(tx)
+	svc.booking.ExecutorsChanged(tx)
 	e.Pool.Free(tx)
 	return e, true, nil
 }
@@ -219,7 +219,7 @@ func (svc Registry) renew(tx *engine.Tx, e *booking.Executor, r despatch.Registr
 		}
 	}
 	e.Pool.Renewed(e)
-	svc.booking.Stranded.Reconsider(tx)
+	svc.booking.ExecutorsChanged(tx)
 	return nil
 }
 

@@ -100,7 +100,7 @@ func (a *Attempt) follow(tx *engine.Tx, was, s *store.Session) {
 	a.occupy(tx, s, s.Attempt.Queued == 0)
 	p := a.svc.booking.Pools(tx)[s.Plan.Pool]
 	booking.Insist(p, tx, s, max(tx.Now(), s.Attempt.Begins))
-	a.svc.matcher.serve(tx, p)
+	a.svc.serve(tx, p)
 }
 
 // occupy counts what an attempt really takes of its pool: nothing while it waits in a queue.

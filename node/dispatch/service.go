@@ -27,7 +27,6 @@ type Service struct {
 	record  *record.Service
 	booking *booking.Service
 	stores  *stores.Service
-	matcher *matcher
 	memory  engine.State[state]
 	// networks are those in which an executor that isn't built in may have
 	// connectors.
@@ -39,9 +38,9 @@ type Service struct {
 }
 
 type state struct {
-	attempts  map[identity.UUID]*Attempt // in progress, by historyRef
-	around    bool                       // to hand around what is due is on the agenda
-	transfers *transfer.Model            // how data come here
+	attempts   map[identity.UUID]*Attempt // in progress, by historyRef
+	servingAll bool                       // the timer of serveAllLater is set
+	transfers  *transfer.Model            // how data come here
 }
 
 // New returns a service.
@@ -54,8 +53,7 @@ func New(node *site.Node, audit *audit.Service, billing *billing.Service, record
 		Node: node, audit: audit, billing: billing, record: record, booking: booking, stores: stores,
 		networks: networks, Ending: engine.NewQueue(), began: node.Now(),
 	}
-	svc.matcher = &matcher{svc}
-	booking.OnDue(svc.matcher.serve)
+	booking.OnDue(svc.serve)
 	return svc, nil
 }
 

@@ -34,7 +34,7 @@ func (svc *Service) hungUp(tx *engine.Tx, e *booking.Executor) {
 	at := tx.Now()
 	e.HungUp = at
 	tx.At(at.Add(booking.HungUpFor), func(tx *engine.Tx) {
-		if e.HungUp == at && !e.There(tx.Now()) && svc.booking.Executors(tx)[e.ID] == e {
+		if e.HungUp == at && !e.Available(tx.Now()) && svc.booking.Executors(tx)[e.ID] == e {
 			svc.booking.Vacate(tx, e.Pool, "its executor doesn't answer")
 		}
 	})

@@ -161,6 +161,6 @@ func (e Explainer) offer(as identity.Caller, q *offers.Inquiry, size scheduling.
 	quote := offers.Terms{
 		Costs: e.Costs, Bytes: q.Bytes,
 		Work: accounting.Work{Kind: q.Kind, Site: accounting.NodeName(e.Name), Owners: audit.Owners(as)},
-	}.Quote(scheduling.Plan{Resources: size, Preparing: at.From(0), Available: available, Releasing: available.End.From(q.Demand.Releasing)})
+	}.Quote(scheduling.Phases{Resources: size, Preparing: at.From(0), Available: available, Releasing: available.End.From(q.Demand.Releasing)})
 	return policy.Offer{Start: available.Start.Time(), End: available.End.Time(), Size: size, Price: offers.PricesOf(e.Costs, quote)}
 }

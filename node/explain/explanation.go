@@ -9,7 +9,6 @@ import (
 	"starling/accounting/ledger"
 	"starling/federation/identity"
 	"starling/node/audit"
-	"starling/node/booking"
 	"starling/node/chronicle"
 	"starling/node/engine"
 	"starling/node/problem"
@@ -81,9 +80,9 @@ func (svc *Service) present(id identity.UUID) (present *chronicle.Present) {
 		closed := 0
 		for _, e := range svc.booking.Executors(tx) { // it isn't bound to the one where it is booked
 			switch {
-			case e.Unable(&booking.Line{Like: s}) != "":
+			case e.Unable(s) != "":
 				present.Unable++
-			case !e.There(tx.Now()):
+			case !e.Available(tx.Now()):
 				present.Away++
 			case !e.Pool.Working(tx.Now()):
 				closed++

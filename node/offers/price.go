@@ -32,7 +32,7 @@ func (q *Inquiry) terms(tx *engine.Tx, e *booking.Executor) scheduling.Terms {
 // Quote prices a plan as if it used all that it books for all of its time.
 // What costs nothing is quoted as 0, so that a limit on it can be met; what
 // can't be priced is not quoted, so that none can.
-func (t Terms) Quote(p scheduling.Plan) scheduling.Quote {
+func (t Terms) Quote(p scheduling.Phases) scheduling.Quote {
 	work := t.Work
 	work.Size = accounting.Footprint{Resources: p.Resources, BytesStaged: t.Bytes}
 	bill, err := billing.Estimate(t.Costs, work, p.Available.Start.Time(), p.Available.Length().Duration())

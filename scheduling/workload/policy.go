@@ -1,11 +1,5 @@
 package workload
 
-import (
-	"fmt"
-
-	"starling/scheduling"
-)
-
 // Policy names how a machine chooses what starts when.
 type Policy string
 
@@ -40,10 +34,7 @@ func (p Policy) scheduler(r *replay) scheduler {
 	case EASYSJBF:
 		return newEASY(r, true)
 	}
-	if len(r.lines) > 1 {
-		return &site{conservative{r}}
-	}
-	return &conservative{r}
+	return conservative{r}
 }
 
 type fcfs struct {
@@ -77,35 +68,4 @@ func (r *replay) try(i int) (bool, error) {
 		return false, err
 	}
 	return true, r.begin(i)
-}
-
-type conservative struct{ *replay }
-
-func (c *conservative) submitted(i int) error {
-	slot, ok := c.fit(i, scheduling.Forever)
-	if !ok {
-		return fmt.Errorf("job %d never fits", c.tasks[i].job.Number)
-	}
-	c.plan(i, slot.Start)
-	return c.book(i, slot, true)
-}
-
-func (c *conservative) ended(int) error {
-	c.compress(0)
-	return nil
-}
-
-// budget bounds what one end costs, however long the queue is. It is the broker's own (see node/booking).
-const budget = 256
-
-// compress moves what waits for an executor forward.
-func (r *replay) compress(executor int32) {
-	for _, m := range r.lines[executor].Compress(r.now, budget) {
-		r.plan(taskOf(m.ID), m.To)
-	}
-}
-
-func (r *replay) plan(i int, start scheduling.Instant) {
-	r.tasks[i].start = start
-	r.agenda.put(event{start, starts, int32(i)})
 }

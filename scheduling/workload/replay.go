@@ -156,7 +156,7 @@ func run(tasks []task, executors int, o Options, to *Result) error {
 			return err
 		}
 		r.lines = append(r.lines, line)
-		r.site.Add(poolID(int(i)), line)
+		r.site.Add(poolID(int(i)), line).AddExecutor(executor(i))
 	}
 	if err := r.play(o.Policy.scheduler(r)); err != nil {
 		return err
@@ -253,7 +253,7 @@ func (r *replay) happen(policy scheduler, e event) error {
 	case submits:
 		return policy.submitted(int(e.job))
 	case starts:
-		return r.begin(int(e.job))
+		return conservative{r}.due(int(e.job)) // the other policies start tasks at once
 	}
 	line := r.lines[t.executor]
 	if err := line.End(entry(int(e.job)), r.now); err != nil {

@@ -1,0 +1,65 @@
+package booking
+
+import (
+	"slices"
+
+	"starling/api/ivoa"
+	"starling/node/engine"
+	"starling/node/store"
+	"starling/scheduling"
+)
+
+// explain tells the user why the scheduler moved a session, where the cause calls for it.
+func (svc *Service) explain(tx *engine.Tx, d scheduling.Decision, was, s *store.Session) *store.Session {
+	now := tx.Now()
+	switch {
+	case d.Cause == scheduling.ExecutorCame:
+		return tx.Change(s, func(s *store.Session) {
+			store.Tell(s, now, ivoa.LevelInfo, "an executor has come that can run this: the start is {start}", "start", startOf(s))
+		})
+	case d.Cause == scheduling.PoolShrank && s.Plan.Start > max(now, was.Plan.Start):
+		why := "the executor has less than was booked, or works at other times: the start moves to {start}"
+		if svc.state(tx).pools[was.Plan.Pool].Shared() {
+			why = "others use the machines for longer than was expected: the start moves to {start}"
+		}
+		return tx.Change(s, func(s *store.Session) { store.Retell(s, now, ivoa.LevelWarn, why, "start", startOf(s)) })
+	case d.Cause == scheduling.MadeWay && s.Plan.Start > was.Plan.Start:
+		return tx.Change(s, func(s *store.Session) {
+			// Replace the general reason that setSlot noted.
+			s.Waited = slices.DeleteFunc(slices.Clone(s.Waited), func(w store.Wait) bool { return w.At == now })
+			s.Waits(store.Wait{At: now, From: was.Plan.Start, Until: s.Plan.RunStart(), Cause: store.Gave})
+		})
+	}
+	return s
+}
+
+// explainParked tells the user that a session is unschedulable, and how long it will wait.
+func (svc *Service) explainParked(tx *engine.Tx, s *store.Session, since scheduling.Instant) *store.Session {
+	now := tx.Now()
+	if c, closed := svc.Closures.Now(tx, svc.state(tx).pools[s.Plan.Pool]); closed {
+		return tx.Change(s, func(s *store.Session) {
+			m := svc.Closures.Message(c, svc.PoolName(tx, c.Executor), now, ivoa.LevelWarn)
+			s.Messages = store.AppendMessage(s.Messages, m)
+			store.Note(s, store.Step{At: now, Message: m.Text})
+		})
+	}
+	until := since.Add(svc.Lapses.lapse())
+	if s.Plan.NotAfter > 0 {
+		until = s.Plan.NotAfter
+	}
+	return tx.Change(s, func(s *store.Session) {
+		store.Tell(s, now, ivoa.LevelWarn, "no executor of {site} has {resources} for this at present: it begins when one has, and fails at {until} if none comes",
+			"site", string(svc.Name), "resources", s.Plan.Resources.String(), "until", ivoa.FormatInstant(until.Time()))
+	})
+}
+
+// lateness is the stored reason why a session did not start on time.
+func lateness(s *store.Session, cause scheduling.Cause, now scheduling.Instant) store.Wait {
+	w := store.Wait{At: now, From: s.Plan.Start, Until: now.Add(s.Plan.Preparing), Cause: store.Nobody}
+	if cause == scheduling.PoolFull {
+		w.Cause = store.Crowded
+	}
+	return w
+}
+
+func startOf(s *store.Session) string { return ivoa.FormatInstant(s.Plan.RunStart().Time()) }

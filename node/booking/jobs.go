@@ -1,0 +1,124 @@
+package booking
+
+import (
+	"fmt"
+	"strings"
+
+	"starling/api/despatch"
+	"starling/node/engine"
+	"starling/node/store"
+	"starling/scheduling"
+)
+
+// ClassOf is the same for sessions that ask the same of an executor.
+func ClassOf(s *store.Session) string {
+	r := s.Plan.Resources
+	return fmt.Sprintf("%t %d %d %d %d %s %s\x00%s\x00%s", s.Plan.Simulated, r.Cores, r.Memory, r.Storage, r.GPUs, s.Pinned, s.Kind,
+		strings.Join(s.Data, " "), strings.Join(s.Schemes, " "))
+}
+
+// SpecOf returns the session that a job stands for.
+func SpecOf(j *scheduling.Job) *store.Session { return j.Spec.(*store.Session) }
+
+// jobOf describes a waiting session to the scheduler.
+func (svc *Service) jobOf(tx *engine.Tx, s *store.Session) *scheduling.Job {
+	j := &scheduling.Job{
+		ID: store.EntryID(s.ID), Need: s.Plan.Resources, Duration: store.SpanOf(s), Spec: s,
+		Pool: scheduling.PoolID(s.Plan.Pool), Start: s.Plan.Start,
+		NotBefore: store.NotBefore(s), NotAfter: s.Plan.NotAfter, Grace: svc.Lease(), Repeats: store.Repeats(s),
+		FailedOn: scheduling.ExecutorID(s.Avoid), LastAttempt: s.Tries+1 >= svc.Sessions.Attempts,
+		Unpaid: s.Times.Unpaid, AwaitsData: store.AwaitsData(s),
+	}
+	if s.Times.Timing.Kind != "" { // a timing is strict; otherwise an executor may be as late as it may be silent
+		j.Grace = scheduling.OnTimeWithin
+	}
+	if known := svc.state(tx).site.Job(j.ID); known != nil {
+		j.Class = known.Class
+	} else {
+		j.Class = ClassOf(s)
+	}
+	return j
+}
+
+// updateJob keeps the scheduler's jobs in step with a session that has changed. was is nil for a new session.
+func (svc *Service) updateJob(tx *engine.Tx, was, is *store.Session) {
+	site, id, now := svc.state(tx).site, store.EntryID(is.ID), tx.Now()
+	if !store.Despatchable(is) {
+		site.Forget(id)
+		delete(svc.state(tx).dueTimers, is.ID)
+		return
+	}
+	site.Put(svc.jobOf(tx, is), now)
+	if is.NotBefore <= now || was != nil && is.NotBefore == was.NotBefore && is.Plan.Pool == was.Plan.Pool {
+		return
+	}
+	site.SetBackingOff(id, true)
+	tx.At(is.NotBefore, func(tx *engine.Tx) {
+		if j := site.Job(id); j != nil && SpecOf(j).NotBefore <= tx.Now() {
+			site.SetBackingOff(id, false)
+		}
+	})
+}
+
+// Expect marks a booked session as due, or sets a timer to do so.
+//
+// The timer fires within one lease at the latest, so a booking that keeps moving forward leaves no distant timers behind.
+func (p *Pool) Expect(tx *engine.Tx, s *store.Session) {
+	svc, id, now := p.svc, s.ID, tx.Now()
+	state := svc.state(tx)
+	j := state.site.Job(store.EntryID(id))
+	if j == nil || j.Unpaid || state.site.Unschedulable(j.ID) { // Expect is called again once it is paid for, or booked
+		return
+	}
+	due := p.DueAt(j)
+	if due <= now {
+		state.site.MarkDue(j.ID, now)
+		svc.due(tx, p)
+		return
+	}
+	at := min(due, now.Add(svc.Lease()))
+	if set, pending := state.dueTimers[id]; pending && set <= at {
+		return
+	}
+	state.dueTimers[id] = at
+	tx.At(at, func(tx *engine.Tx) {
+		if state := svc.state(tx); state.dueTimers[id] == at {
+			delete(state.dueTimers, id)
+			s := tx.Session(id)
+			state.pools[s.Plan.Pool].Expect(tx, s)
+		}
+	})
+}
+
+// AnyDue reports whether a session is due in any pool.
+func (svc *Service) AnyDue(tx *engine.Tx) bool { return svc.state(tx).site.AnyDue() }
+
+// Unable says why an executor can never run a session, or "" if it can.
+func (e *Executor) Unable(s *store.Session) string {
+	switch {
+	case e.Registration.Simulated != s.Plan.Simulated || !e.is(s.Pinned) || !e.takes(s.Kind, s.Data, s.Schemes):
+		return despatch.ReasonWrongKind
+	case !s.Plan.Resources.Fits(scheduling.Resources(e.Registration.Capacity)) || !e.Pool.Timeline.Machines.Hold(s.Plan.Resources):
+		return despatch.ReasonTooLarge
+	}
+	return ""
+}
+
+// Key implements [scheduling.Executor].
+func (e *Executor) Key() scheduling.ExecutorID { return scheduling.ExecutorID(e.ID) }
+
+// CanRun implements [scheduling.Executor].
+func (e *Executor) CanRun(j *scheduling.Job) bool { return e.Unable(SpecOf(j)) == "" }
+
+// Queues implements [scheduling.Executor].
+func (e *Executor) Queues(j *scheduling.Job) bool {
+	return e.Registration.Elsewhere && len(e.Registration.Expected) > 0 && e.is(SpecOf(j).Pinned)
+}
+
+// Silence implements [scheduling.Executor]. An attempt in progress counts as a sign of life.
+func (e *Executor) Silence(now scheduling.Instant) scheduling.Span {
+	if e.Running > 0 {
+		return 0
+	}
+	return now.Sub(e.Seen)
+}

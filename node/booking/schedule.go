@@ -1,0 +1,183 @@
+package booking
+
+import (
+	"starling/api/ivoa"
+	"starling/federation/identity"
+	"starling/node/engine"
+	"starling/node/store"
+	"starling/scheduling"
+)
+
+// applied is called after a decision was carried out, with the session before and after it.
+type applied func(d scheduling.Decision, was, is *store.Session)
+
+// schedule runs one scheduling cycle for the given events and applies its plan in this transaction. then may be nil.
+func (svc *Service) schedule(tx *engine.Tx, state scheduling.State, then applied) scheduling.Plan {
+	state.Site, state.ExecutorTimeout = svc.state(tx).site, svc.Lapses.lapse()
+	plan := scheduling.Schedule(state, tx.Now())
+	if plan.Err != nil {
+		svc.Log.Error("a timeline refused a booking that the scheduler made", "error", plan.Err)
+	}
+	state.Site.Apply(plan)
+	for _, d := range plan.Decisions {
+		was := tx.Session(identity.UUID(d.Job))
+		if was == nil || !store.Despatchable(was) { // an earlier decision has ended it, too
+			continue
+		}
+		is := svc.apply(tx, d, was)
+		if is.Live() {
+			is = svc.explain(tx, d, was, is)
+		}
+		if then != nil {
+			then(d, was, is)
+		}
+	}
+	for _, p := range plan.Freed {
+		svc.pool(tx, p.ID).Free(tx)
+	}
+	return plan
+}
+
+// apply carries out one decision on a session. Starts are left to the caller of Assign.
+func (svc *Service) apply(tx *engine.Tx, d scheduling.Decision, s *store.Session) *store.Session {
+	switch d.Action {
+	case scheduling.Book:
+		p := svc.pool(tx, d.Pool)
+		s = svc.setSlot(tx, s, p, d.At)
+		p.Expect(tx, s)
+	case scheduling.Late:
+		return tx.Change(s, func(s *store.Session) { s.Waits(lateness(s, d.Cause, tx.Now())) })
+	case scheduling.Defer:
+		return Brought{svc}.Delay(tx, s)
+	case scheduling.Park:
+		return svc.explainParked(tx, s, d.At)
+	case scheduling.Expire:
+		return svc.Unstartable(tx, s)
+	case scheduling.Fail:
+		return svc.FailUnschedulable(tx, s)
+	}
+	return s
+}
+
+// setSlot stores where and when a session is booked.
+func (svc *Service) setSlot(tx *engine.Tx, s *store.Session, to *Pool, start scheduling.Instant) *store.Session {
+	plan, was := s.Plan, s.Plan.Start
+	plan.Pool = to.ID
+	plan.Start, plan.Latest, plan.End = start, start, start.Add(store.SpanOf(s))
+	if plan == s.Plan {
+		return s
+	}
+	rates := svc.PoolName(tx, s.Plan.Pool)
+	return tx.Change(s, func(s *store.Session) {
+		if plan.Pool != s.Plan.Pool && s.Rates == nil {
+			s.Rates = &rates
+		}
+		s.Plan = plan
+		to.moved(s, was, tx.Now())
+	})
+}
+
+func (svc *Service) pool(tx *engine.Tx, id scheduling.PoolID) *Pool {
+	return svc.state(tx).pools[identity.UUID(id)]
+}
+
+// Place books a waiting session again, at from or later, and returns it. It may have become unschedulable, or ended.
+func (svc *Service) Place(tx *engine.Tx, s *store.Session, from scheduling.Instant) *store.Session {
+	state := scheduling.State{Unplaced: []scheduling.Placement{{Job: store.EntryID(s.ID), From: from}}}
+	svc.schedule(tx, state, func(_ scheduling.Decision, _, is *store.Session) { s = is })
+	return s
+}
+
+// Advance moves a session that was just accepted to an earlier slot, if there is one, and returns it.
+func (svc *Service) Advance(tx *engine.Tx, s *store.Session) *store.Session {
+	state := scheduling.State{Accepted: []scheduling.EntryID{store.EntryID(s.ID)}}
+	svc.schedule(tx, state, func(_ scheduling.Decision, _, is *store.Session) { s = is })
+	return s
+}
+
+// Assign finds work for polls, given by their executors, and calls start for each poll that gets a session. It reports
+// whether the scheduler ran out of budget, so that there may be more.
+func (svc *Service) Assign(tx *engine.Tx, polls []*Executor, start func(poll int, s *store.Session)) (unfinished bool) {
+	if !svc.AnyDue(tx) {
+		return false
+	}
+	state := scheduling.State{Polls: make([]scheduling.Poll, len(polls))}
+	for i, e := range polls {
+		state.Polls[i] = scheduling.Poll{Pool: e.Pool.Pool, Executor: e}
+	}
+	return svc.schedule(tx, state, func(d scheduling.Decision, _, s *store.Session) {
+		if d.Action == scheduling.Start {
+			start(d.Poll, s)
+		}
+	}).Unfinished
+}
+
+// ExecutorsChanged books the unschedulable sessions that have an executor now.
+func (svc *Service) ExecutorsChanged(tx *engine.Tx) {
+	svc.schedule(tx, scheduling.State{ExecutorsChanged: true, InMaintenance: svc.inMaintenance(tx)}, nil)
+}
+
+func (svc *Service) inMaintenance(tx *engine.Tx) func(scheduling.PoolID) bool {
+	return func(id scheduling.PoolID) bool {
+		_, closed := svc.Closures.Now(tx, svc.pool(tx, id))
+		return closed
+	}
+}
+
+// Vacate moves the sessions that nobody in a pool can run any more to other pools. Users whose start moves are told why.
+func (svc *Service) Vacate(tx *engine.Tx, p *Pool, why string) {
+	svc.vacate(tx, scheduling.State{Deserted: []*scheduling.Pool{p.Pool}}, why)
+}
+
+// vacate runs a cycle with deserted pools, and more of them a moment later until all sessions have moved.
+func (svc *Service) vacate(tx *engine.Tx, state scheduling.State, why string) {
+	now := tx.Now()
+	plan := svc.schedule(tx, state, func(d scheduling.Decision, was, is *store.Session) {
+		if d.Cause == scheduling.ExecutorLeft && is.Plan.Start > max(now, was.Plan.Start).Add(scheduling.Soon) {
+			tx.Change(is, func(s *store.Session) {
+				store.Tell(s, now, ivoa.LevelWarn, why+": another takes this over, and the start moves to {start}", "start", startOf(s))
+			})
+		}
+	})
+	if !plan.Unfinished {
+		return
+	}
+	tx.At(now.Add(backfillDelay), func(tx *engine.Tx) {
+		var again scheduling.State
+		for _, p := range state.Deserted {
+			if svc.state(tx).site.Pool(p.ID) == p {
+				again.Deserted = append(again.Deserted, p)
+			}
+		}
+		svc.vacate(tx, again, why)
+	})
+}
+
+// backfillDelay lets one cycle handle all the sessions that end within a few milliseconds.
+const backfillDelay = 5 * scheduling.Millisecond
+
+// Free notes that a pool has more free capacity, and sets a timer to backfill it.
+func (p *Pool) Free(tx *engine.Tx) {
+	if p.freed {
+		return
+	}
+	p.freed = true
+	tx.At(tx.Now().Add(backfillDelay), func(tx *engine.Tx) {
+		p.freed = false
+		if p.svc.state(tx).pools[p.ID] == p {
+			p.svc.schedule(tx, scheduling.State{Freed: []*scheduling.Pool{p.Pool}}, nil)
+		}
+	})
+}
+
+// Book puts a session's stored slot on its timeline: after a restart, or when a despatch is taken back.
+func (svc *Service) Book(tx *engine.Tx, s *store.Session) error {
+	return svc.state(tx).pools[s.Plan.Pool].Timeline.Book(scheduling.Booking{
+		ID: store.EntryID(s.ID), Slot: store.SlotOf(s.Plan), NotBefore: store.NotBefore(s), Movable: !store.InProgress(s),
+	})
+}
+
+// Unbook takes a waiting session off its timeline. The booking may have been pruned already.
+func (svc *Service) Unbook(tx *engine.Tx, s *store.Session) {
+	_ = svc.state(tx).pools[s.Plan.Pool].Timeline.End(store.EntryID(s.ID), min(tx.Now(), s.Plan.Start))
+}

@@ -1,0 +1,112 @@
+package scheduling
+
+import (
+	"maps"
+	"slices"
+)
+
+const (
+	// avoidFor is how much delay a retry accepts to stay away from the executor on which it failed. The last attempt
+	// accepts any: a broken executor is always free, and would otherwise get all attempts.
+	avoidFor = 10 * Minute
+	// Soon is a delay that nobody calls waiting.
+	Soon = Second
+)
+
+// earliest returns the pool in which a job can start first, among those with an executor for it, or nil.
+func (c *cycle) earliest(j *Job, from Instant) (*Pool, Instant) {
+	avoided := false
+	id, slot, found := c.Site.Earliest(j.query(from), func(id PoolID) bool {
+		p := c.Site.Pool(id)
+		if !p.CanRun(j, c.now) {
+			return false
+		}
+		avoided = avoided || p.failed(j)
+		return !p.failed(j)
+	})
+	if avoided && (!found || !j.LastAttempt && slot.Start > from.Add(avoidFor)) {
+		id, slot, found = c.Site.Earliest(j.query(from), func(id PoolID) bool { return c.Site.Pool(id).CanRun(j, c.now) })
+	}
+	if !found {
+		return nil, 0
+	}
+	return c.Site.Pool(id), slot.Start
+}
+
+// place gives up a job's slot and books the earliest one that starts at from or later.
+func (c *cycle) place(j *Job, from Instant, cause Cause) {
+	c.unbook(j)
+	if p, start := c.earliest(j, from); p != nil {
+		c.book(j, p, start, cause)
+		return
+	}
+	// The executors work but are booked up until its latest start. (Closed ones might open again in time.)
+	if (j.NotAfter > 0 || j.Repeats) && !c.allClosed(j, from) {
+		c.drop(j, Expire, cause)
+		return
+	}
+	// Its own executor is away, but may come back.
+	if slot, fits := c.poolOf(j).Timeline.EarliestFit(j.query(from)); fits {
+		c.book(j, c.poolOf(j), slot.Start, cause)
+		return
+	}
+	if !c.Site.Unschedulable(j.ID) {
+		c.finish(Decision{Job: j.ID, Action: Park, Cause: cause, At: max(c.now, from)})
+	}
+}
+
+// allClosed reports whether no pool that can run a job works at any time at which the job may start.
+func (c *cycle) allClosed(j *Job, from Instant) bool {
+	starts := Window{from, j.query(from).NotAfter.Add(1)}
+	return !slices.ContainsFunc(c.Site.pools, func(p *Pool) bool {
+		return p.CanRun(j, c.now) && slices.ContainsFunc(p.Timeline.working(), starts.Overlaps)
+	})
+}
+
+func (c *cycle) placeUnplaced() {
+	for _, request := range c.Unplaced {
+		if j := c.job(request.Job); j != nil {
+			c.place(j, request.From, Requested)
+		}
+	}
+}
+
+// advanceAccepted moves newly accepted jobs to an earlier slot if any pool has one. An offer needs a gap long enough
+// to be accepted late; an accepted job doesn't.
+func (c *cycle) advanceAccepted() {
+	for _, id := range c.Accepted {
+		j := c.job(id)
+		if j == nil {
+			continue
+		}
+		from := max(c.now, j.NotBefore)
+		if j.Start.Sub(from) <= Soon {
+			continue
+		}
+		if p, start := c.earliest(j, from); p != nil && start < j.Start {
+			c.move(j, p, start, EarlierSlot)
+		}
+	}
+}
+
+// placeUnschedulable books the parked jobs for which there is an executor now.
+func (c *cycle) placeUnschedulable() {
+	if !c.ExecutorsChanged && !c.CheckTimeouts {
+		return
+	}
+	for _, j := range c.parked() {
+		if p, start := c.earliest(j, max(c.now, j.NotBefore)); p != nil {
+			c.book(j, p, start, ExecutorCame)
+		}
+	}
+}
+
+// parked returns the unschedulable jobs that this cycle hasn't decided about, the oldest first.
+func (c *cycle) parked() (jobs []*Job) {
+	for _, id := range slices.SortedFunc(maps.Keys(c.Site.unschedulable), compareIDs) {
+		if _, changed := c.changed[id]; !changed {
+			jobs = append(jobs, c.job(id))
+		}
+	}
+	return jobs
+}

@@ -1,0 +1,63 @@
+package scheduling
+
+import "slices"
+
+// PoolID names a pool of a site.
+type PoolID [16]byte
+
+// ExecutorID names an executor.
+type ExecutorID [16]byte
+
+// Executor is what the scheduler needs to know about something that runs jobs.
+type Executor interface {
+	Key() ExecutorID
+	// CanRun reports whether it has the software, features and size that a job needs. Load doesn't count.
+	CanRun(*Job) bool
+	// Available reports whether it is alive and takes new work.
+	Available(now Instant) bool
+	// Silence is the time since its last sign of life.
+	Silence(now Instant) Span
+	// Queues reports whether it would put the job into the queue of a batch system.
+	Queues(*Job) bool
+}
+
+// Pool is capacity that is booked together, with the executors that share it and the jobs that wait for it.
+type Pool struct {
+	ID       PoolID
+	Timeline *Timeline
+	Queue    Queue
+	// Running is what started jobs really use. A slot can be free on the timeline while its last job is still stopping.
+	Running Resources
+
+	executors []Executor
+	lastFull  Instant // when a due job last had to wait because of Running
+}
+
+// AddExecutor adds an executor to the pool.
+func (p *Pool) AddExecutor(e Executor) { p.executors = append(p.executors, e) }
+
+// RemoveExecutor removes an executor from the pool.
+func (p *Pool) RemoveExecutor(id ExecutorID) {
+	p.executors = slices.DeleteFunc(p.executors, func(e Executor) bool { return e.Key() == id })
+}
+
+// CanRun reports whether an available executor of the pool can run a job.
+func (p *Pool) CanRun(j *Job, now Instant) bool {
+	return slices.ContainsFunc(p.executors, func(e Executor) bool { return e.Available(now) && e.CanRun(j) })
+}
+
+// DueAt returns when a job may be given to an executor: at its booked start. A batch system gets it as early as the
+// user allows, since the job has to wait in that system's queue, too.
+func (p *Pool) DueAt(j *Job) Instant {
+	if slices.ContainsFunc(p.executors, func(e Executor) bool { return e.Queues(j) }) {
+		return min(j.Start, j.NotBefore)
+	}
+	return j.Start
+}
+
+// failed reports whether the job's previous attempt failed on the pool's only executor.
+func (p *Pool) failed(j *Job) bool {
+	return len(p.executors) == 1 && p.executors[0].Key() == j.FailedOn
+}
+
+func (p *Pool) compare(id PoolID) int { return slices.Compare(p.ID[:], id[:]) }

@@ -1,0 +1,69 @@
+package scheduling
+
+// State is the input of one scheduling cycle: the site, and what has happened there since the last cycle. A cycle
+// looks only at what these events touch, so the common ones stay cheap however long the queue is.
+type State struct {
+	Site *Site
+
+	Shrunk   []*Pool     // lost capacity or working hours
+	Deserted []*Pool     // may have lost an executor
+	Unplaced []Placement // jobs that need a new slot, such as retries
+	Accepted []EntryID   // jobs that still have the slot of their offer
+	Freed    []*Pool     // have more free capacity than before
+	Polls    []Poll      // requests for work, the oldest first
+
+	// ExecutorsChanged says that an unschedulable job may have an executor now.
+	ExecutorsChanged bool
+	// CheckTimeouts is set periodically, to fail the jobs that no executor asks for.
+	CheckTimeouts bool
+	// ExecutorTimeout is how long a job waits for an executor that can run it.
+	ExecutorTimeout Span
+	// InMaintenance reports whether a pool is closed for maintenance. Its unschedulable jobs don't time out. May be nil.
+	InMaintenance func(PoolID) bool
+	// CompressOnly limits backfill to the textbook algorithm, for comparison with published results.
+	CompressOnly bool
+}
+
+// Placement asks for the earliest slot for a job, starting at From or later.
+type Placement struct {
+	Job  EntryID
+	From Instant
+}
+
+// Poll is an executor's request for one job.
+type Poll struct {
+	Pool     *Pool
+	Executor Executor
+}
+
+// Schedule decides which jobs start now, where and when the others will, and which never can.
+//
+// The policy is conservative backfill. Every job has a booking, at the earliest time that delays no other. When
+// capacity is freed, bookings move earlier. A job is due when its booking starts, and an executor that polls gets the
+// job that has been due for longest.
+//
+// Schedule leaves the state as it found it: each step edits the timelines on trial, so that it sees the steps before
+// it, and the trial is undone at the end. [Site.Apply] makes the plan real.
+func Schedule(state State, now Instant) Plan {
+	c := cycle{State: state, now: now, plan: Plan{now: now}}
+	state.Site.Try()
+
+	// 1. Expire the jobs that have missed their latest start (timeouts.go).
+	c.expireOverdue()
+	// 2. Rebook the jobs that lost their capacity or their executor. They were promised a start, so they go first (rebook.go).
+	c.rebookDisplaced()
+	c.rebookDeserted()
+	// 3. Book the jobs that need a slot, each in the pool where it starts earliest (place.go).
+	c.placeUnplaced()
+	c.advanceAccepted()
+	c.placeUnschedulable()
+	// 4. Fail the jobs that have waited too long for an executor (timeouts.go).
+	c.failTimedOut()
+	// 5. Move bookings forward into freed capacity (backfill.go).
+	c.backfill()
+	// 6. Give each poll the job that has been due for longest (start.go).
+	c.answerPolls()
+
+	c.plan.changes = state.Site.Undo()
+	return c.plan
+}

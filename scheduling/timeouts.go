@@ -1,0 +1,70 @@
+package scheduling
+
+import (
+	"maps"
+	"slices"
+)
+
+// expireOverdue expires the due jobs that have missed their latest start.
+func (c *cycle) expireOverdue() {
+	if !c.CheckTimeouts {
+		return
+	}
+	for _, p := range c.Site.pools {
+		for _, class := range p.Queue.sortedClasses() {
+			for _, j := range c.due(p, class) {
+				if j.overdue(c.now) {
+					c.drop(j, Expire, TimedOut)
+				}
+			}
+		}
+	}
+}
+
+// failTimedOut ends the jobs that have waited too long for an executor, parked or due.
+func (c *cycle) failTimedOut() {
+	if c.ExecutorsChanged || c.CheckTimeouts {
+		c.failParked()
+	}
+	if c.CheckTimeouts {
+		for _, p := range c.Site.pools {
+			c.failAbandoned(p)
+		}
+	}
+}
+
+// failParked ends unschedulable jobs at their latest start or, if they have none, after ExecutorTimeout.
+func (c *cycle) failParked() {
+	for _, j := range c.parked() {
+		switch {
+		case j.overdue(c.now):
+			c.drop(j, Expire, TimedOut)
+		case c.InMaintenance != nil && c.InMaintenance(j.Pool): // it waits for the maintenance to end
+		case j.NotAfter == 0 && c.now.Sub(c.Site.unschedulable[j.ID]) >= c.ExecutorTimeout:
+			c.drop(j, Fail, TimedOut)
+		}
+	}
+}
+
+// failAbandoned fails the jobs that have been due for ExecutorTimeout while all their executors were silent. Jobs that
+// are booked for later stay: a telescope may be off by day.
+func (c *cycle) failAbandoned(p *Pool) {
+	for _, class := range p.Queue.sortedClasses() {
+		alive := func(e Executor) bool { return e.CanRun(class.Sample) && e.Silence(c.now) < c.ExecutorTimeout }
+		if class.Due() == 0 || slices.ContainsFunc(p.executors, alive) {
+			continue
+		}
+		for _, j := range c.due(p, class) {
+			if c.now.Sub(j.Start) >= c.ExecutorTimeout {
+				c.drop(j, Fail, TimedOut)
+			}
+		}
+	}
+}
+
+func (q *Queue) sortedClasses() (classes []*Class) {
+	for _, key := range slices.Sorted(maps.Keys(q.Classes)) {
+		classes = append(classes, q.Classes[key])
+	}
+	return classes
+}
