@@ -13,6 +13,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -20,6 +21,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"starling/api/ivoa"
 	"starling/node/data/tree"
 	"starling/node/data/tree/treetest"
 )
@@ -83,6 +85,16 @@ func (f *federation) join(flags ...string) {
 	f.last().Start()
 }
 
+// awaitExecutor waits until the node has heard of an executor of processes at any node.
+func (n *Node) awaitExecutor() {
+	eventually(n.t, "an executor to be known", func() bool {
+		var answer struct{ Nodes []struct{ Kinds []string } }
+		n.do("GET", "/federation/nodes", nil).into(n.t, &answer)
+		return slices.ContainsFunc(answer.Nodes, func(node struct{ Kinds []string }) bool { return slices.Contains(node.Kinds, ivoa.KindProcess) }) &&
+			n.starling("run", "--", "true").status == 0
+	})
+}
+
 // scratchDir is a temporary directory that may hold read-only ones.
 func scratchDir(t *testing.T) string {
 	dir := filepath.Join(t.TempDir(), "d")
@@ -105,7 +117,7 @@ func TestPromise14ATreeArrivesAsItWas(t *testing.T) {
 				f.join("--executors", "")
 				f.last().remote(newFlakyProxy(t, f.last().URL, 7).URL).start()
 			}
-			eventually(t, "the other node to be known to have an executor", func() bool { return hers.starling("run", "--", "true").status == 0 })
+			hers.awaitExecutor()
 			line := newFlakyProxy(t, hers.URL, uint64(seed))
 			succeed := func(args ...string) {
 				t.Helper()
@@ -144,7 +156,7 @@ func TestPromise14MoreFilesThanACompletionListsComeBack(t *testing.T) {
 	f.join("--executors", "")
 	hers, got := f.nodes[0], t.TempDir()
 	f.last().remote(f.last().URL).start()
-	eventually(t, "the other node to be known to have an executor", func() bool { return hers.starling("run", "--", "true").status == 0 })
+	hers.awaitExecutor()
 
 	ran := hers.starling("run", "--name", "many", "--download", got, "--", "sh", "-c", "seq 10500 | split -l 1 -a 5 -d")
 
@@ -164,7 +176,7 @@ func TestPromise14TheDownloadOfAnArrayFailsWhileASiteIsAway(t *testing.T) {
 	f := federate(t, 1, "--executors", "")
 	f.join()
 	hers := f.nodes[0]
-	eventually(t, "the other node to be known to have an executor", func() bool { return hers.starling("run", "--", "true").status == 0 })
+	hers.awaitExecutor()
 	require.Zero(t, hers.starling("run", "--name", "fit", "--array", "1-2", "--", "touch", "made").status)
 	require.Zero(t, hers.starling("files", "fit", "--download", t.TempDir()).status)
 
