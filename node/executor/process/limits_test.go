@@ -20,12 +20,11 @@ import (
 	"starling/node/executor/executortest"
 )
 
-// sandboxes runs a test in the shim's own sandbox and in bubblewrap, also one that can't size a tmpfs.
+// sandboxes runs a test in bubblewrap, also in one that can't size a tmpfs.
 func sandboxes(t *testing.T, test func(t *testing.T, b *Backend)) {
 	for name, change := range map[string]func(*sandbox){
-		"shim":           func(*sandbox) {},
-		"bubblewrap":     func(s *sandbox) { s.direct = false },
-		"old bubblewrap": func(s *sandbox) { s.direct, s.sized = false, false },
+		"bubblewrap":     func(*sandbox) {},
+		"old bubblewrap": func(s *sandbox) { s.sized = false },
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := newBackend(t, t.TempDir(), sandboxed(t))

@@ -77,7 +77,7 @@ func (m machine) order(a *work.Attempt, e *Executable, gpus []gpu.GPU) (*shim.Jo
 	switch {
 	case m.sandbox != nil:
 		order.Argv, order.Env = m.sandbox.wrap(a.Dir, a.Mounts, order.Memory, devices, made, cwd, m.environment(a, e, home, "/tmp"), argv)
-		order.Depth, order.Direct, order.Tmpfs = 2, m.sandbox.direct, []string{"/"}
+		order.Depth, order.Tmpfs = 2, []string{"/"}
 		if !a.InVolume(sharedMemory) {
 			order.Tmpfs = append(order.Tmpfs, sharedMemory)
 		}
@@ -140,7 +140,7 @@ func (m machine) place(a *work.Attempt, order *shim.Job, live work.Mounts) error
 		places = append(places, shim.Place{Root: v.Live.Root, Path: v.Live.Path, At: filepath.Join(a.Dir.Work(), v.Path)})
 	}
 	argv, err := shim.Placed(m.options.Shim, places, order.View, order.Argv)
-	order.Argv, order.View, order.Direct = argv, true, false
+	order.Argv, order.View = argv, true
 	return err
 }
 

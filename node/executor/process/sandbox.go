@@ -17,7 +17,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"starling/node/executor/shim"
-	direct "starling/node/executor/shim/sandbox"
 	"starling/node/executor/work"
 )
 
@@ -31,7 +30,6 @@ type sandbox struct {
 	// then hide some.
 	shown, common []string
 	sized         bool // bubblewrap can limit a tmpfs, as it can since 0.7
-	direct        bool // the shim does as well without bubblewrap, and is faster
 }
 
 // newSandbox finds bubblewrap and tries it once, since many a machine has it
@@ -55,11 +53,6 @@ func newSandbox(o Options) (*sandbox, error) {
 		err = s.try()
 	}
 	if err == nil {
-		if err := direct.Try(s.command("--chdir", "/", "--", "/bin/sh", "-c", ":")); err != nil {
-			o.Logger.Info("programs are shut in with bubblewrap, which takes longer than without: this machine doesn't allow that", "error", err)
-			return s, nil
-		}
-		s.direct = true
 		return s, nil
 	}
 	why := forbidden(err, "/proc/sys")
@@ -74,16 +67,13 @@ func newSandbox(o Options) (*sandbox, error) {
 func (s *sandbox) try() error {
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
-	command := s.command("--", "/bin/sh", "-c", ":")
+	command := s.with(tmpfsSlack, nil, "--", "/bin/sh", "-c", ":")
 	out, err := exec.CommandContext(ctx, command[0], command[1:]...).CombinedOutput()
 	if err != nil {
 		return fmt.Errorf("%w: %s", err, strings.TrimSpace(string(out)))
 	}
 	return nil
 }
-
-// command is bubblewrap's command line.
-func (s *sandbox) command(more ...string) []string { return s.with(tmpfsSlack, nil, more...) }
 
 // with is bubblewrap's command line where some of the machine's directories have room for others.
 // memory is the program's limit in bytes, or 0.

@@ -138,35 +138,35 @@ func TestPromise8WorkingDirectoriesAreMadeWithinTheSandbox(t *testing.T) {
 
 // Volumes may lie where an image has room and this machine has its own files, which stay as they are.
 func TestVolumesHaveRoomAmongTheMachinesFiles(t *testing.T) {
-	for name, more := range map[string][]string{"shim": nil, "bubblewrap": {"--new-session"}} { // which only that knows
-		t.Run(name, func(t *testing.T) {
-			b := newBackend(t, t.TempDir(), sandboxed(t))
-			b.sandbox.common = append(b.sandbox.common, more...)
-			done := run(t, b, shell(`echo a >/opt/sky/survey/a; echo b >/etc/sky/b; touch /etc/c /opt/c /opt/sky/c; ls /etc/passwd; cat /etc/shadow; ls -d /opt/*`,
-				despatch.Volume{Path: "/opt/sky/survey", Mode: despatch.ReadWrite}, despatch.Volume{Path: "/etc/sky", Mode: despatch.ReadWrite}))
-			require.Equal(t, despatch.Completed, done.Outcome, "%+v", done.Failure)
-			assert.Equal(t, "a\n", content(t, done, "opt/sky/survey/a"))
-			assert.Equal(t, "b\n", content(t, done, "etc/sky/b"))
-			want := []string{"/etc/passwd", "/opt/sky"}
-			there, err := filepath.Glob("/opt/*")
-			require.NoError(t, err)
-			assert.ElementsMatch(t, append(want, there...), strings.Fields(content(t, done, "stdout")))
-			assert.Equal(t, 3, strings.Count(content(t, done, "stderr"), "Read-only file system"), content(t, done, "stderr"))
-		})
-	}
+	b := newBackend(t, t.TempDir(), sandboxed(t))
+	done := run(t, b, shell(`echo a >/opt/sky/survey/a; echo b >/etc/sky/b; touch /etc/c /opt/c /opt/sky/c; ls /etc/passwd; cat /etc/shadow; ls -d /opt/*`,
+		despatch.Volume{Path: "/opt/sky/survey", Mode: despatch.ReadWrite}, despatch.Volume{Path: "/etc/sky", Mode: despatch.ReadWrite}))
+	require.Equal(t, despatch.Completed, done.Outcome, "%+v", done.Failure)
+	assert.Equal(t, "a\n", content(t, done, "opt/sky/survey/a"))
+	assert.Equal(t, "b\n", content(t, done, "etc/sky/b"))
+	want := []string{"/etc/passwd", "/opt/sky"}
+	there, err := filepath.Glob("/opt/*")
+	require.NoError(t, err)
+	assert.ElementsMatch(t, append(want, there...), strings.Fields(content(t, done, "stdout")))
+	assert.Equal(t, 3, strings.Count(content(t, done, "stderr"), "Read-only file system"), content(t, done, "stderr"))
 }
 
-// What the shim can't do without bubblewrap it does with it, and programs notice nothing.
-func TestBubblewrapIsRunWhereTheShimCannotDoWithout(t *testing.T) {
-	b := newBackend(t, t.TempDir(), sandboxed(t))
-	if !b.sandbox.direct {
-		t.Skip("this machine doesn't allow it")
+func TestPromise8SandboxedProgramsHaveNoPrivileges(t *testing.T) {
+	for name, c := range map[string]struct{ script, want string }{
+		"capabilities":   {`grep -E 'Cap(Inh|Prm|Eff|Amb)' /proc/self/status | cut -f2 | uniq`, "0000000000000000\n"},
+		"new privileges": {`grep NoNewPrivs /proc/self/status`, "NoNewPrivs:\t1\n"},
+		"open files":     {`ls /proc/self/fd`, "0\n1\n2\n3\n"},
+		"processes":      {`echo /proc/[0-9]*`, "/proc/1 /proc/2\n"},
+		"writable":       {`for d in /usr /etc /proc /dev /dev/shm /tmp /session; do if test -w $d; then echo $d; fi; done`, "/dev/shm\n/tmp\n/session\n"},
+		"process limit":  {`until grep -q 'Max processes  *1000  *1000 ' /proc/$$/limits; do :; done; echo set`, "set\n"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			b := newBackend(t, t.TempDir(), sandboxed(t), func(o *Options) { o.Processes = 1000 })
+			d := shell(c.script)
+			d.WalltimeSeconds = 30
+			assert.Equal(t, c.want, content(t, run(t, b, d), "stdout"))
+		})
 	}
-	first := func() string { return content(t, run(t, b, shell("cat /proc/1/comm; pwd")), "stdout") }
-	assert.Equal(t, "sandbox\n/session\n", first())
-	require.NoError(t, os.RemoveAll(filepath.Join(b.Root, "session-of-a.1")))
-	b.sandbox.common = append(b.sandbox.common, "--new-session") // only bubblewrap knows it
-	assert.Equal(t, "bwrap\n/session\n", first())
 }
 
 func TestProgramsInTheSandboxEndWithTheirShim(t *testing.T) {

@@ -12,8 +12,6 @@ import (
 	"syscall"
 
 	"golang.org/x/sys/unix"
-
-	"starling/node/executor/shim/sandbox"
 )
 
 // birth asks the forking goroutine for a process.
@@ -75,48 +73,36 @@ func (s *server) forkOne(j *job) error {
 	if j.View {
 		attributes = Namespaces(attributes)
 	}
-	pid, err := j.start(path, syscall.ProcAttr{
+	pid, err := syscall.ForkExec(path, j.Argv, &syscall.ProcAttr{
 		Dir:   j.Cwd,
-		Env:   []string{TokenVariable + "=" + j.Dir},
+		Env:   append(j.Env, TokenVariable+"="+j.Dir),
 		Files: []uintptr{in.Fd(), out.Fd(), errs.Fd()},
 		Sys:   attributes,
 	})
 	if err != nil {
-		return err
+		return &fs.PathError{Op: "run", Path: j.Argv[0], Err: err}
 	}
-	limitHard(pid, unix.RLIMIT_NPROC, j.Processes)
+	if j.Processes > 0 {
+		limitProcesses(pid, j.Processes)
+	}
 	j.pid = pid
 	j.beNice()
 	s.mains[pid] = j
 	return nil
 }
 
-// start starts a job's first process.
-func (j *job) start(path string, attributes syscall.ProcAttr) (pid int, err error) {
-	if j.Direct {
-		j.sandbox, err = sandbox.New(sandbox.Program{Command: j.Argv, Env: j.Env, Processes: j.Processes})
-		if err != nil {
-			return 0, err
-		}
-		j.Depth = j.sandbox.Depth
-		return j.sandbox.Start(attributes)
-	}
-	attributes.Env = append(j.Env, attributes.Env...)
-	if pid, err = syscall.ForkExec(path, j.Argv, &attributes); err != nil {
-		err = &fs.PathError{Op: "run", Path: j.Argv[0], Err: err}
-	}
-	return pid, err
-}
-
 func create(dir, name string) (*os.File, error) {
 	return os.OpenFile(filepath.Join(dir, name), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
 }
 
-// limitHard lowers a child's soft and hard limit. The shim can't do that to itself for the child
-// to inherit: only root may raise it again.
-func limitHard(pid, resource int, bytes uint64) {
-	if bytes > 0 {
-		unix.Prlimit(pid, resource, &unix.Rlimit{Cur: bytes, Max: bytes}, nil)
+// limitProcesses sets RLIMIT_NPROC of a process, and of those that it has already started. The shim
+// can't lower its own hard limit for the child to inherit: only root may raise it again.
+func limitProcesses(pid int, limit uint64) {
+	if unix.Prlimit(pid, unix.RLIMIT_NPROC, &unix.Rlimit{Cur: limit, Max: limit}, nil) != nil {
+		return // it has ended, or has a lower limit
+	}
+	for _, child := range children(pid) {
+		limitProcesses(child, limit)
 	}
 }
 

@@ -13,8 +13,6 @@ import (
 	"time"
 
 	"github.com/go-json-experiment/json"
-
-	"starling/node/executor/shim/sandbox"
 )
 
 // job is a Job that runs.
@@ -22,11 +20,9 @@ type job struct {
 	*Job
 	began time.Time
 	pid   int // of its first process, which leads its session and group; 0 until it is born
-	// sandbox is that of a Direct job; nil: it is run as any.
-	sandbox *sandbox.Sandbox
-	ended   chan struct{}
-	cores   coreLimit
-	tmpfs   tmpfsUsage
+	ended chan struct{}
+	cores coreLimit
+	tmpfs tmpfsUsage
 
 	mu     sync.Mutex
 	reason string      // why it is being stopped; empty while it isn't
@@ -57,14 +53,7 @@ func (s *server) add(spec *Job) *job {
 // run sees a job from its birth to its exit.json.
 func (s *server) run(j *job) *Exit {
 	exit := &Exit{Start: j.began.UTC(), Sandboxed: j.Depth > 0}
-	depth := j.Depth
-	err := s.perform(j, exit)
-	if errors.Is(err, sandbox.ErrNotMade) && j.whyStopped() == "" {
-		fmt.Fprintln(os.Stderr, "shim: bubblewrap is run instead:", err)
-		j.Direct, j.Depth, exit.Code = false, depth, 0
-		err = s.perform(j, exit)
-	}
-	if err != nil {
+	if err := s.perform(j, exit); err != nil {
 		exit.Error = err.Error()
 		exit.Code = CodeNotExecutable
 		if errors.Is(err, fs.ErrNotExist) {
@@ -96,9 +85,6 @@ func (s *server) perform(j *job, exit *Exit) error {
 		return err
 	}
 	s.watch(j, exit)
-	if j.Direct {
-		return j.sandbox.Failure()
-	}
 	return nil
 }
 
@@ -126,9 +112,7 @@ func (s *server) watch(j *job, exit *Exit) {
 			break
 		}
 	}
-	if !j.Direct || exit.Signal > 0 { // or all processes of its namespace have ended before the first
-		s.clearStrays(j, exit)
-	}
+	s.clearStrays(j, exit)
 	s.mu.Lock()
 	delete(s.mains, j.pid)
 	s.mu.Unlock()

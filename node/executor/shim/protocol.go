@@ -25,9 +25,6 @@ type Job struct {
 	// sandbox, and are not asked to terminate: 0 without, 2 for bubblewrap. Where all of the
 	// tree belongs to one and the program has left it, StrayDepth and more.
 	Depth int `json:"depth,omitempty"`
-	// Direct says that Argv is a command line of bubblewrap, and that this machine lets the
-	// shim do without it (package sandbox).
-	Direct bool `json:"direct,omitempty"`
 	// View says that Argv is the command of a View.
 	View bool `json:"view,omitempty"`
 	// Memory limits what all processes use together, in bytes; 0 is no limit.
