@@ -57,7 +57,6 @@ type caller struct {
 // pools are the connections of one edition of the credentials.
 type pools struct {
 	brief, lasting *http.Transport
-	inline         *inline
 }
 
 // RoundTrip is described at http.RoundTripper.
@@ -65,9 +64,6 @@ func (c *caller) RoundTrip(r *http.Request) (*http.Response, error) {
 	kept := c.present()
 	if r.Context().Value(lastingKey{}) != nil {
 		return kept.lasting.RoundTrip(r)
-	}
-	if answer, err := kept.inline.roundTrip(r); err != errDeclined {
-		return answer, err
 	}
 	return kept.brief.RoundTrip(r)
 }
@@ -85,10 +81,9 @@ func (c *caller) present() *pools {
 		if c.kept != nil {
 			c.kept.brief.CloseIdleConnections()
 			c.kept.lasting.CloseIdleConnections()
-			c.kept.inline.retire()
 		}
 		c.edition = edition
-		c.kept = &pools{c.transport(mostBrief), c.transport(MostLasting), &inline{dial: c.dial, kept: map[string]*keptConn{}}}
+		c.kept = &pools{c.transport(mostBrief), c.transport(MostLasting)}
 	}
 	return c.kept
 }

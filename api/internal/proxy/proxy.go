@@ -227,8 +227,6 @@ func (p *proxiedRequest) begin() {
 	}
 	if p.lasts() {
 		ctx = line.Lasting(ctx)
-	} else {
-		ctx = line.Inline(ctx)
 	}
 	route, method := web.Labels(p.Context)
 	ctx, p.span = tracing.Call(ctx, method, route, string(p.Owner))
