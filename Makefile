@@ -8,20 +8,17 @@ STAMP := $(shell git status >/dev/null 2>&1 && echo -buildvcs=true || echo -buil
 
 all: build
 
-# The programs. bin/starling has the commands of astronomers, starts quickly, and leaves all others to
-# bin/starling-node. It has that program in itself, too, so that who copies one file has everything.
+# The programs. bin/starling is all of Starling, in one file.
 build:
-	$(GO) build -trimpath $(STAMP) -o bin/ ./cmd/starling-sim
-	$(GO) build -trimpath $(STAMP) -o bin/starling-node ./cmd/starling
-	CGO_ENABLED=0 $(GO) build -trimpath $(STAMP) -tags client -ldflags "-s -w" -o bin/.starling ./cmd/starling
-	cat bin/starling-node >>bin/.starling
-	printf %020d "$$(wc -c <bin/starling-node)" >>bin/.starling
-	mv bin/.starling bin/starling
+	$(GO) build -trimpath $(STAMP) -o bin/ ./cmd/starling ./cmd/starling-sim
 
 # The program with its manual, completions and units below PREFIX; nothing of it needs this directory.
+# As in the packages, starling is a small client that starts quickly, and starling-node the whole program.
 PREFIX ?= /usr/local
-install: build
-	sh deploy/package/install.sh "$(DESTDIR)" "$(PREFIX)" bin/starling
+install:
+	$(GO) build -trimpath $(STAMP) -o bin/install/starling-node ./cmd/starling
+	CGO_ENABLED=0 $(GO) build -trimpath $(STAMP) -tags client -ldflags "-s -w" -o bin/install/starling ./cmd/starling
+	sh deploy/package/install.sh "$(DESTDIR)" "$(PREFIX)" bin/install/starling
 
 # Packages, tarballs and images for others, in dist/.
 dist:

@@ -2,7 +2,6 @@ package main
 
 import (
 	"bytes"
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -42,17 +41,6 @@ func TestTheSmallProgramStartsTheWholeOne(t *testing.T) {
 	require.NoError(t, os.WriteFile(whole, echo, 0o755))
 	assert.Equal(t, "serve --dev\n", run("serve", "--dev"))
 	assert.Equal(t, "--node http://127.0.0.1:1 nodes\n", run("--node", "http://127.0.0.1:1", "nodes"))
-
-	// As `make build` puts them together, and somebody has copied one file.
-	f, err := os.OpenFile(small, os.O_APPEND|os.O_WRONLY, 0)
-	require.NoError(t, err)
-	_, err = fmt.Fprintf(f, "%s%020d", echo, len(echo))
-	require.NoError(t, err)
-	require.NoError(t, f.Close())
-	require.NoError(t, os.Remove(whole))
-	assert.Equal(t, "serve --dev\n", run("serve", "--dev"))
-	require.NoError(t, os.WriteFile(whole, []byte("#!/bin/sh\necho another version\n"), 0o755))
-	assert.Equal(t, "serve --dev\n", run("serve", "--dev"))
 }
 
 func TestCommandsAreMadeByTheirNames(t *testing.T) {

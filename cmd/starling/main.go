@@ -7,9 +7,9 @@
 // keys. root.go lists them all, and exit.go says what their end means to a shell. They share
 // internal/cli. Package site makes a node of a configuration.
 //
-// Most commands send a request or two, and are over at once. So `make build` puts them into a
-// small program of their own (-tags client, client.go), which starts in a fifth of the time, and
-// starts the whole one for everything else. `go build` makes the whole one (whole.go).
+// `go build` makes the whole program (whole.go). Most commands only send a request or two, so the
+// packages and `make install` put a small client in front of it (-tags client, client.go). That
+// starts in a fifth of the time, and runs the whole program for all other commands.
 package main
 
 import (
