@@ -68,7 +68,7 @@ func newProcess(c config.Config, client *despatch.Client, log *slog.Logger, stop
 	}
 	o := processOptions(c, log)
 	o.Root, o.Shim, o.Stager = root, []string{"/proc/self/exe", "shim"}, newStager(c, client, stops)
-	o.GPUs, o.Ahead = gpus(c, log), true
+	o.GPUs, o.LowerPriority = gpus(c, log), true
 	backend, err := process.New(o)
 	if err != nil {
 		return nil, despatch.Registration{}, err

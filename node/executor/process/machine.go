@@ -23,11 +23,18 @@ type machine struct {
 	views   bool // without a sandbox, programs have a view of their own all the same
 }
 
+const (
+	// nicerBy is added to the niceness of programs. With 5, a program took seconds to start beside
+	// 60 busy ones.
+	nicerBy = 15
+	maxNice = 19
+)
+
 // newMachine tries what works here.
 func newMachine(o Options) (machine, error) {
 	m := machine{options: o}
-	if o.Ahead {
-		nice := goAhead()
+	if o.LowerPriority {
+		nice := min(max(shim.Niceness(), 0)+nicerBy, maxNice)
 		m.nice = &nice
 	}
 	var err error

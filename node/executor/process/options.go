@@ -58,8 +58,8 @@ type Options struct {
 	Networks []string
 	// UnshareNetwork takes the network from sandboxed programs.
 	UnshareNetwork bool
-	// Ahead has this process come before its programs when processors are busy.
-	Ahead bool
+	// LowerPriority runs programs at a lower CPU priority than this process.
+	LowerPriority bool
 	// Grace is how long a program has between SIGTERM and SIGKILL: 30 s.
 	Grace time.Duration
 	// Processes limits how many processes the node's user may have while a

@@ -504,30 +504,15 @@ func TestAProgramWithinAScriptHasTimeToSave(t *testing.T) {
 	})
 }
 
-func TestProgramsGiveWayToWhatStartsThem(t *testing.T) {
+func TestProgramsRunAtALowerPriorityAndTheExecutorKeepsItsOwn(t *testing.T) {
 	own := shim.Niceness()
-	modes(t, func(t *testing.T, b *Backend) {
-		nice := min(own+7, 19)
-		b.nice = &nice
-		d := shell(`until [ $(ps -o ni= $$) = ` + strconv.Itoa(nice) + ` ]; do sleep 0.01; done`)
-		d.WalltimeSeconds = patience.Seconds()
-		assert.Equal(t, despatch.Completed, run(t, b, d).Outcome)
-	})
-}
-
-// Or else a node that comes before others would keep them waiting while it starts programs.
-func TestWhatStartsProgramsDoesNotComeBeforeOthers(t *testing.T) {
-	own := shim.Niceness()
-	shim.SetNiceness(own - 5)
-	t.Cleanup(func() { shim.SetNiceness(own) })
-	b := newBackend(t, t.TempDir(), sandboxOff)
-	require.Equal(t, despatch.Completed, run(t, b, shell("true")).Outcome)
-	b.supervisor.mu.Lock()
-	pid := b.supervisor.link.child.Process.Pid
-	b.supervisor.mu.Unlock()
-	fields, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-	require.NoError(t, err)
-	nice, err := strconv.Atoi(strings.Fields(string(fields))[18])
-	require.NoError(t, err)
-	assert.GreaterOrEqual(t, nice, 0)
+	for name, mode := range map[string]func(*Options){"sandbox": sandboxed(t), "bare": sandboxOff} {
+		t.Run(name, func(t *testing.T) {
+			b := newBackend(t, t.TempDir(), mode, func(o *Options) { o.LowerPriority = true })
+			d := shell(`until [ $(ps -o ni= $$) = ` + strconv.Itoa(min(max(own, 0)+15, 19)) + ` ]; do :; done`)
+			d.WalltimeSeconds = patience.Seconds()
+			assert.Equal(t, despatch.Completed, run(t, b, d).Outcome)
+			assert.Equal(t, own, shim.Niceness())
+		})
+	}
 }

@@ -30,9 +30,6 @@ func Main(args []string) int {
 	if len(args) > 0 && args[0] == placeCommand {
 		return place(args[1:])
 	}
-	if Niceness() < 0 { // as a node is that comes before others: to start programs is no reason to
-		SetNiceness(0)
-	}
 	server, listener, err := prepare()
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "shim:", err)

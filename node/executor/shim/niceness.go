@@ -29,18 +29,6 @@ func Niceness() int {
 	return zero - raw
 }
 
-// SetNiceness sets how nice this process is, and what it starts from now on. To become less nice
-// takes root or a limit that allows it; otherwise nothing changes.
-func SetNiceness(nice int) {
-	threads, _ := os.ReadDir("/proc/self/task") // each has a niceness of its own, and hands it on
-	for _, thread := range threads {
-		if id, err := strconv.Atoi(thread.Name()); err == nil {
-			_ = unix.Setpriority(unix.PRIO_PROCESS, id, nice)
-		}
-	}
-	setGroupNiceness(os.Getpid(), nice)
-}
-
 // setGroupNiceness sets how nice a process's session is to other sessions. Where the kernel groups
 // processes by session (sched(7), autogroup), their own niceness counts only within it. Users may
 // do it ten times a second.
