@@ -13,7 +13,7 @@
 // read-only, /tmp is theirs alone, and of the node's data they see their own
 // directory and no other. Without it, the program has the rights of the node's
 // own user; that is for trusted users only. It has a view of the machine of its own
-// then (shim.View), with the volumes at their paths; where the machine allows no
+// then (view.View), with the volumes at their paths; where the machine allows no
 // namespaces either, STARLING_INPUT and STARLING_OUTPUT lead to them.
 //
 // Limits: a session that uses more memory than is booked is killed by the shim, which

@@ -90,12 +90,12 @@ func (m machine) order(a *work.Attempt, e *Executable, gpus []gpu.GPU) (*shim.Jo
 		}
 	case m.views:
 		order.View, order.Env = true, m.environment(a, e, home, tmp(a))
-		order.Argv, err = viewOf(a.Dir, a.Mounts, cwd).Command(m.options.Shim, argv)
+		order.Argv = viewOf(a.Dir, a.Mounts, cwd).Command(m.options.Shim, argv)
 	default:
 		order.Argv, order.Env = argv, m.environment(a, e, a.Dir.Work(), a.Dir.Tmp())
 		order.Cwd = workdir
 	}
-	if live := a.Mounts.Live(); len(live) > 0 && err == nil {
+	if live := a.Mounts.Live(); len(live) > 0 {
 		err = m.place(a, order, live)
 	}
 	if len(gpus) > 0 { // whatever the user says: the machine's others are others'

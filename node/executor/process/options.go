@@ -35,7 +35,7 @@ type Options struct {
 	// time.
 	Root string
 	// Shim starts shim.Main: the arguments of a command, the first a path.
-	// {"/proc/self/exe", "shim"} is this same program.
+	// {"/proc/self/exe", "shim"} is this same program. The program's first argument must be "shim".
 	Shim []string
 	// Stager fetches data.
 	Stager *transfer.Stager

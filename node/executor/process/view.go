@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"starling/node/executor/shim"
+	"starling/node/executor/shim/view"
 	"starling/node/executor/work"
 )
 
@@ -20,10 +21,7 @@ import (
 func canView(shimCommand []string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
-	argv, err := shim.View{Cwd: "/", Binds: []shim.Bind{{From: "/", To: home}}}.Command(shimCommand, []string{"/bin/sh", "-c", ":"})
-	if err != nil {
-		return err
-	}
+	argv := view.View{Cwd: "/", Binds: []view.Bind{{From: "/", To: home}}}.Command(shimCommand, []string{"/bin/sh", "-c", ":"})
 	try := exec.CommandContext(ctx, argv[0], argv[1:]...)
 	try.Env = []string{"PATH=" + systemPath}
 	try.SysProcAttr = shim.Namespaces(&syscall.SysProcAttr{})
@@ -34,13 +32,13 @@ func canView(shimCommand []string) error {
 }
 
 // viewOf shows a program its directories where a sandbox has them.
-func viewOf(dir work.Dir, mounts []work.Mount, cwd string) shim.View {
-	v := shim.View{Cwd: cwd, Binds: []shim.Bind{{From: dir.Work(), To: home}}}
+func viewOf(dir work.Dir, mounts []work.Mount, cwd string) view.View {
+	v := view.View{Cwd: cwd, Binds: []view.Bind{{From: dir.Work(), To: home}}}
 	for _, m := range mounts {
 		from := filepath.Join(dir.Work(), m.Path)
 		v.Binds = append(v.Binds,
-			shim.Bind{From: from, To: filepath.Join(home, m.Path), ReadOnly: !m.Writable},
-			shim.Bind{From: from, To: "/" + m.Path, ReadOnly: !m.Writable})
+			view.Bind{From: from, To: filepath.Join(home, m.Path), ReadOnly: !m.Writable},
+			view.Bind{From: from, To: "/" + m.Path, ReadOnly: !m.Writable})
 	}
 	return v
 }

@@ -12,6 +12,8 @@ import (
 	"syscall"
 
 	"golang.org/x/sys/unix"
+
+	"starling/node/executor/shim/view"
 )
 
 // birth asks the forking goroutine for a process.
@@ -40,7 +42,7 @@ func (s *server) fork() {
 }
 
 func (s *server) forkOne(j *job) error {
-	path, err := lookPath(j.Job)
+	path, err := view.LookPath(j.Argv[0], j.Cwd, variable(j.Env, "PATH"))
 	if err != nil {
 		return err
 	}
@@ -104,42 +106,6 @@ func limitProcesses(pid int, limit uint64) {
 	for _, child := range children(pid) {
 		limitProcesses(child, limit)
 	}
-}
-
-// lookPath finds a job's program as a shell would, by the job's own PATH and
-// directory.
-func lookPath(j *Job) (string, error) {
-	name := j.Argv[0]
-	if strings.Contains(name, "/") {
-		if !filepath.IsAbs(name) {
-			name = filepath.Join(j.Cwd, name)
-		}
-		return name, executable(name)
-	}
-	err := error(&fs.PathError{Op: "find", Path: name, Err: fs.ErrNotExist})
-	for _, dir := range filepath.SplitList(variable(j.Env, "PATH")) {
-		if !filepath.IsAbs(dir) {
-			continue
-		}
-		path := filepath.Join(dir, name)
-		if e := executable(path); e == nil {
-			return path, nil
-		} else if !os.IsNotExist(e) {
-			err = e
-		}
-	}
-	return "", err
-}
-
-func executable(path string) error {
-	info, err := os.Stat(path)
-	if err != nil {
-		return err
-	}
-	if info.IsDir() || info.Mode()&0o111 == 0 {
-		return &fs.PathError{Op: "run", Path: path, Err: fs.ErrPermission}
-	}
-	return nil
 }
 
 func variable(env []string, name string) string {

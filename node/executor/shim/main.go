@@ -21,12 +21,9 @@ const (
 	ListenFD = 4
 )
 
-// Main is the shim's process, or that of a program which it starts in a view; it
+// Main is the shim's process, or that of a program which it starts with places; it
 // returns its exit status.
 func Main(args []string) int {
-	if len(args) > 0 && args[0] == enterCommand {
-		return enter(args[1:])
-	}
 	if len(args) > 0 && args[0] == placeCommand {
 		return place(args[1:])
 	}

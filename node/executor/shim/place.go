@@ -11,6 +11,8 @@ import (
 
 	"github.com/go-json-experiment/json"
 	"golang.org/x/sys/unix"
+
+	"starling/node/executor/shim/view"
 )
 
 // Place is a directory in which programs of users write, at another place for one program
@@ -24,10 +26,13 @@ type Place struct {
 // placeCommand has a process that was started in namespaces of its own mount directories, and
 // become a command: place PLACES MORE COMMAND [ARGUMENT...]. MORE is enter where the command
 // mounts something, too.
-const placeCommand = "place"
+const (
+	placeCommand = "place"
+	thenEnter    = "enter"
+)
 
 // Placed is a command with places, by that which starts the shim. It is to be started with
-// Namespaces. more says that the command makes a View.
+// Namespaces. more says that the command makes a view.View.
 func Placed(shim []string, places []Place, more bool, command []string) ([]string, error) {
 	text, err := json.Marshal(places)
 	if err != nil {
@@ -35,7 +40,7 @@ func Placed(shim []string, places []Place, more bool, command []string) ([]strin
 	}
 	then := "run"
 	if more {
-		then = enterCommand
+		then = thenEnter
 	}
 	return append(append(append([]string{}, shim...), placeCommand, string(text), then), command...), nil
 }
@@ -59,12 +64,12 @@ func place(args []string) int {
 		fmt.Fprintln(os.Stderr, "the directories that the program shares with others can't be mounted:", err)
 		return CodeNotExecutable
 	}
-	runtime.LockOSThread() // see enter
-	if args[1] != enterCommand {
+	runtime.LockOSThread() // capabilities and PR_SET_PDEATHSIG belong to the thread that execs
+	if args[1] != thenEnter {
 		_ = unix.Prctl(unix.PR_CAP_AMBIENT, unix.PR_CAP_AMBIENT_CLEAR_ALL, 0, 0, 0)
 	}
 	_ = unix.Prctl(unix.PR_SET_PDEATHSIG, uintptr(unix.SIGKILL), 0, 0, 0)
-	fmt.Fprintln(os.Stderr, CannotStart+syscall.Exec(args[2], args[2:], os.Environ()).Error())
+	fmt.Fprintln(os.Stderr, view.CannotStart+syscall.Exec(args[2], args[2:], os.Environ()).Error())
 	return CodeNotExecutable
 }
 

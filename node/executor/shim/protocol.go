@@ -25,7 +25,7 @@ type Job struct {
 	// sandbox, and are not asked to terminate: 0 without, 2 for bubblewrap. Where all of the
 	// tree belongs to one and the program has left it, StrayDepth and more.
 	Depth int `json:"depth,omitempty"`
-	// View says that Argv is the command of a View.
+	// View says that Argv is the command of a view.View.
 	View bool `json:"view,omitempty"`
 	// Memory limits what all processes use together, in bytes; 0 is no limit.
 	Memory uint64 `json:"memory,omitempty"`
