@@ -1,16 +1,13 @@
 package jwks
 
 import (
-	"crypto/ecdsa"
-	"crypto/ed25519"
-	"crypto/elliptic"
 	"crypto/rsa"
-	"encoding/base64"
 	"errors"
 	"fmt"
-	"math/big"
+	"math"
 	"slices"
 
+	"github.com/go-jose/go-jose/v4"
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 )
@@ -26,20 +23,25 @@ const (
 	maxRSA = 8192
 )
 
-// document is a key as it is published. Members of other kinds of keys, and
-// certificates (x5c, x5u), aren't looked at.
+// document is a key as it is published.
 type document struct {
-	Type       string         `json:"kty"`
 	ID         string         `json:"kid"`
 	Use        string         `json:"use"`
 	Operations []string       `json:"key_ops"`
 	Algorithm  string         `json:"alg"`
-	Curve      string         `json:"crv"`
-	N          string         `json:"n"`
-	E          string         `json:"e"`
-	X          string         `json:"x"`
-	Y          string         `json:"y"`
 	Private    jsontext.Value `json:"d"`
+	material
+}
+
+// material is the part of a key that go-jose gets to see. It would reject a good key for a
+// malformed certificate or thumbprint (x5c, x5t), which nothing here uses.
+type material struct {
+	Type  string `json:"kty"`
+	Curve string `json:"crv,omitempty"`
+	N     string `json:"n,omitempty"`
+	E     string `json:"e,omitempty"`
+	X     string `json:"x,omitempty"`
+	Y     string `json:"y,omitempty"`
 }
 
 // Parse reads a document. Keys that aren't to be used are passed over; skipped
@@ -90,82 +92,41 @@ func parseKey(raw jsontext.Value) (Key, error) {
 		return Key{}, fmt.Errorf("its id has more than %d bytes", maxID)
 	}
 	key := Key{ID: d.ID}
-	var err error
 	switch {
 	case d.Type == "RSA":
 		key.Algorithm = RS256
-		key.Public, err = d.rsa()
 	case d.Type == "EC" && d.Curve == "P-256":
 		key.Algorithm = ES256
-		key.Public, err = d.ecdsa()
 	case d.Type == "OKP" && d.Curve == "Ed25519":
 		key.Algorithm = EdDSA
-		key.Public, err = d.ed25519()
 	default:
 		return Key{}, fmt.Errorf("kind %.20q %.20q is none of RSA, EC P-256, OKP Ed25519", d.Type, d.Curve)
-	}
-	if err != nil {
-		return Key{}, err
 	}
 	if d.Algorithm != "" && d.Algorithm != key.Algorithm {
 		return Key{}, fmt.Errorf("it is for algorithm %.20q, not for %s", d.Algorithm, key.Algorithm)
 	}
-	return key, nil
+	var err error
+	key.Public, err = d.decode()
+	return key, err
 }
 
-func (d document) rsa() (PublicKey, error) {
-	modulus, err := decode(d.N)
+// decode decodes an RSA, EC or OKP key, and rejects a weak one.
+func (m material) decode() (PublicKey, error) {
+	text, err := json.Marshal(m)
 	if err != nil {
 		return nil, err
 	}
-	exponent, err := decode(d.E)
-	if err != nil {
+	var jwk jose.JSONWebKey
+	if err := jwk.UnmarshalJSON(text); err != nil {
 		return nil, err
 	}
-	n, e := new(big.Int).SetBytes(modulus), new(big.Int).SetBytes(exponent)
-	if bits := n.BitLen(); bits < minRSA || bits > maxRSA {
-		return nil, fmt.Errorf("an RSA key of %d bits; want %d to %d", bits, minRSA, maxRSA)
+	if key, ok := jwk.Key.(*rsa.PublicKey); ok {
+		if bits := key.N.BitLen(); bits < minRSA || bits > maxRSA {
+			return nil, fmt.Errorf("an RSA key of %d bits; want %d to %d", bits, minRSA, maxRSA)
+		}
+		if key.E < 3 || key.E > math.MaxInt32 || key.E%2 == 0 || key.N.Bit(0) == 0 {
+			return nil, errors.New("an RSA key with an invalid modulus or exponent")
+		}
 	}
-	if e.BitLen() < 2 || e.BitLen() > 31 || e.Bit(0) == 0 || n.Bit(0) == 0 {
-		return nil, errors.New("no RSA key: its numbers can't be")
-	}
-	return &rsa.PublicKey{N: n, E: int(e.Int64())}, nil
-}
-
-func (d document) ecdsa() (PublicKey, error) {
-	x, err := decode(d.X)
-	if err != nil {
-		return nil, err
-	}
-	y, err := decode(d.Y)
-	if err != nil {
-		return nil, err
-	}
-	if len(x) != 32 || len(y) != 32 {
-		return nil, errors.New("no point of P-256: coordinates have 32 bytes")
-	}
-	key, err := ecdsa.ParseUncompressedPublicKey(elliptic.P256(), slices.Concat([]byte{4}, x, y))
-	if err != nil {
-		return nil, errors.New("no point of P-256")
-	}
-	return key, nil
-}
-
-func (d document) ed25519() (PublicKey, error) {
-	x, err := decode(d.X)
-	if err != nil {
-		return nil, err
-	}
-	if len(x) != ed25519.PublicKeySize {
-		return nil, errors.New("no Ed25519 key: it has 32 bytes")
-	}
-	return ed25519.PublicKey(x), nil
-}
-
-func decode(text string) ([]byte, error) {
-	bytes, err := base64.RawURLEncoding.Strict().DecodeString(text)
-	if err != nil || len(bytes) == 0 {
-		return nil, errors.New("a number is missing, or not base64url without padding")
-	}
-	return bytes, nil
+	return jwk.Key.(PublicKey), nil
 }

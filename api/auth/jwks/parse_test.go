@@ -142,6 +142,12 @@ func TestKeysThatAreNotToBeUsed(t *testing.T) {
 	}
 }
 
+func TestCertificatesOfAKeyAreIgnored(t *testing.T) {
+	set, skipped := parse(t, rsaKey(t, 2048).with("x5c", []string{"no certificate"}, "x5t", "AA=="))
+	assert.Empty(t, skipped)
+	assert.Equal(t, 1, set.Len())
+}
+
 func TestTwoKeysOfOneNameAreNone(t *testing.T) {
 	one, other := edKey(t), edKey(t)
 	set, skipped := parse(t, one, one)

@@ -5,8 +5,7 @@
 // little: RSA keys from 2048 bits on for RS256, P-256 for ES256, Ed25519 for
 // EdDSA, of bounded size and number. A key is good for its one algorithm, whatever
 // a token says. Keys of other kinds are passed over, and so are those that can be
-// taken for each other. github.com/go-jose/go-jose would read more: certificates,
-// symmetric and private keys, and short RSA keys.
+// taken for each other. go-jose decodes the keys.
 package jwks
 
 import (
