@@ -56,7 +56,7 @@ func TestTheSmallProgramTakesNoHeavyPackages(t *testing.T) {
 	deps := strings.Fields(string(out))
 	require.Contains(t, deps, "starling/cmd/starling/sessions")
 	for _, dep := range deps {
-		for _, heavy := range []string{"cel.dev/", "google.golang.org/protobuf", "github.com/prometheus", "github.com/hashicorp", "github.com/minio", "github.com/distribution"} {
+		for _, heavy := range []string{"cel.dev/", "google.golang.org/protobuf", "github.com/prometheus", "github.com/hashicorp", "github.com/minio", "github.com/distribution", "github.com/go-jose", "k8s.io/"} {
 			assert.False(t, strings.HasPrefix(dep, heavy), dep)
 		}
 	}

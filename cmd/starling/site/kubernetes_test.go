@@ -38,7 +38,7 @@ func TestAClusterIsReachedByItsConfiguration(t *testing.T) {
 	_, err = open()
 	assert.ErrorContains(t, err, "set executor.kubernetes.kubeconfig")
 	c.Executor.Kubernetes.Kubeconfig = file("kubeconfig", `{current-context: x, contexts: [{name: x, context: {cluster: x, user: x}}],
-clusters: [{name: x, cluster: {server: "`+cluster.Access().Server+`"}}], users: [{name: x, user: {token: t}}]}`)
+clusters: [{name: x, cluster: {server: "`+cluster.Access().Config.Host+`"}}], users: [{name: x, user: {token: t}}]}`)
 	c.Executor.Kubernetes.Namespace = kubernetestest.Namespace
 	c.Executor.Kubernetes.Pod = file("pod.yaml", "hostNetwork: true\nsecurityContext: {runAsUser: 0}\n")
 	_, err = open()

@@ -35,7 +35,10 @@ func New(o Options) (*System, error) {
 	if err := o.check(); err != nil {
 		return nil, err
 	}
-	api := kube.New(o.Access)
+	api, err := kube.New(o.Access)
+	if err != nil {
+		return nil, err
+	}
 	ours := url.Values{"labelSelector": {labelSession}}
 	s := &System{
 		Options:  o,

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+	"k8s.io/client-go/rest"
 
 	"starling/api/despatch"
 	"starling/node/executor"
@@ -217,7 +218,7 @@ func TestPartsOfTheClaimAreMounted(t *testing.T) {
 }
 
 func TestASiteAddsToPodsAndChangesNothingOfOurs(t *testing.T) {
-	o := Options{Access: kube.Access{Server: "http://127.0.0.1:1"}, Claim: "c", Mounted: "/srv"}
+	o := Options{Access: kube.Access{Config: rest.Config{Host: "http://127.0.0.1:1"}}, Claim: "c", Mounted: "/srv"}
 	o.Pod = read[kube.TemplateSpec](t, `{"nodeSelector":{"disk":"fast"},"tolerations":[{"operator":"Exists"}],"priorityClassName":"low"}`)
 	s, err := New(o)
 	require.NoError(t, err)

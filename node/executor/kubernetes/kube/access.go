@@ -1,26 +1,27 @@
 package kube
 
 import (
-	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"net"
+	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
+
+	"k8s.io/client-go/rest"
+	"k8s.io/client-go/tools/clientcmd"
+	"k8s.io/client-go/transport"
 )
 
-// Access is where an API server is, and how it knows who asks.
+// Access is where an API server is, and how to log in to it.
 type Access struct {
-	Server    string      // its URL, without a slash at the end
-	Namespace string      // of the objects that belong to one
-	TLS       *tls.Config // nil: as Go has it
-	// Token is asked for at every request, since tokens are renewed; nil: there is none.
-	Token func() (string, error)
+	Config    rest.Config
+	Namespace string // of the objects that belong to one
 }
 
-// serviceAccount is where pods find what they log in with.
+// serviceAccount is where a pod finds its credentials.
 const serviceAccount = "/var/run/secrets/kubernetes.io/serviceaccount"
 
 // ErrNotInCluster says that this program doesn't run in a pod.
@@ -35,43 +36,69 @@ func fromPod(dir, host, port string) (Access, error) {
 	if host == "" || port == "" {
 		return Access{}, ErrNotInCluster
 	}
-	a := Access{Server: "https://" + net.JoinHostPort(host, port), Token: fileToken(filepath.Join(dir, "token"))}
-	if _, err := a.Token(); err != nil {
+	config := rest.Config{
+		Host:            "https://" + net.JoinHostPort(host, port),
+		BearerTokenFile: filepath.Join(dir, "token"),
+		TLSClientConfig: rest.TLSClientConfig{CAFile: filepath.Join(dir, "ca.crt")},
+	}
+	if _, err := os.ReadFile(config.BearerTokenFile); err != nil {
 		return Access{}, fmt.Errorf("%w; its pod needs automountServiceAccountToken: true", err)
 	}
-	authority, err := os.ReadFile(filepath.Join(dir, "ca.crt"))
+	namespace, err := os.ReadFile(filepath.Join(dir, "namespace"))
+	return Access{Config: config, Namespace: strings.TrimSpace(string(namespace))}, err
+}
+
+// FromFile is the access that the current context of a kubeconfig file gives.
+func FromFile(path string) (Access, error) {
+	a, err := fromFile(path)
+	if err != nil {
+		return Access{}, fmt.Errorf("%s: %w", path, err)
+	}
+	return a, nil
+}
+
+func fromFile(path string) (Access, error) {
+	file, err := (&clientcmd.ClientConfigLoadingRules{ExplicitPath: path}).Load()
 	if err != nil {
 		return Access{}, err
 	}
-	if a.TLS, err = trusting(authority); err != nil {
+	if file.CurrentContext == "" {
+		return Access{}, errors.New("no context is chosen; choose one with kubectl config use-context NAME")
+	}
+	if c := file.Contexts[file.CurrentContext]; c != nil && file.Clusters[c.Cluster] == nil {
+		// client-go would advise setting KUBERNETES_MASTER, which isn't read here.
+		return Access{}, fmt.Errorf("there is no cluster %q", c.Cluster)
+	}
+	current := clientcmd.NewNonInteractiveClientConfig(*file, file.CurrentContext, &clientcmd.ConfigOverrides{}, nil)
+	config, err := current.ClientConfig()
+	if err != nil {
 		return Access{}, err
 	}
-	namespace, err := os.ReadFile(filepath.Join(dir, "namespace"))
-	a.Namespace = strings.TrimSpace(string(namespace))
-	return a, err
+	if config.ExecProvider != nil {
+		config.ExecProvider.StdinUnavailable = true // nobody is there to answer a prompt
+	}
+	namespace, _, err := current.Namespace()
+	return Access{Config: *config, Namespace: namespace}, err
 }
 
-// fileToken reads a token from its file whenever it is needed: it is exchanged there before
-// it expires.
-func fileToken(path string) func() (string, error) {
-	return func() (string, error) {
-		text, err := os.ReadFile(path)
-		if err != nil {
-			return "", err
-		}
-		token := strings.TrimSpace(string(text))
-		if token == "" {
-			return "", fmt.Errorf("%s has no token", path)
-		}
-		return token, nil
+// transport makes a transport that logs in, and the function that closes its idle connections.
+func (a Access) transport() (_ http.RoundTripper, closeIdle func(), err error) {
+	config := a.Config
+	config.UserAgent = "starling"
+	if config.Proxy == nil { // with one, client-go doesn't share the transport that is changed below
+		config.Proxy = http.ProxyFromEnvironment
 	}
-}
-
-// trusting is what TLS needs for a server whose certificate is by an authority of its own.
-func trusting(authority []byte) (*tls.Config, error) {
-	pool := x509.NewCertPool()
-	if !pool.AppendCertsFromPEM(authority) {
-		return nil, errors.New("the authority of the API server has no certificate in PEM")
+	closeIdle = func() {}
+	config.Wrap(func(next http.RoundTripper) http.RoundTripper {
+		if t, ok := next.(*http.Transport); ok {
+			t.ResponseHeaderTimeout, closeIdle = time.Minute, t.CloseIdleConnections
+		}
+		return next
+	})
+	if config.BearerTokenFile != "" { // read it again after a 401, and not only once a minute
+		config.Wrap(transport.ResettableTokenSourceWrapTransport(transport.NewCachedFileTokenSource(config.BearerTokenFile)))
+		config.BearerToken, config.BearerTokenFile = "", ""
 	}
-	return &tls.Config{RootCAs: pool, MinVersion: tls.VersionTLS12}, nil
+	t, err := rest.TransportFor(&config)
+	return t, closeIdle, err
 }

@@ -4,6 +4,7 @@ import (
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
+	"crypto/tls"
 	"crypto/x509"
 	"encoding/base64"
 	"encoding/pem"
@@ -15,6 +16,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -24,18 +26,23 @@ import (
 	"pgregory.net/rapid"
 )
 
-// secured is a server that answers who has a token, and the PEM of its authority.
-func secured(t *testing.T, token *string) (*httptest.Server, []byte) {
+// secured is a server that answers who has a token, the PEM of its authority, and how many
+// certificates its last client has shown.
+func secured(t *testing.T, token *string) (*httptest.Server, []byte, *atomic.Int32) {
 	t.Helper()
-	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	var certificates atomic.Int32
+	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		certificates.Store(int32(len(r.TLS.PeerCertificates)))
 		if r.Header.Get("Authorization") != "Bearer "+*token {
 			http.Error(w, "who are you?", http.StatusUnauthorized)
 			return
 		}
 		fmt.Fprint(w, `{"metadata":{"name":"x"}}`)
 	}))
+	server.TLS = &tls.Config{ClientAuth: tls.RequestClientCert}
+	server.StartTLS()
 	t.Cleanup(server.Close)
-	return server, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})
+	return server, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}), &certificates
 }
 
 func write(t *testing.T, dir, name, text string) string {
@@ -47,7 +54,10 @@ func write(t *testing.T, dir, name, text string) string {
 
 func ask(t *testing.T, a Access) error {
 	t.Helper()
-	client := New(a)
+	client, err := New(a)
+	if err != nil {
+		return err
+	}
 	defer client.Close()
 	var object Job
 	return client.Get(t.Context(), "/x", nil, &object)
@@ -55,7 +65,7 @@ func ask(t *testing.T, a Access) error {
 
 func TestAPodLogsInWithATokenThatIsExchanged(t *testing.T) {
 	token := "first"
-	server, authority := secured(t, &token)
+	server, authority, _ := secured(t, &token)
 	dir := t.TempDir()
 	write(t, dir, "token", "first\n")
 	write(t, dir, "ca.crt", string(authority))
@@ -79,10 +89,13 @@ func TestAPodLogsInWithATokenThatIsExchanged(t *testing.T) {
 
 func TestKubectlsConfigurationIsRead(t *testing.T) {
 	token := "secret"
-	server, authority := secured(t, &token)
+	server, authority, certificates := secured(t, &token)
 	dir := t.TempDir()
 	write(t, dir, "ca.pem", string(authority))
 	write(t, dir, "token", "secret")
+	login := write(t, dir, "login", `#!/bin/sh
+echo '{"apiVersion": "client.authentication.k8s.io/v1", "kind": "ExecCredential", "status": {"token": "secret"}}'`)
+	require.NoError(t, os.Chmod(login, 0o700))
 	data := base64.StdEncoding.EncodeToString(authority)
 	file := func(cluster, user string) string {
 		return write(t, dir, "config", `
@@ -102,7 +115,10 @@ users:
 `)
 	}
 	for name, path := range map[string]func() string{
-		"files":    func() string { return file("certificate-authority: ca.pem", "tokenFile: token") },
+		"files": func() string { return file("certificate-authority: ca.pem", "tokenFile: token") },
+		"exec": func() string {
+			return file("certificate-authority: ca.pem", "exec: {apiVersion: client.authentication.k8s.io/v1, command: ./login, interactiveMode: IfAvailable}")
+		},
 		"contents": func() string { return file("certificate-authority-data: "+data, "token: secret") },
 	} {
 		access, err := FromFile(path())
@@ -113,17 +129,17 @@ users:
 	certificate, key := pair(t)
 	access, err := FromFile(file("certificate-authority: ca.pem", "client-certificate-data: "+certificate+", client-key-data: "+key))
 	require.NoError(t, err)
-	assert.Len(t, access.TLS.Certificates, 1)
+	assert.ErrorContains(t, ask(t, access), "says 401")
+	assert.Equal(t, 1, int(certificates.Load()))
 
 	for want, path := range map[string]func() string{
-		"exec can't be used here":     func() string { return file("", "exec: {command: aws}") },
-		"certificate-authority: open": func() string { return file("certificate-authority: none.pem", "token: secret") },
-		"client-certificate and":      func() string { return file("", "client-certificate: ca.pem") },
+		"unable to read certificate-authority": func() string { return file("certificate-authority: none.pem", "token: secret") },
+		"client-key must be specified":         func() string { return file("", "client-certificate: ca.pem") },
 		`there is no cluster "c"`: func() string {
 			return write(t, dir, "lacking", "{current-context: x, contexts: [{name: x, context: {cluster: c}}]}")
 		},
-		"no context is chosen":            func() string { return write(t, dir, "empty", "kind: Config") },
-		`there is no context "elsewhere"`: func() string { return write(t, dir, "wrong", "current-context: elsewhere") },
+		"no context is chosen": func() string { return write(t, dir, "empty", "kind: Config") },
+		"context was not found for specified context: elsewhere": func() string { return write(t, dir, "wrong", "current-context: elsewhere") },
 	} {
 		_, err := FromFile(path())
 		assert.ErrorContains(t, err, want)

@@ -9,6 +9,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"strings"
 	"time"
 
 	"github.com/go-json-experiment/json"
@@ -19,25 +20,32 @@ import (
 
 // Client asks an API server.
 type Client struct {
-	Access
-	http *http.Client
+	Namespace string // of the objects that belong to one
+
+	server    string // its URL, without a slash at the end
+	http      *http.Client
+	closeIdle func()
 }
 
 // New makes a client. Close it when nobody uses it any more.
-func New(a Access) *Client {
-	transport := http.DefaultTransport.(*http.Transport).Clone()
-	transport.TLSClientConfig = a.TLS
-	transport.ResponseHeaderTimeout = time.Minute
-	// A server that is gone without a word is noticed, also where nobody asks it anything.
-	transport.HTTP2 = &http.HTTP2Config{SendPingTimeout: 30 * time.Second, PingTimeout: 15 * time.Second}
-	return &Client{Access: a, http: &http.Client{Transport: outbound.Patient{Next: transport, Longest: time.Minute}, CheckRedirect: refuseRedirect}}
+func New(a Access) (*Client, error) {
+	transport, closeIdle, err := a.transport()
+	if err != nil {
+		return nil, fmt.Errorf("set up the connection to the API server: %w", err)
+	}
+	return &Client{
+		Namespace: a.Namespace,
+		server:    strings.TrimRight(a.Config.Host, "/"),
+		http:      &http.Client{Transport: outbound.Patient{Next: transport, Longest: time.Minute}, CheckRedirect: refuseRedirect},
+		closeIdle: closeIdle,
+	}, nil
 }
 
 // refuseRedirect keeps the token from other servers.
 func refuseRedirect(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
 
 // Close lets go of connections.
-func (c *Client) Close() { c.http.CloseIdleConnections() }
+func (c *Client) Close() { c.closeIdle() }
 
 // Path is that of all objects of a kind in the client's namespace.
 func (c *Client) Path(group, kind string) string {
@@ -111,7 +119,7 @@ func (c *Client) do(ctx context.Context, method, path string, query url.Values, 
 	if err != nil {
 		return nil, err
 	}
-	address := c.Server + path
+	address := c.server + path
 	if len(query) > 0 {
 		address += "?" + query.Encode()
 	}
@@ -126,14 +134,6 @@ func (c *Client) do(ctx context.Context, method, path string, query url.Values, 
 	}
 	if method == http.MethodPatch {
 		req.Header.Set("Content-Type", "application/strategic-merge-patch+json")
-	}
-	req.Header.Set("User-Agent", "starling")
-	if c.Token != nil {
-		token, err := c.Token()
-		if err != nil {
-			return nil, fmt.Errorf("log in to the API server: %w", err)
-		}
-		req.Header.Set("Authorization", "Bearer "+token)
 	}
 	answer, err := c.http.Do(req)
 	if err != nil {

@@ -30,7 +30,8 @@ type watched struct {
 func watch(t *testing.T) *watched {
 	t.Helper()
 	w := &watched{Cluster: kubernetestest.New(t, t.TempDir())}
-	client := kube.New(w.Access())
+	client, err := kube.New(w.Access())
+	require.NoError(t, err)
 	w.Collection = &kube.Collection[kube.Event]{Client: client, Path: client.Path(kube.Core, "events")}
 	ctx, cancel := context.WithCancel(t.Context())
 	var watching sync.WaitGroup

@@ -10,6 +10,8 @@ import (
 	"github.com/moby/moby/client"
 	"github.com/stretchr/testify/require"
 
+	"k8s.io/client-go/rest"
+
 	"starling/node/executor/kubernetes/kube"
 )
 
@@ -54,5 +56,5 @@ func New(t testing.TB, claim string) *Cluster {
 
 // Access is how clients reach the cluster.
 func (c *Cluster) Access() kube.Access {
-	return kube.Access{Server: c.server.URL, Namespace: Namespace}
+	return kube.Access{Config: rest.Config{Host: c.server.URL}, Namespace: Namespace}
 }
