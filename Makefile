@@ -1,10 +1,10 @@
-# Starling: see README.md. Go and a shell are all that these targets need.
+# Starling: see README.md. Go and a shell are all that most of these targets need.
 GO ?= go
 
 # The commit stands in the programs where git tells which it is.
 STAMP := $(shell git status >/dev/null 2>&1 && echo -buildvcs=true || echo -buildvcs=false)
 
-.PHONY: all build install dist module test test-interop demo cluster-up cluster-demo cluster-down test-docker bench soak faults fuzz lint clean
+.PHONY: all build install dist module test test-interop demo cluster-up cluster-demo cluster-down test-docker bench soak faults fuzz format lint clean
 
 all: build
 
@@ -111,10 +111,21 @@ fuzz:
 		done; \
 	done
 
+# The page's JavaScript is formatted by Debian's jsbeautifier.
+SCRIPTS = $(filter-out api/page/static/files.js,$(wildcard api/page/static/*.js))
+BEAUTIFY = js-beautify-py -s 2 -w 120 -b collapse,preserve-inline -O preserve-newline -n
+format:
+	gofmt -w $$(git ls-files '*.go')
+	$(BEAUTIFY) -r $(SCRIPTS)
+
 # What .ci/run wants to be clean.
 lint:
 	@unformatted=$$(gofmt -l $$(git ls-files '*.go')); \
 	if [ -n "$$unformatted" ]; then echo "gofmt would change:"; echo "$$unformatted"; exit 1; fi
+	@command -v js-beautify-py >/dev/null || { echo "js-beautify-py is missing: apt-get install jsbeautifier"; exit 1; }
+	@for file in $(SCRIPTS); do \
+		$(BEAUTIFY) $$file | cmp -s - $$file || { echo "make format would change $$file"; exit 1; }; \
+	done
 	$(GO) vet ./...
 	$(GO) tool staticcheck -tags docker ./...
 

@@ -1,6 +1,7 @@
 // Requests to the node. The token stays in this page's memory.
 
-let token = "", renew;
+let token = "",
+  renew;
 // use has requests bear a token; again is asked for the next one when the node takes it no more.
 export function use(its, again) {
   token = its;
@@ -22,11 +23,18 @@ const lost = document.getElementById("lost");
 
 async function send(path, { method, body, accept = "application/json", headers, signal } = {}) {
   const how = {
-    method, signal, cache: "no-store",
-    headers: { Accept: accept, ...(token && { Authorization: `Bearer ${token}` }), ...(body !== undefined && !(body instanceof Blob) && { "Content-Type": "application/json" }), ...headers },
+    method,
+    signal,
+    cache: "no-store",
+    headers: {
+      Accept: accept,
+      ...(token && { Authorization: `Bearer ${token}` }),
+      ...(body !== undefined && !(body instanceof Blob) && { "Content-Type": "application/json" }),
+      ...headers
+    },
     body: body === undefined || body instanceof Blob ? body : JSON.stringify(body),
   };
-  for (let again = false; ; again = true) {
+  for (let again = false;; again = true) {
     try {
       const answer = await fetch(path, how);
       lost.hidden = true;
@@ -38,7 +46,8 @@ async function send(path, { method, body, accept = "application/json", headers, 
         throw new Lost("The node doesn't answer.");
       }
     }
-    await new Promise((later) => setTimeout(later, 500)); // browsers drop what is under way when a network comes or goes
+    await new Promise(
+      (later) => setTimeout(later, 500)); // browsers drop what is under way when a network comes or goes
   }
 }
 
@@ -50,15 +59,19 @@ export async function ask(path, how) {
   try {
     const said = await answer.json();
     detail = said.detail ?? said.meta?.messages?.at(-1)?.message ?? detail;
-  } catch { /* its status says enough */ }
+  } catch {
+    /* its status says enough */
+  }
   throw new Refused(answer, detail);
 }
 
 export const get = async (path, how) => (await ask(path, how)).json();
 
 // update changes a session: its phase, or how long it may take.
-export const update = (session, path, value) =>
-  ask(`/sessions/${session}`, { method: "POST", body: { kind: path === "/phase" ? "uri:enum-value-update" : "uri:string-value-update", path, value } }).then((answer) => answer.json());
+export const update = (session, path, value) => ask(`/sessions/${session}`, {
+  method: "POST",
+  body: { kind: path === "/phase" ? "uri:enum-value-update" : "uri:string-value-update", path, value }
+}).then((answer) => answer.json());
 
 // events reads the server-sent events of an answer.
 export async function events(answer, heard) {
@@ -67,7 +80,10 @@ export async function events(answer, heard) {
     const all = (rest + read.value).split("\n\n");
     rest = all.pop();
     for (const event of all) {
-      const field = (name) => event.split("\n").filter((l) => l.startsWith(`${name}:`)).map((l) => l.slice(name.length + 1).trimStart()).join("\n");
+      const field = (name) => event.split("\n")
+        .filter((l) => l.startsWith(`${name}:`))
+        .map((l) => l.slice(name.length + 1).trimStart())
+        .join("\n");
       if (field("data")) heard(field("event"), JSON.parse(field("data")));
     }
   }
@@ -96,14 +112,18 @@ export async function follow(path, signal, heard) {
     document.addEventListener("visibilitychange", hide);
     let over = false;
     try {
-      const answer = await ask(path, { accept: "text/event-stream", signal: AbortSignal.any([signal, shown.signal]) });
+      const answer =
+        await ask(path, { accept: "text/event-stream", signal: AbortSignal.any([signal, shown.signal]) });
       if (answer.status === 204) return;
       await events(answer, (kind, data) => {
-        if (kind === "end") over = true;
-        else heard(kind, data);
+        if (kind === "end")
+          over = true;
+        else
+          heard(kind, data);
       });
     } catch (wrong) {
-      if (wrong instanceof Refused && wrong.status === 401) dispatchEvent(new Event("hashchange")); // the login is over
+      if (wrong instanceof Refused && wrong.status === 401)
+        dispatchEvent(new Event("hashchange")); // the login is over
       if (wrong instanceof Refused && wrong.status < 500) return;
     } finally {
       document.removeEventListener("visibilitychange", hide);

@@ -6,11 +6,23 @@ import { login, logout, returned } from "./login.js";
 
 // parts are fetched when they are first shown. Each draws itself until its signal ends it.
 const parts = {
-  sites: () => import("./sites.js"), run: () => import("./run.js"), work: () => import("./work.js"),
-  session: () => import("./session.js"), costs: () => import("./costs.js"), node: () => import("./node.js"),
+  sites: () => import("./sites.js"),
+  run: () => import("./run.js"),
+  work: () => import("./work.js"),
+  session: () => import("./session.js"),
+  costs: () => import("./costs.js"),
+  node: () => import("./node.js"),
 };
-const names = { sites: "Sites", run: "Run", work: "My work", session: "Session", costs: "Costs", node: "This node" };
-let showing = new AbortController(), who;
+const names = {
+  sites: "Sites",
+  run: "Run",
+  work: "My work",
+  session: "Session",
+  costs: "Costs",
+  node: "This node"
+};
+let showing = new AbortController(),
+  who;
 
 async function go() {
   showing.abort();
@@ -19,8 +31,10 @@ async function go() {
   const [name, ...rest] = location.hash.slice(1).split("/");
   const part = parts[name] ? name : "sites";
   for (const link of document.querySelectorAll("nav a")) {
-    if (link.hash === `#${part === "session" ? "work" : part}`) link.setAttribute("aria-current", "page");
-    else link.removeAttribute("aria-current");
+    if (link.hash === `#${part === "session" ? "work" : part}`)
+      link.setAttribute("aria-current", "page");
+    else
+      link.removeAttribute("aria-current");
   }
   document.title = `${names[part]} · Starling at ${who.node}`;
   try {
@@ -36,7 +50,8 @@ async function go() {
       await pause(2, signal);
       return signal.aborted ? undefined : go();
     }
-    show(el("h1", {}, "This can't be shown"), el("p", {}, wrong.message), el("p", {}, el("button", { type: "button", click: () => location.reload() }, "Try again")));
+    show(el("h1", {}, "This can't be shown"), el("p", {}, wrong.message),
+      el("p", {}, el("button", { type: "button", click: () => location.reload() }, "Try again")));
   }
 }
 
@@ -45,10 +60,12 @@ async function start() {
     who = await get("/");
   } catch (wrong) {
     if (wrong instanceof Refused && wrong.status === 401) return login(start, wrong);
-    return show(el("h1", {}, "The node doesn't answer"), el("p", {}, wrong.message), el("p", {}, el("button", { type: "button", click: start }, "Try again")));
+    return show(el("h1", {}, "The node doesn't answer"), el("p", {}, wrong.message),
+      el("p", {}, el("button", { type: "button", click: start }, "Try again")));
   }
   document.getElementById("who").replaceChildren(`${who.user} at ${who.node}`, ...logout());
-  document.querySelector('nav a[href="#node"]').hidden = !who.roles?.some((role) => role === "operator" || role === "auditor");
+  document.querySelector('nav a[href="#node"]').hidden = !who.roles?.some((role) => role === "operator" || role ===
+    "auditor");
   return go();
 }
 

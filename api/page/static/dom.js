@@ -1,20 +1,25 @@
 // Elements of the page. What comes from anywhere else becomes text, and never markup.
 
 // real are the children that are there, out of all lists.
-const real = (children) => children.flat(Infinity).filter((c) => c !== undefined && c !== null && c !== false && c !== "");
+const real = (children) =>
+  children.flat(Infinity).filter((c) => c !== undefined && c !== null && c !== false && c !== "");
 
 function built(node, attributes, children) {
   for (const [key, value] of Object.entries(attributes ?? {})) {
-    if (typeof value === "function") node.addEventListener(key, value);
-    else if (value === true) node.setAttribute(key, "");
-    else if (value !== undefined && value !== null && value !== false) node.setAttribute(key, value);
+    if (typeof value === "function")
+      node.addEventListener(key, value);
+    else if (value === true)
+      node.setAttribute(key, "");
+    else if (value !== undefined && value !== null && value !== false)
+      node.setAttribute(key, value);
   }
   node.append(...real(children));
   return node;
 }
 
 export const el = (name, attributes, ...children) => built(document.createElement(name), attributes, children);
-export const svg = (name, attributes, ...children) => built(document.createElementNS("http://www.w3.org/2000/svg", name), attributes, children);
+export const svg = (name, attributes, ...children) =>
+  built(document.createElementNS("http://www.w3.org/2000/svg", name), attributes, children);
 
 // fill replaces what an element holds.
 export const fill = (node, ...children) => node.replaceChildren(...real(children));
@@ -28,7 +33,9 @@ export function say(text) {
   const line = document.getElementById("say");
   line.textContent = text;
   clearTimeout(silence);
-  silence = setTimeout(() => { line.textContent = ""; }, 3000 + 60 * text.length);
+  silence = setTimeout(() => {
+    line.textContent = "";
+  }, 3000 + 60 * text.length);
 }
 
 // part is a piece of a bar, from one place to another in percent. A style attribute would be
@@ -41,23 +48,30 @@ export function part(className, from, to) {
 }
 
 // bar shows how much of something there is, from 0 to 1.
-export const bar = (share, says) => el("span", { class: "bar", role: "img", "aria-label": says, title: says }, part("", 0, 100 * Math.min(1, Math.max(0, share || 0))));
+export const bar = (share, says) => el("span", { class: "bar", role: "img", "aria-label": says, title: says },
+  part("", 0, 100 * Math.min(1, Math.max(0, share || 0))));
 
 const operable = "a, button, input, select, summary, [tabindex]";
 
 // renew shows a list, and draws only what has changed since the last time. The items are what
 // their drawings depend on.
 export function renew(parent, items, key, draw) {
-  const before = parent.drawn ?? new Map(), now = new Map(), wanted = new Set(items.map(key));
-  for (const [id, { node }] of before) if (!wanted.has(id)) node.remove();
+  const before = parent.drawn ?? new Map(),
+    now = new Map(),
+    wanted = new Set(items.map(key));
+  for (const [id, { node }] of before)
+    if (!wanted.has(id)) node.remove();
   let next = parent.firstElementChild;
   for (const item of items) {
-    const id = key(item), told = JSON.stringify(item);
+    const id = key(item),
+      told = JSON.stringify(item);
     let kept = before.get(id);
     if (kept?.told !== told) {
       const node = draw(item);
       if (kept) {
-        const focused = kept.node.contains(document.activeElement) ? [kept.node, ...kept.node.querySelectorAll(operable)].indexOf(document.activeElement) : -1;
+        const focused = kept.node.contains(document.activeElement)
+          ? [kept.node, ...kept.node.querySelectorAll(operable)].indexOf(document.activeElement)
+          : -1;
         if (next === kept.node) next = node;
         kept.node.replaceWith(node);
         [node, ...node.querySelectorAll(operable)][focused]?.focus();
@@ -65,8 +79,10 @@ export function renew(parent, items, key, draw) {
       kept = { told, node };
     }
     now.set(id, kept);
-    if (kept.node === next) next = next.nextElementSibling;
-    else parent.insertBefore(kept.node, next);
+    if (kept.node === next)
+      next = next.nextElementSibling;
+    else
+      parent.insertBefore(kept.node, next);
   }
   parent.drawn = now;
 }
@@ -75,23 +91,28 @@ export function renew(parent, items, key, draw) {
 // below each other.
 export function table(columns, rows, nothing, kind) {
   if (rows.length === 0) return el("p", { class: "soft" }, nothing);
-  const number = (i) => (columns[i].startsWith("#") ? "number" : undefined), name = (i) => columns[i].replace("#", "");
+  const number = (i) => (columns[i].startsWith("#") ? "number" : undefined),
+    name = (i) => columns[i].replace("#", "");
   return el("table", { class: kind },
     el("thead", {}, el("tr", {}, columns.map((_, i) => el("th", { class: number(i), scope: "col" }, name(i))))),
-    el("tbody", {}, rows.map((row) => el("tr", {}, row.map((cell, i) => el("td", { class: number(i), "data-name": name(i) }, cell ?? ""))))));
+    el("tbody", {},
+      rows.map((row) => el("tr", {},
+        row.map((cell, i) => el("td", { class: number(i), "data-name": name(i) }, cell ?? ""))))));
 }
 
 // act is a button that does something, and says what came of it.
 export const act = (name, does, attributes = {}) => el("button", {
-  type: "button", ...attributes,
-  click: async ({ currentTarget: button }) => {
-    button.disabled = true;
-    try {
-      const said = await does();
-      if (typeof said === "string") say(said);
-    } catch (wrong) {
-      say(wrong.message);
-    }
-    button.disabled = false;
+    type: "button",
+    ...attributes,
+    click: async ({ currentTarget: button }) => {
+      button.disabled = true;
+      try {
+        const said = await does();
+        if (typeof said === "string") say(said);
+      } catch (wrong) {
+        say(wrong.message);
+      }
+      button.disabled = false;
+    },
   },
-}, name);
+  name);

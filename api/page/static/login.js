@@ -4,27 +4,42 @@
 import { get, use } from "./api.js";
 import { act, el, show } from "./dom.js";
 
-const encoded = (bytes) => btoa(String.fromCharCode(...new Uint8Array(bytes))).replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
+const encoded = (bytes) =>
+  btoa(String.fromCharCode(...new Uint8Array(bytes))).replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
 const random = () => encoded(crypto.getRandomValues(new Uint8Array(32)));
 const back = () => `${location.origin}/`;
 const host = (issuer) => new URL(issuer).host;
 
 // What a tab keeps: "login" while its user is at the issuer, and "issuer" once she was let in, so
 // that a page that is loaded again asks there without a word.
-const keep = (name, value) => (value === undefined ? sessionStorage.removeItem(name) : sessionStorage.setItem(name, JSON.stringify(value)));
+const keep = (name, value) =>
+  (value === undefined ? sessionStorage.removeItem(name) : sessionStorage.setItem(name, JSON.stringify(value)));
 const kept = (name) => JSON.parse(sessionStorage.getItem(name) ?? "null");
 
 // begin leads to the issuer's own page; silently, if it is only to say that it still knows its user.
 async function begin(offer, resource, silently) {
-  if (!offer.authorization_endpoint) throw new Error(`${host(offer.issuer)} can't be reached by the node at the moment, or has no page to log in at.`);
+  if (!offer.authorization_endpoint)
+    throw new Error(
+      `${host(offer.issuer)} can't be reached by the node at the moment, or has no page to log in at.`);
   if (!crypto.subtle) throw new Error("Browsers log in at nodes with TLS only (https).");
-  const verifier = random(), state = random(), to = new URL(offer.authorization_endpoint);
+  const verifier = random(),
+    state = random(),
+    to = new URL(offer.authorization_endpoint);
   keep("login", { verifier, state, offer, resource, hash: location.hash });
   const challenge = encoded(await crypto.subtle.digest("SHA-256", new TextEncoder().encode(verifier)));
   for (const [key, value] of Object.entries({
-    response_type: "code", client_id: offer.client_id, redirect_uri: back(), scope: (offer.scopes ?? ["openid"]).join(" "),
-    state, code_challenge: challenge, code_challenge_method: "S256", resource, audience: resource, ...(silently && { prompt: "none" }),
-  })) to.searchParams.set(key, value);
+      response_type: "code",
+      client_id: offer.client_id,
+      redirect_uri: back(),
+      scope: (offer.scopes ?? ["openid"]).join(" "),
+      state,
+      code_challenge: challenge,
+      code_challenge_method: "S256",
+      resource,
+      audience: resource,
+      ...(silently && { prompt: "none" }),
+    }))
+    to.searchParams.set(key, value);
   location.assign(to);
   return new Promise(() => {}); // the page ends here
 }
@@ -33,11 +48,26 @@ let ended, renewal; // what ends the login, and the next refresh
 let lapsed = false; // the issuer gives no more tokens for it
 
 async function grant(login, form) {
-  const post = () => fetch(login.offer.token_endpoint, { method: "POST", body: new URLSearchParams({ client_id: login.offer.client_id, resource: login.resource, audience: login.resource, ...form }) });
-  const answer = await post().catch(() => new Promise((later) => setTimeout(later, 500)).then(post)).catch(() => { throw new Error(`${host(login.offer.issuer)} doesn't answer this page. Either it can't be reached, or it must be told to admit pages of ${location.origin} (CORS).`); });
+  const post = () => fetch(login.offer.token_endpoint, {
+    method: "POST",
+    body: new URLSearchParams({
+      client_id: login.offer.client_id,
+      resource: login.resource,
+      audience: login
+        .resource,
+      ...form
+    })
+  });
+  const answer = await post().catch(() => new Promise((later) => setTimeout(later, 500)).then(post)).catch(() => {
+    throw new Error(`${
+      host(login.offer
+          .issuer)} doesn't answer this page. Either it can't be reached, or it must be told to admit pages of ${
+      location.origin} (CORS).`);
+  });
   const said = await answer.json().catch(() => ({}));
   if (!answer.ok || !said.access_token) {
-    const wrong = new Error(`${host(login.offer.issuer)} gives no token: ${said.error_description ?? said.error ?? `it answers ${answer.status}`}`);
+    const wrong = new Error(`${host(login.offer.issuer)} gives no token: ${
+      said.error_description ?? said.error ?? `it answers ${answer.status}`}`);
     wrong.final = answer.status < 500;
     throw wrong;
   }
@@ -48,50 +78,75 @@ async function grant(login, form) {
   ended = () => use("");
   lapsed = false;
   clearTimeout(renewal);
-  if (again && said.expires_in) renewal = setTimeout(again, 1000 * Math.min(86400, Math.max(1, 0.8 * said.expires_in))); // timers know no months
+  if (again && said.expires_in)
+    renewal =
+    setTimeout(again, 1000 * Math.min(86400, Math.max(1, 0.8 * said.expires_in))); // timers know no months
 }
 
 // once refreshes a token, for all that ask at the same time; false: there is no other any more.
 let refreshing;
-const once = (login, refresh) => (refreshing ??= grant(login, { grant_type: "refresh_token", refresh_token: refresh })
-  .then(() => true, (wrong) => {
-    if (wrong.final) {
-      use("");
-      lapsed = true;
-      dispatchEvent(new Event("hashchange")); // what is shown asks for a new login
-    } else renewal = setTimeout(() => once(login, refresh), 10000);
-    return false;
-  }).finally(() => { refreshing = undefined; }));
+const once = (login, refresh) =>
+  (refreshing ??= grant(login, { grant_type: "refresh_token", refresh_token: refresh })
+    .then(() => true,
+      (wrong) => {
+        if (wrong.final) {
+          use("");
+          lapsed = true;
+          dispatchEvent(new Event("hashchange")); // what is shown asks for a new login
+        } else
+          renewal = setTimeout(() => once(login, refresh), 10000);
+        return false;
+      })
+    .finally(() => {
+      refreshing = undefined;
+    }));
 
 // returned ends a login whose user has come back from the issuer.
 export async function returned() {
-  const said = new URLSearchParams(location.search), login = kept("login");
+  const said = new URLSearchParams(location.search),
+    login = kept("login");
   if (!said.has("state")) return;
   keep("login");
   history.replaceState(null, "", back() + (login?.hash ?? ""));
   if (said.get("state") !== login?.state) throw new Error("This login was not begun here. Log in again.");
-  if (said.has("iss") && said.get("iss") !== login.offer.issuer) throw new Error("Another issuer has answered (RFC 9207). Log in again.");
-  if (said.has("code")) return grant(login, { grant_type: "authorization_code", code: said.get("code"), redirect_uri: back(), code_verifier: login.verifier });
+  if (said.has("iss") && said.get("iss") !== login.offer.issuer)
+    throw new Error("Another issuer has answered (RFC 9207). Log in again.");
+  if (said.has("code"))
+    return grant(login, {
+      grant_type: "authorization_code",
+      code: said.get("code"),
+      redirect_uri: back(),
+      code_verifier: login.verifier
+    });
   keep("issuer");
-  if (["login_required", "interaction_required", "consent_required", "account_selection_required"].includes(said.get("error"))) return; // a silent try that came to nothing
-  if (said.get("error") === "access_denied") throw new Error("You have said no at the issuer. Log in again if that was a mistake.");
-  throw new Error(`${host(login.offer.issuer)} doesn't let you in: ${said.get("error_description") ?? said.get("error") ?? "it doesn't say why"}`);
+  if (["login_required", "interaction_required", "consent_required", "account_selection_required"].includes(
+      said.get("error")))
+    return; // a silent try that came to nothing
+  if (said.get("error") === "access_denied")
+    throw new Error("You have said no at the issuer. Log in again if that was a mistake.");
+  throw new Error(`${host(login.offer.issuer)} doesn't let you in: ${
+    said.get("error_description") ?? said.get("error") ?? "it doesn't say why"}`);
 }
 
 // logout is the button that ends a login, where there is one.
 export const logout = () => (ended ? [el("button", {
-  type: "button", class: "link", click: () => {
-    ended();
-    keep("issuer");
-    location.reload();
-  },
-}, "Log out")] : []);
+      type: "button",
+      class: "link",
+      click: () => {
+        ended();
+        keep("issuer");
+        location.reload();
+      },
+    },
+    "Log out")]
+  : []);
 
 // login offers the ways in, and says why the last one didn't do; then is called with a token that
 // was typed.
 export async function login(then, wrong) {
   const site = await get("/.well-known/oauth-protected-resource").catch(() => ({}));
-  const offers = site.starling_login ?? [], again = offers.find((offer) => offer.issuer === kept("issuer"));
+  const offers = site.starling_login ?? [],
+    again = offers.find((offer) => offer.issuer === kept("issuer"));
   if (again && !ended) {
     keep("issuer");
     await begin(again, site.resource, true).catch(() => {});
@@ -100,15 +155,20 @@ export async function login(then, wrong) {
   show(el("section", { class: "card narrow" },
     el("h1", {}, `Welcome${site.resource_name ? ` to ${site.resource_name}` : ""}`),
     el("p", {}, "Run your programs where the data are, at any site of the network."),
-    ended && el("p", { class: "bad", role: "alert" }, lapsed ? "Your login is over. Log in again, and go on where you were." : `The node doesn't take this login: ${wrong.message}`),
-    offers.map((offer) => act(`Log in at ${host(offer.issuer)}`, () => begin(offer, site.resource), { class: "first wide" })),
+    ended &&
+    el("p", { class: "bad", role: "alert" },
+      lapsed ? "Your login is over. Log in again, and go on where you were."
+      : `The node doesn't take this login: ${wrong.message}`),
+    offers.map((offer) => act(
+      `Log in at ${host(offer.issuer)}`, () => begin(offer, site.resource), { class: "first wide" })),
     el("details", { open: offers.length === 0 }, el("summary", {}, "Use a token"),
       el("form", {
-        submit: (event) => {
-          event.preventDefault();
-          use(typed.value.trim());
-          ended = () => use("");
-          then();
+          submit: (event) => {
+            event.preventDefault();
+            use(typed.value.trim());
+            ended = () => use("");
+            then();
+          },
         },
-      }, el("label", {}, "Token, as your issuer gave it", typed), el("button", {}, "Use it")))));
+        el("label", {}, "Token, as your issuer gave it", typed), el("button", {}, "Use it")))));
 }

@@ -10,30 +10,59 @@ async function health(signal) {
   const { nodes } = await get("/federation/nodes", { signal }), wrong = [];
   for (const { name, member: m } of nodes) {
     if (!m || m.self) continue;
-    if (m.state !== "alive") wrong.push(`${name} is ${m.state === "dead" ? "away" : m.state}, since ${at(new Date(60000 * Math.round(Date.now() / 60000 - m.sinceSeconds / 60)))}.`);
-    else if (m.trouble) wrong.push(`${name} can't be spoken to: ${m.trouble}`);
-    if (m.clockSkewSeconds) wrong.push(`The clock of ${name} is ${span(Math.abs(m.clockSkewSeconds))} ${m.clockSkewSeconds > 0 ? "ahead" : "behind"}.`);
+    if (m.state !== "alive")
+      wrong.push(`${name} is ${m.state === "dead" ? "away" : m.state}, since ${
+        at(new Date(60000 * Math.round(Date.now() / 60000 - m.sinceSeconds / 60)))}.`);
+    else if (m.trouble)
+      wrong.push(`${name} can't be spoken to: ${m.trouble}`);
+    if (m.clockSkewSeconds)
+      wrong.push(`The clock of ${name} is ${span(Math.abs(m.clockSkewSeconds))} ${
+        m.clockSkewSeconds > 0 ? "ahead" : "behind"}.`);
   }
-  return { ready: ready.ready, drained: ready.drained, alerts: [...(ready.reasons ?? []).map((text) => ({ text, bad: !ready.drained })), ...(ready.messages ?? []).map((text) => ({ text })), ...wrong.map((text) => ({ text }))] };
+  return {
+    ready: ready.ready,
+    drained: ready.drained,
+    alerts: [
+      ...(ready.reasons ?? []).map((text) => ({ text, bad: !ready.drained })),
+      ...(ready.messages ?? []).map((text) => ({ text })), ...wrong.map((text) => ({ text }))
+    ]
+  };
 }
 
 export async function draw(signal, who) {
-  const operates = who.roles.includes("operator"), head = el("div"), executors = el("ul", { class: "executors" }), closures = el("ul", { class: "closures" }), refused = el("ul", { class: "chapters scroll", tabindex: 0, "aria-label": "What was refused" });
-  let names = [], again = () => {};
+  const operates = who.roles.includes("operator"),
+    head = el("div"),
+    executors = el("ul", { class: "executors" }),
+    closures = el("ul", { class: "closures" }),
+    refused = el("ul", { class: "chapters scroll", tabindex: 0, "aria-label": "What was refused" });
+  let names = [],
+    again = () => {};
   const change = (how, then) => async () => {
     await how();
     again();
     return then;
   };
-  const resume = (executor) => change(() => ask(`/maintenance${executor ? `?executor=${encodeURIComponent(executor)}` : ""}`, { method: "DELETE" }), `${executor ?? "The node"} takes work again.`);
+  const resume = (executor) => change(
+    () => ask(`/maintenance${executor ? `?executor=${encodeURIComponent(executor)}` : ""}`, { method: "DELETE" }),
+    `${executor ?? "The node"} takes work again.`);
 
   const form = el("form", {
     submit: async (event) => {
       event.preventDefault();
-      const its = Object.fromEntries(new FormData(form)), time = (text) => text && new Date(text).toISOString();
+      const its = Object.fromEntries(new FormData(form)),
+        time = (text) => text && new Date(text).toISOString();
       try {
-        const ordered = await (await ask("/maintenance", { method: "POST", body: { executor: its.executor || undefined, from: time(its.from) || undefined, to: time(its.to) || undefined, reason: its.reason || undefined } })).json();
-        say(ordered.running.length ? `Ordered. ${many(ordered.running.length, "session")} may still run then.` : "Ordered. Nothing is planned to run then.");
+        const ordered = await (await ask("/maintenance", {
+          method: "POST",
+          body: {
+            executor: its.executor || undefined,
+            from: time(its.from) || undefined,
+            to: time(its.to) || undefined,
+            reason: its.reason || undefined
+          }
+        })).json();
+        say(ordered.running.length ? `Ordered. ${many(ordered.running.length, "session")} may still run then.`
+          : "Ordered. Nothing is planned to run then.");
         form.reset();
         again();
       } catch (wrong) {
@@ -42,30 +71,86 @@ export async function draw(signal, who) {
     },
   });
   const which = el("select", { name: "executor" });
-  form.append(el("label", {}, "Who takes no new work", which), el("label", {}, "From, or at once", el("input", { type: "datetime-local", name: "from" })), el("label", {}, "Until, or until you resume it", el("input", { type: "datetime-local", name: "to" })),
-    el("label", {}, "Reason, for your users", el("input", { name: "reason", maxlength: 500, placeholder: "new disks" })), el("button", { class: "first" }, "Take no new work"));
+  form.append(el("label", {}, "Who takes no new work", which),
+    el("label", {}, "From, or at once", el("input", { type: "datetime-local", name: "from" })),
+    el("label", {}, "Until, or until you resume it", el("input", { type: "datetime-local", name: "to" })),
+    el("label", {}, "Reason, for your users",
+      el("input", { name: "reason", maxlength: 500, placeholder: "new disks" })),
+    el("button", { class: "first" }, "Take no new work"));
 
   show(head, el("section", { class: "card" }, el("h2", {}, "Executors"), executors),
-    el("div", { class: "two wide" }, el("section", { class: "card" }, el("h2", {}, "Maintenance"), closures, operates && el("details", {}, el("summary", {}, "Plan some, or begin now"), form)),
+    el("div", { class: "two wide" },
+      el("section", { class: "card" }, el("h2", {}, "Maintenance"), closures,
+        operates && el("details", {}, el("summary", {}, "Plan some, or begin now"), form)),
       el("section", { class: "card" }, el("h2", {}, "Refused lately"), refused)));
 
-  for (; !signal.aborted; await Promise.race([pause(5, signal), new Promise((done) => { again = done; })])) {
-    const [its, { executors: all }, { closures: closed }, { audit }] = await Promise.all([health(signal), get("/executors", { signal }), get("/maintenance", { signal }), get("/audit?decision=denied&limit=30", { signal })]);
-    renew(head, [its], () => 0, () => el("div", {}, el("h1", {}, who.node),
-      el("p", { class: its.ready ? "lead" : "lead bad", role: "status" }, its.ready ? "The node is well and takes work." : its.drained ? "The node is well, and takes no new work." : "The node takes no work."),
-      its.alerts.length > 0 && el("ul", { class: "alerts" }, its.alerts.map((a) => el("li", { class: a.bad ? "bad" : "warns" }, told(a.text))))));
-    const now = new Date().toISOString(), isClosed = (name) => closed.some((c) => c.executor === name && !(c.from > now));
-    renew(executors, all.map((e) => ({ name: e.name, alive: e.alive, off: e.signedOff, running: e.running ?? 0, capacity: e.capacity, simulated: e.simulated, seen: e.alive ? undefined : e.lastSeen, closed: isClosed(e.name) })), (e) => e.name, (e) => el("li", {},
-      el("strong", {}, e.name), el("span", { class: e.alive && !e.off ? "phase COMPLETED" : "phase FAILED" }, e.off ? "signed off" : !e.alive ? `not heard of since ${at(e.seen)}` : e.closed ? "takes no new work" : "at work"),
-      el("span", { class: "soft" }, `${e.running} running · ${many(e.capacity?.cores ?? 0, "core")}, ${e.capacity?.memory ?? 0} GiB${e.capacity?.gpus ? `, ${many(e.capacity.gpus, "GPU")}` : ""}${e.simulated ? " · simulated" : ""}`),
-      operates && (e.closed ? act("Resume", resume(e.name)) : act("Drain", change(() => ask("/maintenance", { method: "POST", body: { executor: e.name } }), `${e.name} takes no new work. What runs goes on.`)))));
-    renew(closures, closed.length ? closed : [{ none: true }], (c) => `${c.executor}${c.from}${c.none}`, (c) => (c.none ? el("li", { class: "soft" }, "None is planned.") : el("li", {},
-      el("strong", {}, c.executor ?? "The whole node"), ` ${[c.from > now ? `from ${at(c.from)}` : "since now", c.to ? `until ${at(c.to)}` : "until it is resumed"].join(" ").replace("since now", c.from ? `since ${at(c.from)}` : "")}${c.reason ? `: ${c.reason}` : ""}`,
-      operates && act(c.from > now ? "Call off" : "Resume", resume(c.executor)))));
+  for (; !signal.aborted; await Promise.race([
+      pause(5, signal), new Promise((done) => {
+        again = done;
+      })
+    ])) {
+    const [its, { executors: all }, { closures: closed }, { audit }] = await Promise.all([
+      health(signal), get("/executors", { signal }), get("/maintenance", { signal }),
+      get("/audit?decision=denied&limit=30", { signal })
+    ]);
+    renew(head, [its], () => 0,
+      () => el("div", {}, el("h1", {}, who.node),
+        el("p", { class: its.ready ? "lead" : "lead bad", role: "status" },
+          its.ready ? "The node is well and takes work."
+          : its.drained ? "The node is well, and takes no new work."
+          : "The node takes no work."),
+        its.alerts.length > 0 &&
+        el("ul", { class: "alerts" },
+          its.alerts.map((a) => el("li", { class: a.bad ? "bad" : "warns" }, told(a.text))))));
+    const now = new Date().toISOString(),
+      isClosed = (name) => closed.some((c) => c.executor === name && !(c.from > now));
+    renew(executors, all.map((e) => ({
+        name: e.name,
+        alive: e.alive,
+        off: e.signedOff,
+        running: e.running ?? 0,
+        capacity: e.capacity,
+        simulated: e.simulated,
+        seen: e.alive ? undefined : e.lastSeen,
+        closed: isClosed(e.name)
+      })),
+      (e) => e.name,
+      (e) => el("li", {}, el("strong", {}, e.name),
+        el("span", { class: e.alive && !e.off ? "phase COMPLETED" : "phase FAILED" },
+          e.off ? "signed off"
+          : !e.alive ? `not heard of since ${at(e.seen)}`
+          : e.closed ? "takes no new work"
+          : "at work"),
+        el("span", { class: "soft" },
+          `${e.running} running · ${many(e.capacity?.cores ?? 0, "core")}, ${e.capacity?.memory ?? 0} GiB${
+            e.capacity?.gpus ? `, ${many(e.capacity.gpus, "GPU")}` : ""}${e.simulated ? " · simulated" : ""}`),
+        operates &&
+        (e.closed ? act("Resume", resume(e.name))
+          : act("Drain",
+            change(() => ask("/maintenance", { method: "POST", body: { executor: e.name } }),
+              `${e.name} takes no new work. What runs goes on.`)))));
+    renew(closures, closed.length ? closed : [{ none: true }], (c) => `${c.executor}${c.from}${c.none}`,
+      (c) => (c.none
+        ? el("li", { class: "soft" }, "None is planned.")
+        : el("li", {}, el("strong", {}, c.executor ?? "The whole node"),
+          ` ${
+                  [c.from > now ? `from ${at(c.from)}` : "since now",
+                    c.to ? `until ${at(c.to)}` : "until it is resumed"]
+                    .join(" ")
+                    .replace("since now", c.from ? `since ${at(c.from)}` : "")}${c.reason ? `: ${c.reason}` : ""}`,
+          operates && act(c.from > now ? "Call off" : "Resume", resume(c.executor)))));
     if (names.join() !== all.map((e) => e.name).join()) {
       names = all.map((e) => e.name);
       fill(which, el("option", { value: "" }, "The whole node"), names.map((n) => el("option", {}, n)));
     }
-    renew(refused, audit.length ? audit.map(({ id, time, user, action, reason, count }) => ({ id, time, user, action, reason, count })) : [{ id: "none" }], (a) => a.id, (a) => (a.time ? el("li", {}, el("strong", {}, a.user), ` wanted to ${a.action.replaceAll("-", " ")} `, el("span", { class: "soft" }, at(a.time)), el("p", {}, told(a.reason ?? ""), a.count > 1 && ` (${a.count} times)`)) : el("li", { class: "soft" }, "Nothing.")));
+    renew(refused,
+      audit.length
+      ? audit.map(({ id, time, user, action, reason, count }) => ({ id, time, user, action, reason, count }))
+      : [{ id: "none" }],
+      (a) => a.id,
+      (a) => (a.time ? el("li", {}, el("strong", {}, a.user), ` wanted to ${a.action.replaceAll("-", " ")} `,
+          el("span", { class: "soft" }, at(a.time)),
+          el("p", {}, told(a.reason ?? ""), a.count > 1 && ` (${a.count} times)`))
+        : el("li", { class: "soft" }, "Nothing.")));
   }
 }

@@ -11,40 +11,79 @@ const siteOf = (offer) => offer.meta.messages?.map((m) => m.values?.site).find(B
 function view(offer, site = siteOf(offer)) {
   const { available, preparing } = offer.schedule, starts = Date.parse(available.start.split("/")[0]);
   return {
-    id: offer.meta.uuid, site, starts, prepares: Date.parse(preparing?.start ?? "") || starts, ends: starts + 1000 * seconds(available.duration),
-    price: cost(offer.costs, "monetary"), carbon: cost(offer.costs, "carbon"), cores: offer.compute?.cores?.min, memory: offer.compute?.memory?.min,
-    remarks: (offer.meta.messages ?? []).filter((m) => m.level === "WARN" || m.kind.endsWith(":place")).map((m) => ({ text: told(m.message).replace(`${site}: `, "").replace(/^ranked \S+ of \d+ \([\w-]+\): /, ""), warns: m.level === "WARN" })),
+    id: offer.meta.uuid,
+    site,
+    starts,
+    prepares: Date.parse(preparing?.start ?? "") || starts,
+    ends: starts + 1000 * seconds(available.duration),
+    price: cost(offer.costs, "monetary"),
+    carbon: cost(offer.costs, "carbon"),
+    cores: offer.compute?.cores?.min,
+    memory: offer.compute?.memory?.min,
+    remarks: (offer.meta.messages ?? []).filter((m) => m.level === "WARN" || m.kind.endsWith(":place")).map((m) => ({
+      text: told(m.message).replace(`${site}: `, "").replace(/^ranked \S+ of \d+ \([\w-]+\): /, ""),
+      warns: m.level === "WARN"
+    })),
   };
 }
 
-const when = (offer, now) => (offer.starts - now < 60000 ? "now" : `in ${span(60 * Math.round((offer.starts - now) / 60000))}`);
-const grams = (carbon) => carbon && (carbon.unit === "kg" && carbon.value < 1 ? `${amount(1000 * carbon.value)} g` : priced(carbon));
+const when = (offer, now) =>
+  (offer.starts - now < 60000 ? "now" : `in ${span(60 * Math.round((offer.starts - now) / 60000))}`);
+const grams = (carbon) =>
+  carbon && (carbon.unit === "kg" && carbon.value < 1 ? `${amount(1000 * carbon.value)} g` : priced(carbon));
 
 // price is one of the two amounts that stand beside each other, and a bar that compares it.
-const price = (name, text, value, most) => el("div", { class: "price" }, el("span", { class: "soft" }, name), el("strong", {}, text || "–"), value !== undefined && bar(most ? value / most : 0, `${text}, the most is ${amount(most)}`));
+const price = (name, text, value, most) =>
+  el("div", { class: "price" }, el("span", { class: "soft" }, name), el("strong", {}, text || "–"),
+    value !== undefined && bar(most ? value / most : 0, `${text}, the most is ${amount(most)}`));
 
 function drawn(all, ready, accept) {
-  const now = Date.now(), last = Math.max(now + 60000, ...all.map((o) => o.ends)), place = (time) => Math.max(0, (100 * (time - now)) / (last - now));
+  const now = Date.now(),
+    last = Math.max(now + 60000, ...all.map((o) => o.ends)),
+    place = (time) => Math.max(0, (100 * (time - now)) / (last - now));
   const most = (of) => Math.max(0, ...all.map((o) => o[of]?.value ?? 0));
-  return el("ol", { class: "offers" }, all.map((o, i) => el("li", { class: ready && i === 0 ? "best" : undefined },
-    el("div", { class: "where" }, el("h3", {}, o.site), el("span", {}, `starts ${when(o, now)}`), el("span", { class: "soft" }, `${many(o.cores ?? 0, "core")}, ${o.memory} GiB`)),
-    el("div", { class: "lane", role: "img", "aria-label": `from ${at(o.starts)} until ${at(o.ends)} at most` }, o.prepares < o.starts && part("data", place(o.prepares), place(o.starts)), part("run", place(o.starts), place(o.ends))),
-    price("Cost", o.price && priced(o.price), o.price?.value, most("price")), price("CO₂", grams(o.carbon), o.carbon?.value, most("carbon")),
-    ready ? act("Accept", () => accept(o), { class: i ? "" : "first", "aria-label": `Accept the offer of ${o.site}` }) : el("span", { class: "soft" }, "has answered"),
-    o.remarks.length > 0 && el("p", { class: "soft" }, o.remarks.map((r) => [el("span", { class: r.warns && "warns" }, r.text), " "])),
-  )), el("li", { class: "axis", "aria-hidden": "true" }, el("span"), scale(now, last)));
+  return el("ol", { class: "offers" },
+    all.map(
+      (o, i) => el(
+        "li", { class: ready && i === 0 ? "best" : undefined },
+        el("div", { class: "where" }, el("h3", {}, o.site), el("span", {}, `starts ${when(o, now)}`),
+          el("span", { class: "soft" }, `${many(o.cores ?? 0, "core")}, ${o.memory} GiB`)),
+        el("div", { class: "lane", role: "img", "aria-label": `from ${at(o.starts)} until ${at(o.ends)} at most` },
+          o.prepares < o.starts && part("data", place(o.prepares), place(o.starts)),
+          part("run", place(o.starts), place(o.ends))),
+        price("Cost", o.price && priced(o.price), o.price?.value, most("price")),
+        price("CO₂", grams(o.carbon), o.carbon?.value, most("carbon")),
+        ready ? act("Accept", () => accept(o), {
+          class: i ? ""
+            : "first",
+          "aria-label": `Accept the offer of ${o.site}`
+        })
+        : el("span", { class: "soft" }, "has answered"),
+        o.remarks.length > 0 &&
+        el(
+          "p", { class: "soft" }, o.remarks.map((r) => [el("span", { class: r.warns && "warns" }, r.text), " "])),
+      )),
+    el("li", { class: "axis", "aria-hidden": "true" }, el("span"), scale(now, last)));
 }
 
 // offers asks for them, and shows them in a place until its signal ends.
 export async function offers(place, wanted, signal) {
-  const heard = [], head = el("h2", { "aria-live": "polite" }, "The sites are asked…"), list = el("div"), others = el("div");
+  const heard = [],
+    head = el("h2", { "aria-live": "polite" }, "The sites are asked…"),
+    list = el("div"),
+    others = el("div");
   fill(place, head, list, others);
-  const headers = { ...(wanted.placement && { "Starling-Placement": wanted.placement }), ...(wanted.proposal && { "Starling-Proposal": wanted.proposal }) };
+  const headers = {
+    ...(wanted.placement && { "Starling-Placement": wanted.placement }),
+    ...(wanted.proposal && { "Starling-Proposal": wanted.proposal })
+  };
   let set;
-  const answer = await ask("/requests", { method: "POST", body: wanted.body, accept: "text/event-stream", headers, signal });
+  const answer =
+    await ask("/requests", { method: "POST", body: wanted.body, accept: "text/event-stream", headers, signal });
   await events(answer, (kind, data) => {
     if (kind === "problem") throw new Error(data.detail);
-    if (kind === "offers") set = data;
+    if (kind === "offers")
+      set = data;
     else if (data.offers) {
       heard.push(...data.offers.map((offer) => view(offer, data.site)));
       heard.sort((a, b) => a.ends - b.ends);
@@ -52,25 +91,31 @@ export async function offers(place, wanted, signal) {
     }
   });
   if (!set) throw new Error("The node broke off its answer. Ask again.");
-  const why = (set.meta.messages ?? []).map((m) => el("li", { class: m.level === "WARN" ? "warns" : undefined }, told(m.message)));
+  const why = (set.meta.messages ?? []).map((m) => el("li", { class: m.level === "WARN" ? "warns" : undefined }, told(
+    m.message)));
   if (set.result !== "YES") {
     head.textContent = "No site can run this now";
     return fill(list, el("ul", { class: "reasons" }, why));
   }
-  const all = set.offers.map((offer) => view(offer)), until = Math.min(...set.offers.map((offer) => Date.parse(offer.expires)));
+  const all = set.offers.map((offer) => view(offer)),
+    until = Math.min(...set.offers.map((offer) => Date.parse(offer.expires)));
   const accept = async (offer) => {
     const session = await update(offer.id, "/phase", "ACCEPTED");
-    if (["REJECTED", "EXPIRED"].includes(session.phase)) throw new Error(`This offer is ${phases[session.phase]}. Ask again.`);
+    if (["REJECTED", "EXPIRED"].includes(session.phase))
+      throw new Error(`This offer is ${phases[session.phase]}. Ask again.`);
     say(`Accepted: it starts ${when(offer, Date.now())} at ${offer.site}.`);
     location.hash = `#session/${offer.id}`;
   };
   const hold = el("span", { class: "hold", role: "timer" });
   fill(head, many(all.length, "offer"), hold);
   fill(list, drawn(all, true, accept));
-  fill(others, why.length > 0 && el("details", {}, el("summary", {}, "What the other sites say"), el("ul", { class: "reasons" }, why)));
+  fill(others,
+    why.length > 0 &&
+    el("details", {}, el("summary", {}, "What the other sites say"), el("ul", { class: "reasons" }, why)));
   const count = () => {
     const left = Math.round((until - Date.now()) / 1000);
-    hold.textContent = left > 0 ? `held for you for ${Math.floor(left / 60)}:${String(left % 60).padStart(2, "0")}` : "";
+    hold.textContent =
+      left > 0 ? `held for you for ${Math.floor(left / 60)}:${String(left % 60).padStart(2, "0")}` : "";
     if (left > 0) return;
     clearInterval(ticking);
     head.textContent = "These offers have expired. Ask again.";

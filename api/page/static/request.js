@@ -7,17 +7,22 @@ export function words(line) {
   for (let i = 0; i < line.length; i++) {
     const c = line[i];
     if (quote) {
-      if (c === quote) quote = "";
-      else if (c === "\\" && quote === '"' && '"\\$`'.includes(line[i + 1])) word += line[++i];
-      else word += c;
+      if (c === quote)
+        quote = "";
+      else if (c === "\\" && quote === '"' && '"\\$`'.includes(line[i + 1]))
+        word += line[++i];
+      else
+        word += c;
     } else if (c === "'" || c === '"') {
       quote = c;
       word ??= "";
-    } else if (c === "\\" && i + 1 < line.length) word = (word ?? "") + line[++i];
+    } else if (c === "\\" && i + 1 < line.length)
+      word = (word ?? "") + line[++i];
     else if (/\s/.test(c)) {
       if (word !== undefined) all.push(word);
       word = undefined;
-    } else word = (word ?? "") + c;
+    } else
+      word = (word ?? "") + c;
   }
   if (quote) throw new Error(`The command has a ${quote} without another one.`);
   return word === undefined ? all : [...all, word];
@@ -29,7 +34,10 @@ export const quoted = (word) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word
 const program = (line) => (/[|&;<>$`*?~#\n]/.test(line.replace(/'[^']*'/g, "")) ? ["sh", "-c", line] : words(line));
 
 // typed is the line of a command.
-export const typed = (command) => (Array.isArray(command) ? (command.length === 3 && command[0] === "sh" && command[1] === "-c" ? command[2] : command.map(quoted).join(" ")) : command ?? "");
+export const typed = (command) => (Array.isArray(command)
+  ? (command.length === 3 && command[0] === "sh" && command[1] === "-c" ? command[2]
+    : command.map(quoted).join(" "))
+  : command ?? "");
 
 const named = (name) => (name ? { meta: { name } } : {});
 const duration = (minutes) => `PT${minutes % 60 ? `${minutes}M` : `${minutes / 60}H`}`;
@@ -39,24 +47,64 @@ const duration = (minutes) => `PT${minutes % 60 ? `${minutes}M` : `${minutes / 6
 export function request(wish) {
   const { kind, name, image, files = [], data = [], gpus } = wish;
   const gib = files.reduce((sum, f) => sum + f.bytes, 0) / 2 ** 30;
-  const storage = [{ kind: "simple-storage-resource", meta: { name: "workdir" }, size: { min: Math.max(wish.disk ?? 1, Math.ceil(2 * gib)) } }];
+  const storage = [{
+    kind: "simple-storage-resource",
+    meta: { name: "workdir" },
+    size: { min: Math.max(wish.disk ?? 1, Math.ceil(2 * gib)) }
+  }];
   const volumes = [{ kind: "simple-volume-mount", path: "/work", mode: "READWRITE", resource: "workdir" }];
-  const brought = files.map((f, i) => ({ kind: "simple-data-resource", meta: { name: `file-${i + 1}` }, storage: "workdir", location: f.location }));
+  const brought = files.map(
+    (f, i) => ({
+      kind: "simple-data-resource",
+      meta: { name: `file-${i + 1}` },
+      storage: "workdir",
+      location: f
+        .location
+    }));
   const read = data.map((d, i) => {
     const its = { meta: { name: `data-${i + 1}` }, ...(data.length > 1 && { storage: "input" }) };
     if (d.includes("://")) return { kind: "simple-data-resource", ...its, location: d };
-    if (!d.includes(":")) throw new Error(`“${d}” is neither SCOPE:NAME nor a URL. To send a file of yours, drop it onto the page.`);
-    return { kind: "rucio-data-resource", ...its, rucio: { scope: d.slice(0, d.indexOf(":")), object: d.slice(d.indexOf(":") + 1) } };
+    if (!d.includes(":"))
+      throw new Error(`“${d}” is neither SCOPE:NAME nor a URL. To send a file of yours, drop it onto the page.`);
+    return {
+      kind: "rucio-data-resource",
+      ...its,
+      rucio: { scope: d.slice(0, d.indexOf(":")), object: d.slice(d.indexOf(":") + 1) }
+    };
   });
-  if (read.length > 1) storage.push({ kind: "simple-storage-resource", meta: { name: "input" }, size: { min: read.length } });
-  if (read.length > 0) volumes.push({ kind: "simple-volume-mount", path: "/input", mode: "READONLY", resource: read.length > 1 ? "input" : "data-1" });
-  const executable = kind === "notebook"
-    ? { kind: "jupyter-notebook", ...named(name), ...(image && { image: { locations: [image] } }), ...notebook(files) }
-    : { kind: image ? "docker-container" : "process", ...named(name), ...(image && { image: { locations: [image] } }), command: program(wish.command), workdir: "/work" };
+  if (read.length > 1)
+    storage.push({ kind: "simple-storage-resource", meta: { name: "input" }, size: { min: read.length } });
+  if (read.length > 0)
+    volumes.push({
+      kind: "simple-volume-mount",
+      path: "/input",
+      mode: "READONLY",
+      resource: read.length > 1 ? "input" : "data-1"
+    });
+  const executable = kind === "notebook" ? {
+      kind: "jupyter-notebook",
+      ...named(name),
+      ...(image && { image: { locations: [image] } }),
+      ...notebook(files)
+    }
+    : {
+      kind: image ? "docker-container" : "process",
+      ...named(name),
+      ...(image && { image: { locations: [image] } }),
+      command: program(wish.command),
+      workdir: "/work"
+    };
   return {
     executable,
-    compute: { kind: "simple-compute-resource", cores: { min: wish.cores }, memory: { min: wish.memory }, ...(gpus && { extras: [{ kind: "gpu", count: { min: gpus } }] }), volumes },
-    storage, ...(brought.length + read.length && { data: [...brought, ...read] }),
+    compute: {
+      kind: "simple-compute-resource",
+      cores: { min: wish.cores },
+      memory: { min: wish.memory },
+      ...(gpus && { extras: [{ kind: "gpu", count: { min: gpus } }] }),
+      volumes
+    },
+    storage,
+    ...(brought.length + read.length && { data: [...brought, ...read] }),
     schedule: { requested: { duration: duration(wish.minutes) } },
   };
 }
@@ -69,7 +117,10 @@ function notebook(files) {
 
 // command is the line that does the same, typed where the files are.
 export function command(wish) {
-  const flags = ["--cores", wish.cores, "--memory", wish.memory, "--for", wish.minutes % 60 ? `${wish.minutes}m` : `${wish.minutes / 60}h`];
+  const flags = [
+    "--cores", wish.cores, "--memory", wish.memory, "--for",
+    wish.minutes % 60 ? `${wish.minutes}m` : `${wish.minutes / 60}h`
+  ];
   if (wish.gpus) flags.push("--gpus", wish.gpus);
   if (wish.name) flags.push("--name", wish.name);
   if (wish.image) flags.push("--image", wish.image);
@@ -77,12 +128,21 @@ export function command(wish) {
   if (wish.proposal) flags.push("--proposal", wish.proposal);
   for (const d of wish.data ?? []) flags.push("--data", d);
   const files = wish.files ?? [];
-  if (wish.kind === "notebook") return ["starling run --notebook", ...[...flags, ...files.filter((f) => f.name.endsWith(".ipynb")).slice(0, 1).map((f) => f.name)].map((w) => quoted(String(w)))].join(" ");
-  return ["starling run", ...[...flags, "--workdir", ".", "--", ...program(wish.command)].map((w) => quoted(String(w)))].join(" ");
+  if (wish.kind === "notebook")
+    return [
+      "starling run --notebook",
+      ...[...flags, ...files.filter((f) => f.name.endsWith(".ipynb")).slice(0, 1).map((f) => f.name)].map(
+        (w) => quoted(String(w)))
+    ].join(" ");
+  return [
+    "starling run", ...[...flags, "--workdir", ".", "--", ...program(wish.command)].map((w) => quoted(String(w)))
+  ].join(" ");
 }
 
 const plain = /^(?!(?:true|false|null|yes|no|on|off|y|n)$)[A-Za-z_/][\w ./+@-]*(?:[:=]+[\w./+@-]+)*$/i;
-const scalar = (value) => (typeof value === "string" && !(plain.test(value) && value.trim() === value) ? JSON.stringify(value) : String(value));
+const scalar = (value) =>
+  (typeof value === "string" && !(plain.test(value) && value.trim() === value) ? JSON.stringify(value)
+    : String(value));
 
 // yaml writes a document as people read it.
 export function yaml(value, indent = "") {
@@ -90,26 +150,43 @@ export function yaml(value, indent = "") {
   const item = (head, its, deeper) => {
     if (its === undefined) return;
     const empty = typeof its === "object" && Object.keys(its).length === 0;
-    if (typeof its !== "object") lines.push(`${indent}${head} ${scalar(its)}`);
-    else if (empty) lines.push(`${indent}${head} ${Array.isArray(its) ? "[]" : "{}"}`);
-    else if (head === "-" && !Array.isArray(its)) lines.push(`${indent}- ${yaml(its, deeper).slice(deeper.length)}`);
-    else lines.push(`${indent}${head}`, yaml(its, deeper));
+    if (typeof its !== "object")
+      lines.push(`${indent}${head} ${scalar(its)}`);
+    else if (empty)
+      lines.push(`${indent}${head} ${Array.isArray(its) ? "[]" : "{}"}`);
+    else if (head === "-" && !Array.isArray(its))
+      lines.push(`${indent}- ${yaml(its, deeper).slice(deeper.length)}`);
+    else
+      lines.push(`${indent}${head}`, yaml(its, deeper));
   };
-  if (Array.isArray(value)) for (const its of value) item("-", its, `${indent}  `);
-  else for (const [key, its] of Object.entries(value)) item(`${/^[\w-]+$/.test(key) ? key : JSON.stringify(key)}:`, its, `${indent}  `);
+  if (Array.isArray(value))
+    for (const its of value) item("-", its, `${indent}  `);
+  else
+    for (const [key, its] of Object.entries(value))
+      item(`${/^[\w-]+$/.test(key) ? key : JSON.stringify(key)}:`, its, `${indent}  `);
   return lines.join("\n");
 }
 
 // wishOf reads a session back, to run it again.
 export function wishOf(session) {
   const { executable: e = {}, compute = {}, data = [], schedule } = session;
-  const kind = e.kind ?? "", location = (d) => d.location ?? (d.rucio && `${d.rucio.scope}:${d.rucio.object}`);
+  const kind = e.kind ?? "",
+    location = (d) => d.location ?? (d.rucio && `${d.rucio.scope}:${d.rucio.object}`);
   const sent = data.filter((d) => /^starling:.*\/uploads\//.test(d.location ?? ""));
   return {
-    kind: kind.includes("jupyter") ? "notebook" : "program", name: session.meta.name, image: e.image?.locations?.[0],
+    kind: kind.includes("jupyter") ? "notebook" : "program",
+    name: session.meta.name,
+    image: e.image?.locations?.[0],
     command: typed(e.command),
-    cores: compute.cores?.min ?? 1, memory: compute.memory?.min ?? 1, gpus: compute.extras?.find((x) => x.kind.includes("gpu"))?.count?.min,
-    duration: schedule?.available?.duration, data: data.filter((d) => !sent.includes(d)).map(location).filter(Boolean),
-    files: sent.map((d) => ({ location: d.location, name: decodeURIComponent(d.location.split("#")[0].split("/").at(-1)) || "your files", bytes: Number(/size=(\d+)/.exec(d.location)?.[1] ?? 0) })),
+    cores: compute.cores?.min ?? 1,
+    memory: compute.memory?.min ?? 1,
+    gpus: compute.extras?.find((x) => x.kind.includes("gpu"))?.count?.min,
+    duration: schedule?.available?.duration,
+    data: data.filter((d) => !sent.includes(d)).map(location).filter(Boolean),
+    files: sent.map((d) => ({
+      location: d.location,
+      name: decodeURIComponent(d.location.split("#")[0].split("/").at(-1)) || "your files",
+      bytes: Number(/size=(\d+)/.exec(d.location)?.[1] ?? 0)
+    })),
   };
 }

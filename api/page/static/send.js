@@ -10,11 +10,16 @@ const piece = 8 * 2 ** 20;
 export async function send(file, progress) {
   const room = await get("/uploads");
   if (file.size > Math.min(most, room.largestBytes)) {
-    throw new Error(`${file.name} has ${size(file.size)}, and this page sends files of at most ${size(Math.min(most, room.largestBytes))}. Put it where sites can fetch it by a URL, or use “starling run”.`);
+    throw new Error(`${file.name} has ${size(file.size)}, and this page sends files of at most ${
+      size(Math.min(most, room.largestBytes))}. Put it where sites can fetch it by a URL, or use “starling run”.`);
   }
   if (!crypto.subtle) throw new Error("A browser sends files to nodes with TLS only (https).");
-  const content = await file.arrayBuffer().catch(() => { throw new Error(`${file.name} can't be read. Folders can't be dropped: choose the files in them.`); });
-  const sum = [...new Uint8Array(await crypto.subtle.digest("SHA-256", content))].map((b) => b.toString(16).padStart(2, "0")).join("");
+  const content = await file.arrayBuffer().catch(() => {
+    throw new Error(`${file.name} can't be read. Folders can't be dropped: choose the files in them.`);
+  });
+  const sum = [...new Uint8Array(await crypto.subtle.digest("SHA-256", content))]
+    .map((b) => b.toString(16).padStart(2, "0"))
+    .join("");
   let at = 0;
   do {
     const part = new Blob([content.slice(at, at + piece)]);

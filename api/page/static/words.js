@@ -7,7 +7,8 @@ const full = new Intl.DateTimeFormat(undefined, { dateStyle: "medium" });
 // at is a time of today, or one with its day.
 export function at(time) {
   if (!time) return "";
-  const then = new Date(time), now = new Date();
+  const then = new Date(time),
+    now = new Date();
   if (then.toDateString() === now.toDateString()) return clock.format(then);
   return `${(then.getFullYear() === now.getFullYear() ? day : full).format(then)}, ${clock.format(then)}`;
 }
@@ -18,13 +19,21 @@ export const told = (message = "") => message.replace(/\d{4}-\d\d-\d\dT\d\d:\d\d
 export function span(seconds) {
   if (!isFinite(seconds)) return "";
   if (seconds < 1) return "under a second";
-  const units = [["d", 86400], ["h", 3600], ["min", 60], ["s", 1]];
+  const units = [
+    ["d", 86400],
+    ["h", 3600],
+    ["min", 60],
+    ["s", 1]
+  ];
   const first = units.findIndex(([, size]) => seconds >= size);
-  return units.slice(first, first + 2).map(([name, size]) => {
-    const count = Math.floor(seconds / size);
-    seconds -= count * size;
-    return count ? `${count} ${name}` : "";
-  }).filter(Boolean).join(" ");
+  return units.slice(first, first + 2)
+    .map(([name, size]) => {
+      const count = Math.floor(seconds / size);
+      seconds -= count * size;
+      return count ? `${count} ${name}` : "";
+    })
+    .filter(Boolean)
+    .join(" ");
 }
 
 export function size(bytes) {
@@ -53,7 +62,21 @@ export const priced = (its) => (its ? `${amount(its.value)} ${its.unit}` : "");
 
 // phases are a session's, in words.
 export const phases = {
-  OFFERED: "offered", ACCEPTED: "accepted", WAITING: "waiting", PREPARING: "getting its data", AVAILABLE: "ready", DESPATCHED: "starting", RUNNING: "running",
-  RELEASING: "storing results", COMPLETED: "done", FAILED: "failed", CANCELLED: "cancelled", REJECTED: "given back", EXPIRED: "expired", ABANDONED: "given up", PARTIAL: "partly done", STALLED: "not heard of",
+  OFFERED: "offered",
+  ACCEPTED: "accepted",
+  WAITING: "waiting",
+  PREPARING: "getting its data",
+  AVAILABLE: "ready",
+  DESPATCHED: "starting",
+  RUNNING: "running",
+  RELEASING: "storing results",
+  COMPLETED: "done",
+  FAILED: "failed",
+  CANCELLED: "cancelled",
+  REJECTED: "given back",
+  EXPIRED: "expired",
+  ABANDONED: "given up",
+  PARTIAL: "partly done",
+  STALLED: "not heard of",
 };
 export const over = new Set(["COMPLETED", "FAILED", "CANCELLED", "ABANDONED", "REJECTED", "EXPIRED"]);
