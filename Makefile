@@ -112,7 +112,7 @@ fuzz:
 	done
 
 # The page's JavaScript is formatted by Debian's jsbeautifier.
-SCRIPTS = $(filter-out api/page/static/files.js,$(wildcard api/page/static/*.js))
+SCRIPTS = $(wildcard api/page/static/*.js)
 BEAUTIFY = js-beautify-py -s 2 -w 120 -b collapse,preserve-inline -O preserve-newline -n
 format:
 	gofmt -w $$(git ls-files '*.go')

@@ -11,7 +11,11 @@ const largest = 64 * 2 ** 20; // of a picture
 const path = (id, name) => `/sessions/${id}/files/${name.split("/").map(encodeURIComponent).join("/")}`;
 
 async function bytes(id, file, most) {
-  const answer = await ask(path(id, file.name), { accept: "*/*", headers: file.bytes > most ? { Range: `bytes=0-${most - 1}` } : {} });
+  const answer = await ask(path(id, file.name), {
+    accept: "*/*",
+    headers: file.bytes > most
+      ? { Range: `bytes=0-${most - 1}` } : {}
+  });
   return answer.arrayBuffer();
 }
 
@@ -24,8 +28,11 @@ async function save(id, file) {
 
 // cells reads a table with commas or tabs between its cells (RFC 4180).
 function cells(text, between) {
-  const rows = [[]];
-  let cell = "", quoted = false;
+  const rows = [
+    []
+  ];
+  let cell = "",
+    quoted = false;
   const end = () => {
     rows.at(-1).push(cell);
     cell = "";
@@ -48,8 +55,11 @@ function cells(text, between) {
 }
 
 function grid(text, between) {
-  const [names, ...rows] = cells(text, between), number = names.map((_, i) => rows.slice(0, 20).every((row) => !row[i] || !isNaN(row[i])));
-  return el("div", { class: "scroll", tabindex: 0 }, table(names.map((name, i) => `${number[i] ? "#" : ""}${name.replace(/^#/, "")}`), rows.slice(0, 500).map((row) => names.map((_, i) => row[i])), "It has no rows."));
+  const [names, ...rows] = cells(text, between), number = names.map((_, i) => rows.slice(0, 20).every((row) => !row[i]
+    || !isNaN(row[i])));
+  return el("div", { class: "scroll", tabindex: 0 }, table(names.map((name, i) =>
+    `${number[i] ? "#" : ""}${name.replace(/^#/, "")}`), rows.slice(0, 500).map((row) => names.map((_, i) => row[
+    i])), "It has no rows."));
 }
 
 // look shows a file by what it is.
@@ -57,19 +67,26 @@ async function look(id, file) {
   const name = file.name.toLowerCase();
   if (/\.(png|jpe?g|gif|webp|svg)$/.test(name)) {
     if (file.bytes > largest) throw new Error(`${file.name} has ${size(file.bytes)}. Save it to look at it.`);
-    const type = { svg: "image/svg+xml", jpg: "image/jpeg" }[name.split(".").at(-1)] ?? `image/${name.split(".").at(-1)}`;
+    const type = { svg: "image/svg+xml", jpg: "image/jpeg" } [name.split(".").at(-1)] ??
+      `image/${name.split(".").at(-1)}`;
     const content = URL.createObjectURL(new Blob([await bytes(id, file, largest)], { type }));
     return el("img", { src: content, alt: file.name, load: () => URL.revokeObjectURL(content) });
   }
   if (/\.(fits?|fts)$/.test(name)) {
-    const content = await bytes(id, file, largest), units = cards(content);
+    const content = await bytes(id, file, largest),
+      units = cards(content);
     if (units.length === 0) throw new Error(`${file.name} has no FITS header.`);
-    return [picture(content, units), el("div", {}, units.map((unit, i) => el("details", { open: i === 0 }, el("summary", {}, i ? unit.name || `Extension ${i}` : "Header"),
-      el("div", { class: "scroll", tabindex: 0 }, table(["Keyword", "Value", "Meaning"], unit.cards, "It is empty.")))))];
+    return [picture(content, units), el("div", {}, units.map((unit, i) => el("details", { open: i === 0 }, el(
+        "summary", {}, i ? unit.name || `Extension ${i}` : "Header"),
+      el("div", { class: "scroll", tabindex: 0 }, table(["Keyword", "Value", "Meaning"], unit.cards,
+        "It is empty.")))))];
   }
-  const content = await bytes(id, file, head), start = new Uint8Array(content);
-  if (start.subarray(0, 8192).includes(0)) throw new Error(`${file.name} is neither a text nor a picture. Save it to use it.`);
-  const text = new TextDecoder().decode(content), cut = file.bytes > head && el("p", { class: "soft" }, `This is its beginning; it has ${size(file.bytes)}.`);
+  const content = await bytes(id, file, head),
+    start = new Uint8Array(content);
+  if (start.subarray(0, 8192).includes(0)) throw new Error(
+    `${file.name} is neither a text nor a picture. Save it to use it.`);
+  const text = new TextDecoder().decode(content),
+    cut = file.bytes > head && el("p", { class: "soft" }, `This is its beginning; it has ${size(file.bytes)}.`);
   if (/\.(csv|tsv)$/.test(name)) return [grid(text, name.endsWith("tsv") ? "\t" : ","), cut];
   return [el("pre", { tabindex: 0, "aria-label": file.name }, text), cut];
 }
@@ -77,17 +94,24 @@ async function look(id, file) {
 // files lists them until the session has ended. heard is given what to call when something has
 // happened to it.
 export async function files(place, shown, id, signal, ended, heard) {
-  const list = el("ul", { class: "files" }), none = el("p", { class: "soft" });
+  const list = el("ul", { class: "files" }),
+    none = el("p", { class: "soft" });
   fill(place, none, list);
   const open = async (file) => {
-    fill(shown, el("div", { class: "row" }, el("h2", {}, file.name), act("Close", () => { shown.hidden = true; })), el("div", {}, await look(id, file)));
+    fill(shown, el("div", { class: "row" }, el("h2", {}, file.name), act("Close", () => {
+      shown.hidden =
+        true;
+    })), el("div", {}, await look(id, file)));
     shown.hidden = false;
     shown.scrollIntoView({ block: "nearest", behavior: "smooth" });
   };
-  const line = (file) => el("li", {}, act(file.name, () => open(file), { class: "link" }), el("span", { class: "soft" }, size(file.bytes)), act("Save", () => save(id, file), { class: "link", "aria-label": `Save ${file.name}` }));
+  const line = (file) => el("li", {}, act(file.name, () => open(file), { class: "link" }), el(
+    "span", { class: "soft" }, size(file.bytes)), act("Save", () => save(id,
+    file), { class: "link", "aria-label": `Save ${file.name}` }));
   const read = async () => {
     const page = await get(`/sessions/${id}/files?limit=1000`, { signal }).catch(() => ({}));
-    const written = page.files ?? [], others = page.others?.length ?? 0;
+    const written = page.files ?? [],
+      others = page.others?.length ?? 0;
     renew(list, written.map(({ name, bytes: its }) => ({ name, bytes: its })), (file) => file.name, line);
     const rest = `“starling files ${id}” lists all.`;
     if (page.next) none.textContent = `These are the first of ${page.totalFiles} files. ${rest}`;
