@@ -19,6 +19,10 @@ type Archive struct {
 	ends    []int64 // of each entry in the archive, with its padding
 	content Opener
 	version string
+
+	// These are used again for each entry: a million headers would keep the garbage collector busy.
+	head    bytes.Buffer
+	padding [2 * tarBlock]byte
 }
 
 const tarBlock = 512
@@ -31,7 +35,7 @@ func NewArchive(entries []Entry, content Opener) (*Archive, error) {
 	a := &Archive{entries: entries, ends: make([]int64, len(entries)), content: content}
 	headers := sha256.New()
 	for i, e := range entries {
-		head, err := header(e)
+		head, err := a.header(e)
 		if err != nil {
 			return nil, fmt.Errorf("%.200q can't be put into an archive: %w", e.Path, err)
 		}
@@ -53,7 +57,8 @@ func ArchivedSize(e Entry) int64 {
 	return 2*tarBlock + padded(int64(extendedHeader+len(e.Path)+2*len(e.Target))) + padded(e.Size)
 }
 
-func header(e Entry) ([]byte, error) {
+// header returns the header of an entry, which is valid until the next call.
+func (a *Archive) header(e Entry) ([]byte, error) {
 	h := &tar.Header{Name: e.Path, Mode: int64(e.Mode.Perm()), ModTime: e.Modified, Format: tar.FormatPAX}
 	switch e.Kind {
 	case File:
@@ -68,21 +73,21 @@ func header(e Entry) ([]byte, error) {
 	default:
 		return nil, errors.New(e.Reason)
 	}
-	head := bytes.NewBuffer(make([]byte, 0, 3*tarBlock))
-	err := tar.NewWriter(head).WriteHeader(h)
-	return head.Bytes(), err
+	a.head.Reset()
+	err := tar.NewWriter(&a.head).WriteHeader(h)
+	return a.head.Bytes(), err
 }
 
 // openAt opens the rest of the header, the content or the padding in which an offset lies.
 func (a *Archive) openAt(offset int64) (io.ReadCloser, error) {
 	i := sort.Search(len(a.ends), func(i int) bool { return a.ends[i] > offset })
 	if i == len(a.ends) {
-		return zeros(a.size - offset), nil
+		return a.zeros(a.size - offset), nil
 	}
 	e := a.entries[i]
 	switch content := a.ends[i] - padded(e.Size); {
 	case offset < content:
-		head, err := header(e)
+		head, err := a.header(e)
 		if err != nil {
 			return nil, err
 		}
@@ -90,7 +95,7 @@ func (a *Archive) openAt(offset int64) (io.ReadCloser, error) {
 	case offset < content+e.Size:
 		return contentFrom(a.content, e, offset-content)
 	}
-	return zeros(a.ends[i] - offset), nil
+	return a.zeros(a.ends[i] - offset), nil
 }
 
-func zeros(n int64) io.ReadCloser { return io.NopCloser(bytes.NewReader(make([]byte, n))) }
+func (a *Archive) zeros(n int64) io.ReadCloser { return io.NopCloser(bytes.NewReader(a.padding[:n])) }

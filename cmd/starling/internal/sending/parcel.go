@@ -1,7 +1,6 @@
 package sending
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"crypto/sha256"
@@ -9,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"sync"
 	"time"
 
 	"starling/api/ivoa"
@@ -70,7 +70,7 @@ func (s *Sender) Send(ctx context.Context, p Parcel) (location string, err error
 		s.Line = progress.NewLine(io.Discard, false, 0)
 	}
 	defer s.Line.Clear()
-	sum, again, err := checksum(ctx, content, size, s.progress("reading "+p.Label, size))
+	sum, err := checksum(ctx, content, size, s.progress("reading "+p.Label, size))
 	if err != nil {
 		return "", fmt.Errorf("read %s: %w", p.Label, err)
 	}
@@ -80,7 +80,7 @@ func (s *Sender) Send(ctx context.Context, p Parcel) (location string, err error
 		if size > worthTelling && s.Tell != nil && !s.Line.Terminal() {
 			s.Tell("sending " + p.Label + ", " + words.Size(size))
 		}
-		if err := c.Upload(ctx, sum, again, size, s.progress("sending "+p.Label, size)); err != nil {
+		if err := c.Upload(ctx, sum, content, size, s.progress("sending "+p.Label, size)); err != nil {
 			return "", fmt.Errorf("send %s: %w", p.Label, err)
 		}
 	}
@@ -105,30 +105,27 @@ func (s *Sender) progress(what string, size int64) func(done int64) {
 	}
 }
 
-// maxBuffered is the size up to which a parcel is read once and sent from memory. Opening thousands
-// of small files again would take longer than sending them.
-const maxBuffered = 64 << 20
-
-// checksum reads content for its SHA-256, and returns from where to read it again.
-func checksum(ctx context.Context, content io.ReadSeeker, size int64, progress func(int64)) (sum string, again io.ReadSeeker, err error) {
+// checksum reads content for its SHA-256. It hashes one chunk while it reads the next.
+func checksum(ctx context.Context, content io.ReadSeeker, size int64, progress func(int64)) (string, error) {
 	if _, err := content.Seek(0, io.SeekStart); err != nil {
-		return "", nil, err
+		return "", err
 	}
-	hash, buffer := sha256.New(), make([]byte, 1<<20)
-	if again = content; size <= maxBuffered {
-		buffer = make([]byte, size)
-		again = bytes.NewReader(buffer)
-	}
-	for done := int64(0); done < size; {
-		chunk := buffer[:min(int64(len(buffer)), size-done)]
+	const chunkSize = 512 << 10
+	hash, buffers := sha256.New(), make([]byte, 2*min(size, chunkSize))
+	var hashing sync.WaitGroup
+	defer hashing.Wait()
+	for done, turn := int64(0), 0; done < size; turn++ {
+		chunk := buffers[turn%2*len(buffers)/2:][:min(chunkSize, size-done)]
 		if _, err := io.ReadFull(content, chunk); err != nil || ctx.Err() != nil {
-			return "", nil, cmp.Or(ctx.Err(), err)
+			return "", cmp.Or(ctx.Err(), err)
 		}
-		hash.Write(chunk)
+		hashing.Wait()
+		hashing.Go(func() { hash.Write(chunk) })
 		done += int64(len(chunk))
 		progress(done)
 	}
-	return hex.EncodeToString(hash.Sum(nil)), again, nil
+	hashing.Wait()
+	return hex.EncodeToString(hash.Sum(nil)), nil
 }
 
 // File is a file as it is.
