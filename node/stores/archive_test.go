@@ -30,7 +30,7 @@ func TestADirectoryIsReadAsAnArchive(t *testing.T) {
 	require.NoError(t, os.Chmod(filepath.Join(s.Dir, "run 7/b/run.sh"), 0o750))
 	files["outer"] = "this one"
 
-	c, err := pack(ctx, s, "run 7/", tree.WithFallback)
+	c, err := Read(ctx, s, "run 7/")
 	require.NoError(t, err)
 	whole, err := io.ReadAll(c)
 	require.NoError(t, err)
@@ -63,11 +63,11 @@ func TestADirectoryIsReadAsAnArchive(t *testing.T) {
 	assert.Equal(t, files, found)
 	assert.Equal(t, map[string]string{"inner": "b/run.sh", "loop": "..", "out": "/etc/passwd"}, links)
 
-	again, err := pack(ctx, s, "run 7/")
+	again, err := Read(ctx, s, "run 7/")
 	require.NoError(t, err)
 	assert.Equal(t, c.Version, again.Version)
 	put(t, s, "run 7/b/run.sh", "new")
-	changed, err := pack(ctx, s, "run 7/")
+	changed, err := Read(ctx, s, "run 7/")
 	require.NoError(t, err)
 	assert.NotEqual(t, c.Version, changed.Version)
 	begin()
