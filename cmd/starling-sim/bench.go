@@ -22,16 +22,17 @@ service, are accepted in one request each; pages list the latest tasks. Programs
 that run true in a sandbox, until their clients see that they are complete; one program is
 the time that each takes when there is no other. Busy asks are answered while 64 programs
 compute, and submissions are the programs that run meanwhile: for these, each has the machine
-to itself. Commands and lists are whole processes, as users start them; lists are of 10,000
-sessions that have run. CORE is the node's own processor time for each, which other work on
-the machine hardly changes.
+to itself. Commands, runs and lists are whole processes, as users start them: starling accept,
+starling run -- true (also with --detach), and lists of 10,000 sessions that have run. CORE is
+the node's own processor time for each, which other work on the machine hardly changes.
 
 Files are whole commands that send or fetch 9,000 files of 4 kB, or one of 1 GB, five times
 each, in turn with tar | tar, or with curl | tee | openssl sha256. On the way up the time is that
 of a session that runs true.
 
 Where Debian's slurmctld, slurmd and slurm-client are installed, a Slurm of this machine does the
-same in turn, by its commands: sbatch for commands and submissions, srun for programs.
+same in turn, command for command: sbatch --hold for commands, srun for runs, and sbatch for
+detached runs. Requests over HTTP are not compared with it.
 
 With --executors that many others are registered, which could run the same tomorrow: the
 node looks at each of them for every request, and the work goes to the one that is there.`,

@@ -22,7 +22,8 @@ type kind struct {
 // while programs compute, and busy directs accept at once then; submissions are the programs that
 // run meanwhile. Commands are `starling accept`, lists `starling sessions --all-pages`, and
 // history `starling history --all-pages`, both of 10,000 sessions, from the start of the process to
-// its end. Reads are of a session, at its node and at another.
+// its end. Runs are `starling run`, and detached runs `starling run --detach`. Reads are of a session,
+// at its node and at another. Slurm is driven by its commands, so it stands beside commands alone.
 var kinds = []kind{
 	{name: "asks", do: (*node).askForLater},
 	{name: "accepts", do: (*node).acceptNext},
@@ -35,9 +36,12 @@ var kinds = []kind{
 	{name: "history", do: (*node).listAttempts, at: grown, alone: true, few: true},
 	{name: "tasks", do: (*node).task, tes: true},
 	{name: "pages", do: (*node).page, tes: true},
-	{name: "programs", do: (*node).program, at: running, tes: true, slurm: (*slurm).program},
-	{name: "one program", do: (*node).programAlone, at: running, tes: true, alone: true, slurm: (*slurm).program},
-	{name: "submissions", do: (*node).directToRun, at: full, slurm: (*slurm).submit},
+	{name: "programs", do: (*node).program, at: running, tes: true},
+	{name: "one program", do: (*node).programAlone, at: running, tes: true, alone: true},
+	{name: "runs", do: (*node).runByCommand, at: running, slurm: (*slurm).program},
+	{name: "one run", do: (*node).runByCommand, at: running, alone: true, few: true, slurm: (*slurm).program},
+	{name: "submissions", do: (*node).directToRun, at: full},
+	{name: "detached runs", do: (*node).submitByCommand, at: full, slurm: (*slurm).submit},
 	{name: "busy asks", do: (*node).askToRun, at: full, tes: true, busy: true},
 	{name: "busy direct", do: (*node).directToRun, at: full, tes: true, busy: true},
 	{name: "reads", do: (*node).read, at: paired, alone: true},

@@ -194,6 +194,12 @@ func (n *node) acceptByCommand(ctx context.Context) error {
 	return n.run(ctx, "accept", path.Base(<-n.offers))
 }
 
+func (n *node) runByCommand(ctx context.Context) error { return n.run(ctx, "run", "--", "true") }
+
+func (n *node) submitByCommand(ctx context.Context) error {
+	return n.run(ctx, "run", "--detach", "--", "true")
+}
+
 // list lists all sessions that there are.
 func (n *node) list(ctx context.Context) error { return n.run(ctx, "sessions", "--all-pages") }
 
