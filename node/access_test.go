@@ -22,6 +22,10 @@ const gate = "access.go"
 // open are the calls of a Broker that are on nobody's behalf.
 var open = []string{"Close", "Digest", "Availability", "Unfinished", "Ready", "Warnings", "LogStatus", "ReturnAllowances", "CloseFor"}
 
+// judgedElsewhere are the calls that look up nothing of the node's: a catalogue decides what the
+// caller may see, by the caller's own token.
+var judgedElsewhere = []string{"Whereabouts"}
+
 // Promise 8, by construction: what a client names is looked up in one file, on the
 // client's behalf. No call of the API hands a UUID on without who sent it, until that
 // file has given the thing for it; none does without asking it; and roles are looked
@@ -125,7 +129,7 @@ func (p plan) wrong(called map[string]bool) (list []string) {
 			if len(f.authorities) == 0 && !slices.Contains(open, name) {
 				list = append(list, name+" is on nobody's behalf")
 			}
-			if len(f.authorities) > 0 && !p.asks(name, nil) {
+			if len(f.authorities) > 0 && !slices.Contains(judgedElsewhere, name) && !p.asks(name, nil) {
 				list = append(list, name+" never asks "+gate)
 			}
 			list = append(list, p.leaks(name, nil)...)
