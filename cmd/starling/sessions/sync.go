@@ -49,7 +49,7 @@ func (w *workdir) writeBack(a *cli.App, ctx context.Context, c *client.Client, s
 	}
 	results, err := finalResults(a, ctx, c, id, "")
 	if err == nil {
-		err = (&downloader{app: a, dir: w.name, place: w.place, mayReplace: w.mayReplace}).run(ctx, results)
+		err = (&downloader{app: a, dir: w.name, place: w.localPath, mayReplace: w.mayReplace}).run(ctx, results)
 	}
 	if err != nil && ctx.Err() == nil {
 		return fmt.Errorf("%s is not up to date: %w; %s", w.name, err, fetch)
@@ -57,8 +57,8 @@ func (w *workdir) writeBack(a *cli.App, ctx context.Context, c *client.Client, s
 	return err
 }
 
-// place is where a result lies in the directory; "": it is none of it, or unchanged.
-func (w *workdir) place(into *tree.Writer, e *tree.Entry) string {
+// localPath is where a result belongs in the directory. It is empty for one that lies outside, or is unchanged.
+func (w *workdir) localPath(into *tree.Writer, e *tree.Entry) string {
 	path, inside := strings.CutPrefix("/"+e.Path, request.Workdir+"/")
 	if !inside {
 		return ""
