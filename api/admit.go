@@ -11,7 +11,7 @@ import (
 	"starling/api/internal/web"
 	"starling/api/wes"
 	"starling/federation/identity"
-	"starling/node"
+	"starling/node/audit"
 )
 
 // admit is the one place in which a request's origin and caller are
@@ -74,7 +74,7 @@ func (s *Server) establish(v *web.Context) error {
 	}
 	if v.Path() == metricsPath {
 		v.Caller.Trace, v.Caller.Span = v.Trace, v.Span.ID()
-		return s.Broker.Permit(r.Context(), v.Caller, node.ActionReadAll, "metrics:"+string(s.Node))
+		return s.Broker.Permit(r.Context(), v.Caller, audit.ActionReadAll, "metrics:"+string(s.Node))
 	}
 	return nil
 }

@@ -15,7 +15,7 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/federation/tracing"
-	"starling/node"
+	"starling/node/problem"
 )
 
 // anywhere is a broker that also has what is at other nodes. It asks for that as the caller
@@ -98,9 +98,9 @@ func (a anywhere) ask(ctx context.Context, caller identity.Caller, method, path 
 
 // faultIn is the error that an answer is.
 func faultIn(answer *http.Response, content []byte) error {
-	var problem web.ProblemDocument
-	if answer.Header.Get("Content-Type") != web.ProblemType || json.Unmarshal(content, &problem) != nil {
-		return &web.Fault{Status: answer.StatusCode, Code: string(node.CodeConflict), Detail: fmt.Sprintf("this can't be done now: %s", answer.Status)}
+	var doc web.ProblemDocument
+	if answer.Header.Get("Content-Type") != web.ProblemType || json.Unmarshal(content, &doc) != nil {
+		return &web.Fault{Status: answer.StatusCode, Code: string(problem.CodeConflict), Detail: fmt.Sprintf("this can't be done now: %s", answer.Status)}
 	}
-	return &web.Fault{Status: problem.Status, Code: strings.TrimPrefix(problem.Type, web.ProblemPrefix), Detail: problem.Detail, Field: problem.Field, Known: problem.Known}
+	return &web.Fault{Status: doc.Status, Code: strings.TrimPrefix(doc.Type, web.ProblemPrefix), Detail: doc.Detail, Field: doc.Field, Known: doc.Known}
 }

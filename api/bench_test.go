@@ -17,7 +17,7 @@ import (
 	"starling/federation/identity"
 	"starling/federation/tracing/otlp"
 	"starling/federation/tracing/otlp/otlptest"
-	"starling/node"
+	"starling/node/site"
 	"starling/scheduling"
 )
 
@@ -133,10 +133,10 @@ func BenchmarkDespatchInProcess(b *testing.B) {
 // every request is answered with offers, which are held.
 func BenchmarkAskWholeNode(b *testing.B) {
 	server, token := benchServer(b)
-	server.Broker = realBroker(b, b.TempDir(), func(o *node.Options) {
+	server.Broker = BrokerOf(realBroker(b, b.TempDir(), func(o *site.Options) {
 		o.Capacity = scheduling.Resources{Cores: 1 << 30, Memory: 1 << 30, Storage: 1 << 30}
 		o.Offers.HoldGroupsPerUser = 1 << 30
-	})
+	}))
 	worker := despatch.Client{Base: "http://local", HTTP: &http.Client{Transport: server.Local(builtIn)}}
 	if _, err := worker.Register(b.Context(), despatch.Registration{
 		Name: "simulator", Kinds: []string{ivoa.KindDockerContainer}, Capacity: despatch.Capacity{Cores: 1 << 30, Memory: 1 << 30, Storage: 1 << 30},

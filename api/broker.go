@@ -10,51 +10,59 @@ import (
 	"starling/api/internal/connect"
 	"starling/api/internal/discovery"
 	"starling/api/internal/nodes"
-	"starling/api/internal/record"
+	recordapi "starling/api/internal/record"
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node"
 	"starling/node/chronicle"
 	"starling/node/cluster"
 	"starling/node/data/blob"
+	"starling/node/dispatch"
+	"starling/node/events"
+	"starling/node/record"
 	"starling/node/sessions"
 	"starling/node/staging"
 )
 
 // Broker is all that this package asks of a node. Every call takes the caller
 // and checks what is the caller's (promise 8). Errors that a client may see are
-// *node.Problem; every other error is an internal one. Values that it returns
+// *problem.Problem; every other error is an internal one. Values that it returns
 // belong to this package, which fills in URLs where the broker has put paths.
 type Broker interface {
 	discovery.Broker
-	Sessions
+	SessionControl
+	Explainer
 	Outputs
 	UserFiles
 	connect.Broker
-	Executors
-	record.Reader
-	record.Ledger
+	Dispatcher
+	recordapi.Reader
+	recordapi.Ledger
 	nodes.Operation
 }
 
-// Sessions reads and changes sessions.
-type Sessions interface {
+// SessionControl reads and changes sessions.
+type SessionControl interface {
 	Session(ctx context.Context, caller identity.Caller, id identity.UUID) (*ivoa.Session, error)
 	Update(ctx context.Context, caller identity.Caller, id identity.UUID, update ivoa.Update, key string) (*ivoa.Session, error)
 	SendResults(ctx context.Context, caller identity.Caller, id identity.UUID) (*ivoa.Session, error)
+	Sessions(ctx context.Context, caller identity.Caller, filter sessions.SessionFilter, cursor string, limit int) (sessions.SessionPage, error)
+	// Events replays what happened after a sequence number, then follows.
+	Events(ctx context.Context, caller identity.Caller, id identity.UUID, after uint64) (<-chan events.Event, error)
+}
+
+// Explainer explains sessions.
+type Explainer interface {
 	// Explanation tells what became of a session, and why.
 	Explanation(ctx context.Context, caller identity.Caller, id identity.UUID) (*chronicle.Explanation, error)
-	Sessions(ctx context.Context, caller identity.Caller, filter node.SessionFilter, cursor string, limit int) (node.SessionPage, error)
-	// Events replays what happened after a sequence number, then follows.
-	Events(ctx context.Context, caller identity.Caller, id identity.UUID, after uint64) (<-chan node.Event, error)
 }
 
 // Outputs reads what sessions have written: in their last attempt, or in the one that is named.
 type Outputs interface {
 	Results(ctx context.Context, caller identity.Caller, id identity.UUID, attempt ...identity.UUID) (*sessions.Results, error)
 	ListFiles(ctx context.Context, caller identity.Caller, id identity.UUID, after string, limit int, attempt ...identity.UUID) (sessions.Listing, error)
-	OpenFile(ctx context.Context, caller identity.Caller, id identity.UUID, name string, attempt ...identity.UUID) (io.ReadSeekCloser, node.File, error)
-	OpenOutput(ctx context.Context, caller identity.Caller, id identity.UUID, role string, attempt ...identity.UUID) (io.ReadSeekCloser, node.File, error)
+	OpenFile(ctx context.Context, caller identity.Caller, id identity.UUID, name string, attempt ...identity.UUID) (io.ReadSeekCloser, sessions.File, error)
+	OpenOutput(ctx context.Context, caller identity.Caller, id identity.UUID, role string, attempt ...identity.UUID) (io.ReadSeekCloser, sessions.File, error)
 }
 
 // UserFiles has what users send for their sessions.
@@ -72,10 +80,10 @@ type UserFiles interface {
 	Staged(ctx context.Context, caller identity.Caller, ref identity.UUID, action string) (*staging.File, error)
 }
 
-// Executors is the broker's side of the despatch protocol.
-type Executors interface {
+// Dispatcher is the broker's side of the despatch protocol.
+type Dispatcher interface {
 	Register(ctx context.Context, caller identity.Caller, r despatch.Registration) (answer despatch.Registered, created bool, err error)
-	Executors(ctx context.Context, caller identity.Caller) ([]node.Executor, error)
+	Executors(ctx context.Context, caller identity.Caller) ([]dispatch.Executor, error)
 	// SignOff says that an executor takes no more work.
 	SignOff(ctx context.Context, caller identity.Caller, executor identity.UUID) error
 	// Hold takes an executor's word on which attempts it has, and returns those of them
@@ -86,10 +94,38 @@ type Executors interface {
 	Report(ctx context.Context, caller identity.Caller, ref identity.UUID, updates despatch.Updates, wait time.Duration) (despatch.UpdatesAnswer, error)
 	// Receive takes a piece of a file; an error of the body comes back as it is.
 	Receive(ctx context.Context, caller identity.Caller, ref identity.UUID, fence uint64, piece despatch.Piece, body io.Reader) (despatch.Received, error)
-	Complete(ctx context.Context, caller identity.Caller, ref identity.UUID, done despatch.Completion) (node.CompletionAnswer, error)
+	Complete(ctx context.Context, caller identity.Caller, ref identity.UUID, done despatch.Completion) (record.CompletionAnswer, error)
 }
 
-var (
-	_ Broker           = (*node.Broker)(nil)
-	_ nodes.Federation = (*cluster.Cluster)(nil)
-)
+var _ nodes.Federation = (*cluster.Cluster)(nil)
+
+// BrokerOf returns the calls of a node's services that the API may make.
+func BrokerOf(b *node.Broker) Broker {
+	return services{
+		Starter: b, Status: b, OfferSets: b.Sessions, SessionControl: b.Sessions, Outputs: b.Sessions, connectors: b.Sessions,
+		DataFinder: b.Offers, PolicyChecker: b.Explain, Explainer: b.Explain, UserFiles: b.Staging, Dispatcher: b.Dispatch,
+		Reader: b.Record, Ledger: b.Record, Revoker: b.Record, Permitter: b.Audit, Allowances: b.Billing,
+	}
+}
+
+// services is a Broker whose calls go straight to the service that implements them.
+type services struct {
+	discovery.Starter
+	discovery.OfferSets
+	discovery.DataFinder
+	discovery.PolicyChecker
+	SessionControl
+	Explainer
+	Outputs
+	connectors
+	UserFiles
+	Dispatcher
+	recordapi.Reader
+	recordapi.Ledger
+	nodes.Status
+	nodes.Revoker
+	nodes.Permitter
+	nodes.Allowances
+}
+
+type connectors = connect.Broker

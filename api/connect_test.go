@@ -24,16 +24,18 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node"
+	"starling/node/offers"
+	"starling/node/sessions"
 )
 
 // nowhere is a connector to a port at which nobody listens.
 func nowhere(f *fake) {
-	f.target = node.Target{Scheme: "http", To: netip.MustParseAddrPort("127.0.0.1:1"), Path: "/"}
+	f.target = sessions.Target{Scheme: "http", To: netip.MustParseAddrPort("127.0.0.1:1"), Path: "/"}
 }
 
 // program is what runs in a session: it tells what it was asked, echoes over
 // WebSockets, streams, and misbehaves.
-func program(t *testing.T, to *node.Target) {
+func program(t *testing.T, to *sessions.Target) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case "/ws":
@@ -67,7 +69,7 @@ func program(t *testing.T, to *node.Target) {
 		}
 	}))
 	t.Cleanup(server.Close)
-	*to = node.Target{Scheme: "http", To: netip.MustParseAddrPort(server.Listener.Addr().String()), Path: "/"}
+	*to = sessions.Target{Scheme: "http", To: netip.MustParseAddrPort(server.Listener.Addr().String()), Path: "/"}
 }
 
 // connected is a server on a port before a fake broker whose connectors lead to
@@ -338,7 +340,7 @@ func TestPagesHaveAHostOfTheirOwn(t *testing.T) {
 func worker(t *testing.T, broker *node.Broker, origin string) *despatch.Despatch {
 	t.Helper()
 	builtIn := identity.Caller{User: "kth", Roles: []identity.Role{identity.RoleBuiltIn}}
-	registered, _, err := broker.Register(t.Context(), builtIn, despatch.Registration{
+	registered, _, err := broker.Dispatch.Register(t.Context(), builtIn, despatch.Registration{
 		Name: "docker", Kinds: []string{ivoa.KindDockerContainer}, Capacity: despatch.Capacity{Cores: 8, Memory: 16, Storage: 100},
 		Origins: []string{"127.0.0.0/8"},
 	})
@@ -347,14 +349,14 @@ func worker(t *testing.T, broker *node.Broker, origin string) *despatch.Despatch
 	var request ivoa.ExecutionRequest
 	_, err = ivoa.Decode(ivoa.JSON, []byte(sampleRequest), ivoa.DefaultLimits(), &request)
 	require.NoError(t, err)
-	offers, err := broker.Ask(t.Context(), alice, &request, nil, node.Asking{})
+	offers, err := broker.Sessions.Ask(t.Context(), alice, &request, nil, offers.Asking{})
 	require.NoError(t, err)
-	_, err = broker.Update(t.Context(), alice, mustUUID(offers.Offers[0].UUID()), ivoa.SetPhase(ivoa.SessionAccepted), "")
+	_, err = broker.Sessions.Update(t.Context(), alice, mustUUID(offers.Offers[0].UUID()), ivoa.SetPhase(ivoa.SessionAccepted), "")
 	require.NoError(t, err)
-	d, _, err := broker.Despatch(t.Context(), builtIn, mustUUID(registered.UUID), time.Minute)
+	d, _, err := broker.Dispatch.Despatch(t.Context(), builtIn, mustUUID(registered.UUID), time.Minute)
 	require.NoError(t, err)
 	require.NotNil(t, d)
-	_, err = broker.Report(t.Context(), builtIn, mustUUID(d.HistoryRef), despatch.Updates{Fence: d.Fence, Updates: []despatch.Update{
+	_, err = broker.Dispatch.Report(t.Context(), builtIn, mustUUID(d.HistoryRef), despatch.Updates{Fence: d.Fence, Updates: []despatch.Update{
 		{Key: "run", Type: despatch.ActionStarted, Action: "run", Time: noonUTC},
 		{Key: "lab", Type: despatch.ConnectorOpened, Time: noonUTC, Connector: &despatch.Connector{Name: "lab", Protocol: "HTTP", Origin: origin}},
 		{Key: "db", Type: despatch.ConnectorOpened, Time: noonUTC, Connector: &despatch.Connector{Name: "db", Protocol: "TCP", Origin: "tcp://127.0.0.1:5432"}},
@@ -367,11 +369,11 @@ func worker(t *testing.T, broker *node.Broker, origin string) *despatch.Despatch
 // and a real client's cookies.
 func TestABrowserUsesASessionUntilItEnds(t *testing.T) {
 	broker := realBroker(t, t.TempDir())
-	var target node.Target
+	var target sessions.Target
 	program(t, &target)
 	d := worker(t, broker, "http://"+target.To.String())
 	other := worker(t, broker, "http://"+target.To.String())
-	server, err := New(Options{Broker: broker, Authenticator: names{}, BaseURL: testBase, Logger: quiet, TrustPages: true})
+	server, err := New(Options{Broker: BrokerOf(broker), Authenticator: names{}, BaseURL: testBase, Logger: quiet, TrustPages: true})
 	require.NoError(t, err)
 	listener := listening(t, server)
 	t.Cleanup(func() { assert.NoError(t, listener.Shutdown(context.Background())) })
@@ -409,7 +411,7 @@ func TestABrowserUsesASessionUntilItEnds(t *testing.T) {
 	wantProblem(t, fetch(t, "GET", base+"/connect/none/", "", "Authorization", byAlice), 404)
 
 	alice := identity.Caller{User: "alice", Roles: []identity.Role{identity.RoleUser}}
-	_, err = broker.Update(t.Context(), alice, mustUUID(d.Session.UUID), ivoa.SetPhase(ivoa.SessionCancelled), "")
+	_, err = broker.Sessions.Update(t.Context(), alice, mustUUID(d.Session.UUID), ivoa.SetPhase(ivoa.SessionCancelled), "")
 	require.NoError(t, err)
 	status, _ = get(base + "/connect/lab/")
 	assert.Equal(t, 410, status)

@@ -17,7 +17,7 @@ import (
 	"starling/api/internal/web"
 	"starling/api/ivoa"
 	"starling/api/ivoa/spelling"
-	"starling/node"
+	"starling/node/dispatch"
 )
 
 // register answers POST /executors: 201 for a new executor, 200 for one that
@@ -77,7 +77,7 @@ func notOfACapacity(registration []byte) (messages []string) {
 const mostUnknown = 10
 
 type executorList struct {
-	Executors []node.Executor `json:"executors"`
+	Executors []dispatch.Executor `json:"executors"`
 }
 
 // executors answers GET /executors.

@@ -16,7 +16,8 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/federation/identity"
-	"starling/node"
+	"starling/node/problem"
+	"starling/node/sessions"
 )
 
 // builtIn is the caller that cmd gives the executors inside the node.
@@ -94,7 +95,7 @@ func TestRegisteringIs201OnceThen200(t *testing.T) {
 
 func TestRefusalsReachTheProtocolsClient(t *testing.T) {
 	w := newWorld(t)
-	w.broker.err = &node.Problem{Code: node.CodeConflict, Detail: "the fence is 8"}
+	w.broker.err = &problem.Problem{Code: problem.CodeConflict, Detail: "the fence is 8"}
 	client := despatch.Client{Base: "http://local", HTTP: &http.Client{Transport: w.server.Local(builtIn)}}
 	_, err := client.Update(context.Background(), attemptID.String(), despatch.Updates{}, 0)
 	var problem *despatch.Problem
@@ -205,7 +206,7 @@ func TestSessionListsPassTheirFilters(t *testing.T) {
 	w := newWorld(t)
 	w.broker.next = "c2/+="
 	list := object(t, w.get("/sessions?phase=running,WAITING&phase=FAILED&owner=bob&name=n&since=2026-11-22T13:00:00%2B01:00&until=2026-11-23T00:00:00Z&limit=5000&cursor=c1"))
-	assert.Equal(t, node.SessionFilter{
+	assert.Equal(t, sessions.SessionFilter{
 		Phases: []ivoa.SessionPhase{ivoa.SessionRunning, ivoa.SessionWaiting, ivoa.SessionFailed},
 		Owner:  "bob", Name: "n", Since: noonUTC, Until: noonUTC.Add(12 * time.Hour),
 	}, w.broker.filter)
@@ -226,7 +227,7 @@ func TestSessionListsPassTheirFilters(t *testing.T) {
 	w.broker.missing = []ivoa.Message{ivoa.NewMessage(noonUTC, ivoa.LevelWarn, "urn:x", "{site} is away", "site", "b")}
 	missing := object(t, w.get("/sessions?here=true"))["messages"].([]any)
 	assert.Equal(t, "b is away", missing[0].(map[string]any)["message"])
-	assert.Equal(t, node.SessionFilter{Here: true}, w.broker.filter)
+	assert.Equal(t, sessions.SessionFilter{Here: true}, w.broker.filter)
 	resp := w.do(call{path: "/sessions", header: map[string]string{"Accept": "application/xml"}})
 	text, err := io.ReadAll(resp.Body)
 	require.NoError(t, err)

@@ -7,7 +7,7 @@ import (
 	"starling/api/internal/proxy"
 	"starling/api/internal/web"
 	"starling/api/tes"
-	"starling/node"
+	"starling/node/problem"
 )
 
 // explanation answers GET /sessions/{uuid}/explanation.
@@ -30,7 +30,7 @@ func (s *Server) explanation(v *web.Context) error {
 func (s *Server) pass(v *web.Context) error {
 	err := s.proxy.Serve(v)
 	var f *web.Fault
-	if errors.As(err, &f) && f.Code == string(node.CodeUnavailable) && (s.explainAlone(v, f) || tes.Away(v)) {
+	if errors.As(err, &f) && f.Code == string(problem.CodeUnavailable) && (s.explainAlone(v, f) || tes.Away(v)) {
 		return nil
 	}
 	return err

@@ -19,9 +19,10 @@ import (
 
 	"starling/accounting"
 	"starling/accounting/export"
-	"starling/api/internal/record"
+	recordapi "starling/api/internal/record"
 	"starling/api/internal/web"
-	"starling/node"
+	"starling/node/problem"
+	"starling/node/record"
 )
 
 // numbered is a history of so many attempts, of which before is called before each
@@ -82,13 +83,13 @@ func TestAnExportHasAllThatMatches(t *testing.T) {
 			query      string
 			first      int
 		}{
-			{0, 0, "", 0}, {1, 1, "", 1}, {record.ExportPage, record.ExportPage, "", 1}, {534, 534, "", 1},
-			{534, 7, "&limit=7", 1}, {534, record.ExportPage, "&limit=250", 1}, {534, 300, "&limit=300", 1}, {534, 534, "&limit=100000", 1},
+			{0, 0, "", 0}, {1, 1, "", 1}, {recordapi.ExportPage, recordapi.ExportPage, "", 1}, {534, 534, "", 1},
+			{534, 7, "&limit=7", 1}, {534, recordapi.ExportPage, "&limit=250", 1}, {534, 300, "&limit=300", 1}, {534, 534, "&limit=100000", 1},
 			{534, 34, "&cursor=500", 501},
 		} {
 			w := newWorld(t)
 			w.broker.attempts = numbered(c.rows, nil)
-			w.broker.copy = node.Copy{Applied: 9}
+			w.broker.copy = record.Copy{Applied: 9}
 			resp := w.export("/history?owner=group:g1&consistency=strong"+c.query, form)
 			assert.Equal(t, form+"; charset=utf-8", resp.Header.Get("Content-Type"))
 			assert.Equal(t, "9", resp.Header.Get("Starling-Applied"))
@@ -120,7 +121,7 @@ func TestAnExportThatCantBeginIsAProblem(t *testing.T) {
 	w := newWorld(t)
 	wantProblem(t, w.export("/history?limit=x", web.CsvType), http.StatusBadRequest)
 	wantProblem(t, w.export("/history?owner=moon:1", web.LinesType), http.StatusBadRequest)
-	w.broker.err = &node.Problem{Code: node.CodeUnavailable, Detail: "no majority", RetryAfter: time.Second}
+	w.broker.err = &problem.Problem{Code: problem.CodeUnavailable, Detail: "no majority", RetryAfter: time.Second}
 	assert.Equal(t, "1", w.export("/history", web.CsvType).Header.Get("Retry-After"))
 	wantProblem(t, w.export("/history", web.LinesType), http.StatusServiceUnavailable)
 	assert.Zero(t, w.server.Streams.Open())
@@ -174,9 +175,9 @@ func TestAnExportGoesAsFastAsItsReader(t *testing.T) {
 	wanted, ended := make(chan struct{}), make(chan error, 1)
 	w.broker.attempts = numbered(1_000_000, func(ctx context.Context, from int) error {
 		switch {
-		case from == record.ExportPage:
+		case from == recordapi.ExportPage:
 			<-wanted
-		case from == 2*record.ExportPage:
+		case from == 2*recordapi.ExportPage:
 			<-ctx.Done()
 			ended <- ctx.Err()
 			return ctx.Err()
@@ -187,12 +188,12 @@ func TestAnExportGoesAsFastAsItsReader(t *testing.T) {
 	defer hangUp()
 	resp := w.open(ctx, web.LinesType)
 	lines := bufio.NewReader(resp.Body)
-	for range record.ExportPage {
+	for range recordapi.ExportPage {
 		_, err := lines.ReadString('\n')
 		require.NoError(t, err)
 	}
 	close(wanted) // the whole first page was there before the second was read
-	for range record.ExportPage {
+	for range recordapi.ExportPage {
 		_, err := lines.ReadString('\n')
 		require.NoError(t, err)
 	}

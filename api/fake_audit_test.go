@@ -5,11 +5,13 @@ import (
 
 	"starling/accounting"
 	"starling/federation/identity"
-	"starling/node"
+	"starling/node/audit"
+	"starling/node/problem"
+	"starling/node/record"
 )
 
 // Audit answers with one record of everything that there can be in one.
-func (f *fake) Audit(_ context.Context, caller identity.Caller, how *node.Look, filter accounting.AuditFilter, cursor accounting.Cursor, limit int) ([]accounting.AuditEntry, accounting.Cursor, error) {
+func (f *fake) Audit(_ context.Context, caller identity.Caller, how *record.Look, filter accounting.AuditFilter, cursor accounting.Cursor, limit int) ([]accounting.AuditEntry, accounting.Cursor, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.looked(how)
@@ -23,11 +25,11 @@ func (f *fake) Audit(_ context.Context, caller identity.Caller, how *node.Look, 
 }
 
 // Permit permits what a broker would.
-func (f *fake) Permit(_ context.Context, caller identity.Caller, action node.Action, object string) error {
+func (f *fake) Permit(_ context.Context, caller identity.Caller, action audit.Action, object string) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.permitted = append(f.permitted, string(action)+" "+object); caller.Has(identity.RoleOperator) || action == node.ActionReadAll && caller.SeesAll() {
+	if f.permitted = append(f.permitted, string(action)+" "+object); caller.Has(identity.RoleOperator) || action == audit.ActionReadAll && caller.SeesAll() {
 		return nil
 	}
-	return &node.Problem{Code: node.CodeForbidden, Detail: "only operators may do this"}
+	return &problem.Problem{Code: problem.CodeForbidden, Detail: "only operators may do this"}
 }

@@ -5,7 +5,7 @@ import (
 
 	"starling/accounting"
 	"starling/federation/identity"
-	"starling/node"
+	"starling/node/record"
 )
 
 // What the fake was ordered, and what it knows of budgets.
@@ -18,7 +18,7 @@ func (f *fake) budget() accounting.Budget {
 	}
 }
 
-func (f *fake) Budgets(_ context.Context, caller identity.Caller, how *node.Look, filter accounting.BudgetFilter, cursor accounting.Cursor, limit int) ([]accounting.Budget, accounting.Cursor, error) {
+func (f *fake) Budgets(_ context.Context, caller identity.Caller, how *record.Look, filter accounting.BudgetFilter, cursor accounting.Cursor, limit int) ([]accounting.Budget, accounting.Cursor, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.looked(how)
@@ -26,7 +26,7 @@ func (f *fake) Budgets(_ context.Context, caller identity.Caller, how *node.Look
 	return []accounting.Budget{f.budget()}, accounting.Cursor(f.next), f.enter(caller)
 }
 
-func (f *fake) Allocations(_ context.Context, caller identity.Caller, how *node.Look, owner accounting.Owner, cursor accounting.Cursor, limit int) ([]accounting.Allocate, accounting.Cursor, error) {
+func (f *fake) Allocations(_ context.Context, caller identity.Caller, how *record.Look, owner accounting.Owner, cursor accounting.Cursor, limit int) ([]accounting.Allocate, accounting.Cursor, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.looked(how)
@@ -43,12 +43,12 @@ func (*fake) complete(order accounting.Allocate) accounting.Allocate {
 	return order
 }
 
-func (f *fake) Allocate(_ context.Context, caller identity.Caller, order accounting.Allocate, key string) (node.AllocationAnswer, error) {
+func (f *fake) Allocate(_ context.Context, caller identity.Caller, order accounting.Allocate, key string) (record.AllocationAnswer, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	again := f.key != "" && f.key == key
 	f.order, f.key = order, key
-	return node.AllocationAnswer{Allocate: f.complete(order), Budget: f.budget(), Duplicate: again}, f.enter(caller)
+	return record.AllocationAnswer{Allocate: f.complete(order), Budget: f.budget(), Duplicate: again}, f.enter(caller)
 }
 
 func (f *fake) Revoke(_ context.Context, caller identity.Caller, order accounting.RevokeCertificate) error {
@@ -63,18 +63,18 @@ func (f *fake) Enrol(_ context.Context, caller identity.Caller, order accounting
 	return accounting.OwnerRecord{Owner: order.Owner, Name: order.Name, Parent: order.Parent}, f.enter(caller)
 }
 
-func (f *fake) Correct(ctx context.Context, caller identity.Caller, order accounting.Correct, key string) (node.CompletionAnswer, error) {
+func (f *fake) Correct(ctx context.Context, caller identity.Caller, order accounting.Correct, key string) (record.CompletionAnswer, error) {
 	return f.adjusted(ctx, caller, order, key)
 }
 
-func (f *fake) Credit(ctx context.Context, caller identity.Caller, order accounting.Credit, key string) (node.CompletionAnswer, error) {
+func (f *fake) Credit(ctx context.Context, caller identity.Caller, order accounting.Credit, key string) (record.CompletionAnswer, error) {
 	return f.adjusted(ctx, caller, order, key)
 }
 
-func (f *fake) adjusted(ctx context.Context, caller identity.Caller, order accounting.Command, key string) (node.CompletionAnswer, error) {
+func (f *fake) adjusted(ctx context.Context, caller identity.Caller, order accounting.Command, key string) (record.CompletionAnswer, error) {
 	f.mu.Lock()
 	f.order, f.key = order, key
 	f.mu.Unlock()
 	entry, err := f.HistoryEntry(ctx, caller, nil, attemptID)
-	return node.CompletionAnswer{HistoryEntry: entry}, err
+	return record.CompletionAnswer{HistoryEntry: entry}, err
 }

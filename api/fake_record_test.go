@@ -5,7 +5,8 @@ import (
 
 	"starling/accounting"
 	"starling/federation/identity"
-	"starling/node"
+	"starling/node/problem"
+	"starling/node/record"
 )
 
 // What the fake broker has on record.
@@ -32,31 +33,31 @@ func sampleEntry() accounting.HistoryEntry {
 }
 
 // looked notes how the record was to be read, and says what was.
-func (f *fake) looked(how *node.Look) {
+func (f *fake) looked(how *record.Look) {
 	if how != nil {
 		f.strong = how.Strong
 		how.Copy = f.copy
 	}
 }
 
-func (f *fake) HistoryEntry(_ context.Context, caller identity.Caller, how *node.Look, ref identity.UUID) (accounting.HistoryEntry, error) {
+func (f *fake) HistoryEntry(_ context.Context, caller identity.Caller, how *record.Look, ref identity.UUID) (accounting.HistoryEntry, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.looked(how)
 	if ref != attemptID {
-		return accounting.HistoryEntry{}, &node.Problem{Code: node.CodeNotFound, Detail: "no attempt"}
+		return accounting.HistoryEntry{}, &problem.Problem{Code: problem.CodeNotFound, Detail: "no attempt"}
 	}
 	return sampleEntry(), f.enter(caller)
 }
 
-func (f *fake) Updates(_ context.Context, caller identity.Caller, how *node.Look, ref identity.UUID, cursor accounting.Cursor, limit int) ([]accounting.Update, accounting.Cursor, error) {
+func (f *fake) Updates(_ context.Context, caller identity.Caller, how *record.Look, ref identity.UUID, cursor accounting.Cursor, limit int) ([]accounting.Update, accounting.Cursor, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.looked(how)
 	return []accounting.Update{{Key: "k1", Type: accounting.LogWritten, Text: "hello", Time: 1, Recorded: 2}}, accounting.Cursor(f.next), f.enter(caller)
 }
 
-func (f *fake) History(ctx context.Context, caller identity.Caller, how *node.Look, filter accounting.HistoryFilter, cursor accounting.Cursor, limit int) ([]accounting.HistoryEntry, accounting.Cursor, error) {
+func (f *fake) History(ctx context.Context, caller identity.Caller, how *record.Look, filter accounting.HistoryFilter, cursor accounting.Cursor, limit int) ([]accounting.HistoryEntry, accounting.Cursor, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.looked(how)
@@ -67,12 +68,12 @@ func (f *fake) History(ctx context.Context, caller identity.Caller, how *node.Lo
 	return []accounting.HistoryEntry{sampleEntry()}, accounting.Cursor(f.next), f.enter(caller)
 }
 
-func (f *fake) HistoryRows(ctx context.Context, caller identity.Caller, how *node.Look, filter accounting.HistoryFilter, cursor accounting.Cursor, limit int) ([]accounting.HistoryRow, accounting.Cursor, error) {
+func (f *fake) HistoryRows(ctx context.Context, caller identity.Caller, how *record.Look, filter accounting.HistoryFilter, cursor accounting.Cursor, limit int) ([]accounting.HistoryRow, accounting.Cursor, error) {
 	page, next, err := f.History(ctx, caller, how, filter, cursor, limit)
 	return accounting.Rows(page), next, err
 }
 
-func (f *fake) Accounts(_ context.Context, caller identity.Caller, how *node.Look, _ accounting.AccountFilter, cursor accounting.Cursor, limit int) ([]accounting.Account, accounting.Cursor, error) {
+func (f *fake) Accounts(_ context.Context, caller identity.Caller, how *record.Look, _ accounting.AccountFilter, cursor accounting.Cursor, limit int) ([]accounting.Account, accounting.Cursor, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.looked(how)
@@ -82,7 +83,7 @@ func (f *fake) Accounts(_ context.Context, caller identity.Caller, how *node.Loo
 	}}, accounting.Cursor(f.next), f.enter(caller)
 }
 
-func (f *fake) Entries(_ context.Context, caller identity.Caller, how *node.Look, account accounting.AccountID, cursor accounting.Cursor, limit int) ([]accounting.Entry, accounting.Cursor, error) {
+func (f *fake) Entries(_ context.Context, caller identity.Caller, how *record.Look, account accounting.AccountID, cursor accounting.Cursor, limit int) ([]accounting.Entry, accounting.Cursor, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.looked(how)
@@ -93,7 +94,7 @@ func (f *fake) Entries(_ context.Context, caller identity.Caller, how *node.Look
 	}}, accounting.Cursor(f.next), f.enter(caller)
 }
 
-func (f *fake) Statement(_ context.Context, caller identity.Caller, how *node.Look, filter accounting.StatementFilter, cursor accounting.Cursor, limit int) (accounting.Statement, error) {
+func (f *fake) Statement(_ context.Context, caller identity.Caller, how *record.Look, filter accounting.StatementFilter, cursor accounting.Cursor, limit int) (accounting.Statement, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.looked(how)

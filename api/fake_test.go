@@ -17,13 +17,17 @@ import (
 	"starling/consensus"
 	"starling/federation/digest"
 	"starling/federation/identity"
-	"starling/node"
 	"starling/node/chronicle"
 	"starling/node/data/blob"
 	"starling/node/data/tree"
+	"starling/node/dispatch"
+	"starling/node/events"
+	"starling/node/explain"
 	"starling/node/maintenance"
 	"starling/node/offers"
 	"starling/node/policy"
+	"starling/node/problem"
+	"starling/node/record"
 	"starling/node/sessions"
 	"starling/node/staging"
 	"starling/scheduling"
@@ -37,11 +41,11 @@ type fake struct {
 	order    any // the last of the ledger's
 	asked    *ivoa.ExecutionRequest
 	notices  []ivoa.Notice
-	how      node.Asking
+	how      offers.Asking
 	caller   identity.Caller
 	key      string
 	change   ivoa.Update
-	filter   node.SessionFilter
+	filter   sessions.SessionFilter
 	cursor   string
 	limit    int
 	after    uint64
@@ -55,7 +59,7 @@ type fake struct {
 	fence    uint64
 	sent     string
 	copies   int // of the session in a list
-	heard    []node.SiteAnswer
+	heard    []offers.SiteAnswer
 	history  accounting.HistoryFilter
 	owner    accounting.StatementFilter
 	strong   bool
@@ -72,19 +76,19 @@ type fake struct {
 	program ivoa.Executable // of all sessions; nil: that of the sample
 	next    string
 	missing []ivoa.Message // of sessions
-	copy    node.Copy      // what is read of the record
+	copy    record.Copy    // what is read of the record
 	// attempts makes the pages of the history, if set.
 	attempts   func(ctx context.Context, cursor accounting.Cursor, limit int) ([]accounting.HistoryEntry, accounting.Cursor, error)
-	list       []node.Event
-	live       chan node.Event // after list, until closed; nil: closes after list
+	list       []events.Event
+	live       chan events.Event // after list, until closed; nil: closes after list
 	output     []byte
 	open       bool // the output grows
 	idle       bool // no despatch before the wait is over
 	waiting    chan struct{}
 	wrong      []string
 	warned     []string
-	target     node.Target // of every connector
-	grant      string      // that opens it
+	target     sessions.Target // of every connector
+	grant      string          // that opens it
 	unfinished int
 	closedFor  []identity.NodeName
 	planned    []string // maintenance
@@ -120,7 +124,7 @@ func (f *fake) mine(caller identity.Caller, id identity.UUID) error {
 		return err
 	}
 	if f.holder != "" && !caller.MayRead(f.holder) || id != sessionID && id != offersID {
-		return &node.Problem{Code: node.CodeNotFound, Detail: "there is no session " + id.String()}
+		return &problem.Problem{Code: problem.CodeNotFound, Detail: "there is no session " + id.String()}
 	}
 	return nil
 }
@@ -181,7 +185,7 @@ func sampleSession(phase ivoa.SessionPhase) *ivoa.Session {
 
 func ptr[T any](value T) *T { return &value }
 
-func (f *fake) Ask(_ context.Context, caller identity.Caller, req *ivoa.ExecutionRequest, notices []ivoa.Notice, how node.Asking) (*ivoa.OfferSet, error) {
+func (f *fake) Ask(_ context.Context, caller identity.Caller, req *ivoa.ExecutionRequest, notices []ivoa.Notice, how offers.Asking) (*ivoa.OfferSet, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.asked, f.notices, f.how = req, notices, how
@@ -205,9 +209,9 @@ func (f *fake) offers() *ivoa.OfferSet {
 	return o
 }
 
-func (f *fake) Whereabouts(_ context.Context, _ identity.Caller, names []string, _ []ivoa.DataResource) (all []node.Whereabouts) {
+func (f *fake) Whereabouts(_ context.Context, _ identity.Caller, names []string, _ []ivoa.DataResource) (all []offers.Whereabouts) {
 	for _, name := range names {
-		all = append(all, node.Whereabouts{
+		all = append(all, offers.Whereabouts{
 			Name: name, Catalogue: "ska", Asked: ivoa.At(time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC)), Files: 1, Bytes: 5, Checksums: []ivoa.Checksum{{Type: "md5", Value: "0"}},
 			Copies: []offers.Copies{{At: "JPSRC_STORM", Files: 1, Bytes: 5, Tape: true}}, Sites: []offers.Distance{{Node: "jodrell", Seconds: 1.5, Moved: 5}}, Problem: "it is slow",
 		})
@@ -215,23 +219,23 @@ func (f *fake) Whereabouts(_ context.Context, _ identity.Caller, names []string,
 	return all
 }
 
-func (f *fake) CheckPolicy(_ context.Context, caller identity.Caller, whom node.PolicySubject, req *ivoa.ExecutionRequest, notices []ivoa.Notice, at time.Time) (*node.PolicyCheck, error) {
+func (f *fake) CheckPolicy(_ context.Context, caller identity.Caller, whom offers.PolicySubject, req *ivoa.ExecutionRequest, notices []ivoa.Notice, at time.Time) (*explain.PolicyCheck, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.asked, f.notices = req, notices
 	if err := f.enter(caller); err != nil {
 		return nil, err
 	}
-	return &node.PolicyCheck{
+	return &explain.PolicyCheck{
 		Node: "jodrell", As: whom, Result: ivoa.No, Rule: "quota user *", Messages: []string{"too much"},
 		Rules:  []policy.Step{{Rule: "small", Then: policy.Limit, Result: policy.Matched}, {Rule: "late", Then: policy.Deny, Result: policy.NotReached, Detail: "too late"}},
 		Caps:   []policy.Ceiling{{What: "cores", Most: 8, Rule: "small"}},
-		Offer:  node.PolicyOffer{Start: at, End: at.Add(time.Hour), Cores: 8, Memory: 16, Price: map[string]float64{"monetary": 2.5}},
+		Offer:  explain.PolicyOffer{Start: at, End: at.Add(time.Hour), Cores: 8, Memory: 16, Price: map[string]float64{"monetary": 2.5}},
 		Quotas: []policy.Standing{{Quota: "quota user *", For: policy.PerUser, Name: "alice", What: policy.LimitSessions, Used: 3, Asked: 1, Limit: 3}},
 	}, nil
 }
 
-func (f *fake) Direct(_ context.Context, caller identity.Caller, req *ivoa.ExecutionRequest, notices []ivoa.Notice, key string, how node.Asking) (*ivoa.Session, error) {
+func (f *fake) Direct(_ context.Context, caller identity.Caller, req *ivoa.ExecutionRequest, notices []ivoa.Notice, key string, how offers.Asking) (*ivoa.Session, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.asked, f.notices, f.key, f.how = req, notices, key, how
@@ -239,7 +243,7 @@ func (f *fake) Direct(_ context.Context, caller identity.Caller, req *ivoa.Execu
 		return nil, err
 	}
 	if f.no {
-		return nil, &node.Problem{Code: node.CodeRefused, Detail: "no", Offers: f.offers()}
+		return nil, &problem.Problem{Code: problem.CodeRefused, Detail: "no", Offers: f.offers()}
 	}
 	return sampleSession(ivoa.SessionAccepted), nil
 }
@@ -304,7 +308,7 @@ func (f *fake) Update(_ context.Context, caller identity.Caller, id identity.UUI
 	if value, ok := change.(*ivoa.EnumValueUpdate); ok && value.Value == "ACCEPTED" {
 		return sampleSession(ivoa.SessionAccepted), nil
 	}
-	return nil, &node.Problem{Code: node.CodeConflict, Detail: "a session that is RUNNING can't be REJECTED", Session: sampleSession(f.phaseNow())}
+	return nil, &problem.Problem{Code: problem.CodeConflict, Detail: "a session that is RUNNING can't be REJECTED", Session: sampleSession(f.phaseNow())}
 }
 
 func (f *fake) SendResults(_ context.Context, caller identity.Caller, id identity.UUID) (*ivoa.Session, error) {
@@ -316,28 +320,28 @@ func (f *fake) SendResults(_ context.Context, caller identity.Caller, id identit
 	return sampleSession(f.phaseNow()), nil
 }
 
-func (f *fake) Sessions(_ context.Context, caller identity.Caller, filter node.SessionFilter, cursor string, limit int) (node.SessionPage, error) {
+func (f *fake) Sessions(_ context.Context, caller identity.Caller, filter sessions.SessionFilter, cursor string, limit int) (sessions.SessionPage, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.filter, f.cursor, f.limit = filter, cursor, limit
 	if err := f.enter(caller); err != nil {
-		return node.SessionPage{}, err
+		return sessions.SessionPage{}, err
 	}
-	return node.SessionPage{Sessions: slices.Repeat([]*ivoa.Session{f.session()}, max(1, f.copies)), Cursor: f.next, Messages: f.missing}, nil
+	return sessions.SessionPage{Sessions: slices.Repeat([]*ivoa.Session{f.session()}, max(1, f.copies)), Cursor: f.next, Messages: f.missing}, nil
 }
 
-func (f *fake) Events(ctx context.Context, caller identity.Caller, id identity.UUID, after uint64) (<-chan node.Event, error) {
+func (f *fake) Events(ctx context.Context, caller identity.Caller, id identity.UUID, after uint64) (<-chan events.Event, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.after = after
 	if err := f.mine(caller, id); err != nil {
 		return nil, err
 	}
-	out := make(chan node.Event)
+	out := make(chan events.Event)
 	list, live := slices.Clone(f.list), f.live
 	go func() {
 		defer close(out)
-		send := func(e node.Event) bool {
+		send := func(e events.Event) bool {
 			if e.Seq != 0 && e.Seq <= after {
 				return true
 			}
@@ -375,8 +379,8 @@ type reader struct{ *bytes.Reader }
 
 func (reader) Close() error { return nil }
 
-func (f *fake) sampleFile(name string) node.File {
-	return node.File{
+func (f *fake) sampleFile(name string) sessions.File {
+	return sessions.File{
 		File:     despatch.File{Name: name, Bytes: int64(len(f.output)), SHA256: checksum(f.output)},
 		Modified: noonUTC, Open: f.open,
 	}
@@ -396,23 +400,23 @@ func (f *fake) ListFiles(_ context.Context, caller identity.Caller, id identity.
 	}}, f.mine(caller, id)
 }
 
-func (f *fake) OpenFile(_ context.Context, caller identity.Caller, id identity.UUID, name string, _ ...identity.UUID) (io.ReadSeekCloser, node.File, error) {
+func (f *fake) OpenFile(_ context.Context, caller identity.Caller, id identity.UUID, name string, _ ...identity.UUID) (io.ReadSeekCloser, sessions.File, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if err := f.mine(caller, id); err != nil {
-		return nil, node.File{}, err
+		return nil, sessions.File{}, err
 	}
 	if strings.HasPrefix(name, "none") {
-		return nil, node.File{}, &node.Problem{Code: node.CodeNotFound, Detail: "no such file"}
+		return nil, sessions.File{}, &problem.Problem{Code: problem.CodeNotFound, Detail: "no such file"}
 	}
 	return reader{bytes.NewReader(slices.Clone(f.output))}, f.sampleFile(name), nil
 }
 
-func (f *fake) OpenOutput(_ context.Context, caller identity.Caller, id identity.UUID, role string, _ ...identity.UUID) (io.ReadSeekCloser, node.File, error) {
+func (f *fake) OpenOutput(_ context.Context, caller identity.Caller, id identity.UUID, role string, _ ...identity.UUID) (io.ReadSeekCloser, sessions.File, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if err := f.mine(caller, id); err != nil {
-		return nil, node.File{}, err
+		return nil, sessions.File{}, err
 	}
 	return reader{bytes.NewReader(slices.Clone(f.output))}, f.sampleFile(role), nil
 }
@@ -425,10 +429,10 @@ func (f *fake) Register(_ context.Context, caller identity.Caller, r despatch.Re
 	return despatch.Registered{UUID: workerID.String(), RenewSeconds: 30}, created, f.enter(caller)
 }
 
-func (f *fake) Executors(_ context.Context, caller identity.Caller) ([]node.Executor, error) {
+func (f *fake) Executors(_ context.Context, caller identity.Caller) ([]dispatch.Executor, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return []node.Executor{{
+	return []dispatch.Executor{{
 		UUID: workerID.String(), Name: "lt-1", Kinds: []string{ivoa.KindDockerContainer}, Capacity: despatch.Capacity{Cores: 8, Memory: 32},
 		Windows: []despatch.Window{{Start: noonUTC, End: noonUTC.Add(time.Hour)}}, Simulated: true, Alive: true, LastSeen: noonUTC, Running: 1,
 		Closures: []maintenance.Closure{closure},
@@ -439,7 +443,7 @@ func (f *fake) SignOff(_ context.Context, caller identity.Caller, id identity.UU
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if id != workerID {
-		return &node.Problem{Code: node.CodeNotFound, Detail: "no such executor"}
+		return &problem.Problem{Code: problem.CodeNotFound, Detail: "no such executor"}
 	}
 	return f.enter(caller)
 }
@@ -535,11 +539,11 @@ func (f *fake) Staged(_ context.Context, caller identity.Caller, _ identity.UUID
 	return &staging.File{ReadSeekCloser: file, SHA256: checksum(f.output)}, err
 }
 
-func (f *fake) Complete(_ context.Context, caller identity.Caller, _ identity.UUID, done despatch.Completion) (node.CompletionAnswer, error) {
+func (f *fake) Complete(_ context.Context, caller identity.Caller, _ identity.UUID, done despatch.Completion) (record.CompletionAnswer, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.done = done
-	return node.CompletionAnswer{HistoryEntry: sampleEntry(), Duplicate: true}, f.enter(caller)
+	return record.CompletionAnswer{HistoryEntry: sampleEntry(), Duplicate: true}, f.enter(caller)
 }
 
 func (f *fake) Ready() []string {
@@ -589,9 +593,9 @@ func (f *fake) Digest() (digest.Fast, digest.Slow) {
 	return digest.Fast{Capacity: eight, Largest: eight, Free: eight, Profile: []digest.Point{{Free: eight}}}, digest.Slow{Kinds: []string{ivoa.KindProcess}}
 }
 
-func (f *fake) Connect(_ context.Context, caller identity.Caller, id identity.UUID, name string) (node.Target, error) {
+func (f *fake) Connect(_ context.Context, caller identity.Caller, id identity.UUID, name string) (sessions.Target, error) {
 	if err := f.mine(caller, id); err != nil {
-		return node.Target{}, err
+		return sessions.Target{}, err
 	}
 	target := f.target
 	target.Session, target.Connector, target.User = id, name, caller.User
@@ -605,14 +609,14 @@ func (f *fake) Link(ctx context.Context, caller identity.Caller, id identity.UUI
 
 func (f *fake) Enter(_ context.Context, id identity.UUID, _, secret string) (string, error) {
 	if id != sessionID || secret != "secret" {
-		return "", &node.Problem{Code: node.CodeGone, Detail: "this link was used"}
+		return "", &problem.Problem{Code: problem.CodeGone, Detail: "this link was used"}
 	}
 	return f.grant, nil
 }
 
-func (f *fake) ConnectGranted(ctx context.Context, grant string, id identity.UUID, name string) (node.Target, error) {
+func (f *fake) ConnectGranted(ctx context.Context, grant string, id identity.UUID, name string) (sessions.Target, error) {
 	if grant == "" || grant != f.grant {
-		return node.Target{}, &node.Problem{Code: node.CodeForbidden, Detail: "no such grant"}
+		return sessions.Target{}, &problem.Problem{Code: problem.CodeForbidden, Detail: "no such grant"}
 	}
 	return f.Connect(ctx, identity.Caller{User: f.holder}, id, name)
 }

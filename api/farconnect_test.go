@@ -20,7 +20,7 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/federation/line"
-	"starling/node"
+	"starling/node/sessions"
 )
 
 // far is a session's program at node kth, used through jodrell, whose port is at url.
@@ -52,12 +52,12 @@ const withGrant = "__Secure-starling-connect=the-grant"
 func TestANotebookWorksThroughAnotherNode(t *testing.T) {
 	s := newSites(t)
 	broker := realBroker(t, t.TempDir())
-	var target node.Target
+	var target sessions.Target
 	program(t, &target)
 	d, other := worker(t, broker, "http://"+target.To.String()), worker(t, broker, "http://"+target.To.String())
 	s.owner[mustUUID(d.Session.UUID).Owner()] = "kth"
 	asked := s.node("jodrell", func(o *Options) { o.TrustPages = true })
-	s.node("kth", func(o *Options) { o.Broker = broker })
+	s.node("kth", func(o *Options) { o.Broker = BrokerOf(broker) })
 	url := port(t, asked)
 	asked.server.BaseURL = url // known only now
 	jar, err := cookiejar.New(nil)
@@ -102,7 +102,7 @@ func TestANotebookWorksThroughAnotherNode(t *testing.T) {
 	wantProblem(t, fetch(t, "GET", base+"/connect/none/", "", "Authorization", byAlice), 404)
 
 	alice := identity.Caller{User: "alice", Roles: []identity.Role{identity.RoleUser}}
-	_, err = broker.Update(t.Context(), alice, mustUUID(d.Session.UUID), ivoa.SetPhase(ivoa.SessionCancelled), "")
+	_, err = broker.Sessions.Update(t.Context(), alice, mustUUID(d.Session.UUID), ivoa.SetPhase(ivoa.SessionCancelled), "")
 	require.NoError(t, err)
 	_, err = from.ReadString('\n')
 	assert.Error(t, err, "the end of the attempt cuts it")
@@ -396,7 +396,7 @@ func TestPromise8ATokenGoesNoFurtherThanTheNodeThatIsAsked(t *testing.T) {
 	v := &web.Context{Context: w.server.echo.NewContext(r, httptest.NewRecorder()), Service: w.server.Service}
 	connect.RestoreHeaders(v)
 	assert.Empty(t, r.Header["Authorization"])
-	v.Target = &node.Target{}
+	v.Target = &sessions.Target{}
 	connect.RestoreHeaders(v)
 	assert.Equal(t, "token mine", r.Header.Get("Authorization"))
 }

@@ -33,7 +33,7 @@ func TestPromise8ANodeForgetsForThoseWhoAreItsOperators(t *testing.T) {
 			crowds[name] = &crowd{self: name}
 			o.Federation, o.Authenticator = crowds[name], subjects{names{dev: true}}
 			if operator {
-				o.Mapping = site{operator: "dev"}
+				o.Mapping = siteMapping{operator: "dev"}
 			}
 		}
 	}
@@ -61,10 +61,10 @@ func TestANodeIsForgottenEverywhere(t *testing.T) {
 	s := newSites(t)
 	all, kth, srcnet := &crowd{self: "jodrell"}, &crowd{self: "kth"}, &crowd{self: "srcnet"}
 	asked := s.node("jodrell", func(o *Options) {
-		o.Federation, o.Authenticator, o.Mapping = all, subjects{names{dev: true}}, site{operator: "dev"}
+		o.Federation, o.Authenticator, o.Mapping = all, subjects{names{dev: true}}, siteMapping{operator: "dev"}
 	})
 	for _, there := range []*crowd{kth, srcnet} {
-		s.node(identity.NodeName(there.self), func(o *Options) { o.Federation, o.Mapping = there, site{operator: "dev"} })
+		s.node(identity.NodeName(there.self), func(o *Options) { o.Federation, o.Mapping = there, siteMapping{operator: "dev"} })
 	}
 	remove := call{method: http.MethodDelete, path: "/federation/nodes/jpsrc", stranger: true}
 	assert.Equal(t, http.StatusNoContent, asked.do(remove).StatusCode)

@@ -18,8 +18,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"starling/node"
 	"starling/node/data/blob"
+	"starling/node/site"
 )
 
 func loadDocument(t *testing.T) *openapi3.T {
@@ -62,9 +62,9 @@ func TestAClientIsGeneratedFromTheDocument(t *testing.T) {
 	url := "http://" + socket.Addr().String()
 	files, err := blob.Open(blob.Options{Dir: t.TempDir(), Space: 1 << 20})
 	require.NoError(t, err)
-	broker := realBroker(t, t.TempDir(), func(o *node.Options) { o.Uploads = files })
+	broker := realBroker(t, t.TempDir(), func(o *site.Options) { o.Uploads = files })
 	w := newWorld(t, func(o *Options) {
-		o.Broker, o.Authenticator, o.BaseURL, o.Limits.Poll = broker, staff{}, url, time.Millisecond
+		o.Broker, o.Authenticator, o.BaseURL, o.Limits.Poll = BrokerOf(broker), staff{}, url, time.Millisecond
 	})
 	listener := Serve(socket, w.server, nil)
 	t.Cleanup(func() { assert.NoError(t, listener.Shutdown(context.Background())) })

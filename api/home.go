@@ -12,8 +12,8 @@ import (
 	"starling/api/internal/web"
 	"starling/api/ivoa"
 	"starling/federation/identity"
-	"starling/node"
-	"starling/node/stores"
+	"starling/node/filestore"
+	"starling/node/sessions"
 )
 
 // homeList is what a directory has.
@@ -35,7 +35,7 @@ type homeFile struct {
 }
 
 // openHome finds the place that a request is about, and the store that has it.
-func (s *Server) openHome(v *web.Context, want stores.Access) (at ivoa.Stored, home stores.Store, err error) {
+func (s *Server) openHome(v *web.Context, want filestore.Access) (at ivoa.Stored, home filestore.Store, err error) {
 	named := identity.NodeName(v.Request().URL.Query().Get(proxy.NodeParameter))
 	if named != "" && named != s.Node { // else it would have been passed on
 		return at, nil, &web.Fault{Status: http.StatusNotFound, Code: "not-found", Field: proxy.NodeParameter,
@@ -66,14 +66,14 @@ func (s *Server) readHome(v *web.Context) error {
 	if q.Err != nil {
 		return q.Err
 	}
-	at, home, err := s.openHome(v, stores.ToRead)
+	at, home, err := s.openHome(v, filestore.ToRead)
 	if err != nil {
 		return err
 	}
 	if at.Directory() && !archive {
 		return s.listHome(v, at, home, limit)
 	}
-	content, err := stores.Read(v.Request().Context(), home, at.Path)
+	content, err := filestore.Read(v.Request().Context(), home, at.Path)
 	if err != nil {
 		return err
 	}
@@ -84,18 +84,18 @@ func (s *Server) readHome(v *web.Context) error {
 	}
 	v.Header().Set("ETag", `"`+content.Version+`"`)
 	v.Header().Set("Content-Disposition", disposition(name))
-	serve(v, content, node.File{Modified: content.Modified}, media)
+	serve(v, content, sessions.File{Modified: content.Modified}, media)
 	return nil
 }
 
 // listHome answers with one page of what a directory has.
-func (s *Server) listHome(v *web.Context, at ivoa.Stored, home stores.Store, limit int) error {
+func (s *Server) listHome(v *web.Context, at ivoa.Stored, home filestore.Store, limit int) error {
 	query := v.Request().URL.Query()
 	found, err := home.List(v.Request().Context(), at.Path, query.Get("after"), limit+1) // any bytes, as names are
 	if err != nil {
 		return err
 	}
-	answer := homeList{homeFile: homeFileOf(v, at, stores.Info{}), Files: []homeFile{}}
+	answer := homeList{homeFile: homeFileOf(v, at, filestore.Info{}), Files: []homeFile{}}
 	if len(found) > limit {
 		found = found[:limit]
 		query.Set("after", found[limit-1].Name)
@@ -112,7 +112,7 @@ func (s *Server) listHome(v *web.Context, at ivoa.Stored, home stores.Store, lim
 }
 
 // homeFileOf tells what is at a place, and where to get it by way of any node.
-func homeFileOf(v *web.Context, at ivoa.Stored, info stores.Info) homeFile {
+func homeFileOf(v *web.Context, at ivoa.Stored, info filestore.Info) homeFile {
 	f := homeFile{
 		Name: strings.ToValidUTF8(at.Name(), "\uFFFD"), Location: at.Location(), Bytes: info.Bytes,
 		Link: strings.ToValidUTF8(info.Link, "\uFFFD"),
@@ -139,7 +139,7 @@ func (s *Server) writeHome(v *web.Context) error {
 		if err := home.MakeDirectory(ctx, at.Path); err != nil {
 			return err
 		}
-		return v.AnswerJSON(http.StatusOK, homeFileOf(v, at, stores.Info{}))
+		return v.AnswerJSON(http.StatusOK, homeFileOf(v, at, filestore.Info{}))
 	}
 	v.LiftWriteDeadline()
 	body := v.PatientBody()
@@ -171,7 +171,7 @@ func (s *Server) removeFromHome(v *web.Context) error {
 var unsupportedByHomes = []string{"Content-Range", "Content-Encoding", "If-Match", "If-None-Match", "If-Unmodified-Since"}
 
 // openHomeToChange is openHome for a request that changes something.
-func (s *Server) openHomeToChange(v *web.Context) (at ivoa.Stored, home stores.Store, err error) {
+func (s *Server) openHomeToChange(v *web.Context) (at ivoa.Stored, home filestore.Store, err error) {
 	if err := v.Query(proxy.NodeParameter).Err; err != nil {
 		return at, nil, err
 	}
@@ -180,5 +180,5 @@ func (s *Server) openHomeToChange(v *web.Context) (at ivoa.Stored, home stores.S
 			return at, nil, web.Invalid(name, "files are sent whole, as they are and without conditions; leave this header out")
 		}
 	}
-	return s.openHome(v, stores.ToWrite)
+	return s.openHome(v, filestore.ToWrite)
 }

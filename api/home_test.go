@@ -17,13 +17,13 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/config"
+	"starling/node/filestore"
 	nodesite "starling/node/site"
-	"starling/node/stores"
 )
 
 // homesAt has homes at a node, of 100 bytes, and files of 50.
-func homesAt(t testing.TB, name identity.NodeName) *stores.Service {
-	svc, err := stores.New(&nodesite.Node{Options: nodesite.Options{
+func homesAt(t testing.TB, name identity.NodeName) *filestore.Service {
+	svc, err := filestore.New(&nodesite.Node{Options: nodesite.Options{
 		Name: name, URL: "https://" + string(name) + ".example", Home: t.TempDir(), UserFileLimits: config.UserFiles{Largest: 50, PerUser: 100},
 	}})
 	require.NoError(t, err)
@@ -31,9 +31,9 @@ func homesAt(t testing.TB, name identity.NodeName) *stores.Service {
 }
 
 // homeWith is homesAt node kth, where a developer has some files.
-func homeWith(t testing.TB, files ...string) *stores.Service {
+func homeWith(t testing.TB, files ...string) *filestore.Service {
 	svc := homesAt(t, "kth")
-	home, err := svc.Open(identity.Caller{User: "dev"}, ivoa.Stored{Node: "kth", Store: ivoa.StoreHome}, stores.ToWrite)
+	home, err := svc.Open(identity.Caller{User: "dev"}, ivoa.Stored{Node: "kth", Store: ivoa.StoreHome}, filestore.ToWrite)
 	require.NoError(t, err)
 	for _, name := range files {
 		_, err := home.Write(context.Background(), name, strings.NewReader("text"), 4)

@@ -9,7 +9,8 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"starling/api/internal/web"
-	"starling/node"
+	"starling/node/problem"
+	"starling/node/record"
 )
 
 // reads are all paths at which the record is read.
@@ -29,7 +30,7 @@ func TestAnswersFromTheRecordSayHowFreshTheyAre(t *testing.T) {
 	d := readDocument(t)
 	for template, path := range reads {
 		w := newWorld(t)
-		w.broker.copy = node.Copy{Applied: 1234, Age: 1500 * time.Millisecond, Pending: 7}
+		w.broker.copy = record.Copy{Applied: 1234, Age: 1500 * time.Millisecond, Pending: 7}
 		resp := w.get(path)
 		assert.Equal(t, http.StatusOK, resp.StatusCode, path)
 		assert.Equal(t, "1234", resp.Header.Get("Starling-Applied"), path)
@@ -71,7 +72,7 @@ func TestAReaderChoosesTheConsistency(t *testing.T) {
 func TestAStrongReadWithoutAMajorityIsNotNow(t *testing.T) {
 	for _, path := range reads {
 		w := newWorld(t)
-		w.broker.err = &node.Problem{Code: node.CodeUnavailable, Detail: "a majority is needed", RetryAfter: 5 * time.Second}
+		w.broker.err = &problem.Problem{Code: problem.CodeUnavailable, Detail: "a majority is needed", RetryAfter: 5 * time.Second}
 		resp := w.get(path + "?consistency=strong")
 		assert.Equal(t, "5", resp.Header.Get("Retry-After"), path)
 		assert.Empty(t, resp.Header.Get("Starling-Applied"), path)

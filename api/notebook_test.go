@@ -16,13 +16,13 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"starling/node"
+	"starling/node/sessions"
 )
 
 // notebook behaves as Jupyter does where nobody has told it under which path it is seen: its
 // pages name paths from the root on, its cookies are for all of its host, whoever changes
 // something shows that he can read them, and kernels talk over WebSockets to its own pages.
-func notebook(t *testing.T) node.Target {
+func notebook(t *testing.T) sessions.Target {
 	mux := http.NewServeMux()
 	mux.Handle("/{$}", http.RedirectHandler("/jsonObject", http.StatusFound))
 	mux.HandleFunc("/jsonObject", func(w http.ResponseWriter, _ *http.Request) {
@@ -54,7 +54,7 @@ func notebook(t *testing.T) node.Target {
 	})
 	server := httptest.NewServer(mux)
 	t.Cleanup(server.Close)
-	return node.Target{Scheme: "http", To: netip.MustParseAddrPort(server.Listener.Addr().String()), Path: "/", Whole: true}
+	return sessions.Target{Scheme: "http", To: netip.MustParseAddrPort(server.Listener.Addr().String()), Path: "/", Whole: true}
 }
 
 // browserOf is a browser for which every name is the server's.

@@ -14,7 +14,6 @@ import (
 	"starling/api/despatch"
 	"starling/api/internal/web"
 	"starling/federation/identity"
-	"starling/node"
 	"starling/node/data/tree"
 	"starling/node/sessions"
 )
@@ -175,7 +174,7 @@ func (s *Server) output(v *web.Context, role string) error {
 }
 
 // serve writes a file, or the range of it that was asked for.
-func serve(v *web.Context, content io.ReadSeeker, file node.File, mediaType string) {
+func serve(v *web.Context, content io.ReadSeeker, file sessions.File, mediaType string) {
 	h := v.Header()
 	h.Set("Content-Type", mediaType)
 	h.Set("Content-Security-Policy", web.SandboxPolicy)

@@ -13,7 +13,7 @@ import (
 
 	"starling/api/internal/web"
 	"starling/api/ivoa"
-	"starling/node"
+	"starling/node/problem"
 )
 
 func TestFilesAreListedWithTheirURLs(t *testing.T) {
@@ -99,7 +99,7 @@ func TestFollowedOutputThatBreaksIsNotTakenForWhole(t *testing.T) {
 	_, in := w.stream(w.serve(), on("/stdout?follow=true"), nil)
 	_, err := in.ReadByte()
 	require.NoError(t, err)
-	w.change(func(f *fake) { f.err = &node.Problem{Code: node.CodeGone, Detail: "swept"} })
+	w.change(func(f *fake) { f.err = &problem.Problem{Code: problem.CodeGone, Detail: "swept"} })
 	_, err = io.ReadAll(in)
 	assert.Error(t, err)
 }

@@ -22,8 +22,11 @@ import (
 	"starling/api/internal/web"
 	"starling/api/ivoa"
 	"starling/federation/identity"
-	"starling/node"
 	"starling/node/cluster"
+	"starling/node/events"
+	"starling/node/offers"
+	"starling/node/problem"
+	"starling/node/record"
 )
 
 // pair is node jodrell, which is asked, and node kth, which owns what is asked for.
@@ -123,7 +126,7 @@ func TestAnOwnerHasTheTimeThatARequestMayWait(t *testing.T) {
 func TestEventsComeAsTheyHappen(t *testing.T) {
 	for _, ends := range []string{"asked", "owner"} {
 		asked, owner := pair(t)
-		owner.broker.list, owner.broker.live = threeEvents[:2], make(chan node.Event)
+		owner.broker.list, owner.broker.live = threeEvents[:2], make(chan events.Event)
 		resp, in := asked.stream(asked.serve(), on("/events"), map[string]string{"Last-Event-ID": "1"})
 		require.Equal(t, http.StatusOK, resp.StatusCode)
 		assert.Equal(t, "retry: 2000\n", block(t, in))
@@ -247,7 +250,7 @@ func TestOfAnUnreachableOwnersSessionTheRecordIsTold(t *testing.T) {
 	asked := s.node("jodrell", func(o *Options) {
 		o.Federation = heard{&flock{}, cluster.Member{Name: "kth", State: "dead", SinceSeconds: 93.2}}
 	})
-	asked.broker.copy = node.Copy{Applied: 42, Age: 1500 * time.Millisecond}
+	asked.broker.copy = record.Copy{Applied: 42, Age: 1500 * time.Millisecond}
 	p := wantProblem(t, asked.get(on("")), http.StatusServiceUnavailable)
 	assert.Contains(t, p["detail"], "(it is dead, for 1m33s)")
 	known := p["known"].(map[string]any)
@@ -276,7 +279,7 @@ func TestOfAnUnreachableOwnersSessionTheRecordIsTold(t *testing.T) {
 		assert.NotContains(t, known, "attempts", c.path)
 		assert.Equal(t, "dead", known["state"], c.path)
 	}
-	asked.broker.err = &node.Problem{Code: node.CodeUnavailable, Detail: "no record"}
+	asked.broker.err = &problem.Problem{Code: problem.CodeUnavailable, Detail: "no record"}
 	assert.NotContains(t, wantProblem(t, asked.get(on("")), http.StatusServiceUnavailable)["known"], "attempts")
 }
 
@@ -285,13 +288,13 @@ func TestOfAnUnreachableOwnersSessionTheRecordIsTold(t *testing.T) {
 func TestAPollThatIsHungUpTakesNothingWithIt(t *testing.T) {
 	s := newSites(t)
 	broker := realBroker(t, t.TempDir())
-	polled := &counted{Broker: broker}
+	polled := &counted{Broker: BrokerOf(broker)}
 	inside := func(o *Options) { o.Broker, o.Authenticator, o.Mapping = polled, people, people }
 	asked := s.node("jodrell", inside)
 	s.node("kth", inside)
 	s.owner[identity.NodeName("kth").Tag()] = "kth"
 	robot, alice := identity.Caller{User: "robot", Roles: people["robot"]}, identity.Caller{User: "alice", Roles: people["alice"]}
-	registered, _, err := broker.Register(t.Context(), robot, despatch.Registration{
+	registered, _, err := broker.Dispatch.Register(t.Context(), robot, despatch.Registration{
 		Name: "docker", Kinds: []string{ivoa.KindDockerContainer}, Capacity: despatch.Capacity{Cores: 8, Memory: 16, Storage: 100},
 	})
 	require.NoError(t, err)
@@ -316,9 +319,9 @@ func TestAPollThatIsHungUpTakesNothingWithIt(t *testing.T) {
 	var request ivoa.ExecutionRequest
 	_, err = ivoa.Decode(ivoa.JSON, []byte(sampleRequest), ivoa.DefaultLimits(), &request)
 	require.NoError(t, err)
-	offers, err := broker.Ask(t.Context(), alice, &request, nil, node.Asking{})
+	offers, err := broker.Sessions.Ask(t.Context(), alice, &request, nil, offers.Asking{})
 	require.NoError(t, err)
-	_, err = broker.Update(t.Context(), alice, mustUUID(offers.Offers[0].UUID()), ivoa.SetPhase(ivoa.SessionAccepted), "")
+	_, err = broker.Sessions.Update(t.Context(), alice, mustUUID(offers.Offers[0].UUID()), ivoa.SetPhase(ivoa.SessionAccepted), "")
 	require.NoError(t, err)
 	resp, err := poll(t.Context())
 	require.NoError(t, err)
@@ -330,7 +333,7 @@ func TestAPollThatIsHungUpTakesNothingWithIt(t *testing.T) {
 
 // counted is a broker that knows how many polls wait.
 type counted struct {
-	*node.Broker
+	Broker
 	waiting atomic.Int32
 }
 
@@ -412,7 +415,7 @@ func TestFewRequestsOfOneUserArePassedOnAtATime(t *testing.T) {
 	s := newSites(t)
 	asked := s.node("jodrell", func(o *Options) { o.Limits.PassagesPerUser = 1 })
 	owner := s.node("kth")
-	owner.broker.live = make(chan node.Event)
+	owner.broker.live = make(chan events.Event)
 	_, in := asked.stream(asked.serve(), on("/events"), nil)
 	block(t, in)
 	wantProblem(t, asked.get(on("")), http.StatusTooManyRequests)

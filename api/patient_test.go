@@ -20,7 +20,8 @@ import (
 	"starling/api/internal/proxy"
 	"starling/api/internal/web"
 	"starling/api/ivoa"
-	"starling/node"
+	"starling/node/events"
+	"starling/node/sessions"
 )
 
 // overHTTP2 is a client of a server as clients reach it, with all its timeouts.
@@ -68,7 +69,7 @@ func pause(ctx context.Context, length time.Duration) error {
 
 // away has all at another node.
 func away(t *testing.T, o *Options, begins, says time.Duration) {
-	o.Node, o.Mapping, o.Authenticator = "jodrell", site{}, subjects{}
+	o.Node, o.Mapping, o.Authenticator = "jodrell", siteMapping{}, subjects{}
 	o.Peers = thoughtful{newSites(t).peersOf("jodrell"), begins, says}
 }
 
@@ -92,11 +93,11 @@ func TestWhatIsSilentForLongIsNotCutOff(t *testing.T) {
 						c.how(t, o)
 					}
 				})
-				w.broker.output, w.broker.open, w.broker.live = []byte("at first, "), true, make(chan node.Event, 1)
+				w.broker.output, w.broker.open, w.broker.live = []byte("at first, "), true, make(chan events.Event, 1)
 				time.AfterFunc(long, func() {
 					w.change(func(f *fake) {
 						f.output, f.open, f.phase = []byte("at first, and at last"), false, ivoa.SessionCompleted
-						f.live <- node.Event{Seq: 1, Type: "log", Message: "at last"}
+						f.live <- events.Event{Seq: 1, Type: "log", Message: "at last"}
 						close(f.live)
 					})
 				})
@@ -163,7 +164,7 @@ func TestAProgramMayThinkForLong(t *testing.T) {
 		fmt.Fprint(out, answer.hurried())
 	}))
 	t.Cleanup(program.Close)
-	w.broker.target = node.Target{Scheme: "http", To: netip.MustParseAddrPort(program.Listener.Addr().String()), Path: "/"}
+	w.broker.target = sessions.Target{Scheme: "http", To: netip.MustParseAddrPort(program.Listener.Addr().String()), Path: "/"}
 	w.server.ServeHTTP(answer, call{method: http.MethodPost, path: on("/connect/lab/"), body: "think"}.request().WithContext(context.Background()))
 	assert.Equal(t, "false", answer.Body.String())
 	assert.True(t, answer.hurried(), "but the end of its answer is bounded")

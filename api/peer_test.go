@@ -13,7 +13,7 @@ import (
 	"starling/federation/delegation"
 	"starling/federation/identity"
 	"starling/federation/line"
-	"starling/node"
+	"starling/node/offers"
 )
 
 // Promise 8: through another node, everybody is who he is at this one, and nobody
@@ -46,13 +46,15 @@ func head(path string) string {
 // whatever his token claims, until that site says so.
 func TestPromise8AnOperatorOfOneSiteIsNobodyAtAnother(t *testing.T) {
 	s := newSites(t)
-	asked := s.node("jodrell", func(o *Options) { o.Authenticator, o.Mapping = subjects{names{dev: true}}, site{operator: "dev"} })
+	asked := s.node("jodrell", func(o *Options) {
+		o.Authenticator, o.Mapping = subjects{names{dev: true}}, siteMapping{operator: "dev"}
+	})
 	owner := s.node("kth")
 	owner.broker.holder = "alice"
 	wantProblem(t, asked.do(call{path: on(""), stranger: true}), http.StatusNotFound)
 	assert.Equal(t, []identity.Role{identity.RoleUser}, owner.asked().Roles)
 
-	owner.server.Mapping = site{operator: "dev"}
+	owner.server.Mapping = siteMapping{operator: "dev"}
 	assert.Equal(t, http.StatusOK, asked.do(call{path: on(""), stranger: true}).StatusCode)
 }
 
@@ -196,6 +198,6 @@ func TestANodeAsksForAnOfferSetOfItsOwn(t *testing.T) {
 		return resp
 	}
 	require.Equal(t, http.StatusSeeOther, ask(offersID.String()).StatusCode)
-	assert.Equal(t, node.Asking{Placement: "greenest", For: offersID}, owner.broker.how)
+	assert.Equal(t, offers.Asking{Placement: "greenest", For: offersID}, owner.broker.how)
 	wantProblem(t, ask("mine"), http.StatusBadRequest)
 }

@@ -112,10 +112,10 @@ func subjectOf(user string) identity.Subject {
 		Claims: identity.Claims{Roles: []identity.Role{identity.RoleOperator}}}
 }
 
-// site is a Mapping: who is an operator there, and nobody else is.
-type site struct{ operator string }
+// siteMapping is a Mapping: who is an operator there, and nobody else is.
+type siteMapping struct{ operator string }
 
-func (s site) Delegated(subject identity.Subject) (identity.Caller, error) {
+func (s siteMapping) Delegated(subject identity.Subject) (identity.Caller, error) {
 	if subject.Name == "unknown" {
 		return identity.Caller{}, errors.New("no rule gives you a role")
 	}
@@ -132,7 +132,7 @@ func (s site) Delegated(subject identity.Subject) (identity.Caller, error) {
 // node makes a node with a port for the others.
 func (s *sites) node(name identity.NodeName, change ...func(*Options)) *world {
 	w := newWorld(s.TB, append([]func(*Options){func(o *Options) {
-		o.Node, o.Peers, o.Mapping, o.Authenticator = name, s.peersOf(name), site{}, subjects{}
+		o.Node, o.Peers, o.Mapping, o.Authenticator = name, s.peersOf(name), siteMapping{}, subjects{}
 		o.BaseURL = "https://" + string(name) + ".example"
 	}}, change...)...)
 	s.listen(name, w.server.Peer())

@@ -70,7 +70,7 @@ func TestPromise8AnExecutorsTokenIsForTheDespatchProtocolOnly(t *testing.T) {
 // are there for an executor, whatever it knows of them.
 func TestPromise8AnExecutorReportsOnWhatItHoldsTheLeaseOf(t *testing.T) {
 	broker := realBroker(t, t.TempDir())
-	server, err := New(Options{Broker: broker, Authenticator: crew{}, BaseURL: testBase, Node: "kth", Logger: quiet})
+	server, err := New(Options{Broker: BrokerOf(broker), Authenticator: crew{}, BaseURL: testBase, Node: "kth", Logger: quiet})
 	require.NoError(t, err)
 	as := func(name, method, path, body string) *http.Response {
 		r := httptest.NewRequest(method, path, strings.NewReader(body))

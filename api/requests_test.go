@@ -12,7 +12,8 @@ import (
 
 	"starling/api/internal/web"
 	"starling/api/ivoa"
-	"starling/node"
+	"starling/node/offers"
+	"starling/node/problem"
 )
 
 func TestAskAnswers303WithLocationAndTheWholeOfferSet(t *testing.T) {
@@ -74,7 +75,7 @@ func TestPromise9DirectRefusedIsAFailedSessionWithTheMessages(t *testing.T) {
 
 func TestPromise9EvenARefusalWithoutOffersSaysWhy(t *testing.T) {
 	w := newWorld(t)
-	w.broker.err = &node.Problem{Code: node.CodeRefused, Detail: "there is no room"}
+	w.broker.err = &problem.Problem{Code: problem.CodeRefused, Detail: "there is no room"}
 	session := object(t, w.post("/direct", sampleRequest))
 	message := session["meta"].(map[string]any)["messages"].([]any)[0].(map[string]any)
 	assert.Equal(t, "there is no room", message["message"])
@@ -127,11 +128,11 @@ func TestAcceptIsReadWithQValues(t *testing.T) {
 }
 
 func TestErrorsOfTheBrokerBecomeProblems(t *testing.T) {
-	for code, status := range map[node.Code]int{
-		node.CodeInvalid: 400, node.CodeNotFound: 404, node.CodeForbidden: 403, node.CodeLimit: 429, node.CodeGone: 410, node.CodeUnavailable: 503, node.CodeConflict: 409,
+	for code, status := range map[problem.Code]int{
+		problem.CodeInvalid: 400, problem.CodeNotFound: 404, problem.CodeForbidden: 403, problem.CodeLimit: 429, problem.CodeGone: 410, problem.CodeUnavailable: 503, problem.CodeConflict: 409,
 	} {
 		w := newWorld(t)
-		w.broker.err = &node.Problem{Code: code, Detail: "because", Field: "/compute/cores/min", RetryAfter: 1500e6}
+		w.broker.err = &problem.Problem{Code: code, Detail: "because", Field: "/compute/cores/min", RetryAfter: 1500e6}
 		resp := w.post("/requests", sampleRequest)
 		p := wantProblem(t, resp, status)
 		assert.Equal(t, "because", p["detail"])
@@ -158,7 +159,7 @@ func TestAskPassesOnHowItIsToBeAnswered(t *testing.T) {
 		w.do(call{method: http.MethodPost, path: path, body: sampleRequest, header: map[string]string{
 			"Starling-Placement": "cheapest", "Starling-Offer-Set": offersID.String(),
 		}})
-		assert.Equal(t, node.Asking{Placement: "cheapest"}, w.broker.how, path)
+		assert.Equal(t, offers.Asking{Placement: "cheapest"}, w.broker.how, path)
 		wantProblem(t, w.do(call{method: http.MethodPost, path: path, body: sampleRequest, header: map[string]string{
 			"Starling-Placement": strings.Repeat("x", 101),
 		}}), http.StatusBadRequest)
@@ -170,7 +171,7 @@ func TestOffersCanBeHadAsTheyCome(t *testing.T) {
 	w := newWorld(t)
 	why := ivoa.NewMessage(noonUTC, ivoa.LevelInfo, "urn:x", "{site} is full", "site", "espsrc")
 	offer := sampleSession(ivoa.SessionOffered)
-	w.broker.heard = []node.SiteAnswer{{Site: "jpsrc", Offers: []*ivoa.Session{offer}}, {Site: "espsrc", Why: &why}}
+	w.broker.heard = []offers.SiteAnswer{{Site: "jpsrc", Offers: []*ivoa.Session{offer}}, {Site: "espsrc", Why: &why}}
 	carbon := ivoa.NewFloatCost(ivoa.CostCarbon, 0.5)
 	carbon.Description = "kg"
 	offer.Costs = []ivoa.CostItem{carbon}
@@ -188,6 +189,6 @@ func TestOffersCanBeHadAsTheyCome(t *testing.T) {
 	assert.Contains(t, events[3], "event: offers\ndata: {")
 	assert.Contains(t, events[3], testBase+"/offersets/"+offersID.String())
 
-	w.broker.heard, w.broker.err = nil, &node.Problem{Code: node.CodeLimit, Detail: "too many"}
+	w.broker.heard, w.broker.err = nil, &problem.Problem{Code: problem.CodeLimit, Detail: "too many"}
 	assert.Equal(t, http.StatusTooManyRequests, w.do(ask).StatusCode, "nothing was sent before")
 }

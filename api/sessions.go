@@ -11,7 +11,8 @@ import (
 	"starling/api/internal/web"
 	"starling/api/ivoa"
 	"starling/federation/identity"
-	"starling/node"
+	"starling/node/problem"
+	"starling/node/sessions"
 )
 
 // theSession answers with the session that a path names, as it is once something is done.
@@ -53,9 +54,9 @@ func (s *Server) update(v *web.Context) error {
 		return err
 	}
 	session, err := s.Broker.Update(v.Request().Context(), v.Caller, id, change, key)
-	var problem *node.Problem
-	if errors.As(err, &problem) && problem.Code == node.CodeConflict && problem.Session != nil {
-		return v.Answer(http.StatusConflict, media, unchanged(v, problem))
+	var conflict *problem.Problem
+	if errors.As(err, &conflict) && conflict.Code == problem.CodeConflict && conflict.Session != nil {
+		return v.Answer(http.StatusConflict, media, unchanged(v, conflict))
 	}
 	if err != nil {
 		return err
@@ -64,7 +65,7 @@ func (s *Server) update(v *web.Context) error {
 }
 
 // unchanged is the session of a conflict, which must say what the conflict is.
-func unchanged(v *web.Context, problem *node.Problem) *ivoa.Session {
+func unchanged(v *web.Context, problem *problem.Problem) *ivoa.Session {
 	session := v.LocateSession(problem.Session)
 	says := func(m ivoa.Message) bool { return m.Text == problem.Detail }
 	if !slices.ContainsFunc(session.NeedMeta().Messages, says) {
@@ -81,7 +82,7 @@ func (s *Server) sessions(v *web.Context) error {
 		return err
 	}
 	q := v.Query("phase", "owner", "name", "namePrefix", "kind", "label", "since", "until", "partOf", "part", "parts", "here", "brief", "rows", "limit", "cursor")
-	filter := node.SessionFilter{
+	filter := sessions.SessionFilter{
 		Phases: phases(q),
 		Owner:  q.Text("owner"),
 		Name:   q.Text("name"),

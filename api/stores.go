@@ -7,8 +7,8 @@ import (
 	"starling/api/internal/web"
 	"starling/api/ivoa"
 	"starling/federation/fanout"
-	"starling/node"
-	"starling/node/stores"
+	"starling/node/filestore"
+	"starling/node/problem"
 )
 
 // storeAccess answers GET /stores/{store}/access. A no is a 200, too: other nodes take a 404 for
@@ -20,8 +20,8 @@ func (s *Server) storeAccess(v *web.Context) error {
 	if s.Stores == nil {
 		return v.AnswerJSON(http.StatusOK, fanout.StoreAccess{Reason: "node " + string(s.Node) + " has no stores"})
 	}
-	_, err := s.Stores.Open(v.Caller, ivoa.Stored{Node: string(s.Node), Store: v.Param("store")}, stores.ToWrite)
-	if refused, ok := errors.AsType[*node.Problem](err); ok {
+	_, err := s.Stores.Open(v.Caller, ivoa.Stored{Node: string(s.Node), Store: v.Param("store")}, filestore.ToWrite)
+	if refused, ok := errors.AsType[*problem.Problem](err); ok {
 		return v.AnswerJSON(http.StatusOK, fanout.StoreAccess{Reason: refused.Detail})
 	}
 	if err != nil {

@@ -25,9 +25,9 @@ import (
 	"starling/api/internal/record"
 	"starling/api/ivoa"
 	"starling/federation/identity"
-	"starling/node"
 	"starling/node/config"
 	"starling/node/data/blob"
+	"starling/node/site"
 )
 
 // passports is an authenticator that takes a bearer token for the name of one of a
@@ -164,7 +164,7 @@ func prepareScene(t *testing.T, through bool) *scene {
 	require.NoError(t, err)
 	own, err := blob.Open(blob.Options{Dir: t.TempDir(), Space: 1 << 30})
 	require.NoError(t, err)
-	broker := realBroker(t, area, func(o *node.Options) {
+	broker := realBroker(t, area, func(o *site.Options) {
 		o.Connect, o.Uploads, o.UserFiles = config.Connect{Networks: []string{"127.0.0.0/8"}}, sent, own
 		o.Home, o.UserFileLimits = t.TempDir(), config.UserFiles{Largest: 1 << 20, PerUser: 1 << 20}
 	})
@@ -172,7 +172,7 @@ func prepareScene(t *testing.T, through bool) *scene {
 	s := newSites(t)
 	s.owner[identity.NodeName("kth").Tag()] = "kth"
 	inside := func(o *Options) {
-		o.Broker, o.Authenticator, o.Mapping, o.Stores = broker, people, people, broker.Stores
+		o.Broker, o.Authenticator, o.Mapping, o.Stores = BrokerOf(broker), people, people, broker.Stores
 	}
 	sc.owner = s.node("kth", inside, func(o *Options) { o.BaseURL = testBase })
 	sc.world = sc.owner

@@ -14,7 +14,7 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/federation/identity"
-	"starling/node"
+	"starling/node/site"
 	"starling/node/store"
 )
 
@@ -30,7 +30,7 @@ func BenchmarkPageOfTasks(b *testing.B) {
 	var sessions *store.Store
 	server, _ := benchServer(b, func(o *Options) {
 		o.Authenticator = auth.Bearer{Verifier: auth.NewVerifier(time.Now, 0, issuer.Trusted()), Mapping: auth.NewMapping(auth.MappingOptions{Own: issuer.Name()})}
-		o.Broker = realBroker(b, b.TempDir(), func(o *node.Options) { sessions = o.Store })
+		o.Broker = BrokerOf(realBroker(b, b.TempDir(), func(o *site.Options) { sessions = o.Store }))
 	})
 	worker := despatch.Client{Base: "http://local", HTTP: &http.Client{Transport: server.Local(builtIn)}}
 	_, err = worker.Register(b.Context(), despatch.Registration{

@@ -18,7 +18,8 @@ import (
 	"starling/api/ivoa"
 	"starling/api/tes"
 	"starling/federation/identity"
-	"starling/node"
+	"starling/node/offers"
+	"starling/node/sessions"
 )
 
 const helloTask = `{"name": "hello", "description": "d", "tags": {"run": "7"}, "volumes": ["/v"],
@@ -185,7 +186,7 @@ func TestListsOfTasks(t *testing.T) {
 	w.broker.next = offersID.String()
 	page := object(t, w.get("/tasks?name_prefix=he&state=RUNNING&tag_key=run&tag_value=7&tag_key=user&page_size=2047&project=x"))
 	assert.Equal(t, offersID.String(), page["next_page_token"])
-	assert.Equal(t, node.SessionFilter{
+	assert.Equal(t, sessions.SessionFilter{
 		Kind: ivoa.KindTask, NamePrefix: "he", Labels: map[string]string{"run": "7", "user": ""}, Phases: []ivoa.SessionPhase{ivoa.SessionRunning, ivoa.SessionReleasing}, Brief: true,
 	}, w.broker.filter)
 	assert.Equal(t, 2047, w.broker.limit)
@@ -206,7 +207,7 @@ func TestATaskSaysWhereAndForWhom(t *testing.T) {
 	w := newWorld(t)
 	resp := w.post("/tasks", `{"resources": {"zones": ["jodrell"], "backend_parameters": {"policy": "greenest"}}, "executors": [{"image": "a", "command": ["b"]}]}`)
 	assert.Equal(t, `{"id":"`+sessionID.String()+`"}`, text(t, resp))
-	assert.Equal(t, node.Asking{Placement: "greenest", Sites: []identity.NodeName{"jodrell"}}, w.broker.how)
+	assert.Equal(t, offers.Asking{Placement: "greenest", Sites: []identity.NodeName{"jodrell"}}, w.broker.how)
 	p := wantProblemAs(t, web.JsonType, w.post("/tasks", `{"resources": {"backend_parameters": {"proposal": "P-1"}}, "executors": [{"image": "a", "command": ["b"]}]}`), http.StatusForbidden)
 	assert.Contains(t, p["message"], "you can't charge this proposal")
 	w.broker.no = true

@@ -58,10 +58,10 @@ func newObservatory(t *testing.T) *observatory {
 		{Owner: tag, Name: "Liverpool"}, {Owner: programme, Name: "Supernovae", Parent: tag},
 		{Owner: accounting.Proposal("JL1"), Name: "Early light", Parent: programme},
 	} {
-		_, err := broker.Enrol(context.Background(), accountant, order)
+		_, err := broker.Record.Enrol(context.Background(), accountant, order)
 		require.NoError(t, err)
 	}
-	w := newWorld(t, func(o *Options) { o.Broker, o.Authenticator, o.Limits.Poll = broker, staff{}, time.Second })
+	w := newWorld(t, func(o *Options) { o.Broker, o.Authenticator, o.Limits.Poll = BrokerOf(broker), staff{}, time.Second })
 	o := &observatory{T: t, broker: broker, http: overPipes(t, w.server), document: readDocument(t)}
 	o.telescope = despatch.Client{Base: "http://kth", Token: "robot", HTTP: o.http}
 	o.executor = o.register()

@@ -15,7 +15,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"starling/node"
+	"starling/node/problem"
 )
 
 // Many clients write all of a request before they read anything. They must not find the
@@ -42,7 +42,7 @@ func TestWhoSendsTooMuchReadsWhy(t *testing.T) {
 		assert.Equal(t, http.StatusRequestEntityTooLarge, answer.StatusCode)
 		assert.Contains(t, body, "the body has more than the 1048576 bytes (1 MiB) that are accepted; send less, or several requests", path)
 	}
-	w.broker.err = &node.Problem{Code: node.CodeConflict, Detail: "lost"}
+	w.broker.err = &problem.Problem{Code: problem.CodeConflict, Detail: "lost"}
 	answer, body := send("PUT", "/history/"+attemptID.String()+"/files/a?fence=7", much)
 	assert.Equal(t, http.StatusConflict, answer.StatusCode, body)
 }

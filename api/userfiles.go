@@ -8,7 +8,7 @@ import (
 	"starling/api/despatch"
 	"starling/api/internal/web"
 	"starling/api/ivoa"
-	"starling/node"
+	"starling/node/sessions"
 )
 
 // roomAnswer is how much a user may send to this node.
@@ -122,12 +122,12 @@ func (s *Server) staged(v *web.Context) error {
 	if file.Version != "" {
 		v.Header().Set("ETag", `"`+file.Version+`"`)
 	}
-	serve(v, file, node.File{File: despatch.File{SHA256: file.SHA256}}, "application/octet-stream")
+	serve(v, file, sessions.File{File: despatch.File{SHA256: file.SHA256}}, "application/octet-stream")
 	return nil
 }
 
 func serveSent(v *web.Context, file *os.File, sum string) error {
 	defer file.Close()
-	serve(v, file, node.File{File: despatch.File{SHA256: sum}}, "application/octet-stream")
+	serve(v, file, sessions.File{File: despatch.File{SHA256: sum}}, "application/octet-stream")
 	return nil
 }

@@ -23,7 +23,8 @@ import (
 	"starling/api/ivoa"
 	"starling/api/wes"
 	"starling/federation/identity"
-	"starling/node"
+	"starling/node/offers"
+	"starling/node/sessions"
 	"starling/node/staging"
 	"starling/node/workflow"
 )
@@ -56,11 +57,11 @@ func (r *runs) Session(ctx context.Context, caller identity.Caller, id identity.
 	return r.run(r.fake.Session(ctx, caller, id))
 }
 
-func (r *runs) Direct(ctx context.Context, caller identity.Caller, req *ivoa.ExecutionRequest, notices []ivoa.Notice, key string, how node.Asking) (*ivoa.Session, error) {
+func (r *runs) Direct(ctx context.Context, caller identity.Caller, req *ivoa.ExecutionRequest, notices []ivoa.Notice, key string, how offers.Asking) (*ivoa.Session, error) {
 	return r.run(r.fake.Direct(ctx, caller, req, notices, key, how))
 }
 
-func (r *runs) Sessions(ctx context.Context, caller identity.Caller, filter node.SessionFilter, cursor string, limit int) (node.SessionPage, error) {
+func (r *runs) Sessions(ctx context.Context, caller identity.Caller, filter sessions.SessionFilter, cursor string, limit int) (sessions.SessionPage, error) {
 	page, err := r.fake.Sessions(ctx, caller, filter, cursor, limit)
 	for _, s := range page.Sessions {
 		_, _ = r.run(s, nil)

@@ -23,12 +23,13 @@ import (
 	"starling/consensus/outbox"
 	"starling/node"
 	"starling/node/config"
+	"starling/node/site"
 	"starling/node/store"
 	"starling/scheduling"
 )
 
 // realBroker is a whole broker on a disk of its own.
-func realBroker(t testing.TB, area string, edit ...func(*node.Options)) *node.Broker {
+func realBroker(t testing.TB, area string, edit ...func(*site.Options)) *node.Broker {
 	t.Helper()
 	dir := t.TempDir()
 	sessions, err := store.Open(store.Options{Path: filepath.Join(dir, "sessions.db")})
@@ -45,7 +46,7 @@ func realBroker(t testing.TB, area string, edit ...func(*node.Options)) *node.Br
 	})
 	require.NoError(t, err)
 	defaults := config.Default(true)
-	options := node.Options{
+	options := site.Options{
 		Name: "kth", Capacity: scheduling.Resources{Cores: 8, Memory: 16, Storage: 100},
 		Offers: defaults.Offers, Sessions: defaults.Sessions, Transfers: defaults.TransferSite(), Costs: costs, Areas: []string{area},
 		Store: sessions, Outbox: outbox, Record: record, Logger: quiet,
@@ -81,7 +82,7 @@ schedule: {requested: {duration: PT30M}}
 func TestASessionFromAskToStatement(t *testing.T) {
 	area := t.TempDir()
 	broker := realBroker(t, area)
-	w := newWorld(t, func(o *Options) { o.Broker, o.Limits.Poll = broker, time.Millisecond })
+	w := newWorld(t, func(o *Options) { o.Broker, o.Limits.Poll = BrokerOf(broker), time.Millisecond })
 	var documents []conformance.Document
 	strict := true
 	keep := func(method, path string, resp *http.Response) []byte {

@@ -26,13 +26,17 @@ var open = []string{"Close", "Digest", "Availability", "Unfinished", "Ready", "W
 // caller may see, by the caller's own token.
 var judgedElsewhere = []string{"Whereabouts"}
 
+// findUploads use an attempt's id as the key of its uploads. Complete discards what they find
+// unless the gate gives it the attempt.
+var findUploads = []string{"readManifest", "sent"}
+
 // Promise 8, by construction: what a client names is looked up in one file, on the
 // client's behalf. No call of the API hands a UUID on without who sent it, until that
 // file has given the thing for it; none does without asking it; and roles are looked
 // at nowhere else.
 func TestPromise8NoCallOfTheBrokerGoesRoundTheGate(t *testing.T) {
 	p := plan{}
-	for _, room := range []string{"booking", "billing", "audit", "record", "dispatch", "offers", "sessions", "explain", "staging"} { // a name of two is the later's
+	for _, room := range []string{"booking", "billing", "audit", "record", "dispatch", "offers", "sessions", "explain", "staging", "stageout", "maintenance"} { // a name of two is the later's
 		files, err := filepath.Glob(filepath.Join(room, "*.go"))
 		require.NoError(t, err)
 		require.NotEmpty(t, files, room)
@@ -44,13 +48,9 @@ func TestPromise8NoCallOfTheBrokerGoesRoundTheGate(t *testing.T) {
 			}
 		}
 	}
-	front := plan{}
-	source, err := os.ReadFile("front.go")
-	require.NoError(t, err)
-	require.NoError(t, front.read("front.go", source))
-	called := map[string]bool{"RoomFor": true, "Send": true, "Sent": true, "Staged": true, "Lend": true} // of package staging
-	for name := range front {
-		called[name] = true
+	called := calledFromOutside(t)
+	for _, name := range []string{"Direct", "Session", "Complete", "History", "Staged", "Lend", "Hear"} {
+		require.True(t, called[name] && p[name].broker, name)
 	}
 	assert.Empty(t, p.wrong(called))
 	require.NotEmpty(t, p["Stored"])
@@ -77,6 +77,34 @@ func TestPromise8NoCallOfTheBrokerGoesRoundTheGate(t *testing.T) {
 		require.NoError(t, more.read("peek.go", []byte("package node\n"+round)))
 		assert.NotEmpty(t, more.wrong(called), name)
 	}
+}
+
+// calledFromOutside returns the names of all methods of the interfaces through which the API and
+// other nodes reach a broker's services.
+func calledFromOutside(t *testing.T) map[string]bool {
+	called := map[string]bool{}
+	for _, pattern := range []string{"../api/*.go", "../api/internal/*/*.go", "../api/[tw]es/*.go", "../federation/fanout/*.go"} {
+		files, err := filepath.Glob(pattern)
+		require.NoError(t, err)
+		require.NotEmpty(t, files, pattern)
+		for _, name := range files {
+			if strings.HasSuffix(name, "_test.go") {
+				continue
+			}
+			file, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.SkipObjectResolution)
+			require.NoError(t, err)
+			for n := range ast.Preorder(file) {
+				if declared, ok := n.(*ast.InterfaceType); ok {
+					for _, method := range declared.Methods.List {
+						for _, id := range method.Names {
+							called[id.Name] = true
+						}
+					}
+				}
+			}
+		}
+	}
+	return called
 }
 
 // plan is the package's functions, by name; of methods, the broker's.
@@ -164,7 +192,7 @@ func (p plan) asks(name string, seen []string) bool {
 // Text may be made of it, and functions that have no broker reach nothing by it.
 func (p plan) leaks(name string, seen []string) (list []string) {
 	f := p[name]
-	if f.FuncDecl == nil || f.file == gate || slices.Contains(seen, name) {
+	if f.FuncDecl == nil || f.file == gate || slices.Contains(seen, name) || slices.Contains(findUploads, name) {
 		return nil
 	}
 	var above []ast.Node

@@ -32,7 +32,7 @@ func abandoned(d *despatch.Despatch, veto time.Duration) despatch.Completion {
 
 // messages is what a session says, as it is stored: views add to it.
 func (w *world) messages(s *ivoa.Session) (list []string) {
-	stored, err := w.sessions.Stored(operator, sessions.ToRead, id(w.t, s))
+	stored, err := w.Sessions.Stored(operator, sessions.ToRead, id(w.t, s))
 	require.NoError(w.t, err)
 	for _, m := range stored.Messages {
 		list = append(list, m.Text)
@@ -49,7 +49,7 @@ func (w *world) lastMessage(s *ivoa.Session) string {
 // texts is the text of every message event of a session.
 func (w *world) texts(s *ivoa.Session) (list []string) {
 	ctx, cancel := context.WithCancel(context.Background())
-	stream, err := w.Events(ctx, operator, id(w.t, s), 0)
+	stream, err := w.Sessions.Events(ctx, operator, id(w.t, s), 0)
 	require.NoError(w.t, err)
 	synctest.Wait()
 	for more := true; more; {
@@ -116,7 +116,7 @@ func TestAStartThatWasMissedIsNotMadeGoodHoursLater(t *testing.T) {
 		late := w.accepted(alice, request(1, w.startingWithin(time.Minute)))
 		time.Sleep(time.Hour)
 		w.register()
-		none, _, err := w.Despatch(context.Background(), builtIn, w.executor, 0)
+		none, _, err := w.Dispatch.Despatch(context.Background(), builtIn, w.executor, 0)
 		require.NoError(t, err)
 		assert.Nil(t, none)
 		synctest.Wait()
@@ -187,7 +187,7 @@ func TestTheExitCodeIsInSessionAndHistory(t *testing.T) {
 		told := int64(143)
 		assert.Equal(t, &told, w.session(s).ExitCode)
 		synctest.Wait()
-		entry, err := w.HistoryEntry(context.Background(), alice, nil, ref(t, d))
+		entry, err := w.Record.HistoryEntry(context.Background(), alice, nil, ref(t, d))
 		require.NoError(t, err)
 		assert.Equal(t, &code, entry.ExitCode)
 	})
@@ -197,7 +197,7 @@ func TestTheExitCodeIsInSessionAndHistory(t *testing.T) {
 func (w *world) untilStopped(d *despatch.Despatch) despatch.UpdatesAnswer {
 	w.t.Helper()
 	for range 1000 {
-		answer, err := w.Report(context.Background(), builtIn, ref(w.t, d), despatch.Updates{Fence: d.Fence}, 0)
+		answer, err := w.Dispatch.Report(context.Background(), builtIn, ref(w.t, d), despatch.Updates{Fence: d.Fence}, 0)
 		require.NoError(w.t, err)
 		if answer.Stop != nil {
 			return answer
@@ -216,18 +216,18 @@ func TestHangingUpAtTheHandoverIsNoTry(t *testing.T) {
 		hungUp, hangUp := context.WithCancel(context.Background())
 		hangUp()
 		for range 5 {
-			_, _, err := w.Despatch(hungUp, builtIn, w.executor, 0)
+			_, _, err := w.Dispatch.Despatch(hungUp, builtIn, w.executor, 0)
 			require.ErrorIs(t, err, context.Canceled)
 		}
 		d := w.takeWork()
 		assert.Equal(t, 6, d.Attempt)
-		page, _, err := w.History(context.Background(), alice, nil, accounting.HistoryFilter{Session: accounting.SessionID(s.UUID())}, "", 10)
+		page, _, err := w.Record.History(context.Background(), alice, nil, accounting.HistoryFilter{Session: accounting.SessionID(s.UUID())}, "", 10)
 		require.NoError(t, err)
 		require.Len(t, page, 6)
 		for _, h := range page[1:] {
 			assert.Equal(t, accounting.Stalled, h.Phase)
 		}
-		entry, err := w.HistoryEntry(context.Background(), alice, nil, ref(t, &despatch.Despatch{HistoryRef: string(page[1].HistoryRef)}))
+		entry, err := w.Record.HistoryEntry(context.Background(), alice, nil, ref(t, &despatch.Despatch{HistoryRef: string(page[1].HistoryRef)}))
 		require.NoError(t, err)
 		require.Len(t, entry.Notes, 1)
 		assert.Contains(t, entry.Notes[0].Text, "hung up")
@@ -255,9 +255,9 @@ func TestReportedTimesTellThePhasesApart(t *testing.T) {
 			{Key: "1", Type: despatch.ActionStarted, Action: "run", Time: now.Add(-15 * time.Second)},
 			{Key: "2", Type: despatch.ActionCompleted, Action: "run", Time: now.Add(-5 * time.Second)},
 		}}
-		_, err := w.Report(context.Background(), builtIn, ref(t, d), report, 0)
+		_, err := w.Dispatch.Report(context.Background(), builtIn, ref(t, d), report, 0)
 		require.NoError(t, err)
-		stored, err := w.sessions.Stored(alice, sessions.ToRead, id(t, s))
+		stored, err := w.Sessions.Stored(alice, sessions.ToRead, id(t, s))
 		require.NoError(t, err)
 		at := map[ivoa.SessionPhase]time.Time{}
 		for _, step := range stored.Trail {
@@ -277,7 +277,7 @@ func TestNothingEndsOnRecordBeforeItHasBegun(t *testing.T) {
 		d := w.takeWork()
 		time.Sleep(time.Second)
 		ended := time.Now().Add(-2 * time.Millisecond)
-		_, err := w.Report(context.Background(), builtIn, ref(t, d), despatch.Updates{Fence: d.Fence, Updates: []despatch.Update{
+		_, err := w.Dispatch.Report(context.Background(), builtIn, ref(t, d), despatch.Updates{Fence: d.Fence, Updates: []despatch.Update{
 			{Key: "1", Type: despatch.ActionStarted, Action: "run", Time: ended.Add(-5 * time.Millisecond)},
 		}}, 0)
 		require.NoError(t, err)
@@ -285,7 +285,7 @@ func TestNothingEndsOnRecordBeforeItHasBegun(t *testing.T) {
 		done.Time = ended
 		_, err = w.complete(d, done)
 		require.NoError(t, err)
-		entry, err := w.HistoryEntry(context.Background(), alice, nil, ref(t, d))
+		entry, err := w.Record.HistoryEntry(context.Background(), alice, nil, ref(t, d))
 		require.NoError(t, err)
 		assert.GreaterOrEqual(t, entry.Ended, entry.Started)
 
@@ -296,7 +296,7 @@ func TestNothingEndsOnRecordBeforeItHasBegun(t *testing.T) {
 		done.Time, done.Files = time.Now().Add(-10*time.Millisecond), []despatch.File{{Name: "a", Bytes: 1}}
 		_, err = w.complete(d, done)
 		require.NoError(t, err)
-		entry, err = w.HistoryEntry(context.Background(), alice, nil, ref(t, d))
+		entry, err = w.Record.HistoryEntry(context.Background(), alice, nil, ref(t, d))
 		require.NoError(t, err)
 		assert.GreaterOrEqual(t, entry.Ended, entry.Started, "its files are all that was reported")
 	})
@@ -311,7 +311,7 @@ func TestALeaseIsWhatTheExecutorAsksForWithinBounds(t *testing.T) {
 			d, _ := w.poll(e)
 			require.NotNil(t, d)
 			assert.Equal(t, want, d.Lease.Seconds)
-			answer, err := w.Report(context.Background(), robot, ref(t, d), despatch.Updates{Fence: d.Fence}, 0)
+			answer, err := w.Dispatch.Report(context.Background(), robot, ref(t, d), despatch.Updates{Fence: d.Fence}, 0)
 			require.NoError(t, err)
 			assert.Equal(t, want, answer.Lease.Seconds)
 			assert.Equal(t, w.site.Now().Time().Add(time.Duration(want)*time.Second), answer.Lease.Expires)

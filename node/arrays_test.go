@@ -25,6 +25,7 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/offers"
+	"starling/node/problem"
 	"starling/node/sessions"
 	"starling/node/store"
 )
@@ -55,7 +56,7 @@ func (w *world) submitted(caller identity.Caller, req *ivoa.ExecutionRequest) *i
 // runsOf lists the runs of an array, the oldest first.
 func (w *world) runsOf(caller identity.Caller, s *ivoa.Session) []*ivoa.Session {
 	w.t.Helper()
-	page, err := w.Sessions(context.Background(), caller, sessions.SessionFilter{PartOf: id(w.t, s)}, "", 1000)
+	page, err := w.Sessions.Sessions(context.Background(), caller, sessions.SessionFilter{PartOf: id(w.t, s)}, "", 1000)
 	require.NoError(w.t, err)
 	runs := slices.DeleteFunc(page.Sessions, func(s *ivoa.Session) bool { return s.Phase == ivoa.SessionRejected })
 	slices.Reverse(runs)
@@ -65,7 +66,7 @@ func (w *world) runsOf(caller identity.Caller, s *ivoa.Session) []*ivoa.Session 
 // work takes work as long as there is any, and completes it as it should end.
 func (w *world) work(outcome func(index string) despatch.Outcome) (indices []string) {
 	for {
-		d, _, err := w.Despatch(context.Background(), builtIn, w.executor, 5*time.Second)
+		d, _, err := w.Dispatch.Despatch(context.Background(), builtIn, w.executor, 5*time.Second)
 		require.NoError(w.t, err)
 		if d == nil {
 			return indices
@@ -117,14 +118,14 @@ func TestAnArrayRunsEachOfItsIndicesOnce(t *testing.T) {
 		assert.Equal(t, s.UUID(), runs[0].PartOf)
 		assert.Equal(t, "3", runs[0].Part)
 
-		page, err := w.Sessions(context.Background(), alice, sessions.SessionFilter{}, "", 0)
+		page, err := w.Sessions.Sessions(context.Background(), alice, sessions.SessionFilter{}, "", 0)
 		require.NoError(t, err)
 		page.Sessions = slices.DeleteFunc(page.Sessions, func(s *ivoa.Session) bool { return s.Phase == ivoa.SessionRejected })
 		require.Len(t, page.Sessions, 1, "a list has the array, and not its runs")
-		page, err = w.Sessions(context.Background(), alice, sessions.SessionFilter{Parts: true, Phases: []ivoa.SessionPhase{ivoa.SessionCompleted}}, "", 0)
+		page, err = w.Sessions.Sessions(context.Background(), alice, sessions.SessionFilter{Parts: true, Phases: []ivoa.SessionPhase{ivoa.SessionCompleted}}, "", 0)
 		require.NoError(t, err)
 		assert.Len(t, page.Sessions, 15, "unless they are asked for")
-		page, err = w.Sessions(context.Background(), alice, sessions.SessionFilter{PartOf: id(t, s), Part: "36"}, "", 0)
+		page, err = w.Sessions.Sessions(context.Background(), alice, sessions.SessionFilter{PartOf: id(t, s), Part: "36"}, "", 0)
 		require.NoError(t, err)
 		assert.Len(t, page.Sessions, 1)
 		synctest.Wait()
@@ -163,7 +164,7 @@ func TestArraysCountRightThroughCrashes(t *testing.T) {
 					_, err := w.complete(d, c)
 					require.NoError(t, err)
 				default:
-					d, _, err := w.Despatch(context.Background(), builtIn, w.executor, time.Second)
+					d, _, err := w.Dispatch.Despatch(context.Background(), builtIn, w.executor, time.Second)
 					require.NoError(t, err)
 					if d != nil {
 						times[indexOf(t, d)]++
@@ -249,13 +250,13 @@ func TestWhatComesAfterAnotherSaysSo(t *testing.T) {
 		then := w.submitted(alice, request(1, array("", before)))
 		d := w.takeWork()
 		time.Sleep(5 * time.Second)
-		told, err := w.Explanation(t.Context(), alice, id(t, then))
+		told, err := w.Explain.Explanation(t.Context(), alice, id(t, then))
 		require.NoError(t, err)
 		assert.Equal(t, "it waited 5s: it begins when session "+before.UUID()+" is completed", told.Summary)
 		_, err = w.complete(d, completion(d, despatch.Completed))
 		require.NoError(t, err)
 		time.Sleep(5 * time.Second)
-		told, err = w.Explanation(t.Context(), alice, id(t, then))
+		told, err = w.Explain.Explanation(t.Context(), alice, id(t, then))
 		require.NoError(t, err)
 		assert.Contains(t, told.Summary, "it was to begin after session "+before.UUID()+", which ended ")
 	})
@@ -291,7 +292,7 @@ func TestWhatComesAfterOthersBeginsWhenTheyAreCompleted(t *testing.T) {
 			"cores: 100 needed":        request(100, array("1-2")),
 		} {
 			_, err := w.direct(alice, req, "")
-			var p *Problem
+			var p *problem.Problem
 			require.ErrorAs(t, err, &p)
 			if p.Offers != nil {
 				p.Detail = p.Offers.Meta.Messages[0].Text
@@ -436,7 +437,7 @@ func TestOlderNodesGetNoRuns(t *testing.T) {
 		assert.Empty(t, b.work(all(despatch.Completed)))
 		assert.Equal(t, ivoa.SessionCompleted, a.session(s).Phase)
 		for _, filter := range []sessions.SessionFilter{{PartOf: id(t, s)}, {Parts: true}} {
-			page, err := a.Sessions(context.Background(), alice, filter, "", 1000)
+			page, err := a.Sessions.Sessions(context.Background(), alice, filter, "", 1000)
 			require.NoError(t, err)
 			assert.Empty(t, page.Messages)
 		}

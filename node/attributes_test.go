@@ -47,7 +47,7 @@ func TestSessionsRunWhereTheMachineHasWhatIsNeeded(t *testing.T) {
 		}, extrasOf(s))
 		_, err := w.update(alice, s, ivoa.SessionAccepted)
 		require.NoError(t, err)
-		require.NoError(t, w.SignOff(t.Context(), robot, first))
+		require.NoError(t, w.Dispatch.SignOff(t.Context(), robot, first))
 		synctest.Wait()
 		w.crash()
 		d, _ := w.poll(old)
@@ -107,7 +107,7 @@ func TestANoSaysWhatMachinesThereAre(t *testing.T) {
 			{wantingGPU("", &ivoa.Attribute{Name: "filter"}), "is missing"},
 			{wantingGPU("", &ivoa.UnknownExtra{ExtraKind: ivoa.ExtraKind{Kind: "urn:x:fpga"}}), "urn:x:fpga is not a known kind of extra of a compute resource"},
 		} {
-			set, err := w.Ask(t.Context(), alice, request(1, c.wanted), nil, offers.Asking{})
+			set, err := w.Sessions.Ask(t.Context(), alice, request(1, c.wanted), nil, offers.Asking{})
 			require.NoError(t, err)
 			require.Equal(t, ivoa.No, set.Result, c.says)
 			all := ""

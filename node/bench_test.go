@@ -38,7 +38,7 @@ func BenchmarkAccept(b *testing.B) {
 		b.StopTimer()
 		s := w.offer(alice, request(1))
 		b.StartTimer()
-		if _, err := w.Update(context.Background(), alice, id(b, s), ivoa.SetPhase(ivoa.SessionAccepted), ""); err != nil {
+		if _, err := w.Sessions.Update(context.Background(), alice, id(b, s), ivoa.SetPhase(ivoa.SessionAccepted), ""); err != nil {
 			b.Fatal(err)
 		}
 	}
@@ -52,10 +52,10 @@ func BenchmarkSession(b *testing.B) {
 	b.RunParallel(func(pb *testing.PB) {
 		for pb.Next() {
 			s := w.offer(alice, request(1))
-			if _, err := w.Update(context.Background(), alice, id(b, s), ivoa.SetPhase(ivoa.SessionAccepted), ""); err != nil {
+			if _, err := w.Sessions.Update(context.Background(), alice, id(b, s), ivoa.SetPhase(ivoa.SessionAccepted), ""); err != nil {
 				b.Error(err)
 			}
-			d, _, err := w.Despatch(context.Background(), builtIn, w.executor, dispatch.MaxWait)
+			d, _, err := w.Dispatch.Despatch(context.Background(), builtIn, w.executor, dispatch.MaxWait)
 			if err != nil || d == nil {
 				b.Error(err)
 				return

@@ -10,19 +10,19 @@ import (
 	"starling/node/audit"
 	"starling/node/billing"
 	"starling/node/booking"
-	"starling/node/bringing"
-	"starling/node/delivery"
 	"starling/node/dispatch"
 	"starling/node/engine"
 	"starling/node/explain"
+	"starling/node/filestore"
 	"starling/node/offers"
+	"starling/node/recall"
 	"starling/node/record"
 	"starling/node/sessions"
 	"starling/node/site"
+	"starling/node/stageout"
 	"starling/node/staging"
 	"starling/node/steps"
 	"starling/node/store"
-	"starling/node/stores"
 	"starling/scheduling"
 )
 
@@ -31,24 +31,25 @@ var (
 	_ site.Record = (*consensus.Raft)(nil)
 )
 
-// Broker is one node's broker. It is safe for concurrent use.
+// Broker is one node's broker. It is safe for concurrent use. The exported services are those that
+// the API and other nodes call; each checks what its caller may see and change.
 type Broker struct {
-	executorFront
-	recordFront
-	site     *site.Node
-	audit    *audit.Service
-	billing  *billing.Service
-	booking  *booking.Service
-	offers   *offers.Service
-	sessions *sessions.Service
-	arrays   *arrays.Service
-	delivery *delivery.Service
-	steps    *steps.Service
-	bringing *bringing.Service
-	explain  *explain.Service
-	*staging.Service
-	// Stores are where users' files lie by name.
-	Stores *stores.Service
+	Offers   *offers.Service
+	Sessions *sessions.Service
+	Explain  *explain.Service
+	Dispatch *dispatch.Service
+	Staging  *staging.Service
+	StageOut *stageout.Service
+	Stores   *filestore.Service
+	Record   *record.Service
+	Billing  *billing.Service
+	Audit    *audit.Service
+
+	site    *site.Node
+	booking *booking.Service
+	arrays  *arrays.Service
+	steps   *steps.Service
+	recall  *recall.Service
 
 	cancel context.CancelFunc
 	done   sync.WaitGroup
@@ -57,7 +58,7 @@ type Broker struct {
 
 // New returns a broker that has read its state from the store, and starts it.
 // Close stops it.
-func New(ctx context.Context, options Options) (*Broker, error) {
+func New(ctx context.Context, options site.Options) (*Broker, error) {
 	if err := options.Name.Validate(); err != nil {
 		return nil, err
 	}
@@ -74,9 +75,8 @@ func New(ctx context.Context, options Options) (*Broker, error) {
 	if err != nil {
 		return nil, err
 	}
-	before := recovery{b}
 	b.site.Engine.Decide(func(tx *engine.Tx) {
-		if err = before.reload(tx); err != nil {
+		if err = b.reload(tx); err != nil {
 			return
 		}
 		b.booking.NoteOutage(tx)
@@ -85,7 +85,7 @@ func New(ctx context.Context, options Options) (*Broker, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := before.endRecorded(ctx); err != nil {
+	if err := b.endRecorded(ctx); err != nil {
 		return nil, fmt.Errorf("compare the session store with the record: %w", err)
 	}
 	b.start(ctx, uncompared)
@@ -94,24 +94,24 @@ func New(ctx context.Context, options Options) (*Broker, error) {
 
 // assemble puts the parts of a broker together: each knows those below it.
 func assemble(node *site.Node) (*Broker, error) {
-	b := &Broker{site: node, audit: audit.New(node), billing: billing.New(node)}
-	b.record = record.New(node, b.audit, b.billing)
-	b.booking = booking.New(node, b.billing)
+	b := &Broker{site: node, Audit: audit.New(node), Billing: billing.New(node)}
+	b.Record = record.New(node, b.Audit, b.Billing)
+	b.booking = booking.New(node, b.Billing)
 	var err error
-	if b.Stores, err = stores.New(node); err != nil {
+	if b.Stores, err = filestore.New(node); err != nil {
 		return nil, err
 	}
-	if b.dispatch, err = dispatch.New(node, b.audit, b.billing, b.record, b.booking, b.Stores); err != nil {
+	if b.Dispatch, err = dispatch.New(node, b.Audit, b.Billing, b.Record, b.booking, b.Stores); err != nil {
 		return nil, err
 	}
-	b.Service = staging.New(node, b.record, b.dispatch, b.Stores)
-	b.offers = offers.New(node, b.audit, b.billing, b.booking, b.dispatch, b.Stores)
-	b.sessions = sessions.New(node, b.audit, b.billing, b.booking, b.dispatch, b.offers)
-	b.arrays = arrays.New(node, b.audit, b.booking, b.offers, b.sessions)
-	b.delivery = delivery.New(node, b.billing, b.booking, b.dispatch, b.record, b.sessions, b.Stores)
-	b.steps = steps.New(node, b.sessions)
-	b.bringing = bringing.New(node, b.booking)
-	b.explain = explain.New(node, b.booking, b.record, b.offers, b.sessions)
+	b.Staging = staging.New(node, b.Record, b.Dispatch, b.Stores)
+	b.Offers = offers.New(node, b.Audit, b.Billing, b.booking, b.Dispatch, b.Stores)
+	b.Sessions = sessions.New(node, b.Audit, b.Billing, b.booking, b.Dispatch, b.Offers)
+	b.arrays = arrays.New(node, b.Audit, b.booking, b.Offers, b.Sessions)
+	b.StageOut = stageout.New(node, b.Billing, b.booking, b.Dispatch, b.Record, b.Sessions, b.Stores)
+	b.steps = steps.New(node, b.Sessions)
+	b.recall = recall.New(node, b.booking)
+	b.Explain = explain.New(node, b.booking, b.Record, b.Offers, b.Sessions)
 	node.Engine.OnChange(b.changed)
 	if node.Metrics != nil {
 		b.registerGauges(node.Metrics)
@@ -124,19 +124,19 @@ func (b *Broker) start(ctx context.Context, uncompared scheduling.Instant) {
 	ctx, b.cancel = context.WithCancel(ctx)
 	b.aside = func(do func(context.Context)) { b.done.Go(func() { do(ctx) }) }
 	b.aside(b.site.Engine.Run)
-	b.aside(recovery{b}.runMender)
-	b.aside(sweeper{b}.run)
+	b.aside(b.runMender)
+	b.aside(b.runSweeper)
 	b.aside(b.booking.Series.RunPayer)
-	b.aside(b.audit.Run)
-	b.aside(b.sessions.Run)
+	b.aside(b.Audit.Run)
+	b.aside(b.Sessions.Run)
 	b.aside(b.arrays.Run)
-	b.aside(b.delivery.Run)
+	b.aside(b.StageOut.Run)
 	b.aside(b.steps.Run)
-	b.aside(b.bringing.Run)
-	b.aside(b.Service.Run)
-	b.aside(func(ctx context.Context) { recovery{b}.runComparison(ctx, uncompared) })
+	b.aside(b.recall.Run)
+	b.aside(b.Staging.Run)
+	b.aside(func(ctx context.Context) { b.runComparison(ctx, uncompared) })
 	if b.site.Network != nil {
-		b.aside(b.offers.RunNotifier)
+		b.aside(b.Offers.RunNotifier)
 	}
 }
 
@@ -145,7 +145,7 @@ func (b *Broker) start(ctx context.Context, uncompared scheduling.Instant) {
 func (b *Broker) Close() {
 	b.site.Engine.Decide(func(tx *engine.Tx) {
 		b.booking.Stop(tx)
-		b.dispatch.LetReportsGo(tx)
+		b.Dispatch.LetReportsGo(tx)
 	})
 	b.cancel()
 	b.site.Hub.Close()
@@ -156,9 +156,9 @@ func (b *Broker) Close() {
 func (b *Broker) changed(tx *engine.Tx, was, is *store.Session) {
 	b.booking.Changed(tx, was, is)
 	b.arrays.Changed(tx, was, is)
-	b.delivery.Changed(tx, was, is)
+	b.StageOut.Changed(tx, was, is)
 	b.steps.Changed(tx, was, is)
-	b.bringing.Changed(tx, was, is)
+	b.recall.Changed(tx, was, is)
 	switch {
 	case was == nil:
 		b.site.Counts.Moved("", is.Phase)

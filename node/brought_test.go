@@ -98,7 +98,7 @@ func allSaid(s *ivoa.Session) (all []string) {
 // wait has the executor heard of while time passes.
 func (w *world) wait(span time.Duration) {
 	for end := time.Now().Add(span); time.Now().Before(end); {
-		_, _, err := w.Despatch(w.t.Context(), builtIn, w.executor, min(time.Until(end), 20*time.Second))
+		_, _, err := w.Dispatch.Despatch(w.t.Context(), builtIn, w.executor, min(time.Until(end), 20*time.Second))
 		require.NoError(w.t, err)
 		time.Sleep(time.Second)
 	}
@@ -137,7 +137,7 @@ func TestDataOnTapeAreBroughtBeforeTheirSessionBegins(t *testing.T) {
 		l.is(catalogue.Progress{Done: true})
 		var d *despatch.Despatch
 		for arrived := time.Now(); d == nil && time.Since(arrived) < 10*time.Minute; {
-			d, _, err = w.Despatch(t.Context(), builtIn, w.executor, 20*time.Second)
+			d, _, err = w.Dispatch.Despatch(t.Context(), builtIn, w.executor, 20*time.Second)
 			require.NoError(t, err)
 		}
 		require.NotNil(t, d, "it goes on when they have arrived")

@@ -38,7 +38,7 @@ func withCache(t *testing.T, dir string) func(*site.Options) {
 
 // sends registers an executor that reads from its node.
 func (w *world) sends(kinds ...string) {
-	_, _, err := w.Register(context.Background(), builtIn, despatch.Registration{
+	_, _, err := w.Dispatch.Register(context.Background(), builtIn, despatch.Registration{
 		Name: "process", Kinds: append(slices.Clone(testKinds), kinds...), Schemes: []string{"http", "https", despatch.SchemeSent},
 		Capacity: despatch.Capacity{Cores: 8, Memory: 16, Storage: 100}, Protocol: despatch.Protocol,
 	})
@@ -47,7 +47,7 @@ func (w *world) sends(kinds ...string) {
 
 // fetches reads what an action fetches from its node.
 func (w *world) fetches(d *despatch.Despatch, action string) (string, error) {
-	file, err := w.Staged(w.t.Context(), builtIn, ref(w.t, d), action)
+	file, err := w.Staging.Staged(w.t.Context(), builtIn, ref(w.t, d), action)
 	if err != nil {
 		return "", err
 	}

@@ -67,7 +67,7 @@ func TestADatasetComesAsItsFiles(t *testing.T) {
 		{Name: "table.csv", Size: 5e9, Copies: []ivoa.FoundCopy{copyAt("SPSRC_STORM", "https://storm.sp.example/2")}},
 	}}
 	w := newWorld(t, withSite(japan), withCatalogue(t, known))
-	_, _, err := w.Register(t.Context(), builtIn, despatch.Registration{
+	_, _, err := w.Dispatch.Register(t.Context(), builtIn, despatch.Registration{
 		Name: "process", Kinds: append(slices.Clone(testKinds), despatch.KindTask, despatch.KindChecksums, despatch.KindChecksums+"#"+ivoa.KindRucioData),
 		Schemes: []string{"https"}, Capacity: despatch.Capacity{Cores: 4, Memory: 8, Storage: 100}, Protocol: despatch.Protocol,
 	})
@@ -149,7 +149,7 @@ func TestADatasetOfManyFilesIsNotRepeatedInEveryOffer(t *testing.T) {
 	}
 	w := newWorld(t, withCatalogue(t, table{"obs1": files}))
 	testKinds := append(slices.Clone(testKinds), despatch.KindTask)
-	_, _, err := w.Register(t.Context(), builtIn, despatch.Registration{
+	_, _, err := w.Dispatch.Register(t.Context(), builtIn, despatch.Registration{
 		Name: "process", Kinds: testKinds, Schemes: []string{"https"}, Capacity: despatch.Capacity{Cores: 4, Memory: 8, Storage: 100}, Protocol: despatch.Protocol,
 	})
 	require.NoError(t, err)
@@ -171,7 +171,7 @@ func TestAPartOfACubeComesInsteadOfAll(t *testing.T) {
 		o.Catalogues = catalogue.NewFinder(catalogue.Options{Catalogues: []catalogue.Named{{Name: "archive", Catalogue: found}}, Patience: time.Minute})
 		t.Cleanup(o.Catalogues.Close)
 	})
-	_, _, err := w.Register(t.Context(), builtIn, despatch.Registration{
+	_, _, err := w.Dispatch.Register(t.Context(), builtIn, despatch.Registration{
 		Name: "process", Kinds: append(slices.Clone(testKinds), despatch.KindTask), Schemes: []string{"http"}, Capacity: despatch.Capacity{Cores: 4, Memory: 8, Storage: 100}, Protocol: despatch.Protocol,
 	})
 	require.NoError(t, err)
@@ -211,7 +211,7 @@ func TestPromise11ADatasetsChecksumsAreCompared(t *testing.T) {
 		{Name: "b.fits", Size: 5, Copies: []ivoa.FoundCopy{copyAt("", "https://storm.sp.example/2")}},
 	}}))
 	register := func(kinds ...string) {
-		_, _, err := w.Register(t.Context(), builtIn, despatch.Registration{
+		_, _, err := w.Dispatch.Register(t.Context(), builtIn, despatch.Registration{
 			Name: "process", Kinds: append(slices.Clone(testKinds), kinds...), Schemes: []string{"https"},
 			Capacity: despatch.Capacity{Cores: 4, Memory: 8, Storage: 100}, Protocol: despatch.Protocol,
 		})

@@ -15,13 +15,14 @@ import (
 	"starling/federation/identity"
 	"starling/node/dispatch"
 	"starling/node/documents"
+	"starling/node/problem"
 	"starling/node/site"
 )
 
 // withOrigins registers the world's built-in executor again, with origins.
 func (w *world) withOrigins(origins ...string) {
 	w.t.Helper()
-	_, _, err := w.Register(context.Background(), builtIn, despatch.Registration{
+	_, _, err := w.Dispatch.Register(context.Background(), builtIn, despatch.Registration{
 		Name: "process", Kinds: testKinds, Schemes: []string{"http", "https"}, Origins: origins,
 		Capacity: despatch.Capacity{Cores: w.options.Capacity.Cores, Memory: w.options.Capacity.Memory, Storage: w.options.Capacity.Storage},
 	})
@@ -31,7 +32,7 @@ func (w *world) withOrigins(origins ...string) {
 // open reports a connector of an attempt of the built-in executor's.
 func (w *world) open(d *despatch.Despatch, c despatch.Connector) error {
 	w.keys++
-	_, err := w.Report(context.Background(), builtIn, ref(w.t, d), despatch.Updates{Fence: d.Fence, Updates: []despatch.Update{
+	_, err := w.Dispatch.Report(context.Background(), builtIn, ref(w.t, d), despatch.Updates{Fence: d.Fence, Updates: []despatch.Update{
 		{Key: "first" + strconv.Itoa(w.keys), Type: despatch.LogLine, Message: "hello", Time: time.Now()},
 		{Key: "connector" + strconv.Itoa(w.keys), Type: despatch.ConnectorOpened, Time: time.Now(), Connector: &c},
 	}}, 0)
@@ -50,7 +51,7 @@ func (w *world) running() (*ivoa.Session, *despatch.Despatch) {
 }
 
 func fieldOf(err error) string {
-	var p *Problem
+	var p *problem.Problem
 	if errors.As(err, &p) {
 		return string(p.Code) + " " + p.Field
 	}
@@ -71,14 +72,14 @@ func TestAConnectorIsListedUntilTheAttemptsEnd(t *testing.T) {
 	w.crash()
 	assert.Equal(t, want, w.session(s).Connectors[2:], "connectors survive a crash, as the attempt does")
 
-	_, err := w.Report(context.Background(), builtIn, ref(t, d), despatch.Updates{Fence: d.Fence, Updates: []despatch.Update{
+	_, err := w.Dispatch.Report(context.Background(), builtIn, ref(t, d), despatch.Updates{Fence: d.Fence, Updates: []despatch.Update{
 		{Key: "close", Type: despatch.ConnectorClosed, Time: time.Now(), Connector: &despatch.Connector{Name: "notebook"}},
 	}}, 0)
 	require.NoError(t, err)
 	want[0].Status = ivoa.ConnectorFinished
 	assert.Equal(t, want, w.session(s).Connectors[2:])
-	_, err = w.Connect(context.Background(), alice, id(t, s), "notebook")
-	assert.Equal(t, CodeGone, codeOf(err), "nobody is led there any more, though the attempt goes on")
+	_, err = w.Sessions.Connect(context.Background(), alice, id(t, s), "notebook")
+	assert.Equal(t, problem.CodeGone, codeOf(err), "nobody is led there any more, though the attempt goes on")
 	_, err = w.complete(d, completion(d, despatch.Completed))
 	require.NoError(t, err)
 	want[1].Status = ivoa.ConnectorFinished
@@ -140,7 +141,7 @@ func TestConnectorsOfASessionAreBounded(t *testing.T) {
 func TestOnlyBuiltInExecutorsRegisterWhatTheConfigurationDoesNotAdmit(t *testing.T) {
 	w := newWorld(t, func(o *site.Options) { o.Connect.Networks = []string{"10.0.0.0/8", "127.0.0.1:8888"} })
 	register := func(caller identity.Caller, origins ...string) string {
-		_, _, err := w.Register(context.Background(), caller, despatch.Registration{Name: "process", Kinds: testKinds, Origins: origins})
+		_, _, err := w.Dispatch.Register(context.Background(), caller, despatch.Registration{Name: "process", Kinds: testKinds, Origins: origins})
 		return fieldOf(err)
 	}
 	assert.Empty(t, register(robot, "10.7.0.0/16", "10.8.0.1:80", "127.0.0.1:8888"))

@@ -24,6 +24,7 @@ import (
 	"starling/federation/identity"
 	"starling/node/credentials"
 	"starling/node/offers"
+	"starling/node/problem"
 	"starling/node/site"
 	"starling/node/store"
 )
@@ -112,7 +113,7 @@ func tokened(t *testing.T, edit ...func(*site.Options)) (*world, *iam) {
 
 // lendTokens registers the built-in executor with other kinds.
 func (w *world) lendTokens(kinds []string) {
-	_, _, err := w.Register(context.Background(), builtIn, despatch.Registration{
+	_, _, err := w.Dispatch.Register(context.Background(), builtIn, despatch.Registration{
 		Name: "process", Kinds: kinds, Schemes: []string{"http", "https"},
 		Capacity: despatch.Capacity{Cores: w.options.Capacity.Cores, Memory: w.options.Capacity.Memory, Storage: w.options.Capacity.Storage},
 	})
@@ -219,11 +220,11 @@ func TestPromise8NoTokenIsShown(t *testing.T) {
 		require.NoError(t, err)
 		var seen []string
 		for _, who := range []identity.Caller{alice, operator, auditor} {
-			view, err := w.Session(context.Background(), who, id(t, s))
+			view, err := w.Sessions.Session(context.Background(), who, id(t, s))
 			require.NoError(t, err)
 			text, err := ivoa.Encode(ivoa.JSON, view)
 			require.NoError(t, err)
-			entry, err := w.HistoryEntry(context.Background(), who, nil, ref(t, d))
+			entry, err := w.Record.HistoryEntry(context.Background(), who, nil, ref(t, d))
 			require.NoError(t, err)
 			seen = append(seen, string(text), fmt.Sprintf("%+v", entry))
 		}
@@ -275,10 +276,10 @@ func TestPromise8OnlyItsOwnerAcceptsWhatNeedsHerToken(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w, issuer := tokened(t)
 		offer := w.offer(withToken(alice), reading(fitsURL))
-		for who, code := range map[string]Code{"oscar": CodeForbidden, "bob": CodeNotFound} {
+		for who, code := range map[string]problem.Code{"oscar": problem.CodeForbidden, "bob": problem.CodeNotFound} {
 			caller := map[string]identity.Caller{"oscar": operator, "bob": bob}[who]
 			_, err := w.update(withToken(caller), offer, ivoa.SessionAccepted)
-			var p *Problem
+			var p *problem.Problem
 			require.ErrorAs(t, err, &p, who)
 			assert.Equal(t, code, p.Code)
 		}
@@ -308,17 +309,17 @@ func TestARefusedExchangeRefusesTheAcceptance(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w, issuer := tokened(t)
 		offer := w.offer(withToken(alice), reading(fitsURL))
-		var p *Problem
+		var p *problem.Problem
 		issuer.fail(&exchange.Refusal{Issuer: iamURL, Code: "invalid_target"})
 		_, err := w.update(withToken(alice), offer, ivoa.SessionAccepted)
 		require.ErrorAs(t, err, &p)
-		assert.Equal(t, CodeConflict, p.Code)
+		assert.Equal(t, problem.CodeConflict, p.Code)
 		assert.Equal(t, ivoa.SessionOffered, p.Session.Phase)
 		assert.Contains(t, p.Detail, "issuer "+iamURL+" gives no token: invalid_target")
 		issuer.fail(fmt.Errorf("issuer: %w", exchange.ErrUnavailable))
 		_, err = w.update(withToken(alice), offer, ivoa.SessionAccepted)
 		require.ErrorAs(t, err, &p)
-		assert.Equal(t, CodeUnavailable, p.Code)
+		assert.Equal(t, problem.CodeUnavailable, p.Code)
 		assert.NotZero(t, p.RetryAfter)
 		issuer.fail(nil)
 		_, err = w.update(withToken(alice), offer, ivoa.SessionAccepted)
@@ -356,7 +357,7 @@ func TestASessionWaitsForAnIssuerThatIsAway(t *testing.T) {
 		s := w.accepted(withToken(alice), reading(fitsURL))
 		issuer.fail(fmt.Errorf("issuer %s: %w", iamURL, exchange.ErrUnavailable))
 		for range w.options.Sessions.Attempts + 2 {
-			d, _, err := w.Despatch(context.Background(), builtIn, w.executor, 30*time.Second)
+			d, _, err := w.Dispatch.Despatch(context.Background(), builtIn, w.executor, 30*time.Second)
 			require.NoError(t, err)
 			assert.Nil(t, d)
 			assert.Equal(t, ivoa.SessionWaiting, w.session(s).Phase, "it is no try")
@@ -364,9 +365,9 @@ func TestASessionWaitsForAnIssuerThatIsAway(t *testing.T) {
 		}
 		assert.Contains(t, w.lastMessage(s), "the data at "+stormURL+" need a token")
 		issuer.fail(nil)
-		d, _, err := w.Despatch(context.Background(), builtIn, w.executor, time.Minute)
+		d, _, err := w.Dispatch.Despatch(context.Background(), builtIn, w.executor, time.Minute)
 		for d == nil && err == nil {
-			d, _, err = w.Despatch(context.Background(), builtIn, w.executor, time.Minute)
+			d, _, err = w.Dispatch.Despatch(context.Background(), builtIn, w.executor, time.Minute)
 		}
 		require.NoError(t, err)
 		_, err = w.complete(d, completion(d, despatch.Completed))

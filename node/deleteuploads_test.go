@@ -19,13 +19,13 @@ import (
 // These tests run in real time, which is that of files.
 
 func (w *world) usedByAlice() int64 {
-	room, err := w.RoomFor(alice)
+	room, err := w.Staging.RoomFor(alice)
 	require.NoError(w.t, err)
 	return room.Used
 }
 
 func (w *world) sendHalf(text string) {
-	_, err := w.Send(alice, despatch.Piece{SHA256: sumOf(text), Bytes: int64(len(text))}, strings.NewReader(text[:len(text)/2]))
+	_, err := w.Staging.Send(alice, despatch.Piece{SHA256: sumOf(text), Bytes: int64(len(text))}, strings.NewReader(text[:len(text)/2]))
 	require.NoError(w.t, err)
 }
 
@@ -39,23 +39,23 @@ func TestUploadsAreDeletedUnlessASessionAnywhereNeedsThem(t *testing.T) {
 	far := b.accepted(alice, request(1, nextWeek("far", 0)))
 	b.ask(alice, request(1, nextWeek("offer", 0)))
 
-	require.NoError(t, a.DeleteUpload(t.Context(), alice, sumOf("one")))
-	assert.Equal(t, CodeNotFound, codeOf(a.DeleteUpload(t.Context(), alice, sumOf("one"))))
-	assert.ErrorContains(t, a.DeleteUpload(t.Context(), alice, sumOf("far")), far.UUID())
-	r, err := a.DeleteUploads(t.Context(), alice)
+	require.NoError(t, a.Staging.DeleteUpload(t.Context(), alice, sumOf("one")))
+	assert.Equal(t, problem.CodeNotFound, codeOf(a.Staging.DeleteUpload(t.Context(), alice, sumOf("one"))))
+	assert.ErrorContains(t, a.Staging.DeleteUpload(t.Context(), alice, sumOf("far")), far.UUID())
+	r, err := a.Staging.DeleteUploads(t.Context(), alice)
 	require.NoError(t, err)
 	assert.Equal(t, blob.Removal{Removed: blob.Tally{Files: 2, Bytes: 6}, Kept: blob.Tally{Files: 2, Bytes: 8}}, r)
 	assert.EqualValues(t, 8, a.usedByAlice())
-	his, err := a.Sent(bob, sumOf("idle"))
+	his, err := a.Staging.Sent(bob, sumOf("idle"))
 	assert.Equal(t, "idle", contentOf(t, his, err))
 
 	_, err = b.update(alice, far, ivoa.SessionCancelled)
 	require.NoError(t, err)
-	require.NoError(t, a.DeleteUpload(t.Context(), alice, sumOf("far")))
+	require.NoError(t, a.Staging.DeleteUpload(t.Context(), alice, sumOf("far")))
 
 	a.sendHalf("half")
 	b.stop()
-	_, err = a.DeleteUploads(t.Context(), alice)
+	_, err = a.Staging.DeleteUploads(t.Context(), alice)
 	assert.ErrorContains(t, err, "node b can't say")
 	assert.EqualValues(t, 5, a.usedByAlice(), "only the part has gone")
 	b.start()
@@ -65,7 +65,7 @@ func TestAFileThatDoesNotFitLeavesNoPart(t *testing.T) {
 	w := newWorld(t, withUserFiles(t))
 	require.NoError(t, w.sendOwn(alice, "ten bytes."))
 	w.sendHalf("0123456789")
-	_, err := w.Send(alice, despatch.Piece{SHA256: sumOf("no room"), Bytes: 7}, iotest.OneByteReader(strings.NewReader("no room")))
+	_, err := w.Staging.Send(alice, despatch.Piece{SHA256: sumOf("no room"), Bytes: 7}, iotest.OneByteReader(strings.NewReader("no room")))
 	assert.ErrorContains(t, err, "starling uploads --delete")
 	assert.EqualValues(t, 15, w.usedByAlice())
 	require.NoError(t, w.sendOwn(alice, "0123456789"), "what is there counts once")
@@ -76,7 +76,7 @@ func TestInputsOfARefusedRequestDoNotStay(t *testing.T) {
 	w := newWorld(t, withUserFiles(t))
 	no := problem.New(problem.CodeRefused, "no")
 	brings := func(texts ...string) func(error) {
-		inputs := w.Inputs(alice)
+		inputs := w.Staging.Inputs(alice)
 		for _, text := range texts {
 			inputs.Add(sumOf(text))
 			require.NoError(t, w.sendOwn(alice, text))

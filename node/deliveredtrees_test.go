@@ -94,9 +94,9 @@ func withPeerStore(t *testing.T, answer func(http.ResponseWriter, *http.Request)
 			return false
 		case answer(w, r):
 		case r.URL.Path == fanout.BatchPath:
-			fanout.TakingBatches(a.Broker).ServeHTTP(w, r)
+			fanout.TakingBatches(a.StageOut).ServeHTTP(w, r)
 		default:
-			fanout.Taking(a.Broker).ServeHTTP(w, r)
+			fanout.Taking(a.StageOut).ServeHTTP(w, r)
 		}
 		return true
 	}
@@ -175,14 +175,14 @@ func TestAnInputThatIsGoneAtAnotherNodeFailsAtOnce(t *testing.T) {
 	f.lies["a"] = func(w http.ResponseWriter, r *http.Request) bool {
 		if r.URL.Path == fanout.LendPath { // b's record has the hold, and its home no such file
 			r.URL.RawQuery = strings.Replace(r.URL.RawQuery, "%2Fa%2F", "%2Fb%2F", 1)
-			fanout.LendingStored(b.Broker).ServeHTTP(w, r)
+			fanout.LendingStored(b.Staging).ServeHTTP(w, r)
 		}
 		return r.URL.Path == fanout.LendPath
 	}
 	b.accepted(alice, request(1, reads(homeAt("a", "x").Location(), ivoa.ReadOnly)))
 	ref, err := identity.ParseUUID(b.takeWork().HistoryRef)
 	require.NoError(t, err)
-	_, err = b.Staged(t.Context(), builtIn, ref, "stage-1")
+	_, err = b.Staging.Staged(t.Context(), builtIn, ref, "stage-1")
 	assert.Equal(t, problem.CodeGone, codeOf(err))
 	assert.ErrorContains(t, err, `there is no "x"`)
 }
@@ -200,7 +200,7 @@ func TestOneRefusedFileOfABatchKeepsNoOtherBack(t *testing.T) {
 	assert.Equal(t, []string{"new", "new"}, []string{w.inHome("run/6"), w.inHome("run/8")})
 
 	require.NoError(t, os.RemoveAll(w.alicesHome()+"/run"))
-	_, err := w.SendResults(t.Context(), alice, id(t, s))
+	_, err := w.Sessions.SendResults(t.Context(), alice, id(t, s))
 	require.NoError(t, err)
 	require.Eventually(t, func() bool { return strings.Contains(w.lastMessage(s), "all results have arrived") }, 20*time.Second, 10*time.Millisecond)
 	assert.Equal(t, []string{"", "new"}, []string{w.inHome("run/6"), w.inHome("run/7")}, "only the missing one is sent again")

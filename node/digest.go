@@ -32,7 +32,7 @@ const mostSaid = 500
 func (b *Broker) Digest() (digest.Fast, digest.Slow) {
 	fast := digest.Fast{Closed: len(b.Ready()) > 0}
 	slow := digest.Slow{
-		Rates:              b.billing.RatesAt(b.site.Options.Now()),
+		Rates:              b.Billing.RatesAt(b.site.Options.Now()),
 		ComputePerformance: b.site.Site.ComputePerformance,
 		MaxDuration:        b.site.Offers.MaxDuration.Seconds(),
 		Extras:             true,
@@ -52,8 +52,8 @@ func (b *Broker) Digest() (digest.Fast, digest.Slow) {
 				slow.Maintenance = text.Line(b.booking.Closures.Message(c, "", now, ivoa.LevelInfo).Text, mostSaid)
 			}
 		}
-		transfers = b.dispatch.Transfers(tx)
-		fast.Running = len(b.dispatch.Attempts(tx))
+		transfers = b.Dispatch.Transfers(tx)
+		fast.Running = len(b.Dispatch.Attempts(tx))
 		var best roomy
 		for _, p := range b.booking.Pools(tx) {
 			fast.Queue += len(p.Queue.Members)
@@ -82,7 +82,7 @@ func (b *Broker) Digest() (digest.Fast, digest.Slow) {
 						attributes[name][value] = true
 					}
 				}
-				if b.offers.Locates(r) { // replicas in the site's own elements have URLs
+				if b.Offers.Locates(r) { // replicas in the site's own elements have URLs
 					abilities[ivoa.KindSkaoData] = abilities[ivoa.KindSkaoData] || !r.Simulated
 				}
 			}

@@ -68,7 +68,7 @@ func TestADigestOfSeveralPools(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := newWorld(t)
 		for i := range 100 {
-			_, _, err := w.Register(context.Background(), robot, despatch.Registration{
+			_, _, err := w.Dispatch.Register(context.Background(), robot, despatch.Registration{
 				Name: fmt.Sprint("gpu-", i), Kinds: []string{ivoa.KindDockerContainer, "urn:only:here"}, Capacity: despatch.Capacity{Cores: 4, GPUs: int64(i % 3)}, Simulated: true,
 			})
 			require.NoError(t, err)
@@ -96,7 +96,7 @@ func TestANodeThatTakesNoWorkSaysSo(t *testing.T) {
 	fast, _ := w.Digest()
 	assert.False(t, fast.Closed)
 	w.diskFull.Store(true)
-	_, err := w.Ask(context.Background(), alice, request(1), nil, offers.Asking{})
+	_, err := w.Sessions.Ask(context.Background(), alice, request(1), nil, offers.Asking{})
 	require.Error(t, err)
 	fast, _ = w.Digest()
 	assert.True(t, fast.Closed)
@@ -181,7 +181,7 @@ func BenchmarkDigest(b *testing.B) {
 	b.Run("executors=1000", func(b *testing.B) {
 		w := newWorld(b)
 		for i := range 1000 {
-			_, _, err := w.Register(context.Background(), robot, despatch.Registration{Name: fmt.Sprint(i), Kinds: testKinds, Capacity: despatch.Capacity{Cores: 4}})
+			_, _, err := w.Dispatch.Register(context.Background(), robot, despatch.Registration{Name: fmt.Sprint(i), Kinds: testKinds, Capacity: despatch.Capacity{Cores: 4}})
 			require.NoError(b, err)
 		}
 		b.ReportAllocs()

@@ -11,6 +11,7 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/node/maintenance"
+	"starling/node/problem"
 )
 
 // Maintenance of one executor: what waits for it begins at another, what runs is told.
@@ -35,7 +36,7 @@ func TestDrainingAnExecutorMovesWhatWaitsThere(t *testing.T) {
 		require.NotNil(t, taken)
 		assert.Equal(t, s.UUID(), taken.Session.UUID)
 		assert.True(t, w.startsNow(w.offer(bob, request(1))), "the other has a core left")
-		_, err = w.Complete(t.Context(), robot, ref(t, d), completion(d, despatch.Completed))
+		_, err = w.Dispatch.Complete(t.Context(), robot, ref(t, d), completion(d, despatch.Completed))
 		assert.NoError(t, err, "what runs goes on")
 	})
 }
@@ -46,7 +47,7 @@ func TestADrainedNodeKeepsWhatWaitsUntilItResumes(t *testing.T) {
 		w := newWorld(t)
 		s := w.accepted(alice, request(1))
 		_, err := w.Maintenance().Drain(t.Context(), alice, maintenance.Closure{})
-		assert.Equal(t, CodeForbidden, codeOf(err))
+		assert.Equal(t, problem.CodeForbidden, codeOf(err))
 		_, err = w.Maintenance().Drain(t.Context(), operator, maintenance.Closure{Reason: "power"})
 		require.NoError(t, err)
 		assert.Contains(t, w.lastMessage(s), "test takes no new work: power")
@@ -58,13 +59,13 @@ func TestADrainedNodeKeepsWhatWaitsUntilItResumes(t *testing.T) {
 		no := w.ask(bob, request(1))
 		assert.Equal(t, ivoa.No, no.Result)
 		assert.Equal(t, "test takes no new work: power\n", messagesOf(no))
-		none, _, err := w.Despatch(t.Context(), builtIn, w.executor, 0)
+		none, _, err := w.Dispatch.Despatch(t.Context(), builtIn, w.executor, 0)
 		require.NoError(t, err)
 		assert.Nil(t, none)
 		assert.Len(t, w.Maintenance().Closures(t.Context(), alice), 1)
 		require.NoError(t, w.Maintenance().Resume(t.Context(), operator, ""))
 		assert.Equal(t, s.UUID(), w.takeWork().Session.UUID)
-		assert.Equal(t, CodeNotFound, codeOf(w.Maintenance().Resume(t.Context(), operator, "")))
+		assert.Equal(t, problem.CodeNotFound, codeOf(w.Maintenance().Resume(t.Context(), operator, "")))
 	})
 }
 
@@ -88,7 +89,7 @@ func TestMaintenanceIsShown(t *testing.T) {
 		assert.Equal(t, node, slow.Maintenance)
 		assert.Equal(t, []string{"executor lt-1 of test takes no new work from 2000-01-01T01:03:00.000Z: new disks", node}, w.Maintenance().Planned())
 		assert.Equal(t, warned, w.Warnings())
-		executors, err := w.Executors(t.Context(), operator)
+		executors, err := w.Dispatch.Executors(t.Context(), operator)
 		require.NoError(t, err)
 		closures := map[string]int{}
 		for _, e := range executors {
@@ -126,7 +127,7 @@ func TestANodeIsResizedWhileItRuns(t *testing.T) {
 		w := newWorld(t)
 		cores := func(n int64) maintenance.Resize { return maintenance.Resize{Cores: &n} }
 		_, err := w.Maintenance().Resize(t.Context(), alice, cores(2))
-		assert.Equal(t, CodeForbidden, codeOf(err))
+		assert.Equal(t, problem.CodeForbidden, codeOf(err))
 		s := w.accepted(alice, request(6))
 		now, err := w.Maintenance().Resize(t.Context(), operator, cores(2))
 		require.NoError(t, err)
@@ -139,7 +140,7 @@ func TestANodeIsResizedWhileItRuns(t *testing.T) {
 		assert.Equal(t, s.UUID(), w.takeWork().Session.UUID)
 		assert.True(t, w.startsNow(w.offer(bob, request(6))))
 		_, err = w.Maintenance().Resize(t.Context(), operator, cores(-1))
-		assert.Equal(t, CodeInvalid, codeOf(err))
+		assert.Equal(t, problem.CodeInvalid, codeOf(err))
 	})
 }
 

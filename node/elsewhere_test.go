@@ -16,6 +16,7 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/offers"
+	"starling/node/problem"
 	"starling/node/site"
 	"starling/scheduling"
 )
@@ -63,7 +64,7 @@ func TestOffersAreRankedAsTheRequestSays(t *testing.T) {
 		f := newField(t, three)
 		f.worlds["c"].fill("PT1H")
 		ranked := func(policy string) (sites string) {
-			set, err := f.worlds["a"].Ask(context.Background(), alice, request(8), nil, offers.Asking{Placement: policy})
+			set, err := f.worlds["a"].Sessions.Ask(context.Background(), alice, request(8), nil, offers.Asking{Placement: policy})
 			require.NoError(t, err)
 			for _, o := range set.Offers {
 				sites += string(f.ownerOf(o).options.Name)
@@ -71,8 +72,8 @@ func TestOffersAreRankedAsTheRequestSays(t *testing.T) {
 			return sites
 		}
 		assert.True(t, strings.HasSuffix(ranked("fastest"), "c"))
-		_, err := f.worlds["a"].Ask(context.Background(), alice, request(8), nil, offers.Asking{Placement: "nicest"})
-		require.Equal(t, CodeInvalid, codeOf(err))
+		_, err := f.worlds["a"].Sessions.Ask(context.Background(), alice, request(8), nil, offers.Asking{Placement: "nicest"})
+		require.Equal(t, problem.CodeInvalid, codeOf(err))
 		assert.ErrorContains(t, err, "balanced, fastest, cheapest")
 	})
 }
@@ -202,7 +203,7 @@ func TestWhatNobodyWaitsForIsGivenBack(t *testing.T) {
 		asks := identity.Caller{User: "alice", Roles: alice.Roles, Via: []identity.NodeName{"a"}}
 		ctx, cancel := context.WithCancel(context.Background())
 		defer cancel()
-		_, err := b.Ask(hungUp{ctx, cancel, b}, asks, request(5), nil, offers.Asking{For: identity.NewMint("a", 0).New(1)})
+		_, err := b.Sessions.Ask(hungUp{ctx, cancel, b}, asks, request(5), nil, offers.Asking{For: identity.NewMint("a", 0).New(1)})
 		require.ErrorIs(t, err, context.Canceled)
 		assert.EqualValues(t, 8, b.freeCores())
 	})
@@ -232,7 +233,7 @@ func TestAnAnswerIsReadAgain(t *testing.T) {
 		read := func() *ivoa.OfferSet {
 			setID, err := identity.ParseUUID(set.Meta.UUID)
 			require.NoError(t, err)
-			again, err := f.worlds["a"].OfferSet(context.Background(), alice, setID)
+			again, err := f.worlds["a"].Sessions.OfferSet(context.Background(), alice, setID)
 			require.NoError(t, err)
 			require.Len(t, again.Offers, len(set.Offers))
 			for i, s := range again.Offers {
@@ -279,8 +280,8 @@ func TestPromise8AnAnswerIsItsOwners(t *testing.T) {
 		setID, err := identity.ParseUUID(set.Meta.UUID)
 		require.NoError(t, err)
 		mallory := identity.Caller{User: "mallory", Roles: alice.Roles}
-		_, err = f.worlds["a"].OfferSet(context.Background(), mallory, setID)
-		assert.Equal(t, CodeNotFound, codeOf(err))
+		_, err = f.worlds["a"].Sessions.OfferSet(context.Background(), mallory, setID)
+		assert.Equal(t, problem.CodeNotFound, codeOf(err))
 		end := f.worlds["a"].options.Network
 		ofB := id(t, f.from(set, "b"))
 		_, _, err = end.Accept(context.Background(), mallory, "b", ofB, "k")
@@ -291,8 +292,8 @@ func TestPromise8AnAnswerIsItsOwners(t *testing.T) {
 
 		// And nobody but a node asks for an offer set, and that for one of its own.
 		for _, via := range [][]identity.NodeName{nil, {"c"}} {
-			_, err = f.worlds["b"].Ask(context.Background(), identity.Caller{User: "mallory", Roles: alice.Roles, Via: via}, request(1), nil, offers.Asking{For: setID})
-			assert.Equal(t, CodeInvalid, codeOf(err))
+			_, err = f.worlds["b"].Sessions.Ask(context.Background(), identity.Caller{User: "mallory", Roles: alice.Roles, Via: via}, request(1), nil, offers.Asking{For: setID})
+			assert.Equal(t, problem.CodeInvalid, codeOf(err))
 		}
 	})
 }
@@ -377,7 +378,7 @@ func TestADirectRequestTakesTheBestWhereverItIs(t *testing.T) {
 			full(f, "a", "c")
 			f.lies["b"] = acceptsNothing
 			_, err := direct(f, "k")
-			require.Equal(t, CodeUnavailable, codeOf(err))
+			require.Equal(t, problem.CodeUnavailable, codeOf(err))
 			assert.ErrorContains(t, err, "it isn't known whether")
 			f.set(func() { delete(f.lies, "b") })
 			s, err := direct(f, "k")
@@ -392,7 +393,7 @@ func TestADirectRequestTakesTheBestWhereverItIs(t *testing.T) {
 				full(f, "a", "c")
 				f.lies["b"] = acceptsNothing
 				_, err := direct(f, "k")
-				require.Equal(t, CodeUnavailable, codeOf(err))
+				require.Equal(t, problem.CodeUnavailable, codeOf(err))
 				time.Sleep(time.Hour)
 				f.set(func() { delete(f.lies, "b") })
 				for _, w := range f.worlds {
@@ -418,14 +419,14 @@ func TestADirectRequestTakesTheBestWhereverItIs(t *testing.T) {
 				return answersOf(w, http.StatusBadGateway, "")
 			}
 			_, err := direct(f, "k")
-			require.Equal(t, CodeUnavailable, codeOf(err))
+			require.Equal(t, problem.CodeUnavailable, codeOf(err))
 			f.set(func() {
 				f.lies["b"] = func(w http.ResponseWriter, r *http.Request) bool {
 					return strings.Contains(r.URL.Path, "/sessions/") && answersOf(w, http.StatusTooManyRequests, "")
 				}
 			})
 			_, err = direct(f, "k")
-			require.Equal(t, CodeConflict, codeOf(err), "%v", err)
+			require.Equal(t, problem.CodeConflict, codeOf(err), "%v", err)
 			assert.Len(t, f.said("/requests"), 2, "asked once")
 			f.set(func() { delete(f.lies, "b") })
 			s, err := direct(f, "k")

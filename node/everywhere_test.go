@@ -34,7 +34,7 @@ func (f *field) spread(nodes string) (ids []string) {
 
 func (f *field) list(at identity.NodeName, caller identity.Caller, filter sessions.SessionFilter, cursor string, limit int) sessions.SessionPage {
 	f.t.Helper()
-	page, err := f.worlds[at].Sessions(context.Background(), caller, filter, cursor, limit)
+	page, err := f.worlds[at].Sessions.Sessions(context.Background(), caller, filter, cursor, limit)
 	require.NoError(f.t, err)
 	return page
 }

@@ -13,11 +13,12 @@ import (
 	"starling/node/explain"
 	"starling/node/offers"
 	"starling/node/policy"
+	"starling/node/problem"
 )
 
 func (w *world) check(caller identity.Caller, whom offers.PolicySubject, req *ivoa.ExecutionRequest, at time.Time) *explain.PolicyCheck {
 	w.t.Helper()
-	check, err := w.CheckPolicy(context.Background(), caller, whom, req, nil, at)
+	check, err := w.Explain.CheckPolicy(context.Background(), caller, whom, req, nil, at)
 	require.NoError(w.t, err)
 	return check
 }
@@ -75,12 +76,12 @@ func TestPromise8WhoMayCheckForWhom(t *testing.T) {
 		Quotas: []policy.Quota{{For: policy.PerUser, Sessions: most(int64(5))}},
 	})
 	for _, whom := range []offers.PolicySubject{{User: "bob"}, {Groups: []string{"ska"}}, {User: "alice", Proposal: "P-7"}, {Issuer: "https://iam.example.org/"}} {
-		_, err := w.CheckPolicy(context.Background(), alice, whom, request(1), nil, noon)
-		var p *Problem
+		_, err := w.Explain.CheckPolicy(context.Background(), alice, whom, request(1), nil, noon)
+		var p *problem.Problem
 		require.ErrorAs(t, err, &p, "%v", whom)
-		assert.Equal(t, CodeForbidden, p.Code)
+		assert.Equal(t, problem.CodeForbidden, p.Code)
 	}
-	_, err := w.CheckPolicy(context.Background(), identity.Caller{}, offers.PolicySubject{}, request(1), nil, noon)
+	_, err := w.Explain.CheckPolicy(context.Background(), identity.Caller{}, offers.PolicySubject{}, request(1), nil, noon)
 	require.Error(t, err)
 	assert.Equal(t, "alice", w.check(alice, offers.PolicySubject{User: "alice"}, request(1), noon).As.User)
 	assert.Equal(t, ivoa.No, w.check(operator, offers.PolicySubject{User: "bob"}, request(1), noon).Result)

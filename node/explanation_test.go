@@ -17,7 +17,7 @@ import (
 // explained is why a session waited, by chapters: "PHASE seconds: reason; reason".
 func (w *world) explained(s *ivoa.Session) (e *chronicle.Explanation, chapters []string) {
 	w.t.Helper()
-	e, err := w.Explanation(context.Background(), alice, id(w.t, s))
+	e, err := w.Explain.Explanation(context.Background(), alice, id(w.t, s))
 	require.NoError(w.t, err)
 	for _, c := range e.Chapters {
 		var reasons []string

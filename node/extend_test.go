@@ -15,12 +15,13 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/policy"
+	"starling/node/problem"
 	"starling/node/site"
 	"starling/node/store"
 )
 
 func (w *world) extend(caller identity.Caller, s *ivoa.Session, to time.Duration) (*ivoa.Session, error) {
-	return w.Update(context.Background(), caller, id(w.t, s), ivoa.SetDuration(to), "")
+	return w.Sessions.Update(context.Background(), caller, id(w.t, s), ivoa.SetDuration(to), "")
 }
 
 // behind has the site at work for ten minutes, and a session of a minute wait for that.
@@ -80,7 +81,7 @@ func TestExtendWhatRuns(t *testing.T) {
 		// heartbeat is the answer to an executor that goes by a walltime, and how long it took.
 		heartbeat := func(knows float64) (despatch.UpdatesAnswer, time.Duration) {
 			began := time.Now()
-			answer, err := w.Report(context.Background(), builtIn, ref(t, d), despatch.Updates{Fence: d.Fence, WalltimeSeconds: knows}, 20*time.Second)
+			answer, err := w.Dispatch.Report(context.Background(), builtIn, ref(t, d), despatch.Updates{Fence: d.Fence, WalltimeSeconds: knows}, 20*time.Second)
 			assert.NoError(t, err)
 			return answer, time.Since(began)
 		}
@@ -133,7 +134,7 @@ func TestExtendWhatRunsTakesNobodysRoom(t *testing.T) {
 // it was told first, also when it has been replaced since.
 func TestExtendNothingThatAnOldExecutorRuns(t *testing.T) {
 	w := newWorld(t)
-	_, _, err := w.Register(context.Background(), builtIn, despatch.Registration{
+	_, _, err := w.Dispatch.Register(context.Background(), builtIn, despatch.Registration{
 		Name: "process", Kinds: testKinds, Capacity: despatch.Capacity{Cores: 8, Memory: 16, Storage: 100}, Protocol: despatch.ProtocolLonger - 1,
 	})
 	require.NoError(t, err)
@@ -173,7 +174,7 @@ func TestExtendIsPaidFor(t *testing.T) {
 	booked := w.booked(s)
 	assert.Equal(t, "9.6", euros(w.budget(payer).Held))
 	_, err = w.extend(alice, s, 4*time.Minute)
-	require.Equal(t, CodeFunds, codeOf(err))
+	require.Equal(t, problem.CodeFunds, codeOf(err))
 	assert.ErrorContains(t, err, "user:alice can't pay 9.6 EUR: of 14.4 EUR allocated")
 	assert.Equal(t, "PT2M", lengthOf(w.session(s)))
 	assert.Equal(t, booked, w.booked(s))
@@ -200,13 +201,13 @@ func TestExtendIsRefused(t *testing.T) {
 		require.NoError(t, err)
 		_, s := w.behind(alice)
 		_, err = w.extend(bob, s, time.Hour)
-		assert.Equal(t, CodeNotFound, codeOf(err))
+		assert.Equal(t, problem.CodeNotFound, codeOf(err))
 		_, err = w.extend(alice, s, 3*time.Hour)
 		assert.Contains(t, conflictOf(t, err).Detail, "for longer than 2h")
 		_, err = w.extend(alice, s, time.Second)
 		assert.Contains(t, conflictOf(t, err).Detail, "can only get more")
-		_, err = w.Update(context.Background(), alice, id(t, s), &ivoa.StringValueUpdate{Target: ivoa.Target{Path: ivoa.PathDuration}, Value: "long"}, "")
-		assert.Equal(t, CodeInvalid, codeOf(err))
+		_, err = w.Sessions.Update(context.Background(), alice, id(t, s), &ivoa.StringValueUpdate{Target: ivoa.Target{Path: ivoa.PathDuration}, Value: "long"}, "")
+		assert.Equal(t, problem.CodeInvalid, codeOf(err))
 		_, err = w.update(alice, s, ivoa.SessionCancelled)
 		require.NoError(t, err)
 		_, err = w.extend(alice, s, time.Hour)
@@ -223,7 +224,7 @@ func TestExtendWithinTheSitesRules(t *testing.T) {
 		_, err := w.extend(alice, s, 2*time.Hour)
 		assert.Contains(t, conflictOf(t, err).Detail, "(rule short)")
 		_, err = w.extend(alice, s, 80*time.Minute)
-		assert.Equal(t, CodeQuota, codeOf(err))
+		assert.Equal(t, problem.CodeQuota, codeOf(err))
 		_, err = w.extend(alice, s, 50*time.Minute)
 		assert.NoError(t, err)
 	})

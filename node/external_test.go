@@ -14,6 +14,7 @@ import (
 	"starling/federation/identity"
 	"starling/node/booking"
 	"starling/node/offers"
+	"starling/node/problem"
 	"starling/node/site"
 	"starling/node/store"
 )
@@ -27,7 +28,7 @@ func (w *world) lend(edit ...func(*despatch.Registration)) identity.UUID {
 	for _, e := range edit {
 		e(&r)
 	}
-	answer, _, err := w.Register(context.Background(), robot, r)
+	answer, _, err := w.Dispatch.Register(context.Background(), robot, r)
 	require.NoError(w.t, err)
 	u, err := identity.ParseUUID(answer.UUID)
 	require.NoError(w.t, err)
@@ -36,7 +37,7 @@ func (w *world) lend(edit ...func(*despatch.Registration)) identity.UUID {
 
 func (w *world) poll(executor identity.UUID) (*despatch.Despatch, despatch.Reasons) {
 	w.t.Helper()
-	d, reasons, err := w.Despatch(context.Background(), robot, executor, 0)
+	d, reasons, err := w.Dispatch.Despatch(context.Background(), robot, executor, 0)
 	require.NoError(w.t, err)
 	return d, reasons
 }
@@ -102,7 +103,7 @@ func TestASmallerExecutorHasItsBookingsMoved(t *testing.T) {
 				d, _ = w.poll(e)
 			}
 			assert.Equal(t, s.UUID(), d.Session.UUID)
-			_, err := w.Complete(context.Background(), robot, ref(t, d), completion(d, despatch.Completed))
+			_, err := w.Dispatch.Complete(context.Background(), robot, ref(t, d), completion(d, despatch.Completed))
 			require.NoError(t, err)
 		}
 		w.lend()
@@ -136,7 +137,7 @@ func TestAMissedWindowIsSaidAndMadeGood(t *testing.T) {
 func TestASimulatorTakesOnlyWhatNobodyRuns(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := onlyLent(t)
-		_, _, err := w.Register(context.Background(), builtIn, despatch.Registration{
+		_, _, err := w.Dispatch.Register(context.Background(), builtIn, despatch.Registration{
 			Name: "simulator", Kinds: testKinds, Simulated: true, Capacity: despatch.Capacity{Cores: 8, Memory: 16, Storage: 100},
 		})
 		require.NoError(t, err)
@@ -156,7 +157,7 @@ func TestASimulatorTakesOnlyWhatNobodyRuns(t *testing.T) {
 func TestPromise2NothingIsOfferedThatNoExecutorOfItsKindCanGive(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := newWorld(t)
-		_, _, err := w.Register(context.Background(), builtIn, despatch.Registration{
+		_, _, err := w.Dispatch.Register(context.Background(), builtIn, despatch.Registration{
 			Name: "lab", Kinds: []string{ivoa.KindJupyterNotebook}, Capacity: despatch.Capacity{Cores: 3, Memory: 16, Storage: 100},
 		})
 		require.NoError(t, err)
@@ -183,18 +184,18 @@ func TestDespatchSaysWhatDoesNotFit(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.accepted(alice, request(6))
-		small, _, err := w.Register(context.Background(), builtIn, despatch.Registration{
+		small, _, err := w.Dispatch.Register(context.Background(), builtIn, despatch.Registration{
 			Name: "small", Kinds: testKinds, Schemes: []string{"http"}, Capacity: despatch.Capacity{Cores: 2, Memory: 2, Storage: 1},
 		})
 		require.NoError(t, err)
-		other, _, err := w.Register(context.Background(), builtIn, despatch.Registration{
+		other, _, err := w.Dispatch.Register(context.Background(), builtIn, despatch.Registration{
 			Name: "other", Kinds: []string{ivoa.KindDockerContainer}, Capacity: despatch.Capacity{Cores: 8, Memory: 16, Storage: 100},
 		})
 		require.NoError(t, err)
 		for executor, want := range map[string]string{small.UUID: despatch.ReasonTooLarge, other.UUID: despatch.ReasonWrongKind} {
 			u, err := identity.ParseUUID(executor)
 			require.NoError(t, err)
-			_, reasons, err := w.Despatch(context.Background(), builtIn, u, 0)
+			_, reasons, err := w.Dispatch.Despatch(context.Background(), builtIn, u, 0)
 			require.NoError(t, err)
 			assert.Equal(t, despatch.Reasons{want: 1}, reasons)
 		}
@@ -212,7 +213,7 @@ func TestPromise2ALateExecutorRunsAllInOrder(t *testing.T) {
 		for range 100 {
 			time.Sleep(30 * time.Second)
 			w.register()
-			d, _, err := w.Despatch(context.Background(), builtIn, w.executor, 0)
+			d, _, err := w.Dispatch.Despatch(context.Background(), builtIn, w.executor, 0)
 			require.NoError(t, err)
 			if d == nil {
 				continue
@@ -233,7 +234,7 @@ func TestARestartInASessionsLastMinuteDelaysNobody(t *testing.T) {
 		w.takeWork()
 		next := w.accepted(alice, request(8))
 		time.Sleep(30 * time.Second)
-		_, err := w.Report(context.Background(), builtIn, w.onlyAttempt(), despatch.Updates{Fence: 1}, 0)
+		_, err := w.Dispatch.Report(context.Background(), builtIn, w.onlyAttempt(), despatch.Updates{Fence: 1}, 0)
 		require.NoError(t, err)
 		before := w.session(next).Schedule
 		w.crash()
@@ -244,8 +245,8 @@ func TestARestartInASessionsLastMinuteDelaysNobody(t *testing.T) {
 
 func (w *world) onlyAttempt() identity.UUID {
 	defer w.hold()()
-	require.Len(w.t, w.dispatch.Attempts(w.tx), 1)
-	for ref := range w.dispatch.Attempts(w.tx) {
+	require.Len(w.t, w.Dispatch.Attempts(w.tx), 1)
+	for ref := range w.Dispatch.Attempts(w.tx) {
 		return ref
 	}
 	return identity.UUID{}
@@ -270,10 +271,10 @@ func TestWorkThatEndedWhileTheNodeWasDownHasNotOverrun(t *testing.T) {
 func TestWhatCannotBeChargedIsRefusedAtOnce(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := newWorld(t)
-		_, err := w.Ask(context.Background(), identity.Caller{User: "a\x00b", Roles: alice.Roles}, request(1), nil, offers.Asking{})
-		assert.Equal(t, CodeForbidden, codeOf(err), "%v", err)
-		_, _, err = w.Register(context.Background(), robot, despatch.Registration{Name: "line\nbreak", Kinds: testKinds})
-		assert.Equal(t, CodeInvalid, codeOf(err), "%v", err)
+		_, err := w.Sessions.Ask(context.Background(), identity.Caller{User: "a\x00b", Roles: alice.Roles}, request(1), nil, offers.Asking{})
+		assert.Equal(t, problem.CodeForbidden, codeOf(err), "%v", err)
+		_, _, err = w.Dispatch.Register(context.Background(), robot, despatch.Registration{Name: "line\nbreak", Kinds: testKinds})
+		assert.Equal(t, problem.CodeInvalid, codeOf(err), "%v", err)
 	})
 }
 
@@ -285,7 +286,7 @@ func TestRunningAgainGivesNoMoreTime(t *testing.T) {
 		d := w.takeWork()
 		var stop *despatch.Stop
 		for i := range 20 {
-			answer, err := w.Report(context.Background(), builtIn, ref(t, d), despatch.Updates{Fence: d.Fence, Updates: []despatch.Update{
+			answer, err := w.Dispatch.Report(context.Background(), builtIn, ref(t, d), despatch.Updates{Fence: d.Fence, Updates: []despatch.Update{
 				{Key: string(rune('a' + i)), Type: despatch.ActionStarted, Action: "run", Time: time.Now()},
 			}}, 0)
 			require.NoError(t, err)

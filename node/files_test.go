@@ -18,6 +18,7 @@ import (
 	"starling/federation/identity"
 	"starling/node/data/tree"
 	"starling/node/events"
+	"starling/node/problem"
 	"starling/node/sessions"
 	"starling/node/store"
 )
@@ -46,33 +47,33 @@ func TestPromise8OnlyFilesOfAnAreaAreServed(t *testing.T) {
 	at := func(parts ...string) string {
 		return (&url.URL{Scheme: "file", Path: filepath.Join(append([]string{area}, parts...)...)}).String()
 	}
-	for location, want := range map[string]Code{
+	for location, want := range map[string]problem.Code{
 		at("plain"):                                   "",
 		at("in ner", "100%.txt"):                      "",
-		at("gone"):                                    CodeGone,
-		at("plain", "below"):                          CodeNotFound,
-		at("inside"):                                  CodeNotFound,
-		at("dirinside", "100%.txt"):                   CodeNotFound,
-		at("link"):                                    CodeNotFound,
-		at("dirlink", "secret"):                       CodeNotFound,
-		at("loop"):                                    CodeNotFound,
-		at("pipe"):                                    CodeNotFound,
-		at("in ner"):                                  CodeNotFound,
-		"file://" + area:                              CodeNotFound,
-		"file://" + area + "/":                        CodeNotFound,
-		"file://" + area + "-beside":                  CodeNotFound,
-		"file://" + area + "/../area-beside":          CodeNotFound,
-		"file://" + area + "/%2e%2e/area-beside":      CodeNotFound,
-		"file://" + outside + "/secret":               CodeNotFound,
-		"file://elsewhere" + area + "/plain":          CodeNotFound,
-		"https://elsewhere.example" + area + "/plain": CodeNotFound,
-		"s3://bucket/plain":                           CodeNotFound,
-		area + "/plain":                               CodeNotFound,
-		"file:plain":                                  CodeNotFound,
-		"%zz":                                         CodeNotFound,
-		"":                                            CodeNotFound,
+		at("gone"):                                    problem.CodeGone,
+		at("plain", "below"):                          problem.CodeNotFound,
+		at("inside"):                                  problem.CodeNotFound,
+		at("dirinside", "100%.txt"):                   problem.CodeNotFound,
+		at("link"):                                    problem.CodeNotFound,
+		at("dirlink", "secret"):                       problem.CodeNotFound,
+		at("loop"):                                    problem.CodeNotFound,
+		at("pipe"):                                    problem.CodeNotFound,
+		at("in ner"):                                  problem.CodeNotFound,
+		"file://" + area:                              problem.CodeNotFound,
+		"file://" + area + "/":                        problem.CodeNotFound,
+		"file://" + area + "-beside":                  problem.CodeNotFound,
+		"file://" + area + "/../area-beside":          problem.CodeNotFound,
+		"file://" + area + "/%2e%2e/area-beside":      problem.CodeNotFound,
+		"file://" + outside + "/secret":               problem.CodeNotFound,
+		"file://elsewhere" + area + "/plain":          problem.CodeNotFound,
+		"https://elsewhere.example" + area + "/plain": problem.CodeNotFound,
+		"s3://bucket/plain":                           problem.CodeNotFound,
+		area + "/plain":                               problem.CodeNotFound,
+		"file:plain":                                  problem.CodeNotFound,
+		"%zz":                                         problem.CodeNotFound,
+		"":                                            problem.CodeNotFound,
 	} {
-		file, err := w.sessions.OpenLocation(location)
+		file, err := w.Sessions.OpenLocation(location)
 		assert.Equal(t, want, codeOf(err), "%s: %v", location, err)
 		if err != nil {
 			continue
@@ -89,7 +90,7 @@ func TestTheFilesListedAreThoseThatAreServed(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := newWorld(t)
 		s := w.accepted(alice, request(1))
-		empty, file, err := w.OpenOutput(context.Background(), alice, id(t, s), despatch.RoleStdout)
+		empty, file, err := w.Sessions.OpenOutput(context.Background(), alice, id(t, s), despatch.RoleStdout)
 		require.NoError(t, err, "nothing is printed yet")
 		content, err := io.ReadAll(empty)
 		require.NoError(t, err)
@@ -99,7 +100,7 @@ func TestTheFilesListedAreThoseThatAreServed(t *testing.T) {
 		d := w.takeWork()
 		require.NoError(t, os.WriteFile(filepath.Join(w.dir, "out"), []byte("so far"), 0o600))
 		location := "file://" + filepath.Join(w.dir, "out")
-		_, err = w.Report(context.Background(), builtIn, ref(t, d), despatch.Updates{Fence: d.Fence, Updates: []despatch.Update{
+		_, err = w.Dispatch.Report(context.Background(), builtIn, ref(t, d), despatch.Updates{Fence: d.Fence, Updates: []despatch.Update{
 			{Key: "1", Type: despatch.FileSeen, File: &despatch.File{Name: "stdout", Role: despatch.RoleStdout, Location: location}},
 			{Key: "2", Type: despatch.FileSeen, File: &despatch.File{Name: "a/b.fits", Role: despatch.RoleOutput, Location: location, Bytes: 6}},
 			{Key: "3", Type: despatch.FileSeen, File: &despatch.File{Name: "c.fits", Location: location, Bytes: 6}},
@@ -110,13 +111,13 @@ func TestTheFilesListedAreThoseThatAreServed(t *testing.T) {
 		require.Len(t, files, 2)
 		for _, f := range files {
 			assert.True(t, f.Open)
-			content, _, err := w.OpenFile(context.Background(), alice, id(t, s), f.Name)
+			content, _, err := w.Sessions.OpenFile(context.Background(), alice, id(t, s), f.Name)
 			require.NoError(t, err)
 			require.NoError(t, content.Close())
 		}
-		_, _, err = w.OpenFile(context.Background(), alice, id(t, s), "stdout")
-		assert.Equal(t, CodeNotFound, codeOf(err))
-		printed, file, err := w.OpenOutput(context.Background(), alice, id(t, s), despatch.RoleStdout)
+		_, _, err = w.Sessions.OpenFile(context.Background(), alice, id(t, s), "stdout")
+		assert.Equal(t, problem.CodeNotFound, codeOf(err))
+		printed, file, err := w.Sessions.OpenOutput(context.Background(), alice, id(t, s), despatch.RoleStdout)
 		require.NoError(t, err)
 		assert.True(t, file.Open)
 		require.NoError(t, printed.Close())
@@ -132,16 +133,16 @@ func TestPromise8AnothersCursorIsOnlyAPlaceInMyList(t *testing.T) {
 		mine := w.offer(bob, request(1))
 		w.offer(alice, request(1))
 		w.offer(alice, request(1))
-		first, err := w.Sessions(context.Background(), alice, sessions.SessionFilter{}, "", 1)
+		first, err := w.Sessions.Sessions(context.Background(), alice, sessions.SessionFilter{}, "", 1)
 		require.NoError(t, err)
 		require.NotEmpty(t, first.Cursor)
-		list, err := w.Sessions(context.Background(), bob, sessions.SessionFilter{}, first.Cursor, 10)
+		list, err := w.Sessions.Sessions(context.Background(), bob, sessions.SessionFilter{}, first.Cursor, 10)
 		require.NoError(t, err)
 		require.Len(t, list.Sessions, 1)
 		assert.Equal(t, mine.UUID(), list.Sessions[0].UUID())
 		assert.Empty(t, list.Cursor)
-		_, err = w.Sessions(context.Background(), bob, sessions.SessionFilter{}, "no cursor", 10)
-		assert.Equal(t, CodeInvalid, codeOf(err))
+		_, err = w.Sessions.Sessions(context.Background(), bob, sessions.SessionFilter{}, "no cursor", 10)
+		assert.Equal(t, problem.CodeInvalid, codeOf(err))
 	})
 }
 
@@ -150,14 +151,14 @@ func TestASlowReaderOfEventsIsCutOffAndMissesNoPhase(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := newWorld(t)
 		s := w.accepted(alice, request(1))
-		stream, err := w.Events(context.Background(), alice, id(t, s), 0)
+		stream, err := w.Sessions.Events(context.Background(), alice, id(t, s), 0)
 		require.NoError(t, err)
 		d := w.takeWork()
 		updates := despatch.Updates{Fence: d.Fence}
 		for i := range 2 * events.EventBuffer {
 			updates.Updates = append(updates.Updates, despatch.Update{Key: strconv.Itoa(i), Type: despatch.LogLine, Message: "line"})
 		}
-		_, err = w.Report(context.Background(), builtIn, ref(t, d), updates, 0)
+		_, err = w.Dispatch.Report(context.Background(), builtIn, ref(t, d), updates, 0)
 		require.NoError(t, err)
 		_, err = w.complete(d, completion(d, despatch.Completed))
 		require.NoError(t, err)
@@ -165,7 +166,7 @@ func TestASlowReaderOfEventsIsCutOffAndMissesNoPhase(t *testing.T) {
 		for e := range stream {
 			last = max(last, e.Seq)
 		}
-		rest, err := w.Events(context.Background(), alice, id(t, s), last)
+		rest, err := w.Sessions.Events(context.Background(), alice, id(t, s), last)
 		require.NoError(t, err)
 		var end events.Event
 		for e := range rest {
@@ -195,9 +196,9 @@ func TestWhoseASessionIsIsToldToWhoSeesAll(t *testing.T) {
 		w := newWorld(t)
 		s := w.offer(alice, request(1))
 		whose := func(caller identity.Caller) string {
-			list, err := w.Sessions(context.Background(), caller, sessions.SessionFilter{}, "", 10)
+			list, err := w.Sessions.Sessions(context.Background(), caller, sessions.SessionFilter{}, "", 10)
 			require.NoError(t, err)
-			one, err := w.Session(context.Background(), caller, id(t, s))
+			one, err := w.Sessions.Session(context.Background(), caller, id(t, s))
 			require.NoError(t, err)
 			require.Len(t, list.Sessions, 1)
 			assert.Equal(t, one.Meta.Messages, list.Sessions[0].Meta.Messages)
@@ -219,21 +220,21 @@ func TestFilesAreFoundWhereTheDataDirectoryWasMovedTo(t *testing.T) {
 	require.NoError(t, os.MkdirAll(filepath.Join(area, "attempt", "output"), 0o700))
 	require.NoError(t, os.WriteFile(filepath.Join(area, "attempt", "output", "table"), []byte("text"), 0o600))
 	for _, old := range []string{"/old/starling", "/old/work/of/starling", "/work"} {
-		file, err := w.sessions.OpenLocation("file://" + old + "/work/attempt/output/table")
+		file, err := w.Sessions.OpenLocation("file://" + old + "/work/attempt/output/table")
 		require.NoError(t, err, old)
 		require.NoError(t, file.Close())
 	}
-	_, err := w.sessions.OpenLocation("file:///old/work/attempt/output/other")
-	assert.Equal(t, CodeNotFound, codeOf(err))
+	_, err := w.Sessions.OpenLocation("file:///old/work/attempt/output/other")
+	assert.Equal(t, problem.CodeNotFound, codeOf(err))
 }
 
 // Files lists all files of an attempt.
-func (b *Broker) Files(ctx context.Context, caller identity.Caller, id identity.UUID, attempt ...identity.UUID) ([]File, error) {
-	all, err := b.ListFiles(ctx, caller, id, "", tree.MaxEntries, attempt...)
-	files := []File{}
+func (b *Broker) Files(ctx context.Context, caller identity.Caller, id identity.UUID, attempt ...identity.UUID) ([]sessions.File, error) {
+	all, err := b.Sessions.ListFiles(ctx, caller, id, "", tree.MaxEntries, attempt...)
+	files := []sessions.File{}
 	for _, e := range all.Entries {
 		if e.Kind == tree.File {
-			files = append(files, File{File: despatch.File{Name: e.Name(), Bytes: e.Size, SHA256: e.SHA256, Role: despatch.RoleOutput}, Open: all.Open && e.SHA256 == ""})
+			files = append(files, sessions.File{File: despatch.File{Name: e.Name(), Bytes: e.Size, SHA256: e.SHA256, Role: despatch.RoleOutput}, Open: all.Open && e.SHA256 == ""})
 		}
 	}
 	return files, err

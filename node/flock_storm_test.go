@@ -14,6 +14,7 @@ import (
 
 	"starling/accounting"
 	"starling/api/ivoa"
+	"starling/node/problem"
 	"starling/node/sessions"
 )
 
@@ -81,10 +82,10 @@ func (s *moneyStorm) step(what int) {
 			s.open[at] = append(s.open[at], session)
 			return
 		}
-		require.Equal(s.t, CodeFunds, code(s.t, err))
+		require.Equal(s.t, problem.CodeFunds, code(s.t, err))
 		require.Equal(s.t, "hard", proposal, "a soft limit refuses nothing: %v", err)
 	case what < 12:
-		if d, _, err := at.Despatch(context.Background(), builtIn, at.executor, 0); err == nil && d != nil {
+		if d, _, err := at.Dispatch.Despatch(context.Background(), builtIn, at.executor, 0); err == nil && d != nil {
 			c := completion(d, "COMPLETED")
 			c.Resources[0].Amount = "60" // as estimated
 			_, err := at.complete(d, c)
@@ -93,7 +94,7 @@ func (s *moneyStorm) step(what int) {
 	case what < 14:
 		if open := s.open[at]; len(open) > 0 {
 			i := s.rng.IntN(len(open))
-			if owner, err := at.sessions.Stored(operator, sessions.ToRead, id(s.t, open[i])); err == nil {
+			if owner, err := at.Sessions.Stored(operator, sessions.ToRead, id(s.t, open[i])); err == nil {
 				_, _ = at.update(onProposal(string(owner.Owners.User.ID), ""), open[i], ivoa.SessionCancelled) // unless it has ended
 			}
 			s.open[at] = append(open[:i], open[i+1:]...)

@@ -23,6 +23,7 @@ import (
 	"starling/federation/identity"
 	"starling/node/config"
 	"starling/node/offers"
+	"starling/node/problem"
 	"starling/node/site"
 	"starling/node/store"
 	"starling/scheduling"
@@ -254,12 +255,12 @@ func (s *member) limit(owner accounting.Owner) (b accounting.Budget) {
 // try asks for a core for a minute, which costs 0.60 EUR, and accepts it. The
 // error is why not.
 func (s *member) try(caller identity.Caller) (*ivoa.Session, error) {
-	set, err := s.Ask(context.Background(), caller, request(1), nil, offers.Asking{})
+	set, err := s.Sessions.Ask(context.Background(), caller, request(1), nil, offers.Asking{})
 	if err != nil {
 		return nil, err
 	}
 	if set.Result != ivoa.Yes {
-		return nil, &Problem{Code: CodeFunds, Detail: set.Meta.Messages[len(set.Meta.Messages)-1].Text}
+		return nil, &problem.Problem{Code: problem.CodeFunds, Detail: set.Meta.Messages[len(set.Meta.Messages)-1].Text}
 	}
 	return s.update(caller, set.Offers[0], ivoa.SessionAccepted)
 }

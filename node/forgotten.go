@@ -26,15 +26,15 @@ import (
 
 // endRecorded ends the sessions of the store whose end is on record: before the broker
 // begins, so that none of them is despatched again.
-func (r recovery) endRecorded(ctx context.Context) (err error) {
-	r.site.Engine.Decide(func(tx *engine.Tx) {
+func (b *Broker) endRecorded(ctx context.Context) (err error) {
+	b.site.Engine.Decide(func(tx *engine.Tx) {
 		ended := map[identity.UUID]ivoa.SessionPhase{}
-		err = r.site.Record.View(ctx, func(view accounting.View) error {
+		err = b.site.Record.View(ctx, func(view accounting.View) error {
 			for id, s := range tx.Sessions() {
 				if !store.Accepted(s) || store.Terminal(s.Phase) || s.Times.Unpaid {
 					continue
 				}
-				phase, err := r.recordedPhase(view, s)
+				phase, err := b.recordedPhase(view, s)
 				if err != nil {
 					return err
 				}
@@ -48,9 +48,9 @@ func (r recovery) endRecorded(ctx context.Context) (err error) {
 			return
 		}
 		for _, id := range slices.SortedFunc(maps.Keys(ended), store.CompareUUIDs) {
-			r.endAs(tx, tx.Session(id), ended[id])
+			b.endAs(tx, tx.Session(id), ended[id])
 		}
-		r.site.Log.Warn("sessions had ended that this node has forgotten the end of: its store was restored from a backup", "sessions", len(ended))
+		b.site.Log.Warn("sessions had ended that this node has forgotten the end of: its store was restored from a backup", "sessions", len(ended))
 	})
 	return err
 }
@@ -58,7 +58,7 @@ func (r recovery) endRecorded(ctx context.Context) (err error) {
 // recordedPhase is in which phase a session has ended; "": it has not. Its end settles its
 // hold. But others may have given that back, where this node was taken out of the federation
 // and is there again: then it has ended only if it was cancelled, too.
-func (r recovery) recordedPhase(view accounting.View, s *store.Session) (ivoa.SessionPhase, error) {
+func (b *Broker) recordedPhase(view accounting.View, s *store.Session) (ivoa.SessionPhase, error) {
 	hold, err := ledger.FindHold(view, accounting.Everyone(), store.HoldOf(s))
 	if errors.Is(err, accounting.ErrNotFound) || err == nil && hold.State == accounting.Pending {
 		return "", nil
@@ -66,7 +66,7 @@ func (r recovery) recordedPhase(view accounting.View, s *store.Session) (ivoa.Se
 	if err != nil {
 		return "", err
 	}
-	if cancelled, err := r.cancelledSince(view, s, hold.Settled); cancelled || err != nil {
+	if cancelled, err := b.cancelledSince(view, s, hold.Settled); cancelled || err != nil {
 		return ivoa.SessionCancelled, err
 	}
 	if hold.State == accounting.Voided && s.Delivery == nil {
@@ -88,9 +88,9 @@ func (r recovery) recordedPhase(view accounting.View, s *store.Session) (ivoa.Se
 // cancelledSince reports whether a session was cancelled after the store knew of it last,
 // and until its hold was settled: a cancel is recorded when it is asked for, and settled when
 // the executor has stopped.
-func (r recovery) cancelledSince(view accounting.View, s *store.Session, settled accounting.Instant) (bool, error) {
+func (b *Broker) cancelledSince(view accounting.View, s *store.Session, settled accounting.Instant) (bool, error) {
 	filter := accounting.AuditFilter{
-		Caller: accounting.Everyone(), Node: accounting.NodeName(r.site.Name), Action: string(audit.ActionCancel), Object: audit.Object("session", s.ID),
+		Caller: accounting.Everyone(), Node: accounting.NodeName(b.site.Name), Action: string(audit.ActionCancel), Object: audit.Object("session", s.ID),
 		Decision: accounting.Allowed, Since: accounting.Instant(s.Modified), Until: settled + accounting.Instant(scheduling.Second),
 	}
 	for cursor := accounting.Cursor(""); ; {
@@ -103,12 +103,12 @@ func (r recovery) cancelledSince(view accounting.View, s *store.Session, settled
 }
 
 // endAs ends a session's execution without another word to the record.
-func (r recovery) endAs(tx *engine.Tx, s *store.Session, phase ivoa.SessionPhase) {
+func (b *Broker) endAs(tx *engine.Tx, s *store.Session, phase ivoa.SessionPhase) {
 	now := tx.Now()
-	a := r.dispatch.Attempts(tx)[s.Attempt.Ref]
+	a := b.Dispatch.Attempts(tx)[s.Attempt.Ref]
 	s = tx.Change(s, func(s *store.Session) {
 		s.Attempt.Ended, s.Delivery = true, nil
-		store.Tell(s, now, ivoa.LevelWarn, "this had ended before {site} was restored from a backup; its history says how", "site", string(r.site.Name))
+		store.Tell(s, now, ivoa.LevelWarn, "this had ended before {site} was restored from a backup; its history says how", "site", string(b.site.Name))
 		if phase == ivoa.SessionCancelled { // and with it a whole series
 			store.Enter(s, phase, now)
 			return
@@ -118,9 +118,9 @@ func (r recovery) endAs(tx *engine.Tx, s *store.Session, phase ivoa.SessionPhase
 	if a != nil {
 		a.Finish(tx, s)
 	} else {
-		r.booking.Release(tx, s)
+		b.booking.Release(tx, s)
 	}
-	r.booking.Series.CarryOn(tx, s, 0)
+	b.booking.Series.CarryOn(tx, s, 0)
 }
 
 // compareAgain is when the record is asked again that couldn't be.
@@ -128,9 +128,9 @@ const compareAgain = 10 * time.Second
 
 // runComparison compares the record with the store from a time on, and closes what is
 // open there and forgotten here.
-func (r recovery) runComparison(ctx context.Context, since scheduling.Instant) {
-	if !r.close(ctx, leftovers{
-		node: r.site.Name, since: since, why: "its node was restored from a backup of before, or has lost its store",
+func (b *Broker) runComparison(ctx context.Context, since scheduling.Instant) {
+	if !b.close(ctx, leftovers{
+		node: b.site.Name, since: since, why: "its node was restored from a backup of before, or has lost its store",
 		ownAttempt: func(tx *store.Tx, ref identity.UUID) (bool, error) {
 			_, known, err := tx.Attempt(ref)
 			return known, err
@@ -143,5 +143,5 @@ func (r recovery) runComparison(ctx context.Context, since scheduling.Instant) {
 	}) {
 		return
 	}
-	r.site.Engine.Decide(func(tx *engine.Tx) { tx.Store((*store.Tx).Compared) })
+	b.site.Engine.Decide(func(tx *engine.Tx) { tx.Store((*store.Tx).Compared) })
 }

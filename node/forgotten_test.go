@@ -12,12 +12,13 @@ import (
 	"starling/accounting"
 	"starling/api/despatch"
 	"starling/api/ivoa"
+	"starling/node/problem"
 )
 
 // tried is what is on record of a session, the newest first.
 func (w *world) tried(s *ivoa.Session) []accounting.HistoryEntry {
 	w.t.Helper()
-	page, _, err := w.History(context.Background(), operator, nil, accounting.HistoryFilter{Session: accounting.SessionID(s.UUID())}, "", 10)
+	page, _, err := w.Record.History(context.Background(), operator, nil, accounting.HistoryFilter{Session: accounting.SessionID(s.UUID())}, "", 10)
 	require.NoError(w.t, err)
 	return page
 }
@@ -142,7 +143,7 @@ func TestWhatANodeHasForgottenIsClosedOnRecord(t *testing.T) {
 				assert.Equal(t, accounting.Stalled, entries[0].Phase)
 				assert.Empty(t, w.tried(waiting))
 				_, err = w.report(d, despatch.ActionStarted, "run")
-				assert.Equal(t, CodeNotFound, code(t, err), "by which its executor hears that it is to stop")
+				assert.Equal(t, problem.CodeNotFound, code(t, err), "by which its executor hears that it is to stop")
 				w.audit()
 			})
 		})

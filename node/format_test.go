@@ -16,6 +16,7 @@ import (
 	"starling/accounting"
 	"starling/api/despatch"
 	"starling/api/ivoa"
+	"starling/node/sessions"
 )
 
 // Promise 13: testdata/format1 was written by the first release, at the turn of the year
@@ -33,7 +34,7 @@ func TestPromise13WhatTheFirstReleaseStoredOpensWhole(t *testing.T) {
 		time.Sleep(time.Second)
 		synctest.Wait()
 
-		page, err := w.Sessions(context.Background(), operator, SessionFilter{}, "", 100)
+		page, err := w.Sessions.Sessions(context.Background(), operator, sessions.SessionFilter{}, "", 100)
 		require.NoError(t, err)
 		phases, sessions := map[string]ivoa.SessionPhase{}, map[string]*ivoa.Session{}
 		for _, s := range page.Sessions {

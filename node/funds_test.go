@@ -16,6 +16,7 @@ import (
 	"starling/federation/identity"
 	"starling/node/billing"
 	"starling/node/offers"
+	"starling/node/problem"
 	"starling/node/sessions"
 	"starling/node/site"
 	"starling/node/store"
@@ -29,7 +30,7 @@ func onProposal(user, proposal string) identity.Caller {
 // budget is where an owner stands with euros in the period "test".
 func (w *world) budget(owner accounting.Owner) accounting.Budget {
 	w.t.Helper()
-	list, _, err := w.Budgets(context.Background(), operator, nil, accounting.BudgetFilter{Owner: owner, Resource: accounting.Monetary, Period: "test"}, "", 0)
+	list, _, err := w.Record.Budgets(context.Background(), operator, nil, accounting.BudgetFilter{Owner: owner, Resource: accounting.Monetary, Period: "test"}, "", 0)
 	require.NoError(w.t, err)
 	require.Len(w.t, list, 1)
 	return list[0]
@@ -60,9 +61,9 @@ func TestPromise4AHardLimitIsSpentAndNeverPassed(t *testing.T) {
 		require.NoError(t, err)
 	}
 	_, err := w.update(alice, offers[3], ivoa.SessionAccepted)
-	var p *Problem
+	var p *problem.Problem
 	require.ErrorAs(t, err, &p)
-	assert.Equal(t, CodeFunds, p.Code)
+	assert.Equal(t, problem.CodeFunds, p.Code)
 	assert.Contains(t, p.Detail, "user:alice can't pay 0.6 EUR: of 1.8 EUR allocated for test, 0 EUR are charged, 1.8 EUR held")
 	assert.Equal(t, ivoa.SessionOffered, p.Session.Phase)
 	assert.True(t, says(p.Session.Meta.Messages, store.MessageFunds, "user:alice"))
@@ -91,7 +92,7 @@ func TestALimitOfTheTAGIsItsProposals(t *testing.T) {
 		{Owner: accounting.Proposal("p1"), Parent: programme},
 		{Owner: accounting.Proposal("p2"), Name: "second", Parent: programme},
 	} {
-		_, err := w.Enrol(ctx, operator, order)
+		_, err := w.Record.Enrol(ctx, operator, order)
 		require.NoError(t, err)
 	}
 	w.allocate(allocated(t, tag, accounting.Hard, "1.2"))
@@ -99,7 +100,7 @@ func TestALimitOfTheTAGIsItsProposals(t *testing.T) {
 	s := w.accepted(onProposal("bob", "p2"), request(1))
 	assert.Equal(t, ivoa.No, w.ask(onProposal("bob", "p2"), request(1)).Result)
 	w.accepted(bob, request(1)) // on her own account
-	stored, err := w.sessions.Stored(operator, sessions.ToRead, id(t, s))
+	stored, err := w.Sessions.Stored(operator, sessions.ToRead, id(t, s))
 	require.NoError(t, err)
 	assert.Equal(t, accounting.OwnerID("t"), stored.Owners.TAG.ID)
 	assert.Equal(t, accounting.Party{ID: "g", Name: "Pulsars"}, stored.Owners.Programme)
@@ -130,7 +131,7 @@ func TestOfOverlappingPeriodsTheOneThatEndsFirstAndHasFundsPays(t *testing.T) {
 	var periods []accounting.Period
 	for range 3 {
 		s := w.accepted(alice, request(1))
-		stored, err := w.sessions.Stored(operator, sessions.ToRead, id(t, s))
+		stored, err := w.Sessions.Stored(operator, sessions.ToRead, id(t, s))
 		require.NoError(t, err)
 		periods = append(periods, stored.Period)
 	}
@@ -156,7 +157,7 @@ func TestADirectRequestIsPaidFromAnAllowanceToo(t *testing.T) {
 	require.NoError(t, err)
 	assert.Equal(t, ivoa.SessionAccepted, s.Phase)
 	_, err = w.Direct(context.Background(), alice, request(1), nil, "l", offers.Asking{})
-	var p *Problem
+	var p *problem.Problem
 	require.ErrorAs(t, err, &p)
 	assert.True(t, says(p.Offers.Meta.Messages, store.MessageFunds, "user:alice"))
 }
@@ -175,7 +176,7 @@ func TestASessionThatCostsMoreIsChargedAsFarAsTheLimitAllows(t *testing.T) {
 	budget := w.budget(accounting.User("alice"))
 	assert.Equal(t, "1", euros(budget.Charged))
 	assert.Equal(t, "0", euros(budget.Held))
-	entry, err := w.HistoryEntry(context.Background(), operator, nil, ref(t, d))
+	entry, err := w.Record.HistoryEntry(context.Background(), operator, nil, ref(t, d))
 	require.NoError(t, err)
 	require.NotEmpty(t, entry.Bill)
 	assert.Equal(t, accounting.Decimal("0.5"), entry.Bill[0].Unbilled.Format("EUR"))
@@ -217,7 +218,7 @@ func TestPromise4ARestoredNodeSpendsNoAllowanceTwice(t *testing.T) {
 	w.restore(backup)
 	w.register()
 	_, err := w.update(alice, last, ivoa.SessionAccepted)
-	var p *Problem
+	var p *problem.Problem
 	require.ErrorAs(t, err, &p)
 	assert.Contains(t, p.Detail, "user:alice can't pay 0.6 EUR: of 2.4 EUR allocated for test, 0 EUR are charged, 2.4 EUR held")
 	w.audit()
@@ -245,7 +246,7 @@ func TestPromise4ManyWhoAcceptAtOnceSpendNoMoreThanThereIs(t *testing.T) {
 			accepted++
 			continue
 		}
-		assert.Equal(t, CodeFunds, code(t, err))
+		assert.Equal(t, problem.CodeFunds, code(t, err))
 	}
 	assert.Equal(t, 10, accepted)
 	assert.Equal(t, "6", euros(w.budget(proposal).Held))

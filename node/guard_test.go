@@ -15,6 +15,7 @@ import (
 	"starling/federation/identity"
 	"starling/node/dispatch"
 	"starling/node/engine"
+	"starling/node/problem"
 )
 
 // Promise 2: a mistake of ours within a decision doesn't freeze the node, nor
@@ -40,7 +41,7 @@ func panicWithinADecision(t *testing.T) {
 	w.booking.Executors(w.tx)[w.executor].Pool = nil // as a mistake would have it
 	go func() {
 		defer func() { _ = recover() }() // as a server does
-		_, _, _ = w.Despatch(context.Background(), builtIn, w.executor, 0)
+		_, _, _ = w.Dispatch.Despatch(context.Background(), builtIn, w.executor, 0)
 	}()
 	time.Sleep(4 * time.Minute)
 	t.Log("still there")
@@ -50,10 +51,10 @@ func panicWithinADecision(t *testing.T) {
 func TestBadInputEndsNothing(t *testing.T) {
 	w := newWorld(t)
 	w.crashed(t)
-	_, err := w.Complete(context.Background(), builtIn, identity.UUID{}, despatch.Completion{})
-	assert.Equal(t, CodeInvalid, codeOf(err))
-	_, err = w.Report(context.Background(), builtIn, identity.UUID{}, despatch.Updates{Updates: make([]despatch.Update, dispatch.MaxReport+1)}, 0)
-	assert.Equal(t, CodeInvalid, codeOf(err))
+	_, err := w.Dispatch.Complete(context.Background(), builtIn, identity.UUID{}, despatch.Completion{})
+	assert.Equal(t, problem.CodeInvalid, codeOf(err))
+	_, err = w.Dispatch.Report(context.Background(), builtIn, identity.UUID{}, despatch.Updates{Updates: make([]despatch.Update, dispatch.MaxReport+1)}, 0)
+	assert.Equal(t, problem.CodeInvalid, codeOf(err))
 }
 
 // crashed lets a test fail where a broker would end the process.

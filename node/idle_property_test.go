@@ -128,7 +128,7 @@ func (y *yard) happens(e event) {
 		switch e.What {
 		case "sign off":
 			m.gone = true
-			if err := y.SignOff(ctx, robot, m.id); err != nil {
+			if err := y.Dispatch.SignOff(ctx, robot, m.id); err != nil {
 				y.fault = err.Error()
 			}
 			m.lost()
@@ -156,7 +156,7 @@ func (y *yard) join(cores int64) {
 	site, id := y.Broker, m.id // the node may be closed before this ends
 	go func() {
 		for ctx.Err() == nil {
-			d, _, err := site.Despatch(ctx, robot, id, 20*time.Second)
+			d, _, err := site.Dispatch.Despatch(ctx, robot, id, 20*time.Second)
 			if err == nil && d != nil {
 				go y.work(ctx, site, d)
 			}
@@ -172,16 +172,16 @@ func (y *yard) work(ctx context.Context, site *Broker, d *despatch.Despatch) {
 		case <-ctx.Done():
 			return
 		case <-time.After(10 * time.Second):
-			answer, err := site.Report(ctx, robot, ref(y.t, d), despatch.Updates{Fence: d.Fence}, 0)
+			answer, err := site.Dispatch.Report(ctx, robot, ref(y.t, d), despatch.Updates{Fence: d.Fence}, 0)
 			if err != nil {
 				return
 			}
 			if answer.Stop != nil {
-				_, _ = site.Complete(ctx, robot, ref(y.t, d), completion(d, despatch.Failed))
+				_, _ = site.Dispatch.Complete(ctx, robot, ref(y.t, d), completion(d, despatch.Failed))
 				return
 			}
 		case <-ends:
-			_, _ = site.Complete(ctx, robot, ref(y.t, d), completion(d, despatch.Completed))
+			_, _ = site.Dispatch.Complete(ctx, robot, ref(y.t, d), completion(d, despatch.Completed))
 			return
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/booking"
+	"starling/node/problem"
 )
 
 // within is how soon promise 10 has whoever may begin begin.
@@ -21,7 +22,7 @@ const within = 5 * time.Second
 // pollFor waits for work at an executor for as long as promise 10 allows.
 func (w *world) pollFor(executor identity.UUID) *despatch.Despatch {
 	w.t.Helper()
-	d, _, err := w.Despatch(context.Background(), robot, executor, within)
+	d, _, err := w.Dispatch.Despatch(context.Background(), robot, executor, within)
 	require.NoError(w.t, err)
 	return d
 }
@@ -48,7 +49,7 @@ func TestPromise10WhatWaitsForAnExecutorThatSignsOffBeginsAtAnother(t *testing.T
 		s := w.accepted(alice, request(3))
 		offered := w.offer(alice, request(1))
 		other := w.lend(second)
-		require.NoError(t, w.SignOff(context.Background(), robot, first))
+		require.NoError(t, w.Dispatch.SignOff(context.Background(), robot, first))
 		d, _ := w.poll(other)
 		require.NotNil(t, d)
 		assert.Equal(t, s.UUID(), d.Session.UUID)
@@ -56,7 +57,7 @@ func TestPromise10WhatWaitsForAnExecutorThatSignsOffBeginsAtAnother(t *testing.T
 		assert.Contains(t, w.lastMessage(offered), "takes no more work")
 		_, why := w.poll(first)
 		assert.Equal(t, despatch.Reasons{despatch.ReasonSignedOff: 1}, why)
-		assert.Equal(t, CodeNotFound, codeOf(w.SignOff(context.Background(), thief, other)))
+		assert.Equal(t, problem.CodeNotFound, codeOf(w.Dispatch.SignOff(context.Background(), thief, other)))
 		w.lend()
 		s = w.accepted(alice, request(4))
 		d, _ = w.poll(first)
@@ -74,7 +75,7 @@ func TestPromise10WhatIsDueAtALostExecutorBeginsAtAnother(t *testing.T) {
 		d := w.pollFor(w.lend(second))
 		require.NotNil(t, d)
 		assert.Equal(t, s.UUID(), d.Session.UUID)
-		_, err := w.Complete(context.Background(), robot, ref(t, d), completion(d, despatch.Completed))
+		_, err := w.Dispatch.Complete(context.Background(), robot, ref(t, d), completion(d, despatch.Completed))
 		require.NoError(t, err)
 		w.audit()
 	})
@@ -142,7 +143,7 @@ func TestTwoExecutorsOfOneNameKeepTheirWork(t *testing.T) {
 				other := w.lend(func(r *despatch.Registration) { r.Instance, r.Holding = instances[1], []string{} })
 				assert.Equal(t, instances[0] == instances[1], e == other)
 				time.Sleep(booking.RenewSeconds / 2 * time.Second)
-				_, err := w.Report(context.Background(), robot, ref(t, d), despatch.Updates{Fence: d.Fence}, 0)
+				_, err := w.Dispatch.Report(context.Background(), robot, ref(t, d), despatch.Updates{Fence: d.Fence}, 0)
 				assert.NoError(t, err)
 			})
 		})

@@ -14,6 +14,7 @@ import (
 	"starling/api/ivoa"
 	"starling/node/booking"
 	"starling/node/engine"
+	"starling/node/problem"
 	"starling/node/site"
 	"starling/node/store"
 )
@@ -43,7 +44,7 @@ func TestPromise9WhatNobodyComesForFailsAndSaysSo(t *testing.T) {
 		d, _ := w.poll(e)
 		require.NotNil(t, d)
 		assert.Equal(t, later.UUID(), d.Session.UUID)
-		held, _, err := w.Accounts(context.Background(), operator, nil, accounting.AccountFilter{Side: accounting.Held}, "", 10)
+		held, _, err := w.Record.Accounts(context.Background(), operator, nil, accounting.AccountFilter{Side: accounting.Held}, "", 10)
 		require.NoError(t, err)
 		assert.NotEmpty(t, held)
 		w.audit()
@@ -84,11 +85,11 @@ func TestALapsedExecutorIsForgottenAndItsAttemptsAreNot(t *testing.T) {
 		w.accepted(alice, request(1))
 		d, _ := w.poll(e)
 		done := completion(d, despatch.Completed)
-		_, err := w.Complete(context.Background(), robot, ref(t, d), done)
+		_, err := w.Dispatch.Complete(context.Background(), robot, ref(t, d), done)
 		require.NoError(t, err)
 		time.Sleep(25 * time.Hour)
 		synctest.Wait()
-		list, err := w.Executors(context.Background(), operator)
+		list, err := w.Dispatch.Executors(context.Background(), operator)
 		require.NoError(t, err)
 		assert.Empty(t, list)
 		require.NoError(t, w.site.Store.View(func(tx *store.Tx) error {
@@ -96,13 +97,13 @@ func TestALapsedExecutorIsForgottenAndItsAttemptsAreNot(t *testing.T) {
 			assert.Empty(t, kept)
 			return err
 		}))
-		_, _, err = w.Despatch(context.Background(), robot, e, 0)
-		assert.Equal(t, CodeNotFound, codeOf(err))
-		again, err := w.Complete(context.Background(), robot, ref(t, d), done)
+		_, _, err = w.Dispatch.Despatch(context.Background(), robot, e, 0)
+		assert.Equal(t, problem.CodeNotFound, codeOf(err))
+		again, err := w.Dispatch.Complete(context.Background(), robot, ref(t, d), done)
 		require.NoError(t, err)
 		assert.True(t, again.Duplicate)
-		_, err = w.Complete(context.Background(), thief, ref(t, d), done)
-		assert.Equal(t, CodeNotFound, codeOf(err))
+		_, err = w.Dispatch.Complete(context.Background(), thief, ref(t, d), done)
+		assert.Equal(t, problem.CodeNotFound, codeOf(err))
 		w.crash()
 		assert.NotEqual(t, e, w.lend())
 	})

@@ -24,7 +24,7 @@ func TestPromise3ASessionThatIsLateIsDespatchedOnce(t *testing.T) {
 		w.offer(alice, request(1)) // whatever is over is dropped from the timeline now
 		time.Sleep(2 * booking.TidyEvery.Duration())
 		d := w.takeWork()
-		again, _, err := w.Despatch(context.Background(), builtIn, w.executor, 0)
+		again, _, err := w.Dispatch.Despatch(context.Background(), builtIn, w.executor, 0)
 		require.NoError(t, err)
 		assert.Nil(t, again)
 		_, err = w.complete(d, completion(d, despatch.Completed))
@@ -37,7 +37,7 @@ func TestPromise3ASessionThatIsLateIsDespatchedOnce(t *testing.T) {
 func TestSessionsForOneExecutorDontKeepAnotherWaiting(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := newWorld(t)
-		_, _, err := w.Register(context.Background(), builtIn, despatch.Registration{
+		_, _, err := w.Dispatch.Register(context.Background(), builtIn, despatch.Registration{
 			Name: "simulator", Kinds: []string{ivoa.KindJupyterNotebook}, Simulated: true, Capacity: despatch.Capacity{Cores: 8, Memory: 16, Storage: 100},
 		})
 		require.NoError(t, err)
@@ -48,7 +48,7 @@ func TestSessionsForOneExecutorDontKeepAnotherWaiting(t *testing.T) {
 		}
 		wanted := w.accepted(alice, request(1))
 		assert.Equal(t, wanted.UUID(), w.takeWork().Session.UUID)
-		none, why, err := w.Despatch(context.Background(), builtIn, w.executor, 0)
+		none, why, err := w.Dispatch.Despatch(context.Background(), builtIn, w.executor, 0)
 		require.NoError(t, err)
 		assert.Nil(t, none)
 		assert.Equal(t, despatch.Reasons{despatch.ReasonWrongKind: 3}, why)

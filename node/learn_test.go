@@ -28,12 +28,12 @@ func (w *world) stages(d *despatch.Despatch, action string, took time.Duration, 
 	for took > 0 { // it is heard of now and then
 		time.Sleep(min(took, 30*time.Second))
 		took -= 30 * time.Second
-		_, err = w.Report(context.Background(), builtIn, ref(w.t, d), despatch.Updates{Fence: d.Fence, Updates: []despatch.Update{
+		_, err = w.Dispatch.Report(context.Background(), builtIn, ref(w.t, d), despatch.Updates{Fence: d.Fence, Updates: []despatch.Update{
 			{Key: fmt.Sprint("progress ", action, took), Type: despatch.Progressed, Action: action, Time: time.Now(), Progress: new(0.5)},
 		}}, 0)
 		require.NoError(w.t, err)
 	}
-	_, err = w.Report(context.Background(), builtIn, ref(w.t, d), despatch.Updates{Fence: d.Fence, Updates: []despatch.Update{
+	_, err = w.Dispatch.Report(context.Background(), builtIn, ref(w.t, d), despatch.Updates{Fence: d.Fence, Updates: []despatch.Update{
 		{Key: "completed " + action, Type: despatch.ActionCompleted, Action: action, Time: time.Now(), Bytes: bytes},
 	}}, 0)
 	require.NoError(w.t, err)
@@ -101,12 +101,12 @@ func TestWhatExecutorsReportIsBelievedWithinBounds(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inTime(t, func(t *testing.T) {
 				w := newWorld(t, withSite(japan))
-				before := w.dispatch.Transfers(w.tx)
+				before := w.Dispatch.Transfers(w.tx)
 				w.accepted(alice, request(1, lake(c.bytes, at("", "https://data.example/x"))))
 				d := w.takeWork()
 				w.stages(d, "stage-1", c.took, c.reported)
 				w.finish(d)
-				assert.Same(t, before, w.dispatch.Transfers(w.tx))
+				assert.Same(t, before, w.Dispatch.Transfers(w.tx))
 			})
 		})
 	}
@@ -120,7 +120,7 @@ func TestAnExecutorsClockIsNotBelieved(t *testing.T) {
 		w.accepted(alice, request(1, lake(10e9, at("", "https://data.example/x"))))
 		d := w.takeWork()
 		updates := func(key, kind string, at time.Time) {
-			_, err := w.Report(context.Background(), builtIn, ref(t, d), despatch.Updates{Fence: d.Fence, Updates: []despatch.Update{
+			_, err := w.Dispatch.Report(context.Background(), builtIn, ref(t, d), despatch.Updates{Fence: d.Fence, Updates: []despatch.Update{
 				{Key: key, Type: kind, Action: "stage-1", Time: at, Bytes: 10e9},
 			}}, 0)
 			require.NoError(t, err)
@@ -128,9 +128,9 @@ func TestAnExecutorsClockIsNotBelieved(t *testing.T) {
 		updates("a", despatch.ActionStarted, time.Now().Add(-1000*time.Hour))
 		time.Sleep(10 * time.Second)
 		updates("b", despatch.ActionCompleted, time.Now().Add(1000*time.Hour))
-		assert.InEpsilon(t, 1e9, float64(w.dispatch.Transfers(w.tx).Rate("data.example")), 0.01)
+		assert.InEpsilon(t, 1e9, float64(w.Dispatch.Transfers(w.tx).Rate("data.example")), 0.01)
 		updates("c", despatch.ActionCompleted, time.Now())
-		assert.InEpsilon(t, 1e9, float64(w.dispatch.Transfers(w.tx).Rate("data.example")), 0.01, "it has not begun again")
+		assert.InEpsilon(t, 1e9, float64(w.Dispatch.Transfers(w.tx).Rate("data.example")), 0.01, "it has not begun again")
 	})
 }
 
@@ -139,7 +139,7 @@ func TestAnEndTeachesNothingWithoutItsBeginning(t *testing.T) {
 		w := newWorld(t, withSite(japan))
 		w.accepted(alice, request(1, lake(10e9, at("", "https://a.example/x")), lake(10e9, at("", "https://b.example/x"))))
 		d := w.takeWork()
-		before := w.dispatch.Transfers(w.tx)
+		before := w.Dispatch.Transfers(w.tx)
 		_, err := w.report(d, despatch.ActionStarted, "stage-1")
 		require.NoError(t, err)
 		time.Sleep(10 * time.Second)
@@ -148,7 +148,7 @@ func TestAnEndTeachesNothingWithoutItsBeginning(t *testing.T) {
 			require.NoError(t, err)
 		}
 		w.stages(d, "stage-3", 10*time.Second, 10e9) // there are two
-		assert.Same(t, before, w.dispatch.Transfers(w.tx))
+		assert.Same(t, before, w.Dispatch.Transfers(w.tx))
 	})
 }
 
@@ -157,7 +157,7 @@ func TestLessThanNothingIsNotTaken(t *testing.T) {
 		w := newWorld(t)
 		w.accepted(alice, request(1, lake(10e9, at("", "https://data.example/x"))))
 		d := w.takeWork()
-		_, err := w.Report(context.Background(), builtIn, ref(t, d), despatch.Updates{Fence: d.Fence, Updates: []despatch.Update{
+		_, err := w.Dispatch.Report(context.Background(), builtIn, ref(t, d), despatch.Updates{Fence: d.Fence, Updates: []despatch.Update{
 			{Key: "a", Type: despatch.ActionCompleted, Action: "stage-1", Time: time.Now(), Bytes: -1},
 		}}, 0)
 		assert.ErrorContains(t, err, "data have 0 bytes or more")
@@ -167,19 +167,19 @@ func TestLessThanNothingIsNotTaken(t *testing.T) {
 func TestWhatIsSimulatedTeachesNothing(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := newWorld(t, withSite(japan))
-		answer, _, err := w.Register(context.Background(), builtIn, despatch.Registration{
+		answer, _, err := w.Dispatch.Register(context.Background(), builtIn, despatch.Registration{
 			Name: "simulator", Kinds: []string{ivoa.KindJupyterNotebook, ivoa.KindSkaoData}, Simulated: true, Capacity: despatch.Capacity{Cores: 8, Memory: 16, Storage: 100},
 		})
 		require.NoError(t, err)
 		notebook := &ivoa.JupyterNotebook{Location: "https://example.org/a.ipynb"}
 		notebook.Kind = ivoa.KindJupyterNotebook
-		before := w.dispatch.Transfers(w.tx)
+		before := w.Dispatch.Transfers(w.tx)
 		w.accepted(alice, request(1, lake(10e9, at("SPSRC_STORM", "")), func(r *ivoa.ExecutionRequest) { r.Executable = notebook }))
 		w.executor, err = identity.ParseUUID(answer.UUID)
 		require.NoError(t, err)
 		d := w.takeWork()
 		w.stages(d, "stage-1", time.Minute, 10e9)
-		assert.Same(t, before, w.dispatch.Transfers(w.tx))
+		assert.Same(t, before, w.Dispatch.Transfers(w.tx))
 	})
 }
 
@@ -231,7 +231,7 @@ func TestPromise8HostsOfUsersURLsAreNotTold(t *testing.T) {
 			w.finish(d)
 		}
 		w.crash()
-		assert.InEpsilon(t, 5e6, float64(w.dispatch.Transfers(w.tx).Rate("alices-secret.example")), 0.01)
+		assert.InEpsilon(t, 5e6, float64(w.Dispatch.Transfers(w.tx).Rate("alices-secret.example")), 0.01)
 		_, told := w.Digest()
 		var sources []string
 		for _, l := range told.Links {
@@ -256,7 +256,7 @@ func TestDataAreThereAtThePromisedStart(t *testing.T) {
 		var d *despatch.Despatch
 		for d == nil { // an executor polls all the time
 			var err error
-			d, _, err = w.Despatch(context.Background(), builtIn, w.executor, 30*time.Second)
+			d, _, err = w.Dispatch.Despatch(context.Background(), builtIn, w.executor, 30*time.Second)
 			require.NoError(t, err)
 		}
 		assert.WithinDuration(t, from.Add(-1000*time.Second), time.Now(), time.Second)

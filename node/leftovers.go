@@ -101,7 +101,7 @@ func (b *Broker) close(ctx context.Context, l leftovers) bool {
 func (b *Broker) askRecord(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, site.RecordPatience)
 	defer cancel()
-	if err := b.billing.CatchUp(ctx, site.RecordPatience); err != nil {
+	if err := b.Billing.CatchUp(ctx, site.RecordPatience); err != nil {
 		return err
 	}
 	return b.site.Strong(ctx)

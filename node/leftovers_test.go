@@ -58,7 +58,7 @@ func TestANodeThatLeavesGivesBackItsAllowances(t *testing.T) {
 		w.allocate(allocated(t, accounting.User("alice"), accounting.Hard, "9.6"))
 		w.accepted(alice, request(1))
 		require.NotEqual(t, "0", euros(w.budget(accounting.User("alice")).Entrusted))
-		require.NoError(t, w.ReturnAllowances())
+		require.NoError(t, w.Billing.ReturnAllowances())
 		assert.Equal(t, "0", euros(w.budget(accounting.User("alice")).Entrusted))
 		assert.Equal(t, "0.6", euros(w.budget(accounting.User("alice")).Held))
 		// Should it stay after all, it asks again.
@@ -79,7 +79,7 @@ func (w *world) tell(commands ...accounting.Command) {
 
 func (w *world) entry(ref accounting.Ref) (e accounting.HistoryEntry) {
 	w.t.Helper()
-	require.NoError(w.t, w.record.Look(w.t.Context(), nil, func(view accounting.View) (err error) {
+	require.NoError(w.t, w.Record.Look(w.t.Context(), nil, func(view accounting.View) (err error) {
 		e, err = ledger.History(view, accounting.Everyone(), ref)
 		return err
 	}))

@@ -12,6 +12,7 @@ import (
 	"starling/api/ivoa"
 	"starling/consensus"
 	"starling/consensus/entries"
+	"starling/node/problem"
 	"starling/node/record"
 	"starling/node/store"
 )
@@ -54,7 +55,7 @@ func TestPromise6ANodeThatIsCutOffShowsItsOwnWork(t *testing.T) {
 
 		began := w.site.Now()
 		var how record.Look
-		page, _, err := w.History(context.Background(), alice, &how, accounting.HistoryFilter{}, "", 10)
+		page, _, err := w.Record.History(context.Background(), alice, &how, accounting.HistoryFilter{}, "", 10)
 		require.NoError(t, err)
 		require.Len(t, page, 2)
 		assert.EqualValues(t, second.UUID(), page[0].Session)
@@ -65,10 +66,10 @@ func TestPromise6ANodeThatIsCutOffShowsItsOwnWork(t *testing.T) {
 		assert.Positive(t, how.Pending)
 		assert.Zero(t, how.Omitted)
 		assert.EqualValues(t, 90, how.Age.Seconds())
-		entry, err := w.HistoryEntry(context.Background(), alice, nil, ref(t, d))
+		entry, err := w.Record.HistoryEntry(context.Background(), alice, nil, ref(t, d))
 		require.NoError(t, err)
 		assert.True(t, entry.Pending)
-		statement, err := w.Statement(context.Background(), alice, nil, accounting.StatementFilter{}, "", 10)
+		statement, err := w.Record.Statement(context.Background(), alice, nil, accounting.StatementFilter{}, "", 10)
 		require.NoError(t, err)
 		assert.Len(t, statement.Sessions, 2)
 		w.audit()
@@ -78,7 +79,7 @@ func TestPromise6ANodeThatIsCutOffShowsItsOwnWork(t *testing.T) {
 		w.cut(false)
 		for _, strong := range []bool{false, true} {
 			how = record.Look{Strong: strong}
-			after, err := w.HistoryEntry(context.Background(), alice, &how, ref(t, d))
+			after, err := w.Record.HistoryEntry(context.Background(), alice, &how, ref(t, d))
 			require.NoError(t, err)
 			if after.Pending { // the disk was slow
 				require.False(t, strong)
@@ -99,10 +100,10 @@ func TestAStrongReadIsRefusedWithoutAMajority(t *testing.T) {
 		w := newWorld(t)
 		w.cut(true)
 		for range 2 { // without and with records that wait
-			_, _, err := w.History(context.Background(), alice, &record.Look{Strong: true}, accounting.HistoryFilter{}, "", 10)
-			var p *Problem
+			_, _, err := w.Record.History(context.Background(), alice, &record.Look{Strong: true}, accounting.HistoryFilter{}, "", 10)
+			var p *problem.Problem
 			require.ErrorAs(t, err, &p)
-			assert.Equal(t, CodeUnavailable, p.Code)
+			assert.Equal(t, problem.CodeUnavailable, p.Code)
 			assert.Positive(t, p.RetryAfter)
 			assert.Contains(t, p.Detail, "majority")
 			w.accepted(alice, request(1))
@@ -118,10 +119,10 @@ func TestMoneyThatIsPendingCantBeSpent(t *testing.T) {
 		alices := accounting.User("alice")
 		w.allocate(allocated(t, alices, accounting.Hard, "0.6"))
 		w.cut(true)
-		_, err := w.Allocate(context.Background(), operator, allocated(t, alices, accounting.Hard, "10"), "")
-		var p *Problem
+		_, err := w.Record.Allocate(context.Background(), operator, allocated(t, alices, accounting.Hard, "10"), "")
+		var p *problem.Problem
 		require.ErrorAs(t, err, &p)
-		require.Equal(t, CodeUnavailable, p.Code)
+		require.Equal(t, problem.CodeUnavailable, p.Code)
 		b := w.budget(alices)
 		assert.Equal(t, "10.6", euros(b.Allocated))
 		assert.True(t, b.Pending)

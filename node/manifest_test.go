@@ -31,13 +31,13 @@ func TestResultsOfAManifestAreListedInPagesAndReadByTheirAliases(t *testing.T) {
 			"d 755 - 0 - 0 a", "d 755 - 0 - 0 a/empty", "f 600 - 3 " + sumOf("one") + " 0 a/x",
 			"d 755 - 0 - 3 b", "f 644 - 3 " + sumOf("two") + " 3 b/x%09y alias=b/x%2509y", "l 777 - 0 - 6 c target=a/x",
 		}, "\n") + "\n"
-		_, err := w.Complete(t.Context(), robot, ref(t, d), w.sendTree(d, manifest, "onetwo"))
+		_, err := w.Dispatch.Complete(t.Context(), robot, ref(t, d), w.sendTree(d, manifest, "onetwo"))
 		require.NoError(t, err)
 
 		for limit := 1; limit <= 5; limit++ {
 			var names []string
 			for after, more := "", true; more; {
-				page, err := w.ListFiles(t.Context(), alice, id(t, s), after, limit)
+				page, err := w.Sessions.ListFiles(t.Context(), alice, id(t, s), after, limit)
 				require.NoError(t, err)
 				assert.EqualValues(t, 2, page.Totals.Files)
 				for _, e := range page.Entries {
@@ -48,10 +48,10 @@ func TestResultsOfAManifestAreListedInPagesAndReadByTheirAliases(t *testing.T) {
 			assert.Equal(t, []string{"a/empty", "a/x", "b/x%09y", "c"}, names, "pages of %d", limit)
 		}
 		for _, name := range []string{"b/x\ty", "b/x%09y"} {
-			content, _, err := w.OpenFile(t.Context(), alice, id(t, s), name)
+			content, _, err := w.Sessions.OpenFile(t.Context(), alice, id(t, s), name)
 			assert.Equal(t, "two", contentOf(t, content, err))
 		}
-		_, _, err = w.OpenOutput(t.Context(), bob, id(t, s), despatch.RolePack)
+		_, _, err = w.Sessions.OpenOutput(t.Context(), bob, id(t, s), despatch.RolePack)
 		assert.Error(t, err, "it is alice's")
 	})
 }
@@ -63,7 +63,7 @@ func TestACompletionWithAWrongManifestIsRefused(t *testing.T) {
 			"f 644 - 0 - 0 ../x\n":                   "leads out",
 			"f 644 - 9 " + sumOf("short") + " 0 x\n": "the pack has 5 bytes, and its files have 9",
 		} {
-			_, err := w.Complete(t.Context(), robot, ref(t, d), w.sendTree(d, manifest, "short"))
+			_, err := w.Dispatch.Complete(t.Context(), robot, ref(t, d), w.sendTree(d, manifest, "short"))
 			assert.ErrorContains(t, err, why)
 		}
 	})
@@ -76,13 +76,13 @@ func TestPromise14AnAttemptFailsThatListsMoreFilesThanAreKept(t *testing.T) {
 		for i := range files {
 			files[i] = despatch.File{Name: fmt.Sprint(i), Location: "https://example.org/f"}
 		}
-		_, err := w.Report(t.Context(), robot, ref(t, d), despatch.Updates{Fence: d.Fence, Updates: []despatch.Update{{Key: "1", Type: despatch.FileSeen, File: &files[0]}}}, 0)
+		_, err := w.Dispatch.Report(t.Context(), robot, ref(t, d), despatch.Updates{Fence: d.Fence, Updates: []despatch.Update{{Key: "1", Type: despatch.FileSeen, File: &files[0]}}}, 0)
 		require.NoError(t, err)
 
-		_, err = w.Complete(t.Context(), robot, ref(t, d), despatch.Completion{Fence: d.Fence, Key: "done", Time: time.Now(), Outcome: despatch.Completed, Files: files[1:]})
+		_, err = w.Dispatch.Complete(t.Context(), robot, ref(t, d), despatch.Completion{Fence: d.Fence, Key: "done", Time: time.Now(), Outcome: despatch.Completed, Files: files[1:]})
 
 		require.NoError(t, err)
-		ended, err := w.Session(t.Context(), alice, id(t, s))
+		ended, err := w.Sessions.Session(t.Context(), alice, id(t, s))
 		require.NoError(t, err)
 		assert.Equal(t, ivoa.SessionFailed, ended.Phase)
 		assert.Contains(t, w.allMessages(s), "more than 10000 files")

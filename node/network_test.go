@@ -22,6 +22,7 @@ import (
 	nodes "starling/federation/line"
 	"starling/node/config"
 	"starling/node/offers"
+	"starling/node/problem"
 	"starling/node/sessions"
 	"starling/node/site"
 )
@@ -135,7 +136,7 @@ func (f *field) serve(at *Broker, from identity.NodeName, w http.ResponseWriter,
 	switch {
 	case r.URL.Path == fanout.TellPath:
 		r.Body = io.NopCloser(strings.NewReader(string(body)))
-		fanout.Listener(at).ServeHTTP(w, r)
+		fanout.Listener(at.Offers).ServeHTTP(w, r)
 	case r.URL.Path == fanout.LendPath:
 		fanout.LendingStored(aliceLender{at}).ServeHTTP(w, r)
 	case path == "/requests":
@@ -143,10 +144,10 @@ func (f *field) serve(at *Broker, from identity.NodeName, w http.ResponseWriter,
 		notices, err := ivoa.Decode(ivoa.JSON, body, ivoa.Limits{}, &req)
 		require.NoError(f.t, err)
 		set, _ := identity.ParseUUID(r.Header.Get(fanout.SetHeader))
-		offers, err := at.Ask(r.Context(), caller, &req, notices, offers.Asking{Placement: r.Header.Get(fanout.PlacementHeader), For: set})
+		offers, err := at.Sessions.Ask(r.Context(), caller, &req, notices, offers.Asking{Placement: r.Header.Get(fanout.PlacementHeader), For: set})
 		f.answer(w, http.StatusSeeOther, offers, err)
 	case strings.HasPrefix(path, "/offersets/"):
-		offers, err := at.OfferSet(r.Context(), caller, id)
+		offers, err := at.Sessions.OfferSet(r.Context(), caller, id)
 		f.answer(w, http.StatusOK, offers, err)
 	case path == "/sessions":
 		q := r.URL.Query()
@@ -158,21 +159,21 @@ func (f *field) serve(at *Broker, from identity.NodeName, w http.ResponseWriter,
 		filter.Since, _ = time.Parse(time.RFC3339Nano, q.Get("since"))
 		filter.Until, _ = time.Parse(time.RFC3339Nano, q.Get("until"))
 		limit, _ := strconv.Atoi(q.Get("limit"))
-		page, err := at.Sessions(r.Context(), caller, filter, q.Get("cursor"), limit)
+		page, err := at.Sessions.Sessions(r.Context(), caller, filter, q.Get("cursor"), limit)
 		list := &ivoa.SessionList{Sessions: page.Sessions}
 		if page.Cursor != "" {
 			list.Next = path + "?" + url.Values{"cursor": {page.Cursor}}.Encode()
 		}
 		f.answer(w, http.StatusOK, list, err)
 	case r.Method == http.MethodGet:
-		s, err := at.Session(r.Context(), caller, id)
+		s, err := at.Sessions.Session(r.Context(), caller, id)
 		f.answer(w, http.StatusOK, s, err)
 	default:
 		var change ivoa.Update
 		_, err := ivoa.Decode(ivoa.JSON, body, ivoa.Limits{}, &change)
 		require.NoError(f.t, err)
-		s, err := at.Update(r.Context(), caller, id, change, r.Header.Get("Idempotency-Key"))
-		var p *Problem
+		s, err := at.Sessions.Update(r.Context(), caller, id, change, r.Header.Get("Idempotency-Key"))
+		var p *problem.Problem
 		if errors.As(err, &p) && p.Session != nil {
 			f.answer(w, http.StatusConflict, p.Session, nil)
 			return
@@ -184,10 +185,10 @@ func (f *field) serve(at *Broker, from identity.NodeName, w http.ResponseWriter,
 // answer writes a document, or why there is none. Documents have paths for URLs,
 // which are as good as URLs of this node.
 func (f *field) answer(w http.ResponseWriter, status int, document any, err error) {
-	var p *Problem
+	var p *problem.Problem
 	switch {
 	case errors.As(err, &p):
-		w.WriteHeader(map[Code]int{CodeNotFound: 404, CodeForbidden: 403, CodeInvalid: 400, CodeConflict: 409}[p.Code])
+		w.WriteHeader(map[problem.Code]int{problem.CodeNotFound: 404, problem.CodeForbidden: 403, problem.CodeInvalid: 400, problem.CodeConflict: 409}[p.Code])
 		_, _ = w.Write([]byte(`{"detail":"` + p.Detail + `"}`))
 		return
 	case err != nil:

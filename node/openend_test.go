@@ -30,7 +30,7 @@ func openEnded(t *testing.T, edit ...func(*site.Options)) (*world, *ivoa.Session
 func (w *world) works(d *despatch.Despatch, began time.Time, until time.Duration) {
 	w.t.Helper()
 	for time.Since(began) < until {
-		answer, err := w.Report(context.Background(), builtIn, ref(w.t, d), despatch.Updates{Fence: d.Fence}, 0)
+		answer, err := w.Dispatch.Report(context.Background(), builtIn, ref(w.t, d), despatch.Updates{Fence: d.Fence}, 0)
 		require.NoError(w.t, err)
 		require.Nil(w.t, answer.Stop, "after %s", time.Since(began))
 		time.Sleep(min(20*time.Second, until-time.Since(began)))

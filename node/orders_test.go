@@ -13,6 +13,7 @@ import (
 	"starling/accounting/ledger"
 	"starling/api/despatch"
 	"starling/federation/identity"
+	"starling/node/problem"
 	"starling/node/record"
 	"starling/node/site"
 )
@@ -33,14 +34,14 @@ func allocated(t testing.TB, owner accounting.Owner, limit accounting.Limit, amo
 
 func (w *world) allocate(order accounting.Allocate) record.AllocationAnswer {
 	w.t.Helper()
-	answer, err := w.Allocate(context.Background(), accountant, order, "")
+	answer, err := w.Record.Allocate(context.Background(), accountant, order, "")
 	require.NoError(w.t, err)
 	return answer
 }
 
-func code(t testing.TB, err error) Code {
+func code(t testing.TB, err error) problem.Code {
 	t.Helper()
-	var p *Problem
+	var p *problem.Problem
 	require.ErrorAs(t, err, &p)
 	return p.Code
 }
@@ -48,14 +49,14 @@ func code(t testing.TB, err error) Code {
 func TestMoneyIsForOperatorsAndAccountants(t *testing.T) {
 	w := newWorld(t)
 	for _, caller := range []identity.Caller{alice, auditor, robot, {}} {
-		_, err := w.Allocate(context.Background(), caller, allocated(t, accounting.User("alice"), accounting.Soft, "1"), "")
-		assert.Equal(t, CodeForbidden, code(t, err))
-		_, err = w.Correct(context.Background(), caller, accounting.Correct{}, "")
-		assert.Equal(t, CodeForbidden, code(t, err))
-		_, err = w.Credit(context.Background(), caller, accounting.Credit{}, "")
-		assert.Equal(t, CodeForbidden, code(t, err))
-		_, err = w.Enrol(context.Background(), caller, accounting.EnrolOwner{})
-		assert.Equal(t, CodeForbidden, code(t, err))
+		_, err := w.Record.Allocate(context.Background(), caller, allocated(t, accounting.User("alice"), accounting.Soft, "1"), "")
+		assert.Equal(t, problem.CodeForbidden, code(t, err))
+		_, err = w.Record.Correct(context.Background(), caller, accounting.Correct{}, "")
+		assert.Equal(t, problem.CodeForbidden, code(t, err))
+		_, err = w.Record.Credit(context.Background(), caller, accounting.Credit{}, "")
+		assert.Equal(t, problem.CodeForbidden, code(t, err))
+		_, err = w.Record.Enrol(context.Background(), caller, accounting.EnrolOwner{})
+		assert.Equal(t, problem.CodeForbidden, code(t, err))
 	}
 }
 
@@ -64,9 +65,9 @@ func TestPromise8OnlyOperatorsRevokeCertificates(t *testing.T) {
 	w := newWorld(t)
 	order := accounting.RevokeCertificate{Fingerprint: accounting.Fingerprint(strings.Repeat("ab", 32)), Node: "b", By: "somebody else"}
 	for _, caller := range []identity.Caller{alice, auditor, accountant, robot, {}} {
-		assert.Equal(t, CodeForbidden, code(t, w.Revoke(context.Background(), caller, order)))
+		assert.Equal(t, problem.CodeForbidden, code(t, w.Record.Revoke(context.Background(), caller, order)))
 	}
-	require.NoError(t, w.Revoke(context.Background(), operator, order))
+	require.NoError(t, w.Record.Revoke(context.Background(), operator, order))
 	require.NoError(t, w.options.Record.View(context.Background(), func(view accounting.View) error {
 		list, err := ledger.Revocations(view)
 		require.Len(t, list, 1)
@@ -79,27 +80,27 @@ func TestAnAllocationIsMadeOnceForItsKey(t *testing.T) {
 	w := newWorld(t)
 	order := allocated(t, accounting.Proposal("p1"), accounting.Hard, "10")
 	ctx := context.Background()
-	first, err := w.Allocate(ctx, operator, order, "k")
+	first, err := w.Record.Allocate(ctx, operator, order, "k")
 	require.NoError(t, err)
 	assert.False(t, first.Duplicate)
 	assert.Equal(t, accounting.OwnerID("oscar"), first.By)
-	again, err := w.Allocate(ctx, operator, order, "k")
+	again, err := w.Record.Allocate(ctx, operator, order, "k")
 	require.NoError(t, err)
 	assert.True(t, again.Duplicate)
 	assert.Equal(t, first.ID, again.ID)
 	order.Amount.Amount++
-	_, err = w.Allocate(ctx, operator, order, "k")
-	assert.Equal(t, CodeConflict, code(t, err))
+	_, err = w.Record.Allocate(ctx, operator, order, "k")
+	assert.Equal(t, problem.CodeConflict, code(t, err))
 	order.Amount.Amount = -first.Amount.Amount - 1
-	_, err = w.Allocate(ctx, operator, order, "")
-	assert.Equal(t, CodeConflict, code(t, err))
+	_, err = w.Record.Allocate(ctx, operator, order, "")
+	assert.Equal(t, problem.CodeConflict, code(t, err))
 	assert.Equal(t, accounting.TotalOf(first.Amount.Amount), again.Budget.Allocated)
 
-	list, _, err := w.Allocations(ctx, accountant, nil, order.Owner, "", 0)
+	list, _, err := w.Record.Allocations(ctx, accountant, nil, order.Owner, "", 0)
 	require.NoError(t, err)
 	assert.Len(t, list, 1)
-	_, _, err = w.Allocations(ctx, alice, nil, order.Owner, "", 0)
-	assert.Equal(t, CodeNotFound, code(t, err))
+	_, _, err = w.Record.Allocations(ctx, alice, nil, order.Owner, "", 0)
+	assert.Equal(t, problem.CodeNotFound, code(t, err))
 	w.audit()
 }
 
@@ -120,8 +121,8 @@ func TestAnAllocationIsOfWhatIsCharged(t *testing.T) {
 		{"5", "EUR", "core-seconds", `core-seconds is counted in s, not in "EUR"; if you mean monetary, add --resource monetary`},
 		{"-5", "cores", "monetary", `monetary is counted in EUR, not in "cores"`},
 	} {
-		_, err := w.Allocate(context.Background(), accountant, order(tt.amount, tt.unit, tt.resource), "")
-		assert.Equal(t, CodeInvalid, code(t, err))
+		_, err := w.Record.Allocate(context.Background(), accountant, order(tt.amount, tt.unit, tt.resource), "")
+		assert.Equal(t, problem.CodeInvalid, code(t, err))
 		assert.ErrorContains(t, err, tt.want)
 	}
 	for _, tt := range []struct{ amount, unit, resource, want string }{
@@ -157,16 +158,16 @@ func TestAnAllocationMayBeOfWhatAnotherNodeCharges(t *testing.T) {
 	order.Amount.Unit = "USD"
 	assert.Equal(t, accounting.Unit("USD"), f.worlds["a"].allocate(order).Budget.Unit)
 	order.Amount.Unit = "AUD"
-	_, err = f.worlds["a"].Allocate(context.Background(), accountant, order, "")
-	assert.Equal(t, CodeInvalid, code(t, err))
+	_, err = f.worlds["a"].Record.Allocate(context.Background(), accountant, order, "")
+	assert.Equal(t, problem.CodeInvalid, code(t, err))
 }
 
 func TestASemesterNeedsNoDatesAndAnotherPeriodDoes(t *testing.T) {
 	w := newWorld(t)
 	order := allocated(t, accounting.User("alice"), accounting.Soft, "10")
 	order.Start, order.End = 0, 0
-	_, err := w.Allocate(context.Background(), operator, order, "")
-	assert.Equal(t, CodeInvalid, code(t, err))
+	_, err := w.Record.Allocate(context.Background(), operator, order, "")
+	assert.Equal(t, problem.CodeInvalid, code(t, err))
 	order.Period = "2026B"
 	answer := w.allocate(order)
 	assert.Equal(t, "2026-08-01T00:00:00.000Z", answer.Start.String())
@@ -183,24 +184,24 @@ func TestACorrectionAndARefundAreInTheHistory(t *testing.T) {
 	used, err := accounting.NewQuantity(accounting.CoreSeconds, "20", "s")
 	require.NoError(t, err)
 	order := accounting.Correct{Ref: accounting.Ref(d.HistoryRef), Resources: []accounting.Quantity{used}, Reason: "ten were idle"}
-	corrected, err := w.Correct(ctx, accountant, order, "k")
+	corrected, err := w.Record.Correct(ctx, accountant, order, "k")
 	require.NoError(t, err)
 	assert.False(t, corrected.Duplicate)
 	charge, _ := accounting.NewQuantity(accounting.Monetary, "0.2", "EUR")
 	assert.Contains(t, corrected.Corrected.Charges, charge)
-	again, err := w.Correct(ctx, accountant, order, "k")
+	again, err := w.Record.Correct(ctx, accountant, order, "k")
 	require.NoError(t, err)
 	assert.True(t, again.Duplicate)
 	assert.Len(t, again.Adjustments, 1)
 
 	refund := accounting.Credit{Ref: order.Ref, Kind: accounting.EntryRefund, Amounts: []accounting.Quantity{charge}, Reason: "clouds"}
-	_, err = w.Credit(ctx, accountant, refund, "")
+	_, err = w.Record.Credit(ctx, accountant, refund, "")
 	require.NoError(t, err)
-	_, err = w.Credit(ctx, accountant, refund, "")
-	assert.Equal(t, CodeConflict, code(t, err))
+	_, err = w.Record.Credit(ctx, accountant, refund, "")
+	assert.Equal(t, problem.CodeConflict, code(t, err))
 	refund.Ref = "nonsense"
-	_, err = w.Credit(ctx, accountant, refund, "")
-	assert.Equal(t, CodeInvalid, code(t, err))
+	_, err = w.Record.Credit(ctx, accountant, refund, "")
+	assert.Equal(t, problem.CodeInvalid, code(t, err))
 	w.audit()
 }
 
@@ -223,7 +224,7 @@ func TestACorrectionKeepsTheTariffsDiscountsInProportion(t *testing.T) {
 	_, err := w.complete(d, completion(d, despatch.Completed)) // 30 core seconds for half a cent each
 	require.NoError(t, err)
 	charged := func() accounting.Decimal {
-		list, _, err := w.Accounts(context.Background(), operator, nil, accounting.AccountFilter{
+		list, _, err := w.Record.Accounts(context.Background(), operator, nil, accounting.AccountFilter{
 			Owner: accounting.User("alice"), Resource: accounting.Monetary, Side: accounting.Charged,
 		}, "", 0)
 		require.NoError(t, err)
@@ -237,7 +238,7 @@ func TestACorrectionKeepsTheTariffsDiscountsInProportion(t *testing.T) {
 	}{{"20", "0.1"}, {"40", "0.2"}, {"2", "0.01"}} {
 		used, err := accounting.NewQuantity(accounting.CoreSeconds, c.used, "s")
 		require.NoError(t, err)
-		_, err = w.Correct(context.Background(), accountant, accounting.Correct{
+		_, err = w.Record.Correct(context.Background(), accountant, accounting.Correct{
 			Ref: accounting.Ref(d.HistoryRef), Resources: []accounting.Quantity{used}, Reason: "a test",
 		}, "")
 		require.NoError(t, err)

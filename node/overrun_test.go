@@ -24,7 +24,7 @@ func TestPromise1WhatOverrunsIsNotDoubleBooked(t *testing.T) {
 			_, err := w.report(running, despatch.Heartbeat, "")
 			require.NoError(t, err)
 		}
-		given, _, err := w.Despatch(context.Background(), builtIn, w.executor, 0)
+		given, _, err := w.Dispatch.Despatch(context.Background(), builtIn, w.executor, 0)
 		require.NoError(t, err)
 		assert.Nil(t, given, "all cores are still in use")
 		_, err = w.complete(running, completion(running, despatch.Completed))

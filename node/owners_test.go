@@ -13,6 +13,7 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/federation/identity"
+	"starling/node/problem"
 	"starling/node/sessions"
 )
 
@@ -29,7 +30,7 @@ func enrolled(t *testing.T) (*world, identity.Caller) {
 		{Owner: accounting.Proposal("JL1"), Name: "Early light curves", Parent: programme},
 		{Owner: accounting.User("alice"), Name: "Alice A."},
 	} {
-		_, err := w.Enrol(context.Background(), accountant, order)
+		_, err := w.Record.Enrol(context.Background(), accountant, order)
 		require.NoError(t, err)
 	}
 	asAlice := alice
@@ -41,7 +42,7 @@ func TestADespatchNamesEverybodyItIsDoneFor(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w, asAlice := enrolled(t)
 		s := w.accepted(asAlice, request(1, func(r *ivoa.ExecutionRequest) { r.Executable.Base().NeedMeta().Name = "SN 2026\x07a" }))
-		stored, err := w.sessions.Stored(alice, sessions.ToRead, id(t, s))
+		stored, err := w.Sessions.Stored(alice, sessions.ToRead, id(t, s))
 		require.NoError(t, err)
 		d := w.takeWork()
 		assert.Equal(t, despatch.Identification{
@@ -51,7 +52,7 @@ func TestADespatchNamesEverybodyItIsDoneFor(t *testing.T) {
 			User:      despatch.Name{ID: "alice", Name: "Alice A."},
 			Group:     despatch.Name{ID: stored.OfferSet.String(), Name: "SN 2026a"},
 		}, d.Identification)
-		entry, err := w.HistoryEntry(context.Background(), alice, nil, ref(t, d))
+		entry, err := w.Record.HistoryEntry(context.Background(), alice, nil, ref(t, d))
 		require.NoError(t, err)
 		assert.EqualValues(t, d.Identification.Group.ID, entry.Owners.Group.ID)
 		assert.EqualValues(t, "JMU", entry.Owners.TAG.ID)
@@ -70,9 +71,9 @@ func TestACompletionWithTheIdsOfAnotherIsRefused(t *testing.T) {
 			c := completion(d, despatch.Completed)
 			c.IDs = map[string]string{kind: value}
 			_, err := w.complete(d, c)
-			var p *Problem
+			var p *problem.Problem
 			require.ErrorAs(t, err, &p)
-			assert.Equal(t, CodeInvalid, p.Code)
+			assert.Equal(t, problem.CodeInvalid, p.Code)
 			assert.Equal(t, "/ids/"+kind, p.Field)
 		}
 		c := completion(d, despatch.Completed)
@@ -100,17 +101,17 @@ func TestAllThatWasReportedCanBeReadInPages(t *testing.T) {
 					Exposure: &despatch.Exposure{ID: fmt.Sprintf("E%d", i/2), Files: []despatch.File{{Name: "f", Bytes: 1}}},
 				})
 			}
-			_, err := w.Report(context.Background(), builtIn, ref(t, d), despatch.Updates{Fence: d.Fence, Updates: updates}, 0)
+			_, err := w.Dispatch.Report(context.Background(), builtIn, ref(t, d), despatch.Updates{Fence: d.Fence, Updates: updates}, 0)
 			require.NoError(t, err)
 		}
-		entry, err := w.HistoryEntry(context.Background(), alice, nil, ref(t, d))
+		entry, err := w.Record.HistoryEntry(context.Background(), alice, nil, ref(t, d))
 		require.NoError(t, err)
 		assert.Len(t, entry.Exposures, 1000)
 		assert.Equal(t, 500, entry.Omitted)
 		seen := map[accounting.Key]bool{}
 		var cursor accounting.Cursor
 		for {
-			page, next, err := w.Updates(context.Background(), alice, nil, ref(t, d), cursor, 400)
+			page, next, err := w.Record.Updates(context.Background(), alice, nil, ref(t, d), cursor, 400)
 			require.NoError(t, err)
 			for _, u := range page {
 				seen[u.Key] = true
@@ -122,8 +123,8 @@ func TestAllThatWasReportedCanBeReadInPages(t *testing.T) {
 			}
 		}
 		assert.Len(t, seen, reports*each)
-		_, _, err = w.Updates(context.Background(), bob, nil, ref(t, d), "", 10)
-		assert.Equal(t, CodeNotFound, codeOf(err))
+		_, _, err = w.Record.Updates(context.Background(), bob, nil, ref(t, d), "", 10)
+		assert.Equal(t, problem.CodeNotFound, codeOf(err))
 	})
 }
 
@@ -132,11 +133,11 @@ func TestAFailedActionIsPartOfTheRecord(t *testing.T) {
 		w := newWorld(t)
 		w.accepted(alice, request(1))
 		d := w.takeWork()
-		_, err := w.Report(context.Background(), builtIn, ref(t, d), despatch.Updates{Fence: d.Fence, Updates: []despatch.Update{
+		_, err := w.Dispatch.Report(context.Background(), builtIn, ref(t, d), despatch.Updates{Fence: d.Fence, Updates: []despatch.Update{
 			{Key: "1", Type: despatch.ActionFailed, Action: "run", Message: "cloud", Time: w.site.Now().Time()},
 		}}, 0)
 		require.NoError(t, err)
-		entry, err := w.HistoryEntry(context.Background(), alice, nil, ref(t, d))
+		entry, err := w.Record.HistoryEntry(context.Background(), alice, nil, ref(t, d))
 		require.NoError(t, err)
 		assert.Equal(t, []accounting.Action{{ID: "run", Failed: accounting.Instant(w.site.Now()), Message: "cloud"}}, entry.Actions)
 	})

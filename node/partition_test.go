@@ -14,6 +14,7 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/offers"
+	"starling/node/problem"
 	"starling/node/site"
 	"starling/node/store"
 )
@@ -38,11 +39,11 @@ func TestPromise6ANodeCutOffWorksOnAndItsRecordsEnterOnce(t *testing.T) {
 		assert.Positive(t, cut.raft.Status().Outbox.Depth, "its records wait")
 		require.NoError(t, cut.raft.Err(), "and nothing is wrong with it")
 		for _, ref := range here { // who reads there sees them, marked
-			entry, err := cut.HistoryEntry(context.Background(), alice, nil, ref)
+			entry, err := cut.Record.HistoryEntry(context.Background(), alice, nil, ref)
 			require.NoError(t, err)
 			assert.True(t, entry.Pending)
-			_, err = others[0].HistoryEntry(context.Background(), auditor, nil, ref)
-			assert.Equal(t, CodeNotFound, code(t, err))
+			_, err = others[0].Record.HistoryEntry(context.Background(), auditor, nil, ref)
+			assert.Equal(t, problem.CodeNotFound, code(t, err))
 		}
 		entries := f.audited()
 		require.Len(t, entries, 5)
@@ -82,10 +83,10 @@ func TestPromise4InAMinorityAnAllowanceIsSpentAndThenTheAnswerIsNo(t *testing.T)
 			}
 		}
 		assert.Greater(t, accepted, len(f.sites), "a node cut off spends what it has")
-		var no *Problem
+		var no *problem.Problem
 		require.ErrorAs(t, err, &no)
 		t.Log(no.Detail)
-		assert.Equal(t, CodeFunds, no.Code)
+		assert.Equal(t, problem.CodeFunds, no.Code)
 		for _, said := range []string{"user:alice", "0.6 EUR", "12 EUR allocated", "the record can't be asked"} {
 			assert.Contains(t, no.Detail, said)
 		}
@@ -99,7 +100,7 @@ func TestPromise4InAMinorityAnAllowanceIsSpentAndThenTheAnswerIsNo(t *testing.T)
 				accepted++
 			}
 		}
-		assert.Equal(t, CodeFunds, code(t, err))
+		assert.Equal(t, problem.CodeFunds, code(t, err))
 		f.audited()
 		budget := f.sites[0].limit(accounting.User("alice"))
 		assert.Equal(t, accounting.TotalOf(accounting.Amount(600_000*accepted)), budget.Held, "what was accepted is held, all of it")
@@ -130,7 +131,7 @@ func TestADirectRequestThatWasRefusedIsAcceptedWhenItComesAgain(t *testing.T) {
 		}
 		for range 2 {
 			_, err := direct()
-			require.Equal(t, CodeFunds, code(t, err), "it has no allowance, and can't get one")
+			require.Equal(t, problem.CodeFunds, code(t, err), "it has no allowance, and can't get one")
 		}
 		f.settle()
 		taken, err := direct()
@@ -158,7 +159,7 @@ func testExpiredDirect(t *testing.T, retention time.Duration) {
 		f.settle()
 		cut, _ := f.minority()
 		_, err := cut.Direct(context.Background(), alice, request(1), nil, "k", offers.Asking{})
-		require.Equal(t, CodeFunds, code(t, err))
+		require.Equal(t, problem.CodeFunds, code(t, err))
 		time.Sleep(15 * time.Minute)
 		f.settle()
 		cut.register()
@@ -177,24 +178,24 @@ func TestAnOrderWithoutQuorumIsCarriedOutOnceAndSaysSo(t *testing.T) {
 		ctx := context.Background()
 		cut, others := f.minority()
 		order := allocated(t, accounting.Proposal("p1"), accounting.Hard, "10")
-		_, err := cut.Allocate(ctx, accountant, order, "k")
-		var p *Problem
+		_, err := cut.Record.Allocate(ctx, accountant, order, "k")
+		var p *problem.Problem
 		require.ErrorAs(t, err, &p)
 		t.Log(p.Detail)
-		assert.Equal(t, CodeUnavailable, p.Code)
+		assert.Equal(t, problem.CodeUnavailable, p.Code)
 		assert.Contains(t, p.Detail, "the order is written")
 		assert.Contains(t, p.Detail, "the same Idempotency-Key")
-		_, err = cut.Allocate(ctx, accountant, order, "k") // still
+		_, err = cut.Record.Allocate(ctx, accountant, order, "k") // still
 		t.Log(err)
-		require.Equal(t, CodeUnavailable, code(t, err))
-		_, err = others[0].Allocate(ctx, accountant, order, "k") // impatient, elsewhere
+		require.Equal(t, problem.CodeUnavailable, code(t, err))
+		_, err = others[0].Record.Allocate(ctx, accountant, order, "k") // impatient, elsewhere
 		require.NoError(t, err)
-		_, err = cut.Allocate(ctx, accountant, allocated(t, accounting.Proposal("p2"), accounting.Hard, "10"), "")
+		_, err = cut.Record.Allocate(ctx, accountant, allocated(t, accounting.Proposal("p2"), accounting.Hard, "10"), "")
 		require.ErrorAs(t, err, &p)
 		t.Log(p.Detail)
 		assert.Contains(t, p.Detail, "without an Idempotency-Key")
 		f.audited()
-		again, err := cut.Allocate(ctx, accountant, order, "k")
+		again, err := cut.Record.Allocate(ctx, accountant, order, "k")
 		require.NoError(t, err)
 		assert.True(t, again.Duplicate)
 		assert.Equal(t, "10", euros(cut.limit(accounting.Proposal("p1")).Allocated))
@@ -214,15 +215,15 @@ func TestRefundsOnBothSidesOfAPartitionGiveBackNoMoreThanWasPaid(t *testing.T) {
 		half, err := accounting.NewQuantity(accounting.Monetary, "0.2", "EUR")
 		require.NoError(t, err)
 		refund := accounting.Credit{Ref: accounting.Ref(ref.String()), Kind: accounting.EntryRefund, Amounts: []accounting.Quantity{half}, Reason: "clouds"}
-		_, err = others[0].Credit(ctx, accountant, refund, "majority")
+		_, err = others[0].Record.Credit(ctx, accountant, refund, "majority")
 		require.NoError(t, err)
-		_, err = cut.Credit(ctx, accountant, refund, "minority")
-		require.Equal(t, CodeUnavailable, code(t, err))
+		_, err = cut.Record.Credit(ctx, accountant, refund, "minority")
+		require.Equal(t, problem.CodeUnavailable, code(t, err))
 		f.settle()
-		_, err = cut.Credit(ctx, accountant, refund, "minority")
+		_, err = cut.Record.Credit(ctx, accountant, refund, "minority")
 		t.Log(err)
-		require.Equal(t, CodeConflict, code(t, err), "it is told what came of it")
-		entry, err := cut.HistoryEntry(ctx, alice, nil, ref)
+		require.Equal(t, problem.CodeConflict, code(t, err), "it is told what came of it")
+		entry, err := cut.Record.HistoryEntry(ctx, alice, nil, ref)
 		require.NoError(t, err)
 		require.Len(t, entry.Adjustments, 1)
 		require.NoError(t, cut.raft.View(ctx, ledger.Audit))
@@ -250,7 +251,7 @@ func TestASoftLimitOverdrawnByAPartitionSettlesAndSaysWhy(t *testing.T) {
 		require.NoError(t, err)
 		f.audited()
 		for _, s := range f.sites {
-			page, _, err := s.Budgets(context.Background(), alice, nil, accounting.BudgetFilter{Owner: accounting.User("alice"), Resource: accounting.Monetary, Period: "test"}, "", 0)
+			page, _, err := s.Record.Budgets(context.Background(), alice, nil, accounting.BudgetFilter{Owner: accounting.User("alice"), Resource: accounting.Monetary, Period: "test"}, "", 0)
 			require.NoError(t, err)
 			require.Len(t, page, 1)
 			left, err := page[0].Left()
@@ -268,7 +269,7 @@ func TestASoftLimitOverdrawnByAPartitionSettlesAndSaysWhy(t *testing.T) {
 		s := others[0].accepted(alice, request(1)) // knowingly
 		assert.True(t, says(s.Meta.Messages, store.MessageFunds, "would be overdrawn"))
 		f.audited()
-		page, _, err := cut.Budgets(context.Background(), alice, nil, accounting.BudgetFilter{Owner: accounting.User("alice"), Resource: accounting.Monetary, Period: "test"}, "", 0)
+		page, _, err := cut.Record.Budgets(context.Background(), alice, nil, accounting.BudgetFilter{Owner: accounting.User("alice"), Resource: accounting.Monetary, Period: "test"}, "", 0)
 		require.NoError(t, err)
 		assert.Contains(t, page[0].Overdrafts[0].Reason+page[0].Overdrafts[1].Reason+page[0].Overdrafts[2].Reason, "the limit is a soft one")
 	})

@@ -16,6 +16,7 @@ import (
 	"starling/node/booking"
 	"starling/node/offers"
 	"starling/node/policy"
+	"starling/node/problem"
 	"starling/node/site"
 )
 
@@ -61,7 +62,7 @@ func TestPromise9APolicysNOSaysWhichRule(t *testing.T) {
 
 	carol := identity.Caller{User: "carol", Roles: alice.Roles}
 	_, err := w.Direct(context.Background(), carol, request(1), nil, "", offers.Asking{})
-	var p *Problem
+	var p *problem.Problem
 	require.ErrorAs(t, err, &p)
 	assert.True(t, says(p.Offers.Meta.Messages, offers.MessagePolicy, "this site doesn't serve carol (proposal: none)"))
 }
@@ -158,7 +159,7 @@ func TestARuleThatFailsIsToldToTheOperator(t *testing.T) {
 
 	mended, err := policy.New(policy.Config{})
 	require.NoError(t, err)
-	require.NoError(t, w.Reload(context.Background(), Terms{Policy: mended, Costs: w.site.Costs(), Capacity: w.site.Capacity()}))
+	require.NoError(t, w.Reload(context.Background(), site.Terms{Policy: mended, Costs: w.site.Costs(), Capacity: w.site.Capacity()}))
 	assert.Empty(t, w.Warnings())
 }
 
@@ -274,13 +275,13 @@ func TestAQuotaIsNotPassedByConcurrency(t *testing.T) {
 			}
 			mu.Lock()
 			defer mu.Unlock()
-			var p *Problem
+			var p *problem.Problem
 			switch {
 			case err == nil:
 				accepted++
-			case errors.As(err, &p) && (p.Code == CodeQuota || p.Code == CodeRefused):
+			case errors.As(err, &p) && (p.Code == problem.CodeQuota || p.Code == problem.CodeRefused):
 				refused++
-				if p.Code == CodeQuota {
+				if p.Code == problem.CodeQuota {
 					assert.True(t, says(p.Session.Meta.Messages, booking.MessageQuota, "user alice may have 5 sessions"))
 				}
 			default:

@@ -28,7 +28,7 @@ func amountOf(list []accounting.Quantity, name accounting.Resource) string {
 	return "none"
 }
 
-func detailOf(t *testing.T, err error) (code Code, field, detail string) {
+func detailOf(t *testing.T, err error) (code problem.Code, field, detail string) {
 	t.Helper()
 	var p *problem.Problem
 	require.ErrorAs(t, err, &p)
@@ -44,7 +44,7 @@ func TestAnHourIsChargedAsAnHour(t *testing.T) {
 		done.Resources = []despatch.Resource{{Name: "core-seconds", Amount: "1", Unit: "fortnight"}}
 		_, err := w.complete(d, done)
 		code, field, detail := detailOf(t, err)
-		assert.Equal(t, CodeInvalid, code)
+		assert.Equal(t, problem.CodeInvalid, code)
 		assert.Equal(t, "/resources/0/unit", field)
 		assert.Equal(t, `core-seconds is counted in s, and "fortnight" can't be turned into that: write ms, s, min, h or d`, detail)
 		done.Resources = []despatch.Resource{{Name: "core-seconds", Amount: "1", Unit: "h"}}
@@ -53,7 +53,7 @@ func TestAnHourIsChargedAsAnHour(t *testing.T) {
 		assert.Equal(t, "3600 s", amountOf(entry.Resources, accounting.CoreSeconds))
 		assert.Equal(t, "36 EUR", amountOf(entry.Charges, accounting.Monetary))
 
-		corrected, err := w.Correct(context.Background(), operator, accounting.Correct{
+		corrected, err := w.Record.Correct(context.Background(), operator, accounting.Correct{
 			Ref: accounting.Ref(d.HistoryRef), Reason: "half of it", Resources: []accounting.Quantity{{Name: accounting.CoreSeconds, Amount: 30_000_000, Unit: "min"}},
 		}, "")
 		require.NoError(t, err)
@@ -102,18 +102,18 @@ func TestAMissingFenceIsNoLostAttempt(t *testing.T) {
 		w, _, d := remote(t, time.Hour)
 		fence := d.Fence
 		d.Fence = 0
-		_, reported := w.Report(context.Background(), robot, ref(t, d), despatch.Updates{}, 0)
-		_, completed := w.Complete(context.Background(), robot, ref(t, d), completion(d, despatch.Completed))
+		_, reported := w.Dispatch.Report(context.Background(), robot, ref(t, d), despatch.Updates{}, 0)
+		_, completed := w.Dispatch.Complete(context.Background(), robot, ref(t, d), completion(d, despatch.Completed))
 		_, sent := w.send(robot, d, 0, "output", "a", "x", true)
 		for _, err := range []error{reported, completed, sent} {
 			code, field, detail := detailOf(t, err)
-			assert.Equal(t, CodeInvalid, code)
+			assert.Equal(t, problem.CodeInvalid, code)
 			assert.Contains(t, field, "fence")
 			assert.Equal(t, "fence is missing: send the number that the despatch has as its fence", detail)
 		}
 		d.Fence = fence + 1
-		_, err := w.Complete(context.Background(), robot, ref(t, d), completion(d, despatch.Completed))
-		assert.Equal(t, CodeConflict, codeOf(err))
+		_, err := w.Dispatch.Complete(context.Background(), robot, ref(t, d), completion(d, despatch.Completed))
+		assert.Equal(t, problem.CodeConflict, codeOf(err))
 	})
 }
 
@@ -134,16 +134,16 @@ func TestAnExecutorsClockMakesNoImpossibleRecord(t *testing.T) {
 				} {
 					time.Sleep(3 * time.Second)
 					u.Key, u.Time = string(rune('a'+i)), clock()
-					_, err := w.Report(context.Background(), builtIn, ref(t, d), despatch.Updates{Fence: d.Fence, Updates: []despatch.Update{u}}, 0)
+					_, err := w.Dispatch.Report(context.Background(), builtIn, ref(t, d), despatch.Updates{Fence: d.Fence, Updates: []despatch.Update{u}}, 0)
 					require.NoError(t, err)
 				}
 				done := completion(d, despatch.Completed)
 				done.Time = clock()
 				_, err := w.complete(d, done)
 				require.NoError(t, err)
-				entry, err := w.HistoryEntry(context.Background(), alice, nil, ref(t, d))
+				entry, err := w.Record.HistoryEntry(context.Background(), alice, nil, ref(t, d))
 				require.NoError(t, err)
-				updates, _, err := w.Updates(context.Background(), alice, nil, ref(t, d), "", 10)
+				updates, _, err := w.Record.Updates(context.Background(), alice, nil, ref(t, d), "", 10)
 				require.NoError(t, err)
 				require.Len(t, updates, 3)
 				require.Len(t, entry.Actions, 1)
@@ -177,15 +177,15 @@ func TestFilesThatWereNeverSentAreSpokenOf(t *testing.T) {
 		done.Files = []despatch.File{
 			{Name: "sent", Bytes: 1, SHA256: sumOf("x")}, {Name: "far", Location: "s3://bucket/far"}, {Name: "forgotten", Bytes: 1, SHA256: sumOf("y")},
 		}
-		answer, err := w.Complete(context.Background(), robot, ref(t, d), done)
+		answer, err := w.Dispatch.Complete(context.Background(), robot, ref(t, d), done)
 		require.NoError(t, err)
 		const want = "files that can't be read here, since they have no location and were not sent with this role and checksum before the completion: 1, as forgotten"
 		assert.Equal(t, []string{want}, answer.Messages)
 		assert.Equal(t, accounting.Completed, answer.Phase)
-		again, err := w.Complete(context.Background(), robot, ref(t, d), done)
+		again, err := w.Dispatch.Complete(context.Background(), robot, ref(t, d), done)
 		require.NoError(t, err)
 		assert.True(t, again.Duplicate)
-		entry, err := w.HistoryEntry(context.Background(), alice, nil, ref(t, d))
+		entry, err := w.Record.HistoryEntry(context.Background(), alice, nil, ref(t, d))
 		require.NoError(t, err)
 		require.Len(t, entry.Notes, 1)
 		assert.Equal(t, want, entry.Notes[0].Text)
@@ -202,11 +202,11 @@ func TestAFileIsWholeByTheChecksumOfTheCompletion(t *testing.T) {
 		}
 		done := completion(d, despatch.Completed)
 		done.Files = []despatch.File{{Name: "good", Bytes: 9, SHA256: sumOf("all of it")}, {Name: "broken", Bytes: 10, SHA256: sumOf("some of it")}}
-		answer, err := w.Complete(context.Background(), robot, ref(t, d), done)
+		answer, err := w.Dispatch.Complete(context.Background(), robot, ref(t, d), done)
 		require.NoError(t, err)
 		require.Len(t, answer.Messages, 1)
 		assert.Contains(t, answer.Messages[0], ": 1, as broken")
-		content, _, err := w.OpenFile(context.Background(), alice, id(t, s), "good")
+		content, _, err := w.Sessions.OpenFile(context.Background(), alice, id(t, s), "good")
 		assert.Equal(t, "all of it", contentOf(t, content, err))
 	})
 }
@@ -215,7 +215,7 @@ func TestMisspeltKindsDontRegisterUnnoticed(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := newWorld(t)
 		register := func(kinds ...string) (despatch.Registered, error) {
-			answer, _, err := w.Register(context.Background(), robot, despatch.Registration{Name: "r", Kinds: kinds, Capacity: despatch.Capacity{Cores: 1}})
+			answer, _, err := w.Dispatch.Register(context.Background(), robot, despatch.Registration{Name: "r", Kinds: kinds, Capacity: despatch.Capacity{Cores: 1}})
 			return answer, err
 		}
 		const told = `there is no kind "urn:starling:executable:proces-1.0"; did you mean urn:starling:executable:process-1.0?`
@@ -240,7 +240,7 @@ func TestMisspeltKindsDontRegisterUnnoticed(t *testing.T) {
 func TestACapacityWithoutCoresIsTold(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := newWorld(t)
-		answer, _, err := w.Register(context.Background(), robot, despatch.Registration{
+		answer, _, err := w.Dispatch.Register(context.Background(), robot, despatch.Registration{
 			Name: "r", Kinds: []string{ivoa.KindSequence}, Capacity: despatch.Capacity{Memory: 4, Storage: 10},
 		})
 		require.NoError(t, err)
@@ -266,7 +266,7 @@ func TestAPollSaysWhatAnExecutorHolds(t *testing.T) {
 		kept, lost := w.accepted(alice, request(1)), w.accepted(alice, request(1))
 		a, b := w.takeWork(), w.takeWork()
 		hold := func(refs ...string) []string {
-			unwanted, err := w.Hold(context.Background(), builtIn, w.executor, refs)
+			unwanted, err := w.Dispatch.Hold(context.Background(), builtIn, w.executor, refs)
 			require.NoError(t, err)
 			return unwanted
 		}
@@ -279,8 +279,8 @@ func TestAPollSaysWhatAnExecutorHolds(t *testing.T) {
 		require.NoError(t, err)
 		synctest.Wait()
 		assert.Equal(t, []string{a.HistoryRef, b.HistoryRef, "x"}, hold(a.HistoryRef, again.HistoryRef, b.HistoryRef, "x"))
-		_, err = w.Hold(context.Background(), thief, w.executor, nil)
-		assert.Equal(t, CodeNotFound, codeOf(err), "promise 8")
+		_, err = w.Dispatch.Hold(context.Background(), thief, w.executor, nil)
+		assert.Equal(t, problem.CodeNotFound, codeOf(err), "promise 8")
 	})
 }
 
@@ -306,7 +306,7 @@ func TestWhatAnExecutorSaysItHasLostIsDoneAgain(t *testing.T) {
 				lost := time.Now()
 				var again *despatch.Despatch
 				for again == nil && time.Since(lost) < time.Hour {
-					_, err := w.Hold(context.Background(), robot, e, nil)
+					_, err := w.Dispatch.Hold(context.Background(), robot, e, nil)
 					require.NoError(t, err)
 					if again, _ = w.poll(e); again == nil {
 						time.Sleep(time.Second)
@@ -353,7 +353,7 @@ func TestPromise7AnExecutorThatDoesNotStopIsLost(t *testing.T) {
 			_, err = w.report(d, despatch.Heartbeat, "")
 			time.Sleep(10 * time.Second)
 		}
-		assert.Equal(t, CodeConflict, codeOf(err))
+		assert.Equal(t, problem.CodeConflict, codeOf(err))
 		assert.Greater(t, time.Since(began), 10*time.Minute)
 		assert.Equal(t, ivoa.SessionCancelled, w.session(s).Phase)
 	})
@@ -372,7 +372,7 @@ func TestManyFilesComeInOneArchive(t *testing.T) {
 				require.NoError(t, err)
 			}
 			require.NoError(t, archive.Close())
-			return w.Receive(context.Background(), robot, ref(t, d), d.Fence, despatch.Piece{Archive: true}, &body)
+			return w.Dispatch.Receive(context.Background(), robot, ref(t, d), d.Fence, despatch.Piece{Archive: true}, &body)
 		}
 		received, err := send(tar.Header{Name: "./a/", Typeflag: tar.TypeDir}, tar.Header{Name: "./a/1.fits", Size: 3}, tar.Header{Name: "2.fits", Size: 1})
 		require.NoError(t, err)
@@ -392,16 +392,16 @@ func TestManyFilesComeInOneArchive(t *testing.T) {
 			_, _, detail := detailOf(t, err)
 			assert.Contains(t, detail, want)
 		}
-		_, err = w.Receive(context.Background(), robot, ref(t, d), d.Fence, despatch.Piece{Archive: true}, strings.NewReader("no archive, whatever it is"))
+		_, err = w.Dispatch.Receive(context.Background(), robot, ref(t, d), d.Fence, despatch.Piece{Archive: true}, strings.NewReader("no archive, whatever it is"))
 		_, _, detail := detailOf(t, err)
 		assert.Contains(t, detail, "the body is no tar archive")
 
 		done := completion(d, despatch.Completed)
 		done.Files = []despatch.File{{Name: "a/1.fits", Bytes: 3, SHA256: sumOf("xxx")}}
-		answer, err := w.Complete(context.Background(), robot, ref(t, d), done)
+		answer, err := w.Dispatch.Complete(context.Background(), robot, ref(t, d), done)
 		require.NoError(t, err)
 		assert.Empty(t, answer.Messages)
-		content, _, err := w.OpenFile(context.Background(), alice, id(t, s), "a/1.fits")
+		content, _, err := w.Sessions.OpenFile(context.Background(), alice, id(t, s), "a/1.fits")
 		assert.Equal(t, "xxx", contentOf(t, content, err))
 	})
 }

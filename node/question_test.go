@@ -11,6 +11,7 @@ import (
 	"starling/api/ivoa"
 	"starling/node/config"
 	"starling/node/documents"
+	"starling/node/problem"
 	parse "starling/node/request"
 	"starling/scheduling"
 )
@@ -184,7 +185,7 @@ func TestWhatIsNoDurationIsAProblem(t *testing.T) {
 		program + "schedule: {requested: {duration: an hour}}", program + "schedule: {requested: {start: tomorrow}}",
 	} {
 		_, err := read(t, request)
-		assert.Equal(t, CodeInvalid, codeOf(err))
+		assert.Equal(t, problem.CodeInvalid, codeOf(err))
 	}
 }
 

@@ -47,12 +47,12 @@ func TestAQueuedSessionSaysWhyItWaitsAndWhenItBegins(t *testing.T) {
 		now := w.session(s)
 		assert.Equal(t, []string{"test: it waits in the queue of a batch system: others come first; it is expected to begin at " + ivoa.FormatInstant(start)}, queueMessages(now))
 		assert.Equal(t, start, startOf(t, now))
-		told, err := w.Explanation(t.Context(), alice, id(t, s))
+		told, err := w.Explain.Explanation(t.Context(), alice, id(t, s))
 		require.NoError(t, err)
 		last := told.Chapters[len(told.Chapters)-1]
 		assert.Contains(t, last.Reasons[len(last.Reasons)-1].Text, "others come first; it is expected to begin at "+ivoa.FormatInstant(start))
 		time.Sleep(20 * time.Second)
-		told, err = w.Explanation(t.Context(), alice, id(t, s))
+		told, err = w.Explain.Explanation(t.Context(), alice, id(t, s))
 		require.NoError(t, err)
 		assert.Regexp(t, "^it waited 2[0-9]s, mostly in the queue of a batch system: others come first$", told.Summary)
 
@@ -62,7 +62,7 @@ func TestAQueuedSessionSaysWhyItWaitsAndWhenItBegins(t *testing.T) {
 		assert.Equal(t, ivoa.SessionRunning, now.Phase)
 		assert.Empty(t, queueMessages(now))
 		assert.WithinDuration(t, time.Now(), startOf(t, now), time.Second)
-		told, err = w.Explanation(t.Context(), alice, id(t, s))
+		told, err = w.Explain.Explanation(t.Context(), alice, id(t, s))
 		require.NoError(t, err)
 		all := ""
 		for _, c := range told.Chapters {
@@ -120,7 +120,7 @@ func TestPromise7AQueuedSessionIsCancelledForNothing(t *testing.T) {
 				require.NoError(t, err)
 				require.NotNil(t, w.tells(d, despatch.Update{Type: despatch.Heartbeat}).Stop)
 			}
-			answer, err := w.Complete(context.Background(), robot, ref(t, d), despatch.Completion{
+			answer, err := w.Dispatch.Complete(context.Background(), robot, ref(t, d), despatch.Completion{
 				Fence: d.Fence, Key: "done", Time: time.Now(), Outcome: despatch.Failed, Failure: &despatch.Failure{Code: 600, Message: "it never ran"},
 			})
 			require.NoError(t, err)

@@ -19,7 +19,7 @@ func (w *world) tells(d *despatch.Despatch, u despatch.Update) despatch.UpdatesA
 	w.t.Helper()
 	w.keys++
 	u.Key, u.Time = strconv.Itoa(w.keys), time.Now()
-	answer, err := w.Report(context.Background(), robot, ref(w.t, d), despatch.Updates{Fence: d.Fence, Updates: []despatch.Update{u}}, 0)
+	answer, err := w.Dispatch.Report(context.Background(), robot, ref(w.t, d), despatch.Updates{Fence: d.Fence, Updates: []despatch.Update{u}}, 0)
 	require.NoError(w.t, err)
 	return answer
 }
@@ -55,7 +55,7 @@ func TestQueueOfABatchSystemCostsNoWalltime(t *testing.T) {
 		assert.Equal(t, ivoa.SessionRunning, w.session(s).Phase)
 		assert.InDelta(t, 10*time.Minute, w.idles(d, time.Hour), float64(time.Minute))
 		done := completion(d, despatch.Completed)
-		_, err := w.Complete(context.Background(), robot, ref(t, d), done)
+		_, err := w.Dispatch.Complete(context.Background(), robot, ref(t, d), done)
 		require.NoError(t, err)
 		then := w.pollFor(e)
 		require.NotNil(t, then)
@@ -69,7 +69,7 @@ func TestABatchSystemSharesNothingWithTheNodesMachine(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := newWorld(t)
 		for range 2 {
-			answer, _, err := w.Register(context.Background(), builtIn, despatch.Registration{
+			answer, _, err := w.Dispatch.Register(context.Background(), builtIn, despatch.Registration{
 				Name: "slurm", Kinds: testKinds, Capacity: despatch.Capacity{Cores: 1000, Memory: 4000, Storage: 100}, Elsewhere: true,
 				Protocol: despatch.ProtocolLonger - 1,
 			})
@@ -77,7 +77,7 @@ func TestABatchSystemSharesNothingWithTheNodesMachine(t *testing.T) {
 			large := w.accepted(alice, request(600))
 			slurm, err := identity.ParseUUID(answer.UUID)
 			require.NoError(t, err)
-			d, _, err := w.Despatch(context.Background(), builtIn, slurm, time.Minute)
+			d, _, err := w.Dispatch.Despatch(context.Background(), builtIn, slurm, time.Minute)
 			require.NoError(t, err)
 			require.NotNil(t, d)
 			assert.Equal(t, large.UUID(), d.Session.UUID)

@@ -15,6 +15,7 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/offers"
+	"starling/node/problem"
 	"starling/node/site"
 	"starling/node/store"
 	"starling/scheduling"
@@ -74,7 +75,7 @@ func TestPromise1NoDoubleBookingWith64Clients(t *testing.T) {
 // forgets it.
 func (w *world) wander(ctx context.Context, random *rand.Rand) (accepted bool) {
 	most := 1 + random.Int64N(8)
-	set, err := w.Ask(ctx, alice, request(1, func(r *ivoa.ExecutionRequest) {
+	set, err := w.Sessions.Ask(ctx, alice, request(1, func(r *ivoa.ExecutionRequest) {
 		r.Compute.(*ivoa.SimpleComputeResource).Cores = &ivoa.Range{Min: ptr(1 + random.Int64N(most)), Max: &most}
 		r.Schedule.Requested.Duration = []string{"PT1S", "PT5S", "PT1H"}[random.IntN(3)]
 	}), nil, offers.Asking{})
@@ -90,7 +91,7 @@ func (w *world) wander(ctx context.Context, random *rand.Rand) (accepted bool) {
 	if action == 1 {
 		phase = ivoa.SessionRejected
 	}
-	if _, err = w.update(alice, s, phase); codeOf(err) == CodeConflict {
+	if _, err = w.update(alice, s, phase); codeOf(err) == problem.CodeConflict {
 		return false // so slow that it expired
 	}
 	if !assert.NoError(w.t, err) || phase != ivoa.SessionAccepted {
@@ -99,7 +100,7 @@ func (w *world) wander(ctx context.Context, random *rand.Rand) (accepted bool) {
 	if action == 2 {
 		// It may have come to its end already.
 		if _, err = w.update(alice, s, ivoa.SessionCancelled); err != nil {
-			assert.Equal(w.t, CodeConflict, codeOf(err))
+			assert.Equal(w.t, problem.CodeConflict, codeOf(err))
 		}
 	}
 	return true
@@ -108,7 +109,7 @@ func (w *world) wander(ctx context.Context, random *rand.Rand) (accepted bool) {
 // drive runs whatever is due, at once.
 func (w *world) drive(ctx context.Context) {
 	for ctx.Err() == nil {
-		d, _, err := w.Despatch(ctx, builtIn, w.executor, time.Second)
+		d, _, err := w.Dispatch.Despatch(ctx, builtIn, w.executor, time.Second)
 		if err != nil || d == nil {
 			continue
 		}
@@ -118,7 +119,7 @@ func (w *world) drive(ctx context.Context) {
 		}
 		u, err := identity.ParseUUID(d.HistoryRef)
 		assert.NoError(w.t, err)
-		_, err = w.Complete(context.Background(), builtIn, u, c)
+		_, err = w.Dispatch.Complete(context.Background(), builtIn, u, c)
 		assert.NoError(w.t, err)
 	}
 }

@@ -19,6 +19,7 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/data/blob"
+	"starling/node/problem"
 	"starling/node/site"
 )
 
@@ -39,7 +40,7 @@ func (w *world) send(caller identity.Caller, d *despatch.Despatch, fence uint64,
 	if whole {
 		p.Bytes, p.SHA256 = int64(len(text)), sumOf(text)
 	}
-	return w.Receive(context.Background(), caller, ref(w.t, d), fence, p, strings.NewReader(text))
+	return w.Dispatch.Receive(context.Background(), caller, ref(w.t, d), fence, p, strings.NewReader(text))
 }
 
 func sumOf(text string) string {
@@ -62,10 +63,10 @@ func TestSentFilesAreReadHere(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w, s, d := remote(t, time.Hour)
 		printed := func() string {
-			content, _, err := w.OpenOutput(context.Background(), alice, id(t, s), despatch.RoleStdout)
+			content, _, err := w.Sessions.OpenOutput(context.Background(), alice, id(t, s), despatch.RoleStdout)
 			return contentOf(t, content, err)
 		}
-		_, err := w.Report(context.Background(), robot, ref(t, d), despatch.Updates{Fence: d.Fence, Updates: []despatch.Update{
+		_, err := w.Dispatch.Report(context.Background(), robot, ref(t, d), despatch.Updates{Fence: d.Fence, Updates: []despatch.Update{
 			{Key: "1", Type: despatch.FileSeen, File: &despatch.File{Name: "stdout", Role: despatch.RoleStdout}},
 		}}, 0)
 		require.NoError(t, err)
@@ -84,19 +85,19 @@ func TestSentFilesAreReadHere(t *testing.T) {
 			{Name: "promised", Bytes: 3, SHA256: sumOf("abc")},
 			{Name: "elsewhere", Location: "s3://bucket/x", Bytes: 3, SHA256: sumOf("abc")},
 		}
-		_, err = w.Complete(context.Background(), robot, ref(t, d), done)
+		_, err = w.Dispatch.Complete(context.Background(), robot, ref(t, d), done)
 		require.NoError(t, err)
 		assert.Equal(t, "one two", printed())
-		content, _, err := w.OpenFile(context.Background(), alice, id(t, s), "stdout")
+		content, _, err := w.Sessions.OpenFile(context.Background(), alice, id(t, s), "stdout")
 		assert.Equal(t, "a file of that name", contentOf(t, content, err))
-		_, _, err = w.OpenFile(context.Background(), alice, id(t, s), "promised")
-		assert.Equal(t, CodeGone, codeOf(err))
-		_, _, err = w.OpenFile(context.Background(), alice, id(t, s), "elsewhere")
-		assert.Equal(t, CodeNotFound, codeOf(err))
-		_, _, err = w.OpenFile(context.Background(), bob, id(t, s), "stdout")
-		assert.Equal(t, CodeNotFound, codeOf(err), "promise 8")
+		_, _, err = w.Sessions.OpenFile(context.Background(), alice, id(t, s), "promised")
+		assert.Equal(t, problem.CodeGone, codeOf(err))
+		_, _, err = w.Sessions.OpenFile(context.Background(), alice, id(t, s), "elsewhere")
+		assert.Equal(t, problem.CodeNotFound, codeOf(err))
+		_, _, err = w.Sessions.OpenFile(context.Background(), bob, id(t, s), "stdout")
+		assert.Equal(t, problem.CodeNotFound, codeOf(err), "promise 8")
 		_, err = w.send(robot, d, d.Fence, despatch.RoleOutput, "late", "x", true)
-		assert.Equal(t, CodeConflict, codeOf(err))
+		assert.Equal(t, problem.CodeConflict, codeOf(err))
 	})
 }
 
@@ -109,20 +110,20 @@ func TestPromise8AnExecutorsWordOpensNoFileOfTheNode(t *testing.T) {
 		require.NoError(t, os.WriteFile(secret, []byte("secret"), 0o600))
 		done := completion(d, despatch.Completed)
 		done.Files = []despatch.File{{Name: "mine", Location: "file://" + secret, Bytes: 6, SHA256: sumOf("secret")}}
-		_, err := w.Complete(context.Background(), robot, ref(t, d), done)
+		_, err := w.Dispatch.Complete(context.Background(), robot, ref(t, d), done)
 		require.NoError(t, err)
-		_, _, err = w.OpenFile(context.Background(), alice, id(t, s), "mine")
-		assert.Equal(t, CodeNotFound, codeOf(err))
+		_, _, err = w.Sessions.OpenFile(context.Background(), alice, id(t, s), "mine")
+		assert.Equal(t, problem.CodeNotFound, codeOf(err))
 	})
 }
 
 func TestOnlyTheHolderOfAnAttemptSendsItsFiles(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w, _, d := remote(t, time.Hour)
-		for want, send := range map[Code]func() error{
-			CodeNotFound: func() error { _, err := w.send(thief, d, d.Fence, "output", "a", "x", true); return err },
-			CodeConflict: func() error { _, err := w.send(robot, d, d.Fence+1, "output", "a", "x", true); return err },
-			CodeInvalid:  func() error { _, err := w.send(robot, d, d.Fence, "image", "a", "x", true); return err },
+		for want, send := range map[problem.Code]func() error{
+			problem.CodeNotFound: func() error { _, err := w.send(thief, d, d.Fence, "output", "a", "x", true); return err },
+			problem.CodeConflict: func() error { _, err := w.send(robot, d, d.Fence+1, "output", "a", "x", true); return err },
+			problem.CodeInvalid:  func() error { _, err := w.send(robot, d, d.Fence, "image", "a", "x", true); return err },
 		} {
 			assert.Equal(t, want, codeOf(send()))
 		}
@@ -136,7 +137,7 @@ func TestSavingMayTakeLongerThanTheSession(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w, s, d := remote(t, time.Hour)
 		told := func(kind, action string) despatch.UpdatesAnswer {
-			answer, err := w.Report(context.Background(), robot, ref(t, d), despatch.Updates{Fence: d.Fence, Updates: []despatch.Update{
+			answer, err := w.Dispatch.Report(context.Background(), robot, ref(t, d), despatch.Updates{Fence: d.Fence, Updates: []despatch.Update{
 				{Key: kind + time.Now().String(), Type: kind, Action: action, Time: time.Now()},
 			}}, 0)
 			require.NoError(t, err)
@@ -163,11 +164,11 @@ func TestSentFilesAreSweptWhenTheyAreOld(t *testing.T) {
 		w, _, d := remote(t, ago)
 		_, err := w.send(robot, d, d.Fence, "output", "a", "text", true)
 		require.NoError(t, err)
-		sweeper{w.Broker}.sweepUploads()
+		w.sweepUploads()
 		assert.EqualValues(t, 4, w.Broker.site.Uploads.Used(), "it is in progress")
-		_, err = w.Complete(context.Background(), robot, ref(t, d), completion(d, despatch.Completed))
+		_, err = w.Dispatch.Complete(context.Background(), robot, ref(t, d), completion(d, despatch.Completed))
 		require.NoError(t, err)
-		sweeper{w.Broker}.sweepUploads()
+		w.sweepUploads()
 		assert.Zero(t, w.Broker.site.Uploads.Used())
 	})
 }

@@ -21,21 +21,18 @@ import (
 	"starling/scheduling/transfer"
 )
 
-// recovery takes up what a broker knew before: at the start, and after the disk has failed.
-type recovery struct{ *Broker }
-
 // reload reads the state from the store: at the start, and after the disk has
 // failed. Bookings are placed where they were, attempts in progress get a fresh lease in
 // which their executors can be heard of, and what should have begun meanwhile is
 // despatched as soon as it fits.
-func (r recovery) reload(tx *engine.Tx) error {
+func (b *Broker) reload(tx *engine.Tx) error {
 	tx.Reset()
-	r.booking.Reset(tx)
-	r.dispatch.Reset(tx)
-	r.sessions.Reset(tx)
-	r.arrays.Reset(tx)
-	r.delivery.Reset(tx)
-	r.steps.Reset(tx)
+	b.booking.Reset(tx)
+	b.Dispatch.Reset(tx)
+	b.Sessions.Reset(tx)
+	b.arrays.Reset(tx)
+	b.StageOut.Reset(tx)
+	b.steps.Reset(tx)
 	var sessions []*store.Session
 	var executors []*store.Executor
 	sets := map[identity.UUID]*store.OfferSet{}
@@ -46,7 +43,7 @@ func (r recovery) reload(tx *engine.Tx) error {
 	var notices []*store.OfferNotice
 	var closures []store.Closure
 	var resized store.Resized
-	if err := r.site.Store.View(func(disk *store.Tx) (err error) {
+	if err := b.site.Store.View(func(disk *store.Tx) (err error) {
 		if executors, err = disk.Executors(); err != nil {
 			return err
 		}
@@ -68,7 +65,7 @@ func (r recovery) reload(tx *engine.Tx) error {
 		if resized, err = disk.Resized(); err != nil {
 			return err
 		}
-		if err = r.booking.SpentBefore(disk, r.booking.Tally(tx).Spent); err != nil {
+		if err = b.booking.SpentBefore(disk, b.booking.Tally(tx).Spent); err != nil {
 			return err
 		}
 		return disk.LiveSessions(func(s *store.Session) error {
@@ -90,21 +87,21 @@ func (r recovery) reload(tx *engine.Tx) error {
 	}); err != nil {
 		return fmt.Errorf("read the session store: %w", err)
 	}
-	r.billing.Restore(tx, allowances)
-	if err := r.openPools(tx, executors, sessions); err != nil {
+	b.Billing.Restore(tx, allowances)
+	if err := b.openPools(tx, executors, sessions); err != nil {
 		return err
 	}
-	r.booking.Closures.Restore(tx, closures)
-	if err := maintenance.New(r.site, r.audit, r.booking).Restore(tx, resized); err != nil {
+	b.booking.Closures.Restore(tx, closures)
+	if err := maintenance.New(b.site, b.Audit, b.booking).Restore(tx, resized); err != nil {
 		return err
 	}
 	for _, k := range kept {
-		r.booking.Kept.KeepStorage(tx, k)
+		b.booking.Kept.KeepStorage(tx, k)
 	}
-	r.dispatch.RecallLearned(tx, learned)
-	r.place(tx, sessions, sets, reported)
-	r.offers.RestoreNotices(notices)
-	tx.At(tx.Now().Add(r.booking.Lapses.PatrolEvery()), r.booking.Lapses.Patrol)
+	b.Dispatch.RecallLearned(tx, learned)
+	b.place(tx, sessions, sets, reported)
+	b.Offers.RestoreNotices(notices)
+	tx.At(tx.Now().Add(b.booking.Lapses.PatrolEvery()), b.booking.Lapses.Patrol)
 	return nil
 }
 
@@ -121,33 +118,33 @@ func readReported(tx *store.Tx, s *store.Session) (reported, error) {
 }
 
 // openPools makes the node's own pool and one for every other executor.
-func (r recovery) openPools(tx *engine.Tx, executors []*store.Executor, sessions []*store.Session) error {
-	if err := r.booking.OpenPool(tx, identity.UUID{}, r.site.Capacity()); err != nil {
+func (b *Broker) openPools(tx *engine.Tx, executors []*store.Executor, sessions []*store.Session) error {
+	if err := b.booking.OpenPool(tx, identity.UUID{}, b.site.Capacity()); err != nil {
 		return err
 	}
 	for _, e := range executors {
 		id := identity.UUID{}
 		if e.OnItsOwn() {
 			id = e.ID
-			if err := r.booking.OpenPool(tx, id, scheduling.Resources(e.Registration.Capacity), dispatch.WindowsOf(e.Registration)...); err != nil {
+			if err := b.booking.OpenPool(tx, id, scheduling.Resources(e.Registration.Capacity), dispatch.WindowsOf(e.Registration)...); err != nil {
 				return err
 			}
 		}
-		if r.returns(e) {
+		if b.returns(e) {
 			e.Seen = tx.Now() // a restart is no silence of the executor's
 		} else {
 			e.Seen = min(e.Seen, tx.Now().Add(-booking.AliveFor))
 		}
-		r.booking.Pools(tx)[id].Enrol(tx, e)
+		b.booking.Pools(tx)[id].Enrol(tx, e)
 		if e.OnItsOwn() {
-			r.booking.Pools(tx)[id].Timeline.Machines = site.MachinesOf(e.Registration)
-			if err := r.booking.Pools(tx)[id].Timeline.Occupy(dispatch.OccupiedBy(e.Registration)...); err != nil {
+			b.booking.Pools(tx)[id].Timeline.Machines = site.MachinesOf(e.Registration)
+			if err := b.booking.Pools(tx)[id].Timeline.Occupy(dispatch.OccupiedBy(e.Registration)...); err != nil {
 				return fmt.Errorf("read what executor %s expects: %w", e.ID, err)
 			}
 		}
 	}
 	for _, s := range sessions {
-		if r.booking.Pools(tx)[s.Plan.Pool] == nil {
+		if b.booking.Pools(tx)[s.Plan.Pool] == nil {
 			return fmt.Errorf("session %s is booked at executor %s, which the store doesn't have", s.ID, s.Plan.Pool)
 		}
 	}
@@ -156,23 +153,23 @@ func (r recovery) openPools(tx *engine.Tx, executors []*store.Executor, sessions
 
 // returns reports whether an executor is expected back after a restart: all are,
 // but built-in ones that the node isn't told to start any more.
-func (r recovery) returns(e *store.Executor) bool {
-	return !e.BuiltIn || r.site.BuiltIn == nil || slices.Contains(r.site.BuiltIn, e.Registration.Name)
+func (b *Broker) returns(e *store.Executor) bool {
+	return !e.BuiltIn || b.site.BuiltIn == nil || slices.Contains(b.site.BuiltIn, e.Registration.Name)
 }
 
 // place puts live sessions back onto the timelines: what runs, what is booked
 // for later, what is offered, each where it was; last what has lost its place,
 // since the site has become smaller.
-func (r recovery) place(tx *engine.Tx, sessions []*store.Session, sets map[identity.UUID]*store.OfferSet, reported map[identity.UUID]reported) {
+func (b *Broker) place(tx *engine.Tx, sessions []*store.Session, sets map[identity.UUID]*store.OfferSet, reported map[identity.UUID]reported) {
 	now := tx.Now()
 	var homeless []*store.Session
-	r.site.Counts.Recount()
+	b.site.Counts.Recount()
 	for _, s := range sessions {
 		tx.Restore(s)
 	}
 	for _, s := range sessions {
 		if store.InProgress(s) {
-			r.resumeAttempt(tx, s, reported[s.Attempt.Ref])
+			b.resumeAttempt(tx, s, reported[s.Attempt.Ref])
 		}
 	}
 	for _, s := range sessions {
@@ -180,38 +177,38 @@ func (r recovery) place(tx *engine.Tx, sessions []*store.Session, sets map[ident
 			continue
 		}
 		// One whose time is over is booked anew when somebody comes for it.
-		if s.Plan.End > now && r.booking.Book(tx, s) != nil {
+		if s.Plan.End > now && b.booking.Book(tx, s) != nil {
 			homeless = append(homeless, s)
 			continue
 		}
-		r.booking.Pools(tx)[s.Plan.Pool].Await(tx, s.ID)
+		b.booking.Pools(tx)[s.Plan.Pool].Await(tx, s.ID)
 		if s.Times.Unpaid {
-			r.booking.Series.PayNext(tx, s.ID)
+			b.booking.Series.PayNext(tx, s.ID)
 		}
 	}
 	for _, id := range slices.SortedFunc(maps.Keys(sets), store.CompareUUIDs) {
-		r.reopen(tx, sets[id])
+		b.reopen(tx, sets[id])
 	}
 	for _, s := range homeless {
-		if s = r.booking.Place(tx, s, max(now, s.NotBefore)); s.Live() {
-			r.booking.Pools(tx)[s.Plan.Pool].Await(tx, s.ID)
+		if s = b.booking.Place(tx, s, max(now, s.NotBefore)); s.Live() {
+			b.booking.Pools(tx)[s.Plan.Pool].Await(tx, s.ID)
 		}
 	}
 }
 
 // resumeAttempt takes up an attempt that was in progress. Its executor has a
 // lease's time to be heard of: it may have ended in time while the node was down.
-func (r recovery) resumeAttempt(tx *engine.Tx, s *store.Session, before reported) {
+func (b *Broker) resumeAttempt(tx *engine.Tx, s *store.Session, before reported) {
 	now := tx.Now()
 	if s.Attempt.Queued != 0 && s.Plan.End > now { // whoever else has booked that
-		_ = scheduling.Insist(r.booking.Pools(tx)[s.Plan.Pool].Timeline, scheduling.Booking{ID: store.EntryID(s.ID), Slot: store.SlotOf(s.Plan)})
+		_ = scheduling.Insist(b.booking.Pools(tx)[s.Plan.Pool].Timeline, scheduling.Booking{ID: store.EntryID(s.ID), Slot: store.SlotOf(s.Plan)})
 	} else if s.Plan.End > now {
-		if err := r.booking.Book(tx, s); err != nil {
+		if err := b.booking.Book(tx, s); err != nil {
 			// The site has shrunk. It runs all the same; pool.running keeps others out.
-			r.site.Log.WarnContext(site.ThreadOf(s), "a running session has no room on its timeline", "session", s.ID.String(), "error", err)
+			b.site.Log.WarnContext(site.ThreadOf(s), "a running session has no room on its timeline", "session", s.ID.String(), "error", err)
 		}
 	}
-	a := r.dispatch.NewAttempt(s, now, r.dispatch.LeaseOf(r.booking.Executors(tx)[s.Attempt.Executor]))
+	a := b.Dispatch.NewAttempt(s, now, b.Dispatch.LeaseOf(b.booking.Executors(tx)[s.Attempt.Executor]))
 	a.Grace = a.Lease
 	for _, d := range before.updates {
 		a.Seen[d] = struct{}{}
@@ -222,26 +219,26 @@ func (r recovery) resumeAttempt(tx *engine.Tx, s *store.Session, before reported
 	if s.Attempt.Stop != "" {
 		a.Order(tx, despatch.Stop{Reason: s.Attempt.Stop, Message: "ordered before the node was restarted", Deadline: a.StopBy(s)})
 	}
-	r.dispatch.Begin(tx, r.booking.Pools(tx)[s.Plan.Pool], r.booking.Executors(tx)[a.Executor], s, a)
+	b.Dispatch.Begin(tx, b.booking.Pools(tx)[s.Plan.Pool], b.booking.Executors(tx)[a.Executor], s, a)
 }
 
 // reopen holds an offer set's slots again, if it has not expired.
-func (r recovery) reopen(tx *engine.Tx, set *store.OfferSet) {
+func (b *Broker) reopen(tx *engine.Tx, set *store.OfferSet) {
 	now := tx.Now()
-	r.booking.Holds.OpenSet(tx, set)
+	b.booking.Holds.OpenSet(tx, set)
 	if now >= set.Expires {
-		r.booking.Holds.Expire(tx, set.ID)
+		b.booking.Holds.Expire(tx, set.ID)
 		return
 	}
-	for _, p := range r.booking.Holds.Reopen(tx, set) {
-		r.site.Log.Warn("offers are withdrawn: the site has lost the room for them", "offerset", set.ID.String())
-		r.booking.Holds.Withdraw(tx, set, p, booking.NoRoom)
+	for _, p := range b.booking.Holds.Reopen(tx, set) {
+		b.site.Log.Warn("offers are withdrawn: the site has lost the room for them", "offerset", set.ID.String())
+		b.booking.Holds.Withdraw(tx, set, p, booking.NoRoom)
 	}
 }
 
 // runMender waits for the disk to recover after a failure, then reads the state
 // anew and takes writes again.
-func (r recovery) runMender(ctx context.Context) {
+func (b *Broker) runMender(ctx context.Context) {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
 	for {
@@ -250,25 +247,25 @@ func (r recovery) runMender(ctx context.Context) {
 			return
 		case <-tick.C:
 		}
-		if r.site.Store.Failed() != nil {
-			r.mend()
+		if b.site.Store.Failed() != nil {
+			b.mend()
 		}
 	}
 }
 
-func (r recovery) mend() {
-	if err := r.site.Store.Probe(); err != nil {
+func (b *Broker) mend() {
+	if err := b.site.Store.Probe(); err != nil {
 		return
 	}
-	r.site.Engine.Decide(func(tx *engine.Tx) {
-		r.booking.LetPollsGo(tx)
-		r.dispatch.LetReportsGo(tx)
-		r.site.Store.Resume()
-		if err := r.reload(tx); err != nil {
-			r.site.Log.Error("the state can't be read after the disk has recovered", "error", err)
-			r.site.Store.Fail(err)
+	b.site.Engine.Decide(func(tx *engine.Tx) {
+		b.booking.LetPollsGo(tx)
+		b.Dispatch.LetReportsGo(tx)
+		b.site.Store.Resume()
+		if err := b.reload(tx); err != nil {
+			b.site.Log.Error("the state can't be read after the disk has recovered", "error", err)
+			b.site.Store.Fail(err)
 			return
 		}
-		r.site.Log.Info("the session store takes writes again", "live", tx.Live())
+		b.site.Log.Info("the session store takes writes again", "live", tx.Live())
 	})
 }

@@ -13,6 +13,7 @@ import (
 	"starling/api/ivoa"
 	"starling/node/booking"
 	"starling/node/offers"
+	"starling/node/problem"
 	"starling/node/sessions"
 )
 
@@ -115,7 +116,7 @@ func TestWhatShouldHaveBegunWhileTheNodeWasDownRunsAfterwards(t *testing.T) {
 			_, err := w.complete(d, completion(d, despatch.Completed))
 			require.NoError(t, err)
 		}
-		list, err := w.Sessions(context.Background(), alice, sessions.SessionFilter{Phases: []ivoa.SessionPhase{ivoa.SessionCompleted}}, "", 10)
+		list, err := w.Sessions.Sessions(context.Background(), alice, sessions.SessionFilter{Phases: []ivoa.SessionPhase{ivoa.SessionCompleted}}, "", 10)
 		require.NoError(t, err)
 		assert.Len(t, list.Sessions, 5)
 	})
@@ -132,12 +133,12 @@ func TestAFullDiskStopsAnswersAndLosesNothing(t *testing.T) {
 		time.Sleep(10 * time.Millisecond)
 		d := w.takeWork()
 		w.diskFull.Store(true)
-		_, err := w.Ask(ctx, alice, request(1), nil, offers.Asking{})
-		assert.Equal(t, CodeUnavailable, codeOf(err), "%v", err)
+		_, err := w.Sessions.Ask(ctx, alice, request(1), nil, offers.Asking{})
+		assert.Equal(t, problem.CodeUnavailable, codeOf(err), "%v", err)
 		_, err = w.update(alice, offered, ivoa.SessionAccepted)
-		assert.Equal(t, CodeUnavailable, codeOf(err))
+		assert.Equal(t, problem.CodeUnavailable, codeOf(err))
 		_, err = w.complete(d, completion(d, despatch.Completed))
-		assert.Equal(t, CodeUnavailable, codeOf(err))
+		assert.Equal(t, problem.CodeUnavailable, codeOf(err))
 		assert.NotEmpty(t, w.Ready())
 		assert.Equal(t, ivoa.SessionOffered, w.session(offered).Phase, "reads go on")
 
@@ -164,14 +165,14 @@ func TestPromise2ACancelThatIsNotDurableStopsNoWork(t *testing.T) {
 		require.NoError(t, err)
 		held := make(chan despatch.UpdatesAnswer)
 		go func() {
-			answer, err := w.Report(context.Background(), builtIn, ref(t, d), despatch.Updates{Fence: d.Fence}, 20*time.Second)
+			answer, err := w.Dispatch.Report(context.Background(), builtIn, ref(t, d), despatch.Updates{Fence: d.Fence}, 20*time.Second)
 			assert.NoError(t, err)
 			held <- answer
 		}()
 		synctest.Wait()
 		w.diskFull.Store(true)
 		_, err = w.update(alice, s, ivoa.SessionCancelled)
-		assert.Equal(t, CodeUnavailable, codeOf(err), "%v", err)
+		assert.Equal(t, problem.CodeUnavailable, codeOf(err), "%v", err)
 		w.diskFull.Store(false)
 		assert.Nil(t, (<-held).Stop)
 		time.Sleep(2 * time.Second)
@@ -195,8 +196,8 @@ func TestOldOffersThatCameToNothingAreForgotten(t *testing.T) {
 		}
 		time.Sleep(w.options.Sessions.OfferRetention + 2*sweepEvery)
 		for _, s := range gone {
-			_, err := w.Session(context.Background(), alice, id(t, s))
-			assert.Equal(t, CodeNotFound, codeOf(err))
+			_, err := w.Sessions.Session(context.Background(), alice, id(t, s))
+			assert.Equal(t, problem.CodeNotFound, codeOf(err))
 		}
 		assert.NotNil(t, w.session(kept))
 		w.register()
@@ -218,7 +219,7 @@ func TestSessionsAreListedNewestFirstInPages(t *testing.T) {
 			func() {
 				var got []string
 				for cursor := ""; ; {
-					list, err := w.Sessions(context.Background(), alice, sessions.SessionFilter{}, cursor, page)
+					list, err := w.Sessions.Sessions(context.Background(), alice, sessions.SessionFilter{}, cursor, page)
 					require.NoError(t, err)
 					for _, s := range list.Sessions {
 						got = append(got, s.UUID())
@@ -244,7 +245,7 @@ func TestARestartedExecutorSaysWhatItStillHolds(t *testing.T) {
 		d := w.takeWork()
 		w.crash()
 		began := time.Now()
-		_, _, err := w.Register(context.Background(), builtIn, despatch.Registration{
+		_, _, err := w.Dispatch.Register(context.Background(), builtIn, despatch.Registration{
 			Name: "process", Kinds: testKinds, Capacity: despatch.Capacity{Cores: 8, Memory: 16, Storage: 100}, Holding: []string{d.HistoryRef},
 		})
 		require.NoError(t, err)

@@ -11,14 +11,11 @@ import (
 	"starling/node/store"
 )
 
-// Terms are what a broker works by that can change while it runs.
-type Terms = site.Terms
-
 // Reload has the broker work by other terms from now on, or, with an error, by those that it has.
 // Offers that are out keep their prices. What is booked and no longer fits is booked anew.
-func (b *Broker) Reload(ctx context.Context, terms Terms) error {
+func (b *Broker) Reload(ctx context.Context, terms site.Terms) error {
 	return b.site.Engine.Do(ctx, func(tx *engine.Tx) error {
-		before := Terms{Policy: b.site.Policy(), Costs: b.site.Costs(), Capacity: b.site.Capacity()}
+		before := site.Terms{Policy: b.site.Policy(), Costs: b.site.Costs(), Capacity: b.site.Capacity()}
 		b.site.SetTerms(terms)
 		var spent []policy.Booking
 		err := b.site.Store.View(func(disk *store.Tx) error {
@@ -36,7 +33,7 @@ func (b *Broker) Reload(ctx context.Context, terms Terms) error {
 		if terms.Capacity != before.Capacity { // what an operator has said since the start is over
 			tx.Store(func(disk *store.Tx) error { return disk.PutResized(store.Resized{}) })
 		}
-		b.offers.Failed.Forget()
+		b.Offers.Failed.Forget()
 		b.site.Counts.PrepareRules(terms.Policy.Rules())
 		tally := b.booking.Tally(tx)
 		tally.Under(terms.Policy)

@@ -19,6 +19,7 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/booking"
+	"starling/node/problem"
 	"starling/node/sessions"
 	"starling/node/store"
 	"starling/scheduling"
@@ -80,7 +81,7 @@ func (w *world) starts(s *ivoa.Session) time.Time {
 // ledger counts a session's attempts, those that were charged, and what is held.
 func (w *world) ledger(s *ivoa.Session) (attempts, charged int, held []string) {
 	w.t.Helper()
-	page, _, err := w.History(context.Background(), alice, nil, accounting.HistoryFilter{Session: accounting.SessionID(s.UUID())}, "", 100)
+	page, _, err := w.Record.History(context.Background(), alice, nil, accounting.HistoryFilter{Session: accounting.SessionID(s.UUID())}, "", 100)
 	require.NoError(w.t, err)
 	for _, h := range page {
 		attempts++
@@ -88,7 +89,7 @@ func (w *world) ledger(s *ivoa.Session) (attempts, charged int, held []string) {
 			charged++
 		}
 	}
-	accounts, _, err := w.Accounts(context.Background(), alice, nil, accounting.AccountFilter{Side: accounting.Held}, "", 100)
+	accounts, _, err := w.Record.Accounts(context.Background(), alice, nil, accounting.AccountFilter{Side: accounting.Held}, "", 100)
 	require.NoError(w.t, err)
 	for _, a := range accounts {
 		if a.Balance != "0" && a.Resource == accounting.Monetary {
@@ -136,7 +137,7 @@ func TestAMonitorIsExecutedInEachOfItsWindows(t *testing.T) {
 		attempts, charged, held := w.ledger(s)
 		assert.Equal(t, []int{3, 3}, []int{attempts, charged})
 		assert.Empty(t, held)
-		statement, err := w.Statement(context.Background(), alice, nil, accounting.StatementFilter{}, "", 10)
+		statement, err := w.Record.Statement(context.Background(), alice, nil, accounting.StatementFilter{}, "", 10)
 		require.NoError(t, err)
 		for _, l := range statement.Totals {
 			if l.Resource == accounting.Monetary {
@@ -275,7 +276,7 @@ func TestCancelEndsASeries(t *testing.T) {
 				}
 				time.Sleep(time.Hour)
 				w.register()
-				none, _, err := w.Despatch(context.Background(), builtIn, w.executor, 0)
+				none, _, err := w.Dispatch.Despatch(context.Background(), builtIn, w.executor, 0)
 				require.NoError(t, err)
 				assert.Nil(t, none)
 				assert.Equal(t, ivoa.SessionCancelled, w.session(s).Phase)
@@ -374,7 +375,7 @@ func TestALongSeriesStaysSmall(t *testing.T) {
 		for range 110 {
 			w.execute(despatch.Completed)
 		}
-		stored, err := w.sessions.Stored(alice, sessions.ToRead, id(t, s))
+		stored, err := w.Sessions.Stored(alice, sessions.ToRead, id(t, s))
 		require.NoError(t, err)
 		assert.Equal(t, ivoa.SessionCompleted, stored.Phase)
 		assert.LessOrEqual(t, len(stored.Trail), store.MaxSteps)
@@ -409,7 +410,7 @@ func TestEachExecutionKeepsItsFiles(t *testing.T) {
 			require.NoError(t, err)
 			refs = append(refs, ref(t, d))
 		}
-		read := func(file io.ReadSeekCloser, _ File, err error) string {
+		read := func(file io.ReadSeekCloser, _ sessions.File, err error) string {
 			require.NoError(t, err)
 			defer file.Close()
 			text, err := io.ReadAll(file)
@@ -421,14 +422,14 @@ func TestEachExecutionKeepsItsFiles(t *testing.T) {
 			files, err := w.Files(ctx, alice, id(t, s), attempt)
 			require.NoError(t, err)
 			require.Len(t, files, 1)
-			assert.Equal(t, strconv.Itoa(n), read(w.OpenFile(ctx, alice, id(t, s), "r.txt", attempt)))
-			assert.Equal(t, strconv.Itoa(n), read(w.OpenOutput(ctx, alice, id(t, s), despatch.RoleStdout, attempt)))
+			assert.Equal(t, strconv.Itoa(n), read(w.Sessions.OpenFile(ctx, alice, id(t, s), "r.txt", attempt)))
+			assert.Equal(t, strconv.Itoa(n), read(w.Sessions.OpenOutput(ctx, alice, id(t, s), despatch.RoleStdout, attempt)))
 		}
-		assert.Equal(t, "1", read(w.OpenFile(ctx, alice, id(t, s), "r.txt")), "the last, where none is named")
+		assert.Equal(t, "1", read(w.Sessions.OpenFile(ctx, alice, id(t, s), "r.txt")), "the last, where none is named")
 		_, err := w.Files(ctx, bob, id(t, s), refs[0])
-		assert.Equal(t, CodeNotFound, codeOf(err), "promise 8")
+		assert.Equal(t, problem.CodeNotFound, codeOf(err), "promise 8")
 		other := w.accepted(bob, request(1))
 		_, err = w.Files(ctx, bob, id(t, other), refs[0])
-		assert.Equal(t, CodeNotFound, codeOf(err), "promise 8: by way of a session of his own")
+		assert.Equal(t, problem.CodeNotFound, codeOf(err), "promise 8: by way of a session of his own")
 	})
 }

@@ -15,6 +15,7 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/node/dispatch"
+	"starling/node/problem"
 	"starling/node/sessions"
 )
 
@@ -26,7 +27,7 @@ func TestFilesAreNoPartOfASessionsRecord(t *testing.T) {
 		s := w.accepted(alice, request(1))
 		d := w.takeWork()
 		size := func() int {
-			stored, err := w.sessions.Stored(alice, sessions.ToRead, id(t, s))
+			stored, err := w.Sessions.Stored(alice, sessions.ToRead, id(t, s))
 			require.NoError(t, err)
 			text, err := json.Marshal(stored)
 			require.NoError(t, err)
@@ -40,7 +41,7 @@ func TestFilesAreNoPartOfASessionsRecord(t *testing.T) {
 				updates = append(updates, despatch.Update{Key: fmt.Sprintf("%d-%d", r, i), Type: despatch.FileSeen,
 					File: &despatch.File{Name: fmt.Sprintf("f%d-%d", r, i), Bytes: 1}})
 			}
-			_, err := w.Report(context.Background(), builtIn, ref(t, d), despatch.Updates{Fence: d.Fence, Updates: updates}, 0)
+			_, err := w.Dispatch.Report(context.Background(), builtIn, ref(t, d), despatch.Updates{Fence: d.Fence, Updates: updates}, 0)
 			require.NoError(t, err)
 		}
 		assert.Equal(t, before, size())
@@ -114,7 +115,7 @@ func TestPromise2AReportThatCannotBeStoredIsRefusedAndNothingElse(t *testing.T) 
 				done := completion(d, despatch.Completed)
 				edit(&done)
 				_, err := w.complete(d, done)
-				assert.Equal(t, CodeInvalid, codeOf(err), "%v", err)
+				assert.Equal(t, problem.CodeInvalid, codeOf(err), "%v", err)
 				assert.Empty(t, w.Ready())
 				done = completion(d, despatch.Completed)
 				described(30, "q")(&done)
@@ -135,8 +136,8 @@ func TestPromise2AReportThatCannotBeStoredIsRefusedAndNothingElse(t *testing.T) 
 				{Key: "1", Type: despatch.FileSeen, File: &odd},
 				{Key: "2", Type: despatch.ExposureTaken, Exposure: &despatch.Exposure{ID: "e", Files: []despatch.File{odd}}},
 			} {
-				_, err := w.Report(context.Background(), builtIn, ref(t, d), despatch.Updates{Fence: d.Fence, Updates: []despatch.Update{u}}, 0)
-				assert.Equal(t, CodeInvalid, codeOf(err), "%v", err)
+				_, err := w.Dispatch.Report(context.Background(), builtIn, ref(t, d), despatch.Updates{Fence: d.Fence, Updates: []despatch.Update{u}}, 0)
+				assert.Equal(t, problem.CodeInvalid, codeOf(err), "%v", err)
 				assert.Empty(t, w.Ready())
 			}
 		})
@@ -151,14 +152,14 @@ func TestPromise7AnAttemptThatReportsWithoutEndIsStoppedAndEnds(t *testing.T) {
 		d := w.takeWork()
 		release := w.hold()
 		for i := range uint64(dispatch.MaxUpdates - 2) {
-			w.dispatch.Attempts(w.tx)[ref(t, d)].Seen[i] = struct{}{}
+			w.Dispatch.Attempts(w.tx)[ref(t, d)].Seen[i] = struct{}{}
 		}
 		release()
 		report := func(updates ...despatch.Update) despatch.UpdatesAnswer {
 			for i := range updates {
 				updates[i].Time = time.Now()
 			}
-			answer, err := w.Report(context.Background(), builtIn, ref(t, d), despatch.Updates{Fence: d.Fence, Updates: updates}, 0)
+			answer, err := w.Dispatch.Report(context.Background(), builtIn, ref(t, d), despatch.Updates{Fence: d.Fence, Updates: updates}, 0)
 			require.NoError(t, err)
 			return answer
 		}
@@ -172,7 +173,7 @@ func TestPromise7AnAttemptThatReportsWithoutEndIsStoppedAndEnds(t *testing.T) {
 		require.NoError(t, err)
 		assert.Len(t, files, 1)
 
-		updates, _, err := w.Updates(context.Background(), alice, nil, ref(t, d), "", 100)
+		updates, _, err := w.Record.Updates(context.Background(), alice, nil, ref(t, d), "", 100)
 		require.NoError(t, err)
 		var log []string
 		for _, u := range updates {

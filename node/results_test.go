@@ -210,7 +210,7 @@ func TestPromise2ResultsArriveAfterACrash(t *testing.T) {
 	assert.Equal(t, []int{1, 1}, []int{attempts, charged})
 	assert.Empty(t, held)
 	ends := 0
-	events, err := w.Events(context.Background(), alice, id(t, s), 0)
+	events, err := w.Sessions.Events(context.Background(), alice, id(t, s), 0)
 	require.NoError(t, err)
 	for e := range events {
 		if e.Phase == ivoa.SessionCompleted {
@@ -221,11 +221,11 @@ func TestPromise2ResultsArriveAfterACrash(t *testing.T) {
 	assert.Equal(t, 1, ends)
 	for caller, sees := range map[string]bool{"alice": true, "oscar": false} {
 		who := map[string]identity.Caller{"alice": alice, "oscar": operator}[caller]
-		view, err := w.Session(context.Background(), who, id(t, s))
+		view, err := w.Sessions.Session(context.Background(), who, id(t, s))
 		require.NoError(t, err)
 		of, err := identity.ParseUUID(s.OfferSet)
 		require.NoError(t, err)
-		set, err := w.OfferSet(context.Background(), who, of)
+		set, err := w.Sessions.OfferSet(context.Background(), who, of)
 		require.NoError(t, err)
 		for _, seen := range []any{view, set} {
 			text, err := ivoa.Encode(ivoa.JSON, seen)
@@ -400,7 +400,7 @@ func TestAUserWhoseServersHangHoldsUpNobodyElse(t *testing.T) {
 	s := w.accepted(bob, request(1, sending(ivoa.TaskResult{Path: "/out/a", Location: there.URL + "/a"})))
 	w.writes(w.takeWork(), "out/a")
 	require.Eventually(t, func() bool {
-		now, err := w.Session(context.Background(), bob, id(t, s))
+		now, err := w.Sessions.Session(context.Background(), bob, id(t, s))
 		return err == nil && now.Phase == ivoa.SessionCompleted
 	}, 10*time.Second, 10*time.Millisecond)
 }
@@ -415,17 +415,17 @@ func TestResultsAreSentAgain(t *testing.T) {
 	there := newReceiver(t, refuses)
 	w := newSender(t)
 	s := w.accepted(alice, request(1, writing(ivoa.WriteOnly, target(there.URL+"/d/?signature=secret"))))
-	_, err := w.SendResults(t.Context(), alice, id(t, s))
+	_, err := w.Sessions.SendResults(t.Context(), alice, id(t, s))
 	assert.Contains(t, conflictOf(t, err).Detail, "its results are sent when its programs have ended")
 	w.writes(w.takeWork(), "out/a", "out/b", "out/c")
 	w.until(s, ivoa.SessionFailed)
 	assert.Contains(t, w.lastMessage(s), "1 of 3 files were not sent: /out/b: "+there.Listener.Addr().String()+" answers 403 Forbidden")
 	assert.Contains(t, w.lastMessage(s), "starling send "+s.UUID())
 
-	_, err = w.SendResults(t.Context(), bob, id(t, s))
+	_, err = w.Sessions.SendResults(t.Context(), bob, id(t, s))
 	require.Error(t, err)
 	sends := func(want string) {
-		_, err := w.SendResults(t.Context(), alice, id(t, s))
+		_, err := w.Sessions.SendResults(t.Context(), alice, id(t, s))
 		require.NoError(t, err)
 		require.Eventually(t, func() bool { return strings.Contains(w.lastMessage(s), want) }, 20*time.Second, 10*time.Millisecond, want)
 		assert.Equal(t, ivoa.SessionFailed, w.session(s).Phase, "it has ended once")
@@ -435,7 +435,7 @@ func TestResultsAreSentAgain(t *testing.T) {
 	there.answers(nil)
 	sends("all results have arrived now: 3 files")
 	assert.Equal(t, map[string][]string{"/d/b": {"out/b"}}, there.arrived)
-	_, err = w.SendResults(t.Context(), alice, id(t, s))
+	_, err = w.Sessions.SendResults(t.Context(), alice, id(t, s))
 	conflictOf(t, err)
 	_, charged, held := w.ledger(s)
 	assert.Equal(t, 1, charged)

@@ -42,7 +42,7 @@ func TestAFailedAttemptIsFollowedByOneAtAnotherExecutor(t *testing.T) {
 		require.NotNil(t, d)
 		c := completion(d, despatch.Failed)
 		c.Failure = &despatch.Failure{Code: 1, Message: "no space left", Retry: true}
-		_, err := w.Complete(t.Context(), robot, ref(t, d), c)
+		_, err := w.Dispatch.Complete(t.Context(), robot, ref(t, d), c)
 		require.NoError(t, err)
 		time.Sleep(6 * time.Second)
 		d, _ = w.poll(broken)
@@ -67,14 +67,14 @@ func TestTheLastAttemptIsNotSpentOnTheExecutorThatFailed(t *testing.T) {
 			if d, _ := w.poll(broken); d != nil {
 				c := completion(d, despatch.Failed)
 				c.Failure = &despatch.Failure{Code: 1, Message: "no space left", Retry: true}
-				_, err := w.Complete(t.Context(), robot, ref(t, d), c)
+				_, err := w.Dispatch.Complete(t.Context(), robot, ref(t, d), c)
 				require.NoError(t, err)
 			}
 			time.Sleep(time.Second) // virtual time
 		}
 		require.Equal(t, ivoa.SessionWaiting, w.session(s).Phase)
 
-		_, err := w.Complete(t.Context(), robot, ref(t, long), completion(long, despatch.Completed))
+		_, err := w.Dispatch.Complete(t.Context(), robot, ref(t, long), completion(long, despatch.Completed))
 		require.NoError(t, err)
 		d := w.pollFor(sound)
 		require.NotNil(t, d)

@@ -30,9 +30,9 @@ func TestRowsSayWhatATableShows(t *testing.T) {
 			return tx.PutSession(s)
 		}, nil).Wait())
 		for _, caller := range []identity.Caller{alice, operator} {
-			rows, err := w.Sessions(t.Context(), caller, sessions.SessionFilter{Rows: true}, "", 10)
+			rows, err := w.Sessions.Sessions(t.Context(), caller, sessions.SessionFilter{Rows: true}, "", 10)
 			require.NoError(t, err)
-			whole, err := w.Sessions(t.Context(), caller, sessions.SessionFilter{}, "", 10)
+			whole, err := w.Sessions.Sessions(t.Context(), caller, sessions.SessionFilter{}, "", 10)
 			require.NoError(t, err)
 			require.Len(t, rows.Sessions, len(whole.Sessions))
 			for i, row := range rows.Sessions {
@@ -60,7 +60,7 @@ func TestRowsOfOneArrayAreNotThoseOfOthers(t *testing.T) {
 		for s, runs := range map[*ivoa.Session]int{first: 3, second: 2} {
 			for _, filter := range []sessions.SessionFilter{{Rows: true}, {Brief: true}, {}} {
 				filter.PartOf, filter.Phases = id(t, s), []ivoa.SessionPhase{ivoa.SessionCompleted}
-				page, err := w.Sessions(t.Context(), alice, filter, "", 0)
+				page, err := w.Sessions.Sessions(t.Context(), alice, filter, "", 0)
 				require.NoError(t, err)
 				assert.Len(t, page.Sessions, runs, "%+v", filter)
 			}

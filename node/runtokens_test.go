@@ -45,7 +45,7 @@ func TestPromise8ExecutorsGetTokensOnlyForWhatTheSiteSays(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w, _ := tokened(t)
 		wants := func(service string) error {
-			_, _, err := w.Register(t.Context(), robot, despatch.Registration{Name: "r", Kinds: append(testKinds[:len(testKinds):len(testKinds)], despatch.KindRunToken(service))})
+			_, _, err := w.Dispatch.Register(t.Context(), robot, despatch.Registration{Name: "r", Kinds: append(testKinds[:len(testKinds):len(testKinds)], despatch.KindRunToken(service))})
 			return err
 		}
 		assert.ErrorContains(t, wants(stormURL+"/home"), "this site gives executors no tokens of its users for "+stormURL+"/home; its operator can allow it with dataTokens[].programs")

@@ -49,7 +49,7 @@ func TestAUsersOwnActionsAreHandedOverVerbatim(t *testing.T) {
 		assert.Equal(t, actions[1], string(d.Sequence[2].Value))
 
 		phase := func(kind, action string) ivoa.SessionPhase {
-			_, err := w.Report(context.Background(), robot, ref(t, d), despatch.Updates{Fence: d.Fence, Updates: []despatch.Update{
+			_, err := w.Dispatch.Report(context.Background(), robot, ref(t, d), despatch.Updates{Fence: d.Fence, Updates: []despatch.Update{
 				{Key: kind + action, Type: kind, Action: action, Time: time.Now()},
 			}}, 0)
 			require.NoError(t, err)

@@ -19,19 +19,20 @@ import (
 	"starling/node/dispatch"
 	"starling/node/engine"
 	"starling/node/offers"
+	"starling/node/problem"
 	"starling/node/sessions"
 )
 
-func conflictOf(t *testing.T, err error) *Problem {
+func conflictOf(t *testing.T, err error) *problem.Problem {
 	t.Helper()
-	var p *Problem
+	var p *problem.Problem
 	require.ErrorAs(t, err, &p)
-	require.Equal(t, CodeConflict, p.Code, p.Detail)
+	require.Equal(t, problem.CodeConflict, p.Code, p.Detail)
 	return p
 }
 
-func codeOf(err error) Code {
-	var p *Problem
+func codeOf(err error) problem.Code {
+	var p *problem.Problem
 	if errors.As(err, &p) {
 		return p.Code
 	}
@@ -68,7 +69,7 @@ func TestASessionRunsFromOfferToStatement(t *testing.T) {
 		assert.Equal(t, ivoa.SessionCompleted, w.session(s).Phase)
 		assert.EqualValues(t, 8, w.freeCores())
 
-		statement, err := w.Statement(context.Background(), alice, nil, accounting.StatementFilter{}, "", 10)
+		statement, err := w.Record.Statement(context.Background(), alice, nil, accounting.StatementFilter{}, "", 10)
 		require.NoError(t, err)
 		require.Len(t, statement.Sessions, 1)
 		w.audit()
@@ -81,7 +82,7 @@ func TestALateReportImpliesTheEarlierPhases(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := newWorld(t)
 		s := w.accepted(alice, request(1))
-		events, err := w.Events(context.Background(), alice, id(t, s), 0)
+		events, err := w.Sessions.Events(context.Background(), alice, id(t, s), 0)
 		require.NoError(t, err)
 		d := w.takeWork()
 		_, err = w.complete(d, completion(d, despatch.Completed))
@@ -94,7 +95,7 @@ func TestALateReportImpliesTheEarlierPhases(t *testing.T) {
 		for e := range events {
 			watched = append(watched, e.Phase)
 		}
-		again, err := w.Events(context.Background(), alice, id(t, s), 0)
+		again, err := w.Sessions.Events(context.Background(), alice, id(t, s), 0)
 		require.NoError(t, err)
 		for e := range again {
 			replayed = append(replayed, e.Phase)
@@ -124,11 +125,11 @@ func TestPromise2AcceptTwiceIsRefused(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := newWorld(t)
 		s := w.offer(alice, request(1))
-		_, err := w.Update(context.Background(), alice, id(t, s), ivoa.SetPhase(ivoa.SessionAccepted), "k1")
+		_, err := w.Sessions.Update(context.Background(), alice, id(t, s), ivoa.SetPhase(ivoa.SessionAccepted), "k1")
 		require.NoError(t, err)
-		_, err = w.Update(context.Background(), alice, id(t, s), ivoa.SetPhase(ivoa.SessionAccepted), "k1")
+		_, err = w.Sessions.Update(context.Background(), alice, id(t, s), ivoa.SetPhase(ivoa.SessionAccepted), "k1")
 		require.NoError(t, err, "the same key again is the same answer")
-		_, err = w.Update(context.Background(), alice, id(t, s), ivoa.SetPhase(ivoa.SessionAccepted), "k2")
+		_, err = w.Sessions.Update(context.Background(), alice, id(t, s), ivoa.SetPhase(ivoa.SessionAccepted), "k2")
 		conflictOf(t, err)
 	})
 }
@@ -182,11 +183,11 @@ func TestUpdatesOfAnythingElseAreInvalid(t *testing.T) {
 			&ivoa.IntegerDeltaUpdate{Target: ivoa.Target{Path: "/phase"}, Delta: 1},
 			&ivoa.UnknownUpdate{Target: ivoa.Target{Path: "/phase"}},
 		} {
-			_, err := w.Update(context.Background(), alice, s, u, "")
-			assert.Equal(t, CodeInvalid, codeOf(err), "%#v", u)
+			_, err := w.Sessions.Update(context.Background(), alice, s, u, "")
+			assert.Equal(t, problem.CodeInvalid, codeOf(err), "%#v", u)
 		}
 		// As the reference's clients write it.
-		_, err := w.Update(context.Background(), alice, s, &ivoa.StringValueUpdate{Target: ivoa.Target{Path: "phase"}, Value: "ACCEPTED"}, "")
+		_, err := w.Sessions.Update(context.Background(), alice, s, &ivoa.StringValueUpdate{Target: ivoa.Target{Path: "phase"}, Value: "ACCEPTED"}, "")
 		assert.NoError(t, err)
 	})
 }
@@ -203,7 +204,7 @@ func TestPromise7CancelStopsTheWorkAndFreesItOnce(t *testing.T) {
 
 		stopped := make(chan despatch.UpdatesAnswer, 1)
 		go func() {
-			answer, err := w.Report(context.Background(), builtIn, ref(t, d), despatch.Updates{Fence: d.Fence}, 20*time.Second)
+			answer, err := w.Dispatch.Report(context.Background(), builtIn, ref(t, d), despatch.Updates{Fence: d.Fence}, 20*time.Second)
 			assert.NoError(t, err)
 			stopped <- answer
 		}()
@@ -236,10 +237,10 @@ func TestCancelBeforeDespatchFreesAtOnceAndChargesNothing(t *testing.T) {
 		_, err := w.update(alice, s, ivoa.SessionCancelled)
 		require.NoError(t, err)
 		assert.EqualValues(t, 8, w.freeCores())
-		d, _, err := w.Despatch(context.Background(), builtIn, w.executor, time.Second)
+		d, _, err := w.Dispatch.Despatch(context.Background(), builtIn, w.executor, time.Second)
 		require.NoError(t, err)
 		assert.Nil(t, d)
-		statement, err := w.Statement(context.Background(), alice, nil, accounting.StatementFilter{}, "", 10)
+		statement, err := w.Record.Statement(context.Background(), alice, nil, accounting.StatementFilter{}, "", 10)
 		require.NoError(t, err)
 		for _, line := range statement.Totals {
 			assert.Empty(t, line.Charged, "%v", line)
@@ -258,7 +259,7 @@ func TestPromise7OverrunIsStopped(t *testing.T) {
 		require.NoError(t, err)
 		var answer despatch.UpdatesAnswer
 		for range 10 {
-			answer, err = w.Report(context.Background(), builtIn, ref(t, d), despatch.Updates{Fence: d.Fence}, 20*time.Second)
+			answer, err = w.Dispatch.Report(context.Background(), builtIn, ref(t, d), despatch.Updates{Fence: d.Fence}, 20*time.Second)
 			require.NoError(t, err)
 			if answer.Stop != nil {
 				break
@@ -267,7 +268,7 @@ func TestPromise7OverrunIsStopped(t *testing.T) {
 		require.NotNil(t, answer.Stop)
 		assert.Equal(t, despatch.StopWalltime, answer.Stop.Reason)
 		time.Sleep(30 * time.Second) // it is slow to stop; nobody else gets its cores
-		_, err = w.Report(context.Background(), builtIn, ref(t, d), despatch.Updates{Fence: d.Fence}, 0)
+		_, err = w.Dispatch.Report(context.Background(), builtIn, ref(t, d), despatch.Updates{Fence: d.Fence}, 0)
 		require.NoError(t, err)
 		assert.EqualValues(t, 4, w.freeCores())
 		_, err = w.complete(d, completion(d, despatch.Failed))
@@ -297,7 +298,7 @@ func TestAUserIsWarnedOnceBeforeTheTimeIsUp(t *testing.T) {
 				assert.Empty(t, warnings(), "minute %d", minute)
 			}
 			for range 6 {
-				_, err := w.Report(context.Background(), builtIn, ref(t, d), despatch.Updates{Fence: d.Fence}, 0)
+				_, err := w.Dispatch.Report(context.Background(), builtIn, ref(t, d), despatch.Updates{Fence: d.Fence}, 0)
 				require.NoError(t, err)
 				time.Sleep(10 * time.Second)
 			}
@@ -335,7 +336,7 @@ func TestPromise3OneCompletionOneCharge(t *testing.T) {
 
 func (w *world) charged(caller identity.Caller) []accounting.Account {
 	w.t.Helper()
-	accounts, _, err := w.Accounts(context.Background(), caller, nil, accounting.AccountFilter{Side: accounting.Charged}, "", 100)
+	accounts, _, err := w.Record.Accounts(context.Background(), caller, nil, accounting.AccountFilter{Side: accounting.Charged}, "", 100)
 	require.NoError(w.t, err)
 	return accounts
 }
@@ -378,7 +379,7 @@ func TestALostLeaseDespatchesAgainAndFencesTheOldHolder(t *testing.T) {
 		_, err = w.complete(fresh, stolen)
 		conflictOf(t, err)
 
-		entry, err := w.HistoryEntry(context.Background(), alice, nil, ref(t, old))
+		entry, err := w.Record.HistoryEntry(context.Background(), alice, nil, ref(t, old))
 		require.NoError(t, err)
 		assert.Equal(t, accounting.Stalled, entry.Phase)
 		assert.NotEmpty(t, entry.Notes, "what came too late is kept as a note")
@@ -416,7 +417,7 @@ func TestAnAbandonedAttemptIsTriedAgainAfterItsVeto(t *testing.T) {
 		require.NoError(t, err)
 		began := time.Now()
 		for {
-			again, _, err := w.Despatch(context.Background(), builtIn, w.executor, 60*time.Second)
+			again, _, err := w.Dispatch.Despatch(context.Background(), builtIn, w.executor, 60*time.Second)
 			require.NoError(t, err)
 			if again != nil {
 				assert.Equal(t, 2, again.Attempt)
@@ -437,45 +438,45 @@ func TestPromise8StrangersFindNothing(t *testing.T) {
 		setID, err := identity.ParseUUID(set.UUID())
 		require.NoError(t, err)
 		s := set.Offers[0]
-		_, err = w.Session(ctx, bob, id(t, s))
-		assert.Equal(t, CodeNotFound, codeOf(err))
-		_, err = w.OfferSet(ctx, bob, setID)
-		assert.Equal(t, CodeNotFound, codeOf(err))
+		_, err = w.Sessions.Session(ctx, bob, id(t, s))
+		assert.Equal(t, problem.CodeNotFound, codeOf(err))
+		_, err = w.Sessions.OfferSet(ctx, bob, setID)
+		assert.Equal(t, problem.CodeNotFound, codeOf(err))
 		_, err = w.update(bob, s, ivoa.SessionAccepted)
-		assert.Equal(t, CodeNotFound, codeOf(err))
+		assert.Equal(t, problem.CodeNotFound, codeOf(err))
 		_, err = w.update(auditor, s, ivoa.SessionAccepted)
-		assert.Equal(t, CodeForbidden, codeOf(err), "an auditor sees it, but changes nothing")
+		assert.Equal(t, problem.CodeForbidden, codeOf(err), "an auditor sees it, but changes nothing")
 		_, err = w.update(alice, s, ivoa.SessionAccepted)
 		require.NoError(t, err)
-		_, err = w.Events(ctx, bob, id(t, s), 0)
-		assert.Equal(t, CodeNotFound, codeOf(err))
+		_, err = w.Sessions.Events(ctx, bob, id(t, s), 0)
+		assert.Equal(t, problem.CodeNotFound, codeOf(err))
 		_, err = w.Files(ctx, bob, id(t, s))
-		assert.Equal(t, CodeNotFound, codeOf(err))
-		_, _, err = w.OpenOutput(ctx, bob, id(t, s), despatch.RoleStdout)
-		assert.Equal(t, CodeNotFound, codeOf(err))
-		list, err := w.Sessions(ctx, bob, sessions.SessionFilter{}, "", 10)
+		assert.Equal(t, problem.CodeNotFound, codeOf(err))
+		_, _, err = w.Sessions.OpenOutput(ctx, bob, id(t, s), despatch.RoleStdout)
+		assert.Equal(t, problem.CodeNotFound, codeOf(err))
+		list, err := w.Sessions.Sessions(ctx, bob, sessions.SessionFilter{}, "", 10)
 		require.NoError(t, err)
 		assert.Empty(t, list.Sessions)
-		_, err = w.Sessions(ctx, bob, sessions.SessionFilter{Owner: "alice"}, "", 10)
-		assert.Equal(t, CodeForbidden, codeOf(err))
+		_, err = w.Sessions.Sessions(ctx, bob, sessions.SessionFilter{Owner: "alice"}, "", 10)
+		assert.Equal(t, problem.CodeForbidden, codeOf(err))
 
-		_, _, err = w.Despatch(ctx, thief, w.executor, 0)
-		assert.Equal(t, CodeNotFound, codeOf(err), "another executor's poll")
+		_, _, err = w.Dispatch.Despatch(ctx, thief, w.executor, 0)
+		assert.Equal(t, problem.CodeNotFound, codeOf(err), "another executor's poll")
 		d := w.takeWork()
-		_, err = w.Report(ctx, thief, ref(t, d), despatch.Updates{Fence: d.Fence}, 0)
-		assert.Equal(t, CodeNotFound, codeOf(err))
-		_, err = w.Complete(ctx, thief, ref(t, d), completion(d, despatch.Completed))
-		assert.Equal(t, CodeNotFound, codeOf(err))
+		_, err = w.Dispatch.Report(ctx, thief, ref(t, d), despatch.Updates{Fence: d.Fence}, 0)
+		assert.Equal(t, problem.CodeNotFound, codeOf(err))
+		_, err = w.Dispatch.Complete(ctx, thief, ref(t, d), completion(d, despatch.Completed))
+		assert.Equal(t, problem.CodeNotFound, codeOf(err))
 		_, err = w.complete(d, completion(d, despatch.Completed))
 		require.NoError(t, err)
-		_, err = w.Complete(ctx, thief, ref(t, d), completion(d, despatch.Completed))
-		assert.Equal(t, CodeNotFound, codeOf(err), "also when it has ended")
-		_, err = w.HistoryEntry(ctx, bob, nil, ref(t, d))
-		assert.Equal(t, CodeNotFound, codeOf(err))
+		_, err = w.Dispatch.Complete(ctx, thief, ref(t, d), completion(d, despatch.Completed))
+		assert.Equal(t, problem.CodeNotFound, codeOf(err), "also when it has ended")
+		_, err = w.Record.HistoryEntry(ctx, bob, nil, ref(t, d))
+		assert.Equal(t, problem.CodeNotFound, codeOf(err))
 		assert.Empty(t, w.charged(bob))
-		_, err = w.Statement(ctx, bob, nil, accounting.StatementFilter{Owner: accounting.User("alice")}, "", 10)
-		assert.Equal(t, CodeNotFound, codeOf(err))
-		_, err = w.HistoryEntry(ctx, auditor, nil, ref(t, d))
+		_, err = w.Record.Statement(ctx, bob, nil, accounting.StatementFilter{Owner: accounting.User("alice")}, "", 10)
+		assert.Equal(t, problem.CodeNotFound, codeOf(err))
+		_, err = w.Record.HistoryEntry(ctx, auditor, nil, ref(t, d))
 		assert.NoError(t, err)
 	})
 }
@@ -492,8 +493,8 @@ func TestAnEndThatIsNotYetDurableIsAnEnd(t *testing.T) {
 		require.NoError(t, err)
 		w.site.Engine.Decide(func(tx *engine.Tx) {
 			before := tx.Session(id(t, s))
-			w.dispatch.Attempts(tx)[ref(t, d)].Conclude(tx, completion(d, despatch.Completed), command, nil)
-			_, err = w.sessions.Decide(tx, alice, before, ivoa.SessionCancelled, billing.Funds{}, sessions.Acceptance{})
+			w.Dispatch.Attempts(tx)[ref(t, d)].Conclude(tx, completion(d, despatch.Completed), command, nil)
+			_, err = w.Sessions.Decide(tx, alice, before, ivoa.SessionCancelled, billing.Funds{}, sessions.Acceptance{})
 		})
 		conflictOf(t, err)
 		answer, err := w.complete(d, completion(d, despatch.Completed))
@@ -521,9 +522,9 @@ func TestADirectRequestWithTheSameKeyMakesOneSession(t *testing.T) {
 			assert.Equal(t, first, <-made)
 		}
 		_, err := w.Direct(context.Background(), alice, request(100), nil, "other", offers.Asking{})
-		var p *Problem
+		var p *problem.Problem
 		require.ErrorAs(t, err, &p)
-		assert.Equal(t, CodeRefused, p.Code)
+		assert.Equal(t, problem.CodeRefused, p.Code)
 		require.NotNil(t, p.Offers)
 		assert.NotEmpty(t, p.Offers.Meta.Messages)
 	})

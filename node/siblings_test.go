@@ -71,7 +71,7 @@ func TestPromise1SiblingsAreRejectedAtAllNodes(t *testing.T) {
 // nothingToTell checks that other nodes have been told everything.
 func (w *world) nothingToTell() {
 	w.t.Helper()
-	assert.Zero(w.t, w.offers.Untold())
+	assert.Zero(w.t, w.Offers.Untold())
 }
 
 // A node that can't be told is told later, and if nobody tells it, expiry frees.
@@ -218,7 +218,7 @@ func TestPromise8NobodyButTheNodesConcernedIsHeard(t *testing.T) {
 			"the wrong way round":              {"b", "a", fanout.OfferNotice{Set: setID, Accepted: id(t, ofB)}},
 			"keeping what was made for others": {"c", "b", fanout.OfferNotice{Set: setID, Keep: []identity.UUID{id(t, ofB)}}},
 		} {
-			require.NoError(t, f.worlds[c.at].Hear(context.Background(), c.peer, []fanout.OfferNotice{c.said}), name)
+			require.NoError(t, f.worlds[c.at].Offers.Hear(context.Background(), c.peer, []fanout.OfferNotice{c.said}), name)
 			synctest.Wait()
 			for _, s := range set.Offers {
 				assert.Equal(t, ivoa.SessionOffered, f.phase(s), name)

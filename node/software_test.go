@@ -89,7 +89,7 @@ func TestEveryImageOfARequestMayBeAProgram(t *testing.T) {
 	w := newWorld(t, withSoftware(t))
 	find := func(e ivoa.Executable) (*ivoa.ExecutionRequest, []ivoa.Notice) {
 		req := run(e)
-		return req, w.offers.Install(t.Context(), alice, req)
+		return req, w.Offers.Install(t.Context(), alice, req)
 	}
 	notebook := &ivoa.JupyterNotebook{Image: &ivoa.DockerImage{Locations: []string{"ska:wsclean", "ska:3.4", "debian"}}}
 	_, _ = find(notebook)
@@ -117,14 +117,14 @@ func TestImagesStayAsTheyAre(t *testing.T) {
 	for image, caller := range map[string]identity.Caller{"ska:3.4": alice, "ska:mine": alice, "ska/wsclean": alice, "debian": alice, "ska:wsclean": via} {
 		req := run(container(image))
 		before := ivoa.Clone(req)
-		assert.Empty(t, w.offers.Install(t.Context(), caller, req), image)
+		assert.Empty(t, w.Offers.Install(t.Context(), caller, req), image)
 		assert.Equal(t, before, req, image)
 	}
 	many := container("ska:wsclean")
 	for n := range 40 {
 		many.Image.Locations = append(many.Image.Locations[:min(n, 31)], "ska:x@"+strings.Repeat("1", n+1))
 	}
-	notices := w.offers.Install(t.Context(), alice, run(&ivoa.Task{Steps: slices.Repeat([]ivoa.Executable{many}, 10)}))
+	notices := w.Offers.Install(t.Context(), alice, run(&ivoa.Task{Steps: slices.Repeat([]ivoa.Executable{many}, 10)}))
 	assert.LessOrEqual(t, len(notices), 33)
 }
 

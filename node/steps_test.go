@@ -16,6 +16,7 @@ import (
 	"starling/federation/identity"
 	"starling/node/booking"
 	"starling/node/policy"
+	"starling/node/problem"
 	"starling/node/sessions"
 	"starling/node/site"
 	"starling/node/store"
@@ -39,7 +40,7 @@ func (w *world) engine(caller identity.Caller) (*ivoa.Session, *despatch.Despatc
 
 func (w *world) engineLasting(caller identity.Caller, duration string) (*ivoa.Session, *despatch.Despatch, identity.Caller) {
 	w.t.Helper()
-	_, _, err := w.Register(context.Background(), builtIn, despatch.Registration{
+	_, _, err := w.Dispatch.Register(context.Background(), builtIn, despatch.Registration{
 		Name: "process", Kinds: append([]string{ivoa.KindWorkflow, despatch.KindLive, ivoa.KindTask, despatch.KindTask}, testKinds...), Schemes: []string{"http", "https"},
 		Capacity: despatch.Capacity{Cores: w.options.Capacity.Cores, Memory: w.options.Capacity.Memory, Storage: w.options.Capacity.Storage},
 		Protocol: despatch.Protocol,
@@ -89,14 +90,14 @@ func TestAnEngineHasTheStepsOfItsRunAlone(t *testing.T) {
 
 		step := w.submitted(asks, request(1))
 		assert.Equal(t, run.UUID(), step.PartOf)
-		list, err := w.Sessions(context.Background(), asks, sessions.SessionFilter{}, "", 0)
+		list, err := w.Sessions.Sessions(context.Background(), asks, sessions.SessionFilter{}, "", 0)
 		require.NoError(t, err)
 		assert.Equal(t, []string{step.UUID()}, uuidsOf(list))
 		for _, foreign := range []*ivoa.Session{other, run} {
-			_, err := w.Session(context.Background(), asks, id(t, foreign))
-			assert.Equal(t, CodeNotFound, codeOf(err))
+			_, err := w.Sessions.Session(context.Background(), asks, id(t, foreign))
+			assert.Equal(t, problem.CodeNotFound, codeOf(err))
 			_, err = w.update(asks, foreign, ivoa.SessionCancelled)
-			assert.Equal(t, CodeNotFound, codeOf(err))
+			assert.Equal(t, problem.CodeNotFound, codeOf(err))
 		}
 
 		w.crash()
@@ -166,10 +167,10 @@ func TestAStepThatHangsEndsWithTheTimeOfItsRun(t *testing.T) {
 		_, err := w.report(d, despatch.ActionStarted, "run-1")
 		require.NoError(t, err)
 		for stopped := false; !stopped; time.Sleep(20 * time.Second) {
-			answer, err := w.Report(context.Background(), builtIn, ref(t, engine), despatch.Updates{Fence: engine.Fence}, 0)
+			answer, err := w.Dispatch.Report(context.Background(), builtIn, ref(t, engine), despatch.Updates{Fence: engine.Fence}, 0)
 			require.NoError(t, err)
 			stopped = answer.Stop != nil
-			answer, err = w.Report(context.Background(), builtIn, ref(t, d), despatch.Updates{Fence: d.Fence}, 0)
+			answer, err = w.Dispatch.Report(context.Background(), builtIn, ref(t, d), despatch.Updates{Fence: d.Fence}, 0)
 			require.NoError(t, err)
 			require.Nil(t, answer.Stop, "the step, after %s", time.Since(began))
 		}
@@ -274,7 +275,7 @@ func TestAStepBeginsWithinTheTimeOfItsRunOrNotAtAll(t *testing.T) {
 		w.accepted(bob, request(7, lasting("PT2H")))
 		w.takeWork()
 		s, err := w.direct(asks, request(1), "")
-		assert.Equal(t, CodeRefused, codeOf(err), "%+v", s)
+		assert.Equal(t, problem.CodeRefused, codeOf(err), "%+v", s)
 		_, err = w.direct(alice, request(1), "")
 		assert.NoError(t, err, "others can wait")
 	})

@@ -18,13 +18,14 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/offers"
+	"starling/node/problem"
 )
 
 // withKept registers the world's built-in executor again, as one that keeps
 // storage.
 func (w *world) withKept() {
 	w.t.Helper()
-	_, _, err := w.Register(context.Background(), builtIn, despatch.Registration{
+	_, _, err := w.Dispatch.Register(context.Background(), builtIn, despatch.Registration{
 		Name: "process", Kinds: append([]string{despatch.KindKeptStorage}, testKinds...), Schemes: []string{"http"},
 		Capacity: despatch.Capacity{Cores: w.options.Capacity.Cores, Memory: w.options.Capacity.Memory, Storage: w.options.Capacity.Storage},
 	})
@@ -50,7 +51,7 @@ func storing(size int64, available ivoa.StartDuration) func(*ivoa.ExecutionReque
 func TestAnOfferSaysThatVolumesAreAtOtherPaths(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := newWorld(t)
-		_, _, err := w.Register(context.Background(), builtIn, despatch.Registration{
+		_, _, err := w.Dispatch.Register(context.Background(), builtIn, despatch.Registration{
 			Name: "process", Kinds: testKinds, Schemes: []string{"http"}, Capacity: despatch.Capacity{Cores: 8, Memory: 16, Storage: 100}, OtherPaths: true,
 		})
 		require.NoError(t, err)
@@ -125,9 +126,9 @@ func TestStorageThatCanNotBeKeptIsANo(t *testing.T) {
 		_ = i
 	}
 	no("test keeps at most 100 GiB of storage after its sessions' ends, of which 80 GiB are taken: 40 GiB more can't be kept", storing(40, hour))
-	_, err := w.Ask(context.Background(), alice, request(1, storing(1, ivoa.StartDuration{Duration: "long"})), nil, offers.Asking{})
+	_, err := w.Sessions.Ask(context.Background(), alice, request(1, storing(1, ivoa.StartDuration{Duration: "long"})), nil, offers.Asking{})
 	assert.Equal(t, "invalid /storage/0/schedule/available/duration", fieldOf(err))
-	_, err = w.Ask(context.Background(), alice, request(1, storing(1, ivoa.StartDuration{Start: "soon"})), nil, offers.Asking{})
+	_, err = w.Sessions.Ask(context.Background(), alice, request(1, storing(1, ivoa.StartDuration{Start: "soon"})), nil, offers.Asking{})
 	assert.Equal(t, "invalid /storage/0/schedule/available/start", fieldOf(err))
 }
 
@@ -165,8 +166,8 @@ func TestKeptStorageIsServedUntilItsTimeIsUp(t *testing.T) {
 			}
 			return names
 		}
-		open := func() Code {
-			content, _, err := w.OpenFile(context.Background(), alice, id(t, s), "keep/kept")
+		open := func() problem.Code {
+			content, _, err := w.Sessions.OpenFile(context.Background(), alice, id(t, s), "keep/kept")
 			if err == nil {
 				require.NoError(t, content.Close())
 			}
@@ -186,7 +187,7 @@ func TestKeptStorageIsServedUntilItsTimeIsUp(t *testing.T) {
 		time.Sleep(time.Second)
 		synctest.Wait()
 		assert.Empty(t, names())
-		assert.Equal(t, CodeGone, open())
+		assert.Equal(t, problem.CodeGone, open())
 		assert.Equal(t, ivoa.LifecycleCompleted, results(w.session(s)).Phase)
 		release = w.hold()
 		assert.Zero(t, w.booking.Kept.KeptGiB(w.tx))
@@ -271,14 +272,14 @@ func TestKeptStorageIsUsedAgainWhereItLies(t *testing.T) {
 	w := newWorld(t)
 	w.withKept()
 	kept := w.ended(w.accepted(alice, request(1, storing(2, ivoa.StartDuration{Duration: "PT1H"})))).Storage[0].ID
-	other, _, err := w.Register(context.Background(), builtIn, despatch.Registration{
+	other, _, err := w.Dispatch.Register(context.Background(), builtIn, despatch.Registration{
 		Name: "docker", Kinds: append([]string{despatch.KindKeptStorage}, testKinds...), Capacity: despatch.Capacity{Cores: 8, Memory: 16, Storage: 100},
 	})
 	require.NoError(t, err)
 	elsewhere, err := identity.ParseUUID(other.UUID)
 	require.NoError(t, err)
 	s := w.accepted(alice, request(1, again(kept, 0)))
-	d, reasons, err := w.Despatch(context.Background(), builtIn, elsewhere, 0)
+	d, reasons, err := w.Dispatch.Despatch(context.Background(), builtIn, elsewhere, 0)
 	require.NoError(t, err)
 	assert.Nil(t, d, "it is not there")
 	assert.Equal(t, despatch.Reasons{despatch.ReasonWrongKind: 1}, reasons)
@@ -298,8 +299,8 @@ func TestStorageIsTheLaterSessionsThoughNobodyHeardOfItsWork(t *testing.T) {
 	require.NoError(t, err)
 	_, err = w.complete(d, completion(d, despatch.Abandoned))
 	require.NoError(t, err)
-	_, _, err = w.OpenFile(context.Background(), alice, id(t, first), "keep/kept")
-	assert.Equal(t, CodeGone, codeOf(err))
+	_, _, err = w.Sessions.OpenFile(context.Background(), alice, id(t, first), "keep/kept")
+	assert.Equal(t, problem.CodeGone, codeOf(err))
 	defer w.hold()()
 	assert.EqualValues(t, 2, w.booking.Kept.KeptGiB(w.tx), "it is kept as long as it was to be")
 }

@@ -16,8 +16,8 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/config"
+	"starling/node/filestore"
 	"starling/node/site"
-	"starling/node/stores"
 )
 
 // withHomes gives users a home at each node of a field, and its executors what they need to
@@ -28,7 +28,7 @@ func withHomes(t *testing.T, names ...identity.NodeName) *field {
 		o.Home = t.TempDir()
 	})
 	for _, w := range f.worlds {
-		_, _, err := w.Register(context.Background(), builtIn, despatch.Registration{
+		_, _, err := w.Dispatch.Register(context.Background(), builtIn, despatch.Registration{
 			Name: "process", Kinds: append([]string{despatch.KindLive}, testKinds...), Schemes: []string{despatch.SchemeSent},
 			Capacity: despatch.Capacity{Cores: 8, Memory: 16, Storage: 100},
 		})
@@ -43,7 +43,7 @@ func homeAt(node identity.NodeName, path string) ivoa.Stored {
 
 // keeps puts a file into a user's home.
 func (w *world) keeps(caller identity.Caller, path, text string) {
-	home, err := w.Stores.Open(caller, homeAt(w.options.Name, path), stores.ToWrite)
+	home, err := w.Stores.Open(caller, homeAt(w.options.Name, path), filestore.ToWrite)
 	require.NoError(w.t, err)
 	_, err = home.Write(context.Background(), path, strings.NewReader(text), int64(len(text)))
 	require.NoError(w.t, err)
@@ -68,11 +68,11 @@ func reads(location string, mode ivoa.VolumeMode) func(*ivoa.ExecutionRequest) {
 type aliceLender struct{ at *Broker }
 
 func (l aliceLender) LendStored(ctx context.Context, _ identity.NodeName, _ string, at ivoa.Stored) (io.ReadSeekCloser, string, error) {
-	place, err := l.at.Stores.Open(alice, at, stores.ToRead)
+	place, err := l.at.Stores.Open(alice, at, filestore.ToRead)
 	if err != nil {
 		return nil, "", err
 	}
-	content, err := stores.Read(ctx, place, at.Path)
+	content, err := filestore.Read(ctx, place, at.Path)
 	if err != nil {
 		return nil, "", err
 	}
@@ -103,7 +103,7 @@ func TestASessionReadsWhatIsInAStoreOfAnyNode(t *testing.T) {
 				assert.Equal(t, path == "my data/", stage.Unpack)
 				ref, err := identity.ParseUUID(d.HistoryRef)
 				require.NoError(t, err)
-				file, err := w.Staged(context.Background(), builtIn, ref, "stage-1")
+				file, err := w.Staging.Staged(context.Background(), builtIn, ref, "stage-1")
 				require.NoError(t, err)
 				assert.Contains(t, contentOf(t, file, err), want)
 				w.finish(d)
@@ -177,7 +177,7 @@ func TestADirectoryIsMountedLiveAtItsNode(t *testing.T) {
 		require.NotNil(t, live)
 		assert.Equal(t, location, live.Location)
 		require.NoError(t, os.WriteFile(filepath.Join(live.Root, live.Path, "out"), []byte("written"), 0o600))
-		home, err := a.Stores.Open(alice, homeAt("a", ""), stores.ToRead)
+		home, err := a.Stores.Open(alice, homeAt("a", ""), filestore.ToRead)
 		require.NoError(t, err)
 		file, _, err := home.Open(context.Background(), "runs/7/out")
 		assert.Equal(t, "written", contentOf(t, file, err))
@@ -212,7 +212,7 @@ func TestAStoredFileIsBroughtOnceForEachVersion(t *testing.T) {
 			d := b.takeWork()
 			ref, err := identity.ParseUUID(d.HistoryRef)
 			require.NoError(t, err)
-			file, err := b.Staged(context.Background(), builtIn, ref, "stage-1")
+			file, err := b.Staging.Staged(context.Background(), builtIn, ref, "stage-1")
 			require.NoError(t, err)
 			assert.Equal(t, text, contentOf(t, file, err))
 			b.finish(d)

@@ -137,7 +137,7 @@ func (s *storm) checkCounts() {
 		}
 		if store.InProgress(x) {
 			attempts++
-			a := s.dispatch.Attempts(s.tx)[x.Attempt.Ref]
+			a := s.Dispatch.Attempts(s.tx)[x.Attempt.Ref]
 			require.NotNil(s.t, a, "attempt %s of session %s", x.Attempt.Ref, x.ID)
 			require.Equal(s.t, x.ID, a.Session)
 			require.Equal(s.t, x.Fence, a.Fence)
@@ -145,7 +145,7 @@ func (s *storm) checkCounts() {
 			byExecutor[a.Executor]++
 		}
 	}
-	require.Len(s.t, s.dispatch.Attempts(s.tx), attempts)
+	require.Len(s.t, s.Dispatch.Attempts(s.tx), attempts)
 	require.Len(s.t, s.booking.Holds.Sets(s.tx), len(sets))
 	for user, n := range open {
 		require.Len(s.t, s.booking.Holds.Open(s.tx, user), n)
@@ -264,7 +264,7 @@ func (s *storm) promises() []string {
 // STALLED, and of the last attempts none goes beyond what the policy allows
 // (promise 3).
 func (s *storm) checkHistory(x *store.Session) {
-	entries, next, err := s.History(context.Background(), operator, nil, accounting.HistoryFilter{Session: accounting.SessionID(x.ID.String())}, "", 1000)
+	entries, next, err := s.Record.History(context.Background(), operator, nil, accounting.HistoryFilter{Session: accounting.SessionID(x.ID.String())}, "", 1000)
 	require.NoError(s.t, err)
 	require.Empty(s.t, next)
 	assert.Len(s.t, entries, x.Attempt.Number)
@@ -286,7 +286,7 @@ func (s *storm) checkHistory(x *store.Session) {
 func (s *storm) checkRecord() {
 	ctx := context.Background()
 	for _, u := range s.accepted {
-		x, err := s.sessions.Stored(operator, sessions.ToRead, u)
+		x, err := s.Sessions.Stored(operator, sessions.ToRead, u)
 		require.NoError(s.t, err)
 		ends := 0
 		for _, step := range x.Trail {
@@ -300,7 +300,7 @@ func (s *storm) checkRecord() {
 	}
 	charged := map[string]int{}
 	for _, side := range []accounting.Side{accounting.Charged, accounting.Held} {
-		accounts, _, err := s.Accounts(ctx, operator, nil, accounting.AccountFilter{Side: side}, "", 1000)
+		accounts, _, err := s.Record.Accounts(ctx, operator, nil, accounting.AccountFilter{Side: side}, "", 1000)
 		require.NoError(s.t, err)
 		for _, a := range accounts {
 			if side == accounting.Held {
@@ -312,7 +312,7 @@ func (s *storm) checkRecord() {
 			}
 			var cursor accounting.Cursor
 			for {
-				entries, next, err := s.Entries(ctx, operator, nil, a.ID, cursor, 1000)
+				entries, next, err := s.Record.Entries(ctx, operator, nil, a.ID, cursor, 1000)
 				require.NoError(s.t, err)
 				for _, e := range entries {
 					charged[string(e.HistoryRef)]++

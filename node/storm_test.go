@@ -19,6 +19,7 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/offers"
+	"starling/node/problem"
 	"starling/node/site"
 	"starling/scheduling"
 )
@@ -158,7 +159,7 @@ func (s *storm) ask() {
 func (s *storm) direct() {
 	made, err := s.Direct(context.Background(), s.user(), s.randomRequest(), nil, "", offers.Asking{})
 	if err != nil {
-		require.Equal(s.t, CodeRefused, codeOf(err), "%v", err)
+		require.Equal(s.t, problem.CodeRefused, codeOf(err), "%v", err)
 		return
 	}
 	s.accepted = append(s.accepted, id(s.t, made))
@@ -171,9 +172,9 @@ func (s *storm) set(of []identity.UUID, phase ivoa.SessionPhase) (identity.UUID,
 	}
 	// The newest are the most interesting.
 	u := of[len(of)-1-s.random.IntN(min(len(of), 12))]
-	_, err := s.Update(context.Background(), operator, u, ivoa.SetPhase(phase), "")
+	_, err := s.Sessions.Update(context.Background(), operator, u, ivoa.SetPhase(phase), "")
 	if err != nil {
-		require.Equal(s.t, CodeConflict, codeOf(err), "%v", err)
+		require.Equal(s.t, problem.CodeConflict, codeOf(err), "%v", err)
 	}
 	return u, err == nil
 }
@@ -189,7 +190,7 @@ func (s *storm) cancel() { s.set(s.accepted, ivoa.SessionCancelled) }
 // despatch lets some executor poll.
 func (s *storm) despatch() {
 	by, executor := s.somebody()
-	d, reasons, err := s.Despatch(context.Background(), by, executor, 0)
+	d, reasons, err := s.Dispatch.Despatch(context.Background(), by, executor, 0)
 	require.NoError(s.t, err)
 	if d == nil {
 		require.NotNil(s.t, reasons)
@@ -211,9 +212,9 @@ func (s *storm) waitForWork() {
 	by, executor := s.somebody()
 	b, patience := s.Broker, time.Duration(s.random.IntN(40))*time.Second
 	s.polls.Go(func() {
-		d, _, err := b.Despatch(context.Background(), by, executor, patience)
+		d, _, err := b.Dispatch.Despatch(context.Background(), by, executor, patience)
 		if err != nil {
-			assert.Equal(s.t, CodeUnavailable, codeOf(err), "%v", err)
+			assert.Equal(s.t, problem.CodeUnavailable, codeOf(err), "%v", err)
 			return
 		}
 		if d != nil {
@@ -240,7 +241,7 @@ func (s *storm) hangUp() {
 	by, executor := s.somebody()
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
-	d, _, err := s.Despatch(ctx, by, executor, 0)
+	d, _, err := s.Dispatch.Despatch(ctx, by, executor, 0)
 	require.Nil(s.t, d)
 	if err != nil {
 		require.ErrorIs(s.t, err, context.Canceled)
@@ -253,11 +254,11 @@ func (s *storm) late() {
 		return
 	}
 	w := s.gone[s.random.IntN(len(s.gone))]
-	_, err := s.Report(context.Background(), w.by, ref(s.t, w.Despatch), despatch.Updates{Fence: w.Fence, Updates: []despatch.Update{
+	_, err := s.Dispatch.Report(context.Background(), w.by, ref(s.t, w.Despatch), despatch.Updates{Fence: w.Fence, Updates: []despatch.Update{
 		{Key: "late", Type: despatch.LogLine, Message: "here I am", Time: time.Now()},
 	}}, 0)
 	if err != nil {
-		require.Equal(s.t, CodeConflict, codeOf(err), "%v", err)
+		require.Equal(s.t, problem.CodeConflict, codeOf(err), "%v", err)
 	}
 }
 
@@ -290,9 +291,9 @@ func (s *storm) report() {
 	case 6:
 		u.Type, u.Progress = despatch.Progressed, ptr(s.random.Float64())
 	}
-	_, err := s.Report(context.Background(), w.by, ref(s.t, w.Despatch), despatch.Updates{Fence: w.Fence, Updates: []despatch.Update{u}}, 0)
+	_, err := s.Dispatch.Report(context.Background(), w.by, ref(s.t, w.Despatch), despatch.Updates{Fence: w.Fence, Updates: []despatch.Update{u}}, 0)
 	if err != nil {
-		require.Equal(s.t, CodeConflict, codeOf(err), "%v", err)
+		require.Equal(s.t, problem.CodeConflict, codeOf(err), "%v", err)
 	}
 }
 
@@ -315,19 +316,19 @@ func (s *storm) complete() {
 // finish completes a despatch, and now and then again.
 func (s *storm) finish(w *work, c despatch.Completion) {
 	s.drop(w)
-	answer, err := s.Complete(context.Background(), w.by, ref(s.t, w.Despatch), c)
+	answer, err := s.Dispatch.Complete(context.Background(), w.by, ref(s.t, w.Despatch), c)
 	switch {
 	case err == nil:
 		require.Equal(s.t, s.done[w.HistoryRef], answer.Duplicate)
 		s.done[w.HistoryRef] = true
-	case codeOf(err) == CodeUnavailable:
+	case codeOf(err) == problem.CodeUnavailable:
 		s.unsure[w.HistoryRef] = true
 		return
 	default: // the lease was lost
-		require.Equal(s.t, CodeConflict, codeOf(err), "%v", err)
+		require.Equal(s.t, problem.CodeConflict, codeOf(err), "%v", err)
 	}
 	if s.random.IntN(4) == 0 && err == nil {
-		answer, err = s.Complete(context.Background(), w.by, ref(s.t, w.Despatch), c)
+		answer, err = s.Dispatch.Complete(context.Background(), w.by, ref(s.t, w.Despatch), c)
 		require.NoError(s.t, err)
 		require.True(s.t, answer.Duplicate)
 	}
@@ -372,7 +373,7 @@ func (s *storm) externalRegistration(name string) despatch.Registration {
 }
 
 func (s *storm) registerExternal(r despatch.Registration) {
-	answer, _, err := s.Register(context.Background(), robot, r)
+	answer, _, err := s.Dispatch.Register(context.Background(), robot, r)
 	require.NoError(s.t, err)
 	s.external[r.Name], err = identity.ParseUUID(answer.UUID)
 	require.NoError(s.t, err)
@@ -392,11 +393,11 @@ func (s *storm) crashSometime() {
 // failDisk lets writes fail for a while, in which things happen.
 func (s *storm) failDisk() {
 	s.diskFull.Store(true)
-	_, err := s.Ask(context.Background(), alice, request(1), nil, offers.Asking{})
-	require.Equal(s.t, CodeUnavailable, codeOf(err))
+	_, err := s.Sessions.Ask(context.Background(), alice, request(1), nil, offers.Asking{})
+	require.Equal(s.t, problem.CodeUnavailable, codeOf(err))
 	if w := s.some(); w != nil {
-		_, err := s.Complete(context.Background(), w.by, ref(s.t, w.Despatch), completion(w.Despatch, despatch.Completed))
-		require.Equal(s.t, CodeUnavailable, codeOf(err))
+		_, err := s.Dispatch.Complete(context.Background(), w.by, ref(s.t, w.Despatch), completion(w.Despatch, despatch.Completed))
+		require.Equal(s.t, problem.CodeUnavailable, codeOf(err))
 	}
 	time.Sleep(time.Duration(s.random.IntN(5)) * time.Second)
 	s.diskFull.Store(false)
@@ -458,7 +459,7 @@ func (s *storm) checkNothingIsLeft() {
 	assert.Zero(s.t, s.tx.Live())
 	assert.Empty(s.t, s.booking.Holds.Sets(s.tx))
 	assert.Empty(s.t, s.booking.Holds.Sets(s.tx))
-	assert.Empty(s.t, s.dispatch.Attempts(s.tx))
+	assert.Empty(s.t, s.Dispatch.Attempts(s.tx))
 	for _, p := range s.booking.Pools(s.tx) {
 		assert.True(s.t, p.Running.IsZero(), "%v is running", p.Running)
 		p.Timeline.Prune(instantOf(s.site.Now()))

@@ -21,11 +21,8 @@ const (
 	sweepKeysBatch = 2000
 )
 
-// sweeper removes what a broker needs no more.
-type sweeper struct{ *Broker }
-
-// run forgets, now and then, offers that came to nothing long ago.
-func (s sweeper) run(ctx context.Context) {
+// runSweeper forgets, now and then, offers that came to nothing long ago.
+func (b *Broker) runSweeper(ctx context.Context) {
 	tick := time.NewTicker(sweepEvery)
 	defer tick.Stop()
 	var swept identity.UUID
@@ -35,15 +32,15 @@ func (s sweeper) run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-tick.C:
-			swept = s.sweep(ctx, swept)
-			s.sweepKeys(ctx)
-			s.sweepUploads()
-			s.Service.Sweep(ctx)
+			swept = b.sweep(ctx, swept)
+			b.sweepKeys(ctx)
+			b.sweepUploads()
+			b.Staging.Sweep(ctx)
 			if time.Since(homes) > sweepHomesEvery {
 				homes = time.Now()
-				s.sweepHomes(ctx, homes)
+				b.sweepHomes(ctx, homes)
 			}
-			s.site.Engine.Decide(func(tx *engine.Tx) { s.booking.Tally(tx).Forget(tx.Now()) })
+			b.site.Engine.Decide(func(tx *engine.Tx) { b.booking.Tally(tx).Forget(tx.Now()) })
 		}
 	}
 }
@@ -51,19 +48,19 @@ func (s sweeper) run(ctx context.Context) {
 // sweep forgets every offer set of which no offer was accepted, once its retention
 // has passed. The others stay for ever: so that they aren't read again each time, it
 // begins behind the set given, and returns behind which to begin next.
-func (s sweeper) sweep(ctx context.Context, from identity.UUID) identity.UUID {
+func (b *Broker) sweep(ctx context.Context, from identity.UUID) identity.UUID {
 	// A set is stored when other nodes have answered, some time after its UUID was made.
-	before := s.site.Now().Add(-scheduling.SpanOf(max(s.site.Sessions.OfferRetention, sweepEvery)))
+	before := b.site.Now().Add(-scheduling.SpanOf(max(b.site.Sessions.OfferRetention, sweepEvery)))
 	after, open := from, false
-	for ctx.Err() == nil && s.site.Store.Failed() == nil {
-		old, err := s.oldSets(after, before)
+	for ctx.Err() == nil && b.site.Store.Failed() == nil {
+		old, err := b.oldSets(after, before)
 		if err != nil {
-			s.site.Log.Error("old offers can't be read", "error", err)
+			b.site.Log.Error("old offers can't be read", "error", err)
 			return from
 		}
 		if len(old.stale) > 0 {
-			if s.forget(ctx, func(disk *store.Tx) error {
-				if err := disk.PutHighWater(s.site.Mint.HighWater()); err != nil {
+			if b.forget(ctx, func(disk *store.Tx) error {
+				if err := disk.PutHighWater(b.site.Mint.HighWater()); err != nil {
 					return err
 				}
 				for _, set := range old.stale {
@@ -88,8 +85,8 @@ func (s sweeper) sweep(ctx context.Context, from identity.UUID) identity.UUID {
 }
 
 // forget removes rows that nobody needs any more.
-func (s sweeper) forget(ctx context.Context, rows func(*store.Tx) error) error {
-	return s.site.Engine.Do(ctx, func(tx *engine.Tx) error {
+func (b *Broker) forget(ctx context.Context, rows func(*store.Tx) error) error {
+	return b.site.Engine.Do(ctx, func(tx *engine.Tx) error {
 		tx.Store(rows)
 		return nil
 	})
@@ -100,19 +97,19 @@ func (s sweeper) forget(ctx context.Context, rows func(*store.Tx) error) error {
 const keyLifetime = scheduling.Day
 
 // sweepKeys forgets old idempotency keys.
-func (s sweeper) sweepKeys(ctx context.Context) {
+func (b *Broker) sweepKeys(ctx context.Context) {
 	var from []byte
-	for ctx.Err() == nil && s.site.Store.Failed() == nil {
+	for ctx.Err() == nil && b.site.Store.Failed() == nil {
 		var old [][]byte
-		if err := s.site.Store.View(func(tx *store.Tx) error {
-			old, from = tx.OldKeys(from, s.site.Now().Add(-keyLifetime), sweepKeysBatch)
+		if err := b.site.Store.View(func(tx *store.Tx) error {
+			old, from = tx.OldKeys(from, b.site.Now().Add(-keyLifetime), sweepKeysBatch)
 			return nil
 		}); err != nil {
-			s.site.Log.Error("old idempotency keys can't be read", "error", err)
+			b.site.Log.Error("old idempotency keys can't be read", "error", err)
 			return
 		}
 		if len(old) > 0 {
-			if s.forget(ctx, func(disk *store.Tx) error { return disk.DeleteKeys(old) }) != nil {
+			if b.forget(ctx, func(disk *store.Tx) error { return disk.DeleteKeys(old) }) != nil {
 				return
 			}
 		}
@@ -123,28 +120,28 @@ func (s sweeper) sweepKeys(ctx context.Context) {
 }
 
 // sweepUploads removes sent files that have been kept long enough.
-func (s sweeper) sweepUploads() {
-	if s.site.Uploads == nil {
+func (b *Broker) sweepUploads() {
+	if b.site.Uploads == nil {
 		return
 	}
 	inProgress := func(ref identity.UUID) (found bool) {
-		s.site.Engine.Decide(func(tx *engine.Tx) { found = s.dispatch.Attempts(tx)[ref] != nil })
+		b.site.Engine.Decide(func(tx *engine.Tx) { found = b.Dispatch.Attempts(tx)[ref] != nil })
 		return found
 	}
 	// Files bear the system's time, not the broker's.
-	if err := s.site.Uploads.Sweep(time.Now().Add(-s.site.UploadRetention), inProgress); err != nil {
-		s.site.Log.Error("sent files that have been kept long enough can't be removed", "error", err)
+	if err := b.site.Uploads.Sweep(time.Now().Add(-b.site.UploadRetention), inProgress); err != nil {
+		b.site.Log.Error("sent files that have been kept long enough can't be removed", "error", err)
 	}
 }
 
 // sweepHomes removes from users' homes what nobody uses any more.
-func (s sweeper) sweepHomes(ctx context.Context, now time.Time) {
+func (b *Broker) sweepHomes(ctx context.Context, now time.Time) {
 	live := func(run identity.UUID) (found bool) {
-		s.site.Engine.Decide(func(tx *engine.Tx) { found = tx.Session(run) != nil })
+		b.site.Engine.Decide(func(tx *engine.Tx) { found = tx.Session(run) != nil })
 		return found
 	}
-	if err := s.Stores.Sweep(ctx, now, live); err != nil && ctx.Err() == nil {
-		s.site.Log.Error("old files in users' homes can't be removed", "error", err)
+	if err := b.Stores.Sweep(ctx, now, live); err != nil && ctx.Err() == nil {
+		b.site.Log.Error("old files in users' homes can't be removed", "error", err)
 	}
 }
 
@@ -157,9 +154,9 @@ type oldSets struct {
 }
 
 // oldSets looks at the offer sets behind one, as many as fit into a pass.
-func (s sweeper) oldSets(after identity.UUID, before scheduling.Instant) (oldSets, error) {
+func (b *Broker) oldSets(after identity.UUID, before scheduling.Instant) (oldSets, error) {
 	old := oldSets{last: after}
-	err := s.site.Store.View(func(tx *store.Tx) error {
+	err := b.site.Store.View(func(tx *store.Tx) error {
 		return tx.OfferSetsAfter(after, before, func(set *store.OfferSet) (bool, error) {
 			stale := true
 			for _, id := range set.Offers {

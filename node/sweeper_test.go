@@ -10,14 +10,15 @@ import (
 	"go.etcd.io/bbolt"
 
 	"starling/api/ivoa"
+	"starling/node/problem"
 	"starling/node/site"
 )
 
 // gone expects that a session is forgotten.
 func (w *world) gone(s *ivoa.Session) {
 	w.t.Helper()
-	_, err := w.Session(context.Background(), alice, id(w.t, s))
-	assert.Equal(w.t, CodeNotFound, codeOf(err))
+	_, err := w.Sessions.Session(context.Background(), alice, id(w.t, s))
+	assert.Equal(w.t, problem.CodeNotFound, codeOf(err))
 }
 
 // What was accepted is kept for ever, and would be more to read with every day. That

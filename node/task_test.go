@@ -108,7 +108,7 @@ func TestATaskIsSeveralRunsInTheSameVolumes(t *testing.T) {
 		began := time.Now()
 		phase := func(u despatch.Update) *ivoa.Session {
 			u.Key, u.Time = u.Type+u.Action, time.Now()
-			_, err := w.Report(context.Background(), robot, ref(t, d), despatch.Updates{Fence: d.Fence, Updates: []despatch.Update{u}}, 0)
+			_, err := w.Dispatch.Report(context.Background(), robot, ref(t, d), despatch.Updates{Fence: d.Fence, Updates: []despatch.Update{u}}, 0)
 			require.NoError(t, err)
 			synctest.Wait()
 			time.Sleep(time.Second)
@@ -131,7 +131,7 @@ func TestATaskIsSeveralRunsInTheSameVolumes(t *testing.T) {
 
 		done := completion(d, despatch.Completed)
 		done.Steps = []despatch.Step{first, second, {Action: "run-7", Start: began, End: began}}
-		_, err := w.Complete(context.Background(), robot, ref(t, d), done)
+		_, err := w.Dispatch.Complete(context.Background(), robot, ref(t, d), done)
 		require.NoError(t, err)
 		now = w.session(s)
 		require.Len(t, now.Steps, 2, "there is no run-7")
@@ -175,7 +175,7 @@ func TestDataHaveTheNamesThatTheyAreGiven(t *testing.T) {
 // onlyLentNow is a world whose own executor runs no processes.
 func onlyLentNow(t *testing.T) *world {
 	w := newWorld(t)
-	_, _, err := w.Register(context.Background(), builtIn, despatch.Registration{Name: "process", Kinds: []string{ivoa.KindJupyterNotebook}})
+	_, _, err := w.Dispatch.Register(context.Background(), builtIn, despatch.Registration{Name: "process", Kinds: []string{ivoa.KindJupyterNotebook}})
 	require.NoError(t, err)
 	return w
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/api/ivoa"
+	"starling/node/problem"
 	"starling/scheduling"
 )
 
@@ -42,7 +43,7 @@ func TestPromise9TimingsThatMakeNoSenseAreObjections(t *testing.T) {
 		assert.NotEmpty(t, q.Objections[0].Kind, name)
 	}
 	_, err := read(t, timedProgram(day1, "monitor-1.0', period: hourly, window: PT1M"))
-	assert.Equal(t, CodeInvalid, codeOf(err))
+	assert.Equal(t, problem.CodeInvalid, codeOf(err))
 	assert.ErrorContains(t, err, "/schedule/timing/period")
 }
 

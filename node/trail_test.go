@@ -19,6 +19,7 @@ import (
 	"starling/federation/identity"
 	"starling/node/audit"
 	"starling/node/offers"
+	"starling/node/problem"
 	"starling/node/sessions"
 	"starling/node/site"
 )
@@ -26,7 +27,7 @@ import (
 // trail is what the audit trail says, the oldest first, to somebody.
 func (w *world) trail(caller identity.Caller) []accounting.AuditEntry {
 	w.t.Helper()
-	page, next, err := w.Audit(context.Background(), caller, nil, accounting.AuditFilter{Oldest: true}, "", 1000)
+	page, next, err := w.Record.Audit(context.Background(), caller, nil, accounting.AuditFilter{Oldest: true}, "", 1000)
 	require.NoError(w.t, err)
 	require.Empty(w.t, next)
 	return page
@@ -63,7 +64,7 @@ func TestWhatWasAllowedIsOnRecordWithWhatItDid(t *testing.T) {
 	via.Via, via.Subject.Issuer = []identity.NodeName{"jpsrc", "uksrc"}, "https://iam.example"
 	accepted, err := w.update(via, w.offer(alice, request(1)), ivoa.SessionAccepted)
 	require.NoError(t, err)
-	again, err := w.Update(context.Background(), alice, id(t, accepted), ivoa.SetPhase(ivoa.SessionCancelled), "")
+	again, err := w.Sessions.Update(context.Background(), alice, id(t, accepted), ivoa.SetPhase(ivoa.SessionCancelled), "")
 	require.NoError(t, err)
 	require.Equal(t, ivoa.SessionCancelled, again.Phase)
 	_, err = w.Direct(context.Background(), bob, request(1), nil, "", offers.Asking{})
@@ -74,11 +75,11 @@ func TestWhatWasAllowedIsOnRecordWithWhatItDid(t *testing.T) {
 	others := w.offer(bob, request(1))
 	_, err = w.update(operator, others, ivoa.SessionRejected)
 	require.NoError(t, err)
-	_, err = w.Enrol(context.Background(), operator, accounting.EnrolOwner{Owner: accounting.Proposal("P-7"), Name: "Deep"})
+	_, err = w.Record.Enrol(context.Background(), operator, accounting.EnrolOwner{Owner: accounting.Proposal("P-7"), Name: "Deep"})
 	require.NoError(t, err)
-	_, _, err = w.Register(context.Background(), robot, despatch.Registration{Name: "telescope", Kinds: []string{ivoa.KindSequence}, Capacity: despatch.Capacity{Cores: 1}})
+	_, _, err = w.Dispatch.Register(context.Background(), robot, despatch.Registration{Name: "telescope", Kinds: []string{ivoa.KindSequence}, Capacity: despatch.Capacity{Cores: 1}})
 	require.NoError(t, err)
-	require.NoError(t, w.Permit(context.Background(), operator, audit.ActionExpel, "node:jpsrc"))
+	require.NoError(t, w.Audit.Permit(context.Background(), operator, audit.ActionExpel, "node:jpsrc"))
 	want := []string{
 		"alice accept session: allowed by owner", "alice cancel session: allowed by owner", "bob direct session: allowed by owner",
 		"oscar reject session: allowed by role operator", "oscar enrol proposal: allowed by role operator",
@@ -96,7 +97,7 @@ func TestWhatWasAllowedIsOnRecordWithWhatItDid(t *testing.T) {
 	open := w.offer(alice, request(1))
 	w.diskFull.Store(true)
 	_, err = w.update(alice, open, ivoa.SessionAccepted)
-	assert.Equal(t, CodeUnavailable, codeOf(err))
+	assert.Equal(t, problem.CodeUnavailable, codeOf(err))
 	w.diskFull.Store(false)
 	w.crash()
 	assert.Equal(t, ivoa.SessionOffered, w.session(open).Phase)
@@ -119,37 +120,37 @@ func TestPromise8RefusalsAreOnRecordAndBounded(t *testing.T) {
 			if i == 1 {
 				synctest.Wait() // the first of each is written at once, by itself
 			}
-			_, err := w.Session(ctx, bob, u)
-			require.Equal(t, CodeNotFound, codeOf(err))
-			_, _, err = w.OpenFile(ctx, bob, u, "m.fits")
-			require.Equal(t, CodeNotFound, codeOf(err))
+			_, err := w.Sessions.Session(ctx, bob, u)
+			require.Equal(t, problem.CodeNotFound, codeOf(err))
+			_, _, err = w.Sessions.OpenFile(ctx, bob, u, "m.fits")
+			require.Equal(t, problem.CodeNotFound, codeOf(err))
 			_, err = w.update(bob, s, ivoa.SessionCancelled)
-			require.Equal(t, CodeNotFound, codeOf(err))
+			require.Equal(t, problem.CodeNotFound, codeOf(err))
 			_, err = w.update(auditor, s, ivoa.SessionCancelled)
-			require.Equal(t, CodeForbidden, codeOf(err))
-			_, err = w.OfferSet(ctx, bob, setID)
-			require.Equal(t, CodeNotFound, codeOf(err))
-			_, err = w.HistoryEntry(ctx, bob, nil, ref(t, d))
-			require.Equal(t, CodeNotFound, codeOf(err))
-			_, _, err = w.Despatch(ctx, thief, w.executor, 0)
-			require.Equal(t, CodeNotFound, codeOf(err))
-			_, err = w.Report(ctx, thief, ref(t, d), despatch.Updates{Fence: d.Fence}, 0)
-			require.Equal(t, CodeNotFound, codeOf(err))
-			_, err = w.Sessions(ctx, bob, sessions.SessionFilter{Owner: "alice"}, "", 0)
-			require.Equal(t, CodeForbidden, codeOf(err))
-			_, err = w.Ask(ctx, thief, request(1), nil, offers.Asking{})
-			require.Equal(t, CodeForbidden, codeOf(err))
-			_, err = w.Enrol(ctx, bob, accounting.EnrolOwner{Owner: accounting.Proposal("P-7")})
-			require.Equal(t, CodeForbidden, codeOf(err))
-			require.Equal(t, CodeForbidden, codeOf(w.Permit(ctx, auditor, audit.ActionLeave, "node:test")))
-			require.Equal(t, CodeForbidden, codeOf(w.Permit(ctx, bob, audit.ActionReadAll, "metrics:test")))
+			require.Equal(t, problem.CodeForbidden, codeOf(err))
+			_, err = w.Sessions.OfferSet(ctx, bob, setID)
+			require.Equal(t, problem.CodeNotFound, codeOf(err))
+			_, err = w.Record.HistoryEntry(ctx, bob, nil, ref(t, d))
+			require.Equal(t, problem.CodeNotFound, codeOf(err))
+			_, _, err = w.Dispatch.Despatch(ctx, thief, w.executor, 0)
+			require.Equal(t, problem.CodeNotFound, codeOf(err))
+			_, err = w.Dispatch.Report(ctx, thief, ref(t, d), despatch.Updates{Fence: d.Fence}, 0)
+			require.Equal(t, problem.CodeNotFound, codeOf(err))
+			_, err = w.Sessions.Sessions(ctx, bob, sessions.SessionFilter{Owner: "alice"}, "", 0)
+			require.Equal(t, problem.CodeForbidden, codeOf(err))
+			_, err = w.Sessions.Ask(ctx, thief, request(1), nil, offers.Asking{})
+			require.Equal(t, problem.CodeForbidden, codeOf(err))
+			_, err = w.Record.Enrol(ctx, bob, accounting.EnrolOwner{Owner: accounting.Proposal("P-7")})
+			require.Equal(t, problem.CodeForbidden, codeOf(err))
+			require.Equal(t, problem.CodeForbidden, codeOf(w.Audit.Permit(ctx, auditor, audit.ActionLeave, "node:test")))
+			require.Equal(t, problem.CodeForbidden, codeOf(w.Audit.Permit(ctx, bob, audit.ActionReadAll, "metrics:test")))
 			// Of what isn't there, of strangers and of the node's own nothing is noted.
-			_, err = w.Session(ctx, bob, w.site.Mint.New(w.site.Now()))
-			require.Equal(t, CodeNotFound, codeOf(err))
-			_, err = w.Session(ctx, identity.Caller{}, u)
-			require.Equal(t, CodeNotFound, codeOf(err))
-			_, err = w.Session(ctx, builtIn, u)
-			require.Equal(t, CodeNotFound, codeOf(err))
+			_, err = w.Sessions.Session(ctx, bob, w.site.Mint.New(w.site.Now()))
+			require.Equal(t, problem.CodeNotFound, codeOf(err))
+			_, err = w.Sessions.Session(ctx, identity.Caller{}, u)
+			require.Equal(t, problem.CodeNotFound, codeOf(err))
+			_, err = w.Sessions.Session(ctx, builtIn, u)
+			require.Equal(t, problem.CodeNotFound, codeOf(err))
 		}
 		synctest.Wait()
 		want := []string{
@@ -173,8 +174,8 @@ func TestPromise8RefusalsAreOnRecordAndBounded(t *testing.T) {
 			assert.NotZero(t, e.Until, e.Action)
 			assert.NotEmpty(t, e.Reason, e.Action)
 		}
-		_, err = w.Session(ctx, bob, u)
-		require.Equal(t, CodeNotFound, codeOf(err))
+		_, err = w.Sessions.Session(ctx, bob, u)
+		require.Equal(t, problem.CodeNotFound, codeOf(err))
 		synctest.Wait()
 		assert.Len(t, w.told(auditor), len(before)+len(want)+1, "after that it is another")
 		w.audit()
@@ -186,15 +187,15 @@ func TestPromise8RefusalsAreOnRecordAndBounded(t *testing.T) {
 func TestPromise8WhoRegisteredAnExecutorNeedsItsRoleToDriveIt(t *testing.T) {
 	w := newWorld(t)
 	ctx := context.Background()
-	answer, _, err := w.Register(ctx, robot, despatch.Registration{Name: "telescope", Kinds: []string{ivoa.KindSequence}, Capacity: despatch.Capacity{Cores: 1}})
+	answer, _, err := w.Dispatch.Register(ctx, robot, despatch.Registration{Name: "telescope", Kinds: []string{ivoa.KindSequence}, Capacity: despatch.Capacity{Cores: 1}})
 	require.NoError(t, err)
 	executor, err := identity.ParseUUID(answer.UUID)
 	require.NoError(t, err)
-	_, _, err = w.Despatch(ctx, robot, executor, 0)
+	_, _, err = w.Dispatch.Despatch(ctx, robot, executor, 0)
 	require.NoError(t, err)
 	for _, other := range []identity.Caller{{User: robot.User, Roles: alice.Roles}, operator, thief, builtIn} {
-		_, _, err = w.Despatch(ctx, other, executor, 0)
-		assert.Equal(t, CodeNotFound, codeOf(err), other.User)
+		_, _, err = w.Dispatch.Despatch(ctx, other, executor, 0)
+		assert.Equal(t, problem.CodeNotFound, codeOf(err), other.User)
 	}
 }
 
@@ -206,19 +207,19 @@ func TestOthersFilesAreNotReadUnseen(t *testing.T) {
 	require.NoError(t, w.open(d, notebook))
 	ctx, u := context.Background(), id(t, s)
 	for _, caller := range []identity.Caller{alice, operator, auditor} {
-		content, _, err := w.OpenOutput(ctx, caller, u, despatch.RoleStdout)
+		content, _, err := w.Sessions.OpenOutput(ctx, caller, u, despatch.RoleStdout)
 		require.NoError(t, err)
 		require.NoError(t, content.Close())
-		_, err = w.Session(ctx, caller, u)
+		_, err = w.Sessions.Session(ctx, caller, u)
 		require.NoError(t, err)
 	}
 	for _, caller := range []identity.Caller{alice, operator} {
-		_, err := w.Connect(ctx, caller, u, "notebook")
+		_, err := w.Sessions.Connect(ctx, caller, u, "notebook")
 		require.NoError(t, err)
 	}
-	secret, _, err := w.Link(ctx, alice, u, "notebook")
+	secret, _, err := w.Sessions.Link(ctx, alice, u, "notebook")
 	require.NoError(t, err)
-	_, err = w.Enter(ctx, u, "notebook", secret)
+	_, err = w.Sessions.Enter(ctx, u, "notebook", secret)
 	require.NoError(t, err)
 	want := []string{
 		"alice accept session: allowed by owner", "alice link session: allowed by owner", "eve open session: allowed by role auditor",
@@ -238,8 +239,8 @@ func TestNotesAreBounded(t *testing.T) {
 		w := newWorld(t, func(o *site.Options) { o.Metrics = registry })
 		s := w.accepted(alice, request(1))
 		for i := range audit.MaxNotes + 10 {
-			_, err := w.Session(context.Background(), identity.Caller{User: fmt.Sprintf("sybil-%d\nINFO", i), Roles: bob.Roles}, id(t, s))
-			require.Equal(t, CodeNotFound, codeOf(err))
+			_, err := w.Sessions.Session(context.Background(), identity.Caller{User: fmt.Sprintf("sybil-%d\nINFO", i), Roles: bob.Roles}, id(t, s))
+			require.Equal(t, problem.CodeNotFound, codeOf(err))
 		}
 		families, err := registry.Gather()
 		require.NoError(t, err)
@@ -254,7 +255,7 @@ func TestNotesAreBounded(t *testing.T) {
 		synctest.Wait()
 		noted := 0
 		for cursor, more := accounting.Cursor(""), true; more; more = cursor != "" {
-			page, next, err := w.Audit(context.Background(), auditor, nil, accounting.AuditFilter{Action: "read"}, cursor, 1000)
+			page, next, err := w.Record.Audit(context.Background(), auditor, nil, accounting.AuditFilter{Action: "read"}, cursor, 1000)
 			require.NoError(t, err)
 			for _, e := range page {
 				assert.NotContains(t, e.User, "\n")
@@ -271,8 +272,8 @@ func TestNotesOutlastAFullDisk(t *testing.T) {
 		w := newWorld(t)
 		s := w.accepted(alice, request(1))
 		w.diskFull.Store(true)
-		_, err := w.Session(context.Background(), bob, id(t, s))
-		require.Equal(t, CodeNotFound, codeOf(err))
+		_, err := w.Sessions.Session(context.Background(), bob, id(t, s))
+		require.Equal(t, problem.CodeNotFound, codeOf(err))
 		synctest.Wait()
 		w.diskFull.Store(false)
 		time.Sleep(time.Minute)

@@ -123,7 +123,7 @@ func TestOtherSitesMustFindReplicasThemselves(t *testing.T) {
 	jp := newWorld(t, withSite(japan))
 	kinds := func(replicas ...ivoa.SkaoReplica) (here, elsewhere []string) {
 		req := request(1, lake(10e9, replicas...))
-		q, err := parse.Parse(req, nil, asked, jp.options.Offers, jp.offers.Known(t.Context(), alice, req))
+		q, err := parse.Parse(req, nil, asked, jp.options.Offers, jp.Offers.Known(t.Context(), alice, req))
 		require.NoError(t, err)
 		return q.DataKinds, q.PlainKinds()
 	}
@@ -201,8 +201,8 @@ func TestPromise8AReplicaElsewhereTeachesNothingOfTheSitesElement(t *testing.T) 
 		w.accepted(alice, request(1, lake(10e9, at("JPSRC_STORM", "https://mallory.example/slow"))))
 		d := w.takeWork()
 		w.stages(d, "stage-1", 1000*time.Second, 10e9)
-		assert.EqualValues(t, 2e9, w.dispatch.Transfers(w.tx).Rate("JPSRC_STORM"))
-		assert.InEpsilon(t, 1e7, float64(w.dispatch.Transfers(w.tx).Rate("mallory.example")), 0.01)
+		assert.EqualValues(t, 2e9, w.Dispatch.Transfers(w.tx).Rate("JPSRC_STORM"))
+		assert.InEpsilon(t, 1e7, float64(w.Dispatch.Transfers(w.tx).Rate("mallory.example")), 0.01)
 	})
 }
 
@@ -247,7 +247,7 @@ func TestASessionIsOfferedWhereItsDataAre(t *testing.T) {
 			o.Placement.Ask = 1
 		})
 		sites := func(policy string, replicas ...ivoa.SkaoReplica) (sites []string, first *ivoa.Session) {
-			set, err := f.worlds["a"].Ask(context.Background(), alice, request(1, lake(100e9, replicas...)), nil, offers.Asking{Placement: policy})
+			set, err := f.worlds["a"].Sessions.Ask(context.Background(), alice, request(1, lake(100e9, replicas...)), nil, offers.Asking{Placement: policy})
 			require.NoError(t, err)
 			require.Equal(t, ivoa.Yes, set.Result, "%v", set.Meta.Messages)
 			for _, o := range set.Offers {
@@ -277,7 +277,7 @@ func TestWhatASiteHasLearnedOthersKnow(t *testing.T) {
 			o.Placement.Ask = 1
 		})
 		best := func() string {
-			set, err := f.worlds["a"].Ask(context.Background(), alice, request(1, lake(10e9, at("FAR", "https://far.example/x"))), nil, offers.Asking{Placement: "fastest"})
+			set, err := f.worlds["a"].Sessions.Ask(context.Background(), alice, request(1, lake(10e9, at("FAR", "https://far.example/x"))), nil, offers.Asking{Placement: "fastest"})
 			require.NoError(t, err)
 			return string(f.ownerOf(set.Offers[0]).options.Name)
 		}

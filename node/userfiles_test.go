@@ -17,6 +17,7 @@ import (
 	"starling/federation/identity"
 	"starling/node/config"
 	"starling/node/data/blob"
+	"starling/node/problem"
 	"starling/node/site"
 )
 
@@ -41,7 +42,7 @@ func withUserFiles(t *testing.T) func(*site.Options) {
 }
 
 func (w *world) sendOwn(caller identity.Caller, text string) error {
-	_, err := w.Send(caller, despatch.Piece{SHA256: sumOf(text), Bytes: int64(len(text))}, strings.NewReader(text))
+	_, err := w.Staging.Send(caller, despatch.Piece{SHA256: sumOf(text), Bytes: int64(len(text))}, strings.NewReader(text))
 	return err
 }
 
@@ -49,14 +50,14 @@ func TestPromise8WhatAUserSendsIsHersAlone(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := newWorld(t, withUserFiles(t))
 		require.NoError(t, w.sendOwn(alice, "hers"))
-		content, err := w.Sent(alice, sumOf("hers"))
+		content, err := w.Staging.Sent(alice, sumOf("hers"))
 		assert.Equal(t, "hers", contentOf(t, content, err))
-		_, err = w.Sent(bob, sumOf("hers"))
-		assert.Equal(t, CodeNotFound, codeOf(err))
+		_, err = w.Staging.Sent(bob, sumOf("hers"))
+		assert.Equal(t, problem.CodeNotFound, codeOf(err))
 
-		assert.Equal(t, CodeTooLarge, codeOf(w.sendOwn(alice, "eleven byte")))
+		assert.Equal(t, problem.CodeTooLarge, codeOf(w.sendOwn(alice, "eleven byte")))
 		require.NoError(t, w.sendOwn(alice, "ten bytes."))
-		assert.Equal(t, CodeTooLarge, codeOf(w.sendOwn(alice, "no room")))
+		assert.Equal(t, problem.CodeTooLarge, codeOf(w.sendOwn(alice, "no room")))
 		require.NoError(t, w.sendOwn(bob, "no room"))
 	})
 }
@@ -68,7 +69,7 @@ func TestPromise8ANodeLendsFilesForSessionsOfTheirOwnersOnly(t *testing.T) {
 		w := newWorld(t, withUserFiles(t))
 		require.NoError(t, w.sendOwn(alice, "hers"))
 		lend := func(to identity.NodeName, s *ivoa.Session) error {
-			file, err := w.Lend(context.Background(), to, fanout.SentFile{Hold: s.UUID(), SHA256: sumOf("hers")})
+			file, err := w.Staging.Lend(context.Background(), to, fanout.SentFile{Hold: s.UUID(), SHA256: sumOf("hers")})
 			if err == nil {
 				require.NoError(t, file.Close())
 			}
@@ -124,7 +125,7 @@ func withFilesFromA(t *testing.T, lend http.HandlerFunc) (a, b *world) {
 		lend(w, r)
 		return true
 	}
-	_, _, err := b.Register(context.Background(), builtIn, despatch.Registration{
+	_, _, err := b.Dispatch.Register(context.Background(), builtIn, despatch.Registration{
 		Name: "process", Kinds: testKinds, Schemes: []string{despatch.SchemeSent}, Capacity: despatch.Capacity{Cores: 8, Memory: 16, Storage: 100},
 	})
 	require.NoError(t, err)
@@ -148,7 +149,7 @@ func TestFilesComeToWhereASessionIsBookedLongBeforeItStarts(t *testing.T) {
 		inTime(t, func(t *testing.T) {
 			var a, b *world
 			a, b = withFilesFromA(t, func(w http.ResponseWriter, r *http.Request) {
-				file, err := a.Sent(alice, r.URL.Query().Get("sha256"))
+				file, err := a.Staging.Sent(alice, r.URL.Query().Get("sha256"))
 				require.NoError(t, err)
 				defer file.Close()
 				http.ServeContent(w, r, "", time.Time{}, file)
@@ -160,7 +161,7 @@ func TestFilesComeToWhereASessionIsBookedLongBeforeItStarts(t *testing.T) {
 			}
 			s := b.accepted(alice, request(1, nextWeek("hers", 0)))
 			time.Sleep(2 * time.Minute)
-			content, err := b.Sent(alice, sumOf("hers"))
+			content, err := b.Staging.Sent(alice, sumOf("hers"))
 			assert.Equal(t, "hers", contentOf(t, content, err), s.UUID())
 		})
 	}
@@ -173,7 +174,7 @@ func TestFilesThatDoNotComeDelayNothingElse(t *testing.T) {
 			b.accepted(alice, request(1, nextWeek(strconv.Itoa(n), time.Duration(n)*time.Hour)))
 		}
 		began := time.Now()
-		b.Service.Sweep(context.Background())
+		b.Staging.Sweep(context.Background())
 		assert.Less(t, time.Since(began), 5*time.Second)
 	})
 }

@@ -25,7 +25,7 @@ type polled struct {
 func (w *world) pollAside(ctx context.Context, by identity.Caller, executor identity.UUID, patience time.Duration) <-chan polled {
 	answer := make(chan polled, 1)
 	go func() {
-		d, why, err := w.Despatch(ctx, by, executor, patience)
+		d, why, err := w.Dispatch.Despatch(ctx, by, executor, patience)
 		answer <- polled{d, why, err}
 	}()
 	synctest.Wait()
@@ -50,16 +50,16 @@ func TestPromise9TheReasonsCountAllThatMayCome(t *testing.T) {
 		w.takeWork()
 		w.accepted(alice, request(8)) // is to begin when that has ended
 
-		_, why, err := w.Despatch(context.Background(), builtIn, w.executor, 0)
+		_, why, err := w.Dispatch.Despatch(context.Background(), builtIn, w.executor, 0)
 		require.NoError(t, err)
 		assert.Equal(t, despatch.Reasons{despatch.ReasonVetoed: 1, despatch.ReasonNotYet: 2}, why)
-		small, _, err := w.Register(context.Background(), builtIn, despatch.Registration{
+		small, _, err := w.Dispatch.Register(context.Background(), builtIn, despatch.Registration{
 			Name: "small", Kinds: testKinds, Schemes: []string{"http"}, Capacity: despatch.Capacity{Cores: 2, Memory: 16, Storage: 100},
 		})
 		require.NoError(t, err)
 		u, err := identity.ParseUUID(small.UUID)
 		require.NoError(t, err)
-		_, why, err = w.Despatch(context.Background(), builtIn, u, 0)
+		_, why, err = w.Dispatch.Despatch(context.Background(), builtIn, u, 0)
 		require.NoError(t, err)
 		assert.Equal(t, despatch.Reasons{despatch.ReasonVetoed: 1, despatch.ReasonNotYet: 1, despatch.ReasonTooLarge: 1}, why)
 	})
@@ -70,7 +70,7 @@ func TestPromise9TheReasonsCountAllThatMayCome(t *testing.T) {
 func TestWorkIsGivenToWhoHasWaitedLongestAndCanDoIt(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := newWorld(t)
-		small, _, err := w.Register(context.Background(), builtIn, despatch.Registration{
+		small, _, err := w.Dispatch.Register(context.Background(), builtIn, despatch.Registration{
 			Name: "small", Kinds: testKinds, Schemes: []string{"http"}, Capacity: despatch.Capacity{Cores: 2, Memory: 16, Storage: 100},
 		})
 		require.NoError(t, err)

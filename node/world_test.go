@@ -168,7 +168,7 @@ var testKinds = []string{ivoa.KindProcess, ivoa.KindDockerContainer, ivoa.KindSi
 
 // register registers the world's built-in executor.
 func (w *world) register() {
-	answer, _, err := w.Register(context.Background(), builtIn, despatch.Registration{
+	answer, _, err := w.Dispatch.Register(context.Background(), builtIn, despatch.Registration{
 		Name: "process", Kinds: testKinds, Schemes: []string{"http", "https"},
 		Capacity: despatch.Capacity{Cores: w.options.Capacity.Cores, Memory: w.options.Capacity.Memory, Storage: w.options.Capacity.Storage},
 		Protocol: despatch.Protocol,
@@ -196,7 +196,7 @@ func request(cores int64, edit ...func(*ivoa.ExecutionRequest)) *ivoa.ExecutionR
 
 func (w *world) ask(caller identity.Caller, req *ivoa.ExecutionRequest) *ivoa.OfferSet {
 	w.t.Helper()
-	set, err := w.Ask(context.Background(), caller, req, nil, offers.Asking{})
+	set, err := w.Sessions.Ask(context.Background(), caller, req, nil, offers.Asking{})
 	require.NoError(w.t, err)
 	return set
 }
@@ -210,7 +210,7 @@ func (w *world) offer(caller identity.Caller, req *ivoa.ExecutionRequest) *ivoa.
 }
 
 func (w *world) update(caller identity.Caller, s *ivoa.Session, phase ivoa.SessionPhase) (*ivoa.Session, error) {
-	return w.Update(context.Background(), caller, id(w.t, s), ivoa.SetPhase(phase), "")
+	return w.Sessions.Update(context.Background(), caller, id(w.t, s), ivoa.SetPhase(phase), "")
 }
 
 // accepted asks and accepts the best.
@@ -232,10 +232,10 @@ func id(t testing.TB, s *ivoa.Session) identity.UUID {
 // session is what a session's owner sees of it.
 func (w *world) session(s *ivoa.Session) *ivoa.Session {
 	w.t.Helper()
-	stored, err := w.sessions.Stored(operator, sessions.ToRead, id(w.t, s))
+	stored, err := w.Sessions.Stored(operator, sessions.ToRead, id(w.t, s))
 	require.NoError(w.t, err)
 	owner := identity.Caller{User: string(stored.Owners.User.ID), Roles: alice.Roles}
-	now, err := w.Session(context.Background(), owner, id(w.t, s))
+	now, err := w.Sessions.Session(context.Background(), owner, id(w.t, s))
 	require.NoError(w.t, err)
 	return now
 }
@@ -243,7 +243,7 @@ func (w *world) session(s *ivoa.Session) *ivoa.Session {
 // take polls for a despatch, and expects one.
 func (w *world) takeWork() *despatch.Despatch {
 	w.t.Helper()
-	d, reasons, err := w.Despatch(context.Background(), builtIn, w.executor, 30*time.Second)
+	d, reasons, err := w.Dispatch.Despatch(context.Background(), builtIn, w.executor, 30*time.Second)
 	require.NoError(w.t, err)
 	require.NotNil(w.t, d, "nothing to do: %v", reasons)
 	return d
@@ -258,7 +258,7 @@ func ref(t testing.TB, d *despatch.Despatch) identity.UUID {
 
 // report sends one update of an action.
 func (w *world) report(d *despatch.Despatch, kind, action string) (despatch.UpdatesAnswer, error) {
-	return w.Report(context.Background(), builtIn, ref(w.t, d), despatch.Updates{Fence: d.Fence, Updates: []despatch.Update{
+	return w.Dispatch.Report(context.Background(), builtIn, ref(w.t, d), despatch.Updates{Fence: d.Fence, Updates: []despatch.Update{
 		{Key: kind + " " + action, Type: kind, Action: action, Time: time.Now()},
 	}}, 0)
 }
@@ -271,13 +271,13 @@ func completion(d *despatch.Despatch, outcome despatch.Outcome) despatch.Complet
 }
 
 func (w *world) complete(d *despatch.Despatch, c despatch.Completion) (record.CompletionAnswer, error) {
-	return w.Complete(context.Background(), builtIn, ref(w.t, d), c)
+	return w.Dispatch.Complete(context.Background(), builtIn, ref(w.t, d), c)
 }
 
 // audit checks that the ledger balances.
 func (w *world) audit() {
 	w.t.Helper()
-	require.NoError(w.t, w.record.Look(context.Background(), nil, ledger.Audit))
+	require.NoError(w.t, w.Record.Look(context.Background(), nil, ledger.Audit))
 }
 
 // free is what the node's own pool has free now.

@@ -16,7 +16,8 @@ import (
 	"starling/api/despatch"
 	"starling/api/internal/web"
 	"starling/api/ivoa"
-	"starling/node"
+	"starling/node/offers"
+	"starling/node/problem"
 	"starling/node/staging"
 )
 
@@ -95,7 +96,7 @@ func (h *Handlers) accept(v *web.Context, task *Task, key string) (_ string, err
 	wishes.warn(request.Executable.Base(), v.Began)
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(v.Request().Context()), patience)
 	defer cancel()
-	session, err := h.Broker.Direct(ctx, v.Caller, request, nil, key, node.Asking{Placement: wishes.policy, Sites: wishes.sites})
+	session, err := h.Broker.Direct(ctx, v.Caller, request, nil, key, offers.Asking{Placement: wishes.policy, Sites: wishes.sites})
 	if err != nil {
 		return "", refusal(err)
 	}
@@ -107,8 +108,8 @@ var dataLocation = regexp.MustCompile(`/data/(\d+)/location`)
 
 // refusal says why nobody runs a task.
 func refusal(err error) error {
-	var no *node.Problem
-	if !errors.As(err, &no) || no.Code != node.CodeRefused || no.Offers == nil || no.Offers.Meta == nil {
+	var no *problem.Problem
+	if !errors.As(err, &no) || no.Code != problem.CodeRefused || no.Offers == nil || no.Offers.Meta == nil {
 		return err
 	}
 	var reasons []string
@@ -120,7 +121,7 @@ func refusal(err error) error {
 	if len(reasons) == 0 {
 		return err
 	}
-	return &web.Fault{Status: http.StatusBadRequest, Code: string(node.CodeRefused), Detail: "no site runs this task: " + strings.Join(reasons, "; ")}
+	return &web.Fault{Status: http.StatusBadRequest, Code: string(problem.CodeRefused), Detail: "no site runs this task: " + strings.Join(reasons, "; ")}
 }
 
 // find brings what a task sends along to this node, and finds out where everything else is.
@@ -162,7 +163,7 @@ func (h *Handlers) locate(v *web.Context, member, url string) (string, error) {
 		return url, nil
 	}
 	location, err := h.Stores.Find(v.Caller, url)
-	var wrong *node.Problem
+	var wrong *problem.Problem
 	if errors.As(err, &wrong) && wrong.Field == "" {
 		named := *wrong
 		named.Field = member + "/url"

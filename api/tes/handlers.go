@@ -13,10 +13,11 @@ import (
 	"starling/api/internal/web"
 	"starling/api/ivoa"
 	"starling/federation/identity"
-	"starling/node"
+	"starling/node/filestore"
+	"starling/node/offers"
+	"starling/node/record"
 	"starling/node/sessions"
 	"starling/node/staging"
-	"starling/node/stores"
 )
 
 // Handlers answer the standard's operations.
@@ -33,13 +34,13 @@ type Handlers struct {
 
 // Broker is what this package asks of a node.
 type Broker interface {
-	Direct(ctx context.Context, caller identity.Caller, req *ivoa.ExecutionRequest, notices []ivoa.Notice, key string, how node.Asking) (*ivoa.Session, error)
+	Direct(ctx context.Context, caller identity.Caller, req *ivoa.ExecutionRequest, notices []ivoa.Notice, key string, how offers.Asking) (*ivoa.Session, error)
 	Session(ctx context.Context, caller identity.Caller, id identity.UUID) (*ivoa.Session, error)
 	Update(ctx context.Context, caller identity.Caller, id identity.UUID, update ivoa.Update, key string) (*ivoa.Session, error)
-	Sessions(ctx context.Context, caller identity.Caller, filter node.SessionFilter, cursor string, limit int) (node.SessionPage, error)
-	History(ctx context.Context, caller identity.Caller, how *node.Look, filter accounting.HistoryFilter, cursor accounting.Cursor, limit int) ([]accounting.HistoryEntry, accounting.Cursor, error)
-	HistoryEntry(ctx context.Context, caller identity.Caller, how *node.Look, ref identity.UUID) (accounting.HistoryEntry, error)
-	OpenOutput(ctx context.Context, caller identity.Caller, id identity.UUID, role string, attempt ...identity.UUID) (io.ReadSeekCloser, node.File, error)
+	Sessions(ctx context.Context, caller identity.Caller, filter sessions.SessionFilter, cursor string, limit int) (sessions.SessionPage, error)
+	History(ctx context.Context, caller identity.Caller, how *record.Look, filter accounting.HistoryFilter, cursor accounting.Cursor, limit int) ([]accounting.HistoryEntry, accounting.Cursor, error)
+	HistoryEntry(ctx context.Context, caller identity.Caller, how *record.Look, ref identity.UUID) (accounting.HistoryEntry, error)
+	OpenOutput(ctx context.Context, caller identity.Caller, id identity.UUID, role string, attempt ...identity.UUID) (io.ReadSeekCloser, sessions.File, error)
 	Results(ctx context.Context, caller identity.Caller, id identity.UUID, attempt ...identity.UUID) (*sessions.Results, error)
 	Send(caller identity.Caller, piece despatch.Piece, body io.Reader) (despatch.Received, error)
 	Inputs(caller identity.Caller) *staging.Inputs
@@ -53,7 +54,7 @@ type Stores interface {
 	// Prefixes are the beginnings of the URLs that can be translated.
 	Prefixes(caller identity.Caller) []string
 	// Open returns the store in which a place of this node is, for who may do there what she wants.
-	Open(caller identity.Caller, at ivoa.Stored, want stores.Access) (stores.Store, error)
+	Open(caller identity.Caller, at ivoa.Stored, want filestore.Access) (filestore.Store, error)
 }
 
 // Bases are the paths below which clients look for the service, in the order in which they do.

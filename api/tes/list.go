@@ -8,7 +8,7 @@ import (
 	"starling/api/internal/web"
 	"starling/api/ivoa"
 	"starling/federation/identity"
-	"starling/node"
+	"starling/node/sessions"
 )
 
 // Bounds of a page of tasks.
@@ -20,7 +20,7 @@ const (
 // list answers GET /tasks: the caller's tasks at all nodes, the newest first.
 func (h *Handlers) list(v *web.Context) error {
 	q := v.AnyQuery()
-	filter := node.SessionFilter{Kind: ivoa.KindTask, NamePrefix: q.Text("name_prefix"), Labels: tagsOf(q)}
+	filter := sessions.SessionFilter{Kind: ivoa.KindTask, NamePrefix: q.Text("name_prefix"), Labels: tagsOf(q)}
 	state, known := State(strings.ToUpper(q.Text("state"))), false
 	if filter.Phases, known = phasesOf(state); !known {
 		q.Wrong("state", "there is no state "+web.Clip(string(state)))

@@ -11,7 +11,8 @@ import (
 	"starling/api/internal/web"
 	"starling/api/ivoa"
 	"starling/federation/identity"
-	"starling/node"
+	"starling/node/offers"
+	"starling/node/record"
 )
 
 const (
@@ -24,7 +25,7 @@ const (
 
 // logs are what became of the attempts at a task, the first one first.
 func (h *Handlers) logs(v *web.Context, session *ivoa.Session, program *ivoa.Task, shown view) ([]TaskLog, error) {
-	attempts, _, err := h.Broker.History(v.Request().Context(), v.Caller, new(node.Look), accounting.HistoryFilter{Session: accounting.SessionID(session.UUID())}, "", mostAttempts)
+	attempts, _, err := h.Broker.History(v.Request().Context(), v.Caller, new(record.Look), accounting.HistoryFilter{Session: accounting.SessionID(session.UUID())}, "", mostAttempts)
 	if err != nil {
 		return nil, err
 	}
@@ -88,7 +89,7 @@ func addTo(metadata Texts, name, text string) {
 // reasonOf says why a task runs where it does.
 func reasonOf(session *ivoa.Session) string {
 	for _, m := range session.Meta.Messages {
-		if m.Kind == node.MessagePlace {
+		if m.Kind == offers.MessagePlace {
 			return m.Text
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/data/tree"
-	"starling/node/delivery"
+	"starling/node/stageout"
 )
 
 // outputs are the files that a task has sent to where they belong, once all of them are there.
@@ -24,7 +24,7 @@ func (h *Handlers) outputs(v *web.Context, session *ivoa.Session, program *ivoa.
 		return logs
 	}
 	defer results.Close()
-	for sent, err := range delivery.Matching(program.Results, results) {
+	for sent, err := range stageout.Matching(program.Results, results) {
 		if err != nil || sent.Result >= len(asked.Outputs) || sent.Kind == tree.Directory {
 			continue
 		}

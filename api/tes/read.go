@@ -9,7 +9,7 @@ import (
 	"starling/api/internal/web"
 	"starling/api/ivoa"
 	"starling/federation/identity"
-	"starling/node"
+	"starling/node/problem"
 )
 
 // A view says how much of a task is shown.
@@ -68,7 +68,7 @@ func isTask(s *ivoa.Session) bool {
 }
 
 func notFound(id string) error {
-	return &web.Fault{Status: http.StatusNotFound, Code: string(node.CodeNotFound), Detail: "there is no task " + web.Clip(id) + " here, or it isn't yours"}
+	return &web.Fault{Status: http.StatusNotFound, Code: string(problem.CodeNotFound), Detail: "there is no task " + web.Clip(id) + " here, or it isn't yours"}
 }
 
 // Cancelling is behind the id of a task in the path by which it is cancelled.
@@ -91,8 +91,8 @@ func (h *Handlers) cancel(v *web.Context) error {
 	}
 	if ended := []State{Complete, ExecutorError, SystemError, Canceled}; !slices.Contains(ended, stateOf(session)) {
 		_, err = h.Broker.Update(ctx, v.Caller, id, ivoa.SetPhase(ivoa.SessionCancelled), "")
-		var conflict *node.Problem
-		if errors.As(err, &conflict) && conflict.Code == node.CodeConflict { // it has ended meanwhile
+		var conflict *problem.Problem
+		if errors.As(err, &conflict) && conflict.Code == problem.CodeConflict { // it has ended meanwhile
 			err = nil
 		}
 	}

@@ -7,7 +7,7 @@ import (
 
 	"starling/api/internal/web"
 	"starling/api/ivoa"
-	"starling/node/stores"
+	"starling/node/filestore"
 )
 
 // shared is a directory of a store that a task has itself, and no copy of it.
@@ -23,7 +23,7 @@ func (h *Handlers) mount(v *web.Context, task *Task, in Input, location string) 
 	if !stored || err != nil || h.Stores == nil || slices.ContainsFunc(task.Outputs, func(out Output) bool { return out.directory() == in.directory() }) {
 		return nil
 	}
-	if _, err = h.Stores.Open(v.Caller, at, stores.ToMount); err != nil {
+	if _, err = h.Stores.Open(v.Caller, at, filestore.ToMount); err != nil {
 		return nil
 	}
 	itself := &shared{at, in.directory()}

@@ -10,7 +10,8 @@ import (
 	"starling/api/internal/web"
 	"starling/api/ivoa"
 	"starling/federation/identity"
-	"starling/node"
+	"starling/node/offers"
+	"starling/node/sessions"
 	"starling/node/staging"
 	"starling/node/workflow"
 )
@@ -32,10 +33,10 @@ type Handlers struct {
 // Broker is what this package asks of nodes. Sessions, what they print and their files are to
 // be had wherever they are.
 type Broker interface {
-	Direct(ctx context.Context, caller identity.Caller, req *ivoa.ExecutionRequest, notices []ivoa.Notice, key string, how node.Asking) (*ivoa.Session, error)
+	Direct(ctx context.Context, caller identity.Caller, req *ivoa.ExecutionRequest, notices []ivoa.Notice, key string, how offers.Asking) (*ivoa.Session, error)
 	Session(ctx context.Context, caller identity.Caller, id identity.UUID) (*ivoa.Session, error)
 	Update(ctx context.Context, caller identity.Caller, id identity.UUID, update ivoa.Update, key string) (*ivoa.Session, error)
-	Sessions(ctx context.Context, caller identity.Caller, filter node.SessionFilter, cursor string, limit int) (node.SessionPage, error)
+	Sessions(ctx context.Context, caller identity.Caller, filter sessions.SessionFilter, cursor string, limit int) (sessions.SessionPage, error)
 	// Printed is the beginning of a session's standard output, of so many bytes at most.
 	Printed(ctx context.Context, caller identity.Caller, id identity.UUID, most int64) ([]byte, error)
 	// Listed are the files that a session has written.

@@ -8,7 +8,7 @@ import (
 	"starling/api/internal/web"
 	"starling/api/ivoa"
 	"starling/federation/identity"
-	"starling/node"
+	"starling/node/sessions"
 )
 
 // serviceInfo is what the service says of itself.
@@ -85,7 +85,7 @@ func (h *Handlers) info(v *web.Context) error {
 
 // count counts all runs of a caller by their states. Only the sites' indexes are read.
 func (h *Handlers) count(ctx context.Context, caller identity.Caller, states map[State]int) error {
-	wanted := node.SessionFilter{Kind: ivoa.KindWorkflow, Phases: accepted, Brief: true}
+	wanted := sessions.SessionFilter{Kind: ivoa.KindWorkflow, Phases: accepted, Brief: true}
 	for cursor := ""; ; {
 		page, err := h.Broker.Sessions(ctx, caller, wanted, cursor, mostPage)
 		if err != nil {

@@ -12,7 +12,9 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/fanout"
 	"starling/federation/identity"
-	"starling/node"
+	"starling/node/offers"
+	"starling/node/problem"
+	"starling/node/sessions"
 )
 
 // start answers POST /runs.
@@ -30,7 +32,7 @@ func (h *Handlers) start(v *web.Context) (err error) {
 	if err := h.checkEngine(v, r); err != nil {
 		return err
 	}
-	how := node.Asking{Placement: v.Request().Header.Get(fanout.PlacementHeader)}
+	how := offers.Asking{Placement: v.Request().Header.Get(fanout.PlacementHeader)}
 	session, err := h.Broker.Direct(v.Request().Context(), v.Caller, &ivoa.ExecutionRequest{Components: ivoa.Components{Executable: r.workflow(attachments)}}, nil, key, how)
 	if err != nil {
 		return refusal(err)
@@ -80,8 +82,8 @@ func requestOf(w *ivoa.Workflow) RunRequest {
 
 // refusal says why no site runs a workflow.
 func refusal(err error) error {
-	var no *node.Problem
-	if !errors.As(err, &no) || no.Code != node.CodeRefused || no.Offers == nil || no.Offers.Meta == nil {
+	var no *problem.Problem
+	if !errors.As(err, &no) || no.Code != problem.CodeRefused || no.Offers == nil || no.Offers.Meta == nil {
 		return err
 	}
 	var why []string
@@ -152,9 +154,9 @@ func (h *Handlers) cancel(v *web.Context) error {
 
 // ended reports whether a change came too late.
 func ended(err error) bool {
-	var late *node.Problem
+	var late *problem.Problem
 	var far *web.Fault
-	return errors.As(err, &late) && late.Code == node.CodeConflict || errors.As(err, &far) && far.Status == http.StatusConflict
+	return errors.As(err, &late) && late.Code == problem.CodeConflict || errors.As(err, &far) && far.Status == http.StatusConflict
 }
 
 // log answers GET /runs/{run_id}.
@@ -175,7 +177,7 @@ func (h *Handlers) log(v *web.Context) error {
 
 // list answers GET /runs: the caller's runs at all sites, the newest first.
 func (h *Handlers) list(v *web.Context) error {
-	page, err := h.page(v, node.SessionFilter{Kind: ivoa.KindWorkflow, Phases: accepted})
+	page, err := h.page(v, sessions.SessionFilter{Kind: ivoa.KindWorkflow, Phases: accepted})
 	if err != nil {
 		return err
 	}
@@ -197,7 +199,7 @@ const (
 )
 
 // page is the page of sessions that a request for a list wants.
-func (h *Handlers) page(v *web.Context, filter node.SessionFilter) (node.SessionPage, error) {
+func (h *Handlers) page(v *web.Context, filter sessions.SessionFilter) (sessions.SessionPage, error) {
 	q, size := v.AnyQuery(), defaultPage
 	if text := q.Text("page_size"); text != "" {
 		n, err := strconv.ParseInt(text, 10, 64)
@@ -211,7 +213,7 @@ func (h *Handlers) page(v *web.Context, filter node.SessionFilter) (node.Session
 		q.Wrong("page_token", "this is not the next_page_token of a list")
 	}
 	if q.Err != nil {
-		return node.SessionPage{}, q.Err
+		return sessions.SessionPage{}, q.Err
 	}
 	return h.Broker.Sessions(v.Request().Context(), v.Caller, filter, token, size)
 }

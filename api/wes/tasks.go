@@ -7,7 +7,7 @@ import (
 	"starling/api/internal/web"
 	"starling/api/ivoa"
 	"starling/federation/identity"
-	"starling/node"
+	"starling/node/sessions"
 )
 
 // tasks answers GET /runs/{run_id}/tasks: the steps of a run at all sites, the newest first.
@@ -20,7 +20,7 @@ func (h *Handlers) tasks(v *web.Context) error {
 	if err != nil {
 		return err
 	}
-	page, err := h.page(v, node.SessionFilter{PartOf: id, Phases: accepted})
+	page, err := h.page(v, sessions.SessionFilter{PartOf: id, Phases: accepted})
 	if err != nil {
 		return err
 	}

@@ -9,7 +9,7 @@ import (
 
 	"starling/accounting"
 	"starling/api/ivoa"
-	"starling/cmd/starling/site"
+	"starling/cmd/starling/daemon"
 	"starling/federation/identity"
 	"starling/node/store"
 	"starling/scheduling"
@@ -19,7 +19,7 @@ import (
 func stored(t *testing.T) (dir string, s *store.Store) {
 	t.Helper()
 	dir = t.TempDir()
-	s, err := store.Open(store.Options{Path: site.SessionsPath(dir)})
+	s, err := store.Open(store.Options{Path: daemon.SessionsPath(dir)})
 	require.NoError(t, err)
 	mint := identity.NewMint("dev", 0)
 	for _, phase := range []ivoa.SessionPhase{ivoa.SessionRunning, ivoa.SessionCompleted} {
@@ -37,7 +37,7 @@ func TestDebugReadsTheSessionsOfANodeThatIsDown(t *testing.T) {
 	dir, s := stored(t)
 	got := starling(t, "", "debug", "sessions", "--data", dir)
 	assert.Equal(t, 1, got.status)
-	assert.Equal(t, "starling: a running node uses "+site.SessionsPath(dir)+"; ask that node, or stop it first\n", got.err)
+	assert.Equal(t, "starling: a running node uses "+daemon.SessionsPath(dir)+"; ask that node, or stop it first\n", got.err)
 	require.NoError(t, s.Close())
 
 	got = starling(t, "", "debug", "sessions", "--data", dir)

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"starling/cmd/starling/site"
+	"starling/cmd/starling/daemon"
 	"starling/consensus"
 	"starling/consensus/consensustest"
 	"starling/consensus/outbox"
@@ -22,7 +22,7 @@ import (
 // federated runs a node that began a federation, until end is called.
 func federated(t *testing.T, dir string) (end func()) {
 	t.Helper()
-	sessions, err := store.Open(store.Options{Path: site.SessionsPath(dir)})
+	sessions, err := store.Open(store.Options{Path: daemon.SessionsPath(dir)})
 	require.NoError(t, err)
 	outbox, err := outbox.NewOutbox(sessions.DB(), outbox.OutboxOptions{})
 	require.NoError(t, err)
@@ -76,5 +76,5 @@ $`, got.out)
 	require.Equal(t, 0, got.status, got.err)
 	assert.Equal(t, 2, strings.Count(got.out, "moved aside: "+dir))
 	assert.NoFileExists(t, filepath.Join(dir, statedb.FileName))
-	assert.FileExists(t, site.SessionsPath(dir))
+	assert.FileExists(t, daemon.SessionsPath(dir))
 }

@@ -5,7 +5,7 @@
 // One file is one command: in sessions those of astronomers, in record those for the
 // history and the ledger, in nodes those of operators, in credentials those for logins and
 // keys. root.go lists them all, and exit.go says what their end means to a shell. They share
-// internal/cli. Package site makes a node of a configuration.
+// internal/cli. Package daemon makes a node of a configuration.
 //
 // `go build` makes the whole program (whole.go). Most commands only send a request or two, so the
 // packages and `make install` put a small client in front of it (-tags client, client.go). That

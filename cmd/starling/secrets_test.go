@@ -22,7 +22,7 @@ import (
 	"starling/api/auth"
 	"starling/api/despatch"
 	"starling/api/ivoa"
-	"starling/cmd/starling/site"
+	"starling/cmd/starling/daemon"
 	"starling/federation/identity"
 	"starling/node/config"
 )
@@ -47,7 +47,7 @@ func newNode(t *testing.T) *aNode {
 		Transport:     &http.Transport{},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}}
-	node, err := site.Open(t.Context(), site.Options{Config: c, Log: slog.New(slog.NewTextHandler(n.log, &slog.HandlerOptions{Level: slog.LevelDebug}))})
+	node, err := daemon.Open(t.Context(), daemon.Options{Config: c, Log: slog.New(slog.NewTextHandler(n.log, &slog.HandlerOptions{Level: slog.LevelDebug}))})
 	require.NoError(t, err)
 	n.url = "http://" + node.Addr().String()
 	n.stop = func() {
@@ -170,7 +170,7 @@ func TestPromise8SecretsAreShownNowhere(t *testing.T) {
 		return err
 	}))
 	assert.Contains(t, shown["debug session"], session)
-	assert.True(t, strings.Contains(shown["file "+filepath.Base(site.SessionsPath(""))], "alice"), "what is stored is looked at")
+	assert.True(t, strings.Contains(shown["file "+filepath.Base(daemon.SessionsPath(""))], "alice"), "what is stored is looked at")
 	assert.Contains(t, shown["the log"], "route=/sessions/:uuid/links/:connector/:secret")
 	for where, text := range shown {
 		for what, secret := range secrets {

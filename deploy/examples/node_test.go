@@ -16,7 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/api/auth"
-	"starling/cmd/starling/site"
+	"starling/cmd/starling/daemon"
 	"starling/deploy/launch"
 	"starling/federation/identity"
 	"starling/node/config"
@@ -29,7 +29,7 @@ const patience = 2 * time.Minute
 type node struct {
 	t       *testing.T
 	config  config.Config
-	running *site.Node
+	running *daemon.Node
 	// token is the file with the executor's token, said what the executor has printed.
 	token string
 	said  func() string
@@ -51,7 +51,7 @@ func newNode(t *testing.T) *node {
 
 func (n *node) start() {
 	n.t.Helper()
-	running, err := site.Open(n.t.Context(), site.Options{Config: n.config, Version: "test", Log: slog.New(slog.DiscardHandler)})
+	running, err := daemon.Open(n.t.Context(), daemon.Options{Config: n.config, Version: "test", Log: slog.New(slog.DiscardHandler)})
 	require.NoError(n.t, err)
 	n.running = running
 }

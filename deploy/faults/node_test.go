@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
-	"starling/cmd/starling/site"
+	"starling/cmd/starling/daemon"
 	"starling/deploy/faults/check"
 	"starling/deploy/faults/load"
 	"starling/deploy/launch"
@@ -34,7 +34,7 @@ func open(t *testing.T, executors []string, now func() time.Time) load.Site {
 	c.HTTP, c.URL = address, "http://"+address
 	c.Offers.HoldTime, c.Offers.HoldGroupsPerUser = 10*time.Second, 1000
 	log := slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelWarn}))
-	running, err := site.Open(t.Context(), site.Options{Config: c, Version: "test", Log: log, Now: now})
+	running, err := daemon.Open(t.Context(), daemon.Options{Config: c, Version: "test", Log: log, Now: now})
 	require.NoError(t, err)
 	transport := &http.Transport{MaxIdleConnsPerHost: 64}
 	t.Cleanup(func() { transport.CloseIdleConnections(); assert.NoError(t, running.Close()) })

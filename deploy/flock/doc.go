@@ -1,5 +1,5 @@
 // Package flock holds no code, only tests of federations of whole nodes in one
-// process: each node is what `starling serve` runs (package site), with its stores on
+// process: each node is what `starling serve` runs (package daemon), with its stores on
 // disk, its log, its gossip, its lines to the others and its port for users; what
 // connects them, tests cut, slow down and lie through.
 //

@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/api/auth"
-	"starling/cmd/starling/site"
+	"starling/cmd/starling/daemon"
 	"starling/node/config"
 )
 
@@ -26,7 +26,7 @@ type node struct {
 	config  config.Config
 	dir     string // above the data directories of its lives
 	lives   int
-	running *site.Node
+	running *daemon.Node
 	corpses sync.WaitGroup
 
 	mu     sync.Mutex
@@ -69,7 +69,7 @@ func (n *node) start() error {
 	n.corpses.Wait() // it has the ports
 	n.flock.live(n.name, n.config.HTTP, n.config.Federation.Gossip, n.config.Federation.Raft)
 	log := slog.New(slog.NewTextHandler(n.flock.log, &slog.HandlerOptions{Level: slog.LevelWarn})).With("node", n.name)
-	running, err := site.Open(context.Background(), site.Options{Config: n.config, Version: "test", Log: log, Network: n.flock.of(n.name), Drain: time.Minute})
+	running, err := daemon.Open(context.Background(), daemon.Options{Config: n.config, Version: "test", Log: log, Network: n.flock.of(n.name), Drain: time.Minute})
 	if err != nil {
 		return err
 	}

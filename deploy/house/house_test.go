@@ -134,7 +134,7 @@ func TestThePureCoreIsPure(t *testing.T) {
 
 // The parts of a node's broker, from the ground up: each knows only those before it.
 var broker = []string{
-	"problem", "engine", "events", "site", "documents", "request", "audit", "stores", "billing", "record", "booking", "bringing", "maintenance", "dispatch", "offers", "sessions", "arrays", "delivery", "explain",
+	"problem", "engine", "events", "site", "documents", "request", "audit", "filestore", "billing", "record", "booking", "recall", "maintenance", "dispatch", "offers", "sessions", "arrays", "stageout", "explain",
 }
 
 func TestThePartsOfABrokerKnowOnlyThoseBelowThem(t *testing.T) {

@@ -23,7 +23,7 @@ import (
 	rbac "k8s.io/api/rbac/v1"
 	"sigs.k8s.io/yaml"
 
-	"starling/cmd/starling/site"
+	"starling/cmd/starling/daemon"
 	"starling/node/config"
 )
 
@@ -105,7 +105,7 @@ func TestTheNodeIsOneAndShutIn(t *testing.T) {
 	}
 	assert.EqualValues(t, 1, *set.Spec.Replicas)
 	pod := set.Spec.Template.Spec
-	assert.Greater(t, *pod.TerminationGracePeriodSeconds, int64(2*site.Drain.Seconds()+10))
+	assert.Greater(t, *pod.TerminationGracePeriodSeconds, int64(2*daemon.Drain.Seconds()+10))
 	assert.False(t, *pod.EnableServiceLinks, "variables STARLING_… would be taken for configuration")
 	assert.Equal(t, "starling", pod.ServiceAccountName)
 	assert.True(t, *pod.SecurityContext.RunAsNonRoot)

@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"starling/cmd/starling/site"
+	"starling/cmd/starling/daemon"
 	"starling/deploy/launch"
 )
 
@@ -73,7 +73,7 @@ func TestTheUnitsStartWhatThereIs(t *testing.T) {
 func TestTheGraceIsLongerThanTheDrain(t *testing.T) {
 	grace, err := time.ParseDuration(setting(t, "starling.service", "TimeoutStopSec") + "s")
 	require.NoError(t, err)
-	assert.Greater(t, grace, 2*site.Drain+10*time.Second, "of clients, of other nodes, and for the stores")
+	assert.Greater(t, grace, 2*daemon.Drain+10*time.Second, "of clients, of other nodes, and for the stores")
 }
 
 // setting is a value of a unit, with what its following lines add to it.

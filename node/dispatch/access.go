@@ -94,7 +94,7 @@ func (svc *Service) mayDrive(caller identity.Caller, kind string, id identity.UU
 
 // mayRegister: executors are programs with a role of their own, and some are part of
 // this node.
-func (svc Registry) mayRegister(caller identity.Caller) (builtIn bool, err error) {
+func (svc *Service) mayRegister(caller identity.Caller) (builtIn bool, err error) {
 	if builtIn = caller.Has(identity.RoleBuiltIn); builtIn || caller.Has(identity.RoleExecutor) {
 		return builtIn, nil
 	}

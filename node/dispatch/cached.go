@@ -16,7 +16,7 @@ import (
 
 // relay has an executor read from this node what the site's cache has, or takes. It gets no token
 // for that.
-func (svc tokens) relay(s *store.Session, asked *ivoa.ExecutionRequest, sequence []despatch.Action) {
+func (svc *Service) relay(s *store.Session, asked *ivoa.ExecutionRequest, sequence []despatch.Action) {
 	if svc.Cache == nil {
 		return
 	}
@@ -40,5 +40,5 @@ func DataTokens(ctx context.Context, svc *Service, s *store.Session) (credential
 	if !store.WantsToken(s) {
 		return credentials.Tokens{}, nil
 	}
-	return tokens{svc}.freshTokens(ctx, s)
+	return svc.freshTokens(ctx, s)
 }

@@ -26,7 +26,7 @@ const (
 
 // checkOrigins refuses origins that make no sense, and those of an executor
 // that isn't built in where the site's configuration doesn't admit them.
-func (svc Registry) checkOrigins(builtIn bool, origins []string) error {
+func (svc *Service) checkOrigins(builtIn bool, origins []string) error {
 	if len(origins) > maxOrigins {
 		return &problem.Problem{Code: problem.CodeInvalid, Field: "/origins", Detail: fmt.Sprintf("%d origins; at most %d are registered", len(origins), maxOrigins)}
 	}

@@ -190,14 +190,14 @@ func (svc *Service) handOver(ctx context.Context, h booking.Handover) (*despatch
 	if isNotebook {
 		request.KeepWork(sequence)
 	}
-	if err := (tokens{svc}).sign(s, sequence); err != nil {
+	if err := svc.sign(s, sequence); err != nil {
 		return nil, err
 	}
-	(tokens{svc}).relay(s, asked, sequence)
-	if err := (tokens{svc}).authorise(ctx, s, sequence); err != nil {
+	svc.relay(s, asked, sequence)
+	if err := svc.authorise(ctx, s, sequence); err != nil {
 		return nil, err
 	}
-	if err := (tokens{svc}).mount(ctx, s, sequence); err != nil {
+	if err := svc.mount(ctx, s, sequence); err != nil {
 		return nil, err
 	}
 	lease, attributes, err := svc.leaseNow(ctx, s)

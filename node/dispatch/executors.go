@@ -35,13 +35,10 @@ const (
 	maxLeaseSeconds = 24 * 3600
 )
 
-// Registry knows the executors: who they are, and what they have.
-type Registry struct{ *Service }
-
 // Register registers an executor, or renews or changes its registration. An
 // executor is known by its name and whose token it has. Created is set for a
 // new one.
-func (svc Registry) Register(ctx context.Context, caller identity.Caller, r despatch.Registration) (answer despatch.Registered, created bool, err error) {
+func (svc *Service) Register(ctx context.Context, caller identity.Caller, r despatch.Registration) (answer despatch.Registered, created bool, err error) {
 	builtIn, err := svc.mayRegister(caller)
 	if err != nil {
 		return answer, false, err
@@ -160,7 +157,7 @@ func checkRegistration(r despatch.Registration) error {
 }
 
 // register finds or makes an executor and gives it what it registered.
-func (svc Registry) register(tx *engine.Tx, caller identity.Caller, builtIn bool, r despatch.Registration) (e *booking.Executor, created bool, err error) {
+func (svc *Service) register(tx *engine.Tx, caller identity.Caller, builtIn bool, r despatch.Registration) (e *booking.Executor, created bool, err error) {
 	if known := svc.known(tx, caller, builtIn, r); known != nil {
 		return known, false, svc.renew(tx, known, r)
 	}
@@ -190,7 +187,7 @@ func (svc Registry) register(tx *engine.Tx, caller identity.Caller, builtIn bool
 
 // known finds the executor that registers again. One that doesn't say which instance it is
 // is taken for any of its name.
-func (svc Registry) known(tx *engine.Tx, caller identity.Caller, builtIn bool, r despatch.Registration) (found *booking.Executor) {
+func (svc *Service) known(tx *engine.Tx, caller identity.Caller, builtIn bool, r despatch.Registration) (found *booking.Executor) {
 	for _, e := range svc.booking.Executors(tx) {
 		if e.Registration.Name != r.Name || e.BuiltIn != builtIn || !audit.Drives(caller, e.Owner, builtIn) {
 			continue
@@ -206,7 +203,7 @@ func (svc Registry) known(tx *engine.Tx, caller identity.Caller, builtIn bool, r
 }
 
 // renew takes a registration that has come again.
-func (svc Registry) renew(tx *engine.Tx, e *booking.Executor, r despatch.Registration) error {
+func (svc *Service) renew(tx *engine.Tx, e *booking.Executor, r despatch.Registration) error {
 	changed := *e.Executor
 	changed.Registration, changed.Seen, changed.Left = r, tx.Now(), 0
 	e.HungUp = 0
@@ -226,7 +223,7 @@ func (svc Registry) renew(tx *engine.Tx, e *booking.Executor, r despatch.Registr
 // loseAllBut ends the attempts of an executor that it doesn't hold any more,
 // because it was restarted before it had noted them. Where it may be another of the same
 // name that says so, the first has half a lease to be heard of.
-func (svc Registry) loseAllBut(tx *engine.Tx, holding []string, e *booking.Executor) {
+func (svc *Service) loseAllBut(tx *engine.Tx, holding []string, e *booking.Executor) {
 	held := make(map[string]bool, len(holding))
 	for _, ref := range holding {
 		held[ref] = true
@@ -296,7 +293,7 @@ type Executor struct {
 
 // Executors lists the registered executors that the caller drives, or all of
 // them for those who see all.
-func (svc Registry) Executors(ctx context.Context, caller identity.Caller) ([]Executor, error) {
+func (svc *Service) Executors(ctx context.Context, caller identity.Caller) ([]Executor, error) {
 	list := []Executor{}
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		for _, e := range svc.booking.Executors(tx) {

@@ -12,7 +12,7 @@ import (
 
 // mount says in a session's sequence where the directories lie that it mounts live. It returns
 // errWithheld where there is one that it may not have any more, and the attempt has ended then.
-func (svc tokens) mount(ctx context.Context, s *store.Session, sequence []despatch.Action) error {
+func (svc *Service) mount(ctx context.Context, s *store.Session, sequence []despatch.Action) error {
 	for _, action := range sequence {
 		if action.Run == nil {
 			continue

@@ -20,7 +20,7 @@ const maxUnwanted = 100
 
 // Hold takes an executor's word on which attempts it has: all others that it was given are
 // lost. It returns those of them that the executor is to stop.
-func (svc Registry) Hold(ctx context.Context, caller identity.Caller, id identity.UUID, holding []string) (unwanted []string, err error) {
+func (svc *Service) Hold(ctx context.Context, caller identity.Caller, id identity.UUID, holding []string) (unwanted []string, err error) {
 	if len(holding) > maxHolding {
 		return nil, problem.New(problem.CodeInvalid, "%d attempts; an executor has at most %d at a time", len(holding), maxHolding)
 	}

@@ -12,9 +12,9 @@ import (
 	"starling/node/billing"
 	"starling/node/booking"
 	"starling/node/engine"
+	"starling/node/filestore"
 	"starling/node/record"
 	"starling/node/site"
-	"starling/node/stores"
 	"starling/scheduling"
 	"starling/scheduling/transfer"
 )
@@ -26,7 +26,7 @@ type Service struct {
 	billing *billing.Service
 	record  *record.Service
 	booking *booking.Service
-	stores  *stores.Service
+	stores  *filestore.Service
 	memory  engine.State[state]
 	// networks are those in which an executor that isn't built in may have
 	// connectors.
@@ -44,7 +44,7 @@ type state struct {
 }
 
 // New returns a service.
-func New(node *site.Node, audit *audit.Service, billing *billing.Service, record *record.Service, booking *booking.Service, stores *stores.Service) (*Service, error) {
+func New(node *site.Node, audit *audit.Service, billing *billing.Service, record *record.Service, booking *booking.Service, stores *filestore.Service) (*Service, error) {
 	networks, _, err := address.ParseRanges(node.Connect.Networks)
 	if err != nil {
 		return nil, fmt.Errorf("connect.networks: %w", err)

@@ -16,7 +16,7 @@ const (
 
 // sign signs the URLs of data that are read with the site's own keys, for as long as they may take to
 // come. An executor gets a new one with each attempt, and never the keys.
-func (svc tokens) sign(s *store.Session, sequence []despatch.Action) error {
+func (svc *Service) sign(s *store.Session, sequence []despatch.Action) error {
 	good := signedFor + slower*time.Duration(s.Plan.Preparing)*time.Millisecond
 	for _, action := range sequence {
 		if action.Stage == nil || action.Stage.Here || action.Stage.Location == "" {

@@ -11,7 +11,7 @@ import (
 
 // SignOff ends an executor's readiness for new work: what waits for it goes to others, and
 // what it runs goes on. Registering again takes it back.
-func (svc Registry) SignOff(ctx context.Context, caller identity.Caller, id identity.UUID) error {
+func (svc *Service) SignOff(ctx context.Context, caller identity.Caller, id identity.UUID) error {
 	return svc.Engine.Do(ctx, func(tx *engine.Tx) error {
 		e, err := svc.executorFor(tx, caller, id)
 		if err != nil || e.Left != 0 {

@@ -14,12 +14,9 @@ import (
 	"starling/scheduling"
 )
 
-// tokens gets what servers of users' data want to see.
-type tokens struct{ *Service }
-
 // authorise puts the tokens that a session's data want into its sequence. It
 // returns errWithheld where there are none, and the attempt has ended then.
-func (svc tokens) authorise(ctx context.Context, s *store.Session, sequence []despatch.Action) error {
+func (svc *Service) authorise(ctx context.Context, s *store.Session, sequence []despatch.Action) error {
 	if !store.WantsToken(s) {
 		return nil
 	}
@@ -51,7 +48,7 @@ func (svc tokens) authorise(ctx context.Context, s *store.Session, sequence []de
 
 // checkRunTokens refuses an executor that wants users' tokens for a service where the site lets none
 // run programs: such a token may open all that a user has there.
-func (svc Registry) checkRunTokens(builtIn bool, kinds []string) error {
+func (svc *Service) checkRunTokens(builtIn bool, kinds []string) error {
 	for i, kind := range kinds {
 		if service, is := despatch.RunTokenOf(kind); is && !builtIn && !svc.Credentials.ForPrograms(service) {
 			return &problem.Problem{Code: problem.CodeInvalid, Field: fmt.Sprintf("/kinds/%d", i),
@@ -69,7 +66,7 @@ var errNoTokens = &credentials.Error{Cause: errors.New("the data need a token, a
 
 // Tokens gets those that were lent for a session, if any were.
 func (svc *Service) Tokens(ctx context.Context, s *store.Session) (credentials.Tokens, error) {
-	found, err := tokens{svc}.freshTokens(ctx, s)
+	found, err := svc.freshTokens(ctx, s)
 	if errors.Is(err, errNoTokens) {
 		return found, nil
 	}
@@ -79,7 +76,7 @@ func (svc *Service) Tokens(ctx context.Context, s *store.Session) (credentials.T
 // freshTokens gets the tokens for a session's data, one caller at a time: what
 // renews them may be replaced each time. That is kept before anything else is done,
 // and doesn't end with the executor's call.
-func (svc tokens) freshTokens(ctx context.Context, s *store.Session) (tokens credentials.Tokens, err error) {
+func (svc *Service) freshTokens(ctx context.Context, s *store.Session) (tokens credentials.Tokens, err error) {
 	if svc.Credentials == nil {
 		return tokens, errNoTokens
 	}
@@ -103,7 +100,7 @@ func (svc tokens) freshTokens(ctx context.Context, s *store.Session) (tokens cre
 
 // replaceTokens keeps what renews a session's tokens from now on, unless it has
 // ended.
-func (svc tokens) replaceTokens(ctx context.Context, id identity.UUID, sealed []byte) error {
+func (svc *Service) replaceTokens(ctx context.Context, id identity.UUID, sealed []byte) error {
 	return svc.Engine.Do(ctx, func(tx *engine.Tx) error {
 		if s := tx.Session(id); s != nil && (!store.Terminal(s.Phase) || s.Delivery != nil) {
 			tx.Store(func(disk *store.Tx) error { return disk.PutCredentials(id, sealed) })
@@ -121,7 +118,7 @@ const (
 // withhold ends an attempt that nobody has heard of, since there are no tokens for
 // it. Where they may be had later that was no try, and the session waits; longer
 // each time, and not for ever.
-func (svc tokens) withhold(ref identity.UUID, why string, passing bool) {
+func (svc *Service) withhold(ref identity.UUID, why string, passing bool) {
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		a := svc.state(tx).attempts[ref]
 		if a == nil {

@@ -15,10 +15,10 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/fanout"
 	"starling/federation/identity"
+	"starling/node/filestore"
 	"starling/node/problem"
 	"starling/node/request"
 	"starling/node/request/urls"
-	"starling/node/stores"
 )
 
 // needPlaces objects to results that can't be sent where the request wants them.
@@ -87,7 +87,7 @@ func (svc *Service) takes(caller identity.Caller, location string) error {
 		return svc.known(node)
 	}
 	// Open also records that the caller was admitted: her groups aren't known when the results come.
-	if _, err := svc.stores.Open(caller, at, stores.ToWrite); err != nil {
+	if _, err := svc.stores.Open(caller, at, filestore.ToWrite); err != nil {
 		return errors.New(cmp.Or(problem.Reason(err), err.Error()))
 	}
 	return nil

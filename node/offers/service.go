@@ -11,9 +11,9 @@ import (
 	"starling/node/billing"
 	"starling/node/booking"
 	"starling/node/dispatch"
+	"starling/node/filestore"
 	"starling/node/site"
 	"starling/node/store"
-	"starling/node/stores"
 )
 
 // Service makes offers.
@@ -23,7 +23,7 @@ type Service struct {
 	billing  *billing.Service
 	booking  *booking.Service
 	dispatch *dispatch.Service
-	stores   *stores.Service
+	stores   *filestore.Service
 	Failed   FailedRules
 	notifier notifier
 
@@ -32,7 +32,7 @@ type Service struct {
 }
 
 // New returns a service.
-func New(node *site.Node, audit *audit.Service, billing *billing.Service, booking *booking.Service, dispatch *dispatch.Service, stores *stores.Service) *Service {
+func New(node *site.Node, audit *audit.Service, billing *billing.Service, booking *booking.Service, dispatch *dispatch.Service, stores *filestore.Service) *Service {
 	return &Service{
 		Node: node, audit: audit, billing: billing, booking: booking, dispatch: dispatch, stores: stores,
 		notifier: newNotifier(), unconfirmed: shortlist.NewUnconfirmed(),

@@ -11,9 +11,9 @@ import (
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
+	"starling/node/filestore"
 	"starling/node/problem"
 	"starling/node/request"
-	"starling/node/stores"
 )
 
 const (
@@ -83,14 +83,14 @@ func about(location string, bytes int64) string {
 // only looks whether that may be.
 func (svc *Service) measure(ctx context.Context, caller identity.Caller, at ivoa.Stored, live bool) (int64, error) {
 	if live {
-		_, err := svc.stores.Open(caller, at, stores.ToMount)
+		_, err := svc.stores.Open(caller, at, filestore.ToMount)
 		return 0, err
 	}
-	s, err := svc.stores.Open(caller, at, stores.ToRead)
+	s, err := svc.stores.Open(caller, at, filestore.ToRead)
 	if err != nil {
 		return 0, err
 	}
-	content, err := stores.Read(ctx, s, at.Path)
+	content, err := filestore.Read(ctx, s, at.Path)
 	if err != nil {
 		return 0, err
 	}

@@ -15,7 +15,7 @@ import (
 )
 
 // Data that a session writes: they aren't staged, and nobody asks a catalogue for them. Once its
-// programs have ended well, its node sends them to where they belong (package delivery).
+// programs have ended well, its node sends them to where they belong (package stageout).
 
 // Sending is something that a session sends once its programs have ended well.
 type Sending struct {

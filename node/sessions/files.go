@@ -31,9 +31,9 @@ type Listing struct {
 	More    bool
 }
 
-// List lists at most limit results that come after a path: of a session's last attempt, or of the
+// ListFiles lists at most limit results that come after a path: of a session's last attempt, or of the
 // one that is named. What its program prints is no result: OpenOutput has it.
-func (svc *Service) List(ctx context.Context, caller identity.Caller, id identity.UUID, after string, limit int, attempt ...identity.UUID) (Listing, error) {
+func (svc *Service) ListFiles(ctx context.Context, caller identity.Caller, id identity.UUID, after string, limit int, attempt ...identity.UUID) (Listing, error) {
 	r, err := svc.Results(ctx, caller, id, attempt...)
 	if err != nil {
 		return Listing{}, err

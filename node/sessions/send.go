@@ -15,7 +15,7 @@ import (
 
 // SendResults has the results of a session sent at once that have not arrived: also of one that has
 // ended since they were refused. It stays as it is then, whatever becomes of them.
-func SendResults(ctx context.Context, svc *Service, caller identity.Caller, id identity.UUID) (*ivoa.Session, error) {
+func (svc *Service) SendResults(ctx context.Context, caller identity.Caller, id identity.UUID) (*ivoa.Session, error) {
 	if err := svc.Engine.Writable(); err != nil {
 		return nil, err
 	}
@@ -36,7 +36,7 @@ func SendResults(ctx context.Context, svc *Service, caller identity.Caller, id i
 			return err
 		}
 		now := tx.Now()
-		did := audit.Event{Caller: caller, Action: toSend.action, Object: audit.Object("session", id), Rule: audit.RuleOf(caller, string(s.Owners.User.ID), true)}
+		did := audit.Event{Caller: caller, Action: toSend.action, Object: audit.Object("session", s.ID), Rule: audit.RuleOf(caller, string(s.Owners.User.ID), true)}
 		tx.Record(svc.audit.Allowed(did))
 		again := s.Delivery == nil
 		sending = tx.Change(s, func(s *store.Session) {
@@ -52,7 +52,7 @@ func SendResults(ctx context.Context, svc *Service, caller identity.Caller, id i
 			tx.Record(svc.billing.HoldResults(sending, now))
 		}
 		if sealed != nil {
-			tx.Store(func(disk *store.Tx) error { return disk.PutCredentials(id, sealed) })
+			tx.Store(func(disk *store.Tx) error { return disk.PutCredentials(s.ID, sealed) })
 		}
 		return nil
 	})

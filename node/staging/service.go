@@ -14,10 +14,10 @@ import (
 	"starling/federation/text"
 	"starling/node/data/blob"
 	"starling/node/dispatch"
+	"starling/node/filestore"
 	"starling/node/problem"
 	"starling/node/record"
 	"starling/node/site"
-	"starling/node/stores"
 )
 
 // Service has the files that users have sent.
@@ -25,14 +25,14 @@ type Service struct {
 	node     *site.Node
 	record   *record.Service
 	dispatch *dispatch.Service
-	stores   *stores.Service
+	stores   *filestore.Service
 	transfers
 	plans
 	provisional
 }
 
 // New returns a service. Run does its work.
-func New(node *site.Node, record *record.Service, dispatch *dispatch.Service, stores *stores.Service) *Service {
+func New(node *site.Node, record *record.Service, dispatch *dispatch.Service, stores *filestore.Service) *Service {
 	return &Service{node: node, record: record, dispatch: dispatch, stores: stores, transfers: transfers{wanted: make(chan *borrowing), under: map[blob.File]*borrowing{}}, plans: newPlans(),
 		provisional: provisional{waiting: map[blob.File]*int{}}}
 }

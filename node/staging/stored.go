@@ -9,6 +9,7 @@ import (
 	"math"
 
 	"starling/accounting"
+	"starling/node/filestore"
 
 	"starling/api/ivoa"
 	"starling/federation/fanout"
@@ -16,7 +17,6 @@ import (
 	"starling/node/data/blob"
 	"starling/node/problem"
 	"starling/node/store"
-	"starling/node/stores"
 )
 
 // What lies in a store of this node is read there. What lies at another node is brought here
@@ -77,11 +77,11 @@ func away(at ivoa.Stored, err error) error {
 
 // openStored opens what is in a store of this node, on behalf of a session's owners.
 func (svc *Service) openStored(ctx context.Context, owners accounting.Owners, at ivoa.Stored) (*File, error) {
-	place, err := svc.stores.OpenFor(owners, at, stores.ToRead)
+	place, err := svc.stores.OpenFor(owners, at, filestore.ToRead)
 	if err != nil {
 		return nil, err
 	}
-	content, err := stores.ReadForExecutor(ctx, place, at.Path)
+	content, err := filestore.ReadForExecutor(ctx, place, at.Path)
 	if err != nil {
 		return nil, err
 	}

@@ -15,7 +15,7 @@ import (
 	"starling/api/internal/relay"
 	"starling/api/internal/web"
 	"starling/federation/identity"
-	"starling/node"
+	"starling/node/sessions"
 )
 
 // The routes to what runs in sessions.
@@ -112,19 +112,19 @@ func (s *Handlers) AddSlash(v *web.Context) error {
 
 // findTarget finds where the connector of a request leads. Where a grant let the
 // request in, that is known.
-func (s *Handlers) findTarget(v *web.Context) (node.Target, error) {
+func (s *Handlers) findTarget(v *web.Context) (sessions.Target, error) {
 	if v.Target != nil {
 		return *v.Target, nil
 	}
 	id, err := v.Uuid("uuid")
 	if err != nil {
-		return node.Target{}, err
+		return sessions.Target{}, err
 	}
 	return s.Broker.Connect(v.Request().Context(), v.Caller, id, v.Param("connector"))
 }
 
 // route is the way of a request to its target.
-func (s *Handlers) route(v *web.Context, target node.Target, shown Shown) relay.Route {
+func (s *Handlers) route(v *web.Context, target sessions.Target, shown Shown) relay.Route {
 	path, instead := target.Path, ""
 	if shown.Alone {
 		path = "/"
@@ -146,7 +146,7 @@ func (s *Handlers) route(v *web.Context, target node.Target, shown Shown) relay.
 
 // beside reports whether a path, of which the first slash is left out, isn't the
 // connector's at its origin, or is the root of one whose pages begin elsewhere.
-func beside(target node.Target, path string) bool {
+func beside(target sessions.Target, path string) bool {
 	return !strings.HasPrefix("/"+path+"/", target.Path) && (path == "" || !target.Whole)
 }
 
@@ -210,9 +210,9 @@ type whole struct{ net.Conn }
 // Broker says where what runs in sessions can be reached, and lets browsers
 // in by links that work once.
 type Broker interface {
-	Connect(ctx context.Context, caller identity.Caller, id identity.UUID, name string) (node.Target, error)
+	Connect(ctx context.Context, caller identity.Caller, id identity.UUID, name string) (sessions.Target, error)
 	Link(ctx context.Context, caller identity.Caller, id identity.UUID, name string) (secret string, expires time.Time, err error)
 	Enter(ctx context.Context, id identity.UUID, name, secret string) (grant string, err error)
 	// ConnectGranted is Connect for who shows a grant; CodeForbidden: it is none.
-	ConnectGranted(ctx context.Context, grant string, id identity.UUID, name string) (node.Target, error)
+	ConnectGranted(ctx context.Context, grant string, id identity.UUID, name string) (sessions.Target, error)
 }

@@ -10,7 +10,7 @@ import (
 
 	"starling/api/internal/web"
 	"starling/federation/identity"
-	"starling/node"
+	"starling/node/problem"
 )
 
 // A browser enters a connector by a one-time link, which gives it a cookie that
@@ -93,12 +93,12 @@ func (s *Handlers) Granted(v *web.Context) (bool, error) {
 	}
 	for _, grant := range GrantsShown(v) {
 		target, err := s.Broker.ConnectGranted(v.Request().Context(), grant, id, v.Param("connector"))
-		var p *node.Problem
+		var p *problem.Problem
 		switch {
 		case err == nil:
 			v.Target, v.Caller.User = &target, target.User
 			return true, nil
-		case errors.As(err, &p) && p.Code == node.CodeForbidden:
+		case errors.As(err, &p) && p.Code == problem.CodeForbidden:
 		default:
 			return false, err
 		}

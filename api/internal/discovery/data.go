@@ -12,21 +12,42 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/federation/software"
-	"starling/node"
+	"starling/node/explain"
+	"starling/node/offers"
 )
 
-// Broker knows the answers.
+// Broker is what the handlers need of a node.
 type Broker interface {
-	Ask(ctx context.Context, caller identity.Caller, req *ivoa.ExecutionRequest, notices []ivoa.Notice, how node.Asking) (*ivoa.OfferSet, error)
-	Direct(ctx context.Context, caller identity.Caller, req *ivoa.ExecutionRequest, notices []ivoa.Notice, key string, how node.Asking) (*ivoa.Session, error)
-	OfferSet(ctx context.Context, caller identity.Caller, id identity.UUID) (*ivoa.OfferSet, error)
-	// CheckPolicy says what the site's policy makes of a request, without asking for
-	// offers: zero whom is the caller, zero at is now.
-	CheckPolicy(ctx context.Context, caller identity.Caller, whom node.PolicySubject, req *ivoa.ExecutionRequest, notices []ivoa.Notice, at time.Time) (*node.PolicyCheck, error)
-	// Whereabouts says where data are, and how far from each site.
-	Whereabouts(ctx context.Context, caller identity.Caller, names []string, data []ivoa.DataResource) []node.Whereabouts
+	OfferSets
+	PolicyChecker
+	DataFinder
+	Starter
+}
+
+// Starter starts sessions in one step, and knows the programs that they can name.
+type Starter interface {
+	Direct(ctx context.Context, caller identity.Caller, req *ivoa.ExecutionRequest, notices []ivoa.Notice, key string, how offers.Asking) (*ivoa.Session, error)
 	// Software finds programs by name; nil: no service knows any.
 	Software() *software.Finder
+}
+
+// OfferSets answers requests with offers.
+type OfferSets interface {
+	Ask(ctx context.Context, caller identity.Caller, req *ivoa.ExecutionRequest, notices []ivoa.Notice, how offers.Asking) (*ivoa.OfferSet, error)
+	OfferSet(ctx context.Context, caller identity.Caller, id identity.UUID) (*ivoa.OfferSet, error)
+}
+
+// PolicyChecker tries the site's policy on a request.
+type PolicyChecker interface {
+	// CheckPolicy says what the site's policy makes of a request, without asking for
+	// offers: zero whom is the caller, zero at is now.
+	CheckPolicy(ctx context.Context, caller identity.Caller, whom offers.PolicySubject, req *ivoa.ExecutionRequest, notices []ivoa.Notice, at time.Time) (*explain.PolicyCheck, error)
+}
+
+// DataFinder locates data.
+type DataFinder interface {
+	// Whereabouts says where data are, and how far from each site.
+	Whereabouts(ctx context.Context, caller identity.Caller, names []string, data []ivoa.DataResource) []offers.Whereabouts
 }
 
 // Handlers answer for a broker.
@@ -37,7 +58,7 @@ const mostNamed = 100
 
 // dataAnswer is what GET /data answers.
 type dataAnswer struct {
-	Data []node.Whereabouts `json:"data"`
+	Data []offers.Whereabouts `json:"data"`
 }
 
 // Data answers GET /data: where data are, how large, and how long they take to each site.

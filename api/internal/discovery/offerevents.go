@@ -8,7 +8,7 @@ import (
 
 	"starling/api/internal/web"
 	"starling/api/ivoa"
-	"starling/node"
+	"starling/node/offers"
 )
 
 // wantsEvents reports whether a client names server-sent events, and prefers them.
@@ -32,7 +32,7 @@ type siteAnswer struct {
 }
 
 // hear sends what a site has answered.
-func (e *offerEvents) hear(a node.SiteAnswer) {
+func (e *offerEvents) hear(a offers.SiteAnswer) {
 	said := siteAnswer{Site: string(a.Site)}
 	if a.Why != nil {
 		said.Reason = a.Why.Text

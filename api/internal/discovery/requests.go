@@ -8,7 +8,8 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/fanout"
 	"starling/federation/identity"
-	"starling/node"
+	"starling/node/offers"
+	"starling/node/problem"
 )
 
 // Ask answers POST /requests: the offers, for a NO as for a YES, with a
@@ -48,7 +49,7 @@ func (h Handlers) Ask(v *web.Context) error {
 
 // asking reads how the sender wants a request answered. Offer sets are what other
 // nodes put together; the broker looks whose.
-func asking(v *web.Context) (how node.Asking, err error) {
+func asking(v *web.Context) (how offers.Asking, err error) {
 	r := v.Request()
 	if values := r.Header[fanout.PlacementHeader]; len(values) > 1 || len(values) == 1 && len(values[0]) > 100 {
 		return how, web.Invalid(fanout.PlacementHeader, "want the name of one policy")
@@ -83,9 +84,9 @@ func (h Handlers) Direct(v *web.Context) error {
 		return err
 	}
 	session, err := h.Broker.Direct(v.Request().Context(), v.Caller, &request, notices, key, how)
-	var problem *node.Problem
-	if errors.As(err, &problem) && problem.Code == node.CodeRefused {
-		no := refused(v, problem)
+	var refusal *problem.Problem
+	if errors.As(err, &refusal) && refusal.Code == problem.CodeRefused {
+		no := refused(v, refusal)
 		nameOfferSet(v, no)
 		return v.Answer(http.StatusBadRequest, media, no)
 	}
@@ -110,7 +111,7 @@ func nameOfferSet(v *web.Context, session *ivoa.Session) {
 
 // refused is the NO to a direct request in the form that the standard has for
 // it. No such session exists: it has neither UUID nor URL.
-func refused(v *web.Context, problem *node.Problem) *ivoa.Session {
+func refused(v *web.Context, problem *problem.Problem) *ivoa.Session {
 	session := &ivoa.Session{Phase: ivoa.SessionFailed}
 	session.Kind = ivoa.KindSimpleSession
 	session.NeedMeta().Created = ivoa.At(v.Began)

@@ -9,7 +9,7 @@ import (
 	"starling/api/ivoa/imagename"
 	"starling/federation/identity"
 	"starling/federation/software"
-	"starling/node"
+	"starling/node/problem"
 )
 
 // mostListed is how many programs are listed at once.
@@ -60,7 +60,7 @@ func (h Handlers) Register(v *web.Context) error {
 		return err
 	}
 	if !v.Caller.Has(identity.RoleUser) {
-		return &web.Fault{Status: http.StatusForbidden, Code: string(node.CodeForbidden), Detail: "only users register software, and you have no role of a user here"}
+		return &web.Fault{Status: http.StatusForbidden, Code: string(problem.CodeForbidden), Detail: "only users register software, and you have no role of a user here"}
 	}
 	if _, err := imagename.Parse(r.Image); err != nil {
 		return web.Invalid("/image", err.Error())
@@ -71,7 +71,7 @@ func (h Handlers) Register(v *web.Context) error {
 	case err == nil:
 		return v.AnswerJSON(http.StatusCreated, registration{Image: r.Image, Service: service})
 	case errors.As(err, &refused), errors.Is(err, software.ErrNoRegistration), errors.Is(err, software.ErrNoService):
-		return &web.Fault{Status: http.StatusConflict, Code: string(node.CodeConflict), Detail: err.Error()}
+		return &web.Fault{Status: http.StatusConflict, Code: string(problem.CodeConflict), Detail: err.Error()}
 	}
-	return &web.Fault{Status: http.StatusServiceUnavailable, Code: string(node.CodeUnavailable), Detail: err.Error()}
+	return &web.Fault{Status: http.StatusServiceUnavailable, Code: string(problem.CodeUnavailable), Detail: err.Error()}
 }

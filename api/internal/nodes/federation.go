@@ -13,7 +13,7 @@ import (
 	"starling/consensus"
 	"starling/federation/digest"
 	"starling/federation/identity"
-	"starling/node"
+	"starling/node/audit"
 	"starling/node/cluster"
 	"starling/node/maintenance"
 )
@@ -33,7 +33,7 @@ func (s *Handlers) LeaveFederation(v *web.Context) error {
 	if q.Err != nil {
 		return q.Err
 	}
-	return s.govern(v, node.ActionLeave, "node:"+string(s.Node), func(ctx context.Context) error {
+	return s.govern(v, audit.ActionLeave, "node:"+string(s.Node), func(ctx context.Context) error {
 		if err := s.Broker.ReturnAllowances(); err != nil {
 			return err
 		}
@@ -49,7 +49,7 @@ func (s *Handlers) RemoveNode(v *web.Context) error {
 		return web.Invalid("name", err.Error())
 	}
 	var list []remembering
-	return s.govern(v, node.ActionExpel, "node:"+name, func(ctx context.Context) error {
+	return s.govern(v, audit.ActionExpel, "node:"+name, func(ctx context.Context) error {
 		err := s.Members.Expel(ctx, name)
 		if v.Peer == "" && err == nil {
 			s.Broker.CloseFor(identity.NodeName(name))
@@ -75,7 +75,7 @@ func (s *Handlers) RemoveNode(v *web.Context) error {
 
 // govern lets operators change who is in the federation, and puts on record that they
 // did.
-func (s *Handlers) govern(v *web.Context, action node.Action, object string, do func(ctx context.Context) error, answer func() error) error {
+func (s *Handlers) govern(v *web.Context, action audit.Action, object string, do func(ctx context.Context) error, answer func() error) error {
 	if err := s.Broker.Permit(v.Request().Context(), v.Caller, action, object); err != nil {
 		return err
 	}
@@ -114,23 +114,43 @@ type Handlers struct {
 
 // Operation says how the node is, and who may decide about it.
 type Operation interface {
-	// Permit says whether a caller may do what only operators may, or read what is for
-	// those who see everything, and puts it on record. Objects are "kind:name".
-	Permit(ctx context.Context, caller identity.Caller, action node.Action, object string) error
+	Permitter
+	Revoker
+	Allowances
+	Status
+}
+
+// Status is the state of the node as a whole.
+type Status interface {
 	Ready() []string    // what is wrong, in words; empty: ready
 	Warnings() []string // what isn't well, though the node takes work
 	LogStatus() consensus.Status
 	// Digest is how this node is now, and what it can do and asks for it.
 	Digest() (digest.Fast, digest.Slow)
-	// Revoke writes to the record that a node's certificate is good for nothing.
-	Revoke(ctx context.Context, caller identity.Caller, order accounting.RevokeCertificate) error
 	// Maintenance takes executors, or the whole node, out of service for a time.
 	Maintenance() maintenance.Orders
 	Unfinished() int // sessions that were accepted and have not ended
-	// ReturnAllowances gives back what only this node could spend, before it leaves.
-	ReturnAllowances() error
 	// CloseFor closes what a node that was taken out has open on record, in its own time.
 	CloseFor(node identity.NodeName)
+}
+
+// Permitter authorises and audits what operators do.
+type Permitter interface {
+	// Permit says whether a caller may do what only operators may, or read what is for
+	// those who see everything, and puts it on record. Objects are "kind:name".
+	Permit(ctx context.Context, caller identity.Caller, action audit.Action, object string) error
+}
+
+// Revoker records revocations.
+type Revoker interface {
+	// Revoke writes to the record that a node's certificate is good for nothing.
+	Revoke(ctx context.Context, caller identity.Caller, order accounting.RevokeCertificate) error
+}
+
+// Allowances are the parts of hard limits that a node may spend alone.
+type Allowances interface {
+	// ReturnAllowances gives back what only this node could spend, before it leaves.
+	ReturnAllowances() error
 }
 
 // Federation is the node's place among others.

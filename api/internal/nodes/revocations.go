@@ -9,7 +9,7 @@ import (
 	"starling/accounting"
 	"starling/api/internal/web"
 	"starling/federation/identity"
-	"starling/node"
+	"starling/node/audit"
 	"starling/node/cluster"
 )
 
@@ -23,7 +23,7 @@ func (s *Handlers) Revocations(v *web.Context) error {
 	if err := v.OnlyJSON(); err != nil {
 		return err
 	}
-	if err := s.Broker.Permit(v.Request().Context(), v.Caller, node.ActionReadAll, "revocations:"+string(s.Node)); err != nil {
+	if err := s.Broker.Permit(v.Request().Context(), v.Caller, audit.ActionReadAll, "revocations:"+string(s.Node)); err != nil {
 		return err
 	}
 	if s.Members == nil {
@@ -37,7 +37,7 @@ func (s *Handlers) Revocations(v *web.Context) error {
 func (s *Handlers) Revoke(v *web.Context) error {
 	var order cluster.Revocation
 	var out cluster.Exclusion
-	return s.govern(v, node.ActionRevoke, "certificate:new", func(ctx context.Context) (err error) {
+	return s.govern(v, audit.ActionRevoke, "certificate:new", func(ctx context.Context) (err error) {
 		if err := v.OnlyJSON(); err != nil {
 			return err
 		}

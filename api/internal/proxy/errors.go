@@ -15,8 +15,8 @@ import (
 	"starling/api/internal/web"
 	"starling/federation/delegation"
 	"starling/federation/identity"
-	"starling/node"
 	"starling/node/cluster"
+	"starling/node/record"
 )
 
 // explain is what the client hears of a request that could not be passed on.
@@ -118,8 +118,8 @@ func (p *proxiedRequest) whatIsKnown() *Known {
 }
 
 // recorded are the attempts that a request is about, as the caller may see them.
-func (p *proxiedRequest) recorded(ctx context.Context) ([]accounting.HistoryEntry, *node.Look, error) {
-	look := new(node.Look)
+func (p *proxiedRequest) recorded(ctx context.Context) ([]accounting.HistoryEntry, *record.Look, error) {
+	look := new(record.Look)
 	switch {
 	case p.Caller.User == "": // a browser, which its owner knows
 		return nil, look, nil

@@ -23,8 +23,8 @@ import (
 	"starling/federation/identity"
 	"starling/federation/line"
 	"starling/federation/tracing"
-	"starling/node"
 	"starling/node/cluster"
+	"starling/node/record"
 )
 
 // A request for what another node owns is passed on to it, on behalf of the caller,
@@ -67,8 +67,8 @@ type Proxy struct {
 
 // recordReader reads what the record has of sessions that belong to other nodes.
 type recordReader interface {
-	HistoryEntry(ctx context.Context, caller identity.Caller, how *node.Look, ref identity.UUID) (accounting.HistoryEntry, error)
-	History(ctx context.Context, caller identity.Caller, how *node.Look, filter accounting.HistoryFilter, cursor accounting.Cursor, limit int) ([]accounting.HistoryEntry, accounting.Cursor, error)
+	HistoryEntry(ctx context.Context, caller identity.Caller, how *record.Look, ref identity.UUID) (accounting.HistoryEntry, error)
+	History(ctx context.Context, caller identity.Caller, how *record.Look, filter accounting.HistoryFilter, cursor accounting.Cursor, limit int) ([]accounting.HistoryEntry, accounting.Cursor, error)
 }
 
 // memberList has the nodes of the federation, as gossip and the log have them.

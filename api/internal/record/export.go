@@ -13,7 +13,7 @@ import (
 	"starling/accounting"
 	"starling/accounting/export"
 	"starling/api/internal/web"
-	"starling/node"
+	"starling/node/record"
 )
 
 // ExportPage is how many rows of an export are read at once: few enough that the
@@ -38,7 +38,7 @@ type exporter[T any] struct {
 // end, or as many as were asked for. Its pages are read one after the other, each
 // as the record is by then. What can't be read to the end is cut off, so that
 // nobody takes it for the whole.
-func writeExport[T any](v *web.Context, form string, q *web.Query, look *node.Look, from exporter[T]) error {
+func writeExport[T any](v *web.Context, form string, q *web.Query, look *record.Look, from exporter[T]) error {
 	limit, cursor := q.Most(), accounting.Cursor(q.Text("cursor"))
 	if q.Err != nil {
 		return q.Err
@@ -105,7 +105,7 @@ func (w *exportWriter) room(limit int) int {
 }
 
 // write sends what an encoder makes, and before the first of it the header.
-func (w *exportWriter) write(encode func(*bytes.Buffer) error, look *node.Look, form string) error {
+func (w *exportWriter) write(encode func(*bytes.Buffer) error, look *record.Look, form string) error {
 	buffer := w.Service.Buffers.Lend()
 	defer w.Service.Buffers.GiveBack(buffer)
 	if err := encode(buffer); err != nil {

@@ -7,7 +7,7 @@ import (
 
 	"starling/accounting"
 	"starling/api/internal/web"
-	"starling/node"
+	"starling/node/record"
 )
 
 type budgetList struct {
@@ -95,7 +95,7 @@ func (s *Handlers) Enrol(v *web.Context) error {
 // Correct answers POST /history/{ref}/corrections.
 func (s *Handlers) Correct(v *web.Context) error {
 	var order accounting.Correct
-	return s.adjust(v, &order, func(ref accounting.Ref, key string) (node.CompletionAnswer, error) {
+	return s.adjust(v, &order, func(ref accounting.Ref, key string) (record.CompletionAnswer, error) {
 		order.Ref = ref
 		return s.Broker.Correct(v.Request().Context(), v.Caller, order, key)
 	})
@@ -109,7 +109,7 @@ func (s *Handlers) Discount(v *web.Context) error { return s.credit(v, accountin
 
 func (s *Handlers) credit(v *web.Context, kind accounting.EntryKind) error {
 	var order accounting.Credit
-	return s.adjust(v, &order, func(ref accounting.Ref, key string) (node.CompletionAnswer, error) {
+	return s.adjust(v, &order, func(ref accounting.Ref, key string) (record.CompletionAnswer, error) {
 		order.Ref, order.Kind = ref, kind
 		return s.Broker.Credit(v.Request().Context(), v.Caller, order, key)
 	})
@@ -117,7 +117,7 @@ func (s *Handlers) credit(v *web.Context, kind accounting.EntryKind) error {
 
 // adjust reads an order about an attempt and answers with what the history says
 // of it then.
-func (s *Handlers) adjust(v *web.Context, order any, carryOut func(accounting.Ref, string) (node.CompletionAnswer, error)) error {
+func (s *Handlers) adjust(v *web.Context, order any, carryOut func(accounting.Ref, string) (record.CompletionAnswer, error)) error {
 	ref, err := v.Uuid("ref")
 	if err != nil {
 		return err

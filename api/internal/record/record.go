@@ -10,7 +10,7 @@ import (
 	"starling/api/internal/web"
 	"starling/api/ivoa"
 	"starling/federation/identity"
-	"starling/node"
+	"starling/node/record"
 )
 
 type historyList struct {
@@ -159,26 +159,26 @@ type Handlers struct {
 // Reader reads the history and the ledger, as the Look says, and fills in what was
 // read. The filters' Caller is for the broker to fill in.
 type Reader interface {
-	HistoryEntry(ctx context.Context, caller identity.Caller, how *node.Look, ref identity.UUID) (accounting.HistoryEntry, error)
+	HistoryEntry(ctx context.Context, caller identity.Caller, how *record.Look, ref identity.UUID) (accounting.HistoryEntry, error)
 	// Updates lists what was reported of an attempt, in order.
-	Updates(ctx context.Context, caller identity.Caller, how *node.Look, ref identity.UUID, cursor accounting.Cursor, limit int) ([]accounting.Update, accounting.Cursor, error)
-	History(ctx context.Context, caller identity.Caller, how *node.Look, filter accounting.HistoryFilter, cursor accounting.Cursor, limit int) ([]accounting.HistoryEntry, accounting.Cursor, error)
+	Updates(ctx context.Context, caller identity.Caller, how *record.Look, ref identity.UUID, cursor accounting.Cursor, limit int) ([]accounting.Update, accounting.Cursor, error)
+	History(ctx context.Context, caller identity.Caller, how *record.Look, filter accounting.HistoryFilter, cursor accounting.Cursor, limit int) ([]accounting.HistoryEntry, accounting.Cursor, error)
 	// HistoryRows is History for a table.
-	HistoryRows(ctx context.Context, caller identity.Caller, how *node.Look, filter accounting.HistoryFilter, cursor accounting.Cursor, limit int) ([]accounting.HistoryRow, accounting.Cursor, error)
-	Accounts(ctx context.Context, caller identity.Caller, how *node.Look, filter accounting.AccountFilter, cursor accounting.Cursor, limit int) ([]accounting.Account, accounting.Cursor, error)
-	Entries(ctx context.Context, caller identity.Caller, how *node.Look, account accounting.AccountID, cursor accounting.Cursor, limit int) ([]accounting.Entry, accounting.Cursor, error)
+	HistoryRows(ctx context.Context, caller identity.Caller, how *record.Look, filter accounting.HistoryFilter, cursor accounting.Cursor, limit int) ([]accounting.HistoryRow, accounting.Cursor, error)
+	Accounts(ctx context.Context, caller identity.Caller, how *record.Look, filter accounting.AccountFilter, cursor accounting.Cursor, limit int) ([]accounting.Account, accounting.Cursor, error)
+	Entries(ctx context.Context, caller identity.Caller, how *record.Look, account accounting.AccountID, cursor accounting.Cursor, limit int) ([]accounting.Entry, accounting.Cursor, error)
 	// Audit lists who did what, and who was refused.
-	Audit(ctx context.Context, caller identity.Caller, how *node.Look, filter accounting.AuditFilter, cursor accounting.Cursor, limit int) ([]accounting.AuditEntry, accounting.Cursor, error)
-	Statement(ctx context.Context, caller identity.Caller, how *node.Look, filter accounting.StatementFilter, cursor accounting.Cursor, limit int) (accounting.Statement, error)
+	Audit(ctx context.Context, caller identity.Caller, how *record.Look, filter accounting.AuditFilter, cursor accounting.Cursor, limit int) ([]accounting.AuditEntry, accounting.Cursor, error)
+	Statement(ctx context.Context, caller identity.Caller, how *record.Look, filter accounting.StatementFilter, cursor accounting.Cursor, limit int) (accounting.Statement, error)
 }
 
 // Ledger is where operators and accountants allocate, correct and give back. An
 // order with a key may be repeated: the same again changes nothing.
 type Ledger interface {
-	Budgets(ctx context.Context, caller identity.Caller, how *node.Look, filter accounting.BudgetFilter, cursor accounting.Cursor, limit int) ([]accounting.Budget, accounting.Cursor, error)
-	Allocations(ctx context.Context, caller identity.Caller, how *node.Look, owner accounting.Owner, cursor accounting.Cursor, limit int) ([]accounting.Allocate, accounting.Cursor, error)
-	Allocate(ctx context.Context, caller identity.Caller, order accounting.Allocate, key string) (node.AllocationAnswer, error)
+	Budgets(ctx context.Context, caller identity.Caller, how *record.Look, filter accounting.BudgetFilter, cursor accounting.Cursor, limit int) ([]accounting.Budget, accounting.Cursor, error)
+	Allocations(ctx context.Context, caller identity.Caller, how *record.Look, owner accounting.Owner, cursor accounting.Cursor, limit int) ([]accounting.Allocate, accounting.Cursor, error)
+	Allocate(ctx context.Context, caller identity.Caller, order accounting.Allocate, key string) (record.AllocationAnswer, error)
 	Enrol(ctx context.Context, caller identity.Caller, order accounting.EnrolOwner) (accounting.OwnerRecord, error)
-	Correct(ctx context.Context, caller identity.Caller, order accounting.Correct, key string) (node.CompletionAnswer, error)
-	Credit(ctx context.Context, caller identity.Caller, order accounting.Credit, key string) (node.CompletionAnswer, error)
+	Correct(ctx context.Context, caller identity.Caller, order accounting.Correct, key string) (record.CompletionAnswer, error)
+	Credit(ctx context.Context, caller identity.Caller, order accounting.Credit, key string) (record.CompletionAnswer, error)
 }

@@ -9,7 +9,7 @@ import (
 
 	"starling/federation/identity"
 	"starling/federation/tracing"
-	"starling/node"
+	"starling/node/sessions"
 )
 
 // Context is one request on its way through the server: echo's context, and what
@@ -36,7 +36,7 @@ type Context struct {
 	Throttled bool
 	// Target is where the request's grant leads, and Relayed what went wrong
 	// on the way there.
-	Target  *node.Target
+	Target  *sessions.Target
 	Relayed error
 	// Also says what clients of another standard look for in an error; nil: this is none of
 	// its requests.

@@ -4,7 +4,7 @@ import (
 	"math"
 	"strconv"
 
-	"starling/node"
+	"starling/node/record"
 )
 
 // The headers of every answer from the record.
@@ -19,19 +19,19 @@ const (
 const Consistency = "consistency"
 
 // Look is how the record is to be read.
-func (q *Query) Look() *node.Look {
+func (q *Query) Look() *record.Look {
 	switch q.Text(Consistency) {
 	case "", "local":
-		return new(node.Look)
+		return new(record.Look)
 	case "strong":
-		return &node.Look{Strong: true}
+		return &record.Look{Strong: true}
 	}
 	q.Wrong(Consistency, "want local (this node's own copy) or strong (all that any node has recorded)")
 	return nil
 }
 
 // TellLook says what an answer was read from.
-func (v *Context) TellLook(read *node.Look) {
+func (v *Context) TellLook(read *record.Look) {
 	h := v.Header()
 	h.Set(appliedHeader, strconv.FormatUint(read.Applied, 10))
 	h.Set(ageHeader, strconv.Itoa(int(math.Ceil(read.Age.Seconds()))))

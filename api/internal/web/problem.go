@@ -13,7 +13,7 @@ import (
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
-	"starling/node"
+	"starling/node/problem"
 )
 
 // ProblemType is the media type of RFC 9457.
@@ -60,23 +60,23 @@ func Invalid(field, detail string) error {
 
 // statusOf maps the broker's codes. A refusal of a direct request never comes
 // here but for a broker that sends no offer set along.
-func statusOf(code node.Code) int {
+func statusOf(code problem.Code) int {
 	switch code {
-	case node.CodeInvalid, node.CodeRefused:
+	case problem.CodeInvalid, problem.CodeRefused:
 		return http.StatusBadRequest
-	case node.CodeNotFound:
+	case problem.CodeNotFound:
 		return http.StatusNotFound
-	case node.CodeForbidden:
+	case problem.CodeForbidden:
 		return http.StatusForbidden
-	case node.CodeConflict, node.CodeFunds, node.CodeQuota:
+	case problem.CodeConflict, problem.CodeFunds, problem.CodeQuota:
 		return http.StatusConflict
-	case node.CodeLimit:
+	case problem.CodeLimit:
 		return http.StatusTooManyRequests
-	case node.CodeTooLarge:
+	case problem.CodeTooLarge:
 		return http.StatusRequestEntityTooLarge
-	case node.CodeGone:
+	case problem.CodeGone:
 		return http.StatusGone
-	case node.CodeUnavailable:
+	case problem.CodeUnavailable:
 		return http.StatusServiceUnavailable
 	}
 	return http.StatusInternalServerError
@@ -85,7 +85,7 @@ func statusOf(code node.Code) int {
 // faultOf finds out what an error means to the client. What is not meant for
 // it comes back as a 500 that says nothing, and true.
 func (v *Context) faultOf(err error) (f *Fault, internal bool) {
-	var problem *node.Problem
+	var problem *problem.Problem
 	var syntax *ivoa.SyntaxError
 	var routing *echo.HTTPError
 	switch {
@@ -126,7 +126,7 @@ func (v *Context) Problem(err error) ProblemDocument {
 }
 
 // Message is a problem as a message of a document.
-func (v *Context) Message(problem *node.Problem) ivoa.Message {
+func (v *Context) Message(problem *problem.Problem) ivoa.Message {
 	return ivoa.NewMessage(v.Began, ivoa.LevelError, ProblemPrefix+string(problem.Code), "{detail}", "detail", problem.Detail)
 }
 

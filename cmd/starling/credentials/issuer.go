@@ -18,10 +18,10 @@ import (
 	yaml "sigs.k8s.io/yaml"
 
 	"starling/api/auth/issuer"
+	"starling/cmd/starling/daemon"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/logging"
 	"starling/cmd/starling/internal/login"
-	"starling/cmd/starling/site"
 	"starling/node/config"
 )
 
@@ -90,7 +90,7 @@ func issue(a *cli.App, ctx context.Context, f issuerFlags, log *slog.Logger) (er
 		return err
 	}
 	options.Logger = log
-	socket, err := site.Bind(ctx, f.listen)
+	socket, err := daemon.Bind(ctx, f.listen)
 	if errors.Is(err, syscall.EADDRINUSE) {
 		return fmt.Errorf("another program listens on %s; choose another address with --listen", f.listen)
 	}
@@ -133,7 +133,7 @@ func serveIssuer(ctx context.Context, socket net.Listener, handler http.Handler)
 		return fmt.Errorf("serve: %w", err)
 	case <-ctx.Done():
 	}
-	patience, cancel := context.WithTimeout(context.WithoutCancel(ctx), site.Drain)
+	patience, cancel := context.WithTimeout(context.WithoutCancel(ctx), daemon.Drain)
 	defer cancel()
 	err := server.Shutdown(patience)
 	<-ended

@@ -12,7 +12,7 @@ import (
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/table"
 	"starling/cmd/starling/internal/words"
-	broker "starling/node"
+	"starling/node/offers"
 )
 
 func NewData(a *cli.App) *cobra.Command {
@@ -66,7 +66,7 @@ A session reads them with starling run --data NAME.`,
 	}
 }
 
-func printWhereabouts(a *cli.App, w broker.Whereabouts) error {
+func printWhereabouts(a *cli.App, w offers.Whereabouts) error {
 	name := words.Clean(w.Name)
 	if w.Files == 0 {
 		cli.Say(a.Out, "%s: %s", name, words.Clean(w.Problem))

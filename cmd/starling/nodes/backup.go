@@ -6,9 +6,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"starling/cmd/starling/daemon"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/words"
-	"starling/cmd/starling/site"
 )
 
 // NewBackup returns the command that copies what a node has, while it runs.
@@ -32,7 +32,7 @@ the record of a federation, which the other nodes have.`,
 			if len(args) == 0 {
 				return cli.Usage("the directory for the backup is missing")
 			}
-			made, err := site.MakeBackup(cmd.Context(), data, args[0])
+			made, err := daemon.MakeBackup(cmd.Context(), data, args[0])
 			if err != nil {
 				return err
 			}
@@ -60,7 +60,7 @@ same backup.`,
 			if len(args) == 0 {
 				return cli.Usage("the directory of the backup is missing")
 			}
-			made, err := site.Restore(cmd.Context(), args[0], data)
+			made, err := daemon.Restore(cmd.Context(), args[0], data)
 			if err != nil {
 				return err
 			}
@@ -73,7 +73,7 @@ same backup.`,
 }
 
 // reportCopy prints what was copied. It returns an error if anything was left out.
-func reportCopy(a *cli.App, made site.Backup) error {
+func reportCopy(a *cli.App, made daemon.Backup) error {
 	if !a.ForPrograms() {
 		cli.Say(a.Out, "%s has %s, %s", made.Directory, words.Many(made.Files, "file"), words.Size(made.Bytes))
 	} else if err := a.WriteDocument(made); err != nil {

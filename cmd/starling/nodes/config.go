@@ -7,8 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"starling/cmd/starling/daemon"
 	"starling/cmd/starling/internal/cli"
-	"starling/cmd/starling/site"
 	"starling/node/config"
 )
 
@@ -56,7 +56,7 @@ one of starling executor, which needs less.`,
 			from.serve = !executor
 			c, err := loadConfig(a, cmd.Flags(), from)
 			if err == nil && !executor {
-				err = site.Check(site.Options{Config: c, Log: slog.New(slog.DiscardHandler), Now: a.Now})
+				err = daemon.Check(daemon.Options{Config: c, Log: slog.New(slog.DiscardHandler), Now: a.Now})
 			}
 			if a.ForPrograms() {
 				answer := checked{Valid: err == nil}

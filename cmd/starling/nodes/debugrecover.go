@@ -8,9 +8,9 @@ import (
 	"github.com/spf13/cobra"
 	berrors "go.etcd.io/bbolt/errors"
 
+	"starling/cmd/starling/daemon"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/words"
-	"starling/cmd/starling/site"
 	"starling/consensus/recovery"
 )
 
@@ -57,7 +57,7 @@ func newDebugRecover(a *cli.App, data *string) *cobra.Command {
 
 // showRemnant shows what the directory has.
 func showRemnant(a *cli.App, data string) error {
-	found, err := recovery.Survey(recordDir(data), site.SessionsPath(data))
+	found, err := recovery.Survey(recordDir(data), daemon.SessionsPath(data))
 	if err != nil {
 		return explainRecovery(data, err)
 	}
@@ -98,7 +98,7 @@ func recoverLog(a *cli.App, data string) error {
 
 // rejoinLog has the node join anew.
 func rejoinLog(a *cli.App, data string) error {
-	moved, err := recovery.Rejoin(recordDir(data), site.SessionsPath(data))
+	moved, err := recovery.Rejoin(recordDir(data), daemon.SessionsPath(data))
 	for _, path := range moved {
 		cli.Say(a.Out, "moved aside: %s", path)
 	}

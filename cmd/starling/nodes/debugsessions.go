@@ -10,10 +10,10 @@ import (
 	"go.etcd.io/bbolt"
 	berrors "go.etcd.io/bbolt/errors"
 
+	"starling/cmd/starling/daemon"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/table"
 	"starling/cmd/starling/internal/words"
-	"starling/cmd/starling/site"
 	"starling/federation/identity"
 	"starling/node/store"
 )
@@ -58,7 +58,7 @@ func newDebugSession(a *cli.App, data *string) *cobra.Command {
 			return viewSessions(*data, func(tx *store.Tx) error {
 				session, err := tx.Session(id)
 				if err == nil && session == nil {
-					err = fmt.Errorf("there is no session %s in %s", id, site.SessionsPath(*data))
+					err = fmt.Errorf("there is no session %s in %s", id, daemon.SessionsPath(*data))
 				}
 				if err != nil {
 					return err
@@ -72,7 +72,7 @@ func newDebugSession(a *cli.App, data *string) *cobra.Command {
 // viewSessions opens the session store for reading only, which fails while a
 // node has it open.
 func viewSessions(data string, read func(*store.Tx) error) (err error) {
-	path := site.SessionsPath(data)
+	path := daemon.SessionsPath(data)
 	if err := store.Settle(path); err != nil {
 		return explainOpen(data, path, err)
 	}

@@ -15,9 +15,9 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
+	"starling/cmd/starling/daemon"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/logging"
-	"starling/cmd/starling/site"
 	"starling/node/config"
 	"starling/node/executor"
 )
@@ -39,7 +39,7 @@ type remote struct {
 func NewExecutor(a *cli.App) *cobra.Command {
 	var r remote
 	cmd := &cobra.Command{
-		Use:   "executor --backend " + strings.Join(site.Backends(), "|"),
+		Use:   "executor --backend " + strings.Join(daemon.Backends(), "|"),
 		Short: "Run a node's sessions on this machine",
 		Long: `Run sessions of a node (--node) on this machine, until Ctrl-C. The executor
 asks the node for work. The node never connects to the executor, so this
@@ -78,7 +78,7 @@ configuration also apply here. starling config prints them.`,
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&r.backend, "backend", "", "how sessions are run: "+strings.Join(site.Backends(), ", "))
+	f.StringVar(&r.backend, "backend", "", "how sessions are run: "+strings.Join(daemon.Backends(), ", "))
 	f.StringVar(&r.name, "name", "", "name of the executor, unique among those of the token's user (default HOST-BACKEND)")
 	f.StringVar(&r.capacity, "capacity", "", "resources for sessions: cores=8,memory=16,storage=100,gpus=0 (GiB; default: the whole machine, or all that a batch system has)")
 	f.StringSliceVar(&r.kinds, "kinds", nil, "run only these kinds of executables: docker-container (default: all that the backend can run)")
@@ -108,13 +108,13 @@ func executorConfig(a *cli.App, cmd *cobra.Command, r *remote) (config.Config, e
 		}
 		r.windows = append(r.windows, despatch.Window{Start: w.Start.UTC(), End: w.End.UTC()})
 	}
-	if !slices.Contains(site.Backends(), r.backend) {
-		return none, cli.Usage("%q is not a backend; choose %s", r.backend, strings.Join(site.Backends(), ", "))
+	if !slices.Contains(daemon.Backends(), r.backend) {
+		return none, cli.Usage("%q is not a backend; choose %s", r.backend, strings.Join(daemon.Backends(), ", "))
 	}
 	if r.lease < 0 || r.lease > 0 && r.lease < time.Second {
 		return none, cli.Usage("--lease: %s is too short; it must be 1s or more", r.lease)
 	}
-	c, err := loadConfig(a, cmd.Flags(), settings{keys: executorKeys, file: r.file, capacity: r.capacity, set: r.set, data: r.data, others: site.Elsewhere(r.backend)})
+	c, err := loadConfig(a, cmd.Flags(), settings{keys: executorKeys, file: r.file, capacity: r.capacity, set: r.set, data: r.data, others: daemon.Elsewhere(r.backend)})
 	if err != nil {
 		return none, err
 	}
@@ -142,7 +142,7 @@ func work(a *cli.App, ctx context.Context, r remote, c config.Config, log *slog.
 		return err
 	}
 	defer unlock()
-	backend, err := site.NewBackend(r.backend, c, client, log)
+	backend, err := daemon.NewBackend(r.backend, c, client, log)
 	if err != nil {
 		return fmt.Errorf("make executor %s: %w", r.name, err)
 	}
@@ -156,14 +156,14 @@ func work(a *cli.App, ctx context.Context, r remote, c config.Config, log *slog.
 	if registration.Instance, err = executor.Instance(c.Data); err != nil {
 		return fmt.Errorf("tell this executor apart from others: %w", err)
 	}
-	spans, err := site.OpenSpans(c.Tracing, site.Spans{Service: "starling-executor", Instance: r.name, Version: cli.Version(), Log: log})
+	spans, err := daemon.OpenSpans(c.Tracing, daemon.Spans{Service: "starling-executor", Instance: r.name, Version: cli.Version(), Log: log})
 	if err != nil {
 		return err
 	}
 	defer spans.Close()
 	e, err := executor.New(executor.Options{
 		Client: client, Registration: registration, Backend: backend.Works, SendFiles: true, SignsOff: true,
-		Spool: filepath.Join(c.Data, site.SpoolDir), Pollers: remotePollers, Logger: log, Tracer: spans.Tracer(),
+		Spool: filepath.Join(c.Data, daemon.SpoolDir), Pollers: remotePollers, Logger: log, Tracer: spans.Tracer(),
 	})
 	if err != nil {
 		return err

@@ -15,7 +15,7 @@ import (
 	"starling/cmd/starling/internal/table"
 	"starling/cmd/starling/internal/words"
 	"starling/federation/identity"
-	"starling/node"
+	"starling/node/dispatch"
 )
 
 func NewExecutors(a *cli.App) *cobra.Command {
@@ -60,7 +60,7 @@ func noExecutors(roles []string) string {
 	return "no executors that you may see: only operators see all"
 }
 
-func executorTable(executors []node.Executor, now time.Time) *table.Table {
+func executorTable(executors []dispatch.Executor, now time.Time) *table.Table {
 	t := table.New(
 		table.Column{Name: "name", Flexible: true},
 		table.Column{Name: "capacity"},
@@ -137,7 +137,7 @@ func capacityText(c despatch.Capacity) string {
 	return text
 }
 
-func seenText(e node.Executor, now time.Time) string {
+func seenText(e dispatch.Executor, now time.Time) string {
 	text := words.In(e.LastSeen, now)
 	if e.SignedOff {
 		return text + ", signed off"
@@ -150,7 +150,7 @@ func seenText(e node.Executor, now time.Time) string {
 
 // worksText says when an executor works: always, or in the window of now or the
 // next, and until it is drained.
-func worksText(e node.Executor, now time.Time) string {
+func worksText(e dispatch.Executor, now time.Time) string {
 	var drained time.Time // next
 	for _, c := range e.Closures {
 		if !c.From.After(now) {

@@ -17,7 +17,8 @@ import (
 	"starling/cmd/starling/internal/when"
 	"starling/cmd/starling/internal/words"
 	"starling/federation/identity"
-	"starling/node"
+	"starling/node/explain"
+	"starling/node/offers"
 	"starling/node/policy"
 )
 
@@ -31,7 +32,7 @@ func NewPolicy(a *cli.App) *cobra.Command {
 type checking struct {
 	asking.Request
 	config string
-	whom   node.PolicySubject
+	whom   offers.PolicySubject
 	at     time.Time
 }
 
@@ -78,7 +79,7 @@ already used.`,
 }
 
 // check has a node decide or, with --config, decides here.
-func (q *checking) check(ctx context.Context, a *cli.App, cmd *cobra.Command, command []string) (*node.PolicyCheck, error) {
+func (q *checking) check(ctx context.Context, a *cli.App, cmd *cobra.Command, command []string) (*explain.PolicyCheck, error) {
 	req, err := q.Build(a, cmd, command)
 	if err != nil {
 		return nil, err
@@ -102,7 +103,7 @@ func (q *checking) check(ctx context.Context, a *cli.App, cmd *cobra.Command, co
 }
 
 // offline tries the policy of a configuration file.
-func (q *checking) offline(a *cli.App, cmd *cobra.Command, media ivoa.Media, body []byte, at time.Time) (*node.PolicyCheck, error) {
+func (q *checking) offline(a *cli.App, cmd *cobra.Command, media ivoa.Media, body []byte, at time.Time) (*explain.PolicyCheck, error) {
 	c, err := loadConfig(a, cmd.Flags(), settings{file: q.config})
 	if err != nil {
 		return nil, err
@@ -127,11 +128,11 @@ func (q *checking) offline(a *cli.App, cmd *cobra.Command, media ivoa.Media, bod
 		User: cmp.Or(q.whom.User, "nobody"), Groups: q.whom.Groups, Roles: []identity.Role{identity.RoleUser},
 		Proposal: cmp.Or(a.Proposal, a.Getenv("STARLING_PROPOSAL")), Subject: identity.Subject{Issuer: q.whom.Issuer},
 	}
-	return node.Explainer{Name: identity.NodeName(c.Name), Policy: rules, Costs: costs, Offers: c.Offers}.Explain(as, &req, notices, at.UTC())
+	return explain.Explainer{Name: identity.NodeName(c.Name), Policy: rules, Costs: costs, Offers: c.Offers}.Explain(as, &req, notices, at.UTC())
 }
 
 // printCheck shows a decision and how it was come to.
-func printCheck(a *cli.App, c *node.PolicyCheck) error {
+func printCheck(a *cli.App, c *explain.PolicyCheck) error {
 	who := words.Clean(c.As.User)
 	if len(c.As.Groups) > 0 {
 		who += ", in " + words.Clean(strings.Join(c.As.Groups, " "))

@@ -6,9 +6,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"starling/cmd/starling/daemon"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/logging"
-	"starling/cmd/starling/site"
 	"starling/node/config"
 )
 
@@ -58,11 +58,11 @@ A federation of two on this machine:
 			if err != nil {
 				return err
 			}
-			o := site.Options{Config: c, Version: cli.Version(), Log: logging.New(a.Err, c.Log)}
+			o := daemon.Options{Config: c, Version: cli.Version(), Log: logging.New(a.Err, c.Log)}
 			if cmp.Or(file, a.Getenv("STARLING_CONFIG")) != "" {
 				o.Reload = load
 			}
-			return site.Run(cmd.Context(), o)
+			return daemon.Run(cmd.Context(), o)
 		},
 	}
 	f := cmd.Flags()
@@ -72,7 +72,7 @@ A federation of two on this machine:
 	f.String("http", "", "address to listen on, HOST:PORT (default 127.0.0.1:7733)")
 	f.String("url", "", "URL at which clients reach the node")
 	f.String("data", "", "directory for all that must survive (default ./starling-data)")
-	f.String("executors", "", "built-in executors: "+strings.Join(site.Backends(), ", ")+`; "" for none`)
+	f.String("executors", "", "built-in executors: "+strings.Join(daemon.Backends(), ", ")+`; "" for none`)
 	f.StringVar(&capacity, "capacity", "", "resources for the built-in executors: cores=8,memory=16,storage=100,gpus=0 (GiB)")
 	f.String("log-level", "", "debug, info, warn or error")
 	f.String("log-format", "", "text or json")

@@ -6,12 +6,12 @@ import (
 	"context"
 	"net/url"
 
-	broker "starling/node"
+	"starling/node/offers"
 )
 
 // FoundData is where data are.
 type FoundData struct {
-	Data []broker.Whereabouts `json:"data"`
+	Data []offers.Whereabouts `json:"data"`
 }
 
 // FindData asks where data are, by their names.

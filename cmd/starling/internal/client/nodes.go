@@ -15,6 +15,7 @@ import (
 
 	broker "starling/node"
 	"starling/node/cluster"
+	"starling/node/dispatch"
 )
 
 // Node is one node of the federation, as the one that was asked knows it.
@@ -152,7 +153,7 @@ func nodeChange(e sent) (change NodeChange, known bool, err error) {
 
 // ExecutorList lists a node's executors.
 type ExecutorList struct {
-	Executors []broker.Executor `json:"executors"`
+	Executors []dispatch.Executor `json:"executors"`
 }
 
 // Executors lists the executors that the caller may see.

@@ -8,12 +8,13 @@ import (
 	"net/url"
 	"time"
 
-	broker "starling/node"
+	"starling/node/explain"
+	"starling/node/offers"
 )
 
 // CheckPolicy returns what a node's policy makes of a request: on behalf of the
 // caller, where whom is zero, and as if an offer began at a time; zero is now.
-func (c *Client) CheckPolicy(ctx context.Context, request Request, whom broker.PolicySubject, at time.Time) (*broker.PolicyCheck, error) {
+func (c *Client) CheckPolicy(ctx context.Context, request Request, whom offers.PolicySubject, at time.Time) (*explain.PolicyCheck, error) {
 	query := url.Values{}
 	setUnlessEmpty(query, "user", whom.User)
 	setUnlessEmpty(query, "issuer", whom.Issuer)
@@ -24,6 +25,6 @@ func (c *Client) CheckPolicy(ctx context.Context, request Request, whom broker.P
 	if !at.IsZero() {
 		query.Set("at", at.UTC().Format(time.RFC3339))
 	}
-	check := new(broker.PolicyCheck)
+	check := new(explain.PolicyCheck)
 	return check, c.read(ctx, call{method: http.MethodPost, path: "/policy/check", query: query, media: request.Media.String(), body: request.Body}, check)
 }

@@ -1,0 +1,88 @@
+package daemon
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"starling/node/data/tree"
+)
+
+// Backup says what was copied.
+type Backup struct {
+	Directory string `json:"directory"`
+	Running   bool   `json:"running"` // whether the node was
+	Files     int    `json:"files"`
+	Bytes     int64  `json:"bytes"`
+	// Unreadable names the files and directories that are missing from the copy, with the reason.
+	Unreadable []string `json:"unreadable,omitempty"`
+}
+
+// MakeBackup copies a node's data directory to one that isn't there yet, whether the node runs or
+// not. The databases come first: what they name is still there when the files are copied. Of a
+// node in a federation, the log and the record are left out: it gets them from the others.
+func MakeBackup(ctx context.Context, data, to string) (b Backup, err error) {
+	to = filepath.Clean(to) // DIRECTORY/ is DIRECTORY
+	b.Directory = to
+	if _, err := os.Lstat(to); !errors.Is(err, os.ErrNotExist) {
+		return b, fmt.Errorf("%s is there already; name a directory that isn't", to)
+	}
+	if _, err := os.Stat(SessionsPath(data)); err != nil {
+		return b, fmt.Errorf("find the node's data (--data): %w", err)
+	}
+	part := to + ".part"
+	if err := tree.RemoveAll(part); err != nil {
+		return b, err
+	}
+	if err := os.Mkdir(part, 0o700); err != nil {
+		return b, err
+	}
+	defer func() {
+		if err != nil { // half a backup is no use, and has users' secrets
+			err = errors.Join(err, tree.RemoveAll(part))
+		}
+	}()
+	c := copying{ctx: ctx, from: data, to: part, done: &b}
+	if err := errors.Join(c.databases(), ctx.Err()); err != nil {
+		return b, fmt.Errorf("copy the databases: %w", err)
+	}
+	if err := c.files(); err != nil {
+		return b, fmt.Errorf("copy the files: %w", err)
+	}
+	if err := c.owned("."); err != nil {
+		return b, err
+	}
+	return b, os.Rename(part, to)
+}
+
+// Restore copies a backup into a data directory that is empty or doesn't exist. That may be a mount
+// point, so the copy can't be renamed into place. The databases come last instead: no node finds
+// sessions there whose files are missing.
+func Restore(ctx context.Context, backup, data string) (b Backup, err error) {
+	b.Directory = filepath.Clean(data)
+	if _, err := os.Stat(SessionsPath(backup)); err != nil {
+		return b, fmt.Errorf("%s is not a backup of a node: %w", backup, err)
+	}
+	if err := os.MkdirAll(data, 0o700); err != nil {
+		return b, err
+	}
+	entries, err := os.ReadDir(data)
+	if err != nil {
+		return b, err
+	}
+	for _, entry := range entries {
+		if entry.Name() != lostAndFound {
+			return b, fmt.Errorf("%s is not empty: stop the node, and move its old data away first", data)
+		}
+	}
+	c := copying{ctx: ctx, from: backup, to: data, done: &b}
+	if err = c.files(); err == nil {
+		err = errors.Join(c.databases(), c.owned("."))
+	}
+	if err != nil {
+		return b, fmt.Errorf("%w; %s is incomplete: empty it and try again", err, data)
+	}
+	return b, nil
+}

@@ -1,0 +1,78 @@
+package daemon
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"path/filepath"
+	"time"
+
+	"starling/api/despatch"
+	"starling/node/config"
+	"starling/node/executor"
+	"starling/node/executor/batch"
+)
+
+// batchSystems are those whose jobs sessions can be, by the names of their backends.
+func batchSystems() map[string]batchSystem {
+	return map[string]batchSystem{"kubernetes": onKubernetes, "skaha": onSkaha, "slurm": onSlurm}
+}
+
+// batchSystem is how a node comes to a batch system.
+type batchSystem struct {
+	// open makes it by the configuration, and says what is its own: in the options the System,
+	// in the registration what it can run. Nothing is asked of the system yet.
+	open func(c config.Config, log *slog.Logger) (batch.Options, despatch.Registration, error)
+	// directory is where the configuration has its jobs' files; "", or nil: in the data directory.
+	directory func(c config.Config) string
+	// shares says that jobs work in that directory itself, so that a session's storage can be
+	// kept there.
+	shares bool
+}
+
+// Elsewhere reports whether a backend has its work done on other machines than the node's and
+// the executor's: it is for their system to say what those have.
+func Elsewhere(backend string) bool {
+	_, is := batchSystems()[backend]
+	return is
+}
+
+// jobsDir is where a batch system's jobs have their files.
+func (s batchSystem) jobsDir(name string, c config.Config) (string, error) {
+	dir := ""
+	if s.directory != nil {
+		dir = s.directory(c)
+	}
+	return filepath.Abs(cmp.Or(dir, filepath.Join(c.Data, name)))
+}
+
+// firstAnswer is how long a batch system may take to say what it has before its executor begins
+// without that.
+const firstAnswer = 3 * time.Second
+
+// newBatch makes the backend of a batch system.
+func newBatch(name string, system batchSystem, c config.Config, client *despatch.Client, log *slog.Logger, stops *stack) (executor.Backend, despatch.Registration, error) {
+	o, registration, err := system.open(c, log)
+	if err != nil {
+		return nil, registration, err
+	}
+	if o.Root, err = system.jobsDir(name, c); err != nil {
+		return nil, registration, err
+	}
+	registration.Elsewhere = true
+	if _, can := o.System.(batch.Extender); !can {
+		registration.Protocol = despatch.ProtocolLonger - 1 // users are told to ask for more time before
+	}
+	o.Stager, o.Grace, o.Limit, o.Logger = newStager(c, client, stops), c.Sessions.Grace, despatch.Capacity(c.Capacity), log
+	backend, err := batch.New(o)
+	if err != nil {
+		return nil, registration, err
+	}
+	stops.push(func() error { backend.Close(); return nil })
+	ctx, cancel := context.WithTimeout(context.Background(), firstAnswer)
+	defer cancel()
+	if err := backend.Register(ctx, &registration); err != nil {
+		log.Warn("the batch system doesn't say what it has; no work is taken until it does", "backend", name, "error", err)
+	}
+	return backend, registration, nil
+}

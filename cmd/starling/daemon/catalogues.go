@@ -1,0 +1,74 @@
+package daemon
+
+import (
+	"fmt"
+	"time"
+
+	"starling/api/auth/exchange"
+	"starling/federation/catalogue"
+	"starling/federation/catalogue/datalink"
+	"starling/federation/catalogue/rucio"
+	"starling/federation/catalogue/s3"
+	"starling/federation/catalogue/srcnet"
+	"starling/federation/catalogue/web"
+	"starling/federation/outbound"
+	"starling/node/config"
+)
+
+// answersFresh is how long an answer of a catalogue is good without asking again. Data that moved
+// meanwhile are still where they were for a while.
+const answersFresh = 5 * time.Minute
+
+// busyPatience is how long a question may wait for a service that wants to be asked later.
+const busyPatience = 20 * time.Second
+
+// openCatalogues makes what finds the data of requests; nil where there is nobody to ask.
+func openCatalogues(o Options, stops *stack) (*catalogue.Finder, error) {
+	c := o.Config
+	if len(c.Catalogues) == 0 {
+		return nil, nil
+	}
+	finder := catalogue.Options{Patience: c.Transfers.Catalogues, Fresh: answersFresh, Now: o.Now}
+	for _, it := range c.Catalogues {
+		made, err := newCatalogue(o, it)
+		if err != nil {
+			return nil, fmt.Errorf("the catalogue %s (catalogues): %w", it.Name, err)
+		}
+		finder.Catalogues = append(finder.Catalogues, catalogue.Named{Name: it.Name, Catalogue: made, URL: it.URL, BringTo: it.BringTo, BringAll: it.BringAll})
+	}
+	f := catalogue.NewFinder(finder)
+	stops.push(func() error { f.Close(); return nil })
+	return f, nil
+}
+
+func newCatalogue(o Options, it config.Catalogue) (catalogue.Catalogue, error) {
+	c := o.Config
+	client := outbound.New(outbound.Options{Allow: c.Outbound.Ranges(), AllowPrivate: c.Dev, Redirects: 5, Patience: busyPatience, Now: o.Now})
+	switch it.Kind {
+	case config.CatalogueRucio:
+		return rucio.New(rucio.Options{URL: it.URL, Account: it.Account, HTTP: client, Now: o.Now, Schemes: schemes(c)}), nil
+	case config.CatalogueSRCNet:
+		return srcnet.New(srcnet.Options{URL: it.URL, HTTP: client, Schemes: schemes(c), Area: it.Area, Approach: it.Approach, Staged: it.Staged}), nil
+	case config.CatalogueDataLink:
+		return datalink.New(datalink.Options{HTTP: client, Links: it.URL}), nil
+	case config.CatalogueS3:
+		var buckets []s3.Bucket
+		if it.AccessKey != "" {
+			buckets = append(buckets, s3.Bucket{
+				Endpoint: it.URL, Bucket: it.Bucket, Region: it.Region, AccessKey: it.AccessKey, Secret: exchange.SecretFile(it.SecretFile),
+			})
+		}
+		return s3.New(s3.Options{HTTP: client, Buckets: buckets})
+	case config.CatalogueWeb:
+		return web.New(web.Options{HTTP: client}), nil
+	}
+	return nil, fmt.Errorf("there is none of kind %q", it.Kind)
+}
+
+// schemes are those of URLs that executors can read.
+func schemes(c config.Config) []string {
+	if c.Dev { // of servers on this machine
+		return []string{"https", "http"}
+	}
+	return []string{"https"}
+}

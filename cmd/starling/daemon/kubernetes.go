@@ -1,0 +1,96 @@
+package daemon
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"go.yaml.in/yaml/v3"
+
+	"starling/api/despatch"
+	"starling/api/ivoa"
+	"starling/node/config"
+	"starling/node/executor/batch"
+	"starling/node/executor/kubernetes"
+	"starling/node/executor/kubernetes/kube"
+)
+
+// onKubernetes runs sessions as jobs of a Kubernetes cluster.
+var onKubernetes = batchSystem{
+	open:      openKubernetes,
+	directory: func(c config.Config) string { return c.Executor.Kubernetes.Directory },
+	shares:    true,
+}
+
+func openKubernetes(c config.Config, log *slog.Logger) (batch.Options, despatch.Registration, error) {
+	k := c.Executor.Kubernetes
+	var none despatch.Registration
+	if k.Claim == "" || k.Directory == "" {
+		return batch.Options{}, none, errors.New("set executor.kubernetes.claim and executor.kubernetes.directory: jobs work on a claim that this program mounts, too")
+	}
+	access, err := kubernetesAccess(k)
+	if err != nil {
+		return batch.Options{}, none, err
+	}
+	pod, err := kubernetesPod(k.Pod)
+	if err != nil {
+		return batch.Options{}, none, fmt.Errorf("executor.kubernetes.pod: %w", err)
+	}
+	system, err := kubernetes.New(kubernetes.Options{
+		Access: access, Claim: k.Claim, Mounted: k.Directory, Queue: k.Queue, Capacity: despatch.Capacity(k.Capacity), Dedicated: k.Dedicated, Reachable: len(k.Networks) > 0,
+		GPU: k.GPU, GPULabel: k.GPULabel, Pod: pod, Pulling: k.Pulling, Logger: log,
+	})
+	if err != nil {
+		return batch.Options{}, none, err
+	}
+	timing := batch.Timing{
+		Soon:   100 * time.Millisecond, // a watch knows the answer
+		Survey: 5 * time.Minute,        // it lists all machines and pods
+		Memory: system.Keep,
+	}
+	return batch.Options{System: system, Retention: k.OutputRetention, Timing: timing}, despatch.Registration{
+		Kinds:   []string{ivoa.KindDockerContainer, ivoa.KindTask, ivoa.KindSimpleData, despatch.KindDataToken, despatch.KindChecksums},
+		Schemes: []string{"http", "https", despatch.SchemeSent},
+		Origins: k.Networks,
+	}, nil
+}
+
+// kubernetesAccess is how this program reaches the cluster.
+func kubernetesAccess(k config.Kubernetes) (access kube.Access, err error) {
+	if k.Kubeconfig != "" {
+		access, err = kube.FromFile(k.Kubeconfig)
+	} else {
+		access, err = kube.InCluster()
+	}
+	if errors.Is(err, kube.ErrNotInCluster) {
+		err = fmt.Errorf("%w: set executor.kubernetes.kubeconfig", err)
+	}
+	access.Namespace = cmp.Or(k.Namespace, access.Namespace)
+	return access, err
+}
+
+// kubernetesPod reads what a site adds to pods.
+func kubernetesPod(path string) (pod kube.TemplateSpec, err error) {
+	if path == "" {
+		return pod, nil
+	}
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return pod, err
+	}
+	var members map[string]any
+	if err := yaml.Unmarshal(text, &members); err != nil {
+		return pod, fmt.Errorf("%s: %w", path, err)
+	}
+	if text, err = json.Marshal(members); err == nil {
+		err = json.Unmarshal(text, &pod)
+	}
+	if err != nil {
+		return pod, fmt.Errorf("%s: %w", path, err)
+	}
+	return pod, nil
+}

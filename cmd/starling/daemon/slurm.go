@@ -1,0 +1,74 @@
+package daemon
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"os"
+
+	"starling/api/despatch"
+	"starling/api/ivoa"
+	"starling/node/config"
+	"starling/node/config/machine"
+	"starling/node/executor/batch"
+	"starling/node/executor/container/rootless"
+	"starling/node/executor/slurm"
+)
+
+// onSlurm is a Slurm cluster.
+var onSlurm = batchSystem{
+	open:      openSlurm,
+	directory: func(c config.Config) string { return c.Executor.Slurm.Directory },
+	shares:    true,
+}
+
+// openSlurm makes what runs jobs there.
+func openSlurm(c config.Config, log *slog.Logger) (batch.Options, despatch.Registration, error) {
+	s := c.Executor.Slurm
+	if s.Directory == "" {
+		return batch.Options{}, despatch.Registration{}, errors.New("the executor slurm needs executor.slurm.directory: a directory that the cluster's machines have at the same path")
+	}
+	// Its parent may be a file system that isn't mounted.
+	if err := os.Mkdir(s.Directory, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
+		return batch.Options{}, despatch.Registration{}, fmt.Errorf("executor.slurm.directory: %w; is the file system mounted that the cluster's machines share?", err)
+	}
+	program, err := s.Program, error(nil)
+	if program == "" {
+		if program, err = slurm.Install(s.Directory); err != nil {
+			return batch.Options{}, despatch.Registration{}, err
+		}
+	}
+	free, err := machine.FreeSpace(s.Directory)
+	if err != nil {
+		return batch.Options{}, despatch.Registration{}, err
+	}
+	programs := processOptions(c, log)
+	kinds := []string{ivoa.KindProcess, ivoa.KindTask, ivoa.KindSimpleData, despatch.KindDataToken, despatch.KindChecksums}
+	if s.Containers != "" {
+		programs.Containers = rootless.Runtime(s.Containers)
+		kinds = append(kinds, programs.Containers.Kinds()...)
+	}
+	var origins []string
+	if len(s.Networks) > 0 && c.Executor.Process.Network {
+		origins, programs.Networks = s.Networks, s.Networks
+		kinds = append(kinds, despatch.KindPorts)
+		if s.Jupyter {
+			kinds = append(kinds, ivoa.KindJupyterNotebook)
+		}
+	}
+	system, err := slurm.New(slurm.Options{
+		Program: program, Root: s.Directory, Storage: max(1, int64(free/10*9/uint64(config.GiB))), Config: s.Config,
+		Partition: s.Partition, Account: s.Account, QOS: s.QOS, Reservation: s.Reservation, GPUs: s.GPUs, Arguments: s.Arguments, Dedicated: s.Dedicated,
+		Process: programs, Logger: log,
+	})
+	if err != nil {
+		return batch.Options{}, despatch.Registration{}, fmt.Errorf("executor.slurm: %w", err)
+	}
+	return batch.Options{System: system, Home: true, Retention: s.OutputRetention}, despatch.Registration{
+		Kinds:   kinds,
+		Images:  c.Executor.Process.Images,
+		Schemes: []string{"http", "https", despatch.SchemeSent},
+		Origins: origins,
+	}, nil
+}

@@ -1,0 +1,29 @@
+package daemon
+
+import (
+	"path/filepath"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"starling/node/config"
+	"starling/node/config/machine"
+	"starling/node/data/blob"
+)
+
+// openUserFiles opens the store of the files that users send; nil where none are taken.
+func openUserFiles(c config.Config, metrics prometheus.Registerer) (*blob.Store, error) {
+	if c.UserFiles.Space == 0 {
+		return nil, nil
+	}
+	s, err := blob.Open(blob.Options{
+		Dir: filepath.Join(c.Data, userFilesDir), Space: int64(c.UserFiles.Space), Reserve: reserve,
+		Free: func() (uint64, error) { return machine.FreeSpace(c.Data) },
+	})
+	if err != nil {
+		return nil, err
+	}
+	metrics.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "starling_user_files_bytes", Help: "Bytes of the files that users have sent for their sessions.",
+	}, func() float64 { return float64(s.Used()) }))
+	return s, nil
+}

@@ -1,0 +1,96 @@
+package filestore
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"starling/api/ivoa"
+)
+
+// mostKeys is how many keys a service lists at a time.
+const mostKeys = 1000
+
+// List implements Store. A service lists keys, in which a directory's name is followed by a
+// slash: "a-b" comes before "a/", though "a" comes before "a-b".
+func (b *Bucket) List(ctx context.Context, at, after string, limit int) ([]Info, error) {
+	dir, err := b.key(at)
+	if err != nil {
+		return nil, err
+	}
+	if dir != "" && !strings.HasSuffix(dir, "/") {
+		dir += "/"
+	}
+	found := map[string]Info{}
+	start, token := "", ""
+	if after != "" {
+		start = dir + after
+	}
+	for ctx.Err() == nil {
+		page, err := b.core.ListObjectsV2(b.name, dir, start, token, "/", mostKeys)
+		if err != nil {
+			return nil, b.failure(at, err)
+		}
+		for _, p := range page.CommonPrefixes {
+			name := strings.TrimSuffix(strings.TrimPrefix(p.Prefix, dir), "/")
+			found[name] = Info{Name: name, Directory: true}
+		}
+		for _, o := range page.Contents { // a file hides a directory of its name, as for Stat
+			name := strings.TrimPrefix(o.Key, dir)
+			found[name] = Info{Name: name, Bytes: o.Size, Modified: o.LastModified}
+		}
+		for name := range found { // the directory itself, and what no path leads to
+			if name <= after || ivoa.CheckStoredPath(name) != nil {
+				delete(found, name)
+			}
+		}
+		if token = page.NextContinuationToken; !page.IsTruncated || len(found) >= limit {
+			break
+		}
+	}
+	if token != "" {
+		if err := b.addEarlier(dir, after, limit, found); err != nil {
+			return nil, b.failure(at, err)
+		}
+	}
+	if len(found) == 0 && at != "" && after == "" {
+		if info, err := b.Stat(ctx, strings.TrimSuffix(at, "/")+"/"); err != nil || !info.Directory {
+			return nil, err
+		}
+	}
+	return first(found, limit), ctx.Err()
+}
+
+// first are the first of what was found, in the order of names.
+func first(found map[string]Info, limit int) []Info {
+	list := make([]Info, 0, len(found))
+	for _, info := range found {
+		list = append(list, info)
+	}
+	slices.SortFunc(list, func(a, b Info) int { return strings.Compare(a.Name, b.Name) })
+	return list[:min(len(list), limit)]
+}
+
+// addEarlier adds the directories that the service lists later, and whose names come before the
+// last of a page: that one begins with each of them.
+func (b *Bucket) addEarlier(dir, after string, limit int, found map[string]Info) error {
+	page := first(found, limit)
+	if len(page) == 0 {
+		return nil
+	}
+	last := page[len(page)-1].Name
+	for i := 1; i < len(last); i++ {
+		name := last[:i]
+		if _, known := found[name]; known || last[i] >= '/' || name <= after {
+			continue
+		}
+		there, err := b.holds(dir + name + "/")
+		if err != nil {
+			return err
+		}
+		if there {
+			found[name] = Info{Name: name, Directory: true}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,50 @@
+package filestore
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"io"
+	"time"
+
+	"starling/api/ivoa"
+	"starling/node/data/tree"
+)
+
+// Content is a file of a store, or a directory with all that is in it, as a tar archive.
+type Content struct {
+	io.ReadSeekCloser
+	Info
+	// Bytes is how many there are to read.
+	Bytes int64
+	// Version is 64 hexadecimal digits: others, once the content has changed.
+	Version string
+}
+
+// Read opens what is at a path of a store.
+func Read(ctx context.Context, s Store, path string) (*Content, error) {
+	return read(ctx, s, path, func(e tree.Entry) tree.Entry { return e })
+}
+
+// ReadForExecutor is Read with archives that executors of earlier releases take, too.
+func ReadForExecutor(ctx context.Context, s Store, path string) (*Content, error) {
+	return read(ctx, s, path, tree.WithFallback)
+}
+
+func read(ctx context.Context, s Store, path string, prepare func(tree.Entry) tree.Entry) (*Content, error) {
+	if (ivoa.Stored{Path: path}).Directory() {
+		return pack(ctx, s, path, prepare)
+	}
+	file, info, err := s.Open(ctx, path)
+	if err != nil {
+		return nil, err
+	}
+	return &Content{file, info, info.Bytes, versionOf(info)}, nil
+}
+
+// versionOf tells versions of a file apart, by its size, its time and its inode.
+func versionOf(info Info) string {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q %d %s %d", info.Name, info.Bytes, info.Modified.UTC().Format(time.RFC3339Nano), info.inode))
+	return hex.EncodeToString(sum[:])
+}

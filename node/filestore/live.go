@@ -1,0 +1,44 @@
+package filestore
+
+import (
+	"context"
+	"os"
+
+	"starling/accounting"
+	"starling/api/despatch"
+	"starling/api/ivoa"
+	"starling/node/problem"
+)
+
+// Mount says where a directory lies that is to be mounted live, for a session on behalf of its
+// owners. One of a home is made, if need be.
+func (svc *Service) Mount(ctx context.Context, owners accounting.Owners, at ivoa.Stored) (despatch.Live, error) {
+	s, err := svc.OpenFor(owners, at, ToMount)
+	if err != nil {
+		return despatch.Live{}, err
+	}
+	t, ok := s.(*Tree)
+	if !ok {
+		return despatch.Live{}, problem.New(problem.CodeForbidden, "store %s of node %s is no directory, and can't be mounted", at.Store, at.Node)
+	}
+	if err := t.MakeDirectory(ctx, at.Path); err != nil {
+		return despatch.Live{}, err
+	}
+	live := despatch.Live{Location: at.Location(), Root: t.Dir, Path: at.Path}
+	if at.Store == ivoa.StoreHome {
+		live.Limit = int64(svc.node.UserFileLimits.PerUser)
+		if err := t.open(at.Path); err != nil {
+			return despatch.Live{}, err
+		}
+	}
+	return live, nil
+}
+
+// open lets programs write in a directory, whatever user of this machine they are. Nobody else
+// comes there, since the homes are closed.
+func (t *Tree) open(at string) error {
+	if err := t.Take(0, 0); err != nil {
+		return err
+	}
+	return t.in(at, func(root *os.Root, name string) error { return root.Chmod(name, 0o777) })
+}

@@ -1,0 +1,180 @@
+package filestore
+
+import (
+	"context"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+
+	"starling/api/ivoa"
+	"starling/federation/identity"
+	"starling/node/config"
+	"starling/node/policy"
+	"starling/node/problem"
+	"starling/node/site"
+	"starling/node/workflow"
+)
+
+// Service has the stores of a node.
+type Service struct {
+	node  *site.Node
+	homes *homes  // nil: there are none
+	named []named // in the order of the configuration
+}
+
+// named is a store that the site's configuration names.
+type named struct {
+	config.Store
+	serves policy.Serves
+	Place  Store
+	prefix string // of its URLs, as clients know them; with a slash at its end
+}
+
+// Access is what somebody wants of a store.
+type Access int
+
+// What may be wanted.
+const (
+	ToRead Access = iota
+	ToWrite
+	ToMount // live, and writable
+)
+
+// New opens the stores of a node. The error is for its operator.
+func New(node *site.Node) (*Service, error) {
+	svc := &Service{node: node}
+	if node.Home != "" {
+		svc.homes = newHomes(node.Home, node.UserFileLimits)
+	}
+	for i, c := range node.Stores {
+		place, err := storeOf(c)
+		if err != nil {
+			return nil, fmt.Errorf("stores[%d]: %w", i, err)
+		}
+		svc.named = append(svc.named, named{Store: c, serves: policy.Serves(c.Serves), Place: place, prefix: c.Prefix()})
+	}
+	return svc, nil
+}
+
+// storeOf makes a store of its configuration.
+func storeOf(c config.Store) (Store, error) {
+	if c.S3.Bucket != "" {
+		return openBucket(c) // the node starts also while the service is away
+	}
+	t := &Tree{Dir: c.Directory, ReadOnly: c.ReadOnly}
+	if _, err := t.List(context.Background(), "", "", 1); err != nil {
+		return nil, fmt.Errorf("the directory %s can't be read: %w", c.Directory, err)
+	}
+	return t, nil
+}
+
+// Open returns the store of this node in which a place is, for a caller who may do there what
+// she wants.
+func (svc *Service) Open(caller identity.Caller, at ivoa.Stored, want Access) (Store, error) {
+	return svc.open(at, want, caller, func(n *named) bool { return svc.admits(n, caller) })
+}
+
+func (svc *Service) open(at ivoa.Stored, want Access, caller identity.Caller, admits func(*named) bool) (Store, error) {
+	if identity.NodeName(at.Node) != svc.node.Name {
+		return nil, problem.New(problem.CodeNotFound, "%s is at node %s, and this is %s", at.Location(), at.Node, svc.node.Name)
+	}
+	if at.Store == ivoa.StoreHome {
+		return svc.home(caller)
+	}
+	missing := problem.New(problem.CodeNotFound, "node %s has no store %s, or it isn't for you", svc.node.Name, at.Store)
+	i := slices.IndexFunc(svc.named, func(n named) bool { return n.Name == at.Store })
+	if i < 0 || !admits(&svc.named[i]) {
+		return nil, missing
+	}
+	n := &svc.named[i]
+	switch {
+	case want != ToRead && n.ReadOnly:
+		return nil, problem.New(problem.CodeForbidden, "store %s of node %s is read-only", n.Name, svc.node.Name)
+	case want == ToMount && !n.Mount:
+		return nil, problem.New(problem.CodeForbidden, "store %s of node %s can't be mounted", n.Name, svc.node.Name)
+	}
+	return n.Place, nil
+}
+
+// home is a caller's own store.
+func (svc *Service) home(caller identity.Caller) (Store, error) {
+	if svc.homes == nil {
+		return nil, problem.New(problem.CodeNotFound, "node %s keeps no files of users (userFiles.space is 0)", svc.node.Name)
+	}
+	if caller.User == "" {
+		return nil, problem.New(problem.CodeForbidden, "a home is a user's, and you are none")
+	}
+	return svc.homes.of(caller.User)
+}
+
+// Find translates a URL that a client knows into the location of what is there: of a file in
+// one of this node's stores. Any other URL stays as it is, but for those of files, which could
+// only be this machine's: the error then says which there are.
+func (svc *Service) Find(caller identity.Caller, location string) (string, error) {
+	plain, said, _ := strings.Cut(location, "#")
+	scheme, _, _ := strings.Cut(plain, ":")
+	for prefix, at := range svc.prefixes(caller) {
+		path, found := cutPrefix(plain, prefix)
+		if !found {
+			continue
+		}
+		unescaped, err := url.PathUnescape(path)
+		if err != nil {
+			unescaped = path // a file's name as people type it: 50%.csv
+		}
+		if err := ivoa.CheckStoredPath(unescaped); err != nil {
+			return "", &problem.Problem{Code: problem.CodeInvalid, Detail: err.Error()}
+		}
+		at.Path += unescaped
+		if said != "" {
+			said = "#" + said
+		}
+		return at.Location() + said, nil
+	}
+	if strings.EqualFold(scheme, "file") || strings.HasPrefix(location, "/") {
+		return "", problem.New(problem.CodeInvalid, "%.200q is in no store of this node; yours are %s", location, strings.Join(svc.Prefixes(caller), ", "))
+	}
+	return location, nil
+}
+
+// cutPrefix cuts the prefix of a store off a URL. The store itself may be written without the
+// slash at its end.
+func cutPrefix(location, prefix string) (path string, found bool) {
+	if location == strings.TrimSuffix(prefix, "/") {
+		return "", true
+	}
+	return strings.CutPrefix(location, prefix)
+}
+
+// Prefixes are the beginnings of the URLs by which a caller knows what is in the stores of
+// this node.
+func (svc *Service) Prefixes(caller identity.Caller) []string {
+	list := []string{}
+	for prefix := range svc.prefixes(caller) {
+		list = append(list, prefix)
+	}
+	return list
+}
+
+// prefixes are the prefixes of a caller's stores, with where each leads.
+func (svc *Service) prefixes(caller identity.Caller) func(yield func(string, ivoa.Stored) bool) {
+	return func(yield func(string, ivoa.Stored) bool) {
+		if run := caller.Run.Session; svc.homes != nil && !run.IsZero() { // its engine knows the directory by its own path
+			if !yield("file://"+workflow.Shared+"/", workflow.SharedAt(svc.node.Name, run)) {
+				return
+			}
+		}
+		if svc.homes != nil && caller.User != "" {
+			at := ivoa.Stored{Node: string(svc.node.Name), Store: ivoa.StoreHome}
+			if !yield(strings.TrimSuffix(svc.node.URL, "/")+"/home/", at) {
+				return
+			}
+		}
+		for _, n := range svc.named {
+			if n.serves.Admits(caller) && !yield(n.prefix, ivoa.Stored{Node: string(svc.node.Name), Store: n.Name}) {
+				return
+			}
+		}
+	}
+}

@@ -1,0 +1,128 @@
+package filestore
+
+import (
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"starling/accounting"
+	"starling/api/ivoa"
+	"starling/federation/identity"
+	"starling/node/config"
+	"starling/node/problem"
+	"starling/node/site"
+	"starling/node/store"
+)
+
+var alice, bob = identity.Caller{User: "alice"}, identity.Caller{User: "bob", Groups: []string{"pulsars"}}
+
+func newService(t *testing.T, stores ...config.Store) *Service {
+	disk, err := store.Open(store.Options{Path: filepath.Join(t.TempDir(), "sessions.db"), Now: time.Now})
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, disk.Close()) })
+	svc, err := New(site.New(site.Options{
+		Store: disk, Logger: slog.New(slog.DiscardHandler),
+		Name: "jodrell", URL: "https://broker.example.org", Home: t.TempDir(), Stores: stores,
+		UserFileLimits: config.UserFiles{Largest: 10, PerUser: 20},
+	}, 0))
+	require.NoError(t, err)
+	return svc
+}
+
+func home(t *testing.T, svc *Service, caller identity.Caller) Store {
+	s, err := svc.Open(caller, ivoa.Stored{Node: "jodrell", Store: "home"}, ToWrite)
+	require.NoError(t, err)
+	return s
+}
+
+func TestPromise8AHomeIsItsUsersAlone(t *testing.T) {
+	svc := newService(t)
+	for _, user := range []string{"alice", "Alice", "alice/x", "alice_x", "../alice", "al\x00ice", strings.Repeat("a", 300), strings.Repeat("a", 301)} {
+		s := home(t, svc, identity.Caller{User: user, Roles: []identity.Role{identity.RoleOperator}})
+		list, err := s.List(ctx, "", "", 10)
+		require.NoError(t, err)
+		assert.Empty(t, list, "%q", user)
+		put(t, s, "hers", "x")
+	}
+	homes, err := os.ReadDir(svc.node.Home)
+	require.NoError(t, err)
+	assert.Len(t, homes, 8)
+	_, err = svc.Open(identity.Caller{}, ivoa.Stored{Node: "jodrell", Store: "home"}, ToRead)
+	assert.Equal(t, problem.CodeForbidden, codeOf(t, err))
+}
+
+func TestAHomeHasBounds(t *testing.T) {
+	svc := newService(t)
+	s := home(t, svc, alice)
+	write := func(at string, bytes int, size int64) error {
+		_, err := s.Write(ctx, at, strings.NewReader(strings.Repeat("x", bytes)), size)
+		return err
+	}
+	require.ErrorContains(t, write("a", 11, 11), "userFiles.largest")
+	require.ErrorContains(t, write("a", 11, -1), "userFiles.largest")
+	require.NoError(t, write("a", 10, 10))
+	require.NoError(t, write("b", 5, -1))
+	require.ErrorContains(t, write("c", 6, 6), "userFiles.perUser")
+	require.ErrorContains(t, write("c", 6, -1), "userFiles.perUser")
+	require.NoError(t, write(".runs/1/left", 0, 0))
+	require.ErrorContains(t, write("c", 6, 6), "such as the files of workflows that failed, in .runs")
+	require.NoError(t, write("c", 5, 5), "what was refused doesn't count")
+	put(t, home(t, svc, bob), "a", "x")
+	svc.homes.free = func(string) (uint64, error) { return 1<<30 + 2, nil }
+	_, err := home(t, svc, bob).Write(ctx, "b", strings.NewReader("xxx"), 3)
+	assert.Equal(t, problem.CodeUnavailable, codeOf(t, err), "the node itself needs what is left of the disk")
+	put(t, home(t, svc, bob), "b", "xx")
+}
+
+func TestAStoreIsForWhomItsConfigurationSays(t *testing.T) {
+	dir := t.TempDir()
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "x y"), []byte("shared"), 0o600))
+	svc := newService(t,
+		config.Store{Name: "shared", Directory: dir, Serves: config.StoreServes{Groups: []string{"pulsars"}}, ReadOnly: true},
+		config.Store{Name: "all", Directory: dir, URL: "https://data.example.org/all", Mount: true})
+	at := ivoa.Stored{Node: "jodrell", Store: "shared", Path: "x y"}
+	s, err := svc.Open(bob, at, ToRead)
+	require.NoError(t, err)
+	assert.Equal(t, "shared", get(t, s, at.Path))
+	_, err = svc.Open(alice, at, ToRead)
+	assert.Equal(t, problem.CodeNotFound, codeOf(t, err))
+	for user, admitted := range map[string]bool{"alice": false, "bob": true} { // whose sessions read it later
+		_, err = svc.OpenFor(accounting.Owners{User: accounting.Party{ID: accounting.OwnerID(user)}}, at, ToRead)
+		assert.Equal(t, admitted, err == nil, user)
+	}
+	_, err = svc.Open(bob, at, ToWrite)
+	assert.Equal(t, problem.CodeForbidden, codeOf(t, err))
+	_, err = svc.Open(alice, ivoa.Stored{Node: "jodrell", Store: "all"}, ToMount)
+	require.NoError(t, err)
+	_, err = svc.Open(alice, ivoa.Stored{Node: "elsewhere", Store: "all"}, ToRead)
+	require.Error(t, err)
+
+	assert.Equal(t, []string{"https://broker.example.org/home/", "https://data.example.org/all/"}, svc.Prefixes(alice))
+	assert.Equal(t, []string{"https://broker.example.org/home/", "file://" + dir + "/", "https://data.example.org/all/"}, svc.Prefixes(bob))
+	for known, want := range map[string]string{
+		"file://" + dir + "/x y":                  "starling://jodrell/shared/x%20y",
+		"file://" + dir + "/x%20y#size=6":         "starling://jodrell/shared/x%20y#size=6",
+		"file://" + dir:                           "starling://jodrell/shared/",
+		"https://broker.example.org/home/runs/1/": "starling://jodrell/home/runs/1/",
+		"https://data.example.org/all/50%":        "starling://jodrell/all/50%25",
+		"https://data.example.org/other":          "https://data.example.org/other",
+		"starling://elsewhere/home/a":             "starling://elsewhere/home/a",
+		"s3://bucket/key":                         "s3://bucket/key",
+	} {
+		found, err := svc.Find(bob, known)
+		require.NoError(t, err)
+		assert.Equal(t, want, found)
+	}
+	for _, bad := range []string{"file:///etc/passwd", "file://" + dir + "/../x", "/etc/passwd", "file:/etc/passwd"} {
+		_, err := svc.Find(bob, bad)
+		assert.Equal(t, problem.CodeInvalid, codeOf(t, err), bad)
+	}
+	_, err = svc.Find(alice, "file://"+dir+"/x")
+	assert.Equal(t, problem.CodeInvalid, codeOf(t, err))
+}

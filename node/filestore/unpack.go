@@ -1,0 +1,181 @@
+package filestore
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+	"strings"
+
+	"golang.org/x/sync/errgroup"
+
+	"starling/node/data/tree"
+	"starling/node/problem"
+)
+
+// readBatch calls put with each entry of a batch, once its path has been checked.
+func readBatch(ctx context.Context, b Batch, archive io.Reader, put func(tree.Entry, io.Reader) error) error {
+	err := tree.ReadArchive(ctx, &source{body: archive}, func(e tree.Entry, content io.Reader) error {
+		if !tree.Within(e.Path, b.Dir) || e.Path == b.Dir && e.Kind != tree.Directory {
+			return problem.New(problem.CodeInvalid, "%s isn't in %s", quoted(e.Path), quoted(b.Dir))
+		}
+		return failure(e.Path, put(e, content))
+	})
+	var body bodyError
+	if errors.As(err, &body) {
+		return body.error
+	}
+	return err
+}
+
+// Unpack implements Store. Links, modes and times are kept.
+func (t *Tree) Unpack(ctx context.Context, b Batch, archive io.Reader) error {
+	if t.ReadOnly {
+		return errReadOnly
+	}
+	return t.in(b.Dir, func(root *os.Root, dir string) error {
+		if err := root.MkdirAll(dir, 0o755); err != nil {
+			return err
+		}
+		real, err := t.resolve(root, dir)
+		if err != nil {
+			return err
+		}
+		w, err := tree.NewWriter(t.Dir)
+		if err != nil {
+			return err
+		}
+		u := &unpacking{Tree: t, root: root, writer: w, resumed: b.Resume, unsynced: map[string]bool{}}
+		err = readBatch(ctx, b, archive, func(e tree.Entry, content io.Reader) error {
+			if e.Path = tree.Join(real, strings.TrimPrefix(e.Path[len(b.Dir):], "/")); e.Path == "" {
+				return nil // the store itself keeps its mode
+			}
+			return u.put(e, content)
+		})
+		if err := cmp.Or(err, w.Close()); err != nil {
+			return err
+		}
+		return u.sync()
+	})
+}
+
+// unpacking is one batch that is written into a tree.
+type unpacking struct {
+	*Tree
+	root     *os.Root
+	writer   *tree.Writer
+	resumed  Resume
+	unsynced map[string]bool // files and directories
+}
+
+func (u *unpacking) put(e tree.Entry, content io.Reader) error {
+	if err := checkPath(e.Path); err != nil {
+		return err
+	}
+	for dir := e.Path; dir != "."; {
+		if dir = path.Dir(dir); u.unsynced[dir] {
+			break
+		}
+		u.unsynced[dir] = true
+	}
+	if e.Kind == tree.File && (e.Size > tree.MaxPacked || u.resumed.Transfer != "") {
+		return u.putLarge(e, content)
+	}
+	if e.Kind != tree.Link {
+		u.unsynced[e.Path] = true
+	}
+	if e.Kind == tree.Directory || u.Take == nil {
+		return u.writer.Put(e, content)
+	}
+	before := int64(0) // of bytes that are replaced
+	if there, err := u.writer.Lookup(e.Path); err == nil && there.Kind() == tree.File {
+		before = there.Stat.Size
+	}
+	if err := u.Take(e.Size-before, e.Size); err != nil {
+		return err
+	}
+	err := u.writer.Put(e, content)
+	if err != nil {
+		u.count(before - e.Size)
+	}
+	return err
+}
+
+// putLarge writes a file that takes so long that nobody should see it before it is whole.
+func (u *unpacking) putLarge(e tree.Entry, content io.Reader) error {
+	if _, err := u.writer.Lookup(e.Path); errors.Is(err, tree.ErrNoDirectory) {
+		return err
+	}
+	err := u.replace(u.root, e.Path, func(part string) error {
+		if u.resumed.Transfer != "" {
+			return u.resume(u.root, part, u.resumed, content, e.Size)
+		}
+		return u.fill(u.root, part, content, e.Size)
+	})
+	if err != nil {
+		return err
+	}
+	return u.writer.Restore(e)
+}
+
+// maxSynced is how many files and directories are synced one by one. For more it is faster to sync
+// their file system, though that waits for what others have written, too.
+const maxSynced = 32
+
+func (u *unpacking) sync() error {
+	if len(u.unsynced) > maxSynced {
+		return syncFileSystem(u.root)
+	}
+	for name := range u.unsynced {
+		switch err := syncPath(u.root, name); {
+		case errors.Is(err, fs.ErrPermission): // its mode lets nobody open it
+			return syncFileSystem(u.root)
+		case err != nil:
+			return err
+		}
+	}
+	return nil
+}
+
+// take counts a new file in, if there is room for it.
+func (t *Tree) take(bytes int64) error {
+	if t.Take == nil {
+		return nil
+	}
+	return t.Take(bytes, bytes)
+}
+
+// parallelObjects is how many small files of a batch are sent to a bucket at a time.
+const parallelObjects = 8
+
+// Unpack implements Store. A bucket has no links, modes or times. Each directory becomes an object
+// of its own, so senders name only the empty ones.
+func (b *Bucket) Unpack(ctx context.Context, batch Batch, archive io.Reader) error {
+	writing, ctx := errgroup.WithContext(ctx)
+	writing.SetLimit(parallelObjects)
+	err := readBatch(ctx, batch, archive, func(e tree.Entry, content io.Reader) error {
+		switch {
+		case e.Kind == tree.Directory:
+			return b.MakeDirectory(ctx, e.Path)
+		case e.Kind == tree.Link || batch.Resume.Offset > 0:
+			return problem.New(problem.CodeInvalid, "a bucket holds whole files only, and %s is none", quoted(e.Path))
+		case e.Size > tree.MaxPacked:
+			_, err := b.Write(ctx, e.Path, content, e.Size)
+			return err
+		}
+		small, err := io.ReadAll(content)
+		if err != nil {
+			return err
+		}
+		writing.Go(func() error {
+			_, err := b.Write(ctx, e.Path, bytes.NewReader(small), e.Size)
+			return err
+		})
+		return nil
+	})
+	return cmp.Or(writing.Wait(), err)
+}

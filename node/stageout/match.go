@@ -1,0 +1,209 @@
+package stageout
+
+import (
+	"iter"
+	"net/url"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"mvdan.cc/sh/v3/pattern"
+
+	"starling/api/ivoa"
+	"starling/node/data/tree"
+	"starling/node/request"
+)
+
+// Parcel is one entry of a session's results, and where it is sent. A directory is a parcel only
+// if it is empty: the others travel with what is in them.
+type Parcel struct {
+	tree.Entry
+	Location string
+	// root is the location of the directory that the request names; "" for a single file.
+	root string
+	// above are the directories that are sent with it, the innermost first.
+	above *directory
+	// link is the path of the link in whose place this file is sent; "": none.
+	link string
+}
+
+// directory is one of a chain.
+type directory struct {
+	tree.Entry
+	above *directory
+}
+
+// Matching yields the entries of a task's result, and where each is sent. An error comes last.
+func Matching(all []ivoa.TaskResult, of Results) iter.Seq2[Match, error] {
+	return func(yield func(Match, error) bool) {
+		results, err := openResults(of)
+		if err != nil {
+			yield(Match{}, err)
+			return
+		}
+		p := &plan{results: results}
+		for i, r := range all {
+			for parcel, err := range p.matching(request.Sending{TaskResult: r}) {
+				if !yield(Match{i, parcel}, err) || err != nil {
+					return
+				}
+			}
+		}
+	}
+}
+
+// Match is a parcel of the result at an index.
+type Match struct {
+	Result int
+	Parcel
+}
+
+// selection is what one sending wants of the results.
+type selection struct {
+	below  string // the path within which all of it lies
+	wanted func(tree.Entry) bool
+	prefix string // is cut off the paths; the rest is appended to the location
+}
+
+// matching yields the parcels of one sending, in the order of tree.Compare.
+func (p *plan) matching(s request.Sending) iter.Seq2[Parcel, error] {
+	name, absolute := strings.CutPrefix(s.Path, "/")
+	name, isDirectory := strings.CutSuffix(name, "/")
+	if !absolute {
+		return only()
+	}
+	if hasWildcards(name) && !s.Literal {
+		wanted, err := matcher(name, isDirectory, !p.legacy)
+		if err != nil {
+			return failed(unsendable("the wildcards of %q can't be read: %v", s.Path, err))
+		}
+		below, _ := tree.Split(name[:strings.IndexAny(name, `*?[\`)])
+		return p.scan(s, selection{below, wanted, strings.TrimPrefix(s.Prefix, "/")})
+	}
+	// As with cp, a link that is named itself stands for what it leads to.
+	e, found, err := p.results.resolve(name)
+	if err == nil && !found {
+		e, found, err = p.results.find(name)
+	}
+	switch {
+	case err != nil:
+		return failed(err)
+	case !found, isDirectory && e.Kind == tree.File:
+		return only()
+	case e.Kind == tree.Directory: // also where the request calls it a file, as workflow engines do
+		return p.scan(s, selection{e.Path, func(tree.Entry) bool { return true }, e.Path})
+	}
+	parcel := Parcel{Entry: e, Location: s.Location}
+	if e.Path != name {
+		parcel.link = name
+	}
+	return only(parcel)
+}
+
+// scan yields the parcels of a selection that is sent into a directory.
+func (p *plan) scan(s request.Sending, of selection) iter.Seq2[Parcel, error] {
+	return func(yield func(Parcel, error) bool) {
+		var above *directory
+		var empty *Parcel // the last directory, while nothing has been found in it
+		for e, err := range p.results.Entries(of.below) {
+			if err != nil {
+				yield(Parcel{}, err)
+				return
+			}
+			if !tree.Within(e.Path, of.below) {
+				break
+			}
+			if !of.wanted(e) || e.Path == of.below && p.isVolume(e.Path) { // whose mode is the executor's
+				continue
+			}
+			if empty != nil && !tree.Within(e.Path, empty.Path) && !yield(*empty, nil) {
+				return
+			}
+			for empty = nil; above != nil && !tree.Within(e.Path, above.Path); {
+				above = above.above
+			}
+			parcel := Parcel{Entry: e, root: s.Location, above: above}
+			if parcel.Location, err = of.locate(s, e); err != nil {
+				yield(Parcel{}, err)
+				return
+			}
+			if e.Kind == tree.Directory {
+				if above = (&directory{e, above}); !e.Partial {
+					empty = &parcel
+					continue
+				}
+				parcel.Kind, parcel.Reason = tree.Omitted, "its unchanged files weren't kept"
+			}
+			if !yield(parcel, nil) {
+				return
+			}
+		}
+		if empty != nil {
+			yield(*empty, nil)
+		}
+	}
+}
+
+// locate returns where an entry is sent.
+func (of selection) locate(s request.Sending, e tree.Entry) (string, error) {
+	name, below := strings.CutPrefix(e.Path, of.prefix)
+	switch name = strings.TrimLeft(name, "/"); {
+	case e.Kind == tree.Directory && (name == "" || e.Path+"/" == of.prefix):
+		return s.Location, nil
+	case !below:
+		return "", unsendable("%q isn't below the prefix %q of the results %q", "/"+e.Path, s.Prefix, s.Path)
+	case name == "":
+		return "", unsendable("%q has no name left once the prefix is cut off", "/"+e.Path)
+	}
+	return within(s.Location, name), nil
+}
+
+func (p *plan) isVolume(name string) bool {
+	return slices.ContainsFunc(p.volumes, func(v string) bool { return path.Clean(v) == path.Clean("/"+name) })
+}
+
+// matcher tells the entries that match a pattern, or lie in a directory that does. A pattern for
+// directories matches nothing else; any other matches directories only if deep is set.
+func matcher(wildcards string, directories, deep bool) (func(tree.Entry) bool, error) {
+	expression, err := pattern.Regexp(wildcards, pattern.Filenames|pattern.EntireString|pattern.NoGlobStar)
+	if err != nil {
+		return nil, err
+	}
+	matches, err := regexp.Compile(expression)
+	if err != nil {
+		return nil, err
+	}
+	names := strings.Count(wildcards, "/") + 1
+	return func(e tree.Entry) bool {
+		parts := strings.SplitN(e.Path, "/", names+1)
+		if len(parts) > names {
+			return (directories || deep) && matches.MatchString(e.Path[:len(e.Path)-len(parts[names])-1])
+		}
+		return (!directories || e.Kind == tree.Directory || e.Kind == tree.Omitted) && matches.MatchString(e.Path)
+	}, nil
+}
+
+func hasWildcards(path string) bool { return strings.ContainsAny(path, "*?[") }
+
+// within is the location of a file in a directory. A query, such as a signature, stays behind
+// the path.
+func within(directory, name string) string {
+	at, rest := directory, ""
+	if i := strings.IndexAny(directory, "?#"); i >= 0 {
+		at, rest = directory[:i], directory[i:]
+	}
+	names := strings.Split(name, "/")
+	for i := range names {
+		names[i] = url.PathEscape(names[i])
+	}
+	return strings.TrimRight(at, "/") + "/" + strings.Join(names, "/") + rest
+}
+
+// shown is a location as everybody may read it: without its query, which may be a signature.
+func shown(location string) string {
+	if i := strings.IndexAny(location, "?#"); i >= 0 {
+		return location[:i]
+	}
+	return location
+}

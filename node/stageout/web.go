@@ -1,0 +1,237 @@
+package stageout
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptrace"
+	"net/url"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"starling/federation/identity"
+	"starling/federation/line"
+	"starling/federation/outbound"
+	"starling/node/problem"
+)
+
+const (
+	// stall is how long a server may take nothing of a file.
+	stall = time.Minute
+	// answering is how long it may take to answer once it has all of it: some store it first.
+	answering = 5 * time.Minute
+)
+
+// client makes the way to the URLs of users.
+func client(o outbound.Options) *http.Client {
+	o.Redirects, o.Headers, o.MaxBody = 5, answering, 64<<10
+	return outbound.New(o)
+}
+
+// web sends files to URLs, for one round.
+type web struct {
+	client *http.Client
+	// ignoring has the hosts that ignore "Expect: 100-continue": waiting for them would cost a
+	// second for each small file. refusing has those that answer it with 417.
+	ignoring, refusing sync.Map
+	// making lets one MKCOL run at a time: servers refuse the loser of a race in many ways.
+	making sync.Mutex
+}
+
+// put sends a file to a URL, and looks whether it is there. Errors name its host alone: the rest may
+// be a secret.
+func (w *web) put(ctx context.Context, location string, f source, token identity.Secret) error {
+	to, err := url.Parse(location)
+	if err != nil {
+		return errNoURL
+	}
+	answer, sent, err := w.upload(ctx, to, f, token)
+	if err == nil && answer.StatusCode == http.StatusExpectationFailed {
+		answer, sent, err = w.upload(ctx, to, f, token)
+	}
+	if err == nil && mayLackDirectory(answer.StatusCode) && !atTop(to) {
+		switch made := w.makeParents(ctx, to, token); {
+		case made == nil:
+			answer, sent, err = w.upload(ctx, to, f, token)
+		case answer.StatusCode != http.StatusConflict: // it may be no WebDAV server: its first answer stands
+		case passing(made):
+			return made
+		default:
+			return problem.New(problem.CodeForbidden, "%s answers %s, and its directory can't be made: %s", to.Host, status(answer.StatusCode), reasonOf(made))
+		}
+	}
+	if err != nil {
+		return err
+	}
+	if err := judge(to.Host, answer, time.Now()); err != nil || to.RawQuery != "" || sent.confirmed(answer.Header) {
+		return err // a URL with a signature lets nobody look
+	}
+	return w.look(ctx, location, f, token, sent)
+}
+
+var errNoURL = problem.New(problem.CodeInvalid, "the location of a result is no URL")
+
+// upload makes one PUT, and returns its answer and the checksums of what was sent.
+func (w *web) upload(ctx context.Context, to *url.URL, f source, token identity.Secret) (*http.Response, sums, error) {
+	ctx, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
+	var continued atomic.Bool
+	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{Got100Continue: func() { continued.Store(true) }})
+	r, err := http.NewRequestWithContext(ctx, http.MethodPut, to.String(), http.NoBody)
+	if err != nil {
+		return nil, nil, errNoURL
+	}
+	content, err := f.body(stop)
+	if err != nil {
+		return nil, nil, err
+	}
+	sent := content.sums()
+	if f.Size == 0 { // with a body it would be sent in chunks, which not every server takes
+		_ = content.Close()
+	} else {
+		r.Body, r.ContentLength = content, f.Size
+		r.GetBody = func() (io.ReadCloser, error) { return f.body(stop) } // for a redirect
+	}
+	_, ignores := w.ignoring.Load(to.Host)
+	_, refuses := w.refusing.Load(to.Host)
+	expect := f.Size > 0 && !refuses && (!ignores || f.Size >= minResumed)
+	if expect { // so that a refusal or a redirect comes before the content is sent
+		r.Header.Set("Expect", "100-continue")
+	}
+	r.Header.Set("Content-Type", "application/octet-stream")
+	if f.SHA256 != "" {
+		r.Header.Set("Repr-Digest", reprDigest(f.SHA256))
+	}
+	answer, err := w.do(r, token)
+	if err != nil {
+		return nil, nil, err
+	}
+	if answer.StatusCode == http.StatusExpectationFailed {
+		w.refusing.Store(to.Host, true)
+	}
+	if expect && succeeded(answer) && !continued.Load() {
+		w.ignoring.Store(to.Host, true)
+	}
+	if !succeeded(answer) { // the content may still be being read
+		return answer, nil, nil
+	}
+	return answer, sent(), nil
+}
+
+// do makes a request, and returns its answer without the body.
+func (w *web) do(r *http.Request, token identity.Secret) (*http.Response, error) {
+	authorise(r, token)
+	answer, err := w.client.Do(r)
+	if err != nil {
+		return nil, unsent(r.Context(), r.URL.Host, err)
+	}
+	defer answer.Body.Close()
+	_, _ = io.Copy(io.Discard, answer.Body) // so that the connection can be used again
+	return answer, nil
+}
+
+func succeeded(answer *http.Response) bool {
+	return answer.StatusCode >= 200 && answer.StatusCode < 300
+}
+
+// authorise shows a server the user's token, if there is one for it.
+func authorise(r *http.Request, token identity.Secret) {
+	if !token.IsZero() {
+		r.Header.Set("Authorization", "Bearer "+token.Reveal())
+	}
+}
+
+// look asks a server what it has kept. Not all tell: some take files that nobody can read there.
+func (w *web) look(ctx context.Context, location string, f source, token identity.Secret, sent sums) error {
+	ctx, cancel := context.WithTimeout(ctx, stall)
+	defer cancel()
+	r, err := http.NewRequestWithContext(ctx, http.MethodHead, location, nil)
+	if err != nil {
+		return nil
+	}
+	authorise(r, token)
+	r.Header.Set("Want-Repr-Digest", "sha-256=9, md5=1")
+	r.Header.Set("Want-Digest", "adler32,md5;q=0.5")
+	answer, err := w.client.Do(r)
+	if err != nil {
+		return nil
+	}
+	defer answer.Body.Close()
+	isFile := answer.Header.Get("Last-Modified") != "" || answer.Header.Get("ETag") != "" // and no page about what was sent
+	switch {
+	case answer.StatusCode != http.StatusOK:
+		return nil
+	case isFile && answer.Header.Get("Content-Encoding") == "" && answer.ContentLength >= 0 && answer.ContentLength != f.Size:
+		return &damaged{fmt.Sprintf("%s has taken %d bytes, and kept %d", r.URL.Host, f.Size, answer.ContentLength)}
+	case sent.contradicted(answer.Header) != "":
+		return &damaged{fmt.Sprintf("%s has kept something else than was sent: its %s checksum differs", r.URL.Host, sent.contradicted(answer.Header))}
+	}
+	return nil
+}
+
+// unsent says why there was no answer.
+func unsent(ctx context.Context, host string, err error) error {
+	if cause := context.Cause(ctx); cause != nil && ctx.Err() != nil {
+		err = cause
+	}
+	var told *problem.Problem
+	var about *url.Error
+	switch refusal := outbound.Permanent(err); {
+	case errors.As(err, &told):
+		return told
+	case errors.As(err, new(*outbound.Refusal)): // which names the host itself
+		return problem.New(problem.CodeForbidden, "%v", refusal)
+	case refusal != nil:
+		return problem.New(problem.CodeForbidden, "%s can't be reached: %v", host, refusal)
+	case errors.Is(err, line.ErrUnknownNode):
+		return problem.New(problem.CodeNotFound, "there is no %s in this federation", host)
+	case errors.As(err, &about):
+		err = about.Err // without the URL
+	}
+	return problem.New(problem.CodeUnavailable, "%s can't be reached: %v", host, err)
+}
+
+// judge says what an answer means.
+func judge(host string, answer *http.Response, now time.Time) error {
+	switch code := answer.StatusCode; {
+	case succeeded(answer):
+		return nil
+	case code == http.StatusNotImplemented, code == http.StatusHTTPVersionNotSupported, code > http.StatusInsufficientStorage && code <= http.StatusNotExtended: // tomorrow, too
+		return problem.New(problem.CodeForbidden, "%s answers %s", host, status(code))
+	case code >= 500, code == http.StatusTooManyRequests, code == http.StatusRequestTimeout, code == http.StatusTooEarly:
+		return &problem.Problem{
+			Code: problem.CodeUnavailable, Detail: host + " answers " + status(code), RetryAfter: retryAfter(answer.Header.Get("Retry-After"), now),
+		}
+	default:
+		return problem.New(problem.CodeForbidden, "%s answers %s", host, status(code))
+	}
+}
+
+func status(code int) string {
+	return strings.TrimSpace(strconv.Itoa(code) + " " + http.StatusText(code))
+}
+
+// retryAfter reads the header of that name (RFC 9110, section 10.2.3).
+func retryAfter(said string, now time.Time) time.Duration {
+	if seconds, err := strconv.ParseUint(said, 10, 31); err == nil {
+		return time.Duration(seconds) * time.Second
+	}
+	if at, err := http.ParseTime(said); err == nil {
+		return max(0, at.Sub(now))
+	}
+	return 0
+}
+
+// hostOf is the host of a URL, for people.
+func hostOf(location string) string {
+	u, err := url.Parse(location)
+	if err != nil {
+		return "a place that is no URL"
+	}
+	return u.Host
+}
