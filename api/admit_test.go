@@ -67,7 +67,7 @@ func TestMetricsAreForOperatorsAndAuditors(t *testing.T) {
 	wantProblem(t, w.get("/metrics"), http.StatusForbidden)
 	w = newWorld(t, func(o *Options) { o.Authenticator = names{dev: true} })
 	w.get("/sessions")
-	body := text(t, w.do(call{path: "/metrics", stranger: true}))
+	body := plainText(t, w.do(call{path: "/metrics", stranger: true}))
 	assert.Contains(t, body, `starling_http_requests_total{method="GET",route="/sessions",status="200"} 1`)
 	assert.Contains(t, body, "starling_http_request_seconds_bucket")
 	assert.Contains(t, body, "starling_http_requests_in_flight 1")
@@ -171,7 +171,7 @@ func TestHeadIsAnsweredWhereGetIs(t *testing.T) {
 		assert.Equal(t, get.StatusCode, head.StatusCode, s.path)
 		assert.Equal(t, get.Header.Get("Content-Type"), head.Header.Get("Content-Type"), s.path)
 		if s.path != metricsPath { // net/http drops that body, which a recorder keeps
-			assert.Empty(t, text(t, head), s.path)
+			assert.Empty(t, plainText(t, head), s.path)
 		}
 	}
 }

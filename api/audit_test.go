@@ -37,6 +37,6 @@ func TestTheAuditTrailIsAskedForByWhoWhatAndWhen(t *testing.T) {
 		"application/x-ndjson": `{"id":"019a0000-0000-8000-8000-00000000000a","time":"2026-11-22T12:00:00.000Z",`,
 	} {
 		resp := w.do(call{path: "/audit", header: map[string]string{"Accept": accept}})
-		assert.True(t, strings.HasPrefix(text(t, resp), want), accept)
+		assert.True(t, strings.HasPrefix(plainText(t, resp), want), accept)
 	}
 }

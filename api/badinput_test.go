@@ -47,7 +47,7 @@ func TestBadBodiesAreRefusedAndAskNothing(t *testing.T) {
 		for _, path := range []string{"/requests", "/direct", on("")} {
 			w := newWorld(t)
 			resp := w.do(call{method: http.MethodPost, path: path, body: bad.body, header: map[string]string{"Content-Type": bad.mediaType}})
-			assert.Equal(t, bad.status, resp.StatusCode, "%s to %s: %s", bad.name, path, text(t, resp))
+			assert.Equal(t, bad.status, resp.StatusCode, "%s to %s: %s", bad.name, path, plainText(t, resp))
 			assert.Nil(t, w.broker.asked, bad.name)
 			assert.Nil(t, w.broker.change, bad.name)
 		}
@@ -152,7 +152,7 @@ func TestBadPathsAndQueriesAreRefused(t *testing.T) {
 	} {
 		w := newWorld(t)
 		resp := w.do(call{path: path})
-		assert.Equal(t, status, resp.StatusCode, "%s: %s", path, text(t, resp))
+		assert.Equal(t, status, resp.StatusCode, "%s: %s", path, plainText(t, resp))
 		assert.Equal(t, web.ProblemType, resp.Header.Get("Content-Type"), path)
 	}
 }
@@ -161,7 +161,7 @@ func TestPhasesAreNamedToWhoAsksForAnother(t *testing.T) {
 	w := newWorld(t)
 	resp := w.get("/sessions?phase=complete")
 	assert.Equal(t, http.StatusBadRequest, resp.StatusCode)
-	assert.Contains(t, text(t, resp), "there is no phase complete; want one of INITIAL, OFFERED, ACCEPTED, ")
+	assert.Contains(t, plainText(t, resp), "there is no phase complete; want one of INITIAL, OFFERED, ACCEPTED, ")
 }
 
 func TestBadWaitsAndKeysAreRefused(t *testing.T) {

@@ -8,9 +8,6 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/internal/connect"
-	"starling/api/internal/discovery"
-	"starling/api/internal/nodes"
-	recordapi "starling/api/internal/record"
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node"
@@ -29,16 +26,16 @@ import (
 // *problem.Problem; every other error is an internal one. Values that it returns
 // belong to this package, which fills in URLs where the broker has put paths.
 type Broker interface {
-	discovery.Broker
+	Discovery
 	SessionControl
 	Explainer
 	Outputs
 	UserFiles
 	connect.Broker
 	Dispatcher
-	recordapi.Reader
-	recordapi.Ledger
-	nodes.Operation
+	RecordReader
+	Ledger
+	Operation
 }
 
 // SessionControl reads and changes sessions.
@@ -97,35 +94,35 @@ type Dispatcher interface {
 	Complete(ctx context.Context, caller identity.Caller, ref identity.UUID, done despatch.Completion) (record.CompletionAnswer, error)
 }
 
-var _ nodes.Federation = (*cluster.Cluster)(nil)
+var _ Federation = (*cluster.Cluster)(nil)
 
 // BrokerOf returns the calls of a node's services that the API may make.
 func BrokerOf(b *node.Broker) Broker {
 	return services{
 		Starter: b, Status: b, OfferSets: b.Sessions, SessionControl: b.Sessions, Outputs: b.Sessions, connectors: b.Sessions,
 		DataFinder: b.Offers, PolicyChecker: b.Explain, Explainer: b.Explain, UserFiles: b.Staging, Dispatcher: b.Dispatch,
-		Reader: b.Record, Ledger: b.Record, Revoker: b.Record, Permitter: b.Audit, Allowances: b.Billing,
+		RecordReader: b.Record, Ledger: b.Record, Revoker: b.Record, Permitter: b.Audit, Allowances: b.Billing,
 	}
 }
 
 // services is a Broker whose calls go straight to the service that implements them.
 type services struct {
-	discovery.Starter
-	discovery.OfferSets
-	discovery.DataFinder
-	discovery.PolicyChecker
+	Starter
+	OfferSets
+	DataFinder
+	PolicyChecker
 	SessionControl
 	Explainer
 	Outputs
 	connectors
 	UserFiles
 	Dispatcher
-	recordapi.Reader
-	recordapi.Ledger
-	nodes.Status
-	nodes.Revoker
-	nodes.Permitter
-	nodes.Allowances
+	RecordReader
+	Ledger
+	Status
+	Revoker
+	Permitter
+	Allowances
 }
 
 type connectors = connect.Broker

@@ -35,7 +35,7 @@ func TestChargesAreSummedByMonthSiteAndProposal(t *testing.T) {
 	resp := w.get("/charges?owner=proposal:P-7&since=2026-11-01T00:00:00Z")
 	require.Equal(t, http.StatusOK, resp.StatusCode)
 	var said struct{ Charges []json.RawMessage }
-	require.NoError(t, json.Unmarshal([]byte(text(t, resp)), &said))
+	require.NoError(t, json.Unmarshal([]byte(plainText(t, resp)), &said))
 	require.Len(t, said.Charges, 3)
 	assert.JSONEq(t, `{"month": "2026-12", "node": "jodrell", "attempts": 1, "charges": [{"name": "monetary", "amount": "2", "unit": "EUR"}]}`, string(said.Charges[0]))
 	assert.JSONEq(t, `{"month": "2026-12", "node": "kth", "proposal": "P-7", "attempts": 2, "charges": [{"name": "monetary", "amount": "1.75", "unit": "EUR"}]}`, string(said.Charges[1]))

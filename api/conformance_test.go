@@ -38,7 +38,7 @@ func TestAnswersConformToExecutionBroker(t *testing.T) {
 			resp := w.do(call{method: c.method, path: c.path, body: c.body, header: map[string]string{"Accept": media.String()}})
 			d := conformance.Document{
 				Name: c.method + " " + c.path + " " + http.StatusText(resp.StatusCode), Strict: true,
-				MediaType: resp.Header.Get("Content-Type"), Body: []byte(text(t, resp)),
+				MediaType: resp.Header.Get("Content-Type"), Body: []byte(plainText(t, resp)),
 			}
 			if c.schema != "" {
 				d.Schema = c.schema

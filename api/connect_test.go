@@ -110,7 +110,7 @@ func TestAConnectorLeadsToTheProgramWithoutOurSecrets(t *testing.T) {
 		"Authorization", byAlice, "Cookie", "theirs=1; starling-connect=x; __Secure-starling-connect=y", "Starling-Proposal", "",
 		"X-Forwarded-For", "6.6.6.6", "X-Forwarded-Prefix", "/evil", "X-Real-Ip", "6.6.6.6", "Origin", testBase, "Referer", testBase+on("/connect/lab/"))
 	require.Equal(t, 200, resp.StatusCode)
-	seen := text(t, resp)
+	seen := plainText(t, resp)
 	assert.Contains(t, seen, "POST /a%2Fb/?x=%zz;y hello\n")
 	assert.Contains(t, seen, "Cookie: theirs=1\r\n")
 	origin := "http://" + w.broker.target.To.String()
@@ -139,7 +139,7 @@ func TestAnswersOfAProgramStayBelowItsPrefix(t *testing.T) {
 	assert.Equal(t, 308, resp.StatusCode)
 	assert.Equal(t, testBase+on("/connect/lab/?a=b"), resp.Header.Get("Location"))
 	resp = fetch(t, "GET", url+on("/connect/lab/hints"), "", "Authorization", byAlice)
-	assert.Equal(t, "page", text(t, resp))
+	assert.Equal(t, "page", plainText(t, resp))
 }
 
 func TestPagesOfAProgramHearThatItsTimeIsNearlyUp(t *testing.T) {
@@ -265,17 +265,17 @@ func TestALinkLetsABrowserIn(t *testing.T) {
 	assert.Equal(t, "__Secure-starling-connect=the-grant; Path="+on("/connect/lab/")+"; HttpOnly; Secure; SameSite=Lax", resp.Header.Get("Set-Cookie"))
 	assert.Equal(t, 410, fetch(t, "GET", url+on("/links/lab/other"), "").StatusCode)
 
-	seen := text(t, fetch(t, "GET", url+on("/connect/lab/x"), "", "Cookie", "a=b; __Secure-starling-connect=wrong; __Secure-starling-connect=the-grant",
+	seen := plainText(t, fetch(t, "GET", url+on("/connect/lab/x"), "", "Cookie", "a=b; __Secure-starling-connect=wrong; __Secure-starling-connect=the-grant",
 		"Authorization", "token notebook's"))
 	assert.Contains(t, seen, "GET /x ")
 	assert.Contains(t, seen, "Cookie: a=b\r\n")
 	assert.Contains(t, seen, "Authorization: token notebook's\r\n", "with a grant, this is the program's own")
-	seen = text(t, fetch(t, "GET", url+on("/connect/lab/x"), "", "Cookie", "__Secure-starling-connect=the-grant", "Authorization", byAlice))
+	seen = plainText(t, fetch(t, "GET", url+on("/connect/lab/x"), "", "Cookie", "__Secure-starling-connect=the-grant", "Authorization", byAlice))
 	assert.NotContains(t, seen, "alice", "but never a token that may be ours")
 	for _, login := range []string{"whoever:eyJh.eyJz.c2ln", "eyJh.eyJz.c2ln:", "eyJh.eyJz.c2ln", "x: eyJh.eyJz.c2ln\n"} {
 		for _, encoding := range []*base64.Encoding{base64.StdEncoding, base64.RawStdEncoding} {
 			basic := "Basic " + encoding.EncodeToString([]byte(login))
-			seen = text(t, fetch(t, "GET", url+on("/connect/lab/x"), "", "Cookie", "__Secure-starling-connect=the-grant", "Authorization", basic))
+			seen = plainText(t, fetch(t, "GET", url+on("/connect/lab/x"), "", "Cookie", "__Secure-starling-connect=the-grant", "Authorization", basic))
 			assert.NotContains(t, seen, "Authorization", login)
 		}
 	}
@@ -310,7 +310,7 @@ func TestPagesHaveAHostOfTheirOwn(t *testing.T) {
 	for host, path := range map[string]string{host: "/x", sessionID.String() + ".pages.example": on("/connect/lab/x")} {
 		page := at(host, path, cookie...)
 		assert.Equal(t, 200, page.StatusCode)
-		assert.Contains(t, text(t, page), "GET /x ")
+		assert.Contains(t, plainText(t, page), "GET /x ")
 		assert.Empty(t, page.Header["Content-Security-Policy"], "at home a page may do as it likes")
 	}
 	for _, elsewhere := range []string{"broker.example", "other.pages.example", "pages.example", sessionID.String() + "-other.pages.example.org"} {
@@ -386,7 +386,7 @@ func TestABrowserUsesASessionUntilItEnds(t *testing.T) {
 	get := func(url string) (int, string) {
 		resp, err := browser.Get(url)
 		require.NoError(t, err)
-		return resp.StatusCode, text(t, resp)
+		return resp.StatusCode, plainText(t, resp)
 	}
 
 	base := url + "/sessions/" + d.Session.UUID

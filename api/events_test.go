@@ -89,7 +89,7 @@ func TestEventsResumeAfterTheLastOneSeen(t *testing.T) {
 		{path: on("/events"), header: map[string]string{"Last-Event-ID": "2"}},
 		{path: on("/events?after=0"), header: map[string]string{"Last-Event-ID": "2"}},
 	} {
-		body := text(t, w.do(c))
+		body := plainText(t, w.do(c))
 		assert.NotContains(t, body, "id: 2\n")
 		assert.Contains(t, body, "id: 3\n")
 		assert.True(t, strings.HasSuffix(body, "event: end\ndata: {}\n\n"), body)

@@ -16,7 +16,7 @@ import (
 	"starling/api/despatch"
 	"starling/api/internal/web"
 	"starling/api/ivoa"
-	"starling/api/ivoa/spelling"
+	"starling/federation/text"
 	"starling/node/dispatch"
 )
 
@@ -67,7 +67,7 @@ func notOfACapacity(registration []byte) (messages []string) {
 	known := []string{"cores", "memory", "storage", "gpus"}
 	for _, name := range slices.Sorted(maps.Keys(said.Capacity)) {
 		if !slices.Contains(known, name) && len(messages) < mostUnknown {
-			messages = append(messages, fmt.Sprintf("this node knows no %.40q in a capacity, and ignores it%s", name, spelling.Guess(name, known)))
+			messages = append(messages, fmt.Sprintf("this node knows no %.40q in a capacity, and ignores it%s", name, text.DidYouMean(name, known)))
 		}
 	}
 	return messages

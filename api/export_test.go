@@ -19,7 +19,6 @@ import (
 
 	"starling/accounting"
 	"starling/accounting/export"
-	recordapi "starling/api/internal/record"
 	"starling/api/internal/web"
 	"starling/node/problem"
 	"starling/node/record"
@@ -56,7 +55,7 @@ func (w *world) export(path, form string) *http.Response {
 func attempts(t *testing.T, resp *http.Response) (list []int) {
 	t.Helper()
 	require.Equal(t, http.StatusOK, resp.StatusCode)
-	body := text(t, resp)
+	body := plainText(t, resp)
 	if strings.HasPrefix(resp.Header.Get("Content-Type"), web.CsvType) {
 		rows, err := csv.NewReader(strings.NewReader(body)).ReadAll()
 		require.NoError(t, err)
@@ -83,8 +82,8 @@ func TestAnExportHasAllThatMatches(t *testing.T) {
 			query      string
 			first      int
 		}{
-			{0, 0, "", 0}, {1, 1, "", 1}, {recordapi.ExportPage, recordapi.ExportPage, "", 1}, {534, 534, "", 1},
-			{534, 7, "&limit=7", 1}, {534, recordapi.ExportPage, "&limit=250", 1}, {534, 300, "&limit=300", 1}, {534, 534, "&limit=100000", 1},
+			{0, 0, "", 0}, {1, 1, "", 1}, {exportPage, exportPage, "", 1}, {534, 534, "", 1},
+			{534, 7, "&limit=7", 1}, {534, exportPage, "&limit=250", 1}, {534, 300, "&limit=300", 1}, {534, 534, "&limit=100000", 1},
 			{534, 34, "&cursor=500", 501},
 		} {
 			w := newWorld(t)
@@ -112,7 +111,7 @@ func TestAnAccountIsExported(t *testing.T) {
 	require.NoError(t, err)
 	require.Len(t, rows, 2)
 	assert.Equal(t, export.EntryColumns(), rows[0])
-	assert.Contains(t, text(t, w.export(path, web.LinesType)), `"kind":"usage"`)
+	assert.Contains(t, plainText(t, w.export(path, web.LinesType)), `"kind":"usage"`)
 	wantProblem(t, w.export(path, "text/html"), http.StatusNotAcceptable)
 }
 
@@ -175,9 +174,9 @@ func TestAnExportGoesAsFastAsItsReader(t *testing.T) {
 	wanted, ended := make(chan struct{}), make(chan error, 1)
 	w.broker.attempts = numbered(1_000_000, func(ctx context.Context, from int) error {
 		switch {
-		case from == recordapi.ExportPage:
+		case from == exportPage:
 			<-wanted
-		case from == 2*recordapi.ExportPage:
+		case from == 2*exportPage:
 			<-ctx.Done()
 			ended <- ctx.Err()
 			return ctx.Err()
@@ -188,12 +187,12 @@ func TestAnExportGoesAsFastAsItsReader(t *testing.T) {
 	defer hangUp()
 	resp := w.open(ctx, web.LinesType)
 	lines := bufio.NewReader(resp.Body)
-	for range recordapi.ExportPage {
+	for range exportPage {
 		_, err := lines.ReadString('\n')
 		require.NoError(t, err)
 	}
 	close(wanted) // the whole first page was there before the second was read
-	for range recordapi.ExportPage {
+	for range exportPage {
 		_, err := lines.ReadString('\n')
 		require.NoError(t, err)
 	}

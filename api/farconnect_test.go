@@ -66,12 +66,12 @@ func TestANotebookWorksThroughAnotherNode(t *testing.T) {
 	get := func(url string) (int, string) {
 		resp, err := browser.Get(url)
 		require.NoError(t, err)
-		return resp.StatusCode, text(t, resp)
+		return resp.StatusCode, plainText(t, resp)
 	}
 
 	base := url + "/sessions/" + d.Session.UUID
 	resp := fetch(t, "GET", base, "", "Authorization", byAlice)
-	assert.Contains(t, text(t, resp), base+"/connect/lab/", "where the session says that it is")
+	assert.Contains(t, plainText(t, resp), base+"/connect/lab/", "where the session says that it is")
 	link := object(t, fetch(t, "POST", base+"/links/lab", "", "Authorization", byAlice))
 	entry := link["url"].(string)
 	assert.True(t, strings.HasPrefix(entry, base+"/links/lab/"), entry)
@@ -119,7 +119,7 @@ func TestAFarProgramSeesItsClientAndNoSecretOfOurs(t *testing.T) {
 		"X-Forwarded-For", "6.6.6.6", "X-Forwarded-Prefix", "/evil", "X-Real-Ip", "6.6.6.6", "Origin", "https://jodrell.example", "Referer", "https://jodrell.example"+on("/connect/lab/"),
 		"Starling-Client", "6.6.6.6", "Starling-Program-Authorization", "evil", "X-Mine", "kept", "Connection", "X-Hop", "X-Hop", "evil")
 	require.Equal(t, 200, resp.StatusCode)
-	seen := text(t, resp)
+	seen := plainText(t, resp)
 	assert.Contains(t, seen, "POST /a%2Fb/?x=%zz;y hello\n")
 	origin := "http://" + f.owner.broker.target.To.String()
 	for _, want := range []string{"Cookie: theirs=1\r\n", "X-Mine: kept\r\n", "X-Forwarded-For: 127.0.0.1\r\n", "X-Forwarded-Host: jodrell.example\r\n", "X-Forwarded-Proto: https\r\n",
@@ -134,11 +134,11 @@ func TestAFarProgramSeesItsClientAndNoSecretOfOurs(t *testing.T) {
 	assert.Equal(t, []identity.NodeName{"jodrell"}, caller.Via)
 	assert.True(t, f.asked.untouched())
 
-	seen = text(t, fetch(t, "GET", f.url+on("/connect/lab/x"), "", "Cookie", "a=b; __Secure-starling-connect=wrong; "+withGrant, "Authorization", "token notebook's"))
+	seen = plainText(t, fetch(t, "GET", f.url+on("/connect/lab/x"), "", "Cookie", "a=b; __Secure-starling-connect=wrong; "+withGrant, "Authorization", "token notebook's"))
 	assert.Contains(t, seen, "GET /x ")
 	assert.Contains(t, seen, "Cookie: a=b\r\n")
 	assert.Contains(t, seen, "Authorization: token notebook's\r\n", "with a grant, this is the program's own")
-	seen = text(t, fetch(t, "GET", f.url+on("/connect/lab/x"), "", "Cookie", withGrant, "Authorization", byAlice))
+	seen = plainText(t, fetch(t, "GET", f.url+on("/connect/lab/x"), "", "Cookie", withGrant, "Authorization", byAlice))
 	assert.NotContains(t, seen, "alice", "but never a token that may be ours")
 }
 
@@ -158,7 +158,7 @@ func TestAnswersOfAFarProgramStayBelowItsPrefix(t *testing.T) {
 	assert.Equal(t, 308, resp.StatusCode)
 	assert.Equal(t, "https://jodrell.example"+on("/connect/lab/?a=b"), resp.Header.Get("Location"))
 	resp = fetch(t, "GET", f.url+on("/connect/lab/hints"), "", "Authorization", byAlice)
-	assert.Equal(t, "page", text(t, resp))
+	assert.Equal(t, "page", plainText(t, resp))
 	assert.Equal(t, []string{"nosniff"}, resp.Header["X-Content-Type-Options"])
 	assert.NotEmpty(t, resp.Header.Get("X-Request-Id"))
 }
@@ -203,7 +203,7 @@ func TestAFarProgramsOwnRefusalIsItsOwn(t *testing.T) {
 	resp := fetch(t, "GET", f.url+on("/connect/lab/"), "", "Authorization", byAlice)
 	assert.Equal(t, 401, resp.StatusCode)
 	assert.Equal(t, "Basic", resp.Header.Get("WWW-Authenticate"))
-	assert.Equal(t, "say friend\n", text(t, resp))
+	assert.Equal(t, "say friend\n", plainText(t, resp))
 
 	nowhere(f.owner.broker)
 	resp = fetch(t, "GET", f.url+on("/connect/lab/"), "", "Authorization", byAlice)
@@ -318,7 +318,7 @@ func TestFarPagesAreShownAtTheHostOfTheNodeThatIsAsked(t *testing.T) {
 	page := at(host, "/x")
 	assert.Equal(t, 200, page.StatusCode)
 	assert.Empty(t, page.Header["Content-Security-Policy"])
-	assert.Contains(t, text(t, page), "X-Forwarded-Host: "+host+"\r\n")
+	assert.Contains(t, plainText(t, page), "X-Forwarded-Host: "+host+"\r\n")
 	assert.Equal(t, []string{connect.PagePolicy}, at("jodrell.example", on("/connect/lab/x")).Header["Content-Security-Policy"])
 }
 

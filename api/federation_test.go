@@ -77,7 +77,7 @@ func operator(o *Options) { o.Authenticator = names{dev: true} }
 func TestNodesTellWhatGossipAndTheLogSay(t *testing.T) {
 	w := newWorld(t, inFlock(&flock{}))
 	var list struct{ Nodes []map[string]any }
-	require.NoError(t, json.Unmarshal([]byte(text(t, w.get("/federation/nodes"))), &list))
+	require.NoError(t, json.Unmarshal([]byte(plainText(t, w.get("/federation/nodes"))), &list))
 	require.Len(t, list.Nodes, 2)
 	away, own := list.Nodes[0], list.Nodes[1]
 	assert.Equal(t, false, away["alive"])
@@ -147,7 +147,7 @@ func TestANodeLeavesAndAnotherIsTakenOut(t *testing.T) {
 		f.err = tt.err
 		answer := w.do(leave)
 		assert.Equal(t, tt.status, answer.StatusCode)
-		assert.Contains(t, text(t, answer), tt.err.Error())
+		assert.Contains(t, plainText(t, answer), tt.err.Error())
 	}
 }
 
@@ -155,12 +155,12 @@ func TestANodeThatIsKeptOutTakesWorkAndSaysSo(t *testing.T) {
 	w := newWorld(t, inFlock(&flock{trouble: errors.New("the name kth is taken")}))
 	answer := w.get("/readyz")
 	assert.Equal(t, http.StatusOK, answer.StatusCode)
-	assert.Contains(t, text(t, answer), "the name kth is taken")
+	assert.Contains(t, plainText(t, answer), "the name kth is taken")
 }
 
 func TestANodeThatIsAloneHasNothingToLeave(t *testing.T) {
 	w := newWorld(t, operator)
 	answer := w.do(call{method: http.MethodPost, path: "/federation/leave", stranger: true})
 	assert.Equal(t, http.StatusConflict, answer.StatusCode)
-	assert.Contains(t, text(t, answer), "--gossip")
+	assert.Contains(t, plainText(t, answer), "--gossip")
 }

@@ -74,9 +74,9 @@ func TestANodeIsForgottenEverywhere(t *testing.T) {
 	all.err, kth.err = nil, nil
 	resp := asked.do(remove)
 	require.Equal(t, http.StatusOK, resp.StatusCode)
-	assert.Contains(t, text(t, resp), "connection refused")
+	assert.Contains(t, plainText(t, resp), "connection refused")
 	all.err, kth.err = cluster.ErrUnknown, cluster.ErrUnknown
 	resp = asked.do(remove)
 	assert.Equal(t, http.StatusNotFound, resp.StatusCode, "nobody who was asked knows it")
-	assert.Contains(t, text(t, resp), "srcnet doesn't say whether it knows it")
+	assert.Contains(t, plainText(t, resp), "srcnet doesn't say whether it knows it")
 }

@@ -118,7 +118,7 @@ func (w *world) post(path, body string) *http.Response {
 // on is a path with the sample session's id.
 func on(suffix string) string { return "/sessions/" + sessionID.String() + suffix }
 
-func text(t testing.TB, resp *http.Response) string {
+func plainText(t testing.TB, resp *http.Response) string {
 	t.Helper()
 	body, err := io.ReadAll(resp.Body)
 	require.NoError(t, err)
@@ -130,7 +130,7 @@ func text(t testing.TB, resp *http.Response) string {
 func object(t testing.TB, resp *http.Response) map[string]any {
 	t.Helper()
 	var value map[string]any
-	body := text(t, resp)
+	body := plainText(t, resp)
 	require.NoError(t, json.Unmarshal([]byte(body), &value), body)
 	return value
 }

@@ -67,7 +67,7 @@ func TestAHomeIsReachedByWayOfAnyNode(t *testing.T) {
 			assert.Equal(t, at.server.BaseURL+"/home/run%207/a.html?node=kth", written["url"])
 
 			resp = at.get("/home/run%207/a.html?node=kth")
-			assert.Equal(t, "<script>", text(t, resp))
+			assert.Equal(t, "<script>", plainText(t, resp))
 			assert.Equal(t, "application/octet-stream", resp.Header.Get("Content-Type"), "no page of this node's")
 			assert.Equal(t, "nosniff", resp.Header.Get("X-Content-Type-Options"))
 			assert.Contains(t, resp.Header.Get("Content-Security-Policy"), "sandbox")
@@ -75,7 +75,7 @@ func TestAHomeIsReachedByWayOfAnyNode(t *testing.T) {
 
 			resp = at.do(call{path: "/home/run%207/a.html?node=kth", header: map[string]string{"Range": "bytes=1-3", "If-Range": resp.Header.Get("ETag")}})
 			assert.Equal(t, http.StatusPartialContent, resp.StatusCode)
-			assert.Equal(t, "scr", text(t, resp))
+			assert.Equal(t, "scr", plainText(t, resp))
 			resp = at.do(call{method: http.MethodHead, path: "/home/run%207/a.html?node=kth"})
 			assert.Equal(t, "8", resp.Header.Get("Content-Length"))
 
@@ -104,16 +104,16 @@ func TestFilesInHomesHaveNamesOfAnyBytes(t *testing.T) {
 	jodrell, _ := homeNodes(t)
 	for _, name := range []string{"a b", "50%.csv", "a?b#c&d", "ä\xff\n\x01", "\"'\\", "+", "%2F", "🐦"} {
 		resp := jodrell.put("/home/d/"+url.PathEscape(name)+"?node=kth", name)
-		require.Equal(t, http.StatusOK, resp.StatusCode, "%q: %s", name, text(t, resp))
+		require.Equal(t, http.StatusOK, resp.StatusCode, "%q: %s", name, plainText(t, resp))
 	}
 	found := 0
 	for next := "/home/d/?limit=3&node=kth"; next != ""; {
 		var page homeList
-		require.NoError(t, json.Unmarshal([]byte(text(t, jodrell.get(next))), &page))
+		require.NoError(t, json.Unmarshal([]byte(plainText(t, jodrell.get(next))), &page))
 		for _, f := range page.Files {
 			at, _, err := ivoa.ParseStored(f.Location)
 			require.NoError(t, err)
-			assert.Equal(t, at.Name(), text(t, jodrell.get(strings.TrimPrefix(f.URL, jodrell.server.BaseURL))))
+			assert.Equal(t, at.Name(), plainText(t, jodrell.get(strings.TrimPrefix(f.URL, jodrell.server.BaseURL))))
 			found++
 		}
 		next = page.Next
@@ -162,7 +162,7 @@ func TestAFileThatBreaksOffLeavesWhatWasThere(t *testing.T) {
 			answer, _ := io.ReadAll(client)
 			assert.NotContains(t, string(answer), " 200 ")
 			require.NoError(t, client.Close())
-			assert.Equal(t, "before", text(t, at.get("/home/a")), "%s at %s", length, at.server.Node)
+			assert.Equal(t, "before", plainText(t, at.get("/home/a")), "%s at %s", length, at.server.Node)
 		}
 	}
 }

@@ -159,7 +159,7 @@ func TestPromise8AnOwnersURLsLeadToTheNodeThatIsAsked(t *testing.T) {
 				assert.Equal(t, want == "", said, label)
 			}
 			document = session(url)
-			body := text(t, asked.get(on("")))
+			body := plainText(t, asked.get(on("")))
 			var got ivoa.Session
 			_, err := ivoa.Decode(media, []byte(body), ivoa.Limits{}, &got)
 			require.NoError(t, err, body)
@@ -172,7 +172,7 @@ func TestPromise8AnOwnersURLsLeadToTheNodeThatIsAsked(t *testing.T) {
 			set.NeedMeta().URL = url
 			document = set
 			var offers ivoa.OfferSet
-			_, err = ivoa.Decode(media, []byte(text(t, asked.get("/offersets/"+offersID.String()))), ivoa.Limits{}, &offers)
+			_, err = ivoa.Decode(media, []byte(plainText(t, asked.get("/offersets/"+offersID.String()))), ivoa.Limits{}, &offers)
 			require.NoError(t, err)
 			assert.Equal(t, want, offers.Meta.URL, label)
 			check(offers.Offers[0])
@@ -188,7 +188,7 @@ func TestDocumentsOfOwnersArePassedOnAsTheyAre(t *testing.T) {
 		`{"kind":"x","newer":{"than":["this","node"]},"meta":{"url":"https://jodrell.example/x"},"data":[{"location":"https://archive.example/x"}]}`,
 		` {"connectors":[{"location":"https://jodrell.example/x"}],"url":{"location":"https://archive.example"}}`,
 	} {
-		assert.Equal(t, body, text(t, asked.get(on(""))), "to the byte")
+		assert.Equal(t, body, plainText(t, asked.get(on(""))), "to the byte")
 	}
 	for _, body = range []string{
 		`{"meta":{"URL":"https://evil.example/x"}}`, `{"meta":{"url":"https://jodrell.example/x","Url":"https://evil.example/x"}}`,
@@ -197,7 +197,7 @@ func TestDocumentsOfOwnersArePassedOnAsTheyAre(t *testing.T) {
 		body = `{"kind":"` + ivoa.KindScheduledSession + `","phase":"RUNNING",` + body[1:]
 		resp := asked.get(on(""))
 		assert.Equal(t, 200, resp.StatusCode, body)
-		assert.NotContains(t, text(t, resp), "evil", body)
+		assert.NotContains(t, plainText(t, resp), "evil", body)
 	}
 	for _, body = range []string{
 		"{", "{}{}", `{"meta":{"url":"https://jodrell.example/x","url":"https://evil.example/x"}}`, "\xff",
@@ -205,15 +205,15 @@ func TestDocumentsOfOwnersArePassedOnAsTheyAre(t *testing.T) {
 		wantProblem(t, asked.get(on("")), http.StatusBadGateway)
 	}
 	body = `{"files": [{"name": "a b", "url": "https://evil.example/"}]}`
-	assert.Contains(t, text(t, asked.get(on("/files"))), `"url":"https://jodrell.example`+on(`/files/a%20b"`))
+	assert.Contains(t, plainText(t, asked.get(on("/files"))), `"url":"https://jodrell.example`+on(`/files/a%20b"`))
 	for _, body = range []string{`{"session": {"url": "https://evil.example/"}}`, `{"Session": {"URL": "https://evil.example/"}}`} {
 		wantProblem(t, asked.post("/executors/"+workerID.String()+"/despatch", ""), http.StatusBadGateway)
 	}
 	body = `{"session": {"url": "https://jodrell.example/x"}, "sequence": [{"url": "https://archive.example"}]}`
-	assert.Equal(t, body, text(t, asked.post("/executors/"+workerID.String()+"/despatch", "")))
+	assert.Equal(t, body, plainText(t, asked.post("/executors/"+workerID.String()+"/despatch", "")))
 	for _, body = range []string{`{"url": "https://evil.example/"}`, `{"url": "https://jodrell.example/sessions/x/links/lab/secret"}`, `{"url": "https://jodrell.example` + on(`/links/lab/se/../cret"}`), `{"url": "/"}`} {
 		resp := asked.do(call{method: "POST", path: on("/links/lab")})
-		assert.NotContains(t, text(t, resp), "evil")
+		assert.NotContains(t, plainText(t, resp), "evil")
 	}
 }
 

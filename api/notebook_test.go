@@ -99,7 +99,7 @@ func TestANotebookWorksAsItComes(t *testing.T) {
 				if resp.StatusCode == http.StatusSwitchingProtocols {
 					return resp, ""
 				}
-				return resp, text(t, resp)
+				return resp, plainText(t, resp)
 			}
 			origin := "http://" + sessionID.String() + "-lab.pages.example"
 

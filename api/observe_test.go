@@ -118,7 +118,7 @@ func TestVOSIAvailability(t *testing.T) {
 	w.broker.wrong = []string{"less < more"}
 	resp := w.do(call{path: "/availability", header: map[string]string{"Accept": "text/xml"}})
 	assert.Equal(t, "application/xml", resp.Header.Get("Content-Type"))
-	require.NoError(t, xml.Unmarshal([]byte(text(t, resp)), &answer))
+	require.NoError(t, xml.Unmarshal([]byte(plainText(t, resp)), &answer))
 	assert.Equal(t, xml.Name{Space: "http://www.ivoa.net/xml/VOSIAvailability/v1.0", Local: "availability"}, answer.XMLName)
 	assert.False(t, answer.Available)
 	assert.NotEmpty(t, answer.UpSince)
@@ -141,7 +141,7 @@ func TestVOSICapabilities(t *testing.T) {
 			} `xml:"interface"`
 		} `xml:"capability"`
 	}
-	require.NoError(t, xml.Unmarshal([]byte(text(t, w.get("/capabilities"))), &answer))
+	require.NoError(t, xml.Unmarshal([]byte(plainText(t, w.get("/capabilities"))), &answer))
 	found := map[string]string{}
 	for _, c := range answer.Capability {
 		found[c.Standard] = c.Interface.Access.Use + " " + c.Interface.Access.URL
@@ -163,7 +163,7 @@ func TestListenerServesAndDrains(t *testing.T) {
 	client := &http.Client{Transport: transport}
 	resp, err := client.Get(url + "/healthz")
 	require.NoError(t, err)
-	assert.Equal(t, "ok\n", text(t, resp))
+	assert.Equal(t, "ok\n", plainText(t, resp))
 
 	// A poll and a stream are under way, and end.
 	w.broker.live, w.broker.waiting = make(chan events.Event), make(chan struct{})
@@ -187,7 +187,7 @@ func TestListenerServesAndDrains(t *testing.T) {
 	}()
 	<-waiting
 	require.NoError(t, listener.Shutdown(context.Background()))
-	text(t, open)
+	plainText(t, open)
 	assert.Equal(t, http.StatusServiceUnavailable, <-polled)
 	assert.ErrorIs(t, <-listener.Done(), http.ErrServerClosed)
 	require.NoError(t, listener.Shutdown(context.Background()))

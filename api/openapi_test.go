@@ -357,7 +357,7 @@ func TestDocumentDescribesWhatHandlersReturn(t *testing.T) {
 		}
 		require.True(t, ok, "%s: not a status of the document", label)
 		content := asTree(d.resolve(response)["content"])
-		body := text(t, resp)
+		body := plainText(t, resp)
 		if len(content) == 0 {
 			assert.Empty(t, body, label)
 			continue

@@ -13,7 +13,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"starling/api/internal/connect"
-	"starling/api/internal/nodes"
 	"starling/api/internal/proxy"
 	"starling/api/ivoa"
 	"starling/api/tes"
@@ -39,7 +38,7 @@ type Options struct {
 	// Stores are where users' files lie by name; nil: there are none.
 	Stores tes.Stores
 	// Federation is nil for a node that is alone.
-	Federation nodes.Federation
+	Federation Federation
 	// Issuers are whose tokens the authenticator takes, for those who look for one.
 	Issuers []Issuer
 	// Peers are the other nodes, nil for a node that is alone. Requests for what is

@@ -47,14 +47,14 @@ func TestFilesAreServedInRangesAndNotTwice(t *testing.T) {
 	resp := w.do(call{path: on("/files/a.txt"), header: map[string]string{"Range": "bytes=2-4"}})
 	assert.Equal(t, http.StatusPartialContent, resp.StatusCode)
 	assert.Equal(t, "bytes 2-4/10", resp.Header.Get("Content-Range"))
-	assert.Equal(t, "234", text(t, resp))
+	assert.Equal(t, "234", plainText(t, resp))
 	resp = w.do(call{path: on("/files/a.txt"), header: map[string]string{"If-None-Match": resp.Header.Get("ETag")}})
 	assert.Equal(t, http.StatusNotModified, resp.StatusCode)
 	resp = w.do(call{path: on("/files/a.txt"), header: map[string]string{"Range": "bytes=20-"}})
 	assert.Equal(t, http.StatusRequestedRangeNotSatisfiable, resp.StatusCode)
 	resp = w.do(call{method: http.MethodHead, path: on("/files/a.txt")})
 	assert.Equal(t, "10", resp.Header.Get("Content-Length"))
-	assert.Empty(t, text(t, resp))
+	assert.Empty(t, plainText(t, resp))
 }
 
 func TestAnOutputThatGrowsIsNotKept(t *testing.T) {
@@ -65,7 +65,7 @@ func TestAnOutputThatGrowsIsNotKept(t *testing.T) {
 	assert.Equal(t, "no-store", resp.Header.Get("Cache-Control"))
 	assert.Empty(t, resp.Header.Get("ETag"))
 	assert.Equal(t, web.PlainText, resp.Header.Get("Content-Type"))
-	assert.Equal(t, "so far", text(t, resp))
+	assert.Equal(t, "so far", plainText(t, resp))
 }
 
 func TestFollowedOutputGoesOnUntilTheSessionEnds(t *testing.T) {

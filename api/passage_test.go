@@ -40,7 +40,7 @@ func TestWhatAnotherNodeOwnsIsToBeHadAtThisOne(t *testing.T) {
 	resp := asked.get(on(""))
 	require.Equal(t, http.StatusOK, resp.StatusCode)
 	assert.Equal(t, "1.1 jodrell", resp.Header.Get("Via"))
-	body := text(t, resp)
+	body := plainText(t, resp)
 	assert.Contains(t, body, `"url":"https://jodrell.example`+on("")+`"`, "with URLs of the node that was asked")
 	assert.NotContains(t, body, "kth.example")
 	caller := owner.asked()
@@ -55,7 +55,7 @@ func TestWhatAnotherNodeOwnsIsToBeHadAtThisOne(t *testing.T) {
 
 func TestAClientsProxyIsToldOn(t *testing.T) {
 	asked, _ := pair(t, func(o *Options) { o.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("192.0.2.0/24")} })
-	body := text(t, asked.do(call{path: on(""), from: "192.0.2.7:1", header: map[string]string{"X-Forwarded-Host": "broker.example.org"}}))
+	body := plainText(t, asked.do(call{path: on(""), from: "192.0.2.7:1", header: map[string]string{"X-Forwarded-Host": "broker.example.org"}}))
 	assert.Contains(t, body, `"url":"https://broker.example.org`+on("")+`"`)
 }
 
@@ -70,7 +70,7 @@ func TestChangesArePassedOn(t *testing.T) {
 	assert.Equal(t, "ACCEPTED", owner.broker.change.(*ivoa.EnumValueUpdate).Value)
 	resp = asked.post(on(""), strings.Replace(acceptUpdate, "ACCEPTED", "REJECTED", 1))
 	assert.Equal(t, http.StatusConflict, resp.StatusCode)
-	assert.Contains(t, text(t, resp), "can't be REJECTED")
+	assert.Contains(t, plainText(t, resp), "can't be REJECTED")
 	wantProblem(t, asked.post(on(""), "{"), http.StatusBadRequest)
 }
 
@@ -80,7 +80,7 @@ func TestFilesAreLedThrough(t *testing.T) {
 	resp := asked.do(call{path: on("/files/maps/m%201.txt"), header: map[string]string{"Range": "bytes=2-4"}})
 	require.Equal(t, http.StatusPartialContent, resp.StatusCode)
 	assert.Equal(t, "bytes 2-4/10", resp.Header.Get("Content-Range"))
-	assert.Equal(t, "234", text(t, resp))
+	assert.Equal(t, "234", plainText(t, resp))
 	assert.Equal(t, []string{web.SandboxPolicy}, resp.Header["Content-Security-Policy"])
 	assert.Equal(t, []string{"nosniff"}, resp.Header["X-Content-Type-Options"])
 	assert.Contains(t, resp.Header.Get("Content-Disposition"), "m 1.txt")
@@ -91,15 +91,15 @@ func TestFilesAreLedThrough(t *testing.T) {
 	assert.Equal(t, "bytes */10", resp.Header.Get("Content-Range"))
 	resp = asked.do(call{method: http.MethodHead, path: on("/files/a.txt")})
 	assert.Equal(t, "10", resp.Header.Get("Content-Length"))
-	assert.Equal(t, "0123456789", text(t, asked.get(on("/stdout"))))
-	assert.Contains(t, text(t, asked.get(on("/files"))), "https://jodrell.example"+on("/files/maps/m%201.fits"))
+	assert.Equal(t, "0123456789", plainText(t, asked.get(on("/stdout"))))
+	assert.Contains(t, plainText(t, asked.get(on("/files"))), "https://jodrell.example"+on("/files/maps/m%201.fits"))
 }
 
 func TestExecutorsAreLedToTheirNode(t *testing.T) {
 	asked, owner := pair(t)
 	body := strings.Repeat("sixteen bytes :-", 1<<14)
 	resp := asked.do(call{method: http.MethodPut, path: "/history/" + attemptID.String() + "/files/a/b.fits?fence=7", body: body})
-	require.Equal(t, http.StatusOK, resp.StatusCode, text(t, resp))
+	require.Equal(t, http.StatusOK, resp.StatusCode, plainText(t, resp))
 	assert.Equal(t, body, owner.broker.sent)
 	assert.EqualValues(t, 7, owner.broker.fence)
 	owner.broker.idle = true
@@ -117,7 +117,7 @@ func TestAnOwnerHasTheTimeThatARequestMayWait(t *testing.T) {
 	for _, wait := range []string{"60", "60s", "1m"} {
 		synctest.Test(t, func(t *testing.T) {
 			asked := newWorld(t, func(o *Options) { away(t, o, 50*time.Second, 0) })
-			assert.Equal(t, "at last", text(t, asked.get(on("/stdout?wait="+wait))), wait)
+			assert.Equal(t, "at last", plainText(t, asked.get(on("/stdout?wait="+wait))), wait)
 		})
 	}
 }
@@ -239,7 +239,7 @@ func TestATaskWhoseNodeCanNotBeReachedIsUnknown(t *testing.T) {
 	task := "/ga4gh/tes/v1/tasks/" + sessionID.String()
 	resp := asked.get(task + "?view=MINIMAL")
 	assert.Equal(t, http.StatusOK, resp.StatusCode)
-	assert.JSONEq(t, `{"id": "`+sessionID.String()+`", "state": "UNKNOWN"}`, text(t, resp))
+	assert.JSONEq(t, `{"id": "`+sessionID.String()+`", "state": "UNKNOWN"}`, plainText(t, resp))
 	assert.Equal(t, http.StatusServiceUnavailable, asked.post(task+":cancel", "").StatusCode, "it isn't said to be cancelled")
 }
 
@@ -327,7 +327,7 @@ func TestAPollThatIsHungUpTakesNothingWithIt(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, http.StatusOK, resp.StatusCode)
 	var work despatch.Despatch
-	require.NoError(t, json.Unmarshal([]byte(text(t, resp)), &work))
+	require.NoError(t, json.Unmarshal([]byte(plainText(t, resp)), &work))
 	assert.Equal(t, 1, work.Attempt)
 }
 
@@ -384,7 +384,7 @@ func TestARequestGoesThroughFourNodesAtMost(t *testing.T) {
 		leads(to)
 		resp := worlds[0].do(call{path: on(""), header: forged})
 		require.Equal(t, http.StatusOK, resp.StatusCode)
-		assert.Contains(t, text(t, resp), `"url":"https://one.example`+on("")+`"`)
+		assert.Contains(t, plainText(t, resp), `"url":"https://one.example`+on("")+`"`)
 		assert.Equal(t, chain[:to], worlds[to].asked().Via)
 		assert.Equal(t, "1.1 one", resp.Header.Get("Via"))
 	}

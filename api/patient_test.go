@@ -110,7 +110,7 @@ func TestWhatIsSilentForLongIsNotCutOff(t *testing.T) {
 				resp, err := overHTTP2(t, w.server).Do(r)
 				require.NoError(t, err)
 				assert.Equal(t, 2, resp.ProtoMajor)
-				assert.Contains(t, text(t, resp), "at last")
+				assert.Contains(t, plainText(t, resp), "at last")
 			})
 		})
 	}

@@ -133,7 +133,7 @@ func TestANodeMayAskWithATokenForThisOne(t *testing.T) {
 	resp, err := s.peersOf("jodrell").RoundTrip(r)
 	require.NoError(t, err)
 	assert.Equal(t, http.StatusOK, resp.StatusCode)
-	assert.Contains(t, text(t, resp), `"url":"https://kth.example`, "it has said no base")
+	assert.Contains(t, plainText(t, resp), `"url":"https://kth.example`, "it has said no base")
 	assert.Equal(t, []identity.NodeName{"jodrell"}, owner.asked().Via)
 }
 
@@ -177,7 +177,7 @@ func TestPromise8TokensForDataArePassedOnOverPrivateLinesOnly(t *testing.T) {
 	for from, private := range map[string]bool{"127.0.0.1:1": true, "192.0.2.1:1": false} {
 		resp := asked.do(call{method: http.MethodPost, path: "/executors/" + workerID.String() + "/despatch", from: from, header: map[string]string{web.PrivateHeader: "1"}})
 		require.Equal(t, http.StatusOK, resp.StatusCode)
-		assert.Equal(t, private, strings.Contains(text(t, resp), "hunter2"), from)
+		assert.Equal(t, private, strings.Contains(plainText(t, resp), "hunter2"), from)
 	}
 }
 

@@ -49,7 +49,7 @@ func TestPromise8TokensForDataAreNotSentInClear(t *testing.T) {
 				w.server.ServeHTTP(recorder, r)
 				return recorder.Result()
 			}
-			work := text(t, ask("/executors/"+workerID.String()+"/despatch", ""))
+			work := plainText(t, ask("/executors/"+workerID.String()+"/despatch", ""))
 			assert.Equal(t, c.private, strings.Contains(work, "hunter2"))
 			assert.Contains(t, work, `"scheme":"Bearer"`)
 			answer := object(t, ask("/executors", `{"name":"lt-1","kinds":["a","`+despatch.KindDataToken+`"]}`))

@@ -103,7 +103,7 @@ func TestPromise8AnExecutorReportsOnWhatItHoldsTheLeaseOf(t *testing.T) {
 	} {
 		assert.Equal(t, http.StatusNotFound, as(other, http.MethodPost, path, body).StatusCode, path)
 	}
-	assert.NotContains(t, text(t, as(other, http.MethodGet, "/executors", "")), executor)
+	assert.NotContains(t, plainText(t, as(other, http.MethodGet, "/executors", "")), executor)
 
 	stale := strings.NewReplacer(`"fence":1`, `"fence":2`)
 	assert.Equal(t, http.StatusConflict, as(owner, http.MethodPost, ref+"/updates", stale.Replace(heartbeat)).StatusCode, "without the fence of the lease")

@@ -24,7 +24,7 @@ func TestAskAnswers303WithLocationAndTheWholeOfferSet(t *testing.T) {
 		require.Equal(t, http.StatusSeeOther, resp.StatusCode)
 		assert.Equal(t, testBase+"/offersets/"+offersID.String(), resp.Header.Get("Location"))
 		assert.Equal(t, "application/json", resp.Header.Get("Content-Type"))
-		body := text(t, resp)
+		body := plainText(t, resp)
 		assert.Equal(t, strconv.Itoa(len(body)), resp.Header.Get("Content-Length"))
 		var offers ivoa.OfferSet
 		_, err := ivoa.Decode(ivoa.JSON, []byte(body), ivoa.Limits{}, &offers)
@@ -100,7 +100,7 @@ func TestEveryFormGoesBothWays(t *testing.T) {
 			w := newWorld(t)
 			resp := w.do(call{method: http.MethodPost, path: "/requests", body: body, header: map[string]string{
 				"Content-Type": sent.String(), "Accept": wanted.String()}})
-			answer := text(t, resp)
+			answer := plainText(t, resp)
 			require.Equal(t, http.StatusSeeOther, resp.StatusCode, answer)
 			assert.Equal(t, wanted.String(), resp.Header.Get("Content-Type"))
 			assert.IsType(t, &ivoa.DockerContainer{}, w.broker.asked.Executable, sent)
@@ -179,7 +179,7 @@ func TestOffersCanBeHadAsTheyCome(t *testing.T) {
 	ask := call{method: http.MethodPost, path: "/requests", body: sampleRequest, header: map[string]string{"Accept": web.EventStream}}
 	resp := w.do(ask)
 	require.Equal(t, http.StatusOK, resp.StatusCode)
-	events := strings.Split(strings.TrimSpace(text(t, resp)), "\n\n")
+	events := strings.Split(strings.TrimSpace(plainText(t, resp)), "\n\n")
 	require.Len(t, events, 4, "%q", events)
 	assert.Contains(t, events[1], "event: answer\ndata: {\"site\":\"jpsrc\",\"offers\":[{")
 	assert.Contains(t, events[1], testBase+path)

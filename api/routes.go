@@ -5,7 +5,6 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/internal/connect"
-	"starling/api/internal/discovery"
 	"starling/api/internal/proxy"
 	"starling/api/internal/web"
 	"starling/api/wes"
@@ -22,7 +21,7 @@ type route struct {
 // their own. openapi.yaml describes the same, and a test compares them.
 func (s *Server) routes() []route {
 	const get, post, put = http.MethodGet, http.MethodPost, http.MethodPut
-	find := discovery.Handlers{Broker: s.Broker}
+	find := discoveryHandlers{Broker: s.Broker}
 	return []route{
 		// IVOA ExecutionBroker 1.0.
 		{post, "/requests", find.Ask},

@@ -10,9 +10,7 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"starling/api/internal/connect"
-	"starling/api/internal/nodes"
 	"starling/api/internal/proxy"
-	"starling/api/internal/record"
 	"starling/api/internal/web"
 	"starling/api/tes"
 	"starling/api/wes"
@@ -30,8 +28,8 @@ type Server struct {
 	connectors *connect.Handlers
 	proxy      *proxy.Proxy
 	shown      atomic.Pointer[shown]
-	records    *record.Handlers
-	federation *nodes.Handlers
+	records    *recordHandlers
+	federation *nodeHandlers
 	tasks      *tes.Handlers
 	workflows  *wes.Handlers
 	throttle   throttle
@@ -86,8 +84,8 @@ func New(o Options) (*Server, error) {
 		GoodGrants: proxy.NewGrants(),
 		Lasting:    web.NewStreams(o.Limits.Passages, line.MostLasting, web.FullForNode),
 	}
-	s.records = &record.Handlers{Service: s.Service, Broker: o.Broker, Page: o.Limits.Page}
-	s.federation = &nodes.Handlers{
+	s.records = &recordHandlers{Service: s.Service, Broker: o.Broker, Page: o.Limits.Page}
+	s.federation = &nodeHandlers{
 		Service: s.Service, Node: o.Node, Broker: o.Broker, Members: o.Federation, Peers: o.Peers, Authorizer: o.Authorizer,
 		Pause: o.Limits.Nodes, Heartbeat: o.Limits.Heartbeat,
 	}

@@ -22,7 +22,6 @@ import (
 	"starling/accounting"
 	"starling/api/despatch"
 	"starling/api/internal/proxy"
-	"starling/api/internal/record"
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/config"
@@ -223,14 +222,14 @@ func prepareScene(t *testing.T, through bool) *scene {
 	sc.under, sc.executor = work.HistoryRef, hers.UUID
 	sc.ask() // and leaves these open
 	var accounts struct{ Accounts []struct{ ID string } }
-	require.NoError(t, json.Unmarshal([]byte(text(t, sc.get("/accounts"))), &accounts))
+	require.NoError(t, json.Unmarshal([]byte(plainText(t, sc.get("/accounts"))), &accounts))
 	require.NotEmpty(t, accounts.Accounts)
 	sc.account = accounts.Accounts[0].ID
 
 	sc.traces = []string{"alice", "robot", "telescope", secretOutput, secretFile, secretNotebook, secretMessage, secretUse, secretCharge, "M31"}
 	for _, path := range []string{"/sessions?limit=1000", "/offersets/" + sc.offers, "/history", "/accounts", "/executors"} {
 		ids := regexp.MustCompile(`[0-9a-f]{8}-[0-9a-f-]{27}|[0-9a-f]{32}`)
-		sc.traces = append(sc.traces, ids.FindAllString(text(t, sc.get(path)), -1)...)
+		sc.traces = append(sc.traces, ids.FindAllString(plainText(t, sc.get(path)), -1)...)
 	}
 	sc.traces = append(sc.traces, sc.executor)
 	slices.Sort(sc.traces)
@@ -243,7 +242,7 @@ func (sc *scene) ask() []*ivoa.Session {
 	sc.Helper()
 	resp := sc.owner.do(call{method: "POST", path: "/requests", body: wholeRequest, header: map[string]string{"Content-Type": "application/yaml"}})
 	var set ivoa.OfferSet
-	_, err := ivoa.Decode(ivoa.JSON, []byte(text(sc, resp)), ivoa.Limits{}, &set)
+	_, err := ivoa.Decode(ivoa.JSON, []byte(plainText(sc, resp)), ivoa.Limits{}, &set)
 	require.NoError(sc, err)
 	require.Equal(sc, ivoa.Yes, set.Result, set.Meta.Messages)
 	sc.offers = set.Meta.UUID
@@ -358,7 +357,7 @@ func strangers(t *testing.T, sc *scene) {
 			for _, place := range sc.places(o, sc.things(o)) {
 				resp := sc.as("", o, place, nil)
 				assert.Equal(t, http.StatusUnauthorized, resp.StatusCode, "%s: nobody", o)
-				assert.Empty(t, sc.found(resp, text(t, resp), place), "%s: nobody", o)
+				assert.Empty(t, sc.found(resp, plainText(t, resp), place), "%s: nobody", o)
 			}
 		}
 		for _, who := range []string{"mallory", "drone"} {
@@ -372,9 +371,9 @@ func strangers(t *testing.T, sc *scene) {
 	trail := operation{method: "GET", path: "/audit"}
 	for who, tried := range map[string]string{"mallory": `"action":"cancel"`, "drone": `"action":"drive"`} {
 		path := "/audit?limit=1000&user=" + who
-		eventually(t, func() bool { return strings.Contains(text(t, sc.as("eve", trail, path, nil)), tried) })
-		var own record.AuditList
-		require.NoError(t, json.Unmarshal([]byte(text(t, sc.as(who, trail, path, nil))), &own))
+		eventually(t, func() bool { return strings.Contains(plainText(t, sc.as("eve", trail, path, nil)), tried) })
+		var own auditList
+		require.NoError(t, json.Unmarshal([]byte(plainText(t, sc.as(who, trail, path, nil))), &own))
 		for _, e := range own.Audit {
 			// What was refused whatever it named tells nothing of it.
 			assert.True(t, strings.HasPrefix(e.Rule, "role ") || e.Action == "list" || e.Decision == accounting.Allowed, "%+v", e)
@@ -406,7 +405,7 @@ func (sc *scene) strange(who string, o operation) {
 			target := place + query
 			label := fmt.Sprintf("%s %s as %s", o.method, target, who)
 			resp := sc.as(who, o, target, nil)
-			body := text(sc, resp)
+			body := plainText(sc, resp)
 			assert.Empty(sc, sc.found(resp, body, target), "%s: %s", label, body)
 			switch {
 			case slices.Contains(openForAll, o.String()):
@@ -416,7 +415,7 @@ func (sc *scene) strange(who string, o operation) {
 				nothing := sc.places(o, sc.nothings())[0] + query
 				other := sc.as(who, o, nothing, nil)
 				assert.Equal(sc, other.StatusCode, resp.StatusCode, label)
-				assert.Equal(sc, anonymous(text(sc, other), nothing), anonymous(body, place+query), label)
+				assert.Equal(sc, anonymous(plainText(sc, other), nothing), anonymous(body, place+query), label)
 			case o.method != http.MethodGet:
 				assert.Contains(sc, mayDo[who], o.String()+" "+fmt.Sprint(resp.StatusCode), "%s: %s", label, body)
 			case o.path == "/metrics":
@@ -472,7 +471,7 @@ func auditors(t *testing.T, sc *scene) {
 		}
 		for _, place := range sc.places(o, things) {
 			resp := sc.as("eve", o, place, nil)
-			body := text(t, resp)
+			body := plainText(t, resp)
 			label := fmt.Sprintf("%s %s: %s", o.method, place, body)
 			switch {
 			case slices.Contains(openForAll, o.String()):
@@ -495,7 +494,7 @@ func auditors(t *testing.T, sc *scene) {
 	}
 	for _, list := range []string{"/sessions", "/history", "/accounts?owner=alice", "/statements?owner=alice"} {
 		resp := sc.as("eve", operation{method: "GET", path: list}, list, nil)
-		assert.NotEmpty(t, sc.found(resp, text(t, resp), list), list)
+		assert.NotEmpty(t, sc.found(resp, plainText(t, resp), list), list)
 	}
 	assert.Equal(t, before, sc.alicesView())
 }
@@ -510,7 +509,7 @@ func (sc *scene) alicesView() (list []string) {
 	} {
 		resp := sc.get(path)
 		require.Equal(sc, http.StatusOK, resp.StatusCode, path)
-		list = append(list, path+": "+text(sc, resp))
+		list = append(list, path+": "+plainText(sc, resp))
 	}
 	return list
 }

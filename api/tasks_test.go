@@ -102,7 +102,7 @@ func TestTasksAnswerAsTheStandardSays(t *testing.T) {
 			{http.MethodPost, onTask(base, ":cancel"), "/tasks/{id}:cancel", ""},
 		} {
 			resp := w.do(call{method: c.method, path: c.path, body: c.body})
-			body := text(t, resp)
+			body := plainText(t, resp)
 			if assert.Equal(t, http.StatusOK, resp.StatusCode, c.path+body) {
 				s.wants(t, c.template, c.method, body)
 			}
@@ -112,7 +112,7 @@ func TestTasksAnswerAsTheStandardSays(t *testing.T) {
 
 func TestViewsOfATask(t *testing.T) {
 	w := withTask(t)
-	assert.Equal(t, `{"id":"`+sessionID.String()+`","state":"RUNNING"}`, text(t, w.get(onTask("", ""))))
+	assert.Equal(t, `{"id":"`+sessionID.String()+`","state":"RUNNING"}`, plainText(t, w.get(onTask("", ""))))
 
 	full := object(t, w.get(onTask("", "?view=FULL")))
 	inputs := full["inputs"].([]any)
@@ -128,8 +128,8 @@ func TestViewsOfATask(t *testing.T) {
 
 	basic := object(t, w.get(onTask("", "?view=basic")))
 	assert.Equal(t, map[string]any{"path": "/d/x"}, basic["inputs"].([]any)[0])
-	assert.NotContains(t, text(t, w.get(onTask("", "?view=BASIC"))), "system_logs")
-	assert.NotContains(t, text(t, w.get(onTask("", "?view=BASIC"))), "stdout")
+	assert.NotContains(t, plainText(t, w.get(onTask("", "?view=BASIC"))), "system_logs")
+	assert.NotContains(t, plainText(t, w.get(onTask("", "?view=BASIC"))), "stdout")
 	wantProblemAs(t, web.JsonType, w.get(onTask("", "?view=ALL")), http.StatusBadRequest)
 }
 
@@ -142,12 +142,12 @@ func TestAnAnswerHasNoMoreContentThanATask(t *testing.T) {
 	w.broker.program, w.broker.output, w.broker.copies = w.broker.asked.Executable, bytes.Repeat([]byte("a"), length), 4
 	// Text as long as that isn't decoded here: with the race detector it takes seconds.
 	content := `"content":"` + strings.Repeat("a", length) + `"`
-	inputs := strings.Split(text(t, w.get(onTask("", "?view=FULL"))), content)
+	inputs := strings.Split(plainText(t, w.get(onTask("", "?view=FULL"))), content)
 	require.Len(t, inputs, 2)
 	assert.Contains(t, inputs[1], `"url":"starling://kth/uploads/`)
 	assert.NotContains(t, inputs[1], `"content"`)
 
-	page := strings.ReplaceAll(text(t, w.get("/tasks?view=FULL")), content, `"content":""`)
+	page := strings.ReplaceAll(plainText(t, w.get("/tasks?view=FULL")), content, `"content":""`)
 	assert.Equal(t, 2, strings.Count(page, `"inputs":`), page)
 	assert.Contains(t, page, `"next_page_token":"`+sessionID.String()+`"`)
 	assert.Len(t, object(t, w.get("/tasks?view=BASIC"))["tasks"], 4)
@@ -171,10 +171,10 @@ func TestStatesOfATask(t *testing.T) {
 
 func TestATaskThatHasEndedCanBeCancelled(t *testing.T) {
 	w := withTask(t)
-	assert.Equal(t, "{}", text(t, w.post(onTask("/v1", ":cancel"), "")))
+	assert.Equal(t, "{}", plainText(t, w.post(onTask("/v1", ":cancel"), "")))
 	assert.Equal(t, "CANCELLED", w.broker.change.(*ivoa.EnumValueUpdate).Value)
 	w.broker.change, w.broker.phase = nil, ivoa.SessionCompleted
-	assert.Equal(t, "{}", text(t, w.post(onTask("/v1", ":cancel"), "")))
+	assert.Equal(t, "{}", plainText(t, w.post(onTask("/v1", ":cancel"), "")))
 	assert.Nil(t, w.broker.change)
 	wantProblemAs(t, web.JsonType, w.post(onTask("/v1", ""), ""), http.StatusNotFound)
 	w.broker.holder = "bob"
@@ -195,7 +195,7 @@ func TestListsOfTasks(t *testing.T) {
 	assert.Equal(t, offersID.String(), w.broker.cursor)
 	w.get("/tasks?view=BASIC")
 	assert.False(t, w.broker.filter.Brief)
-	assert.Equal(t, `{"tasks":[]}`, text(t, w.get("/tasks?state=PAUSED")))
+	assert.Equal(t, `{"tasks":[]}`, plainText(t, w.get("/tasks?state=PAUSED")))
 	for _, query := range []string{"page_size=0", "page_size=2048", "page_size=x", "page_token=next", "state=DONE", "view=x", "tag_value=a"} {
 		field, _, _ := strings.Cut(query, "=")
 		assert.Equal(t, field, wantProblemAs(t, web.JsonType, w.get("/tasks?"+query), http.StatusBadRequest)["field"], query)
@@ -206,7 +206,7 @@ func TestListsOfTasks(t *testing.T) {
 func TestATaskSaysWhereAndForWhom(t *testing.T) {
 	w := newWorld(t)
 	resp := w.post("/tasks", `{"resources": {"zones": ["jodrell"], "backend_parameters": {"policy": "greenest"}}, "executors": [{"image": "a", "command": ["b"]}]}`)
-	assert.Equal(t, `{"id":"`+sessionID.String()+`"}`, text(t, resp))
+	assert.Equal(t, `{"id":"`+sessionID.String()+`"}`, plainText(t, resp))
 	assert.Equal(t, offers.Asking{Placement: "greenest", Sites: []identity.NodeName{"jodrell"}}, w.broker.how)
 	p := wantProblemAs(t, web.JsonType, w.post("/tasks", `{"resources": {"backend_parameters": {"proposal": "P-1"}}, "executors": [{"image": "a", "command": ["b"]}]}`), http.StatusForbidden)
 	assert.Contains(t, p["message"], "you can't charge this proposal")

@@ -11,7 +11,6 @@ import (
 
 	"starling/api/internal/connect"
 	"starling/api/internal/proxy"
-	"starling/api/internal/rates"
 	"starling/api/internal/web"
 	"starling/federation/identity"
 	"starling/node/config"
@@ -24,11 +23,11 @@ const mostAskers = 1 << 16
 // it, wherever it comes from; only the others are counted by their address, so
 // that nobody is kept out by what somebody else does behind the same one.
 type throttle struct {
-	users     *rates.Table[user]
-	executors *rates.Table[string]
-	peers     *rates.Table[identity.NodeName]
-	addresses *rates.Table[netip.Addr]
-	failures  *rates.Table[netip.Addr]
+	users     *rateTable[user]
+	executors *rateTable[string]
+	peers     *rateTable[identity.NodeName]
+	addresses *rateTable[netip.Addr]
+	failures  *rateTable[netip.Addr]
 	refused   *prometheus.CounterVec // by what was counted
 }
 
@@ -40,15 +39,15 @@ type user struct {
 }
 
 func newThrottle(r config.Rates) throttle {
-	of := func(perSecond int) rates.Rate {
-		return rates.Rate{PerSecond: float64(perSecond), Burst: int(float64(perSecond) * r.Burst.Seconds())}
+	of := func(perSecond int) requestRate {
+		return requestRate{PerSecond: float64(perSecond), Burst: int(float64(perSecond) * r.Burst.Seconds())}
 	}
 	return throttle{
-		users:     rates.New[user](of(r.PerUser), mostAskers),
-		executors: rates.New[string](of(r.PerExecutor), mostAskers),
-		peers:     rates.New[identity.NodeName](of(r.PerPeer), mostAskers),
-		addresses: rates.New[netip.Addr](of(r.PerAddress), mostAskers),
-		failures:  rates.New[netip.Addr](rates.Rate{PerSecond: float64(r.FailedLogins) / 60, Burst: r.FailedLogins}, mostAskers),
+		users:     newRateTable[user](of(r.PerUser), mostAskers),
+		executors: newRateTable[string](of(r.PerExecutor), mostAskers),
+		peers:     newRateTable[identity.NodeName](of(r.PerPeer), mostAskers),
+		addresses: newRateTable[netip.Addr](of(r.PerAddress), mostAskers),
+		failures:  newRateTable[netip.Addr](requestRate{PerSecond: float64(r.FailedLogins) / 60, Burst: r.FailedLogins}, mostAskers),
 	}
 }
 
@@ -93,7 +92,7 @@ func (t *throttle) checkStranger(v *web.Context, refusal error) error {
 }
 
 // slow takes a request out of a bucket, or says when there will be one.
-func slow[K comparable](v *web.Context, refused *prometheus.CounterVec, table *rates.Table[K], asker K, policy, who string) error {
+func slow[K comparable](v *web.Context, refused *prometheus.CounterVec, table *rateTable[K], asker K, policy, who string) error {
 	wait := table.Take(asker, v.Began)
 	if wait <= 0 {
 		return nil

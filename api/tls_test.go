@@ -53,14 +53,14 @@ func TestClientsAreServedOverTLSAndHTTP2(t *testing.T) {
 	client := &http.Client{Transport: transport}
 	answer, err := client.Get(base + "/healthz")
 	require.NoError(t, err)
-	assert.Equal(t, "ok\n", text(t, answer))
+	assert.Equal(t, "ok\n", plainText(t, answer))
 	assert.Equal(t, 2, answer.ProtoMajor)
 	assert.Equal(t, "max-age=31536000", answer.Header.Get("Strict-Transport-Security"))
 
 	plain, err := http.Get("http://" + base[len("https://"):] + "/healthz")
 	require.NoError(t, err)
 	assert.Equal(t, http.StatusBadRequest, plain.StatusCode, "nothing is served in the clear")
-	text(t, plain)
+	plainText(t, plain)
 	http.DefaultClient.CloseIdleConnections()
 
 	old := config.Clone()
@@ -76,7 +76,7 @@ func TestInTheClearNothingIsSaidOfTLS(t *testing.T) {
 	defer func() { require.NoError(t, l.Shutdown(context.Background())) }()
 	answer, err := http.Get("http://" + l.Addr().String() + "/healthz")
 	require.NoError(t, err)
-	text(t, answer)
+	plainText(t, answer)
 	assert.Empty(t, answer.Header.Get("Strict-Transport-Security"))
 	http.DefaultClient.CloseIdleConnections()
 }
@@ -127,7 +127,7 @@ func BenchmarkReadKeptAlive(b *testing.B) {
 				if err != nil {
 					b.Fatal(err)
 				}
-				text(b, answer)
+				plainText(b, answer)
 				reads = append(reads, time.Since(began))
 			}
 			b.ReportMetric(float64(slices.Sorted(slices.Values(reads))[len(reads)/2].Nanoseconds())/1e3, "p50-µs")

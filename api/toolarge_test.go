@@ -34,7 +34,7 @@ func TestWhoSendsTooMuchReadsWhy(t *testing.T) {
 		require.NoError(t, err, "the node hung up on %s %s", method, path)
 		answer, err := http.ReadResponse(bufio.NewReader(conn), nil)
 		require.NoError(t, err)
-		return answer, text(t, answer)
+		return answer, plainText(t, answer)
 	}
 	const much = 20 << 20
 	for _, path := range []string{"/executors", "/history/" + attemptID.String() + "/updates", "/requests"} {
@@ -74,7 +74,7 @@ func TestLongListsAreRefusedBeforeTheyAreDecoded(t *testing.T) {
 			answer := w.do(call{method: "POST", path: test.path, body: test.body, header: map[string]string{"Content-Type": "application/json"}})
 			runtime.ReadMemStats(&after)
 			assert.Equal(t, http.StatusBadRequest, answer.StatusCode)
-			assert.Contains(t, text(t, answer), field+" has more than 10000 entries")
+			assert.Contains(t, plainText(t, answer), field+" has more than 10000 entries")
 			assert.Less(t, after.TotalAlloc-before.TotalAlloc, uint64(5*len(test.body)))
 		})
 	}
@@ -85,7 +85,7 @@ func TestOnlyTheContentOfInputsMayMakeATaskLarge(t *testing.T) {
 	w, long := withTask(t), strings.Repeat("x", 3<<20)
 	answer := w.post("/tasks", task+`"tags":{"note":"`+long+`"}}`)
 	assert.Equal(t, http.StatusRequestEntityTooLarge, answer.StatusCode)
-	assert.Contains(t, text(t, answer), "move long texts into an input")
+	assert.Contains(t, plainText(t, answer), "move long texts into an input")
 	answer = w.post("/tasks", task+`"inputs":[{"path":"/d/note","content":"`+long+`"}]}`)
-	assert.Equal(t, http.StatusOK, answer.StatusCode, text(t, answer))
+	assert.Equal(t, http.StatusOK, answer.StatusCode, plainText(t, answer))
 }

@@ -181,7 +181,7 @@ func TestAnswersConformToWES(t *testing.T) {
 			c.call.path = wes.Base + c.call.path
 		}
 		request, answer := c.call.request(), w.do(c.call)
-		body := text(t, answer)
+		body := plainText(t, answer)
 		item := document.Paths.Value(c.operation)
 		require.NotNil(t, item, c.operation)
 		route := &routers.Route{Spec: document, Path: c.operation, PathItem: item, Method: request.Method, Operation: item.GetOperation(request.Method)}
@@ -202,7 +202,7 @@ func TestAWorkflowIsAskedForWithAllThatWasSent(t *testing.T) {
 	large := strings.Repeat("line\n", 400_000) // which is held on the disk until its checksum is known
 	send := form(append(sorting, part{"workflow_attachment[]", `maps\m 31.csv`, large})...)
 	send.header["Idempotency-Key"] = "k"
-	require.JSONEq(t, `{"run_id": "`+sessionID.String()+`"}`, text(t, w.do(send)))
+	require.JSONEq(t, `{"run_id": "`+sessionID.String()+`"}`, plainText(t, w.do(send)))
 	asked := r.asked.Executable.(*ivoa.Workflow)
 	assert.Equal(t, "k", r.key)
 	assert.Equal(t, "sort.cwl", asked.Name())
@@ -229,7 +229,7 @@ func TestAWorkflowMayBeAskedForInOtherForms(t *testing.T) {
 	} {
 		w, r := newRuns(t)
 		answer := w.do(call{method: http.MethodPost, path: wes.Base + "/runs", body: body, header: map[string]string{"Content-Type": kind}})
-		require.Equal(t, 200, answer.StatusCode, text(t, answer))
+		require.Equal(t, 200, answer.StatusCode, plainText(t, answer))
 		asked := r.asked.Executable.(*ivoa.Workflow)
 		assert.Equal(t, "https://example.org/a.cwl", asked.URL)
 		assert.JSONEq(t, `{"a": 1}`, string(asked.Parameters))
@@ -306,7 +306,7 @@ func TestOutputsAreURLsThatWork(t *testing.T) {
 func TestNumbersAmongOutputsKeepTheirDigits(t *testing.T) {
 	w, r := newRuns(t)
 	r.phase, r.output = ivoa.SessionCompleted, []byte(`{"sources": [{"id": 4295806720123456789}, 1.0, 1e400, NaN, "\"NaN"]}`)
-	assert.Contains(t, text(t, w.get(wes.Base+"/runs/"+sessionID.String())), `"sources":[{"id":4295806720123456789},1.0,1e400,"NaN","\"NaN"]`)
+	assert.Contains(t, plainText(t, w.get(wes.Base+"/runs/"+sessionID.String())), `"sources":[{"id":4295806720123456789},1.0,1e400,"NaN","\"NaN"]`)
 }
 
 func TestOutputsThatAreTooLargeAreSaidToBeMissing(t *testing.T) {
@@ -326,7 +326,7 @@ func TestRunsOfOtherNodesAreToBeHad(t *testing.T) {
 	for _, path := range []string{run, run + "/status"} {
 		assert.Equal(t, "COMPLETE", object(t, asked.get(path))["state"])
 	}
-	whole := text(t, asked.get(run))
+	whole := plainText(t, asked.get(run))
 	assert.Contains(t, whole, `"stdout":"https://jodrell.example/sessions/`)
 	assert.Contains(t, whole, `"location":"https://jodrell.example/sessions/`)
 	assert.NotContains(t, whole, "kth.example")

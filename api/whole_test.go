@@ -86,7 +86,7 @@ func TestASessionFromAskToStatement(t *testing.T) {
 	var documents []conformance.Document
 	strict := true
 	keep := func(method, path string, resp *http.Response) []byte {
-		body := []byte(text(t, resp))
+		body := []byte(plainText(t, resp))
 		documents = append(documents, conformance.Document{
 			Name: method + " " + path, Op: method + " " + path, Status: resp.StatusCode, Location: resp.Header.Get("Location"),
 			MediaType: resp.Header.Get("Content-Type"), Strict: strict, Body: body,
@@ -120,7 +120,7 @@ func TestASessionFromAskToStatement(t *testing.T) {
 	require.Equal(t, http.StatusOK, resp.StatusCode)
 	keep("POST", path, resp)
 	resp = w.post(path, strings.Replace(acceptUpdate, "ACCEPTED", "REJECTED", 1))
-	assert.Equal(t, http.StatusConflict, resp.StatusCode, text(t, resp))
+	assert.Equal(t, http.StatusConflict, resp.StatusCode, plainText(t, resp))
 
 	// It is watched from now on.
 	server := w.serve()
@@ -179,7 +179,7 @@ func (w *world) checkRecord(ref string) {
 		"/history/" + ref: "HistoryEntry", "/history/" + ref + "/updates": "UpdateList", "/history": "HistoryList", "/accounts": "AccountList", "/statements": "Statement",
 		"/sessions": "SessionList", "/federation/nodes": "NodeList", "/federation/log": "LogStatus", "/executors": "ExecutorList",
 	} {
-		answer := text(w, w.get(path))
+		answer := plainText(w, w.get(path))
 		var value any
 		require.NoError(w, json.Unmarshal([]byte(answer), &value), answer)
 		assert.Empty(w, d.check("", jsonObject{"$ref": "#/components/schemas/" + schema}, value, true), "%s: %s", path, answer)
@@ -191,7 +191,7 @@ func (w *world) checkRecord(ref string) {
 			Rows []jsonObject
 			Next string
 		}
-		said := text(w, answer)
+		said := plainText(w, answer)
 		require.NoError(w, json.Unmarshal([]byte(said), &rows), said)
 		require.Len(w, rows.Rows, 1, said)
 		if rows.Next != "" {
@@ -201,12 +201,12 @@ func (w *world) checkRecord(ref string) {
 		require.NoError(w, json.Unmarshal([]byte(said), &value))
 		assert.Empty(w, d.check("", jsonObject{"$ref": "#/components/schemas/" + schema}, value, true), "%s: %s", path, said)
 	}
-	statement := text(w, w.get("/statements"))
+	statement := plainText(w, w.get("/statements"))
 	assert.Contains(w, statement, `"used":"12.5"`)
 	assert.Contains(w, statement, `"charged":"0.125"`)
-	assert.NotContains(w, text(w, w.do(call{path: "/history", header: map[string]string{"Authorization": "Bearer mallory"}})), ref)
+	assert.NotContains(w, plainText(w, w.do(call{path: "/history", header: map[string]string{"Authorization": "Bearer mallory"}})), ref)
 	var accounts struct{ Accounts []struct{ ID string } }
-	require.NoError(w, json.NewDecoder(bytes.NewReader([]byte(text(w, w.get("/accounts"))))).Decode(&accounts))
+	require.NoError(w, json.NewDecoder(bytes.NewReader([]byte(plainText(w, w.get("/accounts"))))).Decode(&accounts))
 	require.NotEmpty(w, accounts.Accounts)
 	assert.Equal(w, http.StatusOK, w.get("/accounts/"+accounts.Accounts[0].ID+"/entries").StatusCode)
 	wantProblem(w, w.get("/accounts?cursor=xyz"), http.StatusBadRequest)

@@ -8,7 +8,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/api/ivoa"
-	limits "starling/api/ivoa/program"
 	parse "starling/node/request"
 )
 
@@ -26,8 +25,8 @@ func TestPromise11WhatCouldNeverBeginIsNo(t *testing.T) {
 		"image digest":       {container("locations: [a], digest: beef", ""), `digest of image is "beef": it must be "sha256:" and 64 hexadecimal digits`},
 		"port -1":            {container("locations: [a]", ", network: {ports: [{internal: {port: -1}}]}"), "port of internal of port 1 of network is -1: ports go from 1 to 65535"},
 		"protocol of a port": {container("locations: [a]", ", network: {ports: [{internal: {port: 1}, protocol: SCTP}]}"), `protocol of port 1 of network is "SCTP": it must be UDP, TCP, HTTP or HTTPS`},
-		"long argument":      {"executable: {kind: process, command: [a, " + strings.Repeat("x", limits.MaxString+1) + "]}", "word 2 of command: 131072 bytes are too long: programs take at most 131071 at a time"},
-		"long variable":      {process("environment: {A: " + strings.Repeat("x", limits.MaxString-1) + "}"), "environment: 131072 bytes are too long"},
+		"long argument":      {"executable: {kind: process, command: [a, " + strings.Repeat("x", ivoa.MaxArgumentBytes+1) + "]}", "word 2 of command: 131072 bytes are too long: programs take at most 131071 at a time"},
+		"long variable":      {process("environment: {A: " + strings.Repeat("x", ivoa.MaxArgumentBytes-1) + "}"), "environment: 131072 bytes are too long"},
 		"variable's name":    {process("environment: {a=b: c}"), `environment: "a=b" is no name for an environment variable`},
 		"URL's port":         {from("http://127.0.0.1:-1/x"), "location of data table: the port of a URL is a number from 1 to 65535"},
 		"URL's large port":   {from("http://127.0.0.1:99999/x"), "location of data table: the port of a URL is a number from 1 to 65535"},

@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"starling/api/auth/jwks"
+	"starling/api/auth/oidc"
 	"starling/federation/identity"
 )
 
@@ -34,9 +34,9 @@ func TestTokensOfAllThreeAlgorithmsAreRead(t *testing.T) {
 			assert.True(t, noon.Add(time.Hour).Equal(subject.Expires))
 		}
 	}
-	delete(issuer.keys, jwks.RS256)
+	delete(issuer.keys, oidc.RS256)
 	issuer.publish()
-	_, err := issuer.verifier().Verify(t.Context(), issuer.sign(jwks.ES256, issuer.claimed(), "kid", nil))
+	_, err := issuer.verifier().Verify(t.Context(), issuer.sign(oidc.ES256, issuer.claimed(), "kid", nil))
 	assert.NoError(t, err, "a token without kid, of an issuer with one key of that kind")
 }
 
@@ -47,18 +47,18 @@ func TestPromise8TokensThatAreNotToBeBelieved(t *testing.T) {
 	issuer, other := newIAM(t, name), newIAM(t, "https://other.example.org")
 	impostor := newIAM(t, name) // says that it is the issuer, and has keys of its own
 	verifier := issuer.verifier(other)
-	good := issuer.sign(jwks.EdDSA, issuer.claimed())
+	good := issuer.sign(oidc.EdDSA, issuer.claimed())
 	_, err := verifier.Verify(t.Context(), good)
 	require.NoError(t, err)
 	parts := strings.Split(good, ".")
 
-	der, err := x509.MarshalPKIXPublicKey(issuer.keys[jwks.RS256].Public())
+	der, err := x509.MarshalPKIXPublicKey(issuer.keys[oidc.RS256].Public())
 	require.NoError(t, err)
 	hs256 := func(key []byte, kid string) string {
 		return issuer.signWith(jwt.SigningMethodHS256, key, kid, issuer.claimed())
 	}
-	claim := func(pairs ...any) string { return issuer.sign(jwks.EdDSA, issuer.claimed(pairs...)) }
-	head := func(pairs ...any) string { return issuer.sign(jwks.EdDSA, issuer.claimed(), pairs...) }
+	claim := func(pairs ...any) string { return issuer.sign(oidc.EdDSA, issuer.claimed(pairs...)) }
+	head := func(pairs ...any) string { return issuer.sign(oidc.EdDSA, issuer.claimed(), pairs...) }
 	soon, late := noon.Add(2*leeway).Unix(), noon.Add(-2*leeway).Unix()
 	payload, err := json.Marshal(issuer.claimed())
 	require.NoError(t, err)
@@ -69,15 +69,15 @@ func TestPromise8TokensThatAreNotToBeBelieved(t *testing.T) {
 		"alg None, no signature":          encode(`{"alg":"None","kid":"EdDSA"}`) + "." + parts[1] + ".",
 		"no alg":                          head("alg", nil),
 		"HS256 with the public key":       hs256(der, "RS256"),
-		"HS256 with the Ed25519 key":      hs256(issuer.keys[jwks.EdDSA].Public().(ed25519.PublicKey), "EdDSA"),
+		"HS256 with the Ed25519 key":      hs256(issuer.keys[oidc.EdDSA].Public().(ed25519.PublicKey), "EdDSA"),
 		"HS256 with no key":               hs256([]byte{}, ""),
-		"RS384 with the right key":        issuer.signWith(jwt.SigningMethodRS384, issuer.keys[jwks.RS256], "RS256", issuer.claimed()),
-		"PS256 with the right key":        issuer.signWith(jwt.SigningMethodPS256, issuer.keys[jwks.RS256], "RS256", issuer.claimed()),
-		"another algorithm's key id":      issuer.signWith(jwt.SigningMethodES256, issuer.keys[jwks.ES256], "EdDSA", issuer.claimed()),
+		"RS384 with the right key":        issuer.signWith(jwt.SigningMethodRS384, issuer.keys[oidc.RS256], "RS256", issuer.claimed()),
+		"PS256 with the right key":        issuer.signWith(jwt.SigningMethodPS256, issuer.keys[oidc.RS256], "RS256", issuer.claimed()),
+		"another algorithm's key id":      issuer.signWith(jwt.SigningMethodES256, issuer.keys[oidc.ES256], "EdDSA", issuer.claimed()),
 		"EdDSA said, RS256 signed":        relabelled(issuer, "RS256"),
-		"an issuer's name, its own keys":  impostor.sign(jwks.EdDSA, impostor.claimed()),
-		"issuer A with the key of B":      other.sign(jwks.EdDSA, issuer.claimed()),
-		"issuer B with the key of A":      issuer.sign(jwks.EdDSA, other.claimed()),
+		"an issuer's name, its own keys":  impostor.sign(oidc.EdDSA, impostor.claimed()),
+		"issuer A with the key of B":      other.sign(oidc.EdDSA, issuer.claimed()),
+		"issuer B with the key of A":      issuer.sign(oidc.EdDSA, other.claimed()),
 		"an unknown issuer":               claim("iss", "https://evil.example.org"),
 		"an issuer but for its slash":     claim("iss", strings.TrimSuffix(name, "/")),
 		"an issuer in capitals":           claim("iss", strings.ToUpper(name)),
@@ -126,7 +126,7 @@ func TestPromise8TokensThatAreNotToBeBelieved(t *testing.T) {
 		"an unencoded payload (RFC 7797)": head("b64", false, "crit", []string{"b64"}),
 		"a logout token":                  head("typ", "logout+jwt"),
 		"another node's assertion":        head("typ", "starling-hop+jwt"),
-		"a key in its header":             impostor.sign(jwks.EdDSA, impostor.claimed(), "kid", nil, "jwk", jwkOf(impostor)),
+		"a key in its header":             impostor.sign(oidc.EdDSA, impostor.claimed(), "kid", nil, "jwk", jwkOf(impostor)),
 		"a JWE's five parts":              good + ".YQ.YQ",
 		"five parts of nothing":           "....",
 		"two parts":                       parts[0] + "." + parts[1],
@@ -160,9 +160,9 @@ func TestTheLeewayIsWhatIsStated(t *testing.T) {
 			if name == "exp" {
 				within++ // a token is over at the second of exp
 			}
-			_, err := verifier.Verify(t.Context(), issuer.sign(jwks.EdDSA, issuer.claimed(name, within)))
+			_, err := verifier.Verify(t.Context(), issuer.sign(oidc.EdDSA, issuer.claimed(name, within)))
 			assert.NoError(t, err, "%s, leeway %s", name, lenient)
-			_, err = verifier.Verify(t.Context(), issuer.sign(jwks.EdDSA, issuer.claimed(name, beyond)))
+			_, err = verifier.Verify(t.Context(), issuer.sign(oidc.EdDSA, issuer.claimed(name, beyond)))
 			assert.ErrorIs(t, err, ErrBadToken, "%s, leeway %s", name, lenient)
 		}
 	}
@@ -171,10 +171,10 @@ func TestTheLeewayIsWhatIsStated(t *testing.T) {
 func TestATokenThatWasGoodIsForgottenWhenTheKeysChange(t *testing.T) {
 	issuer := newIAM(t, "https://iam.example.org")
 	verifier := issuer.verifier()
-	token := issuer.sign(jwks.RS256, issuer.claimed())
+	token := issuer.sign(oidc.RS256, issuer.claimed())
 	_, err := verifier.Verify(t.Context(), token)
 	require.NoError(t, err)
-	delete(issuer.keys, jwks.RS256) // withdrawn: somebody has stolen it
+	delete(issuer.keys, oidc.RS256) // withdrawn: somebody has stolen it
 	issuer.publish()
 	_, err = verifier.Verify(t.Context(), token)
 	assert.ErrorIs(t, err, ErrBadToken)
@@ -183,12 +183,12 @@ func TestATokenThatWasGoodIsForgottenWhenTheKeysChange(t *testing.T) {
 
 func TestATokenWithoutKeyIDIsForOneKeyOnly(t *testing.T) {
 	issuer, second := newIAM(t, "https://iam.example.org"), newIAM(t, "https://iam.example.org")
-	set, _ := jwks.Of(
-		jwks.Key{ID: "a", Algorithm: jwks.EdDSA, Public: issuer.keys[jwks.EdDSA].Public().(jwks.PublicKey)},
-		jwks.Key{ID: "b", Algorithm: jwks.EdDSA, Public: second.keys[jwks.EdDSA].Public().(jwks.PublicKey)},
+	set, _ := oidc.KeySetOf(
+		oidc.Key{ID: "a", Algorithm: oidc.EdDSA, Public: issuer.keys[oidc.EdDSA].Public().(oidc.PublicKey)},
+		oidc.Key{ID: "b", Algorithm: oidc.EdDSA, Public: second.keys[oidc.EdDSA].Public().(oidc.PublicKey)},
 	)
 	issuer.known.set = set
-	_, err := issuer.verifier().Verify(t.Context(), issuer.sign(jwks.EdDSA, issuer.claimed(), "kid", nil))
+	_, err := issuer.verifier().Verify(t.Context(), issuer.sign(oidc.EdDSA, issuer.claimed(), "kid", nil))
 	assert.ErrorIs(t, err, ErrBadToken)
 	assert.ErrorContains(t, err, "it names no key (kid)")
 }
@@ -197,7 +197,7 @@ func TestATokenWithoutKeyIDIsForOneKeyOnly(t *testing.T) {
 func TestAnIssuerThatWasNeverSeenIsAnotherErrorThanABadToken(t *testing.T) {
 	issuer := newIAM(t, "https://iam.example.org")
 	issuer.known.down = true
-	_, err := issuer.verifier().Verify(t.Context(), issuer.sign(jwks.EdDSA, issuer.claimed()))
+	_, err := issuer.verifier().Verify(t.Context(), issuer.sign(oidc.EdDSA, issuer.claimed()))
 	assert.ErrorIs(t, err, ErrUnavailable)
 	assert.NotErrorIs(t, err, ErrBadToken)
 }
@@ -205,7 +205,7 @@ func TestAnIssuerThatWasNeverSeenIsAnotherErrorThanABadToken(t *testing.T) {
 // Only development issuers' tokens say of themselves what their bearers may do.
 func TestPromise8AnIssuersTokenCantClaimARole(t *testing.T) {
 	issuer := newIAM(t, "https://iam.example.org")
-	token := issuer.sign(jwks.EdDSA, issuer.claimed("roles", []string{"operator"}, "proposal", "P-1"))
+	token := issuer.sign(oidc.EdDSA, issuer.claimed("roles", []string{"operator"}, "proposal", "P-1"))
 	subject, err := issuer.verifier().Verify(t.Context(), token)
 	require.NoError(t, err)
 	assert.Equal(t, identity.Claims{}, subject.Claims)
@@ -225,14 +225,14 @@ func TestGroupsAreReadAsIssuersWriteThem(t *testing.T) {
 		"null":         {[]any{"groups", json.RawMessage("null")}, nil},
 		"elsewhere":    {[]any{"roles", []string{"a"}, "entitlements", []string{"a"}}, nil},
 	} {
-		subject, err := issuer.verifier().Verify(t.Context(), issuer.sign(jwks.EdDSA, issuer.claimed(tt.claims...)))
+		subject, err := issuer.verifier().Verify(t.Context(), issuer.sign(oidc.EdDSA, issuer.claimed(tt.claims...)))
 		require.NoError(t, err, name)
 		assert.Equal(t, tt.want, subject.Groups, name)
 	}
 	of := issuer.trusted()
 	of.Groups = []string{"entitlements"}
 	subject, err := NewVerifier(at(noon), leeway, of).Verify(t.Context(),
-		issuer.sign(jwks.EdDSA, issuer.claimed("entitlements", []string{"a"}, "groups", []string{"b"})))
+		issuer.sign(oidc.EdDSA, issuer.claimed("entitlements", []string{"a"}, "groups", []string{"b"})))
 	require.NoError(t, err)
 	assert.Equal(t, []string{"a"}, subject.Groups, "as configured")
 }
@@ -300,7 +300,7 @@ func respelt(t *testing.T, token string) string {
 }
 
 func jwkOf(i *iam) map[string]string {
-	return map[string]string{"kty": "OKP", "crv": "Ed25519", "x": encode(string(i.keys[jwks.EdDSA].Public().(ed25519.PublicKey)))}
+	return map[string]string{"kty": "OKP", "crv": "Ed25519", "x": encode(string(i.keys[oidc.EdDSA].Public().(ed25519.PublicKey)))}
 }
 
 func repeated(text string, n int) []string {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"starling/api/auth/jwks"
+	"starling/api/auth/oidc"
 	"starling/federation/identity"
 	"starling/node/config"
 )
@@ -22,7 +22,7 @@ func BenchmarkVerify(b *testing.B) {
 		groups[i] = fmt.Sprintf("/ska/proposals/P-%d", i)
 	}
 	claims := issuer.claimed("wlcg.groups", groups, "scope", "openid profile offline_access compute.create")
-	for _, algorithm := range []string{jwks.RS256, jwks.ES256, jwks.EdDSA} {
+	for _, algorithm := range []string{oidc.RS256, oidc.ES256, oidc.EdDSA} {
 		token := issuer.sign(algorithm, claims)
 		b.Run(algorithm, func(b *testing.B) {
 			verifier := issuer.verifier()
@@ -35,7 +35,7 @@ func BenchmarkVerify(b *testing.B) {
 		})
 	}
 	b.Run("remembered", func(b *testing.B) {
-		verifier, token := issuer.verifier(), issuer.sign(jwks.ES256, claims)
+		verifier, token := issuer.verifier(), issuer.sign(oidc.ES256, claims)
 		b.ReportAllocs()
 		median(b, func() {
 			_, err := verifier.Verify(b.Context(), token)

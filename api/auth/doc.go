@@ -7,7 +7,7 @@
 // that may be charged. Subjects come from other nodes, too, and are mapped in the
 // same way; callers never do. [Bearer] does both for an HTTP request.
 //
-// The keys of issuers are found by package oidc and read by package jwks. A node is
+// The keys of issuers are found and read by package oidc. A node is
 // an issuer of its own, for development: an [Issuer] keeps an Ed25519 key in the
 // node's data directory and signs tokens with it. Whoever can read the data
 // directory can speak for anybody, which is what development means. Its tokens may

@@ -6,7 +6,7 @@ import (
 	"crypto/ed25519"
 
 	"starling/api/auth/executorkey"
-	"starling/api/auth/jwks"
+	"starling/api/auth/oidc"
 )
 
 // Executor is the issuer of the tokens that an executor signs with its own key.
@@ -19,8 +19,8 @@ type executorKey ed25519.PublicKey
 
 // Key implements Keys.
 func (k executorKey) Key(_ context.Context, algorithm, id string) (crypto.PublicKey, error) {
-	if algorithm != jwks.EdDSA || id != "" {
-		return nil, jwks.ErrNoKey
+	if algorithm != oidc.EdDSA || id != "" {
+		return nil, oidc.ErrNoKey
 	}
 	return ed25519.PublicKey(k), nil
 }

@@ -14,7 +14,6 @@ import (
 	"github.com/golang-jwt/jwt/v5"
 	"github.com/stretchr/testify/require"
 
-	"starling/api/auth/jwks"
 	"starling/api/auth/oidc"
 )
 
@@ -31,7 +30,7 @@ type iam struct {
 
 // published are the keys that a verifier knows of an issuer.
 type published struct {
-	set        jwks.Set
+	set        oidc.KeySet
 	generation uint64
 	down       bool
 }
@@ -53,18 +52,18 @@ func newIAM(t testing.TB, url string) *iam {
 	require.NoError(t, err)
 	_, edwards, err := ed25519.GenerateKey(rand.Reader)
 	require.NoError(t, err)
-	i := &iam{t: t, url: url, keys: map[string]crypto.Signer{jwks.RS256: weak, jwks.ES256: curve, jwks.EdDSA: edwards}}
+	i := &iam{t: t, url: url, keys: map[string]crypto.Signer{oidc.RS256: weak, oidc.ES256: curve, oidc.EdDSA: edwards}}
 	i.publish()
 	return i
 }
 
 // publish has the verifier know the issuer's keys of now.
 func (i *iam) publish() {
-	var keys []jwks.Key
+	var keys []oidc.Key
 	for algorithm, key := range i.keys {
-		keys = append(keys, jwks.Key{ID: algorithm, Algorithm: algorithm, Public: key.Public().(jwks.PublicKey)})
+		keys = append(keys, oidc.Key{ID: algorithm, Algorithm: algorithm, Public: key.Public().(oidc.PublicKey)})
 	}
-	set, _ := jwks.Of(keys...)
+	set, _ := oidc.KeySetOf(keys...)
 	if i.known == nil {
 		i.known = &published{}
 	}
@@ -125,7 +124,7 @@ func (i *iam) signWith(method jwt.SigningMethod, key any, kid string, c jwt.MapC
 func (i *iam) signText(header, payload string) string {
 	i.t.Helper()
 	text := encode(header) + "." + encode(payload)
-	signature, err := jwt.SigningMethodEdDSA.Sign(text, i.keys[jwks.EdDSA])
+	signature, err := jwt.SigningMethodEdDSA.Sign(text, i.keys[oidc.EdDSA])
 	require.NoError(i.t, err)
 	return text + "." + encode(string(signature))
 }

@@ -10,7 +10,7 @@ import (
 
 	"github.com/golang-jwt/jwt/v5"
 
-	"starling/api/auth/jwks"
+	"starling/api/auth/oidc"
 	"starling/federation/identity"
 )
 
@@ -74,8 +74,8 @@ type ownKey ed25519.PublicKey
 
 // Key implements Keys.
 func (k ownKey) Key(_ context.Context, algorithm, id string) (crypto.PublicKey, error) {
-	if algorithm != jwks.EdDSA || id != "" && id != fingerprint(ed25519.PublicKey(k)) {
-		return nil, jwks.ErrNoKey
+	if algorithm != oidc.EdDSA || id != "" && id != fingerprint(ed25519.PublicKey(k)) {
+		return nil, oidc.ErrNoKey
 	}
 	return ed25519.PublicKey(k), nil
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"starling/api/auth/jwks"
+	"starling/api/auth/oidc"
 	"starling/node/config"
 )
 
@@ -42,7 +42,7 @@ func TestGroupsThatATokenLacksAreAskedForAtUserInfo(t *testing.T) {
 		"in a form of its own": {nil, `<html>`, nil, 1, nil},
 	} {
 		says, fails, asked = tt.says, tt.fails, 0
-		s, err := v.Verify(t.Context(), i.sign(jwks.EdDSA, i.claimed(append(tt.claims, "jti", name)...)))
+		s, err := v.Verify(t.Context(), i.sign(oidc.EdDSA, i.claimed(append(tt.claims, "jti", name)...)))
 		require.NoError(t, err, name)
 		assert.Equal(t, tt.groups, s.Groups, name)
 		assert.Equal(t, tt.asked, asked, name)
@@ -58,7 +58,7 @@ func TestWhoGetsNoRoleIsToldByWhat(t *testing.T) {
 		"Your token names no groups (claims looked for: wlcg.groups)": nil,
 		"Your groups here are lofar, noirlab":                         {"groups", []string{"/lofar", "noirlab"}},
 	} {
-		s, err := i.verifier().Verify(t.Context(), i.sign(jwks.EdDSA, i.claimed(claims...)))
+		s, err := i.verifier().Verify(t.Context(), i.sign(oidc.EdDSA, i.claimed(claims...)))
 		require.NoError(t, err)
 		_, err = m.Caller(s)
 		assert.ErrorIs(t, err, ErrNoRole)
@@ -83,7 +83,7 @@ func TestATokenForNobodyOpensNothingButWhatIsSaid(t *testing.T) {
 		"this node": {here, true, true},
 		"another":   {"https://storm.example.org", false, false},
 	} {
-		token := i.sign(jwks.EdDSA, i.claimed("aud", tt.audience))
+		token := i.sign(oidc.EdDSA, i.claimed("aud", tt.audience))
 		for path, opens := range map[string]bool{"/metrics": tt.metrics, "/sessions": tt.sessions} {
 			for range 2 { // what was believed for one must not be for the other
 				r := httptest.NewRequest(http.MethodGet, path, nil)

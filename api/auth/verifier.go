@@ -12,7 +12,6 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 	"github.com/golang-jwt/jwt/v5"
 
-	"starling/api/auth/jwks"
 	"starling/api/auth/oidc"
 	"starling/federation/identity"
 )
@@ -34,7 +33,7 @@ type Keys interface {
 	// Key returns the key that verifies the algorithm's signatures under the id;
 	// no id means the only one there is. It may wait a little for a key that has
 	// just been published, and never for one that is known. The error wraps
-	// jwks.ErrNoKey, jwks.ErrAmbiguous or oidc.ErrUnreachable.
+	// oidc.ErrNoKey, oidc.ErrAmbiguous or oidc.ErrUnreachable.
 	Key(ctx context.Context, algorithm, id string) (crypto.PublicKey, error)
 	// Generation is another whenever the keys are.
 	Generation() uint64
@@ -223,11 +222,11 @@ func ofUse(kind string) bool {
 func (t token) verify(ctx context.Context, keys Keys) error {
 	var method jwt.SigningMethod
 	switch t.algorithm {
-	case jwks.RS256:
+	case oidc.RS256:
 		method = jwt.SigningMethodRS256
-	case jwks.ES256:
+	case oidc.ES256:
 		method = jwt.SigningMethodES256
-	case jwks.EdDSA:
+	case oidc.EdDSA:
 		method = jwt.SigningMethodEdDSA
 	default:
 		return fmt.Errorf("%w: it is signed with none of RS256, ES256 and EdDSA", ErrBadToken)

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"reflect"
 
-	"starling/api/ivoa/spelling"
+	"starling/federation/text"
 )
 
 // binder turns a tree into a Go value, guided by the value's shape.
@@ -155,7 +155,7 @@ func (s *Shape) meant(n *Node, name string) string {
 			absent = append(absent, s.Fields[i].Name)
 		}
 	}
-	return spelling.Nearest(name, absent)
+	return text.Nearest(name, absent)
 }
 
 // keep stores the unknown members of a value whose kind isn't known.

@@ -11,8 +11,7 @@ import (
 
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/client"
-	"starling/cmd/starling/internal/colour"
-	"starling/cmd/starling/internal/words"
+	"starling/cmd/starling/internal/display"
 )
 
 // What the program's exit status means.
@@ -56,7 +55,7 @@ func statusOf(ctx context.Context, a *cli.App, cmd *cobra.Command, err error) in
 	}
 	tell(a, counted(cmd, err))
 	if trace, is := client.ForOperator(err); is {
-		fmt.Fprintf(a.Err, "  trace %s: give this to the operator if you need help\n", words.Clean(trace))
+		fmt.Fprintf(a.Err, "  trace %s: give this to the operator if you need help\n", display.Clean(trace))
 	}
 	if a.Misused(err) {
 		fmt.Fprintf(a.Err, "`%s --help` shows how to use it\n", cmd.CommandPath())
@@ -78,7 +77,7 @@ func counted(cmd *cobra.Command, err error) error {
 }
 
 func tell(a *cli.App, err error) {
-	fmt.Fprintln(a.Err, a.Paint(colour.Error, "starling:"), indented(err.Error(), a.ErrWidth))
+	fmt.Fprintln(a.Err, a.Paint(display.ColourError, "starling:"), indented(err.Error(), a.ErrWidth))
 }
 
 // indented sets the lines of an error beneath each other, fit for a terminal so wide: it
@@ -87,7 +86,7 @@ func indented(text string, width int) string {
 	var lines []string
 	for line := range strings.SplitSeq(text, "\n") {
 		if strings.TrimSpace(line) != "" {
-			lines = append(lines, words.Fold(words.Clean(strings.ReplaceAll(line, "\t", "  ")), max(0, width-len("starling: ")))...)
+			lines = append(lines, display.Fold(display.Clean(strings.ReplaceAll(line, "\t", "  ")), max(0, width-len("starling: ")))...)
 		}
 	}
 	return strings.Join(lines, "\n  ")

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"starling/cmd/starling/internal/cli"
-	"starling/cmd/starling/internal/words"
+	"starling/cmd/starling/internal/display"
 )
 
 // fitHelp has the help of all commands fit the screen. It sets no template of Cobra's: those may
@@ -16,7 +16,7 @@ import (
 func fitHelp(root *cobra.Command, a *cli.App) {
 	help, usage := root.HelpFunc(), root.UsageFunc()
 	root.SetHelpFunc(func(cmd *cobra.Command, args []string) {
-		cmd.Long = words.Fill(cmd.Long, a.HelpWidth())
+		cmd.Long = display.Fill(cmd.Long, a.HelpWidth())
 		help(cmd, args)
 	})
 	root.SetUsageFunc(func(cmd *cobra.Command) error {

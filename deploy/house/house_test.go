@@ -21,7 +21,7 @@ const root = "../.."
 
 // The leaves import nothing of ours; any room may use them.
 var leaves = []string{
-	"accounting/expression", "api/auth/exchange", "api/despatch", "api/ivoa", "api/ivoa/imagename", "api/ivoa/program", "api/ivoa/spelling",
+	"accounting/expression", "api/auth/exchange", "api/despatch", "api/ivoa", "api/ivoa/imagename",
 	"federation/address", "federation/identity", "federation/outbound", "federation/text", "federation/tracing",
 	"node/data/atomicfile", "node/data/tree", "node/data/transfer",
 }
@@ -36,8 +36,6 @@ var rooms = []struct {
 	{"api/ivoa", nil},
 	{"api/despatch", nil},
 	{"api/auth/exchange", nil},
-	{"api/internal/rates", nil},
-	{"api/internal/relay", nil},
 	{"federation/identity", nil},
 	{"federation/address", nil},
 	{"federation/outbound", nil},

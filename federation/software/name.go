@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"starling/api/ivoa/imagename"
-	"starling/api/ivoa/spelling"
 	"starling/federation/identity"
+	"starling/federation/text"
 )
 
 // Name is how a request calls a program: SERVICE:PROGRAM, with :PACKAGE after it, @VERSION, or both.
@@ -155,7 +155,7 @@ func (f *Finder) unknown(ctx context.Context, caller identity.Caller, name Name)
 	}
 	slices.Sort(known)
 	_, own, _ := strings.Cut(name.program, ":")
-	meant := spelling.Within(max(1, len(own)/3), name.program, slices.Compact(known))
+	meant := text.NearestWithin(max(1, len(own)/3), name.program, slices.Compact(known))
 	switch {
 	case meant == "" && name.image:
 		return ErrImage

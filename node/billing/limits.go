@@ -7,8 +7,8 @@ import (
 
 	"starling/accounting"
 	"starling/accounting/units"
-	"starling/api/ivoa/spelling"
 	"starling/federation/digest"
+	"starling/federation/text"
 	"starling/node/problem"
 )
 
@@ -35,7 +35,7 @@ func (svc *Service) Limited(q accounting.Quantity) (accounting.Quantity, error) 
 		default:
 			return q, &problem.Problem{Code: problem.CodeInvalid, Field: "/amount/name", Detail: fmt.Sprintf(
 				"nothing is charged for %.40q, so that a limit would have no effect%s", string(q.Name),
-				cmp.Or(spelling.Guess(string(q.Name), names), "; there are "+strings.Join(all, ", ")))}
+				cmp.Or(text.DidYouMean(string(q.Name), names), "; there are "+strings.Join(all, ", ")))}
 		}
 	}
 	for _, unit := range counted {

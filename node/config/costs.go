@@ -6,7 +6,7 @@ import (
 	"starling/accounting"
 	"starling/accounting/costs"
 	"starling/accounting/expression"
-	"starling/api/ivoa/spelling"
+	"starling/federation/text"
 )
 
 // Costs compiles the tariff. The error joins one *expression.Error for each thing
@@ -14,7 +14,7 @@ import (
 func (t Tariff) Costs() (*costs.Models, error) {
 	c := costs.Config{
 		Tariff: accounting.TariffConfig{Currency: t.Currency, Rates: map[string]accounting.RateConfig{}},
-		Usage:  t.Usage, Suggest: spelling.Guess,
+		Usage:  t.Usage, Suggest: text.DidYouMean,
 	}
 	for name, r := range t.Rates {
 		c.Tariff.Rates[name] = accounting.RateConfig{Per: string(r.Per), Unit: accounting.Unit(r.Unit), Price: string(r.Price), Energy: string(r.Energy), Carbon: string(r.Carbon)}

@@ -5,7 +5,7 @@ import (
 
 	"starling/accounting"
 	"starling/api/despatch"
-	"starling/api/ivoa/spelling"
+	"starling/federation/text"
 	"starling/node/policy"
 )
 
@@ -16,7 +16,7 @@ func (p Policy) Compile(site string, prices []accounting.Quantity) (*policy.Poli
 		Site:    site,
 		Serves:  policy.Serves(p.Serves),
 		Images:  policy.Images(p.Images),
-		Suggest: spelling.Guess,
+		Suggest: text.DidYouMean,
 	}
 	c.Serves.Groups = nil
 	for _, group := range p.Serves.Groups {

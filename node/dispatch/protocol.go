@@ -8,8 +8,8 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
-	"starling/api/ivoa/spelling"
 	"starling/federation/identity"
+	"starling/federation/text"
 	"starling/node/engine"
 	"starling/node/problem"
 )
@@ -85,7 +85,7 @@ func checkType(u despatch.Update, field string) error {
 		return nil
 	}
 	return &problem.Problem{Code: problem.CodeInvalid, Field: field + "/type", Detail: fmt.Sprintf("%.40q is no type of update: it is one of %s%s",
-		u.Type, strings.Join(updateTypes, ", "), spelling.Guess(u.Type, updateTypes))}
+		u.Type, strings.Join(updateTypes, ", "), text.DidYouMean(u.Type, updateTypes))}
 }
 
 // misspelt is the kind that was meant by one that is none, or "". Only names like the
@@ -109,7 +109,7 @@ func misspelt(kind string) string {
 				names = append(names, name)
 			}
 		}
-		if near := spelling.Within(2, kind[len(space):], names); near != "" {
+		if near := text.NearestWithin(2, kind[len(space):], names); near != "" {
 			return space + near
 		}
 	}

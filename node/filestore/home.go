@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"starling/node/config"
-	"starling/node/config/machine"
 	"starling/node/data/tree"
 	"starling/node/problem"
 )
@@ -40,7 +39,7 @@ const countAgain = time.Minute
 const reserve = 1 << 30
 
 func newHomes(dir string, limits config.UserFiles) *homes {
-	return &homes{dir: dir, limits: limits, used: map[string]counted{}, free: machine.FreeSpace}
+	return &homes{dir: dir, limits: limits, used: map[string]counted{}, free: config.FreeSpace}
 }
 
 // nameOf is what a user's directory is called: so that operators recognise it, and no two

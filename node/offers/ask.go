@@ -12,8 +12,8 @@ import (
 	"starling/accounting"
 	"starling/api/despatch"
 	"starling/api/ivoa"
-	"starling/api/ivoa/spelling"
 	"starling/federation/identity"
+	"starling/federation/text"
 	"starling/federation/tracing"
 	"starling/node/audit"
 	"starling/node/billing"
@@ -283,7 +283,7 @@ func (q *Inquiry) unable(tx *engine.Tx) ivoa.Message {
 		return q.unstageable(tx, nearest)
 	}
 	program := ivoa.ShortKind(q.Kind)
-	spelling.Sort(kinds, program)
+	text.SortByNearness(kinds, program)
 	if q.Kind == ivoa.KindDockerContainer {
 		program = "containers" // what people ask for who name an image
 	}

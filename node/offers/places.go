@@ -18,7 +18,6 @@ import (
 	"starling/node/filestore"
 	"starling/node/problem"
 	"starling/node/request"
-	"starling/node/request/urls"
 )
 
 // needPlaces objects to results that can't be sent where the request wants them.
@@ -100,13 +99,13 @@ func (svc *Service) named(caller identity.Caller, location string) error {
 		return err
 	}
 	scheme := strings.ToLower(u.Scheme)
-	if scheme == urls.SchemeVOSpace {
+	if scheme == request.SchemeVOSpace {
 		if svc.VOSpace(u.Host) == "" {
 			return fmt.Errorf("%s doesn't know the VOSpace %s: its operator can add it (results.vospaces)", svc.Name, u.Host)
 		}
 		return nil
 	}
-	if scheme == urls.SchemeRucio {
+	if scheme == request.SchemeRucio {
 		if svc.RucioAt(u.Host) == nil {
 			return fmt.Errorf("%s sends nothing to Rucio at %q: its operator can name a storage element for that (catalogues, bringTo)", svc.Name, u.Host)
 		}

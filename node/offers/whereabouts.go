@@ -10,7 +10,6 @@ import (
 	"starling/federation/identity"
 	"starling/node/engine"
 	"starling/node/request"
-	"starling/node/request/urls"
 	"starling/scheduling/transfer"
 )
 
@@ -89,7 +88,7 @@ func (svc *Service) whereabouts(ctx context.Context, caller identity.Caller, nam
 func copiesIn(found *ivoa.Found) (all []Copies) {
 	for _, f := range found.Files {
 		for _, c := range f.Copies {
-			at := cmp.Or(c.Element, urls.Host(c.Location))
+			at := cmp.Or(c.Element, request.URLHost(c.Location))
 			i := slices.IndexFunc(all, func(o Copies) bool { return o.At == at })
 			if i < 0 {
 				i, all = len(all), append(all, Copies{At: at})

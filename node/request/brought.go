@@ -8,7 +8,6 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/federation/catalogue"
-	"starling/node/request/urls"
 	"starling/node/store"
 	"starling/scheduling"
 	"starling/scheduling/transfer"
@@ -35,7 +34,7 @@ func (r *reader) bring(d ivoa.DataResource) (b brought, is bool) {
 	for _, f := range found.Files {
 		disk, located, local := false, false, false
 		for _, c := range f.Copies {
-			source := cmp.Or(c.Element, urls.Host(c.Location))
+			source := cmp.Or(c.Element, URLHost(c.Location))
 			item.Sources = AddOnce(item.Sources, source)
 			disk = disk || !c.Tape
 			located = located || !c.Tape && c.Location != ""
@@ -78,7 +77,7 @@ func (r *reader) stageBrought(i int, d ivoa.DataResource, b brought) {
 	for _, e := range r.elements {
 		if e.Name == b.by.BringTo && e.URL != "" {
 			scheme, _, _ = strings.Cut(e.URL, "://")
-			s.Within = urls.Below(e.URL, namespaceOf(d))
+			s.Within = URLBelow(e.URL, namespaceOf(d))
 		}
 	}
 	kind := d.Base().Kind

@@ -12,7 +12,6 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/cache"
-	"starling/node/request/urls"
 	"starling/node/store"
 	"starling/scheduling/transfer"
 )
@@ -54,7 +53,7 @@ func IsFar(s *store.Session, request *ivoa.ExecutionRequest, action despatch.Act
 	if _, file, several := strings.Cut(strings.TrimPrefix(action.ID, StagePrefix), "-"); several {
 		i, _ := strconv.Atoi(file) // it is from 1
 		c := filesOf(request.Data[n-1])[i-1].Copies[max(staging.Files[i-1], 0)]
-		return local(cmp.Or(c.Element, urls.Host(c.Location))) == ""
+		return local(cmp.Or(c.Element, URLHost(c.Location))) == ""
 	}
 	return !staging.Local || staging.Source == transfer.Cache
 }

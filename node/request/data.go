@@ -10,7 +10,6 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/node/config"
-	"starling/node/request/urls"
 	"starling/node/store"
 	"starling/scheduling/transfer"
 )
@@ -84,19 +83,19 @@ func copiesOf(d ivoa.DataResource, elements []config.StorageElement) []copied {
 			return atHost(d.Rucio.Endpoint, "")
 		}
 	case *ivoa.IvoaDataResource:
-		return atHost(urls.Access(d.Ivoa), "")
+		return atHost(AccessURL(d.Ivoa), "")
 	case *ivoa.SkaoDataResource:
 		if d.Skao != nil && len(d.Skao.Replicas) > 0 {
 			return replicasOf(d.Skao, elements)
 		}
-		return atHost(urls.Access(d.Ivoa), "")
+		return atHost(AccessURL(d.Ivoa), "")
 	}
 	return nil
 }
 
 // atHost is a copy at the host of a URL, or at a bare host.
 func atHost(at, location string) []copied {
-	host := urls.Host(at)
+	host := URLHost(at)
 	if host == "" {
 		return nil
 	}
@@ -112,7 +111,7 @@ func replicasOf(s *ivoa.Skao, elements []config.StorageElement) []copied {
 			c.location = locate(s, c.source, elements)
 		}
 		if c.source == "" {
-			c.source, c.host = urls.Host(c.location), true
+			c.source, c.host = URLHost(c.location), true
 		}
 		if c.source != "" {
 			all = append(all, c)
@@ -128,7 +127,7 @@ func locate(s *ivoa.Skao, element string, elements []config.StorageElement) stri
 		if e.Name != element || e.URL == "" || s.ObjectName == "" {
 			continue
 		}
-		return urls.Below(e.URL, s.Namespace, s.ObjectName)
+		return URLBelow(e.URL, s.Namespace, s.ObjectName)
 	}
 	return ""
 }
@@ -187,7 +186,7 @@ func (r *reader) fetch() {
 		}
 		// A request may call any URL a replica of the site's own element. What comes
 		// from elsewhere teaches nothing about that.
-		if host := urls.Host(s.Location); f.Local && f.Source != transfer.Cache && s.Location != "" && r.model.Local(host) != f.Source {
+		if host := URLHost(s.Location); f.Local && f.Source != transfer.Cache && s.Location != "" && r.model.Local(host) != f.Source {
 			s.Source, s.Host = host, true
 		}
 		if sent := heldLocation(data[i]); sent != "" {

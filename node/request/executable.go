@@ -10,7 +10,6 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/api/ivoa/imagename"
-	"starling/api/ivoa/program"
 )
 
 // What is to run is judged here as executors judge it, so that nothing is offered that
@@ -65,15 +64,15 @@ func (j *judge) strings(at string, command []string, environment map[string]stri
 	total := 0
 	for i, word := range command {
 		total += len(word)
-		j.wrong(fmt.Sprintf("%s/command/%d", at, i), program.Argument(word))
+		j.wrong(fmt.Sprintf("%s/command/%d", at, i), ivoa.CheckArgument(word))
 	}
 	for _, name := range slices.Sorted(maps.Keys(environment)) {
 		total += len(name) + len(environment[name])
-		j.wrong(at+"/environment", program.Variable(name, environment[name]))
+		j.wrong(at+"/environment", ivoa.CheckVariable(name, environment[name]))
 	}
-	if total > program.MaxTotal || len(command)+len(environment) > program.MaxStrings {
+	if total > ivoa.MaxCommandBytes || len(command)+len(environment) > ivoa.MaxArguments {
 		j.object(ivoa.MessageResourceLimit, "{path}: the command and the environment are too long: programs take {bytes} bytes and {count} arguments and variables",
-			"path", at, "bytes", strconv.Itoa(program.MaxTotal), "count", strconv.Itoa(program.MaxStrings))
+			"path", at, "bytes", strconv.Itoa(ivoa.MaxCommandBytes), "count", strconv.Itoa(ivoa.MaxArguments))
 	}
 }
 
@@ -91,7 +90,7 @@ func (j *judge) docker(at string, d *ivoa.DockerContainer) {
 			j.object(ivoa.MessageReservedLabel, "label {label}: names that begin with {prefix} are reserved for the broker", "label", name, "prefix", ivoa.ReservedLabelPrefix)
 		}
 	}
-	j.wrong(at+"/entrypoint", program.Argument(d.Entrypoint))
+	j.wrong(at+"/entrypoint", ivoa.CheckArgument(d.Entrypoint))
 	j.strings(at, d.Command, d.Environment)
 	if d.Network != nil {
 		j.ports(at+"/network/ports", d.Network.Ports)

@@ -12,7 +12,6 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/federation/catalogue"
-	"starling/node/request/urls"
 	"starling/node/store"
 	"starling/scheduling/transfer"
 )
@@ -74,7 +73,7 @@ func copiesOfFile(f ivoa.FoundFile) []copied {
 		}
 		at := copied{source: c.Element, location: c.Location, place: i}
 		if at.source == "" {
-			at.source, at.host = urls.Host(c.Location), true
+			at.source, at.host = URLHost(c.Location), true
 		}
 		if at.source != "" {
 			all = append(all, at)

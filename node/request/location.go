@@ -4,7 +4,6 @@ import (
 	"strings"
 
 	"starling/api/ivoa"
-	"starling/node/request/urls"
 )
 
 // location checks the place of simple data, and what is said of them there.
@@ -13,7 +12,7 @@ func (j *judge) location(path, location string) {
 		j.object(ivoa.MessageMissingRequiredValue, "{path} is missing", "path", path)
 		return
 	}
-	u, err := urls.Check(location)
+	u, err := CheckURL(location)
 	if err != nil {
 		j.wrong(path, err)
 		return

@@ -9,7 +9,6 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
-	"starling/node/request/urls"
 )
 
 // maxResults bounds the results of a task.
@@ -96,7 +95,7 @@ func (r *reader) results() {
 		if err == nil {
 			r.wrong(at+"/prefix", checkPrefix(result))
 		}
-		r.wrong(at+"/location", urls.CheckTarget(result.Location, several))
+		r.wrong(at+"/location", CheckTargetURL(result.Location, several))
 	}
 }
 

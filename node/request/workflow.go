@@ -14,9 +14,7 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
-	"starling/api/ivoa/program"
 	"starling/federation/identity"
-	"starling/node/request/urls"
 	"starling/node/store"
 	"starling/node/workflow"
 )
@@ -41,18 +39,18 @@ func (r *reader) workflow(w *ivoa.Workflow) {
 		r.object(ivoa.MessageResourceLimit, "{path} has {count} bytes; at most {limit} are taken: send larger ones as an attachment",
 			"path", at+"/parameters", "count", strconv.Itoa(size), "limit", strconv.Itoa(maxParameters))
 	} else {
-		r.wrong(at+"/parametersText", program.Argument(w.ParametersText))
+		r.wrong(at+"/parametersText", ivoa.CheckArgument(w.ParametersText))
 	}
 	if w.ParametersText != "" && len(w.Parameters) == 0 {
 		r.object(ivoa.MessageInvalidValue, "{path} needs the same values in parameters, for engines that read only JSON", "path", at+"/parametersText")
 	}
 	for _, name := range slices.Sorted(maps.Keys(w.EngineParameters)) {
 		r.wrong(at+"/engineParameters/"+name, workflow.CheckOption(name))
-		r.wrong(at+"/engineParameters/"+name, program.Argument(w.EngineParameters[name]))
+		r.wrong(at+"/engineParameters/"+name, ivoa.CheckArgument(w.EngineParameters[name]))
 	}
 	r.attachments(w)
 	if workflow.Remote(w) {
-		_, err := urls.Check(w.URL)
+		_, err := CheckURL(w.URL)
 		r.wrong(at+"/url", err)
 	} else if w.URL != "" && !slices.ContainsFunc(w.Attachments, func(a ivoa.Attachment) bool {
 		rest, found := strings.CutPrefix(w.URL, a.Name)

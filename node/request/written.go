@@ -9,7 +9,6 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/node/documents"
-	"starling/node/request/urls"
 	"starling/node/store"
 	"starling/scheduling/transfer"
 )
@@ -59,13 +58,13 @@ func nameOfData(d ivoa.DataResource, i int) string {
 // sendingOf says what is sent of data that are mounted to write them. The error is that of a
 // place to which nothing can be sent.
 func sendingOf(d ivoa.DataResource, v *ivoa.SimpleVolumeMount) (Sending, error) {
-	at, name, err := urls.Target(d)
+	at, name, err := TargetURL(d)
 	if err != nil {
 		return Sending{}, err
 	}
 	s := Sending{Literal: true}
 	s.Location, s.Path = at, strings.TrimSuffix(v.Path, "/")+"/"+name
-	return s, urls.CheckTarget(at, name == "")
+	return s, CheckTargetURL(at, name == "")
 }
 
 // mountsOfData finds for each of a request's data the volume by which the session only writes them; nil
@@ -229,7 +228,7 @@ func Apart(req *ivoa.ExecutionRequest, index string) error {
 		if !is {
 			continue
 		}
-		_, name, err := urls.Target(req.Data[i])
+		_, name, err := TargetURL(req.Data[i])
 		if err != nil {
 			continue // which is objected to when the request is read
 		}
@@ -246,7 +245,7 @@ func Apart(req *ivoa.ExecutionRequest, index string) error {
 		case *ivoa.SkaoDataResource:
 			d.Skao.ObjectName = strings.TrimSuffix(d.Skao.ObjectName, "/") + "/" + index
 		case *ivoa.IvoaDataResource:
-			if strings.HasPrefix(strings.ToLower(d.Ivoa.Ivoid), urls.SchemeVOSpace+"://") {
+			if strings.HasPrefix(strings.ToLower(d.Ivoa.Ivoid), SchemeVOSpace+"://") {
 				d.Ivoa.Ivoid = inDirectory(d.Ivoa.Ivoid, index)
 			} else if d.Ivoa.DataLink != nil && d.Ivoa.DataLink.AccessURL != "" {
 				d.Ivoa.DataLink.AccessURL = inDirectory(d.Ivoa.DataLink.AccessURL, index)

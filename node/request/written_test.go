@@ -6,7 +6,6 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"starling/api/ivoa"
-	"starling/node/request/urls"
 )
 
 func TestWhereDataAreWritten(t *testing.T) {
@@ -32,7 +31,7 @@ func TestWhereDataAreWritten(t *testing.T) {
 		{data: &ivoa.IvoaDataResource{Ivoa: &ivoa.Ivoa{Ivoid: "vos://example.org~vospace/home/ada/"}}, location: "vos://example.org~vospace/home/ada/"},
 		{data: &ivoa.IvoaDataResource{Ivoa: &ivoa.Ivoa{Ivoid: "ivo://example.org/data"}}, wrong: "a place in a VOSpace"},
 	} {
-		location, name, err := urls.Target(tt.data)
+		location, name, err := TargetURL(tt.data)
 		if tt.wrong != "" {
 			assert.ErrorContains(t, err, tt.wrong)
 			continue
@@ -58,7 +57,7 @@ func TestRunsOfAnArrayDontMeet(t *testing.T) {
 	} {
 		r := request(d)
 		assert.NoError(t, Apart(r, "7"))
-		location, _, err := urls.Target(r.Data[0])
+		location, _, err := TargetURL(r.Data[0])
 		assert.NoError(t, err)
 		assert.Equal(t, want, location)
 	}

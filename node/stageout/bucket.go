@@ -9,7 +9,7 @@ import (
 	"starling/node/data/tree"
 	"starling/node/filestore"
 	"starling/node/problem"
-	"starling/node/request/urls"
+	"starling/node/request"
 )
 
 // buckets are those without a key that a round has written to, by where they are.
@@ -21,7 +21,7 @@ type buckets struct {
 // toBucket writes a file or an empty directory to a bucket that is no store of this site, as anybody
 // may who has no key.
 func (s *sender) toBucket(ctx context.Context, location string, f source) error {
-	u, err := url.Parse(strings.TrimPrefix(location, urls.SchemeS3))
+	u, err := url.Parse(strings.TrimPrefix(location, request.SchemeS3))
 	if err != nil || u.Scheme == "s3" {
 		return problem.New(problem.CodeNotFound, "%s: this site has no store in that bucket", shown(location))
 	}

@@ -14,7 +14,7 @@ import (
 	"starling/node/credentials"
 	"starling/node/data/tree"
 	"starling/node/problem"
-	"starling/node/request/urls"
+	"starling/node/request"
 	"starling/node/store"
 )
 
@@ -140,11 +140,11 @@ func (s *sender) deliver(ctx context.Context, it *item) error {
 	switch scheme, _, _ := strings.Cut(strings.ToLower(it.Location), "://"); {
 	case it.target != nil:
 		return s.sendFile(ctx, it, f)
-	case scheme == "s3" || strings.HasPrefix(scheme, urls.SchemeS3):
+	case scheme == "s3" || strings.HasPrefix(scheme, request.SchemeS3):
 		return s.toBucket(ctx, it.Location, f)
-	case scheme == urls.SchemeVOSpace:
+	case scheme == request.SchemeVOSpace:
 		return s.toSpace(ctx, it.Location, f)
-	case scheme == urls.SchemeRucio:
+	case scheme == request.SchemeRucio:
 		return s.toRucio(ctx, it.Location, f)
 	}
 	token, err := s.tokens.to(ctx, it.Location)

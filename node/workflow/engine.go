@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"starling/api/ivoa/program"
+	"starling/api/ivoa"
 )
 
 // Engine is an engine that runs workflows. The configuration says what each member is
@@ -99,7 +99,7 @@ func (e Engine) Check() (member string, err error) {
 		return "command", errors.New("has no {workflow}, so that the engine wouldn't know what to run")
 	}
 	for variable, value := range e.Environment {
-		if err := errors.Join(program.Variable(variable, value), known(value)); err != nil {
+		if err := errors.Join(ivoa.CheckVariable(variable, value), known(value)); err != nil {
 			return "environment", err
 		}
 	}

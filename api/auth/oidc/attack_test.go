@@ -12,7 +12,6 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"starling/api/auth/jwks"
 	"starling/federation/outbound"
 )
 
@@ -36,7 +35,7 @@ func TestPromise8DocumentsThatAreNotToBeBelieved(t *testing.T) {
 		"grant types without end":       func(s *server) { s.document["grant_types_supported"] = make([]string, maxGrants+1) },
 		"a document without end":        func(s *server) { s.document["x"] = strings.Repeat("a", maxDocument) },
 		"keys without end":              func(s *server) { s.keys = make([]map[string]any, 10_000) },
-		"large keys":                    func(s *server) { s.keys[0]["x5c"] = strings.Repeat("a", jwks.MaxBytes) },
+		"large keys":                    func(s *server) { s.keys[0]["x5c"] = strings.Repeat("a", MaxKeySetBytes) },
 		"an error that looks good":      func(s *server) { s.status = http.StatusInternalServerError },
 		"nothing that can be read here": func(s *server) { s.down = true },
 	} {
@@ -44,7 +43,7 @@ func TestPromise8DocumentsThatAreNotToBeBelieved(t *testing.T) {
 		s.add(t, "1")
 		change(s)
 		p := open(t, s)
-		_, err := p.Key(t.Context(), jwks.EdDSA, "1")
+		_, err := p.Key(t.Context(), EdDSA, "1")
 		assert.ErrorIs(t, err, ErrUnreachable, name)
 		_, err = p.Endpoints(t.Context())
 		assert.ErrorIs(t, err, ErrUnreachable, name)
@@ -68,7 +67,7 @@ func TestPromise8ADocumentIsReadWholeOrNotAtAll(t *testing.T) {
 	})
 	s.add(t, "1")
 	p := open(t, s, func(o *Options) { o.Client = near(padded) })
-	_, err := p.Key(t.Context(), jwks.EdDSA, "1")
+	_, err := p.Key(t.Context(), EdDSA, "1")
 	assert.ErrorIs(t, err, ErrUnreachable)
 }
 
@@ -77,11 +76,11 @@ func TestNonsenseIsAsGoodAsNoAnswer(t *testing.T) {
 	s := newServer(iam)
 	s.add(t, "1")
 	p := open(t, s)
-	_, err := p.Key(t.Context(), jwks.EdDSA, "1")
+	_, err := p.Key(t.Context(), EdDSA, "1")
 	require.NoError(t, err)
 	s.change(func(s *server) { s.document["issuer"] = "https://evil.example.org" })
 	require.Error(t, p.askOnce(t.Context()))
-	_, err = p.Key(t.Context(), jwks.EdDSA, "1")
+	_, err = p.Key(t.Context(), EdDSA, "1")
 	assert.NoError(t, err)
 }
 
@@ -109,7 +108,7 @@ func TestAnIssuerIsAskedByTLSAndAtAddressesThatMayBe(t *testing.T) {
 	} {
 		p, err := Open(Options{Issuer: tls.URL, Client: outbound.New(tt.options), Logger: slog.New(slog.DiscardHandler)})
 		require.NoError(t, err)
-		_, err = p.Key(t.Context(), jwks.EdDSA, "1")
+		_, err = p.Key(t.Context(), EdDSA, "1")
 		p.Close()
 		if tt.reached {
 			assert.NoError(t, err, name)
@@ -135,7 +134,7 @@ func TestAPublicIssuerCantNamePrivateKeys(t *testing.T) {
 	// The document comes from the issuer; all else goes the guarded way.
 	client := &http.Client{Transport: split{transport{s}, guarded.Transport}}
 	p := open(t, s, func(o *Options) { o.Client = client })
-	_, err := p.Key(t.Context(), jwks.EdDSA, "1")
+	_, err := p.Key(t.Context(), EdDSA, "1")
 	assert.ErrorIs(t, err, ErrUnreachable)
 	assert.False(t, inside)
 	assert.NotContains(t, p.Trouble().Error(), "127.0.0.1", "nor does it tell anybody what there is")

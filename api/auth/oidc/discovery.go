@@ -11,8 +11,6 @@ import (
 	"strings"
 
 	"github.com/go-json-experiment/json"
-
-	"starling/api/auth/jwks"
 )
 
 // wellKnown is where an issuer's document stands, below its URL.
@@ -52,19 +50,19 @@ type asker struct {
 
 // ask fetches what the issuer says now. skipped says which of its keys are not
 // used, and why.
-func (a asker) ask(ctx context.Context) (d document, set jwks.Set, skipped []error, err error) {
+func (a asker) ask(ctx context.Context) (d document, set KeySet, skipped []error, err error) {
 	body, err := a.get(ctx, strings.TrimSuffix(a.issuer, "/")+wellKnown, maxDocument)
 	if err != nil {
-		return document{}, jwks.Set{}, nil, err
+		return document{}, KeySet{}, nil, err
 	}
 	if d, err = a.parse(body); err != nil {
-		return document{}, jwks.Set{}, nil, err
+		return document{}, KeySet{}, nil, err
 	}
-	if body, err = a.get(ctx, d.Keys, jwks.MaxBytes); err != nil {
-		return document{}, jwks.Set{}, nil, err
+	if body, err = a.get(ctx, d.Keys, MaxKeySetBytes); err != nil {
+		return document{}, KeySet{}, nil, err
 	}
-	if set, skipped, err = jwks.Parse(body); err != nil {
-		return document{}, jwks.Set{}, nil, fmt.Errorf("%s: %w", d.Keys, err)
+	if set, skipped, err = ParseKeySet(body); err != nil {
+		return document{}, KeySet{}, nil, fmt.Errorf("%s: %w", d.Keys, err)
 	}
 	return d, set, skipped, nil
 }

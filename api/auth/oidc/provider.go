@@ -13,7 +13,6 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"starling/api/auth/jwks"
 	"starling/federation/answers"
 )
 
@@ -61,7 +60,7 @@ type Provider struct {
 
 // knowledge is what an issuer has said of itself.
 type knowledge struct {
-	keys       jwks.Set
+	keys       KeySet
 	endpoints  Endpoints
 	at         time.Time
 	generation uint64
@@ -110,7 +109,7 @@ func (p *Provider) Close() {
 func (p *Provider) Key(ctx context.Context, algorithm, id string) (crypto.PublicKey, error) {
 	if known := p.known.Load(); known != nil {
 		key, err := known.keys.Find(algorithm, id)
-		if !errors.Is(err, jwks.ErrNoKey) {
+		if !errors.Is(err, ErrNoKey) {
 			return key, err
 		}
 	}

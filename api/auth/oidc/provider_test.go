@@ -13,8 +13,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
-
-	"starling/api/auth/jwks"
 )
 
 const iam = "https://iam.example.org"
@@ -24,7 +22,7 @@ func TestAProviderFindsKeysAndEndpointsByItself(t *testing.T) {
 		s := newServer(iam)
 		want := s.add(t, "1")
 		p := open(t, s)
-		key, err := p.Key(t.Context(), jwks.EdDSA, "1")
+		key, err := p.Key(t.Context(), EdDSA, "1")
 		require.NoError(t, err)
 		assert.True(t, want.Equal(key))
 		endpoints, err := p.Endpoints(t.Context())
@@ -47,7 +45,7 @@ func TestAnIssuerThatIsDownChangesNothingForKnownKeys(t *testing.T) {
 		for range 61 {
 			time.Sleep(time.Minute)
 			asked := time.Now()
-			key, err := p.Key(t.Context(), jwks.EdDSA, "1")
+			key, err := p.Key(t.Context(), EdDSA, "1")
 			require.NoError(t, err)
 			assert.True(t, want.Equal(key))
 			assert.Zero(t, time.Since(asked), "nobody waits")
@@ -75,13 +73,13 @@ func TestNobodyWaitsForAHangingIssuerWhoseKeyIsKnown(t *testing.T) {
 		s.change(func(s *server) { s.gate = make(chan struct{}) })
 		time.Sleep(refresh + time.Second) // it is being asked now
 		began := time.Now()
-		_, err := p.Key(t.Context(), jwks.EdDSA, "1")
+		_, err := p.Key(t.Context(), EdDSA, "1")
 		require.NoError(t, err)
 		_, err = p.Endpoints(t.Context())
 		require.NoError(t, err)
 		assert.Zero(t, time.Since(began))
-		_, err = p.Key(t.Context(), jwks.EdDSA, "2")
-		assert.ErrorIs(t, err, jwks.ErrNoKey)
+		_, err = p.Key(t.Context(), EdDSA, "2")
+		assert.ErrorIs(t, err, ErrNoKey)
 		assert.Equal(t, patience, time.Since(began), "for an unknown one they wait a little")
 	})
 }
@@ -98,17 +96,17 @@ func TestAWithdrawnKeyIsRefused(t *testing.T) {
 		s.add(t, "new")
 		time.Sleep(5*time.Minute + time.Second)
 		synctest.Wait()
-		_, err := p.Key(t.Context(), jwks.EdDSA, "stolen")
-		assert.ErrorIs(t, err, jwks.ErrNoKey)
-		_, err = p.Key(t.Context(), jwks.EdDSA, "new")
+		_, err := p.Key(t.Context(), EdDSA, "stolen")
+		assert.ErrorIs(t, err, ErrNoKey)
+		_, err = p.Key(t.Context(), EdDSA, "new")
 		assert.NoError(t, err)
 		assert.NotEqual(t, before, p.Generation())
 
 		s.change(func(s *server) { s.keys = []map[string]any{} })
 		time.Sleep(5*time.Minute + time.Second)
 		synctest.Wait()
-		_, err = p.Key(t.Context(), jwks.EdDSA, "new")
-		assert.ErrorIs(t, err, jwks.ErrNoKey, "an issuer may withdraw all of them")
+		_, err = p.Key(t.Context(), EdDSA, "new")
+		assert.ErrorIs(t, err, ErrNoKey, "an issuer may withdraw all of them")
 	})
 }
 
@@ -120,7 +118,7 @@ func TestANewKeyIsFetchedWhenATokenNamesIt(t *testing.T) {
 		synctest.Wait()
 		time.Sleep(pause)
 		want := s.add(t, "2")
-		key, err := p.Key(t.Context(), jwks.EdDSA, "2")
+		key, err := p.Key(t.Context(), EdDSA, "2")
 		require.NoError(t, err)
 		assert.True(t, want.Equal(key))
 		assert.Equal(t, 2, s.times())
@@ -137,8 +135,8 @@ func TestUnknownKeysAreAskedForSeldomAndTogether(t *testing.T) {
 		synctest.Wait()
 		require.Equal(t, 1, s.times())
 		for range 100 { // the issuer was asked just now
-			_, err := p.Key(t.Context(), jwks.EdDSA, "forged")
-			assert.ErrorIs(t, err, jwks.ErrNoKey)
+			_, err := p.Key(t.Context(), EdDSA, "forged")
+			assert.ErrorIs(t, err, ErrNoKey)
 		}
 		assert.Equal(t, 1, s.times())
 		for round := range 3 {
@@ -146,8 +144,8 @@ func TestUnknownKeysAreAskedForSeldomAndTogether(t *testing.T) {
 			var together sync.WaitGroup
 			for range 100 {
 				together.Go(func() {
-					_, err := p.Key(t.Context(), jwks.EdDSA, "forged")
-					assert.ErrorIs(t, err, jwks.ErrNoKey)
+					_, err := p.Key(t.Context(), EdDSA, "forged")
+					assert.ErrorIs(t, err, ErrNoKey)
 				})
 			}
 			together.Wait()
@@ -156,7 +154,7 @@ func TestUnknownKeysAreAskedForSeldomAndTogether(t *testing.T) {
 		began := time.Now()
 		for range 600 {
 			time.Sleep(time.Second)
-			_, _ = p.Key(t.Context(), jwks.EdDSA, "forged")
+			_, _ = p.Key(t.Context(), EdDSA, "forged")
 		}
 		assert.LessOrEqual(t, s.times(), 4+int(time.Since(began)/pause))
 	})
@@ -183,7 +181,7 @@ func TestWhoHasGoneDoesNotWait(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		began := time.Now()
-		_, err := p.Key(ctx, jwks.EdDSA, "1")
+		_, err := p.Key(ctx, EdDSA, "1")
 		assert.ErrorIs(t, err, ErrUnreachable)
 		assert.Equal(t, time.Second, time.Since(began))
 	})
@@ -198,7 +196,7 @@ func TestAnIssuerMayComeLater(t *testing.T) {
 		metrics := prometheus.NewRegistry()
 		p := open(t, s, func(o *Options) { o.Metrics = metrics })
 		synctest.Wait()
-		_, err := p.Key(t.Context(), jwks.EdDSA, "1")
+		_, err := p.Key(t.Context(), EdDSA, "1")
 		assert.ErrorIs(t, err, ErrUnreachable)
 		_, err = p.Endpoints(t.Context())
 		assert.ErrorIs(t, err, ErrUnreachable)
@@ -210,7 +208,7 @@ func TestAnIssuerMayComeLater(t *testing.T) {
 		s.change(func(s *server) { s.down = false })
 		time.Sleep(retry)
 		synctest.Wait()
-		_, err = p.Key(t.Context(), jwks.EdDSA, "1")
+		_, err = p.Key(t.Context(), EdDSA, "1")
 		assert.NoError(t, err)
 		assert.NoError(t, p.Trouble())
 		time.Sleep(time.Minute)
@@ -262,7 +260,7 @@ func TestKeysThatAreNotUsedAreSaidOnce(t *testing.T) {
 		time.Sleep(hour)
 		synctest.Wait()
 		assert.Equal(t, 1, log.count("is not used"))
-		_, err := p.Key(t.Context(), jwks.EdDSA, "1")
+		_, err := p.Key(t.Context(), EdDSA, "1")
 		assert.NoError(t, err)
 	})
 }
@@ -274,7 +272,7 @@ func TestCloseEndsWhoWaits(t *testing.T) {
 		p := open(t, s)
 		done := make(chan error)
 		go func() {
-			_, err := p.Key(context.Background(), jwks.EdDSA, "1")
+			_, err := p.Key(context.Background(), EdDSA, "1")
 			done <- err
 		}()
 		synctest.Wait()

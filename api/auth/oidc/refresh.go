@@ -3,8 +3,6 @@ package oidc
 import (
 	"context"
 	"time"
-
-	"starling/api/auth/jwks"
 )
 
 const (
@@ -110,7 +108,7 @@ func (p *Provider) askOnce(ctx context.Context) error {
 
 // learn keeps what the issuer has said. Keys are exchanged as a whole: what isn't
 // among them any more has been withdrawn.
-func (p *Provider) learn(endpoints Endpoints, keys jwks.Set, skipped []error) {
+func (p *Provider) learn(endpoints Endpoints, keys KeySet, skipped []error) {
 	before, generation := p.known.Load(), uint64(1)
 	if before != nil {
 		generation = before.generation

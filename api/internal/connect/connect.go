@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"starling/api/auth"
-	"starling/api/internal/relay"
 	"starling/api/internal/web"
 	"starling/federation/identity"
 	"starling/node/sessions"
@@ -93,7 +92,7 @@ func (s *Handlers) Forward(v *web.Context) error {
 	if !target.Ends.IsZero() { // so that its pages can say so, as notebooks do
 		v.Header().Set("Sunset", target.Ends.UTC().Format(http.TimeFormat))
 	}
-	relay.Serve(&RelayWriter{web.PatientWriter{Context: v}}, r, s.route(v, target, shown), relay.Limits{
+	Relay(&RelayWriter{web.PatientWriter{Context: v}}, r, s.route(v, target, shown), RelayLimits{
 		Dial: connectDial, Headers: ConnectHeaders, Idle: connectIdle, HeaderBytes: connectMaxBytes,
 	})
 	if v.Relayed != nil {
@@ -124,7 +123,7 @@ func (s *Handlers) findTarget(v *web.Context) (sessions.Target, error) {
 }
 
 // route is the way of a request to its target.
-func (s *Handlers) route(v *web.Context, target sessions.Target, shown Shown) relay.Route {
+func (s *Handlers) route(v *web.Context, target sessions.Target, shown Shown) RelayRoute {
 	path, instead := target.Path, ""
 	if shown.Alone {
 		path = "/"
@@ -132,7 +131,7 @@ func (s *Handlers) route(v *web.Context, target sessions.Target, shown Shown) re
 			instead = Shown{}.Prefix(target.Session, target.Connector)
 		}
 	}
-	return relay.Route{
+	return RelayRoute{
 		Scheme: target.Scheme, To: target.To, Path: path,
 		Origin: OriginOf(shown.Base), Prefix: shown.Prefix(target.Session, target.Connector), Rest: rest(v), Instead: instead, Client: ClientOf(v),
 		PrivateCookie:     IsGrantCookie,

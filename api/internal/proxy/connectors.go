@@ -12,7 +12,6 @@ import (
 	lru "github.com/hashicorp/golang-lru/v2"
 
 	"starling/api/internal/connect"
-	"starling/api/internal/relay"
 	"starling/api/internal/web"
 )
 
@@ -87,7 +86,7 @@ func (p *proxiedRequest) toProgram() (done bool, err error) {
 	}
 	p.shown = p.proxy.Connectors.Pages.ShownAt(p.Context, id)
 	prefix := p.shown.Prefix(id, p.Param("connector"))
-	p.route = relay.Route{
+	p.route = connect.RelayRoute{
 		Path: prefix, Origin: connect.OriginOf(p.shown.Base), Prefix: prefix, PrivateCookie: connect.IsGrantCookie, PrivateHeader: connect.InternalHeader,
 		KeepAuthorization: len(p.Grants) > 0 && !connect.Bearer(p.Request()), Policy: p.shown.Policy,
 	}

@@ -18,7 +18,6 @@ import (
 
 	"starling/accounting"
 	"starling/api/internal/connect"
-	"starling/api/internal/relay"
 	"starling/api/internal/web"
 	"starling/federation/identity"
 	"starling/federation/line"
@@ -197,8 +196,8 @@ type proxiedRequest struct {
 	*web.Context
 	proxy    *Proxy
 	form     form
-	shown    connect.Shown // to the browser, where a program answers
-	route    relay.Route   // likewise
+	shown    connect.Shown      // to the browser, where a program answers
+	route    connect.RelayRoute // likewise
 	ctx      context.Context
 	patience time.Duration
 	slow     *time.Timer // ends ctx when the owner takes too long

@@ -20,7 +20,6 @@ import (
 	"starling/api/auth/issuer"
 	"starling/cmd/starling/daemon"
 	"starling/cmd/starling/internal/cli"
-	"starling/cmd/starling/internal/logging"
 	"starling/cmd/starling/internal/login"
 	"starling/node/config"
 )
@@ -59,7 +58,7 @@ where users.yaml lists who can log in:
   - {name: bob}`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return issue(a, cmd.Context(), f, logging.New(a.Err, config.Log{Level: "info", Format: "text"}))
+			return issue(a, cmd.Context(), f, daemon.NewLogger(a.Err, config.Log{Level: "info", Format: "text"}))
 		},
 	}
 	flags := cmd.Flags()

@@ -7,8 +7,7 @@ import (
 
 	"starling/api/auth/issuer"
 	"starling/cmd/starling/internal/cli"
-	"starling/cmd/starling/internal/table"
-	"starling/cmd/starling/internal/words"
+	"starling/cmd/starling/internal/display"
 )
 
 func newIssuerKeys(a *cli.App, data *string) *cobra.Command {
@@ -92,16 +91,16 @@ func showIssuerKeys(a *cli.App, dir *issuer.Directory) error {
 			Keys []issuer.Key `json:"keys"`
 		}{keys})
 	}
-	t := table.New(table.Column{Name: "key"}, table.Column{Name: "algorithm"}, table.Column{Name: "made"}, table.Column{Name: ""})
+	t := display.NewTable(display.Column{Name: "key"}, display.Column{Name: "algorithm"}, display.Column{Name: "made"}, display.Column{Name: ""})
 	for _, k := range keys {
 		state := "signs"
 		switch {
 		case !k.From.IsZero():
-			state = "signs from " + words.Instant(k.From, a.Now())
+			state = "signs from " + display.Instant(k.From, a.Now())
 		case !k.Signs:
-			state = "verifies until " + words.Instant(k.Until, a.Now())
+			state = "verifies until " + display.Instant(k.Until, a.Now())
 		}
-		t.Add(k.ID, string(k.Algorithm), words.Instant(k.Made, a.Now()), state)
+		t.Add(k.ID, string(k.Algorithm), display.Instant(k.Made, a.Now()), state)
 	}
 	return a.WriteTable(t, "")
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"starling/cmd/starling/internal/cli"
-	"starling/cmd/starling/internal/table"
+	"starling/cmd/starling/internal/display"
 	"starling/federation/certificate"
 	"starling/federation/identity"
 )
@@ -182,7 +182,7 @@ func writeKeys(a *cli.App, dir string, expires time.Time, files ...keyFile) erro
 		}
 		return a.WriteDocument(document)
 	}
-	t := table.New(table.Column{Name: "file"}, table.Column{Name: "configuration", Optional: true}, table.Column{Name: "mode"})
+	t := display.NewTable(display.Column{Name: "file"}, display.Column{Name: "configuration", Optional: true}, display.Column{Name: "mode"})
 	for _, file := range files {
 		mode, holds := "0644", file.Holds
 		if file.Secret {

@@ -10,8 +10,8 @@ import (
 
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/client"
+	"starling/cmd/starling/internal/display"
 	"starling/cmd/starling/internal/login"
-	"starling/cmd/starling/internal/words"
 )
 
 // loginFlags are what the flags of `starling login` say.
@@ -76,7 +76,7 @@ func logIn(a *cli.App, ctx context.Context, f loginFlags) error {
 	offer, resource, err := findOffer(ctx, issuers, c.Base, f)
 	if errors.Is(err, login.ErrNoIssuers) && f.issuer == "" {
 		if who, refused := c.Whoami(ctx); refused == nil && who.User != "" {
-			cli.Say(a.Err, "you need no login at %s: you are %s there", words.Clean(cmp.Or(who.Node, origin)), words.Clean(who.User))
+			cli.Say(a.Err, "you need no login at %s: you are %s there", display.Clean(cmp.Or(who.Node, origin)), display.Clean(who.User))
 			return nil
 		}
 	}
@@ -119,9 +119,9 @@ func logIn(a *cli.App, ctx context.Context, f loginFlags) error {
 	if a.ForPrograms() {
 		return a.WriteDocument(who)
 	}
-	cli.Say(a.Err, "logged in as %s at %s", words.Clean(who.User), words.Clean(cmp.Or(who.Node, origin)))
+	cli.Say(a.Err, "logged in as %s at %s", display.Clean(who.User), display.Clean(cmp.Or(who.Node, origin)))
 	if token.Refresh.IsZero() && !token.Expires.IsZero() {
-		cli.Say(a.Err, "the login ends at %s: this issuer doesn't renew logins", words.Instant(token.Expires, a.Now()))
+		cli.Say(a.Err, "the login ends at %s: this issuer doesn't renew logins", display.Instant(token.Expires, a.Now()))
 	}
 	return nil
 }
@@ -159,7 +159,7 @@ func showCode(a *cli.App, d *login.Device) {
 	if d.WholePage != "" {
 		cli.Say(a.Err, "or     %s", d.WholePage)
 	}
-	cli.Say(a.Err, "and confirm; the code is valid until %s (%s)", words.Instant(d.Expires, a.Now()), words.In(d.Expires, a.Now()))
+	cli.Say(a.Err, "and confirm; the code is valid until %s (%s)", display.Instant(d.Expires, a.Now()), display.In(d.Expires, a.Now()))
 }
 
 // muchSkew is by how much clocks may differ before somebody is told: nodes allow
@@ -169,8 +169,8 @@ const muchSkew = 30 * time.Second
 func warnOfSkew(a *cli.App, ahead time.Duration) {
 	switch {
 	case ahead > muchSkew:
-		cli.Say(a.Err, "this machine's clock is %s behind the issuer's", words.Duration(ahead))
+		cli.Say(a.Err, "this machine's clock is %s behind the issuer's", display.Duration(ahead))
 	case ahead < -muchSkew:
-		cli.Say(a.Err, "this machine's clock is %s ahead of the issuer's", words.Duration(-ahead))
+		cli.Say(a.Err, "this machine's clock is %s ahead of the issuer's", display.Duration(-ahead))
 	}
 }

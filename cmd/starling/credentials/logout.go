@@ -7,8 +7,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"starling/cmd/starling/internal/cli"
+	"starling/cmd/starling/internal/display"
 	"starling/cmd/starling/internal/login"
-	"starling/cmd/starling/internal/words"
 )
 
 func NewLogout(a *cli.App) *cobra.Command {
@@ -54,14 +54,14 @@ func logOut(a *cli.App, ctx context.Context) error {
 	}
 	switch {
 	case untold != nil:
-		cli.Say(a.Err, "the login for %s is deleted here, but not revoked at the issuer: %s", origin, words.Clean(untold.Error()))
+		cli.Say(a.Err, "the login for %s is deleted here, but not revoked at the issuer: %s", origin, display.Clean(untold.Error()))
 	case told:
 		cli.Say(a.Err, "the login for %s is deleted, and revoked at %s", origin, kept.Issuer)
 	default:
 		cli.Say(a.Err, "the login for %s is deleted", origin)
 	}
 	if !kept.Expires.IsZero() && a.Now().Before(kept.Expires) {
-		cli.Say(a.Err, "a copy of its token would still be valid until %s", words.Instant(kept.Expires, a.Now()))
+		cli.Say(a.Err, "a copy of its token would still be valid until %s", display.Instant(kept.Expires, a.Now()))
 	}
 	return nil
 }

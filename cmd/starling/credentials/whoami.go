@@ -10,8 +10,8 @@ import (
 
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/client"
+	"starling/cmd/starling/internal/display"
 	"starling/cmd/starling/internal/login"
-	"starling/cmd/starling/internal/words"
 )
 
 func NewWhoami(a *cli.App) *cobra.Command {
@@ -96,8 +96,8 @@ func showWho(a *cli.App, c *client.Client, who *client.Who, token *tokenFacts) {
 	line("issuer", token.Issuer)
 	switch {
 	case token.Refreshed:
-		line("token", "refreshed by itself; this one ends "+words.Instant(token.Expires, a.Now()))
+		line("token", "refreshed by itself; this one ends "+display.Instant(token.Expires, a.Now()))
 	case !token.Expires.IsZero():
-		line("token", "ends "+words.Instant(token.Expires, a.Now())+" ("+words.In(token.Expires, a.Now())+")")
+		line("token", "ends "+display.Instant(token.Expires, a.Now())+" ("+display.In(token.Expires, a.Now())+")")
 	}
 }

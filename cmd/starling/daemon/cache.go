@@ -8,7 +8,6 @@ import (
 
 	"starling/node/cache"
 	"starling/node/config"
-	"starling/node/config/machine"
 	"starling/node/data/transfer"
 )
 
@@ -24,7 +23,7 @@ func openCache(c config.Config, metrics prometheus.Registerer, stops *stack) (*c
 	})
 	kept, err := cache.Open(cache.Options{
 		Dir: dir, Space: int64(c.Cache.Space), Largest: c.Cache.Most(), Stager: stager,
-		Reserve: reserve, Free: func() (uint64, error) { return machine.FreeSpace(dir) },
+		Reserve: reserve, Free: func() (uint64, error) { return config.FreeSpace(dir) },
 	})
 	if err != nil {
 		stager.Close()

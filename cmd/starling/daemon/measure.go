@@ -8,7 +8,7 @@ import (
 
 	"starling/consensus/raftdb"
 	"starling/consensus/statedb"
-	"starling/node/config/machine"
+	"starling/node/config"
 	"starling/node/data/blob"
 )
 
@@ -19,7 +19,7 @@ func measureData(data, version string, metrics prometheus.Registerer) {
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "starling_data_free_bytes", Help: "Bytes that are free where the data directory is; -1: it can't be told.",
 		}, func() float64 {
-			free, err := machine.FreeSpace(data)
+			free, err := config.FreeSpace(data)
 			if err != nil {
 				return -1
 			}

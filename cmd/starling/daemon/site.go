@@ -31,7 +31,6 @@ import (
 	"starling/node"
 	"starling/node/cluster"
 	"starling/node/config"
-	"starling/node/config/machine"
 	"starling/node/credentials"
 	"starling/node/data/blob"
 	"starling/node/site"
@@ -283,7 +282,7 @@ func startBroker(o Options, sessions *store.Store, shared *record, others site.N
 	}
 	sent, err := blob.Open(blob.Options{
 		Dir: filepath.Join(c.Data, filesDir), Space: int64(c.Uploads.Space), Reserve: reserve,
-		Free: func() (uint64, error) { return machine.FreeSpace(c.Data) },
+		Free: func() (uint64, error) { return config.FreeSpace(c.Data) },
 	})
 	if err != nil {
 		return nil, err

@@ -10,7 +10,6 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/node/config"
-	"starling/node/config/machine"
 	"starling/node/executor/batch"
 	"starling/node/executor/container/rootless"
 	"starling/node/executor/slurm"
@@ -39,7 +38,7 @@ func openSlurm(c config.Config, log *slog.Logger) (batch.Options, despatch.Regis
 			return batch.Options{}, despatch.Registration{}, err
 		}
 	}
-	free, err := machine.FreeSpace(s.Directory)
+	free, err := config.FreeSpace(s.Directory)
 	if err != nil {
 		return batch.Options{}, despatch.Registration{}, err
 	}

@@ -6,7 +6,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"starling/node/config"
-	"starling/node/config/machine"
 	"starling/node/data/blob"
 )
 
@@ -17,7 +16,7 @@ func openUserFiles(c config.Config, metrics prometheus.Registerer) (*blob.Store,
 	}
 	s, err := blob.Open(blob.Options{
 		Dir: filepath.Join(c.Data, userFilesDir), Space: int64(c.UserFiles.Space), Reserve: reserve,
-		Free: func() (uint64, error) { return machine.FreeSpace(c.Data) },
+		Free: func() (uint64, error) { return config.FreeSpace(c.Data) },
 	})
 	if err != nil {
 		return nil, err

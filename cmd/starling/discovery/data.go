@@ -10,8 +10,7 @@ import (
 
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/cli"
-	"starling/cmd/starling/internal/table"
-	"starling/cmd/starling/internal/words"
+	"starling/cmd/starling/internal/display"
 	"starling/node/offers"
 )
 
@@ -59,7 +58,7 @@ A session reads them with starling run --data NAME.`,
 				}
 			}
 			if missing > 0 {
-				return errors.New("no data were found for " + words.Many(missing, "name"))
+				return errors.New("no data were found for " + display.Many(missing, "name"))
 			}
 			return nil
 		},
@@ -67,19 +66,19 @@ A session reads them with starling run --data NAME.`,
 }
 
 func printWhereabouts(a *cli.App, w offers.Whereabouts) error {
-	name := words.Clean(w.Name)
+	name := display.Clean(w.Name)
 	if w.Files == 0 {
-		cli.Say(a.Out, "%s: %s", name, words.Clean(w.Problem))
+		cli.Say(a.Out, "%s: %s", name, display.Clean(w.Problem))
 		return nil
 	}
-	cli.Say(a.Out, "%s: %s, %s, says %s", name, words.Many(w.Files, "file"), sizeOr(w.Bytes), words.Clean(w.Catalogue))
+	cli.Say(a.Out, "%s: %s, %s, says %s", name, display.Many(w.Files, "file"), sizeOr(w.Bytes), display.Clean(w.Catalogue))
 	if w.Problem != "" {
-		cli.Say(a.Out, "  as it was at %s; now: %s", words.Instant(w.Asked.Time, time.Now()), words.Clean(w.Problem))
+		cli.Say(a.Out, "  as it was at %s; now: %s", display.Instant(w.Asked.Time, time.Now()), display.Clean(w.Problem))
 	}
 	for _, sum := range w.Checksums {
-		cli.Say(a.Out, "  %s %s", words.Clean(sum.Type), words.Clean(sum.Value))
+		cli.Say(a.Out, "  %s %s", display.Clean(sum.Type), display.Clean(sum.Value))
 	}
-	copies := table.New(table.Column{Name: "COPY AT", Flexible: true}, table.Column{Name: "FILES", Right: true}, table.Column{Name: "SIZE", Right: true}, table.Column{Name: "ON", Optional: true})
+	copies := display.NewTable(display.Column{Name: "COPY AT", Flexible: true}, display.Column{Name: "FILES", Right: true}, display.Column{Name: "SIZE", Right: true}, display.Column{Name: "ON", Optional: true})
 	for _, c := range w.Copies {
 		on := ""
 		if c.Tape {
@@ -94,9 +93,9 @@ func printWhereabouts(a *cli.App, w offers.Whereabouts) error {
 		return nil
 	}
 	cli.Say(a.Out, "")
-	sites := table.New(table.Column{Name: "TO SITE", Flexible: true}, table.Column{Name: "TAKES", Right: true}, table.Column{Name: "MOVES", Right: true})
+	sites := display.NewTable(display.Column{Name: "TO SITE", Flexible: true}, display.Column{Name: "TAKES", Right: true}, display.Column{Name: "MOVES", Right: true})
 	for _, s := range w.Sites {
-		sites.Add(string(s.Node), words.Duration(time.Duration(s.Seconds*float64(time.Second))), words.Size(s.Moved))
+		sites.Add(string(s.Node), display.Duration(time.Duration(s.Seconds*float64(time.Second))), display.Size(s.Moved))
 	}
 	return a.WriteTable(sites, "")
 }
@@ -105,5 +104,5 @@ func sizeOr(bytes int64) string {
 	if bytes <= 0 {
 		return "of unknown size"
 	}
-	return words.Size(bytes)
+	return display.Size(bytes)
 }

@@ -9,7 +9,7 @@ import (
 
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/client"
-	"starling/cmd/starling/internal/table"
+	"starling/cmd/starling/internal/display"
 	"starling/federation/software"
 )
 
@@ -58,15 +58,15 @@ whose name or description it stands.`,
 }
 
 // softwareTable has a row for each version, and the description below the first of each program.
-func softwareTable(list []software.Program) *table.Table {
-	t := table.New(
-		table.Column{Name: "name", Flexible: true},
-		table.Column{Name: "version"},
-		table.Column{Name: "status", Optional: true},
-		table.Column{Name: "for", Optional: true},
-		table.Column{Name: "cores", Right: true, Optional: true},
-		table.Column{Name: "memory", Right: true, Optional: true},
-		table.Column{Name: "gpu", Optional: true},
+func softwareTable(list []software.Program) *display.Table {
+	t := display.NewTable(
+		display.Column{Name: "name", Flexible: true},
+		display.Column{Name: "version"},
+		display.Column{Name: "status", Optional: true},
+		display.Column{Name: "for", Optional: true},
+		display.Column{Name: "cores", Right: true, Optional: true},
+		display.Column{Name: "memory", Right: true, Optional: true},
+		display.Column{Name: "gpu", Optional: true},
 	)
 	told := ""
 	for _, p := range list {

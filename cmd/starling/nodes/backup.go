@@ -8,7 +8,7 @@ import (
 
 	"starling/cmd/starling/daemon"
 	"starling/cmd/starling/internal/cli"
-	"starling/cmd/starling/internal/words"
+	"starling/cmd/starling/internal/display"
 )
 
 // NewBackup returns the command that copies what a node has, while it runs.
@@ -75,7 +75,7 @@ same backup.`,
 // reportCopy prints what was copied. It returns an error if anything was left out.
 func reportCopy(a *cli.App, made daemon.Backup) error {
 	if !a.ForPrograms() {
-		cli.Say(a.Out, "%s has %s, %s", made.Directory, words.Many(made.Files, "file"), words.Size(made.Bytes))
+		cli.Say(a.Out, "%s has %s, %s", made.Directory, display.Many(made.Files, "file"), display.Size(made.Bytes))
 	} else if err := a.WriteDocument(made); err != nil {
 		return err
 	}

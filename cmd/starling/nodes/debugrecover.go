@@ -10,7 +10,7 @@ import (
 
 	"starling/cmd/starling/daemon"
 	"starling/cmd/starling/internal/cli"
-	"starling/cmd/starling/internal/words"
+	"starling/cmd/starling/internal/display"
 	"starling/consensus/recovery"
 )
 
@@ -71,11 +71,11 @@ func showRemnant(a *cli.App, data string) error {
 	write("server", "%s", found.Server)
 	write("federation", "%s", found.Federation)
 	if found.Recoveries > 0 {
-		write("recovered", "%s", words.Many(int(found.Recoveries), "time"))
+		write("recovered", "%s", display.Many(int(found.Recoveries), "time"))
 	}
 	write("log ends", "in term %d at entry %d", found.LastTerm, found.LastIndex)
 	write("applied", "up to entry %d", found.Applied)
-	write("outbox", "%s waiting", words.Many(found.Outbox, "record"))
+	write("outbox", "%s waiting", display.Many(found.Outbox, "record"))
 	for i, s := range found.Servers {
 		kind := "replica"
 		if s.Voter {

@@ -12,8 +12,7 @@ import (
 
 	"starling/cmd/starling/daemon"
 	"starling/cmd/starling/internal/cli"
-	"starling/cmd/starling/internal/table"
-	"starling/cmd/starling/internal/words"
+	"starling/cmd/starling/internal/display"
 	"starling/federation/identity"
 	"starling/node/store"
 )
@@ -111,15 +110,15 @@ func newestSessions(tx *store.Tx, live bool, limit int) ([]*store.Session, error
 	return found, err
 }
 
-func storedTable(sessions []*store.Session, now time.Time) *table.Table {
-	t := table.New(
-		table.Column{Name: "uuid"},
-		table.Column{Name: "phase"},
-		table.Column{Name: "changed", Right: true},
-		table.Column{Name: "user", Flexible: true},
+func storedTable(sessions []*store.Session, now time.Time) *display.Table {
+	t := display.NewTable(
+		display.Column{Name: "uuid"},
+		display.Column{Name: "phase"},
+		display.Column{Name: "changed", Right: true},
+		display.Column{Name: "user", Flexible: true},
 	)
 	for _, s := range sessions {
-		t.Add(s.ID.String(), string(s.Phase), words.Instant(s.Modified.Time(), now), string(s.Owners.User.ID))
+		t.Add(s.ID.String(), string(s.Phase), display.Instant(s.Modified.Time(), now), string(s.Owners.User.ID))
 	}
 	return t
 }

@@ -12,7 +12,7 @@ import (
 
 	"starling/api/despatch"
 	"starling/cmd/starling/internal/cli"
-	"starling/cmd/starling/internal/localhost"
+	"starling/cmd/starling/internal/client"
 	"starling/cmd/starling/internal/login"
 	"starling/federation/outbound"
 )
@@ -35,7 +35,7 @@ func despatchClient(a *cli.App, log *slog.Logger) (*despatch.Client, error) {
 		transport.TLSClientConfig = &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: authorities}
 	}
 	transport.MaxIdleConnsPerHost = 32 // each attempt holds a request, and sends files
-	transport.DialContext = localhost.Aware((&net.Dialer{Timeout: 10 * time.Second, KeepAlive: 15 * time.Second}).DialContext)
+	transport.DialContext = client.WithLocalhost((&net.Dialer{Timeout: 10 * time.Second, KeepAlive: 15 * time.Second}).DialContext)
 	find := func() (tokenSource, error) {
 		source, err := a.FindToken(c.Base)
 		return renewing(a, source, c.Base), err

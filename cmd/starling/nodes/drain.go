@@ -6,9 +6,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"starling/cmd/starling/internal/cli"
-	"starling/cmd/starling/internal/table"
+	"starling/cmd/starling/internal/display"
 	"starling/cmd/starling/internal/when"
-	"starling/cmd/starling/internal/words"
 	"starling/node/maintenance"
 )
 
@@ -83,7 +82,7 @@ func whoDrains(executor string) string {
 	if executor == "" {
 		return "the node"
 	}
-	return "executor " + words.Clean(executor)
+	return "executor " + display.Clean(executor)
 }
 
 // closureText says in a sentence when no new work begins.
@@ -99,18 +98,18 @@ func closureText(c maintenance.Closure, a *cli.App) string {
 func closedText(c maintenance.Closure, now time.Time) string {
 	text := "takes no new work"
 	if c.From.After(now) {
-		text += " from " + words.Instant(c.From, now)
+		text += " from " + display.Instant(c.From, now)
 	}
 	if !c.To.IsZero() {
-		text += " until " + words.Instant(c.To, now)
+		text += " until " + display.Instant(c.To, now)
 	}
 	return text
 }
 
-func runningTable(list []maintenance.Running, a *cli.App) *table.Table {
-	t := table.New(table.Column{Name: "session"}, table.Column{Name: "user", Flexible: true}, table.Column{Name: "name", Flexible: true}, table.Column{Name: "ends"})
+func runningTable(list []maintenance.Running, a *cli.App) *display.Table {
+	t := display.NewTable(display.Column{Name: "session"}, display.Column{Name: "user", Flexible: true}, display.Column{Name: "name", Flexible: true}, display.Column{Name: "ends"})
 	for _, r := range list {
-		t.Add(r.UUID, r.User, r.Name, words.Instant(r.Ends, a.Now()))
+		t.Add(r.UUID, r.User, r.Name, display.Instant(r.Ends, a.Now()))
 	}
 	return t
 }

@@ -17,7 +17,6 @@ import (
 	"starling/api/ivoa"
 	"starling/cmd/starling/daemon"
 	"starling/cmd/starling/internal/cli"
-	"starling/cmd/starling/internal/logging"
 	"starling/node/config"
 	"starling/node/executor"
 )
@@ -74,7 +73,7 @@ configuration also apply here. starling config prints them.`,
 			if err != nil {
 				return err
 			}
-			return work(a, cmd.Context(), r, c, logging.New(a.Err, c.Log))
+			return work(a, cmd.Context(), r, c, daemon.NewLogger(a.Err, c.Log))
 		},
 	}
 	f := cmd.Flags()

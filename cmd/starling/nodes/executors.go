@@ -12,8 +12,7 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/cli"
-	"starling/cmd/starling/internal/table"
-	"starling/cmd/starling/internal/words"
+	"starling/cmd/starling/internal/display"
 	"starling/federation/identity"
 	"starling/node/dispatch"
 )
@@ -60,13 +59,13 @@ func noExecutors(roles []string) string {
 	return "no executors that you may see: only operators see all"
 }
 
-func executorTable(executors []dispatch.Executor, now time.Time) *table.Table {
-	t := table.New(
-		table.Column{Name: "name", Flexible: true},
-		table.Column{Name: "capacity"},
-		table.Column{Name: "running", Right: true},
-		table.Column{Name: "seen", Right: true},
-		table.Column{Name: "works"},
+func executorTable(executors []dispatch.Executor, now time.Time) *display.Table {
+	t := display.NewTable(
+		display.Column{Name: "name", Flexible: true},
+		display.Column{Name: "capacity"},
+		display.Column{Name: "running", Right: true},
+		display.Column{Name: "seen", Right: true},
+		display.Column{Name: "works"},
 	)
 	for _, e := range executors {
 		t.Add(e.Name, capacityText(e.Capacity), fmt.Sprint(e.Running), seenText(e, now), worksText(e, now))
@@ -75,7 +74,7 @@ func executorTable(executors []dispatch.Executor, now time.Time) *table.Table {
 			t.Below("a session gets at most " + machinesText(e.Machines))
 		}
 		for _, name := range slices.Sorted(maps.Keys(e.Attributes)) {
-			t.Below(name + ": " + words.Clean(strings.Join(e.Attributes[name], ", ")))
+			t.Below(name + ": " + display.Clean(strings.Join(e.Attributes[name], ", ")))
 		}
 		if e.Shared {
 			t.Below("others use its machines too: starts are expected, not promised")
@@ -138,7 +137,7 @@ func capacityText(c despatch.Capacity) string {
 }
 
 func seenText(e dispatch.Executor, now time.Time) string {
-	text := words.In(e.LastSeen, now)
+	text := display.In(e.LastSeen, now)
 	if e.SignedOff {
 		return text + ", signed off"
 	}
@@ -165,17 +164,17 @@ func worksText(e dispatch.Executor, now time.Time) string {
 		case !w.End.After(now):
 			continue
 		case w.Start.After(now):
-			return "from " + words.Instant(w.Start, now)
+			return "from " + display.Instant(w.Start, now)
 		case !drained.IsZero() && drained.Before(w.End):
-			return "until " + words.Instant(drained, now)
+			return "until " + display.Instant(drained, now)
 		}
-		return "until " + words.Instant(w.End, now)
+		return "until " + display.Instant(w.End, now)
 	}
 	switch {
 	case len(e.Windows) > 0:
 		return "no more"
 	case !drained.IsZero():
-		return "until " + words.Instant(drained, now)
+		return "until " + display.Instant(drained, now)
 	}
 	return "always"
 }

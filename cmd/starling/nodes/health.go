@@ -16,8 +16,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"starling/cmd/starling/internal/cli"
-	"starling/cmd/starling/internal/localhost"
-	"starling/cmd/starling/internal/words"
+	"starling/cmd/starling/internal/client"
+	"starling/cmd/starling/internal/display"
 	"starling/node/config"
 )
 
@@ -62,7 +62,7 @@ type healthQuestion struct {
 }
 
 func readHealthFlags(a *cli.App, cmd *cobra.Command, file string) (healthQuestion, error) {
-	transport := &http.Transport{DialContext: localhost.Aware((&net.Dialer{}).DialContext)}
+	transport := &http.Transport{DialContext: client.WithLocalhost((&net.Dialer{}).DialContext)}
 	q := healthQuestion{client: &http.Client{
 		Transport:     transport,
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
@@ -172,7 +172,7 @@ func tellHealth(a *cli.App, ctx context.Context, ask healthQuestion) error {
 		}
 		cli.Say(a.Out, "the node at %s %s", ask.url, state)
 		for _, p := range said.Planned {
-			cli.Say(a.Out, "%s", words.Local(p, a.Now()))
+			cli.Say(a.Out, "%s", display.Local(p, a.Now()))
 		}
 		for _, m := range said.Messages {
 			cli.Say(a.Err, "! %s", m)

@@ -8,7 +8,7 @@ import (
 
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/client"
-	"starling/cmd/starling/internal/words"
+	"starling/cmd/starling/internal/display"
 	"starling/federation/digest"
 	"starling/node"
 	"starling/scheduling/transfer"
@@ -35,7 +35,7 @@ func tellNode(a *cli.App, n client.Node) {
 	row("links", namesOf(n.Links, linkText)...)
 	row("costs", namesOf(n.Rates, rateText)...)
 	if n.ComputePerformance > 0 {
-		row("speed", words.Amount(n.ComputePerformance)+" GFLOP/s of a core")
+		row("speed", display.Amount(n.ComputePerformance)+" GFLOP/s of a core")
 	}
 }
 
@@ -50,7 +50,7 @@ func boundText(n client.Node) string {
 	if n.MaxDurationSeconds <= 0 {
 		return ""
 	}
-	return ", for at most " + words.Duration(seconds(n.MaxDurationSeconds))
+	return ", for at most " + display.Duration(seconds(n.MaxDurationSeconds))
 }
 
 // levelsText says what one session could get, from when on.
@@ -61,7 +61,7 @@ func levelsText(levels []node.Level, age float64) (texts []string) {
 		}
 		when := "now"
 		if after := l.AfterSeconds - age; after > 0 {
-			when = "in " + words.Duration(seconds(after))
+			when = "in " + display.Duration(seconds(after))
 		}
 		texts = append(texts, fmt.Sprintf("%s: %s", when, capacityText(l.Free)))
 	}
@@ -91,9 +91,9 @@ func speedText(bandwidth float64, samples int) string {
 	if bandwidth <= 0 {
 		return ""
 	}
-	text := " at " + words.Size(int64(min(bandwidth, 1e18))) + "/s"
+	text := " at " + display.Size(int64(min(bandwidth, 1e18))) + "/s"
 	if samples > 0 {
-		text += ", learned from " + words.Many(samples, "transfer")
+		text += ", learned from " + display.Many(samples, "transfer")
 	}
 	return text
 }
@@ -106,7 +106,7 @@ func rateText(r digest.Rate) string {
 		of    string
 	}{{r.Hour, "a session"}, {r.CoreHour, "a core"}, {r.MemoryHour, "a GiB of memory"}, {r.StorageHour, "a GiB of storage"}, {r.GPUHour, "a GPU"}} {
 		if p.value > 0 {
-			parts = append(parts, strings.TrimSpace(words.Amount(p.value)+" "+r.Unit)+" an hour of "+p.of)
+			parts = append(parts, strings.TrimSpace(display.Amount(p.value)+" "+r.Unit)+" an hour of "+p.of)
 		}
 	}
 	name := cmp.Or(r.Type[strings.LastIndexByte(r.Type, ':')+1:], r.Type)

@@ -9,8 +9,7 @@ import (
 
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/client"
-	"starling/cmd/starling/internal/table"
-	"starling/cmd/starling/internal/words"
+	"starling/cmd/starling/internal/display"
 	"starling/node/cluster"
 )
 
@@ -42,7 +41,7 @@ The lines below the table count the nodes that have and use each key.`,
 			if a.ForPrograms() {
 				return a.WriteDocument(list)
 			}
-			t := table.New(table.Column{Name: "node"}, table.Column{Name: "state"}, table.Column{Name: "encrypts with"}, table.Column{Name: "reads also", Flexible: true})
+			t := display.NewTable(display.Column{Name: "node"}, display.Column{Name: "state"}, display.Column{Name: "encrypts with"}, display.Column{Name: "reads also", Flexible: true})
 			for _, n := range list.Nodes {
 				if n.Member == nil {
 					t.Add(n.Name, "alive", "", "")
@@ -86,7 +85,7 @@ func keyCounts(nodes []client.Node) (lines []string) {
 		}
 	}
 	for _, key := range keys {
-		lines = append(lines, fmt.Sprintf("%s: %d of %d living nodes have it, %d encrypt with it", words.Clean(key), has[key], all, uses[key]))
+		lines = append(lines, fmt.Sprintf("%s: %d of %d living nodes have it, %d encrypt with it", display.Clean(key), has[key], all, uses[key]))
 	}
 	return lines
 }

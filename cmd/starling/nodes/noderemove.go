@@ -6,7 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"starling/cmd/starling/internal/cli"
-	"starling/cmd/starling/internal/words"
+	"starling/cmd/starling/internal/display"
 )
 
 func newRemoveNode(a *cli.App) *cobra.Command {
@@ -33,11 +33,11 @@ To remove a node that still runs, use starling leave.`,
 			if a.ForPrograms() {
 				return a.WriteDocument(map[string]any{"removed": args[0], "listedBy": remembering})
 			}
-			fmt.Fprintf(a.Out, "%s is no longer a member\n", words.Clean(args[0]))
+			fmt.Fprintf(a.Out, "%s is no longer a member\n", display.Clean(args[0]))
 			for _, r := range remembering {
-				fmt.Fprintf(a.Out, "%s still lists it: %s\n", words.Clean(r.Node), words.Clean(r.Detail))
+				fmt.Fprintf(a.Out, "%s still lists it: %s\n", display.Clean(r.Node), display.Clean(r.Detail))
 			}
-			cli.Say(a.Err, "it joins again if its machine comes back: `starling nodes revoke %s` keeps it out", words.Clean(args[0]))
+			cli.Say(a.Err, "it joins again if its machine comes back: `starling nodes revoke %s` keeps it out", display.Clean(args[0]))
 			return nil
 		},
 	}

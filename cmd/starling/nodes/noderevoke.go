@@ -6,8 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"starling/cmd/starling/internal/cli"
-	"starling/cmd/starling/internal/table"
-	"starling/cmd/starling/internal/words"
+	"starling/cmd/starling/internal/display"
 	"starling/federation/certificate"
 	"starling/node/cluster"
 )
@@ -58,13 +57,13 @@ nodes keys --help).`,
 				return a.WriteDocument(out)
 			}
 			for _, r := range out.Revocations {
-				cli.Say(a.Out, "%s of %s is revoked", words.Clean(string(r.Fingerprint)), words.Clean(string(r.Node)))
+				cli.Say(a.Out, "%s of %s is revoked", display.Clean(string(r.Fingerprint)), display.Clean(string(r.Node)))
 			}
 			if out.Removed {
-				cli.Say(a.Out, "%s is removed from the log", words.Clean(order.Node))
+				cli.Say(a.Out, "%s is removed from the log", display.Clean(order.Node))
 			}
 			for _, m := range out.Messages {
-				cli.Say(a.Err, "%s", words.Clean(m))
+				cli.Say(a.Err, "%s", display.Clean(m))
 			}
 			return nil
 		},
@@ -95,9 +94,9 @@ func newRevokedNodes(a *cli.App) *cobra.Command {
 			if a.ForPrograms() {
 				return a.WriteDocument(list)
 			}
-			t := table.New(table.Column{Name: "node"}, table.Column{Name: "revoked"}, table.Column{Name: "by"}, table.Column{Name: "reason", Flexible: true})
+			t := display.NewTable(display.Column{Name: "node"}, display.Column{Name: "revoked"}, display.Column{Name: "by"}, display.Column{Name: "reason", Flexible: true})
 			for _, r := range list.Revocations {
-				t.Add(string(r.Node), words.Instant(r.Time.Time(), a.Now()), string(r.By), r.Reason)
+				t.Add(string(r.Node), display.Instant(r.Time.Time(), a.Now()), string(r.By), r.Reason)
 				t.Below(string(r.Fingerprint))
 			}
 			return a.WriteTable(t, "no certificate was revoked")

@@ -9,7 +9,7 @@ import (
 
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/client"
-	"starling/cmd/starling/internal/words"
+	"starling/cmd/starling/internal/display"
 )
 
 func NewNodes(a *cli.App) *cobra.Command {
@@ -82,7 +82,7 @@ json.`,
 func showNode(a *cli.App, nodes []client.Node, name string) error {
 	i := slices.IndexFunc(nodes, func(n client.Node) bool { return n.Name == name })
 	if i < 0 {
-		return fmt.Errorf("there is no node %s in the federation (starling nodes lists them)", words.Clean(name))
+		return fmt.Errorf("there is no node %s in the federation (starling nodes lists them)", display.Clean(name))
 	}
 	if a.ForPrograms() {
 		return a.WriteDocument(nodes[i])

@@ -8,20 +8,19 @@ import (
 	"time"
 
 	"starling/cmd/starling/internal/client"
-	"starling/cmd/starling/internal/table"
-	"starling/cmd/starling/internal/words"
+	"starling/cmd/starling/internal/display"
 	"starling/node/cluster"
 )
 
 // A nodeView is a table of nodes: its columns, and what stands in them.
 type nodeView struct {
-	columns []table.Column
+	columns []display.Column
 	cells   func(client.Node) []string
 	passing []string // columns that change as time passes, or all the time
 }
 
 var availabilityView = nodeView{
-	columns: []table.Column{
+	columns: []display.Column{
 		{Name: "node", Flexible: true}, {Name: "state"}, {Name: "cores", Right: true}, {Name: "memory", Right: true}, {Name: "gpus", Right: true, Optional: true},
 		{Name: "queue", Right: true}, {Name: "run", Right: true}, {Name: "role"}, {Name: "heard", Right: true},
 	},
@@ -41,7 +40,7 @@ var availabilityView = nodeView{
 }
 
 var logView = nodeView{
-	columns: []table.Column{
+	columns: []display.Column{
 		{Name: "node"}, {Name: "state"}, {Name: "role"}, {Name: "applied", Right: true}, {Name: "lag", Right: true},
 		{Name: "outbox", Right: true}, {Name: "heard", Right: true}, {Name: "url", Flexible: true},
 	},
@@ -56,8 +55,8 @@ var logView = nodeView{
 }
 
 // table sets nodes in this view's columns.
-func (v nodeView) table(nodes []client.Node, now time.Time) *table.Table {
-	t := table.New(v.columns...)
+func (v nodeView) table(nodes []client.Node, now time.Time) *display.Table {
+	t := display.NewTable(v.columns...)
 	for _, n := range nodes {
 		t.Add(v.cells(n)...)
 		if n.Member != nil && n.Member.Trouble != "" {
@@ -67,7 +66,7 @@ func (v nodeView) table(nodes []client.Node, now time.Time) *table.Table {
 			t.Below(fmt.Sprintf("its clock is %s", skewText(n.Member.ClockSkewSeconds)))
 		}
 		if n.Availability != nil && n.Maintenance != "" {
-			t.Below(words.Local(n.Maintenance, now))
+			t.Below(display.Local(n.Maintenance, now))
 		}
 	}
 	return t
@@ -117,16 +116,16 @@ func heardText(n client.Node) string {
 		return "never"
 	}
 	if age := seconds(n.AgeSeconds); age >= time.Second {
-		return words.Duration(age.Round(time.Second)) + " ago"
+		return display.Duration(age.Round(time.Second)) + " ago"
 	}
 	return "now"
 }
 
 func skewText(skew float64) string {
 	if skew < 0 {
-		return words.Duration(seconds(-skew)) + " behind this node's"
+		return display.Duration(seconds(-skew)) + " behind this node's"
 	}
-	return words.Duration(seconds(skew)) + " ahead of this node's"
+	return display.Duration(seconds(skew)) + " ahead of this node's"
 }
 
 func seconds(s float64) time.Duration { return time.Duration(s * float64(time.Second)) }

@@ -14,7 +14,7 @@ import (
 
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/client"
-	"starling/cmd/starling/internal/words"
+	"starling/cmd/starling/internal/display"
 )
 
 // watchNodes shows the nodes and what changes until ctx ends, which is no failure.
@@ -190,17 +190,17 @@ func draw(a *cli.App, known flock, view nodeView) error {
 		return err
 	}
 	lines := strings.Split(strings.TrimRight(text.String(), "\n"), "\n")
-	foot := fmt.Sprintf("%s  %s", a.Now().Format(time.TimeOnly), words.Many(len(known.nodes), "node"))
+	foot := fmt.Sprintf("%s  %s", a.Now().Format(time.TimeOnly), display.Many(len(known.nodes), "node"))
 	if known.lost != "" {
-		foot = words.Clean(known.lost) + "; trying again"
+		foot = display.Clean(known.lost) + "; trying again"
 	}
 	if room := a.OutHeight - 2; room > 0 && len(lines) > room {
-		foot += fmt.Sprintf("; %s more than the screen has room for", words.Many(len(lines)-room, "line"))
+		foot += fmt.Sprintf("; %s more than the screen has room for", display.Many(len(lines)-room, "line"))
 		lines = lines[:room]
 	}
 	var screen strings.Builder
 	screen.WriteString(home)
-	for _, line := range append(lines, words.Cut(foot, a.OutWidth-1)) {
+	for _, line := range append(lines, display.Cut(foot, a.OutWidth-1)) {
 		screen.WriteString(line + clearLine + "\n")
 	}
 	_, err := fmt.Fprint(a.Out, screen.String(), clearRest)

@@ -13,9 +13,8 @@ import (
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/asking"
 	"starling/cmd/starling/internal/cli"
-	"starling/cmd/starling/internal/table"
+	"starling/cmd/starling/internal/display"
 	"starling/cmd/starling/internal/when"
-	"starling/cmd/starling/internal/words"
 	"starling/federation/identity"
 	"starling/node/explain"
 	"starling/node/offers"
@@ -133,28 +132,28 @@ func (q *checking) offline(a *cli.App, cmd *cobra.Command, media ivoa.Media, bod
 
 // printCheck shows a decision and how it was come to.
 func printCheck(a *cli.App, c *explain.PolicyCheck) error {
-	who := words.Clean(c.As.User)
+	who := display.Clean(c.As.User)
 	if len(c.As.Groups) > 0 {
-		who += ", in " + words.Clean(strings.Join(c.As.Groups, " "))
+		who += ", in " + display.Clean(strings.Join(c.As.Groups, " "))
 	}
 	if c.As.Proposal != "" {
-		who += ", for " + words.Clean(c.As.Proposal)
+		who += ", for " + display.Clean(c.As.Proposal)
 	}
 	decided := "no rule forbids it"
 	if c.Rule != "" {
-		decided = "by " + words.Clean(c.Rule)
+		decided = "by " + display.Clean(c.Rule)
 	}
-	cli.Say(a.Out, "%s at %s for %s: %s", c.Result, words.Clean(string(c.Node)), who, decided)
+	cli.Say(a.Out, "%s at %s for %s: %s", c.Result, display.Clean(string(c.Node)), who, decided)
 	for _, text := range c.Messages {
 		cli.Label(a.Out, a.OutWidth, 2, "", text)
 	}
 	o := c.Offer
-	begins := words.Start(o.Start, a.Now())
+	begins := display.Start(o.Start, a.Now())
 	if a.Now().Sub(o.Start) > time.Minute { // --at
-		begins = "at " + words.Instant(o.Start, a.Now())
+		begins = "at " + display.Instant(o.Start, a.Now())
 	}
 	cli.Label(a.Out, a.OutWidth, 2, "", fmt.Sprintf("judged for an offer that begins %s: %s, %d GiB memory%s",
-		begins, words.Many(int(o.Cores), "core"), o.Memory, priceText(o.Price)))
+		begins, display.Many(int(o.Cores), "core"), o.Memory, priceText(o.Price)))
 	if len(c.Rules) > 0 {
 		cli.Say(a.Out, "")
 		if err := a.WriteTable(stepTable(c.Rules), ""); err != nil {
@@ -182,7 +181,7 @@ func printCheck(a *cli.App, c *explain.PolicyCheck) error {
 
 func priceText(price map[string]float64) string {
 	if value, known := price[monetaryName]; known {
-		return ", for " + words.Amount(value)
+		return ", for " + display.Amount(value)
 	}
 	return ""
 }
@@ -190,8 +189,8 @@ func priceText(price map[string]float64) string {
 // monetaryName is the resource that money is.
 const monetaryName = "monetary"
 
-func stepTable(steps []policy.Step) *table.Table {
-	t := table.New(table.Column{Name: "rule", Flexible: true}, table.Column{Name: "then"}, table.Column{Name: "result"})
+func stepTable(steps []policy.Step) *display.Table {
+	t := display.NewTable(display.Column{Name: "rule", Flexible: true}, display.Column{Name: "then"}, display.Column{Name: "result"})
 	for _, s := range steps {
 		t.Add(s.Rule, string(s.Then), s.Result.String())
 		if s.Detail != "" {
@@ -201,18 +200,18 @@ func stepTable(steps []policy.Step) *table.Table {
 	return t
 }
 
-func capTable(caps []policy.Ceiling) *table.Table {
-	t := table.New(table.Column{Name: "cap"}, table.Column{Name: "most", Right: true}, table.Column{Name: "by rule", Flexible: true})
+func capTable(caps []policy.Ceiling) *display.Table {
+	t := display.NewTable(display.Column{Name: "cap"}, display.Column{Name: "most", Right: true}, display.Column{Name: "by rule", Flexible: true})
 	for _, c := range caps {
 		t.Add(c.What, c.String(), c.Rule)
 	}
 	return t
 }
 
-func quotaTable(list []policy.Standing, offline bool) *table.Table {
-	t := table.New(
-		table.Column{Name: "quota", Flexible: true}, table.Column{Name: "of"}, table.Column{Name: "used", Right: true},
-		table.Column{Name: "asked", Right: true}, table.Column{Name: "limit", Right: true}, table.Column{Name: "", Optional: true},
+func quotaTable(list []policy.Standing, offline bool) *display.Table {
+	t := display.NewTable(
+		display.Column{Name: "quota", Flexible: true}, display.Column{Name: "of"}, display.Column{Name: "used", Right: true},
+		display.Column{Name: "asked", Right: true}, display.Column{Name: "limit", Right: true}, display.Column{Name: "", Optional: true},
 	)
 	number := func(v float64) string { return strconv.FormatFloat(v, 'g', 6, 64) }
 	for _, s := range list {

@@ -8,7 +8,6 @@ import (
 
 	"starling/cmd/starling/daemon"
 	"starling/cmd/starling/internal/cli"
-	"starling/cmd/starling/internal/logging"
 	"starling/node/config"
 )
 
@@ -58,7 +57,7 @@ A federation of two on this machine:
 			if err != nil {
 				return err
 			}
-			o := daemon.Options{Config: c, Version: cli.Version(), Log: logging.New(a.Err, c.Log)}
+			o := daemon.Options{Config: c, Version: cli.Version(), Log: daemon.NewLogger(a.Err, c.Log)}
 			if cmp.Or(file, a.Getenv("STARLING_CONFIG")) != "" {
 				o.Reload = load
 			}

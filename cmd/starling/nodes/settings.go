@@ -10,7 +10,6 @@ import (
 
 	"starling/cmd/starling/internal/cli"
 	"starling/node/config"
-	"starling/node/config/machine"
 )
 
 // settings are where a command's configuration comes from, beside the
@@ -50,7 +49,7 @@ func loadConfig(a *cli.App, flags *pflag.FlagSet, from settings) (config.Config,
 		from.measured = new(config.Capacity)
 	}
 	if *from.measured == (config.Capacity{}) {
-		if *from.measured, err = machine.Capacity(c.Data); err != nil {
+		if *from.measured, err = config.MachineCapacity(c.Data); err != nil {
 			return config.Config{}, err
 		}
 	}

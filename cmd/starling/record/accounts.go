@@ -6,8 +6,7 @@ import (
 	"starling/accounting"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/client"
-	"starling/cmd/starling/internal/table"
-	"starling/cmd/starling/internal/words"
+	"starling/cmd/starling/internal/display"
 )
 
 func NewAccounts(a *cli.App) *cobra.Command {
@@ -46,19 +45,19 @@ func NewAccounts(a *cli.App) *cobra.Command {
 	return cmd
 }
 
-func accountTable(accounts []accounting.Account) *table.Table {
-	t := table.New(
-		table.Column{Name: "owner", Flexible: true},
-		table.Column{Name: "period"},
-		table.Column{Name: "resource"},
-		table.Column{Name: "side"},
-		table.Column{Name: "balance", Right: true},
-		table.Column{Name: "unit", Optional: true},
-		table.Column{Name: "on record", Optional: true},
+func accountTable(accounts []accounting.Account) *display.Table {
+	t := display.NewTable(
+		display.Column{Name: "owner", Flexible: true},
+		display.Column{Name: "period"},
+		display.Column{Name: "resource"},
+		display.Column{Name: "side"},
+		display.Column{Name: "balance", Right: true},
+		display.Column{Name: "unit", Optional: true},
+		display.Column{Name: "on record", Optional: true},
 	)
 	for _, acc := range accounts {
 		t.Add(acc.Owner.String(), string(acc.Period), string(acc.Resource), string(acc.Side),
-			words.Decimal(string(acc.Balance)), string(acc.Unit), notYet(acc.Pending))
+			display.Decimal(string(acc.Balance)), string(acc.Unit), notYet(acc.Pending))
 	}
 	return t
 }

@@ -12,7 +12,7 @@ import (
 	"starling/accounting"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/client"
-	"starling/cmd/starling/internal/words"
+	"starling/cmd/starling/internal/display"
 )
 
 func NewCorrect(a *cli.App) *cobra.Command {
@@ -177,9 +177,9 @@ func printAdjusted(a *cli.App, answer *client.Adjusted) error {
 	if answer.Duplicate {
 		cli.Say(a.Err, "this order was carried out before, with the same key; nothing has changed")
 	}
-	cli.Say(a.Out, "attempt %s of %s, %s", words.Clean(string(answer.HistoryRef)), words.Clean(answer.Owners.Payer().String()), words.Clean(string(answer.Period)))
+	cli.Say(a.Out, "attempt %s of %s, %s", display.Clean(string(answer.HistoryRef)), display.Clean(answer.Owners.Payer().String()), display.Clean(string(answer.Period)))
 	row := func(name, value string) { cli.Label(a.Out, a.OutWidth, len("  priced    "), "  "+name, value) }
-	row("used", words.Quantities(inForce(&answer.HistoryEntry)))
+	row("used", display.Quantities(inForce(&answer.HistoryEntry)))
 	row("priced", exactly(answer.Charges))
 	for _, adjustment := range answer.Adjustments {
 		row(adjustmentLabel(adjustment), adjustmentText(adjustment))
@@ -219,7 +219,7 @@ func exactly(list []accounting.Quantity) string {
 		if q.Name != accounting.Monetary {
 			text += " " + string(q.Name)
 		}
-		parts = append(parts, words.Clean(text))
+		parts = append(parts, display.Clean(text))
 	}
 	return strings.Join(parts, ", ")
 }

@@ -10,8 +10,8 @@ import (
 	"starling/accounting"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/client"
+	"starling/cmd/starling/internal/display"
 	"starling/cmd/starling/internal/when"
-	"starling/cmd/starling/internal/words"
 )
 
 func NewAllocate(a *cli.App) *cobra.Command {
@@ -127,9 +127,9 @@ limit applies to everything below it.`,
 			if a.ForPrograms() {
 				return a.WriteDocument(answer)
 			}
-			text := words.Clean(answer.Owner.String() + " " + answer.Name)
+			text := display.Clean(answer.Owner.String() + " " + answer.Name)
 			if !answer.Parent.IsZero() {
-				text += ", part of " + words.Clean(answer.Parent.String())
+				text += ", part of " + display.Clean(answer.Parent.String())
 			}
 			cli.Say(a.Out, "%s", text)
 			return nil

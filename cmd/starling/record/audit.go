@@ -10,9 +10,8 @@ import (
 	"starling/accounting"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/client"
-	"starling/cmd/starling/internal/table"
+	"starling/cmd/starling/internal/display"
 	"starling/cmd/starling/internal/when"
-	"starling/cmd/starling/internal/words"
 )
 
 func NewAudit(a *cli.App) *cobra.Command {
@@ -80,22 +79,22 @@ func printAudit(a *cli.App, cmd *cobra.Command, list *client.AuditList) error {
 }
 
 // auditTable has two lines of each record: an object's name is half a line by itself.
-func auditTable(entries []accounting.AuditEntry, now time.Time) *table.Table {
-	t := table.New(
-		table.Column{Name: "time", Right: true},
-		table.Column{Name: "decision"},
-		table.Column{Name: "user", Flexible: true},
-		table.Column{Name: "action"},
-		table.Column{Name: "node"},
-		table.Column{Name: "times", Right: true, Optional: true},
-		table.Column{Name: "on record", Optional: true},
+func auditTable(entries []accounting.AuditEntry, now time.Time) *display.Table {
+	t := display.NewTable(
+		display.Column{Name: "time", Right: true},
+		display.Column{Name: "decision"},
+		display.Column{Name: "user", Flexible: true},
+		display.Column{Name: "action"},
+		display.Column{Name: "node"},
+		display.Column{Name: "times", Right: true, Optional: true},
+		display.Column{Name: "on record", Optional: true},
 	)
 	for _, e := range entries {
 		times := ""
 		if e.Count > 1 {
-			times = words.Amount(float64(e.Count))
+			times = display.Amount(float64(e.Count))
 		}
-		t.Add(words.Instant(e.Time.Time(), now), string(e.Decision), string(e.User), e.Action, through(e), times, notYet(e.Pending))
+		t.Add(display.Instant(e.Time.Time(), now), string(e.Decision), string(e.User), e.Action, through(e), times, notYet(e.Pending))
 		below := e.Object + ", by " + e.Rule
 		if e.Reason != "" {
 			below += ": " + e.Reason

@@ -5,7 +5,7 @@ import (
 
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/client"
-	"starling/cmd/starling/internal/table"
+	"starling/cmd/starling/internal/display"
 )
 
 func NewBudgets(a *cli.App) *cobra.Command {
@@ -66,17 +66,17 @@ func explainOverdrafts(a *cli.App, budgets []client.Budget) {
 
 // budgetTable lists budgets, with their owners and periods unless it is clear
 // whose they are.
-func budgetTable(budgets []client.Budget, whose bool) *table.Table {
-	t := table.New(
-		table.Column{Name: "owner", Flexible: whose, Optional: true},
-		table.Column{Name: "period", Optional: true},
-		table.Column{Name: "budget", Flexible: !whose},
-		table.Column{Name: "limit"},
-		table.Column{Name: "allocated", Right: true},
-		table.Column{Name: "charged", Right: true},
-		table.Column{Name: "held", Right: true},
-		table.Column{Name: "nodes", Right: true, Optional: true},
-		table.Column{Name: "left", Right: true},
+func budgetTable(budgets []client.Budget, whose bool) *display.Table {
+	t := display.NewTable(
+		display.Column{Name: "owner", Flexible: whose, Optional: true},
+		display.Column{Name: "period", Optional: true},
+		display.Column{Name: "budget", Flexible: !whose},
+		display.Column{Name: "limit"},
+		display.Column{Name: "allocated", Right: true},
+		display.Column{Name: "charged", Right: true},
+		display.Column{Name: "held", Right: true},
+		display.Column{Name: "nodes", Right: true, Optional: true},
+		display.Column{Name: "left", Right: true},
 	)
 	for _, b := range budgets {
 		owner, period, entrusted := b.Owner.String(), string(b.Period), string(b.Entrusted)

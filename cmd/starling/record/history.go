@@ -13,10 +13,8 @@ import (
 	"starling/accounting"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/client"
-	"starling/cmd/starling/internal/colour"
-	"starling/cmd/starling/internal/table"
+	"starling/cmd/starling/internal/display"
 	"starling/cmd/starling/internal/when"
-	"starling/cmd/starling/internal/words"
 )
 
 func NewHistory(a *cli.App) *cobra.Command {
@@ -82,7 +80,7 @@ CSV and JSON lines contain all attempts that match, unless --limit is given.`,
 					}
 					return a.WriteDocument(list)
 				}
-				t, add := HistoryTable(a.Now(), words.Ids)
+				t, add := HistoryTable(a.Now(), display.Ids)
 				next, err := c.HistoryRows(cmd.Context(), filter, all, add)
 				if err != nil {
 					return err
@@ -113,22 +111,22 @@ CSV and JSON lines contain all attempts that match, unless --limit is given.`,
 
 // HistoryTable returns a table of attempts, and what adds one. Short shortens their ids to those
 // that the reader can use; nil: none.
-func HistoryTable(now time.Time, short func([]string) []string) (t *table.Table, add func(accounting.HistoryRow)) {
-	t = table.New(
-		table.Column{Name: "attempt", Short: short},
-		table.Column{Name: "name", Flexible: true, Optional: true},
-		table.Column{Name: "phase", Paint: colour.Phase},
-		table.Column{Name: "opened", Right: true},
-		table.Column{Name: "took", Right: true},
-		table.Column{Name: "charged", Right: true, Flexible: true, Optional: true},
-		table.Column{Name: "on record", Optional: true},
+func HistoryTable(now time.Time, short func([]string) []string) (t *display.Table, add func(accounting.HistoryRow)) {
+	t = display.NewTable(
+		display.Column{Name: "attempt", Short: short},
+		display.Column{Name: "name", Flexible: true, Optional: true},
+		display.Column{Name: "phase", Paint: display.ColourPhase},
+		display.Column{Name: "opened", Right: true},
+		display.Column{Name: "took", Right: true},
+		display.Column{Name: "charged", Right: true, Flexible: true, Optional: true},
+		display.Column{Name: "on record", Optional: true},
 	)
 	return t, func(h accounting.HistoryRow) {
 		charged := ""
 		if h.Charged != nil {
-			charged = words.Quantities([]accounting.Quantity{*h.Charged})
+			charged = display.Quantities([]accounting.Quantity{*h.Charged})
 		}
-		t.Add(string(h.HistoryRef), h.Name, string(h.Phase), words.Instant(h.Opened.Time(), now), took(h.Opened, h.Ended), charged, notYet(h.Pending))
+		t.Add(string(h.HistoryRef), h.Name, string(h.Phase), display.Instant(h.Opened.Time(), now), took(h.Opened, h.Ended), charged, notYet(h.Pending))
 	}
 }
 
@@ -145,7 +143,7 @@ func took(opened, ended accounting.Instant) string {
 	if ended.IsZero() {
 		return ""
 	}
-	return words.Duration(ended.Time().Sub(opened.Time()))
+	return display.Duration(ended.Time().Sub(opened.Time()))
 }
 
 // PrintEntry shows the whole record of one attempt.
@@ -156,7 +154,7 @@ func PrintEntry(a *cli.App, h *accounting.HistoryEntry) error {
 	now := a.Now()
 	row := func(name, value string) { cli.Label(a.Out, a.OutWidth, len("executor  "), name, value) }
 	row("attempt", string(h.HistoryRef))
-	row("session", string(h.Session)+", attempt "+words.Amount(float64(h.Attempt)))
+	row("session", string(h.Session)+", attempt "+display.Amount(float64(h.Attempt)))
 	row("name", h.Name)
 	row("phase", string(h.Phase))
 	row("on record", notYet(h.Pending))
@@ -164,22 +162,22 @@ func PrintEntry(a *cli.App, h *accounting.HistoryEntry) error {
 	row("executor", cmp.Or(h.ExecutorName, string(h.Executor)))
 	row("user", string(h.Owners.User.ID))
 	row("paid by", h.Owners.Payer().String()+", "+string(h.Period))
-	row("opened", words.Instant(h.Opened.Time(), now))
-	row("started", words.Instant(h.Started.Time(), now))
-	row("ended", words.Instant(h.Ended.Time(), now))
+	row("opened", display.Instant(h.Opened.Time(), now))
+	row("started", display.Instant(h.Started.Time(), now))
+	row("ended", display.Instant(h.Ended.Time(), now))
 	row("took", took(h.Opened, h.Ended))
-	row("used", words.Quantities(inForce(h)))
+	row("used", display.Quantities(inForce(h)))
 	if h.Corrected != nil {
-		row("reported", words.Quantities(h.Resources))
+		row("reported", display.Quantities(h.Resources))
 	}
-	row("estimate", words.Quantities(h.Estimate))
+	row("estimate", display.Quantities(h.Estimate))
 	if len(h.Adjustments) > 0 {
-		row("priced", words.Quantities(h.Charges))
+		row("priced", display.Quantities(h.Charges))
 	}
 	for _, adjustment := range h.Adjustments {
 		row(adjustmentLabel(adjustment), adjustmentText(adjustment))
 	}
-	row("charged", words.Quantities(h.Billed()))
+	row("charged", display.Quantities(h.Billed()))
 	if h.Failure != nil {
 		row("failure", failureText(h.Failure))
 	}
@@ -196,16 +194,16 @@ func PrintEntry(a *cli.App, h *accounting.HistoryEntry) error {
 		row("file", fileText(f))
 	}
 	if h.Omitted > 0 {
-		row("and", words.Many(h.Omitted, "more report")+": starling history "+string(h.HistoryRef)+" --updates --all-pages")
+		row("and", display.Many(h.Omitted, "more report")+": starling history "+string(h.HistoryRef)+" --updates --all-pages")
 	}
 	for _, q := range h.Quality {
-		row("quality", q.ID+" "+words.Amount(q.Value)+" "+q.Description)
+		row("quality", q.ID+" "+display.Amount(q.Value)+" "+q.Description)
 	}
 	for _, l := range h.Log {
-		row("log", words.Instant(l.Time.Time(), now)+" "+l.Text)
+		row("log", display.Instant(l.Time.Time(), now)+" "+l.Text)
 	}
 	for _, n := range h.Notes {
-		row("note", words.Instant(n.Time.Time(), now)+" "+n.Text)
+		row("note", display.Instant(n.Time.Time(), now)+" "+n.Text)
 	}
 	return nil
 }
@@ -231,7 +229,7 @@ func failureText(f *accounting.Failure) string {
 		text += ", to be tried again"
 	}
 	if f.VetoSeconds > 0 {
-		text += ", not within " + words.Duration(time.Duration(f.VetoSeconds)*time.Second)
+		text += ", not within " + display.Duration(time.Duration(f.VetoSeconds)*time.Second)
 	}
 	return text
 }
@@ -239,16 +237,16 @@ func failureText(f *accounting.Failure) string {
 func exposureText(e accounting.Exposure, now time.Time) string {
 	text := e.ID
 	if !e.Start.IsZero() {
-		text += ", " + words.Instant(e.Start.Time(), now)
+		text += ", " + display.Instant(e.Start.Time(), now)
 	}
 	if !e.Start.IsZero() && !e.End.IsZero() {
-		text += ", " + words.Duration(e.End.Time().Sub(e.Start.Time()))
+		text += ", " + display.Duration(e.End.Time().Sub(e.Start.Time()))
 	}
 	return text
 }
 
 func fileText(f accounting.File) string {
-	text := f.Name + ", " + words.Size(f.Bytes)
+	text := f.Name + ", " + display.Size(f.Bytes)
 	if f.Location != "" {
 		text += ", " + f.Location
 	}
@@ -260,16 +258,16 @@ func printUpdates(a *cli.App, cmd *cobra.Command, list *client.UpdateList) error
 	if a.ForPrograms() {
 		return a.WriteDocument(list)
 	}
-	t := table.New(
-		table.Column{Name: "key"},
-		table.Column{Name: "time", Right: true},
-		table.Column{Name: "recorded", Right: true, Optional: true},
-		table.Column{Name: "type"},
-		table.Column{Name: "what", Flexible: true},
+	t := display.NewTable(
+		display.Column{Name: "key"},
+		display.Column{Name: "time", Right: true},
+		display.Column{Name: "recorded", Right: true, Optional: true},
+		display.Column{Name: "type"},
+		display.Column{Name: "what", Flexible: true},
 	)
 	now := a.Now()
 	for _, u := range list.Updates {
-		t.Add(string(u.Key), words.Instant(u.Time.Time(), now), words.Instant(u.Recorded.Time(), now), string(u.Type), updateText(u, now))
+		t.Add(string(u.Key), display.Instant(u.Time.Time(), now), display.Instant(u.Recorded.Time(), now), string(u.Type), updateText(u, now))
 	}
 	if err := a.WriteTable(t, cli.Nothing(cmd, "the executor reported nothing")); err != nil {
 		return err
@@ -281,7 +279,7 @@ func printUpdates(a *cli.App, cmd *cobra.Command, list *client.UpdateList) error
 func updateText(u accounting.Update, now time.Time) string {
 	switch {
 	case u.Exposure != nil:
-		return exposureText(*u.Exposure, now) + ", " + words.Many(len(u.Exposure.Files), "file")
+		return exposureText(*u.Exposure, now) + ", " + display.Many(len(u.Exposure.Files), "file")
 	case u.File != nil:
 		return fileText(*u.File)
 	}
@@ -295,5 +293,5 @@ func actionTime(action accounting.Action) string {
 	if action.Completed.IsZero() || action.Started.IsZero() {
 		return ""
 	}
-	return ", " + words.Duration(action.Completed.Time().Sub(action.Started.Time()))
+	return ", " + display.Duration(action.Completed.Time().Sub(action.Started.Time()))
 }

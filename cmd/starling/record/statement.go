@@ -8,9 +8,8 @@ import (
 	"starling/accounting"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/client"
-	"starling/cmd/starling/internal/table"
+	"starling/cmd/starling/internal/display"
 	"starling/cmd/starling/internal/when"
-	"starling/cmd/starling/internal/words"
 )
 
 func NewStatement(a *cli.App) *cobra.Command {
@@ -65,7 +64,7 @@ func printStatement(a *cli.App, s *client.Statement, sessions bool) error {
 	if s.Name != "" && s.Name != string(s.Owner.ID) {
 		name += " (" + s.Name + ")"
 	}
-	cli.Say(a.Out, "statement of %s for %s%s", words.Clean(name), words.Clean(string(s.Period)), span(s.Period))
+	cli.Say(a.Out, "statement of %s for %s%s", display.Clean(name), display.Clean(string(s.Period)), span(s.Period))
 	if len(s.Budgets) > 0 {
 		cli.Say(a.Out, "")
 		if err := a.WriteTable(budgetTable(s.Budgets, false), ""); err != nil {
@@ -82,7 +81,7 @@ func printStatement(a *cli.App, s *client.Statement, sessions bool) error {
 		return err
 	}
 	for _, one := range s.Sessions {
-		cli.Say(a.Out, "\nsession %s  %s%s", words.Clean(string(one.Session)), words.Clean(string(one.Phase)), endText(one, a.Now()))
+		cli.Say(a.Out, "\nsession %s  %s%s", display.Clean(string(one.Session)), display.Clean(string(one.Phase)), endText(one, a.Now()))
 		if err := printLines(a, one.Lines, "nothing"); err != nil {
 			return err
 		}
@@ -117,7 +116,7 @@ func endText(s accounting.SessionStatement, now time.Time) string {
 	if s.Ended.IsZero() {
 		return ""
 	}
-	return "  " + words.Instant(s.Ended.Time(), now)
+	return "  " + display.Instant(s.Ended.Time(), now)
 }
 
 // measure is a resource with its unit: "monetary (EUR)".
@@ -128,14 +127,14 @@ func measure(name accounting.Resource, unit accounting.Unit) string {
 	return string(name) + " (" + string(unit) + ")"
 }
 
-func statementTable(lines []accounting.StatementLine) *table.Table {
-	t := table.New(
-		table.Column{Name: "resource", Flexible: true},
-		table.Column{Name: "estimated", Right: true},
-		table.Column{Name: "used", Right: true},
-		table.Column{Name: "charged", Right: true},
-		table.Column{Name: "held", Right: true, Optional: true},
-		table.Column{Name: "unbilled", Right: true, Optional: true},
+func statementTable(lines []accounting.StatementLine) *display.Table {
+	t := display.NewTable(
+		display.Column{Name: "resource", Flexible: true},
+		display.Column{Name: "estimated", Right: true},
+		display.Column{Name: "used", Right: true},
+		display.Column{Name: "charged", Right: true},
+		display.Column{Name: "held", Right: true, Optional: true},
+		display.Column{Name: "unbilled", Right: true, Optional: true},
 	)
 	for _, l := range lines {
 		t.Add(measure(l.Resource, l.Unit), string(l.Estimated), string(l.Used), string(l.Charged), string(l.Held), string(l.Unbilled))
@@ -144,15 +143,15 @@ func statementTable(lines []accounting.StatementLine) *table.Table {
 }
 
 // adjustmentTable has the lines of which anything was adjusted.
-func adjustmentTable(lines []accounting.StatementLine) *table.Table {
-	t := table.New(
-		table.Column{Name: "adjusted", Flexible: true},
-		table.Column{Name: "priced", Right: true},
-		table.Column{Name: "corrected", Right: true, Optional: true},
-		table.Column{Name: "discounted", Right: true, Optional: true},
-		table.Column{Name: "refunded", Right: true, Optional: true},
-		table.Column{Name: "unbilled", Right: true, Optional: true},
-		table.Column{Name: "charged", Right: true},
+func adjustmentTable(lines []accounting.StatementLine) *display.Table {
+	t := display.NewTable(
+		display.Column{Name: "adjusted", Flexible: true},
+		display.Column{Name: "priced", Right: true},
+		display.Column{Name: "corrected", Right: true, Optional: true},
+		display.Column{Name: "discounted", Right: true, Optional: true},
+		display.Column{Name: "refunded", Right: true, Optional: true},
+		display.Column{Name: "unbilled", Right: true, Optional: true},
+		display.Column{Name: "charged", Right: true},
 	)
 	for _, l := range lines {
 		if l.Priced == "" {

@@ -11,7 +11,7 @@ import (
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/client"
-	"starling/cmd/starling/internal/words"
+	"starling/cmd/starling/internal/display"
 	"starling/federation/identity"
 )
 
@@ -47,7 +47,7 @@ that --pick chooses. The other offers of the set are given back.`,
 				return a.WriteIVOA(session)
 			}
 			f := factsOf(session)
-			cli.Say(a.Out, "%s is %s: starts %s%s", session.UUID(), session.Phase, words.Start(f.start, a.Now()), at(f.site))
+			cli.Say(a.Out, "%s is %s: starts %s%s", session.UUID(), session.Phase, display.Start(f.start, a.Now()), at(f.site))
 			cli.Say(a.Err, "follow it with `starling watch %s`", session.UUID())
 			return nil
 		},
@@ -105,7 +105,7 @@ func choose(offers []*ivoa.Session, pick string) (*ivoa.Session, error) {
 		return nil, cli.Usage("--pick: %q is not earliest, cheapest or the number of an offer", pick)
 	}
 	if n > len(offers) {
-		return nil, fmt.Errorf("there is no offer %d, only %s", n, words.Many(len(offers), "offer"))
+		return nil, fmt.Errorf("there is no offer %d, only %s", n, display.Many(len(offers), "offer"))
 	}
 	return offers[n-1], nil
 }
@@ -124,5 +124,5 @@ func at(site string) string {
 	if site == "" {
 		return ""
 	}
-	return " at " + words.Clean(site)
+	return " at " + display.Clean(site)
 }

@@ -15,8 +15,7 @@ import (
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/client"
-	"starling/cmd/starling/internal/progress"
-	"starling/cmd/starling/internal/words"
+	"starling/cmd/starling/internal/display"
 	"starling/federation/identity"
 )
 
@@ -24,7 +23,7 @@ import (
 // after others it shows what that has printed.
 func watchArray(a *cli.App, ctx context.Context, c *client.Client, session *ivoa.Session, tail bool, results destination) error {
 	id := session.UUID()
-	_, err := followSession(a, ctx, c, session, progress.NewLine(a.Err, a.ErrWidth > 0, a.ErrWidth), nil)
+	_, err := followSession(a, ctx, c, session, display.NewProgress(a.Err, a.ErrWidth > 0, a.ErrWidth), nil)
 	if errors.Is(err, context.Canceled) {
 		cli.Say(a.Err, "the runs go on\n`starling watch %s` follows them\n`starling cancel %s` stops them", id, id)
 	}
@@ -177,10 +176,10 @@ func runsOf(a *cli.App, ctx context.Context, c *client.Client, id string) (*runs
 	if made, err := identity.ParseUUID(session.UUID()); err == nil {
 		since = time.UnixMilli(made.Milliseconds())
 	}
-	r := &runs{app: a, client: c, of: words.Ids([]string{session.UUID()})[0], since: since, list: list.Sessions}
+	r := &runs{app: a, client: c, of: display.Ids([]string{session.UUID()})[0], since: since, list: list.Sessions}
 	array := session.Array
 	if lacking := int(array.Completed) - countIn(list.Sessions, ivoa.SessionCompleted); lacking > 0 || len(warnings(list.Messages)) > 0 && len(list.Sessions) < int(array.Runs) {
-		r.missing = fmt.Errorf("only %d of %s can be reached at present; try again when all sites answer", len(list.Sessions), words.Many(int(array.Runs), "run"))
+		r.missing = fmt.Errorf("only %d of %s can be reached at present; try again when all sites answer", len(list.Sessions), display.Many(int(array.Runs), "run"))
 	}
 	if !client.Terminal(session.Phase) {
 		r.unfinished = fmt.Errorf("the array has not ended: %s; `starling wait %s` waits for it", arrayText(array), r.of)
@@ -248,7 +247,7 @@ func (r *runs) download(ctx context.Context, dir string) error {
 	}
 	var incomplete error
 	if len(failed) > 0 {
-		incomplete = fmt.Errorf("the files of %s are incomplete: %s", words.Many(len(failed), "run"), words.Some(failed, 10))
+		incomplete = fmt.Errorf("the files of %s are incomplete: %s", display.Many(len(failed), "run"), display.Some(failed, 10))
 	}
 	return errors.Join(incomplete, r.missing, r.unfinished)
 }
@@ -310,7 +309,7 @@ func (l *labelled) end() error {
 
 // arrayText says how far an array has come: "12 of 50 completed, 4 running".
 func arrayText(array *ivoa.Array) string {
-	text := fmt.Sprintf("%d of %s completed", array.Completed, words.Many(int(array.Runs), "run"))
+	text := fmt.Sprintf("%d of %s completed", array.Completed, display.Many(int(array.Runs), "run"))
 	if array.Running > 0 {
 		text += fmt.Sprintf(", %d under way", array.Running)
 	}

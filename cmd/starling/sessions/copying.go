@@ -9,14 +9,14 @@ import (
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/client"
-	"starling/cmd/starling/internal/progress"
+	"starling/cmd/starling/internal/display"
 )
 
 // streams are where a session's standard output and standard error are copied to.
 type streams struct{ out, err io.WriteCloser }
 
 // besideLine are our own standard output and standard error, on which line is shown too.
-func besideLine(a *cli.App, line *progress.Line) *streams {
+func besideLine(a *cli.App, line *display.Progress) *streams {
 	to := &streams{out: unclosed{a.Out}, err: line.Through(a.Err)}
 	if a.OutWidth > 0 && line.Terminal() {
 		to.out = line.Through(a.Out)

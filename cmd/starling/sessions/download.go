@@ -9,8 +9,7 @@ import (
 
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/client"
-	"starling/cmd/starling/internal/progress"
-	"starling/cmd/starling/internal/words"
+	"starling/cmd/starling/internal/display"
 	"starling/node/data/transfer"
 	"starling/node/data/tree"
 )
@@ -62,7 +61,7 @@ type downloader struct {
 	// mayReplace is that of transfer.Download.
 	mayReplace func(into *tree.Writer, path string) error
 
-	line             *progress.Line
+	line             *display.Progress
 	done             tree.Totals
 	arrived, total   int64 // bytes
 	shown            time.Time
@@ -82,7 +81,7 @@ func (d *downloader) run(ctx context.Context, results *client.Results) error {
 	if err != nil {
 		return fmt.Errorf("save the files: %w", err)
 	}
-	d.line, d.total = progress.NewLine(d.app.Err, d.app.ErrWidth > 0, d.app.ErrWidth), results.TotalBytes
+	d.line, d.total = display.NewProgress(d.app.Err, d.app.ErrWidth > 0, d.app.ErrWidth), results.TotalBytes
 	fetcher := results.Download(into, d.progress)
 	if d.mayReplace != nil {
 		fetcher.MayReplace = func(path string) error { return d.mayReplace(into, path) }
@@ -131,16 +130,16 @@ func (d *downloader) fetchAll(ctx context.Context, results *client.Results, fetc
 
 func (d *downloader) progress(bytes int64) {
 	d.arrived += bytes
-	if !d.line.Terminal() || time.Since(d.shown) < progress.Every {
+	if !d.line.Terminal() || time.Since(d.shown) < display.ProgressInterval {
 		return
 	}
 	d.shown = time.Now()
-	d.line.Show(progress.Transfer("fetching", d.arrived, d.total) + ", " + words.Many(int(d.done.Files), "file"))
+	d.line.Show(display.Transfer("fetching", d.arrived, d.total) + ", " + display.Many(int(d.done.Files), "file"))
 }
 
 func (d *downloader) fetched(e tree.Entry, path string) {
 	d.done.Add(e)
-	here := words.Clean(filepath.Join(d.dir, tree.Printable(path)))
+	here := display.Clean(filepath.Join(d.dir, tree.Printable(path)))
 	switch {
 	case e.Partial && (len(d.partial) == 0 || !tree.Within(here, d.partial[len(d.partial)-1])):
 		d.partial = append(d.partial, here)
@@ -148,9 +147,9 @@ func (d *downloader) fetched(e tree.Entry, path string) {
 		d.outside = append(d.outside, here)
 	case e.Kind != tree.File || d.done.Files > maxSaid:
 	case e.SHA256 == "":
-		d.line.Say(fmt.Sprintf("%s  %s, it has no checksum", here, words.Size(e.Size)))
+		d.line.Say(fmt.Sprintf("%s  %s, it has no checksum", here, display.Size(e.Size)))
 	default:
-		d.line.Say(fmt.Sprintf("%s  %s, checksum verified", here, words.Size(e.Size)))
+		d.line.Say(fmt.Sprintf("%s  %s, checksum verified", here, display.Size(e.Size)))
 	}
 }
 
@@ -165,13 +164,13 @@ func (d *downloader) fail(e tree.Entry, err error) {
 
 func (d *downloader) report() error {
 	if d.done.Files > maxSaid {
-		cli.Say(d.app.Err, "… in all %s, %s, in %s", words.Many(int(d.done.Files), "file"), words.Size(d.done.Bytes), d.dir)
+		cli.Say(d.app.Err, "… in all %s, %s, in %s", display.Many(int(d.done.Files), "file"), display.Size(d.done.Bytes), d.dir)
 	}
 	if len(d.partial) > 0 {
-		cli.Say(d.app.Err, "partial: %s. What you sent there and the session left unchanged is not fetched; `starling run --workdir . --sync` writes the changes into the original", words.Some(d.partial, 5))
+		cli.Say(d.app.Err, "partial: %s. What you sent there and the session left unchanged is not fetched; `starling run --workdir . --sync` writes the changes into the original", display.Some(d.partial, 5))
 	}
 	if len(d.outside) > 0 {
-		cli.Say(d.app.Err, "these links lead out of the results, and their targets are not fetched: %s", words.Some(d.outside, 5))
+		cli.Say(d.app.Err, "these links lead out of the results, and their targets are not fetched: %s", display.Some(d.outside, 5))
 	}
 	if d.failed > 0 {
 		return fmt.Errorf("%d of the results could not be saved", d.failed)

@@ -11,7 +11,7 @@ import (
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/client"
-	"starling/cmd/starling/internal/words"
+	"starling/cmd/starling/internal/display"
 )
 
 // tellEnd tells how a session ended, and when.
@@ -75,9 +75,9 @@ func (s *story) times() string {
 		return ""
 	}
 	if s.running.IsZero() || s.ended.Equal(s.running) {
-		return " after " + words.Duration(s.ended.Sub(s.accepted))
+		return " after " + display.Duration(s.ended.Sub(s.accepted))
 	}
-	return ": waited " + words.Duration(s.running.Sub(s.accepted)) + ", ran " + words.Duration(s.ended.Sub(s.running))
+	return ": waited " + display.Duration(s.running.Sub(s.accepted)) + ", ran " + display.Duration(s.ended.Sub(s.running))
 }
 
 // point writes one point of the ending.
@@ -96,17 +96,17 @@ func tellAttempt(a *cli.App, h *accounting.HistoryEntry) {
 	}
 	point(a, "charged", charged)
 	point(a, "footprint", footprint(h.Billed()))
-	point(a, "used", words.Quantities(h.Resources))
+	point(a, "used", display.Quantities(h.Resources))
 }
 
 // money is what is to be paid, or "".
 func money(list []accounting.Quantity) string {
-	return words.Quantities(only(list, accounting.Monetary))
+	return display.Quantities(only(list, accounting.Monetary))
 }
 
 // footprint is energy and carbon, or "".
 func footprint(list []accounting.Quantity) string {
-	return words.Quantities(only(list, accounting.Energy, accounting.Carbon))
+	return display.Quantities(only(list, accounting.Energy, accounting.Carbon))
 }
 
 // only returns the quantities of some resources.
@@ -132,13 +132,13 @@ func tellFiles(a *cli.App, id string, results *client.Results) {
 	if count+len(results.Others) == 0 {
 		return
 	}
-	point(a, "files", words.Many(count, "file")+", "+words.Size(total)+":")
+	point(a, "files", display.Many(count, "file")+", "+display.Size(total)+":")
 	files = files[:min(len(files), maxNamed)]
 	for _, f := range files {
-		point(a, "", f.Name+", "+words.Size(f.Bytes))
+		point(a, "", f.Name+", "+display.Size(f.Bytes))
 	}
 	if count > len(files) {
-		point(a, "", "and "+words.Many(count-len(files), "more file"))
+		point(a, "", "and "+display.Many(count-len(files), "more file"))
 	}
 	for _, o := range results.Others[:min(len(results.Others), maxNamed)] {
 		point(a, "", otherText(o))
@@ -164,7 +164,7 @@ func tellStderr(a *cli.App, ctx context.Context, c *client.Client, id string) {
 	}
 	cli.Say(a.Err, "  the end of its standard error (all of it: `starling logs --stderr %s`):", id)
 	for _, line := range lines[max(0, len(lines)-lastLines):] {
-		cli.Say(a.Err, "  | %s", words.Clean(string(line)))
+		cli.Say(a.Err, "  | %s", display.Clean(string(line)))
 	}
 }
 

@@ -15,7 +15,7 @@ import (
 	"starling/cmd/starling/internal/asking"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/client"
-	"starling/cmd/starling/internal/progress"
+	"starling/cmd/starling/internal/display"
 	"starling/cmd/starling/internal/sending"
 )
 
@@ -86,7 +86,7 @@ func inPlace(ctx context.Context, a *cli.App, session *ivoa.Session) error {
 	})
 	end := &lastPart{}
 	to := &streams{out: unclosed{read{a.Out, stop}}, err: unclosed{read{io.MultiWriter(a.Err, end), stop}}}
-	told, err := followSession(a, whole, c, session, progress.NewLine(io.Discard, false, 0), to)
+	told, err := followSession(a, whole, c, session, display.NewProgress(io.Discard, false, 0), to)
 	if !forget() {
 		return interrupted(context.Cause(wanted), <-cancelled)
 	}

@@ -7,8 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"starling/cmd/starling/internal/cli"
-	"starling/cmd/starling/internal/table"
-	"starling/cmd/starling/internal/words"
+	"starling/cmd/starling/internal/display"
 	"starling/node/chronicle/told"
 )
 
@@ -47,8 +46,8 @@ func printExplanation(a *cli.App, told *told.Explanation) error {
 	if a.ForPrograms() {
 		return a.WriteDocument(told)
 	}
-	fmt.Fprintf(a.Out, "session %s at %s: %s\n", words.Clean(told.Session), words.Clean(string(told.Node)), words.Clean(told.Phase))
-	for _, line := range words.Wrap(words.Local(words.Clean(told.Summary), a.Now()), a.HelpWidth()) {
+	fmt.Fprintf(a.Out, "session %s at %s: %s\n", display.Clean(told.Session), display.Clean(string(told.Node)), display.Clean(told.Phase))
+	for _, line := range display.Wrap(display.Local(display.Clean(told.Summary), a.Now()), a.HelpWidth()) {
 		fmt.Fprintln(a.Out, line)
 	}
 	fmt.Fprintln(a.Out)
@@ -56,41 +55,41 @@ func printExplanation(a *cli.App, told *told.Explanation) error {
 		return err
 	}
 	for _, m := range told.Unknown {
-		for _, line := range words.Wrap("unknown: "+words.Clean(m.Text), a.HelpWidth()) {
+		for _, line := range display.Wrap("unknown: "+display.Clean(m.Text), a.HelpWidth()) {
 			fmt.Fprintln(a.Out, line)
 		}
 	}
 	if told.Accepted != "" {
-		fmt.Fprintf(a.Out, "trace %s (accepted)\n", words.Clean(string(told.Accepted)))
+		fmt.Fprintf(a.Out, "trace %s (accepted)\n", display.Clean(string(told.Accepted)))
 	}
 	if told.Asked != "" && told.Asked != told.Accepted {
-		fmt.Fprintf(a.Out, "trace %s (asked)\n", words.Clean(string(told.Asked)))
+		fmt.Fprintf(a.Out, "trace %s (asked)\n", display.Clean(string(told.Asked)))
 	}
 	return nil
 }
 
 // chapterTable has a line for each chapter, and its reasons beneath.
-func chapterTable(chapters []told.Chapter, now time.Time) *table.Table {
-	t := table.New(
-		table.Column{Name: "phase"},
-		table.Column{Name: "from", Right: true},
-		table.Column{Name: "for", Right: true},
-		table.Column{Name: "attempt", Right: true, Optional: true},
+func chapterTable(chapters []told.Chapter, now time.Time) *display.Table {
+	t := display.NewTable(
+		display.Column{Name: "phase"},
+		display.Column{Name: "from", Right: true},
+		display.Column{Name: "for", Right: true},
+		display.Column{Name: "attempt", Right: true, Optional: true},
 	)
 	for i, c := range chapters {
-		lasted, attempt := words.Duration(time.Duration(c.Seconds*float64(time.Second))), ""
+		lasted, attempt := display.Duration(time.Duration(c.Seconds*float64(time.Second))), ""
 		if c.Until == 0 {
 			lasted = ""
 			if c.Seconds > 0 {
-				lasted = words.Duration(time.Duration(c.Seconds*float64(time.Second))) + " so far"
+				lasted = display.Duration(time.Duration(c.Seconds*float64(time.Second))) + " so far"
 			}
 		}
 		if c.Attempt > 0 && (i == 0 || chapters[i-1].Attempt != c.Attempt) {
 			attempt = fmt.Sprint(c.Attempt)
 		}
-		t.Add(c.Phase, words.Instant(c.From.Time(), now), lasted, attempt)
+		t.Add(c.Phase, display.Instant(c.From.Time(), now), lasted, attempt)
 		for _, m := range c.Reasons {
-			t.Below(words.Local(m.Text, now))
+			t.Below(display.Local(m.Text, now))
 		}
 	}
 	return t

@@ -7,8 +7,8 @@ import (
 
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/cli"
+	"starling/cmd/starling/internal/display"
 	"starling/cmd/starling/internal/when"
-	"starling/cmd/starling/internal/words"
 )
 
 func NewExtend(a *cli.App) *cobra.Command {
@@ -47,13 +47,13 @@ Nobody else's session begins later for that. What the time costs is held in addi
 				return err
 			}
 			if why != "" {
-				return errors.New(words.Local(why, a.Now()))
+				return errors.New(display.Local(why, a.Now()))
 			}
 			if a.ForPrograms() {
 				return a.WriteIVOA(session)
 			}
 			f := factsOf(session)
-			cli.Say(a.Out, "%s can run for %s, until %s", session.UUID(), words.Duration(f.length), words.Instant(f.start.Add(f.length), a.Now()))
+			cli.Say(a.Out, "%s can run for %s, until %s", session.UUID(), display.Duration(f.length), display.Instant(f.start.Add(f.length), a.Now()))
 			return nil
 		},
 	}

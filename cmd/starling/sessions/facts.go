@@ -9,7 +9,7 @@ import (
 
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/cli"
-	"starling/cmd/starling/internal/words"
+	"starling/cmd/starling/internal/display"
 )
 
 // facts are what people want to know of a session, gathered from where the
@@ -127,7 +127,7 @@ func (f *facts) cost(costType string) string {
 		if value == nil {
 			value = c.Min
 		}
-		text := words.Amount(*value)
+		text := display.Amount(*value)
 		if c.Description != "" && !strings.ContainsAny(c.Description, " \t\n") {
 			text += " " + c.Description
 		}
@@ -148,8 +148,8 @@ func printMessages(a *cli.App, messages []ivoa.Message) {
 		case ivoa.LevelDebug:
 			continue
 		}
-		text := words.Clean(words.Local(cmp.Or(m.Text, m.Template, m.Kind), a.Now()))
-		for i, line := range words.Wrap(text, a.ErrWidth-len("! ")) {
+		text := display.Clean(display.Local(cmp.Or(m.Text, m.Template, m.Kind), a.Now()))
+		for i, line := range display.Wrap(text, a.ErrWidth-len("! ")) {
 			if i > 0 {
 				mark = "  "
 			}

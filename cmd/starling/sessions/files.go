@@ -12,8 +12,7 @@ import (
 
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/client"
-	"starling/cmd/starling/internal/table"
-	"starling/cmd/starling/internal/words"
+	"starling/cmd/starling/internal/display"
 	"starling/node/data/tree"
 )
 
@@ -82,19 +81,19 @@ func printFiles(a *cli.App, list *client.FileList) error {
 	return a.WriteTable(fileTable(list, a.Now()), "no files")
 }
 
-func fileTable(list *client.FileList, now time.Time) *table.Table {
-	t := table.New(
-		table.Column{Name: "name", Flexible: true},
-		table.Column{Name: "size", Right: true},
-		table.Column{Name: "modified", Right: true, Optional: true},
-		table.Column{Name: "sha256", Optional: true},
+func fileTable(list *client.FileList, now time.Time) *display.Table {
+	t := display.NewTable(
+		display.Column{Name: "name", Flexible: true},
+		display.Column{Name: "size", Right: true},
+		display.Column{Name: "modified", Right: true, Optional: true},
+		display.Column{Name: "sha256", Optional: true},
 	)
 	for _, f := range list.Files {
-		sum := words.Cut(f.SHA256, 13)
+		sum := display.Cut(f.SHA256, 13)
 		if f.Open {
 			sum = "being written"
 		}
-		t.Add(f.Name, words.Size(f.Bytes), words.Instant(f.Modified, now), sum)
+		t.Add(f.Name, display.Size(f.Bytes), display.Instant(f.Modified, now), sum)
 	}
 	for _, o := range list.Others {
 		t.Add(otherText(o), "", "", "")

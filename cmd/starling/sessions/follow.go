@@ -7,8 +7,7 @@ import (
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/client"
-	"starling/cmd/starling/internal/progress"
-	"starling/cmd/starling/internal/words"
+	"starling/cmd/starling/internal/display"
 )
 
 // story is what has been heard of a session while it was watched.
@@ -28,7 +27,7 @@ type story struct {
 
 // followSession watches a session to its end, showing how it goes. Where it runs, what it
 // prints is copied; to nowhere where to is nil.
-func followSession(a *cli.App, ctx context.Context, c *client.Client, session *ivoa.Session, line *progress.Line, to *streams) (*story, error) {
+func followSession(a *cli.App, ctx context.Context, c *client.Client, session *ivoa.Session, line *display.Progress, to *streams) (*story, error) {
 	defer line.Clear()
 	told := &story{phase: session.Phase, since: a.Now(), start: factsOf(session).start}
 	for _, m := range messagesOf(&session.Component) {
@@ -89,7 +88,7 @@ func listen(ctx context.Context, c *client.Client, id string, to chan<- heard) {
 }
 
 // take adds an event to the story, and says what is worth a line.
-func (s *story) take(e client.Event, line *progress.Line) {
+func (s *story) take(e client.Event, line *display.Progress) {
 	switch e.Type {
 	case client.EventPhase:
 		s.enter(e)
@@ -104,17 +103,17 @@ func (s *story) take(e client.Event, line *progress.Line) {
 		}
 		s.sayWait(line)
 		if s.said == s.phase && e.Progress != nil && (before == nil || int(*e.Progress*10) > int(*before*10)) {
-			line.Say("starling: " + words.Percent(*e.Progress) + " done")
+			line.Say("starling: " + display.Percent(*e.Progress) + " done")
 		}
 	case client.EventLog:
 		s.last = e.Message
 	case client.EventMessage:
-		line.Say("starling: " + words.Local(e.Message, e.Time))
+		line.Say("starling: " + display.Local(e.Message, e.Time))
 	}
 }
 
 // sayWait says why the session waits, if that is new; a log is told, too.
-func (s *story) sayWait(line *progress.Line) {
+func (s *story) sayWait(line *display.Progress) {
 	if waits := s.waits(); waits != "" && waits != s.queued {
 		s.queued = waits
 		line.Say("starling: it waits: " + waits)
@@ -139,7 +138,7 @@ const lasting = time.Second
 
 // sayPhase tells a log in which phase the session is, once that lasts. A terminal shows it
 // all the time.
-func (s *story) sayPhase(now time.Time, line *progress.Line) {
+func (s *story) sayPhase(now time.Time, line *display.Progress) {
 	if line.Terminal() || s.said == s.phase || client.Terminal(s.phase) || now.Sub(s.since) < lasting {
 		return
 	}
@@ -170,12 +169,12 @@ const barWidth = 20
 func (s *story) line(now time.Time) string {
 	text := string(s.phase)
 	if s.pending() && s.start.After(now) {
-		text += ", starts " + words.Start(s.start, now)
+		text += ", starts " + display.Start(s.start, now)
 	} else if elapsed := now.Sub(s.since).Truncate(time.Second); elapsed > 0 {
-		text += "  " + words.Duration(elapsed)
+		text += "  " + display.Duration(elapsed)
 	}
 	if s.fraction != nil {
-		text += "  " + bar(*s.fraction) + " " + words.Percent(*s.fraction)
+		text += "  " + bar(*s.fraction) + " " + display.Percent(*s.fraction)
 	}
 	if s.last != "" {
 		text += "  " + s.last

@@ -11,7 +11,7 @@ import (
 
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/client"
-	"starling/cmd/starling/internal/progress"
+	"starling/cmd/starling/internal/display"
 )
 
 // slowly takes its time for each piece.
@@ -52,7 +52,7 @@ func TestAnOutputIsWaitedForAsLongAsItMoves(t *testing.T) {
 
 func TestALogIsToldOfPhasesThatLast(t *testing.T) {
 	var log strings.Builder
-	line, began := progress.NewLine(&log, false, 0), time.Now()
+	line, began := display.NewProgress(&log, false, 0), time.Now()
 	s := &story{}
 	half, more := 0.5, 0.7
 	enter := func(phase ivoa.SessionPhase, after, lasts time.Duration) {
@@ -70,7 +70,7 @@ func TestALogIsToldOfPhasesThatLast(t *testing.T) {
 // Who begins to watch a session that waits is told why, though it was said before.
 func TestAWaitIsToldToThoseWhoComeLater(t *testing.T) {
 	var log strings.Builder
-	line := progress.NewLine(&log, false, 0)
+	line := display.NewProgress(&log, false, 0)
 	s := &story{phase: ivoa.SessionWaiting, last: "others come first"}
 	s.sayWait(line)
 	s.take(client.Event{Type: client.EventPhase, Phase: ivoa.SessionWaiting, Time: time.Now()}, line)

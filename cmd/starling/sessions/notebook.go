@@ -8,7 +8,6 @@ import (
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/client"
-	"starling/cmd/starling/internal/tunnel"
 	"starling/node/notebook"
 )
 
@@ -87,7 +86,7 @@ func forward(ctx context.Context, c *client.Client, id, connector string, say fu
 	if err != nil {
 		return err
 	}
-	t, err := tunnel.Open(tunnel.Name(id, connector), pages)
+	t, err := openTunnel(tunnelName(id, connector), pages)
 	if err != nil {
 		return err
 	}

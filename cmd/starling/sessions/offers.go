@@ -10,8 +10,7 @@ import (
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/asking"
 	"starling/cmd/starling/internal/cli"
-	"starling/cmd/starling/internal/table"
-	"starling/cmd/starling/internal/words"
+	"starling/cmd/starling/internal/display"
 )
 
 func NewOffers(a *cli.App) *cobra.Command {
@@ -49,32 +48,32 @@ func NewOffers(a *cli.App) *cobra.Command {
 
 // offerTable sets offers in rows, with UUID and reason below each: together they
 // are too wide for a line.
-func offerTable(offers []*ivoa.Session, now time.Time) *table.Table {
-	t := table.New(
-		table.Column{Name: "#", Right: true},
-		table.Column{Name: "site", Flexible: true},
-		table.Column{Name: "starts"},
-		table.Column{Name: "for", Right: true},
-		table.Column{Name: "cores", Right: true},
-		table.Column{Name: "memory", Right: true},
-		table.Column{Name: "gpus", Right: true, Optional: true},
-		table.Column{Name: "cost", Right: true, Optional: true},
-		table.Column{Name: "energy", Right: true, Optional: true},
-		table.Column{Name: "carbon", Right: true, Optional: true},
+func offerTable(offers []*ivoa.Session, now time.Time) *display.Table {
+	t := display.NewTable(
+		display.Column{Name: "#", Right: true},
+		display.Column{Name: "site", Flexible: true},
+		display.Column{Name: "starts"},
+		display.Column{Name: "for", Right: true},
+		display.Column{Name: "cores", Right: true},
+		display.Column{Name: "memory", Right: true},
+		display.Column{Name: "gpus", Right: true, Optional: true},
+		display.Column{Name: "cost", Right: true, Optional: true},
+		display.Column{Name: "energy", Right: true, Optional: true},
+		display.Column{Name: "carbon", Right: true, Optional: true},
 	)
 	for i, offer := range offers {
 		f := factsOf(offer)
-		t.Add(strconv.Itoa(i+1), f.site, words.Start(f.start, now), lengthText(f.length), f.cores, f.memory, f.gpus,
+		t.Add(strconv.Itoa(i+1), f.site, display.Start(f.start, now), lengthText(f.length), f.cores, f.memory, f.gpus,
 			f.cost(ivoa.CostMonetary), f.cost(ivoa.CostEnergy), f.cost(ivoa.CostCarbon))
 		t.Below(f.UUID())
 		if len(f.attributes) > 0 {
 			t.Below("with " + strings.Join(f.attributes, ", "))
 		}
 		if f.why != "" {
-			t.Below(words.Local(f.why, now))
+			t.Below(display.Local(f.why, now))
 		}
 		for _, text := range notes(offer) {
-			t.Below(words.Local(text, now))
+			t.Below(display.Local(text, now))
 		}
 	}
 	return t
@@ -84,7 +83,7 @@ func lengthText(d time.Duration) string {
 	if d == 0 {
 		return ""
 	}
-	return words.Duration(d)
+	return display.Duration(d)
 }
 
 // printNo says why the answer is NO.
@@ -99,7 +98,7 @@ func printOffers(a *cli.App, set *ivoa.OfferSet) error {
 	now := a.Now()
 	if len(set.Offers) > 0 && !set.Offers[0].Expires.IsZero() {
 		until := set.Offers[0].Expires.Time
-		cli.Say(a.Out, "%s, good until %s (%s)", words.Many(len(set.Offers), "offer"), words.Instant(until, now), words.In(until, now))
+		cli.Say(a.Out, "%s, good until %s (%s)", display.Many(len(set.Offers), "offer"), display.Instant(until, now), display.In(until, now))
 	}
 	if err := offerTable(set.Offers, now).Write(a.Out, a.OutWidth); err != nil {
 		return err

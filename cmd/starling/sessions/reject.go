@@ -9,7 +9,7 @@ import (
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/client"
-	"starling/cmd/starling/internal/words"
+	"starling/cmd/starling/internal/display"
 )
 
 func NewReject(a *cli.App) *cobra.Command {
@@ -62,7 +62,7 @@ func rejectSet(ctx context.Context, a *cli.App, c *client.Client, id string) err
 	if a.ForPrograms() {
 		return a.WriteIVOA(set)
 	}
-	cli.Say(a.Err, "%s given back", words.Many(given, "offer"))
+	cli.Say(a.Err, "%s given back", display.Many(given, "offer"))
 	return nil
 }
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"starling/api/ivoa"
-	"starling/cmd/starling/internal/words"
+	"starling/cmd/starling/internal/display"
 )
 
 // seriesText says how far a session that is executed again and again has come,
@@ -26,7 +26,7 @@ func seriesText(r *ivoa.Repeats, array *ivoa.Array) string {
 		parts = append(parts, fmt.Sprintf("%d failed", r.Failed))
 	}
 	if r.Missed > 0 {
-		parts = append(parts, words.Many(int(r.Missed), "window")+" missed")
+		parts = append(parts, display.Many(int(r.Missed), "window")+" missed")
 	}
 	return strings.Join(parts, ", ")
 }

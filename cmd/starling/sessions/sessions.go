@@ -9,10 +9,8 @@ import (
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/client"
-	"starling/cmd/starling/internal/colour"
-	"starling/cmd/starling/internal/table"
+	"starling/cmd/starling/internal/display"
 	"starling/cmd/starling/internal/when"
-	"starling/cmd/starling/internal/words"
 )
 
 func NewSessions(a *cli.App) *cobra.Command {
@@ -110,7 +108,7 @@ site.`,
 }
 
 // printTable shows a list of sessions, and says what is missing and whether it goes on.
-func printTable(a *cli.App, cmd *cobra.Command, t *table.Table, messages []ivoa.Message, next string) error {
+func printTable(a *cli.App, cmd *cobra.Command, t *display.Table, messages []ivoa.Message, next string) error {
 	if err := a.WriteTable(t, cli.Nothing(cmd, "you have run nothing yet; --all lists offers, too")); err != nil {
 		return err
 	}
@@ -120,23 +118,23 @@ func printTable(a *cli.App, cmd *cobra.Command, t *table.Table, messages []ivoa.
 }
 
 // sessionTable returns a table of sessions, and what adds one.
-func sessionTable(now time.Time) (t *table.Table, add func(ivoa.SessionRow)) {
-	t = table.New(
-		table.Column{Name: "id", Short: words.Ids},
-		table.Column{Name: "name", Flexible: true, Optional: true},
-		table.Column{Name: "command", Flexible: true, Optional: true},
-		table.Column{Name: "phase", Paint: colour.Phase},
-		table.Column{Name: "site", Optional: true},
-		table.Column{Name: "created", Right: true},
-		table.Column{Name: "series", Optional: true},
-		table.Column{Name: "user", Optional: true},
+func sessionTable(now time.Time) (t *display.Table, add func(ivoa.SessionRow)) {
+	t = display.NewTable(
+		display.Column{Name: "id", Short: display.Ids},
+		display.Column{Name: "name", Flexible: true, Optional: true},
+		display.Column{Name: "command", Flexible: true, Optional: true},
+		display.Column{Name: "phase", Paint: display.ColourPhase},
+		display.Column{Name: "site", Optional: true},
+		display.Column{Name: "created", Right: true},
+		display.Column{Name: "series", Optional: true},
+		display.Column{Name: "user", Optional: true},
 	)
 	return t, func(s ivoa.SessionRow) {
 		site := s.Site
 		if s.Simulated {
 			site += simulated
 		}
-		t.Add(s.UUID, s.Name, words.Cut(s.Summary, mostCommand), string(s.Phase), site, words.Instant(s.Created.Time, now), seriesCell(s.Repeats, s.Array), s.User)
+		t.Add(s.UUID, s.Name, display.Cut(s.Summary, mostCommand), string(s.Phase), site, display.Instant(s.Created.Time, now), seriesCell(s.Repeats, s.Array), s.User)
 	}
 }
 
@@ -144,15 +142,15 @@ func sessionTable(now time.Time) (t *table.Table, add func(ivoa.SessionRow)) {
 const mostCommand = 30
 
 // queueTable shows who waits or runs, and where.
-func queueTable(sessions []*ivoa.Session, now time.Time) *table.Table {
-	t := table.New(
-		table.Column{Name: "id", Short: words.Ids},
-		table.Column{Name: "user", Flexible: true},
-		table.Column{Name: "phase", Paint: colour.Phase},
-		table.Column{Name: "cores", Right: true},
-		table.Column{Name: "start", Right: true},
-		table.Column{Name: "executor", Flexible: true},
-		table.Column{Name: "reason", Flexible: true, Optional: true},
+func queueTable(sessions []*ivoa.Session, now time.Time) *display.Table {
+	t := display.NewTable(
+		display.Column{Name: "id", Short: display.Ids},
+		display.Column{Name: "user", Flexible: true},
+		display.Column{Name: "phase", Paint: display.ColourPhase},
+		display.Column{Name: "cores", Right: true},
+		display.Column{Name: "start", Right: true},
+		display.Column{Name: "executor", Flexible: true},
+		display.Column{Name: "reason", Flexible: true, Optional: true},
 	)
 	for _, s := range sessions {
 		f, place := factsOf(s), map[string]string{}
@@ -161,7 +159,7 @@ func queueTable(sessions []*ivoa.Session, now time.Time) *table.Table {
 				place = m.Values
 			}
 		}
-		t.Add(s.UUID(), place["user"], string(s.Phase), f.cores, words.Instant(f.start, now), place["executor"], place["reason"])
+		t.Add(s.UUID(), place["user"], string(s.Phase), f.cores, display.Instant(f.start, now), place["executor"], place["reason"])
 	}
 	return t
 }
@@ -178,12 +176,12 @@ func printSession(a *cli.App, s *ivoa.Session) error {
 	row("phase", string(s.Phase))
 	row("series", seriesText(s.Repeats, s.Array))
 	if !s.Expires.IsZero() {
-		row("expires", words.Instant(s.Expires.Time, now)+" ("+words.In(s.Expires.Time, now)+")")
+		row("expires", display.Instant(s.Expires.Time, now)+" ("+display.In(s.Expires.Time, now)+")")
 	}
 	row("site", f.site)
 	over := client.Terminal(s.Phase)
 	if !f.start.IsZero() && !over {
-		row("start", words.Instant(f.start, now)+" ("+words.In(f.start, now)+")")
+		row("start", display.Instant(f.start, now)+" ("+display.In(f.start, now)+")")
 	}
 	row("for", lengthText(f.length))
 	row("cores", f.cores)

@@ -9,8 +9,7 @@ import (
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/client"
-	"starling/cmd/starling/internal/progress"
-	"starling/cmd/starling/internal/words"
+	"starling/cmd/starling/internal/display"
 )
 
 // quiet is how long no step begins or ends before those that the workflow waits for are named:
@@ -25,14 +24,14 @@ type steps struct {
 	app    *cli.App
 	client *client.Client
 	of     string
-	line   *progress.Line
+	line   *display.Progress
 	told   map[string]ivoa.SessionPhase // of each, the phase that was told
 	since  time.Time                    // all steps from before have ended, and that was told
 	last   time.Time                    // when a step last began or ended
 	quiet  time.Duration                // how long nothing happens before the live steps are named
 }
 
-func newSteps(a *cli.App, c *client.Client, of string, line *progress.Line) *steps {
+func newSteps(a *cli.App, c *client.Client, of string, line *display.Progress) *steps {
 	return &steps{app: a, client: c, of: of, line: line, told: map[string]ivoa.SessionPhase{}, quiet: quiet}
 }
 
@@ -105,7 +104,7 @@ func (s *steps) tell(step *ivoa.Session) {
 	s.told[id] = step.Phase
 	text := titleOf(step) + ": " + string(step.Phase)
 	if !step.Started.IsZero() {
-		text += " after " + words.Duration(step.Ended.Sub(step.Started.Time))
+		text += " after " + display.Duration(step.Ended.Sub(step.Started.Time))
 	}
 	s.line.Say(text)
 	for _, m := range slices.Backward(warnings(messagesOf(&step.Component))) {
@@ -140,7 +139,7 @@ func (s *steps) remind(all []*ivoa.Session) {
 	slices.SortStableFunc(live, func(a, b *ivoa.Session) int { return sinceOf(a).Compare(sinceOf(b)) })
 	s.line.Say("the workflow waits for:")
 	for _, step := range live[:min(len(live), mostNamed)] {
-		s.line.Say(fmt.Sprintf("  %s: %s for %s, session %s", titleOf(step), step.Phase, words.Duration(now.Sub(sinceOf(step)).Truncate(time.Second)), step.UUID()))
+		s.line.Say(fmt.Sprintf("  %s: %s for %s, session %s", titleOf(step), step.Phase, display.Duration(now.Sub(sinceOf(step)).Truncate(time.Second)), step.UUID()))
 	}
 	if more := len(live) - mostNamed; more > 0 {
 		s.line.Say(fmt.Sprintf("  and %d more: `starling sessions --part-of %s --phase accepted,waiting,running` lists them", more, s.of))
@@ -151,7 +150,7 @@ func (s *steps) remind(all []*ivoa.Session) {
 func titleOf(step *ivoa.Session) string {
 	name := step.Name()
 	if name == "" {
-		name = words.Ids([]string{step.UUID()})[0]
+		name = display.Ids([]string{step.UUID()})[0]
 	}
 	return name + at(factsOf(step).site)
 }

@@ -9,7 +9,7 @@ import (
 
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/cli"
-	"starling/cmd/starling/internal/progress"
+	"starling/cmd/starling/internal/display"
 )
 
 // A user must see which step a workflow waits for: it may hang, and costs as long as it runs.
@@ -17,7 +17,7 @@ func TestAStepThatHangsIsNamed(t *testing.T) {
 	began := time.Date(2026, 12, 1, 12, 0, 0, 0, time.UTC)
 	now := began
 	said := &bytes.Buffer{}
-	s := newSteps(&cli.App{Now: func() time.Time { return now }}, nil, "run", progress.NewLine(said, false, 0))
+	s := newSteps(&cli.App{Now: func() time.Time { return now }}, nil, "run", display.NewProgress(said, false, 0))
 	step := func(id string, phase ivoa.SessionPhase, started, ended time.Duration) *ivoa.Session {
 		made := &ivoa.Session{Phase: phase, Started: ivoa.At(began.Add(started))}
 		meta := made.NeedMeta()

@@ -9,7 +9,7 @@ import (
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/client"
-	"starling/cmd/starling/internal/progress"
+	"starling/cmd/starling/internal/display"
 )
 
 func NewWait(a *cli.App) *cobra.Command {
@@ -60,7 +60,7 @@ func waitFor(ctx context.Context, a *cli.App, c *client.Client, id string) (*ivo
 	if err != nil || client.Terminal(session.Phase) {
 		return session, err
 	}
-	if _, err := followSession(a, ctx, c, session, progress.NewLine(io.Discard, false, 0), nil); err != nil {
+	if _, err := followSession(a, ctx, c, session, display.NewProgress(io.Discard, false, 0), nil); err != nil {
 		return nil, err
 	}
 	return c.Session(ctx, id)

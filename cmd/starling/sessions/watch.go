@@ -9,7 +9,7 @@ import (
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/client"
-	"starling/cmd/starling/internal/progress"
+	"starling/cmd/starling/internal/display"
 )
 
 func NewWatch(a *cli.App) *cobra.Command {
@@ -53,7 +53,7 @@ func watchSession(a *cli.App, ctx context.Context, c *client.Client, session *iv
 		return watchWorkflow(a, ctx, c, session, results.dir)
 	}
 	id := session.UUID()
-	line := progress.NewLine(a.Err, a.ErrWidth > 0, a.ErrWidth)
+	line := display.NewProgress(a.Err, a.ErrWidth > 0, a.ErrWidth)
 	if isNotebook(session) { // whose server prints nothing for its user
 		tail = false
 		defer showNotebook(ctx, c, id, line.Say)()

@@ -8,13 +8,13 @@ import (
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/client"
-	"starling/cmd/starling/internal/progress"
+	"starling/cmd/starling/internal/display"
 )
 
 // watchWorkflow follows the run of a workflow, with a line for each of its steps as it begins
 // and ends, and prints the outputs.
 func watchWorkflow(a *cli.App, ctx context.Context, c *client.Client, session *ivoa.Session, dir string) error {
-	id, line := session.UUID(), progress.NewLine(a.Err, a.ErrWidth > 0, a.ErrWidth)
+	id, line := session.UUID(), display.NewProgress(a.Err, a.ErrWidth > 0, a.ErrWidth)
 	steps := newSteps(a, c, id, line)
 	within, stop := context.WithCancel(ctx)
 	done := make(chan struct{})

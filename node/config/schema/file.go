@@ -15,7 +15,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"starling/api/ivoa/spelling"
+	"starling/federation/text"
 )
 
 // maxFile bounds the configuration file, in bytes. Ours has a hundred lines.
@@ -175,16 +175,16 @@ func (r *reader) suggestion(k *Key, name string) string {
 	for _, c := range k.Inside {
 		names = append(names, c.Name)
 	}
-	if near := spelling.Guess(name, names); near != "" {
+	if near := text.DidYouMean(name, names); near != "" {
 		return near
 	}
 	for _, beside := range names { // directory, for dir
-		if len(beside) > 2 && strings.HasPrefix(spelling.Plainly(name), spelling.Plainly(beside)) {
+		if len(beside) > 2 && strings.HasPrefix(text.FoldName(name), text.FoldName(beside)) {
 			return "; did you mean " + beside + "?"
 		}
 	}
 	for _, leaf := range r.root.Leaves() {
-		if spelling.Plainly(leaf.Name) == spelling.Plainly(name) {
+		if text.FoldName(leaf.Name) == text.FoldName(name) {
 			return "; did you mean " + leaf.Path + "?"
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"starling/api/ivoa/spelling"
+	"starling/federation/text"
 )
 
 // Layer is what one source sets: typed values by the paths of their keys, and
@@ -91,7 +91,7 @@ func Environment(root *Key, environ []string, bad *Problems) Layer {
 }
 
 func guessVariable(short string, known map[string]*Key) string {
-	near := spelling.Nearest(short, slices.Sorted(maps.Keys(known)))
+	near := text.Nearest(short, slices.Sorted(maps.Keys(known)))
 	if near == "" {
 		return "; `starling config` lists those that there are"
 	}
@@ -114,7 +114,7 @@ func Flagged(root *Key, flags []Flag, bad *Problems) Layer {
 	for _, f := range flags {
 		k := find(root, f.Key)
 		if k == nil || k.IsBlock() {
-			bad.Add(f.Name, f.Key, "unknown key%s", spelling.Guess(f.Key, paths(root)))
+			bad.Add(f.Name, f.Key, "unknown key%s", text.DidYouMean(f.Key, paths(root)))
 			continue
 		}
 		l.setText(k, f.Value, f.Name, bad)

@@ -6,7 +6,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
-	"starling/api/ivoa/program"
+	"starling/api/ivoa"
 )
 
 // Text is a string of an executable. A number or boolean is taken for the string
@@ -51,12 +51,12 @@ func (c *Check) String(what, s string) {
 	c.total += len(s)
 	switch {
 	case c.err != nil:
-	case program.Argument(s) != nil:
-		c.err = fmt.Errorf("%s: %w", what, program.Argument(s))
-	case c.total > program.MaxTotal:
+	case ivoa.CheckArgument(s) != nil:
+		c.err = fmt.Errorf("%s: %w", what, ivoa.CheckArgument(s))
+	case c.total > ivoa.MaxCommandBytes:
 		c.err = fmt.Errorf("%s is too long", what)
-	case c.count > program.MaxStrings:
-		c.err = fmt.Errorf("the executable has more than %d arguments, variables and the like", program.MaxStrings)
+	case c.count > ivoa.MaxArguments:
+		c.err = fmt.Errorf("the executable has more than %d arguments, variables and the like", ivoa.MaxArguments)
 	}
 }
 
@@ -70,7 +70,7 @@ func (c *Check) Command(command []Text) {
 // Environment takes variables into account.
 func (c *Check) Environment(environment map[string]Text) {
 	for variable, value := range environment {
-		if err := program.Variable(variable, string(value)); err != nil {
+		if err := ivoa.CheckVariable(variable, string(value)); err != nil {
 			c.Fail(err)
 		}
 		c.String("the variable "+variable, variable+"="+string(value))

@@ -18,7 +18,7 @@ import (
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/client"
-	"starling/cmd/starling/internal/progress"
+	"starling/cmd/starling/internal/display"
 	"starling/cmd/starling/internal/request"
 	"starling/cmd/starling/internal/request/workflow"
 	"starling/cmd/starling/internal/sending"
@@ -155,7 +155,7 @@ func (q *Request) warn(a *cli.App, format string, args ...any) {
 
 func newSender(a *cli.App) *sending.Sender {
 	return &sending.Sender{
-		Connect: a.Connect, Tell: func(what string) { cli.Say(a.Err, "%s", what) }, Line: progress.NewLine(a.Err, a.ErrWidth > 0, a.ErrWidth),
+		Connect: a.Connect, Tell: func(what string) { cli.Say(a.Err, "%s", what) }, Line: display.NewProgress(a.Err, a.ErrWidth > 0, a.ErrWidth),
 	}
 }
 

@@ -14,7 +14,6 @@ import (
 	"golang.org/x/term"
 
 	"starling/cmd/starling/internal/client"
-	"starling/cmd/starling/internal/localhost"
 	"starling/cmd/starling/internal/login"
 	"starling/federation/certificate"
 	"starling/federation/outbound"
@@ -86,7 +85,7 @@ func (a *App) Issuers() (login.Caller, error) {
 			return login.Caller{}, err
 		}
 		transport := http.DefaultTransport.(*http.Transport).Clone()
-		transport.DialContext = localhost.Aware(transport.DialContext)
+		transport.DialContext = client.WithLocalhost(transport.DialContext)
 		if authorities != nil {
 			transport.TLSClientConfig = &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: authorities}
 		}

@@ -10,7 +10,7 @@ import (
 
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/client"
-	"starling/cmd/starling/internal/words"
+	"starling/cmd/starling/internal/display"
 )
 
 // completionTime is how long a shell waits for completions.
@@ -56,9 +56,9 @@ func (a *App) CompleteSessions(phases ...ivoa.SessionPhase) cobra.CompletionFunc
 		}
 		var found []string
 		named := map[string]bool{}
-		for i, id := range words.Ids(ids) {
+		for i, id := range display.Ids(ids) {
 			s := list.Sessions[i]
-			name := words.Clean(s.Name())
+			name := display.Clean(s.Name())
 			if name != "" && !named[name] {
 				named[name] = true
 				found = append(found, name+"\t"+string(s.Phase))

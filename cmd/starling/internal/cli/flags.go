@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"starling/api/ivoa/spelling"
 	"starling/cmd/starling/internal/when"
+	"starling/federation/text"
 )
 
 // Time is the value of a flag that is a time, as package when reads it. A span leads in the
@@ -103,7 +103,7 @@ func FlagErrorOf(cmd *cobra.Command, err error) error {
 			begun = f.Name
 		}
 	})
-	if meant := cmp.Or(begun, spelling.Nearest(name, known)); meant != "" {
+	if meant := cmp.Or(begun, text.Nearest(name, known)); meant != "" {
 		return fmt.Errorf("%w; did you mean --%s?", err, meant)
 	}
 	return err

@@ -15,8 +15,7 @@ import (
 	yaml "sigs.k8s.io/yaml"
 
 	"starling/api/ivoa"
-	"starling/cmd/starling/internal/table"
-	"starling/cmd/starling/internal/words"
+	"starling/cmd/starling/internal/display"
 )
 
 // The forms in which programs get answers.
@@ -115,7 +114,7 @@ func escapeControls(document string) string {
 }
 
 // WriteTable writes a table for people, or says that there is nothing.
-func (a *App) WriteTable(t *table.Table, nothing string) error {
+func (a *App) WriteTable(t *display.Table, nothing string) error {
 	if t.Len() == 0 {
 		_, err := fmt.Fprintln(a.Err, nothing)
 		return err
@@ -165,7 +164,7 @@ func Say(w io.Writer, format string, args ...any) {
 		width = widthOf(file)
 	}
 	for line := range strings.SplitSeq(fmt.Sprintf(format, args...), "\n") {
-		for _, part := range words.Fold(strings.TrimRight(words.Clean(line), " "), width) {
+		for _, part := range display.Fold(strings.TrimRight(display.Clean(line), " "), width) {
 			fmt.Fprintln(w, part)
 		}
 	}
@@ -177,7 +176,7 @@ func Label(w io.Writer, screen, indent int, name, text string) {
 	if text == "" {
 		return
 	}
-	for _, line := range words.Wrap(words.Clean(text), max(0, screen-indent)) {
+	for _, line := range display.Wrap(display.Clean(text), max(0, screen-indent)) {
 		Say(w, "%-*s%s", indent, name, line)
 		name = ""
 	}

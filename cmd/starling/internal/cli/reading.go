@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"starling/cmd/starling/internal/client"
-	"starling/cmd/starling/internal/words"
+	"starling/cmd/starling/internal/display"
 )
 
 // tooOld is from when on people are told how old the copy is that they read.
@@ -40,10 +40,10 @@ func (a *App) Read(r *Reading, do func(*client.Client) error) error {
 	was := c.Read()
 	var notes []string
 	if was.Age > tooOld {
-		notes = append(notes, "the node's copy of the record may be "+words.Duration(was.Age)+" behind the others'")
+		notes = append(notes, "the node's copy of the record may be "+display.Duration(was.Age)+" behind the others'")
 	}
 	if was.Age > tooOld && was.Pending > 0 {
-		notes = append(notes, words.Many(was.Pending, "record")+" of its own "+agree(was.Pending)+" pending")
+		notes = append(notes, display.Many(was.Pending, "record")+" of its own "+agree(was.Pending)+" pending")
 	}
 	if len(notes) > 0 {
 		fmt.Fprintln(a.Err, "note: "+strings.Join(notes, "; "))

@@ -20,7 +20,6 @@ import (
 	"strings"
 	"time"
 
-	"starling/cmd/starling/internal/localhost"
 	"starling/federation/identity"
 	"starling/federation/outbound"
 	"starling/federation/tracing"
@@ -70,7 +69,7 @@ func New(base string, timeout time.Duration) (*Client, error) {
 		return nil, fmt.Errorf("%q is not the URL of a node; write it as http://127.0.0.1:7733", base)
 	}
 	transport := http.DefaultTransport.(*http.Transport).Clone()
-	transport.DialContext = localhost.Aware(transport.DialContext)
+	transport.DialContext = WithLocalhost(transport.DialContext)
 	c := &Client{
 		Base:      strings.TrimRight(base, "/"),
 		Timeout:   timeout,

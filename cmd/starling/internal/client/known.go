@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"starling/cmd/starling/internal/words"
+	"starling/cmd/starling/internal/display"
 )
 
 // Known is what a node knows of something of another node's that can't be reached.
@@ -42,11 +42,11 @@ func (k *Known) told(now time.Time) string {
 		}
 		switch {
 		case !a.Ended.IsZero():
-			text += ", ended " + words.In(a.Ended, now)
+			text += ", ended " + display.In(a.Ended, now)
 		case !a.Started.IsZero():
-			text += ", started " + words.In(a.Started, now)
+			text += ", started " + display.In(a.Started, now)
 		default:
-			text += ", despatched " + words.In(a.Opened, now)
+			text += ", despatched " + display.In(a.Opened, now)
 		}
 		list = append(list, text)
 	}
@@ -55,7 +55,7 @@ func (k *Known) told(now time.Time) string {
 	}
 	age := ""
 	if k.AgeSeconds >= 1 {
-		age = ", as of " + words.Duration(time.Duration(k.AgeSeconds*float64(time.Second))) + " ago"
+		age = ", as of " + display.Duration(time.Duration(k.AgeSeconds*float64(time.Second))) + " ago"
 	}
 	return fmt.Sprintf("; on record%s: %s (`starling history %s`)", age, strings.Join(list, "; "), k.Attempts[0].HistoryRef)
 }

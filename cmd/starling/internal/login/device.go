@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"starling/cmd/starling/internal/words"
+	"starling/cmd/starling/internal/display"
 	"starling/federation/identity"
 )
 
@@ -93,17 +93,17 @@ func (i *Issuer) begin(ctx context.Context, want Want) (*Device, error) {
 	if err := i.post(ctx, i.Device, form, &said); err != nil {
 		return nil, err
 	}
-	if said.Device == "" || said.User == "" || len(said.User) > maxCode || words.Clean(said.User) != said.User {
+	if said.Device == "" || said.User == "" || len(said.User) > maxCode || display.Clean(said.User) != said.User {
 		return nil, fmt.Errorf("the issuer %s answers no codes", i.URL)
 	}
 	d := &Device{
 		Code: identity.NewSecret(said.Device), UserCode: said.User, Page: said.Page, client: want.Client, resource: want.Resource,
 		Expires: i.caller.Now().Add(bounded(said.ExpiresIn, maxWait, maxWait)), interval: bounded(said.Interval, usualInterval, maxInterval),
 	}
-	if err := Secure(said.Page); err != nil || words.Clean(said.Page) != said.Page {
+	if err := Secure(said.Page); err != nil || display.Clean(said.Page) != said.Page {
 		return nil, fmt.Errorf("the issuer %s names no page to log in at: %w", i.URL, err)
 	}
-	if Secure(said.WholePage) == nil && words.Clean(said.WholePage) == said.WholePage {
+	if Secure(said.WholePage) == nil && display.Clean(said.WholePage) == said.WholePage {
 		d.WholePage = said.WholePage
 	}
 	return d, nil

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"starling/cmd/starling/internal/words"
+	"starling/cmd/starling/internal/display"
 )
 
 // maxAnswer bounds what is read of an answer, in bytes.
@@ -93,7 +93,7 @@ const discoveryPath = "/.well-known/openid-configuration"
 // to, and the issuer must be the one that was asked for.
 func (c Caller) Discover(ctx context.Context, issuer string) (*Issuer, error) {
 	if err := Secure(issuer); err != nil {
-		return nil, fmt.Errorf("the issuer %s: %w", words.Clean(issuer), err)
+		return nil, fmt.Errorf("the issuer %s: %w", display.Clean(issuer), err)
 	}
 	ctx, cancel := context.WithTimeout(ctx, c.Timeout)
 	defer cancel()
@@ -108,7 +108,7 @@ func (c Caller) Discover(ctx context.Context, issuer string) (*Issuer, error) {
 	}
 	if found.URL != issuer {
 		return nil, fmt.Errorf("%s says that it is the issuer %.200q: it isn't the one that was asked for; mind the slash at the end",
-			issuer, words.Clean(found.URL))
+			issuer, display.Clean(found.URL))
 	}
 	for name, endpoint := range map[string]string{"token": found.Token, "device": found.Device, "revocation": found.Revocation} {
 		if endpoint == "" {
@@ -132,12 +132,12 @@ func (c Caller) Discover(ctx context.Context, issuer string) (*Issuer, error) {
 func Secure(text string) error {
 	u, err := url.Parse(text)
 	if err != nil || u.Host == "" || u.User != nil {
-		return fmt.Errorf("%.200q is not a URL, as https://issuer.example.org is", words.Clean(text))
+		return fmt.Errorf("%.200q is not a URL, as https://issuer.example.org is", display.Clean(text))
 	}
 	if u.Scheme == "https" || u.Scheme == "http" && Loopback(u.Hostname()) {
 		return nil
 	}
-	return fmt.Errorf("%s is not https: what is sent there could be read on the way", words.Clean(u.Redacted()))
+	return fmt.Errorf("%s is not https: what is sent there could be read on the way", display.Clean(u.Redacted()))
 }
 
 // Loopback reports whether a host is this machine.
@@ -199,7 +199,7 @@ func (c Caller) fetch(request *http.Request, issuer string, document any) (http.
 	}
 	media, _, _ := mime.ParseMediaType(resp.Header.Get("Content-Type"))
 	if json.Unmarshal(text, document) != nil { // its error may show what was sent
-		return nil, fmt.Errorf("the issuer %s answers something else than it should, of type %.80q", issuer, words.Clean(media))
+		return nil, fmt.Errorf("the issuer %s answers something else than it should, of type %.80q", issuer, display.Clean(media))
 	}
 	return resp.Header, nil
 }
@@ -211,5 +211,5 @@ func refusal(issuer string, status int, text []byte) error {
 		Reason string `json:"error_description"`
 	}
 	_ = json.Unmarshal(text, &said) // whatever isn't one is told by its status
-	return &Refused{issuer, status, words.Cut(words.Clean(said.Code), 80), words.Cut(words.Clean(said.Reason), 300)}
+	return &Refused{issuer, status, display.Cut(display.Clean(said.Code), 80), display.Cut(display.Clean(said.Reason), 300)}
 }

@@ -9,7 +9,7 @@ import (
 	"net/url"
 	"strings"
 
-	"starling/cmd/starling/internal/words"
+	"starling/cmd/starling/internal/display"
 )
 
 // Origin is the scheme, host and port of a node's URL, in the one form in which
@@ -81,7 +81,7 @@ func (c Caller) Named(ctx context.Context, node string) (*Resource, error) {
 		return nil, err
 	}
 	if its, err := Origin(said.URL); err != nil || its != asked {
-		return nil, fmt.Errorf("the node at %s calls itself %.200q: ask it by that URL (--node), or have its operator set `url`", node, words.Clean(said.URL))
+		return nil, fmt.Errorf("the node at %s calls itself %.200q: ask it by that URL (--node), or have its operator set `url`", node, display.Clean(said.URL))
 	}
 	return &said, nil
 }
@@ -98,7 +98,7 @@ func (r *Resource) Choose(issuer, client string) (Offer, error) {
 	var found []Offer
 	var names []string
 	for _, o := range offers {
-		names = append(names, words.Cut(words.Clean(o.Issuer), 200))
+		names = append(names, display.Cut(display.Clean(o.Issuer), 200))
 		if issuer == "" || o.Issuer == issuer {
 			found = append(found, o)
 		}

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"starling/cmd/starling/internal/words"
+	"starling/cmd/starling/internal/display"
 )
 
 // Peek reads what a token says of itself, if it is a JWT: who has issued it, and
@@ -30,7 +30,7 @@ func Peek(token string) (issuer string, expires time.Time) {
 	if claims.Expires > 0 {
 		expires = time.Unix(int64(claims.Expires), 0)
 	}
-	return words.Cut(words.Clean(claims.Issuer), 200), expires
+	return display.Cut(display.Clean(claims.Issuer), 200), expires
 }
 
 // maxTime is the last second that a date can be of.

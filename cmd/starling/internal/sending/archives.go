@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"starling/cmd/starling/internal/words"
+	"starling/cmd/starling/internal/display"
 	"starling/node/data/tree"
 )
 
@@ -130,10 +130,10 @@ func (t *Tree) Summary(label string) string {
 	names := slices.SortedFunc(maps.Keys(parts), func(a, b string) int { return cmp.Or(cmp.Compare(parts[b], parts[a]), cmp.Compare(a, b)) })
 	names = names[:min(len(names), 3)]
 	for i, name := range names {
-		names[i] = fmt.Sprintf("%s (%s)", words.Clean(name), words.Size(parts[name]))
+		names[i] = fmt.Sprintf("%s (%s)", display.Clean(name), display.Size(parts[name]))
 	}
 	return fmt.Sprintf("%s has %s in %s; the largest parts are %s. What %s names is left out",
-		label, words.Size(all.Bytes), words.Many(int(all.Files), "file"), strings.Join(names, ", "), IgnoreFile)
+		label, display.Size(all.Bytes), display.Many(int(all.Files), "file"), strings.Join(names, ", "), IgnoreFile)
 }
 
 // Archive is all of the tree in one archive.

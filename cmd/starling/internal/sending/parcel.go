@@ -13,8 +13,7 @@ import (
 
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/client"
-	"starling/cmd/starling/internal/progress"
-	"starling/cmd/starling/internal/words"
+	"starling/cmd/starling/internal/display"
 )
 
 // A Parcel is one file that is to be sent: as it is, or made of several.
@@ -34,7 +33,7 @@ type Sender struct {
 	// Tell hears what takes long.
 	Tell func(string)
 	// Line shows the progress; nil: nothing does.
-	Line *progress.Line
+	Line *display.Progress
 	room *client.Uploads
 }
 
@@ -67,7 +66,7 @@ func (s *Sender) Send(ctx context.Context, p Parcel) (location string, err error
 		return "", TooLarge(p.Label, size, s.room.LargestBytes)
 	}
 	if s.Line == nil {
-		s.Line = progress.NewLine(io.Discard, false, 0)
+		s.Line = display.NewProgress(io.Discard, false, 0)
 	}
 	defer s.Line.Clear()
 	sum, err := checksum(ctx, content, size, s.progress("reading "+p.Label, size))
@@ -78,7 +77,7 @@ func (s *Sender) Send(ctx context.Context, p Parcel) (location string, err error
 		return "", err
 	} else if !there {
 		if size > worthTelling && s.Tell != nil && !s.Line.Terminal() {
-			s.Tell("sending " + p.Label + ", " + words.Size(size))
+			s.Tell("sending " + p.Label + ", " + display.Size(size))
 		}
 		if err := c.Upload(ctx, sum, content, size, s.progress("sending "+p.Label, size)); err != nil {
 			return "", fmt.Errorf("send %s: %w", p.Label, err)
@@ -91,16 +90,16 @@ func (s *Sender) Send(ctx context.Context, p Parcel) (location string, err error
 // TooLarge says that a file is too large to be sent.
 func TooLarge(label string, size, most int64) error {
 	return fmt.Errorf("%s has %s, and this node takes at most %s of one file. Put it where sites can fetch it, and name its URL with --data",
-		label, words.Size(size), words.Size(most))
+		label, display.Size(size), display.Size(most))
 }
 
 // progress returns a function that shows how far something is, once that takes a while.
 func (s *Sender) progress(what string, size int64) func(done int64) {
 	shown := time.Now()
 	return func(done int64) {
-		if time.Since(shown) >= progress.Every {
+		if time.Since(shown) >= display.ProgressInterval {
 			shown = time.Now()
-			s.Line.Show(progress.Transfer(what, done, size))
+			s.Line.Show(display.Transfer(what, done, size))
 		}
 	}
 }

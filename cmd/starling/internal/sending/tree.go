@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"time"
 
-	"starling/cmd/starling/internal/words"
+	"starling/cmd/starling/internal/display"
 	"starling/node/data/tree"
 )
 
@@ -51,7 +51,7 @@ func Directory(dir string) (*Tree, error) {
 		return nil, fmt.Errorf("%w; name it in %s to leave it out", err, IgnoreFile)
 	}
 	if len(s.ignored) > 0 {
-		s.LeftOut = append(s.LeftOut, fmt.Sprintf("%s, as %s says", words.Some(s.ignored, 5), IgnoreFile))
+		s.LeftOut = append(s.LeftOut, fmt.Sprintf("%s, as %s says", display.Some(s.ignored, 5), IgnoreFile))
 	}
 	return s.Tree, err
 }

@@ -1,0 +1,61 @@
+package api
+
+import (
+	"net/http"
+
+	"starling/api/internal/web"
+	"starling/node/maintenance"
+)
+
+// closures lists when no new work begins.
+type closures struct {
+	Closures []maintenance.Closure `json:"closures"`
+}
+
+// Closures answers GET /maintenance.
+func (s *nodeHandlers) Closures(v *web.Context) error {
+	if err := v.OnlyJSON(); err != nil {
+		return err
+	}
+	return v.AnswerJSON(http.StatusOK, closures{s.Broker.Maintenance().Closures(v.Request().Context(), v.Caller)})
+}
+
+// Drain answers POST /maintenance: an executor, or the whole node, takes no new work for a time.
+func (s *nodeHandlers) Drain(v *web.Context) error {
+	if err := v.OnlyJSON(); err != nil {
+		return err
+	}
+	var order maintenance.Closure
+	if err := v.DecodeJSON(&order); err != nil {
+		return err
+	}
+	answer, err := s.Broker.Maintenance().Drain(v.Request().Context(), v.Caller, order)
+	if err != nil {
+		return err
+	}
+	return v.AnswerJSON(http.StatusOK, answer)
+}
+
+// Resize answers POST /maintenance/capacity: the built-in executors have more or less of their machine.
+func (s *nodeHandlers) Resize(v *web.Context) error {
+	if err := v.OnlyJSON(); err != nil {
+		return err
+	}
+	var order maintenance.Resize
+	if err := v.DecodeJSON(&order); err != nil {
+		return err
+	}
+	capacity, err := s.Broker.Maintenance().Resize(v.Request().Context(), v.Caller, order)
+	if err != nil {
+		return err
+	}
+	return v.AnswerJSON(http.StatusOK, capacity)
+}
+
+// Resume answers DELETE /maintenance.
+func (s *nodeHandlers) Resume(v *web.Context) error {
+	if err := s.Broker.Maintenance().Resume(v.Request().Context(), v.Caller, v.QueryParam("executor")); err != nil {
+		return err
+	}
+	return v.Nothing()
+}

@@ -1,0 +1,55 @@
+package api
+
+import (
+	"context"
+	"net/http"
+
+	"github.com/go-json-experiment/json"
+
+	"starling/accounting"
+	"starling/api/internal/web"
+	"starling/federation/identity"
+	"starling/node/audit"
+	"starling/node/cluster"
+)
+
+type revocationList struct {
+	Revocations []accounting.RevokeCertificate `json:"revocations"`
+}
+
+// Revocations answers GET /federation/revocations: which certificates of nodes are
+// good for nothing any more.
+func (s *nodeHandlers) Revocations(v *web.Context) error {
+	if err := v.OnlyJSON(); err != nil {
+		return err
+	}
+	if err := s.Broker.Permit(v.Request().Context(), v.Caller, audit.ActionReadAll, "revocations:"+string(s.Node)); err != nil {
+		return err
+	}
+	if s.Members == nil {
+		return v.AnswerJSON(http.StatusOK, revocationList{Revocations: []accounting.RevokeCertificate{}})
+	}
+	return v.AnswerJSON(http.StatusOK, revocationList{s.Members.Revocations()})
+}
+
+// Revoke answers POST /federation/revocations: a node's certificates are good for
+// nothing any more.
+func (s *nodeHandlers) Revoke(v *web.Context) error {
+	var order cluster.Revocation
+	var out cluster.Exclusion
+	return s.govern(v, audit.ActionRevoke, "certificate:new", func(ctx context.Context) (err error) {
+		if err := v.OnlyJSON(); err != nil {
+			return err
+		}
+		if err := v.DecodeJSON(&order, json.RejectUnknownMembers(true)); err != nil {
+			return err
+		}
+		if err := identity.NodeName(order.Node).Validate(); err != nil {
+			return web.Invalid("node", err.Error())
+		}
+		out, err = s.Members.Revoke(ctx, order, v.Caller.User, func(ctx context.Context, one accounting.RevokeCertificate) error {
+			return s.Broker.Revoke(ctx, v.Caller, one)
+		})
+		return err
+	}, func() error { return v.AnswerJSON(http.StatusOK, out) })
+}

@@ -1,0 +1,143 @@
+package request
+
+import (
+	"errors"
+	"fmt"
+	"net/url"
+	"path"
+	"slices"
+	"strings"
+
+	"starling/api/ivoa"
+)
+
+// Schemes of the locations by which Target names what has no URL of its own.
+const (
+	SchemeS3      = "s3+"   // before the scheme of the service's endpoint
+	SchemeRucio   = "rucio" // rucio://HOST/SCOPE/NAME
+	SchemeVOSpace = "vos"
+)
+
+// TargetURL is where data are written: as a URL, which ends with a slash if a whole directory goes
+// there; and for a single file what that is called in the session. A Rucio dataset is named in the
+// query, since its files are called as their session calls them.
+func TargetURL(d ivoa.DataResource) (location, name string, err error) {
+	switch d := d.(type) {
+	case *ivoa.SimpleDataResource:
+		content, err := ivoa.ParseContent(d.Location)
+		if err != nil {
+			return "", "", err
+		}
+		return targetOf(content.Location, content.Name)
+	case *ivoa.S3DataResource:
+		endpoint, err := url.Parse(d.Endpoint)
+		switch {
+		case err != nil || endpoint.Host == "" || endpoint.Scheme != "https" && endpoint.Scheme != "http":
+			return "", "", errors.New("its endpoint must be the URL of the S3 service, as https://s3.example.org")
+		case endpoint.User != nil:
+			return "", "", ErrPassword
+		case d.Bucket == "" || strings.Contains(d.Bucket, "/"):
+			return "", "", errors.New("its bucket must be the name of one")
+		}
+		return targetOf(SchemeS3+endpoint.Scheme+"://"+endpoint.Host+"/"+escaped(d.Bucket+"/"+d.Object), "")
+	case *ivoa.RucioDataResource:
+		if d.Rucio == nil {
+			return "", "", errors.New("it has no rucio: say in which scope it is, and what it is called")
+		}
+		return rucioTarget(URLHost(d.Rucio.Endpoint), d.Rucio.Scope, d.Rucio.Object, d.Rucio.Type)
+	case *ivoa.SkaoDataResource:
+		if d.Skao == nil {
+			return "", "", errors.New("it has no skao: say in which namespace it is, and what it is called")
+		}
+		return rucioTarget("", d.Skao.Namespace, d.Skao.ObjectName, d.Skao.ObjectType)
+	case *ivoa.IvoaDataResource:
+		if d.Ivoa != nil && strings.HasPrefix(strings.ToLower(d.Ivoa.Ivoid), SchemeVOSpace+"://") {
+			return targetOf(d.Ivoa.Ivoid, "")
+		}
+		if at := AccessURL(d.Ivoa); at != "" {
+			return targetOf(at, "")
+		}
+		return "", "", errors.New("its ivoid must be a place in a VOSpace, as vos://example.org~vospace/home/ada/, or it needs an access_url")
+	}
+	return "", "", errors.New("nothing can be written to data of this kind")
+}
+
+// targetOf names the file of a URL, unless that is a directory's or the file has a name.
+func targetOf(location, name string) (string, string, error) {
+	u, err := CheckURL(location)
+	if err != nil {
+		return "", "", err
+	}
+	if u.Path == "" || strings.HasSuffix(u.Path, "/") {
+		if name != "" {
+			return "", "", errors.New("a directory is sent there, since it ends with a slash: it has no name in the session")
+		}
+		return location, "", nil
+	}
+	if name == "" {
+		name = path.Base(u.Path)
+	}
+	if !ivoa.IsFileName(name) {
+		return "", "", errors.New("it must end with the name of a file, or with a slash for a directory")
+	}
+	return location, name, nil
+}
+
+// rucioTarget names an object of Rucio by a location. All files of a dataset are called as it is,
+// a slash, and their names.
+func rucioTarget(host, scope, name string, kind ivoa.ObjectType) (string, string, error) {
+	plain := strings.TrimSuffix(name, "/")
+	switch {
+	case scope == "" || strings.Contains(scope, "/"):
+		return "", "", errors.New("its scope is missing, or no name")
+	case URLBelow("", plain) == "":
+		return "", "", errors.New("its name is missing, or one of its parts is empty, or . or .. stands there")
+	case kind == ivoa.ObjectContainer:
+		return "", "", errors.New("files are put into a dataset, and not into a container: name one, with the type DATASET")
+	case kind == ivoa.ObjectDataset || plain != name:
+		at := SchemeRucio + "://" + host + "/" + escaped(scope+"/"+plain)
+		return at + "/?dataset=" + url.QueryEscape(plain), "", nil
+	}
+	return SchemeRucio + "://" + host + "/" + escaped(scope+"/"+plain), path.Base(plain), nil
+}
+
+// escaped writes a path as in a URL.
+func escaped(path string) string {
+	names := strings.Split(path, "/")
+	for i := range names {
+		names[i] = url.PathEscape(names[i])
+	}
+	return strings.Join(names, "/")
+}
+
+// destinations are the schemes of URLs to which results are sent.
+var destinations = []string{"http", "https", "s3", ivoa.SchemeSent, SchemeVOSpace, SchemeRucio, SchemeS3 + "http", SchemeS3 + "https"}
+
+// CheckTargetURL judges where a result is sent.
+func CheckTargetURL(location string, several bool) error {
+	if location == "" {
+		return errors.New("it is missing: say where the result is to be sent")
+	}
+	u, err := CheckURL(location)
+	if err != nil {
+		return err
+	}
+	if !slices.Contains(destinations, strings.ToLower(u.Scheme)) {
+		return fmt.Errorf("results can't be sent to %s URLs, only to %s", u.Scheme, strings.Join(destinations, ", "))
+	}
+	if _, sent, err := ivoa.ParseSent(location); sent && err == nil {
+		return errors.New("it is a file that was sent to a node, and never changes")
+	}
+	return isDirectory(u, several)
+}
+
+// isDirectory wants a slash at the end of where several files go.
+func isDirectory(u *url.URL, several bool) error {
+	if several != strings.HasSuffix(u.Path, "/") {
+		if several {
+			return errors.New("several files go there: end the URL with a slash")
+		}
+		return errors.New("one file goes there: end the URL with its name")
+	}
+	return nil
+}
