@@ -31,6 +31,7 @@ type OpenAttempt struct {
 	Time         Instant    `json:"time"`
 	Trace        Trace      `json:"trace,omitempty"` // of the request that accepted the session
 	Name         string     `json:"name,omitempty"`  // the session's; see namesSince
+	Size         Size       `json:"size,omitzero"`
 }
 
 // RecordUpdates adds what the executor reported, in order.

@@ -24,6 +24,9 @@ func (t Trace) validate(subject string) error {
 const namesSince = exitCodesSince
 
 func (c OpenAttempt) needs() int {
+	if c.Size != (Size{}) {
+		return sizesSince
+	}
 	if c.Name != "" {
 		return namesSince
 	}
@@ -34,6 +37,9 @@ func (c OpenAttempt) needs() int {
 }
 
 func (c OpenAttempt) without(version int) Command {
+	if version < sizesSince {
+		c.Size = Size{}
+	}
 	if version < namesSince {
 		c.Name = ""
 	}

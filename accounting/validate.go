@@ -21,6 +21,7 @@ func (c OpenAttempt) Validate() error {
 		c.Owners.validate(subject),
 		c.Period.ValidateOf(subject),
 		check(c.Attempt >= 1, subject, "attempts count from 1"),
+		c.Size.validate(subject),
 		c.Trace.validate(subject),
 	)
 }

@@ -46,17 +46,17 @@ func (b *Broker) Digest() (digest.Fast, digest.Slow) {
 	var transfers *transfer.Model
 	b.site.Engine.Decide(func(tx *engine.Tx) {
 		now := tx.Now()
-		fast.Closed = fast.Closed || b.booking.Closures.Node(tx)
-		for _, c := range b.booking.Closures.List(tx) {
+		fast.Closed = fast.Closed || b.booking.NodeClosed(tx)
+		for _, c := range b.booking.Closures(tx) {
 			if c.Executor.IsZero() {
-				slow.Maintenance = text.Line(b.booking.Closures.Message(c, "", now, ivoa.LevelInfo).Text, mostSaid)
+				slow.Maintenance = text.Line(b.booking.ClosureMessage(c, "", now, ivoa.LevelInfo).Text, mostSaid)
 			}
 		}
 		transfers = b.Dispatch.Transfers(tx)
 		fast.Running = len(b.Dispatch.Attempts(tx))
 		var best roomy
 		for _, p := range b.booking.Pools(tx) {
-			fast.Queue += len(p.Queue.Members)
+			fast.Queue += len(p.Booked.Members)
 			alive, given := 0, scheduling.Resources{}
 			for _, e := range p.Executors {
 				if !e.Alive(now) {

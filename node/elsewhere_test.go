@@ -218,7 +218,7 @@ type hungUp struct {
 
 func (h hungUp) Err() error {
 	defer h.at.hold()()
-	if len(h.at.booking.Holds.Sets(h.at.tx)) > 0 {
+	if len(h.at.booking.OpenSets(h.at.tx)) > 0 {
 		h.hangUp()
 	}
 	return h.Context.Err()
@@ -246,7 +246,7 @@ func TestAnAnswerIsReadAgain(t *testing.T) {
 			return again
 		}
 		assert.Equal(t, set, read())
-		assert.Len(t, f.said("/offersets/"+f.worlds["b"].booking.Holds.Made(f.worlds["b"].tx)[mustID(t, set.Meta.UUID)].String()), 1, "asked once for all of its offers")
+		assert.Len(t, f.said("/offersets/"+f.worlds["b"].booking.SetsForPeers(f.worlds["b"].tx)[mustID(t, set.Meta.UUID)].String()), 1, "asked once for all of its offers")
 		f.set(func() { f.cut["b"] = true })
 		stale := f.from(read(), "b")
 		assert.Equal(t, ivoa.SessionOffered, stale.Phase)
@@ -286,7 +286,7 @@ func TestPromise8AnAnswerIsItsOwners(t *testing.T) {
 		ofB := id(t, f.from(set, "b"))
 		_, _, err = end.Accept(context.Background(), mallory, "b", ofB, "k")
 		require.Error(t, err)
-		_, err = end.Offers(context.Background(), mallory, "b", f.worlds["b"].booking.Holds.Made(f.worlds["b"].tx)[setID])
+		_, err = end.Offers(context.Background(), mallory, "b", f.worlds["b"].booking.SetsForPeers(f.worlds["b"].tx)[setID])
 		require.Error(t, err)
 		assert.Equal(t, ivoa.SessionOffered, f.phase(f.from(set, "b")))
 

@@ -36,7 +36,7 @@ func TestStartsAreExpectedWhereOthersUseTheMachines(t *testing.T) {
 		w.lend(w.expecting(free.Add(time.Hour)))
 		synctest.Wait()
 		assert.Equal(t, free.Add(time.Hour), startOf(t, w.session(s)))
-		assert.Contains(t, w.lastMessage(s), "the start moves to ")
+		assert.Equal(t, ivoa.StartEstimated, w.session(s).Waiting.Start)
 		w.lend(w.expecting(w.site.Now().Time().Add(time.Second)))
 		time.Sleep(2 * time.Second)
 		d := w.pollFor(e)

@@ -41,7 +41,7 @@ func TestACheckExplainsWhatAnAskWouldDecide(t *testing.T) {
 	assert.Equal(t, noon, yes.Offer.Start)
 	assert.InDelta(t, 0.6, yes.Offer.Price["monetary"], 1e-9)
 	assert.Len(t, yes.Quotas, 2)
-	assert.Empty(t, w.booking.Holds.Sets(w.tx), "nothing is held")
+	assert.Empty(t, w.booking.OpenSets(w.tx), "nothing is held")
 
 	late := w.check(alice, offers.PolicySubject{}, request(1), noon.AddDate(100, 0, 0))
 	assert.Equal(t, ivoa.No, late.Result)

@@ -120,7 +120,7 @@ func (b *Broker) endAs(tx *engine.Tx, s *store.Session, phase ivoa.SessionPhase)
 	} else {
 		b.booking.Release(tx, s)
 	}
-	b.booking.Series.CarryOn(tx, s, 0)
+	b.booking.ContinueSeries(tx, s, 0)
 }
 
 // compareAgain is when the record is asked again that couldn't be.

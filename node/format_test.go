@@ -44,7 +44,7 @@ func TestPromise13WhatTheFirstReleaseStoredOpensWhole(t *testing.T) {
 			"done": ivoa.SessionCompleted, "kept": ivoa.SessionCompleted, "series": ivoa.SessionWaiting,
 			"running": ivoa.SessionWaiting, "waiting": ivoa.SessionWaiting, "offered": ivoa.SessionOffered,
 		}, phases)
-		assert.EqualValues(t, 2, w.booking.Kept.KeptGiB(w.tx))
+		assert.EqualValues(t, 2, w.booking.KeptGiB(w.tx))
 		for name, attempts := range map[string]int{"done": 1, "kept": 1, "series": 1, "running": 1, "waiting": 0} {
 			assert.Len(t, w.tried(sessions[name]), attempts, name)
 		}

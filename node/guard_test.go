@@ -73,7 +73,7 @@ func TestATransactionThatReturnsAnErrorWritesNothing(t *testing.T) {
 	assert.False(t, crashed, "an error before any change is an ordinary refusal")
 
 	err := w.site.Engine.Do(t.Context(), func(tx *engine.Tx) error {
-		w.booking.Holds.ExpireOffer(tx, id(t, offer))
+		w.booking.ExpireOffer(tx, id(t, offer))
 		return assert.AnError
 	})
 	assert.ErrorIs(t, err, assert.AnError)

@@ -213,9 +213,13 @@ func (y *yard) look() {
 		if said, known := y.promised[id]; known && s.Plan.Start > said.Add(scheduling.SpanOf(within)) && len(s.Waited) == 0 && !told(s) {
 			y.fault = fmt.Sprintf("session %s moves from %s to %s, and nobody says why", id, said.Time(), s.Plan.Start.Time())
 		}
-		y.promised[id] = s.Plan.Start
+		if delete(y.promised, id); !s.Plan.Unreserved {
+			y.promised[id] = s.Plan.Start
+		}
 		m := y.couldRun(s, now)
-		if m == nil {
+		// Room may be kept for a job that is ahead in the queue.
+		e, queued := y.booking.Scheduler(y.tx).Forecast(now).Of(store.EntryID(id))
+		if m == nil || queued && e.Ahead > 0 && e.Start > now {
 			delete(y.idle, id)
 			continue
 		}

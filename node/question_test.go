@@ -281,8 +281,8 @@ func TestANoBooksNothing(t *testing.T) {
 		assert.EqualValues(t, 8, w.freeCores())
 		defer w.hold()()
 		assert.Zero(t, w.tx.Live())
-		assert.Empty(t, w.booking.Holds.Sets(w.tx))
-		assert.Empty(t, w.booking.Holds.Open(w.tx, "alice"))
+		assert.Empty(t, w.booking.OpenSets(w.tx))
+		assert.Empty(t, w.booking.OpenSetsOf(w.tx, "alice"))
 	})
 }
 

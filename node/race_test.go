@@ -134,7 +134,7 @@ func (w *world) checkPromise1() {
 	var instants []scheduling.Instant
 	for _, s := range w.tx.Sessions() {
 		switch {
-		case s.Plan.End <= now:
+		case s.Plan.End <= now || s.Plan.Queued:
 			continue
 		case s.Phase == ivoa.SessionOffered:
 			group, _, _ := w.booking.Pools(w.tx)[s.Plan.Pool].Timeline.Group(store.EntryID(s.ID))

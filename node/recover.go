@@ -91,17 +91,17 @@ func (b *Broker) reload(tx *engine.Tx) error {
 	if err := b.openPools(tx, executors, sessions); err != nil {
 		return err
 	}
-	b.booking.Closures.Restore(tx, closures)
+	b.booking.RestoreClosures(tx, closures)
 	if err := maintenance.New(b.site, b.Audit, b.booking).Restore(tx, resized); err != nil {
 		return err
 	}
 	for _, k := range kept {
-		b.booking.Kept.KeepStorage(tx, k)
+		b.booking.KeepStorage(tx, k)
 	}
 	b.Dispatch.RecallLearned(tx, learned)
 	b.place(tx, sessions, sets, reported)
 	b.Offers.RestoreNotices(notices)
-	tx.At(tx.Now().Add(b.booking.Lapses.PatrolEvery()), b.booking.Lapses.Patrol)
+	tx.At(tx.Now().Add(b.booking.PatrolEvery()), b.booking.Patrol)
 	return nil
 }
 
@@ -137,8 +137,8 @@ func (b *Broker) openPools(tx *engine.Tx, executors []*store.Executor, sessions 
 		}
 		b.booking.Pools(tx)[id].Enrol(tx, e)
 		if e.OnItsOwn() {
-			b.booking.Pools(tx)[id].Timeline.Machines = site.MachinesOf(e.Registration)
-			if err := b.booking.Pools(tx)[id].Timeline.Occupy(dispatch.OccupiedBy(e.Registration)...); err != nil {
+			r := e.Registration
+			if err := b.booking.Pools(tx)[id].Occupy(tx, scheduling.Resources(r.Capacity), site.MachinesOf(r), dispatch.OccupiedBy(r), dispatch.WindowsOf(r)...); err != nil {
 				return fmt.Errorf("read what executor %s expects: %w", e.ID, err)
 			}
 		}
@@ -183,7 +183,7 @@ func (b *Broker) place(tx *engine.Tx, sessions []*store.Session, sets map[identi
 		}
 		b.booking.Pools(tx)[s.Plan.Pool].Await(tx, s.ID)
 		if s.Times.Unpaid {
-			b.booking.Series.PayNext(tx, s.ID)
+			b.booking.PayNext(tx, s.ID)
 		}
 	}
 	for _, id := range slices.SortedFunc(maps.Keys(sets), store.CompareUUIDs) {
@@ -200,9 +200,7 @@ func (b *Broker) place(tx *engine.Tx, sessions []*store.Session, sets map[identi
 // lease's time to be heard of: it may have ended in time while the node was down.
 func (b *Broker) resumeAttempt(tx *engine.Tx, s *store.Session, before reported) {
 	now := tx.Now()
-	if s.Attempt.Queued != 0 && s.Plan.End > now { // whoever else has booked that
-		_ = scheduling.Insist(b.booking.Pools(tx)[s.Plan.Pool].Timeline, scheduling.Booking{ID: store.EntryID(s.ID), Slot: store.SlotOf(s.Plan)})
-	} else if s.Plan.End > now {
+	if s.Plan.End > now {
 		if err := b.booking.Book(tx, s); err != nil {
 			// The site has shrunk. It runs all the same; pool.running keeps others out.
 			b.site.Log.WarnContext(site.ThreadOf(s), "a running session has no room on its timeline", "session", s.ID.String(), "error", err)
@@ -225,14 +223,14 @@ func (b *Broker) resumeAttempt(tx *engine.Tx, s *store.Session, before reported)
 // reopen holds an offer set's slots again, if it has not expired.
 func (b *Broker) reopen(tx *engine.Tx, set *store.OfferSet) {
 	now := tx.Now()
-	b.booking.Holds.OpenSet(tx, set)
+	b.booking.OpenSet(tx, set)
 	if now >= set.Expires {
-		b.booking.Holds.Expire(tx, set.ID)
+		b.booking.ExpireSet(tx, set.ID)
 		return
 	}
-	for _, p := range b.booking.Holds.Reopen(tx, set) {
+	for _, p := range b.booking.ReopenSet(tx, set) {
 		b.site.Log.Warn("offers are withdrawn: the site has lost the room for them", "offerset", set.ID.String())
-		b.booking.Holds.Withdraw(tx, set, p, booking.NoRoom)
+		b.booking.Withdraw(tx, set, p, booking.NoRoom)
 	}
 }
 

@@ -15,7 +15,7 @@ import (
 // Offers that are out keep their prices. What is booked and no longer fits is booked anew.
 func (b *Broker) Reload(ctx context.Context, terms site.Terms) error {
 	return b.site.Engine.Do(ctx, func(tx *engine.Tx) error {
-		before := site.Terms{Policy: b.site.Policy(), Costs: b.site.Costs(), Capacity: b.site.Capacity()}
+		before := site.Terms{Policy: b.site.Policy(), Costs: b.site.Costs(), Capacity: b.site.Capacity(), Scheduling: b.site.Scheduling()}
 		b.site.SetTerms(terms)
 		var spent []policy.Booking
 		err := b.site.Store.View(func(disk *store.Tx) error {
@@ -34,6 +34,7 @@ func (b *Broker) Reload(ctx context.Context, terms site.Terms) error {
 			tx.Store(func(disk *store.Tx) error { return disk.PutResized(store.Resized{}) })
 		}
 		b.Offers.Failed.Forget()
+		b.booking.ApplyPolicy(tx)
 		b.site.Counts.PrepareRules(terms.Policy.Rules())
 		tally := b.booking.Tally(tx)
 		tally.Under(terms.Policy)

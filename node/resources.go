@@ -85,10 +85,10 @@ func shares(p *booking.Pool, now scheduling.Instant) (free, booked, used schedul
 // stranded counts the sessions that are due and that no executor of their pool which is alive could run.
 func stranded(pools map[identity.UUID]*booking.Pool, now scheduling.Instant) (n int) {
 	for _, p := range pools {
-		if p.Queue.Due == 0 {
+		if p.Booked.Due == 0 {
 			continue
 		}
-		for _, class := range p.Queue.Classes {
+		for _, class := range p.Booked.Classes {
 			if class.Due() > 0 && !able(p, class.Sample, now) {
 				n += class.Due()
 			}

@@ -58,8 +58,8 @@ func TestPromise1SiblingsAreRejectedAtAllNodes(t *testing.T) {
 				for name, w := range f.worlds {
 					if name != at {
 						assert.EqualValues(t, 8, w.freeCores(), "at %s", name)
-						assert.Empty(t, w.booking.Holds.Sets(w.tx))
-						assert.Empty(t, w.booking.Holds.Made(w.tx))
+						assert.Empty(t, w.booking.OpenSets(w.tx))
+						assert.Empty(t, w.booking.SetsForPeers(w.tx))
 					}
 					w.nothingToTell()
 				}

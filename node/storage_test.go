@@ -182,7 +182,7 @@ func TestKeptStorageIsServedUntilItsTimeIsUp(t *testing.T) {
 			assert.Equal(t, until, results(w.session(s)).Schedule.Releasing.Start)
 		}
 		release := w.hold()
-		assert.EqualValues(t, 2, w.booking.Kept.KeptGiB(w.tx))
+		assert.EqualValues(t, 2, w.booking.KeptGiB(w.tx))
 		release()
 		time.Sleep(time.Second)
 		synctest.Wait()
@@ -190,7 +190,7 @@ func TestKeptStorageIsServedUntilItsTimeIsUp(t *testing.T) {
 		assert.Equal(t, problem.CodeGone, open())
 		assert.Equal(t, ivoa.LifecycleCompleted, results(w.session(s)).Phase)
 		release = w.hold()
-		assert.Zero(t, w.booking.Kept.KeptGiB(w.tx))
+		assert.Zero(t, w.booking.KeptGiB(w.tx))
 		release()
 	})
 }
@@ -202,7 +202,7 @@ func TestKeptStorageIsRememberedAfterACrash(t *testing.T) {
 	require.NoError(t, w.site.Engine.Settle(w.t.Context()))
 	w.crash()
 	defer w.hold()()
-	assert.EqualValues(t, 2, w.booking.Kept.KeptGiB(w.tx))
+	assert.EqualValues(t, 2, w.booking.KeptGiB(w.tx))
 }
 
 // again asks for storage that is kept, from a volume.
@@ -256,7 +256,7 @@ func TestALaterSessionOfTheOwnerUsesKeptStorageAgain(t *testing.T) {
 		require.NoError(t, err)
 		assert.Empty(t, files, "what is in the storage is the later session's now")
 		release := w.hold()
-		assert.EqualValues(t, 2, w.booking.Kept.KeptGiB(w.tx), "it is counted once")
+		assert.EqualValues(t, 2, w.booking.KeptGiB(w.tx), "it is counted once")
 		release()
 
 		late := w.offer(alice, request(1, again(kept, 0)))
@@ -302,5 +302,5 @@ func TestStorageIsTheLaterSessionsThoughNobodyHeardOfItsWork(t *testing.T) {
 	_, _, err = w.Sessions.OpenFile(context.Background(), alice, id(t, first), "keep/kept")
 	assert.Equal(t, problem.CodeGone, codeOf(err))
 	defer w.hold()()
-	assert.EqualValues(t, 2, w.booking.Kept.KeptGiB(w.tx), "it is kept as long as it was to be")
+	assert.EqualValues(t, 2, w.booking.KeptGiB(w.tx), "it is kept as long as it was to be")
 }

@@ -43,7 +43,7 @@ func (s *storm) slots(pool identity.UUID) (booked []store.Plan, held map[schedul
 	held = map[scheduling.EntryID][]store.Plan{}
 	for _, x := range s.tx.Sessions() {
 		switch {
-		case x.Plan.Pool != pool:
+		case x.Plan.Pool != pool || x.Plan.Queued:
 		case x.Phase == ivoa.SessionOffered:
 			group, _, _ := s.booking.Pools(s.tx)[pool].Timeline.Group(store.EntryID(x.ID))
 			held[group] = append(held[group], x.Plan)
@@ -114,7 +114,7 @@ func (s *storm) checkTimelines() {
 // waiting are the bookings of a pool of which nothing runs yet.
 func (s *storm) waiting(pool identity.UUID) (plans []store.Plan) {
 	for _, x := range s.tx.Sessions() {
-		if x.Plan.Pool == pool && store.Despatchable(x) && x.Plan.Start > s.site.Now() {
+		if x.Plan.Pool == pool && store.Despatchable(x) && !x.Plan.Queued && x.Plan.Start > s.site.Now() {
 			plans = append(plans, x.Plan)
 		}
 	}
@@ -133,7 +133,7 @@ func (s *storm) checkCounts() {
 		if x.Phase == ivoa.SessionOffered && !sets[x.OfferSet] {
 			sets[x.OfferSet] = true
 			open[string(x.Owners.User.ID)]++
-			require.Contains(s.t, s.booking.Holds.Sets(s.tx), x.OfferSet)
+			require.Contains(s.t, s.booking.OpenSets(s.tx), x.OfferSet)
 		}
 		if store.InProgress(x) {
 			attempts++
@@ -146,9 +146,9 @@ func (s *storm) checkCounts() {
 		}
 	}
 	require.Len(s.t, s.Dispatch.Attempts(s.tx), attempts)
-	require.Len(s.t, s.booking.Holds.Sets(s.tx), len(sets))
+	require.Len(s.t, s.booking.OpenSets(s.tx), len(sets))
 	for user, n := range open {
-		require.Len(s.t, s.booking.Holds.Open(s.tx, user), n)
+		require.Len(s.t, s.booking.OpenSetsOf(s.tx, user), n)
 	}
 	for poolID, p := range s.booking.Pools(s.tx) {
 		require.Equal(s.t, running[poolID], p.Running)
@@ -162,13 +162,17 @@ func (s *storm) checkCounts() {
 // checkQueues: what waits in a pool's queue is what is to be despatched there,
 // and the counts of its lines are right.
 func (s *storm) checkQueues() {
-	waiting := map[identity.UUID]int{}
+	waiting, queued := map[identity.UUID]int{}, 0
 	for _, x := range s.tx.Sessions() {
 		if !store.Despatchable(x) {
 			continue
 		}
+		if x.Plan.Queued {
+			queued++
+			continue
+		}
 		waiting[x.Plan.Pool]++
-		m := s.booking.Pools(s.tx)[x.Plan.Pool].Queue.Members[store.EntryID(x.ID)]
+		m := s.booking.Pools(s.tx)[x.Plan.Pool].Booked.Members[store.EntryID(x.ID)]
 		require.NotNil(s.t, m, "session %s is in no line", x.ID)
 		require.Equal(s.t, booking.ClassOf(x), m.Class.Sample.Class)
 		require.Equal(s.t, x.NotBefore > s.site.Now(), m.BackingOff, "session %s", x.ID)
@@ -176,8 +180,9 @@ func (s *storm) checkQueues() {
 			require.False(s.t, m.Due(), "session %s is not due yet", x.ID)
 		}
 	}
+	require.Equal(s.t, queued, s.booking.Scheduler(s.tx).QueueLength())
 	for poolID, p := range s.booking.Pools(s.tx) {
-		q := &p.Queue
+		q := &p.Booked
 		require.Len(s.t, q.Members, waiting[poolID])
 		type counts struct{ All, Due, Vetoed int }
 		counted := map[*scheduling.Class]*counts{}
@@ -251,7 +256,7 @@ func (s *storm) promises() []string {
 	}
 	slices.Sort(list)
 	open := map[string]int{}
-	for _, set := range s.booking.Holds.Sets(s.tx) {
+	for _, set := range s.booking.OpenSets(s.tx) {
 		open[set.User]++
 	}
 	for _, user := range sortedKeys(open) {

@@ -457,8 +457,8 @@ func (s *storm) stuck() (list []string) {
 func (s *storm) checkNothingIsLeft() {
 	defer s.hold()()
 	assert.Zero(s.t, s.tx.Live())
-	assert.Empty(s.t, s.booking.Holds.Sets(s.tx))
-	assert.Empty(s.t, s.booking.Holds.Sets(s.tx))
+	assert.Empty(s.t, s.booking.OpenSets(s.tx))
+	assert.Empty(s.t, s.booking.OpenSets(s.tx))
 	assert.Empty(s.t, s.Dispatch.Attempts(s.tx))
 	for _, p := range s.booking.Pools(s.tx) {
 		assert.True(s.t, p.Running.IsZero(), "%v is running", p.Running)

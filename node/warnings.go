@@ -42,9 +42,9 @@ func (b *Broker) Warnings() []string {
 
 // idleness says why work waits, or would, though the node is well.
 func idleness(tx *engine.Tx, pools *booking.Service) (list []string) {
-	for _, c := range pools.Closures.List(tx) {
+	for _, c := range pools.Closures(tx) {
 		if c.Covers(tx.Now()) {
-			list = append(list, pools.Closures.Message(c, pools.PoolName(tx, c.Executor), tx.Now(), ivoa.LevelWarn).Text)
+			list = append(list, pools.ClosureMessage(c, pools.PoolName(tx, c.Executor), tx.Now(), ivoa.LevelWarn).Text)
 		}
 	}
 	there := 0
@@ -61,7 +61,7 @@ func idleness(tx *engine.Tx, pools *booking.Service) (list []string) {
 	if there == 0 {
 		list = append(list, "no executor is connected, so nothing can run (starling executors lists the lost ones)")
 	}
-	if n := pools.Closures.Forsaken(tx); n > 0 {
+	if n := pools.WithoutExecutor(tx); n > 0 {
 		list = append(list, number(n, "session waits for an executor that can run it", "sessions wait for an executor that can run them")+"; none is connected (starling sessions --all-users)")
 	}
 	return list

@@ -238,7 +238,7 @@ func BenchmarkPropose(b *testing.B) {
 	measure(b, func() {
 		size := anySize(random)
 		d := Demand{Min: size, Max: size.Add(size), Duration: Minute + Span(bounded(random, int64(8*Hour)))}
-		proposals, _ := Propose([]Candidate{{line, terms}}, d, Constraints{}, limits)
+		proposals, _ := Propose([]Candidate{{Timeline: line, Terms: terms}}, d, Constraints{}, limits)
 		offers += len(proposals)
 		group := make([]Alternative, len(proposals))
 		for i, p := range proposals {
@@ -383,7 +383,7 @@ func BenchmarkProposeOfMany(b *testing.B) {
 			slot, _ := line.EarliestFit(q)
 			require.NoError(b, line.Book(Booking{ID: numbered(100*i + j), Slot: slot}))
 		}
-		candidates = append(candidates, Candidate{line, terms})
+		candidates = append(candidates, Candidate{Timeline: line, Terms: terms})
 	}
 	limits := Limits{Now: 1, HeldUntil: 1 + Instant(5*Minute), HoldShare: 0.5, Horizon: 365 * Day}
 	measure(b, func() {

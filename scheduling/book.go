@@ -21,15 +21,15 @@ func (t *Timeline) Book(b Booking) error {
 	return nil
 }
 
-// Insist places a booking whether there is room or not, in place of one of its name: somebody else decides when it is.
+// ForceBook places a booking whether there is room or not, in place of one of its name: somebody else decides when it is.
 // OverCapacity lists what is in its way.
-func Insist(t *Timeline, b Booking) error {
+func ForceBook(t *Timeline, b Booking) error {
 	if err := check(b.Slot); err != nil {
-		return fmt.Errorf("insist on %s: %w", b.ID, err)
+		return fmt.Errorf("force-book %s: %w", b.ID, err)
 	}
 	if e := t.entries[b.ID]; e != nil {
 		if e.group != nil {
-			return fmt.Errorf("insist: %w: %s", ErrDuplicate, b.ID)
+			return fmt.Errorf("force-book: %w: %s", ErrDuplicate, b.ID)
 		}
 		t.take(e.Slot, -1)
 		t.remove(e)

@@ -66,7 +66,7 @@ func (t *Timeline) Occupy(slots ...Slot) error {
 
 // OverCapacity returns, in the order of their starts, the holds and bookings from an instant on that lie where more is
 // placed than the pool has, or that no machine of it holds. It is empty unless SetCapacity or other Machines took something
-// away, or Occupy or Insist took more than there was.
+// away, or Occupy or ForceBook took more than there was.
 func (t *Timeline) OverCapacity(from Instant) []EntryID {
 	var over []Window
 	t.free.each(Window{max(from, t.floor), Forever}, func(s Slot) bool {

@@ -14,6 +14,10 @@ type cycle struct {
 
 	changed map[EntryID]*Job    // rebooked jobs; nil for those that this cycle is done with
 	started map[*Pool]Resources // taken by the jobs that start in this cycle
+
+	draft    *draft // nil until the queue is served
+	admitted int    // jobs that have left the queue
+	blocked  int    // queued jobs that were looked at and can't start
 }
 
 // job returns a job as this cycle has left it, or nil if it no longer waits for a decision.
@@ -31,11 +35,15 @@ func (c *cycle) setJob(id EntryID, j *Job) {
 	c.changed[id] = j
 }
 
+func (c *cycle) earliest(j *Job, from Instant) (*Pool, Instant) {
+	return c.Site.earliest(j, from, c.now)
+}
+
 func (c *cycle) poolOf(j *Job) *Pool { return c.Site.Pool(j.Pool) }
 
 // waitingIn returns the jobs of a pool that match, in the order of their booked starts.
 func (c *cycle) waitingIn(p *Pool, match func(*Job) bool) (jobs []*Job) {
-	for id := range p.Queue.Members {
+	for id := range p.Booked.Members {
 		if j := c.job(id); j != nil && j.Pool == p.ID && match(j) {
 			jobs = append(jobs, j)
 		}
@@ -91,7 +99,7 @@ func (c *cycle) move(j *Job, p *Pool, start Instant, cause Cause) {
 // moved records a job's new slot, which is on the timeline already.
 func (c *cycle) moved(j *Job, p *Pool, start Instant, cause Cause) {
 	next := *j
-	next.Pool, next.Start = p.ID, start
+	next.Stage, next.Pool, next.Start = Booked, p.ID, start
 	c.setJob(j.ID, &next)
 	c.decide(Decision{Job: j.ID, Action: Book, Cause: cause, Pool: p.ID, At: start})
 }

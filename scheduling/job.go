@@ -5,20 +5,41 @@ import (
 	"slices"
 )
 
-// Job is an accepted session that waits to be started. It is immutable once it is given to [Site.Put].
+// Stage is how far a job has come.
+type Stage uint8
+
+// The stages.
+const (
+	Booked  Stage = iota // it has a slot, or is unschedulable
+	Queued               // it has a place in the order, and no slot
+	Held                 // it has neither, until it is released
+	Running              // an executor has it
+)
+
+// Job is an accepted session. It is immutable once it is given to [Site.Put].
 type Job struct {
 	ID       EntryID
 	Need     Resources
 	Duration Span // of the slot: preparation, run and release
+	Overhead Span // the preparation and release among that
 	// Class is the same for jobs that need the same resources and can run on the same executors.
 	Class string
 	// Spec is for [Executor] to read. The scheduler ignores it.
 	Spec any
 
-	Pool  PoolID  // where it is booked
-	Start Instant // when
+	Account     *Account // nil: an owner without a name
+	Priority    Priority
+	Front       bool // an operator has moved it to the front of the queue
+	Interactive bool
+	// Unreserved says that its start was never promised. If it loses its slot, it goes back to the queue.
+	Unreserved bool
+
+	Stage Stage
+	Pool  PoolID  // where it is booked, or was offered
+	Start Instant // when it is booked
 
 	NotBefore Instant // the user's earliest start, or the end of a retry's back-off
+	BackOff   Instant // the end of that back-off alone
 	NotAfter  Instant // the user's latest start; 0: none
 	Grace     Span    // how long after NotAfter an executor may still get it
 	Repeats   bool    // it is one execution of a series, which skips a window rather than wait
@@ -28,7 +49,15 @@ type Job struct {
 
 	Unpaid     bool // it is never due until it is paid for
 	AwaitsData bool // its input is still being recalled
+
+	Started   Instant // when it began to use its resources; 0: it hasn't
+	Stopping  bool    // it was told to stop
+	Preempted bool    // for an urgent job
 }
+
+func (j *Job) work() Usage { return j.Need.For(j.Duration) }
+
+func (j *Job) hasDeadline() bool { return j.NotAfter > 0 || j.Repeats }
 
 // overdue reports whether the job has missed its latest start.
 func (j *Job) overdue(now Instant) bool { return j.NotAfter > 0 && now > j.NotAfter.Add(j.Grace) }

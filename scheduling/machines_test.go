@@ -30,7 +30,7 @@ func TestASessionGetsNoMoreThanOneMachineHas(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			d := Demand{Duration: Hour, Min: c.min, Max: c.max}
-			proposals, refusals := Propose([]Candidate{{cluster(t), nil}}, d, Constraints{}, limits())
+			proposals, refusals := Propose([]Candidate{{Timeline: cluster(t)}}, d, Constraints{}, limits())
 			if c.not != "" {
 				require.Len(t, refusals, 1)
 				assert.Empty(t, proposals)

@@ -331,7 +331,7 @@ func (m *machine) insist(t *rapid.T) {
 		b.ID = m.model.bookings[i].ID
 		m.model.bookings = slices.Delete(m.model.bookings, i, i+1)
 	}
-	require.NoError(t, Insist(m.line, b))
+	require.NoError(t, ForceBook(m.line, b))
 	m.model.bookings = append(m.model.bookings, b)
 }
 

@@ -14,23 +14,23 @@ const (
 )
 
 // earliest returns the pool in which a job can start first, among those with an executor for it, or nil.
-func (c *cycle) earliest(j *Job, from Instant) (*Pool, Instant) {
+func (s *Site) earliest(j *Job, from, now Instant) (*Pool, Instant) {
 	avoided := false
-	id, slot, found := c.Site.Earliest(j.query(from), func(id PoolID) bool {
-		p := c.Site.Pool(id)
-		if !p.CanRun(j, c.now) {
+	id, slot, found := s.Earliest(j.query(from), func(id PoolID) bool {
+		p := s.Pool(id)
+		if !p.CanRun(j, now) {
 			return false
 		}
 		avoided = avoided || p.failed(j)
 		return !p.failed(j)
 	})
 	if avoided && (!found || !j.LastAttempt && slot.Start > from.Add(avoidFor)) {
-		id, slot, found = c.Site.Earliest(j.query(from), func(id PoolID) bool { return c.Site.Pool(id).CanRun(j, c.now) })
+		id, slot, found = s.Earliest(j.query(from), func(id PoolID) bool { return s.Pool(id).CanRun(j, now) })
 	}
 	if !found {
 		return nil, 0
 	}
-	return c.Site.Pool(id), slot.Start
+	return s.Pool(id), slot.Start
 }
 
 // place gives up a job's slot and books the earliest one that starts at from or later.
@@ -41,7 +41,7 @@ func (c *cycle) place(j *Job, from Instant, cause Cause) {
 		return
 	}
 	// The executors work but are booked up until its latest start. (Closed ones might open again in time.)
-	if (j.NotAfter > 0 || j.Repeats) && !c.allClosed(j, from) {
+	if j.hasDeadline() && !c.Site.allClosed(j, from, c.now) {
 		c.drop(j, Expire, cause)
 		return
 	}
@@ -56,17 +56,31 @@ func (c *cycle) place(j *Job, from Instant, cause Cause) {
 }
 
 // allClosed reports whether no pool that can run a job works at any time at which the job may start.
-func (c *cycle) allClosed(j *Job, from Instant) bool {
+func (s *Site) allClosed(j *Job, from, now Instant) bool {
 	starts := Window{from, j.query(from).NotAfter.Add(1)}
-	return !slices.ContainsFunc(c.Site.pools, func(p *Pool) bool {
-		return p.CanRun(j, c.now) && slices.ContainsFunc(p.Timeline.working(), starts.Overlaps)
+	return !slices.ContainsFunc(s.pools, func(p *Pool) bool {
+		return p.CanRun(j, now) && slices.ContainsFunc(p.Timeline.working(), starts.Overlaps)
 	})
+}
+
+// placeOrQueue is place for a job with a reservation. Any other job goes back to the queue.
+func (c *cycle) placeOrQueue(j *Job, from Instant, cause Cause) {
+	switch {
+	case !j.Unreserved:
+		c.place(j, from, cause)
+	case j.overdue(max(c.now, from)):
+		c.drop(j, Expire, cause)
+	default:
+		c.unbook(j)
+		c.plan.Freed = append(c.plan.Freed, c.poolOf(j))
+		c.finish(Decision{Job: j.ID, Action: Enqueue, Cause: cause, At: from})
+	}
 }
 
 func (c *cycle) placeUnplaced() {
 	for _, request := range c.Unplaced {
 		if j := c.job(request.Job); j != nil {
-			c.place(j, request.From, Requested)
+			c.placeOrQueue(j, request.From, Requested)
 		}
 	}
 }
@@ -76,7 +90,7 @@ func (c *cycle) placeUnplaced() {
 func (c *cycle) advanceAccepted() {
 	for _, id := range c.Accepted {
 		j := c.job(id)
-		if j == nil {
+		if j == nil || j.Stage != Booked {
 			continue
 		}
 		from := max(c.now, j.NotBefore)
@@ -95,7 +109,12 @@ func (c *cycle) placeUnschedulable() {
 		return
 	}
 	for _, j := range c.parked() {
-		if p, start := c.earliest(j, max(c.now, j.NotBefore)); p != nil {
+		from := max(c.now, j.NotBefore)
+		switch p, start := c.earliest(j, from); {
+		case p == nil:
+		case j.Unreserved && start > c.now:
+			c.placeOrQueue(j, from, ExecutorCame)
+		default:
 			c.book(j, p, start, ExecutorCame)
 		}
 	}

@@ -25,7 +25,7 @@ type Executor interface {
 type Pool struct {
 	ID       PoolID
 	Timeline *Timeline
-	Queue    Queue
+	Booked   BookedJobs
 	// Running is what started jobs really use. A slot can be free on the timeline while its last job is still stopping.
 	Running Resources
 
@@ -49,10 +49,14 @@ func (p *Pool) CanRun(j *Job, now Instant) bool {
 // DueAt returns when a job may be given to an executor: at its booked start. A batch system gets it as early as the
 // user allows, since the job has to wait in that system's queue, too.
 func (p *Pool) DueAt(j *Job) Instant {
-	if slices.ContainsFunc(p.executors, func(e Executor) bool { return e.Queues(j) }) {
+	if p.queues(j) {
 		return min(j.Start, j.NotBefore)
 	}
 	return j.Start
+}
+
+func (p *Pool) queues(j *Job) bool {
+	return slices.ContainsFunc(p.executors, func(e Executor) bool { return e.Queues(j) })
 }
 
 // failed reports whether the job's previous attempt failed on the pool's only executor.

@@ -6,6 +6,7 @@ import "cmp"
 type Candidate struct {
 	Timeline *Timeline
 	Terms    Terms // nil: nothing is quoted
+	Shared   bool  // others use its machines, too, so a start there can't be promised
 }
 
 // Limits bounds what Propose offers.
@@ -21,13 +22,14 @@ type Limits struct {
 
 // Proposal is one way to run the demand, not yet held.
 type Proposal struct {
-	Candidate int           // index of the candidate
-	Phases                  // if it starts at once
-	Start     StartInterval // when the work may begin, within the slot
-	Slot      Slot          // what to hold
-	Quote     Quote         // for Phases
-	Label     Label
-	Reason    Reason
+	Candidate  int           // index of the candidate
+	Phases                   // if it starts at once
+	Start      StartInterval // when the work may begin, within the slot
+	Slot       Slot          // what to hold
+	Quote      Quote         // for Phases
+	Label      Label
+	Reason     Reason
+	Commitment Commitment
 }
 
 // What holds if Limits doesn't say.

@@ -99,29 +99,29 @@ func TestProposeOffersWhatHelpsTheUser(t *testing.T) {
 		constraints Constraints
 		want        []string
 	}{
-		{"an idle pool gives what is asked, at once", []Candidate{{idle(t, 16, 0), nil}}, demand(4, 4), Constraints{},
+		{"an idle pool gives what is asked, at once", []Candidate{{Timeline: idle(t, 16, 0), Terms: nil}}, demand(4, 4), Constraints{},
 			[]string{"earliest +0h 4c 0"}},
-		{"without costs more is better", []Candidate{{idle(t, 16, 0), nil}}, demand(4, 8), Constraints{},
+		{"without costs more is better", []Candidate{{Timeline: idle(t, 16, 0), Terms: nil}}, demand(4, 8), Constraints{},
 			[]string{"earliest +0h 8c 0"}},
-		{"with costs the user chooses between more and cheaper", []Candidate{{idle(t, 16, 0), flat}}, demand(4, 8), Constraints{},
+		{"with costs the user chooses between more and cheaper", []Candidate{{Timeline: idle(t, 16, 0), Terms: flat}}, demand(4, 8), Constraints{},
 			[]string{"smaller +0h 4c 4", "earliest +0h 8c 8"}},
-		{"what is free now, and more later", []Candidate{{busyUntil2(10), nil}}, demand(4, 12), Constraints{},
+		{"what is free now, and more later", []Candidate{{Timeline: busyUntil2(10), Terms: nil}}, demand(4, 12), Constraints{},
 			[]string{"earliest +0h 6c 0", "larger +2h 12c 0"}},
-		{"a full pool offers later", []Candidate{{busyUntil2(16), nil}}, demand(4, 4), Constraints{},
+		{"a full pool offers later", []Candidate{{Timeline: busyUntil2(16), Terms: nil}}, demand(4, 4), Constraints{},
 			[]string{"earliest +2h 4c 0"}},
-		{"cheaper at night", []Candidate{{idle(t, 16, 0), cheapAtNight}}, demand(4, 4), Constraints{},
+		{"cheaper at night", []Candidate{{Timeline: idle(t, 16, 0), Terms: cheapAtNight}}, demand(4, 4), Constraints{},
 			[]string{"earliest +0h 4c 16", "cheaper +8h 4c 4"}},
-		{"a budget for the night alone", []Candidate{{idle(t, 16, 0), cheapAtNight}}, demand(4, 4),
+		{"a budget for the night alone", []Candidate{{Timeline: idle(t, 16, 0), Terms: cheapAtNight}}, demand(4, 4),
 			Constraints{AtMost: []Amount{{Type: money, Value: 5}}}, []string{"cheaper +8h 4c 4"}},
-		{"a budget decides the size", []Candidate{{idle(t, 16, 0), flat}}, demand(4, 12),
+		{"a budget decides the size", []Candidate{{Timeline: idle(t, 16, 0), Terms: flat}}, demand(4, 12),
 			Constraints{AtMost: []Amount{{Type: money, Value: 10}}}, []string{"smaller +0h 4c 4", "earliest +0h 10c 10"}},
-		{"a metric asks for more", []Candidate{{idle(t, 16, 0), flat}}, demand(4, 8),
+		{"a metric asks for more", []Candidate{{Timeline: idle(t, 16, 0), Terms: flat}}, demand(4, 8),
 			Constraints{AtLeast: []Amount{{Type: "speed", Value: 6}}}, []string{"earliest +0h 8c 8"}},
 		{"two sites: the second one is dearer and later, and left out",
-			[]Candidate{{idle(t, 16, 0), flat}, {busyUntil2(16), tariff{rates: []float64{2}}}}, demand(4, 4), Constraints{},
+			[]Candidate{{Timeline: idle(t, 16, 0), Terms: flat}, {Timeline: busyUntil2(16), Terms: tariff{rates: []float64{2}}}}, demand(4, 4), Constraints{},
 			[]string{"earliest +0h 4c 4"}},
 		{"two sites: the second one is later and cheaper",
-			[]Candidate{{idle(t, 16, 0), flat}, {busyUntil2(16), tariff{rates: []float64{0.5}}}}, demand(4, 4), Constraints{},
+			[]Candidate{{Timeline: idle(t, 16, 0), Terms: flat}, {Timeline: busyUntil2(16), Terms: tariff{rates: []float64{0.5}}}}, demand(4, 4), Constraints{},
 			[]string{"earliest +0h 4c 4", "earliest +2h 4c 2"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -185,7 +185,7 @@ func TestPromise9ProposeSaysWhyNot(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			l := limits()
 			l.HoldShare = 0.5
-			got, refusals := Propose([]Candidate{{c.line, c.terms}}, c.demand, c.constraints, l)
+			got, refusals := Propose([]Candidate{{Timeline: c.line, Terms: c.terms}}, c.demand, c.constraints, l)
 			assert.Empty(t, got)
 			require.Len(t, refusals, 1)
 			assert.Equal(t, c.code, refusals[0].Code)
@@ -216,7 +216,7 @@ func TestDemandsThatMakeNoSenseAreRefused(t *testing.T) {
 			d := sound
 			spoil(&d)
 			require.ErrorIs(t, d.Check(), ErrInvalid)
-			proposals, refusals := Propose([]Candidate{{idle(t, 8, 8), nil}}, d, Constraints{}, limits())
+			proposals, refusals := Propose([]Candidate{{Timeline: idle(t, 8, 8), Terms: nil}}, d, Constraints{}, limits())
 			require.Empty(t, proposals)
 			require.Equal(t, CodeInvalid, refusals[0].Code)
 		})
@@ -226,7 +226,7 @@ func TestDemandsThatMakeNoSenseAreRefused(t *testing.T) {
 func TestAnOfferStaysStartableUntilItExpires(t *testing.T) {
 	d := demand(2, 2)
 	d.Preparing, d.Releasing = 10*Minute, 20*Minute
-	got, _ := Propose([]Candidate{{idle(t, 8, 0), nil}}, d, Constraints{}, limits())
+	got, _ := Propose([]Candidate{{Timeline: idle(t, 8, 0), Terms: nil}}, d, Constraints{}, limits())
 	require.Len(t, got, 1)
 	p := got[0]
 	assert.Equal(t, Window{noon, noon.Add(10 * Minute)}, p.Preparing)
@@ -239,7 +239,7 @@ func TestAnOfferStaysStartableUntilItExpires(t *testing.T) {
 func TestTheLatestStartBoundsTheHeldSlot(t *testing.T) {
 	d := demand(2, 2)
 	d.Start.Latest = noon.Add(2 * Minute)
-	got, _ := Propose([]Candidate{{idle(t, 8, 0), nil}}, d, Constraints{}, limits())
+	got, _ := Propose([]Candidate{{Timeline: idle(t, 8, 0), Terms: nil}}, d, Constraints{}, limits())
 	require.Len(t, got, 1)
 	assert.Equal(t, StartInterval{noon, noon.Add(2 * Minute)}, got[0].Start)
 	assert.Equal(t, noon.Add(62*Minute), got[0].Slot.End)
@@ -249,11 +249,11 @@ func TestALargeRequestIsHeldAloneAboveTheShare(t *testing.T) {
 	line := idle(t, 8, 0)
 	l := limits()
 	l.HoldShare = 0.5
-	got, _ := Propose([]Candidate{{line, nil}}, demand(8, 8), Constraints{}, l)
+	got, _ := Propose([]Candidate{{Timeline: line, Terms: nil}}, demand(8, 8), Constraints{}, l)
 	require.Len(t, got, 1)
 	require.NoError(t, line.Hold(EntryID{1}, 0.5, Alternative{EntryID{2}, got[0].Slot}))
 
-	got, _ = Propose([]Candidate{{line, nil}}, demand(1, 1), Constraints{}, l)
+	got, _ = Propose([]Candidate{{Timeline: line, Terms: nil}}, demand(1, 1), Constraints{}, l)
 	require.Len(t, got, 1)
 	assert.Equal(t, got[0].Slot.Start, noon.Add(65*Minute), "the second waits until the first would be over")
 }
@@ -289,7 +289,7 @@ func TestProposalsCanBeHeldAsOneGroup(t *testing.T) {
 		terms := tariff{[]float64{4, 1, 3}, []Instant{hours(3), hours(7)}}
 		c := Constraints{AtMost: []Amount{{Type: money, Value: rapid.Float64Range(1, 200).Draw(t, "budget")}}}
 
-		proposals, refusals := Propose([]Candidate{{line, terms}}, d, c, l)
+		proposals, refusals := Propose([]Candidate{{Timeline: line, Terms: terms}}, d, c, l)
 		if len(proposals) == 0 {
 			require.Len(t, refusals, 1)
 			require.NotContains(t, refusals[0].Reason.String(), "{")

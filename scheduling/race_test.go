@@ -69,7 +69,7 @@ func (n *node) ask(t *testing.T, random *rand.Rand) (EntryID, []Alternative) {
 		Preparing: Span(random.Int64N(3)), Duration: Span(1 + random.Int64N(15)), Releasing: Span(random.Int64N(3)),
 	}
 	n.mu.Lock()
-	proposals, _ := Propose([]Candidate{{n.line, nil}}, d, Constraints{}, Limits{
+	proposals, _ := Propose([]Candidate{{Timeline: n.line, Terms: nil}}, d, Constraints{}, Limits{
 		Now: n.now, HeldUntil: n.now + 10, Horizon: 100, HoldShare: 0.5,
 	})
 	n.mu.Unlock()

@@ -17,6 +17,10 @@ func (c *cycle) rebookDisplaced() {
 			c.unbook(j)
 		}
 		for _, j := range displaced {
+			if j.Unreserved && !p.queues(j) {
+				c.placeOrQueue(j, max(c.now, j.NotBefore), PoolShrank)
+				continue
+			}
 			c.place(j, max(c.now, j.Start), PoolShrank)
 		}
 	}

@@ -38,9 +38,10 @@ type Poll struct {
 
 // Schedule decides which jobs start now, where and when the others will, and which never can.
 //
-// The policy is conservative backfill. Every job has a booking, at the earliest time that delays no other. When
-// capacity is freed, bookings move earlier. A job is due when its booking starts, and an executor that polls gets the
-// job that has been due for longest.
+// A job has a reservation, which is a slot with a promised start, or a place in the queue. Reservations are few
+// (reserve.go), and only ever move earlier. The queue is served by priority and fair share (order.go): a job gets a slot
+// when it can start now without delaying a reservation or a job ahead of it. A job is due when its slot starts, and an
+// executor that polls gets the job that has been due for longest.
 //
 // Schedule leaves the state as it found it: each step edits the timelines on trial, so that it sees the steps before
 // it, and the trial is undone at the end. [Site.Apply] makes the plan real.
@@ -53,15 +54,21 @@ func Schedule(state State, now Instant) Plan {
 	// 2. Rebook the jobs that lost their capacity or their executor. They were promised a start, so they go first (rebook.go).
 	c.rebookDisplaced()
 	c.rebookDeserted()
-	// 3. Book the jobs that need a slot, each in the pool where it starts earliest (place.go).
+	// 3. Book the reserved jobs that need a slot, such as retries, and queue the others (place.go).
 	c.placeUnplaced()
 	c.advanceAccepted()
 	c.placeUnschedulable()
 	// 4. Fail the jobs that have waited too long for an executor (timeouts.go).
 	c.failTimedOut()
-	// 5. Move bookings forward into freed capacity (backfill.go).
+	// 5. Start urgent jobs, and stop others for them if need be (admit.go, preempt.go).
+	c.admit(urgentTier)
+	// 6. Move reservations forward into freed capacity (backfill.go).
 	c.backfill()
-	// 6. Give each poll the job that has been due for longest (start.go).
+	// 7. Start queued jobs in the order of fair share, then fill the gaps with any that fit (admit.go).
+	c.admit(lowTier)
+	c.fillGaps()
+	c.closeDraft()
+	// 8. Give each poll the job that has been due for longest (start.go).
 	c.answerPolls()
 
 	c.plan.changes = state.Site.Undo()

@@ -21,7 +21,7 @@ func TestOfManyCandidatesTheBestAreFound(t *testing.T) {
 			if busy := rapid.Int64Range(0, 9).Draw(t, "busy for"); busy > 0 {
 				booked(t, line, byte(i), noon, hours(busy), line.Capacity().Cores)
 			}
-			c := Candidate{line, tariff{rates: []float64{float64(rapid.IntRange(1, 50).Draw(t, "rate"))}}}
+			c := Candidate{Timeline: line, Terms: tariff{rates: []float64{float64(rapid.IntRange(1, 50).Draw(t, "rate"))}}}
 			candidates = append(candidates, c)
 			alone, _ := Propose([]Candidate{c}, d, Constraints{}, limits())
 			for _, p := range alone {
@@ -49,11 +49,11 @@ func TestOfManyCandidatesTheBestAreFound(t *testing.T) {
 func TestManyThatRefuseSayWhyWithTheHopefulFirst(t *testing.T) {
 	var candidates []Candidate
 	for range 10 * maxProbed {
-		candidates = append(candidates, Candidate{idle(t, 1, 0), nil})
+		candidates = append(candidates, Candidate{Timeline: idle(t, 1, 0), Terms: nil})
 	}
 	line := idle(t, 8, 0)
 	booked(t, line, 1, noon, hours(3), 8)
-	candidates = append(candidates, Candidate{line, nil})
+	candidates = append(candidates, Candidate{Timeline: line, Terms: nil})
 	d := demand(4, 4)
 	d.Start.Latest = hours(1)
 	proposals, refusals := Propose(candidates, d, Constraints{}, limits())

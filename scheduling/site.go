@@ -17,7 +17,18 @@ type Site struct {
 	byID    map[PoolID]*Pool
 	waiting *btree.BTreeG[waiting]
 
-	jobs          map[EntryID]*Member
+	policy    Policy
+	root      *Account
+	anonymous *Account
+	longCores int64 // of the booked and running jobs that may not use the cores kept for short ones
+
+	jobs    map[EntryID]*Member // the booked ones
+	queued  map[EntryID]*Job
+	held    map[EntryID]*Job
+	running map[EntryID]*Job
+	retries map[EntryID]*Job  // the queued ones that have a back-off
+	shapes  map[string]*shape // of the queued jobs, by class
+
 	withDue       map[*Pool]struct{}  // the pools in which a job is due
 	turns         uint64              // how many jobs have become due
 	unschedulable map[EntryID]Instant // parked jobs, and since when
@@ -28,10 +39,26 @@ type Site struct {
 
 // NewSite returns a site without pools.
 func NewSite() *Site {
-	return &Site{
+	s := &Site{
 		byID: map[PoolID]*Pool{}, waiting: btree.NewG(32, waiting.before),
 		jobs: map[EntryID]*Member{}, withDue: map[*Pool]struct{}{}, unschedulable: map[EntryID]Instant{},
+		root: &Account{}, queued: map[EntryID]*Job{}, held: map[EntryID]*Job{}, running: map[EntryID]*Job{}, shapes: map[string]*shape{},
+		retries: map[EntryID]*Job{},
 	}
+	s.anonymous = s.Account("")
+	return s
+}
+
+// capacity sums up the pools that have an available executor, or all pools if none has.
+func (s *Site) capacity(now Instant) Resources {
+	var all, available Resources
+	for _, p := range s.pools {
+		all = all.Add(p.Timeline.capacity)
+		if slices.ContainsFunc(p.executors, func(e Executor) bool { return e.Available(now) }) {
+			available = available.Add(p.Timeline.capacity)
+		}
+	}
+	return cmp.Or(available, all)
 }
 
 // Pool returns a pool of the site, or nil.
@@ -57,7 +84,7 @@ func (w waiting) before(v waiting) bool {
 // one site at most.
 func (s *Site) Add(id PoolID, line *Timeline) *Pool {
 	s.Remove(id)
-	p := &Pool{ID: id, Timeline: line, Queue: Queue{Members: map[EntryID]*Member{}, Classes: map[string]*Class{}}}
+	p := &Pool{ID: id, Timeline: line, Booked: BookedJobs{Members: map[EntryID]*Member{}, Classes: map[string]*Class{}}}
 	i, _ := slices.BinarySearchFunc(s.pools, id, (*Pool).compare)
 	s.pools = slices.Insert(s.pools, i, p)
 	s.byID[id] = p
@@ -70,7 +97,7 @@ func (s *Site) Add(id PoolID, line *Timeline) *Pool {
 	return p
 }
 
-// Remove leaves out a pool, if it is there, with its bookings and jobs.
+// Remove leaves out a pool, if it is there, with its bookings. No job may belong to it.
 func (s *Site) Remove(id PoolID) {
 	i, found := slices.BinarySearchFunc(s.pools, id, (*Pool).compare)
 	if !found {
@@ -81,9 +108,6 @@ func (s *Site) Remove(id PoolID) {
 		if e != nil {
 			s.unfollow(line, e)
 		}
-	}
-	for job := range s.pools[i].Queue.Members {
-		s.Forget(job)
 	}
 	line.site = nil
 	delete(s.byID, id)

@@ -71,10 +71,10 @@ func (c *cycle) takeOwn(poll Poll) *Job {
 // beside the running ones.
 func (c *cycle) longestDue(poll Poll) (job *Job) {
 	p, turn := poll.Pool, uint64(0)
-	if p.Queue.Due == 0 {
+	if p.Booked.Due == 0 {
 		return nil
 	}
-	for _, class := range p.Queue.Classes {
+	for _, class := range p.Booked.Classes {
 		if class.Due() == 0 || !poll.Executor.CanRun(class.Sample) {
 			continue
 		}
@@ -140,7 +140,7 @@ func (c *cycle) steal(poll Poll) *Job {
 		if other == poll.Pool {
 			continue
 		}
-		for _, class := range other.Queue.Classes {
+		for _, class := range other.Booked.Classes {
 			if class.Due() == 0 || !poll.Executor.CanRun(class.Sample) || !c.fitsBesideRunning(poll.Pool, class.Sample.Need) {
 				continue
 			}

@@ -34,7 +34,7 @@ func TestOffersKeepToTheWindowsOfATiming(t *testing.T) {
 		"ephemeris":              {idle(t, 16, 0), ephemeris, "earliest +3.5h 16c 0"},
 		"ephemeris, next window": {busy(0, 5), ephemeris, "earliest +10.5h 16c 0"},
 	} {
-		proposals, refusals := Propose([]Candidate{{c.line, nil}}, timed(c.timing), Constraints{}, limits())
+		proposals, refusals := Propose([]Candidate{{Timeline: c.line, Terms: nil}}, timed(c.timing), Constraints{}, limits())
 		require.Empty(t, refusals, name)
 		assert.Equal(t, []string{c.want}, told(proposals), name)
 		window, _ := c.timing.Next(proposals[0].Start.Earliest, Executed{})
@@ -46,7 +46,7 @@ func TestOffersKeepToTheWindowsOfATiming(t *testing.T) {
 func TestPreparationComesBeforeTheWindow(t *testing.T) {
 	d := timed(Timing{Kind: Monitor, Start: StartInterval{Earliest: hours(1)}, Period: 3 * Hour, Window: 10 * Minute})
 	d.Preparing = 20 * Minute
-	proposals, _ := Propose([]Candidate{{idle(t, 16, 0), nil}}, d, Constraints{}, limits())
+	proposals, _ := Propose([]Candidate{{Timeline: idle(t, 16, 0), Terms: nil}}, d, Constraints{}, limits())
 	require.Len(t, proposals, 1)
 	assert.Equal(t, hours(1), proposals[0].Available.Start)
 	assert.Equal(t, hours(1)-Instant(20*Minute), proposals[0].Preparing.Start)
@@ -68,7 +68,7 @@ func TestPromise9ATimingThatCannotBeKeptSaysWhy(t *testing.T) {
 		"beyond the horizon": {idle(t, 16, 0), Timing{Kind: Ephemeris, At: noon, Period: 1000 * Day, Phase: 500 * Day},
 			"the earliest start wanted is 2028-05-29T08:00:00.000Z, but this site plans no further than 2027-03-16T08:00:00.000Z"},
 	} {
-		_, refusals := Propose([]Candidate{{c.line, nil}}, timed(c.timing), Constraints{}, limits())
+		_, refusals := Propose([]Candidate{{Timeline: c.line, Terms: nil}}, timed(c.timing), Constraints{}, limits())
 		require.Len(t, refusals, 1, name)
 		assert.Equal(t, CodeStartInterval, refusals[0].Code, name)
 		assert.Equal(t, c.want, refusals[0].Reason.String(), name)

@@ -11,7 +11,7 @@ func (c *cycle) expireOverdue() {
 		return
 	}
 	for _, p := range c.Site.pools {
-		for _, class := range p.Queue.sortedClasses() {
+		for _, class := range p.Booked.sortedClasses() {
 			for _, j := range c.due(p, class) {
 				if j.overdue(c.now) {
 					c.drop(j, Expire, TimedOut)
@@ -49,7 +49,7 @@ func (c *cycle) failParked() {
 // failAbandoned fails the jobs that have been due for ExecutorTimeout while all their executors were silent. Jobs that
 // are booked for later stay: a telescope may be off by day.
 func (c *cycle) failAbandoned(p *Pool) {
-	for _, class := range p.Queue.sortedClasses() {
+	for _, class := range p.Booked.sortedClasses() {
 		alive := func(e Executor) bool { return e.CanRun(class.Sample) && e.Silence(c.now) < c.ExecutorTimeout }
 		if class.Due() == 0 || slices.ContainsFunc(p.executors, alive) {
 			continue
@@ -62,7 +62,7 @@ func (c *cycle) failAbandoned(p *Pool) {
 	}
 }
 
-func (q *Queue) sortedClasses() (classes []*Class) {
+func (q *BookedJobs) sortedClasses() (classes []*Class) {
 	for _, key := range slices.Sorted(maps.Keys(q.Classes)) {
 		classes = append(classes, q.Classes[key])
 	}

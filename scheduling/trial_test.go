@@ -15,7 +15,7 @@ func dump(s *Site) (lines []string) {
 	note := func(values ...any) { lines = append(lines, fmt.Sprintln(values...)) }
 	for _, p := range s.pools {
 		t := p.Timeline
-		note("pool", p.ID, t.made, t.freed, len(t.ends), p.Running, p.Queue.Due, p.lastFull)
+		note("pool", p.ID, t.made, t.freed, len(t.ends), p.Running, p.Booked.Due, p.lastFull)
 		t.free.each(Window{Beginning, Forever}, func(free Slot) bool {
 			note("free", free.Window, free.Resources)
 			return true

@@ -13,6 +13,7 @@ import (
 type attemptHead struct {
 	accounting.HistoryEntry
 
+	Size accounting.Size `json:"size,omitzero"`
 	// Digest is that of the completion, once there is one.
 	Digest string `json:"digest,omitempty"`
 	// Kept counts the rows of each type of update, Rows all of them.
@@ -74,7 +75,7 @@ func applyOpenAttempt(c accounting.OpenAttempt, s *state) (accounting.Result, er
 	if proposal := c.Owners.Proposal.ID; proposal != "" {
 		s.put(timedKey(nameKey(tagByProposal, string(proposal)), c.Time, raw), present)
 	}
-	return accounting.Result{}, s.putAttempt(&attemptHead{HistoryEntry: accounting.HistoryEntry{
+	return accounting.Result{}, s.putAttempt(&attemptHead{Size: c.Size, HistoryEntry: accounting.HistoryEntry{
 		HistoryRef: c.Ref, Session: c.Session, Name: c.Name, Phase: accounting.Despatched, Attempt: c.Attempt, Node: c.Node,
 		Executor: c.Executor, ExecutorName: c.ExecutorName, Owners: c.Owners, Period: c.Period, Trace: c.Trace,
 		Opened: c.Time, Updated: c.Time,

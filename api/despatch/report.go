@@ -132,6 +132,7 @@ type Stop struct {
 const (
 	StopCancelled = "CANCELLED"
 	StopWalltime  = "WALLTIME"
+	StopPreempted = "PREEMPTED" // for an urgent job; the session runs again
 )
 
 // Outcome is how an attempt ended.

@@ -29,6 +29,10 @@ type Session struct {
 	Components
 	Connectors []Connector `json:"connectors,omitempty" xml:"connector"`
 	Schedule   *Schedule   `json:"schedule,omitempty"`
+	// Priority is our own: low or urgent; absent if it is normal.
+	Priority string `json:"priority,omitempty"`
+	// Waiting is our own: set on offers, and on sessions that no executor has yet.
+	Waiting *Waiting `json:"waiting,omitempty"`
 	// Repeats is our own: how far a session that is repeated has come.
 	Repeats *Repeats `json:"repeats,omitempty"`
 	// Started and Ended are our own: when the program began in its last attempt, and when

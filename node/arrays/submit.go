@@ -93,7 +93,7 @@ func (svc *Service) submit(ctx context.Context, caller identity.Caller, q *offer
 		tx.Add(s)
 		svc.sessions.Remember(tx, caller, key, s.ID)
 		tx.Record(svc.audit.Allowed(audit.Event{Caller: caller, Action: audit.ActionDirect, Object: audit.Object("session", s.ID), Rule: audit.RuleOwner}))
-		svc.booking.Holds.CloseOffers(tx, tried, identity.UUID{}, ivoa.SessionRejected)
+		svc.booking.CloseOffers(tx, tried, identity.UUID{}, ivoa.SessionRejected)
 		svc.offers.Notify(tx, offers.Traced(caller, svc.offers.Siblings(tried, identity.UUID{}))...)
 	})
 	if err != nil {

@@ -8,11 +8,8 @@ import (
 	"starling/node/store"
 )
 
-// Brought is the sessions whose data a service of the site brings first.
-type Brought struct{ *Service }
-
-// Delay books a session for later whose data are still on their way.
-func (svc Brought) Delay(tx *engine.Tx, s *store.Session) *store.Session {
+// delayForData books a session for later whose data are still on their way.
+func (svc *Service) delayForData(tx *engine.Tx, s *store.Session) *store.Session {
 	now := tx.Now()
 	at := store.Arrival(s, now)
 	s = tx.Change(s, func(s *store.Session) { s.NotBefore = at })
@@ -25,8 +22,8 @@ func (svc Brought) Delay(tx *engine.Tx, s *store.Session) *store.Session {
 	})
 }
 
-// Arrived lets a session begin as soon as there is room, since its data are here.
-func (svc Brought) Arrived(tx *engine.Tx, s *store.Session) {
+// DataArrived lets a session begin as soon as there is room, since its data are here.
+func (svc *Service) DataArrived(tx *engine.Tx, s *store.Session) {
 	now := tx.Now()
 	s = tx.Change(s, func(s *store.Session) { s.NotBefore = 0 })
 	if !store.Despatchable(s) {
@@ -41,8 +38,8 @@ func (svc Brought) Arrived(tx *engine.Tx, s *store.Session) {
 	})
 }
 
-// Progress says how much has come of a session's data.
-func (svc Brought) Progress(tx *engine.Tx, s *store.Session, from string, part float64, why string) {
+// DataProgress says how much has come of a session's data.
+func (svc *Service) DataProgress(tx *engine.Tx, s *store.Session, from string, part float64, why string) {
 	template, pairs := "{catalogue} brings its data: {percent} % are here", []string{"catalogue", from, "percent", strconv.Itoa(int(part * 100))}
 	if why != "" {
 		template, pairs = template+"; {reason}", append(pairs, "reason", why)
@@ -50,7 +47,7 @@ func (svc Brought) Progress(tx *engine.Tx, s *store.Session, from string, part f
 	tx.Change(s, func(s *store.Session) { store.Retell(s, tx.Now(), ivoa.LevelInfo, template, pairs...) })
 }
 
-// Lost ends a session whose data don't come.
-func (svc Brought) Lost(tx *engine.Tx, s *store.Session, from, why string) {
+// DataLost ends a session whose data don't come.
+func (svc *Service) DataLost(tx *engine.Tx, s *store.Session, from, why string) {
 	svc.abandon(tx, s, "its data can't be brought here, says {catalogue}: {reason}", "catalogue", from, "reason", why)
 }

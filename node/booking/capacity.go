@@ -9,7 +9,7 @@ import (
 // Resize gives a pool what its executor has and when it works, and books anew what no longer
 // fits.
 func (p *Pool) Resize(tx *engine.Tx, capacity scheduling.Resources, windows ...scheduling.Window) error {
-	if err := p.Timeline.SetCapacity(capacity, p.svc.Closures.open(tx, p, windows)...); err != nil {
+	if err := p.Timeline.SetCapacity(capacity, p.svc.openWindows(tx, p, windows)...); err != nil {
 		return err
 	}
 	p.windows = windows

@@ -12,35 +12,34 @@ import (
 
 // Closures are the times in which executors, or the whole node, take no new work. On a pool's
 // timeline they are times at which it doesn't work, like those outside of its windows.
-type Closures struct{ *Service }
 
-// Put replaces the closures, and books anew what lies within them.
-func (svc *Closures) Put(tx *engine.Tx, list []store.Closure) {
+// PutClosures replaces the closures, and books anew what lies within them.
+func (svc *Service) PutClosures(tx *engine.Tx, list []store.Closure) {
 	svc.state(tx).closures = list
 	kept := slices.Clone(list)
 	tx.Store(func(disk *store.Tx) error { return disk.PutClosures(kept) })
-	svc.apply(tx)
+	svc.applyClosures(tx)
 }
 
-// Restore takes them over as they were read, before anything is booked.
-func (svc *Closures) Restore(tx *engine.Tx, list []store.Closure) {
+// RestoreClosures takes them over as they were read, before anything is booked.
+func (svc *Service) RestoreClosures(tx *engine.Tx, list []store.Closure) {
 	svc.state(tx).closures = list
-	svc.apply(tx)
+	svc.applyClosures(tx)
 }
 
-// List is all closures that are not over.
-func (svc *Closures) List(tx *engine.Tx) []store.Closure {
+// Closures is all closures that are not over.
+func (svc *Service) Closures(tx *engine.Tx) []store.Closure {
 	now := tx.Now()
 	return slices.DeleteFunc(slices.Clone(svc.state(tx).closures), func(c store.Closure) bool { return c.To != 0 && c.To <= now })
 }
 
-// apply has every pool work as the closures let it, and comes again when that changes.
-func (svc *Closures) apply(tx *engine.Tx) {
+// applyClosures has every pool work as the closures let it, and comes again when that changes.
+func (svc *Service) applyClosures(tx *engine.Tx) {
 	now := tx.Now()
 	for _, c := range svc.state(tx).closures {
 		for _, at := range []scheduling.Instant{c.From, c.To} {
 			if at > now {
-				tx.At(at, svc.apply)
+				tx.At(at, svc.applyClosures)
 			}
 		}
 	}
@@ -59,8 +58,8 @@ func (svc *Closures) apply(tx *engine.Tx) {
 	svc.ExecutorsChanged(tx)
 }
 
-// Now is the closure by which a pool does no work at present; none: it does.
-func (svc *Closures) Now(tx *engine.Tx, p *Pool) (store.Closure, bool) {
+// ClosureOf is the closure by which a pool does no work at present; none: it does.
+func (svc *Service) ClosureOf(tx *engine.Tx, p *Pool) (store.Closure, bool) {
 	for _, c := range svc.state(tx).closures {
 		if c.Covers(tx.Now()) && svc.concerns(c, p) {
 			return c, true
@@ -69,24 +68,24 @@ func (svc *Closures) Now(tx *engine.Tx, p *Pool) (store.Closure, bool) {
 	return store.Closure{}, false
 }
 
-// Node reports whether the whole node takes no new work at present.
-func (svc *Closures) Node(tx *engine.Tx) bool {
+// NodeClosed reports whether the whole node takes no new work at present.
+func (svc *Service) NodeClosed(tx *engine.Tx) bool {
 	return slices.ContainsFunc(svc.state(tx).closures, func(c store.Closure) bool { return c.Executor.IsZero() && c.Covers(tx.Now()) })
 }
 
-// Forsaken counts the sessions that are due, or could be, and that no executor which is there
+// WithoutExecutor counts the sessions that are due, or could be, and that no executor which is there
 // can run.
-func (svc *Closures) Forsaken(tx *engine.Tx) int {
+func (svc *Service) WithoutExecutor(tx *engine.Tx) int {
 	return svc.state(tx).site.WithoutExecutor(tx.Now())
 }
 
 // concerns reports whether a closure is one of all executors of a pool.
-func (svc *Closures) concerns(c store.Closure, p *Pool) bool {
+func (svc *Service) concerns(c store.Closure, p *Pool) bool {
 	return c.Executor.IsZero() || len(p.Executors) == 1 && p.Executors[c.Executor] != nil
 }
 
-// open is the windows of a pool without its closures.
-func (svc *Closures) open(tx *engine.Tx, p *Pool, windows []scheduling.Window) []scheduling.Window {
+// openWindows is the windows of a pool without its closures.
+func (svc *Service) openWindows(tx *engine.Tx, p *Pool, windows []scheduling.Window) []scheduling.Window {
 	rest := windows
 	for _, c := range svc.state(tx).closures {
 		if svc.concerns(c, p) {
@@ -123,7 +122,7 @@ func without(windows []scheduling.Window, c store.Closure) (rest []scheduling.Wi
 
 // RunningInto lists what runs, in pools that a closure concerns, and is planned to go on when
 // that begins; those who run it are told.
-func (svc *Closures) RunningInto(tx *engine.Tx, c store.Closure) (list []*store.Session) {
+func (svc *Service) RunningInto(tx *engine.Tx, c store.Closure) (list []*store.Session) {
 	now := tx.Now()
 	for _, s := range tx.Sessions() {
 		if !store.InProgress(s) || s.Plan.End <= c.From || !c.Executor.IsZero() && s.Attempt.Executor != c.Executor {
@@ -151,8 +150,8 @@ func because(c store.Closure) string {
 	return " (" + c.Reason + ")"
 }
 
-// Message says that a site takes no work for a time; what for, if anybody said so.
-func (svc *Closures) Message(c store.Closure, name string, now scheduling.Instant, level ivoa.Level) ivoa.Message {
+// ClosureMessage says that a site takes no work for a time; what for, if anybody said so.
+func (svc *Service) ClosureMessage(c store.Closure, name string, now scheduling.Instant, level ivoa.Level) ivoa.Message {
 	template, pairs := "{site} takes no new work", []string{"site", string(svc.Name)}
 	if name != "" {
 		template, pairs = "executor {executor} of {site} takes no new work", append(pairs, "executor", name)
@@ -169,12 +168,12 @@ func (svc *Closures) Message(c store.Closure, name string, now scheduling.Instan
 	return ivoa.NewMessage(now.Time(), level, ivoa.MessageResourceLimit, template, pairs...)
 }
 
-// Messages tell of the closures that are in the way of work which could begin now otherwise.
-func (svc *Closures) Messages(tx *engine.Tx, length scheduling.Span, level ivoa.Level) (list []ivoa.Message) {
+// ClosureMessages tell of the closures that are in the way of work which could begin now otherwise.
+func (svc *Service) ClosureMessages(tx *engine.Tx, length scheduling.Span, level ivoa.Level) (list []ivoa.Message) {
 	now := tx.Now()
-	for _, c := range svc.List(tx) {
+	for _, c := range svc.Closures(tx) {
 		if c.From < now.Add(length) {
-			list = append(list, svc.Message(c, svc.PoolName(tx, c.Executor), now, level))
+			list = append(list, svc.ClosureMessage(c, svc.PoolName(tx, c.Executor), now, level))
 		}
 	}
 	return list

@@ -1,6 +1,8 @@
 package booking
 
 import (
+	"slices"
+
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/engine"
@@ -15,10 +17,24 @@ func (p *Pool) displace(tx *engine.Tx) {
 	now := tx.Now()
 	for _, id := range p.Timeline.OverCapacity(now) {
 		if s := tx.Session(identity.UUID(id)); s != nil && s.Phase == ivoa.SessionOffered && !postponeOffer(p, tx, s) {
-			p.svc.Holds.Withdraw(tx, p.svc.state(tx).sets[s.OfferSet], p, NoRoom)
+			p.svc.Withdraw(tx, p.svc.state(tx).sets[s.OfferSet], p, NoRoom)
 		}
 	}
+	p.withdrawOversized(tx)
 	p.svc.schedule(tx, scheduling.State{Shrunk: []*scheduling.Pool{p.Pool}}, nil)
+}
+
+// withdrawOversized ends the offers of a place in the queue that the pool has become too small for.
+func (p *Pool) withdrawOversized(tx *engine.Tx) {
+	for _, set := range p.svc.state(tx).sets {
+		if slices.ContainsFunc(set.Offers, func(id identity.UUID) bool {
+			s := tx.Session(id)
+			return s != nil && s.Plan.Queued && s.Plan.Pool == p.ID &&
+				(!s.Plan.Resources.Fits(p.Timeline.Capacity()) || !p.Timeline.Machines.Hold(s.Plan.Resources))
+		}) {
+			p.svc.Withdraw(tx, set, p, NoRoom)
+		}
+	}
 }
 
 // postponeOffer holds an offer of machines that others use too at a later time, since its start
@@ -35,7 +51,7 @@ func postponeOffer(p *Pool, tx *engine.Tx, s *store.Session) bool {
 const NoRoom = "{site} has no room for this any more"
 
 // Withdraw ends an offer set's open offers at a pool and says why.
-func (svc *Holds) Withdraw(tx *engine.Tx, set *store.OfferSet, p *Pool, why string) {
+func (svc *Service) Withdraw(tx *engine.Tx, set *store.OfferSet, p *Pool, why string) {
 	for _, id := range set.Offers {
 		s := tx.Session(id)
 		if s == nil || s.Phase != ivoa.SessionOffered || s.Plan.Pool != p.ID {
@@ -49,7 +65,7 @@ func (svc *Holds) Withdraw(tx *engine.Tx, set *store.OfferSet, p *Pool, why stri
 }
 
 // withdraw ends one open offer and says why.
-func (svc *Holds) withdraw(tx *engine.Tx, s *store.Session, why string) {
+func (svc *Service) withdraw(tx *engine.Tx, s *store.Session, why string) {
 	now := tx.Now()
 	_ = svc.state(tx).pools[s.Plan.Pool].Timeline.DropAlternative(store.EntryID(s.ID)) // after a restart it may not be held
 	tx.Change(s, func(s *store.Session) {
@@ -59,8 +75,8 @@ func (svc *Holds) withdraw(tx *engine.Tx, s *store.Session, why string) {
 	})
 }
 
-// GiveWay withdraws a user's oldest offers, since there are too many to hold more.
-func (svc *Holds) GiveWay(tx *engine.Tx, set *store.OfferSet) {
+// WithdrawSet withdraws a user's oldest offers, since there are too many to hold more.
+func (svc *Service) WithdrawSet(tx *engine.Tx, set *store.OfferSet) {
 	for _, p := range svc.state(tx).pools {
 		svc.Withdraw(tx, set, p, tooMany)
 	}

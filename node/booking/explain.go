@@ -13,6 +13,18 @@ import (
 func (svc *Service) explain(tx *engine.Tx, d scheduling.Decision, was, s *store.Session) *store.Session {
 	now := tx.Now()
 	switch {
+	case d.Cause == scheduling.Overtaken:
+		return tx.Change(s, func(s *store.Session) {
+			store.Tell(s, now, ivoa.LevelInfo, "other jobs have overtaken this one for a day, so its start is now reserved: {start}", "start", startOf(s))
+		})
+	case d.Cause == scheduling.ExecutorCame && d.Action == scheduling.Enqueue:
+		return tx.Change(s, func(s *store.Session) {
+			store.Tell(s, now, ivoa.LevelInfo, "an executor has come that can run this: it is back in the queue")
+		})
+	case d.Cause == scheduling.PoolShrank && d.Action == scheduling.Enqueue:
+		return tx.Change(s, func(s *store.Session) {
+			store.Retell(s, now, ivoa.LevelWarn, "the executor has less than was booked, or works at other times: this is back in the queue")
+		})
 	case d.Cause == scheduling.ExecutorCame:
 		return tx.Change(s, func(s *store.Session) {
 			store.Tell(s, now, ivoa.LevelInfo, "an executor has come that can run this: the start is {start}", "start", startOf(s))
@@ -36,18 +48,20 @@ func (svc *Service) explain(tx *engine.Tx, d scheduling.Decision, was, s *store.
 // explainParked tells the user that a session is unschedulable, and how long it will wait.
 func (svc *Service) explainParked(tx *engine.Tx, s *store.Session, since scheduling.Instant) *store.Session {
 	now := tx.Now()
-	if c, closed := svc.Closures.Now(tx, svc.state(tx).pools[s.Plan.Pool]); closed {
+	if c, closed := svc.ClosureOf(tx, svc.state(tx).pools[s.Plan.Pool]); closed {
 		return tx.Change(s, func(s *store.Session) {
-			m := svc.Closures.Message(c, svc.PoolName(tx, c.Executor), now, ivoa.LevelWarn)
+			s.Plan.Queued = false
+			m := svc.ClosureMessage(c, svc.PoolName(tx, c.Executor), now, ivoa.LevelWarn)
 			s.Messages = store.AppendMessage(s.Messages, m)
 			store.Note(s, store.Step{At: now, Message: m.Text})
 		})
 	}
-	until := since.Add(svc.Lapses.lapse())
+	until := since.Add(svc.executorTimeout())
 	if s.Plan.NotAfter > 0 {
 		until = s.Plan.NotAfter
 	}
 	return tx.Change(s, func(s *store.Session) {
+		s.Plan.Queued = false
 		store.Tell(s, now, ivoa.LevelWarn, "no executor of {site} has {resources} for this at present: it begins when one has, and fails at {until} if none comes",
 			"site", string(svc.Name), "resources", s.Plan.Resources.String(), "until", ivoa.FormatInstant(until.Time()))
 	})

@@ -10,10 +10,10 @@ import (
 	"starling/scheduling"
 )
 
-// Hold takes an offer set's slots off the timelines, one group at each, and
+// HoldOffers takes an offer set's slots off the timelines, one group at each, and
 // returns the offers that it could hold, in their order. No more than a share of each
 // pool is held for all; 0: as much as there is.
-func (svc *Holds) Hold(tx *engine.Tx, set *store.OfferSet, share float64, pools []*Pool, sessions []*store.Session) (held []*store.Session) {
+func (svc *Service) HoldOffers(tx *engine.Tx, set *store.OfferSet, share float64, pools []*Pool, sessions []*store.Session) (held []*store.Session) {
 	for _, p := range pools {
 		alternatives := alternativesIn(p, sessions, tx.Now())
 		if len(alternatives) == 0 {
@@ -34,9 +34,9 @@ func (svc *Holds) Hold(tx *engine.Tx, set *store.OfferSet, share float64, pools 
 	return sessions
 }
 
-// Reopen holds the slots of a set again after a restart, beside those of other sets of its user
+// ReopenSet holds the slots of a set again after a restart, beside those of other sets of its user
 // with which they may share room. It returns the pools that have none for them any more.
-func (svc *Holds) Reopen(tx *engine.Tx, set *store.OfferSet) (full []*Pool) {
+func (svc *Service) ReopenSet(tx *engine.Tx, set *store.OfferSet) (full []*Pool) {
 	var offered []*store.Session
 	for _, id := range set.Offers {
 		if s := tx.Session(id); s != nil && s.Phase == ivoa.SessionOffered {
@@ -54,7 +54,7 @@ func (svc *Holds) Reopen(tx *engine.Tx, set *store.OfferSet) (full []*Pool) {
 
 func alternativesIn(p *Pool, sessions []*store.Session, now scheduling.Instant) (list []scheduling.Alternative) {
 	for _, s := range sessions {
-		if s.Plan.Pool == p.ID {
+		if s.Plan.Pool == p.ID && !s.Plan.Queued {
 			list = append(list, alternative(s, now))
 		}
 	}
@@ -108,7 +108,7 @@ func (p *Pool) holdTogether(tx *engine.Tx, group scheduling.EntryID, all []sched
 		}
 		for _, a := range own.alternatives {
 			if s := tx.Session(identity.UUID(a.ID)); s != nil { // else it went with another of its set
-				p.svc.Holds.Withdraw(tx, p.svc.state(tx).sets[s.OfferSet], p, tooMany)
+				p.svc.Withdraw(tx, p.svc.state(tx).sets[s.OfferSet], p, tooMany)
 			}
 		}
 	}
@@ -156,7 +156,7 @@ func (p *Pool) ownGroups(tx *engine.Tx, user string) (groups []ownGroup) {
 }
 
 // OwnGroups names what is held for a user, in all pools.
-func (svc *Holds) OwnGroups(tx *engine.Tx, user string) (groups []scheduling.EntryID) {
+func (svc *Service) OwnGroups(tx *engine.Tx, user string) (groups []scheduling.EntryID) {
 	named := map[scheduling.EntryID]bool{}
 	for _, set := range svc.state(tx).open[user] {
 		for _, id := range set.Offers {
@@ -193,7 +193,7 @@ func (p *Pool) HoldRest(tx *engine.Tx, user string, accepted *store.OfferSet) {
 		}
 		var lost []*store.Session
 		for _, id := range set.Offers {
-			if s := tx.Session(id); s != nil && s.Phase == ivoa.SessionOffered && s.Plan.Pool == p.ID {
+			if s := tx.Session(id); s != nil && s.Phase == ivoa.SessionOffered && s.Plan.Pool == p.ID && !s.Plan.Queued {
 				if _, _, held := p.Timeline.Group(store.EntryID(id)); !held {
 					lost = append(lost, s)
 				}
@@ -204,17 +204,17 @@ func (p *Pool) HoldRest(tx *engine.Tx, user string, accepted *store.OfferSet) {
 		}
 		for _, s := range lost {
 			if !p.holdLater(tx, s, "you have accepted another offer first: this one begins at {start} now") {
-				p.svc.Holds.withdraw(tx, s, "you have accepted another offer, and there is no room for both; ask again")
+				p.svc.withdraw(tx, s, "you have accepted another offer, and there is no room for both; ask again")
 			}
 		}
-		if !p.svc.Holds.AnyOpen(tx, set) {
-			p.svc.Holds.CloseSet(tx, set)
+		if !p.svc.AnyOpen(tx, set) {
+			p.svc.CloseSet(tx, set)
 		}
 	}
 }
 
 // holdLater holds an offer at the next time at which there is room for it, at the same price, and
-// says why.
+// says why. One beyond its owner's share becomes an offer of a place in the queue.
 func (p *Pool) holdLater(tx *engine.Tx, s *store.Session, why string) bool {
 	now := tx.Now()
 	slot, found := p.Timeline.EarliestFit(scheduling.Query{
@@ -223,11 +223,11 @@ func (p *Pool) holdLater(tx *engine.Tx, s *store.Session, why string) bool {
 	})
 	start := slot.Start
 	if !found || s.Times.Timing.Kind != "" || len(p.svc.Costs().Changes(s.Plan.Start.Time(), start.Time())) > 0 ||
-		p.Timeline.Hold(store.EntryID(s.ID), 0, scheduling.Alternative{ID: store.EntryID(s.ID), Slot: slot}) != nil {
+		!s.Plan.Unreserved && p.Timeline.Hold(store.EntryID(s.ID), 0, scheduling.Alternative{ID: store.EntryID(s.ID), Slot: slot}) != nil {
 		return false
 	}
 	tx.Change(s, func(s *store.Session) {
-		s.Plan.Start, s.Plan.End = start, slot.End
+		s.Plan.Start, s.Plan.End, s.Plan.Queued = start, slot.End, s.Plan.Unreserved
 		s.Plan.Latest = s.Plan.End.Add(-store.SpanOf(s))
 		s.Messages = store.RestateMessage(s.Messages, ivoa.NewMessage(now.Time(), ivoa.LevelWarn, store.MessageOffer,
 			why, "start", ivoa.FormatInstant(start.Add(s.Plan.Preparing).Time())))
@@ -237,7 +237,10 @@ func (p *Pool) holdLater(tx *engine.Tx, s *store.Session, why string) bool {
 
 // Sooner is when an offer would begin in its pool if it were accepted now, where that is before
 // the start that can be held for it.
-func (svc *Holds) Sooner(tx *engine.Tx, s *store.Session) (start scheduling.Instant, found bool) {
+func (svc *Service) Sooner(tx *engine.Tx, s *store.Session) (start scheduling.Instant, found bool) {
+	if s.Plan.Queued {
+		return 0, false
+	}
 	slot, found := svc.state(tx).pools[s.Plan.Pool].Timeline.EarliestFit(scheduling.Query{
 		Need: s.Plan.Resources, Duration: store.SpanOf(s),
 		NotBefore: max(tx.Now(), store.NotBefore(s)), NotAfter: s.Plan.Start.Add(-scheduling.Soon),
@@ -246,14 +249,14 @@ func (svc *Holds) Sooner(tx *engine.Tx, s *store.Session) (start scheduling.Inst
 }
 
 // OpenSet notes that a set's offers are open, and when they expire.
-func (svc *Holds) OpenSet(tx *engine.Tx, set *store.OfferSet) {
+func (svc *Service) OpenSet(tx *engine.Tx, set *store.OfferSet) {
 	svc.state(tx).sets[set.ID] = set
 	if !set.For.Set.IsZero() {
 		svc.state(tx).made[set.For.Set] = set.ID
 	}
 	svc.state(tx).open[set.User] = append(svc.state(tx).open[set.User], set)
 	id := set.ID // the agenda mustn't keep the set: most are closed long before they would expire
-	tx.At(set.Expires, func(tx *engine.Tx) { svc.Expire(tx, id) })
+	tx.At(set.Expires, func(tx *engine.Tx) { svc.ExpireSet(tx, id) })
 	for _, id := range set.Offers {
 		if s := tx.Session(id); s != nil && s.Expires < set.Expires {
 			tx.At(s.Expires, func(tx *engine.Tx) { svc.ExpireOffer(tx, id) })
@@ -262,7 +265,7 @@ func (svc *Holds) OpenSet(tx *engine.Tx, set *store.OfferSet) {
 }
 
 // ExpireOffer ends an offer that can't begin any more as its user wants.
-func (svc *Holds) ExpireOffer(tx *engine.Tx, id identity.UUID) {
+func (svc *Service) ExpireOffer(tx *engine.Tx, id identity.UUID) {
 	s := tx.Session(id)
 	if s == nil || s.Phase != ivoa.SessionOffered {
 		return
@@ -274,7 +277,7 @@ func (svc *Holds) ExpireOffer(tx *engine.Tx, id identity.UUID) {
 }
 
 // CloseSet notes that none of a set's offers is open any more.
-func (svc *Holds) CloseSet(tx *engine.Tx, set *store.OfferSet) {
+func (svc *Service) CloseSet(tx *engine.Tx, set *store.OfferSet) {
 	if _, open := svc.state(tx).sets[set.ID]; !open {
 		return
 	}
@@ -288,8 +291,8 @@ func (svc *Holds) CloseSet(tx *engine.Tx, set *store.OfferSet) {
 	svc.state(tx).open[set.User] = left
 }
 
-// Expire ends what is still open of an offer set.
-func (svc *Holds) Expire(tx *engine.Tx, id identity.UUID) {
+// ExpireSet ends what is still open of an offer set.
+func (svc *Service) ExpireSet(tx *engine.Tx, id identity.UUID) {
 	if set := svc.state(tx).sets[id]; set != nil {
 		svc.CloseOffers(tx, set, identity.UUID{}, ivoa.SessionExpired)
 	}
@@ -297,7 +300,7 @@ func (svc *Holds) Expire(tx *engine.Tx, id identity.UUID) {
 
 // CloseOffers ends an offer set: its open offers but the one given come to a
 // phase, and their slots are freed.
-func (svc *Holds) CloseOffers(tx *engine.Tx, set *store.OfferSet, but identity.UUID, phase ivoa.SessionPhase) {
+func (svc *Service) CloseOffers(tx *engine.Tx, set *store.OfferSet, but identity.UUID, phase ivoa.SessionPhase) {
 	for _, id := range set.Offers {
 		if s := tx.Session(id); s != nil && id != but && s.Phase == ivoa.SessionOffered {
 			svc.DropOffer(tx, s, phase)
@@ -307,7 +310,7 @@ func (svc *Holds) CloseOffers(tx *engine.Tx, set *store.OfferSet, but identity.U
 }
 
 // Retract rejects what is still open of an offer set.
-func (svc *Holds) Retract(id identity.UUID) {
+func (svc *Service) Retract(id identity.UUID) {
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		if set := svc.state(tx).sets[id]; set != nil {
 			svc.CloseOffers(tx, set, identity.UUID{}, ivoa.SessionRejected)
@@ -316,16 +319,16 @@ func (svc *Holds) Retract(id identity.UUID) {
 }
 
 // DropOffer ends an open offer, and frees its slot.
-func (svc *Holds) DropOffer(tx *engine.Tx, s *store.Session, phase ivoa.SessionPhase) {
+func (svc *Service) DropOffer(tx *engine.Tx, s *store.Session, phase ivoa.SessionPhase) *store.Session {
 	p := svc.state(tx).pools[s.Plan.Pool]
 	// Where a sibling was accepted, the timeline has dropped it already.
 	if err := p.Timeline.DropAlternative(store.EntryID(s.ID)); err == nil {
 		p.Free(tx)
 	}
-	tx.Change(s, func(s *store.Session) { store.Enter(s, phase, tx.Now()) })
+	return tx.Change(s, func(s *store.Session) { store.Enter(s, phase, tx.Now()) })
 }
 
-func (svc *Holds) AnyOpen(tx *engine.Tx, set *store.OfferSet) bool {
+func (svc *Service) AnyOpen(tx *engine.Tx, set *store.OfferSet) bool {
 	for _, id := range set.Offers {
 		if s := tx.Session(id); s != nil && s.Phase == ivoa.SessionOffered {
 			return true

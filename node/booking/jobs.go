@@ -1,8 +1,10 @@
 package booking
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
+	"unique"
 
 	"starling/api/despatch"
 	"starling/node/engine"
@@ -13,29 +15,42 @@ import (
 // ClassOf is the same for sessions that ask the same of an executor.
 func ClassOf(s *store.Session) string {
 	r := s.Plan.Resources
-	return fmt.Sprintf("%t %d %d %d %d %s %s\x00%s\x00%s", s.Plan.Simulated, r.Cores, r.Memory, r.Storage, r.GPUs, s.Pinned, s.Kind,
+	class := fmt.Sprintf("%t %d %d %d %d %s %s\x00%s\x00%s", s.Plan.Simulated, r.Cores, r.Memory, r.Storage, r.GPUs, s.Pinned, s.Kind,
 		strings.Join(s.Data, " "), strings.Join(s.Schemes, " "))
+	return unique.Make(class).Value() // a million queued sessions share a few
 }
 
 // SpecOf returns the session that a job stands for.
 func SpecOf(j *scheduling.Job) *store.Session { return j.Spec.(*store.Session) }
 
-// jobOf describes a waiting session to the scheduler.
+// jobOf describes a session that waits or runs to the scheduler.
 func (svc *Service) jobOf(tx *engine.Tx, s *store.Session) *scheduling.Job {
 	j := &scheduling.Job{
 		ID: store.EntryID(s.ID), Need: s.Plan.Resources, Duration: store.SpanOf(s), Spec: s,
 		Pool: scheduling.PoolID(s.Plan.Pool), Start: s.Plan.Start,
-		NotBefore: store.NotBefore(s), NotAfter: s.Plan.NotAfter, Grace: svc.Lease(), Repeats: store.Repeats(s),
+		NotBefore: store.NotBefore(s), BackOff: s.NotBefore, NotAfter: s.Plan.NotAfter, Grace: svc.Lease(), Repeats: store.Repeats(s),
 		FailedOn: scheduling.ExecutorID(s.Avoid), LastAttempt: s.Tries+1 >= svc.Sessions.Attempts,
 		Unpaid: s.Times.Unpaid, AwaitsData: store.AwaitsData(s),
+		Overhead: s.Plan.Preparing + s.Plan.Releasing, Priority: s.Priority, Front: s.Front, Interactive: s.Interactive, Unreserved: s.Plan.Unreserved,
+	}
+	switch a := s.Attempt; {
+	case store.InProgress(s):
+		j.Stage, j.Stopping, j.Preempted = scheduling.Running, a.Stop != "", a.Stop == despatch.StopPreempted
+		if j.Started = a.Running; a.Queued == 0 {
+			j.Started = cmp.Or(a.Running, a.Started)
+		}
+	case s.Held:
+		j.Stage = scheduling.Held
+	case s.Plan.Queued:
+		j.Stage = scheduling.Queued
 	}
 	if s.Times.Timing.Kind != "" { // a timing is strict; otherwise an executor may be as late as it may be silent
 		j.Grace = scheduling.OnTimeWithin
 	}
 	if known := svc.state(tx).site.Job(j.ID); known != nil {
-		j.Class = known.Class
+		j.Class, j.Account = known.Class, known.Account
 	} else {
-		j.Class = ClassOf(s)
+		j.Class, j.Account = ClassOf(s), svc.state(tx).site.Account(AccountPath(s.Owners)...)
 	}
 	return j
 }
@@ -44,12 +59,12 @@ func (svc *Service) jobOf(tx *engine.Tx, s *store.Session) *scheduling.Job {
 func (svc *Service) updateJob(tx *engine.Tx, was, is *store.Session) {
 	site, id, now := svc.state(tx).site, store.EntryID(is.ID), tx.Now()
 	if !store.Despatchable(is) {
-		site.Forget(id)
 		delete(svc.state(tx).dueTimers, is.ID)
+		svc.updateRunning(tx, was, is)
 		return
 	}
 	site.Put(svc.jobOf(tx, is), now)
-	if is.NotBefore <= now || was != nil && is.NotBefore == was.NotBefore && is.Plan.Pool == was.Plan.Pool {
+	if is.NotBefore <= now || is.Plan.Queued || was != nil && is.NotBefore == was.NotBefore && is.Plan.Pool == was.Plan.Pool {
 		return
 	}
 	site.SetBackingOff(id, true)
@@ -60,13 +75,30 @@ func (svc *Service) updateJob(tx *engine.Tx, was, is *store.Session) {
 	})
 }
 
-// Expect marks a booked session as due, or sets a timer to do so.
+// updateRunning is updateJob for a session that doesn't wait.
+func (svc *Service) updateRunning(tx *engine.Tx, was, is *store.Session) {
+	site := svc.state(tx).site
+	if !store.InProgress(is) {
+		site.Forget(store.EntryID(is.ID), tx.Now())
+		return
+	}
+	site.Put(svc.jobOf(tx, is), tx.Now())
+	if was != nil && !store.InProgress(was) && site.Queued(scheduling.Urgent) > 0 { // it can be preempted now
+		svc.serveQueue(tx)
+	}
+}
+
+// Expect marks a booked session as due, or sets a timer to do so. For a queued one it has the queue served.
 //
 // The timer fires within one lease at the latest, so a booking that keeps moving forward leaves no distant timers behind.
 func (p *Pool) Expect(tx *engine.Tx, s *store.Session) {
 	svc, id, now := p.svc, s.ID, tx.Now()
 	state := svc.state(tx)
 	j := state.site.Job(store.EntryID(id))
+	if j != nil && j.Stage != scheduling.Booked {
+		p.expectQueued(tx, j)
+		return
+	}
 	if j == nil || j.Unpaid || state.site.Unschedulable(j.ID) { // Expect is called again once it is paid for, or booked
 		return
 	}

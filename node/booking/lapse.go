@@ -15,11 +15,11 @@ const forgetAfter = scheduling.Day
 
 // Patrol has the scheduler check its timeouts, withdraws the offers of silent executors, and
 // sets a timer to run again.
-func (svc *Lapses) Patrol(tx *engine.Tx) {
+func (svc *Service) Patrol(tx *engine.Tx) {
 	now, pools := tx.Now(), inOrder(svc.state(tx).pools)
 	state := scheduling.State{CheckTimeouts: true, InMaintenance: svc.inMaintenance(tx)}
 	for _, p := range pools {
-		if p.silent(now, svc.lapse()) {
+		if p.silent(now, svc.executorTimeout()) {
 			p.withdrawAll(tx, "the executor that would run this at {site} isn't heard of any more")
 		}
 		state.Deserted = append(state.Deserted, p.Pool)
@@ -40,22 +40,24 @@ func (p *Pool) silent(now scheduling.Instant, timeout scheduling.Span) bool {
 	return true
 }
 
-func (svc *Lapses) lapse() scheduling.Span { return scheduling.SpanOf(svc.Sessions.Lapse) }
+func (svc *Service) executorTimeout() scheduling.Span { return scheduling.SpanOf(svc.Sessions.Lapse) }
 
 // PatrolEvery is how often patrol comes: a few times in a lapse, and often
 // enough that nobody waits long for what is decided anyhow.
-func (svc *Lapses) PatrolEvery() scheduling.Span { return min(svc.lapse()/4, scheduling.Minute) }
+func (svc *Service) PatrolEvery() scheduling.Span {
+	return min(svc.executorTimeout()/4, scheduling.Minute)
+}
 
 // withdrawAll ends all offers of a pool whose executors are gone.
 func (p *Pool) withdrawAll(tx *engine.Tx, why string) {
 	for _, id := range slices.SortedFunc(maps.Keys(p.svc.state(tx).sets), store.CompareUUIDs) {
-		p.svc.Holds.Withdraw(tx, p.svc.state(tx).sets[id], p, why)
+		p.svc.Withdraw(tx, p.svc.state(tx).sets[id], p, why)
 	}
 }
 
-// Gone moves what waits in a pool of which an executor takes no more work. Where no other
+// ExecutorGone moves what waits in a pool of which an executor takes no more work. Where no other
 // does there, its offers end.
-func (svc *Lapses) Gone(tx *engine.Tx, p *Pool, why string) {
+func (svc *Service) ExecutorGone(tx *engine.Tx, p *Pool, why string) {
 	svc.Vacate(tx, p, why)
 	for _, e := range p.Executors {
 		if e.Available(tx.Now()) {
@@ -67,8 +69,12 @@ func (svc *Lapses) Gone(tx *engine.Tx, p *Pool, why string) {
 
 // forgetExecutors deletes executors that lapsed long ago and have nothing left
 // to do. One that comes back all the same registers anew.
-func (svc *Lapses) forgetExecutors(tx *engine.Tx) {
+func (svc *Service) forgetExecutors(tx *engine.Tx) {
 	now := tx.Now()
+	lapsed := func(e *Executor) bool { return now.Sub(e.Seen) >= max(forgetAfter, svc.executorTimeout()) }
+	if !slices.ContainsFunc(slices.Collect(maps.Values(svc.state(tx).executors)), lapsed) {
+		return // without looking at every session
+	}
 	needed := map[identity.UUID]bool{}
 	for _, s := range tx.Sessions() {
 		needed[s.Plan.Pool] = true
@@ -77,7 +83,7 @@ func (svc *Lapses) forgetExecutors(tx *engine.Tx) {
 	var gone []identity.UUID
 	for _, id := range slices.SortedFunc(maps.Keys(svc.state(tx).executors), store.CompareUUIDs) {
 		e := svc.state(tx).executors[id]
-		if now.Sub(e.Seen) < max(forgetAfter, svc.lapse()) || needed[id] {
+		if !lapsed(e) || needed[id] {
 			continue
 		}
 		svc.Log.Info("an executor is forgotten", "executor", id.String(), "name", e.Registration.Name, "lastSeen", e.Seen.Time())

@@ -21,6 +21,9 @@ func Late(tx *engine.Tx, s *store.Session) scheduling.Span {
 // Otherwise it returns how much there is, in whole minutes.
 func Lengthen(tx *engine.Tx, p *Pool, s *store.Session, by scheduling.Span) (most scheduling.Span, fits bool) {
 	booked, found := p.Timeline.Booking(store.EntryID(s.ID))
+	if s.Plan.Queued {
+		return by, true
+	}
 	if !found {
 		return 0, false
 	}

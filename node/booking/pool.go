@@ -194,6 +194,9 @@ func (p *Pool) tidy(tx *engine.Tx) {
 // Extend lets a running session's booking end later, if there is room. One that
 // had none for a while is booked again.
 func (p *Pool) Extend(_ *engine.Tx, s *store.Session, now, end scheduling.Instant) bool {
+	if s.Plan.Queued {
+		return true
+	}
 	booked, found := p.Timeline.Booking(store.EntryID(s.ID))
 	if !found {
 		slot := store.SlotOf(s.Plan)
@@ -238,6 +241,7 @@ func (svc *Service) Release(tx *engine.Tx, s *store.Session) {
 		p.Free(tx)
 		p.tidy(tx)
 	}
+	svc.serveQueue(tx) // its tentative slot may have kept others out
 }
 
 func (svc *Service) OpenPool(tx *engine.Tx, id identity.UUID, capacity scheduling.Resources, windows ...scheduling.Window) error {

@@ -16,15 +16,16 @@ import (
 // mostCounted bounds how many bookings are counted that are in the way.
 const mostCounted = 1000
 
-// Wherefore is why a session that is booked begins when it does, and not at an instant
+// PendingReason is why a session that is booked begins when it does, and not at an instant
 // before; nothing where that is soon.
-func (p *Pool) Wherefore(s *store.Session, from, now scheduling.Instant) (w store.Wait, waits bool) {
-	start := s.Plan.Start
+func (p *Pool) PendingReason(tx *engine.Tx, s *store.Session, from scheduling.Instant) (w store.Wait, waits bool) {
+	start, now := s.Plan.Start, tx.Now()
 	if start.Sub(from) <= scheduling.Soon {
 		return w, false
 	}
 	w = store.Wait{At: now, From: from, Until: start.Add(s.Plan.Preparing)}
 	o := p.Timeline.Obstacle(s.Plan.Resources, from, start, mostCounted)
+	ahead := p.jobsAhead(tx, s)
 	switch {
 	case s.NotBefore > now && s.NotBefore >= start.Add(-scheduling.Soon) && slices.ContainsFunc(s.Staging, func(st store.Staging) bool { return st.BringTo != "" }):
 		w.Cause = store.Brought
@@ -32,6 +33,8 @@ func (p *Pool) Wherefore(s *store.Session, from, now scheduling.Instant) (w stor
 		w.Cause = store.Wanted
 	case o.Closed:
 		w.Cause = store.Closed
+	case ahead > 0:
+		w.Cause, w.Others = store.Behind, ahead
 	case len(o.Lacks) > 0:
 		w.Cause, w.Others, w.More = store.Taken, o.Ending, o.Ending == mostCounted
 		for _, l := range o.Lacks {
@@ -45,9 +48,18 @@ func (p *Pool) Wherefore(s *store.Session, from, now scheduling.Instant) (w stor
 	return w, true
 }
 
+// jobsAhead counts the queued jobs that go before a session which is about to be queued.
+func (p *Pool) jobsAhead(tx *engine.Tx, s *store.Session) int {
+	if !s.Plan.Queued {
+		return 0
+	}
+	return p.svc.state(tx).site.JobsAhead(p.svc.jobOf(tx, s), tx.Now())
+}
+
 // moved notes that a session was booked anew, for later than it was.
-func (p *Pool) moved(s *store.Session, was, now scheduling.Instant) {
-	w, waits := p.Wherefore(s, max(was, now), now)
+func (p *Pool) moved(tx *engine.Tx, s *store.Session, was scheduling.Instant) {
+	now := tx.Now()
+	w, waits := p.PendingReason(tx, s, max(was, now))
 	if !waits {
 		if s.Plan.Start.Sub(was) <= scheduling.Soon || len(s.Waited) > 0 || !s.Attempt.Ref.IsZero() { // or else it has been told why
 			return

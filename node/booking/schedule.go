@@ -13,7 +13,7 @@ type applied func(d scheduling.Decision, was, is *store.Session)
 
 // schedule runs one scheduling cycle for the given events and applies its plan in this transaction. then may be nil.
 func (svc *Service) schedule(tx *engine.Tx, state scheduling.State, then applied) scheduling.Plan {
-	state.Site, state.ExecutorTimeout = svc.state(tx).site, svc.Lapses.lapse()
+	state.Site, state.ExecutorTimeout = svc.state(tx).site, svc.executorTimeout()
 	plan := scheduling.Schedule(state, tx.Now())
 	if plan.Err != nil {
 		svc.Log.Error("a timeline refused a booking that the scheduler made", "error", plan.Err)
@@ -21,6 +21,10 @@ func (svc *Service) schedule(tx *engine.Tx, state scheduling.State, then applied
 	state.Site.Apply(plan)
 	for _, d := range plan.Decisions {
 		was := tx.Session(identity.UUID(d.Job))
+		if d.Action == scheduling.Stop {
+			svc.preempt(tx, was, d.At)
+			continue
+		}
 		if was == nil || !store.Despatchable(was) { // an earlier decision has ended it, too
 			continue
 		}
@@ -35,6 +39,7 @@ func (svc *Service) schedule(tx *engine.Tx, state scheduling.State, then applied
 	for _, p := range plan.Freed {
 		svc.pool(tx, p.ID).Free(tx)
 	}
+	svc.wakeAt(tx, plan.Wake)
 	return plan
 }
 
@@ -43,12 +48,14 @@ func (svc *Service) apply(tx *engine.Tx, d scheduling.Decision, s *store.Session
 	switch d.Action {
 	case scheduling.Book:
 		p := svc.pool(tx, d.Pool)
-		s = svc.setSlot(tx, s, p, d.At)
+		s = svc.setSlot(tx, s, p, d.At, d.Cause == scheduling.Overtaken)
 		p.Expect(tx, s)
+	case scheduling.Enqueue:
+		return svc.enqueue(tx, s, d.At)
 	case scheduling.Late:
 		return tx.Change(s, func(s *store.Session) { s.Waits(lateness(s, d.Cause, tx.Now())) })
 	case scheduling.Defer:
-		return Brought{svc}.Delay(tx, s)
+		return svc.delayForData(tx, s)
 	case scheduling.Park:
 		return svc.explainParked(tx, s, d.At)
 	case scheduling.Expire:
@@ -60,10 +67,9 @@ func (svc *Service) apply(tx *engine.Tx, d scheduling.Decision, s *store.Session
 }
 
 // setSlot stores where and when a session is booked.
-func (svc *Service) setSlot(tx *engine.Tx, s *store.Session, to *Pool, start scheduling.Instant) *store.Session {
-	plan, was := s.Plan, s.Plan.Start
-	plan.Pool = to.ID
-	plan.Start, plan.Latest, plan.End = start, start, start.Add(store.SpanOf(s))
+func (svc *Service) setSlot(tx *engine.Tx, s *store.Session, to *Pool, start scheduling.Instant, reserve bool) *store.Session {
+	plan, was := s.Plan.StartingAt(start), s.Plan
+	plan.Pool, plan.Queued, plan.Unreserved = to.ID, false, plan.Unreserved && !reserve
 	if plan == s.Plan {
 		return s
 	}
@@ -73,7 +79,9 @@ func (svc *Service) setSlot(tx *engine.Tx, s *store.Session, to *Pool, start sch
 			s.Rates = &rates
 		}
 		s.Plan = plan
-		to.moved(s, was, tx.Now())
+		if !was.Queued {
+			to.moved(tx, s, was.Start)
+		}
 	})
 }
 
@@ -81,16 +89,9 @@ func (svc *Service) pool(tx *engine.Tx, id scheduling.PoolID) *Pool {
 	return svc.state(tx).pools[identity.UUID(id)]
 }
 
-// Place books a waiting session again, at from or later, and returns it. It may have become unschedulable, or ended.
+// Place books a waiting session again, at from or later, and returns it. It may have become queued or unschedulable, or ended.
 func (svc *Service) Place(tx *engine.Tx, s *store.Session, from scheduling.Instant) *store.Session {
 	state := scheduling.State{Unplaced: []scheduling.Placement{{Job: store.EntryID(s.ID), From: from}}}
-	svc.schedule(tx, state, func(_ scheduling.Decision, _, is *store.Session) { s = is })
-	return s
-}
-
-// Advance moves a session that was just accepted to an earlier slot, if there is one, and returns it.
-func (svc *Service) Advance(tx *engine.Tx, s *store.Session) *store.Session {
-	state := scheduling.State{Accepted: []scheduling.EntryID{store.EntryID(s.ID)}}
 	svc.schedule(tx, state, func(_ scheduling.Decision, _, is *store.Session) { s = is })
 	return s
 }
@@ -119,7 +120,7 @@ func (svc *Service) ExecutorsChanged(tx *engine.Tx) {
 
 func (svc *Service) inMaintenance(tx *engine.Tx) func(scheduling.PoolID) bool {
 	return func(id scheduling.PoolID) bool {
-		_, closed := svc.Closures.Now(tx, svc.pool(tx, id))
+		_, closed := svc.ClosureOf(tx, svc.pool(tx, id))
 		return closed
 	}
 }
@@ -170,8 +171,15 @@ func (p *Pool) Free(tx *engine.Tx) {
 	})
 }
 
-// Book puts a session's stored slot on its timeline: after a restart, or when a despatch is taken back.
+// Book puts a session's stored slot on its timeline: after a restart, or when a despatch is taken back. A queued
+// session has none.
 func (svc *Service) Book(tx *engine.Tx, s *store.Session) error {
+	if s.Plan.Queued {
+		return nil
+	}
+	if s.Attempt.Queued != 0 { // its batch system decides when it runs, whatever else is booked
+		return scheduling.ForceBook(svc.state(tx).pools[s.Plan.Pool].Timeline, scheduling.Booking{ID: store.EntryID(s.ID), Slot: store.SlotOf(s.Plan)})
+	}
 	return svc.state(tx).pools[s.Plan.Pool].Timeline.Book(scheduling.Booking{
 		ID: store.EntryID(s.ID), Slot: store.SlotOf(s.Plan), NotBefore: store.NotBefore(s), Movable: !store.InProgress(s),
 	})

@@ -63,9 +63,9 @@ func phaseOfAll(s *store.Session) ivoa.SessionPhase {
 	return ivoa.SessionFailed
 }
 
-// CarryOn books the next execution of a session of which one has just ended, and
+// ContinueSeries books the next execution of a session of which one has just ended, and
 // tells those who watch.
-func (svc *Series) CarryOn(tx *engine.Tx, s *store.Session, veto scheduling.Span) *store.Session {
+func (svc *Service) ContinueSeries(tx *engine.Tx, s *store.Session, veto scheduling.Span) *store.Session {
 	now := tx.Now()
 	if !store.Repeats(s) || store.Terminal(s.Phase) || s.Delivery != nil {
 		return s
@@ -73,15 +73,15 @@ func (svc *Series) CarryOn(tx *engine.Tx, s *store.Session, veto scheduling.Span
 	return svc.bookNext(tx, s, now.Add(veto), news{"execution {execution} {outcome}", []string{"execution", store.NumberOf(s, now), "outcome", s.Times.Outcome()}})
 }
 
-// skip gives up the window in which a session was to be executed, and books the
+// skipWindow gives up the window in which a session was to be executed, and books the
 // next. Where an attempt was made in the window, it was an execution, which has
 // failed.
-func (svc *Series) skip(tx *engine.Tx, s *store.Session) *store.Session {
+func (svc *Service) skipWindow(tx *engine.Tx, s *store.Session) *store.Session {
 	now := tx.Now()
 	tx.Record(svc.billing.VoidHold(s, now)...)
 	if s.Tries > 0 {
 		s = tx.Change(s, func(s *store.Session) { countExecution(s, ivoa.SessionFailed, now) })
-		return svc.CarryOn(tx, s, max(0, s.NotBefore.Sub(now)))
+		return svc.ContinueSeries(tx, s, max(0, s.NotBefore.Sub(now)))
 	}
 	missed := news{"no execution could begin", nil}
 	if w := documents.IntervalOf(s.Times.Window); w != "" {
@@ -103,7 +103,7 @@ func (n news) and(template string, pairs ...string) news {
 // bookNext books a session's next execution in the first window in which there
 // is room for it, from an instant on, and has it paid for. Where there is no such
 // window, the session ends.
-func (svc *Series) bookNext(tx *engine.Tx, s *store.Session, from scheduling.Instant, so news) *store.Session {
+func (svc *Service) bookNext(tx *engine.Tx, s *store.Session, from scheduling.Instant, so news) *store.Session {
 	now := tx.Now()
 	p, t := svc.state(tx).pools[s.Plan.Pool], s.Times
 	length, preparing := store.SpanOf(s), s.Plan.Preparing
@@ -127,22 +127,35 @@ func (svc *Series) bookNext(tx *engine.Tx, s *store.Session, from scheduling.Ins
 		s.Times.Window, s.Times.Unpaid = window, true
 		s.Times.Missed += missed
 		s.NotBefore = from
-		s.Plan.Start, s.Plan.Latest, s.Plan.End = slot.Start, slot.Start, slot.Start.Add(length)
-		s.Plan.Earliest, s.Plan.NotAfter = svc.Bounds(window, slot.Start, preparing)
+		s.Plan = s.Plan.StartingAt(slot.Start)
+		s.Plan.Queued, s.Plan.Unreserved = true, true
+		s.Plan.Earliest, s.Plan.NotAfter = svc.StartBounds(window, slot.Start, preparing)
 		s.Plan.Earliest = billing.EarliestAtPrice(svc.Costs(), svc.billing.Work(tx, s), s.Plan, now)
 		store.Tell(s, now, level, so.template, so.pairs...)
 	})
-	if err := p.Timeline.Book(scheduling.Booking{ID: store.EntryID(s.ID), Slot: slot, NotBefore: store.NotBefore(s), Movable: true}); err != nil {
-		svc.Log.ErrorContext(site.ThreadOf(s), "the next execution could not be booked", "session", s.ID.String(), "error", err)
-	}
+	s = svc.reserveNext(tx, s)
 	svc.PayNext(tx, s.ID)
 	return s
 }
 
-// Bounds is when a plan may start so that the work begins in a window: no
+// reserveNext books the slot of a series' next execution if it is within its owner's share. If not, it stays queued.
+func (svc *Service) reserveNext(tx *engine.Tx, s *store.Session) *store.Session {
+	p, scheduler := svc.state(tx).pools[s.Plan.Pool], svc.state(tx).site
+	j := scheduler.Job(store.EntryID(s.ID))
+	if s.Held || !s.TimeBound && !scheduler.MayReserve(j, scheduling.Resources{}, p.Timeline.Capacity(), tx.Now()) {
+		return s
+	}
+	s = tx.Change(s, func(s *store.Session) { s.Plan.Queued, s.Plan.Unreserved = false, false })
+	if err := svc.Book(tx, s); err != nil {
+		svc.Log.ErrorContext(site.ThreadOf(s), "the next execution could not be booked", "session", s.ID.String(), "error", err)
+	}
+	return s
+}
+
+// StartBounds is when a plan may start so that the work begins in a window: no
 // earlier than the tariff last changed, either, which may be when the work is to
 // begin, and no later than notAfter, 0 where the window has no end.
-func (svc *Series) Bounds(window scheduling.StartInterval, start scheduling.Instant, preparing scheduling.Span) (earliest, notAfter scheduling.Instant) {
+func (svc *Service) StartBounds(window scheduling.StartInterval, start scheduling.Instant, preparing scheduling.Span) (earliest, notAfter scheduling.Instant) {
 	bound := max(window.Earliest.Add(-preparing), 0)
 	begins := start.Add(preparing)
 	if changes := svc.Costs().Changes(svc.Now().Time(), begins.Add(1).Time()); len(changes) > 0 {
@@ -155,7 +168,7 @@ func (svc *Series) Bounds(window scheduling.StartInterval, start scheduling.Inst
 }
 
 // endSeries ends a session for which there is no further execution.
-func (svc *Series) endSeries(tx *engine.Tx, s *store.Session, so news, why string) *store.Session {
+func (svc *Service) endSeries(tx *engine.Tx, s *store.Session, so news, why string) *store.Session {
 	now := tx.Now()
 	svc.state(tx).pools[s.Plan.Pool].Free(tx)
 	so = so.and(why)
@@ -166,7 +179,7 @@ func (svc *Series) endSeries(tx *engine.Tx, s *store.Session, so news, why strin
 }
 
 // SeriesMessage says on an offer what its costs are of.
-func (svc *Series) SeriesMessage(s *store.Session) ivoa.Message {
+func (svc *Service) SeriesMessage(s *store.Session) ivoa.Message {
 	template, pairs := "this is executed again and again, and each time is held and charged by itself: the costs are those of the first", []string{"site", string(svc.Name)}
 	if most := store.MostOf(s, s.Plan.Start); most > 0 {
 		template, pairs = template+"; at most {most} executions", append(pairs, "most", strconv.FormatInt(most, 10))

@@ -21,7 +21,7 @@ import (
 // execution isn't despatched.
 
 // PayNext has the next execution of a session paid for.
-func (svc *Series) PayNext(tx *engine.Tx, id identity.UUID) {
+func (svc *Service) PayNext(tx *engine.Tx, id identity.UUID) {
 	svc.state(tx).unpaid = append(svc.state(tx).unpaid, id)
 	select {
 	case svc.payments <- struct{}{}:
@@ -30,7 +30,7 @@ func (svc *Series) PayNext(tx *engine.Tx, id identity.UUID) {
 }
 
 // RunPayer pays for what is booked, until ctx ends.
-func (svc *Series) RunPayer(ctx context.Context) {
+func (svc *Service) RunPayer(ctx context.Context) {
 	for {
 		select {
 		case <-ctx.Done():
@@ -51,7 +51,7 @@ const payAgainAfter = 10 * scheduling.Second
 // pay places the hold of a session's next execution. Where nobody can pay for
 // it, the series has come to its end; where that can't be found out, it is tried
 // again.
-func (svc *Series) pay(ctx context.Context, id identity.UUID) {
+func (svc *Service) pay(ctx context.Context, id identity.UUID) {
 	var s *store.Session
 	svc.Engine.Decide(func(tx *engine.Tx) { s = Unpaid(tx, id) })
 	if s == nil {
@@ -80,7 +80,7 @@ func (svc *Series) pay(ctx context.Context, id identity.UUID) {
 
 // payPatience is how long the payer waits for the record: not at all for one that
 // nobody leads, since there are others to pay for, of whom it may not matter.
-func (svc *Series) payPatience() time.Duration {
+func (svc *Service) payPatience() time.Duration {
 	if svc.Record.Status().Leader == "" {
 		return 0
 	}
@@ -97,7 +97,7 @@ func Unpaid(tx *engine.Tx, id identity.UUID) *store.Session {
 
 // payFrom places a hold as far as limits allow. The error is a *billing.Lacking, or says
 // which limit forbids it.
-func (svc *Series) payFrom(tx *engine.Tx, f billing.Funds, id identity.UUID) error {
+func (svc *Service) payFrom(tx *engine.Tx, f billing.Funds, id identity.UUID) error {
 	s, now := Unpaid(tx, id), tx.Now()
 	if s == nil {
 		return nil
@@ -124,7 +124,7 @@ func (svc *Series) payFrom(tx *engine.Tx, f billing.Funds, id identity.UUID) err
 }
 
 // cannotPay ends a series for want of funds.
-func (svc *Series) cannotPay(id identity.UUID, why string) {
+func (svc *Service) cannotPay(id identity.UUID, why string) {
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		if s := Unpaid(tx, id); s != nil {
 			svc.Unbook(tx, s)

@@ -20,25 +20,8 @@ type Service struct {
 	memory   engine.State[state]
 	payments chan struct{} // holds one token when an execution is to be paid for
 	due      func(*engine.Tx, *Pool)
-
-	Holds    *Holds
-	Series   *Series
-	Kept     *Kept
-	Lapses   *Lapses
-	Closures *Closures
+	preempt  func(*engine.Tx, *store.Session, scheduling.Instant)
 }
-
-// Holds is what is held for offers.
-type Holds struct{ *Service }
-
-// Series is the sessions that are executed again and again.
-type Series struct{ *Service }
-
-// Kept is the storage that outlives its session.
-type Kept struct{ *Service }
-
-// Lapses is what becomes of work whose executors aren't heard of.
-type Lapses struct{ *Service }
 
 type state struct {
 	pools     map[identity.UUID]*Pool
@@ -51,16 +34,16 @@ type state struct {
 	kept      map[identity.UUID]*store.Kept        // storage that outlives its session
 	accepted  []identity.UUID                      // since WAITING was last written
 	closures  []store.Closure
-	unpaid    []identity.UUID // sessions whose next execution is to be paid for
-	tally     *policy.Tally   // what quotas count
+	unpaid    []identity.UUID    // sessions whose next execution is to be paid for
+	tally     *policy.Tally      // what quotas count
+	began     scheduling.Instant // when this state was built
+	wake      scheduling.Instant // when a timer serves the queue next; 0: none is set
 	stopping  bool
 }
 
 // New returns a service without pools.
 func New(node *site.Node, billing *billing.Service) *Service {
 	svc := &Service{Node: node, billing: billing, payments: make(chan struct{}, 1)}
-	svc.Holds, svc.Series, svc.Kept = &Holds{svc}, &Series{svc}, &Kept{svc}
-	svc.Lapses, svc.Closures = &Lapses{svc}, &Closures{svc}
 	billing.NamePools(svc.PoolName)
 	return svc
 }
@@ -77,6 +60,18 @@ func (svc *Service) PoolName(tx *engine.Tx, id identity.UUID) string {
 // the first decision.
 func (svc *Service) OnDue(due func(*engine.Tx, *Pool)) { svc.due = due }
 
+// OnPreempt sets the function that tells a running session to stop by a deadline. It is called before the first
+// transaction.
+func (svc *Service) OnPreempt(preempt func(*engine.Tx, *store.Session, scheduling.Instant)) {
+	svc.preempt = preempt
+}
+
+// ApplyPolicy gives the scheduler the site's present policy.
+func (svc *Service) ApplyPolicy(tx *engine.Tx) {
+	svc.state(tx).site.SetPolicy(svc.SchedulingPolicy())
+	svc.serveQueue(tx)
+}
+
 func (svc *Service) state(tx *engine.Tx) *state { return svc.memory.In(tx) }
 
 // Reset forgets everything, before it is read anew.
@@ -86,7 +81,9 @@ func (svc *Service) Reset(tx *engine.Tx) {
 		dueTimers: map[identity.UUID]scheduling.Instant{},
 		sets:      map[identity.UUID]*store.OfferSet{}, made: map[identity.UUID]identity.UUID{}, open: map[string][]*store.OfferSet{},
 		kept: map[identity.UUID]*store.Kept{}, tally: policy.NewTally(svc.Policy()), stopping: svc.state(tx).stopping,
+		began: tx.Now(),
 	}
+	svc.ApplyPolicy(tx)
 }
 
 // Pools are all pools, by their ids; the node's own is that of the zero UUID.
@@ -97,14 +94,18 @@ func (svc *Service) Executors(tx *engine.Tx) map[identity.UUID]*Executor {
 	return svc.state(tx).executors
 }
 
-// Sets are the offer sets with offers that are open.
-func (svc *Holds) Sets(tx *engine.Tx) map[identity.UUID]*store.OfferSet { return svc.state(tx).sets }
+// OpenSets are the offer sets with offers that are open.
+func (svc *Service) OpenSets(tx *engine.Tx) map[identity.UUID]*store.OfferSet {
+	return svc.state(tx).sets
+}
 
-// Made are the open offer sets that were made for other nodes', by those.
-func (svc *Holds) Made(tx *engine.Tx) map[identity.UUID]identity.UUID { return svc.state(tx).made }
+// SetsForPeers are the open offer sets that were made for other nodes', by those.
+func (svc *Service) SetsForPeers(tx *engine.Tx) map[identity.UUID]identity.UUID {
+	return svc.state(tx).made
+}
 
-// Open lists a user's open offer sets, the oldest first.
-func (svc *Holds) Open(tx *engine.Tx, user string) []*store.OfferSet {
+// OpenSetsOf lists a user's open offer sets, the oldest first.
+func (svc *Service) OpenSetsOf(tx *engine.Tx, user string) []*store.OfferSet {
 	return svc.state(tx).open[user]
 }
 

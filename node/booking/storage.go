@@ -12,11 +12,11 @@ import (
 	"starling/scheduling"
 )
 
-// Leave notes what storage a session leaves behind as it ends. It
+// LeaveStorage notes what storage a session leaves behind as it ends. It
 // is as the executor was told: from now on it has its time. Where nobody heard that
 // the work began, new storage was never made; but what was there before may have
 // been written to.
-func (svc *Kept) Leave(tx *engine.Tx, s *store.Session, executor identity.UUID) {
+func (svc *Service) LeaveStorage(tx *engine.Tx, s *store.Session, executor identity.UUID) {
 	now := tx.Now()
 	if s.Plan.Simulated || !store.Terminal(s.Phase) {
 		return
@@ -37,7 +37,7 @@ func (svc *Kept) Leave(tx *engine.Tx, s *store.Session, executor identity.UUID) 
 }
 
 // KeepStorage counts kept storage in, until its time is up.
-func (svc *Kept) KeepStorage(tx *engine.Tx, k *store.Kept) {
+func (svc *Service) KeepStorage(tx *engine.Tx, k *store.Kept) {
 	svc.state(tx).kept[k.ID] = k
 	id := k.ID
 	tx.At(k.Until, func(tx *engine.Tx) {
@@ -51,7 +51,7 @@ func (svc *Kept) KeepStorage(tx *engine.Tx, k *store.Kept) {
 
 // KeptGiB is how much storage is kept beyond its sessions' ends, or has been
 // promised to be.
-func (svc *Kept) KeptGiB(tx *engine.Tx) (sum int64) {
+func (svc *Service) KeptGiB(tx *engine.Tx) (sum int64) {
 	for _, k := range svc.state(tx).kept {
 		sum += k.Size
 	}
@@ -81,7 +81,7 @@ func Released(s *store.Session, now scheduling.Instant) *store.Session {
 
 // GoneStorage lists, by id, the storage of a session whose files are not its any
 // more: it has been released, or a later session has had it.
-func (svc *Kept) GoneStorage(s *store.Session) map[string]bool {
+func (svc *Service) GoneStorage(s *store.Session) map[string]bool {
 	gone := map[string]bool{}
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		for _, st := range s.Storage {
@@ -97,9 +97,9 @@ func (svc *Kept) GoneStorage(s *store.Session) map[string]bool {
 // request refers to it by its UUID, as that of a storage resource of its own or
 // straight from a volume. It is mounted with what it holds, where it lies.
 
-// Recall finds the kept storage of the caller's that a request refers to, adds a
+// RecallStorage finds the kept storage of the caller's that a request refers to, adds a
 // storage resource for each that only a volume names, and lists it.
-func (svc *Kept) Recall(tx *engine.Tx, caller identity.Caller, req *ivoa.ExecutionRequest) []*store.Kept {
+func (svc *Service) RecallStorage(tx *engine.Tx, caller identity.Caller, req *ivoa.ExecutionRequest) []*store.Kept {
 	taken := map[string]bool{}
 	for _, c := range documents.Walk(&req.Components) {
 		taken[c.Base().Name()], taken[c.Base().UUID()] = true, true
@@ -138,9 +138,9 @@ func (svc *Kept) Recall(tx *engine.Tx, caller identity.Caller, req *ivoa.Executi
 	return found
 }
 
-// UserOf is the accepted session that uses kept storage, or is to use it, but for
+// StorageUser is the accepted session that uses kept storage, or is to use it, but for
 // the one given.
-func (svc *Kept) UserOf(tx *engine.Tx, storage, but identity.UUID) *store.Session {
+func (svc *Service) StorageUser(tx *engine.Tx, storage, but identity.UUID) *store.Session {
 	for _, s := range tx.Sessions() {
 		if s.Phase != ivoa.SessionOffered && s.ID != but &&
 			slices.ContainsFunc(s.Storage, func(st store.Storage) bool { return st.Existing && st.ID == storage }) {
@@ -152,12 +152,12 @@ func (svc *Kept) UserOf(tx *engine.Tx, storage, but identity.UUID) *store.Sessio
 
 // MaySettleIn says why an offer can't be accepted: the storage that it was to
 // use again is another's by now, or gone.
-func (svc *Kept) MaySettleIn(tx *engine.Tx, s *store.Session) error {
+func (svc *Service) MaySettleIn(tx *engine.Tx, s *store.Session) error {
 	for _, st := range s.Storage {
 		if !st.Existing {
 			continue
 		}
-		if other := svc.UserOf(tx, st.ID, s.ID); other != nil {
+		if other := svc.StorageUser(tx, st.ID, s.ID); other != nil {
 			return problem.New(problem.CodeConflict, "storage %s is in use by session %s by now; ask again when that has ended", st.ID, other.ID)
 		}
 		if svc.state(tx).kept[st.ID] == nil {
@@ -168,7 +168,7 @@ func (svc *Kept) MaySettleIn(tx *engine.Tx, s *store.Session) error {
 }
 
 // keptFor finds storage that outlived a session of the caller's; nil: there is none.
-func (svc *Kept) keptFor(tx *engine.Tx, caller identity.Caller, id identity.UUID) *store.Kept {
+func (svc *Service) keptFor(tx *engine.Tx, caller identity.Caller, id identity.UUID) *store.Kept {
 	if k := svc.state(tx).kept[id]; k != nil && caller.User != "" && k.User == caller.User {
 		return k
 	}

@@ -12,7 +12,7 @@ import (
 // user wants; one that is executed again and again takes its next window.
 func (svc *Service) Unstartable(tx *engine.Tx, s *store.Session) *store.Session {
 	if store.Repeats(s) {
-		return svc.Series.skip(tx, s)
+		return svc.skipWindow(tx, s)
 	}
 	return svc.abandon(tx, s, "it can't begin by {latest} any more, as the request wants it",
 		"latest", ivoa.FormatInstant(s.Plan.NotAfter.Add(s.Plan.Preparing).Time()))

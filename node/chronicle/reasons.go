@@ -174,6 +174,8 @@ func because(w store.Wait) (template string, pairs []string) {
 			return template + "until then {count} other bookings and open offers had too much of {resources}", append(pairs, "count", count(w.Others))
 		}
 		return template + "until then too little was free of {resources}", pairs
+	case store.Behind:
+		return agreeing(w.Others, "{count} job was", "{count} jobs were") + " ahead of it in the queue when it was accepted", []string{"count", count(w.Others)}
 	case store.Gave:
 		return "its start moved to {start}: a session that was to begin before it was late, and came first", pairs
 	case store.Moved:
@@ -199,6 +201,9 @@ func (t *teller) present(c *Chapter) {
 	s, p := t.Session, t.Present
 	start := s.Plan.RunStart()
 	switch {
+	case s.Outlook != nil:
+		template, pairs := t.outlook()
+		t.add(c, t.Now, kindWait, template, pairs...)
 	case s.Times.Unpaid:
 		t.add(c, t.Now, kindWait, "it waits until the cost of its next execution is held")
 	case s.Plan.Start > t.Now:
@@ -221,6 +226,27 @@ func (t *teller) present(c *Chapter) {
 		}
 		t.add(c, t.Now, kindWait, template, append(pairs, "able", count(p.Able), "away", count(p.Away), "unable", count(p.Unable))...)
 	}
+}
+
+// outlook says where a queued session stands today.
+func (t *teller) outlook() (template string, pairs []string) {
+	o, start := t.Session.Outlook, t.Session.Plan.RunStart()
+	switch o.Reason {
+	case scheduling.OnHold:
+		return "it is held; `starling release {session}` lets it start", []string{"session", t.Session.ID.String()}
+	case scheduling.NoCapacity:
+		template = "it is next in the queue, and too little is free"
+	case scheduling.TooEarly:
+		template = "its earliest start hasn't come"
+	case scheduling.CoresKept:
+		template = "the free cores are kept for short jobs"
+	case scheduling.NoExecutor:
+		template = "no executor that can run it is connected"
+	default:
+		template = agreeing(o.Ahead, "{count} job is", "{count} jobs are") + " ahead of yours"
+	}
+	return template + "; the estimated start is {start}, in {time}",
+		[]string{"count", count(o.Ahead), "start", instant(start), "time", span(seconds(start.Sub(t.Now)))}
 }
 
 // agreeing is the template whose words agree with a number.

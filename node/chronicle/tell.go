@@ -168,6 +168,11 @@ func (t *teller) conclude() {
 		t.out.Summary = "how long it waited is not on record"
 	case longest == nil:
 		t.out.Summary = "it was never accepted"
+	case t.Present != nil && t.Session.Outlook != nil:
+		template, pairs := t.outlook()
+		t.out.Summary = "it has waited " + span(waited) + ": " + ivoa.NewMessage(t.Now.Time(), ivoa.LevelInfo, kindWait, template, pairs...).Text
+	case t.Present != nil && t.Session.Plan.Start > t.Now:
+		t.out.Summary = "it has waited " + span(waited) + ": it is booked to start at " + instant(t.Session.Plan.RunStart())
 	case waited < 1 && t.fetched() >= 1:
 		t.out.Summary = "it did not wait for a machine; its data took " + span(t.fetched())
 		if t.out.Chapters[len(t.out.Chapters)-1].Phase == phasePreparing {

@@ -76,6 +76,7 @@ func (c *Config) check(k checker) {
 	k.catalogues(c)
 	k.tariff(c.Tariff)
 	k.policy(c)
+	k.scheduling(c.Scheduling)
 	k.engines(c)
 	k.skaha(c)
 	k.slurm(c)

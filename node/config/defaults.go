@@ -36,7 +36,8 @@ func Default(dev bool) Config {
 		},
 		// Three beside this one are as good as all, where load is known to some seconds;
 		// a node that takes longer than two of them is one that users would wait for later.
-		Placement: Placement{Policy: "balanced", Ask: 3, Deadline: 2 * time.Second, Offers: 8},
+		Placement:  Placement{Policy: "balanced", Ask: 3, Deadline: 2 * time.Second, Offers: 8},
+		Scheduling: Scheduling{HalfLife: 7 * 24 * time.Hour, Short: Short{Within: 15 * time.Minute}},
 		Sessions: Sessions{
 			Lease: time.Minute, LeaseMin: 10 * time.Second, LeaseMax: time.Hour,
 			Attempts: 3, Lapse: 2 * time.Hour, Grace: 30 * time.Second, OfferRetention: 24 * time.Hour,

@@ -55,6 +55,9 @@ type Config struct {
 	// How the best place for a session is found.
 	Placement Placement `key:"placement"`
 
+	// How the site is shared between owners whose jobs wait.
+	Scheduling Scheduling `key:"scheduling"`
+
 	// What becomes of sessions.
 	Sessions Sessions `key:"sessions"`
 

@@ -209,7 +209,12 @@ func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command account
 		command.Resources = a.svc.billing.UsedUntil(s, command.Resources, began, until, scheduling.Instant(command.Time))
 	}
 	command.Resources = a.svc.billing.WithFootprint(s, command.Resources, until.Sub(began))
-	notes, discounts := a.svc.billing.Charge(tx, s, &command, began, until)
+	var notes, discounts []accounting.Command
+	if wasPreempted(s) && !achieved(c) {
+		notes = append(notes, waive(&command, until.Sub(began)))
+	} else {
+		notes, discounts = a.svc.billing.Charge(tx, s, &command, began, until)
+	}
 	tx.Record(recordUpdates(a.Ref, files)...)
 	tx.Record(notes...)
 	if a.results != nil && a.results.Manifest.Unlisted > 0 {
@@ -228,7 +233,7 @@ func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command account
 				s.Messages = store.AppendMessage(s.Messages, store.AttemptMessage(s, levelOf(s, c), reasonOf(c), now))
 			}
 			a.endSession(s, c, now)
-			a.svc.booking.Kept.Leave(tx, s, a.Executor)
+			a.svc.booking.LeaveStorage(tx, s, a.Executor)
 		}
 	})
 	a.Finish(tx, s)
@@ -254,7 +259,7 @@ func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command account
 			tx.Record(a.svc.billing.HoldResults(s, now))
 		}
 		tx.Record(a.svc.billing.VoidAdded(s, now)...)
-		a.svc.booking.Series.CarryOn(tx, s, veto(s, c))
+		a.svc.booking.ContinueSeries(tx, s, veto(s, c))
 	}
 	tx.Record(command)
 	tx.Record(discounts...)
@@ -292,6 +297,9 @@ func (a *Attempt) endSession(s *store.Session, c despatch.Completion, now schedu
 
 // reasonOf says in a line why an attempt didn't come to its end.
 func reasonOf(c despatch.Completion) string {
+	if c.Failure == nil {
+		return string(c.Outcome)
+	}
 	return fmt.Sprintf("%s: %s (code %d)", c.Outcome, c.Failure.Message, c.Failure.Code)
 }
 

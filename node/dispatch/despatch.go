@@ -70,7 +70,7 @@ func (svc *Service) poll(caller identity.Caller, id identity.UUID, left time.Dur
 			return
 		}
 		if svc.booking.Stopping(tx) || left <= 0 {
-			reasons = whyNoWork(e, tx.Now())
+			reasons = svc.whyNoWork(tx, e)
 			return
 		}
 		waiting = e.Pool.Wait(tx, e)
@@ -126,7 +126,7 @@ func (svc *Service) open(tx *engine.Tx, e *booking.Executor, s *store.Session) *
 		Ref: accounting.Ref(ref.String()), Session: accounting.SessionID(s.ID.String()), Attempt: s.Attempt.Number,
 		Node: accounting.NodeName(svc.Name), Executor: accounting.ExecutorID(e.ID.String()), ExecutorName: e.Registration.Name,
 		Owners: audit.OwnersOf(s), Period: svc.billing.Period(s), Time: accounting.Instant(tx.Now()), Trace: accounting.Trace(s.Accepted),
-		Name: text.Line(s.Name, mostNamed),
+		Name: text.Line(s.Name, mostNamed), Size: accounting.Size{Cores: s.Plan.Cores, Memory: s.Plan.Memory, GPUs: s.Plan.GPUs},
 	})
 	return s
 }

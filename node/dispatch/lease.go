@@ -100,7 +100,7 @@ func (a *Attempt) stall(tx *engine.Tx, why string, again bool, veto scheduling.S
 		return
 	}
 	tx.Record(voided...)
-	a.svc.booking.Series.CarryOn(tx, s, 0)
+	a.svc.booking.ContinueSeries(tx, s, 0)
 }
 
 // recordStall closes an attempt on record without a report, with the reason.
@@ -176,7 +176,7 @@ func (a *Attempt) watchSlot(tx *engine.Tx, s *store.Session) {
 			tx.At(a.Grace, func(tx *engine.Tx) { a.watchSlot(tx, s) })
 			return
 		}
-		if a.Stop == nil {
+		if a.Stop == nil && !wasPreempted(s) {
 			tx.Change(s, func(s *store.Session) { s.Attempt.Stop = despatch.StopWalltime })
 			a.Order(tx, despatch.Stop{Reason: despatch.StopWalltime, Message: "the session has used up its time", Deadline: a.StopBy(s)})
 		}
@@ -249,7 +249,7 @@ func (a *Attempt) keepBooked(tx *engine.Tx) {
 // came late, its full time all the same, if nobody else has booked it.
 func (svc *Service) stretch(tx *engine.Tx, s *store.Session) {
 	end := s.Attempt.Running.Add(s.Plan.Duration).Add(s.Plan.Releasing)
-	if end <= s.Plan.End {
+	if end <= s.Plan.End || wasPreempted(s) {
 		return
 	}
 	if svc.booking.Pools(tx)[s.Plan.Pool].Extend(tx, s, s.Attempt.Running, end) {

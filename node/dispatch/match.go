@@ -1,6 +1,7 @@
 package dispatch
 
 import (
+	"maps"
 	"slices"
 
 	"starling/api/despatch"
@@ -18,8 +19,9 @@ func (svc *Service) next(tx *engine.Tx, e *booking.Executor) (started *store.Ses
 	return started
 }
 
-// whyNoWork counts the sessions of an executor's pool by why it gets none of them now.
-func whyNoWork(e *booking.Executor, now scheduling.Instant) despatch.Reasons {
+// whyNoWork counts the sessions of an executor's pool and of the queue by why it gets none of them now.
+func (svc *Service) whyNoWork(tx *engine.Tx, e *booking.Executor) despatch.Reasons {
+	now := tx.Now()
 	p, later := e.Pool, despatch.ReasonNotYet
 	if !p.Working(now) {
 		later = despatch.ReasonOutsideWindow
@@ -30,7 +32,8 @@ func whyNoWork(e *booking.Executor, now scheduling.Instant) despatch.Reasons {
 			counts[why] += n
 		}
 	}
-	for _, class := range p.Queue.Classes {
+	queued := svc.booking.Scheduler(tx).QueuedClasses(now)
+	for _, class := range slices.AppendSeq(slices.Collect(maps.Values(p.Booked.Classes)), maps.Values(queued)) {
 		if why := e.Unable(booking.SpecOf(class.Sample)); why != "" {
 			count(why, class.All)
 			continue
@@ -44,7 +47,7 @@ func whyNoWork(e *booking.Executor, now scheduling.Instant) despatch.Reasons {
 // serve sets a timer to answer the waiting polls of a pool. The current transaction finishes first, and sessions that
 // become due together are handed out in one cycle.
 func (svc *Service) serve(tx *engine.Tx, p *booking.Pool) {
-	if p.Queue.Due == 0 {
+	if p.Booked.Due == 0 {
 		return
 	}
 	svc.serveAllLater(tx)

@@ -99,7 +99,7 @@ func (a *Attempt) follow(tx *engine.Tx, was, s *store.Session) {
 	}
 	a.occupy(tx, s, s.Attempt.Queued == 0)
 	p := a.svc.booking.Pools(tx)[s.Plan.Pool]
-	booking.Insist(p, tx, s, max(tx.Now(), s.Attempt.Begins))
+	booking.ForceBook(p, tx, s, max(tx.Now(), s.Attempt.Begins))
 	a.svc.serve(tx, p)
 }
 

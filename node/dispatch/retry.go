@@ -16,12 +16,15 @@ import (
 
 // triesLeft reports whether a session may be despatched once more.
 func (svc *Service) triesLeft(s *store.Session) bool {
-	return !store.Terminal(s.Phase) && s.Tries < svc.Sessions.Attempts
+	return !store.Terminal(s.Phase) && (s.Tries < svc.Sessions.Attempts || wasPreempted(s))
 }
 
 // mayTryAgain decides whether a session that its executor gave up is to be
 // despatched again.
 func (a *Attempt) mayTryAgain(s *store.Session, c despatch.Completion) bool {
+	if wasPreempted(s) {
+		return !achieved(c)
+	}
 	return c.Failure != nil && (c.Failure.Retry || a.wasCutOff(s)) && (c.Outcome == despatch.Failed || c.Outcome == despatch.Abandoned) &&
 		a.Stop == nil && a.svc.triesLeft(s)
 }
@@ -57,8 +60,16 @@ func veto(s *store.Session, c despatch.Completion) scheduling.Span {
 // and when it is tried next. One that can't begin as late as that has failed.
 func (svc *Service) tryAgain(tx *engine.Tx, s *store.Session, why string, veto scheduling.Span) *store.Session {
 	now := tx.Now()
+	preempted := wasPreempted(s)
+	if preempted {
+		why, veto = "was preempted by an urgent job, and is neither counted nor charged", 0
+	}
 	s = tx.Change(s, func(s *store.Session) {
-		s.NotBefore, s.Avoid = now.Add(veto), s.Attempt.Executor
+		if s.NotBefore = now.Add(veto); preempted {
+			s.Tries--
+		} else {
+			s.Avoid = s.Attempt.Executor
+		}
 		store.Advance(s, ivoa.SessionWaiting, now)
 	})
 	s = svc.booking.Place(tx, s, now.Add(veto))
@@ -67,8 +78,12 @@ func (svc *Service) tryAgain(tx *engine.Tx, s *store.Session, why string, veto s
 			s.Messages = store.AppendMessage(s.Messages, store.AttemptMessage(s, ivoa.LevelWarn, why, now))
 		})
 	}
+	next := "next try at {start}"
+	if s.Plan.Queued && veto == 0 {
+		next = "it is back in the queue"
+	}
 	return tx.Change(s, func(s *store.Session) {
-		store.Tell(s, now, ivoa.LevelWarn, "attempt {attempt} {reason}; next try at {start}", "attempt", strconv.Itoa(s.Attempt.Number), "reason", why,
+		store.Tell(s, now, ivoa.LevelWarn, "attempt {attempt} {reason}; "+next, "attempt", strconv.Itoa(s.Attempt.Number), "reason", why,
 			"start", ivoa.FormatInstant(s.Plan.Start.Time()))
 	})
 }

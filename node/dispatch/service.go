@@ -54,6 +54,7 @@ func New(node *site.Node, audit *audit.Service, billing *billing.Service, record
 		networks: networks, Ending: engine.NewQueue(), began: node.Now(),
 	}
 	booking.OnDue(svc.serve)
+	booking.OnPreempt(svc.preempt)
 	return svc, nil
 }
 

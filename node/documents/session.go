@@ -56,6 +56,7 @@ func ViewSession(s *store.Session, request *ivoa.ExecutionRequest) *ivoa.Session
 		view.ExitCode = &code
 	}
 	view.Started, view.Ended = store.Instant(s.Attempt.Running), ended(s)
+	view.Priority, view.Waiting = string(s.Priority), waiting(s)
 	view.Steps = viewSteps(s.Attempt.Steps)
 	view.Kind = ivoa.KindScheduledSession
 	view.Costs, view.Metrics = costs(s.Costs), metrics(s.Metrics)
@@ -73,6 +74,24 @@ func ViewSession(s *store.Session, request *ivoa.ExecutionRequest) *ivoa.Session
 	view.Connectors = connectors(s)
 	fillComponents(view, s)
 	return view
+}
+
+// waiting says how sure the start of an offer or a waiting session is.
+func waiting(s *store.Session) *ivoa.Waiting {
+	if s.Phase != ivoa.SessionOffered && !store.Despatchable(s) {
+		return nil
+	}
+	w := &ivoa.Waiting{Start: ivoa.StartReserved}
+	if s.Plan.Unreserved || slices.ContainsFunc(s.Messages, func(m ivoa.Message) bool { return m.Kind == store.MessageExpected }) {
+		w.Start = ivoa.StartEstimated
+	}
+	switch {
+	case s.Held:
+		w.Reason = ivoa.ReasonHeld
+	case s.Outlook != nil:
+		w.Ahead, w.Reason = new(int64(s.Outlook.Ahead)), string(s.Outlook.Reason)
+	}
+	return w
 }
 
 // ended is when a session came to its end; zero: it hasn't.

@@ -28,7 +28,7 @@ func (svc *Service) Explanation(ctx context.Context, caller identity.Caller, id 
 	var missing *problem.Problem
 	switch {
 	case err == nil:
-		m.ID, m.Session = s.ID, svc.sessions.AsOfNow(s)
+		m.ID, m.Session = s.ID, svc.sessions.Current(s)
 		if err := svc.kept(&m); err != nil {
 			return nil, err
 		}

@@ -95,12 +95,12 @@ func (svc *Service) Drain(ctx context.Context, caller identity.Caller, order Clo
 		if c.Executor, err = svc.named(tx, order.Executor); err != nil {
 			return err
 		}
-		rest := others(svc.booking.Closures.List(tx), c.Executor)
+		rest := others(svc.booking.Closures(tx), c.Executor)
 		if len(rest) >= maxClosures {
 			return problem.New(problem.CodeLimit, "%d closures are planned already, which is the limit; end some with starling resume", len(rest))
 		}
-		running := svc.booking.Closures.RunningInto(tx, c)
-		svc.booking.Closures.Put(tx, append(rest, c))
+		running := svc.booking.RunningInto(tx, c)
+		svc.booking.PutClosures(tx, append(rest, c))
 		answer = Drained{Closure: view(tx, svc.booking, c), Running: []Running{}}
 		for _, s := range running {
 			answer.Running = append(answer.Running, Running{UUID: s.ID.String(), User: string(s.Owners.User.ID), Name: s.Name, Ends: s.Plan.End.Time()})
@@ -120,12 +120,12 @@ func (svc *Service) Resume(ctx context.Context, caller identity.Caller, executor
 		if err != nil {
 			return err
 		}
-		all := svc.booking.Closures.List(tx)
+		all := svc.booking.Closures(tx)
 		rest := others(all, id)
 		if len(rest) == len(all) {
 			return problem.New(problem.CodeNotFound, "%s takes work already", nameOr(executor, "the node"))
 		}
-		svc.booking.Closures.Put(tx, rest)
+		svc.booking.PutClosures(tx, rest)
 		return nil
 	})
 }
@@ -134,7 +134,7 @@ func (svc *Service) Resume(ctx context.Context, caller identity.Caller, executor
 func (svc *Service) Closures(_ context.Context, _ identity.Caller) (list []Closure) {
 	list = []Closure{}
 	svc.Engine.Decide(func(tx *engine.Tx) {
-		for _, c := range svc.booking.Closures.List(tx) {
+		for _, c := range svc.booking.Closures(tx) {
 			list = append(list, view(tx, svc.booking, c))
 		}
 	})
@@ -144,9 +144,9 @@ func (svc *Service) Closures(_ context.Context, _ identity.Caller) (list []Closu
 // Planned says, in words for people, when no new work will begin.
 func (svc *Service) Planned() (list []string) {
 	svc.Engine.Decide(func(tx *engine.Tx) {
-		for _, c := range svc.booking.Closures.List(tx) {
+		for _, c := range svc.booking.Closures(tx) {
 			if c.From > tx.Now() {
-				list = append(list, svc.booking.Closures.Message(c, svc.booking.PoolName(tx, c.Executor), tx.Now(), ivoa.LevelInfo).Text)
+				list = append(list, svc.booking.ClosureMessage(c, svc.booking.PoolName(tx, c.Executor), tx.Now(), ivoa.LevelInfo).Text)
 			}
 		}
 	})
@@ -155,7 +155,7 @@ func (svc *Service) Planned() (list []string) {
 
 // Of lists what is ordered for an executor, and for the whole node.
 func Of(tx *engine.Tx, booking *booking.Service, executor identity.UUID) (list []Closure) {
-	for _, c := range booking.Closures.List(tx) {
+	for _, c := range booking.Closures(tx) {
 		if c.Executor.IsZero() || c.Executor == executor {
 			list = append(list, view(tx, booking, c))
 		}

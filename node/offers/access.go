@@ -15,7 +15,7 @@ import (
 // madeFor finds the open offer set that this node made for another one's, of which
 // that tells what it still wants; nil: there is none.
 func (svc *Service) madeFor(tx *engine.Tx, peer identity.NodeName, t fanout.OfferNotice) *store.OfferSet {
-	set := svc.booking.Holds.Sets(tx)[svc.booking.Holds.Made(tx)[t.Set]]
+	set := svc.booking.OpenSets(tx)[svc.booking.SetsForPeers(tx)[t.Set]]
 	if set == nil || !t.Accepted.IsZero() || set.For.Node != peer || set.For.Set != t.Set {
 		return nil
 	}

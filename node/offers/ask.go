@@ -40,7 +40,8 @@ type Asking struct {
 	// what may be held.
 	AtOnce bool
 	// Sites are those that may make offers; none: all.
-	Sites []identity.NodeName
+	Sites    []identity.NodeName
+	Priority scheduling.Priority
 	// Heard, if not nil, is told what other sites say as each of them has, before the answer is
 	// put together; by several goroutines at once.
 	Heard func(SiteAnswer)
@@ -68,6 +69,8 @@ type Inquiry struct {
 	// Lent says that results can't be sent without a token of the user's.
 	Lent  bool
 	lacks error // why the user can't lend a token with which programs are run as hers
+
+	Priority scheduling.Priority
 
 	atOnce bool
 	set    identity.UUID // of the answer
@@ -118,6 +121,7 @@ func (svc *Service) Inquire(ctx context.Context, caller identity.Caller, req *iv
 	q := &Inquiry{
 		svc:    svc,
 		Parsed: *parsed, atOnce: how.AtOnce, set: svc.Mint.New(svc.Now()), policy: placed, Asked: asked, plain: plain, keeper: keeper, sites: how.Sites, heard: how.Heard, trace: caller.Trace,
+		Priority: how.Priority,
 	}
 	if !caller.Run.IsZero() {
 		q.Part.Of, q.Part.During = caller.Run.Session, caller.Run.Attempt
@@ -133,6 +137,7 @@ func (svc *Service) Inquire(ctx context.Context, caller identity.Caller, req *iv
 		q.Objections = append(q.Objections, ivoa.NewMessage(svc.Now().Time(), ivoa.LevelError, ivoa.MessageResourceLimit,
 			"{site} takes no new work: it can't write the record of history and accounts. Its operators are told why", "site", string(svc.Name)))
 	}
+	q.checkPriority(caller)
 	q.judge(caller)
 	q.openEnd = openEnd(caller, parsed)
 	q.Owners = svc.audit.Lineage(ctx, audit.Owners(caller))
@@ -214,7 +219,7 @@ func (svc *Service) propose(tx *engine.Tx, caller identity.Caller, q *Inquiry) (
 		}
 		return set, nil, own.short
 	}
-	svc.booking.Holds.OpenSet(tx, set)
+	svc.booking.OpenSet(tx, set)
 	return set, sessions, own.short
 }
 
@@ -237,7 +242,7 @@ func (svc *Service) candidates(tx *engine.Tx, caller identity.Caller, q *Inquiry
 		if e == nil || e.Registration.Simulated && taken {
 			continue
 		}
-		candidates = append(candidates, scheduling.Candidate{Timeline: p.Timeline, Terms: q.terms(tx, e)})
+		candidates = append(candidates, scheduling.Candidate{Timeline: p.Timeline, Terms: q.terms(tx, e), Shared: p.Shared()})
 		pools, able = append(pools, p), append(able, e)
 	}
 	return candidates, pools, able
@@ -404,14 +409,16 @@ func (q *Inquiry) offer(set *store.OfferSet, p scheduling.Proposal) *store.Sessi
 			Latest:    p.Start.Latest.Add(-q.Demand.Preparing),
 			Preparing: q.Demand.Preparing, Duration: q.Demand.Duration, Releasing: q.Demand.Releasing,
 			Bytes: q.Bytes, Label: string(p.Label),
+			Unreserved: p.Commitment != scheduling.Reservation, Queued: p.Commitment == scheduling.QueuePlace,
 		},
+		Priority: q.Priority, Interactive: q.interactive(),
 	}
 	s.Summary = store.Summary(q.Request.Executable)
 	s.Labels = request.Labels(q.Request.Executable)
 	s.Expires = min(s.Expires, max(s.Plan.Latest, s.Plan.Start))
 	window := q.window(p.Available.Start)
-	s.Plan.Earliest, s.Plan.NotAfter = q.svc.booking.Series.Bounds(window, p.Preparing.Start, q.Demand.Preparing)
-	if q.svc.Policy().JudgesTimes() { // it may begin when it was judged for, and not before
+	s.Plan.Earliest, s.Plan.NotAfter = q.svc.booking.StartBounds(window, p.Preparing.Start, q.Demand.Preparing)
+	if q.svc.Policy().JudgesTimes() && !s.Plan.Queued { // it may begin when it was judged for, and not before
 		s.Plan.Earliest = max(s.Plan.Earliest, s.Plan.Start)
 	}
 	if q.Bringing > 0 {
@@ -433,7 +440,7 @@ func (q *Inquiry) offer(set *store.OfferSet, p scheduling.Proposal) *store.Sessi
 	pairs := pairsOf(p.Reason.Values, "site", string(q.svc.Name), "label", string(p.Label))
 	s.Messages = []ivoa.Message{ivoa.NewMessage(set.Created.Time(), ivoa.LevelInfo, store.MessageOffer, "{site}: "+p.Reason.Template, pairs...)}
 	if store.Repeats(s) {
-		s.Messages = append(s.Messages, q.svc.booking.Series.SeriesMessage(s))
+		s.Messages = append(s.Messages, q.svc.booking.SeriesMessage(s))
 	}
 	store.Note(s, store.Step{At: set.Created, Phase: ivoa.SessionOffered})
 	return s

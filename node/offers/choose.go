@@ -51,7 +51,7 @@ func (q *Inquiry) choose(tx *engine.Tx, set *store.OfferSet, own prospects) []*s
 			mine = append(mine, s)
 		}
 	}
-	mine = q.svc.booking.Holds.Hold(tx, set, q.holdShare(), own.pools, mine)
+	mine = q.svc.booking.HoldOffers(tx, set, q.holdShare(), own.pools, mine)
 	place := 0
 	for _, r := range ranked {
 		c := choices[r.Option]

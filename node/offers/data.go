@@ -22,7 +22,7 @@ import (
 func (svc *Service) Known(ctx context.Context, caller identity.Caller, req *ivoa.ExecutionRequest) (known request.Known) {
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		known = request.Known{
-			Kept: svc.booking.Kept.Recall(tx, caller, req), Node: svc.Name.Tag(), Model: svc.dispatch.Transfers(tx), Cache: svc.Cache, Catalogues: svc.Catalogues, Elements: svc.StorageElements,
+			Kept: svc.booking.RecallStorage(tx, caller, req), Node: svc.Name.Tag(), Model: svc.dispatch.Transfers(tx), Cache: svc.Cache, Catalogues: svc.Catalogues, Elements: svc.StorageElements,
 		}
 	})
 	if _, is := req.Executable.(*ivoa.Workflow); is {

@@ -98,7 +98,7 @@ func (q *Inquiry) fullOfKept(tx *engine.Tx) []ivoa.Message {
 	if want == 0 {
 		return nil
 	}
-	kept := q.svc.booking.Kept.KeptGiB(tx)
+	kept := q.svc.booking.KeptGiB(tx)
 	if kept+want <= limit {
 		return nil
 	}
@@ -114,7 +114,7 @@ func (q *Inquiry) inUse(tx *engine.Tx) (objections []ivoa.Message) {
 		if w.Existing == nil {
 			continue
 		}
-		if s := q.svc.booking.Kept.UserOf(tx, w.Existing.ID, identity.UUID{}); s != nil {
+		if s := q.svc.booking.StorageUser(tx, w.Existing.ID, identity.UUID{}); s != nil {
 			objections = append(objections, ivoa.NewMessage(now.Time(), ivoa.LevelError, ivoa.MessageResourceLimit,
 				"{path}: storage {uuid} is in use by session {session}, which is planned to end at {end}", "path", w.Path, "uuid", w.Existing.ID.String(),
 				"session", s.ID.String(), "end", ivoa.FormatInstant(s.Plan.End.Time())))

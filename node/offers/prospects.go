@@ -1,6 +1,7 @@
 package offers
 
 import (
+	"slices"
 	"sync"
 	"time"
 
@@ -39,8 +40,8 @@ func (svc *Service) prospects(tx *engine.Tx, caller identity.Caller, q *Inquiry,
 			"{site} was not asked: the request is for {sites}", "site", string(svc.Name), "sites", q.wantedSites())}
 		return own
 	}
-	for open := svc.booking.Holds.Open(tx, caller.User); len(open) >= svc.Offers.HoldGroupsPerUser; open = svc.booking.Holds.Open(tx, caller.User) {
-		svc.booking.Holds.GiveWay(tx, open[0])
+	for open := svc.booking.OpenSetsOf(tx, caller.User); len(open) >= svc.Offers.HoldGroupsPerUser; open = svc.booking.OpenSetsOf(tx, caller.User) {
+		svc.booking.WithdrawSet(tx, open[0])
 	}
 	if own.reasons = append(q.fullOfKept(tx), q.inUse(tx)...); len(own.reasons) > 0 {
 		return own
@@ -57,7 +58,7 @@ func (svc *Service) prospects(tx *engine.Tx, caller identity.Caller, q *Inquiry,
 	q.lendTokens(tx, caller)
 	candidates, pools, able := svc.candidates(tx, caller, q)
 	if len(candidates) == 0 {
-		own.reasons = append([]ivoa.Message{q.unable(tx)}, svc.booking.Closures.Messages(tx, demand.Total(), ivoa.LevelError)...)
+		own.reasons = append([]ivoa.Message{q.unable(tx)}, svc.booking.ClosureMessages(tx, demand.Total(), ivoa.LevelError)...)
 		return own
 	}
 	at := search{Inquiry: q, tx: tx, caller: caller, set: set, candidates: candidates, pools: pools, able: able, offers: room.offers}
@@ -69,7 +70,7 @@ func (svc *Service) prospects(tx *engine.Tx, caller identity.Caller, q *Inquiry,
 		found = later
 	}
 	for _, r := range found.refusals {
-		if _, closed := svc.booking.Closures.Now(tx, pools[r.Candidate]); closed && r.Code == scheduling.CodeNoWindow {
+		if _, closed := svc.booking.ClosureOf(tx, pools[r.Candidate]); closed && r.Code == scheduling.CodeNoWindow {
 			continue // the closure is told below, with its reason
 		}
 		if r.Code == scheduling.CodeTooLarge && len(found.sessions) > 0 {
@@ -77,7 +78,7 @@ func (svc *Service) prospects(tx *engine.Tx, caller identity.Caller, q *Inquiry,
 		}
 		own.reasons = append(own.reasons, svc.refusal(r, now))
 	}
-	own.reasons = append(own.reasons, svc.booking.Closures.Messages(tx, demand.Total(), ivoa.LevelError)...)
+	own.reasons = append(own.reasons, svc.booking.ClosureMessages(tx, demand.Total(), ivoa.LevelError)...)
 	own.reasons = append(append(own.reasons, found.unpaid...), found.forbidden...)
 	own.sessions, own.pools, own.short = found.sessions, pools, len(found.unpaid) > 0
 	return own
@@ -107,14 +108,24 @@ type found struct {
 // look looks for offers.
 func (at search) look(demand scheduling.Demand) (seen found) {
 	svc, now := at.svc, at.set.Created
-	proposals, refusals := scheduling.Propose(at.candidates, demand, at.Constraints, scheduling.Limits{
+	limits := scheduling.Limits{
 		Now:       now,
 		HeldUntil: at.set.Expires,
 		Horizon:   scheduling.SpanOf(svc.Offers.Horizon),
 		HoldShare: at.holdShare(),
 		MaxOffers: at.offers,
-		Own:       sync.OnceValue(func() []scheduling.EntryID { return svc.booking.Holds.OwnGroups(at.tx, at.caller.User) }),
+		Own:       sync.OnceValue(func() []scheduling.EntryID { return svc.booking.OwnGroups(at.tx, at.caller.User) }),
+	}
+	who := svc.booking.Applicant(at.tx, booking.AccountPath(at.Owners), at.caller.User)
+	who.Priority, who.Interactive = at.Priority, at.interactive()
+	scheduler := svc.booking.Scheduler(at.tx)
+	proposals, refusals := scheduler.Offer(who, at.candidates, demand, at.Constraints, limits)
+	who.MustReserve = slices.ContainsFunc(proposals, func(p scheduling.Proposal) bool {
+		return (p.Commitment != scheduling.Reservation || demand.Starts != nil) && at.timeBound(p)
 	})
+	if who.MustReserve {
+		proposals, refusals = scheduler.Offer(who, at.candidates, demand, at.Constraints, limits)
+	}
 	seen.refusals = refusals
 	for _, p := range proposals {
 		queue, no := at.verdict(at.caller, p)
@@ -126,7 +137,7 @@ func (at search) look(demand scheduling.Demand) (seen found) {
 			continue
 		}
 		s, e, pool := at.offer(at.set, p), at.able[p.Candidate], at.pools[p.Candidate]
-		s.Queue, s.Data = queue, at.NeedsAt(e.Registration)
+		s.Queue, s.Data, s.TimeBound = queue, at.NeedsAt(e.Registration), who.MustReserve
 		s.Plan.Pool, s.Plan.Simulated = pool.ID, e.Registration.Simulated
 		s.Plan.Earliest = billing.EarliestAtPrice(svc.Costs(), svc.billing.Work(at.tx, s), s.Plan, now)
 		s.Messages = append(s.Messages, at.remarks(s, e, pool)...)
@@ -155,7 +166,7 @@ func (at search) remarks(s *store.Session, e *booking.Executor, pool *booking.Po
 	if pool.Shared() {
 		say(ivoa.LevelWarn, store.MessageExpected, "{site} shares these machines with others: the start is expected, not promised")
 	}
-	if start, sooner := svc.booking.Holds.Sooner(at.tx, s); sooner {
+	if start, sooner := svc.booking.Sooner(at.tx, s); sooner {
 		say(ivoa.LevelInfo, store.MessageOffer, "{site}: accepted at once, it begins at {sooner}", "sooner", ivoa.FormatInstant(start.Add(s.Plan.Preparing).Time()))
 	}
 	list = append(append(list, at.transferMessages(now)...), at.bringMessages(now)...)

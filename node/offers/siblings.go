@@ -80,8 +80,8 @@ func (svc *Service) Hear(ctx context.Context, peer identity.NodeName, notices []
 			}
 		}
 		for i, set := range accepted {
-			if open := svc.booking.Holds.Sets(tx)[set.ID]; open != nil {
-				svc.booking.Holds.CloseOffers(tx, open, owners[i], ivoa.SessionRejected)
+			if open := svc.booking.OpenSets(tx)[set.ID]; open != nil {
+				svc.booking.CloseOffers(tx, open, owners[i], ivoa.SessionRejected)
 			}
 			svc.Notify(tx, Traced(identity.Caller{Trace: traces[i]}, svc.notWanted(set, peer))...)
 		}
@@ -97,10 +97,10 @@ func (svc *Service) keepOnly(tx *engine.Tx, set *store.OfferSet, keep []identity
 	}
 	for _, id := range set.Offers {
 		if s := tx.Session(id); s != nil && s.Phase == ivoa.SessionOffered && !wanted[id] {
-			svc.booking.Holds.DropOffer(tx, s, ivoa.SessionRejected)
+			svc.booking.DropOffer(tx, s, ivoa.SessionRejected)
 		}
 	}
-	if !svc.booking.Holds.AnyOpen(tx, set) {
-		svc.booking.Holds.CloseSet(tx, set)
+	if !svc.booking.AnyOpen(tx, set) {
+		svc.booking.CloseSet(tx, set)
 	}
 }

@@ -158,7 +158,7 @@ func (svc *Service) proceed(ctx context.Context, s *store.Session, b store.Bring
 		b.Part, b.Silent = min(max(p.Part, 0), 1), 0
 		b.Next = now.Add(min(max(now.Sub(b.Since)/20, shortest), longest))
 		svc.log(s, svc.note(s, b))
-		svc.live(s, func(tx *engine.Tx, s *store.Session) { svc.booking.Progress(tx, s, b.Catalogue, b.Part, p.Message) })
+		svc.live(s, func(tx *engine.Tx, s *store.Session) { svc.booking.DataProgress(tx, s, b.Catalogue, b.Part, p.Message) })
 	}
 }
 
@@ -172,7 +172,7 @@ func (svc *Service) live(s *store.Session, do func(*engine.Tx, *store.Session)) 
 }
 
 func (svc *Service) lose(s *store.Session, b store.Bringing, why string) {
-	svc.live(s, func(tx *engine.Tx, s *store.Session) { svc.booking.Lost(tx, s, b.Catalogue, why) })
+	svc.live(s, func(tx *engine.Tx, s *store.Session) { svc.booking.DataLost(tx, s, b.Catalogue, why) })
 }
 
 // failed has a service asked again later that can't be asked now, unless there is no use in it.
@@ -193,7 +193,7 @@ func (svc *Service) failed(ctx context.Context, s *store.Session, b store.Bringi
 	b.Next = now.Add(min(max(now.Sub(b.Silent), shortest), longest))
 	svc.log(s, svc.note(s, b))
 	svc.live(s, func(tx *engine.Tx, s *store.Session) {
-		svc.booking.Progress(tx, s, b.Catalogue, b.Part, why)
+		svc.booking.DataProgress(tx, s, b.Catalogue, b.Part, why)
 	})
 }
 
@@ -230,7 +230,7 @@ func (svc *Service) arrived(s *store.Session, b store.Bringing, asked *ivoa.Exec
 			}
 		})
 		if !store.AwaitsData(s) {
-			svc.booking.Arrived(tx, s)
+			svc.booking.DataArrived(tx, s)
 		}
 	})
 	return true

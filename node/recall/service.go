@@ -15,14 +15,14 @@ import (
 // Service has data brought for the sessions of this node.
 type Service struct {
 	*site.Node
-	booking booking.Brought
+	booking *booking.Service
 	queue   *engine.Queue
 	claims  site.Claims
 }
 
 // New returns a service. Run does its work.
 func New(node *site.Node, b *booking.Service) *Service {
-	return &Service{Node: node, booking: booking.Brought{Service: b}, queue: engine.NewQueue()}
+	return &Service{Node: node, booking: b, queue: engine.NewQueue()}
 }
 
 // Changed begins to have a session's data brought when it is accepted, or read from the store, and

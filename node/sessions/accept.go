@@ -16,9 +16,7 @@ import (
 	"starling/node/offers"
 	"starling/node/problem"
 	"starling/node/record"
-	"starling/node/site"
 	"starling/node/store"
-	"starling/scheduling"
 )
 
 // Update changes a session as its owner asks. Of what the schema lets a client
@@ -52,7 +50,7 @@ func (svc *Service) Update(ctx context.Context, caller identity.Caller, id ident
 	err = svc.billing.Funded(ctx, payers, func(f billing.Funds) error {
 		return svc.decided(ctx, caller, permissionFor(phase), id, func(tx *engine.Tx, found *store.Session) (err error) {
 			if found.Phase == ivoa.SessionOffered && tx.Now() >= found.Expires {
-				svc.booking.Holds.ExpireOffer(tx, found.ID)
+				svc.booking.ExpireOffer(tx, found.ID)
 				expired = problem.New(problem.CodeConflict, "the offer expired at %s; ask again for new ones", ivoa.FormatInstant(found.Expires.Time()))
 				return nil
 			}
@@ -177,9 +175,9 @@ func (svc *Service) Decide(tx *engine.Tx, caller identity.Caller, s *store.Sessi
 // enough the error is lacking, or says which limit forbids it.
 func (svc *Service) accept(tx *engine.Tx, did audit.Event, s *store.Session, f billing.Funds, brought Acceptance) (*store.Session, error) {
 	now := tx.Now()
-	set := svc.booking.Holds.Sets(tx)[s.OfferSet]
+	set := svc.booking.OpenSets(tx)[s.OfferSet]
 	p := svc.booking.Pools(tx)[s.Plan.Pool]
-	if err := svc.booking.Kept.MaySettleIn(tx, s); err != nil {
+	if err := svc.booking.MaySettleIn(tx, s); err != nil {
 		return nil, err
 	}
 	start := max(s.Plan.Start, now)
@@ -187,9 +185,7 @@ func (svc *Service) accept(tx *engine.Tx, did audit.Event, s *store.Session, f b
 		return nil, problem.New(problem.CodeConflict, "the session had to start by %s, which has passed; ask again for new offers",
 			ivoa.FormatInstant(s.Plan.Latest.Add(s.Plan.Preparing).Time()))
 	}
-	plan := s.Plan
-	plan.Start, plan.Latest = start, start
-	plan.End = start.Add(plan.Preparing).Add(plan.Duration).Add(plan.Releasing)
+	plan := s.Plan.StartingAt(start)
 	if err := brought.lasts(s, plan); err != nil {
 		return nil, err
 	}
@@ -211,12 +207,9 @@ func (svc *Service) accept(tx *engine.Tx, did audit.Event, s *store.Session, f b
 		return nil, err
 	}
 	shared := p.SharesRoom(set, s)
-	if err := p.Timeline.Accept(scheduling.Booking{
-		ID: store.EntryID(s.ID), Slot: store.SlotOf(plan), NotBefore: store.NotBefore(s), Movable: true,
-	}); err != nil {
+	if err := p.Accept(tx, s, plan); err != nil {
 		return nil, problem.New(problem.CodeConflict, "the site has lost the capacity that this offer held (%v); ask again for new offers", err)
 	}
-	p.Free(tx)
 	accepted := tx.Change(s, func(s *store.Session) {
 		s.Plan, s.Period, s.AcceptKey = plan, verdict.Period, brought.key
 		s.Accepted, s.Span = did.Caller.Trace, did.Caller.Span
@@ -224,7 +217,7 @@ func (svc *Service) accept(tx *engine.Tx, did audit.Event, s *store.Session, f b
 		if verdict.Overdrawn != nil {
 			s.Messages = store.AppendMessage(s.Messages, verdict.Overdrawn.Message(now, ivoa.LevelWarn))
 		}
-		if why, waits := p.Wherefore(s, now, now); waits {
+		if why, waits := p.PendingReason(tx, s, now); waits {
 			s.Waits(why)
 		}
 		if s.Kind == ivoa.KindWorkflow {
@@ -234,7 +227,7 @@ func (svc *Service) accept(tx *engine.Tx, did audit.Event, s *store.Session, f b
 		}
 		store.Enter(s, ivoa.SessionAccepted, now)
 	})
-	svc.booking.Holds.CloseOffers(tx, set, s.ID, ivoa.SessionRejected)
+	svc.booking.CloseOffers(tx, set, s.ID, ivoa.SessionRejected)
 	if shared {
 		p.HoldRest(tx, set.User, set)
 	}
@@ -244,21 +237,14 @@ func (svc *Service) accept(tx *engine.Tx, did audit.Event, s *store.Session, f b
 	if brought.sealed != nil {
 		tx.Store(func(disk *store.Tx) error { return disk.PutCredentials(accepted.ID, brought.sealed) })
 	}
-	accepted = svc.booking.Advance(tx, accepted)
-	svc.booking.Pools(tx)[accepted.Plan.Pool].Await(tx, accepted.ID)
-	return accepted, nil
+	return svc.booking.Accepted(tx, accepted), nil
 }
 
 // reject gives an offer back. That is recorded only of another's.
 func (svc *Service) reject(tx *engine.Tx, did audit.Event, s *store.Session) *store.Session {
-	p := svc.booking.Pools(tx)[s.Plan.Pool]
-	if err := p.Timeline.DropAlternative(store.EntryID(s.ID)); err != nil {
-		svc.Log.ErrorContext(site.ThreadOf(s), "a rejected offer was not held", "session", s.ID.String(), "error", err)
-	}
-	p.Free(tx)
-	rejected := tx.Change(s, func(s *store.Session) { store.Enter(s, ivoa.SessionRejected, tx.Now()) })
-	if set := svc.booking.Holds.Sets(tx)[s.OfferSet]; set != nil && !svc.booking.Holds.AnyOpen(tx, set) {
-		svc.booking.Holds.CloseSet(tx, set)
+	rejected := svc.booking.DropOffer(tx, s, ivoa.SessionRejected)
+	if set := svc.booking.OpenSets(tx)[s.OfferSet]; set != nil && !svc.booking.AnyOpen(tx, set) {
+		svc.booking.CloseSet(tx, set)
 	}
 	if did.Rule != audit.RuleOwner {
 		tx.Record(svc.audit.Allowed(did))
@@ -283,7 +269,7 @@ func (svc *Service) cancelSession(tx *engine.Tx, did audit.Event, s *store.Sessi
 		}
 		if s.Delivery != nil {
 			s.Delivery = nil
-			svc.booking.Kept.Leave(tx, s, s.Attempt.Executor)
+			svc.booking.LeaveStorage(tx, s, s.Attempt.Executor)
 		}
 	})
 	switch {

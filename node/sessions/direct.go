@@ -141,7 +141,7 @@ func (svc *Service) Ask(ctx context.Context, caller identity.Caller, req *ivoa.E
 	}
 	svc.Counts.Asked(set.Yes())
 	if !q.Asked.Set.IsZero() && ctx.Err() != nil { // the node that asked waits no longer, so that nobody will hear of it
-		svc.booking.Holds.Retract(set.ID)
+		svc.booking.Retract(set.ID)
 		return nil, ctx.Err()
 	}
 	return documents.ViewOfferSet(set, q.Request, sessions, q.Others.Sessions(set)), nil

@@ -14,7 +14,7 @@ import (
 var whyWaits = map[store.Cause]string{
 	store.Wanted: "as asked", store.Chosen: "as chosen", store.Taken: "resources", store.Closed: "executor closed",
 	store.Offered: "resources", store.Gave: "behind a late one", store.Moved: "moved", store.Nobody: "no executor",
-	store.Crowded: "resources", store.Unpaid: "funds", store.Queued: "in a queue",
+	store.Crowded: "resources", store.Unpaid: "funds", store.Queued: "in a queue", store.Behind: "resources",
 }
 
 // tellPlace says where a session that hasn't ended is, and why it waits.
@@ -28,6 +28,8 @@ func tellPlace(view *ivoa.Session, s *store.Session, names map[identity.UUID]str
 		if s.Attempt.Queued != 0 {
 			reason = cmp.Or(s.Attempt.Why, "in a queue")
 		}
+	} else if s.Outlook != nil {
+		reason = string(s.Outlook.Reason)
 	} else if reason = "due"; s.Plan.Start > now {
 		reason = "resources"
 		for _, w := range slices.Backward(s.Waited) {

@@ -25,9 +25,16 @@ func (svc *Service) Session(ctx context.Context, caller identity.Caller, id iden
 	if err != nil {
 		return nil, err
 	}
-	view := documents.ViewSession(svc.AsOfNow(s), request)
+	view := documents.ViewSession(svc.Current(s), request)
 	documents.TellUser(view, s, caller)
 	return view, nil
+}
+
+// Current is AsOfNow with today's estimate if the session is queued. It takes the engine's lock.
+func (svc *Service) Current(s *store.Session) *store.Session {
+	one := []*store.Session{svc.AsOfNow(s)}
+	svc.booking.WithEstimates(one)
+	return one[0]
 }
 
 // AsOfNow shows an offer that has expired as EXPIRED, and storage whose time is up
@@ -51,6 +58,7 @@ func (svc *Service) OfferSet(ctx context.Context, caller identity.Caller, id ide
 	for i, s := range sessions {
 		sessions[i] = svc.AsOfNow(s)
 	}
+	svc.booking.WithEstimates(sessions)
 	request, err := site.DecodeRequest(set)
 	if err != nil {
 		return nil, err
@@ -174,6 +182,7 @@ func (svc *Service) ownSessions(ctx context.Context, caller identity.Caller, use
 	if filter.Brief || filter.Rows {
 		return Stretch{Sessions: brief, Rest: rest}, nil
 	}
+	svc.booking.WithEstimates(page)
 	own, names := Stretch{Sessions: make([]Listed, len(page)), Rest: rest}, executorNames(svc, caller)
 	for i, s := range page {
 		view := documents.ViewSession(s, ivoa.Clone(requests[i]))

@@ -39,7 +39,7 @@ func New(options Options, highWater scheduling.Instant) *Node {
 		Log:     options.Logger, Mint: store.NewMint(options.Name, highWater),
 		Counts: newCounts(options.Metrics, options.Policy.Rules()), Hub: events.NewHub(),
 	}
-	node.SetTerms(Terms{options.Policy, options.Costs, options.Capacity})
+	node.SetTerms(Terms{options.Policy, options.Costs, options.Capacity, options.Scheduling})
 	return node
 }
 

@@ -58,10 +58,11 @@ type Options struct {
 	Capacity scheduling.Resources // of the pool that the built-in executors share
 	// BuiltIn names the built-in executors that this node starts; nil: those that
 	// it had before.
-	BuiltIn  []string
-	Offers   config.Offers
-	Sessions config.Sessions
-	Site     config.Site
+	BuiltIn    []string
+	Offers     config.Offers
+	Sessions   config.Sessions
+	Scheduling config.Scheduling
+	Site       config.Site
 	// StorageElements are the site's own; Transfers says of them, and of all else,
 	// how data come here.
 	StorageElements []config.StorageElement

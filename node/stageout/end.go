@@ -47,9 +47,9 @@ func (svc *Service) end(tx *engine.Tx, s *store.Session, why string) {
 		if missing > 0 && store.Terminal(s.Phase) {
 			s.Unsent = d
 		}
-		svc.booking.Kept.Leave(tx, s, s.Attempt.Executor)
+		svc.booking.LeaveStorage(tx, s, s.Attempt.Executor)
 	})
-	svc.booking.Series.CarryOn(tx, s, 0)
+	svc.booking.ContinueSeries(tx, s, 0)
 }
 
 const notSent = "{missing} of {files} files were not sent: {reason}. They are kept here: " +

@@ -12,6 +12,12 @@ func (p Plan) RunStart() scheduling.Instant { return p.Start.Add(p.Preparing) }
 // RunEnd is when the program's time is up.
 func (p Plan) RunEnd() scheduling.Instant { return p.End.Add(-p.Releasing) }
 
+// StartingAt returns the plan with a slot that starts exactly at an instant.
+func (p Plan) StartingAt(start scheduling.Instant) Plan {
+	p.Start, p.Latest, p.End = start, start, start.Add(p.Preparing+p.Duration+p.Releasing)
+	return p
+}
+
 // SlotOf is where a plan lies on its timeline.
 func SlotOf(p Plan) scheduling.Slot {
 	return scheduling.Slot{

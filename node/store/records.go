@@ -95,6 +95,14 @@ type Session struct {
 	For   *Subject `json:"for,omitempty"`
 	Array *Array   `json:"array,omitempty"`
 
+	Priority    scheduling.Priority `json:"priority,omitzero"`
+	Interactive bool                `json:"interactive,omitzero"` // a user connects to it
+	TimeBound   bool                `json:"timeBound,omitzero"`   // the site's rules allow it at certain times only, so it is never queued
+	Held        bool                `json:"held,omitzero"`        // it doesn't start until it is released
+	Front       bool                `json:"front,omitzero"`       // an operator has moved it to the front of the queue
+	// Outlook is set in the copy of a queued session that a reader gets.
+	Outlook *Outlook `json:"-"`
+
 	Plan     Plan      `json:"plan"`
 	Times    Times     `json:"times,omitzero"`
 	Stages   int       `json:"stages,omitzero"`    // how many data are to be staged
@@ -148,6 +156,12 @@ type Session struct {
 	Grants []Grant `json:"grants,omitempty"`
 }
 
+// Outlook is where a queued session stands.
+type Outlook struct {
+	Ahead  int
+	Reason scheduling.PendingReason
+}
+
 // Grant lets whoever knows a secret use one connector of the session.
 type Grant struct {
 	Hash      string             `json:"hash"` // SHA-256 of the secret, hexadecimal
@@ -164,10 +178,13 @@ type Connector struct {
 }
 
 // Plan is where and when a session runs. While it is OFFERED the slot is held;
-// afterwards it is booked.
+// afterwards it is booked. A queued session has no slot, and its times are an estimate.
 type Plan struct {
 	Pool      identity.UUID `json:"pool,omitzero"` // zero: the node's own capacity
 	Simulated bool          `json:"simulated,omitzero"`
+	// Unreserved says that its start isn't promised, and Queued that it has no slot at present.
+	Unreserved bool `json:"unreserved,omitzero"`
+	Queued     bool `json:"queued,omitzero"`
 	scheduling.Resources
 	// Start and End bound the slot: preparation, the run and release.
 	Start scheduling.Instant `json:"start"`

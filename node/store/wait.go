@@ -39,6 +39,7 @@ const (
 	Crowded Cause = "crowded"  // it was due, and what ran there before hadn't ended
 	Unpaid  Cause = "unpaid"   // it was due, and what it holds wasn't placed yet
 	Queued  Cause = "queued"   // it was given to an executor, and waited in the queue of its batch system
+	Behind  Cause = "behind"   // other jobs were ahead of it in the site's queue; Others counts them
 	After   Cause = "after"    // it was to begin after another of its user's sessions
 )
 

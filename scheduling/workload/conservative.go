@@ -57,7 +57,7 @@ func (c conservative) schedule(state scheduling.State) (scheduling.Plan, error) 
 			c.tasks[i].start, c.tasks[i].executor = d.At, executorOf(d.Pool)
 			c.agenda.put(event{d.At, starts, int32(i)})
 		case scheduling.Start:
-			c.site.Forget(d.Job)
+			c.site.Forget(d.Job, c.now)
 			if err := c.begin(i); err != nil {
 				return plan, err
 			}

@@ -102,7 +102,7 @@ func (r *reloading) read() (next config.Config, changed, waiting []string, err e
 		return next, nil, nil, err
 	}
 	next = r.now
-	next.Policy, next.Tariff, next.Capacity = file.Policy, file.Tariff, file.Capacity
+	next.Policy, next.Tariff, next.Capacity, next.Scheduling = file.Policy, file.Tariff, file.Capacity, file.Scheduling
 	next.Auth = file.Auth
 	next.Auth.OwnKey, next.Auth.Delegation, next.Auth.Audience = r.now.Auth.OwnKey, r.now.Auth.Delegation, r.now.Auth.Audience
 	waiting = config.Differences(next, file)
@@ -152,7 +152,7 @@ func termsOf(c config.Config) (terms site.Terms, err error) {
 	if err != nil {
 		return terms, fmt.Errorf("read the configuration: %w", err)
 	}
-	return site.Terms{Policy: rules, Costs: costs, Capacity: scheduling.Resources(c.Capacity)}, nil
+	return site.Terms{Policy: rules, Costs: costs, Capacity: scheduling.Resources(c.Capacity), Scheduling: c.Scheduling}, nil
 }
 
 // troubles say what an operator should look at, for /readyz.

@@ -2,15 +2,15 @@ package scheduling
 
 import "container/list"
 
-// Queue holds the jobs that are booked in a pool, by class: a poll looks at the head of each class, however many jobs
+// BookedJobs holds the jobs that are booked in a pool, by class: a poll looks at the head of each class, however many jobs
 // wait. Its fields are read-only; the methods of [Site] below maintain them.
-type Queue struct {
+type BookedJobs struct {
 	Members map[EntryID]*Member
 	Classes map[string]*Class
 	Due     int // jobs that wait for an executor now
 }
 
-// Class is the jobs of a queue that have the same [Job.Class].
+// Class is the jobs of a pool that have the same [Job.Class].
 type Class struct {
 	Sample     *Job // stands for all of them in [Executor.CanRun]
 	All        int
@@ -21,7 +21,7 @@ type Class struct {
 // Due returns how many of the class's jobs wait for an executor now.
 func (c *Class) Due() int { return c.due.Len() }
 
-// Member is a job's place in a queue.
+// Member is a booked job's place in its pool.
 type Member struct {
 	Job        *Job
 	Class      *Class
@@ -35,40 +35,23 @@ type Member struct {
 // Due reports whether the job waits for an executor now.
 func (m *Member) Due() bool { return m.due != nil }
 
-// Job returns a waiting job, or nil.
-func (s *Site) Job(id EntryID) *Job {
-	if m := s.jobs[id]; m != nil {
-		return m.Job
-	}
-	return nil
-}
-
-// Put adds a waiting job or replaces it. The job keeps its turn if it stays in its pool and is still due. Put books
-// nothing.
-func (s *Site) Put(j *Job, now Instant) {
-	p, m := s.Pool(j.Pool), s.jobs[j.ID]
-	if m != nil && m.Job.Pool == j.Pool {
-		m.Job = j
-		if m.Due() && (j.Unpaid || p.DueAt(j) > now) {
-			s.postpone(m)
-		}
-		return
-	}
-	s.dequeue(m)
-	class := p.Queue.Classes[j.Class]
+func (s *Site) addBooked(j *Job) {
+	booked := &s.Pool(j.Pool).Booked
+	class := booked.Classes[j.Class]
 	if class == nil {
 		class = &Class{Sample: j}
-		p.Queue.Classes[j.Class] = class
+		booked.Classes[j.Class] = class
 	}
 	class.All++
-	m = &Member{Job: j, Class: class}
-	s.jobs[j.ID], p.Queue.Members[j.ID] = m, m
+	m := &Member{Job: j, Class: class}
+	s.jobs[j.ID], booked.Members[j.ID] = m, m
 }
 
-// Forget removes a job that has started or ended. It leaves the job's booking alone.
-func (s *Site) Forget(id EntryID) {
-	s.dequeue(s.jobs[id])
-	delete(s.unschedulable, id)
+func (s *Site) replaceBooked(m *Member, j *Job, now Instant) {
+	m.Job = j
+	if m.Due() && (j.Unpaid || s.Pool(j.Pool).DueAt(j) > now) {
+		s.postpone(m)
+	}
 }
 
 // MarkDue puts a job at the end of the due jobs, unless it is among them. The caller, who has the clock, calls it at
@@ -82,7 +65,7 @@ func (s *Site) MarkDue(id EntryID, now Instant) {
 	s.turns++
 	m.due, m.dueSince, m.turn = m.Class.due.PushBack(m), now, s.turns
 	p := s.Pool(m.Job.Pool)
-	p.Queue.Due++
+	p.Booked.Due++
 	s.withDue[p] = struct{}{}
 }
 
@@ -112,7 +95,7 @@ func (s *Site) Unschedulable(id EntryID) bool {
 func (s *Site) WithoutExecutor(now Instant) int {
 	n := len(s.unschedulable)
 	for p := range s.withDue {
-		for _, class := range p.Queue.Classes {
+		for _, class := range p.Booked.Classes {
 			if class.Due() > 0 && !p.CanRun(class.Sample, now) {
 				n += class.Due()
 			}
@@ -122,24 +105,21 @@ func (s *Site) WithoutExecutor(now Instant) int {
 }
 
 func (s *Site) postpone(m *Member) {
-	if !m.Due() {
+	if m == nil || !m.Due() {
 		return
 	}
 	m.Class.due.Remove(m.due)
 	m.due = nil
 	p := s.Pool(m.Job.Pool)
-	if p.Queue.Due--; p.Queue.Due == 0 {
+	if p.Booked.Due--; p.Booked.Due == 0 {
 		delete(s.withDue, p)
 	}
 }
 
-func (s *Site) dequeue(m *Member) {
-	if m == nil {
-		return
-	}
+func (s *Site) removeBooked(m *Member) {
 	s.SetBackingOff(m.Job.ID, false)
 	s.postpone(m)
-	q := &s.Pool(m.Job.Pool).Queue
+	q := &s.Pool(m.Job.Pool).Booked
 	delete(q.Members, m.Job.ID)
 	delete(s.jobs, m.Job.ID)
 	if m.Class.All--; m.Class.All == 0 {

@@ -6,12 +6,12 @@ import (
 	"starling/scheduling"
 )
 
-// Insist books a session that was despatched for as long as its plan says, from an instant on,
+// ForceBook books a session that was despatched for as long as its plan says, from an instant on,
 // whoever has booked that: its batch system decides when it begins, and others come after it.
-func Insist(p *Pool, tx *engine.Tx, s *store.Session, from scheduling.Instant) {
+func ForceBook(p *Pool, tx *engine.Tx, s *store.Session, from scheduling.Instant) {
 	slot := store.SlotOf(s.Plan)
 	slot.Start = max(slot.Start, from)
-	if err := scheduling.Insist(p.Timeline, scheduling.Booking{ID: store.EntryID(s.ID), Slot: slot}); err != nil {
+	if err := scheduling.ForceBook(p.Timeline, scheduling.Booking{ID: store.EntryID(s.ID), Slot: slot}); err != nil {
 		p.svc.Log.Error("a session that waits in a queue can't be booked", "session", s.ID.String(), "error", err)
 		return
 	}

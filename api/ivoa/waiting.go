@@ -1,0 +1,20 @@
+package ivoa
+
+// Waiting says how sure the start of an offer or of a waiting session is, and what it waits for. It is ours.
+type Waiting struct {
+	// Start is StartReserved or StartEstimated.
+	Start string `json:"start"`
+	// Ahead counts the queued jobs that go before it. It is absent unless the session is in the queue.
+	Ahead *int64 `json:"ahead,omitempty"`
+	// Reason is why a session in the queue, or one that is held, hasn't started.
+	Reason string `json:"reason,omitempty"`
+}
+
+// The values of Waiting.Start.
+const (
+	StartReserved  = "reserved"  // the session has a slot, and starts then or earlier
+	StartEstimated = "estimated" // it may start earlier or later
+)
+
+// ReasonHeld is the Waiting.Reason of a session that doesn't start until it is released.
+const ReasonHeld = "held"

@@ -1,0 +1,51 @@
+package offers
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"starling/api/despatch"
+	"starling/api/ivoa"
+	"starling/federation/identity"
+	"starling/node/policy"
+	"starling/scheduling"
+)
+
+// checkPriority objects to an urgent request from a caller who may not send one to this site.
+func (q *Inquiry) checkPriority(caller identity.Caller) {
+	groups := q.svc.Scheduling().Urgent.Groups
+	member := func(group string) bool { return slices.Contains(caller.Groups, strings.Trim(group, "/")) }
+	if q.Priority != scheduling.Urgent || caller.Has(identity.RoleOperator) || slices.ContainsFunc(groups, member) {
+		return
+	}
+	who := "operators"
+	if len(groups) > 0 {
+		who += " and members of " + strings.Join(groups, ", ")
+	}
+	q.Objections = append(q.Objections, ivoa.NewMessage(q.svc.Now().Time(), ivoa.LevelError, MessagePolicy,
+		"{site} takes urgent jobs only from {who}: use the normal priority, or ask its operators", "site", string(q.svc.Name), "who", who))
+}
+
+// interactive reports whether a user will connect to the session, as to a notebook.
+func (q *Inquiry) interactive() bool {
+	return q.Kind == ivoa.KindJupyterNotebook ||
+		slices.ContainsFunc(q.DataKinds, func(need string) bool { return strings.HasPrefix(need, despatch.KindPorts) })
+}
+
+// timeBound reports whether the site's rules forbid a proposal at some hour of the week. It can't be queued then, since
+// a queued job may start at any time.
+func (q *Inquiry) timeBound(p scheduling.Proposal) bool {
+	if q.decision == nil || !q.svc.Policy().JudgesTimes() {
+		return false
+	}
+	offer := policy.Offer{Size: p.Resources, Price: PricesOf(q.svc.Costs(), p.Quote)}
+	for hour := range time.Duration(7 * 24) {
+		offer.Start = p.Start.Earliest.Time().Add(hour * time.Hour)
+		offer.End = offer.Start.Add(p.Available.Length().Duration())
+		if !q.decision.Offer(offer).Allowed {
+			return true
+		}
+	}
+	return false
+}

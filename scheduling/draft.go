@@ -1,0 +1,73 @@
+package scheduling
+
+// planDepth is how many queued jobs get a tentative slot. No job behind them can delay them, which keeps a wide job
+// from starving, and their estimates are exact. A search takes some 5 µs.
+const planDepth = 64
+
+// draft lays queued jobs tentatively onto the timelines, in order. Tentative slots take capacity but are no bookings;
+// erase must be called before anything else uses the site.
+type draft struct {
+	*order
+	slots []tentative
+	// longCores are taken by the long jobs that were started or planned.
+	longCores int64
+}
+
+type tentative struct {
+	line *Timeline
+	slot Slot
+	sign int64
+}
+
+func (s *Site) newDraft(now Instant) *draft { return &draft{order: s.newOrder(now)} }
+
+// take takes (sign +1) or frees (−1) a slot until the draft is erased.
+func (d *draft) take(line *Timeline, slot Slot, sign int64) {
+	d.slots = append(d.slots, tentative{line, slot, sign})
+	line.take(slot, sign)
+}
+
+func (d *draft) erase() {
+	for _, t := range d.slots {
+		t.line.take(t.slot, -t.sign)
+	}
+	d.slots = nil
+}
+
+// search returns where and when a queued job can start, given the slots before it. Without a pool, the reason says why
+// it has no slot.
+func (d *draft) search(j *Job) (*Pool, Instant, PendingReason) {
+	from := max(d.now, j.NotBefore)
+	if d.site.takesKeptCores(j, d.longCores, d.capacity) {
+		return nil, 0, CoresKept
+	}
+	if p, start := d.site.earliest(j, from, d.now); p != nil {
+		return p, start, ""
+	}
+	if j.hasDeadline() && !d.site.allClosed(j, from, d.now) { // jobs before it may still end early
+		return nil, 0, NoCapacity
+	}
+	// Its own executor is away. Once the job is due, the executor gets it on its return, or the job times out.
+	own := d.site.Pool(j.Pool)
+	if slot, fits := own.Timeline.EarliestFit(j.query(from)); fits {
+		return own, slot.Start, NoExecutor
+	}
+	return nil, 0, NoExecutor
+}
+
+// plan gives a job its tentative slot, if it has one.
+func (d *draft) plan(j *Job) (p *Pool, start Instant, why PendingReason) {
+	p, start, why = d.search(j)
+	if p != nil {
+		d.take(p.Timeline, Slot{start.From(j.Duration), j.Need}, +1)
+	}
+	d.count(j, why)
+	return p, start, why
+}
+
+// count notes the cores of a long job that is next in line. If it waits for them, later long jobs must wait, too.
+func (d *draft) count(j *Job, why PendingReason) {
+	if j.NotBefore <= d.now && (why == "" || why == CoresKept) {
+		d.longCores += d.site.policy.longCores(j)
+	}
+}

@@ -1,0 +1,129 @@
+package scheduling
+
+import "github.com/google/btree"
+
+// Job returns a job that waits, whether booked, queued or held, or nil.
+func (s *Site) Job(id EntryID) *Job {
+	if m := s.jobs[id]; m != nil {
+		return m.Job
+	}
+	if j := s.queued[id]; j != nil {
+		return j
+	}
+	return s.held[id]
+}
+
+// Put adds a job or replaces it. A booked job keeps its turn if it stays in its pool and is still due. A job that
+// leaves the stage Running is charged for its run. Put books nothing.
+func (s *Site) Put(j *Job, now Instant) {
+	if m := s.jobs[j.ID]; m != nil && j.Stage == Booked && m.Job.Pool == j.Pool {
+		s.claim(j, +1, now)
+		s.claim(m.Job, -1, now)
+		s.replaceBooked(m, j, now)
+		return
+	}
+	// Count the new version in first, so that its account stays active and keeps its place among equals.
+	if j.Stage == Booked || j.Stage == Running {
+		s.claim(j, +1, now)
+	}
+	if j.Stage == Queued {
+		s.countQueued(j, +1)
+	}
+	if was := s.running[j.ID]; was != nil && j.Stage != Running {
+		s.chargeRun(was, now)
+	}
+	s.remove(j.ID, now)
+	switch j.Stage {
+	case Booked:
+		s.addBooked(j)
+		return
+	case Queued:
+		s.addQueued(j)
+	case Held:
+		s.held[j.ID] = j
+	case Running:
+		s.running[j.ID] = j
+	}
+	delete(s.unschedulable, j.ID)
+}
+
+// Forget removes a job that has ended, and charges it if it was running. It leaves the job's booking alone.
+func (s *Site) Forget(id EntryID, now Instant) {
+	if was := s.running[id]; was != nil {
+		s.chargeRun(was, now)
+	}
+	s.remove(id, now)
+	delete(s.unschedulable, id)
+}
+
+func (s *Site) remove(id EntryID, now Instant) {
+	if m := s.jobs[id]; m != nil {
+		s.removeBooked(m)
+		s.claim(m.Job, -1, now)
+	}
+	if j := s.running[id]; j != nil {
+		delete(s.running, id)
+		s.claim(j, -1, now)
+	}
+	if j := s.queued[id]; j != nil {
+		s.removeQueued(j)
+		s.countQueued(j, -1)
+	}
+	delete(s.held, id)
+}
+
+// shape stands for all queued jobs of a class.
+type shape struct {
+	sample *Job
+	jobs   int
+}
+
+// QueuedClasses counts the queued jobs by class.
+func (s *Site) QueuedClasses(now Instant) map[string]*Class {
+	classes := make(map[string]*Class, len(s.shapes))
+	for name, shape := range s.shapes {
+		classes[name] = &Class{Sample: shape.sample, All: shape.jobs}
+	}
+	for _, j := range s.retries {
+		if j.BackOff > now {
+			classes[j.Class].BackingOff++
+		}
+	}
+	return classes
+}
+
+func (s *Site) addQueued(j *Job) {
+	s.queued[j.ID] = j
+	if j.BackOff != 0 {
+		s.retries[j.ID] = j
+	}
+	l := &s.accountOf(j).lanes[j.tier()]
+	if *l == nil {
+		*l = &lane{classes: map[string]*btree.BTreeG[*Job]{}}
+	}
+	(*l).insert(j)
+	if s.shapes[j.Class] == nil {
+		s.shapes[j.Class] = &shape{sample: j}
+	}
+	s.shapes[j.Class].jobs++
+}
+
+func (s *Site) removeQueued(j *Job) {
+	delete(s.queued, j.ID)
+	delete(s.retries, j.ID)
+	s.accountOf(j).lanes[j.tier()].remove(j)
+	if s.shapes[j.Class].jobs--; s.shapes[j.Class].jobs == 0 {
+		delete(s.shapes, j.Class)
+	}
+}
+
+// countQueued counts a queued job in (sign +1) or out (−1).
+func (s *Site) countQueued(j *Job, sign int) {
+	for a := range s.accountOf(j).lineage {
+		b := &a.backlog[j.tier()]
+		if *b = b.plus(backlog{sign, j.work().Times(float64(sign))}); b.jobs == 0 {
+			b.work = Usage{} // drop the rounding errors
+		}
+		a.updateActive()
+	}
+}

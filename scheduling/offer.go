@@ -1,0 +1,196 @@
+package scheduling
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+)
+
+// Applicant is who asks for offers.
+type Applicant struct {
+	Account     *Account
+	Priority    Priority
+	Interactive bool
+	// Offered is what her open offers have reserved.
+	Offered Resources
+	// MustReserve exempts the request from the queue: the site's rules allow it at certain times only.
+	MustReserve bool
+}
+
+// Commitment is what a site promises with an offer.
+type Commitment int
+
+// The commitments.
+const (
+	Reservation Commitment = iota // the slot is held, and its start comes true
+	FreeSlot                      // the slot is free now and is held, but lies beyond the owner's share
+	QueuePlace                    // nothing is held, and the start is an estimate
+)
+
+// Offer is [Propose] for a site with a queue. The candidates are pools of the site.
+//
+// A proposal delays no queued job that goes before the applicant's. It is a reservation if it is within her share
+// ([Site.MayReserve]). A full site offers a place in the queue, unless the demand's latest start
+// comes before the estimate.
+func (s *Site) Offer(who Applicant, candidates []Candidate, d Demand, c Constraints, limits Limits) ([]Proposal, []Refusal) {
+	if who.MustReserve || d.Check() != nil {
+		return Propose(candidates, d, c, limits)
+	}
+	o := offering{draft: s.newDraft(limits.Now), who: who, candidates: candidates, demand: d, constraints: c, limits: limits}
+	defer o.erase()
+	o.job = o.probeJob()
+	for _, candidate := range candidates {
+		o.usable = o.usable.Add(candidate.Timeline.capacity)
+	}
+	if long := s.policy.longCores(o.job); long > 0 {
+		left := o.capacity.Cores - s.policy.ShortCores
+		if long > left && long <= o.capacity.Cores {
+			return nil, []Refusal{o.keptRefusal()}
+		}
+		o.demand.Max.Cores = min(d.Max.Cores, left)
+	}
+
+	ahead := o.ahead(o.job)
+	far := ahead.jobs > planDepth || s.takesKeptCores(o.job, 0, o.capacity) && !o.job.isAppointment(o.now)
+	if far && !o.job.isAppointment(o.now) && !o.anyRoom() {
+		return o.estimated(o.drained(o.job, ahead, o.usable))
+	}
+	proposals, refusals := o.planned()
+	switch {
+	case far:
+		if proposals = slices.DeleteFunc(proposals, func(p Proposal) bool { return p.Commitment == QueuePlace }); len(proposals) == 0 {
+			return o.estimated(o.drained(o.job, ahead, o.usable))
+		}
+	case len(proposals) == 0 && d.Start.Latest == 0 && slices.ContainsFunc(refusals, func(r Refusal) bool { return r.Code == CodeFull }):
+		return o.estimated(max(o.drained(o.job, ahead, o.usable), o.now.Add(cmp.Or(limits.Horizon, DefaultHorizon))))
+	}
+	return proposals, refusals
+}
+
+// offering is one call of Offer.
+type offering struct {
+	*draft
+	who         Applicant
+	job         *Job // the demand at its least size, behind all other jobs of the applicant
+	usable      Resources
+	candidates  []Candidate
+	demand      Demand
+	constraints Constraints
+	limits      Limits
+}
+
+func (o *offering) probeJob() *Job {
+	d := o.demand
+	j := &Job{
+		Stage: Queued, Account: o.who.Account, Priority: o.who.Priority, Interactive: o.who.Interactive,
+		Need: d.Min, Duration: d.Total(), Overhead: d.Preparing + d.Releasing, NotBefore: d.Start.Earliest.Add(-d.Preparing),
+	}
+	for i := range j.ID {
+		j.ID[i] = 0xff
+	}
+	return j
+}
+
+func (o *offering) anyRoom() bool {
+	return o.who.Priority == Urgent ||
+		slices.ContainsFunc(o.candidates, func(c Candidate) bool { return o.demand.Min.Fits(c.Timeline.Free(o.now)) })
+}
+
+// planned proposes slots behind the tentative ones of the jobs that go first.
+func (o *offering) planned() ([]Proposal, []Refusal) {
+	o.planAhead()
+	proposals, refusals := Propose(o.candidates, o.demand, o.constraints, o.limits)
+	for i := range proposals {
+		proposals[i].Commitment = o.commitment(proposals[i])
+	}
+	if o.who.Priority != Urgent || slices.ContainsFunc(proposals, func(p Proposal) bool { return p.Commitment != QueuePlace && p.Label != LabelCheaper }) {
+		return proposals, refusals
+	}
+	cleared := o.now.Add(o.site.policy.Grace)
+	for pool, jobs := range o.site.stoppable() {
+		line := o.site.Pool(pool).Timeline
+		for _, j := range jobs {
+			o.take(line, line.rest(j.ID, cleared), -1)
+		}
+	}
+	o.demand.Max = o.demand.Min // nothing is stopped for more than is needed
+	return o.queuePlaces(o.candidates, o.demand, o.limits)
+}
+
+// planAhead gives tentative slots to the queued jobs that go before the applicant's.
+func (o *offering) planAhead() {
+	s := o.site
+	if s.QueueLength() == 0 {
+		return
+	}
+	s.Put(o.job, o.now)
+	defer s.Forget(o.job.ID, o.now)
+	for range planDepth {
+		j := o.next(lowTier)
+		if j == o.job {
+			break
+		}
+		o.plan(j)
+	}
+}
+
+func (o *offering) commitment(p Proposal) Commitment {
+	j := *o.job
+	j.Need, j.Start = p.Resources, p.Slot.Start
+	if p.Label == LabelCheaper || o.demand.Starts != nil {
+		j.NotBefore = j.Start
+	}
+	appointment, startsNow := j.isAppointment(o.now), j.Start <= o.now.Add(Soon)
+	shared := o.candidates[p.Candidate].Shared
+	switch {
+	case !appointment && o.site.takesKeptCores(&j, o.longCores, o.capacity):
+		return QueuePlace
+	case j.Priority == Urgent && !appointment:
+		if startsNow {
+			return Reservation
+		}
+	case (appointment || !shared) && o.site.MayReserve(&j, o.who.Offered, o.usable, o.now):
+		return Reservation
+	}
+	if startsNow {
+		return FreeSlot
+	}
+	return QueuePlace
+}
+
+// estimated proposes places in the queue that start at a time or later, as if the pools were idle by then.
+func (o *offering) estimated(start Instant) ([]Proposal, []Refusal) {
+	d, limits := o.demand, o.limits
+	idle := slices.Clone(o.candidates)
+	for i, c := range idle {
+		idle[i].Timeline, _ = NewTimeline(c.Timeline.capacity, c.Timeline.windows...) // both were checked before
+		idle[i].Timeline.Machines = c.Timeline.Machines
+	}
+	begins := start.Add(d.Preparing)
+	if d.Start.Latest != 0 && begins > d.Start.Latest {
+		if proposals, refusals := o.queuePlaces(idle, d, limits); len(proposals) == 0 { // it has a better reason
+			return nil, refusals
+		}
+		return nil, []Refusal{*refuse(CodeStartInterval, "the queue is too long for a start by {until}; the estimate is {earliest}",
+			"until", d.Start.Latest.String(), "earliest", begins.String())}
+	}
+	d.Start.Earliest = max(d.Start.Earliest, begins)
+	limits.Horizon = cmp.Or(limits.Horizon, DefaultHorizon) + start.Sub(o.now)
+	return o.queuePlaces(idle, d, limits)
+}
+
+func (o *offering) queuePlaces(candidates []Candidate, d Demand, limits Limits) ([]Proposal, []Refusal) {
+	limits.HoldShare = 0
+	proposals, refusals := Propose(candidates, d, o.constraints, limits)
+	for i := range proposals {
+		proposals[i].Commitment = QueuePlace
+	}
+	return proposals, refusals
+}
+
+func (o *offering) keptRefusal() Refusal {
+	p := o.site.policy
+	return *refuse(CodeTooLarge, "cores: {needed} needed, but {kept} of this site's {capacity} are kept for jobs of at most {short}; ask for fewer cores or less time",
+		"needed", strconv.FormatInt(o.demand.Min.Cores, 10), "kept", strconv.FormatInt(p.ShortCores, 10),
+		"capacity", strconv.FormatInt(o.capacity.Cores, 10), "short", p.ShortWithin.String())
+}
