@@ -11,11 +11,11 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node"
-	"starling/node/chronicle"
 	"starling/node/cluster"
 	"starling/node/data/blob"
 	"starling/node/dispatch"
 	"starling/node/events"
+	"starling/node/explain"
 	"starling/node/record"
 	"starling/node/sessions"
 	"starling/node/staging"
@@ -51,7 +51,7 @@ type SessionControl interface {
 // Explainer explains sessions.
 type Explainer interface {
 	// Explanation tells what became of a session, and why.
-	Explanation(ctx context.Context, caller identity.Caller, id identity.UUID) (*chronicle.Explanation, error)
+	Explanation(ctx context.Context, caller identity.Caller, id identity.UUID) (*explain.Explanation, error)
 }
 
 // Outputs reads what sessions have written: in their last attempt, or in the one that is named.

@@ -17,7 +17,6 @@ import (
 	"starling/consensus"
 	"starling/federation/digest"
 	"starling/federation/identity"
-	"starling/node/chronicle"
 	"starling/node/data/blob"
 	"starling/node/data/tree"
 	"starling/node/dispatch"
@@ -257,15 +256,15 @@ func (f *fake) OfferSet(_ context.Context, caller identity.Caller, id identity.U
 	return f.offers(), nil
 }
 
-func (f *fake) Explanation(_ context.Context, caller identity.Caller, id identity.UUID) (*chronicle.Explanation, error) {
+func (f *fake) Explanation(_ context.Context, caller identity.Caller, id identity.UUID) (*explain.Explanation, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if err := f.mine(caller, id); err != nil {
 		return nil, err
 	}
-	return &chronicle.Explanation{
+	return &explain.Explanation{
 		Session: id.String(), Name: "n", Node: "kth", Phase: "RUNNING", Summary: "it waited 12s: why", WaitedSeconds: 12,
-		Chapters: []chronicle.Chapter{{
+		Chapters: []explain.Chapter{{
 			Phase: "WAITING", From: 1, Until: 2, Seconds: 12, Attempt: 1,
 			Reasons: []ivoa.Message{ivoa.NewMessage(noonUTC, ivoa.LevelInfo, "k", "{a}", "a", "why")},
 		}},

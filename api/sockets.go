@@ -9,7 +9,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"starling/federation/address"
+	"starling/federation/outbound"
 )
 
 // sockets bounds the connections of clients, which cost memory and a descriptor
@@ -48,7 +48,7 @@ func (s *sockets) changed(conn net.Conn, state http.ConnState) {
 
 // enter counts a connection, and reports whether it is not one too many.
 func (s *sockets) enter(peer netip.Addr) bool {
-	from := address.Source(peer)
+	from := outbound.SourceOf(peer)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.open++
@@ -58,7 +58,7 @@ func (s *sockets) enter(peer netip.Addr) bool {
 }
 
 func (s *sockets) leave(peer netip.Addr) {
-	from := address.Source(peer)
+	from := outbound.SourceOf(peer)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.open--

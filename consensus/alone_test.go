@@ -14,14 +14,13 @@ import (
 	"starling/accounting"
 	"starling/consensus/consensustest"
 	"starling/consensus/outbox"
-	"starling/consensus/raftdb"
 	"starling/consensus/statedb"
 )
 
 // byItself has a node that is down record sessions with a log of its own.
 func (m *member) byItself(keep bool, from, to int) {
 	t := m.cluster.t
-	db, err := bbolt.Open(filepath.Join(m.dir, "sessions.db"), 0o600, raftdb.LogOptions())
+	db, err := bbolt.Open(filepath.Join(m.dir, "sessions.db"), 0o600, LogOptions())
 	require.NoError(t, err)
 	db.NoSync = true
 	outbox, err := outbox.NewOutbox(db, outbox.OutboxOptions{Keep: keep})

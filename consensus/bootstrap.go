@@ -7,23 +7,21 @@ import (
 	"github.com/hashicorp/raft"
 
 	"starling/consensus/entries"
-	"starling/consensus/raftdb"
 	"starling/consensus/statedb"
-	"starling/consensus/votes"
 )
 
 // belong settles that this node's log and state belong together.
 func (r *Raft) belong(options RaftOptions) (err error) {
-	if r.id, err = raftdb.ServerID(r.disk, options.Node, options.Random); err != nil {
+	if r.id, err = serverID(r.disk, options.Node, options.Random); err != nil {
 		return err
 	}
-	if node := votes.NodeOf(r.id); node != options.Node {
-		return fmt.Errorf("%w: %s is of node %s, and this is %s", entries.ErrStateLost, raftdb.LogFile, node, options.Node)
+	if node := nodeOf(r.id); node != options.Node {
+		return fmt.Errorf("%w: %s is of node %s, and this is %s", entries.ErrStateLost, LogFile, node, options.Node)
 	}
-	if err := raftdb.FinishRecovery(r.state, r.disk); err != nil {
+	if err := finishRecovery(r.state, r.disk); err != nil {
 		return err
 	}
-	s, err := raftdb.ReadPositions(r.state, r.disk)
+	s, err := readPositions(r.state, r.disk)
 	if err != nil {
 		return err
 	}
@@ -50,15 +48,15 @@ func (r *Raft) found(options RaftOptions) error {
 	}
 	// The state as it is becomes entry 1, so that those who join are sent it.
 	const index = 1
-	if err := r.disk.SetUint64(raftdb.TermKey, raftdb.FirstTerm); err != nil {
+	if err := r.disk.SetUint64(termKey, firstTerm); err != nil {
 		return err
 	}
-	self := raft.Server{Suffrage: raft.Voter, ID: raft.ServerID(r.id), Address: votes.ServerAddress(r.id, options.Stream.Addr().String())}
+	self := raft.Server{Suffrage: raft.Voter, ID: raft.ServerID(r.id), Address: serverAddress(r.id, options.Stream.Addr().String())}
 	r.log.Info("a new federation begins", "server", r.id)
 	return r.state.Update(func(c *statedb.Change) error {
 		defer r.state.LoadOrigin(c.Tx)
 		return errors.Join(statedb.SetServer(c, r.id), statedb.BeginFederation(c, options.Random), statedb.PutMarker(c, statedb.Marker{
-			Index: index, Term: raftdb.FirstTerm, Configuration: raft.Configuration{Servers: []raft.Server{self}}, ConfigurationIndex: index,
+			Index: index, Term: firstTerm, Configuration: raft.Configuration{Servers: []raft.Server{self}}, ConfigurationIndex: index,
 		}))
 	})
 }

@@ -22,9 +22,7 @@ import (
 	"starling/consensus/consensustest"
 	"starling/consensus/entries"
 	"starling/consensus/outbox"
-	"starling/consensus/raftdb"
 	"starling/consensus/statedb"
-	"starling/consensus/votes"
 )
 
 // patience is how long a test waits for what must come.
@@ -57,8 +55,8 @@ type cluster struct {
 	linger  time.Duration
 	sync    bool
 	log     *slog.Logger
-	gossip  func() []votes.Member // what the nodes know of each other
-	policy  votes.Policy
+	gossip  func() []Member // what the nodes know of each other
+	policy  VotePolicy
 	memory  string                // where nodes have their directories that aren't flushed
 	admit   func(Candidate) error // what a leader says to those who join
 	applied func(accounting.View) // who looks at the nodes' states
@@ -139,7 +137,7 @@ func (c *cluster) dir() string {
 }
 
 // add has the leader add a node.
-func (c *cluster) add(m *member, add func(*Raft, context.Context, votes.Server) error) {
+func (c *cluster) add(m *member, add func(*Raft, context.Context, Server) error) {
 	c.eventually(m.name+" is admitted", func() error {
 		leader := c.leader()
 		if leader == nil {
@@ -215,7 +213,7 @@ func (c *cluster) eventually(what string, try func() error) {
 
 // open opens a node's stores, the log not yet started.
 func (m *member) open(bootstrap bool) error {
-	db, err := bbolt.Open(filepath.Join(m.dir, "sessions.db"), 0o600, raftdb.LogOptions())
+	db, err := bbolt.Open(filepath.Join(m.dir, "sessions.db"), 0o600, LogOptions())
 	require.NoError(m.cluster.t, err)
 	m.db = db
 	m.db.NoSync = !m.cluster.sync

@@ -10,10 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"starling/consensus/outbox"
-	"starling/consensus/raftdb"
-	"starling/consensus/raftnet"
 	"starling/consensus/statedb"
-	"starling/consensus/votes"
 )
 
 // core is what all parts of a node's replicated log share.
@@ -26,11 +23,11 @@ type core struct {
 	version   func() int // of the newest commands that the log may hold
 	now       func() time.Time
 	forwarder Forwarder
-	members   func() []votes.Member
+	members   func() []Member
 
 	state     *statedb.File
-	disk      raftdb.Disk
-	transport *raftnet.Transport
+	disk      LogDisk
+	transport *patientTransport
 	raft      *raft.Raft
 	metrics   *metrics
 	epochs    []outbox.Epoch

@@ -1,9 +1,5 @@
 package consensus
 
-import (
-	"starling/consensus/votes"
-)
-
 // A server's address in raft's configuration is its id and the address under which
 // it joined. It is dialled by the first, at whatever address gossip knows by now: an
 // address may pass to another node, and a node to another server. It is never
@@ -16,7 +12,7 @@ func (r *Raft) locate(id, joined string) string {
 		return joined
 	}
 	for _, m := range r.members() {
-		if m.Node == votes.NodeOf(id) && m.Address != "" && (m.Server == "" || m.Server == id) {
+		if m.Node == nodeOf(id) && m.Address != "" && (m.Server == "" || m.Server == id) {
 			return m.Address
 		}
 	}

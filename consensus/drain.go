@@ -7,7 +7,6 @@ import (
 
 	"starling/consensus/boltfile"
 	"starling/consensus/entries"
-	"starling/consensus/pause"
 	"starling/consensus/statedb"
 )
 
@@ -16,7 +15,7 @@ import (
 func (l *Local) drain(ctx context.Context) {
 	defer close(l.done)
 	defer l.end()
-	retry := pause.First
+	retry := firstRetry
 	for ctx.Err() == nil {
 		more, err := l.step()
 		if l.settle(err) {
@@ -29,13 +28,13 @@ func (l *Local) drain(ctx context.Context) {
 			return
 		case err != nil:
 			l.log.Warn("log could not be written; trying again", "error", err, "wait", retry)
-			pause.Sleep(ctx, retry, nil)
-			retry = min(2*retry, pause.Most)
+			sleep(ctx, retry, nil)
+			retry = min(2*retry, maxRetry)
 		case more:
-			retry = pause.First
+			retry = firstRetry
 		default:
-			retry = pause.First
-			pause.Rest(ctx, l.outbox.Wake, l.hurry, l.linger)
+			retry = firstRetry
+			awaitWork(ctx, l.outbox.Wake, l.hurry, l.linger)
 		}
 	}
 }

@@ -18,7 +18,6 @@ import (
 	"starling/consensus/consensustest"
 	"starling/consensus/entries"
 	"starling/consensus/outbox"
-	"starling/consensus/pause"
 )
 
 // muddle is a way to the leader on which what is sent together arrives in any
@@ -41,7 +40,7 @@ func (m *muddle) Forward(ctx context.Context, node string, request []byte) ([]by
 	m.mu.Lock()
 	delay, fate := time.Duration(m.rng.IntN(3000))*time.Microsecond, m.rng.Float64()
 	m.mu.Unlock()
-	pause.Sleep(ctx, delay, nil)
+	sleep(ctx, delay, nil)
 	if fate < m.loss/2 {
 		return nil, consensustest.ErrLost
 	}
@@ -127,7 +126,7 @@ type overtaking struct {
 
 func (o *overtaking) Forward(ctx context.Context, node string, request []byte) ([]byte, error) {
 	if request[0] == askSubmit {
-		pause.Sleep(ctx, time.Second/time.Duration(o.sent.Add(1)), nil)
+		sleep(ctx, time.Second/time.Duration(o.sent.Add(1)), nil)
 	}
 	return o.Forwarder.Forward(ctx, node, request)
 }

@@ -15,13 +15,12 @@ import (
 	"starling/accounting"
 	"starling/consensus/entries"
 	"starling/consensus/statedb"
-	"starling/consensus/votes"
 )
 
 // A Candidate is a node that asks to be let in, as it says of itself. Its name is
 // certain.
 type Candidate struct {
-	Server         votes.Server
+	Server         Server
 	Federation     string    // that its record is of; "" if of none
 	Clock          time.Time // as the request was sent
 	CommandVersion int       // the newest that it understands
@@ -46,7 +45,7 @@ func (r *admission) Joined() bool {
 	if leader == "" {
 		return false
 	}
-	return slices.ContainsFunc(r.Servers(), func(s votes.Server) bool { return s.ID == r.id })
+	return slices.ContainsFunc(r.Servers(), func(s Server) bool { return s.ID == r.id })
 }
 
 // Join asks nodes, one after the other, to have this one let into the log, as a
@@ -58,7 +57,7 @@ func (r *admission) Join(ctx context.Context, nodes []string) error {
 		return nil
 	}
 	request := Candidate{
-		Server: votes.Server{ID: r.id, Node: r.node, Address: r.address()}, Federation: r.state.Origin().Lineage(),
+		Server: Server{ID: r.id, Node: r.node, Address: r.address()}, Federation: r.state.Origin().Lineage(),
 		Clock: r.now(), CommandVersion: accounting.Version,
 	}.encode()
 	errs := []error{errors.New("no node that was asked could let this one into the log")}
@@ -100,7 +99,7 @@ func readCandidate(data []byte) (c Candidate, err error) {
 	r := entries.Reader{Data: data}
 	c.Server.ID, c.Server.Address, c.Federation = string(r.Bytes()), string(r.Bytes()), string(r.Bytes())
 	clock, version := r.Number(), r.Number()
-	c.Server.Node, c.Clock, c.CommandVersion = votes.NodeOf(c.Server.ID), time.UnixMilli(int64(clock)), int(version)
+	c.Server.Node, c.Clock, c.CommandVersion = nodeOf(c.Server.ID), time.UnixMilli(int64(clock)), int(version)
 	if r.Short || len(r.Data) > 0 || clock > 1<<60 || version > 1<<30 {
 		return Candidate{}, errors.New("no candidate")
 	}
@@ -122,7 +121,7 @@ func (r *admission) admit(ctx context.Context, from string, c Candidate) error {
 		}
 	}
 	return r.exclusively(ctx, func() error {
-		if slices.ContainsFunc(r.Servers(), func(s votes.Server) bool { return s.ID == c.Server.ID }) {
+		if slices.ContainsFunc(r.Servers(), func(s Server) bool { return s.ID == c.Server.ID }) {
 			return nil
 		}
 		r.log.Info("a node is let into the log", "server", c.Server.ID, "address", c.Server.Address)

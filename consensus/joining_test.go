@@ -15,7 +15,6 @@ import (
 	"starling/accounting"
 	"starling/consensus/consensustest"
 	"starling/consensus/entries"
-	"starling/consensus/votes"
 )
 
 // join has a node ask others to be let in, until it is.
@@ -39,7 +38,7 @@ func (c *cluster) join(m *member, through ...*member) {
 }
 
 // server is a node's server as the leader knows it; nil if it has none.
-func (c *cluster) server(node string) *votes.Server {
+func (c *cluster) server(node string) *Server {
 	for _, s := range c.mustLead().log.Servers() {
 		if s.Node == node {
 			return &s
@@ -181,7 +180,7 @@ func TestWhoIsRefusedIsToldWhy(t *testing.T) {
 		c.eventually("it leads", func() error { return leader.log.Strong(context.Background()) })
 		other := newCluster(t, 1, 2)
 		other.mustLead()
-		good := Candidate{Server: votes.Server{ID: "x.0000000a", Node: "x", Address: "x:1"}, Clock: time.Now(), CommandVersion: accounting.Version}
+		good := Candidate{Server: Server{ID: "x.0000000a", Node: "x", Address: "x:1"}, Clock: time.Now(), CommandVersion: accounting.Version}
 		for name, test := range map[string]struct {
 			change func(*Candidate)
 			why    string
@@ -263,7 +262,7 @@ func TestAStrangerIsNotBelieved(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 3, 1)
 		leader := c.mustLead()
-		good := Candidate{Server: votes.Server{ID: "x.0000000a", Node: "x", Address: "x:1"}, Clock: time.Now(), CommandVersion: accounting.Version}.encode()
+		good := Candidate{Server: Server{ID: "x.0000000a", Node: "x", Address: "x:1"}, Clock: time.Now(), CommandVersion: accounting.Version}.encode()
 		relayed := append(entries.AppendBytes([]byte{askRelayed}, []byte("x")), good...)
 		_, err := readAnswer(leader.log.Answer(context.Background(), "stranger", relayed), entries.Group{})
 		require.ErrorIs(t, err, entries.ErrNotLeader)
@@ -291,7 +290,7 @@ func TestAStrangerIsNotBelieved(t *testing.T) {
 }
 
 func FuzzCandidate(f *testing.F) {
-	f.Add(Candidate{Server: votes.Server{ID: "x.0000000a", Address: "x:1"}, Federation: "f", Clock: time.Now(), CommandVersion: accounting.Version}.encode()[1:])
+	f.Add(Candidate{Server: Server{ID: "x.0000000a", Address: "x:1"}, Federation: "f", Clock: time.Now(), CommandVersion: accounting.Version}.encode()[1:])
 	f.Fuzz(func(t *testing.T, data []byte) {
 		c, err := readCandidate(data)
 		if err != nil {

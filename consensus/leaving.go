@@ -7,8 +7,6 @@ import (
 	"github.com/hashicorp/raft"
 
 	"starling/consensus/entries"
-	"starling/consensus/pause"
-	"starling/consensus/votes"
 )
 
 // Leave takes this node out of the log for good: when its outbox is applied, and
@@ -32,12 +30,12 @@ func (r *admission) Expel(ctx context.Context, node string) error {
 }
 
 func (r *admission) takeOut(ctx context.Context, node string) error {
-	for wait := pause.First; ; wait = min(2*wait, r.timing.Heartbeat) {
+	for wait := firstRetry; ; wait = min(2*wait, r.timing.Heartbeat) {
 		err := r.askToLeave(ctx, node)
 		if err == nil || errors.Is(err, entries.ErrRefused) || errors.Is(err, entries.ErrClosed) {
 			return err
 		}
-		pause.Sleep(ctx, wait, r.closing.Done())
+		sleep(ctx, wait, r.closing.Done())
 		switch {
 		case ctx.Err() != nil:
 			return errors.Join(ctx.Err(), err)
@@ -49,7 +47,7 @@ func (r *admission) takeOut(ctx context.Context, node string) error {
 
 func (r *admission) askToLeave(ctx context.Context, node string) error {
 	if node == r.node && r.raft.State() == raft.Leader {
-		if err := votes.Removal(r.Servers(), r.id, r.living()); err != nil {
+		if err := checkRemoval(r.Servers(), r.id, r.living()); err != nil {
 			return err
 		}
 		return errors.Join(entries.ErrNotLeader, r.Resign(ctx)) // who leads next is asked next
@@ -81,7 +79,7 @@ func (r *admission) release(ctx context.Context, from, node string) error {
 			if from != node && (node == r.node || r.members != nil && alive(s)) {
 				return entries.Refuse("%s is alive; let it leave by itself, or stop it, and try again a minute later", node)
 			}
-			if err := votes.Removal(r.Servers(), s.ID, alive); err != nil {
+			if err := checkRemoval(r.Servers(), s.ID, alive); err != nil {
 				return err
 			}
 			r.log.Info("a node is taken out of the log", "server", s.ID, "by", from)

@@ -14,7 +14,6 @@ import (
 	"starling/accounting"
 	"starling/consensus/consensustest"
 	"starling/consensus/entries"
-	"starling/consensus/votes"
 )
 
 // gossiping is a federation whose nodes know which of them are up, at once.
@@ -26,11 +25,11 @@ func gossiping(t testing.TB, size int) *cluster {
 }
 
 // hearsay is what gossip would tell.
-func (c *cluster) hearsay() (list []votes.Member) {
+func (c *cluster) hearsay() (list []Member) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for name, log := range c.running {
-		m := votes.Member{Node: name, CommandVersion: cmp.Or(c.speaks[name], accounting.Version)}
+		m := Member{Node: name, CommandVersion: cmp.Or(c.speaks[name], accounting.Version)}
 		if log != nil {
 			m.Alive, m.Server, m.Address, m.Applied = true, log.id, log.address(), log.Index()
 		}
@@ -158,11 +157,11 @@ func TestLeavingEndsWithItsContext(t *testing.T) {
 }
 
 func TestRemovalCountsTheLiving(t *testing.T) {
-	servers := func(text string) (list []votes.Server, alive func(votes.Server) bool) {
+	servers := func(text string) (list []Server, alive func(Server) bool) {
 		for i, c := range text {
-			list = append(list, votes.Server{ID: string(rune('a'+i)) + ".1", Node: string(rune('a' + i)), Voter: c == 'V' || c == 'v'})
+			list = append(list, Server{ID: string(rune('a'+i)) + ".1", Node: string(rune('a' + i)), Voter: c == 'V' || c == 'v'})
 		}
-		return list, func(s votes.Server) bool { c := text[s.Node[0]-'a']; return c == 'V' || c == 'R' }
+		return list, func(s Server) bool { c := text[s.Node[0]-'a']; return c == 'V' || c == 'R' }
 	}
 	for _, test := range []struct {
 		servers string // V and v: a voter that is alive, or dead; R and r: a replica
@@ -174,7 +173,7 @@ func TestRemovalCountsTheLiving(t *testing.T) {
 		{"VVVvv", 0, true}, {"VVVvv", 3, false}, {"VVVrr", 4, false},
 	} {
 		list, alive := servers(test.servers)
-		err := votes.Removal(list, list[test.leaves].ID, alive)
+		err := checkRemoval(list, list[test.leaves].ID, alive)
 		assert.Equal(t, test.refused, errors.Is(err, entries.ErrRefused), "%s without %d: %v", test.servers, test.leaves, err)
 	}
 }

@@ -1,21 +1,18 @@
 package consensus
 
-import (
-	"starling/accounting"
-	"starling/consensus/votes"
-)
+import "starling/accounting"
 
 // living finds out which servers are alive, as of now. Of a node that came back as
 // another server the one that it was is dead.
-func (r *core) living() func(votes.Server) bool {
+func (r *core) living() func(Server) bool {
 	if r.members == nil {
-		return func(votes.Server) bool { return true }
+		return func(Server) bool { return true }
 	}
-	found := make(map[string]votes.Member)
+	found := make(map[string]Member)
 	for _, m := range r.members() {
 		found[m.Node] = m
 	}
-	return func(s votes.Server) bool { return s.ID == r.id || found[s.Node].Is(s) }
+	return func(s Server) bool { return s.ID == r.id || found[s.Node].Is(s) }
 }
 
 // commandVersion is the newest version of commands that may be put into the log:
@@ -24,5 +21,5 @@ func (r *core) commandVersion() int {
 	if r.members == nil {
 		return accounting.Version
 	}
-	return max(votes.CommonVersion(accounting.Version, r.Servers(), r.id, r.members()), r.state.Version())
+	return max(commonVersion(accounting.Version, r.Servers(), r.id, r.members()), r.state.Version())
 }

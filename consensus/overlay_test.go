@@ -20,14 +20,14 @@ import (
 	"starling/consensus/boltfile"
 	"starling/consensus/consensustest"
 	"starling/consensus/entries"
-	"starling/consensus/overlay"
+	"starling/consensus/outbox"
 )
 
 // overlaidBy reads a log with its outbox on top.
 func overlaidBy(t require.TestingT, log interface {
-	Overlaid(context.Context, func(accounting.View, overlay.Overlay) error) error
-}) (dump string, info overlay.Overlay) {
-	require.NoError(t, log.Overlaid(context.Background(), func(v accounting.View, o overlay.Overlay) error {
+	Overlaid(context.Context, func(accounting.View, outbox.Overlay) error) error
+}) (dump string, info outbox.Overlay) {
+	require.NoError(t, log.Overlaid(context.Background(), func(v accounting.View, o outbox.Overlay) error {
 		dump, info = string(accountingtest.Dump(v)), o
 		return nil
 	}))
@@ -117,14 +117,14 @@ func TestAnOverlayGoesOnWhereItWas(t *testing.T) {
 	w.append(consensustest.Run(1)...)
 	assert.EqualValues(t, 4, first.Last)
 	_, info := overlaidBy(t, w.log)
-	assert.Equal(t, overlay.Overlay{Pending: 8}, info)
+	assert.Equal(t, outbox.Overlay{Pending: 8}, info)
 	assert.EqualValues(t, 2, w.log.overlays.Rounds.Load())
 
 	w.log.Start(context.Background())
 	w.barrier()
 	assert.Nil(t, w.log.overlays.Newest.Load(), "the memory is given back")
 	_, info = overlaidBy(t, w.log)
-	assert.Equal(t, overlay.Overlay{Index: 8}, info)
+	assert.Equal(t, outbox.Overlay{Index: 8}, info)
 	assert.EqualValues(t, 2, w.log.overlays.Rounds.Load(), "nothing waits")
 }
 
@@ -137,10 +137,10 @@ func TestAnOverlayThatIsTooLargeIsCutAndSaysSo(t *testing.T) {
 		w.append(consensustest.Run(n)...)
 	}
 	dump, info := overlaidBy(t, w.log)
-	assert.Equal(t, overlay.Overlay{Pending: overlay.OverlayStep, Omitted: 400 - overlay.OverlayStep}, info)
+	assert.Equal(t, outbox.Overlay{Pending: outbox.OverlayStep, Omitted: 400 - outbox.OverlayStep}, info)
 	assert.Contains(t, dump, string(consensustest.Ref(0)))
 	again, info := overlaidBy(t, w.log)
-	assert.Equal(t, overlay.Overlay{Pending: overlay.OverlayStep, Omitted: 400 - overlay.OverlayStep}, info)
+	assert.Equal(t, outbox.Overlay{Pending: outbox.OverlayStep, Omitted: 400 - outbox.OverlayStep}, info)
 	assert.Equal(t, dump, again)
 }
 
@@ -150,14 +150,14 @@ func TestReadersShareTheWorkOfALargeOverlay(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.openLog()
-	w.log.overlays.Time, w.log.overlays.Sure = 0, 2*overlay.OverlayStep
+	w.log.overlays.Time, w.log.overlays.Sure = 0, 2*outbox.OverlayStep
 	for n := range 100 {
 		w.append(consensustest.Run(n)...)
 	}
 	_, info := overlaidBy(t, w.log)
-	require.Equal(t, overlay.Overlay{Pending: 2 * overlay.OverlayStep, Omitted: 400 - 2*overlay.OverlayStep}, info)
+	require.Equal(t, outbox.Overlay{Pending: 2 * outbox.OverlayStep, Omitted: 400 - 2*outbox.OverlayStep}, info)
 	_, info = overlaidBy(t, w.log)
-	require.Equal(t, overlay.Overlay{Pending: 400}, info)
+	require.Equal(t, outbox.Overlay{Pending: 400}, info)
 }
 
 // Whoever was told that something is committed reads it at once, while the log
@@ -183,14 +183,14 @@ func TestOwnWritesAreReadWhileTheLogGetsOn(t *testing.T) {
 						continue
 					}
 					want := []accounting.Phase{1: accounting.Despatched, 2: accounting.Running, 3: accounting.Completed}[at]
-					assert.NoError(t, w.log.Overlaid(context.Background(), func(v accounting.View, o overlay.Overlay) error {
+					assert.NoError(t, w.log.Overlaid(context.Background(), func(v accounting.View, o outbox.Overlay) error {
 						h, err := ledger.History(v, accounting.Everyone(), consensustest.Ref(n))
 						assert.Equal(t, want, h.Phase)
 						assert.Zero(t, o.Omitted)
 						return err
 					}))
 				}
-				assert.NoError(t, w.log.Overlaid(context.Background(), func(v accounting.View, _ overlay.Overlay) error {
+				assert.NoError(t, w.log.Overlaid(context.Background(), func(v accounting.View, _ outbox.Overlay) error {
 					return ledger.Audit(v)
 				}))
 			}
@@ -219,10 +219,10 @@ func TestANodeThatIsCutOffReadsItsOwnWork(t *testing.T) {
 		alone := c.members[1]
 		c.network.Cut(alone.name)
 		alone.write(consensustest.Run(1)...)
-		read := func(want int) overlay.Overlay {
+		read := func(want int) outbox.Overlay {
 			t.Helper()
-			var info overlay.Overlay
-			require.NoError(t, alone.log.Overlaid(context.Background(), func(v accounting.View, o overlay.Overlay) error {
+			var info outbox.Overlay
+			require.NoError(t, alone.log.Overlaid(context.Background(), func(v accounting.View, o outbox.Overlay) error {
 				info = o
 				require.NoError(t, ledger.Audit(v))
 				page, _, err := ledger.Histories(v, accounting.HistoryFilter{Caller: accounting.Everyone()}, "", 0)
@@ -257,7 +257,7 @@ func TestABrokenStateIsNotOverlaid(t *testing.T) {
 		m := emptyCluster(t, 1).member()
 		m.up(false) // it is let in by nobody, and so applies nothing that would say that all is well
 		m.log.note(fromState, boltfile.ErrCorrupt)
-		err := m.log.Overlaid(context.Background(), func(accounting.View, overlay.Overlay) error { return nil })
+		err := m.log.Overlaid(context.Background(), func(accounting.View, outbox.Overlay) error { return nil })
 		require.ErrorIs(t, err, boltfile.ErrCorrupt)
 	})
 }
@@ -277,7 +277,7 @@ func BenchmarkOverlaid(b *testing.B) {
 		}
 		w.append(commands...)
 	}
-	newest := func(v accounting.View, _ overlay.Overlay) error {
+	newest := func(v accounting.View, _ outbox.Overlay) error {
 		_, _, err := ledger.Histories(v, accounting.HistoryFilter{Caller: accounting.Everyone()}, "", 10)
 		return err
 	}

@@ -12,7 +12,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/consensus/consensustest"
-	"starling/consensus/statemachine"
 )
 
 // patientCluster is three nodes that postpone for as long as nobody waits.
@@ -116,8 +115,8 @@ func TestTheLogIsNotTrimmedOfWhatIsPostponed(t *testing.T) {
 func TestWhatIsPostponedIsBounded(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		p := statemachine.Postponed{Added: make(chan struct{}, 1)}
-		entry := &raft.Log{Data: make([]byte, statemachine.PostponedBytes/4)}
+		p := Postponed{Added: make(chan struct{}, 1)}
+		entry := &raft.Log{Data: make([]byte, postponedBytes/4)}
 		for range 4 {
 			require.True(t, p.Add([]*raft.Log{entry}))
 		}
@@ -128,7 +127,7 @@ func TestWhatIsPostponedIsBounded(t *testing.T) {
 		c := patientCluster(t)
 		leader, follower := c.mustLead(), c.follower()
 		before := follower.log.Index()
-		leader.write(long(2 * statemachine.PostponedBytes)...)
+		leader.write(long(2 * postponedBytes)...)
 		leader.barrier()
 		c.eventually("some is applied without anybody who waits", func() error {
 			if follower.log.Index() == before {

@@ -7,14 +7,13 @@ import (
 
 	"starling/consensus/entries"
 	"starling/consensus/outbox"
-	"starling/consensus/overlay"
 )
 
 // progress is how far a log is and who waits for it to get further.
 type progress struct {
 	outbox   *outbox.Outbox
 	hurry    chan struct{} // holds one token when somebody waits for the outbox
-	overlays overlay.Overlays
+	overlays outbox.Overlays
 
 	mu      sync.Mutex
 	err     error
@@ -28,11 +27,11 @@ type progress struct {
 	fails  sync.Once
 }
 
-func newProgress(outbox *outbox.Outbox) progress {
+func newProgress(own *outbox.Outbox) progress {
 	return progress{
-		outbox: outbox, hurry: make(chan struct{}, 1), failed: make(chan struct{}),
+		outbox: own, hurry: make(chan struct{}, 1), failed: make(chan struct{}),
 		waiters:  waiters{impatient: make(chan struct{}, 1)},
-		overlays: overlay.Overlays{Bytes: overlay.OverlayBytes, Sure: overlay.OverlaySure, Time: overlay.OverlayTime},
+		overlays: outbox.Overlays{Bytes: outbox.OverlayBytes, Sure: outbox.OverlaySure, Time: outbox.OverlayTime},
 	}
 }
 

@@ -10,7 +10,6 @@ import (
 
 	"starling/accounting"
 	"starling/consensus/entries"
-	"starling/consensus/statemachine"
 )
 
 // The bounds of an entry: what a slow line carries in a moment, and what a
@@ -43,8 +42,8 @@ func newProposer(c *core) *proposer {
 // spread over several entries.
 type proposal struct {
 	group entries.Group
-	left  int                      // Commands not yet in an entry; the proposer's own
-	done  chan statemachine.Result // receives one answer
+	left  int              // Commands not yet in an entry; the proposer's own
+	done  chan applyResult // receives one answer
 }
 
 // propose gives a group its place among those that wait.
@@ -55,7 +54,7 @@ func (r *proposer) propose(ctx context.Context, g entries.Group) (*proposal, err
 	if err := r.mayPropose(g); err != nil {
 		return nil, err
 	}
-	p := &proposal{group: g, left: len(g.Commands), done: make(chan statemachine.Result, 1)}
+	p := &proposal{group: g, left: len(g.Commands), done: make(chan applyResult, 1)}
 	select {
 	case r.proposals <- p:
 		return p, nil
@@ -195,7 +194,7 @@ func (r *proposer) appendEntry(groups []entries.Group, parts []entryPart) {
 		for i, part := range parts {
 			switch {
 			case err != nil:
-				part.answer(statemachine.Result{Err: err})
+				part.answer(applyResult{Err: err})
 			case answers[i].Err != nil || part.last:
 				part.answer(answers[i])
 			}
@@ -204,7 +203,7 @@ func (r *proposer) appendEntry(groups []entries.Group, parts []entryPart) {
 }
 
 // answer gives a proposal its answer, unless an earlier part of it has.
-func (p entryPart) answer(a statemachine.Result) {
+func (p entryPart) answer(a applyResult) {
 	select {
 	case p.proposal.done <- a:
 	default:
@@ -216,7 +215,7 @@ func (p entryPart) answer(a statemachine.Result) {
 const enqueueTimeout = 10 * time.Second
 
 // outcomeOf waits for an entry, and tells what is certain from what is not.
-func outcomeOf(future raft.ApplyFuture) ([]statemachine.Result, error) {
+func outcomeOf(future raft.ApplyFuture) ([]applyResult, error) {
 	switch err := future.Error(); {
 	case err == nil:
 	case errors.Is(err, raft.ErrNotLeader), errors.Is(err, raft.ErrEnqueueTimeout), errors.Is(err, raft.ErrLeadershipTransferInProgress):
@@ -225,7 +224,7 @@ func outcomeOf(future raft.ApplyFuture) ([]statemachine.Result, error) {
 		return nil, fmt.Errorf("%w: %w", entries.ErrUnknownOutcome, err)
 	}
 	switch answer := future.Response().(type) {
-	case []statemachine.Result:
+	case []applyResult:
 		return answer, nil
 	case error:
 		return nil, fmt.Errorf("%w: %w", entries.ErrUnknownOutcome, answer)

@@ -8,7 +8,6 @@ import (
 	"github.com/hashicorp/raft"
 
 	"starling/consensus/entries"
-	"starling/consensus/votes"
 )
 
 // A leader that is asked for a strong read asks a majority of the voters, once for
@@ -85,7 +84,7 @@ func (r *strongReads) askTerm(round context.Context, voter string, term uint64) 
 	}
 	ctx, cancel := context.WithTimeout(r.closing, r.timing.RPC)
 	defer cancel()
-	data, err := r.forwarder.Forward(ctx, votes.NodeOf(voter), append([]byte{askTerm}, voter...))
+	data, err := r.forwarder.Forward(ctx, nodeOf(voter), append([]byte{askTerm}, voter...))
 	if err != nil {
 		return err
 	}

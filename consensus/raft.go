@@ -13,11 +13,7 @@ import (
 
 	"starling/accounting"
 	"starling/consensus/boltfile"
-	"starling/consensus/raftdb"
-	"starling/consensus/raftnet"
 	"starling/consensus/statedb"
-	"starling/consensus/statemachine"
-	"starling/consensus/votes"
 )
 
 // A Forwarder carries requests from node to node, over what its maker trusts to
@@ -33,7 +29,7 @@ type RaftOptions struct {
 	Options
 
 	// Stream is how the nodes' logs reach each other. The log closes it.
-	Stream raftnet.Stream
+	Stream Stream
 	// Forward takes this node's requests to others, its records to the leader.
 	Forward Forwarder
 	// Bootstrap begins a new federation with this node alone, and what its state
@@ -55,9 +51,9 @@ type RaftOptions struct {
 	// Members are the nodes as this one knows them beside the log, by which it places
 	// votes while it leads. nil: nothing is known; all are taken to be there, and
 	// votes stay where they are.
-	Members func() []votes.Member
+	Members func() []Member
 	// Policy is how votes are placed; what is zero is DefaultPolicy's.
-	Policy votes.Policy
+	Policy VotePolicy
 	// Timing is LAN() if zero.
 	Timing Timing
 	// Now tells nodes that are to let this one in what its clock says; time.Now if
@@ -124,7 +120,7 @@ func OpenRaft(options RaftOptions) (_ *Raft, err error) {
 		return nil, err
 	}
 	r.fresh.at = r.state.Written
-	if r.disk, err = raftdb.OpenLogStore(options.Dir, options.NoSync); err != nil {
+	if r.disk, err = openLogStore(options.Dir, options.NoSync); err != nil {
 		return nil, err
 	}
 	if err = r.belong(options); err != nil {
@@ -155,9 +151,9 @@ func (r *Raft) abandon() (err error) {
 func (r *Raft) join(options RaftOptions) error {
 	// A disk without room is told of here; raft, which has to store its term as it
 	// starts, would wait for it with nobody to be asked why.
-	err := options.Write(raftdb.LogFile, func() error { return r.disk.Set(raftdb.OpenedKey, []byte("1")) })
+	err := options.Write(LogFile, func() error { return r.disk.Set(openedKey, []byte("1")) })
 	if err != nil {
-		return fmt.Errorf("write %s: %w", raftdb.LogFile, err)
+		return fmt.Errorf("write %s: %w", LogFile, err)
 	}
 	if r.epochs, err = r.outbox.BeginEpoch(); err != nil {
 		return err
@@ -176,24 +172,24 @@ func (r *Raft) join(options RaftOptions) error {
 	if err := show(); err != nil {
 		return err
 	}
-	snapshots, err := statemachine.NewSnapshots(r.closing, r.state)
+	snapshots, err := newSnapshots(r.closing, r.state)
 	if err != nil {
 		return err
 	}
-	logger := raftnet.Logger(r.log)
-	guarded := &raftdb.LogStore{Disk: r.disk, Write: options.Write, Closing: r.closing, Settle: func(err error) { r.note(fromLog, err) }}
+	logger := raftLogger(r.log)
+	guarded := &LogStore{LogDisk: r.disk, Write: options.Write, Closing: r.closing, Settle: func(err error) { r.note(fromLog, err) }}
 	cached, err := raft.NewLogCache(cachedEntries, guarded)
 	if err != nil {
 		return err
 	}
-	line := raftnet.NewStreamLayer(options.Stream, r.id, func() string { return r.state.Origin().Lineage() }, r.locate, r.log)
-	r.transport = &raftnet.Transport{Closing: r.closing, Pace: r.timing.Heartbeat / 4, NetworkTransport: raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
+	line := newStreamLayer(options.Stream, r.id, func() string { return r.state.Origin().Lineage() }, r.locate, r.log)
+	r.transport = &patientTransport{Closing: r.closing, Pace: r.timing.Heartbeat / 4, NetworkTransport: raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		Stream: line, Logger: logger, MaxPool: 3, Timeout: r.timing.RPC, MaxRPCsInFlight: max(2, r.timing.InFlight),
 	})}
-	machine := &statemachine.Machine{
+	machine := &stateMachine{
 		State: r.state, Snapshots: snapshots, Log: r.log, Measure: r.metrics.batch, Closing: r.closing, Now: time.Now,
 		Settle: func(err error) { r.note(fromState, err) }, Own: r.ownApplied, Advance: r.advance,
-		Awaited: r.awaited, Linger: options.Linger, Hurry: r.impatient, Later: statemachine.Postponed{Added: make(chan struct{}, 1)},
+		Awaited: r.awaited, Linger: options.Linger, Hurry: r.impatient, Later: Postponed{Added: make(chan struct{}, 1)},
 		Applying: make(chan struct{}, 1), Restored: guarded.Probe,
 		Show: func() {
 			if err := show(); err != nil && r.closing.Err() == nil {

@@ -19,9 +19,7 @@ import (
 	"starling/consensus/boltfile"
 	"starling/consensus/consensustest"
 	"starling/consensus/entries"
-	"starling/consensus/raftdb"
 	"starling/consensus/statedb"
-	"starling/consensus/statemachine"
 )
 
 // follower is a node that doesn't lead.
@@ -100,14 +98,14 @@ func TestALostOrOldFileIsNamedAndRefused(t *testing.T) {
 		m.kill()
 		require.NoError(t, os.Remove(filepath.Join(m.dir, statedb.FileName)))
 		require.ErrorIs(t, m.open(false), entries.ErrStateLost)
-		lost := raftdb.Positions{Term: 2} // all of its log was trimmed: it must not vote as if it had never had any
+		lost := Positions{Term: 2} // all of its log was trimmed: it must not vote as if it had never had any
 		require.ErrorIs(t, lost.Check("n1.00000001"), entries.ErrStateLost)
 	})
 	inVirtualTime(t, "the log", func(t *testing.T) {
 		c := settled(t, 3)
 		m := c.follower()
 		m.kill()
-		require.NoError(t, os.Remove(filepath.Join(m.dir, raftdb.LogFile)))
+		require.NoError(t, os.Remove(filepath.Join(m.dir, LogFile)))
 		err := m.open(false)
 		require.ErrorIs(t, err, entries.ErrStateLost)
 		assert.ErrorContains(t, err, "join again")
@@ -145,7 +143,7 @@ func TestALostOrOldFileIsNamedAndRefused(t *testing.T) {
 		m := c.follower()
 		m.kill()
 		backup := filepath.Join(m.dir, "backup")
-		consensustest.CopyFile(t, filepath.Join(m.dir, raftdb.LogFile), backup)
+		consensustest.CopyFile(t, filepath.Join(m.dir, LogFile), backup)
 		m.up(false)
 		for n := 3; n < 6; n++ {
 			m.write(consensustest.Run(n)...)
@@ -153,20 +151,20 @@ func TestALostOrOldFileIsNamedAndRefused(t *testing.T) {
 		}
 		m.kill()
 		require.NoError(t, m.editState(func(tx *bbolt.Tx) error { return tx.Bucket(statedb.MetaBucket).Delete(statedb.MarkerKey) }))
-		consensustest.CopyFile(t, backup, filepath.Join(m.dir, raftdb.LogFile))
+		consensustest.CopyFile(t, backup, filepath.Join(m.dir, LogFile))
 		assert.ErrorIs(t, m.open(false), entries.ErrStateLost)
 	})
 	inVirtualTime(t, "the log of the server that the node was", func(t *testing.T) {
 		c := settled(t, 3)
 		m := c.follower()
 		m.kill()
-		former := filepath.Join(m.dir, raftdb.LogFile)
+		former := filepath.Join(m.dir, LogFile)
 		m.dir = c.dir()
 		m.up(false)
 		c.add(m, (*Raft).AddReplica)
 		c.check(3)
 		m.kill()
-		consensustest.CopyFile(t, former, filepath.Join(m.dir, raftdb.LogFile))
+		consensustest.CopyFile(t, former, filepath.Join(m.dir, LogFile))
 		err := m.open(false)
 		require.ErrorIs(t, err, entries.ErrStateLost)
 		assert.ErrorContains(t, err, "follows server")
@@ -175,7 +173,7 @@ func TestALostOrOldFileIsNamedAndRefused(t *testing.T) {
 		c := settled(t, 3)
 		c.members[1].kill()
 		c.members[2].kill()
-		for _, name := range []string{raftdb.LogFile, statedb.FileName} {
+		for _, name := range []string{LogFile, statedb.FileName} {
 			consensustest.CopyFile(t, filepath.Join(c.members[1].dir, name), filepath.Join(c.members[2].dir, name))
 		}
 		err := c.members[2].open(false)
@@ -186,7 +184,7 @@ func TestALostOrOldFileIsNamedAndRefused(t *testing.T) {
 		c := settled(t, 3)
 		c.members[1].kill()
 		c.members[2].kill()
-		consensustest.CopyFile(t, filepath.Join(c.members[1].dir, raftdb.LogFile), filepath.Join(c.members[2].dir, raftdb.LogFile))
+		consensustest.CopyFile(t, filepath.Join(c.members[1].dir, LogFile), filepath.Join(c.members[2].dir, LogFile))
 		assert.ErrorIs(t, c.members[2].open(false), entries.ErrStateLost)
 	})
 }
@@ -201,7 +199,7 @@ func (m *member) editState(change func(*bbolt.Tx) error) error {
 }
 
 func TestACorruptFileIsNotServed(t *testing.T) {
-	for _, name := range []string{statedb.FileName, raftdb.LogFile} {
+	for _, name := range []string{statedb.FileName, LogFile} {
 		inVirtualTime(t, name+" cut short", func(t *testing.T) {
 			c := settled(t, 3)
 			m := c.follower()
@@ -254,7 +252,7 @@ func TestTheSameStateIsNotSentAgainAtOnce(t *testing.T) {
 		c.members[0].write(consensustest.Run(0)...)
 		c.members[0].barrier()
 		synctest.Wait() // for the entry with which a leader begins: with it the state is another
-		store, err := statemachine.NewSnapshots(context.Background(), c.members[0].log.state)
+		store, err := newSnapshots(context.Background(), c.members[0].log.state)
 		require.NoError(t, err)
 		send := func() time.Duration {
 			began := time.Now()
@@ -264,11 +262,11 @@ func TestTheSameStateIsNotSentAgainAtOnce(t *testing.T) {
 			return time.Since(began)
 		}
 		assert.Zero(t, send())
-		assert.Equal(t, statemachine.ResendAfter, send())
+		assert.Equal(t, resendAfter, send())
 		c.members[0].write(consensustest.Run(1)...)
 		c.members[0].barrier()
 		assert.Zero(t, send(), "another")
-		time.Sleep(statemachine.ResendAfter)
+		time.Sleep(resendAfter)
 		assert.Zero(t, send(), "a moment later")
 	})
 }
@@ -277,7 +275,7 @@ func TestAStateDamagedOnItsWayIsNotTakenOver(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := settled(t, 1)
-		store, err := statemachine.NewSnapshots(context.Background(), c.members[0].log.state)
+		store, err := newSnapshots(context.Background(), c.members[0].log.state)
 		require.NoError(t, err)
 		s, err := store.Create(1, 1000, 1, raft.Configuration{}, 1, nil)
 		require.NoError(t, err)
@@ -294,7 +292,7 @@ func TestAFullDiskOfTheLeaderIsToldAndOutlived(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 3, 1)
 		leader := c.mustLead()
-		leader.disk.Fill(raftdb.LogFile)
+		leader.disk.Fill(LogFile)
 		for n := range 6 {
 			c.members[n%3].write(consensustest.Run(n)...) // promise 6: its own records wait at worst
 		}
@@ -342,7 +340,7 @@ func TestANodeDoesNotStartOnAFullDiskAndSaysSo(t *testing.T) {
 		c := settled(t, 1)
 		m := c.follower()
 		m.kill()
-		m.disk.Fill(raftdb.LogFile)
+		m.disk.Fill(LogFile)
 		require.ErrorIs(t, m.open(false), syscall.ENOSPC)
 		m.disk.Mend()
 		m.up(false)
@@ -356,7 +354,7 @@ func TestANodeClosesOnAFullDisk(t *testing.T) {
 		c := newCluster(t, 3, 1)
 		m := c.follower()
 		c.eventually("it has what the others have", func() error { return m.log.Strong(context.Background()) })
-		m.disk.Fill(raftdb.LogFile)
+		m.disk.Fill(LogFile)
 		n := 0
 		c.eventually("it says so", func() error {
 			if errors.Is(m.log.Err(), syscall.ENOSPC) {

@@ -11,7 +11,6 @@ import (
 	"starling/consensus/boltfile"
 	"starling/consensus/entries"
 	"starling/consensus/statedb"
-	"starling/consensus/votes"
 )
 
 // Who finds that something is wrong.
@@ -124,7 +123,7 @@ func (r *Raft) Rejections(limit int) ([]statedb.Rejection, error) { return r.sta
 func (r *Raft) Status() Status {
 	s := r.outboxStatus()
 	_, leader := r.raft.LeaderWithID()
-	s.Node, s.Leader, s.Term = r.node, votes.NodeOf(string(leader)), r.raft.CurrentTerm()
+	s.Node, s.Leader, s.Term = r.node, nodeOf(string(leader)), r.raft.CurrentTerm()
 	s.Role, s.Commit = r.role(), max(r.raft.CommitIndex(), s.Applied)
 	_ = boltfile.Guard(func() (err error) { // what is wrong with the file is noticed elsewhere
 		if s.First, err = r.disk.FirstIndex(); err != nil {

@@ -17,21 +17,18 @@ import (
 	"starling/consensus/boltfile"
 	"starling/consensus/consensustest"
 	"starling/consensus/entries"
-	"starling/consensus/raftdb"
-	"starling/consensus/recovery"
 	"starling/consensus/statedb"
-	"starling/consensus/votes"
 )
 
 // survey is what is left of a node that is down.
-func (m *member) survey() recovery.Info {
-	found, err := recovery.Survey(m.dir, filepath.Join(m.dir, "sessions.db"))
+func (m *member) survey() RecoveryInfo {
+	found, err := Survey(m.dir, filepath.Join(m.dir, "sessions.db"))
 	require.NoError(m.cluster.t, err)
 	return found
 }
 
 func (m *member) rejoin() []string {
-	moved, err := recovery.Rejoin(m.dir, filepath.Join(m.dir, "sessions.db"))
+	moved, err := Rejoin(m.dir, filepath.Join(m.dir, "sessions.db"))
 	require.NoError(m.cluster.t, err)
 	return moved
 }
@@ -91,11 +88,11 @@ func TestALostMajorityIsRecovered(t *testing.T) {
 		assert.Len(t, most.Servers, 5)
 
 		left[0].tail(most, consensustest.Run(20)...)
-		require.NoError(t, recovery.Recover(left[0].dir, consensustest.Quiet()))
+		require.NoError(t, Recover(left[0].dir, consensustest.Quiet()))
 		after := left[0].survey()
 		assert.Equal(t, most.LastIndex+1, after.Applied, "the log's tail is kept")
 		assert.Equal(t, uint64(1), after.Recoveries)
-		assert.Equal(t, []votes.Server{{ID: most.Server, Node: left[0].name, Address: left[0].name, Voter: true}}, after.Servers)
+		assert.Equal(t, []Server{{ID: most.Server, Node: left[0].name, Address: left[0].name, Voter: true}}, after.Servers)
 		left[0].up(false)
 		left[0].barrier()
 		assert.Equal(t, most.Federation, left[0].log.Federation(), "it is the same federation")
@@ -135,14 +132,14 @@ func TestALostMajorityIsRecovered(t *testing.T) {
 
 // tail puts an entry at the end of a log, of which nobody knows whether it was
 // committed.
-func (m *member) tail(found recovery.Info, commands ...accounting.Command) {
+func (m *member) tail(found RecoveryInfo, commands ...accounting.Command) {
 	g := entries.Group{Store: "of one who is lost", First: 1}
 	for _, c := range commands {
 		data, err := accounting.Encode(c)
 		require.NoError(m.cluster.t, err)
 		g.Commands = append(g.Commands, data)
 	}
-	require.NoError(m.cluster.t, m.apart(func(_ *statedb.File, log raftdb.Disk) error {
+	require.NoError(m.cluster.t, m.apart(func(_ *statedb.File, log LogDisk) error {
 		return log.StoreLog(&raft.Log{
 			Index: found.LastIndex + 1, Term: found.LastTerm, Type: raft.LogCommand, Data: entries.EncodeEntry([]entries.Group{g}),
 		})
@@ -157,12 +154,12 @@ func TestARecoveryThatWasCutShortIsFinished(t *testing.T) {
 		c, left, _ := bereaved(t)
 		m := left[0]
 		end := m.survey().LastIndex
-		require.NoError(t, m.apart(func(state *statedb.File, log raftdb.Disk) error {
-			id, err := log.Get(raftdb.ServerIDKey)
+		require.NoError(t, m.apart(func(state *statedb.File, log LogDisk) error {
+			id, err := log.Get(serverIDKey)
 			require.NoError(t, err)
-			s, err := raftdb.ReadPositions(state, log)
+			s, err := readPositions(state, log)
 			require.NoError(t, err)
-			return state.Update(func(c *statedb.Change) error { return recovery.TakeOver(c, log, s, string(id)) })
+			return state.Update(func(c *statedb.Change) error { return TakeOver(c, log, s, string(id)) })
 		}))
 		m.up(false)
 		first, err := m.log.disk.FirstIndex()
@@ -179,7 +176,7 @@ func TestARecoveryThatWasCutShortIsFinished(t *testing.T) {
 	})
 }
 
-func names(servers []votes.Server) (list []string) {
+func names(servers []Server) (list []string) {
 	for _, s := range servers {
 		list = append(list, s.Node)
 	}
@@ -187,10 +184,10 @@ func names(servers []votes.Server) (list []string) {
 }
 
 // apart opens the files of a node that is down.
-func (m *member) apart(do func(*statedb.File, raftdb.Disk) error) error {
+func (m *member) apart(do func(*statedb.File, LogDisk) error) error {
 	state, err := statedb.OpenState(statedb.Options{Dir: m.dir, Log: consensustest.Quiet()})
 	require.NoError(m.cluster.t, err)
-	log, err := raftdb.OpenLogStore(m.dir, true)
+	log, err := openLogStore(m.dir, true)
 	require.NoError(m.cluster.t, err)
 	return errors.Join(do(state, log), log.Close(), state.Close())
 }
@@ -203,10 +200,10 @@ func TestOnlyAMemberThatIsDownIsRecovered(t *testing.T) {
 		c.members[0].write(consensustest.Run(0)...)
 		c.check(1)
 		up := c.members[0]
-		assert.ErrorContains(t, recovery.Recover(up.dir, consensustest.Quiet()), "another process has it open")
-		_, err := recovery.Survey(up.dir, filepath.Join(up.dir, "sessions.db"))
+		assert.ErrorContains(t, Recover(up.dir, consensustest.Quiet()), "another process has it open")
+		_, err := Survey(up.dir, filepath.Join(up.dir, "sessions.db"))
 		require.ErrorContains(t, err, "another process has it open")
-		_, err = recovery.Rejoin(up.dir, filepath.Join(up.dir, "sessions.db"))
+		_, err = Rejoin(up.dir, filepath.Join(up.dir, "sessions.db"))
 		require.ErrorContains(t, err, "another process has it open")
 		up.write(consensustest.Run(1)...)
 		c.check(2)
@@ -214,7 +211,7 @@ func TestOnlyAMemberThatIsDownIsRecovered(t *testing.T) {
 		waits := c.member()
 		waits.up(false)
 		waits.kill()
-		require.ErrorContains(t, recovery.Recover(waits.dir, consensustest.Quiet()), "never let into a federation")
+		require.ErrorContains(t, Recover(waits.dir, consensustest.Quiet()), "never let into a federation")
 
 		alone := newWorld(t)
 		alone.openLog()
@@ -222,17 +219,17 @@ func TestOnlyAMemberThatIsDownIsRecovered(t *testing.T) {
 		_, err = alone.log.step()
 		require.NoError(t, err)
 		alone.close()
-		require.ErrorContains(t, recovery.Recover(alone.dir, consensustest.Quiet()), "never in a federation")
-		_, err = recovery.Rejoin(alone.dir, filepath.Join(alone.dir, "sessions.db"))
+		require.ErrorContains(t, Recover(alone.dir, consensustest.Quiet()), "never in a federation")
+		_, err = Rejoin(alone.dir, filepath.Join(alone.dir, "sessions.db"))
 		require.ErrorContains(t, err, "its record is nowhere else")
 		assert.FileExists(t, filepath.Join(alone.dir, statedb.FileName))
-		_, err = recovery.Survey(t.TempDir(), "none")
+		_, err = Survey(t.TempDir(), "none")
 		require.ErrorIs(t, err, os.ErrNotExist)
 
 		cut := c.members[1] // of three
 		cut.kill()
-		require.NoError(t, os.Truncate(filepath.Join(cut.dir, raftdb.LogFile), 16384))
-		require.ErrorIs(t, recovery.Recover(cut.dir, consensustest.Quiet()), boltfile.ErrCorrupt)
+		require.NoError(t, os.Truncate(filepath.Join(cut.dir, LogFile), 16384))
+		require.ErrorIs(t, Recover(cut.dir, consensustest.Quiet()), boltfile.ErrCorrupt)
 		assert.Len(t, cut.rejoin(), 2, "what is damaged can be put aside")
 		cut.up(false)
 		c.join(cut, up)
@@ -248,10 +245,10 @@ func TestRejoiningGoesOnWhereItEnded(t *testing.T) {
 		c := newCluster(t, 2, 1)
 		m := c.follower()
 		m.kill()
-		require.NoError(t, os.Rename(filepath.Join(m.dir, raftdb.LogFile), filepath.Join(m.dir, raftdb.LogFile+recovery.AsideSuffix)))
-		require.NoError(t, os.WriteFile(filepath.Join(m.dir, statedb.FileName+recovery.AsideSuffix), nil, 0o600))
-		assert.Equal(t, []string{filepath.Join(m.dir, statedb.FileName+recovery.AsideSuffix+"2")}, m.rejoin())
-		_, err := recovery.Rejoin(m.dir, filepath.Join(m.dir, "sessions.db"))
+		require.NoError(t, os.Rename(filepath.Join(m.dir, LogFile), filepath.Join(m.dir, LogFile+AsideSuffix)))
+		require.NoError(t, os.WriteFile(filepath.Join(m.dir, statedb.FileName+AsideSuffix), nil, 0o600))
+		assert.Equal(t, []string{filepath.Join(m.dir, statedb.FileName+AsideSuffix+"2")}, m.rejoin())
+		_, err := Rejoin(m.dir, filepath.Join(m.dir, "sessions.db"))
 		require.ErrorIs(t, err, os.ErrNotExist)
 		m.up(false)
 		assert.Empty(t, m.log.Federation())

@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"starling/consensus/entries"
-	"starling/consensus/votes"
 )
 
 // Who asks to join knows some nodes of the federation, but not who leads it. So a
@@ -21,7 +20,7 @@ func (r *admission) answerMembership(ctx context.Context, from string, request [
 		return r.decide(ctx, from, request)
 	}
 	relayed := append(entries.AppendBytes([]byte{askRelayed}, []byte(from)), request...)
-	data, err := r.forwarder.Forward(ctx, votes.NodeOf(string(leader)), relayed)
+	data, err := r.forwarder.Forward(ctx, nodeOf(string(leader)), relayed)
 	if err != nil || len(data) > AnswerBytes {
 		return answer(answerUnknown, 0)
 	}

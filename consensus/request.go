@@ -9,7 +9,6 @@ import (
 	"github.com/hashicorp/raft"
 
 	"starling/consensus/entries"
-	"starling/consensus/votes"
 	"starling/federation/text"
 )
 
@@ -158,9 +157,9 @@ func (r *core) atLeader(ctx context.Context, request []byte, g entries.Group, he
 	case r.id:
 		return here(ctx)
 	default:
-		data, err := r.forwarder.Forward(ctx, votes.NodeOf(leader), request)
+		data, err := r.forwarder.Forward(ctx, nodeOf(leader), request)
 		if err != nil {
-			return 0, fmt.Errorf("%w: ask the leader %s: %w", entries.ErrUnknownOutcome, votes.NodeOf(leader), err)
+			return 0, fmt.Errorf("%w: ask the leader %s: %w", entries.ErrUnknownOutcome, nodeOf(leader), err)
 		}
 		return readAnswer(data, g)
 	}

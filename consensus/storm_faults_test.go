@@ -11,7 +11,6 @@ import (
 
 	"starling/consensus/consensustest"
 	"starling/consensus/entries"
-	"starling/consensus/raftdb"
 	"starling/consensus/statedb"
 )
 
@@ -79,8 +78,8 @@ var faults = []fault{
 			_ = m.log.Resign(ctx)
 		}
 	}},
-	{"a directory is wiped", func(s *storm) { s.damage("sessions.db", raftdb.LogFile, statedb.FileName) }},
-	{"the log and the state are lost", func(s *storm) { s.damage(raftdb.LogFile, statedb.FileName) }},
+	{"a directory is wiped", func(s *storm) { s.damage("sessions.db", LogFile, statedb.FileName) }},
+	{"the log and the state are lost", func(s *storm) { s.damage(LogFile, statedb.FileName) }},
 	{"the session store is restored", func(s *storm) { s.restore("sessions.db") }},
 	{"the state is restored", func(s *storm) { s.restore(statedb.FileName) }},
 	{"the session store and the state are restored", func(s *storm) { s.restore("sessions.db", statedb.FileName) }},
@@ -113,7 +112,7 @@ func (s *storm) kill(m *member) {
 
 func (s *storm) fill(m *member) {
 	s.named(m)
-	m.disk.Fill([]string{"", raftdb.LogFile, statedb.FileName}[s.rng.IntN(3)])
+	m.disk.Fill([]string{"", LogFile, statedb.FileName}[s.rng.IntN(3)])
 }
 
 // split leaves no way between a part of the nodes and the others.
@@ -175,7 +174,7 @@ func (s *storm) lose(m *member, files ...string) {
 		case "sessions.db":
 			s.doubt(m)
 			s.nodes[m].backup = nil // it is of another disk
-		case raftdb.LogFile:
+		case LogFile:
 			s.nodes[m].lost = true
 		}
 		err := os.Remove(filepath.Join(m.dir, file))

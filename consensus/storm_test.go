@@ -21,9 +21,7 @@ import (
 	"starling/accounting"
 	"starling/consensus/consensustest"
 	"starling/consensus/entries"
-	"starling/consensus/raftdb"
 	"starling/consensus/statedb"
-	"starling/consensus/votes"
 )
 
 // storm is one run: sessions are written at any node while things go wrong, by a
@@ -42,9 +40,9 @@ type storm struct {
 
 // stormNode is what a storm knows of a member.
 type stormNode struct {
-	lost    bool           // its server is gone for good, and another not yet admitted
-	removed bool           // it was taken out, or never was a member
-	servers []votes.Server // the members, as it knew last
+	lost    bool     // its server is gone for good, and another not yet admitted
+	removed bool     // it was taken out, or never was a member
+	servers []Server // the members, as it knew last
 	backup  map[string]string
 }
 
@@ -237,7 +235,7 @@ func (s *storm) start(m *member) {
 	err := m.open(false)
 	if errors.Is(err, entries.ErrStateLost) {
 		s.tell("%s is told: %v", m.name, err)
-		s.lose(m, raftdb.LogFile, statedb.FileName)
+		s.lose(m, LogFile, statedb.FileName)
 		err = m.open(false)
 	}
 	if errors.Is(err, syscall.ENOSPC) {

@@ -12,7 +12,6 @@ import (
 	"starling/accounting"
 	"starling/consensus/entries"
 	"starling/consensus/outbox"
-	"starling/consensus/pause"
 	"starling/consensus/statedb"
 )
 
@@ -49,7 +48,7 @@ type submitter struct {
 func (r *submitter) submitAll(ctx context.Context, done chan struct{}) {
 	defer close(done)
 	defer r.end()
-	retry := pause.First
+	retry := firstRetry
 	sent := r.progressed()
 	for ctx.Err() == nil {
 		answered, err := r.flow(ctx, max(sent, r.progressed()))
@@ -57,7 +56,7 @@ func (r *submitter) submitAll(ctx context.Context, done chan struct{}) {
 			return
 		}
 		if answered > 0 {
-			sent, retry = answered, pause.First
+			sent, retry = answered, firstRetry
 		}
 		var gap *outboxGap
 		if errors.As(err, &gap) {
@@ -73,7 +72,7 @@ func (r *submitter) submitAll(ctx context.Context, done chan struct{}) {
 			r.log.Error("the outbox can't be handed to the log any more", "error", err)
 			return
 		}
-		pause.Sleep(ctx, retry, r.changed)
+		sleep(ctx, retry, r.changed)
 		retry = min(2*retry, r.timing.Heartbeat)
 	}
 }

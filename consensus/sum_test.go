@@ -21,7 +21,6 @@ import (
 	"starling/consensus/consensustest"
 	"starling/consensus/entries"
 	"starling/consensus/statedb"
-	"starling/consensus/statemachine"
 )
 
 // The sum that is kept is that of all rows, whatever was written, refused, rolled back,
@@ -247,12 +246,12 @@ func TestAStateThatIsDamagedAtItsSenderIsNotTaken(t *testing.T) {
 	receiver, err := statedb.OpenState(statedb.Options{Dir: consensustest.Dir(t), NoSync: true})
 	require.NoError(t, err)
 	defer func() { require.NoError(t, receiver.Close()) }()
-	store, err := statemachine.NewSnapshots(t.Context(), receiver)
+	store, err := newSnapshots(t.Context(), receiver)
 	require.NoError(t, err)
 	send := func() error {
 		tx, err := sender.Begin(false)
 		require.NoError(t, err)
-		from := statemachine.StreamState(tx)
+		from := streamState(tx)
 		defer from.Close()
 		to, err := store.Create(raft.SnapshotVersionMax, 9, 1, raft.Configuration{}, 1, nil)
 		require.NoError(t, err)

@@ -10,13 +10,12 @@ import (
 	"github.com/hashicorp/raft"
 
 	"starling/consensus/entries"
-	"starling/consensus/votes"
 )
 
 // Self is this node as a server, as others are told to add it. Whether it votes
 // is what it knows.
-func (r *core) Self() votes.Server {
-	self := votes.Server{ID: r.id, Node: r.node, Address: r.address()}
+func (r *core) Self() Server {
+	self := Server{ID: r.id, Node: r.node, Address: r.address()}
 	for _, s := range r.Servers() {
 		if s.ID == r.id {
 			self.Voter = s.Voter
@@ -30,38 +29,38 @@ func (r *core) address() string { return string(r.transport.LocalAddr()) }
 
 // Servers are the members, as far as this node knows, with the addresses under
 // which they joined.
-func (r *core) Servers() []votes.Server {
-	return votes.ServersOf(r.raft.GetConfiguration().Configuration()) // which needs no waiting
+func (r *core) Servers() []Server {
+	return serversOf(r.raft.GetConfiguration().Configuration()) // which needs no waiting
 }
 
 // AddVoter makes a server a voting member. Only the leader can (ErrNotLeader). Add a new one as a replica first, so that it doesn't
 // count towards majorities before it has the log. A server that the same node had
 // before its directory was lost is removed first.
-func (r *core) AddVoter(ctx context.Context, s votes.Server) error {
+func (r *core) AddVoter(ctx context.Context, s Server) error {
 	return r.replace(ctx, s, r.raft.AddVoter)
 }
 
 // AddReplica makes a server a member without a vote; like AddVoter otherwise.
-func (r *core) AddReplica(ctx context.Context, s votes.Server) error {
+func (r *core) AddReplica(ctx context.Context, s Server) error {
 	return r.replace(ctx, s, r.raft.AddNonvoter)
 }
 
-func (r *core) replace(ctx context.Context, s votes.Server, add func(raft.ServerID, raft.ServerAddress, uint64, time.Duration) raft.IndexFuture) error {
+func (r *core) replace(ctx context.Context, s Server, add func(raft.ServerID, raft.ServerAddress, uint64, time.Duration) raft.IndexFuture) error {
 	for _, other := range r.Servers() {
-		if other.Node == votes.NodeOf(s.ID) && other.ID != s.ID {
+		if other.Node == nodeOf(s.ID) && other.ID != s.ID {
 			if err := r.Remove(ctx, other.ID); err != nil {
 				return fmt.Errorf("replace %s: %w", other.ID, err)
 			}
 		}
 	}
 	return r.change(ctx, "add "+s.ID, func() raft.Future {
-		return add(raft.ServerID(s.ID), votes.ServerAddress(s.ID, s.Address), 0, r.timing.Request)
+		return add(raft.ServerID(s.ID), serverAddress(s.ID, s.Address), 0, r.timing.Request)
 	})
 }
 
 // Remove takes a server out. It is refused for the last voter.
 func (r *core) Remove(ctx context.Context, id string) error {
-	voters := slices.DeleteFunc(r.Servers(), func(s votes.Server) bool { return !s.Voter })
+	voters := slices.DeleteFunc(r.Servers(), func(s Server) bool { return !s.Voter })
 	if len(voters) == 1 && voters[0].ID == id {
 		return fmt.Errorf("remove %s: it is the last voter", id)
 	}

@@ -5,15 +5,13 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
-
-	"starling/consensus/votes"
 )
 
 // voting places the votes while this node leads.
 type voting struct {
 	*core
 	admission *admission
-	policy    votes.Policy
+	policy    VotePolicy
 	leads     chan struct{} // holds one token when this node began to lead
 }
 
@@ -89,20 +87,20 @@ func (r *voting) placeOne(ctx context.Context, missed map[string]time.Time) (aga
 }
 
 // place gives a server a vote, or takes it away.
-func (r *voting) place(ctx context.Context, s votes.Server) error {
+func (r *voting) place(ctx context.Context, s Server) error {
 	return r.change(ctx, "place the vote of "+s.ID, func() raft.Future {
 		if s.Voter {
 			return r.raft.DemoteVoter(raft.ServerID(s.ID), 0, r.timing.Request)
 		}
-		return r.raft.AddVoter(raft.ServerID(s.ID), votes.ServerAddress(s.ID, s.Address), 0, r.timing.Request)
+		return r.raft.AddVoter(raft.ServerID(s.ID), serverAddress(s.ID, s.Address), 0, r.timing.Request)
 	})
 }
 
 // observe is what this node sees. Nodes of which nothing is known count as dead from
 // when that was noticed. Gossip takes a while to notice that one has stopped: a replica that
 // doesn't answer now is no stable one.
-func (r *voting) observe(missed map[string]time.Time) votes.Observation {
-	s := votes.Observation{Leader: r.id, Servers: r.Servers(), Members: map[string]votes.Member{}, Commit: r.raft.CommitIndex(), Now: r.now()}
+func (r *voting) observe(missed map[string]time.Time) Observation {
+	s := Observation{Leader: r.id, Servers: r.Servers(), Members: map[string]Member{}, Commit: r.raft.CommitIndex(), Now: r.now()}
 	for _, m := range r.members() {
 		s.Members[m.Node] = m
 		delete(missed, m.Node)
@@ -118,7 +116,7 @@ func (r *voting) observe(missed map[string]time.Time) votes.Observation {
 		if _, noticed := missed[server.Node]; !noticed {
 			missed[server.Node] = s.Now
 		}
-		s.Members[server.Node] = votes.Member{Node: server.Node, Since: missed[server.Node]}
+		s.Members[server.Node] = Member{Node: server.Node, Since: missed[server.Node]}
 	}
 	return s
 }

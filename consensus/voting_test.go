@@ -12,12 +12,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/consensus/consensustest"
-	"starling/consensus/votes"
 )
 
 // hasty is a policy that waits for nothing.
-func hasty(voters int) votes.Policy {
-	return votes.Policy{Voters: voters, Stable: time.Nanosecond, ReplaceAfter: time.Nanosecond, Look: 5 * time.Millisecond}
+func hasty(voters int) VotePolicy {
+	return VotePolicy{Voters: voters, Stable: time.Nanosecond, ReplaceAfter: time.Nanosecond, Look: 5 * time.Millisecond}
 }
 
 // voters are who votes, in the order of their names.
@@ -124,9 +123,9 @@ func TestWhoHasStoppedGetsNoVote(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := emptyCluster(t, 1)
-		var said atomic.Pointer[[]votes.Member]
-		said.Store(new([]votes.Member))
-		c.gossip, c.policy = func() []votes.Member { return *said.Load() }, hasty(3)
+		var said atomic.Pointer[[]Member]
+		said.Store(new([]Member))
+		c.gossip, c.policy = func() []Member { return *said.Load() }, hasty(3)
 		c.grow(1)
 		m := c.replica()
 		all := c.hearsay()

@@ -11,11 +11,11 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
-	"starling/node/chronicle"
+	"starling/node/explain"
 )
 
 // explained is why a session waited, by chapters: "PHASE seconds: reason; reason".
-func (w *world) explained(s *ivoa.Session) (e *chronicle.Explanation, chapters []string) {
+func (w *world) explained(s *ivoa.Session) (e *explain.Explanation, chapters []string) {
 	w.t.Helper()
 	e, err := w.Explain.Explanation(context.Background(), alice, id(w.t, s))
 	require.NoError(w.t, err)

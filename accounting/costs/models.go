@@ -11,7 +11,6 @@ import (
 
 	"starling/accounting"
 	"starling/accounting/expression"
-	"starling/accounting/units"
 )
 
 // Bounds of a configuration.
@@ -42,7 +41,7 @@ func New(config Config) (*Models, error) {
 		return nil, err
 	}
 	for name, rate := range config.Tariff.Rates {
-		if counted := units.Standard(accounting.Resource(name)); counted != "" && rate.Unit != "" && rate.Unit != counted {
+		if counted := accounting.StandardUnit(accounting.Resource(name)); counted != "" && rate.Unit != "" && rate.Unit != counted {
 			return nil, expression.Wrong("rates."+name+".unit", "%s is counted in %s at every site; write a price for more of it with per", name, counted)
 		}
 	}

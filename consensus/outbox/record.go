@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 	"time"
 
-	"starling/consensus/seal"
+	"starling/consensus/boltfile"
 )
 
 // A record that waits in the outbox is the time at which it was written, in Unix ms, and
@@ -12,7 +12,7 @@ import (
 const stampBytes = 8
 
 func sealRecord(at time.Time, command []byte) []byte {
-	return append(binary.BigEndian.AppendUint64(nil, uint64(at.UnixMilli())), seal.Seal(command)...)
+	return append(binary.BigEndian.AppendUint64(nil, uint64(at.UnixMilli())), boltfile.Seal(command)...)
 }
 
 // writtenIn is when a record was written.
@@ -28,5 +28,5 @@ func CommandIn(value []byte) ([]byte, bool) {
 	if len(value) < stampBytes {
 		return nil, false
 	}
-	return seal.Open(value[stampBytes:])
+	return boltfile.Unseal(value[stampBytes:])
 }

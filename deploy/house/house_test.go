@@ -22,7 +22,7 @@ const root = "../.."
 // The leaves import nothing of ours; any room may use them.
 var leaves = []string{
 	"accounting/expression", "api/auth/exchange", "api/despatch", "api/ivoa", "api/ivoa/imagename",
-	"federation/address", "federation/identity", "federation/outbound", "federation/text", "federation/tracing",
+	"federation/backoff", "federation/identity", "federation/outbound", "federation/text", "federation/tracing",
 	"node/data/atomicfile", "node/data/tree", "node/data/transfer",
 }
 
@@ -37,7 +37,7 @@ var rooms = []struct {
 	{"api/despatch", nil},
 	{"api/auth/exchange", nil},
 	{"federation/identity", nil},
-	{"federation/address", nil},
+	{"federation/backoff", nil},
 	{"federation/outbound", nil},
 	{"federation/text", nil},
 	{"federation/tracing", nil},
@@ -46,14 +46,13 @@ var rooms = []struct {
 	{"node/policy", []string{"scheduling"}},
 	{"accounting/expression", nil},
 	{"node/credentials", nil},
-	{"node/chronicle", []string{"node/chronicle", "node/store", "accounting", "scheduling"}},
 	{"scheduling", []string{"scheduling"}},
 	{"accounting", []string{"accounting", "scheduling"}},
 	{"consensus", []string{"consensus", "accounting"}},
 	{"federation", []string{"federation", "scheduling"}},
 	{"node/executor", []string{"node/executor"}},
 	{"node", []string{"node", "consensus", "accounting", "scheduling", "federation"}},
-	{"api", []string{"api", "node", "node/chronicle", "node/policy", "consensus", "accounting", "scheduling", "federation"}},
+	{"api", []string{"api", "node", "node/policy", "consensus", "accounting", "scheduling", "federation"}},
 	{"cmd", []string{"*"}},
 	{"deploy", []string{"*"}},
 }

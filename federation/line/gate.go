@@ -6,7 +6,7 @@ import (
 	"net/netip"
 	"sync"
 
-	"starling/federation/address"
+	"starling/federation/outbound"
 )
 
 // Strangers may hold so many connections that were not greeted yet. Sites have
@@ -80,5 +80,5 @@ func source(of net.Addr) netip.Addr {
 	if !ok {
 		return netip.Addr{}
 	}
-	return address.Source(tcp.AddrPort().Addr())
+	return outbound.SourceOf(tcp.AddrPort().Addr())
 }

@@ -12,10 +12,10 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"starling/consensus/raftnet"
+	"starling/consensus"
 )
 
-var _ raftnet.Stream = (*Stream)(nil)
+var _ consensus.Stream = (*Stream)(nil)
 
 // counter is a state that counts what is applied.
 type counter struct{ applied atomic.Int64 }

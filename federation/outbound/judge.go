@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"net/netip"
 	"net/url"
-
-	"starling/federation/address"
 )
 
 // judge decides about an address, host and port, that is about to be dialled.
@@ -14,13 +12,13 @@ func (o Options) judge(target string) error {
 	if err != nil {
 		return &Refusal{Address: target, Why: "is no address"}
 	}
-	ip := address.Plain(to.Addr())
+	ip := PlainAddress(to.Addr())
 	switch {
-	case address.Never(ip):
+	case NeverAllowed(ip):
 		return &Refusal{Address: target, Why: "is link-local, multicast or reserved: clouds keep credentials in such places, and nothing is ever fetched from them"}
 	case o.Allow.Contain(to):
 		return nil
-	case address.Private(ip) && !o.AllowPrivate:
+	case IsPrivate(ip) && !o.AllowPrivate:
 		return &Refusal{Address: target, Why: "is of the node's own machine or network; its operator can open it (" + cmp.Or(o.PrivateKey, "outbound.allow") + ")"}
 	case foreign(to.Port()):
 		return &Refusal{Address: target, Why: "is a port of another protocol than HTTP; the node's operator can open it (outbound.allow)"}

@@ -5,8 +5,6 @@ import (
 	"crypto/x509"
 	"net"
 	"time"
-
-	"starling/federation/address"
 )
 
 // Options of a client. A zero value means the default that is named, or else
@@ -14,7 +12,7 @@ import (
 type Options struct {
 	// Allow are addresses of the node's own network, or ports of other protocols,
 	// that may be reached all the same (outbound.allow).
-	Allow address.Ranges
+	Allow Ranges
 	// AllowPrivate opens all of the node's own machine and network: for
 	// development.
 	AllowPrivate bool

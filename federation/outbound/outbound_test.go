@@ -19,8 +19,6 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
-
-	"starling/federation/address"
 )
 
 // The environment names a proxy, at which nobody is.
@@ -72,9 +70,9 @@ func refused(t *testing.T, err error, why string) {
 
 func hello(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "hello") }
 
-func allow(t *testing.T, texts ...string) address.Ranges {
+func allow(t *testing.T, texts ...string) Ranges {
 	t.Helper()
-	ranges, _, err := address.ParseRanges(texts)
+	ranges, _, err := ParseRanges(texts)
 	require.NoError(t, err)
 	return ranges
 }

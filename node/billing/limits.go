@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"starling/accounting"
-	"starling/accounting/units"
 	"starling/federation/digest"
 	"starling/federation/text"
 	"starling/node/problem"
@@ -27,7 +26,7 @@ func (svc *Service) Limited(q accounting.Quantity) (accounting.Quantity, error) 
 		counted = append(counted, countedAt(svc.Network.Known(), q.Name)...)
 	}
 	if len(counted) == 0 { // it is used, but not charged
-		switch unit := cmp.Or(units.Standard(q.Name), svc.Costs().CountedIn(q.Name)); {
+		switch unit := cmp.Or(accounting.StandardUnit(q.Name), svc.Costs().CountedIn(q.Name)); {
 		case unit != "":
 			counted = append(counted, unit)
 		case svc.Costs().Knows(q.Name):
@@ -43,7 +42,7 @@ func (svc *Service) Limited(q accounting.Quantity) (accounting.Quantity, error) 
 		if strings.EqualFold(string(q.Unit), string(unit)) {
 			same.Unit = unit
 		}
-		if converted, err := units.Convert(same, unit); err == nil {
+		if converted, err := accounting.ConvertUnit(same, unit); err == nil {
 			return converted, nil
 		}
 	}

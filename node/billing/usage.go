@@ -6,7 +6,6 @@ import (
 	"math/big"
 
 	"starling/accounting"
-	"starling/accounting/units"
 	"starling/node/problem"
 	"starling/node/site"
 	"starling/node/store"
@@ -16,12 +15,12 @@ import (
 // CountUsage puts what an executor reports as used into the units that prices are for.
 func (svc *Service) CountUsage(used []accounting.Quantity) error {
 	for i, q := range used {
-		unit := cmp.Or(units.Standard(q.Name), svc.Costs().CountedIn(q.Name))
+		unit := cmp.Or(accounting.StandardUnit(q.Name), svc.Costs().CountedIn(q.Name))
 		if unit == "" {
 			continue
 		}
 		var err error
-		if used[i], err = units.Convert(q, unit); err != nil {
+		if used[i], err = accounting.ConvertUnit(q, unit); err != nil {
 			return &problem.Problem{Code: problem.CodeInvalid, Field: fmt.Sprintf("/resources/%d/unit", i), Detail: err.Error()}
 		}
 	}

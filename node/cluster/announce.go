@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"starling/consensus/votes"
+	"starling/consensus"
 	"starling/federation/membership"
 )
 
@@ -43,7 +43,7 @@ func (c *Cluster) announce(ctx context.Context) {
 
 // judged are the members as the log's leader judges them; nobody, while the node
 // starts.
-func (c *Cluster) judged() (list []votes.Member) {
+func (c *Cluster) judged() (list []consensus.Member) {
 	gossip := c.gossip.Load()
 	if gossip == nil {
 		return nil
@@ -55,7 +55,7 @@ func (c *Cluster) judged() (list []votes.Member) {
 		if certificates := c.port.Certificates(m.Name); len(certificates) == 0 {
 			shown = said.Certificate
 		}
-		list = append(list, votes.Member{
+		list = append(list, consensus.Member{
 			Node: m.Name, Server: m.Server, Address: m.Raft, Alive: m.State == membership.Alive && !c.revoked.excludes(m.Name, shown), Since: m.Since,
 			Applied: said.Applied, CommandVersion: m.CommandVersion,
 		})

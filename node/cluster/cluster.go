@@ -20,8 +20,6 @@ import (
 	"starling/accounting"
 	"starling/consensus"
 	"starling/consensus/outbox"
-	"starling/consensus/overlay"
-	"starling/consensus/votes"
 	"starling/federation/certificate"
 	"starling/federation/delegation"
 	"starling/federation/identity"
@@ -154,7 +152,7 @@ func Open(ctx context.Context, o Options) (_ *Cluster, err error) {
 	}
 	c.record.Store(c.log)
 	// What this node was told and could not hand on yet counts here, too.
-	if err := c.log.Overlaid(ctx, func(view accounting.View, _ overlay.Overlay) error { c.revoked.apply(view); return nil }); err != nil {
+	if err := c.log.Overlaid(ctx, func(view accounting.View, _ outbox.Overlay) error { c.revoked.apply(view); return nil }); err != nil {
 		return nil, fmt.Errorf("read the revoked certificates: %w", err)
 	}
 	c.revoked.read.Store(true)
@@ -286,8 +284,8 @@ func timingOf(f config.Federation) consensus.Timing {
 	return timing
 }
 
-func policyOf(f config.Federation) votes.Policy {
-	policy := votes.Policy{Voters: f.Voters, ReplaceAfter: f.ReplaceAfter}
+func policyOf(f config.Federation) consensus.VotePolicy {
+	policy := consensus.VotePolicy{Voters: f.Voters, ReplaceAfter: f.ReplaceAfter}
 	if f.Network == "lan" {
 		policy.Stable = 2 * time.Second // who is near is soon seen to fail again
 	}

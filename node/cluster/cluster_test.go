@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"starling/consensus/raftdb"
+	"starling/consensus"
 	"starling/consensus/statedb"
 	"starling/federation/membership"
 )
@@ -114,7 +114,7 @@ func TestWhoBeganAFederationAndLostTheLogBeginsNoOther(t *testing.T) {
 	b.eventually("the record", func() bool { return b.has(1) })
 	a.eventually("to remember them", func() bool { return membership.Belongs(filepath.Join(a.dir, PeersFile)) != "" })
 	a.down()
-	for _, file := range []string{raftdb.LogFile, statedb.FileName} {
+	for _, file := range []string{consensus.LogFile, statedb.FileName} {
 		require.NoError(t, os.Remove(filepath.Join(a.dir, file)))
 	}
 	a.up()

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"starling/accounting"
-	"starling/consensus/votes"
+	"starling/consensus"
 )
 
 // Revoked is the state of a node whose certificate was revoked: nobody speaks to it.
@@ -76,7 +76,7 @@ func (c *Cluster) Revoke(ctx context.Context, r Revocation, by string, record fu
 
 // dismiss takes a node out of the log, if it is there.
 func (c *Cluster) dismiss(ctx context.Context, node string) error {
-	if !slices.ContainsFunc(c.log.Servers(), func(s votes.Server) bool { return s.Node == node }) {
+	if !slices.ContainsFunc(c.log.Servers(), func(s consensus.Server) bool { return s.Node == node }) {
 		return nil
 	}
 	tries := 0

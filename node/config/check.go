@@ -12,8 +12,8 @@ import (
 
 	"starling/accounting"
 	"starling/accounting/expression"
-	"starling/federation/address"
 	"starling/federation/identity"
+	"starling/federation/outbound"
 	"starling/federation/text"
 	"starling/node/config/schema"
 )
@@ -61,10 +61,10 @@ func (c *Config) check(k checker) {
 	for i, proxy := range c.Proxies {
 		k.want(isNetwork(proxy), "proxies", "entry %d, %q, is neither an address nor a network, as 10.0.0.0/8 is", i+1, proxy)
 	}
-	if _, i, err := address.ParseRanges(c.Connect.Networks); err != nil {
+	if _, i, err := outbound.ParseRanges(c.Connect.Networks); err != nil {
 		k.want(false, "connect.networks", "entry %d, %s", i+1, err)
 	}
-	if _, i, err := address.ParseRanges(c.Outbound.Allow); err != nil {
+	if _, i, err := outbound.ParseRanges(c.Outbound.Allow); err != nil {
 		k.want(false, "outbound.allow", "entry %d, %s", i+1, err)
 	}
 	k.tls(c)

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"starling/federation/address"
+	"starling/federation/outbound"
 )
 
 // slurm reports what the executor on a Slurm cluster lacks.
@@ -17,7 +17,7 @@ func (k checker) slurm(c *Config) {
 	}
 	k.want(s.Directory == "" || filepath.IsAbs(s.Directory), "executor.slurm.directory", "must be an absolute path, the same on all machines")
 	k.want(s.Program == "" || filepath.IsAbs(s.Program), "executor.slurm.program", "must be an absolute path, the same on all machines")
-	if _, i, err := address.ParseRanges(s.Networks); err != nil {
+	if _, i, err := outbound.ParseRanges(s.Networks); err != nil {
 		k.want(false, "executor.slurm.networks", "entry %d, %s", i+1, err)
 	}
 	k.want(!s.Jupyter || len(s.Networks) > 0, "executor.slurm.jupyter", "needs executor.slurm.networks: without, nobody reaches notebooks")

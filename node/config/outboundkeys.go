@@ -1,6 +1,6 @@
 package config
 
-import "starling/federation/address"
+import "starling/federation/outbound"
 
 // Outbound is what a node connects to on behalf of others: users, whose data it
 // fetches, and the issuers of their tokens.
@@ -14,7 +14,7 @@ type Outbound struct {
 }
 
 // Ranges are those addresses. They have been checked by Load.
-func (o Outbound) Ranges() address.Ranges {
-	ranges, _, _ := address.ParseRanges(o.Allow)
+func (o Outbound) Ranges() outbound.Ranges {
+	ranges, _, _ := outbound.ParseRanges(o.Allow)
 	return ranges
 }

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"starling/api/despatch"
-	"starling/federation/address"
+	"starling/federation/outbound"
 	"starling/node/engine"
 	"starling/node/problem"
 	"starling/node/store"
@@ -30,13 +30,13 @@ func (svc *Service) checkOrigins(builtIn bool, origins []string) error {
 	if len(origins) > maxOrigins {
 		return &problem.Problem{Code: problem.CodeInvalid, Field: "/origins", Detail: fmt.Sprintf("%d origins; at most %d are registered", len(origins), maxOrigins)}
 	}
-	ranges, bad, err := address.ParseRanges(origins)
+	ranges, bad, err := outbound.ParseRanges(origins)
 	if err != nil {
 		return &problem.Problem{Code: problem.CodeInvalid, Field: fmt.Sprintf("/origins/%d", bad), Detail: err.Error()}
 	}
 	for i, r := range ranges {
 		field := fmt.Sprintf("/origins/%d", i)
-		if address.Never(address.Plain(r.Network.Addr())) && r.Network.Bits() > 0 {
+		if outbound.NeverAllowed(outbound.PlainAddress(r.Network.Addr())) && r.Network.Bits() > 0 {
 			return &problem.Problem{Code: problem.CodeInvalid, Field: field, Detail: fmt.Sprintf("%s is unspecified, link-local, multicast or reserved: nothing there is ever connected to", r)}
 		}
 		if !builtIn && !svc.networks.Cover(r) {
@@ -50,7 +50,7 @@ func (svc *Service) checkOrigins(builtIn bool, origins []string) error {
 // executor; nil: it does. It holds at the report of a connector, and whenever
 // one is used: registration and configuration may have changed.
 func (svc *Service) MayLead(e *store.Executor, to netip.AddrPort) error {
-	ranges, _, err := address.ParseRanges(e.Registration.Origins)
+	ranges, _, err := outbound.ParseRanges(e.Registration.Origins)
 	if err != nil || !ranges.Contain(to) {
 		return fmt.Errorf("%s is none of the origins that executor %s has registered", to, e.Registration.Name)
 	}

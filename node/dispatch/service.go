@@ -6,8 +6,8 @@ package dispatch
 import (
 	"fmt"
 
-	"starling/federation/address"
 	"starling/federation/identity"
+	"starling/federation/outbound"
 	"starling/node/audit"
 	"starling/node/billing"
 	"starling/node/booking"
@@ -30,7 +30,7 @@ type Service struct {
 	memory  engine.State[state]
 	// networks are those in which an executor that isn't built in may have
 	// connectors.
-	networks address.Ranges
+	networks outbound.Ranges
 	// Ending are sessions with an open end whose time is nearly up.
 	Ending *engine.Queue
 	claims site.Claims        // sessions for which tokens are being fetched
@@ -45,7 +45,7 @@ type state struct {
 
 // New returns a service.
 func New(node *site.Node, audit *audit.Service, billing *billing.Service, record *record.Service, booking *booking.Service, stores *filestore.Service) (*Service, error) {
-	networks, _, err := address.ParseRanges(node.Connect.Networks)
+	networks, _, err := outbound.ParseRanges(node.Connect.Networks)
 	if err != nil {
 		return nil, fmt.Errorf("connect.networks: %w", err)
 	}

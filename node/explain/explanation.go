@@ -9,7 +9,6 @@ import (
 	"starling/accounting/ledger"
 	"starling/federation/identity"
 	"starling/node/audit"
-	"starling/node/chronicle"
 	"starling/node/engine"
 	"starling/node/problem"
 	"starling/node/sessions"
@@ -22,8 +21,8 @@ const mostExplained = 20
 // Explanation tells what became of a session that the caller may see, and why it
 // waited. Of a session that isn't kept here it tells what the record of its attempts
 // says, which every node has.
-func (svc *Service) Explanation(ctx context.Context, caller identity.Caller, id identity.UUID) (*chronicle.Explanation, error) {
-	m := chronicle.Material{Now: svc.Now(), Node: svc.Name}
+func (svc *Service) Explanation(ctx context.Context, caller identity.Caller, id identity.UUID) (*Explanation, error) {
+	m := Material{Now: svc.Now(), Node: svc.Name}
 	s, err := svc.sessions.Stored(caller, sessions.ToRead, id)
 	var missing *problem.Problem
 	switch {
@@ -50,12 +49,12 @@ func (svc *Service) Explanation(ctx context.Context, caller identity.Caller, id 
 			return nil, err
 		}
 	}
-	told := chronicle.Tell(m)
+	told := Tell(m)
 	return &told, nil
 }
 
 // kept gathers what the node keeps of a session beside itself.
-func (svc *Service) kept(m *chronicle.Material) error {
+func (svc *Service) kept(m *Material) error {
 	if err := svc.Store.View(func(tx *store.Tx) (err error) {
 		if m.Set, err = tx.OfferSet(m.Session.OfferSet); err != nil {
 			return err
@@ -70,13 +69,13 @@ func (svc *Service) kept(m *chronicle.Material) error {
 }
 
 // present counts for whom a session waits that waits to be despatched.
-func (svc *Service) present(id identity.UUID) (present *chronicle.Present) {
+func (svc *Service) present(id identity.UUID) (present *Present) {
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		s := tx.Session(id)
 		if s == nil || !store.Despatchable(s) {
 			return
 		}
-		present = &chronicle.Present{}
+		present = &Present{}
 		closed := 0
 		for _, e := range svc.booking.Executors(tx) { // it isn't bound to the one where it is booked
 			switch {

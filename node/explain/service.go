@@ -1,5 +1,9 @@
 // Package explain tells why: what the site's policy makes of a request, what became of a
 // session, and what it waited for.
+//
+// Tell builds a session's explanation from stored facts alone: its trail, the recorded reasons
+// for waiting (store.Wait), its attempts, and the node's outages. It reads no clock. It says what
+// it doesn't know, and counts other sessions without naming them.
 package explain
 
 import (

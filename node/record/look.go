@@ -8,7 +8,7 @@ import (
 	"starling/accounting"
 	"starling/accounting/ledger"
 	"starling/consensus"
-	"starling/consensus/overlay"
+	"starling/consensus/outbox"
 	"starling/federation/identity"
 	"starling/node/billing"
 	"starling/node/problem"
@@ -58,7 +58,7 @@ func (svc *Service) Look(ctx context.Context, how *Look, read func(accounting.Vi
 	}
 	how.again = true
 	how.Age = site.Seconds(status.AgeSeconds)
-	return billing.RefusedByRecord(record.Overlaid(ctx, func(view accounting.View, o overlay.Overlay) error {
+	return billing.RefusedByRecord(record.Overlaid(ctx, func(view accounting.View, o outbox.Overlay) error {
 		how.Applied, how.Pending, how.Omitted = o.Index, o.Pending, o.Omitted
 		return read(view)
 	}))

@@ -11,7 +11,7 @@ import (
 	"starling/accounting"
 	"starling/api/ivoa"
 	"starling/consensus"
-	"starling/consensus/overlay"
+	"starling/consensus/outbox"
 	"starling/federation/catalogue"
 	"starling/federation/digest"
 	"starling/federation/fanout"
@@ -39,7 +39,7 @@ type Record interface {
 	View(ctx context.Context, read func(accounting.View) error) error
 	// Overlaid reads the same with all on top that was committed to the outbox
 	// before the call. What it reads may yet be refused.
-	Overlaid(ctx context.Context, read func(accounting.View, overlay.Overlay) error) error
+	Overlaid(ctx context.Context, read func(accounting.View, outbox.Overlay) error) error
 	// Strong waits until all that was committed anywhere before the call can be
 	// read.
 	Strong(ctx context.Context) error

@@ -5,7 +5,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 
-	"starling/consensus/seal"
+	"starling/consensus/boltfile"
 )
 
 // PutNotice stores what another node is to be told, in the place of what it was to
@@ -20,7 +20,7 @@ func (tx siteRows) DeleteNotice(t *OfferNotice) error {
 		return err
 	}
 	key := t.key()
-	stored, whole := seal.Open(tx.Bucket(bucketNotices).Get(key))
+	stored, whole := boltfile.Unseal(tx.Bucket(bucketNotices).Get(key))
 	if !whole {
 		return damaged(bucketNotices, key, errChecksum)
 	}

@@ -12,8 +12,8 @@ import (
 
 	"starling/accounting"
 	"starling/api/ivoa"
+	"starling/consensus/boltfile"
 	"starling/consensus/journal"
-	"starling/consensus/seal"
 	"starling/federation/identity"
 	"starling/scheduling"
 )
@@ -85,7 +85,7 @@ func (tx rows) put(bucket []byte, key []byte, record any) error {
 	if err != nil {
 		return fmt.Errorf("encode a record of %s: %w", bucket, err)
 	}
-	return tx.Bucket(bucket).Put(key, seal.Seal(value))
+	return tx.Bucket(bucket).Put(key, boltfile.Seal(value))
 }
 
 // get reads a record and reports whether it is there.
@@ -102,7 +102,7 @@ func (tx rows) get(bucket []byte, key []byte, record any) (bool, error) {
 
 // decode reads a value that put has stored.
 func decode(bucket, key, value []byte, record any) error {
-	text, whole := seal.Open(value)
+	text, whole := boltfile.Unseal(value)
 	if !whole {
 		return damaged(bucket, key, errChecksum)
 	}

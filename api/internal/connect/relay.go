@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"time"
 
-	"starling/federation/address"
+	"starling/federation/outbound"
 )
 
 // RelayRoute is the way of one request.
@@ -94,8 +94,8 @@ func (route RelayRoute) transport(limits RelayLimits) *http.Transport {
 		Timeout: limits.Dial,
 		ControlContext: func(_ context.Context, _, target string, _ syscall.RawConn) error {
 			to, err := netip.ParseAddrPort(target)
-			if err != nil || address.Plain(to.Addr()) != address.Plain(route.To.Addr()) || to.Port() != route.To.Port() ||
-				address.Never(address.Plain(to.Addr())) {
+			if err != nil || outbound.PlainAddress(to.Addr()) != outbound.PlainAddress(route.To.Addr()) || to.Port() != route.To.Port() ||
+				outbound.NeverAllowed(outbound.PlainAddress(to.Addr())) {
 				return fmt.Errorf("%s is not where this connector leads", target)
 			}
 			return nil

@@ -8,7 +8,7 @@ import (
 
 	"github.com/labstack/echo/v4"
 
-	"starling/federation/address"
+	"starling/federation/outbound"
 )
 
 // ClientAddress finds the address that a request comes from. Unless proxies
@@ -91,7 +91,7 @@ func (v *Context) IsPrivate() bool {
 // SourceAddress is what counts as one address.
 func (v *Context) SourceAddress() netip.Addr {
 	from, _ := netip.ParseAddr(v.RealIP())
-	return address.Source(from)
+	return outbound.SourceOf(from)
 }
 
 // PrivateHeader says that the client reaches the node that asks on its behalf by a

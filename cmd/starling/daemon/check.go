@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"starling/api/auth/exchange"
-	"starling/consensus/raftdb"
+	"starling/consensus"
 	"starling/federation/identity"
 	"starling/node/cluster"
 	"starling/node/config"
@@ -36,7 +36,7 @@ func Check(o Options) error {
 	}
 	if !c.Federation.Alone() {
 		errs = append(errs, cluster.Check(cluster.Options{Config: c.Federation, Name: identity.NodeName(c.Name), Now: o.Now}))
-	} else if _, err := os.Stat(filepath.Join(c.Data, raftdb.LogFile)); err == nil {
+	} else if _, err := os.Stat(filepath.Join(c.Data, consensus.LogFile)); err == nil {
 		errs = append(errs, inFederation(c.Data))
 	}
 	return errors.Join(append(errs, checkExecutors(o), checkData(c.Data))...)

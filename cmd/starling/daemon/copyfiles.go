@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"starling/consensus/raftdb"
+	"starling/consensus"
 	"starling/consensus/statedb"
 	"starling/node/data/tree"
 )
@@ -145,7 +145,7 @@ func excluded(n *tree.Node) bool {
 		return false
 	}
 	switch n.Name {
-	case sessionsFile, statedb.FileName, raftdb.LogFile, cacheDir, lostAndFound:
+	case sessionsFile, statedb.FileName, consensus.LogFile, cacheDir, lostAndFound:
 		return true
 	}
 	return strings.HasPrefix(n.Name, sessionsFile+".") // its journal, without which the copy is whole

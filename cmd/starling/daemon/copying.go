@@ -15,7 +15,7 @@ import (
 
 	"go.etcd.io/bbolt"
 
-	"starling/consensus/raftdb"
+	"starling/consensus"
 	"starling/consensus/statedb"
 	"starling/node/store"
 )
@@ -31,7 +31,7 @@ type copying struct {
 // lacks.
 func (c copying) databases() error {
 	names := []string{statedb.FileName, sessionsFile}
-	if _, err := os.Stat(filepath.Join(c.from, raftdb.LogFile)); err == nil {
+	if _, err := os.Stat(filepath.Join(c.from, consensus.LogFile)); err == nil {
 		names = names[1:]
 	}
 	dir, err := os.Open(c.from)

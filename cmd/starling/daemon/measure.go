@@ -6,7 +6,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"starling/consensus/raftdb"
+	"starling/consensus"
 	"starling/consensus/statedb"
 	"starling/node/config"
 	"starling/node/data/blob"
@@ -29,7 +29,7 @@ func measureData(data, version string, metrics prometheus.Registerer) {
 			Name: "starling_build_info", Help: "1; the version of the program that runs is a label.",
 			ConstLabels: prometheus.Labels{"version": version},
 		}, func() float64 { return 1 }))
-	for store, file := range map[string]string{"sessions": sessionsFile, "state": statedb.FileName, "log": raftdb.LogFile} {
+	for store, file := range map[string]string{"sessions": sessionsFile, "state": statedb.FileName, "log": consensus.LogFile} {
 		metrics.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "starling_store_bytes", Help: "The size of a store's file: of sessions, of the state of history and accounts, of the federation's log. Free pages of it are used again.",
 			ConstLabels: prometheus.Labels{"store": store},

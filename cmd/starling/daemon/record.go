@@ -18,7 +18,6 @@ import (
 	"starling/consensus"
 	"starling/consensus/boltfile"
 	"starling/consensus/outbox"
-	"starling/consensus/raftdb"
 	"starling/federation/fanout"
 	"starling/federation/identity"
 	"starling/node"
@@ -68,7 +67,7 @@ func openRecord(ctx context.Context, o Options, sessions *store.Store, metrics p
 
 func (r *record) openAlone(c config.Config, metrics prometheus.Registerer, log *slog.Logger, stops *stack) error {
 	// Its own log would go on from the federation's, and never fit to it again.
-	if _, err := os.Stat(filepath.Join(c.Data, raftdb.LogFile)); !errors.Is(err, fs.ErrNotExist) {
+	if _, err := os.Stat(filepath.Join(c.Data, consensus.LogFile)); !errors.Is(err, fs.ErrNotExist) {
 		return inFederation(c.Data)
 	}
 	local, err := consensus.OpenLocal(consensus.Options{Node: c.Name, Dir: c.Data, Outbox: r.outbox, Log: log, Registerer: metrics})
@@ -81,7 +80,7 @@ func (r *record) openAlone(c config.Config, metrics prometheus.Registerer, log *
 }
 
 func inFederation(data string) error {
-	return fmt.Errorf("the node in %s belongs to a federation (there is a %s): start it with --gossip and --raft, or with another --data", data, raftdb.LogFile)
+	return fmt.Errorf("the node in %s belongs to a federation (there is a %s): start it with --gossip and --raft, or with another --data", data, consensus.LogFile)
 }
 
 func (r *record) openShared(ctx context.Context, o Options, metrics prometheus.Registerer, stops *stack) (err error) {

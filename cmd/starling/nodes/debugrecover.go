@@ -11,7 +11,7 @@ import (
 	"starling/cmd/starling/daemon"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/display"
-	"starling/consensus/recovery"
+	"starling/consensus"
 )
 
 // recoverHelp is also what docs/operate.md's "When a majority is lost" goes through.
@@ -57,7 +57,7 @@ func newDebugRecover(a *cli.App, data *string) *cobra.Command {
 
 // showRemnant shows what the directory has.
 func showRemnant(a *cli.App, data string) error {
-	found, err := recovery.Survey(recordDir(data), daemon.SessionsPath(data))
+	found, err := consensus.Survey(recordDir(data), daemon.SessionsPath(data))
 	if err != nil {
 		return explainRecovery(data, err)
 	}
@@ -88,7 +88,7 @@ func showRemnant(a *cli.App, data string) error {
 
 // recoverLog makes the node the only voter.
 func recoverLog(a *cli.App, data string) error {
-	if err := recovery.Recover(recordDir(data), slog.New(slog.DiscardHandler)); err != nil {
+	if err := consensus.Recover(recordDir(data), slog.New(slog.DiscardHandler)); err != nil {
 		return explainRecovery(data, err)
 	}
 	cli.Say(a.Out, "this node is now the only voter of its federation")
@@ -98,7 +98,7 @@ func recoverLog(a *cli.App, data string) error {
 
 // rejoinLog has the node join anew.
 func rejoinLog(a *cli.App, data string) error {
-	moved, err := recovery.Rejoin(recordDir(data), daemon.SessionsPath(data))
+	moved, err := consensus.Rejoin(recordDir(data), daemon.SessionsPath(data))
 	for _, path := range moved {
 		cli.Say(a.Out, "moved aside: %s", path)
 	}

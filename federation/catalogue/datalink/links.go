@@ -10,7 +10,6 @@ import (
 
 	"starling/api/ivoa"
 	"starling/federation/catalogue"
-	"starling/federation/catalogue/votable"
 	"starling/federation/outbound"
 	"starling/federation/text"
 )
@@ -28,7 +27,7 @@ const (
 type page struct {
 	host     string
 	links    []link
-	services []*votable.Resource
+	services []*voResource
 }
 
 // link is a row of a table of links, with what it has in its columns.
@@ -85,7 +84,7 @@ func (c *Catalogue) read(ctx context.Context, at, id string, as catalogue.Tokens
 		return nil, outbound.Plain(err)
 	}
 	defer resp.Body.Close()
-	document, err := votable.Read(resp.Body, mostBytes)
+	document, err := readVOTable(resp.Body, mostBytes)
 	p := &page{host: req.URL.Host}
 	if err == nil {
 		p.add(document, id)
@@ -104,7 +103,7 @@ func (c *Catalogue) read(ctx context.Context, at, id string, as catalogue.Tokens
 }
 
 // statusOf is what a document says of its query.
-func statusOf(document *votable.Document) string {
+func statusOf(document *voTable) string {
 	for _, r := range document.Resources {
 		for _, info := range r.Infos {
 			if strings.EqualFold(info.Name, "QUERY_STATUS") && strings.EqualFold(info.Value, "ERROR") && info.Text != "" {
@@ -117,7 +116,7 @@ func statusOf(document *votable.Document) string {
 
 // add takes the links and the services out of a document. Where it has those of several identifiers,
 // only the one that was asked for counts.
-func (p *page) add(document *votable.Document, id string) {
+func (p *page) add(document *voTable, id string) {
 	for _, r := range document.Resources {
 		if strings.EqualFold(r.Utype, "adhoc:service") || r.Param("", "accessURL") != nil {
 			p.services = append(p.services, r)

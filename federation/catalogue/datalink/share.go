@@ -7,12 +7,11 @@ import (
 	"strings"
 
 	"starling/api/ivoa"
-	"starling/federation/catalogue/votable"
 )
 
 // about estimates how many bytes a part has, by its share of what the service says that the data
 // cover; 0: that can't be told. It is never more than the whole.
-func about(whole int64, service *votable.Resource, part ivoa.Part) int64 {
+func about(whole int64, service *voResource, part ivoa.Part) int64 {
 	share, known := 1.0, false
 	for _, of := range []float64{skyShare(service, part), intervalShare(service, "BAND", part.Band), intervalShare(service, "TIME", part.Time), polShare(service, part.Pol)} {
 		if of >= 0 {
@@ -29,7 +28,7 @@ func about(whole int64, service *votable.Resource, part ivoa.Part) int64 {
 const header = 2 * 2880
 
 // skyShare is how much of the sky that the data cover a part has; -1: that can't be told.
-func skyShare(service *votable.Resource, part ivoa.Part) float64 {
+func skyShare(service *voResource, part ivoa.Part) float64 {
 	if part.Shape == "" {
 		return -1
 	}
@@ -95,7 +94,7 @@ func box(part ivoa.Part) float64 {
 }
 
 // intervalShare is how much of what the data cover an interval has; 0: nothing, -1: that can't be told.
-func intervalShare(service *votable.Resource, name string, part []float64) float64 {
+func intervalShare(service *voResource, name string, part []float64) float64 {
 	p := service.Param(inputs, name)
 	if p == nil || part == nil {
 		return -1
@@ -119,7 +118,7 @@ func intervalShare(service *votable.Resource, name string, part []float64) float
 const onePlane = 1e-9
 
 // ends are those of what a parameter may be.
-func ends(p *votable.Param) (least, most float64, found bool) {
+func ends(p *voParam) (least, most float64, found bool) {
 	words := strings.Fields(p.Min + " " + p.Max)
 	if both := strings.Fields(p.Max); len(both) == 2 { // some have the whole interval there
 		words = both
@@ -133,7 +132,7 @@ func ends(p *votable.Param) (least, most float64, found bool) {
 }
 
 // polShare is how many of its polarisations a part has; -1: that can't be told.
-func polShare(service *votable.Resource, part []string) float64 {
+func polShare(service *voResource, part []string) float64 {
 	p := service.Param(inputs, "POL")
 	if p == nil || len(p.Options) == 0 || len(part) == 0 {
 		return -1

@@ -8,7 +8,6 @@ import (
 
 	"starling/api/ivoa"
 	"starling/federation/catalogue"
-	"starling/federation/catalogue/votable"
 	"starling/federation/text"
 )
 
@@ -43,7 +42,7 @@ func (p *page) cut(part ivoa.Part, files []ivoa.FoundFile) (ivoa.FoundFile, erro
 }
 
 // soda finds the service that cuts parts out at once; nil: there is none.
-func (p *page) soda() *votable.Resource {
+func (p *page) soda() *voResource {
 	for _, r := range p.services {
 		at, standard := r.Param("", "accessURL"), r.Param("", "standardID")
 		if at == nil || at.Value == "" {
@@ -57,10 +56,10 @@ func (p *page) soda() *votable.Resource {
 }
 
 // parameters writes what the service is to be asked.
-func (p *page) parameters(service *votable.Resource, part ivoa.Part) (string, error) {
+func (p *page) parameters(service *voResource, part ivoa.Part) (string, error) {
 	var all []string
 	add := func(name, value string) { all = append(all, escape(name)+"="+escape(value)) }
-	anything := !slices.ContainsFunc(service.Params, func(p *votable.Param) bool { return isPart(p.Name) }) // it describes nothing
+	anything := !slices.ContainsFunc(service.Params, func(p *voParam) bool { return isPart(p.Name) }) // it describes nothing
 	takes := func(name string) bool { return anything || service.Param(inputs, name) != nil }
 	for _, given := range service.Params { // by the service itself, or by the row that names it
 		value := given.Value

@@ -10,7 +10,6 @@ import (
 
 	"starling/api/ivoa"
 	"starling/federation/catalogue"
-	"starling/federation/catalogue/internal/rse"
 	"starling/federation/catalogue/internal/service"
 	"starling/federation/identity"
 )
@@ -67,7 +66,7 @@ func reason(answer []byte) (kind, why string) {
 	return told.ExceptionClass, cmp.Or(told.ExceptionMessage, told.ExceptionClass)
 }
 
-type did = rse.DID
+type did = service.DID
 
 // pathOf is that of an identifier in URLs. Some servers want every slash of a name encoded, and none
 // minds.
@@ -75,13 +74,13 @@ func pathOf(d did) string { return url.PathEscape(d.Scope) + "/" + url.PathEscap
 
 // Knows implements catalogue.Catalogue.
 func (c *Client) Knows(d ivoa.DataResource) bool {
-	named, endpoint := rse.Asked(d)
+	named, endpoint := service.AskedDID(d)
 	return named != did{} && (endpoint == "" || same(endpoint, c.URL))
 }
 
 // asked is what a resource is called in this Rucio.
 func (c *Client) asked(d ivoa.DataResource) (did, error) {
-	named, _ := rse.Asked(d)
+	named, _ := service.AskedDID(d)
 	if !c.Knows(d) || !named.Usable() {
 		return did{}, catalogue.Unknown("%.200q can't be data in Rucio", named)
 	}

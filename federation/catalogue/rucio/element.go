@@ -8,7 +8,6 @@ import (
 	"slices"
 
 	"starling/federation/catalogue"
-	"starling/federation/catalogue/internal/rse"
 	"starling/federation/catalogue/internal/service"
 )
 
@@ -45,7 +44,7 @@ func (c *Client) destination(ctx context.Context, as catalogue.Tokens, u Upload)
 	}
 	var best protocol
 	for _, p := range e.Protocols {
-		if priority := p.Domains.WAN.Write; priority > 0 && rse.Location(p.Scheme+"://host", c.Schemes) != "" && (best.Scheme == "" || priority < best.Domains.WAN.Write) {
+		if priority := p.Domains.WAN.Write; priority > 0 && service.CopyLocation(p.Scheme+"://host", c.Schemes) != "" && (best.Scheme == "" || priority < best.Domains.WAN.Write) {
 			best = p
 		}
 	}
@@ -64,7 +63,7 @@ func (c *Client) destination(ctx context.Context, as catalogue.Tokens, u Upload)
 		return to, err
 	}
 	to.prefix = best.Prefix
-	to.url, err = url.Parse(rse.Location(places[named], c.Schemes))
+	to.url, err = url.Parse(service.CopyLocation(places[named], c.Schemes))
 	if err != nil || to.url.Host == "" || slices.Contains([]string{"", "/"}, to.url.Path) {
 		return to, fmt.Errorf("%s doesn't say where %s is to have %s", c.api.Title(), u.Element, named)
 	}

@@ -10,7 +10,7 @@ import (
 
 	"starling/api/ivoa"
 	"starling/federation/catalogue"
-	"starling/federation/catalogue/internal/rse"
+	"starling/federation/catalogue/internal/service"
 	"starling/federation/text"
 )
 
@@ -62,7 +62,7 @@ func (c *Client) found(f file, asked did) (ivoa.FoundFile, error) {
 		return ivoa.FoundFile{}, fmt.Errorf("a file of %s is called %.200q in Rucio, and there can't be such a path", asked, f.did)
 	}
 	copies := c.copies(f)
-	return ivoa.FoundFile{Name: f.NameIn(asked, copies), Size: max(0, f.Bytes), Checksums: rse.Checksums(f.Adler32, f.MD5), Copies: copies}, nil
+	return ivoa.FoundFile{Name: f.NameIn(asked, copies), Size: max(0, f.Bytes), Checksums: service.Checksums(f.Adler32, f.MD5), Copies: copies}, nil
 }
 
 // copies are those that are there, whole and as files of their own: one at each storage element.
@@ -76,7 +76,7 @@ func (c *Client) copies(f file) (copies []ivoa.FoundCopy) {
 		if r.Element == "" || told && state != available || r.Extract {
 			continue
 		}
-		copies = rse.Add(copies, ivoa.FoundCopy{Element: text.Line(r.Element, 100), Location: rse.Location(at, c.Schemes), Tape: r.Type == "TAPE"})
+		copies = service.AddCopy(copies, ivoa.FoundCopy{Element: text.Line(r.Element, 100), Location: service.CopyLocation(at, c.Schemes), Tape: r.Type == "TAPE"})
 	}
 	return copies
 }

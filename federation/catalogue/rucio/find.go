@@ -9,7 +9,6 @@ import (
 
 	"starling/api/ivoa"
 	"starling/federation/catalogue"
-	"starling/federation/catalogue/internal/rse"
 	"starling/federation/catalogue/internal/service"
 )
 
@@ -44,7 +43,7 @@ type query struct {
 
 // replicas lists the files that an identifier stands for.
 func (c *Client) replicas(ctx context.Context, of did, as catalogue.Tokens) ([]file, error) {
-	q := query{DIDs: []did{of}, Schemes: rse.Schemes(), Near: c.Near}
+	q := query{DIDs: []did{of}, Schemes: service.StorageSchemes(), Near: c.Near}
 	var files []file
 	err := c.api.Read(ctx, as, service.Request{Method: http.MethodPost, Path: "replicas/list", Body: q, Accept: "application/x-json-stream"},
 		func(body io.Reader) (err error) {

@@ -10,7 +10,6 @@ import (
 
 	"starling/api/ivoa"
 	"starling/federation/catalogue"
-	"starling/federation/catalogue/internal/rse"
 	"starling/federation/catalogue/internal/service"
 )
 
@@ -80,7 +79,7 @@ func (c *Client) has(ctx context.Context, as catalogue.Tokens, u Upload) (bool, 
 		if err != nil {
 			return false, err
 		}
-		same = !slices.ContainsFunc(rse.Checksums(files[0].Adler32, files[0].MD5), func(sum ivoa.Checksum) bool { return sum != sums[sum.Type] })
+		same = !slices.ContainsFunc(service.Checksums(files[0].Adler32, files[0].MD5), func(sum ivoa.Checksum) bool { return sum != sums[sum.Type] })
 	}
 	if !same {
 		return false, fmt.Errorf("%w: there are other data called %s already; choose another name", ErrRefused, u.did())

@@ -11,7 +11,6 @@ import (
 
 	"starling/api/ivoa"
 	"starling/federation/catalogue"
-	"starling/federation/catalogue/internal/rse"
 	"starling/federation/catalogue/internal/service"
 	"starling/federation/identity"
 )
@@ -82,13 +81,13 @@ func reason(answer []byte) (kind, why string) {
 
 // Knows implements catalogue.Catalogue.
 func (c *Client) Knows(d ivoa.DataResource) bool {
-	named, endpoint := rse.Asked(d)
-	return named != rse.DID{} && endpoint == ""
+	named, endpoint := service.AskedDID(d)
+	return named != service.DID{} && endpoint == ""
 }
 
 // asked is what a resource is called in SRCNet.
-func (c *Client) asked(d ivoa.DataResource) (rse.DID, error) {
-	named, _ := rse.Asked(d)
+func (c *Client) asked(d ivoa.DataResource) (service.DID, error) {
+	named, _ := service.AskedDID(d)
 	if !c.Knows(d) || !named.Usable() {
 		return named, catalogue.Unknown("%.200q can't be data in SRCNet", named)
 	}
@@ -96,7 +95,7 @@ func (c *Client) asked(d ivoa.DataResource) (rse.DID, error) {
 }
 
 // pathOf is that of data in URLs, which keep the slashes of names.
-func pathOf(d rse.DID) string {
+func pathOf(d service.DID) string {
 	parts := strings.Split(d.Scope+"/"+d.Name, "/")
 	for i, part := range parts {
 		parts[i] = url.PathEscape(part)

@@ -12,7 +12,6 @@ import (
 
 	"starling/api/ivoa"
 	"starling/federation/catalogue"
-	"starling/federation/catalogue/internal/rse"
 	"starling/federation/catalogue/internal/service"
 	"starling/federation/text"
 )
@@ -35,7 +34,7 @@ type place struct {
 
 // file is one of those that data stand for.
 type file struct {
-	rse.DID
+	service.DID
 	copies []ivoa.FoundCopy
 	bytes  int64
 	sums   []ivoa.Checksum
@@ -55,7 +54,7 @@ func (c *Client) Find(ctx context.Context, d ivoa.DataResource, as catalogue.Tok
 	return found, err
 }
 
-func (c *Client) files(ctx context.Context, asked rse.DID, as catalogue.Tokens) ([]*file, error) {
+func (c *Client) files(ctx context.Context, asked service.DID, as catalogue.Tokens) ([]*file, error) {
 	places, err := c.locate(ctx, asked, as)
 	if err != nil {
 		return nil, err
@@ -73,7 +72,7 @@ func (c *Client) files(ctx context.Context, asked rse.DID, as catalogue.Tokens) 
 }
 
 // locate lists the places that have data, the nearest first where the service can tell.
-func (c *Client) locate(ctx context.Context, asked rse.DID, as catalogue.Tokens) (places []place, err error) {
+func (c *Client) locate(ctx context.Context, asked service.DID, as catalogue.Tokens) (places []place, err error) {
 	for _, sort := range []string{"nearest_by_ip", "random"} {
 		err = c.api.Ask(ctx, as, service.Request{Method: http.MethodGet, Path: "data/locate/" + pathOf(asked), Query: url.Values{"sort": {sort}}}, &places)
 		if service.Refused(err).Status < 500 {
@@ -90,8 +89,8 @@ func (c *Client) locate(ctx context.Context, asked rse.DID, as catalogue.Tokens)
 }
 
 // sort puts the copies of each file together.
-func (c *Client) sort(asked rse.DID, places []place) (files []*file, err error) {
-	known := map[rse.DID]*file{}
+func (c *Client) sort(asked service.DID, places []place) (files []*file, err error) {
+	known := map[service.DID]*file{}
 	for _, p := range places {
 		for _, replica := range p.Replicas {
 			named := asked
@@ -109,7 +108,7 @@ func (c *Client) sort(asked rse.DID, places []place) (files []*file, err error) 
 				f = &file{DID: named}
 				known[named], files = f, append(files, f)
 			}
-			f.copies = rse.Add(f.copies, ivoa.FoundCopy{Element: text.Line(p.Element, 100), Location: rse.Location(replica, c.Schemes)})
+			f.copies = service.AddCopy(f.copies, ivoa.FoundCopy{Element: text.Line(p.Element, 100), Location: service.CopyLocation(replica, c.Schemes)})
 		}
 	}
 	if len(files) == 0 {
@@ -121,7 +120,7 @@ func (c *Client) sort(asked rse.DID, places []place) (files []*file, err error) 
 // didOf finds the name of a file in the URL of a copy. Rucio has files below their scope and two
 // directories that follow from the name, by which it is known for sure. Elsewhere a file is called as
 // its path goes on after the scope, or ends.
-func didOf(replica, scope string) rse.DID {
+func didOf(replica, scope string) service.DID {
 	path := replica
 	if u, err := url.Parse(replica); err == nil {
 		path = u.Path
@@ -133,7 +132,7 @@ func didOf(replica, scope string) rse.DID {
 		}
 		tried++
 		name := strings.Join(parts[i+2:], "/")
-		for _, at := range []rse.DID{{Scope: parts[i-1], Name: name}, {Scope: scope, Name: name}} { // some scopes are several directories
+		for _, at := range []service.DID{{Scope: parts[i-1], Name: name}, {Scope: scope, Name: name}} { // some scopes are several directories
 			sum := md5.Sum([]byte(at.String()))
 			if digits := hex.EncodeToString(sum[:2]); parts[i] == digits[:2] && parts[i+1] == digits[2:] {
 				return at
@@ -141,9 +140,9 @@ func didOf(replica, scope string) rse.DID {
 		}
 	}
 	if _, after, found := strings.Cut(path, "/"+scope+"/"); found {
-		return rse.DID{Scope: scope, Name: after}
+		return service.DID{Scope: scope, Name: after}
 	}
-	return rse.DID{Scope: scope, Name: parts[len(parts)-1]}
+	return service.DID{Scope: scope, Name: parts[len(parts)-1]}
 }
 
 // size asks for what Rucio knows of a file. Not all have it, and it isn't needed.
@@ -157,6 +156,6 @@ func (c *Client) size(ctx context.Context, f *file, as catalogue.Tokens) error {
 	if err != nil {
 		return ctx.Err()
 	}
-	f.bytes, f.sums = max(0, known.Bytes), rse.Checksums(known.Adler32, known.MD5)
+	f.bytes, f.sums = max(0, known.Bytes), service.Checksums(known.Adler32, known.MD5)
 	return nil
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"starling/federation/catalogue/internal/rse"
+	"starling/federation/catalogue/internal/service"
 )
 
 // Whatever the service answers, files have names that can be paths, and jobs don't end twice.
@@ -16,7 +16,7 @@ func FuzzAnswers(f *testing.F) {
 	f.Add(`[{"is_dataset":false,"replicas":["davs://x/a"]},{"replicas":null}]`, `{"status":"MOVING","info":"7/3"}`)
 	f.Add(`[]`, `{"status":"FAILED","error_message":"\u001b[31m","info":{"a":1}}`)
 	c := New(Options{})
-	asked := rse.DID{Scope: "testing", Name: "obs1"}
+	asked := service.DID{Scope: "testing", Name: "obs1"}
 	f.Fuzz(func(t *testing.T, located, going string) {
 		var places []place
 		if json.Unmarshal([]byte(located), &places) == nil {

@@ -14,7 +14,6 @@ import (
 
 	"starling/api/ivoa"
 	"starling/federation/catalogue"
-	"starling/federation/catalogue/internal/rse"
 	"starling/federation/catalogue/internal/service"
 	"starling/federation/identity"
 	"starling/federation/text"
@@ -25,7 +24,7 @@ var errNoArea = errors.New("staging needs the UUID of the site's storage area; i
 // job is what is remembered of a request to stage data. The service only says how it goes.
 type job struct {
 	id      string
-	data    rse.DID
+	data    service.DID
 	element string
 	session string
 }
@@ -37,7 +36,7 @@ func (j job) String() string {
 
 func parseJob(text string) (job, error) {
 	values, err := url.ParseQuery(text)
-	j := job{values.Get("job"), rse.DID{Scope: values.Get("scope"), Name: values.Get("name")}, values.Get("element"), values.Get("session")}
+	j := job{values.Get("job"), service.DID{Scope: values.Get("scope"), Name: values.Get("name")}, values.Get("element"), values.Get("session")}
 	if err != nil || j.id == "" || !j.data.Usable() {
 		return job{}, fmt.Errorf("%.200q is no job of staging data", text)
 	}

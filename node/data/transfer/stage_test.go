@@ -17,7 +17,6 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
-	"starling/federation/address"
 	"starling/federation/outbound"
 )
 
@@ -247,7 +246,7 @@ func TestLoopbackIsForbiddenUnlessAllowed(t *testing.T) {
 }
 
 func TestSitesOwnAddressMayBeAllowed(t *testing.T) {
-	ranges, _, err := address.ParseRanges([]string{"127.0.0.0/8"})
+	ranges, _, err := outbound.ParseRanges([]string{"127.0.0.0/8"})
 	require.NoError(t, err)
 	_, err = fetchOne(t, whole, Request{}, func(o *Options) { o.AllowPrivate, o.Allow = false, ranges })
 	require.NoError(t, err)

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"starling/federation/address"
+	"starling/federation/outbound"
 	"starling/node/data/tree"
 )
 
@@ -20,7 +20,7 @@ type Options struct {
 	// addresses, where clouds keep their credentials, are never allowed.
 	AllowPrivate bool
 	// Allow are addresses of the site's own that are open to it all the same.
-	Allow address.Ranges
+	Allow outbound.Ranges
 	// Node makes requests to the executor's own node, for files that users have sent
 	// there; nil: there are none.
 	Node func(*http.Request) (*http.Response, error)

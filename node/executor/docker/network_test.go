@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/api/despatch"
-	"starling/federation/address"
+	"starling/federation/outbound"
 	"starling/node/executor"
 	"starling/node/executor/executortest"
 )
@@ -27,7 +27,7 @@ func TestChangedNetworkHoldsForNewContainersAtOnceAndLeavesOthersTheirs(t *testi
 
 	next := newBackend(t, root, func(o *Options) { o.Network = NetworkInternal })
 	former := background(t, next, adopted(t, next))
-	admitted, _, err := address.ParseRanges(next.Origins())
+	admitted, _, err := outbound.ParseRanges(next.Origins())
 	require.NoError(t, err)
 	there, err := netip.ParseAddrPort(strings.TrimPrefix(former.connector(t).Origin, "http://"))
 	require.NoError(t, err)

@@ -17,7 +17,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"starling/api/despatch"
-	"starling/federation/address"
+	"starling/federation/outbound"
 	"starling/node/executor/container"
 	"starling/node/executor/shim"
 	"starling/node/executor/work"
@@ -120,7 +120,7 @@ func (e *errand) open(dir work.Dir) (*doors, error) {
 
 // hostIn is this machine's address in some networks: its loopback one only if there is no other.
 func hostIn(networks []string) (netip.Addr, error) {
-	ranges, _, err := address.ParseRanges(networks)
+	ranges, _, err := outbound.ParseRanges(networks)
 	if err != nil {
 		return netip.Addr{}, err
 	}

@@ -54,7 +54,7 @@ type Options struct {
 	// their image is one of Images.
 	Containers rootless.Runtime
 	// Networks are where the machines on which Prepare's programs run have addresses at which
-	// users reach them, as address.ParseRange reads them. Without any, nobody reaches them.
+	// users reach them, as outbound.ParseRange reads them. Without any, nobody reaches them.
 	Networks []string
 	// UnshareNetwork takes the network from sandboxed programs.
 	UnshareNetwork bool

@@ -3,7 +3,7 @@ package client
 import (
 	"context"
 
-	"starling/node/chronicle/told"
+	"starling/node/explain/told"
 )
 
 // Explanation tells what became of a session, and why it waited.

@@ -16,7 +16,7 @@ type Refusal struct {
 	Status  int
 	Kind    string // as the service calls it; may be empty
 	Why     string // in its words
-	// Location is where it sends whoever asks.
+	// CopyLocation is where it sends whoever asks.
 	Location string
 }
 

@@ -1,5 +1,6 @@
 // Package service asks the web services behind catalogues on behalf of users. What comes back is
-// bounded in time and size, and taken whole or not at all.
+// bounded in time and size, and taken whole or not at all. rse.go reads what Rucio and the services
+// built on it say about files and their replicas.
 package service
 
 import (

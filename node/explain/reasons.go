@@ -1,0 +1,380 @@
+package explain
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"starling/accounting"
+	"starling/api/ivoa"
+	"starling/node/store"
+	"starling/scheduling"
+)
+
+// explain gives a chapter its reasons.
+func (t *teller) explain(c *Chapter, place int) {
+	last := place == len(t.out.Chapters)-1
+	switch c.Phase {
+	case phaseOffered:
+		t.offered(c)
+		return // what its trail says there says nothing more
+	case phaseWaiting:
+		began := !last && !store.Terminal(ivoa.SessionPhase(t.out.Chapters[place+1].Phase))
+		t.waited(c, last, began)
+	case phaseDespatched:
+		t.despatched(c)
+	case phasePreparing:
+		t.prepared(c)
+	case phaseReleasing:
+		t.released(c)
+	}
+	t.queued(c, last)
+	t.outages(c, last)
+	t.events(c, last)
+}
+
+// queued says how long an executor's batch system had a session wait, and why.
+func (t *teller) queued(c *Chapter, last bool) {
+	if t.Session == nil || c.Phase == phaseWaiting {
+		return
+	}
+	for _, w := range t.waits(scheduling.Instant(c.From).Add(1), t.end(c)) {
+		if w.Cause == store.Queued {
+			t.inQueue(seconds(w.At.Sub(w.From)), w.Why)
+			template, pairs := said("it waited in the queue of a batch system for {time}", w.Why, "time", span(seconds(w.At.Sub(w.From))))
+			t.add(c, w.At, kindWait, template, pairs...)
+		}
+	}
+	a := t.Session.Attempt
+	if !last || a.Queued == 0 {
+		return
+	}
+	t.inQueue(seconds(t.Now.Sub(a.Queued)), a.Why)
+	template, pairs := said("it has waited in the queue of a batch system for {time}", a.Why, "time", span(seconds(t.Now.Sub(a.Queued))))
+	if a.Begins > t.Now {
+		template, pairs = template+"; it is expected to begin at {start}", append(pairs, "start", instant(a.Begins))
+	}
+	t.add(c, t.Now, kindWait, template, pairs...)
+}
+
+// inQueue counts a time in the queue of a batch system.
+func (t *teller) inQueue(seconds float64, why string) {
+	t.queue.seconds += seconds
+	if seconds > t.queue.longest {
+		t.queue.longest, t.queue.why = seconds, why
+	}
+}
+
+// said adds what somebody said, if anything.
+func said(template, why string, pairs ...string) (string, []string) {
+	if why == "" {
+		return template, pairs
+	}
+	return template + ": {reason}", append(pairs, "reason", why)
+}
+
+// add adds a reason to a chapter.
+func (t *teller) add(c *Chapter, at scheduling.Instant, kind, template string, pairs ...string) {
+	c.Reasons = append(c.Reasons, ivoa.NewMessage(at.Time(), ivoa.LevelInfo, kind, template, pairs...))
+}
+
+// offered says who asked, what was offered, and why not elsewhere.
+func (t *teller) offered(c *Chapter) {
+	if t.Session == nil {
+		return
+	}
+	s, at := t.Session, scheduling.Instant(c.From)
+	if t.Set != nil && t.Set.For.Node != "" {
+		t.add(c, at, kindEvent, "asked by {user} at {node}, which put this offer beside those of other sites; its offer set {set} says how it ranks there",
+			"user", string(s.Owners.User.ID), "node", string(t.Set.For.Node), "set", t.Set.For.Set.String())
+	} else {
+		t.add(c, at, kindEvent, "asked by {user} here", "user", string(s.Owners.User.ID))
+	}
+	for _, m := range s.Messages {
+		if scheduling.InstantOf(m.Time.Time) == s.Created && (m.Level == ivoa.LevelInfo || m.Level == ivoa.LevelWarn) {
+			c.Reasons = append(c.Reasons, m)
+		}
+	}
+	if t.Set != nil {
+		c.Reasons = append(c.Reasons, t.Set.Messages...)
+	}
+}
+
+// waited says why a session began no earlier.
+func (t *teller) waited(c *Chapter, last, began bool) {
+	from, until := scheduling.Instant(c.From), t.end(c)
+	var plan scheduling.Instant
+	for _, w := range t.waits(from, until) {
+		if w.Cause == store.Queued { // that was after its despatch
+			continue
+		}
+		if w.Cause == store.After {
+			t.add(c, w.At, kindWait, "it was to begin after session {session}, which ended {time} later", "session", w.Why, "time", span(seconds(w.At.Sub(w.From))))
+			continue
+		}
+		if w.Cause == store.Nobody || w.Cause == store.Crowded || w.Cause == store.Unpaid {
+			if w.At.Sub(w.From) < scheduling.Second { // it took a moment
+				continue
+			}
+			template, pairs := late(w)
+			t.add(c, w.At, kindWait, template, pairs...)
+			continue
+		}
+		template, pairs := because(w)
+		t.add(c, w.At, kindWait, template, pairs...)
+		plan = w.Until
+	}
+	begun := until.Add(t.preparing())
+	if plan > 0 && began && begun.Add(scheduling.Second) < plan {
+		t.add(c, until, kindEvent, "it began {time} sooner than it was booked: there was room earlier", "time", span(seconds(plan.Sub(begun))))
+	}
+	if last && t.Session != nil && t.Session.Array != nil {
+		for _, before := range t.Session.Array.After {
+			t.add(c, until, kindWait, "it begins when session {session} is completed", "session", before.String())
+		}
+	}
+	if last && t.Present != nil {
+		t.present(c)
+	}
+}
+
+// waits are the reasons that were noted within a time.
+func (t *teller) waits(from, until scheduling.Instant) (list []store.Wait) {
+	if t.Session == nil {
+		return nil
+	}
+	for _, w := range t.Session.Waited {
+		if w.At >= from && w.At <= until {
+			list = append(list, w)
+		}
+	}
+	return list
+}
+
+// because is why a start was booked for when it was.
+func because(w store.Wait) (template string, pairs []string) {
+	template, pairs = "its start was booked for {start}: ", []string{"start", instant(w.Until)}
+	switch w.Cause {
+	case store.Wanted:
+		return template + "the request, or the price that was offered, lets it begin no earlier", pairs
+	case store.Brought:
+		return template + "its data have to be brought to the site first", pairs
+	case store.Chosen:
+		return template + "the offer that was accepted begins later, for less or with more", pairs
+	case store.Closed:
+		return template + "its executor doesn't work before", pairs
+	case store.Taken:
+		pairs = append(pairs, "resources", enumerate(w.Lacks))
+		switch {
+		case w.More:
+			return template + "until then too little was free of {resources}, with more than {count} other bookings and open offers ending before", append(pairs, "count", count(w.Others))
+		case w.Others == 1:
+			return template + "until then another booking or open offer had too much of {resources}", pairs
+		case w.Others > 1:
+			return template + "until then {count} other bookings and open offers had too much of {resources}", append(pairs, "count", count(w.Others))
+		}
+		return template + "until then too little was free of {resources}", pairs
+	case store.Behind:
+		return agreeing(w.Others, "{count} job was", "{count} jobs were") + " ahead of it in the queue when it was accepted", []string{"count", count(w.Others)}
+	case store.Gave:
+		return "its start moved to {start}: a session that was to begin before it was late, and came first", pairs
+	case store.Moved:
+		return "its start moved to {start}", pairs
+	}
+	return template + "there was no room earlier when it was offered", pairs
+}
+
+// late is why a session that was due wasn't despatched then.
+func late(w store.Wait) (template string, pairs []string) {
+	template, pairs = "it was due at {due}, and ", []string{"due", instant(w.From), "time", span(seconds(w.At.Sub(w.From)))}
+	switch w.Cause {
+	case store.Crowded:
+		return template + "the session before it took {time} longer", pairs
+	case store.Unpaid:
+		return template + "its cost was held {time} later", pairs
+	}
+	return template + "for {time} no executor that can run it asked for work", pairs
+}
+
+// present says what a session waits for now.
+func (t *teller) present(c *Chapter) {
+	s, p := t.Session, t.Present
+	start := s.Plan.RunStart()
+	switch {
+	case s.Outlook != nil:
+		template, pairs := t.outlook()
+		t.add(c, t.Now, kindWait, template, pairs...)
+	case s.Times.Unpaid:
+		t.add(c, t.Now, kindWait, "it waits until the cost of its next execution is held")
+	case s.Plan.Start > t.Now:
+		t.add(c, t.Now, kindEvent, "it is expected to begin at {start}, in {time}", "start", instant(start), "time", span(seconds(start.Sub(t.Now))))
+	default:
+		template, pairs := "it has been due since {due}; ", []string{"due", instant(s.Plan.Start)}
+		switch {
+		case p.Able > 0 && p.Closed:
+			template += "its executors take no work at present"
+		case p.Able > 0:
+			template += agreeing(p.Able, "{able} executor can run it, but has not asked for work", "{able} executors can run it, but none has asked for work")
+		default:
+			template += "no executor that can run it is connected"
+		}
+		if p.Away > 0 {
+			template += agreeing(p.Away, "; {away} is out of contact", "; {away} are out of contact")
+		}
+		if p.Unable > 0 {
+			template += "; {unable} can't run it"
+		}
+		t.add(c, t.Now, kindWait, template, append(pairs, "able", count(p.Able), "away", count(p.Away), "unable", count(p.Unable))...)
+	}
+}
+
+// outlook says where a queued session stands today.
+func (t *teller) outlook() (template string, pairs []string) {
+	o, start := t.Session.Outlook, t.Session.Plan.RunStart()
+	switch o.Reason {
+	case scheduling.OnHold:
+		return "it is held; `starling release {session}` lets it start", []string{"session", t.Session.ID.String()}
+	case scheduling.NoCapacity:
+		template = "it is next in the queue, and too little is free"
+	case scheduling.TooEarly:
+		template = "its earliest start hasn't come"
+	case scheduling.CoresKept:
+		template = "the free cores are kept for short jobs"
+	case scheduling.NoExecutor:
+		template = "no executor that can run it is connected"
+	default:
+		template = agreeing(o.Ahead, "{count} job is", "{count} jobs are") + " ahead of yours"
+	}
+	return template + "; the estimated start is {start}, in {time}",
+		[]string{"count", count(o.Ahead), "start", instant(start), "time", span(seconds(start.Sub(t.Now)))}
+}
+
+// agreeing is the template whose words agree with a number.
+func agreeing(n int, one, many string) string {
+	if n == 1 {
+		return one
+	}
+	return many
+}
+
+// despatched says what an executor did that reported nothing yet.
+func (t *teller) despatched(c *Chapter) {
+	a := t.attempt(c.Attempt)
+	if a == nil {
+		return
+	}
+	who := a.ExecutorName
+	if who == "" {
+		who = "an executor"
+	}
+	t.add(c, scheduling.Instant(c.From), kindEvent, "attempt {attempt}: given to {executor} of {node}", "attempt", count(a.Attempt), "executor", who, "node", string(a.Node))
+	if ran := a.Ended - a.Started; a.Started > 0 && ran > 0 && !t.wasQueued(a) {
+		t.add(c, scheduling.Instant(a.Started), kindEvent, "it ran for {time} by its executor's clock", "time", span(seconds(scheduling.Span(ran))))
+	}
+	if a.Phase == accounting.Stalled {
+		why := "the lease was lost"
+		for _, n := range a.Notes {
+			if _, reason, _ := strings.Cut(n.Text, ": "); n.Time == a.Stalled && reason != "" { // behind "is lost"
+				why = reason
+			}
+		}
+		t.add(c, scheduling.Instant(a.Stalled), kindEvent, "it was STALLED at {time}: {reason}", "time", instant(scheduling.Instant(a.Stalled)), "reason", why)
+	}
+}
+
+// wasQueued reports whether an attempt was in the queue of a batch system, which its executor's
+// clock counts.
+func (t *teller) wasQueued(a *accounting.HistoryEntry) bool {
+	return slices.ContainsFunc(t.waits(scheduling.Instant(a.Opened), t.Now), func(w store.Wait) bool {
+		return w.Cause == store.Queued && w.From <= scheduling.Instant(a.Ended)
+	})
+}
+
+// attempt is the one of a number; nil if it isn't on record.
+func (t *teller) attempt(number int) *accounting.HistoryEntry {
+	i := slices.IndexFunc(t.Attempts, func(a accounting.HistoryEntry) bool { return a.Attempt == number })
+	if i < 0 {
+		return nil
+	}
+	return &t.Attempts[i]
+}
+
+// outages says when the node was down.
+func (t *teller) outages(c *Chapter, last bool) {
+	if t.Session == nil || last && store.Terminal(t.Session.Phase) {
+		return
+	}
+	for _, o := range t.Outages {
+		if o.From < t.end(c) && o.Until > scheduling.Instant(c.From) {
+			t.add(c, o.Until, kindWait, "{node} was down from {from} to {until}", "node", string(t.Node), "from", instant(o.From), "until", instant(o.Until))
+		}
+	}
+}
+
+// events are what the session's trail says of a time; at its end, what its messages do.
+func (t *teller) events(c *Chapter, last bool) {
+	if t.Session == nil {
+		t.failure(c, last)
+		return
+	}
+	told := map[string]bool{}
+	for _, step := range t.Session.Trail {
+		if step.Message == "" {
+			continue
+		}
+		told[step.Message] = true
+		if step.At >= scheduling.Instant(c.From) && (step.At < t.end(c) || last) {
+			t.add(c, step.At, kindEvent, "{event}", "event", step.Message)
+		}
+	}
+	if !last || !store.Terminal(t.Session.Phase) {
+		return
+	}
+	for _, m := range t.Session.Messages {
+		if at := scheduling.InstantOf(m.Time.Time); at >= scheduling.Instant(c.From) && !told[m.Text] && at > t.Session.Created {
+			c.Reasons = append(c.Reasons, m)
+		}
+	}
+}
+
+// failure is why an attempt failed of which nothing else is known.
+func (t *teller) failure(c *Chapter, last bool) {
+	a := t.attempt(c.Attempt)
+	if a == nil || !last {
+		return
+	}
+	for _, n := range a.Notes {
+		t.add(c, scheduling.Instant(n.Time), kindEvent, "attempt {attempt}: {event}", "attempt", count(a.Attempt), "event", n.Text)
+	}
+	if a.Failure == nil {
+		return
+	}
+	text, code := "attempt {attempt}: {event}", strconv.Itoa(a.Failure.Code)
+	if !strings.HasSuffix(a.Failure.Message, " "+code) { // as "exit status 3" does
+		text += " (code {code})"
+	}
+	t.add(c, ended(*a), kindEvent, text, "attempt", count(a.Attempt), "event", a.Failure.Message, "code", code)
+}
+
+// end is when a chapter ended, or else now.
+func (t *teller) end(c *Chapter) scheduling.Instant {
+	if c.Until > 0 {
+		return scheduling.Instant(c.Until)
+	}
+	return t.Now
+}
+
+func (t *teller) preparing() scheduling.Span {
+	if t.Session == nil {
+		return 0
+	}
+	return t.Session.Plan.Preparing
+}
+
+// enumerate names things as people do: cores, memory and gpus.
+func enumerate(names []string) string {
+	if len(names) < 2 {
+		return strings.Join(names, "")
+	}
+	return strings.Join(names[:len(names)-1], ", ") + " and " + names[len(names)-1]
+}
