@@ -8,6 +8,7 @@ import (
 	"starling/consensus/boltfile"
 	"starling/consensus/entries"
 	"starling/consensus/statedb"
+	"starling/federation/backoff"
 )
 
 // drain is the log's one goroutine: batch after batch, until the context ends
@@ -15,7 +16,7 @@ import (
 func (l *Local) drain(ctx context.Context) {
 	defer close(l.done)
 	defer l.end()
-	retry := firstRetry
+	retry := backoff.Backoff{Min: firstRetry, Max: maxRetry}
 	for ctx.Err() == nil {
 		more, err := l.step()
 		if l.settle(err) {
@@ -27,13 +28,12 @@ func (l *Local) drain(ctx context.Context) {
 			l.fail(err)
 			return
 		case err != nil:
-			l.log.Warn("log could not be written; trying again", "error", err, "wait", retry)
-			sleep(ctx, retry, nil)
-			retry = min(2*retry, maxRetry)
+			l.log.Warn("log could not be written; trying again", "error", err, "wait", retry.Peek())
+			retry.Wait(ctx)
 		case more:
-			retry = firstRetry
+			retry.Reset()
 		default:
-			retry = firstRetry
+			retry.Reset()
 			awaitWork(ctx, l.outbox.Wake, l.hurry, l.linger)
 		}
 	}

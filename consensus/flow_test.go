@@ -18,6 +18,7 @@ import (
 	"starling/consensus/consensustest"
 	"starling/consensus/entries"
 	"starling/consensus/outbox"
+	"starling/federation/backoff"
 )
 
 // muddle is a way to the leader on which what is sent together arrives in any
@@ -40,7 +41,7 @@ func (m *muddle) Forward(ctx context.Context, node string, request []byte) ([]by
 	m.mu.Lock()
 	delay, fate := time.Duration(m.rng.IntN(3000))*time.Microsecond, m.rng.Float64()
 	m.mu.Unlock()
-	sleep(ctx, delay, nil)
+	backoff.Sleep(ctx, delay)
 	if fate < m.loss/2 {
 		return nil, consensustest.ErrLost
 	}
@@ -126,7 +127,7 @@ type overtaking struct {
 
 func (o *overtaking) Forward(ctx context.Context, node string, request []byte) ([]byte, error) {
 	if request[0] == askSubmit {
-		sleep(ctx, time.Second/time.Duration(o.sent.Add(1)), nil)
+		backoff.Sleep(ctx, time.Second/time.Duration(o.sent.Add(1)))
 	}
 	return o.Forwarder.Forward(ctx, node, request)
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"starling/consensus/entries"
+	"starling/federation/backoff"
 )
 
 // Leave takes this node out of the log for good: when its outbox is applied, and
@@ -30,12 +31,13 @@ func (r *admission) Expel(ctx context.Context, node string) error {
 }
 
 func (r *admission) takeOut(ctx context.Context, node string) error {
-	for wait := firstRetry; ; wait = min(2*wait, r.timing.Heartbeat) {
+	retry := backoff.Backoff{Min: firstRetry, Max: r.timing.Heartbeat}
+	for {
 		err := r.askToLeave(ctx, node)
 		if err == nil || errors.Is(err, entries.ErrRefused) || errors.Is(err, entries.ErrClosed) {
 			return err
 		}
-		sleep(ctx, wait, r.closing.Done())
+		backoff.SleepOrWake(ctx, retry.Next(), r.closing.Done())
 		switch {
 		case ctx.Err() != nil:
 			return errors.Join(ctx.Err(), err)

@@ -16,6 +16,7 @@ import (
 
 	"starling/consensus/boltfile"
 	"starling/consensus/entries"
+	"starling/federation/backoff"
 )
 
 // LogFile is the name of the replicated log's own file in the data directory.
@@ -129,13 +130,14 @@ func (s *LogStore) DeleteRange(low, high uint64) error {
 // term, so that it waits for the disk instead; it is deaf meanwhile, as a node
 // that can't remember its votes should be.
 func (s *LogStore) SetUint64(key []byte, value uint64) error {
-	for wait := firstRetry; ; wait = min(2*wait, time.Second) {
+	retry := backoff.Backoff{Min: firstRetry, Max: time.Second}
+	for {
 		err := s.change(func() error { return s.LogDisk.SetUint64(key, value) })
 		s.tell(err)
 		if err == nil || !bytes.Equal(key, termKey) {
 			return err
 		}
-		sleep(s.Closing, wait, nil)
+		retry.Wait(s.Closing)
 		if s.Closing.Err() != nil {
 			return nil // the transport is closed: nobody will hear of this term
 		}

@@ -14,6 +14,7 @@ import (
 	"starling/consensus/boltfile"
 	"starling/consensus/entries"
 	"starling/consensus/statedb"
+	"starling/federation/backoff"
 )
 
 // stateMachine is raft's state machine: what is committed goes to the state, many
@@ -97,7 +98,8 @@ func (m *stateMachine) insist(do func() error) error {
 	if m.broken != nil {
 		return m.broken
 	}
-	for wait := firstRetry; ; wait = min(2*wait, maxRetry) {
+	retry := backoff.Backoff{Min: firstRetry, Max: maxRetry}
+	for {
 		err := boltfile.Guard(do)
 		if m.Closing.Err() == nil {
 			m.Settle(err)
@@ -109,7 +111,7 @@ func (m *stateMachine) insist(do func() error) error {
 			m.broken = err
 			return err
 		}
-		sleep(m.Closing, wait, nil)
+		retry.Wait(m.Closing)
 		if m.Closing.Err() != nil {
 			m.broken = entries.ErrClosed // what follows must not be applied either
 			return m.broken

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"starling/federation/backoff"
 )
 
 // patientTransport is raft's transport, but that a leader waits for a follower that can't be
@@ -42,13 +44,13 @@ func (p *patientTransport) AppendEntries(id raft.ServerID, target raft.ServerAdd
 			p.heard.Store(id, time.Now())
 		}
 		if err == nil && notStored(args, answer) {
-			sleep(p.Closing, fullPace, nil)
+			backoff.Sleep(p.Closing, fullPace)
 			answer.NoRetryBackoff = true
 		}
 		if err == nil || !errors.As(err, new(unreachable)) || !p.wanted(id, args.Term) {
 			return err
 		}
-		sleep(p.Closing, p.Pace, nil)
+		backoff.Sleep(p.Closing, p.Pace)
 	}
 }
 

@@ -3,6 +3,8 @@ package consensus
 import (
 	"context"
 	"time"
+
+	"starling/federation/backoff"
 )
 
 // awaitWork waits for work, and then lingers a little for more of it.
@@ -13,22 +15,11 @@ func awaitWork(ctx context.Context, wake, hurry <-chan struct{}, linger time.Dur
 		return
 	}
 	if linger > 0 {
-		sleep(ctx, linger, hurry)
+		backoff.SleepOrWake(ctx, linger, hurry)
 	}
 }
 
-// sleep waits, but no longer than the context, or than a token takes to come.
-func sleep(ctx context.Context, d time.Duration, early <-chan struct{}) {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-early:
-	case <-ctx.Done():
-	}
-}
-
-// The wait before something that failed is tried again, doubled each time.
+// The bounds of the back-off after a failure.
 const (
 	firstRetry = 50 * time.Millisecond
 	maxRetry   = 5 * time.Second

@@ -18,6 +18,7 @@ import (
 
 	"starling/consensus/boltfile"
 	"starling/consensus/statedb"
+	"starling/federation/backoff"
 )
 
 // snapshots is raft's store of snapshots, of which there is one: the state. To
@@ -126,7 +127,7 @@ func (s *snapshots) pace() error {
 	s.sent, s.again = index, time.Now().Add(max(0, wait)+resendAfter)
 	s.mu.Unlock()
 	if wait > 0 {
-		sleep(s.closing, wait, nil)
+		backoff.Sleep(s.closing, wait)
 	}
 	return s.closing.Err()
 }

@@ -13,6 +13,7 @@ import (
 	"starling/consensus/entries"
 	"starling/consensus/outbox"
 	"starling/consensus/statedb"
+	"starling/federation/backoff"
 )
 
 // The bounds of a group that a node hands to the leader: an entry's.
@@ -48,7 +49,7 @@ type submitter struct {
 func (r *submitter) submitAll(ctx context.Context, done chan struct{}) {
 	defer close(done)
 	defer r.end()
-	retry := firstRetry
+	retry := backoff.Backoff{Min: firstRetry, Max: r.timing.Heartbeat}
 	sent := r.progressed()
 	for ctx.Err() == nil {
 		answered, err := r.flow(ctx, max(sent, r.progressed()))
@@ -56,7 +57,8 @@ func (r *submitter) submitAll(ctx context.Context, done chan struct{}) {
 			return
 		}
 		if answered > 0 {
-			sent, retry = answered, firstRetry
+			sent = answered
+			retry.Reset()
 		}
 		var gap *outboxGap
 		if errors.As(err, &gap) {
@@ -72,8 +74,7 @@ func (r *submitter) submitAll(ctx context.Context, done chan struct{}) {
 			r.log.Error("the outbox can't be handed to the log any more", "error", err)
 			return
 		}
-		sleep(ctx, retry, r.changed)
-		retry = min(2*retry, r.timing.Heartbeat)
+		backoff.SleepOrWake(ctx, retry.Next(), r.changed)
 	}
 }
 

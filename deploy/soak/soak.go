@@ -16,6 +16,7 @@ import (
 
 	"starling/deploy/faults/load"
 	"starling/deploy/launch"
+	"starling/federation/backoff"
 )
 
 const (
@@ -114,7 +115,7 @@ func (s *soak) load(ctx context.Context, sites []load.Site, lasting time.Duratio
 	if err != nil {
 		return err
 	}
-	wait(ctx, lasting)
+	backoff.Sleep(ctx, lasting)
 	ending, cancel := context.WithTimeout(ctx, 2*time.Minute)
 	defer cancel()
 	_, err = l.Stop(ending)
@@ -125,7 +126,7 @@ func (s *soak) load(ctx context.Context, sites []load.Site, lasting time.Duratio
 // rested waits until nothing is left of the load but what is kept, and takes a sample of each
 // node.
 func (s *soak) rested(ctx context.Context) (map[string]sample, error) {
-	wait(ctx, rest)
+	backoff.Sleep(ctx, rest)
 	last := map[string]sample{}
 	for _, m := range s.nodes {
 		one, err := take(ctx, m)
@@ -141,7 +142,7 @@ func (s *soak) rested(ctx context.Context) (map[string]sample, error) {
 // left out.
 func (s *soak) keepSampling(ctx context.Context) {
 	began := time.Now()
-	for wait(ctx, every) {
+	for backoff.Sleep(ctx, every) {
 		for _, m := range s.nodes {
 			if one, err := take(ctx, m); err == nil {
 				one.After = time.Since(began)
@@ -170,15 +171,5 @@ func (s *soak) report(to io.Writer) {
 	}
 	for _, leak := range s.leaks {
 		fmt.Fprintln(to, "LEAK:", leak)
-	}
-}
-
-// wait waits, unless the context ends.
-func wait(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
 	}
 }

@@ -8,6 +8,8 @@ import (
 	"net/netip"
 	"sync"
 	"time"
+
+	"starling/federation/backoff"
 )
 
 // mostDials bounds how many of those who are gone are asked at once.
@@ -22,7 +24,7 @@ type move struct {
 // A pursuit is one address that is asked until somebody answers.
 type pursuit struct {
 	due   time.Time
-	delay time.Duration
+	retry backoff.Backoff
 }
 
 // redial asks those who are gone whether they are back, each less and less often
@@ -45,13 +47,12 @@ func (m *Membership) redial() {
 		for address := range wanted {
 			p := pursuits[address]
 			if p == nil {
-				p = &pursuit{due: now}
+				p = &pursuit{due: now, retry: backoff.Backoff{Min: m.profile.RedialFirst, Max: m.profile.RedialMost}}
 				pursuits[address] = p
 			}
 			if !now.Before(p.due) {
 				due = append(due, address)
-				p.delay = min(max(2*p.delay, m.profile.RedialFirst), m.profile.RedialMost)
-				p.due = now.Add(p.delay)
+				p.due = now.Add(p.retry.Next())
 			}
 		}
 		m.pursue(due)

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"starling/federation/backoff"
 	"starling/federation/identity"
 	"starling/federation/text"
 )
@@ -135,7 +136,8 @@ func (c *Client) byJob(ctx context.Context, question transfer) ([]Endpoint, erro
 	if _, err := c.send(ctx, http.MethodPost, at+"/phase", url.Values{"PHASE": {"RUN"}}); err != nil {
 		return nil, err
 	}
-	for pause := firstLook; ; pause = min(2*pause, lastLook) {
+	poll := backoff.Backoff{Min: firstLook, Max: lastLook}
+	for {
 		looked, err := c.send(ctx, http.MethodGet, at, nil)
 		if err != nil {
 			return nil, err
@@ -154,10 +156,8 @@ func (c *Client) byJob(ctx context.Context, question transfer) ([]Endpoint, erro
 		case "ERROR", "ABORTED":
 			return nil, &Refusal{Said: text.Line(cmp.Or(j.Error, "the transfer was given up"), maxSaid)}
 		}
-		select {
-		case <-ctx.Done():
+		if !poll.Wait(ctx) {
 			return nil, context.Cause(ctx)
-		case <-time.After(pause):
 		}
 	}
 }

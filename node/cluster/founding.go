@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"time"
+
+	"starling/federation/backoff"
 )
 
 // unclaimed refuses to begin a federation while members of another one know this node: it
@@ -13,7 +15,7 @@ func unclaimed(ctx context.Context, c *Cluster) error {
 	listening, cancel := context.WithTimeout(ctx, 2*timingOf(c.config).Election+foundingMargin)
 	defer cancel()
 	c.slog.Info("listening whether this node already belongs to a federation")
-	for pause(listening, foundingPause) {
+	for backoff.Sleep(listening, foundingPause) {
 		if federation, node := c.port.Promised(); federation != "" {
 			return fmt.Errorf("this node is to begin a new federation (federation.bootstrap), but it is a member of federation %s, whose node %s is calling it: has it lost its data? "+
 				"To return, replace bootstrap by join, with the gossip address of %s, or restore a backup of %s. "+

@@ -8,6 +8,7 @@ import (
 
 	"starling/consensus"
 	"starling/consensus/entries"
+	"starling/federation/backoff"
 	"starling/federation/membership"
 )
 
@@ -29,7 +30,7 @@ func (c *Cluster) enter(ctx context.Context) error {
 			said = err.Error()
 			c.slog.Warn("the federation has not taken this node in yet; trying again", "error", err)
 		}
-		if !pause(patience, joinPause) {
+		if !backoff.Sleep(patience, joinPause) {
 			return fmt.Errorf("join the federation %s: its leader could not be asked within %s (is there a majority of its voters, and is this node's %s reachable for them?): %w",
 				c.Federation(), joinPatience, c.log.Self().Address, err)
 		}
@@ -67,7 +68,7 @@ func (c *Cluster) receive(ctx context.Context) error {
 	warning := time.NewTicker(recordWarning)
 	defer warning.Stop()
 	for !c.informed(ctx) {
-		if !pause(ctx, recordPause) {
+		if !backoff.Sleep(ctx, recordPause) {
 			return fmt.Errorf("receive the record: %w", ctx.Err())
 		}
 		select {
@@ -102,13 +103,13 @@ const (
 // is now, gossip tells.
 func (c *Cluster) keepPlace(ctx context.Context) {
 	next, said := joinPause, ""
-	for pause(ctx, next) {
+	for backoff.Sleep(ctx, next) {
 		if c.log.Joined() {
 			next, said = c.placeEvery, ""
 			c.refusal.Store(nil)
 			continue
 		}
-		next = min(2*next, c.placeEvery)
+		next = backoff.Delay(next, c.placeEvery, 1)
 		err := c.askForPlace(ctx)
 		switch {
 		case err == nil || ctx.Err() != nil || err.Error() == said:
@@ -148,18 +149,6 @@ func (c *Cluster) alive() (names []string) {
 		}
 	}
 	return names
-}
-
-// pause reports whether there is time left after it.
-func pause(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }
 
 // admit is the leader's say on who wants to join. That the caller is who it says

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"starling/federation/backoff"
 	"starling/federation/digest"
 	"starling/federation/identity"
 	"starling/federation/membership"
@@ -59,7 +60,7 @@ const lookEvery = 50 * time.Millisecond
 
 // watch reads the notes as they come, and has the slow parts fetched that they name.
 func (c *Cluster) watch(ctx context.Context) {
-	for pause(ctx, lookEvery) {
+	for backoff.Sleep(ctx, lookEvery) {
 		changed := c.gossip.Load().Changed()
 		again := time.NewTimer(c.acquaint(ctx))
 		select {

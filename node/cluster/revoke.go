@@ -9,6 +9,7 @@ import (
 
 	"starling/accounting"
 	"starling/consensus"
+	"starling/federation/backoff"
 )
 
 // Revoked is the state of a node whose certificate was revoked: nobody speaks to it.
@@ -84,7 +85,7 @@ func (c *Cluster) dismiss(ctx context.Context, node string) error {
 	defer cancel()
 	for {
 		err := explained(c.log.Expel(patience, node))
-		if !errors.Is(err, ErrRefused) || !pause(patience, dismissPause) {
+		if !errors.Is(err, ErrRefused) || !backoff.Sleep(patience, dismissPause) {
 			return err
 		}
 		// The leader may have committed the revocation and not applied it yet: to it

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"starling/federation/backoff"
 	"starling/federation/digest"
 	"starling/federation/identity"
 	"starling/federation/line"
@@ -52,7 +53,7 @@ type slowPart struct {
 	wanted digest.Hash // zero of a node that doesn't say what it has: it is asked who it is
 	busy   bool        // it is being fetched
 	again  time.Time   // not before
-	pause  time.Duration
+	retry  backoff.Backoff
 	vain   int   // fetches since one succeeded
 	err    error // of the last one; nil: it succeeded
 }
@@ -70,12 +71,13 @@ func (s *slows) look(ctx context.Context, list []acquaintance) time.Duration {
 		a := &list[i]
 		part := s.of[a.Node]
 		if part == nil || part.at != a.at {
-			part = &slowPart{at: a.at, wanted: a.Fast.Slow, pause: slowPause}
+			part = &slowPart{at: a.at, wanted: a.Fast.Slow, retry: backoff.Backoff{Min: slowPause, Max: slowPauseMost}}
 		}
 		there[a.Node] = part
 		a.Slow, a.Transfers, a.trouble = part.has, part.model, part.err
 		if a.Fast.Slow != part.wanted {
-			part.wanted, part.done, part.again, part.pause = a.Fast.Slow, false, now, slowPause
+			part.wanted, part.done, part.again = a.Fast.Slow, false, now
+			part.retry.Reset()
 		}
 		asked := !a.Self && a.Alive && !part.done
 		a.Alive = a.Alive && !line.IsAnother(part.err)
@@ -111,8 +113,7 @@ func (s *slows) begin(ctx context.Context, node identity.NodeName, part *slowPar
 		if part.err = err; err == nil {
 			part.has, part.model, part.done, part.vain = got, model, part.wanted == wanted, 0
 		} else if part.vain++; part.wanted == wanted {
-			part.again = s.now().Add(part.pause)
-			part.pause = min(2*part.pause, slowPauseMost)
+			part.again = s.now().Add(part.retry.Next())
 		}
 		s.note(node, err, part.vain)
 		signal(s.done)

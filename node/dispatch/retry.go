@@ -5,6 +5,7 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
+	"starling/federation/backoff"
 	"starling/node/engine"
 	"starling/node/store"
 	"starling/scheduling"
@@ -53,7 +54,7 @@ func veto(s *store.Session, c despatch.Completion) scheduling.Span {
 	case !c.Failure.Retry:
 		return 0
 	}
-	return min(firstPause<<(2*min(max(s.Tries, 1)-1, 10)), mostPause)
+	return backoff.Delay(firstPause, mostPause, 2*(max(s.Tries, 1)-1))
 }
 
 // tryAgain books a session anew, after a veto, and tells those who watch it why,

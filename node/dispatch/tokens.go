@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"starling/api/despatch"
+	"starling/federation/backoff"
 	"starling/federation/identity"
 	"starling/node/credentials"
 	"starling/node/engine"
@@ -129,7 +130,7 @@ func (svc *Service) withhold(ref identity.UUID, why string, passing bool) {
 			a.stall(tx, why, false, 0)
 			return
 		}
-		pause := min(tokenPause<<min(s.Unheard, 10), maxTokenPause)
+		pause := backoff.Delay(tokenPause, maxTokenPause, s.Unheard)
 		tx.Change(s, func(s *store.Session) {
 			s.Tries--
 			s.Unheard++

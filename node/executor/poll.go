@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"starling/api/despatch"
+	"starling/federation/backoff"
 )
 
 // maxEarly bounds the pause after a node that answered "nothing" before the
@@ -16,8 +17,8 @@ const maxEarly = time.Second
 // poll asks for work until there is to be no more of it: the one request that an
 // idle executor has open. What it gets is performed until ctx is done.
 func (e *Executor) poll(ctx context.Context) {
-	trouble := e.Timing.backoff()
-	early := &backoff{min: e.Timing.MinBackoff / 4, max: maxEarly, next: e.Timing.MinBackoff / 4}
+	trouble := e.Timing.retries()
+	early := backoff.Backoff{Min: e.Timing.MinBackoff / 4, Max: maxEarly, Jitter: true}
 	for {
 		asked, got, err := time.Now(), false, e.recount()
 		if err == nil {
@@ -28,12 +29,12 @@ func (e *Executor) poll(ctx context.Context) {
 			return
 		case err != nil:
 			e.troubled(err)
-			trouble.pause(e.asking)
+			trouble.Wait(e.asking)
 		case !got && time.Since(asked) < e.Timing.Poll/2:
-			early.pause(e.asking)
+			early.Wait(e.asking)
 		default:
-			trouble.reset()
-			early.reset()
+			trouble.Reset()
+			early.Reset()
 		}
 	}
 }

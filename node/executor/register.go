@@ -13,7 +13,7 @@ import (
 // as long again as it allows, when a poll finds that it has forgotten us, or when there is
 // something else to register. It closes e.registered after the first.
 func (e *Executor) keepRegistered(ctx context.Context) {
-	retry := e.Timing.backoff()
+	retry := e.Timing.retries()
 	told := false
 	for {
 		registration := e.registration()
@@ -23,14 +23,14 @@ func (e *Executor) keepRegistered(ctx context.Context) {
 		answer, err := e.register(ctx, registration)
 		if err != nil {
 			if ctx.Err() == nil {
-				retry.log(e.Logger, "not registered; keeps trying", err)
+				logRetry(e.Logger, retry, "not registered; keeps trying", err)
 			}
-			if !retry.pause(ctx) {
+			if !retry.Wait(ctx) {
 				return
 			}
 			continue
 		}
-		retry.reset()
+		retry.Reset()
 		e.id.Store(&answer.UUID)
 		if !told {
 			told = true

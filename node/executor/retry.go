@@ -4,53 +4,24 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"math/rand/v2"
 	"net/http"
-	"time"
 
 	"starling/api/despatch"
+	"starling/federation/backoff"
 )
 
-// backoff is the pause before a request is repeated.
-type backoff struct {
-	min, max, next time.Duration
+// retries returns the back-off for requests to the broker.
+func (t Timing) retries() *backoff.Backoff {
+	return &backoff.Backoff{Min: t.MinBackoff, Max: t.MaxBackoff, Jitter: true}
 }
 
-func (t Timing) backoff() *backoff {
-	return &backoff{min: t.MinBackoff, max: t.MaxBackoff, next: t.MinBackoff}
-}
-
-// pause waits, longer each time, and reports whether ctx is still good.
-func (b *backoff) pause(ctx context.Context) bool {
-	wait := b.next - rand.N(b.next/2+1)
-	b.next = min(b.next*2, b.max)
-	return sleep(ctx, wait)
-}
-
-// log tells of a trouble: once aloud, and quietly when it is repeated.
-func (b *backoff) log(to *slog.Logger, message string, err error) {
+// logRetry logs the first failure as a warning, and its repetitions at debug level.
+func logRetry(to *slog.Logger, retry *backoff.Backoff, message string, err error) {
 	level := slog.LevelDebug
-	if b.next == b.min {
+	if retry.Retries() == 0 {
 		level = slog.LevelWarn
 	}
 	to.Log(context.Background(), level, message, "error", err)
-}
-
-func (b *backoff) reset() { b.next = b.min }
-
-// sleep waits and reports whether ctx is still good.
-func sleep(ctx context.Context, d time.Duration) bool {
-	if d <= 0 {
-		return ctx.Err() == nil
-	}
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }
 
 // verdict is what an answer to a report means for what comes next.

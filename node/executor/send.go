@@ -6,12 +6,13 @@ import (
 	"time"
 
 	"starling/api/despatch"
+	"starling/federation/backoff"
 )
 
 // report sends an attempt's updates while it runs, and heartbeats when there
 // are none, until the work has ended or is refused.
 func (a *attempt) report(ended context.Context) {
-	retry := a.Timing.backoff()
+	retry := a.Timing.retries()
 	lease := a.despatch.Lease
 	for ended.Err() == nil {
 		updates := a.outbox.batch()
@@ -31,10 +32,10 @@ func (a *attempt) report(ended context.Context) {
 		}
 		if judge(err) == again && !errors.Is(err, errInterrupted) {
 			a.save()
-			retry.pause(ended)
+			retry.Wait(ended)
 			continue
 		}
-		retry.reset()
+		retry.Reset()
 		if err == nil {
 			lease = answer.Lease
 			a.obey(answer.Stop)
@@ -120,7 +121,7 @@ func (a *attempt) rest(ended context.Context, asked time.Time, wait time.Duratio
 		a.idle(ended, max(time.Second, time.Duration(lease.Seconds)*time.Second/3))
 		return
 	}
-	if sleep(ended, a.Timing.Spacing-time.Since(asked)) && wait > 0 && time.Since(asked) < wait/2 {
+	if backoff.Sleep(ended, a.Timing.Spacing-time.Since(asked)) && wait > 0 && time.Since(asked) < wait/2 {
 		a.idle(ended, time.Second)
 	}
 }
@@ -139,7 +140,7 @@ func (a *attempt) idle(ended context.Context, d time.Duration) {
 // deliver sends what is left and then the completion, until both are answered.
 // It reports whether the attempt is settled; if not, the spool has it.
 func (a *attempt) deliver(ctx context.Context) bool {
-	retry := a.Timing.backoff()
+	retry := a.Timing.retries()
 	for {
 		err := a.deliverOnce(ctx)
 		verdict := judge(err)
@@ -157,8 +158,8 @@ func (a *attempt) deliver(ctx context.Context) bool {
 		if ctx.Err() != nil {
 			return false
 		}
-		retry.log(a.log, "completion not delivered; keeps trying", err)
-		retry.pause(ctx)
+		logRetry(a.log, retry, "completion not delivered; keeps trying", err)
+		retry.Wait(ctx)
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"starling/api/despatch"
+	"starling/federation/backoff"
 	"starling/node/data/transfer"
 )
 
@@ -54,7 +55,7 @@ func (e *errand) sendGrowing(ctx context.Context, f despatch.File) error {
 		return err
 	}
 	defer in.Close()
-	for sent := int64(0); sleep(ctx, lookEvery); {
+	for sent := int64(0); backoff.Sleep(ctx, lookEvery); {
 		info, err := in.Stat()
 		if err != nil {
 			return err

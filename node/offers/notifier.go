@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"starling/federation/backoff"
 	"starling/federation/fanout"
 	"starling/federation/identity"
 	"starling/federation/tracing"
@@ -149,23 +150,20 @@ const (
 
 // deliver tells a node what it is to be told, until it has heard it all.
 func (svc *Service) deliver(ctx context.Context, node identity.NodeName) {
-	pause := tellAgain
+	retry := backoff.Backoff{Min: tellAgain, Max: TellAgainMax}
 	for {
 		batch := svc.notifier.next(node)
 		if len(batch) == 0 {
 			return
 		}
 		if err := svc.tell(ctx, node, batch); err != nil {
-			svc.Log.Debug("a node can't be told what became of offers", "node", node, "notices", len(batch), "again", pause, "error", err)
-			select {
-			case <-ctx.Done():
+			svc.Log.Debug("a node can't be told what became of offers", "node", node, "notices", len(batch), "again", retry.Peek(), "error", err)
+			if !retry.Wait(ctx) {
 				return
-			case <-time.After(pause):
 			}
-			pause = min(2*pause, TellAgainMax)
 			continue
 		}
-		pause = tellAgain
+		retry.Reset()
 		svc.Engine.Decide(func(tx *engine.Tx) {
 			for _, t := range batch {
 				tx.Store(func(disk *store.Tx) error { return disk.DeleteNotice(t) })

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"starling/api/ivoa"
+	"starling/federation/backoff"
 	"starling/federation/identity"
 	"starling/federation/text"
 	"starling/node/engine"
@@ -183,7 +184,7 @@ func (svc *Service) settle(tx *engine.Tx, s *store.Session, err error) {
 		svc.end(tx, s, why)
 		return
 	}
-	pause := min(shortest<<min(s.Delivery.Failures, 20), longest)
+	pause := backoff.Delay(shortest, longest, s.Delivery.Failures)
 	var told *problem.Problem
 	if errors.As(err, &told) {
 		pause = max(pause, min(scheduling.SpanOf(told.RetryAfter), longest))

@@ -3,6 +3,8 @@ package oidc
 import (
 	"context"
 	"time"
+
+	"starling/federation/backoff"
 )
 
 const (
@@ -48,13 +50,13 @@ func (p *Provider) freshen(ctx context.Context) {
 // run asks the issuer, again and again, until ctx ends.
 func (p *Provider) run(ctx context.Context) {
 	defer close(p.stopped)
-	backoff := retry
+	delays := backoff.Backoff{Min: retry, Max: refresh}
 	for {
 		wait := refresh
 		if p.askOnce(ctx) == nil {
-			backoff = retry
+			delays.Reset()
 		} else {
-			wait, backoff = backoff, min(2*backoff, refresh)
+			wait = delays.Next()
 		}
 		if !p.sleep(ctx, wait) {
 			return

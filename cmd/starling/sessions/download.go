@@ -10,6 +10,7 @@ import (
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/client"
 	"starling/cmd/starling/internal/display"
+	"starling/federation/backoff"
 	"starling/node/data/transfer"
 	"starling/node/data/tree"
 )
@@ -17,7 +18,8 @@ import (
 // finalResults finds the results of an attempt; "": of the last. A session that is cancelled has
 // ended before its program has saved its work: that is waited for.
 func finalResults(a *cli.App, ctx context.Context, c *client.Client, id, attempt string) (*client.Results, error) {
-	for pause := firstLook; ; pause = min(2*pause, time.Second) {
+	poll := backoff.Backoff{Min: firstLook, Max: time.Second}
+	for {
 		results, err := c.Results(ctx, id, attempt)
 		if err != nil || !results.Open {
 			return results, err
@@ -26,10 +28,10 @@ func finalResults(a *cli.App, ctx context.Context, c *client.Client, id, attempt
 		if err != nil || !client.Terminal(session.Phase) {
 			return results, err
 		}
-		if pause == 4*firstLook {
+		if poll.Peek() == 4*firstLook {
 			cli.Say(a.Err, "waiting for the program to stop, and for its files")
 		}
-		if err := a.Sleep(ctx, pause); err != nil {
+		if err := a.Sleep(ctx, poll.Next()); err != nil {
 			return nil, err
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/client"
+	"starling/federation/backoff"
 )
 
 func NewSend(a *cli.App) *cobra.Command {
@@ -58,12 +59,11 @@ const (
 func awaitResults(a *cli.App, ctx context.Context, c *client.Client, session *ivoa.Session) error {
 	id, told := session.UUID(), messagesOf(&session.Component)
 	ended := client.Terminal(session.Phase)
-	for pause := firstLook; ; pause = min(2*pause, lastLook) {
-		select {
-		case <-ctx.Done():
+	poll := backoff.Backoff{Min: firstLook, Max: lastLook}
+	for {
+		if !poll.Wait(ctx) {
 			cli.Say(a.Err, "the results are still being sent; `starling sessions %s` shows what becomes of them", id)
 			return cli.ErrSaid
-		case <-time.After(pause):
 		}
 		now, err := c.Session(ctx, id)
 		if ctx.Err() != nil {

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"starling/api/despatch"
+	"starling/federation/backoff"
 )
 
 const (
@@ -77,7 +78,7 @@ func (e *executor) register(ctx context.Context) error {
 			}
 			return err
 		})
-		if err == nil || refused(err) || !pause(ctx, 200*time.Millisecond) {
+		if err == nil || refused(err) || !backoff.Sleep(ctx, 200*time.Millisecond) {
 			return err
 		}
 	}
@@ -106,7 +107,7 @@ func (e *executor) work(draw *rand.Rand) {
 			}
 			return err
 		})
-		if err != nil && pause(e.load.working, 100*time.Millisecond) {
+		if err != nil && backoff.Sleep(e.load.working, 100*time.Millisecond) {
 			_ = e.register(e.load.working)
 		}
 	}
@@ -152,7 +153,7 @@ func (a *attempt) perform(draw *rand.Rand) {
 		for w.Endless && !a.stop && !a.lost && a.load.working.Err() == nil {
 			a.report(3*time.Second, despatch.Update{Type: "heartbeat"})
 		}
-		pause(a.load.working, time.Duration(w.Seconds*float64(time.Second)))
+		backoff.Sleep(a.load.working, time.Duration(w.Seconds*float64(time.Second)))
 		if w.Bytes > 0 && !a.stop && !a.lost {
 			done.Files = a.send(w.Bytes)
 		}
@@ -258,7 +259,7 @@ func (a *attempt) tell(kind Kind, wait time.Duration, do func(context.Context, *
 			}
 			return false
 		}
-		if o.Error = reason(err); !pause(l.working, 100*time.Millisecond) {
+		if o.Error = reason(err); !backoff.Sleep(l.working, 100*time.Millisecond) {
 			return false
 		}
 	}

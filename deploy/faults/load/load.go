@@ -20,6 +20,7 @@ import (
 	"sync"
 	"time"
 
+	"starling/federation/backoff"
 	"starling/federation/identity"
 )
 
@@ -119,7 +120,7 @@ func (l *Load) GoesOn(ctx context.Context) error {
 	before := l.Figures().Answered
 	for _, kind := range []Kind{Accept, Complete, Allocate} {
 		for l.Figures().Answered[kind] < before[kind]+more {
-			if !pause(ctx, 10*time.Millisecond) {
+			if !backoff.Sleep(ctx, 10*time.Millisecond) {
 				return fmt.Errorf("the load doesn't go on: %d answers to %s: %w", l.Figures().Answered[kind]-before[kind], kind, context.Cause(ctx))
 			}
 		}
@@ -143,7 +144,7 @@ func (l *Load) Stop(ctx context.Context) (*Record, error) {
 // awaitEnds waits until no session that was accepted is still to end, as all sites tell.
 func (l *Load) awaitEnds(ctx context.Context) error {
 	const open = "/sessions?limit=1&phase=ACCEPTED&phase=WAITING&phase=PREPARING&phase=AVAILABLE&phase=RUNNING&phase=RELEASING"
-	for left := true; left; pause(ctx, 100*time.Millisecond) {
+	for left := true; left; backoff.Sleep(ctx, 100*time.Millisecond) {
 		o := l.do(ctx, request{
 			kind: Look, who: Operator, method: "GET", path: open, sites: l.from(0),
 			read: func(_ *Op, body []byte) {
@@ -166,14 +167,4 @@ func (l *Load) draw(kind, number int) *rand.Rand {
 // user is one of the people who own sessions.
 func user(number int) Person {
 	return Person{fmt.Sprintf("%s%d", UserPrefix, number+1), []identity.Role{identity.RoleUser}}
-}
-
-// pause waits, unless the context ends first.
-func pause(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
-	}
 }

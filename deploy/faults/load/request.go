@@ -10,6 +10,8 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"time"
+
+	"starling/federation/backoff"
 )
 
 // request is one operation that is to be asked for.
@@ -56,7 +58,7 @@ func (l *Load) do(ctx context.Context, q request) *Op {
 			}
 			return o
 		}
-		if !q.persists || !pause(ctx, 100*time.Millisecond) {
+		if !q.persists || !backoff.Sleep(ctx, 100*time.Millisecond) {
 			return o
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"starling/accounting"
+	"starling/federation/backoff"
 )
 
 // allocation is an order for the ledger.
@@ -37,7 +38,7 @@ func Proposal(seed uint64) string { return fmt.Sprintf("proposal:load-%x", seed)
 // writeStrongly allocates one more to the load's proposal, again and again.
 func (l *Load) writeStrongly(site int) {
 	owner := Proposal(l.Seed)
-	for number := 0; pause(l.using, l.Pace); number++ {
+	for number := 0; backoff.Sleep(l.using, l.Pace); number++ {
 		l.do(l.working, request{
 			kind: Allocate, who: accountant, method: "POST", path: "/allocations", body: allocation(owner, "soft", object{"name": "core-seconds", "amount": "1", "unit": "s"}),
 			key: fmt.Sprintf("%s-%d-%d", owner, site, number), object: owner, sites: l.from(site), persists: true,
@@ -48,7 +49,7 @@ func (l *Load) writeStrongly(site int) {
 // readStrongly asks one site how much the proposal has.
 func (l *Load) readStrongly(site int) {
 	owner := Proposal(l.Seed)
-	for pause(l.using, 2*l.Pace) {
+	for backoff.Sleep(l.using, 2*l.Pace) {
 		l.do(l.working, request{
 			kind: ReadAllocated, who: accountant, method: "GET", path: "/budgets?consistency=strong&owner=" + owner, object: owner, sites: []int{site},
 			read: func(o *Op, body []byte) {

@@ -5,6 +5,8 @@ import (
 	"math/rand/v2"
 	"sync"
 	"time"
+
+	"starling/federation/backoff"
 )
 
 // What is read of the standard's documents.
@@ -78,7 +80,7 @@ var tasks = []struct {
 // visit does one task after the other until the users go home.
 func (l *Load) visit(draw *rand.Rand) {
 	between := float64(time.Second) * visitors / l.Rate
-	for pause(l.using, time.Duration(draw.ExpFloat64()*between)) {
+	for backoff.Sleep(l.using, time.Duration(draw.ExpFloat64()*between)) {
 		at := draw.IntN(100)
 		for _, task := range tasks {
 			if at -= task.percent; at < 0 {
@@ -177,7 +179,7 @@ func (l *Load) cancelWork(draw *rand.Rand) {
 		return
 	}
 	l.accept(who, offers[0], l.anywhere(draw))
-	pause(l.using, time.Duration(draw.IntN(3000))*time.Millisecond)
+	backoff.Sleep(l.using, time.Duration(draw.IntN(3000))*time.Millisecond)
 	l.change(Cancel, who, offers[0], "CANCELLED", l.anywhere(draw))
 }
 

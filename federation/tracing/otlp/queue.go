@@ -8,6 +8,8 @@ import (
 	"time"
 
 	sdk "go.opentelemetry.io/otel/sdk/trace"
+
+	"starling/federation/backoff"
 )
 
 // The bounds of what waits. A span has about 1 KiB, so that all of them have some MiB;
@@ -124,7 +126,8 @@ func (q *queue) gather() (batch []sdk.ReadOnlySpan) {
 // deliver sends a batch until the collector has taken or refused it. Once the queue is
 // closed it is tried a last time.
 func (q *queue) deliver(batch []sdk.ReadOnlySpan) {
-	for pause := q.timing.Again; ; pause = min(2*pause, q.timing.AgainMax) {
+	retry := backoff.Backoff{Min: q.timing.Again, Max: q.timing.AgainMax}
+	for {
 		last := q.closed()
 		err := q.to.ExportSpans(q.life, batch)
 		if err == nil {
@@ -150,9 +153,9 @@ func (q *queue) deliver(batch []sdk.ReadOnlySpan) {
 			q.metrics.lost(lostStopped, len(batch))
 			return
 		}
-		wait := pause
+		wait := retry.Next()
 		if refused != nil {
-			wait = max(pause, refused.after)
+			wait = max(wait, refused.after)
 		}
 		select {
 		case <-time.After(wait):

@@ -3,8 +3,9 @@ package transfer
 import (
 	"context"
 	"errors"
-	"math/rand/v2"
 	"time"
+
+	"starling/federation/backoff"
 )
 
 // Retry says how a transfer goes on after a failure.
@@ -20,27 +21,25 @@ type Retry struct {
 // Do calls try until it succeeds, and returns its last error. Progress starts the count and the
 // pauses afresh.
 func (r Retry) Do(ctx context.Context, try func() (progress bool, err error)) error {
-	backoff := r.MinBackoff
+	delays := backoff.Backoff{Min: r.MinBackoff, Max: r.MaxBackoff, Jitter: true}
 	for failures := 1; ; failures++ {
 		progress, err := try()
 		if err == nil || ctx.Err() != nil || !r.Temporary(err) {
 			return err
 		}
 		if progress {
-			failures, backoff = 1, r.MinBackoff
+			failures = 1
+			delays.Reset()
 		}
 		if failures == r.Tries {
 			return err
 		}
-		pause := backoff - rand.N(backoff/2+1)
+		pause := delays.Next()
 		if busy := (busyError{}); errors.As(err, &busy) {
 			pause = max(pause, busy.after)
 		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
+		if !backoff.Sleep(ctx, pause) {
 			return err
 		}
-		backoff = min(2*backoff, r.MaxBackoff)
 	}
 }

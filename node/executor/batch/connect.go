@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"starling/api/despatch"
+	"starling/federation/backoff"
 )
 
 // Connecter is a System whose programs users can reach at ports.
@@ -31,13 +32,13 @@ func (w *watch) reach(ctx context.Context, order *Job, found chan<- []despatch.C
 		return
 	}
 	var noted []string
-	for retry := (pauses{from: w.Timing.Soon, to: w.Timing.Away}); ctx.Err() == nil; {
+	for retry := (backoff.Backoff{Min: w.Timing.Soon, Max: w.Timing.Away}); ctx.Err() == nil; {
 		asking, cancel := context.WithTimeout(ctx, w.Timing.Answer)
 		now, err := system.Connectors(asking, order)
 		cancel()
 		if err != nil {
 			w.log.Debug("the batch system doesn't say where a program is reached; it is asked again", "job", order.Name, "error", err)
-			rest(ctx, retry.next())
+			retry.Wait(ctx)
 			continue
 		}
 		for _, note := range now.Notes {
@@ -53,7 +54,7 @@ func (w *watch) reach(ctx context.Context, order *Job, found chan<- []despatch.C
 		if !now.Changes {
 			return
 		}
-		rest(ctx, w.Timing.Soon)
+		backoff.Sleep(ctx, w.Timing.Soon)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"starling/api/despatch"
+	"starling/federation/backoff"
 	"starling/node/executor"
 	"starling/node/executor/work"
 )
@@ -62,7 +63,7 @@ func (w *watch) perform(ctx context.Context) (*ending, error) {
 // ask asks the system for something until it answers, so many times at most, or until ctx is
 // done. It returns the last error.
 func (w *watch) ask(ctx context.Context, tries int, question func(context.Context) error) error {
-	for retry := (pauses{from: w.Timing.Soon, to: w.Timing.Away}); ; {
+	for retry := (backoff.Backoff{Min: w.Timing.Soon, Max: w.Timing.Away}); ; {
 		asking, cancel := context.WithTimeout(ctx, w.Timing.Answer)
 		err := question(asking)
 		cancel()
@@ -70,7 +71,7 @@ func (w *watch) ask(ctx context.Context, tries int, question func(context.Contex
 			return err
 		}
 		w.log.Warn("the batch system doesn't say how a job ended; it is asked again", "job", w.order.Name, "error", err)
-		if !rest(ctx, retry.next()) {
+		if !retry.Wait(ctx) {
 			return err
 		}
 	}

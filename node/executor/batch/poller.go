@@ -6,6 +6,8 @@ import (
 	"log/slog"
 	"sync"
 	"time"
+
+	"starling/federation/backoff"
 )
 
 // news is what the system has told last of all jobs.
@@ -63,7 +65,7 @@ func (p *poller) hurry() {
 
 // run asks until ctx is done.
 func (p *poller) run(ctx context.Context) {
-	eager, away := time.Now(), pauses{from: p.timing.Soon, to: p.timing.Away}
+	eager, away := time.Now(), backoff.Backoff{Min: p.timing.Soon, Max: p.timing.Away}
 	for {
 		asked := time.Now()
 		answering, cancel := context.WithTimeout(ctx, p.timing.Answer)
@@ -75,10 +77,10 @@ func (p *poller) run(ctx context.Context) {
 		pause := p.pause(asked.Sub(eager))
 		if err != nil {
 			p.tell(asked, nil, err)
-			pause = away.next()
+			pause = away.Next()
 		} else {
 			p.tell(asked, jobs, nil)
-			away.reset()
+			away.Reset()
 		}
 		for timer := time.NewTimer(pause); ; {
 			select {
@@ -125,26 +127,4 @@ func (p *poller) tell(asked time.Time, jobs map[string]Status, trouble error) {
 	}
 	p.last = now
 	close(before.next)
-}
-
-// pauses are those between tries: each is twice as long as the one before.
-type pauses struct{ from, to, now time.Duration }
-
-func (p *pauses) next() time.Duration {
-	p.now = min(max(p.from, 2*p.now), p.to)
-	return p.now
-}
-
-func (p *pauses) reset() { p.now = 0 }
-
-// rest waits, and reports whether ctx is still good.
-func rest(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }

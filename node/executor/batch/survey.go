@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"starling/api/despatch"
+	"starling/federation/backoff"
 )
 
 // Register puts what the system has for this executor into its first registration. It returns
@@ -60,24 +61,24 @@ const troubled = "the batch system doesn't answer, and sessions wait until it do
 // Survey implements executor.Surveyor. While the system doesn't answer, what it had stays
 // registered: what is submitted waits.
 func (b *Backend) Survey(ctx context.Context, amend func(change func(*despatch.Registration))) {
-	away := pauses{from: b.Timing.Soon, to: b.Timing.Away}
-	for pause := time.Duration(0); rest(ctx, pause); {
+	away := backoff.Backoff{Min: b.Timing.Soon, Max: b.Timing.Away}
+	for pause := time.Duration(0); backoff.Sleep(ctx, pause); {
 		room, err := b.ask(ctx)
 		if ctx.Err() != nil {
 			return
 		}
 		if err != nil {
-			if away.now == 0 {
+			if away.Retries() == 0 {
 				b.Logger.Warn("the batch system doesn't say what it has; it is asked again", "error", err)
 			}
 			if !b.away {
 				b.away = true
 				amend(func(r *despatch.Registration) { r.Trouble = troubled })
 			}
-			pause = away.next()
+			pause = away.Next()
 			continue
 		}
-		away.reset()
+		away.Reset()
 		pause = b.Timing.Survey
 		if b.away || !room.like(b.room) {
 			b.away, b.room = false, room

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"starling/api/despatch"
+	"starling/federation/backoff"
 	"starling/node/executor"
 	"starling/node/executor/work"
 )
@@ -20,12 +21,12 @@ type watch struct {
 	order *Job
 	note  note
 
-	asked   time.Time // when the system last answered whether it takes it
-	retry   time.Time // when to submit it, where the system surely doesn't have it
-	pauses  pauses    // between tries to
-	missing int       // how many answers have lacked it since it was listed; -1: it never was
-	lacking *news     // the last of them
-	told    Status    // why it waits, as its user has heard it
+	asked   time.Time       // when the system last answered whether it takes it
+	retry   time.Time       // when to submit it, where the system surely doesn't have it
+	pauses  backoff.Backoff // between tries to
+	missing int             // how many answers have lacked it since it was listed; -1: it never was
+	lacking *news           // the last of them
+	told    Status          // why it waits, as its user has heard it
 	running bool
 	ways    []despatch.Connector // into the program, as this life has reported them
 	// unanswered says that the system has stopped to answer, as the user has heard.
@@ -38,7 +39,7 @@ type watch struct {
 func (j *job) newWatch(id, name string, r *despatch.Run) *watch {
 	w := &watch{
 		job: j, id: id, order: &Job{Name: name, Attempt: j.Attempt, Run: r, Grace: j.Grace},
-		missing: -1, pauses: pauses{from: j.Timing.Soon, to: j.Timing.Away},
+		missing: -1, pauses: backoff.Backoff{Min: j.Timing.Soon, Max: j.Timing.Away},
 	}
 	w.order.Walltime = w.walltime()
 	return w
@@ -160,7 +161,7 @@ func (w *watch) taken() {
 
 // again has the job submitted once more, after a pause: the system doesn't have it.
 func (w *watch) again() {
-	w.note.Asked, w.retry = time.Time{}, time.Now().Add(w.pauses.next())
+	w.note.Asked, w.retry = time.Time{}, time.Now().Add(w.pauses.Next())
 	w.keep()
 }
 
@@ -284,25 +285,25 @@ func (w *watch) attend(ctx context.Context, order *Job) {
 			w.log.Debug("what a job prints can't be collected", "job", order.Name, "error", err)
 		}
 		w.Announce(w.id)
-		rest(ctx, w.Timing.Print)
+		backoff.Sleep(ctx, w.Timing.Print)
 	}
 }
 
 // cancel has the system end the job, and again where it doesn't.
 func (w *watch) cancel(ctx context.Context, name string, grace time.Duration) {
-	retry := pauses{from: w.Timing.Soon, to: w.Timing.Away}
+	retry := backoff.Backoff{Min: w.Timing.Soon, Max: w.Timing.Away}
 	for ctx.Err() == nil {
 		asking, end := context.WithTimeout(ctx, w.Timing.Answer)
 		err := w.System.Cancel(asking, name, grace)
 		end()
 		w.poller.hurry()
 		if err == nil {
-			rest(ctx, grace+w.Timing.Stuck)
+			backoff.Sleep(ctx, grace+w.Timing.Stuck)
 			grace = 0
 			continue
 		}
 		w.log.Warn("a job can't be ended; it is tried again", "job", name, "error", err)
-		rest(ctx, retry.next())
+		retry.Wait(ctx)
 	}
 }
 

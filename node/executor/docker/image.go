@@ -14,6 +14,7 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/ivoa/imagename"
+	"starling/federation/backoff"
 	"starling/node/executor"
 	"starling/node/executor/container"
 	"starling/node/executor/work"
@@ -38,14 +39,16 @@ var pullPauses = pauses{first: 2 * time.Second, longest: time.Minute, all: 15 * 
 // a moment. What has been pulled of it stays at the engine.
 func (j *job) obtain(ctx context.Context, id string, want container.Image) (*picture, *despatch.Completion) {
 	end := time.Now().Add(j.pauses.all)
-	for next := j.pauses.first; ; next = min(2*next, j.pauses.longest) {
+	retry := backoff.Backoff{Min: j.pauses.first, Max: j.pauses.longest}
+	for {
+		next := retry.Next()
 		found, failure := j.find(ctx, id, want)
 		if failure == nil || !failure.Failure.Retry || time.Now().Add(next).After(end) {
 			return found, failure
 		}
 		// Not Report.Waiting, by which others would get what is booked meanwhile.
 		j.Report.Log(id, fmt.Sprintf("trying again in %v: %s", next, failure.Failure.Message))
-		pause(ctx, next)
+		backoff.Sleep(ctx, next)
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"starling/api/despatch"
+	"starling/federation/backoff"
 	"starling/node/executor"
 	"starling/node/executor/container"
 	"starling/node/executor/work"
@@ -34,7 +35,7 @@ func (w *watch) feed(ctx context.Context) {
 	if w.stdin == "" {
 		return
 	}
-	for ; ctx.Err() == nil; pause(ctx, engineAway) {
+	for ; ctx.Err() == nil; backoff.Sleep(ctx, engineAway) {
 		way, err := w.engine.ContainerAttach(ctx, w.name, client.ContainerAttachOptions{Stream: true, Stdin: true})
 		if conflict(err) || notFound(err) { // it has ended
 			return

@@ -10,6 +10,7 @@ import (
 	containertypes "github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/client"
 
+	"starling/federation/backoff"
 	"starling/node/executor"
 	"starling/node/executor/container"
 	"starling/node/executor/work"
@@ -128,7 +129,7 @@ func (w *watch) await(ctx context.Context, ended chan<- *containertypes.State) {
 			ended <- state
 			return
 		}
-		pause(ctx, engineAway)
+		backoff.Sleep(ctx, engineAway)
 	}
 }
 
@@ -144,14 +145,14 @@ func (w *watch) stop(ctx context.Context, refused bool, grace time.Duration, tol
 			tell()
 			return
 		case err == nil:
-			pause(ctx, grace)
+			backoff.Sleep(ctx, grace)
 			late = true
 			continue
 		}
 		if _, away := w.engine.Ping(ctx, client.PingOptions{}); away == nil {
 			tell()
 		}
-		pause(ctx, engineAway)
+		backoff.Sleep(ctx, engineAway)
 	}
 }
 
@@ -182,7 +183,7 @@ func (w *watch) halt(ctx context.Context, refused, late bool) (err error) {
 func (w *watch) attend(ctx context.Context) {
 	w.connect(ctx)
 	announce := sync.OnceFunc(func() { w.Announce(w.id) })
-	for ; ctx.Err() == nil; pause(ctx, engineAway) {
+	for ; ctx.Err() == nil; backoff.Sleep(ctx, engineAway) {
 		err := w.open()
 		if err == nil {
 			announce()
@@ -217,14 +218,4 @@ func (w *watch) walltime() time.Duration {
 		s = maxWalltime
 	}
 	return time.Duration(s * float64(time.Second))
-}
-
-// pause waits, or until ctx is done.
-func pause(ctx context.Context, d time.Duration) {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-ctx.Done():
-	}
 }

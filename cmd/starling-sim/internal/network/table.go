@@ -5,6 +5,8 @@ import (
 	"io"
 	"strings"
 	"time"
+
+	"starling/federation/text"
 )
 
 // WriteTable writes a report for people, 80 columns wide.
@@ -40,7 +42,7 @@ func (r Report) WriteTable(out io.Writer) error {
 		}
 		every, bytes := "-", ""
 		if q.Every > 0 {
-			every = age(time.Duration(q.Every * float64(time.Second)))
+			every = text.Duration(time.Duration(q.Every * float64(time.Second)))
 			bytes = fmt.Sprintf("%.0f", q.Bytes)
 		}
 		fmt.Fprintf(&b, "%-7s %-18s %10.1f %8.0f %9.3f %9.4f %5.0f%% %6s\n", every, q.Contender, q.Wait.Mean, q.Wait.P95, q.Slowdown, q.Price, 100*q.Away, bytes)
@@ -48,16 +50,4 @@ func (r Report) WriteTable(out io.Writer) error {
 	fmt.Fprintf(&b, "\nin %.0f s\n", r.Took.Seconds())
 	_, err := io.WriteString(out, b.String())
 	return err
-}
-
-// age is a time without what is nothing of it: 10m, not 10m0s.
-func age(d time.Duration) string {
-	text := d.String()
-	if d >= time.Minute && d%time.Minute == 0 {
-		text = strings.TrimSuffix(text, "0s")
-	}
-	if d >= time.Hour && d%time.Hour == 0 {
-		text = strings.TrimSuffix(text, "0m")
-	}
-	return text
 }

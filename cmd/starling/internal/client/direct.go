@@ -7,9 +7,9 @@ import (
 	"fmt"
 	"net/http"
 	"syscall"
-	"time"
 
 	"starling/api/ivoa"
+	"starling/federation/backoff"
 )
 
 // Refused is the NO to a direct request.
@@ -25,11 +25,10 @@ func (c *Client) Direct(ctx context.Context, request Request) (*ivoa.Session, er
 	what := request.post("/direct")
 	what.header.Set("Idempotency-Key", rand.Text())
 	got, err := c.do(ctx, what)
-	for pause := firstPause; lost(err) && !errors.Is(err, context.DeadlineExceeded) && pause < lastPause; pause *= 2 {
-		select {
-		case <-ctx.Done():
+	retry := backoff.Backoff{Min: firstPause, Max: lastPause}
+	for lost(err) && !errors.Is(err, context.DeadlineExceeded) && retry.Peek() < lastPause {
+		if !retry.Wait(ctx) {
 			return nil, ctx.Err()
-		case <-time.After(pause):
 		}
 		var again error
 		if got, again = c.do(ctx, what); again == nil || !isUnreachable(again) {

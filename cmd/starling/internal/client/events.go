@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"starling/api/ivoa"
+	"starling/federation/backoff"
 )
 
 // Event is something that happened to a session.
@@ -59,7 +60,7 @@ const (
 // and then. The error, if there is one, comes last.
 func (c *Client) Watch(ctx context.Context, id string) iter.Seq2[Event, error] {
 	return func(yield func(Event, error) bool) {
-		w := &watcher{client: c, id: id, yield: yield, pause: firstPause}
+		w := &watcher{client: c, id: id, yield: yield, retry: backoff.Backoff{Min: firstPause, Max: lastPause}}
 		for !w.over {
 			if err := w.connect(ctx); err != nil {
 				if w.stopped {
@@ -80,7 +81,7 @@ type watcher struct {
 	yield   func(Event, error) bool
 	last    uint64 // sequence number of the last event
 	phase   ivoa.SessionPhase
-	pause   time.Duration
+	retry   backoff.Backoff
 	polling bool // the broker has no events
 	missed  bool // it was said that the node doesn't answer
 	over    bool // nothing more will come
@@ -98,7 +99,8 @@ func (w *watcher) tell(e Event) error {
 	if e.Phase != "" {
 		w.phase = e.Phase
 	}
-	w.pause, w.missed = firstPause, false
+	w.retry.Reset()
+	w.missed = false
 	if !w.yield(e, nil) {
 		w.over, w.stopped = true, true
 		return io.EOF
@@ -166,20 +168,17 @@ func (w *watcher) recover(ctx context.Context, err error) bool {
 		w.yield(Event{}, err)
 		return false
 	}
-	if isUnreachable(err) && w.pause >= patience && !w.missed {
+	if isUnreachable(err) && w.retry.Peek() >= patience && !w.missed {
 		w.missed = true
 		if !w.yield(Event{Time: time.Now(), Type: EventMessage, Message: "the node doesn't answer; trying again"}, nil) {
 			w.over, w.stopped = true, true
 			return false
 		}
 	}
-	select {
-	case <-ctx.Done():
+	if !w.retry.Wait(ctx) {
 		w.yield(Event{}, ctx.Err())
 		return false
-	case <-time.After(w.pause):
 	}
-	w.pause = min(2*w.pause, lastPause)
 	return true
 }
 

@@ -11,8 +11,8 @@ import (
 	"iter"
 	"net/http"
 	"net/url"
-	"time"
 
+	"starling/federation/backoff"
 	broker "starling/node"
 	"starling/node/cluster"
 	"starling/node/dispatch"
@@ -72,30 +72,28 @@ type NodeChange struct {
 // that breaks is begun again. The error, if there is one, comes last.
 func (c *Client) FollowNodes(ctx context.Context) iter.Seq2[NodeChange, error] {
 	return func(yield func(NodeChange, error) bool) {
-		pause, known := firstPause, false
+		retry, known := backoff.Backoff{Min: firstPause, Max: lastPause}, false
 		for {
 			heard, over, err := c.followNodes(ctx, func(n NodeChange) bool { return yield(n, nil) })
 			if over {
 				return
 			}
 			if heard {
-				pause, known = firstPause, true
+				retry.Reset()
+				known = true
 			}
 			var said *Problem
 			if ctx.Err() != nil || !known || errors.As(err, &said) && said.Status < 500 && said.Status != http.StatusTooManyRequests {
 				yield(NodeChange{}, cause(ctx, err))
 				return
 			}
-			if pause >= patience && !yield(NodeChange{Lost: err.Error()}, nil) {
+			if retry.Peek() >= patience && !yield(NodeChange{Lost: err.Error()}, nil) {
 				return
 			}
-			select {
-			case <-ctx.Done():
+			if !retry.Wait(ctx) {
 				yield(NodeChange{}, ctx.Err())
 				return
-			case <-time.After(pause):
 			}
-			pause = min(2*pause, lastPause)
 		}
 	}
 }

@@ -7,8 +7,8 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"time"
 
+	"starling/federation/backoff"
 	"starling/node/data/transfer"
 )
 
@@ -23,10 +23,12 @@ const (
 // it broke, and a node that is starting or stopping is asked again.
 func (c *Client) CopyOutput(ctx context.Context, id, output string, follow bool, w io.Writer) error {
 	var offset int64
-	for pause := firstPause; ; pause = min(2*pause, lastPause) {
+	retry := backoff.Backoff{Min: firstPause, Max: lastPause}
+	for {
 		n, err := c.copyFrom(ctx, id, output, follow, offset, w)
 		if n > 0 {
-			offset, pause = offset+n, firstPause
+			offset += n
+			retry.Reset()
 		}
 		switch {
 		case !follow, err != nil && !passing(err):
@@ -34,10 +36,8 @@ func (c *Client) CopyOutput(ctx context.Context, id, output string, follow bool,
 		case err == nil && c.over(ctx, id):
 			return nil
 		}
-		select {
-		case <-ctx.Done():
+		if !retry.Wait(ctx) {
 			return ctx.Err()
-		case <-time.After(pause):
 		}
 	}
 }

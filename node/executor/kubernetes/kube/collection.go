@@ -14,6 +14,8 @@ import (
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
+
+	"starling/federation/backoff"
 )
 
 // Collection is what the server has of one kind in one namespace, kept up to date by a watch.
@@ -58,7 +60,8 @@ const (
 // Watch keeps the objects up to date until ctx is done, and calls changed after each change.
 func (c *Collection[T]) Watch(ctx context.Context, changed func()) {
 	defer c.lose()
-	version, pause := "", minPause // version is a text; "" has everything listed anew
+	retry := backoff.Backoff{Min: minPause, Max: maxPause}
+	version := "" // version is a text; "" has everything listed anew
 	for ctx.Err() == nil {
 		began := time.Now()
 		err := c.keep(ctx, &version, changed)
@@ -69,14 +72,10 @@ func (c *Collection[T]) Watch(ctx context.Context, changed func()) {
 			version = "" // what has changed since is forgotten, deletions too
 		}
 		if err == nil && time.Since(began) > minPause {
-			pause = minPause
+			retry.Reset()
 			continue
 		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
-		}
-		pause = min(2*pause, maxPause)
+		retry.Wait(ctx)
 	}
 }
 
