@@ -1658,6 +1658,8 @@ components:
             data: {type: array, items: {$ref: "#/components/schemas/Data"}}
             connectors: {type: array, items: {$ref: "#/components/schemas/Connector"}}
             schedule: {$ref: "#/components/schemas/Schedule"}
+            priority: {type: string, enum: [low, urgent], description: "Absent if it is normal."}
+            waiting: {$ref: "#/components/schemas/Waiting"}
             repeats: {$ref: "#/components/schemas/Repeats"}
             started: {allOf: [{$ref: "#/components/schemas/Time"}], description: "When the program began, in its last attempt."}
             ended: {allOf: [{$ref: "#/components/schemas/Time"}], description: "When the session came to its end."}
@@ -1770,6 +1772,14 @@ components:
       description: How many executions there are at most, those that failed included; as many as `requested.start` has room for if it is absent.
       type: integer
       minimum: 1
+    Waiting:
+      description: How sure the start is. Offers have it, and sessions that no executor has yet.
+      type: object
+      required: [start]
+      properties:
+        start: {type: string, enum: [reserved, estimated], description: "reserved: it has a slot, and starts then or earlier. estimated: it may start earlier or later."}
+        ahead: {type: integer, minimum: 0, description: "How many queued jobs go before it. Absent unless it is in the queue."}
+        reason: {type: string, description: "Why a queued or held session hasn't started: resources, jobs ahead, earliest start, kept cores, no executor or held."}
     Repeats:
       description: How far a session that is executed again and again has come. Absent from others.
       type: object
@@ -2615,7 +2625,7 @@ components:
       type: object
       required: [reason]
       properties:
-        reason: {type: string, enum: [CANCELLED, WALLTIME]}
+        reason: {type: string, enum: [CANCELLED, WALLTIME, PREEMPTED], description: "PREEMPTED: an urgent job needs the machine, and the session will run again."}
         message: {type: string}
         deadline: {allOf: [{$ref: "#/components/schemas/Time"}], description: "Until when the program may go on, to save what it has. Kill what still runs then."}
     Completion:
