@@ -19,6 +19,8 @@ func TestWithinAVersionACommandSaysWhatThatCanSay(t *testing.T) {
 	opened.Trace = someTrace
 	named := open(1, "u")
 	named.Name = "counts"
+	sized := open(1, "u")
+	sized.Size = Size{Cores: 4, Memory: 8}
 	ended, code := complete(t, 1, "1"), 3
 	ended.ExitCode = &code
 	noted := RecordAudit{Records: []AuditRecord{audited(1, "u", func(r *AuditRecord) { r.Trace = someTrace }), audited(2, "u")}}
@@ -29,6 +31,7 @@ func TestWithinAVersionACommandSaysWhatThatCanSay(t *testing.T) {
 		{opened, open(1, "u"), 3, 1},
 		{noted, RecordAudit{Records: []AuditRecord{audited(1, "u"), audited(2, "u")}}, 3, 2},
 		{named, open(1, "u"), 4, 1},
+		{sized, open(1, "u"), 5, 1},
 		{ended, complete(t, 1, "1"), 4, 1},
 	} {
 		data, err := Encode(c.is)
