@@ -140,6 +140,34 @@ func TestPromise2SessionsOutliveTheControllerAndTheExecutor(t *testing.T) {
 	assert.Len(t, slices.Compact(indexes), many)
 }
 
+// Promise 15: the queue stays with the node, so Slurm's order of arrival doesn't decide.
+func TestPromise15SlurmGetsOnlyWhatCanStartSoon(t *testing.T) {
+	s := start(t)
+	cores := strings.TrimSpace(s.Run("sinfo", "-h", "-o", "%c"))
+	release := filepath.Join(t.TempDir(), "release")
+	submit := func(flags ...string) string {
+		args := append([]string{"run", "--detach", "--cores", cores, "--for", "1h"}, flags...)
+		out, err := s.command(append(args, "--", "sh", "-c", "until [ -e "+release+" ]; do sleep 0.1; done")...).Output()
+		require.NoError(t, err)
+		return strings.TrimSpace(string(out))
+	}
+	jobs := func(state string) int { return len(strings.Fields(s.Run("squeue", "-h", "-t", state, "-o", "%i"))) }
+	submit()
+	s.Await("the first job runs", func() bool { return jobs("RUNNING") == 1 })
+	var queued []string
+	for range 4 {
+		queued = append(queued, submit())
+	}
+	said, err := s.command("explain", queued[3]).CombinedOutput()
+	require.NoError(t, err)
+	assert.Contains(t, string(said), "3 jobs are ahead of yours")
+	assert.Zero(t, jobs("PENDING"))
+
+	require.NoError(t, os.WriteFile(release, nil, 0o600))
+	said, err = s.command(append([]string{"wait"}, queued...)...).CombinedOutput()
+	require.NoError(t, err, "%s", said)
+}
+
 // attempts counts all attempts on record, and for each session those that were completed.
 func (s *site) attempts() (all int, completed map[string]int) {
 	s.t.Helper()
