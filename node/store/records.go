@@ -121,6 +121,10 @@ type Session struct {
 	Metrics     []Amount        `json:"metrics,omitempty"`
 	Components  []identity.UUID `json:"components"` // in the order of package node's walk
 
+	// Checkpoint is the location of the last saved checkpoint, as ivoa.ParseSent reads it: an
+	// archive that the node named there keeps as an upload of the session's user.
+	Checkpoint string `json:"checkpoint,omitzero"`
+
 	// Period is the one that an accepted session is charged in.
 	Period accounting.Period `json:"period,omitzero"`
 	// Storage are the session's storage resources, in their order; Pinned is the
