@@ -39,6 +39,8 @@ type Work struct {
 	Pool   string // the executor whose capacity it takes; "": the site's own
 	Owners Owners
 	Size   Footprint
+	// Priority is "low" or "urgent"; "": normal.
+	Priority string
 
 	Usage      []Quantity // spread evenly from start to end
 	Start, End time.Time

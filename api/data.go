@@ -12,6 +12,7 @@ import (
 	"starling/federation/software"
 	"starling/node/explain"
 	"starling/node/offers"
+	"starling/scheduling"
 )
 
 // Discovery answers requests for offers, data, software and policy checks.
@@ -39,7 +40,7 @@ type OfferSets interface {
 type PolicyChecker interface {
 	// CheckPolicy says what the site's policy makes of a request, without asking for
 	// offers: zero whom is the caller, zero at is now.
-	CheckPolicy(ctx context.Context, caller identity.Caller, whom offers.PolicySubject, req *ivoa.ExecutionRequest, notices []ivoa.Notice, at time.Time) (*explain.PolicyCheck, error)
+	CheckPolicy(ctx context.Context, caller identity.Caller, whom offers.PolicySubject, req *ivoa.ExecutionRequest, notices []ivoa.Notice, priority scheduling.Priority, at time.Time) (*explain.PolicyCheck, error)
 }
 
 // DataFinder locates data.

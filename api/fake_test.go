@@ -218,7 +218,7 @@ func (f *fake) Whereabouts(_ context.Context, _ identity.Caller, names []string,
 	return all
 }
 
-func (f *fake) CheckPolicy(_ context.Context, caller identity.Caller, whom offers.PolicySubject, req *ivoa.ExecutionRequest, notices []ivoa.Notice, at time.Time) (*explain.PolicyCheck, error) {
+func (f *fake) CheckPolicy(_ context.Context, caller identity.Caller, whom offers.PolicySubject, req *ivoa.ExecutionRequest, notices []ivoa.Notice, _ scheduling.Priority, at time.Time) (*explain.PolicyCheck, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.asked, f.notices = req, notices

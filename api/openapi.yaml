@@ -50,7 +50,7 @@ paths:
         With Accept: text/event-stream come server-sent events: "answer" with a SiteAnswer for each other site, as soon
         as that has answered, and last "offers" with the OfferSet, or "problem" with a Problem. Offers can be accepted
         once the offer set is there.
-      parameters: [{$ref: "#/components/parameters/Proposal"}, {$ref: "#/components/parameters/Placement"}]
+      parameters: [{$ref: "#/components/parameters/Proposal"}, {$ref: "#/components/parameters/Placement"}, {$ref: "#/components/parameters/Priority"}, {$ref: "#/components/parameters/Sites"}]
       requestBody: {$ref: "#/components/requestBodies/ExecutionRequestBody"}
       responses:
         "200": {$ref: "#/components/responses/OfferSetFollowed"}
@@ -69,7 +69,7 @@ paths:
 
         A request with an ArrayTiming makes a session whose runs are sessions of their own.
         It is accepted if its first run could be had now.
-      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/Proposal"}, {$ref: "#/components/parameters/Placement"}]
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/Proposal"}, {$ref: "#/components/parameters/Placement"}, {$ref: "#/components/parameters/Priority"}, {$ref: "#/components/parameters/Sites"}]
       requestBody: {$ref: "#/components/requestBodies/ExecutionRequestBody"}
       responses:
         "200": {$ref: "#/components/responses/SessionAnswer"}
@@ -108,6 +108,7 @@ paths:
         - {name: group, in: query, description: groups of that user's, schema: {type: array, items: {type: string}}}
         - {name: proposal, in: query, description: the proposal that pays, schema: {type: string, maxLength: 512}}
         - {name: at, in: query, description: when an offer would begin; absent is now, schema: {$ref: "#/components/schemas/Time"}}
+        - {$ref: "#/components/parameters/Priority"}
       requestBody: {$ref: "#/components/requestBodies/ExecutionRequestBody"}
       responses:
         "200":
@@ -1444,6 +1445,19 @@ components:
         and greenest (carbon, or energy) look at one of them; data-local moves the fewest bytes from other sites. Left out, the
         node's configuration decides.
       schema: {type: string, enum: [balanced, fastest, cheapest, greenest, data-local]}
+    Priority:
+      name: Starling-Priority
+      in: header
+      description: >-
+        low runs only on capacity that nobody else wants, and may be preempted. urgent goes first and preempts; each site says
+        who may ask for it. The runs of an array and the steps of a workflow inherit it. Sites of an older release are left out
+        unless it is normal.
+      schema: {type: string, enum: [low, normal, urgent], default: normal}
+    Sites:
+      name: Starling-Site
+      in: header
+      description: The sites that may run it, separated by commas; also the runs of an array and the steps of a workflow. Left out, any.
+      schema: {type: string}
 
   headers:
     ChosenFrom: {description: The UUID of the offer set that the answer was chosen from., schema: {type: string, format: uuid}}
@@ -1804,6 +1818,7 @@ components:
         running: {type: integer, description: "Accepted, and not at their end. The node asks for more as these end."}
         completed: {type: integer}
         failed: {type: integer, description: "Those that were cancelled, too."}
+        sites: {type: array, items: {type: string}, description: "The sites that may run them. Absent: all."}
     SessionList:
       type: object
       properties:

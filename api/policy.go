@@ -20,12 +20,16 @@ func (h discoveryHandlers) Policy(v *web.Context) error {
 	if q.Err != nil {
 		return q.Err
 	}
+	how, err := v.Asking()
+	if err != nil {
+		return err
+	}
 	var request ivoa.ExecutionRequest
 	notices, err := v.Decode(&request)
 	if err != nil {
 		return err
 	}
-	check, err := h.Broker.CheckPolicy(v.Request().Context(), v.Caller, whom, &request, notices, at)
+	check, err := h.Broker.CheckPolicy(v.Request().Context(), v.Caller, whom, &request, notices, how.Priority, at)
 	if err != nil {
 		return err
 	}

@@ -7,8 +7,6 @@ import (
 	"starling/api/internal/web"
 	"starling/api/ivoa"
 	"starling/federation/fanout"
-	"starling/federation/identity"
-	"starling/node/offers"
 	"starling/node/problem"
 )
 
@@ -22,7 +20,7 @@ func (h discoveryHandlers) Ask(v *web.Context) error {
 			return err
 		}
 	}
-	how, err := asking(v)
+	how, err := v.Asking()
 	if err != nil {
 		return err
 	}
@@ -47,22 +45,6 @@ func (h discoveryHandlers) Ask(v *web.Context) error {
 	return v.Answer(http.StatusSeeOther, media, offers)
 }
 
-// asking reads how the sender wants a request answered. Offer sets are what other
-// nodes put together; the broker looks whose.
-func asking(v *web.Context) (how offers.Asking, err error) {
-	r := v.Request()
-	if values := r.Header[fanout.PlacementHeader]; len(values) > 1 || len(values) == 1 && len(values[0]) > 100 {
-		return how, web.Invalid(fanout.PlacementHeader, "want the name of one policy")
-	}
-	how.Placement = r.Header.Get(fanout.PlacementHeader)
-	if set := r.Header.Get(fanout.SetHeader); set != "" && v.Peer != "" {
-		if how.For, err = identity.ParseUUID(set); err != nil {
-			return how, web.Invalid(fanout.SetHeader, err.Error())
-		}
-	}
-	return how, nil
-}
-
 // Direct answers POST /direct: the session that was accepted, or a session that
 // has FAILED at once and says why.
 func (h discoveryHandlers) Direct(v *web.Context) error {
@@ -74,7 +56,7 @@ func (h discoveryHandlers) Direct(v *web.Context) error {
 	if err != nil {
 		return err
 	}
-	how, err := asking(v)
+	how, err := v.Asking()
 	if err != nil {
 		return err
 	}

@@ -12,8 +12,10 @@ import (
 
 	"starling/api/internal/web"
 	"starling/api/ivoa"
+	"starling/federation/identity"
 	"starling/node/offers"
 	"starling/node/problem"
+	"starling/scheduling"
 )
 
 func TestAskAnswers303WithLocationAndTheWholeOfferSet(t *testing.T) {
@@ -163,6 +165,22 @@ func TestAskPassesOnHowItIsToBeAnswered(t *testing.T) {
 		wantProblem(t, w.do(call{method: http.MethodPost, path: path, body: sampleRequest, header: map[string]string{
 			"Starling-Placement": strings.Repeat("x", 101),
 		}}), http.StatusBadRequest)
+	}
+}
+
+func TestPriorityAndSitesAreReadFromHeaders(t *testing.T) {
+	for path, body := range map[string]string{"/requests": sampleRequest, "/direct": sampleRequest, "/tasks": helloTask} {
+		w := newWorld(t)
+		post := func(header map[string]string) *http.Response {
+			return w.do(call{method: http.MethodPost, path: path, body: body, header: header})
+		}
+		post(map[string]string{"Starling-Priority": "Low", "Starling-Site": "a, b,a"})
+		assert.Equal(t, offers.Asking{Priority: scheduling.Low, Sites: []identity.NodeName{"a", "b"}}, w.broker.how, path)
+		for name, value := range map[string]string{"Starling-Priority": "high", "Starling-Site": "a,,b"} {
+			resp := post(map[string]string{name: value})
+			assert.Equal(t, http.StatusBadRequest, resp.StatusCode, path)
+			assert.Equal(t, name, object(t, resp)["field"], path)
+		}
 	}
 }
 

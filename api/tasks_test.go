@@ -20,6 +20,7 @@ import (
 	"starling/federation/identity"
 	"starling/node/offers"
 	"starling/node/sessions"
+	"starling/scheduling"
 )
 
 const helloTask = `{"name": "hello", "description": "d", "tags": {"run": "7"}, "volumes": ["/v"],
@@ -208,6 +209,10 @@ func TestATaskSaysWhereAndForWhom(t *testing.T) {
 	resp := w.post("/tasks", `{"resources": {"zones": ["jodrell"], "backend_parameters": {"policy": "greenest"}}, "executors": [{"image": "a", "command": ["b"]}]}`)
 	assert.Equal(t, `{"id":"`+sessionID.String()+`"}`, plainText(t, resp))
 	assert.Equal(t, offers.Asking{Placement: "greenest", Sites: []identity.NodeName{"jodrell"}}, w.broker.how)
+	w.post("/tasks", `{"resources": {"backend_parameters": {"priority": "urgent", "site": "a,b"}}, "executors": [{"image": "a", "command": ["b"]}]}`)
+	assert.Equal(t, offers.Asking{Priority: scheduling.Urgent, Sites: []identity.NodeName{"a", "b"}}, w.broker.how)
+	wrong := w.post("/tasks", `{"resources": {"backend_parameters": {"priority": "high"}}, "executors": [{"image": "a", "command": ["b"]}]}`)
+	assert.Contains(t, wantProblemAs(t, web.JsonType, wrong, http.StatusBadRequest)["message"], `"high" is not a priority`)
 	p := wantProblemAs(t, web.JsonType, w.post("/tasks", `{"resources": {"backend_parameters": {"proposal": "P-1"}}, "executors": [{"image": "a", "command": ["b"]}]}`), http.StatusForbidden)
 	assert.Contains(t, p["message"], "you can't charge this proposal")
 	w.broker.no = true

@@ -14,11 +14,12 @@ import (
 	"starling/node/offers"
 	"starling/node/policy"
 	"starling/node/problem"
+	"starling/scheduling"
 )
 
 func (w *world) check(caller identity.Caller, whom offers.PolicySubject, req *ivoa.ExecutionRequest, at time.Time) *explain.PolicyCheck {
 	w.t.Helper()
-	check, err := w.Explain.CheckPolicy(context.Background(), caller, whom, req, nil, at)
+	check, err := w.Explain.CheckPolicy(context.Background(), caller, whom, req, nil, scheduling.Normal, at)
 	require.NoError(w.t, err)
 	return check
 }
@@ -76,12 +77,12 @@ func TestPromise8WhoMayCheckForWhom(t *testing.T) {
 		Quotas: []policy.Quota{{For: policy.PerUser, Sessions: most(int64(5))}},
 	})
 	for _, whom := range []offers.PolicySubject{{User: "bob"}, {Groups: []string{"ska"}}, {User: "alice", Proposal: "P-7"}, {Issuer: "https://iam.example.org/"}} {
-		_, err := w.Explain.CheckPolicy(context.Background(), alice, whom, request(1), nil, noon)
+		_, err := w.Explain.CheckPolicy(context.Background(), alice, whom, request(1), nil, scheduling.Normal, noon)
 		var p *problem.Problem
 		require.ErrorAs(t, err, &p, "%v", whom)
 		assert.Equal(t, problem.CodeForbidden, p.Code)
 	}
-	_, err := w.Explain.CheckPolicy(context.Background(), identity.Caller{}, offers.PolicySubject{}, request(1), nil, noon)
+	_, err := w.Explain.CheckPolicy(context.Background(), identity.Caller{}, offers.PolicySubject{}, request(1), nil, scheduling.Normal, noon)
 	require.Error(t, err)
 	assert.Equal(t, "alice", w.check(alice, offers.PolicySubject{User: "alice"}, request(1), noon).As.User)
 	assert.Equal(t, ivoa.No, w.check(operator, offers.PolicySubject{User: "bob"}, request(1), noon).Result)
@@ -95,7 +96,7 @@ func TestAPolicyCanBeTriedBeforeANodeHasIt(t *testing.T) {
 	w := under(t, policy.Config{Rules: []policy.RuleConfig{rule("dear", `offer.price["monetary"] > 1.0`)}, Quotas: []policy.Quota{{For: policy.Everybody, Sessions: most(int64(5))}}})
 	w.accepted(alice, request(1))
 	e := explain.Explainer{Name: w.options.Name, Policy: w.options.Policy, Costs: w.options.Costs, Offers: w.options.Offers}
-	check, err := e.Explain(alice, request(2), nil, noon)
+	check, err := e.Explain(alice, request(2), nil, scheduling.Normal, noon)
 	require.NoError(t, err)
 	assert.Equal(t, "dear", check.Rule)
 	assert.True(t, check.Offline)

@@ -25,6 +25,7 @@ import (
 	"starling/node/problem"
 	"starling/node/sessions"
 	"starling/node/site"
+	"starling/scheduling"
 )
 
 // field is brokers that reach each other as nodes of a federation do, but for the
@@ -144,7 +145,11 @@ func (f *field) serve(at *Broker, from identity.NodeName, w http.ResponseWriter,
 		notices, err := ivoa.Decode(ivoa.JSON, body, ivoa.Limits{}, &req)
 		require.NoError(f.t, err)
 		set, _ := identity.ParseUUID(r.Header.Get(fanout.SetHeader))
-		offers, err := at.Sessions.Ask(r.Context(), caller, &req, notices, offers.Asking{Placement: r.Header.Get(fanout.PlacementHeader), For: set})
+		how := offers.Asking{Placement: r.Header.Get(fanout.PlacementHeader), For: set, Priority: scheduling.Priority(r.Header.Get(fanout.PriorityHeader))}
+		for _, name := range r.Header[fanout.SiteHeader] {
+			how.Sites = append(how.Sites, identity.NodeName(name))
+		}
+		offers, err := at.Sessions.Ask(r.Context(), caller, &req, notices, how)
 		f.answer(w, http.StatusSeeOther, offers, err)
 	case strings.HasPrefix(path, "/offersets/"):
 		offers, err := at.Sessions.OfferSet(r.Context(), caller, id)

@@ -27,7 +27,7 @@ import (
 // withEngine gives a site an engine that sends its steps to it.
 func withEngine(o *site.Options) {
 	o.Home = filepath.Join(o.Areas[0], "home")
-	o.Workflows = workflow.NewSite("test", []workflow.Engine{{
+	o.Workflows = workflow.NewSite(o.Name, []workflow.Engine{{
 		Name: "sh", Type: "SH", Command: []string{"sh", "{workflow}", "{tes}"}, Environment: map[string]string{"TOKEN": "{token}"},
 	}}, "http://node", workflow.Key{7})
 }

@@ -1,6 +1,7 @@
 package costs
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -21,6 +22,7 @@ const (
 	varHours     = "hours"
 	varTimeOfDay = "timeOfDay"
 	varWeekday   = "weekday"
+	varPriority  = "priority"
 	varSession   = "session" // with a dot and one of the names below
 	varCharge    = "charge"  // in discounts
 )
@@ -62,6 +64,7 @@ var variables = map[string]func(*scope) any{
 	varHours:     func(s *scope) any { return s.part.Hours() },
 	varTimeOfDay: func(s *scope) any { return s.work.Start.UTC().Format("15:04") },
 	varWeekday:   func(s *scope) any { return weekdays[s.work.Start.UTC().Weekday()] },
+	varPriority:  func(s *scope) any { return cmp.Or(s.work.Priority, "normal") },
 
 	"session.kind":      func(s *scope) any { return s.work.Kind },
 	"session.site":      func(s *scope) any { return string(s.work.Site) },

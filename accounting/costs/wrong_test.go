@@ -21,7 +21,7 @@ func TestWhatIsWrongWithAnExpressionIsSaidWhereItStands(t *testing.T) {
 		`usage.sky * 1.0`:                     `column 6: usage has no "sky"; there are bytes-staged, core-seconds,`,
 		`"gpu-second" in usage ? 1 : 2`:       `column 1: usage has no "gpu-second"; did you mean gpu-seconds?`,
 		`session.core * 2.0`:                  "column 8: session has no core; did you mean cores?",
-		`cores * 2.0`:                         "column 1: nothing is called cores; there are duration, end, hours, session.cores",
+		`cores * 2.0`:                         "column 1: nothing is called cores; there are duration, end, hours, priority, session.cores",
 		`usage["core-seconds"] / 3600 * 0.03`: "column 23: / doesn't mix decimals and whole numbers: write 3600.0 for 3600",
 		`session.user * 2.0`:                  "column 14: * can't be applied to (string, double)",
 		`session.user`:                        "makes a value of type string; a cost is a number",

@@ -38,6 +38,8 @@ type Array struct {
 	Running   int64 `json:"running" wire:"always"`
 	Completed int64 `json:"completed" wire:"always"`
 	Failed    int64 `json:"failed" wire:"always"`
+	// Sites are those that may run them; none: all.
+	Sites []string `json:"sites,omitempty"`
 }
 
 // Bounds of an array.

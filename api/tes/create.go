@@ -16,7 +16,6 @@ import (
 	"starling/api/despatch"
 	"starling/api/internal/web"
 	"starling/api/ivoa"
-	"starling/node/offers"
 	"starling/node/problem"
 	"starling/node/staging"
 )
@@ -79,6 +78,10 @@ func (h *Handlers) accept(v *web.Context, task *Task, key string) (_ string, err
 	if err != nil {
 		return "", err
 	}
+	headers, err := v.Asking()
+	if err != nil {
+		return "", err
+	}
 	if err := h.Charge(v, wishes.proposal); err != nil {
 		return "", err
 	}
@@ -96,7 +99,7 @@ func (h *Handlers) accept(v *web.Context, task *Task, key string) (_ string, err
 	wishes.warn(request.Executable.Base(), v.Began)
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(v.Request().Context()), patience)
 	defer cancel()
-	session, err := h.Broker.Direct(ctx, v.Caller, request, nil, key, offers.Asking{Placement: wishes.policy, Sites: wishes.sites})
+	session, err := h.Broker.Direct(ctx, v.Caller, request, nil, key, wishes.asking(headers))
 	if err != nil {
 		return "", refusal(err)
 	}

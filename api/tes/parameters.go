@@ -1,6 +1,7 @@
 package tes
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -9,20 +10,23 @@ import (
 	"starling/api/internal/web"
 	"starling/api/ivoa"
 	"starling/federation/identity"
+	"starling/node/offers"
+	"starling/scheduling"
 )
 
 // Parameters are the keys of backend_parameters that this service takes, for what the
 // standard has no words for.
-var Parameters = []string{"duration", "latest_start", "policy", "proposal", "site"}
+var Parameters = []string{"duration", "latest_start", "policy", "priority", "proposal", "site"}
 
 // wishes are what a task asks for beyond the standard.
 type wishes struct {
 	sites    []identity.NodeName // that may run it; none: any
 	policy   string              // by which offers are ranked
-	proposal string              // that pays
-	duration time.Duration       // the longest that it may run; 0: the site's default
-	latest   time.Time           // when it must have begun; zero: any time
-	unknown  []string            // keys that nothing is made of
+	priority scheduling.Priority
+	proposal string        // that pays
+	duration time.Duration // the longest that it may run; 0: the site's default
+	latest   time.Time     // when it must have begun; zero: any time
+	unknown  []string      // keys that nothing is made of
 }
 
 // wishes reads what a task asks for, and leaves the keys that aren't known out of it, as
@@ -40,7 +44,13 @@ func (t *Task) wishes(now time.Time) (w wishes, err error) {
 		var wrong string
 		switch strings.ToLower(strings.ReplaceAll(key, "_", "")) {
 		case "site":
-			w.sites = []identity.NodeName{identity.NodeName(value)}
+			if w.sites, err = web.ParseSites(field, value); err != nil {
+				return w, err
+			}
+		case "priority":
+			if w.priority, err = scheduling.ParsePriority(value); err != nil {
+				wrong = err.Error()
+			}
 		case "policy":
 			w.policy = value
 		case "proposal":
@@ -65,6 +75,15 @@ func (t *Task) wishes(now time.Time) (w wishes, err error) {
 		}
 	}
 	return w, nil
+}
+
+// asking is how a task is placed. Its own parameters win over the headers of the request.
+func (w wishes) asking(headers offers.Asking) offers.Asking {
+	how := offers.Asking{Placement: cmp.Or(w.policy, headers.Placement), Priority: cmp.Or(w.priority, headers.Priority), Sites: w.sites}
+	if len(how.Sites) == 0 {
+		how.Sites = headers.Sites
+	}
+	return how
 }
 
 func parseDuration(text string) (time.Duration, error) {

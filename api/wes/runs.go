@@ -10,9 +10,7 @@ import (
 
 	"starling/api/internal/web"
 	"starling/api/ivoa"
-	"starling/federation/fanout"
 	"starling/federation/identity"
-	"starling/node/offers"
 	"starling/node/problem"
 	"starling/node/sessions"
 )
@@ -20,6 +18,10 @@ import (
 // start answers POST /runs.
 func (h *Handlers) start(v *web.Context) (err error) {
 	key, err := v.IdempotencyKey()
+	if err != nil {
+		return err
+	}
+	how, err := v.Asking()
 	if err != nil {
 		return err
 	}
@@ -32,7 +34,6 @@ func (h *Handlers) start(v *web.Context) (err error) {
 	if err := h.checkEngine(v, r); err != nil {
 		return err
 	}
-	how := offers.Asking{Placement: v.Request().Header.Get(fanout.PlacementHeader)}
 	session, err := h.Broker.Direct(v.Request().Context(), v.Caller, &ivoa.ExecutionRequest{Components: ivoa.Components{Executable: r.workflow(attachments)}}, nil, key, how)
 	if err != nil {
 		return refusal(err)

@@ -55,8 +55,9 @@ type fakeNode struct {
 	asked    []string // bodies of requests
 	seen     []string // METHOD path
 	auth     string
-	onAccept func() // called while an acceptance is answered
-	refuses  string // why acceptances are refused, and callers without a token
+	header   http.Header // of the last POST
+	onAccept func()      // called while an acceptance is answered
+	refuses  string      // why acceptances are refused, and callers without a token
 	// delivered is what becomes of results that are sent once more.
 	delivered ivoa.Message
 }
@@ -94,6 +95,9 @@ func newFakeNode(t *testing.T) *fakeNode {
 		n.mu.Lock()
 		n.seen = append(n.seen, r.Method+" "+r.URL.Path)
 		n.auth = r.Header.Get("Authorization")
+		if r.Method == http.MethodPost {
+			n.header = r.Header
+		}
 		n.mu.Unlock()
 		mux.ServeHTTP(w, r)
 	}))

@@ -14,6 +14,7 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/federation/tracing"
+	"starling/scheduling"
 )
 
 // Where nodes have each other's API, and what they say in headers there
@@ -26,6 +27,9 @@ const (
 	SetHeader       = "Starling-Offer-Set"
 	PlacementHeader = "Starling-Placement"
 	proposalHeader  = "Starling-Proposal"
+	// PriorityHeader is the priority of a request, and SiteHeader lists the sites that may run it.
+	PriorityHeader = "Starling-Priority"
+	SiteHeader     = "Starling-Site"
 )
 
 // Authorizer says in a request to another node on whose behalf it is made.
@@ -51,6 +55,9 @@ type Question struct {
 	Set     identity.UUID // the asking node's, to which the offers will belong
 	// Placement is the policy by which the user wants offers ranked.
 	Placement string
+	Priority  scheduling.Priority
+	// Sites are those that may run it; none: all. The site of a workflow needs them for its steps.
+	Sites []identity.NodeName
 	// Deadline is how long the answers may take.
 	Deadline time.Duration
 	Wanted   Wanted
@@ -139,6 +146,12 @@ func (p *Peers) ask(ctx context.Context, caller identity.Caller, q Question, wan
 	header := http.Header{SetHeader: {q.Set.String()}}
 	if q.Placement != "" {
 		header.Set(PlacementHeader, q.Placement)
+	}
+	if q.Priority != scheduling.Normal {
+		header.Set(PriorityHeader, q.Priority.String())
+	}
+	for _, site := range q.Sites {
+		header.Add(SiteHeader, string(site))
 	}
 	if caller.Proposal != "" {
 		header.Set(proposalHeader, caller.Proposal)

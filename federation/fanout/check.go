@@ -162,6 +162,7 @@ func (c *checker) offer(o *ivoa.Session) error {
 		return err
 	}
 	tidy(&o.Component)
+	tidyWaiting(o)
 	switch {
 	case o.Kind != ivoa.KindScheduledSession:
 		return fault(Wrong, "it offers something that is no session")

@@ -111,6 +111,7 @@ func (c *checker) session(s *ivoa.Session) (identity.UUID, error) {
 		return id, err
 	}
 	s.Meta.Messages = messages(s.Meta.Messages)
+	tidyWaiting(s)
 	for _, part := range partsOf(s) {
 		if err := none(part); err != nil {
 			return id, err

@@ -92,6 +92,18 @@ func tidy(c *ivoa.Component) {
 	m.Messages, m.Options = messages(m.Messages), nil
 }
 
+// tidyWaiting bounds what a node says of a session's priority and start. A start of an unknown kind is no promise.
+func tidyWaiting(s *ivoa.Session) {
+	s.Priority = short(s.Priority, mostName)
+	if s.Waiting == nil {
+		return
+	}
+	s.Waiting.Reason = plain(s.Waiting.Reason)
+	if s.Waiting.Start != ivoa.StartReserved {
+		s.Waiting.Start = ivoa.StartEstimated
+	}
+}
+
 // detailOf is the detail of a problem document; "" if it is none.
 func detailOf(body []byte) string {
 	if len(body) > mostProblem {

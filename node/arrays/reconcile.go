@@ -122,7 +122,8 @@ func (svc *Service) accept(ctx context.Context, s *store.Session, name string) (
 	}
 	caller := s.Array.For.Caller()
 	caller.Trace, caller.Span = s.Accepted, s.Span
-	made, err := svc.sessions.Direct(ctx, caller, request, nil, "run "+strconv.Itoa(s.Array.Made)+" of "+s.ID.String(), offers.Asking{Placement: s.Array.Placement})
+	how := offers.Asking{Placement: s.Array.Placement, Sites: s.Sites, Priority: s.Priority, MayBeUrgent: s.Array.ByOperator}
+	made, err := svc.sessions.Direct(ctx, caller, request, nil, "run "+strconv.Itoa(s.Array.Made)+" of "+s.ID.String(), how)
 	if err != nil {
 		return run, err
 	}

@@ -144,7 +144,7 @@ func (svc *Service) newArray(ctx context.Context, caller identity.Caller, timing
 		return &problem.Problem{Code: problem.CodeInvalid, Field: "/schedule/timing/" + member, Detail: err.Error()}
 	}
 	now := svc.Now()
-	a := &store.Array{Indices: timing.Indices, For: store.SubjectOf(caller), Placement: how.Placement, Total: 1}
+	a := &store.Array{Indices: timing.Indices, For: store.SubjectOf(caller), Placement: how.Placement, ByOperator: caller.Has(identity.RoleOperator), Total: 1}
 	if timing.Indices != "" {
 		indices, err := ivoa.ParseIndices(timing.Indices)
 		if err != nil {
@@ -172,7 +172,10 @@ func (svc *Service) newArray(ctx context.Context, caller identity.Caller, timing
 	if err := svc.mayHaveMore(caller); err != nil {
 		return nil, err
 	}
-	return &store.Session{ID: svc.Mint.New(now), Created: now, Asked: caller.Trace, Accepted: caller.Trace, Span: caller.Span, Array: a}, nil
+	return &store.Session{
+		ID: svc.Mint.New(now), Created: now, Asked: caller.Trace, Accepted: caller.Trace, Span: caller.Span, Array: a,
+		Priority: how.Priority, Sites: how.Sites,
+	}, nil
 }
 
 // mayHaveMore bounds how many arrays a user has.

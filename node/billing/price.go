@@ -80,7 +80,7 @@ func (svc *Service) Work(tx *engine.Tx, s *store.Session) accounting.Work {
 		pool = *s.Rates
 	}
 	return accounting.Work{
-		Kind: s.Kind, Site: accounting.NodeName(svc.Name), Pool: pool, Owners: s.Owners,
+		Kind: s.Kind, Site: accounting.NodeName(svc.Name), Pool: pool, Owners: s.Owners, Priority: string(s.Priority),
 		Size: accounting.Footprint{Resources: s.Plan.Resources, BytesStaged: s.Plan.Bytes},
 	}
 }

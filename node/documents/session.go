@@ -335,7 +335,11 @@ func viewArray(s *store.Session, timing ivoa.Timing) *ivoa.Array {
 		return nil
 	}
 	a := s.Array
-	return &ivoa.Array{Timing: timing, Runs: int64(a.Total), Running: int64(len(a.Running)), Completed: int64(a.Completed), Failed: int64(a.Failed)}
+	view := &ivoa.Array{Timing: timing, Runs: int64(a.Total), Running: int64(len(a.Running)), Completed: int64(a.Completed), Failed: int64(a.Failed)}
+	for _, site := range s.Sites {
+		view.Sites = append(view.Sites, string(site))
+	}
+	return view
 }
 
 // IntervalOf writes a window as people and the API read it; "" where it has no

@@ -53,17 +53,18 @@ type Explainer struct {
 	Policy *policy.Policy
 	Costs  accounting.CostModel
 	Offers config.Offers
+	Urgent config.Urgent
 }
 
 // Explain decides on a request without looking for room: for a caller, as if an
 // offer began at a time. Nothing is used of any quota. The error is a *problem.Problem for
 // a request that makes no sense.
-func (e Explainer) Explain(as identity.Caller, req *ivoa.ExecutionRequest, notices []ivoa.Notice, at time.Time) (*PolicyCheck, error) {
+func (e Explainer) Explain(as identity.Caller, req *ivoa.ExecutionRequest, notices []ivoa.Notice, priority scheduling.Priority, at time.Time) (*PolicyCheck, error) {
 	parsed, err := request.Parse(req, notices, at, e.Offers)
 	if err != nil {
 		return nil, err
 	}
-	check := e.explain(as, &offers.Inquiry{Parsed: *parsed}, at, policy.NewTally(e.Policy))
+	check := e.explain(as, &offers.Inquiry{Parsed: *parsed, Priority: priority}, at, policy.NewTally(e.Policy))
 	check.Offline = true
 	return check, nil
 }
@@ -71,7 +72,7 @@ func (e Explainer) Explain(as identity.Caller, req *ivoa.ExecutionRequest, notic
 // CheckPolicy says what the site's policy makes of a request without asking for
 // offers: for the caller or, where operators and auditors ask, for another; as if an
 // offer began at a time, zero being now.
-func (svc *Service) CheckPolicy(ctx context.Context, caller identity.Caller, whom offers.PolicySubject, req *ivoa.ExecutionRequest, notices []ivoa.Notice, at time.Time) (*PolicyCheck, error) {
+func (svc *Service) CheckPolicy(ctx context.Context, caller identity.Caller, whom offers.PolicySubject, req *ivoa.ExecutionRequest, notices []ivoa.Notice, priority scheduling.Priority, at time.Time) (*PolicyCheck, error) {
 	as, err := offers.AsWhom(caller, whom)
 	if err != nil {
 		return nil, err
@@ -84,10 +85,10 @@ func (svc *Service) CheckPolicy(ctx context.Context, caller identity.Caller, who
 	if err != nil {
 		return nil, err
 	}
-	e := Explainer{svc.Name, svc.Policy(), svc.Costs(), svc.Offers}
+	e := Explainer{svc.Name, svc.Policy(), svc.Costs(), svc.Offers, svc.Scheduling().Urgent}
 	var check *PolicyCheck
 	svc.Engine.Decide(func(tx *engine.Tx) {
-		check = e.explain(as, &offers.Inquiry{Parsed: *parsed}, at, svc.booking.Tally(tx))
+		check = e.explain(as, &offers.Inquiry{Parsed: *parsed, Priority: priority}, at, svc.booking.Tally(tx))
 	})
 	return check, nil
 }
@@ -99,6 +100,9 @@ func (e Explainer) explain(as identity.Caller, q *offers.Inquiry, at time.Time, 
 	}
 	for _, m := range q.Objections { // the request's own faults
 		check.no("", m.Text)
+	}
+	if why := offers.PriorityObjection(e.Name, e.Urgent, as, q.Priority, at); why != nil {
+		check.no("scheduling.urgent", why.Text)
 	}
 	d := e.Policy.Decide(q.Judged(as, tally.Sessions(as.User)))
 	check.Caps, check.Rules = d.Caps, d.Trace()
@@ -160,7 +164,7 @@ func (e Explainer) offer(as identity.Caller, q *offers.Inquiry, size scheduling.
 	available := at.From(q.Demand.Duration)
 	quote := offers.Terms{
 		Costs: e.Costs, Bytes: q.Bytes,
-		Work: accounting.Work{Kind: q.Kind, Site: accounting.NodeName(e.Name), Owners: audit.Owners(as)},
+		Work: accounting.Work{Kind: q.Kind, Site: accounting.NodeName(e.Name), Owners: audit.Owners(as), Priority: string(q.Priority)},
 	}.Quote(scheduling.Phases{Resources: size, Preparing: at.From(0), Available: available, Releasing: available.End.From(q.Demand.Releasing)})
 	return policy.Offer{Start: available.Start.Time(), End: available.End.Time(), Size: size, Price: offers.PricesOf(e.Costs, quote)}
 }

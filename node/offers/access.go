@@ -3,6 +3,7 @@ package offers
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"starling/federation/fanout"
 	"starling/federation/identity"
@@ -78,4 +79,10 @@ type PolicySubject struct {
 
 func (s PolicySubject) isZero() bool {
 	return s.User == "" && s.Issuer == "" && len(s.Groups) == 0 && s.Proposal == ""
+}
+
+// mayBeUrgent reports whether a caller is an operator, or in one of the groups that may send urgent jobs.
+func mayBeUrgent(caller identity.Caller, groups []string) bool {
+	member := func(group string) bool { return slices.Contains(caller.Groups, strings.Trim(group, "/")) }
+	return caller.Has(identity.RoleOperator) || slices.ContainsFunc(groups, member)
 }

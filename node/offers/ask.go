@@ -42,6 +42,8 @@ type Asking struct {
 	// Sites are those that may make offers; none: all.
 	Sites    []identity.NodeName
 	Priority scheduling.Priority
+	// MayBeUrgent says that the right to be urgent was checked for the array or workflow that the request is part of.
+	MayBeUrgent bool
 	// Heard, if not nil, is told what other sites say as each of them has, before the answer is
 	// put together; by several goroutines at once.
 	Heard func(SiteAnswer)
@@ -137,7 +139,9 @@ func (svc *Service) Inquire(ctx context.Context, caller identity.Caller, req *iv
 		q.Objections = append(q.Objections, ivoa.NewMessage(svc.Now().Time(), ivoa.LevelError, ivoa.MessageResourceLimit,
 			"{site} takes no new work: it can't write the record of history and accounts. Its operators are told why", "site", string(svc.Name)))
 	}
-	q.checkPriority(caller)
+	if why := PriorityObjection(svc.Name, svc.Scheduling().Urgent, caller, q.Priority, svc.Now().Time()); why != nil && !how.MayBeUrgent {
+		q.Objections = append(q.Objections, *why)
+	}
 	q.judge(caller)
 	q.openEnd = openEnd(caller, parsed)
 	q.Owners = svc.audit.Lineage(ctx, audit.Owners(caller))
@@ -412,6 +416,9 @@ func (q *Inquiry) offer(set *store.OfferSet, p scheduling.Proposal) *store.Sessi
 			Unreserved: p.Commitment != scheduling.Reservation, Queued: p.Commitment == scheduling.QueuePlace,
 		},
 		Priority: q.Priority, Interactive: q.interactive(),
+	}
+	if q.Kind == ivoa.KindWorkflow {
+		s.Sites = q.sites
 	}
 	s.Summary = store.Summary(q.Request.Executable)
 	s.Labels = request.Labels(q.Request.Executable)

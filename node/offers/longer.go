@@ -35,7 +35,7 @@ func (svc *Service) MayLast(tx *engine.Tx, caller identity.Caller, longer *store
 	}
 	size := longer.Plan.Resources
 	others := svc.booking.Tally(tx).Sessions(string(longer.Owners.User.ID)) - 1
-	r := policy.Request{Caller: caller, Min: size, Max: size, Duration: length, Sessions: others}
+	r := policy.Request{Caller: caller, Min: size, Max: size, Duration: length, Sessions: others, Priority: longer.Priority}
 	r.Executable, r.Data = policy.Describe(asked)
 	decision := svc.Policy().Decide(r)
 	svc.noteFailed(decision.Failed)

@@ -54,6 +54,7 @@ func (svc *Service) AskOthers(ctx context.Context, caller identity.Caller, q *In
 	span.Count(tracing.Asked, len(nodes))
 	q.Others.answers = svc.Network.Ask(ctx, caller, fanout.Question{
 		Request: q.plain, Set: q.set, Placement: q.policy.Name(), Deadline: svc.Placement.Deadline, Wanted: q.wanted(), Heard: q.hear,
+		Priority: q.Priority, Sites: q.sites,
 	}, nodes)
 	for i := range q.Others.answers {
 		q.leaveOld(&q.Others.answers[i])
@@ -80,12 +81,27 @@ func (q *Inquiry) hear(a fanout.Answer) {
 	q.heard(said)
 }
 
-// leaveOld leaves out a node that offers to run a part of another session and doesn't know that
-// it would be one: nobody would find it there.
+// leaveOld drops the offers of a node whose release has ignored a part of the request.
 func (q *Inquiry) leaveOld(a *fanout.Answer) {
-	if slices.ContainsFunc(a.Offers, func(s *ivoa.Session) bool { return s.PartOf != q.Request.PartOf }) {
-		a.Offers, a.Err = nil, &fanout.Fault{Kind: fanout.Refused, Detail: "its program is too old for the runs of arrays"}
+	for _, s := range a.Offers {
+		if ignored := q.ignoredBy(s); ignored != "" {
+			a.Offers, a.Err = nil, &fanout.Fault{Kind: fanout.Refused, Detail: "its program is too old for " + ignored}
+			return
+		}
 	}
+}
+
+// ignoredBy names the feature of the request that a peer's offer lacks, or returns "".
+func (q *Inquiry) ignoredBy(offer *ivoa.Session) string {
+	switch {
+	case offer.PartOf != q.Request.PartOf: // nobody would find the run there
+		return "the runs of arrays"
+	case offer.Priority != string(q.Priority):
+		return "the priority " + q.Priority.String()
+	case q.Kind == ivoa.KindWorkflow && len(q.sites) > 0 && offer.Waiting == nil: // both came with one release
+		return "workflows whose steps must stay at certain sites"
+	}
+	return ""
 }
 
 // CostsOfBest is what the best offer of an answer costs.
@@ -106,10 +122,11 @@ func (q *Inquiry) whomToAsk() (nodes []identity.NodeName, others []left) {
 		return nil, nil
 	}
 	known := q.svc.Network.Known()
-	if q.keeper != (identity.Tag{}) {
-		return q.onlyKeeper(known)
-	}
 	known, others = q.onlySites(known)
+	if q.keeper != (identity.Tag{}) {
+		nodes, rest := q.onlyKeeper(known)
+		return nodes, append(others, rest...)
+	}
 	now := q.svc.Now()
 	q.svc.placing.Lock()
 	chosen, rest := shortlist.Choose(shortlist.Request{

@@ -26,7 +26,7 @@ func policyMessage(site identity.NodeName, m policy.Message, now scheduling.Inst
 func (q *Inquiry) Judged(caller identity.Caller, sessions int) policy.Request {
 	r := policy.Request{
 		Caller: caller, Min: q.Demand.Min, Max: q.Demand.Max.Max(q.Demand.Min), Duration: q.Demand.Duration.Duration(),
-		Repeats: q.Times.Repeats(), Sessions: sessions,
+		Repeats: q.Times.Repeats(), Sessions: sessions, Priority: q.Priority,
 	}
 	r.Executable, r.Data = policy.Describe(q.Request)
 	return r

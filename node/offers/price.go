@@ -24,7 +24,7 @@ type siteMetrics struct{ computePerformance, ioThroughput float64 }
 func (q *Inquiry) terms(tx *engine.Tx, e *booking.Executor) scheduling.Terms {
 	return Terms{
 		Costs: q.svc.Costs(), Bytes: q.Bytes, most: scheduling.Resources(e.Registration.Capacity),
-		Work: accounting.Work{Kind: q.Kind, Site: accounting.NodeName(q.svc.Name), Pool: q.svc.booking.PoolName(tx, e.Pool.ID), Owners: q.Owners},
+		Work: accounting.Work{Kind: q.Kind, Site: accounting.NodeName(q.svc.Name), Pool: q.svc.booking.PoolName(tx, e.Pool.ID), Owners: q.Owners, Priority: string(q.Priority)},
 		site: siteMetrics{q.svc.Site.ComputePerformance, q.svc.Site.IOThroughput},
 	}
 }

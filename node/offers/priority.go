@@ -8,23 +8,22 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/federation/identity"
+	"starling/node/config"
 	"starling/node/policy"
 	"starling/scheduling"
 )
 
-// checkPriority objects to an urgent request from a caller who may not send one to this site.
-func (q *Inquiry) checkPriority(caller identity.Caller) {
-	groups := q.svc.Scheduling().Urgent.Groups
-	member := func(group string) bool { return slices.Contains(caller.Groups, strings.Trim(group, "/")) }
-	if q.Priority != scheduling.Urgent || caller.Has(identity.RoleOperator) || slices.ContainsFunc(groups, member) {
-		return
+// PriorityObjection says why a site doesn't take a priority from a caller, or returns nil if it does.
+func PriorityObjection(site identity.NodeName, urgent config.Urgent, caller identity.Caller, priority scheduling.Priority, now time.Time) *ivoa.Message {
+	if priority != scheduling.Urgent || mayBeUrgent(caller, urgent.Groups) {
+		return nil
 	}
 	who := "operators"
-	if len(groups) > 0 {
-		who += " and members of " + strings.Join(groups, ", ")
+	if len(urgent.Groups) > 0 {
+		who += " and members of " + strings.Join(urgent.Groups, ", ")
 	}
-	q.Objections = append(q.Objections, ivoa.NewMessage(q.svc.Now().Time(), ivoa.LevelError, MessagePolicy,
-		"{site} takes urgent jobs only from {who}: use the normal priority, or ask its operators", "site", string(q.svc.Name), "who", who))
+	return new(ivoa.NewMessage(now, ivoa.LevelError, MessagePolicy,
+		"{site} takes urgent jobs only from {who}: use the normal priority, or ask its operators", "site", string(site), "who", who))
 }
 
 // interactive reports whether a user will connect to the session, as to a notebook.

@@ -12,9 +12,9 @@ import (
 
 // Who asks may say which sites are to make offers.
 
-// areSites looks whether there are sites of such names.
+// areSites checks that sites of these names exist. A peer that asks has checked them itself.
 func (svc *Service) areSites(caller identity.Caller, names []identity.NodeName) error {
-	if len(names) == 0 {
+	if len(names) == 0 || len(caller.Via) > 0 {
 		return nil
 	}
 	there := []identity.NodeName{svc.Name}

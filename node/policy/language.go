@@ -105,6 +105,7 @@ var variables = map[string]func(*Request) any{
 	"duration": func(r *Request) any { return types.Duration{Duration: r.Duration} },
 	"hours":    func(r *Request) any { return types.Double(r.Duration.Hours()) },
 	"repeats":  func(r *Request) any { return types.Bool(r.Repeats) },
+	"priority": func(r *Request) any { return types.String(r.Priority.String()) },
 }
 
 // offered are how to find the values of the names of an offer.
@@ -195,7 +196,7 @@ func newLanguage(prices []string, suggest func(string, []string) string) (*expre
 		Steps: maxSteps, Size: usualText,
 		Sizes: map[string]uint64{
 			"groups": maxNames, "roles": shortTexts, "roles.@items": shortTexts, "executable.command": usualList, "data": usualList,
-			"offer.timeOfDay": shortTexts, "offer.weekday": shortTexts, varPrice: maxPrices,
+			"priority": shortTexts, "offer.timeOfDay": shortTexts, "offer.weekday": shortTexts, varPrice: maxPrices,
 		},
 	}, suggest)
 }

@@ -19,6 +19,7 @@ type Request struct {
 	Min, Max   scheduling.Resources // that will do, and that would help
 	Duration   time.Duration
 	Repeats    bool
+	Priority   scheduling.Priority
 	Sessions   int // that the caller has already, accepted and not at their end
 }
 

@@ -9,8 +9,10 @@ package steps
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
@@ -74,6 +76,10 @@ const longestEnd = 10 * time.Minute
 // of the run, and nobody has said how long that may take, the run gets more time.
 func (svc *Service) Direct(ctx context.Context, caller identity.Caller, request *ivoa.ExecutionRequest, notices []ivoa.Notice, key string, how offers.Asking) (*ivoa.Session, error) {
 	request.PartOf = caller.Run.Session.String()
+	how, err := svc.inherit(caller.Run, how)
+	if err != nil {
+		return nil, err
+	}
 	asked, err := ivoa.Encode(ivoa.JSON, request)
 	if err != nil {
 		return nil, err
@@ -96,6 +102,27 @@ func (svc *Service) Direct(ctx context.Context, caller identity.Caller, request 
 			return nil, err
 		}
 	}
+}
+
+// inherit gives a step the priority of its workflow, unless it has its own, and keeps it at the workflow's sites.
+func (svc *Service) inherit(run identity.Run, how offers.Asking) (offers.Asking, error) {
+	var flow *store.Session
+	svc.Engine.Decide(func(tx *engine.Tx) { flow = tx.Session(run.Session) })
+	if flow == nil {
+		return how, errEnded
+	}
+	how.Priority, how.MayBeUrgent = cmp.Or(how.Priority, flow.Priority), flow.Priority == scheduling.Urgent
+	switch {
+	case len(flow.Sites) == 0:
+	case len(how.Sites) == 0:
+		how.Sites = flow.Sites
+	default:
+		how.Sites = slices.DeleteFunc(slices.Clone(how.Sites), func(site identity.NodeName) bool { return !slices.Contains(flow.Sites, site) })
+		if len(how.Sites) == 0 {
+			return how, &problem.Problem{Code: problem.CodeInvalid, Field: "site", Detail: fmt.Sprintf("the step names none of its workflow's sites, %s", flow.Sites)}
+		}
+	}
+	return how, nil
 }
 
 // decode reads a request again as it came.

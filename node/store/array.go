@@ -26,6 +26,8 @@ type Array struct {
 	// their offers are ranked.
 	For       Subject `json:"for"`
 	Placement string  `json:"placement,omitzero"`
+	// ByOperator says that an operator submitted it, so its runs may be urgent. For has no such role.
+	ByOperator bool `json:"byOperator,omitzero"`
 
 	Total     int   `json:"total"`
 	Made      int   `json:"made,omitzero"`     // so many were accepted, in the order of the indices

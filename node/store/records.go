@@ -94,6 +94,8 @@ type Session struct {
 	// For is on whose behalf the engine of a workflow asks.
 	For   *Subject `json:"for,omitempty"`
 	Array *Array   `json:"array,omitempty"`
+	// Sites are those that may run the parts of an array or a workflow; none: all.
+	Sites []identity.NodeName `json:"sites,omitempty"`
 
 	Priority    scheduling.Priority `json:"priority,omitzero"`
 	Interactive bool                `json:"interactive,omitzero"` // a user connects to it

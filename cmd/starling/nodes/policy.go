@@ -13,6 +13,7 @@ import (
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/asking"
 	"starling/cmd/starling/internal/cli"
+	"starling/cmd/starling/internal/client"
 	"starling/cmd/starling/internal/display"
 	"starling/cmd/starling/internal/when"
 	"starling/federation/identity"
@@ -88,7 +89,7 @@ func (q *checking) check(ctx context.Context, a *cli.App, cmd *cobra.Command, co
 		return nil, err
 	}
 	if q.config != "" {
-		return q.offline(a, cmd, req.Media, req.Body, q.at)
+		return q.offline(a, cmd, req, q.at)
 	}
 	c, err := a.Connect()
 	if err != nil {
@@ -102,7 +103,7 @@ func (q *checking) check(ctx context.Context, a *cli.App, cmd *cobra.Command, co
 }
 
 // offline tries the policy of a configuration file.
-func (q *checking) offline(a *cli.App, cmd *cobra.Command, media ivoa.Media, body []byte, at time.Time) (*explain.PolicyCheck, error) {
+func (q *checking) offline(a *cli.App, cmd *cobra.Command, request client.Request, at time.Time) (*explain.PolicyCheck, error) {
 	c, err := loadConfig(a, cmd.Flags(), settings{file: q.config})
 	if err != nil {
 		return nil, err
@@ -116,7 +117,7 @@ func (q *checking) offline(a *cli.App, cmd *cobra.Command, media ivoa.Media, bod
 		return nil, err
 	}
 	var req ivoa.ExecutionRequest
-	notices, err := ivoa.Decode(media, body, ivoa.DefaultLimits(), &req)
+	notices, err := ivoa.Decode(request.Media, request.Body, ivoa.DefaultLimits(), &req)
 	if err != nil {
 		return nil, fmt.Errorf("read the request: %w", err)
 	}
@@ -127,7 +128,7 @@ func (q *checking) offline(a *cli.App, cmd *cobra.Command, media ivoa.Media, bod
 		User: cmp.Or(q.whom.User, "nobody"), Groups: q.whom.Groups, Roles: []identity.Role{identity.RoleUser},
 		Proposal: cmp.Or(a.Proposal, a.Getenv("STARLING_PROPOSAL")), Subject: identity.Subject{Issuer: q.whom.Issuer},
 	}
-	return explain.Explainer{Name: identity.NodeName(c.Name), Policy: rules, Costs: costs, Offers: c.Offers}.Explain(as, &req, notices, at.UTC())
+	return explain.Explainer{Name: identity.NodeName(c.Name), Policy: rules, Costs: costs, Offers: c.Offers, Urgent: c.Scheduling.Urgent}.Explain(as, &req, notices, request.Priority, at.UTC())
 }
 
 // printCheck shows a decision and how it was come to.

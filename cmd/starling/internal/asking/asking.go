@@ -22,6 +22,7 @@ import (
 	"starling/cmd/starling/internal/request"
 	"starling/cmd/starling/internal/request/workflow"
 	"starling/cmd/starling/internal/sending"
+	"starling/scheduling"
 	"starling/scheduling/placement"
 )
 
@@ -35,6 +36,8 @@ type Request struct {
 	Print  bool
 	// placement is the policy by which offers are ranked.
 	placement string
+	priority  string
+	sites     []string
 	// Input says when the program gets this one's standard input.
 	Input sending.Input
 	Wish  request.Wish
@@ -54,6 +57,8 @@ func (q *Request) Flags(cmd *cobra.Command) {
 	f.StringVar(&q.engine, "engine", "", "engine that runs a workflow, such as toil-cwl-runner (default: the site's choice)")
 	f.BoolVar(&q.Print, "print-request", false, "print the request and don't send it")
 	f.StringVar(&q.placement, "placement", "", "how offers are ranked: "+strings.Join(placement.Names(), ", ")+" (default: the node's choice)")
+	f.StringVar(&q.priority, "priority", "", "low (may be preempted), normal or urgent (if the site allows it)")
+	f.StringSliceVar(&q.sites, "site", nil, "run it only at these sites: NAME[,NAME]")
 	f.StringVar(&q.Wish.Name, "name", "", "name of the session")
 	f.StringVar(&q.Wish.Image, "image", "", "container image to run the command in (default: no container)")
 	f.StringVar(&q.Wish.Cores, "cores", "", "cores, N or MIN:MAX")
@@ -71,6 +76,7 @@ func (q *Request) Flags(cmd *cobra.Command) {
 	f.Float64Var(&q.Wish.MaxCost, "max-cost", 0, "maximum cost")
 	_ = cmd.MarkFlagFilename("file", "yaml", "yml", "json", "xml", "cwl", "smk")
 	_ = cmd.MarkFlagFilename("params", "yaml", "yml", "json")
+	_ = cmd.RegisterFlagCompletionFunc("priority", cobra.FixedCompletions([]string{"low", "normal", "urgent"}, cobra.ShellCompDirectiveNoFileComp))
 	_ = cmd.RegisterFlagCompletionFunc("placement", cobra.FixedCompletions(placement.Names(), cobra.ShellCompDirectiveNoFileComp))
 }
 
@@ -81,8 +87,25 @@ func (q *Request) ArrayFlags(cmd *cobra.Command) {
 	f.StringSliceVar(&q.Wish.After, "after", nil, "begin when these sessions have been completed")
 }
 
-// Build reads or builds the request.
+// Build reads or builds the request, and adds the options that are sent as headers.
 func (q *Request) Build(a *cli.App, cmd *cobra.Command, command []string) (client.Request, error) {
+	if _, err := placement.ByName(q.placement); err != nil {
+		return client.Request{}, cli.Usage("%s", q.located(fmt.Errorf("--placement: %w", err)))
+	}
+	priority, err := scheduling.ParsePriority(q.priority)
+	if err != nil {
+		return client.Request{}, cli.Usage("%s", q.located(fmt.Errorf("--priority: %w", err)))
+	}
+	if err := cli.CheckSites(cmd, q.sites); err != nil {
+		return client.Request{}, err
+	}
+	req, err := q.document(a, cmd, command)
+	req.Placement, req.Priority, req.Sites = q.placement, priority, q.sites
+	return req, err
+}
+
+// document reads or builds the body of the request.
+func (q *Request) document(a *cli.App, cmd *cobra.Command, command []string) (client.Request, error) {
 	if q.file == "" {
 		if q.parameters != "" {
 			return client.Request{}, cli.Usage("--params has the parameters of a workflow: name that with -f")
@@ -194,9 +217,6 @@ func forgotten(command []string, meant bool) error {
 
 // prepare reads or builds the request. With --print-request it prints it, and returns nil.
 func (q *Request) prepare(a *cli.App, cmd *cobra.Command, command []string) (*client.Request, error) {
-	if _, err := placement.ByName(q.placement); err != nil {
-		return nil, cli.Usage("--placement: %v", err)
-	}
 	command, err := q.script(a, cmd, command)
 	if err != nil {
 		return nil, err
@@ -205,7 +225,6 @@ func (q *Request) prepare(a *cli.App, cmd *cobra.Command, command []string) (*cl
 	if err != nil {
 		return nil, err
 	}
-	req.Placement = q.placement
 	if q.Print {
 		return nil, q.print(a, req)
 	}
@@ -247,15 +266,25 @@ func (q *Request) Ask(ctx context.Context, a *cli.App, cmd *cobra.Command, comma
 	if client.Unfit(err) {
 		return nil, q.unfit(err)
 	}
-	if err != nil || len(set.Offers) == 0 {
+	if err != nil {
 		return set, err
 	}
-	return set, q.heeded(set.Offers[0])
+	for _, offer := range set.Offers {
+		if err := q.heeded(offer); err != nil {
+			return set, err
+		}
+	}
+	return set, nil
 }
 
-// heeded reports an error if a machine was to have something of its own, and a node of an earlier
-// release has left that out of the request.
+// heeded reports an error if a node of an earlier release has ignored a part of the request.
 func (q *Request) heeded(s *ivoa.Session) error {
+	if priority, _ := scheduling.ParsePriority(q.priority); s.Priority != string(priority) {
+		return errors.New("this node's program is too old for --priority: ask another node")
+	}
+	if site := s.Row().Site; len(q.sites) > 0 && (s.Array == nil && !slices.Contains(q.sites, site) || s.Array != nil && len(s.Array.Sites) == 0) {
+		return errors.New("this node's program is too old for --site: ask another node")
+	}
 	if strings.Trim(q.Wish.GPUs, " 0") == "" && q.Wish.GPUModel == "" && len(q.Wish.Attributes) == 0 {
 		return nil
 	}

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -62,6 +63,17 @@ func AreUUIDs(what string, args []string) error {
 		if _, err := identity.ParseUUID(arg); err != nil {
 			return Usage("%q is not the UUID of %s, which looks like %s", arg, what, exampleUUID)
 		}
+	}
+	return nil
+}
+
+// CheckSites trims the names that --site was given, and refuses empty ones.
+func CheckSites(cmd *cobra.Command, sites []string) error {
+	for i, site := range sites {
+		sites[i] = strings.TrimSpace(site)
+	}
+	if cmd.Flags().Changed("site") && (len(sites) == 0 || slices.Contains(sites, "")) {
+		return Usage("--site: a name is empty; `starling nodes` lists the sites")
 	}
 	return nil
 }

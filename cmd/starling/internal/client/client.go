@@ -31,6 +31,12 @@ const ProposalHeader = "Starling-Proposal"
 // PlacementHeader names the policy by which offers are ranked.
 const PlacementHeader = "Starling-Placement"
 
+// The headers with the priority of a request, and with the sites that may run it.
+const (
+	PriorityHeader = "Starling-Priority"
+	SiteHeader     = "Starling-Site"
+)
+
 // maxAnswer bounds the size of an answer that is read into memory, in bytes: a
 // page of a thousand sessions has some megabytes.
 const maxAnswer = 64 << 20

@@ -4,7 +4,6 @@ package client
 
 import (
 	"context"
-	"net/http"
 	"net/url"
 	"time"
 
@@ -26,5 +25,7 @@ func (c *Client) CheckPolicy(ctx context.Context, request Request, whom offers.P
 		query.Set("at", at.UTC().Format(time.RFC3339))
 	}
 	check := new(explain.PolicyCheck)
-	return check, c.read(ctx, call{method: http.MethodPost, path: "/policy/check", query: query, media: request.Media.String(), body: request.Body}, check)
+	post := request.post("/policy/check")
+	post.query = query
+	return check, c.read(ctx, post, check)
 }

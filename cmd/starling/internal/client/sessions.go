@@ -13,6 +13,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"starling/api/ivoa"
+	"starling/scheduling"
 )
 
 // answerLimits bound the documents of a node, which are larger than requests.
@@ -24,6 +25,9 @@ type Request struct {
 	Body  []byte
 	// Placement is the policy by which offers are ranked; empty leaves it to the node.
 	Placement string
+	Priority  scheduling.Priority
+	// Sites may run it; none: all.
+	Sites []string
 }
 
 // post is the call that sends a request.
@@ -31,6 +35,12 @@ func (r Request) post(path string) call {
 	header := http.Header{}
 	if r.Placement != "" {
 		header.Set(PlacementHeader, r.Placement)
+	}
+	if r.Priority != scheduling.Normal {
+		header.Set(PriorityHeader, r.Priority.String())
+	}
+	if len(r.Sites) > 0 {
+		header.Set(SiteHeader, strings.Join(r.Sites, ","))
 	}
 	return call{method: http.MethodPost, path: path, media: r.Media.String(), body: r.Body, header: header}
 }
