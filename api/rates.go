@@ -39,7 +39,7 @@ func newRateTable[K comparable](r requestRate, most int) *rateTable[K] {
 	return &rateTable[K]{rate: r, buckets: buckets}
 }
 
-// requestRate is what one asker may.
+// Rate is what one asker may.
 func (t *rateTable[K]) Rate() requestRate { return t.rate }
 
 // Take counts one request. If there is none left it takes nothing, and returns

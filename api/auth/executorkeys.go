@@ -5,12 +5,11 @@ import (
 	"crypto"
 	"crypto/ed25519"
 
-	"starling/api/auth/executorkey"
 	"starling/api/auth/oidc"
 )
 
 // Executor is the issuer of the tokens that an executor signs with its own key.
-func Executor(key executorkey.Public, audiences []string) Trusted {
+func Executor(key ExecutorPublicKey, audiences []string) Trusted {
 	return Trusted{Name: key.Issuer(), Audiences: audiences, Keys: executorKey(key)}
 }
 

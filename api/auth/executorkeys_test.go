@@ -7,7 +7,6 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"starling/api/auth/executorkey"
 	"starling/federation/identity"
 )
 
@@ -16,19 +15,19 @@ func TestAnExecutorWithAKeyIsAnExecutorAndNothingElse(t *testing.T) {
 	const node = "https://broker.example.org"
 	now := time.Date(2026, 12, 1, 12, 0, 0, 0, time.UTC)
 	clock := func() time.Time { return now }
-	key, err := executorkey.New()
+	key, err := NewExecutorKey()
 	require.NoError(t, err)
 	text, err := key.PEM()
 	require.NoError(t, err)
-	require.True(t, executorkey.Is(text))
-	key, err = executorkey.Parse(text)
+	require.True(t, IsExecutorKey(text))
+	key, err = ParseExecutorKey(text)
 	require.NoError(t, err)
-	public, err := executorkey.ParsePublic(key.Public().String())
+	public, err := ParseExecutorPublicKey(key.Public().String())
 	require.NoError(t, err)
 
 	verifier := NewVerifier(clock, 0, Executor(public, []string{node}))
 	m := NewMapping(MappingOptions{Rules: rules(), Executors: map[string]string{public.Issuer(): "lab-7"}})
-	tokens := &executorkey.Tokens{Key: key, Node: node, Now: clock}
+	tokens := &ExecutorTokens{Key: key, Node: node, Now: clock}
 	first, err := tokens.Token(t.Context())
 	require.NoError(t, err)
 	subject, err := verifier.Verify(t.Context(), first)
@@ -39,7 +38,7 @@ func TestAnExecutorWithAKeyIsAnExecutorAndNothingElse(t *testing.T) {
 	_, err = m.Delegated(subject)
 	assert.ErrorIs(t, err, ErrBadToken, "no other node speaks for it")
 
-	now = now.Add(executorkey.Lifetime + time.Second)
+	now = now.Add(ExecutorTokenLifetime + time.Second)
 	_, err = verifier.Verify(t.Context(), first)
 	assert.ErrorIs(t, err, ErrBadToken, "it has ended")
 	next, err := tokens.Token(t.Context())
@@ -51,7 +50,7 @@ func TestAnExecutorWithAKeyIsAnExecutorAndNothingElse(t *testing.T) {
 	require.NoError(t, err)
 	_, err = verifier.Verify(t.Context(), elsewhere)
 	assert.ErrorIs(t, err, ErrBadToken)
-	stranger, err := executorkey.New()
+	stranger, err := NewExecutorKey()
 	require.NoError(t, err)
 	forged, err := stranger.Token(node, now)
 	require.NoError(t, err)

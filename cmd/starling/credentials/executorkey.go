@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"starling/api/auth/executorkey"
+	"starling/api/auth"
 	"starling/cmd/starling/internal/cli"
 	"starling/federation/identity"
 )
@@ -31,7 +31,7 @@ It doesn't expire: to withdraw it, remove the line.`,
 			if err := identity.NodeName(name).Validate(); err != nil {
 				return cli.Usage("%v", err)
 			}
-			key, err := executorkey.New()
+			key, err := auth.NewExecutorKey()
 			if err != nil {
 				return err
 			}

@@ -15,7 +15,6 @@ import (
 	"starling/api"
 	"starling/api/auth"
 	"starling/api/auth/exchange"
-	"starling/api/auth/executorkey"
 	"starling/api/auth/oidc"
 	"starling/federation/identity"
 	"starling/federation/outbound"
@@ -91,7 +90,7 @@ func (t *trust) follow(c config.Config) error {
 	mapping := auth.MappingOptions{Rules: c.Auth, Dev: c.Dev, Executors: map[string]string{}}
 	var trusted []auth.Trusted
 	for name, text := range c.Auth.Executors {
-		key, err := executorkey.ParsePublic(text)
+		key, err := auth.ParseExecutorPublicKey(text)
 		if err != nil {
 			return fmt.Errorf("auth.executors.%s: %w", name, err)
 		}

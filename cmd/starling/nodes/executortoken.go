@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"sync"
 
-	"starling/api/auth/executorkey"
+	"starling/api/auth"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/login"
 )
@@ -22,7 +22,7 @@ func renewing(a *cli.App, source tokenSource, node string) tokenSource {
 	var made tokenSource
 	return func(ctx context.Context) (string, error) {
 		text, err := source(ctx)
-		if err != nil || !executorkey.Is([]byte(text)) && !login.IsService(text) {
+		if err != nil || !auth.IsExecutorKey([]byte(text)) && !login.IsService(text) {
 			return text, err
 		}
 		mu.Lock()
@@ -43,12 +43,12 @@ func renewing(a *cli.App, source tokenSource, node string) tokenSource {
 
 // maker is what makes the tokens.
 func maker(a *cli.App, text, node string) (tokenSource, error) {
-	if executorkey.Is([]byte(text)) {
-		key, err := executorkey.Parse([]byte(text))
+	if auth.IsExecutorKey([]byte(text)) {
+		key, err := auth.ParseExecutorKey([]byte(text))
 		if err != nil {
 			return nil, fmt.Errorf("read the executor's key: %w", err)
 		}
-		return (&executorkey.Tokens{Key: key, Node: node, Now: a.Now}).Token, nil
+		return (&auth.ExecutorTokens{Key: key, Node: node, Now: a.Now}).Token, nil
 	}
 	service, err := login.ParseService(text)
 	if err != nil {

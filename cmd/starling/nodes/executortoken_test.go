@@ -8,13 +8,13 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"starling/api/auth/executorkey"
+	"starling/api/auth"
 	"starling/cmd/starling/internal/cli"
 )
 
 // Who copies a key over itself has half of it in the file for a moment.
 func TestAKeyThatIsBeingWrittenEndsNoExecutor(t *testing.T) {
-	key, err := executorkey.New()
+	key, err := auth.NewExecutorKey()
 	require.NoError(t, err)
 	whole, err := key.PEM()
 	require.NoError(t, err)

@@ -6,7 +6,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"starling/api/auth/executorkey"
+	"starling/api/auth"
 	"starling/cmd/starling/internal/cli"
 	"starling/federation/certificate"
 	"starling/node/config"
@@ -158,7 +158,7 @@ func (p *planned) tls(a *cli.App, s answers, at place) error {
 
 // executor adds the key and the settings of the executor on this machine.
 func (p *planned) executor(s answers, at place, node *site) error {
-	key, err := executorkey.New()
+	key, err := auth.NewExecutorKey()
 	if err != nil {
 		return err
 	}

@@ -52,8 +52,7 @@ type bounded struct {
 	left, most int64
 }
 
-// readVOTable implements io.Reader.
-// It reads TABLEDATA, BINARY and BINARY2, all values as text, bounded in size, depth and cells.
+// Read implements io.Reader.
 func (b *bounded) Read(p []byte) (int, error) {
 	if b.left <= 0 {
 		return 0, fmt.Errorf("it has more than %d bytes", b.most)

@@ -16,7 +16,7 @@ type Refusal struct {
 	Status  int
 	Kind    string // as the service calls it; may be empty
 	Why     string // in its words
-	// CopyLocation is where it sends whoever asks.
+	// Location is where it sends whoever asks.
 	Location string
 }
 

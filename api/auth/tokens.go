@@ -1,4 +1,4 @@
-package executorkey
+package auth
 
 import (
 	"context"
@@ -6,10 +6,10 @@ import (
 	"time"
 )
 
-// Tokens gives an executor its tokens for one node, for as long as it lives. It is safe for
+// ExecutorTokens gives an executor its tokens for one node, for as long as it lives. It is safe for
 // concurrent use.
-type Tokens struct {
-	Key  Key
+type ExecutorTokens struct {
+	Key  ExecutorKey
 	Node string // its URL
 	Now  func() time.Time
 
@@ -19,16 +19,16 @@ type Tokens struct {
 }
 
 // Token returns one that is good for some minutes.
-func (t *Tokens) Token(context.Context) (string, error) {
+func (t *ExecutorTokens) Token(context.Context) (string, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	now := t.Now()
-	if now.Before(t.until) && now.After(t.until.Add(-Lifetime)) {
+	if now.Before(t.until) && now.After(t.until.Add(-ExecutorTokenLifetime)) {
 		return t.token, nil
 	}
 	token, err := t.Key.Token(t.Node, now)
 	if err == nil {
-		t.token, t.until = token, now.Add(Lifetime/2)
+		t.token, t.until = token, now.Add(ExecutorTokenLifetime/2)
 	}
 	return token, err
 }
