@@ -166,7 +166,8 @@ func (b *Broker) changed(tx *engine.Tx, was, is *store.Session) {
 	case was.Phase != is.Phase:
 		b.site.Counts.Moved(was.Phase, is.Phase)
 	}
-	if newest(is) > newest(was) {
+	// Publishing a restored queue would keep all of it in memory until the transaction is durable.
+	if restored := was == nil && store.Dormant(is); !restored && newest(is) > newest(was) {
 		tx.OnDurable(func() { b.site.Hub.Publish(is) })
 	}
 }

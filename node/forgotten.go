@@ -30,7 +30,11 @@ func (b *Broker) endRecorded(ctx context.Context) (err error) {
 	b.site.Engine.Decide(func(tx *engine.Tx) {
 		ended := map[identity.UUID]ivoa.SessionPhase{}
 		err = b.site.Record.View(ctx, func(view accounting.View) error {
-			for id, s := range tx.Sessions() {
+			suspects, err := mayHaveEnded(tx, view)
+			if err != nil {
+				return err
+			}
+			for _, s := range suspects {
 				if !store.Accepted(s) || store.Terminal(s.Phase) || s.Times.Unpaid {
 					continue
 				}
@@ -39,7 +43,7 @@ func (b *Broker) endRecorded(ctx context.Context) (err error) {
 					return err
 				}
 				if phase != "" {
-					ended[id] = phase
+					ended[s.ID] = phase
 				}
 			}
 			return nil
@@ -55,15 +59,42 @@ func (b *Broker) endRecorded(ctx context.Context) (err error) {
 	return err
 }
 
+// mayHaveEnded returns the live sessions, without reading those that are paged out and whose
+// holds are pending.
+func mayHaveEnded(tx *engine.Tx, view accounting.View) (list []*store.Session, err error) {
+	for _, s := range tx.Resident() {
+		list = append(list, s)
+	}
+	for _, id := range tx.PagedOut() {
+		_, settled, err := settledHold(view, accounting.HoldID(id.String()))
+		if err != nil {
+			return nil, err
+		}
+		if !settled {
+			continue
+		}
+		if s := tx.Session(id); s != nil {
+			list = append(list, s)
+		}
+	}
+	return list, nil
+}
+
+// settledHold reads a hold, and reports whether the record has it and it is no longer pending.
+func settledHold(view accounting.View, id accounting.HoldID) (hold accounting.Hold, settled bool, err error) {
+	hold, err = ledger.FindHold(view, accounting.Everyone(), id)
+	if errors.Is(err, accounting.ErrNotFound) {
+		return hold, false, nil
+	}
+	return hold, err == nil && hold.State != accounting.Pending, err
+}
+
 // recordedPhase is in which phase a session has ended; "": it has not. Its end settles its
 // hold. But others may have given that back, where this node was taken out of the federation
 // and is there again: then it has ended only if it was cancelled, too.
 func (b *Broker) recordedPhase(view accounting.View, s *store.Session) (ivoa.SessionPhase, error) {
-	hold, err := ledger.FindHold(view, accounting.Everyone(), store.HoldOf(s))
-	if errors.Is(err, accounting.ErrNotFound) || err == nil && hold.State == accounting.Pending {
-		return "", nil
-	}
-	if err != nil {
+	hold, settled, err := settledHold(view, store.HoldOf(s))
+	if !settled {
 		return "", err
 	}
 	if cancelled, err := b.cancelledSince(view, s, hold.Settled); cancelled || err != nil {

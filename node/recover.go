@@ -33,10 +33,7 @@ func (b *Broker) reload(tx *engine.Tx) error {
 	b.arrays.Reset(tx)
 	b.StageOut.Reset(tx)
 	b.steps.Reset(tx)
-	var sessions []*store.Session
 	var executors []*store.Executor
-	sets := map[identity.UUID]*store.OfferSet{}
-	reported := map[identity.UUID]reported{}
 	var kept []*store.Kept
 	var allowances map[accounting.BudgetID]store.Allowance
 	var learned []transfer.Learned
@@ -65,30 +62,12 @@ func (b *Broker) reload(tx *engine.Tx) error {
 		if resized, err = disk.Resized(); err != nil {
 			return err
 		}
-		if err = b.booking.SpentBefore(disk, b.booking.Tally(tx).Spent); err != nil {
-			return err
-		}
-		return disk.LiveSessions(func(s *store.Session) error {
-			sessions = append(sessions, s)
-			if s.Phase == ivoa.SessionOffered && sets[s.OfferSet] == nil {
-				if sets[s.OfferSet], err = disk.OfferSet(s.OfferSet); err != nil {
-					return err
-				}
-				if sets[s.OfferSet] == nil {
-					return fmt.Errorf("session %s has lost its offer set %s", s.ID, s.OfferSet)
-				}
-			}
-			if store.InProgress(s) {
-				reported[s.Attempt.Ref], err = readReported(disk, s)
-				return err
-			}
-			return nil
-		})
+		return b.booking.SpentBefore(disk, b.booking.Tally(tx).Spent)
 	}); err != nil {
 		return fmt.Errorf("read the session store: %w", err)
 	}
 	b.Billing.Restore(tx, allowances)
-	if err := b.openPools(tx, executors, sessions); err != nil {
+	if err := b.openPools(tx, executors); err != nil {
 		return err
 	}
 	b.booking.RestoreClosures(tx, closures)
@@ -99,9 +78,45 @@ func (b *Broker) reload(tx *engine.Tx) error {
 		b.booking.KeepStorage(tx, k)
 	}
 	b.Dispatch.RecallLearned(tx, learned)
-	b.place(tx, sessions, sets, reported)
+	if err := b.restoreSessions(tx); err != nil {
+		return err
+	}
 	b.Offers.RestoreNotices(notices)
 	tx.At(tx.Now().Add(b.booking.PatrolEvery()), b.booking.Patrol)
+	return nil
+}
+
+// restoreSessions reads the live sessions. Dormant ones go into the queue one by one, so that they
+// are never all in memory.
+func (b *Broker) restoreSessions(tx *engine.Tx) error {
+	var sessions []*store.Session
+	sets := map[identity.UUID]*store.OfferSet{}
+	reported := map[identity.UUID]reported{}
+	b.site.Counts.Recount()
+	if err := b.site.Store.View(func(disk *store.Tx) error {
+		return disk.LiveSessions(func(s *store.Session) (err error) {
+			pool := b.booking.Pools(tx)[s.Plan.Pool]
+			switch {
+			case pool == nil:
+				return fmt.Errorf("session %s is booked at executor %s, which the store doesn't have", s.ID, s.Plan.Pool)
+			case store.Dormant(s):
+				tx.Restore(s)
+				pool.Expect(tx, s)
+				return nil
+			case store.InProgress(s):
+				reported[s.Attempt.Ref], err = readReported(disk, s)
+			case s.Phase == ivoa.SessionOffered && sets[s.OfferSet] == nil:
+				if sets[s.OfferSet], err = disk.OfferSet(s.OfferSet); err == nil && sets[s.OfferSet] == nil {
+					err = fmt.Errorf("session %s has lost its offer set %s", s.ID, s.OfferSet)
+				}
+			}
+			sessions = append(sessions, s)
+			return err
+		})
+	}); err != nil {
+		return fmt.Errorf("read the session store: %w", err)
+	}
+	b.place(tx, sessions, sets, reported)
 	return nil
 }
 
@@ -118,7 +133,7 @@ func readReported(tx *store.Tx, s *store.Session) (reported, error) {
 }
 
 // openPools makes the node's own pool and one for every other executor.
-func (b *Broker) openPools(tx *engine.Tx, executors []*store.Executor, sessions []*store.Session) error {
+func (b *Broker) openPools(tx *engine.Tx, executors []*store.Executor) error {
 	if err := b.booking.OpenPool(tx, identity.UUID{}, b.site.Capacity()); err != nil {
 		return err
 	}
@@ -143,11 +158,6 @@ func (b *Broker) openPools(tx *engine.Tx, executors []*store.Executor, sessions 
 			}
 		}
 	}
-	for _, s := range sessions {
-		if b.booking.Pools(tx)[s.Plan.Pool] == nil {
-			return fmt.Errorf("session %s is booked at executor %s, which the store doesn't have", s.ID, s.Plan.Pool)
-		}
-	}
 	return nil
 }
 
@@ -163,7 +173,6 @@ func (b *Broker) returns(e *store.Executor) bool {
 func (b *Broker) place(tx *engine.Tx, sessions []*store.Session, sets map[identity.UUID]*store.OfferSet, reported map[identity.UUID]reported) {
 	now := tx.Now()
 	var homeless []*store.Session
-	b.site.Counts.Recount()
 	for _, s := range sessions {
 		tx.Restore(s)
 	}

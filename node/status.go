@@ -11,9 +11,10 @@ import (
 // Unfinished is how many sessions were accepted here and have not ended.
 func (b *Broker) Unfinished() (n int) {
 	b.site.Engine.Decide(func(tx *engine.Tx) {
-		for _, s := range tx.Sessions() {
-			if s.Phase != ivoa.SessionOffered {
-				n++
+		n = tx.Live()
+		for _, s := range tx.Resident() {
+			if s.Phase == ivoa.SessionOffered {
+				n--
 			}
 		}
 	})

@@ -13,6 +13,17 @@ func (s *Site) Job(id EntryID) *Job {
 	return s.held[id]
 }
 
+// WithoutSlot yields the queued and the held jobs, in no order.
+func (s *Site) WithoutSlot(yield func(*Job) bool) {
+	for _, jobs := range []map[EntryID]*Job{s.queued, s.held} {
+		for _, j := range jobs {
+			if !yield(j) {
+				return
+			}
+		}
+	}
+}
+
 // Put adds a job or replaces it. A booked job keeps its turn if it stays in its pool and is still due. A job that
 // leaves the stage Running is charged for its run. Put books nothing.
 func (s *Site) Put(j *Job, now Instant) {
@@ -76,6 +87,14 @@ func (s *Site) remove(id EntryID, now Instant) {
 type shape struct {
 	sample *Job
 	jobs   int
+}
+
+// QueuedSample returns a job that stands for the queued jobs of a class, or nil if there are none.
+func (s *Site) QueuedSample(class string) *Job {
+	if shape := s.shapes[class]; shape != nil {
+		return shape.sample
+	}
+	return nil
 }
 
 // QueuedClasses counts the queued jobs by class.

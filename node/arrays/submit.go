@@ -182,7 +182,7 @@ func (svc *Service) newArray(ctx context.Context, caller identity.Caller, timing
 func (svc *Service) mayHaveMore(caller identity.Caller) (err error) {
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		n := 0
-		for _, s := range tx.Sessions() {
+		for _, s := range tx.Resident() {
 			if s.Array != nil && string(s.Owners.User.ID) == caller.User {
 				n++
 			}

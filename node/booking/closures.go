@@ -124,7 +124,7 @@ func without(windows []scheduling.Window, c store.Closure) (rest []scheduling.Wi
 // that begins; those who run it are told.
 func (svc *Service) RunningInto(tx *engine.Tx, c store.Closure) (list []*store.Session) {
 	now := tx.Now()
-	for _, s := range tx.Sessions() {
+	for _, s := range tx.Resident() {
 		if !store.InProgress(s) || s.Plan.End <= c.From || !c.Executor.IsZero() && s.Attempt.Executor != c.Executor {
 			continue
 		}

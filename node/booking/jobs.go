@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"fmt"
 	"strings"
-	"unique"
 
 	"starling/api/despatch"
+	"starling/federation/identity"
 	"starling/node/engine"
 	"starling/node/store"
 	"starling/scheduling"
@@ -15,18 +15,27 @@ import (
 // ClassOf is the same for sessions that ask the same of an executor.
 func ClassOf(s *store.Session) string {
 	r := s.Plan.Resources
-	class := fmt.Sprintf("%t %d %d %d %d %s %s\x00%s\x00%s", s.Plan.Simulated, r.Cores, r.Memory, r.Storage, r.GPUs, s.Pinned, s.Kind,
+	return fmt.Sprintf("%t %d %d %d %d %s %s\x00%s\x00%s", s.Plan.Simulated, r.Cores, r.Memory, r.Storage, r.GPUs, s.Pinned, s.Kind,
 		strings.Join(s.Data, " "), strings.Join(s.Schemes, " "))
-	return unique.Make(class).Value() // a million queued sessions share a few
 }
 
-// SpecOf returns the session that a job stands for.
-func SpecOf(j *scheduling.Job) *store.Session { return j.Spec.(*store.Session) }
+// spec is what a session asks of an executor, beside resources. A job doesn't refer to its
+// session, which may be paged out.
+type spec struct {
+	simulated     bool
+	pinned        identity.UUID
+	kind          string
+	data, schemes []string
+}
+
+func specOf(s *store.Session) *spec {
+	return &spec{s.Plan.Simulated, s.Pinned, s.Kind, s.Data, s.Schemes}
+}
 
 // jobOf describes a session that waits or runs to the scheduler.
 func (svc *Service) jobOf(tx *engine.Tx, s *store.Session) *scheduling.Job {
 	j := &scheduling.Job{
-		ID: store.EntryID(s.ID), Need: s.Plan.Resources, Duration: store.SpanOf(s), Spec: s,
+		ID: store.EntryID(s.ID), Need: s.Plan.Resources, Duration: store.SpanOf(s),
 		Pool: scheduling.PoolID(s.Plan.Pool), Start: s.Plan.Start,
 		NotBefore: store.NotBefore(s), BackOff: s.NotBefore, NotAfter: s.Plan.NotAfter, Grace: svc.Lease(), Repeats: store.Repeats(s),
 		FailedOn: scheduling.ExecutorID(s.Avoid), LastAttempt: s.Tries+1 >= svc.Sessions.Attempts,
@@ -48,9 +57,12 @@ func (svc *Service) jobOf(tx *engine.Tx, s *store.Session) *scheduling.Job {
 		j.Grace = scheduling.OnTimeWithin
 	}
 	if known := svc.state(tx).site.Job(j.ID); known != nil {
-		j.Class, j.Account = known.Class, known.Account
-	} else {
-		j.Class, j.Account = ClassOf(s), svc.state(tx).site.Account(AccountPath(s.Owners)...)
+		j.Class, j.Spec, j.Account = known.Class, known.Spec, known.Account
+		return j
+	}
+	j.Class, j.Spec, j.Account = ClassOf(s), specOf(s), svc.state(tx).site.Account(AccountPath(s.Owners)...)
+	if sample := svc.state(tx).site.QueuedSample(j.Class); sample != nil { // a million queued jobs share a few
+		j.Class, j.Spec = sample.Class, sample.Spec
 	}
 	return j
 }
@@ -69,7 +81,7 @@ func (svc *Service) updateJob(tx *engine.Tx, was, is *store.Session) {
 	}
 	site.SetBackingOff(id, true)
 	tx.At(is.NotBefore, func(tx *engine.Tx) {
-		if j := site.Job(id); j != nil && SpecOf(j).NotBefore <= tx.Now() {
+		if j := site.Job(id); j != nil && j.BackOff <= tx.Now() {
 			site.SetBackingOff(id, false)
 		}
 	})
@@ -126,11 +138,16 @@ func (p *Pool) Expect(tx *engine.Tx, s *store.Session) {
 func (svc *Service) AnyDue(tx *engine.Tx) bool { return svc.state(tx).site.AnyDue() }
 
 // Unable says why an executor can never run a session, or "" if it can.
-func (e *Executor) Unable(s *store.Session) string {
+func (e *Executor) Unable(s *store.Session) string { return e.unable(specOf(s), s.Plan.Resources) }
+
+// UnableToRun is Unable for a job.
+func (e *Executor) UnableToRun(j *scheduling.Job) string { return e.unable(j.Spec.(*spec), j.Need) }
+
+func (e *Executor) unable(s *spec, need scheduling.Resources) string {
 	switch {
-	case e.Registration.Simulated != s.Plan.Simulated || !e.is(s.Pinned) || !e.takes(s.Kind, s.Data, s.Schemes):
+	case e.Registration.Simulated != s.simulated || !e.is(s.pinned) || !e.takes(s.kind, s.data, s.schemes):
 		return despatch.ReasonWrongKind
-	case !s.Plan.Resources.Fits(scheduling.Resources(e.Registration.Capacity)) || !e.Pool.Timeline.Machines.Hold(s.Plan.Resources):
+	case !need.Fits(scheduling.Resources(e.Registration.Capacity)) || !e.Pool.Timeline.Machines.Hold(need):
 		return despatch.ReasonTooLarge
 	}
 	return ""
@@ -140,11 +157,11 @@ func (e *Executor) Unable(s *store.Session) string {
 func (e *Executor) Key() scheduling.ExecutorID { return scheduling.ExecutorID(e.ID) }
 
 // CanRun implements [scheduling.Executor].
-func (e *Executor) CanRun(j *scheduling.Job) bool { return e.Unable(SpecOf(j)) == "" }
+func (e *Executor) CanRun(j *scheduling.Job) bool { return e.UnableToRun(j) == "" }
 
 // Queues implements [scheduling.Executor].
 func (e *Executor) Queues(j *scheduling.Job) bool {
-	return e.Registration.Elsewhere && len(e.Registration.Expected) > 0 && e.is(SpecOf(j).Pinned)
+	return e.Registration.Elsewhere && len(e.Registration.Expected) > 0 && e.is(j.Spec.(*spec).pinned)
 }
 
 // Silence implements [scheduling.Executor]. An attempt in progress counts as a sign of life.

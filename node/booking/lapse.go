@@ -76,9 +76,12 @@ func (svc *Service) forgetExecutors(tx *engine.Tx) {
 		return // without looking at every session
 	}
 	needed := map[identity.UUID]bool{}
-	for _, s := range tx.Sessions() {
+	for _, s := range tx.Resident() {
 		needed[s.Plan.Pool] = true
 		needed[s.Attempt.Executor] = true
+	}
+	for j := range svc.state(tx).site.WithoutSlot {
+		needed[identity.UUID(j.Pool)] = true
 	}
 	var gone []identity.UUID
 	for _, id := range slices.SortedFunc(maps.Keys(svc.state(tx).executors), store.CompareUUIDs) {

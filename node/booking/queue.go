@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"starling/api/ivoa"
+	"starling/federation/identity"
 	"starling/node/engine"
 	"starling/node/problem"
 	"starling/node/store"
@@ -22,8 +23,11 @@ func (p *Pool) expectQueued(tx *engine.Tx, j *scheduling.Job) {
 	}
 	deadline := j.NotAfter
 	tx.At(deadline.Add(j.Grace+1), func(tx *engine.Tx) {
-		if j := svc.state(tx).site.Job(id); j != nil && j.Stage != scheduling.Booked && j.NotAfter == deadline {
-			svc.Place(tx, SpecOf(j), tx.Now())
+		if j := svc.state(tx).site.Job(id); j == nil || j.Stage == scheduling.Booked || j.NotAfter != deadline {
+			return
+		}
+		if s := tx.Session(identity.UUID(id)); s != nil {
+			svc.Place(tx, s, tx.Now())
 		}
 	})
 }

@@ -55,7 +55,7 @@ func (svc *Service) KeptGiB(tx *engine.Tx) (sum int64) {
 	for _, k := range svc.state(tx).kept {
 		sum += k.Size
 	}
-	for _, s := range tx.Sessions() {
+	for _, s := range tx.Resident() {
 		for _, st := range s.Storage {
 			if st.Lasts(0) > 0 && st.Until == 0 && !st.Existing {
 				sum += st.Size
@@ -141,7 +141,7 @@ func (svc *Service) RecallStorage(tx *engine.Tx, caller identity.Caller, req *iv
 // StorageUser is the accepted session that uses kept storage, or is to use it, but for
 // the one given.
 func (svc *Service) StorageUser(tx *engine.Tx, storage, but identity.UUID) *store.Session {
-	for _, s := range tx.Sessions() {
+	for _, s := range tx.Resident() {
 		if s.Phase != ivoa.SessionOffered && s.ID != but &&
 			slices.ContainsFunc(s.Storage, func(st store.Storage) bool { return st.Existing && st.ID == storage }) {
 			return s

@@ -34,7 +34,7 @@ func (svc *Service) whyNoWork(tx *engine.Tx, e *booking.Executor) despatch.Reaso
 	}
 	queued := svc.booking.Scheduler(tx).QueuedClasses(now)
 	for _, class := range slices.AppendSeq(slices.Collect(maps.Values(p.Booked.Classes)), maps.Values(queued)) {
-		if why := e.Unable(booking.SpecOf(class.Sample)); why != "" {
+		if why := e.UnableToRun(class.Sample); why != "" {
 			count(why, class.All)
 			continue
 		}

@@ -48,14 +48,18 @@ type Engine struct {
 	changed []func(tx *Tx, was, is *store.Session)
 	crash   func(reason any, stack []byte)
 
-	mu   sync.Mutex // guards what follows, and every State
-	live map[identity.UUID]*store.Session
+	mu   sync.Mutex                       // guards what follows, and every State
+	live map[identity.UUID]*store.Session // without those that are paged out
 	agenda
+	paging
 }
 
 // New returns an engine that knows of no sessions yet: Tx.Restore adds those of the store.
 func New(options Options) *Engine {
-	return &Engine{options: options, crash: crash, live: map[identity.UUID]*store.Session{}, agenda: newAgenda()}
+	return &Engine{
+		options: options, crash: crash, live: map[identity.UUID]*store.Session{}, agenda: newAgenda(),
+		paging: paging{pagedOut: map[identity.UUID]struct{}{}},
+	}
 }
 
 // OnChange has a function called for every change of a session, within the decision that

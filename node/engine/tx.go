@@ -3,6 +3,7 @@ package engine
 import (
 	"iter"
 	"maps"
+	"slices"
 
 	"starling/accounting"
 	"starling/federation/identity"
@@ -23,29 +24,57 @@ type Tx struct {
 	ticket   *store.Ticket // if it was asked for
 }
 
-func (e *Engine) begin() *Tx { return &Tx{engine: e, now: e.Now()} }
+func (e *Engine) begin() *Tx {
+	e.pageOutDurable()
+	return &Tx{engine: e, now: e.Now()}
+}
 
 // Now is the time of the decision.
 func (tx *Tx) Now() scheduling.Instant { return tx.now }
 
 // Session returns a live session, nil where there is none. It must not be changed: Change
 // puts a copy in its place, so that what was submitted stays as it was decided.
-func (tx *Tx) Session(id identity.UUID) *store.Session { return tx.engine.live[id] }
+func (tx *Tx) Session(id identity.UUID) *store.Session {
+	if _, out := tx.engine.pagedOut[id]; out {
+		return tx.engine.read(id)
+	}
+	return tx.engine.live[id]
+}
 
-// Sessions returns all live sessions.
-func (tx *Tx) Sessions() iter.Seq2[identity.UUID, *store.Session] { return maps.All(tx.engine.live) }
+// Resident returns the sessions that are in memory. They include every live session that isn't
+// dormant ([store.Dormant]).
+func (tx *Tx) Resident() iter.Seq2[identity.UUID, *store.Session] { return maps.All(tx.engine.live) }
+
+// Sessions returns all live sessions. It reads the whole queue from the store, which takes half
+// a minute for a million: prefer Resident.
+func (tx *Tx) Sessions() iter.Seq2[identity.UUID, *store.Session] {
+	return func(yield func(identity.UUID, *store.Session) bool) {
+		for _, id := range slices.AppendSeq(tx.PagedOut(), maps.Keys(tx.engine.live)) {
+			if s := tx.Session(id); s != nil && !yield(id, s) {
+				return
+			}
+		}
+	}
+}
 
 // Live is how many live sessions there are.
-func (tx *Tx) Live() int { return len(tx.engine.live) }
+func (tx *Tx) Live() int { return len(tx.engine.live) + len(tx.engine.pagedOut) }
 
 // Add takes in a new session.
 func (tx *Tx) Add(s *store.Session) {
-	tx.Restore(s)
+	tx.insert(s)
 	tx.put(s)
 }
 
 // Restore takes in a live session as it was read from the store.
 func (tx *Tx) Restore(s *store.Session) {
+	tx.insert(s)
+	if store.Dormant(s) {
+		tx.engine.pageOut(s)
+	}
+}
+
+func (tx *Tx) insert(s *store.Session) {
 	tx.engine.live[s.ID] = s
 	for _, changed := range tx.engine.changed {
 		changed(tx, nil, s)
@@ -58,6 +87,7 @@ func (tx *Tx) Change(s *store.Session, edit func(*store.Session)) *store.Session
 	next := *s
 	next.Modified = tx.now
 	edit(&next)
+	delete(tx.engine.pagedOut, next.ID)
 	if next.Live() {
 		tx.engine.live[next.ID] = &next
 	} else {
@@ -104,6 +134,7 @@ func (tx *Tx) Ticket() *store.Ticket {
 // Reset forgets all live sessions and timers, before they are read anew.
 func (tx *Tx) Reset() {
 	clear(tx.engine.live)
+	clear(tx.engine.pagedOut)
 	tx.engine.events = nil
 }
 
@@ -136,6 +167,7 @@ func (e *Engine) submit(tx *Tx) *store.Ticket {
 		_, err := e.options.Outbox.Append(disk.Tx, tx.commands...)
 		return err
 	}, func() {
+		e.noteDurable(tx.sessions)
 		for _, do := range tx.durable {
 			do()
 		}

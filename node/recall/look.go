@@ -241,7 +241,7 @@ func (svc *Service) release(ctx context.Context, s *store.Session, b store.Bring
 	defer svc.claims.Claim("", b.Catalogue+" "+b.Job)() // else two that end at once leave it to each other
 	var others bool
 	svc.Engine.Decide(func(tx *engine.Tx) {
-		for _, o := range tx.Sessions() {
+		for _, o := range tx.Resident() {
 			others = others || o.ID != s.ID && slices.ContainsFunc(o.Bringing, func(other store.Bringing) bool {
 				return other.Job == b.Job && other.Catalogue == b.Catalogue
 			})

@@ -69,7 +69,7 @@ func (svc *Service) DeleteUpload(ctx context.Context, caller identity.Caller, sh
 func (svc *Service) needed(ctx context.Context, caller identity.Caller) (map[string]string, error) {
 	needed := map[string]string{}
 	svc.node.Engine.Decide(func(tx *engine.Tx) {
-		for id, s := range tx.Sessions() {
+		for id, s := range tx.Resident() {
 			if string(s.Owners.User.ID) != caller.User {
 				continue
 			}

@@ -202,7 +202,7 @@ func (svc *Service) Sweep(ctx context.Context) {
 	kept := map[blob.File]bool{}
 	coming := map[blob.File]*borrowing{} // in no order, so that none waits for ever behind others
 	svc.node.Engine.Decide(func(tx *engine.Tx) {
-		for _, s := range tx.Sessions() {
+		for _, s := range tx.Resident() {
 			for _, f := range sentFiles(s) {
 				if f == (ivoa.SentFile{}) {
 					continue

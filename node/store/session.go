@@ -70,6 +70,19 @@ func Despatchable(s *Session) bool {
 	return s.Array == nil && (s.Phase == ivoa.SessionAccepted || s.Phase == ivoa.SessionWaiting) && !InProgress(s)
 }
 
+// Dormant reports whether a session waits in the queue, and nothing but the scheduler has to find
+// it there. It has no uploads or recalled data to protect, no storage that outlives a session,
+// and no budget hold but its own. The engine doesn't keep such a session in memory.
+func Dormant(s *Session) bool {
+	if !s.Plan.Queued || s.Phase != ivoa.SessionWaiting || !Despatchable(s) {
+		return false
+	}
+	uploaded := func(st Staging) bool { _, sent, _ := ivoa.ParseSent(st.Location); return sent }
+	kept := func(st Storage) bool { return st.Existing || st.Lasts(0) > 0 }
+	return !slices.ContainsFunc(s.Staging, uploaded) && len(s.Bringing) == 0 && !slices.ContainsFunc(s.Storage, kept) &&
+		s.Times.Hold.IsZero() && !s.Times.Unpaid && s.Delivery == nil
+}
+
 // NotBefore is how far a session's booking may be moved forward.
 func NotBefore(s *Session) scheduling.Instant {
 	return max(s.Plan.Earliest, s.NotBefore)
