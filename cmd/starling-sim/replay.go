@@ -42,9 +42,12 @@ The slowdown of a job is (wait + run) / max(run, 10 s), at least 1. A job that r
 stopped at that time. Jobs without processors or a run time, or with more processors than there are, are left out;
 the report says how many, and why.
 
+The policy "fair" is a node's own scheduler with its defaults: each user of the log has an equal share, and accepts
+the best offer at once. Light users are those with the least core time, who together use at most a tenth of it.
+
 With --executors the processors are those of several executors of one site, each with a timeline of its own. With the
-policy "conservative", jobs move between them as sessions do at a node; with the others, each begins at the fullest
-executor that has room for it.`,
+policies "fair" and "conservative", jobs move between them as sessions do at a node; with the others, each begins at
+the fullest executor that has room for it.`,
 		Example: "  starling-sim replay --policy conservative --cpus allocated --trace KTH-SP2.swf.gz -o json",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -52,7 +55,7 @@ executor that has room for it.`,
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&flags.policy, "policy", string(workload.Conservative), "fcfs, conservative, easy or easy-sjbf")
+	f.StringVar(&flags.policy, "policy", string(workload.Conservative), "fair, fcfs, conservative, easy or easy-sjbf")
 	f.StringVar(&flags.cpus, "cpus", string(workload.Requested), "processors that a job takes: requested or allocated")
 	f.StringVar(&flags.trace, "trace", "", "log to replay, plain or gzip; - for standard input")
 	f.Int64Var(&flags.procs, "procs", 0, "processors of the machine (default: MaxProcs of the log's header)")
@@ -153,6 +156,12 @@ func writeTable(out io.Writer, r report) error {
 	line("mean bounded slowdown", "%.6f", r.MeanBoundedSlowdown)
 	if r.Executors > 1 {
 		line("as one machine", "%.6f", r.AsOneMachine)
+	}
+	if light := r.Light; light.Jobs > 0 {
+		line("light users", "%d, with %d jobs", light.Users, light.Jobs)
+		line("  mean wait", "%.3f s", light.MeanWait)
+		line("  longest wait", "%.0f s", light.MaxWait)
+		line("  mean slowdown", "%.6f", light.MeanBoundedSlowdown)
 	}
 	line("makespan", "%.0f s", r.Makespan)
 	line("utilisation", "%.2f %%", 100*r.Utilisation)

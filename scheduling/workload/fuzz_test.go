@@ -21,7 +21,9 @@ func FuzzRead(f *testing.F) {
 			return
 		}
 		for _, policy := range Policies() {
-			_, _ = Replay(trace, Options{Policy: policy, CPUs: Requested})
+			asked := 0
+			stop := func() bool { asked++; return asked > 10 } // a fair queue is checked every minute, also for centuries
+			_, _ = Replay(trace, Options{Policy: policy, CPUs: Requested, Stop: stop})
 		}
 	})
 }

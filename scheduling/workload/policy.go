@@ -8,22 +8,30 @@ const (
 	// FCFS starts jobs in the order of their arrival; the first that doesn't fit makes all others wait.
 	FCFS Policy = "fcfs"
 	// Conservative gives every job the earliest slot that delays nobody before it, and moves slots forward when room
-	// appears: what the broker does.
+	// appears. A node does that with reservations.
 	Conservative Policy = "conservative"
 	// EASY gives a slot to the first job of the queue alone; others may start whenever they don't delay that one.
 	EASY Policy = "easy"
 	// EASYSJBF is EASY that tries the shortest of the others first.
 	EASYSJBF Policy = "easy-sjbf"
+	// Fair is what a node does by default: reservations within each user's share, and a queue in the order of fair share.
+	Fair Policy = "fair"
 )
 
 // Policies lists all policies.
-func Policies() []Policy { return []Policy{FCFS, Conservative, EASY, EASYSJBF} }
+func Policies() []Policy { return []Policy{FCFS, Conservative, EASY, EASYSJBF, Fair} }
 
 // scheduler is a policy at work. It is told what happens and books and begins tasks on the replay's machine.
 type scheduler interface {
 	submitted(i int) error
 	ended(i int) error // its room is free already
 }
+
+// planner is a scheduler that books starts for later. The others start tasks at once.
+type planner interface{ due(i int) error }
+
+// sleeper is a scheduler that sets the replay's timer.
+type sleeper interface{ timerFired() error }
 
 func (p Policy) scheduler(r *replay) scheduler {
 	switch p {
@@ -33,6 +41,8 @@ func (p Policy) scheduler(r *replay) scheduler {
 		return newEASY(r, false)
 	case EASYSJBF:
 		return newEASY(r, true)
+	case Fair:
+		return newFair(r)
 	}
 	return conservative{r}
 }

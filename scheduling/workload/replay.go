@@ -65,6 +65,8 @@ type Result struct {
 	MeanWait            float64        `json:"meanWait"`
 	MaxWait             float64        `json:"maxWait"`
 	MeanBoundedSlowdown float64        `json:"meanBoundedSlowdown"`
+	// Light are the users with the least core time, who together use at most a tenth of it.
+	Light Group `json:"lightUsers,omitzero"`
 	// AsOneMachine is the mean bounded slowdown of the same jobs if the executors are one machine.
 	AsOneMachine float64 `json:"asOneMachine,omitempty"`
 	Makespan     float64 `json:"makespan"`
@@ -83,7 +85,7 @@ const (
 	PartOfAJob   Reason = "part of another job" // which was interrupted, and has a line for the whole
 )
 
-// task is a job as the replay sees it. Whole seconds of the log are milliseconds here.
+// task is a job as the replay sees it. Its times are those of the replay's clock.
 type task struct {
 	job      *Job
 	submit   scheduling.Instant
@@ -97,14 +99,35 @@ type task struct {
 
 // replay is a machine in virtual time, or several.
 type replay struct {
-	lines   []*scheduling.Timeline // one for each executor
-	site    *scheduling.Site       // of these
-	tasks   []task
-	agenda  agenda
+	lines  []*scheduling.Timeline // one for each executor
+	site   *scheduling.Site       // of these
+	tasks  []task
+	agenda agenda
+	clock
 	now     scheduling.Instant
+	timer   scheduling.Instant // of a sleeper; Forever: it isn't set
 	observe func(Job, int64)
 	stop    func() bool
 }
+
+// clock maps the seconds of a log to instants.
+type clock struct {
+	epoch  scheduling.Instant
+	second scheduling.Span
+}
+
+// clockFor returns real time for the policy that has half-lives and timeouts; to it, the instant 0 means "never". The
+// others count a second as one tick, so that the scheduler's tolerances of a second don't blur the textbook algorithms.
+func clockFor(p Policy) clock {
+	if p == Fair {
+		return clock{scheduling.Instant(scheduling.Day), scheduling.Second}
+	}
+	return clock{0, scheduling.Millisecond}
+}
+
+func (c clock) span(seconds int64) scheduling.Span { return scheduling.Span(seconds) * c.second }
+
+func (c clock) seconds(s scheduling.Span) float64 { return float64(s) / float64(c.second) }
 
 // Replay runs a log. Jobs that can't be run are left out, and counted. Where the log lacks the requested time or the
 // chosen number of processors, the run time or the other number stands in.
@@ -121,7 +144,7 @@ func Replay(trace *Trace, o Options) (Result, error) {
 		return result, fmt.Errorf("replay: %d executors of %d processors", executors, result.Procs)
 	}
 	largest := (result.Procs + int64(executors) - 1) / int64(executors)
-	tasks, skipped := prepare(trace, o.CPUs, largest)
+	tasks, skipped := prepare(trace, o.CPUs, largest, clockFor(o.Policy))
 	for _, n := range skipped {
 		result.Skipped += n
 	}
@@ -148,7 +171,10 @@ var ErrNoMachine = errors.New("the log doesn't say how many processors the machi
 
 // run replays tasks and adds to the result how they fared.
 func run(tasks []task, executors int, o Options, to *Result) error {
-	r := &replay{tasks: tasks, agenda: newAgenda(len(tasks)), site: scheduling.NewSite(), observe: o.Observe, stop: o.Stop}
+	r := &replay{
+		tasks: tasks, agenda: newAgenda(len(tasks)), site: scheduling.NewSite(), clock: clockFor(o.Policy), timer: scheduling.Forever,
+		observe: o.Observe, stop: o.Stop,
+	}
 	for i := range int64(executors) {
 		cores := (to.Procs + i) / int64(executors) // the sum is right, and they differ by one at most
 		line, err := scheduling.NewTimeline(scheduling.Resources{Cores: cores})
@@ -166,7 +192,7 @@ func run(tasks []task, executors int, o Options, to *Result) error {
 }
 
 // prepare turns the jobs of a log into tasks in the order in which they arrive, and counts those that it leaves out.
-func prepare(trace *Trace, cpus CPUs, largest int64) (tasks []task, skipped map[Reason]int) {
+func prepare(trace *Trace, cpus CPUs, largest int64, c clock) (tasks []task, skipped map[Reason]int) {
 	tasks, skipped = make([]task, 0, len(trace.Jobs)), map[Reason]int{}
 	if trace.Parts > 0 {
 		skipped[PartOfAJob] = trace.Parts
@@ -187,9 +213,9 @@ func prepare(trace *Trace, cpus CPUs, largest int64) (tasks []task, skipped map[
 		}
 		tasks = append(tasks, task{
 			job:      j,
-			submit:   scheduling.Instant(j.Submit),
-			run:      scheduling.Span(min(j.Run, estimate)),
-			estimate: scheduling.Span(estimate),
+			submit:   c.epoch.Add(c.span(j.Submit)),
+			run:      c.span(min(j.Run, estimate)),
+			estimate: c.span(estimate),
 			cores:    cores,
 		})
 	}
@@ -224,20 +250,28 @@ func (j *Job) unfit(cores, largest int64) Reason {
 // play lets the events happen one by one.
 func (r *replay) play(policy scheduler) error {
 	next := 0 // task to arrive
-	for done := 0; next < len(r.tasks) || len(r.agenda.heap) > 0; done++ {
+	for done := 0; next < len(r.tasks) || len(r.agenda.heap) > 0 || r.timer < scheduling.Forever; done++ {
 		if done%1000 == 0 && r.stop != nil && r.stop() {
 			return ErrStopped
 		}
-		e := event{}
-		arrival := event{kind: submits, job: int32(next)}
+		e := event{at: scheduling.Forever}
 		if next < len(r.tasks) {
-			arrival.at = r.tasks[next].submit
+			e = event{r.tasks[next].submit, submits, int32(next)}
 		}
-		if next < len(r.tasks) && (len(r.agenda.heap) == 0 || arrival.before(r.agenda.heap[0])) {
-			e = arrival
+		if len(r.agenda.heap) > 0 && r.agenda.heap[0].before(e) {
+			e = r.agenda.heap[0]
+		}
+		switch {
+		case r.timer < e.at:
+			r.now = r.timer
+			if err := policy.(sleeper).timerFired(); err != nil {
+				return err
+			}
+			continue
+		case e.kind == submits:
 			next++
-		} else {
-			e = r.agenda.pop()
+		default:
+			r.agenda.pop()
 		}
 		r.now = e.at
 		if err := r.happen(policy, e); err != nil {
@@ -253,7 +287,7 @@ func (r *replay) happen(policy scheduler, e event) error {
 	case submits:
 		return policy.submitted(int(e.job))
 	case starts:
-		return conservative{r}.due(int(e.job)) // the other policies start tasks at once
+		return policy.(planner).due(int(e.job))
 	}
 	line := r.lines[t.executor]
 	if err := line.End(entry(int(e.job)), r.now); err != nil {
@@ -269,7 +303,7 @@ func (r *replay) begin(i int) error {
 	t.running, t.start = true, r.now
 	r.agenda.put(event{r.now.Add(t.run), ends, int32(i)})
 	if r.observe != nil {
-		r.observe(*t.job, int64(r.now))
+		r.observe(*t.job, int64(r.seconds(r.now.Sub(r.epoch))))
 	}
 	return r.lines[t.executor].Fix(entry(i))
 }

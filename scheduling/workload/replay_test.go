@@ -64,7 +64,7 @@ func TestALogReadsTheSamePackedAndPlain(t *testing.T) {
 	got, err := Read(&packed)
 	require.NoError(t, err)
 	assert.Equal(t, want, got)
-	assert.Equal(t, Job{Line: 7, Number: 1, Submit: 0, Run: 70, AllocatedProcs: 3, RequestedProcs: 3, RequestedTime: 100}, got.Jobs[0])
+	assert.Equal(t, Job{Line: 7, Number: 1, Submit: 0, Run: 70, AllocatedProcs: 3, RequestedProcs: 3, RequestedTime: 100, User: "1"}, got.Jobs[0])
 }
 
 // line writes a job's line: submit, run, allocated and requested processors, requested time.
@@ -159,7 +159,7 @@ func TestLogsAreTakenAsTheyCome(t *testing.T) {
 			require.NoError(t, err)
 			require.Len(t, trace.Jobs, 1)
 			got := trace.Jobs[0]
-			got.Line = 0
+			got.Line, got.User = 0, ""
 			assert.Equal(t, want, got)
 			assert.Equal(t, int64(4), trace.MaxProcs)
 		})

@@ -17,13 +17,14 @@ import (
 
 // Job is one line of a log. Times are in whole seconds; −1 is what the log doesn't know.
 type Job struct {
-	Line           int   // in the log, from 1
-	Number         int64 // field 1
-	Submit         int64 // field 2, since the log's start
-	Run            int64 // field 4
-	AllocatedProcs int64 // field 5
-	RequestedProcs int64 // field 8
-	RequestedTime  int64 // field 9
+	Line           int    // in the log, from 1
+	Number         int64  // field 1
+	Submit         int64  // field 2, since the log's start
+	Run            int64  // field 4
+	AllocatedProcs int64  // field 5
+	RequestedProcs int64  // field 8
+	RequestedTime  int64  // field 9
+	User           string // field 12, a number or a name; "" if the log doesn't know
 }
 
 // Trace is a log.
@@ -159,7 +160,10 @@ func parse(line []byte) (job Job, status int64, err error) {
 	}
 	count := 0
 	for field := range bytes.FieldsSeq(line) {
-		if count++; count > len(wanted) {
+		if count++; count > len(wanted) { // the user is next
+			if field[0] != '-' {
+				job.User = string(field)
+			}
 			break
 		}
 		to := wanted[count-1]
