@@ -30,6 +30,11 @@ Files are whole commands that send or fetch 9,000 files of 4 kB, or one of 1 GB,
 each, in turn with tar | tar, or with curl | tee | openssl sha256. On the way up the time is that
 of a session that runs true.
 
+Queue compares two nodes of the first program, one with 1,000 queued sessions and one with
+--queued, from 8 users. They take turns at asks, submissions, cancels and completions; a
+completion lasts until the executor has its next job. Then the node with the long queue is
+restarted, and killed and restarted. A million sessions need 10 GB of disk.
+
 Where Debian's slurmctld, slurmd and slurm-client are installed, a Slurm of this machine does the
 same in turn, command for command: sbatch --hold for commands, srun for runs, and sbatch for
 detached runs. Requests over HTTP are not compared with it.
@@ -51,6 +56,7 @@ node looks at each of them for every request, and the work goes to the one that 
 	f.IntVar(&o.Times, "times", 2000, "requests of each kind to each program, in hundreds")
 	f.IntVar(&o.Clients, "clients", 16, "clients that send requests at the same time")
 	f.IntVar(&o.Executors, "executors", 0, "executors that are registered beside the one that gets the work")
+	f.IntVar(&o.Queued, "queued", 20_000, "sessions in the long queue")
 	f.StringSliceVar(&o.Only, "only", nil, "measure these alone: "+strings.Join(bench.Kinds(), ", "))
 	f.StringVar(&o.Dir, "dir", "", "where data directories are made (default: the system's place for temporary files)")
 	return cmd

@@ -23,6 +23,7 @@ type Options struct {
 	Times     int // requests of each kind
 	Clients   int
 	Executors int       // that are registered beside the one that gets the work
+	Queued    int       // sessions in the long queue
 	Only      []string  // kinds of requests; none is all
 	Dir       string    // where data directories are made; "": the system's place for temporary files
 	Progress  io.Writer // is told what is being done
@@ -35,6 +36,9 @@ const batch = 100
 func Run(ctx context.Context, o Options) (r Report, err error) {
 	if o.Times < batch || o.Clients < 1 || o.Executors < 0 {
 		return r, fmt.Errorf("--times must be %d or more, --clients 1 or more, and --executors 0 or more", batch)
+	}
+	if o.Queued < shortQueue {
+		return r, fmt.Errorf("--queued must be %d or more", shortQueue)
 	}
 	for _, name := range o.Only {
 		if !slices.Contains(Kinds(), name) {
@@ -67,7 +71,15 @@ func Run(ctx context.Context, o Options) (r Report, err error) {
 	}
 	if len(o.Only) == 0 || slices.Contains(o.Only, filesKind) {
 		fmt.Fprintf(o.Progress, "measuring %s\n", filesKind)
-		r.moves, err = o.measureFiles(ctx)
+		if r.moves, err = o.measureFiles(ctx); err != nil {
+			return r, err
+		}
+	}
+	if len(o.Only) == 0 || slices.Contains(o.Only, queueKind) {
+		fmt.Fprintf(o.Progress, "measuring %s\n", queueKind)
+		if r.queue, err = o.measureQueue(ctx); err != nil {
+			return r, fmt.Errorf("measure %s: %w", queueKind, err)
+		}
 	}
 	return r, err
 }

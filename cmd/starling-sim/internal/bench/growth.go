@@ -78,7 +78,7 @@ func Grow(ctx context.Context, o Options, most int) (g Growth, err error) {
 			}
 			g.add(i, took.Seconds())
 		}
-		g.add(len(growths), memory(n.Pid()))
+		g.add(len(growths), memory(n.Pid(), "RssAnon"))
 		if cluster == nil {
 			continue
 		}
@@ -121,10 +121,11 @@ func (n *node) get(ctx context.Context, path string) error {
 	return err
 }
 
-// memory is what a process has of the machine's, in bytes.
-func memory(pid int) float64 {
+// memory is a process's resident memory in bytes: RssAnon is its own, and RssFile the cached
+// pages of files that it has mapped.
+func memory(pid int, kind string) float64 {
 	for line := range strings.Lines(read(fmt.Sprintf("/proc/%d/status", pid))) {
-		if fields := strings.Fields(line); len(fields) > 1 && fields[0] == "RssAnon:" {
+		if fields := strings.Fields(line); len(fields) > 1 && fields[0] == kind+":" {
 			kilobytes, _ := strconv.ParseFloat(fields[1], 64)
 			return kilobytes * 1024
 		}

@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -57,7 +58,7 @@ func startNode(ctx context.Context, program string, o Options, flags ...string) 
 	if err != nil {
 		return nil, err
 	}
-	process, err := launch.NewNode(program, "bench", filepath.Join(dir, "data"), append(flags, usual...)...)
+	process, err := launch.NewNode(program, "bench", filepath.Join(dir, "data"), slices.Concat(usual, flags)...)
 	if err != nil {
 		return nil, errors.Join(err, os.RemoveAll(dir))
 	}
@@ -65,7 +66,7 @@ func startNode(ctx context.Context, program string, o Options, flags ...string) 
 	if err := n.start(ctx); err != nil {
 		return nil, err
 	}
-	if n.token, err = tokenOf(n.Data); err != nil {
+	if n.token, err = tokenOf(n.Data, "bench"); err != nil {
 		return nil, errors.Join(fmt.Errorf("issue a token: %w", err), n.stop())
 	}
 	return n, nil
@@ -100,12 +101,12 @@ func (n *node) start(ctx context.Context) error {
 }
 
 // tokenOf is a user's, as `starling token` issues it: a node lists an operator everybody's sessions.
-func tokenOf(data string) (string, error) {
+func tokenOf(data, user string) (string, error) {
 	issuer, err := auth.LoadIssuer(data)
 	if err != nil {
 		return "", err
 	}
-	return issuer.Issue(auth.Grant{User: "bench"}, time.Now(), 24*time.Hour)
+	return issuer.Issue(auth.Grant{User: user}, time.Now(), 24*time.Hour)
 }
 
 // does binds what a node is to do to this one.
@@ -361,13 +362,17 @@ func (n *node) post(ctx context.Context, path, body string, want int) ([]byte, e
 }
 
 func (n *node) call(ctx context.Context, method, path, body string, want int) ([]byte, error) {
+	return n.callAs(ctx, n.token, method, path, body, want)
+}
+
+func (n *node) callAs(ctx context.Context, token, method, path, body string, want int) ([]byte, error) {
 	r, err := http.NewRequestWithContext(ctx, method, n.URL+path, strings.NewReader(body))
 	if err != nil {
 		return nil, err
 	}
 	r.Header.Set("Content-Type", "application/json")
-	if n.token != "" { // or else a development node takes us for its user
-		r.Header.Set("Authorization", "Bearer "+n.token)
+	if token != "" { // or else a development node takes us for its user
+		r.Header.Set("Authorization", "Bearer "+token)
 	}
 	resp, err := n.http.Do(r)
 	if err != nil {

@@ -15,6 +15,7 @@ type Report struct {
 	kinds   []string
 	samples [][]sample // by kind and program
 	moves   []timedMove
+	queue   *queueReport
 }
 
 // Write writes the report as tables.
@@ -25,11 +26,17 @@ func (r Report) Write(out io.Writer) error {
 			return err
 		}
 	}
-	if len(r.moves) == 0 {
+	if len(r.moves) > 0 {
+		fmt.Fprintln(out)
+		if err := writeMoves(out, r.moves); err != nil {
+			return err
+		}
+	}
+	if r.queue == nil {
 		return nil
 	}
 	fmt.Fprintln(out)
-	return writeMoves(out, r.moves)
+	return r.queue.write(out)
 }
 
 func (r Report) writeRequests(out io.Writer) error {
