@@ -86,7 +86,7 @@ func TestWhatALogLacksIsStoodInFor(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			trace, err := Read(strings.NewReader(line(1, c.job)))
 			require.NoError(t, err)
-			tasks, _ := prepare(trace, c.cpus, 10)
+			tasks, _ := prepare(trace, c.cpus, 10, clockFor(FCFS))
 			assert.Equal(t, c.want.run, tasks[0].run)
 			assert.Equal(t, c.want.estimate, tasks[0].estimate)
 		})
@@ -98,7 +98,7 @@ func TestWhatALogLacksIsStoodInFor(t *testing.T) {
 	}{{2, 3, Requested, 3}, {2, 3, Allocated, 2}, {2, -1, Requested, 2}, {-1, 3, Allocated, 3}, {2, 0, Requested, 2}} {
 		trace, err := Read(strings.NewReader(line(1, [5]int64{0, 1, c.allocated, c.requested, 1})))
 		require.NoError(t, err)
-		tasks, _ := prepare(trace, c.cpus, 10)
+		tasks, _ := prepare(trace, c.cpus, 10, clockFor(FCFS))
 		assert.Equal(t, c.want, tasks[0].cores, "%+v", c)
 	}
 }
