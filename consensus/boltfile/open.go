@@ -86,6 +86,7 @@ func ReadWhole(path string, row func(Row)) (transaction int, err error) {
 		if err != nil {
 			return Explain(err)
 		}
+		preload(file, info.Size())
 		last, err := Read(file, info.Size(), row)
 		if err != nil {
 			err = fmt.Errorf("%w: %w; restore it from a backup", ErrCorrupt, err)

@@ -11,6 +11,7 @@ import (
 	"go.etcd.io/bbolt"
 	bolterrors "go.etcd.io/bbolt/errors"
 
+	"starling/consensus/boltfile"
 	"starling/consensus/journal"
 )
 
@@ -26,6 +27,7 @@ func open(path string) (db *bbolt.DB, mapped int, err error) {
 	if err := whole(path); err != nil {
 		return nil, 0, fmt.Errorf("open %s: %w", path, err)
 	}
+	boltfile.PreloadForOpen(path)
 	for _, mapped = range []int{ampleSpace, leastSpace} {
 		db, err = bbolt.Open(path, 0o600, &bbolt.Options{
 			Timeout: time.Second,

@@ -200,6 +200,7 @@ func (tx sessionRows) DeleteOfferSet(set *OfferSet) error {
 
 // LiveSessions calls visit with every live session, oldest first.
 func (tx sessionRows) LiveSessions(visit func(*Session) error) error {
+	defer boltfile.ReadAhead(tx.Tx)()
 	return tx.Bucket(bucketLive).ForEach(func(key, _ []byte) error {
 		s, err := tx.Session(identity.UUID(key))
 		if err != nil {
