@@ -88,6 +88,7 @@ func New(ctx context.Context, options site.Options) (*Broker, error) {
 	if err := b.endRecorded(ctx); err != nil {
 		return nil, fmt.Errorf("compare the session store with the record: %w", err)
 	}
+	b.site.Engine.Decide(b.excuseSilence)
 	b.start(ctx, uncompared)
 	return b, nil
 }

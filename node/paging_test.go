@@ -8,7 +8,10 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"starling/accounting"
+	"starling/api/despatch"
 	"starling/api/ivoa"
+	"starling/consensus"
 	"starling/federation/identity"
 	"starling/node/engine"
 )
@@ -35,5 +38,31 @@ func TestQueuedSessionsLeaveMemoryAndStayLive(t *testing.T) {
 		assert.Equal(t, "aaaa", w.turns(4))
 		assert.Zero(t, w.Unfinished())
 		w.audit()
+	})
+}
+
+// slowStart is a record that waits before it is read.
+type slowStart struct {
+	*consensus.Local
+	wait func()
+}
+
+func (s slowStart) View(ctx context.Context, read func(accounting.View) error) error {
+	s.wait()
+	return s.Local.View(ctx, read)
+}
+
+func TestAStartThatTakesLongerThanALeaseLosesNoAttempt(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.flood(alice, 1, 8)
+		d := w.takeWork()
+		w.startTakes = 5 * time.Minute
+		w.crash()
+		time.Sleep(time.Second)
+		w.site.Engine.Decide(func(tx *engine.Tx) { assert.Len(t, w.Dispatch.Attempts(tx), 1) })
+		w.flood(bob, 1, 8) // the executor counts as alive
+		_, err := w.complete(d, completion(d, despatch.Completed))
+		require.NoError(t, err)
 	})
 }

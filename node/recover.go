@@ -116,8 +116,23 @@ func (b *Broker) restoreSessions(tx *engine.Tx) error {
 	}); err != nil {
 		return fmt.Errorf("read the session store: %w", err)
 	}
+	b.excuseSilence(tx)
 	b.place(tx, sessions, sets, reported)
 	return nil
+}
+
+// excuseSilence restarts the timeouts of executors and attempts. Reading a long queue can take
+// more than a lease, and nobody can report meanwhile.
+func (b *Broker) excuseSilence(tx *engine.Tx) {
+	tx.Refresh()
+	for _, e := range b.booking.Executors(tx) {
+		if b.returns(e.Executor) {
+			e.Seen = tx.Now()
+		}
+	}
+	for _, a := range b.Dispatch.Attempts(tx) {
+		a.Grace = scheduling.InstantOf(a.Renew(tx.Now()).Expires)
+	}
 }
 
 // reported is digests of what an attempt in progress has reported before.

@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -57,6 +58,8 @@ type world struct {
 	keys     int
 	alone    bool  // nobody leads the log
 	stuck    error // why the log doesn't get on
+	// startTakes is how long the first reading of the record takes, as it does with a long queue.
+	startTakes time.Duration
 	// tx outlives its decision, so that tests can look at what is in memory.
 	tx *engine.Tx
 }
@@ -111,6 +114,9 @@ func (w *world) start() {
 		w.options.Record = stuck{w.log, w.stuck}
 	} else {
 		w.log.Start(context.Background())
+	}
+	if w.startTakes > 0 {
+		w.options.Record = slowStart{w.log, sync.OnceFunc(func() { time.Sleep(w.startTakes) })}
 	}
 	w.Broker, err = New(context.Background(), w.options)
 	require.NoError(w.t, err)

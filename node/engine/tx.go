@@ -32,6 +32,9 @@ func (e *Engine) begin() *Tx {
 // Now is the time of the decision.
 func (tx *Tx) Now() scheduling.Instant { return tx.now }
 
+// Refresh moves the transaction's time to the present, after it has read the store for long.
+func (tx *Tx) Refresh() { tx.now = tx.engine.Now() }
+
 // Session returns a live session, nil where there is none. It must not be changed: Change
 // puts a copy in its place, so that what was submitted stays as it was decided.
 func (tx *Tx) Session(id identity.UUID) *store.Session {
