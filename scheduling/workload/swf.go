@@ -25,6 +25,7 @@ type Job struct {
 	RequestedProcs int64  // field 8
 	RequestedTime  int64  // field 9
 	User           string // field 12, a number or a name; "" if the log doesn't know
+	Partition      string // field 16, likewise; in the log of a grid, the site
 }
 
 // Trace is a log.
@@ -160,11 +161,9 @@ func parse(line []byte) (job Job, status int64, err error) {
 	}
 	count := 0
 	for field := range bytes.FieldsSeq(line) {
-		if count++; count > len(wanted) { // the user is next
-			if field[0] != '-' {
-				job.User = string(field)
-			}
-			break
+		if count++; count > len(wanted) {
+			job.setName(count, field)
+			continue
 		}
 		to := wanted[count-1]
 		if to == nil {
@@ -178,6 +177,18 @@ func parse(line []byte) (job Job, status int64, err error) {
 		return job, status, fmt.Errorf("%d fields; a job has 18, and at least the first %d", count, needed)
 	}
 	return job, status, nil
+}
+
+// setName takes the fields that may be names instead of numbers.
+func (j *Job) setName(number int, field []byte) {
+	const user, partition = 12, 16
+	switch {
+	case field[0] == '-':
+	case number == user:
+		j.User = string(field)
+	case number == partition:
+		j.Partition = string(field)
+	}
 }
 
 // whole reads a number, −1 if it is unknown. Parts of a second or of a processor count as whole ones.
