@@ -118,6 +118,9 @@ func missing(wanted, there []string) string {
 
 // lacking returns the first attribute that no machine of a site has as it is wanted, "" if all are there.
 func (r *Request) lacking(site *digest.Slow) string {
+	if len(r.Attributes) == 0 { // sorting allocates, for every node
+		return ""
+	}
 	for _, name := range slices.Sorted(maps.Keys(r.Attributes)) {
 		if !slices.ContainsFunc(site.Attributes, func(a digest.Attribute) bool {
 			return len(despatch.Matching(map[string][]string{a.Name: a.Values}, name, r.Attributes[name])) > 0
