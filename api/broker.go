@@ -44,6 +44,8 @@ type SessionControl interface {
 	Update(ctx context.Context, caller identity.Caller, id identity.UUID, update ivoa.Update, key string) (*ivoa.Session, error)
 	SendResults(ctx context.Context, caller identity.Caller, id identity.UUID) (*ivoa.Session, error)
 	Sessions(ctx context.Context, caller identity.Caller, filter sessions.SessionFilter, cursor string, limit int) (sessions.SessionPage, error)
+	Queue(ctx context.Context, caller identity.Caller, filter sessions.QueueFilter) (*ivoa.SiteList[ivoa.SiteQueue], error)
+	Shares(ctx context.Context, caller identity.Caller, filter sessions.QueueFilter) (*ivoa.SiteList[ivoa.SiteShares], error)
 	// Events replays what happened after a sequence number, then follows.
 	Events(ctx context.Context, caller identity.Caller, id identity.UUID, after uint64) (<-chan events.Event, error)
 }

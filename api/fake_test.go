@@ -36,6 +36,8 @@ import (
 // It keeps to the contract: paths where URLs will be, *node.Problem for clients, and
 // no look at what is not the caller's.
 type fake struct {
+	queueFilter sessions.QueueFilter
+
 	mu       sync.Mutex
 	order    any // the last of the ledger's
 	asked    *ivoa.ExecutionRequest

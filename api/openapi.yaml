@@ -180,11 +180,15 @@ paths:
     post:
       tags: [broker]
       operationId: updateSession
-      summary: Accept, reject, cancel or extend a session
+      summary: Accept, reject, cancel, extend, hold or release a session
       description: >-
         `meta.options` of the session lists what may be done with it now. One that hasn't begun can have more time: a
         string-value update of `/schedule/available/duration`, as PT3H, says how much in all. The answer is 409 where
         others have booked what follows, and says until when the session could go on.
+
+        An enum-value update of `/queue` changes a waiting session's place. HOLD keeps it from starting, and gives up its
+        reservation; RELEASE puts it back into the queue; FRONT (operators) puts it before all but urgent jobs. Only an
+        operator releases what an operator has held. For an array, HOLD and RELEASE apply to its waiting and future runs.
       parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
       requestBody:
         required: true
@@ -242,6 +246,36 @@ paths:
             application/yaml: {schema: {$ref: "#/components/schemas/SessionList"}}
             application/xml: {schema: {$ref: "#/components/schemas/SessionList"}}
             application/vnd.starling.rows+json: {schema: {$ref: "#/components/schemas/SessionRows"}}
+        default: {$ref: "#/components/responses/ProblemAnswer"}
+  /queue:
+    get:
+      tags: [sessions]
+      operationId: listQueue
+      summary: What waits at each site, in order
+      description: >-
+        A user gets her own jobs, and counts of all. Operators and auditors get everybody's, at the sites where they have that
+        role. Messages name the sites that don't answer or run an older release.
+      parameters: [{$ref: "#/components/parameters/SiteQuery"}, {$ref: "#/components/parameters/UserQuery"}, {$ref: "#/components/parameters/SiteLimit"}]
+      responses:
+        "200":
+          description: The queue of each site.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/QueueList"}}
+        default: {$ref: "#/components/responses/ProblemAnswer"}
+  /shares:
+    get:
+      tags: [sessions]
+      operationId: listShares
+      summary: Shares, usage and standing at each site
+      description: >-
+        A user gets her own accounts and those above them. Operators and auditors get all, at the sites where they have that
+        role. Accounts without usage or jobs are left out. Messages name the sites that don't answer or run an older release.
+      parameters: [{$ref: "#/components/parameters/SiteQuery"}, {$ref: "#/components/parameters/UserQuery"}, {$ref: "#/components/parameters/SiteLimit"}]
+      responses:
+        "200":
+          description: The shares of each site.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/ShareList"}}
         default: {$ref: "#/components/responses/ProblemAnswer"}
   /sessions/{uuid}/events:
     parameters: [{$ref: "#/components/parameters/PathUUID"}]
@@ -1426,6 +1460,9 @@ components:
       schema: {$ref: "#/components/schemas/UUID"}
     RangeHeader: {name: Range, in: header, description: "Only these bytes (RFC 9110).", schema: {type: string}}
     OwnerQuery: {name: owner, in: query, description: "user:NAME, proposal:ID, …; a bare name is a user's.", schema: {type: string}}
+    SiteQuery: {name: site, in: query, description: "Only these sites, separated by commas.", schema: {type: string}}
+    UserQuery: {name: user, in: query, description: "Only this user's (operators and auditors).", schema: {type: string}}
+    SiteLimit: {name: limit, in: query, description: "How many entries each site lists; at most 1000.", schema: {type: integer, minimum: 1, default: 100}}
     IdempotencyKey:
       name: Idempotency-Key
       in: header
@@ -1819,6 +1856,68 @@ components:
         completed: {type: integer}
         failed: {type: integer, description: "Those that were cancelled, too."}
         sites: {type: array, items: {type: string}, description: "The sites that may run them. Absent: all."}
+    QueueList:
+      type: object
+      required: [sites]
+      properties:
+        sites: {type: array, items: {$ref: "#/components/schemas/SiteQueue"}}
+        messages: {type: array, items: {$ref: "#/components/schemas/Message"}}
+    SiteQueue:
+      type: object
+      required: [site, running, reserved, queued, held, jobs, more]
+      properties:
+        site: {type: string}
+        running: {type: integer, description: "Jobs that an executor has. The four counts are of all users."}
+        reserved: {type: integer, description: "Jobs that have a slot."}
+        queued: {type: integer}
+        held: {type: integer}
+        jobs: {type: array, items: {$ref: "#/components/schemas/WaitingJob"}, description: "Those with a slot by their start, then the queue in order, then held ones."}
+        more: {type: integer, description: "How many further jobs the caller may see."}
+    WaitingJob:
+      type: object
+      required: [uuid, user, cores, memory, reserved, reason]
+      properties:
+        uuid: {$ref: "#/components/schemas/UUID"}
+        name: {type: string}
+        summary: {type: string, description: "The beginning of what it runs."}
+        user: {type: string}
+        priority: {type: string, enum: [low, urgent], description: "Absent if it is normal."}
+        cores: {type: integer}
+        memory: {type: integer, description: GiB}
+        gpus: {type: integer}
+        position: {type: integer, minimum: 1, description: "Its place in the queue; approximate far from the front. Absent if it has a slot, or is held."}
+        start: {allOf: [{$ref: "#/components/schemas/Time"}], description: "Absent if nothing can be said, as of a held job."}
+        reserved: {type: boolean, description: "The start is promised. Otherwise it is an estimate."}
+        reason: {type: string, description: "Why it hasn't started, in a word or two."}
+    ShareList:
+      type: object
+      required: [sites]
+      properties:
+        sites: {type: array, items: {$ref: "#/components/schemas/SiteShares"}}
+        messages: {type: array, items: {$ref: "#/components/schemas/Message"}}
+    SiteShares:
+      type: object
+      required: [site, halfLife, accounts, more]
+      properties:
+        site: {type: string}
+        halfLife: {type: string, description: "The ISO 8601 duration after which usage counts half."}
+        accounts: {type: array, items: {$ref: "#/components/schemas/AccountShare"}, description: "Each is followed by its children, the best ranked first."}
+        more: {type: integer, description: "How many further accounts the caller may see."}
+    AccountShare:
+      type: object
+      required: [path, weight, share, used, coreHours, memoryGiBHours, gpuHours, rank, siblings, runningCores, queued]
+      properties:
+        path: {type: array, items: {type: string}, description: "From the top of the tree down to the owner: proposal:ID, user:NAME."}
+        weight: {type: number}
+        share: {type: number, description: "The part of the site that the owner gets while it has jobs waiting, given who else has jobs there now."}
+        used: {type: number, description: "Its part of everybody's usage, by the dominant resource."}
+        coreHours: {type: number, description: "Decayed usage at all sites, including jobs that have a slot or run."}
+        memoryGiBHours: {type: number}
+        gpuHours: {type: number}
+        rank: {type: integer, description: "Its place in the order among its siblings, from 1."}
+        siblings: {type: integer, description: "How many accounts have the same parent, itself included."}
+        runningCores: {type: integer, description: "At this site."}
+        queued: {type: integer, description: "Its jobs in this site's queue."}
     SessionList:
       type: object
       properties:
@@ -2881,7 +2980,7 @@ components:
         user: {type: string}
         issuer: {type: string, description: "Who says that it was this user."}
         roles: {type: array, items: {type: string}}
-        action: {type: string, description: "accept, direct, reject, cancel, extend, read, open, connect, link, ask, list, register, drive, allocate, enrol, correct, credit, leave, expel and others."}
+        action: {type: string, description: "accept, direct, reject, cancel, extend, hold, release, front, read, open, connect, link, ask, list, register, drive, allocate, enrol, correct, credit, leave, expel and others."}
         object: {type: string, description: "Of what: its kind and name, as session:UUID."}
         decision: {$ref: "#/components/schemas/Verdict"}
         rule: {type: string, description: "What decided it: owner, a role, or a rule of the site's policy."}

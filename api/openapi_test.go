@@ -247,6 +247,8 @@ var sampled = []struct {
 	{op: "GET /sessions/{uuid}/manifest", path: on("/manifest")},
 	{op: "GET /sessions/{uuid}/pack", path: on("/pack")},
 	{op: "GET /sessions/{uuid}/explanation", path: on("/explanation")},
+	{op: "GET /queue", path: "/queue?site=kth"},
+	{op: "GET /shares", path: "/shares"},
 	{op: "GET /executors", path: "/executors"},
 	{op: "POST /executors", path: "/executors", body: `{"name": "lt-1"}`},
 	{op: "DELETE /executors/{uuid}", path: "/executors/" + workerID.String()},

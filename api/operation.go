@@ -120,7 +120,7 @@ func (s *Server) index(v *web.Context) error {
 	}
 	links := make(map[string]string)
 	for name, path := range map[string]string{
-		"requests": "/requests", "sessions": "/sessions", "history": "/history", "accounts": "/accounts",
+		"requests": "/requests", "sessions": "/sessions", "queue": "/queue", "shares": "/shares", "history": "/history", "accounts": "/accounts",
 		"statement": "/statements", "budgets": "/budgets", "allocations": "/allocations", "executors": "/executors", "software": "/software", "nodes": "/federation/nodes",
 		"capabilities": capabilitiesPath, "availability": availabilityPath, "ready": readyPath,
 		"metrics": metricsPath, "openapi": documentPath,

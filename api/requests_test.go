@@ -175,7 +175,8 @@ func TestPriorityAndSitesAreReadFromHeaders(t *testing.T) {
 			return w.do(call{method: http.MethodPost, path: path, body: body, header: header})
 		}
 		post(map[string]string{"Starling-Priority": "Low", "Starling-Site": "a, b,a"})
-		assert.Equal(t, offers.Asking{Priority: scheduling.Low, Sites: []identity.NodeName{"a", "b"}}, w.broker.how, path)
+		assert.Equal(t, scheduling.Low, w.broker.how.Priority, path)
+		assert.Equal(t, []identity.NodeName{"a", "b"}, w.broker.how.Sites, path)
 		for name, value := range map[string]string{"Starling-Priority": "high", "Starling-Site": "a,,b"} {
 			resp := post(map[string]string{name: value})
 			assert.Equal(t, http.StatusBadRequest, resp.StatusCode, path)

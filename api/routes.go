@@ -36,6 +36,8 @@ func (s *Server) routes() []route {
 		{get, "/software", find.Search},
 		{post, "/software", find.Register},
 		{get, "/sessions", s.sessions},
+		{get, "/queue", siteReport(s, s.Broker.Queue)},
+		{get, "/shares", siteReport(s, s.Broker.Shares)},
 		{get, proxy.ExplanationPath, s.explanation},
 		{post, "/sessions/:uuid/results", theSession(s.Broker.SendResults)},
 		{get, "/sessions/:uuid/events", s.events},

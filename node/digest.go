@@ -54,6 +54,7 @@ func (b *Broker) Digest() (digest.Fast, digest.Slow) {
 		}
 		transfers = b.Dispatch.Transfers(tx)
 		fast.Running = len(b.Dispatch.Attempts(tx))
+		fast.Queue = b.booking.Scheduler(tx).QueueLength()
 		var best roomy
 		for _, p := range b.booking.Pools(tx) {
 			fast.Queue += len(p.Booked.Members)

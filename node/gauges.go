@@ -4,6 +4,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"starling/node/engine"
+	"starling/scheduling"
 )
 
 // registerGauges registers metrics that say how the node is when they are read.
@@ -29,6 +30,15 @@ func (b *Broker) registerGauges(registry prometheus.Registerer) {
 			return n
 		})
 	}
+	queued := func(p scheduling.Priority) prometheus.Collector {
+		return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+			Name: "starling_sessions_queued", Help: "Sessions that wait in the queue, without a slot, by priority.",
+			ConstLabels: prometheus.Labels{"priority": p.String()},
+		}, func() (n float64) {
+			b.site.Engine.Decide(func(tx *engine.Tx) { n = float64(b.booking.Scheduler(tx).Queued(p)) })
+			return n
+		})
+	}
 	registry.MustRegister(
 		gauge("starling_open_offer_sets", "Offer sets whose slots are held.", func(tx *engine.Tx) float64 { return float64(len(b.booking.OpenSets(tx))) }),
 		gauge("starling_attempts_running", "Attempts in progress.", func(tx *engine.Tx) float64 { return float64(len(b.Dispatch.Attempts(tx))) }),
@@ -40,7 +50,11 @@ func (b *Broker) registerGauges(registry prometheus.Registerer) {
 			}
 			return float64(n)
 		}),
-		gauge("starling_sessions_stranded", "Sessions that are due and that no executor which is alive can run.", func(tx *engine.Tx) float64 { return float64(stranded(b.booking.Pools(tx), tx.Now())) }),
+		gauge("starling_sessions_stranded", "Sessions that are due or queued, and that no executor which is alive can run.", func(tx *engine.Tx) float64 {
+			return float64(stranded(b.booking.Pools(tx), tx.Now()) + strandedInQueue(tx, b.booking))
+		}),
+		queued(scheduling.Low), queued(scheduling.Normal), queued(scheduling.Urgent),
+		gauge("starling_sessions_held", "Sessions that don't start until they are released.", func(tx *engine.Tx) float64 { return float64(b.booking.Scheduler(tx).HeldJobs()) }),
 		newResourceGauges(b),
 		executors("alive", func(alive bool) bool { return alive }),
 		executors("lost", func(alive bool) bool { return !alive }),

@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"io"
 	"net/http"
@@ -154,6 +155,19 @@ func (f *field) serve(at *Broker, from identity.NodeName, w http.ResponseWriter,
 	case strings.HasPrefix(path, "/offersets/"):
 		offers, err := at.Sessions.OfferSet(r.Context(), caller, id)
 		f.answer(w, http.StatusOK, offers, err)
+	case path == "/queue", path == "/shares":
+		filter := sessions.QueueFilter{User: r.URL.Query().Get("user")}
+		filter.Limit, _ = strconv.Atoi(r.URL.Query().Get("limit"))
+		var report any
+		var err error
+		if report, err = at.Sessions.Queue(r.Context(), caller, filter); path == "/shares" {
+			report, err = at.Sessions.Shares(r.Context(), caller, filter)
+		}
+		if err != nil {
+			f.answer(w, 0, nil, err)
+			return
+		}
+		require.NoError(f.t, json.NewEncoder(w).Encode(report))
 	case path == "/sessions":
 		q := r.URL.Query()
 		filter := sessions.SessionFilter{Owner: q.Get("owner"), Name: q.Get("name"), Kind: q.Get("kind"), Part: q.Get("part"), Parts: q.Get("parts") != ""}

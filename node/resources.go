@@ -2,6 +2,8 @@ package node
 
 import (
 	"github.com/prometheus/client_golang/prometheus"
+	"maps"
+	"slices"
 
 	"starling/federation/identity"
 	"starling/node/booking"
@@ -92,6 +94,17 @@ func stranded(pools map[identity.UUID]*booking.Pool, now scheduling.Instant) (n 
 			if class.Due() > 0 && !able(p, class.Sample, now) {
 				n += class.Due()
 			}
+		}
+	}
+	return n
+}
+
+// strandedInQueue counts the queued sessions that no executor which is alive could run.
+func strandedInQueue(tx *engine.Tx, svc *booking.Service) (n int) {
+	pools := slices.Collect(maps.Values(svc.Pools(tx)))
+	for _, class := range svc.Scheduler(tx).QueuedClasses(tx.Now()) {
+		if !slices.ContainsFunc(pools, func(p *booking.Pool) bool { return able(p, class.Sample, tx.Now()) }) {
+			n += class.All
 		}
 	}
 	return n

@@ -42,13 +42,19 @@ func (p *Peers) Offers(ctx context.Context, caller identity.Caller, node identit
 // the session as it stands, with refused true and the reason in its messages. The
 // error is a *Fault: what has come of it is not known, unless it is Refused.
 func (p *Peers) Accept(ctx context.Context, caller identity.Caller, node identity.NodeName, id identity.UUID, key string) (s *ivoa.Session, refused bool, err error) {
-	return p.setPhase(ctx, caller, node, id, ivoa.SessionAccepted, key)
+	return p.update(ctx, caller, node, id, ivoa.SetPhase(ivoa.SessionAccepted), key)
 }
 
 // Cancel ends a session of another node's, on behalf of the caller; refused says that it had
 // ended before. The error is as Accept's.
 func (p *Peers) Cancel(ctx context.Context, caller identity.Caller, node identity.NodeName, id identity.UUID) (s *ivoa.Session, refused bool, err error) {
-	return p.setPhase(ctx, caller, node, id, ivoa.SessionCancelled, "")
+	return p.Update(ctx, caller, node, id, ivoa.SetPhase(ivoa.SessionCancelled))
+}
+
+// Update changes a session of another node's, on behalf of the caller; refused says that the update
+// doesn't fit the session as it is. The error is as Accept's.
+func (p *Peers) Update(ctx context.Context, caller identity.Caller, node identity.NodeName, id identity.UUID, update ivoa.Update) (s *ivoa.Session, refused bool, err error) {
+	return p.update(ctx, caller, node, id, update, "")
 }
 
 // Session reads a session of another node's, on behalf of the caller. The error is a *Fault,
@@ -64,8 +70,8 @@ func (p *Peers) Session(ctx context.Context, caller identity.Caller, node identi
 	return p.read(node, id, said)
 }
 
-func (p *Peers) setPhase(ctx context.Context, caller identity.Caller, node identity.NodeName, id identity.UUID, phase ivoa.SessionPhase, key string) (s *ivoa.Session, refused bool, err error) {
-	body, err := ivoa.Encode(ivoa.JSON, ivoa.SetPhase(phase))
+func (p *Peers) update(ctx context.Context, caller identity.Caller, node identity.NodeName, id identity.UUID, update ivoa.Update, key string) (s *ivoa.Session, refused bool, err error) {
+	body, err := ivoa.Encode(ivoa.JSON, update)
 	if err != nil {
 		return nil, false, err
 	}

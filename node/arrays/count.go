@@ -37,6 +37,8 @@ func (svc *Service) changed(tx *engine.Tx, was, is *store.Session) {
 	switch {
 	case was == nil:
 		tx.OnDurable(func() { svc.Engine.Decide(func(tx *engine.Tx) { svc.enqueue(tx, is.ID) }) })
+	case was.Held != is.Held:
+		svc.enqueue(tx, is.ID)
 	case was.Phase != is.Phase:
 		if is.Phase == ivoa.SessionCancelled {
 			svc.cancelRuns(tx, is)

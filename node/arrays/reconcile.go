@@ -77,11 +77,11 @@ func (svc *Service) mayAsk(tx *engine.Tx, s *store.Session) bool {
 		most = min(most, t.indices.AtOnce)
 	}
 	for _, run := range a.Running {
-		if own := tx.Session(run.ID); own != nil && !store.InProgress(own) || run.Start > tx.Now() {
+		if own := tx.Session(run.ID); own != nil && !store.InProgress(own) || run.Start > tx.Now() || run.Queued {
 			waiting++
 		}
 	}
-	return !store.Terminal(s.Phase) && len(a.After) == 0 && t.pausedUntil <= tx.Now() &&
+	return !store.Terminal(s.Phase) && !s.Held && len(a.After) == 0 && t.pausedUntil <= tx.Now() &&
 		a.Made < a.Total && len(a.Running) < most && waiting < mostWaiting
 }
 
@@ -92,17 +92,25 @@ func (svc *Service) askFor(ctx context.Context, s *store.Session, name string) b
 	if ctx.Err() != nil {
 		return false
 	}
-	orphan := false
+	orphan, held := false, false
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		switch now := arrayOf(tx, s.ID); {
 		case now == nil:
 			orphan = err == nil
 		case err == nil:
 			svc.taken(tx, now, made, s.Array.Made)
-		case !store.Terminal(now.Phase):
+			if held = now.Held; held { // in the same instant
+				svc.sessions.HoldRun(tx, now, made)
+			}
+		case !store.Terminal(now.Phase) && !now.Held:
 			svc.refused(tx, now, err)
 		}
 	})
+	if held {
+		if err := svc.sessions.ChangeRunsElsewhere(ctx, s.Array.For.Caller(), []store.Run{made}, ivoa.QueueHold); err != nil {
+			svc.Log.WarnContext(site.ThreadOf(s), "a run of a held array is not held", "session", made.ID.String(), "error", err)
+		}
+	}
 	if orphan { // the array was cancelled in the same instant, with no other run
 		if left := svc.cancel(ctx, s, made); left != nil {
 			svc.Log.WarnContext(site.ThreadOf(s), "a run of a cancelled array is not cancelled", "session", made.ID.String(), "error", left)
@@ -128,6 +136,7 @@ func (svc *Service) accept(ctx context.Context, s *store.Session, name string) (
 		return run, err
 	}
 	run = store.Run{Name: name, Made: svc.Now(), Start: startOf(made)}
+	run.Queued = run.Start > run.Made.Add(scheduling.Soon) && made.Waiting != nil && made.Waiting.Start == ivoa.StartEstimated
 	run.ID, err = identity.ParseUUID(made.UUID())
 	return run, err
 }
@@ -141,7 +150,7 @@ func (svc *Service) taken(tx *engine.Tx, s *store.Session, run store.Run, before
 	change(tx, s, func(s *store.Session, a *store.Array) {
 		a.Made, a.Refused = a.Made+1, 0
 		a.Running = append(a.Running, run)
-		if !store.Terminal(s.Phase) && run.Start <= tx.Now() {
+		if !store.Terminal(s.Phase) && run.Start <= tx.Now() && !run.Queued {
 			store.Advance(s, ivoa.SessionRunning, tx.Now())
 		}
 	})
@@ -210,9 +219,12 @@ func (svc *Service) observe(ctx context.Context, id identity.UUID) (s *store.Ses
 	for _, before := range s.Array.After {
 		runs = append(runs, store.Run{ID: before, Made: s.Created})
 	}
-	ends := svc.ends(ctx, s, runs)
+	ends, begun := svc.ends(ctx, s, runs)
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		for _, run := range runs {
+			if begun[run.ID] {
+				begunElsewhere(tx, id, run.ID)
+			}
 			if phase, over := ends[run.ID]; over {
 				svc.ended(tx, id, run.ID, phase, "")
 				svc.preceded(tx, id, run.ID, phase)
@@ -221,6 +233,19 @@ func (svc *Service) observe(ctx context.Context, id identity.UUID) (s *store.Ses
 		s = arrayOf(tx, id)
 	})
 	return s
+}
+
+// begunElsewhere notes that a run which was queued at another site has begun, whenever it was estimated to.
+func begunElsewhere(tx *engine.Tx, id, run identity.UUID) {
+	s := arrayOf(tx, id)
+	if s == nil || s.Array.RunAt(run) < 0 || store.Terminal(s.Phase) {
+		return
+	}
+	change(tx, s, func(s *store.Session, a *store.Array) {
+		begun := &a.Running[a.RunAt(run)]
+		begun.Start, begun.Queued = tx.Now(), false
+		store.Advance(s, ivoa.SessionRunning, tx.Now())
+	})
 }
 
 // preceded notes that a session has ended for which an array waits. If that wasn't completed
@@ -242,10 +267,10 @@ func (svc *Service) preceded(tx *engine.Tx, id, before identity.UUID, phase ivoa
 	})
 }
 
-// ends says in which phase sessions have ended; those that haven't are left out. What other
+// ends says in which phase sessions have ended, and which queued runs have begun. What other
 // nodes have the record tells, which needs nobody's token.
-func (svc *Service) ends(ctx context.Context, s *store.Session, runs []store.Run) map[identity.UUID]ivoa.SessionPhase {
-	ends := map[identity.UUID]ivoa.SessionPhase{}
+func (svc *Service) ends(ctx context.Context, s *store.Session, runs []store.Run) (ends map[identity.UUID]ivoa.SessionPhase, begun map[identity.UUID]bool) {
+	ends, begun = map[identity.UUID]ivoa.SessionPhase{}, map[identity.UUID]bool{}
 	var silent []store.Run
 	for _, run := range runs {
 		if svc.elsewhere(run) {
@@ -268,6 +293,12 @@ func (svc *Service) ends(ctx context.Context, s *store.Session, runs []store.Run
 			if phase != "" {
 				ends[run.ID] = phase
 			}
+			if phase == "" && run.Queued {
+				attempts, err := lastAttempt(view, run.ID)
+				if begun[run.ID] = len(attempts) > 0; err != nil {
+					return err
+				}
+			}
 			if !known && svc.Now().Sub(run.Made) > unheard {
 				silent = append(silent, run)
 			}
@@ -278,11 +309,21 @@ func (svc *Service) ends(ctx context.Context, s *store.Session, runs []store.Run
 		svc.Log.WarnContext(site.ThreadOf(s), "the record can't tell how the runs of an array have ended", "session", s.ID.String(), "error", err)
 	}
 	for _, run := range silent[:min(len(silent), mostWaiting)] {
-		if there := svc.ask(ctx, s, run.ID); there != nil && store.Terminal(there.Phase) {
+		switch there := svc.ask(ctx, s, run.ID); {
+		case there == nil:
+		case store.Terminal(there.Phase):
 			ends[run.ID] = there.Phase
+		case there.Waiting == nil:
+			begun[run.ID] = run.Queued
 		}
 	}
-	return ends
+	return ends, begun
+}
+
+// lastAttempt returns the newest attempt of a session that the record has, or none.
+func lastAttempt(view accounting.View, id identity.UUID) ([]accounting.HistoryEntry, error) {
+	last, _, err := ledger.Histories(view, accounting.HistoryFilter{Caller: accounting.Everyone(), Session: accounting.SessionID(id.String())}, "", 1)
+	return last, err
 }
 
 // recorded is in which phase a session has ended, by its hold, which its end settles; "": it
@@ -295,7 +336,7 @@ func recorded(view accounting.View, id identity.UUID) (phase ivoa.SessionPhase, 
 	case err != nil || hold.State == accounting.Pending:
 		return "", true, err
 	}
-	last, _, err := ledger.Histories(view, accounting.HistoryFilter{Caller: accounting.Everyone(), Session: accounting.SessionID(id.String())}, "", 1)
+	last, err := lastAttempt(view, id)
 	if hold.State != accounting.Posted || len(last) == 0 || err != nil {
 		return ivoa.SessionFailed, true, err
 	}

@@ -30,6 +30,9 @@ const (
 	ActionReject   Action = "reject" // another's offer
 	ActionCancel   Action = "cancel"
 	ActionExtend   Action = "extend"
+	ActionHold     Action = "hold"
+	ActionRelease  Action = "release"
+	ActionFront    Action = "front"   // a session was moved to the front of the queue
 	ActionSend     Action = "send"    // results, once more
 	ActionRead     Action = "read"    // another's session, offers or history
 	ActionOpen     Action = "open"    // another's files or output

@@ -21,7 +21,7 @@ type Policy struct {
 	//   data: a list with .kind, .location, .scheme, .host, .bytes (0: not known),
 	//     as in data.all(d, d.host.endsWith(".skao.int"))
 	//   cores.min, cores.max, and the same of memory and storage (GiB) and gpus
-	//   duration, hours, repeats (whether a timing says so)
+	//   duration, hours, repeats (whether a timing says so), priority ("low", "normal", "urgent")
 	//   sessions: how many the user has here, accepted and not at their end
 	//   offer.start, .end, .timeOfDay ("22:05"), .weekday ("sat"), all UTC, .cores,
 	//     .memory, .storage, .gpus, .price["monetary"]: rules that use these are

@@ -29,7 +29,8 @@ type Tariff struct {
 	// Cost models in CEL (cel.dev): each charges for one resource, while it is
 	// valid, in the place of rates; those of the same resource add up. An
 	// expression sees usage["core-seconds"] and the like, start, end, duration,
-	// hours, timeOfDay ("22:05"), weekday ("sat"), all UTC, and session.kind,
+	// hours, timeOfDay ("22:05"), weekday ("sat"), all UTC, priority ("low",
+	// "normal", "urgent"), and session.kind,
 	// .cores, .memory, .storage (GiB), .gpus, .site, .pool, .user, .group,
 	// .proposal, .programme and .tag. All numbers are decimals: write 3600.0,
 	// not 3600. A result that is no amount (below 0, or divided by 0) charges

@@ -17,6 +17,7 @@ func (svc *Service) preempt(tx *engine.Tx, s *store.Session, deadline scheduling
 		s.Attempt.Stop, s.Plan.End = despatch.StopPreempted, min(s.Plan.End, deadline)
 		store.Tell(s, tx.Now(), ivoa.LevelWarn, "an urgent job needs the machine: this one is stopped, and will run again")
 	})
+	svc.Counts.Preemptions.WithLabelValues(s.Priority.String()).Inc()
 	// After a crash, an executor that had the order first would seem to have failed.
 	tx.OnDurable(func() {
 		svc.Engine.Decide(func(tx *engine.Tx) {

@@ -71,6 +71,7 @@ func ViewSession(s *store.Session, request *ivoa.ExecutionRequest) *ivoa.Session
 	if store.Despatchable(s) && !store.Repeats(s) {
 		meta.Options = append(meta.Options, &ivoa.StringValueOption{Target: ivoa.Target{Kind: ivoa.KindStringValueOption, Path: ivoa.PathDuration}})
 	}
+	meta.Options = append(meta.Options, queueOptions(s, false)...)
 	view.Connectors = connectors(s)
 	fillComponents(view, s)
 	return view
@@ -78,6 +79,9 @@ func ViewSession(s *store.Session, request *ivoa.ExecutionRequest) *ivoa.Session
 
 // waiting says how sure the start of an offer or a waiting session is.
 func waiting(s *store.Session) *ivoa.Waiting {
+	if s.Array != nil && s.Held && !store.Terminal(s.Phase) {
+		return &ivoa.Waiting{Start: ivoa.StartEstimated, Reason: ivoa.ReasonHeld}
+	}
 	if s.Phase != ivoa.SessionOffered && !store.Despatchable(s) {
 		return nil
 	}
@@ -136,8 +140,9 @@ func optionsIn(phase ivoa.SessionPhase) []ivoa.Option {
 	}}
 }
 
-// TellUser says first whose a session is, where it isn't the caller's own.
+// TellUser says first whose a session is, where it isn't the caller's own, and adds an operator's options.
 func TellUser(view *ivoa.Session, s *store.Session, caller identity.Caller) {
+	addOperatorOptions(view, s, caller)
 	if user := string(s.Owners.User.ID); anothers(caller, user) {
 		whose := ivoa.NewMessage(s.Created.Time(), ivoa.LevelInfo, store.MessageUser, "it is {user}'s", "user", user)
 		view.Meta.Messages = append([]ivoa.Message{whose}, view.Meta.Messages...)

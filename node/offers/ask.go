@@ -99,7 +99,7 @@ func (svc *Service) Inquire(ctx context.Context, caller identity.Caller, req *iv
 	if err != nil {
 		return nil, err
 	}
-	if err := svc.areSites(caller, how.Sites); err != nil {
+	if err := svc.CheckSites(caller, how.Sites); err != nil {
 		return nil, err
 	}
 	if err := svc.Engine.Writable(); err != nil {

@@ -137,7 +137,7 @@ func (at search) look(demand scheduling.Demand) (seen found) {
 			continue
 		}
 		s, e, pool := at.offer(at.set, p), at.able[p.Candidate], at.pools[p.Candidate]
-		s.Queue, s.Data, s.TimeBound = queue, at.NeedsAt(e.Registration), who.MustReserve
+		s.Queue, s.Data, s.TimeBound = queue, at.NeedsAt(e.Registration), who.MustReserve || at.timeBound(p)
 		s.Plan.Pool, s.Plan.Simulated = pool.ID, e.Registration.Simulated
 		s.Plan.Earliest = billing.EarliestAtPrice(svc.Costs(), svc.billing.Work(at.tx, s), s.Plan, now)
 		s.Messages = append(s.Messages, at.remarks(s, e, pool)...)

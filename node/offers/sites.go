@@ -12,8 +12,8 @@ import (
 
 // Who asks may say which sites are to make offers.
 
-// areSites checks that sites of these names exist. A peer that asks has checked them itself.
-func (svc *Service) areSites(caller identity.Caller, names []identity.NodeName) error {
+// CheckSites checks that sites of these names exist. A peer that asks has checked them itself.
+func (svc *Service) CheckSites(caller identity.Caller, names []identity.NodeName) error {
 	if len(names) == 0 || len(caller.Via) > 0 {
 		return nil
 	}

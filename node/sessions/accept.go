@@ -21,7 +21,8 @@ import (
 
 // Update changes a session as its owner asks. Of what the schema lets a client
 // update, this broker takes the phase: ACCEPTED or REJECTED of an offer,
-// CANCELLED afterwards; and of what waits a longer duration. Key is the Idempotency-Key, or "": the same update with
+// CANCELLED afterwards; a longer duration; and a hold, a release or a move to the front of the queue.
+// Key is the Idempotency-Key, or "": the same update with
 // the same key again is answered as the first was. Accepting an offer whose data
 // want a token asks the caller's issuer for one.
 //
@@ -29,6 +30,9 @@ import (
 func (svc *Service) Update(ctx context.Context, caller identity.Caller, id identity.UUID, update ivoa.Update, key string) (*ivoa.Session, error) {
 	if extends(update) {
 		return extend(ctx, svc, caller, id, update)
+	}
+	if changesQueue(update) {
+		return svc.changeQueue(ctx, caller, id, update)
 	}
 	phase, err := phaseOf(update)
 	if err != nil {

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"starling/accounting"
+	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/audit"
 	"starling/node/engine"
@@ -29,14 +30,17 @@ type permission struct {
 
 // What may be wanted. A change is recorded by the write that makes it.
 var (
-	ToRead   = permission{word: "read", action: audit.ActionRead}
-	toOpen   = permission{word: "open", action: audit.ActionOpen, noted: true}
-	toUse    = permission{word: "use", action: audit.ActionConnect, changes: true, noted: true}
-	toAccept = permission{word: "accept", action: audit.ActionAccept, changes: true}
-	toReject = permission{word: "reject", action: audit.ActionReject, changes: true}
-	toCancel = permission{word: "cancel", action: audit.ActionCancel, changes: true}
-	toExtend = permission{word: "extend", action: audit.ActionExtend, changes: true}
-	toSend   = permission{word: "send the results of", action: audit.ActionSend, changes: true}
+	ToRead        = permission{word: "read", action: audit.ActionRead}
+	toOpen        = permission{word: "open", action: audit.ActionOpen, noted: true}
+	toUse         = permission{word: "use", action: audit.ActionConnect, changes: true, noted: true}
+	toAccept      = permission{word: "accept", action: audit.ActionAccept, changes: true}
+	toReject      = permission{word: "reject", action: audit.ActionReject, changes: true}
+	toCancel      = permission{word: "cancel", action: audit.ActionCancel, changes: true}
+	toExtend      = permission{word: "extend", action: audit.ActionExtend, changes: true}
+	toHold        = permission{word: "hold", action: audit.ActionHold, changes: true}
+	toRelease     = permission{word: "release", action: audit.ActionRelease, changes: true}
+	toMoveToFront = permission{word: "move", action: audit.ActionFront, changes: true}
+	toSend        = permission{word: "send the results of", action: audit.ActionSend, changes: true}
 )
 
 // may is the rule of ownership: nil, or why a caller may not have what a user owns.
@@ -199,6 +203,28 @@ func (svc *Service) whose(caller identity.Caller, asked string) (string, error) 
 			problem.New(problem.CodeForbidden, "only operators and auditors may list what belongs to others"))
 	}
 	return caller.User, nil
+}
+
+// whoseQueue is whose for the queue and the shares, which the engine of a workflow doesn't see.
+func (svc *Service) whoseQueue(caller identity.Caller, asked string) (string, error) {
+	if !caller.Run.IsZero() {
+		return "", problem.New(problem.CodeForbidden, "the token of a workflow's engine doesn't show the queue")
+	}
+	return svc.whose(caller, asked)
+}
+
+func isOperator(caller identity.Caller) bool { return caller.Has(identity.RoleOperator) }
+
+// mayChangeQueue refuses a session's owner the changes that are for operators.
+func (svc *Service) mayChangeQueue(did audit.Event, change ivoa.QueueChange, s *store.Session) error {
+	switch {
+	case isOperator(did.Caller):
+	case change == ivoa.QueueFront:
+		return svc.audit.Refuse(did, problem.New(problem.CodeForbidden, "only operators of %s can move a session to the front of its queue", svc.Name))
+	case change == ivoa.QueueRelease && s.HeldByOperator:
+		return svc.audit.Refuse(did, problem.New(problem.CodeForbidden, "an operator has held session %s, so only an operator of %s can release it", s.ID, svc.Name))
+	}
+	return nil
 }
 
 // executorNames are those of all executors, for whoever sees everybody's sessions.

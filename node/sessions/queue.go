@@ -2,7 +2,6 @@ package sessions
 
 import (
 	"cmp"
-	"slices"
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
@@ -15,6 +14,17 @@ var whyWaits = map[store.Cause]string{
 	store.Wanted: "as asked", store.Chosen: "as chosen", store.Taken: "resources", store.Closed: "executor closed",
 	store.Offered: "resources", store.Gave: "behind a late one", store.Moved: "moved", store.Nobody: "no executor",
 	store.Crowded: "resources", store.Unpaid: "funds", store.Queued: "in a queue", store.Behind: "resources",
+}
+
+// bookedReason says why a session with a slot hasn't started.
+func bookedReason(s *store.Session, now scheduling.Instant) string {
+	switch {
+	case s.Plan.Start <= now:
+		return "due"
+	case len(s.Waited) == 0:
+		return "resources"
+	}
+	return cmp.Or(whyWaits[s.Waited[len(s.Waited)-1].Cause], "resources")
 }
 
 // tellPlace says where a session that hasn't ended is, and why it waits.
@@ -30,12 +40,8 @@ func tellPlace(view *ivoa.Session, s *store.Session, names map[identity.UUID]str
 		}
 	} else if s.Outlook != nil {
 		reason = string(s.Outlook.Reason)
-	} else if reason = "due"; s.Plan.Start > now {
-		reason = "resources"
-		for _, w := range slices.Backward(s.Waited) {
-			reason = whyWaits[w.Cause]
-			break
-		}
+	} else {
+		reason = bookedReason(s, now)
 	}
 	view.AddMessages(ivoa.NewMessage(now.Time(), ivoa.LevelDebug, store.MessageQueue, "{user} has it at {executor}; {reason}",
 		"user", string(s.Owners.User.ID), "executor", executor, "reason", reason))

@@ -20,6 +20,7 @@ type counts struct {
 	outcomes    *prometheus.CounterVec
 	reports     prometheus.Counter
 	Unpriced    prometheus.Counter
+	Preemptions *prometheus.CounterVec
 	Unnoted     prometheus.Counter
 	denials     *prometheus.CounterVec
 	FailedRules *prometheus.CounterVec
@@ -50,6 +51,9 @@ func newCounts(registry prometheus.Registerer, rules []string) *counts {
 		Unpriced: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "starling_unpriced_attempts_total", Help: "Attempts of which a cost model could not be evaluated, so that something was not charged.",
 		}),
+		Preemptions: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Name: "starling_preemptions_total", Help: "Attempts that were stopped for an urgent job, by their own priority.",
+		}, []string{"priority"}),
 		denials: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "starling_policy_denials_total", Help: "Requests, offers and accepts that the site's policy denied, by the rule or quota.",
 		}, []string{"rule"}),
@@ -70,7 +74,7 @@ func newCounts(registry prometheus.Registerer, rules []string) *counts {
 	}
 	m.prepare(rules)
 	if registry != nil {
-		registry.MustRegister(m.phases, m.requests, m.answers, m.outcomes, m.reports, m.Unpriced, m.Unnoted, m.denials, m.FailedRules, m.lateness, m.ran)
+		registry.MustRegister(m.phases, m.requests, m.answers, m.outcomes, m.reports, m.Unpriced, m.Unnoted, m.Preemptions, m.denials, m.FailedRules, m.lateness, m.ran)
 	}
 	return m
 }
@@ -86,6 +90,9 @@ func (m *counts) prepare(rules []string) {
 	}
 	for _, outcome := range []string{"yes", "no", string(fanout.Slow), string(fanout.Unreachable), string(fanout.Refused), string(fanout.Broken), string(fanout.Wrong), string(fanout.Left)} {
 		m.answers.WithLabelValues(outcome)
+	}
+	for _, p := range []scheduling.Priority{scheduling.Low, scheduling.Normal} {
+		m.Preemptions.WithLabelValues(p.String())
 	}
 	m.PrepareRules(rules)
 }

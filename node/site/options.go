@@ -137,6 +137,9 @@ type Network interface {
 	Offers(ctx context.Context, caller identity.Caller, node identity.NodeName, set identity.UUID) (map[identity.UUID]*ivoa.Session, error)
 	Accept(ctx context.Context, caller identity.Caller, node identity.NodeName, id identity.UUID, key string) (s *ivoa.Session, refused bool, err error)
 	Cancel(ctx context.Context, caller identity.Caller, node identity.NodeName, id identity.UUID) (s *ivoa.Session, refused bool, err error)
+	Update(ctx context.Context, caller identity.Caller, node identity.NodeName, id identity.UUID, update ivoa.Update) (s *ivoa.Session, refused bool, err error)
+	Queue(ctx context.Context, caller identity.Caller, node identity.NodeName, q fanout.QueueQuery) (ivoa.SiteQueue, error)
+	Shares(ctx context.Context, caller identity.Caller, node identity.NodeName, q fanout.QueueQuery) (ivoa.SiteShares, error)
 	Session(ctx context.Context, caller identity.Caller, node identity.NodeName, id identity.UUID) (*ivoa.Session, error)
 	StoreAccess(ctx context.Context, caller identity.Caller, node identity.NodeName, store string) (fanout.StoreAccess, error)
 	Tell(ctx context.Context, node identity.NodeName, notices []fanout.OfferNotice) error

@@ -45,6 +45,8 @@ type Run struct {
 	Made scheduling.Instant `json:"made"`
 	// Start is when it is to begin, where another node has it.
 	Start scheduling.Instant `json:"start,omitzero"`
+	// Queued says that its start there was only estimated, and that it hasn't been seen to begin.
+	Queued bool `json:"queued,omitzero"`
 }
 
 // Subject is somebody on whose behalf something is done later: what her issuer said of her,

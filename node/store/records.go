@@ -101,7 +101,9 @@ type Session struct {
 	Interactive bool                `json:"interactive,omitzero"` // a user connects to it
 	TimeBound   bool                `json:"timeBound,omitzero"`   // the site's rules allow it at certain times only, so it is never queued
 	Held        bool                `json:"held,omitzero"`        // it doesn't start until it is released
-	Front       bool                `json:"front,omitzero"`       // an operator has moved it to the front of the queue
+	// HeldByOperator says that only an operator can release it.
+	HeldByOperator bool `json:"heldByOperator,omitzero"`
+	Front          bool `json:"front,omitzero"` // an operator has moved it to the front of the queue
 	// Outlook is set in the copy of a queued session that a reader gets.
 	Outlook *Outlook `json:"-"`
 

@@ -1,0 +1,52 @@
+package documents
+
+import (
+	"slices"
+
+	"starling/api/ivoa"
+	"starling/federation/identity"
+	"starling/node/store"
+)
+
+// ViewWaiting is a session that no executor has yet, as a list of the queue shows it.
+func ViewWaiting(s *store.Session, reason string) ivoa.WaitingJob {
+	job := ivoa.WaitingJob{
+		UUID: s.ID.String(), Name: s.Name, Summary: s.Summary, User: string(s.Owners.User.ID), Priority: string(s.Priority),
+		Cores: s.Plan.Cores, Memory: s.Plan.Memory, GPUs: s.Plan.GPUs, Reason: reason,
+	}
+	if s.Held {
+		return job
+	}
+	job.Start, job.Reserved = store.Instant(s.Plan.RunStart()), waiting(s).Start == ivoa.StartReserved
+	if s.Outlook != nil {
+		job.Position = s.Outlook.Ahead + 1
+	}
+	return job
+}
+
+// queueOptions lists the changes of a session's place in the queue that its owner, or an operator, may make.
+func queueOptions(s *store.Session, operator bool) []ivoa.Option {
+	var values []string
+	switch {
+	case !store.Despatchable(s) && (s.Array == nil || store.Terminal(s.Phase)):
+	case s.Held && (operator || !s.HeldByOperator):
+		values = append(values, string(ivoa.QueueRelease))
+	case !s.Held && !s.TimeBound:
+		values = append(values, string(ivoa.QueueHold))
+	}
+	if operator && store.Despatchable(s) && s.Plan.Queued && !s.Front {
+		values = append(values, string(ivoa.QueueFront))
+	}
+	if values == nil {
+		return nil
+	}
+	return []ivoa.Option{&ivoa.EnumValueOption{Target: ivoa.Target{Kind: ivoa.KindEnumValueOption, Path: ivoa.PathQueue}, Values: values}}
+}
+
+// addOperatorOptions replaces the owner's options for the queue by an operator's, if the caller is one.
+func addOperatorOptions(view *ivoa.Session, s *store.Session, caller identity.Caller) {
+	if caller.Has(identity.RoleOperator) {
+		others := slices.DeleteFunc(view.Meta.Options, func(o ivoa.Option) bool { return o.OptionPath() == ivoa.PathQueue })
+		view.Meta.Options = append(others, queueOptions(s, true)...)
+	}
+}
