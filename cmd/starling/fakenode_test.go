@@ -8,6 +8,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"net/url"
 	"slices"
 	"strings"
 	"sync"
@@ -38,26 +39,28 @@ type fakeNode struct {
 	*httptest.Server
 	t *testing.T
 
-	mu       sync.Mutex
-	answer   *ivoa.OfferSet
-	sessions map[string]*ivoa.Session
-	missing  []ivoa.Message      // what its list lacks
-	phases   []ivoa.SessionPhase // what a session goes through once it is accepted
-	hold     chan struct{}       // if set: wait for it before the last phase
-	files    []client.File
-	content  map[string]string
-	parts    []*ivoa.Session // of any session
-	outputs  string          // of a workflow
-	stdout   string
-	stderr   string
-	history  string
-	workers  string   // the list of executors
-	asked    []string // bodies of requests
-	seen     []string // METHOD path
-	auth     string
-	header   http.Header // of the last POST
-	onAccept func()      // called while an acceptance is answered
-	refuses  string      // why acceptances are refused, and callers without a token
+	mu           sync.Mutex
+	answer       *ivoa.OfferSet
+	sessions     map[string]*ivoa.Session
+	missing      []ivoa.Message      // what its list lacks
+	phases       []ivoa.SessionPhase // what a session goes through once it is accepted
+	hold         chan struct{}       // if set: wait for it before the last phase
+	files        []client.File
+	content      map[string]string
+	parts        []*ivoa.Session // of any session
+	outputs      string          // of a workflow
+	stdout       string
+	stderr       string
+	history      string
+	workers      string   // the list of executors
+	asked        []string // bodies of requests
+	seen         []string // METHOD path
+	auth         string
+	listed       []url.Values // the queries of lists
+	queueChanges []string
+	header       http.Header // of the last POST
+	onAccept     func()      // called while an acceptance is answered
+	refuses      string      // why acceptances are refused, and callers without a token
 	// delivered is what becomes of results that are sent once more.
 	delivered ivoa.Message
 }
@@ -200,6 +203,7 @@ func (n *fakeNode) offerSet(w http.ResponseWriter, r *http.Request) {
 func (n *fakeNode) list(w http.ResponseWriter, r *http.Request) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	n.listed = append(n.listed, r.URL.Query())
 	if r.URL.Query().Has("partOf") {
 		write(w, http.StatusOK, &ivoa.SessionList{Sessions: n.parts})
 		return
@@ -247,6 +251,14 @@ func (n *fakeNode) update(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case !ok:
 		problem(w, http.StatusNotFound, "there is no such session")
+		return
+	case update.UpdatePath() == ivoa.PathQueue && client.Terminal(s.Phase):
+		s.AddMessages(ivoa.NewMessage(noon, ivoa.LevelError, "urn:x", "the session has ended"))
+		write(w, http.StatusConflict, s)
+		return
+	case update.UpdatePath() == ivoa.PathQueue:
+		n.queueChanges = append(n.queueChanges, string(wanted))
+		write(w, http.StatusOK, s)
 		return
 	case wanted == ivoa.SessionAccepted && n.refuses != "":
 		problem(w, http.StatusConflict, n.refuses)

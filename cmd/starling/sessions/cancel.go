@@ -3,24 +3,44 @@ package sessions
 import (
 	"context"
 	"errors"
+	"slices"
+	"strings"
+	"sync"
 
 	"github.com/spf13/cobra"
 
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/client"
+	"starling/cmd/starling/internal/display"
 )
 
 func NewCancel(a *cli.App) *cobra.Command {
-	return &cobra.Command{
-		Use:               "cancel SESSION…",
-		Short:             "Stop sessions and free what they hold",
-		Args:              cli.Some("a session"),
+	var filter client.SessionFilter
+	var all bool
+	cmd := &cobra.Command{
+		Use:   "cancel (SESSION… | --all | [--user USER] [--phase PHASE] [--name NAME])",
+		Short: "Stop sessions and free what they hold",
+		Long: `Stop sessions and free what they hold. Name them, or select them at all sites
+with flags. Flags select only your own sessions unless you give --user. An array
+or a workflow is selected as a whole.
+
+The exit status is 1 if a session couldn't be cancelled, or a site didn't answer.`,
+		Example: `  starling cancel fit
+  starling cancel --phase waiting
+  starling cancel --user alice --name fit`,
 		ValidArgsFunction: completeSessions(a, active...),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			selects, err := checkSelection(cmd, args, &filter, all)
+			if err != nil {
+				return err
+			}
 			c, err := a.Connect()
 			if err != nil {
 				return err
+			}
+			if selects {
+				return cancelSelected(a, cmd.Context(), c, filter)
 			}
 			var failed []error
 			for _, typed := range args {
@@ -29,6 +49,35 @@ func NewCancel(a *cli.App) *cobra.Command {
 			return errors.Join(failed...)
 		},
 	}
+	f := cmd.Flags()
+	f.BoolVar(&all, "all", false, "cancel all of your sessions that haven't ended")
+	f.StringVar(&filter.Owner, "user", "", "cancel the sessions of this user (for operators)")
+	f.StringSliceVar(&filter.Phases, "phase", nil, "cancel the sessions in these phases, such as waiting or running")
+	f.StringVar(&filter.Name, "name", "", "cancel the sessions with this name")
+	return cmd
+}
+
+// checkSelection reports whether flags select the sessions. An empty flag is an error: it would select too much.
+func checkSelection(cmd *cobra.Command, args []string, filter *client.SessionFilter, all bool) (selects bool, err error) {
+	selects = all
+	for name, value := range map[string]string{"user": filter.Owner, "name": filter.Name, "phase": strings.Join(filter.Phases, "")} {
+		if cmd.Flags().Changed(name) && strings.TrimSpace(value) == "" {
+			return false, cli.Usage("--%s is empty", name)
+		}
+		selects = selects || value != ""
+	}
+	for i, phase := range filter.Phases {
+		if filter.Phases[i] = strings.ToUpper(phase); !slices.Contains(active, ivoa.SessionPhase(filter.Phases[i])) {
+			return false, cli.Usage("--phase: %q is not one of %s", phase, strings.ToLower(strings.Join(client.Names(active), ", ")))
+		}
+	}
+	switch {
+	case !selects:
+		return false, cli.Some("a session")(cmd, args)
+	case len(args) > 0:
+		return false, cli.Usage("either name sessions or select them with flags, not both")
+	}
+	return true, nil
 }
 
 func cancel(a *cli.App, ctx context.Context, c *client.Client, typed string) error {
@@ -41,4 +90,108 @@ func cancel(a *cli.App, ctx context.Context, c *client.Client, typed string) err
 		return err
 	}
 	return printPhase(a, session)
+}
+
+// cancellation is the result of cancelling selected sessions.
+type cancellation struct {
+	Cancelled []string       `json:"cancelled"`
+	Failed    []failedCancel `json:"failed"`
+	// Messages name the sites whose sessions couldn't be listed.
+	Messages []ivoa.Message `json:"messages,omitempty"`
+}
+
+type failedCancel struct {
+	UUID   string `json:"uuid"`
+	Reason string `json:"reason"`
+}
+
+func cancelSelected(a *cli.App, ctx context.Context, c *client.Client, filter client.SessionFilter) error {
+	if filter.Owner == "" { // an operator's list would have everybody's
+		who, err := c.Whoami(ctx)
+		if err != nil {
+			return err
+		}
+		filter.Owner = who.User
+	}
+	everything := filter.Name == "" && len(filter.Phases) == 0
+	if len(filter.Phases) == 0 {
+		filter.Phases = client.Names(active)
+	}
+	result := &cancellation{Cancelled: []string{}, Failed: []failedCancel{}}
+	err := result.cancel(ctx, c, filter)
+	if err == nil && everything { // and the runs of arrays that are at a site where the caller has no say
+		filter.Parts = true
+		err = result.cancel(ctx, c, filter)
+	}
+	if err != nil && len(result.Cancelled) == 0 {
+		return err
+	}
+	if err = errors.Join(err, result.print(a)); err == nil && len(result.Failed)+len(result.Messages) > 0 {
+		return cli.ErrSaid
+	}
+	return err
+}
+
+// cancelsAtOnce is how many cancels are under way at a time, so that a node commits several in one write.
+const cancelsAtOnce = 8
+
+// cancel cancels all sessions that a filter lists. The newest go first, so that queued jobs don't start in the place
+// of cancelled ones.
+func (r *cancellation) cancel(ctx context.Context, c *client.Client, filter client.SessionFilter) error {
+	tried := map[string]bool{}
+	for _, f := range r.Failed {
+		tried[f.UUID] = true
+	}
+	var ids []string
+	_, messages, err := c.SessionRows(ctx, filter, true, func(row ivoa.SessionRow) {
+		if !tried[row.UUID] {
+			ids = append(ids, row.UUID)
+		}
+	})
+	if err != nil {
+		return err
+	}
+	if r.Messages == nil {
+		r.Messages = warnings(messages)
+	}
+	for some := range slices.Chunk(ids, cancelsAtOnce) {
+		failures := make([]error, len(some))
+		var cancelling sync.WaitGroup
+		for i, id := range some {
+			cancelling.Go(func() { _, failures[i] = c.SetPhase(ctx, id, ivoa.SessionCancelled) })
+		}
+		cancelling.Wait()
+		for i, err := range failures {
+			var conflict *client.Conflict
+			switch {
+			case err == nil:
+				r.Cancelled = append(r.Cancelled, some[i])
+			case errors.As(err, &conflict) && client.Terminal(conflict.Session.Phase): // it has ended meanwhile
+			default:
+				r.Failed = append(r.Failed, failedCancel{some[i], err.Error()})
+			}
+		}
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+	}
+	return nil
+}
+
+// maxFailuresShown bounds the failures that are printed for people.
+const maxFailuresShown = 10
+
+func (r *cancellation) print(a *cli.App) error {
+	if a.ForPrograms() {
+		return a.WriteDocument(r)
+	}
+	cli.Say(a.Out, "cancelled %s", display.Many(len(r.Cancelled), "session"))
+	if len(r.Failed) > 0 {
+		cli.Say(a.Err, "%s couldn't be cancelled:", display.Many(len(r.Failed), "session"))
+	}
+	for _, f := range r.Failed[:min(len(r.Failed), maxFailuresShown)] {
+		cli.Say(a.Err, "  %s: %s", f.UUID, f.Reason)
+	}
+	printMessages(a, r.Messages)
+	return nil
 }

@@ -13,7 +13,11 @@ import (
 )
 
 // streams are where a session's standard output and standard error are copied to.
-type streams struct{ out, err io.WriteCloser }
+type streams struct {
+	out, err io.WriteCloser
+	// restarts, if not nil, is told why a program that has run waits again.
+	restarts func(why string)
+}
 
 // besideLine are our own standard output and standard error, on which line is shown too.
 func besideLine(a *cli.App, line *display.Progress) *streams {

@@ -103,6 +103,27 @@ func (f *facts) plan(schedule *ivoa.Schedule) {
 	}
 }
 
+// startKind is "reserved" or "estimated"; "" if it has begun, or its node doesn't say.
+func (f *facts) startKind() string {
+	if f.Waiting == nil {
+		return ""
+	}
+	return f.Waiting.Start
+}
+
+// startNote says in brackets how sure a start is that lies ahead, and how many jobs go first.
+func startNote(w *ivoa.Waiting, start, now time.Time) string {
+	switch {
+	case w == nil, w.Ahead == nil && !start.After(now.Add(time.Second)):
+		return ""
+	case w.Ahead != nil && *w.Ahead > 0:
+		return " (" + w.Start + ", " + display.Many(int(*w.Ahead), "job") + " ahead)"
+	}
+	return " (" + w.Start + ")"
+}
+
+func isHeld(w *ivoa.Waiting) bool { return w != nil && w.Reason == ivoa.ReasonHeld }
+
 func rangeText(r *ivoa.Range, unit string) string {
 	switch {
 	case r == nil || r.Min == nil && r.Max == nil:

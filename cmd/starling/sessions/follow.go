@@ -22,14 +22,19 @@ type story struct {
 	fraction *float64
 	last     string // the last line of its log
 	queued   string // what was last said of why it waits
-	lost     error  // why not all of what it printed was copied
+	// waiting is what the session last said of its start; nil: nothing. It is read again at nextLook.
+	waiting   *ivoa.Waiting
+	nextLook  time.Time
+	lookEvery time.Duration
+	saidQueue string // what a log was last told of it
+	lost      error  // why not all of what it printed was copied
 }
 
 // followSession watches a session to its end, showing how it goes. Where it runs, what it
 // prints is copied; to nowhere where to is nil.
 func followSession(a *cli.App, ctx context.Context, c *client.Client, session *ivoa.Session, line *display.Progress, to *streams) (*story, error) {
 	defer line.Clear()
-	told := &story{phase: session.Phase, since: a.Now(), start: factsOf(session).start}
+	told := &story{phase: session.Phase, since: a.Now(), start: factsOf(session).start, waiting: session.Waiting}
 	for _, m := range messagesOf(&session.Component) {
 		if m.Kind == messageQueued {
 			told.last = m.Values["reason"]
@@ -62,11 +67,42 @@ func followSession(a *cli.App, ctx context.Context, c *client.Client, session *i
 				return told, next.err
 			}
 			told.take(next.event, line)
+			if next.event.Type == client.EventMessage && told.waitsAgain() && to != nil && to.restarts != nil {
+				to.restarts(next.event.Message)
+			}
 			copied.consider(ctx, told.phase)
 		case <-second.C:
+			told.lookAtQueue(ctx, c, session.UUID(), a.Now(), line)
 			told.sayPhase(a.Now(), line)
 		}
 		line.Show(told.line(a.Now()))
+	}
+}
+
+// The queue moves without events, so a waiting session is read again: soon at first, then less often.
+const (
+	firstQueueLook = 2 * time.Second
+	lastQueueLook  = 30 * time.Second
+)
+
+// lookAtQueue brings the estimate of a waiting session up to date, and tells a log when its place has changed.
+func (s *story) lookAtQueue(ctx context.Context, c *client.Client, id string, now time.Time, line *display.Progress) {
+	if !s.pending() || s.waiting == nil && !s.waitsAgain() || line.Silent() || now.Before(s.nextLook) {
+		return
+	}
+	s.lookEvery = min(max(2*s.lookEvery, firstQueueLook), lastQueueLook)
+	s.nextLook = now.Add(s.lookEvery)
+	ctx, cancel := context.WithTimeout(ctx, firstQueueLook)
+	defer cancel()
+	session, err := c.Session(ctx, id)
+	if err != nil || session.Waiting == nil { // the stream of events reports errors
+		return
+	}
+	s.waiting, s.start = session.Waiting, factsOf(session).start
+	if note := startNote(s.waiting, s.start, now); note != s.saidQueue && !isHeld(s.waiting) && !line.Terminal() {
+		if s.saidQueue = note; note != "" {
+			line.Say("starling: starts " + display.Start(s.start, now) + note)
+		}
 	}
 }
 
@@ -109,6 +145,7 @@ func (s *story) take(e client.Event, line *display.Progress) {
 		s.last = e.Message
 	case client.EventMessage:
 		line.Say("starling: " + display.Local(e.Message, e.Time))
+		s.nextLook = time.Time{} // it may have been held or released
 	}
 }
 
@@ -127,6 +164,9 @@ func (s *story) waits() string {
 	}
 	return s.last
 }
+
+// waitsAgain reports whether a session waits for another attempt, as after it was preempted.
+func (s *story) waitsAgain() bool { return s.phase == ivoa.SessionWaiting && !s.running.IsZero() }
 
 // pending reports whether a session is in a phase in which its program may wait for a machine.
 func (s *story) pending() bool {
@@ -168,8 +208,10 @@ const barWidth = 20
 // line is the story in one line: phase, time, progress, last word.
 func (s *story) line(now time.Time) string {
 	text := string(s.phase)
-	if s.pending() && s.start.After(now) {
-		text += ", starts " + display.Start(s.start, now)
+	if s.pending() && isHeld(s.waiting) {
+		text += ", held"
+	} else if note := startNote(s.waiting, s.start, now); s.pending() && (s.start.After(now) || note != "") {
+		text += ", starts " + display.Start(s.start, now) + note
 	} else if elapsed := now.Sub(s.since).Truncate(time.Second); elapsed > 0 {
 		text += "  " + display.Duration(elapsed)
 	}

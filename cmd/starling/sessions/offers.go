@@ -65,7 +65,11 @@ func offerTable(offers []*ivoa.Session, now time.Time) *display.Table {
 		f := factsOf(offer)
 		t.Add(strconv.Itoa(i+1), f.site, display.Start(f.start, now), lengthText(f.length), f.cores, f.memory, f.gpus,
 			f.cost(ivoa.CostMonetary), f.cost(ivoa.CostEnergy), f.cost(ivoa.CostCarbon))
-		t.Below(f.UUID())
+		if kind := f.startKind(); kind != "" {
+			t.Below(f.UUID() + ", start " + kind)
+		} else {
+			t.Below(f.UUID())
+		}
 		if len(f.attributes) > 0 {
 			t.Below("with " + strings.Join(f.attributes, ", "))
 		}

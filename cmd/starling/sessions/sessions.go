@@ -164,6 +164,17 @@ func queueTable(sessions []*ivoa.Session, now time.Time) *display.Table {
 	return t
 }
 
+// waitingText continues the line with a session's start.
+func waitingText(w *ivoa.Waiting) (text string) {
+	if w == nil {
+		return ""
+	}
+	if text = ", " + w.Start; w.Ahead != nil {
+		text += ", " + display.Many(int(*w.Ahead), "job") + " ahead"
+	}
+	return text
+}
+
 // printSession shows one session in words.
 func printSession(a *cli.App, s *ivoa.Session) error {
 	if a.ForPrograms() {
@@ -180,9 +191,13 @@ func printSession(a *cli.App, s *ivoa.Session) error {
 	}
 	row("site", f.site)
 	over := client.Terminal(s.Phase)
-	if !f.start.IsZero() && !over {
-		row("start", display.Instant(f.start, now)+" ("+display.In(f.start, now)+")")
+	switch {
+	case isHeld(s.Waiting):
+		row("start", "when it is released")
+	case !f.start.IsZero() && !over:
+		row("start", display.Instant(f.start, now)+" ("+display.In(f.start, now)+")"+waitingText(s.Waiting))
 	}
+	row("priority", s.Priority)
 	row("for", lengthText(f.length))
 	row("cores", f.cores)
 	row("memory", f.memory)

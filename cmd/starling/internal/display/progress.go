@@ -30,6 +30,9 @@ func NewProgress(w io.Writer, terminal bool, width int) *Progress {
 // showing the passing seconds.
 func (l *Progress) Terminal() bool { return l.terminal }
 
+// Silent reports whether nobody reads the line.
+func (l *Progress) Silent() bool { return l.out == io.Discard }
+
 // Show replaces the line. Where there is no terminal nothing is written.
 func (l *Progress) Show(text string) {
 	if !l.terminal {

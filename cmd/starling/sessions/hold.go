@@ -1,0 +1,74 @@
+package sessions
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"starling/api/ivoa"
+	"starling/cmd/starling/internal/cli"
+	"starling/cmd/starling/internal/client"
+)
+
+func NewHold(a *cli.App) *cobra.Command {
+	return queueCommand(a, ivoa.QueueHold, "held", &cobra.Command{
+		Use:   "hold SESSION…",
+		Short: "Keep waiting sessions from starting",
+		Long: `Keep waiting sessions from starting until they are released. A held session
+loses its reservation. Holding an array holds its waiting runs and stops new
+ones; runs that have started go on.
+
+Only an operator can release what an operator has held.`,
+	})
+}
+
+func NewRelease(a *cli.App) *cobra.Command {
+	return queueCommand(a, ivoa.QueueRelease, "released", &cobra.Command{
+		Use:   "release SESSION…",
+		Short: "Put held sessions back into the queue",
+	})
+}
+
+func NewFront(a *cli.App) *cobra.Command {
+	return queueCommand(a, ivoa.QueueFront, "at the front of the queue", &cobra.Command{
+		Use:   "front SESSION…",
+		Short: "Move queued sessions to the front (for operators)",
+		Long: `Move queued sessions before all others but urgent ones. Nothing is stopped for
+them, and reservations keep their slots. You must be an operator of the site
+that has the session.`,
+	})
+}
+
+// queueCommand completes a command that changes the place of sessions in the queue. It goes on after one that fails.
+func queueCommand(a *cli.App, change ivoa.QueueChange, done string, cmd *cobra.Command) *cobra.Command {
+	apply := func(ctx context.Context, c *client.Client, typed string) error {
+		id, err := a.Find(ctx, c, typed, active...)
+		if err != nil {
+			return err
+		}
+		session, err := c.ChangeQueue(ctx, id, change)
+		if err != nil {
+			return fmt.Errorf("%s: %w", typed, err)
+		}
+		if a.ForPrograms() {
+			return a.WriteIVOA(session)
+		}
+		cli.Say(a.Out, "%s is %s", session.UUID(), done)
+		return nil
+	}
+	cmd.Args, cmd.ValidArgsFunction = cli.Some("a session"), completeSessions(a, active...)
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		c, err := a.Connect()
+		if err != nil {
+			return err
+		}
+		var failed []error
+		for _, typed := range args {
+			failed = append(failed, apply(cmd.Context(), c, typed))
+		}
+		return errors.Join(failed...)
+	}
+	return cmd
+}

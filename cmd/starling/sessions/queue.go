@@ -1,0 +1,189 @@
+package sessions
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"starling/api/ivoa"
+	"starling/cmd/starling/internal/cli"
+	"starling/cmd/starling/internal/client"
+	"starling/cmd/starling/internal/display"
+)
+
+func NewQueue(a *cli.App) *cobra.Command {
+	return siteReport(a, (*client.Client).Queue, printQueue, &cobra.Command{
+		Use:   "queue",
+		Short: "List the jobs that wait, in order",
+		Long: `List the jobs that wait at each site: first those with a slot, then the queue in
+order, then held jobs. A reserved start is promised. An estimated start can move
+either way.
+
+You see your own jobs, and the counts of all. Operators and auditors see every
+job. If a site doesn't answer, a warning names it.`,
+		Example: `  starling queue
+  starling queue --site uksrc --user alice`,
+	})
+}
+
+func NewShares(a *cli.App) *cobra.Command {
+	return siteReport(a, (*client.Client).Shares, printShares, &cobra.Command{
+		Use:   "shares",
+		Short: "Show fair shares, usage and standing",
+		Long: `Show how each site is shared. SHARE is the part of the site that an account gets
+while it has jobs waiting. USED is its part of everybody's recent usage, at all
+sites. STANDING is its place among the accounts beside it: the first one's jobs
+start next.
+
+You see your own accounts and those above them. Operators and auditors see all.`,
+		Example: `  starling shares --site uksrc`,
+	})
+}
+
+// siteReport completes a command that prints a report of each site.
+func siteReport[T any](a *cli.App, read func(*client.Client, context.Context, client.QueueFilter) (*ivoa.SiteList[T], error),
+	show func(a *cli.App, report T, me string) error, cmd *cobra.Command,
+) *cobra.Command {
+	var filter client.QueueFilter
+	cmd.Args = cobra.NoArgs
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		if err := cli.CheckSites(cmd, filter.Sites); err != nil {
+			return err
+		}
+		c, err := a.Connect()
+		if err != nil {
+			return err
+		}
+		list, err := read(c, cmd.Context(), filter)
+		if err != nil {
+			return err
+		}
+		if a.ForPrograms() {
+			err = a.WriteDocument(list)
+		} else {
+			err = printSites(cmd.Context(), a, c, list, show)
+		}
+		if err == nil && len(list.Sites) == 0 {
+			return cli.ErrSaid
+		}
+		return err
+	}
+	f := cmd.Flags()
+	f.StringSliceVar(&filter.Sites, "site", nil, "only these sites: NAME[,NAME]")
+	f.StringVar(&filter.User, "user", "", "only those of this user (for operators)")
+	f.Var(cli.Positive(&filter.Limit), "limit", "number of rows for each site (default 100, at most 1000)")
+	return cmd
+}
+
+func printSites[T any](ctx context.Context, a *cli.App, c *client.Client, list *ivoa.SiteList[T], show func(*cli.App, T, string) error) error {
+	who, err := c.Whoami(ctx)
+	if err != nil {
+		return err
+	}
+	for i, report := range list.Sites {
+		if i > 0 {
+			cli.Say(a.Out, "")
+		}
+		if err := show(a, report, who.User); err != nil {
+			return err
+		}
+	}
+	printMessages(a, list.Messages)
+	return nil
+}
+
+func printQueue(a *cli.App, q ivoa.SiteQueue, me string) error {
+	cli.Say(a.Out, "%s: %d running, %d reserved, %d queued, %d held", display.Clean(q.Site), q.Running, q.Reserved, q.Queued, q.Held)
+	t := display.NewTable(
+		display.Column{Name: "pos", Right: true},
+		display.Column{Name: "id", Short: display.Ids},
+		display.Column{Name: "job", Flexible: true},
+		display.Column{Name: "user", Flexible: true, Optional: true},
+		display.Column{Name: "cores", Right: true},
+		display.Column{Name: "prio", Optional: true},
+		display.Column{Name: "starts in", Right: true},
+		display.Column{Name: "reason"},
+	)
+	others := slices.ContainsFunc(q.Jobs, func(j ivoa.WaitingJob) bool { return j.User != me })
+	for _, j := range q.Jobs {
+		position := "-"
+		if j.Position > 0 {
+			position = strconv.Itoa(j.Position)
+		}
+		if others {
+			j.Reason = display.Cut(j.Reason, maxReason)
+		} else {
+			j.User = ""
+		}
+		t.Add(position, j.UUID, display.Cut(cmp.Or(j.Name, j.Summary), mostCommand), j.User, strconv.FormatInt(j.Cores, 10), j.Priority, startCell(j, a.Now()), j.Reason)
+	}
+	return writeRows(a.Out, a.OutWidth, t, q.More)
+}
+
+// maxReason is the width that is left for the reason in a table of 80 columns that has all the others.
+const maxReason = 12
+
+// startCell says how long a job waits, and how sure that is.
+func startCell(j ivoa.WaitingJob, now time.Time) string {
+	if j.Start.IsZero() {
+		return "-"
+	}
+	kind := ivoa.StartEstimated
+	if j.Reserved {
+		kind = ivoa.StartReserved + " "
+	}
+	return display.Duration(max(0, j.Start.Sub(now)).Round(time.Second)) + " " + kind
+}
+
+func printShares(a *cli.App, s ivoa.SiteShares, _ string) error {
+	halfLife, _ := ivoa.ParseDuration(s.HalfLife)
+	cli.Say(a.Out, "%s: usage at all sites, with a half-life of %s", display.Clean(s.Site), display.Duration(halfLife))
+	t := display.NewTable(
+		display.Column{Name: "account", Flexible: true},
+		display.Column{Name: "weight", Right: true},
+		display.Column{Name: "share", Right: true},
+		display.Column{Name: "used", Right: true},
+		display.Column{Name: "core-h", Right: true},
+		display.Column{Name: "gpu-h", Right: true, Optional: true},
+		display.Column{Name: "standing", Right: true},
+		display.Column{Name: "cores", Right: true},
+		display.Column{Name: "queued", Right: true},
+	)
+	for _, account := range s.Accounts {
+		owner, gpus := "", ""
+		for depth, name := range account.Path {
+			owner = strings.Repeat("· ", depth) + name
+		}
+		if account.GPUHours > 0 {
+			gpus = display.Amount(account.GPUHours)
+		}
+		t.Add(owner, strconv.FormatFloat(account.Weight, 'f', -1, 64), percent(account.Share), percent(account.Used), display.Amount(account.CoreHours), gpus,
+			fmt.Sprintf("%d of %d", account.Rank, account.Siblings), strconv.FormatInt(account.RunningCores, 10), strconv.Itoa(account.Queued))
+	}
+	if t.Len() == 0 {
+		cli.Say(a.Out, "no recent usage, and no jobs")
+	}
+	return writeRows(a.Out, a.OutWidth, t, s.More)
+}
+
+// percent rounds to the nearest, so that shares add up. display.Percent, which is for progress, rounds down.
+func percent(part float64) string { return fmt.Sprintf("%.0f %%", 100*part) }
+
+// writeRows writes a table unless it is empty, and says how many rows are left out.
+func writeRows(w io.Writer, width int, t *display.Table, more int) error {
+	if t.Len() == 0 {
+		return nil
+	}
+	err := t.Write(w, width)
+	if more > 0 {
+		cli.Say(w, "and %d more; --limit lists up to 1000", more)
+	}
+	return err
+}
