@@ -10,6 +10,7 @@ const parts = {
   run: () => import("./run.js"),
   work: () => import("./work.js"),
   session: () => import("./session.js"),
+  queue: () => import("./queue.js"),
   costs: () => import("./costs.js"),
   node: () => import("./node.js"),
 };
@@ -18,6 +19,7 @@ const names = {
   run: "Run",
   work: "My work",
   session: "Session",
+  queue: "Queue",
   costs: "Costs",
   node: "This node"
 };

@@ -14,6 +14,7 @@ function view(offer, site = siteOf(offer)) {
     id: offer.meta.uuid,
     site,
     starts,
+    startKind: offer.waiting?.start,
     prepares: Date.parse(preparing?.start ?? "") || starts,
     ends: starts + 1000 * seconds(available.duration),
     price: cost(offer.costs, "monetary"),
@@ -46,7 +47,8 @@ function drawn(all, ready, accept) {
     all.map(
       (o, i) => el(
         "li", { class: ready && i === 0 ? "best" : undefined },
-        el("div", { class: "where" }, el("h3", {}, o.site), el("span", {}, `starts ${when(o, now)}`),
+        el("div", { class: "where" }, el("h3", {}, o.site), el("span", {},
+            `starts ${when(o, now)}${o.startKind ? `, ${o.startKind}` : ""}`),
           el("span", { class: "soft" }, `${many(o.cores ?? 0, "core")}, ${o.memory} GiB`)),
         el("div", { class: "lane", role: "img", "aria-label": `from ${at(o.starts)} until ${at(o.ends)} at most` },
           o.prepares < o.starts && part("data", place(o.prepares), place(o.starts)),
@@ -75,6 +77,7 @@ export async function offers(place, wanted, signal) {
   fill(place, head, list, others);
   const headers = {
     ...(wanted.placement && { "Starling-Placement": wanted.placement }),
+    ...(wanted.priority && { "Starling-Priority": wanted.priority }),
     ...(wanted.proposal && { "Starling-Proposal": wanted.proposal })
   };
   let set;

@@ -125,6 +125,7 @@ export function command(wish) {
   if (wish.name) flags.push("--name", wish.name);
   if (wish.image) flags.push("--image", wish.image);
   if (wish.placement) flags.push("--placement", wish.placement);
+  if (wish.priority) flags.push("--priority", wish.priority);
   if (wish.proposal) flags.push("--proposal", wish.proposal);
   for (const d of wish.data ?? []) flags.push("--data", d);
   const files = wish.files ?? [];

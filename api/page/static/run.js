@@ -22,6 +22,12 @@ const placements = {
   "data-local": "Near its data"
 };
 
+const priorities = {
+  low: "Low",
+  "": "Normal",
+  urgent: "Urgent"
+};
+
 // draft is what was filled in, while the page is open.
 let draft = {
   kind: "program",
@@ -73,6 +79,7 @@ async function again(id, signal) {
     gpus: wish.gpus ?? 0,
     image: wish.image ?? "",
     name: wish.name ?? "",
+    priority: session.priority,
     minutes: Math.max(1, Math.round(seconds(wish.duration) / 60)) || 60
   };
 }
@@ -225,6 +232,11 @@ export async function draw(signal, who, from) {
             draft.placement = value;
             learn();
           }),
+        choice("Priority", priorities, draft.priority ?? "",
+          (value) => {
+            draft.priority = value;
+            learn();
+          }),
         who.proposals?.length > 0 &&
         el("label", {}, "Who pays",
           el("select", {
@@ -247,7 +259,8 @@ export async function draw(signal, who, from) {
     try {
       answer.scrollIntoView({ block: "nearest" });
       const its = wish();
-      await offers(answer, { body: request(its), placement: its.placement, proposal: its.proposal },
+      await offers(answer, { body: request(its), placement: its.placement, priority: its.priority, proposal: its
+            .proposal },
         AbortSignal.any([signal, asking.signal]));
       answer.scrollIntoView({ block: "nearest", behavior: "smooth" });
     } catch (wrong) {

@@ -4,6 +4,7 @@ import { ask, follow, get, pause, update } from "./api.js";
 import { scale } from "./charts.js";
 import { act, bar, el, fill, part, renew, show } from "./dom.js";
 import { files } from "./files.js";
+import { changeButton } from "./queue.js";
 import { amount, at, cost, over, phases, priced, seconds, size, span, told } from "./words.js";
 import { phase, program, runs, siteOf } from "./work.js";
 
@@ -49,6 +50,7 @@ function sentence(session, why) {
                                 span((Date.parse(ended) - Date.parse(started)) / 1000)}, until ${at(ended)}.`
       : `${end}${ended ? ` at ${at(ended)}` : ""}.`;
   }
+  if (session.waiting?.reason === "held") return "It is held, and doesn't start until it is released.";
   if (session.array)
     return `${session.array.completed} of ${session.array.runs} runs have completed, ${
       session.array.running} are under way.`;
@@ -174,6 +176,8 @@ export async function draw(signal, who, id) {
       pages: pages(session),
       cancel: can("/phase"),
       extend: !done,
+      priority: session.priority,
+      changes: options.find((o) => o.path === "/queue")?.values ?? [],
       wrong: done && session.phase === "FAILED"
         ? told(session.meta.messages?.filter((m) => m.level === "ERROR").at(-1)?.message ?? "")
         : ""
@@ -193,9 +197,11 @@ export async function draw(signal, who, id) {
             (c) => act(its.pages.length > 1 ? `Open ${c.location.split("/").filter(Boolean).at(-1)}` : "Open",
               () => openProgram(c), { class: "first" })),
           its.extend && act("One hour more", () => more(session, 1)),
+          its.changes.map((change) => changeButton(id, change)),
           its.cancel && !done &&
           act("Cancel", () => update(id, "/phase", "CANCELLED").then(() => "It is being stopped.")),
           el("a", { class: "button", href: `#run/${id}` }, "Run again"),
+          its.priority && el("span", { class: "soft" }, `${its.priority} priority`),
           its.price && el("span", { class: "soft" }, its.price))));
     fill(story, history(why) ?? el("p", { class: "soft" }, "Nothing yet."));
     if (array) await runs(parts, note, id, signal);

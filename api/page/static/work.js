@@ -25,11 +25,13 @@ export const siteOf = (session) => (session.meta.messages ?? []).map((m) => m.va
 export const phase = (name) => el("span", { class: `phase ${name}` }, phases[name] ?? name);
 
 // when is the time that matters most of a session now.
-function when({ phase: its, meta, schedule, started, ended }) {
+function when({ phase: its, meta, schedule, started, ended, waiting }) {
   const planned = schedule?.available?.start?.split("/")[0];
   if (over.has(its)) return at(ended ?? meta.modified);
-  if (started) return `since ${at(started)}`;
-  return planned && Date.parse(planned) > Date.now() ? `starts ${at(planned)}` : at(meta.created);
+  if (waiting?.reason === "held") return "held";
+  if (started && !waiting) return `since ${at(started)}`;
+  return planned && Date.parse(planned) > Date.now() ?
+    `starts ${waiting?.start === "estimated" ? "about " : ""}${at(planned)}` : at(meta.created);
 }
 
 // view is what the list shows of a session.

@@ -1,0 +1,80 @@
+// The queue and the fair shares of each site.
+
+import { get, pause, update } from "./api.js";
+import { act, el, renew, show, table } from "./dom.js";
+import { amount, at, many, seconds, span } from "./words.js";
+
+// changes are the updates of /queue: the name of each one's button, and what is said when it is done.
+const changes = {
+  HOLD: ["Hold", "It is held."],
+  RELEASE: ["Release", "It is back in the queue."],
+  FRONT: ["To the front", "It is at the front of the queue."]
+};
+
+// changeButton holds a session, releases it, or moves it to the front.
+export const changeButton = (id, change, done, attributes) => changes[change] && act(changes[change][0], async () => {
+  await update(id, "/queue", change);
+  await done?.();
+  return changes[change][1];
+}, attributes);
+
+const percent = (part) => `${Math.round(100 * part)} %`;
+const more = (count) => count > 0 && el("p", { class: "soft" }, `And ${count.toLocaleString()} more.`);
+
+function jobRow(job, who, redraw) {
+  const operator = who.roles?.includes("operator"),
+    button = (change) => [changeButton(job.uuid, change, redraw, { class: "link" }), " "];
+  return [
+    job.position ?? "–",
+    el("a", { href: `#session/${job.uuid}` }, job.name || job.summary || "without a name"),
+    job.user, job.cores, job.priority ?? "normal",
+    job.start ? `${job.start}, ${job.reserved ? "reserved" : "estimated"}` : "–",
+    job.reason,
+    (operator || job.user === who.user) &&
+    el("span", { class: "changes" }, button(job.reason === "held" ? "RELEASE" : "HOLD"),
+      operator && job.position > 1 && button("FRONT")),
+  ];
+}
+
+const accountRow = (a) => [
+  a.path.join(" › "), a.weight, percent(a.share), percent(a.used), amount(a.coreHours), `${a.rank} of ${a.siblings}`,
+  a.runningCores, a.queued
+];
+
+const site = ({ queue, shares }, who, redraw) => el("section", { class: "card queue" },
+  el("div", { class: "row" }, el("h2", {}, queue.site),
+    el("span", { class: "soft" },
+      `${queue.running} running, ${queue.reserved} reserved, ${queue.queued.toLocaleString()} queued, ${queue.held} held`
+      )),
+  table(["#Position", "Job", "User", "#Cores", "Priority", "Start", "Reason", "Change"],
+    queue.jobs.map((job) => jobRow(job, who, redraw)), "None of your jobs waits here.", "records"),
+  more(queue.more),
+  shares?.accounts.length > 0 && [
+    el("h3", {}, "Fair shares"),
+    table(["Account", "#Weight", "#Share", "#Used", "#Core-hours", "#Standing", "#Cores", "#Queued"],
+      shares.accounts.map(accountRow), "", "records"),
+    more(shares.more),
+    el("p", { class: "soft" }, `Usage is of all sites, and counts half after ${span(seconds(shares.halfLife))}.`)
+  ]);
+
+export async function draw(signal, who) {
+  const lead = el("p", { class: "lead", role: "status" }),
+    missing = el("p", { class: "warns" }),
+    sites = el("div");
+  const redraw = async () => {
+    const [queues, shares] = await Promise.all(["/queue", "/shares"].map((path) => get(
+    `${path}?limit=25`, { signal })));
+    const waiting = queues.sites.reduce((sum, q) => sum + q.reserved + q.queued + q.held, 0);
+    lead.textContent = `${many(waiting, "job waits", "jobs wait")} at ${many(queues.sites.length, "site")}. ` +
+      "A reserved start is promised; an estimated one can move either way.";
+    missing.textContent = (queues.messages ?? []).map((m) => `${m.message}.`).join(" ");
+    const all = queues.sites.map((queue) => ({
+      queue: { ...queue, jobs: queue.jobs.map((job) => ({ ...job, start: at(job.start) })) },
+      shares: shares.sites.find((s) => s.site === queue.site)
+    }));
+    renew(sites, all, (s) => s.queue.site, (s) => site(s, who, redraw));
+  };
+  await redraw();
+  show(el("h1", {}, "Queue"), lead, missing, sites);
+  for (await pause(5, signal); !signal.aborted; await pause(5, signal)) await redraw();
+}
