@@ -75,6 +75,8 @@ type UserFiles interface {
 	DeleteUpload(ctx context.Context, caller identity.Caller, sha256 string) error
 	// Inputs follows the files that come with one request.
 	Inputs(caller identity.Caller) *staging.Inputs
+	// SaveCheckpoint takes a piece of an attempt's checkpoint from its executor, like Send.
+	SaveCheckpoint(ctx context.Context, caller identity.Caller, ref identity.UUID, fence uint64, piece despatch.Piece, body io.Reader) (despatch.Received, error)
 	// Staged opens what an action of an attempt is to fetch, for its executor.
 	Staged(ctx context.Context, caller identity.Caller, ref identity.UUID, action string) (*staging.File, error)
 }

@@ -150,6 +150,9 @@ func (s *Server) despatch(v *web.Context) error {
 			action.Stage.Location = v.Absolute(action.Stage.Location)
 		}
 	}
+	if c := work.Checkpoint; c != nil && c.Restore != nil {
+		c.Restore.Location = v.Absolute(c.Restore.Location)
+	}
 	if v.IsPrivate() {
 		work.ShowTokens()
 	}

@@ -535,6 +535,10 @@ func (f *fake) Sent(caller identity.Caller, _ string) (*os.File, error) {
 	return file, err
 }
 
+func (f *fake) SaveCheckpoint(_ context.Context, caller identity.Caller, _ identity.UUID, _ uint64, piece despatch.Piece, body io.Reader) (despatch.Received, error) {
+	return f.Send(caller, piece, body)
+}
+
 func (f *fake) Staged(_ context.Context, caller identity.Caller, _ identity.UUID, action string) (*staging.File, error) {
 	file, err := f.Sent(caller, action)
 	return &staging.File{ReadSeekCloser: file, SHA256: checksum(f.output)}, err

@@ -807,9 +807,12 @@ paths:
         that an empty piece asks. With bytes and sha256, which are the whole file's, it is whole once all is there; one that differs is thrown away (400). Without, it is the file so far:
         what a program prints, while it runs. The files of an attempt have as much room as its session has booked storage, and 1 GiB at least (413); while the node has no room, the
         answer is 503. Send files before the completion, and list them in it without a location.
+
+        With the role checkpoint it is a tar archive of $STARLING_CHECKPOINT, which needs bytes and sha256 and is not listed. Once whole, it replaces the session's previous
+        checkpoint. It counts as an upload of the session's user, and a node without room for it answers 413.
       parameters:
         - {name: fence, in: query, required: true, description: "Of the despatch.", schema: {type: integer, minimum: 1}}
-        - {name: role, in: query, schema: {type: string, enum: [output, stdout, stderr, manifest, pack], default: output}}
+        - {name: role, in: query, schema: {type: string, enum: [output, stdout, stderr, manifest, pack, checkpoint], default: output}}
         - {name: offset, in: query, description: "Of the piece's first byte in the file.", schema: {type: integer, minimum: 0, default: 0}}
         - {name: bytes, in: query, description: "Of the whole file.", schema: {type: integer, minimum: 0}}
         - {name: sha256, in: query, description: "Of the whole file.", schema: {type: string, pattern: "^[0-9a-f]{64}$"}}
@@ -2418,6 +2421,7 @@ components:
               free: {$ref: "#/components/schemas/Capacity"}
         simulated: {type: boolean, description: "It runs nothing, and every offer says so."}
         elsewhere: {type: boolean, description: "The work is done on other machines than the executor's own, such as a batch system's."}
+        checkpoints: {type: boolean, description: "It saves and restores checkpoints. A session that has one goes to no other executor."}
         otherPaths: {type: boolean, description: "Programs don't find their volumes at the paths where they are mounted, only by STARLING_INPUT and STARLING_OUTPUT; offers say so."}
         origins: {type: array, items: {type: string}, description: "All that its connectors may lead to: addresses or networks, with or without a port, as 172.18.0.0/16 and 172.18.0.2:8888 are. Executors that aren't built in may register what the node's connect.networks admits."}
         trouble: {type: string, maxLength: 500, description: "Why work waits at the executor for now, for the node's operators: /readyz shows it."}
@@ -2512,6 +2516,23 @@ components:
       type: object
       required: [historyRef, fence, attempt, lease, session, identification, resources, sequence]
       properties:
+        checkpoint:
+          type: object
+          description: For executors that have registered checkpoints. Make a directory, name it in $STARLING_CHECKPOINT, and send it after a stop with the reason PREEMPTED.
+          required: [maxBytes]
+          properties:
+            maxBytes: {type: integer, minimum: 0, description: "The largest archive that the node accepts; 0: none."}
+            restore:
+              type: object
+              description: The tar archive to unpack there before the first action, in the form of an action's stage. If that fails, the attempt fails.
+              properties:
+                data: {type: string}
+                kind: {type: string}
+                path: {type: string}
+                location: {type: string}
+                sha256: {type: string}
+                here: {type: boolean}
+                unpack: {type: boolean}
         delivered: {type: array, items: {type: string}, description: "Paths whose content the node sends on: what was staged there is a result, changed or not."}
         historyRef: {$ref: "#/components/schemas/UUID"}
         fence: {type: integer, description: "Goes into every report."}
@@ -2739,7 +2760,7 @@ components:
       type: object
       required: [reason]
       properties:
-        reason: {type: string, enum: [CANCELLED, WALLTIME, PREEMPTED], description: "PREEMPTED: an urgent job needs the machine, and the session will run again."}
+        reason: {type: string, enum: [CANCELLED, WALLTIME, PREEMPTED], description: "PREEMPTED: an urgent job needs the machine, or it is drained; the session will run again."}
         message: {type: string}
         deadline: {allOf: [{$ref: "#/components/schemas/Time"}], description: "Until when the program may go on, to save what it has. Kill what still runs then."}
     Completion:
@@ -2752,6 +2773,7 @@ components:
         ids: {type: object, additionalProperties: {type: string}}
         outcome: {type: string, enum: [COMPLETED, PARTIAL, FAILED, ABANDONED]}
         failure: {$ref: "#/components/schemas/Failure"}
+        checkpointError: {type: string, description: "Why the checkpoint of a preempted attempt was not saved. Its user is told."}
         resources: {type: array, items: {$ref: "#/components/schemas/UsedResource"}}
         quality: {type: array, items: {$ref: "#/components/schemas/Quality"}}
         files: {type: array, items: {$ref: "#/components/schemas/File"}}

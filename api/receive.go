@@ -25,7 +25,11 @@ func (s *Server) receiveFile(v *web.Context) error {
 	}
 	v.LiftWriteDeadline()
 	body := v.PatientBody()
-	received, err := s.Broker.Receive(v.Request().Context(), v.Caller, ref, fence, piece, body)
+	receive := s.Broker.Receive
+	if piece.Role == despatch.RoleCheckpoint {
+		receive = s.Broker.SaveCheckpoint
+	}
+	received, err := receive(v.Request().Context(), v.Caller, ref, fence, piece, body)
 	s.Received(body.Bytes)
 	if body.Err != nil {
 		return web.Unreadable(body.Err)

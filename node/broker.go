@@ -136,6 +136,7 @@ func (b *Broker) start(ctx context.Context, uncompared scheduling.Instant) {
 	b.aside(b.steps.Run)
 	b.aside(b.recall.Run)
 	b.aside(b.Staging.Run)
+	b.aside(b.Staging.RemoveCheckpoints)
 	b.aside(func(ctx context.Context) { b.runComparison(ctx, uncompared) })
 	if b.site.Network != nil {
 		b.aside(b.Offers.RunNotifier)

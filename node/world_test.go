@@ -60,6 +60,8 @@ type world struct {
 	stuck    error // why the log doesn't get on
 	// startTakes is how long the first reading of the record takes, as it does with a long queue.
 	startTakes time.Duration
+	// checkpoints says that its executor saves and restores them.
+	checkpoints bool
 	// tx outlives its decision, so that tests can look at what is in memory.
 	tx *engine.Tx
 }
@@ -177,7 +179,7 @@ func (w *world) register() {
 	answer, _, err := w.Dispatch.Register(context.Background(), builtIn, despatch.Registration{
 		Name: "process", Kinds: testKinds, Schemes: []string{"http", "https"},
 		Capacity: despatch.Capacity{Cores: w.options.Capacity.Cores, Memory: w.options.Capacity.Memory, Storage: w.options.Capacity.Storage},
-		Protocol: despatch.Protocol,
+		Protocol: despatch.Protocol, Checkpoints: w.checkpoints,
 	})
 	require.NoError(w.t, err)
 	w.executor, err = identity.ParseUUID(answer.UUID)

@@ -33,6 +33,8 @@ type Despatch struct {
 	// Delivered are paths of the session whose content the node sends on. What was staged there
 	// is a result, also where the program has not changed it.
 	Delivered []string `json:"delivered,omitempty"`
+	// Checkpoint is set for executors that have registered Checkpoints.
+	Checkpoint *Checkpoint `json:"checkpoint,omitempty"`
 	// Trace is that of the request which accepted the session. Who can sends it with
 	// every report: traceparent: 00-TRACE-SPAN-00, with 16 digits of its own for SPAN.
 	Trace identity.Trace `json:"trace,omitempty"`

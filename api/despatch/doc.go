@@ -109,6 +109,10 @@
 // then sends its completion as always: ABANDONED, or what it is. Until Stop.Deadline the
 // program may save what it has. After a cancel nothing is charged, whatever is reported.
 //
+// After a StopPreempted the session runs again, so the outcome is ABANDONED even if the program
+// exits with 0. An executor that has registered Checkpoints first sends the program's checkpoint
+// directory, and restores it in the next attempt: see Checkpoint.
+//
 // Users may ask for more time while their work runs: the answer to the next report has the
 // new UpdatesAnswer.WalltimeSeconds, and one that is held back is answered at once. Only
 // executors that have registered version 3 when they got the work are given it.

@@ -48,6 +48,9 @@ type Registration struct {
 	// OtherPaths says that programs don't find their volumes at the paths where they are
 	// mounted, only by STARLING_INPUT and STARLING_OUTPUT; offers say so.
 	OtherPaths bool `json:"otherPaths,omitzero"`
+	// Checkpoints says that it saves and restores checkpoints: see Checkpoint. A session that has one goes to
+	// no other executor.
+	Checkpoints bool `json:"checkpoints,omitzero"`
 	// Origins are all that its connectors may ever lead to: addresses or
 	// networks, with or without a port ("172.18.0.0/16", "172.18.0.2:8888",
 	// "[fd00::]/64:8888"). None means that it has no connectors. An executor that

@@ -132,7 +132,7 @@ type Stop struct {
 const (
 	StopCancelled = "CANCELLED"
 	StopWalltime  = "WALLTIME"
-	StopPreempted = "PREEMPTED" // for an urgent job; the session runs again
+	StopPreempted = "PREEMPTED" // for an urgent job or a drain; the session runs again
 )
 
 // Outcome is how an attempt ended.
@@ -166,6 +166,8 @@ type Completion struct {
 	ExitCode *int `json:"exitCode,omitempty"`
 	// Steps are the run actions of a task that have ended, in their order.
 	Steps []Step `json:"steps,omitempty"`
+	// CheckpointError says why the checkpoint of a preempted attempt was not saved, for its user.
+	CheckpointError string `json:"checkpointError,omitempty"`
 }
 
 // Failure says why an attempt did not complete.

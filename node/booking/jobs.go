@@ -15,7 +15,7 @@ import (
 // ClassOf is the same for sessions that ask the same of an executor.
 func ClassOf(s *store.Session) string {
 	r := s.Plan.Resources
-	return fmt.Sprintf("%t %d %d %d %d %s %s\x00%s\x00%s", s.Plan.Simulated, r.Cores, r.Memory, r.Storage, r.GPUs, s.Pinned, s.Kind,
+	return fmt.Sprintf("%t %t %d %d %d %d %s %s\x00%s\x00%s", s.Plan.Simulated, s.Checkpoint != "", r.Cores, r.Memory, r.Storage, r.GPUs, s.Pinned, s.Kind,
 		strings.Join(s.Data, " "), strings.Join(s.Schemes, " "))
 }
 
@@ -23,13 +23,14 @@ func ClassOf(s *store.Session) string {
 // session, which may be paged out.
 type spec struct {
 	simulated     bool
+	checkpoint    bool // it has one to restore
 	pinned        identity.UUID
 	kind          string
 	data, schemes []string
 }
 
 func specOf(s *store.Session) *spec {
-	return &spec{s.Plan.Simulated, s.Pinned, s.Kind, s.Data, s.Schemes}
+	return &spec{s.Plan.Simulated, s.Checkpoint != "", s.Pinned, s.Kind, s.Data, s.Schemes}
 }
 
 // jobOf describes a session that waits or runs to the scheduler.
@@ -58,6 +59,9 @@ func (svc *Service) jobOf(tx *engine.Tx, s *store.Session) *scheduling.Job {
 	}
 	if known := svc.state(tx).site.Job(j.ID); known != nil {
 		j.Class, j.Spec, j.Account = known.Class, known.Spec, known.Account
+		if j.Spec.(*spec).checkpoint != (s.Checkpoint != "") {
+			j.Class, j.Spec = ClassOf(s), specOf(s)
+		}
 		return j
 	}
 	j.Class, j.Spec, j.Account = ClassOf(s), specOf(s), svc.state(tx).site.Account(AccountPath(s.Owners)...)
@@ -146,6 +150,8 @@ func (e *Executor) UnableToRun(j *scheduling.Job) string { return e.unable(j.Spe
 func (e *Executor) unable(s *spec, need scheduling.Resources) string {
 	switch {
 	case e.Registration.Simulated != s.simulated || !e.is(s.pinned) || !e.takes(s.kind, s.data, s.schemes):
+		return despatch.ReasonWrongKind
+	case s.checkpoint && !e.Registration.Checkpoints:
 		return despatch.ReasonWrongKind
 	case !need.Fits(scheduling.Resources(e.Registration.Capacity)) || !e.Pool.Timeline.Machines.Hold(need):
 		return despatch.ReasonTooLarge

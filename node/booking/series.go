@@ -15,6 +15,7 @@ import (
 // EndExecution brings a session to the phase in which its execution has ended.
 // One that is to be executed again waits instead: CarryOn books that.
 func EndExecution(s *store.Session, phase ivoa.SessionPhase, now scheduling.Instant) {
+	s.Checkpoint = "" // the next execution of a series starts afresh
 	if store.Repeats(s) {
 		countExecution(s, phase, now)
 		if _, more := s.Times.Timing.Next(now, s.Times.Done); more {

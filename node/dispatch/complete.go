@@ -228,6 +228,9 @@ func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command account
 		dequeue(s, now)
 		s.Attempt.Ended, s.Attempt.Steps = true, stepsOf(s, c)
 		s.ExitCode = c.ExitCode
+		if again {
+			warnOfCheckpoint(s, c.CheckpointError, now)
+		}
 		if !again {
 			if c.Failure != nil {
 				s.Messages = store.AppendMessage(s.Messages, store.AttemptMessage(s, levelOf(s, c), reasonOf(c), now))

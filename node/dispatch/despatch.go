@@ -109,7 +109,8 @@ func (svc *Service) open(tx *engine.Tx, e *booking.Executor, s *store.Session) *
 		s.Fence++
 		s.Tries++
 		s.Avoid = identity.UUID{}
-		s.Attempt = store.Attempt{Ref: svc.Mint.New(now), Number: s.Attempt.Number + 1, Fence: s.Fence, Executor: e.ID, Started: now, Protocol: e.Registration.Protocol}
+		s.Attempt = store.Attempt{Ref: svc.Mint.New(now), Number: s.Attempt.Number + 1, Fence: s.Fence, Executor: e.ID, Started: now,
+			Protocol: e.Registration.Protocol, Checkpoints: e.Registration.Checkpoints}
 		s.Progress, s.ExitCode, s.Connectors = nil, nil, nil
 		s.Storage = store.KeptFrom(s, now)
 	})
@@ -219,6 +220,7 @@ func (svc *Service) handOver(ctx context.Context, h booking.Handover) (*despatch
 		Storage:         request.DespatchedStorage(s),
 		Sequence:        sequence,
 		Delivered:       delivered(asked),
+		Checkpoint:      svc.checkpointOf(s),
 	}, nil
 }
 

@@ -79,7 +79,7 @@ func checkPiece(p despatch.Piece) error {
 	case slices.Contains(strings.Split(p.Name, "/"), ".."):
 		return invalid("name", "the name leads out of the work directory: write it without ..")
 	case !slices.Contains([]string{despatch.RoleOutput, despatch.RoleStdout, despatch.RoleStderr, despatch.RoleManifest, despatch.RolePack}, p.Role):
-		return invalid("role", fmt.Sprintf("%q is no role of a file: it is output, stdout, stderr, manifest or pack", p.Role))
+		return invalid("role", fmt.Sprintf("%q is no role of a file: it is output, stdout, stderr, manifest, pack or checkpoint", p.Role))
 	case p.Offset < 0:
 		return invalid("offset", "a piece doesn't begin before its file")
 	case p.Bytes < 0:

@@ -98,6 +98,7 @@ func (a *attempt) run(ctx context.Context) bool {
 		a.report(ended)
 	})
 	work := context.WithValue(context.WithValue(a.work, lifeKey{}, ctx), walltimeKey{}, a.time.changes)
+	work = context.WithValue(work, attemptKey{}, a)
 	done, err := a.Backend.Run(work, a.despatch, a.steps(a.outbox.put))
 	end()
 	short := timer.Stop()

@@ -18,6 +18,7 @@ import (
 	"starling/node/problem"
 	"starling/node/record"
 	"starling/node/site"
+	"starling/node/store"
 )
 
 // Service has the files that users have sent.
@@ -29,12 +30,15 @@ type Service struct {
 	transfers
 	plans
 	provisional
+	checkpoints
 }
 
 // New returns a service. Run does its work.
 func New(node *site.Node, record *record.Service, dispatch *dispatch.Service, stores *filestore.Service) *Service {
-	return &Service{node: node, record: record, dispatch: dispatch, stores: stores, transfers: transfers{wanted: make(chan *borrowing), under: map[blob.File]*borrowing{}}, plans: newPlans(),
-		provisional: provisional{waiting: map[blob.File]*int{}}}
+	svc := &Service{node: node, record: record, dispatch: dispatch, stores: stores, transfers: transfers{wanted: make(chan *borrowing), under: map[blob.File]*borrowing{}}, plans: newPlans(),
+		provisional: provisional{waiting: map[blob.File]*int{}}, checkpoints: checkpoints{released: map[blob.File]bool{}, wake: make(chan struct{}, 1)}}
+	node.Engine.OnChange(svc.releaseCheckpoint)
+	return svc
 }
 
 // Room is what a user may send.
@@ -71,6 +75,12 @@ func (svc *Service) Send(caller identity.Caller, piece despatch.Piece, body io.R
 	if err != nil {
 		return despatch.Received{}, err
 	}
+	have, err := svc.put(user, piece, body)
+	return have, svc.refusal(err)
+}
+
+// put stores a piece of a user's file. Errors of the store come back as they are.
+func (svc *Service) put(user string, piece despatch.Piece, body io.Reader) (despatch.Received, error) {
 	limits := svc.node.UserFileLimits
 	switch {
 	case !blob.Checksum(piece.SHA256):
@@ -83,12 +93,12 @@ func (svc *Service) Send(caller identity.Caller, piece despatch.Piece, body io.R
 	file := blob.OfUser(user, piece.SHA256)
 	// Files bear the system's time, not the broker's.
 	if err := svc.node.UserFiles.MakeRoom(file, piece.Bytes, int64(limits.PerUser), time.Now().Add(-staleAfter)); err != nil {
-		return despatch.Received{}, svc.refusal(err)
+		return despatch.Received{}, err
 	}
 	have, err := svc.node.UserFiles.Put(file, blob.Piece{
 		Offset: piece.Offset, Body: io.LimitReader(body, piece.Bytes-piece.Offset+1), Bytes: piece.Bytes, SHA256: piece.SHA256, Limit: int64(limits.PerUser),
 	})
-	return despatch.Received{Bytes: have}, svc.refusal(err)
+	return despatch.Received{Bytes: have}, err
 }
 
 // refusal says in words for people why a piece was not taken.
@@ -153,6 +163,9 @@ func (svc *Service) Staged(ctx context.Context, caller identity.Caller, ref iden
 	if err != nil {
 		return nil, err
 	}
+	if action == dispatch.CheckpointAction {
+		return svc.openCheckpoint(ctx, s)
+	}
 	for i, staging := range s.Staging {
 		if action != actionOf(i) || staging.Live {
 			continue
@@ -164,14 +177,19 @@ func (svc *Service) Staged(ctx context.Context, caller identity.Caller, ref iden
 		if !sent || err != nil {
 			break
 		}
-		if svc.node.UserFiles == nil {
-			return nil, errNoFiles
-		}
-		if err := svc.bring(ctx, s, f); err != nil {
-			return nil, err
-		}
-		file, err := svc.open(string(s.Owners.User.ID), f.SHA256)
-		return &File{ReadSeekCloser: file, SHA256: f.SHA256}, err
+		return svc.openSent(ctx, s, f)
 	}
 	return svc.cached(ctx, s, action)
+}
+
+// openSent opens an upload of a session's user, after fetching it from another node if need be.
+func (svc *Service) openSent(ctx context.Context, s *store.Session, f ivoa.SentFile) (*File, error) {
+	if svc.node.UserFiles == nil {
+		return nil, errNoFiles
+	}
+	if err := svc.bring(ctx, s, f); err != nil {
+		return nil, err
+	}
+	file, err := svc.open(string(s.Owners.User.ID), f.SHA256)
+	return &File{ReadSeekCloser: file, SHA256: f.SHA256}, err
 }

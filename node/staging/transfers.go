@@ -46,13 +46,16 @@ type borrowing struct {
 }
 
 // sentFiles are the data of a session that its user has sent, each at its place; those of
-// other data are zero.
+// other data are zero. Its checkpoint, if it has one, comes last.
 func sentFiles(s *store.Session) []ivoa.SentFile {
 	files := make([]ivoa.SentFile, len(s.Staging))
 	for i, staging := range s.Staging {
 		if f, sent, err := ivoa.ParseSent(staging.Location); sent && err == nil {
 			files[i] = f
 		}
+	}
+	if f, found := checkpointFile(s); found {
+		files = append(files, f)
 	}
 	return files
 }

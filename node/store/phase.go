@@ -60,6 +60,9 @@ func Enter(s *Session, phase ivoa.SessionPhase, at scheduling.Instant) {
 	if phase != ivoa.SessionOffered {
 		s.Expires = 0
 	}
+	if Terminal(phase) {
+		s.Checkpoint = ""
+	}
 	Note(s, Step{At: at, Phase: phase})
 }
 

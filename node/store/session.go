@@ -71,7 +71,7 @@ func Despatchable(s *Session) bool {
 }
 
 // Dormant reports whether a session waits in the queue, and nothing but the scheduler has to find
-// it there. It has no uploads or recalled data to protect, no storage that outlives a session,
+// it there. It has no uploads, checkpoint or recalled data to protect, no storage that outlives a session,
 // and no budget hold but its own. The engine doesn't keep such a session in memory.
 func Dormant(s *Session) bool {
 	if !s.Plan.Queued || s.Phase != ivoa.SessionWaiting || !Despatchable(s) {
@@ -79,7 +79,7 @@ func Dormant(s *Session) bool {
 	}
 	uploaded := func(st Staging) bool { _, sent, _ := ivoa.ParseSent(st.Location); return sent }
 	kept := func(st Storage) bool { return st.Existing || st.Lasts(0) > 0 }
-	return !slices.ContainsFunc(s.Staging, uploaded) && len(s.Bringing) == 0 && !slices.ContainsFunc(s.Storage, kept) &&
+	return !slices.ContainsFunc(s.Staging, uploaded) && s.Checkpoint == "" && len(s.Bringing) == 0 && !slices.ContainsFunc(s.Storage, kept) &&
 		s.Times.Hold.IsZero() && !s.Times.Unpaid && s.Delivery == nil
 }
 

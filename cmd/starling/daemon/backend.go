@@ -79,12 +79,13 @@ func newProcess(c config.Config, client *despatch.Client, log *slog.Logger, stop
 		capacity.GPUs = known
 	}
 	return backend, despatch.Registration{
-		Kinds:      []string{ivoa.KindProcess, ivoa.KindTask, ivoa.KindSimpleData, despatch.KindDataToken, despatch.KindChecksums},
-		Images:     backend.Images,
-		Schemes:    []string{"http", "https", despatch.SchemeSent},
-		Capacity:   capacity,
-		OtherPaths: !backend.SamePaths(),
-		Attributes: backend.GPUs.Attributes(),
+		Kinds:       []string{ivoa.KindProcess, ivoa.KindTask, ivoa.KindSimpleData, despatch.KindDataToken, despatch.KindChecksums},
+		Images:      backend.Images,
+		Schemes:     []string{"http", "https", despatch.SchemeSent},
+		Capacity:    capacity,
+		OtherPaths:  !backend.SamePaths(),
+		Checkpoints: true,
+		Attributes:  backend.GPUs.Attributes(),
 	}, nil
 }
 

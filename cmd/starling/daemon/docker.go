@@ -35,5 +35,6 @@ func newDocker(c config.Config, client *despatch.Client, log *slog.Logger, stops
 		Schemes:  []string{"http", "https", despatch.SchemeSent},
 		Origins:  backend.Origins(),
 		Capacity: capacity, Attributes: backend.GPUs.Attributes(),
+		Checkpoints: true,
 	}, nil
 }

@@ -53,9 +53,10 @@ func openKubernetes(c config.Config, log *slog.Logger) (batch.Options, despatch.
 		Memory: system.Keep,
 	}
 	return batch.Options{System: system, Retention: k.OutputRetention, Timing: timing}, despatch.Registration{
-		Kinds:   []string{ivoa.KindDockerContainer, ivoa.KindTask, ivoa.KindSimpleData, despatch.KindDataToken, despatch.KindChecksums},
-		Schemes: []string{"http", "https", despatch.SchemeSent},
-		Origins: k.Networks,
+		Kinds:       []string{ivoa.KindDockerContainer, ivoa.KindTask, ivoa.KindSimpleData, despatch.KindDataToken, despatch.KindChecksums},
+		Schemes:     []string{"http", "https", despatch.SchemeSent},
+		Origins:     k.Networks,
+		Checkpoints: true,
 	}, nil
 }
 

@@ -65,9 +65,10 @@ func openSlurm(c config.Config, log *slog.Logger) (batch.Options, despatch.Regis
 		return batch.Options{}, despatch.Registration{}, fmt.Errorf("executor.slurm: %w", err)
 	}
 	return batch.Options{System: system, Home: true, Retention: s.OutputRetention}, despatch.Registration{
-		Kinds:   kinds,
-		Images:  c.Executor.Process.Images,
-		Schemes: []string{"http", "https", despatch.SchemeSent},
-		Origins: origins,
+		Kinds:       kinds,
+		Images:      c.Executor.Process.Images,
+		Schemes:     []string{"http", "https", despatch.SchemeSent},
+		Origins:     origins,
+		Checkpoints: true,
 	}, nil
 }

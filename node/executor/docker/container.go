@@ -104,6 +104,12 @@ func (j *job) volumes() []mount.Mount {
 			BindOptions: &mount.BindOptions{Propagation: mount.PropagationRPrivate},
 		})
 	}
+	if checkpoint := j.CheckpointDir(); checkpoint != "" {
+		all = append(all, mount.Mount{
+			Type: mount.TypeBind, Source: checkpoint, Target: work.CheckpointPath,
+			BindOptions: &mount.BindOptions{Propagation: mount.PropagationRPrivate},
+		})
+	}
 	return all
 }
 

@@ -27,6 +27,7 @@ type Node struct {
 	protocol      int  // the version that it speaks; 0: the first
 	down          bool // every request is answered 503
 	leaving       bool // it will be, with the next report
+	noFiles       bool // every upload is answered 503
 	forgotten     bool // no executor is known until it registers again
 	losing        int  // so many answers more are lost on their way back
 	requests      map[string]int
@@ -72,6 +73,12 @@ func (n *Node) Enqueue(d *despatch.Despatch) {
 func (n *Node) Stop(ref, reason string) {
 	n.change(func() { n.attempts[ref].Stop = &despatch.Stop{Reason: reason} })
 }
+
+// Unstop takes an order to stop back.
+func (n *Node) Unstop(ref string) { n.change(func() { n.attempts[ref].Stop = nil }) }
+
+// RefuseFiles makes the node answer uploads with 503, or stop doing so.
+func (n *Node) RefuseFiles(refuse bool) { n.change(func() { n.noFiles = refuse }) }
 
 // Lengthen lets an attempt run for so many seconds in all.
 func (n *Node) Lengthen(ref string, walltime float64) {
@@ -155,7 +162,7 @@ func (n *Node) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	what := r.URL.Path[strings.LastIndexByte(r.URL.Path, '/')+1:]
 	n.mu.Lock()
 	n.requests[what]++
-	down := n.down || n.leaving && what == "completion"
+	down := n.down || n.leaving && what == "completion" || n.noFiles && r.Method == http.MethodPut
 	n.mu.Unlock()
 	if down {
 		refuse(w, http.StatusServiceUnavailable, "down for a test")

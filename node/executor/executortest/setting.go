@@ -7,7 +7,6 @@ import (
 	"os"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -131,16 +130,7 @@ func testEnvironment(t *testing.T, w *world) {
 
 func testSave(t *testing.T, w *world) {
 	w.begin(t, nil, "saves:/output/r")
-	// The node hears that there is a file, and not of what is printed into it later.
-	require.Eventually(t, func() bool {
-		for _, u := range w.Attempt("a").Updates {
-			if u.File != nil && u.File.Role == despatch.RoleStdout {
-				text, _ := os.ReadFile(strings.TrimPrefix(u.File.Location, "file://"))
-				return len(text) > 0
-			}
-		}
-		return false
-	}, patience, 5*time.Millisecond)
+	w.ready(t)
 	w.Stop("a", despatch.StopCancelled)
 	done := w.completed(t, "a")
 	assert.Equal(t, despatch.Abandoned, done.Outcome)

@@ -38,6 +38,8 @@ type Suite struct {
 	Does func(own map[string]any, steps ...string) jsontext.Value
 	// Apart says that programs run on machines that don't see all directories of this one.
 	Apart bool
+	// NoCheckpoints says that programs get no $STARLING_CHECKPOINT.
+	NoCheckpoints bool
 	// Outlives says that work goes on when the executor ends.
 	Outlives bool
 	// Many is how many attempts run at once where many do: 50, unless each is
@@ -94,6 +96,9 @@ func (s Suite) Run(t *testing.T) {
 	if s.Does != nil {
 		maps.Copy(tests, volumesOfTasks())
 		maps.Copy(tests, setting())
+		if !s.NoCheckpoints {
+			maps.Copy(tests, checkpoints())
+		}
 		if !s.Apart {
 			maps.Copy(tests, live())
 		}

@@ -156,6 +156,13 @@ func (s *System) mount(spec *kube.PodSpec, c *kube.Container, order *batch.Job, 
 		}
 		c.Mounts = append(c.Mounts, kube.Mount{Volume: claim, Path: "/" + m.Path, Part: part, ReadOnly: !m.Writable})
 	}
+	if checkpoint := order.CheckpointDir(); checkpoint != "" {
+		part, err := s.part(checkpoint)
+		if err != nil {
+			return err
+		}
+		c.Mounts = append(c.Mounts, kube.Mount{Volume: claim, Path: work.CheckpointPath, Part: part})
+	}
 	if apart(e) {
 		for _, name := range []string{work.StdoutFile, work.StderrFile} {
 			part, err := s.part(order.Dir.Join(name))

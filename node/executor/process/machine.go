@@ -83,14 +83,14 @@ func (m machine) order(a *work.Attempt, e *Executable, gpus []gpu.GPU) (*shim.Jo
 	argv, cwd := work.Strings(e.Command), cmp.Or(e.Workdir, home)
 	switch {
 	case m.sandbox != nil:
-		order.Argv, order.Env = m.sandbox.wrap(a.Dir, a.Mounts, order.Memory, devices, made, cwd, m.environment(a, e, home, "/tmp"), argv)
+		order.Argv, order.Env = m.sandbox.wrap(a, order.Memory, devices, made, cwd, m.environment(a, e, home, "/tmp"), argv)
 		order.Depth, order.Tmpfs = 2, []string{"/"}
 		if !a.InVolume(sharedMemory) {
 			order.Tmpfs = append(order.Tmpfs, sharedMemory)
 		}
 	case m.views:
 		order.View, order.Env = true, m.environment(a, e, home, tmp(a))
-		order.Argv = viewOf(a.Dir, a.Mounts, cwd).Command(m.options.Shim, argv)
+		order.Argv = viewOf(a, cwd).Command(m.options.Shim, argv)
 	default:
 		order.Argv, order.Env = argv, m.environment(a, e, a.Dir.Work(), a.Dir.Tmp())
 		order.Cwd = workdir

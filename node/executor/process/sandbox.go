@@ -166,7 +166,8 @@ func visible(path string) bool {
 // Variables that would act upon bubblewrap itself, outside the sandbox, are
 // arguments; all others are not, since everybody on the machine can read those. A directory
 // that isn't "" is made, where there is none.
-func (s *sandbox) wrap(dir work.Dir, mounts []work.Mount, memory uint64, devices []string, made, cwd string, env, argv []string) (command, outer []string) {
+func (s *sandbox) wrap(a *work.Attempt, memory uint64, devices []string, made, cwd string, env, argv []string) (command, outer []string) {
+	dir, mounts := a.Dir, a.Mounts
 	args := s.with(memory, roomFor(mounts))
 	for _, device := range devices {
 		args = append(args, "--dev-bind-try", device, device)
@@ -178,6 +179,9 @@ func (s *sandbox) wrap(dir work.Dir, mounts []work.Mount, memory uint64, devices
 			option = "--ro-bind"
 		}
 		args = append(args, option, from, filepath.Join(home, m.Path), option, from, "/"+m.Path)
+	}
+	if checkpoint := a.CheckpointDir(); checkpoint != "" {
+		args = append(args, "--bind", checkpoint, work.CheckpointPath)
 	}
 	if made != "" {
 		args = append(args, "--dir", made)

@@ -32,13 +32,17 @@ func canView(shimCommand []string) error {
 }
 
 // viewOf shows a program its directories where a sandbox has them.
-func viewOf(dir work.Dir, mounts []work.Mount, cwd string) view.View {
+func viewOf(a *work.Attempt, cwd string) view.View {
+	dir, mounts := a.Dir, a.Mounts
 	v := view.View{Cwd: cwd, Binds: []view.Bind{{From: dir.Work(), To: home}}}
 	for _, m := range mounts {
 		from := filepath.Join(dir.Work(), m.Path)
 		v.Binds = append(v.Binds,
 			view.Bind{From: from, To: filepath.Join(home, m.Path), ReadOnly: !m.Writable},
 			view.Bind{From: from, To: "/" + m.Path, ReadOnly: !m.Writable})
+	}
+	if checkpoint := a.CheckpointDir(); checkpoint != "" {
+		v.Binds = append(v.Binds, view.Bind{From: checkpoint, To: work.CheckpointPath})
 	}
 	return v
 }

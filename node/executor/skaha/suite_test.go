@@ -53,6 +53,6 @@ func TestSuite(t *testing.T) {
 			return lives[dir]
 		},
 		Program: executortest.Program, Does: executortest.Does,
-		Apart: true, Outlives: true, Many: 8, BackendOnly: true, AtOnce: true,
+		Apart: true, NoCheckpoints: true, Outlives: true, Many: 8, BackendOnly: true, AtOnce: true,
 	}.Run(t)
 }

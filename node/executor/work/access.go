@@ -77,10 +77,10 @@ func widened(kind tree.Kind, mode fs.FileMode) fs.FileMode {
 	return 0o666
 }
 
-// restoreModes gives results the modes that they had before grantAccess, unless the program has
+// restoreModes gives results the original modes that a manifest has, unless the program has
 // set others.
-func (a *Attempt) restoreModes(results []tree.Entry) error {
-	file, err := os.Open(a.Dir.Join(modesFile))
+func (a *Attempt) restoreModes(manifest string, results []tree.Entry) error {
+	file, err := os.Open(a.Dir.Join(manifest))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}

@@ -29,6 +29,6 @@ func TestFilesThatWereOpenedToAnotherUserGetTheirModesBack(t *testing.T) {
 		assert.Equal(t, want, info.Mode().Perm(), name)
 	}
 	results := []tree.Entry{{Path: "out/key", Kind: tree.File, Mode: 0o666}, {Path: "out/new", Kind: tree.File, Mode: 0o666}, {Path: "out/set", Kind: tree.File, Mode: 0o640}}
-	require.NoError(t, a.restoreModes(results))
+	require.NoError(t, a.restoreModes(modesFile, results))
 	assert.Equal(t, []fs.FileMode{0o600, 0o666, 0o640}, []fs.FileMode{results[0].Mode, results[1].Mode, results[2].Mode})
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	"starling/api/despatch"
@@ -26,13 +27,14 @@ type Attempt struct {
 	Queued time.Duration
 	Steps  Steps // the runs that have ended
 
-	announced bool                 // what is printed can be read
-	failure   *despatch.Completion // the first; nil while all is well
-	files     []despatch.File
-	manifest  *despatch.Manifest // nil: there are no results
-	buffer    []byte             // for checksums
-	summed    int64              // bytes that were read for checksums
-	stopped   bool               // by the node, before it came to saving
+	announced  bool                 // what is printed can be read
+	failure    *despatch.Completion // the first; nil while all is well
+	files      []despatch.File
+	manifest   *despatch.Manifest // nil: there are no results
+	buffer     []byte             // for checksums
+	summed     int64              // bytes that were read for checksums
+	preemption *preemption        // nil: the attempt isn't known to be preempted
+	stopped    bool               // by the node, before it came to saving
 }
 
 // Run runs an attempt's program, or finds again one that an earlier life has
@@ -49,11 +51,22 @@ func (a *Attempt) Perform(ctx context.Context, run Run) (despatch.Completion, er
 	if !a.State.Run { // what an earlier life has fetched is fetched anew
 		a.State.Staged, a.State.Sums, a.State.Unpacked, a.State.BytesStaged = nil, nil, nil, 0
 	}
-	a.failure = a.prepare()
+	if a.failure = a.prepare(); a.failure == nil {
+		var err error
+		if a.failure, err = a.restoreCheckpoint(ctx); err != nil {
+			return despatch.Completion{}, err
+		}
+	}
+	endWatch := sync.OnceFunc(a.watchPreemption(ctx))
+	defer endWatch()
+	checkpoint := sync.OnceValue(func() error { endWatch(); return a.checkpoint(ctx) })
 	for _, action := range a.Despatch.Sequence {
 		tidying := action.Kind == despatch.ActionSave || action.Kind == despatch.ActionRelease
 		if a.failure != nil && !tidying {
 			continue
+		}
+		if tidying && checkpoint() != nil {
+			return despatch.Completion{}, executor.ErrDetached
 		}
 		if action.Kind != despatch.ActionRun {
 			a.Report.Started(action.ID)
@@ -153,6 +166,9 @@ func (a *Attempt) Begin(id string, leftovers ...string) error {
 		if err := a.grantAccess(); err != nil {
 			return fmt.Errorf("set the modes in the volumes: %w", err)
 		}
+		if err := a.grantCheckpointAccess(); err != nil {
+			return fmt.Errorf("set the modes in the checkpoint: %w", err)
+		}
 		if err := a.seal(); err != nil {
 			return err
 		}
@@ -175,6 +191,9 @@ func (a *Attempt) release() *despatch.Completion {
 		return Failure(executor.CodeInternal, false, fmt.Errorf("storage can't be kept: %w", err))
 	}
 	empty(a.Dir.Tmp())
+	if dir := a.CheckpointDir(); dir != "" {
+		empty(dir)
+	}
 	a.removeInputs()
 	a.removeUnchanged()
 	a.removeScratch(".")

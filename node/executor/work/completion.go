@@ -60,6 +60,9 @@ func (a *Attempt) completion(ctx context.Context) (despatch.Completion, error) {
 		done.Time, done.ExitCode = e.End, e.ExitCode
 	}
 	done.Steps = a.told()
+	if a.preemption != nil {
+		done.CheckpointError = a.preemption.Error
+	}
 	usage.Total = max(usage.Run, done.Time.Sub(a.State.Began)-a.Steps.queued()-a.Queued)
 	done.Resources, done.Quality = usage.Resources(), usage.Quality()
 	streams, err := a.finalStreams(ctx)

@@ -9,6 +9,7 @@
 //	stdout stderr where the program can't reach them
 //	manifest      of the results
 //	work/         where volumes and data lie: a volume mounted at /input is work/input
+//	checkpoint/   $STARLING_CHECKPOINT: restored before the first action, sent to the node after a preemption
 //	tmp/          for what is not kept
 //
 // (and ROOT/storage/<id>/ where storage outlives its session, see storage.go)

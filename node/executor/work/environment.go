@@ -38,6 +38,12 @@ func (a *Attempt) Environment(volumes string, defaults map[string]string, own ma
 			all[name] = filepath.Join(volumes, dir)
 		}
 	}
+	if dir := a.CheckpointDir(); dir != "" {
+		if volumes == "/" {
+			dir = CheckpointPath
+		}
+		all["STARLING_CHECKPOINT"] = dir
+	}
 	list := make([]string, 0, len(all))
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		list = append(list, name+"="+all[name])

@@ -39,7 +39,7 @@ func (a *Attempt) save(ctx context.Context, id string) (*despatch.Completion, er
 		a.Report.Log(id, "these directories are not kept, since their names begin with a dot: "+strings.Join(f.hidden[:min(len(f.hidden), 10)], ", "))
 	}
 	if err == nil && len(f.found) > 0 {
-		err = cmp.Or(a.restoreModes(f.found), f.writeManifest(ctx))
+		err = cmp.Or(a.restoreModes(modesFile, f.found), f.writeManifest(ctx))
 	}
 	switch {
 	case errors.Is(err, executor.ErrDetached):

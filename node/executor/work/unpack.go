@@ -30,9 +30,17 @@ func (a *Attempt) fetch(ctx context.Context, s *despatch.Stage, r transfer.Reque
 	return got, err
 }
 
-// unpack extracts an archive while it arrives, so that it takes no storage of its own.
+// unpack stages the archive of a directory.
 func (a *Attempt) unpack(ctx context.Context, from transfer.Request, where string) (transfer.Result, error) {
-	to := filepath.Join(a.Dir.Work(), where)
+	got, err := a.extract(ctx, from, filepath.Join(a.Dir.Work(), where), "/"+where)
+	if err == nil {
+		a.State.Unpacked = append(a.State.Unpacked, where)
+	}
+	return got, err
+}
+
+// extract unpacks an archive while it arrives, so that it takes no storage of its own. Errors call the directory shown.
+func (a *Attempt) extract(ctx context.Context, from transfer.Request, to, shown string) (transfer.Result, error) {
 	archive, feed := io.Pipe()
 	var size int64
 	extracted := make(chan error, 1)
@@ -48,13 +56,12 @@ func (a *Attempt) unpack(ctx context.Context, from transfer.Request, where strin
 	got, err := a.Stager.Stream(ctx, from, &archiveFeed{to: feed})
 	feed.Close()
 	if failed := <-extracted; failed != nil && (err == nil || errors.Is(err, errExtraction)) {
-		err = fmt.Errorf("the directory for /%s can't be unpacked: %w", where, failed)
+		err = fmt.Errorf("the directory for %s can't be unpacked: %w", shown, failed)
 	}
 	if err != nil {
 		return got, err
 	}
 	got.Path, got.Bytes = to, size
-	a.State.Unpacked = append(a.State.Unpacked, where)
 	return got, nil
 }
 

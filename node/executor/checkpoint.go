@@ -1,0 +1,56 @@
+package executor
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	"starling/api/despatch"
+)
+
+// checkpointTimeout bounds the upload of a checkpoint, during which an urgent job may wait for the machine. It
+// is enough for 4 GiB at 7 MB/s.
+const checkpointTimeout = 10 * time.Minute
+
+// Preempted reports whether the node has stopped a backend's work in order to run it again later.
+func Preempted(work context.Context) bool {
+	var stop *StopError
+	return errors.As(context.Cause(work), &stop) && stop.Reason == despatch.StopPreempted
+}
+
+// attemptKey is the key of the attempt in the context of a backend's work.
+type attemptKey struct{}
+
+// SendCheckpoint uploads the archive of a checkpoint, given the context of a backend's work, which may be done.
+// It returns ErrDetached if the executor ends first.
+func SendCheckpoint(work context.Context, archive io.ReadSeeker) error {
+	a, ok := work.Value(attemptKey{}).(*attempt)
+	if !ok {
+		return errors.New("there is no node to send it to")
+	}
+	sum := sha256.New()
+	size, err := io.Copy(sum, archive)
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(Life(work), checkpointTimeout)
+	defer cancel()
+	sender := errand{courier: &courier{client: a.Client, timing: a.Timing}, despatch: a.despatch}
+	err = sender.send(ctx, despatch.File{Name: "checkpoint.tar", Role: despatch.RoleCheckpoint, Bytes: size, SHA256: hex.EncodeToString(sum.Sum(nil))}, archive)
+	refusal := new(despatch.Problem)
+	switch {
+	case err == nil:
+		return nil
+	case Life(work).Err() != nil:
+		return ErrDetached
+	case ctx.Err() != nil:
+		return fmt.Errorf("it did not reach the node within %.0f minutes", checkpointTimeout.Minutes())
+	case errors.As(err, &refusal):
+		return fmt.Errorf("the node refuses it: %s", refusal.Detail)
+	}
+	return err
+}
