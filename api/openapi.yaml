@@ -1263,7 +1263,7 @@ paths:
       tags: [operation]
       operationId: drain
       summary: Take no new work for a time (operators)
-      description: What is booked then goes to other executors, or waits; what runs goes on. The same again replaces what was ordered before.
+      description: What is booked then goes to other executors, or waits; what runs goes on, unless stop is set. The same again replaces what was ordered before.
       requestBody:
         required: true
         content:
@@ -2453,6 +2453,8 @@ components:
         executor: {type: string, description: "Its name; absent: the whole node."}
         from: {type: string, format: date-time, description: "Absent: at once."}
         to: {type: string, format: date-time, description: "Absent: until somebody resumes."}
+        stop: {type: boolean, description: "Running sessions are stopped and queued again, with their checkpoints. That uses up no attempt and is not charged."}
+        stopAfterSeconds: {type: integer, minimum: 0, maximum: 31536000, default: 0, description: "How long after from they are stopped. Needs stop."}
         reason: {type: string, maxLength: 500, description: What users are told.}
         by: {type: string, readOnly: true, description: Who ordered it.}
     ClosureList:

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -12,6 +13,8 @@ import (
 	"starling/api/ivoa"
 	"starling/node/maintenance"
 	"starling/node/problem"
+	"starling/node/site"
+	"starling/scheduling"
 )
 
 // Maintenance of one executor: what waits for it begins at another, what runs is told.
@@ -189,4 +192,115 @@ func messagesOf(set *ivoa.OfferSet) (all string) {
 		all += m.Text + "\n"
 	}
 	return all
+}
+
+func TestADrainThatStopsSessionsQueuesThemAgainAtNoCost(t *testing.T) {
+	for _, crashAfter := range []time.Duration{0, 5 * time.Minute, 10 * time.Minute} {
+		inTime(t, func(t *testing.T) {
+			w := newWorld(t, withUserFiles(t), func(o *site.Options) { o.Sessions.Attempts = 1 }).withCheckpoints()
+			s := w.submit(alice, scheduling.Normal, request(8, anHour))
+			d := w.runNext()
+			order := maintenance.Closure{Stop: true, StopAfterSeconds: 600, Reason: "power"}
+			drained, err := w.Maintenance().Drain(t.Context(), operator, order)
+			require.NoError(t, err)
+			assert.Equal(t, []any{true, int64(600)}, []any{drained.Stop, drained.StopAfterSeconds})
+			assert.Contains(t, w.lastMessage(s), "if this job still runs at "+ivoa.FormatInstant(time.Now().Add(10*time.Minute)))
+			for passed := 10 * time.Second; passed <= 10*time.Minute; passed += 10 * time.Second {
+				require.Nil(t, w.stopOf(d))
+				if w.keepAlive(10 * time.Second); passed == crashAfter {
+					w.crash()
+				}
+			}
+			time.Sleep(time.Second)
+			stop := w.stopOf(d)
+			require.NotNil(t, stop)
+			assert.Equal(t, despatch.StopPreempted, stop.Reason)
+			assert.Equal(t, "test is drained for maintenance (power): this job is stopped, and will run again", w.lastMessage(s))
+			require.NoError(t, w.saveCheckpoint(d, "state"))
+			w.abandon(d, "")
+			said := strings.Join(w.messages(s), "\n")
+			assert.Contains(t, said, "attempt 1 was stopped for a drain, and is neither counted nor charged")
+			assert.NotContains(t, said, "urgent")
+			assert.NotContains(t, said, "next try at")
+
+			w.keepAlive(7 * time.Hour) // beyond sessions.lapse
+			require.NoError(t, w.Maintenance().Resume(t.Context(), operator, ""))
+			d = w.runNext()
+			assert.Equal(t, "state", w.checkpointIn(d))
+			assert.Nil(t, w.stopOf(d))
+			_, err = w.complete(d, completion(d, despatch.Completed))
+			require.NoError(t, err)
+			attempts, charged, held := w.ledger(s)
+			assert.Equal(t, []any{2, 1, []string(nil)}, []any{attempts, charged, held})
+			w.audit()
+		})
+	}
+}
+
+func TestADrainThatWasResumedOrReplacedStopsNothing(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.submit(alice, scheduling.Normal, request(8, anHour))
+		d := w.runNext()
+		for _, takeBack := range []func() error{
+			func() error { return w.Maintenance().Resume(t.Context(), operator, "") },
+			func() error {
+				_, err := w.Maintenance().Drain(t.Context(), operator, maintenance.Closure{})
+				return err
+			},
+		} {
+			_, err := w.Maintenance().Drain(t.Context(), operator, maintenance.Closure{Stop: true, StopAfterSeconds: 5})
+			require.NoError(t, err)
+			require.NoError(t, takeBack())
+			time.Sleep(10 * time.Second)
+			assert.Nil(t, w.stopOf(d))
+		}
+	})
+}
+
+func TestADrainOfOneExecutorStopsItsSessionsOnly(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := onlyLent(t)
+		first := w.lend()
+		s := w.accepted(alice, request(2))
+		stopped, _ := w.poll(first)
+		w.accepted(alice, request(1))
+		ending, _ := w.poll(first)
+		other := w.lend(second)
+		w.accepted(alice, request(2))
+		goesOn, _ := w.poll(other)
+		report := func(d *despatch.Despatch, updates ...despatch.Update) *despatch.Stop {
+			require.NotNil(t, d)
+			answer, err := w.Dispatch.Report(t.Context(), robot, ref(t, d), despatch.Updates{Fence: d.Fence, Updates: updates}, 0)
+			require.NoError(t, err)
+			return answer.Stop
+		}
+		report(ending, despatch.Update{Key: "ran", Type: despatch.ActionCompleted, Action: "run", Time: time.Now()})
+
+		_, err := w.Maintenance().Drain(t.Context(), operator, maintenance.Closure{Executor: "lt-1", Stop: true})
+		require.NoError(t, err)
+		time.Sleep(time.Second)
+		assert.NotNil(t, report(stopped))
+		assert.Nil(t, report(ending), "its program has ended")
+		assert.Nil(t, report(goesOn))
+		_, err = w.Dispatch.Complete(t.Context(), robot, ref(t, stopped), completion(stopped, despatch.Abandoned))
+		require.NoError(t, err)
+		again, _ := w.poll(other)
+		require.NotNil(t, again)
+		assert.Equal(t, s.UUID(), again.Session.UUID)
+	})
+}
+
+func TestADelayOfADrainThatMakesNoSenseIsRefused(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := newWorld(t)
+		for _, order := range []maintenance.Closure{
+			{StopAfterSeconds: 1}, {Stop: true, StopAfterSeconds: -1}, {Stop: true, StopAfterSeconds: 1 << 62},
+			{Stop: true, StopAfterSeconds: 60, To: time.Now().Add(time.Minute)},
+		} {
+			_, err := w.Maintenance().Drain(t.Context(), operator, order)
+			assert.Equal(t, problem.CodeInvalid, codeOf(err), "%+v", order)
+		}
+		assert.Empty(t, w.Maintenance().Closures(t.Context(), alice))
+	})
 }

@@ -52,7 +52,7 @@ type Job struct {
 
 	Started   Instant // when it began to use its resources; 0: it hasn't
 	Stopping  bool    // it was told to stop
-	Preempted bool    // for an urgent job
+	Preempted bool    // for an urgent job, or a drain
 }
 
 func (j *Job) work() Usage { return j.Need.For(j.Duration) }

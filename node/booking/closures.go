@@ -42,6 +42,9 @@ func (svc *Service) applyClosures(tx *engine.Tx) {
 				tx.At(at, svc.applyClosures)
 			}
 		}
+		if c.StopAt != 0 {
+			tx.At(max(c.StopAt, now), svc.stopDrained)
+		}
 	}
 	for _, p := range inOrder(svc.state(tx).pools) {
 		for _, e := range p.Executors {
@@ -57,6 +60,19 @@ func (svc *Service) applyClosures(tx *engine.Tx) {
 	}
 	svc.ExecutorsChanged(tx)
 }
+
+// stopDrained stops the sessions that run where a closure says so by now.
+func (svc *Service) stopDrained(tx *engine.Tx) {
+	for _, c := range svc.Closures(tx) {
+		if c.StopAt != 0 && c.StopAt <= tx.Now() {
+			svc.drain(tx, c)
+		}
+	}
+}
+
+// OnDrain sets the function that stops the running sessions that a closure concerns. It is called before the first
+// transaction.
+func (svc *Service) OnDrain(drain func(*engine.Tx, store.Closure)) { svc.drain = drain }
 
 // ClosureOf is the closure by which a pool does no work at present; none: it does.
 func (svc *Service) ClosureOf(tx *engine.Tx, p *Pool) (store.Closure, bool) {
@@ -133,17 +149,23 @@ func (svc *Service) RunningInto(tx *engine.Tx, c store.Closure) (list []*store.S
 	slices.SortFunc(list, func(x, y *store.Session) int {
 		return cmp.Or(cmp.Compare(x.Plan.End, y.Plan.End), store.CompareUUIDs(x.ID, y.ID))
 	})
+	if c.StopAt != 0 && c.StopAt <= now { // they are told when they are stopped
+		return list
+	}
 	for i, s := range list {
 		list[i] = tx.Change(s, func(s *store.Session) {
-			store.Tell(s, now, ivoa.LevelWarn, "{site} does maintenance from {from} on, while this is planned to run{reason}: save by then what you need",
-				"site", string(svc.Name), "from", ivoa.FormatInstant(max(c.From, now).Time()), "reason", because(c))
+			template, at := "{site} does maintenance from {from} on, while this is planned to run{reason}: save by then what you need", c.From
+			if c.StopAt != 0 {
+				template, at = "{site} does maintenance{reason}: if this job still runs at {from}, it is stopped and queued again", c.StopAt
+			}
+			store.Tell(s, now, ivoa.LevelWarn, template, "site", string(svc.Name), "from", ivoa.FormatInstant(max(at, now).Time()), "reason", Because(c))
 		})
 	}
 	return list
 }
 
-// because is a closure's reason, for the end of a clause.
-func because(c store.Closure) string {
+// Because is a closure's reason, for the end of a clause.
+func Because(c store.Closure) string {
 	if c.Reason == "" {
 		return ""
 	}

@@ -21,6 +21,7 @@ type Service struct {
 	payments chan struct{} // holds one token when an execution is to be paid for
 	due      func(*engine.Tx, *Pool)
 	preempt  func(*engine.Tx, *store.Session, scheduling.Instant)
+	drain    func(*engine.Tx, store.Closure)
 }
 
 type state struct {

@@ -211,7 +211,7 @@ func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command account
 	command.Resources = a.svc.billing.WithFootprint(s, command.Resources, until.Sub(began))
 	var notes, discounts []accounting.Command
 	if wasPreempted(s) && !achieved(c) {
-		notes = append(notes, waive(&command, until.Sub(began)))
+		notes = append(notes, waive(s, &command, until.Sub(began)))
 	} else {
 		notes, discounts = a.svc.billing.Charge(tx, s, &command, began, until)
 	}

@@ -63,7 +63,7 @@ func (svc *Service) tryAgain(tx *engine.Tx, s *store.Session, why string, veto s
 	now := tx.Now()
 	preempted := wasPreempted(s)
 	if preempted {
-		why, veto = "was preempted by an urgent job, and is neither counted nor charged", 0
+		why, veto = "was "+preemptionOf(s)+", and is neither counted nor charged", 0
 	}
 	s = tx.Change(s, func(s *store.Session) {
 		if s.NotBefore = now.Add(veto); preempted {
@@ -80,7 +80,7 @@ func (svc *Service) tryAgain(tx *engine.Tx, s *store.Session, why string, veto s
 		})
 	}
 	next := "next try at {start}"
-	if s.Plan.Queued && veto == 0 {
+	if s.Plan.Queued && veto == 0 || preempted && s.Plan.Start < now { // the latter: no executor takes work
 		next = "it is back in the queue"
 	}
 	return tx.Change(s, func(s *store.Session) {

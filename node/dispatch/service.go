@@ -55,6 +55,7 @@ func New(node *site.Node, audit *audit.Service, billing *billing.Service, record
 	}
 	booking.OnDue(svc.serve)
 	booking.OnPreempt(svc.preempt)
+	booking.OnDrain(svc.drain)
 	return svc, nil
 }
 

@@ -1,5 +1,5 @@
 // Package maintenance takes executors, or the whole node, out of service for a time: no new
-// work begins, what is booked then is moved, and what runs goes on.
+// work begins, what is booked then is moved, and what runs goes on unless it is to be stopped.
 package maintenance
 
 import (
@@ -46,8 +46,11 @@ type Closure struct {
 	Executor string    `json:"executor,omitempty"` // its name; absent: the whole node
 	From     time.Time `json:"from,omitzero"`      // absent: at once
 	To       time.Time `json:"to,omitzero"`        // absent: until somebody resumes
-	Reason   string    `json:"reason,omitempty"`
-	By       string    `json:"by,omitempty"` // who ordered it
+	// Stop has running sessions stopped and queued again, StopAfterSeconds after From.
+	Stop             bool   `json:"stop,omitzero"`
+	StopAfterSeconds int64  `json:"stopAfterSeconds,omitzero"`
+	Reason           string `json:"reason,omitempty"`
+	By               string `json:"by,omitempty"` // who ordered it
 }
 
 // Drained is the answer to an order to take no new work.
@@ -67,8 +70,9 @@ type Running struct {
 
 // Bounds of what is kept.
 const (
-	maxClosures = 100
-	maxReason   = 500 // bytes
+	maxClosures  = 100
+	maxReason    = 500         // bytes
+	maxStopAfter = 365 * 86400 // seconds
 )
 
 // Drain has an executor, or the whole node, take no new work for a time. The same again
@@ -92,6 +96,9 @@ func (svc *Service) Drain(ctx context.Context, caller identity.Caller, order Clo
 		if c.To != 0 && c.To <= c.From {
 			return &problem.Problem{Code: problem.CodeInvalid, Field: "/to", Detail: "it ends at " + ivoa.FormatInstant(order.To) + ", before it begins"}
 		}
+		if c.StopAt, err = stopAt(order, c); err != nil {
+			return err
+		}
 		if c.Executor, err = svc.named(tx, order.Executor); err != nil {
 			return err
 		}
@@ -108,6 +115,26 @@ func (svc *Service) Drain(ctx context.Context, caller identity.Caller, order Clo
 		return nil
 	})
 	return answer, err
+}
+
+// stopAt is when an order has running sessions stopped; 0: never.
+func stopAt(order Closure, c store.Closure) (scheduling.Instant, error) {
+	invalid := func(detail string) error {
+		return &problem.Problem{Code: problem.CodeInvalid, Field: "/stopAfterSeconds", Detail: detail}
+	}
+	switch after := order.StopAfterSeconds; {
+	case !order.Stop && after != 0:
+		return 0, invalid("a delay needs stop, too")
+	case !order.Stop:
+		return 0, nil
+	case after < 0 || after > maxStopAfter:
+		return 0, invalid("the delay before sessions are stopped must be between 0 and 365 days")
+	}
+	at := c.From.Add(scheduling.Span(order.StopAfterSeconds) * scheduling.Second)
+	if !c.Covers(at) {
+		return 0, invalid("the drain ends before sessions would be stopped")
+	}
+	return at, nil
 }
 
 // Resume has an executor, or the node, take work again.
@@ -167,6 +194,9 @@ func view(tx *engine.Tx, booking *booking.Service, c store.Closure) Closure {
 	view := Closure{Executor: booking.PoolName(tx, c.Executor), From: c.From.Time(), Reason: c.Reason, By: c.By}
 	if c.To != 0 {
 		view.To = c.To.Time()
+	}
+	if c.StopAt != 0 {
+		view.Stop, view.StopAfterSeconds = true, int64(c.StopAt.Sub(c.From)/scheduling.Second)
 	}
 	return view
 }

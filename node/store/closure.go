@@ -11,8 +11,10 @@ type Closure struct {
 	Executor identity.UUID      `json:"executor,omitzero"` // zero: the whole node
 	From     scheduling.Instant `json:"from"`
 	To       scheduling.Instant `json:"to,omitzero"` // 0: until somebody resumes
-	Reason   string             `json:"reason,omitzero"`
-	By       string             `json:"by"`
+	// StopAt is when running sessions are stopped and queued again; 0: they go on.
+	StopAt scheduling.Instant `json:"stopAt,omitzero"`
+	Reason string             `json:"reason,omitzero"`
+	By     string             `json:"by"`
 }
 
 // Covers reports whether an instant is within the time.

@@ -325,6 +325,8 @@ type Attempt struct {
 	Ended    bool               `json:"ended,omitzero"`   // nothing of it is running any more
 	// Protocol is the version that its executor spoke when it was given the work.
 	Protocol int `json:"protocol,omitzero"`
+	// Drained says that it was preempted for a drain, and not for an urgent job.
+	Drained bool `json:"drained,omitzero"`
 	// Checkpoints says that its executor saves and restores checkpoints.
 	Checkpoints bool `json:"checkpoints,omitzero"`
 	// Steps are those of a task that have begun. The last has no end while it runs.

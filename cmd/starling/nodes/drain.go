@@ -1,6 +1,8 @@
 package nodes
 
 import (
+	"errors"
+	"math"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -13,6 +15,7 @@ import (
 
 func NewDrain(a *cli.App) *cobra.Command {
 	var order maintenance.Closure
+	var after time.Duration
 	cmd := &cobra.Command{
 		Use:   "drain",
 		Short: "Stop taking new work, for maintenance",
@@ -23,11 +26,20 @@ Sessions that are booked for that time move to other executors, or wait until
 it is over. Sessions that already run continue. The command lists those that
 are expected to run into that time, and their users are told.
 
+With --stop, running sessions are stopped and go back into the queue: programs
+get SIGTERM and their grace period, and $STARLING_CHECKPOINT is saved for the
+next attempt. The stopped attempt is neither counted nor charged.
+
 starling resume ends it. A new starling drain replaces the one before.`,
 		Example: `  starling drain --reason "new disks"
+  starling drain --stop --after 10m
   starling drain --executor lab-7 --from "2026-12-24 18:00" --to "2026-12-27 08:00"`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			if after > 0 && !order.Stop {
+				return cli.Usage("--after says when --stop stops running sessions; add --stop")
+			}
+			order.StopAfterSeconds = int64(math.Ceil(after.Seconds()))
 			c, err := a.Connect()
 			if err != nil {
 				return err
@@ -35,6 +47,9 @@ starling resume ends it. A new starling drain replaces the one before.`,
 			drained, err := c.Drain(cmd.Context(), order)
 			if err != nil {
 				return err
+			}
+			if order.Stop && !drained.Stop {
+				return errors.New("the drain is in force, but this node is too old for --stop: running sessions continue")
 			}
 			if a.ForPrograms() {
 				return a.WriteDocument(drained)
@@ -44,7 +59,7 @@ starling resume ends it. A new starling drain replaces the one before.`,
 				cli.Say(a.Out, "no session is expected to run then")
 				return nil
 			}
-			cli.Say(a.Out, "these sessions are expected to run into that time; their users are told:")
+			cli.Say(a.Out, "%s; their users are told:", runningText(drained.Closure, a.Now()))
 			return a.WriteTable(runningTable(drained.Running, a), "")
 		},
 	}
@@ -52,6 +67,11 @@ starling resume ends it. A new starling drain replaces the one before.`,
 	f.StringVar(&order.Executor, "executor", "", "only the executor with this name")
 	f.Var(a.Time(&order.From, when.Forward), "from", `when it begins, in UTC: "2026-12-24 18:00", 18:00, 2h (default now)`)
 	f.Var(a.Time(&order.To, when.Forward), "to", "when it ends by itself, in UTC (default: with starling resume)")
+	f.BoolVar(&order.Stop, "stop", false, "also stop running sessions, and queue them again")
+	f.Func("after", "with --stop: the `duration` for which they may go on once the drain has begun: 10m, 2h", func(text string) (err error) {
+		after, err = when.Duration(text)
+		return err
+	})
 	f.StringVar(&order.Reason, "reason", "", "the reason, which users are told")
 	return cmd
 }
@@ -104,6 +124,17 @@ func closedText(c maintenance.Closure, now time.Time) string {
 		text += " until " + display.Instant(c.To, now)
 	}
 	return text
+}
+
+// runningText introduces the sessions that run into a drain.
+func runningText(c maintenance.Closure, now time.Time) string {
+	switch at := c.From.Add(time.Duration(c.StopAfterSeconds) * time.Second); {
+	case !c.Stop:
+		return "these sessions are expected to run into that time"
+	case at.After(now):
+		return "these sessions are stopped and queued again if they still run at " + display.Instant(at, now)
+	}
+	return "these sessions are stopped and queued again"
 }
 
 func runningTable(list []maintenance.Running, a *cli.App) *display.Table {
