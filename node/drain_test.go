@@ -304,3 +304,20 @@ func TestADelayOfADrainThatMakesNoSenseIsRefused(t *testing.T) {
 		assert.Empty(t, w.Maintenance().Closures(t.Context(), alice))
 	})
 }
+
+func TestAStoppedSessionWhoseLatestStartHasPassedFails(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := newWorld(t)
+		s := w.submit(alice, scheduling.Normal, request(8, anHour, between(time.Now(), time.Now().Add(time.Second))))
+		d := w.runNext()
+		_, err := w.Maintenance().Drain(t.Context(), operator, maintenance.Closure{Stop: true, StopAfterSeconds: 5})
+		require.NoError(t, err)
+		time.Sleep(10 * time.Second)
+		w.abandon(d, "")
+		w.keepAlive(5 * time.Minute)
+		assert.Equal(t, ivoa.SessionFailed, w.session(s).Phase, w.messages(s))
+		_, charged, held := w.ledger(s)
+		assert.Zero(t, charged)
+		assert.Empty(t, held)
+	})
+}

@@ -52,9 +52,7 @@ func TestAJobGoesOnFromItsCheckpointAfterAnUrgentJobAndADrain(t *testing.T) {
 	must("drain", "--stop", "--executor", "remote")
 	must("resume", "--executor", "process")
 	reaches("12")
-	explained := must("explain", id)
-	t.Log(explained)
-	assert.Contains(t, explained, "stopped for a drain")
+	assert.Contains(t, must("explain", id), "stopped for a drain")
 
 	g.Open()
 	n.await(id, "COMPLETED")

@@ -1,6 +1,8 @@
 package docker
 
 import (
+	"archive/tar"
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -234,6 +236,21 @@ func TestContainersRunAsWhomTheImageSays(t *testing.T) {
 		assert.Contains(t, content(t, done, "stdout"), "Uid:\t12345")
 	}
 	assert.Equal(t, "mine", content(t, done, "output/r.txt"))
+}
+
+func TestAnImagesUserCanChangeItsCheckpoint(t *testing.T) {
+	t.Parallel()
+	var archive bytes.Buffer
+	w := tar.NewWriter(&archive)
+	require.NoError(t, w.WriteHeader(&tar.Header{Name: "old", Mode: 0o600}))
+	require.NoError(t, w.Close())
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.Write(archive.Bytes()) }))
+	defer server.Close()
+	const dir = "/starling-checkpoint"
+	d := executortest.Despatch("a", executable(imageOf(t, "resumes", "USER 12345"), nil, "read:"+dir+"/old", "write:"+dir+"/old:x", "write:"+dir+"/new:x"))
+	d.Checkpoint = &despatch.Checkpoint{Restore: &despatch.Stage{Location: server.URL + "/checkpoint.tar"}}
+	done := perform(t, newBackend(t, t.TempDir()), d)
+	assert.Equal(t, despatch.Completed, done.Outcome, "%+v", done.Failure)
 }
 
 // Programs that share memory (multiprocessing, PyTorch, Ray) may share what is booked.

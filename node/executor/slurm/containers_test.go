@@ -89,6 +89,7 @@ func contained(runtime rootless.Runtime, members string) func(*Options, *despatc
 		o.Process.Containers = runtime
 		d.Sequence[0].Run.Executable = []byte(`{"kind": "` + container.Kind + `", ` + members + `}`)
 		d.Sequence[0].Run.Volumes = []despatch.Volume{{Path: "/results", Mode: despatch.ReadWrite}}
+		d.Checkpoint = &despatch.Checkpoint{}
 	}
 }
 
@@ -129,6 +130,10 @@ func testRuntime(t *testing.T, c *slurmtest.Cluster, runtime rootless.Runtime, h
 			members: here + `, "entrypoint": "sh", "command": ["-c", "pwd; echo $A $LANG $STARLING_CORES; echo kept >/results/file; exit 7"],
 				"environment": {"A": "a $HOME 'b'"}, "workdir": "/results/deep"`,
 			printed: "/results/deep\na $HOME 'b' images 2\n", exit: 7,
+		},
+		"Checkpoint": {
+			members: here + `, "command": ["sh", "-c", "echo $STARLING_CHECKPOINT >$STARLING_CHECKPOINT/a; cat $STARLING_CHECKPOINT/a"]`,
+			printed: "/starling-checkpoint\n",
 		},
 		"NoSuchProgram": {members: here + `, "command": ["nothing"]`, exit: 127, message: "the program can't be started: "},
 		"NoImage":       {members: `"image": {"locations": ["` + nowhere + `"]}`, exit: 125, message: "the image can't be had: " + nowhere + ": "},
