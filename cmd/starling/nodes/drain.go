@@ -36,7 +36,7 @@ starling resume ends it. A new starling drain replaces the one before.`,
   starling drain --executor lab-7 --from "2026-12-24 18:00" --to "2026-12-27 08:00"`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if after > 0 && !order.Stop {
+			if after != 0 && !order.Stop {
 				return cli.Usage("--after says when --stop stops running sessions; add --stop")
 			}
 			order.StopAfterSeconds = int64(math.Ceil(after.Seconds()))
@@ -68,10 +68,7 @@ starling resume ends it. A new starling drain replaces the one before.`,
 	f.Var(a.Time(&order.From, when.Forward), "from", `when it begins, in UTC: "2026-12-24 18:00", 18:00, 2h (default now)`)
 	f.Var(a.Time(&order.To, when.Forward), "to", "when it ends by itself, in UTC (default: with starling resume)")
 	f.BoolVar(&order.Stop, "stop", false, "also stop running sessions, and queue them again")
-	f.Func("after", "with --stop: the `duration` for which they may go on once the drain has begun: 10m, 2h", func(text string) (err error) {
-		after, err = when.Duration(text)
-		return err
-	})
+	f.DurationVar(&after, "after", 0, "with --stop: how long they may go on first: 10m, 2h")
 	f.StringVar(&order.Reason, "reason", "", "the reason, which users are told")
 	return cmd
 }
