@@ -19,11 +19,29 @@ type Booking struct {
 	Ran  scheduling.Span
 }
 
+// entry is a Booking as a tally keeps it. There can be a million, so they share their parties.
+type entry struct {
+	*Party
+	offered    bool
+	size       scheduling.Resources
+	slot, past scheduling.Window
+	ran        scheduling.Span
+}
+
+func (t *Tally) entryOf(b Booking) *entry {
+	p := t.parties[b.User]
+	if p == nil || p.Proposal != b.Proposal || p.Workflow != b.Workflow || !slices.Equal(p.Groups, b.Groups) {
+		party := b.Party
+		p, t.parties[b.User] = &party, &party
+	}
+	return &entry{p, b.Offered, b.Size, b.Slot, b.Past, b.Ran}
+}
+
 // pieces are what a booking has of cores' time.
-func (b Booking) pieces() []piece {
+func (e *entry) pieces() []piece {
 	return []piece{
-		{b.Size.Cores, b.Slot, b.Slot.End.Sub(b.Slot.Start)},
-		{b.Size.Cores, b.Past, b.Ran},
+		{e.size.Cores, e.slot, e.slot.End.Sub(e.slot.Start)},
+		{e.size.Cores, e.past, e.ran},
 	}
 }
 
@@ -32,7 +50,8 @@ func (b Booking) pieces() []piece {
 // are given the same rest of a quota.
 type Tally struct {
 	policy   *Policy
-	live     map[identity.UUID]Booking
+	live     map[identity.UUID]*entry
+	parties  map[string]*Party // the newest of each user
 	accounts map[Account]*account
 	spent    map[Account][]piece // of sessions at their end, as far as quotas look back
 }
@@ -41,7 +60,7 @@ type Tally struct {
 type account struct {
 	sessions, offers int64
 	size             scheduling.Resources
-	live             map[identity.UUID]struct{} // sessions
+	live             map[identity.UUID]struct{} // its sessions, if a quota counts its core hours
 }
 
 // piece is cores for a time, evenly spread over a window.
@@ -66,47 +85,60 @@ func (p piece) since(at scheduling.Instant) int64 {
 
 // NewTally returns an empty tally.
 func NewTally(p *Policy) *Tally {
-	return &Tally{policy: p, live: map[identity.UUID]Booking{}, accounts: map[Account]*account{}, spent: map[Account][]piece{}}
+	return &Tally{
+		policy: p, live: map[identity.UUID]*entry{}, parties: map[string]*Party{}, accounts: map[Account]*account{}, spent: map[Account][]piece{},
+	}
 }
 
 // Under has quotas count by another policy. What sessions at their end have used is forgotten:
 // it was kept as far as the old quotas wanted it.
 func (t *Tally) Under(p *Policy) {
 	t.policy, t.spent = p, map[Account][]piece{}
+	clear(t.accounts)
+	for id, e := range t.live {
+		t.count(id, e, 1)
+	}
 }
 
 // Put counts a session as it is now, in the place of how it was.
 func (t *Tally) Put(id identity.UUID, b Booking) {
 	t.Drop(id)
-	t.live[id] = b
-	t.count(id, b, 1)
+	e := t.entryOf(b)
+	t.live[id] = e
+	t.count(id, e, 1)
 }
 
 // Drop counts a session no more.
 func (t *Tally) Drop(id identity.UUID) {
-	if b, known := t.live[id]; known {
+	if e, known := t.live[id]; known {
 		delete(t.live, id)
-		t.count(id, b, -1)
+		t.count(id, e, -1)
 	}
 }
 
 // End counts a session no more but for its core hours, until its end.
 func (t *Tally) End(id identity.UUID, at scheduling.Instant) {
-	b, known := t.live[id]
+	e, known := t.live[id]
 	t.Drop(id)
-	if known && !b.Offered {
-		b.Slot.End = max(b.Slot.Start, min(b.Slot.End, at))
-		t.Spent(b)
+	if known && !e.offered {
+		e.slot.End = max(e.slot.Start, min(e.slot.End, at))
+		t.spend(e)
 	}
 }
 
 // Spent counts the core hours of a session that has come to its end.
-func (t *Tally) Spent(b Booking) {
-	for _, name := range b.accounts() {
-		if slices.ContainsFunc(t.policy.quotas, func(q Quota) bool { return q.CoreHours != nil && q.is(name) }) {
-			t.spent[name] = append(t.spent[name], b.pieces()...)
+func (t *Tally) Spent(b Booking) { t.spend(t.entryOf(b)) }
+
+func (t *Tally) spend(e *entry) {
+	for _, name := range e.accounts() {
+		if t.countsCoreHours(name) {
+			t.spent[name] = append(t.spent[name], e.pieces()...)
 		}
 	}
+}
+
+func (t *Tally) countsCoreHours(name Account) bool {
+	return slices.ContainsFunc(t.policy.quotas, func(q Quota) bool { return q.CoreHours != nil && q.is(name) })
 }
 
 // Forget drops what no quota looks back to any more.
@@ -120,17 +152,20 @@ func (t *Tally) Forget(now scheduling.Instant) {
 }
 
 // count adds a booking to its accounts, or takes it away.
-func (t *Tally) count(id identity.UUID, b Booking, sign int64) {
-	for _, name := range b.accounts() {
+func (t *Tally) count(id identity.UUID, e *entry, sign int64) {
+	for _, name := range e.accounts() {
 		a := t.accounts[name]
 		if a == nil {
-			a = &account{live: map[identity.UUID]struct{}{}}
+			a = &account{}
+			if t.countsCoreHours(name) {
+				a.live = map[identity.UUID]struct{}{}
+			}
 			t.accounts[name] = a
 		}
-		if b.Offered {
+		if e.offered {
 			a.offers += sign
 		} else {
-			a.take(id, b.Size, sign)
+			a.take(id, e.size, sign)
 		}
 		if a.sessions == 0 && a.offers == 0 {
 			delete(t.accounts, name)
@@ -143,7 +178,9 @@ func (a *account) take(id identity.UUID, size scheduling.Resources, sign int64) 
 	a.sessions += sign
 	if sign > 0 {
 		a.size = a.size.Add(size)
-		a.live[id] = struct{}{}
+		if a.live != nil {
+			a.live[id] = struct{}{}
+		}
 		return
 	}
 	a.size = a.size.Sub(size)
