@@ -79,8 +79,8 @@ func (in *input) span() scheduling.Span { return in.jobs[len(in.jobs)-1].submit.
 // demand is the number of cores that the jobs would keep busy if their work were spread evenly over the span.
 func (in *input) demand() float64 { return sum(in.work) / inSeconds(in.span()) }
 
-// divide shares cores among the sites in proportion to their work, with at least one each. All sites then have about
-// the same load, so a federation can gain only from bursts, not from sites that are too small for good.
+// divide shares cores among the sites in proportion to their work, with at least one each. Apart from rounding, all
+// sites then have the same load, so a federation gains from bursts rather than from sites that are always too small.
 func (in *input) divide(cores int64) ([]int64, error) {
 	if cores < int64(len(in.work)) {
 		return nil, fmt.Errorf("%d cores are too few for %d sites", cores, len(in.work))
