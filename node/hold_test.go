@@ -120,6 +120,14 @@ func TestPromise8TheQueueAndTheSharesShowOthersOnlyAsCounts(t *testing.T) {
 		assert.Equal(t, []string{"proposal:P-7", "proposal:P-7/user:carol"}, hers)
 		assert.Equal(t, []int{3, 2}, []int{shares.Accounts[0].Siblings, shares.Accounts[1].Siblings})
 		assert.InDelta(t, 1.0/6, shares.Accounts[1].Share, 1e-9)
+		_, shares = paths(auditor, 0)
+		used := 0.0
+		for _, a := range shares.Accounts {
+			if len(a.Path) == 1 {
+				used += a.Used
+			}
+		}
+		assert.InDelta(t, 1, used, 1e-9)
 		everybody, shares := paths(auditor, 4)
 		assert.Equal(t, []int{4, 1}, []int{len(everybody), shares.More})
 

@@ -23,7 +23,10 @@ type Standing struct {
 // Shares lists the accounts that have usage or jobs. Each is followed by its children, the best ranked first.
 func (s *Site) Shares(now Instant) []Standing {
 	o := s.newOrder(now)
-	total := s.usage(s.root, now).dominant(o.capacity)
+	total := 0.0 // not the root's usage, which is estimated as a whole and may be less than its parts
+	for _, a := range s.root.children {
+		total += s.usage(a, now).dominant(o.capacity)
+	}
 	var list []Standing
 	var visit func(*Account)
 	visit = func(parent *Account) {

@@ -119,7 +119,7 @@ func (svc *Service) fill(tx *engine.Tx, s *store.Session, q *offers.Inquiry, tri
 		Resources: d.Min, Start: now, Latest: now, End: now.Add(d.Total()),
 		Preparing: d.Preparing, Duration: d.Duration, Releasing: d.Releasing,
 	}
-	template, pairs := "{runs} runs, each of which is held and charged by itself", []string{"runs", strconv.Itoa(s.Array.Total)}
+	template, pairs := "{runs} runs, each of which is charged by itself", []string{"runs", strconv.Itoa(s.Array.Total)}
 	costs := ": about {price} {unit} for one, {total} {unit} for all"
 	if s.Array.Total == 1 {
 		template, pairs, costs = "one run, which is asked for when it can begin", nil, ": about {price} {unit}, as things are"
