@@ -8,7 +8,7 @@ import (
 // A Command is one thing that happened. The concrete types are [OpenAttempt],
 // [RecordUpdates], [StallAttempt], [CompleteAttempt], [AddNote], [PlaceHold],
 // [VoidHold], [Allocate], [EnrolOwner], [GrantAllowance], [ReturnAllowance],
-// [Correct], [Credit], [RevokeCertificate] and [RecordAudit].
+// [Correct], [Credit], [RevokeCertificate], [RecordAudit], and those of [Custody].
 type Command interface {
 	// Validate checks all that can be checked without the state. Encode and
 	// Apply call it; the error is a *Refusal of kind ErrInvalid.
@@ -32,6 +32,7 @@ type OpenAttempt struct {
 	Trace        Trace      `json:"trace,omitempty"` // of the request that accepted the session
 	Name         string     `json:"name,omitempty"`  // the session's; see namesSince
 	Size         Size       `json:"size,omitzero"`
+	Epoch        int        `json:"epoch,omitzero"` // of the session's Custody
 }
 
 // RecordUpdates adds what the executor reported, in order.

@@ -43,6 +43,12 @@ var ours = grammar{newest: Version, types: map[string]commandType{
 	"credit":             {1, decodeAs[Credit]},
 	"revoke-certificate": {2, decodeAs[RevokeCertificate]},
 	"record-audit":       {2, decodeAs[RecordAudit]},
+	"keep-session":       {custodySince, decodeAs[KeepSession]},
+	"move-session":       {custodySince, decodeAs[MoveSession]},
+	"close-session":      {custodySince, decodeAs[CloseSession]},
+	"note-session":       {custodySince, decodeAs[NoteSession]},
+	"end-session":        {custodySince, decodeAs[EndSession]},
+	"clear-notice":       {custodySince, decodeAs[ClearNotice]},
 }}
 
 // An updated command has fields that came after its type.

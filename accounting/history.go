@@ -34,7 +34,9 @@ type HistoryEntry struct {
 	Phase      Phase     `json:"phase"`
 	// Pending: some of it is known to the node that was asked, and not on record
 	// yet (see Provisional). No row says so.
-	Pending      bool       `json:"pending,omitzero"`
+	Pending bool `json:"pending,omitzero"`
+	// Superseded: the session was taken from the attempt's node, so the attempt neither counts nor is charged.
+	Superseded   bool       `json:"superseded,omitzero"`
 	Attempt      int        `json:"attempt"` // from 1
 	Node         NodeName   `json:"node"`
 	Executor     ExecutorID `json:"executor,omitempty"`
@@ -124,6 +126,9 @@ type Failure struct {
 	Retry       bool   `json:"retry"`
 	VetoSeconds int64  `json:"vetoSeconds,omitzero"` // do not try again for so long
 }
+
+// CodeSuperseded is the code of the failure that a superseded attempt has on record.
+const CodeSuperseded = 610
 
 // A Quality is one measure of how good the result is.
 type Quality struct {

@@ -24,7 +24,7 @@ func (t Trace) validate(subject string) error {
 const namesSince = exitCodesSince
 
 func (c OpenAttempt) needs() int {
-	if c.Size != (Size{}) {
+	if c.Size != (Size{}) || c.Epoch != 0 {
 		return sizesSince
 	}
 	if c.Name != "" {

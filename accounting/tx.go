@@ -23,6 +23,9 @@ type Tx interface {
 	// Put stores value under key, instead of any other. Both are copied or
 	// left alone by the caller until the transaction ends.
 	Put(key, value []byte) error
+
+	// Delete removes a key. That it isn't there is no error.
+	Delete(key []byte) error
 }
 
 // A Range is the keys k with From <= k < To. A nil To means no upper end.

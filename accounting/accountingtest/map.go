@@ -36,7 +36,7 @@ func (m *Map) Put(key, value []byte) error {
 	return nil
 }
 
-// Delete removes a key, which no command does: for tests of damaged states.
+// Delete is described at accounting.Tx.
 func (m *Map) Delete(key []byte) error {
 	delete(m.values, string(key))
 	m.stale = true

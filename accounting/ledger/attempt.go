@@ -13,7 +13,8 @@ import (
 type attemptHead struct {
 	accounting.HistoryEntry
 
-	Size accounting.Size `json:"size,omitzero"`
+	Size  accounting.Size `json:"size,omitzero"`
+	Epoch int             `json:"epoch,omitzero"`
 	// Digest is that of the completion, once there is one.
 	Digest string `json:"digest,omitempty"`
 	// Kept counts the rows of each type of update, Rows all of them.
@@ -75,7 +76,7 @@ func applyOpenAttempt(c accounting.OpenAttempt, s *state) (accounting.Result, er
 	if proposal := c.Owners.Proposal.ID; proposal != "" {
 		s.put(timedKey(nameKey(tagByProposal, string(proposal)), c.Time, raw), present)
 	}
-	return accounting.Result{}, s.putAttempt(&attemptHead{Size: c.Size, HistoryEntry: accounting.HistoryEntry{
+	return accounting.Result{}, s.putAttempt(&attemptHead{Size: c.Size, Epoch: c.Epoch, HistoryEntry: accounting.HistoryEntry{
 		HistoryRef: c.Ref, Session: c.Session, Name: c.Name, Phase: accounting.Despatched, Attempt: c.Attempt, Node: c.Node,
 		Executor: c.Executor, ExecutorName: c.ExecutorName, Owners: c.Owners, Period: c.Period, Trace: c.Trace,
 		Opened: c.Time, Updated: c.Time,
@@ -108,6 +109,9 @@ func applyCompleteAttempt(c accounting.CompleteAttempt, s *state) (accounting.Re
 			return accounting.Result{Duplicate: true}, nil
 		}
 		return accounting.Result{}, accounting.Conflict("attempt "+string(c.Ref), "it ended %s at %s with another report", h.Phase, h.Ended)
+	}
+	if err := s.supersede(h, &c); err != nil {
+		return accounting.Result{}, err
 	}
 	h.Phase, h.Digest, h.Ended, h.Updated = c.Outcome, digest, c.Time, c.Recorded
 	if h.Started == 0 {

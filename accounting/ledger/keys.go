@@ -34,6 +34,14 @@ const (
 	tagTrail        = 'r' // time, audit record   -> AuditRecord
 	tagTrailByUser  = 's' // user, time, audit record -> nothing
 	tagOverdraft    = 'v' // owner, period, resource, unit, hold or ref -> overdraftRow
+
+	tagCustody     = 'C' // session -> Custody
+	tagOrigin      = 'O' // session -> its request
+	tagByCustodian = 'I' // node, session -> nothing
+	tagByKeeper    = 'K' // node, session -> nothing
+	tagNotice      = 'N' // node, session -> epoch
+	tagArrayRun    = 'A' // array, run -> ArrayRun
+	tagRelocation  = 'R' // session -> Relocation
 )
 
 const nul = 0

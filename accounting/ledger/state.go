@@ -1,9 +1,11 @@
 package ledger
 
 import (
+	"bytes"
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"starling/accounting"
 )
@@ -73,7 +75,13 @@ func (b *Batch) apply(c accounting.Command) (accounting.Result, error) {
 // Flush writes what the commands have changed. The batch is not used after it.
 func (b *Batch) Flush() error {
 	for _, key := range slices.Sorted(maps.Keys(b.state.committed)) {
-		if err := b.tx.Put([]byte(key), b.state.committed[key]); err != nil {
+		var err error
+		if value := b.state.committed[key]; value == nil {
+			err = b.tx.Delete([]byte(key))
+		} else {
+			err = b.tx.Put([]byte(key), value)
+		}
+		if err != nil {
 			return fmt.Errorf("write state: %w", err)
 		}
 	}
@@ -82,8 +90,7 @@ func (b *Batch) Flush() error {
 
 // state is what one command reads and writes: what it has staged itself, over
 // what the commands before it in the batch have done, over the transaction. So a
-// command refused half-way leaves nothing behind. It only gets and puts: no
-// command needs to scan or delete.
+// command refused half-way leaves nothing behind. A nil value marks a deleted key.
 type state struct {
 	under     accounting.View
 	committed map[string][]byte
@@ -123,6 +130,18 @@ func (s *state) apply(c accounting.Command) (accounting.Result, error) {
 		return applyRevokeCertificate(c, s)
 	case accounting.RecordAudit:
 		return applyRecordAudit(c, s)
+	case accounting.KeepSession:
+		return applyKeepSession(c, s)
+	case accounting.MoveSession:
+		return applyMoveSession(c, s)
+	case accounting.CloseSession:
+		return applyCloseSession(c, s)
+	case accounting.NoteSession:
+		return applyNoteSession(c, s)
+	case accounting.EndSession:
+		return applyEndSession(c, s)
+	case accounting.ClearNotice:
+		return applyClearNotice(c, s)
 	}
 	return accounting.Result{}, fmt.Errorf("apply %T: it is no command of this package", c)
 }
@@ -138,6 +157,24 @@ func (s *state) get(key []byte) []byte {
 }
 
 func (s *state) put(key, value []byte) { s.staged[string(key)] = value }
+
+func (s *state) delete(key []byte) { s.staged[string(key)] = nil }
+
+// keys lists the keys with a prefix, in order.
+func (s *state) keys(prefix []byte) (keys [][]byte) {
+	for k := range s.under.Scan(accounting.Prefix(prefix)) {
+		keys = append(keys, bytes.Clone(k))
+	}
+	for _, newer := range []map[string][]byte{s.committed, s.staged} {
+		for k := range newer {
+			if strings.HasPrefix(k, string(prefix)) {
+				keys = append(keys, []byte(k))
+			}
+		}
+	}
+	slices.SortFunc(keys, bytes.Compare)
+	return slices.DeleteFunc(slices.CompactFunc(keys, bytes.Equal), func(k []byte) bool { return !s.has(k) })
+}
 
 func (s *state) has(key []byte) bool { return s.get(key) != nil }
 

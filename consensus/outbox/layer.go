@@ -10,8 +10,8 @@ import (
 
 // A layer is rows that stand over those of a state, hiding those with the same
 // keys. It is never changed: one with more rows is another, which shares what it
-// can with the first, so that readers need no lock. No command deletes, and so
-// no row says that one is gone.
+// can with the first, so that readers need no lock. A row whose value is nil
+// says that the key was deleted.
 type layer struct {
 	tiers []tier // the newest first, and each much longer than the one before it
 }
@@ -66,14 +66,14 @@ func (t tier) find(key []byte) (int, bool) {
 	return slices.BinarySearchFunc(t.rows, key, func(r row, key []byte) int { return bytes.Compare(r.key, key) })
 }
 
-// get finds the newest row with a key; nil if there is none.
-func (l layer) get(key []byte) []byte {
+// get finds the newest row with a key.
+func (l layer) get(key []byte) (value []byte, found bool) {
 	for _, t := range l.tiers {
 		if i, found := t.find(key); found {
-			return t.rows[i].value
+			return t.rows[i].value, true
 		}
 	}
-	return nil
+	return nil, false
 }
 
 // Layered is a layer over a state.
@@ -86,18 +86,22 @@ var _ accounting.Provisional = Layered{}
 
 // Get is described at accounting.View.
 func (l Layered) Get(key []byte) []byte {
-	if value := l.over.get(key); value != nil {
+	if value, found := l.over.get(key); found {
 		return value
 	}
 	return l.under.Get(key)
 }
 
 // Pending is described at accounting.Provisional.
-func (l Layered) Pending(key []byte) bool { return l.over.get(key) != nil }
+func (l Layered) Pending(key []byte) bool {
+	_, found := l.over.get(key)
+	return found
+}
 
 // Scan is described at accounting.View: it merges the two in order.
 func (l Layered) Scan(r accounting.Range) iter.Seq2[[]byte, []byte] {
-	return func(yield func(k, v []byte) bool) {
+	return func(visit func(k, v []byte) bool) {
+		yield := func(k, v []byte) bool { return v == nil || visit(k, v) }
 		w := l.over.walk(r)
 		above, more := w.next()
 		for k, v := range l.under.Scan(r) {
@@ -106,6 +110,9 @@ func (l Layered) Scan(r accounting.Range) iter.Seq2[[]byte, []byte] {
 					return
 				}
 				above, more = w.next()
+			}
+			if v == nil { // an empty value, not a deleted one
+				v = []byte{}
 			}
 			if more && bytes.Equal(above.key, k) {
 				v = above.value
@@ -201,3 +208,6 @@ func (w *writtenTier) Put(key, value []byte) error {
 	w.tier.add(key, value)
 	return nil
 }
+
+// Delete is described at accounting.Tx.
+func (w *writtenTier) Delete(key []byte) error { return w.Put(key, nil) }

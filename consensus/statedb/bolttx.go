@@ -20,6 +20,8 @@ func (t BoltTx) Get(key []byte) []byte { return t.Bucket.Get(key) }
 
 func (t BoltTx) Put(key, value []byte) error { return t.Bucket.Put(key, value) }
 
+func (t BoltTx) Delete(key []byte) error { return t.Bucket.Delete(key) }
+
 func (t BoltTx) Scan(r accounting.Range) iter.Seq2[[]byte, []byte] {
 	if r.Reverse {
 		return t.descend(r)
