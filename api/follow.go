@@ -35,6 +35,9 @@ func (s *Server) followOutput(v *web.Context, id identity.UUID, role string) err
 		case <-ctx.Done():
 			return f.breakOff(ctx, ctx.Err())
 		}
+		if s.proxy.Owner(id) != "" { // it has moved, and the client asks again
+			panic(http.ErrAbortHandler)
+		}
 		if ended, err = f.look(ctx); err != nil {
 			return f.breakOff(ctx, err)
 		}

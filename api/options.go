@@ -1,6 +1,7 @@
 package api
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -9,6 +10,8 @@ import (
 	"net/url"
 	"strings"
 	"time"
+
+	"starling/node/site"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -47,6 +50,8 @@ type Options struct {
 	Peers      proxy.Peers
 	Authorizer proxy.Authorizer
 	Mapping    Mapping
+	// Locate finds sessions that have moved; nil: each is at the node that made its UUID.
+	Locate func(context.Context, identity.UUID) site.Location
 	// BaseURL is what clients reach this node by, without a trailing slash:
 	// "https://broker.example.org". All URLs in answers begin with it.
 	BaseURL string

@@ -23,3 +23,9 @@ func (r *core) commandVersion() int {
 	}
 	return max(commonVersion(accounting.Version, r.Servers(), r.id, r.members()), r.state.Version())
 }
+
+// SharedVersion is the newest version of commands that all members know.
+func (r *Raft) SharedVersion() int { return r.commandVersion() }
+
+// SharedVersion is 0: no other node reads this log.
+func (l *Local) SharedVersion() int { return 0 }

@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"starling/consensus"
+	"starling/federation/identity"
 	"starling/node/arrays"
 	"starling/node/audit"
 	"starling/node/billing"
@@ -14,6 +15,7 @@ import (
 	"starling/node/engine"
 	"starling/node/explain"
 	"starling/node/filestore"
+	"starling/node/mobility"
 	"starling/node/offers"
 	"starling/node/recall"
 	"starling/node/record"
@@ -45,11 +47,12 @@ type Broker struct {
 	Billing  *billing.Service
 	Audit    *audit.Service
 
-	site    *site.Node
-	booking *booking.Service
-	arrays  *arrays.Service
-	steps   *steps.Service
-	recall  *recall.Service
+	site     *site.Node
+	booking  *booking.Service
+	arrays   *arrays.Service
+	mobility *mobility.Service
+	steps    *steps.Service
+	recall   *recall.Service
 
 	cancel context.CancelFunc
 	done   sync.WaitGroup
@@ -77,6 +80,9 @@ func New(ctx context.Context, options site.Options) (*Broker, error) {
 	}
 	b.site.Engine.Decide(func(tx *engine.Tx) {
 		if err = b.reload(tx); err != nil {
+			return
+		}
+		if err = b.mobility.DropMoved(ctx, tx); err != nil {
 			return
 		}
 		b.booking.NoteOutage(tx)
@@ -113,6 +119,7 @@ func assemble(node *site.Node) (*Broker, error) {
 	b.steps = steps.New(node, b.Sessions)
 	b.recall = recall.New(node, b.booking)
 	b.Explain = explain.New(node, b.booking, b.Record, b.Offers, b.Sessions)
+	b.mobility = mobility.New(node, b.booking, b.Offers, b.Sessions, b.arrays)
 	node.Engine.OnChange(b.changed)
 	if node.Metrics != nil {
 		b.registerGauges(node.Metrics)
@@ -135,6 +142,8 @@ func (b *Broker) start(ctx context.Context, uncompared scheduling.Instant) {
 	b.aside(b.StageOut.Run)
 	b.aside(b.steps.Run)
 	b.aside(b.recall.Run)
+	b.aside(b.mobility.Run)
+	b.aside(b.Staging.RunCopier)
 	b.aside(b.Staging.Run)
 	b.aside(b.Staging.RemoveCheckpoints)
 	b.aside(func(ctx context.Context) { b.runComparison(ctx, uncompared) })
@@ -155,6 +164,11 @@ func (b *Broker) Close() {
 	b.done.Wait()
 }
 
+// Locate says which node answers for a session, or for anything else that has a UUID.
+func (b *Broker) Locate(ctx context.Context, id identity.UUID) site.Location {
+	return b.site.Locate(ctx, id)
+}
+
 // changed keeps what follows from the sessions as they change.
 func (b *Broker) changed(tx *engine.Tx, was, is *store.Session) {
 	b.booking.Changed(tx, was, is)
@@ -162,6 +176,7 @@ func (b *Broker) changed(tx *engine.Tx, was, is *store.Session) {
 	b.StageOut.Changed(tx, was, is)
 	b.steps.Changed(tx, was, is)
 	b.recall.Changed(tx, was, is)
+	b.mobility.Changed(tx, was, is)
 	switch {
 	case was == nil:
 		b.site.Counts.Moved("", is.Phase)
@@ -169,7 +184,9 @@ func (b *Broker) changed(tx *engine.Tx, was, is *store.Session) {
 		b.site.Counts.Moved(was.Phase, is.Phase)
 	}
 	// Publishing a restored queue would keep all of it in memory until the transaction is durable.
-	if restored := was == nil && store.Dormant(is); !restored && newest(is) > newest(was) {
+	if restored := was == nil && store.Dormant(is); is.Custody.Gone {
+		tx.OnDurable(func() { b.site.Hub.Disconnect(is.ID) })
+	} else if !restored && newest(is) > newest(was) {
 		tx.OnDurable(func() { b.site.Hub.Publish(is) })
 	}
 }

@@ -33,6 +33,7 @@ func (b *Broker) reload(tx *engine.Tx) error {
 	b.arrays.Reset(tx)
 	b.StageOut.Reset(tx)
 	b.steps.Reset(tx)
+	b.mobility.Reset(tx)
 	var executors []*store.Executor
 	var kept []*store.Kept
 	var allowances map[accounting.BudgetID]store.Allowance

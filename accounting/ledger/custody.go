@@ -113,11 +113,19 @@ func (s *state) keepNew(c accounting.KeepSession) error {
 	if err := s.replaceCustody(nil, &c.Custody); err != nil || c.RunOf == "" {
 		return err
 	}
-	array, err := s.relocation(c.RunOf)
+	moved, err := s.relocation(c.RunOf)
 	if err != nil {
 		return err
 	}
-	if array != nil && array.Phase != "" || s.has(runKey(c.RunOf, c.Run)) {
+	array, err := s.custody(c.RunOf)
+	if err != nil {
+		return err
+	}
+	ended := moved != nil && moved.Phase != ""
+	if !ended && (array == nil || !array.Array || array.Owners.User.ID != c.Owners.User.ID) { // any user can name any array
+		return nil
+	}
+	if ended || s.has(runKey(c.RunOf, c.Run)) {
 		return s.close(accounting.CloseSession{Session: c.Session, Phase: cancelled, Reason: "its array has another run for this, or has ended", Time: c.Time})
 	}
 	return s.putJSON(runKey(c.RunOf, c.Run), accounting.ArrayRun{Session: c.Session})

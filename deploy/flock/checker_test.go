@@ -104,6 +104,9 @@ func (s *storm) fits(n *node, list []session) {
 	var starts []time.Time
 	for _, one := range list {
 		key := one.id()
+		if one.Waiting.Start == "estimated" { // it holds nothing
+			continue
+		}
 		if one.Phase == "OFFERED" {
 			if setOf[key] == "" {
 				continue

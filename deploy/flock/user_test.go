@@ -119,6 +119,7 @@ type session struct {
 	Compute struct {
 		Cores, Memory struct{ Min, Max int64 }
 	}
+	Waiting  struct{ Start string }
 	Schedule struct {
 		Preparing, Available, Releasing struct{ Start, Duration string }
 	}

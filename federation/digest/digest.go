@@ -130,6 +130,7 @@ type Known struct {
 	Node  identity.NodeName
 	Self  bool
 	Alive bool
+	Since time.Time // when it was last heard of, if it isn't alive; zero: nobody knows
 	// Age is how old the fast part is; Said, whether there is one.
 	Age  time.Duration
 	Said bool

@@ -26,7 +26,13 @@ const (
 	// PlacementHeader, the policy by which offers are ranked.
 	SetHeader       = "Starling-Offer-Set"
 	PlacementHeader = "Starling-Placement"
-	proposalHeader  = "Starling-Proposal"
+	// RestartHeader is "no" for a program that must not be started twice.
+	RestartHeader = "Starling-Restart"
+	// MoveHeader is MoveAuto or MoveNow, between nodes.
+	MoveHeader     = "Starling-Move"
+	MoveAuto       = "auto" // the node that asks chooses for its user, so the session may move later
+	MoveNow        = "now"  // the session waits elsewhere, and is to move
+	proposalHeader = "Starling-Proposal"
 	// PriorityHeader is the priority of a request, and SiteHeader lists the sites that may run it.
 	PriorityHeader = "Starling-Priority"
 	SiteHeader     = "Starling-Site"
@@ -44,6 +50,8 @@ type Peers struct {
 	// Base is this node's URL. It is what URLs in answers must begin with.
 	Base string
 	Now  func() time.Time
+	// Moved reports whether a session has left the node that made its UUID, so that others may answer for it. May be nil.
+	Moved func(identity.UUID) bool
 
 	crowd   crowd // of questions
 	listing crowd
@@ -56,6 +64,8 @@ type Question struct {
 	// Placement is the policy by which the user wants offers ranked.
 	Placement string
 	Priority  scheduling.Priority
+	// Auto, Moving and NoRestart set MoveHeader and RestartHeader.
+	Auto, Moving, NoRestart bool
 	// Sites are those that may run it; none: all. The site of a workflow needs them for its steps.
 	Sites []identity.NodeName
 	// Deadline is how long the answers may take.
@@ -149,6 +159,14 @@ func (p *Peers) ask(ctx context.Context, caller identity.Caller, q Question, wan
 	}
 	if q.Priority != scheduling.Normal {
 		header.Set(PriorityHeader, q.Priority.String())
+	}
+	if q.Moving {
+		header.Set(MoveHeader, MoveNow)
+	} else if q.Auto {
+		header.Set(MoveHeader, MoveAuto)
+	}
+	if q.NoRestart {
+		header.Set(RestartHeader, "no")
 	}
 	for _, site := range q.Sites {
 		header.Add(SiteHeader, string(site))

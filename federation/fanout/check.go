@@ -83,6 +83,7 @@ func content(c part) []byte {
 
 // checker looks at what one node answers.
 type checker struct {
+	moved  func(identity.UUID) bool // as Peers.Moved
 	node   identity.NodeName
 	base   string
 	now    time.Time
@@ -136,12 +137,21 @@ func decode(body []byte, into any) error {
 
 // identify reads a component's UUID, which must be of the node's own making, and new.
 func (c *checker) identify(component *ivoa.Component) (identity.UUID, error) {
+	id, err := c.distinct(component)
+	if err == nil && id.Owner() != c.node.Tag() {
+		err = errNotItsOwn()
+	}
+	return id, err
+}
+
+func errNotItsOwn() error { return fault(Wrong, "it answers with what belongs to another node") }
+
+// distinct reads a component's UUID, which must be new.
+func (c *checker) distinct(component *ivoa.Component) (identity.UUID, error) {
 	id, err := identity.ParseUUID(component.UUID())
 	switch {
 	case err != nil:
 		return id, fault(Broken, "a part of its answer has no UUID")
-	case id.Owner() != c.node.Tag():
-		return id, fault(Wrong, "it answers with what belongs to another node")
 	case c.seen[id]:
 		return id, fault(Wrong, "it uses a UUID twice")
 	}

@@ -25,7 +25,7 @@ func (p *Peers) Offers(ctx context.Context, caller identity.Caller, node identit
 	if err := decode(body, &answer); err != nil {
 		return nil, err
 	}
-	c := checker{node: node, base: p.Base, now: p.Now()}
+	c := checker{node: node, base: p.Base, now: p.Now(), moved: p.Moved}
 	found := make(map[identity.UUID]*ivoa.Session, len(answer.Offers))
 	for _, s := range answer.Offers {
 		id, err := c.session(s)
@@ -109,9 +109,12 @@ func (p *Peers) read(node identity.NodeName, id identity.UUID, body []byte) (*iv
 // session checks what a node says of a session of its own, which may have gone on
 // from an offer: whose it is, and that it leads nowhere else.
 func (c *checker) session(s *ivoa.Session) (identity.UUID, error) {
-	id, err := c.identify(&s.Component)
+	id, err := c.distinct(&s.Component)
 	if err != nil {
 		return id, err
+	}
+	if id.Owner() != c.node.Tag() && (c.moved == nil || !c.moved(id)) {
+		return id, errNotItsOwn()
 	}
 	if err := c.own(&s.Component, "/sessions/", id); err != nil {
 		return id, err

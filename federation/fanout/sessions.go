@@ -89,7 +89,7 @@ func (p *Peers) list(ctx context.Context, caller identity.Caller, list List, nod
 		case status != http.StatusOK:
 			return Listing{Err: refusal(status, body)}
 		}
-		c := checker{node: node, base: p.Base, now: p.Now()}
+		c := checker{node: node, base: p.Base, now: p.Now(), moved: p.Moved}
 		if l, err = c.listing(list, body); err != nil {
 			return Listing{Err: err}
 		}

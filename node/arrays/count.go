@@ -23,6 +23,8 @@ func (svc *Service) Changed(tx *engine.Tx, was, is *store.Session) {
 	}
 	switch {
 	case was == nil || is.Part.Of.IsZero():
+	case is.Custody.Gone: // it goes on at another node
+		svc.enqueue(tx, is.Part.Of)
 	case was.Phase == ivoa.SessionOffered && store.Accepted(is):
 		svc.begun(tx, is.Part.Of, string(is.Owners.User.ID), store.Run{ID: is.ID, Name: is.Part.Name, Made: tx.Now()})
 	case was.Live() && !is.Live():
@@ -113,6 +115,10 @@ func whyFailed(s *store.Session) string {
 func (svc *Service) ended(tx *engine.Tx, id, run identity.UUID, phase ivoa.SessionPhase, why string) {
 	s := arrayOf(tx, id)
 	if s == nil || s.Array.RunAt(run) < 0 {
+		return
+	}
+	if phase == ivoa.SessionCancelled && svc.replaceDuplicate(tx, s, s.Array.RunAt(run)) {
+		svc.enqueue(tx, id)
 		return
 	}
 	now := tx.Now()
@@ -210,7 +216,7 @@ func (svc *Service) reconciled(tx *engine.Tx, id identity.UUID, more bool) {
 		return
 	}
 	due := t.pausedUntil
-	if len(s.Array.After) > 0 || slices.ContainsFunc(s.Array.Running, svc.elsewhere) {
+	if len(s.Array.After) > 0 || slices.ContainsFunc(s.Array.Running, func(run store.Run) bool { return !isHere(tx, run) }) {
 		due = tx.Now().Add(observeEvery)
 	}
 	if at := store.CancelledAt(s); at > 0 { // those that can't be reached aren't besieged

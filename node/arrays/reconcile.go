@@ -1,6 +1,7 @@
 package arrays
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -67,8 +68,11 @@ func (svc *Service) advance(ctx context.Context, id identity.UUID) (more bool) {
 	return ask && svc.askFor(ctx, s, name)
 }
 
-// elsewhere reports whether another node has a run.
-func (svc *Service) elsewhere(run store.Run) bool { return run.ID.Owner() != svc.Name.Tag() }
+// isHere reports whether a session is live at this node.
+func isHere(tx *engine.Tx, run store.Run) bool {
+	s := tx.Session(run.ID)
+	return s != nil && !s.Custody.Gone
+}
 
 // mayAsk reports whether it is time to ask for another run.
 func (svc *Service) mayAsk(tx *engine.Tx, s *store.Session) bool {
@@ -88,6 +92,16 @@ func (svc *Service) mayAsk(tx *engine.Tx, s *store.Session) bool {
 // askFor asks for an array's next run, and accepts the best offer; it reports whether that was
 // to be had. The key makes it harmless to do it again, after a crash.
 func (svc *Service) askFor(ctx context.Context, s *store.Session, name string) bool {
+	if before, phase, found := svc.madeBefore(ctx, s, name); found {
+		svc.Engine.Decide(func(tx *engine.Tx) {
+			if now := arrayOf(tx, s.ID); now != nil {
+				if svc.taken(tx, now, before, s.Array.Made); phase != "" {
+					svc.ended(tx, s.ID, before.ID, phase, "")
+				}
+			}
+		})
+		return true
+	}
 	made, err := svc.accept(ctx, s, name)
 	if ctx.Err() != nil {
 		return false
@@ -130,7 +144,7 @@ func (svc *Service) accept(ctx context.Context, s *store.Session, name string) (
 	}
 	caller := s.Array.For.Caller()
 	caller.Trace, caller.Span = s.Accepted, s.Span
-	how := offers.Asking{Placement: s.Array.Placement, Sites: s.Sites, Priority: s.Priority, MayBeUrgent: s.Array.ByOperator}
+	how := offers.Asking{Placement: s.Array.Placement, Sites: s.Sites, Priority: s.Priority, MayBeUrgent: s.Array.ByOperator, NoRestart: s.Custody.NoRestart}
 	made, err := svc.sessions.Direct(ctx, caller, request, nil, "run "+strconv.Itoa(s.Array.Made)+" of "+s.ID.String(), how)
 	if err != nil {
 		return run, err
@@ -210,7 +224,7 @@ func (svc *Service) observe(ctx context.Context, id identity.UUID) (s *store.Ses
 	var runs []store.Run
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		if s = arrayOf(tx, id); s != nil {
-			runs = slices.DeleteFunc(slices.Clone(s.Array.Running), func(run store.Run) bool { return tx.Session(run.ID) != nil })
+			runs = slices.DeleteFunc(slices.Clone(s.Array.Running), func(run store.Run) bool { return isHere(tx, run) })
 		}
 	})
 	if s == nil || len(runs)+len(s.Array.After) == 0 {
@@ -271,21 +285,19 @@ func (svc *Service) preceded(tx *engine.Tx, id, before identity.UUID, phase ivoa
 // nodes have the record tells, which needs nobody's token.
 func (svc *Service) ends(ctx context.Context, s *store.Session, runs []store.Run) (ends map[identity.UUID]ivoa.SessionPhase, begun map[identity.UUID]bool) {
 	ends, begun = map[identity.UUID]ivoa.SessionPhase{}, map[identity.UUID]bool{}
-	var silent []store.Run
+	var others, silent []store.Run
 	for _, run := range runs {
-		if svc.elsewhere(run) {
-			continue
-		}
-		if own, err := svc.SessionOf(run.ID); err == nil && store.Terminal(own.Phase) {
+		own, err := svc.SessionOf(run.ID)
+		switch {
+		case err != nil || own.Custody.Gone:
+			others = append(others, run)
+		case store.Terminal(own.Phase):
 			ends[run.ID] = own.Phase
 		}
 	}
 	err := svc.Record.View(ctx, func(view accounting.View) error {
 		silent = silent[:0]
-		for _, run := range runs {
-			if !svc.elsewhere(run) {
-				continue
-			}
+		for _, run := range others {
 			phase, known, err := recorded(view, run.ID)
 			if err != nil {
 				return err
@@ -329,6 +341,12 @@ func lastAttempt(view accounting.View, id identity.UUID) ([]accounting.HistoryEn
 // recorded is in which phase a session has ended, by its hold, which its end settles; "": it
 // has not. Known is false where nothing was held.
 func recorded(view accounting.View, id identity.UUID) (phase ivoa.SessionPhase, known bool, err error) {
+	if moved, err := ledger.FindRelocation(view, id); moved != nil || err != nil { // its first hold says nothing
+		return ivoa.SessionPhase(cmp.Or(moved, new(accounting.Relocation)).Phase), true, err
+	}
+	if custody, err := ledger.FindCustody(view, id); custody != nil || err != nil {
+		return "", true, err
+	}
 	hold, err := ledger.FindHold(view, accounting.Everyone(), accounting.HoldID(id.String()))
 	switch {
 	case errors.Is(err, accounting.ErrNotFound):
@@ -362,11 +380,10 @@ func (svc *Service) ask(ctx context.Context, s *store.Session, id identity.UUID)
 	return there
 }
 
+// nodeOf returns the other node that has a session; false if it is this one, or none that is known.
 func (svc *Service) nodeOf(id identity.UUID) (identity.NodeName, bool) {
-	if svc.Network == nil {
-		return "", false
-	}
-	return svc.Network.Owner(id.Owner())
+	node := svc.Locate(context.Background(), id).Node
+	return node, node != "" && node != svc.Name
 }
 
 // cancelRest cancels the runs of an array that other nodes have, and one that was accepted here
@@ -383,9 +400,12 @@ func (svc *Service) cancelRest(ctx context.Context, s *store.Session) {
 		err := svc.cancel(ctx, s, run)
 		var fault *fanout.Fault
 		switch {
-		case err == nil && svc.elsewhere(run):
-			svc.Engine.Decide(func(tx *engine.Tx) { svc.ended(tx, s.ID, run.ID, ivoa.SessionCancelled, "") })
 		case err == nil:
+			svc.Engine.Decide(func(tx *engine.Tx) {
+				if !isHere(tx, run) { // else it is counted when it has stopped
+					svc.ended(tx, s.ID, run.ID, ivoa.SessionCancelled, "")
+				}
+			})
 		case errors.As(err, &fault) && fault.Status != 0: // it has answered, and may say yes to the next
 			left++
 		default:
@@ -402,14 +422,26 @@ var errNoNode = errors.New("no node of the federation has it")
 
 // cancel cancels a run of an array that was cancelled.
 func (svc *Service) cancel(ctx context.Context, s *store.Session, run store.Run) error {
-	if !svc.elsewhere(run) {
-		svc.Engine.Decide(func(tx *engine.Tx) { svc.cancelOwn(tx, run) })
+	here := false
+	svc.Engine.Decide(func(tx *engine.Tx) {
+		if here = isHere(tx, run); here {
+			svc.cancelOwn(tx, run)
+		}
+	})
+	at := svc.Locate(ctx, run.ID)
+	switch {
+	case here:
 		return nil
-	}
-	node, known := svc.nodeOf(run.ID)
-	if !known {
+	case at.Node == "":
 		return errNoNode
+	case at.Node == svc.Name || at.Lost: // it has ended here, or is cancelled in the record
+		_, err := svc.sessions.Update(ctx, s.Array.For.Caller(), run.ID, ivoa.SetPhase(ivoa.SessionCancelled), "")
+		if problem.Is(err, problem.CodeConflict) {
+			return nil
+		}
+		return err
 	}
+	node := at.Node
 	ctx, stop := context.WithTimeout(ctx, patience)
 	defer stop()
 	_, _, err := svc.Network.Cancel(ctx, s.Array.For.Caller(), node, run.ID)

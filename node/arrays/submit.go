@@ -75,12 +75,16 @@ func (svc *Service) Direct(ctx context.Context, caller identity.Caller, request 
 		for range documents.Walk(&request.Components) {
 			s.Components = append(s.Components, svc.Mint.New(s.Created))
 		}
-		return svc.submit(ctx, caller, q, s, set, key)
+		var origin []byte
+		if s.Custody.NoRestart, s.Custody.Kept = how.NoRestart, svc.KeepsSessions(); s.Custody.Kept {
+			origin, s.Custody.Fixed = site.EncodeOrigin(store.Origin{Request: set.Request, Sites: how.Sites}, svc.Name)
+		}
+		return svc.submit(ctx, caller, q, s, set, key, origin)
 	})
 }
 
 // submit asks for offers for the first run, and stores the array in the decision that makes them.
-func (svc *Service) submit(ctx context.Context, caller identity.Caller, q *offers.Inquiry, s *store.Session, set *store.OfferSet, key string) (*ivoa.Session, error) {
+func (svc *Service) submit(ctx context.Context, caller identity.Caller, q *offers.Inquiry, s *store.Session, set *store.OfferSet, key string, origin []byte) (*ivoa.Session, error) {
 	svc.offers.AskOthers(ctx, caller, q)
 	tried, _, err := svc.offers.Answer(ctx, caller, q, func(tx *engine.Tx, tried *store.OfferSet, sessions []*store.Session) {
 		if !tried.Yes() {
@@ -91,6 +95,9 @@ func (svc *Service) submit(ctx context.Context, caller identity.Caller, q *offer
 		s.OfferSet, s.AcceptKey = set.ID, key
 		tx.Store(func(disk *store.Tx) error { return disk.PutOfferSet(set) })
 		tx.Add(s)
+		if s.Custody.Kept {
+			svc.Keep(tx, s, origin)
+		}
 		svc.sessions.Remember(tx, caller, key, s.ID)
 		tx.Record(svc.audit.Allowed(audit.Event{Caller: caller, Action: audit.ActionDirect, Object: audit.Object("session", s.ID), Rule: audit.RuleOwner}))
 		svc.booking.CloseOffers(tx, tried, identity.UUID{}, ivoa.SessionRejected)
@@ -209,7 +216,7 @@ func (svc *Service) mayWaitFor(ctx context.Context, caller identity.Caller, id i
 	case ivoa.SessionFailed, ivoa.SessionCancelled:
 		return refuse("is " + string(before.Phase) + ", and what begins after it would never begin")
 	}
-	if id.Owner() != svc.Name.Tag() && (before.Array != nil || before.Repeats != nil) {
+	if _, elsewhere := svc.nodeOf(id); elsewhere && (before.Array != nil || before.Repeats != nil) {
 		return refuse("has several runs and is another site's: only a node of that site can wait for all of them")
 	}
 	return nil
@@ -218,7 +225,7 @@ func (svc *Service) mayWaitFor(ctx context.Context, caller identity.Caller, id i
 // find reads a session on behalf of the caller, wherever it is.
 func (svc *Service) find(ctx context.Context, caller identity.Caller, id identity.UUID) (*ivoa.Session, error) {
 	node, known := svc.nodeOf(id)
-	if id.Owner() == svc.Name.Tag() || !known {
+	if !known || svc.Locate(ctx, id).Lost {
 		return svc.sessions.Session(ctx, caller, id)
 	}
 	ctx, cancel := context.WithTimeout(ctx, patience)

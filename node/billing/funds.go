@@ -71,8 +71,8 @@ func (svc *Service) apart() scheduling.Instant {
 	return svc.Now().Add(-scheduling.SpanOf(age))
 }
 
-// A verdict is what limits mean for one estimate.
-type verdict struct {
+// A Verdict is what limits mean for one estimate.
+type Verdict struct {
 	Period    accounting.Period
 	hard      []accounting.BudgetID // of the period: a hold must be drawn from each
 	Short     *Shortage             // a hard limit forbids it
@@ -92,8 +92,8 @@ type Shortage struct {
 // where no limit is passed, then where soft ones are only. A session that
 // nobody's allocations speak of is charged in the semester of its start. Whoever
 // has a hard limit of some period has nothing outside of it.
-func (svc *Service) Weigh(tx *engine.Tx, f Funds, estimate []accounting.Quantity, at time.Time) verdict {
-	var best *verdict
+func (svc *Service) Weigh(tx *engine.Tx, f Funds, estimate []accounting.Quantity, at time.Time) Verdict {
+	var best *Verdict
 	for _, period := range f.periods(accounting.At(at)) {
 		v := svc.weighPeriod(tx, f, period, estimate, accounting.At(at))
 		if v.Short == nil && v.Overdrawn == nil {
@@ -132,8 +132,8 @@ func (f Funds) periods(at accounting.Instant) []accounting.Period {
 	return periods
 }
 
-func (svc *Service) weighPeriod(tx *engine.Tx, f Funds, period accounting.Period, estimate []accounting.Quantity, at accounting.Instant) verdict {
-	v := verdict{Period: period}
+func (svc *Service) weighPeriod(tx *engine.Tx, f Funds, period accounting.Period, estimate []accounting.Quantity, at accounting.Instant) Verdict {
+	v := Verdict{Period: period}
 	for _, q := range estimate {
 		covered := map[accounting.Owner]bool{}
 		for _, budget := range f.Budgets {
@@ -154,7 +154,7 @@ func (svc *Service) weighPeriod(tx *engine.Tx, f Funds, period accounting.Period
 // weighBudget notes what one budget means for a quantity. What the record has
 // granted to this node is there for it, even if it isn't credited yet because
 // another command is under way.
-func (svc *Service) weighBudget(tx *engine.Tx, v *verdict, f Funds, budget accounting.Budget, q accounting.Quantity) {
+func (svc *Service) weighBudget(tx *engine.Tx, v *Verdict, f Funds, budget accounting.Budget, q accounting.Quantity) {
 	left, err := budget.Left()
 	if err == nil && budget.Limit == accounting.Hard {
 		a := svc.allowance(tx, budget.BudgetID, f)

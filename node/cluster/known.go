@@ -97,6 +97,9 @@ func (c *Cluster) acquaint(ctx context.Context) time.Duration {
 		a.at = m.Server + " " + m.Raft
 		a.born = now.Add(-m.NoteAge)
 		a.Alive = m.State == membership.Alive && !c.revoked.excludes(m.Name, a.certificate)
+		if a.Since = m.Seen; a.Alive {
+			a.Since = time.Time{}
+		}
 		list = append(list, a)
 	}
 	next := c.slows.look(ctx, list)

@@ -37,10 +37,10 @@ func Default(dev bool) Config {
 		// Three beside this one are as good as all, where load is known to some seconds;
 		// a node that takes longer than two of them is one that users would wait for later.
 		Placement:  Placement{Policy: "balanced", Ask: 3, Deadline: 2 * time.Second, Offers: 8},
-		Scheduling: Scheduling{HalfLife: 7 * 24 * time.Hour, Short: Short{Within: 15 * time.Minute}},
+		Scheduling: Scheduling{HalfLife: 7 * 24 * time.Hour, Shares: []OwnerShare{}, Short: Short{Within: 15 * time.Minute}},
 		Sessions: Sessions{
 			Lease: time.Minute, LeaseMin: 10 * time.Second, LeaseMax: time.Hour,
-			Attempts: 3, Lapse: 2 * time.Hour, Grace: 30 * time.Second, OfferRetention: 24 * time.Hour,
+			Attempts: 3, Lapse: 2 * time.Hour, Takeover: 10 * time.Minute, Grace: 30 * time.Second, OfferRetention: 24 * time.Hour,
 		},
 		Uploads: Uploads{Space: 100 * GiB, Retention: 7 * 24 * time.Hour},
 		// What people have on their own machines. Larger data belong into an archive, from

@@ -220,6 +220,8 @@ type Sessions struct {
 	// How long a session that is due waits for an executor that is out of contact. After
 	// that, another executor of the node takes it over, or the session fails.
 	Lapse time.Duration `key:"lapse" min:"2m" max:"8760h"`
+	// How long a site may be unreachable before the others run its sessions.
+	Takeover time.Duration `key:"takeover" min:"10s" max:"8760h"`
 	// How long a program that is stopped, by a cancel or since its time is up, may
 	// go on after SIGTERM to save what it has: then it is killed.
 	Grace time.Duration `key:"grace" min:"1s" max:"10m"`

@@ -128,6 +128,7 @@ func (svc *Service) open(tx *engine.Tx, e *booking.Executor, s *store.Session) *
 		Node: accounting.NodeName(svc.Name), Executor: accounting.ExecutorID(e.ID.String()), ExecutorName: e.Registration.Name,
 		Owners: audit.OwnersOf(s), Period: svc.billing.Period(s), Time: accounting.Instant(tx.Now()), Trace: accounting.Trace(s.Accepted),
 		Name: text.Line(s.Name, mostNamed), Size: accounting.Size{Cores: s.Plan.Cores, Memory: s.Plan.Memory, GPUs: s.Plan.GPUs},
+		Epoch: s.Custody.Epoch,
 	})
 	return s
 }

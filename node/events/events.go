@@ -93,6 +93,16 @@ func (h *Hub) Publish(s *store.Session) {
 	}
 }
 
+// Disconnect ends all streams of a session, so that their readers ask again.
+func (h *Hub) Disconnect(id identity.UUID) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for l := range h.listeners[id] {
+		close(l.Events)
+	}
+	delete(h.listeners, id)
+}
+
 // Pass passes on events that are not kept.
 func (h *Hub) Pass(id identity.UUID, events []Event) {
 	h.mu.Lock()

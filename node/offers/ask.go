@@ -44,6 +44,12 @@ type Asking struct {
 	Priority scheduling.Priority
 	// MayBeUrgent says that the right to be urgent was checked for the array or workflow that the request is part of.
 	MayBeUrgent bool
+	// Auto says that the peer who asks will accept the best offer for its user, so the session may move later.
+	Auto bool
+	// Moving says that the request is for a session that waits elsewhere. It gets no room that the user's other offers hold.
+	Moving bool
+	// NoRestart says that the program must not be started twice.
+	NoRestart bool
 	// Heard, if not nil, is told what other sites say as each of them has, before the answer is
 	// put together; by several goroutines at once.
 	Heard func(SiteAnswer)
@@ -74,15 +80,18 @@ type Inquiry struct {
 
 	Priority scheduling.Priority
 
-	atOnce bool
-	set    identity.UUID // of the answer
-	policy placement.Policy
-	Asked  store.For           // by whom, where another node asks
-	plain  []byte              // the request as JSON, as it came; nil: no other node is asked
-	keeper identity.Tag        // of the node with the storage that is to be used again; zero: none
-	sites  []identity.NodeName // that may make offers; none: all
-	heard  func(SiteAnswer)    // is told of others' answers; nil: nobody is
-	Others others              // what other nodes say
+	atOnce  bool
+	moving  bool
+	custody store.Custody
+	origin  []byte
+	set     identity.UUID // of the answer
+	policy  placement.Policy
+	Asked   store.For           // by whom, where another node asks
+	plain   []byte              // the request as JSON, as it came; nil: no other node is asked
+	keeper  identity.Tag        // of the node with the storage that is to be used again; zero: none
+	sites   []identity.NodeName // that may make offers; none: all
+	heard   func(SiteAnswer)    // is told of others' answers; nil: nobody is
+	Others  others              // what other nodes say
 }
 
 // Inquire reads a request on behalf of a caller.
@@ -111,7 +120,8 @@ func (svc *Service) Inquire(ctx context.Context, caller identity.Caller, req *iv
 	missing = append(missing, unknown...)
 	var plain []byte
 	keeper := svc.keeperOf(req)
-	if svc.AsksOthers(caller) {
+	keeps := svc.KeepsSessions()
+	if svc.AsksOthers(caller) || keeps {
 		if plain, err = ivoa.Encode(ivoa.JSON, req); err != nil { // before what follows reads it, and changes it
 			return nil, err
 		}
@@ -124,6 +134,12 @@ func (svc *Service) Inquire(ctx context.Context, caller identity.Caller, req *iv
 		svc:    svc,
 		Parsed: *parsed, atOnce: how.AtOnce, set: svc.Mint.New(svc.Now()), policy: placed, Asked: asked, plain: plain, keeper: keeper, sites: how.Sites, heard: how.Heard, trace: caller.Trace,
 		Priority: how.Priority,
+	}
+	if q.moving = how.Moving; keeps {
+		q.prepareCustody(caller, plain, how)
+	}
+	if q.custody.Auto, q.custody.NoRestart = how.AtOnce || how.Auto, how.NoRestart; !svc.AsksOthers(caller) {
+		q.plain = nil
 	}
 	if !caller.Run.IsZero() {
 		q.Part.Of, q.Part.During = caller.Run.Session, caller.Run.Attempt
@@ -223,13 +239,14 @@ func (svc *Service) propose(tx *engine.Tx, caller identity.Caller, q *Inquiry) (
 		}
 		return set, nil, own.short
 	}
+	set.Origin = q.origin
 	svc.booking.OpenSet(tx, set)
 	return set, sessions, own.short
 }
 
 // holdShare is how much of a pool all offers together may hold.
 func (q *Inquiry) holdShare() float64 {
-	if q.atOnce {
+	if q.atOnce || q.moving {
 		return 0
 	}
 	return q.svc.Offers.HoldShare

@@ -54,7 +54,7 @@ func (svc *Service) AskOthers(ctx context.Context, caller identity.Caller, q *In
 	span.Count(tracing.Asked, len(nodes))
 	q.Others.answers = svc.Network.Ask(ctx, caller, fanout.Question{
 		Request: q.plain, Set: q.set, Placement: q.policy.Name(), Deadline: svc.Placement.Deadline, Wanted: q.wanted(), Heard: q.hear,
-		Priority: q.Priority, Sites: q.sites,
+		Priority: q.Priority, Sites: q.sites, Auto: q.custody.Auto, Moving: q.moving, NoRestart: q.custody.NoRestart,
 	}, nodes)
 	for i := range q.Others.answers {
 		q.leaveOld(&q.Others.answers[i])
@@ -96,6 +96,8 @@ func (q *Inquiry) ignoredBy(offer *ivoa.Session) string {
 	switch {
 	case offer.PartOf != q.Request.PartOf: // nobody would find the run there
 		return "the runs of arrays"
+	case q.custody.NoRestart && offer.Waiting == nil: // both came with one release
+		return "programs that must not run twice"
 	case offer.Priority != string(q.Priority):
 		return "the priority " + q.Priority.String()
 	case q.Kind == ivoa.KindWorkflow && len(q.sites) > 0 && offer.Waiting == nil: // both came with one release

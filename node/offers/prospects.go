@@ -116,6 +116,9 @@ func (at search) look(demand scheduling.Demand) (seen found) {
 		MaxOffers: at.offers,
 		Own:       sync.OnceValue(func() []scheduling.EntryID { return svc.booking.OwnGroups(at.tx, at.caller.User) }),
 	}
+	if at.moving { // or all sessions that move together would be offered the same slot
+		limits.Own = nil
+	}
 	who := svc.booking.Applicant(at.tx, booking.AccountPath(at.Owners), at.caller.User)
 	who.Priority, who.Interactive = at.Priority, at.interactive()
 	scheduler := svc.booking.Scheduler(at.tx)
@@ -138,6 +141,7 @@ func (at search) look(demand scheduling.Demand) (seen found) {
 		}
 		s, e, pool := at.offer(at.set, p), at.able[p.Candidate], at.pools[p.Candidate]
 		s.Queue, s.Data, s.TimeBound = queue, at.NeedsAt(e.Registration), who.MustReserve || at.timeBound(p)
+		s.Custody = at.custodyOf(s)
 		s.Plan.Pool, s.Plan.Simulated = pool.ID, e.Registration.Simulated
 		s.Plan.Earliest = billing.EarliestAtPrice(svc.Costs(), svc.billing.Work(at.tx, s), s.Plan, now)
 		s.Messages = append(s.Messages, at.remarks(s, e, pool)...)

@@ -9,6 +9,9 @@ import (
 // needSent objects to files that should have been sent to this node, and aren't here, or to
 // a node that nobody knows. What another node has, that one looks at.
 func (q *Inquiry) needSent(caller identity.Caller) {
+	if q.moving { // its keepers have them
+		return
+	}
 	object := func(template string, f ivoa.SentFile) {
 		q.Hopeless = true
 		q.Objections = append(q.Objections, ivoa.NewMessage(q.svc.Now().Time(), ivoa.LevelError, ivoa.MessageResourceNotFound,

@@ -86,3 +86,9 @@ func Reason(err error) string {
 	}
 	return ""
 }
+
+// Is reports whether an error is a problem with a code.
+func Is(err error, code Code) bool {
+	var p *Problem
+	return errors.As(err, &p) && p.Code == code
+}

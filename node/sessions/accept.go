@@ -17,6 +17,7 @@ import (
 	"starling/node/problem"
 	"starling/node/record"
 	"starling/node/store"
+	"starling/scheduling"
 )
 
 // Update changes a session as its owner asks. Of what the schema lets a client
@@ -40,6 +41,12 @@ func (svc *Service) Update(ctx context.Context, caller identity.Caller, id ident
 	}
 	if err := svc.Engine.Writable(); err != nil {
 		return nil, err
+	}
+	if s, err := svc.elsewhere(caller, permissionFor(phase), id); s != nil || err != nil {
+		if err != nil {
+			return nil, err
+		}
+		return svc.closeAbsent(ctx, caller, s, phase, key)
 	}
 	payers, err := svc.payersOf(caller, id, phase)
 	if err != nil {
@@ -193,20 +200,10 @@ func (svc *Service) accept(tx *engine.Tx, did audit.Event, s *store.Session, f b
 	if err := brought.lasts(s, plan); err != nil {
 		return nil, err
 	}
-	if err := svc.booking.OverQuota(tx, s, plan); err != nil {
-		return nil, err
-	}
 	if owner := string(s.Owners.User.ID); s.Kind == ivoa.KindWorkflow && did.Caller.User != owner {
 		return nil, problem.New(problem.CodeForbidden, "the engine of session %s asks on behalf of %s, who alone can accept it", s.ID, owner)
 	}
-	planned := *s
-	planned.Plan = plan
-	estimate := svc.billing.EstimateOf(tx, &planned)
-	verdict := svc.billing.Weigh(tx, f, estimate, plan.RunStart().Time())
-	if verdict.Short != nil {
-		return nil, verdict.Short.Refusal(now)
-	}
-	draws, spent, err := svc.billing.Draw(tx, f, verdict, estimate)
+	paid, err := svc.pay(tx, s, plan, f)
 	if err != nil {
 		return nil, err
 	}
@@ -215,19 +212,11 @@ func (svc *Service) accept(tx *engine.Tx, did audit.Event, s *store.Session, f b
 		return nil, problem.New(problem.CodeConflict, "the site has lost the capacity that this offer held (%v); ask again for new offers", err)
 	}
 	accepted := tx.Change(s, func(s *store.Session) {
-		s.Plan, s.Period, s.AcceptKey = plan, verdict.Period, brought.key
+		paid.apply(s, did.Caller, now)
+		s.AcceptKey, s.BringTokens = brought.key, brought.services
 		s.Accepted, s.Span = did.Caller.Trace, did.Caller.Span
-		s.Bringing, s.BringTokens = store.ToBring(s, now), brought.services
-		if verdict.Overdrawn != nil {
-			s.Messages = store.AppendMessage(s.Messages, verdict.Overdrawn.Message(now, ivoa.LevelWarn))
-		}
 		if why, waits := p.PendingReason(tx, s, now); waits {
 			s.Waits(why)
-		}
-		if s.Kind == ivoa.KindWorkflow {
-			owner := store.SubjectOf(did.Caller)
-			owner.Proposal = string(s.Owners.Proposal.ID)
-			s.For = &owner
 		}
 		store.Enter(s, ivoa.SessionAccepted, now)
 	})
@@ -235,13 +224,50 @@ func (svc *Service) accept(tx *engine.Tx, did audit.Event, s *store.Session, f b
 	if shared {
 		p.HoldRest(tx, set.User, set)
 	}
-	svc.billing.KeepAllowances(tx, spent...)
+	svc.billing.KeepAllowances(tx, paid.spent...)
 	svc.offers.Notify(tx, offers.Traced(did.Caller, svc.offers.Siblings(set, s.ID))...)
-	tx.Record(svc.billing.PlaceHold(accepted, estimate, draws, f, now), svc.audit.Allowed(did))
+	tx.Record(svc.billing.PlaceHold(accepted, paid.estimate, paid.draws, f, now), svc.audit.Allowed(did))
 	if brought.sealed != nil {
 		tx.Store(func(disk *store.Tx) error { return disk.PutCredentials(accepted.ID, brought.sealed) })
 	}
 	return svc.booking.Accepted(tx, accepted), nil
+}
+
+// payment is what accepting a plan takes of its payer's limits.
+type payment struct {
+	plan     store.Plan
+	verdict  billing.Verdict
+	estimate []accounting.Quantity
+	draws    []accounting.Draw
+	spent    []store.Allowance
+}
+
+// pay checks a plan against quotas and limits. It changes nothing.
+func (svc *Service) pay(tx *engine.Tx, s *store.Session, plan store.Plan, f billing.Funds) (paid payment, err error) {
+	if err := svc.booking.OverQuota(tx, s, plan); err != nil {
+		return paid, err
+	}
+	planned := *s
+	planned.Plan, paid.plan = plan, plan
+	paid.estimate = svc.billing.EstimateOf(tx, &planned)
+	if paid.verdict = svc.billing.Weigh(tx, f, paid.estimate, plan.RunStart().Time()); paid.verdict.Short != nil {
+		return paid, paid.verdict.Short.Refusal(tx.Now())
+	}
+	paid.draws, paid.spent, err = svc.billing.Draw(tx, f, paid.verdict, paid.estimate)
+	return paid, err
+}
+
+// apply makes the changes to a session that every acceptance makes.
+func (paid payment) apply(s *store.Session, by identity.Caller, now scheduling.Instant) {
+	s.Plan, s.Period, s.Bringing = paid.plan, paid.verdict.Period, store.ToBring(s, now)
+	if paid.verdict.Overdrawn != nil {
+		s.Messages = store.AppendMessage(s.Messages, paid.verdict.Overdrawn.Message(now, ivoa.LevelWarn))
+	}
+	if s.Kind == ivoa.KindWorkflow {
+		owner := store.SubjectOf(by)
+		owner.Proposal = string(s.Owners.Proposal.ID)
+		s.For = &owner
+	}
 }
 
 // reject gives an offer back. That is recorded only of another's.
@@ -256,21 +282,30 @@ func (svc *Service) reject(tx *engine.Tx, did audit.Event, s *store.Session) *st
 	return rejected
 }
 
-// cancelSession ends a session at once for its owner. Where an attempt is in
-// progress its executor is told to stop, and what it has is freed once it says
-// that it has stopped, or is taken for lost.
+// cancelSession ends a session at once for its owner.
 func (svc *Service) cancelSession(tx *engine.Tx, did audit.Event, s *store.Session) *store.Session {
-	running := svc.dispatch.Attempts(tx)[s.Attempt.Ref]
-	cancelled := tx.Change(s, func(s *store.Session) {
-		store.Enter(s, ivoa.SessionCancelled, tx.Now())
-		s.Messages = store.AppendMessage(s.Messages, ivoa.NewMessage(tx.Now().Time(), ivoa.LevelInfo, store.MessagePhase, "cancelled by {user}", "user", did.Caller.User))
-		if running != nil {
-			s.Attempt.Stop = despatch.StopCancelled
-		}
+	s = svc.stop(tx, s, func(s *store.Session) {
 		if s.Array != nil && did.Caller.User == s.Array.For.User { // her word is newer than what was kept of it
 			a := *s.Array
 			a.For, s.Array = store.SubjectOf(did.Caller), &a
 		}
+	}, "cancelled by {user}", "user", did.Caller.User)
+	tx.Record(svc.audit.Allowed(did))
+	return s
+}
+
+// stop makes a session CANCELLED, with a message, and edits it further. Where an attempt is in progress its executor is
+// told to stop, and what it has is freed once it says that it has stopped, or is taken for lost.
+func (svc *Service) stop(tx *engine.Tx, s *store.Session, edit func(*store.Session), template string, pairs ...string) *store.Session {
+	why := ivoa.NewMessage(tx.Now().Time(), ivoa.LevelInfo, store.MessagePhase, template, pairs...)
+	running := svc.dispatch.Attempts(tx)[s.Attempt.Ref]
+	cancelled := tx.Change(s, func(s *store.Session) {
+		store.Enter(s, ivoa.SessionCancelled, tx.Now())
+		s.Messages = store.AppendMessage(s.Messages, why)
+		if running != nil {
+			s.Attempt.Stop = despatch.StopCancelled
+		}
+		edit(s)
 		if s.Delivery != nil {
 			s.Delivery = nil
 			svc.booking.LeaveStorage(tx, s, s.Attempt.Executor)
@@ -281,17 +316,16 @@ func (svc *Service) cancelSession(tx *engine.Tx, did audit.Event, s *store.Sessi
 		// What was killed can't be taken back, a cancel that isn't durable is.
 		tx.OnDurable(func() {
 			svc.Engine.Decide(func(tx *engine.Tx) {
-				running.Order(tx, despatch.Stop{Reason: despatch.StopCancelled, Message: "cancelled by " + did.Caller.User, Deadline: running.StopBy(cancelled)})
+				running.Order(tx, despatch.Stop{Reason: despatch.StopCancelled, Message: why.Text, Deadline: running.StopBy(cancelled)})
 			})
 		})
 	case s.Delivery != nil:
 		tx.Record(svc.billing.VoidHold(s, tx.Now())...)
-		tx.Record(record.ResultsLost(s, tx.Now(), "cancelled by "+did.Caller.User))
+		tx.Record(record.ResultsLost(s, tx.Now(), why.Text))
 	case s.Array == nil: // else it has nothing booked
 		svc.booking.Release(tx, cancelled)
 		tx.Record(svc.billing.VoidHold(cancelled, tx.Now())...)
 	}
-	tx.Record(svc.audit.Allowed(did))
 	return cancelled
 }
 

@@ -61,7 +61,7 @@ func (svc *Service) may(caller identity.Caller, p permission, kind string, id id
 
 // Stored reads a session on behalf of a caller, as it is on the disk.
 func (svc *Service) Stored(caller identity.Caller, p permission, id identity.UUID) (*store.Session, error) {
-	s, err := svc.SessionOf(id)
+	s, err := svc.find(id)
 	if err != nil {
 		return nil, err
 	}
@@ -75,19 +75,22 @@ func (svc *Service) decided(ctx context.Context, caller identity.Caller, p permi
 	for {
 		found := false
 		err := svc.Engine.Do(ctx, func(tx *engine.Tx) error {
-			s := cmp.Or(tx.Session(id), ended)
+			s := cmp.Or(ownLive(tx, id), ended)
 			if found = s != nil; !found {
 				return nil
 			}
 			if _, err := svc.mine(caller, p, s); err != nil {
 				return err
 			}
+			if s.Absent != nil {
+				return errAbsent(s)
+			}
 			return decide(tx, s)
 		})
 		if found {
 			return err
 		}
-		if ended, err = svc.SessionOf(id); err != nil {
+		if ended, err = svc.find(id); err != nil {
 			return err
 		}
 	}
@@ -96,13 +99,33 @@ func (svc *Service) decided(ctx context.Context, caller identity.Caller, p permi
 // latest finds a session on behalf of a caller as it was last decided, which may not be
 // durable yet.
 func (svc *Service) latest(caller identity.Caller, p permission, id identity.UUID) (s *store.Session, err error) {
-	svc.Engine.Decide(func(tx *engine.Tx) { s = tx.Session(id) })
+	svc.Engine.Decide(func(tx *engine.Tx) { s = ownLive(tx, id) })
 	if s == nil {
-		if s, err = svc.SessionOf(id); err != nil {
+		if s, err = svc.find(id); err != nil {
 			return nil, err
 		}
 	}
 	return svc.mine(caller, p, s)
+}
+
+// ownLive returns a live session, unless another node has it by now.
+func ownLive(tx *engine.Tx, id identity.UUID) *store.Session {
+	if s := tx.Session(id); s != nil && !s.Custody.Gone {
+		return s
+	}
+	return nil
+}
+
+// elsewhere returns an absent session on behalf of a caller, and nil for any other.
+func (svc *Service) elsewhere(caller identity.Caller, p permission, id identity.UUID) (*store.Session, error) {
+	if svc.Network == nil {
+		return nil, nil
+	}
+	s, err := svc.latest(caller, p, id)
+	if err != nil || s.Absent == nil {
+		return nil, err
+	}
+	return s, nil
 }
 
 // mine hands a session on to a caller who may have it.
@@ -126,6 +149,9 @@ func (svc *Service) offerSet(caller identity.Caller, id identity.UUID) (set *sto
 			s, err := tx.Session(offer)
 			if err != nil {
 				return err
+			}
+			if s != nil && s.Custody.Gone { // its own document says how it stands
+				s.Phase, s.Messages = ivoa.SessionAccepted, s.Messages[:len(s.Messages)-1]
 			}
 			if s != nil {
 				sessions = append(sessions, s)

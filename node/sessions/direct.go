@@ -104,7 +104,7 @@ func (svc *Service) madeBefore(ctx context.Context, caller identity.Caller, key 
 	}); err != nil || id.IsZero() {
 		return nil, err
 	}
-	if id.Owner() != svc.Name.Tag() {
+	if at := svc.Locate(ctx, id); at.Node != svc.Name && !at.Lost {
 		return svc.takeAgain(ctx, caller, id, key)
 	}
 	made, err := svc.Session(ctx, caller, id)

@@ -17,12 +17,19 @@ func (svc *Service) Events(ctx context.Context, caller identity.Caller, id ident
 	if err != nil {
 		return nil, err
 	}
+	if s.Absent != nil {
+		return svc.absentEvents(ctx, s, after), nil
+	}
 	// Listen before it is read, so that nothing falls between what is stored and what
 	// comes.
 	live := svc.Hub.Listen(s.ID)
 	if s, err = svc.SessionOf(s.ID); err != nil {
 		svc.Hub.Leave(s.ID, live)
 		return nil, err
+	}
+	if s.Custody.Gone { // just now
+		svc.Hub.Leave(s.ID, live)
+		return svc.Events(ctx, caller, id, after)
 	}
 	var past []events.Event
 	for _, step := range s.Trail {

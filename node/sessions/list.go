@@ -2,6 +2,7 @@ package sessions
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -41,7 +42,8 @@ func Merge(lists []Stretch, limit int) (all Stretch) {
 			all.Rest = one.Rest
 		}
 	}
-	slices.SortFunc(all.Sessions, func(x, y Listed) int { return bytes.Compare(y.ID[:], x.ID[:]) })
+	slices.SortStableFunc(all.Sessions, func(x, y Listed) int { return bytes.Compare(y.ID[:], x.ID[:]) })
+	all.Sessions = slices.CompactFunc(all.Sessions, func(x, y Listed) bool { return x.ID == y.ID }) // one that is moving
 	if older := slices.IndexFunc(all.Sessions, func(s Listed) bool { return bytes.Compare(s.ID[:], all.Rest[:]) < 0 }); older >= 0 {
 		all.Sessions = all.Sessions[:older]
 	}
@@ -64,18 +66,25 @@ func (s Stretch) page(messages []ivoa.Message) SessionPage {
 }
 
 // othersSessions lists what other nodes have, and says of which ones that is missing.
-func (svc *Service) othersSessions(ctx context.Context, caller identity.Caller, filter SessionFilter, before identity.UUID, limit int) (lists []Stretch, messages []ivoa.Message) {
+func (svc *Service) othersSessions(ctx context.Context, caller identity.Caller, user string, filter SessionFilter, before identity.UUID, limit int) (lists []Stretch, messages []ivoa.Message) {
 	now := svc.Now().Time()
 	missing := func(node identity.NodeName, level ivoa.Level, reason string) {
 		messages = append(messages, ivoa.NewMessage(now, level, MessageMissing, "the sessions of {site} are missing: {reason}", "site", string(node), "reason", reason))
 	}
 	var nodes []identity.NodeName
+	absent := []identity.NodeName{""}
 	for _, k := range svc.Network.Known() {
 		switch {
 		case k.Self:
 		case k.Alive:
 			nodes = append(nodes, k.Node)
+		case svc.KeepsSessions() && !k.Since.IsZero():
+			absent = append(absent, k.Node)
+			messages = append(messages, ivoa.NewMessage(now, ivoa.LevelWarn, MessageMissing,
+				"{site} is unreachable since {since}: its sessions have their last known phase, and those that had ended are missing",
+				"site", string(k.Node), "since", ivoa.FormatInstant(k.Since)))
 		default:
+			absent = append(absent, k.Node)
 			missing(k.Node, ivoa.LevelWarn, "it can't be reached at the moment")
 		}
 	}
@@ -84,6 +93,8 @@ func (svc *Service) othersSessions(ctx context.Context, caller identity.Caller, 
 			level := ivoa.LevelWarn
 			if fanout.IsFault(answer.Err, fanout.Refused) { // by its rules, and not by accident
 				level = ivoa.LevelInfo
+			} else {
+				absent = append(absent, answer.Node)
 			}
 			missing(answer.Node, level, answer.Err.Error())
 			svc.Log.InfoContext(ctx, "a node is left out of a list of sessions", "node", answer.Node, "reason", answer.Err, "cause", errors.Unwrap(answer.Err))
@@ -92,6 +103,14 @@ func (svc *Service) othersSessions(ctx context.Context, caller identity.Caller, 
 		one := Stretch{Rest: answer.Rest}
 		for i, s := range answer.Sessions {
 			one.Sessions = append(one.Sessions, Listed{answer.IDs[i], s})
+		}
+		lists = append(lists, one)
+	}
+	for _, node := range absent {
+		one, err := svc.absentSessions(ctx, caller, user, node, filter, before, limit)
+		if err != nil {
+			svc.Log.WarnContext(ctx, "sessions can't be listed from the record", "node", node, "error", err)
+			missing(cmp.Or(node, "sites that they move between"), ivoa.LevelWarn, "the record can't be read")
 		}
 		lists = append(lists, one)
 	}

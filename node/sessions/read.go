@@ -119,8 +119,8 @@ func (svc *Service) Sessions(ctx context.Context, caller identity.Caller, filter
 	if filter.Here || !svc.offers.AsksOthers(caller) {
 		return own.page(nil), nil
 	}
-	others, messages := svc.othersSessions(ctx, caller, filter, before, limit)
-	return Merge(append(others, own), limit).page(messages), nil
+	others, messages := svc.othersSessions(ctx, caller, user, filter, before, limit)
+	return Merge(append([]Stretch{own}, others...), limit).page(messages), nil
 }
 
 // ownSessions lists what this node has; user "" is everybody.

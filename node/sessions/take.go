@@ -115,8 +115,8 @@ func (svc *Service) takeAgain(ctx context.Context, caller identity.Caller, id id
 	if svc.Network == nil {
 		return nil, gone
 	}
-	node, known := svc.Network.Owner(id.Owner())
-	if !known {
+	node := svc.Locate(ctx, id).Node
+	if node == "" {
 		return nil, gone
 	}
 	ctx, cancel := context.WithTimeout(ctx, takePatience)

@@ -47,6 +47,8 @@ type Record interface {
 	Barrier(ctx context.Context) error
 	// Status is where the record stands.
 	Status() consensus.Status
+	// SharedVersion is the newest version of commands that all members of a shared log know; 0: it isn't shared.
+	SharedVersion() int
 	// Err is why nothing more is recorded, nil while all is well.
 	Err() error
 }
@@ -73,6 +75,8 @@ type Options struct {
 	// asked, and how offers are ranked.
 	Network   Network
 	Placement config.Placement
+	// Delegated judges by this site's configuration a user for whom another node vouches; nil: no node's word is taken.
+	Delegated func(identity.Subject) (identity.Caller, error)
 	// Areas are the directories from which files at file:// locations are
 	// served. What an executor reports elsewhere is not.
 	Areas []string

@@ -23,6 +23,9 @@ func (n *Node) SessionOf(id identity.UUID) (s *store.Session, err error) {
 
 // RequestOf reads what was asked when a session was offered.
 func (n *Node) RequestOf(s *store.Session) (*ivoa.ExecutionRequest, error) {
+	if s.Absent != nil {
+		return DecodeRequest(&store.OfferSet{ID: s.ID, Request: s.Absent.Request})
+	}
 	var set *store.OfferSet
 	if err := n.Store.View(func(tx *store.Tx) (err error) {
 		set, err = tx.OfferSet(s.OfferSet)

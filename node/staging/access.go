@@ -19,10 +19,13 @@ func (svc *Service) sender(caller identity.Caller) (string, error) {
 }
 
 // borrower is for whom another node may read a file: the owner of a session that was
-// accepted there and has not ended, by its hold in the record.
+// accepted there and has not ended, by its hold in the record; or of one whose uploads it keeps.
 func (svc *Service) borrower(ctx context.Context, peer identity.NodeName, hold string) (user string, err error) {
 	if svc.node.UserFiles == nil {
 		return "", errNoFiles
+	}
+	if user := svc.keeperOf(ctx, peer, hold); user != "" {
+		return user, nil
 	}
 	owners, err := svc.record.Holder(ctx, peer, hold)
 	return string(owners.User.ID), err

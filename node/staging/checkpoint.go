@@ -90,6 +90,9 @@ func (svc *Service) releaseCheckpoint(tx *engine.Tx, was, is *store.Session) {
 	if was == nil || was.Checkpoint == is.Checkpoint || svc.node.UserFiles == nil {
 		return
 	}
+	if is.Custody.Gone { // its new site fetches the archive from here
+		return
+	}
 	f, found := checkpointFile(was)
 	if !found {
 		return

@@ -68,7 +68,7 @@ func (svc *Service) bring(ctx context.Context, s *store.Session, f ivoa.SentFile
 	if _, found := svc.node.UserFiles.Touch(file, f.SHA256); found {
 		return nil
 	}
-	if identity.NodeName(f.Node) == svc.node.Name || svc.node.Network == nil {
+	if identity.NodeName(f.Node) == svc.node.Name && s.Custody.Epoch == 0 || svc.node.Network == nil {
 		return problem.New(problem.CodeGone, "file %q is not at node %s any more: it was sent too long before the session was accepted", f.Name, f.Node)
 	}
 	return svc.await(ctx, svc.transferOf(s, f))
@@ -76,8 +76,8 @@ func (svc *Service) bring(ctx context.Context, s *store.Session, f ivoa.SentFile
 
 // transferOf gets a file that a session's user has sent to another node.
 func (svc *Service) transferOf(s *store.Session, f ivoa.SentFile) *borrowing {
-	file, hold := blob.OfUser(string(s.Owners.User.ID), f.SHA256), string(store.HoldOf(s))
-	return &borrowing{file: file, name: f.Name, from: f.Node, get: func(ctx context.Context) error { return svc.fetch(ctx, file, f, hold) }}
+	file := blob.OfUser(string(s.Owners.User.ID), f.SHA256)
+	return &borrowing{file: file, name: f.Name, from: f.Node, get: func(ctx context.Context) error { return svc.fetchAnywhere(ctx, file, f, s) }}
 }
 
 // await has a file fetched, and waits a while for it.
@@ -168,10 +168,10 @@ func (svc *Service) begun(file blob.File) int64 {
 	return max(0, svc.node.UserFiles.Received(file)-1)
 }
 
-// fetch gets a file that was sent to another node, from where an earlier transfer ended.
-func (svc *Service) fetch(ctx context.Context, file blob.File, f ivoa.SentFile, hold string) error {
+// fetch gets an upload from another node, from where an earlier transfer ended.
+func (svc *Service) fetch(ctx context.Context, file blob.File, node identity.NodeName, f ivoa.SentFile, hold string) error {
 	from := svc.begun(file)
-	body, total, err := svc.node.Network.SentFile(ctx, identity.NodeName(f.Node), fanout.SentFile{Hold: hold, SHA256: f.SHA256, From: from})
+	body, total, err := svc.node.Network.SentFile(ctx, node, fanout.SentFile{Hold: hold, SHA256: f.SHA256, From: from})
 	if err != nil {
 		return err
 	}
@@ -203,7 +203,7 @@ func (svc *Service) Sweep(ctx context.Context) {
 		return
 	}
 	kept := map[blob.File]bool{}
-	coming := map[blob.File]*borrowing{} // in no order, so that none waits for ever behind others
+	coming := map[blob.File]*borrowing{}
 	svc.node.Engine.Decide(func(tx *engine.Tx) {
 		for _, s := range tx.Resident() {
 			for _, f := range sentFiles(s) {
@@ -218,18 +218,14 @@ func (svc *Service) Sweep(ctx context.Context) {
 			}
 		}
 	})
-	for _, t := range coming {
-		if _, found := svc.node.UserFiles.Touch(t.file, t.file.Name); found || svc.node.Network == nil {
-			continue
-		}
-		soon, cancel := context.WithTimeout(ctx, time.Second)
-		svc.begin(soon, t)
-		full := soon.Err() != nil
-		cancel()
-		if full { // all places are taken: the next sweep does it
-			break
-		}
+	if err := svc.allCopies(ctx, coming); err != nil {
+		svc.node.Log.Error("no uploads are removed: the record can't tell which this node keeps for others", "error", err)
+		return
 	}
+	for file := range coming {
+		kept[file] = true
+	}
+	svc.fetchMissing(ctx, coming)
 	// Files bear the system's time, not the broker's.
 	before := time.Now().Add(-svc.node.UserFileLimits.Retention)
 	if err := svc.node.UserFiles.Expire(before, func(owner identity.UUID, sha256 string) bool {

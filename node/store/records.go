@@ -19,6 +19,8 @@ type OfferSet struct {
 	// Request is what was asked, as JSON of package ivoa, with every reference
 	// by name made good.
 	Request []byte `json:"request,omitempty"`
+	// Origin is the encoded Origin of sessions that can move.
+	Origin []byte `json:"origin,omitempty"`
 	// For is whose question this answers, where another node has put it.
 	For For `json:"for,omitzero"`
 	// Elsewhere are the offers that other nodes have made, best first.
@@ -102,8 +104,11 @@ type Session struct {
 	TimeBound   bool                `json:"timeBound,omitzero"`   // the site's rules allow it at certain times only, so it is never queued
 	Held        bool                `json:"held,omitzero"`        // it doesn't start until it is released
 	// HeldByOperator says that only an operator can release it.
-	HeldByOperator bool `json:"heldByOperator,omitzero"`
-	Front          bool `json:"front,omitzero"` // an operator has moved it to the front of the queue
+	HeldByOperator bool    `json:"heldByOperator,omitzero"`
+	Front          bool    `json:"front,omitzero"` // an operator has moved it to the front of the queue
+	Custody        Custody `json:"custody,omitzero"`
+	// Absent is set in a session that was read from the record.
+	Absent *Absence `json:"-"`
 	// Outlook is set in the copy of a queued session that a reader gets.
 	Outlook *Outlook `json:"-"`
 

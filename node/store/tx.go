@@ -145,7 +145,7 @@ func (tx sessionRows) PutSession(s *Session) error {
 	if err := tx.put(bucketSessions, s.ID[:], s); err != nil {
 		return err
 	}
-	if err := tx.Bucket(bucketOwners).Put(ownerKey(string(s.Owners.User.ID), s.ID), indexed(s)); err != nil {
+	if err := tx.index(s); err != nil {
 		return err
 	}
 	if Terminal(s.Phase) && s.Delivery == nil {
@@ -157,6 +157,15 @@ func (tx sessionRows) PutSession(s *Session) error {
 		return tx.Bucket(bucketLive).Put(s.ID[:], nil)
 	}
 	return tx.Bucket(bucketLive).Delete(s.ID[:])
+}
+
+// index keeps a session's entry in the list of its user's. One that another node has is listed there.
+func (tx sessionRows) index(s *Session) error {
+	key := ownerKey(string(s.Owners.User.ID), s.ID)
+	if s.Custody.Gone {
+		return tx.Bucket(bucketOwners).Delete(key)
+	}
+	return tx.Bucket(bucketOwners).Put(key, indexed(s))
 }
 
 // Live reports whether something is still to happen to the session: it is not

@@ -19,11 +19,13 @@ import (
 	"starling/accounting"
 	"starling/api/internal/connect"
 	"starling/api/internal/web"
+	"starling/federation/backoff"
 	"starling/federation/identity"
 	"starling/federation/line"
 	"starling/federation/tracing"
 	"starling/node/cluster"
 	"starling/node/record"
+	"starling/node/site"
 )
 
 // A request for what another node owns is passed on to it, on behalf of the caller,
@@ -50,6 +52,8 @@ type Proxy struct {
 	Node       identity.NodeName
 	Peers      Peers // nil: this node is alone
 	Authorizer Authorizer
+	// Locate finds sessions that have moved; nil: everything is at the node that made its UUID.
+	Locate     func(context.Context, identity.UUID) site.Location
 	Connectors *connect.Handlers
 	Broker     recordReader
 	Federation memberList    // nil: this node is alone
@@ -88,19 +92,38 @@ func (s *Proxy) OwnerOf(v *web.Context) identity.NodeName {
 	if err != nil {
 		return ""
 	}
-	return s.Owner(id)
+	if at := s.locate(id); !at.Lost || !answeredFromRecord(v.Path()) {
+		return at.Node
+	}
+	return ""
 }
 
-// Owner is the other node that has what bears a UUID; "" if there is none.
+// answeredFromRecord reports whether any node answers a request about a session whose own node is lost.
+func answeredFromRecord(path string) bool {
+	return path == "/sessions/:uuid" || path == "/sessions/:uuid/events" || path == ExplanationPath || strings.HasSuffix(path, TaskPath)
+}
+
+// Owner is the other node that answers for what bears a UUID; "" if there is none, or the record does.
 func (s *Proxy) Owner(id identity.UUID) identity.NodeName {
-	if s.Peers == nil || id.Owner() == s.Node.Tag() {
-		return ""
+	if at := s.locate(id); !at.Lost {
+		return at.Node
 	}
-	owner, known := s.Peers.Owner(id.Owner())
-	if !known || owner == s.Node {
-		return ""
+	return ""
+}
+
+// locate finds the other node that has what bears a UUID. Its name is "" if there is none.
+func (s *Proxy) locate(id identity.UUID) (at site.Location) {
+	switch {
+	case s.Peers == nil:
+	case s.Locate != nil:
+		at = s.Locate(context.Background(), id)
+	case id.Owner() != s.Node.Tag():
+		at.Node, _ = s.Peers.Owner(id.Owner())
 	}
-	return owner
+	if at.Node == s.Node {
+		return site.Location{}
+	}
+	return at
 }
 
 // Serve leads a request to the node that owns what it is about.
@@ -231,7 +254,37 @@ func (p *proxiedRequest) begin() {
 	ctx, p.span = tracing.Call(ctx, method, route, string(p.Owner))
 	ctx, cancel := context.WithCancelCause(ctx)
 	p.ctx, p.slow = ctx, time.AfterFunc(p.patience, func() { cancel(errSlow) })
-	p.end = func() { p.slow.Stop(); cancel(nil); done(); p.span.FailWith(p.failed); p.span.End() }
+	stop := p.followOwner(cancel)
+	p.end = func() {
+		stop()
+		p.slow.Stop()
+		cancel(nil)
+		done()
+		p.span.FailWith(p.failed)
+		p.span.End()
+	}
+}
+
+// ownerCheck is how often a stream about a session is checked for whether its node still has the session.
+const ownerCheck = time.Second
+
+// followOwner ends a stream about a session when its node is lost or has it no more. A connection to a site that is cut
+// off would stay silent for minutes. The client then asks again.
+func (p *proxiedRequest) followOwner(cancel context.CancelCauseFunc) (stop func()) {
+	id, err := identity.ParseUUID(p.Param("uuid"))
+	if p.form != asStream || p.proxy.Locate == nil || err != nil {
+		return func() {}
+	}
+	ctx, done := context.WithCancel(p.ctx)
+	var watching sync.WaitGroup
+	watching.Go(func() {
+		for backoff.Sleep(ctx, ownerCheck) {
+			if p.proxy.Owner(id) != p.Owner {
+				cancel(errSlow)
+			}
+		}
+	})
+	return func() { done(); watching.Wait() }
 }
 
 // movingReader puts the end of patience off while a body moves.

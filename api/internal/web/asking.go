@@ -31,6 +31,15 @@ func (v *Context) Asking() (how offers.Asking, err error) {
 			return how, err
 		}
 	}
+	switch restart := strings.ToLower(strings.Join(header[fanout.RestartHeader], ", ")); restart {
+	case "", "yes", "no":
+		how.NoRestart = restart == "no"
+	default:
+		return how, Invalid(fanout.RestartHeader, "want yes or no")
+	}
+	if move := header.Get(fanout.MoveHeader); v.Peer != "" {
+		how.Auto, how.Moving = move == fanout.MoveAuto, move == fanout.MoveNow
+	}
 	if set := header.Get(fanout.SetHeader); set != "" && v.Peer != "" {
 		if how.For, err = identity.ParseUUID(set); err != nil {
 			return how, Invalid(fanout.SetHeader, err.Error())

@@ -1,10 +1,15 @@
 package daemon
 
 import (
+	"context"
+
+	"starling/accounting"
+	"starling/accounting/ledger"
 	"starling/federation/digest"
 	"starling/federation/fanout"
 	"starling/federation/identity"
 	"starling/node/cluster"
+	"starling/node/config"
 	"starling/node/site"
 )
 
@@ -20,7 +25,7 @@ func networkOf(o Options, shared *record, known *trust) site.Network {
 		return nil
 	}
 	peers, authorizer := otherNodes(o.Config, shared.cluster, known)
-	return network{&fanout.Peers{Transport: peers, Authorizer: authorizer, Base: o.Config.URL, Now: o.Now}, shared.cluster}
+	return network{&fanout.Peers{Transport: peers, Authorizer: authorizer, Base: o.Config.URL, Now: o.Now, Moved: shared.moved}, shared.cluster}
 }
 
 // Owner is described at node.Network.
@@ -28,3 +33,23 @@ func (n network) Owner(tag identity.Tag) (identity.NodeName, bool) { return n.cl
 
 // Known is described at node.Network.
 func (n network) Known() []digest.Known { return n.cluster.Known() }
+
+// moved reports whether a session has left the node that made its UUID.
+func (r *record) moved(id identity.UUID) (moved bool) {
+	_ = r.log.View(context.Background(), func(view accounting.View) error { // without the record, nothing has
+		relocation, err := ledger.FindRelocation(view, id)
+		moved = relocation != nil
+		return err
+	})
+	return moved
+}
+
+type delegatedFunc = func(identity.Subject) (identity.Caller, error)
+
+// delegatedBy judges the users of sessions that move here. A node that takes only issuers' tokens gets none.
+func delegatedBy(c config.Config, known *trust) delegatedFunc {
+	if c.Auth.Delegation == "exchange" {
+		return nil
+	}
+	return known.Delegated
+}

@@ -162,7 +162,7 @@ func Open(ctx context.Context, o Options) (_ *Node, err error) {
 	if err != nil {
 		return nil, err
 	}
-	broker, err := startBroker(o, sessions, n.shared, networkOf(o, n.shared, known), tokens, catalogues, engines, spans.Tracer(), metrics, stops)
+	broker, err := startBroker(o, sessions, n.shared, networkOf(o, n.shared, known), delegatedBy(c, known), tokens, catalogues, engines, spans.Tracer(), metrics, stops)
 	if err != nil {
 		return nil, err
 	}
@@ -262,7 +262,7 @@ func openStore(c config.Config, now func() time.Time, metrics prometheus.Registe
 const reserve = 1 << 30
 
 // startBroker starts the broker.
-func startBroker(o Options, sessions *store.Store, shared *record, others site.Network, tokens *credentials.Keeper, catalogues *catalogue.Finder, engines *workflow.Site, tracer *tracing.Tracer, metrics prometheus.Registerer, stops *stack) (*node.Broker, error) {
+func startBroker(o Options, sessions *store.Store, shared *record, others site.Network, delegated delegatedFunc, tokens *credentials.Keeper, catalogues *catalogue.Finder, engines *workflow.Site, tracer *tracing.Tracer, metrics prometheus.Registerer, stops *stack) (*node.Broker, error) {
 	c := o.Config
 	terms, err := termsOf(c)
 	if err != nil {
@@ -309,7 +309,7 @@ func startBroker(o Options, sessions *store.Store, shared *record, others site.N
 		Capacity: terms.Capacity,
 		BuiltIn:  append([]string{}, c.Executors...),
 		Offers:   c.Offers, Sessions: c.Sessions, Site: c.Site, StorageElements: c.StorageElements, Transfers: c.TransferSite(), Costs: terms.Costs, Policy: terms.Policy, Areas: areas, Connect: c.Connect,
-		Network: others, Placement: c.Placement, Scheduling: c.Scheduling,
+		Network: others, Delegated: delegated, Placement: c.Placement, Scheduling: c.Scheduling,
 		Uploads: sent, UploadRetention: c.Uploads.Retention, Credentials: tokens, Cache: kept, Catalogues: catalogues, Workflows: engines, Notebooks: notebooks, UserFiles: own, UserFileLimits: c.UserFiles,
 		Results: c.Results, Rucio: rucioTargets(o), Outbound: outbound.Options{Allow: c.Outbound.Ranges(), AllowPrivate: c.Dev, Now: o.Now},
 		Home: home, Stores: c.Stores, Software: openSoftware(o, tokens, stops), RunRetention: c.Executor.Process.OutputRetention,
@@ -343,7 +343,7 @@ func newServer(o Options, broker *node.Broker, engines *workflow.Site, shared *r
 		Warnings: warnings,
 	}
 	if shared.cluster != nil {
-		options.Federation, options.Mapping = shared.cluster, known
+		options.Federation, options.Mapping, options.Locate = shared.cluster, known, broker.Locate
 		options.Peers, options.Authorizer = otherNodes(c, shared.cluster, known)
 	}
 	return api.New(options)

@@ -1,0 +1,72 @@
+package arrays
+
+import (
+	"context"
+
+	"starling/accounting"
+	"starling/accounting/ledger"
+	"starling/api/ivoa"
+	"starling/federation/identity"
+	"starling/node/documents"
+	"starling/node/engine"
+	"starling/node/problem"
+	"starling/node/sessions"
+	"starling/node/site"
+	"starling/node/store"
+)
+
+// Adopt takes over an array whose node is lost. It begins at the first run again, and finds those that were made in the record.
+func (svc *Service) Adopt(ctx context.Context, described *store.Session, request []byte, news string) error {
+	s := new(*described)
+	set := &store.OfferSet{User: string(s.Owners.User.ID), Offers: []identity.UUID{s.ID}, Request: request}
+	decoded, err := site.DecodeRequest(set)
+	if err != nil {
+		return err
+	}
+	return svc.Engine.Do(ctx, func(tx *engine.Tx) error {
+		now := tx.Now()
+		if tx.Session(s.ID) != nil {
+			return problem.New(problem.CodeUnavailable, "its earlier copy here hasn't ended yet")
+		}
+		set.ID, set.Created, set.Expires = svc.Mint.New(now), now, now
+		s.OfferSet, s.Plan = set.ID, s.Plan.StartingAt(now)
+		for range documents.Walk(&decoded.Components) {
+			s.Components = append(s.Components, svc.Mint.New(now))
+		}
+		sessions.Arrive(s, news, tx)
+		tx.Store(func(disk *store.Tx) error { return disk.PutOfferSet(set) })
+		tx.Add(s)
+		svc.Keep(tx, s, nil)
+		return nil
+	})
+}
+
+// madeBefore returns the run of a name that the record has for an array which has moved; false if there is none.
+func (svc *Service) madeBefore(ctx context.Context, s *store.Session, name string) (run store.Run, ended ivoa.SessionPhase, found bool) {
+	if s.Custody.Epoch == 0 {
+		return run, "", false
+	}
+	// Without the record the run is made again, and the record then closes one of the two.
+	_ = svc.Record.View(ctx, func(view accounting.View) error {
+		made, err := ledger.FindRun(view, accounting.SessionID(s.ID.String()), name)
+		if made != nil {
+			run, ended = store.Run{Name: name, Made: svc.Now()}, ivoa.SessionPhase(made.Phase)
+			run.ID, err = identity.ParseUUID(string(made.Session))
+			found = err == nil
+		}
+		return err
+	})
+	return run, ended, found
+}
+
+// replaceDuplicate has an array that has moved follow the run that the record counts, if its lost node made that one
+// while this node made another. It reports whether it did.
+func (svc *Service) replaceDuplicate(tx *engine.Tx, s *store.Session, at int) bool {
+	own := s.Array.Running[at]
+	counted, _, found := svc.madeBefore(context.Background(), s, own.Name)
+	if !found || counted.ID == own.ID {
+		return false
+	}
+	change(tx, s, func(_ *store.Session, a *store.Array) { a.Running[at] = counted })
+	return true
+}

@@ -1,0 +1,198 @@
+package mobility
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"starling/accounting"
+	"starling/api/ivoa"
+	"starling/federation/backoff"
+	"starling/federation/identity"
+	"starling/federation/text"
+	"starling/node/booking"
+	"starling/node/offers"
+	"starling/node/problem"
+	"starling/node/site"
+	"starling/node/store"
+	"starling/scheduling"
+)
+
+// request is a session's request, ready to be asked again.
+type request struct {
+	caller identity.Caller
+	body   *ivoa.ExecutionRequest
+	how    offers.Asking
+	// limit is the most that it may cost; nil if the request has a limit of its own, which every offer keeps.
+	limit *store.Amount
+	// unknown is why this site doesn't take the user; nil if it does.
+	unknown error
+}
+
+// vouchFor is how long a node speaks for a user whose login has ended: she has accepted the session, and this is for it alone.
+const vouchFor = time.Hour
+
+// requestOf rebuilds the request of a session that can move.
+func (svc *Service) requestOf(k *site.Kept) (r request, err error) {
+	s := k.Described
+	if r.body, err = site.DecodeRequest(&store.OfferSet{ID: s.ID, Request: k.Origin.Request}); err != nil {
+		return r, err
+	}
+	if r.body.Schedule == nil {
+		r.body.Schedule = new(ivoa.RequestSchedule)
+	}
+	if r.body.Schedule.Requested == nil {
+		r.body.Schedule.Requested = new(ivoa.RequestedSchedule)
+	}
+	// It may have been extended, and sites have different defaults. A workflow without a duration gets more as it needs it.
+	if s.Kind != ivoa.KindWorkflow || r.body.Schedule.Requested.Duration != "" {
+		r.body.Schedule.Requested.Duration = store.Duration(s.Plan.Duration)
+	}
+	r.how = offers.Asking{Placement: k.Origin.Placement, Sites: k.Origin.Sites, Priority: s.Priority, NoRestart: s.Custody.NoRestart}
+	if !slices.ContainsFunc(r.body.Costs, limitsPrice) {
+		price := store.Price(s.Costs)
+		price.Value = max(price.Value, s.Custody.Accepted)
+		r.limit = &price
+	}
+	r.caller = k.Origin.Subject.Caller()
+	if !r.caller.Subject.Expires.IsZero() {
+		r.caller.Subject.Expires = svc.Now().Time().Add(vouchFor)
+	}
+	if own, err := svc.ownCaller(r.caller); err != nil {
+		r.unknown = err
+	} else {
+		r.caller = own
+	}
+	r.caller.Trace = s.Accepted
+	return r, nil
+}
+
+func limitsPrice(cost ivoa.CostItem) bool {
+	float, is := cost.(*ivoa.FloatCost)
+	return is && float.Type == ivoa.CostMonetary && float.Max != nil
+}
+
+// ownCaller judges a user by this site's configuration, as if another node asked on her behalf.
+func (svc *Service) ownCaller(asked identity.Caller) (identity.Caller, error) {
+	if svc.Delegated == nil {
+		return asked, fmt.Errorf("%s takes no other node's word for a user", svc.Name)
+	}
+	caller, err := svc.Delegated(asked.Subject)
+	switch {
+	case err != nil:
+		return asked, fmt.Errorf("%s doesn't take %s: %w", svc.Name, asked.User, err)
+	case caller.User != asked.User:
+		return asked, fmt.Errorf("%s knows %s by another name", svc.Name, asked.User)
+	case asked.Proposal != "" && asked.Proposal != caller.Proposal && !slices.Contains(caller.Proposals, asked.Proposal) && !caller.Has(identity.RoleOperator):
+		return asked, fmt.Errorf("%s doesn't let %s charge proposal %s", svc.Name, asked.User, asked.Proposal)
+	}
+	caller.Proposal = asked.Proposal
+	return caller, nil
+}
+
+// affordable reports whether the session may cost so much. Prices in two currencies can't be compared.
+func (r request) affordable(costs []store.Amount) bool {
+	const rounding = 1e-9
+	price := store.Price(costs)
+	return r.limit == nil || price.Value == 0 || price.Unit == r.limit.Unit && price.Value <= r.limit.Value*(1+rounding)
+}
+
+// bestBid asks the living sites that a session may run at, except some.
+func (svc *Service) bestBid(ctx context.Context, k *site.Kept, except []identity.NodeName, refuse func(offers.Bid) string) (best *offers.Bid, why string, err error) {
+	r, err := svc.requestOf(k)
+	if err != nil {
+		return nil, "", err
+	}
+	named := r.how.Sites
+	r.how.Sites = slices.DeleteFunc(svc.Living(), func(node identity.NodeName) bool {
+		return slices.Contains(except, node) || len(named) > 0 && !slices.Contains(named, node) || node == svc.Name && r.unknown != nil
+	})
+	if len(r.how.Sites) == 0 {
+		return nil, "no other site that may run it can be reached", nil
+	}
+	best, why, err = svc.offers.BestBid(ctx, r.caller, r.body, r.how, func(bid offers.Bid) string {
+		if price := store.Price(bid.Costs); !r.affordable(bid.Costs) {
+			return fmt.Sprintf("%s costs %s %s, and %s %s were accepted", bid.Node, booking.PriceOf(price.Value), price.Unit, booking.PriceOf(r.limit.Value), r.limit.Unit)
+		}
+		return refuse(bid)
+	})
+	if problem.Is(err, problem.CodeInvalid) || problem.Is(err, problem.CodeForbidden) {
+		return nil, problem.Reason(err), nil
+	}
+	return best, why, err
+}
+
+func (svc *Service) move(k *site.Kept, to identity.NodeName, set identity.UUID, reason string) accounting.MoveSession {
+	move := accounting.MoveSession{Session: k.Session, Epoch: k.Epoch, To: accounting.NodeName(to), Reason: line(reason), Time: accounting.Instant(svc.Now())}
+	if !set.IsZero() {
+		move.OfferSet = set.String()
+	}
+	return move
+}
+
+func line(reason string) string { return text.Line(reason, accounting.MaxNoteBytes) }
+
+// retries spaces out the attempts to place sessions that have no node.
+type retries map[identity.UUID]retry
+
+type retry struct {
+	epoch, tries int
+	at, noted    scheduling.Instant
+}
+
+const (
+	firstRetry = 2 * scheduling.Second
+	lastRetry  = 2 * scheduling.Minute
+	// renoteAfter is how often a changed reason is recorded: reasons name times, which change with every try.
+	renoteAfter = 10 * scheduling.Minute
+)
+
+// due reports whether it is time for another try, and counts it.
+func (r retries) due(id identity.UUID, epoch int, now scheduling.Instant) bool {
+	last := r[id]
+	if last.epoch != epoch {
+		last = retry{epoch: epoch}
+	}
+	if now < last.at {
+		return false
+	}
+	last.at = now.Add(backoff.Delay(firstRetry, lastRetry, last.tries))
+	last.tries++
+	r[id] = last
+	return true
+}
+
+// place finds a site for a session that no living node has. If there is none, it records why.
+func (svc *Service) place(ctx context.Context, k *site.Kept, except identity.NodeName, reason string, tried retries) (err error) {
+	var bid *offers.Bid
+	var why string
+	switch {
+	case k.Origin == nil:
+		why = k.Described.Custody.Fixed
+	case k.Array && svc.Delegated != nil: // it needs no machine
+		bid = &offers.Bid{Node: svc.Name}
+	default:
+		if why, err = svc.charged(ctx, k); why == "" && err == nil {
+			bid, why, err = svc.bestBid(ctx, k, []identity.NodeName{except}, func(offers.Bid) string { return "" })
+		}
+	}
+	if err != nil {
+		return err
+	}
+	if bid == nil {
+		return svc.note(ctx, k, why, tried)
+	}
+	svc.Log.Info("a session is taken over", "session", string(k.Session), "from", except, "to", bid.Node)
+	return svc.record(ctx, svc.move(k, bid.Node, bid.Set, reason))
+}
+
+func (svc *Service) note(ctx context.Context, k *site.Kept, why string, tried retries) error {
+	last, now := tried[k.Described.ID], svc.Now()
+	if why = line(why); why == k.Note || k.Note != "" && now.Sub(last.noted) < renoteAfter {
+		return nil
+	}
+	last.noted = now
+	tried[k.Described.ID] = last
+	return svc.record(ctx, accounting.NoteSession{Session: k.Session, Epoch: k.Epoch, Note: why})
+}

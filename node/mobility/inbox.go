@@ -1,0 +1,194 @@
+package mobility
+
+import (
+	"context"
+	"maps"
+
+	"starling/accounting"
+	"starling/accounting/ledger"
+	"starling/api/ivoa"
+	"starling/federation/identity"
+	"starling/node/engine"
+	"starling/node/problem"
+	"starling/node/sessions"
+	"starling/node/site"
+	"starling/node/store"
+)
+
+// inbox acts on what the log has decided about this node's sessions: it takes those that were given to it, and stops
+// those that were taken from it or closed. Each step can be repeated, since a notice stays until it is cleared.
+type inbox struct {
+	*Service
+	cleared   map[ledger.Notice]bool // until the record shows it
+	tried     retries
+	recovered bool
+}
+
+func (in *inbox) read(ctx context.Context) error {
+	if in.tried == nil {
+		in.tried, in.cleared = retries{}, map[ledger.Notice]bool{}
+	}
+	seen := map[ledger.Notice]bool{}
+	for after := (ledger.Page{Limit: page}); ; {
+		var notices []ledger.Notice
+		if err := in.Record.View(ctx, func(view accounting.View) error {
+			notices = ledger.Notices(view, accounting.NodeName(in.Name), after)
+			return nil
+		}); err != nil {
+			return err
+		}
+		if len(notices) == 0 {
+			maps.DeleteFunc(in.cleared, func(n ledger.Notice, _ bool) bool { return !seen[n] })
+			return in.recover(ctx)
+		}
+		after.After = notices[len(notices)-1].Session
+		for _, n := range notices {
+			if seen[n] = true; in.cleared[n] || !in.tried.due(n.Session, n.Epoch, in.Now()) {
+				continue
+			}
+			if err := in.act(ctx, n); err != nil {
+				return err
+			}
+		}
+	}
+}
+
+func (in *inbox) act(ctx context.Context, n ledger.Notice) error {
+	id, self := identity.UUID(n.Session), accounting.NodeName(in.Name)
+	k, err := in.Kept(ctx, id)
+	if err != nil {
+		return err
+	}
+	if k != nil && k.Closed != "" && k.Node == self {
+		err = in.close(ctx, k)
+	} else {
+		err = in.giveUp(ctx, id, n.Epoch)
+	}
+	if err != nil {
+		return err
+	}
+	if k != nil && k.Closed == "" && k.To == self {
+		if taken, err := in.take(ctx, k); !taken {
+			return err
+		}
+	}
+	in.cleared[n] = true
+	delete(in.tried, id)
+	in.Engine.Decide(func(tx *engine.Tx) {
+		tx.Record(accounting.ClearNotice{Session: sessionID(id), Node: self, Epoch: n.Epoch})
+	})
+	return nil
+}
+
+// ownCopy runs a transaction on this node's copy of a session, which may be nil or have ended.
+func (svc *Service) ownCopy(ctx context.Context, id identity.UUID, do func(tx *engine.Tx, s *store.Session, live bool)) error {
+	live := false
+	err := svc.Engine.Do(ctx, func(tx *engine.Tx) error {
+		if s := tx.Session(id); s != nil {
+			live = true
+			do(tx, s, true)
+		}
+		return nil
+	})
+	if live || err != nil {
+		return err
+	}
+	stored, err := svc.SessionOf(id) // final: only this goroutine brings a session back to life
+	if err != nil && !problem.Is(err, problem.CodeNotFound) {
+		return err
+	}
+	return svc.Engine.Do(ctx, func(tx *engine.Tx) error {
+		do(tx, stored, false)
+		return nil
+	})
+}
+
+// giveUp ends or hides this node's copy of a session, if it is from before an epoch.
+func (svc *Service) giveUp(ctx context.Context, id identity.UUID, epoch int) error {
+	return svc.ownCopy(ctx, id, func(tx *engine.Tx, s *store.Session, live bool) {
+		if s != nil && !s.Custody.Gone && s.Custody.Epoch < epoch {
+			svc.Log.Warn("a session was taken from this node while it couldn't be reached", "session", id.String(), "phase", s.Phase)
+			svc.supersede(tx, s, live)
+		}
+	})
+}
+
+func (svc *Service) supersede(tx *engine.Tx, s *store.Session, live bool) {
+	if live {
+		svc.sessions.GiveUp(tx, s, "superseded: another site has taken the session over")
+		return
+	}
+	s.Custody.Gone, s.Phase = true, ivoa.SessionCancelled
+	tx.Store(func(disk *store.Tx) error { return disk.PutSession(s) })
+}
+
+// close ends a session that the record has closed, and keeps it for those who ask later.
+func (in *inbox) close(ctx context.Context, k *site.Kept) error {
+	phase := ivoa.SessionPhase(k.Closed)
+	return in.ownCopy(ctx, k.Described.ID, func(tx *engine.Tx, s *store.Session, live bool) {
+		if live && !store.Terminal(s.Phase) {
+			in.sessions.Close(tx, s, k.Epoch, phase, k.Note)
+			return
+		}
+		if s == nil {
+			s = k.Described
+		}
+		closed := func(s *store.Session) {
+			s.Custody.Gone, s.Custody.Epoch, s.Phase, s.ExitCode, s.Modified = false, k.Epoch, phase, nil, tx.Now()
+			store.Tell(s, tx.Now(), ivoa.LevelInfo, "{reason}", "reason", k.Note)
+			s.Trail = append(s.Trail, store.Step{Seq: uint64(k.Epoch)*store.StepsPerEpoch + 1, At: tx.Now(), Phase: phase})
+		}
+		if live {
+			s = tx.Change(s, closed)
+		} else {
+			closed(s)
+			tx.Store(func(disk *store.Tx) error { return disk.PutSession(s) })
+		}
+		tx.Record(in.end(s))
+	})
+}
+
+// take adopts a session that was given to this node. If this site can't run it after all, it looks for another.
+func (in *inbox) take(ctx context.Context, k *site.Kept) (taken bool, err error) {
+	if s, err := in.SessionOf(k.Described.ID); err == nil && !s.Custody.Gone && s.Custody.Epoch == k.Epoch {
+		return true, nil // before a restart
+	}
+	switch err = in.adopt(ctx, k); {
+	case err == nil:
+		return true, nil
+	case ctx.Err() != nil || problem.Is(err, problem.CodeUnavailable):
+		return false, nil
+	}
+	in.Log.Info("a session that was given to this node can't run here", "session", string(k.Session), "reason", err)
+	return false, in.place(ctx, k, in.Name, string(in.Name)+" can't run it after all", in.tried)
+}
+
+func (in *inbox) adopt(ctx context.Context, k *site.Kept) error {
+	if k.Origin == nil || len(k.Moves) == 0 {
+		return problem.New(problem.CodeRefused, "the record doesn't have its request")
+	}
+	move := k.Moves[len(k.Moves)-1]
+	news := "moved from " + string(move.From) + " to " + string(in.Name) + ": " + move.Reason
+	if k.Array {
+		return in.arrays.Adopt(ctx, k.Described, k.Origin.Request, news)
+	}
+	r, err := in.requestOf(k)
+	if err != nil {
+		return err
+	}
+	if r.unknown != nil {
+		return r.unknown
+	}
+	arrival := sessions.Arrival{Described: k.Described, News: news, Affordable: r.affordable}
+	arrival.Replaces, _ = identity.ParseUUID(k.OfferSet) // zero if there is none
+	if err := in.Record.View(ctx, func(view accounting.View) error {
+		last, _, err := ledger.Histories(view, accounting.HistoryFilter{Caller: accounting.Everyone(), Session: k.Session}, "", 1)
+		if len(last) > 0 {
+			arrival.Attempts = last[0].Attempt
+		}
+		return err
+	}); err != nil {
+		return err
+	}
+	return in.sessions.Adopt(ctx, r.caller, r.body, r.how, arrival)
+}

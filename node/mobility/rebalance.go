@@ -1,0 +1,209 @@
+package mobility
+
+import (
+	"bytes"
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/google/btree"
+
+	"starling/accounting"
+	"starling/api/ivoa"
+	"starling/federation/backoff"
+	"starling/federation/digest"
+	"starling/federation/identity"
+	"starling/federation/text"
+	"starling/node/engine"
+	"starling/node/offers"
+	"starling/node/store"
+	"starling/scheduling"
+	"starling/scheduling/placement"
+)
+
+// waiting has the sessions that wait here and could move, in groups that other sites will answer alike.
+type waiting map[groupKey]*group
+
+type groupKey struct {
+	user string
+	kind string
+	need scheduling.Resources
+	auto bool
+}
+
+type group struct {
+	sessions *btree.BTreeG[identity.UUID] // the oldest first
+	// tried is the last session that didn't move. The next round goes on behind it, so that none hides the others.
+	tried    identity.UUID
+	refusals int // rounds in a row in which sites were asked in vain
+	resume   scheduling.Instant
+}
+
+func mayMove(s *store.Session) bool {
+	return s != nil && s.Custody.Fixed == "" && store.Despatchable(s) && !s.Held && !s.Front && len(s.Bringing) == 0
+}
+
+func keyOf(s *store.Session) groupKey {
+	return groupKey{string(s.Owners.User.ID), s.Kind, s.Plan.Resources, s.Custody.Auto}
+}
+
+func (w waiting) update(was, is *store.Session) {
+	switch key := keyOf(is); {
+	case mayMove(is) && !mayMove(was):
+		if w[key] == nil {
+			w[key] = &group{sessions: btree.NewG(16, func(a, b identity.UUID) bool { return bytes.Compare(a[:], b[:]) < 0 })}
+		}
+		w[key].sessions.ReplaceOrInsert(is.ID)
+	case !mayMove(is) && w[key] != nil:
+		if w[key].sessions.Delete(is.ID); w[key].sessions.Len() == 0 {
+			delete(w, key)
+		}
+	}
+}
+
+const (
+	// maxMisses is how often sites are asked in vain for one group in one round, and maxLooked how many sessions are
+	// looked at for one ask.
+	maxMisses = 4
+	maxLooked = 64
+	// maxPause bounds the pause of a group whose sessions no site takes.
+	maxPause = 8 * scheduling.Second
+	// maxRound bounds a round, after which the digests are read anew.
+	maxRound = 2 * time.Second
+)
+
+// rebalance offers waiting sessions to the sites that have room, one session of each group in turn. A drained site
+// offers all of them.
+func (svc *Service) rebalance(ctx context.Context) error {
+	var keys []groupKey
+	var drained bool
+	svc.Engine.Decide(func(tx *engine.Tx) {
+		keys, drained = slices.Collect(maps.Keys(*svc.waiting.In(tx))), svc.booking.NodeClosed(tx)
+	})
+	if len(keys) == 0 {
+		return nil
+	}
+	peers := slices.DeleteFunc(svc.Network.Known(), func(k digest.Known) bool { return k.Self || !k.Alive || !k.Said || k.Fast.Closed })
+	keys = slices.DeleteFunc(keys, func(key groupKey) bool {
+		return !slices.ContainsFunc(peers, func(k digest.Known) bool {
+			return key.need.Fits(k.Fast.Largest) && (drained || key.auto && key.need.Fits(k.Fast.Free))
+		})
+	})
+	misses, moved := map[groupKey]int{}, map[groupKey]bool{}
+	for until := time.Now().Add(maxRound); len(keys) > 0 && time.Now().Before(until); {
+		key := keys[0]
+		keys = keys[1:]
+		id, here, found := svc.next(key)
+		if !found {
+			continue
+		}
+		gone, err := svc.handOver(ctx, id, here, drained)
+		if err != nil {
+			return err
+		}
+		if moved[key] = moved[key] || gone; !gone {
+			misses[key]++
+		}
+		if misses[key] < maxMisses {
+			keys = append(keys, key)
+		}
+	}
+	svc.Engine.Decide(func(tx *engine.Tx) {
+		for key, some := range moved {
+			if g := (*svc.waiting.In(tx))[key]; g != nil && some {
+				g.tried, g.refusals = identity.UUID{}, 0
+			} else if g != nil {
+				g.resume = tx.Now().Add(backoff.Delay(scheduling.Second/2, maxPause, g.refusals))
+				g.refusals++
+			}
+		}
+	})
+	return nil
+}
+
+// next returns the next session of a group that would gain from an idle site, and its start here.
+func (svc *Service) next(key groupKey) (id identity.UUID, here scheduling.Instant, found bool) {
+	svc.Engine.Decide(func(tx *engine.Tx) {
+		g, now := (*svc.waiting.In(tx))[key], tx.Now()
+		if g == nil || now < g.resume {
+			return
+		}
+		forecast, looked := svc.booking.Scheduler(tx).Forecast(now), 0
+		g.sessions.AscendGreaterOrEqual(g.tried, func(one identity.UUID) bool {
+			if one == g.tried {
+				return true
+			}
+			s := tx.Session(one)
+			id, here = one, svc.startHere(tx, s, forecast)
+			atBest := placement.Move{Here: here, There: max(now, store.NotBefore(s)).Add(s.Plan.Preparing), Reserved: true}
+			found = s.NotBefore <= now && atBest.Worthwhile(now)
+			looked++
+			return !found && looked < maxLooked
+		})
+		if g.tried = id; !found && looked < maxLooked { // at the end
+			g.tried = identity.UUID{}
+		}
+	})
+	return id, here, found
+}
+
+// startHere returns when a session's program is expected to start here: never, if no executor takes it at present.
+func (svc *Service) startHere(tx *engine.Tx, s *store.Session, forecast *scheduling.Forecast) scheduling.Instant {
+	scheduler, id := svc.booking.Scheduler(tx), store.EntryID(s.ID)
+	e, queued := forecast.Of(id)
+	switch {
+	case queued && e.Reason != scheduling.NoExecutor:
+		return e.Start.Add(s.Plan.Preparing)
+	case queued || scheduler.Unschedulable(id) || s.Plan.Start <= tx.Now() && !svc.booking.Pools(tx)[s.Plan.Pool].CanRun(scheduler.Job(id), tx.Now()):
+		return scheduling.Forever
+	}
+	return s.Plan.RunStart()
+}
+
+// handOver gives a waiting session to another site if that starts it much sooner. The session ends here in the
+// transaction that records the move, so the other site can't have it before this one has durably let go.
+func (svc *Service) handOver(ctx context.Context, id identity.UUID, here scheduling.Instant, drained bool) (gone bool, err error) {
+	k, err := svc.Kept(ctx, id)
+	if k == nil || k.Origin == nil || k.Node != accounting.NodeName(svc.Name) || k.To != "" || k.Closed != "" {
+		return false, err
+	}
+	except := []identity.NodeName{svc.Name}
+	for _, move := range k.Moves {
+		if !drained { // never back and forth
+			except = append(except, identity.NodeName(move.From))
+		}
+	}
+	bid, _, err := svc.bestBid(ctx, k, except, func(bid offers.Bid) string {
+		bid.Move.Here, bid.Move.Reserved = here, bid.Move.Reserved || drained
+		if !bid.Move.Worthwhile(svc.Now()) {
+			return "too little is gained"
+		}
+		return ""
+	})
+	if bid == nil {
+		return false, err
+	}
+	reason := reasonToMove(svc.Name, here, bid.Move.There, drained)
+	err = svc.Engine.Do(ctx, func(tx *engine.Tx) error {
+		s := tx.Session(k.Described.ID)
+		if gone = mayMove(s) && s.Custody.Epoch == k.Epoch; !gone { // it has started or changed meanwhile
+			svc.offers.Notify(tx, &store.OfferNotice{Node: bid.Node, Set: bid.Set, Until: tx.Now().Add(offers.LongestHold)})
+			return nil
+		}
+		svc.sessions.GiveUp(tx, s, "it has moved to "+string(bid.Node))
+		tx.Record(svc.move(k, bid.Node, bid.Set, reason))
+		return nil
+	})
+	return gone, err
+}
+
+func reasonToMove(from identity.NodeName, here, there scheduling.Instant, drained bool) string {
+	switch {
+	case drained:
+		return string(from) + " takes no new work"
+	case here >= scheduling.Forever:
+		return "no executor of " + string(from) + " can run it"
+	}
+	return "it starts about " + text.Duration(here.Sub(there).Duration().Round(time.Second)) + " sooner than at " + ivoa.FormatInstant(here.Time())
+}

@@ -1,0 +1,104 @@
+package mobility
+
+import (
+	"context"
+
+	"starling/accounting"
+	"starling/accounting/ledger"
+	"starling/federation/identity"
+	"starling/node/engine"
+	"starling/node/problem"
+	"starling/node/site"
+	"starling/node/store"
+)
+
+// A store that was restored from a backup, or lost, disagrees with the record, and no notice says so.
+
+// DropMoved gives up the live sessions that the record has at another node. It is called before the node starts work.
+func (svc *Service) DropMoved(ctx context.Context, tx *engine.Tx) error {
+	if svc.Network == nil {
+		return nil
+	}
+	ids := tx.PagedOut()
+	for id := range tx.Resident() {
+		ids = append(ids, id)
+	}
+	epochs := map[identity.UUID]int{}
+	err := svc.Record.View(ctx, func(view accounting.View) error {
+		for _, id := range ids {
+			r, err := ledger.FindRelocation(view, id)
+			if err != nil {
+				return err
+			}
+			if r != nil {
+				epochs[id] = r.Epoch
+			}
+		}
+		return nil
+	})
+	for id, epoch := range epochs {
+		if s := tx.Session(id); s != nil && !s.Custody.Gone && s.Custody.Epoch < epoch {
+			svc.supersede(tx, s, true)
+		}
+	}
+	return err
+}
+
+// recover gives this node the sessions again that the record has under its name and that its store lacks. It runs once,
+// when the record is up to date.
+func (in *inbox) recover(ctx context.Context) error {
+	if in.recovered || in.Record.Status().Leader == "" {
+		return nil
+	}
+	soon, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	if in.Barrier(soon) != nil || in.Strong(soon) != nil {
+		return nil // the next time, then
+	}
+	for after := (ledger.Page{Limit: page}); ; {
+		var ids [][16]byte
+		if err := in.Record.View(ctx, func(view accounting.View) error {
+			ids = ledger.InCustodyOf(view, accounting.NodeName(in.Name), after)
+			return nil
+		}); err != nil || len(ids) == 0 {
+			in.recovered = err == nil
+			return err
+		}
+		after.After = ids[len(ids)-1]
+		var absent []identity.UUID
+		in.Engine.Decide(func(tx *engine.Tx) {
+			for _, id := range ids {
+				if s := tx.Session(id); s == nil || !store.Accepted(s) {
+					absent = append(absent, id)
+				}
+			}
+		})
+		for _, id := range absent {
+			if err := in.recoverOne(ctx, id); err != nil {
+				return err
+			}
+		}
+	}
+}
+
+func (in *inbox) recoverOne(ctx context.Context, id identity.UUID) error {
+	if err := in.Engine.Settle(ctx); err != nil {
+		return err
+	}
+	s, err := in.SessionOf(id)
+	if err != nil && !problem.Is(err, problem.CodeNotFound) {
+		return err
+	}
+	var k *site.Kept
+	if k, err = in.Kept(ctx, id); k == nil || k.Closed != "" || k.To != "" || k.Node != accounting.NodeName(in.Name) {
+		return err
+	}
+	if s != nil && store.Accepted(s) && s.Custody.Epoch == k.Epoch { // it has just ended or left
+		return nil
+	}
+	const reason = " has lost its store, or was restored from a backup"
+	if k.Origin == nil || k.Described.Custody.NoRestart {
+		return in.record(ctx, accounting.CloseSession{Session: k.Session, Phase: "FAILED", Reason: string(in.Name) + reason, Time: accounting.Instant(in.Now())})
+	}
+	return in.record(ctx, in.move(k, in.Name, identity.UUID{}, string(in.Name)+reason))
+}

@@ -1,0 +1,169 @@
+package mobility
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"time"
+
+	"starling/accounting"
+	"starling/accounting/ledger"
+	"starling/api/ivoa"
+	"starling/federation/identity"
+	"starling/node/site"
+	"starling/scheduling"
+)
+
+const (
+	// page is how many sessions are read from the record at a time.
+	page = 256
+	// settleTime is how long a node must have been with a majority before it takes anything over. After a partition it
+	// sees all the others as lost for a moment.
+	settleTime = 3 * scheduling.Second
+	// probeTimeout is how long a lost node has to prove that it isn't.
+	probeTimeout = 2 * time.Second
+)
+
+// takeover finds new sites for the sessions of lost ones. Each session has one living node that does so.
+type takeover struct {
+	*Service
+	connected scheduling.Instant                       // since when the log has a leader; 0: it has none
+	missing   map[identity.NodeName]scheduling.Instant // since when nodes are unreachable
+	tried     retries
+}
+
+// Removed has the sessions of a node taken over at once, since an operator has taken it out for good.
+func (svc *Service) Removed(node identity.NodeName) { svc.removed.Store(node, true) }
+
+func (t *takeover) look(ctx context.Context) error {
+	now := t.Now()
+	if t.Record.Status().Leader == "" {
+		t.connected = 0
+		return nil
+	}
+	if t.connected = cmp.Or(t.connected, now); now.Sub(t.connected) < settleTime {
+		return nil
+	}
+	var custodians []accounting.NodeName
+	if err := t.Record.View(ctx, func(view accounting.View) error {
+		custodians = ledger.Custodians(view)
+		return nil
+	}); err != nil {
+		return err
+	}
+	if t.tried == nil {
+		t.tried, t.missing = retries{}, map[identity.NodeName]scheduling.Instant{}
+	}
+	maps.DeleteFunc(t.tried, func(_ identity.UUID, r retry) bool { return now.Sub(r.at) > lastRetry })
+	maps.DeleteFunc(t.missing, func(node identity.NodeName, _ scheduling.Instant) bool { return t.Peer(node).Alive })
+	for _, node := range custodians {
+		if node != "" && !t.lost(identity.NodeName(node)) {
+			continue
+		}
+		if err := t.takeFrom(ctx, node); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// lost reports whether a node has been unreachable for sessions.takeover, or was taken out.
+func (t *takeover) lost(node identity.NodeName) bool {
+	peer := t.Peer(node)
+	if peer.Alive {
+		t.removed.Delete(node)
+		return false
+	}
+	since := t.Now()
+	if !peer.Since.IsZero() {
+		since = scheduling.InstantOf(peer.Since)
+	}
+	t.missing[node] = cmp.Or(t.missing[node], since)
+	return t.isRemoved(node) || t.Now().Sub(t.missing[node]) >= scheduling.SpanOf(t.Sessions.Takeover)
+}
+
+func (t *takeover) isRemoved(node identity.NodeName) bool {
+	_, removed := t.removed.Load(node)
+	return removed
+}
+
+// takeFrom goes through the sessions of a custodian, the oldest first.
+func (t *takeover) takeFrom(ctx context.Context, custodian accounting.NodeName) error {
+	for after := (ledger.Page{Limit: page}); ; {
+		var ids [][16]byte
+		if err := t.Record.View(ctx, func(view accounting.View) error {
+			ids = ledger.InCustodyOf(view, custodian, after)
+			return nil
+		}); err != nil || len(ids) == 0 {
+			return err
+		}
+		after.After = ids[len(ids)-1]
+		living, confirmed := t.Living(), map[identity.NodeName]bool{}
+		for _, id := range ids {
+			if !t.isRemoved(identity.NodeName(custodian)) && site.Rendezvous(id[:], living) != t.Name || t.Now() < t.tried[id].at {
+				continue
+			}
+			if err := t.takeOver(ctx, id, confirmed); err != nil {
+				return err
+			}
+		}
+	}
+}
+
+// takeOver places one session, if its node is lost. confirmed remembers which nodes really are.
+func (t *takeover) takeOver(ctx context.Context, id identity.UUID, confirmed map[identity.NodeName]bool) error {
+	k, err := t.Kept(ctx, id)
+	if k == nil || k.Closed != "" {
+		return err
+	}
+	node := identity.NodeName(cmp.Or(k.To, k.Node))
+	if !t.lost(node) || !t.tried.due(id, k.Epoch, t.Now()) {
+		return nil
+	}
+	if _, known := confirmed[node]; !known {
+		confirmed[node] = t.confirm(ctx, node)
+	}
+	reason := string(node) + " is unreachable since " + ivoa.FormatInstant(t.missing[node].Time())
+	if t.isRemoved(node) {
+		reason = string(node) + " was taken out of the federation"
+	}
+	switch {
+	case !confirmed[node]:
+		return nil
+	case t.isRemoved(node) && (k.Origin == nil || k.Described.Custody.NoRestart && !k.Array):
+		why := cmp.Or(k.Described.Custody.Fixed, "it must not run twice")
+		return t.record(ctx, accounting.CloseSession{Session: k.Session, Phase: string(ivoa.SessionFailed), Reason: line(reason + ", and " + why), Time: accounting.Instant(t.Now())})
+	case k.Described.Custody.NoRestart && !k.Array: // a site that is only cut off may be running it
+		return t.note(ctx, k, "it must not run twice", t.tried)
+	}
+	return t.place(ctx, k, node, reason, t.tried)
+}
+
+// confirm checks that a node doesn't answer, whatever gossip says, and that this one is with the majority. A node of a
+// minority would otherwise store moves that take effect when it is back.
+func (t *takeover) confirm(ctx context.Context, node identity.NodeName) bool {
+	probe, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	if !t.isRemoved(node) && t.Network.Tell(probe, node, nil) == nil {
+		return false
+	}
+	majority, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	return t.Strong(majority) == nil
+}
+
+// charged says why a session stays if it has run and was charged; "" if it hasn't.
+func (svc *Service) charged(ctx context.Context, k *site.Kept) (why string, err error) {
+	err = svc.Record.View(ctx, func(view accounting.View) error {
+		hold, err := ledger.FindHold(view, accounting.Everyone(), k.Hold)
+		if err == nil && hold.State == accounting.Posted {
+			why = "it has run, and its results are at " + string(k.Node)
+		}
+		if k.Hold == "" || errors.Is(err, accounting.ErrNotFound) {
+			return nil
+		}
+		return err
+	})
+	return why, err
+}

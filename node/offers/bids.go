@@ -1,0 +1,117 @@
+package offers
+
+import (
+	"context"
+	"math/rand/v2"
+	"slices"
+	"strings"
+
+	"starling/api/ivoa"
+	"starling/federation/identity"
+	"starling/node/engine"
+	"starling/node/site"
+	"starling/node/store"
+	"starling/scheduling"
+	"starling/scheduling/placement"
+)
+
+// Bid is a site's offer for a session that is to move.
+type Bid struct {
+	Node identity.NodeName
+	// Set is the offer set for which the site holds the offer.
+	Set   identity.UUID
+	Move  placement.Move // without Here
+	Costs []store.Amount
+}
+
+// BestBid asks the sites of how.Sites, which may include this one, and returns the best offer that a function accepts.
+// All other offers are given back. If there is none, it says why.
+func (svc *Service) BestBid(ctx context.Context, caller identity.Caller, req *ivoa.ExecutionRequest, how Asking, refuse func(Bid) (why string)) (best *Bid, why string, err error) {
+	how.Moving = true
+	q, err := svc.Inquire(ctx, caller, req, nil, how)
+	if err != nil {
+		return nil, "", err
+	}
+	svc.AskOthers(ctx, caller, q)
+	svc.Engine.Decide(func(tx *engine.Tx) {
+		now := tx.Now()
+		set := &store.OfferSet{ID: q.set, User: caller.User, Created: now, Expires: now.Add(scheduling.SpanOf(svc.Offers.HoldTime))}
+		var bids []Bid
+		var options []placement.Option
+		var offers []identity.UUID
+		var reasons []string
+		consider := func(node identity.NodeName, id identity.UUID, o placement.Option, reserved bool) {
+			bid := Bid{Node: node, Set: q.set, Move: placement.Move{Slot: o.Start.Add(-o.Transfer), There: o.Start, Reserved: reserved}}
+			for _, c := range o.Quote.Costs {
+				bid.Costs = append(bid.Costs, store.Amount(c))
+			}
+			if why := refuse(bid); why != "" {
+				reasons = append(reasons, why)
+				return
+			}
+			bids, options, offers = append(bids, bid), append(options, o), append(offers, id)
+		}
+		if q.mayOffer(svc.Name) || q.Hopeless {
+			own := svc.prospects(tx, caller, q, set)
+			for _, s := range own.sessions {
+				consider(svc.Name, s.ID, q.optionOf(s, now), !s.Plan.Unreserved)
+			}
+			if len(own.sessions) == 0 {
+				reasons = append(reasons, FirstError(own.reasons))
+			}
+		}
+		for _, a := range q.Others.answers {
+			for _, s := range a.Offers {
+				id, _ := identity.ParseUUID(s.UUID()) // package fanout has read it
+				consider(a.Node, id, foreignOption(q, a.Node, s, now), s.Waiting != nil && s.Waiting.Start == ivoa.StartReserved)
+			}
+			if len(a.Offers) == 0 {
+				reasons = append(reasons, withoutOffers(a, ivoa.LevelError, now.Time()).Text)
+			}
+		}
+		for _, l := range q.Others.left {
+			if q.mayOffer(l.node) {
+				reasons = append(reasons, string(l.node)+": "+l.reason.String())
+			}
+		}
+		if why = strings.Join(slices.Compact(reasons), "; "); len(bids) > 0 {
+			i := placement.Rank(q.policy, options, rand.IntN)[0].Option
+			best, why, set.Elsewhere = &bids[i], "", []store.Foreign{{ID: offers[i], Node: bids[i].Node}}
+		}
+		svc.Notify(tx, q.Others.unwanted(set)...)
+	})
+	return best, why, nil
+}
+
+// FirstError returns the text of the first message that is an error, or else of the first.
+func FirstError(messages []ivoa.Message) string {
+	if len(messages) == 0 {
+		return "there is no offer"
+	}
+	return messages[max(0, slices.IndexFunc(messages, func(m ivoa.Message) bool { return m.Level == ivoa.LevelError }))].Text
+}
+
+// prepareCustody has the sessions of a request go into the record's custody.
+func (q *Inquiry) prepareCustody(caller identity.Caller, request []byte, how Asking) {
+	if q.custody.Kept = true; how.Moving { // the record has the request already
+		return
+	}
+	q.origin, q.custody.Fixed = site.EncodeOrigin(store.Origin{
+		Request: request, Subject: store.SubjectOf(caller), Placement: how.Placement, Sites: how.Sites,
+	}, q.svc.Name)
+}
+
+// custodyOf returns the custody of an offer.
+func (q *Inquiry) custodyOf(s *store.Session) store.Custody {
+	c := q.custody
+	switch {
+	case !c.Kept || c.Fixed != "":
+	case store.WantsToken(s) || s.Lent:
+		c.Fixed = "it needs a token of its user's, which only " + string(q.svc.Name) + " has"
+	case !s.Pinned.IsZero() || q.keeper != identity.Tag{}:
+		c.Fixed = "it uses storage of " + string(q.svc.Name)
+	case store.Repeats(s):
+		c.Fixed = "it is a series, whose progress only " + string(q.svc.Name) + " knows"
+	}
+	return c
+}

@@ -1,0 +1,187 @@
+package site
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/cespare/xxhash/v2"
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"starling/accounting"
+	"starling/accounting/ledger"
+	"starling/federation/digest"
+	"starling/federation/identity"
+	"starling/node/engine"
+	"starling/node/store"
+)
+
+// KeepsSessions reports whether new sessions go into the record's custody. That needs a shared log whose members all
+// know the commands, and a node that takes other nodes' word for users.
+func (n *Node) KeepsSessions() bool {
+	return n.Network != nil && n.Delegated != nil && accounting.SpeaksCustody(n.Record.SharedVersion())
+}
+
+// Keep records that this node has a session. origin is for the first time only.
+func (n *Node) Keep(tx *engine.Tx, s *store.Session, origin []byte) {
+	c := accounting.KeepSession{Time: accounting.Instant(tx.Now()), Custody: accounting.Custody{
+		Session: accounting.SessionID(s.ID.String()), Node: accounting.NodeName(n.Name), Epoch: s.Custody.Epoch, Owners: s.Owners, Array: s.Array != nil,
+	}}
+	if s.Array == nil {
+		c.Hold = accounting.HoldID(store.ExecutionOf(s).String())
+	}
+	if !s.Part.Of.IsZero() && s.Part.During.IsZero() {
+		c.RunOf, c.Run = accounting.SessionID(s.Part.Of.String()), s.Part.Name
+	}
+	described := store.Portable(s)
+	if c.State = encode(described); len(c.State) > accounting.MaxStateBytes {
+		described.Labels, described.Staging, described.Custody.Fixed = nil, nil, "it has too many labels or files"
+		c.State = encode(described)
+	}
+	if described.Custody.Fixed == "" {
+		c.Origin, c.Keepers = origin, n.keepers(s)
+	}
+	tx.Record(c)
+}
+
+// encode writes one of our own records, which can't fail. Bytes that are no text are replaced.
+func encode(record any) []byte {
+	data, _ := json.Marshal(record, jsontext.AllowInvalidUTF8(true))
+	return data
+}
+
+// EncodeOrigin writes what the record keeps of a request, or says why the session can't move.
+func EncodeOrigin(o store.Origin, here identity.NodeName) (origin []byte, fixed string) {
+	if slices.Equal(o.Sites, []identity.NodeName{here}) {
+		return nil, "it may run only at " + string(here)
+	}
+	if origin = encode(o); len(origin) > accounting.MaxOriginBytes {
+		return nil, fmt.Sprintf("its request has more than %d KiB", accounting.MaxOriginBytes>>10)
+	}
+	return origin, ""
+}
+
+// keepers returns the two nodes that keep a session's uploads: this one, and the one that they were sent to or else any
+// other. One user's sessions get the same other node, which so has each file once.
+func (n *Node) keepers(s *store.Session) []accounting.NodeName {
+	files := store.SentFiles(s)
+	if len(files) == 0 {
+		return nil
+	}
+	keepers := []accounting.NodeName{accounting.NodeName(n.Name)}
+	others := slices.DeleteFunc(n.Living(), func(node identity.NodeName) bool { return node == n.Name })
+	if first := identity.NodeName(files[0].Node); slices.Contains(others, first) {
+		return append(keepers, accounting.NodeName(first))
+	}
+	if len(others) > 0 {
+		keepers = append(keepers, accounting.NodeName(Rendezvous([]byte(s.Owners.User.ID), others)))
+	}
+	return keepers
+}
+
+// Living lists the nodes that are alive, this one among them.
+func (n *Node) Living() (nodes []identity.NodeName) {
+	for _, k := range n.Network.Known() {
+		if k.Alive || k.Self {
+			nodes = append(nodes, k.Node)
+		}
+	}
+	return nodes
+}
+
+// Rendezvous picks one of some nodes for a key. Nodes that know the same names pick the same, without talking.
+func Rendezvous(key []byte, nodes []identity.NodeName) identity.NodeName {
+	score := func(node identity.NodeName) uint64 { return xxhash.Sum64(append([]byte(node+"\x00"), key...)) }
+	return slices.MaxFunc(nodes, func(a, b identity.NodeName) int { return cmp.Compare(score(a), score(b)) })
+}
+
+// Peer returns what gossip says of a node. One that it doesn't know isn't alive.
+func (n *Node) Peer(name identity.NodeName) digest.Known {
+	for _, k := range n.Network.Known() {
+		if k.Node == name {
+			k.Alive = k.Alive || k.Self
+			return k
+		}
+	}
+	return digest.Known{Node: name}
+}
+
+// Kept is a session as the record has it.
+type Kept struct {
+	accounting.Custody
+	Described *store.Session // store.Portable, with its owners
+	Origin    *store.Origin  // nil: it can't move, or was closed
+	Moves     []accounting.Move
+}
+
+// ReadKept reads a session in custody; nil if there is none.
+func ReadKept(view accounting.View, id identity.UUID) (*Kept, error) {
+	custody, err := ledger.FindCustody(view, id)
+	if custody == nil || err != nil {
+		return nil, err
+	}
+	k := &Kept{Custody: *custody, Described: new(store.Session)}
+	err = json.Unmarshal(custody.State, k.Described)
+	if origin := ledger.FindOrigin(view, id); origin != nil && err == nil {
+		k.Origin = new(store.Origin)
+		err = json.Unmarshal(origin, k.Origin)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("read what %s has recorded of session %s: %w", custody.Node, id, err)
+	}
+	k.Described.ID, k.Described.Owners, k.Described.Custody.Epoch = id, custody.Owners, custody.Epoch
+	moved, err := ledger.FindRelocation(view, id)
+	if moved != nil {
+		k.Moves = moved.Moves
+	}
+	return k, err
+}
+
+// Kept is ReadKept with a view of its own.
+func (n *Node) Kept(ctx context.Context, id identity.UUID) (k *Kept, err error) {
+	err = n.Record.View(ctx, func(view accounting.View) (err error) {
+		k, err = ReadKept(view, id)
+		return err
+	})
+	return k, err
+}
+
+// Location says who answers for what a UUID names.
+type Location struct {
+	// Node is this node if the session is between two nodes, or was closed: the record answers then. "": nobody knows.
+	Node identity.NodeName
+	// Lost says that the node is unreachable, and that the record has the session's last known state.
+	Lost bool
+}
+
+// Locate finds the node of a session, which may have moved, or of anything else that has a UUID.
+func (n *Node) Locate(ctx context.Context, id identity.UUID) (at Location) {
+	if n.Network == nil {
+		return Location{Node: n.Name}
+	}
+	if at.Node = n.Name; id.Owner() != n.Name.Tag() {
+		at.Node, _ = n.Network.Owner(id.Owner())
+	}
+	// Without the record, the node that made the UUID is the best guess.
+	_ = n.Record.View(ctx, func(view accounting.View) error {
+		moved, err := ledger.FindRelocation(view, id)
+		if moved != nil {
+			at.Node = identity.NodeName(moved.Node)
+		}
+		if err != nil || moved == nil && (at.Node == n.Name || n.Peer(at.Node).Alive) {
+			return err
+		}
+		switch custody, err := ledger.FindCustody(view, id); {
+		case custody == nil || err != nil:
+		case custody.To != "" || custody.Closed != "":
+			at.Node = n.Name
+		default:
+			at.Node = identity.NodeName(custody.Node)
+			at.Lost = !n.Peer(at.Node).Alive
+		}
+		return nil
+	})
+	return at
+}

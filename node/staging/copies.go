@@ -1,0 +1,133 @@
+package staging
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"starling/accounting"
+	"starling/accounting/ledger"
+	"starling/api/ivoa"
+	"starling/federation/backoff"
+	"starling/federation/fanout"
+	"starling/federation/identity"
+	"starling/node/data/blob"
+	"starling/node/site"
+	"starling/node/store"
+)
+
+// Two nodes keep the uploads of every session that can move, until it ends (accounting.Custody.Keepers). So the
+// session outlives the node that they were sent to.
+
+const (
+	// copyEvery is how often the newest sessions are looked at, and newestSessions how many. Sweep looks at all.
+	copyEvery      = time.Second
+	newestSessions = 256
+)
+
+// RunCopier fetches the uploads of new sessions that this node is a keeper of, until ctx ends.
+func (svc *Service) RunCopier(ctx context.Context) {
+	if svc.node.Network == nil || svc.node.UserFiles == nil || svc.node.Record.SharedVersion() == 0 {
+		return
+	}
+	for backoff.Sleep(ctx, copyEvery) {
+		copies, _, err := svc.copies(ctx, ledger.Page{Limit: newestSessions, Reverse: true})
+		if err == nil { // Sweep reports it
+			svc.fetchMissing(ctx, copies)
+		}
+	}
+}
+
+// copies lists the uploads of a page of the sessions that this node is a keeper of, and where the page ends.
+func (svc *Service) copies(ctx context.Context, page ledger.Page) (copies map[blob.File]*borrowing, last identity.UUID, err error) {
+	copies = map[blob.File]*borrowing{}
+	err = svc.node.Record.View(ctx, func(view accounting.View) error {
+		for _, id := range ledger.KeptBy(view, accounting.NodeName(svc.node.Name), page) {
+			k, err := site.ReadKept(view, id)
+			if err != nil {
+				return err
+			}
+			for _, f := range store.SentFiles(k.Described) {
+				t := svc.transferOf(k.Described, f)
+				copies[t.file] = t
+			}
+			last = id
+		}
+		return nil
+	})
+	return copies, last, err
+}
+
+// allCopies adds the uploads of all sessions that this node is a keeper of.
+func (svc *Service) allCopies(ctx context.Context, into map[blob.File]*borrowing) error {
+	for page := (ledger.Page{Limit: newestSessions}); svc.node.Network != nil; {
+		copies, last, err := svc.copies(ctx, page)
+		if err != nil || last.IsZero() {
+			return err
+		}
+		for file, t := range copies {
+			into[file] = t
+		}
+		page.After = last
+	}
+	return nil
+}
+
+// fetchMissing begins to fetch the files that aren't here, as far as there are free places.
+func (svc *Service) fetchMissing(ctx context.Context, wanted map[blob.File]*borrowing) {
+	for _, t := range wanted { // in no order, so that none waits for ever behind others
+		if _, found := svc.node.UserFiles.Touch(t.file, t.file.Name); found || svc.node.Network == nil {
+			continue
+		}
+		soon, cancel := context.WithTimeout(ctx, time.Second)
+		svc.begin(soon, t)
+		full := soon.Err() != nil
+		cancel()
+		if full {
+			return
+		}
+	}
+}
+
+// fetchAnywhere gets an upload from the node that it was sent to, or else from a keeper. A copy is as good: its
+// checksum is compared.
+func (svc *Service) fetchAnywhere(ctx context.Context, file blob.File, f ivoa.SentFile, s *store.Session) error {
+	first := identity.NodeName(f.Node)
+	if !s.Custody.Kept {
+		return svc.fetch(ctx, file, first, f, string(store.HoldOf(s)))
+	}
+	living := svc.node.Living()
+	var failure error = fanout.Final("it has expired there, or was deleted")
+	if !slices.Contains(living, first) {
+		failure = errors.New("it is unreachable, and no other node has a copy")
+	} else {
+		living = slices.Insert(slices.DeleteFunc(living, func(node identity.NodeName) bool { return node == first }), 0, first)
+	}
+	for _, node := range living {
+		if node == svc.node.Name {
+			continue
+		}
+		err := svc.fetch(ctx, file, node, f, s.ID.String())
+		if err == nil {
+			return nil
+		}
+		if !errors.As(err, new(fanout.Final)) {
+			failure = err
+		}
+	}
+	return failure
+}
+
+// keeperOf returns the user of a session in custody, if a peer has that session or keeps its uploads.
+func (svc *Service) keeperOf(ctx context.Context, peer identity.NodeName, session string) (user string) {
+	id, err := identity.ParseUUID(session)
+	if err != nil {
+		return ""
+	}
+	k, _ := svc.node.Kept(ctx, id)
+	if k == nil || k.Closed != "" || k.Node != accounting.NodeName(peer) && !slices.Contains(k.Keepers, accounting.NodeName(peer)) {
+		return ""
+	}
+	return string(k.Owners.User.ID)
+}

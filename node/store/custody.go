@@ -1,0 +1,95 @@
+package store
+
+import (
+	"slices"
+
+	"github.com/go-json-experiment/json/jsontext"
+
+	"starling/api/ivoa"
+	"starling/federation/identity"
+)
+
+// Custody is how a session stands with the federation's record (accounting.Custody).
+type Custody struct {
+	// Kept says that the record describes the session while it lives, so that other nodes can list it and take it over.
+	Kept  bool `json:"kept,omitzero"`
+	Epoch int  `json:"epoch,omitzero"`
+	// Gone says that this copy counts no more, since another node has the session. It is CANCELLED, and hidden.
+	Gone bool `json:"gone,omitzero"`
+	// Auto says that the broker chose its site, not its user: it may move to start sooner.
+	Auto bool `json:"auto,omitzero"`
+	// NoRestart says that its program must not be started twice.
+	NoRestart bool `json:"noRestart,omitzero"`
+	// Fixed says why it can never move; "": it can.
+	Fixed string `json:"fixed,omitzero"`
+	// Accepted is the price that its user accepted, if it has moved since.
+	Accepted float64 `json:"accepted,omitzero"`
+}
+
+// Origin is what it takes to ask for a session again at another node.
+type Origin struct {
+	Request   jsontext.Value      `json:"request"` // as peers get it, without this node's defaults
+	Subject   Subject             `json:"subject"`
+	Placement string              `json:"placement,omitzero"`
+	Sites     []identity.NodeName `json:"sites,omitempty"`
+}
+
+// Absence marks a session that was read from the record, since its node can't answer for it.
+type Absence struct {
+	Request []byte // may be empty
+}
+
+// StepsPerEpoch is how far apart the steps of a session's trail are numbered at two nodes, so that a reader who
+// resumes at the new node misses nothing.
+const StepsPerEpoch = 1 << 30
+
+// Portable returns the part of a session that other nodes get to know. It holds no secret, and nothing that changes often.
+func Portable(s *Session) *Session {
+	p := &Session{
+		ID: s.ID, Name: s.Name, Kind: s.Kind, Summary: s.Summary, Labels: s.Labels, Part: s.Part, AcceptKey: s.AcceptKey,
+		Asked: s.Asked, Accepted: s.Accepted, Created: s.Created, Priority: s.Priority, Sites: s.Sites, Held: s.Held, HeldByOperator: s.HeldByOperator,
+		Checkpoint: s.Checkpoint, Costs: s.Costs, Custody: s.Custody,
+		Plan: Plan{Resources: s.Plan.Resources, Duration: s.Plan.Duration, Simulated: s.Plan.Simulated, Unreserved: true},
+	}
+	for _, staging := range s.Staging {
+		if _, sent, _ := ivoa.ParseSent(staging.Location); sent {
+			p.Staging = append(p.Staging, Staging{Location: staging.Location})
+		}
+	}
+	if s.Array != nil {
+		a := *s.Array
+		a.After, a.Running, a.Made, a.Completed, a.Failed, a.Refused = slices.Clone(a.After), nil, 0, 0, 0, 0
+		p.Array = &a
+	}
+	return p
+}
+
+// PortableChanged reports whether other nodes need to hear of a change.
+func PortableChanged(was, is *Session) bool {
+	return was.Held != is.Held || was.HeldByOperator != is.HeldByOperator || was.Checkpoint != is.Checkpoint || was.Plan.Duration != is.Plan.Duration || was.Times.Hold != is.Times.Hold ||
+		is.Array != nil && len(was.Array.After) != len(is.Array.After)
+}
+
+// SentFiles lists the uploads that a session needs: its inputs and its checkpoint.
+func SentFiles(s *Session) (files []ivoa.SentFile) {
+	add := func(location string) {
+		if f, sent, err := ivoa.ParseSent(location); sent && err == nil {
+			files = append(files, f)
+		}
+	}
+	for _, staging := range s.Staging {
+		add(staging.Location)
+	}
+	add(s.Checkpoint)
+	return files
+}
+
+// Price returns a session's price in money; the zero value if it has none.
+func Price(costs []Amount) Amount {
+	for _, c := range costs {
+		if c.Type == ivoa.CostMonetary {
+			return c
+		}
+	}
+	return Amount{}
+}
