@@ -8,6 +8,7 @@ type HistoryRow struct {
 	Name       string    `json:"name,omitempty"`
 	Phase      Phase     `json:"phase"`
 	Pending    bool      `json:"pending,omitzero"`
+	Superseded bool      `json:"superseded,omitzero"`
 	Opened     Instant   `json:"opened"`
 	Ended      Instant   `json:"ended,omitzero"`
 	Charged    *Quantity `json:"charged,omitempty"` // in money
@@ -15,7 +16,7 @@ type HistoryRow struct {
 
 // Row is what a table shows of the attempt.
 func (e *HistoryEntry) Row() HistoryRow {
-	row := HistoryRow{HistoryRef: e.HistoryRef, Name: e.Name, Phase: e.Phase, Pending: e.Pending, Opened: e.Opened, Ended: e.Ended}
+	row := HistoryRow{HistoryRef: e.HistoryRef, Name: e.Name, Phase: e.Phase, Pending: e.Pending, Superseded: e.Superseded, Opened: e.Opened, Ended: e.Ended}
 	charges := e.Billed()
 	if money := slices.IndexFunc(charges, func(q Quantity) bool { return q.Name == Monetary }); money >= 0 {
 		row.Charged = &charges[money]

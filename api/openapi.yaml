@@ -50,7 +50,7 @@ paths:
         With Accept: text/event-stream come server-sent events: "answer" with a SiteAnswer for each other site, as soon
         as that has answered, and last "offers" with the OfferSet, or "problem" with a Problem. Offers can be accepted
         once the offer set is there.
-      parameters: [{$ref: "#/components/parameters/Proposal"}, {$ref: "#/components/parameters/Placement"}, {$ref: "#/components/parameters/Priority"}, {$ref: "#/components/parameters/Sites"}]
+      parameters: [{$ref: "#/components/parameters/Proposal"}, {$ref: "#/components/parameters/Placement"}, {$ref: "#/components/parameters/Priority"}, {$ref: "#/components/parameters/Sites"}, {$ref: "#/components/parameters/Restart"}]
       requestBody: {$ref: "#/components/requestBodies/ExecutionRequestBody"}
       responses:
         "200": {$ref: "#/components/responses/OfferSetFollowed"}
@@ -69,7 +69,7 @@ paths:
 
         A request with an ArrayTiming makes a session whose runs are sessions of their own.
         It is accepted if its first run could be had now.
-      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/Proposal"}, {$ref: "#/components/parameters/Placement"}, {$ref: "#/components/parameters/Priority"}, {$ref: "#/components/parameters/Sites"}]
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/Proposal"}, {$ref: "#/components/parameters/Placement"}, {$ref: "#/components/parameters/Priority"}, {$ref: "#/components/parameters/Sites"}, {$ref: "#/components/parameters/Restart"}]
       requestBody: {$ref: "#/components/requestBodies/ExecutionRequestBody"}
       responses:
         "200": {$ref: "#/components/responses/SessionAnswer"}
@@ -1493,6 +1493,13 @@ components:
         who may ask for it. The runs of an array and the steps of a workflow inherit it. Sites of an older release are left out
         unless it is normal.
       schema: {type: string, enum: [low, normal, urgent], default: normal}
+    Restart:
+      name: Starling-Restart
+      in: header
+      description: >-
+        no, for a program that must not run twice. It then fails where it would get another attempt, and is not taken over from
+        a site that is unreachable. The runs of an array and the steps of a workflow inherit it.
+      schema: {type: string, enum: ["yes", "no"], default: "yes"}
     Sites:
       name: Starling-Site
       in: header
@@ -1713,6 +1720,7 @@ components:
             connectors: {type: array, items: {$ref: "#/components/schemas/Connector"}}
             schedule: {$ref: "#/components/schemas/Schedule"}
             priority: {type: string, enum: [low, urgent], description: "Absent if it is normal."}
+            noRestart: {type: boolean, description: "Its program is never started a second time."}
             waiting: {$ref: "#/components/schemas/Waiting"}
             repeats: {$ref: "#/components/schemas/Repeats"}
             started: {allOf: [{$ref: "#/components/schemas/Time"}], description: "When the program began, in its last attempt."}
@@ -2877,6 +2885,7 @@ components:
         opened: {$ref: "#/components/schemas/Time"}
         started: {$ref: "#/components/schemas/Time"}
         stalled: {$ref: "#/components/schemas/Time"}
+        superseded: {type: boolean, description: "The session was taken from this attempt's site. The attempt doesn't count, and isn't charged."}
         ended: {$ref: "#/components/schemas/Time"}
         updated: {$ref: "#/components/schemas/Time"}
         progress:
@@ -2972,6 +2981,7 @@ components:
               name: {type: string}
               phase: {$ref: "#/components/schemas/AttemptPhase"}
               pending: {type: boolean, description: "Some of it is known to this node, and not on record yet."}
+              superseded: {type: boolean, description: "The session was taken from its site, so it does not count."}
               opened: {$ref: "#/components/schemas/Time"}
               ended: {$ref: "#/components/schemas/Time"}
               charged: {$ref: "#/components/schemas/Amount"}

@@ -31,6 +31,8 @@ type Session struct {
 	Schedule   *Schedule   `json:"schedule,omitempty"`
 	// Priority is our own: low or urgent; absent if it is normal.
 	Priority string `json:"priority,omitempty"`
+	// NoRestart is our own: its program is never started a second time.
+	NoRestart bool `json:"noRestart,omitzero"`
 	// Waiting is our own: set on offers, and on sessions that no executor has yet.
 	Waiting *Waiting `json:"waiting,omitempty"`
 	// Repeats is our own: how far a session that is repeated has come.

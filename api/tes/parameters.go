@@ -16,17 +16,18 @@ import (
 
 // Parameters are the keys of backend_parameters that this service takes, for what the
 // standard has no words for.
-var Parameters = []string{"duration", "latest_start", "policy", "priority", "proposal", "site"}
+var Parameters = []string{"duration", "latest_start", "policy", "priority", "proposal", "restart", "site"}
 
 // wishes are what a task asks for beyond the standard.
 type wishes struct {
-	sites    []identity.NodeName // that may run it; none: any
-	policy   string              // by which offers are ranked
-	priority scheduling.Priority
-	proposal string        // that pays
-	duration time.Duration // the longest that it may run; 0: the site's default
-	latest   time.Time     // when it must have begun; zero: any time
-	unknown  []string      // keys that nothing is made of
+	sites     []identity.NodeName // that may run it; none: any
+	policy    string              // by which offers are ranked
+	priority  scheduling.Priority
+	noRestart bool
+	proposal  string        // that pays
+	duration  time.Duration // the longest that it may run; 0: the site's default
+	latest    time.Time     // when it must have begun; zero: any time
+	unknown   []string      // keys that nothing is made of
 }
 
 // wishes reads what a task asks for, and leaves the keys that aren't known out of it, as
@@ -50,6 +51,10 @@ func (t *Task) wishes(now time.Time) (w wishes, err error) {
 		case "priority":
 			if w.priority, err = scheduling.ParsePriority(value); err != nil {
 				wrong = err.Error()
+			}
+		case "restart":
+			if w.noRestart = strings.EqualFold(value, "no"); !w.noRestart && !strings.EqualFold(value, "yes") {
+				wrong = "want yes or no"
 			}
 		case "policy":
 			w.policy = value
@@ -80,6 +85,7 @@ func (t *Task) wishes(now time.Time) (w wishes, err error) {
 // asking is how a task is placed. Its own parameters win over the headers of the request.
 func (w wishes) asking(headers offers.Asking) offers.Asking {
 	how := offers.Asking{Placement: cmp.Or(w.policy, headers.Placement), Priority: cmp.Or(w.priority, headers.Priority), Sites: w.sites}
+	how.NoRestart = w.noRestart || headers.NoRestart
 	if len(how.Sites) == 0 {
 		how.Sites = headers.Sites
 	}

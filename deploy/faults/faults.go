@@ -26,10 +26,12 @@ var faults = map[string]func(context.Context, *federation) (did string, err erro
 	"stop-leader": func(ctx context.Context, f *federation) (string, error) {
 		return f.restartLeader(ctx, "stopped", (*launch.Container).Stop)
 	},
-	"kill-all":       killAll,
-	"freeze-leader":  freezeLeader,
-	"isolate-leader": isolateLeader,
-	"fill-disk":      fillDisk,
+	"kill-all":         killAll,
+	"freeze-leader":    freezeLeader,
+	"isolate-leader":   isolateLeader,
+	"fill-disk":        fillDisk,
+	"outlast-takeover": outlastTakeover,
+	loseSite:           killForGood,
 }
 
 // lead is who leads, and who follows.

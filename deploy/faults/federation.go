@@ -29,6 +29,7 @@ type federation struct {
 	load   *load.Load
 	cuts   []check.Cut  // what the check must know of
 	small  *launch.Site // whose data are on a disk of their own
+	lost   *launch.Site // that was killed for good
 	images launch.Images
 	weigh  func() error // gives the machine's processors back
 }
@@ -61,7 +62,7 @@ func begin(ctx context.Context, random *rand.Rand) (_ *federation, err error) {
 	}
 	f.Cluster, err = launch.NewCluster(ctx, launch.ClusterOptions{
 		Images: f.images, HealthEvery: time.Hour, // nobody heeds it here
-		Set: map[string]string{"offers.holdTime": "10s", "sessions.lease": "15s"},
+		Set: map[string]string{"offers.holdTime": "10s", "sessions.lease": "15s", "sessions.takeover": "20s"},
 	})
 	if err != nil {
 		return nil, err
@@ -127,7 +128,7 @@ func (f *federation) asUsersSeeThem() (sites []load.Site) {
 	groups := map[identity.Role]string{
 		identity.RoleOperator: launch.Operators, identity.RoleAuditor: launch.Auditors, identity.RoleAccountant: launch.Accountants,
 	}
-	for _, s := range f.Sites {
+	for _, s := range f.living() {
 		sites = append(sites, load.Site{Name: s.Name, URL: s.URL, Client: s.Client(), Token: func(who load.Person) (string, error) {
 			var in []string
 			for _, role := range who.Roles {
@@ -214,21 +215,23 @@ func (f *federation) leader(ctx context.Context, of []*launch.Site, old *launch.
 // settled waits until the sites are one federation again: all take work and know each other,
 // follow one leader, and have applied what any of them had.
 func (f *federation) settled(ctx context.Context) error {
-	if err := f.Ready(ctx); err != nil {
-		return err
+	if f.lost == nil {
+		if err := f.Ready(ctx); err != nil {
+			return err
+		}
 	}
-	if _, err := f.leader(ctx, f.Sites, nil); err != nil {
+	if _, err := f.leader(ctx, f.living(), f.lost); err != nil {
 		return err
 	}
 	var last uint64
-	for _, s := range f.Sites {
+	for _, s := range f.living() {
 		l, err := f.logOf(ctx, s)
 		if err != nil {
 			return err
 		}
 		last = max(last, l.Commit)
 	}
-	for _, s := range f.Sites {
+	for _, s := range f.living() {
 		if err := until(ctx, func() error {
 			l, err := f.logOf(ctx, s)
 			if err == nil && l.Applied < last {

@@ -61,6 +61,9 @@ func run(ctx context.Context, seed uint64, names []string) (err error) {
 		names = slices.Sorted(maps.Keys(faults))
 		random.Shuffle(len(names), func(i, j int) { names[i], names[j] = names[j], names[i] })
 	}
+	if slices.Contains(names, loseSite) {
+		names = append(slices.DeleteFunc(names, func(name string) bool { return name == loseSite }), loseSite)
+	}
 	began := time.Now()
 	say := func(format string, values ...any) {
 		fmt.Printf("%5.1fs  %s\n", time.Since(began).Seconds(), fmt.Sprintf(format, values...))

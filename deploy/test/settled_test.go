@@ -12,12 +12,12 @@ import (
 
 // attempt is what these tests read of a history entry.
 type attempt struct {
-	HistoryRef, Session, Phase string
-	Attempt                    int
-	Opened, Started, Ended     string
-	Charges, Resources         []struct{ Name, Amount, Unit string }
-	Failure                    *struct{ Message string }
-	Pending                    bool
+	HistoryRef, Session, Phase, Node string
+	Attempt                          int
+	Opened, Started, Ended           string
+	Charges, Resources               []struct{ Name, Amount, Unit string }
+	Failure                          *struct{ Message string }
+	Pending, Superseded              bool
 }
 
 // allOf reads a list, page by page, under its plural name.

@@ -56,7 +56,7 @@ func ViewSession(s *store.Session, request *ivoa.ExecutionRequest) *ivoa.Session
 		view.ExitCode = &code
 	}
 	view.Started, view.Ended = store.Instant(s.Attempt.Running), ended(s)
-	view.Priority, view.Waiting = string(s.Priority), waiting(s)
+	view.Priority, view.NoRestart, view.Waiting = string(s.Priority), s.Custody.NoRestart, waiting(s)
 	view.Steps = viewSteps(s.Attempt.Steps)
 	view.Kind = ivoa.KindScheduledSession
 	view.Costs, view.Metrics = costs(s.Costs), metrics(s.Metrics)

@@ -29,6 +29,7 @@ func Tell(m Material) Explanation {
 	}
 	t.account()
 	t.conclude()
+	t.whereabouts()
 	return e
 }
 

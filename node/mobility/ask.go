@@ -45,6 +45,9 @@ func (svc *Service) requestOf(k *site.Kept) (r request, err error) {
 	if r.body.Schedule.Requested == nil {
 		r.body.Schedule.Requested = new(ivoa.RequestedSchedule)
 	}
+	if isOver(r.body.Schedule.Requested.Start, svc.Now().Time()) { // a late session still runs, as it would at its own site
+		r.body.Schedule.Requested.Start = ""
+	}
 	// It may have been extended, and sites have different defaults. A workflow without a duration gets more as it needs it.
 	if s.Kind != ivoa.KindWorkflow || r.body.Schedule.Requested.Duration != "" {
 		r.body.Schedule.Requested.Duration = store.Duration(s.Plan.Duration)
@@ -66,6 +69,15 @@ func (svc *Service) requestOf(k *site.Kept) (r request, err error) {
 	}
 	r.caller.Trace = s.Accepted
 	return r, nil
+}
+
+// isOver reports whether the time in which a session was to start has passed.
+func isOver(start string, now time.Time) bool {
+	if window, err := ivoa.ParseInterval(start); err == nil {
+		return window.End.Before(now)
+	}
+	at, err := ivoa.ParseInstant(start)
+	return err == nil && at.Before(now)
 }
 
 func limitsPrice(cost ivoa.CostItem) bool {
@@ -173,9 +185,7 @@ func (svc *Service) place(ctx context.Context, k *site.Kept, except identity.Nod
 	case k.Array && svc.Delegated != nil: // it needs no machine
 		bid = &offers.Bid{Node: svc.Name}
 	default:
-		if why, err = svc.charged(ctx, k); why == "" && err == nil {
-			bid, why, err = svc.bestBid(ctx, k, []identity.NodeName{except}, func(offers.Bid) string { return "" })
-		}
+		bid, why, err = svc.bestBid(ctx, k, []identity.NodeName{except}, func(offers.Bid) string { return "" })
 	}
 	if err != nil {
 		return err

@@ -108,6 +108,9 @@ func (svc *Service) giveUp(ctx context.Context, id identity.UUID, epoch int) err
 	return svc.ownCopy(ctx, id, func(tx *engine.Tx, s *store.Session, live bool) {
 		if s != nil && !s.Custody.Gone && s.Custody.Epoch < epoch {
 			svc.Log.Warn("a session was taken from this node while it couldn't be reached", "session", id.String(), "phase", s.Phase)
+			if s.Phase == ivoa.SessionCancelled { // its user was told so, and the other site must stop
+				tx.Record(accounting.CloseSession{Session: sessionID(id), Phase: string(s.Phase), Reason: "cancelled at " + string(svc.Name), Time: accounting.Instant(tx.Now())})
+			}
 			svc.supersede(tx, s, live)
 		}
 	})

@@ -128,14 +128,13 @@ func (t *takeover) takeOver(ctx context.Context, id identity.UUID, confirmed map
 	if t.isRemoved(node) {
 		reason = string(node) + " was taken out of the federation"
 	}
-	switch {
-	case !confirmed[node]:
-		return nil
-	case t.isRemoved(node) && (k.Origin == nil || k.Described.Custody.NoRestart && !k.Array):
-		why := cmp.Or(k.Described.Custody.Fixed, "it must not run twice")
+	switch why, err := t.stays(ctx, k); {
+	case err != nil || !confirmed[node]:
+		return err
+	case why != "" && t.isRemoved(node):
 		return t.record(ctx, accounting.CloseSession{Session: k.Session, Phase: string(ivoa.SessionFailed), Reason: line(reason + ", and " + why), Time: accounting.Instant(t.Now())})
-	case k.Described.Custody.NoRestart && !k.Array: // a site that is only cut off may be running it
-		return t.note(ctx, k, "it must not run twice", t.tried)
+	case why != "":
+		return t.note(ctx, k, why, t.tried)
 	}
 	return t.place(ctx, k, node, reason, t.tried)
 }
@@ -153,8 +152,14 @@ func (t *takeover) confirm(ctx context.Context, node identity.NodeName) bool {
 	return t.Strong(majority) == nil
 }
 
-// charged says why a session stays if it has run and was charged; "" if it hasn't.
-func (svc *Service) charged(ctx context.Context, k *site.Kept) (why string, err error) {
+// stays says why a session can never leave its lost node; "" if it can.
+func (svc *Service) stays(ctx context.Context, k *site.Kept) (why string, err error) {
+	switch {
+	case k.Origin == nil:
+		return k.Described.Custody.Fixed, nil
+	case k.Described.Custody.NoRestart && !k.Array: // a site that is only cut off may be running it
+		return "it must not run twice", nil
+	}
 	err = svc.Record.View(ctx, func(view accounting.View) error {
 		hold, err := ledger.FindHold(view, accounting.Everyone(), k.Hold)
 		if err == nil && hold.State == accounting.Posted {

@@ -96,7 +96,7 @@ func (q *Inquiry) ignoredBy(offer *ivoa.Session) string {
 	switch {
 	case offer.PartOf != q.Request.PartOf: // nobody would find the run there
 		return "the runs of arrays"
-	case q.custody.NoRestart && offer.Waiting == nil: // both came with one release
+	case q.custody.NoRestart && !offer.NoRestart:
 		return "programs that must not run twice"
 	case offer.Priority != string(q.Priority):
 		return "the priority " + q.Priority.String()

@@ -23,9 +23,6 @@ import (
 
 // A session is absent if its node is unreachable, or if it is between two nodes. Any node then answers for it from the record.
 
-// MessageAbsent is the kind of the messages that say why a session's node doesn't answer for it.
-const MessageAbsent = "urn:starling:message:absent"
-
 // find reads a session from the store, or else from the record.
 func (svc *Service) find(id identity.UUID) (*store.Session, error) {
 	s, err := svc.SessionOf(id)
@@ -68,16 +65,16 @@ func (svc *Service) absent(view accounting.View, id identity.UUID) (*store.Sessi
 		store.Enter(s, ivoa.SessionPhase(k.Closed), now)
 		return s, nil
 	case k.To != "":
-		say(ivoa.LevelInfo, MessageAbsent, "it is moving from {site} to {to}", "to", string(k.To))
+		say(ivoa.LevelInfo, store.MessageAbsent, "it is moving from {site} to {to}", "to", string(k.To))
 	case peer.Alive:
-		say(ivoa.LevelInfo, MessageAbsent, "it is leaving {site}")
+		say(ivoa.LevelInfo, store.MessageAbsent, "it is leaving {site}")
 	case peer.Since.IsZero():
-		say(ivoa.LevelWarn, MessageAbsent, "{site} is unreachable; this is the session's last known state")
+		say(ivoa.LevelWarn, store.MessageAbsent, "{site} is unreachable; this is the session's last known state")
 	default:
-		say(ivoa.LevelWarn, MessageAbsent, "{site} is unreachable since {since}; this is the session's last known state", "since", ivoa.FormatInstant(peer.Since))
+		say(ivoa.LevelWarn, store.MessageAbsent, "{site} is unreachable since {since}; this is the session's last known state", "since", ivoa.FormatInstant(peer.Since))
 	}
 	if k.Note != "" {
-		say(ivoa.LevelWarn, MessageAbsent, "it can't move to another site: {reason}", "reason", k.Note)
+		say(ivoa.LevelWarn, store.MessageAbsent, "it can't move to another site: {reason}", "reason", k.Note)
 	}
 	last, _, err := ledger.Histories(view, accounting.HistoryFilter{Caller: accounting.Everyone(), Session: k.Session}, "", 1)
 	if len(last) > 0 && (last[0].Phase == accounting.Despatched || last[0].Phase == accounting.Running) {

@@ -112,6 +112,7 @@ func (svc *Service) inherit(run identity.Run, how offers.Asking) (offers.Asking,
 		return how, errEnded
 	}
 	how.Priority, how.MayBeUrgent = cmp.Or(how.Priority, flow.Priority), flow.Priority == scheduling.Urgent
+	how.NoRestart = how.NoRestart || flow.Custody.NoRestart
 	switch {
 	case len(flow.Sites) == 0:
 	case len(how.Sites) == 0:

@@ -40,6 +40,7 @@ const (
 	MessageSimulated = ivoa.MessageSimulated
 	MessageExpected  = "urn:starling:message:expected"
 	MessageQueued    = "urn:starling:message:queued"
+	MessageAbsent    = "urn:starling:message:absent" // why a session's node doesn't answer for it
 	MessageMoved     = "urn:starling:message:moved"
 	MessagePrice     = "urn:starling:message:price"
 	MessageRepeats   = "urn:starling:message:repeats"

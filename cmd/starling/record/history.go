@@ -126,7 +126,7 @@ func HistoryTable(now time.Time, short func([]string) []string) (t *display.Tabl
 		if h.Charged != nil {
 			charged = display.Quantities([]accounting.Quantity{*h.Charged})
 		}
-		t.Add(string(h.HistoryRef), h.Name, string(h.Phase), display.Instant(h.Opened.Time(), now), took(h.Opened, h.Ended), charged, notYet(h.Pending))
+		t.Add(string(h.HistoryRef), h.Name, phaseOf(h), display.Instant(h.Opened.Time(), now), took(h.Opened, h.Ended), charged, notYet(h.Pending))
 	}
 }
 
@@ -156,7 +156,7 @@ func PrintEntry(a *cli.App, h *accounting.HistoryEntry) error {
 	row("attempt", string(h.HistoryRef))
 	row("session", string(h.Session)+", attempt "+display.Amount(float64(h.Attempt)))
 	row("name", h.Name)
-	row("phase", string(h.Phase))
+	row("phase", phaseOf(h.Row()))
 	row("on record", notYet(h.Pending))
 	row("node", string(h.Node))
 	row("executor", cmp.Or(h.ExecutorName, string(h.Executor)))
@@ -294,4 +294,12 @@ func actionTime(action accounting.Action) string {
 		return ""
 	}
 	return ", " + display.Duration(action.Completed.Time().Sub(action.Started.Time()))
+}
+
+// phaseOf is an attempt's phase as people are told it.
+func phaseOf(h accounting.HistoryRow) string {
+	if h.Superseded {
+		return "SUPERSEDED"
+	}
+	return string(h.Phase)
 }

@@ -25,6 +25,7 @@ func attempts(e *evidence, r *Report) {
 		r.Looked["attempts"]++
 		a, known := recorded[told.Ref]
 		switch {
+		case a.Superseded, e.record.Loss.Made(told.Ref) && max(told.Begun, told.Completed) > e.record.Loss.At-load.Unreplicated:
 		case !known:
 			r.broken(3, "attempt %s was despatched, and isn't on record", told.Ref)
 		case a.Session != told.Session:
@@ -44,6 +45,7 @@ func attempts(e *evidence, r *Report) {
 func completions(e *evidence, r *Report) {
 	for _, o := range e.record.Ops {
 		switch {
+		case e.record.Loss.Made(o.Object) && o.Return > e.record.Loss.At:
 		case o.Kind == load.CompleteAgain && o.Outcome == load.Refused:
 			r.broken(3, "%s refused the same completion of attempt %s: %s", o.Site, o.Object, o.Answer)
 		case o.Kind == load.CompleteOtherwise && o.Outcome == load.Acknowledged:
@@ -66,10 +68,11 @@ func cancelled(e *evidence, r *Report) {
 			}
 		}
 	}
+	taken := e.taken()
 	for _, a := range e.record.Attempts {
 		at := when[a.Session]
 		switch {
-		case at == 0:
+		case at == 0, taken[a.Session], e.record.Loss.Made(a.Ref) && a.Ended > e.record.Loss.At:
 		case a.Asked > at:
 			r.broken(7, "session %s was cancelled at %s, and given to an executor that asked at %s", a.Session, at, a.Asked)
 		case a.Stopped == 0 && a.Completed == 0 && a.Lost == 0:

@@ -46,13 +46,18 @@ type (
 	}
 	session struct {
 		Phase string
-		Meta  struct{ UUID string }
+		Meta  struct {
+			UUID     string
+			Messages []message
+		}
 	}
+	message struct{ Kind string }
 	attempt struct {
-		HistoryRef, Session, Phase string
-		Charges                    []struct{ Name, Amount string }
-		Bill                       []json.RawMessage
-		Pending                    bool // it isn't in the log yet
+		HistoryRef, Session, Phase, Node string
+		Superseded                       bool
+		Charges                          []struct{ Name, Amount string }
+		Bill                             []json.RawMessage
+		Pending                          bool // it isn't in the log yet
 	}
 	budget struct {
 		Owner, Resource, Period, Limit string
@@ -207,8 +212,12 @@ func list[T any](ctx context.Context, site load.Site, path, plural string, each 
 
 // fetchFiles reads each file that was sent with a completed attempt, at one site or another.
 func (e *evidence) fetchFiles(ctx context.Context, sites []load.Site) error {
+	counts := map[string]bool{}
+	for _, a := range e.sites[0].history {
+		counts[a.HistoryRef] = !a.Superseded
+	}
 	for i, a := range e.record.Attempts {
-		if a.File == nil || a.Completed == 0 || a.Outcome != "COMPLETED" {
+		if a.File == nil || a.Completed == 0 || a.Outcome != "COMPLETED" || !counts[a.Ref] || e.record.Loss.Made(a.Ref) {
 			continue
 		}
 		site := sites[i%len(sites)]

@@ -42,6 +42,7 @@ func accepted(e *evidence, r *Report) {
 		r.Looked["accepted sessions"]++
 		s, known := e.sites[0].sessions[id]
 		switch {
+		case !known && e.endedAtLostSite(id):
 		case !known:
 			r.broken(2, "session %s was accepted, and is gone", id)
 		case !terminal(s.Phase):
@@ -64,9 +65,9 @@ func follows(phase, before string) bool {
 // phases: no session was told to be in a phase that can't follow an earlier one (2). Answers
 // are compared only if one came before the other was asked for.
 func phases(e *evidence, r *Report) {
-	told := map[string][]*load.Op{}
+	told, taken := map[string][]*load.Op{}, e.taken()
 	for _, o := range e.record.Ops {
-		if o.Phase != "" && slices.Contains([]load.Kind{load.Accept, load.Direct, load.Reject, load.Cancel, load.Read}, o.Kind) {
+		if o.Phase != "" && !taken[o.Object] && !e.cutOff(o) && slices.Contains([]load.Kind{load.Accept, load.Direct, load.Reject, load.Cancel, load.Read}, o.Kind) {
 			told[o.Object] = append(told[o.Object], o)
 		}
 	}

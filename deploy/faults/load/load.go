@@ -18,6 +18,7 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"starling/federation/backoff"
@@ -78,6 +79,7 @@ type Load struct {
 	journal journal
 	known   known
 	tokens  sync.Map // by site and person
+	loss    atomic.Pointer[Loss]
 
 	using, working   context.Context // end when users, and executors, go home
 	goHome, stopWork context.CancelFunc
@@ -134,6 +136,7 @@ func (l *Load) Stop(ctx context.Context) (*Record, error) {
 	defer context.AfterFunc(ctx, l.stopWork)()
 	l.goHome()
 	l.visits.Wait()
+	l.cancelAgain()
 	err := l.awaitEnds(ctx)
 	l.stopWork()
 	l.workers.Wait()

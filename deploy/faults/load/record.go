@@ -85,6 +85,7 @@ type File struct{ Name, SHA256 string }
 
 // Record is all that was done and told.
 type Record struct {
+	Loss      Loss `json:",omitzero"`
 	Seed      uint64
 	Length    time.Duration
 	Ops       []*Op

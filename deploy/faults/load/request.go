@@ -44,7 +44,7 @@ func (l *Load) do(ctx context.Context, q request) *Op {
 				o.Error, doubtful = reason(err), true
 				continue
 			}
-			o.Status, o.Phase = status, decode[session](body).Phase
+			o.Status, o.Phase = status, decode[session](body).knownPhase()
 			switch {
 			case status < 400:
 				o.Outcome, o.Error = Acknowledged, ""
@@ -58,7 +58,7 @@ func (l *Load) do(ctx context.Context, q request) *Op {
 			}
 			return o
 		}
-		if !q.persists || !backoff.Sleep(ctx, 100*time.Millisecond) {
+		if !q.persists || len(q.sites) == 1 && l.isLost(q.sites[0]) || !backoff.Sleep(ctx, 100*time.Millisecond) {
 			return o
 		}
 	}

@@ -15,8 +15,9 @@ type (
 		Phase   string
 		Expires time.Time
 		Meta    struct {
-			UUID    string
-			Created time.Time
+			UUID     string
+			Created  time.Time
+			Messages []struct{ Kind string }
 		}
 	}
 	offerSet struct {
@@ -26,6 +27,16 @@ type (
 	}
 	object = map[string]any
 )
+
+// knownPhase is a session's phase; "" if only its last known phase is told, since its site is unreachable.
+func (s session) knownPhase() string {
+	for _, m := range s.Meta.Messages {
+		if m.Kind == "urn:starling:message:absent" {
+			return ""
+		}
+	}
+	return s.Phase
+}
 
 // Kinds, as clients write them.
 const (

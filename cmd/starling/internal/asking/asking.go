@@ -37,6 +37,7 @@ type Request struct {
 	// placement is the policy by which offers are ranked.
 	placement string
 	priority  string
+	noRestart bool
 	sites     []string
 	// Input says when the program gets this one's standard input.
 	Input sending.Input
@@ -58,6 +59,7 @@ func (q *Request) Flags(cmd *cobra.Command) {
 	f.BoolVar(&q.Print, "print-request", false, "print the request and don't send it")
 	f.StringVar(&q.placement, "placement", "", "how offers are ranked: "+strings.Join(placement.Names(), ", ")+" (default: the node's choice)")
 	f.StringVar(&q.priority, "priority", "", "low (may be preempted), normal or urgent (if the site allows it)")
+	f.BoolVar(&q.noRestart, "no-restart", false, "never start the program a second time, whatever is lost")
 	f.StringSliceVar(&q.sites, "site", nil, "run it only at these sites: NAME[,NAME]")
 	f.StringVar(&q.Wish.Name, "name", "", "name of the session")
 	f.StringVar(&q.Wish.Image, "image", "", "container image to run the command in (default: no container)")
@@ -100,7 +102,7 @@ func (q *Request) Build(a *cli.App, cmd *cobra.Command, command []string) (clien
 		return client.Request{}, err
 	}
 	req, err := q.document(a, cmd, command)
-	req.Placement, req.Priority, req.Sites = q.placement, priority, q.sites
+	req.Placement, req.Priority, req.Sites, req.NoRestart = q.placement, priority, q.sites, q.noRestart
 	return req, err
 }
 
@@ -281,6 +283,9 @@ func (q *Request) Ask(ctx context.Context, a *cli.App, cmd *cobra.Command, comma
 func (q *Request) heeded(s *ivoa.Session) error {
 	if priority, _ := scheduling.ParsePriority(q.priority); s.Priority != string(priority) {
 		return errors.New("this node's program is too old for --priority: ask another node")
+	}
+	if q.noRestart && !s.NoRestart {
+		return errors.New("this node's program is too old for --no-restart: ask another node")
 	}
 	if site := s.Row().Site; len(q.sites) > 0 && (s.Array == nil && !slices.Contains(q.sites, site) || s.Array != nil && len(s.Array.Sites) == 0) {
 		return errors.New("this node's program is too old for --site: ask another node")

@@ -31,10 +31,11 @@ const ProposalHeader = "Starling-Proposal"
 // PlacementHeader names the policy by which offers are ranked.
 const PlacementHeader = "Starling-Placement"
 
-// The headers with the priority of a request, and with the sites that may run it.
+// The headers with the priority of a request, the sites that may run it, and whether it may be started again.
 const (
 	PriorityHeader = "Starling-Priority"
 	SiteHeader     = "Starling-Site"
+	RestartHeader  = "Starling-Restart"
 )
 
 // maxAnswer bounds the size of an answer that is read into memory, in bytes: a

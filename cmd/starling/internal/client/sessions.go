@@ -26,6 +26,7 @@ type Request struct {
 	// Placement is the policy by which offers are ranked; empty leaves it to the node.
 	Placement string
 	Priority  scheduling.Priority
+	NoRestart bool
 	// Sites may run it; none: all.
 	Sites []string
 }
@@ -35,6 +36,9 @@ func (r Request) post(path string) call {
 	header := http.Header{}
 	if r.Placement != "" {
 		header.Set(PlacementHeader, r.Placement)
+	}
+	if r.NoRestart {
+		header.Set(RestartHeader, "no")
 	}
 	if r.Priority != scheduling.Normal {
 		header.Set(PriorityHeader, r.Priority.String())

@@ -1,0 +1,101 @@
+package load
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"starling/federation/backoff"
+	"starling/federation/identity"
+)
+
+// Loss is a site that was killed for good.
+type Loss struct {
+	Site string
+	At   time.Duration
+}
+
+// Made reports whether the lost site made a UUID.
+func (l Loss) Made(id string) bool { return l.Site != "" && madeBy(l.Site, id) }
+
+func madeBy(site, id string) bool {
+	uuid, err := identity.ParseUUID(id)
+	return err == nil && uuid.Owner() == identity.NodeName(site).Tag()
+}
+
+func (l *Load) number(site string) int {
+	return slices.IndexFunc(l.Sites, func(s Site) bool { return s.Name == site })
+}
+
+// Lose says that a site is about to be killed for good, so that nobody waits for it.
+func (l *Load) Lose(site string) {
+	loss := Loss{site, l.Now()}
+	l.loss.Store(&loss)
+	l.journal.note(func(r *Record) { r.Loss = loss })
+}
+
+func (l *Load) isLost(site int) bool {
+	loss := l.loss.Load()
+	return loss != nil && loss.Site == l.Sites[site].Name
+}
+
+// Occupy has a site accept some sessions that take several seconds, and returns them.
+func (l *Load) Occupy(ctx context.Context, site string, count int) (sessions []string, err error) {
+	draw := l.draw(3, l.number(site))
+	for len(sessions) < count {
+		if ctx.Err() != nil {
+			return nil, fmt.Errorf("%s has accepted %d of %d sessions: %w", site, len(sessions), count, context.Cause(ctx))
+		}
+		who := user(draw.IntN(users))
+		offers := l.ask(draw, who, work{Seconds: 8})
+		if i := slices.IndexFunc(offers, func(id string) bool { return madeBy(site, id) }); i >= 0 &&
+			l.change(Accept, who, offers[i], "ACCEPTED", l.from(l.number(site))).Outcome == Acknowledged {
+			sessions = append(sessions, offers[i])
+		} else if len(offers) > 0 {
+			l.change(Reject, who, offers[0], "REJECTED", l.anywhere(draw))
+		}
+	}
+	return sessions, nil
+}
+
+// AwaitEnds waits until some sessions have an attempt that ran to its end, as a site's history tells.
+func (l *Load) AwaitEnds(ctx context.Context, site string, sessions []string) error {
+	type attempt struct{ Phase string }
+	for _, id := range sessions {
+		for ended := false; !ended; {
+			l.do(ctx, request{
+				kind: Look, who: Operator, method: "GET", path: "/history?session=" + id, sites: []int{l.number(site)},
+				read: func(_ *Op, body []byte) {
+					ended = slices.ContainsFunc(decode[struct{ History []attempt }](body).History, func(a attempt) bool {
+						return a.Phase == "COMPLETED" || a.Phase == "FAILED"
+					})
+				},
+			})
+			if !ended && !backoff.Sleep(ctx, 250*time.Millisecond) {
+				return fmt.Errorf("session %s hasn't run at any site that %s hears: %w", id, site, context.Cause(ctx))
+			}
+		}
+	}
+	return nil
+}
+
+// cancelAgain repeats the last cancels of a lost site, which may have died with it before they reached the log.
+func (l *Load) cancelAgain() {
+	loss := l.loss.Load()
+	if loss == nil {
+		return
+	}
+	var cancels []*Op
+	l.journal.note(func(r *Record) {
+		cancels = slices.DeleteFunc(slices.Clone(r.Ops), func(o *Op) bool {
+			return o.Kind != Cancel || !loss.Made(o.Object) || o.Return < loss.At-Unreplicated
+		})
+	})
+	for _, o := range cancels {
+		l.change(Cancel, Operator, o.Object, "CANCELLED", l.from(0))
+	}
+}
+
+// Unreplicated bounds how long before its death a site may have done what never reached the log.
+const Unreplicated = 5 * time.Second

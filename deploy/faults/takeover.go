@@ -1,0 +1,88 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+
+	"starling/deploy/faults/check"
+	"starling/deploy/launch"
+)
+
+// stranded is how many sessions are certain to be at a site when it is lost.
+const stranded = 8
+
+// loseSite must be the last fault.
+const loseSite = "lose-site"
+
+// victim draws a site, and gives it sessions that outlast the fault's beginning.
+func (f *federation) victim(ctx context.Context) (site *launch.Site, others []*launch.Site, sessions []string, err error) {
+	site = f.Sites[f.random.IntN(len(f.Sites))]
+	others = slices.DeleteFunc(slices.Clone(f.Sites), func(s *launch.Site) bool { return s == site })
+	if sessions, err = f.load.Occupy(ctx, site.Name, stranded); err == nil {
+		err = f.settled(ctx)
+	}
+	return site, others, sessions, err
+}
+
+// outlastTakeover cuts a site off until the others have run its sessions. It runs them too.
+func outlastTakeover(ctx context.Context, f *federation) (string, error) {
+	site, others, sessions, err := f.victim(ctx)
+	if err != nil {
+		return "", err
+	}
+	if err := deafen(ctx, true, site, others); err != nil {
+		return "", err
+	}
+	from := f.load.Now()
+	err = f.load.AwaitEnds(ctx, others[0].Name, sessions)
+	f.cuts = append(f.cuts, check.Cut{Site: site.Name, From: from, To: f.load.Now()})
+	return "cut " + site.Name + " off until its work had run elsewhere", errors.Join(err, deafen(ctx, false, site, others))
+}
+
+// killForGood kills a site, waits until the others have run its sessions, and takes it out.
+func killForGood(ctx context.Context, f *federation) (string, error) {
+	site, others, sessions, err := f.victim(ctx)
+	if err != nil {
+		return "", err
+	}
+	f.load.Lose(site.Name)
+	if err := site.Node.Kill(ctx); err != nil {
+		return "", err
+	}
+	if err := f.load.AwaitEnds(ctx, others[0].Name, sessions); err != nil {
+		return "", err
+	}
+	f.lost = site
+	return "killed " + site.Name + " for good", until(ctx, func() error { return f.remove(ctx, others[0], site) })
+}
+
+// remove does what `starling nodes remove` does.
+func (f *federation) remove(ctx context.Context, at, site *launch.Site) error {
+	token, err := f.Token("faults", launch.Operators)
+	if err != nil {
+		return err
+	}
+	r, err := http.NewRequestWithContext(ctx, http.MethodDelete, at.URL+"/federation/nodes/"+site.Name, nil)
+	if err != nil {
+		return err
+	}
+	r.Header.Set("Authorization", "Bearer "+token)
+	answer, err := at.Client().Do(r)
+	if err != nil {
+		return err
+	}
+	defer answer.Body.Close()
+	if said, _ := io.ReadAll(answer.Body); answer.StatusCode >= http.StatusBadRequest {
+		return fmt.Errorf("take %s out: %s: %s", site.Name, answer.Status, said)
+	}
+	return nil
+}
+
+// living are the sites that weren't killed for good.
+func (f *federation) living() []*launch.Site {
+	return slices.DeleteFunc(slices.Clone(f.Sites), func(s *launch.Site) bool { return s == f.lost })
+}

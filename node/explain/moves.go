@@ -1,0 +1,32 @@
+package explain
+
+import (
+	"slices"
+	"strings"
+
+	"starling/api/ivoa"
+	"starling/node/store"
+)
+
+// whereabouts completes the summary of a session that has moved, or whose site doesn't answer for it.
+func (t *teller) whereabouts() {
+	s := t.Session
+	if s == nil {
+		return
+	}
+	if s.Absent != nil && !store.Terminal(s.Phase) {
+		t.out.Summary = strings.Join(texts(s.Messages, store.MessageAbsent), "; ")
+		t.unknown("only the session's own site knows what was offered, and why it waited there")
+		return
+	}
+	if moves := texts(s.Messages, store.MessageMoved); len(moves) > 0 && !strings.Contains(t.out.Summary, moves[len(moves)-1]) {
+		t.out.Summary += "; it " + moves[len(moves)-1]
+	}
+}
+
+func texts(messages []ivoa.Message, kind string) (texts []string) {
+	for _, m := range slices.DeleteFunc(slices.Clone(messages), func(m ivoa.Message) bool { return m.Kind != kind }) {
+		texts = append(texts, m.Text)
+	}
+	return texts
+}
