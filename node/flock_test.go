@@ -22,6 +22,7 @@ import (
 	"starling/consensus/outbox"
 	"starling/federation/identity"
 	"starling/node/config"
+	"starling/node/engine"
 	"starling/node/offers"
 	"starling/node/problem"
 	"starling/node/site"
@@ -106,6 +107,7 @@ func (s *member) start(bootstrap bool) {
 	s.options.Outbox, s.options.Record = outbox, s.raft
 	s.Broker, err = New(context.Background(), s.options)
 	require.NoError(s.t, err)
+	s.site.Engine.Decide(func(tx *engine.Tx) { s.tx = tx })
 }
 
 // leisurely are the times of a LAN, but for how often a leader is heard: in a
@@ -149,7 +151,7 @@ func (f *flock) eventually(what string, try func() error) {
 
 // leader is the node that leads, nil while none says so.
 func (f *flock) leader() *member {
-	i := slices.IndexFunc(f.sites, func(s *member) bool { return s.raft.Status().Role == "leader" })
+	i := slices.IndexFunc(f.sites, func(s *member) bool { return s.raft != nil && s.raft.Status().Role == "leader" })
 	if i < 0 {
 		return nil
 	}

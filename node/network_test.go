@@ -150,6 +150,8 @@ func (f *field) serve(at *Broker, from identity.NodeName, w http.ResponseWriter,
 		for _, name := range r.Header[fanout.SiteHeader] {
 			how.Sites = append(how.Sites, identity.NodeName(name))
 		}
+		move := r.Header.Get(fanout.MoveHeader)
+		how.Auto, how.Moving, how.NoRestart = move == fanout.MoveAuto, move == fanout.MoveNow, r.Header.Get(fanout.RestartHeader) == "no"
 		offers, err := at.Sessions.Ask(r.Context(), caller, &req, notices, how)
 		f.answer(w, http.StatusSeeOther, offers, err)
 	case strings.HasPrefix(path, "/offersets/"):

@@ -207,7 +207,7 @@ func HistoryRows(view accounting.View, filter accounting.HistoryFilter, cursor a
 		}
 		entry := accounting.HistoryEntry{
 			HistoryRef: h.HistoryRef, Name: h.Name, Phase: h.Phase, Node: h.Node, Executor: h.Executor, Owners: h.Owners,
-			Trace: h.Trace, Opened: h.Opened, Ended: h.Ended, Charges: h.Charges, Bill: h.Bill,
+			Trace: h.Trace, Opened: h.Opened, Ended: h.Ended, Charges: h.Charges, Bill: h.Bill, Superseded: h.Superseded,
 		}
 		if !wantsAttempt(filter, &entry) {
 			return row, false, nil
@@ -230,6 +230,7 @@ type shown struct {
 	Ended      accounting.Instant    `json:"ended"`
 	Charges    []accounting.Quantity `json:"charges"`
 	Bill       []accounting.BillLine `json:"bill"`
+	Superseded bool                  `json:"superseded"`
 }
 
 // attempts lists those that a filter may want, as read reads them and says whether it does.
