@@ -89,7 +89,7 @@ func (r *gridRun) play(events []gridEvent) {
 		}
 	}
 	for until := time.Now().Add(time.Hour); r.down != nil || r.busy(); r.tick() {
-		require.True(r.t, time.Now().Before(until), "the record keeps %d sessions for ever", r.sites[0].inCustody())
+		require.True(r.t, time.Now().Before(until), "the sites never come to rest")
 	}
 	r.check()
 }

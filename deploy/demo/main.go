@@ -1,7 +1,7 @@
 // Command demo shows the main job of Starling on three sites: it starts a node for
 // each, serves the data and the program of the Hubble example over HTTP as one site's
 // storage, and places sessions: one where its data are, one where cores are free, one
-// where it costs least. Offers are asked for at one site and accepted at another; all
+// where it costs least; and one moves to a site that has become idle. Offers are asked for at one site and accepted at another; all
 // of them tell the same of what ran and what it cost.
 //
 // It runs the starling binary as users at the sites would, prints each command before

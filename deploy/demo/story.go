@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"reflect"
 	"regexp"
+	"strings"
 	"time"
 
 	"starling/deploy/launch"
@@ -41,6 +42,7 @@ func (s story) tell(ctx context.Context) error {
 		{"Data decide: Hubble's table lies at jpsrc, and the program goes there.", s.byData},
 		{"A catalogue knows where data are: a program goes to 100 GB, and 681 bytes come to a program.", s.byCatalogue},
 		{"Load decides: all of uksrc is taken, and the work goes elsewhere.", s.byLoad},
+		{"Work moves: a job waits at uksrc, until spsrc becomes idle.", s.moves},
 		{"Price decides: spsrc asks the least.", s.byPrice},
 		{"Workflows run, too: this one is in CWL.", s.workflow},
 		{"All sites tell the same.", s.oneRecord},
@@ -123,6 +125,34 @@ func (s story) byLoad(ctx context.Context) error {
 		return err
 	}
 	if _, err = s.types(ctx, jpsrc, "cancel", best); err != nil {
+		return err
+	}
+	return s.idle(ctx, uksrc)
+}
+
+// moves fills two sites, queues a job at the one that will be free first, and frees the other.
+func (s story) moves(ctx context.Context) error {
+	uksrc, spsrc := s.Nodes[0], s.Nodes[1]
+	for _, arguments := range [][]string{
+		{"run", "--detach", "--name", "first", "--site", uksrc.Name, "--cores", "8", "--for", "1h", "--", "sleep", "3600"},
+		{"run", "--detach", "--name", "second", "--site", spsrc.Name, "--cores", "8", "--for", "3h", "--", "sleep", "3600"},
+		{"run", "--detach", "--name", "mover", "--placement", "fastest", "--cores", "6", "--for", "10m", "--", "echo", "moved"},
+		{"queue", "--site", uksrc.Name},
+		{"cancel", "second"},
+		{"wait", "mover"},
+	} {
+		if _, err := s.types(ctx, uksrc, arguments...); err != nil {
+			return err
+		}
+	}
+	explained, err := s.types(ctx, uksrc, "explain", "mover")
+	if err != nil {
+		return err
+	}
+	if !strings.Contains(strings.Join(strings.Fields(explained), " "), "moved from uksrc to spsrc") {
+		return errors.New("the job hasn't moved from uksrc to spsrc")
+	}
+	if _, err := s.types(ctx, uksrc, "cancel", "first"); err != nil {
 		return err
 	}
 	return s.idle(ctx, uksrc)

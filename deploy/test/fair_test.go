@@ -100,3 +100,22 @@ func TestUsageAtOneSiteChangesTheOrderAtAnother(t *testing.T) {
 	elsewhere.Open()
 	here.Open()
 }
+
+func TestPromise15ANewcomerGoesBeforeAFlood(t *testing.T) {
+	t.Parallel()
+	n, first, flood := start(t), newGate(t), newGate(t)
+	alice := as(n.token("alice"))
+	for range 2 {
+		n.accept(work{command: first.program(), cores: 4}, alice)
+	}
+	for range 40 {
+		n.accept(work{command: flood.program(), cores: 1}, alice)
+	}
+	first.began(2)
+	newcomer := n.accept(work{command: []string{"true"}, cores: 1}, as(n.token("bob")))
+	first.Open()
+	n.await(newcomer, "COMPLETED")
+	assert.Zero(t, flood.count("ended"))
+	flood.Open()
+	eventually(t, "the flood to end", func() bool { return flood.count("ended") == 40 })
+}

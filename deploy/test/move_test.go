@@ -221,3 +221,37 @@ func TestASiteThatComesBackStopsWhatWasTakenFromIt(t *testing.T) {
 	a.settled()
 	f.sameEverywhere()
 }
+
+func TestACheckpointFollowsItsJobToAnotherSite(t *testing.T) {
+	t.Parallel()
+	f, a, b, c := threeSites(t)
+	g := newGate(t)
+	reaches := func(count string) {
+		t.Helper()
+		eventually(t, "the job to count to "+count, func() bool { return g.count("at "+count) > 0 })
+	}
+	var id string
+	f.onlyAt(a, func() { id = a.submit("", g.counter()...) })
+	c.must("drain")
+	reaches("3")
+	a.must("drain", "--stop")
+	reaches("6")
+	c.must("resume")
+	b.must("drain", "--stop")
+	reaches("9")
+	g.Open()
+	a.must("wait", id)
+	assert.Equal(t, "counted to 9", a.must("logs", id))
+	assert.Equal(t, c.name(), a.completedOnce(id).Node)
+}
+
+func TestAProgramThatMustNotRunTwiceFailsWhenItIsStopped(t *testing.T) {
+	t.Parallel()
+	n, g := start(t), newGate(t)
+	id := n.submit("--no-restart", g.program()...)
+	g.began(1)
+	n.must("drain", "--stop")
+	n.await(id, "FAILED")
+	assert.Contains(t, oneLine(n.must("explain", id)), "it must not run twice")
+	assert.Equal(t, 1, g.count("began"))
+}

@@ -16,7 +16,7 @@ func (svc *Service) preempt(tx *engine.Tx, s *store.Session, deadline scheduling
 	a := svc.state(tx).attempts[s.Attempt.Ref]
 	tx.Change(s, func(s *store.Session) {
 		s.Attempt.Stop, s.Plan.End = despatch.StopPreempted, min(s.Plan.End, deadline)
-		store.Tell(s, tx.Now(), ivoa.LevelWarn, "an urgent job needs the machine: this one is stopped, and will run again")
+		store.Tell(s, tx.Now(), ivoa.LevelWarn, "an urgent job needs the machine: this one is stopped, and "+afterStop(s))
 	})
 	svc.Counts.Preemptions.WithLabelValues(s.Priority.String()).Inc()
 	a.orderDurably(tx, despatch.Stop{Reason: despatch.StopPreempted, Message: "an urgent job needs the machine", Deadline: deadline.Time()})
@@ -35,10 +35,17 @@ func (svc *Service) drain(tx *engine.Tx, c store.Closure) {
 		}
 		tx.Change(s, func(s *store.Session) {
 			s.Attempt.Stop, s.Attempt.Drained = despatch.StopPreempted, true
-			store.Tell(s, tx.Now(), ivoa.LevelWarn, "{reason}: this job is stopped, and will run again", "reason", why)
+			store.Tell(s, tx.Now(), ivoa.LevelWarn, "{reason}: this job is stopped, and "+afterStop(s), "reason", why)
 		})
 		a.orderDurably(tx, despatch.Stop{Reason: despatch.StopPreempted, Message: why, Deadline: a.StopBy(s)})
 	}
+}
+
+func afterStop(s *store.Session) string {
+	if s.Custody.NoRestart {
+		return "fails, since it must not run twice"
+	}
+	return "will run again"
 }
 
 // orderDurably orders a stop once the transaction is durable. After a crash, an executor that had the order first would

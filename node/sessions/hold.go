@@ -164,8 +164,8 @@ func (svc *Service) ChangeRunsElsewhere(ctx context.Context, caller identity.Cal
 	failures, places := make([]error, len(runs)), make(chan struct{}, maxChanging)
 	var changing sync.WaitGroup
 	for i, run := range runs {
-		node, known := svc.Network.Owner(run.ID.Owner())
-		if !known || node == svc.Name {
+		node := svc.Locate(ctx, run.ID).Node
+		if node == "" || node == svc.Name {
 			continue
 		}
 		places <- struct{}{}

@@ -1,0 +1,50 @@
+package flock
+
+import (
+	"net/http"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"starling/node/config"
+)
+
+func TestATaskKeepsItsIdWhenItsSiteIsLost(t *testing.T) {
+	t.Parallel()
+	f := newFlock(t, 3, func(_ int, c *config.Config) { c.Sessions.Takeover = 10 * time.Second })
+	eventually(t, "all to vote", func() bool {
+		voters := 0
+		for _, k := range f.nodes[0].known() {
+			if k.Member != nil && (k.Member.Role == "voter" || k.Member.Role == "leader") {
+				voters++
+			}
+		}
+		return voters == len(f.nodes)
+	})
+	var task struct{ ID, Name, State string }
+	created := f.nodes[0].do(alice, "POST", "/ga4gh/tes/v1/tasks", object{
+		"name": "fit", "executors": list{object{"image": "example.org/nothing:1", "command": list{"8", "0"}}},
+	})
+	require.Equal(t, http.StatusOK, created.status, "%s", created.body)
+	created.into(t, &task)
+	lost := f.owner(task.ID)
+	others := f.but(lost)
+	eventually(t, "its attempt to be on record", func() bool { return len(others[0].history()) == 1 })
+	lost.kill()
+
+	var told []string
+	eventually(t, "the task to be complete", func() bool {
+		if a := others[0].do(alice, "GET", "/ga4gh/tes/v1/tasks/"+task.ID, nil); a.status == http.StatusOK {
+			a.into(t, &task)
+			told = append(told, task.State)
+		}
+		return task.State == "COMPLETE"
+	})
+	assert.Contains(t, told, "RUNNING")
+	for _, n := range others {
+		n.get(alice, "/ga4gh/tes/v1/tasks/"+task.ID+"?view=FULL", &task)
+		assert.Equal(t, "fit COMPLETE", task.Name+" "+task.State)
+	}
+}
