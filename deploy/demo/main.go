@@ -25,7 +25,7 @@ func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	// However slow the machine, the demo ends by itself.
-	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Minute)
 	defer cancel()
 	if len(os.Args) != 3 {
 		fmt.Fprintln(os.Stderr, "usage: demo STARLING-BINARY EXAMPLES-DIRECTORY")

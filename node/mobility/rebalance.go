@@ -10,7 +10,6 @@ import (
 	"github.com/google/btree"
 
 	"starling/accounting"
-	"starling/api/ivoa"
 	"starling/federation/backoff"
 	"starling/federation/digest"
 	"starling/federation/identity"
@@ -205,5 +204,9 @@ func reasonToMove(from identity.NodeName, here, there scheduling.Instant, draine
 	case here >= scheduling.Forever:
 		return "no executor of " + string(from) + " can run it"
 	}
-	return "it starts about " + text.Duration(here.Sub(there).Duration().Round(time.Second)) + " sooner than at " + ivoa.FormatInstant(here.Time())
+	gain := here.Sub(there).Duration().Round(time.Second)
+	if gain > 10*time.Minute {
+		gain = gain.Round(time.Minute)
+	}
+	return "it would have started at " + string(from) + " about " + text.Duration(gain) + " later"
 }

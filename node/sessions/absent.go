@@ -76,7 +76,7 @@ func (svc *Service) absent(view accounting.View, id identity.UUID) (*store.Sessi
 	if k.Note != "" {
 		say(ivoa.LevelWarn, store.MessageAbsent, "it can't move to another site: {reason}", "reason", k.Note)
 	}
-	last, _, err := ledger.Histories(view, accounting.HistoryFilter{Caller: accounting.Everyone(), Session: k.Session}, "", 1)
+	last, _, err := ledger.Histories(view, accounting.HistoryFilter{Caller: accounting.Caller{User: k.Owners.User.ID}, Session: k.Session}, "", 1)
 	if len(last) > 0 && (last[0].Phase == accounting.Despatched || last[0].Phase == accounting.Running) {
 		s.Plan = s.Plan.StartingAt(scheduling.Instant(last[0].Opened))
 		store.Advance(s, ivoa.SessionRunning, s.Plan.Start)
