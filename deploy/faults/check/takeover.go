@@ -38,6 +38,9 @@ func superseded(e *evidence, r *Report) {
 // ended, and what that site did in its last moments may never have reached the log.
 func (e *evidence) endedAtLostSite(id string) bool {
 	loss := e.record.Loss
+	if loss.Site == "" {
+		return false
+	}
 	if slices.ContainsFunc(e.sites[0].history, func(a attempt) bool {
 		return a.Session == id && a.Node == loss.Site && !a.Superseded && terminalAttempt(a.Phase)
 	}) {
