@@ -23,15 +23,22 @@ func TestATaskKeepsItsIdWhenItsSiteIsLost(t *testing.T) {
 		}
 		return voters == len(f.nodes)
 	})
+	for _, n := range f.nodes {
+		n.accept(alice, n.ask(alice, work{cores: 8, seconds: 20}, "Starling-Site", n.name).Offers[0].id())
+	}
 	var task struct{ ID, Name, State string }
 	created := f.nodes[0].do(alice, "POST", "/ga4gh/tes/v1/tasks", object{
-		"name": "fit", "executors": list{object{"image": "example.org/nothing:1", "command": list{"8", "0"}}},
+		"name": "fit", "executors": list{object{"image": "example.org/nothing:1", "command": list{"true"}}},
 	})
 	require.Equal(t, http.StatusOK, created.status, "%s", created.body)
 	created.into(t, &task)
 	lost := f.owner(task.ID)
 	others := f.but(lost)
-	eventually(t, "its attempt to be on record", func() bool { return len(others[0].history()) == 1 })
+	eventually(t, "the task to be on record", func() bool {
+		var log struct{ Outbox struct{ Depth int } }
+		lost.get(operator, "/federation/log", &log)
+		return log.Outbox.Depth == 0
+	})
 	lost.kill()
 
 	var told []string
@@ -42,7 +49,7 @@ func TestATaskKeepsItsIdWhenItsSiteIsLost(t *testing.T) {
 		}
 		return task.State == "COMPLETE"
 	})
-	assert.Contains(t, told, "RUNNING")
+	assert.Contains(t, told, "QUEUED")
 	for _, n := range others {
 		n.get(alice, "/ga4gh/tes/v1/tasks/"+task.ID+"?view=FULL", &task)
 		assert.Equal(t, "fit COMPLETE", task.Name+" "+task.State)
