@@ -23,7 +23,7 @@ func (f *federation) victim(ctx context.Context) (site *launch.Site, others []*l
 	site = f.Sites[f.random.IntN(len(f.Sites))]
 	others = slices.DeleteFunc(slices.Clone(f.Sites), func(s *launch.Site) bool { return s == site })
 	if sessions, err = f.load.Occupy(ctx, site.Name, stranded); err == nil {
-		err = f.settled(ctx)
+		err = f.load.AwaitAttempts(ctx, others[0].Name, sessions) // then they are in the log
 	}
 	return site, others, sessions, err
 }
@@ -38,7 +38,7 @@ func outlastTakeover(ctx context.Context, f *federation) (string, error) {
 		return "", err
 	}
 	from := f.load.Now()
-	err = f.load.AwaitEnds(ctx, others[0].Name, sessions)
+	err = f.load.AwaitAttempts(ctx, others[0].Name, sessions, "COMPLETED", "FAILED")
 	f.cuts = append(f.cuts, check.Cut{Site: site.Name, From: from, To: f.load.Now()})
 	return "cut " + site.Name + " off until its work had run elsewhere", errors.Join(err, deafen(ctx, false, site, others))
 }
@@ -53,7 +53,7 @@ func killForGood(ctx context.Context, f *federation) (string, error) {
 	if err := site.Node.Kill(ctx); err != nil {
 		return "", err
 	}
-	if err := f.load.AwaitEnds(ctx, others[0].Name, sessions); err != nil {
+	if err := f.load.AwaitAttempts(ctx, others[0].Name, sessions, "COMPLETED", "FAILED"); err != nil {
 		return "", err
 	}
 	f.lost = site

@@ -59,21 +59,21 @@ func (l *Load) Occupy(ctx context.Context, site string, count int) (sessions []s
 	return sessions, nil
 }
 
-// AwaitEnds waits until some sessions have an attempt that ran to its end, as a site's history tells.
-func (l *Load) AwaitEnds(ctx context.Context, site string, sessions []string) error {
+// AwaitAttempts waits until each of some sessions has an attempt in a site's history, in one of the phases if any are given.
+func (l *Load) AwaitAttempts(ctx context.Context, site string, sessions []string, phases ...string) error {
 	type attempt struct{ Phase string }
 	for _, id := range sessions {
-		for ended := false; !ended; {
+		for found := false; !found; {
 			l.do(ctx, request{
 				kind: Look, who: Operator, method: "GET", path: "/history?session=" + id, sites: []int{l.number(site)},
 				read: func(_ *Op, body []byte) {
-					ended = slices.ContainsFunc(decode[struct{ History []attempt }](body).History, func(a attempt) bool {
-						return a.Phase == "COMPLETED" || a.Phase == "FAILED"
+					found = slices.ContainsFunc(decode[struct{ History []attempt }](body).History, func(a attempt) bool {
+						return len(phases) == 0 || slices.Contains(phases, a.Phase)
 					})
 				},
 			})
-			if !ended && !backoff.Sleep(ctx, 250*time.Millisecond) {
-				return fmt.Errorf("session %s hasn't run at any site that %s hears: %w", id, site, context.Cause(ctx))
+			if !found && !backoff.Sleep(ctx, 250*time.Millisecond) {
+				return fmt.Errorf("%s knows no attempt %v of session %s: %w", site, phases, id, context.Cause(ctx))
 			}
 		}
 	}
