@@ -40,7 +40,7 @@ func outlastTakeover(ctx context.Context, f *federation) (string, error) {
 	from := f.load.Now()
 	err = f.load.AwaitAttempts(ctx, others[0].Name, sessions, "COMPLETED", "FAILED")
 	f.cuts = append(f.cuts, check.Cut{Site: site.Name, From: from, To: f.load.Now()})
-	return "cut " + site.Name + " off until its work had run elsewhere", errors.Join(err, deafen(ctx, false, site, others))
+	return "cut " + site.Name + " off until its work had run elsewhere", errors.Join(err, deafen(context.WithoutCancel(ctx), false, site, others))
 }
 
 // killForGood kills a site, waits until the others have run its sessions, and takes it out.

@@ -46,9 +46,10 @@ const (
 
 // work is what executors of a load do: wait, and send a file.
 type work struct {
-	Seconds float64 `json:"seconds"`
-	Bytes   int     `json:"bytes"`
-	Endless bool    `json:"endless"` // until it is told to stop
+	Seconds     float64 `json:"seconds"`
+	Bytes       int     `json:"bytes"`
+	Endless     bool    `json:"endless"` // until it is told to stop
+	undisturbed bool    // no user comes back to its offers
 }
 
 func drawWork(draw *rand.Rand) work {
@@ -139,7 +140,9 @@ func (l *Load) ask(draw *rand.Rand, who Person, w work) (offers []string) {
 			}
 			for _, offer := range set.Offers {
 				offers = append(offers, offer.Meta.UUID)
-				l.known.add(&l.known.offers, owned{offer.Meta.UUID, who})
+				if !w.undisturbed {
+					l.known.add(&l.known.offers, owned{offer.Meta.UUID, who})
+				}
 				if !l.Forget {
 					l.journal.note(func(r *Record) {
 						r.Offers[offer.Meta.UUID] = &Offer{set.Meta.UUID, o.Call, l.Now(), offer.Expires.Sub(offer.Meta.Created)}
