@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"starling/api/internal/web"
+	"starling/federation/fanout"
 	"starling/federation/identity"
 )
 
@@ -21,7 +22,7 @@ func (s *Server) followOutput(v *web.Context, id identity.UUID, role string) err
 	ctx, done := streams.Until(v.Request().Context())
 	defer done()
 
-	f := follower{Context: v, broker: s.Broker, to: &web.PatientWriter{Context: v}, id: id, role: role}
+	f := follower{Context: v, broker: s.Broker, to: &web.PatientWriter{Context: v}, id: id, role: role, site: s.proxy.Node}
 	// The first look may still be answered with a problem.
 	ended, err := f.look(ctx)
 	if err != nil {
@@ -52,6 +53,7 @@ type follower struct {
 	to     *web.PatientWriter
 	id     identity.UUID
 	role   string
+	site   identity.NodeName
 	offset int64
 }
 
@@ -96,6 +98,7 @@ func (f *follower) look(ctx context.Context) (ended bool, err error) {
 func (f *follower) begin() {
 	h := f.Header()
 	h.Set("Content-Type", web.PlainText)
+	h.Set(fanout.SiteHeader, string(f.site)) // a client that resumes at another site reads another attempt
 	h.Set("Content-Security-Policy", web.SandboxPolicy)
 	f.to.WriteHeader(http.StatusOK)
 	_ = f.to.FlushError()

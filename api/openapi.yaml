@@ -1453,7 +1453,7 @@ components:
         the question, and nothing that is pending; it needs a majority of the nodes, and is 503 without.
       schema: {type: string, enum: [local, strong], default: local}
     Wait: {name: wait, in: query, description: "How long the answer may be held back: 30s, 1500ms. Cut to what the node allows.", schema: {type: string, default: 0s}}
-    Follow: {name: follow, in: query, description: "Go on with what is written until the session ends.", schema: {type: boolean, default: false}}
+    Follow: {name: follow, in: query, description: "Go on with what is written until the session ends. The header Starling-Site of the answer names the site: after a move, the output is another attempt's.", schema: {type: boolean, default: false}}
     OfAttempt:
       name: attempt
       in: query
@@ -2332,6 +2332,7 @@ components:
         type: {type: string, enum: [phase, message, progress, log]}
         phase: {$ref: "#/components/schemas/SessionPhase"}
         message: {type: string}
+        warning: {type: boolean, description: "The message says that the session's site is lost, or why it can't move."}
         progress: {type: number, minimum: 0, maximum: 1}
         start: {allOf: [{$ref: "#/components/schemas/Time"}], description: "When what waits in the queue of a batch system is expected to begin; the message says what for."}
     FileList:

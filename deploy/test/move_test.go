@@ -133,7 +133,7 @@ func TestPromise10TheWorkOfAKilledSiteGoesOnElsewhere(t *testing.T) {
 	host, port, _ := net.SplitHostPort(g.listener.Addr().String())
 	var running, once, cancelled, after, array string
 	f.onlyAt(a, func() {
-		running = a.submit("--name running --data "+input, sh(`%s; cat input/*`, g.program()[2])...)
+		running = a.submit("--name running --data "+input, sh(`echo attempt $STARLING_ATTEMPT; %s; cat input/*`, g.program()[2])...)
 		once = a.submit("--name once --no-restart", unwanted.program()...)
 		cancelled = a.submit("--name cancelled", unwanted.program()...)
 		after = a.submit("--after "+running, "echo", "afterwards")
@@ -146,9 +146,10 @@ func TestPromise10TheWorkOfAKilledSiteGoesOnElsewhere(t *testing.T) {
 	})
 	eventually(t, "a second copy of the upload", func() bool { return b.hasUpload()+c.hasUpload() > 0 })
 	lost := a.name()
-	watched := make(chan said)
-	go func() { watched <- b.starling("watch", running) }()
-	eventually(t, "the watcher to be passed on", func() bool { return a.metric("starling_http_streams") > 0 })
+	waited, followed := make(chan said), make(chan said)
+	go func() { waited <- b.starling("wait", running) }()
+	go func() { followed <- c.starling("logs", "--follow", running) }()
+	eventually(t, "the readers to be passed on", func() bool { return a.metric("starling_http_streams") >= 2 })
 	a.Kill()
 
 	eventually(t, "the loss to be told", func() bool { return strings.Contains(c.starling("sessions").err, lost+" is unreachable since") })
@@ -161,10 +162,11 @@ func TestPromise10TheWorkOfAKilledSiteGoesOnElsewhere(t *testing.T) {
 	for _, id := range []string{running, after, array} {
 		c.must("wait", id)
 	}
-	said := <-watched
-	assert.Zero(t, said.status, said.err)
-	assert.Contains(t, said.out+said.err, lost+" is unreachable since")
-	assert.Equal(t, "sent along", b.must("logs", running))
+	told := <-waited
+	assert.Zero(t, told.status, told.err)
+	assert.Contains(t, oneLine(told.err), lost+" is unreachable since")
+	assert.Equal(t, "attempt 1\nattempt 2\nsent along\n", (<-followed).out)
+	assert.Equal(t, "attempt 2\nsent along", b.must("logs", running))
 	assert.NotEqual(t, lost, b.completedOnce(running).Node)
 	assert.Len(t, b.history(running), 2)
 	for i := 1; i < 5; i++ {
@@ -254,4 +256,22 @@ func TestAProgramThatMustNotRunTwiceFailsWhenItIsStopped(t *testing.T) {
 	n.await(id, "FAILED")
 	assert.Contains(t, oneLine(n.must("explain", id)), "it must not run twice")
 	assert.Equal(t, 1, g.count("began"))
+}
+
+func TestANodeThatHasLostItsDiskRunsItsSessionsAgain(t *testing.T) {
+	t.Parallel()
+	f, a, b, _ := threeSites(t)
+	g := newGate(t)
+	var id string
+	f.onlyAt(b, func() { id = b.submit("", g.program()...) })
+	fixed := b.submit("--site "+b.name(), g.program()...)
+	eventually(t, "both to be on record", func() bool { return len(a.history("")) == 2 })
+	b.Kill()
+	require.NoError(t, os.RemoveAll(b.Data))
+	b.Start()
+	g.began(3)
+	g.Open()
+	a.must("wait", id)
+	a.completedOnce(id)
+	a.await(fixed, "FAILED")
 }

@@ -25,6 +25,7 @@ type Event struct {
 	Type     string            `json:"type"`
 	Phase    ivoa.SessionPhase `json:"phase,omitempty"`
 	Message  string            `json:"message,omitempty"`
+	Warning  bool              `json:"warning,omitzero"` // its site is lost, so nothing more may come for long
 	Progress *float64          `json:"progress,omitempty"`
 	Start    time.Time         `json:"start,omitzero"` // when what waits is expected to begin
 }

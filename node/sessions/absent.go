@@ -137,7 +137,7 @@ func (svc *Service) absentEvents(ctx context.Context, s *store.Session, after ui
 		return out
 	}
 	for _, m := range s.Messages[1:] {
-		out <- events.Event{Time: m.Time.Time, Type: events.EventMessage, Message: m.Text}
+		out <- events.Event{Time: m.Time.Time, Type: events.EventMessage, Message: m.Text, Warning: m.Level == ivoa.LevelWarn}
 	}
 	if store.Terminal(s.Phase) {
 		out <- events.EventOf(last)

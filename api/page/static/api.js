@@ -70,8 +70,11 @@ export const get = async (path, how) => (await ask(path, how)).json();
 // update changes a session: its phase, its place in the queue, or how long it may take.
 export const update = (session, path, value) => ask(`/sessions/${session}`, {
   method: "POST",
-  body: { kind: ["/phase", "/queue"].includes(path) ? "uri:enum-value-update" : "uri:string-value-update", path,
-    value }
+  body: {
+    kind: ["/phase", "/queue"].includes(path) ? "uri:enum-value-update" : "uri:string-value-update",
+    path,
+    value
+  }
 }).then((answer) => answer.json());
 
 // events reads the server-sent events of an answer.

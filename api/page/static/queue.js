@@ -45,7 +45,7 @@ const site = ({ queue, shares }, who, redraw) => el("section", { class: "card qu
   el("div", { class: "row" }, el("h2", {}, queue.site),
     el("span", { class: "soft" },
       `${queue.running} running, ${queue.reserved} reserved, ${queue.queued.toLocaleString()} queued, ${queue.held} held`
-      )),
+    )),
   table(["#Position", "Job", "User", "#Cores", "Priority", "Start", "Reason", "Change"],
     queue.jobs.map((job) => jobRow(job, who, redraw)), "None of your jobs waits here.", "records"),
   more(queue.more),
@@ -63,7 +63,7 @@ export async function draw(signal, who) {
     sites = el("div");
   const redraw = async () => {
     const [queues, shares] = await Promise.all(["/queue", "/shares"].map((path) => get(
-    `${path}?limit=25`, { signal })));
+      `${path}?limit=25`, { signal })));
     const waiting = queues.sites.reduce((sum, q) => sum + q.reserved + q.queued + q.held, 0);
     lead.textContent = `${many(waiting, "job waits", "jobs wait")} at ${many(queues.sites.length, "site")}. ` +
       "A reserved start is promised; an estimated one can move either way.";

@@ -259,8 +259,13 @@ export async function draw(signal, who, from) {
     try {
       answer.scrollIntoView({ block: "nearest" });
       const its = wish();
-      await offers(answer, { body: request(its), placement: its.placement, priority: its.priority, proposal: its
-            .proposal },
+      await offers(answer, {
+          body: request(its),
+          placement: its.placement,
+          priority: its.priority,
+          proposal: its
+            .proposal
+        },
         AbortSignal.any([signal, asking.signal]));
       answer.scrollIntoView({ block: "nearest", behavior: "smooth" });
     } catch (wrong) {

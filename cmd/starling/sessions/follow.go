@@ -67,7 +67,9 @@ func followSession(a *cli.App, ctx context.Context, c *client.Client, session *i
 				return told, next.err
 			}
 			told.take(next.event, line)
-			if next.event.Type == client.EventMessage && told.waitsAgain() && to != nil && to.restarts != nil {
+			if next.event.Warning && line.Silent() {
+				cli.Say(a.Err, "starling: %s", display.Local(next.event.Message, a.Now()))
+			} else if next.event.Type == client.EventMessage && told.waitsAgain() && to != nil && to.restarts != nil {
 				to.restarts(next.event.Message)
 			}
 			copied.consider(ctx, told.phase)

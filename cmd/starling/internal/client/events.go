@@ -22,6 +22,7 @@ type Event struct {
 	Type     string            `json:"type"`
 	Phase    ivoa.SessionPhase `json:"phase"`
 	Message  string            `json:"message"`
+	Warning  bool              `json:"warning,omitzero"`
 	Progress *float64          `json:"progress"`
 	Start    time.Time         `json:"start"` // when what waits is expected to begin
 }

@@ -22,12 +22,12 @@ const (
 // follow all until the session ends. A connection that breaks is taken up where
 // it broke, and a node that is starting or stopping is asked again.
 func (c *Client) CopyOutput(ctx context.Context, id, output string, follow bool, w io.Writer) error {
-	var offset int64
+	var at position
 	retry := backoff.Backoff{Min: firstPause, Max: lastPause}
 	for {
-		n, err := c.copyFrom(ctx, id, output, follow, offset, w)
+		n, err := c.copyFrom(ctx, id, output, follow, &at, w)
 		if n > 0 {
-			offset += n
+			at.offset += n
 			retry.Reset()
 		}
 		switch {
@@ -64,13 +64,19 @@ func (c *Client) over(ctx context.Context, id string) bool {
 	return err == nil && Terminal(session.Phase)
 }
 
-func (c *Client) copyFrom(ctx context.Context, id, output string, follow bool, offset int64, w io.Writer) (int64, error) {
+// position is how much of an output was read, and from which site.
+type position struct {
+	site   string
+	offset int64
+}
+
+func (c *Client) copyFrom(ctx context.Context, id, output string, follow bool, at *position, w io.Writer) (int64, error) {
 	what := call{method: http.MethodGet, path: sessionPath(id) + "/" + output, header: http.Header{"Accept": {"*/*"}}}
 	if follow {
 		what.query = url.Values{"follow": {"true"}}
 	}
-	if offset > 0 {
-		what.header.Set("Range", fmt.Sprintf("bytes=%d-", offset))
+	if at.offset > 0 {
+		what.header.Set("Range", fmt.Sprintf("bytes=%d-", at.offset))
 	}
 	resp, err := c.open(ctx, what)
 	if hasStatus(err, http.StatusRequestedRangeNotSatisfiable) {
@@ -80,8 +86,12 @@ func (c *Client) copyFrom(ctx context.Context, id, output string, follow bool, o
 		return 0, err
 	}
 	defer resp.Body.Close()
-	if offset > 0 && resp.StatusCode != http.StatusPartialContent {
-		switch _, err := io.CopyN(io.Discard, resp.Body, offset); {
+	site := resp.Header.Get(SiteHeader)
+	if at.site != "" && site != at.site { // it has moved, and this is another attempt
+		at.offset = 0
+	}
+	if at.site = site; at.offset > 0 && resp.StatusCode != http.StatusPartialContent {
+		switch _, err := io.CopyN(io.Discard, resp.Body, at.offset); {
 		case err == io.EOF:
 			return 0, errors.New("the session was begun anew, and has written less than before")
 		case err != nil:
