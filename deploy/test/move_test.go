@@ -274,4 +274,6 @@ func TestANodeThatHasLostItsDiskRunsItsSessionsAgain(t *testing.T) {
 	a.must("wait", id)
 	a.completedOnce(id)
 	a.await(fixed, "FAILED")
+	assert.Contains(t, oneLine(a.must("explain", fixed)), "has lost its store")
+	assert.Contains(t, a.must("sessions"), "FAILED")
 }

@@ -26,6 +26,9 @@ func (n *Node) RequestOf(s *store.Session) (*ivoa.ExecutionRequest, error) {
 	if s.Absent != nil {
 		return DecodeRequest(&store.OfferSet{ID: s.ID, Request: s.Absent.Request})
 	}
+	if s.Custody.Kept && s.OfferSet.IsZero() { // the record closed it, and this node never had its request
+		return DecodeRequest(&store.OfferSet{ID: s.ID})
+	}
 	var set *store.OfferSet
 	if err := n.Store.View(func(tx *store.Tx) (err error) {
 		set, err = tx.OfferSet(s.OfferSet)
