@@ -17,6 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/api/ivoa"
+	"starling/federation/backoff"
 	"starling/federation/digest"
 	"starling/federation/fanout"
 	"starling/federation/identity"
@@ -116,9 +117,8 @@ func (e *end) RoundTrip(r *http.Request) (*http.Response, error) {
 	if cut || at == nil {
 		return nil, errCut
 	}
-	select {
-	case <-time.After(slow):
-	case <-r.Context().Done():
+	// No timer of length 0: Go's race detector crashes if two are due at once in a bubble.
+	if slow > 0 && !backoff.Sleep(r.Context(), slow) || r.Context().Err() != nil {
 		return nil, r.Context().Err()
 	}
 	w := httptest.NewRecorder()

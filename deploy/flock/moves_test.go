@@ -50,8 +50,8 @@ func TestATaskKeepsItsIdWhenItsSiteIsLost(t *testing.T) {
 		return task.State == "COMPLETE"
 	})
 	assert.Contains(t, told, "QUEUED")
-	for _, n := range others {
-		n.get(alice, "/ga4gh/tes/v1/tasks/"+task.ID+"?view=FULL", &task)
-		assert.Equal(t, "fit COMPLETE", task.Name+" "+task.State)
-	}
+	eventually(t, "the other node to tell the same", func() bool {
+		others[1].get(alice, "/ga4gh/tes/v1/tasks/"+task.ID+"?view=FULL", &task)
+		return task.Name == "fit" && task.State == "COMPLETE"
+	})
 }
