@@ -47,7 +47,7 @@ func (l *Load) Occupy(ctx context.Context, site string, count int) (sessions []s
 		if ctx.Err() != nil {
 			return nil, fmt.Errorf("%s has accepted %d of %d sessions: %w", site, len(sessions), count, context.Cause(ctx))
 		}
-		who := user(draw.IntN(users))
+		who := user(0) // who has no hard limit
 		offers := l.ask(draw, who, work{Seconds: 8, undisturbed: true})
 		if i := slices.IndexFunc(offers, func(id string) bool { return madeBy(site, id) }); i >= 0 &&
 			l.change(Accept, who, offers[i], "ACCEPTED", l.from(l.number(site))).Outcome == Acknowledged {
@@ -80,7 +80,8 @@ func (l *Load) AwaitAttempts(ctx context.Context, site string, sessions []string
 	return nil
 }
 
-// cancelAgain repeats the last cancels of a lost site, which may have died with it before they reached the log.
+// cancelAgain repeats the last cancels of a lost site, which may have died with it before they reached the log. It also
+// cancels what users with a hard limit had there: if that is used up, their sessions rightly wait.
 func (l *Load) cancelAgain() {
 	loss := l.loss.Load()
 	if loss == nil {
@@ -89,7 +90,10 @@ func (l *Load) cancelAgain() {
 	var cancels []*Op
 	l.journal.note(func(r *Record) {
 		cancels = slices.DeleteFunc(slices.Clone(r.Ops), func(o *Op) bool {
-			return o.Kind != Cancel || !loss.Made(o.Object) || o.Return < loss.At-Unreplicated
+			const longest = 30 * time.Second // from an accept to the end
+			again := o.Kind == Cancel && o.Return > loss.At-Unreplicated
+			unpaid := (o.Kind == Accept || o.Kind == Direct) && hasHardLimit(o.Who) && o.Return > loss.At-longest
+			return !loss.Made(o.Object) || !again && !unpaid
 		})
 	})
 	for _, o := range cancels {

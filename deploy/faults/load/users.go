@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"starling/api/ivoa"
 	"starling/federation/backoff"
 )
 
@@ -71,6 +72,7 @@ func (w work) request(draw *rand.Rand) object {
 		"executable": object{"kind": kindSequence, "actions": []any{w}},
 		"compute":    object{"kind": kindCompute, "cores": object{"min": cores, "max": cores}, "memory": object{"min": 1, "max": 1}},
 		"schedule":   object{"requested": object{"duration": duration, "start": start}},
+		"costs":      []any{object{"kind": ivoa.KindFloatCost, "type": ivoa.CostMonetary, "max": 1}}, // so that it may move to a dearer site
 	}
 }
 
