@@ -173,11 +173,12 @@ func TestPromise10TheWorkOfAKilledSiteGoesOnElsewhere(t *testing.T) {
 		assert.Equal(t, 1, g.count(fmt.Sprint("run ", i)), "run %d had ended before", i)
 	}
 	eventually(t, "the reason", func() bool { return strings.Contains(oneLine(c.must("explain", once)), "it must not run twice") })
+	assert.Contains(t, c.must("explain", once), "at "+lost+": RUNNING")
 	assert.Equal(t, 2, unwanted.count("began"))
 
 	b.must("nodes", "remove", lost)
 	assert.NotZero(t, c.starling("wait", once).status)
-	assert.Equal(t, "FAILED", c.session(once).Phase)
+	assert.Regexp(t, `once.*FAILED`, c.must("sessions"))
 	b.settled()
 	unwanted.Open()
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"starling/api/ivoa"
+	"starling/federation/identity"
 	"starling/node/store"
 )
 
@@ -15,6 +16,7 @@ func (t *teller) whereabouts() {
 		return
 	}
 	if s.Absent != nil && !store.Terminal(s.Phase) {
+		t.out.Node = identity.NodeName(s.Messages[0].Values["site"])
 		t.out.Summary = strings.Join(texts(s.Messages, store.MessageAbsent), "; ")
 		t.unknown("only the session's own site knows what was offered, and why it waited there")
 		return

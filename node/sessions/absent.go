@@ -9,6 +9,7 @@ import (
 	"starling/accounting/ledger"
 	"starling/api/ivoa"
 	"starling/federation/backoff"
+	"starling/federation/digest"
 	"starling/federation/identity"
 	"starling/federation/text"
 	"starling/node/audit"
@@ -160,6 +161,20 @@ func (svc *Service) absentEvents(ctx context.Context, s *store.Session, after ui
 		}
 	})
 	return out
+}
+
+// formerCustodians lists the nodes that have sessions in the record, and are no members any more.
+func (svc *Service) formerCustodians(ctx context.Context, members []digest.Known) (nodes []identity.NodeName) {
+	_ = svc.Record.View(ctx, func(view accounting.View) error { // absentSessions reports the failure
+		for _, custodian := range ledger.Custodians(view) {
+			node := identity.NodeName(custodian)
+			if node != "" && !slices.ContainsFunc(members, func(k digest.Known) bool { return k.Node == node }) {
+				nodes = append(nodes, node)
+			}
+		}
+		return nil
+	})
+	return nodes
 }
 
 // absentSessions lists the sessions that the record has for a node; with the empty name, those between two nodes.

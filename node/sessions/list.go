@@ -72,8 +72,9 @@ func (svc *Service) othersSessions(ctx context.Context, caller identity.Caller, 
 		messages = append(messages, ivoa.NewMessage(now, level, MessageMissing, "the sessions of {site} are missing: {reason}", "site", string(node), "reason", reason))
 	}
 	var nodes []identity.NodeName
-	absent := []identity.NodeName{""}
-	for _, k := range svc.Network.Known() {
+	known := svc.Network.Known()
+	absent := append(svc.formerCustodians(ctx, known), "")
+	for _, k := range known {
 		switch {
 		case k.Self:
 		case k.Alive:
