@@ -4,11 +4,10 @@ package slurmtest
 
 import (
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
-	"os/user"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -39,7 +38,7 @@ type Cluster struct {
 	text       string // of slurm.conf, but for the first number of a job
 	lives      int    // that the controller has had
 	controller *daemon
-	machine    *daemon
+	machines   []*daemon
 }
 
 // daemon is one of Slurm's, and a shell that ends it when this process has died.
@@ -56,10 +55,17 @@ func (d *daemon) end(signal os.Signal) {
 	d.Wait()
 }
 
-// Start starts a Slurm that ends with the test. Its one machine has 64 cores, 64 GiB and
+// Start starts a Slurm that ends with the test. Its one machine, node1, has 64 cores, 64 GiB and
 // two GPUs, whatever this machine has. More lines go into slurm.conf, such as partitions;
 // without any there is the partition "main". Where Slurm isn't installed, the test is skipped.
 func Start(t T, lines ...string) *Cluster {
+	t.Helper()
+	return StartMachines(t, []Machine{{Name: "node1", Cores: 64, Memory: 64, GPUs: 2, Model: "a100"}}, lines...)
+}
+
+// StartMachines is like Start, with one slurmd for each machine. They all run on this host, so
+// their jobs share its network and host name: $SLURMD_NODENAME tells them apart.
+func StartMachines(t T, machines []Machine, lines ...string) *Cluster {
 	t.Helper()
 	Need(t, "slurmctld", "slurmd", "sbatch")
 	// Not t.TempDir, whose name may be longer than a socket's can be.
@@ -70,72 +76,28 @@ func Start(t T, lines ...string) *Cluster {
 		c.stop()
 		if t.Failed() {
 			c.log("slurmctld.log")
-			c.log("slurmd.log")
+			for _, m := range machines {
+				c.log(m.Name + ".log")
+			}
 		}
 		os.RemoveAll(dir)
 	})
-	c.configure(lines)
+	c.configure(machines, lines)
 	c.StartController()
-	c.machine = c.start("slurmd", "-D", "-N", nodeName)
-	c.Await("the machine is idle", func() bool {
-		out, err := c.Try("sinfo", "-h", "-o", "%T")
-		return err == nil && strings.HasPrefix(out, "idle")
-	})
+	for _, m := range machines {
+		c.machines = append(c.machines, c.start(m.Name, "slurmd", "-D", "-N", m.Name))
+	}
+	c.AwaitIdle()
 	return c
 }
 
-const nodeName = "node1"
-
-func (c *Cluster) configure(lines []string) {
-	me, err := user.Current()
-	require.NoError(c.t, err)
-	host, err := os.Hostname()
-	require.NoError(c.t, err)
-	if len(lines) == 0 {
-		lines = []string{"PartitionName=main Nodes=" + nodeName + " Default=YES MaxTime=INFINITE"}
-	}
-	text := fmt.Sprintf(`ClusterName=test
-SlurmctldHost=%s(127.0.0.1)
-SlurmctldPort=%d
-SlurmdPort=%d
-SlurmUser=%s
-SlurmdUser=%s
-AuthType=auth/none
-CredType=cred/none
-StateSaveLocation=%s/state
-SlurmdSpoolDir=%s/spool
-SlurmctldPidFile=%s/slurmctld.pid
-SlurmdPidFile=%s/slurmd.pid
-ProctrackType=proctrack/linuxproc
-TaskPlugin=task/none
-JobAcctGatherType=jobacct_gather/none
-SelectType=select/cons_tres
-SelectTypeParameters=CR_CPU_Memory
-SchedulerType=sched/backfill
-SchedulerParameters=batch_sched_delay=0,sched_min_interval=0,default_queue_depth=10000,bf_interval=1
-SlurmdParameters=config_overrides
-ReturnToService=2
-MpiDefault=none
-GresTypes=gpu
-NodeName=%s NodeAddr=127.0.0.1 CPUs=64 RealMemory=65536 TmpDisk=102400 Gres=gpu:a100:2
-`, host, freePort(c.t), freePort(c.t), me.Username, me.Username, c.dir, c.dir, c.dir, c.dir, nodeName)
-	c.text = text + strings.Join(lines, "\n") + "\n"
-	c.write("gres.conf", "NodeName="+nodeName+" Name=gpu Type=a100 File=/dev/tty[0-1]\n")
-	for _, dir := range []string{"state", "spool"} {
-		require.NoError(c.t, os.Mkdir(filepath.Join(c.dir, dir), 0o755))
-	}
-	require.NoError(c.t, os.Chmod(c.dir, 0o755))
-}
-
-func (c *Cluster) write(name, text string) {
-	require.NoError(c.t, os.WriteFile(filepath.Join(c.dir, name), []byte(text), 0o644))
-}
-
-func freePort(t T) int {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	defer l.Close()
-	return l.Addr().(*net.TCPAddr).Port
+// AwaitIdle waits until all machines respond, and none has a job.
+func (c *Cluster) AwaitIdle() {
+	c.t.Helper()
+	c.Await("the machines are idle", func() bool {
+		out, err := c.Try("sinfo", "--all", "-h", "-N", "-o", "%T")
+		return err == nil && out != "" && !slices.ContainsFunc(strings.Fields(out), func(state string) bool { return state != "idle" })
+	})
 }
 
 // Need skips a test where a program of Debian isn't installed.
@@ -157,10 +119,10 @@ func find(name string) string {
 	return path
 }
 
-// start starts one of Slurm's daemons, whose log is a file of its name.
-func (c *Cluster) start(name string, args ...string) *daemon {
+// start starts one of Slurm's daemons, which logs to the file LABEL.log.
+func (c *Cluster) start(label, name string, args ...string) *daemon {
 	c.t.Helper()
-	log, err := os.OpenFile(filepath.Join(c.dir, name+".log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
+	log, err := os.OpenFile(filepath.Join(c.dir, label+".log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
 	require.NoError(c.t, err)
 	defer log.Close()
 	cmd := exec.Command(find(name), append(args, "-f", c.Config)...)
@@ -183,7 +145,7 @@ func (c *Cluster) StartController() {
 	const jobs = 10_000 // of a life
 	c.write("slurm.conf", fmt.Sprintf("%sFirstJobId=%d\n", c.text, 1+jobs*c.lives))
 	c.lives++
-	c.controller = c.start("slurmctld", "-D")
+	c.controller = c.start("slurmctld", "slurmctld", "-D")
 	c.Await("the controller answers", func() bool {
 		_, err := c.Try("scontrol", "ping")
 		return err == nil
@@ -200,13 +162,19 @@ func (c *Cluster) KillController() {
 // Resume does as an administrator whose machine is drained: a controller that was killed may start
 // jobs which run already, and then uses the machine no more ("Duplicate jobid").
 func (c *Cluster) Resume() {
-	if state, _ := c.Try("sinfo", "-h", "-o", "%T"); strings.HasPrefix(state, "drain") {
-		_, _ = c.Try("scontrol", "update", "NodeName="+nodeName, "State=RESUME")
+	if drained, err := c.Try("sinfo", "--all", "-h", "--states=drain", "-o", "%N"); err == nil && drained != "" {
+		_, _ = c.Try("scontrol", "update", "NodeName="+drained, "State=RESUME")
 	}
 }
 
 // Daemons are the processes of Slurm itself.
-func (c *Cluster) Daemons() []int { return []int{c.controller.Process.Pid, c.machine.Process.Pid} }
+func (c *Cluster) Daemons() []int {
+	pids := []int{c.controller.Process.Pid}
+	for _, d := range c.machines {
+		pids = append(pids, d.Process.Pid)
+	}
+	return pids
+}
 
 // Try runs one of Slurm's commands and returns what it prints.
 func (c *Cluster) Try(name string, args ...string) (string, error) {
@@ -230,21 +198,27 @@ func (c *Cluster) Await(what string, is func() bool) {
 	require.Eventually(c.t, is, patience, 20*time.Millisecond, what)
 }
 
-// stop ends all jobs and both daemons.
+// stop ends all jobs and daemons.
 func (c *Cluster) stop() {
-	if c.machine != nil {
-		c.Try("scancel", "--full", "--signal=KILL", "--state=RUNNING", "--me")
-		c.Try("scancel", "--me")
-		for deadline := time.Now().Add(patience); time.Now().Before(deadline); time.Sleep(20 * time.Millisecond) {
-			if out, err := c.Try("squeue", "-h"); err != nil || out == "" {
-				break
-			}
-		}
+	if len(c.machines) > 0 {
+		c.cancelAll()
 	}
-	for _, d := range []*daemon{c.machine, c.controller} {
+	for _, d := range append(c.machines, c.controller) {
 		if d != nil {
 			d.end(syscall.SIGTERM)
 		}
+	}
+}
+
+// cancelAll ends the jobs of all users, and waits until they are gone.
+func (c *Cluster) cancelAll() {
+	for deadline := time.Now().Add(patience); time.Now().Before(deadline); time.Sleep(50 * time.Millisecond) {
+		out, err := c.Try("squeue", "--all", "-h", "-o", "%A")
+		if err != nil || out == "" {
+			return
+		}
+		c.Try("scancel", append([]string{"--full", "--signal=KILL", "--state=RUNNING"}, strings.Fields(out)...)...)
+		c.Try("scancel", strings.Fields(out)...)
 	}
 }
 

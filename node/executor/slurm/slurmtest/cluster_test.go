@@ -5,6 +5,7 @@ package slurmtest
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -21,4 +22,13 @@ func TestAJobRunsAlsoWhenTheControllerWasKilled(t *testing.T) {
 	c.StartController()
 	c.Await("the job ends", func() bool { return c.Run("squeue", "-h", "-t", "all", "-j", id, "-o", "%T") == "FAILED" })
 	assert.Contains(t, c.Run("scontrol", "-o", "show", "job", id), "ExitCode=3:0")
+}
+
+func TestTwoClustersRunJobsOfSeveralMachinesAtOnce(t *testing.T) {
+	machines := []Machine{{Name: "big", Cores: 8, Threads: 2, Memory: 16, GPUs: 2}, {Name: "small", Cores: 4, Memory: 8}}
+	for _, c := range []*Cluster{StartMachines(t, machines), StartMachines(t, machines)} {
+		assert.Equal(t, "big 16 16384\nsmall 4 8192", c.Run("sinfo", "-h", "-N", "-o", "%N %c %m"))
+		out := c.Run("srun", "--quiet", "--nodes=2", "--mem=1G", "printenv", "SLURMD_NODENAME")
+		assert.ElementsMatch(t, []string{"big", "small"}, strings.Fields(out))
+	}
 }
