@@ -4,17 +4,18 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"net/http"
 	"net/url"
-	"path"
-	"strconv"
 	"strings"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"starling/api/ivoa"
 	"starling/federation/catalogue"
 	"starling/federation/catalogue/web"
+	"starling/federation/outbound"
 )
 
 // Options of a Catalogue.
@@ -31,10 +32,12 @@ type Options struct {
 type Catalogue struct {
 	Options
 	web *web.Catalogue
+	// maxBytes is the largest table that is read.
+	maxBytes int64
 }
 
 // New makes a Catalogue.
-func New(o Options) *Catalogue { return &Catalogue{o, web.New(web.Options{HTTP: o.HTTP})} }
+func New(o Options) *Catalogue { return &Catalogue{o, web.New(web.Options{HTTP: o.HTTP}), mostBytes} }
 
 // Knows implements catalogue.Catalogue.
 func (c *Catalogue) Knows(d ivoa.DataResource) bool {
@@ -73,13 +76,13 @@ func (c *Catalogue) begin(x *ivoa.IvoaDataResource) (s start) {
 		s.links = observation.AccessURL
 	}
 	if at := cmp.Or(row.AccessURL, observation.AccessURL); x.Cutout == nil && at != "" && at != s.links {
-		s.file = &ivoa.FoundFile{Copies: []ivoa.FoundCopy{{Location: at}}}
+		s.file = &ivoa.FoundFile{Copies: []ivoa.FoundCopy{{Location: overHTTP(at)}}}
 		if row.AccessURL != "" && row.ContentLength != nil {
 			s.file.Measured(int64(*row.ContentLength))
 		}
 		return s
 	}
-	if s.links == "" && s.id != "" && c.Links != "" {
+	if s.links == "" && s.id != "" && c.Links != "" && !ivoa.InVOSpace(s.id) {
 		s.links = c.linksOf(s.id)
 	}
 	return s
@@ -123,35 +126,14 @@ func (c *Catalogue) Find(ctx context.Context, d ivoa.DataResource, as catalogue.
 	if err != nil {
 		return nil, err
 	}
-	files, err := page.files()
 	if x.Cutout != nil {
-		return c.part(ctx, page, files, *x.Cutout, as)
+		return c.part(ctx, page, *x.Cutout, as)
 	}
+	files, err := page.files()
 	if err != nil {
 		return nil, err
 	}
 	return c.measure(ctx, files, as)
-}
-
-// part finds a part of the data. The files are all that there is, as far as the archive says.
-func (c *Catalogue) part(ctx context.Context, page *page, files []ivoa.FoundFile, wanted ivoa.Cutout, as catalogue.Tokens) ([]ivoa.FoundFile, error) {
-	if err := page.problem(); err != nil {
-		return nil, err
-	}
-	part, err := wanted.Read()
-	if err != nil {
-		return nil, catalogue.Unknown("%s", err)
-	}
-	if len(files) == 1 && files[0].Size == 0 { // by which that of the part is estimated
-		if measured, err := c.measure(ctx, files, as); err == nil {
-			files = measured
-		}
-	}
-	cut, err := page.cut(part, files)
-	if err != nil {
-		return nil, err
-	}
-	return []ivoa.FoundFile{cut}, nil
 }
 
 const (
@@ -170,20 +152,7 @@ func (c *Catalogue) measure(ctx context.Context, files []ivoa.FoundFile, as cata
 	all, ctx := errgroup.WithContext(ctx)
 	all.SetLimit(atOnce)
 	for i := range files {
-		file := &files[i]
-		if !web.Serves(file.Copies[0].Location) {
-			continue
-		}
-		all.Go(func() error {
-			found, err := c.web.Look(ctx, file.Copies[0].Location, as)
-			if errors.Is(err, catalogue.ErrUnknown) {
-				return err
-			}
-			if _, known := found.Bytes(); err == nil && known {
-				file.Size, file.Checksums = found.Size, found.Checksums
-			}
-			return nil // it may answer when the data are fetched
-		})
+		all.Go(func() error { return c.measureFile(ctx, &files[i], as) })
 	}
 	if err := all.Wait(); err != nil {
 		return nil, err
@@ -191,30 +160,65 @@ func (c *Catalogue) measure(ctx context.Context, files []ivoa.FoundFile, as cata
 	return files, nil
 }
 
-// name gives files names, each its own, as their URLs end. A single file needs none.
-func name(files []ivoa.FoundFile) {
-	if len(files) < 2 {
-		return
-	}
-	taken := map[string]bool{}
-	for i := range files {
-		own := nameOf(files[i].Copies[0].Location)
-		ending := path.Ext(own)
-		for n := 2; taken[own]; n++ {
-			own = strings.TrimSuffix(nameOf(files[i].Copies[0].Location), ending) + "-" + strconv.Itoa(n) + ending
+// measureTimeout is how long a server has to say how large a file is.
+const measureTimeout = 30 * time.Second
+
+// measureFile asks the servers of a file in turn. It fails only if all say that they don't have it:
+// one that is silent may answer when the file is fetched.
+func (c *Catalogue) measureFile(ctx context.Context, file *ivoa.FoundFile, as catalogue.Tokens) (err error) {
+	ctx, cancel := context.WithTimeout(ctx, measureTimeout)
+	defer cancel()
+	for len(file.Copies) > 0 && web.Serves(file.Copies[0].Location) {
+		var found ivoa.FoundFile
+		if found, err = c.web.Peek(ctx, file.Copies[0].Location, as); errors.Is(err, catalogue.ErrUnknown) {
+			file.Copies = file.Copies[1:]
+			continue
 		}
-		taken[own], files[i].Name = true, own
+		if _, known := found.Bytes(); err == nil && known {
+			file.Size, file.Checksums = found.Size, found.Checksums
+		}
+		return nil
 	}
+	return err
 }
 
-// nameOf is what the file at a URL is called; "data" where that can't be a name.
-func nameOf(location string) string {
-	u, err := url.Parse(location)
+// send makes a request with the user's token for its URL, if that wants one. A form is posted, and
+// the answer is read where the service redirects to.
+func (c *Catalogue) send(ctx context.Context, at, form string, header http.Header, as catalogue.Tokens) (*http.Response, error) {
+	method := http.MethodGet
+	if form != "" {
+		method = http.MethodPost
+	}
+	req, err := http.NewRequestWithContext(ctx, method, at, strings.NewReader(form))
 	if err != nil {
-		return "data"
+		return nil, catalogue.Unknown("their archive's URL is not valid")
 	}
-	if own := path.Base(u.Path); ivoa.IsFileName(own) && len(own) < 200 {
-		return own
+	maps.Copy(req.Header, header)
+	if form != "" {
+		req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	}
-	return "data"
+	token, err := as(ctx, at)
+	if err != nil {
+		return nil, err
+	}
+	if !token.IsZero() {
+		req.Header.Set("Authorization", "Bearer "+token.Reveal())
+	}
+	client := *c.HTTP
+	if form != "" { // the form is for nobody else
+		client.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
+	}
+	resp, err := client.Do(req)
+	if err != nil {
+		return nil, outbound.Plain(err)
+	}
+	next, err := resp.Location()
+	if form == "" || err != nil || resp.StatusCode != http.StatusSeeOther && resp.StatusCode != http.StatusFound {
+		return resp, nil
+	}
+	_ = resp.Body.Close()
+	if req.URL.Scheme == "https" { // a service behind a proxy may not know that it is reached by TLS
+		next.Scheme = "https"
+	}
+	return c.send(ctx, next.String(), "", nil, as)
 }

@@ -88,7 +88,7 @@ func TestAPartIsCutOutWhereItIsFetched(t *testing.T) {
 		assert.NotContains(t, files[0].Copies[0].Location, "+")
 		part := fetch(t, c, files[0].Copies[0].Location)
 		assert.Less(t, len(part), len(linktest.Sky().FITS()))
-		assert.InEpsilon(t, len(part), files[0].About, 0.5, cutout)
+		assert.EqualValues(t, len(part), files[0].About, cutout)
 	}
 }
 
@@ -99,11 +99,12 @@ func TestWhatCantBeCutOutIsSaid(t *testing.T) {
 		archive http.Handler
 		cutout  ivoa.Cutout
 	}{
-		"cuts no parts out of these data":           {whole, ivoa.Cutout{Band: "0.2 0.21"}},
-		"by other parameters than time":             {linktest.New(), ivoa.Cutout{Time: "61000 61001"}},
-		"by other parameters than pol":              {linktest.New(), ivoa.Cutout{Pol: "I"}},
-		"nothing of this band: they cover 0.2 0.24": {linktest.New(), ivoa.Cutout{Band: "0.5 0.6"}},
-		`write 0.1 instead of "6arcmin"`:            {linktest.New(), ivoa.Cutout{Pos: "CIRCLE 180 0 6arcmin"}},
+		"cuts no parts out of these data":          {whole, ivoa.Cutout{Band: "0.2 0.21"}},
+		"by other parameters than time":            {linktest.New(), ivoa.Cutout{Time: "61000 61001"}},
+		"by other parameters than pol":             {linktest.New(), ivoa.Cutout{Pol: "I"}},
+		"nothing of this band: they cover 0.20125": {linktest.New(), ivoa.Cutout{Band: "0.5 0.6"}},
+		"lies outside of the data":                 {linktest.New(), ivoa.Cutout{Pos: "CIRCLE 10 0 0.1"}},
+		`write 0.1 instead of "6arcmin"`:           {linktest.New(), ivoa.Cutout{Pos: "CIRCLE 180 0 6arcmin"}},
 	} {
 		found, _ := serve(t, c.archive)
 		_, err := found.Find(t.Context(), &ivoa.IvoaDataResource{Ivoa: &ivoa.Ivoa{Ivoid: linktest.Identifier}, Cutout: &c.cutout}, nobody)
@@ -133,6 +134,10 @@ func cells(texts ...string) string {
 }
 
 func TestErrorsOfArchivesAreTold(t *testing.T) {
+	var many strings.Builder
+	for i := range catalogue.MostFiles + 1 {
+		many.WriteString(cells("x", fmt.Sprint("http://a/", i), "", "", "#this"))
+	}
 	for says, c := range map[string]struct {
 		archive http.Handler
 		final   bool
@@ -140,13 +145,14 @@ func TestErrorsOfArchivesAreTold(t *testing.T) {
 		"NotFoundFault: no such thing": {answers(200, cells("x", "", "", "NotFoundFault: no such thing", "#this", "", ""), ""), true},
 		"TransientFault: come later":   {answers(503, cells("x", "", "", "TransientFault: come\nlater", "", "", ""), ""), false},
 		"only #preview, #cutout":       {answers(200, cells("x", "http://a/x", "", "", "#preview", "", "")+cells("x", "", "s", "", "#cutout", "", ""), ""), true},
+		"DefaultFault: no permission":  {answers(200, cells("3242", "", "", "DefaultFault: no permission", "#error", "", ""), ""), false},
 		"answers 500":                  {answers(500, "", ""), false},
 		"knows no such data":           {answers(404, "", ""), true},
 		"has no links for these data":  {answers(200, "", ""), true},
 		"gives no URL":                 {answers(200, cells("x", "file:///etc/passwd", "", "", "#this", "", ""), ""), false},
 		"begins with <html>":           {http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "<html>Log in</html>") }), false},
 		"lead to others again":         {answers(200, cells("x", "HOST/links", "", "", "#this", "application/x-votable+xml;content=datalink", ""), ""), false},
-		"more than 1000 files":         {answers(200, strings.Repeat(cells("x", "http://a/x", "", "", "#this", "", ""), catalogue.MostFiles+1), ""), false},
+		"more than 1000 files":         {answers(200, many.String(), ""), false},
 		"has more than 2097152 bytes": {http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			_, err := fmt.Fprint(w, "<VOTABLE><RESOURCE><INFO>")
 			for err == nil {
@@ -155,6 +161,9 @@ func TestErrorsOfArchivesAreTold(t *testing.T) {
 		}), false},
 	} {
 		found, _ := serve(t, c.archive)
+		if strings.HasSuffix(says, "bytes") {
+			found.maxBytes = 2 << 20
+		}
 		_, err := found.Find(t.Context(), &ivoa.IvoaDataResource{Ivoa: &ivoa.Ivoa{Ivoid: "x"}}, nobody)
 		if strings.Contains(says, "1000") {
 			require.ErrorIs(t, err, catalogue.ErrTooMany)

@@ -8,15 +8,14 @@ import (
 	"strconv"
 	"strings"
 
-	"starling/api/ivoa"
 	"starling/federation/catalogue"
 	"starling/federation/outbound"
 	"starling/federation/text"
 )
 
 const (
-	// mostBytes is the largest table that is read: a kilobyte and more for each of the most files.
-	mostBytes = 2 << 20
+	// mostBytes is the largest table that is read. A row has about 400 bytes.
+	mostBytes = 64 << 20
 	// mostTables is how many tables may lead to each other.
 	mostTables = 3
 	// mostSaid is how much of an archive's words is shown, in bytes.
@@ -46,7 +45,7 @@ func (c *Catalogue) follow(ctx context.Context, at, id string, as catalogue.Toke
 		}
 		next := ""
 		for _, l := range p.links {
-			if l.is("this") && isLinks(l.media) {
+			if l.is("this") && isLinks(l.media) && l.url != "" {
 				next = l.url
 			}
 		}
@@ -68,24 +67,13 @@ func hostOf(at string) string {
 
 // read asks for one table.
 func (c *Catalogue) read(ctx context.Context, at, id string, as catalogue.Tokens) (*page, error) {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, at, nil)
-	if err != nil {
-		return nil, catalogue.Unknown("the URL of their table of links is none")
-	}
-	token, err := as(ctx, at)
+	resp, err := c.send(ctx, at, "", nil, as)
 	if err != nil {
 		return nil, err
 	}
-	if !token.IsZero() {
-		req.Header.Set("Authorization", "Bearer "+token.Reveal())
-	}
-	resp, err := c.HTTP.Do(req)
-	if err != nil {
-		return nil, outbound.Plain(err)
-	}
 	defer resp.Body.Close()
-	document, err := readVOTable(resp.Body, mostBytes)
-	p := &page{host: req.URL.Host}
+	document, err := readVOTable(resp.Body, c.maxBytes)
+	p := &page{host: hostOf(at)}
 	if err == nil {
 		p.add(document, id)
 	}
@@ -154,42 +142,11 @@ func (l link) is(meaning string) bool {
 // problem is what the archive says instead of giving the data.
 func (p *page) problem() error {
 	for _, l := range p.links {
-		if l.problem != "" && (l.is("this") || l.semantics == "") {
+		if l.problem != "" && (l.is("this") || l.is("error") || l.semantics == "") { // CASDA has #error
 			return told(l.problem)
 		}
 	}
 	return nil
-}
-
-// files are the data themselves, and not what there is beside them.
-func (p *page) files() ([]ivoa.FoundFile, error) {
-	if err := p.problem(); err != nil {
-		return nil, err
-	}
-	var files []ivoa.FoundFile
-	var others []string
-	for _, l := range p.links {
-		if !l.is("this") || l.url == "" { // without a URL it is what a service makes
-			others = append(others, l.semantics)
-			continue
-		}
-		if u, err := url.Parse(l.url); err != nil || u.Host == "" || u.User != nil || u.Fragment != "" {
-			return nil, fmt.Errorf("%s gives no URL of the data that can be fetched", p.host)
-		}
-		if len(files) == catalogue.MostFiles {
-			return nil, catalogue.ErrTooMany
-		}
-		file := ivoa.FoundFile{Copies: []ivoa.FoundCopy{{Location: l.url}}}
-		if l.bytes > 0 { // some write 0 for what they don't know
-			file.Measured(l.bytes)
-		}
-		files = append(files, file)
-	}
-	if len(files) == 0 {
-		return nil, catalogue.Unknown("%s has no file of the data themselves, only %s", p.host, text.Line(strings.Join(others, ", "), mostSaid))
-	}
-	name(files)
-	return files, nil
 }
 
 // told is an archive's error, in its own words. DataLink has a few that they begin with.

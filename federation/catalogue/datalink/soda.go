@@ -1,7 +1,11 @@
 package datalink
 
 import (
+	"cmp"
+	"errors"
+	"fmt"
 	"net/url"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,64 +18,161 @@ import (
 // inputs is the group of the parameters that a service takes.
 const inputs = "inputParams"
 
-// cut is a part of the data, at the URL where the archive's service makes it.
-func (p *page) cut(part ivoa.Part, files []ivoa.FoundFile) (ivoa.FoundFile, error) {
-	service := p.soda()
-	if service == nil {
-		return ivoa.FoundFile{}, catalogue.Unknown("%s cuts no parts out of these data: without cutout, all of them are read", p.host)
-	}
-	at, err := url.Parse(service.Param("", "accessURL").Value)
-	if err != nil || at.Host == "" || at.User != nil {
-		return ivoa.FoundFile{}, catalogue.Unknown("%s gives no URL of the service that cuts parts out of these data", p.host)
-	}
-	query, err := p.parameters(service, part)
-	if err != nil {
-		return ivoa.FoundFile{}, err
-	}
-	if at.RawQuery != "" {
-		at.RawQuery += "&"
-	}
-	at.RawQuery += query
-	at.Fragment = ""
-	file := ivoa.FoundFile{Name: "cutout", Copies: []ivoa.FoundCopy{{Location: at.String()}}}
-	if len(files) == 1 {
-		file.Name = nameOf(files[0].Copies[0].Location)
-		file.About = about(files[0].Size, service, part)
-	}
-	return file, nil
+// cutout is a request to a SODA service for the part of one file.
+type cutout struct {
+	service *voResource
+	// at is the URL of the service, and fixed and part are parameters: which file, and which part of it.
+	at          string
+	fixed, part []string
+	async       bool
+	// whole is the file that it is cut from; zero: the table doesn't say.
+	whole ivoa.FoundFile
 }
 
-// soda finds the service that cuts parts out at once; nil: there is none.
-func (p *page) soda() *voResource {
-	for _, r := range p.services {
-		at, standard := r.Param("", "accessURL"), r.Param("", "standardID")
-		if at == nil || at.Value == "" {
+// query has all parameters.
+func (c cutout) query() string { return strings.Join(slices.Concat(c.fixed, c.part), "&") }
+
+// location is where a synchronous service makes the part.
+func (c cutout) location() string {
+	if strings.Contains(c.at, "?") {
+		return c.at + "&" + c.query()
+	}
+	return c.at + "?" + c.query()
+}
+
+// id is the identifier of the file: ALMA has it in the URL of the service.
+func (c cutout) id() string {
+	_, query, _ := strings.Cut(c.location(), "?")
+	values, _ := url.ParseQuery(query) // with those that can be read
+	return cmp.Or(values.Get("ID"), values.Get("id"))
+}
+
+// errOutside says that a file has nothing of the part. Another file may.
+var errOutside = catalogue.Unknown("the cutout lies outside of the data")
+
+// cutouts are the requests for a part: one for each file that has a service. Files that the table
+// shows to have nothing of the part are left out, and the error says so if that leaves none.
+func (p *page) cutouts(part ivoa.Part) (all []cutout, err error) {
+	services, async := p.sodas()
+	files, _ := p.files() // a table may have nothing but services
+	var outside error
+	seen := map[string]bool{}
+	for _, service := range services {
+		at, err := url.Parse(service.Param("", "accessURL").Value)
+		if err != nil || at.Host == "" || at.User != nil {
+			return nil, catalogue.Unknown("%s gives no URL of the service that cuts parts out of these data", p.host)
+		}
+		at.Fragment = ""
+		wanted, err := p.parameters(service, part)
+		if errors.Is(err, errOutside) {
+			outside = err
 			continue
+		} else if err != nil {
+			return nil, err
 		}
-		if standard != nil && strings.Contains(strings.ToLower(standard.Value), "std/soda#sync") || strings.EqualFold(r.ID, "soda-sync") || strings.EqualFold(r.Name, "soda-sync") {
-			return r
+		for _, row := range p.rowsOf(service) {
+			c := cutout{service: service, at: at.String(), fixed: fixedParameters(service, row), part: wanted, async: async}
+			key := c.location()
+			if c.id() != "" { // a second service with the same parameters is a mirror
+				_, key, _ = strings.Cut(key, "?")
+			}
+			if !seen[key] {
+				seen[key], c.whole = true, wholeOf(c.id(), files)
+				all = append(all, c)
+			}
 		}
 	}
-	return nil
+	if len(all) == 0 {
+		return nil, outside
+	}
+	return all, nil
 }
 
-// parameters writes what the service is to be asked.
-func (p *page) parameters(service *voResource, part ivoa.Part) (string, error) {
-	var all []string
-	add := func(name, value string) { all = append(all, escape(name)+"="+escape(value)) }
-	anything := !slices.ContainsFunc(service.Params, func(p *voParam) bool { return isPart(p.Name) }) // it describes nothing
-	takes := func(name string) bool { return anything || service.Param(inputs, name) != nil }
-	for _, given := range service.Params { // by the service itself, or by the row that names it
+// wholeOf finds the file that an identifier stands for.
+func wholeOf(id string, files []ivoa.FoundFile) ivoa.FoundFile {
+	for _, f := range files {
+		if len(files) == 1 || f.Name == path.Base(id) {
+			f.Name = cmp.Or(f.Name, nameOf(f.Copies[0].Location))
+			return f
+		}
+	}
+	return ivoa.FoundFile{}
+}
+
+// sodas finds the services that cut parts out: the synchronous ones, or else those that run jobs.
+func (p *page) sodas() (services []*voResource, async bool) {
+	var jobs []*voResource
+	for _, r := range p.services {
+		switch {
+		case implements(r, "soda#sync"), accessURL(r) != "" && (strings.EqualFold(r.ID, "soda-sync") || strings.EqualFold(r.Name, "soda-sync")):
+			services = append(services, r)
+		case implements(r, "soda#async"):
+			jobs = append(jobs, r)
+		}
+	}
+	if len(services) > 0 {
+		return services, false
+	}
+	// CASDA also stages whole files, and makes spectra, with services of this standard.
+	cutting := slices.DeleteFunc(slices.Clone(jobs), func(r *voResource) bool {
+		return !slices.ContainsFunc(p.links, func(l link) bool { return l.service == r.ID && l.is("cutout") })
+	})
+	if len(cutting) > 0 {
+		return cutting, true
+	}
+	return slices.DeleteFunc(jobs, func(r *voResource) bool { return !describesParts(r) }), true
+}
+
+func accessURL(service *voResource) string {
+	if at := service.Param("", "accessURL"); at != nil {
+		return at.Value
+	}
+	return ""
+}
+
+// implements reports whether a service has a URL, and says that it follows a standard.
+func implements(service *voResource, standard string) bool {
+	id := service.Param("", "standardID")
+	return id != nil && accessURL(service) != "" && strings.Contains(strings.ToLower(id.Value), "std/"+standard)
+}
+
+func describesParts(service *voResource) bool {
+	return slices.ContainsFunc(service.Params, func(p *voParam) bool { return isPart(p.Name) })
+}
+
+// rowsOf are the rows that name a service, or else the first of the table.
+func (p *page) rowsOf(service *voResource) (rows []link) {
+	for _, l := range p.links {
+		if l.service == service.ID && service.ID != "" {
+			rows = append(rows, l)
+		}
+	}
+	if len(rows) == 0 {
+		return p.links[:1]
+	}
+	return rows
+}
+
+// fixedParameters are those whose values a service gives itself, or takes from a row.
+func fixedParameters(service *voResource, row link) (all []string) {
+	for _, given := range service.Params {
 		value := given.Value
 		if given.Ref != "" {
-			value = p.value(service.ID, given.Ref)
+			value = row.column(given.Ref)
 		}
 		if strings.EqualFold(given.Group, inputs) && value != "" && !isPart(given.Name) {
-			add(given.Name, value)
+			all = append(all, escape(given.Name)+"="+escape(value))
 		}
 	}
-	refuse := func(what string) (string, error) {
-		return "", catalogue.Unknown("%s cuts these data by other parameters than %s", p.host, what)
+	return all
+}
+
+// parameters writes a part as a service takes it.
+func (p *page) parameters(service *voResource, part ivoa.Part) (all []string, err error) {
+	add := func(name, value string) { all = append(all, escape(name)+"="+escape(value)) }
+	takes := func(name string) bool { return !describesParts(service) || service.Param(inputs, name) != nil }
+	refuse := func(what string) ([]string, error) {
+		return nil, catalogue.Unknown("%s cuts these data by other parameters than %s", p.host, what)
 	}
 	switch {
 	case part.Shape == "":
@@ -91,9 +192,9 @@ func (p *page) parameters(service *voResource, part ivoa.Part) (string, error) {
 			continue
 		case !takes(interval.name):
 			return refuse(strings.ToLower(interval.name))
-		case intervalShare(service, interval.name, interval.ends) == 0:
+		case intervalShare(service, interval.name, interval.ends) == 0: // DaCHS would send the nearest plane
 			p := service.Param(inputs, interval.name)
-			return "", catalogue.Unknown("the data have nothing of this %s: they cover %s", strings.ToLower(interval.name), text.Line(strings.TrimSpace(p.Min+" "+p.Max), mostSaid))
+			return nil, fmt.Errorf("%w, which have nothing of this %s: they cover %s", errOutside, strings.ToLower(interval.name), text.Line(strings.TrimSpace(p.Min+" "+p.Max), mostSaid))
 		}
 		add(interval.name, numbers(interval.ends))
 	}
@@ -103,7 +204,7 @@ func (p *page) parameters(service *voResource, part ivoa.Part) (string, error) {
 	for _, pol := range part.Pol {
 		add("POL", pol)
 	}
-	return strings.Join(all, "&"), nil
+	return all, nil
 }
 
 // isPart reports whether a parameter says which part is wanted.
@@ -113,21 +214,6 @@ func isPart(name string) bool {
 		return true
 	}
 	return false
-}
-
-// value is what the row has in a column that names a service.
-func (p *page) value(service, column string) string {
-	for _, l := range p.links {
-		if l.service == service && service != "" {
-			return l.column(column)
-		}
-	}
-	for _, l := range p.links {
-		if value := l.column(column); value != "" {
-			return value
-		}
-	}
-	return ""
 }
 
 // numbers writes them as SODA has them.

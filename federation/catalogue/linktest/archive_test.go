@@ -68,5 +68,5 @@ func TestAPartIsReallyCutOut(t *testing.T) {
 	assert.Equal(t, http.StatusNoContent, status)
 	query.Set("POS", "here")
 	status, _ = get("/sync?" + query.Encode())
-	assert.Equal(t, http.StatusBadRequest, status)
+	assert.Equal(t, http.StatusUnprocessableEntity, status)
 }

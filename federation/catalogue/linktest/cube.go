@@ -42,9 +42,9 @@ func Sky() *Cube {
 	}
 }
 
-// ends are the edges of an axis, the smaller first.
+// ends are the middles of the outer pixels of an axis, the smaller first.
 func (a Axis) ends() (least, most float64) {
-	from, to := a.First-a.Step/2, a.First+(float64(a.Pixels)-0.5)*a.Step
+	from, to := a.First, a.First+float64(a.Pixels-1)*a.Step
 	return min(from, to), max(from, to)
 }
 
@@ -78,8 +78,9 @@ func (c *Cube) Cut(part ivoa.Part) *Cube {
 	if part.Shape != "" {
 		cut.Axes[0], cut.Axes[1] = c.Axes[0].cut(sky[0], sky[1]), c.Axes[1].cut(sky[2], sky[3])
 	}
-	if part.Band != nil {
-		cut.Axes[2] = c.Axes[2].cut(part.Band[0], part.Band[1])
+	if part.Band != nil { // one that lies outside gets the nearest plane
+		short, long := c.Axes[2].ends()
+		cut.Axes[2] = c.Axes[2].cut(min(part.Band[0], long), max(part.Band[1], short))
 	}
 	if cut.Axes[0].Pixels*cut.Axes[1].Pixels*cut.Axes[2].Pixels == 0 {
 		return nil

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
+	"time"
 
 	"starling/api/ivoa"
 	"starling/federation/catalogue"
@@ -16,6 +17,9 @@ import (
 type Options struct {
 	// HTTP makes the requests, to wherever users say: see package outbound.
 	HTTP *http.Client
+	// HeadTimeout is how long a server has to answer HEAD before it is asked by GET: DaCHS never
+	// answers it. 0: no limit.
+	HeadTimeout time.Duration
 }
 
 // Catalogue knows what web servers say of their files.
@@ -57,23 +61,33 @@ func (c *Catalogue) Find(ctx context.Context, d ivoa.DataResource, as catalogue.
 
 // Look finds out about the file at a URL.
 func (c *Catalogue) Look(ctx context.Context, location string, as catalogue.Tokens) (ivoa.FoundFile, error) {
+	brief := ctx
+	if c.HeadTimeout > 0 {
+		var cancel context.CancelFunc
+		brief, cancel = context.WithTimeout(ctx, c.HeadTimeout)
+		defer cancel()
+	}
+	head, err := c.ask(brief, http.MethodHead, location, as)
+	if err != nil && brief.Err() == nil {
+		return ivoa.FoundFile{}, err
+	}
+	if err != nil || head.StatusCode != http.StatusOK || head.ContentLength < 0 { // some URLs are signed for GET only
+		return c.Peek(ctx, location, as)
+	}
+	file := ivoa.FoundFile{Copies: []ivoa.FoundCopy{{Location: location}}, Checksums: checksumsOf(head)}
+	file.Measured(head.ContentLength)
+	return file, nil
+}
+
+// Peek finds out about the file at a URL by requesting its first byte.
+func (c *Catalogue) Peek(ctx context.Context, location string, as catalogue.Tokens) (ivoa.FoundFile, error) {
 	file := ivoa.FoundFile{Copies: []ivoa.FoundCopy{{Location: location}}}
-	head, err := c.ask(ctx, http.MethodHead, location, as)
-	if err != nil {
-		return file, err
-	}
-	if head.StatusCode == http.StatusOK && head.ContentLength >= 0 {
-		file.Checksums = checksumsOf(head)
-		file.Measured(head.ContentLength)
-		return file, nil
-	}
-	// There are servers that answer no HEAD, and URLs that are signed for GET only.
 	part, err := c.ask(ctx, http.MethodGet, location, as)
 	if err != nil {
 		return file, err
 	}
 	file.Checksums = checksumsOf(part)
-	switch size := sizeOf(part); {
+	switch size := SizeOf(part); {
 	case part.StatusCode == http.StatusNotFound || part.StatusCode == http.StatusGone:
 		return file, catalogue.Unknown("%s has no such file (it answers %d)", part.Request.URL.Host, part.StatusCode)
 	case part.StatusCode == http.StatusUnauthorized || part.StatusCode == http.StatusForbidden:
@@ -111,8 +125,8 @@ func (c *Catalogue) ask(ctx context.Context, method, location string, as catalog
 	return resp, resp.Body.Close()
 }
 
-// sizeOf is the size of a file, by the answer to a request for its first byte; -1: it doesn't say.
-func sizeOf(resp *http.Response) int64 {
+// SizeOf is the size of a file, by the answer to a request for its first byte; -1: it doesn't say.
+func SizeOf(resp *http.Response) int64 {
 	switch resp.StatusCode {
 	case http.StatusOK: // all of it was on its way
 		return resp.ContentLength
