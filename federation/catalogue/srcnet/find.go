@@ -1,27 +1,27 @@
 package srcnet
 
 import (
+	"cmp"
 	"context"
 	"crypto/md5"
 	"encoding/hex"
 	"net/http"
 	"net/url"
 	"strings"
+	"sync/atomic"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"starling/api/ivoa"
+	"starling/federation/backoff"
 	"starling/federation/catalogue"
 	"starling/federation/catalogue/internal/service"
 	"starling/federation/text"
 )
 
-const (
-	// mostSized is how many files of a dataset are asked for their sizes, which takes a request for
-	// each, and atOnce how many at a time.
-	mostSized = 64
-	atOnce    = 8
-)
+// atOnce is how many files are asked for their sizes at a time: that takes a request for each.
+const atOnce = 16
 
 // place is a storage area that has data.
 type place struct {
@@ -60,15 +60,10 @@ func (c *Client) files(ctx context.Context, asked service.DID, as catalogue.Toke
 		return nil, err
 	}
 	files, err := c.sort(asked, places)
-	if err != nil || len(files) > mostSized {
-		return files, err
+	if err != nil {
+		return nil, err
 	}
-	sizing, within := errgroup.WithContext(ctx)
-	sizing.SetLimit(atOnce)
-	for _, f := range files {
-		sizing.Go(func() error { return c.size(within, f, as) })
-	}
-	return files, sizing.Wait()
+	return files, c.sizeAll(ctx, files, as)
 }
 
 // locate lists the places that have data, the nearest first where the service can tell.
@@ -145,17 +140,61 @@ func didOf(replica, scope string) service.DID {
 	return service.DID{Scope: scope, Name: parts[len(parts)-1]}
 }
 
-// size asks for what Rucio knows of a file. Not all have it, and it isn't needed.
-func (c *Client) size(ctx context.Context, f *file, as catalogue.Tokens) error {
-	var known struct {
-		Bytes   int64  `json:"bytes"`
+// sample is how many files must be without metadata before the rest are taken to have none.
+const sample = 64
+
+// sizeAll asks for the sizes and checksums of files. Not every service has them; but one that has
+// must give them all, or some files would go unchecked without a word.
+func (c *Client) sizeAll(ctx context.Context, files []*file, as catalogue.Tokens) error {
+	var sized atomic.Bool
+	ask := func(files []*file) error {
+		var all errgroup.Group
+		var failed atomic.Bool
+		all.SetLimit(atOnce)
+		for _, f := range files {
+			if failed.Load() && sized.Load() || ctx.Err() != nil {
+				break
+			}
+			all.Go(func() error {
+				known, err := c.size(ctx, f, as)
+				sized.CompareAndSwap(false, known)
+				failed.CompareAndSwap(false, err != nil)
+				return err
+			})
+		}
+		return all.Wait()
+	}
+	first := min(sample, len(files))
+	err := ask(files[:first])
+	if !sized.Load() {
+		return ctx.Err()
+	}
+	if err == nil {
+		err = ask(files[first:])
+	}
+	return cmp.Or(ctx.Err(), err)
+}
+
+// size asks for what Rucio knows of a file, and reports whether it does. A busy service is asked again.
+func (c *Client) size(ctx context.Context, f *file, as catalogue.Tokens) (known bool, err error) {
+	var said struct {
+		Bytes   *int64 `json:"bytes"`
 		Adler32 string `json:"adler32"`
 		MD5     string `json:"md5"`
 	}
-	err := c.api.Ask(ctx, as, service.Request{Method: http.MethodGet, Path: "metadata/" + pathOf(f.DID), Query: url.Values{"plugin": {"DID_COLUMN"}}}, &known)
-	if err != nil {
-		return ctx.Err()
+	pauses := backoff.Backoff{Min: 100 * time.Millisecond, Max: time.Second, Jitter: true}
+	for try := 1; ; try++ {
+		err = c.api.Ask(ctx, as, service.Request{Method: http.MethodGet, Path: "metadata/" + pathOf(f.DID), Query: url.Values{"plugin": {"DID_COLUMN"}}}, &said)
+		if refusal := service.Refused(err); refusal.Status != 0 && !refusal.Passing() {
+			return false, nil
+		}
+		if err == nil || try == 3 || !pauses.Wait(ctx) {
+			break
+		}
 	}
-	f.bytes, f.sums = max(0, known.Bytes), service.Checksums(known.Adler32, known.MD5)
-	return nil
+	if err != nil || said.Bytes == nil {
+		return false, err
+	}
+	f.bytes, f.sums = max(0, *said.Bytes), service.Checksums(said.Adler32, said.MD5)
+	return true, nil
 }

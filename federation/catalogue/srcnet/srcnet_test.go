@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -150,6 +151,27 @@ func TestACopyIsReadWithATokenForItsElement(t *testing.T) {
 	}
 	_, err = w.DownloadToken(t.Context(), data("d/a.fits"), "PERTH", w.tokens)
 	require.ErrorContains(t, err, "PERTH has no copy of testing:d/a.fits")
+}
+
+func TestEveryFileOfALargeDatasetHasItsSizeAndChecksum(t *testing.T) {
+	w := newWorld(t)
+	var ids []ruciotest.ID
+	for i := range 200 {
+		f := file(fmt.Sprint("f", i), "CAM")
+		w.server.Rucio.Put(f)
+		ids = append(ids, f.ID)
+	}
+	w.server.Rucio.Collect(ruciotest.ID{Scope: "testing", Name: "all"}, ids...)
+	files, err := w.Find(t.Context(), data("all"), w.tokens)
+	require.NoError(t, err)
+	require.Len(t, files, 200)
+	for _, f := range files {
+		assert.EqualValues(t, 4, f.Size, f.Name)
+		assert.NotEmpty(t, f.Checksums, f.Name)
+	}
+	w.server.Set(srcnettest.Traps{Unanswered: "f150"})
+	_, err = w.Find(t.Context(), data("all"), w.tokens)
+	assert.ErrorContains(t, err, "can't do that now", "no file goes unchecked in silence")
 }
 
 func TestADatasetIsItsFiles(t *testing.T) {

@@ -64,6 +64,9 @@ func (s *Server) download(w http.ResponseWriter, r *http.Request) error {
 
 func (s *Server) metadata(w http.ResponseWriter, r *http.Request) error {
 	f, known := s.Rucio.File(named(r))
+	if known && f.Name == s.trapped().Unanswered {
+		return &failure{http.StatusInternalServerError, "Internal Server Error"}
+	}
 	if !known || s.trapped().Unsized || r.URL.Query().Get("plugin") != "DID_COLUMN" {
 		return &failure{http.StatusNotFound, "No metadata found"}
 	}

@@ -46,6 +46,8 @@ type Traps struct {
 	Failing, Worded bool
 	// Unsized has no sizes and checksums.
 	Unsized bool
+	// Unanswered is the name of a file whose metadata fail.
+	Unanswered string
 }
 
 type job struct {
