@@ -50,7 +50,7 @@ paths:
         With Accept: text/event-stream come server-sent events: "answer" with a SiteAnswer for each other site, as soon
         as that has answered, and last "offers" with the OfferSet, or "problem" with a Problem. Offers can be accepted
         once the offer set is there.
-      parameters: [{$ref: "#/components/parameters/Proposal"}, {$ref: "#/components/parameters/Placement"}, {$ref: "#/components/parameters/Priority"}, {$ref: "#/components/parameters/Sites"}, {$ref: "#/components/parameters/Restart"}]
+      parameters: [{$ref: "#/components/parameters/Prefer"}, {$ref: "#/components/parameters/Proposal"}, {$ref: "#/components/parameters/Placement"}, {$ref: "#/components/parameters/Priority"}, {$ref: "#/components/parameters/Sites"}, {$ref: "#/components/parameters/Restart"}]
       requestBody: {$ref: "#/components/requestBodies/ExecutionRequestBody"}
       responses:
         "200": {$ref: "#/components/responses/OfferSetFollowed"}
@@ -69,7 +69,7 @@ paths:
 
         A request with an ArrayTiming makes a session whose runs are sessions of their own.
         It is accepted if its first run could be had now.
-      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/Proposal"}, {$ref: "#/components/parameters/Placement"}, {$ref: "#/components/parameters/Priority"}, {$ref: "#/components/parameters/Sites"}, {$ref: "#/components/parameters/Restart"}]
+      parameters: [{$ref: "#/components/parameters/Prefer"}, {$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/Proposal"}, {$ref: "#/components/parameters/Placement"}, {$ref: "#/components/parameters/Priority"}, {$ref: "#/components/parameters/Sites"}, {$ref: "#/components/parameters/Restart"}]
       requestBody: {$ref: "#/components/requestBodies/ExecutionRequestBody"}
       responses:
         "200": {$ref: "#/components/responses/SessionAnswer"}
@@ -1500,6 +1500,14 @@ components:
         no, for a program that must not run twice. It then fails where it would get another attempt, and is not taken over from
         a site that is unreachable. The runs of an array and the steps of a workflow inherit it.
       schema: {type: string, enum: ["yes", "no"], default: "yes"}
+    Prefer:
+      name: Prefer
+      in: header
+      description: >-
+        wait=SECONDS (RFC 7240) is how long the node may hold the request while a catalogue is still looking up its data: 300 at
+        most, and by default. After that the answer is 503 with the type urn:starling:problem:pending. Nothing was offered or
+        accepted then, and the look-up goes on: send the request again.
+      schema: {type: string}
     Sites:
       name: Starling-Site
       in: header
@@ -3179,6 +3187,7 @@ components:
                     seconds: {type: number, minimum: 0}
                     moved: {type: integer, minimum: 0, description: bytes that come from elsewhere}
               problem: {type: string, description: what the catalogue could not tell}
+              pending: {type: boolean, description: "the look-up goes on: ask again"}
     PolicyCheck:
       type: object
       required: [node, as, result, offer]

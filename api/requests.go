@@ -29,12 +29,15 @@ func (h discoveryHandlers) Ask(v *web.Context) error {
 	if err != nil {
 		return err
 	}
+	ask := func(request *ivoa.ExecutionRequest) (*ivoa.OfferSet, error) {
+		return h.Broker.Ask(v.Request().Context(), v.Caller, request, notices, how)
+	}
 	if live {
 		out := offerEvents{out: web.EventWriter{Context: v}}
 		how.Heard = out.hear
-		return out.end(h.Broker.Ask(v.Request().Context(), v.Caller, &request, notices, how))
+		return out.end(web.AfterLookUp(v, &request, ask))
 	}
-	offers, err := h.Broker.Ask(v.Request().Context(), v.Caller, &request, notices, how)
+	offers, err := web.AfterLookUp(v, &request, ask)
 	if err != nil {
 		return err
 	}
@@ -65,7 +68,9 @@ func (h discoveryHandlers) Direct(v *web.Context) error {
 	if err != nil {
 		return err
 	}
-	session, err := h.Broker.Direct(v.Request().Context(), v.Caller, &request, notices, key, how)
+	session, err := web.AfterLookUp(v, &request, func(request *ivoa.ExecutionRequest) (*ivoa.Session, error) {
+		return h.Broker.Direct(v.Request().Context(), v.Caller, request, notices, key, how)
+	})
 	var refusal *problem.Problem
 	if errors.As(err, &refusal) && refusal.Code == problem.CodeRefused {
 		no := refused(v, refusal)

@@ -40,6 +40,12 @@ type FoundCopy struct {
 	Tape bool `json:"tape,omitempty"`
 }
 
+// InVOSpace reports whether a location is that of a node in a VOSpace.
+func InVOSpace(location string) bool {
+	scheme, _, found := strings.Cut(location, "://")
+	return found && strings.EqualFold(scheme, "vos")
+}
+
 // LargestFile is more than any file has, in bytes. Whoever says more is wrong.
 const LargestFile = 1 << 50
 

@@ -12,7 +12,8 @@ import (
 var scopeAndName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[A-Za-z0-9_.-]{1,25}:[^\s:][^\r\n]{0,249}$`) })
 
 // DataNamed reads the name of data as people write it: a URL, ivo://… of the Virtual Observatory,
-// or SCOPE:NAME of a catalogue such as Rucio. The part that is needed of data of the Virtual
+// s3+https://HOST/BUCKET/KEY, or SCOPE:NAME of a catalogue such as Rucio.
+// The part that is needed of data of the Virtual
 // Observatory can follow them: ivo://…#pos=CIRCLE 180 0 0.1&band=0.2 0.22.
 func DataNamed(text string) (DataResource, error) {
 	text = strings.TrimSpace(text)
@@ -26,6 +27,13 @@ func DataNamed(text string) (DataResource, error) {
 			}
 		}
 		return d, nil
+	case strings.EqualFold(scheme, "s3+https"), strings.EqualFold(scheme, "s3+http"):
+		u, err := url.Parse(strings.ToLower(scheme[len("s3+"):]) + "://" + rest)
+		if err != nil || u.User != nil || strings.ContainsAny(rest, "?#") {
+			return nil, errors.New("data in S3 are named as s3+https://HOST/BUCKET/KEY")
+		}
+		bucket, key, _ := strings.Cut(strings.TrimPrefix(u.Path, "/"), "/")
+		return &S3DataResource{Component: Component{Kind: KindS3Data}, Endpoint: u.Scheme + "://" + u.Host, Bucket: bucket, Object: key}, nil
 	case isURL && scheme != "" && rest != "":
 		return &SimpleDataResource{Component: Component{Kind: KindSimpleData}, Location: text}, nil
 	case !isURL && scopeAndName().MatchString(text):

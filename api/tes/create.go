@@ -97,9 +97,11 @@ func (h *Handlers) accept(v *web.Context, task *Task, key string) (_ string, err
 	}
 	request.Schedule = wishes.schedule(v.Began)
 	wishes.warn(request.Executable.Base(), v.Began)
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(v.Request().Context()), patience)
-	defer cancel()
-	session, err := h.Broker.Direct(ctx, v.Caller, request, nil, key, wishes.asking(headers))
+	session, err := web.AfterLookUp(v, request, func(request *ivoa.ExecutionRequest) (*ivoa.Session, error) {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(v.Request().Context()), patience)
+		defer cancel()
+		return h.Broker.Direct(ctx, v.Caller, request, nil, key, wishes.asking(headers))
+	})
 	if err != nil {
 		return "", refusal(err)
 	}

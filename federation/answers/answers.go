@@ -4,6 +4,7 @@
 package answers
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"sync"
@@ -19,11 +20,16 @@ type Options[A any] struct {
 	// Fresh is how long an answer is good without asking again, Pause how long a question is left alone
 	// that has failed: nobody waits for it meanwhile.
 	Fresh, Pause time.Duration
-	// MostUnder is how many questions may be under way at once.
-	MostUnder int
-	// MostKept bounds what is kept, in answers and in their Weight.
-	MostKept int
-	Weight   func(A) int
+	// Linger is how long a failure is kept that came after somebody had stopped waiting for it.
+	// Without that, a client that polls would only ever start the question again.
+	Linger time.Duration
+	// MostUnder is how many questions may be under way at once. MaxPerOwner is how many of them may
+	// have the same Owner; 0: all.
+	MostUnder, MaxPerOwner int
+	// MostKept is how many answers are kept, and MaxWeight how much they may weigh together; 0: MostKept.
+	// The latest answer is kept whatever it weighs.
+	MostKept, MaxWeight int
+	Weight              func(A) int
 	// Final reports whether an error is an answer: what was said before isn't so any more. Nil: none is.
 	Final func(error) bool
 	Now   func() time.Time // nil: time.Now
@@ -34,7 +40,12 @@ type Answer[A any] struct {
 	Value A
 	At    time.Time // when it came; zero: there is none
 	Err   error     // why there is none that is newer; nil: it is fresh
+	// Running is how long the service has been busy with the question, where Err is ErrLate.
+	Running time.Duration
 }
+
+// Owned is a question that counts towards the MaxPerOwner of somebody.
+type Owned interface{ Owner() string }
 
 var (
 	// ErrLate says that a service is still busy with the question.
@@ -53,7 +64,8 @@ type Keeper[Q comparable, A any] struct {
 	mu     sync.Mutex
 	kept   *simplelru.LRU[Q, *question[A]]
 	weight int
-	under  int // questions under way
+	under  int            // questions under way
+	owners map[string]int // how many of them each owner has
 }
 
 // question is one with its last answer.
@@ -62,6 +74,8 @@ type question[A any] struct {
 	due    time.Time     // when it is to be asked again
 	asking chan struct{} // closed when the try ends that is under way; nil: none is
 	since  time.Time     // when that began
+	missed bool          // somebody has stopped waiting for it
+	weight int           // of last
 }
 
 // New makes a Keeper, which Close ends.
@@ -69,9 +83,10 @@ func New[Q comparable, A any](o Options[A]) *Keeper[Q, A] {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
-	k := &Keeper[Q, A]{Options: o}
+	o.MaxWeight = cmp.Or(o.MaxWeight, o.MostKept)
+	k := &Keeper[Q, A]{Options: o, owners: map[string]int{}}
 	k.ctx, k.stop = context.WithCancel(context.Background())
-	k.kept, _ = simplelru.NewLRU(o.MostKept, func(_ Q, gone *question[A]) { k.weight -= k.weigh(gone) }) // MostKept is more than 0
+	k.kept, _ = simplelru.NewLRU(o.MostKept, func(_ Q, gone *question[A]) { k.weight -= gone.weight }) // MostKept is more than 0
 	return k
 }
 
@@ -93,17 +108,25 @@ func (k *Keeper[Q, A]) Ask(q Q, ask func(context.Context) (A, error)) (wait func
 		k.kept.Add(q, it)
 	}
 	if it.asking == nil && !now.Before(it.due) {
-		if k.under >= k.MostUnder {
+		if k.under >= k.MostUnder || k.MaxPerOwner > 0 && k.owners[ownerOf(q)] >= k.MaxPerOwner {
 			busy := it.last
 			busy.Err = ErrBusy
 			return func(context.Context) Answer[A] { return busy }
 		}
 		k.under++
-		it.asking, it.since = make(chan struct{}), now
+		k.owners[ownerOf(q)]++
+		it.asking, it.since, it.missed = make(chan struct{}), now, false
 		k.asking.Go(func() { k.learn(q, it, ask) })
 	}
 	asking, since := it.asking, it.since
 	return func(ctx context.Context) Answer[A] { return k.wait(ctx, it, asking, since) }
+}
+
+func ownerOf(question any) string {
+	if q, is := question.(Owned); is {
+		return q.Owner()
+	}
+	return ""
 }
 
 func (k *Keeper[Q, A]) wait(ctx context.Context, it *question[A], asking chan struct{}, since time.Time) Answer[A] {
@@ -123,7 +146,7 @@ func (k *Keeper[Q, A]) wait(ctx context.Context, it *question[A], asking chan st
 	defer k.mu.Unlock()
 	said := it.last
 	if late && it.asking == asking {
-		said.Err = ErrLate
+		said.Err, said.Running, it.missed = ErrLate, k.Now().Sub(since), true
 	}
 	return said
 }
@@ -133,34 +156,36 @@ func (k *Keeper[Q, A]) learn(q Q, it *question[A], ask func(context.Context) (A,
 	ctx, cancel := context.WithTimeout(k.ctx, k.Longest)
 	defer cancel()
 	value, err := ask(ctx)
+	weight := 0
+	if err == nil {
+		weight = k.Weight(value)
+	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	close(it.asking)
 	it.asking = nil
 	k.under--
-	now, before := k.Now(), k.weigh(it)
-	it.due = now.Add(k.Pause)
+	if k.owners[ownerOf(q)]--; k.owners[ownerOf(q)] == 0 {
+		delete(k.owners, ownerOf(q))
+	}
+	now, before, linger := k.Now(), it.weight, time.Duration(0)
+	if it.missed {
+		linger = k.Linger
+	}
 	switch {
-	case err == nil:
-		it.last, it.due = Answer[A]{Value: value, At: now}, now.Add(k.Fresh)
+	case err == nil: // an answer that took long is fresh for longer, so that the service isn't busy all the time
+		it.last, it.weight, it.due = Answer[A]{Value: value, At: now}, weight, now.Add(k.Fresh+now.Sub(it.since))
 	case k.Final != nil && k.Final(err):
-		it.last, it.due = Answer[A]{Err: err}, now
+		it.last, it.weight, it.due = Answer[A]{Err: err}, 0, now.Add(linger)
 	default:
-		it.last.Err = err
+		it.last.Err, it.due = err, now.Add(max(k.Pause, linger))
 	}
-	if kept, is := k.kept.Peek(q); is && kept == it {
-		k.weight += k.weigh(it) - before
+	if kept, is := k.kept.Get(q); is && kept == it {
+		k.weight += it.weight - before
 	}
-	for k.weight > k.MostKept {
+	for k.weight > k.MaxWeight && k.kept.Len() > 1 {
 		k.kept.RemoveOldest()
 	}
-}
-
-func (k *Keeper[Q, A]) weigh(it *question[A]) int {
-	if it.last.At.IsZero() {
-		return 0
-	}
-	return k.Weight(it.last.Value)
 }
 
 // Kept is the weight of all answers.

@@ -29,6 +29,9 @@ var (
 	ErrTooMany = fmt.Errorf("a session reads at most %d files of one dataset: name those that it needs", MostFiles)
 )
 
+// ErrBrokeOff says that a service stopped in the middle of its answer. It is asked again.
+var ErrBrokeOff = errors.New("its answer broke off")
+
 // Unknown is an ErrUnknown that says in words of its own why nobody can have the data.
 func Unknown(format string, values ...any) error { return unknown(fmt.Sprintf(format, values...)) }
 

@@ -1,8 +1,8 @@
 // Package catalogue finds out where data are that a request names, how large they are, and which
-// checksums they have, from the services that know: Rucio, SRCNet's data management, DataLink, S3
-// and web servers, each in a package of its own below this one.
+// checksums they have, from the services that know: Rucio, SRCNet's data management, DataLink, S3,
+// VOSpace and web servers, each in a package of its own below this one.
 //
-// A [Finder] asks them for a user, all at once and for a short time only, since a user waits for
-// offers meanwhile. A service that is late answers for the next question: what it says is kept for
-// a while, and when it is down the last that it said is used and called so.
+// A [Finder] asks them for a user, all at once, and waits only briefly. A slow look-up goes on in the
+// background, and the caller asks again until it has ended. Answers are kept for a while. When a
+// service is down, its last answer is used and marked as old.
 package catalogue

@@ -1,15 +1,16 @@
 package catalogue
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
+	"io"
 	"slices"
 	"time"
 
 	"starling/api/ivoa"
 	"starling/federation/answers"
+	"starling/federation/backoff"
 )
 
 // Named is a catalogue by the name that the configuration gives it.
@@ -37,13 +38,22 @@ type Options struct {
 
 // Bounds of a Finder.
 const (
-	// longest is how long a catalogue may take to answer. Who asked has gone by then; the
-	// next question has the answer.
-	longest = 30 * time.Second
-	// mostUnder is how many questions may wait for their catalogues at once.
-	mostUnder = 512
-	// mostKept is how many files' answers are kept.
-	mostKept = 200_000
+	// MaxLookUp is how long a catalogue may take to list data. A busy Rucio needs half a minute for a
+	// thousand files.
+	MaxLookUp = 2 * time.Hour
+	// maxOptionalLookUp is how long it may take where offers don't depend on it.
+	maxOptionalLookUp = 30 * time.Second
+	// maxRefresh is how long a newer answer is waited for where there is an old one.
+	maxRefresh = time.Minute
+	// linger is how long the failure of a slow look-up is kept for the clients that poll for it.
+	linger = 10 * time.Second
+	// maxRunning is how many look-ups may run at once, and maxRunningPerUser how many for one user.
+	maxRunning, maxRunningPerUser = 512, 64
+	// maxAnswers is how many answers are kept, and maxBytes how much memory they may take: 100,000
+	// files with three replicas each have about 70 MB.
+	maxAnswers, maxBytes = 100_000, 512 << 20
+	// A list that breaks off is requested maxTries times, after pauses that begin with firstPause.
+	maxTries, firstPause = 5, 500 * time.Millisecond
 )
 
 // Finder asks catalogues for users, and keeps what they say.
@@ -55,8 +65,8 @@ type Finder struct {
 // NewFinder makes a Finder, which must be closed.
 func NewFinder(o Options) *Finder {
 	return &Finder{o, answers.New[key](answers.Options[[]ivoa.FoundFile]{
-		Patience: o.Patience, Longest: longest, Fresh: o.Fresh, MostUnder: mostUnder, MostKept: mostKept,
-		Weight: func(files []ivoa.FoundFile) int { return len(files) }, Final: final, Now: o.Now,
+		Patience: o.Patience, Longest: MaxLookUp, Fresh: o.Fresh, Linger: linger, MostUnder: maxRunning, MaxPerOwner: maxRunningPerUser,
+		MostKept: maxAnswers, MaxWeight: maxBytes, Weight: memoryOf, Final: final, Now: o.Now,
 	})}
 }
 
@@ -70,6 +80,8 @@ type Finding struct {
 	Catalogue string
 	// Err is why a catalogue has said nothing now. With Found that is its last known answer.
 	Err error
+	// Pending says that the look-up goes on and is worth waiting for: ask again.
+	Pending bool
 }
 
 // Final reports whether there is no use in looking for the data anywhere else, or later.
@@ -90,26 +102,78 @@ func (f *Finder) Find(ctx context.Context, who string, d ivoa.DataResource, as T
 		if !c.Knows(d) {
 			continue
 		}
-		k := key(sha256.Sum256(slices.Concat([]byte(who+"\x00"+c.Name+"\x00"), content)))
+		k := key{who, c.Name, sha256.Sum256(content)}
 		its := ivoa.Clone(d) // who asked goes on with theirs
 		asked = append(asked, c.Name)
 		waits = append(waits, f.kept.Ask(k, func(ctx context.Context) ([]ivoa.FoundFile, error) {
-			files, err := c.Find(ctx, its, as)
-			return files, cmp.Or(err, check(files))
+			return lookUp(ctx, c, its, as)
 		}))
 	}
 	var worst Finding
 	for i, wait := range waits {
 		said := wait(ctx)
+		this, late := Finding{Catalogue: asked[i], Err: said.Err}, errors.Is(said.Err, answers.ErrLate)
 		if !said.At.IsZero() {
-			return Finding{Found: &ivoa.Found{Catalogue: asked[i], Asked: ivoa.At(said.At), Files: said.Value}, Catalogue: asked[i], Err: said.Err}
+			this.Found = &ivoa.Found{Catalogue: asked[i], Asked: ivoa.At(said.At), Files: said.Value}
+			this.Pending = late && said.Running < maxRefresh // a dataset may have grown since
+			return this
 		}
+		this.Pending = late || errors.Is(said.Err, answers.ErrBusy)
 		// One that hasn't answered may know what another doesn't.
-		if this := (Finding{Catalogue: asked[i], Err: said.Err}); worst.Err == nil || worst.Final() && !this.Final() {
+		if worst.Err == nil || worst.Final() && !this.Final() || this.Pending && !worst.Pending {
 			worst = this
 		}
 	}
 	return worst
+}
+
+// Optional reports whether data can be fetched without a look-up, which only adds their size.
+func Optional(d ivoa.DataResource) bool {
+	simple, is := d.(*ivoa.SimpleDataResource)
+	return is && !ivoa.InVOSpace(simple.Location)
+}
+
+// lookUp asks one catalogue, and again where its list breaks off.
+func lookUp(ctx context.Context, c Catalogue, d ivoa.DataResource, as Tokens) ([]ivoa.FoundFile, error) {
+	if Optional(d) {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, maxOptionalLookUp)
+		defer cancel()
+	}
+	ctx = context.WithValue(ctx, lookingUp{}, true)
+	pauses := backoff.Backoff{Min: firstPause, Max: time.Minute}
+	for try := 1; ; try++ {
+		files, err := c.Find(ctx, d, as)
+		switch {
+		case err == nil:
+			return files, check(files)
+		case errors.Is(ctx.Err(), context.DeadlineExceeded):
+			return nil, errors.New("it takes too long")
+		case !errors.Is(err, ErrBrokeOff) && !errors.Is(err, io.ErrUnexpectedEOF) || try == maxTries || !pauses.Wait(ctx):
+			return nil, err
+		}
+	}
+}
+
+type lookingUp struct{}
+
+// InLookUp reports whether a context is that of a Finder's look-up, in which a service may take as
+// long as the context lasts.
+func InLookUp(ctx context.Context) bool { return ctx.Value(lookingUp{}) != nil }
+
+// memoryOf estimates how many bytes of memory a list of files takes.
+func memoryOf(files []ivoa.FoundFile) (bytes int) {
+	const perFile, perPart = 96, 64 // the structs, without their strings
+	for _, f := range files {
+		bytes += perFile + len(f.Name) + perPart*(len(f.Checksums)+len(f.Copies))
+		for _, sum := range f.Checksums {
+			bytes += len(sum.Value)
+		}
+		for _, c := range f.Copies {
+			bytes += len(c.Element) + len(c.Location)
+		}
+	}
+	return bytes
 }
 
 // final reports whether an error says how the data are, and not how the catalogue is.
@@ -143,7 +207,13 @@ func (f *Finder) Sign(location string, good time.Duration) (string, error) {
 }
 
 // key is a question: who asks which catalogue about which data.
-type key [sha256.Size]byte
+type key struct {
+	who, catalogue string
+	data           [sha256.Size]byte
+}
+
+// Owner implements answers.Owned.
+func (k key) Owner() string { return k.who }
 
 // contentOf writes what a piece of data is, without what a node says of it.
 func contentOf(d ivoa.DataResource) []byte {

@@ -4,6 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -17,17 +20,25 @@ import (
 
 // slow is a catalogue that takes its time.
 type slow struct {
+	mu    sync.Mutex
 	takes time.Duration
 	err   error
 	files []ivoa.FoundFile
 	asked int
+	// breaks is how many of its first answers break off.
+	breaks int
 }
 
 func (s *slow) Knows(d ivoa.DataResource) bool { return d.Base().Kind == ivoa.KindRucioData }
 
 func (s *slow) Find(ctx context.Context, _ ivoa.DataResource, _ Tokens) ([]ivoa.FoundFile, error) {
+	s.mu.Lock()
 	s.asked++
 	files, err := s.files, s.err
+	if s.asked <= s.breaks {
+		files, err = nil, ErrBrokeOff
+	}
+	s.mu.Unlock()
 	select {
 	case <-time.After(s.takes):
 		return files, err
@@ -68,6 +79,7 @@ func TestACatalogueThatIsLateHoldsUpNobodyAndAnswersForTheNextQuestion(t *testin
 		require.ErrorIs(t, found.Err, answers.ErrLate)
 		assert.Nil(t, found.Found)
 		assert.False(t, found.Final(), "it may know the data")
+		assert.True(t, found.Pending)
 		assert.Equal(t, time.Second, time.Since(began))
 		time.Sleep(4 * time.Second)
 		synctest.Wait()
@@ -91,6 +103,10 @@ func TestTheLastKnownAnswerIsUsedAndSaidToBeOld(t *testing.T) {
 		c.takes, c.err = time.Hour, nil
 		found = f.Find(t.Context(), "ada", object("a"), nil)
 		require.ErrorIs(t, found.Err, answers.ErrLate)
+		assert.True(t, found.Pending, "the dataset may have changed")
+		time.Sleep(maxRefresh)
+		found = f.Find(t.Context(), "ada", object("a"), nil)
+		assert.False(t, found.Pending, "a catalogue that hangs holds up nobody who has an answer")
 		assert.Equal(t, first.Found, found.Found)
 	}, c)
 }
@@ -134,14 +150,67 @@ func TestAnotherCatalogueMayKnowWhatOneDoesNot(t *testing.T) {
 	}, unknown, away)
 }
 
-func TestManyFilesAreRefusedAndFewAnswersAreKept(t *testing.T) {
+// await asks as clients do, until the look-up has ended.
+func await(t *testing.T, f *Finder, who, name string) Finding {
+	for range 3 * 3600 {
+		if found := f.Find(t.Context(), who, object(name), nil); !found.Pending {
+			return found
+		}
+		time.Sleep(2 * time.Second)
+	}
+	t.Fatal("the look-up never ends")
+	return Finding{}
+}
+
+func TestWhoPollsHearsHowASlowLookUpEnds(t *testing.T) {
+	for says, c := range map[string]struct {
+		catalogue *slow
+		asked     int
+	}{
+		"":                       {&slow{takes: 50 * time.Minute, files: filesOf(3)}, 1},
+		"it is being repaired":   {&slow{takes: 29 * time.Second, err: errors.New("it is being repaired")}, 1},
+		"there are no such data": {&slow{takes: 29 * time.Second, err: ErrUnknown}, 1},
+		"it takes too long":      {&slow{takes: 2 * MaxLookUp}, 1},
+		"its answer broke off":   {&slow{breaks: 100}, maxTries},
+	} {
+		inTime(t, func(t *testing.T, f *Finder) {
+			if found := await(t, f, "ada", "a"); says == "" {
+				assert.Len(t, found.Found.Files, 3)
+			} else {
+				assert.EqualError(t, found.Err, says)
+			}
+			assert.Equal(t, c.asked, c.catalogue.asked, says)
+		}, c.catalogue)
+	}
+}
+
+func TestAListThatBreaksOffIsRequestedAgain(t *testing.T) {
+	inTime(t, func(t *testing.T, f *Finder) {
+		found := await(t, f, "ada", "a")
+		require.NoError(t, found.Err)
+		assert.Len(t, found.Found.Files, 3)
+	}, &slow{breaks: 3, files: filesOf(3)})
+}
+
+func TestPromise15SlowLookUpsOfOneUserLeaveRoomForOthers(t *testing.T) {
+	inTime(t, func(t *testing.T, f *Finder) {
+		for i := range maxRunningPerUser {
+			require.ErrorIs(t, f.Find(t.Context(), "eve", object(fmt.Sprint(i)), nil).Err, answers.ErrLate)
+		}
+		require.ErrorIs(t, f.Find(t.Context(), "eve", object("more"), nil).Err, answers.ErrBusy)
+		require.ErrorIs(t, f.Find(t.Context(), "ada", object("a"), nil).Err, answers.ErrLate)
+		assert.NoError(t, await(t, f, "eve", "more").Err, "it waits its turn")
+	}, &slow{takes: time.Hour, files: filesOf(1)})
+}
+
+func TestManyFilesAreRefusedAndAnswersAreBoundedBySize(t *testing.T) {
 	c := &slow{files: filesOf(MostFiles + 1)}
 	inTime(t, func(t *testing.T, f *Finder) {
 		assert.True(t, f.Find(t.Context(), "ada", object("a"), nil).Final())
-		c.files = filesOf(MostFiles)
-		for i := range mostKept/MostFiles + 10 {
+		c.files = slices.Repeat([]ivoa.FoundFile{{Name: strings.Repeat("x", 1<<20)}}, 100)
+		for i := range 10 {
 			require.NoError(t, f.Find(t.Context(), "ada", object(fmt.Sprint(i)), nil).Err)
 		}
-		assert.Equal(t, mostKept, f.kept.Kept())
+		assert.Equal(t, 5*memoryOf(c.files), f.kept.Kept())
 	}, c)
 }

@@ -108,6 +108,8 @@ type Fault struct {
 	Detail string
 	Cause  error
 	Status int // of HTTP, where the node has answered with one that refuses
+	// Pending says that the node is still looking up the data of the request.
+	Pending bool
 }
 
 func (f *Fault) Error() string { return f.Detail }
@@ -265,7 +267,12 @@ const mostProblem = 64 << 10
 
 // refusal is what a node says that doesn't answer.
 func refusal(status int, body []byte) *Fault {
-	detail := detailOf(body)
+	detail, pending := detailOf(body)
+	if pending {
+		why := fault(Refused, "%s", detail)
+		why.Status, why.Pending = status, true
+		return why
+	}
 	kind := Refused
 	if status >= http.StatusInternalServerError {
 		kind = Broken

@@ -104,16 +104,18 @@ func tidyWaiting(s *ivoa.Session) {
 	}
 }
 
-// detailOf is the detail of a problem document; "" if it is none.
-func detailOf(body []byte) string {
+// detailOf is the detail of a problem document, "" if it is none, and whether it says that data are
+// still being looked up.
+func detailOf(body []byte) (detail string, pending bool) {
 	if len(body) > mostProblem {
-		return ""
+		return "", false
 	}
 	var problem struct {
+		Type   string `json:"type"`
 		Detail string `json:"detail"`
 	}
 	if json.Unmarshal(body, &problem, jsontext.AllowInvalidUTF8(true)) != nil {
-		return ""
+		return "", false
 	}
-	return problem.Detail
+	return problem.Detail, problem.Type == "urn:starling:problem:pending"
 }

@@ -205,7 +205,7 @@ func (c *Client) at(resource string, names ...string) string {
 }
 
 const (
-	maxAnswer = 1 << 20
+	maxAnswer = 128 << 20 // a container of 100,000 nodes, where a service has no pages
 	maxSaid   = 300
 )
 

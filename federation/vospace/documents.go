@@ -15,6 +15,7 @@ const (
 	byHTTPS   = "ivo://ivoa.net/vospace/core#httpsput"
 	byHTTP    = "ivo://ivoa.net/vospace/core#httpput"
 	length    = "ivo://ivoa.net/vospace/core#length"
+	md5       = "ivo://ivoa.net/vospace/core#MD5"
 	withToken = "ivo://ivoa.net/sso#token"
 	container = "vos:ContainerNode"
 )

@@ -186,6 +186,10 @@ func startOf(s *ivoa.Session) scheduling.Instant {
 // under way, the array has failed.
 func (svc *Service) refused(tx *engine.Tx, s *store.Session, why error) {
 	now, reason := tx.Now(), reasonOf(why)
+	if problem.Is(why, problem.CodePending) { // no refusal: the look-up ends by itself
+		svc.stateOf(tx, s).pausedUntil = now.Add(shortest)
+		return
+	}
 	if len(s.Array.Running) > 0 { // they may be in each other's way, as quotas have it: the next is asked for when one has ended
 		svc.stateOf(tx, s).pausedUntil = now.Add(longest)
 		return

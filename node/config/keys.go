@@ -260,7 +260,7 @@ type Results struct {
 	// How long a place that can't be reached is tried again. After that, the session fails. Its
 	// files are kept as those of other sessions are.
 	Patience time.Duration `key:"patience" min:"1m" max:"8760h"`
-	// The URLs of the VOSpaces to which results can be sent, by the authority of their nodes:
+	// The URLs of the VOSpaces that sessions can read and send results to, by the authority of their nodes:
 	// {example.org~vospace: https://vospace.example.org/vospace} for vos://example.org~vospace/home/ada.
 	VOSpaces map[string]string `key:"vospaces"`
 }

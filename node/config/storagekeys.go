@@ -42,6 +42,7 @@ type Transfers struct {
 	Size Size `key:"size" min:"1KiB" max:"1PiB"`
 	// How long it takes until data that lie on tape can be fetched.
 	Tape time.Duration `key:"tape" min:"0s" max:"720h"`
-	// How long a request waits for catalogues. What they say later counts for the next request.
+	// How long a request waits for catalogues before its client is told that the look-up goes on. Offers
+	// for files on web servers are then made without their sizes.
 	Catalogues time.Duration `key:"catalogues" min:"10ms" max:"30s"`
 }

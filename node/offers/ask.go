@@ -116,7 +116,10 @@ func (svc *Service) Inquire(ctx context.Context, caller identity.Caller, req *iv
 	}
 	notices = append(notices, svc.Install(ctx, caller, req)...)
 	missing := svc.lookUp(ctx, caller, req)
-	unknown, untold := svc.locate(ctx, caller, req)
+	unknown, untold, err := svc.locate(ctx, caller, req)
+	if err != nil && len(missing) == 0 {
+		return nil, err
+	}
 	missing = append(missing, unknown...)
 	var plain []byte
 	keeper := svc.keeperOf(req)
@@ -192,10 +195,16 @@ func (svc *Service) Answer(ctx context.Context, caller identity.Caller, q *Inqui
 	defer func() { span.Count(tracing.Offers, len(sessions)); span.End() }()
 	for fresh := false; ; fresh = true {
 		short, stale := false, false
+		var pending error
 		err = svc.Engine.Do(ctx, func(tx *engine.Tx) error {
 			if set, sessions, short = svc.propose(tx, caller, q); short && !set.Yes() && !fresh {
 				stale = true // decide again once the record has caught up
 				return nil   // not an error: propose may have withdrawn the user's oldest offers
+			}
+			if !set.Yes() {
+				if pending = q.pendingElsewhere(); pending != nil {
+					return nil
+				}
 			}
 			tx.Store(func(disk *store.Tx) error { return disk.PutOfferSet(set) })
 			svc.Notify(tx, Traced(caller, q.Others.unwanted(set))...)
@@ -204,7 +213,7 @@ func (svc *Service) Answer(ctx context.Context, caller identity.Caller, q *Inqui
 			}
 			return nil
 		})
-		if err != nil || !stale {
+		if err = cmp.Or(err, pending); err != nil || !stale {
 			return set, sessions, err
 		}
 		_ = svc.billing.CatchUp(ctx, site.RecordPatience)
@@ -323,7 +332,7 @@ func (q *Inquiry) unable(tx *engine.Tx) ivoa.Message {
 
 // unstageable says which data an executor that runs the kind can't stage.
 func (q *Inquiry) unstageable(tx *engine.Tx, e *booking.Executor) ivoa.Message {
-	if why := q.unlent(e); why != nil {
+	if why := cmp.Or(q.unlent(e), q.unlocated()); why != nil {
 		return *why
 	}
 	for _, kind := range q.DataKinds {

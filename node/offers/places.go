@@ -100,7 +100,7 @@ func (svc *Service) named(caller identity.Caller, location string) error {
 	}
 	scheme := strings.ToLower(u.Scheme)
 	if scheme == request.SchemeVOSpace {
-		if svc.VOSpace(u.Host) == "" {
+		if svc.Results.VOSpace(u.Host) == "" {
 			return fmt.Errorf("%s doesn't know the VOSpace %s: its operator can add it (results.vospaces)", svc.Name, u.Host)
 		}
 		return nil

@@ -27,6 +27,8 @@ type Whereabouts struct {
 	Sites     []Distance      `json:"sites,omitempty"` // the nearest first
 	// Problem is what the catalogue could not tell.
 	Problem string `json:"problem,omitempty"`
+	// Pending says that the look-up goes on: ask again.
+	Pending bool `json:"pending,omitempty"`
 }
 
 // Copies are the files that one place has.
@@ -67,7 +69,7 @@ func (svc *Service) whereabouts(ctx context.Context, caller identity.Caller, nam
 		return w
 	}
 	finding := svc.Catalogues.Find(ctx, caller.User, d, svc.tokensOf(caller))
-	w.Catalogue = finding.Catalogue
+	w.Catalogue, w.Pending = finding.Catalogue, finding.Pending
 	if finding.Err != nil {
 		w.Problem = finding.Err.Error()
 	}

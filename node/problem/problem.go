@@ -28,6 +28,7 @@ const (
 	CodeTooLarge    Code = "too-large"   // more than is taken at all
 	CodeGone        Code = "gone"        // it was there, and is no more
 	CodeUnavailable Code = "unavailable" // not now; try again
+	CodePending     Code = "pending"     // a catalogue is still looking up the data; nothing was done, ask again
 )
 
 // Problem is an error that a client may see.

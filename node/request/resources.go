@@ -1,6 +1,7 @@
 package request
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -138,26 +139,44 @@ func (r *reader) data() {
 		}
 		switch d := d.(type) {
 		case *ivoa.SimpleDataResource:
-			r.location(path+"/location", d.Location)
+			if d.Found == nil || !ivoa.InVOSpace(d.Location) { // else executors get the URLs of its files
+				r.location(path+"/location", d.Location)
+			}
 		case *ivoa.SkaoDataResource:
 			_, err := checksumOf(d)
 			r.wrong(path+"/skao/checksum", err)
+		case *ivoa.S3DataResource:
+			r.need(path+"/endpoint", d.Endpoint)
+			r.need(path+"/bucket", d.Bucket)
 		case *ivoa.IvoaDataResource:
-			r.wrong(path+"/cutout", checkCutout(d))
+			r.need(path+"/ivoa/ivoid", identifierOf(d.Ivoa))
+			r.wrong(path+"/cutout", r.checkCutout(d))
 		}
 	}
 	r.claims()
 	r.linkBack()
 }
 
+// identifierOf is whatever says which data of an archive are meant; "": nothing does.
+func identifierOf(x *ivoa.Ivoa) string {
+	if x == nil {
+		return ""
+	}
+	row, observation := cmp.Or(x.DataLink, new(ivoa.DataLink)), cmp.Or(x.ObsCore, new(ivoa.ObsCore))
+	return cmp.Or(x.Ivoid, AccessURL(x), row.ID, observation.ObsPublisherDID)
+}
+
 // checkCutout says what is wrong with the part of data that is asked for. Only a catalogue finds it:
 // nobody fetches all of them instead.
-func checkCutout(d *ivoa.IvoaDataResource) error {
+func (r *reader) checkCutout(d *ivoa.IvoaDataResource) error {
 	if d.Cutout == nil {
 		return nil
 	}
 	if _, err := d.Cutout.Read(); err != nil {
 		return err
+	}
+	if d.Found == nil && r.catalogues.Knows(d) { // which has said why
+		return errors.New("it can't be made")
 	}
 	if d.Found == nil {
 		return errors.New("no catalogue of this site has found who cuts it out of the data; leave it out to read them whole")

@@ -36,7 +36,7 @@ func (o *Options) ServiceOf(location string) string {
 		return o.RucioAt(u.Host).URL + "/dids" + u.EscapedPath()
 	}
 	if u, err := url.Parse(location); err == nil && u.Scheme == "vos" {
-		return o.VOSpace(u.Host) + "/nodes" + u.EscapedPath()
+		return o.Results.VOSpace(u.Host) + "/nodes" + u.EscapedPath()
 	}
 	return location
 }
@@ -56,15 +56,4 @@ func (o *Options) ServicesOf(location string) []string {
 		}
 	}
 	return all
-}
-
-// VOSpace is the URL of a VOSpace, by the authority of its nodes; "": the site doesn't know it. Older
-// identifiers have a ! in the place of the ~.
-func (o *Options) VOSpace(authority string) string {
-	for known, at := range o.Results.VOSpaces {
-		if strings.EqualFold(strings.ReplaceAll(known, "!", "~"), strings.ReplaceAll(authority, "!", "~")) {
-			return strings.TrimRight(at, "/")
-		}
-	}
-	return ""
 }

@@ -21,7 +21,7 @@ func (s *sender) toSpace(ctx context.Context, location string, f source) error {
 	if err != nil {
 		return problem.New(problem.CodeInvalid, "the location of a result is no URL")
 	}
-	service := s.VOSpace(u.Host)
+	service := s.Results.VOSpace(u.Host)
 	if service == "" {
 		return problem.New(problem.CodeNotFound, "this site doesn't know the VOSpace %s (results.vospaces)", u.Host)
 	}

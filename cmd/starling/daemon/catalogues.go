@@ -2,6 +2,8 @@ package daemon
 
 import (
 	"fmt"
+	"net/http"
+	"slices"
 	"time"
 
 	"starling/api/auth/exchange"
@@ -10,6 +12,7 @@ import (
 	"starling/federation/catalogue/rucio"
 	"starling/federation/catalogue/s3"
 	"starling/federation/catalogue/srcnet"
+	"starling/federation/catalogue/vos"
 	"starling/federation/catalogue/web"
 	"starling/federation/outbound"
 	"starling/node/config"
@@ -22,28 +25,42 @@ const answersFresh = 5 * time.Minute
 // busyPatience is how long a question may wait for a service that wants to be asked later.
 const busyPatience = 20 * time.Second
 
-// openCatalogues makes what finds the data of requests; nil where there is nobody to ask.
+// listing is how long a catalogue may be silent before its answer begins: some build a whole list first.
+const listing = 15 * time.Minute
+
+// headTimeout leaves a web server that never answers HEAD time for a GET within the default of
+// transfers.catalogues.
+const headTimeout = time.Second
+
+// openCatalogues makes what finds the data of requests: the configured catalogues, and those that
+// need no entry.
 func openCatalogues(o Options, stops *stack) (*catalogue.Finder, error) {
 	c := o.Config
-	if len(c.Catalogues) == 0 {
-		return nil, nil
-	}
 	finder := catalogue.Options{Patience: c.Transfers.Catalogues, Fresh: answersFresh, Now: o.Now}
-	for _, it := range c.Catalogues {
+	entries := slices.Clone(c.Catalogues)
+	if !slices.ContainsFunc(entries, func(it config.Catalogue) bool { return it.Kind == config.CatalogueS3 }) {
+		entries = append(entries, config.Catalogue{Name: "S3", Kind: config.CatalogueS3}) // for public buckets
+	}
+	for _, it := range entries {
 		made, err := newCatalogue(o, it)
 		if err != nil {
 			return nil, fmt.Errorf("the catalogue %s (catalogues): %w", it.Name, err)
 		}
 		finder.Catalogues = append(finder.Catalogues, catalogue.Named{Name: it.Name, Catalogue: made, URL: it.URL, BringTo: it.BringTo, BringAll: it.BringAll})
 	}
+	finder.Catalogues = append(finder.Catalogues, catalogue.Named{Name: "VOSpace", Catalogue: vos.New(vos.Options{HTTP: catalogueClient(o), Service: c.Results.VOSpace})})
 	f := catalogue.NewFinder(finder)
 	stops.push(func() error { f.Close(); return nil })
 	return f, nil
 }
 
-func newCatalogue(o Options, it config.Catalogue) (catalogue.Catalogue, error) {
+func catalogueClient(o Options) *http.Client {
 	c := o.Config
-	client := outbound.New(outbound.Options{Allow: c.Outbound.Ranges(), AllowPrivate: c.Dev, Redirects: 5, Patience: busyPatience, Now: o.Now})
+	return outbound.New(outbound.Options{Allow: c.Outbound.Ranges(), AllowPrivate: c.Dev, Redirects: 5, Headers: listing, Patience: busyPatience, Now: o.Now})
+}
+
+func newCatalogue(o Options, it config.Catalogue) (catalogue.Catalogue, error) {
+	c, client := o.Config, catalogueClient(o)
 	switch it.Kind {
 	case config.CatalogueRucio:
 		return rucio.New(rucio.Options{URL: it.URL, Account: it.Account, HTTP: client, Now: o.Now, Schemes: schemes(c)}), nil
@@ -60,7 +77,7 @@ func newCatalogue(o Options, it config.Catalogue) (catalogue.Catalogue, error) {
 		}
 		return s3.New(s3.Options{HTTP: client, Buckets: buckets})
 	case config.CatalogueWeb:
-		return web.New(web.Options{HTTP: client}), nil
+		return web.New(web.Options{HTTP: client, HeadTimeout: headTimeout}), nil
 	}
 	return nil, fmt.Errorf("there is none of kind %q", it.Kind)
 }

@@ -2,7 +2,9 @@
 package discovery
 
 import (
+	"context"
 	"errors"
+	"slices"
 	"strconv"
 	"time"
 
@@ -10,6 +12,7 @@ import (
 
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/cli"
+	"starling/cmd/starling/internal/client"
 	"starling/cmd/starling/internal/display"
 	"starling/node/offers"
 )
@@ -38,7 +41,7 @@ A session reads them with starling run --data NAME.`,
 			if err != nil {
 				return err
 			}
-			found, err := c.FindData(cmd.Context(), names)
+			found, err := findData(cmd.Context(), a, c, names)
 			if err != nil {
 				return err
 			}
@@ -63,6 +66,18 @@ A session reads them with starling run --data NAME.`,
 			return nil
 		},
 	}
+}
+
+// findData asks until all look-ups have ended.
+func findData(ctx context.Context, a *cli.App, c *client.Client, names []string) (found *client.FoundData, err error) {
+	err = a.AwaitLookUp(ctx, func() (pending string, err error) {
+		found, err = c.FindData(ctx, names)
+		if i := slices.IndexFunc(found.Data, func(w offers.Whereabouts) bool { return w.Pending }); i >= 0 {
+			pending = "the catalogue " + found.Data[i].Catalogue + " is still looking up the data " + found.Data[i].Name
+		}
+		return pending, err
+	})
+	return found, err
 }
 
 func printWhereabouts(a *cli.App, w offers.Whereabouts) error {

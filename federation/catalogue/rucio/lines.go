@@ -25,7 +25,7 @@ func eachLine[T any](from io.Reader, take func(T) error) error {
 			return i + 1, data[:i], nil
 		}
 		if end && len(data) > 0 {
-			return 0, nil, fmt.Errorf("%w: it breaks off", errUnreadable)
+			return 0, nil, fmt.Errorf("%w: it breaks off: %w", errUnreadable, io.ErrUnexpectedEOF)
 		}
 		return 0, nil, nil
 	})

@@ -141,8 +141,8 @@ func (p place) failure(ctx context.Context, err error) error {
 
 // Bounds of what a service may answer to one question.
 const (
-	mostRequests = 64
-	mostBytes    = 4 << 20 // of all answers: keys of a thousand objects have three at most
+	mostRequests = 64 + mostListed/100                   // a page has a thousand objects, or a hundred with some services
+	mostBytes    = max(4<<20, catalogue.MostFiles*3<<10) // of all answers: an object takes 3 kB at most
 )
 
 var errEndless = errors.New("the service's list of objects doesn't end")

@@ -28,6 +28,12 @@ type Space struct {
 	NoSync bool
 	// Quota is how many bytes all files may have; 0: any.
 	Quota int64
+	// Page is how many children a list has at most; 0: it has all, and refuses to begin at one.
+	Page int
+	// Download is how files are read: "files", "synctrans" or "nodes".
+	Download string
+	// Links are the targets of link nodes, by their paths.
+	Links map[string]string
 
 	mu    sync.Mutex
 	dirs  map[string]bool
@@ -44,7 +50,7 @@ type job struct {
 
 // New starts one that ends with the test.
 func New(t testing.TB) *Space {
-	s := &Space{Authority: "example.org~vospace", dirs: map[string]bool{"": true, "home": true, "home/ada": true}, files: map[string]string{}}
+	s := &Space{Authority: "example.org~vospace", Download: "files", dirs: map[string]bool{"": true, "home": true, "home/ada": true}, files: map[string]string{}}
 	s.Server = httptest.NewServer(s)
 	t.Cleanup(s.Close)
 	return s
@@ -73,7 +79,7 @@ func (s *Space) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	resource, rest, _ := strings.Cut(strings.TrimPrefix(r.URL.Path, "/vospace/"), "/")
-	if resource == "files" { // a URL with a permission of its own
+	if resource == "files" && r.Method == http.MethodPut { // a URL with a permission of its own
 		s.put(w, r, rest, body)
 		return
 	}
@@ -83,6 +89,8 @@ func (s *Space) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	switch {
+	case r.Method == http.MethodGet && (resource == s.Download && (resource != "nodes" || r.FormValue("view") == "data") || resource == "pulled"):
+		s.get(w, r, resource, rest)
 	case resource == "nodes":
 		s.node(w, r, strings.Trim(rest, "/"), body)
 	case r.Method == http.MethodPost && (resource == "synctrans" && !s.NoSync || resource == "transfers" && rest == ""):
@@ -96,11 +104,11 @@ func (s *Space) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 func (s *Space) node(w http.ResponseWriter, r *http.Request, at string, body []byte) {
 	_, isFile := s.files[at]
-	switch there := s.dirs[at] || isFile; {
+	switch there := s.dirs[at] || isFile || s.Links[at] != ""; {
 	case r.Method == http.MethodGet && !there:
 		http.Error(w, "NodeNotFound", http.StatusNotFound)
 	case r.Method == http.MethodGet:
-		fmt.Fprint(w, "<node/>")
+		s.list(w, at, r.FormValue("uri"))
 	case r.Method != http.MethodPut:
 		http.Error(w, "no", http.StatusMethodNotAllowed)
 	case there:

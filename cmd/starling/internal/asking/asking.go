@@ -71,7 +71,7 @@ func (q *Request) Flags(cmd *cobra.Command) {
 	f.StringVar(&q.Wish.Storage, "storage", "", "room in the working directory and the first --output, N or MIN:MAX, in GiB or with a unit")
 	f.StringVar(&q.Wish.For, "for", "", "maximum run time: 10m, 2h, 1d, 1:30:00")
 	f.StringVar(&q.Wish.Start, "start", "", "when to start, in UTC: 18:00, \"tomorrow 8:00\", now+2h, or an interval: 2026-12-01/P1D")
-	f.StringArrayVar(&q.Wish.Data, "data", nil, "input data, in /input: a local file or directory, URL[#sha256=…&size=BYTES], or SCOPE:NAME of a catalogue; add :/path for another place")
+	f.StringArrayVar(&q.Wish.Data, "data", nil, "input data, in /input: a local file or directory, URL[#sha256=…&size=BYTES], ivo://…, vos://…, s3+https://HOST/BUCKET/KEY, or SCOPE:NAME of a catalogue; add :/path for another place")
 	f.StringVar(&q.Wish.Workdir, "workdir", "", "a local directory to send, in which the command starts: .")
 	f.StringArrayVar(&q.Wish.Outputs, "output", nil, "a directory for results, which are kept: /output, or results; PATH=URL also sends it, or a file, to a URL")
 	f.StringArrayVarP(&q.Wish.Env, "env", "e", nil, "an environment variable, NAME=VALUE")
@@ -264,7 +264,11 @@ func (q *Request) Ask(ctx context.Context, a *cli.App, cmd *cobra.Command, comma
 	if err != nil {
 		return nil, err
 	}
-	set, err := c.Ask(ctx, *req)
+	var set *ivoa.OfferSet
+	err = a.AwaitLookUp(ctx, func() (pending string, err error) {
+		set, err = c.Ask(ctx, *req)
+		return client.Pending(err), err
+	})
 	if client.Unfit(err) {
 		return nil, q.unfit(err)
 	}
@@ -313,7 +317,11 @@ func (q *Request) Take(ctx context.Context, a *cli.App, cmd *cobra.Command, comm
 	}
 	within, end := outlasting(ctx, hearing)
 	defer end()
-	session, err := c.Direct(within, *req)
+	var session *ivoa.Session
+	err = a.AwaitLookUp(ctx, func() (pending string, err error) {
+		session, err = c.Direct(within, *req)
+		return client.Pending(err), err
+	})
 	switch {
 	case within.Err() != nil && err != nil:
 		return nil, fmt.Errorf("the node has not answered within %s of the interrupt, so that the session may run: `starling sessions` lists it", hearing)

@@ -15,6 +15,7 @@ import (
 
 // Problem is an error that the node answered (RFC 9457).
 type Problem struct {
+	Type      string `json:"type"`
 	Status    int    `json:"status"`
 	Title     string `json:"title"`
 	Detail    string `json:"detail"`
@@ -94,6 +95,15 @@ func hasStatus(err error, statuses ...int) bool {
 // NotFound reports whether the node doesn't know what was asked for, or doesn't
 // show it to this caller.
 func NotFound(err error) bool { return hasStatus(err, http.StatusNotFound, http.StatusGone) }
+
+// Pending says which look-up of data the node is waiting for, having done nothing yet; "" for other errors.
+func Pending(err error) string {
+	var p *Problem
+	if errors.As(err, &p) && p.Type == "urn:starling:problem:pending" {
+		return p.Detail
+	}
+	return ""
+}
 
 // Unfit reports whether the node found fault with what was sent.
 func Unfit(err error) bool {

@@ -33,7 +33,7 @@ type Request struct {
 
 // post is the call that sends a request.
 func (r Request) post(path string) call {
-	header := http.Header{}
+	header := http.Header{"Prefer": {"wait=0"}} // the command waits for catalogues itself, and says so
 	if r.Placement != "" {
 		header.Set(PlacementHeader, r.Placement)
 	}

@@ -13,6 +13,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"syscall"
 	"time"
 
 	"starling/federation/catalogue"
@@ -20,10 +21,10 @@ import (
 )
 
 const (
-	// patience is how long one answer may take, to its end.
+	// patience is how long one answer may take, to its end. A look-up has a deadline of its own.
 	patience = 30 * time.Second
-	// mostAnswer is the largest answer, in bytes: a thousand files with ten copies each have 5 MB.
-	mostAnswer = 32 << 20
+	// mostAnswer is the largest answer, in bytes: a file with ten copies has 5 kB.
+	mostAnswer = max(32<<20, catalogue.MostFiles*5<<10)
 	// mostReason is how much is read of an answer that says no.
 	mostReason = 64 << 10
 )
@@ -72,8 +73,12 @@ func (s *Service) Read(ctx context.Context, as catalogue.Tokens, q Request, take
 	if err != nil {
 		return fmt.Errorf("there is no token for %s: %w", s.Title(), err)
 	}
-	bounded, cancel := context.WithTimeout(ctx, patience)
-	defer cancel()
+	bounded := ctx
+	if !catalogue.InLookUp(ctx) {
+		var cancel context.CancelFunc
+		bounded, cancel = context.WithTimeout(ctx, patience)
+		defer cancel()
+	}
 	r, err := s.request(bounded, q)
 	if err != nil {
 		return err
@@ -139,8 +144,8 @@ func Cause(err error) error {
 	switch {
 	case errors.Is(err, context.DeadlineExceeded): // ours, which nobody should take for the caller's
 		return errors.New("it takes too long")
-	case errors.Is(err, io.ErrUnexpectedEOF):
-		return errors.New("its answer broke off")
+	case errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET):
+		return catalogue.ErrBrokeOff
 	case errors.As(err, &about):
 		return about.Err
 	}
@@ -157,6 +162,9 @@ type bounds struct {
 // Read implements io.Reader.
 func (b *bounds) Read(p []byte) (int, error) {
 	n, err := b.from.Read(p[:min(len(p), b.left+1)])
+	if err != nil && err != io.EOF && !errors.Is(err, context.DeadlineExceeded) { // however HTTP/1 or HTTP/2 says it
+		err = catalogue.ErrBrokeOff
+	}
 	if b.left -= n; b.left < 0 {
 		err = fmt.Errorf("its answer is longer than %d MiB", mostAnswer>>20)
 	}
