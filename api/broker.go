@@ -92,6 +92,8 @@ type Dispatcher interface {
 	Hold(ctx context.Context, caller identity.Caller, executor identity.UUID, holding []string) (unwanted []string, err error)
 	// Despatch waits for work; nil with reasons means that there is none.
 	Despatch(ctx context.Context, caller identity.Caller, executor identity.UUID, wait time.Duration) (*despatch.Despatch, despatch.Reasons, error)
+	// Estimates takes an executor's estimates of starts, and waits for more shapes to estimate.
+	Estimates(ctx context.Context, caller identity.Caller, executor identity.UUID, estimates []despatch.Estimate, wait time.Duration) ([]despatch.Shape, error)
 	Report(ctx context.Context, caller identity.Caller, ref identity.UUID, updates despatch.Updates, wait time.Duration) (despatch.UpdatesAnswer, error)
 	// Receive takes a piece of a file; an error of the body comes back as it is.
 	Receive(ctx context.Context, caller identity.Caller, ref identity.UUID, fence uint64, piece despatch.Piece, body io.Reader) (despatch.Received, error)

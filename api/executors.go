@@ -159,6 +159,33 @@ func (s *Server) despatch(v *web.Context) error {
 	return v.AnswerJSON(http.StatusOK, work)
 }
 
+// estimates answers POST /executors/{uuid}/estimates with the shapes of jobs whose starts the
+// node wants estimated.
+func (s *Server) estimates(v *web.Context) error {
+	if err := v.OnlyJSON(); err != nil {
+		return err
+	}
+	id, err := v.Uuid("uuid")
+	if err != nil {
+		return err
+	}
+	wait, err := s.wait(v)
+	if err != nil {
+		return err
+	}
+	var body despatch.Estimates
+	if err := v.DecodeJSON(&body); err != nil {
+		return err
+	}
+	ctx, done := patience(v, wait)
+	defer done()
+	shapes, err := s.Broker.Estimates(ctx, v.Caller, id, body.Estimates, wait)
+	if err != nil {
+		return err
+	}
+	return v.AnswerJSON(http.StatusOK, despatch.Shapes{Shapes: shapes})
+}
+
 // tellUnwanted is how long a request for work is held back at most that is answered with
 // attempts to be stopped: soon, but an executor that takes its time doesn't ask in a loop.
 const tellUnwanted = time.Second

@@ -440,6 +440,12 @@ func (f *fake) Executors(_ context.Context, caller identity.Caller) ([]dispatch.
 	}}, f.enter(caller)
 }
 
+func (f *fake) Estimates(_ context.Context, caller identity.Caller, _ identity.UUID, _ []despatch.Estimate, _ time.Duration) ([]despatch.Shape, error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return []despatch.Shape{{ID: "a", Resources: despatch.Capacity{Cores: 2}, WalltimeSeconds: 60}}, f.enter(caller)
+}
+
 func (f *fake) SignOff(_ context.Context, caller identity.Caller, id identity.UUID) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()

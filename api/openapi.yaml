@@ -712,6 +712,23 @@ paths:
             Starling-Reasons: {description: "Why, counted: not-yet=3, too-large=1", schema: {type: string}}
             Starling-Unwanted: {description: "Of the attempts that the poll lists: those to be stopped, with commas.", schema: {type: string}}
         default: {$ref: "#/components/responses/ProblemAnswer"}
+  /executors/{uuid}/estimates:
+    parameters: [{$ref: "#/components/parameters/PathUUID"}]
+    post:
+      tags: [despatch]
+      operationId: estimate
+      summary: Say when jobs would start in a batch system, and wait for more to estimate
+      parameters: [{$ref: "#/components/parameters/Wait"}]
+      requestBody:
+        required: true
+        content:
+          application/json: {schema: {$ref: "#/components/schemas/Estimates"}}
+      responses:
+        "200":
+          description: The shapes of jobs that users ask for; none if the time is up.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/Shapes"}}
+        default: {$ref: "#/components/responses/ProblemAnswer"}
   /history/{ref}/updates:
     parameters: [{$ref: "#/components/parameters/Ref"}]
     get:
@@ -2436,6 +2453,8 @@ components:
             properties:
               from: {type: string, format: date-time}
               free: {$ref: "#/components/schemas/Capacity"}
+        estimates: {type: boolean, description: "It says when jobs would start, with POST /executors/{uuid}/estimates."}
+        maxWalltimeSeconds: {type: integer, minimum: 0, description: "The most time that a session can have. Absent: any."}
         simulated: {type: boolean, description: "It runs nothing, and every offer says so."}
         elsewhere: {type: boolean, description: "The work is done on other machines than the executor's own, such as a batch system's."}
         checkpoints: {type: boolean, description: "It saves and restores checkpoints. A session that has one goes to no other executor."}
@@ -2464,6 +2483,38 @@ components:
         renewSeconds: {type: integer, description: "Register again, poll or report within this time."}
         messages: {type: array, items: {type: string}, description: "What of the registration the node doesn't act on, and why."}
         protocol: {type: integer, minimum: 1, default: 1, description: "The newest version of the protocol that the node speaks."}
+        estimates: {type: boolean, description: "The node wants the estimates that the registration offers."}
+    Estimates:
+      type: object
+      properties:
+        estimates:
+          type: array
+          maxItems: 256
+          description: Answers to the last shapes. One with neither start nor refusal says that the executor doesn't know.
+          items:
+            type: object
+            required: [id]
+            properties:
+              id: {type: string, description: "That of the shape."}
+              start: {type: string, format: date-time, description: "When such a job would start if it were submitted now."}
+              refusal: {type: string, description: "Why the batch system would never run it, for the user."}
+    Shapes:
+      type: object
+      required: [shapes]
+      properties:
+        shapes:
+          type: array
+          items:
+            type: object
+            description: The members are those that a despatch would have.
+            required: [id, resources, walltimeSeconds]
+            properties:
+              id: {type: string}
+              resources: {$ref: "#/components/schemas/Capacity"}
+              attributes: {$ref: "#/components/schemas/Attributes"}
+              queue: {type: object, additionalProperties: {type: string}}
+              walltimeSeconds: {type: number}
+              notBefore: {type: string, format: date-time, description: "The earliest start that the user wants. Absent: now."}
     Closure:
       type: object
       properties:

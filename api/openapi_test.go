@@ -252,6 +252,7 @@ var sampled = []struct {
 	{op: "GET /executors", path: "/executors"},
 	{op: "POST /executors", path: "/executors", body: `{"name": "lt-1"}`},
 	{op: "DELETE /executors/{uuid}", path: "/executors/" + workerID.String()},
+	{op: "POST /executors/{uuid}/estimates", path: "/executors/" + workerID.String() + "/estimates", body: `{"estimates": [{"id": "a", "start": "2026-11-22T12:00:00Z"}]}`},
 	{op: "POST /executors/{uuid}/despatch", path: "/executors/" + workerID.String() + "/despatch"},
 	{op: "POST /executors/{uuid}/despatch", path: "/executors/" + workerID.String() + "/despatch", prepare: func(f *fake) { f.idle = true }},
 	{op: "POST /history/{ref}/updates", path: "/history/" + attemptID.String() + "/updates", body: `{"fence": 7}`},

@@ -39,7 +39,7 @@ func forExecutors(method, path string) bool {
 		return web.SafeMethod(method)
 	case "/executors/:uuid":
 		return method == http.MethodDelete
-	case "/executors/:uuid/despatch", "/history/:ref/updates", "/history/:ref/completion":
+	case "/executors/:uuid/despatch", "/executors/:uuid/estimates", "/history/:ref/updates", "/history/:ref/completion":
 		return method == http.MethodPost
 	case "/history/:ref/files/*", "/history/:ref/files":
 		return method == http.MethodPut

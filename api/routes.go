@@ -79,6 +79,7 @@ func (s *Server) routes() []route {
 		{get, "/executors", s.executors},
 		{http.MethodDelete, "/executors/:uuid", s.signOff},
 		{post, "/executors/:uuid/despatch", s.despatch},
+		{post, "/executors/:uuid/estimates", s.estimates},
 		{post, "/history/:ref/updates", s.report},
 		{post, "/history/:ref/completion", s.complete},
 		{put, "/history/:ref/files/*", s.receiveFile},

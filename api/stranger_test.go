@@ -79,6 +79,7 @@ var sent = map[string]string{
 	"POST /sessions/{uuid}":                               strings.Replace(acceptUpdate, "ACCEPTED", "CANCELLED", 1),
 	"POST /executors":                                     `{"name": "mine", "kinds": ["urn:x"], "capacity": {"cores": 1, "memory": 1, "storage": 1}}`,
 	"POST /executors/{uuid}/despatch":                     `{"holding": []}`,
+	"POST /executors/{uuid}/estimates":                    `{"estimates": [{"id": "a", "refusal": "hacked"}]}`,
 	"POST /history/{ref}/updates":                         `{"fence": 1, "updates": [{"key": "m", "type": "log", "message": "hacked", "time": "2026-11-22T12:00:00Z"}]}`,
 	"POST /history/{ref}/completion":                      `{"fence": 1, "key": "m", "time": "2026-11-22T12:00:00Z", "outcome": "FAILED"}`,
 	"PUT /history/{ref}/files/{name}":                     "hacked",

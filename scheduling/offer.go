@@ -99,7 +99,7 @@ func (o *offering) anyRoom() bool {
 // planned proposes slots behind the tentative ones of the jobs that go first.
 func (o *offering) planned() ([]Proposal, []Refusal) {
 	o.planAhead()
-	proposals, refusals := Propose(o.candidates, o.demand, o.constraints, o.limits)
+	proposals, refusals := o.proposeByOutlook()
 	for i := range proposals {
 		proposals[i].Commitment = o.commitment(proposals[i])
 	}
@@ -143,7 +143,7 @@ func (o *offering) commitment(p Proposal) Commitment {
 	appointment, startsNow := j.isAppointment(o.now), j.Start <= o.now.Add(Soon)
 	shared := o.candidates[p.Candidate].Shared
 	switch {
-	case !appointment && o.site.takesKeptCores(&j, o.longCores, o.capacity):
+	case !o.holdable(p), !appointment && o.site.takesKeptCores(&j, o.longCores, o.capacity):
 		return QueuePlace
 	case j.Priority == Urgent && !appointment:
 		if startsNow {

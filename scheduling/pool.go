@@ -28,6 +28,8 @@ type Pool struct {
 	Booked   BookedJobs
 	// Running is what started jobs really use. A slot can be free on the timeline while its last job is still stopping.
 	Running Resources
+	// MaxDuration is the most time that a job can have, without its overhead; 0: any.
+	MaxDuration Span
 
 	executors []Executor
 	lastFull  Instant // when a due job last had to wait because of Running
@@ -43,7 +45,7 @@ func (p *Pool) RemoveExecutor(id ExecutorID) {
 
 // CanRun reports whether an available executor of the pool can run a job.
 func (p *Pool) CanRun(j *Job, now Instant) bool {
-	return slices.ContainsFunc(p.executors, func(e Executor) bool { return e.Available(now) && e.CanRun(j) })
+	return p.hasTimeFor(j) && slices.ContainsFunc(p.executors, func(e Executor) bool { return e.Available(now) && e.CanRun(j) })
 }
 
 // DueAt returns when a job may be given to an executor: at its booked start. A batch system gets it as early as the

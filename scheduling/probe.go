@@ -9,9 +9,22 @@ type prober struct {
 	demand      Demand
 	constraints Constraints
 	limits      Limits
+	maxDuration Span
+	outlook     Outlook
 	index       int
 	found       []Proposal
 	broken      *Refusal // the first by the constraints
+}
+
+func newProber(candidates []Candidate, index int, d Demand, c Constraints, limits Limits) *prober {
+	candidate := candidates[index]
+	if start := candidate.Outlook.Start; start > limits.Now { // however long a batch system's queue is, a job can join it
+		limits.Horizon += start.Sub(limits.Now)
+	}
+	return &prober{
+		Timeline: candidate.Timeline, terms: candidate.Terms, maxDuration: candidate.MaxDuration, outlook: candidate.Outlook,
+		demand: d, constraints: c, limits: limits, index: index,
+	}
 }
 
 // Bounds of the work that one question causes on one timeline.
@@ -55,7 +68,7 @@ func (p *prober) query(size Resources) Query {
 	earliest, latest := p.starts()
 	return Query{
 		Need: size, Duration: p.demand.Total(),
-		NotBefore: earliest, NotAfter: latest, Starts: p.demand.Starts.Earlier(p.demand.Preparing),
+		NotBefore: max(earliest, p.expected(size)), NotAfter: latest, Starts: p.demand.Starts.Earlier(p.demand.Preparing),
 		HeldUntil: p.limits.HeldUntil, HoldShare: p.limits.HoldShare,
 	}
 }
@@ -69,15 +82,23 @@ func (p *prober) earliest(size Resources, from Instant) (Slot, bool) {
 
 // most returns as much as one plan can have of the pool.
 func (p *prober) most() Resources {
-	most := p.Capacity()
+	most := p.mostFor(p.demand)
 	if p.terms != nil {
 		most = most.Min(p.terms.Most())
 	}
-	if len(p.Machines) > 0 {
-		most = most.Min(p.Machines.nearest(p.demand.Min, p.demand.Max))
-	}
 	return most
 }
+
+// mostFor returns as much as the pool has on the machine that suits a demand best.
+func (t *Timeline) mostFor(d Demand) Resources {
+	if len(t.Machines) == 0 {
+		return t.capacity
+	}
+	return t.capacity.Min(t.Machines.nearest(d.Min, d.Max))
+}
+
+// Largest returns the largest size of a demand that the pool could offer.
+func (t *Timeline) Largest(d Demand) Resources { return d.Max.Min(t.mostFor(d)).Max(d.Min) }
 
 // polite returns the largest size that is worth asking for: no more than the user can use and the pool gives, and,
 // beyond the least that she needs, no more than offers may hold.
@@ -91,6 +112,9 @@ func (p *prober) polite() Resources {
 
 // grow returns the largest size that fits into a window where the least fits.
 func (p *prober) grow(w Window) Resources {
+	if w.Start < p.expected(p.polite()) {
+		return p.demand.Min
+	}
 	return p.polite().Min(p.Spare(w, p.limits.HoldShare)).Max(p.demand.Min)
 }
 

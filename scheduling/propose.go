@@ -7,6 +7,9 @@ type Candidate struct {
 	Timeline *Timeline
 	Terms    Terms // nil: nothing is quoted
 	Shared   bool  // others use its machines, too, so a start there can't be promised
+	// MaxDuration is the most time that the work can have; 0: any.
+	MaxDuration Span
+	Outlook     Outlook
 }
 
 // Limits bounds what Propose offers.
@@ -52,8 +55,7 @@ func Propose(candidates []Candidate, d Demand, c Constraints, limits Limits) ([]
 	var proposals []Proposal
 	var refusals []Refusal
 	for _, i := range shortlist(candidates, d, c, limits) {
-		candidate := candidates[i]
-		p := prober{Timeline: candidate.Timeline, terms: candidate.Terms, demand: d, constraints: c, limits: limits, index: i}
+		p := newProber(candidates, i, d, c, limits)
 		var refusal *Refusal
 		p.undisturbed(func() (start Instant, found bool) {
 			p.found, p.broken = nil, nil

@@ -22,7 +22,7 @@ func (p *prober) impossible() *Refusal {
 	if lacks := p.demand.Min.Lacking(p.most()); len(lacks) > 0 {
 		return tooLarge(lacks, "what runs this here has")
 	}
-	return nil
+	return p.refusedByBatchSystem()
 }
 
 // tooLarge names everything of which more is needed than somebody has, so that the user needn't ask once for each. The

@@ -36,8 +36,8 @@ func shortlist(candidates []Candidate, d Demand, c Constraints, limits Limits) [
 		return all
 	}
 	glances := make([]glance, len(candidates))
-	for i, candidate := range candidates {
-		p := prober{Timeline: candidate.Timeline, terms: candidate.Terms, demand: d, limits: limits}
+	for i := range candidates {
+		p := newProber(candidates, i, d, Constraints{}, limits)
 		g := glance{candidate: i, size: p.most(), price: math.Inf(1)}
 		if g.possible = p.impossible() == nil; g.possible {
 			p.undisturbed(func() (Instant, bool) {

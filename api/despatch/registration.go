@@ -33,6 +33,10 @@ type Registration struct {
 	// each instant until the next, and from the last on. What the work of this node takes
 	// there counts as free. Offers there say that their start is expected, not promised. None means that all of the capacity is its own.
 	Expected []Level `json:"expected,omitempty"`
+	// Estimates says that it tells the node when jobs would start: see Client.Estimate.
+	Estimates bool `json:"estimates,omitzero"`
+	// MaxWalltimeSeconds is the most time that a session can have; 0: any.
+	MaxWalltimeSeconds int64 `json:"maxWalltimeSeconds,omitzero"`
 	// Attributes describe its machines by name: "gpu-model": ["NVIDIA A100"], "instrument":
 	// ["IO:O"]. Users ask for a part of a value, in any case of letters, and get no other
 	// machine. Of several values of one name each must be there for the asking:
@@ -95,6 +99,8 @@ type Registered struct {
 	RenewSeconds int `json:"renewSeconds"`
 	// Messages say what of the registration the node doesn't act on, and why.
 	Messages []string `json:"messages,omitempty"`
+	// Estimates says that the node wants those that the registration offers.
+	Estimates bool `json:"estimates,omitzero"`
 	// Protocol is the newest version that the node speaks; 0 is 1.
 	Protocol int `json:"protocol,omitzero"`
 }

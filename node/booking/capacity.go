@@ -48,8 +48,16 @@ func (p *Pool) give(e *Executor, capacity scheduling.Resources) {
 	e.Executor = &changed
 }
 
-// Renewed keeps what was changed when an executor of the node's own registers again.
+// limitTime gives the pool of one executor that executor's time limit.
+func (p *Pool) limitTime(e *Executor) {
+	if !p.ID.IsZero() {
+		p.MaxDuration = scheduling.Span(e.Registration.MaxWalltimeSeconds) * scheduling.Second
+	}
+}
+
+// Renewed takes in a registration that has come again. It keeps what was changed for an executor of the node's own.
 func (p *Pool) Renewed(e *Executor) {
+	p.limitTime(e)
 	if p.shared != nil {
 		p.give(e, *p.shared)
 	}

@@ -272,6 +272,7 @@ func (p *Pool) Enrol(tx *engine.Tx, e *store.Executor) *Executor {
 	enrolled := &Executor{Executor: e, Pool: p}
 	p.Executors[e.ID] = enrolled
 	p.AddExecutor(enrolled)
+	p.limitTime(enrolled)
 	p.svc.state(tx).executors[e.ID] = enrolled
 	return enrolled
 }

@@ -53,7 +53,7 @@ func Default(dev bool) Config {
 			Docker:     Docker{Pull: true, Network: "open", Connectors: true, Processes: 4096, OutputRetention: 7 * 24 * time.Hour, ImageRetention: 7 * 24 * time.Hour},
 			Kubernetes: Kubernetes{GPU: "nvidia.com/gpu", GPULabel: "nvidia.com/gpu.product", Pulling: 10 * time.Minute, OutputRetention: 7 * 24 * time.Hour},
 			Skaha:      Skaha{OutputRetention: 7 * 24 * time.Hour},
-			Slurm:      Slurm{GPUs: "--gres=gpu:{gpus}", OutputRetention: 7 * 24 * time.Hour},
+			Slurm:      Slurm{GPUs: "--gres=gpu:{gpus}", CallsPerMinute: 120, OutputRetention: 7 * 24 * time.Hour},
 			Staging:    Staging{MaxBytes: 100 * GiB, Timeout: time.Hour, AllowPrivate: dev},
 		},
 		// A long lunch, and a meeting after it.

@@ -19,6 +19,10 @@ type Slurm struct {
 	// Whether the partition or the reservation is for this executor alone. Then the start of a
 	// session is promised; otherwise it is expected.
 	Dedicated bool `key:"dedicated"`
+	// Whether each hardware thread counts as a core. Default: a session gets whole cores.
+	Threads bool `key:"threads"`
+	// How often Slurm's commands are run in a minute, at most. Each session needs one sbatch.
+	CallsPerMinute int `key:"callsPerMinute" min:"30" max:"1000000"`
 	// The argument of sbatch that asks for GPUs; {gpus} is how many, with their model where
 	// the user wants one.
 	GPUs string `key:"gpus" example:"--gpus-per-node={gpus}"`

@@ -83,6 +83,9 @@ func (svc *Service) Register(ctx context.Context, caller identity.Caller, r desp
 		}
 		svc.serve(tx, e.Pool)
 		answer = despatch.Registered{UUID: kept.ID.String(), RenewSeconds: booking.RenewSeconds, Messages: messages, Protocol: despatch.Protocol}
+		if answer.Estimates = r.Estimates; r.Estimates && created {
+			svc.expectEstimates(kept.ID)
+		}
 		return nil
 	})
 	if err != nil {
@@ -106,6 +109,8 @@ func checkRegistration(r despatch.Registration) error {
 		return invalid("/holding", "%d attempts; an executor has at most %d at a time", len(r.Holding), maxHolding)
 	case r.LeaseSeconds < 0 || r.LeaseSeconds > maxLeaseSeconds:
 		return invalid("/leaseSeconds", "a lease has 0 (the node's own) to %d seconds", maxLeaseSeconds)
+	case r.MaxWalltimeSeconds < 0 || r.MaxWalltimeSeconds > int64(scheduling.MaxSpan/scheduling.Second):
+		return invalid("/maxWalltimeSeconds", "%d is no time limit; leave it out if there is none", r.MaxWalltimeSeconds)
 	case len(r.Trouble) > maxTrouble:
 		return invalid("/trouble", "%d bytes; at most %d", len(r.Trouble), maxTrouble)
 	case len(r.Expected) > maxExpected:

@@ -35,6 +35,8 @@ type Service struct {
 	Ending *engine.Queue
 	claims site.Claims        // sessions for which tokens are being fetched
 	began  scheduling.Instant // the service
+	// estimators say when their batch systems would start jobs.
+	estimators estimators
 }
 
 type state struct {
@@ -52,6 +54,7 @@ func New(node *site.Node, audit *audit.Service, billing *billing.Service, record
 	svc := &Service{
 		Node: node, audit: audit, billing: billing, record: record, booking: booking, stores: stores,
 		networks: networks, Ending: engine.NewQueue(), began: node.Now(),
+		estimators: estimators{all: map[identity.UUID]*estimator{}},
 	}
 	booking.OnDue(svc.serve)
 	booking.OnPreempt(svc.preempt)

@@ -22,6 +22,8 @@ type Executor struct {
 	lost       chan struct{} // asks for a registration at once
 	changed    chan struct{} // has a token when there is another to make
 	surveyor   Surveyor      // says what it is; nil: it stays as it is
+	estimator  Estimator     // nil: it estimates no starts
+	estimating atomic.Bool   // the node wants estimates
 	heard      atomic.Int64  // when a poll was last answered, Unix nanoseconds
 	more       chan struct{} // calls for another to ask beside poll
 	taking     sync.RWMutex  // held while work is asked for and taken up; whole for a recount
@@ -46,6 +48,7 @@ func New(o Options) (*Executor, error) {
 	o.Registration.Protocol = cmp.Or(o.Registration.Protocol, despatch.Protocol)
 	speaks := new(protocol)
 	surveyor, _ := o.Backend.(Surveyor)
+	estimator, _ := o.Backend.(Estimator)
 	if o.SendFiles {
 		o.Backend = &courier{Backend: o.Backend, client: o.Client, timing: o.Timing, log: o.Logger, speaks: speaks}
 	}
@@ -57,6 +60,7 @@ func New(o Options) (*Executor, error) {
 		lost:       make(chan struct{}, 1),
 		changed:    make(chan struct{}, 1),
 		surveyor:   surveyor,
+		estimator:  estimator,
 		more:       make(chan struct{}),
 		attempts:   map[string]*attempt{},
 		speaks:     speaks,
@@ -97,6 +101,9 @@ func (e *Executor) Run(ctx context.Context) error {
 	select {
 	case <-e.registered:
 		polls.Go(func() { e.poll(ctx) })
+		if e.estimator != nil && e.registration().Estimates {
+			polls.Go(func() { e.estimate(e.asking) })
+		}
 		for range e.Pollers - 1 {
 			polls.Go(func() { e.join(ctx) })
 		}

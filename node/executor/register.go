@@ -77,6 +77,7 @@ func (e *Executor) register(ctx context.Context, r despatch.Registration) (despa
 	answer, err := e.Client.Register(ctx, r)
 	if err == nil {
 		e.speaks.Store(int64(max(answer.Protocol, 1)))
+		e.estimating.Store(answer.Estimates)
 	}
 	return answer, err
 }

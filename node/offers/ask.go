@@ -92,6 +92,8 @@ type Inquiry struct {
 	sites   []identity.NodeName // that may make offers; none: all
 	heard   func(SiteAnswer)    // is told of others' answers; nil: nobody is
 	Others  others              // what other nodes say
+
+	outlooks map[identity.UUID]scheduling.Outlook // of batch systems, by their executors
 }
 
 // Inquire reads a request on behalf of a caller.
@@ -193,6 +195,7 @@ func (svc *Service) asking(caller identity.Caller, how Asking) (placement.Policy
 func (svc *Service) Answer(ctx context.Context, caller identity.Caller, q *Inquiry, then func(*engine.Tx, *store.OfferSet, []*store.Session)) (set *store.OfferSet, sessions []*store.Session, err error) {
 	ctx, span := tracing.Start(ctx, "make offers")
 	defer func() { span.Count(tracing.Offers, len(sessions)); span.End() }()
+	q.askBatchSystems(ctx)
 	for fresh := false; ; fresh = true {
 		short, stale := false, false
 		var pending error
@@ -272,7 +275,9 @@ func (svc *Service) candidates(tx *engine.Tx, caller identity.Caller, q *Inquiry
 		if e == nil || e.Registration.Simulated && taken {
 			continue
 		}
-		candidates = append(candidates, scheduling.Candidate{Timeline: p.Timeline, Terms: q.terms(tx, e), Shared: p.Shared()})
+		candidates = append(candidates, scheduling.Candidate{
+			Timeline: p.Timeline, Terms: q.terms(tx, e), Shared: p.Shared(), MaxDuration: p.MaxDuration, Outlook: q.outlooks[e.ID],
+		})
 		pools, able = append(pools, p), append(able, e)
 	}
 	return candidates, pools, able

@@ -376,7 +376,8 @@ func OwnedParameter(method, path string) string {
 	}
 	switch path {
 	case "/offersets/:uuid", "/sessions/:uuid", ExplanationPath, "/sessions/:uuid/results", "/sessions/:uuid/events", "/sessions/:uuid/stdout", "/sessions/:uuid/stderr",
-		"/sessions/:uuid/files", "/sessions/:uuid/files/*", ManifestPath, PackPath, connect.LinkPath, connect.EnterPath, connect.ConnectBare, connect.ConnectInside, "/executors/:uuid", "/executors/:uuid/despatch":
+		"/sessions/:uuid/files", "/sessions/:uuid/files/*", ManifestPath, PackPath, connect.LinkPath, connect.EnterPath, connect.ConnectBare, connect.ConnectInside, "/executors/:uuid", "/executors/:uuid/despatch",
+		"/executors/:uuid/estimates":
 		return "uuid"
 	case "/history/:ref/completion", "/history/:ref/files/*", "/history/:ref/files", StagedPath:
 		return "ref"

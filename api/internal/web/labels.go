@@ -19,7 +19,7 @@ func Labels(v *Context) (route, method string) {
 
 // IsPoll reports whether a route is asked again and again by every executor.
 func IsPoll(path string) bool {
-	return path == "/executors/:uuid/despatch" || path == "/history/:ref/updates"
+	return path == "/executors/:uuid/despatch" || path == "/executors/:uuid/estimates" || path == "/history/:ref/updates"
 }
 
 func SafeMethod(method string) bool {

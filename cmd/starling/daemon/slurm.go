@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"log/slog"
 	"os"
+	"slices"
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
@@ -20,6 +21,16 @@ var onSlurm = batchSystem{
 	open:      openSlurm,
 	directory: func(c config.Config) string { return c.Executor.Slurm.Directory },
 	shares:    true,
+}
+
+// queuesOf are those that the rules of the site's policy name.
+func queuesOf(c config.Config) (all []despatch.Queue) {
+	for _, rule := range c.Policy.Rules {
+		if queue := despatch.Queue(rule.Queue); queue != (despatch.Queue{}) && !slices.Contains(all, queue) {
+			all = append(all, queue)
+		}
+	}
+	return all
 }
 
 // openSlurm makes what runs jobs there.
@@ -59,7 +70,7 @@ func openSlurm(c config.Config, log *slog.Logger) (batch.Options, despatch.Regis
 	system, err := slurm.New(slurm.Options{
 		Program: program, Root: s.Directory, Storage: max(1, int64(free/10*9/uint64(config.GiB))), Config: s.Config,
 		Partition: s.Partition, Account: s.Account, QOS: s.QOS, Reservation: s.Reservation, GPUs: s.GPUs, Arguments: s.Arguments, Dedicated: s.Dedicated,
-		Process: programs, Logger: log,
+		Queues: queuesOf(c), Threads: s.Threads, CallsPerMinute: s.CallsPerMinute, Process: programs, Logger: log,
 	})
 	if err != nil {
 		return batch.Options{}, despatch.Registration{}, fmt.Errorf("executor.slurm: %w", err)

@@ -139,6 +139,10 @@ func TestANotebookOpensInACluster(t *testing.T) {
 		defer cancel()
 		require.NoError(t, node.Ready(ctx))
 	}
+	cluster.Await("Slurm has said what it has", func() bool {
+		out, _ := exec.Command(program, "executors", "--node", federation.Nodes[0].URL, "-o", "json").Output()
+		return regexp.MustCompile(`"cores":\s*[1-9]`).Match(out)
+	})
 	use(t, federation.Nodes[0], federation.Nodes[1])
 }
 

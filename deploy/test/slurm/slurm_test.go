@@ -3,6 +3,7 @@ package slurm
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -33,6 +34,11 @@ type site struct {
 }
 
 func start(t *testing.T) *site {
+	return startOn(t, slurmtest.Start(t), nil, "callsPerMinute=60000")
+}
+
+// startOn starts a site whose executor is run by a command, if there is one, and has more keys of executor.slurm.
+func startOn(t *testing.T, cluster *slurmtest.Cluster, by []string, keys ...string) *site {
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
 	// What is read here `go test` looks at before it repeats an old result.
@@ -40,9 +46,10 @@ func start(t *testing.T) *site {
 		_ = filepath.WalkDir(filepath.Join("../../..", source), func(string, fs.DirEntry, error) error { return nil })
 	}
 	home := t.TempDir()
+	require.NoError(t, errors.Join(os.Chmod(filepath.Dir(home), 0o755), os.Chmod(home, 0o777))) // the executor may be another user
 	program := filepath.Join(home, "starling")
 	require.NoError(t, launch.Build(t.Context(), program))
-	s := &site{Cluster: slurmtest.Start(t), t: t}
+	s := &site{Cluster: cluster, t: t}
 	var err error
 	s.node, err = launch.NewNode(program, "jodrell", filepath.Join(home, "node"), "--executors", "")
 	require.NoError(t, err)
@@ -52,6 +59,13 @@ func start(t *testing.T) *site {
 		"--set", "executor.slurm.directory=" + filepath.Join(home, "shared"), "--set", "executor.slurm.config=" + s.Config,
 		"--set", "executor.process.bubblewrap=never", // the programs here leave traces on the machine
 	}}
+	for _, key := range keys {
+		s.executor.Arguments = append(s.executor.Arguments, "--set", "executor.slurm."+key)
+	}
+	if len(by) > 0 {
+		s.executor.Env, s.executor.Dir = []string{"HOME=" + home, "XDG_CONFIG_HOME=", "XDG_CACHE_HOME=", "XDG_STATE_HOME="}, home
+		s.executor.Program, s.executor.Arguments = by[0], slices.Concat(by[1:], []string{program}, s.executor.Arguments)
+	}
 	t.Cleanup(func() {
 		for _, p := range []*launch.Process{s.executor, &s.node.Process} {
 			if p.Alive() {
@@ -65,6 +79,10 @@ func start(t *testing.T) *site {
 	require.NoError(t, s.node.Start())
 	require.NoError(t, s.node.Ready(ctx))
 	s.startExecutor()
+	s.Await("Slurm has said what it has", func() bool {
+		out, _ := s.command("executors", "-o", "json").Output()
+		return regexp.MustCompile(`"cores":\s*[1-9]`).Match(out)
+	})
 	return s
 }
 

@@ -20,6 +20,7 @@ type Backend struct {
 	*work.Area
 	mark   string // is in the names of this executor's jobs, and of nobody else's
 	poller *poller
+	lines  lines
 	room   Room // as it is registered
 	away   bool // it is registered that the system doesn't answer
 	end    context.CancelFunc
@@ -70,6 +71,14 @@ func (b *Backend) Run(ctx context.Context, d *despatch.Despatch, report executor
 	}
 	j := &job{Backend: b, Attempt: attempt, log: b.Logger.With("session", d.Session.UUID, "ref", d.HistoryRef)}
 	return attempt.Perform(ctx, j.run)
+}
+
+// Estimate implements executor.Estimator.
+func (b *Backend) Estimate(ctx context.Context, shape despatch.Shape) despatch.Estimate {
+	if system, can := b.System.(Estimator); can {
+		return system.Estimate(ctx, shape)
+	}
+	return despatch.Estimate{}
 }
 
 // secretOf is that of the names of directories; "" where they needn't have one. Nobody but this

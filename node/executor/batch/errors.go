@@ -2,6 +2,7 @@ package batch
 
 import (
 	"errors"
+	"fmt"
 
 	"starling/api/despatch"
 )
@@ -13,6 +14,8 @@ var (
 	// ErrNotTaken says that the system surely doesn't have it, and may take it later: it is
 	// down, or has too many jobs.
 	ErrNotTaken = errors.New("the batch system hasn't taken the job")
+	// ErrBusy is an ErrNotTaken that holds for all jobs of the same queue: see Limited.
+	ErrBusy = fmt.Errorf("%w yet", ErrNotTaken)
 )
 
 // Refusal is an error of System.Submit that wraps ErrRefused and says how the attempt ends.

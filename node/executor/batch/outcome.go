@@ -54,6 +54,9 @@ func (w *watch) perform(ctx context.Context) (*ending, error) {
 		}
 	}
 	found := w.outcome(end)
+	if w.note.Taken {
+		w.lines.jobEnded()
+	}
 	if err := w.Dir.WriteDurably(endedFile, found); err != nil {
 		w.log.Error("how a job ended can't be noted; a restart would ask the batch system again", "job", w.order.Name, "error", err)
 	}

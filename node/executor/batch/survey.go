@@ -13,6 +13,7 @@ import (
 // Register puts what the system has for this executor into its first registration. It returns
 // an error where the system doesn't answer: then it has nothing yet.
 func (b *Backend) Register(ctx context.Context, r *despatch.Registration) error {
+	_, r.Estimates = b.System.(Estimator)
 	room, err := b.ask(ctx)
 	if b.away = err != nil; b.away {
 		r.Trouble = troubled
@@ -51,7 +52,7 @@ func least(c, limit despatch.Capacity) despatch.Capacity {
 }
 
 func (r Room) register(in *despatch.Registration) {
-	in.Trouble = ""
+	in.Trouble, in.Windows, in.MaxWalltimeSeconds = "", r.Windows, int64(r.MaxWalltime/time.Second)
 	in.Capacity, in.Machines, in.Expected, in.Attributes, in.Images = r.Capacity, r.Machines, r.Expected, r.Attributes, r.Images
 }
 
@@ -91,6 +92,7 @@ func (b *Backend) Survey(ctx context.Context, amend func(change func(*despatch.R
 func (r Room) like(other Room) bool {
 	const moved = time.Minute
 	return r.Capacity == other.Capacity && slices.Equal(r.Machines, other.Machines) && maps.EqualFunc(r.Attributes, other.Attributes, slices.Equal) && slices.Equal(r.Images, other.Images) &&
+		r.MaxWalltime == other.MaxWalltime && slices.Equal(r.Windows, other.Windows) &&
 		slices.EqualFunc(r.Expected, other.Expected, func(a, b despatch.Level) bool {
 			now := time.Now()
 			past := a.From.Before(now) && b.From.Before(now)

@@ -64,6 +64,21 @@ type Extender interface {
 	Extend(ctx context.Context, job *Job) error
 }
 
+// Limited is a System that limits how many jobs it takes, or how fast. The jobs of a queue are
+// submitted one at a time, and after ErrBusy all of them wait until the first is taken.
+type Limited interface {
+	System
+	// QueueOf names the queue whose limits count for a job.
+	QueueOf(job *Job) string
+}
+
+// Estimator is a System that can say when a job would start.
+type Estimator interface {
+	System
+	// Estimate returns the zero value if it doesn't know. A user is waiting for it.
+	Estimate(ctx context.Context, shape despatch.Shape) despatch.Estimate
+}
+
 // Impersonator is a System whose programs don't always run as the executor's own user.
 type Impersonator interface {
 	System
@@ -125,6 +140,10 @@ type Room struct {
 	// Expected is what others leave of it, from each instant to the next; this executor's own
 	// jobs don't count. None: nobody else has jobs there, so that starts are promised.
 	Expected []despatch.Level
+	// Windows are the times in which it runs jobs; none: always.
+	Windows []despatch.Window
+	// MaxWalltime is the most time that a job can have; 0: any.
+	MaxWalltime time.Duration
 	// Attributes describe its machines, such as the models of their GPUs.
 	Attributes map[string][]string
 	// Images are patterns of those that it runs, where it doesn't run all: see

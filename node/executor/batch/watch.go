@@ -24,6 +24,7 @@ type watch struct {
 	asked   time.Time       // when the system last answered whether it takes it
 	retry   time.Time       // when to submit it, where the system surely doesn't have it
 	pauses  backoff.Backoff // between tries to
+	line    *line           // in which it has its turn; nil: it hasn't
 	missing int             // how many answers have lacked it since it was listed; -1: it never was
 	lacking *news           // the last of them
 	told    Status          // why it waits, as its user has heard it
@@ -55,6 +56,7 @@ func (w *watch) wait(ctx context.Context) (refused *ending, err error) {
 	watching, end := context.WithCancel(context.WithoutCancel(ctx))
 	defer w.tasks.Wait()
 	defer end()
+	defer w.endTurn()
 	w.asked = w.note.Asked
 	var full <-chan error
 	var detached <-chan struct{}
@@ -62,7 +64,7 @@ func (w *watch) wait(ctx context.Context) (refused *ending, err error) {
 	endLooks := func() {}
 	defer func() { endLooks() }()
 	for done, ending := ctx.Done(), false; ; {
-		if w.note.Asked.IsZero() && !w.ending() && !time.Now().Before(w.retry) {
+		if w.note.Asked.IsZero() && !w.ending() && !time.Now().Before(w.retry) && w.awaitTurn(ctx) {
 			if refused := w.submit(ctx); refused != nil {
 				return refused, nil
 			}
@@ -90,6 +92,9 @@ func (w *watch) wait(ctx context.Context) (refused *ending, err error) {
 			if w.running && w.left() <= 0 {
 				w.stop(work.Failure(executor.CodeWalltime, false, fmt.Errorf("the walltime of %v is over", seconds(w.State.Walltime()))), w.Grace)
 			}
+		case <-w.freed():
+			w.pauses.Reset()
+			w.retry = time.Time{}
 		case err := <-full:
 			w.stop(work.Failure(executor.CodeSpace, false, err), min(w.Grace, work.FullGrace))
 		case found := <-ways:
@@ -135,7 +140,14 @@ func (w *watch) submit(ctx context.Context) *ending {
 	defer cancel()
 	err := w.System.Submit(asking, w.order)
 	w.asked = time.Now()
-	w.poller.hurry()
+	if w.line != nil && errors.Is(err, ErrBusy) {
+		w.line.hold(err.Error())
+	} else {
+		w.endTurn()
+	}
+	if !errors.Is(err, ErrNotTaken) {
+		w.poller.hurry()
+	}
 	var refusal *Refusal
 	switch {
 	case err == nil:

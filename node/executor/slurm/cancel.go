@@ -6,6 +6,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"starling/node/executor/batch"
@@ -33,8 +35,7 @@ func (s *System) Cancel(ctx context.Context, name string, grace time.Duration) e
 				continue
 			}
 		}
-		_, err := s.run(ctx, "", "scancel", j.id)
-		failures = append(failures, err)
+		failures = append(failures, s.scancel(ctx, &s.kills, j.id))
 	}
 	return errors.Join(failures...)
 }
@@ -47,8 +48,25 @@ func (s *System) request(ctx context.Context, j listed, r shim.Request) error {
 	if j.state != "RUNNING" {
 		return nil // it finds that when it begins
 	}
-	_, err := s.run(ctx, "", "scancel", "--batch", fmt.Sprintf("--signal=%d", shim.RequestSignal), j.id)
-	return err
+	return s.scancel(ctx, &s.signals, j.id, "--batch", fmt.Sprintf("--signal=%d", shim.RequestSignal))
+}
+
+// scancel signals a job, in one call with all others of a batch. They must have the same options.
+func (s *System) scancel(ctx context.Context, b *batcher[string], id string, options ...string) error {
+	said, err := b.do(ctx, []string{id}, s.calls.Wait, func(ctx context.Context, ids []string) (string, error) {
+		_, said, err := s.exec(ctx, "", "scancel", slices.Concat(options, ids)...)
+		return said, err
+	})
+	if err == nil || !strings.Contains(said, "on job id ") {
+		return err
+	}
+	for line := range strings.Lines(said) { // one for each job that it couldn't signal
+		ended := strings.Contains(line, "Invalid job id") || strings.Contains(line, "already complet")
+		if strings.Contains(line, "on job id "+id+":") && !ended {
+			return errors.New(strings.TrimSpace(line))
+		}
+	}
+	return nil
 }
 
 // Extend implements batch.Extender. Most clusters let only their administrators give a job
@@ -58,7 +76,7 @@ func (s *System) Extend(ctx context.Context, job *batch.Job) error {
 	if err != nil {
 		return err
 	}
-	walltime, limit := s.times(job)
+	walltime, limit := job.Walltime, s.known(ctx).timeLimit(s.queue(job.Despatch.Queue), job.Walltime, job.Grace)
 	for _, j := range jobs {
 		if phase(j.state) == batch.Ended {
 			continue

@@ -33,9 +33,21 @@ func (e *commandError) Error() string {
 
 func (e *commandError) Unwrap() error { return e.err }
 
-// run runs one of Slurm's commands and returns what it prints. It gets nothing of this
-// process's environment but what Slurm needs: jobs inherit it, and there may be secrets.
+// run runs one of Slurm's commands when the limiter allows it, and returns what it prints.
 func (s *System) run(ctx context.Context, stdin, name string, args ...string) (string, error) {
+	if err := s.calls.Wait(ctx); err != nil {
+		return "", fmt.Errorf("%s: %w", name, errNoTurn)
+	}
+	out, _, err := s.exec(ctx, stdin, name, args...)
+	return out, err
+}
+
+// errNoTurn says that a command wasn't run.
+var errNoTurn = errors.New("too many calls wait for Slurm (executor.slurm.callsPerMinute)")
+
+// exec runs a command at once. It gets nothing of this process's environment but what Slurm
+// needs: jobs inherit it, and there may be secrets.
+func (s *System) exec(ctx context.Context, stdin, name string, args ...string) (stdout, stderr string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, filepath.Join(s.Commands, name), args...)
@@ -44,7 +56,7 @@ func (s *System) run(ctx context.Context, stdin, name string, args ...string) (s
 	cmd.WaitDelay = time.Second
 	out, errs := bounded{most: maxAnswer}, bounded{most: maxSaid}
 	cmd.Stdout, cmd.Stderr = &out, &errs
-	err := cmd.Run()
+	err = cmd.Run()
 	if out.over {
 		err = fmt.Errorf("it answers with more than %d MiB", maxAnswer>>20)
 	}
@@ -52,9 +64,9 @@ func (s *System) run(ctx context.Context, stdin, name string, args ...string) (s
 		if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 			err = errors.New("no answer in time")
 		}
-		return "", &commandError{name: name, said: said(errs.String(), name), err: err}
+		return "", errs.String(), &commandError{name: name, said: said(errs.String(), name), err: err}
 	}
-	return out.String(), nil
+	return out.String(), errs.String(), nil
 }
 
 // What is read of a command at most, in bytes: a hundred thousand jobs have 20 MiB.
@@ -93,7 +105,8 @@ func said(text, name string) string {
 
 // environment is that of Slurm's commands.
 func environment(config string) []string {
-	all := []string{"TZ=UTC", "LC_ALL=C"} // what they print has no zone
+	// What they print has no zone, and would have only the first runs of an array.
+	all := []string{"TZ=UTC", "LC_ALL=C", "SLURM_BITSTR_LEN=0"}
 	for _, variable := range os.Environ() {
 		name, _, _ := strings.Cut(variable, "=")
 		switch name {

@@ -52,9 +52,14 @@ func (s *System) End(ctx context.Context, job *batch.Job) (end batch.End, err er
 			last = j
 		}
 		if phase(j.state) != batch.Ended { // Slurm may have queued it again
-			if _, err := s.run(ctx, "", "scancel", j.id); err != nil {
+			if err := s.scancel(ctx, &s.kills, j.id); err != nil {
 				return end, err
 			}
+		}
+	}
+	if last.id == "" && exit == nil { // the job may be there all the same, and mustn't run beside the next attempt
+		if _, err := s.run(ctx, "", "scancel", "--me", "--name="+job.Name); err != nil {
+			return end, err
 		}
 	}
 	end.Failure = fate(job, last)
@@ -103,6 +108,9 @@ func fate(job *batch.Job, j listed) *despatch.Completion {
 	where := ""
 	if j.machine != "" {
 		where = " " + j.machine
+	}
+	if j.reason == "TimeLimit" { // while it is still COMPLETING
+		j.state = "TIMEOUT"
 	}
 	switch j.state {
 	case "OUT_OF_MEMORY":

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"starling/federation/backoff"
 	"starling/node/executor/batch"
 	"starling/node/executor/process"
 	"starling/node/executor/work"
@@ -31,15 +32,35 @@ type listed struct {
 
 // jobs asks for this user's jobs, also those that have ended, of one name or of all.
 func (s *System) jobs(ctx context.Context, name string) ([]listed, error) {
-	args := []string{"--noheader", "--me", "--states=all", "--format=" + jobFormat}
-	if name != "" {
-		args = append(args, "--name="+name)
+	all, err := s.listings.do(ctx, nil, s.turnToList, func(ctx context.Context, _ []string) ([]listed, error) {
+		s.listed.Store(time.Now().UnixNano())
+		// Without --all, squeue leaves out the jobs in hidden partitions.
+		text, _, err := s.exec(ctx, "", "squeue", "--all", "--noheader", "--me", "--states=all", "--format="+jobFormat)
+		if err != nil {
+			return nil, err
+		}
+		return parseJobs(text)
+	})
+	if name == "" {
+		return all, err
 	}
-	text, err := s.run(ctx, "", "squeue", args...)
-	if err != nil {
-		return nil, err
+	var named []listed
+	for _, j := range all {
+		if j.name == name {
+			named = append(named, j)
+		}
 	}
-	return parseJobs(text)
+	return named, err
+}
+
+// turnToList waits until squeue may be run. When calls are scarce, listings get a fifth of them,
+// which leaves the rest for sbatch.
+func (s *System) turnToList(ctx context.Context) error {
+	if s.calls.Tokens() < float64(s.calls.Burst())/2 {
+		interval := time.Duration(5 / float64(s.calls.Limit()) * float64(time.Second))
+		backoff.Sleep(ctx, time.Until(time.Unix(0, s.listed.Load()).Add(interval)))
+	}
+	return s.calls.Wait(ctx)
 }
 
 func parseJobs(text string) (all []listed, err error) {
@@ -59,9 +80,11 @@ func parseJobs(text string) (all []listed, err error) {
 	return all, nil
 }
 
+const timeLayout = "2006-01-02T15:04:05"
+
 // instant reads a time of Slurm's; the zero time where there is none.
 func instant(text string) time.Time {
-	at, err := time.Parse("2006-01-02T15:04:05", text)
+	at, err := time.Parse(timeLayout, text)
 	if err != nil {
 		return time.Time{}
 	}

@@ -3,6 +3,7 @@ package slurm
 import (
 	"log/slog"
 
+	"starling/api/despatch"
 	"starling/node/executor/process"
 )
 
@@ -21,6 +22,12 @@ type Options struct {
 	Commands string
 
 	Partition, Account, QOS, Reservation, Constraint string
+	// Queues are those to which the site's policy sends some jobs instead.
+	Queues []despatch.Queue
+	// Threads counts each hardware thread as a core.
+	Threads bool
+	// CallsPerMinute limits how often Slurm's commands are run: DefaultCallsPerMinute.
+	CallsPerMinute int
 	// GPUs is the argument of sbatch by which a job gets {gpus} GPUs: --gres=gpu:{gpus}.
 	GPUs string
 	// Arguments are more arguments of sbatch.

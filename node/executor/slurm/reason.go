@@ -1,3 +1,5 @@
+//go:build linux
+
 package slurm
 
 import (
@@ -8,23 +10,24 @@ import (
 
 // reasons say in plain words why a job waits, by Slurm's names for it.
 var reasons = map[string]string{
-	"Resources":         "the cluster's machines are busy",
-	"Priority":          "other jobs are ahead of it in the cluster's queue",
-	"Reservation":       "its reservation hasn't begun yet",
-	"Licenses":          "the cluster's licences that it needs are in use",
-	"Prolog":            "its machine is being prepared",
-	"BeginTime":         "the cluster isn't to begin it yet",
-	"Dependency":        "another job must end first",
-	"JobHeldUser":       "the site holds it back",
-	"JobHeldAdmin":      "the site's administrator holds it back",
-	"PartitionDown":     "the site's partition takes no jobs now",
-	"PartitionInactive": "the site's partition takes no jobs now",
-	"ReqNodeNotAvail":   "machines that it needs are out of service or reserved",
-	"NodeDown":          "machines that it needs are out of service",
-	"FrontEndDown":      "the cluster is out of service",
-	"Cleaning":          "its machine is being cleared up",
-	"SchedDefer":        "the cluster isn't starting jobs now",
-	"PowerNotAvail":     "the cluster has no power to spare",
+	"Resources":                       "the cluster's machines are busy",
+	"Priority":                        "other jobs are ahead of it in the cluster's queue",
+	"Reservation":                     "its reservation hasn't begun yet",
+	"Licenses":                        "the cluster's licences that it needs are in use",
+	"Prolog":                          "its machine is being prepared",
+	"BeginTime":                       "the cluster isn't to begin it yet",
+	"Dependency":                      "another job must end first",
+	"JobHeldUser":                     "the site holds it back",
+	"JobHeldAdmin":                    "the site's administrator holds it back",
+	"PartitionDown":                   "the site's partition takes no jobs now",
+	"PartitionInactive":               "the site's partition takes no jobs now",
+	"ReqNodeNotAvail":                 "machines that it needs are out of service or reserved",
+	"NodeDown":                        "machines that it needs are out of service",
+	"Nodes required for job are DOWN": "machines that it needs are busy, out of service or reserved",
+	"FrontEndDown":                    "the cluster is out of service",
+	"Cleaning":                        "its machine is being cleared up",
+	"SchedDefer":                      "the cluster isn't starting jobs now",
+	"PowerNotAvail":                   "the cluster has no power to spare",
 }
 
 // hopeless are reasons that no waiting removes.
@@ -61,7 +64,7 @@ func explain(reason string) (s batch.Status) {
 	switch {
 	case name == "" || name == "None" || name == "(null)":
 	case limit && (strings.Contains(name, "PerJob") || strings.Contains(name, "PerNode") || strings.HasPrefix(name, "QOSMin")):
-		s.Reason, s.Hopeless = "it asks for more or less than the cluster admits ("+name+")", true
+		s.Reason, s.Hopeless = beyond(name), true
 	case limit:
 		s.Reason = "the site has reached a limit of the cluster (" + name + "); it begins when other jobs have ended"
 	default:

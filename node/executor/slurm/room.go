@@ -3,10 +3,11 @@
 package slurm
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"os/user"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -17,211 +18,204 @@ import (
 // gpuModel is the attribute that has the models of GPUs, which are the types of Slurm's gres.
 const gpuModel = "gpu-model"
 
-// Formats of sinfo and squeue: "|" follows each field, which isn't cut off then.
-const (
-	machineFormat = "NodeList:|,StateLong:|,CPUsState:|,Memory:|,AllocMem:|,Gres:|,GresUsed:|,Time:|,MaxCPUsPerNode:|,Partition:|"
-	useFormat     = "JobID:|,State:|,StartTime:|,EndTime:|,NumCPUs:|,NumNodes:|,tres:|,tres-per-node:|,tres-per-job:|"
-)
-
 // Room implements batch.System.
 func (s *System) Room(ctx context.Context) (room batch.Room, err error) {
-	text, err := s.run(ctx, "", "sinfo", append(s.where(), "--noheader", "--Node", "--Format="+machineFormat)...)
+	c, err := s.survey(ctx)
 	if err != nil {
 		return room, err
 	}
-	machines, err := parseMachines(text, s.Partition == "")
-	if err != nil {
-		return room, err
-	}
-	if text == "" && s.Partition != "" {
-		return room, fmt.Errorf("the cluster has no partition %q with machines (executor.slurm.partition); sinfo lists those that there are", s.Partition)
-	}
-	if len(machines) == 0 {
+	if len(c.machines) == 0 {
 		return room, fmt.Errorf("the partition %q has no machines that run jobs now", s.Partition)
 	}
-	total, free, models, longest := sum(machines)
-	s.longest.set(longest)
-	total.Storage, free.Storage = s.Storage, s.Storage
-	room.Capacity = total
-	for _, m := range machines {
-		m.total.Storage = s.Storage
-		room.Machines = append(room.Machines, m.total)
+	var models []string
+	for _, m := range c.machines {
+		total := m.total()
+		room.Capacity, total.Storage = add(room.Capacity, total), s.Storage
+		room.Machines, models = append(room.Machines, total), append(models, m.models...)
 	}
-	if len(models) > 0 {
-		room.Attributes = map[string][]string{gpuModel: models}
+	room.Capacity.Storage = s.Storage
+	room.Capacity.Cores = tighter(room.Capacity.Cores, c.reservation.total*c.machines[0].coresPerPhysical)
+	if slices.Sort(models); len(models) > 0 {
+		room.Attributes = map[string][]string{gpuModel: slices.Compact(models)}
 	}
-	if s.Dedicated {
-		return room, nil
+	for _, to := range s.queues() {
+		longest := c.maxTime(to)
+		if room.MaxWalltime = max(room.MaxWalltime, longest); longest == 0 {
+			room.MaxWalltime = 0
+			break
+		}
 	}
-	uses, err := s.uses(ctx, machines)
-	if err != nil {
-		return room, err
+	if s.promises(c) || c.reservation.name != "" {
+		room.Windows = c.windows()
 	}
-	own, err := s.own(ctx)
-	if err != nil {
-		return room, err
+	if !s.promises(c) {
+		room.Expected = c.expected(time.Now(), room.Capacity)
 	}
-	room.Expected = expected(time.Now(), total, free, uses, func(u use) bool { return own[u.job] })
 	return room, nil
 }
 
-// own are the numbers of this executor's jobs. Others' directories aren't asked for: they have
-// whatever names their users like.
-func (s *System) own(ctx context.Context) (map[string]bool, error) {
-	jobs, err := s.jobs(ctx, "")
-	own := map[string]bool{}
-	for _, j := range jobs {
-		if s.Root != "" && strings.HasPrefix(string(j.dir), s.Root+"/") {
-			own[j.id] = true
-		}
-	}
-	return own, err
-}
+// promises reports whether starts can be promised. The node can't plan for jobs that take more
+// than they have booked, as they do where each gets a whole machine.
+func (s *System) promises(c *cluster) bool { return s.Dedicated && !c.exclusive }
 
-// uses are what jobs have of some machines, and what those that wait will have of the partition.
-func (s *System) uses(ctx context.Context, machines []machine) ([]use, error) {
-	names := make([]string, 0, len(machines))
-	for _, m := range machines {
-		names = append(names, m.name)
-	}
-	var all []use
-	for _, which := range [][]string{
-		{"--states=RUNNING,SUSPENDED", "--nodelist=" + strings.Join(names, ",")},
-		append(s.where(), "--states=PENDING"),
-	} {
-		text, err := s.run(ctx, "", "squeue", append(which, "--noheader", "--all", "--Format="+useFormat)...)
-		if err != nil {
-			return nil, err
+// queues are all to which jobs may be submitted. Several rules of the policy can make one together.
+func (s *System) queues() []despatch.Queue {
+	all := []despatch.Queue{s.queue(despatch.Queue{})}
+	for _, rule := range s.Queues {
+		for _, other := range s.Queues {
+			all = append(all, s.queue(rule), s.queue(rule.Or(other)))
 		}
-		uses, err := parseUses(text)
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, uses...)
-	}
-	return all, nil
-}
-
-// where are the arguments of sinfo and squeue for the machines that jobs may get.
-func (s *System) where() []string {
-	if s.Partition != "" {
-		return []string{"--partition=" + s.Partition}
-	}
-	return nil
-}
-
-// machine is one of the cluster's.
-type machine struct {
-	name    string
-	total   despatch.Capacity
-	free    despatch.Capacity
-	models  []string
-	longest time.Duration // that a job may take; 0: any
-}
-
-// away are the states of machines that run no new jobs, as far as they begin so.
-var away = []string{"down", "drain", "fail", "error", "unknown", "maint", "power", "reboot", "future", "blocked", "no_respond"}
-
-// parseMachines reads what sinfo tells of machines: of all, or only of those of the default
-// partition, whose name has a star.
-func parseMachines(text string, byDefault bool) (all []machine, err error) {
-	byDefault = byDefault && strings.Contains(text, "*|\n")
-	for line := range strings.Lines(text) {
-		f := strings.Split(strings.TrimSpace(line), "|")
-		if len(f) < 10 {
-			return nil, fmt.Errorf("sinfo says %.200q, which isn't a machine", line)
-		}
-		state := f[1]
-		if byDefault && !strings.HasSuffix(f[9], "*") {
-			continue
-		}
-		if strings.HasSuffix(state, "*") || slices.ContainsFunc(away, func(s string) bool { return strings.HasPrefix(state, s) }) ||
-			slices.ContainsFunc(all, func(m machine) bool { return m.name == f[0] }) { // it is in several partitions
-			continue
-		}
-		m := machine{name: f[0], longest: duration(f[7])}
-		cpus := strings.Split(f[2], "/") // allocated, idle, other, total
-		if len(cpus) != 4 {
-			return nil, fmt.Errorf("sinfo says %.200q of a machine's processors", f[2])
-		}
-		megabytes, taken := number(f[3]), number(f[4])
-		m.total = despatch.Capacity{Cores: number(cpus[3]), Memory: megabytes >> 10}
-		m.free = despatch.Capacity{Cores: number(cpus[1]), Memory: max(0, megabytes-taken) >> 10}
-		if most := number(f[8]); most > 0 { // that the partition's jobs may have of one machine
-			m.total.Cores, m.free.Cores = min(m.total.Cores, most), min(m.free.Cores, most)
-		}
-		used := int64(0)
-		for _, g := range gpus(f[6]) {
-			used += g.count
-		}
-		for _, g := range gpus(f[5]) {
-			m.total.GPUs += g.count
-			if g.model != "" {
-				m.models = append(m.models, g.model)
-			}
-		}
-		m.free.GPUs = max(0, m.total.GPUs-used)
-		all = append(all, m)
-	}
-	return all, nil
-}
-
-// number reads a number of Slurm's; 0 where there is none.
-func number(text string) int64 {
-	n, _ := strconv.ParseInt(text, 10, 64)
-	return n
-}
-
-// gres is an amount of GPUs.
-type gres struct {
-	model string
-	count int64
-}
-
-// gpus reads the GPUs in what Slurm says of generic resources, such as
-// gpu:a100:2(IDX:0-1),license:3 or gres:gpu:1.
-func gpus(text string) (all []gres) {
-	depth := 0
-	items := strings.FieldsFunc(text, func(r rune) bool {
-		switch r {
-		case '(':
-			depth++
-		case ')':
-			depth--
-		}
-		return r == ',' && depth == 0
-	})
-	for _, item := range items {
-		item, _, _ = strings.Cut(strings.TrimPrefix(strings.TrimPrefix(item, "gres/"), "gres:"), "(")
-		parts := strings.Split(strings.ReplaceAll(item, "=", ":"), ":")
-		if parts[0] != "gpu" {
-			continue
-		}
-		g := gres{count: 1}
-		if n, err := strconv.ParseInt(parts[len(parts)-1], 10, 64); err == nil && len(parts) > 1 {
-			g.count, parts = n, parts[:len(parts)-1]
-		}
-		if len(parts) > 1 {
-			g.model = parts[1]
-		}
-		all = append(all, g)
 	}
 	return all
 }
 
-// sum is what all machines have together, and what of it is free.
-func sum(all []machine) (total, free despatch.Capacity, models []string, longest time.Duration) {
-	for i, m := range all {
-		total, free = add(total, m.total), add(free, m.free)
-		models = append(models, m.models...)
-		if i == 0 || longest > 0 && (m.longest == 0 || m.longest > longest) {
-			longest = m.longest
-		}
+// known is the cluster as it was last surveyed; an empty one if Slurm has never answered.
+func (s *System) known(ctx context.Context) *cluster {
+	if s.last.Load() == nil {
+		_, _ = s.survey(ctx) // whatever is asked next fails for the same reason
 	}
-	slices.Sort(models)
-	return total, free, slices.Compact(models), longest
+	return cmp.Or(s.last.Load(), &cluster{})
 }
 
-func add(a, b despatch.Capacity) despatch.Capacity {
-	return despatch.Capacity{Cores: a.Cores + b.Cores, Memory: a.Memory + b.Memory, Storage: a.Storage + b.Storage, GPUs: a.GPUs + b.GPUs}
+// survey asks Slurm what it has.
+func (s *System) survey(ctx context.Context) (c *cluster, err error) {
+	c = &cluster{}
+	if c.settings, err = s.settings(ctx); err != nil {
+		return nil, err
+	}
+	for _, ask := range []func(context.Context, *cluster) error{s.askPartitions, s.askMachines, s.askReservations, s.askJobs} {
+		if err := ask(ctx, c); err != nil {
+			return nil, err
+		}
+	}
+	s.last.Store(c)
+	return c, nil
+}
+
+// settingsTTL is how long Slurm's configuration and the limits of accounts are believed.
+const settingsTTL = 5 * time.Minute
+
+func (s *System) settings(ctx context.Context) (settings, error) {
+	last := cmp.Or(s.last.Load(), &cluster{}).settings
+	if time.Since(last.read) < settingsTTL {
+		return last, nil
+	}
+	text, err := s.run(ctx, "", "scontrol", "show", "config")
+	if err != nil {
+		return last, err
+	}
+	config := parseSettings(text)
+	now := settings{read: time.Now(), private: strings.Contains(config["PrivateData"], "jobs"), linear: config["SelectType"] == "select/linear"}
+	if !strings.Contains(config["AccountingStorageEnforce"], "limits") {
+		return now, nil
+	}
+	if now.accounts, err = s.askAccounts(ctx, config["ClusterName"]); err != nil {
+		s.Logger.Warn("the limits of accounts can't be read, so offers may be beyond them", "error", err)
+		now.accounts = last.accounts
+	}
+	return now, nil
+}
+
+func (s *System) askAccounts(ctx context.Context, cluster string) (accounts, error) {
+	const timeout = 15 * time.Second // jobs run without the database, and the survey must go on
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	me, err := user.Current()
+	if err != nil {
+		return accounts{}, err
+	}
+	associations, err := s.run(ctx, "", "sacctmgr", "--noheader", "--parsable2", "show", "user", me.Username, "withassoc", "format="+associationFormat)
+	if err != nil {
+		return accounts{}, err
+	}
+	qualities, err := s.run(ctx, "", "sacctmgr", "--noheader", "--parsable2", "show", "qos", "format="+qosFormat)
+	return parseAccounts(cluster, associations, qualities), err
+}
+
+func (s *System) askPartitions(ctx context.Context, c *cluster) error {
+	text, err := s.run(ctx, "", "scontrol", "--all", "--oneliner", "show", "partitions")
+	if err != nil {
+		return err
+	}
+	c.partitions = parsePartitions(text)
+	if wanted := s.queue(despatch.Queue{}); wanted.Partition != "" {
+		c.partitions = c.partitionsOf(wanted)
+	} else if i := slices.IndexFunc(c.partitions, func(p partition) bool { return p.isDefault }); i >= 0 {
+		c.partitions = c.partitions[i : i+1]
+	}
+	if len(c.partitions) == 0 {
+		return fmt.Errorf("the cluster has no partition %q (executor.slurm.partition); sinfo --all lists those that there are", s.Partition)
+	}
+	c.exclusive = c.linear || slices.Contains(s.Arguments, "--exclusive") || !slices.ContainsFunc(c.partitions, func(p partition) bool { return !p.exclusive })
+	return nil
+}
+
+func (s *System) askMachines(ctx context.Context, c *cluster) error {
+	text, err := s.run(ctx, "", "sinfo", "--all", "--noheader", "--Node", "--Format="+machineFormat)
+	if err != nil {
+		return err
+	}
+	var names []string
+	for _, p := range c.partitions {
+		names = append(names, p.name)
+	}
+	c.physical = physicalCores(text)
+	c.machines, err = parseMachines(text, names, s.Threads)
+	return err
+}
+
+// askReservations also leaves only those machines, and those of their cores, that our jobs can get.
+func (s *System) askReservations(ctx context.Context, c *cluster) error {
+	text, err := s.run(ctx, "", "scontrol", "--oneliner", "show", "reservations")
+	if err != nil {
+		return err
+	}
+	wanted, queues := s.queue(despatch.Queue{}).Reservation, s.queues()
+	for _, r := range parseReservations(text, c.physical) {
+		switch {
+		case r.name == wanted:
+			c.reservation = r
+		case wanted == "" && !slices.ContainsFunc(queues, func(q despatch.Queue) bool { return q.Reservation == r.name }):
+			c.others = append(c.others, r)
+		}
+	}
+	if wanted != "" && c.reservation.name == "" {
+		return fmt.Errorf("the cluster has no reservation %q (executor.slurm.reservation); it may have ended", wanted)
+	}
+	slices.SortFunc(c.others, func(a, b reservation) int { return a.start.Compare(b.start) })
+	all := c.machines
+	c.machines = nil
+	for _, m := range all {
+		cores, reserved := c.reservation.coresOf(m)
+		if c.reservation.total > 0 { // any machine may have all of them; estimates know better
+			cores = c.reservation.total * m.coresPerPhysical
+		}
+		switch m.maxCores = min(m.maxCores, cores); {
+		case wanted != "" && !reserved:
+		case m.away:
+			c.away = append(c.away, m)
+		default:
+			c.machines = append(c.machines, m)
+		}
+	}
+	return nil
+}
+
+func (s *System) askJobs(ctx context.Context, c *cluster) error {
+	if s.promises(c) {
+		return nil
+	}
+	text, err := s.run(ctx, "", "squeue", "--all", "--noheader", "--states=RUNNING,CONFIGURING,PENDING", "--Format="+useFormat)
+	if err != nil {
+		return err
+	}
+	if c.uses, err = parseUses(text); err != nil {
+		return err
+	}
+	jobs, err := s.jobs(ctx, "")
+	c.own = map[string]bool{}
+	for _, j := range jobs {
+		c.own[j.id] = s.Root != "" && strings.HasPrefix(string(j.dir), s.Root+"/")
+	}
+	return err
 }

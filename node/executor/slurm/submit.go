@@ -25,16 +25,33 @@ const margin = 30 * time.Second
 
 // Submit implements batch.System.
 func (s *System) Submit(ctx context.Context, job *batch.Job) error {
-	walltime, limit := s.times(job)
-	if failure := process.Prepare(job.Attempt, job.Run, walltime, s.Process); failure != nil {
+	if failure := process.Prepare(job.Attempt, job.Run, job.Walltime, s.Process); failure != nil {
 		return &batch.Refusal{Completion: *failure}
 	}
-	_, err := s.run(ctx, s.script(string(job.Dir)), "sbatch", s.arguments(job, limit)...)
+	c := s.known(ctx)
+	limit := c.timeLimit(s.queue(job.Despatch.Queue), job.Walltime, job.Grace)
+	err := s.sbatch(ctx, c, job, limit)
+	if bare := roundUp(job.Walltime); bare < limit && tooLong(err) { // for a limit that we couldn't read
+		err = s.sbatch(ctx, c, job, bare)
+	}
+	return err
+}
+
+func (s *System) sbatch(ctx context.Context, c *cluster, job *batch.Job, limit time.Duration) error {
+	_, err := s.run(ctx, s.script(string(job.Dir)), "sbatch", s.arguments(c, job, limit)...)
 	var failed *commandError
-	if errors.As(err, &failed) {
+	switch {
+	case errors.Is(err, errNoTurn):
+		return fmt.Errorf("%w: %w", batch.ErrBusy, err)
+	case errors.As(err, &failed):
 		return judge(failed)
 	}
 	return err
+}
+
+// QueueOf implements batch.Limited.
+func (s *System) QueueOf(job *batch.Job) string {
+	return fmt.Sprintf("%q", s.queue(job.Despatch.Queue))
 }
 
 // script is the whole job. It inherits the environment of sbatch, whose token for Slurm is nothing
@@ -46,47 +63,66 @@ func (s *System) script(dir string) string {
 // quote makes a text one word of a shell.
 func quote(text string) string { return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'" }
 
-// times are how long a job's program may run, and its job; 0: for ever. Where the partition
-// gives no more than what was booked, the program ends a little earlier: it is to have its
-// grace.
-func (s *System) times(job *batch.Job) (walltime, limit time.Duration) {
-	if job.Walltime == 0 {
-		return 0, 0
+// timeLimit is that of a job whose program may run for some time; 0: for ever. Where the cluster
+// gives no more than what was booked, the program has all of it, and its grace is Slurm's.
+func (c *cluster) timeLimit(to despatch.Queue, walltime, grace time.Duration) time.Duration {
+	if walltime == 0 {
+		return 0
 	}
-	more := job.Grace + margin
-	limit = roundUp(job.Walltime + more)
-	if most := s.longest.get(); most > 0 && limit > most && roundUp(job.Walltime) <= most {
-		return min(job.Walltime, max(most-more, most/2)), most
+	limit := roundUp(walltime + grace + margin)
+	if most := c.maxTime(to); most > 0 && roundUp(walltime) <= most {
+		return min(limit, most)
 	}
-	return job.Walltime, limit
+	return limit
 }
 
 // roundUp rounds up to minutes, in which Slurm counts.
 func roundUp(d time.Duration) time.Duration { return (d + time.Minute - 1).Truncate(time.Minute) }
 
 // arguments are those of sbatch.
-func (s *System) arguments(job *batch.Job, limit time.Duration) []string {
-	d := job.Despatch.Resources
-	args := []string{
+func (s *System) arguments(c *cluster, job *batch.Job, limit time.Duration) []string {
+	return slices.Concat([]string{
 		"--parsable", "--no-requeue", "--job-name=" + job.Name, "--chdir=" + string(job.Dir),
 		"--output=" + pattern(job.Dir.Join(logFile)), "--open-mode=append",
+	}, s.size(c, job.Despatch.Resources, job.Despatch.Attributes, limit), s.choices(job.Despatch.Queue))
+}
+
+// size are the arguments of sbatch that say what a job needs.
+func (s *System) size(c *cluster, d despatch.Capacity, attributes map[string][]string, limit time.Duration) []string {
+	args := []string{
 		"--nodes=1", "--ntasks=1", "--cpus-per-task=" + strconv.FormatInt(max(1, d.Cores), 10),
 		"--mem=" + strconv.FormatInt(max(1, d.Memory)<<10, 10) + "M",
 		"--time=" + minutes(limit),
 	}
+	if c.hasThreads() {
+		args = append(args, "--threads-per-core=1")
+	}
 	if d.GPUs > 0 {
 		amount := strconv.FormatInt(d.GPUs, 10)
-		if models := job.Despatch.Attributes[gpuModel]; len(models) > 0 {
+		if models := attributes[gpuModel]; len(models) > 0 {
 			amount = models[0] + ":" + amount
 		}
 		args = append(args, strings.ReplaceAll(s.GPUs, "{gpus}", amount))
 	}
-	return append(args, s.choices(job.Despatch.Queue)...)
+	return args
+}
+
+// queue is where a job goes: by the site's further arguments, which sbatch reads last, by the
+// policy, or by the configuration.
+func (s *System) queue(policy despatch.Queue) despatch.Queue {
+	to := policy.Or(despatch.Queue{Partition: s.Partition, Account: s.Account, QOS: s.QOS, Reservation: s.Reservation})
+	choices := map[string]*string{"--partition": &to.Partition, "--account": &to.Account, "--qos": &to.QOS, "--reservation": &to.Reservation}
+	for _, argument := range s.Arguments {
+		if option, value, is := strings.Cut(argument, "="); is && choices[option] != nil {
+			*choices[option] = value
+		}
+	}
+	return to
 }
 
 // choices are the arguments of sbatch that the policy and the configuration have.
 func (s *System) choices(policy despatch.Queue) (args []string) {
-	to := policy.Or(despatch.Queue{Partition: s.Partition, Account: s.Account, QOS: s.QOS, Reservation: s.Reservation})
+	to := s.queue(policy)
 	for _, choice := range []struct{ option, value string }{
 		{"--partition=", to.Partition}, {"--account=", to.Account}, {"--qos=", to.QOS},
 		{"--reservation=", to.Reservation}, {"--constraint=", s.Constraint},
@@ -107,35 +143,4 @@ func minutes(limit time.Duration) string {
 		return "UNLIMITED"
 	}
 	return strconv.Itoa(int(limit / time.Minute))
-}
-
-// judge says what a failure of sbatch means for a job.
-func judge(failed *commandError) error {
-	said := strings.ToLower(failed.said)
-	has := func(part string) bool { return strings.Contains(said, part) }
-	switch {
-	case slices.ContainsFunc(passing, has):
-		return fmt.Errorf("%w: %s", batch.ErrNotTaken, plain(failed.said))
-	case slices.ContainsFunc(unclear, has):
-		return failed
-	case has("batch job submission failed"), has("invalid "):
-		return fmt.Errorf("%w: %s", batch.ErrRefused, plain(failed.said))
-	}
-	return failed
-}
-
-// What sbatch says, in lower case: passing are troubles that pass, where there is surely no job.
-var (
-	passing = []string{
-		"unable to contact slurm controller", "connection refused", "submit limit", "submission limit", "temporarily unable to accept job",
-		"in state down", "unavailable state", "controller in standby mode",
-	}
-	// unclear are those after which there may be one: the answer got lost. What goes wrong on the
-	// wire bears the name of a function of Slurm's.
-	unclear = []string{"slurm_", "socket", "communication", "timed out", "connection", "not connected", "no route to host", "zero bytes", "message", "broken pipe", "network", "temporarily"}
-)
-
-// plain is what sbatch says of a job, without what is the same each time.
-func plain(said string) string {
-	return strings.TrimPrefix(said, "Batch job submission failed: ")
 }

@@ -32,7 +32,7 @@ func open(t testing.TB, c *slurmtest.Cluster, root string, change func(*Options)
 	t.Helper()
 	self, err := os.Executable()
 	require.NoError(t, err)
-	o := Options{Program: self, Root: root, Storage: 100, Config: c.Config, Logger: slog.New(slog.DiscardHandler)}
+	o := Options{Program: self, Root: root, Storage: 100, Config: c.Config, CallsPerMinute: 60_000, Logger: slog.New(slog.DiscardHandler)}
 	if change != nil {
 		change(&o)
 	}

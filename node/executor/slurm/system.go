@@ -11,31 +11,32 @@ import (
 	"path/filepath"
 	"slices"
 	"sync/atomic"
-	"time"
+
+	"golang.org/x/time/rate"
 
 	"starling/api/despatch"
 	"starling/node/executor/batch"
 	"starling/node/executor/container"
 )
 
-// System is a batch.System, a batch.Watcher, a batch.Extender and a batch.Connecter.
+// System runs jobs with Slurm's commands.
 type System struct {
 	Options
 	environment []string // of Slurm's commands
-	longest     longest
+	// calls limits all commands, and estimates the part of them that users cause by asking.
+	calls, estimates *rate.Limiter
+	last             atomic.Pointer[cluster] // nil before the first survey
+	listings         batcher[[]listed]
+	listed           atomic.Int64 // when the last listing began, in Unix nanoseconds
+	kills, signals   batcher[string]
 }
-
-// longest is the most time that a job may have in the partition, as Slurm has said last; 0:
-// any.
-type longest struct{ nanoseconds atomic.Int64 }
-
-func (l *longest) get() time.Duration  { return time.Duration(l.nanoseconds.Load()) }
-func (l *longest) set(d time.Duration) { l.nanoseconds.Store(int64(d)) }
 
 var (
 	_ batch.Connecter = (*System)(nil)
 	_ batch.Watcher   = (*System)(nil)
 	_ batch.Extender  = (*System)(nil)
+	_ batch.Limited   = (*System)(nil)
+	_ batch.Estimator = (*System)(nil)
 )
 
 // New doesn't ask Slurm anything yet.
@@ -49,7 +50,8 @@ func New(o Options) (*System, error) {
 	if _, err := os.Stat(o.Program); err != nil {
 		return nil, fmt.Errorf("find starling for Slurm's machines: %w", err)
 	}
-	return &System{Options: o, environment: environment(o.Config)}, nil
+	o.CallsPerMinute = cmp.Or(o.CallsPerMinute, DefaultCallsPerMinute)
+	return &System{Options: o, environment: environment(o.Config), calls: newLimiter(o.CallsPerMinute), estimates: newLimiter(o.CallsPerMinute / 2)}, nil
 }
 
 // MayRunAsOtherUser implements batch.Impersonator: an image may name a user.

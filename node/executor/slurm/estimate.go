@@ -1,0 +1,149 @@
+//go:build linux
+
+package slurm
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"starling/api/despatch"
+	"starling/node/executor"
+	"starling/node/executor/batch"
+)
+
+// Estimate implements batch.Estimator, with sbatch --test-only.
+func (s *System) Estimate(ctx context.Context, shape despatch.Shape) despatch.Estimate {
+	c, to := s.last.Load(), s.queue(shape.Queue)
+	if c == nil || len(c.machines) == 0 {
+		return despatch.Estimate{}
+	}
+	walltime := time.Duration(shape.WalltimeSeconds * float64(time.Second))
+	// Unless the site enforces limits at submission, sbatch gives a start to jobs that will never run.
+	admitting, refusal := c.admitting(to, shape.Resources, walltime)
+	if refusal != "" {
+		return despatch.Estimate{Refusal: refusal}
+	}
+	limit := c.timeLimit(to, walltime, cmp.Or(s.Process.Grace, executor.DefaultGrace))
+	args := slices.Concat([]string{"--test-only", "--output=/dev/null"}, s.size(c, shape.Resources, shape.Attributes, limit), s.choices(shape.Queue))
+	if to.Partition != "" && len(admitting) > 0 {
+		args = append(args, "--partition="+strings.Join(admitting, ","))
+	}
+	start, err := s.firstStart(ctx, c, args, shape.NotBefore)
+	if tooLong(err) { // as Submit would
+		start, err = s.firstStart(ctx, c, append(args, "--time="+minutes(roundUp(walltime))), shape.NotBefore)
+	}
+	switch now := time.Now(); {
+	case unavailable(err) && slices.ContainsFunc(c.away, func(m machine) bool { return holds(m.total(), shape.Resources) }):
+		return despatch.Estimate{} // the job would wait for that machine
+	case errors.Is(err, batch.ErrRefused):
+		return despatch.Estimate{Refusal: strings.TrimPrefix(err.Error(), batch.ErrRefused.Error()+": ")}
+	case err != nil || s.promises(c):
+		return despatch.Estimate{}
+	case shape.NotBefore.IsZero() && c.onlyBlockedAhead(shape.Resources, now, limit):
+		return despatch.Estimate{Start: now}
+	case start.After(later(now, shape.NotBefore).Add(time.Minute)):
+		return despatch.Estimate{Start: start.Add(c.arrayDelay())}
+	}
+	return despatch.Estimate{Start: start}
+}
+
+// admitting lists the partitions whose limits admit a job. If there is none, it says why not.
+func (c *cluster) admitting(to despatch.Queue, size despatch.Capacity, walltime time.Duration) (names []string, refusal string) {
+	if !slices.ContainsFunc(c.machines, func(m machine) bool { return m.cpusPerCore != c.machines[0].cpusPerCore }) {
+		size.Cores *= c.machines[0].cpusPerCore
+	}
+	for _, p := range c.partitionsOf(to) {
+		if why := c.accounts.limitsIn(p, to).exceeded(size, walltime); why != "" {
+			refusal = why + " in the partition " + p.name
+			continue
+		}
+		names = append(names, p.name)
+	}
+	if len(names) > 0 {
+		return names, ""
+	}
+	return nil, refusal
+}
+
+// maxTests bounds the calls for one estimate.
+const maxTests = 3
+
+// firstStart asks when a job would start. Where a reservation of others has the only machines
+// that are large enough, Slurm says that there are none, so it is asked again for the time after.
+func (s *System) firstStart(ctx context.Context, c *cluster, args []string, from time.Time) (start time.Time, err error) {
+	begins := []time.Time{from}
+	for _, r := range c.others {
+		if r.end.After(later(from, time.Now())) {
+			begins = append(begins, r.end)
+		}
+	}
+	if slices.SortFunc(begins, time.Time.Compare); len(begins) > maxTests {
+		begins = append(begins[:maxTests-1], begins[len(begins)-1])
+	}
+	for _, begin := range begins {
+		if start, err = s.test(ctx, args, begin); !unavailable(err) {
+			break
+		}
+	}
+	return start, err
+}
+
+// unavailable reports whether Slurm has found no machine for a job.
+func unavailable(err error) bool {
+	return err != nil && strings.Contains(err.Error(), "node configuration is not available")
+}
+
+var willStart = regexp.MustCompile(`to start at (\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)`)
+
+// test runs sbatch --test-only.
+func (s *System) test(ctx context.Context, args []string, begin time.Time) (time.Time, error) {
+	if !s.estimates.Allow() {
+		return time.Time{}, errors.New("too many estimates")
+	}
+	if err := s.calls.Wait(ctx); err != nil {
+		return time.Time{}, err
+	}
+	if !begin.IsZero() {
+		args = append(slices.Clone(args), "--begin="+begin.UTC().Format(timeLayout))
+	}
+	_, said, err := s.exec(ctx, "#!/bin/sh\n", "sbatch", args...)
+	var failed *commandError
+	if errors.As(err, &failed) {
+		return time.Time{}, judge(failed)
+	}
+	found := willStart.FindStringSubmatch(said)
+	if found == nil {
+		return time.Time{}, errors.New("sbatch names no start")
+	}
+	return instant(found[1]), nil
+}
+
+// arrayDelay is how long the runs of others' arrays take that Slurm's estimate leaves out: it
+// counts an array as one job.
+func (c *cluster) arrayDelay() time.Duration {
+	var cores int64
+	for _, m := range c.machines {
+		cores += m.size.Cores
+	}
+	all, first := c.arrayWork()
+	return time.Duration(min((all-first)/float64(max(1, cores)), farthest.Seconds())) * time.Second
+}
+
+// onlyBlockedAhead reports whether a job can start now although others wait. Slurm's estimate
+// counts also those that wait for something else than machines, and would put it hours later.
+func (c *cluster) onlyBlockedAhead(size despatch.Capacity, now time.Time, limit time.Duration) bool {
+	if !slices.ContainsFunc(c.uses, c.ahead) || slices.ContainsFunc(c.uses, func(u use) bool { return u.pending && !u.blocked && (c.own[u.job] || c.ahead(u)) }) {
+		return false
+	}
+	if c.reservation.name != "" || slices.ContainsFunc(c.others, func(r reservation) bool { return r.start.Before(now.Add(limit)) }) {
+		return false
+	}
+	return slices.ContainsFunc(c.machines, func(m machine) bool {
+		return holds(within(add(m.size, minus(m.taken)), m.total()), size) && (!c.exclusive || m.taken.Cores == 0)
+	})
+}
