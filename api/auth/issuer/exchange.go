@@ -33,12 +33,12 @@ func (s *Server) byExchange(c Client, form url.Values) (*tokenAnswer, error) {
 	grant := shown.grant()
 	scope := words(form.Get("scope"))
 	if len(scope) == 0 {
-		scope = without(grant.Scope, scopeOffline)
+		scope = without(without(grant.Scope, scopeOffline), scopeOpenID)
 	}
 	if err := within(grant.Scope, scope); err != nil {
 		return nil, err
 	}
-	grant.Client, grant.Scope = c.ID, without(scope, scopeOpenID)
+	grant.Client, grant.Scope = c.ID, scope
 	if audience := audienceOf(form); len(audience) > 0 {
 		grant.Audience = audience
 	}
@@ -50,7 +50,7 @@ func (s *Server) byExchange(c Client, form url.Values) (*tokenAnswer, error) {
 	if err != nil {
 		return nil, err
 	}
-	answer.IssuedType = tokenAccess
+	answer.IssuedType, answer.ID = tokenAccess, "" // Rucio wants openid in the scope, and nobody an ID token
 	return answer, nil
 }
 

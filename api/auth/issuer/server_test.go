@@ -207,6 +207,16 @@ func TestAnExchangedTokenIsForAnotherAudienceAndNarrower(t *testing.T) {
 	assert.Equal(t, jwt.ClaimStrings{"b"}, w.claims(got.Access).Audience)
 }
 
+// Rucio refuses a token without it.
+func TestAnExchangedTokenHasOpenidIfThatIsAskedFor(t *testing.T) {
+	w := newWorld(t)
+	shown := w.login("alice", "", "scope", "openid profile").Access
+	got := w.postAs("kth", secret, "/token", "grant_type", grantExchange, "subject_token", shown, "subject_token_type", tokenAccess,
+		"audience", "rucio", "scope", "openid profile")
+	require.Equal(t, 200, got.status, got.body)
+	assert.Equal(t, "openid profile", w.claims(got.Access).Scope)
+}
+
 func TestTheAdministratorHasATokenForAnyName(t *testing.T) {
 	w := newWorld(t)
 	admin, err := ReadSecret(filepath.Join(w.dir, SecretFile))
