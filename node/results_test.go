@@ -24,8 +24,6 @@ import (
 	"starling/accounting"
 	"starling/api/despatch"
 	"starling/api/ivoa"
-	"starling/federation/catalogue/rucio"
-	"starling/federation/catalogue/ruciotest"
 	"starling/federation/catalogue/s3/s3test"
 	"starling/federation/digest"
 	"starling/federation/fanout"
@@ -441,30 +439,6 @@ func TestResultsAreSentAgain(t *testing.T) {
 	assert.Equal(t, 1, charged)
 	assert.Empty(t, held)
 	w.audit()
-}
-
-// Files that go to Rucio lie at the site's storage element, and are registered, also as parts of a
-// dataset.
-func TestResultsAreRegisteredWithRucio(t *testing.T) {
-	lake := ruciotest.New()
-	at := httptest.NewServer(lake)
-	t.Cleanup(at.Close)
-	lake.Add(ruciotest.Element{Name: "CAM", URL: ruciotest.URL(at.URL, "CAM")})
-	client := rucio.New(rucio.Options{URL: at.URL, HTTP: at.Client(), Now: time.Now, Schemes: []string{"http"}})
-	w := newSender(t, func(o *site.Options) {
-		o.Rucio = []site.RucioTarget{{URL: at.URL, Host: "127.0.0.1", Element: "CAM", Upload: client.Upload}}
-	})
-	s := w.accepted(alice, request(1, writing(ivoa.WriteOnly,
-		&ivoa.RucioDataResource{Component: ivoa.Component{Kind: ivoa.KindRucioData}, Rucio: &ivoa.Rucio{Scope: "testing", Object: "run7", Type: ivoa.ObjectDataset}},
-		&ivoa.RucioDataResource{Component: ivoa.Component{Kind: ivoa.KindRucioData}, Rucio: &ivoa.Rucio{Scope: "testing", Object: "fits/a.csv"}})))
-	w.writes(w.takeWork(), "out/a.csv", "out/b.csv")
-	w.until(s, ivoa.SessionCompleted)
-	for _, name := range []string{"fits/a.csv", "run7/a.csv", "run7/b.csv"} {
-		file, known := lake.File(ruciotest.ID{Scope: "testing", Name: name})
-		assert.True(t, known, name)
-		assert.EqualValues(t, len("out/a.csv"), file.Bytes, name)
-	}
-	assert.Len(t, lake.Members(ruciotest.ID{Scope: "testing", Name: "run7"}), 2)
 }
 
 // A bucket to which everybody may write needs no store of the site's.

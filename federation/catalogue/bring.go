@@ -17,6 +17,19 @@ func (f *Finder) BringerCalled(name string) (by Named, found bool) {
 	return f.bringer(func(c Named) bool { return c.Name == name })
 }
 
+// Services are the URLs of the catalogues that may know any of the data. A nil Finder has none.
+func (f *Finder) Services(data []ivoa.DataResource) (urls []string) {
+	if f == nil {
+		return nil
+	}
+	for _, c := range f.Catalogues {
+		if slices.ContainsFunc(data, c.Knows) {
+			urls = append(urls, c.URL)
+		}
+	}
+	return urls
+}
+
 func (f *Finder) bringer(is func(Named) bool) (by Named, found bool) {
 	if f == nil {
 		return by, false

@@ -40,6 +40,20 @@ type unknown string
 func (u unknown) Error() string       { return string(u) }
 func (u unknown) Is(other error) bool { return other == ErrUnknown }
 
+// ErrIncomplete says that data exist, but some of their files can't be had. It is an ErrUnknown, and no
+// other catalogue is believed after it: that one might list just the files that are left.
+var ErrIncomplete = errors.New("some of the files have no available replica")
+
+// Incomplete is an ErrIncomplete that names what is missing.
+func Incomplete(format string, values ...any) error {
+	return incomplete(fmt.Sprintf(format, values...))
+}
+
+type incomplete string
+
+func (i incomplete) Error() string       { return string(i) }
+func (i incomplete) Is(other error) bool { return other == ErrIncomplete || other == ErrUnknown }
+
 // Tokens gets the token with which a service is asked on behalf of a user, by the URL of the
 // service. It is empty where the service wants none.
 type Tokens func(ctx context.Context, service string) (identity.Secret, error)

@@ -118,6 +118,9 @@ func (f *Finder) Find(ctx context.Context, who string, d ivoa.DataResource, as T
 			this.Pending = late && said.Running < maxRefresh // a dataset may have grown since
 			return this
 		}
+		if errors.Is(said.Err, ErrIncomplete) {
+			return this
+		}
 		this.Pending = late || errors.Is(said.Err, answers.ErrBusy)
 		// One that hasn't answered may know what another doesn't.
 		if worst.Err == nil || worst.Final() && !this.Final() || this.Pending && !worst.Pending {

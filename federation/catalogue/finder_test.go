@@ -71,6 +71,14 @@ func inTime(t *testing.T, test func(t *testing.T, f *Finder), catalogues ...*slo
 	})
 }
 
+func TestNoCatalogueIsBelievedAfterOneThatMissesFiles(t *testing.T) {
+	inTime(t, func(t *testing.T, f *Finder) {
+		found := f.Find(t.Context(), "ada", object("a"), nil)
+		assert.True(t, found.Final())
+		require.ErrorContains(t, found.Err, "b is lost")
+	}, &slow{err: Incomplete("b is lost")}, &slow{files: filesOf(1)})
+}
+
 func TestACatalogueThatIsLateHoldsUpNobodyAndAnswersForTheNextQuestion(t *testing.T) {
 	c := &slow{takes: 5 * time.Second, files: filesOf(1)}
 	inTime(t, func(t *testing.T, f *Finder) {

@@ -18,12 +18,14 @@ func (o Options) follow(r *http.Request, via []*http.Request) error {
 	case from.URL.Scheme == "https" && r.URL.Scheme != "https":
 		return &Refusal{Host: from.URL.Host, Why: "redirects from https to " + quoted(r.URL.Scheme) + ", where everybody on the way can read and change it"}
 	case via[0].Method == http.MethodPut && r.Method == http.MethodPut: // a file, for whoever keeps it there
-	case (r.Method == "MKCOL" || r.Method == "PROPFIND") && r.Method == via[0].Method: // and its directory
+	case (r.Method == "MKCOL" || r.Method == "PROPFIND" || r.Method == http.MethodDelete) && r.Method == via[0].Method: // its directory, and its removal
 	case via[0].Method != http.MethodGet && via[0].Method != http.MethodHead:
 		return &Refusal{Host: from.URL.Host, Why: "redirects a " + via[0].Method + ", whose body is for nobody else"}
 	}
 	// net/http leaves the version out, and without one it doesn't wait for "100 Continue".
 	r.Proto, r.ProtoMajor, r.ProtoMinor = from.Proto, from.ProtoMajor, from.ProtoMinor
+	// It also forgets that the connection is not to be reused, and the next server may be a redirector too.
+	r.Close = from.Close
 	// net/http says where it comes from, with the signature that a URL may carry.
 	r.Header.Del("Referer")
 	for _, earlier := range via {

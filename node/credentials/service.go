@@ -27,6 +27,16 @@ func (k *Keeper) ServiceNeeds(services []string) (needs []Need) {
 	return needs
 }
 
+// Protects reports whether the server of a location wants tokens. A nil Keeper knows none that does.
+func (k *Keeper) Protects(location string) bool {
+	return k != nil && sourceOf(k.Sources, location) != nil
+}
+
+// CanWrite reports whether tokens are got to write to a location.
+func (k *Keeper) CanWrite(location string) bool {
+	return k != nil && sourceOf(k.Targets, location) != nil
+}
+
 // ForService returns the token that a service wants to see; zero: none.
 func (t Tokens) ForService(service string) identity.Secret {
 	if source := sourceOf(t.sources, service); source != nil {

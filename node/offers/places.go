@@ -18,21 +18,29 @@ import (
 	"starling/node/filestore"
 	"starling/node/problem"
 	"starling/node/request"
+	"starling/node/site"
 )
 
 // needPlaces objects to results that can't be sent where the request wants them.
 func (q *Inquiry) needPlaces(ctx context.Context, caller identity.Caller) {
 	remote := map[ivoa.Stored]request.Sending{} // the first result for each store of another node
+	var forRucio []request.Sending
 	for _, sending := range request.Sendings(q.Request) {
 		if err := q.svc.takes(caller, sending.Location); err != nil {
 			q.objectTo(sending, err.Error())
 			continue
+		}
+		if _, is := site.ParseRucio(sending.Location); is {
+			forRucio = append(forRucio, sending)
 		}
 		at, stored, _ := ivoa.ParseStored(sending.Location)
 		store := ivoa.Stored{Node: at.Node, Store: at.Store}
 		if _, seen := remote[store]; !seen && stored && identity.NodeName(at.Node) != q.svc.Name && at.Store != ivoa.StoreHome {
 			remote[store] = sending
 		}
+	}
+	if len(forRucio) > 0 && len(q.Objections) == 0 {
+		q.checkRucio(ctx, caller, forRucio)
 	}
 	if len(remote) > 0 && q.svc.AsksOthers(caller) && !q.Hopeless { // a node that asks this one has done it
 		q.checkRemoteStores(ctx, caller, remote)
@@ -41,6 +49,11 @@ func (q *Inquiry) needPlaces(ctx context.Context, caller identity.Caller) {
 
 func (q *Inquiry) objectTo(sending request.Sending, reason string) {
 	q.Hopeless = true
+	q.objectHere(sending, reason)
+}
+
+// objectHere is objectTo for a reason that other sites may not have.
+func (q *Inquiry) objectHere(sending request.Sending, reason string) {
 	q.Objections = append(q.Objections, ivoa.NewMessage(q.svc.Now().Time(), ivoa.LevelError, ivoa.MessageInvalidValue, "{place}: {reason}",
 		"path", sending.At, "place", sending.Called, "reason", reason))
 }
@@ -105,9 +118,12 @@ func (svc *Service) named(caller identity.Caller, location string) error {
 		}
 		return nil
 	}
-	if scheme == request.SchemeRucio {
-		if svc.RucioAt(u.Host) == nil {
+	if at, is := site.ParseRucio(location); is {
+		if svc.RucioAt(at.Host) == nil {
 			return fmt.Errorf("%s sends nothing to Rucio at %q: its operator can name a storage element for that (catalogues, bringTo)", svc.Name, u.Host)
+		}
+		if at.Scope == "" {
+			return errors.New("it names no scope: write rucio://HOST/SCOPE/NAME")
 		}
 		return nil
 	}

@@ -8,6 +8,7 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/federation/catalogue"
+	"starling/federation/catalogue/rucio"
 	"starling/node/store"
 	"starling/scheduling"
 	"starling/scheduling/transfer"
@@ -77,7 +78,11 @@ func (r *reader) stageBrought(i int, d ivoa.DataResource, b brought) {
 	for _, e := range r.elements {
 		if e.Name == b.by.BringTo && e.URL != "" {
 			scheme, _, _ = strings.Cut(e.URL, "://")
-			s.Within = URLBelow(e.URL, namespaceOf(d))
+			directory := namespaceOf(d)
+			if _, is := b.by.Catalogue.(*rucio.Client); is {
+				directory = rucio.ScopeDirectory(directory)
+			}
+			s.Within = URLBelow(e.URL, directory)
 		}
 	}
 	kind := d.Base().Kind

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 
+	"starling/federation/catalogue/rucio"
 	"starling/federation/text"
 	"starling/node/data/tree"
 	"starling/node/store"
@@ -73,6 +74,9 @@ func (b *batcher) fits(it *item) bool {
 		return true
 	}
 	first := b.batch[0]
+	if first.forRucio() || it.forRucio() {
+		return it.rucio == first.rucio && len(b.batch) < rucio.MaxBatch && b.bytes+it.Size <= maxRucioBytes
+	}
 	if !first.archived() {
 		return !it.archived() && len(b.batch) < maxRequests
 	}
@@ -89,7 +93,11 @@ func (b *batcher) flush(ctx context.Context) error {
 	if items[0].archived() {
 		return b.sendTogether(ctx, items)
 	}
-	if err := b.sendEach(ctx, items); err != nil {
+	send := b.sendEach
+	if items[0].forRucio() {
+		send = b.sendToRucio
+	}
+	if err := send(ctx, items); err != nil {
 		return err
 	}
 	return b.note(items)

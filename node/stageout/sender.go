@@ -15,6 +15,7 @@ import (
 	"starling/node/data/tree"
 	"starling/node/problem"
 	"starling/node/request"
+	"starling/node/site"
 	"starling/node/store"
 )
 
@@ -27,11 +28,13 @@ type sender struct {
 	tokens  tokens
 	buckets buckets
 	web     web
+	// datasets are those in Rucio that were made in this round.
+	datasets map[site.RucioGroup]bool
 }
 
 func (svc *Service) senderFor(s *store.Session, results *results) *sender {
 	return &sender{
-		Service: svc, session: s, results: results, targets: map[storeName]*target{},
+		Service: svc, session: s, results: results, targets: map[storeName]*target{}, datasets: map[site.RucioGroup]bool{},
 		tokens: tokens{svc: svc, session: s}, web: web{client: svc.client},
 	}
 }
@@ -43,6 +46,8 @@ type item struct {
 	// target is the store to which it is sent, at this path and within this directory; nil: a URL.
 	target    *target
 	path, dir string
+	// rucio is where in Rucio it is registered, with the path as its name; zero: nowhere.
+	rucio site.RucioGroup
 	// err is why it wasn't sent, and wouldn't be at another try.
 	err error
 }
@@ -58,6 +63,9 @@ const errNoDirectories = unheld("an empty directory")
 func (s *sender) prepare(ctx context.Context, p Parcel, place int) (*item, error) {
 	it := &item{Parcel: p, place: place}
 	err := s.aim(ctx, it)
+	if err == nil {
+		err = s.aimAtRucio(it)
+	}
 	switch {
 	case err != nil:
 	case it.Kind == tree.Omitted:
@@ -144,8 +152,6 @@ func (s *sender) deliver(ctx context.Context, it *item) error {
 		return s.toBucket(ctx, it.Location, f)
 	case scheme == request.SchemeVOSpace:
 		return s.toSpace(ctx, it.Location, f)
-	case scheme == request.SchemeRucio:
-		return s.toRucio(ctx, it.Location, f)
 	}
 	token, err := s.tokens.to(ctx, it.Location)
 	if err != nil {

@@ -1,6 +1,8 @@
 package stageout
 
 import (
+	"cmp"
+	"context"
 	"crypto/md5"
 	"encoding/base64"
 	"encoding/hex"
@@ -20,11 +22,26 @@ func (b *body) sums() func() sums {
 	adler, md := adler32.New(), md5.New()
 	b.also = io.MultiWriter(adler, md)
 	return func() sums {
-		if b.read != b.Size { // it was opened again, for a redirect
+		if b.read != b.Size { // the server has answered early
 			return sums{"sha-256": fromHex(b.SHA256)}
 		}
 		return sums{"sha-256": b.sum.Sum(nil), "md5": md.Sum(nil), "adler32": adler.Sum(nil)}
 	}
+}
+
+// checksums reads a file for its checksums.
+func (s source) checksums(ctx context.Context) (sums, error) {
+	content, err := s.body(nil)
+	if err != nil {
+		return nil, err
+	}
+	defer content.Close()
+	defer context.AfterFunc(ctx, func() { _ = content.Close() })()
+	all := content.sums()
+	if _, err := io.Copy(io.Discard, content); err != nil {
+		return nil, cmp.Or(ctx.Err(), err)
+	}
+	return all(), nil
 }
 
 func fromHex(text string) []byte {

@@ -39,6 +39,10 @@ type web struct {
 	// ignoring has the hosts that ignore "Expect: 100-continue": waiting for them would cost a
 	// second for each small file. refusing has those that answer it with 417.
 	ignoring, refusing sync.Map
+	// direct has the hosts that have taken a file themselves. Any other may be a redirector, and gets a
+	// connection for each request. XRootD's says keep-alive and hangs up, and on a connection that is
+	// kept alive net/http sends the body even after a 307 in the place of "100 Continue".
+	direct sync.Map
 	// making lets one MKCOL run at a time: servers refuse the loser of a race in many ways.
 	making sync.Mutex
 }
@@ -46,9 +50,15 @@ type web struct {
 // put sends a file to a URL, and looks whether it is there. Errors name its host alone: the rest may
 // be a secret.
 func (w *web) put(ctx context.Context, location string, f source, token identity.Secret) error {
+	_, err := w.store(ctx, location, f, token)
+	return err
+}
+
+// store is put, and returns the checksums of what was sent.
+func (w *web) store(ctx context.Context, location string, f source, token identity.Secret) (sums, error) {
 	to, err := url.Parse(location)
 	if err != nil {
-		return errNoURL
+		return nil, errNoURL
 	}
 	answer, sent, err := w.upload(ctx, to, f, token)
 	if err == nil && answer.StatusCode == http.StatusExpectationFailed {
@@ -60,18 +70,18 @@ func (w *web) put(ctx context.Context, location string, f source, token identity
 			answer, sent, err = w.upload(ctx, to, f, token)
 		case answer.StatusCode != http.StatusConflict: // it may be no WebDAV server: its first answer stands
 		case passing(made):
-			return made
+			return nil, made
 		default:
-			return problem.New(problem.CodeForbidden, "%s answers %s, and its directory can't be made: %s", to.Host, status(answer.StatusCode), reasonOf(made))
+			return nil, problem.New(problem.CodeForbidden, "%s answers %s, and its directory can't be made: %s", to.Host, status(answer.StatusCode), reasonOf(made))
 		}
 	}
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if err := judge(to.Host, answer, time.Now()); err != nil || to.RawQuery != "" || sent.confirmed(answer.Header) {
-		return err // a URL with a signature lets nobody look
+		return sent, err // a URL with a signature lets nobody look
 	}
-	return w.look(ctx, location, f, token, sent)
+	return sent, w.look(ctx, location, f, token, sent)
 }
 
 var errNoURL = problem.New(problem.CodeInvalid, "the location of a result is no URL")
@@ -95,7 +105,14 @@ func (w *web) upload(ctx context.Context, to *url.URL, f source, token identity.
 		_ = content.Close()
 	} else {
 		r.Body, r.ContentLength = content, f.Size
-		r.GetBody = func() (io.ReadCloser, error) { return f.body(stop) } // for a redirect
+		r.GetBody = func() (io.ReadCloser, error) { // for a redirect
+			again, err := f.body(stop)
+			if err != nil {
+				return nil, err
+			}
+			sent = again.sums()
+			return again, nil
+		}
 	}
 	_, ignores := w.ignoring.Load(to.Host)
 	_, refuses := w.refusing.Load(to.Host)
@@ -114,11 +131,14 @@ func (w *web) upload(ctx context.Context, to *url.URL, f source, token identity.
 	if answer.StatusCode == http.StatusExpectationFailed {
 		w.refusing.Store(to.Host, true)
 	}
-	if expect && succeeded(answer) && !continued.Load() {
-		w.ignoring.Store(to.Host, true)
-	}
 	if !succeeded(answer) { // the content may still be being read
 		return answer, nil, nil
+	}
+	if redirected := answer.Request.Response != nil; !redirected {
+		w.direct.Store(to.Host, true)
+		if expect && !continued.Load() {
+			w.ignoring.Store(to.Host, true)
+		}
 	}
 	return answer, sent(), nil
 }
@@ -126,6 +146,8 @@ func (w *web) upload(ctx context.Context, to *url.URL, f source, token identity.
 // do makes a request, and returns its answer without the body.
 func (w *web) do(r *http.Request, token identity.Secret) (*http.Response, error) {
 	authorise(r, token)
+	_, direct := w.direct.Load(r.URL.Host)
+	r.Close = !direct
 	answer, err := w.client.Do(r)
 	if err != nil {
 		return nil, unsent(r.Context(), r.URL.Host, err)
@@ -148,30 +170,52 @@ func authorise(r *http.Request, token identity.Secret) {
 
 // look asks a server what it has kept. Not all tell: some take files that nobody can read there.
 func (w *web) look(ctx context.Context, location string, f source, token identity.Secret, sent sums) error {
-	ctx, cancel := context.WithTimeout(ctx, stall)
-	defer cancel()
-	r, err := http.NewRequestWithContext(ctx, http.MethodHead, location, nil)
+	answer, err := w.head(ctx, location, token)
 	if err != nil {
 		return nil
 	}
-	authorise(r, token)
-	r.Header.Set("Want-Repr-Digest", "sha-256=9, md5=1")
-	r.Header.Set("Want-Digest", "adler32,md5;q=0.5")
-	answer, err := w.client.Do(r)
-	if err != nil {
-		return nil
-	}
-	defer answer.Body.Close()
 	isFile := answer.Header.Get("Last-Modified") != "" || answer.Header.Get("ETag") != "" // and no page about what was sent
 	switch {
 	case answer.StatusCode != http.StatusOK:
 		return nil
 	case isFile && answer.Header.Get("Content-Encoding") == "" && answer.ContentLength >= 0 && answer.ContentLength != f.Size:
-		return &damaged{fmt.Sprintf("%s has taken %d bytes, and kept %d", r.URL.Host, f.Size, answer.ContentLength)}
+		return &damaged{fmt.Sprintf("%s has taken %d bytes, and kept %d", hostOf(location), f.Size, answer.ContentLength)}
 	case sent.contradicted(answer.Header) != "":
-		return &damaged{fmt.Sprintf("%s has kept something else than was sent: its %s checksum differs", r.URL.Host, sent.contradicted(answer.Header))}
+		return &damaged{fmt.Sprintf("%s has kept something else than was sent: its %s checksum differs", hostOf(location), sent.contradicted(answer.Header))}
 	}
 	return nil
+}
+
+// has reports whether a server says that it has a file with these checksums.
+func (w *web) has(ctx context.Context, location string, token identity.Secret, file sums) bool {
+	answer, err := w.head(ctx, location, token)
+	return err == nil && answer.StatusCode == http.StatusOK && file.confirmed(answer.Header)
+}
+
+// head asks a server for the size and the checksums of a file.
+func (w *web) head(ctx context.Context, location string, token identity.Secret) (*http.Response, error) {
+	ctx, cancel := context.WithTimeout(ctx, stall)
+	defer cancel()
+	r, err := http.NewRequestWithContext(ctx, http.MethodHead, location, nil)
+	if err != nil {
+		return nil, errNoURL
+	}
+	r.Header.Set("Want-Repr-Digest", "sha-256=9, md5=1")
+	r.Header.Set("Want-Digest", "adler32,md5;q=0.5")
+	return w.do(r, token)
+}
+
+// remove deletes a file, if it is there.
+func (w *web) remove(ctx context.Context, location string, token identity.Secret) error {
+	file, err := url.Parse(location)
+	if err != nil {
+		return errNoURL
+	}
+	answer, err := w.ask(ctx, http.MethodDelete, file, token)
+	if err != nil || answer.StatusCode == http.StatusNotFound {
+		return err
+	}
+	return judge(file.Host, answer, time.Now())
 }
 
 // unsent says why there was no answer.

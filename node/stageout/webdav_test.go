@@ -1,6 +1,7 @@
 package stageout
 
 import (
+	"encoding/hex"
 	"io"
 	"io/fs"
 	"log"
@@ -12,6 +13,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -101,6 +103,34 @@ func TestARefusedFileIsNotRead(t *testing.T) {
 	f.open = func(tree.Entry) (io.ReadSeekCloser, error) { return readSeekCloser{content}, nil }
 	require.ErrorContains(t, webFor(t, server).put(t.Context(), server.URL+"/a", f, identity.Secret{}), "401")
 	assert.Equal(t, 3, content.Len())
+}
+
+// XRootD's redirector says that it keeps the connection, and hangs up: a body that is sent there breaks the upload.
+func TestARedirectorThatSaysKeepAliveGetsNoBody(t *testing.T) {
+	received := make(chan int64, 2)
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/there" || r.Method != http.MethodPut {
+			_, _ = io.Copy(io.Discard, r.Body)
+			return
+		}
+		conn, rest, err := http.NewResponseController(w).Hijack()
+		if !assert.NoError(t, err) {
+			return
+		}
+		defer conn.Close()
+		_, _ = io.WriteString(conn, "HTTP/1.1 307 Temporary Redirect\r\nConnection: Keep-Alive\r\nContent-Length: 0\r\nLocation: /there\r\n\r\n")
+		n, _ := io.CopyN(io.Discard, rest, 1)
+		received <- n
+	}))
+	w := webFor(t, server)
+	w.client = &http.Client{Transport: &http.Transport{ExpectContinueTimeout: time.Minute}, CheckRedirect: w.client.CheckRedirect} // a busy machine answers late
+	t.Cleanup(w.client.CloseIdleConnections)
+	for range 2 {
+		sent, err := w.store(t.Context(), server.URL+"/a", sourceOf("one", "one"), identity.Secret{})
+		require.NoError(t, err)
+		assert.Zero(t, <-received)
+		assert.Equal(t, "02910143", hex.EncodeToString(sent["adler32"]))
+	}
 }
 
 func TestAServerThatRefusesToExpectGetsTheFileAtOnce(t *testing.T) {

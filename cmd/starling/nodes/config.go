@@ -38,6 +38,7 @@ type checked struct {
 	URL      string   `json:"url,omitempty"`
 	Data     string   `json:"data,omitempty"`
 	Problems []string `json:"problems,omitempty"`
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 func newConfigCheck(a *cli.App) *cobra.Command {
@@ -49,7 +50,8 @@ func newConfigCheck(a *cli.App) *cobra.Command {
 		Long: `Check whether a node would start with a configuration file and the environment
 variables. The exit status is 1 if it wouldn't. Run this as the user of the node:
 it also reads the files that the configuration names. With --executor, the file is
-one of starling executor, which needs less.`,
+one of starling executor, which needs less. Warnings say what won't work at a
+node that does start.`,
 		Example: `  sudo -u starling starling config check -f /etc/starling/starling.yaml`,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -58,8 +60,12 @@ one of starling executor, which needs less.`,
 			if err == nil && !executor {
 				err = daemon.Check(daemon.Options{Config: c, Log: slog.New(slog.DiscardHandler), Now: a.Now})
 			}
+			var warnings []string
+			if err == nil && !executor {
+				warnings = c.Warnings()
+			}
 			if a.ForPrograms() {
-				answer := checked{Valid: err == nil}
+				answer := checked{Valid: err == nil, Warnings: warnings}
 				if !executor {
 					answer.Node, answer.URL, answer.Data = c.Name, c.URL, c.Data
 				}
@@ -74,6 +80,9 @@ one of starling executor, which needs less.`,
 			if executor {
 				cli.Say(a.Out, "the configuration is valid for an executor; its flags say which node it works for (--node), and where its data are (--data)")
 				return nil
+			}
+			for _, warning := range warnings {
+				cli.Say(a.Err, "warning: %s", warning)
 			}
 			cli.Say(a.Out, "the configuration is valid: node %s at %s, data in %s", c.Name, c.URL, c.Data)
 			return nil

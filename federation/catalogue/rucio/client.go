@@ -1,8 +1,6 @@
 package rucio
 
 import (
-	"cmp"
-	"encoding/json"
 	"net/http"
 	"net/url"
 	"strings"
@@ -55,15 +53,6 @@ func New(o Options) *Client {
 		Sign:   func(r *http.Request, token identity.Secret) { r.Header.Set("X-Rucio-Auth-Token", token.Reveal()) },
 		Reason: reason,
 	}}
-}
-
-// reason reads Rucio's errors.
-func reason(answer []byte) (kind, why string) {
-	var told struct{ ExceptionClass, ExceptionMessage string }
-	if json.Unmarshal(answer, &told) != nil {
-		return "", ""
-	}
-	return told.ExceptionClass, cmp.Or(told.ExceptionMessage, told.ExceptionClass)
 }
 
 type did = service.DID

@@ -3,7 +3,6 @@ package rucio
 import (
 	"cmp"
 	"fmt"
-	"io"
 	"maps"
 	"slices"
 	"strings"
@@ -32,29 +31,34 @@ type replica struct {
 	Extract  bool   `json:"client_extract"`
 }
 
-// mostLines is how many lines there may be for catalogue.MostFiles: datasets of a container may share
-// files.
-const mostLines = 10 * catalogue.MostFiles
+// delay ranks the kinds of storage by how long a read waits.
+func (r replica) delay() int {
+	if r.Type == "TAPE" {
+		return 1
+	}
+	return 0
+}
 
-// readFiles reads a line for each file.
-func readFiles(from io.Reader) (files []file, err error) {
+// distinct passes each file of a list on once: the datasets of a container may share files. It ends a list
+// that has too many files, or that repeats itself without end.
+func distinct(take func(file) error) func(file) error {
+	const maxPerFile, slack = 10, 10_000 // lines
 	seen, lines := map[did]bool{}, 0
-	err = eachLine(from, func(f file) error {
-		if lines++; lines > mostLines {
+	return func(f file) error {
+		switch lines++; {
+		case lines > maxPerFile*len(seen)+slack:
 			return fmt.Errorf("%w: it has the same files again and again", errUnreadable)
-		}
-		if seen[f.did] {
+		case seen[f.did]:
 			return nil
-		}
-		if len(files) == catalogue.MostFiles {
+		case len(seen) == catalogue.MostFiles:
 			return catalogue.ErrTooMany
 		}
 		seen[f.did] = true
-		files = append(files, f)
-		return nil
-	})
-	return files, err
+		return take(f)
+	}
 }
+
+const emptyAdler32 = "00000001"
 
 // found tells of a file in the words of requests.
 func (c *Client) found(f file, asked did) (ivoa.FoundFile, error) {
@@ -62,13 +66,19 @@ func (c *Client) found(f file, asked did) (ivoa.FoundFile, error) {
 		return ivoa.FoundFile{}, fmt.Errorf("a file of %s is called %.200q in Rucio, and there can't be such a path", asked, f.did)
 	}
 	copies := c.copies(f)
-	return ivoa.FoundFile{Name: f.NameIn(asked, copies), Size: max(0, f.Bytes), Checksums: service.Checksums(f.Adler32, f.MD5), Copies: copies}, nil
+	found := ivoa.FoundFile{Name: f.NameIn(asked, copies), Size: max(0, f.Bytes), Checksums: service.Checksums(f.Adler32, f.MD5), Copies: copies}
+	if f.Bytes == 0 && f.Adler32 == emptyAdler32 { // else no size would be taken for an unknown one
+		found.Measured(0)
+	}
+	return found, nil
 }
 
-// copies are those that are there, whole and as files of their own: one at each storage element.
+// copies are those that are there, whole and as files of their own: one at each storage element, in
+// Rucio's order, but those on tape last.
 func (c *Client) copies(f file) (copies []ivoa.FoundCopy) {
 	best := slices.SortedFunc(maps.Keys(f.Copies), func(a, b string) int {
-		return cmp.Or(cmp.Compare(f.Copies[a].Priority, f.Copies[b].Priority), strings.Compare(a, b))
+		x, y := f.Copies[a], f.Copies[b]
+		return cmp.Or(cmp.Compare(x.delay(), y.delay()), cmp.Compare(x.Priority, y.Priority), strings.Compare(a, b))
 	})
 	for _, at := range best {
 		r := f.Copies[at]

@@ -20,7 +20,11 @@ func FuzzFiles(f *testing.F) {
 	f.Add(`{"scope":"s","name":"a b","adler32":"0","md5":"xyz","bytes":-1,"pfns":{"dav://h/ü?x=1#y":{"rse":"A","type":"TAPE"}}}` + "\n" + `{"scope":`)
 	c := New(Options{Schemes: []string{"https", "http"}})
 	f.Fuzz(func(t *testing.T, answer string) {
-		files, err := readFiles(strings.NewReader(answer))
+		var files []file
+		err := eachLine(strings.NewReader(answer), distinct(func(f file) error {
+			files = append(files, f)
+			return nil
+		}))
 		if err != nil {
 			return
 		}

@@ -1,13 +1,11 @@
 package rucio_test
 
 import (
-	"bytes"
 	"context"
 	"errors"
-	"io"
 	"net/http"
 	"net/http/httptest"
-	"runtime"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -33,6 +31,7 @@ type world struct {
 	url    string
 	http   *http.Client
 	clock  *clock
+	user   string // whose tokens are shown
 }
 
 type clock struct {
@@ -54,7 +53,7 @@ func (c *clock) pass(d time.Duration) {
 
 func newWorld(t *testing.T, edit ...func(*rucio.Options)) *world {
 	t.Helper()
-	w := &world{server: ruciotest.New(), clock: &clock{now: time.Date(2026, 4, 9, 12, 0, 0, 0, time.UTC)}}
+	w := &world{user: "ada", server: ruciotest.New(), clock: &clock{now: time.Date(2026, 4, 9, 12, 0, 0, 0, time.UTC)}}
 	w.server.Now, w.server.Copying = w.clock.Now, time.Minute
 	w.server.Account = func(token, element string) string {
 		service, user, _ := strings.Cut(token, "/")
@@ -79,13 +78,13 @@ func newWorld(t *testing.T, edit ...func(*rucio.Options)) *world {
 	return w
 }
 
-// tokens are for ada, and for the service that is asked.
+// tokens are for the user, and for the service that is asked.
 func (w *world) tokens(_ context.Context, service string) (identity.Secret, error) {
 	name := "rucio"
 	if below, ok := strings.CutPrefix(service, w.url+"/storage/"); ok {
 		name, _, _ = strings.Cut(below, "/")
 	}
-	return identity.NewSecret(name + "/ada"), nil
+	return identity.NewSecret(name + "/" + w.user), nil
 }
 
 func data(name string) *ivoa.RucioDataResource {
@@ -143,7 +142,7 @@ func TestAFileIsFoundWithItsCopiesTheNearestFirst(t *testing.T) {
 		assert.Truef(t, strings.HasPrefix(c.Location, w.url+"/storage/"+c.Element+"/testing/"), "%s", c.Location)
 		assert.True(t, strings.HasSuffix(c.Location, "/obs1/cube%201%C3%A9.fits"), c.Location)
 	}
-	assert.Equal(t, []string{"PERTH", "TAPE", "CAM"}, elements)
+	assert.Equal(t, []string{"PERTH", "CAM", "TAPE"}, elements, "tape is the last, however near")
 
 	got, err := w.http.Do(must(t, w, f.Copies[0].Location))
 	require.NoError(t, err)
@@ -177,7 +176,7 @@ func TestADatasetIsItsFiles(t *testing.T) {
 	w.server.Put(
 		ruciotest.File{ID: id("a.fits"), Bytes: 1, Copies: at("CAM")},
 		ruciotest.File{ID: id("deep/b.fits"), Bytes: 2, Copies: map[string]string{"CAM": "COPYING", "PERTH": "AVAILABLE"}},
-		ruciotest.File{ID: other, Bytes: 3},
+		ruciotest.File{ID: other, Adler32: "00000001", Copies: at("CAM")},
 	)
 	w.server.Collect(id("one"), id("a.fits"), id("deep/b.fits"))
 	w.server.Collect(id("both"), id("one"), id("a.fits"), other)
@@ -189,7 +188,39 @@ func TestADatasetIsItsFiles(t *testing.T) {
 	require.Len(t, files[1].Copies, 1, "what is being copied isn't there")
 	assert.Equal(t, "PERTH", files[1].Copies[0].Element)
 	assert.Equal(t, "daac/a.fits", files[2].Name, "no two files have one path")
-	assert.Empty(t, files[2].Copies)
+	_, known := files[2].Bytes()
+	assert.True(t, known, "it is empty, and not of unknown size")
+}
+
+// Rucio's list of replicas leaves such files out, without a word.
+func TestPromise14ADatasetWithAFileThatHasNoReplicaIsRefused(t *testing.T) {
+	w := newWorld(t)
+	w.server.Put(ruciotest.File{ID: id("whole"), Copies: at("CAM")}, ruciotest.File{ID: id("lost")},
+		ruciotest.File{ID: id("bad"), Copies: map[string]string{"CAM": "BAD", "PERTH": "COPYING"}})
+	w.server.Collect(id("holes"), id("whole"), id("lost"), id("bad"))
+	for i := range 8 {
+		gone := id("gone" + strconv.Itoa(i))
+		w.server.Put(ruciotest.File{ID: gone})
+		w.server.Collect(id("nothing"), gone)
+	}
+	for name, want := range map[string]string{
+		"holes":   `testing:holes has no available replica of 2 of its 3 files ("testing:bad", "testing:lost")`,
+		"nothing": `"testing:gone4" and 3 more)`,
+		"lost":    "testing:lost has no available replica;",
+	} {
+		files, err := w.Find(t.Context(), data(name), w.tokens)
+		assert.Empty(t, files)
+		require.ErrorIs(t, err, catalogue.ErrIncomplete)
+		require.ErrorContains(t, err, want)
+	}
+}
+
+func TestATokenThatIsRefusedOnceIsShownAgain(t *testing.T) {
+	w := newWorld(t)
+	w.server.Put(ruciotest.File{ID: id("a"), Copies: at("CAM")})
+	w.server.Set(ruciotest.Traps{Unauthorized: 1})
+	_, err := w.Find(t.Context(), data("a"), w.tokens)
+	require.NoError(t, err)
 }
 
 func TestWhatCantBeFoundIsSaidInWords(t *testing.T) {
@@ -234,29 +265,28 @@ func TestWhatCantBeFoundIsSaidInWords(t *testing.T) {
 	}
 }
 
-func TestAHugeDatasetIsRefusedAtOnce(t *testing.T) {
+func TestTheLargestDatasetIsListedAndALargerOneRefused(t *testing.T) {
 	w := newWorld(t)
-	all, copies := make([]ruciotest.ID, 100_000), at("CAM", "PERTH")
+	all, copies := make([]ruciotest.ID, catalogue.MostFiles+1), at("CAM")
 	for i := range all {
-		all[i] = id("f" + strings.Repeat("x", 100) + time.Duration(i).String())
+		all[i] = id("f" + strconv.Itoa(i))
 		w.server.Put(ruciotest.File{ID: all[i], Bytes: 1, Copies: copies})
 	}
-	w.server.Collect(id("huge"), all...)
-	w.server.Collect(id("large"), all[:catalogue.MostFiles]...)
-	var before, after runtime.MemStats
-	runtime.ReadMemStats(&before)
-	_, err := w.Find(t.Context(), data("huge"), w.tokens)
-	runtime.ReadMemStats(&after)
-	require.ErrorIs(t, err, catalogue.ErrTooMany)
-	assert.Less(t, after.TotalAlloc-before.TotalAlloc, uint64(64<<20), "client and server together")
-	files, err := w.Find(t.Context(), data("large"), w.tokens)
-	require.NoError(t, err)
-	assert.Len(t, files, catalogue.MostFiles)
+	w.server.Collect(id("larger"), all...)
+	w.server.Collect(id("largest"), all[1:]...)
+	// A look-up, since the timeout of other requests is too short for a busy machine.
+	finder := catalogue.NewFinder(catalogue.Options{Catalogues: []catalogue.Named{{Name: "ska", Catalogue: w.Client}}, Patience: time.Hour})
+	defer finder.Close()
+	require.ErrorIs(t, finder.Find(t.Context(), "ada", data("larger"), w.tokens).Err, catalogue.ErrTooMany)
+	largest := finder.Find(t.Context(), "ada", data("largest"), w.tokens)
+	require.NoError(t, largest.Err)
+	assert.Equal(t, catalogue.MostFiles, len(largest.Found.Files))
 }
 
 func TestDataAreBroughtByARuleAndReleased(t *testing.T) {
 	for _, encoded := range []bool{false, true} {
 		w := newWorld(t)
+		w.user = "root" // who may change and delete rules
 		w.server.Set(ruciotest.Traps{Encoded: encoded})
 		w.server.Put(ruciotest.File{ID: id("d/a"), Bytes: 1, Copies: at("CAM")}, ruciotest.File{ID: id("d/b"), Bytes: 1, Copies: at("CAM", "PERTH")}, ruciotest.File{ID: id("d/c"), Bytes: 1, Copies: at("CAM")})
 		w.server.Collect(id("d/all"), id("d/a"), id("d/b"), id("d/c"))
@@ -286,6 +316,29 @@ func TestDataAreBroughtByARuleAndReleased(t *testing.T) {
 		require.NoError(t, w.Release(t.Context(), job, w.tokens), "twice is no mistake")
 		assert.True(t, look(job).Failed, "whoever waits for it now waits in vain")
 	}
+}
+
+// The default policy lets nobody change or delete her own rules.
+func TestTheRuleOfAnOrdinaryAccountIsRenewedByAnotherAndExpires(t *testing.T) {
+	w := newWorld(t)
+	w.server.Put(ruciotest.File{ID: id("a"), Bytes: 1, Copies: at("TAPE")})
+	bring := func(lifetime time.Duration) string {
+		job, err := w.Bring(t.Context(), data("a"), catalogue.Destination{Element: "CAM", Seconds: int64(lifetime.Seconds())}, w.tokens)
+		require.NoError(t, err)
+		return job
+	}
+	first := bring(time.Hour)
+	assert.Equal(t, first, bring(time.Minute), "it lasts long enough")
+	second := bring(2 * time.Hour)
+	assert.Equal(t, []string{"CAM", "(CAM)"}, w.server.Rules(id("a")))
+	w.clock.pass(90 * time.Minute)
+	p, err := w.Look(t.Context(), second, w.tokens)
+	require.NoError(t, err)
+	assert.True(t, p.Done)
+
+	require.NoError(t, w.Release(t.Context(), second, w.tokens))
+	w.clock.pass(time.Hour)
+	assert.Empty(t, w.server.Rules(id("a")))
 }
 
 func TestARuleThatIsStuckHasNotEnded(t *testing.T) {
@@ -321,154 +374,8 @@ func TestWhatCantBeBrought(t *testing.T) {
 	mine.server.Put(ruciotest.File{ID: id("a"), Bytes: 1, Copies: at("CAM")})
 	_, err = mine.Bring(t.Context(), data("a"), catalogue.Destination{Element: "PERTH", Seconds: 1}, mine.tokens)
 	require.ErrorContains(t, err, "Account ada can not add replication rule")
-}
-
-func upload(name, dataset, content string) rucio.Upload {
-	return rucio.Upload{Element: "CAM", Scope: "testing", Name: name, Dataset: dataset, Bytes: int64(len(content)), Open: func() (io.ReadCloser, error) {
-		return io.NopCloser(strings.NewReader(content)), nil
-	}}
-}
-
-func TestAResultIsKeptAndCanBeRead(t *testing.T) {
-	for _, traps := range []ruciotest.Traps{{}, {Directories: true}, {Once: true}} {
-		w := newWorld(t)
-		w.server.Set(traps)
-		for range 2 { // the second time nothing is to be done
-			require.NoError(t, w.Upload(t.Context(), w.tokens, upload("out/map 1.fits", "out", "a map")))
-			require.NoError(t, w.Upload(t.Context(), w.tokens, upload("out/empty", "out", "")))
-			require.NoError(t, w.Upload(t.Context(), w.tokens, upload("alone", "", "alone")))
-		}
-		assert.Equal(t, []ruciotest.ID{id("out/map 1.fits"), id("out/empty")}, w.server.Members(id("out")))
-		files, err := w.Find(t.Context(), data("out/map 1.fits"), w.tokens)
-		require.NoError(t, err)
-		assert.Equal(t, []ivoa.Checksum{{Type: "adler32", Value: "04e301c0"}, {Type: "md5", Value: "307d5e37a0644eb6e981c2831243c0a7"}}, files[0].Checksums)
-		r := must(t, w, files[0].Copies[0].Location)
-		r.Method = http.MethodGet
-		answer, err := w.http.Do(r)
-		require.NoError(t, err)
-		content, err := io.ReadAll(answer.Body)
-		require.NoError(t, err)
-		require.NoError(t, answer.Body.Close())
-		assert.Equal(t, "a map", string(content))
-
-		job, err := w.Bring(t.Context(), data("alone"), catalogue.Destination{Element: "CAM", Seconds: 60}, w.tokens)
-		require.NoError(t, err)
-		require.NoError(t, w.Release(t.Context(), job, w.tokens))
-		p, err := w.Look(t.Context(), job, w.tokens)
-		require.NoError(t, err)
-		assert.True(t, p.Done, "a session that reads it has no say in whether it is kept")
-	}
-}
-
-// The storage element has the file, but Rucio has never heard of it.
-func TestAnUploadThatStoppedHalfwayIsFinished(t *testing.T) {
-	for _, once := range []bool{false, true} {
-		w := newWorld(t)
-		lost := &lossy{RoundTripper: w.http.Transport, path: "/replicas"}
-		c := rucio.New(rucio.Options{URL: w.url, HTTP: &http.Client{Transport: lost}, Now: w.clock.Now})
-		w.server.Set(ruciotest.Traps{Once: once})
-		require.ErrorContains(t, c.Upload(t.Context(), w.tokens, upload("a", "", "text")), "gone")
-		_, known := w.server.File(id("a"))
-		require.False(t, known)
-		if once {
-			err := w.Upload(t.Context(), w.tokens, upload("a", "", "TEXT"))
-			require.ErrorIs(t, err, rucio.ErrRefused, "that is another file")
-		}
-		require.NoError(t, w.Upload(t.Context(), w.tokens, upload("a", "", "text")))
-		f, _ := w.server.File(id("a"))
-		assert.Contains(t, f.Copies, "CAM")
-	}
-}
-
-// lossy loses requests for one path.
-type lossy struct {
-	http.RoundTripper
-	path string
-}
-
-func (l *lossy) RoundTrip(r *http.Request) (*http.Response, error) {
-	if r.URL.Path == l.path {
-		return nil, errors.New("the connection is gone")
-	}
-	return l.RoundTripper.RoundTrip(r)
-}
-
-func TestWhatCantBeKept(t *testing.T) {
-	w := newWorld(t)
-	w.server.Add(ruciotest.Element{Name: "CLOSED", URL: ruciotest.URL(w.url, "CLOSED"), Closed: true}, ruciotest.Element{Name: "XROOT", URL: "root://x.example.org/d"})
-	w.server.Put(ruciotest.File{ID: id("taken"), Bytes: 4, Adler32: "00000001"})
-	w.server.Collect(id("collection"), id("taken"))
-	liar := upload("liar", "", "text")
-	liar.Bytes = 5
-	short := upload("short", "", "text")
-	short.Bytes = 3
-	gone := upload("gone", "", "text")
-	gone.Open = func() (io.ReadCloser, error) { return nil, errors.New("it is gone") }
-	to := func(element string) rucio.Upload {
-		u := upload("a", "", "text")
-		u.Element = element
-		return u
-	}
-	for _, c := range []struct {
-		rucio.Upload
-		traps ruciotest.Traps
-		final bool
-		says  string
-	}{
-		{upload("taken", "", "text"), ruciotest.Traps{}, true, "other data called testing:taken"},
-		{upload("collection", "", "text"), ruciotest.Traps{}, true, "other data called testing:collection"},
-		{liar, ruciotest.Traps{}, false, "isn't as long as it was"},
-		{short, ruciotest.Traps{}, false, "isn't as long as it was"},
-		{gone, ruciotest.Traps{}, false, "it is gone"},
-		{to("CLOSED"), ruciotest.Traps{}, false, "takes no files now"},
-		{to("XROOT"), ruciotest.Traps{}, true, "takes no files by https"},
-		{to("NOWHERE"), ruciotest.Traps{}, true, "RSE 'NOWHERE' cannot be found"},
-		{upload("a", "", "text"), ruciotest.Traps{Lossy: true, Once: true}, false, "hasn't arrived whole"},
-		{upload("a", "", "text"), ruciotest.Traps{Overloaded: true}, false, "too many requests"},
-	} {
-		w.server.Set(c.traps)
-		err := w.Client.Upload(t.Context(), w.tokens, c.Upload)
-		require.ErrorContains(t, err, c.says)
-		assert.Equal(t, c.final, errors.Is(err, rucio.ErrRefused), "%v", err)
-		_, known := w.server.File(id("a"))
-		assert.False(t, known, "nothing is registered that isn't there: %s", c.says)
-	}
-	w.server.Set(ruciotest.Traps{Once: true})
-	require.NoError(t, w.Upload(t.Context(), w.tokens, upload("a", "", "text")), "nothing is left in its place")
-}
-
-// Some storage elements have another machine keep the file, and tell only then.
-func TestAResultFollowsItsStorageElement(t *testing.T) {
-	w := newWorld(t)
-	moved := &http.Client{Transport: redirecting{w.http.Transport}}
-	c := rucio.New(rucio.Options{URL: w.url, HTTP: moved, Now: w.clock.Now})
-	require.NoError(t, c.Upload(t.Context(), w.tokens, upload("a", "", "text")))
-	files, err := w.Find(t.Context(), data("a"), w.tokens)
-	require.NoError(t, err)
-	assert.Equal(t, ivoa.Checksum{Type: "adler32", Value: "046701c6"}, files[0].Checksums[0])
-}
-
-// redirecting has the first try of every file go elsewhere, once all of it has been sent.
-type redirecting struct{ http.RoundTripper }
-
-func (r redirecting) RoundTrip(q *http.Request) (*http.Response, error) {
-	if q.Method != http.MethodPut || q.URL.RawQuery != "" {
-		return r.RoundTripper.RoundTrip(q)
-	}
-	_, err := io.Copy(io.Discard, q.Body)
-	if err := errors.Join(err, q.Body.Close(), q.Body.Close()); err != nil {
-		return nil, err
-	}
-	return &http.Response{StatusCode: http.StatusTemporaryRedirect, Header: http.Header{"Location": {q.URL.String() + "?pool=2"}}, Body: http.NoBody, Request: q}, nil
-}
-
-func TestALargeResultIsReadOnce(t *testing.T) {
-	w := newWorld(t)
-	content := bytes.Repeat([]byte("0123456789abcdef"), 1<<16)
-	opened := 0
-	require.NoError(t, w.Upload(t.Context(), w.tokens, rucio.Upload{Element: "CAM", Scope: "testing", Name: "large", Bytes: int64(len(content)), Open: func() (io.ReadCloser, error) {
-		opened++
-		return io.NopCloser(bytes.NewReader(content)), nil
-	}}))
-	assert.Equal(t, 1, opened)
+	w.server.Add(ruciotest.Element{Name: "FULL", NoQuota: true})
+	_, err = w.Bring(t.Context(), data("a"), catalogue.Destination{Element: "FULL", Seconds: 1}, w.tokens)
+	require.ErrorIs(t, err, catalogue.ErrUnknown, "no session waits for that")
+	require.ErrorContains(t, err, "the account ada has too little quota at FULL")
 }

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"math"
 	"net/http"
+	"path"
 	"slices"
 	"strings"
 )
@@ -32,6 +33,9 @@ type Element struct {
 	Tape                bool
 	Latitude, Longitude float64
 	Closed              bool // for writing
+	// Restricted lets only root register replicas, as the generic policy does unless the name ends in
+	// USERDISK or the like. NoQuota lets only root have rules.
+	Restricted, NoQuota bool
 	// Protocols are what else is spoken there, which isn't by this server: root, say.
 	Protocols []string
 }
@@ -114,17 +118,60 @@ func (s *Server) list(w http.ResponseWriter, r *http.Request, _ string) error {
 	if !slices.Contains([]string{"", "geoip", "custom_table", "random"}, q.Sort) {
 		return &failure{http.StatusBadRequest, "SortingAlgorithmNotSupported", "Sorting algorithm not supported: " + q.Sort}
 	}
-	var files []*File
+	var lines []any
+	seen := map[ID]bool{}
 	for _, id := range q.DIDs {
-		more, known := s.resolve(id)
-		if !known {
-			return unknown(http.StatusBadRequest, id)
+		files, _ := s.resolve(id) // what is unknown is left out, and so are a dataset's files without an available replica
+		for _, f := range files {
+			if !seen[f.ID] && (f.ID == id || f.isAvailable()) {
+				seen[f.ID] = true
+				lines = append(lines, s.replicas(f, q.Schemes, [2]float64{q.Near.Latitude, q.Near.Longitude}))
+			}
 		}
-		files = append(files, more...)
 	}
-	w.Header().Set("Content-Type", "application/x-json-stream")
+	return s.stream(w, lines)
+}
+
+func (f *File) isAvailable() bool {
+	for _, state := range f.Copies {
+		if cmp.Or(state, available) == available {
+			return true
+		}
+	}
+	return false
+}
+
+// describe is GET /dids/{scope}/{name}/files and /rules.
+func (s *Server) describe(w http.ResponseWriter, r *http.Request, _ string) error {
+	name, what := path.Split(strings.TrimPrefix(r.URL.Path, "/dids/"+r.PathValue("scope")+"/"))
+	if what != "files" && what != "rules" || s.traps.Encoded && strings.Count(r.URL.EscapedPath(), "/") > 4 {
+		return &failure{http.StatusNotFound, "NotFound", "there is no such path"}
+	}
+	id := ID{r.PathValue("scope"), strings.TrimSuffix(name, "/")}
+	files, known := s.resolve(id)
+	if !known {
+		return unknown(http.StatusNotFound, id)
+	}
+	if what == "rules" {
+		return s.stream(w, s.rulesOf(id))
+	}
+	type line struct {
+		ID
+		Bytes   int64  `json:"bytes"`
+		Adler32 string `json:"adler32"`
+	}
+	lines := make([]any, len(files))
 	for i, f := range files {
-		line, err := json.Marshal(s.replicas(f, q.Schemes, [2]float64{q.Near.Latitude, q.Near.Longitude}))
+		lines[i] = line{f.ID, f.Bytes, f.Adler32}
+	}
+	return s.stream(w, lines)
+}
+
+// stream answers with a line for each document.
+func (s *Server) stream(w http.ResponseWriter, documents []any) error {
+	w.Header().Set("Content-Type", "application/x-json-stream")
+	for i, document := range documents {
+		line, err := json.Marshal(document)
 		if err != nil {
 			return err
 		}
@@ -174,8 +221,10 @@ func (s *Server) replicas(f *File, schemes []string, from [2]float64) any {
 		States   map[string]string   `json:"states"`
 	}{ID: f.ID, Bytes: f.Bytes, MD5: known(f.MD5), Adler32: known(f.Adler32), Copies: map[string]replica{}, Elements: map[string][]string{}, States: map[string]string{}}
 	var at []*Element
-	for name := range f.Copies {
-		at = append(at, s.elements[name])
+	for name, state := range f.Copies {
+		if cmp.Or(state, available) == available {
+			at = append(at, s.elements[name])
+		}
 	}
 	slices.SortFunc(at, func(a, b *Element) int {
 		return cmp.Or(cmp.Compare(a.far(from), b.far(from)), strings.Compare(a.Name, b.Name))
@@ -192,7 +241,7 @@ func (s *Server) replicas(f *File, schemes []string, from [2]float64) any {
 		}
 		line.Copies[pfn] = replica{Element: e.Name, Type: kind, Domain: "wan", Priority: len(line.Copies) + 1}
 		line.Elements[e.Name] = []string{pfn}
-		line.States[e.Name] = cmp.Or(f.Copies[e.Name], available)
+		line.States[e.Name] = available
 	}
 	return line
 }

@@ -1,7 +1,6 @@
 package ruciotest
 
 import (
-	"encoding/json"
 	"fmt"
 	"net/http"
 	"slices"
@@ -12,16 +11,17 @@ import (
 // rule says that an element is to have copies of some data.
 type rule struct {
 	ID
-	Key      string  `json:"id"`
-	Account  string  `json:"account"`
-	Element  string  `json:"rse_expression"`
-	State    string  `json:"state"`
-	Here     int     `json:"locks_ok_cnt"`
-	Coming   int     `json:"locks_replicating_cnt"`
-	Stuck    int     `json:"locks_stuck_cnt"`
-	Error    *string `json:"error"`
-	Expires  *string `json:"expires_at"`
-	Comments string  `json:"comments"`
+	Key        string  `json:"id"`
+	Account    string  `json:"account"`
+	Expression string  `json:"rse_expression"`
+	Element    string  `json:"-"`
+	State      string  `json:"state"`
+	Here       int     `json:"locks_ok_cnt"`
+	Coming     int     `json:"locks_replicating_cnt"`
+	Stuck      int     `json:"locks_stuck_cnt"`
+	Error      *string `json:"error"`
+	Expires    *string `json:"expires_at"`
+	Comments   string  `json:"comments"`
 
 	began   time.Time
 	ends    time.Time // zero: never
@@ -36,48 +36,53 @@ func (s *Server) demand(w http.ResponseWriter, r *http.Request, account string) 
 		return err
 	}
 	var made []string
+	before := len(s.rules)
 	for _, id := range q.DIDs {
 		key, err := s.rule(id, q, account)
 		if err != nil {
+			s.rules = s.rules[:before]
 			return err
 		}
 		made = append(made, key)
 	}
+	s.advance()
 	return answer(w, http.StatusCreated, made)
 }
 
 // wanted is a rule as clients ask for it.
 type wanted struct {
-	DIDs     []ID   `json:"dids"`
-	Account  string `json:"account"`
-	Copies   int    `json:"copies"`
-	Element  string `json:"rse_expression"`
-	Lifetime int64  `json:"lifetime"`
-	Comment  string `json:"comment"`
+	DIDs       []ID   `json:"dids"`
+	Account    string `json:"account"`
+	Copies     int    `json:"copies"`
+	Expression string `json:"rse_expression"`
+	Lifetime   int64  `json:"lifetime"`
+	Comment    string `json:"comment"`
 }
 
 func (s *Server) rule(id ID, q wanted, account string) (string, error) {
 	files, known := s.resolve(id)
+	element := strings.Trim(q.Expression, "()")
 	switch {
 	case !known:
 		return "", unknown(http.StatusNotFound, id)
-	case q.Account != account && account != "root":
+	case q.Account != account && account != root:
 		return "", &failure{http.StatusUnauthorized, "AccessDenied", "Account " + account + " can not add replication rule"}
-	case s.elements[q.Element] == nil:
+	case s.elements[element] == nil:
 		return "", &failure{http.StatusConflict, "InvalidRSEExpression", "RSE Expression resulted in an empty set."}
-	case slices.ContainsFunc(s.rules, func(r *rule) bool { return r.ID == id && r.Account == q.Account && r.Element == q.Element }):
+	case s.elements[element].NoQuota && q.Account != root:
+		return "", &failure{http.StatusConflict, "InsufficientAccountLimit", "There is insufficient quota on any of the target RSE's to fulfill the operation."}
+	case slices.ContainsFunc(s.rules, func(r *rule) bool { return r.ID == id && r.Account == q.Account && r.Expression == q.Expression }):
 		return "", &failure{http.StatusConflict, "DuplicateRule", "A duplicate rule for this account, did, rse_expression, copies already exists."}
 	}
 	s.made++
-	made := &rule{ID: id, files: len(files), Key: fmt.Sprintf("%032x", s.made), Account: q.Account, Element: q.Element, Comments: q.Comment, began: s.Now()}
+	made := &rule{ID: id, files: len(files), Key: fmt.Sprintf("%032x", s.made), Account: q.Account, Expression: q.Expression, Element: element, Comments: q.Comment, began: s.Now()}
 	made.last(s.Now(), q.Lifetime)
 	for _, f := range files {
-		if _, there := f.Copies[q.Element]; !there {
+		if _, there := f.Copies[element]; !there {
 			made.missing = append(made.missing, f)
 		}
 	}
 	s.rules = append(s.rules, made)
-	s.advance()
 	return made.Key, nil
 }
 
@@ -94,13 +99,11 @@ func (r *rule) last(now time.Time, seconds int64) {
 // advance does what rules have done by now.
 func (s *Server) advance() {
 	now := s.Now()
-	s.rules = slices.DeleteFunc(s.rules, func(r *rule) bool {
-		over := !r.ends.IsZero() && !now.Before(r.ends)
-		if over {
-			r.undo()
+	for _, r := range slices.Clone(s.rules) {
+		if !r.ends.IsZero() && !now.Before(r.ends) {
+			s.remove(r)
 		}
-		return over
-	})
+	}
 	for _, r := range s.rules {
 		done := len(r.missing)
 		if s.Copying > 0 {
@@ -129,8 +132,13 @@ func (s *Server) advance() {
 	}
 }
 
-// undo deletes the copies that a rule has made.
-func (r *rule) undo() {
+// remove deletes a rule, and the copies that it has made unless another rule wants them.
+func (s *Server) remove(r *rule) {
+	s.rules = slices.DeleteFunc(s.rules, func(other *rule) bool { return other == r })
+	if i := slices.IndexFunc(s.rules, func(other *rule) bool { return other.ID == r.ID && other.Element == r.Element }); i >= 0 {
+		s.rules[i].missing, s.rules[i].began = r.missing, r.began
+		return
+	}
 	for _, f := range r.missing {
 		delete(f.Copies, r.Element)
 	}
@@ -152,7 +160,10 @@ func (s *Server) look(w http.ResponseWriter, r *http.Request, _ string) error {
 	return answer(w, http.StatusOK, s.rules[i])
 }
 
-func (s *Server) renew(w http.ResponseWriter, r *http.Request, _ string) error {
+func (s *Server) renew(w http.ResponseWriter, r *http.Request, account string) error {
+	if account != root {
+		return denied(account, "update this replication rule")
+	}
 	i, err := s.find(r)
 	if err != nil {
 		return err
@@ -169,34 +180,41 @@ func (s *Server) renew(w http.ResponseWriter, r *http.Request, _ string) error {
 	return nil
 }
 
-func (s *Server) release(_ http.ResponseWriter, r *http.Request, _ string) error {
+func (s *Server) release(_ http.ResponseWriter, r *http.Request, account string) error {
+	if read(r, new(struct{})) != nil {
+		return &failure{http.StatusBadRequest, "ValueError", "cannot decode json parameter dictionary"}
+	}
+	if account != root {
+		return denied(account, "remove this replication rule")
+	}
 	i, err := s.find(r)
 	if err != nil {
 		return err
 	}
-	s.rules[i].undo()
-	s.rules = slices.Delete(s.rules, i, i+1)
+	s.remove(s.rules[i])
 	return nil
 }
 
-// describe is GET /dids/{scope}/{name}/rules.
-func (s *Server) describe(w http.ResponseWriter, r *http.Request, _ string) error {
-	raw := strings.TrimPrefix(r.URL.EscapedPath(), "/dids/"+r.PathValue("scope")+"/")
-	name, rules := strings.CutSuffix(strings.TrimPrefix(r.URL.Path, "/dids/"+r.PathValue("scope")+"/"), "/rules")
-	if !rules || s.traps.Encoded && strings.Count(raw, "/") > 1 {
-		return &failure{http.StatusNotFound, "NotFound", "there is no such path"}
-	}
-	id := ID{r.PathValue("scope"), name}
-	if _, known := s.resolve(id); !known {
-		return unknown(http.StatusNotFound, id)
-	}
-	w.Header().Set("Content-Type", "application/x-json-stream")
-	for _, found := range s.rules {
-		if found.ID == id {
-			if err := json.NewEncoder(w).Encode(found); err != nil {
-				return err
-			}
+func (s *Server) rulesOf(id ID) (all []any) {
+	for _, r := range s.rules {
+		if r.ID == id {
+			all = append(all, r)
 		}
 	}
-	return nil
+	return all
+}
+
+// Rules lists the rules of some data: each as its expression, with " for ever" if it has no end.
+func (s *Server) Rules(id ID) (all []string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.advance()
+	for _, r := range s.rules {
+		if r.ID == id && r.ends.IsZero() {
+			all = append(all, r.Expression+" for ever")
+		} else if r.ID == id {
+			all = append(all, r.Expression)
+		}
+	}
+	return all
 }

@@ -1,6 +1,8 @@
 // Package ruciotest is a Rucio with its storage elements, for tests and demonstrations. It keeps its
 // catalogue in memory, and serves files from wherever their readers have them. Rules make copies as
 // time goes by, which is whoever's who has made the server.
+//
+// It answers as Rucio 38.6 does with the generic policy and schema. The account root is the administrator.
 package ruciotest
 
 import (
@@ -25,7 +27,9 @@ type Server struct {
 	mux      *http.ServeMux
 	elements map[string]*Element
 	files    map[ID]*File
-	datasets map[ID][]ID // and containers
+	datasets map[ID][]ID       // and containers
+	closed   map[ID]bool       // datasets
+	scopes   map[string]string // and their owners
 	rules    []*rule
 	made     int // rules, to name them
 	disk     map[string]object
@@ -53,27 +57,35 @@ type Traps struct {
 	Stuck, Suspended bool
 	// Directories must be made before a file is written, and Overwrite isn't possible.
 	Directories, Once bool
-	// Lossy loses the last byte of what is written.
-	Lossy bool
+	// Lossy is how many of the next files that are written lose their last byte.
+	Lossy int
+	// Redirect puts a redirector in front of the storage elements.
+	Redirect bool
+	// Unauthorized is how many of the next requests have their good token refused.
+	Unauthorized int
 }
 
 // New makes a server without files. Its clock is the machine's.
 func New() *Server {
-	s := &Server{Now: time.Now, elements: map[string]*Element{}, files: map[ID]*File{}, datasets: map[ID][]ID{}, disk: map[string]object{}}
+	s := &Server{Now: time.Now, elements: map[string]*Element{}, files: map[ID]*File{}, datasets: map[ID][]ID{}, closed: map[ID]bool{}, scopes: map[string]string{}, disk: map[string]object{}}
 	s.mux = http.NewServeMux()
 	for pattern, handle := range map[string]func(http.ResponseWriter, *http.Request, string) error{
-		"GET /accounts/whoami":      s.whoami,
-		"POST /replicas/list":       s.list,
-		"POST /replicas":            s.register,
-		"POST /dids/":               s.collect,
-		"POST /dids/attachments":    s.attach,
-		"GET /dids/{scope}/":        s.describe,
-		"POST /rules/":              s.demand,
-		"GET /rules/{id}":           s.look,
-		"PUT /rules/{id}":           s.renew,
-		"DELETE /rules/{id}":        s.release,
-		"GET /rses/{rse}":           s.element,
-		"GET /rses/{rse}/lfns2pfns": s.place,
+		"GET /accounts/whoami":                       s.whoami,
+		"GET /accounts/{account}/attr/":              s.attributes,
+		"GET /accounts/{account}/limits/local/{rse}": s.limit,
+		"GET /rses/{rse}/attr/":                      s.elementAttributes,
+		"POST /replicas/list":                        s.list,
+		"POST /replicas":                             s.register,
+		"POST /dids/{scope}/":                        s.collect,
+		"POST /dids/bulkmeta":                        s.metadata,
+		"POST /dids/attachments":                     s.attach,
+		"GET /dids/{scope}/":                         s.describe,
+		"POST /rules/":                               s.demand,
+		"GET /rules/{id}":                            s.look,
+		"PUT /rules/{id}":                            s.renew,
+		"DELETE /rules/{id}":                         s.release,
+		"GET /rses/{rse}":                            s.element,
+		"GET /rses/{rse}/lfns2pfns":                  s.place,
 	} {
 		s.mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) { s.serve(w, r, handle) })
 	}
@@ -135,21 +147,18 @@ func (s *Server) login(r *http.Request) (string, error) {
 		return "", &failure{http.StatusServiceUnavailable, "DatabaseException", "Currently there are too many requests for the Rucio servers to handle. Please try again in a few minutes."}
 	}
 	if s.Account == nil {
-		return "root", nil
+		return root, nil
 	}
 	token := r.Header.Get("X-Rucio-Auth-Token")
 	if token == "" {
-		return "", &failure{http.StatusBadRequest, "CannotAuthenticate", "Token must be set."}
+		return "", &failure{http.StatusBadRequest, "ValueError", "Token must be set."}
 	}
-	if account := s.Account(token, ""); account != "" {
+	if s.traps.Unauthorized > 0 {
+		s.traps.Unauthorized--
+	} else if account := s.Account(token, ""); account != "" {
 		return account, nil
 	}
 	return "", &failure{http.StatusUnauthorized, "CannotAuthenticate", "Cannot authenticate with given credentials"}
-}
-
-func (s *Server) whoami(w http.ResponseWriter, r *http.Request, account string) error {
-	http.Redirect(w, r, "/accounts/"+account, http.StatusSeeOther)
-	return nil
 }
 
 // answer writes a document.

@@ -53,6 +53,9 @@ func (s *Server) serveStorage(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "no good token", http.StatusUnauthorized)
 		return
 	}
+	if s.redirects(w, r) {
+		return
+	}
 	switch r.Method {
 	case http.MethodGet, http.MethodHead:
 		s.read(w, r, name)
@@ -81,6 +84,34 @@ func (s *Server) serveStorage(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
+// redirects answers as XRootD's redirector does: with a 307. It hangs up on a client that would send the
+// body all the same, as net/http does unless it waits for "100 Continue" on a connection that it won't reuse.
+func (s *Server) redirects(w http.ResponseWriter, r *http.Request) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !s.traps.Redirect || r.URL.RawQuery != "" {
+		return false
+	}
+	if r.ContentLength > 0 && (r.Header.Get("Expect") == "" || !r.Close) {
+		panic(http.ErrAbortHandler)
+	}
+	http.Redirect(w, r, r.URL.EscapedPath()+"?pool=2", http.StatusTemporaryRedirect)
+	return true
+}
+
+// Written lists the paths of the files that clients have written to the storage elements.
+func (s *Server) Written() (paths []string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for at, o := range s.disk {
+		if !o.directory {
+			paths = append(paths, at)
+		}
+	}
+	slices.Sort(paths)
+	return paths
+}
+
 // parent reports whether the directory of a path is there, or needn't be.
 func (s *Server) parent(at string) bool {
 	above := path.Dir(at)
@@ -93,7 +124,7 @@ func (s *Server) read(w http.ResponseWriter, r *http.Request, element string) {
 		http.NotFound(w, r)
 		return
 	}
-	if r.Header.Get("Want-Digest") == "adler32" && sum != "" {
+	if strings.Contains(r.Header.Get("Want-Digest"), "adler32") && sum != "" {
 		w.Header().Set("Digest", "adler32="+sum)
 	}
 	w.Header().Set("Content-Type", "application/octet-stream")
@@ -149,7 +180,8 @@ func (s *Server) write(w http.ResponseWriter, r *http.Request) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.traps.Lossy {
+	if s.traps.Lossy > 0 {
+		s.traps.Lossy--
 		content = content[:max(0, len(content)-1)]
 	}
 	s.disk[r.URL.Path] = object{content: content}
@@ -160,7 +192,7 @@ func (s *Server) write(w http.ResponseWriter, r *http.Request) {
 func (s *Server) element(w http.ResponseWriter, r *http.Request, _ string) error {
 	e := s.elements[r.PathValue("rse")]
 	if e == nil {
-		return &failure{http.StatusNotFound, "RSENotFound", "RSE '" + r.PathValue("rse") + "' cannot be found"}
+		return unknownElement(r.PathValue("rse"))
 	}
 	u, err := url.Parse(e.URL)
 	if err != nil {

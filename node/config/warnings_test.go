@@ -1,0 +1,37 @@
+package config
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+)
+
+func TestWarningsSayWhyResultsCantBeSentToRucio(t *testing.T) {
+	complete := func() *Config {
+		return &Config{
+			Catalogues:      []Catalogue{{Name: "ska", Kind: CatalogueRucio, URL: "https://rucio.example.org/", BringTo: "RAL"}},
+			StorageElements: []StorageElement{{Name: "RAL", URL: "https://storm.example.org:443/ska/disk"}},
+			DataTokens: []DataToken{
+				{URL: "https://rucio.example.org", Write: "openid profile"},
+				{URL: "https://storm.example.org/ska", Write: "storage.modify:{path} storage.read:{path}"},
+			},
+		}
+	}
+	assert.Empty(t, complete().Warnings())
+	open := complete()
+	open.DataTokens = nil
+	assert.Empty(t, open.Warnings(), "nothing wants tokens")
+	for says, edit := range map[string]func(*Config){
+		"dataTokens[0].write is missing":              func(c *Config) { c.DataTokens[0].Write = "" },
+		"dataTokens[1].write is missing":              func(c *Config) { c.DataTokens[1].Write = "" },
+		"storageElements[0].url is missing":           func(c *Config) { c.StorageElements[0].URL = "" },
+		"dataTokens has no entry for":                 func(c *Config) { c.StorageElements[0].URL = "https://storm.example.org/skao" },
+		"add storage.read:{path} to dataTokens[1].wr": func(c *Config) { c.DataTokens[1].Write = "storage.modify:{path}" },
+	} {
+		c := complete()
+		edit(c)
+		if warnings := c.Warnings(); assert.Len(t, warnings, 1, says) {
+			assert.Contains(t, warnings[0], says)
+		}
+	}
+}
