@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -27,6 +28,8 @@ type tapes struct {
 	progress catalogue.Progress
 	err      error // of looks
 	asked    []catalogue.Destination
+	until    time.Time // when the last lifetime ends
+	refusal  error     // of requests to bring data
 	released []string
 }
 
@@ -45,8 +48,23 @@ func (l *tapes) Find(context.Context, ivoa.DataResource, catalogue.Tokens) ([]iv
 func (l *tapes) Bring(_ context.Context, _ ivoa.DataResource, to catalogue.Destination, _ catalogue.Tokens) (string, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.asked = append(l.asked, to)
+	if l.refusal != nil {
+		return "", l.refusal
+	}
+	l.asked, l.until = append(l.asked, to), time.Now().Add(time.Duration(to.Seconds)*time.Second)
 	return "rule-1", nil
+}
+
+func (l *tapes) keptUntil() time.Time {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.until
+}
+
+func (l *tapes) refuse(err error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.refusal = err
 }
 
 func (l *tapes) Look(_ context.Context, job string, _ catalogue.Tokens) (catalogue.Progress, error) {
@@ -196,4 +214,27 @@ func TestWhatLiesOnTapeIsANoWhereNobodyBringsIt(t *testing.T) {
 	assert.True(t, slices.ContainsFunc(set.Meta.Messages, func(m ivoa.Message) bool {
 		return strings.Contains(m.Text, "lies on tape, and no service of this site")
 	}), "%v", set.Meta.Messages)
+}
+
+// A queue or a hold moves a session's end past the lifetime that its data were first given.
+func TestDataAreKeptForAsLongAsTheirSessionWaits(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		l := &tapes{}
+		w := newWorld(t, withSite(japan), withLake(t, l))
+		w.sends(despatch.KindTask)
+		s := w.accepted(alice, request(1, inRucio("obs1")))
+		w.changedQueue(alice, s, ivoa.QueueHold)
+		l.is(catalogue.Progress{Done: true})
+		for range 3 {
+			w.wait(12 * time.Hour)
+			assert.Greater(t, time.Until(l.keptUntil()), 6*time.Hour)
+		}
+		w.crash()
+		l.refuse(errors.New("no quota"))
+		w.wait(20 * time.Hour)
+		said := strings.Join(allSaid(w.session(s)), "\n")
+		assert.Equal(t, 1, strings.Count(said, "ska keeps its data at JPSRC_STORM only until "+ivoa.FormatInstant(l.keptUntil())[:len("2000-01-01T00:")]), said)
+		assert.Contains(t, said, "no quota")
+		assert.Equal(t, ivoa.SessionWaiting, w.session(s).Phase)
+	})
 }

@@ -351,6 +351,20 @@ func TestATokenThatCannotBeRenewedMustLast(t *testing.T) {
 	})
 }
 
+func TestASessionThatIsHeldPastTheEndOfItsTokenFailsClearly(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w, issuer := tokened(t)
+		issuer.lasting = 10 * time.Minute
+		s := w.accepted(withToken(alice), reading(fitsURL))
+		w.changedQueue(alice, s, ivoa.QueueHold)
+		w.wait(11 * time.Minute)
+		w.changedQueue(alice, s, ivoa.QueueRelease)
+		w.wait(time.Minute)
+		require.Equal(t, ivoa.SessionFailed, w.session(s).Phase)
+		assert.Contains(t, strings.Join(allSaid(w.session(s)), "\n"), "gave none that can be renewed. Log in and submit it again")
+	})
+}
+
 func TestASessionWaitsForAnIssuerThatIsAway(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w, issuer := tokened(t)

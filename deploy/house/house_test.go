@@ -131,7 +131,7 @@ func TestThePureCoreIsPure(t *testing.T) {
 
 // The parts of a node's broker, from the ground up: each knows only those before it.
 var broker = []string{
-	"problem", "engine", "events", "site", "documents", "request", "audit", "filestore", "billing", "record", "booking", "recall", "maintenance", "dispatch", "offers", "sessions", "arrays", "stageout", "explain",
+	"problem", "engine", "events", "site", "documents", "request", "audit", "filestore", "billing", "record", "booking", "maintenance", "dispatch", "recall", "offers", "sessions", "arrays", "stageout", "explain",
 }
 
 func TestThePartsOfABrokerKnowOnlyThoseBelowThem(t *testing.T) {

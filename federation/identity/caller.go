@@ -37,12 +37,24 @@ type Caller struct {
 	// Token is what the caller has shown, to be exchanged for others; zero where
 	// another node asks on the caller's behalf.
 	Token Secret
+	// Loan stands in for Token where the node asks for a run of the user's array; nil otherwise.
+	Loan Loan
 	// Via are the nodes that the request has come through, the first one first.
 	Via []NodeName
 	// Trace is that of the request, for those who look into it later, and Span the part
 	// of it that this node records; "" where it records none.
 	Trace Trace
 	Span  Span
+}
+
+// Loan is tokens that a user has left with a node, for sessions that are accepted in her absence.
+type Loan interface {
+	// Holder is the session with which they are kept.
+	Holder() UUID
+	// Covers reports whether one of them is for a server, and has a scope.
+	Covers(server string, writes bool, scope []string) bool
+	// ForService returns the one that a service wants to see; zero: there is none.
+	ForService(service string) Secret
 }
 
 // Has reports whether the caller has the role.

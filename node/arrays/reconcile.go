@@ -142,8 +142,10 @@ func (svc *Service) accept(ctx context.Context, s *store.Session, name string) (
 	if err := runOf(request, s.ID, name); err != nil {
 		return run, err
 	}
-	caller := s.Array.For.Caller()
-	caller.Trace, caller.Span = s.Accepted, s.Span
+	caller, err := svc.ownerOf(ctx, s)
+	if err != nil {
+		return run, err
+	}
 	how := offers.Asking{Placement: s.Array.Placement, Sites: s.Sites, Priority: s.Priority, MayBeUrgent: s.Array.ByOperator, NoRestart: s.Custody.NoRestart}
 	made, err := svc.sessions.Direct(ctx, caller, request, nil, "run "+strconv.Itoa(s.Array.Made)+" of "+s.ID.String(), how)
 	if err != nil {

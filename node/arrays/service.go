@@ -11,6 +11,7 @@ import (
 	"starling/federation/identity"
 	"starling/node/audit"
 	"starling/node/booking"
+	"starling/node/dispatch"
 	"starling/node/engine"
 	"starling/node/offers"
 	"starling/node/sessions"
@@ -23,6 +24,7 @@ type Service struct {
 	*site.Node
 	audit    *audit.Service
 	booking  *booking.Service
+	dispatch *dispatch.Service
 	offers   *offers.Service
 	sessions *sessions.Service
 	memory   engine.State[map[identity.UUID]*state]
@@ -39,8 +41,8 @@ type state struct {
 }
 
 // New returns a service.
-func New(node *site.Node, audit *audit.Service, booking *booking.Service, offers *offers.Service, sessions *sessions.Service) *Service {
-	return &Service{Node: node, audit: audit, booking: booking, offers: offers, sessions: sessions, queue: engine.NewQueue()}
+func New(node *site.Node, audit *audit.Service, booking *booking.Service, dispatch *dispatch.Service, offers *offers.Service, sessions *sessions.Service) *Service {
+	return &Service{Node: node, audit: audit, booking: booking, dispatch: dispatch, offers: offers, sessions: sessions, queue: engine.NewQueue()}
 }
 
 // Reset forgets all arrays, before they are read anew.

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strconv"
 
-	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/federation/fanout"
 	"starling/federation/identity"
@@ -65,10 +64,6 @@ func (svc *Service) Direct(ctx context.Context, caller identity.Caller, request 
 		if err != nil {
 			return nil, err
 		}
-		if slices.Contains(q.DataKinds, despatch.KindDataToken) || q.Lent {
-			q.Objections = append(q.Objections, ivoa.NewMessage(svc.Now().Time(), ivoa.LevelError, ivoa.MessageNotSupported,
-				"some of the data need a token of yours, which this node doesn't keep until the runs of an array begin: run them one by one"))
-		}
 		if request.Executable != nil {
 			s.Name = request.Executable.Base().Name()
 		}
@@ -79,12 +74,16 @@ func (svc *Service) Direct(ctx context.Context, caller identity.Caller, request 
 		if s.Custody.NoRestart, s.Custody.Kept = how.NoRestart, svc.KeepsSessions(); s.Custody.Kept {
 			origin, s.Custody.Fixed = site.EncodeOrigin(store.Origin{Request: set.Request, Sites: how.Sites}, svc.Name)
 		}
-		return svc.submit(ctx, caller, q, s, set, key, origin)
+		tokens, err := svc.acquire(ctx, caller, s, request, q)
+		if err != nil {
+			return nil, err
+		}
+		return svc.submit(ctx, caller, q, s, set, key, origin, tokens)
 	})
 }
 
 // submit asks for offers for the first run, and stores the array in the decision that makes them.
-func (svc *Service) submit(ctx context.Context, caller identity.Caller, q *offers.Inquiry, s *store.Session, set *store.OfferSet, key string, origin []byte) (*ivoa.Session, error) {
+func (svc *Service) submit(ctx context.Context, caller identity.Caller, q *offers.Inquiry, s *store.Session, set *store.OfferSet, key string, origin, tokens []byte) (*ivoa.Session, error) {
 	svc.offers.AskOthers(ctx, caller, q)
 	tried, _, err := svc.offers.Answer(ctx, caller, q, func(tx *engine.Tx, tried *store.OfferSet, sessions []*store.Session) {
 		if !tried.Yes() {
@@ -95,6 +94,9 @@ func (svc *Service) submit(ctx context.Context, caller identity.Caller, q *offer
 		s.OfferSet, s.AcceptKey = set.ID, key
 		tx.Store(func(disk *store.Tx) error { return disk.PutOfferSet(set) })
 		tx.Add(s)
+		if tokens != nil {
+			tx.Store(func(disk *store.Tx) error { return disk.PutCredentials(s.ID, tokens) })
+		}
 		if s.Custody.Kept {
 			svc.Keep(tx, s, origin)
 		}
@@ -140,7 +142,7 @@ func (svc *Service) fill(tx *engine.Tx, s *store.Session, q *offers.Inquiry, tri
 		c.Value = all
 		s.Costs = append(s.Costs, c)
 	}
-	s.Messages = []ivoa.Message{ivoa.NewMessage(now.Time(), ivoa.LevelInfo, store.MessageRepeats, template, pairs...)}
+	s.Messages = slices.Insert(s.Messages, 0, ivoa.NewMessage(now.Time(), ivoa.LevelInfo, store.MessageRepeats, template, pairs...))
 	store.Enter(s, ivoa.SessionAccepted, now)
 	store.Enter(s, ivoa.SessionWaiting, now)
 }

@@ -81,6 +81,9 @@ func (k *Keeper) Missing(caller identity.Caller, n Need) error {
 	switch {
 	case k.Issuers[n.Issuer] == nil:
 		return fmt.Errorf("this site has no client at issuer %s to get one with; its operator should look at auth.issuers", n.Issuer)
+	case caller.Loan != nil && !caller.Loan.Covers(n.URL, n.Writes, n.Words):
+		return errors.New("those that were got for the array don't cover it; submit the runs that are left again")
+	case caller.Loan != nil:
 	case caller.Token.IsZero() && len(caller.Via) > 0:
 		return fmt.Errorf("%s asked on your behalf, and has no token of yours to give; ask this site itself", caller.Via[len(caller.Via)-1])
 	case caller.Token.IsZero():
@@ -152,6 +155,7 @@ func (k *Keeper) acquire(ctx context.Context, subject identity.Secret, n Need) (
 type Token struct {
 	Secret  identity.Secret
 	Expires time.Time
+	scope   []string
 }
 
 // Tokens finds tokens by the location of the data.
@@ -217,7 +221,7 @@ func (k *Keeper) fresh(ctx context.Context, e entry) (Token, string, error) {
 		if !k.Now().Before(e.Expires) {
 			return Token{}, "", fmt.Errorf("it ended at %s, and issuer %s gave none that can be renewed", e.Expires.UTC().Format(time.RFC3339), e.Source.Issuer)
 		}
-		return Token{identity.NewSecret(e.Access), e.Expires}, "", nil
+		return Token{identity.NewSecret(e.Access), e.Expires, e.Words}, "", nil
 	}
 	issuer := k.Issuers[e.Source.Issuer]
 	if issuer == nil {
@@ -227,7 +231,7 @@ func (k *Keeper) fresh(ctx context.Context, e entry) (Token, string, error) {
 	if err != nil {
 		return Token{}, "", err
 	}
-	return Token{token.Access, token.Expires}, token.Refresh.Reveal(), nil
+	return Token{token.Access, token.Expires, e.Words}, token.Refresh.Reveal(), nil
 }
 
 func (k *Keeper) seal(session identity.UUID, kept []entry) ([]byte, error) {
@@ -283,6 +287,9 @@ func (k *Keeper) Token(ctx context.Context, caller identity.Caller, service stri
 	n := source.service()
 	if err := k.Missing(caller, n); err != nil {
 		return identity.Secret{}, fmt.Errorf("%s needs a token; %w", n.URL, err)
+	}
+	if caller.Loan != nil {
+		return caller.Loan.ForService(service), nil
 	}
 	token, err := k.Issuers[n.Issuer].Exchange(ctx, caller.Token, exchange.Want{Audience: n.Audience, Scope: n.Words})
 	return token.Access, err

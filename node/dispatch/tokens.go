@@ -1,6 +1,7 @@
 package dispatch
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -24,7 +25,11 @@ func (svc *Service) authorise(ctx context.Context, s *store.Session, sequence []
 	tokens, err := svc.freshTokens(ctx, s)
 	var failure *credentials.Error
 	if errors.As(err, &failure) {
-		svc.withhold(s.Attempt.Ref, "was not begun: "+failure.Error(), failure.Passing())
+		why := "was not begun: " + failure.Error()
+		if !failure.Passing() {
+			why += ". Log in and submit it again"
+		}
+		svc.withhold(s.Attempt.Ref, why, failure.Passing())
 		return errWithheld
 	}
 	if err != nil {
@@ -81,10 +86,11 @@ func (svc *Service) freshTokens(ctx context.Context, s *store.Session) (tokens c
 	if svc.Credentials == nil {
 		return tokens, errNoTokens
 	}
-	defer svc.claims.Claim("", "tokens of "+s.ID.String())() // nobody's idempotency key: users have names
+	holder := cmp.Or(s.TokensOf, s.ID)
+	defer svc.claims.Claim("", "tokens of "+holder.String())() // nobody's idempotency key: users have names
 	var sealed []byte
 	if err := svc.Store.View(func(tx *store.Tx) error {
-		sealed = tx.Credentials(s.ID)
+		sealed = tx.Credentials(holder)
 		return nil
 	}); err != nil {
 		return tokens, err
@@ -92,11 +98,11 @@ func (svc *Service) freshTokens(ctx context.Context, s *store.Session) (tokens c
 	if len(sealed) == 0 {
 		return tokens, errNoTokens
 	}
-	tokens, replaced, err := svc.Credentials.Fresh(context.WithoutCancel(ctx), s.ID, sealed)
+	tokens, replaced, err := svc.Credentials.Fresh(context.WithoutCancel(ctx), holder, sealed)
 	if replaced == nil {
 		return tokens, err
 	}
-	return tokens, errors.Join(svc.replaceTokens(ctx, s.ID, replaced), err)
+	return tokens, errors.Join(svc.replaceTokens(ctx, holder, replaced), err)
 }
 
 // replaceTokens keeps what renews a session's tokens from now on, unless it has

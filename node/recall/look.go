@@ -30,8 +30,6 @@ const (
 	silence = 2 * scheduling.Day
 	// settling is how long a catalogue may take to tell where data are that have come.
 	settling = scheduling.Hour
-	// keeping is for how much longer than their session data are asked for.
-	keeping = scheduling.Day
 	// mostSaid is how much is told of what a service says, in bytes.
 	mostSaid = 300
 )
@@ -51,6 +49,8 @@ func (svc *Service) look(ctx context.Context, id identity.UUID) {
 		switch {
 		case store.Terminal(s.Phase):
 			svc.release(ctx, s, b, as)
+		case b.Renew > 0 && b.Renew <= svc.Now():
+			svc.renew(ctx, s, b, as)
 		case !b.Here && b.Next <= svc.Now():
 			svc.proceed(ctx, s, b, as)
 		}
@@ -82,10 +82,14 @@ func (svc *Service) tokensOf(s *store.Session) catalogue.Tokens {
 	var err error
 	var once sync.Once
 	return func(ctx context.Context, service string) (identity.Secret, error) {
-		if len(s.BringTokens) == 0 || svc.Credentials == nil {
+		if len(s.BringTokens) == 0 && s.TokensOf.IsZero() || svc.Credentials == nil {
 			return identity.Secret{}, nil
 		}
 		once.Do(func() {
+			if !s.TokensOf.IsZero() {
+				tokens, err = svc.dispatch.Tokens(ctx, s)
+				return
+			}
 			var replaced []byte
 			tokens, replaced, err = svc.Credentials.Fresh(context.WithoutCancel(ctx), s.ID, s.BringTokens)
 			if replaced != nil {
@@ -130,8 +134,7 @@ func (svc *Service) proceed(ctx context.Context, s *store.Session, b store.Bring
 	}
 	d := asked.Data[b.Data]
 	if b.Job == "" {
-		to := catalogue.Destination{Element: b.Element, Session: s.ID, Seconds: int64((s.Plan.End.Sub(now) + keeping) / scheduling.Second)}
-		if b.Job, err = bringer.Bring(ctx, d, to, as); err == nil {
+		if b, err = svc.pin(ctx, bringer, s, d, b, as); err == nil {
 			b.Since, b.Next, b.Silent = now, now.Add(shortest), 0
 			svc.log(s, svc.note(s, b))
 			return

@@ -6,6 +6,7 @@ import (
 
 	"starling/federation/identity"
 	"starling/node/booking"
+	"starling/node/dispatch"
 	"starling/node/engine"
 	"starling/node/site"
 	"starling/node/store"
@@ -15,14 +16,15 @@ import (
 // Service has data brought for the sessions of this node.
 type Service struct {
 	*site.Node
-	booking *booking.Service
-	queue   *engine.Queue
-	claims  site.Claims
+	booking  *booking.Service
+	dispatch *dispatch.Service
+	queue    *engine.Queue
+	claims   site.Claims
 }
 
 // New returns a service. Run does its work.
-func New(node *site.Node, b *booking.Service) *Service {
-	return &Service{Node: node, booking: b, queue: engine.NewQueue()}
+func New(node *site.Node, b *booking.Service, d *dispatch.Service) *Service {
+	return &Service{Node: node, booking: b, dispatch: d, queue: engine.NewQueue()}
 }
 
 // Changed begins to have a session's data brought when it is accepted, or read from the store, and
@@ -44,9 +46,14 @@ func (svc *Service) Changed(tx *engine.Tx, was, is *store.Session) {
 
 // next is when something is to be done for a session next.
 func next(s *store.Session) (at scheduling.Instant) {
-	for i, b := range s.Bringing {
-		if !b.Here && (i == 0 || at == 0 || b.Next < at) {
-			at = b.Next
+	sooner := func(due scheduling.Instant) {
+		if due > 0 && (at == 0 || due < at) {
+			at = due
+		}
+	}
+	for _, b := range s.Bringing {
+		if sooner(b.Renew); !b.Here {
+			sooner(b.Next)
 		}
 	}
 	return at

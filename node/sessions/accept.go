@@ -213,7 +213,7 @@ func (svc *Service) accept(tx *engine.Tx, did audit.Event, s *store.Session, f b
 	}
 	accepted := tx.Change(s, func(s *store.Session) {
 		paid.apply(s, did.Caller, now)
-		s.AcceptKey, s.BringTokens = brought.key, brought.services
+		brought.apply(s, now)
 		s.Accepted, s.Span = did.Caller.Trace, did.Caller.Span
 		if why, waits := p.PendingReason(tx, s, now); waits {
 			s.Waits(why)

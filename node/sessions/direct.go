@@ -47,7 +47,7 @@ func directly(ctx context.Context, svc *Service, caller identity.Caller, req *iv
 		}
 		offers := ranking(set)
 		svc.Remember(tx, caller, key, offers[0].id)
-		if offers[0].elsewhere != nil || store.WantsToken(sessions[0]) { // which is to be had only without the lock
+		if offers[0].elsewhere != nil || svc.needsTokens(sessions[0]) { // which are to be had only without the lock
 			return
 		}
 		did := audit.Event{Caller: caller, Action: audit.ActionDirect, Object: audit.Object("session", sessions[0].ID), Rule: audit.RuleOwner}

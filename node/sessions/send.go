@@ -40,7 +40,10 @@ func (svc *Service) SendResults(ctx context.Context, caller identity.Caller, id 
 		tx.Record(svc.audit.Allowed(did))
 		again := s.Delivery == nil
 		sending = tx.Change(s, func(s *store.Session) {
-			if s.Lent = s.Lent || sealed != nil; !again {
+			if sealed != nil {
+				s.Lent, s.TokensOf = true, identity.UUID{}
+			}
+			if !again {
 				d := *s.Delivery
 				s.Delivery, d.Next = &d, min(d.Next, now)
 				return
@@ -88,7 +91,7 @@ func (svc *Service) tokensToSend(ctx context.Context, caller identity.Caller, s 
 		return nil, err
 	}
 	sealed, _, err := svc.Credentials.Acquire(ctx, s.ID, caller, needs)
-	return sealed, lacksToken(err)
+	return sealed, LacksToken(err)
 }
 
 // needsToSend are the tokens that sending takes, none where somebody else than the owner asks for

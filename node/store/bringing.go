@@ -21,6 +21,9 @@ type Bringing struct {
 	// Next is when the service is asked next, and Silent since when it doesn't answer.
 	Next   scheduling.Instant `json:"next,omitzero"`
 	Silent scheduling.Instant `json:"silent,omitzero"`
+	// Until is how long the service keeps the data, and Renew when it is asked to keep them longer.
+	Until scheduling.Instant `json:"until,omitzero"`
+	Renew scheduling.Instant `json:"renew,omitzero"`
 }
 
 // spare is how much earlier than it has to be a service is asked at least.

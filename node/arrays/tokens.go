@@ -1,0 +1,75 @@
+package arrays
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"starling/api/despatch"
+	"starling/api/ivoa"
+	"starling/federation/identity"
+	"starling/node/credentials"
+	"starling/node/offers"
+	"starling/node/problem"
+	"starling/node/sessions"
+	"starling/node/store"
+)
+
+// acquire gets the tokens that all runs of an array need, while their user is there; nil: they need none.
+// First is the inquiry for the first run. Its data are those of all, and the directories for results in
+// the array's request lie above those of each run.
+func (svc *Service) acquire(ctx context.Context, caller identity.Caller, s *store.Session, request *ivoa.ExecutionRequest, first *offers.Inquiry) ([]byte, error) {
+	if svc.Credentials == nil || len(first.Objections) > 0 {
+		return nil, nil
+	}
+	needs := slices.DeleteFunc(svc.Credentials.ServiceNeeds(svc.Catalogues.Services(request.Data)), func(n credentials.Need) bool {
+		return svc.Credentials.Missing(caller, n) != nil // the first run does without that catalogue
+	})
+	if slices.Contains(first.DataKinds, despatch.KindDataToken) {
+		toRead, err := svc.Credentials.Needs(offers.Locations(first.Request, first.Staging))
+		if err != nil {
+			return nil, problem.New(problem.CodeConflict, "%v", err)
+		}
+		needs = append(needs, toRead...)
+	}
+	if first.Lent {
+		toSend, err := offers.NeedsToSend(svc.Node, request)
+		if err != nil {
+			return nil, problem.New(problem.CodeConflict, "%v", err)
+		}
+		needs = append(needs, toSend...)
+	}
+	if len(needs) == 0 {
+		return nil, nil
+	}
+	sealed, until, err := svc.Credentials.Acquire(ctx, s.ID, caller, credentials.Merged(needs))
+	if err != nil {
+		return nil, sessions.LacksToken(err)
+	}
+	s.TokensOf = s.ID
+	if s.Custody.Kept && s.Custody.Fixed == "" {
+		s.Custody.Fixed = "its runs need a token of their user's, which only " + string(svc.Name) + " has"
+	}
+	svc.warnOfEnd(s, until)
+	return sealed, nil
+}
+
+func (svc *Service) warnOfEnd(s *store.Session, until time.Time) {
+	if !until.IsZero() {
+		s.Messages = append(s.Messages, ivoa.NewMessage(svc.Now().Time(), ivoa.LevelWarn, offers.MessageToken,
+			"the runs need a token that ends at {end} and can't be renewed: none can begin or send results after that. Log in with the scope offline_access to get one that can",
+			"end", ivoa.FormatInstant(until)))
+	}
+}
+
+// ownerOf is the caller on whose behalf the runs of an array are asked for.
+func (svc *Service) ownerOf(ctx context.Context, s *store.Session) (identity.Caller, error) {
+	caller := s.Array.For.Caller()
+	caller.Trace, caller.Span = s.Accepted, s.Span
+	if s.TokensOf.IsZero() {
+		return caller, nil
+	}
+	tokens, err := svc.dispatch.Tokens(ctx, s)
+	caller.Loan = credentials.Loan{Tokens: tokens, Array: s.ID}
+	return caller, err
+}
