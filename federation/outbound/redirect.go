@@ -24,8 +24,6 @@ func (o Options) follow(r *http.Request, via []*http.Request) error {
 	}
 	// net/http leaves the version out, and without one it doesn't wait for "100 Continue".
 	r.Proto, r.ProtoMajor, r.ProtoMinor = from.Proto, from.ProtoMajor, from.ProtoMinor
-	// It also forgets that the connection is not to be reused, and the next server may be a redirector too.
-	r.Close = from.Close
 	// net/http says where it comes from, with the signature that a URL may carry.
 	r.Header.Del("Referer")
 	for _, earlier := range via {

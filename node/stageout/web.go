@@ -134,11 +134,14 @@ func (w *web) upload(ctx context.Context, to *url.URL, f source, token identity.
 	if !succeeded(answer) { // the content may still be being read
 		return answer, nil, nil
 	}
-	if redirected := answer.Request.Response != nil; !redirected {
-		w.direct.Store(to.Host, true)
+	switch keeper := answer.Request.URL.Host; {
+	case answer.Request.Response == nil: // there was no redirect
+		w.direct.Store(keeper, true)
 		if expect && !continued.Load() {
-			w.ignoring.Store(to.Host, true)
+			w.ignoring.Store(keeper, true)
 		}
+	case keeper != to.Host:
+		w.direct.Store(keeper, true)
 	}
 	return answer, sent(), nil
 }
@@ -146,15 +149,24 @@ func (w *web) upload(ctx context.Context, to *url.URL, f source, token identity.
 // do makes a request, and returns its answer without the body.
 func (w *web) do(r *http.Request, token identity.Secret) (*http.Response, error) {
 	authorise(r, token)
-	_, direct := w.direct.Load(r.URL.Host)
-	r.Close = !direct
-	answer, err := w.client.Do(r)
+	client := *w.client
+	client.Transport = w
+	answer, err := client.Do(r)
 	if err != nil {
 		return nil, unsent(r.Context(), r.URL.Host, err)
 	}
 	defer answer.Body.Close()
 	_, _ = io.Copy(io.Discard, answer.Body) // so that the connection can be used again
 	return answer, nil
+}
+
+// RoundTrip implements http.RoundTripper: each hop of a redirect has its own host.
+func (w *web) RoundTrip(r *http.Request) (*http.Response, error) {
+	if _, direct := w.direct.Load(r.URL.Host); !direct {
+		r = r.WithContext(r.Context()) // a copy
+		r.Close = true
+	}
+	return w.client.Transport.RoundTrip(r)
 }
 
 func succeeded(answer *http.Response) bool {
