@@ -79,6 +79,8 @@ type UserFiles interface {
 	SaveCheckpoint(ctx context.Context, caller identity.Caller, ref identity.UUID, fence uint64, piece despatch.Piece, body io.Reader) (despatch.Received, error)
 	// Staged opens what an action of an attempt is to fetch, for its executor.
 	Staged(ctx context.Context, caller identity.Caller, ref identity.UUID, action string) (*staging.File, error)
+	// Listing returns a page of the files that an attempt is to fetch, for its executor.
+	Listing(ctx context.Context, caller identity.Caller, ref identity.UUID, first string) (despatch.Listing, error)
 }
 
 // Dispatcher is the broker's side of the despatch protocol.

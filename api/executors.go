@@ -146,8 +146,8 @@ func (s *Server) despatch(v *web.Context) error {
 	}
 	work.Session.URL = v.Absolute(work.Session.URL)
 	for _, action := range work.Sequence {
-		if action.Stage != nil && action.Stage.Here {
-			action.Stage.Location = v.Absolute(action.Stage.Location)
+		if action.Stage != nil {
+			absoluteStage(v, action.Stage)
 		}
 	}
 	if c := work.Checkpoint; c != nil && c.Restore != nil {

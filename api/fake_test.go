@@ -550,6 +550,10 @@ func (f *fake) Staged(_ context.Context, caller identity.Caller, _ identity.UUID
 	return &staging.File{ReadSeekCloser: file, SHA256: checksum(f.output)}, err
 }
 
+func (f *fake) Listing(context.Context, identity.Caller, identity.UUID, string) (despatch.Listing, error) {
+	return despatch.Listing{}, nil
+}
+
 func (f *fake) Complete(_ context.Context, caller identity.Caller, _ identity.UUID, done despatch.Completion) (record.CompletionAnswer, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -854,7 +854,7 @@ paths:
       summary: A file that the user has sent for an attempt
       description: >-
         For the executor that has the attempt, by the location in its despatch. A file that is still on its way from another
-        node is answered with 503; ask again.
+        node is answered with 503; ask again. The listing of an action is read here too, as JSON.
       parameters: [{$ref: "#/components/parameters/RangeHeader"}]
       responses:
         "200": {$ref: "#/components/responses/Bytes"}
@@ -2458,6 +2458,9 @@ components:
         simulated: {type: boolean, description: "It runs nothing, and every offer says so."}
         elsewhere: {type: boolean, description: "The work is done on other machines than the executor's own, such as a batch system's."}
         checkpoints: {type: boolean, description: "It saves and restores checkpoints. A session that has one goes to no other executor."}
+        inPlace: {type: array, items: {type: string}, description: "The directories of the site's file system from which it mounts data read-only. It needs urn:starling:data:listing-1.0 among its kinds."}
+        maxFileBytes: {type: integer, description: "The largest file that it fetches. A larger one is refused at the ask. Absent: no limit."}
+        maxFileSeconds: {type: integer, description: "How long fetching one file may take. Absent: no limit."}
         otherPaths: {type: boolean, description: "Programs don't find their volumes at the paths where they are mounted, only by STARLING_INPUT and STARLING_OUTPUT; offers say so."}
         origins: {type: array, items: {type: string}, description: "All that its connectors may lead to: addresses or networks, with or without a port, as 172.18.0.0/16 and 172.18.0.2:8888 are. Executors that aren't built in may register what the node's connect.networks admits."}
         trouble: {type: string, maxLength: 500, description: "Why work waits at the executor for now, for the node's operators: /readyz shows it."}
@@ -2672,6 +2675,10 @@ components:
                 scheme: {type: string, enum: [Bearer]}
                 token: {type: string, description: "For memory only: absent in whatever was kept of a despatch."}
                 expires: {$ref: "#/components/schemas/Time"}
+            files: {type: integer, description: "How many files a dataset has, if the action is for all of them. Only executors with urn:starling:data:listing-1.0 among their kinds get this, listing, replicas and inPlace."}
+            listing: {type: string, description: "The URL of a page, {files, next}, that begins with this file or the dataset's first. Each of its files is a stage with fresh tokens."}
+            replicas: {type: array, items: {type: object, properties: {location: {type: string}, authorization: {type: object}}}, description: Other copies to try in order.}
+            inPlace: {type: object, properties: {root: {type: string}, path: {type: string}}, description: "Where it lies on the site's file system. Mount it read-only if the server at location gives its first byte."}
             path: {type: string}
             mode: {type: string}
             file: {type: string, description: "What the file is called there, where that isn't the last part of the location. Only executors with urn:starling:executable:task-1.0 among their kinds get it."}

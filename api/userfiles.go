@@ -8,6 +8,8 @@ import (
 	"starling/api/despatch"
 	"starling/api/internal/web"
 	"starling/api/ivoa"
+	"starling/federation/identity"
+	"starling/node/request"
 	"starling/node/sessions"
 )
 
@@ -113,7 +115,10 @@ func (s *Server) staged(v *web.Context) error {
 	if err != nil {
 		return err
 	}
-	action, _, _ := strings.Cut(v.Param("*"), "/")
+	action, rest, _ := strings.Cut(v.Param("*"), "/")
+	if action == request.ListingAction {
+		return s.listing(v, ref, rest)
+	}
 	file, err := s.Broker.Staged(v.Request().Context(), v.Caller, ref, action)
 	if err != nil {
 		return err
@@ -124,6 +129,34 @@ func (s *Server) staged(v *web.Context) error {
 	}
 	serve(v, file, sessions.File{File: despatch.File{SHA256: file.SHA256}}, "application/octet-stream")
 	return nil
+}
+
+// listing answers GET /history/{ref}/data/listing/{file}: an executor reads which files to fetch.
+func (s *Server) listing(v *web.Context, ref identity.UUID, first string) error {
+	page, err := s.Broker.Listing(v.Request().Context(), v.Caller, ref, first)
+	if err != nil {
+		return err
+	}
+	for i := range page.Files {
+		absoluteStage(v, &page.Files[i])
+	}
+	if page.Next != "" {
+		page.Next = v.Absolute(page.Next)
+	}
+	if v.IsPrivate() {
+		page.ShowTokens()
+	}
+	return v.AnswerJSON(http.StatusOK, page)
+}
+
+// absoluteStage makes URLs of the paths at this node.
+func absoluteStage(v *web.Context, s *despatch.Stage) {
+	if s.Here {
+		s.Location = v.Absolute(s.Location)
+	}
+	if s.Listing != "" {
+		s.Listing = v.Absolute(s.Listing)
+	}
 }
 
 func serveSent(v *web.Context, file *os.File, sum string) error {

@@ -144,7 +144,7 @@ func TestPromise8NoFileOfADatasetLeavesItsDirectory(t *testing.T) {
 
 func TestADatasetOfManyFilesIsNotRepeatedInEveryOffer(t *testing.T) {
 	var files []ivoa.FoundFile
-	for i := range catalogue.MostFiles {
+	for i := range catalogue.MaxInline {
 		files = append(files, ivoa.FoundFile{Name: fmt.Sprintf("obs/%d.fits", i), Size: 5, Copies: []ivoa.FoundCopy{copyAt("SPSRC_STORM", fmt.Sprintf("https://storm.sp.example/%d", i))}})
 	}
 	w := newWorld(t, withCatalogue(t, table{"obs1": files}))

@@ -115,3 +115,19 @@ func TestSessionsJoinTheQueueOfABatchSystemAtOnce(t *testing.T) {
 		assert.Equal(t, later.UUID(), d.Session.UUID)
 	})
 }
+
+func TestDataMayTakeLongerThanWasBookedWhileTheyMove(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := onlyLent(t)
+		e := w.lend()
+		w.accepted(alice, reading("http://archive.example.org/cube.fits"))
+		d := w.pollFor(e)
+		require.NotNil(t, d)
+		w.tells(d, despatch.Update{Type: despatch.ActionStarted, Action: "stage-1"})
+		for range 100 {
+			require.GreaterOrEqual(t, w.idles(d, 2*time.Minute), 2*time.Minute)
+			require.Nil(t, w.tells(d, despatch.Update{Type: despatch.Progressed, Action: "stage-1", Progress: new(0.5)}).Stop)
+		}
+		assert.Less(t, w.idles(d, 2*time.Hour), 2*time.Hour, "a transfer that stands still is stopped")
+	})
+}

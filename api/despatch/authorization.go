@@ -68,8 +68,8 @@ func (t *Token) UnmarshalText(text []byte) error {
 // holds its lease.
 func (d *Despatch) ShowTokens() {
 	for i := range d.Sequence {
-		if s := d.Sequence[i].Stage; s != nil && s.Authorization != nil {
-			s.Authorization.Token.shown = true
+		if s := d.Sequence[i].Stage; s != nil {
+			s.showTokens()
 		}
 		if r := d.Sequence[i].Run; r != nil {
 			for name, token := range r.Secrets {

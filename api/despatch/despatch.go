@@ -124,6 +124,16 @@ type Stage struct {
 	// File is what the file is called there, where that isn't the last part of Location.
 	// Only executors with KindTask get data that have a name of their own.
 	File string `json:"file,omitempty"`
+
+	// Files is how many files a dataset has, if the action is for all of them. It has no Location then.
+	Files int `json:"files,omitzero"`
+	// Listing is the URL of a Listing that begins with this file, or the dataset's first. Read it again
+	// when a token has expired.
+	Listing string `json:"listing,omitempty"`
+	// Replicas are tried in order if Location fails.
+	Replicas []Replica `json:"replicas,omitempty"`
+	// InPlace says that the file is to be mounted instead of fetched.
+	InPlace *InPlace `json:"inPlace,omitempty"`
 }
 
 // SchemeSent is what an executor registers among its schemes that understands

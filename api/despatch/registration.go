@@ -17,6 +17,13 @@ type Registration struct {
 	Kinds []string `json:"kinds"`
 	// Schemes are the URL schemes from which it stages simple data resources.
 	Schemes []string `json:"schemes,omitempty"`
+	// InPlace are the directories of the site's file system from which it mounts data read-only: see
+	// InPlace. It needs KindListing, too.
+	InPlace []string `json:"inPlace,omitempty"`
+	// MaxFileBytes is the largest file that it fetches, and MaxFileSeconds how long one may take; 0: no
+	// limit. What is past them is refused at the ask.
+	MaxFileBytes   int64 `json:"maxFileBytes,omitzero"`
+	MaxFileSeconds int64 `json:"maxFileSeconds,omitzero"`
 	// Images are patterns of the names of images for which the executor's machine stands: it
 	// runs their containers' commands itself. An executor with a container engine has the
 	// kind of containers instead. In a pattern * stands for any characters.

@@ -15,6 +15,29 @@ type Found struct {
 	// Asked is when it answered: some time ago, where it doesn't answer now.
 	Asked Time        `json:"asked,omitzero"`
 	Files []FoundFile `json:"files,omitempty" xml:"files>file"`
+	// List and Groups stand for Files where those are too many for a request. List is the location of
+	// an upload that has them all, and each group sums up those that lie in the same places.
+	List   string      `json:"list,omitempty"`
+	Groups []FoundFile `json:"groups,omitempty" xml:"groups>group"`
+}
+
+// Parts are its files, or its groups.
+func (f *Found) Parts() []FoundFile {
+	switch {
+	case f == nil:
+		return nil
+	case f.List != "":
+		return f.Groups
+	}
+	return f.Files
+}
+
+// Count is how many files it has.
+func (f *Found) Count() (files int) {
+	for _, part := range f.Parts() {
+		files += int(max(part.Count, 1))
+	}
+	return files
 }
 
 // FoundFile is a file of a piece of data.
@@ -28,6 +51,10 @@ type FoundFile struct {
 	About     int64       `json:"about,omitempty"`
 	Checksums []Checksum  `json:"checksums,omitempty" xml:"checksums>checksum"`
 	Copies    []FoundCopy `json:"copies,omitempty" xml:"copies>copy"`
+	// Count is how many files a group has, and Largest the size of the largest. Its name is that of one of
+	// them, and its locations are the directories that hold them all.
+	Count   int64 `json:"count,omitempty"`
+	Largest int64 `json:"largest,omitempty"`
 }
 
 // FoundCopy is one place where a file is to be had, the best first.
@@ -69,15 +96,12 @@ func (f FoundFile) Bytes() (bytes int64, known bool) {
 
 // Bytes is the size of all files; 0: that of one is unknown.
 func (f *Found) Bytes() (total int64) {
-	if f == nil {
-		return 0
-	}
-	for _, file := range f.Files {
+	for _, file := range f.Parts() {
 		bytes, known := file.Bytes()
 		if !known {
 			return 0
 		}
-		total += bytes
+		total = min(total+bytes, 1024*LargestFile)
 	}
 	return total
 }

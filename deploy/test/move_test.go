@@ -266,6 +266,7 @@ func TestANodeThatHasLostItsDiskRunsItsSessionsAgain(t *testing.T) {
 	var id string
 	f.onlyAt(b, func() { id = b.submit("", g.program()...) })
 	fixed := b.submit("--site "+b.name(), g.program()...)
+	g.began(2)
 	eventually(t, "both to be on record", func() bool { return len(a.history("")) == 2 })
 	b.Kill()
 	require.NoError(t, os.RemoveAll(b.Data))

@@ -20,8 +20,8 @@ type Catalogue interface {
 	Find(ctx context.Context, d ivoa.DataResource, as Tokens) ([]ivoa.FoundFile, error)
 }
 
-// MostFiles is how many files a piece of data may have. Requests, offers and executors carry the list.
-const MostFiles = 1000
+// MostFiles is how many files a piece of data may have.
+const MostFiles = 100_000
 
 // What a catalogue says of data that nobody can run on, whichever site is asked.
 var (

@@ -50,7 +50,7 @@ func (o Options) transport() *http.Transport {
 		MaxResponseHeaderBytes: o.MaxHeader,
 		IdleConnTimeout:        30 * time.Second,
 		MaxIdleConns:           64,
-		MaxIdleConnsPerHost:    4,
+		MaxIdleConnsPerHost:    16, // the files of a dataset come eight at a time
 	}
 }
 

@@ -102,6 +102,9 @@ func (e *Executor) Stages(needs string) bool {
 	if _, is := despatch.RunTokenOf(needs); is {
 		return true // who doesn't want it leaves it
 	}
+	if dir, is := request.NeededDirectory(needs); is {
+		return slices.Contains(r.InPlace, dir)
+	}
 	if name, wanted, is := store.NeededAttribute(needs); is {
 		return len(despatch.Matching(r.Attributes, name, wanted)) > 0
 	}
@@ -147,6 +150,16 @@ func (p *Pool) Able(q *request.Parsed, now scheduling.Instant) (best *Executor) 
 		}
 	}
 	return best
+}
+
+// Takers lists the executors that really run what is known of a request.
+func (svc *Service) Takers(tx *engine.Tx, q *request.Parsed) (all []despatch.Registration) {
+	for _, e := range svc.Executors(tx) {
+		if e.Alive(tx.Now()) && !e.Registration.Simulated && e.is(q.Executor) && e.takes(q.Kind, q.DataKinds, nil) {
+			all = append(all, e.Registration)
+		}
+	}
+	return all
 }
 
 // Shared reports whether others use a pool's machines, too, so that starts there are expected

@@ -305,7 +305,7 @@ func TestATransferGoesOnWhereItBrokeOffWithAnotherToken(t *testing.T) {
 	text, err := read(t, c, o.want("a"), as)
 	require.NoError(t, err)
 	assert.Equal(t, o.content, text)
-	assert.Equal(t, []string{"", "bytes=600-"}, o.asked)
+	assert.Equal(t, []string{"", "bytes=600-999"}, o.asked)
 }
 
 func TestWhatWasReadLongestAgoGoesAndNeverWhatIsBeingRead(t *testing.T) {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/netip"
 	"net/url"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -20,6 +21,12 @@ func (k checker) storage(c *Config) {
 		k.want(before < 0, key+".name", "%s is that of storageElements[%d] too", e.Name, before)
 		k.want(e.URL == "" || elementURL(e.URL), key+".url",
 			"%q is not the base of a storage, as https://storm.example.org:8443/ska is: without user, query and fragment", e.URL)
+		k.want(e.Directory == "" || filepath.IsAbs(e.Directory) && filepath.Clean(e.Directory) != "/", key+".directory", "%q is no directory's absolute path, as /storage/ska is", e.Directory)
+		k.want(e.Directory == "" || e.URL != "", key+".url", "is missing: directory needs the URL of the same files, whose server says who may read them")
+		for j, it := range c.Catalogues {
+			k.want(e.Directory == "" || it.BringTo != e.Name || it.Staged == "" || strings.HasPrefix(it.Staged, strings.TrimRight(e.URL, "/")+"/"),
+				fmt.Sprintf("catalogues[%d].staged", j), "is not below %s.url, so staged files can't be found in its directory", key)
+		}
 	}
 	k.want(len(c.Bandwidths) <= transfer.MaxConfigured, "bandwidths", "are %d; at most %d can be set", len(c.Bandwidths), transfer.MaxConfigured)
 	for i, l := range c.Bandwidths {

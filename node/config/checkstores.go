@@ -47,6 +47,7 @@ var (
 func (k checker) bucket(key string, s Store) {
 	at := key + ".s3"
 	k.want(s.Directory == "", key+".directory", "is given, and a bucket too: a store is one of them")
+	k.want(!s.InPlace, key+".inPlace", "is for directories: a bucket can't be mounted")
 	k.want(!s.Mount, key+".mount", "is for directories: a bucket can't be mounted")
 	u, err := url.Parse(s.S3.Endpoint)
 	k.want(err == nil && (u.Scheme == "https" || u.Scheme == "http") && u.Host != "" && u.User == nil && strings.Trim(u.Path, "/") == "" && u.RawQuery == "",

@@ -406,7 +406,7 @@ func TestTheReferenceReadsBackAsTheDefaults(t *testing.T) {
 	want.Proxies, want.Tariff.Daily, want.Tariff.Usage = []string{}, []Daily{}, []string{} // written, so that they are seen
 	want.Tariff.Models, want.Tariff.Discounts = []Model{}, []Discount{}
 	want.DataTokens, want.StorageElements, want.Bandwidths, want.Stores, want.Catalogues, want.Software = []DataToken{}, []StorageElement{}, []Link{}, []Store{}, []Catalogue{}, []Software{}
-	want.Engines = []Engine{}
+	want.Engines, want.Executor.Kubernetes.DataClaims = []Engine{}, []DataClaim{}
 	want.Auth.Issuers, want.Auth.Roles, want.Auth.Proposals = []Issuer{}, []RoleRule{}, []ProposalRule{}
 	want.Policy.Rules, want.Policy.Quotas = []PolicyRule{}, []Quota{}
 	assert.Equal(t, want, c)

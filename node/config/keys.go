@@ -353,9 +353,10 @@ type Docker struct {
 
 // Staging is how data are fetched.
 type Staging struct {
-	// The largest file that is fetched.
+	// The largest file that is fetched. A larger one is refused at the ask.
 	MaxBytes Size `key:"maxBytes" min:"1KiB" max:"1PiB"`
-	// How long fetching one file may take, retries included.
+	// How long fetching one file may take, retries included. One that stands still
+	// is given up after a few minutes anyway.
 	Timeout time.Duration `key:"timeout" min:"1s" max:"720h"`
 	// Whether data may be fetched from loopback and private addresses. Users
 	// choose the URLs, so that this opens the site's inner network to them;

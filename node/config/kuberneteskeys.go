@@ -9,6 +9,9 @@ type Kubernetes struct {
 	Claim string `key:"claim" example:"starling-sessions"`
 	// Where this program has the claim. Nothing else may use it.
 	Directory string `key:"directory" example:"/srv/sessions"`
+	// The claims that hold storage elements and stores, for reading in place. This program
+	// mounts each at the directory of its element or store.
+	DataClaims []DataClaim `key:"dataClaims"`
 	// The namespace of the jobs. Default: that of the service account, or of the context.
 	Namespace string `key:"namespace" example:"starling-jobs"`
 	// A file of kubectl's configuration, for a program that doesn't run in the cluster. Its
@@ -35,4 +38,12 @@ type Kubernetes struct {
 	Pulling time.Duration `key:"pulling" min:"10s" max:"24h"`
 	// How long output files are kept after the end of their session.
 	OutputRetention time.Duration `key:"outputRetention" min:"1m" max:"87600h"`
+}
+
+// DataClaim is a PersistentVolumeClaim with data that sessions read in place.
+type DataClaim struct {
+	// Its name.
+	Claim string `key:"claim"`
+	// The directory of the storage element or store that it holds.
+	Directory string `key:"directory"`
 }

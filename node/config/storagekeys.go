@@ -20,6 +20,10 @@ type StorageElement struct {
 	// under its namespace and name, where a replica has no URL of its own. What is
 	// at this URL's host counts as being in the element.
 	URL string `key:"url" optional:"yes"`
+	// The directory in which the files below that URL lie, on all machines that run
+	// sessions. Sessions then read them in place, without a copy. Users must not be
+	// able to make links there.
+	Directory string `key:"directory" optional:"yes"`
 }
 
 // Link is how fast data come to this site from one source.

@@ -21,6 +21,9 @@ type Store struct {
 	// Whether sessions at this node can mount directories of it and write to them live. All
 	// that lies there must then be of the users whom it is for.
 	Mount bool `key:"mount" optional:"yes"`
+	// Whether sessions read its files in place, without a copy. All machines that run
+	// sessions must have the directory.
+	InPlace bool `key:"inPlace" optional:"yes"`
 }
 
 // Bucket is a bucket of an S3 service.

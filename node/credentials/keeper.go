@@ -170,6 +170,16 @@ func (t Tokens) For(location string) (Token, bool) { return t.find(location, fal
 // ToWrite returns the token that the server of a location wants to see from who writes there.
 func (t Tokens) ToWrite(location string) (Token, bool) { return t.find(location, true) }
 
+// Expired reports whether any of them has.
+func (t Tokens) Expired(now time.Time) bool {
+	for _, token := range t.tokens {
+		if !now.Before(token.Expires) {
+			return true
+		}
+	}
+	return false
+}
+
 func (t Tokens) find(location string, writes bool) (Token, bool) {
 	sources := slices.DeleteFunc(slices.Clone(t.sources), func(s Source) bool { return s.Writes != writes })
 	source, _, err := match(sources, location)
@@ -292,5 +302,11 @@ func (k *Keeper) Token(ctx context.Context, caller identity.Caller, service stri
 		return caller.Loan.ForService(service), nil
 	}
 	token, err := k.Issuers[n.Issuer].Exchange(ctx, caller.Token, exchange.Want{Audience: n.Audience, Scope: n.Words})
+	if refused := new(exchange.Refusal); errors.As(err, &refused) && refused.Code == "invalid_scope" {
+		// It may be a file of a storage in which she can read only some.
+		if narrow, _ := k.Needs([]string{service}); len(narrow) == 1 && !slices.Equal(narrow[0].Words, n.Words) {
+			token, err = k.Issuers[n.Issuer].Exchange(ctx, caller.Token, exchange.Want{Audience: n.Audience, Scope: narrow[0].Words})
+		}
+	}
 	return token.Access, err
 }

@@ -192,10 +192,10 @@ func (svc *Service) handOver(ctx context.Context, h booking.Handover) (*despatch
 	if isNotebook {
 		request.KeepWork(sequence)
 	}
-	if err := svc.sign(s, sequence); err != nil {
+	if sequence, err = svc.routeInputs(s, asked, sequence); err != nil {
+		svc.giveUp(s.Attempt.Ref, "was not begun: "+err.Error())
 		return nil, err
 	}
-	svc.relay(s, asked, sequence)
 	if err := svc.authorise(ctx, s, sequence); err != nil {
 		return nil, err
 	}

@@ -3,6 +3,7 @@ package dispatch
 import (
 	"context"
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 	"time"
@@ -125,6 +126,12 @@ func checkRegistration(r despatch.Registration) error {
 	}
 	if err := Recordable(accounting.Owners{User: accounting.Party{ID: "x"}}, r.Name); err != nil {
 		return invalid("/name", "%v", err)
+	}
+	if len(r.InPlace) > maxKinds || slices.ContainsFunc(r.InPlace, func(dir string) bool { return !path.IsAbs(dir) || len(dir) > despatch.MaxName }) {
+		return invalid("/inPlace", "list at most %d directories, by their absolute paths", maxKinds)
+	}
+	if len(r.InPlace) > 0 && !slices.Contains(r.Kinds, despatch.KindListing) {
+		return invalid("/inPlace", "an executor that reads data in place needs the kind %s", despatch.KindListing)
 	}
 	if len(r.Images) > maxKinds {
 		return invalid("/images", "%d patterns; at most %d", len(r.Images), maxKinds)

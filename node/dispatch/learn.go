@@ -19,7 +19,7 @@ import (
 // returns what is to be stored.
 func (a *Attempt) learn(tx *engine.Tx, s *store.Session, u despatch.Update, at scheduling.Instant) []transfer.Change {
 	n, _ := request.Staged(s, u.Action)
-	if n == 0 || s.Plan.Simulated {
+	if n == 0 || s.Plan.Simulated || s.Staging[n-1].Mounts > 0 { // a mount teaches nothing
 		return nil
 	}
 	before := a.Staging
@@ -34,7 +34,7 @@ func (a *Attempt) learn(tx *engine.Tx, s *store.Session, u despatch.Update, at s
 	}
 	staging := s.Staging[n-1]
 	bytes := staged(staging.Bytes, u.Bytes)
-	if len(staging.Files) > 0 { // the bytes are those of one file
+	if len(staging.Files) > 0 { // the bytes may be those of one file
 		bytes = max(u.Bytes, 0)
 	}
 	if (bytes-1)/request.Gib >= s.Plan.Storage {

@@ -168,6 +168,10 @@ func (a *Attempt) watchSlot(tx *engine.Tx, s *store.Session) {
 			a.watchSlot(tx, tx.Session(s.ID))
 			return
 		}
+		if a.awaitData(tx, s) {
+			a.watchSlot(tx, tx.Session(s.ID))
+			return
+		}
 		if !a.Overrun {
 			a.Overrun = true
 			a.keepBooked(tx)
@@ -243,6 +247,21 @@ func (a *Attempt) keepBooked(tx *engine.Tx) {
 			a.keepBooked(tx)
 		}
 	})
+}
+
+// awaitData extends the booking of a session whose data are still arriving when its time is up, unless
+// somebody else has booked that time.
+func (a *Attempt) awaitData(tx *engine.Tx, s *store.Session) bool {
+	now := tx.Now()
+	if s.Phase != ivoa.SessionPreparing || a.Stop != nil || a.Overrun || now.Sub(a.heardOf) > maxSilence {
+		return false
+	}
+	end := now.Add(max(s.Plan.Duration, leastDelay)).Add(s.Plan.Releasing)
+	if !a.svc.booking.Pools(tx)[s.Plan.Pool].Extend(tx, s, now, end) {
+		return false
+	}
+	tx.Change(s, func(s *store.Session) { s.Plan.End = end })
+	return true
 }
 
 // stretch gives a session that begins to run later than planned, since its data

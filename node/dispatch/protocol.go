@@ -51,7 +51,7 @@ var kinds = []string{
 	ivoa.KindDockerContainer, ivoa.KindSingularityContainer, ivoa.KindJupyterNotebook, ivoa.KindProcess, ivoa.KindSequence,
 	ivoa.KindTask, ivoa.KindWorkflow,
 	ivoa.KindSimpleData, ivoa.KindRucioData, ivoa.KindIvoaData, ivoa.KindSkaoData,
-	despatch.KindDataToken, despatch.KindKeptStorage, despatch.KindChecksums, despatch.KindPorts, despatch.KindNotebook,
+	despatch.KindDataToken, despatch.KindKeptStorage, despatch.KindChecksums, despatch.KindListing, despatch.KindPorts, despatch.KindNotebook,
 }
 
 // checkKinds finds kinds that are misspelt. An executor that has others all the same gets

@@ -38,15 +38,12 @@ func (svc *Service) authorise(ctx context.Context, s *store.Session, sequence []
 	}
 	for _, action := range sequence {
 		for _, service := range store.RunTokens(s) {
-			if t, found := tokens.For(service); found && action.Run != nil {
-				action.Run.Authorization = &despatch.Authorization{Scheme: despatch.SchemeBearer, Token: despatch.NewToken(t.Secret), Expires: t.Expires}
+			if token := authorization(tokens, service); token != nil && action.Run != nil {
+				action.Run.Authorization = token
 			}
 		}
-		if action.Stage == nil {
-			continue
-		}
-		if t, found := tokens.For(action.Stage.Location); found {
-			action.Stage.Authorization = &despatch.Authorization{Scheme: despatch.SchemeBearer, Token: despatch.NewToken(t.Secret), Expires: t.Expires}
+		if action.Stage != nil {
+			Authorise(action.Stage, tokens)
 		}
 	}
 	return nil

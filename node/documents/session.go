@@ -222,7 +222,7 @@ const mostShown = 20
 
 // shortened leaves out the files of a dataset that has many: GET /data tells them.
 func shortened(found *ivoa.Found) *ivoa.Found {
-	if found == nil || len(found.Files) <= mostShown {
+	if found == nil || found.Count() <= mostShown {
 		return found
 	}
 	return &ivoa.Found{Catalogue: found.Catalogue, Asked: found.Asked}

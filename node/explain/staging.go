@@ -19,6 +19,7 @@ type datum struct {
 	here          int // and are here
 	began, ended  accounting.Instant
 	problem       string
+	whole         bool // one action has all its files
 }
 
 // prepared says how long each datum took to come, from where, and how fast: one line for each,
@@ -62,6 +63,7 @@ func stageNumber(action string) (n int, is bool) {
 }
 
 func (d *datum) add(a accounting.Action) {
+	d.whole = strings.Count(a.ID, "-") == 1
 	if a.Started > 0 && (d.began == 0 || a.Started < d.began) {
 		d.began = a.Started
 	}
@@ -82,6 +84,7 @@ func (d *datum) add(a accounting.Action) {
 
 func (t *teller) staged(c *Chapter, d *datum) {
 	from, bytes, files := "a place that isn't known", int64(0), 1
+	mounts := 0
 	if t.Session != nil && d.number <= len(t.Session.Staging) {
 		s := t.Session.Staging[d.number-1]
 		switch {
@@ -90,7 +93,7 @@ func (t *teller) staged(c *Chapter, d *datum) {
 		case len(s.Files) > 1:
 			from = "several places"
 		}
-		bytes, files = s.Bytes, max(len(s.Files), 1)
+		bytes, files, mounts = s.Bytes, max(len(s.Files), s.Count, 1), s.Mounts
 	}
 	name, pairs := "datum {number}", []string{"number", count(d.number), "source", from}
 	if files = max(files, d.files); files > 1 {
@@ -102,7 +105,9 @@ func (t *teller) staged(c *Chapter, d *datum) {
 		t.add(c, at, kindData, name+" from {source}: {problem}", append(pairs, "problem", d.problem)...)
 	case d.here == 0 || d.began == 0:
 		t.add(c, at, kindData, name+" from {source} isn't here yet", pairs...)
-	case d.here < files:
+	case mounts > 0 && mounts == files:
+		t.add(c, at, kindData, name+" from {source} is read in place", pairs...)
+	case d.here < files && !d.whole:
 		t.add(c, at, kindData, name+" from {source}: {here} are here", append(pairs, "here", count(d.here))...)
 	default:
 		took := seconds(scheduling.Span(d.ended - d.began))

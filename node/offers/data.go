@@ -22,9 +22,15 @@ import (
 func (svc *Service) Known(ctx context.Context, caller identity.Caller, req *ivoa.ExecutionRequest) (known request.Known) {
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		known = request.Known{
-			Kept: svc.booking.RecallStorage(tx, caller, req), Node: svc.Name.Tag(), Model: svc.dispatch.Transfers(tx), Cache: svc.Cache, Catalogues: svc.Catalogues, Elements: svc.StorageElements,
+			Kept: svc.booking.RecallStorage(tx, caller, req), Node: svc.Name.Tag(), Model: svc.dispatch.Transfers(tx), Cache: svc.Cache, Catalogues: svc.Catalogues, Directories: request.DirectoriesOf(svc.Node),
 		}
 	})
+	if len(req.Data) > 0 {
+		known.Executors = func(q *request.Parsed) (all []despatch.Registration) {
+			svc.Engine.Decide(func(tx *engine.Tx) { all = svc.booking.Takers(tx, q) })
+			return all
+		}
+	}
 	if _, is := req.Executable.(*ivoa.Workflow); is {
 		known.Engines = svc.Workflows.Engines(ctx)
 	}
@@ -90,6 +96,26 @@ func (q *Inquiry) transferMessages(now scheduling.Instant) []ivoa.Message {
 		"seconds", strconv.FormatFloat(plan.Span.Duration().Seconds(), 'f', -1, 64),
 		"amount", text.Bytes(float64(amount)), "time", text.Duration(plan.Span.Duration().Round(time.Second)),
 		"guessed", strconv.Itoa(guessed), "guess", text.Bytes(float64(guess)))}
+}
+
+// MessageInPlace says that data are read where they lie: in values.bytes, how much they are.
+const MessageInPlace = "urn:starling:message:in-place"
+
+func (q *Inquiry) inPlaceMessages(now scheduling.Instant) []ivoa.Message {
+	in := q.InPlace
+	if in.Mounts == 0 {
+		return nil
+	}
+	template := "{site}: data are read in place from {source}, without a copy"
+	if in.Bytes > 0 {
+		template = "{site}: {amount} are read in place from {source}, without a copy"
+	}
+	if in.Copied > 0 {
+		template += "; {copied} smaller files are copied, since a session has at most {limit} mounts"
+	}
+	return []ivoa.Message{ivoa.NewMessage(now.Time(), ivoa.LevelInfo, MessageInPlace, template,
+		"site", string(q.svc.Name), "source", strings.Join(in.Sources, " and "), "bytes", strconv.FormatInt(in.Bytes, 10), "amount", text.Bytes(float64(in.Bytes)),
+		"copied", strconv.Itoa(in.Copied), "limit", strconv.Itoa(despatch.MaxInPlace))}
 }
 
 // ReadTransfer reads what another node's offer says of its data: how long they take to

@@ -32,7 +32,7 @@ func (svc *Service) locate(ctx context.Context, caller identity.Caller, req *ivo
 		defer cancel()
 	}
 	findings, written := make([]catalogue.Finding, len(req.Data)), request.Written(req)
-	places := make(chan struct{}, mostLookedUp)
+	places, unlisted := make(chan struct{}, mostLookedUp), make([]error, len(req.Data))
 	var all sync.WaitGroup
 	for i, d := range req.Data {
 		if len(caller.Via) == 0 { // else another node has asked already
@@ -47,15 +47,18 @@ func (svc *Service) locate(ctx context.Context, caller identity.Caller, req *ivo
 			ctx, span := tracing.Start(ctx, "ask catalogues")
 			defer span.End()
 			findings[i] = svc.Catalogues.Find(ctx, caller.User, d, svc.tokensOf(caller))
-			d.Place().Found = findings[i].Found
+			d.Place().Found, unlisted[i] = svc.Shorten(caller.User, findings[i].Found)
 		})
 	}
 	all.Wait()
 	for i, f := range findings {
+		called := cmp.Or(req.Data[i].Base().Name(), strconv.Itoa(i+1))
+		if unlisted[i] != nil {
+			missing = append(missing, ivoa.NewMessage(svc.Now().Time(), ivoa.LevelError, ivoa.MessageResourceLimit, "data {data}: {reason}", "data", called, "reason", unlisted[i].Error()))
+		}
 		if f.Err == nil {
 			continue
 		}
-		called := cmp.Or(req.Data[i].Base().Name(), strconv.Itoa(i+1))
 		pairs := []string{"path", "/data/" + strconv.Itoa(i), "data", called, "catalogue", f.Catalogue, "reason", outbound.Plain(f.Err).Error()}
 		now := svc.Now().Time()
 		switch {

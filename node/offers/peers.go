@@ -129,10 +129,11 @@ func (q *Inquiry) whomToAsk() (nodes []identity.NodeName, others []left) {
 		nodes, rest := q.onlyKeeper(known)
 		return nodes, append(others, rest...)
 	}
-	now := q.svc.Now()
+	now, demand := q.svc.Now(), q.Demand
+	demand.Min.Storage -= q.InputStorage // each site knows by itself what it reads in place
 	q.svc.placing.Lock()
 	chosen, rest := shortlist.Choose(shortlist.Request{
-		Demand: q.Demand, Kind: q.Kind, Data: q.PlainKinds(), Attributes: q.Attributes(), Schemes: q.Schemes, Items: q.Items, Constraints: q.Constraints,
+		Demand: demand, Kind: q.Kind, Data: q.PlainKinds(), Attributes: q.Attributes(), Schemes: q.Schemes, Items: q.Items, Constraints: q.Constraints,
 		Policy: q.policy, Ask: q.svc.Placement.Ask, Now: now,
 	}, known, q.svc.unconfirmed, rand.IntN)
 	q.svc.placing.Unlock()

@@ -202,8 +202,12 @@ func (svc *Service) failed(ctx context.Context, s *store.Session, b store.Bringi
 
 // arrived notes where data are that have come; false: they can't be read there yet.
 func (svc *Service) arrived(s *store.Session, b store.Bringing, asked *ivoa.ExecutionRequest, files []ivoa.FoundFile) bool {
-	found := ivoa.Found{Catalogue: b.Catalogue, Asked: ivoa.At(svc.Now().Time()), Files: files}
-	staging, there := request.Arrived(asked.Data[b.Data], s.Staging[b.Data], found)
+	found, err := svc.Shorten(string(s.Owners.User.ID), &ivoa.Found{Catalogue: b.Catalogue, Asked: ivoa.At(svc.Now().Time()), Files: files})
+	if err != nil {
+		svc.lose(s, b, err.Error())
+		return true
+	}
+	staging, there := request.Arrived(asked.Data[b.Data], s.Staging[b.Data], *found)
 	if !there {
 		return false
 	}

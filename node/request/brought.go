@@ -32,7 +32,7 @@ func (r *reader) bring(d ivoa.DataResource) (b brought, is bool) {
 	}
 	item := transfer.Item{Bytes: found.Bytes()}
 	fetchable, here := true, true
-	for _, f := range found.Files {
+	for _, f := range found.Parts() {
 		disk, located, local := false, false, false
 		for _, c := range f.Copies {
 			source := cmp.Or(c.Element, URLHost(c.Location))
@@ -43,7 +43,7 @@ func (r *reader) bring(d ivoa.DataResource) (b brought, is bool) {
 		}
 		fetchable, here, b.tape = fetchable && located, here && local, b.tape || !disk && len(f.Copies) > 0
 	}
-	if here || fetchable && len(found.Files) > 0 && !r.bringsAll(d) {
+	if here || fetchable && len(found.Parts()) > 0 && !r.bringsAll(d) {
 		return b, false
 	}
 	if b.by, is = r.catalogues.Bringer(d); !is {
@@ -69,13 +69,13 @@ func dataName(d ivoa.DataResource) string {
 // Where there nobody knows before.
 func (r *reader) stageBrought(i int, d ivoa.DataResource, b brought) {
 	f := &r.Transfer.Fetches[i]
-	f.Local, f.Moved = false, f.Bytes
-	r.Transfer.Moved += f.Bytes
+	f.Local, f.Moved = false, max(f.Bytes, dataBytes(d))
+	r.Transfer.Moved, r.Transfer.Bytes = r.Transfer.Moved+f.Moved, r.Transfer.Bytes+f.Moved-f.Bytes
 	r.Bringing = max(r.Bringing, b.span)
 	r.FromTape = r.FromTape || b.tape
 	s := store.Staging{Source: b.by.BringTo, Local: true, Bytes: max(dataBytes(d), 0), BringTo: b.by.BringTo, By: b.by.Name}
 	scheme := "https"
-	for _, e := range r.elements {
+	for _, e := range r.directories.Elements {
 		if e.Name == b.by.BringTo && e.URL != "" {
 			scheme, _, _ = strings.Cut(e.URL, "://")
 			directory := namespaceOf(d)
@@ -91,9 +91,10 @@ func (r *reader) stageBrought(i int, d ivoa.DataResource, b brought) {
 		s.Files = slices.Repeat([]int{-1}, len(files))
 		r.DataKinds = AddOnce(r.DataKinds, despatch.KindTask)
 	}
-	if slices.ContainsFunc(d.Place().Found.Files, func(f ivoa.FoundFile) bool { _, others := checksumsOfFile(f); return len(others) > 0 }) {
+	if slices.ContainsFunc(d.Place().Found.Parts(), func(f ivoa.FoundFile) bool { _, others := checksumsOfFile(f); return len(others) > 0 }) {
 		r.DataKinds = AddOnce(r.DataKinds, comparingNeeds(kind))
 	}
+	r.noteList(&s, d.Place().Found)
 	r.Staging = append(r.Staging, s)
 }
 
@@ -115,8 +116,8 @@ func namespaceOf(d ivoa.DataResource) string {
 // Arrived notes in a request where a piece of data is now that was brought, and returns how it is
 // staged from there; false: it can't be read there yet.
 func Arrived(d ivoa.DataResource, s store.Staging, found ivoa.Found) (store.Staging, bool) {
-	choices := make([]int, len(found.Files))
-	for i, f := range found.Files {
+	choices := make([]int, len(found.Parts()))
+	for i, f := range found.Parts() {
 		at := func(there bool) int {
 			return slices.IndexFunc(f.Copies, func(c ivoa.FoundCopy) bool {
 				return !c.Tape && c.Location != "" && (c.Element == s.BringTo) == there
@@ -133,7 +134,15 @@ func Arrived(d ivoa.DataResource, s store.Staging, found ivoa.Found) (store.Stag
 	if checkFound(d) != nil {
 		return s, false
 	}
-	s.Files, s.Location = nil, ""
+	// The files may be in another order now, or in other groups. The same number of them is read in place.
+	var parts []local
+	for part, f := range found.Parts() {
+		bytes, _ := f.Bytes()
+		parts = append(parts, local{part: part, files: int(max(f.Count, 1)), bytes: bytes})
+	}
+	parts, _ = largestFirst(parts, s.Mounts)
+	noteInPlace(&s, parts)
+	s.Files, s.Location = nil, found.List
 	if len(filesOf(d)) > 0 {
 		s.Files = choices
 		return s, true

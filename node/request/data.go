@@ -139,76 +139,108 @@ func locate(s *ivoa.Skao, element string, elements []config.StorageElement) stri
 // fetch finds out from where the data of a request would come.
 func (r *reader) fetch() {
 	data := slices.Concat(r.Request.Data, r.beside)
-	var here []transfer.Item // with the copies that count at this site
-	var copies [][]copied
-	files := map[int][][]copied{} // of each file, where data have several
-	first := map[int]brought{}    // what has to be brought first
 	live := append(unstaged(r), make([]bool, len(r.beside))...)
+	first := map[int]brought{} // what has to be brought first
 	for i, d := range data {
-		found := r.andCached(fetchable(copiesOf(d, r.elements)), wholeOf(d))
 		if b, is := r.bring(d); is {
-			first[i], found = b, []copied{{source: b.by.BringTo}}
+			first[i] = b
 		}
-		item := itemOf(i, d, found)
-		if live[i] {
-			item.Bytes = 1 // nothing has to come; 0 would be unknown
+	}
+	if r.executors != nil {
+		r.takers = r.executors(r.Parsed)
+	}
+	inPlace := r.chooseInPlace(first)
+	here, copies := make([]transfer.Item, len(data)), make([][][]copied, len(data))
+	for i, d := range data {
+		if here[i], copies[i] = r.itemHere(i, d, first[i], inPlace[i]); live[i] {
+			here[i].Bytes = 1 // nothing has to come; 0 would be unknown
 		}
-		if several := filesOf(d); len(several) > 0 && first[i].by.Name == "" {
-			item.Parts, files[i] = partsOf(several, r.andCached)
-		}
-		copies, here = append(copies, found), append(here, item)
 	}
 	r.Items, r.Transfer = itemsOf(read(data, r.written)), r.model.Estimate(here)
-	r.Demand.Preparing = r.Transfer.Span
-	for i, f := range r.Transfer.Fetches {
-		if live[i] {
+	r.Demand.Preparing, r.Bytes = r.Transfer.Span, max(r.Bytes-r.InPlace.Bytes, 0)
+	for i, d := range data {
+		switch b, isBrought := first[i]; {
+		case live[i]:
 			r.Staging = append(r.Staging, notStaged(r, i))
 			continue
+		case isBrought:
+			r.stageBrought(i, d, b)
+		case len(filesOf(d)) > 0:
+			r.stageDataset(d, r.Transfer.Fetches[i], copies[i])
+		default:
+			r.stageSingle(d, r.Transfer.Fetches[i], copies[i][0])
 		}
-		if b, is := first[i]; is {
-			r.stageBrought(i, data[i], b)
-			continue
+		noteInPlace(&r.Staging[i], inPlace[i])
+		r.checkLimits(i, d, inPlace[i])
+	}
+	r.fitStorage(inPlace)
+	sentHere(r)
+}
+
+// itemHere is a piece of data with the copies that count at this site, of each of its parts.
+func (r *reader) itemHere(i int, d ivoa.DataResource, b brought, inPlace []local) (item transfer.Item, copies [][]copied) {
+	found := r.andCached(fetchable(copiesOf(d, r.directories.Elements)), wholeOf(d))
+	if b.by.Name != "" {
+		found = []copied{{source: b.by.BringTo}}
+	}
+	item, copies = itemOf(i, d, found), [][]copied{found}
+	if several := filesOf(d); len(several) > 0 && b.by.Name == "" {
+		item.Parts, copies = partsOf(several, r.andCached)
+	}
+	for _, l := range inPlace {
+		part := &item
+		if len(item.Parts) > 0 {
+			part = &item.Parts[l.part]
 		}
-		s := store.Staging{Source: f.Source, Bytes: here[i].Bytes, Local: f.Local}
-		if len(f.Parts) > 0 {
-			r.stageFiles(&s, data[i].Base().Kind, files[i], f.Parts)
-			if slices.ContainsFunc(filesOf(data[i]), hasOtherChecksums) {
-				r.DataKinds = AddOnce(r.DataKinds, comparingNeeds(data[i].Base().Kind))
-			}
-			r.Staging = append(r.Staging, s)
-			continue
-		}
-		if f.Choice >= 0 {
-			s.Host = copies[i][f.Choice].host && !f.Local
-		}
-		if _, simple := data[i].(*ivoa.SimpleDataResource); !simple && f.Choice >= 0 {
-			s.Location = copies[i][f.Choice].location
-		}
-		// A request may call any URL a replica of the site's own element. What comes
-		// from elsewhere teaches nothing about that.
-		if host := URLHost(s.Location); f.Local && f.Source != transfer.Cache && s.Location != "" && r.model.Local(host) != f.Source {
-			s.Source, s.Host = host, true
-		}
-		if sent := heldLocation(data[i]); sent != "" {
-			r.Staging = append(r.Staging, store.Staging{Source: s.Source, Host: s.Host, Bytes: s.Bytes, Location: sent})
-		} else {
-			r.Staging = append(r.Staging, s)
-		}
-		kind := data[i].Base().Kind
-		r.DataKinds = AddOnce(r.DataKinds, stagingNeeds(kind, s.Location))
-		if simple, ok := data[i].(*ivoa.SimpleDataResource); ok {
-			if content, _ := ivoa.ParseContent(simple.Location); nameOfItsOwn(content) != "" {
-				r.DataKinds = AddOnce(r.DataKinds, despatch.KindTask)
-			}
-		}
-		if _, others := checksumsOf(data[i]); len(others) > 0 {
-			r.DataKinds = AddOnce(r.DataKinds, comparingNeeds(kind))
-		}
-		if !slices.ContainsFunc(copiesOf(data[i], nil), func(c copied) bool { return c.location != "" }) {
-			r.unlocated = AddOnce(r.unlocated, kind)
+		part.Bytes, part.Sources = max(part.Bytes-l.bytes, 1), []string{l.copy.source}
+		copies[min(l.part, len(copies)-1)] = []copied{l.copy}
+	}
+	return item, copies
+}
+
+// stageDataset says how data come that have several files.
+func (r *reader) stageDataset(d ivoa.DataResource, f transfer.Fetch, copies [][]copied) {
+	s, kind := store.Staging{Source: f.Source, Bytes: max(dataBytes(d), 0), Local: f.Local}, d.Base().Kind
+	r.stageFiles(&s, kind, copies, f.Parts)
+	if slices.ContainsFunc(filesOf(d), hasOtherChecksums) {
+		r.DataKinds = AddOnce(r.DataKinds, comparingNeeds(kind))
+	}
+	r.noteList(&s, d.Place().Found)
+	r.Staging = append(r.Staging, s)
+}
+
+// stageSingle says how data come that are one file, or a directory of a store.
+func (r *reader) stageSingle(d ivoa.DataResource, f transfer.Fetch, copies []copied) {
+	s, kind := store.Staging{Source: f.Source, Bytes: max(dataBytes(d), 0), Local: f.Local}, d.Base().Kind
+	simple, isSimple := d.(*ivoa.SimpleDataResource)
+	if f.Choice >= 0 {
+		s.Host = copies[f.Choice].host && !f.Local
+	}
+	if !isSimple && f.Choice >= 0 {
+		s.Location = copies[f.Choice].location
+	}
+	// A request may call any URL a replica of the site's own element. What comes
+	// from elsewhere teaches nothing about that.
+	if host := URLHost(s.Location); f.Local && f.Source != transfer.Cache && s.Location != "" && r.model.Local(host) != f.Source {
+		s.Source, s.Host = host, true
+	}
+	if sent := heldLocation(d); sent != "" {
+		r.Staging = append(r.Staging, store.Staging{Source: s.Source, Host: s.Host, Bytes: s.Bytes, Location: sent})
+	} else {
+		r.Staging = append(r.Staging, s)
+	}
+	r.DataKinds = AddOnce(r.DataKinds, stagingNeeds(kind, s.Location))
+	if isSimple {
+		if content, _ := ivoa.ParseContent(simple.Location); nameOfItsOwn(content) != "" {
+			r.DataKinds = AddOnce(r.DataKinds, despatch.KindTask)
 		}
 	}
-	sentHere(r)
+	if _, others := checksumsOf(d); len(others) > 0 {
+		r.DataKinds = AddOnce(r.DataKinds, comparingNeeds(kind))
+	}
+	if !slices.ContainsFunc(copiesOf(d, nil), func(c copied) bool { return c.location != "" }) {
+		r.unlocated = AddOnce(r.unlocated, kind)
+	}
 }
 
 // nameOfItsOwn is what data are called in a session; "" where executors call them so by

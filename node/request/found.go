@@ -3,11 +3,8 @@ package request
 import (
 	"errors"
 	"fmt"
-	"io/fs"
-	"path"
 	"strconv"
 	"strings"
-	"unicode"
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
@@ -19,14 +16,14 @@ import (
 // What catalogues have found of data (package catalogue): a single file, or the many of a
 // dataset, each of which is fetched by itself.
 
-// filesOf are the files of data that have several, or one with a name of its own; none: the data
-// are a single file, or nobody has found any.
+// filesOf are the files of data that have several, or one with a name of its own, or the groups of a
+// large dataset; none: the data are a single file, or nobody has found any.
 func filesOf(d ivoa.DataResource) []ivoa.FoundFile {
 	found := d.Place().Found
 	if found == nil || len(found.Files) == 1 && found.Files[0].Name == "" {
 		return nil
 	}
-	return found.Files
+	return found.Parts()
 }
 
 // checkFound checks what a catalogue, or another node, says of data.
@@ -35,34 +32,22 @@ func checkFound(d ivoa.DataResource) error {
 	if found == nil {
 		return nil
 	}
-	if len(found.Files) == 0 || len(found.Files) > catalogue.MostFiles {
-		return fmt.Errorf("a catalogue names %d files, and there can be from 1 to %d", len(found.Files), catalogue.MostFiles)
+	if _, sent, err := ivoa.ParseSent(found.List); found.List != "" && (!sent || err != nil || len(found.Files) > 0) {
+		return errors.New("the list of a dataset's files is at no node")
 	}
-	for _, f := range found.Files {
-		if name := f.Name; name != "" && (!fs.ValidPath(name) || name == "." || len(name) > maxFileName || strings.ContainsFunc(name, unicode.IsControl)) {
-			return fmt.Errorf("a catalogue has a file %.80q, which no directory can have", name)
+	if len(found.Parts()) == 0 || len(found.Parts()) > catalogue.MaxInline {
+		return fmt.Errorf("a catalogue names %d files, and there can be from 1 to %d", len(found.Parts()), catalogue.MaxInline)
+	}
+	for _, f := range found.Parts() {
+		if err := catalogue.CheckFile(f); err != nil {
+			return err
 		}
-		for _, bytes := range []int64{f.Size, f.About} {
-			if bytes < 0 || bytes > ivoa.LargestFile {
-				return fmt.Errorf("a catalogue has a file of %d bytes", bytes)
-			}
-		}
-		for _, c := range f.Copies {
-			if ivoa.HolderOf(c.Location) != "" {
-				return errors.New("a catalogue has a file at a node: what users have sent there is in no catalogue")
-			}
-		}
-		for _, sum := range f.Checksums {
-			if _, err := ivoa.NewChecksum(sum.Type, sum.Value); err != nil {
-				return fmt.Errorf("a catalogue has a checksum that can't be compared: %w", err)
-			}
-		}
+	}
+	if found.Count() > catalogue.MostFiles {
+		return catalogue.ErrTooMany
 	}
 	return nil
 }
-
-// maxFileName bounds the path of a file in a dataset, in bytes.
-const maxFileName = 1000
 
 // copiesOfFile are the places of a file. The site's own elements know URLs of those that have none.
 func copiesOfFile(f ivoa.FoundFile) []copied {
@@ -138,22 +123,6 @@ func FileLocations(d ivoa.DataResource, s store.Staging) (all []string) {
 	return all
 }
 
-// stagesOf is an action for each file of data that have several, made of that for the data.
-func stagesOf(whole despatch.Stage, n int, files []ivoa.FoundFile, chosen []int) (staging []despatch.Action) {
-	for i, f := range files {
-		stage := fileStage(whole, f)
-		if i < len(chosen) && chosen[i] >= 0 && chosen[i] < len(f.Copies) {
-			stage.Location = f.Copies[chosen[i]].Location
-		}
-		if whole.Path != "" {
-			stage.Path = path.Join(whole.Path, path.Dir(f.Name))
-		}
-		stage.File = path.Base(f.Name)
-		staging = append(staging, despatch.Action{ID: StagePrefix + strconv.Itoa(n) + "-" + strconv.Itoa(i+1), Kind: despatch.ActionStageData, Stage: &stage})
-	}
-	return staging
-}
-
 // fileStage says of a file what to expect, as whole does of the data that have it.
 func fileStage(whole despatch.Stage, f ivoa.FoundFile) despatch.Stage {
 	whole.Bytes, whole.Location = f.Size, ""
@@ -161,8 +130,8 @@ func fileStage(whole despatch.Stage, f ivoa.FoundFile) despatch.Stage {
 	return whole
 }
 
-// Staged is what an action stages: a piece of the session's data, counted from 1, and which of its
-// files; 0 for any other action. A single file is the last of its data.
+// Staged is what an action stages: a piece of the session's data, counted from 1, and whether that is
+// complete after it; 0 for any other action.
 func Staged(s *store.Session, action string) (n int, last bool) {
 	number, staging := strings.CutPrefix(action, StagePrefix)
 	number, file, _ := strings.Cut(number, "-")
@@ -170,6 +139,13 @@ func Staged(s *store.Session, action string) (n int, last bool) {
 	if !staging || err != nil || n < 1 || n > len(s.Staging) {
 		return 0, false
 	}
-	files := len(s.Staging[n-1].Files)
-	return n, files == 0 && file == "" || file == strconv.Itoa(files)
+	return n, file == "" || file == strconv.Itoa(len(s.Staging[n-1].Files))
+}
+
+// noteList records that the files of data are in a list, which only some executors read.
+func (q *Parsed) noteList(s *store.Staging, found *ivoa.Found) {
+	if found.List != "" {
+		s.Location, s.Count = found.List, found.Count()
+		q.DataKinds = AddOnce(q.DataKinds, despatch.KindListing)
+	}
 }

@@ -28,28 +28,31 @@ import (
 // Parsed is a request as a node understands it: what to look for on the timelines, and the
 // request itself with its references made good.
 type Parsed struct {
-	Request     *ivoa.ExecutionRequest
-	Name        string
-	Kind        string   // of the executable
-	DataKinds   []string // what else its executor must take: kinds of data to stage, of a task's steps, and images
-	Schemes     []string // URL schemes of simple data resources
-	Bytes       int64    // to be staged, as far as the request says
-	Items       []transfer.Item
-	Transfer    transfer.Plan // of the items, to this site
-	Staging     []store.Staging
-	Bringing    scheduling.Span // how long it takes until data are here that the site's own services bring first
-	FromTape    bool            // some of them
-	unlocated   []string        // kinds of data of which the request itself has no URL
-	Storages    []wanted
-	Executor    identity.UUID // that keeps storage which is to be used again; zero: any
-	Demand      scheduling.Demand
-	Times       scheduling.Timing // without a kind where the request has none
-	Constraints scheduling.Constraints
-	Remarks     []ivoa.Message // worth saying, whatever the answer is
-	Objections  []ivoa.Message // each alone makes the answer NO
-	Results     int            // how many are to be sent
-	Part        store.Part     // of which session this is to be one, if any
-	Hopeless    bool           // some objection is to the request itself, so that all sites would make it
+	Request   *ivoa.ExecutionRequest
+	Name      string
+	Kind      string   // of the executable
+	DataKinds []string // what else its executor must take: kinds of data to stage, of a task's steps, and images
+	Schemes   []string // URL schemes of simple data resources
+	Bytes     int64    // to be staged, as far as the request says
+	Items     []transfer.Item
+	Transfer  transfer.Plan // of the items, to this site
+	Staging   []store.Staging
+	InPlace   InPlace
+	// InputStorage is how many GiB of its storage another site may not need, which reads the data in place.
+	InputStorage int64
+	Bringing     scheduling.Span // how long it takes until data are here that the site's own services bring first
+	FromTape     bool            // some of them
+	unlocated    []string        // kinds of data of which the request itself has no URL
+	Storages     []wanted
+	Executor     identity.UUID // that keeps storage which is to be used again; zero: any
+	Demand       scheduling.Demand
+	Times        scheduling.Timing // without a kind where the request has none
+	Constraints  scheduling.Constraints
+	Remarks      []ivoa.Message // worth saying, whatever the answer is
+	Objections   []ivoa.Message // each alone makes the answer NO
+	Results      int            // how many are to be sent
+	Part         store.Part     // of which session this is to be one, if any
+	Hopeless     bool           // some objection is to the request itself, so that all sites would make it
 }
 
 // reader reads a request, gathering everything that is wrong
@@ -61,10 +64,12 @@ type reader struct {
 	kept   []*store.Kept  // storage of the caller's that the request refers to
 	ours   identity.Tag   // of the UUIDs that this node gives
 
-	model      *transfer.Model
-	cache      *cache.Cache
-	catalogues *catalogue.Finder
-	elements   []config.StorageElement
+	model       *transfer.Model
+	cache       *cache.Cache
+	catalogues  *catalogue.Finder
+	directories Directories
+	executors   func(*Parsed) []despatch.Registration
+	takers      []despatch.Registration // the executors that could run it, but for its data
 
 	known   bool // what the site has
 	engines []workflow.Engine
@@ -77,13 +82,15 @@ type reader struct {
 // Known is what a node knows of the storage that a request refers to, and of how data come to
 // it.
 type Known struct {
-	Kept       []*store.Kept // of the caller's
-	Node       identity.Tag  // of the UUIDs that this node gives
-	Model      *transfer.Model
-	Cache      *cache.Cache      // nil: the site has none
-	Catalogues *catalogue.Finder // nil: there are none, and nobody brings data
-	Elements   []config.StorageElement
-	Engines    []workflow.Engine // that run workflows here
+	Kept        []*store.Kept // of the caller's
+	Node        identity.Tag  // of the UUIDs that this node gives
+	Model       *transfer.Model
+	Cache       *cache.Cache      // nil: the site has none
+	Catalogues  *catalogue.Finder // nil: there are none, and nobody brings data
+	Directories Directories
+	// Executors lists those that could run what is known of a request so far; nil: nobody knows.
+	Executors func(*Parsed) []despatch.Registration
+	Engines   []workflow.Engine // that run workflows here
 }
 
 // Parse reads a request. It has no side effects and needs no lock; the
@@ -93,8 +100,8 @@ type Known struct {
 func Parse(req *ivoa.ExecutionRequest, notices []ivoa.Notice, now time.Time, offers config.Offers, known ...Known) (*Parsed, error) {
 	r := &reader{judge: judge{Parsed: &Parsed{Request: req}, now: now}, offers: offers, names: map[string]int{}}
 	for _, k := range known {
-		r.kept, r.ours, r.model, r.cache, r.elements, r.engines = k.Kept, k.Node, k.Model, k.Cache, k.Elements, k.Engines
-		r.catalogues = k.Catalogues
+		r.kept, r.ours, r.model, r.cache, r.engines = k.Kept, k.Node, k.Model, k.Cache, k.Engines
+		r.catalogues, r.directories, r.executors = k.Catalogues, k.Directories, k.Executors
 		r.known = true
 	}
 	if r.model == nil {
@@ -258,7 +265,7 @@ func AddOnce(list []string, item string) []string {
 // them, which nobody runs.
 func IsData(kind string) bool {
 	_, token := despatch.RunTokenOf(kind)
-	return token || strings.HasPrefix(kind, ivoa.Schema+"/data/") || slices.Contains([]string{despatch.KindDataToken, despatch.KindKeptStorage, despatch.KindChecksums, despatch.KindLive, despatch.KindPorts, despatch.KindPorts + LocatedAt + despatch.KindNotebook}, kind)
+	return token || strings.HasPrefix(kind, ivoa.Schema+"/data/") || slices.Contains([]string{despatch.KindDataToken, despatch.KindKeptStorage, despatch.KindChecksums, despatch.KindListing, despatch.KindLive, despatch.KindPorts, despatch.KindPorts + LocatedAt + despatch.KindNotebook}, kind)
 }
 
 // releasing is how long it takes to see that work has stopped, to list its files

@@ -25,12 +25,12 @@ func heldLocation(d ivoa.DataResource) string {
 // sentHere leaves data out of the estimate that all lie at this node already: nothing has to
 // come, and there is nothing to say of it.
 func sentHere(r *reader) {
-	leaveWritten(r)
+	leaveUnfetched(r)
 	for i, s := range r.Staging {
-		if i < len(r.written) && r.written[i] {
+		if needsNoTransfer(r, i) {
 			continue
 		}
-		if identity.NodeName(ivoa.HolderOf(s.Location)).Tag() != r.ours {
+		if len(s.Files) > 0 || identity.NodeName(ivoa.HolderOf(s.Location)).Tag() != r.ours {
 			return
 		}
 	}

@@ -149,7 +149,7 @@ func wholeOf(d ivoa.DataResource) despatch.Stage {
 	return stage
 }
 
-// stagingOf is an action for each data resource.
+// stagingOf is an action for each data resource. Inputs has its files.
 func stagingOf(s *store.Session, request *ivoa.ExecutionRequest, mounts map[string]*ivoa.SimpleVolumeMount) []despatch.Action {
 	var staging []despatch.Action
 	n := 0 // of the data
@@ -175,9 +175,9 @@ func stagingOf(s *store.Session, request *ivoa.ExecutionRequest, mounts map[stri
 		if mount != nil {
 			stage.Path, stage.Mode = mount.Path, string(mount.Mode)
 		}
-		if files := filesOf(d); len(files) > 0 && n <= len(s.Staging) {
-			staging = append(staging, stagesOf(*stage, n, files, s.Staging[n-1].Files)...)
-			continue
+		if len(filesOf(d)) > 0 && n <= len(s.Staging) {
+			*stage = fileStage(*stage, ivoa.FoundFile{Size: d.Place().Found.Bytes()})
+			stage.Files = d.Place().Found.Count()
 		}
 		id := StagePrefix + strconv.Itoa(n)
 		fromHere(stage, s.Attempt.Ref, id)

@@ -100,7 +100,7 @@ func (r *reader) files() {
 
 // fileNames are the names under which data are staged; none where only their executor knows.
 func fileNames(d ivoa.DataResource, location string) (names []string) {
-	for _, f := range filesOf(d) {
+	for _, f := range filesOf(d) { // of a large dataset only some: its executor finds the other clashes
 		names = append(names, strings.TrimPrefix(path.Clean("/"+f.Name), "/"))
 	}
 	if name := fileName(d, location); len(names) == 0 && name != "" {

@@ -143,14 +143,17 @@ func notStaged(r *reader, i int) store.Staging {
 	return r.mountLive(heldLocation(r.Request.Data[i]))
 }
 
-// leaveWritten leaves what the session only writes out of the estimate of how its data come.
-func leaveWritten(r *reader) {
-	if !slices.Contains(r.written, true) {
-		return
-	}
+// needsNoTransfer reports whether the session only writes a piece of data, or finds all of it in place.
+func needsNoTransfer(r *reader, i int) bool {
+	s := r.Staging[i]
+	return i < len(r.written) && r.written[i] || s.BringTo == "" && len(s.InPlace) == max(len(s.Files), 1)
+}
+
+// leaveUnfetched leaves such data out of the estimate of how the session's data come.
+func leaveUnfetched(r *reader) {
 	var fetches []transfer.Fetch
 	for i, f := range r.Transfer.Fetches {
-		if i >= len(r.written) || !r.written[i] {
+		if !needsNoTransfer(r, i) {
 			fetches = append(fetches, f)
 		}
 	}

@@ -23,6 +23,7 @@ type Node struct {
 	Counts *counts
 	Hub    *events.Hub
 	terms  atomic.Pointer[Terms]
+	lists  Claims
 }
 
 // New completes options. The first UUIDs are newer than a time.

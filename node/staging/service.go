@@ -167,7 +167,7 @@ func (svc *Service) Staged(ctx context.Context, caller identity.Caller, ref iden
 		return svc.openCheckpoint(ctx, s)
 	}
 	for i, staging := range s.Staging {
-		if action != actionOf(i) || staging.Live {
+		if action != actionOf(i) || staging.Live || len(staging.Files) > 0 {
 			continue
 		}
 		if at, stored, err := ivoa.ParseStored(staging.Location); stored && err == nil {

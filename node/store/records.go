@@ -292,7 +292,13 @@ type Staging struct {
 	Bytes    int64  `json:"bytes,omitzero"` // as the request says; 0: it doesn't
 	// Files are the chosen copies of each file of data that have several, by their places in
 	// what a catalogue has found.
+	// A large dataset has one for each group of files, and its Location is that of their list.
 	Files []int `json:"files,omitempty"`
+	Count int   `json:"count,omitzero"` // of the files of a large dataset
+	// InPlace are the files or groups that are mounted where they lie, by their places in Files; 0 for a
+	// single file. Mounts is how many files that is.
+	InPlace []int `json:"inPlace,omitempty"`
+	Mounts  int   `json:"mounts,omitzero"`
 	// BringTo is the storage element of the site to which a service brings it first, By the name of
 	// the catalogue whose service that is, and Within the URL below which it will lie; "": nobody does.
 	BringTo string `json:"bringTo,omitzero"`

@@ -54,6 +54,7 @@ func NewBackend(name string, c config.Config, client *despatch.Client, log *slog
 	if err != nil {
 		return nil, errors.Join(err, b.Close())
 	}
+	registerStaging(&b.Registration, name, c, log)
 	return b, nil
 }
 
@@ -105,7 +106,7 @@ func processOptions(c config.Config, log *slog.Logger) process.Options {
 func newStager(c config.Config, client *despatch.Client, stops *stack) *transfer.Stager {
 	stager := transfer.New(transfer.Options{
 		Allow: c.Outbound.Ranges(), AllowPrivate: c.Executor.Staging.AllowPrivate, Overall: c.Executor.Staging.Timeout, MaxBytes: int64(c.Executor.Staging.MaxBytes),
-		Node: client.Fetch,
+		Node: client.Fetch, Directories: directories(c),
 	})
 	stops.push(func() error { stager.Close(); return nil })
 	return stager

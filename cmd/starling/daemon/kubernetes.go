@@ -41,7 +41,7 @@ func openKubernetes(c config.Config, log *slog.Logger) (batch.Options, despatch.
 		return batch.Options{}, none, fmt.Errorf("executor.kubernetes.pod: %w", err)
 	}
 	system, err := kubernetes.New(kubernetes.Options{
-		Access: access, Claim: k.Claim, Mounted: k.Directory, Queue: k.Queue, Capacity: despatch.Capacity(k.Capacity), Dedicated: k.Dedicated, Reachable: len(k.Networks) > 0,
+		Access: access, Claim: k.Claim, DataClaims: dataClaims(c), Mounted: k.Directory, Queue: k.Queue, Capacity: despatch.Capacity(k.Capacity), Dedicated: k.Dedicated, Reachable: len(k.Networks) > 0,
 		GPU: k.GPU, GPULabel: k.GPULabel, Pod: pod, Pulling: k.Pulling, Logger: log,
 	})
 	if err != nil {

@@ -60,6 +60,9 @@ const seriesKind = "urn:starling:message:repeats"
 // where its data come, and how long that takes.
 const transferKind = "urn:starling:message:transfer"
 
+// inPlaceKind is the kind of the message that says which data are read without a copy.
+const inPlaceKind = "urn:starling:message:in-place"
+
 // placeKind is the kind of the message in which a broker says of an offer why it is
 // where it is among all.
 const placeKind = "urn:starling:message:place"
@@ -70,7 +73,7 @@ func notes(offer *ivoa.Session) (marked []string) {
 		switch {
 		case m.Level == ivoa.LevelWarn || m.Level == ivoa.LevelError:
 			marked = append(marked, "! "+m.Text)
-		case m.Kind == seriesKind, m.Kind == transferKind:
+		case m.Kind == seriesKind, m.Kind == transferKind, m.Kind == inPlaceKind:
 			marked = append(marked, m.Text)
 		case m.Kind == placeKind && m.Values["options"] != "1":
 			marked = append(marked, strings.TrimPrefix(m.Text, m.Values["site"]+": "))

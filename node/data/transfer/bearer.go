@@ -27,33 +27,37 @@ func (b Bearer) show(r *http.Request) error {
 		return nil
 	}
 	if r.URL.Scheme != "https" && !loopback(r.URL.Hostname()) {
-		return permanent(errors.New("its token isn't sent without encryption; the location must be https"))
+		return Permanent(errors.New("its token isn't sent without encryption; the location must be https"))
 	}
 	r.Header.Set("Authorization", "Bearer "+b.Token.Reveal())
 	return nil
 }
 
-// renew gets another token where the one that there is has expired.
-func (t *fetch) renew(ctx context.Context) error {
-	if t.Renew == nil || t.Bearer.Token.IsZero() || time.Now().Before(t.Bearer.Expires) {
-		return nil
-	}
-	fresh, err := t.Renew(ctx)
-	if err == nil {
+// authorise puts the token into a request, a new one where it has expired.
+func (t *fetch) authorise(ctx context.Context, r *http.Request) error {
+	if t.mayRenew() {
+		fresh, err := t.Renew(ctx)
+		if err != nil {
+			return err
+		}
 		t.Bearer = fresh
 	}
-	return err
+	return t.Bearer.show(r)
+}
+
+func (t *fetch) mayRenew() bool {
+	return t.Renew != nil && !t.Bearer.Token.IsZero() && !time.Now().Before(t.Bearer.Expires)
 }
 
 // refused says what an answer means that there is no access, 401 or 403.
 func (b Bearer) refused(answered error) error {
 	switch {
 	case b.Token.IsZero():
-		return permanent(because(answered, "the node has no credentials for it, make it public or use a signed URL"))
+		return Permanent(because(answered, "the node has no credentials for it, make it public or use a signed URL"))
 	case !time.Now().Before(b.Expires):
-		return permanent(ErrExpired)
+		return Permanent(ErrExpired)
 	}
-	return permanent(because(answered, "it doesn't take the token that your issuer gave for this: may you read it? If so, the site's operator should look at dataTokens"))
+	return Permanent(because(answered, "it doesn't take the token that your issuer gave for this: may you read it? If so, the site's operator should look at dataTokens"))
 }
 
 func loopback(host string) bool {

@@ -7,7 +7,9 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"starling/federation/outbound"
@@ -28,7 +30,8 @@ func (e *Error) Unwrap() error { return e.Cause }
 // permanentError won't go away by trying again.
 type permanentError struct{ error }
 
-func permanent(err error) error { return permanentError{err} }
+// Permanent marks an error as one that is not Retryable.
+func Permanent(err error) error { return permanentError{err} }
 
 func (p permanentError) Unwrap() error { return p.error }
 
@@ -38,6 +41,31 @@ func Retryable(err error) bool {
 	return !refused && !errors.As(err, &permanentError{}) && !errors.Is(err, context.Canceled)
 }
 
+// AllFailed joins the errors of a file's copies. It is Retryable if any of them is.
+func AllFailed(failures []error) error {
+	if len(failures) < 2 {
+		return errors.Join(failures...)
+	}
+	var all []string
+	for _, err := range failures {
+		all = append(all, err.Error())
+	}
+	hopeful := slices.IndexFunc(failures, func(err error) bool { return Retryable(err) || errors.Is(err, ErrExpired) })
+	if hopeful < 0 {
+		hopeful = len(failures) - 1
+	}
+	return joined{strings.Join(all, "; "), failures[hopeful]}
+}
+
+// joined says all of several errors, and is one of them.
+type joined struct {
+	message string
+	is      error
+}
+
+func (j joined) Error() string { return j.message }
+func (j joined) Unwrap() error { return j.is }
+
 // explain names the URL, and takes it out of the cause, where net/http has put
 // it with everything that may be secret.
 func (t *fetch) explain(err error) error {
@@ -45,7 +73,7 @@ func (t *fetch) explain(err error) error {
 	if errors.As(err, &inner) {
 		again := Retryable(err)
 		if err = inner.Err; !again && Retryable(err) {
-			err = permanent(err)
+			err = Permanent(err)
 		}
 	}
 	var unknown *net.DNSError
@@ -93,9 +121,9 @@ func (b Bearer) statusError(status int) error {
 	case status == http.StatusUnauthorized, status == http.StatusForbidden:
 		return b.refused(err)
 	case status == http.StatusNotFound, status == http.StatusGone:
-		return permanent(because(err, "check the location"))
+		return Permanent(because(err, "check the location"))
 	case status >= 500:
 		return err
 	}
-	return permanent(err)
+	return Permanent(err)
 }

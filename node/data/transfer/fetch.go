@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"hash/adler32"
 	"io"
 	"maps"
 	"net/http"
@@ -23,6 +24,9 @@ type fetch struct {
 	expected map[string]string // checksums, by algorithm
 	version  string            // strong ETag, or Last-Modified, for If-Range
 	told     time.Time
+	// askDigest says that a server which names no version is asked for its checksum when the transfer has
+	// broken. It may have to read the whole file for that, so it isn't asked before, nor twice in a row.
+	askDigest bool
 }
 
 func newFetch(s *Stager, r Request, part Part) (*fetch, error) {
@@ -38,17 +42,70 @@ func newFetch(s *Stager, r Request, part Part) (*fetch, error) {
 
 // run makes requests until the file is whole.
 func (t *fetch) run(ctx context.Context) error {
-	retry := Retry{Temporary: Retryable, Tries: t.Tries, MinBackoff: t.MinBackoff, MaxBackoff: t.MaxBackoff}
-	err := retry.Do(ctx, func() (bool, error) {
-		before := t.have
+	furthest := int64(0) // a transfer that starts anew makes no progress until it gets further
+	err := t.retry().Do(ctx, func() (bool, error) {
+		before := furthest
 		err := t.once(ctx)
+		furthest = max(furthest, t.have)
 		// Its own node has the file on its way, which takes as long as it takes.
-		return t.have > before || t.Here && errors.As(err, new(busyError)), err
+		return furthest > before || t.Here && errors.As(err, new(busyError)), err
 	})
 	if err != nil {
 		return err
 	}
 	return t.verify()
+}
+
+func (t *fetch) retry() Retry {
+	return Retry{Temporary: Retryable, Tries: t.Tries, MinBackoff: t.MinBackoff, MaxBackoff: t.MaxBackoff}
+}
+
+// resume asks for the rest of a file, if a changed file would be noticed: by its version, or by its
+// checksum. The range has an end where that is known, since XRootD answers an open one wrongly.
+func (t *fetch) resume(h http.Header) {
+	checked := len(t.expected) > 0 || t.askDigest
+	switch {
+	case t.have == 0:
+		return
+	case t.have < t.total && (t.version != "" || checked):
+		h.Set("Range", fmt.Sprintf("bytes=%d-%d", t.have, t.total-1))
+	case t.version != "":
+		h.Set("Range", fmt.Sprintf("bytes=%d-", t.have))
+	default:
+		return
+	}
+	if t.version != "" {
+		h.Set("If-Range", t.version)
+	} else if len(t.expected) == 0 {
+		h.Set("Want-Digest", "adler32")
+		t.askDigest = false
+	}
+}
+
+// resumed checks the head of an answer with a part of the file.
+func (t *fetch) resumed(h http.Header) error {
+	span, size, _ := strings.Cut(h.Get("Content-Range"), "/")
+	if sum := adler(h); sum != "" && t.version == "" && len(t.expected) == 0 {
+		t.expected["adler32"] = sum
+	}
+	var err error
+	switch {
+	case !strings.HasPrefix(span, "bytes "+strconv.FormatInt(t.have, 10)+"-"):
+		err = errors.New("the server sent a different part of the file than requested")
+	case t.total > 0 && size != "*" && size != strconv.FormatInt(t.total, 10):
+		err = errors.New("the file has changed its size on the server")
+	case t.version == "" && len(t.expected) == 0:
+		err = errors.New("the server gives no checksum with which to resume the transfer")
+	}
+	if err != nil {
+		t.startAnew()
+	}
+	return err
+}
+
+func (t *fetch) startAnew() {
+	t.version, t.have = "", 0
+	t.sums.reset()
 }
 
 // once makes one request and takes what it gives.
@@ -57,20 +114,14 @@ func (t *fetch) once(ctx context.Context) error {
 	defer cancel(nil)
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, t.URL, nil)
 	if err != nil {
-		return permanent(errors.New("the location is not a URL"))
+		return Permanent(errors.New("the location is not a URL"))
 	}
-	if err := t.renew(ctx); err != nil {
-		return err
-	}
-	if err := t.Bearer.show(req); err != nil {
+	if err := t.authorise(ctx, req); err != nil {
 		return err
 	}
 	req.Header.Set("Accept-Encoding", "identity") // a file is what it is, and not what it is sent as
 	req.Header.Set("Want-Repr-Digest", "sha-256=1")
-	if t.have > 0 && t.version != "" {
-		req.Header.Set("Range", fmt.Sprintf("bytes=%d-", t.have))
-		req.Header.Set("If-Range", t.version)
-	}
+	t.resume(req.Header)
 	resp, err := t.do(req)
 	if err != nil {
 		return err
@@ -101,17 +152,13 @@ func (t *fetch) begin(resp *http.Response) error {
 		t.have, t.total = 0, t.Bytes
 		t.sums.reset()
 	case http.StatusPartialContent:
-		if !strings.HasPrefix(resp.Header.Get("Content-Range"), "bytes "+strconv.FormatInt(t.have, 10)+"-") {
-			t.version = "" // not what was asked for: start anew
-			return errors.New("the server sent a different part of the file than requested")
-		}
-		return nil
+		return t.resumed(resp.Header)
 	case http.StatusRequestedRangeNotSatisfiable:
-		t.version = ""
+		t.startAnew()
 		return errors.New("the server can't resume the transfer")
 	case http.StatusForbidden, http.StatusUnauthorized:
 		if signatureOver(t.URL, time.Now()) {
-			return permanent(ErrExpired)
+			return Permanent(ErrExpired)
 		}
 		return t.refusal(resp)
 	default:
@@ -121,8 +168,11 @@ func (t *fetch) begin(resp *http.Response) error {
 		t.expected["sha256"] = sum
 	}
 	t.version = version(resp.Header)
+	if t.askDigest = t.version == "" && len(t.expected) == 0; t.askDigest {
+		t.sums["adler32"] = adler32.New()
+	}
 	if resp.ContentLength > 0 && t.Bytes > 0 && resp.ContentLength != t.Bytes {
-		return permanent(fmt.Errorf("it is %d bytes long and should be %d", resp.ContentLength, t.Bytes))
+		return Permanent(fmt.Errorf("it is %d bytes long and should be %d", resp.ContentLength, t.Bytes))
 	}
 	if resp.ContentLength > 0 {
 		t.total = resp.ContentLength
@@ -132,7 +182,7 @@ func (t *fetch) begin(resp *http.Response) error {
 	}
 	// A server that gives no way to go on may have replaced the file, so nothing of it can be kept.
 	if err := t.part.Restart(t.version); err != nil {
-		return permanent(err)
+		return Permanent(err)
 	}
 	return nil
 }
@@ -147,7 +197,7 @@ func (t *fetch) take(body io.Reader, idle *time.Timer) error {
 			return t.tooLarge()
 		}
 		if _, err := t.part.Write(buffer[:n]); err != nil {
-			return permanent(err)
+			return Permanent(err)
 		}
 		t.sums.add(buffer[:n])
 		t.have += int64(n)
@@ -169,13 +219,13 @@ func (t *fetch) tell() {
 }
 
 func (t *fetch) tooLarge() error {
-	return permanent(fmt.Errorf("it is larger than the %d bytes of storage that are booked; ask for more", t.Limit))
+	return Permanent(fmt.Errorf("it is larger than the %d bytes of storage that are booked; ask for more", t.Limit))
 }
 
 // verify compares size and checksum with what was announced.
 func (t *fetch) verify() error {
 	if t.Bytes > 0 && t.have != t.Bytes {
-		return permanent(fmt.Errorf("it is %d bytes long and should be %d", t.have, t.Bytes))
+		return Permanent(fmt.Errorf("it is %d bytes long and should be %d", t.have, t.Bytes))
 	}
 	return t.sums.compare(t.expected)
 }

@@ -3,7 +3,9 @@ package transfer
 import (
 	"encoding/base64"
 	"encoding/hex"
+	"fmt"
 	"net/http"
+	"strconv"
 	"strings"
 )
 
@@ -23,6 +25,17 @@ func digest(h http.Header) string {
 		return sum
 	}
 	return member(h.Values("Digest"), "sha-256", "")
+}
+
+// adler is the Adler-32 of the file by the answer's Digest, in eight hexadecimal digits; empty where it has none.
+func adler(h http.Header) string {
+	for part := range strings.SplitSeq(strings.Join(h.Values("Digest"), ","), ",") {
+		name, value, _ := strings.Cut(strings.TrimSpace(part), "=")
+		if sum, err := strconv.ParseUint(value, 16, 32); err == nil && strings.EqualFold(name, "adler32") {
+			return fmt.Sprintf("%08x", sum)
+		}
+	}
+	return ""
 }
 
 // member finds an algorithm's value in a list; quote encloses the base64.

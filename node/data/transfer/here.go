@@ -17,7 +17,7 @@ func (t *fetch) do(r *http.Request) (*http.Response, error) {
 	case !t.Request.Here:
 		return t.http.Do(r)
 	case t.Node == nil:
-		return nil, permanent(errors.New("this executor can't fetch files that users have sent"))
+		return nil, Permanent(errors.New("this executor can't fetch files that users have sent"))
 	}
 	return t.Node(r)
 }
@@ -25,6 +25,9 @@ func (t *fetch) do(r *http.Request) (*http.Response, error) {
 // refusal says what an answer means that is not the file. The executor's own node says it in words.
 func (t *fetch) refusal(resp *http.Response) error {
 	err := t.Bearer.statusError(resp.StatusCode)
+	if errors.Is(err, ErrExpired) && t.mayRenew() { // on the way to the server
+		return ErrExpired
+	}
 	if !t.Here {
 		return err
 	}
@@ -38,5 +41,5 @@ func (t *fetch) refusal(resp *http.Response) error {
 	if Retryable(err) {
 		return told
 	}
-	return permanent(told)
+	return Permanent(told)
 }

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"net/url"
 	"path"
-	"path/filepath"
 	"strings"
 	"unicode"
 )
@@ -12,17 +11,17 @@ import (
 // maxName is what file systems take, in bytes.
 const maxName = 255
 
-// place is where a request's file goes: under the very name that was asked for, or else one
+// NameOf is what a request's file is called: the very name that was asked for, or else one
 // that is made of its URL.
-func place(r Request) (string, error) {
+func NameOf(r Request) (string, error) {
 	if r.Name != "" {
-		return filepath.Join(r.Dir, r.Name), nil
+		return r.Name, nil
 	}
 	u, err := url.Parse(r.URL)
 	if err != nil {
 		return "", errors.New("the location of the data is not a URL")
 	}
-	return filepath.Join(r.Dir, Sanitise(path.Base(u.Path))), nil
+	return Sanitise(path.Base(u.Path)), nil
 }
 
 // Sanitise makes a harmless file name of any text: one path element, not

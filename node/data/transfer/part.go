@@ -56,14 +56,27 @@ func (s *Stager) Look(ctx context.Context, r Request) (version string, bytes int
 	return version, bytes, err
 }
 
+// Permits is Look for a file that is read some other way, with retries.
+func (s *Stager) Permits(ctx context.Context, r Request) error {
+	t := &fetch{Stager: s, Request: r}
+	err := t.retry().Do(ctx, func() (bool, error) {
+		_, _, err := t.look(ctx)
+		return false, err
+	})
+	if err != nil {
+		return t.explain(err)
+	}
+	return nil
+}
+
 func (t *fetch) look(ctx context.Context) (tag string, bytes int64, err error) {
 	ctx, cancel := context.WithTimeout(ctx, t.Headers)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, t.URL, nil)
 	if err != nil {
-		return "", 0, permanent(errors.New("the location is not a URL"))
+		return "", 0, Permanent(errors.New("the location is not a URL"))
 	}
-	if err := t.Bearer.show(req); err != nil {
+	if err := t.authorise(ctx, req); err != nil {
 		return "", 0, err
 	}
 	req.Header.Set("Accept-Encoding", "identity")
@@ -80,11 +93,12 @@ func (t *fetch) look(ctx context.Context) (tag string, bytes int64, err error) {
 		_, total, _ := strings.Cut(resp.Header.Get("Content-Range"), "/")
 		bytes, _ = strconv.ParseInt(total, 10, 64) // "*": it doesn't say
 		bytes = max(bytes, 0)
+	case http.StatusRequestedRangeNotSatisfiable: // it has no first byte
 	default:
-		return "", 0, t.Bearer.statusError(resp.StatusCode)
+		return "", 0, t.refusal(resp)
 	}
 	if t.Bytes > 0 && bytes > 0 && bytes != t.Bytes {
-		return "", 0, permanent(fmt.Errorf("it is %d bytes long and should be %d", bytes, t.Bytes))
+		return "", 0, Permanent(fmt.Errorf("it is %d bytes long and should be %d", bytes, t.Bytes))
 	}
 	return version(resp.Header), bytes, nil
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/base64"
 	"encoding/hex"
 	"fmt"
+	"hash/adler32"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -133,7 +134,41 @@ func TestBrokenConnectionIsTakenUpWhereItBroke(t *testing.T) {
 	got, err := fetchOne(t, broken(&requests, func(int) (string, string) { return `"one"`, table }), Request{SHA256: sum(table)})
 	require.NoError(t, err)
 	assert.Equal(t, int64(len(table)), got.Bytes)
-	assert.Equal(t, []string{"", "bytes=10-", "bytes=20-"}, requests)
+	assert.Equal(t, []string{"", "bytes=10-25", "bytes=20-25"}, requests)
+}
+
+// XRootD names no version, answers an open range wrongly, and gives a checksum only when it is asked.
+func TestWithoutAVersionOnlyAChecksumLetsATransferResume(t *testing.T) {
+	for name, c := range map[string]struct {
+		request        Request
+		digest, failed string
+		ranges         []string
+	}{
+		"the catalogue's": {request: Request{SHA256: sum(table)}, ranges: []string{"", "bytes=10-25"}},
+		"the server's":    {digest: table, ranges: []string{"", "bytes=10-25"}},
+		"of another file": {digest: "changed", ranges: []string{"", "bytes=10-25"}, failed: "its Adler-32 is"},
+		"none":            {ranges: []string{"", "bytes=10-25", ""}},
+	} {
+		var ranges []string
+		got, err := fetchOne(t, func(w http.ResponseWriter, r *http.Request) {
+			if ranges = append(ranges, r.Header.Get("Range")); len(ranges) == 1 {
+				w.Header().Set("Content-Length", fmt.Sprint(len(table)))
+				fmt.Fprint(w, table[:10])
+				return
+			}
+			if c.digest != "" && r.Header.Get("Want-Digest") == "adler32" {
+				w.Header().Set("Digest", fmt.Sprintf("adler32=%x", adler32.Checksum([]byte(c.digest))))
+			}
+			http.ServeContent(w, r, "", time.Time{}, strings.NewReader(table))
+		}, c.request)
+		assert.Equal(t, c.ranges, ranges, name)
+		if c.failed != "" {
+			assert.ErrorContains(t, err, c.failed, name)
+			continue
+		}
+		require.NoError(t, err, name)
+		assert.Equal(t, sum(table), got.SHA256, name)
+	}
 }
 
 func TestFileThatChangesMeanwhileIsFetchedAnew(t *testing.T) {

@@ -29,6 +29,8 @@ type Options struct {
 	Idle, Headers, Overall time.Duration
 	// MaxBytes is the largest file that is fetched; 0: no limit but a request's.
 	MaxBytes int64
+	// Directories are those from which data are read in place.
+	Directories Directories
 	// Tries is how often in a row a request may fail without a byte gained: 6.
 	Tries int
 	// MinBackoff and MaxBackoff bound the pause between them: 500 ms and 30 s.
@@ -92,7 +94,7 @@ func (s *Stager) Fetch(ctx context.Context, r Request) (Result, error) {
 	if s.MaxBytes > 0 && (r.Limit == 0 || r.Limit > s.MaxBytes) {
 		r.Limit = s.MaxBytes
 	}
-	place, err := place(r)
+	name, err := NameOf(r)
 	if err != nil {
 		return Result{}, err
 	}
@@ -116,8 +118,9 @@ func (s *Stager) Fetch(ctx context.Context, r Request) (Result, error) {
 	if err := part.Chmod(0o644); err != nil {
 		return Result{}, err
 	}
+	place := filepath.Join(r.Dir, name)
 	if err := os.Rename(part.Name(), place); err != nil {
-		return Result{}, fmt.Errorf("put %s in its place: %w", filepath.Base(place), err)
+		return Result{}, fmt.Errorf("put %s in its place: %w", name, err)
 	}
 	return Result{Path: place, Bytes: t.have, SHA256: t.sums.of("sha256"), Checked: len(t.expected) > 0}, nil
 }

@@ -35,7 +35,7 @@ func newSums(expected map[string]string) (sums, error) {
 			s[algorithm] = sha512.New()
 		case "sha256":
 		default:
-			return nil, permanent(fmt.Errorf("its checksum has the unknown algorithm %q", algorithm))
+			return nil, Permanent(fmt.Errorf("its checksum has the unknown algorithm %q", algorithm))
 		}
 	}
 	return s, nil
@@ -59,7 +59,7 @@ func (s sums) of(algorithm string) string { return hex.EncodeToString(s[algorith
 func (s sums) compare(expected map[string]string) error {
 	for _, algorithm := range slices.Sorted(maps.Keys(expected)) {
 		if got, want := s.of(algorithm), strings.ToLower(expected[algorithm]); got != want {
-			return permanent(fmt.Errorf("its %s is %s and should be %s: the data or its description has changed", names[algorithm], got, want))
+			return Permanent(fmt.Errorf("its %s is %s and should be %s: the data or its description has changed", names[algorithm], got, want))
 		}
 	}
 	return nil

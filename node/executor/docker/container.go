@@ -104,6 +104,12 @@ func (j *job) volumes() []mount.Mount {
 			BindOptions: &mount.BindOptions{Propagation: mount.PropagationRPrivate},
 		})
 	}
+	for _, p := range j.State.Placed {
+		all = append(all, mount.Mount{
+			Type: mount.TypeBind, Source: p.Name(), Target: "/" + p.At, ReadOnly: true,
+			BindOptions: &mount.BindOptions{Propagation: mount.PropagationRPrivate, NonRecursive: true},
+		})
+	}
 	if checkpoint := j.CheckpointDir(); checkpoint != "" {
 		all = append(all, mount.Mount{
 			Type: mount.TypeBind, Source: checkpoint, Target: work.CheckpointPath,

@@ -179,7 +179,7 @@ func newBackend(t testing.TB, root string, change ...func(*Options)) *Backend {
 	l := engineOf(t)
 	o := Options{
 		Root: root, NoPull: true, Network: NetworkNone, Logger: slog.New(slog.DiscardHandler),
-		Stager: transfer.New(transfer.Options{AllowPrivate: true, Tries: 1}),
+		Stager: transfer.New(transfer.Options{AllowPrivate: true, Tries: 1, Directories: executortest.Directories()}),
 	}
 	for _, c := range change {
 		c(&o)

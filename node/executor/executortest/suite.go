@@ -38,6 +38,8 @@ type Suite struct {
 	Does func(own map[string]any, steps ...string) jsontext.Value
 	// Apart says that programs run on machines that don't see all directories of this one.
 	Apart bool
+	// InPlace says that it mounts inputs where they lie. Its stager has Directories.
+	InPlace bool
 	// NoCheckpoints says that programs get no $STARLING_CHECKPOINT.
 	NoCheckpoints bool
 	// Outlives says that work goes on when the executor ends.
@@ -98,6 +100,9 @@ func (s Suite) Run(t *testing.T) {
 		maps.Copy(tests, setting())
 		if !s.NoCheckpoints {
 			maps.Copy(tests, checkpoints())
+		}
+		if s.InPlace {
+			maps.Copy(tests, inPlace())
 		}
 		if !s.Apart {
 			maps.Copy(tests, live())

@@ -156,6 +156,9 @@ func (s *System) mount(spec *kube.PodSpec, c *kube.Container, order *batch.Job, 
 		}
 		c.Mounts = append(c.Mounts, kube.Mount{Volume: claim, Path: "/" + m.Path, Part: part, ReadOnly: !m.Writable})
 	}
+	if err := s.mountInPlace(spec, c, order.State.Placed); err != nil {
+		return err
+	}
 	if checkpoint := order.CheckpointDir(); checkpoint != "" {
 		part, err := s.part(checkpoint)
 		if err != nil {

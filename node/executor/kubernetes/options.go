@@ -23,6 +23,8 @@ type Options struct {
 	// Claim is the PersistentVolumeClaim that pods mount, and Mounted where this executor has
 	// it. The directories of sessions lie there.
 	Claim, Mounted string
+	// DataClaims are the claims with data that are read in place, by where this executor has them.
+	DataClaims map[string]string
 	// Queue is the one of Kueue in which jobs wait; "": the cluster has none.
 	Queue string
 	// Capacity is how much sessions may have together; what is 0 is as much as the cluster has.

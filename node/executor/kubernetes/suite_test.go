@@ -119,6 +119,7 @@ func containing(more map[string]any, command ...string) jsontext.Value {
 func newSystem(t testing.TB, c *kubernetestest.Cluster, change ...func(*Options)) *System {
 	t.Helper()
 	o := Options{Access: c.Access(), Claim: kubernetestest.Claim, Mounted: os.TempDir(), Logger: slog.New(slog.DiscardHandler)}
+	o.DataClaims = map[string]string{os.TempDir(): kubernetestest.Claim}
 	for _, c := range change {
 		c(&o)
 	}
@@ -129,7 +130,7 @@ func newSystem(t testing.TB, c *kubernetestest.Cluster, change ...func(*Options)
 }
 
 func newStager(t testing.TB) *transfer.Stager {
-	stager := transfer.New(transfer.Options{AllowPrivate: true, Tries: 1})
+	stager := transfer.New(transfer.Options{AllowPrivate: true, Tries: 1, Directories: executortest.Directories()})
 	t.Cleanup(stager.Close)
 	return stager
 }
@@ -170,6 +171,7 @@ func TestSuite(t *testing.T) {
 		Does: func(own map[string]any, steps ...string) jsontext.Value {
 			return containing(own, append([]string{"/program"}, steps...)...)
 		},
+		InPlace:     true,
 		Outlives:    true,
 		Apart:       true,
 		Many:        8,

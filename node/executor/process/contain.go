@@ -65,6 +65,9 @@ func (e *errand) contain(a *work.Attempt, o Options, d *doors) (*shim.Exit, erro
 	for _, m := range a.Mounts {
 		c.Binds = append(c.Binds, rootless.Bind{From: filepath.Join(a.Dir.Work(), m.Path), To: "/" + m.Path, ReadOnly: !m.Writable})
 	}
+	for _, p := range a.State.Placed {
+		c.Binds = append(c.Binds, rootless.Bind{From: p.Name(), To: "/" + p.At, ReadOnly: true})
+	}
 	if checkpoint := a.CheckpointDir(); checkpoint != "" {
 		c.Binds = append(c.Binds, rootless.Bind{From: checkpoint, To: work.CheckpointPath})
 	}

@@ -95,7 +95,7 @@ func (m machine) order(a *work.Attempt, e *Executable, gpus []gpu.GPU) (*shim.Jo
 		order.Argv, order.Env = argv, m.environment(a, e, a.Dir.Work(), a.Dir.Tmp())
 		order.Cwd = workdir
 	}
-	if live := a.Mounts.Live(); len(live) > 0 {
+	if live := a.Mounts.Live(); len(live) > 0 || len(a.State.Placed) > 0 {
 		err = m.place(a, order, live)
 	}
 	if len(gpus) > 0 { // whatever the user says: the machine's others are others'
@@ -137,7 +137,7 @@ func left(a *work.Attempt, walltime float64) float64 {
 	return max(least, walltime-a.Steps.Spent().Seconds())
 }
 
-// place has a program find directories that others have, too, in the places of its volumes.
+// place has a program find directories that others have, too, and the inputs that it reads in place.
 func (m machine) place(a *work.Attempt, order *shim.Job, live work.Mounts) error {
 	if !m.SamePaths() {
 		return errors.New("directories can't be mounted on this machine")
@@ -146,7 +146,10 @@ func (m machine) place(a *work.Attempt, order *shim.Job, live work.Mounts) error
 	for _, v := range live {
 		places = append(places, shim.Place{Root: v.Live.Root, Path: v.Live.Path, At: filepath.Join(a.Dir.Work(), v.Path)})
 	}
-	argv, err := shim.Placed(m.options.Shim, places, order.View, order.Argv)
+	for _, p := range a.State.Placed {
+		places = append(places, shim.Place{Root: p.Root, Path: p.Path, At: filepath.Join(a.Dir.Work(), p.At), ReadOnly: true})
+	}
+	argv, err := shim.Placed(m.options.Shim, string(a.Dir), places, order.View, order.Argv)
 	order.Argv, order.View = argv, true
 	return err
 }

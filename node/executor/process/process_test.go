@@ -45,7 +45,7 @@ func newBackend(t testing.TB, root string, change ...func(*Options)) *Backend {
 	o := Options{
 		Root:   root,
 		Shim:   shimCommand(t),
-		Stager: transfer.New(transfer.Options{AllowPrivate: true, Tries: 1}),
+		Stager: transfer.New(transfer.Options{AllowPrivate: true, Tries: 1, Directories: executortest.Directories()}),
 		Logger: slog.New(slog.DiscardHandler),
 	}
 	for _, c := range change {
@@ -89,6 +89,7 @@ func suite(change func(*Options)) executortest.Suite {
 		Backend:  executortest.Lives(func(t testing.TB, dir string) *Backend { return newBackend(t, dir+"/work", change) }),
 		Program:  executortest.Program,
 		Does:     executortest.Does,
+		InPlace:  true,
 		Outlives: true,
 		Many:     16,
 		AtOnce:   true,

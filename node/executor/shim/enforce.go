@@ -20,7 +20,7 @@ const (
 // enforce keeps a job on its CPUs and kills it if it exceeds its memory, until done is closed.
 func (s *server) enforce(j *job, done <-chan struct{}) {
 	defer j.tmpfs.close()
-	for pause := checkEvery; ; {
+	for pause, first := checkEvery, true; ; first = false {
 		select {
 		case <-done:
 			if j.Memory > 0 && j.tmpfs.bytes() > j.Memory { // it filled a tmpfs since the last check
@@ -28,6 +28,9 @@ func (s *server) enforce(j *job, done <-chan struct{}) {
 			}
 			return
 		case <-time.After(pause):
+		}
+		if first && j.Processes > 0 { // again, for a child that was being forked when the limit was set
+			limitProcesses(j.pid, j.Processes)
 		}
 		over, cost := s.check(j)
 		if over {

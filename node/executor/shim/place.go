@@ -6,7 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"runtime"
+	"slices"
 	"syscall"
 
 	"github.com/go-json-experiment/json"
@@ -21,22 +23,33 @@ type Place struct {
 	Root string `json:"root"` // which no program can replace
 	Path string `json:"path"` // below it
 	At   string `json:"at"`   // a directory that is there
+	// ReadOnly is for inputs, which may be single files.
+	ReadOnly bool `json:"readOnly,omitzero"`
 }
 
 // placeCommand has a process that was started in namespaces of its own mount directories, and
-// become a command: place PLACES MORE COMMAND [ARGUMENT...]. MORE is enter where the command
-// mounts something, too.
+// become a command: place PLACES MORE COMMAND [ARGUMENT...]. PLACES is JSON, or the path of a file
+// with that. MORE is enter where the command mounts something, too.
 const (
 	placeCommand = "place"
 	thenEnter    = "enter"
+	placesFile   = "places.json"
 )
 
 // Placed is a command with places, by that which starts the shim. It is to be started with
-// Namespaces. more says that the command makes a view.View.
-func Placed(shim []string, places []Place, more bool, command []string) ([]string, error) {
+// Namespaces. dir is the job's directory, and more says that the command makes a view.View.
+func Placed(shim []string, dir string, places []Place, more bool, command []string) ([]string, error) {
 	text, err := json.Marshal(places)
 	if err != nil {
 		return nil, err
+	}
+	// Inputs may be too many for an argument, and their names aren't for other users of the machine.
+	if slices.ContainsFunc(places, func(p Place) bool { return p.ReadOnly }) {
+		file := filepath.Join(dir, placesFile)
+		if err := os.WriteFile(file, text, 0o600); err != nil {
+			return nil, err
+		}
+		text = []byte(file)
 	}
 	then := "run"
 	if more {
@@ -50,7 +63,7 @@ func place(args []string) int {
 	var places []Place
 	err := errors.New("want places and a command")
 	if len(args) > 2 {
-		err = json.Unmarshal([]byte(args[0]), &places)
+		places, err = readPlaces(args[0])
 	}
 	if err == nil {
 		err = unix.Mount("", "/", "", unix.MS_REC|unix.MS_SLAVE, "") // nothing of this is seen outside
@@ -61,7 +74,7 @@ func place(args []string) int {
 		}
 	}
 	if err != nil {
-		fmt.Fprintln(os.Stderr, "the directories that the program shares with others can't be mounted:", err)
+		fmt.Fprintln(os.Stderr, "the program's shared directories or inputs can't be mounted:", err)
 		return CodeNotExecutable
 	}
 	runtime.LockOSThread() // capabilities and PR_SET_PDEATHSIG belong to the thread that execs
@@ -73,6 +86,16 @@ func place(args []string) int {
 	return CodeNotExecutable
 }
 
+func readPlaces(argument string) (places []Place, err error) {
+	text := []byte(argument)
+	if filepath.IsAbs(argument) {
+		if text, err = os.ReadFile(argument); err != nil {
+			return nil, err
+		}
+	}
+	return places, json.Unmarshal(text, &places)
+}
+
 // mount mounts what was opened, and not what has its name by then.
 func (p Place) mount() error {
 	root, err := unix.Open(p.Root, unix.O_PATH|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
@@ -81,11 +104,19 @@ func (p Place) mount() error {
 	}
 	defer unix.Close(root)
 	dir, err := unix.Openat2(root, "./"+p.Path, &unix.OpenHow{
-		Flags: unix.O_PATH | unix.O_DIRECTORY | unix.O_CLOEXEC, Resolve: unix.RESOLVE_BENEATH | unix.RESOLVE_NO_SYMLINKS,
+		Flags: unix.O_PATH | unix.O_CLOEXEC, Resolve: unix.RESOLVE_BENEATH | unix.RESOLVE_NO_SYMLINKS,
 	})
 	if err != nil {
 		return err
 	}
 	defer unix.Close(dir)
-	return unix.Mount(fmt.Sprintf("/proc/self/fd/%d", dir), p.At, "", unix.MS_BIND, "")
+	if err := unix.Mount(fmt.Sprintf("/proc/self/fd/%d", dir), p.At, "", unix.MS_BIND, ""); err != nil || !p.ReadOnly {
+		return err
+	}
+	var source unix.Statfs_t
+	if err := unix.Fstatfs(dir, &source); err != nil {
+		return err
+	}
+	// In a user namespace a remount must repeat the flags that the source has.
+	return unix.Mount("", p.At, "", unix.MS_REMOUNT|unix.MS_BIND|unix.MS_RDONLY|unix.MS_NOSUID|unix.MS_NODEV|uintptr(source.Flags)&unix.MS_NOEXEC, "")
 }

@@ -21,6 +21,7 @@ import (
 	"starling/api/ivoa"
 	"starling/node/executor/container"
 	"starling/node/executor/container/rootless"
+	"starling/node/executor/executortest"
 	"starling/node/executor/slurm/slurmtest"
 )
 
@@ -111,6 +112,7 @@ esac`)
 		for _, runtime := range []rootless.Runtime{rootless.Podman, rootless.Charliecloud} {
 			t.Run(string(runtime), func(t *testing.T) { testRuntime(t, c, runtime, host) })
 		}
+		t.Run("podman reads in place", func(t *testing.T) { t.Parallel(); testInPlace(t, c, host) })
 		t.Run("apptainer", func(t *testing.T) { t.Parallel(); testApptainer(t, c) })
 	})
 	out, err := exec.Command("podman", "ps", "--all", "--quiet").Output()
@@ -159,6 +161,17 @@ func testRuntime(t *testing.T, c *slurmtest.Cluster, runtime rootless.Runtime, h
 		<-s.done
 		assert.Equal(t, "begun\nsaved\n", s.file("stdout"), s.file("slurm.log")+s.file("exit.json")+s.file("stderr"))
 	})
+}
+
+func testInPlace(t *testing.T, c *slurmtest.Cluster, host string) {
+	s := run(t, c, "", func(o *Options, d *despatch.Despatch) {
+		contained(rootless.Podman, `"image": {"locations": ["`+host+`/tiny:1"]},
+			"command": ["sh", "-c", "cat /input/cube /input/obs.ms/table; echo /input/*; echo x >/input/cube || echo read-only"]`)(o, d)
+		d.Sequence[0].Run.Volumes = []despatch.Volume{{Path: "/input", Mode: despatch.ReadOnly}}
+		d.Sequence = append(executortest.StageInPlace(t, t.TempDir()), d.Sequence...)
+	})
+	<-s.done
+	assert.Equal(t, "on disk, a table/input/cube /input/obs.ms\nread-only\n", s.file("stdout"), s.file("stderr"))
 }
 
 func testApptainer(t *testing.T, c *slurmtest.Cluster) {

@@ -46,7 +46,7 @@ var quick = batch.Timing{Look: time.Second, Poll: 200 * time.Millisecond, Soon: 
 
 func backend(t testing.TB, s *System) *batch.Backend {
 	t.Helper()
-	stager := transfer.New(transfer.Options{AllowPrivate: true, Tries: 1})
+	stager := transfer.New(transfer.Options{AllowPrivate: true, Tries: 1, Directories: executortest.Directories()})
 	t.Cleanup(stager.Close)
 	b, err := batch.New(batch.Options{System: s, Root: s.Root, Home: true, Stager: stager, Timing: quick, Logger: slog.New(slog.DiscardHandler)})
 	require.NoError(t, err)
@@ -83,6 +83,7 @@ func TestSuite(t *testing.T) {
 			},
 			Program:     executortest.Program,
 			Does:        executortest.Does,
+			InPlace:     true,
 			Outlives:    true,
 			Many:        16,
 			BackendOnly: true,

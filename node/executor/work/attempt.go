@@ -27,6 +27,7 @@ type Attempt struct {
 	Queued time.Duration
 	Steps  Steps // the runs that have ended
 
+	taken      map[string]bool      // paths of the inputs
 	announced  bool                 // what is printed can be read
 	failure    *despatch.Completion // the first; nil while all is well
 	files      []despatch.File
@@ -50,6 +51,7 @@ type Run func(ctx context.Context, id string, r *despatch.Run) (*despatch.Comple
 func (a *Attempt) Perform(ctx context.Context, run Run) (despatch.Completion, error) {
 	if !a.State.Run { // what an earlier life has fetched is fetched anew
 		a.State.Staged, a.State.Sums, a.State.Unpacked, a.State.BytesStaged = nil, nil, nil, 0
+		a.State.Placed, a.taken = nil, map[string]bool{}
 	}
 	if a.failure = a.prepare(); a.failure == nil {
 		var err error
@@ -161,6 +163,9 @@ func (a *Attempt) Begin(id string, leftovers ...string) error {
 		}
 	} else {
 		if err := makeMounts(a.Dir.Work(), a.Mounts); err != nil {
+			return err
+		}
+		if err := a.checkPlaces(); err != nil {
 			return err
 		}
 		if err := a.grantAccess(); err != nil {

@@ -41,6 +41,7 @@ type State struct {
 	Run         bool     `json:"run,omitempty"`
 	Staged      []string `json:"staged,omitempty"` // files, relative to work/
 	BytesStaged int64    `json:"bytesStaged,omitempty"`
+	Placed      []Placed `json:"placed,omitempty"`
 	// Sums are the SHA-256 that staged files had, by their names.
 	Sums map[string]string `json:"sums,omitempty"`
 	// Unpacked are directories that the user has sent, likewise. What was changed in them

@@ -92,7 +92,7 @@ func (a *Attempt) inVolume(at string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if slices.ContainsFunc(a.Mounts.Live(), func(m Mount) bool { return below(name, m.Path) }) {
+	if a.isPlaced(name) || slices.ContainsFunc(a.Mounts.Live(), func(m Mount) bool { return below(name, m.Path) }) {
 		return "", errLive
 	}
 	if link := a.Dir.link(name); link != "" {

@@ -14,10 +14,6 @@ import (
 
 // fetch stages what an action asks for: a file, or the archive of a directory.
 func (a *Attempt) fetch(ctx context.Context, s *despatch.Stage, r transfer.Request, where string) (transfer.Result, error) {
-	if link := a.Dir.link(where); link != "" { // of what was unpacked before
-		return transfer.Result{}, fmt.Errorf("nothing can be put into /%s: /%s is a link", where, link)
-	}
-	r.Here = s.Here
 	if !s.Unpack {
 		return a.Stager.Fetch(ctx, r)
 	}

@@ -61,7 +61,8 @@ type Volume struct {
 
 // Claim is storage that outlives pods.
 type Claim struct {
-	Name string `json:"claimName"`
+	Name     string `json:"claimName"`
+	ReadOnly bool   `json:"readOnly,omitzero"`
 }
 
 // EmptyDir is a directory that goes with its pod.

@@ -1,0 +1,3 @@
+// Package xrootd tests a node with Debian's XRootD: tokens, a redirector, broken connections, and
+// reading in place.
+package xrootd

@@ -1,0 +1,72 @@
+package work
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"syscall"
+
+	"starling/api/despatch"
+	"starling/node/data/transfer"
+)
+
+// Placed is an input that is read in place. The work directory has an empty file or directory for it,
+// on which the backend mounts it read-only.
+type Placed struct {
+	transfer.Local
+	At string `json:"at"` // relative to the work directory
+}
+
+// place prepares the mount of an input, if its server would let the session's user read it.
+func (in *inputs) place(ctx context.Context, s *despatch.Stage, r transfer.Request, where string) error {
+	if err := in.Stager.Permits(ctx, r); err != nil {
+		return err
+	}
+	local, info, err := in.Stager.Directories.Resolve(s.InPlace.Root, s.InPlace.Path)
+	switch {
+	case err != nil:
+		return err
+	case s.Unpack != info.IsDir() || !info.IsDir() && !info.Mode().IsRegular():
+		return errors.New("the site's file system has something else under its name")
+	case !s.Unpack && s.Bytes > 0 && info.Size() != s.Bytes:
+		return fmt.Errorf("on the site's file system it has %d bytes, and should have %d", info.Size(), s.Bytes)
+	}
+	if err := os.MkdirAll(r.Dir, 0o755); err != nil {
+		return err
+	}
+	if !s.Unpack {
+		where = path.Join(where, r.Name)
+		empty, err := os.OpenFile(filepath.Join(r.Dir, r.Name), os.O_CREATE|os.O_RDONLY|syscall.O_NOFOLLOW, 0o444)
+		if err != nil {
+			return reason(err)
+		}
+		empty.Close()
+	}
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	if len(in.State.Placed) == despatch.MaxInPlace {
+		return fmt.Errorf("a session reads at most %d files in place", despatch.MaxInPlace)
+	}
+	in.State.Placed = append(in.State.Placed, Placed{local, where})
+	return nil
+}
+
+// isPlaced reports whether a path of the work directory lies in an input that is read in place.
+func (a *Attempt) isPlaced(name string) bool {
+	return slices.ContainsFunc(a.State.Placed, func(p Placed) bool { return below(name, p.At) })
+}
+
+// checkPlaces fails if a mount would hide another input, or a link has taken its place.
+func (a *Attempt) checkPlaces() error {
+	for _, p := range a.State.Placed {
+		hidden, _ := os.ReadDir(filepath.Join(a.Dir.Work(), p.At))
+		if len(hidden) > 0 || a.Dir.link(p.At) != "" {
+			return fmt.Errorf("two inputs would both be at /%s: mount one of them at another path", p.At)
+		}
+	}
+	return nil
+}

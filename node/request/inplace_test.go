@@ -1,0 +1,42 @@
+package request
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+
+	"starling/api/despatch"
+	"starling/federation/identity"
+	"starling/node/config"
+)
+
+func TestPromise8OnlyAPlainPathBelowAnElementLiesInItsDirectory(t *testing.T) {
+	d := Directories{
+		Node: identity.NodeName("here").Tag(),
+		Elements: []config.StorageElement{
+			{URL: "https://se.example.org/ska", Directory: "/se"},
+			{URL: "https://se.example.org/ska/staged/", Directory: "/staged"},
+			{URL: "https://se.example.org/remote"},
+		},
+		Stores: []config.Store{{Name: "survey", Directory: "/survey", InPlace: true}, {Name: "copied", Directory: "/copied"}},
+	}
+	for location, want := range map[string]*despatch.InPlace{
+		"https://se.example.org/ska/a/b%20c":      {Root: "/se", Path: "a/b c"},
+		"https://SE.example.org:443//ska/a":       {Root: "/se", Path: "a"},
+		"https://se.example.org/ska/staged/a":     {Root: "/staged", Path: "a"},
+		"starling://here/survey/obs.ms/":          {Root: "/survey", Path: "obs.ms"},
+		"https://se.example.org/ska/a/../../b":    nil,
+		"https://se.example.org/ska/a/%2e%2e/b":   nil,
+		"https://se.example.org/ska/a%2Fb":        nil,
+		"https://se.example.org/ska/a?POS=CIRCLE": nil,
+		"https://se.example.org/skatepark/a":      nil,
+		"https://se.example.org:8443/ska/a":       nil,
+		"http://se.example.org/ska/a":             nil,
+		"https://se.example.org/remote/a":         nil,
+		"starling://there/survey/a":               nil,
+		"starling://here/copied/a":                nil,
+		"":                                        nil,
+	} {
+		assert.Equal(t, want, d.Find(location), location)
+	}
+}
