@@ -55,7 +55,7 @@ test:
 # tests come first.
 BROWSER = ./deploy/test/notebook ./deploy/test/page
 INTEROP = $(BROWSER) ./deploy/examples ./deploy/kubernetes ./deploy/package ./deploy/prometheus ./deploy/systemd \
-	./deploy/test/dachs ./deploy/test/slurm ./deploy/test/workflows ./deploy/test/xrootd \
+	./deploy/test/dachs ./deploy/test/machines ./deploy/test/slurm ./deploy/test/workflows ./deploy/test/xrootd \
 	./node/executor/docker ./node/executor/kubernetes ./node/executor/skaha ./node/executor/slurm/...
 test-interop:
 	$(GO_TEST) -race $(BROWSER)

@@ -92,6 +92,7 @@ const (
 	MemoryGiBSeconds  Resource = "memory-gib-seconds"
 	StorageGiBSeconds Resource = "storage-gib-seconds"
 	GPUSeconds        Resource = "gpu-seconds"
+	CPUSeconds        Resource = "cpu-seconds"
 	TotalTime         Resource = "total-time"
 	BytesStaged       Resource = "bytes-staged"
 

@@ -11,7 +11,7 @@ import (
 // executors report beside it. Prices are for these units.
 var standard = map[Resource]Unit{
 	TotalTime: Seconds, CoreSeconds: Seconds,
-	GPUSeconds: Seconds, "cpu-seconds": Seconds,
+	GPUSeconds: Seconds, CPUSeconds: Seconds,
 	MemoryGiBSeconds: GiBSeconds, StorageGiBSeconds: GiBSeconds,
 	BytesStaged: Bytes,
 }

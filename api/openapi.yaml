@@ -2293,6 +2293,9 @@ components:
             memory: {allOf: [{$ref: "#/components/schemas/Range"}], description: GiB}
             extras: {type: array, description: "What the machine must have beside. In offers: what it has.", items: {$ref: "#/components/schemas/Extra"}}
             volumes: {type: array, items: {$ref: "#/components/schemas/Volume"}}
+            machines: {type: integer, description: "With the kind urn:starling:compute:machines-1.0: how many machines, each with all of the above, start together."}
+            launcher: {type: string, description: "How the command is started on them: mpi, dask, or script (once, with srun). Absent: once on each."}
+            ranks: {type: integer, description: "MPI ranks or Dask workers on each machine. Absent: a rank for each core, or one worker."}
     Extra:
       description: |
         GPUs, or another attribute of the machine, such as its instrument. A value is a part of one that the site has, in whole
@@ -2442,6 +2445,17 @@ components:
         capacity: {$ref: "#/components/schemas/Capacity"}
         machines: {type: array, maxItems: 100, items: {$ref: "#/components/schemas/Capacity"}, description: "The sizes of its machines, if the capacity is that of several: one of them has to hold a session. Absent: one session can have all of the capacity."}
         windows: {type: array, items: {$ref: "#/components/schemas/Window"}, description: "When it works; none: always."}
+        fabric:
+          type: object
+          description: "With the kind urn:starling:gang:process-1.0 or container-1.0: how it runs sessions on several machines. It has machines, or network and address."
+          properties:
+            machines:
+              type: array
+              maxItems: 100
+              description: Those of a batch system, counted by size.
+              items: {type: object, required: [size, count], properties: {size: {$ref: "#/components/schemas/Capacity"}, count: {type: integer}}}
+            network: {type: string, maxLength: 500, description: The same text for executors that can share a session.}
+            address: {type: string, description: The IP address at which they reach this one.}
         attributes: {$ref: "#/components/schemas/Attributes"}
         expected:
           type: array
@@ -2517,6 +2531,7 @@ components:
               attributes: {$ref: "#/components/schemas/Attributes"}
               queue: {type: object, additionalProperties: {type: string}}
               walltimeSeconds: {type: number}
+              machines: {type: integer, description: "How many machines have the resources each. Absent: 1."}
               notBefore: {type: string, format: date-time, description: "The earliest start that the user wants. Absent: now."}
     Closure:
       type: object
@@ -2589,6 +2604,17 @@ components:
       type: object
       required: [historyRef, fence, attempt, lease, session, identification, resources, sequence]
       properties:
+        gang:
+          type: object
+          description: Of a session on several machines, each of which has the resources. A batch system gets no rank, hosts and key.
+          required: [machines]
+          properties:
+            machines: {type: integer}
+            launcher: {type: string}
+            ranks: {type: integer}
+            rank: {type: integer, description: "This machine's number; absent: 0, which reports the logs, results and usage of all."}
+            hosts: {type: array, items: {type: string}, description: "The machines' addresses, by rank."}
+            key: {type: string, description: "A secret of this attempt's machines. Only sent over https."}
         checkpoint:
           type: object
           description: For executors that have registered checkpoints. Make a directory, name it in $STARLING_CHECKPOINT, and send it after a stop with the reason PREEMPTED.
@@ -2837,7 +2863,7 @@ components:
       type: object
       required: [reason]
       properties:
-        reason: {type: string, enum: [CANCELLED, WALLTIME, PREEMPTED], description: "PREEMPTED: an urgent job needs the machine, or it is drained; the session will run again."}
+        reason: {type: string, enum: [CANCELLED, WALLTIME, PREEMPTED, MACHINE], description: "PREEMPTED: an urgent job needs the machine, or it is drained; the session will run again. MACHINE: another machine of the session has failed or ended."}
         message: {type: string}
         deadline: {allOf: [{$ref: "#/components/schemas/Time"}], description: "Until when the program may go on, to save what it has. Kill what still runs then."}
     Completion:

@@ -50,6 +50,10 @@ func (c *cycle) consider(j *Job) {
 		c.finish(Decision{Job: j.ID, Action: Expire, Cause: TimedOut})
 		return
 	}
+	if j.isGang() {
+		c.considerGang(j)
+		return
+	}
 	p, start, why := c.draft.search(j)
 	switch {
 	case p != nil && c.startsNow(j, p, start):
@@ -125,7 +129,7 @@ func (c *cycle) anythingFits() bool {
 	for _, p := range c.Site.pools {
 		free := p.Timeline.Free(c.now).Max(p.Timeline.Free(c.now.Add(Soon)))
 		for _, shape := range c.Site.shapes {
-			if shape.sample.Need.Fits(free) || p.queues(shape.sample) {
+			if shape.sample.PerMachine().Fits(free) || p.queues(shape.sample) {
 				return true
 			}
 		}
@@ -153,7 +157,7 @@ func (c *cycle) fillGaps() {
 func (c *cycle) fillFrom(l *lane) bool {
 	for _, class := range slices.Sorted(maps.Keys(l.classes)) {
 		j := c.shortestReady(l, class)
-		if j == nil {
+		if j == nil || j.isGang() {
 			continue
 		}
 		if p, start, _ := c.draft.search(j); p != nil && c.startsNow(j, p, start) {

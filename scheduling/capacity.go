@@ -81,7 +81,7 @@ func (t *Timeline) OverCapacity(from Instant) []EntryID {
 	var found []*entry
 	for _, e := range t.entries {
 		i, _ := slices.BinarySearchFunc(over, e.Slot.Start, func(w Window, at Instant) int { return cmp.Compare(w.End-1, at) })
-		if i < len(over) && over[i].Overlaps(e.Slot.Window) || e.Slot.End > from && !t.Machines.Hold(e.Slot.Resources) {
+		if i < len(over) && over[i].Overlaps(e.Slot.Window) || e.Slot.End > from && !t.Machines.Hold(e.Slot.Resources.Per(e.Machines)) {
 			found = append(found, e)
 		}
 	}

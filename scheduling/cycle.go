@@ -81,7 +81,13 @@ func (c *cycle) drop(j *Job, action Action, cause Cause) {
 }
 
 // unbook takes a job off its timeline. The booking may have been pruned already.
-func (c *cycle) unbook(j *Job) { _ = c.poolOf(j).Timeline.End(j.ID, min(c.now, j.Start)) }
+func (c *cycle) unbook(j *Job) {
+	_ = c.poolOf(j).Timeline.End(j.ID, min(c.now, j.Start))
+	for _, id := range j.Others {
+		_ = c.Site.Pool(id).Timeline.End(j.ID, min(c.now, j.Start))
+		c.plan.Freed = append(c.plan.Freed, c.Site.Pool(id))
+	}
+}
 
 // book gives a job without a booking a slot that was found to be free.
 func (c *cycle) book(j *Job, p *Pool, start Instant, cause Cause) {
@@ -101,5 +107,5 @@ func (c *cycle) moved(j *Job, p *Pool, start Instant, cause Cause) {
 	next := *j
 	next.Stage, next.Pool, next.Start = Booked, p.ID, start
 	c.setJob(j.ID, &next)
-	c.decide(Decision{Job: j.ID, Action: Book, Cause: cause, Pool: p.ID, At: start})
+	c.decide(Decision{Job: j.ID, Action: Book, Cause: cause, Pool: p.ID, Others: j.Others, At: start})
 }

@@ -6,6 +6,8 @@ import "fmt"
 type Demand struct {
 	// Min is the least that will do, Max the most that would help. A resource of Max below that of Min counts as Min's.
 	Min, Max Resources
+	// Machines is the number of equal machines that have Min together; 0 counts as 1. Only [Site.Offer] knows of several.
+	Machines int
 	// Preparing, Duration and Releasing are how long the work takes to set up, may run, and takes to clear away. The
 	// resources are held for all three.
 	Preparing, Duration, Releasing Span

@@ -57,6 +57,14 @@ func (d *draft) search(j *Job) (*Pool, Instant, PendingReason) {
 
 // plan gives a job its tentative slot, if it has one.
 func (d *draft) plan(j *Job) (p *Pool, start Instant, why PendingReason) {
+	if j.isGang() {
+		pools, start, why := d.searchGang(j)
+		d.takeGang(j, pools, start)
+		if d.count(j, why); pools != nil {
+			p = pools[0]
+		}
+		return p, start, why
+	}
 	p, start, why = d.search(j)
 	if p != nil {
 		d.take(p.Timeline, Slot{start.From(j.Duration), j.Need}, +1)

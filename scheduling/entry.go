@@ -20,6 +20,8 @@ type Booking struct {
 	NotBefore Instant
 	// Movable says that nothing depends on the start yet: the work is not despatched, and earlier is welcome.
 	Movable bool
+	// Machines is the number of the pool's machines that share the slot equally; 0 counts as 1.
+	Machines int
 }
 
 // Alternative is one of the slots that a hold group keeps, of which at most one will become a booking.

@@ -4,6 +4,8 @@ package scheduling
 type Query struct {
 	Need     Resources
 	Duration Span
+	// Machines is the number of the pool's machines that share Need equally; 0 counts as 1.
+	Machines int
 	// The slot may start in [NotBefore, NotAfter].
 	NotBefore, NotAfter Instant
 	// Starts are the windows in which alone the slot may start, within those two; nil: at any time between them.
@@ -23,7 +25,7 @@ func (t *Timeline) EarliestFit(q Query) (Slot, bool) {
 	if q.Starts != nil {
 		return t.fitWindows(q)
 	}
-	if !q.Need.valid() || q.Duration <= 0 || q.Duration > MaxSpan || !t.Machines.Hold(q.Need) {
+	if !q.Need.valid() || q.Duration <= 0 || q.Duration > MaxSpan || !t.Machines.Hold(q.Need.Per(q.Machines)) {
 		return Slot{}, false
 	}
 	s := search{

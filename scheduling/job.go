@@ -22,6 +22,8 @@ type Job struct {
 	Need     Resources
 	Duration Span // of the slot: preparation, run and release
 	Overhead Span // the preparation and release among that
+	// Machines is the number of equal machines that have Need together; 0 counts as 1. See gang.go.
+	Machines int
 	// Class is the same for jobs that need the same resources and can run on the same executors.
 	Class string
 	// Spec is for [Executor] to read. The scheduler ignores it.
@@ -37,6 +39,8 @@ type Job struct {
 	Stage Stage
 	Pool  PoolID  // where it is booked, or was offered
 	Start Instant // when it is booked
+	// Others are the further pools of a booked gang, one for each machine but the first.
+	Others []PoolID
 
 	NotBefore Instant // the user's earliest start, or the end of a retry's back-off
 	BackOff   Instant // the end of that back-off alone

@@ -33,7 +33,7 @@ const (
 // ([Site.MayReserve]). A full site offers a place in the queue, unless the demand's latest start
 // comes before the estimate.
 func (s *Site) Offer(who Applicant, candidates []Candidate, d Demand, c Constraints, limits Limits) ([]Proposal, []Refusal) {
-	if who.MustReserve || d.Check() != nil {
+	if who.MustReserve && d.Machines <= 1 || d.Check() != nil {
 		return Propose(candidates, d, c, limits)
 	}
 	o := offering{draft: s.newDraft(limits.Now), who: who, candidates: candidates, demand: d, constraints: c, limits: limits}
@@ -50,6 +50,9 @@ func (s *Site) Offer(who Applicant, candidates []Candidate, d Demand, c Constrai
 		o.demand.Max.Cores = min(d.Max.Cores, left)
 	}
 
+	if o.job.isGang() {
+		return o.gangOffer()
+	}
 	ahead := o.ahead(o.job)
 	far := ahead.jobs > planDepth || s.takesKeptCores(o.job, 0, o.capacity) && !o.job.isAppointment(o.now)
 	if far && !o.job.isAppointment(o.now) && !o.anyRoom() {
@@ -83,7 +86,7 @@ func (o *offering) probeJob() *Job {
 	d := o.demand
 	j := &Job{
 		Stage: Queued, Account: o.who.Account, Priority: o.who.Priority, Interactive: o.who.Interactive,
-		Need: d.Min, Duration: d.Total(), Overhead: d.Preparing + d.Releasing, NotBefore: d.Start.Earliest.Add(-d.Preparing),
+		Need: d.Min, Machines: d.Machines, Duration: d.Total(), Overhead: d.Preparing + d.Releasing, NotBefore: d.Start.Earliest.Add(-d.Preparing),
 	}
 	for i := range j.ID {
 		j.ID[i] = 0xff

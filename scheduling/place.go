@@ -35,6 +35,10 @@ func (s *Site) earliest(j *Job, from, now Instant) (*Pool, Instant) {
 
 // place gives up a job's slot and books the earliest one that starts at from or later.
 func (c *cycle) place(j *Job, from Instant, cause Cause) {
+	if j.isGang() {
+		c.requeue(j, from, cause)
+		return
+	}
 	c.unbook(j)
 	if p, start := c.earliest(j, from); p != nil {
 		c.book(j, p, start, cause)
@@ -65,16 +69,22 @@ func (s *Site) allClosed(j *Job, from, now Instant) bool {
 
 // placeOrQueue is place for a job with a reservation. Any other job goes back to the queue.
 func (c *cycle) placeOrQueue(j *Job, from Instant, cause Cause) {
-	switch {
-	case !j.Unreserved:
-		c.place(j, from, cause)
-	case j.overdue(max(c.now, from)):
-		c.drop(j, Expire, cause)
-	default:
-		c.unbook(j)
-		c.plan.Freed = append(c.plan.Freed, c.poolOf(j))
-		c.finish(Decision{Job: j.ID, Action: Enqueue, Cause: cause, At: from})
+	if j.Unreserved {
+		c.requeue(j, from, cause)
+		return
 	}
+	c.place(j, from, cause)
+}
+
+// requeue gives up a job's slot and puts the job back into the queue.
+func (c *cycle) requeue(j *Job, from Instant, cause Cause) {
+	if j.overdue(max(c.now, from)) {
+		c.drop(j, Expire, cause)
+		return
+	}
+	c.unbook(j)
+	c.plan.Freed = append(c.plan.Freed, c.poolOf(j))
+	c.finish(Decision{Job: j.ID, Action: Enqueue, Cause: cause, At: from})
 }
 
 func (c *cycle) placeUnplaced() {
@@ -90,7 +100,7 @@ func (c *cycle) placeUnplaced() {
 func (c *cycle) advanceAccepted() {
 	for _, id := range c.Accepted {
 		j := c.job(id)
-		if j == nil || j.Stage != Booked {
+		if j == nil || j.Stage != Booked || j.isGang() {
 			continue
 		}
 		from := max(c.now, j.NotBefore)
@@ -110,6 +120,12 @@ func (c *cycle) placeUnschedulable() {
 	}
 	for _, j := range c.parked() {
 		from := max(c.now, j.NotBefore)
+		if j.isGang() {
+			if len(teamsFor(c.Site.pools, j, c.now)) > 0 {
+				c.requeue(j, from, ExecutorCame)
+			}
+			continue
+		}
 		switch p, start := c.earliest(j, from); {
 		case p == nil:
 		case j.Unreserved && start > c.now:

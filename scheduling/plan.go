@@ -26,9 +26,10 @@ type Decision struct {
 	Job    EntryID
 	Action Action
 	Cause  Cause
-	Pool   PoolID  // Book, Start: where
-	At     Instant // Book: the new start; Park: when the timeout begins to count; Stop: the end of the grace
-	Poll   int     // Start: the index in State.Polls
+	Pool   PoolID   // Book, Start: where
+	Others []PoolID // Book: the further pools of a gang
+	At     Instant  // Book: the new start; Park: when the timeout begins to count; Stop: the end of the grace
+	Poll   int      // Start: the index in State.Polls
 }
 
 // Action is what happens to a job.

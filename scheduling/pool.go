@@ -26,6 +26,7 @@ type Pool struct {
 	ID       PoolID
 	Timeline *Timeline
 	Booked   BookedJobs
+	Fabric   Fabric
 	// Running is what started jobs really use. A slot can be free on the timeline while its last job is still stopping.
 	Running Resources
 	// MaxDuration is the most time that a job can have, without its overhead; 0: any.

@@ -47,7 +47,7 @@ func (c *cycle) preemptFor(j *Job, p *Pool, start Instant) bool {
 func (s *Site) stoppable() map[PoolID][]*Job {
 	byPool := map[PoolID][]*Job{}
 	for _, j := range s.running {
-		if s.policy.mayStop(j) {
+		if s.policy.mayStop(j) && !j.isGang() {
 			byPool[j.Pool] = append(byPool[j.Pool], j)
 		}
 	}

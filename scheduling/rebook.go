@@ -30,8 +30,11 @@ func (c *cycle) rebookDisplaced() {
 // other pool can take stays, since its executor may come back.
 func (c *cycle) rebookDeserted() {
 	for _, p := range c.Deserted {
+		for _, j := range c.waitingIn(p, func(j *Job) bool { return j.isGang() && !c.Site.Unschedulable(j.ID) && !c.staffed(j) }) {
+			c.requeue(j, c.now, ExecutorLeft)
+		}
 		moves := 0
-		for _, j := range c.waitingIn(p, func(j *Job) bool { return !p.CanRun(j, c.now) }) {
+		for _, j := range c.waitingIn(p, func(j *Job) bool { return !j.isGang() && !p.CanRun(j, c.now) }) {
 			if moves == maxDesertedMoves {
 				c.plan.Unfinished = true
 				break

@@ -27,6 +27,21 @@ func (r Resources) Sub(s Resources) Resources {
 	return Resources{r.Cores - s.Cores, r.Memory - s.Memory, r.Storage - s.Storage, r.GPUs - s.GPUs}
 }
 
+// Times returns n × r.
+func (r Resources) Times(n int) Resources {
+	f := int64(n)
+	return Resources{r.Cores * f, r.Memory * f, r.Storage * f, r.GPUs * f}
+}
+
+// Per returns one of n equal parts of r. An n of 0 counts as 1.
+func (r Resources) Per(n int) Resources {
+	if n <= 1 {
+		return r
+	}
+	f := int64(n)
+	return Resources{r.Cores / f, r.Memory / f, r.Storage / f, r.GPUs / f}
+}
+
 // Neg returns −r.
 func (r Resources) Neg() Resources { return Resources{}.Sub(r) }
 

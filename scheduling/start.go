@@ -37,7 +37,11 @@ func (c *cycle) answerPolls() {
 		if c.started == nil {
 			c.started = map[*Pool]Resources{}
 		}
-		c.started[poll.Pool] = c.started[poll.Pool].Add(j.Need)
+		c.started[poll.Pool] = c.started[poll.Pool].Add(j.perPool())
+		for _, id := range j.Others {
+			other := c.Site.Pool(id)
+			c.started[other] = c.started[other].Add(j.perPool())
+		}
 		c.finish(Decision{Job: j.ID, Action: Start, Cause: cause, Pool: poll.Pool.ID, Poll: i})
 	}
 }
@@ -79,7 +83,7 @@ func (c *cycle) longestDue(poll Poll) (job *Job) {
 			continue
 		}
 		for m, j := range c.due(p, class) {
-			if !c.fitsBesideRunning(p, j.Need) {
+			if !c.ready(j) {
 				c.plan.full = append(c.plan.full, p)
 			} else if job == nil || m.turn < turn {
 				job, turn = j, m.turn
@@ -101,6 +105,10 @@ func (c *cycle) fitsBesideRunning(p *Pool, need Resources) bool {
 // jobs with a latest start, which could fail for another's lateness.
 func (c *cycle) catchUp(j *Job) {
 	c.noteLate(j)
+	if j.isGang() {
+		c.catchUpGang(j)
+		return
+	}
 	p := c.poolOf(j)
 	if p.Timeline.Move(j.ID, c.now.From(j.Duration)) == nil {
 		c.moved(j, p, c.now, CatchUp)
@@ -141,7 +149,7 @@ func (c *cycle) steal(poll Poll) *Job {
 			continue
 		}
 		for _, class := range other.Booked.Classes {
-			if class.Due() == 0 || !poll.Executor.CanRun(class.Sample) || !c.fitsBesideRunning(poll.Pool, class.Sample.Need) {
+			if class.Due() == 0 || class.Sample.isGang() || !poll.Executor.CanRun(class.Sample) || !c.fitsBesideRunning(poll.Pool, class.Sample.Need) {
 				continue
 			}
 			seen := 0

@@ -67,6 +67,9 @@ func (t *Token) UnmarshalText(text []byte) error {
 // ShowTokens lets a despatch be encoded with its tokens, for the executor that
 // holds its lease.
 func (d *Despatch) ShowTokens() {
+	if d.Gang != nil {
+		d.Gang.Key.shown = true
+	}
 	for i := range d.Sequence {
 		if s := d.Sequence[i].Stage; s != nil {
 			s.showTokens()

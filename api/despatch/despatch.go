@@ -33,6 +33,8 @@ type Despatch struct {
 	// Delivered are paths of the session whose content the node sends on. What was staged there
 	// is a result, also where the program has not changed it.
 	Delivered []string `json:"delivered,omitempty"`
+	// Gang is set for a session on several machines.
+	Gang *Gang `json:"gang,omitempty"`
 	// Checkpoint is set for executors that have registered Checkpoints.
 	Checkpoint *Checkpoint `json:"checkpoint,omitempty"`
 	// Trace is that of the request which accepted the session. Who can sends it with

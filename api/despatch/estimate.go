@@ -15,6 +15,8 @@ type Shape struct {
 	Attributes      map[string][]string `json:"attributes,omitempty"`
 	Queue           Queue               `json:"queue,omitzero"`
 	WalltimeSeconds float64             `json:"walltimeSeconds"`
+	// Machines is how many machines have the Resources each; 0 counts as 1.
+	Machines int `json:"machines,omitzero"`
 	// NotBefore is the earliest start that the user wants; zero: now.
 	NotBefore time.Time `json:"notBefore,omitzero"`
 }

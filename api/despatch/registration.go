@@ -34,6 +34,8 @@ type Registration struct {
 	// them has to hold a session. Of those that have no more than another, none is needed.
 	// None at all means that one session can have all of the capacity.
 	Machines []Capacity `json:"machines,omitempty"`
+	// Fabric is set by an executor that runs sessions on several machines.
+	Fabric *Fabric `json:"fabric,omitempty"`
 	// Windows are the times in which it works; none means always.
 	Windows []Window `json:"windows,omitempty"`
 	// Expected is what it expects to have free, where others use its machines too: from

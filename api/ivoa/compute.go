@@ -29,7 +29,25 @@ type SimpleComputeResource struct {
 	Memory *Range `json:"memory,omitempty"`
 	// Extras is where the draft standard has GPUs and the like.
 	Extras []Extra `json:"extras,omitempty" xml:"extras>extra"`
+
+	// The following are ours, and belong to KindMachinesCompute. All else is then what each machine has.
+
+	Machines int32 `json:"machines,omitempty"`
+	// Launcher is one of Launchers; "": the command runs once on each machine.
+	Launcher string `json:"launcher,omitempty"`
+	// Ranks is the number of MPI ranks or Dask workers on each machine; 0: the launcher's default.
+	Ranks int32 `json:"ranks,omitempty"`
 }
+
+// The ways to start a command on several machines.
+const (
+	LauncherMPI    = "mpi"    // under mpirun
+	LauncherDask   = "dask"   // once, beside a Dask cluster
+	LauncherScript = "script" // once; it calls srun or mpirun itself
+)
+
+// Launchers lists them.
+func Launchers() []string { return []string{LauncherMPI, LauncherDask, LauncherScript} }
 
 // UnknownComputeResource is a compute resource of a kind that this package doesn't know.
 type UnknownComputeResource struct {

@@ -49,8 +49,10 @@ const (
 // Compute, storage and volumes.
 const (
 	KindSimpleCompute = Schema + "/compute/simple-compute-resource.yaml"
-	KindSimpleStorage = Schema + "/storage/simple-storage-resource.yaml"
-	KindSimpleVolume  = Schema + "/volume/simple-volume-mount.yaml"
+	// KindMachinesCompute is ours: several equal machines. It is a kind, so that a node that doesn't know it refuses it.
+	KindMachinesCompute = "urn:starling:compute:machines-1.0"
+	KindSimpleStorage   = Schema + "/storage/simple-storage-resource.yaml"
+	KindSimpleVolume    = Schema + "/volume/simple-volume-mount.yaml"
 )
 
 // Extras of compute resources, which are our own.

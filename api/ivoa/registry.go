@@ -19,7 +19,8 @@ func families() []Family {
 			KindWorkflow:             typeOf[Workflow](),
 		}, Unknown: typeOf[UnknownExecutable]()},
 		{Iface: typeOf[ComputeResource](), Kinds: map[string]reflect.Type{
-			KindSimpleCompute: typeOf[SimpleComputeResource](),
+			KindSimpleCompute:   typeOf[SimpleComputeResource](),
+			KindMachinesCompute: typeOf[SimpleComputeResource](),
 		}, Unknown: typeOf[UnknownComputeResource]()},
 		{Iface: typeOf[Extra](), Kinds: map[string]reflect.Type{
 			KindGPUs:      typeOf[GPUs](),

@@ -127,7 +127,7 @@ func (set schemaSet) compareFamily(t *testing.T, at string, n schemaNode, s *Sha
 // ours are the properties that a type has beyond the schema.
 var ours = map[reflect.Type][]string{
 	typeOf[DockerContainer](): {"labels", "stdin", "workdir", "stdout", "stderr", "ignoreFailure"}, typeOf[JupyterNotebook](): {"image", "environment", "idle"}, typeOf[RequestSchedule](): {"timing"},
-	typeOf[SimpleComputeResource](): {"extras"}, typeOf[ExecutionRequest](): {"partOf", "part"}, typeOf[Session](): {"priority", "noRestart", "waiting", "repeats", "started", "ended", "exitCode", "steps", "array", "summary", "partOf", "part"},
+	typeOf[SimpleComputeResource](): {"extras", "machines", "launcher", "ranks"}, typeOf[ExecutionRequest](): {"partOf", "part"}, typeOf[Session](): {"priority", "noRestart", "waiting", "repeats", "started", "ended", "exitCode", "steps", "array", "summary", "partOf", "part"},
 	typeOf[SimpleDataResource](): {"found"}, typeOf[S3DataResource](): {"found"}, typeOf[RucioDataResource](): {"found"}, typeOf[IvoaDataResource](): {"found", "cutout"}, typeOf[SkaoDataResource](): {"found"},
 }
 
@@ -221,7 +221,7 @@ func TestWhatWeWriteConformsToTheSchema(t *testing.T) {
 		request.Schedule.Requested.Start = "2026-12-01T00:00:00Z/P1D"
 		add("ExecutionRequest", &request, false)
 		request.Schedule.Timing, request.Membership = nil, Membership{}
-		request.Compute.(*SimpleComputeResource).Extras = nil // only in the draft
+		standardOnly(request.Compute.(*SimpleComputeResource))
 		onlyTheSchemas(request.Data)
 		add("ExecutionRequest", &request, strict)
 		session := full(codec().Shape(typeOf[Session]()), "").Interface().(Session)
@@ -231,7 +231,7 @@ func TestWhatWeWriteConformsToTheSchema(t *testing.T) {
 		add("AbstractExecutionSession", &session, false)
 		session.Repeats, session.ExitCode, session.Steps, session.Array, session.Membership = nil, nil, nil, nil, Membership{}
 		session.Started, session.Ended, session.Summary, session.Priority, session.Waiting, session.NoRestart = Time{}, Time{}, "", "", nil, false
-		session.Compute.(*SimpleComputeResource).Extras = nil
+		standardOnly(session.Compute.(*SimpleComputeResource))
 		onlyTheSchemas(session.Data)
 		add("AbstractExecutionSession", &session, strict)
 		simple := Clone(session)
@@ -291,5 +291,10 @@ func TestTheRegistryNamesEachKindOnce(t *testing.T) {
 	}
 	slices.Sort(kinds)
 	assert.Equal(t, slices.Compact(slices.Clone(kinds)), kinds)
-	assert.Len(t, kinds, 33)
+	assert.Len(t, kinds, 34)
+}
+
+// standardOnly removes what only the draft has, and what belongs to a kind of ours.
+func standardOnly(c *SimpleComputeResource) {
+	c.Extras, c.Machines, c.Launcher, c.Ranks = nil, 0, "", 0
 }

@@ -134,7 +134,7 @@ func (c *Codec) register(s *Shape) {
 	}
 	for _, f := range c.families {
 		for kind, typ := range f.Kinds {
-			if typ == s.Typ {
+			if typ == s.Typ && kind != KindMachinesCompute { // which shares its type with the standard's kind
 				s.Kind = kind
 			}
 		}

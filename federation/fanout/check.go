@@ -30,6 +30,8 @@ type Wanted struct {
 	Data       []ivoa.DataResource
 	// Least and Most are the bounds of cores, memory and GPUs.
 	Least, Most scheduling.Resources
+	// Machines is how many machines have that much each; 0: the request doesn't say.
+	Machines int
 	// Attributes are what the machine must have, by name.
 	Attributes map[string]string
 	// Start is when it may begin; zero ends are open.
@@ -255,6 +257,9 @@ func (c *checker) compute(o *ivoa.Session) error {
 	compute, ok := o.Compute.(*ivoa.SimpleComputeResource)
 	if !ok {
 		return fault(Wrong, "its offer has no compute resource of a known kind")
+	}
+	if int(compute.Machines) != c.wanted.Machines {
+		return fault(Wrong, "its offer has %d machines, where %d were asked for", max(1, compute.Machines), max(1, c.wanted.Machines))
 	}
 	for _, r := range []struct {
 		name        string

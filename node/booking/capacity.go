@@ -58,6 +58,7 @@ func (p *Pool) limitTime(e *Executor) {
 // Renewed takes in a registration that has come again. It keeps what was changed for an executor of the node's own.
 func (p *Pool) Renewed(e *Executor) {
 	p.limitTime(e)
+	p.updateFabric()
 	if p.shared != nil {
 		p.give(e, *p.shared)
 	}

@@ -141,7 +141,7 @@ func without(windows []scheduling.Window, c store.Closure) (rest []scheduling.Wi
 func (svc *Service) RunningInto(tx *engine.Tx, c store.Closure) (list []*store.Session) {
 	now := tx.Now()
 	for _, s := range tx.Resident() {
-		if !store.InProgress(s) || s.Plan.End <= c.From || !c.Executor.IsZero() && s.Attempt.Executor != c.Executor {
+		if !store.InProgress(s) || s.Plan.End <= c.From || !c.Executor.IsZero() && !s.Attempt.RunsOn(c.Executor) {
 			continue
 		}
 		list = append(list, s)

@@ -30,7 +30,7 @@ func (p *Pool) withdrawOversized(tx *engine.Tx) {
 		if slices.ContainsFunc(set.Offers, func(id identity.UUID) bool {
 			s := tx.Session(id)
 			return s != nil && s.Plan.Queued && s.Plan.Pool == p.ID &&
-				(!s.Plan.Resources.Fits(p.Timeline.Capacity()) || !p.Timeline.Machines.Hold(s.Plan.Resources))
+				(!s.Plan.PerMachine().Fits(p.Timeline.Capacity()) || !p.Timeline.Machines.Hold(s.Plan.PerMachine()))
 		}) {
 			p.svc.Withdraw(tx, set, p, NoRoom)
 		}

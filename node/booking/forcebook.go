@@ -11,7 +11,7 @@ import (
 func ForceBook(p *Pool, tx *engine.Tx, s *store.Session, from scheduling.Instant) {
 	slot := store.SlotOf(s.Plan)
 	slot.Start = max(slot.Start, from)
-	if err := scheduling.ForceBook(p.Timeline, scheduling.Booking{ID: store.EntryID(s.ID), Slot: slot}); err != nil {
+	if err := scheduling.ForceBook(p.Timeline, scheduling.Booking{ID: store.EntryID(s.ID), Slot: slot, Machines: s.Plan.Machines}); err != nil {
 		p.svc.Log.Error("a session that waits in a queue can't be booked", "session", s.ID.String(), "error", err)
 		return
 	}

@@ -15,7 +15,7 @@ import (
 // ClassOf is the same for sessions that ask the same of an executor.
 func ClassOf(s *store.Session) string {
 	r := s.Plan.Resources
-	return fmt.Sprintf("%t %t %d %d %d %d %s %s\x00%s\x00%s", s.Plan.Simulated, s.Checkpoint != "", r.Cores, r.Memory, r.Storage, r.GPUs, s.Pinned, s.Kind,
+	return fmt.Sprintf("%t %t %d %d %d %d %d %s %s\x00%s\x00%s", s.Plan.Simulated, s.Checkpoint != "", r.Cores, r.Memory, r.Storage, r.GPUs, s.Plan.Machines, s.Pinned, s.Kind,
 		strings.Join(s.Data, " "), strings.Join(s.Schemes, " "))
 }
 
@@ -36,7 +36,7 @@ func specOf(s *store.Session) *spec {
 // jobOf describes a session that waits or runs to the scheduler.
 func (svc *Service) jobOf(tx *engine.Tx, s *store.Session) *scheduling.Job {
 	j := &scheduling.Job{
-		ID: store.EntryID(s.ID), Need: s.Plan.Resources, Duration: store.SpanOf(s),
+		ID: store.EntryID(s.ID), Need: s.Plan.Resources, Machines: s.Plan.Machines, Others: convertIDs[scheduling.PoolID](s.OtherPools), Duration: store.SpanOf(s),
 		Pool: scheduling.PoolID(s.Plan.Pool), Start: s.Plan.Start,
 		NotBefore: store.NotBefore(s), BackOff: s.NotBefore, NotAfter: s.Plan.NotAfter, Grace: svc.Lease(), Repeats: store.Repeats(s),
 		FailedOn: scheduling.ExecutorID(s.Avoid), LastAttempt: s.Tries+1 >= svc.Sessions.Attempts,
@@ -142,10 +142,12 @@ func (p *Pool) Expect(tx *engine.Tx, s *store.Session) {
 func (svc *Service) AnyDue(tx *engine.Tx) bool { return svc.state(tx).site.AnyDue() }
 
 // Unable says why an executor can never run a session, or "" if it can.
-func (e *Executor) Unable(s *store.Session) string { return e.unable(specOf(s), s.Plan.Resources) }
+func (e *Executor) Unable(s *store.Session) string { return e.unable(specOf(s), s.Plan.PerMachine()) }
 
 // UnableToRun is Unable for a job.
-func (e *Executor) UnableToRun(j *scheduling.Job) string { return e.unable(j.Spec.(*spec), j.Need) }
+func (e *Executor) UnableToRun(j *scheduling.Job) string {
+	return e.unable(j.Spec.(*spec), j.PerMachine())
+}
 
 func (e *Executor) unable(s *spec, need scheduling.Resources) string {
 	switch {

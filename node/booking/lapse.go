@@ -79,6 +79,9 @@ func (svc *Service) forgetExecutors(tx *engine.Tx) {
 	for _, s := range tx.Resident() {
 		needed[s.Plan.Pool] = true
 		needed[s.Attempt.Executor] = true
+		for _, id := range s.OtherPools {
+			needed[id] = true
+		}
 	}
 	for j := range svc.state(tx).site.WithoutSlot {
 		needed[identity.UUID(j.Pool)] = true

@@ -1,6 +1,7 @@
 package booking
 
 import (
+	"slices"
 	"sort"
 
 	"starling/node/engine"
@@ -30,11 +31,10 @@ func Lengthen(tx *engine.Tx, p *Pool, s *store.Session, by scheduling.Span) (mos
 	end, late := booked.Slot.End, Late(tx, s)
 	free := func(more scheduling.Span) bool {
 		behind := end.From(late + more)
-		return booked.Slot.Resources.Fits(p.Timeline.Spare(behind, 0))
+		return !slices.ContainsFunc(p.svc.PoolsOf(tx, s), func(p *Pool) bool { return !booked.Slot.Resources.Fits(p.Timeline.Spare(behind, 0)) })
 	}
 	if free(by) {
-		longer := scheduling.Window{Start: booked.Slot.Start, End: end.Add(by)}
-		return by, p.Timeline.Move(store.EntryID(s.ID), longer) == nil
+		return by, p.Extend(tx, s, tx.Now(), end.Add(by))
 	}
 	minutes := sort.Search(int(by/scheduling.Minute), func(i int) bool { return !free(scheduling.Span(i+1) * scheduling.Minute) })
 	return scheduling.Span(minutes) * scheduling.Minute, false

@@ -206,15 +206,28 @@ func (p *Pool) tidy(tx *engine.Tx) {
 
 // Extend lets a running session's booking end later, if there is room. One that
 // had none for a while is booked again.
-func (p *Pool) Extend(_ *engine.Tx, s *store.Session, now, end scheduling.Instant) bool {
+func (p *Pool) Extend(tx *engine.Tx, s *store.Session, now, end scheduling.Instant) bool {
 	if s.Plan.Queued {
 		return true
 	}
+	pools := p.svc.PoolsOf(tx, s)
+	for i, other := range pools {
+		if !other.extend(s, now, end) {
+			for _, extended := range pools[:i] { // all of its machines have the same time
+				_ = extended.Timeline.End(store.EntryID(s.ID), max(now, s.Plan.End))
+			}
+			return false
+		}
+	}
+	return true
+}
+
+func (p *Pool) extend(s *store.Session, now, end scheduling.Instant) bool {
 	booked, found := p.Timeline.Booking(store.EntryID(s.ID))
 	if !found {
-		slot := store.SlotOf(s.Plan)
-		slot.Window = scheduling.Window{Start: now, End: end}
-		return p.Timeline.Book(scheduling.Booking{ID: store.EntryID(s.ID), Slot: slot}) == nil
+		b := store.BookingOf(s)
+		b.Slot.Window, b.Movable = scheduling.Window{Start: now, End: end}, false
+		return p.Timeline.Book(b) == nil
 	}
 	return p.Timeline.Move(store.EntryID(s.ID), scheduling.Window{Start: booked.Slot.Start, End: end}) == nil
 }
@@ -245,14 +258,12 @@ func (svc *Service) awaitAccepted(tx *engine.Tx) {
 
 // Release frees a session's booking.
 func (svc *Service) Release(tx *engine.Tx, s *store.Session) {
-	p := svc.state(tx).pools[s.Plan.Pool]
-	if p == nil {
-		return
-	}
-	// A booking that has run out is pruned, and there is nothing left to free.
-	if err := p.Timeline.End(store.EntryID(s.ID), tx.Now()); err == nil {
-		p.Free(tx)
-		p.tidy(tx)
+	for _, p := range svc.PoolsOf(tx, s) {
+		// A booking that has run out is pruned, and there is nothing left to free.
+		if err := p.Timeline.End(store.EntryID(s.ID), tx.Now()); err == nil {
+			p.Free(tx)
+			p.tidy(tx)
+		}
 	}
 	svc.serveQueue(tx) // its tentative slot may have kept others out
 }
@@ -286,6 +297,7 @@ func (p *Pool) Enrol(tx *engine.Tx, e *store.Executor) *Executor {
 	p.Executors[e.ID] = enrolled
 	p.AddExecutor(enrolled)
 	p.limitTime(enrolled)
+	p.updateFabric()
 	p.svc.state(tx).executors[e.ID] = enrolled
 	return enrolled
 }

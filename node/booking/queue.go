@@ -57,7 +57,7 @@ func (svc *Service) wakeAt(tx *engine.Tx, at scheduling.Instant) {
 // enqueue stores that a session has no slot, and can't start before an instant.
 func (svc *Service) enqueue(tx *engine.Tx, s *store.Session, from scheduling.Instant) *store.Session {
 	s = tx.Change(s, func(s *store.Session) {
-		s.Plan.Queued, s.Plan.Unreserved = true, true
+		s.Plan.Queued, s.Plan.Unreserved, s.OtherPools = true, true, nil
 		s.Plan = s.Plan.StartingAt(from)
 	})
 	svc.state(tx).pools[s.Plan.Pool].Expect(tx, s)

@@ -24,7 +24,7 @@ func (p *Pool) PendingReason(tx *engine.Tx, s *store.Session, from scheduling.In
 		return w, false
 	}
 	w = store.Wait{At: now, From: from, Until: start.Add(s.Plan.Preparing)}
-	o := p.Timeline.Obstacle(s.Plan.Resources, from, start, mostCounted)
+	o := p.Timeline.Obstacle(s.Plan.PerMachine(), from, start, mostCounted)
 	ahead := p.jobsAhead(tx, s)
 	switch {
 	case s.NotBefore > now && s.NotBefore >= start.Add(-scheduling.Soon) && slices.ContainsFunc(s.Staging, func(st store.Staging) bool { return st.BringTo != "" }):

@@ -1,6 +1,9 @@
 package booking
 
 import (
+	"errors"
+	"slices"
+
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/engine"
@@ -48,6 +51,9 @@ func (svc *Service) apply(tx *engine.Tx, d scheduling.Decision, s *store.Session
 	switch d.Action {
 	case scheduling.Book:
 		p := svc.pool(tx, d.Pool)
+		if others := convertIDs[identity.UUID](d.Others); !slices.Equal(others, s.OtherPools) {
+			s = tx.Change(s, func(s *store.Session) { s.OtherPools = others })
+		}
 		s = svc.setSlot(tx, s, p, d.At, d.Cause == scheduling.Overtaken)
 		p.Expect(tx, s)
 	case scheduling.Enqueue:
@@ -178,14 +184,18 @@ func (svc *Service) Book(tx *engine.Tx, s *store.Session) error {
 		return nil
 	}
 	if s.Attempt.Queued != 0 { // its batch system decides when it runs, whatever else is booked
-		return scheduling.ForceBook(svc.state(tx).pools[s.Plan.Pool].Timeline, scheduling.Booking{ID: store.EntryID(s.ID), Slot: store.SlotOf(s.Plan)})
+		return scheduling.ForceBook(svc.state(tx).pools[s.Plan.Pool].Timeline, scheduling.Booking{ID: store.EntryID(s.ID), Slot: store.SlotOf(s.Plan), Machines: s.Plan.Machines})
 	}
-	return svc.state(tx).pools[s.Plan.Pool].Timeline.Book(scheduling.Booking{
-		ID: store.EntryID(s.ID), Slot: store.SlotOf(s.Plan), NotBefore: store.NotBefore(s), Movable: !store.InProgress(s),
-	})
+	var err error
+	for _, p := range svc.PoolsOf(tx, s) {
+		err = errors.Join(err, p.Timeline.Book(store.BookingOf(s)))
+	}
+	return err
 }
 
 // Unbook takes a waiting session off its timeline. The booking may have been pruned already.
 func (svc *Service) Unbook(tx *engine.Tx, s *store.Session) {
-	_ = svc.state(tx).pools[s.Plan.Pool].Timeline.End(store.EntryID(s.ID), min(tx.Now(), s.Plan.Start))
+	for _, p := range svc.PoolsOf(tx, s) {
+		_ = p.Timeline.End(store.EntryID(s.ID), min(tx.Now(), s.Plan.Start))
+	}
 }

@@ -17,6 +17,7 @@ type Waiter struct {
 type Handover struct {
 	Session *store.Session
 	Ticket  *store.Ticket
+	Rank    int // of the machine, if the session has several
 }
 
 // Wait lets a poll wait for its turn.

@@ -54,6 +54,7 @@ func Default(dev bool) Config {
 			Kubernetes: Kubernetes{GPU: "nvidia.com/gpu", GPULabel: "nvidia.com/gpu.product", Pulling: 10 * time.Minute, OutputRetention: 7 * 24 * time.Hour},
 			Skaha:      Skaha{OutputRetention: 7 * 24 * time.Hour},
 			Slurm:      Slurm{GPUs: "--gres=gpu:{gpus}", CallsPerMinute: 120, OutputRetention: 7 * 24 * time.Hour},
+			Machines:   Machines{Private: true},
 			Staging:    Staging{MaxBytes: 1 << 50, Timeout: 720 * time.Hour, AllowPrivate: dev},
 		},
 		// A long lunch, and a meeting after it.

@@ -277,6 +277,8 @@ type Executor struct {
 	Skaha Skaha `key:"skaha"`
 	// The executor of jobs on a Slurm cluster.
 	Slurm Slurm `key:"slurm"`
+	// Sessions on several machines.
+	Machines Machines `key:"machines"`
 	// Fetching the data that sessions read.
 	Staging Staging `key:"staging"`
 }

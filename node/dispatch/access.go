@@ -53,6 +53,12 @@ func SessionFor(svc *Service, caller identity.Caller, ref identity.UUID) (s *sto
 		var fence uint64 // who only reads need not say it
 		if a := svc.state(tx).attempts[ref]; a != nil {
 			fence = a.Fence
+			for _, m := range a.members { // its other machines read the same inputs
+				if e := svc.booking.Executors(tx)[m.Executor]; audit.Drives(caller, e.Owner, e.BuiltIn) {
+					s = tx.Session(a.Session)
+					return
+				}
+			}
 		}
 		var a *Attempt
 		if a, err = svc.attemptFor(tx, caller, ref, fence); err == nil {

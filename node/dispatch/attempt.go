@@ -50,6 +50,11 @@ type Attempt struct {
 
 	overflowed bool           // it has listed more than MaxFiles
 	results    *store.Results // of its completion
+
+	// Of a session on the machines of several executors (gang.go).
+	members []*member // those that haven't ended
+	hosts   []string
+	key     identity.Secret
 }
 
 // NewAttempt is the attempt that a session is under, with a fresh lease.
@@ -94,6 +99,7 @@ func (a *Attempt) Order(tx *engine.Tx, stop despatch.Stop) {
 	if a.Stop == nil {
 		a.Stop = &stop
 		a.letGo()
+		a.stopMembers(stop)
 		a.watchStop(tx)
 	}
 }

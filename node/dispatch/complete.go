@@ -50,6 +50,12 @@ func (svc *Service) Complete(ctx context.Context, caller identity.Caller, ref id
 	if err := svc.billing.CountUsage(command.Resources); err != nil {
 		return none, err
 	}
+	if entry, is, err := svc.completeMember(ctx, caller, ref, c, command.Resources); is {
+		return record.CompletionAnswer{HistoryEntry: entry}, err
+	}
+	if err := svc.awaitMembers(ctx, caller, ref, c.Fence); err != nil {
+		return none, err
+	}
 	files, err := recordFiles(c.Files, now)
 	if err != nil {
 		return none, err
@@ -191,6 +197,7 @@ func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command account
 		}
 	}
 	digest := command.Digest() // of what was reported, before anything is changed
+	withMembers(s, &c, &command)
 	written := a.Keep(c.Files)
 	if a.overflowed && c.Manifest == nil && achieved(c) {
 		c.Outcome, c.Failure = despatch.Failed, &despatch.Failure{Code: despatch.CodeResults, Message: fmt.Sprintf(
@@ -335,6 +342,9 @@ func (a *Attempt) Finish(tx *engine.Tx, s *store.Session) {
 func (a *Attempt) dismiss(tx *engine.Tx, s *store.Session) {
 	delete(a.svc.state(tx).attempts, a.Ref)
 	a.letGo()
+	for _, m := range a.members {
+		m.dismiss(tx)
+	}
 	if a.svc.Uploads != nil {
 		a.svc.Uploads.Ended(a.Ref)
 	}

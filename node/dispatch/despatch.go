@@ -61,6 +61,10 @@ func (svc *Service) poll(caller identity.Caller, id identity.UUID, left time.Dur
 			return
 		}
 		e.Heard(tx.Now())
+		if invited, found := svc.nextInvited(tx, e); found {
+			given = invited
+			return
+		}
 		if e.Left != 0 {
 			reasons = despatch.Reasons{despatch.ReasonSignedOff: 1}
 			return
@@ -103,7 +107,7 @@ func (svc *Service) awaitTurn(ctx context.Context, w *booking.Waiter, patience t
 // open starts an attempt at a session: its history entry, lease and fence.
 func (svc *Service) open(tx *engine.Tx, e *booking.Executor, s *store.Session) *store.Session {
 	now := tx.Now()
-	p := e.Pool
+	p, members := e.Pool, svc.newMembers(tx, s)
 	s = tx.Change(s, func(s *store.Session) {
 		store.Advance(s, ivoa.SessionWaiting, now)
 		s.Fence++
@@ -111,11 +115,15 @@ func (svc *Service) open(tx *engine.Tx, e *booking.Executor, s *store.Session) *
 		s.Avoid = identity.UUID{}
 		s.Attempt = store.Attempt{Ref: svc.Mint.New(now), Number: s.Attempt.Number + 1, Fence: s.Fence, Executor: e.ID, Started: now,
 			Protocol: e.Registration.Protocol, Checkpoints: e.Registration.Checkpoints}
+		if s.Attempt.Members = members; s.Plan.Machines > 0 {
+			s.Attempt.Checkpoints = false
+		}
 		s.Progress, s.ExitCode, s.Connectors = nil, nil, nil
 		s.Storage = store.KeptFrom(s, now)
 	})
 	a := svc.NewAttempt(s, now, svc.LeaseOf(e))
 	svc.Begin(tx, p, e, s, a)
+	a.invite(tx)
 	ref, kept := s.Attempt.Ref, a.Kept(e)
 	tx.Store(func(disk *store.Tx) error {
 		if err := disk.DeleteFiles(kept.Session); err != nil { // of the attempt before
@@ -144,6 +152,7 @@ func (svc *Service) Begin(tx *engine.Tx, p *booking.Pool, e *booking.Executor, s
 	if e != nil {
 		e.Running++
 	}
+	a.beginMembers(tx, s)
 	a.watchLease(tx)
 	a.watchSlot(tx, s)
 }
@@ -202,17 +211,17 @@ func (svc *Service) handOver(ctx context.Context, h booking.Handover) (*despatch
 	if err := svc.mount(ctx, s, sequence); err != nil {
 		return nil, err
 	}
-	lease, attributes, err := svc.leaseNow(ctx, s)
+	lease, attributes, err := svc.leaseNow(ctx, s, h.Rank)
 	if err != nil {
 		return nil, err
 	}
 	svc.Counts.Despatched(svc.Now().Sub(s.Plan.Start))
-	return &despatch.Despatch{
+	d := &despatch.Despatch{
 		HistoryRef: s.Attempt.Ref.String(), Fence: s.Fence, Attempt: s.Attempt.Number,
 		Lease:           lease,
 		Session:         despatch.SessionRef{UUID: s.ID.String(), URL: site.SessionPath(s.ID)},
 		Identification:  audit.Identification(audit.OwnersOf(s)),
-		Resources:       despatch.Capacity(s.Plan.Resources),
+		Resources:       despatch.Capacity(s.Plan.PerMachine()),
 		Attributes:      attributes,
 		Queue:           s.Queue,
 		WalltimeSeconds: walltimeOf(s),
@@ -222,19 +231,26 @@ func (svc *Service) handOver(ctx context.Context, h booking.Handover) (*despatch
 		Sequence:        sequence,
 		Delivered:       delivered(asked),
 		Checkpoint:      svc.checkpointOf(s),
-	}, nil
+		Gang:            request.GangOf(asked),
+	}
+	if d.Gang != nil {
+		svc.address(d, s, h.Rank)
+	}
+	return d, nil
 }
 
 // leaseNow is the lease that an executor gets with its despatch; none, if it has hung up
 // or the attempt was ended before it could be told; and which of the executor's attributes the
 // session needs.
-func (svc *Service) leaseNow(ctx context.Context, s *store.Session) (lease despatch.Lease, attributes map[string][]string, err error) {
+func (svc *Service) leaseNow(ctx context.Context, s *store.Session, rank int) (lease despatch.Lease, attributes map[string][]string, err error) {
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		a := svc.state(tx).attempts[s.Attempt.Ref]
 		switch err = ctx.Err(); {
 		case a == nil && err == nil:
 			err = problem.New(problem.CodeConflict, "the attempt was ended before it could be handed over; ask for another")
 		case a == nil:
+		case err != nil && rank > 0:
+			a.lose(tx, "is lost: the executor of one of its machines hung up before it had the despatch")
 		case err != nil:
 			a.takeBack(tx)
 		default:

@@ -121,6 +121,9 @@ func checkRegistration(r despatch.Registration) error {
 	case len(r.Windows) > scheduling.MaxWindows:
 		return invalid("/windows", "%d windows; at most %d", len(r.Windows), scheduling.MaxWindows)
 	}
+	if err := checkFabric(r.Fabric); err != nil {
+		return err
+	}
 	if err := despatch.CheckAttributes(r.Attributes); err != nil {
 		return invalid("/attributes", "%v", err)
 	}
@@ -240,6 +243,7 @@ func (svc *Service) loseAllBut(tx *engine.Tx, holding []string, e *booking.Execu
 	for _, ref := range holding {
 		held[ref] = true
 	}
+	svc.loseMembersBut(tx, held, e)
 	for ref, a := range svc.state(tx).attempts {
 		if a.Executor != e.ID || held[ref.String()] {
 			continue

@@ -35,6 +35,9 @@ func (svc *Service) Hold(ctx context.Context, caller identity.Caller, id identit
 		svc.loseAllBut(tx, holding, e)
 		for _, text := range holding {
 			ref, err := identity.ParseUUID(text)
+			if m := svc.state(tx).members[ref]; m != nil && m.Executor == e.ID && m.stop == nil {
+				continue
+			}
 			a := svc.state(tx).attempts[ref]
 			if (err != nil || a == nil || a.Executor != e.ID || a.Stop != nil) && len(unwanted) < maxUnwanted {
 				unwanted = append(unwanted, text)
@@ -52,6 +55,7 @@ var kinds = []string{
 	ivoa.KindTask, ivoa.KindWorkflow,
 	ivoa.KindSimpleData, ivoa.KindRucioData, ivoa.KindIvoaData, ivoa.KindSkaoData,
 	despatch.KindDataToken, despatch.KindKeptStorage, despatch.KindChecksums, despatch.KindListing, despatch.KindPorts, despatch.KindNotebook,
+	despatch.KindGangProcess, despatch.KindGangContainer,
 }
 
 // checkKinds finds kinds that are misspelt. An executor that has others all the same gets

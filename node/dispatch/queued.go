@@ -105,16 +105,17 @@ func (a *Attempt) follow(tx *engine.Tx, was, s *store.Session) {
 
 // occupy counts what an attempt really takes of its pool: nothing while it waits in a queue.
 func (a *Attempt) occupy(tx *engine.Tx, s *store.Session, takes bool) {
-	p := a.svc.booking.Pools(tx)[s.Plan.Pool]
-	if p == nil || a.takes == takes {
+	if a.takes == takes {
 		return
 	}
 	a.takes = takes
-	if takes {
-		p.Running = p.Running.Add(s.Plan.Resources)
-		return
+	change := store.PerPool(s)
+	if !takes {
+		change = change.Neg()
 	}
-	p.Running = p.Running.Sub(s.Plan.Resources)
+	for _, p := range a.svc.booking.PoolsOf(tx, s) {
+		p.Running = p.Running.Add(change)
+	}
 }
 
 // delay books a session anew that hasn't begun when it was expected to.

@@ -37,6 +37,9 @@ func (svc *Service) Report(ctx context.Context, caller identity.Caller, ref iden
 	if err := svc.Engine.Writable(); err != nil {
 		return answer, err
 	}
+	if answer, is, err := svc.reportMember(ctx, caller, ref, report, patience); is {
+		return answer, err
+	}
 	var a *Attempt
 	var late error // it is no attempt in progress, or not the caller's
 	var refused error

@@ -27,7 +27,7 @@ func (a *Attempt) mayTryAgain(s *store.Session, c despatch.Completion) bool {
 		return !achieved(c) && !s.Custody.NoRestart
 	}
 	return c.Failure != nil && (c.Failure.Retry || a.wasCutOff(s)) && (c.Outcome == despatch.Failed || c.Outcome == despatch.Abandoned) &&
-		a.Stop == nil && a.svc.triesLeft(s)
+		(a.Stop == nil || a.Stop.Reason == despatch.StopMachineFailed) && a.svc.triesLeft(s)
 }
 
 // wasCutOff reports whether the node was restarted while the engine of a workflow was at work:
@@ -68,6 +68,8 @@ func (svc *Service) tryAgain(tx *engine.Tx, s *store.Session, why string, veto s
 	s = tx.Change(s, func(s *store.Session) {
 		if s.NotBefore = now.Add(veto); preempted {
 			s.Tries--
+		} else if m := s.Attempt.FailedMember(); m != nil {
+			s.Avoid = m.Executor
 		} else {
 			s.Avoid = s.Attempt.Executor
 		}

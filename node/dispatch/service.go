@@ -40,9 +40,11 @@ type Service struct {
 }
 
 type state struct {
-	attempts   map[identity.UUID]*Attempt // in progress, by historyRef
-	servingAll bool                       // the timer of serveAllLater is set
-	transfers  *transfer.Model            // how data come here
+	attempts   map[identity.UUID]*Attempt  // in progress, by historyRef
+	members    map[identity.UUID]*member   // of attempts in progress, by their own refs
+	invited    map[identity.UUID][]*member // those that are still to be despatched, by executor
+	servingAll bool                        // the timer of serveAllLater is set
+	transfers  *transfer.Model             // how data come here
 }
 
 // New returns a service.
@@ -69,7 +71,10 @@ func (svc *Service) Transfers(tx *engine.Tx) *transfer.Model { return svc.state(
 
 // Reset forgets all attempts, and what was learned of how data come, before that is read anew.
 func (svc *Service) Reset(tx *engine.Tx) {
-	*svc.state(tx) = state{attempts: map[identity.UUID]*Attempt{}, transfers: transfer.New(svc.Node.Transfers)}
+	*svc.state(tx) = state{
+		attempts: map[identity.UUID]*Attempt{}, transfers: transfer.New(svc.Node.Transfers),
+		members: map[identity.UUID]*member{}, invited: map[identity.UUID][]*member{},
+	}
 }
 
 // Attempts are those in progress, by their historyRef.
@@ -79,5 +84,8 @@ func (svc *Service) Attempts(tx *engine.Tx) map[identity.UUID]*Attempt { return 
 func (svc *Service) LetReportsGo(tx *engine.Tx) {
 	for _, a := range svc.state(tx).attempts {
 		a.letGo()
+	}
+	for _, m := range svc.state(tx).members {
+		m.letGo()
 	}
 }

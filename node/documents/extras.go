@@ -13,7 +13,7 @@ import (
 func extras(s *store.Session) (list []ivoa.Extra) {
 	attributes := store.NeededAttributes(s.Data)
 	if s.Plan.GPUs > 0 {
-		list = append(list, &ivoa.GPUs{ExtraKind: ivoa.ExtraKind{Kind: ivoa.KindGPUs}, Count: ivoa.Exactly(s.Plan.GPUs), Model: attributes[despatch.AttributeGPUModel]})
+		list = append(list, &ivoa.GPUs{ExtraKind: ivoa.ExtraKind{Kind: ivoa.KindGPUs}, Count: ivoa.Exactly(s.Plan.PerMachine().GPUs), Model: attributes[despatch.AttributeGPUModel]})
 		delete(attributes, despatch.AttributeGPUModel)
 	}
 	for _, name := range slices.Sorted(maps.Keys(attributes)) {

@@ -201,7 +201,7 @@ func fillComponents(view *ivoa.Session, s *store.Session) {
 		}
 		switch c := c.(type) {
 		case *ivoa.SimpleComputeResource:
-			c.Cores, c.Memory = ivoa.Exactly(s.Plan.Cores), ivoa.Exactly(s.Plan.Memory)
+			c.Cores, c.Memory = ivoa.Exactly(s.Plan.PerMachine().Cores), ivoa.Exactly(s.Plan.PerMachine().Memory)
 			c.Extras = extras(s)
 			c.Costs, c.Metrics = view.Costs, view.Metrics
 			c.Schedule = schedule(s)

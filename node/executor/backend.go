@@ -92,7 +92,7 @@ const (
 	CodeWalltime    = 602                  // the walltime was over
 	CodeStaging     = 603                  // data could not be staged
 	CodeSpace       = 604                  // out of disk, or over the booked storage
-	CodeLost        = 605                  // the work vanished: the machine or the executor died
+	CodeLost        = despatch.CodeLost    // the work vanished: the machine or the executor died
 	CodeUnsupported = 606                  // an action or an executable that this executor doesn't know
 	CodeInternal    = 607                  // the executor itself failed
 	CodeResults     = despatch.CodeResults // not all results could be kept, or sent to the node

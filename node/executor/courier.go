@@ -40,6 +40,9 @@ type courier struct {
 
 // Run implements Backend.
 func (c *courier) Run(ctx context.Context, d *despatch.Despatch, report Reporter) (despatch.Completion, error) {
+	if d.IsMember() {
+		return c.Backend.Run(ctx, d, report)
+	}
 	e := &errand{courier: c, despatch: d, report: report, followed: map[string]bool{}}
 	running, end := context.WithCancel(ctx)
 	done, err := c.Backend.Run(ctx, d, func(u despatch.Update) { e.pass(running, u) })

@@ -163,6 +163,10 @@ func (svc *Service) Inquire(ctx context.Context, caller identity.Caller, req *iv
 	if why := PriorityObjection(svc.Name, svc.Scheduling().Urgent, caller, q.Priority, svc.Now().Time()); why != nil && !how.MayBeUrgent {
 		q.Objections = append(q.Objections, *why)
 	}
+	if q.Demand.Machines > 1 && q.Priority != scheduling.Normal {
+		q.Hopeless, q.Objections = true, append(q.Objections, ivoa.NewMessage(svc.Now().Time(), ivoa.LevelError, ivoa.MessageNotSupported,
+			"a session on several machines neither preempts nor is preempted: leave out the priority {priority}", "priority", q.Priority.String()))
+	}
 	q.judge(caller)
 	q.openEnd = openEnd(caller, parsed)
 	q.Owners = svc.audit.Lineage(ctx, audit.Owners(caller))
@@ -395,6 +399,8 @@ func (q *Inquiry) unrunnable(e *booking.Executor, need string) *ivoa.Message {
 		return no("has no executor that runs {program} with a {step} as a step", "step", ivoa.ShortKind(need))
 	case strings.HasPrefix(need, despatch.KindPorts):
 		return no("has no executor that runs {program} and leads users to its ports")
+	case request.IsGangKind(need):
+		return no("can't run a {program} on several machines: {why}", "why", whyNoGang(e.Registration))
 	case need == despatch.KindTask:
 		return no("has no executor that runs {program} and writes its output to files, or gives data names of their own")
 	}
@@ -439,6 +445,7 @@ func (q *Inquiry) offer(set *store.OfferSet, p scheduling.Proposal) *store.Sessi
 		Costs: q.svc.amounts(p.Quote.Costs), Metrics: q.svc.amounts(p.Quote.Metrics),
 		Plan: store.Plan{
 			Resources: p.Resources,
+			Machines:  q.Demand.Machines,
 			Start:     p.Preparing.Start,
 			End:       p.Slot.End,
 			Latest:    p.Start.Latest.Add(-q.Demand.Preparing),

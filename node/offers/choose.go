@@ -96,7 +96,7 @@ func (q *Inquiry) optionOf(s *store.Session, now scheduling.Instant) placement.O
 		Site: string(q.svc.Name), Asked: max(now, q.Demand.Start.Earliest),
 		Start: start, End: start.Add(s.Plan.Duration),
 		Transfer: q.Transfer.Span, Moved: q.Transfer.Moved, Bytes: q.Transfer.Bytes,
-		Resources: s.Plan.Resources,
+		Resources: s.Plan.PerMachine(),
 		Quote:     scheduling.Quote{Costs: quoted(s.Costs), Metrics: quoted(s.Metrics)},
 	}
 }

@@ -31,7 +31,7 @@ func (q *Inquiry) askBatchSystems(ctx context.Context) {
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		for _, p := range svc.booking.Pools(tx) {
 			e := p.Able(&q.Parsed, tx.Now())
-			if e == nil || !e.Registration.Estimates || !p.Timeline.Machines.Hold(q.Demand.Min) {
+			if e == nil || !e.Registration.Estimates || !p.Timeline.Machines.Hold(q.PerMachine().Min) {
 				continue
 			}
 			most := p.Timeline.Largest(q.Demand)
@@ -57,7 +57,7 @@ func (q *Inquiry) askBatchSystems(ctx context.Context) {
 // shape is the request at some size, as an executor would get it.
 func (q *Inquiry) shape(e *booking.Executor, size scheduling.Resources) despatch.Shape {
 	shape := despatch.Shape{
-		Resources: despatch.Capacity(size), Attributes: request.Selected(e.Registration, q.NeedsAt(e.Registration)),
+		Resources: despatch.Capacity(size.Per(q.Demand.Machines)), Machines: q.Demand.Machines, Attributes: request.Selected(e.Registration, q.NeedsAt(e.Registration)),
 		WalltimeSeconds: q.Demand.Duration.Duration().Seconds(),
 	}
 	start := q.svc.Now().Time()

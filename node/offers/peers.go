@@ -129,7 +129,7 @@ func (q *Inquiry) whomToAsk() (nodes []identity.NodeName, others []left) {
 		nodes, rest := q.onlyKeeper(known)
 		return nodes, append(others, rest...)
 	}
-	now, demand := q.svc.Now(), q.Demand
+	now, demand := q.svc.Now(), q.PerMachine()
 	demand.Min.Storage -= q.InputStorage // each site knows by itself what it reads in place
 	q.svc.placing.Lock()
 	chosen, rest := shortlist.Choose(shortlist.Request{
@@ -202,7 +202,7 @@ func (svc *Service) keeperOf(req *ivoa.ExecutionRequest) identity.Tag {
 func (q *Inquiry) wanted() fanout.Wanted {
 	w := fanout.Wanted{
 		Executable: q.Request.Executable, Data: q.Request.Data, Constraints: q.Constraints,
-		Least: q.Demand.Min, Most: q.Demand.Max, Attributes: q.Attributes(), Start: q.Demand.Start,
+		Least: q.PerMachine().Min, Most: q.PerMachine().Max, Machines: q.Demand.Machines, Attributes: q.Attributes(), Start: q.Demand.Start,
 	}
 	if q.Times.Kind != "" { // within which its own windows are looked for
 		w.Start = q.Times.Start

@@ -23,7 +23,7 @@ type siteMetrics struct{ computePerformance, ioThroughput float64 }
 
 func (q *Inquiry) terms(tx *engine.Tx, e *booking.Executor) scheduling.Terms {
 	return Terms{
-		Costs: q.svc.Costs(), Bytes: q.Bytes, most: scheduling.Resources(e.Registration.Capacity),
+		Costs: q.svc.Costs(), Bytes: q.Bytes, most: scheduling.Resources(e.Registration.Capacity).Times(max(1, q.Demand.Machines)),
 		Work: accounting.Work{Kind: q.Kind, Site: accounting.NodeName(q.svc.Name), Pool: q.svc.booking.PoolName(tx, e.Pool.ID), Owners: q.Owners, Priority: string(q.Priority)},
 		site: siteMetrics{q.svc.Site.ComputePerformance, q.svc.Site.IOThroughput},
 	}

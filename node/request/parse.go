@@ -136,6 +136,7 @@ func Parse(req *ivoa.ExecutionRequest, notices []ivoa.Notice, now time.Time, off
 	if r.Demand.Min.Storage > MaxAmount {
 		r.object(ivoa.MessageResourceLimit, "the storage resources add up to {size} GiB, which no site has", "size", strconv.FormatInt(r.Demand.Min.Storage, 10))
 	}
+	r.machines()
 	return r.Parsed, nil
 }
 
@@ -265,7 +266,7 @@ func AddOnce(list []string, item string) []string {
 // them, which nobody runs.
 func IsData(kind string) bool {
 	_, token := despatch.RunTokenOf(kind)
-	return token || strings.HasPrefix(kind, ivoa.Schema+"/data/") || slices.Contains([]string{despatch.KindDataToken, despatch.KindKeptStorage, despatch.KindChecksums, despatch.KindListing, despatch.KindLive, despatch.KindPorts, despatch.KindPorts + LocatedAt + despatch.KindNotebook}, kind)
+	return token || IsGangKind(kind) || strings.HasPrefix(kind, ivoa.Schema+"/data/") || slices.Contains([]string{despatch.KindDataToken, despatch.KindKeptStorage, despatch.KindChecksums, despatch.KindListing, despatch.KindLive, despatch.KindPorts, despatch.KindPorts + LocatedAt + despatch.KindNotebook}, kind)
 }
 
 // releasing is how long it takes to see that work has stopped, to list its files

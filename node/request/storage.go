@@ -149,7 +149,7 @@ func StoragesOf(q *Parsed, s *store.Session) []store.Storage {
 	for i, w := range q.Storages {
 		least[i], most[i] = w.Least, w.most
 	}
-	sizes := sizesOf(s.Plan.Storage, least, most)
+	sizes := sizesOf(s.Plan.PerMachine().Storage, least, most)
 	all := make([]store.Storage, len(q.Storages))
 	for i, w := range q.Storages {
 		all[i] = store.Storage{ID: s.Components[w.Place], Name: w.name, Size: sizes[i]}

@@ -153,7 +153,7 @@ func (svc *Service) fitsBeside(step []byte) (fits bool) {
 	if err != nil {
 		return false
 	}
-	svc.Engine.Decide(func(tx *engine.Tx) { fits = svc.sessions.FitsBesideEngines(tx, parsed.Demand.Min) })
+	svc.Engine.Decide(func(tx *engine.Tx) { fits = svc.sessions.FitsBesideEngines(tx, parsed.PerMachine().Min) })
 	return fits
 }
 

@@ -49,7 +49,7 @@ func Portable(s *Session) *Session {
 		ID: s.ID, Name: s.Name, Kind: s.Kind, Summary: s.Summary, Labels: s.Labels, Part: s.Part, AcceptKey: s.AcceptKey,
 		Asked: s.Asked, Accepted: s.Accepted, Created: s.Created, Priority: s.Priority, Sites: s.Sites, Held: s.Held, HeldByOperator: s.HeldByOperator,
 		Checkpoint: s.Checkpoint, Costs: s.Costs, Custody: s.Custody,
-		Plan: Plan{Resources: s.Plan.Resources, Duration: s.Plan.Duration, Simulated: s.Plan.Simulated, Unreserved: true},
+		Plan: Plan{Resources: s.Plan.Resources, Machines: s.Plan.Machines, Duration: s.Plan.Duration, Simulated: s.Plan.Simulated, Unreserved: true},
 	}
 	for _, staging := range s.Staging {
 		if _, sent, _ := ivoa.ParseSent(staging.Location); sent {

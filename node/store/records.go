@@ -161,6 +161,8 @@ type Session struct {
 	NotBefore scheduling.Instant `json:"notBefore,omitzero"` // a veto: no despatch before it
 	// Avoid is the executor at which the last attempt failed.
 	Avoid identity.UUID `json:"avoid,omitzero"`
+	// OtherPools are the pools of its machines but the first, while it is booked with several executors.
+	OtherPools []identity.UUID `json:"otherPools,omitempty"`
 	// Rates is the pool by whose name its offer was priced, where it has moved since.
 	Rates    *string  `json:"rates,omitempty"`
 	Progress *float64 `json:"progress,omitempty"`
@@ -201,6 +203,8 @@ type Plan struct {
 	Unreserved bool `json:"unreserved,omitzero"`
 	Queued     bool `json:"queued,omitzero"`
 	scheduling.Resources
+	// Machines is the number of equal machines that have these resources together; 0 counts as 1.
+	Machines int `json:"machines,omitzero"`
 	// Start and End bound the slot: preparation, the run and release.
 	Start scheduling.Instant `json:"start"`
 	End   scheduling.Instant `json:"end"`
@@ -344,6 +348,8 @@ type Attempt struct {
 	Checkpoints bool `json:"checkpoints,omitzero"`
 	// Steps are those of a task that have begun. The last has no end while it runs.
 	Steps []despatch.Step `json:"steps,omitempty"`
+	// Members are the other executors of a session on several machines, from rank 1 on.
+	Members []Member `json:"members,omitempty"`
 }
 
 // AttemptRef is what is kept of every attempt, to answer late reports.

@@ -79,7 +79,7 @@ func newProcess(c config.Config, client *despatch.Client, log *slog.Logger, stop
 	if known := backend.GPUs.Size(); known > 0 {
 		capacity.GPUs = known
 	}
-	return backend, despatch.Registration{
+	registration := despatch.Registration{
 		Kinds:       []string{ivoa.KindProcess, ivoa.KindTask, ivoa.KindSimpleData, despatch.KindDataToken, despatch.KindChecksums},
 		Images:      backend.Images,
 		Schemes:     []string{"http", "https", despatch.SchemeSent},
@@ -87,7 +87,13 @@ func newProcess(c config.Config, client *despatch.Client, log *slog.Logger, stop
 		OtherPaths:  !backend.SamePaths(),
 		Checkpoints: true,
 		Attributes:  backend.GPUs.Attributes(),
-	}, nil
+	}
+	fabric, err := backend.Fabric()
+	if err != nil {
+		return nil, registration, fmt.Errorf("executor.machines.networks: %w", err)
+	}
+	registerGangs(&registration, fabric, len(backend.Images) > 0)
+	return backend, registration, nil
 }
 
 // processOptions say how programs run, wherever they do.
@@ -99,6 +105,7 @@ func processOptions(c config.Config, log *slog.Logger) process.Options {
 	}
 	return process.Options{
 		Sandbox: sandbox, Images: p.Images, Grace: c.Sessions.Grace, UnshareNetwork: !p.Network, Retention: p.OutputRetention, Logger: log,
+		Gang: process.GangOptions{Networks: c.Executor.Machines.Networks, Open: !c.Executor.Machines.Private},
 	}
 }
 

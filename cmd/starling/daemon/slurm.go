@@ -75,11 +75,15 @@ func openSlurm(c config.Config, log *slog.Logger) (batch.Options, despatch.Regis
 	if err != nil {
 		return batch.Options{}, despatch.Registration{}, fmt.Errorf("executor.slurm: %w", err)
 	}
-	return batch.Options{System: system, Home: true, Retention: s.OutputRetention}, despatch.Registration{
+	registration := despatch.Registration{
 		Kinds:       kinds,
 		Images:      c.Executor.Process.Images,
 		Schemes:     []string{"http", "https", despatch.SchemeSent},
 		Origins:     origins,
 		Checkpoints: true,
-	}, nil
+	}
+	if len(programs.Gang.Networks) > 0 { // the survey counts the machines
+		registerGangs(&registration, &despatch.Fabric{}, len(programs.Images) > 0 && s.Containers == "")
+	}
+	return batch.Options{System: system, Home: true, Retention: s.OutputRetention}, registration, nil
 }

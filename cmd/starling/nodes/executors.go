@@ -103,7 +103,11 @@ func kindsText(kinds []string, simulated bool) string {
 			stages = append(stages, "with tokens")
 		case kind == despatch.KindChecksums: // which is no news to people
 		case kind == despatch.KindKeptStorage:
-			keeps = "; keeps storage"
+			keeps += "; keeps storage"
+		case kind == despatch.KindGangProcess, kind == despatch.KindGangContainer:
+			if !strings.Contains(keeps, "machines") {
+				keeps += "; takes sessions on several machines"
+			}
 		default:
 			runs = append(runs, ivoa.ShortKind(kind))
 		}

@@ -2,6 +2,7 @@ package sessions
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -47,6 +48,9 @@ func factsOf(s *ivoa.Session) facts {
 		f.cores = rangeText(c.Cores, "")
 		f.memory = rangeText(c.Memory, " GiB")
 		f.extras(c.Extras)
+		if c.Machines > 1 {
+			f.cores, f.memory = fmt.Sprintf("%d×%s", c.Machines, f.cores), fmt.Sprintf("%d×%s", c.Machines, f.memory)
+		}
 		if s.Schedule == nil {
 			f.plan(c.Schedule)
 		}

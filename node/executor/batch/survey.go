@@ -30,6 +30,7 @@ func (b *Backend) ask(ctx context.Context) (Room, error) {
 	defer cancel()
 	room, err := b.System.Room(ctx)
 	room.Capacity = least(room.Capacity, b.Limit)
+	room.groups = fabricOf(room.Machines, room.Capacity)
 	room.Machines = sizes(room.Machines, room.Capacity)
 	for i := range room.Expected {
 		room.Expected[i].Free = least(room.Expected[i].Free, b.Limit)
@@ -53,6 +54,9 @@ func least(c, limit despatch.Capacity) despatch.Capacity {
 
 func (r Room) register(in *despatch.Registration) {
 	in.Trouble, in.Windows, in.MaxWalltimeSeconds = "", r.Windows, int64(r.MaxWalltime/time.Second)
+	if in.Fabric != nil {
+		in.Fabric = &despatch.Fabric{Machines: r.groups}
+	}
 	in.Capacity, in.Machines, in.Expected, in.Attributes, in.Images = r.Capacity, r.Machines, r.Expected, r.Attributes, r.Images
 }
 
@@ -92,7 +96,7 @@ func (b *Backend) Survey(ctx context.Context, amend func(change func(*despatch.R
 func (r Room) like(other Room) bool {
 	const moved = time.Minute
 	return r.Capacity == other.Capacity && slices.Equal(r.Machines, other.Machines) && maps.EqualFunc(r.Attributes, other.Attributes, slices.Equal) && slices.Equal(r.Images, other.Images) &&
-		r.MaxWalltime == other.MaxWalltime && slices.Equal(r.Windows, other.Windows) &&
+		r.MaxWalltime == other.MaxWalltime && slices.Equal(r.Windows, other.Windows) && slices.Equal(r.groups, other.groups) &&
 		slices.EqualFunc(r.Expected, other.Expected, func(a, b despatch.Level) bool {
 			now := time.Now()
 			past := a.From.Before(now) && b.From.Before(now)

@@ -146,6 +146,8 @@ type Room struct {
 	MaxWalltime time.Duration
 	// Attributes describe its machines, such as the models of their GPUs.
 	Attributes map[string][]string
+	// groups counts Machines before they are reduced to the largest.
+	groups []despatch.MachineGroup
 	// Images are patterns of those that it runs, where it doesn't run all: see
 	// despatch.Registration.
 	Images []string

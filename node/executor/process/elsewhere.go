@@ -15,6 +15,7 @@ import (
 	"starling/api/despatch"
 	"starling/node/executor"
 	"starling/node/executor/container/rootless"
+	"starling/node/executor/gang"
 	"starling/node/executor/shim"
 	"starling/node/executor/work"
 )
@@ -47,6 +48,8 @@ type errand struct {
 	Processes      uint64   `json:"processes"`
 	Unbooked       int64    `json:"unbooked"`
 	Walltime       float64  `json:"walltimeSeconds"` // 0: for ever
+	// Seat is set if the session has several machines.
+	Seat *seat `json:"seat,omitempty"`
 }
 
 // Prepare has RunHere run the program of an attempt's present run, on another machine, for at
@@ -78,10 +81,10 @@ func Prepare(a *work.Attempt, r *despatch.Run, walltime time.Duration, o Options
 			ports = append(ports, c.Name)
 		}
 	}
-	return work.Failure(executor.CodeInternal, true, a.Dir.Write(errandFile, &errand{
+	return work.Failure(executor.CodeInternal, true, writeErrands(a, errand{
 		Action: a.State.Action, Executable: e, Container: container, Ports: ports, Networks: o.Networks, Sandbox: o.Sandbox, Hidden: o.Hidden, UnshareNetwork: o.UnshareNetwork,
 		Grace: o.Grace.Seconds(), Processes: o.Processes, Unbooked: a.Unbooked, Walltime: walltime.Seconds(),
-	}))
+	}, o.Gang))
 }
 
 // clear removes what the run before has left, unless this one has begun. Empty files stay of what
@@ -104,6 +107,9 @@ const runCommand = "run"
 func Main(args []string) int {
 	if len(args) == 2 && args[0] == runCommand {
 		return RunHere(args[1], []string{"/proc/self/exe", "shim"})
+	}
+	if len(args) > 0 && args[0] == gang.Command {
+		return gang.Main(args[1:])
 	}
 	if len(args) == 2 && args[0] == containCommand {
 		return rootless.Enter(args[1])
@@ -163,6 +169,12 @@ func (e *errand) run(dir work.Dir, command []string) (*shim.Exit, error) {
 	options := Options{
 		Shim: command, Sandbox: e.Sandbox, Hidden: e.Hidden, UnshareNetwork: e.UnshareNetwork,
 		Grace: time.Duration(e.Grace * float64(time.Second)), Processes: e.Processes, Logger: slog.New(slog.NewTextHandler(os.Stderr, nil)),
+	}
+	if e.Seat != nil {
+		options.Gang, attempt.Elsewhere = e.Seat.GangOptions, true
+		if err := e.Seat.meet(attempt.Despatch.Gang); err != nil {
+			return nil, err
+		}
 	}
 	doors, err := e.open(dir)
 	if err != nil {

@@ -120,6 +120,9 @@ func (j *job) launch(ctx context.Context, id string, r *despatch.Run) (<-chan *s
 		return nil, work.Failure(executor.CodeInternal, true, err)
 	}
 	order, err := j.machine.order(j.Attempt, executable, gpus)
+	if errors.As(err, new(unfitError)) {
+		return nil, work.Failure(executor.CodeInternal, true, err)
+	}
 	if err != nil {
 		return nil, work.Failure(executor.CodeStaging, false, err)
 	}

@@ -95,6 +95,11 @@ func (m machine) order(a *work.Attempt, e *Executable, gpus []gpu.GPU) (*shim.Jo
 		order.Argv, order.Env = argv, m.environment(a, e, a.Dir.Work(), a.Dir.Tmp())
 		order.Cwd = workdir
 	}
+	if a.Despatch.Gang != nil {
+		if err := m.joinGang(a, order, len(argv)); err != nil {
+			return nil, unfitError{err}
+		}
+	}
 	if live := a.Mounts.Live(); len(live) > 0 || len(a.State.Placed) > 0 {
 		err = m.place(a, order, live)
 	}

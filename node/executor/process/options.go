@@ -56,6 +56,8 @@ type Options struct {
 	// Networks are where the machines on which Prepare's programs run have addresses at which
 	// users reach them, as outbound.ParseRange reads them. Without any, nobody reaches them.
 	Networks []string
+	// Gang says how sessions on several machines are connected.
+	Gang GangOptions
 	// UnshareNetwork takes the network from sandboxed programs.
 	UnshareNetwork bool
 	// LowerPriority runs programs at a lower CPU priority than this process.
@@ -69,6 +71,14 @@ type Options struct {
 	Unbooked  int64
 	Retention time.Duration
 	Logger    *slog.Logger
+}
+
+// GangOptions say how the machines of one session reach each other.
+type GangOptions struct {
+	// Networks are where they have their addresses, as outbound.ParseRange reads them.
+	Networks []string `json:"networks,omitempty"`
+	// Open says that programs use these networks themselves, instead of a private one.
+	Open bool `json:"open,omitempty"`
 }
 
 func (o Options) withDefaults() Options {

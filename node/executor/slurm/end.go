@@ -29,7 +29,15 @@ func (s *System) Remove(context.Context, string) error { return nil }
 
 // End implements batch.System. How the program ended is in exit.json; Slurm says why, where
 // something else than the program has ended it.
-func (s *System) End(ctx context.Context, job *batch.Job) (end batch.End, err error) {
+func (s *System) End(ctx context.Context, job *batch.Job) (batch.End, error) {
+	end, err := s.end(ctx, job)
+	if err != nil {
+		return end, err
+	}
+	return withMembers(job, end), nil
+}
+
+func (s *System) end(ctx context.Context, job *batch.Job) (end batch.End, err error) {
 	exit, err := s.exit(ctx, job)
 	if err != nil {
 		return end, err

@@ -29,7 +29,7 @@ func (s *System) Estimate(ctx context.Context, shape despatch.Shape) despatch.Es
 		return despatch.Estimate{Refusal: refusal}
 	}
 	limit := c.timeLimit(to, walltime, cmp.Or(s.Process.Grace, executor.DefaultGrace))
-	args := slices.Concat([]string{"--test-only", "--output=/dev/null"}, s.size(c, shape.Resources, shape.Attributes, limit), s.choices(shape.Queue))
+	args := slices.Concat([]string{"--test-only", "--output=/dev/null"}, s.size(c, max(1, shape.Machines), shape.Resources, shape.Attributes, limit), s.choices(shape.Queue))
 	if to.Partition != "" && len(admitting) > 0 {
 		args = append(args, "--partition="+strings.Join(admitting, ","))
 	}

@@ -51,7 +51,7 @@ func TestReasonsThatNeverPassAreHopeless(t *testing.T) {
 
 // A token with which the executor asks Slurm is nothing for the program.
 func TestAJobDoesNotInheritTheTokenForSlurm(t *testing.T) {
-	script := (&System{Options: Options{Program: "/usr/bin/printenv"}}).script("-0")
+	script := (&System{Options: Options{Program: "/usr/bin/printenv"}}).script("-0", 1)
 	script = strings.Replace(script, "shim run", "SLURM_JWT OTHER", 1)
 	cmd := exec.Command("/bin/sh", "-c", script)
 	cmd.Env = []string{"SLURM_JWT=secret", "OTHER=there"}

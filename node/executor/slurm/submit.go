@@ -14,6 +14,7 @@ import (
 	"starling/api/despatch"
 	"starling/node/executor/batch"
 	"starling/node/executor/process"
+	"starling/node/executor/work"
 )
 
 // logFile is what Slurm and the shim say, in the attempt's directory.
@@ -38,7 +39,7 @@ func (s *System) Submit(ctx context.Context, job *batch.Job) error {
 }
 
 func (s *System) sbatch(ctx context.Context, c *cluster, job *batch.Job, limit time.Duration) error {
-	_, err := s.run(ctx, s.script(string(job.Dir)), "sbatch", s.arguments(c, job, limit)...)
+	_, err := s.run(ctx, s.script(string(job.Dir), job.Despatch.Machines()), "sbatch", s.arguments(c, job, limit)...)
 	var failed *commandError
 	switch {
 	case errors.Is(err, errNoTurn):
@@ -56,8 +57,8 @@ func (s *System) QueueOf(job *batch.Job) string {
 
 // script is the whole job. It inherits the environment of sbatch, whose token for Slurm is nothing
 // for programs.
-func (s *System) script(dir string) string {
-	return fmt.Sprintf("#!/bin/sh\nunset SLURM_JWT\nexec %s shim run %s\n", quote(s.Program), quote(dir))
+func (s *System) script(dir string, machines int) string {
+	return fmt.Sprintf("#!/bin/sh\nunset SLURM_JWT\n%sexec %s shim run %s\n", s.startMembers(work.Dir(dir), machines-1), quote(s.Program), quote(dir))
 }
 
 // quote makes a text one word of a shell.
@@ -84,13 +85,13 @@ func (s *System) arguments(c *cluster, job *batch.Job, limit time.Duration) []st
 	return slices.Concat([]string{
 		"--parsable", "--no-requeue", "--job-name=" + job.Name, "--chdir=" + string(job.Dir),
 		"--output=" + pattern(job.Dir.Join(logFile)), "--open-mode=append",
-	}, s.size(c, job.Despatch.Resources, job.Despatch.Attributes, limit), s.choices(job.Despatch.Queue))
+	}, s.size(c, job.Despatch.Machines(), job.Despatch.Resources, job.Despatch.Attributes, limit), s.choices(job.Despatch.Queue))
 }
 
-// size are the arguments of sbatch that say what a job needs.
-func (s *System) size(c *cluster, d despatch.Capacity, attributes map[string][]string, limit time.Duration) []string {
+// size are the arguments of sbatch that say what a job needs: d on each of its machines.
+func (s *System) size(c *cluster, machines int, d despatch.Capacity, attributes map[string][]string, limit time.Duration) []string {
 	args := []string{
-		"--nodes=1", "--ntasks=1", "--cpus-per-task=" + strconv.FormatInt(max(1, d.Cores), 10),
+		"--nodes=" + strconv.Itoa(machines), "--ntasks=" + strconv.Itoa(machines), "--cpus-per-task=" + strconv.FormatInt(max(1, d.Cores), 10),
 		"--mem=" + strconv.FormatInt(max(1, d.Memory)<<10, 10) + "M",
 		"--time=" + minutes(limit),
 	}
@@ -98,6 +99,9 @@ func (s *System) size(c *cluster, d despatch.Capacity, attributes map[string][]s
 		args = append(args, "--threads-per-core=1")
 	}
 	if d.GPUs > 0 {
+		if strings.HasPrefix(s.GPUs, "--gpus=") { // the others count for each node or task
+			d.GPUs *= int64(machines)
+		}
 		amount := strconv.FormatInt(d.GPUs, 10)
 		if models := attributes[gpuModel]; len(models) > 0 {
 			amount = models[0] + ":" + amount

@@ -110,7 +110,9 @@ func (a *Area) Adopt(context.Context) ([]*despatch.Despatch, error) {
 // Settle implements executor.Backend.
 func (a *Area) Settle(d *despatch.Despatch) {
 	dir, err := a.directory(d)
-	if err == nil {
+	if err == nil && d.IsMember() { // its results are with machine 0
+		err = dir.Remove()
+	} else if err == nil {
 		err = dir.settle()
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, errBadSession) {

@@ -50,7 +50,7 @@ func (a *Attempt) completion(ctx context.Context) (despatch.Completion, error) {
 		done = *a.failure
 	}
 	usage := executor.Usage{
-		Booked:      a.Despatch.Resources,
+		Booked:      a.Despatch.Total(),
 		BytesStaged: a.State.BytesStaged,
 	}
 	done.Time = time.Now().UTC()

@@ -65,6 +65,10 @@ func (q *Request) Flags(cmd *cobra.Command) {
 	f.StringVar(&q.Wish.Image, "image", "", "container image to run the command in (default: no container)")
 	f.StringVar(&q.Wish.Cores, "cores", "", "cores, N or MIN:MAX")
 	f.StringVar(&q.Wish.Memory, "memory", "", "memory, N or MIN:MAX, in GiB or with a unit: 4, 512M, 4GB:8GB")
+	f.StringVar(&q.Wish.Machines, "machines", "", "run it on N machines at once, each with --cores, --memory and --gpus")
+	f.BoolVar(&q.Wish.MPI, "mpi", false, "run it under MPI, with a rank for each core")
+	f.BoolVar(&q.Wish.Dask, "dask", false, "start a Dask cluster on its machines, and run it once")
+	f.StringVar(&q.Wish.Ranks, "ranks", "", "MPI ranks or Dask workers on each machine")
 	f.StringVar(&q.Wish.GPUs, "gpus", "", "GPUs, N or MIN:MAX")
 	f.StringVar(&q.Wish.GPUModel, "gpu-model", "", "model of the GPUs, or a part of its name: A100; several with commas: any of them")
 	f.StringArrayVar(&q.Wish.Attributes, "attribute", nil, "what else the machine must have, NAME=VALUE: instrument=IO:O")
@@ -162,7 +166,7 @@ func (q *Request) document(a *cli.App, cmd *cobra.Command, command []string) (cl
 			return client.Request{}, cli.Usage("--%s: %s is no workflow", name, q.file)
 		}
 	}
-	for _, name := range []string{"name", "image", "cores", "memory", "gpus", "gpu-model", "attribute", "storage", "for", "start", "data", "workdir", "output", "env", "max-cost", "array", "after", "notebook", "idle"} {
+	for _, name := range []string{"name", "image", "cores", "memory", "machines", "mpi", "dask", "ranks", "gpus", "gpu-model", "attribute", "storage", "for", "start", "data", "workdir", "output", "env", "max-cost", "array", "after", "notebook", "idle"} {
 		if cmd.Flags().Changed(name) {
 			return client.Request{}, cli.Usage("--%s builds a request; it changes nothing in that of -f %s", name, q.file)
 		}

@@ -42,6 +42,10 @@ type Wish struct {
 	Storage  string   // likewise
 	GPUs     string   // likewise, with a model before it or not: a100:1
 	GPUModel string   // a part of its name; several with commas: any will do
+	// Machines is how many machines have all of the above each, and Ranks how many MPI ranks or Dask workers.
+	Machines, Ranks string
+	// MPI and Dask say how the command is started on them. Steps says that it is a job script, which calls srun.
+	MPI, Dask, Steps bool
 	// Attributes are what else the machine must have, NAME=VALUE.
 	Attributes []string
 	For        string   // a duration, as when.Duration reads it
@@ -188,9 +192,11 @@ func (b *builder) compute(w Wish) {
 	b.wrong("--cores", err)
 	memory, err := gibibytes.readRange(w.Memory, b.told("--memory"))
 	b.wrong("--memory", err)
-	b.request.Compute = &ivoa.SimpleComputeResource{
+	compute := &ivoa.SimpleComputeResource{
 		Component: ivoa.Component{Kind: ivoa.KindSimpleCompute}, Cores: processors, Memory: memory, Extras: b.extras(w),
 	}
+	b.machines(w, compute)
+	b.request.Compute = compute
 }
 
 // mount adds a volume to the compute resource.

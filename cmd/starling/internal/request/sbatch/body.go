@@ -24,15 +24,15 @@ func (j *job) commands() {
 		if strings.HasPrefix(strings.TrimSpace(line), "#") {
 			continue
 		}
-		j.launcher.srun = j.launcher.srun || strings.Contains(line, "srun")
+		j.launcher.srun = j.launcher.srun || strings.Contains(line, "srun") && !j.wish.Steps // where the session has its own
 		for _, found := range slurmCommand().FindAllStringSubmatch(line, -1) {
 			if found[1] != "srun" && !slices.Contains(missing, found[1]) {
 				missing = append(missing, found[1])
 			}
 		}
 		continued := strings.HasSuffix(line, `\`) // the stand-in will see all options
-		if j.tasks > 1 && srunLine().MatchString(line) && !srunSize().MatchString(line) && !continued {
-			j.refuse(Directive{Written: "srun", Line: n}, "it would start %d tasks, and here it can start only one; use mpirun for an MPI program, or srun -n1 for each task", j.tasks)
+		if j.tasks > 1 && !j.wish.Steps && srunLine().MatchString(line) && !srunSize().MatchString(line) && !continued {
+			j.refuse(Directive{Written: "srun", Line: n}, "it would start %d tasks, and here it can start only one; add --machines 1, use mpirun for an MPI program, or srun -n1 for each task", j.tasks)
 		}
 	}
 	if len(missing) > 0 {

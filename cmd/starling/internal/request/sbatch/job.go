@@ -34,7 +34,8 @@ type job struct {
 	wish       *request.Wish
 	environ    []string             // of the submitting shell
 	directives map[string]Directive // by name; the last one counts
-	tasks      int64
+	nodes      int64
+	tasks      int64             // on each node
 	variables  map[string]string // known now
 	launcher   launcher
 	err        error // the first

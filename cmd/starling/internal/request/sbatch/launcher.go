@@ -18,9 +18,10 @@ var (
 // launcher is the shell code that starts a script. It sets the variables whose values are known
 // only in the session.
 type launcher struct {
-	id    int64
-	array bool
-	gpus  bool
+	id       int64
+	array    bool
+	gpus     bool
+	machines bool // the session may have several
 	// shareCores and bookedMemory say that flags replace the script's directives, so that
 	// the variables follow what was booked.
 	shareCores, bookedMemory bool
@@ -42,9 +43,13 @@ func (l launcher) command() []string {
 	line(`export SLURM_JOBID="$SLURM_JOB_ID" SLURM_JOB_USER="$USER" SLURM_SUBMIT_DIR="$PWD" SLURMD_NODENAME="$(uname -n)"`)
 	line(`export SLURM_JOB_NODELIST="$SLURMD_NODENAME" SLURM_NODELIST="$SLURMD_NODENAME" SLURM_SUBMIT_HOST="$SLURMD_NODENAME"`)
 	line(`export SLURM_CPUS_ON_NODE="$STARLING_CORES" SLURM_JOB_CPUS_PER_NODE="$STARLING_CORES"`)
+	if l.machines {
+		line(`export SLURMD_NODENAME="$STARLING_HOSTNAME" SLURM_JOB_NODELIST="$STARLING_HOSTS" SLURM_NODELIST="$STARLING_HOSTS"`)
+		line(`[ "$STARLING_MACHINES" = 1 ] || export SLURM_JOB_CPUS_PER_NODE="$STARLING_CORES(x$STARLING_MACHINES)"`)
+	}
 	line(`[ "${STARLING_ATTEMPT:-1}" = 1 ] || export SLURM_RESTART_COUNT=$((STARLING_ATTEMPT - 1))`)
 	if l.shareCores {
-		line(`export SLURM_CPUS_PER_TASK=$((STARLING_CORES > SLURM_TASKS_PER_NODE ? STARLING_CORES / SLURM_TASKS_PER_NODE : 1))`)
+		line(`_tasks=${SLURM_TASKS_PER_NODE%%%%[!0-9]*}; export SLURM_CPUS_PER_TASK=$((STARLING_CORES > _tasks ? STARLING_CORES / _tasks : 1))`)
 	}
 	if l.bookedMemory {
 		line(`export SLURM_MEM_PER_NODE=$((STARLING_MEMORY_GIB * 1024)) SLURM_MEM_PER_CPU=$((STARLING_MEMORY_GIB * 1024 / STARLING_CORES))`)

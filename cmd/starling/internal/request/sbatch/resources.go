@@ -10,10 +10,11 @@ import (
 	"starling/federation/text"
 )
 
-// resources books one machine with room for all tasks.
+// resources books equal machines with room for all tasks.
 func (j *job) resources() {
+	j.countNodes()
 	gpus := j.countTasksAndGPUs()
-	j.oneNode()
+	j.spread()
 	cores := j.cores(gpus)
 	j.memory(cores, gpus)
 }
@@ -63,7 +64,14 @@ func (j *job) countTasksAndGPUs() (gpus int64) {
 	if has {
 		gpus = int64(n)
 	}
-	j.tasks = cmp.Or(j.count("ntasks"), j.count("ntasks-per-node"), j.count("ntasks-per-gpu")*largest(j.wish.GPUs, gpus))
+	if d.Name == "gpus" { // of the whole job
+		if gpus%j.nodes != 0 && j.wish.GPUs == "" {
+			j.refuse(d, "the job's %d nodes must have the same number of GPUs; write --gpus-per-node", j.nodes)
+		}
+		gpus /= j.nodes
+	}
+	total := j.count("ntasks")
+	j.tasks = cmp.Or((total+j.nodes-1)/j.nodes, j.count("ntasks-per-node"), j.count("ntasks-per-gpu")*largest(j.wish.GPUs, gpus))
 	if d.Name == "gpus-per-task" {
 		if j.tasks = cmp.Or(j.tasks, 1); j.count("ntasks-per-gpu") > 0 {
 			j.refuse(d, "it can't be combined with --ntasks-per-gpu")
@@ -71,7 +79,7 @@ func (j *job) countTasksAndGPUs() (gpus int64) {
 		gpus *= j.tasks
 	}
 	if j.tasks > 0 {
-		j.variables["SLURM_NTASKS"] = strconv.FormatInt(j.tasks, 10)
+		j.variables["SLURM_NTASKS"] = strconv.FormatInt(cmp.Or(total, j.tasks*j.nodes), 10)
 		j.variables["SLURM_NPROCS"] = j.variables["SLURM_NTASKS"]
 	}
 	j.tasks = max(j.tasks, 1)
@@ -102,17 +110,45 @@ func largest(flag string, fallback int64) int64 {
 	return int64(n)
 }
 
-// oneNode refuses a job that needs several machines.
-func (j *job) oneNode() {
-	const reason = "a session runs on one machine; write --nodes=1, and the total of tasks with --ntasks"
-	if d, has := j.directives["nodes"]; has && j.count("ntasks") != 1 { // Slurm gives one task one node
-		if least, _, _ := strings.Cut(d.Value, "-"); strings.TrimLeft(least, "0") != "1" {
-			j.refuse(d, reason)
+// countNodes finds how many machines the job needs: the least that it accepts.
+func (j *job) countNodes() {
+	tasks, perNode := j.count("ntasks"), j.count("ntasks-per-node")
+	j.nodes = 1
+	d, has := j.directives["nodes"]
+	if has {
+		least, _, _ := strings.Cut(d.Value, "-")
+		n, err := strconv.ParseUint(least, 10, 20)
+		if err != nil || n == 0 {
+			j.refuse(d, "write a number of nodes, or MIN-MAX")
+			return
 		}
+		j.nodes = min(int64(n), cmp.Or(tasks, int64(n))) // Slurm gives no node without a task
 	}
-	if perNode := j.count("ntasks-per-node"); perNode > 0 && j.tasks > perNode {
-		j.refuse(j.directives["ntasks-per-node"], "%d tasks need several nodes, and "+reason, j.tasks)
+	if perNode > 0 && tasks > perNode*j.nodes {
+		if has && largest(strings.ReplaceAll(d.Value, "-", ":"), 0)*perNode < tasks {
+			j.refuse(d, "%d tasks need more nodes, with %d on each", tasks, perNode)
+		}
+		j.nodes, d = (tasks+perNode-1)/perNode, j.directives["ntasks-per-node"]
 	}
+	if j.nodes > 1 {
+		j.set("--machines", &j.wish.Machines, strconv.FormatInt(j.nodes, 10), d)
+	}
+	j.nodes = max(1, largest(j.wish.Machines, 1))
+	j.wish.Steps = j.wish.Machines != ""
+	j.launcher.machines = j.wish.Steps
+}
+
+// spread sets the variables of a job on several nodes, and books a rank for each task.
+func (j *job) spread() {
+	if !j.wish.Steps {
+		return
+	}
+	nodes := strconv.FormatInt(j.nodes, 10)
+	j.variables["SLURM_JOB_NUM_NODES"], j.variables["SLURM_NNODES"] = nodes, nodes
+	if j.nodes > 1 {
+		j.variables["SLURM_TASKS_PER_NODE"] += "(x" + nodes + ")"
+	}
+	j.wish.Ranks = cmp.Or(j.wish.Ranks, strconv.FormatInt(j.tasks, 10))
 }
 
 func (j *job) cores(gpus int64) int64 {

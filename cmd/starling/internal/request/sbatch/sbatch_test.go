@@ -28,6 +28,9 @@ func TestDirectivesBecomeFlags(t *testing.T) {
 	for directives, want := range map[string]request.Wish{
 		"-n4 -c2 --mem-per-cpu=1500":                    {Cores: "8", Memory: "12000M"},
 		"-N1-4 --tasks-per-node 3 --mem=30gb":           {Cores: "3", Memory: "30"},
+		"-N2":                                           {Machines: "2", Ranks: "1", Steps: true},
+		"-n8 --ntasks-per-node=4 -c2":                   {Machines: "2", Ranks: "4", Steps: true, Cores: "8"},
+		"-N3-5 -n7 -G3 --mem-per-cpu=1G":                {Machines: "3", Ranks: "3", Steps: true, Cores: "3", GPUs: "1", Memory: "3"},
 		"-N2 -n1":                                       {Cores: "1"},
 		"--gres=gpu --cpus-per-gpu=4":                   {Cores: "4", GPUs: "1"},
 		"--gres=gpu:a100":                               {GPUs: "a100:1"},
@@ -49,8 +52,9 @@ func TestDirectivesBecomeFlags(t *testing.T) {
 
 func TestWhatCannotBeHonouredIsRefused(t *testing.T) {
 	for directives, want := range map[string]string{
-		"--nodes=2":                   "2: --nodes=2: a session runs on one machine",
-		"-n8 --ntasks-per-node=4":     "8 tasks need several nodes",
+		"--nodes=two":                 "2: --nodes=two: write a number of nodes",
+		"-N1 -n8 --ntasks-per-node=4": "8 tasks need more nodes",
+		"-N2 -G3":                     "the same number of GPUs",
 		"-d afterany:a":               "write afterok:SESSION",
 		"-d afterok:a?afterok:b":      "write afterok:SESSION",
 		"-d singleton":                "write afterok:SESSION",

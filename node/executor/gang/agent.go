@@ -1,0 +1,290 @@
+//go:build linux
+
+package gang
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"os/signal"
+	"path/filepath"
+	"sync"
+	"syscall"
+	"time"
+)
+
+// agent is the first process of the session on one machine.
+type agent struct {
+	*Spec
+	argv   []string
+	inputs map[string]version // what the directories of results held at the start
+
+	// running ends when this machine's programs are to end.
+	running   context.Context
+	stop      context.CancelFunc
+	programs  sync.WaitGroup
+	executing sync.RWMutex // read-locked for each command of another machine
+
+	joined chan *member
+	events chan event
+}
+
+// event is news for the leader.
+type event struct {
+	rank int
+	kind kind // exited or finished
+	code int
+	what string // exited: which program; finished: what has gone wrong, if anything
+}
+
+// member is another machine, as the leader sees it.
+type member struct {
+	*link
+	rank int
+	done chan struct{} // closed by the leader when it has hung up
+}
+
+func runAgent(s *Spec, file string, argv []string) (int, error) {
+	a := &agent{Spec: s, argv: argv, inputs: survey(s.Results), joined: make(chan *member), events: make(chan event, 3*len(s.Hosts))}
+	signalled, _ := signal.NotifyContext(context.Background(), syscall.SIGTERM) // also while it sends results
+	a.running, a.stop = context.WithCancel(signalled)
+	defer a.stop()
+	if err := a.prepare(file); err != nil {
+		return 1, fmt.Errorf("prepare machine %d: %w", s.Rank, err)
+	}
+	defer os.RemoveAll(a.bin())
+	listener, err := s.serve(agentService, a.handle)
+	if err != nil {
+		return 1, err
+	}
+	defer listener.Close()
+	if s.Rank == 0 {
+		return a.lead()
+	}
+	return 0, a.follow()
+}
+
+// handle serves another agent, or rsh.
+func (a *agent) handle(conn net.Conn) {
+	l := newLink(conn)
+	switch m, _ := l.receive(); {
+	case m.Kind == execute && len(m.Argv) > 0:
+		a.execute(l, m)
+	case m.Kind == join && a.Rank == 0 && m.Number > 0 && m.Number < len(a.Hosts):
+		joining := &member{link: l, rank: m.Number, done: make(chan struct{})}
+		select {
+		case a.joined <- joining:
+			<-joining.done
+		case <-a.running.Done():
+		}
+	}
+}
+
+// launch starts this machine's programs, and reports the first end that matters: that of the command, or of a daemon.
+func (a *agent) launch(stdout, stderr io.Writer, report func(code int, what string)) {
+	var once sync.Once
+	daemons, steps := a.plan(stdout, stderr)
+	for _, daemon := range daemons {
+		a.programs.Go(func() {
+			if code := daemon.run(a.running, 0); a.running.Err() == nil {
+				once.Do(func() { report(max(code, 1), daemon.name) })
+			}
+		})
+	}
+	a.programs.Go(func() {
+		for i, step := range steps {
+			if code := step.run(a.running, a.Grace); code != 0 || i == len(steps)-1 {
+				once.Do(func() { report(code, step.name) })
+				return
+			}
+		}
+	})
+}
+
+func (a *agent) awaitPrograms() {
+	a.programs.Wait()
+	a.executing.Lock()
+	defer a.executing.Unlock()
+}
+
+// answering is how long an agent waits for another once the session is stopped from outside.
+const answering = 10 * time.Second
+
+// lead runs machine 0, and returns the session's exit status.
+func (a *agent) lead() (int, error) {
+	members, complete := a.assemble()
+	if !complete {
+		return 128 + int(syscall.SIGTERM), fmt.Errorf("stopped while %d of %d machines were ready", len(members)+1, len(a.Hosts))
+	}
+	var merging sync.Mutex
+	for _, m := range members {
+		_ = m.send(message{Kind: start}) // hear reports a lost link
+		go a.hear(m, &merging)
+	}
+	a.launch(os.Stdout, os.Stderr, func(code int, what string) { a.events <- event{kind: exited, code: code, what: what} })
+
+	code, failure, left := a.supervise(len(members))
+	merging.Lock() // others' results must not change files under our own programs
+	for _, m := range members {
+		if a.running.Err() != nil { // the session is stopped from outside, perhaps because this machine has died
+			_ = m.SetReadDeadline(time.Now().Add(answering))
+		}
+		_ = m.send(message{Kind: stop})
+	}
+	a.stop()
+	a.awaitPrograms()
+	merging.Unlock()
+	for left > 0 {
+		if e := <-a.events; e.kind == finished {
+			if left--; e.what != "" {
+				code, failure = max(code, 1), errors.Join(fmt.Errorf("machine %d: %s", e.rank, e.what), failure)
+			}
+		}
+	}
+	// Few scripts check the status of srun, and a job without one of its steps has not completed.
+	if why, err := os.ReadFile(filepath.Join(a.bin(), refusedFile)); err == nil {
+		return max(code, 1), errors.Join(failure, errors.New(string(why)))
+	}
+	return code, failure
+}
+
+// assemble waits until all machines have their inputs. The node or the batch system stops the session if one is lost.
+func (a *agent) assemble() (members map[int]*member, complete bool) {
+	members = map[int]*member{}
+	slow := time.NewTimer(time.Minute)
+	defer slow.Stop()
+	for len(members) < len(a.Hosts)-1 {
+		select {
+		case m := <-a.joined:
+			if members[m.rank] != nil {
+				close(m.done)
+				continue
+			}
+			members[m.rank] = m
+		case <-slow.C:
+			fmt.Fprintf(os.Stderr, "starling: %d of %d machines are ready; the others still fetch their inputs, or can't reach machine 0\n", len(members)+1, len(a.Hosts))
+		case <-a.running.Done():
+			return members, false
+		}
+	}
+	return members, true
+}
+
+// supervise waits until the command has ended everywhere, or something has failed. It also returns how many of the
+// members haven't finished.
+func (a *agent) supervise(members int) (code int, failure error, left int) {
+	commands := 1
+	if a.Launcher == "" {
+		commands += members
+	}
+	for commands > 0 {
+		select {
+		case e := <-a.events:
+			switch {
+			case e.kind == finished:
+				return 1, fmt.Errorf("machine %d: %s", e.rank, cmp.Or(e.what, "it was stopped")), members - 1
+			case e.code != 0:
+				return e.code, fmt.Errorf("machine %d: %s ended with exit status %d", e.rank, e.what, e.code), members
+			}
+			commands--
+		case <-a.running.Done():
+			return 128 + int(syscall.SIGTERM), nil, members
+		}
+	}
+	return 0, nil, members
+}
+
+// hear takes all that a member sends, and reports exactly once that it has finished.
+func (a *agent) hear(m *member, merging *sync.Mutex) {
+	defer close(m.done)
+	archive, unpacked := a.receiveResults(m.rank, merging)
+	trouble := ""
+	for listening := true; listening; {
+		got, err := m.receive()
+		switch {
+		case err != nil:
+			trouble, listening = "the connection to it is lost", false
+		case got.Kind == stdout:
+			_, _ = os.Stdout.Write(got.Data)
+		case got.Kind == stderr:
+			_, _ = os.Stderr.Write(got.Data)
+		case got.Kind == exited:
+			a.events <- event{rank: m.rank, kind: exited, code: got.Number, what: string(got.Data)}
+		case got.Kind == stop:
+			_ = m.SetReadDeadline(time.Time{})
+		case got.Kind == results:
+			_, _ = archive.Write(got.Data) // unpacked has the error
+		case got.Kind == finished:
+			trouble, listening = string(got.Data), false
+		}
+	}
+	archive.Close()
+	m.Close()
+	if err := <-unpacked; err != nil && trouble == "" {
+		trouble = "its results are incomplete: " + err.Error()
+	}
+	a.events <- event{rank: m.rank, kind: finished, what: trouble}
+}
+
+// follow runs a machine other than the first. How its programs end is for the leader to report, so it only fails if
+// the leader can't know.
+func (a *agent) follow() error {
+	conn, err := a.dial(a.running, 0, agentService)
+	if err != nil {
+		return nil // it was stopped
+	}
+	leader := newLink(conn)
+	defer leader.Close()
+	_ = leader.send(message{Kind: join, Number: a.Rank})
+	started, stopped, hungUp := make(chan struct{}), make(chan struct{}), make(chan struct{})
+	go func() {
+		defer close(hungUp)
+		defer a.stop()
+		for _, next := range []chan struct{}{started, stopped} {
+			if _, err := leader.receive(); err != nil {
+				return
+			}
+			close(next)
+		}
+		a.stop()
+		_ = leader.send(message{Kind: stop})
+		_, _ = leader.receive()
+	}()
+	select {
+	case <-started:
+	case <-a.running.Done():
+		select {
+		case <-started:
+		default:
+			return nil
+		}
+	}
+	a.launch(stream{leader, stdout}, stream{leader, stderr}, func(code int, what string) {
+		_ = leader.send(message{Kind: exited, Number: code, Data: []byte(what)})
+	})
+	<-a.running.Done()
+	a.awaitPrograms()
+	select {
+	case <-stopped:
+	default: // the leader takes results only after its own programs have ended
+		_ = leader.send(message{Kind: exited, Number: 128 + int(syscall.SIGTERM), Data: []byte("its agent")})
+		select {
+		case <-stopped:
+		case <-hungUp:
+			return nil
+		case <-time.After(answering):
+			return nil
+		}
+	}
+	last := message{Kind: finished}
+	if err := sendResults(stream{leader, results}, a.Results, a.inputs); err != nil {
+		last.Data = []byte("its results are incomplete: " + err.Error())
+	}
+	_ = leader.send(last)
+	<-hungUp
+	return nil
+}

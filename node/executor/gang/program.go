@@ -1,0 +1,189 @@
+//go:build linux
+
+package gang
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"os/exec"
+	"regexp"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// program is a process that an agent runs, with all that it starts.
+type program struct {
+	name           string // for messages
+	argv, env      []string
+	dir            string
+	stdin          io.Reader
+	stdout, stderr io.Writer
+}
+
+// Exit statuses of a program that couldn't be started, as shells have them.
+const codeNotExecutable, codeNotFound = 126, 127
+
+// run returns the program's exit status. When ctx is done the program is asked to end, and killed after the grace.
+func (p program) run(ctx context.Context, grace time.Duration) int {
+	if ctx.Err() != nil {
+		return 128 + int(syscall.SIGTERM)
+	}
+	cmd := exec.Command(p.argv[0], p.argv[1:]...)
+	if errors.Is(cmd.Err, exec.ErrDot) { // the user's PATH says so
+		cmd.Err = nil
+	}
+	cmd.Env, cmd.Dir, cmd.Stdin, cmd.SysProcAttr = append(os.Environ(), p.env...), p.dir, p.stdin, &syscall.SysProcAttr{Setpgid: true}
+	out, endOut, err := pipeTo(p.stdout)
+	if err != nil {
+		return p.unstarted(err)
+	}
+	defer endOut()
+	errs, endErrs, err := pipeTo(p.stderr)
+	if err != nil {
+		return p.unstarted(err)
+	}
+	defer endErrs()
+	cmd.Stdout, cmd.Stderr = out, errs
+	if err := cmd.Start(); err != nil {
+		return p.unstarted(err)
+	}
+	ended, group := make(chan struct{}), -cmd.Process.Pid
+	defer context.AfterFunc(ctx, func() {
+		_ = syscall.Kill(group, syscall.SIGTERM)
+		select {
+		case <-ended:
+		case <-time.After(grace):
+			_ = syscall.Kill(group, syscall.SIGKILL)
+		}
+	})()
+	_ = cmd.Wait() // its status says it all
+	close(ended)
+	_ = syscall.Kill(group, syscall.SIGKILL)
+	return statusOf(cmd.ProcessState)
+}
+
+func (p program) unstarted(err error) int {
+	fmt.Fprintf(p.stderr, "%s can't be started: %v\n", p.name, err)
+	if errors.Is(err, exec.ErrNotFound) || errors.Is(err, fs.ErrNotExist) {
+		return codeNotFound
+	}
+	return codeNotExecutable
+}
+
+func statusOf(state *os.ProcessState) int {
+	if status, is := state.Sys().(syscall.WaitStatus); is && status.Signaled() {
+		return 128 + int(status.Signal())
+	}
+	return state.ExitCode()
+}
+
+// pipeTo returns a pipe that is copied to w. end copies the rest, however slow w is, but doesn't wait for a daemon
+// that keeps the pipe open.
+func pipeTo(w io.Writer) (pipe *os.File, end func(), err error) {
+	const patience = 100 * time.Millisecond
+	const maxRest = 4 << 20 // more than a pipe holds
+	r, pipe, err := os.Pipe()
+	if err != nil {
+		return nil, nil, err
+	}
+	var ending atomic.Bool
+	var copying sync.WaitGroup
+	copying.Go(func() {
+		buffer := make([]byte, 32<<10)
+		for rest := maxRest; rest > 0; {
+			last := ending.Load()
+			_ = r.SetReadDeadline(time.Now().Add(patience))
+			n, err := r.Read(buffer)
+			if n > 0 {
+				_, _ = w.Write(buffer[:n]) // a lost link ends the program by other means
+			}
+			if last {
+				rest -= n
+			}
+			if err != nil && (!errors.Is(err, os.ErrDeadlineExceeded) || last && !readable(r)) {
+				return
+			}
+		}
+	})
+	return pipe, func() {
+		pipe.Close()
+		ending.Store(true)
+		copying.Wait()
+		r.Close()
+		if l, is := w.(*lines); is {
+			l.flush()
+		}
+	}, nil
+}
+
+// readable reports whether a pipe holds data. On a busy machine a deadline can pass before the read is tried.
+func readable(pipe *os.File) (holds bool) {
+	if raw, err := pipe.SyscallConn(); err == nil {
+		_ = raw.Control(func(fd uintptr) {
+			n, _ := unix.IoctlGetInt(int(fd), unix.TIOCINQ)
+			holds = n > 0
+		})
+	}
+	return holds
+}
+
+// lines passes on whole lines, so that those of different machines don't mix.
+type lines struct {
+	to   io.Writer
+	edit func(line []byte) []byte
+	open []byte
+}
+
+// maxLine is the length at which a line is broken, in bytes.
+const maxLine = 1 << 20
+
+// labelled puts a rank before each line.
+func labelled(to io.Writer, rank int) *lines {
+	return &lines{to: to, edit: func(line []byte) []byte { return append(fmt.Appendf(nil, "[%d] ", rank), line...) }}
+}
+
+// relabelled turns the tags of Open MPI into our labels. It tags every write, also in the middle of a line.
+func relabelled(to io.Writer) *lines {
+	tag := regexp.MustCompile(`\[[^\[\],]+,(\d+)\]<std(?:out|err)>:`)
+	return &lines{to: to, edit: func(line []byte) []byte {
+		found := tag.FindSubmatchIndex(line)
+		if found == nil || found[0] != 0 {
+			return line
+		}
+		return append(fmt.Appendf(nil, "[%s] ", line[found[2]:found[3]]), bytes.ReplaceAll(line, line[:found[1]], nil)...)
+	}}
+}
+
+func (l *lines) Write(p []byte) (int, error) {
+	var whole []byte
+	for part := range bytes.Lines(p) {
+		if l.open = append(l.open, part...); bytes.HasSuffix(part, []byte("\n")) {
+			whole, l.open = append(whole, l.edit(l.open)...), l.open[:0]
+		}
+	}
+	if len(whole) > 0 {
+		if _, err := l.to.Write(whole); err != nil {
+			return 0, err
+		}
+	}
+	if len(l.open) >= maxLine {
+		l.flush()
+	}
+	return len(p), nil
+}
+
+// flush ends the last line.
+func (l *lines) flush() {
+	if len(l.open) > 0 {
+		_, _ = l.Write([]byte("\n"))
+	}
+}

@@ -1,0 +1,89 @@
+//go:build linux
+
+package process
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+
+	"starling/api/despatch"
+	"starling/node/executor/gang"
+	"starling/node/executor/shim"
+	"starling/node/executor/work"
+)
+
+// Where a sandbox has this program, and the description of the session's machines.
+const (
+	agentProgram = "/.starling/starling"
+	agentSpec    = "/.starling/machines.json"
+)
+
+// Fabric says how this machine reaches those of other executors; nil if it takes no part in sessions on several.
+func (b *Backend) Fabric() (*despatch.Fabric, error) {
+	o := b.Options.Gang
+	if len(o.Networks) == 0 {
+		return nil, nil
+	}
+	if !b.Sandboxed() {
+		return nil, errors.New("sessions on several machines need the sandbox: install bubblewrap")
+	}
+	address, err := hostIn(o.Networks)
+	if err != nil {
+		return nil, fmt.Errorf("this machine has no address in %s", strings.Join(o.Networks, ", "))
+	}
+	name := strings.Join(slices.Sorted(slices.Values(o.Networks)), " ")
+	if !o.Open {
+		name, err = name+" private", gang.CheckPrivate()
+	}
+	return &despatch.Fabric{Network: name, Address: address.String()}, err
+}
+
+// joinGang turns the order for a program into that for one machine of several. The program's own command is the last
+// n words of the sandbox's. Unless the machines share their volumes, results travel to the first.
+func (m machine) joinGang(a *work.Attempt, order *shim.Job, n int) error {
+	g := a.Despatch.Gang
+	self, err := os.Executable()
+	switch {
+	case err != nil:
+		return err
+	case m.sandbox == nil:
+		return errors.New("sessions on several machines need the sandbox, and this machine has none")
+	case g.Machines == 1:
+		g = &despatch.Gang{Machines: 1, Launcher: g.Launcher, Ranks: g.Ranks, Hosts: []string{Host}, Key: gang.NewKey()}
+	case g.Key.IsZero():
+		return errors.New("the executor has no key for the session's other machines: it was restarted, or it doesn't use the node's https URL")
+	case len(g.Hosts) != g.Machines || g.Rank >= g.Machines:
+		return errors.New("the node hasn't named the session's other machines")
+	}
+	spec := gang.SpecOf(g, a.Despatch.Resources, m.options.Grace)
+	if spec.Tmp = "/tmp"; !a.Elsewhere && g.Machines > 1 {
+		spec.Results = a.ResultDirs()
+	}
+	file := a.Dir.Join("machines.json")
+	options := []string{"--ro-bind", self, agentProgram, "--ro-bind", file, agentSpec}
+	if m.options.Gang.Open {
+		options = append(options, "--dev-bind-try", "/dev/infiniband", "/dev/infiniband", "--ro-bind-try", "/sys", "/sys")
+	} else {
+		hosts := a.Dir.Join("hosts")
+		if err := os.WriteFile(hosts, []byte(spec.MakePrivate()), 0o600); err != nil {
+			return err
+		}
+		options = append(options, "--ro-bind", hosts, "/etc/hosts", "--unshare-uts", "--hostname", spec.Hosts[spec.Rank])
+	}
+	if err := errors.Join(spec.CheckPorts(), spec.Write(file)); err != nil {
+		return err
+	}
+	at := slices.Index(order.Argv, "--bind") // after the machine's own files, and before the session's
+	sandbox, command := order.Argv[:len(order.Argv)-n], order.Argv[len(order.Argv)-n:]
+	order.Argv = slices.Concat(sandbox[:at], options, sandbox[at:], gang.Agent(agentProgram, agentSpec, command))
+	if !m.options.Gang.Open {
+		order.Argv, order.Depth = gang.Connect(self, file, order.Argv), order.Depth+1
+	}
+	return nil
+}
+
+// unfitError says that another attempt, perhaps on other machines, may do.
+type unfitError struct{ error }
