@@ -11,6 +11,7 @@ import (
 	"starling/node/credentials"
 	"starling/node/offers"
 	"starling/node/problem"
+	"starling/node/request"
 	"starling/node/sessions"
 	"starling/node/store"
 )
@@ -18,11 +19,11 @@ import (
 // acquire gets the tokens that all runs of an array need, while their user is there; nil: they need none.
 // First is the inquiry for the first run. Its data are those of all, and the directories for results in
 // the array's request lie above those of each run.
-func (svc *Service) acquire(ctx context.Context, caller identity.Caller, s *store.Session, request *ivoa.ExecutionRequest, first *offers.Inquiry) ([]byte, error) {
+func (svc *Service) acquire(ctx context.Context, caller identity.Caller, s *store.Session, asked *ivoa.ExecutionRequest, first *offers.Inquiry) ([]byte, error) {
 	if svc.Credentials == nil || len(first.Objections) > 0 {
 		return nil, nil
 	}
-	needs := slices.DeleteFunc(svc.Credentials.ServiceNeeds(svc.Catalogues.Services(request.Data)), func(n credentials.Need) bool {
+	needs := slices.DeleteFunc(svc.Credentials.ServiceNeeds(svc.Catalogues.Services(asked.Data)), func(n credentials.Need) bool {
 		return svc.Credentials.Missing(caller, n) != nil // the first run does without that catalogue
 	})
 	if slices.Contains(first.DataKinds, despatch.KindDataToken) {
@@ -33,7 +34,7 @@ func (svc *Service) acquire(ctx context.Context, caller identity.Caller, s *stor
 		needs = append(needs, toRead...)
 	}
 	if first.Lent {
-		toSend, err := offers.NeedsToSend(svc.Node, request)
+		toSend, err := offers.NeedsToSend(svc.Node, asked)
 		if err != nil {
 			return nil, problem.New(problem.CodeConflict, "%v", err)
 		}
@@ -42,7 +43,8 @@ func (svc *Service) acquire(ctx context.Context, caller identity.Caller, s *stor
 	if len(needs) == 0 {
 		return nil, nil
 	}
-	sealed, until, err := svc.Credentials.Acquire(ctx, s.ID, caller, credentials.Merged(needs))
+	needs = svc.Credentials.WithReplicas(credentials.Merged(needs), request.ReplicaLocations(first.Request))
+	sealed, until, err := svc.Credentials.Acquire(ctx, s.ID, caller, needs)
 	if err != nil {
 		return nil, sessions.LacksToken(err)
 	}

@@ -54,6 +54,24 @@ func Open(o Options) (*Keeper, error) {
 // case. The error is for the user.
 func (k *Keeper) Needs(locations []string) ([]Need, error) { return needsOf(k.Sources, locations) }
 
+// WithReplicas adds to needs the optional tokens of further sources, for replicas at these locations.
+func (k *Keeper) WithReplicas(needs []Need, locations []string) []Need {
+	for _, source := range k.Sources {
+		if slices.ContainsFunc(needs, func(n Need) bool { return n.Source == source }) {
+			continue
+		}
+		there := slices.DeleteFunc(slices.Clone(locations), func(l string) bool {
+			best := sourceOf(k.Sources, l)
+			return best == nil || *best != source
+		})
+		if more, err := needsOf(k.Sources, there); err == nil && len(more) == 1 {
+			more[0].Optional = true
+			needs = append(needs, more[0])
+		}
+	}
+	return needs
+}
+
 // NeedsToWrite lists the tokens that it takes to send results to locations. A directory's ends with a
 // slash.
 func (k *Keeper) NeedsToWrite(locations []string) ([]Need, error) {
@@ -96,11 +114,12 @@ func (k *Keeper) Missing(caller identity.Caller, n Need) error {
 
 // entry is a token as it is kept: one that can be renewed, or one that lasts.
 type entry struct {
-	Source  Source    `json:"source"`
-	Words   []string  `json:"words"`
-	Refresh string    `json:"refresh,omitempty"`
-	Access  string    `json:"access,omitempty"`
-	Expires time.Time `json:"expires,omitzero"` // of Access
+	Source   Source    `json:"source"`
+	Words    []string  `json:"words"`
+	Refresh  string    `json:"refresh,omitempty"`
+	Access   string    `json:"access,omitempty"`
+	Expires  time.Time `json:"expires,omitzero"` // of Access
+	Optional bool      `json:"optional,omitzero"`
 }
 
 func (e entry) want() exchange.Want {
@@ -118,13 +137,15 @@ func (k *Keeper) Acquire(ctx context.Context, session identity.UUID, caller iden
 			var e entry
 			if e, err = k.acquire(ctx, caller.Token, n); err == nil {
 				kept = append(kept, e)
-				if e.Refresh == "" && (until.IsZero() || e.Expires.Before(until)) {
+				if e.Refresh == "" && !e.Optional && (until.IsZero() || e.Expires.Before(until)) {
 					until = e.Expires
 				}
 				continue
 			}
 		}
-		return nil, time.Time{}, &Error{Source: n.Source, Cause: err}
+		if !n.Optional {
+			return nil, time.Time{}, &Error{Source: n.Source, Cause: err}
+		}
 	}
 	sealed, err = k.seal(session, kept)
 	return sealed, until, err
@@ -132,7 +153,7 @@ func (k *Keeper) Acquire(ctx context.Context, session identity.UUID, caller iden
 
 // acquire gets one token: one that can be renewed, if the issuer gives such.
 func (k *Keeper) acquire(ctx context.Context, subject identity.Secret, n Need) (entry, error) {
-	e := entry{Source: n.Source, Words: n.Words}
+	e := entry{Source: n.Source, Words: n.Words, Optional: n.Optional}
 	want := e.want()
 	want.Offline = true
 	token, err := k.Issuers[n.Issuer].Exchange(ctx, subject, want)
@@ -202,6 +223,9 @@ func (k *Keeper) Fresh(ctx context.Context, session identity.UUID, sealed []byte
 	tokens, changed := Tokens{tokens: map[Source]Token{}}, false
 	for i, e := range kept {
 		token, renewed, failure := k.fresh(ctx, e)
+		if failure != nil && e.Optional {
+			continue
+		}
 		if failure != nil {
 			err = &Error{Source: e.Source, Cause: failure}
 			break

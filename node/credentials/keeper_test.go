@@ -255,3 +255,23 @@ func TestPromise8TheKeyIsForItsOwnerOnly(t *testing.T) {
 	_, err = Open(Options{Dir: dir})
 	assert.ErrorContains(t, err, "holds no key")
 }
+
+func TestASessionDoesWithoutTheTokensOfOtherReplicas(t *testing.T) {
+	k, iam, _ := keep(t)
+	chosen, replica, foreign := storm.URL+"/a.fits", storm.URL+"/b.fits", cache.URL+"/a.fits"
+	needs := k.WithReplicas(nil, []string{replica, foreign, "https://public.example.org/a.fits"})
+	require.Len(t, needs, 2)
+	sealed, until, err := k.Acquire(t.Context(), session, alice, needs)
+	require.NoError(t, err, "though she has no account at the other issuer")
+	assert.Zero(t, until)
+	tokens, _, err := k.Fresh(t.Context(), session, sealed)
+	require.NoError(t, err)
+	_, found := tokens.For(replica)
+	assert.True(t, found)
+
+	needs, err = k.Needs([]string{chosen})
+	require.NoError(t, err)
+	iam.err = &exchange.Refusal{Code: "invalid_grant"}
+	_, _, err = k.Acquire(t.Context(), session, alice, k.WithReplicas(needs, []string{chosen, foreign}))
+	assert.Error(t, err, "but not without that of the chosen one")
+}

@@ -8,8 +8,8 @@ import (
 
 func TestALoanCoversThePathsBelowItsOwn(t *testing.T) {
 	source := Source{URL: "https://storm.example.org"}
-	needs := Merged([]Need{{source, []string{"openid", "storage.read:/ska/a"}}, {source, []string{"openid", "storage.read:/ska/b"}}})
-	assert.Equal(t, []Need{{source, []string{"openid", "storage.read:/ska/a", "storage.read:/ska/b"}}}, needs)
+	needs := Merged([]Need{{Source: source, Words: []string{"openid", "storage.read:/ska/a"}}, {Source: source, Words: []string{"openid", "storage.read:/ska/b"}}})
+	assert.Equal(t, []Need{{Source: source, Words: []string{"openid", "storage.read:/ska/a", "storage.read:/ska/b"}}}, needs)
 	loan := Loan{Tokens: Tokens{sources: []Source{source}, tokens: map[Source]Token{source: {scope: needs[0].Words}}}}
 	assert.True(t, loan.Covers(source.URL, false, []string{"openid", "storage.read:/ska/a", "storage.read:/ska/b/deep"}))
 	for _, word := range []string{"storage.read:/ska", "storage.read:/ska/ab", "storage.modify:/ska/a", "openid/x"} {

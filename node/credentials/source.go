@@ -30,6 +30,8 @@ type Source struct {
 type Need struct {
 	Source
 	Words []string // of the scope
+	// Optional says that it is for replicas that are read only if others fail. A session does without it.
+	Optional bool
 }
 
 // maxScope bounds the scope of one token, in bytes: it is part of a header.

@@ -12,6 +12,7 @@ import (
 	"starling/api/despatch"
 	"starling/federation/identity"
 	"starling/federation/text"
+	"starling/node/booking"
 	"starling/node/engine"
 	"starling/node/problem"
 )
@@ -79,13 +80,14 @@ func (svc *Service) Estimates(ctx context.Context, caller identity.Caller, id id
 	if len(estimates) > maxShapes {
 		return nil, &problem.Problem{Code: problem.CodeInvalid, Field: "/estimates", Detail: fmt.Sprintf("%d estimates; at most %d", len(estimates), maxShapes)}
 	}
-	svc.Engine.Decide(func(tx *engine.Tx) { _, err = svc.executorFor(tx, caller, id) })
+	var executor *booking.Executor
+	svc.Engine.Decide(func(tx *engine.Tx) { executor, err = svc.executorFor(tx, caller, id) })
 	if err != nil {
 		return nil, err
 	}
 	all := &svc.estimators
 	all.mu.Lock()
-	e := all.expect(id, svc.Now().Time())
+	e := all.expect(executor.ID, svc.Now().Time())
 	e.polls++
 	for _, estimate := range estimates {
 		e.take(estimate, e.heard)

@@ -11,6 +11,7 @@ import (
 	"starling/node/credentials"
 	"starling/node/offers"
 	"starling/node/problem"
+	"starling/node/request"
 	"starling/node/store"
 	"starling/scheduling"
 )
@@ -75,13 +76,14 @@ func (svc *Service) needs(caller identity.Caller, s *store.Session) (needs []cre
 		if err := mayLend(caller, s); err != nil {
 			return nil, err
 		}
-		request, err := svc.RequestOf(s)
+		asked, err := svc.RequestOf(s)
 		if err != nil {
 			return nil, err
 		}
-		if needs, err = svc.Credentials.Needs(append(offers.Locations(request, s.Staging), store.RunTokens(s)...)); err != nil {
+		if needs, err = svc.Credentials.Needs(append(offers.Locations(asked, s.Staging), store.RunTokens(s)...)); err != nil {
 			return nil, problem.New(problem.CodeConflict, "%v; ask again", err)
 		}
+		needs = svc.Credentials.WithReplicas(needs, request.ReplicaLocations(asked))
 	}
 	if !s.Lent {
 		return needs, nil

@@ -104,9 +104,9 @@ func (s *site) startXRootD() {
 	require.NoError(s.t, os.MkdirAll(s.storage, 0o755))
 	tokens := s.write("xrootd/tokens.cfg", "[Global]\naudience = storage\n[Issuer test]\nissuer = "+issuer+"\nbase_path = /ska\n")
 	common := "all.export /ska\nall.adminpath %[1]s/admin%[2]d\nall.pidpath %[1]s/admin%[2]d\nxrd.port %[2]d\nxrd.protocol XrdHttp:%[2]d libXrdHttp.so\n" +
-		"http.header2cgi Authorization authz\noss.localroot %[1]s/files\n"
+		"http.header2cgi Authorization authz\nxrootd.chksum adler32\noss.localroot %[1]s/files\n"
 	configurations := map[string]string{
-		server: s.write("xrootd/server.cfg", fmt.Sprintf(common, home, 1094)+"xrootd.chksum adler32\nofs.authorize\nofs.authlib libXrdAccSciTokens.so config="+tokens+
+		server: s.write("xrootd/server.cfg", fmt.Sprintf(common, home, 1094)+"ofs.authorize\nofs.authlib libXrdAccSciTokens.so config="+tokens+
 			"\nacc.authdb "+s.write("xrootd/nobody", "")+"\n"),
 		redirector: s.write("xrootd/redirector.cfg", fmt.Sprintf(common, home, 1095)+"xrootd.redirect localhost:"+linkPort+" /ska\n"),
 	}

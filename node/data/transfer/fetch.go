@@ -95,7 +95,7 @@ func (t *fetch) resumed(h http.Header) error {
 	case t.total > 0 && size != "*" && size != strconv.FormatInt(t.total, 10):
 		err = errors.New("the file has changed its size on the server")
 	case t.version == "" && len(t.expected) == 0:
-		err = errors.New("the server gives no checksum with which to resume the transfer")
+		err = errNoChecksum
 	}
 	if err != nil {
 		t.startAnew()
@@ -127,6 +127,10 @@ func (t *fetch) once(ctx context.Context) error {
 		return err
 	}
 	defer resp.Body.Close()
+	if req.Header.Get("Want-Digest") != "" && resp.StatusCode == http.StatusMethodNotAllowed { // XRootD without checksums
+		t.startAnew()
+		return errNoChecksum
+	}
 	if err := t.begin(resp); err != nil {
 		return err
 	}
@@ -142,7 +146,10 @@ func (t *fetch) once(ctx context.Context) error {
 	return err
 }
 
-var errIdle = errors.New("the server fell silent")
+var (
+	errIdle       = errors.New("the server fell silent")
+	errNoChecksum = errors.New("the connection broke, and the server gives no checksum with which to resume")
+)
 
 // begin reads the head of an answer: whether it goes on or starts anew, how
 // large the file is, and its checksum.

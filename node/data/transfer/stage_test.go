@@ -147,6 +147,7 @@ func TestWithoutAVersionOnlyAChecksumLetsATransferResume(t *testing.T) {
 		"the catalogue's": {request: Request{SHA256: sum(table)}, ranges: []string{"", "bytes=10-25"}},
 		"the server's":    {digest: table, ranges: []string{"", "bytes=10-25"}},
 		"of another file": {digest: "changed", ranges: []string{"", "bytes=10-25"}, failed: "its Adler-32 is"},
+		"refused":         {digest: "405", ranges: []string{"", "bytes=10-25", ""}},
 		"none":            {ranges: []string{"", "bytes=10-25", ""}},
 	} {
 		var ranges []string
@@ -154,6 +155,10 @@ func TestWithoutAVersionOnlyAChecksumLetsATransferResume(t *testing.T) {
 			if ranges = append(ranges, r.Header.Get("Range")); len(ranges) == 1 {
 				w.Header().Set("Content-Length", fmt.Sprint(len(table)))
 				fmt.Fprint(w, table[:10])
+				return
+			}
+			if c.digest == "405" && r.Header.Get("Want-Digest") != "" {
+				w.WriteHeader(http.StatusMethodNotAllowed)
 				return
 			}
 			if c.digest != "" && r.Header.Get("Want-Digest") == "adler32" {
