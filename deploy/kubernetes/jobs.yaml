@@ -16,6 +16,7 @@ rules:
   - {apiGroups: [""], resources: [pods/log], verbs: [get]}
   - {apiGroups: [""], resources: [events], verbs: [list, watch]}            # why a job gets no pod
   - {apiGroups: [""], resources: [resourcequotas], verbs: [list]}           # how much there is
+  - {apiGroups: [""], resources: [limitranges], verbs: [list]}              # how much one pod may have
   - {apiGroups: [kueue.x-k8s.io], resources: [workloads], verbs: [list]}    # why a job waits in its queue
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -34,6 +34,10 @@ type Kubernetes struct {
 	// A YAML file with what else the pods' specification has here: nodeSelector, tolerations,
 	// imagePullSecrets, priorityClassName, runtimeClassName and the like.
 	Pod string `key:"pod" example:"/etc/starling/site/pod.yaml"`
+	// Labels of jobs and their pods.
+	Labels map[string]string `key:"labels" example:"{team: astronomy}"`
+	// Annotations of jobs and their pods, such as the one that keeps a service mesh out.
+	Annotations map[string]string `key:"annotations" example:"{linkerd.io/inject: disabled}"`
 	// How long the cluster may try to pull an image before the session fails.
 	Pulling time.Duration `key:"pulling" min:"10s" max:"24h"`
 	// How long output files are kept after the end of their session.

@@ -42,7 +42,7 @@ func openKubernetes(c config.Config, log *slog.Logger) (batch.Options, despatch.
 	}
 	system, err := kubernetes.New(kubernetes.Options{
 		Access: access, Claim: k.Claim, DataClaims: dataClaims(c), Mounted: k.Directory, Queue: k.Queue, Capacity: despatch.Capacity(k.Capacity), Dedicated: k.Dedicated, Reachable: len(k.Networks) > 0,
-		GPU: k.GPU, GPULabel: k.GPULabel, Pod: pod, Pulling: k.Pulling, Logger: log,
+		GPU: k.GPU, GPULabel: k.GPULabel, Pod: pod, Labels: k.Labels, Annotations: k.Annotations, Pulling: k.Pulling, Logger: log,
 	})
 	if err != nil {
 		return batch.Options{}, none, err

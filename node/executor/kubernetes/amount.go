@@ -23,6 +23,19 @@ func (a amount) minus(b amount) amount {
 	return amount{a.cores - b.cores, a.memory - b.memory, a.gpus - b.gpus}
 }
 
+// within is an amount within limits, of which 0 is none.
+func (a amount) within(limit amount) amount {
+	return amount{tighter(a.cores, limit.cores), tighter(a.memory, limit.memory), tighter(a.gpus, limit.gpus)}
+}
+
+// tighter is the lesser of two limits, of which 0 is none.
+func tighter(a, b float64) float64 {
+	if a == 0 || b == 0 {
+		return max(a, b)
+	}
+	return min(a, b)
+}
+
 // whole is an amount in whole units: no session has parts of two.
 func (a amount) whole() amount {
 	return amount{math.Floor(a.cores), math.Floor(a.memory), math.Floor(a.gpus)}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"starling/node/executor/batch"
 	"starling/node/executor/kubernetes/kube"
@@ -14,9 +15,12 @@ import (
 // attend does, whenever something has changed, what a job can't say beforehand: it tries the next
 // location of an image, and sets the deadline of a program that has begun.
 func (s *System) attend(ctx context.Context, news <-chan struct{}) {
+	ticker := time.NewTicker(10 * time.Second) // sidecars are stopped after a while in which nothing changes
+	defer ticker.Stop()
 	for {
 		select {
 		case <-news:
+		case <-ticker.C:
 		case <-ctx.Done():
 			return
 		}
@@ -33,6 +37,7 @@ func (s *System) attend(ctx context.Context, news <-chan struct{}) {
 			if !known || !pod.Metadata.Deleted.IsZero() {
 				continue
 			}
+			s.stopSidecars(ctx, &pod)
 			if image := nextImage(&pod); image != "" {
 				containers := []any{map[string]string{"name": mainContainer, "image": image}}
 				s.correct(ctx, s.pods.Path, pod.Metadata.Name, map[string]any{"containers": containers})

@@ -19,6 +19,7 @@ import (
 
 // End implements batch.System.
 func (s *System) End(ctx context.Context, order *batch.Job) (batch.End, error) {
+	s.quiet.forget(order.Name)
 	var job kube.Job
 	err := s.api.Get(ctx, s.path(order.Name), nil, &job)
 	if kube.Is(err, http.StatusNotFound) {
@@ -58,6 +59,9 @@ func endOf(order *batch.Job, job *kube.Job, pod *kube.Pod) (end batch.End) {
 	case pod == nil:
 		end.Failure = lost(deletedPod)
 		return end
+	}
+	if pod.Metadata.Annotations[noteLingered] != "" && pod.Status.Reason == reasonDeadline {
+		pod.Status.Reason = ""
 	}
 	why := strings.TrimSpace(pod.Status.Reason + " " + pod.Status.Message)
 	t := pod.Container(mainContainer).State.Terminated

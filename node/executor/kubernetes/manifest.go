@@ -1,6 +1,7 @@
 package kubernetes
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math"
@@ -38,12 +39,12 @@ const patience = 30 * 24 * time.Hour
 
 // manifest is the job that runs an executable.
 func (s *System) manifest(order *batch.Job, e *container.Executable) (*kube.Job, error) {
-	labels := map[string]string{labelSession: order.Despatch.Session.UUID}
+	labels := merged(s.Labels, map[string]string{labelSession: order.Despatch.Session.UUID})
 	job := &kube.Job{
-		Object: kube.Object{APIVersion: "batch/v1", Kind: "Job", Metadata: kube.Metadata{Name: order.Name, Labels: maps.Clone(labels), Annotations: map[string]string{}}},
+		Object: kube.Object{APIVersion: "batch/v1", Kind: "Job", Metadata: kube.Metadata{Name: order.Name, Labels: maps.Clone(labels), Annotations: merged(s.Annotations, nil)}},
 		Spec: kube.JobSpec{
 			KeepSeconds: seconds(s.Keep),
-			Template:    kube.Template{Metadata: kube.Metadata{Labels: labels}},
+			Template:    kube.Template{Metadata: kube.Metadata{Labels: labels, Annotations: merged(s.Annotations, nil)}},
 		},
 	}
 	labels[labelJob] = order.Name
@@ -59,7 +60,7 @@ func (s *System) manifest(order *batch.Job, e *container.Executable) (*kube.Job,
 		images = append(images, imageAt(location, e.Image.Digest))
 	}
 	if len(images) > 1 {
-		job.Spec.Template.Metadata.Annotations = map[string]string{noteImages: strings.Join(images[1:], " ")}
+		job.Spec.Template.Metadata.Annotations[noteImages] = strings.Join(images[1:], " ")
 	}
 	var err error
 	job.Spec.Template.Spec, err = s.pod(order, e, images[0])
@@ -111,9 +112,7 @@ func (s *System) resources(order *batch.Job) kube.Requirements {
 		all[s.GPU] = kube.Count(booked.GPUs)
 	}
 	asked := maps.Clone(all)
-	// The session's files lie in the claim. What a container writes elsewhere is on the disk of
-	// its node: it is limited, but no node must have that much free.
-	all["ephemeral-storage"], asked["ephemeral-storage"] = kube.GiB(order.Storage()>>30), "0"
+	asked[ephemeral], all[ephemeral] = cmp.Or(s.bounds.Load(), &bounds{}).disk(order.Storage() >> 30 << 30)
 	return kube.Requirements{Requests: asked, Limits: all}
 }
 

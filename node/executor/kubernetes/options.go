@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"path/filepath"
 	"strings"
 	"time"
@@ -39,6 +40,8 @@ type Options struct {
 	// Pod has what else the site wants in the specification of pods: a NodeSelector, and members
 	// that have no field.
 	Pod kube.TemplateSpec
+	// Labels and Annotations are the site's own for jobs and their pods.
+	Labels, Annotations map[string]string
 	// Pulling is how long an image may take to be had where that fails: 10 minutes.
 	Pulling time.Duration
 	// Keep is how long a job is there after its end for an executor that is away: a week.
@@ -72,12 +75,25 @@ func (o Options) check() error {
 	if o.Claim == "" || o.Mounted == "" {
 		return errors.New("pods need a claim with the directories of sessions")
 	}
+	for name := range maps.Keys(merged(o.Labels, o.Annotations)) {
+		if strings.HasPrefix(name, "starling/") {
+			return fmt.Errorf("the label or annotation %s is Starling's own", name)
+		}
+	}
 	rest := o.Pod
 	rest.NodeSelector, rest.More = nil, nil
 	if text, err := json.Marshal(rest); err != nil || string(text) != "{}" {
 		return fmt.Errorf("a site can't change what Starling says of pods: %s", text)
 	}
 	return nil
+}
+
+// merged has the entries of both maps; those of the second count.
+func merged(first, second map[string]string) map[string]string {
+	all := map[string]string{}
+	maps.Copy(all, first)
+	maps.Copy(all, second)
+	return all
 }
 
 // part is where a directory lies within the claim.

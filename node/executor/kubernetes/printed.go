@@ -38,9 +38,14 @@ func (s *System) Collect(ctx context.Context, order *batch.Job) error {
 	if err != nil || apart(e) {
 		return err
 	}
-	pod, err := s.podOf(ctx, order.Name)
-	if err != nil || pod == nil {
-		return err
+	pod, due := s.quiet.due(order.Name, time.Now())
+	if !due {
+		return nil
+	}
+	if pod == nil {
+		if pod, err = s.podOf(ctx, order.Name); err != nil || pod == nil {
+			return err
+		}
 	}
 	main := pod.Container(mainContainer).State
 	if main.Running == nil && main.Terminated == nil {
@@ -72,6 +77,9 @@ func (s *System) Collect(ctx context.Context, order *batch.Job) error {
 	}
 	err = at.copy(file, bufio.NewReader(log))
 	err = errors.Join(err, order.Dir.Write(cursorFile, at))
+	if written, failed := file.Seek(0, io.SeekCurrent); failed == nil && main.Running != nil {
+		s.quiet.note(order.Name, pod, written, time.Now())
+	}
 	if err == nil && at.Gaps && main.Terminated != nil {
 		return errGaps
 	}

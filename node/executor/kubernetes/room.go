@@ -1,6 +1,7 @@
 package kubernetes
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -32,7 +33,12 @@ func (s *System) Room(ctx context.Context) (batch.Room, error) {
 	if err != nil && !kube.Is(err, http.StatusForbidden) {
 		return batch.Room{}, err
 	}
-	all, where := s.allowed(quotas), s.pods.Path
+	bounds, err := s.readBounds(ctx)
+	if err != nil {
+		return batch.Room{}, err
+	}
+	nodes = slices.DeleteFunc(nodes, func(n kube.Node) bool { return !s.takesOurPods(n) })
+	all, where := s.allowed(quotas, nodes), s.pods.Path
 	if all == (amount{}) {
 		all, where = s.allocatable(nodes), kube.Core+"/pods"
 	}
@@ -40,7 +46,7 @@ func (s *System) Room(ctx context.Context) (batch.Room, error) {
 	if !told {
 		all = amount{float64(s.Capacity.Cores), float64(s.Capacity.Memory), float64(s.Capacity.GPUs)}
 	}
-	room := batch.Room{Capacity: s.capacity(all), Machines: s.machines(nodes, nil), Attributes: s.attributes(nodes)}
+	room := batch.Room{Capacity: s.capacity(all), Machines: s.machines(nodes, nil, bounds, all), Attributes: s.attributes(nodes)}
 	if room.Capacity.Cores == 0 || room.Capacity.Memory == 0 {
 		return batch.Room{}, errNoRoom
 	}
@@ -59,7 +65,14 @@ func (s *System) Room(ctx context.Context) (batch.Room, error) {
 	if err != nil {
 		return room, fmt.Errorf("find what others use of the cluster: %w", err)
 	}
-	room.Machines = s.machines(nodes, pods)
+	room.Machines = s.machines(nodes, pods, bounds, all)
+	if where != s.pods.Path { // a quota counts pods wherever they are
+		ours := map[string]bool{"": true}
+		for _, n := range nodes {
+			ours[n.Metadata.Name] = true
+		}
+		pods = slices.DeleteFunc(pods, func(p kube.Pod) bool { return !ours[p.Spec.Node] })
+	}
 	passing, staying := s.others(pods)
 	room.Expected = []despatch.Level{
 		{From: now, Free: s.capacity(all.minus(staying).minus(passing))},
@@ -71,38 +84,47 @@ func (s *System) Room(ctx context.Context) (batch.Room, error) {
 // allocatable is what the machines have for pods that take new ones.
 func (s *System) allocatable(nodes []kube.Node) (sum amount) {
 	for _, n := range nodes {
-		if takesPods(n) {
-			sum = sum.plus(s.amountOf(n.Status.Allocatable).whole()) // no session has parts of two
-		}
+		sum = sum.plus(s.amountOf(n.Status.Allocatable).whole()) // no session has parts of two
 	}
 	return sum
 }
 
-func takesPods(n kube.Node) bool { return !n.Spec.Closed && n.Status.Conditions.True("Ready") }
+// takesOurPods reports whether the scheduler would put a session on a machine.
+func (s *System) takesOurPods(n kube.Node) bool {
+	for label, value := range s.Pod.NodeSelector {
+		if n.Metadata.Labels[label] != value {
+			return false
+		}
+	}
+	return !n.Spec.Closed && n.Status.Conditions.True("Ready") && !slices.ContainsFunc(n.Spec.Taints, func(t kube.Taint) bool { return t.Repels(s.tolerations) })
+}
 
 // machines are the sizes of those that sessions may go to, less what the pods of daemon sets have:
-// each machine has one of every set, which never makes room.
-func (s *System) machines(nodes []kube.Node, pods []kube.Pod) (all []despatch.Capacity) {
+// each machine has one of every set, which never makes room. A limit range may make them smaller.
+func (s *System) machines(nodes []kube.Node, pods []kube.Pod, b *bounds, whole amount) (all []despatch.Capacity) {
 	daemons := map[string]amount{}
 	for _, p := range pods {
 		if slices.ContainsFunc(p.Metadata.Owners, func(o kube.Owner) bool { return o.Kind == "DaemonSet" }) {
 			daemons[p.Spec.Node] = daemons[p.Spec.Node].plus(s.requested(p))
 		}
 	}
+	var sizes []amount
 	for _, n := range nodes {
-		selected := true
-		for label, value := range s.Pod.NodeSelector {
-			selected = selected && n.Metadata.Labels[label] == value
-		}
-		if selected && takesPods(n) {
-			all = append(all, s.capacity(s.amountOf(n.Status.Allocatable).minus(daemons[n.Metadata.Name])))
-		}
+		sizes = append(sizes, s.amountOf(n.Status.Allocatable).minus(daemons[n.Metadata.Name]))
+	}
+	if len(nodes) == 0 && b.most != (amount{}) {
+		sizes = []amount{whole}
+	}
+	for _, size := range sizes {
+		most := b.most.within(size)
+		all = append(all, s.capacity(amount{min(size.cores, most.cores), min(size.memory, most.memory), min(size.gpus, most.gpus)}))
 	}
 	return all
 }
 
 // allowed is what quotas allow; nothing where they don't limit both cores and memory.
-func (s *System) allowed(quotas []kube.Quota) amount {
+// GPUs that they don't limit are those of the machines, or of the configuration.
+func (s *System) allowed(quotas []kube.Quota, nodes []kube.Node) amount {
 	least := kube.Resources{}
 	for _, q := range quotas {
 		for name, hard := range q.Status.Hard {
@@ -115,7 +137,11 @@ func (s *System) allowed(quotas []kube.Quota) amount {
 	if least["cpu"] == "" || least["memory"] == "" {
 		return amount{}
 	}
-	return s.amountOf(least)
+	all := s.amountOf(least)
+	if least[s.GPU] == "" {
+		all.gpus = cmp.Or(s.allocatable(nodes).gpus, float64(s.Capacity.GPUs))
+	}
+	return all
 }
 
 // others is what pods have that aren't sessions: those of jobs, and those that stay.

@@ -66,11 +66,11 @@ func TestTheRoomIsWhatMachinesHaveAndOthersLeave(t *testing.T) {
 
 	c.Add(t, `{kind: ResourceQuota, metadata: {name: q}, status: {hard: {requests.cpu: "10", limits.cpu: "12", memory: 40Gi}}}`)
 	all, _ = capacities(t, s)
-	assert.Equal(t, despatch.Capacity{Cores: 10, Memory: 40}, all, "a quota counts before machines")
+	assert.Equal(t, despatch.Capacity{Cores: 10, Memory: 40, GPUs: 4}, all, "a quota counts before machines")
 
 	s.Capacity, s.Dedicated = despatch.Capacity{Cores: 4}, true
 	all, free = capacities(t, s)
-	assert.Equal(t, despatch.Capacity{Cores: 4, Memory: 40}, all)
+	assert.Equal(t, despatch.Capacity{Cores: 4, Memory: 40, GPUs: 4}, all)
 	assert.Empty(t, free, "nobody else uses what is dedicated to sessions")
 	c.Answer(http.StatusForbidden)
 	_, err = s.Room(t.Context())

@@ -15,9 +15,9 @@ import (
 type judge struct {
 	now      time.Time
 	pulling  time.Duration
-	pods     map[string]kube.Pod // by job
-	warnings map[string]string   // the last about a job or a pod, by its name
-	queued   map[string]string   // why a job waits in its queue, by its UID
+	pods     map[string]kube.Pod       // by job
+	warnings map[string]string         // the last about a job or a pod, by its name
+	queued   map[string]kube.Condition // why a job waits in its queue, by its UID
 }
 
 // lastOf are the pods by the names of their jobs, the newest of each.
@@ -54,7 +54,7 @@ func (j judge) status(job *kube.Job) batch.Status {
 	}
 	main := pod.Container(mainContainer)
 	switch {
-	case pod.Ended(), j.lost(&pod): // the cluster is about to say that the job has ended, or never will
+	case pod.Ended(), j.lost(&pod), lingers(&pod, j.now): // the cluster is about to say that the job has ended, or never will
 		return batch.Status{Phase: batch.Ended}
 	case main.State.Running != nil:
 		return batch.Status{Phase: batch.Running, Start: main.State.Running.Started}
@@ -80,8 +80,12 @@ func (j judge) unmade(job *kube.Job) batch.Status {
 			return batch.Status{Reason: "somebody has suspended the job"}
 		}
 		reason := "it waits in the queue " + queue
-		if why := j.queued[job.Metadata.UID]; why != "" {
-			reason += ": " + why
+		why := j.queued[job.Metadata.UID]
+		if beyondQuota(why) {
+			return batch.Status{Reason: "it asks for more than the queue " + queue + " ever gives: " + why.Message, Hopeless: true}
+		}
+		if why.Message != "" {
+			reason += ": " + why.Message
 		}
 		return batch.Status{Reason: reason}
 	}
@@ -90,7 +94,7 @@ func (j judge) unmade(job *kube.Job) batch.Status {
 		return batch.Status{}
 	}
 	// The rules of the namespace, which no waiting changes; its quota does.
-	against := strings.Contains(why, "violates PodSecurity") || strings.Contains(why, "usage per ")
+	against := strings.Contains(why, "violates PodSecurity") || strings.Contains(why, "usage per ") || strings.Contains(why, "request ratio per ") || denied(why)
 	return batch.Status{Reason: "the cluster doesn't admit its pod: " + why, Hopeless: against}
 }
 

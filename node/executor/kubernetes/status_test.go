@@ -67,7 +67,7 @@ func TestUsersHearInPlainWordsWhyAJobWaits(t *testing.T) {
 		})
 	}
 	queued := read[kube.Job](t, `{"metadata":{"name":"j","uid":"u","labels":{"kueue.x-k8s.io/queue-name":"astro"}},"spec":{"suspend":true}}`)
-	its := judge{queued: map[string]string{"u": "insufficient quota for cpu"}}
+	its := judge{queued: map[string]kube.Condition{"u": {Message: "insufficient quota for cpu"}}}
 	assert.Equal(t, "it waits in the queue astro: insufficient quota for cpu", its.status(&queued).Reason)
 }
 

@@ -10,8 +10,12 @@ import (
 	"os"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
+
+	"github.com/go-json-experiment/json"
 
 	"starling/api/despatch"
 	"starling/node/executor/batch"
@@ -27,6 +31,10 @@ type System struct {
 	pods        kube.Collection[kube.Pod]
 	warnings    kube.Collection[kube.Event]
 	user, group *int64 // of containers; nil: the image says it
+	tolerations []kube.Toleration
+	bounds      atomic.Pointer[bounds] // nil until they are read
+	quiet       quiet
+	workloads   atomic.Pointer[workloads] // as Kueue has told them last
 }
 
 // New makes a System. The cluster needn't answer yet.
@@ -46,6 +54,11 @@ func New(o Options) (*System, error) {
 		jobs:     kube.Collection[kube.Job]{Client: api, Path: api.Path(kube.Batch, "jobs"), Select: ours},
 		pods:     kube.Collection[kube.Pod]{Client: api, Path: api.Path(kube.Core, "pods"), Select: ours},
 		warnings: kube.Collection[kube.Event]{Client: api, Path: api.Path(kube.Core, "events"), Select: url.Values{"fieldSelector": {"type=Warning"}}},
+	}
+	if text, has := o.Pod.More["tolerations"]; has {
+		if err := json.Unmarshal(text, &s.tolerations); err != nil {
+			return nil, fmt.Errorf("read the tolerations of pods: %w", err)
+		}
 	}
 	if id := int64(os.Getuid()); id != 0 {
 		// What containers leave must be this executor's to read and to remove. Root can do that
@@ -73,6 +86,11 @@ func (s *System) Submit(ctx context.Context, order *batch.Job) error {
 	if err := settle(order, e); err != nil {
 		return refusal{err}
 	}
+	if s.bounds.Load() == nil {
+		if _, err := s.readBounds(ctx); err != nil {
+			return errors.Join(err, batch.ErrNotTaken)
+		}
+	}
 	job, err := s.manifest(order, e)
 	if err != nil {
 		return refusal{err}
@@ -81,12 +99,18 @@ func (s *System) Submit(ctx context.Context, order *batch.Job) error {
 	switch {
 	case kube.Is(err, http.StatusConflict):
 		return s.taken(ctx, job)
-	case kube.Is(err, http.StatusBadRequest, http.StatusUnprocessableEntity):
+	case kube.Is(err, http.StatusBadRequest, http.StatusUnprocessableEntity), kube.Is(err, http.StatusForbidden) && denied(err.Error()):
 		return refusal{err}
 	case kube.Is(err, http.StatusUnauthorized, http.StatusForbidden, http.StatusNotFound, http.StatusTooManyRequests):
 		return errors.Join(err, batch.ErrNotTaken)
 	}
 	return err
+}
+
+// denied reports whether a message is that of an admission webhook or policy. Other things that are
+// forbidden may pass: a quota is used up, or the operator is about to give a right.
+func denied(message string) bool {
+	return strings.Contains(message, "denied the request") || strings.Contains(message, "denied request")
 }
 
 // settle makes ready what the program finds when it starts.
@@ -191,6 +215,7 @@ func absent(err error) error {
 
 // Remove implements batch.System.
 func (s *System) Remove(ctx context.Context, name string) error {
+	s.quiet.forget(name)
 	return absent(s.api.Delete(ctx, s.path(name), nil))
 }
 

@@ -1,6 +1,9 @@
 package kube
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // Object is what all objects have.
 type Object struct {
@@ -71,12 +74,46 @@ type Event struct {
 type Node struct {
 	Object
 	Spec struct {
-		Closed bool `json:"unschedulable"` // it takes no pods for now
+		Closed bool    `json:"unschedulable"` // it takes no pods for now
+		Taints []Taint `json:"taints"`
 	} `json:"spec"`
 	Status struct {
 		Allocatable Resources  `json:"allocatable"`
 		Conditions  Conditions `json:"conditions"`
 	} `json:"status"`
+}
+
+// Taint keeps pods from a node unless they tolerate it.
+type Taint struct {
+	Key    string `json:"key"`
+	Value  string `json:"value"`
+	Effect string `json:"effect"`
+}
+
+// Toleration lets a pod onto nodes with some taints.
+type Toleration struct {
+	Taint
+	Operator string `json:"operator"`
+}
+
+// Repels reports whether the taint keeps a pod with these tolerations away.
+func (t Taint) Repels(tolerations []Toleration) bool {
+	return t.Effect != "PreferNoSchedule" && !slices.ContainsFunc(tolerations, func(o Toleration) bool {
+		return (o.Effect == "" || o.Effect == t.Effect) && (o.Key == "" || o.Key == t.Key) && (o.Operator == "Exists" || o.Value == t.Value)
+	})
+}
+
+// LimitRange bounds what each pod or container of a namespace may have.
+type LimitRange struct {
+	Object
+	Spec struct {
+		Limits []struct {
+			Type  string    `json:"type"`
+			Min   Resources `json:"min"`
+			Max   Resources `json:"max"`
+			Ratio Resources `json:"maxLimitRequestRatio"`
+		} `json:"limits"`
+	} `json:"spec"`
 }
 
 // Quota limits what the pods of a namespace may have together.

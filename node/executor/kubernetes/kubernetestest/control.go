@@ -1,6 +1,7 @@
 package kubernetestest
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"testing"
@@ -99,7 +100,8 @@ func (c *Cluster) reconcile(job *batch.Job, its []*core.Pod) {
 
 // makePod makes the pod of a job, unless something forbids it.
 func (c *Cluster) makePod(job *batch.Job) {
-	if _, forbidden := c.against(); forbidden != "" {
+	_, forbidden := c.against()
+	if forbidden = cmp.Or(forbidden, c.outOfRange(job.Spec.Template.Spec.Containers[0].Resources)); forbidden != "" {
 		c.Warn(job.Name, "FailedCreate", `Error creating: pods "`+job.Name+`-x" is forbidden: `+forbidden)
 		return
 	}
@@ -109,6 +111,7 @@ func (c *Cluster) makePod(job *batch.Job) {
 	pod.Labels["job-name"] = job.Name
 	pod.OwnerReferences = []meta.OwnerReference{{APIVersion: "batch/v1", Kind: "Job", Name: job.Name, UID: job.UID, Controller: &yes}}
 	pod.Status.Phase = core.PodPending
+	c.inject(pod)
 	if c.store.create(pods, pod) {
 		c.store.change(jobs, job.Name, func(o object) { o.(*batch.Job).Status.Active = 1 })
 	}

@@ -56,7 +56,25 @@ func (c *Cluster) run(name string) {
 	default:
 		end.Reason = "Error"
 	}
+	if len(pod.Spec.Containers) > 1 && late == "" {
+		c.state(name, core.ContainerState{Terminated: &end})
+		late = c.linger(name, started.Time)
+	}
 	c.terminated(name, end, late)
+}
+
+// linger waits, as a sidecar does, until a pod is deleted or has had its time: then it says so.
+func (c *Cluster) linger(name string, started time.Time) (late string) {
+	for ; c.ctx.Err() == nil; c.rest() {
+		pod, is := c.store.get(pods, name).(*core.Pod)
+		if !is || pod.DeletionTimestamp != nil {
+			break
+		}
+		if seconds := pod.Spec.ActiveDeadlineSeconds; seconds != nil && time.Since(started) > time.Duration(*seconds)*time.Second {
+			return "DeadlineExceeded"
+		}
+	}
+	return ""
 }
 
 // state notes how a pod's container is.
@@ -66,6 +84,9 @@ func (c *Cluster) state(name string, state core.ContainerState) {
 			pod.Status.Phase, pod.Status.PodIP = core.PodRunning, Address
 		}
 		pod.Status.ContainerStatuses = []core.ContainerStatus{{Name: pod.Spec.Containers[0].Name, State: state}}
+		if len(pod.Spec.Containers) > 1 {
+			pod.Status.ContainerStatuses = append(pod.Status.ContainerStatuses, core.ContainerStatus{Name: sidecar, State: core.ContainerState{Running: &core.ContainerStateRunning{}}})
+		}
 	})
 }
 

@@ -22,22 +22,24 @@ import (
 
 // Kinds of objects, as paths have them.
 const (
-	jobs      = "jobs"
-	pods      = "pods"
-	events    = "events"
-	nodes     = "nodes"
-	quotas    = "resourcequotas"
-	workloads = "workloads"
+	jobs        = "jobs"
+	pods        = "pods"
+	events      = "events"
+	nodes       = "nodes"
+	quotas      = "resourcequotas"
+	workloads   = "workloads"
+	limitRanges = "limitranges"
 )
 
 // makers make an empty object of each kind.
 var makers = map[string]func() object{
-	jobs:      func() object { return &batch.Job{} },
-	pods:      func() object { return &core.Pod{} },
-	events:    func() object { return &core.Event{} },
-	nodes:     func() object { return &core.Node{} },
-	quotas:    func() object { return &core.ResourceQuota{} },
-	workloads: func() object { return &unstructured.Unstructured{Object: map[string]any{}} },
+	jobs:        func() object { return &batch.Job{} },
+	pods:        func() object { return &core.Pod{} },
+	events:      func() object { return &core.Event{} },
+	nodes:       func() object { return &core.Node{} },
+	quotas:      func() object { return &core.ResourceQuota{} },
+	limitRanges: func() object { return &core.LimitRange{} },
+	workloads:   func() object { return &unstructured.Unstructured{Object: map[string]any{}} },
 }
 
 // ServeHTTP implements http.Handler.
@@ -107,6 +109,10 @@ func (c *Cluster) create(w http.ResponseWriter, r *http.Request, kind string) {
 	}
 	if err != nil {
 		fail(w, http.StatusBadRequest, meta.StatusReasonBadRequest, err.Error())
+		return
+	}
+	if message := c.denial(); message != "" {
+		fail(w, http.StatusForbidden, meta.StatusReasonForbidden, `admission webhook "policy.example.org" denied the request: `+message)
 		return
 	}
 	if !c.store.create(kind, made) {

@@ -17,6 +17,9 @@ type Traps struct {
 	crowded   string
 	forbidden string
 	token     string
+	denied    string
+	mesh      bool
+	requests  int
 }
 
 func (t *Traps) set(do func()) {
@@ -72,6 +75,7 @@ func (t *Traps) cuts() (cut <-chan struct{}) {
 func (t *Traps) refused(r *http.Request) (status int) {
 	t.set(func() {
 		status = t.status
+		t.requests++
 		if t.token != "" && r.Header.Get("Authorization") != "Bearer "+t.token {
 			status = http.StatusUnauthorized
 		}
