@@ -28,6 +28,9 @@ type Registration struct {
 	// runs their containers' commands itself. An executor with a container engine has the
 	// kind of containers instead. In a pattern * stands for any characters.
 	Images []string `json:"images,omitempty"`
+	// ListedImages narrows Images to exactly these, by their full names and digests:
+	// "host/a/b:1@sha256:…". Requests that name a digest can run there if it is listed.
+	ListedImages []string `json:"listedImages,omitempty"`
 	// Capacity is all that it can give at one time.
 	Capacity Capacity `json:"capacity"`
 	// Machines are the sizes of its machines, where the capacity is that of several: one of
@@ -86,6 +89,9 @@ type Registration struct {
 	// Protocol is the newest version of this protocol that the executor speaks; 0 is 1.
 	Protocol int `json:"protocol,omitzero"`
 }
+
+// MaxListedImages bounds Registration.ListedImages.
+const MaxListedImages = 4000
 
 // Protocol is the version of the protocol that this package speaks. Whatever a version
 // adds may be left out, and is ignored by nodes and executors of an earlier one:

@@ -112,6 +112,8 @@ func checkRegistration(r despatch.Registration) error {
 		return invalid("/leaseSeconds", "a lease has 0 (the node's own) to %d seconds", maxLeaseSeconds)
 	case r.MaxWalltimeSeconds < 0 || r.MaxWalltimeSeconds > int64(scheduling.MaxSpan/scheduling.Second):
 		return invalid("/maxWalltimeSeconds", "%d is no time limit; leave it out if there is none", r.MaxWalltimeSeconds)
+	case len(r.ListedImages) > despatch.MaxListedImages:
+		return invalid("/listedImages", "%d images; at most %d", len(r.ListedImages), despatch.MaxListedImages)
 	case len(r.Trouble) > maxTrouble:
 		return invalid("/trouble", "%d bytes; at most %d", len(r.Trouble), maxTrouble)
 	case len(r.Expected) > maxExpected:

@@ -388,10 +388,13 @@ func (q *Inquiry) unrunnable(e *booking.Executor, need string) *ivoa.Message {
 	}
 	locations, isImage := request.IsImage(need)
 	switch {
-	case isImage && len(e.Registration.Images) > 0:
+	case isImage && len(locations) > 0 && len(e.Registration.ListedImages) > 0:
+		return no("runs only the images that its platform lists, and not {image}; the nearest are {images}",
+			"image", strings.Join(locations, ", "), "images", strings.Join(nearestImages(e.Registration.ListedImages, locations[0]), ", "))
+	case isImage && len(e.Registration.Images) > 0 && !request.HasDigest(locations):
 		return no("doesn't run the image {image}; it runs {images}",
 			"image", strings.Join(locations, ", "), "images", strings.Join(e.Registration.Images, ", "))
-	case need == ivoa.KindDockerContainer && len(e.Registration.Images) > 0:
+	case (isImage || need == ivoa.KindDockerContainer) && len(e.Registration.Images) > 0:
 		return no("has no container engine, as this {program} needs one: its images have a digest, a platform, ports, labels, or no command")
 	case isImage || need == ivoa.KindDockerContainer:
 		return no("runs no containers, and its machines stand for no images: this {program} needs one or the other")

@@ -201,3 +201,20 @@ func orLeast(asked *ivoa.Range, least int64) *ivoa.Range {
 	}
 	return &ivoa.Range{Min: &least, Max: asked.Max}
 }
+
+// nearestImages are a few of the listed images, without their digests: those whose names begin
+// most like one that was asked for.
+func nearestImages(listed []string, asked string) (names []string) {
+	for _, entry := range listed {
+		name, _, _ := strings.Cut(entry, "@")
+		names = append(names, name)
+	}
+	common := func(name string) (n int) {
+		for n < min(len(name), len(asked)) && name[n] == asked[n] {
+			n++
+		}
+		return n
+	}
+	slices.SortStableFunc(names, func(a, b string) int { return common(b) - common(a) })
+	return names[:min(len(names), 3)]
+}

@@ -21,14 +21,16 @@ func imageNeed(d *ivoa.DockerContainer) string {
 	if d.Image == nil || onlyEngine(d) != "" {
 		return ivoa.KindDockerContainer
 	}
-	return ivoa.KindDockerContainer + LocatedAt + strings.Join(d.Image.Locations, " ")
+	var locations []string
+	for _, location := range d.Image.Locations {
+		locations = append(locations, imagename.WithDigest(location, d.Image.Digest))
+	}
+	return ivoa.KindDockerContainer + LocatedAt + strings.Join(locations, " ")
 }
 
 // onlyEngine is what of a container only a container engine understands; "": nothing.
 func onlyEngine(d *ivoa.DockerContainer) string {
 	switch {
-	case d.Image.Digest != "" || slices.ContainsFunc(d.Image.Locations, func(l string) bool { return strings.Contains(l, "@") }):
-		return "image.digest"
 	case d.Image.Platform != nil:
 		return "image.platform"
 	case d.Entrypoint == "" && len(d.Command) == 0:
@@ -47,9 +49,18 @@ func IsImage(need string) (locations []string, is bool) {
 	return strings.Fields(images), located && kind == ivoa.KindDockerContainer
 }
 
+// HasDigest reports whether one of an image's locations names a digest.
+func HasDigest(locations []string) bool {
+	return slices.ContainsFunc(locations, func(l string) bool { return strings.Contains(l, "@") })
+}
+
 // StandsFor reports whether an executor's machine stands for one of an image's locations.
+// No pattern stands for an image with a digest.
 func StandsFor(r despatch.Registration, locations []string) bool {
-	return slices.ContainsFunc(r.Images, func(pattern string) bool {
+	if len(r.ListedImages) > 0 {
+		return slices.ContainsFunc(locations, func(l string) bool { _, listed := imagename.Listed(r.ListedImages, l); return listed })
+	}
+	return !HasDigest(locations) && slices.ContainsFunc(r.Images, func(pattern string) bool {
 		return slices.ContainsFunc(locations, func(l string) bool { return imagename.Matches(pattern, l) })
 	})
 }

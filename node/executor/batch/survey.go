@@ -53,6 +53,7 @@ func least(c, limit despatch.Capacity) despatch.Capacity {
 }
 
 func (r Room) register(in *despatch.Registration) {
+	in.ListedImages = r.ListedImages
 	in.Trouble, in.Windows, in.MaxWalltimeSeconds = "", r.Windows, int64(r.MaxWalltime/time.Second)
 	if in.Fabric != nil {
 		in.Fabric = &despatch.Fabric{Machines: r.groups}
@@ -96,7 +97,7 @@ func (b *Backend) Survey(ctx context.Context, amend func(change func(*despatch.R
 func (r Room) like(other Room) bool {
 	const moved = time.Minute
 	return r.Capacity == other.Capacity && slices.Equal(r.Machines, other.Machines) && maps.EqualFunc(r.Attributes, other.Attributes, slices.Equal) && slices.Equal(r.Images, other.Images) &&
-		r.MaxWalltime == other.MaxWalltime && slices.Equal(r.Windows, other.Windows) && slices.Equal(r.groups, other.groups) &&
+		r.MaxWalltime == other.MaxWalltime && slices.Equal(r.Windows, other.Windows) && slices.Equal(r.groups, other.groups) && slices.Equal(r.ListedImages, other.ListedImages) &&
 		slices.EqualFunc(r.Expected, other.Expected, func(a, b despatch.Level) bool {
 			now := time.Now()
 			past := a.From.Before(now) && b.From.Before(now)

@@ -116,6 +116,9 @@ type Status struct {
 	Reason string
 	// Hopeless says that no waiting will help.
 	Hopeless bool
+	// Vague says that the system calls a job Waiting also for a moment after its program has
+	// ended. So it is taken for one that was queued again only after Timing.Stuck.
+	Vague bool
 	// Start is when it began, or is expected to. Zero: not known.
 	Start time.Time
 }
@@ -151,4 +154,6 @@ type Room struct {
 	// Images are patterns of those that it runs, where it doesn't run all: see
 	// despatch.Registration.
 	Images []string
+	// ListedImages narrows them to exactly these.
+	ListedImages []string
 }

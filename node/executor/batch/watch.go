@@ -29,6 +29,7 @@ type watch struct {
 	lacking *news           // the last of them
 	told    Status          // why it waits, as its user has heard it
 	running bool
+	paused  time.Time            // since when it is listed as waiting, though it has begun
 	ways    []despatch.Connector // into the program, as this life has reported them
 	// unanswered says that the system has stopped to answer, as the user has heard.
 	unanswered bool
@@ -209,7 +210,10 @@ func (w *watch) read(now *news) (over bool) {
 	case status.Phase == Ended:
 		return true
 	case status.Phase == Running:
+		w.paused = time.Time{}
 		w.begun(status.Start)
+	case !w.note.Began.IsZero() && status.Vague && now.asked.Sub(cmp.Or(w.paused, now.asked)) < w.Timing.Stuck:
+		w.paused = cmp.Or(w.paused, now.asked)
 	case !w.note.Began.IsZero(): // else its program would run twice
 		w.stop(work.Failure(executor.CodeLost, true, errors.New("the batch system has ended the program, and would begin it anew")), 0)
 	case status.Hopeless:

@@ -92,6 +92,12 @@ func (f files) over() bool {
 	return whole
 }
 
+// finished reports whether the program has ended by itself, and not because its pod was stopped.
+func (f files) finished() bool {
+	told, whole := f.ended()
+	return whole && !told.stopped
+}
+
 // written is when a file was last written to; zero where it is empty, or isn't there.
 func written(file string) time.Time {
 	info, err := os.Lstat(file)
@@ -106,6 +112,8 @@ type result struct {
 	code   int
 	cpu    *time.Duration // nil: not known
 	killed bool           // a process was, for want of memory
+	// stopped says that the session was asked to end.
+	stopped bool
 }
 
 // maxEnded bounds what a session says of its end, which its program may have written.
@@ -138,6 +146,8 @@ func resultOf(text string) (r result, whole bool) {
 		switch {
 		case word == "exit" && err == nil && number >= 0 && number <= 255 && strings.HasSuffix(line, "\n"):
 			r.code, whole = number, true
+		case word == "stopped":
+			r.stopped = true
 		case word == "killed" && err == nil:
 			r.killed = r.killed || number > 0
 		default:

@@ -31,7 +31,7 @@ type Place struct {
 }
 
 // service is where a platform's requests go.
-type service struct{ sessions, context, repository string }
+type service struct{ sessions, context, repository, images string }
 
 // find looks the platform up.
 func (c *client) find(ctx context.Context, at Place) (*service, error) {
@@ -111,7 +111,7 @@ func serviceOf(text string) (*service, error) {
 			for _, i := range c.Interfaces {
 				if at := strings.TrimRight(strings.TrimSpace(i.URL), "/"); c.Standard == standard && at != "" && i.takesTokens() {
 					base := strings.TrimSuffix(at, "/session")
-					return &service{sessions: base + "/session", context: base + "/context", repository: base + "/repository"}, nil
+					return &service{sessions: base + "/session", context: base + "/context", repository: base + "/repository", images: base + "/image"}, nil
 				}
 			}
 		}

@@ -53,7 +53,8 @@ func (s *System) List(ctx context.Context) (map[string]batch.Status, error) {
 	reasons := s.whyWaiting(ctx, records)
 	all := map[string]batch.Status{}
 	for _, r := range records {
-		now := batch.Status{Phase: r.phase()}
+		// The platform says Pending of a job whose pod isn't ready, also between its end and its final phase.
+		now := batch.Status{Phase: r.phase(), Vague: true}
 		if now.Phase == batch.Waiting {
 			now.Reason, now.Hopeless = reasons[r.ID].text, reasons[r.ID].hopeless
 		}
@@ -70,6 +71,8 @@ func (s *System) List(ctx context.Context) (map[string]batch.Status, error) {
 		status, listed := all[name]
 		if _, in := s.logins[job.user]; !listed && s.AsUsers && !in {
 			all[name] = job.status()
+		} else if listed && status.Phase == batch.Waiting && job.finished() {
+			all[name] = job.files.status()
 		} else if listed && status.Phase != batch.Waiting && !job.notebook {
 			status.Start = job.began()
 			all[name] = status

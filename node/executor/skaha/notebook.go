@@ -41,7 +41,7 @@ func (s *System) open(job *batch.Job, about *about) (url.Values, error) {
 	if n.Image != nil {
 		p.images = n.Image.Locations
 	}
-	image, err := p.imageAt(about.hosts)
+	image, err := p.imageAt(about)
 	if err != nil {
 		return nil, err
 	}

@@ -3,6 +3,7 @@ package skaha
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/go-json-experiment/json"
@@ -17,6 +18,7 @@ import (
 // program is what a session runs.
 type program struct {
 	images      []string // alternatives
+	digest      string   // that the image must have; "": any
 	command     []string
 	environment map[string]work.Text
 	work.Setting
@@ -50,7 +52,7 @@ func containerOf(value jsontext.Value) (*program, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &program{images: e.Image.Locations, command: work.Strings(e.Command), environment: e.Environment, Setting: e.Setting}
+	p := &program{images: e.Image.Locations, digest: e.Image.Digest, command: work.Strings(e.Command), environment: e.Environment, Setting: e.Setting}
 	if e.Entrypoint != "" {
 		p.command = append([]string{string(e.Entrypoint)}, p.command...)
 	}
@@ -65,22 +67,26 @@ func (p *program) lacks() error {
 	return nil
 }
 
-// imageAt is the first of the program's images whose host the platform allows. None means that
-// it doesn't say which.
-func (p *program) imageAt(hosts []string) (string, error) {
+// imageAt is the first of the program's images that the platform runs, by the name that it has there.
+func (p *program) imageAt(platform *about) (string, error) {
+	trusted := false
 	for _, location := range p.images {
 		name, err := imagename.Parse(location)
 		if err != nil {
 			return "", err
 		}
-		for _, host := range hosts {
-			if text := name.String(); strings.HasPrefix(text, host+"/") {
-				return text, nil
-			}
+		if len(platform.hosts) > 0 && !slices.ContainsFunc(platform.hosts, func(host string) bool { return strings.HasPrefix(name.String(), host+"/") }) {
+			continue
 		}
-		if len(hosts) == 0 {
+		if trusted = true; platform.images == nil {
 			return name.String(), nil
 		}
+		if tagged, listed := imagename.Listed(platform.images, imagename.WithDigest(location, p.digest)); listed {
+			return tagged, nil
+		}
 	}
-	return "", fmt.Errorf("images come from %s here, and not %s", strings.Join(hosts, ", "), strings.Join(p.images, ", "))
+	if trusted {
+		return "", fmt.Errorf("the platform runs only the images that it lists, and not %s", imagename.WithDigest(strings.Join(p.images, ", "), p.digest))
+	}
+	return "", fmt.Errorf("images come from %s here, and not %s", strings.Join(platform.hosts, ", "), strings.Join(p.images, ", "))
 }

@@ -130,8 +130,12 @@ func (s *System) Room(ctx context.Context) (batch.Room, error) {
 			images = append(images, host+"/*")
 		}
 	}
+	listed := about.images
+	if len(listed) > despatch.MaxListedImages { // then others are refused only when they are submitted
+		listed = nil
+	}
 	return batch.Room{
-		Capacity: all, Machines: []despatch.Capacity{session}, Images: images,
+		Capacity: all, Machines: []despatch.Capacity{session}, Images: images, ListedImages: listed,
 		Expected: []despatch.Level{{From: at, Free: free}, {From: at.Add(turnover).Truncate(turnover / 4), Free: all}},
 	}, nil
 }

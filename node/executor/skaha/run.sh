@@ -30,8 +30,8 @@ pass() {
 	sleep 1
 	kill -TERM "$child" 2>/dev/null
 }
-code=126 child='' asked=''
-trap 'asked=1; [ -z "$child" ] || pass' TERM
+code=126 child='' asked='' stopped=''
+trap 'asked=1 stopped=1; [ -z "$child" ] || pass' TERM
 
 # The platform tells nobody whether a lost request was heard, and may have been asked twice.
 if ! mkdir "$job/taken/by"; then
@@ -79,6 +79,7 @@ fi >/dev/null 2>&1
 			[ "$what" != oom_kill ] || echo "killed $count"
 		done <"$events"
 	done
+	[ -z "$stopped" ] || echo stopped
 	echo "exit $code"
 } >"$job/ended"
 exit "$code"

@@ -70,7 +70,7 @@ func (s *System) request(job *batch.Job, about *about) (url.Values, *script, err
 	if err != nil {
 		return nil, nil, err
 	}
-	image, err := p.imageAt(about.hosts)
+	image, err := p.imageAt(about)
 	if err != nil {
 		return nil, nil, err
 	}

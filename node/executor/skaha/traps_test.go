@@ -92,6 +92,9 @@ func TestRefusalsAreToldFromWaiting(t *testing.T) {
 		{func(d *despatch.Despatch) {
 			d.Sequence[0].Run.Executable = []byte(strings.ReplaceAll(string(containing("x")), skahatest.Host, "other.example.org"))
 		}, "images come from images.example.org here, and not other.example.org/skaha/base:1"},
+		{func(d *despatch.Despatch) {
+			d.Sequence[0].Run.Executable = []byte(strings.ReplaceAll(string(containing("x")), "base:1", "base:2"))
+		}, "the platform runs only the images that it lists, and not images.example.org/skaha/base:2"},
 	} {
 		d := executortest.Despatch("d", containing("true"))
 		c.change(d)
@@ -99,6 +102,24 @@ func TestRefusalsAreToldFromWaiting(t *testing.T) {
 		assert.ErrorIs(t, err, batch.ErrRefused)
 		assert.EqualError(t, err, c.want)
 	}
+}
+
+func TestAnImageIsFoundByItsDigest(t *testing.T) {
+	t.Parallel()
+	_, s := platform(t, skahatest.Options{})
+	for digest, runs := range map[string]bool{skahatest.Digest: true, strings.ReplaceAll(skahatest.Digest, "1", "2"): false} {
+		d := executortest.Despatch("a", []byte(strings.ReplaceAll(string(containing("true")), "base:1", "base@"+digest)))
+		err := s.Submit(t.Context(), jobOf(t, s, d))
+		assert.Equal(t, runs, err == nil, "%v", err)
+	}
+}
+
+func TestASessionThatIsPendingAfterItsProgramHasEnded(t *testing.T) {
+	t.Parallel()
+	_, s := platform(t, skahatest.Options{Switches: skahatest.Switches{Ending: time.Hour}})
+	job := saying(t, s, "a")
+	require.NoError(t, s.Submit(t.Context(), job))
+	assert.Equal(t, new(int), ended(t, s, job).ExitCode)
 }
 
 func TestPlatformsOfBothVersionsAreUnderstood(t *testing.T) {
@@ -120,6 +141,7 @@ func TestPlatformsOfBothVersionsAreUnderstood(t *testing.T) {
 			room, err := s.Room(t.Context())
 			require.NoError(t, err)
 			assert.Equal(t, []string{skahatest.Host + "/*"}, room.Images)
+			assert.Contains(t, room.ListedImages, image+"@"+skahatest.Digest)
 			assert.Equal(t, int64(64), room.Capacity.Cores)
 			require.Len(t, room.Machines, 1)
 			assert.Equal(t, int64(16), room.Machines[0].Cores, "no session may have more")
@@ -154,7 +176,7 @@ func TestASessionThatNeverBeginsCanBeCancelled(t *testing.T) {
 	s.reasons = map[string]reason{} // as if it had waited
 	all, err := s.List(t.Context())
 	require.NoError(t, err)
-	assert.Equal(t, batch.Status{Phase: batch.Waiting}, all[job.Name], "nobody knows why")
+	assert.Equal(t, batch.Status{Phase: batch.Waiting, Vague: true}, all[job.Name], "nobody knows why")
 	require.NoError(t, s.Cancel(t.Context(), job.Name, time.Minute))
 	assert.Empty(t, p.Names())
 	all, err = s.List(t.Context())
@@ -190,6 +212,7 @@ func TestUsersAreToldWhyASessionWaits(t *testing.T) {
 		ahead.Store(int64(pause))
 		all, err := s.List(t.Context())
 		require.NoError(t, err)
+		want.Vague = true
 		assert.Equal(t, want, all[job.Name], events)
 	}
 }

@@ -100,6 +100,20 @@ const Host = "images.example.org"
 
 func (p *Platform) repository(w http.ResponseWriter, _ *http.Request) { answer(w, []string{Host}) }
 
+// Digest is that of all images.
+const Digest = "sha256:1111111111111111111111111111111111111111111111111111111111111111"
+
+// listed are the images that it runs. For any other it wants a login to the registry.
+var listed = []string{Host + "/skaha/base:1", Host + "/skaha/notebook:1", Host + "/skaha/astroml:latest"}
+
+func (p *Platform) images(w http.ResponseWriter, _ *http.Request) {
+	var all []map[string]any
+	for _, id := range listed {
+		all = append(all, map[string]any{"id": id, "types": []string{"headless", "notebook"}, "digest": Digest})
+	}
+	answer(w, all)
+}
+
 // load tells how many cores and how much memory sessions have asked for.
 func (p *Platform) load(w http.ResponseWriter) {
 	p.mu.Lock()

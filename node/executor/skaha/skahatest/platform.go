@@ -35,6 +35,8 @@ type Switches struct {
 	// Queue is how long sessions wait, and Page how long an interactive one's page needs to
 	// answer when it runs.
 	Queue, Page time.Duration
+	// Ending is how long a session is Pending again when its program has ended: 300 ms.
+	Ending time.Duration
 	// Grace is how long a program may go on when its session is deleted: 30 s.
 	Grace time.Duration
 	// Keep is how long an ended session is known: an hour.
@@ -79,6 +81,9 @@ func New(t testing.TB, o Options) *Platform {
 	}
 	if o.Grace == 0 {
 		o.Grace = 30 * time.Second
+	}
+	if o.Ending == 0 {
+		o.Ending = 300 * time.Millisecond
 	}
 	if o.Keep == 0 {
 		o.Keep = time.Hour
@@ -155,7 +160,7 @@ func (p *Platform) routes() http.Handler {
 	mux.HandleFunc("GET /session/{type}/{id}/", p.page)
 	v := "/skaha/" + p.version()
 	for route, handle := range map[string]http.HandlerFunc{
-		"GET " + v + "/context": p.context, "GET " + v + "/repository": p.repository,
+		"GET " + v + "/context": p.context, "GET " + v + "/repository": p.repository, "GET " + v + "/image": p.images,
 		"GET " + v + "/session": p.list, "POST " + v + "/session": p.start,
 		"GET " + v + "/session/{id}": p.show, "POST " + v + "/session/{id}": p.renew, "DELETE " + v + "/session/{id}": p.remove,
 	} {

@@ -84,6 +84,8 @@ func (s *session) status() string {
 		return "Pending"
 	case !s.over():
 		return "Running"
+	case time.Since(s.ended) < s.platform.Ending: // the pod is no longer ready, and the Job still counts it as active
+		return "Pending"
 	case s.failed:
 		return "Failed"
 	case s.platform.Old:

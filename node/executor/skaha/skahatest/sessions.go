@@ -62,7 +62,9 @@ func (p *Platform) start(w http.ResponseWriter, r *http.Request) {
 	case !slices.Contains(types, s.kind):
 		err = refuse("Invalid session type: %s", s.kind)
 	case !strings.HasPrefix(s.image, Host+"/"):
-		err = refuse("session image '%s' must come from one of [%s]", s.image, Host)
+		err = refuse("image not in a trusted repository")
+	case !slices.Contains(listed, s.image):
+		err = refuse("No authentication provided for unknown or private image.  Use x-skaha-registry-auth request header with base64Encode(username:secret).")
 	}
 	var env []pair
 	for _, variable := range form["env"] {
