@@ -65,6 +65,8 @@ type FoundCopy struct {
 	Location string `json:"location,omitempty"`
 	// Tape says that it must be read from tape first, which takes hours.
 	Tape bool `json:"tape,omitempty"`
+	// Area is the storage area for which its catalogue hands out tokens, as SRCNet's does.
+	Area string `json:"area,omitempty"`
 }
 
 // InVOSpace reports whether a location is that of a node in a VOSpace.

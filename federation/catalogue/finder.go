@@ -48,10 +48,13 @@ const (
 	// linger is how long the failure of a slow look-up is kept for the clients that poll for it.
 	linger = 10 * time.Second
 	// maxRunning is how many look-ups may run at once, and maxRunningPerUser how many for one user.
-	maxRunning, maxRunningPerUser = 512, 64
+	maxRunning, maxRunningPerUser = 512, 32
 	// maxAnswers is how many answers are kept, and maxBytes how much memory they may take: 100,000
 	// files with three replicas each have about 70 MB.
 	maxAnswers, maxBytes = 100_000, 512 << 20
+	// MaxBytesAtOnce is how much the answers for one request may take. With more, they would push each
+	// other out while the request waits for the last.
+	MaxBytesAtOnce = maxBytes / 2
 	// A list that breaks off is requested maxTries times, after pauses that begin with firstPause.
 	maxTries, firstPause = 5, 500 * time.Millisecond
 )
@@ -82,6 +85,8 @@ type Finding struct {
 	Err error
 	// Pending says that the look-up goes on and is worth waiting for: ask again.
 	Pending bool
+	// Bytes is how much memory Found takes.
+	Bytes int
 }
 
 // Final reports whether there is no use in looking for the data anywhere else, or later.
@@ -115,6 +120,7 @@ func (f *Finder) Find(ctx context.Context, who string, d ivoa.DataResource, as T
 		this, late := Finding{Catalogue: asked[i], Err: said.Err}, errors.Is(said.Err, answers.ErrLate)
 		if !said.At.IsZero() {
 			this.Found = &ivoa.Found{Catalogue: asked[i], Asked: ivoa.At(said.At), Files: said.Value}
+			this.Bytes = memoryOf(said.Value)
 			this.Pending = late && said.Running < maxRefresh // a dataset may have grown since
 			return this
 		}
@@ -173,7 +179,7 @@ func memoryOf(files []ivoa.FoundFile) (bytes int) {
 			bytes += len(sum.Value)
 		}
 		for _, c := range f.Copies {
-			bytes += len(c.Element) + len(c.Location)
+			bytes += len(c.Element) + len(c.Location) + len(c.Area)
 		}
 	}
 	return bytes

@@ -27,7 +27,7 @@ func (svc *Service) acquire(ctx context.Context, caller identity.Caller, s *stor
 		return svc.Credentials.Missing(caller, n) != nil // the first run does without that catalogue
 	})
 	if slices.Contains(first.DataKinds, despatch.KindDataToken) {
-		toRead, err := svc.Credentials.Needs(offers.Locations(first.Request, first.Staging))
+		toRead, err := offers.NeedsToRead(svc.Node, first.Request, first.Staging)
 		if err != nil {
 			return nil, problem.New(problem.CodeConflict, "%v", err)
 		}

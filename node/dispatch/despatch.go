@@ -205,7 +205,7 @@ func (svc *Service) handOver(ctx context.Context, h booking.Handover) (*despatch
 		svc.giveUp(s.Attempt.Ref, "was not begun: "+err.Error())
 		return nil, err
 	}
-	if err := svc.authorise(ctx, s, sequence); err != nil {
+	if err := svc.authorise(ctx, s, asked, sequence); err != nil {
 		return nil, err
 	}
 	if err := svc.mount(ctx, s, sequence); err != nil {

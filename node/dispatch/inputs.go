@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/federation/catalogue"
@@ -105,16 +107,37 @@ func (svc *Service) routeInputs(s *store.Session, asked *ivoa.ExecutionRequest, 
 	return routed, nil
 }
 
-// Authorise gives a file the tokens that its servers want.
-func Authorise(stage *despatch.Stage, tokens credentials.Tokens) {
-	stage.Authorization = authorization(tokens, stage.Location)
-	for i, r := range stage.Replicas {
-		stage.Replicas[i].Authorization = authorization(tokens, r.Location)
+// parallelTokens is how many files get their tokens from a catalogue at a time.
+const parallelTokens = 16
+
+// Authorise gives files the tokens that their servers want. The error is a *credentials.Error.
+func Authorise(ctx context.Context, stages []*despatch.Stage, tokens credentials.Tokens, storage *credentials.Storage) error {
+	all, ctx := errgroup.WithContext(ctx)
+	all.SetLimit(parallelTokens)
+	for _, stage := range stages {
+		all.Go(func() error { return authoriseFile(ctx, stage, tokens, storage) })
 	}
+	return all.Wait()
 }
 
-func authorization(tokens credentials.Tokens, location string) *despatch.Authorization {
-	t, found := tokens.For(location)
+// authoriseFile fails only if none of a file's copies can have its token.
+func authoriseFile(ctx context.Context, stage *despatch.Stage, tokens credentials.Tokens, storage *credentials.Storage) error {
+	if stage.Kind == ivoa.KindSimpleData { // no catalogue knows it, even if it lies beside a dataset
+		stage.Authorization = authorization(tokens.For(stage.Location))
+		return nil
+	}
+	t, found, err := storage.For(ctx, tokens, stage.Location)
+	stage.Authorization = authorization(t, found)
+	for i, r := range stage.Replicas {
+		t, found, failed := storage.For(ctx, tokens, r.Location)
+		if stage.Replicas[i].Authorization = authorization(t, found); failed == nil {
+			err = nil
+		}
+	}
+	return err
+}
+
+func authorization(t credentials.Token, found bool) *despatch.Authorization {
 	if !found {
 		return nil
 	}

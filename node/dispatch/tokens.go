@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"starling/api/despatch"
+	"starling/api/ivoa"
 	"starling/federation/backoff"
 	"starling/federation/identity"
 	"starling/node/credentials"
@@ -18,15 +19,19 @@ import (
 
 // authorise puts the tokens that a session's data want into its sequence. It
 // returns errWithheld where there are none, and the attempt has ended then.
-func (svc *Service) authorise(ctx context.Context, s *store.Session, sequence []despatch.Action) error {
+func (svc *Service) authorise(ctx context.Context, s *store.Session, asked *ivoa.ExecutionRequest, sequence []despatch.Action) error {
 	if !store.WantsToken(s) {
 		return nil
 	}
 	tokens, err := svc.freshTokens(ctx, s)
+	renewed := err == nil
+	if renewed {
+		err = Authorise(ctx, stagesIn(sequence), tokens, svc.Credentials.Storage(svc.Catalogues, asked.Data))
+	}
 	var failure *credentials.Error
 	if errors.As(err, &failure) {
 		why := "was not begun: " + failure.Error()
-		if !failure.Passing() {
+		if !failure.Passing() && !renewed {
 			why += ". Log in and submit it again"
 		}
 		svc.withhold(s.Attempt.Ref, why, failure.Passing())
@@ -38,15 +43,21 @@ func (svc *Service) authorise(ctx context.Context, s *store.Session, sequence []
 	}
 	for _, action := range sequence {
 		for _, service := range store.RunTokens(s) {
-			if token := authorization(tokens, service); token != nil && action.Run != nil {
+			if token := authorization(tokens.For(service)); token != nil && action.Run != nil {
 				action.Run.Authorization = token
 			}
 		}
-		if action.Stage != nil {
-			Authorise(action.Stage, tokens)
-		}
 	}
 	return nil
+}
+
+func stagesIn(sequence []despatch.Action) (stages []*despatch.Stage) {
+	for _, action := range sequence {
+		if action.Stage != nil {
+			stages = append(stages, action.Stage)
+		}
+	}
+	return stages
 }
 
 // checkRunTokens refuses an executor that wants users' tokens for a service where the site lets none

@@ -51,8 +51,12 @@ func (svc *Service) locate(ctx context.Context, caller identity.Caller, req *ivo
 		})
 	}
 	all.Wait()
+	room := catalogue.MaxBytesAtOnce
 	for i, f := range findings {
 		called := cmp.Or(req.Data[i].Base().Name(), strconv.Itoa(i+1))
+		if room -= f.Bytes; room < 0 && f.Bytes > 0 {
+			req.Data[i].Place().Found, unlisted[i] = nil, errors.New("the data of this request have too many files together: read them in several sessions")
+		}
 		if unlisted[i] != nil {
 			missing = append(missing, ivoa.NewMessage(svc.Now().Time(), ivoa.LevelError, ivoa.MessageResourceLimit, "data {data}: {reason}", "data", called, "reason", unlisted[i].Error()))
 		}

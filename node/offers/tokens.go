@@ -35,7 +35,7 @@ func (q *Inquiry) needTokens(caller identity.Caller) {
 			q.Objections = append(q.Objections, say(ivoa.LevelError, "{site} has to ask {source} for the data, which needs a token; {reason}", "source", n.URL, "reason", err.Error()))
 		}
 	}
-	needs, err := q.svc.Credentials.Needs(Locations(q.Request, q.Staging))
+	needs, err := NeedsToRead(q.svc.Node, q.Request, q.Staging)
 	if err != nil {
 		q.Objections = append(q.Objections, say(ivoa.LevelError, "{site}: {reason}", "reason", err.Error()))
 		return
@@ -62,6 +62,14 @@ func (q *Inquiry) needTokens(caller identity.Caller) {
 		}
 		q.Lent = true
 	}
+}
+
+// NeedsToRead lists the tokens that it takes to read the data of a request, and to use some services. Where a
+// catalogue hands out the tokens for its storage, the one for that catalogue is among them.
+func NeedsToRead(node *site.Node, req *ivoa.ExecutionRequest, staging []store.Staging, services ...string) ([]credentials.Need, error) {
+	needs, err := node.Credentials.Needs(append(Locations(req, staging), services...))
+	catalogues := node.Credentials.ServiceNeeds(node.Credentials.Storage(node.Catalogues, req.Data).Services())
+	return credentials.Merged(append(needs, catalogues...)), err
 }
 
 // NeedsToSend lists the tokens that it takes to send the results of a request.

@@ -80,7 +80,7 @@ func (svc *Service) needs(caller identity.Caller, s *store.Session) (needs []cre
 		if err != nil {
 			return nil, err
 		}
-		if needs, err = svc.Credentials.Needs(append(offers.Locations(asked, s.Staging), store.RunTokens(s)...)); err != nil {
+		if needs, err = offers.NeedsToRead(svc.Node, asked, s.Staging, store.RunTokens(s)...); err != nil {
 			return nil, problem.New(problem.CodeConflict, "%v; ask again", err)
 		}
 		needs = svc.Credentials.WithReplicas(needs, request.ReplicaLocations(asked))

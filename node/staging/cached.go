@@ -34,7 +34,10 @@ func (svc *Service) cached(ctx context.Context, s *store.Session, action string)
 		User: string(s.Owners.User.ID), Attempt: s.Attempt.Ref.String(),
 		Bearer: func(ctx context.Context) (transfer.Bearer, error) {
 			tokens, err := svc.tokensOf(ctx, s, p)
-			t, _ := tokens.For(wanted.Location)
+			if err != nil {
+				return transfer.Bearer{}, err
+			}
+			t, _, err := p.storage.For(ctx, tokens, wanted.Location)
 			return transfer.Bearer{Token: t.Secret, Expires: t.Expires}, err
 		},
 	})

@@ -40,13 +40,20 @@ func (svc *Service) Listing(ctx context.Context, caller identity.Caller, ref ide
 		return page, notCached(err)
 	}
 	route := svc.dispatch.RouteOf(s)
-	for _, in := range inputs {
+	stages := make([]*despatch.Stage, len(inputs))
+	page.Files = make([]despatch.Stage, len(inputs))
+	for i, in := range inputs {
 		stage, err := route.Stage(in)
 		if err != nil {
 			return page, problem.New(problem.CodeGone, "%v", err)
 		}
-		dispatch.Authorise(&stage, tokens)
-		page.Files = append(page.Files, stage)
+		page.Files[i], stages[i] = stage, &page.Files[i]
+	}
+	if err := dispatch.Authorise(ctx, stages, tokens, p.storage); err != nil {
+		if failure := new(credentials.Error); errors.As(err, &failure) && !failure.Passing() {
+			return page, problem.New(problem.CodeGone, "%v", err)
+		}
+		return page, notCached(err)
 	}
 	if action, _ := request.SplitInput(first); next > 0 {
 		page.Next = request.ListingPath(s.Attempt.Ref, action, next)
@@ -95,9 +102,10 @@ func newPlans() plans {
 
 // plan is what an attempt fetches, and with which tokens.
 type plan struct {
-	inputs *request.Inputs
-	mu     sync.Mutex
-	tokens *credentials.Tokens // nil: not asked for yet
+	inputs  *request.Inputs
+	storage *credentials.Storage
+	mu      sync.Mutex
+	tokens  *credentials.Tokens // nil: not asked for yet
 }
 
 func (svc *Service) planOf(s *store.Session) (*plan, error) {
@@ -110,7 +118,7 @@ func (svc *Service) planOf(s *store.Session) (*plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &plan{inputs: request.InputsOf(s, asked, request.DirectoriesOf(svc.node))}
+	p := &plan{inputs: request.InputsOf(s, asked, request.DirectoriesOf(svc.node)), storage: svc.node.Credentials.Storage(svc.node.Catalogues, asked.Data)}
 	svc.latest.Add(s.Attempt.Ref, p)
 	return p, nil
 }

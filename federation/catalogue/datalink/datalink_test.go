@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -134,10 +135,6 @@ func cells(texts ...string) string {
 }
 
 func TestErrorsOfArchivesAreTold(t *testing.T) {
-	var many strings.Builder
-	for i := range catalogue.MostFiles + 1 {
-		many.WriteString(cells("x", fmt.Sprint("http://a/", i), "", "", "#this"))
-	}
 	for says, c := range map[string]struct {
 		archive http.Handler
 		final   bool
@@ -152,7 +149,6 @@ func TestErrorsOfArchivesAreTold(t *testing.T) {
 		"gives no URL":                 {answers(200, cells("x", "file:///etc/passwd", "", "", "#this", "", ""), ""), false},
 		"begins with <html>":           {http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "<html>Log in</html>") }), false},
 		"lead to others again":         {answers(200, cells("x", "HOST/links", "", "", "#this", "application/x-votable+xml;content=datalink", ""), ""), false},
-		"more than 1000 files":         {answers(200, many.String(), ""), false},
 		"has more than 2097152 bytes": {http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			_, err := fmt.Fprint(w, "<VOTABLE><RESOURCE><INFO>")
 			for err == nil {
@@ -165,16 +161,21 @@ func TestErrorsOfArchivesAreTold(t *testing.T) {
 			found.maxBytes = 2 << 20
 		}
 		_, err := found.Find(t.Context(), &ivoa.IvoaDataResource{Ivoa: &ivoa.Ivoa{Ivoid: "x"}}, nobody)
-		if strings.Contains(says, "1000") {
-			require.ErrorIs(t, err, catalogue.ErrTooMany)
-			continue
-		}
 		require.ErrorContains(t, err, says)
 		assert.Equal(t, c.final, errors.Is(err, catalogue.ErrUnknown), says)
 	}
 	c, _ := serve(t, answers(200, "", ""))
 	_, err := c.Find(t.Context(), &ivoa.IvoaDataResource{Ivoa: &ivoa.Ivoa{DataLink: &ivoa.DataLink{ErrorMessage: "NotFoundFault: gone"}}}, nobody)
 	require.ErrorContains(t, err, "their archive says: NotFoundFault: gone")
+}
+
+func TestATableHasAtMostSoManyFiles(t *testing.T) {
+	p := new(page)
+	for i := range catalogue.MostFiles + 1 {
+		p.links = append(p.links, link{url: "http://a/" + strconv.Itoa(i), semantics: "#this"})
+	}
+	_, err := p.files()
+	require.ErrorIs(t, err, catalogue.ErrTooMany)
 }
 
 func TestSeveralFilesHaveNamesOfTheirOwn(t *testing.T) {

@@ -98,8 +98,9 @@ func TestWhatNeverEndsIsGivenUp(t *testing.T) {
 		_, err := readVOTable(&endless{begin + "<TABLEDATA>", again}, 200_000)
 		require.ErrorContains(t, err, why, again)
 	}
-	_, err := readVOTable(&endless{begin + "<TABLEDATA>", "<TR/>"}, 100_000_000)
-	require.ErrorContains(t, err, "more than 262144 cells")
+	r := &reader{cells: mostCells - 1}
+	require.NoError(t, r.count(1))
+	require.ErrorContains(t, r.count(1), "more than 1600000 cells")
 }
 
 func TestWhatIsNoTableIsSaid(t *testing.T) {

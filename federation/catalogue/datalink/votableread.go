@@ -14,9 +14,9 @@ import (
 
 // Bounds of a document, beside its size.
 const (
-	mostDepth = 64                                 // elements within each other
-	mostCells = max(1<<18, 16*catalogue.MostFiles) // of all tables
-	mostParts = 1 << 14                            // resources, tables, fields, parameters and the like
+	mostDepth = 64                       // elements within each other
+	mostCells = 16 * catalogue.MostFiles // of all tables
+	mostParts = 1 << 14                  // resources, tables, fields, parameters and the like
 )
 
 // readVOTable reads a document of at most so many bytes.

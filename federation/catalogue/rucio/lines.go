@@ -7,6 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+
+	"starling/federation/catalogue"
 )
 
 // mostLine bounds one line of an answer, in bytes.
@@ -25,7 +27,7 @@ func eachLine[T any](from io.Reader, take func(T) error) error {
 			return i + 1, data[:i], nil
 		}
 		if end && len(data) > 0 {
-			return 0, nil, fmt.Errorf("%w: it breaks off: %w", errUnreadable, io.ErrUnexpectedEOF)
+			return 0, nil, fmt.Errorf("%w: %w", errUnreadable, catalogue.ErrBrokeOff)
 		}
 		return 0, nil, nil
 	})

@@ -101,6 +101,20 @@ func at(elements ...string) map[string]string {
 	return copies
 }
 
+// A Finder asks again for a list that breaks off, however that shows.
+func TestAListThatBreaksOffIsWorthAnotherTry(t *testing.T) {
+	w := newWorld(t)
+	for _, name := range []string{"a", "b", "c"} {
+		w.server.Put(ruciotest.File{ID: id(name), Bytes: 1, Copies: at("CAM")})
+	}
+	w.server.Collect(id("all"), id("a"), id("b"), id("c"))
+	for _, quietly := range []bool{false, true} {
+		w.server.Set(ruciotest.Traps{BreakOff: 1, Quietly: quietly})
+		_, err := w.Find(t.Context(), data("all"), w.tokens)
+		assert.ErrorIs(t, err, catalogue.ErrBrokeOff)
+	}
+}
+
 func TestWhatItKnows(t *testing.T) {
 	c := rucio.New(rucio.Options{URL: "https://rucio.example.org/"})
 	for want, resources := range map[bool][]ivoa.DataResource{
@@ -250,7 +264,7 @@ func TestWhatCantBeFoundIsSaidInWords(t *testing.T) {
 		{name: "a.fits", as: none, says: "the issuer is down"},
 		{name: "a.fits", traps: ruciotest.Traps{Overloaded: true}, says: "can't do that now: Currently there are too many requests"},
 		{name: "full", traps: ruciotest.Traps{BreakOff: 1}, says: "broke off"},
-		{name: "full", traps: ruciotest.Traps{BreakOff: 1, Quietly: true}, says: "breaks off"},
+		{name: "full", traps: ruciotest.Traps{BreakOff: 1, Quietly: true}, says: "broke off"},
 		{name: "a.fits", traps: ruciotest.Traps{Endless: true}, says: "the same files again and again"},
 	} {
 		w.server.Set(c.traps)

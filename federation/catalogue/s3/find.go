@@ -50,7 +50,7 @@ func (c *Catalogue) Find(ctx context.Context, d ivoa.DataResource, _ catalogue.T
 		}
 		key += "/"
 	}
-	files, err := at.list(ctx, client, key)
+	files, err := at.list(ctx, client, key, c.maxFiles)
 	if status := minio.ToErrorResponse(err).StatusCode; len(files) == 0 && (err == nil || !directory && status == http.StatusForbidden) {
 		return nil, catalogue.Unknown("the bucket %s has no object %.200q, and none below it", at.bucket, strings.TrimSuffix(key, "/"))
 	}
@@ -94,19 +94,16 @@ func hexadecimal(text string) string {
 	return hex.EncodeToString(sum)
 }
 
-// mostListed is how many entries a list may have, with those that are no files.
-const mostListed = 10 * catalogue.MostFiles
-
 // list finds all objects below a prefix. A list says nothing of encryption, and so an ETag there is no
 // checksum.
-func (p place) list(ctx context.Context, client *minio.Client, prefix string) ([]ivoa.FoundFile, error) {
+func (p place) list(ctx context.Context, client *minio.Client, prefix string, maxFiles int) ([]ivoa.FoundFile, error) {
 	var files []ivoa.FoundFile
 	listed := 0
 	for object := range client.ListObjectsIter(ctx, p.bucket, minio.ListObjectsOptions{Prefix: prefix, Recursive: true}) {
 		if object.Err != nil {
 			return nil, object.Err
 		}
-		if listed++; len(files) == catalogue.MostFiles || listed > mostListed {
+		if listed++; len(files) == maxFiles || listed > 2*maxFiles { // with the entries that are no files
 			return nil, catalogue.ErrTooMany
 		}
 		name, below := strings.CutPrefix(object.Key, prefix)
@@ -141,17 +138,19 @@ func (p place) failure(ctx context.Context, err error) error {
 
 // Bounds of what a service may answer to one question.
 const (
-	mostRequests = 64 + mostListed/100                   // a page has a thousand objects, or a hundred with some services
-	mostBytes    = max(4<<20, catalogue.MostFiles*3<<10) // of all answers: an object takes 3 kB at most
+	minPage       = 100 // objects: most services list a thousand at a time
+	otherRequests = 64
+	pageBytes     = 4 << 20 // of one answer: a thousand objects with the longest keys have three
+	objectBytes   = 1 << 10 // on average: most have a third of that
 )
 
 var errEndless = errors.New("the service's list of objects doesn't end")
 
-// bounded makes a few requests, one after the other, whose answers are bounded.
+// bounded makes so many requests, one after the other, whose answers are bounded.
 type bounded struct {
 	next  http.RoundTripper
 	left  int
-	taken int64 // bytes
+	bytes int64 // that are left
 }
 
 // RoundTrip implements http.RoundTripper.
@@ -161,7 +160,7 @@ func (b *bounded) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 	resp, err := b.next.RoundTrip(r)
 	if err == nil {
-		resp.Body = &counted{http.MaxBytesReader(nil, resp.Body, mostBytes-b.taken), b}
+		resp.Body = &counted{http.MaxBytesReader(nil, resp.Body, min(pageBytes, b.bytes)), b}
 	}
 	return resp, err
 }
@@ -175,6 +174,6 @@ type counted struct {
 // Read implements io.Reader.
 func (c *counted) Read(p []byte) (int, error) {
 	n, err := c.ReadCloser.Read(p)
-	c.of.taken += int64(n)
+	c.of.bytes -= int64(n)
 	return n, err
 }

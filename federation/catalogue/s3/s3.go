@@ -42,11 +42,12 @@ type Bucket struct {
 type Catalogue struct {
 	Options
 	services []*url.URL // of Buckets
+	maxFiles int        // of one directory
 }
 
 // New makes a Catalogue. The error says which bucket is described wrongly.
 func New(o Options) (*Catalogue, error) {
-	c := &Catalogue{Options: o}
+	c := &Catalogue{Options: o, maxFiles: catalogue.MostFiles}
 	for _, b := range o.Buckets {
 		at, err := placeOf(&ivoa.S3DataResource{Endpoint: b.Endpoint, Bucket: "any"})
 		if err != nil {
@@ -88,7 +89,7 @@ func (c *Catalogue) client(at place, key string) (*minio.Client, error) {
 	o := &minio.Options{
 		Secure: at.service.Scheme == "https", MaxRetries: 1, BucketLookup: minio.BucketLookupPath,
 		Creds:     credentials.NewStatic("", "", "", credentials.SignatureAnonymous),
-		Transport: &bounded{next: c.HTTP.Transport, left: mostRequests},
+		Transport: &bounded{next: c.HTTP.Transport, left: c.maxFiles/minPage + otherRequests, bytes: int64(c.maxFiles)*objectBytes + pageBytes},
 	}
 	if at.named {
 		o.BucketLookup = minio.BucketLookupDNS

@@ -141,14 +141,15 @@ func TestADirectoryIsManyFiles(t *testing.T) {
 
 func TestDatasetsAreBounded(t *testing.T) {
 	s := s3test.New(t)
-	s.Page = 1000
-	for i := range catalogue.MostFiles {
+	s.Page = 100
+	for i := range 1000 {
 		s.Objects[fmt.Sprintf("many/%04d", i)] = "x"
 	}
 	c := newCatalogue(t, s)
+	c.maxFiles = 1000
 	files, err := find(t, c, s, "many")
 	require.NoError(t, err)
-	assert.Len(t, files, catalogue.MostFiles)
+	assert.Len(t, files, 1000)
 	s.Objects["many/more"] = "x"
 	_, err = find(t, c, s, "many")
 	require.ErrorIs(t, err, catalogue.ErrTooMany)

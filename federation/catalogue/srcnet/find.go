@@ -103,7 +103,7 @@ func (c *Client) sort(asked service.DID, places []place) (files []*file, err err
 				f = &file{DID: named}
 				known[named], files = f, append(files, f)
 			}
-			f.copies = service.AddCopy(f.copies, ivoa.FoundCopy{Element: text.Line(p.Element, 100), Location: service.CopyLocation(replica, c.Schemes)})
+			f.copies = service.AddCopy(f.copies, ivoa.FoundCopy{Element: text.Line(p.Element, 100), Location: service.CopyLocation(replica, c.Schemes), Area: text.Line(p.Area, 100)})
 		}
 	}
 	if len(files) == 0 {

@@ -135,12 +135,14 @@ func TestACopyIsReadWithATokenForItsElement(t *testing.T) {
 	w.server.Rucio.Put(file("d/a.fits", "CAM"))
 	files, err := w.Find(t.Context(), data("d/a.fits"), w.tokens)
 	require.NoError(t, err)
-	token, err := w.DownloadToken(t.Context(), data("d/a.fits"), "CAM", w.tokens)
+	d := data("d/a.fits")
+	d.Place().Found = &ivoa.Found{Files: files}
+	token, err := w.StorageToken(t.Context(), d, files[0].Copies[0], w.tokens)
 	require.NoError(t, err)
 	for _, c := range []struct {
 		token string
 		want  int
-	}{{token.Reveal(), http.StatusOK}, {w.user, http.StatusUnauthorized}} {
+	}{{token.Secret.Reveal(), http.StatusOK}, {w.user, http.StatusUnauthorized}} {
 		r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, files[0].Copies[0].Location, nil)
 		require.NoError(t, err)
 		r.Header.Set("Authorization", "Bearer "+c.token)
@@ -149,8 +151,10 @@ func TestACopyIsReadWithATokenForItsElement(t *testing.T) {
 		require.NoError(t, answer.Body.Close())
 		assert.Equal(t, c.want, answer.StatusCode)
 	}
-	_, err = w.DownloadToken(t.Context(), data("d/a.fits"), "PERTH", w.tokens)
-	require.ErrorContains(t, err, "PERTH has no copy of testing:d/a.fits")
+	assert.Empty(t, token.Below, "it doesn't say what else it is good for")
+	files[0].Copies[0].Area = srcnettest.Area("PERTH")
+	_, err = w.StorageToken(t.Context(), d, files[0].Copies[0], w.tokens)
+	require.ErrorContains(t, err, "no such replica")
 }
 
 func TestEveryFileOfALargeDatasetHasItsSizeAndChecksum(t *testing.T) {
@@ -188,16 +192,6 @@ func TestADatasetIsItsFiles(t *testing.T) {
 	}
 	assert.Equal(t, map[string]int{"a.fits": 2, "ab/cd/b.fits": 1, "x": 1}, found)
 	assert.EqualValues(t, 4, files[0].Size)
-
-	var many []ruciotest.ID
-	for i := range catalogue.MostFiles + 1 {
-		f := file("f"+time.Duration(i).String(), "CAM")
-		w.server.Rucio.Put(f)
-		many = append(many, f.ID)
-	}
-	w.server.Rucio.Collect(ruciotest.ID{Scope: "testing", Name: "many"}, many...)
-	_, err = w.Find(t.Context(), data("many"), w.tokens)
-	require.ErrorIs(t, err, catalogue.ErrTooMany)
 }
 
 func TestWhatCantBeFoundIsSaidInWords(t *testing.T) {

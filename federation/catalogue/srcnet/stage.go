@@ -15,7 +15,6 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/catalogue"
 	"starling/federation/catalogue/internal/service"
-	"starling/federation/identity"
 	"starling/federation/text"
 )
 
@@ -144,27 +143,3 @@ func (c *Client) staged(ctx context.Context, j job, as catalogue.Tokens) (found 
 // Release implements catalogue.Bringer. Staged data go when their time is over: the service can't be
 // told that it is earlier.
 func (c *Client) Release(context.Context, string, catalogue.Tokens) error { return nil }
-
-// DownloadToken gets the token that a storage element wants to see for a copy of a file.
-func (c *Client) DownloadToken(ctx context.Context, d ivoa.DataResource, element string, as catalogue.Tokens) (identity.Secret, error) {
-	asked, err := c.asked(d)
-	if err != nil {
-		return identity.Secret{}, err
-	}
-	places, err := c.locate(ctx, asked, as)
-	if err != nil {
-		return identity.Secret{}, err
-	}
-	i := slices.IndexFunc(places, func(p place) bool { return p.Element == element })
-	if i < 0 {
-		return identity.Secret{}, fmt.Errorf("%s has no copy of %s", element, asked)
-	}
-	var got struct {
-		Token string `json:"access_token"`
-	}
-	err = c.api.Ask(ctx, as, service.Request{Method: http.MethodGet, Path: "data/download/" + url.PathEscape(places[i].Area) + "/" + pathOf(asked)}, &got)
-	if err == nil && got.Token == "" {
-		err = fmt.Errorf("%s gives no token for %s at %s", c.api.Title(), asked, element)
-	}
-	return identity.NewSecret(got.Token), err
-}

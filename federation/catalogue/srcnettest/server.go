@@ -28,6 +28,8 @@ type Server struct {
 	Staging time.Duration
 	// User is who confirms logins.
 	User string
+	// Accepts judges the tokens for data management that another issuer has given; nil: there is none.
+	Accepts func(token string) bool
 
 	mu     sync.Mutex
 	traps  Traps

@@ -54,6 +54,7 @@ func (s *Server) guard(handle func(http.ResponseWriter, *http.Request) error) fu
 		switch {
 		case token == "":
 			return &failure{http.StatusForbidden, "Not authenticated"}
+		case s.Accepts != nil && s.Accepts(token):
 		case g.access != token:
 			return &failure{http.StatusUnauthorized, "The token is not valid."}
 		case g.audience != dataAudience:
