@@ -40,8 +40,9 @@ type Answer[A any] struct {
 	Value A
 	At    time.Time // when it came; zero: there is none
 	Err   error     // why there is none that is newer; nil: it is fresh
-	// Running is how long the service has been busy with the question, where Err is ErrLate.
-	Running time.Duration
+	// Took is how long the service needed for Value. Running is how long it has been busy with the
+	// question now, where Err is ErrLate.
+	Took, Running time.Duration
 }
 
 // Owned is a question that counts towards the MaxPerOwner of somebody.
@@ -174,7 +175,7 @@ func (k *Keeper[Q, A]) learn(q Q, it *question[A], ask func(context.Context) (A,
 	}
 	switch {
 	case err == nil: // an answer that took long is fresh for longer, so that the service isn't busy all the time
-		it.last, it.weight, it.due = Answer[A]{Value: value, At: now}, weight, now.Add(k.Fresh+now.Sub(it.since))
+		it.last, it.weight, it.due = Answer[A]{Value: value, At: now, Took: now.Sub(it.since)}, weight, now.Add(k.Fresh+now.Sub(it.since))
 	case k.Final != nil && k.Final(err):
 		it.last, it.weight, it.due = Answer[A]{Err: err}, 0, now.Add(linger)
 	default:

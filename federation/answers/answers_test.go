@@ -50,7 +50,7 @@ func TestNobodyWaitsLongAndTheNextWhoAsksHasTheAnswer(t *testing.T) {
 		assert.ErrorIs(t, k.Ask("q", s.ask)(t.Context()).Err, ErrLate)
 		assert.Equal(t, time.Second, time.Since(began), "the second waits no longer than the first")
 		time.Sleep(5 * time.Second)
-		assert.Equal(t, Answer[string]{Value: "yes", At: began.Add(5 * time.Second)}, k.Ask("q", s.ask)(t.Context()))
+		assert.Equal(t, Answer[string]{Value: "yes", At: began.Add(5 * time.Second), Took: 5 * time.Second}, k.Ask("q", s.ask)(t.Context()))
 		assert.Equal(t, 1, s.asked)
 	})
 }

@@ -43,7 +43,8 @@ const (
 	MaxLookUp = 2 * time.Hour
 	// maxOptionalLookUp is how long it may take where offers don't depend on it.
 	maxOptionalLookUp = 30 * time.Second
-	// maxRefresh is how long a newer answer is waited for where there is an old one.
+	// maxRefresh is how long a newer answer is waited for where there is an old one, beyond twice
+	// the time which that took.
 	maxRefresh = time.Minute
 	// linger is how long the failure of a slow look-up is kept for the clients that poll for it.
 	linger = 10 * time.Second
@@ -121,7 +122,7 @@ func (f *Finder) Find(ctx context.Context, who string, d ivoa.DataResource, as T
 		if !said.At.IsZero() {
 			this.Found = &ivoa.Found{Catalogue: asked[i], Asked: ivoa.At(said.At), Files: said.Value}
 			this.Bytes = memoryOf(said.Value)
-			this.Pending = late && said.Running < maxRefresh // a dataset may have grown since
+			this.Pending = late && said.Running < 2*said.Took+maxRefresh // a dataset may have grown since
 			return this
 		}
 		if errors.Is(said.Err, ErrIncomplete) {

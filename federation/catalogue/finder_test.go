@@ -192,6 +192,16 @@ func TestWhoPollsHearsHowASlowLookUpEnds(t *testing.T) {
 	}
 }
 
+func TestPromise14ADatasetThatHasGrownIsListedAgainHoweverLongThatTakes(t *testing.T) {
+	c := &slow{takes: 10 * time.Minute, files: filesOf(3)}
+	inTime(t, func(t *testing.T, f *Finder) {
+		assert.Len(t, await(t, f, "ada", "a").Found.Files, 3)
+		time.Sleep(time.Hour)
+		c.files = filesOf(4)
+		assert.Len(t, await(t, f, "ada", "a").Found.Files, 4)
+	}, c)
+}
+
 func TestAListThatBreaksOffIsRequestedAgain(t *testing.T) {
 	inTime(t, func(t *testing.T, f *Finder) {
 		found := await(t, f, "ada", "a")

@@ -82,6 +82,9 @@ func (w Writer) checkQuota(ctx context.Context) error {
 		if errors.As(err, new(*json.SyntaxError)) { // an unlimited quota is written as Infinity
 			return nil
 		}
+		if service.Refused(err).Kind == "RSENotFound" { // as Locations says it, whichever is answered first
+			return classify(err)
+		}
 		return err
 	}
 	if limit := limits[w.Element]; limit != nil && limit != 0.0 {
