@@ -10,6 +10,7 @@ import (
 	"starling/node/credentials"
 	"starling/node/request"
 	"starling/node/site"
+	"starling/node/storagetokens"
 	"starling/node/store"
 	"starling/scheduling"
 )
@@ -68,7 +69,7 @@ func (q *Inquiry) needTokens(caller identity.Caller) {
 // catalogue hands out the tokens for its storage, the one for that catalogue is among them.
 func NeedsToRead(node *site.Node, req *ivoa.ExecutionRequest, staging []store.Staging, services ...string) ([]credentials.Need, error) {
 	needs, err := node.Credentials.Needs(append(Locations(req, staging), services...))
-	catalogues := node.Credentials.ServiceNeeds(node.Credentials.Storage(node.Catalogues, req.Data).Services())
+	catalogues := node.Credentials.ServiceNeeds(storagetokens.New(node.Credentials, node.Catalogues, req.Data).Services())
 	return credentials.Merged(append(needs, catalogues...)), err
 }
 

@@ -15,6 +15,7 @@ import (
 	"starling/node/dispatch"
 	"starling/node/problem"
 	"starling/node/request"
+	"starling/node/storagetokens"
 	"starling/node/store"
 )
 
@@ -103,7 +104,7 @@ func newPlans() plans {
 // plan is what an attempt fetches, and with which tokens.
 type plan struct {
 	inputs  *request.Inputs
-	storage *credentials.Storage
+	storage *storagetokens.Source
 	mu      sync.Mutex
 	tokens  *credentials.Tokens // nil: not asked for yet
 }
@@ -118,7 +119,7 @@ func (svc *Service) planOf(s *store.Session) (*plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &plan{inputs: request.InputsOf(s, asked, request.DirectoriesOf(svc.node)), storage: svc.node.Credentials.Storage(svc.node.Catalogues, asked.Data)}
+	p := &plan{inputs: request.InputsOf(s, asked, request.DirectoriesOf(svc.node)), storage: storagetokens.New(svc.node.Credentials, svc.node.Catalogues, asked.Data)}
 	svc.latest.Add(s.Attempt.Ref, p)
 	return p, nil
 }

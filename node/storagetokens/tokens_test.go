@@ -1,4 +1,4 @@
-package credentials
+package storagetokens
 
 import (
 	"context"
@@ -12,6 +12,7 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/catalogue"
 	"starling/federation/identity"
+	"starling/node/credentials"
 )
 
 // handing is a catalogue whose tokens are the locations for which they were asked.
@@ -35,12 +36,12 @@ func TestACataloguesTokensGoOnlyToItsCopies(t *testing.T) {
 	defer finder.Close()
 	d := new(ivoa.RucioDataResource)
 	d.Found = &ivoa.Found{List: "list", Groups: []ivoa.FoundFile{{Copies: []ivoa.FoundCopy{{Area: "1", Location: "https://far.example/ska"}, {Area: "2", Location: "https://own.example/ska"}}}}}
-	keeper := &Keeper{Options: Options{Sources: []Source{{URL: service}, {URL: "https://own.example"}}}}
-	storage := keeper.Storage(finder, []ivoa.DataResource{d})
+	keeper := &credentials.Keeper{Options: credentials.Options{Sources: []credentials.Source{{URL: service}, {URL: "https://own.example"}}}}
+	storage := New(keeper, finder, []ivoa.DataResource{d})
 	assert.Equal(t, []string{service}, storage.Services())
-	assert.Empty(t, new(Keeper).Storage(finder, []ivoa.DataResource{d}).Services(), "a catalogue that wants no token gives none")
+	assert.Empty(t, New(nil, finder, []ivoa.DataResource{d}).Services(), "a catalogue that wants no token gives none")
 	token := func(location string) string {
-		got, _, err := storage.For(t.Context(), Tokens{}, location)
+		got, _, err := storage.For(t.Context(), credentials.Tokens{}, location)
 		require.NoError(t, err)
 		return got.Secret.Reveal()
 	}
@@ -55,8 +56,8 @@ func TestACataloguesTokensGoOnlyToItsCopies(t *testing.T) {
 	assert.Equal(t, h.below+"/b", token(h.below+"/c"), "it reads the whole directory")
 
 	h.err = errors.New("it can't be reached")
-	_, _, err := storage.For(t.Context(), Tokens{}, "https://far.example/ska/other")
-	failure := new(Error)
+	_, _, err := storage.For(t.Context(), credentials.Tokens{}, "https://far.example/ska/other")
+	failure := new(credentials.Error)
 	require.ErrorAs(t, err, &failure)
 	assert.True(t, failure.Passing())
 }

@@ -1,4 +1,6 @@
-package credentials
+// Package storagetokens gets the tokens that a catalogue hands out for its storage, as SRCNet's does. A
+// session keeps only the token for the catalogue (package credentials), and these are got when its files are fetched.
+package storagetokens
 
 import (
 	"context"
@@ -12,17 +14,17 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/catalogue"
 	"starling/federation/identity"
+	"starling/node/credentials"
 )
 
-// Storage gets the tokens that a catalogue hands out for the copies of one request's data, as SRCNet's
-// does. The session keeps only the token for the catalogue. It is safe for concurrent use.
-type Storage struct {
+// Source gets the tokens for the copies of one request's data. It is safe for concurrent use.
+type Source struct {
 	// copies are by location: that of a file, or the directory of a group of them.
 	copies   map[string]issued
 	services []string
 
 	mu     sync.Mutex
-	shared map[string]Token // that read a whole directory, by its area and URL
+	shared map[string]credentials.Token // that read a whole directory, by its area and URL
 }
 
 // issued is a copy whose catalogue hands out its token.
@@ -32,10 +34,10 @@ type issued struct {
 	by   catalogue.Named
 }
 
-// Storage finds the copies whose tokens come from a catalogue: those for whose storage the site names
+// New finds the copies whose tokens come from a catalogue: those for whose storage the site names
 // no issuer, of a catalogue for which it does. A nil Keeper finds none.
-func (k *Keeper) Storage(catalogues *catalogue.Finder, data []ivoa.DataResource) *Storage {
-	s := &Storage{copies: map[string]issued{}, shared: map[string]Token{}}
+func New(k *credentials.Keeper, catalogues *catalogue.Finder, data []ivoa.DataResource) *Source {
+	s := &Source{copies: map[string]issued{}, shared: map[string]credentials.Token{}}
 	for _, d := range data {
 		by, found := catalogues.TokenIssuer(d)
 		if !found || !k.Protects(by.URL) {
@@ -57,14 +59,14 @@ func (k *Keeper) Storage(catalogues *catalogue.Finder, data []ivoa.DataResource)
 }
 
 // Services are the URLs of the catalogues that will be asked, each with a token of the user's.
-func (s *Storage) Services() []string { return s.services }
+func (s *Source) Services() []string { return s.services }
 
 // margin is how long a token must still last to be handed out again.
 const margin = time.Minute
 
 // For returns the token for a location: that of its issuer among the session's tokens, or else one from
-// its catalogue. The error is an *Error.
-func (s *Storage) For(ctx context.Context, tokens Tokens, location string) (t Token, found bool, err error) {
+// its catalogue. The error is a *credentials.Error.
+func (s *Source) For(ctx context.Context, tokens credentials.Tokens, location string) (t credentials.Token, found bool, err error) {
 	if t, found := tokens.For(location); found {
 		return t, true, nil
 	}
@@ -87,9 +89,9 @@ func (s *Storage) For(ctx context.Context, tokens Tokens, location string) (t To
 		if !errors.Is(err, catalogue.ErrUnknown) && (!errors.As(err, &refusal) || refusal.Passing()) {
 			err = passing{err}
 		}
-		return Token{}, false, &Error{Cause: err}
+		return credentials.Token{}, false, &credentials.Error{Cause: err}
 	}
-	t = Token{Secret: got.Secret, Expires: got.Expires}
+	t = credentials.Token{Secret: got.Secret, Expires: got.Expires}
 	if got.Below != "" {
 		s.mu.Lock()
 		defer s.mu.Unlock()
