@@ -2467,6 +2467,7 @@ components:
             properties:
               from: {type: string, format: date-time}
               free: {$ref: "#/components/schemas/Capacity"}
+        imageDirectories: {type: array, maxItems: 200, items: {type: string}, description: "Where its machines have SIF images that sessions may run."}
         listedImages: {type: array, maxItems: 4000, items: {type: string}, description: "Narrows images to exactly these, by full name and digest: host/a/b:1@sha256:…"}
         estimates: {type: boolean, description: "It says when jobs would start, with POST /executors/{uuid}/estimates."}
         maxWalltimeSeconds: {type: integer, minimum: 0, description: "The most time that a session can have. Absent: any."}

@@ -35,3 +35,18 @@ func TestAPlatformRunsOnlyTheImagesThatItLists(t *testing.T) {
 	w.lend(func(r *despatch.Registration) { r.Kinds, r.Images = []string{ivoa.KindTask}, []string{"example.org/*"} })
 	assert.Contains(t, w.refusalOf(t, "locations: ['example.org/a/b@"+listed+"']"), "has no container engine", "a pattern says nothing of digests")
 }
+
+func TestSIFImagesGoWhereApptainerAndTheirFilesAre(t *testing.T) {
+	w := onlyLentNow(t)
+	w.lend(func(r *despatch.Registration) { r.Kinds = []string{ivoa.KindDockerContainer} })
+	assert.Contains(t, w.refusalOf(t, "locations: ['oras://example.org/a:1']"), "runs no SIF images")
+	w.lend(func(r *despatch.Registration) {
+		r.Kinds, r.ImageDirectories = []string{ivoa.KindDockerContainer, despatch.KindSIF}, []string{"/apps/images"}
+	})
+	for _, location := range []string{"oras://example.org/a:1", "library://a/b/c:1", "https://example.org/a.sif", "file:///apps/images/a%20b.sif", "file:///starling-image/a.sif"} {
+		assert.Empty(t, w.refusalOf(t, "locations: ['"+location+"']"), location)
+	}
+	assert.Contains(t, w.refusalOf(t, "locations: ['file:///apps/imagesque/a.sif']"), "its directories for images are /apps/images")
+	assert.Contains(t, w.refusalOf(t, "locations: ['file:///apps/images/%2e%2e/a.sif']"), "without . or ..")
+	assert.Contains(t, w.refusalOf(t, "locations: ['oras://example.org/a:1'], digest: 'sha256:"+strings.Repeat("1", 64)+"'"), "isn't checked")
+}

@@ -31,6 +31,8 @@ type Registration struct {
 	// ListedImages narrows Images to exactly these, by their full names and digests:
 	// "host/a/b:1@sha256:…". Requests that name a digest can run there if it is listed.
 	ListedImages []string `json:"listedImages,omitempty"`
+	// ImageDirectories are where its machines have images that sessions may run: see KindSIF.
+	ImageDirectories []string `json:"imageDirectories,omitempty"`
 	// Capacity is all that it can give at one time.
 	Capacity Capacity `json:"capacity"`
 	// Machines are the sizes of its machines, where the capacity is that of several: one of

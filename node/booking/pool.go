@@ -8,6 +8,7 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
+	"starling/api/ivoa/imagename"
 	"starling/federation/identity"
 	"starling/node/engine"
 	"starling/node/request"
@@ -104,6 +105,9 @@ func (e *Executor) Stages(needs string) bool {
 	}
 	if dir, is := request.NeededDirectory(needs); is {
 		return slices.Contains(r.InPlace, dir)
+	}
+	if files, is := request.NeededImageFiles(needs); is {
+		return slices.ContainsFunc(files, func(file string) bool { return imagename.Within(file, r.ImageDirectories...) })
 	}
 	if name, wanted, is := store.NeededAttribute(needs); is {
 		return len(despatch.Matching(r.Attributes, name, wanted)) > 0

@@ -20,8 +20,23 @@ func (k checker) slurm(c *Config) {
 	if _, i, err := outbound.ParseRanges(s.Networks); err != nil {
 		k.want(false, "executor.slurm.networks", "entry %d, %s", i+1, err)
 	}
+	k.want(len(s.ImageDirectories) == 0 || s.Containers == "apptainer" || s.Containers == "singularity", "executor.slurm.imageDirectories", "needs executor.slurm.containers: apptainer or singularity")
+	k.shown(c, "executor.slurm.imageDirectories", s.ImageDirectories)
+	k.shown(c, "executor.process.visible", c.Executor.Process.Visible)
 	k.want(!s.Jupyter || len(s.Networks) > 0, "executor.slurm.jupyter", "needs executor.slurm.networks: without, nobody reaches notebooks")
 	k.want(strings.Contains(s.GPUs, "{gpus}"), "executor.slurm.gpus", "must have {gpus} where sbatch wants their number")
+}
+
+// shown reports directories for all users' programs that would show them the files of sessions, or the node's keys.
+func (k checker) shown(c *Config, key string, directories []string) {
+	for _, dir := range directories {
+		k.want(filepath.IsAbs(dir) && filepath.Clean(dir) == dir, key, "%q must be an absolute path, without . or .. or a slash at its end", dir)
+		for _, private := range []string{c.Data, c.Executor.Slurm.Directory} {
+			whole, err := filepath.Abs(private)
+			apart := private == "" || err != nil || dir != "/" && !strings.HasPrefix(whole+"/", dir+"/") && !strings.HasPrefix(dir, whole+"/")
+			k.want(apart, key, "%s would show users what lies in %s; list only the directories with software", dir, private)
+		}
+	}
 }
 
 // queues reports rules that lead to partitions of which the executor doesn't know: their machines

@@ -311,6 +311,11 @@ type Process struct {
 	// without bubblewrap, programs have the rights of the node then. never gives them those
 	// on purpose.
 	Bubblewrap string `key:"bubblewrap" oneof:"auto always never"`
+	// More directories that programs see in the sandbox, read-only, and so do containers under
+	// Slurm. Default: only the system and /opt.
+	Visible []string `key:"visible" example:"[/cvmfs, /apps]"`
+	// Variables that programs find unless their users set others.
+	Environment map[string]string `key:"environment" example:"{MODULEPATH: /apps/modules}"`
 	// Images for which this machine stands: the commands of their containers run as
 	// processes in bubblewrap, with what is installed here. A * stands for any
 	// characters; without a tag all are meant. Default: none, and containers need

@@ -30,7 +30,10 @@ type Slurm struct {
 	Arguments []string `key:"arguments" example:"[--constraint=infiniband]"`
 	// What runs containers on the machines of the cluster. Default: nothing, and containers run
 	// only if the machines stand for their images (executor.process.images).
-	Containers string `key:"containers" oneof:"apptainer podman charliecloud" example:"podman"`
+	Containers string `key:"containers" oneof:"apptainer singularity podman charliecloud" example:"podman"`
+	// Directories of the cluster's machines with images that users may name by their paths: SIF
+	// files, or unpacked ones. It needs apptainer or singularity.
+	ImageDirectories []string `key:"imageDirectories" example:"[/apps/images]"`
 	// The networks in which the machines of the cluster have their addresses, if this node reaches
 	// them. Users then reach the ports of programs and containers, such as notebooks, through the
 	// node.

@@ -114,6 +114,8 @@ func checkRegistration(r despatch.Registration) error {
 		return invalid("/maxWalltimeSeconds", "%d is no time limit; leave it out if there is none", r.MaxWalltimeSeconds)
 	case len(r.ListedImages) > despatch.MaxListedImages:
 		return invalid("/listedImages", "%d images; at most %d", len(r.ListedImages), despatch.MaxListedImages)
+	case len(r.ImageDirectories) > maxKinds:
+		return invalid("/imageDirectories", "%d directories; at most %d", len(r.ImageDirectories), maxKinds)
 	case len(r.Trouble) > maxTrouble:
 		return invalid("/trouble", "%d bytes; at most %d", len(r.Trouble), maxTrouble)
 	case len(r.Expected) > maxExpected:

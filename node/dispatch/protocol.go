@@ -54,7 +54,7 @@ var kinds = []string{
 	ivoa.KindDockerContainer, ivoa.KindSingularityContainer, ivoa.KindJupyterNotebook, ivoa.KindProcess, ivoa.KindSequence,
 	ivoa.KindTask, ivoa.KindWorkflow,
 	ivoa.KindSimpleData, ivoa.KindRucioData, ivoa.KindIvoaData, ivoa.KindSkaoData,
-	despatch.KindDataToken, despatch.KindKeptStorage, despatch.KindChecksums, despatch.KindListing, despatch.KindPorts, despatch.KindNotebook,
+	despatch.KindDataToken, despatch.KindKeptStorage, despatch.KindChecksums, despatch.KindListing, despatch.KindPorts, despatch.KindNotebook, despatch.KindSIF,
 	despatch.KindGangProcess, despatch.KindGangContainer,
 }
 

@@ -387,7 +387,13 @@ func (q *Inquiry) unrunnable(e *booking.Executor, need string) *ivoa.Message {
 		return &m
 	}
 	locations, isImage := request.IsImage(need)
+	files, isFile := request.NeededImageFiles(need)
 	switch {
+	case need == despatch.KindSIF:
+		return no("runs no SIF images: that takes Apptainer or Singularity. Name an image in a Docker registry instead")
+	case isFile:
+		return no("has no image {image}: its directories for images are {directories}. A relative path sends your own file along",
+			"image", strings.Join(files, ", "), "directories", cmp.Or(strings.Join(e.Registration.ImageDirectories, ", "), "none"))
 	case isImage && len(locations) > 0 && len(e.Registration.ListedImages) > 0:
 		return no("runs only the images that its platform lists, and not {image}; the nearest are {images}",
 			"image", strings.Join(locations, ", "), "images", strings.Join(nearestImages(e.Registration.ListedImages, locations[0]), ", "))

@@ -104,9 +104,9 @@ func (j *judge) image(at string, image *ivoa.DockerImage) {
 		return
 	}
 	for i, location := range image.Locations {
-		_, err := imagename.Parse(location)
-		j.wrong(fmt.Sprintf("%s/locations/%d", at, i), err)
+		j.wrong(fmt.Sprintf("%s/locations/%d", at, i), imagename.Check(location))
 	}
+	j.sif(at, image)
 	if image.Digest == "" {
 		return
 	}

@@ -31,6 +31,8 @@ func imageNeed(d *ivoa.DockerContainer) string {
 // onlyEngine is what of a container only a container engine understands; "": nothing.
 func onlyEngine(d *ivoa.DockerContainer) string {
 	switch {
+	case slices.ContainsFunc(d.Image.Locations, imagename.IsSIF):
+		return "image.locations"
 	case d.Image.Platform != nil:
 		return "image.platform"
 	case d.Entrypoint == "" && len(d.Command) == 0:

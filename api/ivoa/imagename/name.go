@@ -88,6 +88,9 @@ func registry(host string) string {
 }
 
 func ofURL(location string) (Name, error) {
+	if strings.HasPrefix(location, "file://") {
+		return ofFile(location)
+	}
 	u, err := url.Parse(location)
 	if err != nil || u.Host == "" || u.User != nil || len(location) > MaxLocation {
 		return Name{}, fmt.Errorf("the image's location %.100q is neither the name nor the URL of an image", location)

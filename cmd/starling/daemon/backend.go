@@ -105,6 +105,7 @@ func processOptions(c config.Config, log *slog.Logger) process.Options {
 	}
 	return process.Options{
 		Sandbox: sandbox, Images: p.Images, Grace: c.Sessions.Grace, UnshareNetwork: !p.Network, Retention: p.OutputRetention, Logger: log,
+		Visible: p.Visible, Environment: p.Environment,
 		Gang: process.GangOptions{Networks: c.Executor.Machines.Networks, Open: !c.Executor.Machines.Private},
 	}
 }

@@ -56,7 +56,7 @@ func openSlurm(c config.Config, log *slog.Logger) (batch.Options, despatch.Regis
 	programs := processOptions(c, log)
 	kinds := []string{ivoa.KindProcess, ivoa.KindTask, ivoa.KindSimpleData, despatch.KindDataToken, despatch.KindChecksums}
 	if s.Containers != "" {
-		programs.Containers = rootless.Runtime(s.Containers)
+		programs.Containers, programs.ImageDirectories = rootless.Runtime(s.Containers), s.ImageDirectories
 		kinds = append(kinds, programs.Containers.Kinds()...)
 	}
 	var origins []string
@@ -81,6 +81,8 @@ func openSlurm(c config.Config, log *slog.Logger) (batch.Options, despatch.Regis
 		Schemes:     []string{"http", "https", despatch.SchemeSent},
 		Origins:     origins,
 		Checkpoints: true,
+
+		ImageDirectories: s.ImageDirectories,
 	}
 	if len(programs.Gang.Networks) > 0 { // the survey counts the machines
 		registerGangs(&registration, &despatch.Fabric{}, len(programs.Images) > 0 && s.Containers == "")

@@ -10,7 +10,7 @@ import (
 
 // Image says where an image is found and what it must be.
 type Image struct {
-	Locations []string `json:"locations"` // imagename.Parse takes each of them
+	Locations []string `json:"locations"` // imagename.Check takes each of them
 	Digest    string   `json:"digest"`    // "sha256:" and 64 hexadecimal digits, or ""
 	Platform  Platform `json:"platform"`
 }
@@ -43,9 +43,7 @@ func (i *Image) check(check *work.Check) {
 		check.Fail(fmt.Errorf("the image has %d locations; give 1 to %d", len(i.Locations), imagename.MaxLocations))
 	}
 	for _, location := range i.Locations {
-		if _, err := imagename.Parse(location); err != nil {
-			check.Fail(err)
-		}
+		check.Fail(imagename.Check(location))
 	}
 	if i.Digest != "" && !digest.MatchString(i.Digest) {
 		check.Fail(fmt.Errorf(`the image's digest %.100q is not "sha256:" and 64 hexadecimal digits`, i.Digest))

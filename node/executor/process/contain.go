@@ -31,7 +31,7 @@ func read(value jsontext.Value, o Options) (*Executable, *rootless.Container, er
 	if err := json.Unmarshal(value, &kind); err == nil && o.Containers != "" {
 		switch kind.Kind {
 		case ivoa.KindSingularityContainer:
-			if o.Containers != rootless.Apptainer {
+			if !o.Containers.RunsSIF() {
 				break
 			}
 			return &Executable{Kind: kind.Kind}, &rootless.Container{Runtime: o.Containers, Locations: []string{kind.Location}, Offline: o.UnshareNetwork}, nil
@@ -61,6 +61,11 @@ func (e *errand) contain(a *work.Attempt, o Options, d *doors) (*shim.Exit, erro
 			return nil, err
 		}
 		c.Binds = []rootless.Bind{{From: a.Dir.Tmp(), To: "/tmp"}}
+	}
+	for _, dir := range o.Visible {
+		if _, err := os.Stat(dir); err == nil && !a.InVolume(dir) {
+			c.Binds = append(c.Binds, rootless.Bind{From: dir, To: dir, ReadOnly: true})
+		}
 	}
 	for _, m := range a.Mounts {
 		c.Binds = append(c.Binds, rootless.Bind{From: filepath.Join(a.Dir.Work(), m.Path), To: "/" + m.Path, ReadOnly: !m.Writable})

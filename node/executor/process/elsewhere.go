@@ -39,15 +39,17 @@ type errand struct {
 	Container *rootless.Container `json:"container,omitempty"`
 	// Ports are the names of those at which users want to reach the program, at an address in one
 	// of the Networks.
-	Ports          []string `json:"ports,omitempty"`
-	Networks       []string `json:"networks,omitempty"`
-	Sandbox        Sandbox  `json:"sandbox"`
-	Hidden         []string `json:"hidden,omitempty"`
-	UnshareNetwork bool     `json:"unshareNetwork,omitempty"`
-	Grace          float64  `json:"graceSeconds"`
-	Processes      uint64   `json:"processes"`
-	Unbooked       int64    `json:"unbooked"`
-	Walltime       float64  `json:"walltimeSeconds"` // 0: for ever
+	Ports          []string          `json:"ports,omitempty"`
+	Networks       []string          `json:"networks,omitempty"`
+	Sandbox        Sandbox           `json:"sandbox"`
+	Hidden         []string          `json:"hidden,omitempty"`
+	Visible        []string          `json:"visible,omitempty"`
+	Environment    map[string]string `json:"environment,omitempty"`
+	UnshareNetwork bool              `json:"unshareNetwork,omitempty"`
+	Grace          float64           `json:"graceSeconds"`
+	Processes      uint64            `json:"processes"`
+	Unbooked       int64             `json:"unbooked"`
+	Walltime       float64           `json:"walltimeSeconds"` // 0: for ever
 	// Seat is set if the session has several machines.
 	Seat *seat `json:"seat,omitempty"`
 }
@@ -59,6 +61,9 @@ func Prepare(a *work.Attempt, r *despatch.Run, walltime time.Duration, o Options
 	e, container, err := read(r.Executable, o)
 	if err != nil {
 		return work.Failure(executor.CodeUnsupported, false, err)
+	}
+	if container != nil {
+		container.Store, container.Directories = filepath.Join(a.Root, work.ImagesDir), o.ImageDirectories
 	}
 	if err := e.take(r.Secrets); err != nil {
 		return work.Failure(executor.CodeStaging, true, err)
@@ -83,7 +88,7 @@ func Prepare(a *work.Attempt, r *despatch.Run, walltime time.Duration, o Options
 	}
 	return work.Failure(executor.CodeInternal, true, writeErrands(a, errand{
 		Action: a.State.Action, Executable: e, Container: container, Ports: ports, Networks: o.Networks, Sandbox: o.Sandbox, Hidden: o.Hidden, UnshareNetwork: o.UnshareNetwork,
-		Grace: o.Grace.Seconds(), Processes: o.Processes, Unbooked: a.Unbooked, Walltime: walltime.Seconds(),
+		Grace: o.Grace.Seconds(), Processes: o.Processes, Unbooked: a.Unbooked, Walltime: walltime.Seconds(), Visible: o.Visible, Environment: o.Environment,
 	}, o.Gang))
 }
 
@@ -167,7 +172,7 @@ func (e *errand) run(dir work.Dir, command []string) (*shim.Exit, error) {
 		return nil, err
 	}
 	options := Options{
-		Shim: command, Sandbox: e.Sandbox, Hidden: e.Hidden, UnshareNetwork: e.UnshareNetwork,
+		Shim: command, Sandbox: e.Sandbox, Hidden: e.Hidden, Visible: e.Visible, Environment: e.Environment, UnshareNetwork: e.UnshareNetwork,
 		Grace: time.Duration(e.Grace * float64(time.Second)), Processes: e.Processes, Logger: slog.New(slog.NewTextHandler(os.Stderr, nil)),
 	}
 	if e.Seat != nil {

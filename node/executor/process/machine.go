@@ -5,6 +5,7 @@ package process
 import (
 	"cmp"
 	"errors"
+	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -168,5 +169,7 @@ func (m machine) environment(a *work.Attempt, e *Executable, home, tmp string) [
 	if !m.SamePaths() {
 		volumes = a.Dir.Work()
 	}
-	return a.Environment(volumes, map[string]string{"PATH": systemPath, "HOME": home, "TMPDIR": tmp}, e.Environment)
+	defaults := map[string]string{"PATH": systemPath, "HOME": home, "TMPDIR": tmp}
+	maps.Copy(defaults, m.options.Environment)
+	return a.Environment(volumes, defaults, e.Environment)
 }

@@ -47,6 +47,12 @@ type Options struct {
 	// Hidden are paths that sandboxed programs don't see although they lie in
 	// the system, such as the node's own configuration.
 	Hidden []string
+	// Visible are more directories that sandboxed programs and containers see, read-only: /cvmfs.
+	Visible []string
+	// Environment has the site's defaults for the variables of programs.
+	Environment map[string]string
+	// ImageDirectories are where the site has images for Containers.
+	ImageDirectories []string
 	// Images are patterns of the names of images for which this machine stands: the commands
 	// of their containers run here, in the sandbox. Without one there are none.
 	Images []string

@@ -124,6 +124,9 @@ func shown(o Options) []string {
 		}
 		args = append(args, "--ro-bind-try", path, path)
 	}
+	for _, path := range o.Visible {
+		args = append(args, "--ro-bind-try", path, path)
+	}
 	if file, err := filepath.EvalSymlinks(resolver); err == nil {
 		if place := leadsTo(resolver, visible); !visible(place) {
 			args = append(args, "--ro-bind-try", file, place)

@@ -112,7 +112,8 @@ func environment(config string) []string {
 		switch name {
 		case "PATH", "HOME", "USER", "LOGNAME", "SLURM_CLUSTERS", "SLURM_JWT",
 			// Where those that run containers have images and logins.
-			"CONTAINERS_CONF", "CONTAINERS_STORAGE_CONF", "REGISTRY_AUTH_FILE", "APPTAINER_CACHEDIR", "APPTAINER_TMPDIR", "CH_IMAGE_STORAGE":
+			"CONTAINERS_CONF", "CONTAINERS_STORAGE_CONF", "REGISTRY_AUTH_FILE", "APPTAINER_CACHEDIR", "APPTAINER_TMPDIR",
+			"SINGULARITY_CACHEDIR", "SINGULARITY_TMPDIR", "CH_IMAGE_STORAGE":
 			all = append(all, variable)
 		case "SLURM_CONF":
 			if config == "" {

@@ -104,7 +104,7 @@ func TestContainers(t *testing.T) {
 	podman(t, host+"/tiny:1")
 	// Debian has no Apptainer. This one says what it is told.
 	standIn(t, "apptainer", `case $1 in
-	pull) echo "from $4" >"$3";;
+	pull) echo "from $3" >"$2";;
 	*) printf '%s\n' "$@"; env | grep ^APPTAINERENV_A=; for a; do case $a in *.sif) cat "$a";; esac; done;;
 esac`)
 	c := slurmtest.Start(t)
@@ -186,6 +186,11 @@ func testApptainer(t *testing.T, c *slurmtest.Cluster) {
 			command: []string{"exec", "--pwd=/results", "/bin/sh", "-c", "x $A", "APPTAINERENV_A=a secret"},
 		},
 		{
+			executable: `"kind": "` + ivoa.KindDockerContainer + `", "image": {"locations": ["oras://example.org/a/b:1"]}, "command": ["x"]`,
+			fetched:    "oras://example.org/a/b:1",
+			command:    []string{"run", "x"},
+		},
+		{
 			executable: `"kind": "` + ivoa.KindSingularityContainer + `", "location": "library://example/a/b:1"`,
 			fetched:    "library://example/a/b:1",
 			command:    []string{"run"},
@@ -202,9 +207,11 @@ func testApptainer(t *testing.T, c *slurmtest.Cluster) {
 		said := strings.Split(strings.TrimSpace(s.file("stdout")), "\n")
 		assert.Subset(t, said, test.command)
 		assert.Subset(t, said, []string{
-			"--containall", "--cleanenv", "--no-eval", "--no-privs", "--nv", dir + "/image.sif",
+			"--containall", "--cleanenv", "--no-eval", "--no-privs", "--nv",
 			"--bind=" + dir + "/tmp:/tmp:rw", "--bind=" + dir + "/work/results:/results:rw", "from " + test.fetched,
 		})
-		assert.NoFileExists(t, dir+"/image.sif")
+		stored, _ := filepath.Glob(s.system.Root + "/images/*.sif")
+		require.Len(t, stored, 1)
+		assert.Contains(t, said, stored[0])
 	}
 }

@@ -44,7 +44,7 @@ func (s *System) Estimate(ctx context.Context, shape despatch.Shape) despatch.Es
 		return despatch.Estimate{Refusal: strings.TrimPrefix(err.Error(), batch.ErrRefused.Error()+": ")}
 	case err != nil || s.promises(c):
 		return despatch.Estimate{}
-	case shape.NotBefore.IsZero() && c.onlyBlockedAhead(shape.Resources, now, limit):
+	case shape.NotBefore.IsZero() && shape.Machines <= 1 && c.onlyBlockedAhead(shape.Resources, now, limit):
 		return despatch.Estimate{Start: now}
 	case start.After(later(now, shape.NotBefore).Add(time.Minute)):
 		return despatch.Estimate{Start: start.Add(c.arrayDelay())}

@@ -103,6 +103,7 @@ func TestJobs(t *testing.T) {
 			"AnAdministratorMayEndAJobWhichIsTriedAgain": testAdministrator,
 			"WhatNeverPassesByWaitingFailsAtOnce":        testHopeless,
 			"GPUsAreTheProgramsOwn":                      testGPUs,
+			"ProgramsSeeWhatTheSiteLists":                testVisible,
 			"MachinesStandForImages":                     testImages,
 			"ThePolicySaysWhereAJobIsSubmitted":          testQueue,
 			"AProgramIsReachedWhileItListens":            testPorts,
@@ -184,6 +185,18 @@ func testImages(t *testing.T, c *slurmtest.Cluster) {
 	done := <-s.done
 	require.Equal(t, despatch.Completed, done.Outcome, "%+v", done.Failure)
 	assert.Contains(t, s.file("stdout"), "/somewhere/new\n")
+}
+
+func testVisible(t *testing.T, c *slurmtest.Cluster) {
+	apps, err := os.MkdirTemp("/var/tmp", "apps") // programs have a /tmp of their own
+	require.NoError(t, err)
+	defer os.RemoveAll(apps)
+	require.NoError(t, os.WriteFile(apps+"/module", []byte("loaded\n"), 0o644))
+	s := run(t, c, `cat "$MODULEPATH/module"; touch "$MODULEPATH/new" || echo read-only`, func(o *Options, _ *despatch.Despatch) {
+		o.Process.Sandbox, o.Process.Visible, o.Process.Environment = process.SandboxRequired, []string{"/nowhere", apps}, map[string]string{"MODULEPATH": apps}
+	})
+	<-s.done
+	assert.Equal(t, "loaded\nread-only\n", s.file("stdout"), s.file("stderr"))
 }
 
 // What others call things keeps nobody from knowing what is free.

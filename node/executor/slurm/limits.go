@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"starling/api/despatch"
+	"starling/federation/text"
 )
 
 // What sacctmgr tells of our associations, and of all qualities of service.
@@ -138,7 +139,7 @@ func (l limits) exceeded(size despatch.Capacity, walltime time.Duration) string 
 	over := func(asked, limit int64) bool { return limit > 0 && asked > limit }
 	switch {
 	case over(int64(walltime), int64(l.time)):
-		return fmt.Sprintf("a job gets at most %v", l.time)
+		return "a job gets at most " + text.Duration(l.time)
 	case over(size.Cores, l.size.Cores):
 		return fmt.Sprintf("a job gets at most %d CPUs", l.size.Cores)
 	case over(size.Memory, l.size.Memory):

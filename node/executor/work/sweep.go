@@ -37,6 +37,9 @@ func (a *Area) sweep(ctx context.Context) {
 	}
 }
 
+// ImagesDir, beside the directories of attempts, has the images that their containers share.
+const ImagesDir = "images"
+
 // sweepSoon has the sweeper look again: something is to be removed earlier than
 // it knew.
 func (a *Area) sweepSoon() {
@@ -58,7 +61,7 @@ func (a *Area) sweepOnce(ctx context.Context, before time.Time) {
 		if ctx.Err() != nil {
 			return
 		}
-		if !attempt.IsDir() || attempt.Name() == storageDir || !a.due(attempt, before) {
+		if !attempt.IsDir() || attempt.Name() == storageDir || attempt.Name() == ImagesDir || !a.due(attempt, before) {
 			continue
 		}
 		if err := tree.RemoveAll(filepath.Join(a.Root, attempt.Name())); err != nil {

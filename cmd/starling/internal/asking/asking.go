@@ -62,7 +62,7 @@ func (q *Request) Flags(cmd *cobra.Command) {
 	f.BoolVar(&q.noRestart, "no-restart", false, "never start the program a second time, whatever is lost")
 	f.StringSliceVar(&q.sites, "site", nil, "run it only at these sites: NAME[,NAME]")
 	f.StringVar(&q.Wish.Name, "name", "", "name of the session")
-	f.StringVar(&q.Wish.Image, "image", "", "container image to run the command in (default: no container)")
+	f.StringVar(&q.Wish.Image, "image", "", "container image or SIF file to run the command in (default: no container)")
 	f.StringVar(&q.Wish.Cores, "cores", "", "cores, N or MIN:MAX")
 	f.StringVar(&q.Wish.Memory, "memory", "", "memory, N or MIN:MAX, in GiB or with a unit: 4, 512M, 4GB:8GB")
 	f.StringVar(&q.Wish.Machines, "machines", "", "run it on N machines at once, each with --cores, --memory and --gpus")

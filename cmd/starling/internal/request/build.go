@@ -80,6 +80,7 @@ func (w Wish) Build(ctx context.Context) (client.Request, error) {
 	for _, data := range w.Data {
 		b.data(data)
 	}
+	b.sendImage(w.Image)
 	b.mountData()
 	var first *ivoa.SimpleStorageResource
 	for i, out := range w.Outputs {
@@ -155,7 +156,7 @@ func (b *builder) run(w Wish) {
 	if w.Image != "" {
 		b.request.Executable = &ivoa.DockerContainer{
 			Component: withKind(named, ivoa.KindDockerContainer),
-			Image:     &ivoa.DockerImage{Locations: []string{w.Image}}, Command: b.command(w), Environment: env,
+			Image:     imageOf(w.Image), Command: b.command(w), Environment: env,
 		}
 		return
 	}

@@ -18,7 +18,7 @@ func (b *builder) notebook(w Wish, named ivoa.Component, env map[string]string) 
 	n := &ivoa.JupyterNotebook{Component: withKind(named, ivoa.KindJupyterNotebook), Environment: env}
 	b.request.Executable = n
 	if w.Image != "" {
-		n.Image = &ivoa.DockerImage{Locations: []string{w.Image}}
+		n.Image = imageOf(w.Image)
 	}
 	if w.Idle == "never" {
 		n.Idle = ivoa.FormatDuration(0)

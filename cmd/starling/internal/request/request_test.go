@@ -1,6 +1,7 @@
 package request
 
 import (
+	"context"
 	"os"
 	"path/filepath"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/api/ivoa"
+	"starling/cmd/starling/internal/sending"
 )
 
 func TestAWishBecomesARequest(t *testing.T) {
@@ -56,6 +58,25 @@ func TestAWishWithAnImageAsksForAContainer(t *testing.T) {
 	_, err = ivoa.Decode(ivoa.YAML, built.Body, ivoa.Limits{}, &r)
 	require.NoError(t, err)
 	assert.Equal(t, []string{"60"}, r.Executable.(*ivoa.DockerContainer).Command)
+}
+
+func TestAnImageMayBeAFileHereOrAtTheSite(t *testing.T) {
+	t.Chdir(t.TempDir())
+	require.NoError(t, os.WriteFile("my image.sif", []byte("image"), 0o600))
+	send := func(context.Context, sending.Parcel) (string, error) { return "https://example.org/sent", nil }
+	for image, want := range map[string][]string{
+		"./my image.sif":         {"file:///starling-image/my%20image.sif", "path: /starling-image"},
+		"/apps/images/a.sif":     {"file:///apps/images/a.sif"},
+		"oras://example.org/a:1": {"oras://example.org/a:1"},
+	} {
+		built, err := Wish{Image: image, Command: []string{"x"}, Send: send}.Build(t.Context())
+		require.NoError(t, err)
+		for _, part := range want {
+			assert.Contains(t, string(built.Body), part)
+		}
+	}
+	_, err := Wish{Image: "none.sif", Send: send}.Build(t.Context())
+	assert.ErrorContains(t, err, "--image: there is no file none.sif here")
 }
 
 func TestAWishForGPUsIsReadAsPeopleTypeIt(t *testing.T) {

@@ -5,26 +5,30 @@ package rootless
 import (
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"starling/api/ivoa/imagename"
 )
 
-// apptainer runs containers in a process tree of its own.
-type apptainer struct{}
+// apptainer runs containers in a process tree of its own. It is the name of the program, which
+// may be that of its relative, Singularity.
+type apptainer string
 
-func (apptainer) program() string { return "apptainer" }
+func (a apptainer) program() string { return string(a) }
 
 // depth is that below Apptainer's own process, and the first of the container.
 func (apptainer) depth() int { return 2 }
 
-// imageFile is the image, in the container's directory.
-const imageFile = "image.sif"
+func (apptainer) remove(string) error { return nil }
 
-// obtain copies an image from Apptainer's cache, or from where it is.
-func (apptainer) obtain(c *Container, location string) (string, error) {
+// obtain finds an image's file, or has the store pull it.
+func (a apptainer) obtain(c *Container, location string) (string, error) {
+	if file, is := imagename.File(location); is {
+		return c.imageFile(file)
+	}
 	if scheme, _, is := strings.Cut(location, "://"); !is || scheme == "docker" {
 		name, err := nameOf(location, c.Digest)
 		if err != nil {
@@ -32,28 +36,43 @@ func (apptainer) obtain(c *Container, location string) (string, error) {
 		}
 		location = "docker://" + name
 	} else if !slices.Contains([]string{"library", "oras", "https", "http"}, scheme) {
-		return "", errors.New("images are fetched from docker://, library://, oras:// and https:// only")
+		return "", errors.New("images come from docker://, library://, oras://, https:// and file:/// only")
 	}
-	image := filepath.Join(c.dir, imageFile)
-	_, err := say("apptainer", "pull", "--force", image, location)
-	return image, err
+	return store(c.Store).obtain(location, func(file string) error {
+		_, err := say(a.program(), "pull", file, location)
+		return err
+	})
 }
 
-func (apptainer) remove(dir string) error {
-	err := os.Remove(filepath.Join(dir, imageFile))
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
+// imageFile finds an image that was sent along, or lies in the site's directories. There it may be
+// an unpacked one. No link may lead elsewhere: any directory of the machine would do as an image.
+func (c *Container) imageFile(file string) (string, error) {
+	allowed, sent := c.Directories, imagename.Within(file, imagename.SentDirectory)
+	if i := slices.IndexFunc(c.Binds, func(b Bind) bool { return b.To == imagename.SentDirectory }); sent && i >= 0 {
+		allowed, file = []string{c.Binds[i].From}, c.Binds[i].From+strings.TrimPrefix(file, imagename.SentDirectory)
 	}
-	return err
+	var resolved []string
+	for _, dir := range allowed {
+		if dir, err := filepath.EvalSymlinks(dir); err == nil {
+			resolved = append(resolved, dir)
+		}
+	}
+	// All that is wrong gets one answer, which tells nothing of other files.
+	target, err := filepath.EvalSymlinks(file)
+	info, failed := os.Stat(target)
+	if err != nil || failed != nil || !imagename.Within(target, resolved...) || sent && !info.Mode().IsRegular() {
+		return "", errors.New("there is no such image among those that were sent along or that the site has")
+	}
+	return target, nil
 }
 
-func (apptainer) command(c *Container, image string) (argv, environment []string, err error) {
+func (a apptainer) command(c *Container, image string) (argv, environment []string, err error) {
 	action := "run"
 	if c.Entrypoint != "" {
 		action = "exec"
 	}
 	argv = []string{
-		"apptainer", action, "--containall", "--cleanenv", "--no-privs", "--writable-tmpfs",
+		a.program(), action, "--containall", "--cleanenv", "--no-privs", "--writable-tmpfs",
 		"--no-eval", // a shell would read arguments and variables
 	}
 	if c.Offline {
@@ -69,8 +88,10 @@ func (apptainer) command(c *Container, image string) (argv, environment []string
 		argv = append(argv, fmt.Sprintf("--bind=%s:%s:%s", b.From, b.To, b.mode()))
 	}
 	// Whatever has this prefix means nothing outside the container.
-	const prefix = "APPTAINERENV_"
-	environment = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, prefix) || strings.HasPrefix(v, "SINGULARITYENV_") })
+	prefix := strings.ToUpper(a.program()) + "ENV_"
+	environment = slices.DeleteFunc(os.Environ(), func(v string) bool {
+		return strings.HasPrefix(v, "APPTAINERENV_") || strings.HasPrefix(v, "SINGULARITYENV_")
+	})
 	for _, variable := range c.variables(nil) {
 		environment = append(environment, prefix+variable)
 	}

@@ -32,6 +32,9 @@ type Container struct {
 	GPUs        bool     `json:"gpus,omitempty"`
 	MemoryGiB   int64    `json:"memoryGiB,omitempty"`
 	Offline     bool     `json:"offline,omitempty"` // it gets no network
+	// Store is where SIF images are kept that were pulled, and Directories where the site has its own.
+	Store       string   `json:"store,omitempty"`
+	Directories []string `json:"directories,omitempty"`
 
 	dir string
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/opencontainers/go-digest"
 	"golang.org/x/sys/unix"
 
+	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/api/ivoa/imagename"
 )
@@ -26,13 +27,17 @@ type Runtime string
 const (
 	Podman       Runtime = "podman"
 	Apptainer    Runtime = "apptainer"
+	Singularity  Runtime = "singularity"
 	Charliecloud Runtime = "charliecloud"
 )
 
+// RunsSIF reports whether its images are SIF files.
+func (r Runtime) RunsSIF() bool { return r == Apptainer || r == Singularity }
+
 // Kinds are those of the executables that it runs.
 func (r Runtime) Kinds() []string {
-	if r == Apptainer {
-		return []string{ivoa.KindDockerContainer, ivoa.KindSingularityContainer}
+	if r.RunsSIF() {
+		return []string{ivoa.KindDockerContainer, ivoa.KindSingularityContainer, despatch.KindSIF}
 	}
 	return []string{ivoa.KindDockerContainer}
 }
@@ -50,7 +55,7 @@ type runtime interface {
 	remove(dir string) error
 }
 
-var runtimes = map[Runtime]runtime{Podman: podman{}, Apptainer: apptainer{}, Charliecloud: charliecloud{}}
+var runtimes = map[Runtime]runtime{Podman: podman{}, Apptainer: apptainer(Apptainer), Singularity: apptainer(Singularity), Charliecloud: charliecloud{}}
 
 // nameOf is the image's full name: by its digest, where one is given.
 func nameOf(location, wanted string) (string, error) {

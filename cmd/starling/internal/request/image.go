@@ -1,0 +1,44 @@
+package request
+
+import (
+	"fmt"
+	"net/url"
+	"os"
+	"path"
+	"path/filepath"
+	"strings"
+
+	"starling/api/ivoa"
+	"starling/api/ivoa/imagename"
+)
+
+// imageOf reads --image. An absolute path is a file of the site's. A relative one that ends in .sif is
+// a file here, which is sent along.
+func imageOf(text string) *ivoa.DockerImage {
+	switch {
+	case path.IsAbs(text):
+		text = (&url.URL{Scheme: "file", Path: path.Clean(text)}).String()
+	case isSent(text):
+		text = (&url.URL{Scheme: "file", Path: path.Join(imagename.SentDirectory, filepath.Base(text))}).String()
+	}
+	return &ivoa.DockerImage{Locations: []string{text}}
+}
+
+func isSent(image string) bool {
+	return strings.HasSuffix(image, ".sif") && !path.IsAbs(image) && !strings.Contains(image, "://")
+}
+
+// sendImage sends the file of --image, if it is one here.
+func (b *builder) sendImage(file string) {
+	if !isSent(file) {
+		return
+	}
+	if info, err := os.Stat(file); err != nil || !info.Mode().IsRegular() {
+		b.wrong("--image", fmt.Errorf("there is no file %s here; write the absolute path for an image of the site's", file))
+		return
+	}
+	name, _, err := b.local(file)
+	if b.wrong("--image", err); err == nil {
+		b.read(name, imagename.SentDirectory)
+	}
+}
