@@ -28,14 +28,23 @@ type tapes struct {
 	progress catalogue.Progress
 	err      error // of looks
 	asked    []catalogue.Destination
-	until    time.Time // when the last lifetime ends
-	refusal  error     // of requests to bring data
+	until    time.Time     // when the last lifetime ends
+	listing  time.Duration // how long Find takes
+	refusal  error         // of requests to bring data
 	released []string
 }
 
 func (*tapes) Knows(d ivoa.DataResource) bool { return d.Base().Kind == ivoa.KindRucioData }
 
-func (l *tapes) Find(context.Context, ivoa.DataResource, catalogue.Tokens) ([]ivoa.FoundFile, error) {
+func (l *tapes) Find(ctx context.Context, _ ivoa.DataResource, _ catalogue.Tokens) ([]ivoa.FoundFile, error) {
+	l.mu.Lock()
+	listing := l.listing
+	l.mu.Unlock()
+	select {
+	case <-time.After(listing):
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	copies := []ivoa.FoundCopy{{Element: "SPSRC_TAPE", Location: "https://tape.sp.example/é 1.fits", Tape: true}}
@@ -214,6 +223,21 @@ func TestWhatLiesOnTapeIsANoWhereNobodyBringsIt(t *testing.T) {
 	assert.True(t, slices.ContainsFunc(set.Meta.Messages, func(m ivoa.Message) bool {
 		return strings.Contains(m.Text, "lies on tape, and no service of this site")
 	}), "%v", set.Meta.Messages)
+}
+
+func TestRecalledDataMayTakeLongToList(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		l := &tapes{}
+		w := newWorld(t, withSite(japan), withLake(t, l))
+		w.sends(despatch.KindTask)
+		s := w.accepted(alice, request(1, inRucio("obs1")))
+		w.changedQueue(alice, s, ivoa.QueueHold)
+		l.mu.Lock()
+		l.listing, l.progress = 7*time.Minute, catalogue.Progress{Done: true}
+		l.mu.Unlock()
+		w.wait(10 * time.Minute)
+		assert.Contains(t, strings.Join(allSaid(w.session(s)), "\n"), "its data are here")
+	})
 }
 
 // A queue or a hold moves a session's end past the lifetime that its data were first given.

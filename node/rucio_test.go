@@ -29,15 +29,17 @@ import (
 
 // audiences is an issuer whose tokens are their audience, and can be renewed once each.
 type audiences struct {
-	mu   sync.Mutex
-	made int
-	good map[string]bool // refresh tokens
+	mu     sync.Mutex
+	made   int
+	scopes []string        // that were asked for
+	good   map[string]bool // refresh tokens
 }
 
 func (a *audiences) Exchange(_ context.Context, _ identity.Secret, w exchange.Want) (exchange.Token, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.made++
+	a.scopes = append(a.scopes, w.Scope...)
 	refresh := strconv.Itoa(a.made)
 	a.good[refresh] = true
 	return exchange.Token{Access: identity.NewSecret(w.Audience), Refresh: identity.NewSecret(refresh), Expires: time.Now().Add(time.Hour)}, nil
@@ -271,6 +273,21 @@ func TestTheRunsOfAnArrayShareItsTokens(t *testing.T) {
 		assert.Equal(t, []ruciotest.ID{did(run + "/a")}, w.lake.Members(did(run)))
 	}
 	assert.Empty(t, w.sealed(s), "they end with the array")
+}
+
+// The node may find another replica faster once it has measured the first.
+func TestTheTokensOfAnArrayCoverAllReplicas(t *testing.T) {
+	issuer := &audiences{good: map[string]bool{}}
+	w := newRucioSite(t, func(_ *site.Options, c *credentials.Options) {
+		c.Issuers[iamURL] = issuer
+		c.Sources = append(c.Sources, credentials.Source{URL: "http://far.example.org", Issuer: iamURL, Audience: "far", Scope: "far.read"})
+	})
+	w.lake.Add(ruciotest.Element{Name: "FAR", URL: "dav://far.example.org/ska"})
+	w.lake.Put(ruciotest.File{ID: did("sky"), Bytes: 1, Copies: map[string]string{"CAM": "", "FAR": ""}})
+	w.submitted(withToken(alice), request(1, array("1-2"), inRucio("sky")))
+	issuer.mu.Lock()
+	defer issuer.mu.Unlock()
+	assert.Contains(t, issuer.scopes, "far.read")
 }
 
 func TestAnArrayRecallsDataWithItsTokens(t *testing.T) {

@@ -112,7 +112,7 @@ func (f *Finder) Find(ctx context.Context, who string, d ivoa.DataResource, as T
 		its := ivoa.Clone(d) // who asked goes on with theirs
 		asked = append(asked, c.Name)
 		waits = append(waits, f.kept.Ask(k, func(ctx context.Context) ([]ivoa.FoundFile, error) {
-			return lookUp(ctx, c, its, as)
+			return LookUp(ctx, c, its, as)
 		}))
 	}
 	var worst Finding
@@ -143,8 +143,8 @@ func Optional(d ivoa.DataResource) bool {
 	return is && !ivoa.InVOSpace(simple.Location)
 }
 
-// lookUp asks one catalogue, and again where its list breaks off.
-func lookUp(ctx context.Context, c Catalogue, d ivoa.DataResource, as Tokens) ([]ivoa.FoundFile, error) {
+// LookUp asks one catalogue, and again where its list breaks off. It takes as long as ctx lets it.
+func LookUp(ctx context.Context, c Catalogue, d ivoa.DataResource, as Tokens) ([]ivoa.FoundFile, error) {
 	if Optional(d) {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, maxOptionalLookUp)

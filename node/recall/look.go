@@ -45,12 +45,12 @@ func (svc *Service) look(ctx context.Context, id identity.UUID) {
 	}
 	as := svc.tokensOf(s)
 	for _, b := range s.Bringing {
-		ctx, cancel := context.WithTimeout(ctx, patience)
+		brief, cancel := context.WithTimeout(ctx, patience)
 		switch {
 		case store.Terminal(s.Phase):
-			svc.release(ctx, s, b, as)
+			svc.release(brief, s, b, as)
 		case b.Renew > 0 && b.Renew <= svc.Now():
-			svc.renew(ctx, s, b, as)
+			svc.renew(brief, s, b, as)
 		case !b.Here && b.Next <= svc.Now():
 			svc.proceed(ctx, s, b, as)
 		}
@@ -133,8 +133,10 @@ func (svc *Service) proceed(ctx context.Context, s *store.Session, b store.Bring
 		return
 	}
 	d := asked.Data[b.Data]
+	brief, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
 	if b.Job == "" {
-		if b, err = svc.pin(ctx, bringer, s, d, b, as); err == nil {
+		if b, err = svc.pin(brief, bringer, s, d, b, as); err == nil {
 			b.Since, b.Next, b.Silent = now, now.Add(shortest), 0
 			svc.log(s, svc.note(s, b))
 			return
@@ -142,10 +144,12 @@ func (svc *Service) proceed(ctx context.Context, s *store.Session, b store.Bring
 	}
 	var p catalogue.Progress
 	if err == nil {
-		p, err = bringer.Look(ctx, b.Job, as)
+		p, err = bringer.Look(brief, b.Job, as)
 	}
 	if err == nil && p.Done && len(p.Files) == 0 {
-		p.Files, err = bringer.Find(ctx, d, as)
+		listing, cancel := context.WithTimeout(ctx, catalogue.MaxLookUp) // a large dataset takes minutes
+		defer cancel()
+		p.Files, err = catalogue.LookUp(listing, bringer, d, as)
 	}
 	p.Message = text.Line(p.Message, mostSaid)
 	switch {
