@@ -77,7 +77,8 @@ func TestEveryExampleOfTheSitesManualLoads(t *testing.T) {
 			case bytes.HasPrefix(example[1], []byte("nodeSelector:")):
 				require.NoError(t, yaml.UnmarshalStrict(example[1], new(core.PodSpec)), page)
 			default:
-				configured(t, example[1])
+				c := configured(t, example[1])
+				assert.Empty(t, c.Warnings(), "%s", example[1])
 			}
 			loaded++
 		}

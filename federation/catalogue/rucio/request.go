@@ -53,7 +53,7 @@ func reason(answer []byte) (kind, why string) {
 }
 
 // ErrRefused matches the errors that will be the same at another try.
-var ErrRefused = errors.New("Rucio refuses")
+var ErrRefused = errors.New("refused by Rucio")
 
 // refused is an ErrRefused with a message of its own.
 type refused string

@@ -56,7 +56,7 @@ func (e Entry) Is(f File) bool {
 }
 
 // ErrName matches the error for a name that Rucio's schema forbids. It is an ErrRefused.
-var ErrName = errors.New("Rucio forbids the name")
+var ErrName = errors.New("the name is forbidden")
 
 type forbiddenName struct{ refused }
 
