@@ -130,7 +130,7 @@ func (c *Catalogue) cut(ctx context.Context, cut cutout, part ivoa.Part, several
 }
 
 // tryTimeout is how long a service has to refuse a part. One that takes longer is making it.
-const tryTimeout = 10 * time.Second
+const tryTimeout = 30 * time.Second
 
 // try requests the first byte of a part, so that one which is empty or refused is a NO and no session
 // that fails. The size is 0 where the service doesn't say.
