@@ -113,9 +113,10 @@ func (s *site) runsOnceWhenItsTurnComes() {
 	out, err := s.command("run", "--detach", "--cores", "16", "--for", "1h", "--", "sh", "-c", "echo ran >>"+traces).Output()
 	require.NoError(t, err)
 	id := strings.TrimSpace(string(out))
+	reasons := regexp.MustCompile(`machines are busy|machines that it needs|ahead of it in the cluster`) // Slurm's schedulers differ
 	s.Await("the executor sees why the job waits", func() bool {
 		said, _ := s.command("explain", id).Output()
-		return strings.Contains(strings.Join(strings.Fields(string(said)), " "), "the cluster's machines are busy")
+		return reasons.MatchString(strings.Join(strings.Fields(string(said)), " "))
 	})
 	s.Run("scancel", "--partition=main")
 	said, err := s.command("wait", id).CombinedOutput()
