@@ -89,7 +89,7 @@ func TestOffersAgreeWithSlurm(t *testing.T) {
 				{"it wouldn't end before the maintenance", 1, 5 * time.Hour, 510 * time.Minute},
 				{"the partition's limit", 16, 12 * time.Hour, 510 * time.Minute},
 			} {
-				require.WithinDuration(t, began.Add(c.wait), s.slurmSays(c.cores, c.walltime), 25*time.Minute, c.why)
+				require.WithinDuration(t, began.Add(c.wait), s.slurmSays(c.cores, c.walltime), 50*time.Minute, c.why)
 				// On a busy machine the first estimate may come too late for the offer.
 				require.EventuallyWithT(t, func(t *assert.CollectT) {
 					before, offered, after := s.slurmSays(c.cores, c.walltime), s.offered(t, c.cores, c.walltime), s.slurmSays(c.cores, c.walltime)

@@ -39,8 +39,6 @@ func start(t *testing.T) *site {
 
 // startOn starts a site whose executor is run by a command, if there is one, and has more keys of executor.slurm.
 func startOn(t *testing.T, cluster *slurmtest.Cluster, by []string, keys ...string) *site {
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
-	defer cancel()
 	// What is read here `go test` looks at before it repeats an old result.
 	for _, source := range []string{"api", "accounting", "cmd", "consensus", "federation", "node", "scheduling"} {
 		_ = filepath.WalkDir(filepath.Join("../../..", source), func(string, fs.DirEntry, error) error { return nil })
@@ -77,6 +75,8 @@ func startOn(t *testing.T, cluster *slurmtest.Cluster, by []string, keys ...stri
 		}
 	})
 	require.NoError(t, s.node.Start())
+	ctx, cancel := context.WithTimeout(t.Context(), patience) // the first build may take longer than that
+	defer cancel()
 	require.NoError(t, s.node.Ready(ctx))
 	s.startExecutor()
 	s.Await("Slurm has said what it has", func() bool {
