@@ -2445,6 +2445,7 @@ components:
         capacity: {$ref: "#/components/schemas/Capacity"}
         machines: {type: array, maxItems: 100, items: {$ref: "#/components/schemas/Capacity"}, description: "The sizes of its machines, if the capacity is that of several: one of them has to hold a session. Absent: one session can have all of the capacity."}
         windows: {type: array, items: {$ref: "#/components/schemas/Window"}, description: "When it works; none: always."}
+        noFabric: {type: string, description: "Why it can never run sessions on several machines, in one line for users who ask for them."}
         fabric:
           type: object
           description: "With the kind urn:starling:gang:process-1.0 or container-1.0: how it runs sessions on several machines. It has machines, or network and address."

@@ -257,6 +257,8 @@ func TestPromise11WhatSeveralMachinesCannotDoIsRefused(t *testing.T) {
 		}
 		r.lend()
 		refused("of an earlier release", offers.Asking{})
+		r.lend(func(r *despatch.Registration) { r.NoFabric = "its platform starts single containers" })
+		refused("can't run a process on several machines: its platform starts single containers", offers.Asking{})
 		r.lend(inNetwork("here", 0))
 		r.lend(inNetwork("there", 1))
 		refused("2 needed", offers.Asking{})
@@ -275,5 +277,17 @@ func TestPromise11WhatSeveralMachinesCannotDoIsRefused(t *testing.T) {
 		} {
 			refused(want, offers.Asking{}, edit)
 		}
+	})
+}
+
+func TestAnotherSiteOffersItsMachines(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		f := newField(t, three)
+		f.worlds["b"].lend(inNetwork("lab", 0))
+		f.worlds["b"].lend(inNetwork("lab", 1))
+		set := f.worlds["a"].ask(alice, request(4, machines(2)))
+		require.Len(t, set.Offers, 1, "%v", textsOfSet(set))
+		assert.EqualValues(t, 2, f.from(set, "b").Compute.(*ivoa.SimpleComputeResource).Machines)
+		assert.Contains(t, strings.Join(textsOfSet(set), "\n"), "c: not asked: it runs no sessions on several machines")
 	})
 }

@@ -41,6 +41,8 @@ type Registration struct {
 	Machines []Capacity `json:"machines,omitempty"`
 	// Fabric is set by an executor that runs sessions on several machines.
 	Fabric *Fabric `json:"fabric,omitempty"`
+	// NoFabric says, for users who ask for several machines, why it can never run such sessions.
+	NoFabric string `json:"noFabric,omitempty"`
 	// Windows are the times in which it works; none means always.
 	Windows []Window `json:"windows,omitempty"`
 	// Expected is what it expects to have free, where others use its machines too: from

@@ -131,6 +131,9 @@ func (l Left) Reason() scheduling.Reason {
 		if lacks == despatch.KindPorts {
 			return because("it doesn't lead users to the ports of processes")
 		}
+		if lacks == despatch.KindGangProcess || lacks == despatch.KindGangContainer {
+			return because("it runs no sessions on several machines, or none of this kind")
+		}
 		if strings.Contains(lacks, "executable") { // of a task's steps, or of their setting
 			return because("it doesn't run {kind}", "kind", lacks)
 		}

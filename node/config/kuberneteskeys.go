@@ -27,6 +27,9 @@ type Kubernetes struct {
 	// The networks in which pods have their addresses, if this node reaches them. Users then
 	// reach the ports of containers, such as notebooks, through the node.
 	Networks []string `key:"networks" example:"[10.42.0.0/16]"`
+	// Whether sessions can have several machines. The cluster must enforce NetworkPolicies, and
+	// let this program create and delete them.
+	Machines bool `key:"machines"`
 	// The resource that GPUs are.
 	GPU string `key:"gpu"`
 	// The label of nodes that names the model of their GPUs.

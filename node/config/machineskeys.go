@@ -14,7 +14,10 @@ type Machines struct {
 }
 
 func (k checker) machines(c *Config) {
-	if _, i, err := outbound.ParseRanges(c.Executor.Machines.Networks); err != nil {
+	m, p := c.Executor.Machines, c.Executor.Process
+	if _, i, err := outbound.ParseRanges(m.Networks); err != nil {
 		k.want(false, "executor.machines.networks", "entry %d, %s", i+1, err)
 	}
+	k.want(len(m.Networks) == 0 || p.Bubblewrap != "never", "executor.machines.networks", "needs the sandbox, and executor.process.bubblewrap is never")
+	k.want(m.Private || p.Network, "executor.machines.private", "must be true while executor.process.network is false")
 }

@@ -4,16 +4,19 @@ import (
 	"slices"
 
 	"starling/api/despatch"
+	"starling/federation/text"
 )
+
+// maxNoFabric bounds what an executor tells users, in bytes.
+const maxNoFabric = 300
 
 // whyNoGang says why an executor gets no sessions on several machines.
 func whyNoGang(r despatch.Registration) string {
-	asUser := slices.ContainsFunc(r.Kinds, func(kind string) bool { _, is := despatch.RunTokenOf(kind); return is })
 	switch {
 	case slices.Contains(r.Kinds, despatch.KindGangProcess):
 		return "it does that with the programs of its machines only; leave out the image"
-	case asUser:
-		return "its science platform starts single containers, and can't start several together or connect them"
+	case r.NoFabric != "":
+		return text.Line(r.NoFabric, maxNoFabric)
 	}
-	return "its executors aren't set up for that (executor.machines), or are of an earlier release"
+	return "its executors aren't set up for that (docs/machines.md), or are of an earlier release"
 }

@@ -17,6 +17,7 @@ import (
 	"starling/node/executor/batch"
 	"starling/node/executor/kubernetes"
 	"starling/node/executor/kubernetes/kube"
+	"starling/node/executor/slurm"
 )
 
 // onKubernetes runs sessions as jobs of a Kubernetes cluster.
@@ -40,8 +41,15 @@ func openKubernetes(c config.Config, log *slog.Logger) (batch.Options, despatch.
 	if err != nil {
 		return batch.Options{}, none, fmt.Errorf("executor.kubernetes.pod: %w", err)
 	}
+	var program string
+	if k.Machines {
+		if program, err = slurm.Install(k.Directory); err != nil {
+			return batch.Options{}, none, err
+		}
+	}
 	system, err := kubernetes.New(kubernetes.Options{
-		Access: access, Claim: k.Claim, DataClaims: dataClaims(c), Mounted: k.Directory, Queue: k.Queue, Capacity: despatch.Capacity(k.Capacity), Dedicated: k.Dedicated, Reachable: len(k.Networks) > 0,
+		Program: program,
+		Access:  access, Claim: k.Claim, DataClaims: dataClaims(c), Mounted: k.Directory, Queue: k.Queue, Capacity: despatch.Capacity(k.Capacity), Dedicated: k.Dedicated, Reachable: len(k.Networks) > 0,
 		GPU: k.GPU, GPULabel: k.GPULabel, Pod: pod, Labels: k.Labels, Annotations: k.Annotations, Pulling: k.Pulling, Logger: log,
 	})
 	if err != nil {
@@ -52,12 +60,16 @@ func openKubernetes(c config.Config, log *slog.Logger) (batch.Options, despatch.
 		Survey: 5 * time.Minute,        // it lists all machines and pods
 		Memory: system.Keep,
 	}
-	return batch.Options{System: system, Retention: k.OutputRetention, Timing: timing}, despatch.Registration{
+	registration := despatch.Registration{
 		Kinds:       []string{ivoa.KindDockerContainer, ivoa.KindTask, ivoa.KindSimpleData, despatch.KindDataToken, despatch.KindChecksums},
 		Schemes:     []string{"http", "https", despatch.SchemeSent},
 		Origins:     k.Networks,
 		Checkpoints: true,
-	}, nil
+	}
+	if k.Machines { // the survey counts them
+		registration.Fabric, registration.Kinds = &despatch.Fabric{}, append(registration.Kinds, despatch.KindGangContainer)
+	}
+	return batch.Options{System: system, Retention: k.OutputRetention, Timing: timing}, registration, nil
 }
 
 // kubernetesAccess is how this program reaches the cluster.

@@ -57,5 +57,8 @@ func openSkaha(c config.Config, _ *slog.Logger) (batch.Options, despatch.Registr
 		kinds = append(kinds, despatch.KindRunToken(strings.TrimRight(s.URL, "/")+"/session"))
 	}
 	return batch.Options{System: system, Home: true, Open: true, Retention: s.OutputRetention},
-		despatch.Registration{Kinds: kinds, Schemes: []string{"http", "https", despatch.SchemeSent}, OtherPaths: true}, nil
+		despatch.Registration{
+			Kinds: kinds, Schemes: []string{"http", "https", despatch.SchemeSent}, OtherPaths: true,
+			NoFabric: "a CANFAR Science Platform starts single containers, and can't start several together or connect them",
+		}, nil
 }

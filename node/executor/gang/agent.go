@@ -49,8 +49,14 @@ type member struct {
 }
 
 func runAgent(s *Spec, file string, argv []string) (int, error) {
-	a := &agent{Spec: s, argv: argv, inputs: survey(s.Results), joined: make(chan *member), events: make(chan event, 3*len(s.Hosts))}
 	signalled, _ := signal.NotifyContext(context.Background(), syscall.SIGTERM) // also while it sends results
+	if s.Pods != nil {
+		var err error
+		if file, err = s.meetPods(signalled); err != nil {
+			return 1, err
+		}
+	}
+	a := &agent{Spec: s, argv: argv, inputs: survey(s.Results), joined: make(chan *member), events: make(chan event, 3*len(s.Hosts))}
 	a.running, a.stop = context.WithCancel(signalled)
 	defer a.stop()
 	if err := a.prepare(file); err != nil {

@@ -23,6 +23,7 @@ type Spec struct {
 	// Underlay are the machines' real addresses, if Hosts are those of a private network.
 	Underlay []string `json:"underlay,omitempty"`
 	Key      string   `json:"key"`
+	Pods     *Pods    `json:"pods,omitempty"`
 
 	Launcher  string `json:"launcher,omitempty"`
 	Ranks     int    `json:"ranks,omitempty"` // on each machine; 0: the launcher's default

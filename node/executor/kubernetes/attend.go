@@ -32,6 +32,7 @@ func (s *System) attend(ctx context.Context, news <-chan struct{}) {
 		if err != nil {
 			continue
 		}
+		telling := lastOf(jobs, pods)
 		for _, pod := range pods {
 			job, known := jobs[pod.Metadata.Labels[labelJob]]
 			if !known || !pod.Metadata.Deleted.IsZero() {
@@ -41,6 +42,9 @@ func (s *System) attend(ctx context.Context, news <-chan struct{}) {
 			if image := nextImage(&pod); image != "" {
 				containers := []any{map[string]string{"name": mainContainer, "image": image}}
 				s.correct(ctx, s.pods.Path, pod.Metadata.Name, map[string]any{"containers": containers})
+			}
+			if pod.Metadata.Name != telling[job.Metadata.Name].Metadata.Name {
+				continue
 			}
 			if deadline := deadlineOf(&job, &pod); deadline > 0 && deadline != job.Spec.DeadlineSeconds {
 				s.correct(ctx, s.jobs.Path, job.Metadata.Name, map[string]any{"activeDeadlineSeconds": deadline})

@@ -28,11 +28,15 @@ func (s *System) End(ctx context.Context, order *batch.Job) (batch.End, error) {
 	if err != nil {
 		return batch.End{}, err
 	}
-	pod, err := s.podOf(ctx, order.Name)
+	pods, err := s.podsOf(ctx, order.Name)
 	if err != nil {
 		return batch.End{}, err
 	}
+	pod := deciding(pods)
 	end := endOf(order, &job, pod)
+	if job.Spec.Mode != "" && pod != nil && !end.Start.IsZero() { // waiting for the last pod costs nothing
+		end.Start = startOf(startedLast(pods))
+	}
 	if end.Failure == nil && end.ExitCode != nil && *end.ExitCode != 0 {
 		end.Failure = s.complaint(ctx, order, pod, *end.ExitCode)
 	}
@@ -123,7 +127,7 @@ const maxLine = "1000"
 // complaint is the failure of a program by the last line that it has printed; nil where its
 // standard error has that, or nobody.
 func (s *System) complaint(ctx context.Context, order *batch.Job, pod *kube.Pod, code int) *despatch.Completion {
-	if e, err := container.Parse(order.Run.Executable); err != nil || apart(e) {
+	if e, err := container.Parse(order.Run.Executable); err != nil || apart(order, e) {
 		return nil
 	}
 	log, err := s.api.Read(ctx, s.logPath(pod), url.Values{"container": {mainContainer}, "tailLines": {"1"}, "limitBytes": {maxLine}})

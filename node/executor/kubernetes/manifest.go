@@ -64,6 +64,9 @@ func (s *System) manifest(order *batch.Job, e *container.Executable) (*kube.Job,
 	}
 	var err error
 	job.Spec.Template.Spec, err = s.pod(order, e, images[0])
+	if err == nil && order.Despatch.Gang != nil {
+		err = s.index(job, order)
+	}
 	return job, err
 }
 
@@ -94,7 +97,7 @@ func (s *System) pod(order *batch.Job, e *container.Executable, image string) (k
 		name, value, _ := strings.Cut(variable, "=")
 		c.Env = append(c.Env, kube.Variable{Name: name, Value: literal(value)})
 	}
-	if err := command(&c, e); err != nil {
+	if err := command(&c, order, e); err != nil {
 		return spec, err
 	}
 	if err := s.mount(&spec.PodSpec, &c, order, e); err != nil {
@@ -117,12 +120,12 @@ func (s *System) resources(order *batch.Job) kube.Requirements {
 }
 
 // command is what the container runs: instead of the image's entrypoint, or behind that.
-func command(c *kube.Container, e *container.Executable) error {
+func command(c *kube.Container, order *batch.Job, e *container.Executable) error {
 	c.Args = work.Strings(e.Command)
 	if e.Entrypoint != "" {
 		c.Command = []string{string(e.Entrypoint)}
 	}
-	if apart(e) {
+	if apart(order, e) {
 		if err := redirect(c, e); err != nil {
 			return err
 		}
@@ -165,7 +168,7 @@ func (s *System) mount(spec *kube.PodSpec, c *kube.Container, order *batch.Job, 
 		}
 		c.Mounts = append(c.Mounts, kube.Mount{Volume: claim, Path: work.CheckpointPath, Part: part})
 	}
-	if apart(e) {
+	if apart(order, e) {
 		for _, name := range []string{work.StdoutFile, work.StderrFile} {
 			part, err := s.part(order.Dir.Join(name))
 			if err != nil {

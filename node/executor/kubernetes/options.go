@@ -26,6 +26,8 @@ type Options struct {
 	Claim, Mounted string
 	// DataClaims are the claims with data that are read in place, by where this executor has them.
 	DataClaims map[string]string
+	// Program is a static starling below Mounted, for sessions on several machines; "": there are none.
+	Program string
 	// Queue is the one of Kueue in which jobs wait; "": the cluster has none.
 	Queue string
 	// Capacity is how much sessions may have together; what is 0 is as much as the cluster has.

@@ -35,7 +35,7 @@ var errGaps = errors.New("the program has printed more than the cluster keeps; h
 // Collect implements batch.System. What a program prints into files of the claim is there.
 func (s *System) Collect(ctx context.Context, order *batch.Job) error {
 	e, err := container.Parse(order.Run.Executable)
-	if err != nil || apart(e) {
+	if err != nil || apart(order, e) {
 		return err
 	}
 	pod, due := s.quiet.due(order.Name, time.Now())

@@ -20,13 +20,15 @@ type judge struct {
 	queued   map[string]kube.Condition // why a job waits in its queue, by its UID
 }
 
-// lastOf are the pods by the names of their jobs, the newest of each.
-func lastOf(pods map[string]kube.Pod) map[string]kube.Pod {
-	last := map[string]kube.Pod{}
+// lastOf are the pods that tell how jobs are, by the names of these.
+func lastOf(jobs map[string]kube.Job, pods map[string]kube.Pod) map[string]kube.Pod {
+	byJob, last := map[string][]kube.Pod{}, map[string]kube.Pod{}
 	for _, pod := range pods {
-		job := pod.Metadata.Labels[labelJob]
-		if before, has := last[job]; !has || older(before, pod) < 0 {
-			last[job] = pod
+		byJob[pod.Metadata.Labels[labelJob]] = append(byJob[pod.Metadata.Labels[labelJob]], pod)
+	}
+	for name, its := range byJob {
+		if pod, has := telling(new(jobs[name]), its); has {
+			last[name] = pod
 		}
 	}
 	return last

@@ -19,7 +19,10 @@ import (
 const streamsDir = "/.starling"
 
 // apart reports whether a program has a file for each of its streams.
-func apart(e *container.Executable) bool { return e.Stdin != "" || e.Stdout != "" || e.Stderr != "" }
+// Those of several machines have: the failure of one pod deletes the others, with their logs.
+func apart(order *batch.Job, e *container.Executable) bool {
+	return e.Stdin != "" || e.Stdout != "" || e.Stderr != "" || order.Despatch.Gang != nil
+}
 
 // redirect has a shell start the program.
 func redirect(c *kube.Container, e *container.Executable) error {

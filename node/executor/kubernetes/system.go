@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"net/url"
 	"os"
-	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -91,11 +90,30 @@ func (s *System) Submit(ctx context.Context, order *batch.Job) error {
 			return errors.Join(err, batch.ErrNotTaken)
 		}
 	}
+	if order.Despatch.Gang != nil {
+		if err := s.withAgent(order, e); err != nil {
+			return refusal{err}
+		}
+	}
 	job, err := s.manifest(order, e)
 	if err != nil {
 		return refusal{err}
 	}
-	err = s.api.Create(ctx, s.jobs.Path, job)
+	if order.Despatch.Gang == nil {
+		return s.create(ctx, job)
+	}
+	if err := s.isolate(ctx, job); err != nil {
+		return err
+	}
+	if err = s.create(ctx, job); errors.Is(err, batch.ErrRefused) || errors.Is(err, batch.ErrNotTaken) {
+		_ = s.removePolicy(ctx, order.Name) // one that stays selects no pods
+	}
+	return err
+}
+
+// create makes a job, and says what a failure means for it.
+func (s *System) create(ctx context.Context, job *kube.Job) error {
+	err := s.api.Create(ctx, s.jobs.Path, job)
 	switch {
 	case kube.Is(err, http.StatusConflict):
 		return s.taken(ctx, job)
@@ -141,17 +159,19 @@ func (s *System) taken(ctx context.Context, job *kube.Job) error {
 // path is that of a job.
 func (s *System) path(name string) string { return s.jobs.Path + "/" + url.PathEscape(name) }
 
-// podOf finds the pod of a job, as it is now; nil: there is none. Of several it is the last.
-func (s *System) podOf(ctx context.Context, name string) (*kube.Pod, error) {
+// podsOf finds the pods of a job, as they are now.
+func (s *System) podsOf(ctx context.Context, name string) ([]kube.Pod, error) {
 	var found struct {
 		Items []kube.Pod `json:"items"`
 	}
 	err := s.api.Get(ctx, s.pods.Path, url.Values{"labelSelector": {labelJob + "=" + name}}, &found)
-	if err != nil || len(found.Items) == 0 {
-		return nil, err
-	}
-	last := slices.MaxFunc(found.Items, older)
-	return &last, nil
+	return found.Items, err
+}
+
+// podOf finds the pod that decides how a job ends; nil: there is none.
+func (s *System) podOf(ctx context.Context, name string) (*kube.Pod, error) {
+	pods, err := s.podsOf(ctx, name)
+	return deciding(pods), err
 }
 
 func older(a, b kube.Pod) int {
@@ -172,7 +192,7 @@ func (s *System) List(ctx context.Context) (map[string]batch.Status, error) {
 	if err != nil { // some sites don't let us read them
 		s.Logger.Debug("the cluster's events can't be read", "error", err)
 	}
-	j := judge{now: time.Now(), pulling: s.Pulling, pods: lastOf(pods), warnings: byObject(warnings)}
+	j := judge{now: time.Now(), pulling: s.Pulling, pods: lastOf(jobs, pods), warnings: byObject(warnings)}
 	if s.Queue != "" {
 		j.queued = s.queued(ctx, jobs)
 	}
@@ -216,6 +236,9 @@ func absent(err error) error {
 // Remove implements batch.System.
 func (s *System) Remove(ctx context.Context, name string) error {
 	s.quiet.forget(name)
+	if err := s.removePolicy(ctx, name); err != nil { // first: nobody would come back for it
+		return err
+	}
 	return absent(s.api.Delete(ctx, s.path(name), nil))
 }
 

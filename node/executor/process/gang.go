@@ -78,7 +78,9 @@ func (m machine) joinGang(a *work.Attempt, order *shim.Job, n int) error {
 	}
 	at := slices.Index(order.Argv, "--bind") // after the machine's own files, and before the session's
 	sandbox, command := order.Argv[:len(order.Argv)-n], order.Argv[len(order.Argv)-n:]
-	order.Argv = slices.Concat(sandbox[:at], options, sandbox[at:], gang.Agent(agentProgram, agentSpec, command))
+	// The private network takes the place of none at all.
+	first := slices.DeleteFunc(slices.Clone(sandbox[:at]), func(option string) bool { return option == "--unshare-net" })
+	order.Argv = slices.Concat(first, options, sandbox[at:], gang.Agent(agentProgram, agentSpec, command))
 	if !m.options.Gang.Open {
 		order.Argv, order.Depth = gang.Connect(self, file, order.Argv), order.Depth+1
 	}

@@ -3,12 +3,10 @@
 package process
 
 import (
+	"context"
 	"errors"
 	"fmt"
-	"net/netip"
-	"os"
 	"strconv"
-	"strings"
 	"time"
 
 	"starling/api/despatch"
@@ -20,12 +18,12 @@ import (
 )
 
 // A batch job of several machines calls RunHere on each. Machine 0 has the attempt's directory, and each other a
-// directory below it that shares the volumes. They find each other by the addresses that they write there.
+// directory below it that shares the volumes.
 
 const (
 	// MemberPrefix and a rank name the directory of a machine, below the attempt's.
 	MemberPrefix = "machine-"
-	addressFile  = "address"
+	meetingDir   = "addresses"
 	// meeting is how long a machine waits for the others, which the batch system starts at the same time.
 	meeting = 10 * time.Minute
 )
@@ -33,9 +31,9 @@ const (
 // seat is a machine's part of an errand.
 type seat struct {
 	GangOptions
-	Rank int    `json:"rank"`
-	Key  string `json:"key"`
-	Top  string `json:"top"` // the attempt's directory
+	Rank    int    `json:"rank"`
+	Key     string `json:"key"`
+	Meeting string `json:"meeting"` // the directory in which the machines find each other
 }
 
 func memberDir(top work.Dir, rank int) work.Dir {
@@ -53,16 +51,19 @@ func writeErrands(a *work.Attempt, e errand, o GangOptions) error {
 	if HasBegun(a.Dir, e.Action) { // a job that is submitted again runs nothing
 		return nil
 	}
+	if err := gang.PrepareMeeting(a.Dir.Join(meetingDir), a.Despatch.Machines()); err != nil {
+		return err
+	}
 	key := gang.NewKey().Reveal()
 	for rank := range a.Despatch.Machines() {
 		dir := memberDir(a.Dir, rank)
-		if e.Seat = (&seat{GangOptions: o, Rank: rank, Key: key, Top: string(a.Dir)}); rank > 0 {
+		if e.Seat = (&seat{GangOptions: o, Rank: rank, Key: key, Meeting: a.Dir.Join(meetingDir)}); rank > 0 {
 			e.Walltime = 0 // machine 0 keeps the time
 			if err := errors.Join(a.Dir.Share(dir), clear(dir, e.Action)); err != nil {
 				return err
 			}
 		}
-		if err := errors.Join(os.WriteFile(dir.Join(addressFile), nil, 0o600), dir.Write(errandFile, &e)); err != nil {
+		if err := dir.Write(errandFile, &e); err != nil {
 			return err
 		}
 	}
@@ -75,23 +76,11 @@ func (s *seat) meet(g *despatch.Gang) error {
 	if err != nil {
 		return fmt.Errorf("machine %d has no address in executor.machines.networks", s.Rank)
 	}
-	if err := os.WriteFile(memberDir(work.Dir(s.Top), s.Rank).Join(addressFile), []byte(own.String()+"\n"), 0o600); err != nil {
-		return err
-	}
-	g.Rank, g.Key, g.Hosts = s.Rank, despatch.NewToken(identity.NewSecret(s.Key)), nil
-	for deadline := time.Now().Add(meeting); len(g.Hosts) < g.Machines; {
-		text, _ := os.ReadFile(memberDir(work.Dir(s.Top), len(g.Hosts)).Join(addressFile))
-		line, whole := strings.CutSuffix(string(text), "\n")
-		if _, err := netip.ParseAddr(line); whole && err == nil {
-			g.Hosts = append(g.Hosts, line)
-			continue
-		}
-		if time.Now().After(deadline) {
-			return fmt.Errorf("machine %d of the job hasn't started in %v", len(g.Hosts), meeting)
-		}
-		time.Sleep(100 * time.Millisecond)
-	}
-	return nil
+	ctx, cancel := context.WithTimeout(context.Background(), meeting)
+	defer cancel()
+	g.Rank, g.Key = s.Rank, despatch.NewToken(identity.NewSecret(s.Key))
+	g.Hosts, err = gang.Meet(ctx, s.Meeting, s.Rank, g.Machines, own)
+	return err
 }
 
 // Members reads how the machines but the first have ended. It returns their processor time, and why the first of them

@@ -19,6 +19,9 @@ type JobSpec struct {
 	Retries         int      `json:"backoffLimit"`
 	DeadlineSeconds int64    `json:"activeDeadlineSeconds,omitzero"`
 	KeepSeconds     int64    `json:"ttlSecondsAfterFinished"`
+	Mode            string   `json:"completionMode,omitempty"`
+	Completions     int      `json:"completions,omitzero"`
+	Parallelism     int      `json:"parallelism,omitzero"`
 	Template        Template `json:"template"`
 }
 

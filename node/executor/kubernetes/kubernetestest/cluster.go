@@ -33,6 +33,9 @@ type Cluster struct {
 	ctx    context.Context
 	tasks  sync.WaitGroup
 	logs   sync.Map // *journal by the pod's name
+
+	networking sync.Mutex
+	networks   []string // of the engine, one for each NetworkPolicy that was used
 }
 
 // New makes a cluster, which ends with the test. The directory is what the claim holds.
@@ -48,6 +51,7 @@ func New(t testing.TB, claim string) *Cluster {
 	t.Cleanup(func() {
 		cancel()
 		c.tasks.Wait()
+		c.removeNetworks()
 		c.server.Close()
 		engine.Close()
 	})

@@ -101,8 +101,12 @@ func (c *Cluster) make(ctx context.Context, pod *core.Pod) (id string, err error
 	for _, word := range its.Args {
 		config.Cmd = append(config.Cmd, expand(word, variables))
 	}
+	network, err := c.networkOf(ctx, pod)
+	if err != nil {
+		return "", err
+	}
 	host := &container.HostConfig{
-		CapDrop: []string{"ALL"}, SecurityOpt: []string{"no-new-privileges"}, NetworkMode: "none",
+		CapDrop: []string{"ALL"}, SecurityOpt: []string{"no-new-privileges"}, NetworkMode: network,
 		LogConfig: container.LogConfig{Type: "local"},
 		Resources: container.Resources{
 			Memory: its.Resources.Limits.Memory().Value(), MemorySwap: its.Resources.Limits.Memory().Value(),

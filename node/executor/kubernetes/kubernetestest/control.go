@@ -89,6 +89,10 @@ func (c *Cluster) reconcile(job *batch.Job, its []*core.Pod) {
 			c.deletePod(pod.Name, -1)
 		}
 		ended(batch.JobFailed, batch.JobReasonDeadlineExceeded, "Job was active longer than specified deadline")
+	case isIndexed(job):
+		if end := c.reconcileIndexed(job, its); end != "" {
+			ended(end, "", "")
+		}
 	case len(its) == 0 && job.Status.Active == 0:
 		c.makePod(job)
 	case len(its) == 0 || its[0].Status.Phase == core.PodFailed:
@@ -208,9 +212,9 @@ func (c *Cluster) Job(name string) *batch.Job {
 	return &batch.Job{}
 }
 
-// Left are the names of the jobs and pods that there are.
+// Left are the names of the jobs, pods and policies that there are.
 func (c *Cluster) Left() (names []string) {
-	for _, kind := range []string{jobs, pods} {
+	for _, kind := range []string{jobs, pods, policies} {
 		all, _, _ := c.store.all(kind)
 		for _, o := range all {
 			names = append(names, kind+"/"+o.GetName())

@@ -13,6 +13,7 @@ import (
 
 	batch "k8s.io/api/batch/v1"
 	core "k8s.io/api/core/v1"
+	networking "k8s.io/api/networking/v1"
 	meta "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/fields"
@@ -33,6 +34,7 @@ const (
 
 // makers make an empty object of each kind.
 var makers = map[string]func() object{
+	policies:    func() object { return &networking.NetworkPolicy{} },
 	jobs:        func() object { return &batch.Job{} },
 	pods:        func() object { return &core.Pod{} },
 	events:      func() object { return &core.Event{} },
