@@ -59,8 +59,7 @@ func (s *site) everywhere(t *testing.T) {
 		_, said, status := s.typed(t, "", `starling exec --machines 2 --mpi -- python3 -c '
 import os, time
 from mpi4py import MPI
-MPI.COMM_WORLD.Barrier()
-if MPI.COMM_WORLD.rank == 1: os.kill(os.getpid(), 9)
+if MPI.COMM_WORLD.bcast(1) == MPI.COMM_WORLD.rank: os.kill(os.getpid(), 9)
 time.sleep(1000)' `+mark)
 		assert.Equal(t, 137, status, said)
 		s.nothingLeft(t, mark)
@@ -164,10 +163,11 @@ func results(t *testing.T, dir string) map[string]string {
 }
 
 type entry struct {
+	Phase     string
 	Resources []struct{ Name, Amount string }
 }
 
-// history returns the attempts at a session that has completed.
+// history returns the attempts at a session that have completed.
 func (s *site) history(t *testing.T, id string) (entries []entry) {
 	var text string
 	await(t, "the history has the end", func() bool {
@@ -177,7 +177,9 @@ func (s *site) history(t *testing.T, id string) (entries []entry) {
 	for line := range strings.Lines(text) {
 		var e entry
 		require.NoError(t, json.Unmarshal([]byte(line), &e), line)
-		entries = append(entries, e)
+		if e.Phase == "COMPLETED" { // another attempt may have found its port taken
+			entries = append(entries, e)
+		}
 	}
 	return entries
 }

@@ -180,6 +180,9 @@ func (e *errand) run(dir work.Dir, command []string) (*shim.Exit, error) {
 		if err := e.Seat.meet(attempt.Despatch.Gang); err != nil {
 			return nil, err
 		}
+		if e.Seat.Rank == 0 {
+			defer awaitMembers(attempt)
+		}
 	}
 	doors, err := e.open(dir)
 	if err != nil {

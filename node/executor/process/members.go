@@ -26,6 +26,8 @@ const (
 	meetingDir   = "addresses"
 	// meeting is how long a machine waits for the others, which the batch system starts at the same time.
 	meeting = 10 * time.Minute
+	// parting is how long machine 0 waits for them to end.
+	parting = 15 * time.Second
 )
 
 // seat is a machine's part of an errand.
@@ -81,6 +83,17 @@ func (s *seat) meet(g *despatch.Gang) error {
 	g.Rank, g.Key = s.Rank, despatch.NewToken(identity.NewSecret(s.Key))
 	g.Hosts, err = gang.Meet(ctx, s.Meeting, s.Rank, g.Machines, own)
 	return err
+}
+
+// awaitMembers gives the other machines a moment to write how they have ended. The batch system kills them when
+// machine 0 ends.
+func awaitMembers(a *work.Attempt) {
+	deadline := time.Now().Add(parting)
+	for rank := 1; rank < a.Despatch.Machines(); rank++ {
+		for exitOf(memberDir(a.Dir, rank)) == nil && time.Now().Before(deadline) {
+			time.Sleep(50 * time.Millisecond)
+		}
+	}
 }
 
 // Members reads how the machines but the first have ended. It returns their processor time, and why the first of them
