@@ -119,6 +119,9 @@ func (f *Finder) Find(ctx context.Context, who string, d ivoa.DataResource, as T
 	for i, wait := range waits {
 		said := wait(ctx)
 		this, late := Finding{Catalogue: asked[i], Err: said.Err}, errors.Is(said.Err, answers.ErrLate)
+		if isDataset := len(said.Value) > 1 || len(said.Value) == 1 && said.Value[0].Name != ""; isDataset && worst.Pending {
+			return worst // an earlier catalogue, which is still listing it, may know that files are missing
+		}
 		if !said.At.IsZero() {
 			this.Found = &ivoa.Found{Catalogue: asked[i], Asked: ivoa.At(said.At), Files: said.Value}
 			this.Bytes = memoryOf(said.Value)

@@ -158,6 +158,12 @@ func TestAnotherCatalogueMayKnowWhatOneDoesNot(t *testing.T) {
 	}, unknown, away)
 }
 
+func TestPromise14ADatasetWaitsForAnEarlierCatalogueThatMayMissFiles(t *testing.T) {
+	inTime(t, func(t *testing.T, f *Finder) {
+		assert.ErrorIs(t, await(t, f, "ada", "a").Err, ErrIncomplete)
+	}, &slow{takes: 7 * time.Minute, err: ErrIncomplete}, &slow{files: filesOf(2)})
+}
+
 // await asks as clients do, until the look-up has ended.
 func await(t *testing.T, f *Finder, who, name string) Finding {
 	for range 3 * 3600 {
