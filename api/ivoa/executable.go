@@ -86,3 +86,6 @@ type UnknownExecutable struct {
 	// Content holds all members but the common ones.
 	Content Raw `json:"-" wire:"rest"`
 }
+
+// ImageDirectory is the volume in which a request brings an image file of its own.
+const ImageDirectory = "/starling-image"

@@ -18,8 +18,8 @@ func (svc *Service) PoolsOf(tx *engine.Tx, s *store.Session) (pools []*Pool) {
 	return pools
 }
 
-// Members returns the executors for the other machines of a session that the scheduler has just started.
-func (svc *Service) Members(tx *engine.Tx, s *store.Session) (members []*Executor) {
+// MemberExecutors returns the executors for the other machines of a session that the scheduler has just started.
+func (svc *Service) MemberExecutors(tx *engine.Tx, s *store.Session) (members []*Executor) {
 	for _, p := range svc.PoolsOf(tx, s)[1:] {
 		for _, e := range p.Executors {
 			if e.Available(tx.Now()) && e.Unable(s) == "" {

@@ -111,3 +111,20 @@ func (svc *Service) mayRegister(caller identity.Caller) (builtIn bool, err error
 func lists(caller identity.Caller, e *booking.Executor) bool {
 	return caller.SeesAll() || audit.Drives(caller, e.Owner, e.BuiltIn)
 }
+
+// memberFor finds a member in progress for its executor; nil if the ref is no member's.
+func (svc *Service) memberFor(tx *engine.Tx, caller identity.Caller, ref identity.UUID, fence uint64) (*member, error) {
+	m := svc.state(tx).members[ref]
+	if m == nil {
+		return nil, nil
+	}
+	e := svc.booking.Executors(tx)[m.Executor]
+	if err := svc.mayDrive(caller, "attempt", ref, e.Owner, e.BuiltIn); err != nil {
+		return nil, err
+	}
+	if fence != m.attempt.Fence {
+		return nil, problem.New(problem.CodeConflict, "the fence is %d, not %d", m.attempt.Fence, fence)
+	}
+	e.Heard(tx.Now())
+	return m, nil
+}

@@ -41,7 +41,7 @@ const membersPatience = 20 * time.Second
 
 // newMembers chooses the executors for the other machines of a session that starts.
 func (svc *Service) newMembers(tx *engine.Tx, s *store.Session) (members []store.Member) {
-	for _, e := range svc.booking.Members(tx, s) {
+	for _, e := range svc.booking.MemberExecutors(tx, s) {
 		members = append(members, store.Member{Ref: svc.Mint.New(tx.Now()), Executor: e.ID})
 	}
 	return members
@@ -213,23 +213,6 @@ func (a *Attempt) stopMembers(stop despatch.Stop) {
 	}
 }
 
-// memberFor finds a member in progress for its executor; nil if the ref is no member's.
-func (svc *Service) memberFor(tx *engine.Tx, caller identity.Caller, ref identity.UUID, fence uint64) (*member, error) {
-	m := svc.state(tx).members[ref]
-	if m == nil {
-		return nil, nil
-	}
-	e := svc.booking.Executors(tx)[m.Executor]
-	if err := svc.mayDrive(caller, "attempt", ref, e.Owner, e.BuiltIn); err != nil {
-		return nil, err
-	}
-	if fence != m.attempt.Fence {
-		return nil, problem.New(problem.CodeConflict, "the fence is %d, not %d", m.attempt.Fence, fence)
-	}
-	e.Heard(tx.Now())
-	return m, nil
-}
-
 // reportMember is Report for a member: it renews the lease, and waits for an order to stop.
 func (svc *Service) reportMember(ctx context.Context, caller identity.Caller, ref identity.UUID, report despatch.Updates, patience time.Duration) (answer despatch.UpdatesAnswer, is bool, err error) {
 	var m *member
@@ -291,10 +274,7 @@ func (svc *Service) awaitMembers(ctx context.Context, caller identity.Caller, re
 	var a *Attempt
 	var members []*member
 	svc.Engine.Decide(func(tx *engine.Tx) {
-		if a = svc.state(tx).attempts[ref]; a == nil || len(a.members) == 0 {
-			return
-		}
-		if _, err := svc.attemptFor(tx, caller, ref, fence); err != nil { // Complete says so
+		if a, _ = svc.attemptFor(tx, caller, ref, fence); a == nil || len(a.members) == 0 { // Complete says what is wrong
 			return
 		}
 		for _, m := range a.members {

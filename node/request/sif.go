@@ -21,7 +21,7 @@ func (j *judge) sif(at string, image *ivoa.DockerImage) {
 	j.DataKinds = AddOnce(j.DataKinds, despatch.KindSIF)
 	if !slices.ContainsFunc(image.Locations, func(location string) bool {
 		file, is := imagename.File(location)
-		return !is || imagename.Within(file, imagename.SentDirectory)
+		return !is || imagename.Within(file, ivoa.ImageDirectory)
 	}) {
 		j.DataKinds = AddOnce(j.DataKinds, despatch.KindSIF+LocatedAt+strings.Join(image.Locations, " "))
 	}

@@ -9,9 +9,6 @@ import (
 	"unicode"
 )
 
-// SentDirectory is the volume in which a request brings an image file of its own.
-const SentDirectory = "/starling-image"
-
 // IsSIF reports whether a location is the URL of an image for Apptainer, and no name that a
 // registry of Docker's knows. Of checks the rest of it.
 func IsSIF(location string) bool {

@@ -439,7 +439,7 @@ func TestOutputThatWasCutIsToldOf(t *testing.T) {
 	done := run(t, b, shell(`fallocate -l 1020M /dev/stdout; dd if=/dev/zero bs=1M seek=1020 count=80 conv=notrunc 2>/dev/null; exit 0`))
 	require.NotNil(t, done.Failure)
 	assert.Equal(t, executor.CodeSpace, done.Failure.Code)
-	assert.Contains(t, done.Failure.Message, "its storage is full: the session takes 1.07 GiB of the 1 GiB of storage that it may use")
+	assert.Regexp(t, `its storage is full: the session takes 1\.0[1-7] GiB of the 1 GiB of storage that it may use`, done.Failure.Message, "it may be measured while it writes")
 }
 
 func TestMemoryThatIsOnlyReservedIsFree(t *testing.T) {

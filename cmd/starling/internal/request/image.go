@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"starling/api/ivoa"
-	"starling/api/ivoa/imagename"
 )
 
 // imageOf reads --image. An absolute path is a file of the site's. A relative one that ends in .sif is
@@ -19,7 +18,7 @@ func imageOf(text string) *ivoa.DockerImage {
 	case path.IsAbs(text):
 		text = (&url.URL{Scheme: "file", Path: path.Clean(text)}).String()
 	case isSent(text):
-		text = (&url.URL{Scheme: "file", Path: path.Join(imagename.SentDirectory, filepath.Base(text))}).String()
+		text = (&url.URL{Scheme: "file", Path: path.Join(ivoa.ImageDirectory, filepath.Base(text))}).String()
 	}
 	return &ivoa.DockerImage{Locations: []string{text}}
 }
@@ -39,6 +38,6 @@ func (b *builder) sendImage(file string) {
 	}
 	name, _, err := b.local(file)
 	if b.wrong("--image", err); err == nil {
-		b.read(name, imagename.SentDirectory)
+		b.read(name, ivoa.ImageDirectory)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"starling/api/ivoa"
 	"starling/api/ivoa/imagename"
 )
 
@@ -47,9 +48,9 @@ func (a apptainer) obtain(c *Container, location string) (string, error) {
 // imageFile finds an image that was sent along, or lies in the site's directories. There it may be
 // an unpacked one. No link may lead elsewhere: any directory of the machine would do as an image.
 func (c *Container) imageFile(file string) (string, error) {
-	allowed, sent := c.Directories, imagename.Within(file, imagename.SentDirectory)
-	if i := slices.IndexFunc(c.Binds, func(b Bind) bool { return b.To == imagename.SentDirectory }); sent && i >= 0 {
-		allowed, file = []string{c.Binds[i].From}, c.Binds[i].From+strings.TrimPrefix(file, imagename.SentDirectory)
+	allowed, sent := c.Directories, imagename.Within(file, ivoa.ImageDirectory)
+	if i := slices.IndexFunc(c.Binds, func(b Bind) bool { return b.To == ivoa.ImageDirectory }); sent && i >= 0 {
+		allowed, file = []string{c.Binds[i].From}, c.Binds[i].From+strings.TrimPrefix(file, ivoa.ImageDirectory)
 	}
 	var resolved []string
 	for _, dir := range allowed {
