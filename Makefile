@@ -45,6 +45,8 @@ GO_TEST = $(GO) test -vet=off -p $(AT_ONCE) -parallel $(AT_ONCE) -timeout 20m $(
 PURE = ./accounting/... ./scheduling/... ./federation/digest ./federation/shortlist ./api/ivoa/...
 LONGEST = ./deploy/test/... ./deploy/flock ./node ./node/executor/... ./consensus
 test test-interop: export GORACE := atexit_sleep_ms=0 $(GORACE)
+# Property tests draw the same cases each time. `make test RAPID_SEED=0` looks for new ones.
+test test-interop: export RAPID_SEED ?= 1
 test:
 	$(GO_TEST) $(PURE)
 	$(GO_TEST) -race $$($(GO) list $(LONGEST) ./... | grep -vxF "$$($(GO) list $(PURE) $(INTEROP))")

@@ -80,6 +80,7 @@ func (v *virtual) checkNothingIdles() {
 }
 
 // Owners who always have work waiting get the site in proportion to their weights, whatever they send and book.
+// Five points is no hard bound: with -rapid.seed=3098488635798213061 a share of 7.7 % gets 13.7 %.
 func TestPromise15SharesConverge(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		owners, weights := drawWeights(t, 2)
