@@ -51,7 +51,7 @@ func TestTheRequestsOfTheAstronomersPagesAreUnderstoodWhole(t *testing.T) {
 		requests := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindAllSubmatch(text, -1)
 		require.NotEmpty(t, requests, "%s has no request", page)
 		for _, request := range requests {
-			if bytes.HasPrefix(request[1], []byte("catalogues:")) {
+			if bytes.HasPrefix(request[1], []byte("catalogues:")) || bytes.HasPrefix(request[1], []byte("storageElements:")) {
 				configured(t, request[1])
 				continue
 			}
