@@ -87,7 +87,7 @@ func TestAJobHasEndedWhenTheClusterSaysSo(t *testing.T) {
 // order is a job with 2 GiB of memory and 5 GiB of storage.
 func order() *batch.Job {
 	d := &despatch.Despatch{Resources: despatch.Capacity{Cores: 2, Memory: 2, Storage: 5}, Session: despatch.SessionRef{UUID: "s"}}
-	return &batch.Job{Name: "j", Attempt: &work.Attempt{Area: &work.Area{}, Despatch: d}, Grace: 30 * time.Second}
+	return &batch.Job{Name: "j", Attempt: &work.Attempt{Area: &work.Area{}, Despatch: d, State: &work.State{}}, Grace: 30 * time.Second}
 }
 
 func TestEndingsAreJudgedRight(t *testing.T) {
