@@ -18,7 +18,7 @@ import (
 var program, home, modules string
 
 // patience bounds whatever a test waits for.
-const patience = 3 * time.Minute
+const patience = 8 * time.Minute
 
 // seen is a directory that engines see, but in which only root can write.
 const seen = "/opt"

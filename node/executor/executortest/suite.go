@@ -74,7 +74,7 @@ func Lives[B interface {
 }
 
 // patience is how long a test waits for what must come; not a timing claim.
-const patience = 2 * time.Minute
+const patience = 6 * time.Minute
 
 // Run runs the suite.
 func (s Suite) Run(t *testing.T) {

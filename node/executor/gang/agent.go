@@ -133,7 +133,7 @@ func (a *agent) lead() (int, error) {
 	}
 	a.launch(os.Stdout, os.Stderr, func(code int, what string) { a.events <- event{kind: exited, code: code, what: what} })
 
-	code, failure, left := a.supervise(len(members))
+	code, left, failure := a.supervise(len(members))
 	merging.Lock() // others' results must not change files under our own programs
 	for _, m := range members {
 		if a.running.Err() != nil { // the session is stopped from outside, perhaps because this machine has died
@@ -182,7 +182,7 @@ func (a *agent) assemble() (members map[int]*member, complete bool) {
 
 // supervise waits until the command has ended everywhere, or something has failed. It also returns how many of the
 // members haven't finished.
-func (a *agent) supervise(members int) (code int, failure error, left int) {
+func (a *agent) supervise(members int) (code, left int, failure error) {
 	commands := 1
 	if a.Launcher == "" {
 		commands += members
@@ -192,16 +192,16 @@ func (a *agent) supervise(members int) (code int, failure error, left int) {
 		case e := <-a.events:
 			switch {
 			case e.kind == finished:
-				return 1, fmt.Errorf("machine %d: %s", e.rank, cmp.Or(e.what, "it was stopped")), members - 1
+				return 1, members - 1, fmt.Errorf("machine %d: %s", e.rank, cmp.Or(e.what, "it was stopped"))
 			case e.code != 0:
-				return e.code, fmt.Errorf("machine %d: %s ended with exit status %d", e.rank, e.what, e.code), members
+				return e.code, members, fmt.Errorf("machine %d: %s ended with exit status %d", e.rank, e.what, e.code)
 			}
 			commands--
 		case <-a.running.Done():
-			return 128 + int(syscall.SIGTERM), nil, members
+			return 128 + int(syscall.SIGTERM), members, nil
 		}
 	}
-	return 0, nil, members
+	return 0, members, nil
 }
 
 // hear takes all that a member sends, and reports exactly once that it has finished.
