@@ -128,6 +128,8 @@ lint:
 	@for file in $(SCRIPTS); do \
 		$(BEAUTIFY) $$file | cmp -s - $$file || { echo "make format would change $$file"; exit 1; }; \
 	done
+	flake8 --max-line-length 140 node/workflow/driver
+	mypy --cache-dir=/dev/null --disable-error-code import --follow-imports=skip --disallow-untyped-defs node/workflow/driver
 	$(GO) vet ./...
 	$(GO) tool staticcheck -tags docker ./...
 

@@ -2259,6 +2259,9 @@ components:
             url: {type: string, description: "That of the workflow, or the name of an attachment."}
             parameters: {description: "The workflow's own: any JSON value."}
             parametersText: {type: string, description: "The file, in YAML or JSON, that parameters were made from. Engines that read YAML get it instead."}
+            parametersAttached: {type: boolean, description: "The parameters are too large for a request. They are `.starling-parameters.json` and `.starling-parameters.yaml` in an attachment called `./`, which is an archive of the run's directory."}
+            containers: {type: string, enum: [required, hinted], description: "Steps name containers. If they are required, only an engine that runs containers takes the workflow."}
+            images: {type: array, items: {type: string}, description: "Those of the required containers. The workflow is refused if no site runs one of them."}
             engineParameters: {type: object, additionalProperties: {type: string}}
             labels: {type: object, additionalProperties: {type: string}, description: "The user's own."}
             attachments:

@@ -63,12 +63,34 @@ type Workflow struct {
 	Parameters Raw `json:"parameters,omitempty"`
 	// ParametersText is the file, in YAML or JSON, that Parameters were made from. Engines that
 	// read YAML get it instead: they differ in what they make of 0123 or 2024-03-01.
-	ParametersText   string            `json:"parametersText,omitempty"`
+	ParametersText string `json:"parametersText,omitempty"`
+	// ParametersAttached says that the parameters are too large for a request, and are the files
+	// ParametersFile and ParametersTextFile in the attachment "./".
+	ParametersAttached bool `json:"parametersAttached,omitzero"`
+	// Containers says whether steps name containers: ContainersRequired, ContainersHinted or "".
+	Containers string `json:"containers,omitempty"`
+	// Images are those of the containers that are required; "": one has to be built.
+	Images           []string          `json:"images,omitempty" xml:"images>image"`
 	EngineParameters map[string]string `json:"engineParameters,omitempty"`
 	Attachments      []Attachment      `json:"attachments,omitempty" xml:"attachments>attachment"`
 	// Labels are the user's own.
 	Labels map[string]string `json:"labels,omitempty"`
 }
+
+// The files in which an engine finds a workflow's Parameters and ParametersText.
+const (
+	ParametersFile     = ".starling-parameters.json"
+	ParametersTextFile = ".starling-parameters.yaml"
+)
+
+// MaxParameters bounds the parameters within a request, in bytes: they are handed to a program.
+const MaxParameters = 100 << 10
+
+// The values of Workflow.Containers.
+const (
+	ContainersRequired = "required"
+	ContainersHinted   = "hinted"
+)
 
 // Attachment is a file that lies beside the workflow.
 type Attachment struct {

@@ -11,9 +11,9 @@ import (
 
 func main() {
 	a := cli.SystemApp()
-	root := newRoot(a, typed(os.Args[1:]))
+	root := newRoot(a, typed(arguments(os.Args)))
 	root.CompletionOptions.DisableDefaultCmd = true // the whole program has it
-	if cmd, _, err := root.Find(os.Args[1:]); err != nil || cmd == root {
+	if cmd, _, err := root.Find(arguments(os.Args)); err != nil || cmd == root {
 		fmt.Fprintln(os.Stderr, "starling:", startWhole())
 		os.Exit(exitFailure)
 	}

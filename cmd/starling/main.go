@@ -16,12 +16,14 @@ import (
 	"context"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"starling/cmd/starling/internal/cli"
+	"starling/cmd/starling/sessions"
 )
 
 // run runs the command line of this process, and ends it.
@@ -30,5 +32,13 @@ func run(a *cli.App, root *cobra.Command) {
 	// A second Ctrl-C ends the program at once. What comes within a second is the first one again: timeout(1)
 	// signals a program and then its group, and that must not keep it from cancelling its session.
 	context.AfterFunc(ctx, func() { time.AfterFunc(time.Second, stop) })
-	os.Exit(executeOf(ctx, a, root, os.Args[1:]))
+	os.Exit(executeOf(ctx, a, root, arguments(os.Args)))
+}
+
+// arguments are those of a command line. A program called cwl-runner is that command.
+func arguments(line []string) []string {
+	if filepath.Base(line[0]) == sessions.CWLRunner {
+		return append([]string{sessions.CWLRunner}, line[1:]...)
+	}
+	return line[1:]
 }

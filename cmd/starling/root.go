@@ -60,6 +60,7 @@ type command struct {
 var light = []command{
 	{"run", groupRun, sessions.NewRun},
 	{"exec", groupRun, sessions.NewExec},
+	{sessions.CWLRunner, groupRun, sessions.NewCWLRunner},
 	{"offers", groupRun, sessions.NewOffers},
 	{"accept", groupRun, sessions.NewAccept},
 	{"reject", groupRun, sessions.NewReject},

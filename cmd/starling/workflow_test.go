@@ -42,3 +42,28 @@ func TestFlagsOfWorkflowsAndCommandsAreKeptApart(t *testing.T) {
 		assert.Contains(t, got.err, c.says)
 	}
 }
+
+func TestAFailedWorkflowIsHeadedByItsFailedStep(t *testing.T) {
+	n := newFakeNode(t).offering()
+	n.phases, n.outputs = []ivoa.SessionPhase{ivoa.SessionRunning, ivoa.SessionFailed}, `{}`
+	n.sessions[firstID].Executable = &ivoa.Workflow{Type: "SMK", URL: "https://example.org/Snakefile"}
+	step := offer(nextID, "the only offer", 0, time.Minute, 1, 1, 0)
+	step.Phase, step.Meta.Name = ivoa.SessionFailed, "sort"
+	step.Meta.Messages = []ivoa.Message{{Level: ivoa.LevelError, Text: "no such table"}}
+	n.parts = []*ivoa.Session{step}
+	got := starling(t, n.URL, "run", "-f", "https://example.org/Snakefile")
+	assert.Equal(t, 1, got.status, got.err)
+	assert.Regexp(t, `\nFAILED at dev.*\n✗ step sort failed: no such table\n`, got.err)
+	assert.Contains(t, got.err, "starling run --resume "+firstID)
+}
+
+func TestOnlyAFailedWorkflowIsResumed(t *testing.T) {
+	n := newFakeNode(t).offering()
+	got := starling(t, n.URL, "run", "--resume", firstID)
+	assert.Equal(t, 1, got.status, got.err)
+	assert.Contains(t, got.err, "is no workflow")
+	n.sessions[firstID].Executable = &ivoa.Workflow{Type: "CWL"}
+	got = starling(t, n.URL, "run", "--resume", firstID)
+	assert.Contains(t, got.err, "only one that has failed or was cancelled")
+	assert.Empty(t, n.asked)
+}

@@ -12,8 +12,8 @@ type Engine struct {
 	// the workflow's file or URL, {parameters} a JSON file with its parameters,
 	// {original} a file with them as their user wrote them, in YAML or JSON,
 	// {options} what the user adds, {outputs} the directory for results, {tes} the
-	// URL to which steps are sent, {cores} the number of cores that are booked.
-	// Without {tes}, the engine runs the steps itself.
+	// URL to which steps are sent, {cores} and {memory} the cores and GiB that are
+	// booked. Without {tes}, the engine runs the steps itself.
 	Command []string `key:"command" optional:"yes"`
 	// Variables of its environment. Here, {token} is the token that {tes} wants.
 	Environment map[string]string `key:"environment" optional:"yes"`

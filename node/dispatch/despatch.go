@@ -187,7 +187,7 @@ func (svc *Service) handOver(ctx context.Context, h booking.Handover) (*despatch
 	}
 	var start *workflow.Start
 	if w, is := asked.Executable.(*ivoa.Workflow); is {
-		if start, err = svc.Workflows.Start(ctx, w, s.ID, s.Attempt.Ref, s.Plan.Cores); err != nil {
+		if start, err = svc.Workflows.Start(ctx, w, s.ID, s.Attempt.Ref, s.Plan.Cores, s.Plan.Memory); err != nil {
 			svc.giveUp(s.Attempt.Ref, "can't be done: "+err.Error())
 			return nil, err
 		}

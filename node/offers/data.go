@@ -32,7 +32,7 @@ func (svc *Service) Known(ctx context.Context, caller identity.Caller, req *ivoa
 		}
 	}
 	if _, is := req.Executable.(*ivoa.Workflow); is {
-		known.Engines = svc.Workflows.Engines(ctx)
+		known.Engines, known.MayRunImage = svc.Workflows.Engines(ctx), svc.mayRunImage
 	}
 	return known
 }

@@ -71,9 +71,10 @@ type reader struct {
 	executors   func(*Parsed) []despatch.Registration
 	takers      []despatch.Registration // the executors that could run it, but for its data
 
-	known   bool // what the site has
-	engines []workflow.Engine
-	beside  []ivoa.DataResource // what comes with a workflow
+	known       bool // what the site has
+	engines     []workflow.Engine
+	mayRunImage func(image string) bool
+	beside      []ivoa.DataResource // what comes with a workflow
 
 	components []documents.Base // the walk, once it is complete
 	written    []bool           // which data the session only writes
@@ -91,6 +92,8 @@ type Known struct {
 	// Executors lists those that could run what is known of a request so far; nil: nobody knows.
 	Executors func(*Parsed) []despatch.Registration
 	Engines   []workflow.Engine // that run workflows here
+	// MayRunImage reports whether any site may run a workflow's step in an image; nil: nobody knows.
+	MayRunImage func(image string) bool
 }
 
 // Parse reads a request. It has no side effects and needs no lock; the
@@ -102,7 +105,7 @@ func Parse(req *ivoa.ExecutionRequest, notices []ivoa.Notice, now time.Time, off
 	for _, k := range known {
 		r.kept, r.ours, r.model, r.cache, r.engines = k.Kept, k.Node, k.Model, k.Cache, k.Engines
 		r.catalogues, r.directories, r.executors = k.Catalogues, k.Directories, k.Executors
-		r.known = true
+		r.mayRunImage, r.known = k.MayRunImage, true
 	}
 	if r.model == nil {
 		r.model = transfer.New(transfer.Default())

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"net/url"
 	"path"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,12 +20,8 @@ import (
 	"starling/node/workflow"
 )
 
-// Bounds of a workflow.
-const (
-	MaxAttachments = 1000
-	// maxParameters bounds parameters, in bytes: they are handed to a program.
-	maxParameters = 100 << 10
-)
+// MaxAttachments come with one workflow.
+const MaxAttachments = 1000
 
 // workflow reads a workflow, finds the engine that runs it, and adds what lies beside it to
 // the data of the request: it comes to the session as any other data do.
@@ -35,9 +32,9 @@ func (r *reader) workflow(w *ivoa.Workflow) {
 	if w.Engine == "" {
 		r.need(at+"/type", w.Type)
 	}
-	if size := max(len(w.Parameters), len(w.ParametersText)); size > maxParameters {
+	if size := max(len(w.Parameters), len(w.ParametersText)); size > ivoa.MaxParameters {
 		r.object(ivoa.MessageResourceLimit, "{path} has {count} bytes; at most {limit} are taken: send larger ones as an attachment",
-			"path", at+"/parameters", "count", strconv.Itoa(size), "limit", strconv.Itoa(maxParameters))
+			"path", at+"/parameters", "count", strconv.Itoa(size), "limit", strconv.Itoa(ivoa.MaxParameters))
 	} else {
 		r.wrong(at+"/parametersText", ivoa.CheckArgument(w.ParametersText))
 	}
@@ -48,13 +45,19 @@ func (r *reader) workflow(w *ivoa.Workflow) {
 		r.wrong(at+"/engineParameters/"+name, workflow.CheckOption(name))
 		r.wrong(at+"/engineParameters/"+name, ivoa.CheckArgument(w.EngineParameters[name]))
 	}
+	if w.ParametersAttached && (len(w.Parameters) > 0 || !slices.ContainsFunc(w.Attachments, func(a ivoa.Attachment) bool { return a.Name == wholeDirectory })) {
+		r.object(ivoa.MessageInvalidValue, "{path} needs an attachment called ./, and no other parameters", "path", at+"/parametersAttached")
+	}
+	if !slices.Contains([]string{"", ivoa.ContainersRequired, ivoa.ContainersHinted}, w.Containers) {
+		r.wrong(at+"/containers", errors.New("it must be required or hinted"))
+	}
 	r.attachments(w)
 	if workflow.Remote(w) {
 		_, err := CheckURL(w.URL)
 		r.wrong(at+"/url", err)
 	} else if w.URL != "" && !slices.ContainsFunc(w.Attachments, func(a ivoa.Attachment) bool {
 		rest, found := strings.CutPrefix(w.URL, a.Name)
-		return found && (rest == "" || rest[0] == '#') // a part of a document
+		return found && (rest == "" || rest[0] == '#') || a.Name == wholeDirectory && filepath.IsLocal(w.URL) // # begins a part of a document
 	}) {
 		r.object(ivoa.MessageInvalidValue, "{path} is {value}, which is neither a URL nor the name of an attachment", "path", at+"/url", "value", fmt.Sprintf("%.100q", w.URL))
 	}
@@ -66,13 +69,39 @@ func (r *reader) workflow(w *ivoa.Workflow) {
 		r.objectHere(ivoa.MessageNotSupported, "the workflow can't run here: {reason}", "reason", err.Error())
 		return
 	}
+	if w.Containers == ivoa.ContainersHinted && !engine.RunsContainers() {
+		r.remark(ivoa.MessageNotSupported, "{engine} ignores the containers among the workflow's hints, and runs the site's own programs: the engine cwltool-tes uses them", "engine", engine.Name)
+	}
 	for _, f := range beside(w, engine) {
 		r.beside = append(r.beside, f.data)
 	}
 	if engine.SendsSteps() {
 		r.DataKinds = AddOnce(r.DataKinds, despatch.KindLive)
+		r.stepImages(w.Images)
 	}
 }
+
+// maxImages bounds the images that one workflow requires.
+const maxImages = 1000
+
+// stepImages refuses a workflow that would fail when it comes to a step's container.
+func (r *reader) stepImages(images []string) {
+	if len(images) > maxImages {
+		r.wrong("/executable/images", fmt.Errorf("a workflow can require at most %d", maxImages))
+		return
+	}
+	for _, image := range images {
+		switch {
+		case image == "":
+			r.objectHere(ivoa.MessageNotSupported, "a DockerRequirement of the workflow has no dockerPull: sites don't build or import images")
+		case r.mayRunImage != nil && !r.mayRunImage(image):
+			r.objectHere(ivoa.MessageNotSupported, "the workflow has a DockerRequirement for {image}, which no site runs", "image", fmt.Sprintf("%.200q", image))
+		}
+	}
+}
+
+// wholeDirectory is the name of archives that are unpacked, in their order, in the run's directory.
+const wholeDirectory = "./"
 
 // attachments checks what lies beside a workflow.
 func (r *reader) attachments(w *ivoa.Workflow) {
@@ -86,7 +115,7 @@ func (r *reader) attachments(w *ivoa.Workflow) {
 	for i, a := range w.Attachments {
 		entry := at + "/" + strconv.Itoa(i)
 		r.wrong(entry+"/name", checkAttachment(a))
-		if taken[a.Name] {
+		if taken[a.Name] && a.Name != wholeDirectory {
 			r.object(ivoa.MessageDuplicateResource, "{path}: another attachment is called {name}, too", "path", entry+"/name", "name", fmt.Sprintf("%.100q", a.Name))
 		}
 		taken[a.Name] = true

@@ -3,11 +3,14 @@ package request
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"starling/api/ivoa"
+	"starling/node/config"
+	"starling/node/workflow"
 )
 
 // A file that was sent with a workflow is called in its session as it was here.
@@ -26,5 +29,21 @@ func TestAttachmentsKeepTheirNames(t *testing.T) {
 			assert.Equal(t, name, own, location)
 			assert.Equal(t, strings.Contains(location, "size=7"), content.Bytes == 7)
 		}
+	}
+}
+
+func TestAWorkflowIsRefusedIfNoSiteRunsItsContainers(t *testing.T) {
+	known := Known{Engines: workflow.Known(), MayRunImage: func(image string) bool { return image == "linc" }}
+	for image, why := range map[string]string{"linc": "", "casa": `DockerRequirement for "casa", which no site runs`, "": "has no dockerPull"} {
+		w := &ivoa.Workflow{Type: "CWL", URL: "https://example.org/a.cwl", Containers: ivoa.ContainersRequired, Images: []string{image}}
+		w.Kind = ivoa.KindWorkflow
+		parsed, err := Parse(&ivoa.ExecutionRequest{Components: ivoa.Components{Executable: w}}, nil, time.Unix(1e9, 0), config.Default(true).Offers, known)
+		require.NoError(t, err)
+		if why == "" {
+			assert.Empty(t, parsed.Objections)
+			continue
+		}
+		require.Len(t, parsed.Objections, 1)
+		assert.Contains(t, parsed.Objections[0].Text, why)
 	}
 }

@@ -13,6 +13,7 @@ import (
 func Choose(engines []Engine, w *ivoa.Workflow) (Engine, error) {
 	why := errors.New("this site has no engine for workflows")
 	var names []string
+	var unfit error
 	for _, e := range engines {
 		names = append(names, e.Name+" ("+e.Type+")")
 		switch {
@@ -20,9 +21,16 @@ func Choose(engines []Engine, w *ivoa.Workflow) (Engine, error) {
 		case w.Type != "" && !e.Takes(w.Type):
 		case !e.TakesVersion(w.TypeVersion):
 			return Engine{}, fmt.Errorf("%s takes the versions %s of %s here, and not %.40q", e.Name, strings.Join(e.Versions, ", "), e.Type, w.TypeVersion)
+		case w.Containers == ivoa.ContainersRequired && !e.RunsContainers():
+			unfit = fmt.Errorf("it has a DockerRequirement, and %s runs no containers here", e.Name)
+		case w.ParametersAttached && e.mentions(wordSettings):
+			unfit = fmt.Errorf("its parameters are too large for the command line of %s", e.Name)
 		default:
 			return e, nil
 		}
+	}
+	if unfit != nil {
+		return Engine{}, unfit
 	}
 	if len(names) > 0 {
 		wanted := ""

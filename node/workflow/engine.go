@@ -44,6 +44,7 @@ const (
 	wordOutputs    = "{outputs}"
 	wordTES        = "{tes}"
 	wordCores      = "{cores}"
+	wordMemory     = "{memory}"
 	wordToken      = "{token}"
 )
 
@@ -53,6 +54,10 @@ var word = regexp.MustCompile(`\{[a-z]+\}`)
 func (e Engine) SendsSteps() bool {
 	return e.mentions(wordTES)
 }
+
+// RunsContainers reports whether it runs steps in the containers that they name. All CWL engines
+// have the same option against that.
+func (e Engine) RunsContainers() bool { return !e.mentions("--no-container") }
 
 // Takes reports whether the engine runs workflows of a type, in any version.
 func (e Engine) Takes(kind string) bool { return strings.EqualFold(kind, e.Type) }
@@ -120,9 +125,9 @@ var name = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
 func known(text string) error {
 	for _, found := range word.FindAllString(text, -1) {
 		switch found {
-		case wordWorkflow, wordFile, wordParameters, wordOriginal, wordSettings, wordOptions, wordDirectory, wordOutputs, wordTES, wordCores, wordToken:
+		case wordWorkflow, wordFile, wordParameters, wordOriginal, wordSettings, wordOptions, wordDirectory, wordOutputs, wordTES, wordCores, wordMemory, wordToken:
 		default:
-			return fmt.Errorf("%s means nothing here; there are {workflow}, {file}, {parameters}, {original}, {settings}, {options}, {directory}, {outputs}, {tes}, {cores} and {token}", found)
+			return fmt.Errorf("%s means nothing here; there are {workflow}, {file}, {parameters}, {original}, {settings}, {options}, {directory}, {outputs}, {tes}, {cores}, {memory} and {token}", found)
 		}
 	}
 	return nil

@@ -12,8 +12,15 @@ func Known() []Engine {
 	return []Engine{
 		{
 			Name: "cwltool", Type: "CWL", Versions: []string{"v1.0", "v1.1", "v1.2"},
-			Command: []string{"cwltool", "--no-container", "--disable-color", "--outdir", wordOutputs, wordOptions, wordWorkflow, wordOriginal},
+			Command: cwltool("--no-container"), Environment: map[string]string{"CWL_CORES": wordCores, "CWL_MEMORY": wordMemory},
 			Version: []string{"cwltool", "--version"}, Outputs: OutputsStdout,
+			Exits: map[string]string{"33": "the workflow needs something that cwltool can't do"},
+		},
+		{
+			Name: "cwltool-tes", Type: "CWL", Versions: []string{"v1.0", "v1.1", "v1.2"},
+			Command:     cwltool(),
+			Environment: map[string]string{"CWL_CORES": wordCores, "CWL_MEMORY": wordMemory, "CWL_TES": wordTES, "CWL_TES_TOKEN": wordToken},
+			Needs:       []string{"sh", "-c", cwltoolPython + `[ -n "$python" ]`}, Version: []string{"cwltool", "--version"}, Outputs: OutputsStdout,
 			Exits: map[string]string{"33": "the workflow needs something that cwltool can't do"},
 		},
 		{

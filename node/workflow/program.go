@@ -36,17 +36,17 @@ const Reserved = ".starling-"
 
 // The files with a run's parameters: in JSON, and as their user wrote them.
 const (
-	parametersFile = Reserved + "parameters.json"
-	originalFile   = Reserved + "parameters.yaml"
+	parametersFile = ivoa.ParametersFile
+	originalFile   = ivoa.ParametersTextFile
 )
 
 // begin puts what was sent, and the parameters, into the engine's directory, once: an engine
 // that is started again finds what it has left.
 const begin = `
 if [ ! -e ` + Reserved + `begun ]; then
-  [ ! -d ` + Attachments + ` ] || cp -RP ` + Attachments + `/. .
+  [ ! -d ` + Attachments + ` ] || cp -RP --preserve=timestamps ` + Attachments + `/. .
   chmod -R u+w .
-  printf %s "$WORKFLOW_PARAMETERS" >` + parametersFile + `
+  [ -z "$WORKFLOW_PARAMETERS" ] || printf %s "$WORKFLOW_PARAMETERS" >` + parametersFile + `
   [ -z "$WORKFLOW_ORIGINAL" ] || printf %s "$WORKFLOW_ORIGINAL" >` + originalFile + `
   : >` + Reserved + `begun
 fi
@@ -58,12 +58,15 @@ code=$?
 `
 
 // tidy leaves only results. What an engine has put into the directory that it shares with its
-// steps are results if it tells no others.
+// steps are results if it tells no others, or if it has failed: a resumed run begins with them.
 const (
-	tidy       = "rm -f " + Reserved + "*\n"
+	tidy       = "rm -rf " + driverDirectory + "\n[ $code != 0 ] || rm -f " + Reserved + "*\n"
 	tidyShared = `if [ $code = 0 ]; then
   find . -mindepth 1 -delete
   code=$?
+else
+  rm -rf ` + driverDirectory + `
+  cp -RP --preserve=timestamps . ` + Results + `
 fi
 `
 	moveShared = `if [ $code = 0 ]; then
@@ -90,7 +93,11 @@ func (e Engine) script() string {
 			last = moveShared + last
 		}
 	}
-	return "set -e\ncd " + e.directory() + begin + last + e.end()
+	first := "set -e\ncd " + e.directory() + "\n"
+	if e.mentions(driverDirectory) {
+		first += writeDriver()
+	}
+	return first + begin + last + e.end()
 }
 
 // end says what the engine's exit code means, as the last line of what it prints.
@@ -107,10 +114,11 @@ func (e Engine) end() string {
 // Start is an engine that is about to begin, for one attempt at a run.
 type Start struct {
 	Engine
-	Node  identity.NodeName
-	TES   string // the URL to which steps are sent
-	Token string // that it wants
-	Cores int64
+	Node   identity.NodeName
+	TES    string // the URL to which steps are sent
+	Token  string // that it wants
+	Cores  int64
+	Memory int64 // GiB
 }
 
 // Program is the process that runs a workflow. Secrets are variables of its environment that
@@ -121,13 +129,16 @@ func (e *Start) Program(w *ivoa.Workflow) (p *ivoa.Process, secrets map[string]s
 		file = path.Join(e.directory(), FileOf(w))
 	}
 	original, isYAML := parametersFile, w.ParametersText != "" && !isJSON(w.ParametersText)
-	if isYAML {
+	if isYAML || w.ParametersAttached {
 		original = originalFile
 	}
 	put := strings.NewReplacer(wordOriginal, path.Join(e.directory(), original), wordWorkflow, file, wordFile, file, wordParameters, path.Join(e.directory(), parametersFile), wordDirectory, e.directory(),
-		wordOutputs, Results+"/outputs", wordTES, e.TES, wordCores, strconv.FormatInt(e.Cores, 10), wordToken, e.Token)
+		wordOutputs, Results+"/outputs", wordTES, e.TES, wordCores, strconv.FormatInt(e.Cores, 10), wordMemory, strconv.FormatInt(e.Memory, 10), wordToken, e.Token)
 	p = &ivoa.Process{Command: []string{"sh", "-c", e.script(), e.Name}, Environment: map[string]string{"WORKFLOW_PARAMETERS": parametersOf(w)}}
 	p.Kind = ivoa.KindProcess
+	if w.ParametersAttached {
+		delete(p.Environment, "WORKFLOW_PARAMETERS")
+	}
 	if isYAML {
 		p.Environment["WORKFLOW_ORIGINAL"] = w.ParametersText
 	}

@@ -133,10 +133,10 @@ func (e Engine) ask(ctx context.Context, command []string) (string, error) {
 }
 
 // Start chooses the engine for an attempt at a run.
-func (s *Site) Start(ctx context.Context, w *ivoa.Workflow, session, attempt identity.UUID, cores int64) (*Start, error) {
+func (s *Site) Start(ctx context.Context, w *ivoa.Workflow, session, attempt identity.UUID, cores, memory int64) (*Start, error) {
 	e, err := Choose(s.Engines(ctx), w)
 	if err != nil {
 		return nil, err
 	}
-	return &Start{Engine: e, Node: s.Node, TES: s.TES, Token: s.Key.token(session, attempt), Cores: cores}, nil
+	return &Start{Engine: e, Node: s.Node, TES: s.TES, Token: s.Key.token(session, attempt), Cores: cores, Memory: memory}, nil
 }

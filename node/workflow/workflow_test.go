@@ -25,7 +25,7 @@ func TestASiteSaysOnlyWhatDiffers(t *testing.T) {
 		{Name: "nextflow", Type: "NFL", Command: []string{"nextflow", "run", "{workflow}"}},
 		{Name: "snakemake", Environment: map[string]string{"PYTHONPATH": "/opt/py-tes"}},
 	})
-	require.Len(t, engines, 4)
+	require.Len(t, engines, 5)
 	assert.Equal(t, "nextflow", engines[0].Name)
 	assert.Equal(t, "SMK", engines[1].Type)
 	assert.Equal(t, map[string]string{"PYTHONPATH": "/opt/py-tes", "TES_TOKEN": "{token}"}, engines[1].Environment)
@@ -62,10 +62,13 @@ func TestTheFirstEngineThatFitsRunsAWorkflow(t *testing.T) {
 	}{
 		{ivoa.Workflow{Type: "cwl"}, "cwltool", ""},
 		{ivoa.Workflow{Type: "CWL", TypeVersion: "1.1"}, "cwltool", ""},
+		{ivoa.Workflow{Type: "CWL", Containers: ivoa.ContainersHinted}, "cwltool", ""},
+		{ivoa.Workflow{Type: "CWL", Containers: ivoa.ContainersRequired}, "cwltool-tes", ""},
+		{ivoa.Workflow{Engine: "toil-cwl-runner", Containers: ivoa.ContainersRequired}, "", "toil-cwl-runner runs no containers"},
 		{ivoa.Workflow{Engine: "toil-cwl-runner"}, "toil-cwl-runner", ""},
 		{ivoa.Workflow{Type: "SMK", TypeVersion: "7.21"}, "snakemake", ""},
 		{ivoa.Workflow{Type: "CWL", TypeVersion: "v9"}, "", "cwltool takes the versions v1.0, v1.1, v1.2 of CWL here"},
-		{ivoa.Workflow{Type: "WDL"}, "", "no engine for WDL; it has cwltool (CWL), toil-cwl-runner (CWL), snakemake (SMK)"},
+		{ivoa.Workflow{Type: "WDL"}, "", "no engine for WDL; it has cwltool (CWL), cwltool-tes (CWL), toil-cwl-runner (CWL), snakemake (SMK)"},
 		{ivoa.Workflow{Engine: "snakemake", Type: "CWL"}, "", "no engine snakemake for CWL"},
 	} {
 		e, err := Choose(engines, &c.asked)

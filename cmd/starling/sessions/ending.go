@@ -21,6 +21,9 @@ func tellEnd(a *cli.App, session *ivoa.Session, told *story) {
 		times = ": " + series + "; of the last one:"
 	}
 	cli.Say(a.Err, "%s%s%s", session.Phase, at(factsOf(session).site), times)
+	if session.Phase == ivoa.SessionFailed && told.failedStep != "" { // most engines don't end with the cause
+		printMessages(a, []ivoa.Message{{Level: ivoa.LevelError, Text: told.failedStep}})
+	}
 	printMessages(a, warnings(messagesOf(&session.Component)))
 }
 

@@ -12,16 +12,17 @@ import (
 
 // story is what has been heard of a session while it was watched.
 type story struct {
-	phase    ivoa.SessionPhase
-	since    time.Time         // the beginning of the phase
-	said     ivoa.SessionPhase // the last one that a log was told
-	accepted time.Time
-	running  time.Time
-	ended    time.Time // the end of the run, or of the session
-	start    time.Time // when the offer said it would begin
-	fraction *float64
-	last     string // the last line of its log
-	queued   string // what was last said of why it waits
+	phase      ivoa.SessionPhase
+	since      time.Time         // the beginning of the phase
+	said       ivoa.SessionPhase // the last one that a log was told
+	accepted   time.Time
+	running    time.Time
+	ended      time.Time // the end of the run, or of the session
+	start      time.Time // when the offer said it would begin
+	fraction   *float64
+	failedStep string // which step of a workflow failed last, and why
+	last       string // the last line of its log
+	queued     string // what was last said of why it waits
 	// waiting is what the session last said of its start; nil: nothing. It is read again at nextLook.
 	waiting   *ivoa.Waiting
 	nextLook  time.Time

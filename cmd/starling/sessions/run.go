@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -32,7 +33,7 @@ them.
 
 With -f and a workflow, in CWL or Snakemake's language, the files that it and its
 parameters name are sent along. Each step is reported as it begins and ends, and the
-outputs are printed as JSON.
+outputs are printed as JSON. After a failure, --resume goes on where it stopped.
 
 With --notebook, a link is printed that opens Jupyter in your browser. The session
 ends when you quit Jupyter, or when no kernel has worked for the time of --idle. Your
@@ -69,7 +70,7 @@ exit status of the program.`,
 			if r.sync {
 				r.Wish.Sync = new(sending.Tree)
 			}
-			session, err := r.accept(cmd.Context(), a, cmd, args)
+			session, err := r.begin(cmd.Context(), a, cmd, args)
 			var no *client.Refused
 			if errors.As(err, &no) {
 				return runNo(a, no.Offers)
@@ -87,6 +88,7 @@ exit status of the program.`,
 	f.StringVar(&r.Wish.Idle, "idle", "", "end the notebook when no kernel has worked for so long: 30m, 8h, never (default: the site's choice)")
 	f.StringVar(&r.pick, "pick", "", "the offer to accept: earliest, cheapest or its number (default: the best)")
 	f.StringVar(&r.dir, "download", "", "download the files of the session to this directory when it has ended")
+	f.StringVar(&r.resume, "resume", "", "go on with this failed run of a workflow, without repeating its finished steps")
 	f.BoolVar(&r.sync, "sync", false, "write what the session has made or changed back into the directory of --workdir")
 	f.BoolVarP(&r.quiet, "quiet", "q", false, "don't show the output of the program")
 	f.BoolVar(&r.detach, "detach", false, "print the id of the session, and don't wait for it")
@@ -101,8 +103,23 @@ exit status of the program.`,
 // run is one `starling run`.
 type run struct {
 	asking.Request
-	pick, dir           string
+	pick, dir, resume   string
 	quiet, detach, sync bool
+}
+
+// begin has a session accepted, with the files of the run that it resumes, if any.
+func (r *run) begin(ctx context.Context, a *cli.App, cmd *cobra.Command, command []string) (*ivoa.Session, error) {
+	if cmd.Flags().Changed("resume") {
+		dir, err := os.MkdirTemp("", "starling-resume-")
+		if err != nil {
+			return nil, err
+		}
+		defer os.RemoveAll(dir)
+		if r.Earlier, err = earlierRun(a, ctx, r.resume, dir); err != nil {
+			return nil, err
+		}
+	}
+	return r.accept(ctx, a, cmd, command)
 }
 
 // accept has a session accepted, and shows what was offered. The error is a *client.Refused

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"starling/api/ivoa"
@@ -26,6 +27,7 @@ type steps struct {
 	of     string
 	line   *display.Progress
 	told   map[string]ivoa.SessionPhase // of each, the phase that was told
+	failed string                       // which step failed last, and why
 	since  time.Time                    // all steps from before have ended, and that was told
 	last   time.Time                    // when a step last began or ended
 	quiet  time.Duration                // how long nothing happens before the live steps are named
@@ -107,9 +109,13 @@ func (s *steps) tell(step *ivoa.Session) {
 		text += " after " + display.Duration(step.Ended.Sub(step.Started.Time))
 	}
 	s.line.Say(text)
-	for _, m := range slices.Backward(warnings(messagesOf(&step.Component))) {
-		s.line.Say("  " + m.Text)
-		break
+	why := ""
+	if said := warnings(messagesOf(&step.Component)); len(said) > 0 {
+		why = said[len(said)-1].Text
+		s.line.Say("  " + why)
+	}
+	if step.Phase == ivoa.SessionFailed {
+		s.failed = strings.TrimSuffix("step "+titleOf(step)+" failed: "+why, ": ")
 	}
 }
 

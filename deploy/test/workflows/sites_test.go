@@ -40,7 +40,7 @@ const configuration = `
 capacity: {cores: 8, memory: 16, storage: 100, gpus: 0}
 placement: {deadline: 1m}
 stores: [{name: shared, directory: %[1]s, mount: true}]
-executor: {process: {images: ["snakemake/*", "quay.io/ucsc_cgl/toil"]}}
+executor: {process: {images: ["snakemake/*", "quay.io/ucsc_cgl/toil", "lofar/pipeline"]}}
 engines:
   - {name: cwltool}
   - {name: toil-cwl-runner, environment: {PYTHONPATH: %[2]s}}

@@ -33,7 +33,11 @@ type Request struct {
 	parameters string
 	// engine is that which is to run a workflow.
 	engine string
-	Print  bool
+	// language is that of the workflow, where its file's name needn't tell.
+	language string
+	// Earlier is the run that is resumed; nil: none.
+	Earlier *workflow.Earlier
+	Print   bool
 	// placement is the policy by which offers are ranked.
 	placement string
 	priority  string
@@ -76,7 +80,7 @@ func (q *Request) Flags(cmd *cobra.Command) {
 	f.StringVar(&q.Wish.For, "for", "", "maximum run time: 10m, 2h, 1d, 1:30:00")
 	f.StringVar(&q.Wish.Start, "start", "", "when to start, in UTC: 18:00, \"tomorrow 8:00\", now+2h, or an interval: 2026-12-01/P1D")
 	f.StringArrayVar(&q.Wish.Data, "data", nil, "input data, in /input: a local file or directory, URL[#sha256=…&size=BYTES], ivo://…, vos://…, s3+https://HOST/BUCKET/KEY, or SCOPE:NAME of a catalogue; add :/path for another place")
-	f.StringVar(&q.Wish.Workdir, "workdir", "", "a local directory to send, in which the command starts: .")
+	f.StringVar(&q.Wish.Workdir, "workdir", "", "a local directory to send, in which the command or the workflow starts: .")
 	f.StringArrayVar(&q.Wish.Outputs, "output", nil, "a directory for results, which are kept: /output, or results; PATH=URL also sends it, or a file, to a URL")
 	f.StringArrayVarP(&q.Wish.Env, "env", "e", nil, "an environment variable, NAME=VALUE")
 	f.Float64Var(&q.Wish.MaxCost, "max-cost", 0, "maximum cost")
@@ -112,7 +116,10 @@ func (q *Request) Build(a *cli.App, cmd *cobra.Command, command []string) (clien
 
 // document reads or builds the body of the request.
 func (q *Request) document(a *cli.App, cmd *cobra.Command, command []string) (client.Request, error) {
-	if q.file == "" {
+	if q.Earlier != nil && (len(command) > 0 || !q.isWorkflow()) {
+		return client.Request{}, cli.Usage("--resume goes on with a workflow, and takes no command or request")
+	}
+	if q.file == "" && q.Earlier == nil {
 		if q.parameters != "" {
 			return client.Request{}, cli.Usage("--params has the parameters of a workflow: name that with -f")
 		}
@@ -158,7 +165,7 @@ func (q *Request) document(a *cli.App, cmd *cobra.Command, command []string) (cl
 	if len(command) > 0 {
 		return client.Request{}, cli.Usage("either -f %s or a command, not both", q.file)
 	}
-	if workflow.Language(q.file) != "" {
+	if q.isWorkflow() {
 		return q.workflow(a, cmd)
 	}
 	for name, value := range map[string]string{"params": q.parameters, "engine": q.engine} {

@@ -16,6 +16,7 @@ import (
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/request"
 	"starling/cmd/starling/internal/request/sbatch"
+	"starling/cmd/starling/internal/request/workflow"
 	"starling/federation/text"
 )
 
@@ -32,6 +33,15 @@ func (q *Request) script(a *cli.App, cmd *cobra.Command, command []string) ([]st
 	path := q.file
 	if path == "" && len(command) > 0 && cmd.ArgsLenAtDash() != 0 {
 		path = command[0]
+	}
+	if q.isWorkflow() { // whose #! names its engine
+		return command, nil
+	}
+	if q.file == "" && workflow.Language(path) == workflow.CWL {
+		if q.file = path; len(command) > 1 {
+			return nil, cli.Usage("%s is a workflow: write -f %s --params FILE", path, path)
+		}
+		return nil, nil
 	}
 	info, err := os.Stat(path)
 	if err != nil || !info.Mode().IsRegular() {

@@ -1,6 +1,7 @@
 package asking
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/spf13/cobra"
@@ -12,7 +13,26 @@ import (
 )
 
 // forCommands are the flags that say something of a command, and nothing of a workflow.
-var forCommands = []string{"image", "storage", "data", "workdir", "output", "env", "array", "after"}
+var forCommands = []string{"image", "storage", "data", "output", "env", "array", "after"}
+
+// WorkflowFlags declares those flags of a request that make sense for a workflow named by NameCWL.
+func (q *Request) WorkflowFlags(cmd *cobra.Command) {
+	all := &cobra.Command{}
+	q.Flags(all)
+	for _, name := range []string{"engine", "workdir", "name", "cores", "memory", "for", "site", "priority", "max-cost"} {
+		cmd.Flags().AddFlag(all.Flags().Lookup(name))
+	}
+}
+
+// NameCWL makes the request one for a CWL workflow, whatever its file is called.
+func (q *Request) NameCWL(file, parameters string) {
+	q.file, q.parameters, q.language = file, parameters, workflow.CWL
+}
+
+// isWorkflow reports whether the request is for one.
+func (q *Request) isWorkflow() bool {
+	return q.language != "" || workflow.Language(q.file) != "" || q.Earlier != nil && q.file == ""
+}
 
 // workflow makes a request of the workflow that -f names.
 func (q *Request) workflow(a *cli.App, cmd *cobra.Command) (client.Request, error) {
@@ -21,8 +41,17 @@ func (q *Request) workflow(a *cli.App, cmd *cobra.Command) (client.Request, erro
 			return client.Request{}, cli.Usage("--%s is for commands; the steps of a workflow say themselves what they need", name)
 		}
 	}
+	if q.file == "" && (q.parameters != "" || q.Wish.Workdir != "") {
+		return client.Request{}, cli.Usage("--params and --workdir change the resumed workflow: name that with -f, too")
+	}
+	if q.Wish.Sync != nil {
+		return client.Request{}, cli.Usage("--sync is for commands; --download fetches the results of a workflow")
+	}
 	sender := newSender(a)
-	source := workflow.Source{File: q.file, Parameters: q.parameters, Send: sender.Send, Warn: func(what string) { q.warn(a, "%s", what) }}
+	source := workflow.Source{
+		File: q.file, Parameters: q.parameters, Language: q.language, Workdir: q.Wish.Workdir, Earlier: q.Earlier,
+		Send: sender.Send, Warn: func(what string) { q.warn(a, "%s", what) },
+	}
 	if q.Print {
 		source.Send = func(_ context.Context, p sending.Parcel) (string, error) { return "file:" + p.Label, nil }
 	}
@@ -30,7 +59,7 @@ func (q *Request) workflow(a *cli.App, cmd *cobra.Command) (client.Request, erro
 	if err != nil {
 		return client.Request{}, err
 	}
-	w.Engine = q.engine
+	w.Engine, q.Wish.Workdir = cmp.Or(q.engine, w.Engine), ""
 	q.Wish.Workflow, q.Wish.Now = w, a.Now()
 	req, err := q.Wish.Build(cmd.Context())
 	if err != nil {

@@ -1,12 +1,18 @@
 package workflow
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
+	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
+
+	"starling/api/ivoa"
 
 	"go.yaml.in/yaml/v3"
 )
@@ -40,57 +46,164 @@ func readFile(path string) ([]byte, error) {
 	return body, err
 }
 
-// cwl adds a CWL document, with all that it names. What it calls the secondary files of others is
-// added to patterns.
-func (f files) cwl(path string, patterns map[string]bool) error {
-	fresh, err := f.add(path)
-	if !fresh || err != nil {
+// finder finds the files that a workflow and its parameters name. What only an engine can compute goes with
+// Source.Workdir.
+type finder struct {
+	files
+	documents  map[string]bool
+	patterns   map[string]bool // of secondary files
+	data       []string        // the files that may have secondary files
+	containers string          // as in ivoa.Workflow
+	images     []string        // likewise
+}
+
+func newFinder(f files) *finder {
+	return &finder{files: f, documents: map[string]bool{}, patterns: map[string]bool{}}
+}
+
+// document adds a CWL document with all that it names. Within are the members around its import.
+func (r *finder) document(path string, within []string) error {
+	if _, err := r.add(path); err != nil || r.documents[path] {
 		return err
 	}
+	r.documents[path] = true
 	document, err := read(path)
 	if err != nil {
 		return err
 	}
-	findPatterns(document, patterns)
-	dir := filepath.Dir(path)
-	return each(document, func(in map[string]any, member, name string) error {
-		at := here(name, dir)
-		if at == "" {
-			return nil
-		}
-		var err error
-		switch member {
-		case "run", "$import", "$mixin":
-			err = f.cwl(at, patterns)
-		case "$include", "location", "path":
-			_, err = f.add(at)
-		}
-		if absent(err) {
-			return fmt.Errorf("%s names %s, which isn't there", path, name)
-		}
-		return err
-	})
+	findPatterns(document, r.patterns)
+	return r.value(document, path, within)
 }
 
-// each visits all members of a document that are texts.
-func each(value any, visit func(in map[string]any, member, text string) error) error {
+// value looks through a part of a document. Within are the members that lead to it.
+func (r *finder) value(value any, path string, within []string) error {
 	switch value := value.(type) {
 	case []any:
 		for _, one := range value {
-			if err := each(one, visit); err != nil {
+			if err := r.value(one, path, within); err != nil {
 				return err
 			}
 		}
 	case map[string]any:
+		r.noteContainer(value, within)
 		for member, one := range value {
-			err := each(one, visit)
-			if text, ok := one.(string); ok {
-				err = visit(value, member, text)
-			}
-			if err != nil {
+			if err := r.value(one, path, append(slices.Clip(within), member)); err != nil {
 				return err
 			}
+			if name, ok := one.(string); ok && isData(value) && (member == "location" || member == "path") {
+				if err := r.addData(locate(name, filepath.Dir(path))); err != nil && !absent(err) { // a default may never be used
+					return err
+				}
+			}
 		}
+	case string:
+		return r.link(value, path, within)
 	}
 	return nil
+}
+
+func isData(object map[string]any) bool {
+	return object["class"] == "File" || object["class"] == "Directory"
+}
+
+// link adds the file that a string names, if it stands where CWL has references.
+func (r *finder) link(name, path string, within []string) (err error) {
+	if len(within) == 0 {
+		return nil
+	}
+	outer, member := within[:len(within)-1], within[len(within)-1]
+	isImport, isRun := member == "$import" || member == "$mixin", member == "run" && isStep(outer)
+	if !isImport && !isRun && member != "$include" && member != "$schemas" {
+		return nil
+	}
+	switch at := locate(name, filepath.Dir(path)); {
+	case at == "":
+	case isImport:
+		err = r.document(at, outer)
+	case isRun:
+		err = r.document(at, nil)
+	default:
+		_, err = r.add(at)
+	}
+	if !absent(err) {
+		return err
+	}
+	if member == "$schemas" { // engines only warn
+		return nil
+	}
+	return fmt.Errorf("%s names %s, which isn't there", path, name)
+}
+
+// isStep reports whether members lead to a step, in a list or by its name.
+func isStep(within []string) bool {
+	n := len(within)
+	return n > 0 && within[n-1] == "steps" && (n == 1 || within[n-2] != "inputs" && within[n-2] != "in") || n > 1 && within[n-2] == "steps"
+}
+
+// noteContainer notes a DockerRequirement, in a list or by its name.
+func (r *finder) noteContainer(object map[string]any, within []string) {
+	container, named := object["DockerRequirement"].(map[string]any)
+	if !named {
+		container = object
+	}
+	if len(within) == 0 || !named && object["class"] != "DockerRequirement" {
+		return
+	}
+	switch within[len(within)-1] {
+	case "requirements", "cwl:requirements":
+		r.containers = ivoa.ContainersRequired
+		pull, _ := container["dockerPull"].(string)
+		id, _ := container["dockerImageId"].(string)
+		if container["$import"] == nil { // which is read by itself
+			r.images = append(r.images, cmp.Or(pull, id))
+		}
+	case "hints":
+		r.containers = cmp.Or(r.containers, ivoa.ContainersHinted)
+	}
+}
+
+// addData adds a File or a Directory, unless it is elsewhere.
+func (r *finder) addData(path string) error {
+	if path == "" {
+		return nil
+	}
+	_, err := r.add(path)
+	if err == nil {
+		r.data = append(r.data, path)
+	}
+	return err
+}
+
+// locate is the file that a URI reference names from a directory; "": it is elsewhere. People
+// also write names with % as they are.
+func locate(reference, dir string) string {
+	plain := here(reference, dir)
+	if plain == "" || strings.HasPrefix(reference, "_:") {
+		return ""
+	}
+	name, _, _ := strings.Cut(strings.TrimPrefix(reference, "file://"), "#")
+	name, err := url.PathUnescape(name)
+	if err != nil {
+		return plain
+	}
+	if !filepath.IsAbs(name) {
+		name = filepath.Join(dir, name)
+	}
+	if _, err := os.Stat(name); err != nil {
+		return plain
+	}
+	return filepath.Clean(name)
+}
+
+// reference writes a relative path as a URI reference.
+func reference(path string) string {
+	var b strings.Builder
+	for _, c := range []byte(path) {
+		if strings.IndexByte("%#?:", c) >= 0 {
+			fmt.Fprintf(&b, "%%%02X", c)
+		} else {
+			b.WriteByte(c)
+		}
+	}
+	return b.String()
 }

@@ -2,7 +2,6 @@ package workflow
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
 	"maps"
 	"os"
@@ -13,7 +12,7 @@ import (
 	"starling/node/data/tree"
 )
 
-// mostFiles go along with one workflow.
+// mostFiles go along with a workflow one by one.
 const mostFiles = 1000
 
 // files are those that go along with a workflow: their bytes, by their absolute paths.
@@ -29,7 +28,8 @@ func (f files) add(path string) (fresh bool, err error) {
 		return false, err
 	}
 	if info.Mode().IsRegular() {
-		return true, f.put(path, info)
+		f[path] = info.Size()
+		return true, nil
 	}
 	plain, err := plainFiles(path)
 	if plain == nil || len(f)+len(plain) > mostFiles {
@@ -67,13 +67,6 @@ func plainFiles(dir string) (files, error) {
 		return nil, nil
 	}
 	return plain, err
-}
-
-func (f files) put(path string, info fs.FileInfo) error {
-	if f[path] = info.Size(); len(f) > mostFiles {
-		return fmt.Errorf("it names more than %d files; put them where sites can fetch them, and name their URLs", mostFiles)
-	}
-	return nil
 }
 
 // top is the innermost directory with all the files: relative paths go on leading from one to

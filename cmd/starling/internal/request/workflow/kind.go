@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"starling/federation/text"
 )
 
 // The languages of workflows, as nodes call them.
@@ -33,9 +35,28 @@ func Language(file string) string {
 		if body, err := os.ReadFile(file); err == nil && len(body) <= mostRead && yaml.Unmarshal(body, &document) == nil && document.Version != "" {
 			return CWL
 		}
+	case ext == "" && namesCWLRunner(file):
+		return CWL
 	}
 	return ""
 }
 
+var cwlShebang = text.Pattern(`^#![^\n]*\b(cwl-runner|cwltool)\b`)
+
+// namesCWLRunner reports whether a file begins as #!/usr/bin/env cwl-runner does.
+func namesCWLRunner(path string) bool {
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() { // a pipe can be read only once
+		return false
+	}
+	file, err := os.Open(path)
+	if err != nil {
+		return false
+	}
+	defer file.Close()
+	start := make([]byte, 256)
+	n, _ := file.Read(start)
+	return cwlShebang().Match(start[:n])
+}
+
 // mostRead is up to how many bytes a file is read for what it names.
-const mostRead = 8 << 20
+const mostRead = 128 << 20

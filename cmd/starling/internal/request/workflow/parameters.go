@@ -32,7 +32,7 @@ type mention struct {
 }
 
 // parameters reads a workflow's parameters, and adds the files among them.
-func (f files) parameters(file, language, workdir string, patterns map[string]bool) (*parameters, error) {
+func (r *finder) parameters(file, language, workdir string) (*parameters, error) {
 	body, err := readFile(file)
 	if err != nil {
 		return nil, err
@@ -49,18 +49,23 @@ func (f files) parameters(file, language, workdir string, patterns map[string]bo
 		return nil, fmt.Errorf("%s has no parameters; write one a line, as `name: value`", file)
 	}
 	if language == SMK {
-		return p, f.configured(values, workdir)
+		return p, r.configured(values, workdir)
 	}
+	if language == CWL { // for imports, and requirements among the parameters
+		if err := r.value(values, file, nil); err != nil {
+			return nil, err
+		}
+	}
+	seen := map[*yaml.Node]bool{}
 	for _, node := range fileNames(root, nil) {
 		name := resolve(node).Value
-		at := here(name, filepath.Dir(file))
-		if at == "" || slices.ContainsFunc(p.paths, func(m mention) bool { return m.at == node }) {
+		at := locate(name, filepath.Dir(file))
+		if at == "" || seen[node] {
 			continue
 		}
+		seen[node] = true
 		p.paths = append(p.paths, mention{node, at})
-		if _, err = f.add(at); err == nil {
-			err = f.secondary(at, patterns)
-		}
+		err = r.addData(at)
 		if absent(err) {
 			return nil, fmt.Errorf("%s names %s, which isn't there", file, name)
 		}
@@ -88,7 +93,7 @@ func parse(source string) (root *yaml.Node, values any, err error) {
 	return root, values, err
 }
 
-// fileNames appends the paths and locations of CWL's File and Directory objects.
+// fileNames appends the paths and locations of CWL's File and Directory objects, and its imports.
 func fileNames(node *yaml.Node, found []*yaml.Node) []*yaml.Node {
 	for _, child := range node.Content {
 		found = fileNames(child, found)
@@ -97,6 +102,11 @@ func fileNames(node *yaml.Node, found []*yaml.Node) []*yaml.Node {
 		return found
 	}
 	all, _ := members(node) // parse has reported any error
+	for _, name := range []string{"$import", "$include"} {
+		if value := all[name]; value != nil && resolve(value).Kind == yaml.ScalarNode {
+			found = append(found, value)
+		}
+	}
 	if class := all["class"]; class == nil || resolve(class).Value != "File" && resolve(class).Value != "Directory" {
 		return found
 	}
@@ -110,16 +120,22 @@ func fileNames(node *yaml.Node, found []*yaml.Node) []*yaml.Node {
 
 // relocate returns the text with the paths that files have in the run, and the same as JSON.
 func (p *parameters) relocate(inRun func(path string) string) (source string, values []byte, err error) {
-	source = p.text
-	// From the end, so that the positions of the others stay right.
-	slices.SortFunc(p.paths, func(a, b mention) int { return cmp.Or(b.at.Line-a.at.Line, b.at.Column-a.at.Column) })
+	slices.SortFunc(p.paths, func(a, b mention) int { return cmp.Or(a.at.Line-b.at.Line, a.at.Column-b.at.Column) })
+	e := editor{source: p.text, line: 1, column: 1}
 	for _, m := range p.paths {
-		if name := inRun(m.path); name != path.Clean(resolve(m.at).Value) {
-			if source, err = replace(source, m.at, name); err != nil {
+		written := resolve(m.at).Value
+		if name := inRun(m.path); name != path.Clean(written) {
+			if _, part, found := strings.Cut(written, "#"); found {
+				err = e.replace(m.at, reference(name)+"#"+part)
+			} else {
+				err = e.replace(m.at, reference(name))
+			}
+			if err != nil {
 				return "", nil, err
 			}
 		}
 	}
+	source = e.edited.String() + p.text[e.copied:]
 	_, converted, err := parse(source)
 	if err != nil {
 		return "", nil, err
@@ -134,24 +150,36 @@ var (
 	inQuotes   = text.Pattern(`^(?s:"(?:[^"\\]|\\.)*"|'(?:[^']|'')*')`)
 )
 
-// replace puts a string in the place of a scalar or an alias, and leaves all else as it is.
-func replace(source string, node *yaml.Node, value string) (string, error) {
-	start := 0
-	for _, end := range lineBreak().FindAllStringIndex(source, node.Line-1) {
-		start = end[1]
+// editor replaces values of a text, from its beginning to its end, and leaves all else as it is.
+type editor struct {
+	source               string
+	offset, line, column int // of the last value; columns count characters
+	edited               strings.Builder
+	copied               int // how many bytes of source it stands for
+}
+
+// replace puts a string in the place of a scalar or an alias.
+func (e *editor) replace(node *yaml.Node, value string) error {
+	for ; e.line < node.Line; e.line++ {
+		if end := lineBreak().FindStringIndex(e.source[e.offset:]); end != nil {
+			e.offset, e.column = e.offset+end[1], 1
+		}
 	}
-	for range node.Column - 1 { // which counts characters
-		_, size := utf8.DecodeRuneInString(source[start:])
-		start += size
+	for ; e.column < node.Column; e.column++ {
+		_, size := utf8.DecodeRuneInString(e.source[e.offset:])
+		e.offset += size
 	}
-	start += len(properties().FindString(source[start:]))
-	old := cmp.Or(inQuotes().FindString(source[start:]), node.Value)
+	start := e.offset + len(properties().FindString(e.source[e.offset:]))
+	old := cmp.Or(inQuotes().FindString(e.source[start:]), node.Value)
 	if node.Kind == yaml.AliasNode {
 		old = "*" + node.Value
 	}
-	if !strings.HasPrefix(source[start:], old) {
-		return "", fmt.Errorf("line %d: write this path on one line", node.Line)
+	if start < e.copied || !strings.HasPrefix(e.source[start:], old) {
+		return fmt.Errorf("line %d: write this path on one line", node.Line)
 	}
 	quoted, err := json.Marshal(value)
-	return source[:start] + string(quoted) + source[start+len(old):], err
+	e.edited.WriteString(e.source[e.copied:start])
+	e.edited.Write(quoted)
+	e.copied = start + len(old)
+	return err
 }

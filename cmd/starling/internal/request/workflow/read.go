@@ -1,9 +1,12 @@
 package workflow
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"starling/api/ivoa"
@@ -14,6 +17,12 @@ import (
 // it has any.
 type Source struct {
 	File, Parameters string
+	// Language is that of the file; "": its name tells.
+	Language string
+	// Workdir is a directory that is sent whole; "": none.
+	Workdir string
+	// Earlier is the run that is resumed; nil: none. Without a File, it is repeated as it was.
+	Earlier *Earlier
 	// Send sends what is here to the node, and returns its location.
 	Send func(context.Context, sending.Parcel) (location string, err error)
 	// Warn is told what is left out of a directory.
@@ -22,26 +31,38 @@ type Source struct {
 
 // Read makes an executable of a workflow. What it and its parameters name here is sent along.
 func (s Source) Read(ctx context.Context) (*ivoa.Workflow, error) {
-	w := &ivoa.Workflow{Type: Language(s.File), URL: s.File}
+	if s.File == "" {
+		return s.again(ctx)
+	}
+	w := &ivoa.Workflow{Type: cmp.Or(s.Language, Language(s.File)), URL: s.File}
 	w.Kind = ivoa.KindWorkflow
 	w.NeedMeta().Name = filepath.Base(s.File)
-	workdir, err := filepath.Abs(".")
+	cwd, err := filepath.Abs(".")
 	if err != nil {
 		return nil, err
 	}
-	sent, patterns, file, local := files{}, map[string]bool{}, "", !strings.Contains(s.File, "://")
+	sent, file, workdir := files{}, locate(s.File, cwd), cwd
+	found, local := newFinder(sent), file != ""
+	if s.Workdir != "" {
+		if workdir, err = sent.addWorkdir(s.Workdir); err != nil {
+			return nil, err
+		}
+	}
 	if local {
-		file = here(s.File, workdir)
-		if err := sent.workflow(file, w.Type, workdir, patterns); err != nil {
+		if err := found.workflow(file, w.Type, workdir); err != nil {
 			return nil, err
 		}
 	}
 	var values *parameters
 	if s.Parameters != "" {
-		if values, err = sent.parameters(here(s.Parameters, workdir), w.Type, workdir, patterns); err != nil {
+		if values, err = found.parameters(locate(s.Parameters, cwd), w.Type, workdir); err != nil {
 			return nil, err
 		}
 	}
+	if err := found.addSecondaries(); err != nil {
+		return nil, err
+	}
+	w.Containers, w.Images = found.containers, slices.Compact(slices.Sorted(slices.Values(found.images)))
 	top, err := sent.root(w.Type, workdir, file)
 	if err != nil {
 		return nil, err
@@ -61,14 +82,42 @@ func (s Source) Read(ctx context.Context) (*ivoa.Workflow, error) {
 			return nil, fmt.Errorf("%s: %w", s.Parameters, err)
 		}
 	}
+	return w, s.send(ctx, w, sent, below)
+}
+
+// send attaches files to a workflow, under the names that they have in the run.
+func (s Source) send(ctx context.Context, w *ivoa.Workflow, sent files, name func(path string) string) error {
+	places := map[string]string{}
+	for path := range sent {
+		places[name(path)] = path
+	}
+	if s.Earlier != nil {
+		if err := s.Earlier.addSteps(w.Type, places); err != nil {
+			return err
+		}
+		w.Engine = s.Earlier.Workflow.Engine
+	}
+	if s.Workdir != "" || s.Earlier != nil || places["."] != "" || hasLargeParameters(w) || sent.needsBundle() {
+		return s.bundle(ctx, w, places)
+	}
 	for _, path := range sent.sorted() {
-		attachment, err := s.attach(ctx, path, below(path), sent[path])
+		attachment, err := s.attach(ctx, path, name(path), sent[path])
 		if err != nil {
-			return nil, err
+			return err
 		}
 		w.Attachments = append(w.Attachments, attachment)
 	}
-	return w, nil
+	return nil
+}
+
+// addWorkdir adds a whole directory, and returns its absolute path.
+func (f files) addWorkdir(dir string) (string, error) {
+	if info, err := os.Stat(dir); err != nil || !info.IsDir() {
+		return "", fmt.Errorf("--workdir: %s is no directory", dir)
+	}
+	dir, err := filepath.Abs(dir)
+	f[dir] = wholeDirectory
+	return dir, err
 }
 
 // attach sends a file or a whole directory.
@@ -90,14 +139,14 @@ func (s Source) attach(ctx context.Context, path, name string, size int64) (a iv
 }
 
 // workflow adds the file of a workflow, with what it names.
-func (f files) workflow(file, language, workdir string, patterns map[string]bool) error {
+func (r *finder) workflow(file, language, workdir string) error {
 	switch language {
 	case CWL:
-		return f.cwl(file, patterns)
+		return r.document(file, nil)
 	case SMK:
-		return f.snakefile(file, workdir)
+		return r.snakefile(file, workdir)
 	}
-	_, err := f.add(file)
+	_, err := r.add(file)
 	return err
 }
 

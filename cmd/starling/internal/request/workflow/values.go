@@ -18,7 +18,7 @@ type converter struct{ values, depth int }
 
 // Aliases can make a small document huge, or endless.
 const (
-	maxValues = 1 << 20
+	maxValues = 1 << 22
 	maxDepth  = 100
 )
 

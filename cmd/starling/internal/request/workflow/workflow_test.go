@@ -101,7 +101,7 @@ rule sort:
 
 func TestWhatIsMissingIsNamed(t *testing.T) {
 	place(t, map[string]string{
-		"a.cwl": "{cwlVersion: v1.2, run: b.cwl}", "c.cwl": "cwlVersion: v1.2", "list.yaml": "[1]", "bad.yaml": "{", "in.yaml": "{f: {class: File, path: gone.csv}}",
+		"a.cwl": "{cwlVersion: v1.2, steps: [{run: b.cwl}]}", "c.cwl": "cwlVersion: v1.2", "list.yaml": "[1]", "bad.yaml": "{", "in.yaml": "{f: {class: File, path: gone.csv}}",
 		"d/Snakefile": `include: "../c.cwl"`,
 	})
 	for _, c := range []struct{ file, parameters, why string }{

@@ -1,0 +1,102 @@
+"""Runs cwltool within a session, with cwltool's own command line.
+
+cwltool remains the engine. This adds what its options can't say: how much of the machine was
+booked, that finished steps are kept, and that containers run as tasks of the node's TES.
+"""
+
+import logging
+import os
+import sys
+from typing import Any, Iterator, Optional
+
+import cwltool.executors
+import cwltool.main
+from cwltool.argparser import arg_parser
+from cwltool.command_line_tool import CommandLineTool
+from cwltool.context import LoadingContext, RuntimeContext
+from cwltool.job import CommandLineJob
+from cwltool.task_queue import TaskQueue
+from cwltool.workflow import default_make_tool
+
+from checkpoints import Checkpoints
+from failures import Failures
+from steps import Booking, LocalStep, Run
+from tasks import RemotePaths, Service, TaskStep
+
+# How many steps may be at the sites, or in their queues, at once.
+MAX_TASKS = 100
+
+
+class Tool(CommandLineTool):
+    """A tool whose steps work in directories that a resumed run finds again."""
+
+    run: Run
+
+    def is_task(self) -> bool:
+        return self.run.service is not None and self.get_requirement("DockerRequirement")[0] is not None
+
+    def job(self, job_order: Any, output_callbacks: Any, context: Any) -> Iterator[Any]:
+        context = context.copy()
+        context.outdir = self.run.checkpoints.directory([self.tool, self.requirements, self.hints, job_order])
+        for step in super().job(job_order, output_callbacks, context):
+            step.within = self.run
+            yield step
+
+    def make_job_runner(self, context: Any) -> Any:
+        if self.is_task():
+            return TaskStep
+        runner = super().make_job_runner(context)
+        return LocalStep if runner is CommandLineJob else runner
+
+    def make_path_mapper(self, files: Any, stagedir: str, context: Any, separate: bool) -> Any:
+        if self.is_task():
+            return RemotePaths(files, context.basedir, stagedir, separate)
+        return super().make_path_mapper(files, stagedir, context, separate)
+
+
+def make_executor(threads: int) -> Any:
+    base: Any = cwltool.executors.MultithreadedJobExecutor if threads > 1 else cwltool.executors.SingleJobExecutor
+
+    class Executor(base):
+        def run_jobs(self, process: Any, job_order: Any, logger: Any, context: Any) -> None:
+            super().run_jobs(process, job_order, logger, context)
+            if self.final_status != ["success"]:  # leave the finished steps whole
+                context.move_outputs, context.rm_tmpdir = "copy", False
+
+    # cwltool would share out the whole machine. Steps wait for the booking instead.
+    cwltool.executors.TaskQueue = lambda lock, _: TaskQueue(lock, threads)
+    executor = Executor()
+    executor.max_cores = executor.max_ram = sys.maxsize
+    return executor
+
+
+def main(arguments: "list[str]") -> int:
+    cores, gibibytes = int(os.environ["CWL_CORES"]), int(os.environ["CWL_MEMORY"])
+    service: Optional[Service] = None
+    options = vars(arg_parser().parse_args(os.environ.get("CWLTOOL_OPTIONS", "").split() + arguments))
+    context, loading = RuntimeContext(options), LoadingContext(options)
+    if "CWL_TES" in os.environ:
+        service = Service(os.environ["CWL_TES"], os.environ.pop("CWL_TES_TOKEN"))
+        context.docker_stagedir, context.docker_outdir = "/cwl-inputs", "/cwl-outputs"
+    run = Run(Booking(cores, gibibytes << 10), Checkpoints(os.path.abspath(".steps")), Failures(), service)
+    logging.getLogger("cwltool").addHandler(run.failures)
+
+    def make_tool(document: Any, loading: Any) -> Any:
+        if not isinstance(document, dict) or document.get("class") != "CommandLineTool":
+            return default_make_tool(document, loading)
+        tool = Tool(document, loading)
+        tool.run = run
+        return tool
+
+    loading.construct_tool_object = make_tool
+    executor = make_executor(MAX_TASKS if service else cores)
+    code: int = cwltool.main.run(arguments, executor=executor, loadingContext=loading, runtimeContext=context)
+    if code == 0:
+        run.checkpoints.remove()
+    elif run.failures.headline():  # the last line becomes the session's message
+        print(run.failures.headline(), file=sys.stderr)
+    return code
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1:]))

@@ -1,0 +1,76 @@
+"""Keeps finished steps, so that a resumed run doesn't repeat them.
+
+cwltool's --cachedir doesn't do: it runs equal steps of one run only once, which is wrong for
+random trials, and it misses changes within directories.
+"""
+
+import collections
+import hashlib
+import json
+import os
+import re
+import shutil
+from typing import Any, Counter, Dict, Optional
+
+from schema_salad.ref_resolver import uri_file_path
+
+# cwltool names literals and anonymous tools anew in every run.
+RANDOM_NAME = re.compile(r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")
+
+
+class Checkpoints:
+    """A directory for each step, named after its tool and inputs, with its outputs in NAME.json."""
+
+    def __init__(self, top: str) -> None:
+        self.top = top
+        self.seen: Counter[str] = collections.Counter()
+        self.digests: Dict[str, str] = {}
+
+    def directory(self, description: Any) -> str:
+        key = hashlib.sha256(json.dumps(self.stable(description), default=str).encode()).hexdigest()[:32]
+        self.seen[key] += 1
+        return os.path.join(self.top, f"{key}-{self.seen[key]}")
+
+    def stable(self, value: Any, member: str = "") -> Any:
+        """Returns a value as it is in every run, with the content of the user's files."""
+        if isinstance(value, dict):
+            return sorted((str(name), self.stable(inner, name)) for name, inner in value.items())
+        if isinstance(value, list):
+            return [self.stable(inner) for inner in value]
+        if not isinstance(value, str) or member not in ("id", "name", "location", "basename", "nameroot"):
+            return value
+        if member == "location" and value.startswith("file://"):
+            return [value, self.digest(uri_file_path(value))]
+        return RANDOM_NAME.sub("", value)
+
+    def digest(self, path: str) -> str:
+        if path not in self.digests:
+            content = hashlib.sha256()
+            if os.path.isdir(path):
+                for name in sorted(os.listdir(path)):
+                    inner = os.path.join(path, name)
+                    if inner != self.top:
+                        content.update(ascii([name, os.readlink(inner) if os.path.islink(inner) else self.digest(inner)]).encode())
+            elif os.path.isfile(path):
+                with open(path, "rb") as file:
+                    for chunk in iter(lambda: file.read(1 << 20), b""):
+                        content.update(chunk)
+            self.digests[path] = content.hexdigest()
+        return self.digests[path]
+
+    def load(self, directory: str) -> Optional[Any]:
+        """Returns the outputs of a step that has finished, or else empties its directory."""
+        try:
+            with open(directory + ".json") as file:
+                return json.load(file)
+        except FileNotFoundError:
+            shutil.rmtree(directory, ignore_errors=True)
+            return None
+
+    def save(self, directory: str, outputs: Any) -> None:
+        with open(directory + ".new", "w") as file:
+            json.dump(outputs, file)
+        os.replace(directory + ".new", directory + ".json")
+
+    def remove(self) -> None:
+        shutil.rmtree(self.top, ignore_errors=True)
