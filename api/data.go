@@ -26,6 +26,8 @@ type Discovery interface {
 // Starter starts sessions in one step, and knows the programs that they can name.
 type Starter interface {
 	Direct(ctx context.Context, caller identity.Caller, req *ivoa.ExecutionRequest, notices []ivoa.Notice, key string, how offers.Asking) (*ivoa.Session, error)
+	// StepRefused records at a run why one of its steps wasn't accepted.
+	StepRefused(run identity.Run, name, reason string)
 	// Software finds programs by name; nil: no service knows any.
 	Software() *software.Finder
 }

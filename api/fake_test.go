@@ -526,6 +526,8 @@ func (f *fake) DeleteUpload(_ context.Context, caller identity.Caller, _ string)
 	return f.enter(caller)
 }
 
+func (f *fake) StepRefused(identity.Run, string, string) {}
+
 func (f *fake) Inputs(identity.Caller) *staging.Inputs { return nil }
 
 // Sent has a file of everybody's.

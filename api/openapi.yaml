@@ -2235,7 +2235,7 @@ components:
               type: array
               items: {$ref: "#/components/schemas/Result"}
             labels: {type: object, additionalProperties: {type: string}, description: "The user's own, by which sessions can be found."}
-            origin: {description: "The document of another standard by which the task was asked for: any JSON value."}
+            origin: {description: "The document of another standard by which the task was asked for: any JSON value. Results of such a task follow the rules of TES: they are sent after a failure too, links stand for their content, and wildcards may match nothing."}
     Result:
       type: object
       properties:

@@ -24,6 +24,11 @@ func (b *Broker) Direct(ctx context.Context, caller identity.Caller, req *ivoa.E
 	return b.Sessions.Direct(ctx, caller, req, notices, key, how)
 }
 
+// StepRefused records at a run why one of its steps wasn't accepted.
+func (b *Broker) StepRefused(run identity.Run, name, reason string) {
+	b.steps.Refused(run, name, reason)
+}
+
 // EngineOf returns the caller behind the token of a workflow engine: its user, restricted to that
 // run. It reports whether the token is an engine's at all.
 func (b *Broker) EngineOf(token string) (caller identity.Caller, is bool, err error) {

@@ -267,16 +267,31 @@ func TestNoStepOutlivesAnEngineElsewhere(t *testing.T) {
 	})
 }
 
-// Where engines hold all cores, their steps can't wait for each other: they are refused.
-func TestAStepBeginsWithinTheTimeOfItsRunOrNotAtAll(t *testing.T) {
+// Others are booked for longer than they take. Only where engines hold what a step needs is it
+// refused, since they would wait for each other.
+func TestAStepWaitsForAFullSite(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := newWorld(t, withEngine)
 		_, _, asks := w.engine(alice)
 		w.accepted(bob, request(7, lasting("PT2H")))
-		w.takeWork()
-		s, err := w.direct(asks, request(1), "")
+		bobs := w.takeWork()
+		step := w.submitted(asks, request(1))
+		w.finish(bobs)
+		time.Sleep(time.Second)
+		assert.Equal(t, step.UUID(), w.takeWork().Session.UUID)
+
+		s, err := w.direct(asks, request(8), "")
 		assert.Equal(t, problem.CodeRefused, codeOf(err), "%+v", s)
-		_, err = w.direct(alice, request(1), "")
+		_, err = w.direct(alice, request(8), "")
 		assert.NoError(t, err, "others can wait")
+	})
+}
+
+func TestARefusedStepIsRecordedAtItsRun(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := newWorld(t, withEngine)
+		run, _, asks := w.engine(alice)
+		w.StepRefused(asks.Run, "image", "no site has 900 cores")
+		assert.Equal(t, `the step "image" was refused: no site has 900 cores`, w.lastMessage(run))
 	})
 }

@@ -17,6 +17,10 @@ type Task struct {
 	Origin Raw `json:"origin,omitempty"`
 }
 
+// FromTES reports whether the task came by way of TES, whose clients expect more of its results:
+// they are sent after a failure too, links stand for their content, and wildcards may match nothing.
+func (t *Task) FromTES() bool { return len(t.Origin) > 0 }
+
 // TaskResult is a file, several files or a directory of the session's writable volumes, and
 // where that is sent.
 type TaskResult struct {

@@ -68,6 +68,11 @@ func baseOf(path string) string { return strings.TrimSuffix(path, "/tasks") }
 
 // accept has a task accepted where that is best, and returns its id.
 func (h *Handlers) accept(v *web.Context, task *Task, key string) (_ string, err error) {
+	defer func() {
+		if err != nil && !v.Caller.Run.IsZero() {
+			h.Broker.StepRefused(v.Caller.Run, task.Name, reasonFor(err))
+		}
+	}()
 	if err := task.check(); err != nil {
 		return "", err
 	}
@@ -129,6 +134,19 @@ func refusal(err error) error {
 	return &web.Fault{Status: http.StatusBadRequest, Code: string(problem.CodeRefused), Detail: "no site runs this task: " + strings.Join(reasons, "; ")}
 }
 
+// reasonFor is what a client is told of an error, in one line.
+func reasonFor(err error) string {
+	var fault *web.Fault
+	var wrong *problem.Problem
+	switch {
+	case errors.As(err, &fault):
+		return strings.TrimPrefix(fault.Field+": "+fault.Detail, ": ")
+	case errors.As(err, &wrong):
+		return strings.TrimPrefix(wrong.Field+": "+wrong.Detail, ": ")
+	}
+	return "the node has failed; its log says why"
+}
+
 // find brings what a task sends along to this node, and finds out where everything else is.
 func (h *Handlers) find(v *web.Context, task *Task, inputs *staging.Inputs) (found places, err error) {
 	for i, in := range task.Inputs {
@@ -137,7 +155,10 @@ func (h *Handlers) find(v *web.Context, task *Task, inputs *staging.Inputs) (fou
 			location, err = h.send(v, inputs, path.Base(in.Path), *in.Content)
 		} else {
 			location, err = h.locate(v, at("/inputs", i), in.URL)
-			if in.Type == Directory {
+			if in.Type != Directory && err == nil && h.isDirectory(v, location) { // Snakemake calls everything a file
+				task.Inputs[i].Type = Directory
+			}
+			if task.Inputs[i].Type == Directory {
 				location = strings.TrimSuffix(location, "/") + "/"
 			}
 		}
@@ -148,7 +169,7 @@ func (h *Handlers) find(v *web.Context, task *Task, inputs *staging.Inputs) (fou
 		if in.Type == Directory {
 			live = h.mount(v, task, in, location)
 		}
-		if in.Type == Directory && live == nil && hides(above(in.Path)) {
+		if task.Inputs[i].Type == Directory && live == nil && hides(above(in.Path)) {
 			return found, web.Invalid(at("/inputs", i)+"/path", "this directory is copied into the one above it, which can't be /: use another path, such as /data/input")
 		}
 		found.inputs, found.live = append(found.inputs, location), append(found.live, live)

@@ -43,6 +43,7 @@ type Broker interface {
 	OpenOutput(ctx context.Context, caller identity.Caller, id identity.UUID, role string, attempt ...identity.UUID) (io.ReadSeekCloser, sessions.File, error)
 	Results(ctx context.Context, caller identity.Caller, id identity.UUID, attempt ...identity.UUID) (*sessions.Results, error)
 	Send(caller identity.Caller, piece despatch.Piece, body io.Reader) (despatch.Received, error)
+	StepRefused(run identity.Run, name, reason string)
 	Inputs(caller identity.Caller) *staging.Inputs
 	Sent(caller identity.Caller, sha256 string) (*os.File, error)
 }

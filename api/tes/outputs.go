@@ -16,7 +16,7 @@ func (h *Handlers) outputs(v *web.Context, session *ivoa.Session, program *ivoa.
 	logs := []OutputFileLog{}
 	asked, err := documentOf(program)
 	id, unread := identity.ParseUUID(session.UUID())
-	if session.Phase != ivoa.SessionCompleted || len(program.Results) == 0 || err != nil || unread != nil {
+	if !stageout.Arrived(session) || len(program.Results) == 0 || err != nil || unread != nil {
 		return logs
 	}
 	results, err := h.Broker.Results(v.Request().Context(), v.Caller, id)
@@ -24,12 +24,12 @@ func (h *Handlers) outputs(v *web.Context, session *ivoa.Session, program *ivoa.
 		return logs
 	}
 	defer results.Close()
-	for sent, err := range stageout.Matching(program.Results, results) {
+	for sent, err := range stageout.Matching(program, results) {
 		if err != nil || sent.Result >= len(asked.Outputs) || sent.Kind == tree.Directory {
 			continue
 		}
 		url := urlOf(asked.Outputs[sent.Result].URL, program.Results[sent.Result].Location, sent.Location)
-		logs = append(logs, OutputFileLog{URL: url, Path: "/" + sent.Name(), Size: sent.Size})
+		logs = append(logs, OutputFileLog{URL: url, Path: sent.Written(), Size: sent.Size})
 	}
 	return logs
 }

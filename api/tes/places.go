@@ -14,8 +14,7 @@ const wildcards = "*?["
 // several reports whether an output's path has wildcards.
 func (o Output) several() bool { return strings.ContainsAny(o.Path, wildcards) }
 
-// directory is the volume in which an output lies: of a path with wildcards, the innermost
-// directory that is above all that it may match.
+// directory is the innermost one that has all of an output.
 func (o Output) directory() string {
 	if i := strings.IndexAny(o.Path, wildcards); i >= 0 {
 		return above(o.Path[:i] + "*")
@@ -43,7 +42,9 @@ func (t *Task) directories() []string {
 		all = append(all, in.directory())
 	}
 	for _, out := range t.Outputs {
-		all = append(all, out.directory())
+		if out.Type != Directory || out.several() {
+			all = append(all, out.directory())
+		}
 	}
 	for _, e := range t.Executors {
 		for _, file := range []string{e.Stdout, e.Stderr} {
@@ -55,6 +56,25 @@ func (t *Task) directories() []string {
 	for _, volume := range t.Volumes {
 		all = append(all, path.Clean(volume))
 	}
+	for _, out := range t.Outputs {
+		if out.Type == Directory && !out.several() {
+			all = append(all, t.volumeFor(out.directory(), all))
+		}
+	}
 	slices.Sort(all)
 	return slices.Compact(all)
+}
+
+// imageDirectories are those in which images keep their programs and data.
+var imageDirectories = []string{"/app", "/etc", "/home", "/lib", "/opt", "/root", "/srv", "/usr", "/var"}
+
+// volumeFor chooses the volume of an output that is a directory. The task makes that itself, in the
+// directory above; unless it begins there, or a volume above would hide files of the image.
+func (t *Task) volumeFor(dir string, volumes []string) string {
+	holds := func(outer string) bool { return within(above(dir), outer) }
+	begins := slices.ContainsFunc(t.Executors, func(e Executor) bool { return within(path.Clean(e.Workdir), dir) })
+	if begins || hides(above(dir)) || slices.ContainsFunc(imageDirectories, holds) && !slices.ContainsFunc(volumes, holds) {
+		return dir
+	}
+	return above(dir)
 }

@@ -34,7 +34,8 @@ func (t *Task) request(found places) (r *ivoa.ExecutionRequest, err error) {
 	if n := wholeGiB(t.need().RAM); n > 0 {
 		compute.Memory = ivoa.Exactly(n)
 	}
-	var filled []string // the directories that inputs make volumes
+	var filled []string           // the directories that inputs make volumes
+	var copied []ivoa.VolumeMount // last, since the first volume at a path gives it its mode
 	for i, in := range t.Inputs {
 		data := &ivoa.SimpleDataResource{Location: found.inputs[i]}
 		data.Kind = ivoa.KindSimpleData
@@ -48,9 +49,11 @@ func (t *Task) request(found places) (r *ivoa.ExecutionRequest, err error) {
 		case found.live[i] != nil:
 			data.Location, where.Path = found.live[i].at.Location(), found.live[i].path
 			filled = append(filled, in.directory())
-		default: // it is copied into the directory above, which nobody else writes
+		default: // it is copied into the directory above
 			data.Location = named(data.Location, in.Path)
 			where.Path, where.Mode = above(in.Path), ivoa.ReadOnly
+			copied = append(copied, where)
+			continue
 		}
 		compute.Volumes = append(compute.Volumes, where)
 		filled = append(filled, where.Path)
@@ -60,6 +63,7 @@ func (t *Task) request(found places) (r *ivoa.ExecutionRequest, err error) {
 			compute.Volumes = append(compute.Volumes, volume(disk, dir))
 		}
 	}
+	compute.Volumes = append(compute.Volumes, copied...)
 	r.Compute, r.Storage = compute, []ivoa.StorageResource{storage}
 	return r, nil
 }

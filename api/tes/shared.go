@@ -19,8 +19,9 @@ type shared struct {
 // mount says what is mounted for an input that is a directory; nil: it is copied. A store has
 // to permit it. What the task sends home itself is no such place.
 func (h *Handlers) mount(v *web.Context, task *Task, in Input, location string) *shared {
+	writes := func(out Output) bool { return out.directory() == in.directory() || above(out.Path) == in.directory() }
 	at, stored, err := ivoa.ParseStored(location)
-	if !stored || err != nil || h.Stores == nil || slices.ContainsFunc(task.Outputs, func(out Output) bool { return out.directory() == in.directory() }) {
+	if !stored || err != nil || h.Stores == nil || slices.ContainsFunc(task.Outputs, writes) {
 		return nil
 	}
 	if _, err = h.Stores.Open(v.Caller, at, filestore.ToMount); err != nil {
@@ -31,6 +32,20 @@ func (h *Handlers) mount(v *web.Context, task *Task, in Input, location string) 
 		return all
 	}
 	return itself
+}
+
+// isDirectory reports whether a location is that of a directory in a store of this node.
+func (h *Handlers) isDirectory(v *web.Context, location string) bool {
+	at, stored, err := ivoa.ParseStored(location)
+	if !stored || err != nil || h.Stores == nil {
+		return false
+	}
+	store, err := h.Stores.Open(v.Caller, at, filestore.ToRead)
+	if err != nil {
+		return false // which is said when the task is placed
+	}
+	info, err := store.Stat(v.Request().Context(), at.Path)
+	return err == nil && info.Directory
 }
 
 // surroundings are all of the store that lies at the same paths for the task as for its client.

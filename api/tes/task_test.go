@@ -184,3 +184,12 @@ func FuzzTask(f *testing.F) {
 		}
 	})
 }
+
+// A task makes the directory that it declares, where a volume above it hides nothing.
+func TestADeclaredDirectoryIsNotMadeBeforehand(t *testing.T) {
+	for dir, want := range map[string]string{"/data/out": "/data", "/out": "/out", "/opt/app/out": "/opt/app/out", "/work/here": "/work/here"} {
+		task := parsed(t, `{"outputs": [{"path": "`+dir+`", "url": "https://h/o", "type": "DIRECTORY"}],
+			"executors": [{"image": "a", "command": ["b"], "workdir": "/work/here"}]}`)
+		assert.Equal(t, []string{want}, task.directories(), dir)
+	}
+}

@@ -287,7 +287,7 @@ func (a *Attempt) endSession(s *store.Session, c despatch.Completion, now schedu
 		s.Messages = store.AppendMessage(s.Messages, ivoa.NewMessage(now.Time(), ivoa.LevelError, store.MessageAttempt,
 			"stopped: it ran for longer than the {booked} that were booked; ask for more",
 			"booked", text.Duration(s.Plan.Duration.Duration()), "duration", store.Duration(s.Plan.Duration)))
-		booking.EndExecution(s, ivoa.SessionFailed, now)
+		fail(s, now)
 	case outcome == despatch.Completed || outcome == despatch.Partial:
 		if outcome == despatch.Partial {
 			s.Messages = store.AppendMessage(s.Messages, ivoa.NewMessage(now.Time(), ivoa.LevelWarn, store.MessageAttempt, "the executor completed only a part of it"))
@@ -301,6 +301,13 @@ func (a *Attempt) endSession(s *store.Session, c despatch.Completion, now schedu
 		}
 		booking.EndExecution(s, ivoa.SessionCompleted, now)
 	default:
+		fail(s, now)
+	}
+}
+
+// fail ends an execution that has failed, unless its results are sent first.
+func fail(s *store.Session, now scheduling.Instant) {
+	if !store.DeliverFailed(s, now) {
 		booking.EndExecution(s, ivoa.SessionFailed, now)
 	}
 }

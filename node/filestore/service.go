@@ -113,6 +113,10 @@ func (svc *Service) home(caller identity.Caller) (Store, error) {
 // only be this machine's: the error then says which there are.
 func (svc *Service) Find(caller identity.Caller, location string) (string, error) {
 	plain, said, _ := strings.Cut(location, "#")
+	literal := strings.HasPrefix(location, "/") // a plain path, in which # and % mean themselves
+	if literal {
+		plain, said = "file://"+location, ""
+	}
 	scheme, _, _ := strings.Cut(plain, ":")
 	for prefix, at := range svc.prefixes(caller) {
 		path, found := cutPrefix(plain, prefix)
@@ -120,7 +124,7 @@ func (svc *Service) Find(caller identity.Caller, location string) (string, error
 			continue
 		}
 		unescaped, err := url.PathUnescape(path)
-		if err != nil {
+		if err != nil || literal {
 			unescaped = path // a file's name as people type it: 50%.csv
 		}
 		if err := ivoa.CheckStoredPath(unescaped); err != nil {
@@ -132,7 +136,7 @@ func (svc *Service) Find(caller identity.Caller, location string) (string, error
 		}
 		return at.Location() + said, nil
 	}
-	if strings.EqualFold(scheme, "file") || strings.HasPrefix(location, "/") {
+	if strings.EqualFold(scheme, "file") {
 		return "", problem.New(problem.CodeInvalid, "%.200q is in no store of this node; yours are %s", location, strings.Join(svc.Prefixes(caller), ", "))
 	}
 	return location, nil

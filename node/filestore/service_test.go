@@ -113,6 +113,7 @@ func TestAStoreIsForWhomItsConfigurationSays(t *testing.T) {
 		"https://data.example.org/all/50%":        "starling://jodrell/all/50%25",
 		"https://data.example.org/other":          "https://data.example.org/other",
 		"starling://elsewhere/home/a":             "starling://elsewhere/home/a",
+		dir + "/a%20#1":                           "starling://jodrell/shared/a%2520%231",
 		"s3://bucket/key":                         "s3://bucket/key",
 	} {
 		found, err := svc.Find(bob, known)

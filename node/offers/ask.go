@@ -461,6 +461,7 @@ func (q *Inquiry) offer(set *store.OfferSet, p scheduling.Proposal) *store.Sessi
 		}
 	}
 	s.Pinned, s.Results, s.Lent, s.OpenEnd = q.Executor, q.Results, q.Lent, q.openEnd
+	s.SendsAlways = request.SendsAlways(q.Request.Executable)
 	s.Storage = request.StoragesOf(&q.Parsed, s)
 	pairs := pairsOf(p.Reason.Values, "site", string(q.svc.Name), "label", string(p.Label))
 	s.Messages = []ivoa.Message{ivoa.NewMessage(set.Created.Time(), ivoa.LevelInfo, store.MessageOffer, "{site}: "+p.Reason.Template, pairs...)}

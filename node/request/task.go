@@ -45,6 +45,12 @@ func Steps(e ivoa.Executable) int {
 	return 0
 }
 
+// SendsAlways reports whether results are sent also when a program has failed.
+func SendsAlways(e ivoa.Executable) bool {
+	task, ok := e.(*ivoa.Task)
+	return ok && task.FromTES() && len(task.Results) > 0
+}
+
 func (r *reader) task(t *ivoa.Task) {
 	switch n := len(t.Steps); {
 	case n == 0:

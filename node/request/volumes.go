@@ -49,10 +49,16 @@ func (r *reader) volumes() {
 }
 
 // shared reports whether two volumes can be at one path: data, each a file there; or data that are
-// sent home from a volume that is there.
+// sent home from a volume that is there; or a directory of a store that is copied into such a volume.
 func (r *reader) shared(one, other *ivoa.SimpleVolumeMount) bool {
 	if one.Mode == ivoa.WriteOnly || other.Mode == ivoa.WriteOnly {
 		return one.Mode.Writable() && other.Mode.Writable()
+	}
+	if d, ok := r.at(other.Resource).(*ivoa.SimpleDataResource); ok && one.Mode == ivoa.ReadWrite && other.Mode == ivoa.ReadOnly {
+		live, _ := Live(r.Request)
+		_, intoLive := live[one.Resource]
+		at, stored, err := ivoa.ParseStored(d.Location)
+		return stored && err == nil && at.Directory() && !intoLive
 	}
 	_, first := r.at(one.Resource).(ivoa.DataResource)
 	_, second := r.at(other.Resource).(ivoa.DataResource)

@@ -22,6 +22,8 @@ type Sending struct {
 	ivoa.TaskResult
 	// Literal says that the path has no wildcards, whatever it looks like.
 	Literal bool
+	// FromTES says that links stand for their content, and that wildcards may match nothing.
+	FromTES bool
 	// At is where the request says so, and Called what people call that.
 	At, Called string
 }
@@ -32,7 +34,7 @@ func Sendings(req *ivoa.ExecutionRequest) []Sending {
 	var all []Sending
 	if task, ok := req.Executable.(*ivoa.Task); ok {
 		for i, result := range task.Results {
-			all = append(all, Sending{TaskResult: result, At: fmt.Sprintf("%s/results/%d/location", atExecutable, i), Called: fmt.Sprintf("location of result %d", i+1)})
+			all = append(all, Sending{TaskResult: result, FromTES: task.FromTES(), At: fmt.Sprintf("%s/results/%d/location", atExecutable, i), Called: fmt.Sprintf("location of result %d", i+1)})
 		}
 	}
 	_, live := Live(req)

@@ -6,7 +6,7 @@
 // other target gets one request for each file or empty directory (sender.go). What a target can't hold is named, and fails the session.
 //
 // A session whose programs have ended well stays RELEASING until all of its results have
-// arrived. Whoever sends a file again, after a crash or a lost answer, sends the same to the
+// arrived; so does a task of TES that has failed. Whoever sends a file again, after a crash or a lost answer, sends the same to the
 // same place. So nothing is remembered but how many files were tried, and which were refused:
 // those are sent again when their user says so, also when the session has ended.
 package stageout

@@ -2,6 +2,7 @@ package stageout
 
 import (
 	"cmp"
+	"slices"
 	"strconv"
 
 	"starling/api/ivoa"
@@ -30,18 +31,25 @@ func (svc *Service) end(tx *engine.Tx, s *store.Session, why string) {
 	} else {
 		tx.Record(record.ResultsSent(s, now, d.Files))
 	}
+	but := "the programs have ended well, but "
+	if d.Failed {
+		phase, but = ivoa.SessionFailed, "the programs have failed, and "
+	}
 	s = tx.Change(s, func(s *store.Session) {
 		s.Delivery = nil
 		tellChanges(s, now, d)
 		if d.Lost.Count > 0 {
-			store.Tell(s, now, ivoa.LevelError, "the programs have ended well, but "+leftOut, lostPairs(s, d)...)
+			store.Tell(s, now, ivoa.LevelError, but+leftOut, lostPairs(s, d)...)
 		}
 		switch {
 		case d.Files == 0 && why != "":
-			store.Tell(s, now, ivoa.LevelError, "the programs have ended well, but their results were not sent: {reason}. "+
+			store.Tell(s, now, ivoa.LevelError, but+"their results were not sent: {reason}. "+
 				"They are kept here: `starling files {session} --all -d DIR` fetches them", "reason", why, "session", s.ID.String())
 		case missing > 0:
-			store.Tell(s, now, ivoa.LevelError, "the programs have ended well, but "+notSent, pairs(s, d, why)...)
+			store.Tell(s, now, ivoa.LevelError, but+notSent, pairs(s, d, why)...)
+		case d.Failed && d.Files > 0 && d.Lost.Count == 0:
+			s.Messages = store.AppendMessage(s.Messages, ivoa.NewMessage(now.Time(), ivoa.LevelInfo, store.MessageResults,
+				"what it wrote before it failed has arrived: {files} files", "files", strconv.Itoa(d.Files)))
 		}
 		booking.EndExecution(s, phase, now)
 		if missing > 0 && store.Terminal(s.Phase) {
@@ -50,6 +58,12 @@ func (svc *Service) end(tx *engine.Tx, s *store.Session, why string) {
 		svc.booking.LeaveStorage(tx, s, s.Attempt.Executor)
 	})
 	svc.booking.ContinueSeries(tx, s, 0)
+}
+
+// Arrived reports whether all that a session had to send is where it belongs.
+func Arrived(s *ivoa.Session) bool {
+	return s.Phase == ivoa.SessionCompleted || s.Phase == ivoa.SessionFailed && s.Meta != nil &&
+		slices.ContainsFunc(s.Meta.Messages, func(m ivoa.Message) bool { return m.Kind == store.MessageResults && m.Level == ivoa.LevelInfo })
 }
 
 const notSent = "{missing} of {files} files were not sent: {reason}. They are kept here: " +

@@ -1,6 +1,7 @@
 package stageout
 
 import (
+	"cmp"
 	"iter"
 	"net/url"
 	"path"
@@ -35,7 +36,7 @@ type directory struct {
 }
 
 // Matching yields the entries of a task's result, and where each is sent. An error comes last.
-func Matching(all []ivoa.TaskResult, of Results) iter.Seq2[Match, error] {
+func Matching(task *ivoa.Task, of Results) iter.Seq2[Match, error] {
 	return func(yield func(Match, error) bool) {
 		results, err := openResults(of)
 		if err != nil {
@@ -43,8 +44,8 @@ func Matching(all []ivoa.TaskResult, of Results) iter.Seq2[Match, error] {
 			return
 		}
 		p := &plan{results: results}
-		for i, r := range all {
-			for parcel, err := range p.matching(request.Sending{TaskResult: r}) {
+		for i, r := range task.Results {
+			for parcel, err := range p.matching(request.Sending{TaskResult: r, FromTES: task.FromTES()}) {
 				if !yield(Match{i, parcel}, err) || err != nil {
 					return
 				}
@@ -52,6 +53,9 @@ func Matching(all []ivoa.TaskResult, of Results) iter.Seq2[Match, error] {
 		}
 	}
 }
+
+// Written is the path by which the program knew the entry: that of the link, if it is sent for one.
+func (p Parcel) Written() string { return "/" + cmp.Or(p.link, p.Name()) }
 
 // Match is a parcel of the result at an index.
 type Match struct {
@@ -64,6 +68,13 @@ type selection struct {
 	below  string // the path within which all of it lies
 	wanted func(tree.Entry) bool
 	prefix string // is cut off the paths; the rest is appended to the location
+	// links are those that were followed to come here.
+	links []string
+}
+
+// whole selects a directory with all that is in it.
+func whole(dir string, links ...string) selection {
+	return selection{below: dir, wanted: func(tree.Entry) bool { return true }, prefix: dir, links: links}
 }
 
 // matching yields the parcels of one sending, in the order of tree.Compare.
@@ -79,7 +90,7 @@ func (p *plan) matching(s request.Sending) iter.Seq2[Parcel, error] {
 			return failed(unsendable("the wildcards of %q can't be read: %v", s.Path, err))
 		}
 		below, _ := tree.Split(name[:strings.IndexAny(name, `*?[\`)])
-		return p.scan(s, selection{below, wanted, strings.TrimPrefix(s.Prefix, "/")})
+		return p.scan(s, selection{below: below, wanted: wanted, prefix: strings.TrimPrefix(s.Prefix, "/")})
 	}
 	// As with cp, a link that is named itself stands for what it leads to.
 	e, found, err := p.results.resolve(name)
@@ -92,7 +103,7 @@ func (p *plan) matching(s request.Sending) iter.Seq2[Parcel, error] {
 	case !found, isDirectory && e.Kind == tree.File:
 		return only()
 	case e.Kind == tree.Directory: // also where the request calls it a file, as workflow engines do
-		return p.scan(s, selection{e.Path, func(tree.Entry) bool { return true }, e.Path})
+		return p.scan(s, whole(e.Path))
 	}
 	parcel := Parcel{Entry: e, Location: s.Location}
 	if e.Path != name {
@@ -135,14 +146,36 @@ func (p *plan) scan(s request.Sending, of selection) iter.Seq2[Parcel, error] {
 				}
 				parcel.Kind, parcel.Reason = tree.Omitted, "its unchanged files weren't kept"
 			}
-			if !yield(parcel, nil) {
-				return
+			for parcel, err := range p.contentOf(s, parcel, of.links) {
+				if !yield(parcel, err) || err != nil {
+					return
+				}
 			}
 		}
 		if empty != nil {
 			yield(*empty, nil)
 		}
 	}
+}
+
+// contentOf yields a parcel, or what it leads to where it is a link that stands for its content. A
+// link that leads out of the results, or in a circle, stays a link.
+func (p *plan) contentOf(s request.Sending, parcel Parcel, followed []string) iter.Seq2[Parcel, error] {
+	if !s.FromTES || parcel.Kind != tree.Link || slices.Contains(followed, parcel.Path) {
+		return only(parcel)
+	}
+	e, found, err := p.results.resolve(parcel.Path)
+	switch {
+	case err != nil:
+		return failed(err)
+	case !found, e.Kind == tree.Directory && tree.Within(parcel.Path, e.Path):
+		return only(parcel)
+	case e.Kind == tree.Directory:
+		s.Location = within(parcel.Location, "")
+		return p.scan(s, whole(e.Path, append(slices.Clip(followed), parcel.Path)...))
+	}
+	parcel.link, parcel.Entry = parcel.Path, e
+	return only(parcel)
 }
 
 // locate returns where an entry is sent.

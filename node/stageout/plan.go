@@ -23,6 +23,8 @@ type plan struct {
 	// legacy is set for a delivery that an older release has begun, and counts places in its order:
 	// by the bytes of the names, and without the directories that a pattern for files matches.
 	legacy bool
+	// failed is set where a program has failed, and so may not have written all of them.
+	failed bool
 }
 
 // maxParcels is how many entries are sent for one session. Each may be sent to several places.
@@ -100,12 +102,17 @@ func (p *plan) all() iter.Seq2[Parcel, error] {
 					return
 				}
 			}
-			if !found && (p.results.incomplete != "" || !p.isVolume(s.Path)) {
+			if !found && (p.results.incomplete != "" || !p.optional(s)) {
 				yield(Parcel{}, p.missing(s.Path))
 				return
 			}
 		}
 	}
+}
+
+// optional reports whether it is no error that nothing was written for a sending.
+func (p *plan) optional(s request.Sending) bool {
+	return p.failed || s.FromTES && hasWildcards(s.Path) || p.isVolume(s.Path)
 }
 
 func (p *plan) ordered(s request.Sending) iter.Seq2[Parcel, error] {

@@ -150,3 +150,12 @@ func TestADirectoryIsRefusedIfNotAllResultsAreKnown(t *testing.T) {
 		}
 	}
 }
+
+func TestLinksOfATaskOfTESStandForTheirContent(t *testing.T) {
+	p := planOf(t, written("out/", "out/a/", "out/a/b -> ../b", "out/a/f -> ../b/x", "out/a/gone -> /etc/x", "out/b/", "out/b/a -> ../a", "out/b/x"),
+		ivoa.TaskResult{Path: "/out/a/", Location: "to"}, ivoa.TaskResult{Path: "/out/*.fits", Location: "to"})
+	p.sendings[0].FromTES, p.sendings[1].FromTES = true, true
+	assert.Equal(t, strings.Join([]string{
+		"out/a/b > to/b/a/b", "out/b/x > to/b/a/f", "out/a/gone > to/b/a/gone", "out/b/x > to/b/x", "out/b/x > to/f", "out/a/gone > to/gone",
+	}, "\n"), said(p))
+}

@@ -75,7 +75,7 @@ func (svc *Service) send(ctx context.Context, s *store.Session, r *round) error 
 		return err
 	}
 	d := *s.Delivery
-	p := &plan{results: results, sendings: request.Sendings(asked), volumes: writable(asked), legacy: d.Files > 0 && !d.Trees}
+	p := &plan{results: results, sendings: request.Sendings(asked), volumes: writable(asked), legacy: d.Files > 0 && !d.Trees, failed: d.Failed}
 	count, places, err := survey(ctx, p)
 	switch {
 	case err != nil:

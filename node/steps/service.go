@@ -14,10 +14,12 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"time"
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
+	"starling/federation/text"
 	"starling/node/engine"
 	"starling/node/offers"
 	"starling/node/problem"
@@ -73,7 +75,8 @@ func (svc *Service) Caller(token string) (caller identity.Caller, err error) {
 const longestEnd = 10 * time.Minute
 
 // Direct makes a step of the run whose engine asks. Where the step could only begin after the time
-// of the run, and nobody has said how long that may take, the run gets more time.
+// of the run, and nobody has said how long that may take, the run gets more time. If it can't, the
+// step waits all the same: those before it may end early.
 func (svc *Service) Direct(ctx context.Context, caller identity.Caller, request *ivoa.ExecutionRequest, notices []ivoa.Notice, key string, how offers.Asking) (*ivoa.Session, error) {
 	request.PartOf = caller.Run.Session.String()
 	how, err := svc.inherit(caller.Run, how)
@@ -95,13 +98,59 @@ func (svc *Service) Direct(ctx context.Context, caller identity.Caller, request 
 			return nil, err
 		}
 		made, refusal := svc.sessions.Direct(ctx, caller, request, notices, key, how)
-		if !cut || !beginsLate(refusal) || !svc.fitsBeside(asked) || !svc.lengthen(ctx, caller.Run, end) {
+		if !cut || !beginsLate(refusal) {
 			return made, refusal
 		}
 		if request, err = decode(asked); err != nil {
 			return nil, err
 		}
+		fits := svc.fitsBeside(asked)
+		if fits && svc.lengthen(ctx, caller.Run, end) {
+			continue
+		}
+		if !fits {
+			if how.Sites = svc.otherSites(how.Sites); len(how.Sites) == 0 {
+				return nil, refusal
+			}
+		}
+		if made, err = svc.sessions.Direct(ctx, caller, request, notices, key, how); err != nil {
+			return nil, refusal
+		}
+		return made, nil
 	}
+}
+
+// otherSites are the permitted sites but this one. Where none are named, all are permitted.
+func (svc *Service) otherSites(permitted []identity.NodeName) (others []identity.NodeName) {
+	if svc.Network == nil {
+		return nil
+	}
+	for _, k := range svc.Network.Known() {
+		if k.Node != svc.Name && (len(permitted) == 0 || slices.Contains(permitted, k.Node)) {
+			others = append(others, k.Node)
+		}
+	}
+	return others
+}
+
+// Bounds of what is recorded of a refused step, in bytes.
+const (
+	maxName   = 100
+	maxReason = 1000
+)
+
+// Refused records at a run why its last refused step wasn't accepted: engines show only the HTTP status.
+func (svc *Service) Refused(run identity.Run, name, reason string) {
+	svc.Engine.Decide(func(tx *engine.Tx) {
+		s := tx.Session(run.Session)
+		if s == nil || s.Attempt.Ref != run.Attempt || store.Terminal(s.Phase) {
+			return
+		}
+		tx.Change(s, func(s *store.Session) {
+			store.Retell(s, tx.Now(), ivoa.LevelWarn, "the step {step} was refused: {reason}",
+				"step", strconv.Quote(text.Line(name, maxName)), "reason", text.Line(reason, maxReason))
+		})
+	})
 }
 
 // inherit gives a step the priority of its workflow, unless it has its own, and keeps it at the workflow's sites.
@@ -161,7 +210,9 @@ func (svc *Service) fitsBeside(step []byte) (fits bool) {
 func beginsLate(err error) bool {
 	var refused *problem.Problem
 	return errors.As(err, &refused) && refused.Offers != nil && refused.Offers.Meta != nil &&
-		slices.ContainsFunc(refused.Offers.Meta.Messages, func(m ivoa.Message) bool { return m.Values["reason"] == string(scheduling.CodeStartInterval) })
+		slices.ContainsFunc(refused.Offers.Meta.Messages, func(m ivoa.Message) bool {
+			return m.Values["reason"] == string(scheduling.CodeStartInterval) || m.Values["reason"] == string(scheduling.CodeFull)
+		})
 }
 
 // endOf is when the time of a run is over. One that was cancelled makes no more steps, though
@@ -176,9 +227,8 @@ func (svc *Service) endOf(run identity.Run) (end time.Time, err error) {
 	return end, err
 }
 
-// beginBefore has a step begin within the time of its run, or not at all: where engines hold
-// all that their steps need, they are told at once, rather than wait for each other. It reports
-// whether the step by itself could have begun later.
+// beginBefore has a step begin within the time of its run. It reports whether the step by itself
+// could have begun later.
 func beginBefore(request *ivoa.ExecutionRequest, now, end time.Time) (cut bool, err error) {
 	if request.Schedule == nil {
 		request.Schedule = &ivoa.RequestSchedule{}

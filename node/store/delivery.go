@@ -35,6 +35,8 @@ type Delivery struct {
 	Followed Names `json:"followed,omitzero"`
 	// Plain is a target that has got files without their modes and times.
 	Plain string `json:"plain,omitzero"`
+	// Failed says that a program has failed: what it wrote is sent, and the session fails all the same.
+	Failed bool `json:"failed,omitzero"`
 }
 
 // Names counts things, and keeps the names of the first ones for a message.
@@ -75,7 +77,7 @@ func (d *Delivery) Missing() int { return len(d.Refused) + len(d.Again) + d.File
 func (d *Delivery) Resume(hold identity.UUID, now scheduling.Instant) *Delivery {
 	return &Delivery{
 		Since: now, Files: d.Files, Sent: d.Sent, Hold: hold,
-		Trees: d.Trees, Lost: d.Lost, Followed: d.Followed, Plain: d.Plain,
+		Trees: d.Trees, Lost: d.Lost, Followed: d.Followed, Plain: d.Plain, Failed: d.Failed,
 		Again: slices.Sorted(slices.Values(slices.Concat(d.Refused, d.Again))),
 	}
 }
@@ -84,6 +86,16 @@ func (d *Delivery) Resume(hold identity.UUID, now scheduling.Instant) *Delivery 
 func Deliver(s *Session, now scheduling.Instant) {
 	Advance(s, ivoa.SessionReleasing, now)
 	s.Delivery = &Delivery{Since: now}
+}
+
+// DeliverFailed begins to send what a failed program wrote, and reports whether that is wanted.
+func DeliverFailed(s *Session, now scheduling.Instant) bool {
+	if !s.SendsAlways || len(s.Attempt.Steps) == 0 {
+		return false
+	}
+	Deliver(s, now)
+	s.Delivery.Failed = true
+	return true
 }
 
 // ResultsHold is a hold of nothing, by which other nodes know that the results of an execution

@@ -112,16 +112,18 @@ type Session struct {
 	// Outlook is set in the copy of a queued session that a reader gets.
 	Outlook *Outlook `json:"-"`
 
-	Plan     Plan      `json:"plan"`
-	Times    Times     `json:"times,omitzero"`
-	Stages   int       `json:"stages,omitzero"`    // how many data are to be staged
-	Staging  []Staging `json:"staging,omitempty"`  // of each, in their order
-	Actions  int       `json:"actions,omitzero"`   // how many actions the user wrote; 0: there is one, run
-	Steps    int       `json:"steps,omitzero"`     // how many steps a task has; 0: it is none
-	Results  int       `json:"results,omitzero"`   // how many results are to be sent once it has run
-	Delivery *Delivery `json:"delivery,omitempty"` // of the results, while it is under way
-	Lent     bool      `json:"lent,omitzero"`      // there may be tokens of its user's with which they are sent
-	Unsent   *Delivery `json:"unsent,omitempty"`   // what has become of it, where not all have arrived
+	Plan    Plan      `json:"plan"`
+	Times   Times     `json:"times,omitzero"`
+	Stages  int       `json:"stages,omitzero"`   // how many data are to be staged
+	Staging []Staging `json:"staging,omitempty"` // of each, in their order
+	Actions int       `json:"actions,omitzero"`  // how many actions the user wrote; 0: there is one, run
+	Steps   int       `json:"steps,omitzero"`    // how many steps a task has; 0: it is none
+	Results int       `json:"results,omitzero"`  // how many results are to be sent once it has run
+	// SendsAlways says that they are sent also when a program has failed.
+	SendsAlways bool      `json:"sendsAlways,omitzero"`
+	Delivery    *Delivery `json:"delivery,omitempty"` // of the results, while it is under way
+	Lent        bool      `json:"lent,omitzero"`      // there may be tokens of its user's with which they are sent
+	Unsent      *Delivery `json:"unsent,omitempty"`   // what has become of it, where not all have arrived
 	// TokensOf is the array whose tokens the session uses; zero: it has its own, or needs none.
 	TokensOf identity.UUID `json:"tokensOf,omitzero"`
 	// Bringing are the data that services of the site bring here; BringTokens is what package

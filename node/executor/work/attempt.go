@@ -28,6 +28,7 @@ type Attempt struct {
 	Steps  Steps // the runs that have ended
 
 	taken      map[string]bool      // paths of the inputs
+	linked     map[string]bool      // paths to which delivered links lead
 	announced  bool                 // what is printed can be read
 	failure    *despatch.Completion // the first; nil while all is well
 	files      []despatch.File

@@ -38,6 +38,7 @@ func (a *Attempt) findResults() (*finder, error) {
 	for _, name := range a.State.Staged {
 		f.staged[name] = true
 	}
+	f.findLinked()
 	err := tree.Walk(a.Dir.Work(), tree.Visitor{Enter: f.enter, Leave: f.leave, Failed: f.failed})
 	if errors.Is(err, errTooMany) {
 		err = nil

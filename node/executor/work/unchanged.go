@@ -2,6 +2,7 @@ package work
 
 import (
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -50,8 +51,44 @@ func (d Dir) now() (time.Time, error) {
 // unchanged reports whether an entry is as it was sent, and isn't delivered either.
 func (a *Attempt) unchanged(path string, n *tree.Node) bool {
 	sent := func(dir string) bool { return below(path, dir) }
-	delivered := func(dir string) bool { return tree.Within(path, strings.Trim(dir, "/")) }
-	return n.Changed().Before(a.State.Sealed) && slices.ContainsFunc(a.State.Unpacked, sent) && !slices.ContainsFunc(a.Despatch.Delivered, delivered)
+	return n.Changed().Before(a.State.Sealed) && slices.ContainsFunc(a.State.Unpacked, sent) && !a.delivered(path)
+}
+
+// delivered reports whether the node sends an entry on, itself or as the content of a link.
+func (a *Attempt) delivered(path string) bool {
+	for dir := path; dir != ""; dir, _ = tree.Split(dir) {
+		if a.linked[dir] {
+			return true
+		}
+	}
+	return slices.ContainsFunc(a.Despatch.Delivered, func(dir string) bool { return tree.Within(path, strings.Trim(dir, "/")) })
+}
+
+// maxLinkRounds bounds the walks for links that lead to other links.
+const maxLinkRounds = 8
+
+// findLinked notes what the delivered links of a task lead to, so that it is kept though it is unchanged.
+func (f *finder) findLinked() {
+	if len(f.State.Unpacked) == 0 || len(f.Despatch.Delivered) == 0 || len(f.told()) == 0 {
+		return
+	}
+	f.linked = map[string]bool{}
+	note := func(n *tree.Node) error {
+		if n.Kind() != tree.Link || n.PathLength() > tree.MaxPath || !f.delivered(n.Path()) {
+			return nil
+		}
+		if e, err := n.Entry(); err == nil {
+			if target := f.portable(e); !filepath.IsAbs(target) {
+				f.linked[filepath.Join(filepath.Dir(e.Path), target)] = true
+			}
+		}
+		return nil
+	}
+	for round, before := 0, -1; round < maxLinkRounds && len(f.linked) > before; round++ {
+		before = len(f.linked)
+		// What can't be read is reported when the results are listed.
+		_ = tree.Walk(f.Dir.Work(), tree.Visitor{Enter: note, Failed: func(*tree.Node, error) error { return nil }})
+	}
 }
 
 // removeUnchanged removes the files that were sent and are no results. What stays is removed with
