@@ -128,8 +128,9 @@ lint:
 	@for file in $(SCRIPTS); do \
 		$(BEAUTIFY) $$file | cmp -s - $$file || { echo "make format would change $$file"; exit 1; }; \
 	done
-	flake8 --max-line-length 140 node/workflow/driver
+	flake8 --max-line-length 140 node/workflow/driver node/workflow/snakemake
 	mypy --cache-dir=/dev/null --disable-error-code import --follow-imports=skip --disallow-untyped-defs node/workflow/driver
+	mypy --cache-dir=/dev/null --disallow-untyped-defs node/workflow/snakemake
 	$(GO) vet ./...
 	$(GO) tool staticcheck -tags docker ./...
 

@@ -2262,7 +2262,7 @@ components:
             parametersAttached: {type: boolean, description: "The parameters are too large for a request. They are `.starling-parameters.json` and `.starling-parameters.yaml` in an attachment called `./`, which is an archive of the run's directory."}
             containers: {type: string, enum: [required, hinted], description: "Steps name containers. If they are required, only an engine that runs containers takes the workflow."}
             images: {type: array, items: {type: string}, description: "Those of the required containers. The workflow is refused if no site runs one of them."}
-            engineParameters: {type: object, additionalProperties: {type: string}}
+            engineParameters: {type: object, additionalProperties: {type: string}, description: "Options of the engine. The value of `--` is a JSON array of words for its command line."}
             labels: {type: object, additionalProperties: {type: string}, description: "The user's own."}
             attachments:
               description: Files that lie beside the workflow.

@@ -96,6 +96,10 @@ const (
 	ContainersHinted   = "hinted"
 )
 
+// EngineArguments is the engine parameter whose value is a JSON array of words for the engine's
+// command line, such as targets. Older nodes refuse it, as no option's name.
+const EngineArguments = "--"
+
 // Attachment is a file that lies beside the workflow.
 type Attachment struct {
 	// Name is a relative path: "tools/sort.cwl".

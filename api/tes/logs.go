@@ -73,6 +73,9 @@ func logOf(a accounting.HistoryEntry, shown view) TaskLog {
 	for _, c := range a.Billed() {
 		costs = append(costs, string(c.Amount.Format(c.Unit))+" "+string(c.Unit))
 	}
+	if len(costs) == 0 && a.Phase.Terminal() {
+		costs = []string{"0"}
+	}
 	addTo(log.Metadata, "cost", strings.Join(costs, ", "))
 	if shown == full && a.Failure != nil && a.Failure.Message != "" {
 		log.SystemLogs = append(log.SystemLogs, a.Failure.Message)

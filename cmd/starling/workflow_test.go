@@ -35,7 +35,7 @@ func TestFlagsOfWorkflowsAndCommandsAreKeptApart(t *testing.T) {
 		{"--params has the parameters of a workflow: name that with -f", []string{"run", "--params", "in.yaml", "--", "true"}},
 		{"--params: request.yaml is no workflow", []string{"run", "--params", "in.yaml", "-f", "request.yaml"}},
 		{"--image is for commands", []string{"run", "--image", "debian", "-f", "a.cwl"}},
-		{"either -f a.cwl or a command, not both", []string{"run", "-f", "a.cwl", "--", "true"}},
+		{"either -f a.cwl or a command, not both", []string{"run", "-f", "a.cwl", "true"}},
 	} {
 		got := starling(t, "http://127.0.0.1:1", c.line...)
 		assert.Equal(t, 2, got.status, got.err)

@@ -31,8 +31,9 @@ func (svc *Service) Known(ctx context.Context, caller identity.Caller, req *ivoa
 			return all
 		}
 	}
-	if _, is := req.Executable.(*ivoa.Workflow); is {
-		known.Engines, known.MayRunImage = svc.Workflows.Engines(ctx), svc.mayRunImage
+	if w, is := req.Executable.(*ivoa.Workflow); is {
+		known.Engines, known.Unusable = svc.Workflows.Engines(ctx), svc.Workflows.Unusable(ctx, w.Type)
+		known.MayRunImage = svc.mayRunImage
 	}
 	return known
 }

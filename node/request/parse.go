@@ -73,6 +73,7 @@ type reader struct {
 
 	known       bool // what the site has
 	engines     []workflow.Engine
+	unusable    string
 	mayRunImage func(image string) bool
 	beside      []ivoa.DataResource // what comes with a workflow
 
@@ -94,6 +95,8 @@ type Known struct {
 	Engines   []workflow.Engine // that run workflows here
 	// MayRunImage reports whether any site may run a workflow's step in an image; nil: nobody knows.
 	MayRunImage func(image string) bool
+	// Unusable says why an engine for the request's workflow isn't among them.
+	Unusable string
 }
 
 // Parse reads a request. It has no side effects and needs no lock; the
@@ -104,6 +107,7 @@ func Parse(req *ivoa.ExecutionRequest, notices []ivoa.Notice, now time.Time, off
 	r := &reader{judge: judge{Parsed: &Parsed{Request: req}, now: now}, offers: offers, names: map[string]int{}}
 	for _, k := range known {
 		r.kept, r.ours, r.model, r.cache, r.engines = k.Kept, k.Node, k.Model, k.Cache, k.Engines
+		r.unusable = k.Unusable
 		r.catalogues, r.directories, r.executors = k.Catalogues, k.Directories, k.Executors
 		r.mayRunImage, r.known = k.MayRunImage, true
 	}

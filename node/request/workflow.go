@@ -42,7 +42,7 @@ func (r *reader) workflow(w *ivoa.Workflow) {
 		r.object(ivoa.MessageInvalidValue, "{path} needs the same values in parameters, for engines that read only JSON", "path", at+"/parametersText")
 	}
 	for _, name := range slices.Sorted(maps.Keys(w.EngineParameters)) {
-		r.wrong(at+"/engineParameters/"+name, workflow.CheckOption(name))
+		r.wrong(at+"/engineParameters/"+name, workflow.CheckOption(name, w.EngineParameters[name]))
 		r.wrong(at+"/engineParameters/"+name, ivoa.CheckArgument(w.EngineParameters[name]))
 	}
 	if w.ParametersAttached && (len(w.Parameters) > 0 || !slices.ContainsFunc(w.Attachments, func(a ivoa.Attachment) bool { return a.Name == wholeDirectory })) {
@@ -66,7 +66,7 @@ func (r *reader) workflow(w *ivoa.Workflow) {
 	}
 	engine, err := workflow.Choose(r.engines, w)
 	if err != nil {
-		r.objectHere(ivoa.MessageNotSupported, "the workflow can't run here: {reason}", "reason", err.Error())
+		r.objectHere(ivoa.MessageNotSupported, "the workflow can't run here: {reason}", "reason", strings.TrimSuffix(err.Error()+"; "+r.unusable, "; "))
 		return
 	}
 	if w.Containers == ivoa.ContainersHinted && !engine.RunsContainers() {

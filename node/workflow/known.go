@@ -34,26 +34,13 @@ func Known() []Engine {
 		},
 		{
 			Name: "snakemake", Type: "SMK",
-			Command: []string{"sh", "-c", snakemake, wordOriginal, "--tes", wordTES, "--jobs", "100", "--nolock", "--rerun-incomplete",
+			Command: []string{"python3", "-c", snakemakeDriver, wordOriginal, wordTES, "--jobs", "100", "--nolock", "--rerun-incomplete",
 				"--snakefile", wordFile, wordOptions},
 			Environment: map[string]string{"TES_TOKEN": wordToken},
-			Needs:       modules("tes", "snakemake"), Version: []string{"snakemake", "--version"}, Outputs: OutputsFiles,
+			Needs:       []string{"python3", "-c", snakemakeCheck}, Version: []string{"snakemake", "--version"}, Outputs: OutputsFiles,
 		},
 	}
 }
-
-// snakemake starts Snakemake with the parameters in the file $0 as its configuration. With --config
-// it would turn nested numbers into strings.
-//
-// Every step starts Snakemake again, in another directory and with the same absolute path of the
-// configuration. So that path leads through the current directory, and the steps' job script
-// puts the file there.
-const snakemake = `name=$(basename "$0")
-if [ "$(cat "$0")" != '{}' ]; then
-  printf '%s\n' '#!/bin/sh' "echo $(base64 "$0" | tr -d '\n') | base64 -d >$name" '{exec_job}' >` + Reserved + `job.sh
-  set -- --configfile "/proc/self/cwd/$name" --jobscript "$PWD/` + Reserved + `job.sh" "$@"
-fi
-exec snakemake "$@"`
 
 // modules is a command that succeeds where Python has all of these modules. It doesn't load
 // them: that can take longer than a client waits.

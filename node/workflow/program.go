@@ -215,7 +215,14 @@ func settingsOf(w *ivoa.Workflow) (words []string) {
 var option = regexp.MustCompile(`^-{0,2}[A-Za-z][A-Za-z0-9_-]*$`)
 
 // CheckOption says why something can't be an option of an engine; nil: it can.
-func CheckOption(name string) error {
+func CheckOption(name, value string) error {
+	if name == ivoa.EngineArguments {
+		var words []string
+		if json.Unmarshal([]byte(value), &words) != nil {
+			return errors.New(`want a JSON array of strings, as ["--keep-going", "plot.png"]`)
+		}
+		return ivoa.CheckArgument(strings.Join(words, " "))
+	}
 	if !option.MatchString(name) {
 		return errors.New("it is no option's name, as --retries is")
 	}
@@ -224,8 +231,12 @@ func CheckOption(name string) error {
 
 // optionsOf are a run's engine parameters as words of a command.
 func optionsOf(w *ivoa.Workflow) (words []string) {
+	_ = json.Unmarshal([]byte(w.EngineParameters[ivoa.EngineArguments]), &words) // there may be none
 	for _, name := range slices.Sorted(maps.Keys(w.EngineParameters)) {
 		value := w.EngineParameters[name]
+		if name == ivoa.EngineArguments {
+			continue
+		}
 		if !strings.HasPrefix(name, "-") {
 			name = "--" + name
 		}

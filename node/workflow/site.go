@@ -2,6 +2,7 @@ package workflow
 
 import (
 	"context"
+	"fmt"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -29,6 +30,7 @@ type Site struct {
 type look struct {
 	once    sync.Once
 	works   bool
+	said    string // the last line that its check has printed
 	asked   sync.Once
 	version string
 }
@@ -57,11 +59,25 @@ func (s *Site) Engines(ctx context.Context) []Engine {
 	return slices.DeleteFunc(slices.Clone(s.engines), func(e Engine) bool {
 		l := s.looked[e.Name]
 		l.once.Do(func() {
-			_, err := e.ask(context.WithoutCancel(ctx), e.Needs)
-			l.works = err == nil
+			said, err := e.ask(context.WithoutCancel(ctx), e.Needs)
+			l.works, l.said = err == nil, said
 		})
 		return !l.works
 	})
+}
+
+// Unusable says why an installed engine for a language doesn't work; "": there is none that says so.
+func (s *Site) Unusable(ctx context.Context, language string) string {
+	if s == nil {
+		return ""
+	}
+	s.Engines(ctx) // which looks at each
+	for _, e := range s.engines {
+		if l := s.looked[e.Name]; e.Takes(language) && !l.works && l.said != "" {
+			return fmt.Sprintf("its %s can't be used: %.300s", e.Name, l.said)
+		}
+	}
+	return ""
 }
 
 // Version is that of an engine, as it says itself; "": it doesn't.

@@ -38,6 +38,8 @@ type Request struct {
 	// Earlier is the run that is resumed; nil: none.
 	Earlier *workflow.Earlier
 	Print   bool
+	// arguments are those for a workflow's engine.
+	arguments []string
 	// placement is the policy by which offers are ranked.
 	placement string
 	priority  string
@@ -116,7 +118,7 @@ func (q *Request) Build(a *cli.App, cmd *cobra.Command, command []string) (clien
 
 // document reads or builds the body of the request.
 func (q *Request) document(a *cli.App, cmd *cobra.Command, command []string) (client.Request, error) {
-	if q.Earlier != nil && (len(command) > 0 || !q.isWorkflow()) {
+	if q.Earlier != nil && (len(command) > 0 && cmd.ArgsLenAtDash() != 0 || !q.isWorkflow()) {
 		return client.Request{}, cli.Usage("--resume goes on with a workflow, and takes no command or request")
 	}
 	if q.file == "" && q.Earlier == nil {
@@ -161,6 +163,9 @@ func (q *Request) document(a *cli.App, cmd *cobra.Command, command []string) (cl
 			return built, cli.Usage("%s", q.located(err))
 		}
 		return built, nil
+	}
+	if q.isWorkflow() && cmd.ArgsLenAtDash() == 0 {
+		q.arguments, command = command, nil
 	}
 	if len(command) > 0 {
 		return client.Request{}, cli.Usage("either -f %s or a command, not both", q.file)

@@ -60,6 +60,9 @@ func (q *Request) workflow(a *cli.App, cmd *cobra.Command) (client.Request, erro
 		return client.Request{}, err
 	}
 	w.Engine, q.Wish.Workdir = cmp.Or(q.engine, w.Engine), ""
+	if err := workflow.SetArguments(w, q.arguments); err != nil {
+		return client.Request{}, cli.Usage("the arguments after --: %v", err)
+	}
 	q.Wish.Workflow, q.Wish.Now = w, a.Now()
 	req, err := q.Wish.Build(cmd.Context())
 	if err != nil {

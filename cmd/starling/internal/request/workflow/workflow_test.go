@@ -2,6 +2,7 @@ package workflow
 
 import (
 	"context"
+	"encoding/base64"
 	"os"
 	"path/filepath"
 	"testing"
@@ -97,6 +98,23 @@ rule sort:
 	assert.Equal(t, []string{"Snakefile", "config.yaml", "data/a.csv", "data/b.csv", "data/c.txt", "rules/plot.py", "rules/plot.smk"}, names)
 	assert.Equal(t, "Snakefile", w.URL)
 	assert.Equal(t, SMK, w.Type)
+}
+
+func TestTheStandardLayoutGoesWithItsDirectories(t *testing.T) {
+	place(t, map[string]string{
+		"workflow/Snakefile": `
+configfile: "config/config.yaml"
+OUT = "results"
+rule image:
+    input: lambda w: config["data"] + "/" + w.field + ".ms", "models/{field}.sky"
+    output: directory(OUT + "/{field}.image")`,
+		"workflow/schemas/config.yaml": "", "config/config.yaml": "data: raw", "resources/beam": "", "raw/a.ms/table": "", "models/a.sky/sources": "",
+		"results/a.image/.snakemake_timestamp": "", "results/a.image/pixels": "", "results/old": "", "unrelated/notes": "",
+		".snakemake/metadata/" + base64.URLEncoding.EncodeToString([]byte("results/old")): "{}",
+	})
+	_, names, err := readHere(t, "workflow/Snakefile", "")
+	require.NoError(t, err)
+	assert.Equal(t, []string{"config/config.yaml", "models/a.sky/sources", "raw/a.ms/table", "resources/beam", "workflow/Snakefile", "workflow/schemas/config.yaml"}, names)
 }
 
 func TestWhatIsMissingIsNamed(t *testing.T) {

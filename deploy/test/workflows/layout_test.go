@@ -1,0 +1,34 @@
+package workflows
+
+import (
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+// The steps run at other sites than the engine, and make what Snakemake makes without Starling.
+func TestSnakemakesStandardLayoutRunsWithATarget(t *testing.T) {
+	t.Parallel()
+	installed(t, "snakemake", "python", "bwrap")
+	require.Equal(t, seen, filepath.Dir(modules), "only root can put Python's modules where the engine sees them")
+	near := started(t)[0]
+	dir := workplace(t, near, "standard")
+	const arguments = " results/catalogue.txt --config epoch=J2000"
+	well(t, types(t, dir, "starling run -f workflow/Snakefile --download made --"+arguments, "STARLING_NODE="+near.URL))
+	well(t, types(t, dir, "snakemake --cores 1"+arguments))
+	assert.Equal(t, read(t, dir, "results/catalogue.txt"), read(t, dir, "made/workflow/results/catalogue.txt"))
+	assert.Contains(t, read(t, dir, "results/catalogue.txt"), "b.image 7 Jy J2000")
+	assert.DirExists(t, filepath.Join(dir, "made/workflow/results/a.image/empty"))
+}
+
+func TestTheFailureOfASnakefileNamesItsStep(t *testing.T) {
+	t.Parallel()
+	installed(t, "snakemake", "python", "bwrap")
+	require.Equal(t, seen, filepath.Dir(modules), "only root can put Python's modules where the engine sees them")
+	near := started(t)[0]
+	run := types(t, workplace(t, near, "standard"), "starling run -f workflow/Snakefile", "STARLING_NODE="+near.URL)
+	assert.NotZero(t, ends(t, run))
+	assert.Regexp(t, `FAILED.*step snakejob.unwanted.* failed: the beam is missing`, run.Said())
+}

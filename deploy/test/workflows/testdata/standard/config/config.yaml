@@ -1,0 +1,3 @@
+data: data
+unit: config/unit.txt
+epoch: B1950
