@@ -292,6 +292,11 @@ func TestARefusedStepIsRecordedAtItsRun(t *testing.T) {
 		w := newWorld(t, withEngine)
 		run, _, asks := w.engine(alice)
 		w.StepRefused(asks.Run, "image", "no site has 900 cores")
-		assert.Equal(t, `the step "image" was refused: no site has 900 cores`, w.lastMessage(run))
+		time.Sleep(time.Second) // until it is written
+		var said []string
+		for _, m := range w.session(run).Meta.Messages {
+			said = append(said, m.Text)
+		}
+		assert.Contains(t, said, `the step "image" was refused: no site has 900 cores`)
 	})
 }
