@@ -51,6 +51,10 @@ def paths(files: Iterable[Any]) -> Set[str]:
     return set(path for path in plain if path.startswith(TOP + "/"))
 
 
+def members(job: Any) -> List[Any]:
+    return [member for part in job.jobs for member in members(part)] if job.is_group() else [job]
+
+
 def logs_of(jobs: Iterable[Any]) -> Set[str]:
     return paths(f for job in jobs for f in [*job.log, job.benchmark] if f)
 
@@ -123,8 +127,8 @@ class Client:
                 if answer is None or answer.status_code >= 500:
                     raise
                 reason = answer.json().get("message", answer.text)
-            # As on one machine, threads are a maximum. No start is free where the engine has a core that is needed.
-            if task.resources.cpu_cores > 1 and re.search("cores|no start", reason):
+            # As on one machine, threads are a maximum. The reason may be that of one site only.
+            if task.resources.cpu_cores > 1 and reason.startswith("no site runs"):
                 task.resources.cpu_cores //= 2
                 continue
             self.first_failure = self.first_failure or "step %s was refused: %s" % (task.name, reason)
@@ -165,7 +169,7 @@ def adapt(executor: Any, client: Client) -> Any:
 
         def _get_task(self, job: Any, jobscript: str) -> Any:
             self.tes_client = client
-            everything, jobs = list(self.dag.jobs), list(job.jobs) if job.is_group() else [job]
+            everything, jobs = [j for j in list(self.dag.jobs) if not j.is_group()], members(job)
             if not self.packed:
                 pack_sources(everything)
                 self.packed = True

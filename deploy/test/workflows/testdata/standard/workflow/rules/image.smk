@@ -2,7 +2,7 @@ rule image:
     input: lambda wildcards: config["data"] + "/" + wildcards.field + ".ms"
     output: directory("results/{field}.image")
     log: "logs/never-written-{field}.log"
-    threads: 2
+    threads: 9
     shell: "mkdir {output} {output}/empty && sort -n {input}/table >{output}/pixels"
 
 rule catalogue:
