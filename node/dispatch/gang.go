@@ -36,8 +36,8 @@ type member struct {
 	ended   chan struct{}
 }
 
-// membersPatience is how long a completion waits for the members to end before its executor is told to send it again.
-const membersPatience = 20 * time.Second
+// membersTimeout is how long a completion waits for the members to end before its executor is told to send it again.
+const membersTimeout = 20 * time.Second
 
 // newMembers chooses the executors for the other machines of a session that starts.
 func (svc *Service) newMembers(tx *engine.Tx, s *store.Session) (members []store.Member) {
@@ -291,7 +291,7 @@ func (svc *Service) awaitMembers(ctx context.Context, caller identity.Caller, re
 		return nil
 	}
 	defer a.heard()
-	ctx, cancel := context.WithTimeout(ctx, membersPatience)
+	ctx, cancel := context.WithTimeout(ctx, membersTimeout)
 	defer cancel()
 	for _, m := range members {
 		select {

@@ -93,17 +93,17 @@ func startNode(t *testing.T, program, links string) astronomer {
 	node, err := launch.NewNode(program, "a", filepath.Join(dir, "data"), "--config", config)
 	require.NoError(t, err)
 	require.NoError(t, node.Start())
-	t.Cleanup(func() { assert.NoError(t, node.Stop(patience)) })
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	t.Cleanup(func() { assert.NoError(t, node.Stop(maxWait)) })
+	ctx, cancel := context.WithTimeout(t.Context(), maxWait)
 	defer cancel()
 	require.NoError(t, node.Ready(ctx), node.Said())
 	return astronomer{t, program, node}
 }
 
 func (a astronomer) types(dir string, args ...string) (string, error) {
-	ctx, cancel := context.WithTimeout(a.t.Context(), patience)
+	ctx, cancel := context.WithTimeout(a.t.Context(), maxWait)
 	defer cancel()
-	c := exec.CommandContext(ctx, a.program, append([]string{"--node", a.node.URL, "--timeout", patience.String()}, args...)...)
+	c := exec.CommandContext(ctx, a.program, append([]string{"--node", a.node.URL, "--timeout", maxWait.String()}, args...)...)
 	c.Dir, c.Env = dir, append(os.Environ(), "HOME="+dir, "XDG_CONFIG_HOME="+dir)
 	said, err := c.CombinedOutput()
 	return string(said), err

@@ -20,8 +20,8 @@ import (
 	"starling/federation/catalogue/linktest"
 )
 
-// patience bounds whatever a test waits for.
-const patience = 5 * time.Minute
+// maxWait bounds whatever a test waits for.
+const maxWait = 5 * time.Minute
 
 // Where Debian 12 has PostgreSQL.
 const (
@@ -62,7 +62,7 @@ func startDaCHS(t *testing.T) string {
 	in.run("", "dachs", "imp", "sky/q")
 
 	url := "http://" + address
-	client := &http.Client{Timeout: patience, Transport: &http.Transport{DisableKeepAlives: true}}
+	client := &http.Client{Timeout: maxWait, Transport: &http.Transport{DisableKeepAlives: true}}
 	in.start(syscall.SIGTERM, func() bool {
 		resp, err := client.Get(url + "/getproduct/sky/data/cube.fits")
 		return err == nil && resp.Body.Close() == nil && resp.StatusCode == http.StatusOK
@@ -107,7 +107,7 @@ func (in *installation) words(command ...string) []string {
 }
 
 func (in *installation) command(command ...string) *exec.Cmd {
-	ctx, cancel := context.WithTimeout(in.t.Context(), patience)
+	ctx, cancel := context.WithTimeout(in.t.Context(), maxWait)
 	in.t.Cleanup(cancel)
 	words := in.words(command...)
 	c := exec.CommandContext(ctx, words[0], words[1:]...)
@@ -137,6 +137,6 @@ func (in *installation) start(stop syscall.Signal, ready func() bool, command ..
 			p.Kill()
 		}
 	})
-	require.Eventually(in.t, func() bool { return !p.Alive() || ready() }, patience, 100*time.Millisecond, "%s doesn't start", command[0])
+	require.Eventually(in.t, func() bool { return !p.Alive() || ready() }, maxWait, 100*time.Millisecond, "%s doesn't start", command[0])
 	require.True(in.t, p.Alive(), p.Said())
 }

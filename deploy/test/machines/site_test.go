@@ -24,8 +24,8 @@ import (
 	"starling/node/executor/slurm/slurmtest"
 )
 
-// patience bounds whatever a test waits for.
-const patience = 5 * time.Minute
+// maxWait bounds whatever a test waits for.
+const maxWait = 5 * time.Minute
 
 // site is a node whose executors a test adds.
 type site struct {
@@ -53,7 +53,7 @@ func newSite(t *testing.T) *site {
 }
 
 func (s *site) ready(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), maxWait)
 	defer cancel()
 	require.NoError(t, s.node.Ready(ctx))
 }
@@ -73,7 +73,7 @@ func start(t *testing.T, p *launch.Process) {
 
 func await(t *testing.T, what string, is func() bool) {
 	t.Helper()
-	require.Eventually(t, is, patience, 100*time.Millisecond, what)
+	require.Eventually(t, is, maxWait, 100*time.Millisecond, what)
 }
 
 // onSlurm is a site with a cluster of three machines, of which one is small.
@@ -186,7 +186,7 @@ func tunnel(t *testing.T, host, to string) string {
 
 // typed runs a line of the shell in a directory, as a user of the site.
 func (s *site) typed(t *testing.T, dir, line string) (stdout, stderr string, status int) {
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), maxWait)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "sh", "-c", "exec "+line)
 	var out, errs strings.Builder
