@@ -109,7 +109,7 @@ func BrokerOf(b *node.Broker) Broker {
 	return services{
 		Starter: b, Status: b, OfferSets: b.Sessions, SessionControl: b.Sessions, Outputs: b.Sessions, connectors: b.Sessions,
 		DataFinder: b.Offers, PolicyChecker: b.Explain, Explainer: b.Explain, UserFiles: b.Staging, Dispatcher: b.Dispatch,
-		RecordReader: b.Record, Ledger: b.Record, Revoker: b.Record, Permitter: b.Audit, Allowances: b.Billing,
+		RecordReader: b.Record, Ledger: b.Record, Revoker: b.Record, Finaliser: b.Record, Permitter: b.Audit, Allowances: b.Billing,
 	}
 }
 
@@ -129,6 +129,7 @@ type services struct {
 	Ledger
 	Status
 	Revoker
+	Finaliser
 	Permitter
 	Allowances
 }

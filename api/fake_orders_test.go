@@ -56,6 +56,12 @@ func (f *fake) Revoke(_ context.Context, caller identity.Caller, order accountin
 	return f.err
 }
 
+func (f *fake) Finalise(_ context.Context, caller identity.Caller) (record.Finalised, error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return record.Finalised{Version: accounting.Version}, f.enter(caller)
+}
+
 func (f *fake) Enrol(_ context.Context, caller identity.Caller, order accounting.EnrolOwner) (accounting.OwnerRecord, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

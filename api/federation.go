@@ -116,6 +116,7 @@ type nodeHandlers struct {
 type Operation interface {
 	Permitter
 	Revoker
+	Finaliser
 	Allowances
 	Status
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"starling/api/internal/web"
+	"starling/consensus"
 	"starling/federation/digest"
 	"starling/federation/identity"
 	"starling/node"
@@ -23,7 +24,8 @@ type nodeEntry struct {
 }
 
 type nodeList struct {
-	Nodes []nodeEntry `json:"nodes"`
+	Nodes   []nodeEntry        `json:"nodes"`
+	Upgrade *consensus.Upgrade `json:"upgrade,omitempty"`
 }
 
 // Nodes answers GET /federation/nodes: how every node is, as this one knows it; as a
@@ -36,7 +38,9 @@ func (s *nodeHandlers) Nodes(v *web.Context) error {
 	if kind == web.EventStream {
 		return s.follow(v)
 	}
-	return v.AnswerJSON(http.StatusOK, s.nodeList(v.Base))
+	list := s.nodeList(v.Base)
+	list.Upgrade = s.Broker.LogStatus().Upgrade
+	return v.AnswerJSON(http.StatusOK, list)
 }
 
 // nodeList is how every node is at this moment: the own one, which clients reach at

@@ -1331,6 +1331,24 @@ paths:
                     properties:
                       messages: {type: array, items: {type: string}, description: "Why it makes no difference, as at a node without built-in executors."}
         default: {$ref: "#/components/responses/ProblemAnswer"}
+  /federation/finalise:
+    post:
+      tags: [federation]
+      operationId: finaliseUpgrade
+      summary: Finalise an upgrade (operators)
+      description: The federation begins to use what is new in its nodes' program, and no node can go back to an older one. Refused (409) while a node has an older program.
+      responses:
+        "200":
+          description: The upgrade is finalised.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [version]
+                properties:
+                  version: {type: integer, description: Of the log's commands.}
+                  duplicate: {type: boolean, description: There was nothing to finalise.}
+        default: {$ref: "#/components/responses/ProblemAnswer"}
   /federation/leave:
     post:
       tags: [federation]
@@ -3425,6 +3443,7 @@ components:
       type: object
       required: [nodes]
       properties:
+        upgrade: {$ref: "#/components/schemas/Upgrade"}
         nodes:
           type: array
           items:
@@ -3560,7 +3579,16 @@ components:
             sum: {type: string, description: 16 hexadecimal digits.}
         ageSeconds: {type: number, description: "For how long its copy may have been behind the others'."}
         outbox: {$ref: "#/components/schemas/OutboxStatus"}
+        upgrade: {$ref: "#/components/schemas/Upgrade"}
         error: {type: string, description: "Why nothing more is recorded."}
+    Upgrade:
+      description: An upgrade that is not finalised.
+      type: object
+      required: [version, newest]
+      properties:
+        version: {type: integer, description: Of the commands that the log takes.}
+        newest: {type: integer, description: Of the commands that this node knows.}
+        olderNodes: {type: array, items: {type: string}, description: The nodes that have an older program.}
     ProtectedResource:
       type: object
       required: [resource, bearer_methods_supported]

@@ -302,6 +302,7 @@ var sampled = []struct {
 	{op: "GET /federation/revocations", path: "/federation/revocations"},
 	{op: "POST /federation/revocations", path: "/federation/revocations", body: `{"node": "jpsrc", "reason": "stolen"}`},
 	{op: "GET /federation/log", path: "/federation/log"},
+	{op: "POST /federation/finalise", path: "/federation/finalise"},
 	{op: "GET /availability", path: "/availability"},
 	{op: "GET /capabilities", path: "/capabilities"},
 	{op: "GET /.well-known/oauth-protected-resource", path: "/.well-known/oauth-protected-resource"},

@@ -109,6 +109,7 @@ func (s *Server) routes() []route {
 		{get, "/federation/log", s.federation.LogStatus},
 		{get, "/federation/revocations", s.federation.Revocations},
 		{post, "/federation/revocations", s.federation.Revoke},
+		{post, "/federation/finalise", s.federation.Finalise},
 		{post, "/federation/leave", s.federation.LeaveFederation},
 		{http.MethodDelete, "/federation/nodes/:name", s.federation.RemoveNode},
 

@@ -55,7 +55,7 @@ func (r *Raft) found(options RaftOptions) error {
 	r.log.Info("a new federation begins", "server", r.id)
 	return r.state.Update(func(c *statedb.Change) error {
 		defer r.state.LoadOrigin(c.Tx)
-		return errors.Join(statedb.SetServer(c, r.id), statedb.BeginFederation(c, options.Random), statedb.PutMarker(c, statedb.Marker{
+		return errors.Join(statedb.SetServer(c, r.id), statedb.BeginFederation(c, options.Random), statedb.UseNewestVersion(c), statedb.PutMarker(c, statedb.Marker{
 			Index: index, Term: firstTerm, Configuration: raft.Configuration{Servers: []raft.Server{self}}, ConfigurationIndex: index,
 		}))
 	})

@@ -34,6 +34,8 @@ type core struct {
 	changed   chan struct{} // holds one token when the leader changed
 	entering  atomic.Int64  // entries whose answers are waited for here
 
+	finalised atomic.Bool // the log is known to use this program's version of commands
+
 	closing  context.Context // ends when Close begins
 	quit     context.CancelFunc
 	calls    sync.WaitGroup // whatever waits for raft, which must not end before

@@ -6,12 +6,9 @@ import (
 	"testing/synctest"
 
 	"github.com/stretchr/testify/assert"
-	"github.com/stretchr/testify/require"
 
 	"starling/accounting"
 	"starling/consensus/consensustest"
-	"starling/consensus/entries"
-	"starling/consensus/statedb"
 )
 
 // While one member has an older program, what it doesn't know is left out of the log,
@@ -29,6 +26,7 @@ func TestNothingWaitsForAMemberWithAnOlderProgram(t *testing.T) {
 		}
 		c := gossiping(t, 3) // of which n0 leads: n1 only says that its program is older
 		c.speak("n1", 2)
+		c.foundedByOlderProgram(1)
 		for n, m := range c.members {
 			if m.name == "n1" {
 				m.write(consensustest.Run(n)...)
@@ -57,12 +55,10 @@ func TestAVersionOnceUsedStays(t *testing.T) {
 		c := gossiping(t, 1)
 		log := c.mustLead().log
 		assert.Equal(t, accounting.Version, log.commandVersion())
-		require.NoError(t, log.state.Update(func(c *statedb.Change) error {
-			return c.Rows(statedb.MetaBucket).Put(statedb.VersionKey, entries.Sequence(accounting.Version+1).Bytes())
-		}))
-		assert.Equal(t, accounting.Version+1, log.commandVersion())
+		c.foundedByOlderProgram(lastAutomaticVersion)
+		assert.Equal(t, lastAutomaticVersion, log.commandVersion())
 		c.members[0].write(consensustest.Run(0)...)
 		c.check(1)
-		assert.Equal(t, accounting.Version+1, log.commandVersion(), "earlier versions don't lower it")
+		assert.Equal(t, lastAutomaticVersion, log.commandVersion(), "earlier versions don't lower it")
 	})
 }

@@ -94,7 +94,7 @@ func (r *proposer) downgrade(g entries.Group) {
 	}
 }
 
-// mayPropose refuses what some member could not apply. Who they are is looked at
+// mayPropose refuses what some member could not apply, now or after a downgrade. Who they are is looked at
 // only for what not every program understands.
 func (r *proposer) mayPropose(g entries.Group) error {
 	newest := 1
@@ -103,7 +103,7 @@ func (r *proposer) mayPropose(g entries.Group) error {
 		if v > newest {
 			newest = r.version()
 		}
-		if v > newest {
+		if v > newest && !(accounting.Finalises(c) && v <= r.supportedVersion()) {
 			return fmt.Errorf("record %d of store %s is of version %d: %w", g.First+entries.Sequence(i), g.Store, v, entries.ErrTooEarly)
 		}
 	}

@@ -205,6 +205,7 @@ func (r *Raft) join(options RaftOptions) error {
 		return errors.Join(err, r.transport.Close())
 	}
 	r.transport.Raft.Store(r.raft)
+	r.outbox.LimitVersion(r.commandVersion)
 	r.calls.Go(machine.CatchUp)
 	r.calls.Go(r.proposer.makeEntries)
 	r.calls.Go(r.verify)

@@ -132,6 +132,7 @@ func (r *Raft) Status() Status {
 		s.Record, err = r.state.RecordSum()
 		return err
 	})
+	s.Upgrade = r.upgrade()
 	r.look()
 	s.AgeSeconds = r.fresh.age(time.Now()).Seconds()
 	r.mu.Lock()

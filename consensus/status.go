@@ -20,6 +20,8 @@ type Status struct {
 	// AgeSeconds is for how long this copy may have been behind the others.
 	AgeSeconds float64      `json:"ageSeconds"`
 	Outbox     OutboxStatus `json:"outbox"`
+	// Upgrade is set while the federation doesn't use all that this node's program can do.
+	Upgrade *Upgrade `json:"upgrade,omitempty"`
 	// Error is why records don't get on; it may pass.
 	Error string `json:"error,omitempty"`
 }

@@ -130,6 +130,8 @@ func (s *state) apply(c accounting.Command) (accounting.Result, error) {
 		return applyRevokeCertificate(c, s)
 	case accounting.RecordAudit:
 		return applyRecordAudit(c, s)
+	case accounting.FinaliseUpgrade:
+		return accounting.Result{}, nil
 	case accounting.KeepSession:
 		return applyKeepSession(c, s)
 	case accounting.MoveSession:

@@ -11,8 +11,8 @@ var (
 	// ErrStateLost: state.db is not the one that this session store's records
 	// went to.
 	ErrStateLost = errors.New("the state is not the one this session store wrote to")
-	// ErrTooEarly: not every member has announced that it understands this yet.
-	ErrTooEarly = errors.New("not every node of the federation understands it yet")
+	// ErrTooEarly: not every member has announced that it understands this, or the upgrade isn't finalised.
+	ErrTooEarly = errors.New("the federation doesn't use that version yet (upgrade all nodes, then run starling nodes finalise at another node)")
 	// ErrNotLeader: another node leads the log, or none does. Nothing was done.
 	ErrNotLeader = errors.New("this node does not lead the log")
 	// ErrOtherFederation: what came is of another federation, or of what is left of

@@ -27,6 +27,7 @@ type Outbox struct {
 	Now     func() time.Time
 	random  io.Reader
 	keep    bool
+	version atomic.Pointer[func() int]
 	Applied atomic.Uint64 // the last sequence that is durable in the log
 	Wake    chan struct{} // holds one token when something was committed
 }
@@ -85,6 +86,10 @@ func NewOutbox(db *bbolt.DB, options OutboxOptions) (*Outbox, error) {
 	return o, nil
 }
 
+// LimitVersion makes Append leave out what the log's version of commands can't say, where that is
+// possible. The leader would do the same, but an older program must also be able to read this outbox.
+func (o *Outbox) LimitVersion(version func() int) { o.version.Store(&version) }
+
 // Append adds commands in the caller's transaction, and returns the sequence of
 // the last. They are checked, so that an error is the caller's mistake
 // (accounting.ErrInvalid) or the store's. The log is woken by the commit. Without
@@ -95,6 +100,9 @@ func (o *Outbox) Append(tx *bbolt.Tx, commands ...accounting.Command) (entries.S
 		data, err := accounting.Encode(c)
 		if err != nil {
 			return 0, err
+		}
+		if version := o.version.Load(); version != nil && accounting.VersionOf(data) > 1 {
+			data = accounting.Within(data, (*version)())
 		}
 		if last, err = o.AppendEncoded(tx, data); err != nil {
 			return 0, err

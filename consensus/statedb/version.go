@@ -3,6 +3,7 @@ package statedb
 import (
 	"go.etcd.io/bbolt"
 
+	"starling/accounting"
 	"starling/consensus/entries"
 )
 
@@ -14,6 +15,11 @@ func (f *File) Version() (n int) {
 		return nil
 	})
 	return n
+}
+
+// UseNewestVersion is for a new federation, which has no older program to go back to.
+func UseNewestVersion(c *Change) error {
+	return c.Rows(MetaBucket).Put(VersionKey, entries.Sequence(accounting.Version).Bytes())
 }
 
 // appliedVersion is 1 before there was another.

@@ -49,6 +49,7 @@ const (
 	ActionLeave    Action = "leave"
 	ActionExpel    Action = "expel"
 	ActionRevoke   Action = "revoke"
+	ActionFinalise Action = "finalise" // an upgrade
 	ActionDrain    Action = "drain"    // and resume
 	ActionReadAll  Action = "read-all" // what only those may read who see everything
 )

@@ -47,7 +47,7 @@ type Record interface {
 	Barrier(ctx context.Context) error
 	// Status is where the record stands.
 	Status() consensus.Status
-	// SharedVersion is the newest version of commands that all members of a shared log know; 0: it isn't shared.
+	// SharedVersion is the newest version of commands that a shared log takes; 0: it isn't shared. See RequireUpgrade.
 	SharedVersion() int
 	// Err is why nothing more is recorded, nil while all is well.
 	Err() error

@@ -2,11 +2,14 @@ package daemon
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 
+	"starling/consensus"
+	"starling/consensus/statedb"
 	"starling/node/data/tree"
 )
 
@@ -16,14 +19,17 @@ type Backup struct {
 	Running   bool   `json:"running"` // whether the node was
 	Files     int    `json:"files"`
 	Bytes     int64  `json:"bytes"`
+	// Federation says that a federation was restored, with this node as its only member.
+	Federation bool `json:"federation,omitempty"`
 	// Unreadable names the files and directories that are missing from the copy, with the reason.
 	Unreadable []string `json:"unreadable,omitempty"`
 }
 
 // MakeBackup copies a node's data directory to one that isn't there yet, whether the node runs or
 // not. The databases come first: what they name is still there when the files are copied. Of a
-// node in a federation, the log and the record are left out: it gets them from the others.
-func MakeBackup(ctx context.Context, data, to string) (b Backup, err error) {
+// node in a federation, the log is left out, and so is the record unless it is asked for: the node gets
+// them from the others.
+func MakeBackup(ctx context.Context, data, to string, record bool) (b Backup, err error) {
 	to = filepath.Clean(to) // DIRECTORY/ is DIRECTORY
 	b.Directory = to
 	if _, err := os.Lstat(to); !errors.Is(err, os.ErrNotExist) {
@@ -44,7 +50,7 @@ func MakeBackup(ctx context.Context, data, to string) (b Backup, err error) {
 			err = errors.Join(err, tree.RemoveAll(part))
 		}
 	}()
-	c := copying{ctx: ctx, from: data, to: part, done: &b}
+	c := copying{ctx: ctx, from: data, to: part, record: record, done: &b}
 	if err := errors.Join(c.databases(), ctx.Err()); err != nil {
 		return b, fmt.Errorf("copy the databases: %w", err)
 	}
@@ -59,11 +65,17 @@ func MakeBackup(ctx context.Context, data, to string) (b Backup, err error) {
 
 // Restore copies a backup into a data directory that is empty or doesn't exist. That may be a mount
 // point, so the copy can't be renamed into place. The databases come last instead: no node finds
-// sessions there whose files are missing.
-func Restore(ctx context.Context, backup, data string) (b Backup, err error) {
+// sessions there whose files are missing. With record, the node becomes the only member of its
+// federation, whose record is the backup's.
+func Restore(ctx context.Context, backup, data string, record bool) (b Backup, err error) {
 	b.Directory = filepath.Clean(data)
 	if _, err := os.Stat(SessionsPath(backup)); err != nil {
 		return b, fmt.Errorf("%s is not a backup of a node: %w", backup, err)
+	}
+	c := copying{ctx: ctx, from: backup, to: data, record: record, done: &b}
+	b.Federation = record && c.federated()
+	if _, err := os.Stat(filepath.Join(backup, statedb.FileName)); err != nil && b.Federation {
+		return b, fmt.Errorf("%s doesn't contain the record: it was made without --record", backup)
 	}
 	if err := os.MkdirAll(data, 0o700); err != nil {
 		return b, err
@@ -77,9 +89,11 @@ func Restore(ctx context.Context, backup, data string) (b Backup, err error) {
 			return b, fmt.Errorf("%s is not empty: stop the node, and move its old data away first", data)
 		}
 	}
-	c := copying{ctx: ctx, from: backup, to: data, done: &b}
 	if err = c.files(); err == nil {
 		err = errors.Join(c.databases(), c.owned("."))
+	}
+	if err == nil && b.Federation {
+		err = errors.Join(consensus.Restore(data, rand.Reader), c.ownedLike(consensus.LogFile, statedb.FileName))
 	}
 	if err != nil {
 		return b, fmt.Errorf("%w; %s is incomplete: empty it and try again", err, data)

@@ -17,6 +17,7 @@ import (
 
 	"starling/consensus"
 	"starling/consensus/statedb"
+	"starling/node/cluster"
 	"starling/node/store"
 )
 
@@ -24,15 +25,29 @@ import (
 type copying struct {
 	ctx      context.Context
 	from, to string
+	record   bool // a federation's record is copied, too
 	done     *Backup
 }
 
-// databases copies them. The record comes before the sessions, whose outbox then has whatever it
-// lacks.
+// federated reports whether the source is of a node in a federation.
+func (c copying) federated() bool {
+	if _, err := os.Stat(filepath.Join(c.from, consensus.LogFile)); err == nil {
+		return true
+	}
+	_, err := os.Stat(filepath.Join(c.from, cluster.PeersFile)) // a backup has no log
+	return err == nil
+}
+
+// databases copies them, in an order that leaves no gap between the outbox and the record. A node by
+// itself keeps its whole outbox, so the record comes first. In a federation the outbox drops what the
+// record has, so the record comes last.
 func (c copying) databases() error {
 	names := []string{statedb.FileName, sessionsFile}
-	if _, err := os.Stat(filepath.Join(c.from, consensus.LogFile)); err == nil {
-		names = names[1:]
+	if c.federated() {
+		names = []string{sessionsFile}
+		if c.record {
+			names = append(names, statedb.FileName)
+		}
 	}
 	dir, err := os.Open(c.from)
 	if err != nil {
@@ -65,6 +80,9 @@ func (c copying) database(node *http.Client, name string) error {
 		return err
 	}
 	defer answer.Body.Close()
+	if answer.StatusCode == http.StatusNotFound {
+		return errors.New("the node runs an older program, which can't copy the record: upgrade it, or stop it first")
+	}
 	if answer.StatusCode != http.StatusOK {
 		return fmt.Errorf("the node answers %s", answer.Status)
 	}
@@ -79,7 +97,7 @@ func (c copying) closed(name string) error {
 		return err
 	}
 	db, err := bbolt.Open(path, 0o600, &bbolt.Options{ReadOnly: true, Timeout: time.Second})
-	if errors.Is(err, fs.ErrNotExist) && name == statedb.FileName {
+	if errors.Is(err, fs.ErrNotExist) && name == statedb.FileName && !c.federated() {
 		return nil // it is made again, from the sessions' outbox
 	}
 	if err != nil {
@@ -104,8 +122,10 @@ func (c copying) write(path string, mode fs.FileMode, content io.Reader) error {
 }
 
 // owned has a copy belong to whom the original does, if this program may say so.
-func (c copying) owned(path string) error {
-	info, err := os.Lstat(filepath.Join(c.from, path))
+func (c copying) owned(path string) error { return c.ownedLike(path, path) }
+
+func (c copying) ownedLike(path, original string) error {
+	info, err := os.Lstat(filepath.Join(c.from, original))
 	if err != nil || os.Geteuid() != 0 {
 		return nil
 	}

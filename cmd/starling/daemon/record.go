@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"go.etcd.io/bbolt"
 
 	"starling/api"
 	"starling/api/auth"
@@ -40,6 +41,8 @@ type record struct {
 type recordLog interface {
 	site.Record
 	Start(ctx context.Context)
+	// Snapshot reads the whole of state.db as it is at one moment.
+	Snapshot(read func(*bbolt.Tx) error) error
 	// Failed is closed when the record is broken for good.
 	Failed() <-chan struct{}
 }

@@ -12,7 +12,6 @@ import (
 
 	"go.etcd.io/bbolt"
 
-	"starling/consensus"
 	"starling/consensus/statedb"
 	"starling/node/store"
 )
@@ -24,10 +23,7 @@ const snapshotSocket = "snapshots.sock"
 
 // serveSnapshots answers `starling backup` until the node stops. A node works without it, too.
 func serveSnapshots(o Options, sessions *store.Store, shared *record, stops *stack) {
-	databases := map[string]func(io.Writer) error{sessionsFile: copied(sessions.DB().View)}
-	if local, alone := shared.log.(*consensus.Local); alone {
-		databases[statedb.FileName] = copied(local.Snapshot)
-	}
+	databases := map[string]func(io.Writer) error{sessionsFile: copied(sessions.DB().View), statedb.FileName: copied(shared.log.Snapshot)}
 	socket, err := listenIn(o.Config.Data)
 	if err != nil {
 		o.Log.Warn("no backup can be made while this node runs", "error", err)

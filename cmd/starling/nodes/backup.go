@@ -14,6 +14,7 @@ import (
 // NewBackup returns the command that copies what a node has, while it runs.
 func NewBackup(a *cli.App) *cobra.Command {
 	var data string
+	var record bool
 	cmd := &cobra.Command{
 		Use:   "backup DIRECTORY",
 		Short: "Back up a node, while it runs",
@@ -24,15 +25,15 @@ user of the node, or as root.
 To restore the node, stop it and run starling restore.
 Never run two nodes from the same backup. The copy has the tokens and files
 of users, and the key credentials.key that opens the tokens: keep it as safe as the
-node. Data that the node can fetch again (cache) are left out, and so are the log and
-the record of a federation, which the other nodes have.`,
+node. Data that the node can fetch again (cache) are left out. So is the record of a
+federation, which the other nodes have, unless you add --record.`,
 		Example: `  starling backup --data /var/lib/starling /backup/starling-$(date +%F)`,
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
 				return cli.Usage("the directory for the backup is missing")
 			}
-			made, err := daemon.MakeBackup(cmd.Context(), data, args[0])
+			made, err := daemon.MakeBackup(cmd.Context(), data, args[0], record)
 			if err != nil {
 				return err
 			}
@@ -40,6 +41,7 @@ the record of a federation, which the other nodes have.`,
 		},
 	}
 	cmd.Flags().StringVar(&data, "data", "./starling-data", "data directory of the node")
+	cmd.Flags().BoolVar(&record, "record", false, "include the federation's history and ledger")
 	_ = cmd.MarkFlagDirname("data")
 	return cmd
 }
@@ -47,20 +49,26 @@ the record of a federation, which the other nodes have.`,
 // NewRestore returns the command that copies a backup into an empty data directory.
 func NewRestore(a *cli.App) *cobra.Command {
 	var data string
+	var record bool
 	cmd := &cobra.Command{
 		Use:   "restore DIRECTORY",
 		Short: "Copy a backup into a node's empty data directory",
 		Long: `Copy a backup, or a snapshot of a data directory, into a data directory that is
 empty or doesn't exist. Unlike cp, this copies directories of any depth. Run it as the
 user of the node, or as root, and then start the node. Never run two nodes from the
-same backup.`,
+same backup.
+
+With --record, the whole federation is restored from a backup that was made with
+--record: this node becomes its only member, and all that was recorded after the
+backup is lost. Do this at one node, and only if no node with the record is left.
+The other nodes then join it.`,
 		Example: `  starling restore --data /var/lib/starling /backup/starling-2026-11-22`,
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
 				return cli.Usage("the directory of the backup is missing")
 			}
-			made, err := daemon.Restore(cmd.Context(), args[0], data)
+			made, err := daemon.Restore(cmd.Context(), args[0], data, record)
 			if err != nil {
 				return err
 			}
@@ -68,6 +76,7 @@ same backup.`,
 		},
 	}
 	cmd.Flags().StringVar(&data, "data", "./starling-data", "data directory of the node")
+	cmd.Flags().BoolVar(&record, "record", false, "restore the federation, too, from the record in the backup")
 	_ = cmd.MarkFlagDirname("data")
 	return cmd
 }
@@ -78,6 +87,10 @@ func reportCopy(a *cli.App, made daemon.Backup) error {
 		cli.Say(a.Out, "%s has %s, %s", made.Directory, display.Many(made.Files, "file"), display.Size(made.Bytes))
 	} else if err := a.WriteDocument(made); err != nil {
 		return err
+	}
+	if made.Federation {
+		cli.Say(a.Err, "this node is now the only member of its federation: start it first")
+		cli.Say(a.Err, "then restore the other nodes without --record, and start them")
 	}
 	if len(made.Unreadable) == 0 {
 		return nil

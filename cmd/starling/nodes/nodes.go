@@ -69,12 +69,16 @@ json.`,
 			if a.ForPrograms() {
 				return a.WriteDocument(list)
 			}
-			return a.WriteTable(view.table(list.Nodes, a.Now()), "")
+			if err := a.WriteTable(view.table(list.Nodes, a.Now()), ""); err != nil || list.Upgrade == nil {
+				return err
+			}
+			cli.Label(a.Err, a.OutWidth, len("note  "), "note", display.Clean(list.Upgrade.Advice()))
+			return nil
 		},
 	}
 	cmd.Flags().BoolVarP(&watch, "watch", "w", false, "keep the table up to date until Ctrl-C")
 	cmd.Flags().BoolVar(&log, "log", false, "show each node's copy of the replicated log")
-	cmd.AddCommand(newRemoveNode(a), newNodeKeys(a), newRevokeNode(a), newRevokedNodes(a))
+	cmd.AddCommand(newRemoveNode(a), newNodeKeys(a), newFinalise(a), newRevokeNode(a), newRevokedNodes(a))
 	return cmd
 }
 

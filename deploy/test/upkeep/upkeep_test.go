@@ -61,18 +61,24 @@ func TestAFederationIsLookedAfterWhileItIsUsed(t *testing.T) {
 	t.Run("a backup is put back", f.restore)
 }
 
-// upgrade has one node after the other run the new program; one goes back, while not all have.
+// upgrade has one node after the other run the new program; one goes back when all have, before that is finalised.
 func (f *federation) upgrade(t *testing.T) {
 	a, b, c := f.Nodes[0], f.Nodes[1], f.Nodes[2]
 	for _, step := range []struct {
 		node    *launch.Member
 		program string
-	}{{a, f.program}, {b, f.program}, {a, f.released}, {c, f.program}, {a, f.program}} {
+	}{{a, f.program}, {b, f.program}, {c, f.program}, {a, f.released}, {a, f.program}} {
 		require.NoError(t, step.node.Stop(patience))
 		step.node.Program = step.program
 		require.NoError(t, step.node.Start())
 		f.together(t)
 	}
+	f.eventually(t, "b to know that all are upgraded", func() bool {
+		return !strings.Contains(f.starling(t, f.program, 1, "nodes", "-o", "json"), "olderNodes")
+	})
+	f.starling(t, f.program, 1, "nodes", "finalise")
+	assert.NotContains(t, f.starling(t, f.program, 1, "nodes", "-o", "json"), `"upgrade"`)
+	require.NoError(t, f.load.GoesOn(f.ctx))
 	f.starling(t, f.released, 0, "sessions") // the released command line goes on working
 }
 

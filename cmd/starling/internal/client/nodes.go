@@ -12,10 +12,12 @@ import (
 	"net/http"
 	"net/url"
 
+	"starling/consensus"
 	"starling/federation/backoff"
 	broker "starling/node"
 	"starling/node/cluster"
 	"starling/node/dispatch"
+	"starling/node/record"
 )
 
 // Node is one node of the federation, as the one that was asked knows it.
@@ -30,13 +32,20 @@ type Node struct {
 
 // NodeList lists the nodes of the federation.
 type NodeList struct {
-	Nodes []Node `json:"nodes"`
+	Nodes   []Node             `json:"nodes"`
+	Upgrade *consensus.Upgrade `json:"upgrade,omitempty"`
 }
 
 // Nodes lists the nodes of the federation.
 func (c *Client) Nodes(ctx context.Context) (*NodeList, error) {
 	list := new(NodeList)
 	return list, c.getJSON(ctx, "/federation/nodes", nil, list)
+}
+
+// Finalise ends the upgrade of the federation.
+func (c *Client) Finalise(ctx context.Context) (*record.Finalised, error) {
+	out := new(record.Finalised)
+	return out, c.read(ctx, call{method: http.MethodPost, path: "/federation/finalise"}, out)
 }
 
 // Expel takes another node out, that is gone for good, and returns the nodes that

@@ -1,0 +1,26 @@
+package accounting
+
+// finaliseSince is the first version of the commands that a federation uses only on an operator's order.
+const finaliseSince = 5
+
+// FinaliseUpgrade lets the log take commands of this version. It changes no row: the log counts the
+// version of what it has applied, and older programs can't go past this command. A later version
+// needs a FinaliseUpgrade that is encoded as of that version.
+type FinaliseUpgrade struct {
+	Node NodeName `json:"node"` // where it was ordered
+	Time Instant  `json:"time"`
+}
+
+func (FinaliseUpgrade) commandType() string { return "finalise-upgrade" }
+
+// Validate is described at Command.
+func (c FinaliseUpgrade) Validate() error {
+	return firstOf(validateName("upgrade", "node", string(c.Node), maxShort), validateTime("upgrade", "time", c.Time))
+}
+
+// Finalises reports whether an encoded command is a FinaliseUpgrade.
+func Finalises(data []byte) bool {
+	c, _ := Decode(data)
+	_, is := c.(FinaliseUpgrade)
+	return is
+}

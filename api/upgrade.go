@@ -1,0 +1,27 @@
+package api
+
+import (
+	"context"
+	"net/http"
+
+	"starling/api/internal/web"
+	"starling/federation/identity"
+	"starling/node/record"
+)
+
+// Finaliser ends an upgrade.
+type Finaliser interface {
+	Finalise(ctx context.Context, caller identity.Caller) (record.Finalised, error)
+}
+
+// Finalise answers POST /federation/finalise.
+func (s *nodeHandlers) Finalise(v *web.Context) error {
+	if err := v.OnlyJSON(); err != nil {
+		return err
+	}
+	answer, err := s.Broker.Finalise(v.Request().Context(), v.Caller)
+	if err != nil {
+		return err
+	}
+	return v.AnswerJSON(http.StatusOK, answer)
+}
