@@ -14,6 +14,7 @@ import (
 
 	"starling/api/auth/oidc"
 	"starling/federation/identity"
+	"starling/federation/text"
 )
 
 // Errors of Verify. The text of errors that wrap them can be shown to the sender.
@@ -148,7 +149,7 @@ func (v *Verifier) check(ctx context.Context, t token, validator func(issuer) *j
 		return identity.Subject{}, err
 	}
 	if err := validator(of).Validate(t.claims); err != nil {
-		return identity.Subject{}, fmt.Errorf("%w: %s", ErrBadToken, reason(err, of.Audiences))
+		return identity.Subject{}, fmt.Errorf("%w: %s", ErrBadToken, reason(err, t.claims.Audience, of.Audiences))
 	}
 	subject, err := t.claims.subject(of.Trusted)
 	if err != nil {
@@ -244,8 +245,15 @@ func (t token) verify(ctx context.Context, keys Keys) error {
 	return nil
 }
 
-// reason says what is wrong without repeating what the token holds.
-func reason(err error, audiences []string) string {
+// reason says what is wrong with the claims of a token that its issuer has signed. Of the token it
+// repeats only the audience, which an operator needs to know to put that right.
+func reason(err error, named, audiences []string) string {
+	wrongAudience := "it is for another audience than " + strings.Join(audiences, " or ")
+	if len(named) > 0 {
+		wrongAudience += ": its aud is " + text.Line(strings.Join(named, ", "), 200)
+	} else if errors.Is(err, jwt.ErrTokenRequiredClaimMissing) {
+		return "a required claim is missing: its audience (aud) must be " + strings.Join(audiences, " or ")
+	}
 	for _, known := range []struct {
 		is   error
 		text string
@@ -253,7 +261,7 @@ func reason(err error, audiences []string) string {
 		{jwt.ErrTokenExpired, "it has expired"},
 		{jwt.ErrTokenUsedBeforeIssued, "it was issued in the future; compare the clocks"},
 		{jwt.ErrTokenNotValidYet, "it is not valid yet"},
-		{jwt.ErrTokenInvalidAudience, "it is for another audience than " + strings.Join(audiences, " or ")},
+		{jwt.ErrTokenInvalidAudience, wrongAudience},
 		{jwt.ErrTokenRequiredClaimMissing, "a required claim is missing"},
 	} {
 		if errors.Is(err, known.is) {

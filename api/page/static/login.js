@@ -24,6 +24,7 @@ async function begin(offer, resource, silently) {
   if (!crypto.subtle) throw new Error("Browsers log in at nodes with TLS only (https).");
   const verifier = random(),
     state = random(),
+    nonce = random(),
     to = new URL(offer.authorization_endpoint);
   keep("login", { verifier, state, offer, resource, hash: location.hash });
   const challenge = encoded(await crypto.subtle.digest("SHA-256", new TextEncoder().encode(verifier)));
@@ -33,6 +34,7 @@ async function begin(offer, resource, silently) {
       redirect_uri: back(),
       scope: (offer.scopes ?? ["openid"]).join(" "),
       state,
+      nonce, // some issuers require it. The page uses no ID token in which to check it: PKCE binds the code
       code_challenge: challenge,
       code_challenge_method: "S256",
       resource,

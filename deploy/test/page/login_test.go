@@ -19,8 +19,8 @@ import (
 	"starling/federation/certificate/certificatetest"
 )
 
-// believing starts a node as in production, which believes an issuer.
-func believing(t *testing.T, issuer, authority string) *launch.Node {
+// believing starts a node as in production, which believes an issuer. It can be registered there first.
+func believing(t *testing.T, issuer, authority string, register ...func(url string)) *launch.Node {
 	t.Helper()
 	if absent != "" {
 		t.Skipf("%s is not installed; .ci/run installs it", absent)
@@ -32,6 +32,9 @@ func believing(t *testing.T, issuer, authority string) *launch.Node {
 	require.NoError(t, err)
 	node.Arguments = slices.DeleteFunc(node.Arguments, func(a string) bool { return a == "--dev" })
 	node.Private(certificatetest.Server(t, dir))
+	for _, register := range register {
+		register(node.URL)
+	}
 	require.NoError(t, node.Start())
 	t.Cleanup(func() { assert.NoError(t, node.Stop(browser.Patience)) })
 	ctx, cancel := context.WithTimeout(t.Context(), browser.Patience)

@@ -35,6 +35,9 @@ func (p *Problem) Error() string {
 	var b strings.Builder
 	b.WriteString(p.said())
 	switch {
+	case p.Status == http.StatusUnauthorized && strings.Contains(p.Detail, "audience"): // a new login would get the same
+		b.WriteString(" — use a token for this node. If `starling login` got this one, tell the site's operator: " +
+			"the issuer must put the node's URL into aud, or the node must accept this audience (auth.audience)")
 	case p.Status == http.StatusUnauthorized && p.stale:
 		b.WriteString(" — log in again: `starling login`")
 	case p.Status == http.StatusUnauthorized:
