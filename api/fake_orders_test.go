@@ -56,6 +56,23 @@ func (f *fake) Revoke(_ context.Context, caller identity.Caller, order accountin
 	return f.err
 }
 
+func (f *fake) Pledge(_ context.Context, caller identity.Caller, order accounting.Pledge) (accounting.Pledge, error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	order.Node, order.Speed, order.Time = "uksrc", 20, accounting.At(noonUTC)
+	return order, f.enter(caller)
+}
+
+func (f *fake) UsageReport(_ context.Context, caller identity.Caller, _ *record.Look, filter accounting.ReportFilter) (accounting.Report, error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	half, used := 0.5, []accounting.OwnerReport{{ID: "P-7", Name: "Deep field", Attempts: 1}}
+	return accounting.Report{
+		Period: filter.Period, Start: accounting.At(noonUTC), End: accounting.At(noonUTC), Reference: filter.Reference, Proposals: used, Users: used,
+		Sites: []accounting.SiteReport{{Site: "uksrc", Speed: 20, Utilisation: accounting.Utilisation{Cores: &half, GPUs: &half, Storage: &half}}},
+	}, f.enter(caller)
+}
+
 func (f *fake) Finalise(_ context.Context, caller identity.Caller) (record.Finalised, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -925,6 +925,59 @@ paths:
           content:
             application/json: {schema: {$ref: "#/components/schemas/HistoryEntry"}}
         default: {$ref: "#/components/responses/ProblemAnswer"}
+  /reports:
+    get:
+      tags: [record]
+      operationId: getReport
+      summary: What sites pledged and delivered in a period, and who used it
+      description: Attempts count in the month (UTC) in which they ended. Everybody sees all sites; proposals and users are those that you may see, the largest first.
+      parameters:
+        - {name: period, in: query, description: "A semester (2026B), a year (2026) or a month (2026-12); the current semester if absent.", schema: {type: string}}
+        - {name: site, in: query, description: Only this site., schema: {type: string}}
+        - {name: by, in: query, description: Only this list., schema: {type: string, enum: [site, proposal, user]}}
+        - {name: reference, in: query, description: GFLOP/s of a normalised core., schema: {type: number, default: 10}}
+        - {$ref: "#/components/parameters/Consistency"}
+      responses:
+        "200":
+          description: The report.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/UsageReport"}}
+            text/csv: {schema: {type: string}}
+        default: {$ref: "#/components/responses/ProblemAnswer"}
+  /reports/apel:
+    get:
+      tags: [record]
+      operationId: getAPELSummaries
+      summary: What sites delivered, as APEL summary records (operators, accountants, auditors)
+      parameters:
+        - {name: period, in: query, description: As for /reports., schema: {type: string}}
+        - {name: site, in: query, description: Only this site., schema: {type: string}}
+        - {name: vo, in: query, description: The virtual organisation., schema: {type: string}}
+        - {name: siteName, in: query, description: The site's name at APEL. Needs site., schema: {type: string}}
+        - {name: hepscore, in: query, description: HEPScore23 of one core. Needs site., schema: {type: number}}
+        - {$ref: "#/components/parameters/Consistency"}
+      responses:
+        "200":
+          description: One APEL-summary-job-message, v0.2.
+          content:
+            text/plain: {schema: {type: string}}
+        default: {$ref: "#/components/responses/ProblemAnswer"}
+  /pledges:
+    post:
+      tags: [record]
+      operationId: pledge
+      summary: Pledge resources of this node's site for a period (operators, accountants)
+      description: Each amount replaces what was pledged of that resource for the period; 0 withdraws it. A site's periods must not overlap.
+      requestBody:
+        required: true
+        content:
+          application/json: {schema: {$ref: "#/components/schemas/Pledge"}}
+      responses:
+        "200":
+          description: The site's whole pledge for the period.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/Pledge"}}
+        default: {$ref: "#/components/responses/ProblemAnswer"}
   /charges:
     get:
       tags: [record]
@@ -3581,6 +3634,62 @@ components:
         outbox: {$ref: "#/components/schemas/OutboxStatus"}
         upgrade: {$ref: "#/components/schemas/Upgrade"}
         error: {type: string, description: "Why nothing more is recorded."}
+    Pledge:
+      type: object
+      required: [amounts]
+      properties:
+        node: {type: string, description: Always the node that is asked.}
+        period: {type: string, description: "A semester, a year or a month; the current semester if absent."}
+        amounts:
+          description: Of core-seconds and gpu-seconds in a unit of time (kept in h), and of storage in a unit of data (kept in B).
+          type: array
+          items: {$ref: "#/components/schemas/Amount"}
+        speed: {type: number, readOnly: true, description: "GFLOP/s of a core, from the node's configuration."}
+        time: {type: string, format: date-time, readOnly: true}
+    UsageReport:
+      type: object
+      required: [period, start, end, reference]
+      properties:
+        period: {type: string}
+        start: {type: string, format: date-time}
+        end: {type: string, format: date-time}
+        reference: {type: number, description: GFLOP/s of a normalised core.}
+        sites:
+          type: array
+          items:
+            type: object
+            required: [site, attempts, pledged, delivered, utilisation]
+            properties:
+              site: {type: string}
+              speed: {type: number, description: "GFLOP/s of a core, if the site states it."}
+              attempts: {type: integer}
+              pledged: {$ref: "#/components/schemas/ReportedCapacity"}
+              delivered: {$ref: "#/components/schemas/ReportedCapacity"}
+              utilisation:
+                description: Delivered over pledged, where something was pledged.
+                type: object
+                properties:
+                  cores: {type: number}
+                  gpus: {type: number}
+                  storage: {type: number}
+        proposals: {type: array, items: {$ref: "#/components/schemas/OwnerUse"}}
+        users: {type: array, items: {$ref: "#/components/schemas/OwnerUse"}}
+    OwnerUse:
+      type: object
+      required: [id, attempts, used]
+      properties:
+        id: {type: string, description: Empty for the work without a proposal.}
+        name: {type: string}
+        attempts: {type: integer}
+        used: {$ref: "#/components/schemas/ReportedCapacity"}
+    ReportedCapacity:
+      type: object
+      required: [coreHours, normalisedCoreHours, gpuHours, storageBytes]
+      properties:
+        coreHours: {type: number}
+        normalisedCoreHours: {type: number}
+        gpuHours: {type: number}
+        storageBytes: {type: number, description: The mean over the whole period.}
     Upgrade:
       description: An upgrade that is not finalised.
       type: object

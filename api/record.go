@@ -167,6 +167,7 @@ type RecordReader interface {
 	HistoryRows(ctx context.Context, caller identity.Caller, how *record.Look, filter accounting.HistoryFilter, cursor accounting.Cursor, limit int) ([]accounting.HistoryRow, accounting.Cursor, error)
 	Accounts(ctx context.Context, caller identity.Caller, how *record.Look, filter accounting.AccountFilter, cursor accounting.Cursor, limit int) ([]accounting.Account, accounting.Cursor, error)
 	Entries(ctx context.Context, caller identity.Caller, how *record.Look, account accounting.AccountID, cursor accounting.Cursor, limit int) ([]accounting.Entry, accounting.Cursor, error)
+	UsageReport(ctx context.Context, caller identity.Caller, how *record.Look, filter accounting.ReportFilter) (accounting.Report, error)
 	// Audit lists who did what, and who was refused.
 	Audit(ctx context.Context, caller identity.Caller, how *record.Look, filter accounting.AuditFilter, cursor accounting.Cursor, limit int) ([]accounting.AuditEntry, accounting.Cursor, error)
 	Statement(ctx context.Context, caller identity.Caller, how *record.Look, filter accounting.StatementFilter, cursor accounting.Cursor, limit int) (accounting.Statement, error)
@@ -178,6 +179,7 @@ type Ledger interface {
 	Budgets(ctx context.Context, caller identity.Caller, how *record.Look, filter accounting.BudgetFilter, cursor accounting.Cursor, limit int) ([]accounting.Budget, accounting.Cursor, error)
 	Allocations(ctx context.Context, caller identity.Caller, how *record.Look, owner accounting.Owner, cursor accounting.Cursor, limit int) ([]accounting.Allocate, accounting.Cursor, error)
 	Allocate(ctx context.Context, caller identity.Caller, order accounting.Allocate, key string) (record.AllocationAnswer, error)
+	Pledge(ctx context.Context, caller identity.Caller, order accounting.Pledge) (accounting.Pledge, error)
 	Enrol(ctx context.Context, caller identity.Caller, order accounting.EnrolOwner) (accounting.OwnerRecord, error)
 	Correct(ctx context.Context, caller identity.Caller, order accounting.Correct, key string) (record.CompletionAnswer, error)
 	Credit(ctx context.Context, caller identity.Caller, order accounting.Credit, key string) (record.CompletionAnswer, error)

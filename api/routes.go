@@ -93,6 +93,9 @@ func (s *Server) routes() []route {
 		{get, "/accounts", s.records.Accounts},
 		{get, "/accounts/:id/entries", s.records.Entries},
 		{get, "/statements", s.records.Statement},
+		{get, "/reports", s.records.Report},
+		{get, "/reports/apel", s.records.APELSummaries},
+		{post, "/pledges", s.records.Pledge},
 		{get, "/audit", s.records.Audit},
 
 		// What is ordered of the ledger.

@@ -87,6 +87,7 @@ var sent = map[string]string{
 	"PUT /uploads/{sha256}":                               "hacked",
 	"PUT /home/{name}":                                    "hacked",
 	"POST /allocations":                                   `{"owner": "user:alice", "period": "2026B", "limit": "hard", "amount": {"name": "monetary", "amount": 0, "unit": "EUR"}, "reason": "m"}`,
+	"POST /pledges":                                       `{"amounts": [{"name": "core-seconds", "amount": 1, "unit": "h"}]}`,
 	"POST /owners":                                        `{"owner": "user:alice", "name": "Mallory"}`,
 	"POST /history/{ref}/corrections":                     `{"reason": "m", "resources": []}`,
 	"POST /history/{ref}/refunds":                         `{"reason": "m", "amounts": [{"amount": 0.1}]}`,
@@ -434,17 +435,17 @@ var mayDo = map[string][]string{
 		"POST /policy/check 200", "POST /policy/check 403", // for herself, for alice
 		"PUT /uploads/{sha256} 400", "DELETE /uploads 200", "DELETE /uploads/{sha256} 404", "POST /software 409",
 		"PUT /home/{name} 200", "PUT /home/{name} 404", "DELETE /home/{name} 404", // in her own, which the node asked may not have
-		"POST /requests 303", "POST /direct 303", "POST /executors 403", "POST /allocations 403", "POST /owners 403",
+		"POST /requests 303", "POST /direct 303", "POST /executors 403", "POST /allocations 403", "POST /owners 403", "POST /pledges 403",
 		"POST /federation/leave 403", "POST /federation/finalise 403", "POST /federation/revocations 403", "DELETE /federation/nodes/{name} 403", "POST /maintenance 403", "DELETE /maintenance 403", "POST /maintenance/capacity 403",
 	},
 	"drone": {
 		"POST /policy/check 403", "PUT /uploads/{sha256} 403", "DELETE /uploads 403", "DELETE /uploads/{sha256} 403", "POST /software 403", "PUT /home/{name} 403", "DELETE /home/{name} 403",
-		"POST /requests 403", "POST /direct 403", "POST /executors 201", "POST /executors 200", "POST /allocations 403", "POST /owners 403",
+		"POST /requests 403", "POST /direct 403", "POST /executors 201", "POST /executors 200", "POST /allocations 403", "POST /owners 403", "POST /pledges 403",
 		"POST /federation/leave 403", "POST /federation/finalise 403", "POST /federation/revocations 403", "DELETE /federation/nodes/{name} 403", "POST /maintenance 403", "DELETE /maintenance 403", "POST /maintenance/capacity 403",
 	},
 	"eve": {
 		"POST /policy/check 200", "DELETE /uploads 200", "POST /software 403",
-		"POST /requests 403", "POST /direct 403", "POST /executors 403", "POST /allocations 403", "POST /owners 403",
+		"POST /requests 403", "POST /direct 403", "POST /executors 403", "POST /allocations 403", "POST /owners 403", "POST /pledges 403",
 		"POST /federation/leave 403", "POST /federation/finalise 403", "POST /federation/revocations 403", "DELETE /federation/nodes/{name} 403", "POST /maintenance 403", "DELETE /maintenance 403", "POST /maintenance/capacity 403",
 	},
 }

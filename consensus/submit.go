@@ -93,7 +93,8 @@ func (r *submitter) stepBack(gap *outboxGap) (entries.Sequence, error) {
 		return 0, fmt.Errorf("read the outbox: %w", err)
 	}
 	if gap.Expected >= gap.Got || len(waiting) == 0 || waiting[0].Sequence != expected {
-		return 0, fmt.Errorf("the log has lost records that it had taken from this node: %w", gap.GapError)
+		return 0, fmt.Errorf("the log has lost records that it had taken from this node: %w. "+
+			"If the federation was restored from an older backup than this node, start this node with an empty data directory", gap.GapError)
 	}
 	return expected - 1, nil
 }

@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"crypto/sha256"
+	"errors"
 	"fmt"
 
 	"starling/accounting"
@@ -17,6 +18,9 @@ func applyCorrect(c accounting.Correct, s *state) (accounting.Result, error) {
 	}
 	used, err := differences(h.inForce(), c.Resources)
 	if err != nil {
+		return accounting.Result{}, err
+	}
+	if err := errors.Join(s.countUsage(h, c.Resources, 1), s.countUsage(h, h.inForce(), -1)); err != nil {
 		return accounting.Result{}, err
 	}
 	row := entryRow{Time: c.Time, Kind: accounting.EntryCorrection, Cause: string(c.ID), Tariff: c.Tariff}

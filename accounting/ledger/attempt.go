@@ -118,6 +118,9 @@ func applyCompleteAttempt(c accounting.CompleteAttempt, s *state) (accounting.Re
 		h.Started = c.Started
 	}
 	h.Failure, h.Quality, h.Resources, h.ExitCode = c.Failure, c.Quality, c.Resources, c.ExitCode
+	if err := s.countUsage(h, c.Resources, 1); err != nil {
+		return accounting.Result{}, err
+	}
 	if err := s.charge(h, c); err != nil {
 		return accounting.Result{}, err
 	}

@@ -60,6 +60,7 @@ func TestCustodyCommandsSurviveTheirEncoding(t *testing.T) {
 
 func TestNothingIsKeptOfASessionThatEndedAtItsFirstNode(t *testing.T) {
 	l := newLedger(t)
+	l.apply(FinaliseUpgrade{Node: "a", Time: noon}) // begins the usage totals
 	before := l.dump()
 	l.apply(keep(1, "a", 0))
 	assert.Equal(t, [][16]byte{raw(1)}, ledger.KeptBy(l.tx, "c", ledger.Page{Limit: 9}))

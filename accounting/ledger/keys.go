@@ -35,6 +35,10 @@ const (
 	tagTrailByUser  = 's' // user, time, audit record -> nothing
 	tagOverdraft    = 'v' // owner, period, resource, unit, hold or ref -> overdraftRow
 
+	tagPledge   = '@' // node, period -> Pledge
+	tagUsage    = '&' // kind, month, owner, node, cores -> usageRow
+	tagTotalled = '*' // nothing -> nothing; present once usage totals are kept
+
 	tagCustody     = 'C' // session -> Custody
 	tagOrigin      = 'O' // session -> its request
 	tagByCustodian = 'I' // node, session -> nothing

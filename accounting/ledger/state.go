@@ -35,9 +35,14 @@ func Try(view accounting.View, c accounting.Command) (accounting.Result, error) 
 // flushed, and all in the order of their keys, which is what a B+ tree likes
 // best. Nothing else may be written to the transaction meanwhile.
 type Batch struct {
-	tx    accounting.Tx
-	state state
+	tx        accounting.Tx
+	state     state
+	tentative bool
 }
+
+// Tentative says that the batch is thrown away after one read. It then leaves out work that is done once,
+// and may take long.
+func (b *Batch) Tentative() { b.tentative = true }
 
 // NewBatch begins one.
 func NewBatch(tx accounting.Tx) *Batch {
@@ -64,6 +69,11 @@ func (b *Batch) ApplyEncoded(data []byte) (accounting.Result, error) {
 
 func (b *Batch) apply(c accounting.Command) (accounting.Result, error) {
 	clear(b.state.staged)
+	if !b.tentative && accounting.KeepsUsageTotals(c) {
+		if err := b.state.beginTotals(); err != nil {
+			return accounting.Result{}, err
+		}
+	}
 	result, err := b.state.apply(c)
 	if err != nil {
 		return accounting.Result{}, err
@@ -130,6 +140,8 @@ func (s *state) apply(c accounting.Command) (accounting.Result, error) {
 		return applyRevokeCertificate(c, s)
 	case accounting.RecordAudit:
 		return applyRecordAudit(c, s)
+	case accounting.Pledge:
+		return applyPledge(c, s)
 	case accounting.FinaliseUpgrade:
 		return accounting.Result{}, nil
 	case accounting.KeepSession:

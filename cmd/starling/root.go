@@ -84,6 +84,7 @@ var light = []command{
 
 	{"history", groupRecord, record.NewHistory},
 	{"statement", groupRecord, record.NewStatement},
+	{"report", groupRecord, record.NewReport},
 	{"budgets", groupRecord, record.NewBudgets},
 	{"accounts", groupRecord, record.NewAccounts},
 	{"audit", groupRecord, record.NewAudit},
@@ -92,6 +93,7 @@ var light = []command{
 	{"correct", groupLedger, record.NewCorrect},
 	{"refund", groupLedger, record.NewRefund},
 	{"discount", groupLedger, record.NewDiscount},
+	{"pledge", groupLedger, record.NewPledge},
 	{"enrol", groupLedger, record.NewEnrol},
 
 	{"version", "", newVersion},

@@ -184,6 +184,7 @@ func (o *Overlaid) with(state, waiting *bbolt.Tx, bounds *Overlays) (*Overlaid, 
 	for k != nil && next.Layer.Size() < bounds.Bytes && (next.Last-o.Last < bounds.Sure || time.Now().Before(until)) {
 		gathered := &writtenTier{View: Layered{under, next.Layer}}
 		batch := ledger.NewBatch(gathered)
+		batch.Tentative()
 		for range OverlayStep {
 			command, whole := CommandIn(v)
 			if k == nil || entries.SequenceOf(k) != next.Last+1 || !whole {

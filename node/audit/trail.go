@@ -43,6 +43,7 @@ const (
 	ActionRegister Action = "register" // an executor
 	ActionDrive    Action = "drive"    // take an executor's work, or report on it
 	ActionAllocate Action = "allocate"
+	ActionPledge   Action = "pledge"
 	ActionEnrol    Action = "enrol"
 	ActionCorrect  Action = "correct"
 	ActionCredit   Action = "credit"

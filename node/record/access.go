@@ -30,6 +30,15 @@ func (svc *Service) mayRevoke(caller identity.Caller, object string) (audit.Even
 	return audit.Event{}, svc.audit.RefuseRole(caller, audit.ActionRevoke, object, identity.RoleOperator, "only operators revoke certificates")
 }
 
+// mayFinalise: upgrades are for operators.
+func (svc *Service) mayFinalise(caller identity.Caller) (audit.Event, error) {
+	const object = "upgrade:federation"
+	if caller.User != "" && caller.Has(identity.RoleOperator) {
+		return audit.Event{Caller: caller, Action: audit.ActionFinalise, Object: object, Rule: audit.RuleOfRole(identity.RoleOperator)}, nil
+	}
+	return audit.Event{}, svc.audit.RefuseRole(caller, audit.ActionFinalise, object, identity.RoleOperator, "only operators finalise an upgrade")
+}
+
 // missed notes that a caller was told that there is no such attempt, where there is
 // one: err, as it came from the record.
 func (svc *Service) missed(view accounting.View, caller identity.Caller, ref accounting.Ref, err error) error {

@@ -6,7 +6,6 @@ import (
 
 	"starling/accounting"
 	"starling/federation/identity"
-	"starling/node/audit"
 	"starling/node/problem"
 )
 
@@ -18,9 +17,9 @@ type Finalised struct {
 
 // Finalise lets the federation use the newest commands. No node can go back to an older program after that.
 func (svc *Service) Finalise(ctx context.Context, caller identity.Caller) (Finalised, error) {
-	const object = "upgrade:federation"
-	if caller.User == "" || !caller.Has(identity.RoleOperator) {
-		return Finalised{}, svc.audit.RefuseRole(caller, audit.ActionFinalise, object, identity.RoleOperator, "only operators finalise an upgrade")
+	did, err := svc.mayFinalise(caller)
+	if err != nil {
+		return Finalised{}, err
 	}
 	upgrade := svc.Record.Status().Upgrade
 	if upgrade == nil {
@@ -30,7 +29,6 @@ func (svc *Service) Finalise(ctx context.Context, caller identity.Caller) (Final
 		return Finalised{}, problem.New(problem.CodeConflict, "not all nodes are upgraded: upgrade %s first, or remove what is lost for good (starling nodes remove)",
 			strings.Join(upgrade.OlderNodes, ", "))
 	}
-	did := audit.Event{Caller: caller, Action: audit.ActionFinalise, Object: object, Rule: audit.RuleOfRole(identity.RoleOperator)}
 	order := accounting.FinaliseUpgrade{Node: accounting.NodeName(svc.Name), Time: accounting.Instant(svc.Now())}
 	return Finalised{Version: accounting.Version}, svc.record(ctx, did, order, "starling nodes shows whether it is done")
 }

@@ -12,6 +12,7 @@ const parts = {
   session: () => import("./session.js"),
   queue: () => import("./queue.js"),
   costs: () => import("./costs.js"),
+  report: () => import("./report.js"),
   node: () => import("./node.js"),
 };
 const names = {
@@ -21,6 +22,7 @@ const names = {
   session: "Session",
   queue: "Queue",
   costs: "Costs",
+  report: "Report",
   node: "This node"
 };
 let showing = new AbortController(),

@@ -45,7 +45,7 @@ function budget(b) {
     el("p", { class: gone > 0.9 ? "warns" : "soft" }, says, b.limit === "soft" ? ", which may be overdrawn" : ""));
 }
 
-async function save(path, name) {
+export async function save(path, name) {
   const content = URL.createObjectURL(await (await ask(path, { accept: "text/csv" })).blob());
   el("a", { href: content, download: name }).click();
   setTimeout(() => URL.revokeObjectURL(content), 60000);

@@ -25,12 +25,13 @@ const (
 	// Of commands that have them as annotations:
 	CSV   = "csv"
 	Lines = "jsonl"
+	APEL  = "apel"
 )
 
 // checkFormat refuses forms that the command doesn't have.
 func (a *App) checkFormat(cmd *cobra.Command) error {
 	forms := []string{"table", JSON, YAML}
-	for _, form := range []string{CSV, Lines} {
+	for _, form := range []string{CSV, Lines, APEL} {
 		if _, has := cmd.Annotations[form]; has {
 			forms = append(forms, form)
 		}

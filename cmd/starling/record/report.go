@@ -1,0 +1,194 @@
+package record
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"net/url"
+	"strconv"
+
+	"github.com/spf13/cobra"
+
+	"starling/accounting"
+	"starling/cmd/starling/internal/cli"
+	"starling/cmd/starling/internal/client"
+	"starling/cmd/starling/internal/display"
+)
+
+// reportFlags are passed to the node as parameters.
+var reportFlags = []struct {
+	flag, parameter, usage string
+	apel, others           bool // the formats that it is for
+}{
+	{"period", "period", periodUsage, true, true},
+	{"site", "site", "only this site", true, true},
+	{"by", "by", "only the table by site, proposal or user, with all its rows", false, true},
+	{"reference", "reference", "GFLOP/s of a normalised core (default 10)", false, true},
+	{"vo", "vo", "for APEL: the virtual organisation", true, false},
+	{"site-name", "siteName", "for APEL: the site's name there (default: the node's)", true, false},
+	{"hepscore", "hepscore", "for APEL: HEPScore23 of one of the site's cores", true, false},
+}
+
+// NewReport returns the command that compares pledges with what was delivered.
+func NewReport(a *cli.App) *cobra.Command {
+	var how cli.Reading
+	cmd := &cobra.Command{
+		Use:   "report",
+		Short: "Show what sites pledged and delivered, and who used it",
+		Long: `Show what each site pledged and delivered in a period, and how much proposals
+and users have used. Work counts in the month in which it ended. Users see all
+sites, their own use, and that of their proposals.
+
+  UTILISATION  delivered, as a part of what was pledged
+  NORMALISED   core-hours of a core with the reference speed. Those of a site
+               that states no speed count as they are
+  STORAGE      what sessions had booked, as a mean over the period
+
+With -o csv, all tables are one. -o apel writes APEL summary records.`,
+		Example: `  starling report
+  starling report --period 2026 --by proposal -o csv > 2026.csv
+  starling report --period 2026-11 --site uksrc --hepscore 15.2 -o apel`,
+		Args:        cobra.NoArgs,
+		Annotations: map[string]string{cli.CSV: "yes", cli.APEL: "yes"},
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			query, apel := url.Values{}, a.Output == cli.APEL
+			for _, p := range reportFlags {
+				switch f := cmd.Flags().Lookup(p.flag); {
+				case !f.Changed:
+				case apel && !p.apel:
+					return cli.Usage("--%s is not for -o apel", p.flag)
+				case !apel && !p.others:
+					return cli.Usage("--%s is for -o apel only", p.flag)
+				default:
+					query.Set(p.parameter, f.Value.String())
+				}
+			}
+			return a.Read(&how, func(c *client.Client) error {
+				switch a.Output {
+				case cli.APEL:
+					return c.ReportAPEL(cmd.Context(), query, a.Out)
+				case cli.CSV:
+					return c.ReportCSV(cmd.Context(), query, a.Out)
+				}
+				report, err := c.Report(cmd.Context(), query)
+				if err != nil {
+					return err
+				}
+				if a.ForPrograms() {
+					return a.WriteDocument(report)
+				}
+				return printReport(a, report, query.Has("by"))
+			})
+		},
+	}
+	for _, p := range reportFlags {
+		cmd.Flags().String(p.flag, "", p.usage)
+	}
+	how.Flag(cmd)
+	return cmd
+}
+
+// topOwners is how many proposals and users a report lists, unless it is about them alone.
+const topOwners = 10
+
+func printReport(a *cli.App, r *accounting.Report, allRows bool) error {
+	start, end := r.Start.Time(), r.End.Time()
+	title := fmt.Sprintf("report for %s, %s to %s", r.Period, start.Format("2 Jan 2006"), end.AddDate(0, 0, -1).Format("2 Jan 2006"))
+	if now := a.Now(); now.After(start) && now.Before(end) {
+		title += fmt.Sprintf(" (%.0f%% has passed)", 100*now.Sub(start).Seconds()/end.Sub(start).Seconds())
+	}
+	cli.Say(a.Out, "%s\nnormalised to cores of %g GFLOP/s", title, r.Reference)
+	if len(r.Sites) > 0 {
+		cli.Say(a.Out, "")
+		if err := a.WriteTable(siteTable(r.Sites), ""); err != nil {
+			return err
+		}
+	}
+	for _, part := range []struct {
+		by     accounting.Breakdown
+		owners []accounting.OwnerReport
+	}{{accounting.ByProposal, r.Proposals}, {accounting.ByUser, r.Users}} {
+		shown := part.owners
+		if len(shown) == 0 {
+			continue
+		}
+		if !allRows {
+			shown = shown[:min(len(shown), topOwners)]
+		}
+		cli.Say(a.Out, "")
+		if err := a.WriteTable(ownerTable(part.by, shown), ""); err != nil {
+			return err
+		}
+		if more := len(part.owners) - len(shown); more > 0 {
+			cli.Say(a.Out, "and %d more: --by %s shows all", more, part.by)
+		}
+	}
+	if len(r.Sites)+len(r.Proposals)+len(r.Users) == 0 {
+		cli.Say(a.Err, "nothing was used that you may see")
+	}
+	return nil
+}
+
+func siteTable(sites []accounting.SiteReport) *display.Table {
+	t := display.NewTable(
+		display.Column{Name: "site", Flexible: true}, display.Column{Name: "resource"},
+		display.Column{Name: "pledged", Right: true}, display.Column{Name: "delivered", Right: true},
+		display.Column{Name: "utilisation", Right: true}, display.Column{Name: "normalised", Right: true},
+	)
+	var all accounting.SiteReport
+	for _, s := range sites {
+		addSite(t, string(s.Site), s)
+		all.Pledged, all.Delivered = all.Pledged.Plus(s.Pledged), all.Delivered.Plus(s.Delivered)
+	}
+	if len(sites) > 1 {
+		addSite(t, "(all)", all)
+	}
+	return t
+}
+
+// addSite adds the core-hours, and the other resources if there are any.
+func addSite(t *display.Table, name string, s accounting.SiteReport) {
+	add := func(resource string, pledged, delivered float64, format func(float64) string, normalised string) {
+		if pledged > 0 {
+			t.Add(name, resource, format(pledged), format(delivered), fmt.Sprintf("%.1f%%", 100*delivered/pledged), normalised)
+		} else if delivered > 0 || normalised != "" {
+			t.Add(name, resource, "-", format(delivered), "-", normalised)
+		}
+	}
+	add("core-hours", s.Pledged.CoreHours, s.Delivered.CoreHours, figure, figure(s.Delivered.NormalisedCoreHours))
+	add("GPU-hours", s.Pledged.GPUHours, s.Delivered.GPUHours, figure, "")
+	add("storage (TB)", s.Pledged.StorageBytes, s.Delivered.StorageBytes, terabytes, "")
+}
+
+func ownerTable(by accounting.Breakdown, owners []accounting.OwnerReport) *display.Table {
+	t := display.NewTable(
+		display.Column{Name: string(by), Flexible: true}, display.Column{Name: "attempts", Right: true},
+		display.Column{Name: "core-hours", Right: true}, display.Column{Name: "normalised", Right: true}, display.Column{Name: "GPU-hours", Right: true},
+	)
+	for _, o := range owners {
+		name := cmp.Or(string(o.ID), "(none)")
+		if o.Name != "" && o.Name != name {
+			name = o.Name + " (" + name + ")"
+		}
+		t.Add(name, figure(float64(o.Attempts)), figure(o.Used.CoreHours), figure(o.Used.NormalisedCoreHours), figure(o.Used.GPUHours))
+	}
+	return t
+}
+
+func terabytes(bytes float64) string { return figure(bytes / 1e12) }
+
+// figure writes a number with thousands separators, and with three digits if it is small.
+func figure(n float64) string {
+	const least = 0.0001
+	switch {
+	case 0 < n && n < least:
+		return "<0.0001"
+	case n < 100:
+		return strconv.FormatFloat(n, 'g', 3, 64)
+	}
+	digits := strconv.FormatFloat(math.Round(n), 'f', 0, 64)
+	for i := len(digits) - 3; i > 0; i -= 3 {
+		digits = digits[:i] + "," + digits[i:]
+	}
+	return digits
+}
