@@ -46,7 +46,7 @@ func (a anywhere) Update(ctx context.Context, caller identity.Caller, id identit
 }
 
 func (a anywhere) session(ctx context.Context, caller identity.Caller, method string, id identity.UUID, body []byte) (*ivoa.Session, error) {
-	answer, err := a.ask(ctx, caller, method, "/sessions/"+id.String(), body, 0)
+	answer, err := a.ask(ctx, caller, method, "/sessions/"+id.String(), body, "")
 	if err != nil {
 		return nil, err
 	}
@@ -57,12 +57,17 @@ func (a anywhere) session(ctx context.Context, caller identity.Caller, method st
 
 // Printed is the beginning of a session's standard output, wherever that is.
 func (a anywhere) Printed(ctx context.Context, caller identity.Caller, id identity.UUID, most int64) ([]byte, error) {
-	return a.ask(ctx, caller, http.MethodGet, "/sessions/"+id.String()+"/stdout", nil, most)
+	return a.ask(ctx, caller, http.MethodGet, "/sessions/"+id.String()+"/stdout", nil, "0-"+strconv.FormatInt(most-1, 10))
+}
+
+// Tail is the end of a session's "stdout" or "stderr", wherever that is.
+func (a anywhere) Tail(ctx context.Context, caller identity.Caller, id identity.UUID, stream string, bytes int64) ([]byte, error) {
+	return a.ask(ctx, caller, http.MethodGet, "/sessions/"+id.String()+"/"+stream, nil, "-"+strconv.FormatInt(bytes, 10))
 }
 
 // Listed are the files of a session, wherever they are.
 func (a anywhere) Listed(ctx context.Context, caller identity.Caller, id identity.UUID) ([]web.ListedFile, error) {
-	answer, err := a.ask(ctx, caller, http.MethodGet, "/sessions/"+id.String()+"/files", nil, 0)
+	answer, err := a.ask(ctx, caller, http.MethodGet, "/sessions/"+id.String()+"/files", nil, "")
 	if err != nil {
 		return nil, err
 	}
@@ -70,9 +75,9 @@ func (a anywhere) Listed(ctx context.Context, caller identity.Caller, id identit
 	return list.Files, json.Unmarshal(answer, &list)
 }
 
-// ask sends a request to this node's API, and returns what it answers: the first so many bytes;
-// 0: all.
-func (a anywhere) ask(ctx context.Context, caller identity.Caller, method, path string, body []byte, most int64) ([]byte, error) {
+// ask sends a request to this node's API, and returns what it answers: a range of its bytes, as in the
+// Range header; "": all.
+func (a anywhere) ask(ctx context.Context, caller identity.Caller, method, path string, body []byte, byteRange string) ([]byte, error) {
 	r, err := http.NewRequestWithContext(ctx, method, "http://here"+path, bytes.NewReader(body))
 	if err != nil {
 		return nil, err
@@ -81,8 +86,8 @@ func (a anywhere) ask(ctx context.Context, caller identity.Caller, method, path 
 	if body != nil {
 		r.Header.Set("Content-Type", web.JsonType)
 	}
-	if most > 0 {
-		r.Header.Set("Range", "bytes=0-"+strconv.FormatInt(most-1, 10))
+	if byteRange != "" {
+		r.Header.Set("Range", "bytes="+byteRange)
 	}
 	tracing.Send(ctx, r.Header)
 	answer, err := a.server.Local(caller).RoundTrip(r)

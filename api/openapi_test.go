@@ -17,6 +17,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"starling/api/ivoa"
+	"starling/api/jobs"
 	"starling/api/tes"
 	"starling/api/wes"
 	"starling/node/events"
@@ -189,7 +190,7 @@ func TestDocumentAndRouterAgree(t *testing.T) {
 	}
 	routed := map[string]bool{}
 	for _, r := range w.server.echo.Routes() {
-		if tes.Serves(r.Path) || wes.Serves(r.Path) { // which have documents of their own
+		if tes.Serves(r.Path) || wes.Serves(r.Path) || jobs.Serves(r.Path) { // which have documents of their own
 			continue
 		}
 		if r.Method == http.MethodHead {

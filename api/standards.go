@@ -4,16 +4,21 @@ import (
 	"strings"
 
 	"starling/api/internal/web"
+	"starling/api/jobs"
 	"starling/api/tes"
 	"starling/api/wes"
 )
 
-// standards are the paths of GA4GH's services, which their own documents describe.
+// standards are the paths of GA4GH's services and of SRCNet's jobs API, which their own documents describe.
 func standards(s *Server) (all []route) {
 	for _, r := range s.tasks.Routes() {
 		all = append(all, route{r.Method, r.Path, r.Handle})
 	}
 	for _, r := range s.workflows.Routes() {
+		all = append(all, route{r.Method, r.Path, r.Handle})
+	}
+	srcnet := &jobs.Handlers{Broker: anywhere{s.Broker, s}, Charge: chargeTo}
+	for _, r := range srcnet.Routes() {
 		all = append(all, route{r.Method, r.Path, r.Handle})
 	}
 	return all
@@ -50,5 +55,7 @@ func adaptTo(v *web.Context) {
 		tes.Prepare(v)
 	case wes.Serves(v.Request().URL.Path):
 		v.Also = wes.ErrorMembers
+	case jobs.Serves(v.Path()):
+		jobs.Prepare(v)
 	}
 }

@@ -26,7 +26,11 @@ func (q *Inquiry) needPlaces(ctx context.Context, caller identity.Caller) {
 	remote := map[ivoa.Stored]request.Sending{} // the first result for each store of another node
 	var forRucio []request.Sending
 	for _, sending := range request.Sendings(q.Request) {
-		if err := q.svc.takes(caller, sending.Location); err != nil {
+		switch err := q.svc.takes(caller, sending.Location); {
+		case errors.As(err, new(misconfigured)):
+			q.objectHere(sending, err.Error())
+			continue
+		case err != nil:
 			q.objectTo(sending, err.Error())
 			continue
 		}
@@ -119,8 +123,12 @@ func (svc *Service) named(caller identity.Caller, location string) error {
 		return nil
 	}
 	if at, is := site.ParseRucio(location); is {
-		if svc.RucioAt(at.Host) == nil {
-			return fmt.Errorf("%s sends nothing to Rucio at %q: its operator can name a storage element for that (catalogues, bringTo)", svc.Name, u.Host)
+		if svc.RucioAt(at.Host) == nil { // other sites may
+			named := ""
+			if u.Host != "" {
+				named = fmt.Sprintf(" at %q", u.Host)
+			}
+			return misconfigured(fmt.Sprintf("%s sends nothing to Rucio%s: its operator can name a storage element for that (catalogues, bringTo)", svc.Name, named))
 		}
 		if at.Scope == "" {
 			return errors.New("it names no scope: write rucio://HOST/SCOPE/NAME")
