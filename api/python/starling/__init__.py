@@ -1,0 +1,22 @@
+"""Run commands and Python functions at the sites of a Starling federation.
+
+    client = starling.Client()
+    job = client.run(["python3", "fit.py"], cores=4).wait()
+
+    with starling.Executor(cores=2) as pool:
+        fluxes = list(pool.map(measure, fields))
+"""
+
+from .client import Client
+from .errors import Error, Incomplete, JobFailed, LoginError, NodeError, Refused, StarlingWarning, Unreachable
+from .executor import Executor
+from .job import Job, Offer
+from .options import Options
+from .tables import Table
+
+__version__ = "0.1.0"
+
+__all__ = [
+    "Client", "Error", "Executor", "Incomplete", "Job", "JobFailed", "LoginError", "NodeError", "Offer", "Options",
+    "Refused", "StarlingWarning", "Table", "Unreachable",
+]

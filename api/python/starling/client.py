@@ -1,0 +1,192 @@
+"""The client of a federation."""
+
+from __future__ import annotations
+
+import itertools
+import os
+import re
+import secrets
+import sys
+import time
+from pathlib import Path
+from typing import TYPE_CHECKING, Any, Iterable, Union
+
+from . import download, login, program, request
+from .errors import Error, JobFailed, NodeError, Refused, Unreachable, warn
+from .job import ACCEPTED, Job, Offer
+from .node import Document, Node, pauses, problems
+from .options import AFTER_OFFERS, HEADERS, Options, PathLike, checked, word, words
+from .tables import Table
+from .transport import Transport
+from .upload import Entry
+
+if TYPE_CHECKING:
+    from typing_extensions import Unpack
+
+Command = Union[PathLike, Iterable[object], None]
+
+
+class Client:
+    """Talks to one node, and through it to all sites. It can be shared by threads.
+
+    The arguments are the global options of the command line, and have the same defaults: STARLING_NODE,
+    STARLING_TOKEN or your login, STARLING_PROPOSAL and STARLING_CA. `timeout` is for each answer, in seconds.
+    """
+
+    def __init__(
+        self, node: str | None = None, *, token: str | None = None, token_file: PathLike | None = None,
+        proposal: str | None = None, ca: PathLike | None = None, timeout: float = 30,
+    ) -> None:
+        url = node or os.environ.get("STARLING_NODE") or login.DEFAULT_NODE
+        login.origin(url)
+        self.proposal = proposal or os.environ.get("STARLING_PROPOSAL")
+        self._ca = os.path.abspath(ca) if ca else os.environ.get("STARLING_CA")
+        transport = Transport(self._ca, timeout)
+        self._node = Node(url, transport, login.find_tokens(url, token, Path(token_file).absolute() if token_file else None, transport))
+
+    def __repr__(self) -> str:
+        return f"<Client of {self._node.url}>"
+
+    def run(self, command: Command = None, **options: Unpack[Options]) -> Job:
+        """Run a command at the best site. The keywords are the options of `starling run`: see starling.Options.
+
+        It returns when the job is accepted; with `download`, `sync` or `detach=False`, when it has ended.
+        It raises Refused if the answer is NO.
+        """
+        given = self._prepare(options, "Client.run")
+        then = {name: given.pop(name) for name in AFTER_OFFERS if name in given}
+        line = request.command_words(command)
+        if then.get("detach") and (then.get("sync") or "download" in then):
+            raise ValueError("detach: download and sync wait for the job; leave it out")
+        if then.get("sync") and ("workdir" not in given or "array" in given or program.needed_for(line, given)):
+            raise ValueError("sync: it needs workdir, and a plain command without array; use download for others")
+        job, sent = self._start(line, given, then.get("pick"))
+        if then.get("detach") is False:
+            job.wait()
+            if not then.get("quiet"):
+                print(job.logs(), end="")
+                print(job.logs(stderr=True), end="", file=sys.stderr)
+        if "download" in then:
+            job.download(then["download"])
+        if then.get("sync"):
+            if job.wait().phase != "COMPLETED":  # its files may be half written
+                raise JobFailed(f"{given['workdir']} stays as it is: {job._failure()}", job)
+            if results := (job.runs()[0] if "array" in job.document else job)._results():
+                download.write_back(results, word(given["workdir"]), sent)
+        return job
+
+    def offers(self, command: Command = None, **options: Unpack[Options]) -> Table[Offer]:
+        """Return the offers of all sites, the best first. Raise Refused if there are none."""
+        given = self._prepare(options, "Client.offers", (*AFTER_OFFERS, "array", "after", "resume", "notebook", "idle"))
+        line = request.command_words(command)
+        if program.needed_for(line, given):
+            return self._offers_in(program.call(self._node, self._ca, ["offers"], line, given))
+        return self._offers_in(self._submit("/requests", line, given)[0])
+
+    def request(self, command: Command = None, **options: Unpack[Options]) -> Document:
+        """Return the request that `run` would send, as `--print-request` does. Its local files are uploaded."""
+        given = self._prepare(options, "Client.request", AFTER_OFFERS)
+        line = request.command_words(command)
+        if "file" in given or program.needed_for(line, given):
+            return program.call(self._node, self._ca, ["run", "--print-request"], line, given)
+        return request.build(self._node, line, given).document
+
+    def job(self, id_or_name: str) -> Job:
+        """Find a job by its id, or the newest of a name."""
+        if re.fullmatch(r"[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}", id_or_name):
+            return Job(self._node, self._node.get(f"/sessions/{id_or_name}"))
+        found = self.jobs(name=id_or_name, limit=1) if id_or_name else None
+        if not found:
+            raise NodeError(f"there is no job {id_or_name!r}", 404)
+        return found[0]
+
+    def jobs(self, *, name: str | None = None, phase: str | Iterable[str] = ACCEPTED, limit: int = 20) -> Table[Job]:
+        """Return your jobs at all sites, the newest first."""
+        found = self._node.sessions(name=name, phase=",".join(words(phase)).upper(), owner=self._user(), limit=min(limit, 1000))
+        return Table(Job(self._node, document) for document in itertools.islice(found, limit))
+
+    def _user(self) -> str | None:
+        """Operators would get everybody's jobs without it."""
+        return self._node.get("/").get("user")
+
+    def _prepare(self, options: Any, caller: str, unsupported: Iterable[str] = ()) -> dict[str, Any]:
+        given = checked(options, caller, unsupported)
+        if self.proposal:
+            given.setdefault("proposal", self.proposal)
+        if "after" in given:
+            given["after"] = [self.job(name).id for name in words(given["after"])]
+        return given
+
+    def _start(self, line: list[str], options: dict[str, Any], pick: str | int | None) -> tuple[Job, list[Entry]]:
+        """Have a job accepted. Also return what was sent of workdir."""
+        if program.needed_for(line, options):
+            picked = options if pick is None else {**options, "pick": pick}
+            return Job(self._node, program.call(self._node, self._ca, ["run", "--detach"], line, picked)), []
+        if pick is None:
+            document, sent = self._submit("/direct", line, options)
+            for problem in problems(document):
+                warn(problem)
+            return Job(self._node, document), sent
+        if not re.fullmatch(r"best|earliest|cheapest|[1-9]\d*", str(pick)):
+            raise ValueError(f"pick: {pick!r} is not 'earliest', 'cheapest' or the number of an offer, from 1")
+        document, sent = self._submit("/requests", line, options)
+        return _accept(self._offers_in(document), str(pick)), sent
+
+    def _submit(self, path: str, line: list[str], options: dict[str, Any]) -> tuple[Document, list[Entry]]:
+        headers = request.headers(options)
+        if path == "/direct":
+            headers["Idempotency-Key"] = secrets.token_hex(16)
+        body: Document | bytes
+        sent: list[Entry] = []
+        if "file" in options:
+            if line or set(options) - {"file", *HEADERS}:
+                raise ValueError(f"file: the request is all in there; beside it there can only be {', '.join(HEADERS)}")
+            file = Path(options["file"])
+            body, headers["Content-Type"] = file.read_bytes(), program.REQUEST_TYPES[file.suffix.lower()]
+        else:
+            body, sent = request.build(self._node, line, options)
+        delays = pauses()
+        while True:
+            try:
+                return self._node.call("POST", path, body, headers), sent
+            except Unreachable as error:
+                if path == "/direct" and not isinstance(getattr(error.__cause__, "reason", None), ConnectionRefusedError):
+                    raise Unreachable(f"{error}; the job may run all the same: Client.jobs() lists it") from error
+                raise
+            except NodeError as error:
+                if error.document.get("phase") == "FAILED":
+                    raise _refusal(error.document) from None
+                if error.document.get("type") != "urn:starling:problem:pending":  # a catalogue is looking up the data
+                    raise
+            time.sleep(next(delays))
+
+    def _offers_in(self, offer_set: Document) -> Table[Offer]:
+        if offer_set.get("result") != "YES":
+            raise _refusal(offer_set)
+        for problem in problems(offer_set):
+            warn(problem)
+        return Table(Offer(self._node, offer) for offer in offer_set["offers"])
+
+
+def _refusal(document: Document) -> Refused:
+    return Refused([m.get("message", "") for m in document["meta"].get("messages", []) if m.get("level") != "DEBUG"])
+
+
+def _accept(offers: Table[Offer], pick: str) -> Job:
+    """Accept one offer. If that fails, release all, so that others can have what they hold."""
+    try:
+        if pick == "earliest":
+            return min(offers, key=lambda offer: offer.start.timestamp() if offer.start else 0).accept()
+        if pick == "cheapest":
+            return min(offers, key=lambda offer: offer.cost).accept()
+        number = 1 if pick == "best" else int(pick)
+        if number > len(offers):
+            raise Error(f"pick: there is no offer {number}, only {len(offers)}")
+        return offers[number - 1].accept()
+    except Error:
+        for offer in offers:
+            try:
+                offer.reject()
+            except Error:  # it expires by itself
+                pass
+        raise

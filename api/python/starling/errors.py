@@ -1,0 +1,67 @@
+"""The package's exceptions and warnings. Wrong arguments raise TypeError and ValueError, as elsewhere."""
+
+from __future__ import annotations
+
+import os
+import sys
+import warnings
+from typing import TYPE_CHECKING, Any
+
+if TYPE_CHECKING:
+    from .job import Job
+
+
+class Error(Exception):
+    """The base of Starling's exceptions."""
+
+
+class Unreachable(Error):
+    """No answer came from the node."""
+
+
+class LoginError(Error):
+    """There is no usable token."""
+
+
+class NodeError(Error):
+    """The node answered with an error. `status` is the HTTP status, and `document` the body."""
+
+    def __init__(self, reason: str, status: int = 0, document: dict[str, Any] | None = None) -> None:
+        super().__init__(reason)
+        self.status = status
+        self.document = document or {}
+
+
+class Refused(Error):
+    """The answer is NO. `reasons` has what each site said."""
+
+    def __init__(self, reasons: list[str]) -> None:
+        super().__init__(reasons)
+        self.reasons = reasons
+
+    def __str__(self) -> str:
+        return "\n  ".join(["no site runs this:", *self.reasons])
+
+
+class JobFailed(Error):
+    """A job has failed, or was cancelled."""
+
+    def __init__(self, reason: str, job: Job | None = None) -> None:
+        super().__init__(reason)
+        self.job = job
+
+
+class Incomplete(Error):
+    """Some results are missing. The others have been saved."""
+
+
+class StarlingWarning(UserWarning):
+    """Something was left out or changed, such as a file that isn't sent along."""
+
+
+def warn(text: str) -> None:
+    """Issue a warning at the line of the user's that called the package."""
+    frame, level = sys._getframe(), 1
+    while frame.f_back and os.path.dirname(frame.f_code.co_filename) == os.path.dirname(__file__):
+        frame, level = frame.f_back, level + 1
+    warnings.warn(text, StarlingWarning, stacklevel=level)

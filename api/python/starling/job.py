@@ -1,0 +1,264 @@
+"""Offers and jobs. Both are sessions of the node's API."""
+
+from __future__ import annotations
+
+import os
+import secrets
+import time
+from datetime import datetime, timedelta
+from typing import Iterator
+from urllib.parse import quote
+
+from . import kinds, values
+from .download import Results, download
+from .errors import Error, Incomplete, JobFailed, NodeError, warn
+from .node import Document, Node, is_temporary, pauses, problems
+from .options import PathLike
+from .tables import Table, as_html
+
+ENDED = ("COMPLETED", "FAILED", "CANCELLED")
+ACCEPTED = ("ACCEPTED", "WAITING", "PREPARING", "AVAILABLE", "RUNNING", "RELEASING", *ENDED)
+# Waiting for a job outlasts a restart of the node of so many seconds.
+MAX_OUTAGE = 600
+
+
+class _Session:
+    def __init__(self, node: Node, document: Document) -> None:
+        self._node = node
+        self.id: str = document["meta"]["uuid"]
+        self.document = document
+        """The session as the node last sent it."""
+
+    def __str__(self) -> str:
+        return self.id
+
+    @property
+    def site(self) -> str | None:
+        return next((m["values"]["site"] for m in self.document["meta"].get("messages", []) if "site" in m.get("values", {})), None)
+
+    def _money(self) -> Document:
+        return next((cost for cost in self.document.get("costs", []) if cost.get("type") == kinds.MONEY), {})
+
+    @property
+    def cost(self) -> float:
+        """The cost in `currency` if all of the booked time is used. What is used is charged."""
+        return float(self._money().get("max", 0))
+
+    @property
+    def currency(self) -> str:
+        return str(self._money().get("description", ""))
+
+    def _set_phase(self, phase: str) -> None:
+        update = {"kind": "uri:enum-value-update", "path": "/phase", "value": phase}
+        self.document = self._node.call("POST", f"/sessions/{self.id}", update, {"Idempotency-Key": secrets.token_hex(16)})
+
+    def _cells(self) -> dict[str, str]:
+        raise NotImplementedError
+
+    def _repr_html_(self) -> str:
+        return as_html([self])
+
+
+class Offer(_Session):
+    """One way to run a request. Its resources are held until it is accepted or rejected, or `expires`."""
+
+    def _available(self) -> Document:
+        return dict(self.document.get("schedule", {}).get("available", {}))
+
+    @property
+    def start(self) -> datetime | None:
+        text = self._available().get("start")
+        return values.instant(text.partition("/")[0]) if text else None
+
+    @property
+    def duration(self) -> timedelta | None:
+        text = self._available().get("duration")
+        return values.duration("duration", text) if text else None
+
+    @property
+    def expires(self) -> datetime | None:
+        return values.instant(self.document["expires"]) if "expires" in self.document else None
+
+    @property
+    def cores(self) -> int | None:
+        return self.document.get("compute", {}).get("cores", {}).get("max") or None
+
+    @property
+    def memory(self) -> int | None:
+        """In GiB."""
+        return self.document.get("compute", {}).get("memory", {}).get("max") or None
+
+    def accept(self) -> Job:
+        self._set_phase("ACCEPTED")
+        return Job(self._node, self.document)
+
+    def reject(self) -> None:
+        self._set_phase("REJECTED")
+
+    def _cells(self) -> dict[str, str]:
+        estimated = " (estimated)" if self.document.get("waiting", {}).get("start") == "estimated" else ""
+        return {
+            "site": self.site or "", "start (UTC)": f"{self.start:%Y-%m-%d %H:%M}{estimated}" if self.start else "",
+            "for": str(self.duration or ""), "cores": str(self.cores or ""), "memory": f"{self.memory} GiB" if self.memory else "",
+            "cost": f"{self.cost:g} {self.currency}".strip(),
+        }
+
+    def __repr__(self) -> str:
+        return "<Offer {site}: starts {start (UTC)} UTC, {cost}>".format(**self._cells())
+
+
+class Job(_Session):
+    """An accepted session. It goes on when Python ends; Client.job finds it again."""
+
+    def refresh(self) -> Job:
+        self.document = self._node.get(f"/sessions/{self.id}")
+        return self
+
+    def _ended(self) -> bool:
+        return self.document["phase"] in (*ENDED, "REJECTED", "EXPIRED")
+
+    def _current(self) -> Document:
+        return self.document if self._ended() else self.refresh().document
+
+    @property
+    def phase(self) -> str:
+        """The phase now, such as WAITING, RUNNING, COMPLETED, FAILED or CANCELLED."""
+        return str(self._current()["phase"])
+
+    @property
+    def exit_code(self) -> int | None:
+        return self._current().get("exitCode")
+
+    @property
+    def reason(self) -> str:
+        """The node's errors and warnings, such as why the job has failed."""
+        return "; ".join(problems(self._current()))
+
+    @property
+    def name(self) -> str:
+        return str(self.document["meta"].get("name") or self.document.get("executable", {}).get("meta", {}).get("name", ""))
+
+    @property
+    def index(self) -> int | None:
+        """The index of a run of an array."""
+        part = self.document.get("part", "")
+        return int(part) if part.isdecimal() else None
+
+    def wait(self, timeout: float | None = None, check: bool = False) -> Job:
+        """Wait until the job has ended. Raise TimeoutError after `timeout` seconds, and with `check` JobFailed unless it completed."""
+        began = answered = time.monotonic()
+        delays = pauses()
+        while not self._ended():
+            try:
+                self.refresh()
+                answered = time.monotonic()
+            except Error as error:
+                if not is_temporary(error) or time.monotonic() - answered > MAX_OUTAGE:
+                    raise
+            if not self._ended():
+                left = float("inf") if timeout is None else began + timeout - time.monotonic()
+                if left <= 0:
+                    raise TimeoutError(f"job {self.id} is still {self.document['phase']} after {timeout} s, and goes on")
+                time.sleep(min(next(delays), left))
+        if check and self.phase != "COMPLETED":
+            raise self._failure()
+        return self
+
+    def _failure(self) -> JobFailed:
+        text = f"job {self.id} is {self.phase}" + (f": {self.reason}" if self.reason else "")
+        try:
+            tail = "" if "array" in self.document else self.logs(stderr=True)[-2000:]
+        except Error:  # the reason is worth raising without it
+            tail = ""
+        return JobFailed(f"{text}\n{tail}".strip(), self)
+
+    def cancel(self) -> None:
+        """Stop the job and its costs. One that has ended stays as it is."""
+        try:
+            self._set_phase("CANCELLED")
+        except NodeError as error:
+            if error.status != 409 or not self.refresh()._ended():
+                raise
+
+    def runs(self) -> Table[Job]:
+        """Return the runs of an array that have begun, by their indices, or the steps of a workflow."""
+        found = [Job(self._node, s) for s in self._node.sessions(partOf=self.id, phase=",".join(ACCEPTED), limit=1000)]
+        return Table(sorted(reversed(found), key=lambda run: run.index or 0))
+
+    def _each_run(self) -> Iterator[Job]:
+        completed = self._current()["array"]["completed"]
+        runs = self.runs()
+        yield from runs
+        if (reached := sum(run.document["phase"] == "COMPLETED" for run in runs)) < completed:
+            raise Incomplete(f"only {reached} of {completed} completed runs can be reached; try again when all sites answer")
+
+    def logs(self, stderr: bool = False) -> str:
+        """Return the standard output so far, or the standard error. Of an array, each line follows the index of its run."""
+        if "array" not in self.document:
+            return b"".join(self._node.stream(f"/sessions/{self.id}/{'stderr' if stderr else 'stdout'}")).decode(errors="replace")
+        return "".join(
+            run.logs(stderr) if run.index is None else "".join(f"{run.index}: {line}\n" for line in run.logs(stderr).splitlines())
+            for run in self._each_run()
+        )
+
+    def files(self) -> list[str]:
+        """Return the names of the files that the job has written. Those of an array begin with the index of their run."""
+        if "array" in self.document:
+            return [name if run.index is None else f"{run.index}/{name}" for run in self._each_run() for name in run.files()]
+        return [file["name"] for page in self._node.pages(f"/sessions/{self.id}/files", limit=1000) for file in page["files"]]
+
+    def read(self, name: str) -> bytes:
+        """Return the content of one of `files()`."""
+        name = name.lstrip("/")
+        if "array" not in self.document:
+            return b"".join(self._node.stream(f"/sessions/{self.id}/files/{quote(name)}"))
+        for run in self._each_run():
+            prefix = "" if run.index is None else f"{run.index}/"
+            if name.startswith(prefix):
+                return run.read(name.removeprefix(prefix))
+        raise FileNotFoundError(f"{name} begins with the index of no run of this array")
+
+    def download(self, directory: PathLike) -> None:
+        """Save all results, once the job has ended; those of an array in a directory for each run."""
+        if "array" not in self.wait().document:
+            if results := self._results():
+                download(results, os.fspath(directory))
+            if not results or not results.entries:
+                warn(f"job {self.id} has no files: those in its output directories and its workdir are kept")
+            return
+        failures = []
+        try:
+            for run in self._each_run():
+                try:
+                    if results := run._results():
+                        download(results, os.path.join(directory, run.document.get("part", "")))
+                except Error as error:
+                    failures.append(f"run {run.index}: {error}")
+        except Incomplete as error:
+            failures.append(str(error))
+        if failures:
+            raise Incomplete("\n".join(failures))
+
+    def _results(self) -> Results | None:
+        delays = pauses()
+        # A cancelled job has ended before its program has saved its work.
+        while (page := self._node.get(f"/sessions/{self.id}/files", limit=1)).get("open"):
+            time.sleep(next(delays))
+        return Results(self._node, self.id, page["attempt"]) if page.get("attempt") else None
+
+    def _cells(self) -> dict[str, str]:
+        array = self.document.get("array")
+        return {
+            "job": self.id, "name": self.name, "phase": self.document["phase"], "site": "" if array else self.site or "",
+            "exit": str(self.document.get("exitCode", "")), "runs": "{completed} of {runs} completed".format(**array) if array else "",
+        }
+
+    def _repr_html_(self) -> str:
+        try:
+            self._current()
+        except Error:  # the last known phase is better than a traceback
+            pass
+        return super()._repr_html_()
+
+    def __repr__(self) -> str:
+        return "<Job " + " ".join(cell for cell in self._cells().values() if cell) + ">"

@@ -1,0 +1,162 @@
+"""Finds tokens where the command line does, and refreshes its logins."""
+
+from __future__ import annotations
+
+import json
+import os
+import sys
+import tempfile
+from datetime import datetime, timedelta, timezone
+from pathlib import Path
+from typing import Any, Callable
+from urllib.parse import urlencode, urlsplit
+
+from .errors import LoginError
+from .transport import FAILURES, Transport, is_loopback
+from .values import instant
+
+DEFAULT_NODE = "http://127.0.0.1:7733"
+# A token is replaced this long before it expires, or a quarter of its lifetime if that is shorter.
+_MARGIN = timedelta(seconds=30)
+_AGAIN = "log in again: starling login"
+
+Tokens = Callable[[], str]
+
+
+def origin(node: str) -> str:
+    url = urlsplit(node)
+    if url.scheme not in ("http", "https") or not url.hostname:
+        raise ValueError(f"{node!r} is not the URL of a node; write it as {DEFAULT_NODE}")
+    host = f"[{url.hostname}]" if ":" in url.hostname else url.hostname
+    return f"{url.scheme}://{host}:{url.port or (443 if url.scheme == 'https' else 80)}"
+
+
+def find_tokens(node: str, token: str | None, token_file: Path | None, transport: Transport) -> Tokens:
+    """Return the source of a node's tokens, which gives "" where there is none.
+
+    A token goes only to the node that it is for: the rules are those of the command line.
+    """
+    if token and token_file:
+        raise TypeError("give token or token_file, not both")
+    if token:
+        return lambda: token or ""
+    if token_file:
+        return _from_file(token_file)
+    named = os.environ.get("STARLING_NODE")
+    usual = origin(node) == origin(named or DEFAULT_NODE)
+    variable = os.environ.get("STARLING_TOKEN", "")
+    if variable and (usual or not named):
+        return lambda: variable
+    directory = _config_directory() / "starling"
+    name = origin(node).replace("://", "_").replace(":", "_").replace("[", "").replace("]", "")
+    login = _Login(directory / "logins" / f"{name}.json", origin(node), transport)
+
+    def current() -> str:  # looks each time: in a notebook, people log in after they have made the client
+        if login.path.exists():
+            return login.token()
+        return _read_private(directory / "token") if usual and (directory / "token").exists() else ""
+    return current
+
+
+def _config_directory() -> Path:
+    if sys.platform == "darwin":
+        return Path("~/Library/Application Support").expanduser()
+    return Path(os.environ.get("XDG_CONFIG_HOME") or os.path.expanduser("~/.config"))
+
+
+def _read_private(path: Path) -> str:
+    if os.name == "posix" and path.stat().st_mode & 0o077:
+        raise LoginError(f"others can read the token in {path}: chmod 600 {path}")
+    return path.read_text().strip()
+
+
+def _from_file(path: Path) -> Tokens:
+    """Read the file for every request, since an agent may renew it. It is empty or missing for a moment then."""
+    last = _read_private(path)
+
+    def current() -> str:
+        nonlocal last
+        try:
+            last = path.is_file() and _read_private(path) or last
+        except FileNotFoundError:
+            pass
+        return last
+    return current
+
+
+class _Login:
+    """A file of `starling login`."""
+
+    def __init__(self, path: Path, node: str, transport: Transport) -> None:
+        self.path, self._node, self._transport = path, node, transport
+
+    def token(self) -> str:
+        login = self._read()
+        if not _fresh(login):
+            import fcntl  # Windows has neither this nor logins
+            # A refresh token works once. The command line takes the same lock.
+            with open(os.open(self.path.with_suffix(".lock"), os.O_RDWR | os.O_CREAT, 0o600)) as lock:
+                fcntl.flock(lock, fcntl.LOCK_EX)
+                login = self._read()
+                if not _fresh(login):
+                    self._refresh(login)
+        return str(login["access_token"])
+
+    def _read(self) -> dict[str, Any]:
+        try:
+            login: dict[str, Any] = json.loads(_read_private(self.path))
+            if login["version"] == 1 and login["node"] == self._node and login["access_token"]:
+                return login
+        except (ValueError, KeyError, TypeError):  # their messages may show the token
+            pass
+        raise LoginError(f"{self.path} is no login for {self._node}; {_AGAIN}")
+
+    def _refresh(self, login: dict[str, Any]) -> None:
+        expired = instant(login["expires"]) <= datetime.now(timezone.utc)
+        if not login.get("refresh_token") or not login.get("issuer"):
+            if expired:
+                raise LoginError(f"the token for {self._node} expired at {login['expires']}; {_AGAIN}")
+            return
+        try:
+            grant = self._grant(login)
+        except (*FAILURES, ValueError) as error:
+            if expired:
+                raise LoginError(f"the issuer {login['issuer']} can't refresh the login at present: {error}") from None
+            return
+        now = datetime.now(timezone.utc)
+        login.update(access_token=grant["access_token"], since=now.isoformat())
+        login["refresh_token"] = grant.get("refresh_token") or login["refresh_token"]
+        del login["expires"]
+        if grant.get("expires_in"):
+            login["expires"] = (now + timedelta(seconds=float(grant["expires_in"]))).isoformat()
+        with tempfile.NamedTemporaryFile("w", dir=self.path.parent, delete=False) as file:
+            json.dump(login, file, indent=2)
+            file.flush()
+            os.fsync(file.fileno())
+        os.replace(file.name, self.path)
+
+    def _grant(self, login: dict[str, Any]) -> dict[str, Any]:
+        issuer = login["issuer"]
+        found = self._call(issuer.rstrip("/") + "/.well-known/openid-configuration")
+        if found.get("issuer") != issuer:
+            raise ValueError("its discovery document is that of another issuer")
+        form = {"grant_type": "refresh_token", "refresh_token": login["refresh_token"], "client_id": login.get("client_id", "")}
+        grant = self._call(found.get("token_endpoint", ""), urlencode(form).encode())
+        if grant.get("error") == "invalid_grant":
+            raise LoginError(f"the issuer {issuer} has ended the login; {_AGAIN}")
+        if not grant.get("access_token"):
+            raise ValueError(f"it answers {grant.get('error', 'without a token')}")
+        return grant
+
+    def _call(self, url: str, form: bytes | None = None) -> dict[str, Any]:
+        if not url.startswith("https://") and not (url.startswith("http://") and is_loopback(urlsplit(url).hostname or "")):
+            raise ValueError(f"{url!r} is not https")
+        with self._transport.open("POST" if form else "GET", url, {"Accept": "application/json"}, form) as response:
+            return dict(json.load(response))
+
+
+def _fresh(login: dict[str, Any]) -> bool:
+    if not login.get("expires"):
+        return True
+    expires = instant(login["expires"])
+    return datetime.now(timezone.utc) + min(_MARGIN, (expires - instant(login["since"])) / 4) < expires

@@ -1,0 +1,151 @@
+"""Requests to one node: tokens, retries, and errors with the node's reasons."""
+
+from __future__ import annotations
+
+import http.client
+import json
+import ssl
+import time
+from typing import Any, Iterator
+from urllib.parse import urlencode, urlsplit
+
+from .errors import Error, LoginError, NodeError, Unreachable, warn
+from .login import Tokens
+from .transport import FAILURES, Transport
+
+Document = dict[str, Any]
+
+# How often in a row a transfer or a request may break off.
+TRIES = 6
+
+
+def pauses(longest: float = 2.0) -> Iterator[float]:
+    """Yield growing delays, in seconds."""
+    pause = 0.05
+    while True:
+        yield pause
+        pause = min(longest, pause * 1.5)
+
+
+def is_temporary(error: BaseException) -> bool:
+    return isinstance(error, Unreachable) or isinstance(error, NodeError) and error.status in (429, 502, 503, 504)
+
+
+def problems(document: Document) -> list[str]:
+    """Return the errors and warnings among a document's messages."""
+    messages = document.get("meta", document).get("messages", [])
+    return [m.get("message", "") for m in messages if m.get("level") in ("ERROR", "WARN")]
+
+
+class Node:
+    def __init__(self, url: str, transport: Transport, tokens: Tokens) -> None:
+        self.url, self.transport, self.tokens = url.rstrip("/"), transport, tokens
+
+    def open(self, method: str, path: str, body: bytes | None = None, headers: dict[str, str] | None = None) -> http.client.HTTPResponse:
+        """Send a request, again for as long as the node asks for that within the timeout. 303 is a success."""
+        deadline = time.monotonic() + self.transport.timeout
+        while True:
+            token = self.tokens().strip()
+            if not token.isprintable():  # http.client's own error would show it
+                raise LoginError("the token has line breaks or control characters")
+            sent = {"Accept": "*/*", **({"Authorization": "Bearer " + token} if token else {}), **(headers or {})}
+            try:
+                response = self.transport.open(method, self.url + path, sent, body)
+                if response.status < 300 or response.status == 303:
+                    return response
+                with response:
+                    error = _error(response)
+            except FAILURES as failure:
+                raise self._unreachable(failure) from failure
+            delay = response.headers.get("Retry-After", "")
+            if not is_temporary(error) or not delay.isdecimal() or time.monotonic() + int(delay) > deadline:
+                raise error
+            time.sleep(max(int(delay), 0.1))
+
+    def call(self, method: str, path: str, body: Document | bytes | None = None, headers: dict[str, str] | None = None) -> Document:
+        """Send and receive JSON. Requests that are safe to repeat are sent again if their connection breaks."""
+        headers = {"Accept": "application/json", "Content-Type": "application/json", **(headers or {})}
+        data = json.dumps(body).encode() if isinstance(body, dict) else body
+        tries, delays = TRIES if method != "POST" or "Idempotency-Key" in headers else 1, pauses()
+        while True:
+            try:
+                with self.open(method, path, data, headers) as response:
+                    return dict(json.loads(self._read(response)))
+            except json.JSONDecodeError:
+                raise Error(f"{self.url} doesn't answer with JSON; is it a node of Starling?") from None
+            except Unreachable as error:
+                tries -= 1
+                if not tries or not _broken_off(error):
+                    raise
+            time.sleep(next(delays))
+
+    def get(self, path: str, **query: Any) -> Document:
+        text = urlencode({name: value for name, value in query.items() if value is not None})
+        return self.call("GET", path + ("?" + text if text else ""))
+
+    def pages(self, path: str, **query: Any) -> Iterator[Document]:
+        page = self.get(path, **query)
+        yield page
+        while page.get("next"):
+            page = self.get(path + "?" + urlsplit(page["next"]).query)
+            yield page
+
+    def sessions(self, **query: Any) -> Iterator[Document]:
+        """Yield sessions of all sites, the newest first. Warn of sites that don't answer."""
+        for page in self.pages("/sessions", **query):
+            for problem in problems(page):
+                warn(problem)
+            yield from page["sessions"]
+
+    def stream(self, path: str) -> Iterator[bytes]:
+        """Yield the content of a file. A transfer that breaks off goes on where it stopped."""
+        offset, tries, delays = 0, TRIES, pauses()
+        while True:
+            try:
+                with self.open("GET", path, headers={"Range": f"bytes={offset}-"} if offset else {}) as response:
+                    skip = 0 if response.status == 206 else offset
+                    while chunk := self._read(response, 1 << 20):
+                        chunk, skip = chunk[skip:], max(0, skip - len(chunk))
+                        if chunk:
+                            offset, tries = offset + len(chunk), TRIES
+                            yield chunk
+                    if response.length:  # http.client doesn't report this of partial reads
+                        raise self._unreachable(ConnectionResetError("the answer was cut short"))
+                    return
+            except (Unreachable, NodeError) as error:
+                tries -= 1
+                if not tries or not is_temporary(error):
+                    raise
+            time.sleep(next(delays))
+
+    def _read(self, response: http.client.HTTPResponse, size: int | None = None) -> bytes:
+        try:
+            return response.read(size)
+        except FAILURES as failure:
+            raise self._unreachable(failure) from failure
+
+    def _unreachable(self, failure: BaseException) -> Unreachable:
+        reason = getattr(failure, "reason", failure)
+        if isinstance(reason, ConnectionRefusedError):
+            return Unreachable(f"no node answers at {self.url}; choose one with Client(node=...) or STARLING_NODE")
+        if isinstance(reason, ssl.SSLCertVerificationError):
+            return Unreachable(f"the certificate of {self.url} isn't trusted ({reason.verify_message}); if your site has "
+                               "its own CA, name its file with Client(ca=...) or STARLING_CA")
+        return Unreachable(f"no answer from the node at {self.url}: {reason}")
+
+
+def _broken_off(error: Unreachable) -> bool:
+    reason = getattr(error.__cause__, "reason", error.__cause__)
+    return isinstance(reason, (ConnectionResetError, BrokenPipeError, http.client.IncompleteRead))
+
+
+def _error(response: http.client.HTTPResponse) -> Error:
+    try:
+        document = dict(json.loads(response.read()))
+    except (ValueError, TypeError):
+        document = {}
+    reason = document.get("detail") or "; ".join(problems(document)) or f"the node answered {response.status} {response.reason}"
+    if response.status == 401:
+        return LoginError(f"{reason}; log in with `starling login`, or set STARLING_TOKEN")
+    field = document.get("field", "")
+    return NodeError(reason if field in reason else f"{reason} (at {field})", response.status, document)

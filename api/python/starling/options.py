@@ -1,0 +1,111 @@
+"""The keywords of Client.run, Client.offers and Executor: the options of `starling run`."""
+
+from __future__ import annotations
+
+import difflib
+import os
+from datetime import datetime, timedelta
+from typing import TYPE_CHECKING, Any, Iterable, Mapping, TypedDict, Union
+
+if TYPE_CHECKING:
+    from .job import Job
+
+PathLike = Union[str, "os.PathLike[str]"]
+# 4, "512M", "2:8" or (2, 8).
+Amount = Union[int, float, str, "tuple[int | str | None, int | str | None]"]
+
+
+class Options(TypedDict, total=False):
+    """`--gpu-model` is gpu_model, and `--for` is for_. None is the same as leaving a keyword out."""
+
+    name: str
+    image: PathLike
+    cores: Amount
+    memory: Amount
+    storage: Amount
+    gpus: Amount
+    gpu_model: str
+    attribute: Mapping[str, object] | str | Iterable[str]
+    machines: int
+    mpi: bool
+    dask: bool
+    ranks: int
+    for_: timedelta | str
+    start: datetime | timedelta | str
+    data: PathLike | Iterable[PathLike]
+    workdir: PathLike
+    output: PathLike | Iterable[PathLike]
+    env: Mapping[str, object] | str | Iterable[str]
+    max_cost: float
+    array: str | Iterable[int]
+    after: Job | str | Iterable[Job | str]
+
+    # These are sent as headers.
+    placement: str
+    priority: str
+    no_restart: bool
+    site: str | Iterable[str]
+    proposal: str
+
+    # These say what Client.run does once there are offers.
+    pick: str | int
+    detach: bool
+    quiet: bool
+    download: PathLike
+    sync: bool
+
+    # These are for requests in files, workflows and notebooks.
+    file: PathLike
+    params: PathLike
+    engine: str
+    resume: Job | str
+    notebook: bool
+    idle: timedelta | str
+
+
+HEADERS = ("placement", "priority", "no_restart", "site", "proposal")
+AFTER_OFFERS = ("pick", "detach", "quiet", "download", "sync")
+FOR_THE_PROGRAM = ("params", "engine", "resume", "notebook", "idle")
+
+_SYNONYMS = {
+    "duration": "for_", "time": "for_", "walltime": "for_", "timeout": "for_", "cpus": "cores",
+    "print_request": "Client.request()",
+}
+
+
+def checked(options: Mapping[str, Any], caller: str, unsupported: Iterable[str] = ()) -> dict[str, Any]:
+    """Return the options that are set, or raise TypeError for one that the caller doesn't have."""
+    for name, value in options.items():
+        if name not in Options.__annotations__:
+            meant = _SYNONYMS.get(name) or "".join(difflib.get_close_matches(name, Options.__annotations__, 1))
+            raise TypeError(f"{caller} has no keyword {name}" + (f"; did you mean {meant}?" if meant else ""))
+        if name in unsupported and value is not None:
+            raise TypeError(f"{name} is a keyword of Client.run, and not of {caller}")
+    return {name: value for name, value in options.items() if value is not None}
+
+
+def word(value: Any) -> str:
+    """Return a value as it would be typed on a command line."""
+    if value is None or isinstance(value, (list, tuple, set, dict)):
+        raise TypeError(f"{value!r} is not a string, a path or a number")
+    return os.fsdecode(value) if isinstance(value, (bytes, os.PathLike)) else str(value)
+
+
+def words(value: Any) -> list[str]:
+    """Return the values of an option that can be repeated. A mapping gives NAME=VALUE."""
+    if isinstance(value, Mapping):
+        return [f"{name}={word(each)}" for name, each in value.items()]
+    if isinstance(value, Iterable) and not isinstance(value, (str, bytes)):
+        return [word(each) for each in value]
+    return [] if value is None else [word(value)]
+
+
+def pairs(option: str, value: Any) -> list[tuple[str, str]]:
+    """Read a mapping, or texts of the form NAME=VALUE."""
+    found = []
+    for text in words(value):
+        name, equals, rest = text.partition("=")
+        if not name or not equals:
+            raise ValueError(f"{option}: {text!r} is not NAME=VALUE")
+        found.append((name, rest))
+    return found

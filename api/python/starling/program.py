@@ -1,0 +1,76 @@
+"""Hands over to the `starling` program what only it can read: workflows, notebooks and scripts with options."""
+
+from __future__ import annotations
+
+import json
+import os
+import shutil
+import subprocess
+from datetime import datetime, timezone
+from typing import Any
+
+from . import values
+from .errors import Error, Refused, warn
+from .mentions import is_installed
+from .node import Document, Node, problems
+from .options import FOR_THE_PROGRAM, word, words
+from .request import DIRECTIVE, script_text
+from .upload import is_local
+
+REQUEST_TYPES = {".yaml": "application/yaml", ".yml": "application/yaml", ".json": "application/json", ".xml": "application/xml"}
+
+
+def needed_for(command: list[str], options: dict[str, Any]) -> str:
+    """Return what the program is needed for; "" if it isn't."""
+    for name in FOR_THE_PROGRAM:
+        if options.get(name):
+            return name
+    if "file" in options:
+        with open(options["file"], "rb") as file:
+            is_request = os.path.splitext(file.name)[1].lower() in REQUEST_TYPES and b"cwlVersion" not in file.read()
+        return "" if is_request else word(options["file"])
+    if not command:
+        return ""
+    text = script_text(command[0])
+    if DIRECTIVE.search(text):
+        return f"the options in {command[0]}"
+    if text and not is_installed(command[0]):
+        inside = is_local(os.path.relpath(command[0], options.get("workdir") or "."))
+        if not inside or not text.startswith(b"#!") or b"\r\n" in text:
+            return f"{command[0]}, which lies outside of the directory that is sent or was saved on Windows,"
+    return ""
+
+
+def _flags(options: dict[str, Any]) -> list[str]:
+    flags = []
+    for name, value in options.items():
+        if name in ("cores", "memory", "storage", "gpus"):
+            value = values.range_text(value)
+        elif name in ("for_", "idle") and not isinstance(value, str):
+            value = values.iso_duration(values.duration(name, value))
+        elif name == "start" and not isinstance(value, str):
+            value = values.start(value, datetime.now(timezone.utc))
+        elif name == "array":
+            value = values.indices(value)
+        if value is not False:
+            flags += [f"--{name.rstrip('_').replace('_', '-')}={text}" for text in words(value)]
+    return flags
+
+
+def call(node: Node, ca: str | None, arguments: list[str], command: list[str], options: dict[str, Any]) -> Document:
+    """Run `starling ARGUMENTS`, and return the document that it prints."""
+    program = shutil.which("starling")
+    if not program:
+        raise Error(f"{needed_for(command, options)} can only be read by the program `starling`, which is not on the PATH; install it")
+    environment = {**os.environ, "STARLING_NODE": node.url, "STARLING_TOKEN": node.tokens(), "STARLING_CA": ca or ""}
+    dashes = ["--"] if command and ("file" in options or "resume" in options) else []  # before the arguments of an engine
+    line = [program, *arguments, "--format=json", *_flags(options), *dashes, *command]
+    done = subprocess.run(line, env=environment, stdin=subprocess.DEVNULL, capture_output=True, text=True)
+    document: Document = json.loads(done.stdout or "{}")
+    if document.get("result") == "NO":
+        raise Refused(problems(document))
+    if done.returncode:
+        raise Error(done.stderr.strip())
+    for text in done.stderr.splitlines():
+        warn(text)
+    return document

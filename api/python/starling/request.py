@@ -1,0 +1,175 @@
+"""Builds the request that `starling run` builds of the same command and options."""
+
+from __future__ import annotations
+
+import os
+import re
+import shlex
+from datetime import datetime, timezone
+from typing import Any, NamedTuple
+from urllib.parse import quote
+
+from . import kinds, mentions, upload, values
+from .errors import warn
+from .node import Document, Node
+from .options import pairs, word, words
+from .volumes import WORKDIR, Volumes, split_mount, split_output
+
+_IMAGE_DIRECTORY = "/starling-image"
+DIRECTIVE = re.compile(rb"(?m)^[ \t]*#(SBATCH|STARLING|PBS|BSUB)[ \t]*-")
+
+
+class Request(NamedTuple):
+    document: Document
+    workdir: list[upload.Entry]  # what was sent of the option workdir
+
+
+def command_words(command: Any) -> list[str]:
+    """Return a command as a list. A string is split as a shell does, or is run by one if it needs that."""
+    if not isinstance(command, str) or os.path.isfile(command):
+        return words(command)
+    if re.search(r"[|&;<>$`*?~\n]|^\s*\w+=", re.sub(r"""'[^']*'|"[^"$`]*\"""", "", command)):
+        return ["sh", "-c", command]
+    return shlex.split(command)
+
+
+def script_text(path: str) -> bytes:
+    """Return the beginning of a local file that has a #! line; nothing for all else."""
+    if not os.path.isfile(path):
+        return b""
+    with open(path, "rb") as file:
+        text = file.read(1 << 20)
+    return text if text.removeprefix(b"\xef\xbb\xbf").startswith(b"#!") else b""
+
+
+def headers(options: dict[str, Any]) -> dict[str, str]:
+    sites = ",".join(words(options.get("site")))
+    if "site" in options and not sites.strip():
+        raise ValueError("site: it is empty; name sites, or leave it out for all")
+    found = {
+        "Prefer": "wait=0",  # the client waits for catalogues itself
+        "Starling-Site": sites,
+        "Starling-Placement": options.get("placement"),
+        "Starling-Priority": options.get("priority"),
+        "Starling-Proposal": options.get("proposal"),
+        "Starling-Restart": options.get("no_restart") and "no",
+    }
+    return {name: word(value).encode().decode("latin-1") for name, value in found.items() if value}
+
+
+def build(node: Node, command: list[str], options: dict[str, Any]) -> Request:
+    """Build a request, and upload the local files that go with it. `after` has the ids of jobs."""
+    image, workdir = word(options.get("image", "")), word(options.get("workdir", ""))
+    if not command and not image:
+        raise ValueError('there is nothing to run: give a command, as ["python3", "fit.py"]')
+    command, script = _with_interpreter(command, workdir)
+    executable = _executable(command, image, options)
+    document: Document = {"executable": executable, "compute": _compute(options), "schedule": _schedule(options), "costs": _costs(options)}
+
+    volumes, inputs = Volumes(word(options.get("name", ""))), words(options.get("data"))
+    outputs = [split_output(text) for text in words(options.get("output"))]
+    paths = [directory for directory, _ in outputs] + [split_mount(text)[1] for text in inputs]
+    mentions.warn_of_foreign(command, workdir, paths)
+    if workdir:
+        entries = upload.directory(workdir)
+    else:
+        entries = upload.files(mentions.files_to_send(command, script, paths, bool(image)))
+    if workdir or entries or any(not directory.startswith("/") for directory, _ in outputs):
+        volumes.add_workdir(entries if workdir or entries else None, workdir or "the files of the command")
+        executable["workdir"] = WORKDIR
+    for text in inputs:
+        volumes.add_input(text)
+    if _is_local_image(image):
+        volumes.add_local(image, _IMAGE_DIRECTORY)
+    volumes.mount_inputs()
+    kept = [volumes.add_output(directory, location) for directory, location in outputs]
+    if "storage" in options:
+        volumes.resize(values.amount("storage", options["storage"], values.GIBIBYTES), kept[0] if kept else None)
+
+    volumes.send(node)
+    document.update(compute=_present({**document["compute"], "volumes": volumes.mounts}), storage=volumes.storage, data=volumes.data)
+    return Request(_present(document), entries)
+
+
+def _present(members: Document) -> Document:
+    return {name: value for name, value in members.items() if value}
+
+
+def _with_interpreter(command: list[str], workdir: str) -> tuple[list[str], str]:
+    """Put the interpreter of a job script before it, so that it needn't be executable. Also return the script, if any."""
+    for name in command[1:2]:
+        if directive := DIRECTIVE.search(script_text(name)):
+            warn(f"the #{directive[1].decode()} lines of {name} are not read: to use them, name the script first")
+    text = script_text(command[0]) if command and not mentions.is_installed(command[0]) else b""
+    if not text:
+        return command, ""
+    script = command[0]
+    if workdir and os.path.relpath(script, workdir) != os.path.normpath(script) or os.path.isabs(script):
+        script = os.path.relpath(script, workdir or ".")
+    return [*os.fsdecode(text[2:].partition(b"\n")[0]).split(), script, *command[1:]], script
+
+
+def _is_local_image(image: str) -> bool:
+    return image.endswith(".sif") and not image.startswith("/") and "://" not in image
+
+
+def _executable(command: list[str], image: str, options: dict[str, Any]) -> Document:
+    if _is_local_image(image):
+        image = f"{_IMAGE_DIRECTORY}/{os.path.basename(image)}"
+    return _present({
+        "kind": kinds.CONTAINER if image else kinds.PROCESS,
+        "meta": _present({"name": word(options.get("name", ""))}),
+        "image": image and {"locations": ["file://" + quote(os.path.normpath(image)) if image.startswith("/") else image]},
+        "command": command,
+        "environment": dict(pairs("env", options.get("env"))),
+    })
+
+
+def _compute(options: dict[str, Any]) -> Document:
+    compute: Document = {"kind": kinds.COMPUTE, "extras": _gpus(options)}
+    for name, units in ("cores", values.COUNT), ("memory", values.GIBIBYTES):
+        if name in options:
+            compute[name] = values.amount(name, options[name], units)
+    for name, value in pairs("attribute", options.get("attribute")):
+        compute["extras"].append({"kind": kinds.ATTRIBUTE, "name": name.strip(), "value": value.strip()})
+    launchers = [name for name in ("mpi", "dask") if options.get(name)]
+    if len(launchers) > 1:
+        raise ValueError("dask: it can't be combined with mpi; choose one")
+    if "ranks" in options:
+        if not launchers:
+            raise ValueError("ranks: it needs mpi or dask; without them the command runs once on each machine")
+        compute["ranks"] = values.whole("ranks", options["ranks"])
+    if launchers or "machines" in options:
+        compute.update(kind=kinds.MACHINES, machines=values.whole("machines", options.get("machines", 1)), launcher="".join(launchers))
+    return compute
+
+
+def _gpus(options: dict[str, Any]) -> list[Document]:
+    count, model = values.range_text(options.get("gpus", "")), word(options.get("gpu_model", "")).strip()
+    if re.search("[a-zA-Z]", count) and not isinstance(options["gpus"], bool):  # MODEL or MODEL:N, as in Slurm
+        if model:
+            raise ValueError("gpus: gpu_model names the model already; write a number")
+        model, _, count = count.partition(":")
+    if count in ("", "0") and not model:
+        return []
+    return [_present({"kind": kinds.GPUS, "count": count and values.amount("gpus", count, values.COUNT), "model": model})]
+
+
+def _schedule(options: dict[str, Any]) -> Document:
+    requested = {}
+    if "for_" in options:
+        requested["duration"] = values.iso_duration(values.duration("for_", options["for_"]))
+    if "start" in options:
+        if options.get("after"):
+            raise ValueError("start: it can't be combined with after, which starts the job when others have completed")
+        requested["start"] = values.start(options["start"], datetime.now(timezone.utc))
+    timing = _present({"indices": "array" in options and values.indices(options["array"]), "after": options.get("after")})
+    return _present({"requested": requested, "timing": timing and {"kind": kinds.ARRAY, **timing}})
+
+
+def _costs(options: dict[str, Any]) -> list[Document]:
+    if "max_cost" not in options:
+        return []
+    if not re.fullmatch(r"[\d.]+(e[-+]?\d+)?", str(options["max_cost"])) or not float(options["max_cost"]):
+        raise ValueError(f"max_cost: {options['max_cost']!r} is not a number of more than 0; leave it out for no limit")
+    return [{"kind": kinds.COST, "type": kinds.MONEY, "max": float(options["max_cost"])}]

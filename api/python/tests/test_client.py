@@ -1,0 +1,101 @@
+import contextlib
+import io
+import os
+from pathlib import Path
+from unittest import mock
+
+import starling
+from starling import download
+from support import TIMEOUT, Case, write
+
+
+class Jobs(Case):
+    def test_results_of_another_site_arrive_whole(self):
+        line = "cd /o; mkdir e; echo 1 > 'a b%'; : > none; seq 400000 > big; echo 2 > z; chmod 750 z; ln -s z l; echo err >&2"
+        job = self.client.run(line, output="/o", site="c", name="<b>", download="saved")
+        self.assertEqual(("COMPLETED", 0, "c", "", "err\n"), (job.phase, job.exit_code, job.site, job.logs(), job.logs(stderr=True)))
+        self.assertEqual(["o/a b%", "o/big", "o/none", "o/z"], job.files())
+        for name in job.files():
+            self.assertEqual(job.read(name), Path("saved", name).read_bytes())
+        self.assertTrue(Path("saved/o/big").read_text().endswith("\n400000\n"))
+        self.assertEqual(("z", 0o750, []), (os.readlink("saved/o/l"), os.stat("saved/o/z").st_mode & 0o777, os.listdir("saved/o/e")))
+        self.assertEqual(job.id, self.client.job("<b>").id)
+        self.assertIn("<td>&lt;b&gt;</td><td>COMPLETED</td><td>c</td>", job._repr_html_())
+
+    def test_a_failure_says_why(self):
+        job = self.client.run("echo oops >&2; exit 3")
+        with self.assertRaisesRegex(starling.JobFailed, r"(?s)FAILED.*code 3.*oops"):
+            job.wait(TIMEOUT, check=True)
+        self.assertEqual(3, job.exit_code)
+
+    def test_an_offer_is_accepted_and_cancelled(self):
+        offers = self.client.offers("sleep 600", cores=2, for_="20m")
+        self.assertEqual({"a", "b", "c"}, {offer.site for offer in offers})
+        self.assertEqual(len(offers) + 1, offers._repr_html_().count("<tr>"))
+        self.assertLessEqual(max(map(len, repr(offers).splitlines())), 80)
+        job = offers[-1].accept()
+        self.assertEqual(offers[-1].site, job.site)
+        self.assertRaises(TimeoutError, job.wait, 0)
+        job.cancel()
+        job.cancel()
+        self.assertEqual("CANCELLED", job.wait(TIMEOUT).phase)
+        self.assertRaises(starling.NodeError, offers[0].accept)
+
+    def test_an_array_and_a_job_after_it(self):
+        array = self.client.run("echo $STARLING_ARRAY_INDEX > /o/i", array=[3, 10], output="/o")
+        with contextlib.redirect_stdout(io.StringIO()) as shown:
+            self.client.run("echo later", after=array, detach=False)
+        self.assertEqual(("later\n", "COMPLETED"), (shown.getvalue(), array.phase))
+        array.download("r")
+        self.assertEqual((["3/o/i", "10/o/i"], b"10\n", "3\n"), (array.files(), array.read("10/o/i"), Path("r/3/o/i").read_text()))
+
+    def test_a_request_in_a_file_at_the_picked_offer(self):
+        write({"r.yaml": "executable: {kind: process, command: [echo, filed]}"})
+        self.assertEqual("filed\n", self.client.run(file="r.yaml", pick="cheapest").wait(TIMEOUT).logs())
+
+    def test_sync_writes_back_but_not_over_local_changes(self):
+        write({"changed": "old", "both": "old", "sub/same": "same"})
+        wait = starling.Job.wait
+
+        def edit_and_wait(job):
+            os.remove("both")
+            write({"both": "mine"})
+            os.chmod("both", 0o600)
+            return wait(job)
+
+        with mock.patch.object(starling.Job, "wait", edit_and_wait), self.assertRaisesRegex(starling.Incomplete, "both: it was changed"):
+            self.client.run("echo new | tee changed both sub/new", workdir=".", sync=True)
+        self.assertEqual(["new\n", "mine", "new\n", "same"], [Path(n).read_text() for n in ["changed", "both", "sub/new", "sub/same"]])
+
+    def test_wrong_input_says_what_is_wrong(self):
+        for keywords, kind, says in [
+            (dict(core=2), TypeError, "did you mean cores"),
+            (dict(duration="1h"), TypeError, "did you mean for_"),
+            (dict(cores=0), ValueError, "cores: 0"),
+            (dict(memory=(8, 2)), ValueError, "minimum first"),
+            (dict(for_=10), ValueError, "for_: 10 is not a duration"),
+            (dict(start="1/2/2100"), ValueError, "start: "),
+            (dict(array=5), ValueError, r"range\(5\)"),
+            (dict(site=[]), ValueError, "site: "),
+            (dict(env=["A"]), ValueError, "NAME=VALUE"),
+            (dict(output="../r"), ValueError, "output: "),
+            (dict(sync=True), ValueError, "needs workdir"),
+            (dict(data="none.fits"), FileNotFoundError, "none.fits"),
+            (dict(priority="high"), starling.NodeError, "low, normal or urgent"),
+            (dict(cores=9999), starling.Refused, "9999"),
+            (dict(pick=99), starling.Error, "no offer 99"),
+        ]:
+            with self.subTest(keywords), self.assertRaisesRegex(kind, says):
+                self.client.run(["true"], **keywords)
+
+
+class Downloads(Case):
+    def test_nothing_is_saved_outside_the_directory_or_with_a_wrong_checksum(self):
+        results = mock.Mock(content=lambda entry: [b"x"], entries=[
+            download.Result("f", "../up"), download.Result("l", "link", target=".."), download.Result("f", "link/through"),
+            download.Result("f", "damaged", 1, "0" * 64), download.Result("o", "socket", reason="it is a socket"),
+            download.Result("f", "good"),
+        ])
+        with self.assertRaisesRegex(starling.Incomplete, "4 of the results"):
+            download.download(results, "into")
+        self.assertEqual((["into"], ["good", "link"]), (os.listdir(), sorted(os.listdir("into"))))
