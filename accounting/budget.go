@@ -47,6 +47,9 @@ type Budget struct {
 	// Overdrafts say why a soft limit is below zero; they are not part of the row.
 	Overdrafts []Overdraft
 
+	// OwnerName is for people to read; it is not part of the row.
+	OwnerName string
+
 	Pending bool // some of it is not on record yet
 }
 
@@ -69,6 +72,10 @@ func (b Budget) Contains(at Instant) bool {
 
 // Words says where a budget stands, for those who are refused.
 func (b Budget) Words() string {
+	if HourName(b.Resource, b.Unit) != "" {
+		return fmt.Sprintf("of %s allocated, %s are charged, %s held and %s entrusted to nodes", b.Describe(b.Allocated),
+			b.Charged.Format(b.Unit).Hours(), b.Held.Format(b.Unit).Hours(), b.Entrusted.Format(b.Unit).Hours())
+	}
 	return fmt.Sprintf("of %s %s allocated, %s are charged, %s held and %s entrusted to nodes",
 		b.Allocated.Format(b.Unit), b.Unit, b.Charged.Format(b.Unit), b.Held.Format(b.Unit), b.Entrusted.Format(b.Unit))
 }

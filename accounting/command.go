@@ -8,7 +8,8 @@ import (
 // A Command is one thing that happened. The concrete types are [OpenAttempt],
 // [RecordUpdates], [StallAttempt], [CompleteAttempt], [AddNote], [PlaceHold],
 // [VoidHold], [Allocate], [EnrolOwner], [GrantAllowance], [ReturnAllowance],
-// [Correct], [Credit], [RevokeCertificate], [RecordAudit], and those of [Custody].
+// [Correct], [Credit], [RevokeCertificate], [RecordAudit], [Approve], [RecordTariff],
+// [OpenDispute], [AnswerDispute], and those of [Custody].
 type Command interface {
 	// Validate checks all that can be checked without the state. Encode and
 	// Apply call it; the error is a *Refusal of kind ErrInvalid.
@@ -66,6 +67,8 @@ type CompleteAttempt struct {
 	Charges  []Quantity `json:"charges,omitempty"`
 	Estimate []Quantity `json:"estimate,omitempty"`
 	Tariff   TariffHash `json:"tariff,omitempty"`
+	// Exchange is the rate at which the tariff's price was converted; see sitesSince.
+	Exchange ExchangeRate `json:"exchange,omitzero"`
 
 	// Hold is the session's hold if this was its last attempt: it is released
 	// as the charges are posted. Empty if the session will be despatched again.

@@ -17,6 +17,8 @@ var (
 	ErrNotFound = errors.New("not found")
 	// ErrConflict: it contradicts what is recorded.
 	ErrConflict = errors.New("conflict")
+	// ErrForbidden: it is about what belongs to another site.
+	ErrForbidden = errors.New("forbidden")
 	// ErrFunds: a hard limit would be passed.
 	ErrFunds = errors.New("not enough funds")
 	// ErrOverflow: an amount does not fit.
@@ -61,6 +63,11 @@ func Invalid(subject, format string, args ...any) error {
 
 func Conflict(subject, format string, args ...any) error {
 	return &Refusal{Subject: subject, Reason: fmt.Sprintf(format, args...), Kind: ErrConflict}
+}
+
+// Forbidden refuses a command that its sender may not give.
+func Forbidden(subject, format string, args ...any) error {
+	return &Refusal{Subject: subject, Reason: fmt.Sprintf(format, args...), Kind: ErrForbidden}
 }
 
 func NotFound(subject string) error {

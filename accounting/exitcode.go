@@ -5,6 +5,9 @@ package accounting
 const exitCodesSince = 4
 
 func (c CompleteAttempt) needs() int {
+	if c.Exchange != (ExchangeRate{}) {
+		return sitesSince
+	}
 	if c.ExitCode != nil {
 		return exitCodesSince
 	}
@@ -12,6 +15,9 @@ func (c CompleteAttempt) needs() int {
 }
 
 func (c CompleteAttempt) without(version int) Command {
+	if version < sitesSince {
+		c.Exchange = ExchangeRate{}
+	}
 	if version < exitCodesSince {
 		c.ExitCode = nil
 	}

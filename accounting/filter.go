@@ -43,6 +43,7 @@ type BudgetFilter struct {
 func (b Budget) MarshalJSONTo(to *jsontext.Encoder) error {
 	wire := struct {
 		BudgetID
+		OwnerName string  `json:"ownerName,omitempty"`
 		Limit     Limit   `json:"limit,omitempty"`
 		Start     Instant `json:"start,omitzero"`
 		End       Instant `json:"end,omitzero"`
@@ -55,7 +56,7 @@ func (b Budget) MarshalJSONTo(to *jsontext.Encoder) error {
 
 		Overdrafts []Overdraft `json:"overdrafts,omitempty"`
 	}{
-		BudgetID: b.BudgetID, Limit: b.Limit, Start: b.Start, End: b.End,
+		BudgetID: b.BudgetID, OwnerName: b.OwnerName, Limit: b.Limit, Start: b.Start, End: b.End,
 		Allocated: b.Allocated.Format(b.Unit), Charged: b.Charged.Format(b.Unit),
 		Held: b.Held.Format(b.Unit), Entrusted: b.Entrusted.Format(b.Unit), Pending: b.Pending, Overdrafts: b.Overdrafts,
 	}

@@ -64,6 +64,8 @@ type HistoryEntry struct {
 	Estimate  []Quantity `json:"estimate,omitempty"`  // before it ran
 	Charges   []Quantity `json:"charges,omitempty"`   // what that costs
 	Tariff    TariffHash `json:"tariff,omitempty"`
+	// Exchange is the rate at which the site's price was converted to the currency of the payer's limit.
+	Exchange ExchangeRate `json:"exchange,omitzero"`
 	// Corrected is the newest correction, which is in force instead of the
 	// report; Adjustments are all of them, and what was given back.
 	Corrected   *Adjustment  `json:"corrected,omitempty"`

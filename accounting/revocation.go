@@ -10,8 +10,9 @@ import (
 type Fingerprint string
 
 // RevokeCertificate says that a node's certificate is good for nothing any more,
-// whatever its CA and its dates say. It is never taken back: the node gets another
-// certificate. The first to say so of a certificate is the one that is recorded.
+// whatever its CA and its dates say. The first to say so of a certificate is the one
+// that is recorded. As a command it is for federations with nodes of older releases;
+// elsewhere it is the record of a Motion that has passed.
 type RevokeCertificate struct {
 	Fingerprint Fingerprint `json:"fingerprint"`
 	Node        NodeName    `json:"node"` // whose it is

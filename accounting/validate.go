@@ -132,6 +132,9 @@ func (c CompleteAttempt) Validate() error {
 		optionalName(subject, "tariff", string(c.Tariff), maxShort),
 		validateDraws(subject, c.Draws),
 	)
+	if err == nil && c.Exchange != (ExchangeRate{}) {
+		err = c.Exchange.validate()
+	}
 	if err == nil && c.Hold != "" {
 		err = validateUUID(subject, "hold", string(c.Hold))
 	}

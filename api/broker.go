@@ -35,6 +35,7 @@ type Broker interface {
 	Dispatcher
 	RecordReader
 	Ledger
+	Disputer
 	Operation
 }
 
@@ -110,6 +111,7 @@ func BrokerOf(b *node.Broker) Broker {
 		Starter: b, Status: b, OfferSets: b.Sessions, SessionControl: b.Sessions, Outputs: b.Sessions, connectors: b.Sessions,
 		DataFinder: b.Offers, PolicyChecker: b.Explain, Explainer: b.Explain, UserFiles: b.Staging, Dispatcher: b.Dispatch,
 		RecordReader: b.Record, Ledger: b.Record, Revoker: b.Record, Finaliser: b.Record, Permitter: b.Audit, Allowances: b.Billing,
+		Disputer: b.Record, Approver: b.Record,
 	}
 }
 
@@ -127,9 +129,11 @@ type services struct {
 	Dispatcher
 	RecordReader
 	Ledger
+	Disputer
 	Status
 	Revoker
 	Finaliser
+	Approver
 	Permitter
 	Allowances
 }

@@ -45,7 +45,7 @@ func (s *recordHandlers) Charges(v *web.Context) error {
 	}
 	sums, read := map[chargeKey]*charge{}, 0
 	for cursor, more := accounting.Cursor(""), true; more; more = cursor != "" {
-		page, next, err := s.Broker.History(v.Request().Context(), v.Caller, look, filter, cursor, exportPage)
+		page, next, err := s.Broker.Paid(v.Request().Context(), v.Caller, look, filter, cursor, exportPage)
 		if err != nil {
 			return err
 		}

@@ -117,6 +117,7 @@ type Operation interface {
 	Permitter
 	Revoker
 	Finaliser
+	Approver
 	Allowances
 	Status
 }

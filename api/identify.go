@@ -59,6 +59,10 @@ func chargeTo(v *web.Context, named string) error {
 	if named == "" || named == v.Caller.Proposal {
 		return nil
 	}
+	if !strings.HasPrefix(named, v.Caller.Namespace) {
+		return &web.Fault{Status: http.StatusForbidden, Code: "forbidden", Field: web.ProposalHeader,
+			Detail: "only this site's own key vouches for you, so you can charge only proposals whose names begin with " + v.Caller.Namespace}
+	}
 	if !v.Caller.Has(identity.RoleOperator) && !slices.Contains(v.Caller.Proposals, named) {
 		return &web.Fault{Status: http.StatusForbidden, Code: "forbidden", Field: web.ProposalHeader,
 			Detail: "you can't charge this proposal; name one of your own, or leave the header out to charge your default"}

@@ -984,7 +984,7 @@ paths:
       operationId: listCharges
       summary: What was charged, by month, site and proposal
       description: >-
-        Of all attempts that you may see, by the month (UTC) in which they were despatched, the newest first. Everything is in
+        Of all attempts that you may see, or that a proposal of yours (owner) has paid for, by the month (UTC) in which they were despatched, the newest first. Everything is in
         one answer; more than 100,000 attempts are refused.
       parameters:
         - {$ref: "#/components/parameters/OwnerQuery"}
@@ -1163,7 +1163,8 @@ paths:
         For operators and accountants. What is allocated is the sum of all allocations; one below zero lowers it. The
         limit is as the newest says: soft may be overdrawn, hard is never passed. The amount is put into the unit in which
         its resource is charged; one that can't be is refused (400), since it would limit nothing. A hard limit can't be set below what
-        is charged, held and entrusted to nodes already (409, no-funds).
+        is charged, held and entrusted to nodes already (409, no-funds). The unit may be core-hours or GPU-hours. The order goes to
+        the site that first granted the budget, or to one of the grantors, which judges the caller (403).
       parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
       requestBody:
         required: true
@@ -1208,7 +1209,8 @@ paths:
       operationId: correct
       summary: Say what an attempt that has ended really used
       description: >-
-        For operators and accountants. All that was used, not only what is new; the node evaluates what it costs, and
+        For operators and accountants of the site that ran it; any node passes the order on, as it does refunds and
+        discounts. All that was used, not only what is new. It is priced by the attempt's tariff and exchange rate, and
         only the differences are posted, as new entries. The report stays on record.
       parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
       requestBody:
@@ -1221,6 +1223,7 @@ paths:
               properties:
                 resources: {type: array, items: {$ref: "#/components/schemas/Amount"}}
                 reason: {type: string}
+                tariff: {type: string, description: "The hash of the tariff to price by, if the attempt's own is not on record."}
             example: {resources: [{name: core-seconds, amount: "3600", unit: s}], reason: "counted twice"}
       responses:
         "200": {$ref: "#/components/responses/Adjusted"}
@@ -1238,6 +1241,75 @@ paths:
       responses:
         "200": {$ref: "#/components/responses/Adjusted"}
         "201": {$ref: "#/components/responses/Adjusted"}
+        default: {$ref: "#/components/responses/ProblemAnswer"}
+  /disputes:
+    get:
+      tags: [ledger]
+      operationId: listDisputes
+      summary: The open disputes that you may see, of the newest attempts first
+      parameters:
+        - {name: answered, in: query, description: "Also those that were answered.", schema: {type: boolean}}
+        - {$ref: "#/components/parameters/Limit"}
+        - {$ref: "#/components/parameters/Cursor"}
+        - {$ref: "#/components/parameters/Consistency"}
+      responses:
+        "200":
+          description: A page of disputes.
+          headers:
+            Starling-Applied: {$ref: "#/components/headers/Applied"}
+            Starling-Age: {$ref: "#/components/headers/Age"}
+            Starling-Pending: {$ref: "#/components/headers/Pending"}
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  disputes: {type: array, items: {$ref: "#/components/schemas/Dispute"}}
+                  next: {$ref: "#/components/schemas/Next"}
+        default: {$ref: "#/components/responses/ProblemAnswer"}
+  /history/{ref}/dispute:
+    parameters: [{$ref: "#/components/parameters/Ref"}]
+    post:
+      tags: [ledger]
+      operationId: dispute
+      summary: Dispute what an attempt was charged
+      description: For the session's user, the members of the proposal that paid, accountants and operators.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [reason]
+              properties:
+                reason: {type: string}
+      responses:
+        "200":
+          description: The dispute.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/Dispute"}}
+        default: {$ref: "#/components/responses/ProblemAnswer"}
+  /history/{ref}/dispute/answer:
+    parameters: [{$ref: "#/components/parameters/Ref"}]
+    post:
+      tags: [ledger]
+      operationId: answerDispute
+      summary: Close a dispute without changing the charge
+      description: For operators and accountants of the site that ran the attempt. A correction, refund or discount closes it, too.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [reason]
+              properties:
+                reason: {type: string}
+      responses:
+        "200":
+          description: The dispute.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/Dispute"}}
         default: {$ref: "#/components/responses/ProblemAnswer"}
   /history/{ref}/discounts:
     parameters: [{$ref: "#/components/parameters/Ref"}]
@@ -1300,7 +1372,7 @@ paths:
       description: >-
         Nobody in the federation speaks to the node any more, as soon as it has that on record; its open
         connections end. Where the others have a majority without it, it is taken out of the log, too. It is
-        welcome again with another certificate; a revocation is never taken back.
+        welcome again with another certificate, or when it is reinstated. This takes two sites, as POST /federation/approvals does.
       requestBody:
         required: true
         content:
@@ -1317,6 +1389,55 @@ paths:
           description: What came of it.
           content:
             application/json: {schema: {$ref: "#/components/schemas/Exclusion"}}
+        "202":
+          description: Nothing is revoked until a second site approves.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/Exclusion"}}
+        default: {$ref: "#/components/responses/ProblemAnswer"}
+  /federation/rules:
+    get:
+      tags: [federation]
+      operationId: getRules
+      summary: Exchange rates, the sites that may allocate, and the orders that wait for a second site
+      parameters: [{$ref: "#/components/parameters/Consistency"}]
+      responses:
+        "200":
+          description: The rules.
+          headers:
+            Starling-Applied: {$ref: "#/components/headers/Applied"}
+            Starling-Age: {$ref: "#/components/headers/Age"}
+            Starling-Pending: {$ref: "#/components/headers/Pending"}
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/FederationRules"}}
+        default: {$ref: "#/components/responses/ProblemAnswer"}
+  /federation/approvals:
+    post:
+      tags: [federation]
+      operationId: approve
+      summary: Approve, for this site, an order that takes two sites
+      description: >-
+        Rates and grantors are for accountants and operators, reinstating a node is for operators. The node also asks
+        other sites in the caller's name. Otherwise the order takes effect when another site gives it within seven days.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              allOf:
+                - {$ref: "#/components/schemas/Motion"}
+                - type: object
+                  properties:
+                    reason: {type: string, maxLength: 500}
+            example: {rate: {base: EUR, quote: JPY, price: "160"}}
+      responses:
+        "200":
+          description: The order is in effect.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/MotionDecision"}}
+        "202":
+          description: The order waits for a second site.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/MotionDecision"}}
         default: {$ref: "#/components/responses/ProblemAnswer"}
   /maintenance:
     get:
@@ -3055,6 +3176,7 @@ components:
         opened: {$ref: "#/components/schemas/Time"}
         started: {$ref: "#/components/schemas/Time"}
         stalled: {$ref: "#/components/schemas/Time"}
+        exchange: {description: "The rate at which the site's price was converted to the currency of the payer's limit.", $ref: "#/components/schemas/ExchangeRate"}
         superseded: {type: boolean, description: "The session was taken from this attempt's site. The attempt doesn't count, and isn't charged."}
         ended: {$ref: "#/components/schemas/Time"}
         updated: {$ref: "#/components/schemas/Time"}
@@ -3270,6 +3392,7 @@ components:
       type: object
       required: [owner, period, resource, allocated, charged, held, entrusted]
       properties:
+        ownerName: {type: string}
         owner: {type: string, description: "kind:id"}
         period: {$ref: "#/components/schemas/Period"}
         resource: {type: string}
@@ -3438,6 +3561,7 @@ components:
           required: [budget]
           properties:
             budget: {$ref: "#/components/schemas/Budget"}
+            messages: {type: array, items: {type: string}, description: "Warnings, as of an owner that nobody has seen."}
             duplicate: {type: boolean}
     AllocationList:
       type: object
@@ -3599,11 +3723,85 @@ components:
         reason: {type: string}
         by: {type: string, description: Who has revoked it.}
         time: {type: string, format: date-time}
+    ExchangeRate:
+      type: object
+      description: One unit of base costs price units of quote. In an order, no price removes the rate.
+      required: [base, quote]
+      properties:
+        base: {type: string}
+        quote: {type: string}
+        price: {$ref: "#/components/schemas/Decimal"}
+    Motion:
+      type: object
+      description: An order that takes two sites. It has exactly one of these properties.
+      properties:
+        rate: {$ref: "#/components/schemas/ExchangeRate"}
+        grantors:
+          type: object
+          properties:
+            sites: {type: array, items: {type: string}, description: "The sites that may allocate; none: all."}
+        revoke:
+          type: object
+          description: Clients order this with POST /federation/revocations.
+          properties:
+            node: {type: string}
+            fingerprint: {type: string}
+        reinstate: {type: string, description: The node whose revocations are taken back.}
+    MotionDecision:
+      allOf:
+        - {$ref: "#/components/schemas/Motion"}
+        - type: object
+          required: [inEffect]
+          properties:
+            inEffect: {type: boolean}
+            messages: {type: array, items: {type: string}}
+    FederationRules:
+      type: object
+      properties:
+        rates:
+          type: array
+          items:
+            allOf:
+              - {$ref: "#/components/schemas/ExchangeRate"}
+              - type: object
+                properties:
+                  time: {$ref: "#/components/schemas/Time"}
+                  sites: {type: array, items: {type: string}, description: That approved it.}
+        grantors: {type: array, items: {type: string}, description: "The sites that may allocate; none: all."}
+        pending:
+          type: array
+          description: Approvals that wait for a second one; for those who see everything.
+          items:
+            type: object
+            properties:
+              motion: {$ref: "#/components/schemas/Motion"}
+              node: {type: string}
+              reason: {type: string}
+              by: {type: string}
+              time: {$ref: "#/components/schemas/Time"}
+    Dispute:
+      type: object
+      required: [historyRef, node, payer, user, opened]
+      properties:
+        historyRef: {$ref: "#/components/schemas/UUID"}
+        node: {type: string, description: That ran the attempt.}
+        payer: {type: string, description: "kind:id"}
+        user: {type: string}
+        charged: {type: array, items: {$ref: "#/components/schemas/Amount"}, description: When the dispute was opened.}
+        opened: {$ref: "#/components/schemas/DisputeRemark"}
+        answer: {$ref: "#/components/schemas/DisputeRemark"}
+    DisputeRemark:
+      type: object
+      properties:
+        reason: {type: string}
+        by: {type: string}
+        time: {$ref: "#/components/schemas/Time"}
     Exclusion:
       type: object
       description: What came of a revocation.
       properties:
         revocations: {type: array, items: {$ref: "#/components/schemas/Revocation"}}
+        pending: {type: boolean, description: "Nothing is revoked yet: a second site has to approve."}
         removed: {type: boolean, description: "Whether the node is out of the log, where it could vote."}
         messages: {type: array, items: {type: string}, description: What is still to be done.}
     OutboxStatus:

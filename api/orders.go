@@ -73,7 +73,7 @@ func (s *recordHandlers) Allocate(v *web.Context) error {
 	}
 	answer, err := s.Broker.Allocate(v.Request().Context(), v.Caller, order, key)
 	if err != nil {
-		return err
+		return s.passOn(v, err)
 	}
 	return v.AnswerJSON(made(answer.Duplicate), answer)
 }
@@ -87,7 +87,7 @@ func (s *recordHandlers) Enrol(v *web.Context) error {
 	}
 	answer, err := s.Broker.Enrol(v.Request().Context(), v.Caller, order)
 	if err != nil {
-		return err
+		return s.passOn(v, err)
 	}
 	return v.AnswerJSON(http.StatusOK, answer)
 }
@@ -128,7 +128,7 @@ func (s *recordHandlers) adjust(v *web.Context, order any, carryOut func(account
 	}
 	answer, err := carryOut(accounting.Ref(ref.String()), key)
 	if err != nil {
-		return err
+		return s.passOn(v, err)
 	}
 	return v.AnswerJSON(made(answer.Duplicate), answer)
 }

@@ -450,6 +450,7 @@ func TestEveryRouteIsPassedOnOrAnsweredByAnyNode(t *testing.T) {
 	anywhere := []string{
 		"GET /history/:ref", "GET /history/:ref/updates", // of the record
 		"POST /history/:ref/corrections", "POST /history/:ref/refunds", "POST /history/:ref/discounts", // into the record
+		"POST /history/:ref/dispute", "POST /history/:ref/dispute/answer",
 	}
 	w := newWorld(t)
 	for _, r := range w.server.routes() {

@@ -152,8 +152,10 @@ type recordHandlers struct {
 	Broker interface {
 		RecordReader
 		Ledger
+		Disputer
 	}
-	Page int // the longest of a list
+	Page  int // the longest of a list
+	Sites otherSites
 }
 
 // RecordReader reads the history and the ledger, as the Look says, and fills in what was

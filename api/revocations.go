@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 
 	"github.com/go-json-experiment/json"
@@ -11,6 +12,7 @@ import (
 	"starling/federation/identity"
 	"starling/node/audit"
 	"starling/node/cluster"
+	"starling/node/record"
 )
 
 type revocationList struct {
@@ -48,8 +50,27 @@ func (s *nodeHandlers) Revoke(v *web.Context) error {
 			return web.Invalid("node", err.Error())
 		}
 		out, err = s.Members.Revoke(ctx, order, v.Caller.User, func(ctx context.Context, one accounting.RevokeCertificate) error {
-			return s.Broker.Revoke(ctx, v.Caller, one)
+			return s.revoke(ctx, v, one)
 		})
 		return err
-	}, func() error { return v.AnswerJSON(http.StatusOK, out) })
+	}, func() error {
+		if out.Pending {
+			return v.AnswerJSON(http.StatusAccepted, out)
+		}
+		return v.AnswerJSON(http.StatusOK, out)
+	})
+}
+
+// revoke records a revocation. The error is a *cluster.Unapproved while that waits for a second site.
+func (s *nodeHandlers) revoke(ctx context.Context, v *web.Context, one accounting.RevokeCertificate) error {
+	if !s.Broker.TakesApprovals() {
+		return s.Broker.Revoke(ctx, v.Caller, one)
+	}
+	certificate := accounting.Certificate{Node: one.Node, Fingerprint: one.Fingerprint}
+	decision, err := s.move(ctx, v, record.Proposal{Motion: accounting.Motion{Revoke: &certificate}, Reason: one.Reason})
+	if err != nil || decision.InEffect {
+		return err
+	}
+	return &cluster.Unapproved{Advice: append(decision.Messages,
+		fmt.Sprintf("the command for that is: starling nodes revoke %s --fingerprint %s", one.Node, one.Fingerprint))}
 }

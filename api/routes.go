@@ -106,6 +106,9 @@ func (s *Server) routes() []route {
 		{post, "/history/:ref/corrections", s.records.Correct},
 		{post, "/history/:ref/refunds", s.records.Refund},
 		{post, "/history/:ref/discounts", s.records.Discount},
+		{get, "/disputes", s.records.Disputes},
+		{post, "/history/:ref/dispute", s.records.Dispute},
+		{post, "/history/:ref/dispute/answer", s.records.AnswerDispute},
 
 		// The federation and its nodes.
 		{get, "/federation/nodes", s.federation.Nodes},
@@ -113,6 +116,8 @@ func (s *Server) routes() []route {
 		{get, "/federation/revocations", s.federation.Revocations},
 		{post, "/federation/revocations", s.federation.Revoke},
 		{post, "/federation/finalise", s.federation.Finalise},
+		{get, "/federation/rules", s.federation.Rules},
+		{post, approvalsPath, s.federation.Approve},
 		{post, "/federation/leave", s.federation.LeaveFederation},
 		{http.MethodDelete, "/federation/nodes/:name", s.federation.RemoveNode},
 

@@ -90,6 +90,9 @@ var sent = map[string]string{
 	"POST /pledges":                                       `{"amounts": [{"name": "core-seconds", "amount": 1, "unit": "h"}]}`,
 	"POST /owners":                                        `{"owner": "user:alice", "name": "Mallory"}`,
 	"POST /history/{ref}/corrections":                     `{"reason": "m", "resources": []}`,
+	"POST /history/{ref}/dispute":                         `{"reason": "m"}`,
+	"POST /history/{ref}/dispute/answer":                  `{"reason": "m"}`,
+	"POST /federation/approvals":                          `{"reinstate": "jpsrc"}`,
 	"POST /history/{ref}/refunds":                         `{"reason": "m", "amounts": [{"amount": 0.1}]}`,
 	"POST /history/{ref}/discounts":                       `{"reason": "m", "amounts": [{"amount": 0.1}]}`,
 	"POST /sessions/{uuid}/connect/{connector}/{name}":    "x",
@@ -437,16 +440,19 @@ var mayDo = map[string][]string{
 		"PUT /home/{name} 200", "PUT /home/{name} 404", "DELETE /home/{name} 404", // in her own, which the node asked may not have
 		"POST /requests 303", "POST /direct 303", "POST /executors 403", "POST /allocations 403", "POST /owners 403", "POST /pledges 403",
 		"POST /federation/leave 403", "POST /federation/finalise 403", "POST /federation/revocations 403", "DELETE /federation/nodes/{name} 403", "POST /maintenance 403", "DELETE /maintenance 403", "POST /maintenance/capacity 403",
+		"POST /federation/approvals 403",
 	},
 	"drone": {
 		"POST /policy/check 403", "PUT /uploads/{sha256} 403", "DELETE /uploads 403", "DELETE /uploads/{sha256} 403", "POST /software 403", "PUT /home/{name} 403", "DELETE /home/{name} 403",
 		"POST /requests 403", "POST /direct 403", "POST /executors 201", "POST /executors 200", "POST /allocations 403", "POST /owners 403", "POST /pledges 403",
 		"POST /federation/leave 403", "POST /federation/finalise 403", "POST /federation/revocations 403", "DELETE /federation/nodes/{name} 403", "POST /maintenance 403", "DELETE /maintenance 403", "POST /maintenance/capacity 403",
+		"POST /federation/approvals 403",
 	},
 	"eve": {
 		"POST /policy/check 200", "DELETE /uploads 200", "POST /software 403",
 		"POST /requests 403", "POST /direct 403", "POST /executors 403", "POST /allocations 403", "POST /owners 403", "POST /pledges 403",
 		"POST /federation/leave 403", "POST /federation/finalise 403", "POST /federation/revocations 403", "DELETE /federation/nodes/{name} 403", "POST /maintenance 403", "DELETE /maintenance 403", "POST /maintenance/capacity 403",
+		"POST /federation/approvals 403",
 	},
 }
 

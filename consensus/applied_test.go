@@ -22,7 +22,7 @@ func TestWhoLooksAtTheStateSeesItBeforeAnybodyHearsOfIt(t *testing.T) {
 		m := c.members[0]
 		var seen atomic.Int64
 		seen.Store(-1)
-		c.applied = func(view accounting.View) { seen.Store(int64(ledger.CountRevocations(view))) }
+		c.applied = func(view accounting.View) { seen.Store(int64(len(ledger.RevokedFingerprints(view)))) }
 		m.kill()
 		m.up(false)
 		assert.Zero(t, seen.Load(), "as it is opened")

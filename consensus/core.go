@@ -25,6 +25,8 @@ type core struct {
 	forwarder Forwarder
 	members   func() []Member
 
+	namesSenders bool // see RaftOptions
+
 	state     *statedb.File
 	disk      LogDisk
 	transport *patientTransport

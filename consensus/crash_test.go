@@ -39,7 +39,7 @@ func TestPromise3ExactlyOnceWhereverItCrashes(t *testing.T) {
 		"in the state's transaction": func(w *world) {
 			w.log.apply = func(store entries.StoreID, batch []entries.Record) (done statedb.Outcome, err error) {
 				err = w.log.state.Update(func(c *statedb.Change) error {
-					if done, err = statedb.ApplyBatch(c, store, batch); err != nil {
+					if done, err = statedb.ApplyBatch(c, store, batch, ledger.Origin{}); err != nil {
 						return err
 					}
 					return errCrash

@@ -169,6 +169,7 @@ func (f *flow) hand(ctx context.Context, g entries.Group, h *submission) {
 		})
 		return
 	}
+	g.Sender = r.node
 	p, err := r.proposer.propose(ctx, g)
 	if err != nil {
 		finish(err)

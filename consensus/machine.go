@@ -161,7 +161,7 @@ func ApplyLog(c *statedb.Change, log *raft.Log, done *statedb.Outcome) (any, err
 	}
 	answer := make([]applyResult, len(groups))
 	for i, g := range groups {
-		one, err := statedb.ApplyBatch(c, g.Store, g.Records())
+		one, err := statedb.ApplyBatch(c, g.Store, g.Records(), originOf(c.Tx, g))
 		var gap *entries.GapError
 		switch {
 		case errors.As(err, &gap): // of this group, whose sender will send what is missing

@@ -54,6 +54,9 @@ func (r *proposer) propose(ctx context.Context, g entries.Group) (*proposal, err
 	if err := r.mayPropose(g); err != nil {
 		return nil, err
 	}
+	if !r.namesSenders || !accounting.SpeaksSites(r.version()) {
+		g.Sender = "" // older programs can't read such an entry
+	}
 	p := &proposal{group: g, left: len(g.Commands), done: make(chan applyResult, 1)}
 	select {
 	case r.proposals <- p:
@@ -168,7 +171,7 @@ func fillEntry(waiting []*proposal) (groups []entries.Group, parts []entryPart, 
 			return groups, parts, waiting[i:]
 		}
 		p.left -= to - from
-		groups = append(groups, entries.Group{Store: p.group.Store, First: p.group.First + entries.Sequence(from), Commands: p.group.Commands[from:to]})
+		groups = append(groups, entries.Group{Store: p.group.Store, First: p.group.First + entries.Sequence(from), Commands: p.group.Commands[from:to], Sender: p.group.Sender})
 		parts = append(parts, entryPart{p, p.left == 0})
 		if p.left > 0 {
 			return groups, parts, waiting[i:]

@@ -52,6 +52,9 @@ type RaftOptions struct {
 	// votes while it leads. nil: nothing is known; all are taken to be there, and
 	// votes stay where they are.
 	Members func() []Member
+	// NameSenders has this node, while it leads, write into each entry which node has sent its commands. The state then
+	// refuses a command about what is another node's.
+	NameSenders bool
 	// Policy is how votes are placed; what is zero is DefaultPolicy's.
 	Policy VotePolicy
 	// Timing is LAN() if zero.
@@ -93,6 +96,7 @@ func OpenRaft(options RaftOptions) (_ *Raft, err error) {
 		progress: newProgress(options.Outbox), node: options.Node, log: options.Log, timing: options.Timing,
 		forwarder: options.Forward, now: options.Now, members: options.Members, changed: make(chan struct{}, 1),
 	}
+	shared.namesSenders = options.NameSenders
 	shared.version = shared.commandVersion
 	r := &Raft{
 		core:        shared,

@@ -79,6 +79,7 @@ func (r *Raft) Answer(ctx context.Context, from string, request []byte) []byte {
 		if err != nil || len(rest) > 0 {
 			return answer(answerBad, 0)
 		}
+		g.Sender = from
 		return answerOf(r.proposer.proposeInTurn(ctx, g))
 	case askIndex:
 		index, err := r.leaderIndex(ctx)

@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"errors"
 	"testing"
 	"time"
 
@@ -15,6 +16,7 @@ import (
 	"starling/federation/identity"
 	"starling/node/offers"
 	"starling/node/problem"
+	"starling/node/record"
 	"starling/node/site"
 	"starling/node/store"
 )
@@ -195,7 +197,9 @@ func TestAnOrderWithoutQuorumIsCarriedOutOnceAndSaysSo(t *testing.T) {
 		t.Log(p.Detail)
 		assert.Contains(t, p.Detail, "without an Idempotency-Key")
 		f.audited()
-		again, err := cut.Record.Allocate(ctx, accountant, order, "k")
+		_, err = cut.Record.Allocate(ctx, accountant, order, "k")
+		require.ErrorAs(t, err, new(*record.Elsewhere), "the API passes it on to the site that has granted")
+		again, err := others[0].Record.Allocate(ctx, accountant, order, "k")
 		require.NoError(t, err)
 		assert.True(t, again.Duplicate)
 		assert.Equal(t, "10", euros(cut.limit(accounting.Proposal("p1")).Allocated))
@@ -203,7 +207,7 @@ func TestAnOrderWithoutQuorumIsCarriedOutOnceAndSaysSo(t *testing.T) {
 	})
 }
 
-// Money is given back once, whoever gives it back where.
+// Money is given back once: only the site that ran an attempt refunds it, on whichever side of a partition that is.
 func TestRefundsOnBothSidesOfAPartitionGiveBackNoMoreThanWasPaid(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		f := newFlock(t, 3, 4)
@@ -215,14 +219,13 @@ func TestRefundsOnBothSidesOfAPartitionGiveBackNoMoreThanWasPaid(t *testing.T) {
 		half, err := accounting.NewQuantity(accounting.Monetary, "0.2", "EUR")
 		require.NoError(t, err)
 		refund := accounting.Credit{Ref: accounting.Ref(ref.String()), Kind: accounting.EntryRefund, Amounts: []accounting.Quantity{half}, Reason: "clouds"}
-		_, err = others[0].Record.Credit(ctx, accountant, refund, "majority")
-		require.NoError(t, err)
-		_, err = cut.Record.Credit(ctx, accountant, refund, "minority")
-		require.Equal(t, problem.CodeUnavailable, code(t, err))
+		for _, s := range append(others, cut) {
+			_, err = s.Record.Credit(ctx, accountant, refund, "first")
+			assert.Equal(t, s != f.sites[0], errors.As(err, new(*record.Elsewhere)), "%v", err)
+		}
 		f.settle()
-		_, err = cut.Record.Credit(ctx, accountant, refund, "minority")
-		t.Log(err)
-		require.Equal(t, problem.CodeConflict, code(t, err), "it is told what came of it")
+		_, err = f.sites[0].Record.Credit(ctx, accountant, refund, "second")
+		require.Equal(t, problem.CodeConflict, code(t, err))
 		entry, err := cut.Record.HistoryEntry(ctx, alice, nil, ref)
 		require.NoError(t, err)
 		require.Len(t, entry.Adjustments, 1)

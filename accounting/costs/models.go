@@ -23,6 +23,7 @@ const (
 // their place, and discounts. It never changes, and may be used by any number of
 // goroutines.
 type Models struct {
+	config    Config
 	rates     *accounting.Tariff
 	language  *language
 	units     []accounting.Quantity
@@ -45,7 +46,7 @@ func New(config Config) (*Models, error) {
 			return nil, expression.Wrong("rates."+name+".unit", "%s is counted in %s at every site; write a price for more of it with per", name, counted)
 		}
 	}
-	m := &Models{rates: rates, units: rates.Units(), hash: rates.Hash()}
+	m := &Models{config: config, rates: rates, units: rates.Units(), hash: rates.Hash()}
 	if len(config.Models) > maxModels || len(config.Discounts) > maxModels || len(config.Usage) > maxUsage {
 		return nil, expression.Wrong("models", "more than %d models or discounts, or %d names of usage", maxModels, maxUsage)
 	}

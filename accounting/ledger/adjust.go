@@ -97,6 +97,9 @@ func (s *state) putAdjustment(h *attemptHead, changes []accounting.Quantity, a a
 	if err := s.putJSON(numberedKey(tagAdjusted, raw, h.AdjustmentRows), a); err != nil {
 		return err
 	}
+	if _, err := s.closeDispute(h.HistoryRef, accounting.Remark{Reason: string(a.Kind) + ": " + a.Reason, By: a.By, Time: a.Time}); err != nil {
+		return err
+	}
 	if err := h.Moved.add(a.Kind, changes); err != nil {
 		return err
 	}

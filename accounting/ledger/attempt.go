@@ -31,6 +31,10 @@ type attemptHead struct {
 }
 
 func (s *state) attempt(ref accounting.Ref) (*attemptHead, error) {
+	if h := s.loaded; h != nil && h.HistoryRef == ref {
+		s.loaded = nil
+		return h, nil
+	}
 	raw, _ := accounting.UUIDBytes(string(ref))
 	h := new(attemptHead)
 	found, err := readRow(s.get(key(tagAttempt, raw)), h)
@@ -156,7 +160,7 @@ func (s *state) charge(h *attemptHead, c accounting.CompleteAttempt) error {
 	if next.plain() {
 		h.Bill = nil
 	}
-	h.Charges, h.Estimate, h.Tariff = c.Charges, c.Estimate, c.Tariff
+	h.Charges, h.Estimate, h.Tariff, h.Exchange = c.Charges, c.Estimate, c.Tariff, c.Exchange
 	return s.putLine(h.line(), h.lineRow())
 }
 

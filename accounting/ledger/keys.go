@@ -39,6 +39,12 @@ const (
 	tagUsage    = '&' // kind, month, owner, node, cores -> usageRow
 	tagTotalled = '*' // nothing -> nothing; present once usage totals are kept
 
+	tagRate     = '$' // currency, currency -> RecordedRate
+	tagGrantors = '#' // nothing -> Grantors
+	tagApproval = '!' // subject, node -> Approve
+	tagTariff   = '%' // node, hash -> its source
+	tagDispute  = '?' // ref -> Dispute
+
 	tagCustody     = 'C' // session -> Custody
 	tagOrigin      = 'O' // session -> its request
 	tagByCustodian = 'I' // node, session -> nothing

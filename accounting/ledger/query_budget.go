@@ -27,10 +27,13 @@ func wantsBudget(f accounting.BudgetFilter, b accounting.Budget) bool {
 // maxOverdrafts is how many reasons a budget is listed with.
 const maxOverdrafts = 20
 
-// Explain adds to budgets that are below zero why they are.
+// Explain adds to budgets their owners' names, and to those that are below zero why they are.
 func Explain(view accounting.View, budgets []accounting.Budget) error {
 	for i := range budgets {
 		b := &budgets[i]
+		if known, err := FindOwner(view, b.Owner); err == nil {
+			b.OwnerName = known.Name
+		}
 		left, err := b.Left()
 		if err != nil {
 			return err

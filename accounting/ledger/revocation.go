@@ -25,11 +25,10 @@ func Revocations(view accounting.View) (list []accounting.RevokeCertificate, err
 	return list, nil
 }
 
-// CountRevocations is how many there are. None ever goes, so that who knows as many
-// knows all.
-func CountRevocations(view accounting.View) (n int) {
-	for range view.Scan(accounting.Prefix([]byte{tagRevocation})) {
-		n++
+// RevokedFingerprints lists the same in order, and decodes nothing.
+func RevokedFingerprints(view accounting.View) (list []string) {
+	for k := range view.Scan(accounting.Prefix([]byte{tagRevocation})) {
+		list = append(list, string(k[1:len(k)-1]))
 	}
-	return n
+	return list
 }

@@ -13,7 +13,7 @@ import (
 
 func TestACertificateIsRevokedOnceAndForGood(t *testing.T) {
 	l := newLedger(t)
-	assert.Zero(t, ledger.CountRevocations(l.tx))
+	assert.Empty(t, ledger.RevokedFingerprints(l.tx))
 	first := RevokeCertificate{Fingerprint: Fingerprint(strings.Repeat("b", 64)), Node: "b", Reason: "stolen", By: "oscar", Time: noon}
 	other := RevokeCertificate{Fingerprint: Fingerprint(strings.Repeat("a", 64)), Node: "b", By: "oscar", Time: noon}
 	for _, c := range []RevokeCertificate{first, other} {
@@ -29,7 +29,7 @@ func TestACertificateIsRevokedOnceAndForGood(t *testing.T) {
 	list, err := ledger.Revocations(l.tx)
 	require.NoError(t, err)
 	assert.Equal(t, []RevokeCertificate{other, first}, list, "by fingerprint; what was said first stands")
-	assert.Equal(t, 2, ledger.CountRevocations(l.tx))
+	assert.Len(t, ledger.RevokedFingerprints(l.tx), 2)
 }
 
 func TestARevocationThatNamesNoCertificateIsRefused(t *testing.T) {

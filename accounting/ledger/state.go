@@ -49,6 +49,9 @@ func NewBatch(tx accounting.Tx) *Batch {
 	return &Batch{tx: tx, state: state{under: tx, committed: make(map[string][]byte), staged: make(map[string][]byte, 32)}}
 }
 
+// From says where the commands that follow come from.
+func (b *Batch) From(origin Origin) { b.state.origin = origin }
+
 // Apply is described at the function Apply: it carries out all of the command,
 // or nothing.
 func (b *Batch) Apply(c accounting.Command) (accounting.Result, error) {
@@ -105,10 +108,17 @@ type state struct {
 	under     accounting.View
 	committed map[string][]byte
 	staged    map[string][]byte
+	origin    Origin
+	// loaded is the attempt that authorize has read for this command, so that it is decoded once.
+	loaded *attemptHead
 }
 
 // apply carries out a command that is valid.
 func (s *state) apply(c accounting.Command) (accounting.Result, error) {
+	s.loaded = nil
+	if err := s.authorize(c); err != nil {
+		return accounting.Result{}, err
+	}
 	switch c := c.(type) {
 	case accounting.OpenAttempt:
 		return applyOpenAttempt(c, s)
@@ -144,6 +154,14 @@ func (s *state) apply(c accounting.Command) (accounting.Result, error) {
 		return applyPledge(c, s)
 	case accounting.FinaliseUpgrade:
 		return accounting.Result{}, nil
+	case accounting.Approve:
+		return applyApprove(c, s)
+	case accounting.RecordTariff:
+		return applyRecordTariff(c, s)
+	case accounting.OpenDispute:
+		return applyOpenDispute(c, s)
+	case accounting.AnswerDispute:
+		return applyAnswerDispute(c, s)
 	case accounting.KeepSession:
 		return applyKeepSession(c, s)
 	case accounting.MoveSession:

@@ -1,6 +1,11 @@
 package ledger
 
-import "starling/accounting"
+import (
+	"slices"
+	"strings"
+
+	"starling/accounting"
+)
 
 // meet remembers the owners that a command names. The last name and place win;
 // a command that names none leaves them as they are.
@@ -31,7 +36,7 @@ func (s *state) remember(r accounting.OwnerRecord) error {
 	if r.Name == "" {
 		r.Name = known.Name
 	}
-	if r.Parent.IsZero() {
+	if r.Parent.IsZero() || s.origin.Sender != "" { // in a federation, only EnrolOwner moves an owner
 		r.Parent = known.Parent
 	}
 	if known == r {
@@ -55,4 +60,17 @@ func FindOwner(view accounting.View, owner accounting.Owner) (accounting.OwnerRe
 		err = accounting.NotFound("owner " + owner.String())
 	}
 	return r, err
+}
+
+// OwnerNamed finds an owner of a kind by its id, its name or a word of that, in any case.
+func OwnerNamed(view accounting.View, kind accounting.OwnerKind, name string) (accounting.OwnerRecord, bool) {
+	for _, row := range view.Scan(accounting.Prefix(nameKey(tagOwner, string(kind)))) {
+		var r accounting.OwnerRecord
+		_, err := readRow(row, &r)
+		spellings := append(strings.Fields(r.Name), r.Name, string(r.Owner.ID))
+		if err == nil && slices.ContainsFunc(spellings, func(s string) bool { return strings.EqualFold(s, name) }) {
+			return r, true
+		}
+	}
+	return accounting.OwnerRecord{}, false
 }

@@ -59,6 +59,7 @@ func (c claims) read(name string, into any) error {
 func (c claims) subject(of Trusted) (identity.Subject, error) {
 	s := identity.Subject{
 		Issuer: c.Issuer, Name: c.Subject, Capabilities: strings.Fields(c.Scope), Expires: c.ExpiresAt.UTC(),
+		FullName: c.fullName(),
 	}
 	if s.Expires.Year() > 9999 {
 		return identity.Subject{}, errors.New("it expires beyond the years that can be written")
@@ -73,6 +74,17 @@ func (c claims) subject(of Trusted) (identity.Subject, error) {
 		}
 	}
 	return s, checkSubject(s)
+}
+
+// fullName is what people call the subject, if the token says more than its id. A name that can't be shown is ignored.
+func (c claims) fullName() string {
+	for _, claim := range []string{"name", "preferred_username"} {
+		var text string
+		if c.read(claim, &text) == nil && text != c.Subject && name(claim, text) == nil {
+			return text
+		}
+	}
+	return ""
 }
 
 // groups are those that the claims name.
@@ -147,6 +159,11 @@ func groupName(entry jsontext.Value) (string, error) {
 func checkSubject(s identity.Subject) error {
 	if err := name("subject", s.Name); err != nil {
 		return err
+	}
+	if s.FullName != "" {
+		if err := name("name", s.FullName); err != nil {
+			return err
+		}
 	}
 	for _, list := range []struct {
 		what  string

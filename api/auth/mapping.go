@@ -26,6 +26,7 @@ type Mapping struct {
 	proposals []config.ProposalRule
 	only      bool // whose proposal is the only one pays from it
 	own       string
+	namespace string
 	dev       bool
 }
 
@@ -36,6 +37,8 @@ type MappingOptions struct {
 	// Own is the name of the node's own development issuer, if its word counts;
 	// roles and proposal that its tokens claim are granted. Empty: it doesn't.
 	Own string
+	// Namespace is put before the names of the users and proposals of Own, so that they are none of the issuers'.
+	Namespace string
 	// Dev believes the development issuers of all nodes so.
 	Dev bool
 	// Executors are the names of those that sign their own tokens, by what these name as issuer.
@@ -46,7 +49,7 @@ type MappingOptions struct {
 func NewMapping(o MappingOptions) *Mapping {
 	m := &Mapping{
 		issuers: make(map[string]config.Issuer), proposals: o.Rules.Proposals,
-		only: o.Rules.Payer == "only", own: o.Own, dev: o.Dev, executors: o.Executors,
+		only: o.Rules.Payer == "only", own: o.Own, namespace: o.Namespace, dev: o.Dev, executors: o.Executors,
 	}
 	for _, issuer := range o.Rules.Issuers {
 		m.issuers[issuer.URL] = issuer
@@ -77,6 +80,9 @@ func (m *Mapping) Caller(s identity.Subject) (identity.Caller, error) {
 	if len(user) > maxName {
 		return identity.Caller{}, fmt.Errorf("%w: the subject has %d bytes; at most %d", ErrBadToken, len(s.Name), maxName-len(issuer.Prefix))
 	}
+	if m.namespace != "" && s.Issuer == m.own {
+		return m.local(s)
+	}
 	if issuer.Prefix == "" && m.taken(user) {
 		return identity.Caller{}, fmt.Errorf("%w: its subject looks like a user of another issuer", ErrBadToken)
 	}
@@ -92,6 +98,30 @@ func (m *Mapping) Caller(s identity.Subject) (identity.Caller, error) {
 	if development && s.Claims.Proposal != "" {
 		c.Proposal = s.Claims.Proposal
 		c.Proposals = union(c.Proposals, c.Proposal)
+	}
+	return c, nil
+}
+
+// local is somebody for whom only this site's own key vouches. Whoever has that key can claim any name, so neither she nor
+// her proposals may share an account with those of the issuers (promise 17).
+func (m *Mapping) local(s identity.Subject) (identity.Caller, error) {
+	if slices.Equal(s.Claims.Roles, []identity.Role{identity.RoleExecutor}) { // which charges nobody
+		return identity.Caller{User: s.Name, Roles: s.Claims.Roles, Subject: s}, nil
+	}
+	c := identity.Caller{User: s.Name, Groups: groupsOf(s.Groups, nil), Subject: s, Namespace: m.namespace}
+	c.Roles = m.rolesOf(c, s, true)
+	proposals := m.proposalsOf(c, s)
+	if m.only && len(proposals) == 1 {
+		c.Proposal = m.namespace + proposals[0]
+	}
+	if s.Claims.Proposal != "" {
+		c.Proposal, proposals = m.namespace+s.Claims.Proposal, union(proposals, s.Claims.Proposal)
+	}
+	for _, proposal := range proposals {
+		c.Proposals = append(c.Proposals, m.namespace+proposal)
+	}
+	if c.User = m.namespace + s.Name; max(len(c.User), len(c.Proposal)) > maxName {
+		return identity.Caller{}, fmt.Errorf("%w: its names may have at most %d bytes", ErrBadToken, maxName-len(m.namespace))
 	}
 	return c, nil
 }
@@ -148,7 +178,7 @@ func (m *Mapping) taken(user string) bool {
 			return true
 		}
 	}
-	return false
+	return m.namespace != "" && strings.HasPrefix(user, m.namespace)
 }
 
 // rolesOf is what the rules, and the claims of a development issuer, let somebody

@@ -44,6 +44,7 @@ func complete(a *cli.App, root *cobra.Command) {
 	}
 	arguments := map[string]cobra.CompletionFunc{
 		"starling history": a.CompleteSessions(), "starling nodes": sites, "starling nodes remove": sites, "starling nodes revoke": sites,
+		"starling nodes reinstate": sites, "starling grantors set": sites,
 	}
 	var visit func(*cobra.Command)
 	visit = func(cmd *cobra.Command) {

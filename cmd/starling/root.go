@@ -86,6 +86,9 @@ var light = []command{
 	{"statement", groupRecord, record.NewStatement},
 	{"report", groupRecord, record.NewReport},
 	{"budgets", groupRecord, record.NewBudgets},
+	{"charges", groupRecord, record.NewCharges},
+	{"dispute", groupRecord, record.NewDispute},
+	{"disputes", groupRecord, record.NewDisputes},
 	{"accounts", groupRecord, record.NewAccounts},
 	{"audit", groupRecord, record.NewAudit},
 
@@ -95,6 +98,9 @@ var light = []command{
 	{"discount", groupLedger, record.NewDiscount},
 	{"pledge", groupLedger, record.NewPledge},
 	{"enrol", groupLedger, record.NewEnrol},
+	{"rates", groupLedger, record.NewRates},
+	{"grantors", groupLedger, record.NewGrantors},
+	{"approvals", groupLedger, record.NewApprovals},
 
 	{"version", "", newVersion},
 }

@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"hash/crc32"
+	"slices"
 
 	"starling/consensus/boltfile"
 )
@@ -15,6 +16,8 @@ type Group struct {
 	Store    StoreID
 	First    Sequence
 	Commands [][]byte
+	// Sender is the node that the leader got it from, or empty. It is part of an entry, never of a request.
+	Sender string
 }
 
 // Last is the sequence of the group's last command.
@@ -31,9 +34,11 @@ func (g Group) Records() []Record {
 
 // An entry of the replicated log is a version, a checksum of what follows, and
 // groups, each as its store, its first sequence and its commands. Lengths and
-// numbers are varints.
+// numbers are varints. In version 2 each group is followed by its sender; it is
+// written only for groups that have one.
 const (
 	entryVersion = 1
+	namedVersion = 2
 	entryHead    = 5
 )
 
@@ -42,10 +47,15 @@ func checksum(data []byte) uint32 { return crc32.Checksum(data, crc32.MakeTable(
 
 func EncodeEntry(groups []Group) []byte {
 	data := make([]byte, entryHead)
-	for _, g := range groups {
-		data = AppendGroup(data, g)
-	}
 	data[0] = entryVersion
+	if slices.ContainsFunc(groups, func(g Group) bool { return g.Sender != "" }) {
+		data[0] = namedVersion
+	}
+	for _, g := range groups {
+		if data = AppendGroup(data, g); data[0] == namedVersion {
+			data = AppendBytes(data, []byte(g.Sender))
+		}
+	}
 	binary.BigEndian.PutUint32(data[1:], checksum(data[entryHead:]))
 	return data
 }
@@ -55,7 +65,7 @@ func DecodeEntry(data []byte) (groups []Group, err error) {
 	if len(data) < entryHead {
 		return nil, fmt.Errorf("%w: an entry of %d bytes", boltfile.ErrCorrupt, len(data))
 	}
-	if data[0] != entryVersion {
+	if data[0] != entryVersion && data[0] != namedVersion {
 		return nil, fmt.Errorf("%w: an entry of version %d", ErrTooNew, data[0])
 	}
 	rest := data[entryHead:]
@@ -66,6 +76,13 @@ func DecodeEntry(data []byte) (groups []Group, err error) {
 		var g Group
 		if g, rest, err = ReadGroup(rest); err != nil {
 			return nil, err
+		}
+		if data[0] == namedVersion {
+			r := Reader{Data: rest}
+			if g.Sender = string(r.Bytes()); r.Short {
+				return nil, fmt.Errorf("%w: a group's sender is cut short", boltfile.ErrCorrupt)
+			}
+			rest = r.Data
 		}
 		groups = append(groups, g)
 	}

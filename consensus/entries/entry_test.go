@@ -13,6 +13,7 @@ func drawGroup(t *rapid.T) Group {
 		Store:    StoreID(rapid.StringMatching("[0-9a-f]{1,32}").Draw(t, "store")),
 		First:    Sequence(rapid.Uint64Range(1, 1<<62).Draw(t, "first")),
 		Commands: rapid.SliceOfN(rapid.SliceOf(rapid.Byte()), 1, 5).Draw(t, "commands"),
+		Sender:   rapid.SampledFrom([]string{"", "uksrc"}).Draw(t, "sender"),
 	}
 }
 
@@ -26,6 +27,7 @@ func TestEntriesComeBackAsTheyWere(t *testing.T) {
 		for i, g := range groups {
 			require.Equal(t, g.Store, got[i].Store)
 			require.Equal(t, g.First, got[i].First)
+			require.Equal(t, g.Sender, got[i].Sender)
 			require.Len(t, got[i].Commands, len(g.Commands))
 			for n, c := range g.Commands {
 				require.Equal(t, string(c), string(got[i].Commands[n]))
@@ -46,7 +48,7 @@ func TestADamagedEntryIsRefused(t *testing.T) {
 
 func TestAnEntryOfANewerProgramIsNotCalledDamaged(t *testing.T) {
 	data := EncodeEntry(nil)
-	data[0]++
+	data[0] = namedVersion + 1
 	_, err := DecodeEntry(data)
 	require.ErrorIs(t, err, ErrTooNew)
 	assert.True(t, Fatal(err))

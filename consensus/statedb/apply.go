@@ -21,20 +21,24 @@ type Outcome struct {
 // error, none. What was applied before is skipped.
 func (f *File) Apply(store entries.StoreID, batch []entries.Record) (done Outcome, err error) {
 	err = f.Update(func(c *Change) error {
-		done, err = ApplyBatch(c, store, batch)
+		done, err = ApplyBatch(c, store, batch, ledger.Origin{})
 		return err
 	})
 	return done, err
 }
 
-func ApplyBatch(c *Change, store entries.StoreID, batch []entries.Record) (Outcome, error) {
+func ApplyBatch(c *Change, store entries.StoreID, batch []entries.Record, origin ledger.Origin) (Outcome, error) {
 	meta, positions := c.Rows(MetaBucket), c.Rows(AppliedBucket)
 	state := ledger.NewBatch(c.Rows(StateBucket))
+	state.From(origin)
 	done := Outcome{
 		Applied: entries.SequenceOf(positions.Get([]byte(store))),
 		Index:   uint64(entries.SequenceOf(meta.Get(IndexKey))),
 	}
 	version := appliedVersion(c.Tx)
+	if origin.Sender != "" { // older programs can't read the entry, so they must not join any more
+		version = max(version, accounting.SendersSince)
+	}
 	for _, r := range batch {
 		if r.Sequence <= done.Applied {
 			continue

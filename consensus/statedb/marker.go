@@ -119,9 +119,27 @@ func CurrentMarker(tx *bbolt.Tx) (*Marker, error) {
 	if p := RaftPosition(tx); p.Index > m.Index {
 		m.Index, m.Term = p.Index, p.Term
 	}
+	return m, m.takeConfiguration(tx)
+}
+
+// Servers returns the log's servers as of the last entry that was applied.
+func Servers(tx *bbolt.Tx) ([]raft.Server, error) {
+	m, err := ReadMarker(tx)
+	if err != nil {
+		return nil, err
+	}
+	if m == nil {
+		m = new(Marker)
+	}
+	err = m.takeConfiguration(tx)
+	return m.Configuration.Servers, err
+}
+
+// takeConfiguration replaces the marker's configuration if a later one was applied.
+func (m *Marker) takeConfiguration(tx *bbolt.Tx) (err error) {
 	value := tx.Bucket(MetaBucket).Get(configurationKey)
 	if len(value) < 8 {
-		return m, nil
+		return nil
 	}
 	if index := binary.BigEndian.Uint64(value); index > m.ConfigurationIndex {
 		err = boltfile.Guard(func() error {
@@ -129,7 +147,7 @@ func CurrentMarker(tx *bbolt.Tx) (*Marker, error) {
 			return nil
 		})
 	}
-	return m, err
+	return err
 }
 
 // SetServer binds the file to a server, so that it is not used with another's log.

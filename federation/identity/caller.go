@@ -28,6 +28,9 @@ type Caller struct {
 	Proposal string // the proposal that pays; empty: the user's personal account
 	// Proposals are those that the caller may choose to pay, Proposal among them.
 	Proposals []string
+	// Namespace begins the names of the caller and of all proposals that she may charge, if only this site's own key
+	// vouches for her. It is empty for everybody else.
+	Namespace string
 	// Subject is what the caller was made of, for a node that asks another one on
 	// the caller's behalf; zero for callers of the node's own.
 	Subject Subject

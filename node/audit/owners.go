@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -17,7 +18,7 @@ import (
 
 // Owners says who is charged for what a caller asks.
 func Owners(caller identity.Caller) accounting.Owners {
-	o := accounting.Owners{User: accounting.Party{ID: accounting.OwnerID(caller.User)}}
+	o := accounting.Owners{User: accounting.Party{ID: accounting.OwnerID(caller.User), Name: caller.Subject.FullName}}
 	if caller.Proposal != "" {
 		o.Proposal = accounting.Party{ID: accounting.OwnerID(caller.Proposal)}
 	}
@@ -30,7 +31,7 @@ func Owners(caller identity.Caller) accounting.Owners {
 func (svc *Service) Lineage(ctx context.Context, o accounting.Owners) accounting.Owners {
 	_ = svc.Record.View(ctx, func(view accounting.View) error {
 		user, _ := ledger.FindOwner(view, accounting.User(o.User.ID))
-		o.User.Name = user.Name
+		o.User.Name = cmp.Or(user.Name, o.User.Name) // a name that an accountant has given stays
 		if o.Proposal.ID == "" {
 			return nil
 		}

@@ -53,6 +53,10 @@ const (
 	ActionFinalise Action = "finalise" // an upgrade
 	ActionDrain    Action = "drain"    // and resume
 	ActionReadAll  Action = "read-all" // what only those may read who see everything
+
+	ActionDispute   Action = "dispute" // or answer one
+	ActionApprove   Action = "approve" // an exchange rate, or who may allocate
+	ActionReinstate Action = "reinstate"
 )
 
 // RuleOwner is the rule that something is for whose it is. Where a role decides, that is

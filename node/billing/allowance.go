@@ -77,13 +77,13 @@ const (
 // Draw works out what a session's hold takes from the allowances of a verdict.
 // They are spent when the result is submitted with the booking. The
 // error is a *Lacking.
-func (svc *Service) Draw(tx *engine.Tx, f Funds, v Verdict, estimate []accounting.Quantity) ([]accounting.Draw, []store.Allowance, error) {
+func (svc *Service) Draw(tx *engine.Tx, f Funds, v Verdict) ([]accounting.Draw, []store.Allowance, error) {
 	var draws []accounting.Draw
 	var changed []store.Allowance
 	var missing Lacking
 	now := tx.Now()
 	for _, id := range v.hard {
-		need := amountOf(estimate, id)
+		need := amountOf(v.Estimate, id)
 		if need == 0 {
 			continue
 		}

@@ -1,6 +1,7 @@
 package billing
 
 import (
+	"errors"
 	"fmt"
 
 	"starling/accounting"
@@ -20,9 +21,11 @@ import (
 func (svc *Service) Charge(tx *engine.Tx, s *store.Session, c *accounting.CompleteAttempt, began, ended scheduling.Instant) (before, after []accounting.Command) {
 	work := svc.Work(tx, s)
 	work.Usage, work.Start, work.End = c.Resources, began.Time(), ended.Time()
-	bill, err := svc.Costs().Charge(work)
-	c.Charges, c.Estimate, c.Tariff = bill.Charges, svc.EstimateOf(tx, s), svc.Costs().Hash()
-	if err != nil {
+	priced, unpriced := svc.Costs().Charge(work)
+	bill, unconverted := s.Billing.Apply(priced, work.Usage)
+	c.Charges, c.Estimate, c.Tariff, c.Exchange = bill.Charges, svc.payable(tx, s, s.Billing), svc.Costs().Hash(), s.Billing.Rate
+	svc.recordTariff(tx)
+	if err := errors.Join(unpriced, unconverted); err != nil {
 		svc.Log.Error("an attempt can't be charged", "attempt", string(c.Ref), "error", err)
 		svc.Counts.Unpriced.Inc()
 		before = append(before, accounting.AddNote{

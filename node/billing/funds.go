@@ -3,13 +3,13 @@ package billing
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
 	"starling/accounting"
 	"starling/accounting/ledger"
 	"starling/api/ivoa"
+	"starling/federation/identity"
 	"starling/node/engine"
 	"starling/node/problem"
 	"starling/node/store"
@@ -23,6 +23,8 @@ import (
 type Funds struct {
 	Budgets    []accounting.Budget
 	allowances map[accounting.BudgetID]accounting.Allowance
+	// rates convert this site's currency into those of the limits.
+	rates map[accounting.Unit]accounting.ExchangeRate
 	// apart is since when others may have spent what this node doesn't know of; 0 if
 	// it hears them.
 	apart scheduling.Instant
@@ -44,6 +46,9 @@ func (svc *Service) FundsOf(ctx context.Context, o accounting.Owners) (Funds, er
 			f.Budgets = append(f.Budgets, budgets...)
 		}
 		for _, budget := range f.Budgets {
+			if err := f.addRate(view, budget, svc.currency()); err != nil {
+				return err
+			}
 			if budget.Limit != accounting.Hard {
 				continue
 			}
@@ -56,6 +61,20 @@ func (svc *Service) FundsOf(ctx context.Context, o accounting.Owners) (Funds, er
 		return nil
 	})
 	return f, err
+}
+
+func (f *Funds) addRate(view accounting.View, budget accounting.Budget, currency accounting.Unit) error {
+	if budget.Resource != accounting.Monetary || budget.Unit == currency {
+		return nil
+	}
+	rate, err := ledger.FindRate(view, currency, budget.Unit)
+	if rate != nil {
+		if f.rates == nil {
+			f.rates = map[accounting.Unit]accounting.ExchangeRate{}
+		}
+		f.rates[budget.Unit] = rate.ExchangeRate
+	}
+	return err
 }
 
 // maxApart is for how long a node that has a leader may have heard nothing new.
@@ -74,6 +93,9 @@ func (svc *Service) apart() scheduling.Instant {
 // A Verdict is what limits mean for one estimate.
 type Verdict struct {
 	Period    accounting.Period
+	Terms     accounting.BillingTerms
+	Estimate  []accounting.Quantity // under those terms
+	allocated bool                  // it counts against some allocation
 	hard      []accounting.BudgetID // of the period: a hold must be drawn from each
 	Short     *Shortage             // a hard limit forbids it
 	Overdrawn *Shortage             // a soft limit would be overdrawn
@@ -81,21 +103,24 @@ type Verdict struct {
 
 // A shortage is a budget that has too little.
 type Shortage struct {
-	budget  accounting.Budget
-	asked   accounting.Quantity
-	outside bool // its period doesn't contain the session's start
+	budget   accounting.Budget
+	asked    accounting.Quantity
+	template string
+	site     identity.NodeName
+	limits   string // where they are in different currencies
 }
 
-// Weigh chooses the period in which a session that begins at a time is charged,
+// Weigh chooses the period in which a session is charged,
 // and says what the limits on its path mean for it. Of the periods
 // that contain the time it is the one that ends first and has funds: first
 // where no limit is passed, then where soft ones are only. A session that
 // nobody's allocations speak of is charged in the semester of its start. Whoever
 // has a hard limit of some period has nothing outside of it.
-func (svc *Service) Weigh(tx *engine.Tx, f Funds, estimate []accounting.Quantity, at time.Time) Verdict {
+func (svc *Service) Weigh(tx *engine.Tx, f Funds, s *store.Session) Verdict {
+	at := s.Plan.RunStart().Time()
 	var best *Verdict
 	for _, period := range f.periods(accounting.At(at)) {
-		v := svc.weighPeriod(tx, f, period, estimate, accounting.At(at))
+		v := svc.weighSession(tx, f, period, s)
 		if v.Short == nil && v.Overdrawn == nil {
 			return v
 		}
@@ -104,7 +129,7 @@ func (svc *Service) Weigh(tx *engine.Tx, f Funds, estimate []accounting.Quantity
 		}
 	}
 	if best == nil {
-		v := svc.weighPeriod(tx, f, accounting.PeriodAt(at), estimate, accounting.At(at))
+		v := svc.weighSession(tx, f, accounting.PeriodAt(at), s)
 		best = &v
 	}
 	return *best
@@ -132,21 +157,45 @@ func (f Funds) periods(at accounting.Instant) []accounting.Period {
 	return periods
 }
 
+// weighSession says what the limits of one period mean for a session.
+func (svc *Service) weighSession(tx *engine.Tx, f Funds, period accounting.Period, s *store.Session) Verdict {
+	at := accounting.Instant(s.Plan.RunStart())
+	terms := svc.termsFor(f, period, at)
+	v := svc.weighPeriod(tx, f, period, svc.payable(tx, s, terms), at)
+	v.Terms = terms
+	free := !slices.ContainsFunc(v.Estimate, func(q accounting.Quantity) bool { return q.Name == accounting.Monetary })
+	v.allocated = v.allocated || free && slices.ContainsFunc(f.Budgets, func(b accounting.Budget) bool {
+		return b.Resource == accounting.Monetary && b.Period == period && b.Contains(at) && !b.Allocated.IsZero()
+	})
+	if svc.Policy().RequiresAllocation() && !v.allocated {
+		none := accounting.Budget{BudgetID: accounting.BudgetID{Owner: s.Owners.Payer(), Period: period}}
+		v.note(&Shortage{budget: none, site: svc.Name, template: unallocatedTemplate})
+	}
+	return v
+}
+
 func (svc *Service) weighPeriod(tx *engine.Tx, f Funds, period accounting.Period, estimate []accounting.Quantity, at accounting.Instant) Verdict {
-	v := Verdict{Period: period}
+	v := Verdict{Period: period, Estimate: estimate}
 	for _, q := range estimate {
 		covered := map[accounting.Owner]bool{}
 		for _, budget := range f.Budgets {
 			if budget.Resource == q.Name && budget.Unit == q.Unit && budget.Period == period && budget.Contains(at) {
-				covered[budget.Owner] = true
+				covered[budget.Owner], v.allocated = true, v.allocated || !budget.Allocated.IsZero()
 				svc.weighBudget(tx, &v, f, budget, q)
 			}
 		}
+		var outside *Shortage
 		for _, budget := range f.Budgets {
-			if budget.Resource == q.Name && budget.Unit == q.Unit && budget.Limit == accounting.Hard && !covered[budget.Owner] && v.Short == nil {
-				v.Short = &Shortage{budget: budget, asked: q, outside: true}
+			foreign := q.Name == accounting.Monetary && budget.Unit != q.Unit && accounting.IsCurrency(budget.Unit)
+			switch {
+			case budget.Resource != q.Name || covered[budget.Owner] || budget.Unit != q.Unit && !foreign:
+			case budget.Period == period && budget.Contains(at):
+				v.note(svc.currencyShortage(f, budget, q))
+			case budget.Limit == accounting.Hard && outside == nil:
+				outside = &Shortage{budget: budget, asked: q, template: outsideTemplate}
 			}
 		}
+		v.Short = cmp.Or(v.Short, outside)
 	}
 	return v
 }
@@ -166,13 +215,20 @@ func (svc *Service) weighBudget(tx *engine.Tx, v *Verdict, f Funds, budget accou
 	if err == nil && left.Cmp(accounting.TotalOf(q.Amount)) >= 0 {
 		return
 	}
-	lacks := &Shortage{budget: budget, asked: q}
-	switch {
-	case budget.Limit == accounting.Hard && v.Short == nil:
-		v.Short = lacks
-	case budget.Limit == accounting.Soft && v.Overdrawn == nil:
-		v.Overdrawn = lacks
+	lacks := &Shortage{budget: budget, asked: q, template: shortTemplate}
+	if budget.Limit == accounting.Soft {
+		lacks.template = overdrawnTemplate
 	}
+	v.note(lacks)
+}
+
+// note keeps the first shortage of each kind of limit.
+func (v *Verdict) note(x *Shortage) {
+	if x.budget.Limit == accounting.Soft {
+		v.Overdrawn = cmp.Or(v.Overdrawn, x)
+		return
+	}
+	v.Short = cmp.Or(v.Short, x)
 }
 
 // templates of a shortage, for people.
@@ -180,24 +236,28 @@ const (
 	shortTemplate     = "{account} can't pay {asked}: of {allocated} allocated for {period}, {charged} are charged, {held} held and {entrusted} entrusted to nodes, and the limit is a hard one"
 	outsideTemplate   = "{account} can't pay {asked}: its allocation for {period} is good from {start} to {end}, and this begins outside of that"
 	overdrawnTemplate = "{account} would be overdrawn by {asked}: of {allocated} allocated for {period}, {charged} are charged and {held} held; the limit is a soft one"
+
+	noRateTemplate      = "{site} charges in {currency}, and the limit of {account} is in {unit}: there is no exchange rate between them. Accountants record one with starling rates set"
+	currenciesTemplate  = "{site} can charge in only one currency, and the limits for {period} are in several ({limits}). An accountant must allocate them in the same one"
+	unallocatedTemplate = "{site} runs no work without an allocation, and {account} has none for this in {period}. Name a proposal that has one (--proposal), or ask an accountant"
 )
 
 // Message says what a shortage is.
 func (x Shortage) Message(now scheduling.Instant, level ivoa.Level) ivoa.Message {
-	unit := string(x.budget.Unit)
-	template := shortTemplate
-	switch {
-	case x.outside:
-		template = outsideTemplate
-	case x.budget.Limit == accounting.Soft:
-		template = overdrawnTemplate
+	b := x.budget
+	values := []string{"account", b.Owner.String(), "period", string(b.Period)}
+	switch x.template {
+	case unallocatedTemplate:
+		values = append(values, "site", string(x.site))
+	case noRateTemplate, currenciesTemplate:
+		values = append(values, "site", string(x.site), "currency", string(x.asked.Unit), "unit", string(b.Unit), "limits", x.limits)
+	default:
+		values = append(values, "resource", string(b.Resource),
+			"asked", accounting.BudgetOf(b.Owner, b.Period, x.asked).Describe(accounting.TotalOf(x.asked.Amount)),
+			"allocated", b.Describe(b.Allocated), "charged", b.Describe(b.Charged), "held", b.Describe(b.Held), "entrusted", b.Describe(b.Entrusted),
+			"start", b.Start.String(), "end", b.End.String())
 	}
-	amount := func(t accounting.Total) string { return fmt.Sprintf("%s %s", t.Format(x.budget.Unit), unit) }
-	return ivoa.NewMessage(now.Time(), level, store.MessageFunds, template,
-		"account", x.budget.Owner.String(), "resource", string(x.budget.Resource), "period", string(x.budget.Period),
-		"asked", amount(accounting.TotalOf(x.asked.Amount)), "allocated", amount(x.budget.Allocated), "charged", amount(x.budget.Charged),
-		"held", amount(x.budget.Held), "entrusted", amount(x.budget.Entrusted),
-		"start", x.budget.Start.String(), "end", x.budget.End.String())
+	return ivoa.NewMessage(now.Time(), level, store.MessageFunds, x.template, values...)
 }
 
 // Refusal is a shortage as the reason why an offer can't be accepted.

@@ -61,8 +61,8 @@ func void(holds []accounting.HoldID, now scheduling.Instant) (commands []account
 func (svc *Service) HoldMore(tx *engine.Tx, f Funds, s, longer *store.Session) (hold identity.UUID, overdrawn *Shortage, err error) {
 	now := tx.Now()
 	var more []accounting.Quantity
-	held := svc.EstimateOf(tx, s)
-	for _, q := range svc.EstimateOf(tx, longer) {
+	held := svc.payable(tx, s, s.Billing)
+	for _, q := range svc.payable(tx, longer, s.Billing) {
 		if q.Amount -= amountOf(held, accounting.BudgetID{Resource: q.Name, Unit: q.Unit}); q.Amount > 0 {
 			more = append(more, q)
 		}
@@ -71,7 +71,7 @@ func (svc *Service) HoldMore(tx *engine.Tx, f Funds, s, longer *store.Session) (
 	if v.Short != nil {
 		return hold, nil, v.Short.Refusal(now)
 	}
-	draws, spent, err := svc.Draw(tx, f, v, more)
+	draws, spent, err := svc.Draw(tx, f, v)
 	if err != nil {
 		return hold, nil, err
 	}

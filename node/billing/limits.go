@@ -3,6 +3,7 @@ package billing
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"starling/accounting"
@@ -12,8 +13,8 @@ import (
 )
 
 // Limited is an amount that somebody is to be allocated, in the unit in which its resource is
-// charged: a limit in another would never bind.
-func (svc *Service) Limited(q accounting.Quantity) (accounting.Quantity, error) {
+// charged: a limit in another would never bind. Money may also be in a currency that has an exchange rate.
+func (svc *Service) Limited(q accounting.Quantity, rated []accounting.Unit) (accounting.Quantity, error) {
 	var names, all []string
 	var counted []accounting.Unit
 	for _, known := range svc.Costs().Units() {
@@ -37,7 +38,7 @@ func (svc *Service) Limited(q accounting.Quantity) (accounting.Quantity, error) 
 				cmp.Or(text.DidYouMean(string(q.Name), names), "; there are "+strings.Join(all, ", ")))}
 		}
 	}
-	for _, unit := range counted {
+	for _, unit := range append(counted, rated...) {
 		same := q
 		if strings.EqualFold(string(q.Unit), string(unit)) {
 			same.Unit = unit
@@ -54,6 +55,16 @@ func (svc *Service) Limited(q accounting.Quantity) (accounting.Quantity, error) 
 	}
 	return q, &problem.Problem{Code: problem.CodeInvalid, Field: "/amount/unit", Detail: fmt.Sprintf(
 		"%s is counted in %s, not in %.40q; %s", q.Name, counted[0], string(q.Unit), advice)}
+}
+
+// Currencies are those that the federation's sites charge in.
+func (svc *Service) Currencies() []accounting.Unit {
+	currencies := []accounting.Unit{svc.currency()}
+	if svc.Network != nil {
+		currencies = append(currencies, countedAt(svc.Network.Known(), accounting.Monetary)...)
+	}
+	slices.Sort(currencies)
+	return slices.Compact(currencies)
 }
 
 // countedAt are the units in which other nodes charge a resource: the ledger is that of all.

@@ -27,6 +27,8 @@ type state struct {
 	// allowances are what the node may spend of accounts with a hard limit.
 	allowances map[accounting.BudgetID]store.Allowance
 	returning  bool // what is idle of them is on the agenda to be returned
+	// tariff is the last one that this run of the node has put on record.
+	tariff accounting.TariffHash
 }
 
 // New returns a service that knows of no allowances yet.

@@ -14,8 +14,13 @@ import (
 
 // CountUsage puts what an executor reports as used into the units that prices are for.
 func (svc *Service) CountUsage(used []accounting.Quantity) error {
+	return CountUsage(svc.Costs(), used)
+}
+
+// CountUsage puts usage into the units that a tariff's prices are for.
+func CountUsage(costs accounting.CostModel, used []accounting.Quantity) error {
 	for i, q := range used {
-		unit := cmp.Or(accounting.StandardUnit(q.Name), svc.Costs().CountedIn(q.Name))
+		unit := cmp.Or(accounting.StandardUnit(q.Name), costs.CountedIn(q.Name))
 		if unit == "" {
 			continue
 		}

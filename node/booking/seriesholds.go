@@ -102,23 +102,22 @@ func (svc *Service) payFrom(tx *engine.Tx, f billing.Funds, id identity.UUID) er
 	if s == nil {
 		return nil
 	}
-	estimate := svc.billing.EstimateOf(tx, s)
-	v := svc.billing.Weigh(tx, f, estimate, s.Plan.RunStart().Time())
+	v := svc.billing.Weigh(tx, f, s)
 	if v.Short != nil {
 		return v.Short.Refusal(now)
 	}
-	draws, spent, err := svc.billing.Draw(tx, f, v, estimate)
+	draws, spent, err := svc.billing.Draw(tx, f, v)
 	if err != nil {
 		return err
 	}
 	s = tx.Change(s, func(s *store.Session) {
-		s.Times.Unpaid, s.Times.Hold, s.Period = false, svc.Mint.New(now), v.Period
+		s.Times.Unpaid, s.Times.Hold, s.Period, s.Billing = false, svc.Mint.New(now), v.Period, v.Terms
 		if v.Overdrawn != nil {
 			s.Messages = store.AppendMessage(s.Messages, v.Overdrawn.Message(now, ivoa.LevelWarn))
 		}
 	})
 	svc.billing.KeepAllowances(tx, spent...)
-	tx.Record(svc.billing.PlaceHold(s, estimate, draws, f, now))
+	tx.Record(svc.billing.PlaceHold(s, v.Estimate, draws, f, now))
 	svc.state(tx).pools[s.Plan.Pool].Expect(tx, s)
 	return nil
 }

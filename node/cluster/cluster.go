@@ -146,7 +146,7 @@ func Open(ctx context.Context, o Options) (_ *Cluster, err error) {
 		Options: consensus.Options{Node: c.name, Dir: o.Dir, Outbox: o.Outbox, Log: o.Log, Registerer: o.Metrics, NoSync: o.noSync},
 		Stream:  c.port.Stream(), Forward: forwarder{c.port.Client(c.find)}, Bootstrap: o.begins(), Founding: func() error { return unclaimed(ctx, c) },
 		Timing: timingOf(o.Config), Policy: policyOf(o.Config),
-		Members: c.judged, Admit: c.admit, Applied: c.revoked.apply, Now: o.Now,
+		Members: c.judged, Admit: c.admit, Applied: c.revoked.apply, NameSenders: true, Now: o.Now,
 	}); err != nil {
 		return nil, err
 	}

@@ -25,7 +25,7 @@ type revocations struct {
 
 	mu            sync.RWMutex
 	byFingerprint map[string]accounting.RevokeCertificate
-	recorded      int // how many the record has
+	recorded      []string // the fingerprints that the record has
 }
 
 // apply takes the revocations from the record, whenever that has others: before this
@@ -34,7 +34,8 @@ func (r *revocations) apply(view accounting.View) {
 	r.mu.Lock()
 	known := r.recorded
 	r.mu.Unlock()
-	if ledger.CountRevocations(view) == known {
+	recorded := ledger.RevokedFingerprints(view)
+	if slices.Equal(recorded, known) {
 		return
 	}
 	list, err := ledger.Revocations(view)
@@ -44,8 +45,14 @@ func (r *revocations) apply(view accounting.View) {
 	}
 	r.add(list...)
 	r.mu.Lock()
-	r.recorded = len(list)
-	r.mu.Unlock()
+	defer r.mu.Unlock()
+	for _, fingerprint := range known {
+		if !slices.Contains(recorded, fingerprint) {
+			r.log.Warn("a node's certificate is reinstated", "node", r.byFingerprint[fingerprint].Node, "certificate", fingerprint)
+			delete(r.byFingerprint, fingerprint)
+		}
+	}
+	r.recorded = recorded
 }
 
 // add keeps certificates out from now on, and ends their connections. Those that are

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"starling/accounting"
@@ -27,12 +28,19 @@ type Revocation struct {
 // An Exclusion is what came of a revocation.
 type Exclusion struct {
 	Revocations []accounting.RevokeCertificate `json:"revocations"`
+	// Pending reports that nothing is revoked yet: a second site has to approve.
+	Pending bool `json:"pending,omitempty"`
 	// Removed reports whether the node is out of the replicated log, where it could
 	// vote.
 	Removed bool `json:"removed"`
 	// Messages say what is still to be done.
 	Messages []string `json:"messages,omitempty"`
 }
+
+// Unapproved is the error of a revocation that is on record, and waits for a second site. It says what to do.
+type Unapproved struct{ Advice []string }
+
+func (u *Unapproved) Error() string { return strings.Join(u.Advice, "; ") }
 
 // Revocations are all certificates that are revoked, by node and time.
 func (c *Cluster) Revocations() []accounting.RevokeCertificate { return c.revoked.list() }
@@ -59,13 +67,20 @@ func (c *Cluster) Revoke(ctx context.Context, r Revocation, by string, record fu
 		out.Revocations = append(out.Revocations, one)
 	}
 	out.Messages = []string{fmt.Sprintf("%s has the key of gossip still: exchange that, too (starling nodes keys)", r.Node)}
+	var waiting []string
 	for _, one := range out.Revocations {
-		if err := record(ctx, one); err != nil {
+		var unapproved *Unapproved
+		if err := record(ctx, one); errors.As(err, &unapproved) {
+			waiting = append(waiting, unapproved.Advice...)
+		} else if err != nil {
 			c.revoked.add(out.Revocations...)
 			out.Messages = append(out.Messages, fmt.Sprintf("%s refuses the certificate from now on, the others once they have that on record: %s. "+
 				"If %s leads the record itself and keeps it back, revoke it at the other voters as well", c.name, err, r.Node))
 			return out, nil
 		}
+	}
+	if len(waiting) > 0 {
+		return Exclusion{Revocations: []accounting.RevokeCertificate{}, Pending: true, Messages: waiting}, nil
 	}
 	if err := c.dismiss(ctx, r.Node); err != nil {
 		out.Messages = append(out.Messages, fmt.Sprintf("nobody speaks to %s any more, but it is still counted in the log: %s. When that is mended: starling nodes remove %s", r.Node, err, r.Node))

@@ -6,6 +6,7 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -16,9 +17,9 @@ import (
 	"starling/federation/certificate/certificatetest"
 )
 
-// record writes a revocation as a broker does: through the node's own outbox, and
+// record writes a command as a broker does: through the node's own outbox, and
 // waits until it is applied.
-func (s *site) record(ctx context.Context, r accounting.RevokeCertificate) error {
+func (s *site) record(ctx context.Context, r accounting.Command) error {
 	if err := s.db.Update(func(tx *bbolt.Tx) error {
 		_, err := s.outbox.Append(tx, r)
 		return err
@@ -30,8 +31,49 @@ func (s *site) record(ctx context.Context, r accounting.RevokeCertificate) error
 	return s.cluster.Log().Barrier(ctx)
 }
 
-func (s *site) revoke(r Revocation) (Exclusion, error) {
-	return s.cluster.Revoke(context.Background(), r, "olga", s.record)
+func (s *site) approve(m accounting.Motion) error {
+	return s.record(context.Background(), accounting.Approve{Motion: m, Node: accounting.NodeName(s.cluster.name), By: "olga", Time: accounting.At(time.Now())})
+}
+
+// revoke revokes with the approval of other sites.
+func (s *site) revoke(r Revocation, seconders ...*site) (Exclusion, error) {
+	return s.cluster.Revoke(context.Background(), r, "olga", func(_ context.Context, one accounting.RevokeCertificate) error {
+		for _, approver := range append(seconders, s) {
+			if err := approver.approve(accounting.Motion{Revoke: &accounting.Certificate{Node: one.Node, Fingerprint: one.Fingerprint}}); err != nil {
+				return err
+			}
+		}
+		if len(s.cluster.Revocations()) == 0 {
+			return &Unapproved{Advice: []string{"ask another site"}}
+		}
+		return nil
+	})
+}
+
+func TestPromise17ARevocationTakesTwoSitesAndCanBeUndone(t *testing.T) {
+	t.Parallel()
+	sites := certifiedSites(t, certificatetest.New(t), "a", "b", "c")
+	a, b, c := sites[0], sites[1], sites[2]
+	alone := accounting.RevokeCertificate{Fingerprint: accounting.Fingerprint(b.cluster.credentials.Fingerprint()), Node: "b", By: "olga", Time: 1}
+	require.NoError(t, c.record(context.Background(), alone))
+	out, err := c.revoke(Revocation{Node: "b"})
+	require.NoError(t, err)
+	assert.True(t, out.Pending)
+	assert.Empty(t, c.cluster.Revocations())
+	assert.Len(t, c.cluster.Log().Sites(), 3)
+
+	out, err = a.revoke(Revocation{Node: "b"})
+	require.NoError(t, err)
+	assert.True(t, out.Removed, "%v", out.Messages)
+	b.eventually("to be refused", func() bool { return b.cluster.Trouble() != nil })
+	a.write(1)
+
+	require.NoError(t, a.approve(accounting.Motion{Reinstate: "b"}))
+	assert.Len(t, a.cluster.Revocations(), 1)
+	require.NoError(t, c.approve(accounting.Motion{Reinstate: "b"}))
+	b.eventually("what it has missed", func() bool { return b.has(1) })
+	b.eventually("to be at peace", func() bool { return b.cluster.Trouble() == nil })
+	a.eventually("b to be back", func() bool { return a.member("b").State == Alive && a.member("b").Role != gone })
 }
 
 // Promise 8: a node whose certificate is revoked is out everywhere, leads and votes
@@ -40,28 +82,8 @@ func (s *site) revoke(r Revocation) (Exclusion, error) {
 func TestPromise8ARevokedNodeIsOutEverywhereUntilItHasAnotherCertificate(t *testing.T) {
 	t.Parallel()
 	ca := certificatetest.New(t)
-	sites := make([]*site, 4)
-	for i, name := range []string{"a", "b", "c", "d"} {
-		var join []*site
-		if i > 0 {
-			join = sites[:1]
-		}
-		s := newSite(t, name, join...)
-		files := ca.Files(t, name)
-		s.config.CA, s.config.Certificate, s.config.Key = files.CA, files.Certificate, files.Key
-		sites[i] = s.up()
-	}
+	sites := certifiedSites(t, ca, "a", "b", "c", "d")
 	a, b, c, d := sites[0], sites[1], sites[2], sites[3]
-	for _, s := range sites {
-		s.eventually("all to vote", func() bool {
-			for _, m := range s.cluster.Members() {
-				if m.Role != "voter" && m.Role != "leader" {
-					return false
-				}
-			}
-			return len(s.cluster.Members()) == 4
-		})
-	}
 	a.write(1)
 	b.eventually("the record", func() bool { return b.has(1) })
 	d.down() // it hears of the revocation when it is back
@@ -75,7 +97,7 @@ func TestPromise8ARevokedNodeIsOutEverywhereUntilItHasAnotherCertificate(t *test
 	require.ErrorIs(t, err, ErrRefused)
 	assert.Empty(t, c.cluster.Revocations(), "nothing has changed")
 
-	out, err := c.revoke(Revocation{Node: "b", Reason: "stolen"})
+	out, err := c.revoke(Revocation{Node: "b", Reason: "stolen"}, a)
 	require.NoError(t, err)
 	require.Len(t, out.Revocations, 1)
 	assert.True(t, out.Removed, "%v", out.Messages)
@@ -158,4 +180,30 @@ func TestANoteHasRoom(t *testing.T) {
 	_, said = readNote(data)
 	assert.False(t, said)
 	assert.Nil(t, note{Keys: "<script>"}.keys())
+}
+
+// certifiedSites starts a federation in which all vote.
+func certifiedSites(t *testing.T, ca *certificatetest.CA, names ...string) []*site {
+	sites := make([]*site, len(names))
+	for i, name := range names {
+		var join []*site
+		if i > 0 {
+			join = sites[:1]
+		}
+		s := newSite(t, name, join...)
+		files := ca.Files(t, name)
+		s.config.CA, s.config.Certificate, s.config.Key = files.CA, files.Certificate, files.Key
+		sites[i] = s.up()
+	}
+	for _, s := range sites {
+		s.eventually("all to vote", func() bool {
+			for _, m := range s.cluster.Members() {
+				if m.Role != "voter" && m.Role != "leader" {
+					return false
+				}
+			}
+			return len(s.cluster.Members()) == len(names)
+		})
+	}
+	return sites
 }

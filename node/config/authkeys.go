@@ -29,7 +29,8 @@ type Auth struct {
 	// Whether tokens that are signed with the node's own key are believed
 	// (starling token --data). Whoever can read the data directory speaks for
 	// anybody then, with any role, and the node says so at every start. With
-	// --dev they always are.
+	// --dev they always are. Otherwise, if there are issuers or other sites, its user
+	// alice is local:SITE:alice, with an account of her own, and so are its proposals.
 	OwnKey bool `key:"ownKey"`
 	// How this node says on whose behalf it asks another: exchange, with a token
 	// that the user's issuer gives in exchange for hers, for that node alone;

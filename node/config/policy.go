@@ -17,6 +17,8 @@ func (p Policy) Compile(site string, prices []accounting.Quantity) (*policy.Poli
 		Serves:  policy.Serves(p.Serves),
 		Images:  policy.Images(p.Images),
 		Suggest: text.DidYouMean,
+
+		RequireAllocation: p.RequireAllocation,
 	}
 	c.Serves.Groups = nil
 	for _, group := range p.Serves.Groups {

@@ -9,6 +9,9 @@ import "time"
 type Policy struct {
 	// Whom the site serves. Default: everybody with role user.
 	Serves Serves `key:"serves"`
+	// Whether work needs an allocation: its payer, or the programme or TAG above, must have one that
+	// the work counts against (starling allocate).
+	RequireAllocation bool `key:"requireAllocation"`
 	// Which images of containers it runs. Default: any.
 	Images Images `key:"images"`
 	// Rules in CEL (cel.dev), taken in order. The first one that matches and that

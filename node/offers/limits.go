@@ -69,10 +69,13 @@ func RoomIn(tally *policy.Tally, q *Inquiry, offers int, now scheduling.Instant)
 // afford says what forbids to offer a session, nil if nothing does, and warns of
 // a soft limit that it would overdraw.
 func (q *Inquiry) afford(tx *engine.Tx, s *store.Session) *billing.Shortage {
-	if len(q.Funds.Budgets) == 0 {
+	if len(q.Funds.Budgets) == 0 && !q.svc.Policy().RequiresAllocation() {
 		return nil
 	}
-	v := q.svc.billing.Weigh(tx, q.Funds, q.svc.billing.EstimateOf(tx, s), s.Plan.RunStart().Time())
+	v := q.svc.billing.Weigh(tx, q.Funds, s)
+	if converted := v.Conversion(s.Created); converted != nil {
+		s.Messages = store.AppendMessage(s.Messages, *converted)
+	}
 	if v.Short == nil && v.Overdrawn != nil {
 		s.Messages = store.AppendMessage(s.Messages, v.Overdrawn.Message(s.Created, ivoa.LevelWarn))
 	}

@@ -14,6 +14,8 @@ type Config struct {
 	Images Images
 	Rules  []RuleConfig // in order
 	Quotas []Quota
+	// RequireAllocation refuses work that counts against no allocation.
+	RequireAllocation bool
 	// Prices are the resources that offers have a price in: "monetary", "energy".
 	Prices []string
 	// Suggest returns "; did you mean …?" where a name is near to a known one, and

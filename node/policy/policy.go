@@ -16,7 +16,12 @@ type Policy struct {
 	images Images
 	rules  []*rule
 	quotas []Quota
+
+	requiresAllocation bool
 }
+
+// RequiresAllocation reports whether the site refuses work that counts against no allocation. Billing enforces it.
+func (p *Policy) RequiresAllocation() bool { return p.requiresAllocation }
 
 // Rules are the names of the rules.
 func (p *Policy) Rules() []string {
@@ -30,7 +35,7 @@ func (p *Policy) Rules() []string {
 // New compiles a configuration. The error joins one *expression.Error for each
 // rule, image or quota that is wrong.
 func New(c Config) (*Policy, error) {
-	p := &Policy{site: c.Site, serves: c.Serves, images: c.Images}
+	p := &Policy{site: c.Site, serves: c.Serves, images: c.Images, requiresAllocation: c.RequireAllocation}
 	if len(c.Rules) > maxRules || len(c.Quotas) > maxRules {
 		return nil, wrong("rules", "more than %d rules or quotas", maxRules)
 	}

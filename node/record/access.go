@@ -1,6 +1,7 @@
 package record
 
 import (
+	"cmp"
 	"context"
 	"errors"
 
@@ -22,12 +23,53 @@ func (svc *Service) mayOrder(caller identity.Caller, action audit.Action, object
 	return audit.Event{}, svc.audit.RefuseRole(caller, action, object, identity.RoleAccountant, "only operators and accountants may change what is on an account")
 }
 
-// mayRevoke: certificates are for operators.
-func (svc *Service) mayRevoke(caller identity.Caller, object string) (audit.Event, error) {
-	if caller.User != "" && caller.Has(identity.RoleOperator) {
-		return audit.Event{Caller: caller, Action: audit.ActionRevoke, Object: object, Rule: audit.RuleOfRole(identity.RoleOperator)}, nil
+// mayJudge is mayOrder for an order that may be another site's to judge: the error is an *Elsewhere then, whatever the
+// caller is here.
+func (svc *Service) mayJudge(ctx context.Context, caller identity.Caller, action audit.Action, object string, order accounting.Command) (audit.Event, error) {
+	routed := svc.route(ctx, order)
+	if elsewhere := new(Elsewhere); errors.As(routed, &elsewhere) {
+		return audit.Event{}, routed
 	}
-	return audit.Event{}, svc.audit.RefuseRole(caller, audit.ActionRevoke, object, identity.RoleOperator, "only operators revoke certificates")
+	did, err := svc.mayOrder(caller, action, object)
+	return did, cmp.Or(err, routed)
+}
+
+// mayDispute returns an attempt whose charge the caller may dispute.
+func (svc *Service) mayDispute(ctx context.Context, caller identity.Caller, ref identity.UUID) (accounting.HistoryEntry, audit.Event, error) {
+	did := audit.Event{Caller: caller, Action: audit.ActionDispute, Object: "attempt:" + ref.String(), Rule: audit.RuleOwner}
+	svc.refresh(ctx)
+	entry, err := svc.entryOnRecord(ctx, ref)
+	if err != nil {
+		return entry, did, err
+	}
+	payer := audit.Asker(caller)
+	payer.All = false
+	switch {
+	case payer.SeesDispute(accounting.Dispute{Payer: entry.Owners.Payer(), User: entry.Owners.User.ID}):
+	case caller.SeesAll():
+		did, err = svc.mayOrder(caller, did.Action, did.Object)
+	default:
+		did.Concealed = true
+		err = svc.audit.Refuse(did, problem.New(problem.CodeNotFound, "%v", accounting.NotFound("attempt "+ref.String())))
+	}
+	return entry, did, err
+}
+
+// payerOf is who reads the attempts of an owner for their sums: a proposal's members get all that it has paid for.
+func payerOf(caller identity.Caller, owner accounting.Owner) accounting.Caller {
+	asker := audit.Asker(caller)
+	if owner.Kind == accounting.KindProposal && asker.SeesAccount(owner) {
+		return accounting.Everyone()
+	}
+	return asker
+}
+
+// mayRevoke: certificates are for operators.
+func (svc *Service) mayRevoke(caller identity.Caller, action audit.Action, object string) (audit.Event, error) {
+	if caller.User != "" && caller.Has(identity.RoleOperator) {
+		return audit.Event{Caller: caller, Action: action, Object: object, Rule: audit.RuleOfRole(identity.RoleOperator)}, nil
+	}
+	return audit.Event{}, svc.audit.RefuseRole(caller, action, object, identity.RoleOperator, "only operators revoke and reinstate certificates")
 }
 
 // mayFinalise: upgrades are for operators.

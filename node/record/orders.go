@@ -1,10 +1,11 @@
 package record
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"fmt"
-	"slices"
+	"strings"
 	"time"
 
 	"starling/accounting"
@@ -15,7 +16,6 @@ import (
 	"starling/node/engine"
 	"starling/node/problem"
 	"starling/node/site"
-	"starling/node/store"
 )
 
 // What operators and accountants order of the ledger: allocations, corrections,
@@ -29,6 +29,8 @@ type AllocationAnswer struct {
 	accounting.Allocate
 	Budget    accounting.Budget `json:"budget"`
 	Duplicate bool              `json:"duplicate,omitempty"`
+	// Messages say why it may not do what was meant.
+	Messages []string `json:"messages,omitempty"`
 }
 
 // Allocate grants, raises or lowers what an owner may be charged. Of the order
@@ -37,28 +39,41 @@ type AllocationAnswer struct {
 // semester that the period is named for.
 func (svc *Service) Allocate(ctx context.Context, caller identity.Caller, order accounting.Allocate, key string) (AllocationAnswer, error) {
 	var answer AllocationAnswer
-	did, err := svc.mayOrder(caller, audit.ActionAllocate, "budget:"+order.Budget().String())
-	if err != nil {
-		return answer, err
-	}
-	if order.Amount, err = svc.limited(ctx, order); err != nil {
+	var invalid error
+	order.Amount, invalid = svc.limited(ctx, order)
+	did, err := svc.mayJudge(ctx, caller, audit.ActionAllocate, "budget:"+order.Budget().String(), order)
+	if err = firstProblem(err, invalid); err != nil {
 		return answer, err
 	}
 	order.ID, order.Node = svc.orderID(caller, key), accounting.NodeName(svc.Name)
 	order.By, order.Time = accounting.OwnerID(caller.User), accounting.Instant(svc.Now())
+	asked := order
 	if order.Start == 0 && order.End == 0 {
-		var err error
 		if order.Start, order.End, err = svc.spanOf(ctx, order.Budget()); err != nil {
 			return answer, err
 		}
 	}
+	var warnings []string
+	if err := svc.Record.View(ctx, func(view accounting.View) (err error) {
+		warnings, err = svc.warnings(view, audit.Asker(caller), order)
+		return err
+	}); err != nil {
+		return answer, err
+	}
 	duplicate, err := svc.order(ctx, did, order, order.ID, key)
+	if problem.Is(err, problem.CodeConflict) { // another site may have granted first, just now
+		order.Start, order.End = asked.Start, asked.End
+		err = cmp.Or(svc.route(ctx, order), err)
+	}
 	if err != nil {
 		return answer, err
 	}
-	answer = AllocationAnswer{Allocate: order, Duplicate: duplicate}
+	answer = AllocationAnswer{Allocate: order, Duplicate: duplicate, Messages: warnings}
 	err = svc.Record.View(ctx, func(view accounting.View) (err error) {
 		answer.Budget, err = ledger.FindBudget(view, order.Budget())
+		if known, unknown := ledger.FindOwner(view, order.Owner); unknown == nil {
+			answer.Budget.OwnerName = known.Name
+		}
 		return err
 	})
 	return answer, err
@@ -67,17 +82,25 @@ func (svc *Service) Allocate(ctx context.Context, caller identity.Caller, order 
 // limited is the amount of an allocation as it is charged. What was allocated in any other way can
 // still be taken back.
 func (svc *Service) limited(ctx context.Context, order accounting.Allocate) (accounting.Quantity, error) {
-	order.Amount = svc.withUnit(order.Amount)
-	if order.Amount.Amount <= 0 {
-		var there accounting.Budget
-		if err := svc.onRecord(ctx, func(view accounting.View) (err error) {
-			there, err = ledger.FindBudget(view, order.Budget())
-			return err
-		}); err != nil || there.Limit != accounting.Unlimited {
-			return order.Amount, err
-		}
+	var err error
+	if order.Amount, err = svc.withUnit(order.Amount); err != nil {
+		return order.Amount, err
 	}
-	return svc.billing.Limited(order.Amount)
+	var there accounting.Budget
+	var rules accounting.Rules
+	if err := svc.onRecord(ctx, func(view accounting.View) (err error) {
+		if there, err = ledger.FindBudget(view, order.Budget()); err == nil && order.Amount.Name == accounting.Monetary {
+			rules, err = ledger.Rules(view, 0)
+		}
+		return err
+	}); err != nil || order.Amount.Amount <= 0 && there.Limit != accounting.Unlimited {
+		return order.Amount, err
+	}
+	var rated []accounting.Unit
+	for _, rate := range rules.Rates {
+		rated = append(rated, rate.Base, rate.Quote)
+	}
+	return svc.billing.Limited(order.Amount, rated)
 }
 
 // spanOf is when a budget's period starts and ends.
@@ -99,94 +122,40 @@ func (svc *Service) spanOf(ctx context.Context, id accounting.BudgetID) (start, 
 }
 
 // Correct replaces what a completed attempt is said to have used. The broker
-// evaluates what that costs, at the attempt's times, and fills in the rest.
+// evaluates what that costs, at the attempt's times and by its tariff and exchange rate,
+// and fills in the rest. The order may name another tariff.
 func (svc *Service) Correct(ctx context.Context, caller identity.Caller, order accounting.Correct, key string) (CompletionAnswer, error) {
-	did, err := svc.mayOrder(caller, audit.ActionCorrect, "attempt:"+string(order.Ref))
-	if err != nil {
+	ref, invalid := parseRef(&order.Ref)
+	did, err := svc.mayJudge(ctx, caller, audit.ActionCorrect, "attempt:"+string(order.Ref), order)
+	if err = firstProblem(err, invalid); err != nil {
 		return CompletionAnswer{}, err
 	}
-	ref, err := identity.ParseUUID(string(order.Ref))
-	if err != nil {
-		return CompletionAnswer{}, &problem.Problem{Code: problem.CodeInvalid, Field: "/historyRef", Detail: err.Error()}
-	}
-	order.Ref = accounting.Ref(ref.String())
 	entry, err := svc.entryOnRecord(ctx, ref)
 	if err != nil {
 		return CompletionAnswer{}, err
 	}
 	order.ID, order.By, order.Time = svc.orderID(caller, key), accounting.OwnerID(caller.User), accounting.Instant(svc.Now())
-	work, err := svc.workOf(entry)
-	if err != nil {
+	if err := svc.price(ctx, &order, entry); err != nil {
 		return CompletionAnswer{}, err
 	}
-	if err := svc.billing.CountUsage(order.Resources); err != nil {
-		return CompletionAnswer{}, err
-	}
-	work.Usage = order.Resources
-	bill, err := svc.Costs().Charge(work)
-	if err != nil {
-		return CompletionAnswer{}, &problem.Problem{Code: problem.CodeInvalid, Field: "/resources", Detail: fmt.Sprintf("this can't be charged: %v", err)}
-	}
-	order.Charges, order.Tariff = due(bill, entry), svc.Costs().Hash()
 	return svc.adjust(ctx, did, order, order.ID, ref, key)
-}
-
-// due is what an attempt is to be charged by a corrected bill, before what was
-// given back of it: the discounts that the tariff gave at the end count as given
-// back, so that they come on top of what is left to pay by the new ones.
-func due(bill accounting.Bill, entry accounting.HistoryEntry) []accounting.Quantity {
-	charges := bill.Net()
-	for _, a := range entry.Adjustments {
-		if a.By != billing.TariffAuthor || a.Kind != accounting.EntryDiscount {
-			continue
-		}
-		for _, off := range a.Amounts {
-			i := slices.IndexFunc(charges, func(q accounting.Quantity) bool { return q.Name == off.Name && q.Unit == off.Unit })
-			if i < 0 {
-				charges = append(charges, off)
-				continue
-			}
-			charges[i].Amount += off.Amount
-		}
-	}
-	return charges
-}
-
-// workOf is what a cost model is told of an attempt that has ended. Of a session
-// that is not kept any more, or is another node's, the record knows less.
-func (svc *Service) workOf(entry accounting.HistoryEntry) (accounting.Work, error) {
-	work := accounting.Work{Site: entry.Node, Owners: entry.Owners}
-	id, err := identity.ParseUUID(string(entry.Session))
-	if err != nil {
-		return work, err
-	}
-	var s *store.Session
-	if err := svc.Store.View(func(tx *store.Tx) (err error) {
-		s, err = tx.Session(id)
-		return err
-	}); err != nil {
-		return work, err
-	}
-	if s != nil {
-		svc.Engine.Decide(func(tx *engine.Tx) { work = svc.billing.Work(tx, s) })
-	}
-	work.Start, work.End = entry.Started.Time(), max(entry.Started, entry.Ended).Time()
-	return work, nil
 }
 
 // Credit gives back, as a discount or a refund, what an attempt was charged.
 func (svc *Service) Credit(ctx context.Context, caller identity.Caller, order accounting.Credit, key string) (CompletionAnswer, error) {
-	did, err := svc.mayOrder(caller, audit.ActionCredit, "attempt:"+string(order.Ref))
+	ref, invalid := parseRef(&order.Ref)
+	did, err := svc.mayJudge(ctx, caller, audit.ActionCredit, "attempt:"+string(order.Ref), order)
+	if err = firstProblem(err, invalid); err != nil {
+		return CompletionAnswer{}, err
+	}
+	entry, err := svc.entryOnRecord(ctx, ref)
 	if err != nil {
 		return CompletionAnswer{}, err
 	}
-	ref, err := identity.ParseUUID(string(order.Ref))
-	if err != nil {
-		return CompletionAnswer{}, &problem.Problem{Code: problem.CodeInvalid, Field: "/historyRef", Detail: err.Error()}
-	}
-	order.Ref = accounting.Ref(ref.String())
 	for i, q := range order.Amounts {
-		order.Amounts[i] = svc.withUnit(q)
+		if order.Amounts[i], err = svc.withUnit(inCurrencyOf(entry, q)); err != nil {
+			return CompletionAnswer{}, err
+		}
 	}
 	order.ID, order.By, order.Time = svc.orderID(caller, key), accounting.OwnerID(caller.User), accounting.Instant(svc.Now())
 	return svc.adjust(ctx, did, order, order.ID, ref, key)
@@ -195,11 +164,11 @@ func (svc *Service) Credit(ctx context.Context, caller identity.Caller, order ac
 // Enrol gives an owner a name and a place in the tree.
 func (svc *Service) Enrol(ctx context.Context, caller identity.Caller, order accounting.EnrolOwner) (accounting.OwnerRecord, error) {
 	none := accounting.OwnerRecord{}
-	did, err := svc.mayOrder(caller, audit.ActionEnrol, order.Owner.String())
+	order.By, order.Time = accounting.OwnerID(caller.User), accounting.Instant(svc.Now())
+	did, err := svc.mayJudge(ctx, caller, audit.ActionEnrol, order.Owner.String(), order)
 	if err != nil {
 		return none, err
 	}
-	order.By, order.Time = accounting.OwnerID(caller.User), accounting.Instant(svc.Now())
 	if err := svc.record(ctx, did, order, "give it again to learn what came of it"); err != nil {
 		return none, err
 	}
@@ -207,9 +176,9 @@ func (svc *Service) Enrol(ctx context.Context, caller identity.Caller, order acc
 }
 
 // Revoke records that a node's certificate is good for nothing any more. The nodes'
-// cluster enforces it.
+// cluster enforces it. It is for when TakesApprovals is false.
 func (svc *Service) Revoke(ctx context.Context, caller identity.Caller, order accounting.RevokeCertificate) error {
-	did, err := svc.mayRevoke(caller, "certificate:"+string(order.Fingerprint))
+	did, err := svc.mayRevoke(caller, audit.ActionRevoke, "certificate:"+string(order.Fingerprint))
 	if err != nil {
 		return err
 	}
@@ -218,15 +187,47 @@ func (svc *Service) Revoke(ctx context.Context, caller identity.Caller, order ac
 }
 
 // withUnit fills in what may be left out of an amount: money is meant, and what
-// this site charges in.
-func (svc *Service) withUnit(q accounting.Quantity) accounting.Quantity {
+// this site charges in. Core-hours and GPU-hours become seconds.
+func (svc *Service) withUnit(q accounting.Quantity) (accounting.Quantity, error) {
+	q, err := accounting.ReadHours(q)
+	if err != nil {
+		return q, &problem.Problem{Code: problem.CodeInvalid, Field: "/amount/unit", Detail: err.Error()}
+	}
 	if q.Name == "" {
 		q.Name = accounting.Monetary
 	}
 	if q.Unit == "" {
 		q.Unit = accounting.Unit(billing.UnitOf(svc.Costs(), billing.CostType(q.Name)))
 	}
+	return q, nil
+}
+
+// inCurrencyOf reads money without a unit as that of an attempt's charge.
+func inCurrencyOf(entry accounting.HistoryEntry, q accounting.Quantity) accounting.Quantity {
+	for _, billed := range entry.Billed() {
+		if billed.Name == accounting.Monetary && cmp.Or(q.Name, billed.Name) == billed.Name && (q.Unit == "" || strings.EqualFold(string(q.Unit), string(billed.Unit))) {
+			q.Unit = billed.Unit
+		}
+	}
 	return q
+}
+
+// parseRef reads the attempt that an order names, and spells it canonically.
+func parseRef(text *accounting.Ref) (identity.UUID, error) {
+	ref, err := identity.ParseUUID(string(*text))
+	if err != nil {
+		return ref, &problem.Problem{Code: problem.CodeInvalid, Field: "/historyRef", Detail: err.Error()}
+	}
+	*text = accounting.Ref(ref.String())
+	return ref, nil
+}
+
+// firstProblem prefers a refusal to what is invalid, and that to any other error.
+func firstProblem(err, invalid error) error {
+	if problem.Is(err, problem.CodeForbidden) {
+		return err
+	}
+	return cmp.Or(invalid, err)
 }
 
 // orderID names an order: by the caller's key, so that the same again has the

@@ -226,7 +226,7 @@ func (svc *Service) accept(tx *engine.Tx, did audit.Event, s *store.Session, f b
 	}
 	svc.billing.KeepAllowances(tx, paid.spent...)
 	svc.offers.Notify(tx, offers.Traced(did.Caller, svc.offers.Siblings(set, s.ID))...)
-	tx.Record(svc.billing.PlaceHold(accepted, paid.estimate, paid.draws, f, now), svc.audit.Allowed(did))
+	tx.Record(svc.billing.PlaceHold(accepted, paid.verdict.Estimate, paid.draws, f, now), svc.audit.Allowed(did))
 	if brought.sealed != nil {
 		tx.Store(func(disk *store.Tx) error { return disk.PutCredentials(accepted.ID, brought.sealed) })
 	}
@@ -235,11 +235,10 @@ func (svc *Service) accept(tx *engine.Tx, did audit.Event, s *store.Session, f b
 
 // payment is what accepting a plan takes of its payer's limits.
 type payment struct {
-	plan     store.Plan
-	verdict  billing.Verdict
-	estimate []accounting.Quantity
-	draws    []accounting.Draw
-	spent    []store.Allowance
+	plan    store.Plan
+	verdict billing.Verdict
+	draws   []accounting.Draw
+	spent   []store.Allowance
 }
 
 // pay checks a plan against quotas and limits. It changes nothing.
@@ -249,17 +248,17 @@ func (svc *Service) pay(tx *engine.Tx, s *store.Session, plan store.Plan, f bill
 	}
 	planned := *s
 	planned.Plan, paid.plan = plan, plan
-	paid.estimate = svc.billing.EstimateOf(tx, &planned)
-	if paid.verdict = svc.billing.Weigh(tx, f, paid.estimate, plan.RunStart().Time()); paid.verdict.Short != nil {
+	if paid.verdict = svc.billing.Weigh(tx, f, &planned); paid.verdict.Short != nil {
 		return paid, paid.verdict.Short.Refusal(tx.Now())
 	}
-	paid.draws, paid.spent, err = svc.billing.Draw(tx, f, paid.verdict, paid.estimate)
+	paid.draws, paid.spent, err = svc.billing.Draw(tx, f, paid.verdict)
 	return paid, err
 }
 
 // apply makes the changes to a session that every acceptance makes.
 func (paid payment) apply(s *store.Session, by identity.Caller, now scheduling.Instant) {
 	s.Plan, s.Period, s.Bringing = paid.plan, paid.verdict.Period, store.ToBring(s, now)
+	s.Billing = paid.verdict.Terms
 	if paid.verdict.Overdrawn != nil {
 		s.Messages = store.AppendMessage(s.Messages, paid.verdict.Overdrawn.Message(now, ivoa.LevelWarn))
 	}

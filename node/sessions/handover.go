@@ -104,7 +104,7 @@ func (svc *Service) adopt(tx *engine.Tx, caller identity.Caller, offer *store.Se
 	tx.Add(s)
 	svc.Keep(tx, s, nil)
 	svc.billing.KeepAllowances(tx, paid.spent...)
-	tx.Record(svc.billing.PlaceHold(s, paid.estimate, paid.draws, f, now))
+	tx.Record(svc.billing.PlaceHold(s, paid.verdict.Estimate, paid.draws, f, now))
 	if svc.booking.Book(tx, s) != nil {
 		s = svc.booking.Place(tx, s, now)
 	}

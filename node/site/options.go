@@ -49,6 +49,8 @@ type Record interface {
 	Status() consensus.Status
 	// SharedVersion is the newest version of commands that a shared log takes; 0: it isn't shared. See RequireUpgrade.
 	SharedVersion() int
+	// Sites are the members of the log, sorted.
+	Sites() []accounting.NodeName
 	// Err is why nothing more is recorded, nil while all is well.
 	Err() error
 }

@@ -140,6 +140,8 @@ type Session struct {
 
 	// Period is the one that an accepted session is charged in.
 	Period accounting.Period `json:"period,omitzero"`
+	// Billing is how its price counts against its payer's limits.
+	Billing accounting.BillingTerms `json:"billing,omitzero"`
 	// Storage are the session's storage resources, in their order; Pinned is the
 	// executor that has those of an earlier session, zero where there are none.
 	Storage []Storage     `json:"storage,omitempty"`

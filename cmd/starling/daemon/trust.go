@@ -103,6 +103,9 @@ func (t *trust) follow(c config.Config) error {
 			return err
 		}
 		mapping.Own = own.Name()
+		if !c.Dev && (len(c.Auth.Issuers) > 0 || !c.Federation.Alone()) { // the ledger has users whom others vouch for
+			mapping.Namespace = "local:" + c.Name + ":"
+		}
 		trusted = append(trusted, own.Trusted())
 	}
 	next := &belief{}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"starling/accounting"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/display"
 	"starling/federation/certificate"
@@ -23,9 +24,13 @@ the certificate and closes its connections. A node that is cut off does so when
 it is connected again. The revoked node also loses its vote, if the others have
 a majority without it.
 
+It takes the operators of two sites. Each runs this command at their own node,
+and the first gets exit status 1. For an operator whom two sites know, once is
+enough.
+
 Without --certificate or --fingerprint, all certificates are revoked that the
-node has shown to the node that you ask. A revocation can't be undone. The node
-can rejoin with a new certificate (starling keygen node).
+node has shown to the node that you ask. The node can rejoin with a new
+certificate (starling keygen node), or after starling nodes reinstate.
 
 The revoked node still has the gossip key. Replace that key, too (starling
 nodes keys --help).`,
@@ -53,6 +58,9 @@ nodes keys --help).`,
 			if err != nil {
 				return err
 			}
+			if out.Pending {
+				return a.Unapproved(out, order.Node+" is not revoked yet", out.Messages)
+			}
 			if a.ForPrograms() {
 				return a.WriteDocument(out)
 			}
@@ -74,6 +82,26 @@ nodes keys --help).`,
 	f.StringVar(&order.Reason, "reason", "", "the reason, for people to read")
 	cmd.MarkFlagsMutuallyExclusive("certificate", "fingerprint")
 	_ = cmd.MarkFlagFilename("certificate", "pem", "crt")
+	return cmd
+}
+
+func newReinstateNode(a *cli.App) *cobra.Command {
+	var reason string
+	cmd := &cobra.Command{
+		Use:   "reinstate NODE",
+		Short: "Take back the revocation of a node's certificates",
+		Long: `Take back all revocations of a node's certificates. If the node runs, it joins
+again by itself. Don't do this if one of its keys was stolen: give it a new
+certificate instead.
+
+Like a revocation, this takes the operators of two sites.`,
+		Example: `  starling nodes reinstate jodrell --reason "revoked by mistake"`,
+		Args:    cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return a.Approve(cmd.Context(), accounting.Motion{Reinstate: accounting.NodeName(args[0])}, reason, "no certificate of "+args[0]+" is revoked")
+		},
+	}
+	cmd.Flags().StringVar(&reason, "reason", "", "the reason, for people to read")
 	return cmd
 }
 

@@ -16,12 +16,13 @@ import (
 )
 
 func NewCorrect(a *cli.App) *cobra.Command {
-	var reason, key string
+	var reason, key, tariff string
 	cmd := &cobra.Command{
 		Use:   "correct ATTEMPT NAME=AMOUNT[UNIT]…",
 		Short: "Correct what an attempt used, and charge the difference",
 		Long: `Correct what an attempt used after it has ended, and charge the difference.
-This is for operators and accountants.
+This is for operators and accountants of the site that ran it. The new usage is
+priced by the tariff and the exchange rate of the attempt.
 
 ATTEMPT is an id that starling history shows. Only the resources that you name
 change. An amount of 0 removes a resource. A resource that wasn't reported
@@ -47,7 +48,11 @@ before needs a unit. The executor's own report stays on record.`,
 			if err != nil {
 				return err
 			}
-			answer, err := c.Adjust(cmd.Context(), ref, "corrections", map[string]any{"resources": used, "reason": reason}, key)
+			order := map[string]any{"resources": used, "reason": reason}
+			if tariff != "" {
+				order["tariff"] = tariff
+			}
+			answer, err := c.Adjust(cmd.Context(), ref, "corrections", order, key)
 			if err != nil {
 				return err
 			}
@@ -55,6 +60,7 @@ before needs a unit. The executor's own report stays on record.`,
 		},
 	}
 	orderFlags(a, cmd, &reason, &key)
+	cmd.Flags().StringVar(&tariff, "tariff", "", "price by this tariff, if the attempt's own is not on record")
 	return cmd
 }
 
@@ -70,6 +76,17 @@ func amended(entry *accounting.HistoryEntry, words []string) ([]accounting.Quant
 		number := strings.TrimRightFunc(text, func(r rune) bool { return !strings.ContainsRune("0123456789.", r) })
 		if !found || name == "" || number == "" {
 			return nil, cli.Usage("%q is not NAME=AMOUNT[UNIT], as core-seconds=3600 or dark-time=300s", word)
+		}
+		if seconds := accounting.ResourceOfHours(name); seconds != "" {
+			q, err := accounting.NewQuantity(accounting.Resource(name), number, accounting.Unit(text[len(number):]))
+			if err == nil {
+				q, err = accounting.ReadHours(q)
+			}
+			if err != nil {
+				return nil, cli.Usage("%q: %v", word, err)
+			}
+			name, number = string(seconds), string(q.Amount.Format(q.Unit))
+			text = number + string(q.Unit)
 		}
 		i := slices.IndexFunc(used, func(q accounting.Quantity) bool { return string(q.Name) == name })
 		unit := accounting.Unit(text[len(number):])
@@ -97,15 +114,15 @@ func amended(entry *accounting.HistoryEntry, words []string) ([]accounting.Quant
 func NewRefund(a *cli.App) *cobra.Command {
 	return newCredit(a, "refunds", "refund", "Refund an attempt that went wrong",
 		`Refund what an attempt was charged, because something went wrong. This is for
-operators and accountants. ATTEMPT is an id that starling history shows. An
-attempt is never refunded more than it was charged.`)
+operators and accountants of the site that ran it. ATTEMPT is an id that
+starling history shows. An attempt is never refunded more than it was charged.`)
 }
 
 func NewDiscount(a *cli.App) *cobra.Command {
 	return newCredit(a, "discounts", "discount", "Give a discount on what an attempt was charged",
 		`Give a discount on what an attempt was charged. This is for operators and
-accountants. ATTEMPT is an id that starling history shows. To give many
-discounts, use the node's tariff instead (see starling config).`)
+accountants of the site that ran it. ATTEMPT is an id that starling history
+shows. To give many discounts, use the tariff instead (see starling config).`)
 }
 
 func newCredit(a *cli.App, path, verb, short, long string) *cobra.Command {

@@ -25,14 +25,18 @@ func NewAllocate(a *cli.App) *cobra.Command {
 for operators and accountants.
 
 AMOUNT is added to what was allocated before; a negative amount lowers it.
-Without a unit it is money in the node's currency. --resource allocates
-something else.
+UNIT is a currency, core-hours or GPU-hours. Without it, the amount is money in
+the node's currency. --resource allocates something else.
 
 The limit is hard, unless --soft is given: offers that would exceed it are
 refused. It can't be lower than what is already charged and held. The limit of
 a programme or a TAG applies to all its proposals together (see starling
-enrol).`,
+enrol).
+
+An allocation belongs to the site that granted it first. Orders at other nodes
+go to that site, which must know you as an accountant or operator.`,
 		Example: `  starling allocate proposal:P-7 100 EUR --reason "TAC, 12 June"
+  starling allocate proposal:P-7 50000 core-hours --reason "TAC, 12 June"
   starling allocate proposal:P-7 --reason "returned" -- -20
   starling allocate programme:surveys 500 kWh --resource energy --soft --reason "green plan"`,
 		Args: func(_ *cobra.Command, args []string) error {
@@ -74,6 +78,9 @@ enrol).`,
 			if err != nil {
 				return err
 			}
+			for _, m := range answer.Messages {
+				cli.Say(a.Err, "warning: %s", display.Clean(m))
+			}
 			if a.ForPrograms() {
 				return a.WriteDocument(answer)
 			}
@@ -86,7 +93,7 @@ enrol).`,
 	f := cmd.Flags()
 	f.StringVar(&reason, "reason", "", "the reason, which is recorded")
 	f.StringVar(&period, "period", "", "the semester, as 2026B (default: the current one)")
-	f.StringVar(&resource, "resource", string(accounting.Monetary), "the resource: monetary, energy, carbon, …")
+	f.StringVar(&resource, "resource", string(accounting.Monetary), "the resource: monetary, core-hours, energy, carbon, …")
 	f.BoolVar(&soft, "soft", false, "allow the limit to be exceeded")
 	f.Var(a.Time(&start, when.Forward), "start", "start of the period, as 2026-09-01 (default: the semester's start)")
 	f.Var(a.Time(&end, when.Forward), "end", "end of the period (default: the semester's end)")

@@ -1,8 +1,11 @@
 package record
 
 import (
+	"cmp"
+
 	"github.com/spf13/cobra"
 
+	"starling/accounting"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/client"
 	"starling/cmd/starling/internal/display"
@@ -23,6 +26,7 @@ sessions exceeded it, and why. Nodes keep a part of each allocation, so that
 they can accept sessions while they are cut off. That part counts as used.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			filter.Resource = cmp.Or(string(accounting.ResourceOfHours(filter.Resource)), filter.Resource)
 			return a.Read(&how, func(c *client.Client) error {
 				list, err := c.Budgets(cmd.Context(), filter, all)
 				if err != nil {
@@ -79,14 +83,21 @@ func budgetTable(budgets []client.Budget, whose bool) *display.Table {
 		display.Column{Name: "left", Right: true},
 	)
 	for _, b := range budgets {
-		owner, period, entrusted := b.Owner.String(), string(b.Period), string(b.Entrusted)
+		owner, period, entrusted := b.Owner.String(), string(b.Period), b.Entrusted
 		if !whose {
 			owner, period = "", ""
 		}
 		if entrusted == "0" {
 			entrusted = ""
 		}
-		t.Add(owner, period, measure(b.Resource, b.Unit), string(b.Limit), string(b.Allocated), string(b.Charged), string(b.Held), entrusted, string(b.Left))
+		budget, amount := measure(b.Resource, b.Unit), func(d accounting.Decimal) string { return string(d) }
+		if hours := accounting.HourName(b.Resource, b.Unit); hours != "" {
+			budget, amount = hours, func(d accounting.Decimal) string { return string(d.Hours()) }
+		}
+		t.Add(owner, period, budget, string(b.Limit), amount(b.Allocated), amount(b.Charged), amount(b.Held), amount(entrusted), amount(b.Left))
+		if whose && b.OwnerName != "" {
+			t.Below(b.OwnerName)
+		}
 	}
 	return t
 }

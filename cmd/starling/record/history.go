@@ -160,7 +160,7 @@ func PrintEntry(a *cli.App, h *accounting.HistoryEntry) error {
 	row("on record", notYet(h.Pending))
 	row("node", string(h.Node))
 	row("executor", cmp.Or(h.ExecutorName, string(h.Executor)))
-	row("user", string(h.Owners.User.ID))
+	row("user", named(string(h.Owners.User.ID), h.Owners.User.Name))
 	row("paid by", h.Owners.Payer().String()+", "+string(h.Period))
 	row("opened", display.Instant(h.Opened.Time(), now))
 	row("started", display.Instant(h.Started.Time(), now))
@@ -178,6 +178,9 @@ func PrintEntry(a *cli.App, h *accounting.HistoryEntry) error {
 		row(adjustmentLabel(adjustment), adjustmentText(adjustment))
 	}
 	row("charged", display.Quantities(h.Billed()))
+	if h.Exchange != (accounting.ExchangeRate{}) {
+		row("exchange", h.Exchange.String())
+	}
 	if h.Failure != nil {
 		row("failure", failureText(h.Failure))
 	}
@@ -206,6 +209,14 @@ func PrintEntry(a *cli.App, h *accounting.HistoryEntry) error {
 		row("note", display.Instant(n.Time.Time(), now)+" "+n.Text)
 	}
 	return nil
+}
+
+// named is an id with the name that people know it by.
+func named(id, name string) string {
+	if name == "" || name == id {
+		return id
+	}
+	return id + " (" + name + ")"
 }
 
 // latest leaves the earlier reports of a file out: it grew since.

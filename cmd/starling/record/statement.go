@@ -61,8 +61,8 @@ Unbilled is the part that was not charged because of a hard limit.`,
 
 func printStatement(a *cli.App, s *client.Statement, sessions bool) error {
 	name := s.Owner.String()
-	if s.Name != "" && s.Name != string(s.Owner.ID) {
-		name += " (" + s.Name + ")"
+	if s.Name != string(s.Owner.ID) {
+		name = named(name, s.Name)
 	}
 	cli.Say(a.Out, "statement of %s for %s%s", display.Clean(name), display.Clean(string(s.Period)), span(s.Period))
 	if len(s.Budgets) > 0 {

@@ -14,6 +14,7 @@ import (
 // Budget is what an owner was allocated, and what is left of it.
 type Budget struct {
 	accounting.BudgetID
+	OwnerName string             `json:"ownerName,omitempty"`
 	Limit     accounting.Limit   `json:"limit,omitempty"`
 	Start     accounting.Instant `json:"start,omitzero"`
 	End       accounting.Instant `json:"end,omitzero"`
@@ -107,8 +108,9 @@ func ofWhom(owner, period string) url.Values {
 // AllocationAnswer is an allocation as it was made, and where its budget stands.
 type AllocationAnswer struct {
 	accounting.Allocate
-	Budget    Budget `json:"budget"`
-	Duplicate bool   `json:"duplicate,omitempty"`
+	Budget    Budget   `json:"budget"`
+	Messages  []string `json:"messages,omitempty"`
+	Duplicate bool     `json:"duplicate,omitempty"`
 }
 
 // Allocate grants, raises or lowers what an owner may be charged. With a key it

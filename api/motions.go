@@ -1,0 +1,108 @@
+package api
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+
+	"starling/accounting"
+	"starling/api/internal/web"
+	"starling/federation/identity"
+	"starling/node/cluster"
+	"starling/node/record"
+)
+
+const approvalsPath = "/federation/approvals"
+
+// Approver records a site's approval of what takes two sites.
+type Approver interface {
+	// TakesApprovals is false until the upgrade from an older release is finalised.
+	TakesApprovals() bool
+	Approve(ctx context.Context, caller identity.Caller, p record.Proposal) (record.Decision, error)
+	Decision(ctx context.Context, motion accounting.Motion) (record.Decision, error)
+	Rules(ctx context.Context, caller identity.Caller, how *record.Look) (accounting.Rules, error)
+}
+
+// Rules answers GET /federation/rules: exchange rates, who may allocate, and what waits for a second site.
+func (s *nodeHandlers) Rules(v *web.Context) error {
+	if err := v.OnlyJSON(); err != nil {
+		return err
+	}
+	q := v.Query(web.Consistency)
+	look := q.Look()
+	if q.Err != nil {
+		return q.Err
+	}
+	rules, err := s.Broker.Rules(v.Request().Context(), v.Caller, look)
+	if err != nil {
+		return err
+	}
+	v.TellLook(look)
+	return v.AnswerJSON(http.StatusOK, rules)
+}
+
+// Approve answers POST /federation/approvals: 200 if the motion is in effect, 202 while it waits for a second site.
+func (s *nodeHandlers) Approve(v *web.Context) error {
+	var proposal record.Proposal
+	if _, err := readOrder(v, &proposal); err != nil {
+		return err
+	}
+	if proposal.Revoke != nil && v.Peer == "" {
+		return web.Invalid("/revoke", "revoke certificates with POST /federation/revocations, which also takes the node out of the log")
+	}
+	decision, err := s.move(v.Request().Context(), v, proposal)
+	if err != nil {
+		return err
+	}
+	if !decision.InEffect {
+		return v.AnswerJSON(http.StatusAccepted, decision)
+	}
+	return v.AnswerJSON(http.StatusOK, decision)
+}
+
+// maxAsked is how many other sites are asked for the second approval. Somebody whom all sites know needs one.
+const maxAsked = 16
+
+// move records this site's approval, and asks other sites for theirs in the caller's name, one after the other.
+func (s *nodeHandlers) move(ctx context.Context, v *web.Context, proposal record.Proposal) (record.Decision, error) {
+	decision, err := s.Broker.Approve(ctx, v.Caller, proposal)
+	if err != nil || decision.InEffect || v.Peer != "" {
+		return decision, err
+	}
+	proposal.Motion = decision.Motion
+	var refusal string
+	for _, site := range s.seconders(proposal.Motion) {
+		if _, _, err := (otherSites{s.Peers, s.Authorizer}).post(ctx, v, site, approvalsPath, proposal); err != nil {
+			refusal = fmt.Sprintf("no other site has approved it in your name; %s: %v", site, err)
+			continue
+		}
+		if decision, err = s.Broker.Decision(ctx, proposal.Motion); err != nil || decision.InEffect {
+			return decision, err
+		}
+	}
+	if refusal != "" {
+		decision.Messages = append(decision.Messages, refusal)
+	}
+	decision.Messages = append(decision.Messages, fmt.Sprintf(
+		"%s has approved this. It takes effect when another site gives the same order within seven days", s.Node))
+	return decision, nil
+}
+
+// seconders are the living sites that may approve a motion, the one that it is against last.
+func (s *nodeHandlers) seconders(motion accounting.Motion) (sites []accounting.NodeName) {
+	if s.Members == nil || s.Peers == nil {
+		return nil
+	}
+	for _, m := range s.Members.Members() {
+		if !m.Self && m.State == cluster.Alive {
+			sites = append(sites, accounting.NodeName(m.Name))
+		}
+	}
+	if motion.Revoke != nil {
+		if i := slices.Index(sites, motion.Revoke.Node); i >= 0 {
+			sites = append(slices.Delete(sites, i, i+1), motion.Revoke.Node)
+		}
+	}
+	return sites[:min(len(sites), maxAsked)]
+}

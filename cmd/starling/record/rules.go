@@ -1,0 +1,161 @@
+package record
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"starling/accounting"
+	"starling/cmd/starling/internal/cli"
+	"starling/cmd/starling/internal/client"
+	"starling/cmd/starling/internal/display"
+)
+
+const twoSites = `
+
+This is for accountants and operators, and takes two sites. Each runs the same
+command at their own node, and the first gets exit status 1. For somebody whom
+two sites know, once is enough.`
+
+// showRules makes a command that prints a part of the federation's rules.
+func showRules(a *cli.App, cmd *cobra.Command, name string, part func(*accounting.Rules) any, show func(*accounting.Rules) error) *cobra.Command {
+	var how cli.Reading
+	cmd.Args = cobra.NoArgs
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		return a.Read(&how, func(c *client.Client) error {
+			rules, err := c.Rules(cmd.Context())
+			if err != nil {
+				return err
+			}
+			if a.ForPrograms() {
+				return a.WriteDocument(map[string]any{name: part(rules)})
+			}
+			return show(rules)
+		})
+	}
+	how.Flag(cmd)
+	return cmd
+}
+
+func NewRates(a *cli.App) *cobra.Command {
+	cmd := showRules(a, &cobra.Command{
+		Use:   "rates",
+		Short: "List the federation's exchange rates",
+		Long: `List the federation's exchange rates. A site that charges in another currency
+than that of a payer's limit converts its price at the rate of the moment when
+the offer is accepted. Without a rate, it makes that payer no offer.`,
+	}, "rates", func(r *accounting.Rules) any { return r.Rates }, func(r *accounting.Rules) error {
+		t := display.NewTable(display.Column{Name: "rate"}, display.Column{Name: "since"}, display.Column{Name: "approved by", Flexible: true})
+		for _, rate := range r.Rates {
+			t.Add(rate.String(), display.Instant(rate.Time.Time(), a.Now()), accounting.JoinNames(rate.Sites))
+		}
+		return a.WriteTable(t, "there are no exchange rates; starling rates set records one")
+	})
+	cmd.AddCommand(&cobra.Command{
+		Use:     "set CURRENCY PRICE CURRENCY",
+		Short:   "Record an exchange rate",
+		Long:    "Record what one unit of a currency costs in another. The rate converts in both\ndirections, and replaces the one before." + twoSites,
+		Example: "  starling rates set EUR 160 JPY",
+		Args:    cobra.ExactArgs(3),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			price, err := accounting.CanonicalPrice(args[1])
+			if err != nil {
+				return cli.Usage("%q is not a price above 0; write the rate as in: starling rates set EUR 160 JPY", args[1])
+			}
+			rate := accounting.ExchangeRate{Base: currency(args[0]), Quote: currency(args[2]), Price: price}
+			return a.Approve(cmd.Context(), accounting.Motion{Rate: &rate}, "", rate.String())
+		},
+	}, &cobra.Command{
+		Use:     "remove CURRENCY CURRENCY",
+		Short:   "Remove an exchange rate",
+		Long:    "Remove the rate between two currencies. Accepted sessions keep theirs." + twoSites,
+		Example: "  starling rates remove EUR JPY",
+		Args:    cobra.ExactArgs(2),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			rate := accounting.ExchangeRate{Base: currency(args[0]), Quote: currency(args[1])}
+			return a.Approve(cmd.Context(), accounting.Motion{Rate: &rate}, "", fmt.Sprintf("there is no rate between %s and %s", rate.Base, rate.Quote))
+		},
+	})
+	return cmd
+}
+
+func currency(typed string) accounting.Unit { return accounting.Unit(strings.ToUpper(typed)) }
+
+func NewGrantors(a *cli.App) *cobra.Command {
+	cmd := showRules(a, &cobra.Command{
+		Use:   "grantors",
+		Short: "Show which sites may allocate",
+		Long: `Show which sites' accountants and operators may allocate and enrol. Until the
+federation names some, those of every site may.`,
+	}, "grantors", func(r *accounting.Rules) any { return r.Grantors }, func(r *accounting.Rules) error {
+		cli.Say(a.Out, "%s may allocate", display.Clean(accounting.Grantors{Sites: r.Grantors}.String()))
+		return nil
+	})
+	var all bool
+	set := &cobra.Command{
+		Use:     "set (SITE… | --all)",
+		Short:   "Name the sites that may allocate",
+		Long:    "Name the sites that may allocate, in place of those named before. What other\nsites have granted stays, and is for the grantors to change." + twoSites,
+		Example: "  starling grantors set uksrc jpsrc",
+		Args: func(_ *cobra.Command, args []string) error {
+			if all != (len(args) == 0) {
+				return cli.Usage("give the sites, or --all")
+			}
+			return nil
+		},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			var grantors accounting.Grantors
+			for _, site := range strings.Fields(strings.ReplaceAll(strings.Join(args, " "), ",", " ")) {
+				grantors.Sites = append(grantors.Sites, accounting.NodeName(strings.ToLower(site)))
+			}
+			if !all && len(grantors.Sites) == 0 {
+				return cli.Usage("give the sites, or --all")
+			}
+			return a.Approve(cmd.Context(), accounting.Motion{Grantors: &grantors}, "", grantors.String()+" may allocate")
+		},
+	}
+	set.Flags().BoolVar(&all, "all", false, "let every site allocate")
+	cmd.AddCommand(set)
+	return cmd
+}
+
+func NewApprovals(a *cli.App) *cobra.Command {
+	return showRules(a, &cobra.Command{
+		Use:   "approvals",
+		Short: "List the orders that wait for a second site",
+		Long: `List the orders that one site has approved in the last seven days, and that wait
+for a second: exchange rates, grantors, and revoking or reinstating a node.
+To approve one for your site, run the command below it at your own node.`,
+	}, "pending", func(r *accounting.Rules) any { return r.Pending }, func(r *accounting.Rules) error {
+		if len(r.Pending) == 0 {
+			cli.Say(a.Err, "no order that you may see waits for a second site")
+		}
+		for _, p := range r.Pending {
+			text := fmt.Sprintf("%s at %s, %s: %s", p.By, p.Node, display.Instant(p.Time.Time(), a.Now()), p.Motion)
+			if p.Reason != "" {
+				text += " (" + p.Reason + ")"
+			}
+			cli.Say(a.Out, "%s", display.Clean(text))
+			fmt.Fprintf(a.Out, "  starling %s\n", display.Clean(commandOf(p.Motion)))
+		}
+		return nil
+	})
+}
+
+// commandOf is what approves a motion.
+func commandOf(m accounting.Motion) string {
+	switch {
+	case m.Rate != nil && m.Rate.Price == "":
+		return fmt.Sprintf("rates remove %s %s", m.Rate.Base, m.Rate.Quote)
+	case m.Rate != nil:
+		return fmt.Sprintf("rates set %s %s %s", m.Rate.Base, m.Rate.Price, m.Rate.Quote)
+	case m.Grantors != nil && len(m.Grantors.Sites) == 0:
+		return "grantors set --all"
+	case m.Grantors != nil:
+		return "grantors set " + strings.ReplaceAll(m.Grantors.String(), ",", "")
+	case m.Revoke != nil:
+		return fmt.Sprintf("nodes revoke %s --fingerprint %s", m.Revoke.Node, m.Revoke.Fingerprint)
+	}
+	return "nodes reinstate " + string(m.Reinstate)
+}

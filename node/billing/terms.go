@@ -1,0 +1,108 @@
+package billing
+
+import (
+	"slices"
+	"strings"
+
+	"starling/accounting"
+	"starling/api/ivoa"
+	"starling/node/engine"
+	"starling/node/site"
+	"starling/node/store"
+	"starling/scheduling"
+)
+
+// currency is the one that this site's tariff charges in.
+func (svc *Service) currency() accounting.Unit {
+	return accounting.Unit(UnitOf(svc.Costs(), ivoa.CostMonetary))
+}
+
+// Priced reports whether a tariff charges a resource. Limits on any other count its usage.
+func Priced(costs accounting.CostModel, name accounting.Resource) bool {
+	return slices.ContainsFunc(costs.Units(), func(q accounting.Quantity) bool { return q.Name == name })
+}
+
+// termsFor chooses the terms under which all limits of a period bind. It prefers the site's own currency, and one
+// that also suits the soft limits.
+func (svc *Service) termsFor(f Funds, period accounting.Period, at accounting.Instant) (terms accounting.BillingTerms) {
+	var money []accounting.Budget
+	for _, b := range f.Budgets {
+		current := b.Period == period && b.Contains(at)
+		switch {
+		case b.Resource == accounting.Monetary && current && accounting.IsCurrency(b.Unit):
+			money = append(money, b)
+		case (current || b.Limit == accounting.Hard) && !Priced(svc.Costs(), b.Resource) && !slices.Contains(terms.Metered, b.Resource):
+			terms.Metered = append(terms.Metered, b.Resource)
+		}
+	}
+	hard := slices.DeleteFunc(slices.Clone(money), func(b accounting.Budget) bool { return b.Limit != accounting.Hard })
+	for _, limits := range [][]accounting.Budget{money, hard} {
+		if unbound(limits, money, svc.currency()) == nil {
+			break
+		}
+		for _, b := range money {
+			if rate, known := f.rates[b.Unit]; known && unbound(limits, money, b.Unit) == nil {
+				terms.Currency, terms.Rate = b.Unit, rate
+				return terms
+			}
+		}
+	}
+	return terms
+}
+
+// unbound returns a limit that charges in a currency would bypass, since its owner has no budget in that currency.
+func unbound(limits, budgets []accounting.Budget, currency accounting.Unit) *accounting.Budget {
+	for i, limit := range limits {
+		if !slices.ContainsFunc(budgets, func(b accounting.Budget) bool { return b.Owner == limit.Owner && b.Unit == currency }) {
+			return &limits[i]
+		}
+	}
+	return nil
+}
+
+// payable is what a session's plan is expected to take of its payer's limits under some terms, discounts off.
+func (svc *Service) payable(tx *engine.Tx, s *store.Session, terms accounting.BillingTerms) []accounting.Quantity {
+	priced, err := svc.bill(tx, s)
+	if err != nil {
+		svc.Log.ErrorContext(site.ThreadOf(s), "a session can't be estimated", "session", s.ID.String(), "error", err)
+	}
+	var usage []accounting.Quantity
+	if len(terms.Metered) > 0 {
+		usage, _ = svc.Work(tx, s).Size.Usage(s.Plan.Duration.Duration()) // bill has failed on the same
+		if i := slices.IndexFunc(usage, func(q accounting.Quantity) bool { return q.Name == accounting.CoreSeconds }); i >= 0 {
+			usage = append(usage, accounting.Quantity{Name: accounting.CPUSeconds, Amount: usage[i].Amount, Unit: accounting.Seconds})
+		}
+	}
+	bill, err := terms.Apply(priced, usage)
+	if err != nil {
+		svc.Log.ErrorContext(site.ThreadOf(s), "a session can't be estimated", "session", s.ID.String(), "error", err)
+	}
+	return bill.Net()
+}
+
+// Conversion tells the user what an offer costs in the currency of the limit; nil if that is the site's.
+func (v Verdict) Conversion(now scheduling.Instant) *ivoa.Message {
+	i := slices.IndexFunc(v.Estimate, func(q accounting.Quantity) bool { return q.Name == accounting.Monetary && q.Unit == v.Terms.Currency })
+	if i < 0 {
+		return nil
+	}
+	q := v.Estimate[i]
+	message := ivoa.NewMessage(now.Time(), ivoa.LevelInfo, store.MessagePrice, "charged as {amount} {unit}, the currency of the allocation, at {rate}",
+		"amount", string(q.Amount.Format(q.Unit)), "unit", string(q.Unit), "rate", v.Terms.Rate.String())
+	return &message
+}
+
+// currencyShortage says why a limit in another currency can't count a charge.
+func (svc *Service) currencyShortage(f Funds, limit accounting.Budget, asked accounting.Quantity) *Shortage {
+	x := &Shortage{budget: limit, asked: asked, site: svc.Name, template: noRateTemplate}
+	if _, known := f.rates[limit.Unit]; known || limit.Unit == svc.currency() {
+		var limits []string
+		for _, b := range f.Budgets {
+			if b.Resource == accounting.Monetary && b.Period == limit.Period {
+				limits = append(limits, b.Owner.String()+" in "+string(b.Unit))
+			}
+		}
+		x.template, x.limits = currenciesTemplate, strings.Join(limits, ", ")
+	}
+	return x
+}

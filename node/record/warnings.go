@@ -1,0 +1,67 @@
+package record
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"starling/accounting"
+	"starling/accounting/ledger"
+	"starling/node/billing"
+)
+
+// warnings say why an allocation may not do what its author expects. They are read before it is made.
+func (svc *Service) warnings(view accounting.View, reader accounting.Caller, order accounting.Allocate) (warnings []string, err error) {
+	budget, err := ledger.FindBudget(view, order.Budget())
+	if err != nil || budget.Limit != accounting.Unlimited {
+		return nil, err // the first allocation has had them
+	}
+	if _, err := ledger.FindOwner(view, order.Owner); errors.Is(err, accounting.ErrNotFound) {
+		warnings = append(warnings, unseen(view, order.Owner))
+	} else if err != nil {
+		return nil, err
+	}
+	uncounted, err := svc.uncounted(view, reader, order)
+	if err != nil || order.Amount.Name != accounting.Monetary {
+		return append(warnings, uncounted...), err
+	}
+	for _, currency := range svc.billing.Currencies() {
+		rate, err := ledger.FindRate(view, currency, order.Amount.Unit)
+		if err != nil {
+			return nil, err
+		}
+		if rate == nil && currency != order.Amount.Unit {
+			warnings = append(warnings, fmt.Sprintf("there is no exchange rate between %s and %s, so this limit can't pay at sites that charge in %s; see starling rates",
+				order.Amount.Unit, currency, currency))
+		}
+	}
+	return append(warnings, uncounted...), nil
+}
+
+// unseen warns of an owner that has no session and no name. People tend to type a user's name for the issuer's id.
+func unseen(view accounting.View, owner accounting.Owner) string {
+	warning := fmt.Sprintf("nobody has seen %s yet: it has had no session, and isn't enrolled", owner)
+	if named, found := ledger.OwnerNamed(view, owner.Kind, string(owner.ID)); found {
+		return fmt.Sprintf("%s. Did you mean %s (%s)?", warning, named.Owner, named.Name)
+	}
+	return warning + ". Check its spelling"
+}
+
+// uncounted warns of what a payer has used or was charged in the period, and that a new limit doesn't count.
+func (svc *Service) uncounted(view accounting.View, reader accounting.Caller, order accounting.Allocate) (warnings []string, err error) {
+	filter := accounting.AccountFilter{Caller: reader, Owner: order.Owner, Period: order.Period, Resource: order.Amount.Name, Side: accounting.Charged}
+	if !billing.Priced(svc.Costs(), order.Amount.Name) {
+		filter.Side = accounting.Used
+	}
+	accounts, _, err := ledger.Accounts(view, filter, "", accounting.MaxLimit)
+	for _, a := range slices.DeleteFunc(accounts, func(a accounting.Account) bool {
+		return a.Balance == "0" || a.Side == accounting.Charged && a.Unit == order.Amount.Unit
+	}) {
+		amount := fmt.Sprintf("%s %s", a.Balance, a.Unit)
+		if name := accounting.HourName(a.Resource, a.Unit); name != "" {
+			amount = fmt.Sprintf("%s %s", a.Balance.Hours(), name)
+		}
+		warnings = append(warnings, fmt.Sprintf("%s were %s in %s before this limit, and don't count against it", amount, a.Side, a.Period))
+	}
+	return warnings, err
+}
