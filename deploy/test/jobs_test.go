@@ -190,6 +190,9 @@ func TestSRCNetsJobsAPI(t *testing.T) {
 		assert.Equal(t, []string{"COMPLETE", "ska:run7"}, []string{ended.State, ended.Backend.OutputPath}, ended.LastError)
 		assert.Equal(t, []ruciotest.ID{{Scope: "ska", Name: "run7/image"}}, lake.Members(ruciotest.ID{Scope: "ska", Name: "run7"}))
 
+		a.jobs(http.StatusOK, "POST", "", jobBody("nothing", "true", map[string]any{"out_dataset": "ska:run8"}))
+		assert.Contains(t, a.jobEnded("nothing").LastError, "/srcnet/output")
+
 		refused := a.jobs(http.StatusBadRequest, "POST", "", jobBody("lost", "true", map[string]any{"rucio_dids": []string{"ska:none"}}))
 		assert.Contains(t, refused.Detail, "rucio_dids")
 		a.jobs(http.StatusNotFound, "GET", "/lost", nil)

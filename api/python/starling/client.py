@@ -25,6 +25,8 @@ if TYPE_CHECKING:
 
 Command = Union[PathLike, Iterable[object], None]
 
+_TOO_OLD = "this node's release is too old for {}: use another node"
+
 
 class Client:
     """Talks to one node, and through it to all sites. It can be shared by threads.
@@ -80,8 +82,8 @@ class Client:
         given = self._prepare(options, "Client.offers", (*AFTER_OFFERS, "array", "after", "resume", "notebook", "idle"))
         line = request.command_words(command)
         if program.needed_for(line, given):
-            return self._offers_in(program.call(self._node, self._ca, ["offers"], line, given))
-        return self._offers_in(self._submit("/requests", line, given)[0])
+            return self._offers_in(program.call(self._node, self._ca, ["offers"], line, given), given)
+        return self._offers_in(self._submit("/requests", line, given)[0], given)
 
     def request(self, command: Command = None, **options: Unpack[Options]) -> Document:
         """Return the request that `run` would send, as `--print-request` does. Its local files are uploaded."""
@@ -124,13 +126,16 @@ class Client:
             return Job(self._node, program.call(self._node, self._ca, ["run", "--detach"], line, picked)), []
         if pick is None:
             document, sent = self._submit("/direct", line, options)
+            if ignored := request.ignored_by_node(document, options):
+                Job(self._node, document).cancel()
+                raise Error(_TOO_OLD.format(ignored))
             for problem in problems(document):
                 warn(problem)
             return Job(self._node, document), sent
         if not re.fullmatch(r"best|earliest|cheapest|[1-9]\d*", str(pick)):
             raise ValueError(f"pick: {pick!r} is not 'earliest', 'cheapest' or the number of an offer, from 1")
         document, sent = self._submit("/requests", line, options)
-        return _accept(self._offers_in(document), str(pick)), sent
+        return _accept(self._offers_in(document, options), str(pick)), sent
 
     def _submit(self, path: str, line: list[str], options: dict[str, Any]) -> tuple[Document, list[Entry]]:
         headers = request.headers(options)
@@ -160,9 +165,12 @@ class Client:
                     raise
             time.sleep(next(delays))
 
-    def _offers_in(self, offer_set: Document) -> Table[Offer]:
+    def _offers_in(self, offer_set: Document, options: dict[str, Any]) -> Table[Offer]:
         if offer_set.get("result") != "YES":
             raise _refusal(offer_set)
+        for offer in offer_set["offers"]:
+            if ignored := request.ignored_by_node(offer, options):
+                raise Error(_TOO_OLD.format(ignored))
         for problem in problems(offer_set):
             warn(problem)
         return Table(Offer(self._node, offer) for offer in offer_set["offers"])

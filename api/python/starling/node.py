@@ -7,6 +7,7 @@ import json
 import ssl
 import time
 from typing import Any, Iterator
+from urllib.error import URLError
 from urllib.parse import urlencode, urlsplit
 
 from .errors import Error, LoginError, NodeError, Unreachable, warn
@@ -125,12 +126,14 @@ class Node:
             raise self._unreachable(failure) from failure
 
     def _unreachable(self, failure: BaseException) -> Unreachable:
-        reason = getattr(failure, "reason", failure)
+        reason = failure.reason if isinstance(failure, URLError) else failure
         if isinstance(reason, ConnectionRefusedError):
             return Unreachable(f"no node answers at {self.url}; choose one with Client(node=...) or STARLING_NODE")
         if isinstance(reason, ssl.SSLCertVerificationError):
             return Unreachable(f"the certificate of {self.url} isn't trusted ({reason.verify_message}); if your site has "
                                "its own CA, name its file with Client(ca=...) or STARLING_CA")
+        if isinstance(reason, ssl.SSLError) and reason.reason in ("WRONG_VERSION_NUMBER", "RECORD_LAYER_FAILURE"):
+            return Unreachable(f"the node at {self.url} doesn't speak TLS: use http:// in its URL")
         return Unreachable(f"no answer from the node at {self.url}: {reason}")
 
 
@@ -140,10 +143,11 @@ def _broken_off(error: Unreachable) -> bool:
 
 
 def _error(response: http.client.HTTPResponse) -> Error:
+    body = response.read()
     try:
-        document = dict(json.loads(response.read()))
+        document = dict(json.loads(body))
     except (ValueError, TypeError):
-        document = {}
+        document = {"detail": "this node speaks TLS: use https:// in its URL"} if b"HTTP request to an HTTPS server" in body else {}
     reason = document.get("detail") or "; ".join(problems(document)) or f"the node answered {response.status} {response.reason}"
     if response.status == 401:
         return LoginError(f"{reason}; log in with `starling login`, or set STARLING_TOKEN")

@@ -37,7 +37,7 @@ def needed_for(command: list[str], options: dict[str, Any]) -> str:
     if text and not is_installed(command[0]):
         inside = is_local(os.path.relpath(command[0], options.get("workdir") or "."))
         if not inside or not text.startswith(b"#!") or b"\r\n" in text:
-            return f"{command[0]}, which lies outside of the directory that is sent or was saved on Windows,"
+            return f"{command[0]} lies outside of the directory that is sent, or was saved on Windows"
     return ""
 
 
@@ -61,7 +61,7 @@ def call(node: Node, ca: str | None, arguments: list[str], command: list[str], o
     """Run `starling ARGUMENTS`, and return the document that it prints."""
     program = shutil.which("starling")
     if not program:
-        raise Error(f"{needed_for(command, options)} can only be read by the program `starling`, which is not on the PATH; install it")
+        raise Error(f"{needed_for(command, options) or 'file'}: this needs the program `starling`, which is not on the PATH; install it")
     environment = {**os.environ, "STARLING_NODE": node.url, "STARLING_TOKEN": node.tokens(), "STARLING_CA": ca or ""}
     dashes = ["--"] if command and ("file" in options or "resume" in options) else []  # before the arguments of an engine
     line = [program, *arguments, "--format=json", *_flags(options), *dashes, *command]

@@ -57,6 +57,19 @@ def headers(options: dict[str, Any]) -> dict[str, str]:
     return {name: word(value).encode().decode("latin-1") for name, value in found.items() if value}
 
 
+def ignored_by_node(session: Document, options: dict[str, Any]) -> str:
+    """Return an option that a node of an earlier release has ignored; "" if there is none."""
+    sites = {name.strip() for name in ",".join(words(options.get("site"))).split(",")}
+    offered = {m.get("values", {}).get("site") for m in session["meta"].get("messages", [])}
+    ignored = {
+        "priority": str(options.get("priority")).lower() != "normal" and not session.get("priority"),
+        "no_restart": not session.get("noRestart"),
+        "site": not session["array"].get("sites") if "array" in session else not sites & offered,
+        **dict.fromkeys(("gpus", "gpu_model", "attribute"), not session.get("compute", {}).get("extras")),
+    }
+    return next((name for name, absent in ignored.items() if absent and options.get(name) and options[name] != "0"), "")
+
+
 def build(node: Node, command: list[str], options: dict[str, Any]) -> Request:
     """Build a request, and upload the local files that go with it. `after` has the ids of jobs."""
     image, workdir = word(options.get("image", "")), word(options.get("workdir", ""))
@@ -102,6 +115,8 @@ def _with_interpreter(command: list[str], workdir: str) -> tuple[list[str], str]
             warn(f"the #{directive[1].decode()} lines of {name} are not read: to use them, name the script first")
     text = script_text(command[0]) if command and not mentions.is_installed(command[0]) else b""
     if not text:
+        if command and command[0].endswith((".py", ".sh")) and "/" not in command[0] and os.path.isfile(command[0]):
+            raise ValueError(f"{command[0]} has no #! line: add one, or begin the command with the program that runs it")
         return command, ""
     script = command[0]
     if workdir and os.path.relpath(script, workdir) != os.path.normpath(script) or os.path.isabs(script):

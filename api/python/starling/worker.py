@@ -88,7 +88,7 @@ def _call(archive: zipfile.ZipFile, wanted: str, index: int) -> list[tuple[bytes
 def main() -> int:
     archive, index = zipfile.ZipFile(sys.argv[0]), int(os.environ.get("STARLING_ARRAY_INDEX", 0))
     wanted = archive.read("calls/python").decode()
-    sys.path.insert(1, os.getcwd())  # for the modules in workdir
+    sys.path.insert(0, os.getcwd())  # the packages in workdir are whole; the archive has only the modules that were loaded
     try:
         outcomes, common = _call(archive, wanted, index), None
     except Exception as error:  # such as a module that the site lacks

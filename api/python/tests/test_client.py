@@ -67,6 +67,14 @@ class Jobs(Case):
             self.client.run("echo new | tee changed both sub/new", workdir=".", sync=True)
         self.assertEqual(["new\n", "mine", "new\n", "same"], [Path(n).read_text() for n in ["changed", "both", "sub/new", "sub/same"]])
 
+    def test_an_option_that_an_old_node_ignores_is_an_error(self):
+        wishes = dict(site="b", priority="low", no_restart=True)
+        self.client.run("true", gpus=0, **wishes).cancel()
+        with mock.patch("starling.request.headers", return_value={"Starling-Site": "a"}):  # as if it didn't read them
+            for name, value in wishes.items():
+                self.assertRaisesRegex(starling.Error, f"too old for {name}", self.client.run, "sleep 600", name="old", **{name: value})
+        self.assertEqual(["CANCELLED"] * 3, [job.phase for job in self.client.jobs(name="old")])
+
     def test_wrong_input_says_what_is_wrong(self):
         for keywords, kind, says in [
             (dict(core=2), TypeError, "did you mean cores"),
