@@ -92,16 +92,16 @@ func (h *Handlers) status(v *web.Context) error {
 	if notes := jsontext.Value(j.labels[labelNotes]); notes.IsValid() {
 		answer.Notes = notes
 	}
-	for _, m := range j.Meta.Messages {
-		if m.Level == ivoa.LevelError || m.Level == ivoa.LevelWarn && answer.LastError == nil && answer.State != complete {
-			answer.LastError = &m.Text
-		}
-	}
 	if j.Waiting != nil && j.Waiting.Reason != "" {
 		answer.Reason += ": " + j.Waiting.Reason
 	}
-	if j.Phase == ivoa.SessionFailed && answer.LastError != nil {
-		answer.Reason += ": " + *answer.LastError
+	for _, m := range j.Meta.Messages {
+		if m.Level == ivoa.LevelError || m.Level == ivoa.LevelWarn {
+			answer.Reason += "; " + m.Text
+		}
+		if m.Level == ivoa.LevelError {
+			answer.LastError = &m.Text
+		}
 	}
 	return v.AnswerJSON(http.StatusOK, answer)
 }

@@ -27,6 +27,7 @@ type srcnetJob struct {
 	Created        bool     `json:"created"`
 	CandidateSites []string `json:"candidate_sites"`
 	Attempts       int      `json:"dispatch_attempts"`
+	Reason         string   `json:"status_reason"`
 	LastError      string   `json:"last_error"`
 	Backend        struct {
 		Site, Session string
@@ -191,7 +192,7 @@ func TestSRCNetsJobsAPI(t *testing.T) {
 		assert.Equal(t, []ruciotest.ID{{Scope: "ska", Name: "run7/image"}}, lake.Members(ruciotest.ID{Scope: "ska", Name: "run7"}))
 
 		a.jobs(http.StatusOK, "POST", "", jobBody("nothing", "true", map[string]any{"out_dataset": "ska:run8"}))
-		assert.Contains(t, a.jobEnded("nothing").LastError, "/srcnet/output")
+		assert.Contains(t, a.jobEnded("nothing").Reason, "no results were sent")
 
 		refused := a.jobs(http.StatusBadRequest, "POST", "", jobBody("lost", "true", map[string]any{"rucio_dids": []string{"ska:none"}}))
 		assert.Contains(t, refused.Detail, "rucio_dids")
@@ -218,6 +219,11 @@ func TestSRCNetsJobsAPI(t *testing.T) {
 	})
 
 	t.Run("a job of a site that is down isn't called unknown", func(t *testing.T) {
+		session := a.jobEnded("read").Backend.Session
+		eventually(t, "its end to be on record", func() bool {
+			attempts := a.history(session)
+			return len(attempts) > 0 && attempts[0].Phase == "COMPLETED"
+		})
 		require.Zero(t, c.Stop())
 		assert.Contains(t, a.jobs(http.StatusServiceUnavailable, "GET", "/read", nil).Detail, "try again later")
 	})

@@ -50,6 +50,8 @@ func (svc *Service) end(tx *engine.Tx, s *store.Session, why string) {
 		case d.Failed && d.Files > 0 && d.Lost.Count == 0:
 			s.Messages = store.AppendMessage(s.Messages, ivoa.NewMessage(now.Time(), ivoa.LevelInfo, store.MessageResults,
 				"what it wrote before it failed has arrived: {files} files", "files", strconv.Itoa(d.Files)))
+		case phase == ivoa.SessionCompleted && d.Files == 0:
+			store.Tell(s, now, ivoa.LevelWarn, "no results were sent, since the program has written no file where they are taken from")
 		}
 		booking.EndExecution(s, phase, now)
 		if missing > 0 && store.Terminal(s.Phase) {

@@ -84,14 +84,17 @@ def download(results: Results, directory: str) -> None:
 
 def write_back(results: Results, directory: str, sent: list[Entry]) -> None:
     """Write what a job has changed in its working directory into the original, but over nothing that has changed here."""
-    before = {entry.path: entry.info for entry in sent}
+    def version(info: os.stat_result) -> tuple[int, int]:
+        return info.st_size, info.st_ctime_ns
+
+    before = {entry.path: version(entry.info) for entry in sent}
 
     def place(entry: Result) -> str:
         path = entry.path.removeprefix("work/")
         here = os.path.join(directory, path)
         if entry.kind == "d" and os.path.isdir(here):
             return ""
-        if os.path.lexists(here) and (path not in before or os.lstat(here).st_ctime_ns != before[path].st_ctime_ns):
+        if os.path.lexists(here) and version(os.lstat(here)) != before.get(path):
             raise Error("it was changed here meanwhile, or wasn't sent")
         return path
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import secrets
 import time
+from contextlib import suppress
 from datetime import datetime, timedelta
 from typing import Iterator
 from urllib.parse import quote
@@ -12,7 +13,7 @@ from urllib.parse import quote
 from . import kinds, values
 from .download import Results, download
 from .errors import Error, Incomplete, JobFailed, NodeError, warn
-from .node import Document, Node, is_temporary, pauses, problems
+from .node import Document, Node, is_temporary, pauses, problems, site_of
 from .options import PathLike
 from .tables import Table, as_html
 
@@ -34,7 +35,7 @@ class _Session:
 
     @property
     def site(self) -> str | None:
-        return next((m["values"]["site"] for m in self.document["meta"].get("messages", []) if "site" in m.get("values", {})), None)
+        return site_of(self.document)
 
     def _money(self) -> Document:
         return next((cost for cost in self.document.get("costs", []) if cost.get("type") == kinds.MONEY), {})
@@ -254,11 +255,11 @@ class Job(_Session):
         }
 
     def _repr_html_(self) -> str:
-        try:
+        with suppress(Error):  # the last known phase is better than a traceback
             self._current()
-        except Error:  # the last known phase is better than a traceback
-            pass
         return super()._repr_html_()
 
     def __repr__(self) -> str:
+        with suppress(Error):
+            self._current()
         return "<Job " + " ".join(cell for cell in self._cells().values() if cell) + ">"

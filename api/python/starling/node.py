@@ -38,6 +38,10 @@ def problems(document: Document) -> list[str]:
     return [m.get("message", "") for m in messages if m.get("level") in ("ERROR", "WARN")]
 
 
+def site_of(session: Document) -> str | None:
+    return next((m["values"]["site"] for m in session["meta"].get("messages", []) if "site" in m.get("values", {})), None)
+
+
 class Node:
     def __init__(self, url: str, transport: Transport, tokens: Tokens) -> None:
         self.url, self.transport, self.tokens = url.rstrip("/"), transport, tokens

@@ -11,7 +11,7 @@ from urllib.parse import quote
 
 from . import kinds, mentions, upload, values
 from .errors import warn
-from .node import Document, Node
+from .node import Document, Node, site_of
 from .options import pairs, word, words
 from .volumes import WORKDIR, Volumes, split_mount, split_output
 
@@ -60,11 +60,10 @@ def headers(options: dict[str, Any]) -> dict[str, str]:
 def ignored_by_node(session: Document, options: dict[str, Any]) -> str:
     """Return an option that a node of an earlier release has ignored; "" if there is none."""
     sites = {name.strip() for name in ",".join(words(options.get("site"))).split(",")}
-    offered = {m.get("values", {}).get("site") for m in session["meta"].get("messages", [])}
     ignored = {
         "priority": str(options.get("priority")).lower() != "normal" and not session.get("priority"),
         "no_restart": not session.get("noRestart"),
-        "site": not session["array"].get("sites") if "array" in session else not sites & offered,
+        "site": not session["array"].get("sites") if "array" in session else site_of(session) not in sites,
         **dict.fromkeys(("gpus", "gpu_model", "attribute"), not session.get("compute", {}).get("extras")),
     }
     return next((name for name, absent in ignored.items() if absent and options.get(name) and options[name] != "0"), "")

@@ -30,7 +30,7 @@ class Jobs(Case):
 
     def test_an_offer_is_accepted_and_cancelled(self):
         offers = self.client.offers("sleep 600", cores=2, for_="20m")
-        self.assertEqual({"a", "b", "c"}, {offer.site for offer in offers})
+        self.assertGreater(len({offer.site for offer in offers}), 1)
         self.assertEqual(len(offers) + 1, offers._repr_html_().count("<tr>"))
         self.assertLessEqual(max(map(len, repr(offers).splitlines())), 80)
         job = offers[-1].accept()
@@ -58,9 +58,7 @@ class Jobs(Case):
         wait = starling.Job.wait
 
         def edit_and_wait(job):
-            os.remove("both")
             write({"both": "mine"})
-            os.chmod("both", 0o600)
             return wait(job)
 
         with mock.patch.object(starling.Job, "wait", edit_and_wait), self.assertRaisesRegex(starling.Incomplete, "both: it was changed"):

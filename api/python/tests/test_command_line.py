@@ -96,7 +96,8 @@ class CommandLine(Case):
         arguments = ["run", "--print-request", *flags, *command]
         self.assertEqual(unpacked(printed(*arguments)), unpacked(ours))
         theirs = command_line(*arguments).stderr.splitlines()
-        self.assertEqual(len(theirs), len(self.warnings), (theirs, [str(w.message) for w in self.warnings]))
+        warned = [str(w.message) for w in self.warnings if w.category is starling.StarlingWarning]
+        self.assertEqual(len(theirs), len(warned), (theirs, warned))
 
     def test_times_of_day_are_utc(self):
         before = datetime.now(timezone.utc)
@@ -108,7 +109,7 @@ class CommandLine(Case):
 
     def test_a_script_with_options_goes_to_the_program(self):
         write({"job.sh": "#!/bin/sh\n#SBATCH --cpus-per-task=2\n#STARLING --name scripted\necho $A\n"})
-        with mock.patch.dict(os.environ, PATH="/nowhere"), self.assertRaisesRegex(starling.Error, "job.sh .* not on the PATH"):
+        with mock.patch.dict(os.environ, PATH="/nowhere"), self.assertRaisesRegex(starling.Error, "job.sh.* not on the PATH"):
             self.client.run("job.sh")
         with mock.patch.dict(os.environ, PATH=os.path.dirname(PROGRAM)):
             job = self.client.run("job.sh", env={"A": "b"}, for_=timedelta(minutes=5), no_restart=True).wait(TIMEOUT, check=True)

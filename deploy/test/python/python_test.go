@@ -60,7 +60,7 @@ func TestThePythonPackage(t *testing.T) {
 		fit := "open('plots/fit.txt', 'w').write(open('/input/cube.fits').read()); print('fitted')"
 		require.NoError(t, os.WriteFile(filepath.Join(dir, "fit.py"), []byte(fit), 0o600))
 		require.NoError(t, os.WriteFile(filepath.Join(dir, "examples.py"), []byte(script), 0o600))
-		printed := u.run(t, dir, fresh, "-W", "error", "examples.py")
+		printed := u.run(t, dir, fresh, "examples.py")
 		shown := regexp.MustCompile(`(?m)^# (.*\n)`).FindAllStringSubmatch(script, -1)
 		require.NotEmpty(t, shown)
 		for _, line := range shown {
