@@ -54,7 +54,7 @@ func (s *submission) request(nonce string) (*ivoa.ExecutionRequest, error) {
 		case name == "--for":
 			r.Schedule, err = runTime(value)
 		default:
-			err = errors.New("Starling doesn't support this option; it supports --image, --cmd, --cores, --memory and --for")
+			err = errors.New("this option is not supported; Starling has --image, --cmd, --cores, --memory and --for")
 		}
 		if err != nil {
 			return nil, invalid(atOptions+"/"+name, "%v", err)
