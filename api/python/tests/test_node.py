@@ -1,0 +1,49 @@
+"""What happens when connections break, with a server that breaks them."""
+
+import threading
+import unittest
+from http.server import BaseHTTPRequestHandler, HTTPServer
+
+import starling
+
+
+class Node(unittest.TestCase):
+    def serve(self, *responses):
+        """Send these bytes, each in a connection of its own. Return a node, and the headers of its requests."""
+        requests, left = [], list(responses)
+
+        class Handler(BaseHTTPRequestHandler):
+            def do_GET(self):
+                self.rfile.read(int(self.headers.get("Content-Length", 0)))
+                requests.append(self.headers)
+                self.wfile.write(left.pop(0))
+
+            do_POST = do_GET
+
+        server = HTTPServer(("127.0.0.1", 0), Handler)
+        threading.Thread(target=server.serve_forever, args=[0.01]).start()
+        self.addCleanup(server.server_close)
+        self.addCleanup(server.shutdown)
+        self.client = starling.Client(f"http://site.localhost:{server.server_port}", token="secret")
+        return self.client._node, requests
+
+    def test_a_download_goes_on_where_it_broke_off(self):
+        node, requests = self.serve(
+            b"HTTP/1.1 200 OK\r\nContent-Length: 6\r\n\r\nab",
+            b"HTTP/1.1 206 Partial Content\r\nContent-Length: 4\r\n\r\ncd",
+            b"HTTP/1.1 200 OK\r\nContent-Length: 6\r\n\r\nabcdef",
+        )
+        self.assertEqual(b"abcdef", b"".join(node.stream("/file")))
+        self.assertEqual([None, "bytes=2-", "bytes=4-"], [request["Range"] for request in requests])
+
+    def test_a_submission_whose_answer_is_lost_is_repeated_with_its_key(self):
+        accepted = b'HTTP/1.1 303 See Other\r\nLocation: /elsewhere\r\n\r\n{"meta": {"uuid": "u"}}'
+        _, requests = self.serve(b"", b"HTTP/1.1 429 Too Many Requests\r\nRetry-After: 0\r\n\r\n", accepted)
+        self.assertEqual("u", self.client.run(["true"]).id)
+        self.assertEqual(3, len(requests))
+        self.assertEqual({requests[0]["Idempotency-Key"]}, {request["Idempotency-Key"] or "none" for request in requests})
+
+    def test_a_token_follows_no_redirect(self):
+        node, requests = self.serve(b"HTTP/1.1 302 Found\r\nLocation: /elsewhere\r\n\r\n")
+        self.assertRaisesRegex(starling.NodeError, "302", node.get, "/")
+        self.assertEqual(["Bearer secret"], [request["Authorization"] for request in requests])
