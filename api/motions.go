@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -74,7 +75,11 @@ func (s *nodeHandlers) move(ctx context.Context, v *web.Context, proposal record
 	var refusal string
 	for _, site := range s.seconders(proposal.Motion) {
 		if _, _, err := (otherSites{s.Peers, s.Authorizer}).post(ctx, v, site, approvalsPath, proposal); err != nil {
-			refusal = fmt.Sprintf("no other site has approved it in your name; %s: %v", site, err)
+			why := err.Error()
+			if fault := new(web.Fault); errors.As(err, &fault) {
+				why = fault.Detail
+			}
+			refusal = fmt.Sprintf("no other site has approved it in your name. The last one asked was %s: %s", site, why)
 			continue
 		}
 		if decision, err = s.Broker.Decision(ctx, proposal.Motion); err != nil || decision.InEffect {

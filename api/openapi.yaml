@@ -2109,6 +2109,7 @@ components:
         name: {type: string}
         summary: {type: string, description: "The beginning of what it runs."}
         user: {type: string}
+        userName: {type: string, description: "For people to read."}
         priority: {type: string, enum: [low, urgent], description: "Absent if it is normal."}
         cores: {type: integer}
         memory: {type: integer, description: GiB}

@@ -77,7 +77,7 @@ func TestPromise4ALimitBindsAtASiteWithAnotherCurrency(t *testing.T) {
 	w.setRate("eur", "100.0", "jpy")
 	w.allocateIn(accounting.User("alice"), accounting.Hard, "1.5", "EUR")
 	offer := w.offer(alice, request(1)) // a minute: 120 JPY
-	assert.True(t, says(offer.Meta.Messages, store.MessagePrice, "charged as 1.2 EUR"), "%v", offer.Meta.Messages)
+	assert.True(t, says(offer.Meta.Messages, ivoa.MessageExchange, "charged as 1.2 EUR"), "%v", offer.Meta.Messages)
 	_, err := w.update(alice, offer, ivoa.SessionAccepted)
 	require.NoError(t, err)
 	w.refusesFunds(alice, 1, "can't pay 1.2 EUR")

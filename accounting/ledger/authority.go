@@ -38,7 +38,7 @@ func (s *state) judges(members []accounting.NodeName, order accounting.Command) 
 	case accounting.Credit:
 		site, err = s.siteOf(c.Ref)
 	case accounting.AnswerDispute:
-		site, err = s.siteOf(c.Ref)
+		site, err = s.disputedSite(c.Ref)
 	default:
 		return nil, nil
 	}

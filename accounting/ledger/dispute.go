@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"errors"
 	"fmt"
 
 	"starling/accounting"
@@ -36,10 +37,6 @@ func applyOpenDispute(c accounting.OpenDispute, s *state) (accounting.Result, er
 }
 
 func applyAnswerDispute(c accounting.AnswerDispute, s *state) (accounting.Result, error) {
-	h, err := s.attempt(c.Ref)
-	if err != nil {
-		return accounting.Result{}, err
-	}
 	open, err := s.closeDispute(c.Ref, c.Remark)
 	if err != nil {
 		return accounting.Result{}, err
@@ -47,7 +44,26 @@ func applyAnswerDispute(c accounting.AnswerDispute, s *state) (accounting.Result
 	if !open {
 		return accounting.Result{}, accounting.Conflict("attempt "+string(c.Ref), "it has no open dispute")
 	}
+	h, err := s.attempt(c.Ref)
+	if errors.Is(err, accounting.ErrNotFound) { // its period was closed meanwhile
+		return accounting.Result{}, nil
+	}
+	if err != nil {
+		return accounting.Result{}, err
+	}
 	return accounting.Result{}, s.noteRemark(h, "dispute answered", c.Remark)
+}
+
+// disputedSite returns the site that ran a disputed attempt, which may be archived by now.
+func (s *state) disputedSite(ref accounting.Ref) (accounting.NodeName, error) {
+	d, err := optionalRow[accounting.Dispute](s.get(disputeKey(ref)))
+	if err != nil {
+		return "", err
+	}
+	if d == nil {
+		return s.siteOf(ref)
+	}
+	return d.Node, nil
 }
 
 // closeDispute answers an attempt's dispute, and reports whether one was open.

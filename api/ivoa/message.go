@@ -35,9 +35,10 @@ const (
 // Kinds of ours that clients look for.
 const (
 	MessageSimulated = "urn:starling:message:simulated"
-	MessageUser      = "urn:starling:message:user"    // whose a session is
-	MessageQueue     = "urn:starling:message:queue"   // which executor has one, and why it waits
-	MessageResults   = "urn:starling:message:results" // how it ended that they were sent once more
+	MessageUser      = "urn:starling:message:user"     // whose a session is
+	MessageQueue     = "urn:starling:message:queue"    // which executor has one, and why it waits
+	MessageExchange  = "urn:starling:message:exchange" // what an offer costs in the currency of its payer's limit
+	MessageResults   = "urn:starling:message:results"  // how it ended that they were sent once more
 )
 
 // Message says something about a component, to people (Text) and to programs

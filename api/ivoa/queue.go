@@ -44,6 +44,7 @@ type WaitingJob struct {
 	Name     string `json:"name,omitempty"`
 	Summary  string `json:"summary,omitempty"` // what it runs
 	User     string `json:"user"`
+	UserName string `json:"userName,omitempty"` // for people to read
 	Priority string `json:"priority,omitempty"` // absent if it is normal
 	Cores    int64  `json:"cores"`
 	Memory   int64  `json:"memory"` // GiB

@@ -87,7 +87,7 @@ func (v Verdict) Conversion(now scheduling.Instant) *ivoa.Message {
 		return nil
 	}
 	q := v.Estimate[i]
-	message := ivoa.NewMessage(now.Time(), ivoa.LevelInfo, store.MessagePrice, "charged as {amount} {unit}, the currency of the allocation, at {rate}",
+	message := ivoa.NewMessage(now.Time(), ivoa.LevelInfo, ivoa.MessageExchange, "charged as {amount} {unit}, the currency of the allocation, at {rate}",
 		"amount", string(q.Amount.Format(q.Unit)), "unit", string(q.Unit), "rate", v.Terms.Rate.String())
 	return &message
 }

@@ -11,7 +11,7 @@ import (
 // ViewWaiting is a session that no executor has yet, as a list of the queue shows it.
 func ViewWaiting(s *store.Session, reason string) ivoa.WaitingJob {
 	job := ivoa.WaitingJob{
-		UUID: s.ID.String(), Name: s.Name, Summary: s.Summary, User: string(s.Owners.User.ID), Priority: string(s.Priority),
+		UUID: s.ID.String(), Name: s.Name, Summary: s.Summary, User: string(s.Owners.User.ID), UserName: s.Owners.User.Name, Priority: string(s.Priority),
 		Cores: s.Plan.Cores, Memory: s.Plan.Memory, GPUs: s.Plan.GPUs, Reason: reason,
 	}
 	if s.Held {

@@ -44,5 +44,5 @@ func tellPlace(view *ivoa.Session, s *store.Session, names map[identity.UUID]str
 		reason = bookedReason(s, now)
 	}
 	view.AddMessages(ivoa.NewMessage(now.Time(), ivoa.LevelDebug, store.MessageQueue, "{user} has it at {executor}; {reason}",
-		"user", string(s.Owners.User.ID), "executor", executor, "reason", reason))
+		"user", string(s.Owners.User.ID), "userName", s.Owners.User.Name, "executor", executor, "reason", reason))
 }

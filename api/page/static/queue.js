@@ -27,7 +27,7 @@ function jobRow(job, who, redraw) {
   return [
     job.position ?? "–",
     el("a", { href: `#session/${job.uuid}` }, job.name || job.summary || "without a name"),
-    job.user, job.cores, job.priority ?? "normal",
+    job.userName ? `${job.userName} (${job.user})` : job.user, job.cores, job.priority ?? "normal",
     job.start ? `${job.start}, ${job.reserved ? "reserved" : "estimated"}` : "–",
     job.reason,
     (operator || job.user === who.user) &&

@@ -1,6 +1,8 @@
 package nodes
 
 import (
+	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -98,7 +100,19 @@ Like a revocation, this takes the operators of two sites.`,
 		Example: `  starling nodes reinstate jodrell --reason "revoked by mistake"`,
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.Approve(cmd.Context(), accounting.Motion{Reinstate: accounting.NodeName(args[0])}, reason, "no certificate of "+args[0]+" is revoked")
+			c, err := a.Connect()
+			if err != nil {
+				return err
+			}
+			list, err := c.Revocations(cmd.Context())
+			if err != nil {
+				return err
+			}
+			node := accounting.NodeName(args[0])
+			if !slices.ContainsFunc(list.Revocations, func(r accounting.RevokeCertificate) bool { return r.Node == node }) {
+				return fmt.Errorf("no certificate of %s is revoked; starling nodes revoked lists those that are", node)
+			}
+			return a.Approve(cmd.Context(), accounting.Motion{Reinstate: node}, reason, args[0]+" is reinstated")
 		},
 	}
 	cmd.Flags().StringVar(&reason, "reason", "", "the reason, for people to read")

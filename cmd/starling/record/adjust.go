@@ -233,6 +233,9 @@ func exactly(list []accounting.Quantity) string {
 	var parts []string
 	for _, q := range list {
 		text := string(q.Amount.Format(q.Unit)) + " " + string(q.Unit)
+		if accounting.HourName(q.Name, q.Unit) != "" { // whose name says the unit
+			text = string(q.Amount.Format(q.Unit))
+		}
 		if q.Name != accounting.Monetary {
 			text += " " + string(q.Name)
 		}

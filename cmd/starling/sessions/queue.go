@@ -118,7 +118,7 @@ func printQueue(a *cli.App, q ivoa.SiteQueue, me string) error {
 			position = strconv.Itoa(j.Position)
 		}
 		if others {
-			j.Reason = display.Cut(j.Reason, maxReason)
+			j.User, j.Reason = userCell(j.User, j.UserName), display.Cut(j.Reason, maxReason)
 		} else {
 			j.User = ""
 		}

@@ -73,7 +73,7 @@ func notes(offer *ivoa.Session) (marked []string) {
 		switch {
 		case m.Level == ivoa.LevelWarn || m.Level == ivoa.LevelError:
 			marked = append(marked, "! "+m.Text)
-		case m.Kind == seriesKind, m.Kind == transferKind, m.Kind == inPlaceKind:
+		case m.Kind == seriesKind, m.Kind == transferKind, m.Kind == inPlaceKind, m.Kind == ivoa.MessageExchange:
 			marked = append(marked, m.Text)
 		case m.Kind == placeKind && m.Values["options"] != "1":
 			marked = append(marked, strings.TrimPrefix(m.Text, m.Values["site"]+": "))

@@ -159,9 +159,17 @@ func queueTable(sessions []*ivoa.Session, now time.Time) *display.Table {
 				place = m.Values
 			}
 		}
-		t.Add(s.UUID(), place["user"], string(s.Phase), f.cores, display.Instant(f.start, now), place["executor"], place["reason"])
+		t.Add(s.UUID(), userCell(place["user"], place["userName"]), string(s.Phase), f.cores, display.Instant(f.start, now), place["executor"], place["reason"])
 	}
 	return t
+}
+
+// userCell puts a user's name before the issuer's id, which is often opaque, and is cut first.
+func userCell(id, name string) string {
+	if name == "" || name == id {
+		return id
+	}
+	return name + " (" + id + ")"
 }
 
 // waitingText continues the line with a session's start.
