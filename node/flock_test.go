@@ -98,8 +98,9 @@ func (s *member) start(bootstrap bool) {
 	stream, err := network.Listen(s.name)
 	require.NoError(s.t, err)
 	s.raft, err = consensus.OpenRaft(consensus.RaftOptions{
-		Options: consensus.Options{Node: s.name, Dir: s.dir, Outbox: outbox, Log: s.options.Logger, NoSync: true},
-		Stream:  stream, Forward: network.Courier(s.name), Bootstrap: bootstrap, Timing: leisurely(),
+		NameSenders: true,
+		Options:     consensus.Options{Node: s.name, Dir: s.dir, Outbox: outbox, Log: s.options.Logger, NoSync: true},
+		Stream:      stream, Forward: network.Courier(s.name), Bootstrap: bootstrap, Timing: leisurely(),
 	})
 	require.NoError(s.t, err)
 	s.detach = network.Attach(s.name, s.raft.Answer)

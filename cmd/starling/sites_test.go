@@ -42,7 +42,7 @@ func TestRulesChargesAndDisputesAreShown(t *testing.T) {
 			"charges": [{"name": "monetary", "amount": "4", "unit": "EUR"}, {"name": "core-seconds", "amount": "5400", "unit": "s"}]}]}`,
 		"GET /budgets?limited=true&resource=core-seconds": `{"budgets": [{"owner": "user:7f", "ownerName": "Alice Liddell", "period": "2026B",
 			"resource": "core-seconds", "unit": "s", "limit": "hard", "allocated": "36000", "charged": "5400", "held": "0", "entrusted": "0", "left": "30600"}]}`,
-		"GET /disputes":                                `{"disputes": [` + dispute + `]}`,
+		"GET /disputes?limit=1000":                     `{"disputes": [` + dispute + `]}`,
 		"POST /history/" + firstID + "/dispute":        dispute,
 		"POST /history/" + firstID + "/dispute/answer": strings.Replace(dispute, `"opened"`, `"answer": {"reason": "it didn't", "by": "olga"}, "opened"`, 1),
 	})

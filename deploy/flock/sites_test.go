@@ -92,11 +92,12 @@ func TestThreeSitesWithTheirOwnOperatorsTariffsAndCurrencies(t *testing.T) {
 		{"promise 17: an allocation is changed by its grantor alone", f.allocations},
 		{"promise 4: limits bind at every site", f.limits},
 		{"promise 17: two sites name who may grant", f.grantors},
+		{"others clean up after a site that is removed", f.removal},
 	} {
 		t.Log(step.name)
 		step.do()
 	}
-	for _, n := range f.nodes {
+	for _, n := range f.up() {
 		var open struct{ Disputes []accounting.Dispute }
 		n.get(operator, "/disputes?consistency=strong", &open)
 		assert.Empty(t, open.Disputes)
@@ -189,6 +190,28 @@ func (f threeSites) grantors() {
 		users++
 		return grant("user:"+strconv.Itoa(users), "1000000", "EUR")
 	}, func(answer) {})
+}
+
+func (f threeSites) removal() {
+	a, b, c := f.nodes[0], f.nodes[1], f.nodes[2]
+	f.order(http.StatusCreated, operator, b, "/allocations", grant("user:erin", "100000", "USD"))
+	f.settled()
+	entry := f.run(user{name: "erin"}, c)
+	entrusted := func() string {
+		var list struct{ Budgets []struct{ Entrusted string } }
+		a.get(operator, "/budgets?consistency=strong&limited=true&owner=user:erin", &list)
+		return list.Budgets[0].Entrusted
+	}
+	require.NotEqual(f.t, "0", entrusted())
+	assert.Equal(f.t, http.StatusConflict, a.do(operatorOf(a), "DELETE", "/federation/nodes/c", nil).status, "it is alive")
+	c.down()
+	eventually(f.t, "c to be removed", func() bool { return a.do(operator, "DELETE", "/federation/nodes/c", nil).status < 300 })
+	eventually(f.t, "its allowance to be returned", func() bool { return entrusted() == "0" })
+
+	path, correction := "/history/"+string(entry.HistoryRef)+"/corrections", object{"resources": list{object{"name": "core-seconds", "amount": 20, "unit": "s"}}, "reason": "a test"}
+	f.order(http.StatusForbidden, operatorOf(a), a, path, correction)
+	f.order(http.StatusCreated, operatorOf(b), a, path, correction).into(f.t, &entry)
+	assert.Equal(f.t, []accounting.Quantity{{Name: accounting.Monetary, Amount: 100e6, Unit: "USD"}}, entry.Billed(), "by the tariff of c")
 }
 
 // settled waits until every node has all that was recorded.

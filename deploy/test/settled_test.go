@@ -126,13 +126,13 @@ func (n *Node) ranOnce(id, phase string) attempt {
 func (n *Node) chargedOnce(a attempt) {
 	n.t.Helper()
 	assert.Len(n.t, a.Charges, 3, "money, energy and carbon")
+	charges := map[string]int{}
 	for _, account := range n.accounts() {
-		if account.Side != "charged" {
-			continue
+		if account.Side == "charged" {
+			charges[account.Resource] += countFunc(n.entries(account.ID), func(e entry) bool { return e.Kind == "charge" && e.HistoryRef == a.HistoryRef })
 		}
-		charges := countFunc(n.entries(account.ID), func(e entry) bool { return e.Kind == "charge" && e.HistoryRef == a.HistoryRef })
-		assert.Equal(n.t, 1, charges, "charges of %s for attempt %s", account.Resource, a.HistoryRef)
 	}
+	assert.Equal(n.t, map[string]int{"monetary": 1, "energy": 1, "carbon": 1}, charges, "charges for attempt %s, to all payers", a.HistoryRef)
 }
 
 // settled waits until nothing is booked or held any more, and checks that the
