@@ -169,7 +169,7 @@ func (r *Raft) join(options RaftOptions) error {
 	if options.Applied != nil {
 		show = func() error {
 			return r.state.View(func(tx *bbolt.Tx) error {
-				return boltfile.GuardFaults(func() error { options.Applied(statedb.BoltTx{Bucket: tx.Bucket(statedb.StateBucket)}); return nil })
+				return boltfile.GuardFaults(func() error { options.Applied(statedb.RecordIn(tx)); return nil })
 			})
 		}
 	}

@@ -26,6 +26,10 @@ func GuardFaults(do func() error) (err error) {
 		if cause == nil {
 			return
 		}
+		if damage, ok := cause.(Damage); ok {
+			err = damage.Err
+			return
+		}
 		fault, ok := cause.(interface {
 			error
 			Addr() uintptr
@@ -37,6 +41,9 @@ func GuardFaults(do func() error) (err error) {
 	}()
 	return do()
 }
+
+// Damage is what a reader of a file panics with that has no way to return an error. GuardFaults returns it.
+type Damage struct{ Err error }
 
 // ErrCorrupt: a file is damaged. It is never served.
 var ErrCorrupt = errors.New("the store is corrupt")

@@ -100,7 +100,7 @@ func (o *Overlays) Read(
 	show := func(tx *bbolt.Tx, top *Overlaid) error {
 		applied := own(tx)
 		info := Overlay{Index: index(tx)}
-		view := accounting.View(statedb.BoltTx{Bucket: tx.Bucket(statedb.StateBucket)})
+		view := statedb.RecordIn(tx)
 		if top != nil {
 			info.Pending = int(top.Last - applied)
 			view = Layered{view, top.Layer}
@@ -178,7 +178,7 @@ func (o *Overlays) extend(
 func (o *Overlaid) with(state, waiting *bbolt.Tx, bounds *Overlays) (*Overlaid, error) {
 	next := *o
 	until := time.Now().Add(bounds.Time)
-	under := statedb.BoltTx{Bucket: state.Bucket(statedb.StateBucket)}
+	under := statedb.RecordIn(state)
 	cursor := waiting.Bucket(OutboxBucket).Cursor()
 	k, v := cursor.Seek((next.Last + 1).Bytes())
 	for k != nil && next.Layer.Size() < bounds.Bytes && (next.Last-o.Last < bounds.Sure || time.Now().Before(until)) {

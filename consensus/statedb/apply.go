@@ -29,7 +29,7 @@ func (f *File) Apply(store entries.StoreID, batch []entries.Record) (done Outcom
 
 func ApplyBatch(c *Change, store entries.StoreID, batch []entries.Record, origin ledger.Origin) (Outcome, error) {
 	meta, positions := c.Rows(MetaBucket), c.Rows(AppliedBucket)
-	state := ledger.NewBatch(c.Rows(StateBucket))
+	state := ledger.NewBatch(c.Record())
 	state.From(origin)
 	done := Outcome{
 		Applied: entries.SequenceOf(positions.Get([]byte(store))),

@@ -9,8 +9,9 @@ import (
 // A change is a transaction that writes to the state and keeps its sum. Nothing else may
 // write there.
 type Change struct {
-	Tx  *bbolt.Tx
-	sum sum
+	Tx     *bbolt.Tx
+	sum    sum
+	record *record
 }
 
 // changed has a transaction do something, and stores the sum of what it leaves.
@@ -22,7 +23,10 @@ func changed(tx *bbolt.Tx, do func(*Change) error) error {
 	if err := do(c); err != nil {
 		return err
 	}
-	return tx.Bucket(MetaBucket).Put(SumKey, c.sum.encode(tx.ID()))
+	if err := c.flushBlocks(); err != nil {
+		return err
+	}
+	return c.sum.store(tx)
 }
 
 // begin finds the sum of what the transaction before has left. A new state has none, nor

@@ -34,6 +34,9 @@ type File struct {
 	Id      entries.StateID
 	origin  atomic.Pointer[origin]
 
+	writing  chan struct{} // holds one token while the file is written, copied or replaced
+	packedAt atomic.Uint64 // how many records were applied when rows were last packed
+
 	mu      sync.RWMutex // held while the file is put in another's place
 	DB      *bbolt.DB
 	closing sync.WaitGroup // files that were replaced while they were read
@@ -42,6 +45,7 @@ type File struct {
 // The file's buckets and keys.
 var (
 	StateBucket    = []byte("state")    // accounting's
+	PackedBucket   = []byte("packed")   // more of accounting's: last key -> block
 	AppliedBucket  = []byte("applied")  // StoreID -> Sequence
 	RejectedBucket = []byte("rejected") // index -> Rejection
 	MetaBucket     = []byte("meta")     // the three below
@@ -49,7 +53,16 @@ var (
 	IndexKey       = []byte("index")    // -> number of records applied
 	formatKey      = []byte("format")   // -> format
 	format         = []byte("1")
+	packedFormat   = []byte("2") // with PackedBucket
 )
+
+// checkFormat refuses a file of a later program.
+func checkFormat(found []byte) error {
+	if string(found) != string(format) && string(found) != string(packedFormat) {
+		return fmt.Errorf("its format is %.20q, this program knows %q and %q", found, format, packedFormat)
+	}
+	return nil
+}
 
 // OpenState opens a state, or makes one, after a look at all that is in it.
 func OpenState(options Options) (*File, error) {
@@ -64,10 +77,12 @@ func OpenVerified(options Options) (*File, error) {
 	options = options.defaults()
 	path := filepath.Join(options.Dir, FileName)
 	f := &File{Path: path, noSync: options.NoSync, write: options.Write, Log: options.Log, Written: boltfile.WrittenAt(path)}
+	f.writing = make(chan struct{}, 1)
 	db, err := f.open(path)
 	if err != nil {
 		return nil, err
 	}
+	_ = os.Remove(path + copySuffix) // which a crash may have left
 	f.DB = db
 	err = boltfile.Guard(func() error {
 		return db.Update(func(tx *bbolt.Tx) error { return f.prepare(tx, options.Random) })
@@ -93,6 +108,8 @@ func (f *File) open(path string) (db *bbolt.DB, err error) {
 }
 
 func (f *File) Close() error {
+	f.writing <- struct{}{}
+	defer func() { <-f.writing }()
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.closing.Wait()
@@ -148,6 +165,8 @@ func (f *File) View(read func(*bbolt.Tx) error) error {
 
 func (f *File) Update(do func(*Change) error) error {
 	return f.write(FileName, func() error {
+		f.writing <- struct{}{}
+		defer func() { <-f.writing }()
 		tx, err := f.Begin(true)
 		if err != nil {
 			return err
@@ -166,7 +185,7 @@ func (f *File) Read(ctx context.Context, read func(accounting.View) error) error
 		return err
 	}
 	return f.View(func(tx *bbolt.Tx) error {
-		return boltfile.GuardFaults(func() error { return read(BoltTx{tx.Bucket(StateBucket)}) })
+		return boltfile.GuardFaults(func() error { return read(RecordIn(tx)) })
 	})
 }
 
@@ -180,8 +199,8 @@ func (f *File) prepare(tx *bbolt.Tx, random io.Reader) error {
 	return changed(tx, func(c *Change) error {
 		meta := c.Rows(MetaBucket)
 		if id := meta.Get(idKey); id != nil {
-			if found := meta.Get(formatKey); string(found) != string(format) {
-				return fmt.Errorf("its format is %.20q, this program knows %q", found, format)
+			if err := checkFormat(meta.Get(formatKey)); err != nil {
+				return err
 			}
 			f.Id = entries.StateID(id)
 			f.LoadOrigin(tx)

@@ -24,10 +24,9 @@ func Inspect(dir string, read func(accounting.View) error) (err error) {
 	}
 	defer db.Close()
 	return db.View(func(tx *bbolt.Tx) error {
-		bucket := tx.Bucket(StateBucket)
-		if bucket == nil {
+		if tx.Bucket(StateBucket) == nil {
 			return fmt.Errorf("open %s: it holds no state", path)
 		}
-		return boltfile.GuardFaults(func() error { return read(BoltTx{bucket}) })
+		return boltfile.GuardFaults(func() error { return read(RecordIn(tx)) })
 	})
 }

@@ -176,7 +176,11 @@ func (f *File) Replace(received string, m Marker) error {
 	if err := errors.Join(err, db.Close()); err != nil {
 		return fmt.Errorf("take over %s: %w", received, err)
 	}
-	return f.write(FileName, func() error { return f.swap(received, from) })
+	return f.write(FileName, func() error {
+		f.writing <- struct{}{}
+		defer func() { <-f.writing }()
+		return f.swap(received, from)
+	})
 }
 
 func (f *File) swap(received string, from origin) error {
@@ -203,8 +207,8 @@ func (f *File) takeIdentity(tx *bbolt.Tx, m Marker) (from origin, err error) {
 		}
 	}
 	meta := tx.Bucket(MetaBucket)
-	if found := meta.Get(formatKey); string(found) != string(format) {
-		return from, fmt.Errorf("%w: its format is %.20q, this program knows %q", entries.ErrTooNew, found, format)
+	if err := checkFormat(meta.Get(formatKey)); err != nil {
+		return from, fmt.Errorf("%w: %w", entries.ErrTooNew, err)
 	}
 	from = ReadOrigin(tx)
 	if own := f.Origin(); own != (origin{}) && own != from {

@@ -44,6 +44,10 @@ func (s *sum) add(bucket string, key, value []byte) {
 	if bucket == string(MetaBucket) && string(key) == string(SumKey) {
 		return
 	}
+	if bucket == string(PackedBucket) {
+		rows, _, _, _ := blockHead(value)
+		s.Record += rows
+	}
 	*s.of(bucket) += part(bucket, key, value)
 }
 
@@ -66,10 +70,23 @@ var SumKey = []byte("sum") // -> transaction, record, rest, checksum of these
 
 const sumBytes = 4 * 8
 
+// store writes the sum of what a transaction leaves.
+func (s sum) store(tx *bbolt.Tx) error {
+	transaction := uint64(tx.ID())
+	if tx.Bucket(PackedBucket) != nil {
+		transaction |= packedMark
+	}
+	return tx.Bucket(MetaBucket).Put(SumKey, s.encode(transaction))
+}
+
+// packedMark hides the sum of a file with blocks from older programs. They would find it wrong and call the file
+// damaged, where they should say that its format is too new.
+const packedMark = 1 << 63
+
 // encode names the transaction that leaves the state so: an older program writes the state
 // without its sum, which then is of an earlier one.
-func (s sum) encode(transaction int) []byte {
-	value := binary.BigEndian.AppendUint64(make([]byte, 0, sumBytes), uint64(transaction))
+func (s sum) encode(transaction uint64) []byte {
+	value := binary.BigEndian.AppendUint64(make([]byte, 0, sumBytes), transaction)
 	value = binary.BigEndian.AppendUint64(value, s.Record)
 	value = binary.BigEndian.AppendUint64(value, s.rest)
 	return binary.BigEndian.AppendUint64(value, xxhash.Sum64(value))
@@ -84,7 +101,7 @@ func ReadSum(value []byte, transaction int) (s sum, known bool, err error) {
 		return sum{}, false, fmt.Errorf("%w: its sum is none", boltfile.ErrCorrupt)
 	}
 	s = sum{Record: binary.BigEndian.Uint64(value[8:]), rest: binary.BigEndian.Uint64(value[16:])}
-	return s, binary.BigEndian.Uint64(value) == uint64(transaction), nil
+	return s, binary.BigEndian.Uint64(value)&^packedMark == uint64(transaction), nil
 }
 
 // RecordSum is the sum of what all nodes have alike, and the entry at which they do;

@@ -51,6 +51,8 @@ type Record interface {
 	SharedVersion() int
 	// Sites are the members of the log, sorted.
 	Sites() []accounting.NodeName
+	// Tidy compresses this node's copy, and gives its free space back, as far as either is due.
+	Tidy(ctx context.Context) error
 	// Err is why nothing more is recorded, nil while all is well.
 	Err() error
 }
