@@ -55,6 +55,12 @@ var ours = grammar{newest: Version, types: map[string]commandType{
 	"note-session":       {custodySince, decodeAs[NoteSession]},
 	"end-session":        {custodySince, decodeAs[EndSession]},
 	"clear-notice":       {custodySince, decodeAs[ClearNotice]},
+	"begin-closing":      {closingSince, decodeAs[BeginClosing]},
+	"sign-closing":       {closingSince, decodeAs[SignClosing]},
+	"cancel-closing":     {closingSince, decodeAs[CancelClosing]},
+	"advance-closing":    {closingSince, decodeAs[AdvanceClosing]},
+	"count-lines":        {closingSince, decodeAs[CountLines]},
+	"expire-audit":       {closingSince, decodeAs[ExpireAudit]},
 }}
 
 // An updated command has fields that came after its type.

@@ -11,6 +11,8 @@ type Statement struct {
 	Budgets  []Budget           `json:"budgets,omitempty"`
 	Totals   []StatementLine    `json:"totals,omitempty"`
 	Sessions []SessionStatement `json:"sessions,omitempty"`
+	// Archived counts the attempts that are in the totals and no longer among the sessions: their period was closed.
+	Archived uint64 `json:"archived,omitzero"`
 	// Next is the cursor of further sessions. Totals are always over all.
 	Next Cursor `json:"next,omitempty"`
 }

@@ -36,6 +36,7 @@ type Broker interface {
 	RecordReader
 	Ledger
 	Disputer
+	Archiver
 	Operation
 }
 
@@ -112,6 +113,7 @@ func BrokerOf(b *node.Broker) Broker {
 		DataFinder: b.Offers, PolicyChecker: b.Explain, Explainer: b.Explain, UserFiles: b.Staging, Dispatcher: b.Dispatch,
 		RecordReader: b.Record, Ledger: b.Record, Revoker: b.Record, Finaliser: b.Record, Permitter: b.Audit, Allowances: b.Billing,
 		Disputer: b.Record, Approver: b.Record,
+		Archiver: b.Retention,
 	}
 }
 
@@ -130,6 +132,7 @@ type services struct {
 	RecordReader
 	Ledger
 	Disputer
+	Archiver
 	Status
 	Revoker
 	Finaliser

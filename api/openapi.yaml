@@ -1505,6 +1505,79 @@ paths:
                     properties:
                       messages: {type: array, items: {type: string}, description: "Why it makes no difference, as at a node without built-in executors."}
         default: {$ref: "#/components/responses/ProblemAnswer"}
+  /archives:
+    get:
+      tags: [record]
+      operationId: listArchives
+      summary: The periods that are closed, or being closed (operators, accountants, auditors)
+      parameters:
+        - {name: period, in: query, schema: {type: string}}
+      responses:
+        "200":
+          description: Their archives, by period and part.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [archives]
+                properties:
+                  archives: {type: array, items: {$ref: "#/components/schemas/Archive"}}
+        default: {$ref: "#/components/responses/ProblemAnswer"}
+    post:
+      tags: [record]
+      operationId: closePeriod
+      summary: Archive a period at this node, and sign that (operators, accountants)
+      description: When every site that worked in the period has signed, and at least two of a federation, all nodes delete the attempts.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [period]
+              properties:
+                period: {type: string}
+                early: {type: boolean, description: "The period hasn't ended: archive the attempts that have."}
+      responses:
+        "200":
+          description: There was nothing to do.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Archive"}
+        "202":
+          description: The node writes its archive; GET /archives shows how far it is.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Archive"}
+        default: {$ref: "#/components/responses/ProblemAnswer"}
+  /archives/{period}:
+    delete:
+      tags: [record]
+      operationId: cancelClosing
+      summary: Give up a closing that not all sites have signed (operators, accountants)
+      parameters:
+        - {name: period, in: path, required: true, schema: {type: string}}
+      responses:
+        "204": {description: It is cancelled.}
+        default: {$ref: "#/components/responses/ProblemAnswer"}
+  /archives/{period}/{part}/{file}:
+    get:
+      tags: [record]
+      operationId: getArchiveFile
+      summary: A file of an archive that this node has signed (operators, accountants, auditors)
+      parameters:
+        - {name: period, in: path, required: true, schema: {type: string}}
+        - {name: part, in: path, required: true, schema: {type: integer, minimum: 1}}
+        - {name: file, in: path, required: true, schema: {type: string, enum: [attempts.parquet, manifest.json]}}
+      responses:
+        "200":
+          description: The file.
+          content:
+            application/vnd.apache.parquet:
+              schema: {type: string, format: binary}
+            application/json:
+              schema: {type: object}
+        default: {$ref: "#/components/responses/ProblemAnswer"}
   /federation/finalise:
     post:
       tags: [federation]
@@ -3587,6 +3660,7 @@ components:
         period: {$ref: "#/components/schemas/Period"}
         budgets: {type: array, items: {$ref: "#/components/schemas/Budget"}}
         totals: {type: array, items: {$ref: "#/components/schemas/Line"}}
+        archived: {type: integer, description: "Attempts that are in the totals and no longer among the sessions, since their period was closed."}
         sessions:
           type: array
           items:
@@ -3889,6 +3963,41 @@ components:
         normalisedCoreHours: {type: number}
         gpuHours: {type: number}
         storageBytes: {type: number, description: The mean over the whole period.}
+    Archive:
+      description: The attempts of a period that had ended when its closing began. Those that end later go into the next part.
+      type: object
+      required: [period, part, state, began, node]
+      properties:
+        period: {type: string}
+        part: {type: integer, description: From 1.}
+        state: {type: string, enum: [signing, removing, closed]}
+        began: {type: string, format: date-time}
+        node: {type: string, description: Where it began.}
+        sites: {type: array, items: {type: string}, description: The sites that provided or earned something in it.}
+        seal:
+          type: object
+          required: [attempts, sha256]
+          properties:
+            attempts: {type: integer}
+            sha256: {type: string, description: "Of the attempts' records, each with a newline behind it."}
+        signatures:
+          type: array
+          items:
+            type: object
+            required: [node, time, certificate, value]
+            properties:
+              node: {type: string}
+              time: {type: string, format: date-time}
+              certificate: {type: string, format: byte}
+              value: {type: string, format: byte}
+        removed: {type: integer, description: Attempts that have left the record so far.}
+        awaited: {type: array, items: {type: string}, description: The sites that must still sign.}
+        witness: {type: boolean, description: One more signature of any site is needed.}
+        directory: {type: string, description: "Where this node has the archive, if it has signed."}
+        writing: {type: boolean, description: This node is at work on it.}
+        written: {type: integer, description: Attempts that this node has written so far.}
+        error: {type: string, description: Why this node could not write or sign it.}
+        duplicate: {type: boolean, description: The order found nothing to do.}
     Upgrade:
       description: An upgrade that is not finalised.
       type: object

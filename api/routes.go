@@ -110,6 +110,12 @@ func (s *Server) routes() []route {
 		{post, "/history/:ref/dispute", s.records.Dispute},
 		{post, "/history/:ref/dispute/answer", s.records.AnswerDispute},
 
+		// Closed periods.
+		{get, "/archives", s.archives},
+		{post, "/archives", s.closePeriod},
+		{http.MethodDelete, "/archives/:period", s.cancelClosing},
+		{get, "/archives/:period/:part/:file", s.archiveFile},
+
 		// The federation and its nodes.
 		{get, "/federation/nodes", s.federation.Nodes},
 		{get, "/federation/log", s.federation.LogStatus},

@@ -19,6 +19,7 @@ import (
 	"starling/node/offers"
 	"starling/node/recall"
 	"starling/node/record"
+	"starling/node/retention"
 	"starling/node/sessions"
 	"starling/node/site"
 	"starling/node/stageout"
@@ -46,6 +47,8 @@ type Broker struct {
 	Record   *record.Service
 	Billing  *billing.Service
 	Audit    *audit.Service
+
+	Retention *retention.Service
 
 	site     *site.Node
 	booking  *booking.Service
@@ -103,6 +106,7 @@ func New(ctx context.Context, options site.Options) (*Broker, error) {
 func assemble(node *site.Node) (*Broker, error) {
 	b := &Broker{site: node, Audit: audit.New(node), Billing: billing.New(node)}
 	b.Record = record.New(node, b.Audit, b.Billing)
+	b.Retention = retention.New(node, b.Audit, b.Billing)
 	b.booking = booking.New(node, b.Billing)
 	var err error
 	if b.Stores, err = filestore.New(node); err != nil {
@@ -137,6 +141,7 @@ func (b *Broker) start(ctx context.Context, uncompared scheduling.Instant) {
 	b.aside(b.booking.RunPayer)
 	b.aside(b.booking.RunUsage)
 	b.aside(b.Audit.Run)
+	b.aside(b.Retention.Run)
 	b.aside(b.Sessions.Run)
 	b.aside(b.arrays.Run)
 	b.aside(b.StageOut.Run)

@@ -15,6 +15,8 @@ type attemptHead struct {
 
 	Size  accounting.Size `json:"size,omitzero"`
 	Epoch int             `json:"epoch,omitzero"`
+	// Round is that of its period's closings when it ended; see periodRow.
+	Round int `json:"round,omitzero"`
 	// Digest is that of the completion, once there is one.
 	Digest string `json:"digest,omitempty"`
 	// Kept counts the rows of each type of update, Rows all of them.
@@ -48,6 +50,9 @@ func (s *state) attempt(ref accounting.Ref) (*attemptHead, error) {
 }
 
 func (s *state) putAttempt(h *attemptHead) error {
+	if err := s.mayChange(h); err != nil {
+		return err
+	}
 	raw, _ := accounting.UUIDBytes(string(h.HistoryRef))
 	return s.putJSON(key(tagAttempt, raw), h)
 }
@@ -117,7 +122,11 @@ func applyCompleteAttempt(c accounting.CompleteAttempt, s *state) (accounting.Re
 	if err := s.supersede(h, &c); err != nil {
 		return accounting.Result{}, err
 	}
-	h.Phase, h.Digest, h.Ended, h.Updated = c.Outcome, digest, c.Time, c.Recorded
+	period, err := s.period(h.Period)
+	if err != nil {
+		return accounting.Result{}, err
+	}
+	h.Phase, h.Digest, h.Ended, h.Updated, h.Round = c.Outcome, digest, c.Time, c.Recorded, period.Round
 	if h.Started == 0 {
 		h.Started = c.Started
 	}

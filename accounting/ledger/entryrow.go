@@ -75,6 +75,14 @@ func readEntryRow(b []byte) (entryRow, error) {
 	}, nil
 }
 
+// entryAmount reads no more of an entry than its time and its amount.
+func entryAmount(b []byte) (at accounting.Instant, amount accounting.Amount, ok bool) {
+	if len(b) < entryBytes || b[0] != entryForm {
+		return 0, 0, false
+	}
+	return accounting.Instant(binary.BigEndian.Uint64(b[2:])), accounting.Amount(binary.BigEndian.Uint64(b[10:])), true
+}
+
 func optionalUUID(raw []byte) string {
 	if [16]byte(raw) == [16]byte{} {
 		return ""

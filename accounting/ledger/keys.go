@@ -52,6 +52,13 @@ const (
 	tagNotice      = 'N' // node, session -> epoch
 	tagArrayRun    = 'A' // array, run -> ArrayRun
 	tagRelocation  = 'R' // session -> Relocation
+
+	tagCounted  = '=' // nothing -> the key before which lines are in totals
+	tagTotals   = '+' // owner, period -> totals
+	tagPeriod   = '(' // period -> periodRow
+	tagClosing  = ')' // period, part -> closingRow
+	tagCarried  = '<' // account -> total and number of its deleted entries
+	tagArchived = '>' // user, period, TAG, programme, proposal -> archivedRow
 )
 
 const nul = 0

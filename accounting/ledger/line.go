@@ -31,13 +31,21 @@ type lineRow struct {
 // that is another.
 func (s *state) putLine(l line, row lineRow) error {
 	row.User = l.owners.User.ID
-	if err := s.putJSON(l.key(l.owners.Payer()), row); err != nil {
-		return err
-	}
-	if user := accounting.User(l.owners.User.ID); user != l.owners.Payer() {
-		return s.putJSON(l.key(user), row)
+	for _, k := range l.keys() {
+		if err := s.writeLine(k, row); err != nil {
+			return err
+		}
 	}
 	return nil
+}
+
+// keys are the line's in the payer's statement, and in the user's where that is another.
+func (l line) keys() [][]byte {
+	keys := [][]byte{l.key(l.owners.Payer())}
+	if user := accounting.User(l.owners.User.ID); user != l.owners.Payer() {
+		keys = append(keys, l.key(user))
+	}
+	return keys
 }
 
 func (l line) key(owner accounting.Owner) []byte {

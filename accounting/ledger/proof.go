@@ -48,7 +48,10 @@ func auditAccount(view accounting.View, id accounting.AccountID) (balance, error
 	if err != nil {
 		return b, fmt.Errorf("account %s: %w", id, err)
 	}
-	var sum balance
+	sum, err := readCarried(view.Get(key(tagCarried, id)))
+	if err != nil {
+		return b, fmt.Errorf("account %s: %w", id, err)
+	}
 	for k, value := range view.Scan(accounting.Prefix(key(tagEntry, id))) {
 		row, err := readEntryRow(value)
 		if err != nil {

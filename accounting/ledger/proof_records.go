@@ -35,6 +35,9 @@ func auditRecords(view accounting.View, balances map[accounting.AccountID]accoun
 	for _, row := range view.Scan(accounting.Prefix([]byte{tagAttempt})) {
 		a.attempt(row)
 	}
+	for _, row := range view.Scan(accounting.Prefix([]byte{tagArchived})) {
+		a.archived(row)
+	}
 	for _, row := range view.Scan(accounting.Prefix([]byte{tagAllocation})) {
 		a.allocation(row)
 	}
@@ -98,6 +101,15 @@ func (a *auditor) attempt(row []byte) {
 	if got := a.view.Get(h.line().key(h.Owners.Payer())); !bytes.Equal(got, want) {
 		a.note(fmt.Errorf("attempt %s: its statement says %s instead of %s", h.HistoryRef, got, want))
 	}
+}
+
+func (a *auditor) archived(row []byte) {
+	var r archivedRow
+	_, err := readRow(row, &r)
+	a.note(err)
+	a.expect(r.Owners, r.Period, accounting.Used, r.Used)
+	a.expect(r.Owners, r.Period, accounting.Charged, r.Charged)
+	a.expect(r.Owners, r.Period, accounting.Unbilled, r.Unbilled)
 }
 
 func (a *auditor) allocation(row []byte) {

@@ -36,7 +36,11 @@ type AttemptUsage struct {
 	Size      accounting.Size       `json:"size"`      // zero if the federation had an older release when it was opened
 }
 
-// UsageOf reads an attempt that Openings has listed.
+// UsageOf reads an attempt that Openings has listed. Of one that was archived since, the phase is empty.
 func UsageOf(view accounting.View, ref [16]byte) (usage AttemptUsage, err error) {
-	return usage, accounting.DecodeSome(view.Get(key(tagAttempt, ref)), &usage)
+	row := view.Get(key(tagAttempt, ref))
+	if row == nil {
+		return usage, nil
+	}
+	return usage, accounting.DecodeSome(row, &usage)
 }

@@ -105,6 +105,11 @@ func (b *Batch) Flush() error {
 // what the commands before it in the batch have done, over the transaction. So a
 // command refused half-way leaves nothing behind. A nil value marks a deleted key.
 type state struct {
+	// lines and updateKeys list what the batch may have written, by session and by attempt: keys would have to
+	// search all that it has written.
+	lines      map[string][][]byte
+	updateKeys map[[16]byte][][]byte
+
 	under     accounting.View
 	committed map[string][]byte
 	staged    map[string][]byte
@@ -174,6 +179,18 @@ func (s *state) apply(c accounting.Command) (accounting.Result, error) {
 		return applyEndSession(c, s)
 	case accounting.ClearNotice:
 		return applyClearNotice(c, s)
+	case accounting.BeginClosing:
+		return applyBeginClosing(c, s)
+	case accounting.SignClosing:
+		return applySignClosing(c, s)
+	case accounting.CancelClosing:
+		return applyCancelClosing(c, s)
+	case accounting.AdvanceClosing:
+		return applyAdvanceClosing(c, s)
+	case accounting.CountLines:
+		return applyCountLines(s)
+	case accounting.ExpireAudit:
+		return applyExpireAudit(c, s)
 	}
 	return accounting.Result{}, fmt.Errorf("apply %T: it is no command of this package", c)
 }

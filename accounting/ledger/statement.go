@@ -26,21 +26,15 @@ func MakeStatement(view accounting.View, filter accounting.StatementFilter, curs
 	if known, err := FindOwner(view, filter.Owner); err == nil {
 		statement.Name = known.Name
 	}
-	draft := drafter{view: view, statement: &statement, from: page.From, limit: accounting.PageLimit(limit), totals: make(tally), session: make(tally)}
-	for k, value := range view.Scan(span) {
-		var row lineRow
-		if err := accounting.DecodeJSON(value, &row); err != nil {
-			return accounting.Statement{}, fmt.Errorf("statement of %s: decode line: %w", filter.Owner, err)
-		}
-		if err := draft.add(k, row); err != nil {
-			return accounting.Statement{}, err
-		}
-		draft.open.Pending = draft.open.Pending || accounting.IsPending(view, k)
+	if statement.Sessions, statement.Next, err = statementPage(view, span, page.From, accounting.PageLimit(limit)); err != nil {
+		return accounting.Statement{}, fmt.Errorf("statement of %s: %w", filter.Owner, err)
 	}
-	if err := draft.close(); err != nil {
-		return accounting.Statement{}, err
+	totals, err := statementTotals(view, span.From)
+	if err != nil {
+		return accounting.Statement{}, fmt.Errorf("statement of %s: %w", filter.Owner, err)
 	}
-	if statement.Totals, err = draft.totals.lines(); err != nil {
+	statement.Archived = totals.archived
+	if statement.Totals, err = totals.lines(); err != nil {
 		return accounting.Statement{}, err
 	}
 	if statement.Budgets, err = statementBudgets(view, filter); err != nil {
@@ -64,22 +58,39 @@ func statementBudgets(view accounting.View, filter accounting.StatementFilter) (
 	return budgets, Explain(view, budgets)
 }
 
+// statementPage lists the sessions of a statement whose last line is at or behind a key, and the cursor of the rest.
+func statementPage(view accounting.View, span accounting.Range, from []byte, limit int) ([]accounting.SessionStatement, accounting.Cursor, error) {
+	draft := drafter{view: view, from: from, limit: limit, session: make(tally)}
+	span.From = from[:min(len(from), len(span.From)+16)] // the first line of its session
+	for k, value := range view.Scan(span) {
+		var row lineRow
+		if _, err := readRow(value, &row); err != nil {
+			return nil, "", err
+		}
+		if err := draft.add(k, row); err != nil || draft.next != "" {
+			return draft.sessions, draft.next, err
+		}
+		draft.open.Pending = draft.open.Pending || accounting.IsPending(view, k)
+	}
+	err := draft.close()
+	return draft.sessions, draft.next, err
+}
+
 // drafter folds the lines of a period, in which a session's are neighbours,
 // its hold first.
 type drafter struct {
-	view      accounting.View
-	statement *accounting.Statement
-	from      []byte // where the page begins
-	limit     int
-	totals    tally
+	view     accounting.View
+	from     []byte // where the page begins
+	limit    int
+	sessions []accounting.SessionStatement
+	next     accounting.Cursor // set when the page is full, and there is more
 
-	open     accounting.SessionStatement
-	id       [16]byte // the open session's
-	last     []byte   // key of the open session's last line
-	session  tally
-	hasHold  bool
-	pageEnd  accounting.Cursor
-	finished bool // the page is full, and there is more
+	open    accounting.SessionStatement
+	id      [16]byte // the open session's
+	last    []byte   // key of the open session's last line
+	session tally
+	hasHold bool
+	pageEnd accounting.Cursor
 }
 
 func (d *drafter) add(k []byte, row lineRow) error {
@@ -97,24 +108,20 @@ func (d *drafter) add(k []byte, row lineRow) error {
 		d.open.Attempts++
 		d.open.Phase, d.open.Ended = row.Phase, row.Ended
 	}
-	if err := d.totals.addRow(row, d.hasHold); err != nil || d.finished {
-		return err // what follows the page is in the totals alone
-	}
 	d.last = append(d.last[:0], k...)
-	return d.session.addRow(row, d.hasHold)
+	return d.session.count(row, d.hasHold, 1)
 }
 
 // close puts the open session on the page, if it belongs there.
 func (d *drafter) close() error {
-	if d.open.Session == "" || d.finished || string(d.last) < string(d.from) {
+	if d.open.Session == "" || string(d.last) < string(d.from) {
 		return nil
 	}
 	if d.open.Attempts == 0 && len(d.session) == 0 {
 		return nil // voided before anything happened
 	}
-	if len(d.statement.Sessions) == d.limit {
-		d.finished = true
-		d.statement.Next = d.pageEnd
+	if len(d.sessions) == d.limit {
+		d.next = d.pageEnd
 		return nil
 	}
 	lines, err := d.session.lines()
@@ -131,7 +138,7 @@ func (d *drafter) close() error {
 			d.open.Name = newest.Name
 		}
 	}
-	d.statement.Sessions = append(d.statement.Sessions, d.open)
+	d.sessions = append(d.sessions, d.open)
 	d.pageEnd = accounting.CursorAt(d.last)
 	return nil
 }

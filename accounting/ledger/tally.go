@@ -17,26 +17,34 @@ type sums struct {
 	corrected, discounted, refunded          column
 }
 
-// column is one sum, and whether anything was counted in it.
-type column struct {
-	total   accounting.Total
-	counted bool
+// columns are in the order in which totals store them.
+func (s *sums) columns() []*column {
+	return []*column{&s.estimated, &s.held, &s.used, &s.charged, &s.unbilled, &s.corrected, &s.discounted, &s.refunded}
 }
 
-func (c *column) add(a accounting.Amount) (err error) {
-	c.counted = true
-	c.total, err = c.total.Add(a)
+// column is one sum, and how many amounts are in it.
+type column struct {
+	total accounting.Total
+	count int64
+}
+
+func (c *column) counted() bool { return c.count != 0 }
+
+func (c *column) add(a, sign accounting.Amount) (err error) {
+	c.count += int64(sign)
+	c.total, err = c.total.Add(sign * a)
 	return err
 }
 
-func (c column) format(unit accounting.Unit) accounting.Decimal {
-	if !c.counted {
+func (c *column) format(unit accounting.Unit) accounting.Decimal {
+	if !c.counted() {
 		return ""
 	}
 	return c.total.Format(unit)
 }
 
-func (t tally) addRow(row lineRow, hasHold bool) error {
+// count adds a line to the tally, or with the sign -1 takes it off.
+func (t tally) count(row lineRow, hasHold bool, sign accounting.Amount) error {
 	// A session's estimate is that of its hold; without one, its attempts'.
 	estimate := row.Estimate
 	if hasHold && !row.Placed || row.Voided {
@@ -60,7 +68,7 @@ func (t tally) addRow(row lineRow, hasHold bool) error {
 		{row.Refunded, func(s *sums) *column { return &s.refunded }},
 	} {
 		for _, q := range part.quantities {
-			if err := part.column(t.of(q)).add(q.Amount); err != nil {
+			if err := part.column(t.of(q)).add(q.Amount, sign); err != nil {
 				return err
 			}
 		}
@@ -101,8 +109,8 @@ func (t tally) lines() ([]accounting.StatementLine, error) {
 
 // priced is what would be owed without the adjustments, if there are any.
 func (s *sums) priced() (p column, err error) {
-	p.counted = s.corrected.counted || s.discounted.counted || s.refunded.counted
-	if !p.counted {
+	p.count = s.corrected.count + s.discounted.count + s.refunded.count
+	if !p.counted() {
 		return p, nil
 	}
 	p.total = s.charged.total

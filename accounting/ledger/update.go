@@ -56,7 +56,7 @@ func (s *state) record(h *attemptHead, u accounting.Update) (known, changed bool
 	if h.Kept[u.Type] >= keptUpdates[u.Type] {
 		return false, true, s.drop(h, u)
 	}
-	s.put(seen, present)
+	s.putUpdateKey(seen)
 	if h.Kept == nil {
 		h.Kept = make(map[accounting.UpdateType]int, len(keptUpdates))
 	}
@@ -136,7 +136,7 @@ func (s *state) note(h *attemptHead, seen []byte, n accounting.Note) (changed bo
 		n.Text = "further notes are not kept"
 	}
 	if seen != nil {
-		s.put(seen, present)
+		s.putUpdateKey(seen)
 	}
 	ref, _ := accounting.UUIDBytes(string(h.HistoryRef))
 	return true, s.putJSON(numberedKey(tagNote, ref, uint64(h.NoteRows)), n)

@@ -13,10 +13,13 @@ func growthCommand() *cobra.Command {
 	var sessions int
 	cmd := &cobra.Command{
 		Use:   "growth STARLING",
-		Short: "measure how a node slows down as it gets more sessions",
+		Short: "measure how a node grows with its sessions, and what closing their period frees",
 		Long: `Have a new node run sessions, and measure at 1,000 of them, 10,000 and so on how long
 requests take and how much memory the node needs. The exponent is fitted: 0 is for what stays
-the same, and 1 for what grows as the sessions do.`,
+the same, and 1 for what grows as the sessions do.
+
+Then close the period, have sessions and audit records expire, and show disk, memory, the time of
+a start and that for a new node to join, before and after.`,
 		Example: "  starling-sim growth bin/starling --sessions 100000",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, programs []string) error {

@@ -26,7 +26,7 @@ type Outbox struct {
 	DB      *bbolt.DB
 	Now     func() time.Time
 	random  io.Reader
-	keep    bool
+	keep    atomic.Bool
 	version atomic.Pointer[func() int]
 	Applied atomic.Uint64 // the last sequence that is durable in the log
 	Wake    chan struct{} // holds one token when something was committed
@@ -59,7 +59,8 @@ const trimMost = 64
 // NewOutbox finds the outbox in a session store, or makes one with a store id
 // of its own.
 func NewOutbox(db *bbolt.DB, options OutboxOptions) (*Outbox, error) {
-	o := &Outbox{DB: db, Now: options.Now, random: options.Random, keep: options.Keep, Wake: make(chan struct{}, 1)}
+	o := &Outbox{DB: db, Now: options.Now, random: options.Random, Wake: make(chan struct{}, 1)}
+	o.keep.Store(options.Keep)
 	if o.Now == nil {
 		o.Now = time.Now
 	}
@@ -130,7 +131,7 @@ func (o *Outbox) AppendEncoded(tx *bbolt.Tx, data []byte) (entries.Sequence, err
 
 // Trim deletes records that the log has.
 func (o *Outbox) Trim(tx *bbolt.Tx, most int) error {
-	if o.keep {
+	if o.keep.Load() {
 		return nil
 	}
 	applied := entries.Sequence(o.Applied.Load())
@@ -142,6 +143,17 @@ func (o *Outbox) Trim(tx *bbolt.Tx, most int) error {
 		most--
 	}
 	return nil
+}
+
+// StopKeeping ends OutboxOptions.Keep until the next start, deletes some of what was kept, and reports whether that
+// was the rest. The node can then begin a federation, but no longer join one.
+func (o *Outbox) StopKeeping(tx *bbolt.Tx) (done bool, err error) {
+	const batch = 2000
+	o.keep.Store(false)
+	applied := entries.Sequence(o.Applied.Load())
+	err = o.Trim(tx, batch)
+	first, _ := tx.Bucket(OutboxBucket).Cursor().First()
+	return first == nil || entries.SequenceOf(first) > applied, err
 }
 
 // Notify wakes the log. Append sees to it; it is needed only after a commit

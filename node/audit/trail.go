@@ -51,6 +51,7 @@ const (
 	ActionExpel    Action = "expel"
 	ActionRevoke   Action = "revoke"
 	ActionFinalise Action = "finalise" // an upgrade
+	ActionClose    Action = "close"    // a period
 	ActionDrain    Action = "drain"    // and resume
 	ActionReadAll  Action = "read-all" // what only those may read who see everything
 

@@ -151,6 +151,10 @@ func (r *usageReader) charge(ctx context.Context, now scheduling.Instant) error 
 }
 
 func (r *usageReader) count(ref [16]byte, a ledger.AttemptUsage, running map[*scheduling.Account]scheduling.Usage, now scheduling.Instant) {
+	if a.Phase == "" {
+		delete(r.open, ref)
+		return
+	}
 	owner := r.site.Account(AccountPath(a.Owners)...)
 	size := scheduling.Resources{Cores: a.Size.Cores, Memory: a.Size.Memory, GPUs: a.Size.GPUs}
 	switch ended := scheduling.Instant(cmp.Or(a.Ended, a.Stalled)); {

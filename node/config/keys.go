@@ -61,6 +61,9 @@ type Config struct {
 	// What becomes of sessions.
 	Sessions Sessions `key:"sessions"`
 
+	// How long ended sessions and audit records are kept. Default: for ever.
+	Retention Retention `key:"retention"`
+
 	// The files that executors of other machines send to this node.
 	Uploads Uploads `key:"uploads"`
 

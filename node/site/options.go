@@ -119,6 +119,8 @@ type Options struct {
 	// RunRetention is how long the files of a workflow's run are kept there that nobody uses.
 	RunRetention time.Duration
 
+	Archive Archive
+
 	Store  *store.Store
 	Outbox engine.Outbox
 	Record Record

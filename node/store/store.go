@@ -15,6 +15,7 @@
 package store
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -24,6 +25,7 @@ import (
 
 	"go.etcd.io/bbolt"
 
+	"starling/consensus/boltfile"
 	"starling/consensus/journal"
 	"starling/consensus/outbox"
 	"starling/scheduling"
@@ -77,8 +79,44 @@ type Ticket struct {
 	err   error
 }
 
-// Open opens the store, creating it if it isn't there.
+// Open opens the store, creating it if it isn't there. If most of the file is free, it gives that space back.
 func Open(options Options) (*Store, error) {
+	s, err := openAsItIs(options)
+	if err != nil {
+		return nil, err
+	}
+	copied := options.Path + ".copy"
+	defer os.Remove(copied)
+	if !s.copyIfMostlyFree(copied) {
+		return s, nil
+	}
+	if err := s.Close(); err != nil {
+		return nil, err
+	}
+	if err := boltfile.ReplaceFile(copied, options.Path); err != nil {
+		return nil, fmt.Errorf("give back the free space of the session store: %w", err)
+	}
+	return openAsItIs(options)
+}
+
+// copyIfMostlyFree reports whether it has made a copy. Where that fails, as on a full disk, the file will do as it is.
+func (s *Store) copyIfMostlyFree(path string) (made bool) {
+	err := boltfile.Guard(func() error {
+		return s.db.View(func(tx *bbolt.Tx) error {
+			if made = boltfile.MostlyFree(tx); !made {
+				return nil
+			}
+			db, err := boltfile.Copy(context.Background(), tx, path)
+			if err != nil {
+				return err
+			}
+			return db.Close()
+		})
+	})
+	return made && err == nil
+}
+
+func openAsItIs(options Options) (*Store, error) {
 	if options.Commit == nil {
 		options.Commit = (*bbolt.Tx).Commit
 	}

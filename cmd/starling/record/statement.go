@@ -77,8 +77,14 @@ func printStatement(a *cli.App, s *client.Statement, sessions bool) error {
 	if s.Owner.Kind != accounting.KindUser && s.Owner.Kind != accounting.KindProposal {
 		nothing = "what was used stands in the statements of the proposals and users who pay"
 	}
-	if err := printLines(a, s.Totals, nothing); err != nil || !sessions {
+	if err := printLines(a, s.Totals, nothing); err != nil {
 		return err
+	}
+	if s.Archived > 0 {
+		cli.Say(a.Out, "\narchived attempts, which are in these totals and no longer listed: %d", s.Archived)
+	}
+	if !sessions {
+		return nil
 	}
 	for _, one := range s.Sessions {
 		cli.Say(a.Out, "\nsession %s  %s%s", display.Clean(string(one.Session)), display.Clean(string(one.Phase)), endText(one, a.Now()))

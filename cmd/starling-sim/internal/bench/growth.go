@@ -20,6 +20,7 @@ type Growth struct {
 	Program  string
 	sessions []int
 	rows     []growing
+	closing  closing
 }
 
 // growing is one thing that may grow, measured at each number of sessions.
@@ -39,15 +40,16 @@ var growths = []struct {
 	{name: "session, from ask to end", do: (*node).session},
 	{name: "page of sessions", do: func(n *node, ctx context.Context) error { return n.get(ctx, "/sessions") }},
 	{name: "page of the history", do: func(n *node, ctx context.Context) error { return n.get(ctx, "/history") }},
-	{name: "statement", do: func(n *node, ctx context.Context) error { return n.get(ctx, "/statements?limit=1") }, few: true},
+	{name: "statement", do: func(n *node, ctx context.Context) error { return n.get(ctx, "/statements?limit=1") }},
+	{name: "budgets", do: func(n *node, ctx context.Context) error { return n.get(ctx, "/budgets") }},
 	{name: "starling sessions --all-pages", do: (*node).list, few: true},
 }
 
 // Grow has a node run sessions, and measures it each time that it has ten times as many, until it
-// has as many as are wanted.
+// has as many as are wanted. Then it closes their period.
 func Grow(ctx context.Context, o Options, most int) (g Growth, err error) {
 	g = Growth{Machine: machine(o.Dir), Program: o.Programs[0]}
-	n, err := polled.start(ctx, g.Program, o)
+	n, err := startGrower(ctx, g.Program, o)
 	if err != nil {
 		return g, err
 	}
@@ -55,7 +57,7 @@ func Grow(ctx context.Context, o Options, most int) (g Growth, err error) {
 	for _, growth := range growths {
 		g.rows = append(g.rows, growing{name: growth.name, show: showTime})
 	}
-	g.rows = append(g.rows, growing{name: "memory", show: func(bytes float64) string { return fmt.Sprintf("%.0f MB", bytes/1e6) }})
+	g.rows = append(g.rows, growing{name: "memory", show: showBytes})
 	cluster, err := startSlurm(o.Progress)
 	if err != nil {
 		fmt.Fprintln(o.Progress, "leaving out Slurm:", err)
@@ -63,7 +65,8 @@ func Grow(ctx context.Context, o Options, most int) (g Growth, err error) {
 		defer cluster.stop()
 		g.rows = append(g.rows, growing{name: "squeue --array --states=all", show: showTime})
 	}
-	for size, has, held := 1000, batch, 0; size <= most; size *= 10 {
+	has, held := batch, 0
+	for _, size := range sizesUpTo(most) {
 		fmt.Fprintf(o.Progress, "running sessions, until there are %d\n", size)
 		for ; has < size; has += batch {
 			if _, err := o.put(ctx, n.does((*node).session)); err != nil {
@@ -72,12 +75,13 @@ func Grow(ctx context.Context, o Options, most int) (g Growth, err error) {
 		}
 		g.sessions = append(g.sessions, size)
 		for i, growth := range growths {
-			took, err := median(ctx, n.does(growth.do), map[bool]int{false: 101, true: 5}[growth.few])
+			took, err := median(ctx, n.does(growth.do), map[bool]int{false: often, true: 5}[growth.few])
 			if err != nil {
 				return g, fmt.Errorf("%s: %w", growth.name, err)
 			}
 			g.add(i, took.Seconds())
 		}
+		has += often // the sessions that were timed
 		g.add(len(growths), memory(n.Pid(), "RssAnon"))
 		if cluster == nil {
 			continue
@@ -93,7 +97,19 @@ func Grow(ctx context.Context, o Options, most int) (g Growth, err error) {
 		}
 		g.add(len(growths)+1, took.Seconds())
 	}
-	return g, nil
+	g.closing, err = n.closePeriod(ctx, has)
+	return g, err
+}
+
+// often is how many requests a median is of.
+const often = 101
+
+// sizesUpTo lists the powers of ten from 1,000 on that are below a number, and the number.
+func sizesUpTo(most int) (sizes []int) {
+	for size := 1000; size < most; size *= 10 {
+		sizes = append(sizes, size)
+	}
+	return append(sizes, most)
 }
 
 // add adds a value to a row.
@@ -159,5 +175,5 @@ func (g Growth) Write(out io.Writer) error {
 		}
 		fmt.Fprintf(table, "\t%.2f\n", exponent(g.sessions, row.values))
 	}
-	return table.Flush()
+	return errors.Join(table.Flush(), g.closing.write(out))
 }

@@ -1,0 +1,75 @@
+package retention
+
+import (
+	"context"
+
+	"starling/accounting"
+	"starling/accounting/ledger"
+	"starling/federation/identity"
+	"starling/node/site"
+	"starling/node/store"
+	"starling/scheduling"
+)
+
+// sessionsPerWrite bounds one write of the session store, for which clients wait.
+const sessionsPerWrite = 200
+
+// expireSessions deletes the sessions that ended longer ago than the site keeps them. Their attempts stay on record.
+func (svc *Service) expireSessions(ctx context.Context) error {
+	if svc.Archive.Retention.Sessions == 0 || svc.Now() < svc.expireAt {
+		return nil
+	}
+	// After a restart, quotas read what sessions have used.
+	before := svc.Now().Add(-scheduling.SpanOf(max(svc.Archive.Retention.Sessions, svc.Policy().LooksBack())))
+	for _, expire := range []func(*store.Tx, identity.UUID, scheduling.Instant, int) (identity.UUID, error){(*store.Tx).ExpireSessions, (*store.Tx).ExpireAttempts} {
+		for from, more := (identity.UUID{}), true; more; more = !from.IsZero() {
+			next := make(chan identity.UUID, 1)
+			if err := svc.write(ctx, func(tx *store.Tx) error {
+				id, err := expire(tx, from, before, sessionsPerWrite)
+				next <- id
+				return err
+			}); err != nil {
+				return err
+			}
+			from = <-next
+		}
+	}
+	svc.expireAt = svc.Now().Add(scheduling.Minute)
+	return nil
+}
+
+// expireAudit deletes this node's own audit records, at all nodes, once they are older than the site keeps them.
+func (svc *Service) expireAudit(ctx context.Context) error {
+	if may, _ := svc.mayWrite(); !may || svc.Archive.Retention.Audit == 0 {
+		return nil
+	}
+	before := accounting.Instant(svc.Now().Add(-scheduling.SpanOf(svc.Archive.Retention.Audit)))
+	if svc.auditFrom > before-accounting.Instant(scheduling.Minute) {
+		return nil
+	}
+	if err := svc.billing.CatchUp(ctx, site.RecordPatience); err != nil { // records that come later would be passed over
+		return err
+	}
+	filter := accounting.AuditFilter{Caller: accounting.Everyone(), Node: svc.site(), Since: svc.auditFrom, Until: before, Oldest: true}
+	for cursor, more := accounting.Cursor(""), true; more; more = cursor != "" {
+		var page []accounting.AuditEntry
+		if err := svc.Record.View(ctx, func(view accounting.View) (err error) {
+			page, cursor, err = ledger.AuditTrail(view, filter, cursor, accounting.MaxLimit)
+			return err
+		}); err != nil {
+			return err
+		}
+		if len(page) == 0 {
+			continue
+		}
+		expire := accounting.ExpireAudit{Node: svc.site()}
+		for _, r := range page {
+			expire.Records = append(expire.Records, accounting.AuditKey{Time: r.Time, ID: string(r.ID)})
+		}
+		if err := svc.commit(ctx, expire); err != nil {
+			return err
+		}
+	}
+	svc.auditFrom = before
+	return nil
+}

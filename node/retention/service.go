@@ -1,0 +1,121 @@
+// Package retention decides what a node keeps: it closes periods into signed archives, expires ended sessions and
+// audit records, and has the record compressed. It deletes nothing that an operator hasn't asked for.
+package retention
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"starling/accounting"
+	"starling/accounting/ledger"
+	"starling/node/audit"
+	"starling/node/billing"
+	"starling/node/engine"
+	"starling/node/site"
+	"starling/node/store"
+	"starling/scheduling"
+)
+
+// Service closes periods, and does a node's housekeeping.
+type Service struct {
+	*site.Node
+	audit   *audit.Service
+	billing *billing.Service
+	wake    chan struct{} // holds one token when there is a job
+
+	mu   sync.Mutex
+	jobs map[accounting.Period]*job
+
+	// Of Run alone.
+	manifests map[string]int     // signatures that each archive's directory is known to have
+	trimmed   bool               // the outbox keeps nothing any more
+	expireAt  scheduling.Instant // when sessions are looked at next
+	auditFrom accounting.Instant // before which this node has no audit records
+}
+
+// New returns a service. Run does its work.
+func New(node *site.Node, audit *audit.Service, billing *billing.Service) *Service {
+	return &Service{
+		Node: node, audit: audit, billing: billing, wake: make(chan struct{}, 1),
+		jobs: map[accounting.Period]*job{}, manifests: map[string]int{},
+	}
+}
+
+const (
+	// lookEvery is how often a node looks for work. Rows wait for so long to be compressed.
+	lookEvery = 5 * time.Second
+	// retryAfter is the pause after an error, such as a full disk.
+	retryAfter = time.Minute
+	// countFrom is from how many attempts on statements get running totals. Below it, adding up their lines is as fast.
+	countFrom = 1000
+)
+
+// Run does the work until ctx ends.
+func (svc *Service) Run(ctx context.Context) {
+	for pause := lookEvery; ; {
+		select {
+		case <-ctx.Done():
+			return
+		case <-svc.wake:
+		case <-time.After(pause):
+		}
+		pause = lookEvery
+		svc.runJobs(ctx)
+		err := errors.Join(svc.followClosings(ctx), svc.countLines(ctx), svc.expireAudit(ctx), svc.expireSessions(ctx), svc.Record.Tidy(ctx))
+		if err != nil && ctx.Err() == nil {
+			svc.Log.Warn("housekeeping is interrupted, and goes on in a minute", "error", err)
+			pause = retryAfter
+		}
+	}
+}
+
+// mayWrite reports whether commands of the newest version would reach the log now. One that can't would hold up
+// all behind it.
+func (svc *Service) mayWrite() (may, leads bool) {
+	status := svc.Record.Status()
+	may = status.Leader != "" && status.Error == "" && svc.RequireUpgrade("") == nil && svc.Engine.Writable() == nil
+	return may, may && status.Leader == status.Node
+}
+
+// leads reports whether this node sends the commands that any node could.
+func (svc *Service) leads() bool {
+	_, leads := svc.mayWrite()
+	return leads
+}
+
+// commit records commands, and waits until this node's copy has them.
+func (svc *Service) commit(ctx context.Context, commands ...accounting.Command) error {
+	if err := svc.Engine.Do(ctx, func(tx *engine.Tx) error {
+		tx.Record(commands...)
+		return nil
+	}); err != nil {
+		return err
+	}
+	return svc.billing.CatchUp(ctx, site.RecordPatience)
+}
+
+// write changes the session store.
+func (svc *Service) write(ctx context.Context, change func(*store.Tx) error) error {
+	return svc.Engine.Do(ctx, func(tx *engine.Tx) error {
+		tx.Store(change)
+		return nil
+	})
+}
+
+// countLines gives the statements running totals, if they have none yet.
+func (svc *Service) countLines(ctx context.Context) error {
+	for {
+		var counted bool
+		if err := svc.Record.View(ctx, func(view accounting.View) error {
+			counted = ledger.LinesCounted(view) || len(ledger.Openings(view, ledger.Opening{}, countFrom)) < countFrom
+			return nil
+		}); err != nil || counted || !svc.leads() {
+			return err
+		}
+		if err := svc.commit(ctx, accounting.CountLines{}); err != nil {
+			return err
+		}
+	}
+}
