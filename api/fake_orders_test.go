@@ -2,10 +2,12 @@ package api
 
 import (
 	"context"
+	"os"
 
 	"starling/accounting"
 	"starling/federation/identity"
 	"starling/node/record"
+	"starling/node/retention"
 )
 
 // What the fake was ordered, and what it knows of budgets.
@@ -71,6 +73,37 @@ func (f *fake) UsageReport(_ context.Context, caller identity.Caller, _ *record.
 		Period: filter.Period, Start: accounting.At(noonUTC), End: accounting.At(noonUTC), Reference: filter.Reference, Proposals: used, Users: used,
 		Sites: []accounting.SiteReport{{Site: "uksrc", Speed: 20, Utilisation: accounting.Utilisation{Cores: &half, GPUs: &half, Storage: &half}}},
 	}, f.enter(caller)
+}
+
+func (f *fake) Archives(_ context.Context, caller identity.Caller, _ accounting.Period) ([]retention.Archive, error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	now := accounting.At(noonUTC)
+	return []retention.Archive{{
+		Closing: accounting.Closing{
+			Period: "2026A", Part: 1, State: accounting.Signing, Began: now, Node: "uksrc", Sites: []accounting.NodeName{"jpsrc"}, Removed: 1,
+			Seal: accounting.Seal{Attempts: 2, SHA256: "00"}, Signatures: []accounting.Signature{{Node: "uksrc", Time: now, Certificate: []byte("c"), Value: []byte("v")}},
+		},
+		Awaited: []accounting.NodeName{"jpsrc"}, Witness: true, Directory: "/archive/2026A", Writing: true, Written: 1, Error: "no room",
+	}}, f.enter(caller)
+}
+
+func (f *fake) ClosePeriod(ctx context.Context, caller identity.Caller, order retention.Order) (retention.Archive, error) {
+	list, err := f.Archives(ctx, caller, order.Period)
+	list[0].Duplicate = !order.Early
+	return list[0], err
+}
+
+func (f *fake) CancelClosing(ctx context.Context, caller identity.Caller, period accounting.Period) error {
+	_, err := f.Archives(ctx, caller, period)
+	return err
+}
+
+func (f *fake) OpenArchive(ctx context.Context, caller identity.Caller, period accounting.Period, _ int, _ string) (*os.File, error) {
+	if _, err := f.Archives(ctx, caller, period); err != nil {
+		return nil, err
+	}
+	return os.Open("openapi.yaml")
 }
 
 func (f *fake) Finalise(_ context.Context, caller identity.Caller) (record.Finalised, error) {

@@ -10,7 +10,7 @@ import (
 
 const (
 	// minFreeBytes is the least free space that is worth a copy.
-	minFreeBytes = 32 << 20
+	minFreeBytes = 8 << 20
 	// copyBytes is how much one transaction of a copy takes, and so keeps in memory.
 	copyBytes = 8 << 20
 )

@@ -28,6 +28,12 @@ func BucketIn(tx *bbolt.Tx, name []byte, changes *Changes) Bucket {
 	return Bucket{tx.Bucket(name), name, changes}
 }
 
+// Growing has the transaction fill the bucket's pages further than bbolt's half, which suits keys that mostly grow.
+func (b Bucket) Growing() Bucket {
+	b.bucket.FillPercent = 0.85
+	return b
+}
+
 // Get returns the value of a key, nil where there is none.
 func (b Bucket) Get(key []byte) []byte { return b.bucket.Get(key) }
 

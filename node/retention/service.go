@@ -55,6 +55,9 @@ const (
 // Run does the work until ctx ends.
 func (svc *Service) Run(ctx context.Context) {
 	for pause := lookEvery; ; {
+		if version := svc.Record.SharedVersion(); version == 0 || version >= accounting.Version {
+			svc.Store.Compress()
+		}
 		select {
 		case <-ctx.Done():
 			return

@@ -21,6 +21,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"go.etcd.io/bbolt"
@@ -59,6 +60,8 @@ type Store struct {
 	done    chan struct{}
 	writing sync.Mutex // of who writes to the file
 	close   func() error
+
+	compresses atomic.Bool
 
 	mu     sync.Mutex
 	wake   sync.Cond
@@ -319,7 +322,7 @@ func (s *Store) commit(batch []*Ticket) error {
 	}
 	var changes journal.Changes
 	commands := changes.Follow(tx, outbox.OutboxBucket)
-	disk := noted(tx, &changes)
+	disk := noted(tx, &changes, s.compresses.Load())
 	for _, t := range batch {
 		if err := t.write(disk); err != nil {
 			return errors.Join(err, tx.Rollback())

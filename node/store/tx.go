@@ -3,6 +3,7 @@ package store
 import (
 	"bytes"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"strings"
 
@@ -58,18 +59,19 @@ type Tx struct {
 }
 
 // Of returns a transaction of the database as one of the store.
-func Of(tx *bbolt.Tx) *Tx { return noted(tx, nil) }
+func Of(tx *bbolt.Tx) *Tx { return noted(tx, nil, false) }
 
 // noted returns one whose changes are noted for the journal.
-func noted(tx *bbolt.Tx, changes *journal.Changes) *Tx {
-	r := rows{tx, changes}
+func noted(tx *bbolt.Tx, changes *journal.Changes, compresses bool) *Tx {
+	r := rows{tx, changes, compresses}
 	return &Tx{r, sessionRows{r}, siteRows{r}}
 }
 
 type (
 	rows struct {
 		*bbolt.Tx
-		changes *journal.Changes
+		changes    *journal.Changes
+		compresses bool
 	}
 	sessionRows struct{ rows } // offer sets, sessions, and what comes of them
 	siteRows    struct{ rows } // executors, and what is kept and known beyond a session
@@ -86,6 +88,20 @@ func (tx rows) put(bucket []byte, key []byte, record any) error {
 		return fmt.Errorf("encode a record of %s: %w", bucket, err)
 	}
 	return tx.Bucket(bucket).Put(key, boltfile.Seal(value))
+}
+
+// putLasting stores a record that is likely to stay as it is.
+func (tx rows) putLasting(bucket []byte, key []byte, record any) error {
+	if !tx.compresses {
+		return tx.put(bucket, key, record)
+	}
+	value, err := json.Marshal(record, jsontext.AllowInvalidUTF8(true))
+	if err != nil {
+		return fmt.Errorf("encode a record of %s: %w", bucket, err)
+	}
+	rows := tx.Bucket(bucket).Growing()
+	// bbolt merges a page with its neighbour after a deletion, but not when a record shrinks.
+	return errors.Join(rows.Delete(key), rows.Put(key, boltfile.Seal(compress(value))))
 }
 
 // get reads a record and reports whether it is there.
@@ -106,7 +122,11 @@ func decode(bucket, key, value []byte, record any) error {
 	if !whole {
 		return damaged(bucket, key, errChecksum)
 	}
-	if err := json.Unmarshal(text, record); err != nil {
+	text, err := decompress(text)
+	if err == nil {
+		err = json.Unmarshal(text, record)
+	}
+	if err != nil {
 		return damaged(bucket, key, err)
 	}
 	return nil
@@ -126,7 +146,7 @@ func each[T any](tx rows, bucket []byte, take func(*T)) error {
 
 // PutOfferSet stores an offer set.
 func (tx sessionRows) PutOfferSet(set *OfferSet) error {
-	return tx.put(bucketOfferSets, set.ID[:], set)
+	return tx.putLasting(bucketOfferSets, set.ID[:], set)
 }
 
 // OfferSet reads an offer set; nil where there is none.
@@ -142,7 +162,11 @@ func (tx sessionRows) OfferSet(id identity.UUID) (*OfferSet, error) {
 // PutSession stores a session and keeps the indices: live ones, and those of
 // each user. At its end it erases the session's credentials.
 func (tx sessionRows) PutSession(s *Session) error {
-	if err := tx.put(bucketSessions, s.ID[:], s); err != nil {
+	put := tx.putLasting
+	if s.Live() {
+		put = tx.put
+	}
+	if err := put(bucketSessions, s.ID[:], s); err != nil {
 		return err
 	}
 	if err := tx.index(s); err != nil {
@@ -165,7 +189,7 @@ func (tx sessionRows) index(s *Session) error {
 	if s.Custody.Gone {
 		return tx.Bucket(bucketOwners).Delete(key)
 	}
-	return tx.Bucket(bucketOwners).Put(key, indexed(s))
+	return tx.Bucket(bucketOwners).Growing().Put(key, indexed(s))
 }
 
 // Live reports whether something is still to happen to the session: it is not
@@ -256,6 +280,7 @@ func last(cursor journal.Cursor, bound []byte) (key, value []byte) {
 
 // PutAttempt stores what is kept of an attempt.
 func (tx sessionRows) PutAttempt(ref identity.UUID, a AttemptRef) error {
+	tx.Bucket(bucketAttempts).Growing()
 	return tx.put(bucketAttempts, ref[:], a)
 }
 
