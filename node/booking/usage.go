@@ -147,6 +147,7 @@ func (r *usageReader) charge(ctx context.Context, now scheduling.Instant) error 
 		}
 	})
 	r.running = running
+	r.open = maps.Collect(maps.All(r.open)) // a map never shrinks, and after a start it has had weeks of attempts
 	return nil
 }
 

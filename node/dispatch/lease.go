@@ -14,10 +14,10 @@ import (
 
 // watchLease puts the end of an attempt's lease on the agenda.
 func (a *Attempt) watchLease(tx *engine.Tx) {
-	ref := a.Ref // the agenda mustn't keep the attempt: most end long before their lease would
+	svc, ref := a.svc, a.Ref // the agenda mustn't keep the attempt: most end long before their lease would
 	tx.At(a.Lease, func(tx *engine.Tx) {
 		now := tx.Now()
-		a := a.svc.state(tx).attempts[ref]
+		a := svc.state(tx).attempts[ref]
 		if a == nil {
 			return
 		}
@@ -43,9 +43,9 @@ const maxSilence = 10 * scheduling.Minute
 // watchStop takes an attempt for lost whose executor was told to stop and doesn't come to an
 // end: or what it has would never be free again.
 func (a *Attempt) watchStop(tx *engine.Tx) {
-	ref, deadline := a.Ref, scheduling.InstantOf(a.Stop.Deadline)
+	svc, ref, deadline := a.svc, a.Ref, scheduling.InstantOf(a.Stop.Deadline)
 	tx.At(min(max(deadline, a.heardOf).Add(maxSilence), deadline.Add(maxSaving)), func(tx *engine.Tx) {
-		a := a.svc.state(tx).attempts[ref]
+		a := svc.state(tx).attempts[ref]
 		if a == nil {
 			return
 		}
