@@ -153,6 +153,12 @@ func (s *state) authorize(command accounting.Command) error {
 		return s.sentBy(c.Node, c)
 	case accounting.ClearNotice:
 		return s.sentBy(c.Node, c)
+	case accounting.BeginClosing:
+		return s.sentBy(c.Node, c)
+	case accounting.SignClosing:
+		return s.sentBy(c.Signature.Node, c)
+	case accounting.ExpireAudit:
+		return s.sentBy(c.Node, c)
 	case accounting.RecordAudit:
 		for _, r := range c.Records {
 			if err := s.sentBy(r.Node, c); err != nil {

@@ -75,6 +75,9 @@ func applyBeginClosing(c accounting.BeginClosing, s *state) (accounting.Result, 
 	if err != nil || open != nil {
 		return accounting.Result{Duplicate: true}, err
 	}
+	if err := s.refuseDisputed(c.Period); err != nil {
+		return accounting.Result{}, err
+	}
 	sites, err := s.providers(c.Period)
 	if err != nil {
 		return accounting.Result{}, err
@@ -83,6 +86,27 @@ func applyBeginClosing(c accounting.BeginClosing, s *state) (accounting.Result, 
 	return accounting.Result{}, s.putClosing(p, &closingRow{Closing: accounting.Closing{
 		Period: c.Period, Part: p.Part, State: accounting.Signing, Began: c.Time, Node: c.Node, Sites: sites,
 	}})
+}
+
+// refuseDisputed keeps a site from escaping a dispute: an attempt that is being closed can't be corrected.
+func (s *state) refuseDisputed(period accounting.Period) error {
+	for _, k := range s.keys([]byte{tagDispute}) {
+		d, err := optionalRow[accounting.Dispute](s.get(k))
+		if err != nil {
+			return err
+		}
+		if d.Answer != nil {
+			continue
+		}
+		h, err := s.attempt(d.Ref)
+		if err != nil {
+			return err
+		}
+		if h.Period == period {
+			return accounting.Conflict("period "+string(period), "attempt %s is disputed, and %s must answer first (starling disputes)", d.Ref, d.Node)
+		}
+	}
+	return nil
 }
 
 // providers lists the sites that have provided or earned something in a period since its last closing.
@@ -153,7 +177,10 @@ func (s *state) checkSignatures(c *closingRow) error {
 
 // members are the nodes of the log; none at a node by itself.
 func (s *state) members() ([]accounting.NodeName, error) {
-	return nil, nil // MONEY
+	if s.origin.Members == nil {
+		return nil, nil
+	}
+	return s.origin.Members()
 }
 
 func applyCancelClosing(c accounting.CancelClosing, s *state) (accounting.Result, error) {

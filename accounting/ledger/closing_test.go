@@ -241,3 +241,63 @@ func TestAnAttemptThatEndsAfterAClosingBeganGoesIntoTheNextPart(t *testing.T) {
 	assert.Equal(t, 1, l.closing().Part)
 	l.apply(correct(t, 3, 2, "2", "2"))
 }
+
+// send applies a command as the log of a federation does.
+func (l *books) send(sender NodeName, members []NodeName, c Command) error {
+	batch := ledger.NewBatch(l.tx)
+	batch.From(ledger.Origin{Sender: sender, Members: func() ([]NodeName, error) { return members, nil }})
+	_, err := batch.Apply(c)
+	require.NoError(l.t, batch.Flush())
+	return err
+}
+
+func TestPromise17NoSiteDeletesWhatAnotherHasEarned(t *testing.T) {
+	l, all := newLedger(t), []NodeName{"a", "b", "c"}
+	l.run(1, "a")
+	l.run(2, "b")
+	require.NoError(t, l.send("a", all, begin("a")))
+	require.NoError(t, l.send("a", all, sign("a")))
+	assert.ErrorIs(t, l.send("a", all, sign("b")), ErrForbidden)
+	require.NoError(t, l.send("c", all, sign("c")))
+	other := sign("b")
+	other.Seal.Attempts++
+	assert.ErrorContains(t, l.send("b", all, other), "their records differ")
+	require.NoError(t, l.send("a", all, AdvanceClosing{Period: "2026B"}))
+	assert.Equal(t, Signing, l.closing().State)
+	assert.True(t, ledger.HasAttempt(l.tx, ref(2)))
+
+	require.NoError(t, l.send("a", []NodeName{"a", "c"}, AdvanceClosing{Period: "2026B"}))
+	assert.Equal(t, Removing, l.closing().State, "a site that has left isn't waited for")
+}
+
+func TestPromise17ASiteNeedsAWitnessToCloseItsOwnWork(t *testing.T) {
+	l, all := newLedger(t), []NodeName{"a", "b"}
+	l.run(1, "a")
+	require.NoError(t, l.send("a", all, begin("a")))
+	require.NoError(t, l.send("a", all, sign("a")))
+	assert.Equal(t, Signing, l.closing().State)
+	require.NoError(t, l.send("b", all, sign("b")))
+	assert.Equal(t, Removing, l.closing().State)
+}
+
+func TestPromise17ASiteExpiresOnlyItsOwnAuditRecords(t *testing.T) {
+	l, all := newLedger(t), []NodeName{"a", "b"}
+	r := audited(1, "ann", func(r *AuditRecord) { r.Node = "b" })
+	l.apply(RecordAudit{Records: []AuditRecord{r}})
+	named := []AuditKey{{Time: r.Time, ID: string(r.ID)}}
+	assert.ErrorIs(t, l.send("a", all, ExpireAudit{Node: "b", Records: named}), ErrForbidden)
+	require.NoError(t, l.send("a", all, ExpireAudit{Node: "a", Records: named}))
+	assert.Contains(t, l.dump(), string(r.ID))
+	require.NoError(t, l.send("b", all, ExpireAudit{Node: "b", Records: named}))
+	assert.NotContains(t, l.dump(), string(r.ID))
+}
+
+func TestAPeriodWithAnOpenDisputeIsNotClosed(t *testing.T) {
+	l := newLedger(t)
+	l.run(1, "a")
+	remark := Remark{Reason: "too much", By: "ann", Time: noon + 70_000}
+	l.apply(OpenDispute{Ref: ref(1), Remark: remark})
+	l.refused(begin("a"), ErrConflict)
+	l.apply(AnswerDispute{Ref: ref(1), Remark: remark})
+	l.apply(begin("a"))
+}

@@ -96,6 +96,7 @@ func (s *state) removeAttempt(k []byte, p periodRow, c *closingRow, budget int) 
 			return budget, err
 		}
 	}
+	s.deleteIfThere(disputeKey(h.HistoryRef)) // its notes have said the same
 	s.delete(k)
 	c.Removed++
 	return budget - int(h.Rows), nil

@@ -53,7 +53,7 @@ func (svc *Service) archives(ctx context.Context, period accounting.Period) (lis
 	for _, c := range closings {
 		a := Archive{Closing: c}
 		if c.State == accounting.Signing {
-			a.Awaited, a.Witness = c.Awaited(svc.members())
+			a.Awaited, a.Witness = c.Awaited(svc.Record.Sites())
 		}
 		if c.SignedBy(svc.site()) {
 			a.Directory = svc.directory(c)

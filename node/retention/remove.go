@@ -54,7 +54,7 @@ func (svc *Service) removable(c accounting.Closing) bool {
 	if c.State != accounting.Signing {
 		return c.State == accounting.Removing
 	}
-	sites, witness := c.Awaited(svc.members())
+	sites, witness := c.Awaited(svc.Record.Sites())
 	return len(c.Signatures) > 0 && len(sites) == 0 && !witness
 }
 
@@ -71,5 +71,3 @@ func (svc *Service) trimOutbox(ctx context.Context) error {
 	}
 	return nil
 }
-
-func (svc *Service) members() []accounting.NodeName { return nil }
