@@ -74,10 +74,7 @@ func (s *Server) cancelClosing(v *web.Context) error {
 
 // archiveFile answers GET /archives/{period}/{part}/{file}.
 func (s *Server) archiveFile(v *web.Context) error {
-	part, err := strconv.Atoi(v.Param("part"))
-	if err != nil {
-		return web.Invalid("part", "want a number, from 1")
-	}
+	part, _ := strconv.Atoi(v.Param("part")) // there is no part 0
 	file, err := s.Broker.OpenArchive(v.Request().Context(), v.Caller, accounting.Period(v.Param("period")), part, v.Param("file"))
 	if err != nil {
 		return err

@@ -1551,24 +1551,24 @@ paths:
               schema: {$ref: "#/components/schemas/Archive"}
         default: {$ref: "#/components/responses/ProblemAnswer"}
   /archives/{period}:
+    parameters:
+      - {name: period, in: path, required: true, schema: {type: string}}
     delete:
       tags: [record]
       operationId: cancelClosing
       summary: Give up a closing that not all sites have signed (operators, accountants)
-      parameters:
-        - {name: period, in: path, required: true, schema: {type: string}}
       responses:
         "204": {description: It is cancelled.}
         default: {$ref: "#/components/responses/ProblemAnswer"}
   /archives/{period}/{part}/{file}:
+    parameters:
+      - {name: period, in: path, required: true, schema: {type: string}}
+      - {name: part, in: path, required: true, schema: {type: integer, minimum: 1}}
+      - {name: file, in: path, required: true, schema: {type: string, enum: [attempts.parquet, manifest.json]}}
     get:
       tags: [record]
       operationId: getArchiveFile
       summary: A file of an archive that this node has signed (operators, accountants, auditors)
-      parameters:
-        - {name: period, in: path, required: true, schema: {type: string}}
-        - {name: part, in: path, required: true, schema: {type: integer, minimum: 1}}
-        - {name: file, in: path, required: true, schema: {type: string, enum: [attempts.parquet, manifest.json]}}
       responses:
         "200":
           description: The file.

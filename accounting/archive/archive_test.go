@@ -3,6 +3,7 @@ package archive
 import (
 	"bytes"
 	"crypto"
+	"crypto/rand"
 	"crypto/tls"
 	"fmt"
 	"testing"
@@ -47,7 +48,7 @@ func signed(t *testing.T, seal accounting.Seal, sites ...accounting.NodeName) Ma
 		require.NoError(t, err)
 		key, err := tls.X509KeyPair(pair.Certificate, pair.Key)
 		require.NoError(t, err)
-		s, err := m.Sign(site, key.PrivateKey.(crypto.Signer), key.Certificate[0], accounting.At(signedAt))
+		s, err := m.Sign(rand.Reader, site, key.PrivateKey.(crypto.Signer), key.Certificate[0], accounting.At(signedAt))
 		require.NoError(t, err)
 		m.Signatures = append(m.Signatures, s)
 	}

@@ -3,9 +3,9 @@ package archive
 import (
 	"crypto"
 	"crypto/ed25519"
-	"crypto/rand"
 	"crypto/x509"
 	"fmt"
+	"io"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
@@ -57,12 +57,12 @@ func (m Manifest) message(site accounting.NodeName, at accounting.Instant) []byt
 }
 
 // Sign returns a site's signature of the manifest. The certificate, in DER, is that of the key.
-func (m Manifest) Sign(site accounting.NodeName, key crypto.Signer, certificate []byte, now accounting.Instant) (accounting.Signature, error) {
+func (m Manifest) Sign(random io.Reader, site accounting.NodeName, key crypto.Signer, certificate []byte, now accounting.Instant) (accounting.Signature, error) {
 	hash := crypto.SHA256
 	if _, is := key.Public().(ed25519.PublicKey); is {
 		hash = 0
 	}
-	value, err := crypto.SignMessage(key, rand.Reader, m.message(site, now), hash)
+	value, err := crypto.SignMessage(key, random, m.message(site, now), hash)
 	return accounting.Signature{Node: site, Time: now, Certificate: certificate, Value: value}, err
 }
 

@@ -22,7 +22,7 @@ type Writer struct {
 
 // NewWriter returns a writer. The file is whole after Close.
 func NewWriter(to io.Writer) *Writer {
-	return &Writer{file: parquet.NewGenericWriter[row](to, parquet.Compression(&parquet.Zstd)), summary: newSummary()}
+	return &Writer{file: parquet.NewGenericWriter[row](to, parquet.Compression(&parquet.Gzip)), summary: newSummary()}
 }
 
 // Write adds attempts, which come in the order of their refs.

@@ -242,15 +242,6 @@ func TestAnAttemptThatEndsAfterAClosingBeganGoesIntoTheNextPart(t *testing.T) {
 	l.apply(correct(t, 3, 2, "2", "2"))
 }
 
-// send applies a command as the log of a federation does.
-func (l *books) send(sender NodeName, members []NodeName, c Command) error {
-	batch := ledger.NewBatch(l.tx)
-	batch.From(ledger.Origin{Sender: sender, Members: func() ([]NodeName, error) { return members, nil }})
-	_, err := batch.Apply(c)
-	require.NoError(l.t, batch.Flush())
-	return err
-}
-
 func TestPromise17NoSiteDeletesWhatAnotherHasEarned(t *testing.T) {
 	l, all := newLedger(t), []NodeName{"a", "b", "c"}
 	l.run(1, "a")

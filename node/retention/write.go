@@ -3,6 +3,7 @@ package retention
 import (
 	"bufio"
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"maps"
@@ -68,7 +69,7 @@ func (svc *Service) writeAndSign(ctx context.Context, j *job) error {
 		return errors.Join(fmt.Errorf("write %s: %w", path, err), os.RemoveAll(dir))
 	}
 	manifest := archive.NewManifest(c, key.authorities)
-	signature, err := manifest.Sign(svc.site(), key.signer, key.certificate, accounting.Instant(svc.Now()))
+	signature, err := manifest.Sign(rand.Reader, svc.site(), key.signer, key.certificate, accounting.Instant(svc.Now()))
 	if err != nil {
 		return fmt.Errorf("sign: %w", err)
 	}
