@@ -123,6 +123,7 @@ func TestEndedSessionsAndAuditRecordsExpireOnlyIfTheSiteSaysSo(t *testing.T) {
 			done := w.accepted(alice, request(1))
 			d := w.execute(despatch.Completed)
 			time.Sleep(50 * time.Minute)
+			w.register()
 			waiting := w.accepted(alice, request(1))
 			ids, audited := kept()
 			assert.Contains(t, ids, done.UUID())
