@@ -43,6 +43,7 @@ var ours = grammar{newest: Version, types: map[string]commandType{
 	"credit":             {1, decodeAs[Credit]},
 	"revoke-certificate": {2, decodeAs[RevokeCertificate]},
 	"record-audit":       {2, decodeAs[RecordAudit]},
+	"confirm-erasure":    {erasuresSince, decodeAs[ConfirmErasure]},
 	"pledge":             {pledgesSince, decodeAs[Pledge]},
 	"finalise-upgrade":   {finaliseSince, decodeAs[FinaliseUpgrade]},
 	"approve":            {sitesSince, decodeAs[Approve]},

@@ -26,6 +26,8 @@ type Motion struct {
 	Revoke *Certificate `json:"revoke,omitempty"`
 	// Reinstate takes back all revocations of a node's certificates.
 	Reinstate NodeName `json:"reinstate,omitempty"`
+	// Erase replaces a user by a pseudonym.
+	Erase OwnerID `json:"erase,omitempty"`
 }
 
 // Grantors are the sites that may allocate. Without any, all may.
@@ -69,6 +71,8 @@ func (m Motion) Subject() string {
 		return "certificate:" + string(m.Revoke.Fingerprint)
 	case m.Reinstate != "":
 		return "node:" + string(m.Reinstate)
+	case m.Erase != "":
+		return User(m.Erase).String()
 	}
 	return "federation:grantors"
 }
@@ -84,6 +88,8 @@ func (m Motion) String() string {
 		return fmt.Sprintf("revoke certificate %.16s of %s", m.Revoke.Fingerprint, m.Revoke.Node)
 	case m.Grantors != nil:
 		return fmt.Sprintf("let %s allocate", m.Grantors)
+	case m.Erase != "":
+		return "erase " + string(m.Erase)
 	}
 	return "reinstate " + string(m.Reinstate)
 }
@@ -112,13 +118,18 @@ func (m Motion) Validate() error {
 	if m.Reinstate != "" {
 		problems = append(problems, validateName(subject, "node", string(m.Reinstate), maxShort))
 	}
-	return firstOf(check(len(problems) == 1, subject, "it must have exactly one of rate, grantors, revoke and reinstate"), firstOf(problems...))
+	if m.Erase != "" {
+		problems = append(problems, validateErased(m.Erase))
+	}
+	return firstOf(check(len(problems) == 1, subject, "it must have exactly one of rate, grantors, revoke, reinstate and erase"), firstOf(problems...))
 }
 
 // Approve is one site's vote for a motion. The motion passes with the approval of a second site.
 type Approve struct {
 	Motion Motion   `json:"motion"`
 	Node   NodeName `json:"node"`
+	// Pseudonym is for an erasure: that of the approval with which it passes is taken.
+	Pseudonym OwnerID `json:"pseudonym,omitempty"`
 	// Alone says that the federation has no other site, so that this approval is enough.
 	Alone  bool    `json:"alone,omitzero"`
 	Reason string  `json:"reason,omitempty"`
@@ -136,6 +147,7 @@ func (c Approve) Validate() error {
 	const subject = "approval"
 	return firstOf(
 		c.Motion.Validate(),
+		validatePseudonym(c),
 		validateName(subject, "node", string(c.Node), maxShort),
 		validateName(subject, "by", string(c.By), maxOwnerName),
 		validateText(subject, "reason", c.Reason),
@@ -149,6 +161,7 @@ type Rules struct {
 	Rates    []RecordedRate `json:"rates"`
 	Grantors []NodeName     `json:"grantors"` // none: every site may allocate
 	Pending  []Approve      `json:"pending"`
+	Erasures []Erasure      `json:"erasures,omitempty"` // that sites are carrying out
 }
 
 // A RecordedRate is an exchange rate that is in force.

@@ -3822,6 +3822,7 @@ components:
             node: {type: string}
             fingerprint: {type: string}
         reinstate: {type: string, description: The node whose revocations are taken back.}
+        erase: {type: string, description: "The user who is replaced by a pseudonym at all sites (operators). 404 if the record has nothing of her, 409 while she has work."}
     MotionDecision:
       allOf:
         - {$ref: "#/components/schemas/Motion"}
@@ -3843,6 +3844,15 @@ components:
                   time: {$ref: "#/components/schemas/Time"}
                   sites: {type: array, items: {type: string}, description: That approved it.}
         grantors: {type: array, items: {type: string}, description: "The sites that may allocate; none: all."}
+        erasures:
+          type: array
+          description: Users who are erased from the record, while some sites still have their sessions and files; for those who see everything.
+          items:
+            type: object
+            properties:
+              user: {type: string}
+              time: {$ref: "#/components/schemas/Time"}
+              waiting: {type: array, items: {type: string}, description: The sites that haven't finished.}
         pending:
           type: array
           description: Approvals that wait for a second one; for those who see everything.
@@ -3851,6 +3861,7 @@ components:
             properties:
               motion: {$ref: "#/components/schemas/Motion"}
               node: {type: string}
+              pseudonym: {type: string, description: Proposed for an erasure. The second site's is taken.}
               reason: {type: string}
               by: {type: string}
               time: {$ref: "#/components/schemas/Time"}

@@ -106,12 +106,12 @@ func New(ctx context.Context, options site.Options) (*Broker, error) {
 func assemble(node *site.Node) (*Broker, error) {
 	b := &Broker{site: node, Audit: audit.New(node), Billing: billing.New(node)}
 	b.Record = record.New(node, b.Audit, b.Billing)
-	b.Retention = retention.New(node, b.Audit, b.Billing)
 	b.booking = booking.New(node, b.Billing)
 	var err error
 	if b.Stores, err = filestore.New(node); err != nil {
 		return nil, err
 	}
+	b.Retention = retention.New(node, b.Audit, b.Billing, b.Stores)
 	if b.Dispatch, err = dispatch.New(node, b.Audit, b.Billing, b.Record, b.booking, b.Stores); err != nil {
 		return nil, err
 	}

@@ -145,6 +145,8 @@ func (s *state) authorize(command accounting.Command) error {
 		return s.sentBy(c.Node, c)
 	case accounting.FinaliseUpgrade:
 		return s.sentBy(c.Node, c)
+	case accounting.ConfirmErasure:
+		return s.sentByOrFor(c.Node, c)
 	case accounting.Pledge:
 		return s.sentBy(c.Node, c)
 	case accounting.KeepSession:

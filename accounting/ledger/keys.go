@@ -43,6 +43,7 @@ const (
 	tagGrantors = '#' // nothing -> Grantors
 	tagApproval = '!' // subject, node -> Approve
 	tagTariff   = '%' // node, hash -> its source
+	tagErasure  = '~' // time -> Erasure
 	tagDispute  = '?' // ref -> Dispute
 
 	tagCustody     = 'C' // session -> Custody

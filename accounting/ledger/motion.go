@@ -55,6 +55,8 @@ func (s *state) enact(c accounting.Approve, sites []accounting.NodeName) error {
 		return nil
 	case m.Rate != nil:
 		return s.putJSON(rateKey(m.Rate.Base, m.Rate.Quote), accounting.RecordedRate{ExchangeRate: *m.Rate, Time: c.Time, Sites: sites})
+	case m.Erase != "":
+		return s.erase(c)
 	case m.Grantors != nil:
 		return s.putJSON(grantorsKey, m.Grantors)
 	case m.Revoke != nil:
@@ -78,6 +80,8 @@ func (s *state) inEffect(m accounting.Motion) (bool, error) {
 	case m.Grantors != nil:
 		grantors, err := s.grantors()
 		return grantors.String() == m.Grantors.String(), err
+	case m.Erase != "":
+		return s.erased(m.Erase)
 	case m.Revoke != nil:
 		return s.has(revocationKey(m.Revoke.Fingerprint)), nil
 	}
@@ -137,5 +141,6 @@ func Rules(view accounting.View, now accounting.Instant) (accounting.Rules, erro
 			rules.Pending = append(rules.Pending, approval)
 		}
 	}
-	return rules, nil
+	rules.Erasures, err = Erasures(view)
+	return rules, err
 }

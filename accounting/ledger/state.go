@@ -155,6 +155,8 @@ func (s *state) apply(c accounting.Command) (accounting.Result, error) {
 		return applyRevokeCertificate(c, s)
 	case accounting.RecordAudit:
 		return applyRecordAudit(c, s)
+	case accounting.ConfirmErasure:
+		return applyConfirmErasure(c, s)
 	case accounting.Pledge:
 		return applyPledge(c, s)
 	case accounting.FinaliseUpgrade:

@@ -64,13 +64,19 @@ func applyCountLines(s *state) (accounting.Result, error) {
 	return accounting.Result{}, nil
 }
 
-// writeLine writes a line, and keeps its statement's totals.
-func (s *state) writeLine(k []byte, row lineRow) error {
-	session := sessionOfLine(k)
+// noteLine lets sessionLines find a line that this batch writes.
+func (s *state) noteLine(k []byte) {
 	if s.lines == nil {
 		s.lines = map[string][][]byte{}
 	}
-	s.lines[string(session)] = append(s.lines[string(session)], k)
+	session := string(sessionOfLine(k))
+	s.lines[session] = append(s.lines[session], k)
+}
+
+// writeLine writes a line, and keeps its statement's totals.
+func (s *state) writeLine(k []byte, row lineRow) error {
+	session := sessionOfLine(k)
+	s.noteLine(k)
 	if bytes.Compare(k, s.get(countedKey())) >= 0 {
 		return s.putJSON(k, row)
 	}

@@ -96,6 +96,7 @@ var light = []command{
 	{"correct", groupLedger, record.NewCorrect},
 	{"refund", groupLedger, record.NewRefund},
 	{"discount", groupLedger, record.NewDiscount},
+	{"erase", groupLedger, record.NewErase},
 	{"pledge", groupLedger, record.NewPledge},
 	{"enrol", groupLedger, record.NewEnrol},
 	{"rates", groupLedger, record.NewRates},

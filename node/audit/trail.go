@@ -50,6 +50,7 @@ const (
 	ActionLeave    Action = "leave"
 	ActionExpel    Action = "expel"
 	ActionRevoke   Action = "revoke"
+	ActionErase    Action = "erase"    // a user
 	ActionFinalise Action = "finalise" // an upgrade
 	ActionClose    Action = "close"    // a period
 	ActionDrain    Action = "drain"    // and resume

@@ -72,6 +72,15 @@ func (svc *Service) mayRevoke(caller identity.Caller, action audit.Action, objec
 	return audit.Event{}, svc.audit.RefuseRole(caller, action, object, identity.RoleOperator, "only operators revoke and reinstate certificates")
 }
 
+// mayErase: erasing is for operators. The audit record must not name the user.
+func (svc *Service) mayErase(caller identity.Caller) (audit.Event, error) {
+	const object = "user:erased"
+	if caller.User != "" && caller.Has(identity.RoleOperator) {
+		return audit.Event{Caller: caller, Action: audit.ActionErase, Object: object, Rule: audit.RuleOfRole(identity.RoleOperator)}, nil
+	}
+	return audit.Event{}, svc.audit.RefuseRole(caller, audit.ActionErase, object, identity.RoleOperator, "only operators erase users")
+}
+
 // mayFinalise: upgrades are for operators.
 func (svc *Service) mayFinalise(caller identity.Caller) (audit.Event, error) {
 	const object = "upgrade:federation"

@@ -2,6 +2,8 @@ package record
 
 import (
 	"context"
+	"crypto/rand"
+	"encoding/hex"
 	"slices"
 	"strings"
 
@@ -40,6 +42,9 @@ func (svc *Service) Approve(ctx context.Context, caller identity.Caller, p Propo
 		return Decision{}, err
 	}
 	decision, err := svc.Decision(ctx, motion)
+	if err == nil && motion.Erase != "" {
+		err = svc.onRecord(ctx, func(view accounting.View) error { return ledger.CheckErasure(view, motion.Erase) })
+	}
 	if err != nil || decision.InEffect {
 		return decision, err
 	}
@@ -48,10 +53,20 @@ func (svc *Service) Approve(ctx context.Context, caller identity.Caller, p Propo
 		Motion: motion, Node: self, Alone: slices.Equal(svc.Record.Sites(), []accounting.NodeName{self}),
 		Reason: p.Reason, By: accounting.OwnerID(caller.User), Time: accounting.Instant(svc.Now()),
 	}
+	if motion.Erase != "" {
+		approval.Pseudonym = newPseudonym()
+	}
 	if err := svc.record(ctx, did, approval, "give it again to learn what came of it"); err != nil {
 		return Decision{}, err
 	}
 	return svc.Decision(ctx, motion)
+}
+
+// newPseudonym is random: one that followed from the name could be found by trying names.
+func newPseudonym() accounting.OwnerID {
+	var random [8]byte
+	rand.Read(random[:])
+	return accounting.OwnerID(accounting.PseudonymPrefix + hex.EncodeToString(random[:]))
 }
 
 // Decision says whether a motion is in effect.
@@ -95,6 +110,8 @@ func (svc *Service) mayApprove(caller identity.Caller, m accounting.Motion) (aud
 		return svc.mayRevoke(caller, audit.ActionRevoke, m.Subject())
 	case m.Reinstate != "":
 		return svc.mayRevoke(caller, audit.ActionReinstate, m.Subject())
+	case m.Erase != "":
+		return svc.mayErase(caller)
 	}
 	return svc.mayOrder(caller, audit.ActionApprove, m.Subject())
 }
@@ -106,7 +123,7 @@ func (svc *Service) Rules(ctx context.Context, caller identity.Caller, how *Look
 		return err
 	})
 	if !audit.Asker(caller).All {
-		rules.Pending = nil
+		rules.Pending, rules.Erasures = nil, nil
 	}
 	return rules, err
 }

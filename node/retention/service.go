@@ -13,6 +13,7 @@ import (
 	"starling/node/audit"
 	"starling/node/billing"
 	"starling/node/engine"
+	"starling/node/filestore"
 	"starling/node/site"
 	"starling/node/store"
 	"starling/scheduling"
@@ -23,6 +24,7 @@ type Service struct {
 	*site.Node
 	audit   *audit.Service
 	billing *billing.Service
+	stores  *filestore.Service
 	wake    chan struct{} // holds one token when there is a job
 
 	mu   sync.Mutex
@@ -36,9 +38,9 @@ type Service struct {
 }
 
 // New returns a service. Run does its work.
-func New(node *site.Node, audit *audit.Service, billing *billing.Service) *Service {
+func New(node *site.Node, audit *audit.Service, billing *billing.Service, stores *filestore.Service) *Service {
 	return &Service{
-		Node: node, audit: audit, billing: billing, wake: make(chan struct{}, 1),
+		Node: node, audit: audit, billing: billing, stores: stores, wake: make(chan struct{}, 1),
 		jobs: map[accounting.Period]*job{}, manifests: map[string]int{},
 	}
 }
@@ -66,7 +68,7 @@ func (svc *Service) Run(ctx context.Context) {
 		}
 		pause = lookEvery
 		svc.runJobs(ctx)
-		err := errors.Join(svc.followClosings(ctx), svc.countLines(ctx), svc.expireAudit(ctx), svc.expireSessions(ctx), svc.Record.Tidy(ctx))
+		err := errors.Join(svc.followClosings(ctx), svc.followErasures(ctx), svc.countLines(ctx), svc.expireAudit(ctx), svc.expireSessions(ctx), svc.Record.Tidy(ctx))
 		if err != nil && ctx.Err() == nil {
 			svc.Log.Warn("housekeeping is interrupted, and goes on in a minute", "error", err)
 			pause = retryAfter

@@ -125,8 +125,9 @@ func NewApprovals(a *cli.App) *cobra.Command {
 		Use:   "approvals",
 		Short: "List the orders that wait for a second site",
 		Long: `List the orders that one site has approved in the last seven days, and that wait
-for a second: exchange rates, grantors, and revoking or reinstating a node.
-To approve one for your site, run the command below it at your own node.`,
+for a second: exchange rates, grantors, revoking or reinstating a node, and
+erasing a user. To approve one for your site, run the command below it at your
+own node. Erasures that some sites haven't finished are listed, too.`,
 	}, "pending", func(r *accounting.Rules) any { return r.Pending }, func(r *accounting.Rules) error {
 		if len(r.Pending) == 0 {
 			cli.Say(a.Err, "no order that you may see waits for a second site")
@@ -138,6 +139,9 @@ To approve one for your site, run the command below it at your own node.`,
 			}
 			cli.Say(a.Out, "%s", display.Clean(text))
 			fmt.Fprintf(a.Out, "  starling %s\n", display.Clean(commandOf(p.Motion)))
+		}
+		for _, e := range r.Erasures {
+			cli.Say(a.Out, "%s is erased from the record, and not yet at %s", e.User, accounting.JoinNames(e.Waiting))
 		}
 		return nil
 	})
@@ -156,6 +160,8 @@ func commandOf(m accounting.Motion) string {
 		return "grantors set " + strings.ReplaceAll(m.Grantors.String(), ",", "")
 	case m.Revoke != nil:
 		return fmt.Sprintf("nodes revoke %s --fingerprint %s", m.Revoke.Node, m.Revoke.Fingerprint)
+	case m.Erase != "": // an id is anybody's text, and this is pasted into a shell
+		return "erase --yes -- '" + strings.ReplaceAll(string(m.Erase), "'", `'\''`) + "'"
 	}
 	return "nodes reinstate " + string(m.Reinstate)
 }
