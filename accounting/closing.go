@@ -58,6 +58,7 @@ type Seal struct {
 type Signature struct {
 	Node        NodeName `json:"node"`
 	Time        Instant  `json:"time"`
+	File        string   `json:"file"`        // SHA-256 of the Parquet file that this site wrote
 	Certificate []byte   `json:"certificate"` // DER
 	Value       []byte   `json:"value"`
 }
@@ -128,6 +129,7 @@ func (c SignClosing) Validate() error {
 		validateTime(subject, "time", s.Time),
 		validateName(subject, "node", string(s.Node), maxShort),
 		Fingerprint(c.Seal.SHA256).validate(subject),
+		optionalName(subject, "file", s.File, 64),
 		check(c.Seal.Attempts >= 0, subject, "the number of attempts is negative"),
 		check(min(len(s.Certificate), len(s.Value)) > 0 && max(len(s.Certificate), len(s.Value)) <= maxCertificate, subject, "its certificate or its value is missing or too long"),
 	)

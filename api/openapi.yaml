@@ -3995,10 +3995,11 @@ components:
           type: array
           items:
             type: object
-            required: [node, time, certificate, value]
+            required: [node, time, file, certificate, value]
             properties:
               node: {type: string}
               time: {type: string, format: date-time}
+              file: {type: string, description: SHA-256 of the Parquet file that this site wrote.}
               certificate: {type: string, format: byte}
               value: {type: string, format: byte}
         removed: {type: integer, description: Attempts that have left the record so far.}

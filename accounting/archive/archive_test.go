@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"crypto"
 	"crypto/rand"
+	"crypto/sha256"
 	"crypto/tls"
 	"fmt"
 	"testing"
@@ -33,13 +34,13 @@ func write(t testing.TB, attempts ...accounting.ArchivedAttempt) ([]byte, accoun
 	var file bytes.Buffer
 	w := NewWriter(&file)
 	require.NoError(t, w.Write(attempts))
-	seal, err := w.Close()
+	seal, _, err := w.Close()
 	require.NoError(t, err)
 	return file.Bytes(), seal
 }
 
 // signed returns a manifest with a new CA, and the signatures of sites.
-func signed(t *testing.T, seal accounting.Seal, sites ...accounting.NodeName) Manifest {
+func signed(t *testing.T, file []byte, seal accounting.Seal, sites ...accounting.NodeName) Manifest {
 	ca, err := certificate.NewAuthority("test", signedAt, 48*time.Hour)
 	require.NoError(t, err)
 	m := NewManifest(accounting.Closing{Period: "2020A", Part: 1, Began: accounting.At(signedAt), Seal: seal}, string(ca.Certificate()))
@@ -48,7 +49,9 @@ func signed(t *testing.T, seal accounting.Seal, sites ...accounting.NodeName) Ma
 		require.NoError(t, err)
 		key, err := tls.X509KeyPair(pair.Certificate, pair.Key)
 		require.NoError(t, err)
-		s, err := m.Sign(rand.Reader, site, key.PrivateKey.(crypto.Signer), key.Certificate[0], accounting.At(signedAt))
+		s, err := m.Sign(rand.Reader, key.PrivateKey.(crypto.Signer), accounting.Signature{
+			Node: site, Time: accounting.At(signedAt), File: fmt.Sprintf("%x", sha256.Sum256(file)), Certificate: key.Certificate[0],
+		})
 		require.NoError(t, err)
 		m.Signatures = append(m.Signatures, s)
 	}
@@ -65,7 +68,7 @@ func verify(m Manifest, file []byte) (Verdict, error) {
 
 func TestAnArchiveIsVerifiedAfterItsCertificatesHaveExpired(t *testing.T) {
 	file, seal := write(t, attempt(1, "a"), attempt(2, "b"), attempt(3, "b"))
-	v, err := verify(signed(t, seal, "a"), file)
+	v, err := verify(signed(t, file, seal, "a"), file)
 	require.NoError(t, err)
 	assert.EqualValues(t, 3, v.Seal.Attempts)
 	assert.Contains(t, v.Totals, Total{Site: "b", Side: accounting.Charged, Resource: accounting.Monetary, Unit: "EUR", Amount: "2.000002"})
@@ -81,6 +84,8 @@ func TestPromise17NoSiteCanRewriteAnArchive(t *testing.T) {
 	shorter, _ := write(t, attempts[0])
 	rows, err := parquet.Read[row](bytes.NewReader(file), int64(len(file)))
 	require.NoError(t, err)
+	var rewritten bytes.Buffer
+	require.NoError(t, parquet.Write(&rewritten, rows))
 	rows[1].Charged--
 	var column bytes.Buffer
 	require.NoError(t, parquet.Write(&column, rows))
@@ -90,18 +95,21 @@ func TestPromise17NoSiteCanRewriteAnArchive(t *testing.T) {
 		edit func(*Manifest)
 		want string
 	}{
-		"a charge":                {changed, nil, "is not what was signed"},
-		"an attempt less":         {shorter, nil, "it has 1 attempts"},
-		"a column alone":          {column.Bytes(), nil, "row 2: the columns"},
-		"a file cut short":        {file[:len(file)/2], nil, "no Parquet file"},
-		"the checksum, too":       {changed, func(m *Manifest) { m.Seal = changedSeal }, "the manifest was changed"},
-		"the period":              {file, func(m *Manifest) { m.Period = "2020B" }, "the manifest was changed"},
-		"no signature":            {file, func(m *Manifest) { m.Signatures = nil }, "nobody has signed"},
-		"one signature twice":     {file, func(m *Manifest) { m.Signatures[1] = m.Signatures[0] }, "two signatures of a"},
-		"another site's name":     {file, func(m *Manifest) { m.Signatures[0].Node = "c" }, "not that site's"},
-		"signatures of other CAs": {changed, func(m *Manifest) { m.Seal, m.Signatures = changedSeal, signed(t, changedSeal, "a", "b").Signatures }, "the CA doesn't vouch"},
+		"a charge":            {changed, nil, "is not what was signed"},
+		"an attempt less":     {shorter, nil, "it has 1 attempts"},
+		"a column alone":      {column.Bytes(), nil, "row 2: the columns"},
+		"other bytes":         {rewritten.Bytes(), nil, "no site has signed these bytes"},
+		"a file cut short":    {file[:len(file)/2], nil, "no Parquet file"},
+		"the checksum, too":   {changed, func(m *Manifest) { m.Seal = changedSeal }, "the manifest was changed"},
+		"the period":          {file, func(m *Manifest) { m.Period = "2020B" }, "the manifest was changed"},
+		"no signature":        {file, func(m *Manifest) { m.Signatures = nil }, "nobody has signed"},
+		"one signature twice": {file, func(m *Manifest) { m.Signatures[1] = m.Signatures[0] }, "two signatures of a"},
+		"another site's name": {file, func(m *Manifest) { m.Signatures[0].Node = "c" }, "not that site's"},
+		"signatures of other CAs": {changed, func(m *Manifest) {
+			m.Seal, m.Signatures = changedSeal, signed(t, changed, changedSeal, "a", "b").Signatures
+		}, "the CA doesn't vouch"},
 	} {
-		m := signed(t, seal, "a", "b")
+		m := signed(t, file, seal, "a", "b")
 		if c.edit != nil {
 			c.edit(&m)
 		}

@@ -51,19 +51,19 @@ func DecodeManifest(text []byte) (m Manifest, err error) {
 }
 
 // message is what a site signs. The first line keeps it apart from all else that the same key signs.
-func (m Manifest) message(site accounting.NodeName, at accounting.Instant) []byte {
-	return fmt.Appendf(nil, "starling archive %d\nperiod %s\npart %d\nbegan %s\nattempts %d\nsha256 %s\nsite %s\ntime %s\n",
-		m.Format, m.Period, m.Part, m.Began, m.Seal.Attempts, m.Seal.SHA256, site, at)
+func (m Manifest) message(s accounting.Signature) []byte {
+	return fmt.Appendf(nil, "starling archive %d\nperiod %s\npart %d\nbegan %s\nattempts %d\nsha256 %s\nsite %s\ntime %s\nfile %s\n",
+		m.Format, m.Period, m.Part, m.Began, m.Seal.Attempts, m.Seal.SHA256, s.Node, s.Time, s.File)
 }
 
-// Sign returns a site's signature of the manifest. The certificate, in DER, is that of the key.
-func (m Manifest) Sign(random io.Reader, site accounting.NodeName, key crypto.Signer, certificate []byte, now accounting.Instant) (accounting.Signature, error) {
+// Sign completes a signature that lacks only its value. The key is that of its certificate.
+func (m Manifest) Sign(random io.Reader, key crypto.Signer, s accounting.Signature) (_ accounting.Signature, err error) {
 	hash := crypto.SHA256
 	if _, is := key.Public().(ed25519.PublicKey); is {
 		hash = 0
 	}
-	value, err := crypto.SignMessage(key, random, m.message(site, now), hash)
-	return accounting.Signature{Node: site, Time: now, Certificate: certificate, Value: value}, err
+	s.Value, err = crypto.SignMessage(key, random, m.message(s), hash)
+	return s, err
 }
 
 // algorithmOf is how Sign signs with a certificate's key.

@@ -1,8 +1,11 @@
 package archive
 
 import (
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"fmt"
+	"hash"
 	"io"
 
 	"github.com/parquet-go/parquet-go"
@@ -16,13 +19,15 @@ const groupBytes = 32 << 20
 // A Writer writes attempts to a Parquet file.
 type Writer struct {
 	file     *parquet.GenericWriter[row]
+	bytes    hash.Hash
 	summary  *summary
 	buffered int
 }
 
 // NewWriter returns a writer. The file is whole after Close.
 func NewWriter(to io.Writer) *Writer {
-	return &Writer{file: parquet.NewGenericWriter[row](to, parquet.Compression(&parquet.Gzip)), summary: newSummary()}
+	bytes := sha256.New()
+	return &Writer{file: parquet.NewGenericWriter[row](io.MultiWriter(to, bytes), parquet.Compression(&parquet.Gzip)), bytes: bytes, summary: newSummary()}
 }
 
 // Write adds attempts, which come in the order of their refs.
@@ -46,8 +51,11 @@ func (w *Writer) Write(attempts []accounting.ArchivedAttempt) error {
 	return w.file.Flush()
 }
 
-// Close ends the file, and returns what sites are to sign.
-func (w *Writer) Close() (accounting.Seal, error) { return w.summary.seal(), w.file.Close() }
+// Close ends the file, and returns what a site is to sign: the seal of its records, and the SHA-256 of its bytes.
+func (w *Writer) Close() (seal accounting.Seal, file string, err error) {
+	err = w.file.Close()
+	return w.summary.seal(), hex.EncodeToString(w.bytes.Sum(nil)), err
+}
 
 // Read reads a whole Parquet file, checks that each row's columns agree with its record, and returns what it holds.
 func Read(file io.ReaderAt, size int64) (seal accounting.Seal, totals []Total, err error) {

@@ -55,6 +55,13 @@ func Verify(m Manifest, file io.ReaderAt, size int64, siteOf func(*x509.Certific
 	if seal != m.Seal {
 		return v, fmt.Errorf("%s is not what was signed: it has %d attempts with the checksum %.16s, not %d with %.16s", AttemptsFile, seal.Attempts, seal.SHA256, m.Seal.Attempts, m.Seal.SHA256)
 	}
+	bytes := sha256.New()
+	if _, err := io.Copy(bytes, io.NewSectionReader(file, 0, size)); err != nil {
+		return v, fmt.Errorf("%s: %w", AttemptsFile, err)
+	}
+	if sum := hex.EncodeToString(bytes.Sum(nil)); !slices.ContainsFunc(m.Signatures, func(s accounting.Signature) bool { return s.File == sum }) {
+		return v, fmt.Errorf("%s has the attempts that were signed, but is damaged or was rewritten: no site has signed these bytes", AttemptsFile)
+	}
 	v.Totals = totals
 	for _, t := range totals {
 		if !v.signedBy(t.Site) && !slices.Contains(v.Unsigned, t.Site) {
@@ -76,7 +83,7 @@ func (m Manifest) verify(s accounting.Signature, siteOf func(*x509.Certificate) 
 	if site, err := siteOf(certificate); err != nil || site != string(s.Node) {
 		return Signer{}, errors.New("its certificate is not that site's")
 	}
-	if certificate.CheckSignature(algorithmOf(certificate), m.message(s.Node, s.Time), s.Value) != nil {
+	if certificate.CheckSignature(algorithmOf(certificate), m.message(s), s.Value) != nil {
 		return Signer{}, errors.New("it doesn't hold: the manifest was changed")
 	}
 	signer := Signer{Site: s.Node, Time: s.Time, Certificate: fingerprint(certificate)}

@@ -48,6 +48,8 @@ func New(node *site.Node, audit *audit.Service, billing *billing.Service, stores
 const (
 	// lookEvery is how often a node looks for work. Rows wait for so long to be compressed.
 	lookEvery = 5 * time.Second
+	// idlePause is for a node by itself that has recorded nothing: no other site can bring it work.
+	idlePause = time.Minute
 	// retryAfter is the pause after an error, such as a full disk.
 	retryAfter = time.Minute
 	// countFrom is from how many attempts on statements get running totals. Below it, adding up their lines is as fast.
@@ -56,6 +58,7 @@ const (
 
 // Run does the work until ctx ends.
 func (svc *Service) Run(ctx context.Context) {
+	var applied uint64
 	for pause := lookEvery; ; {
 		if version := svc.Record.SharedVersion(); version == 0 || version >= accounting.Version {
 			svc.Store.Compress()
@@ -66,7 +69,10 @@ func (svc *Service) Run(ctx context.Context) {
 		case <-svc.wake:
 		case <-time.After(pause):
 		}
-		pause = lookEvery
+		was := applied
+		if applied, pause = svc.Record.Status().Applied, lookEvery; applied == was && svc.Network == nil {
+			pause = idlePause
+		}
 		svc.runJobs(ctx)
 		err := errors.Join(svc.followClosings(ctx), svc.followErasures(ctx), svc.countLines(ctx), svc.expireAudit(ctx), svc.expireSessions(ctx), svc.Record.Tidy(ctx))
 		if err != nil && ctx.Err() == nil {

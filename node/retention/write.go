@@ -65,12 +65,13 @@ func (svc *Service) writeAndSign(ctx context.Context, j *job) error {
 		return err
 	}
 	path := filepath.Join(dir, archive.AttemptsFile)
-	if c.Seal, err = svc.writeAttempts(ctx, j, path); err != nil {
+	signature := accounting.Signature{Node: svc.site(), Certificate: key.certificate}
+	if c.Seal, signature.File, err = svc.writeAttempts(ctx, j, path); err != nil {
 		return errors.Join(fmt.Errorf("write %s: %w", path, err), os.RemoveAll(dir))
 	}
 	manifest := archive.NewManifest(c, key.authorities)
-	signature, err := manifest.Sign(rand.Reader, svc.site(), key.signer, key.certificate, accounting.Instant(svc.Now()))
-	if err != nil {
+	signature.Time = accounting.Instant(svc.Now())
+	if signature, err = manifest.Sign(rand.Reader, key.signer, signature); err != nil {
 		return fmt.Errorf("sign: %w", err)
 	}
 	manifest.Signatures = []accounting.Signature{signature}
@@ -109,10 +110,10 @@ func (svc *Service) makeRoom(c accounting.Closing) error {
 // attemptsPerView bounds what is read, and held in memory, at once. An attempt can have thousands of updates.
 const attemptsPerView = 200
 
-func (svc *Service) writeAttempts(ctx context.Context, j *job, path string) (seal accounting.Seal, err error) {
+func (svc *Service) writeAttempts(ctx context.Context, j *job, path string) (seal accounting.Seal, sha256 string, err error) {
 	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
-		return seal, err
+		return seal, sha256, err
 	}
 	defer func() { err = errors.Join(err, file.Close()) }()
 	buffered := bufio.NewWriter(file)
@@ -123,15 +124,15 @@ func (svc *Service) writeAttempts(ctx context.Context, j *job, path string) (sea
 			page, cursor, err = ledger.ClosingAttempts(view, j.closing.Period, cursor, attemptsPerView)
 			return err
 		}); err != nil {
-			return seal, err
+			return seal, sha256, err
 		}
 		if err := w.Write(page); err != nil {
-			return seal, err
+			return seal, sha256, err
 		}
 		j.written.Add(int64(len(page)))
 	}
-	if seal, err = w.Close(); err != nil {
-		return seal, err
+	if seal, sha256, err = w.Close(); err != nil {
+		return seal, sha256, err
 	}
-	return seal, errors.Join(buffered.Flush(), file.Sync())
+	return seal, sha256, errors.Join(buffered.Flush(), file.Sync())
 }

@@ -35,7 +35,7 @@ nodes delete the attempts.`,
 		Example: `  starling close 2026A
   starling close 2026A --to /backup/starling
   starling close 2026A --cancel`,
-		Args: cli.One("period"),
+		Args: argument(1, "one period, such as 2026A"),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			if order.Period, err = periodOf(args[0]); err != nil {
 				return err
@@ -64,6 +64,16 @@ nodes delete the attempts.`,
 	cmd.MarkFlagsMutuallyExclusive("cancel", "early")
 	cmd.MarkFlagsMutuallyExclusive("cancel", "to")
 	return cmd
+}
+
+// argument wants one at most, and at least so many.
+func argument(least int, what string) cobra.PositionalArgs {
+	return func(_ *cobra.Command, args []string) error {
+		if len(args) < least || len(args) > 1 {
+			return cli.Usage("name %s", what)
+		}
+		return nil
+	}
 }
 
 // periodOf reads a period, and a semester in either case.

@@ -30,7 +30,7 @@ Each site that has signed has a copy of the archive, which --to downloads and
 verifies. This is for operators, accountants and auditors.`,
 		Example: `  starling archives
   starling archives 2026A --to /backup/starling`,
-		Args: cli.OneOrNone("period"),
+		Args: argument(0, "one period, or none for all"),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			var period accounting.Period
 			if len(args) == 1 {

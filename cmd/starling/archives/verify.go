@@ -33,7 +33,7 @@ charges in it has signed. Then show its totals by site.
 An archive names the CA of its signatures, and so could a forged one. Give the
 federation's CA with --ca, or compare the fingerprints that are shown.`,
 		Example: "  starling verify /backup/starling/2026A --ca /etc/starling/ca.pem",
-		Args:    cli.One("archive"),
+		Args:    argument(1, "the directory of one archive"),
 		RunE: func(_ *cobra.Command, args []string) error {
 			verdict, err := verify(args[0], ca)
 			if err != nil {

@@ -85,7 +85,7 @@ CSV and JSON lines contain all attempts that match, unless --limit is given.`,
 				if err != nil {
 					return err
 				}
-				if err := a.WriteTable(t, cli.Nothing(cmd, "nothing has run yet")); err != nil {
+				if err := a.WriteTable(t, cli.Nothing(cmd, "nothing has run yet, or all of it is archived")); err != nil {
 					return err
 				}
 				a.More(next)
