@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"cmp"
 	"slices"
 
 	"starling/accounting"
@@ -30,7 +31,7 @@ func (s *state) judges(members []accounting.NodeName, order accounting.Command) 
 	var site accounting.NodeName
 	switch c := order.(type) {
 	case accounting.Allocate:
-		site, err = s.grantorOf(c.Owner, mayGrant, func(a accounting.Allocate) bool { return a.Budget() == c.Budget() })
+		site, err = s.grantorFor(c, mayGrant)
 	case accounting.EnrolOwner:
 		site, err = s.grantorAround(c, mayGrant)
 	case accounting.Correct:
@@ -56,6 +57,29 @@ func (s *state) siteOf(ref accounting.Ref) (accounting.NodeName, error) {
 	}
 	s.loaded = h
 	return h.Node, nil
+}
+
+// grantorFor returns the site that has granted a budget. A new one is for the site that limits the same resource at the
+// same time, if there is one: a grant in another currency, or under another period's name, would lift its limit.
+func (s *state) grantorFor(c accounting.Allocate, mayGrant func(accounting.NodeName) bool) (accounting.NodeName, error) {
+	budget, err := s.budget(c.Budget())
+	if err != nil {
+		return "", err
+	}
+	own, err := s.grantorOf(c.Owner, mayGrant, func(a accounting.Allocate) bool { return a.Budget() == c.Budget() })
+	if err != nil || own != "" && (c.End == 0 || budget.Start <= c.Start && c.End <= budget.End) {
+		return own, err
+	}
+	if start, end, known := c.Period.Semester(); known && c.End == 0 { // as the node will fill them in
+		c.Start, c.End = accounting.At(start), accounting.At(end)
+	}
+	other, err := s.grantorOf(c.Owner, mayGrant, func(a accounting.Allocate) bool {
+		return a.Node != own && a.Budget() != c.Budget() && a.Amount.Name == c.Amount.Name && a.Start < c.End && c.Start < a.End
+	})
+	if own != "" && other != "" {
+		return "", accounting.Conflict(c.Budget().String(), "with these dates it would overlap what %s has granted", other)
+	}
+	return cmp.Or(own, other), err
 }
 
 // grantorOf returns the site of an owner's first allocation that matches, of those sites that still may grant.

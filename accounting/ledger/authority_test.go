@@ -138,6 +138,21 @@ func TestPromise17AnAllocationIsItsGrantorsAlone(t *testing.T) {
 	l.audit()
 }
 
+func TestPromise17NoOtherSiteLiftsALimitByASecondBudget(t *testing.T) {
+	l := siteA(t)
+	million := func(n int, edit func(*Allocate)) error {
+		c := allocate(t, n, User("alice"), Hard, "1000000")
+		c.Node = "b"
+		edit(&c)
+		return l.send("b", threeSites, c)
+	}
+	require.ErrorIs(t, million(10, func(c *Allocate) { c.Amount.Unit = "JPY" }), ErrForbidden)
+	require.ErrorIs(t, million(11, func(c *Allocate) { c.Period = "extra" }), ErrForbidden)
+	require.NoError(t, million(12, func(c *Allocate) { c.Period, c.Start, c.End = "extra", c.End, c.End+1000 }))
+	require.ErrorIs(t, million(13, func(c *Allocate) { c.Period = "extra" }), ErrConflict)
+	require.NoError(t, million(14, func(c *Allocate) { c.Amount.Name, c.Amount.Unit = GPUSeconds, Seconds }))
+}
+
 func TestPromise17AMotionTakesTwoSites(t *testing.T) {
 	certificate := Certificate{Node: "c", Fingerprint: Fingerprint(strings.Repeat("ab", 32))}
 	l := newLedger(t)
