@@ -63,7 +63,7 @@ func (b *nodeBoard) post(list nodeList, now time.Time) {
 // it says the same: clients count the age on from the last.
 const retold = 5 * time.Second
 
-func (e nodeEntry) own() bool { return e.Member == nil || e.Member.Self }
+func (e nodeEntry) own() bool { return e.Broker == nil && (e.Member == nil || e.Member.Self) }
 
 // plain is the entry without what changes as time passes.
 func (e nodeEntry) plain() string {

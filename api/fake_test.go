@@ -22,6 +22,7 @@ import (
 	"starling/node/dispatch"
 	"starling/node/events"
 	"starling/node/explain"
+	"starling/node/foreign"
 	"starling/node/maintenance"
 	"starling/node/offers"
 	"starling/node/policy"
@@ -580,6 +581,8 @@ func (f *fake) LogStatus() consensus.Status {
 }
 
 func (f *fake) Unfinished() int { return f.unfinished }
+
+func (f *fake) Brokers() []*foreign.Broker { return nil }
 
 func (f *fake) Maintenance() maintenance.Orders { return closed{f.planned} }
 

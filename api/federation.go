@@ -15,6 +15,7 @@ import (
 	"starling/federation/identity"
 	"starling/node/audit"
 	"starling/node/cluster"
+	"starling/node/foreign"
 	"starling/node/maintenance"
 )
 
@@ -129,6 +130,7 @@ type Status interface {
 	LogStatus() consensus.Status
 	// Digest is how this node is now, and what it can do and asks for it.
 	Digest() (digest.Fast, digest.Slow)
+	Brokers() []*foreign.Broker // of other makes
 	// Maintenance takes executors, or the whole node, out of service for a time.
 	Maintenance() maintenance.Orders
 	Unfinished() int // sessions that were accepted and have not ended

@@ -2,6 +2,7 @@ package api
 
 import (
 	"net/http"
+	"slices"
 	"time"
 
 	"starling/api/internal/web"
@@ -10,6 +11,7 @@ import (
 	"starling/federation/identity"
 	"starling/node"
 	"starling/node/cluster"
+	"starling/node/foreign"
 )
 
 // nodeEntry is one node in GET /federation/nodes: what gossip and the log say of
@@ -20,7 +22,8 @@ type nodeEntry struct {
 	Alive      bool    `json:"alive"`
 	AgeSeconds float64 `json:"ageSeconds"` // of what it said of itself
 	*node.Availability
-	Member *cluster.Member `json:"member,omitempty"` // nil: the node is alone
+	Member *cluster.Member  `json:"member,omitempty"` // nil: the node is alone
+	Broker *foreign.Listing `json:"broker,omitempty"` // it is no node, but a broker of another make
 }
 
 type nodeList struct {
@@ -43,9 +46,29 @@ func (s *nodeHandlers) Nodes(v *web.Context) error {
 	return v.AnswerJSON(http.StatusOK, list)
 }
 
-// nodeList is how every node is at this moment: the own one, which clients reach at
-// the base, live, the others as they have told.
+// nodeList lists the nodes, and after them the brokers of other makes that this one asks.
 func (s *nodeHandlers) nodeList(base string) nodeList {
+	list := s.memberList(base)
+	for _, b := range s.Broker.Brokers() {
+		if slices.ContainsFunc(list.Nodes, func(e nodeEntry) bool { return e.Name == string(b.Name) }) {
+			continue // it isn't asked either
+		}
+		health := b.Health()
+		entry := nodeEntry{Name: string(b.Name), URL: b.URL, Alive: health.Trouble == nil, Broker: &foreign.Listing{Via: string(s.Node), Heard: !health.Heard.IsZero()}}
+		if entry.Broker.Heard {
+			entry.AgeSeconds = b.Now().Sub(health.Heard).Seconds()
+		}
+		if !entry.Alive {
+			entry.Broker.Trouble = health.Trouble.Error()
+		}
+		list.Nodes = append(list.Nodes, entry)
+	}
+	return list
+}
+
+// memberList is how every node is at this moment: the own one, which clients reach at
+// the base, live, the others as they have told.
+func (s *nodeHandlers) memberList(base string) nodeList {
 	fast, slow := s.Broker.Digest()
 	own := node.AvailabilityOf(fast, &slow)
 	if s.Members == nil {

@@ -50,7 +50,7 @@ paths:
         With Accept: text/event-stream come server-sent events: "answer" with a SiteAnswer for each other site, as soon
         as that has answered, and last "offers" with the OfferSet, or "problem" with a Problem. Offers can be accepted
         once the offer set is there.
-      parameters: [{$ref: "#/components/parameters/Prefer"}, {$ref: "#/components/parameters/Proposal"}, {$ref: "#/components/parameters/Placement"}, {$ref: "#/components/parameters/Priority"}, {$ref: "#/components/parameters/Sites"}, {$ref: "#/components/parameters/Restart"}]
+      parameters: [{$ref: "#/components/parameters/Prefer"}, {$ref: "#/components/parameters/Proposal"}, {$ref: "#/components/parameters/Placement"}, {$ref: "#/components/parameters/Priority"}, {$ref: "#/components/parameters/Sites"}, {$ref: "#/components/parameters/Restart"}, {$ref: "#/components/parameters/Forwarded"}]
       requestBody: {$ref: "#/components/requestBodies/ExecutionRequestBody"}
       responses:
         "200": {$ref: "#/components/responses/OfferSetFollowed"}
@@ -69,7 +69,7 @@ paths:
 
         A request with an ArrayTiming makes a session whose runs are sessions of their own.
         It is accepted if its first run could be had now.
-      parameters: [{$ref: "#/components/parameters/Prefer"}, {$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/Proposal"}, {$ref: "#/components/parameters/Placement"}, {$ref: "#/components/parameters/Priority"}, {$ref: "#/components/parameters/Sites"}, {$ref: "#/components/parameters/Restart"}]
+      parameters: [{$ref: "#/components/parameters/Prefer"}, {$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/Proposal"}, {$ref: "#/components/parameters/Placement"}, {$ref: "#/components/parameters/Priority"}, {$ref: "#/components/parameters/Sites"}, {$ref: "#/components/parameters/Restart"}, {$ref: "#/components/parameters/Forwarded"}]
       requestBody: {$ref: "#/components/requestBodies/ExecutionRequestBody"}
       responses:
         "200": {$ref: "#/components/responses/SessionAnswer"}
@@ -1782,6 +1782,11 @@ components:
         no, for a program that must not run twice. It then fails where it would get another attempt, and is not taken over from
         a site that is unreachable. The runs of an array and the steps of a workflow inherit it.
       schema: {type: string, enum: ["yes", "no"], default: "yes"}
+    Forwarded:
+      name: Starling-Forwarded
+      in: header
+      description: Set by a broker that passes a request on. The node then asks no broker of another make.
+      schema: {type: string}
     Prefer:
       name: Prefer
       in: header
@@ -3707,6 +3712,14 @@ components:
               alive: {type: boolean}
               ageSeconds: {type: number, description: "How old is what is said of it, which it said of itself."}
               member: {$ref: "#/components/schemas/Member"}
+              broker:
+                type: object
+                description: The entry is no node, but a broker of another make. alive says whether it is asked for offers at present.
+                required: [via, heard]
+                properties:
+                  via: {type: string, description: The node that asks it.}
+                  heard: {type: boolean, description: It has answered since that node started.}
+                  trouble: {type: string, description: "Why it isn't asked."}
               capacity: {$ref: "#/components/schemas/Capacity"}
               free: {$ref: "#/components/schemas/Capacity"}
               largest: {allOf: [{$ref: "#/components/schemas/Capacity"}], description: "The most of each resource that one session could get, ever."}

@@ -11,6 +11,7 @@ import (
 	"starling/node/audit"
 	"starling/node/billing"
 	"starling/node/booking"
+	"starling/node/brokered"
 	"starling/node/dispatch"
 	"starling/node/engine"
 	"starling/node/explain"
@@ -56,6 +57,7 @@ type Broker struct {
 	mobility *mobility.Service
 	steps    *steps.Service
 	recall   *recall.Service
+	brokered *brokered.Service
 
 	cancel context.CancelFunc
 	done   sync.WaitGroup
@@ -122,6 +124,7 @@ func assemble(node *site.Node) (*Broker, error) {
 	b.StageOut = stageout.New(node, b.Billing, b.booking, b.Dispatch, b.Record, b.Sessions, b.Stores)
 	b.steps = steps.New(node, b.Sessions)
 	b.recall = recall.New(node, b.booking, b.Dispatch)
+	b.brokered = brokered.New(node, b.Billing)
 	b.Explain = explain.New(node, b.booking, b.Record, b.Offers, b.Sessions)
 	b.mobility = mobility.New(node, b.booking, b.Offers, b.Sessions, b.arrays)
 	node.Engine.OnChange(b.changed)
@@ -147,6 +150,7 @@ func (b *Broker) start(ctx context.Context, uncompared scheduling.Instant) {
 	b.aside(b.StageOut.Run)
 	b.aside(b.steps.Run)
 	b.aside(b.recall.Run)
+	b.aside(b.brokered.Run)
 	b.aside(b.mobility.Run)
 	b.aside(b.Staging.RunCopier)
 	b.aside(b.Staging.Run)
@@ -182,6 +186,7 @@ func (b *Broker) changed(tx *engine.Tx, was, is *store.Session) {
 	b.steps.Changed(tx, was, is)
 	b.recall.Changed(tx, was, is)
 	b.mobility.Changed(tx, was, is)
+	b.brokered.Changed(tx, was, is)
 	switch {
 	case was == nil:
 		b.site.Counts.Moved("", is.Phase)

@@ -7,6 +7,7 @@ import (
 	"starling/federation/identity"
 	"starling/federation/software"
 	"starling/node/arrays"
+	"starling/node/foreign"
 	"starling/node/maintenance"
 	"starling/node/offers"
 	"starling/node/workflow"
@@ -43,6 +44,9 @@ func (b *Broker) EngineOf(token string) (caller identity.Caller, is bool, err er
 func (b *Broker) Maintenance() maintenance.Orders {
 	return maintenance.New(b.site, b.Audit, b.booking)
 }
+
+// Brokers are the brokers of other makes that this node asks.
+func (b *Broker) Brokers() []*foreign.Broker { return b.site.Brokers }
 
 // Software finds the programs that requests name; nil: no service knows any.
 func (b *Broker) Software() *software.Finder { return b.site.Software }

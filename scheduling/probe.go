@@ -167,7 +167,7 @@ func (p *prober) offerGrown(label Label, start Instant, grown Resources) {
 	for high-low > 1 {
 		mid := (low + high) / 2
 		size := between(p.demand.Min, grown, mid, 1<<sizeProbes)
-		if p.constraints.broken(p.quote(p.demand.plan(size, start))) == nil {
+		if p.constraints.Broken(p.quote(p.demand.plan(size, start))) == nil {
 			low = mid
 			continue
 		}
@@ -195,7 +195,7 @@ func (p *prober) quote(plan Phases) Quote {
 func (p *prober) offer(label Label, start Instant, size Resources) bool {
 	plan := p.demand.plan(size, start)
 	quote := p.quote(plan)
-	if broken := p.constraints.broken(quote); broken != nil {
+	if broken := p.constraints.Broken(quote); broken != nil {
 		if p.broken == nil {
 			p.broken = broken
 		}

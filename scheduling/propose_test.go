@@ -300,7 +300,7 @@ func TestProposalsCanBeHeldAsOneGroup(t *testing.T) {
 		for i, p := range proposals {
 			group = append(group, Alternative{EntryID{2, byte(i)}, p.Slot})
 			require.True(t, d.Min.Fits(p.Phases.Resources) && p.Phases.Resources.Fits(d.Max.Max(d.Min)), "%v", p)
-			require.Nil(t, c.broken(p.Quote))
+			require.Nil(t, c.Broken(p.Quote))
 			require.Equal(t, p.Quote, terms.Quote(p.Phases))
 			require.GreaterOrEqual(t, p.Start.Earliest, d.Start.Earliest)
 			require.GreaterOrEqual(t, p.Start.Latest, p.Start.Earliest)

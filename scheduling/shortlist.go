@@ -60,9 +60,9 @@ func shortlist(candidates []Candidate, d Demand, c Constraints, limits Limits) [
 		}
 		if terms := candidates[g.candidate].Terms; terms != nil {
 			quote := terms.Quote(d.plan(d.Min, g.start))
-			g.price, g.acceptable = price(Proposal{Quote: quote}), c.broken(quote) == nil
+			g.price, g.acceptable = price(Proposal{Quote: quote}), c.Broken(quote) == nil
 		} else {
-			g.price, g.acceptable = 0, c.broken(Quote{}) == nil
+			g.price, g.acceptable = 0, c.Broken(Quote{}) == nil
 		}
 		acceptable = acceptable || g.acceptable
 	}

@@ -30,8 +30,8 @@ type Constraints struct {
 	AtMost, AtLeast []Amount
 }
 
-// broken returns why a quote doesn't meet the constraints, or nil if it does. What the site doesn't quote is not met.
-func (c Constraints) broken(q Quote) *Refusal {
+// Broken returns why a quote doesn't meet the constraints, or nil if it does. What the site doesn't quote is not met.
+func (c Constraints) Broken(q Quote) *Refusal {
 	for _, limit := range c.AtMost {
 		if r := broken(CodeCost, limit, q.Costs, func(v float64) bool { return v <= limit.Value }); r != nil {
 			return r

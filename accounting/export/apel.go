@@ -24,6 +24,9 @@ func WriteAPEL(to io.Writer, months []accounting.MonthReport, o APELOptions) err
 	whole := func(name string, seconds float64) { fmt.Fprintf(w, "%s: %.0f\n", name, seconds) }
 	field("APEL-summary-job-message", "v0.2")
 	for _, m := range months {
+		if accounting.IsBroker(string(m.Site)) { // its own site accounts for it
+			continue
+		}
 		month := m.FirstEnd.Time()
 		field("Site", apelText(cmp.Or(o.SiteName, string(m.Site))))
 		field("Month", int(month.Month()))

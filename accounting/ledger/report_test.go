@@ -213,3 +213,17 @@ NumberOfJobs: 2
 %%
 `, out.String())
 }
+
+func TestWhatAnotherBrokerRanIsNotDeliveredByTheNodeThatAskedIt(t *testing.T) {
+	l := newLedger(t)
+	opened, done := open(1, "alice"), complete(t, 1, "1")
+	opened.Node, opened.Executor, done.Resources = "a", BrokerPrefix+"abroad", work{cores: 2, hours: 3}.used(t)
+	l.apply(opened)
+	l.apply(done)
+	sites := l.report(ReportFilter{}).Sites
+	require.Len(t, sites, 1)
+	assert.EqualValues(t, "broker:abroad", sites[0].Site)
+	var apel strings.Builder
+	require.NoError(t, export.WriteAPEL(&apel, l.report(ReportFilter{By: ByMonth}).Months, export.APELOptions{}))
+	assert.NotContains(t, apel.String(), "Site:")
+}

@@ -121,12 +121,16 @@ func (s *state) countUsage(h *attemptHead, used []accounting.Quantity, sign acco
 		cores = max(1, int64((uint64(amountUsed(used, accounting.CoreSeconds))+uint64(wall)/2)/uint64(wall)))
 	}
 	month := accounting.Period(h.Ended.String()[:len(accounting.MonthLayout)])
+	site := h.Node
+	if accounting.IsBroker(string(h.Executor)) { // it counts towards no node's pledge
+		site = accounting.NodeName(h.Executor)
+	}
 	for _, key := range []usageKey{
 		{kind: accounting.KindNode},
 		{kind: accounting.KindProposal, owner: h.Owners.Proposal.ID, cores: cores},
 		{kind: accounting.KindUser, owner: h.Owners.User.ID},
 	} {
-		key.month, key.site = month, h.Node
+		key.month, key.site = month, site
 		if err := s.addUsage(key, row); err != nil {
 			return err
 		}

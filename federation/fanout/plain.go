@@ -1,9 +1,6 @@
 package fanout
 
 import (
-	"strings"
-	"unicode"
-
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
@@ -22,22 +19,7 @@ const (
 
 // plain makes of another node's words what may be shown: one short line of text,
 // without URLs, which would lead past this node.
-func plain(said string) string {
-	said = visible(said)
-	for {
-		at := strings.Index(said, "://")
-		if at < 0 {
-			break
-		}
-		from := len(strings.TrimRightFunc(said[:at], func(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) }))
-		to := strings.IndexAny(said[at:], " \"'<>)")
-		if to < 0 {
-			to = len(said) - at
-		}
-		said = said[:from] + "(URL)" + said[at+to:]
-	}
-	return text.Clip(said, mostText)
-}
+func plain(said string) string { return text.Clip(text.WithoutURLs(visible(said)), mostText) }
 
 // visible puts text on one line, and leaves out what people don't see and terminals
 // obey.

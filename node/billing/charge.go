@@ -21,9 +21,9 @@ import (
 func (svc *Service) Charge(tx *engine.Tx, s *store.Session, c *accounting.CompleteAttempt, began, ended scheduling.Instant) (before, after []accounting.Command) {
 	work := svc.Work(tx, s)
 	work.Usage, work.Start, work.End = c.Resources, began.Time(), ended.Time()
-	priced, unpriced := svc.Costs().Charge(work)
+	priced, unpriced := svc.costsOf(s).Charge(work)
 	bill, unconverted := s.Billing.Apply(priced, work.Usage)
-	c.Charges, c.Estimate, c.Tariff, c.Exchange = bill.Charges, svc.payable(tx, s, s.Billing), svc.Costs().Hash(), s.Billing.Rate
+	c.Charges, c.Estimate, c.Tariff, c.Exchange = bill.Charges, svc.payable(tx, s, s.Billing), svc.costsOf(s).Hash(), s.Billing.Rate
 	svc.recordTariff(tx)
 	if err := errors.Join(unpriced, unconverted); err != nil {
 		svc.Log.Error("an attempt can't be charged", "attempt", string(c.Ref), "error", err)

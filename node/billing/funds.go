@@ -23,8 +23,8 @@ import (
 type Funds struct {
 	Budgets    []accounting.Budget
 	allowances map[accounting.BudgetID]accounting.Allowance
-	// rates convert this site's currency into those of the limits.
-	rates map[accounting.Unit]accounting.ExchangeRate
+	// rates convert the currencies of this site and its brokers into those of the limits, by [from, to].
+	rates map[[2]accounting.Unit]accounting.ExchangeRate
 	// apart is since when others may have spent what this node doesn't know of; 0 if
 	// it hears them.
 	apart scheduling.Instant
@@ -46,8 +46,10 @@ func (svc *Service) FundsOf(ctx context.Context, o accounting.Owners) (Funds, er
 			f.Budgets = append(f.Budgets, budgets...)
 		}
 		for _, budget := range f.Budgets {
-			if err := f.addRate(view, budget, svc.currency()); err != nil {
-				return err
+			for _, currency := range svc.currencies() {
+				if err := f.addRate(view, budget, currency); err != nil {
+					return err
+				}
 			}
 			if budget.Limit != accounting.Hard {
 				continue
@@ -70,9 +72,9 @@ func (f *Funds) addRate(view accounting.View, budget accounting.Budget, currency
 	rate, err := ledger.FindRate(view, currency, budget.Unit)
 	if rate != nil {
 		if f.rates == nil {
-			f.rates = map[accounting.Unit]accounting.ExchangeRate{}
+			f.rates = map[[2]accounting.Unit]accounting.ExchangeRate{}
 		}
-		f.rates[budget.Unit] = rate.ExchangeRate
+		f.rates[[2]accounting.Unit{currency, budget.Unit}] = rate.ExchangeRate
 	}
 	return err
 }
@@ -160,7 +162,7 @@ func (f Funds) periods(at accounting.Instant) []accounting.Period {
 // weighSession says what the limits of one period mean for a session.
 func (svc *Service) weighSession(tx *engine.Tx, f Funds, period accounting.Period, s *store.Session) Verdict {
 	at := accounting.Instant(s.Plan.RunStart())
-	terms := svc.termsFor(f, period, at)
+	terms := svc.termsFor(f, period, at, svc.currencyOf(s))
 	v := svc.weighPeriod(tx, f, period, svc.payable(tx, s, terms), at)
 	v.Terms = terms
 	free := !slices.ContainsFunc(v.Estimate, func(q accounting.Quantity) bool { return q.Name == accounting.Monetary })

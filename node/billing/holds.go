@@ -21,7 +21,7 @@ func (svc *Service) Period(s *store.Session) accounting.Period {
 func (svc *Service) PlaceHold(s *store.Session, estimate []accounting.Quantity, draws []accounting.Draw, f Funds, now scheduling.Instant) accounting.PlaceHold {
 	return accounting.PlaceHold{
 		Hold: store.HoldOf(s), Session: accounting.SessionID(s.ID.String()), Node: accounting.NodeName(svc.Name),
-		Owners: s.Owners, Period: svc.Period(s), Estimate: estimate, Tariff: svc.Costs().Hash(),
+		Owners: s.Owners, Period: svc.Period(s), Estimate: estimate, Tariff: svc.costsOf(s).Hash(),
 		Time: accounting.Instant(now), Draws: draws, Apart: accounting.Instant(f.apart),
 	}
 }

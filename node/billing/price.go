@@ -87,7 +87,7 @@ func (svc *Service) Work(tx *engine.Tx, s *store.Session) accounting.Work {
 
 // bill is what a session's plan is expected to be charged.
 func (svc *Service) bill(tx *engine.Tx, s *store.Session) (accounting.Bill, error) {
-	return Estimate(svc.Costs(), svc.Work(tx, s), s.Plan.RunStart().Time(), s.Plan.Duration.Duration())
+	return Estimate(svc.costsOf(s), svc.Work(tx, s), s.Plan.RunStart().Time(), s.Plan.Duration.Duration())
 }
 
 // EstimateOf is what a session's plan is expected to be charged, discounts off.

@@ -41,6 +41,9 @@ func (svc *Service) Tariff(ctx context.Context, node accounting.NodeName, hash a
 	if hash == present.Hash() {
 		return present, nil
 	}
+	if accounting.IsBroker(string(hash)) {
+		return nil, &problem.Problem{Code: problem.CodeConflict, Field: "/tariff", Detail: "another broker ran the attempt, and its quote can't price other usage: refund the difference"}
+	}
 	var source []byte
 	if err := svc.Record.View(ctx, func(view accounting.View) error {
 		source = ledger.TariffSource(view, node, hash)

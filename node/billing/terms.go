@@ -22,9 +22,9 @@ func Priced(costs accounting.CostModel, name accounting.Resource) bool {
 	return slices.ContainsFunc(costs.Units(), func(q accounting.Quantity) bool { return q.Name == name })
 }
 
-// termsFor chooses the terms under which all limits of a period bind. It prefers the site's own currency, and one
+// termsFor chooses the terms under which all limits of a period bind. It prefers the currency of the price, and one
 // that also suits the soft limits.
-func (svc *Service) termsFor(f Funds, period accounting.Period, at accounting.Instant) (terms accounting.BillingTerms) {
+func (svc *Service) termsFor(f Funds, period accounting.Period, at accounting.Instant, currency accounting.Unit) (terms accounting.BillingTerms) {
 	var money []accounting.Budget
 	for _, b := range f.Budgets {
 		current := b.Period == period && b.Contains(at)
@@ -37,11 +37,11 @@ func (svc *Service) termsFor(f Funds, period accounting.Period, at accounting.In
 	}
 	hard := slices.DeleteFunc(slices.Clone(money), func(b accounting.Budget) bool { return b.Limit != accounting.Hard })
 	for _, limits := range [][]accounting.Budget{money, hard} {
-		if unbound(limits, money, svc.currency()) == nil {
+		if unbound(limits, money, currency) == nil {
 			break
 		}
 		for _, b := range money {
-			if rate, known := f.rates[b.Unit]; known && unbound(limits, money, b.Unit) == nil {
+			if rate, known := f.rates[[2]accounting.Unit{currency, b.Unit}]; known && unbound(limits, money, b.Unit) == nil {
 				terms.Currency, terms.Rate = b.Unit, rate
 				return terms
 			}
@@ -95,7 +95,7 @@ func (v Verdict) Conversion(now scheduling.Instant) *ivoa.Message {
 // currencyShortage says why a limit in another currency can't count a charge.
 func (svc *Service) currencyShortage(f Funds, limit accounting.Budget, asked accounting.Quantity) *Shortage {
 	x := &Shortage{budget: limit, asked: asked, site: svc.Name, template: noRateTemplate}
-	if _, known := f.rates[limit.Unit]; known || limit.Unit == svc.currency() {
+	if _, known := f.rates[[2]accounting.Unit{asked.Unit, limit.Unit}]; known || limit.Unit == asked.Unit {
 		var limits []string
 		for _, b := range f.Budgets {
 			if b.Resource == accounting.Monetary && b.Period == limit.Period {

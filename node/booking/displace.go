@@ -29,7 +29,7 @@ func (p *Pool) withdrawOversized(tx *engine.Tx) {
 	for _, set := range p.svc.state(tx).sets {
 		if slices.ContainsFunc(set.Offers, func(id identity.UUID) bool {
 			s := tx.Session(id)
-			return s != nil && s.Plan.Queued && s.Plan.Pool == p.ID &&
+			return s != nil && s.Plan.Queued && s.Remote == nil && s.Plan.Pool == p.ID &&
 				(!s.Plan.PerMachine().Fits(p.Timeline.Capacity()) || !p.Timeline.Machines.Hold(s.Plan.PerMachine()))
 		}) {
 			p.svc.Withdraw(tx, set, p, NoRoom)

@@ -59,9 +59,14 @@ func QuotaMessage(site identity.NodeName, s policy.Standing, now scheduling.Inst
 // OverQuota says why quotas forbid that a session is accepted with a plan, or gets another
 // one; nil: they don't.
 func (svc *Service) OverQuota(tx *engine.Tx, s *store.Session, plan store.Plan) error {
-	now := tx.Now()
 	svc.state(tx).tally.Drop(s.ID) // it doesn't count beside itself
 	defer svc.count(tx, s)
+	return svc.WithinQuota(tx, s, plan)
+}
+
+// WithinQuota is OverQuota for a session that isn't counted yet.
+func (svc *Service) WithinQuota(tx *engine.Tx, s *store.Session, plan store.Plan) error {
+	now := tx.Now()
 	want := policy.Want{Sessions: 1, Size: plan.Resources, Time: plan.End.Sub(plan.Start)}
 	for _, standing := range svc.state(tx).tally.Standings(partyOf(s), want, now) {
 		if standing.Over() {

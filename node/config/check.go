@@ -82,6 +82,7 @@ func (c *Config) check(k checker) {
 	k.slurm(c)
 	k.machines(c)
 	k.software(c)
+	k.brokers(c)
 }
 
 func (k checker) address(c *Config) {

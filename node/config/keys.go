@@ -110,6 +110,10 @@ type Config struct {
 	// [{name: ska, kind: tap, url: https://software.example.org/tap}].
 	Software []Software `key:"software"`
 
+	// Brokers of other makes that are asked for offers, over the IVOA API:
+	// [{name: abroad, url: https://broker.example.net, tokenFile: /etc/starling/abroad.token}].
+	Brokers []Broker `key:"brokers"`
+
 	// How fast data come to this site from elsewhere, until it has seen for itself:
 	// [{from: SPSRC_STORM, bandwidth: 200 MB/s}]. Every staging that really happens
 	// corrects it; a number that is changed here is believed anew.

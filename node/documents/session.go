@@ -103,6 +103,9 @@ func ended(s *store.Session) ivoa.Time {
 	if !store.Terminal(s.Phase) {
 		return ivoa.Time{}
 	}
+	if s.Remote != nil && s.Remote.Ended != 0 { // this node heard of it later
+		return store.Instant(s.Remote.Ended)
+	}
 	for _, step := range slices.Backward(s.Trail) {
 		if step.Phase == s.Phase {
 			return store.Instant(step.At)

@@ -50,6 +50,8 @@ type Asking struct {
 	Moving bool
 	// NoRestart says that the program must not be started twice.
 	NoRestart bool
+	// Forwarded says that a broker passes the request on, so no further broker is asked.
+	Forwarded bool
 	// Heard, if not nil, is told what other sites say as each of them has, before the answer is
 	// put together; by several goroutines at once.
 	Heard func(SiteAnswer)
@@ -93,6 +95,9 @@ type Inquiry struct {
 	heard   func(SiteAnswer)    // is told of others' answers; nil: nobody is
 	Others  others              // what other nodes say
 
+	forBrokers []byte // as plain, for brokers of other makes; nil: none is asked
+	brokers    []brokerAnswer
+
 	outlooks map[identity.UUID]scheduling.Outlook // of batch systems, by their executors
 }
 
@@ -126,7 +131,7 @@ func (svc *Service) Inquire(ctx context.Context, caller identity.Caller, req *iv
 	var plain []byte
 	keeper := svc.keeperOf(req)
 	keeps := svc.KeepsSessions()
-	if svc.AsksOthers(caller) || keeps {
+	if svc.AsksOthers(caller) || svc.asksBrokers(caller, how) || keeps {
 		if plain, err = ivoa.Encode(ivoa.JSON, req); err != nil { // before what follows reads it, and changes it
 			return nil, err
 		}
@@ -139,6 +144,9 @@ func (svc *Service) Inquire(ctx context.Context, caller identity.Caller, req *iv
 		svc:    svc,
 		Parsed: *parsed, atOnce: how.AtOnce, set: svc.Mint.New(svc.Now()), policy: placed, Asked: asked, plain: plain, keeper: keeper, sites: how.Sites, heard: how.Heard, trace: caller.Trace,
 		Priority: how.Priority,
+	}
+	if svc.asksBrokers(caller, how) {
+		q.forBrokers = plain
 	}
 	if q.moving = how.Moving; keeps {
 		q.prepareCustody(caller, plain, how)
@@ -199,6 +207,7 @@ func (svc *Service) asking(caller identity.Caller, how Asking) (placement.Policy
 func (svc *Service) Answer(ctx context.Context, caller identity.Caller, q *Inquiry, then func(*engine.Tx, *store.OfferSet, []*store.Session)) (set *store.OfferSet, sessions []*store.Session, err error) {
 	ctx, span := tracing.Start(ctx, "make offers")
 	defer func() { span.Count(tracing.Offers, len(sessions)); span.End() }()
+	defer func() { q.releaseBrokerOffers(sessions) }()
 	q.askBatchSystems(ctx)
 	for fresh := false; ; fresh = true {
 		short, stale := false, false
@@ -239,6 +248,7 @@ func (svc *Service) propose(tx *engine.Tx, caller identity.Caller, q *Inquiry) (
 		Expires: now.Add(scheduling.SpanOf(svc.Offers.HoldTime)), Messages: slices.Clone(q.Remarks),
 	}
 	own := svc.prospects(tx, caller, q, set)
+	q.brokerProspects(tx, caller, set, &own)
 	sessions = q.choose(tx, set, own)
 	level := ivoa.LevelError
 	if set.Yes() { // then it is only worth knowing
@@ -249,6 +259,7 @@ func (svc *Service) propose(tx *engine.Tx, caller identity.Caller, q *Inquiry) (
 		set.Messages = append(set.Messages, why)
 	}
 	set.Messages = append(set.Messages, q.messagesOfOthers(set, level)...)
+	set.Messages = append(set.Messages, q.messagesOfBrokers(set, own, sessions, level)...)
 	if len(sessions) == 0 {
 		if len(set.Elsewhere) == 0 {
 			set.Expires = 0

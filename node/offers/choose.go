@@ -62,7 +62,7 @@ func (q *Inquiry) choose(tx *engine.Tx, set *store.OfferSet, own prospects) []*s
 		case !slices.Contains(mine, c.own): // it could not be held
 			continue
 		case q.Asked.Set.IsZero(): // or else the node that asks says how it ranks among all
-			c.own.Messages = slices.Insert(c.own.Messages, 1, placeMessage(q.svc.Name, set.Created, place, r)) // behind that which says what it is
+			c.own.Messages = slices.Insert(c.own.Messages, 1, placeMessage(identity.NodeName(options[r.Option].Site), set.Created, place, r)) // behind that which says what it is
 		}
 		place++
 	}
@@ -84,7 +84,7 @@ func (svc *Service) heldAt(node identity.NodeName, set *store.OfferSet, o placem
 // mostOffers is how many offers an answer may have. Another node ranks them itself,
 // among those of all.
 func (q *Inquiry) mostOffers() int {
-	if q.plain == nil {
+	if q.plain == nil && q.forBrokers == nil {
 		return q.svc.Offers.PerRequest
 	}
 	return q.svc.Placement.Offers
@@ -92,13 +92,17 @@ func (q *Inquiry) mostOffers() int {
 
 func (q *Inquiry) optionOf(s *store.Session, now scheduling.Instant) placement.Option {
 	start := s.Plan.RunStart()
-	return placement.Option{
+	o := placement.Option{
 		Site: string(q.svc.Name), Asked: max(now, q.Demand.Start.Earliest),
 		Start: start, End: start.Add(s.Plan.Duration),
 		Transfer: q.Transfer.Span, Moved: q.Transfer.Moved, Bytes: q.Transfer.Bytes,
 		Resources: s.Plan.PerMachine(),
 		Quote:     scheduling.Quote{Costs: quoted(s.Costs), Metrics: quoted(s.Metrics)},
 	}
+	if s.Remote != nil { // nobody here knows which data it has
+		o.Site, o.Transfer, o.Moved = string(s.Remote.Broker), s.Plan.Preparing, o.Bytes
+	}
+	return o
 }
 
 func quoted(amounts []store.Amount) (list []scheduling.Amount) {

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strconv"
+	"sync"
 	"time"
 
 	"starling/api/ivoa"
@@ -40,10 +41,15 @@ type left struct {
 	reason scheduling.Reason
 }
 
-// AskOthers asks other nodes what they can offer, where that could be anything. The
+// AskOthers asks other nodes and brokers what they can offer, where that could be anything. The
 // node's own answer is quickly found, and waits for theirs, so that it never holds
 // what turns out not to be wanted.
 func (svc *Service) AskOthers(ctx context.Context, caller identity.Caller, q *Inquiry) {
+	if q.forBrokers != nil && !q.Hopeless {
+		var brokers sync.WaitGroup
+		defer brokers.Wait()
+		brokers.Go(func() { q.askBrokers(ctx) })
+	}
 	if q.plain == nil || q.Hopeless {
 		return
 	}

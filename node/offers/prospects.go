@@ -40,9 +40,7 @@ func (svc *Service) prospects(tx *engine.Tx, caller identity.Caller, q *Inquiry,
 			"{site} was not asked: the request is for {sites}", "site", string(svc.Name), "sites", q.wantedSites())}
 		return own
 	}
-	for open := svc.booking.OpenSetsOf(tx, caller.User); len(open) >= svc.Offers.HoldGroupsPerUser; open = svc.booking.OpenSetsOf(tx, caller.User) {
-		svc.booking.WithdrawSet(tx, open[0])
-	}
+	svc.withdrawOldest(tx, caller.User)
 	if own.reasons = append(q.fullOfKept(tx), q.inUse(tx)...); len(own.reasons) > 0 {
 		return own
 	}
@@ -82,6 +80,13 @@ func (svc *Service) prospects(tx *engine.Tx, caller identity.Caller, q *Inquiry,
 	own.reasons = append(append(own.reasons, found.unpaid...), found.forbidden...)
 	own.sessions, own.pools, own.short = found.sessions, pools, len(found.unpaid) > 0
 	return own
+}
+
+// withdrawOldest makes room for another of a user's open offer sets.
+func (svc *Service) withdrawOldest(tx *engine.Tx, user string) {
+	for open := svc.booking.OpenSetsOf(tx, user); len(open) >= svc.Offers.HoldGroupsPerUser; open = svc.booking.OpenSetsOf(tx, user) {
+		svc.booking.WithdrawSet(tx, open[0])
+	}
 }
 
 // search is where offers for a question are looked for: in pools, each with the executor that

@@ -25,6 +25,9 @@ func (svc *Service) CheckSites(caller identity.Caller, names []identity.NodeName
 			}
 		}
 	}
+	for _, b := range svc.Brokers {
+		there = append(there, b.Name)
+	}
 	slices.Sort(there)
 	for _, name := range names {
 		if !slices.Contains(there, name) {

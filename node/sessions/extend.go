@@ -69,6 +69,8 @@ func mayGrow(tx *engine.Tx, s *store.Session, a *dispatch.Attempt) error {
 		return problem.New(problem.CodeConflict, "an offer can't be extended; ask for offers of more time")
 	case tx.Session(s.ID) == nil || store.Terminal(s.Phase):
 		return problem.New(problem.CodeConflict, "the session has ended, and can't be extended")
+	case s.Remote != nil:
+		return problem.New(problem.CodeConflict, "the session runs at the broker %s, and the IVOA API can't extend it", s.Remote.Broker)
 	case s.Array != nil || store.Repeats(s):
 		return problem.New(problem.CodeConflict, "a session that is run several times can't be extended")
 	case len(s.Added) >= mostAdded:

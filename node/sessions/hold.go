@@ -78,6 +78,8 @@ func (svc *Service) changeQueue(ctx context.Context, caller identity.Caller, id 
 // applyChange returns the session itself if there is nothing to change.
 func (svc *Service) applyChange(tx *engine.Tx, s *store.Session, c queueChange) (*store.Session, error) {
 	switch {
+	case s.Remote != nil:
+		return nil, problem.New(problem.CodeConflict, "the session is at the broker %s, whose queue can't be changed from here", s.Remote.Broker)
 	case s.Array != nil:
 		return svc.changeArray(tx, s, c)
 	case c.QueueChange == ivoa.QueueHold:

@@ -33,7 +33,9 @@ func tellPlace(view *ivoa.Session, s *store.Session, names map[identity.UUID]str
 		return
 	}
 	executor, reason := names[s.Plan.Pool], ""
-	if store.InProgress(s) {
+	if s.Remote != nil {
+		executor = s.Remote.Reporter()
+	} else if store.InProgress(s) {
 		executor = names[s.Attempt.Executor]
 		if s.Attempt.Queued != 0 {
 			reason = cmp.Or(s.Attempt.Why, "in a queue")

@@ -24,6 +24,7 @@ import (
 	"starling/node/credentials"
 	"starling/node/data/blob"
 	"starling/node/engine"
+	"starling/node/foreign"
 	"starling/node/notebook"
 	"starling/node/policy"
 	"starling/node/store"
@@ -79,6 +80,8 @@ type Options struct {
 	// asked, and how offers are ranked.
 	Network   Network
 	Placement config.Placement
+	// Brokers are those of other makes that this node asks.
+	Brokers []*foreign.Broker
 	// Delegated judges by this site's configuration a user for whom another node vouches; nil: no node's word is taken.
 	Delegated func(identity.Subject) (identity.Caller, error)
 	// Areas are the directories from which files at file:// locations are

@@ -96,6 +96,8 @@ type Session struct {
 	// For is on whose behalf the engine of a workflow asks.
 	For   *Subject `json:"for,omitempty"`
 	Array *Array   `json:"array,omitempty"`
+	// Remote says that a broker of another make runs it.
+	Remote *Remote `json:"remote,omitempty"`
 	// Sites are those that may run the parts of an array or a workflow; none: all.
 	Sites []identity.NodeName `json:"sites,omitempty"`
 

@@ -67,7 +67,7 @@ func RunTokens(s *Session) (services []string) {
 // open that has not reported anything yet its phase is still WAITING, and it is
 // not to be despatched a second time.
 func Despatchable(s *Session) bool {
-	return s.Array == nil && (s.Phase == ivoa.SessionAccepted || s.Phase == ivoa.SessionWaiting) && !InProgress(s)
+	return s.Array == nil && s.Remote == nil && (s.Phase == ivoa.SessionAccepted || s.Phase == ivoa.SessionWaiting) && !InProgress(s)
 }
 
 // Dormant reports whether a session waits in the queue, and nothing but the scheduler has to find
@@ -97,8 +97,10 @@ func Accepted(s *Session) bool {
 	return true
 }
 
-// InProgress reports whether a session's attempt has not been seen to end.
-func InProgress(s *Session) bool { return !s.Attempt.Ref.IsZero() && !s.Attempt.Ended }
+// InProgress reports whether an executor has an attempt at a session that has not been seen to end.
+func InProgress(s *Session) bool {
+	return s.Remote == nil && !s.Attempt.Ref.IsZero() && !s.Attempt.Ended
+}
 
 // A session whose timing repeats is executed again and again. What happens
 // between the end of one execution and the beginning of the next is decided in

@@ -193,10 +193,10 @@ func (tx sessionRows) index(s *Session) error {
 }
 
 // Live reports whether something is still to happen to the session: it is not
-// at its end, or its work has not been seen to stop, nor that of an array's runs, its results are
+// at its end, or its work has not been seen to stop, nor that of an array's runs or at another broker, its results are
 // being sent again, or data that were brought for it are still to be released.
 func (s *Session) Live() bool {
-	return !Terminal(s.Phase) || s.Delivery != nil || !s.Attempt.Ref.IsZero() && !s.Attempt.Ended || s.Array != nil && len(s.Array.Running) > 0 || len(s.Bringing) > 0
+	return !Terminal(s.Phase) || s.Delivery != nil || !s.Attempt.Ref.IsZero() && !s.Attempt.Ended || s.Array != nil && len(s.Array.Running) > 0 || len(s.Bringing) > 0 || Followed(s)
 }
 
 // Terminal reports whether a phase is the last.

@@ -85,6 +85,14 @@ func (c *Client) Exchange(ctx context.Context, subject identity.Secret, w Want) 
 	return c.cache.get(ctx, digestOf(subject.Reveal(), w), c.Now, fetch)
 }
 
+// Own gets a token of the node itself, on no user's behalf (RFC 6749, section 4.4). One that was
+// got before may do.
+func (c *Client) Own(ctx context.Context, w Want) (Token, error) {
+	return c.cache.get(ctx, digestOf("", w), c.Now, func(ctx context.Context) (Token, error) {
+		return c.ask(ctx, w, false, url.Values{"grant_type": {"client_credentials"}})
+	})
+}
+
 // Refresh gets another access token for a refresh token (RFC 6749, section 6).
 // The Token has a new refresh token where the issuer replaced the old one, which
 // is then good for nothing any more: keep it before anything else is done.

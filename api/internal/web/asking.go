@@ -6,6 +6,7 @@ import (
 
 	"starling/federation/fanout"
 	"starling/federation/identity"
+	"starling/node/foreign"
 	"starling/node/offers"
 	"starling/scheduling"
 )
@@ -37,6 +38,7 @@ func (v *Context) Asking() (how offers.Asking, err error) {
 	default:
 		return how, Invalid(fanout.RestartHeader, "want yes or no")
 	}
+	how.Forwarded = header.Get(foreign.ForwardedHeader) != ""
 	if move := header.Get(fanout.MoveHeader); v.Peer != "" {
 		how.Auto, how.Moving = move == fanout.MoveAuto, move == fanout.MoveNow
 	}

@@ -39,6 +39,7 @@ function view(node, now) {
     running,
     executors,
     longest,
+    broker: node.broker,
     since: alive ? undefined : since,
     old: node.ageSeconds > 60 ? span(60 * Math.floor(node.ageSeconds / 60)) : undefined,
     points: (node.profile ?? [])
@@ -54,6 +55,7 @@ function view(node, now) {
 
 // state says in a few words how a site is.
 function state(n) {
+  if (n.broker) return n.alive ? "another broker" : "another broker, not asked now";
   if (!n.alive) return `away since ${at(n.since)}`;
   if (n.closed) return "takes no new work now";
   if (!n.capacity) return "nothing known yet";
@@ -87,6 +89,8 @@ function detail(n) {
       n.capacity && [price(n), n.carbon?.coreHour && `${amount(1000 * n.carbon.coreHour)} g CO₂`].filter(Boolean)
       .join(", ")
     ],
+    ["Asked by", n.broker && `${n.broker.via}, over the IVOA API. It doesn't publish what it has free.`],
+    ["Trouble", n.broker?.trouble],
     ["Longest session", n.longest && span(n.longest)],
     ["News", n.old ? `${n.old} old` : n.alive && "seconds old"],
   ].filter(([, value]) => value);

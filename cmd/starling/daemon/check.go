@@ -21,7 +21,8 @@ import (
 func Check(o Options) error {
 	c := o.Config
 	_, public := loadPublic(o)
-	errs := []error{public, checkSpans(c.Tracing)}
+	_, brokers := newBrokers(o)
+	errs := []error{public, brokers, checkSpans(c.Tracing)}
 	for _, issuer := range c.Auth.Issuers {
 		_, err := issuerClient(o, issuer)
 		if issuer.Exchange.ClientID != "" {

@@ -300,6 +300,10 @@ func startBroker(o Options, sessions *store.Store, shared *record, others site.N
 	if err != nil {
 		return nil, err
 	}
+	brokers, err := newBrokers(o)
+	if err != nil {
+		return nil, err
+	}
 	home := ""
 	if own != nil {
 		home = filepath.Join(data, homeDir)
@@ -309,7 +313,7 @@ func startBroker(o Options, sessions *store.Store, shared *record, others site.N
 		Capacity: terms.Capacity,
 		BuiltIn:  append([]string{}, c.Executors...),
 		Offers:   c.Offers, Sessions: c.Sessions, Site: c.Site, StorageElements: c.StorageElements, Transfers: c.TransferSite(), Costs: terms.Costs, Policy: terms.Policy, Areas: areas, Connect: c.Connect,
-		Network: others, Delegated: delegated, Placement: c.Placement, Scheduling: c.Scheduling,
+		Network: others, Brokers: brokers, Delegated: delegated, Placement: c.Placement, Scheduling: c.Scheduling,
 		Uploads: sent, UploadRetention: c.Uploads.Retention, Credentials: tokens, Cache: kept, Catalogues: catalogues, Workflows: engines, Notebooks: notebooks, UserFiles: own, UserFileLimits: c.UserFiles,
 		Results: c.Results, Rucio: rucioTargets(o), Outbound: outbound.Options{Allow: c.Outbound.Ranges(), AllowPrivate: c.Dev, Now: o.Now},
 		Home: home, Stores: c.Stores, Software: openSoftware(o, tokens, stops), RunRetention: c.Executor.Process.OutputRetention,

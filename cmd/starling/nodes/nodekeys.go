@@ -43,6 +43,9 @@ The lines below the table count the nodes that have and use each key.`,
 			}
 			t := display.NewTable(display.Column{Name: "node"}, display.Column{Name: "state"}, display.Column{Name: "encrypts with"}, display.Column{Name: "reads also", Flexible: true})
 			for _, n := range list.Nodes {
+				if n.Broker != nil { // it takes no part in gossip
+					continue
+				}
 				if n.Member == nil {
 					t.Add(n.Name, "alive", "", "")
 					continue

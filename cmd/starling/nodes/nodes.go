@@ -25,12 +25,14 @@ node in detail.
            revoked: its certificate was revoked
            impostor: another node answers at its address
            unknown: it is in the log, but no gossip about it was received
+           down: a broker of another make that isn't asked at present
   CORES, MEMORY (GiB), GPUS
            what is free now, and the total
   QUEUE    sessions that wait for their start
   RUN      sessions that run
   ROLE     leader, voter or replica (a copy without a vote) of the replicated
-           log; joining; or gone (no longer a member)
+           log; joining; gone (no longer a member); or broker: one of another
+           make, which this node asks for offers
   HEARD    the age of this information. Nodes send it every 15 seconds.
 
 With --log, the table shows the replicated log: APPLIED is the last entry that
@@ -94,6 +96,10 @@ func showNode(a *cli.App, nodes []client.Node, name string) error {
 	n := nodes[i]
 	if err := a.WriteTable(availabilityView.table(nodes[i:i+1], a.Now()), ""); err != nil {
 		return err
+	}
+	if n.Broker != nil {
+		cli.Say(a.Out, "\n%s is a broker of another make, at %s.\n%s asks it for offers; it doesn't publish what it has free.", n.Name, n.URL, n.Broker.Via)
+		return nil
 	}
 	if n.Availability == nil {
 		return errors.New("the node has not reported its resources yet")

@@ -62,6 +62,9 @@ func (v nodeView) table(nodes []client.Node, now time.Time) *display.Table {
 		if n.Member != nil && n.Member.Trouble != "" {
 			t.Below(n.Member.Trouble)
 		}
+		if n.Broker != nil && n.Broker.Trouble != "" {
+			t.Below(n.Broker.Trouble)
+		}
 		if n.Member != nil && n.Member.ClockSkewSeconds != 0 {
 			t.Below(fmt.Sprintf("its clock is %s", skewText(n.Member.ClockSkewSeconds)))
 		}
@@ -94,6 +97,9 @@ func stateText(n client.Node) string {
 	if n.Member != nil {
 		state = n.Member.State
 	}
+	if n.Broker != nil && !n.Alive {
+		return "down"
+	}
 	if state == cluster.Alive && n.Availability != nil && n.Closed {
 		return "closed"
 	}
@@ -101,6 +107,9 @@ func stateText(n client.Node) string {
 }
 
 func roleText(n client.Node) string {
+	if n.Broker != nil {
+		return "broker"
+	}
 	if n.Member == nil {
 		return "alone"
 	}
@@ -110,6 +119,9 @@ func roleText(n client.Node) string {
 // heardText says how long ago the node said what stands in its row.
 func heardText(n client.Node) string {
 	switch {
+	case n.Broker != nil && !n.Broker.Heard:
+		return "never"
+	case n.Broker != nil:
 	case n.Member == nil:
 		return "now"
 	case n.Member.State == cluster.Unknown:

@@ -17,6 +17,7 @@ import (
 	broker "starling/node"
 	"starling/node/cluster"
 	"starling/node/dispatch"
+	"starling/node/foreign"
 	"starling/node/record"
 )
 
@@ -27,7 +28,8 @@ type Node struct {
 	Alive      bool    `json:"alive"`
 	AgeSeconds float64 `json:"ageSeconds"`
 	*broker.Availability
-	Member *cluster.Member `json:"member,omitempty"` // nil: the node is alone
+	Member *cluster.Member  `json:"member,omitempty"` // nil: the node is alone
+	Broker *foreign.Listing `json:"broker,omitempty"` // it is no node, but a broker of another make
 }
 
 // NodeList lists the nodes of the federation.

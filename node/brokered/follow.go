@@ -1,0 +1,323 @@
+package brokered
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/http"
+	"time"
+
+	"starling/api/ivoa"
+	"starling/federation/backoff"
+	"starling/federation/identity"
+	"starling/federation/text"
+	"starling/node/engine"
+	"starling/node/foreign"
+	"starling/node/store"
+	"starling/scheduling"
+)
+
+const (
+	// The API has no events, so a session is polled: after a fifth of the time since its last change, within these bounds.
+	minPoll, maxPoll = 250 * time.Millisecond, 15 * time.Second
+	// doubtFor is how long a broker may deny a session, or ignore an acceptance, before that is believed.
+	// It outlasts the restart of a broker behind a proxy.
+	doubtFor = 2 * scheduling.Minute
+	// overrunGrace is how long a broker has to end a program whose time is up. The reference never does.
+	overrunGrace = 10 * scheduling.Minute
+	// cancelFor is how long beyond a session's end a broker is told to cancel it.
+	cancelFor = 7 * scheduling.Day
+)
+
+// follower looks after one session.
+type follower struct {
+	*Service
+	id        identity.UUID
+	heard     scheduling.Instant // the broker's last answer about it, or this node's start
+	doubted   scheduling.Instant // see doubtEnds
+	uncopied  error              // why the copy of its output is incomplete
+	copyTries int                // of the last of its output
+}
+
+// run compares the session with the broker's until both have ended. It acts only on what is durable.
+func (f *follower) run(ctx context.Context, wake <-chan struct{}) {
+	var phase ivoa.SessionPhase
+	changed := f.Now()
+	for {
+		s, err := f.SessionOf(f.id)
+		if err == nil && !store.Followed(s) {
+			return
+		}
+		if err == nil {
+			if s.Phase != phase {
+				phase, changed = s.Phase, f.Now()
+			}
+			err = f.round(ctx, s)
+		}
+		if err != nil && ctx.Err() == nil {
+			f.Log.ErrorContext(ctx, "a session at another broker can't be followed", "session", f.id.String(), "error", err)
+		}
+		if !backoff.SleepOrWake(ctx, min(max(minPoll, f.Now().Sub(changed).Duration()/5), maxPoll), wake) {
+			return
+		}
+	}
+}
+
+// round asks the broker once, and stores what follows from its answer.
+func (f *follower) round(ctx context.Context, s *store.Session) error {
+	r, failure := foreign.Report{}, errors.New("this node's configuration no longer lists it")
+	if b := f.brokers[s.Remote.Broker]; b != nil {
+		select {
+		case b.calls <- struct{}{}:
+			defer func() { <-b.calls }()
+		case <-ctx.Done():
+			return nil
+		}
+		if r, failure = align(ctx, b.Broker, s); failure == nil && hasBegun(r) && !store.Terminal(s.Phase) {
+			if done, err := f.takeOutput(ctx, b.Broker, r); !done {
+				return err
+			}
+		} else if failure == nil && !s.Attempt.Ref.IsZero() && store.Terminal(r.Phase) {
+			_ = f.copyOutput(ctx, b.Broker, s.Attempt.Ref, r) // the last lines of a program that was stopped, if they can be had
+		}
+	}
+	if ctx.Err() != nil {
+		return nil
+	}
+	return f.Engine.Do(ctx, func(tx *engine.Tx) error {
+		switch current := tx.Session(f.id); {
+		case current == nil || store.Terminal(current.Phase) != store.Terminal(s.Phase): // it was cancelled meanwhile: the next round tells the broker
+		case failure != nil:
+			f.failed(tx, current, failure)
+		default:
+			f.reported(tx, current, r)
+		}
+		return nil
+	})
+}
+
+func hasBegun(r foreign.Report) bool {
+	switch r.Phase {
+	case ivoa.SessionOffered, ivoa.SessionAccepted, ivoa.SessionWaiting, ivoa.SessionRejected, ivoa.SessionExpired:
+		return false
+	case ivoa.SessionCancelled:
+		return !r.Started.IsZero()
+	}
+	return true
+}
+
+// takeOutput opens the session's attempt if it has none, and copies its output. It is done
+// unless the session's end has to wait for another try.
+func (f *follower) takeOutput(ctx context.Context, b *foreign.Broker, r foreign.Report) (done bool, err error) {
+	var attempt identity.UUID
+	if err := f.Engine.Do(ctx, func(tx *engine.Tx) error {
+		if s := tx.Session(f.id); s != nil && !store.Terminal(s.Phase) {
+			if s.Attempt.Ref.IsZero() {
+				s = f.open(tx, s)
+			}
+			attempt = s.Attempt.Ref
+		}
+		return nil
+	}); err != nil || attempt.IsZero() {
+		return false, err
+	}
+	if f.uncopied = f.copyOutput(ctx, b, attempt, r); f.uncopied == nil || len(r.Output) == 0 || !store.Terminal(r.Phase) {
+		return true, nil
+	}
+	f.copyTries++
+	return f.copyTries >= maxCopyTries, nil
+}
+
+// align reads the broker's session, and asks for the phase that the one here calls for. A broker
+// that has it already is asked for nothing, so a lost answer does no harm.
+func align(ctx context.Context, b *foreign.Broker, s *store.Session) (foreign.Report, error) {
+	r, err := b.Session(ctx, s.Remote.ID)
+	switch offered, ended := r.Phase == ivoa.SessionOffered, store.Terminal(s.Phase); {
+	case err != nil || store.Terminal(r.Phase):
+	case offered && ended:
+		return b.SetPhase(ctx, s.Remote.ID, ivoa.SessionRejected)
+	case ended:
+		return b.SetPhase(ctx, s.Remote.ID, ivoa.SessionCancelled)
+	case offered:
+		r, err = b.SetPhase(ctx, s.Remote.ID, ivoa.SessionAccepted)
+		if refused := new(foreign.StatusError); errors.As(err, &refused) && isFinal(refused.Status) {
+			return r, errRefused{err}
+		}
+	}
+	return r, err
+}
+
+// errRefused is a broker's refusal of an acceptance.
+type errRefused struct{ error }
+
+func isFinal(status int) bool {
+	return status == http.StatusBadRequest || status == http.StatusPaymentRequired || status == http.StatusForbidden || status == http.StatusConflict
+}
+
+const silenceTemplate = "{site} gives no news of the session: {reason}. It is asked again"
+
+// failed handles a round without an answer. A broker that is only silent may well be running the
+// program, so the session waits for it at least until its planned end.
+func (f *follower) failed(tx *engine.Tx, s *store.Session, why error) {
+	now := tx.Now()
+	switch {
+	case foreign.HasStatus(why, http.StatusNotFound) && f.doubtEnds(now):
+		f.close(tx, f.fail(tx, s, f.heard, "{site} no longer knows the session"))
+	case store.Terminal(s.Phase):
+		f.keepCancelling(tx, s)
+	case errors.As(why, new(errRefused)):
+		f.fail(tx, s, now, "{site} refused the acceptance of its offer: {reason}; ask again", "reason", why.Error())
+	case now > s.Plan.End && now.Sub(f.heard) > scheduling.SpanOf(f.Sessions.Lapse):
+		f.fail(tx, s, f.heard, "{site} hasn't answered for {time}, and the session's time is over: {reason}",
+			"time", text.Duration(f.Sessions.Lapse), "reason", why.Error())
+	case !says(s, silenceTemplate):
+		f.Log.Warn("another broker gives no news of a session", "broker", s.Remote.Broker, "session", s.ID.String(), "error", why)
+		tx.Change(s, func(s *store.Session) {
+			store.Retell(s, now, ivoa.LevelWarn, silenceTemplate, "site", string(s.Remote.Broker), "reason", why.Error())
+		})
+	}
+}
+
+// doubtEnds notes an answer that may be a passing mistake, and reports whether such answers have lasted too long for that.
+func (f *follower) doubtEnds(now scheduling.Instant) bool {
+	f.doubted = cmp.Or(f.doubted, now)
+	return now.Sub(f.doubted) >= doubtFor
+}
+
+const cancelTemplate = "{site} hasn't confirmed the end yet, and the program may still run there. It is told again"
+
+// keepCancelling handles a session that has ended here, and isn't known to have at the broker.
+func (f *follower) keepCancelling(tx *engine.Tx, s *store.Session) {
+	switch now := tx.Now(); {
+	case now > max(s.Plan.End, s.Modified).Add(cancelFor):
+		f.Log.Error("another broker never confirmed the end of a session", "broker", s.Remote.Broker, "session", s.ID.String(), "remote", s.Remote.ID.String())
+		f.close(tx, tx.Change(s, func(s *store.Session) {
+			store.Tell(s, now, ivoa.LevelWarn, "{site} never confirmed the end", "site", string(s.Remote.Broker))
+		}))
+	case !says(s, cancelTemplate):
+		tx.Change(s, func(s *store.Session) {
+			store.Tell(s, now, ivoa.LevelWarn, cancelTemplate, "site", string(s.Remote.Broker))
+		})
+	}
+}
+
+func says(s *store.Session, template string) bool {
+	return len(store.WithoutMessage(s.Messages, template)) < len(s.Messages)
+}
+
+// reported takes in what the broker says.
+func (f *follower) reported(tx *engine.Tx, s *store.Session, r foreign.Report) {
+	now, before := tx.Now(), f.heard
+	if f.heard = now; says(s, silenceTemplate) {
+		s = tx.Change(s, func(s *store.Session) { s.Messages = store.WithoutMessage(s.Messages, silenceTemplate) })
+	}
+	if r.Phase != ivoa.SessionOffered {
+		f.doubted = 0
+	}
+	switch {
+	case store.Terminal(s.Phase) && store.Terminal(r.Phase):
+		f.close(tx, s)
+	case store.Terminal(s.Phase):
+		f.keepCancelling(tx, s)
+	case r.Phase == ivoa.SessionOffered:
+		if f.doubtEnds(now) {
+			f.fail(tx, s, now, "{site} ignores the acceptance of its offer; ask again")
+		}
+	case r.Phase == ivoa.SessionRejected || r.Phase == ivoa.SessionExpired:
+		f.close(tx, f.fail(tx, s, now, "the offer of {site} was {phase} there before the acceptance arrived; ask again", "phase", string(r.Phase)))
+	case store.Terminal(r.Phase):
+		f.close(tx, f.finish(tx, s, r, before))
+	default:
+		s = f.progress(tx, s, r)
+		if began := s.Attempt.Running; began != 0 && s.Phase == ivoa.SessionRunning && now > began.Add(s.Plan.Duration+overrunGrace) {
+			f.fail(tx, s, now, "stopped: it ran at {site} for longer than the {booked} that were offered", "booked", text.Duration(s.Plan.Duration.Duration()))
+		}
+	}
+}
+
+// progress copies a phase before the end.
+func (f *follower) progress(tx *engine.Tx, s *store.Session, r foreign.Report) *store.Session {
+	now, phase := tx.Now(), r.Phase
+	switch phase {
+	case ivoa.SessionAccepted:
+		return s
+	case ivoa.SessionAvailable: // where the reference stays while the program runs
+		phase = ivoa.SessionRunning
+	}
+	// The bound keeps a broker that goes back and forth from filling the store.
+	if s.Phase == phase || len(s.Trail) >= store.MaxSteps || !store.Advance(&store.Session{Phase: s.Phase}, phase, now) {
+		return s
+	}
+	return tx.Change(s, func(s *store.Session) {
+		store.Advance(s, phase, now)
+		switch {
+		case phase == ivoa.SessionWaiting: // the broker tries it again
+			s.Attempt.Running = 0
+		case phase != ivoa.SessionPreparing && s.Attempt.Running == 0:
+			s.Attempt.Running = plausible(r.Started, acceptedAt(s), now, now)
+			s.Plan = s.Plan.StartingAt(s.Attempt.Running.Add(-s.Plan.Preparing))
+		}
+	})
+}
+
+// finish copies the end of a session. It was last seen alive at an instant.
+func (f *follower) finish(tx *engine.Tx, s *store.Session, r foreign.Report, seen scheduling.Instant) *store.Session {
+	now := tx.Now()
+	began := s.Attempt.Running
+	if began == 0 && (r.Phase == ivoa.SessionCompleted || !r.Started.IsZero()) { // between two polls, or while this node was down
+		began = plausible(r.Started, acceptedAt(s), now, min(s.Plan.RunStart(), seen))
+	}
+	return tx.Change(s, func(s *store.Session) {
+		s.Attempt.Running, s.ExitCode = began, r.ExitCode
+		if f.uncopied != nil && began != 0 {
+			store.Tell(s, now, ivoa.LevelWarn, "the output of {site} is missing or incomplete: {reason}", "site", string(s.Remote.Broker), "reason", f.uncopied.Error())
+		}
+		s.Remote = new(*s.Remote)
+		s.Remote.Ended = plausible(r.Ended, began, now, now)
+		if r.Phase != ivoa.SessionCompleted {
+			store.Tell(s, now, ivoa.LevelError, "{site} reports that it is {phase}: {reason}",
+				"site", string(s.Remote.Broker), "phase", string(r.Phase), "reason", cmp.Or(r.Complaint, "it doesn't say why"))
+		}
+		store.Advance(s, r.Phase, now)
+	})
+}
+
+// fail ends a session that the broker hasn't ended. It is charged until an instant.
+func (f *follower) fail(tx *engine.Tx, s *store.Session, until scheduling.Instant, template string, pairs ...string) *store.Session {
+	if store.Terminal(s.Phase) {
+		return s
+	}
+	return tx.Change(s, func(s *store.Session) {
+		s.Remote = new(*s.Remote)
+		s.Remote.Ended = until
+		s.Messages = store.WithoutMessage(s.Messages, silenceTemplate)
+		store.Tell(s, tx.Now(), ivoa.LevelError, template, append(pairs, "site", string(s.Remote.Broker))...)
+		store.Enter(s, ivoa.SessionFailed, tx.Now())
+	})
+}
+
+// close stops following a session that has ended.
+func (f *follower) close(tx *engine.Tx, s *store.Session) {
+	tx.Change(s, func(s *store.Session) {
+		s.Remote = new(*s.Remote)
+		s.Remote.Closed = true
+		s.Messages = store.WithoutMessage(s.Messages, cancelTemplate)
+	})
+}
+
+// plausible is a time that a broker reports, if it lies within bounds, and otherwise a fallback.
+func plausible(reported time.Time, from, to, fallback scheduling.Instant) scheduling.Instant {
+	if reported.Before(from.Time()) || reported.After(to.Time()) {
+		return fallback
+	}
+	return scheduling.InstantOf(reported)
+}
+
+func acceptedAt(s *store.Session) scheduling.Instant {
+	for _, step := range s.Trail {
+		if step.Phase == ivoa.SessionAccepted {
+			return step.At
+		}
+	}
+	return s.Created
+}

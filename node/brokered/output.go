@@ -1,0 +1,59 @@
+package brokered
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"starling/api/despatch"
+	"starling/federation/identity"
+	"starling/federation/text"
+	"starling/node/data/blob"
+	"starling/node/foreign"
+)
+
+const (
+	maxOutput   = 64 << 20 // bytes of stdout and stderr together
+	copyTimeout = time.Minute
+	// maxCopyTries is how often the end of a session waits for the rest of its output.
+	maxCopyTries = 4
+)
+
+func outputRoles() []string { return []string{despatch.RoleStdout, despatch.RoleStderr} }
+
+// copyOutput appends what is new of stdout and stderr to this node's copy. Users read that, as
+// they read what an executor sends, and need neither the broker nor a token for it.
+func (svc *Service) copyOutput(ctx context.Context, b *foreign.Broker, attempt identity.UUID, r foreign.Report) error {
+	switch {
+	case len(r.Output) == 0:
+		return errors.New("it has no connector for stdout or stderr")
+	case svc.Uploads == nil:
+		return errors.New("this node keeps no files of other machines")
+	}
+	defer svc.Uploads.Ended(attempt)
+	ctx, cancel := context.WithTimeout(ctx, copyTimeout)
+	defer cancel()
+	var first error
+	for _, role := range outputRoles() {
+		if location := r.Output[role]; location != "" {
+			if err := svc.copyFile(ctx, b, location, blob.File{Attempt: attempt, Role: role, Name: role}); err != nil && first == nil {
+				first = fmt.Errorf("%s: %w", role, err)
+			}
+		}
+	}
+	return first
+}
+
+func (svc *Service) copyFile(ctx context.Context, b *foreign.Broker, location string, f blob.File) error {
+	content, from, err := b.Output(ctx, location, svc.Uploads.Received(f))
+	if err != nil {
+		return err
+	}
+	defer content.Close()
+	_, err = svc.Uploads.Put(f, blob.Piece{Offset: from, Body: content, Limit: maxOutput})
+	if errors.Is(err, blob.ErrTooLarge) {
+		return fmt.Errorf("only %s of output are copied", text.Bytes(maxOutput))
+	}
+	return err
+}

@@ -1,0 +1,268 @@
+// Package foreigntest stands in for Calycopis, the IVOA's reference broker, with its habits:
+//
+//   - It requires an image's digest, and gives the reasons of a NO as warnings.
+//   - It offers twice the cores, memory and time that are asked for, whatever the maximum is, at
+//     four starts. Of a requested interval it reads only the beginning.
+//   - Its sessions are never RUNNING, have no options, and keep their expiry, which it doesn't check.
+//   - It answers an update that it can't make with 200 and the unchanged session, and a missing
+//     session with an empty 404.
+//
+// It builds its documents as maps, so that it shares no mistake with package ivoa.
+package foreigntest
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"starling/api/ivoa"
+)
+
+// Object is a JSON object.
+type Object = map[string]any
+
+// Call is a request that the broker got, with its answer.
+type Call struct {
+	Method, Path string
+	Header       http.Header
+	Body, Answer []byte
+	Status       int
+	Location     string
+}
+
+// Reference is the broker. It runs nothing: a test moves its sessions on with SetPhase.
+type Reference struct {
+	URL   string
+	Token string  // that it requires; "": none
+	Price float64 // of each offer; 0: it quotes none
+	// Edit, if not nil, changes each offer.
+	Edit func(offer Object)
+
+	mu       sync.Mutex
+	minted   int
+	sessions map[string]Object
+	siblings map[string][]string
+	accepted []string
+	stdout   map[string]string
+	calls    []Call
+	fault    Fault
+}
+
+// Fault takes a request in place of the broker, to which it may pass it on.
+type Fault func(w http.ResponseWriter, r *http.Request, broker http.HandlerFunc)
+
+// New returns a broker that calls itself by a URL.
+func New(url string) *Reference {
+	return &Reference{URL: url, sessions: map[string]Object{}, siblings: map[string][]string{}, stdout: map[string]string{}}
+}
+
+// Break sets a fault; nil repairs the broker.
+func (b *Reference) Break(f Fault) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.fault = f
+}
+
+// RoundTrip serves a request without a network, for tests in virtual time.
+func (b *Reference) RoundTrip(r *http.Request) (*http.Response, error) {
+	w := httptest.NewRecorder()
+	if r.Body == nil {
+		r.Body = http.NoBody
+	}
+	b.ServeHTTP(w, r)
+	if err := r.Context().Err(); err != nil {
+		return nil, err
+	}
+	return w.Result(), nil
+}
+
+// ServeHTTP implements http.Handler.
+func (b *Reference) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	b.mu.Lock()
+	fault := b.fault
+	b.mu.Unlock()
+	if fault != nil {
+		fault(w, r, b.serve)
+		return
+	}
+	b.serve(w, r)
+}
+
+func (b *Reference) serve(w http.ResponseWriter, r *http.Request) {
+	call := Call{Method: r.Method, Path: r.URL.Path, Header: r.Header.Clone()}
+	call.Body, _ = io.ReadAll(r.Body)
+	var document Object
+	_ = json.Unmarshal(call.Body, &document) // a GET has none
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	id, stdout := strings.CutSuffix(strings.TrimPrefix(call.Path, "/sessions/"), "/docker/stdout-get")
+	var answer Object
+	switch call.Status = http.StatusOK; {
+	case b.Token != "" && r.Header.Get("Authorization") != "Bearer "+b.Token:
+		call.Status = http.StatusUnauthorized
+	case call.Path == "/requests":
+		answer = b.offerSet(document)
+		call.Status, call.Location = http.StatusSeeOther, at(answer, "meta")["url"].(string)
+		w.Header().Set("Location", call.Location)
+	case b.sessions[id] == nil:
+		call.Status = http.StatusNotFound
+	case stdout:
+		call.Answer = []byte(b.stdout[id])
+	default:
+		b.update(id, document["value"])
+		answer = b.sessions[id]
+	}
+	if answer != nil {
+		call.Answer, _ = json.Marshal(answer)
+		w.Header().Set("Content-Type", "application/json")
+	}
+	b.calls = append(b.calls, call)
+	w.WriteHeader(call.Status)
+	_, _ = io.Copy(w, bytes.NewReader(call.Answer))
+}
+
+func at(o Object, path ...string) Object {
+	for _, name := range path {
+		o, _ = o[name].(Object)
+	}
+	return o
+}
+
+func (b *Reference) meta(collection string) Object {
+	b.minted++
+	id := fmt.Sprintf("ca1c0915-0000-4000-8000-%012x", b.minted)
+	return Object{"uuid": id, "url": b.URL + "/" + collection + "/" + id, "created": time.Now().UTC().Format(time.RFC3339Nano)}
+}
+
+func (b *Reference) offerSet(request Object) Object {
+	meta := b.meta("offersets")
+	set := Object{"kind": ivoa.KindOfferSet, "meta": meta, "result": "NO"}
+	requested := at(request, "schedule", "requested")
+	duration, _ := ivoa.ParseDuration(fmt.Sprint(requested["duration"]))
+	if at(request, "executable", "image")["digest"] == nil {
+		const why = "DockerContainer - image digest is required"
+		meta["messages"] = []any{Object{"kind": "urn:missing-value", "level": "WARN", "template": why, "message": why}}
+		return set
+	}
+	if duration > 2*time.Hour {
+		return set
+	}
+	start := time.Now().Truncate(time.Minute).Add(2 * time.Minute)
+	if interval, err := ivoa.ParseInterval(fmt.Sprint(requested["start"])); err == nil && interval.Start.After(start) {
+		start = interval.Start
+	}
+	var offers []any
+	var ids []string
+	for i := range 4 {
+		offer := b.offer(request, start.Add(time.Duration(i)*30*time.Minute), 2*duration)
+		id := at(offer, "meta")["uuid"].(string)
+		if b.Edit != nil {
+			b.Edit(offer)
+		}
+		b.sessions[id], offers, ids = offer, append(offers, offer), append(ids, id)
+	}
+	for _, id := range ids {
+		b.siblings[id] = ids
+	}
+	set["result"], set["offers"] = "YES", offers
+	return set
+}
+
+func (b *Reference) offer(request Object, start time.Time, duration time.Duration) Object {
+	component := func(asked Object, collection string) Object {
+		c := maps.Clone(asked)
+		c["meta"], c["phase"] = b.meta(collection), "INITIALIZING"
+		c["schedule"] = Object{"preparing": Object{"duration": "PT30S"}, "available": Object{"start": "1970-01-01T00:00:30Z/PT0S"}}
+		return c
+	}
+	schedule := Object{
+		"preparing": Object{"start": start.Add(-35 * time.Second).UTC().Format(time.RFC3339), "duration": "PT35S"},
+		"available": Object{"start": start.UTC().Format(time.RFC3339) + "/PT0S", "duration": ivoa.FormatDuration(duration)},
+	}
+	executable, compute := component(at(request, "executable"), "executables"), component(at(request, "compute"), "compute")
+	image := maps.Clone(at(executable, "image"))
+	image["platform"], executable["image"], executable["privileged"] = Object{"architecture": "amd64", "os": "linux"}, image, false
+	for _, name := range []string{"cores", "memory"} {
+		least, _ := at(compute, name)["min"].(float64)
+		compute[name] = Object{"min": 2 * least, "max": 2 * least}
+	}
+	compute["schedule"] = schedule
+	offer := Object{
+		"kind": ivoa.KindScheduledSession, "meta": b.meta("sessions"), "phase": "OFFERED", "expires": time.Now().Add(5 * time.Minute).UTC().Format(time.RFC3339Nano),
+		"executable": executable, "compute": compute, "schedule": schedule,
+	}
+	if asked, has := request["data"].([]any); has {
+		var data []any
+		for _, d := range asked {
+			data = append(data, component(d.(Object), "data"))
+		}
+		offer["data"] = data
+	}
+	if b.Price > 0 {
+		offer["costs"] = []any{Object{"kind": ivoa.KindFloatCost, "type": ivoa.CostMonetary, "description": "Estimated cost", "min": b.Price / 2, "max": b.Price}}
+	}
+	return offer
+}
+
+func (b *Reference) update(id string, to any) {
+	s := b.sessions[id]
+	switch phase := s["phase"]; {
+	case to == "ACCEPTED" && phase == "OFFERED":
+		for _, sibling := range b.siblings[id] {
+			b.update(sibling, "REJECTED")
+		}
+		s["phase"], b.accepted = to, append(b.accepted, id)
+		s["connectors"] = []any{Object{"kind": ivoa.KindDockerStdout, "protocol": "HTTP", "location": b.URL + "/sessions/" + id + "/docker/stdout-get"}}
+	case to == "REJECTED" && phase == "OFFERED",
+		to == "CANCELLED" && slices.Contains([]any{"OFFERED", "ACCEPTED", "WAITING", "PREPARING", "AVAILABLE"}, phase):
+		s["phase"] = to
+	}
+}
+
+// Accepted lists the sessions that were ever accepted, in order.
+func (b *Reference) Accepted() []string {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return slices.Clone(b.accepted)
+}
+
+// Phases counts the sessions by phase.
+func (b *Reference) Phases() map[string]int {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	count := map[string]int{}
+	for _, s := range b.sessions {
+		count[s["phase"].(string)]++
+	}
+	return count
+}
+
+// SetPhase moves a session on, and appends to its standard output.
+func (b *Reference) SetPhase(id, phase, printed string) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.sessions[id]["phase"] = phase
+	b.stdout[id] += printed
+}
+
+// Forget loses all sessions, as a restart with an in-memory database does.
+func (b *Reference) Forget() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	clear(b.sessions)
+}
+
+// Calls lists all that the broker was asked.
+func (b *Reference) Calls() []Call {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return slices.Clone(b.calls)
+}
