@@ -112,6 +112,9 @@ func (f *federation) verify(ctx context.Context, say func(string, ...any)) error
 	defer cancel()
 	record, err := f.load.Stop(ctx)
 	say("%s", f.load.Figures())
+	if err == nil && f.lost != nil {
+		record.Loss.Ended, err = endedAt(f.lost, record.Accepted())
+	}
 	if text, err := json.Marshal(record); err == nil {
 		_ = os.WriteFile(filepath.Join(f.Dir, "record.json"), text, 0o600)
 	}

@@ -6,10 +6,13 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"path/filepath"
 	"slices"
 
 	"starling/deploy/faults/check"
 	"starling/deploy/launch"
+	"starling/federation/identity"
+	"starling/node/store"
 )
 
 // stranded is how many sessions are certain to be at a site when it is lost.
@@ -58,6 +61,33 @@ func killForGood(ctx context.Context, f *federation) (string, error) {
 	}
 	f.lost = site
 	return "killed " + site.Name + " for good", until(ctx, func() error { return f.remove(ctx, others[0], site) })
+}
+
+// endedAt reads from a dead site's disk which of some sessions had ended there. The record doesn't tell: a session may
+// fail, or be cancelled, without an attempt that counts.
+func endedAt(site *launch.Site, sessions map[string]bool) (map[string]bool, error) {
+	disk, err := store.Open(store.Options{Path: filepath.Join(site.Data, "sessions.db")})
+	if err != nil {
+		return nil, err
+	}
+	ended := map[string]bool{}
+	err = disk.View(func(tx *store.Tx) error {
+		for session := range sessions {
+			id, err := identity.ParseUUID(session)
+			if err != nil {
+				return err
+			}
+			s, err := tx.Session(id)
+			if err != nil {
+				return err
+			}
+			if s != nil && store.Accepted(s) && store.Terminal(s.Phase) && !s.Custody.Gone {
+				ended[session] = true
+			}
+		}
+		return nil
+	})
+	return ended, errors.Join(err, disk.Close())
 }
 
 // remove does what `starling nodes remove` does.

@@ -139,3 +139,13 @@ func TestEveryBrokenPromiseIsFound(t *testing.T) {
 		assert.Contains(t, strings.Join(e.check().Broken, "\n"), says)
 	}
 }
+
+// Its start had passed when its only attempt was lost, so the record has no end of it.
+func TestASessionThatEndedAtALostSiteIsNotGone(t *testing.T) {
+	e := honest()
+	e.record.Loss = load.Loss{Site: "c", At: time.Minute}
+	e.record.Ops = append(e.record.Ops, op(load.Direct, "failed", "WAITING", 5))
+	assert.Equal(t, []string{"promise 2: session failed was accepted, and is gone"}, e.check().Broken)
+	e.record.Loss.Ended = map[string]bool{"failed": true}
+	assert.Empty(t, e.check().Broken)
+}

@@ -41,7 +41,7 @@ func (e *evidence) endedAtLostSite(id string) bool {
 	if loss.Site == "" {
 		return false
 	}
-	if slices.ContainsFunc(e.sites[0].history, func(a attempt) bool {
+	if loss.Ended[id] || slices.ContainsFunc(e.sites[0].history, func(a attempt) bool {
 		return a.Session == id && a.Node == loss.Site && !a.Superseded && terminalAttempt(a.Phase)
 	}) {
 		return true

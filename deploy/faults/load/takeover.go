@@ -14,6 +14,8 @@ import (
 type Loss struct {
 	Site string
 	At   time.Duration
+	// Ended are the accepted sessions that had ended there. No other site lists them.
+	Ended map[string]bool
 }
 
 // Made reports whether the lost site made a UUID.
@@ -30,7 +32,7 @@ func (l *Load) number(site string) int {
 
 // Lose says that a site is about to be killed for good, so that nobody waits for it.
 func (l *Load) Lose(site string) {
-	loss := Loss{site, l.Now()}
+	loss := Loss{Site: site, At: l.Now()}
 	l.loss.Store(&loss)
 	l.journal.note(func(r *Record) { r.Loss = loss })
 }
