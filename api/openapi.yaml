@@ -154,6 +154,20 @@ paths:
                   writable: {type: boolean}
                   reason: {type: string}
         default: {$ref: "#/components/responses/ProblemAnswer"}
+  /stores/{store}/size:
+    parameters: [{name: store, in: path, required: true, schema: {type: string}}]
+    get:
+      tags: [broker]
+      operationId: getStoredSize
+      summary: How large a file or directory in a store of this node is
+      description: Other nodes ask this to place a session beside its data. A directory counts as a tar archive of it.
+      parameters: [{name: path, in: query, schema: {type: string}, description: "That of a directory ends with a slash."}]
+      responses:
+        "200":
+          description: The size.
+          content:
+            application/json: {schema: {type: object, required: [bytes], properties: {bytes: {type: integer, format: int64}}}}
+        default: {$ref: "#/components/responses/ProblemAnswer"}
   /offersets/{uuid}:
     parameters: [{$ref: "#/components/parameters/PathUUID"}]
     get:
@@ -2505,6 +2519,7 @@ components:
                 What is sent once the steps have ended well. The session is RELEASING until then.
               type: array
               items: {$ref: "#/components/schemas/Result"}
+            leaveAbove: {type: integer, format: int64, description: "Files of more bytes than this aren't sent, unless they are executable. They stay among the session's results."}
             labels: {type: object, additionalProperties: {type: string}, description: "The user's own, by which sessions can be found."}
             origin: {description: "The document of another standard by which the task was asked for: any JSON value. Results of such a task follow the rules of TES: they are sent after a failure too, links stand for their content, and wildcards may match nothing."}
     Result:

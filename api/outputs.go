@@ -140,6 +140,8 @@ func (s *Server) file(v *web.Context) error {
 	return nil
 }
 
+const resultPath = "/sessions/:uuid/files/*"
+
 // stdout and stderr answer GET /sessions/{uuid}/stdout and …/stderr.
 func (s *Server) stdout(v *web.Context) error { return s.output(v, despatch.RoleStdout) }
 func (s *Server) stderr(v *web.Context) error { return s.output(v, despatch.RoleStderr) }

@@ -47,11 +47,11 @@ func forExecutors(method, path string) bool {
 	return false
 }
 
-// confineEngine keeps the engine of a workflow to the tasks of its run, and to its user's home
-// at this node. At other nodes, its own asks on its behalf for what those take.
+// confineEngine keeps the engine of a workflow to the tasks of its run, their results, and its user's
+// home at this node. At other nodes, its own asks on its behalf for what those take.
 func confineEngine(v *web.Context) error {
 	home := within(v.Path(), "/home")
-	if v.Peer != "" || home && v.Owner == "" || forTasks(v.Path()) {
+	if v.Peer != "" || home && v.Owner == "" || forTasks(v.Path()) || v.Path() == resultPath {
 		return nil
 	}
 	return &web.Fault{Status: http.StatusForbidden, Code: "forbidden",

@@ -44,7 +44,7 @@ func (s *Server) routes() []route {
 		{get, "/sessions/:uuid/stdout", s.stdout},
 		{get, "/sessions/:uuid/stderr", s.stderr},
 		{get, "/sessions/:uuid/files", s.files},
-		{get, "/sessions/:uuid/files/*", s.file},
+		{get, resultPath, s.file},
 		{get, proxy.ManifestPath, s.treeFile(despatch.RoleManifest)},
 		{get, proxy.PackPath, s.treeFile(despatch.RolePack)},
 
@@ -62,6 +62,7 @@ func (s *Server) routes() []route {
 		{put, proxy.HomePath, s.writeHome},
 		{http.MethodDelete, proxy.HomePath, s.removeFromHome},
 		{get, fanout.AccessRoute, s.storeAccess},
+		{get, fanout.SizeRoute, s.storedSize},
 
 		// What runs in sessions.
 		{get, connect.ConnectBare, s.connectors.AddSlash},

@@ -29,3 +29,30 @@ func (s *Server) storeAccess(v *web.Context) error {
 	}
 	return v.AnswerJSON(http.StatusOK, fanout.StoreAccess{Writable: true})
 }
+
+// storedSize answers GET /stores/{store}/size.
+func (s *Server) storedSize(v *web.Context) error {
+	if err := v.OnlyJSON(); err != nil {
+		return err
+	}
+	q := v.Query("path")
+	at := ivoa.Stored{Node: string(s.Node), Store: v.Param("store"), Path: q.Text("path")}
+	if err := ivoa.CheckStoredPath(at.Path); err != nil {
+		q.Wrong("path", err.Error())
+	}
+	if q.Err != nil {
+		return q.Err
+	}
+	if s.Stores == nil {
+		return problem.New(problem.CodeNotFound, "node %s has no stores", s.Node)
+	}
+	store, err := s.Stores.Open(v.Caller, at, filestore.ToRead)
+	if err != nil {
+		return err
+	}
+	bytes, err := filestore.Size(v.Request().Context(), store, at.Path)
+	if err != nil {
+		return err
+	}
+	return v.AnswerJSON(http.StatusOK, fanout.StoredSize{Bytes: bytes})
+}

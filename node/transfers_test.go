@@ -297,3 +297,11 @@ func TestWhatASiteHasLearnedOthersKnow(t *testing.T) {
 		assert.Equal(t, "c", best())
 	})
 }
+
+// An offer that says nothing of its data is ranked last.
+func TestAnOfferThatReadsInPlaceMovesNothingOfAKnownSize(t *testing.T) {
+	s := &ivoa.Session{}
+	s.NeedMeta().Messages = []ivoa.Message{{Kind: offers.MessageInPlace, Values: map[string]string{"bytes": "5000"}}}
+	_, moved, bytes := offers.ReadTransfer(s)
+	assert.Equal(t, []int64{0, 5000}, []int64{moved, bytes})
+}

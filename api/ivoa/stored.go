@@ -23,6 +23,10 @@ type Stored struct {
 // StoreHome is the store that every user has to herself.
 const StoreHome = "home"
 
+// StoreSessions has the results of a user's sessions at a node, each in a directory called by its
+// UUID. It is read-only.
+const StoreSessions = "sessions"
+
 // storeSent is in the place of a store's name in the locations of sent files.
 const storeSent = "uploads"
 

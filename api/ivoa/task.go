@@ -10,6 +10,9 @@ type Task struct {
 	Steps []Executable `json:"steps,omitempty" xml:"steps>step"`
 	// Results are sent once the steps have ended well.
 	Results []TaskResult `json:"results,omitempty" xml:"results>result"`
+	// LeaveAbove, unless it is 0, is the size in bytes above which a result isn't sent, but stays at
+	// its site. Later sessions read it there: see StoreSessions.
+	LeaveAbove int64 `json:"leaveAbove,omitzero"`
 	// Labels are the user's own, by which sessions can be found.
 	Labels map[string]string `json:"labels,omitempty"`
 	// Origin is the document of another standard by which the task was asked for, so that it

@@ -92,7 +92,7 @@ func (h *Handlers) accept(v *web.Context, task *Task, key string) (_ string, err
 	}
 	inputs := h.Broker.Inputs(v.Caller)
 	defer func() { inputs.Settle(err) }()
-	found, err := h.find(v, task, inputs)
+	found, err := h.find(v, task, inputs, !wishes.noMount)
 	if err != nil {
 		return "", err
 	}
@@ -101,6 +101,7 @@ func (h *Handlers) accept(v *web.Context, task *Task, key string) (_ string, err
 		return "", err
 	}
 	request.Schedule = wishes.schedule(v.Began)
+	request.Executable.(*ivoa.Task).LeaveAbove = wishes.leaveAbove
 	wishes.warn(request.Executable.Base(), v.Began)
 	session, err := web.AfterLookUp(v, request, func(request *ivoa.ExecutionRequest) (*ivoa.Session, error) {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(v.Request().Context()), patience)
@@ -148,7 +149,7 @@ func reasonFor(err error) string {
 }
 
 // find brings what a task sends along to this node, and finds out where everything else is.
-func (h *Handlers) find(v *web.Context, task *Task, inputs *staging.Inputs) (found places, err error) {
+func (h *Handlers) find(v *web.Context, task *Task, inputs *staging.Inputs, mayMount bool) (found places, err error) {
 	for i, in := range task.Inputs {
 		var location string
 		if in.Content != nil {
@@ -166,7 +167,7 @@ func (h *Handlers) find(v *web.Context, task *Task, inputs *staging.Inputs) (fou
 			return found, err
 		}
 		var live *shared
-		if in.Type == Directory {
+		if in.Type == Directory && mayMount {
 			live = h.mount(v, task, in, location)
 		}
 		if task.Inputs[i].Type == Directory && live == nil && hides(above(in.Path)) {

@@ -29,6 +29,9 @@ func (h *Handlers) outputs(v *web.Context, session *ivoa.Session, program *ivoa.
 			continue
 		}
 		url := urlOf(asked.Outputs[sent.Result].URL, program.Results[sent.Result].Location, sent.Location)
+		if sent.Left {
+			url = ivoa.Stored{Node: string(h.Node), Store: ivoa.StoreSessions, Path: session.UUID() + "/" + sent.Path}.Location()
+		}
 		logs = append(logs, OutputFileLog{URL: url, Path: sent.Written(), Size: sent.Size})
 	}
 	return logs

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -16,18 +17,20 @@ import (
 
 // Parameters are the keys of backend_parameters that this service takes, for what the
 // standard has no words for.
-var Parameters = []string{"duration", "latest_start", "policy", "priority", "proposal", "restart", "site"}
+var Parameters = []string{"duration", "latest_start", "leave_above", "mount", "policy", "priority", "proposal", "restart", "site"}
 
 // wishes are what a task asks for beyond the standard.
 type wishes struct {
-	sites     []identity.NodeName // that may run it; none: any
-	policy    string              // by which offers are ranked
-	priority  scheduling.Priority
-	noRestart bool
-	proposal  string        // that pays
-	duration  time.Duration // the longest that it may run; 0: the site's default
-	latest    time.Time     // when it must have begun; zero: any time
-	unknown   []string      // keys that nothing is made of
+	sites      []identity.NodeName // that may run it; none: any
+	policy     string              // by which offers are ranked
+	priority   scheduling.Priority
+	noRestart  bool
+	proposal   string        // that pays
+	duration   time.Duration // the longest that it may run; 0: the site's default
+	latest     time.Time     // when it must have begun; zero: any time
+	leaveAbove int64         // bytes; see ivoa.Task
+	noMount    bool          // directories of stores are inputs like any other
+	unknown    []string      // keys that nothing is made of
 }
 
 // wishes reads what a task asks for, and leaves the keys that aren't known out of it, as
@@ -53,8 +56,12 @@ func (t *Task) wishes(now time.Time) (w wishes, err error) {
 				wrong = err.Error()
 			}
 		case "restart":
-			if w.noRestart = strings.EqualFold(value, "no"); !w.noRestart && !strings.EqualFold(value, "yes") {
-				wrong = "want yes or no"
+			w.noRestart, wrong = parseNo(value)
+		case "mount":
+			w.noMount, wrong = parseNo(value)
+		case "leaveabove":
+			if w.leaveAbove, err = strconv.ParseInt(value, 10, 64); err != nil || w.leaveAbove <= 0 {
+				wrong = "want a number of bytes, as 16777216"
 			}
 		case "policy":
 			w.policy = value
@@ -90,6 +97,14 @@ func (w wishes) asking(headers offers.Asking) offers.Asking {
 		how.Sites = headers.Sites
 	}
 	return how
+}
+
+// parseNo reads yes or no.
+func parseNo(text string) (no bool, wrong string) {
+	if no = strings.EqualFold(text, "no"); !no && !strings.EqualFold(text, "yes") {
+		return false, "want yes or no"
+	}
+	return no, ""
 }
 
 func parseDuration(text string) (time.Duration, error) {

@@ -1,11 +1,15 @@
 package digest
 
-import "starling/scheduling/transfer"
+import (
+	"starling/federation/identity"
+	"starling/scheduling/transfer"
+)
 
 // Transfers is the model of how data come to the node's site. It costs some
 // microseconds for each link, and is good for as long as the slow part is.
-func (s *Slow) Transfers() *transfer.Model {
+func (s *Slow) Transfers(node identity.NodeName) *transfer.Model {
 	site := transfer.Default()
+	site.Node = string(node)
 	if s == nil {
 		return transfer.New(site)
 	}

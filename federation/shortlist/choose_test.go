@@ -257,7 +257,7 @@ func TestDataCount(t *testing.T) {
 	there := with(site("there", 0, 16), func(k *digest.Known) { k.Slow.Elements = []digest.Element{{Name: "RAL", Bandwidth: 1e9}} })
 	near := with(site("near", 16), func(k *digest.Known) {
 		k.Slow.Links = []digest.Link{{Source: "RAL", Bandwidth: 100e6}}
-		k.Transfers = k.Slow.Transfers()
+		k.Transfers = k.Slow.Transfers(k.Node)
 	})
 	known := []digest.Known{site("far", 16), near, there}
 	for _, c := range []struct {

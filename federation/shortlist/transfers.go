@@ -13,7 +13,7 @@ func (e *estimator) transfers(k *digest.Known) (took scheduling.Span, moved, byt
 	}
 	model := k.Transfers
 	if model == nil {
-		model = k.Slow.Transfers()
+		model = k.Slow.Transfers(k.Node)
 	}
 	plan := model.Estimate(e.Items)
 	return plan.Span, plan.Moved, plan.Bytes

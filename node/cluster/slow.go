@@ -105,7 +105,7 @@ func (s *slows) begin(ctx context.Context, node identity.NodeName, part *slowPar
 		patience, cancel := context.WithTimeout(ctx, slowPatience)
 		defer cancel()
 		got, err := s.fetch(patience, node, wanted)
-		model := got.Transfers()
+		model := got.Transfers(node)
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.busy--

@@ -71,8 +71,10 @@ func (svc *Service) Transfers(tx *engine.Tx) *transfer.Model { return svc.state(
 
 // Reset forgets all attempts, and what was learned of how data come, before that is read anew.
 func (svc *Service) Reset(tx *engine.Tx) {
+	transfers := svc.Node.Transfers
+	transfers.Node = string(svc.Name)
 	*svc.state(tx) = state{
-		attempts: map[identity.UUID]*Attempt{}, transfers: transfer.New(svc.Node.Transfers),
+		attempts: map[identity.UUID]*Attempt{}, transfers: transfer.New(transfers),
 		members: map[identity.UUID]*member{}, invited: map[identity.UUID][]*member{},
 	}
 }

@@ -40,9 +40,12 @@ func pack(ctx context.Context, s Store, dir string, prepare func(tree.Entry) tre
 	l := &listing{dir: strings.TrimSuffix(dir, "/"), inodes: sha256.New()}
 	open := func(e tree.Entry) (io.ReadSeekCloser, error) { return openListed(ctx, s, l.dir, e) }
 	release := func() error { return nil }
-	if t, ok := s.(*Tree); ok {
-		open, release, err = t.walk(ctx, l, open)
-	} else {
+	switch s := s.(type) {
+	case *Tree:
+		open, release, err = s.walk(ctx, l, open)
+	case *sessionStore:
+		open, release, err = s.walk(l)
+	default:
 		err = l.addListed(ctx, s, "")
 	}
 	if err != nil {

@@ -27,6 +27,15 @@ func Read(ctx context.Context, s Store, path string) (*Content, error) {
 	return read(ctx, s, path, func(e tree.Entry) tree.Entry { return e })
 }
 
+// Size is how many bytes Read would give.
+func Size(ctx context.Context, s Store, path string) (int64, error) {
+	content, err := Read(ctx, s, path)
+	if err != nil {
+		return 0, err
+	}
+	return content.Bytes, content.Close()
+}
+
 // ReadForExecutor is Read with archives that executors of earlier releases take, too.
 func ReadForExecutor(ctx context.Context, s Store, path string) (*Content, error) {
 	return read(ctx, s, path, tree.WithFallback)

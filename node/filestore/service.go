@@ -18,6 +18,9 @@ import (
 
 // Service has the stores of a node.
 type Service struct {
+	// Results opens what a user's session has written, for the store ivoa.StoreSessions.
+	Results func(user string, id identity.UUID) (Results, error)
+
 	node  *site.Node
 	homes *homes  // nil: there are none
 	named []named // in the order of the configuration
@@ -84,6 +87,12 @@ func (svc *Service) open(at ivoa.Stored, want Access, caller identity.Caller, ad
 	}
 	missing := problem.New(problem.CodeNotFound, "node %s has no store %s, or it isn't for you", svc.node.Name, at.Store)
 	i := slices.IndexFunc(svc.named, func(n named) bool { return n.Name == at.Store })
+	if i < 0 && at.Store == ivoa.StoreSessions && svc.Results != nil { // a site's own store of this name comes first
+		if want != ToRead {
+			return nil, errReadOnly
+		}
+		return &sessionStore{user: caller.User, open: svc.Results}, nil
+	}
 	if i < 0 || !admits(&svc.named[i]) {
 		return nil, missing
 	}

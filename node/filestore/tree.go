@@ -250,7 +250,7 @@ func weigh(root *tree.Root, name string) (bytes int64, err error) {
 			return fs.SkipDir
 		}
 		if n.Kind() == tree.File {
-			bytes += n.Stat.Size
+			bytes += min(n.Stat.Size, n.Stat.Blocks*512) // holes take no room
 		}
 		return nil
 	}

@@ -1,6 +1,7 @@
 package offers
 
 import (
+	"cmp"
 	"maps"
 	"math/rand/v2"
 	"slices"
@@ -95,7 +96,7 @@ func (q *Inquiry) optionOf(s *store.Session, now scheduling.Instant) placement.O
 	o := placement.Option{
 		Site: string(q.svc.Name), Asked: max(now, q.Demand.Start.Earliest),
 		Start: start, End: start.Add(s.Plan.Duration),
-		Transfer: q.Transfer.Span, Moved: q.Transfer.Moved, Bytes: q.Transfer.Bytes,
+		Transfer: q.Transfer.Span, Moved: q.Transfer.Moved, Bytes: cmp.Or(q.Transfer.Bytes, q.InPlace.Bytes, int64(q.InPlace.Mounts)),
 		Resources: s.Plan.PerMachine(),
 		Quote:     scheduling.Quote{Costs: quoted(s.Costs), Metrics: quoted(s.Metrics)},
 	}

@@ -56,7 +56,12 @@ const MessageTransfer = "urn:starling:message:transfer"
 func (q *Inquiry) transferMessages(now scheduling.Instant) []ivoa.Message {
 	plan := q.Transfer
 	if len(plan.Fetches) == 0 {
-		return nil
+		if plan.Bytes == 0 || q.Asked.Node == "" {
+			return nil
+		}
+		// The node that has asked ranks an offer last that says nothing of its data.
+		return []ivoa.Message{ivoa.NewMessage(now.Time(), ivoa.LevelInfo, MessageTransfer, "{site}: all data are here",
+			"site", string(q.svc.Name), "bytes", strconv.FormatInt(plan.Bytes, 10), "moved", "0", "seconds", "0")}
 	}
 	var here, far []string
 	local, guessed, guess := 0, 0, int64(0)
@@ -127,6 +132,10 @@ func ReadTransfer(offer *ivoa.Session) (span scheduling.Span, moved, bytes int64
 		return 0, 0, 0
 	}
 	for _, m := range offer.Meta.Messages {
+		if m.Kind == MessageInPlace { // if nothing else is to come, this is all that the offer says
+			bytes, _ = strconv.ParseInt(m.Values["bytes"], 10, 64)
+			bytes = max(bytes, 1)
+		}
 		if m.Kind != MessageTransfer {
 			continue
 		}
@@ -138,5 +147,5 @@ func ReadTransfer(offer *ivoa.Session) (span scheduling.Span, moved, bytes int64
 		bytes = max(bytes, 0)
 		return span, min(max(moved, 0), bytes), bytes
 	}
-	return 0, 0, 0
+	return 0, 0, bytes
 }

@@ -52,8 +52,8 @@ func (svc *Service) lookUp(ctx context.Context, caller identity.Caller, req *ivo
 			var bytes int64
 			if here {
 				bytes, errs[i] = svc.measure(ctx, caller, at, live[i])
-			} else {
-				errs[i] = svc.known(identity.NodeName(at.Node))
+			} else if errs[i] = svc.known(identity.NodeName(at.Node)); errs[i] == nil {
+				bytes, _ = svc.Network.StoredSize(ctx, caller, at) // without it, placement guesses
 			}
 			if errs[i] == nil && bytes > 0 && len(caller.Via) == 0 { // else it has been said
 				simple.Location = about(simple.Location, bytes)
@@ -90,11 +90,7 @@ func (svc *Service) measure(ctx context.Context, caller identity.Caller, at ivoa
 	if err != nil {
 		return 0, err
 	}
-	content, err := filestore.Read(ctx, s, at.Path)
-	if err != nil {
-		return 0, err
-	}
-	return content.Bytes, content.Close()
+	return filestore.Size(ctx, s, at.Path)
 }
 
 // known says why another node has no files of users by name; nil: it may have some.

@@ -119,7 +119,7 @@ func (svc *Service) distances(items []transfer.Item) (all []Distance) {
 			case k.Transfers != nil:
 				add(k.Node, k.Transfers)
 			default:
-				add(k.Node, k.Slow.Transfers())
+				add(k.Node, k.Slow.Transfers(k.Node))
 			}
 		}
 	}

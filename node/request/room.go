@@ -27,6 +27,9 @@ func (r *reader) fitStorage(inPlace map[int][]local) {
 			continue
 		}
 		if v := r.volumeAt(documents.PlaceRef(w.Place)); held.written || v != nil && v.Mode.Writable() {
+			if r.Request.PartOf != "" && r.Request.Part == "" && held.copied >= minAddedInputs {
+				r.resize(w, w.Least+wholeGiB(held.copied), w.most+wholeGiB(held.copied))
+			}
 			if held.found > w.most*Gib {
 				r.object(ivoa.MessageResourceLimit, "{path} has {size} GiB, and the data in it have {amount}: book more, or mount them READONLY",
 					"path", w.Path, "size", strconv.FormatInt(w.most, 10), "amount", text.Bytes(float64(held.found)))
@@ -40,11 +43,18 @@ func (r *reader) fitStorage(inPlace map[int][]local) {
 		if !held.uploadsOnly {
 			r.InputStorage += least
 		}
-		most := max(least, w.most+min(least-w.Least, 0))
-		r.Demand.Min.Storage += least - w.Least
-		r.Demand.Max.Storage += most - w.most
-		w.Least, w.most = least, most
+		r.resize(w, least, max(least, w.most+min(least-w.Least, 0)))
 	}
+}
+
+// minAddedInputs is the size in bytes from which a workflow's step gets room for its inputs besides what it
+// has booked. Engines book what a tool needs on a machine that has the inputs already.
+const minAddedInputs = Gib / 8
+
+func (r *reader) resize(w *wanted, least, most int64) {
+	r.Demand.Min.Storage += least - w.Least
+	r.Demand.Max.Storage += most - w.most
+	w.Least, w.most = least, most
 }
 
 // holding is what the data in a storage come to.

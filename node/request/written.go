@@ -24,6 +24,8 @@ type Sending struct {
 	Literal bool
 	// FromTES says that links stand for their content, and that wildcards may match nothing.
 	FromTES bool
+	// LeaveAbove is that of the task.
+	LeaveAbove int64
 	// At is where the request says so, and Called what people call that.
 	At, Called string
 }
@@ -34,7 +36,8 @@ func Sendings(req *ivoa.ExecutionRequest) []Sending {
 	var all []Sending
 	if task, ok := req.Executable.(*ivoa.Task); ok {
 		for i, result := range task.Results {
-			all = append(all, Sending{TaskResult: result, FromTES: task.FromTES(), At: fmt.Sprintf("%s/results/%d/location", atExecutable, i), Called: fmt.Sprintf("location of result %d", i+1)})
+			all = append(all, Sending{TaskResult: result, FromTES: task.FromTES(), LeaveAbove: task.LeaveAbove,
+				At: fmt.Sprintf("%s/results/%d/location", atExecutable, i), Called: fmt.Sprintf("location of result %d", i+1)})
 		}
 	}
 	_, live := Live(req)

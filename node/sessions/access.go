@@ -130,7 +130,8 @@ func (svc *Service) elsewhere(caller identity.Caller, p permission, id identity.
 
 // mine hands a session on to a caller who may have it.
 func (svc *Service) mine(caller identity.Caller, p permission, s *store.Session) (*store.Session, error) {
-	if !caller.Run.IsZero() && s.Part.Of != caller.Run.Session { // an engine has the steps of its run, and nothing else of its user's
+	// An engine has the steps of its run, and nothing else of its user's but the files of earlier runs' steps, to resume.
+	if !caller.Run.IsZero() && s.Part.Of != caller.Run.Session && (p != toOpen || s.Part.During.IsZero()) {
 		return nil, problem.Missing("session", s.ID)
 	}
 	if err := svc.may(caller, p, "session", s.ID, string(s.Owners.User.ID)); err != nil {

@@ -46,6 +46,18 @@ func (svc *Service) Results(_ context.Context, caller identity.Caller, id identi
 	return ResultsOf(svc, s, attempt...)
 }
 
+// FinalResults opens the results of a user's session that has ended, for another of her sessions.
+func (svc *Service) FinalResults(user string, id identity.UUID) (*Results, error) {
+	s, err := svc.Stored(identity.Caller{User: user, Roles: []identity.Role{identity.RoleUser}}, ToRead, id)
+	if err != nil {
+		return nil, err
+	}
+	if !store.Terminal(s.Phase) {
+		return nil, problem.New(problem.CodeConflict, "session %s is %s: its results can be read when it has ended", id, s.Phase)
+	}
+	return ResultsOf(svc, s)
+}
+
 // ResultsOf is Results for the node itself.
 func ResultsOf(svc *Service, s *store.Session, attempt ...identity.UUID) (*Results, error) {
 	from, err := svc.writtenBy(s, attempt)

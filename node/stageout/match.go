@@ -46,7 +46,7 @@ func Matching(task *ivoa.Task, of Results) iter.Seq2[Match, error] {
 		p := &plan{results: results}
 		for i, r := range task.Results {
 			for parcel, err := range p.matching(request.Sending{TaskResult: r, FromTES: task.FromTES()}) {
-				if !yield(Match{i, parcel}, err) || err != nil {
+				if !yield(Match{i, parcel.stays(task.LeaveAbove), parcel}, err) || err != nil {
 					return
 				}
 			}
@@ -57,9 +57,16 @@ func Matching(task *ivoa.Task, of Results) iter.Seq2[Match, error] {
 // Written is the path by which the program knew the entry: that of the link, if it is sent for one.
 func (p Parcel) Written() string { return "/" + cmp.Or(p.link, p.Name()) }
 
+// stays reports whether the entry is too large to be sent. Programs are always sent: TES can't tell
+// its client a file's mode.
+func (p Parcel) stays(leaveAbove int64) bool {
+	return leaveAbove > 0 && p.Kind == tree.File && p.Size > leaveAbove && p.Mode&0o111 == 0
+}
+
 // Match is a parcel of the result at an index.
 type Match struct {
 	Result int
+	Left   bool // it wasn't sent, because of its size
 	Parcel
 }
 

@@ -98,7 +98,10 @@ func (p *plan) all() iter.Seq2[Parcel, error] {
 				if err == nil && parcel.root != "" && p.results.incomplete != "" {
 					err = unsendable("it isn't known what belongs to %q: %s", s.Path, p.results.incomplete)
 				}
-				if found = true; !yield(parcel, err) || err != nil {
+				if found = true; err == nil && parcel.stays(s.LeaveAbove) {
+					continue
+				}
+				if !yield(parcel, err) || err != nil {
 					return
 				}
 			}

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// driver is a Python program with the command line of cwltool, which it runs.
+// driver has the Python programs that run cwltool and Snakemake, each with the engine's own command line.
 //
 //go:embed driver/*.py
 var driver embed.FS

@@ -34,7 +34,7 @@ func Known() []Engine {
 		},
 		{
 			Name: "snakemake", Type: "SMK",
-			Command: []string{"python3", "-c", snakemakeDriver, wordOriginal, wordTES, "--jobs", "100", "--nolock", "--rerun-incomplete",
+			Command: []string{"python3", "-B", driverDirectory + "/run_snakemake.py", wordOriginal, wordTES, "--jobs", "100", "--nolock", "--rerun-incomplete",
 				"--snakefile", wordFile, wordOptions},
 			Environment: map[string]string{"TES_TOKEN": wordToken},
 			Needs:       []string{"python3", "-c", snakemakeCheck}, Version: []string{"snakemake", "--version"}, Outputs: OutputsFiles,

@@ -24,6 +24,8 @@ const (
 	DefaultStart = 5 * scheduling.Second
 	// DefaultSize stands for the size of data that nobody knows.
 	DefaultSize int64 = 256 << 20
+	// storeRate is how fast a site reads from its own node's stores: a copy from disk to disk.
+	storeRate Rate = 500 << 20
 )
 
 // Bounds of what is taken in of a site.
@@ -45,6 +47,8 @@ const Cache = "the site's cache"
 
 // Site is what a site has to say of how data come to it.
 type Site struct {
+	// Node is the name of its node, which is the source of what lies in that node's stores.
+	Node     string
 	Elements []Element // its own
 	// Links are what is known of other ways, or better of those to its own elements.
 	// The first of a source counts.
@@ -117,6 +121,9 @@ func New(site Site) *Model {
 		if goodName(e.Name) && goodName(e.Host) && m.locals[e.Host] == "" {
 			m.locals[e.Host] = e.Name
 		}
+	}
+	if goodName(site.Node) && m.locals[site.Node] == "" {
+		m.locals[site.Node], m.known[site.Node] = site.Node, cmp.Or(m.known[site.Node], storeRate)
 	}
 	return m
 }

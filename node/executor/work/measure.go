@@ -29,7 +29,7 @@ func measure(ctx context.Context, dir, scratch string, storages map[string]strin
 			all.entries++
 			owner := owners[n.Depth]
 			if n.Depth == 0 {
-				inScratch = n.Name == scratch
+				inScratch = n.Name == scratch || scratch == allScratch
 			}
 			switch n.Kind() {
 			case tree.Directory:
@@ -49,6 +49,9 @@ func measure(ctx context.Context, dir, scratch string, storages map[string]strin
 	})
 	return all, byStorage
 }
+
+// allScratch has measure leave out the holes of all files.
+const allScratch = "/"
 
 // maxCounted keeps sums from overflowing: a sparse file may claim exabytes.
 const maxCounted = 1 << 60

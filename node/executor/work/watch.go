@@ -122,7 +122,7 @@ func (a *Attempt) checkStorage(ctx context.Context, beside int64) (left int64, e
 		if m.Live.Limit <= 0 {
 			continue
 		}
-		shared, _ := measure(ctx, m.Live.Root, "", nil)
+		shared, _ := measure(ctx, m.Live.Root, allScratch, nil)
 		if used := max(shared.bytes, shared.entries*(1<<30/entriesPerGiB)); used > m.Live.Limit && ctx.Err() == nil {
 			return 0, fmt.Errorf("the place of %s is full: it has %d MiB of the %d MiB that it may have, so files may be incomplete; remove what isn't needed",
 				m.Live.Location, used>>20, m.Live.Limit>>20)

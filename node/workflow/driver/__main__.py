@@ -16,12 +16,16 @@ from cwltool.command_line_tool import CommandLineTool
 from cwltool.context import LoadingContext, RuntimeContext
 from cwltool.job import CommandLineJob
 from cwltool.task_queue import TaskQueue
+from cwltool.utils import visit_class
 from cwltool.workflow import default_make_tool
+from schema_salad.ref_resolver import uri_file_path
 
 from checkpoints import Checkpoints
 from failures import Failures
+from placeholders import Placeholders
+from service import Service
 from steps import Booking, LocalStep, Run
-from tasks import RemotePaths, Service, TaskStep
+from tasks import RemotePaths, TaskStep
 
 # How many steps may be at the sites, or in their queues, at once.
 MAX_TASKS = 100
@@ -37,6 +41,9 @@ class Tool(CommandLineTool):
 
     def job(self, job_order: Any, output_callbacks: Any, context: Any) -> Iterator[Any]:
         context = context.copy()
+        if self.run.service and context.default_container and not self.is_task():
+            self.requirements.insert(0, {"class": "DockerRequirement", "dockerPull": context.default_container})
+        context.compute_checksum = context.compute_checksum and not self.is_task()  # those of the run's outputs are added at its end
         context.outdir = self.run.checkpoints.directory([self.tool, self.requirements, self.hints, job_order])
         for step in super().job(job_order, output_callbacks, context):
             step.within = self.run
@@ -54,7 +61,7 @@ class Tool(CommandLineTool):
         return super().make_path_mapper(files, stagedir, context, separate)
 
 
-def make_executor(threads: int) -> Any:
+def make_executor(threads: int, placeholders: Optional[Placeholders]) -> Any:
     base: Any = cwltool.executors.MultithreadedJobExecutor if threads > 1 else cwltool.executors.SingleJobExecutor
 
     class Executor(base):
@@ -62,6 +69,10 @@ def make_executor(threads: int) -> Any:
             super().run_jobs(process, job_order, logger, context)
             if self.final_status != ["success"]:  # leave the finished steps whole
                 context.move_outputs, context.rm_tmpdir = "copy", False
+            if placeholders:
+                found: "list[Any]" = []
+                visit_class(self.final_output, ("File", "Directory"), found.append)
+                placeholders.fetch(uri_file_path(f["location"]) for f in found if f["location"].startswith("file://"))
 
     # cwltool would share out the whole machine. Steps wait for the booking instead.
     cwltool.executors.TaskQueue = lambda lock, _: TaskQueue(lock, threads)
@@ -72,13 +83,15 @@ def make_executor(threads: int) -> Any:
 
 def main(arguments: "list[str]") -> int:
     cores, gibibytes = int(os.environ["CWL_CORES"]), int(os.environ["CWL_MEMORY"])
-    service: Optional[Service] = None
+    service, placeholders = None, None
     options = vars(arg_parser().parse_args(os.environ.get("CWLTOOL_OPTIONS", "").split() + arguments))
     context, loading = RuntimeContext(options), LoadingContext(options)
     if "CWL_TES" in os.environ:
         service = Service(os.environ["CWL_TES"], os.environ.pop("CWL_TES_TOKEN"))
+        placeholders = Placeholders(service, os.path.abspath(".steps/left-at-sites.json"))
         context.docker_stagedir, context.docker_outdir = "/cwl-inputs", "/cwl-outputs"
-    run = Run(Booking(cores, gibibytes << 10), Checkpoints(os.path.abspath(".steps")), Failures(), service)
+    checkpoints = Checkpoints(os.path.abspath(".steps"), placeholders.files if placeholders else {})
+    run = Run(Booking(cores, gibibytes << 10), checkpoints, Failures(), service, placeholders)
     logging.getLogger("cwltool").addHandler(run.failures)
 
     def make_tool(document: Any, loading: Any) -> Any:
@@ -89,8 +102,10 @@ def main(arguments: "list[str]") -> int:
         return tool
 
     loading.construct_tool_object = make_tool
-    executor = make_executor(MAX_TASKS if service else cores)
+    executor = make_executor(MAX_TASKS if service else cores, placeholders)
     code: int = cwltool.main.run(arguments, executor=executor, loadingContext=loading, runtimeContext=context)
+    if placeholders:
+        placeholders.close()
     if code == 0:
         run.checkpoints.remove()
     elif run.failures.headline():  # the last line becomes the session's message

@@ -21,8 +21,9 @@ RANDOM_NAME = re.compile(r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")
 class Checkpoints:
     """A directory for each step, named after its tool and inputs, with its outputs in NAME.json."""
 
-    def __init__(self, top: str) -> None:
+    def __init__(self, top: str, remote: Dict[str, Any]) -> None:
         self.top = top
+        self.remote = remote  # files that were left at other sites, whose URLs stand for their content
         self.seen: Counter[str] = collections.Counter()
         self.digests: Dict[str, str] = {}
 
@@ -51,6 +52,8 @@ class Checkpoints:
                     inner = os.path.join(path, name)
                     if inner != self.top:
                         content.update(ascii([name, os.readlink(inner) if os.path.islink(inner) else self.digest(inner)]).encode())
+            elif path in self.remote:
+                content.update(self.remote[path]["url"].encode())
             elif os.path.isfile(path):
                 with open(path, "rb") as file:
                     for chunk in iter(lambda: file.read(1 << 20), b""):

@@ -1,24 +1,24 @@
-"""Runs Snakemake with each step as a task: driver.py PARAMETERS TES_URL [SNAKEMAKE'S ARGUMENTS].
+"""Runs Snakemake with each step as a task: run_snakemake.py PARAMETERS TES_URL [SNAKEMAKE'S ARGUMENTS].
 
 Snakemake remains the engine, with its own executor for TES. That executor is told here what a
 task consists of, because by itself it refuses the standard layout, books no resources, and sends
 too little: a step reads the Snakefile again, and must find the directory as the engine found it.
-
-This text is part of a command, in which a lower-case word in braces would be replaced.
 """
 
+import math
+import os
+import re
+import shlex
+import shutil
 import sys
+import tarfile
+from importlib import import_module
+from typing import Any, AsyncIterator, Callable, Iterable, Iterator, List, Optional, Set
 
-sys.path = [entry for entry in sys.path if entry]  # the workflow's files are no modules of ours
+from placeholders import PARAMETERS, Placeholders, is_placeholder
+from service import Service
 
-import math  # noqa: E402
-import os  # noqa: E402
-import re  # noqa: E402
-import shlex  # noqa: E402
-import shutil  # noqa: E402
-import tarfile  # noqa: E402
-from importlib import import_module  # noqa: E402
-from typing import Any, AsyncIterator, Callable, Iterable, Iterator, List, Optional, Set  # noqa: E402
+DRIVER = os.path.abspath(sys.path.pop(0))  # its modules must not hide the workflow's own
 
 tes: Any = import_module("tes")
 
@@ -73,12 +73,12 @@ def walk(directory: str, skipped: Set[str]) -> Iterator[str]:
 
 def pack_sources(jobs: List[Any]) -> None:
     """Archives the run's directory, without what rules write and without the bulk of their inputs."""
-    found = list(walk(TOP, outputs_of(jobs) | logs_of(jobs) | {SOURCES}))
+    found = list(walk(TOP, outputs_of(jobs) | logs_of(jobs) | {SOURCES, DRIVER}))
     inputs = paths(f for job in jobs for f in job.input)
     settings = {os.path.join(TOP, "config"), os.path.join(TOP, "workflow")}
     data = [p for p in found if os.path.isfile(p) and inside(p, inputs) and not inside(p, settings)]
-    absent, total = set(), 0
-    for path in sorted(data, key=os.path.getsize):
+    absent, total = set(filter(is_placeholder, found)), 0
+    for path in sorted(set(data) - absent, key=os.path.getsize):
         total += os.path.getsize(path)
         if total > MAX_SHARED_INPUTS:
             absent.add(path)
@@ -117,6 +117,9 @@ class Client:
         self.client = tes.HTTPClient(url=url, token=os.environ.get("TES_TOKEN"), timeout=300)
         self.cancel_task = self.client.cancel_task
         self.first_failure: Optional[str] = None
+        self.service = Service(url, os.environ.get("TES_TOKEN", ""))
+        self.placeholders = Placeholders(self.service, os.path.join(TOP, "left-at-sites.json"))
+        self.targets: Set[str] = set()
 
     def create_task(self, task: Any) -> str:
         while True:
@@ -136,9 +139,18 @@ class Client:
 
     def get_task(self, task_id: str, view: str) -> Any:
         task = self.client.get_task(task_id, view=view)
-        if task.state in FAILED:
+        if task.state == "COMPLETE":
+            self.placeholders.add_outputs(self.service.task(task_id, "BASIC"), lambda path: path)
+        elif task.state in FAILED:
             self.report(self.client.get_task(task_id, view="FULL"))
         return task
+
+    def fetch_results(self) -> None:
+        """Fetches the large outputs that are targets, or that no step has read. The others stay at their sites."""
+        left = self.placeholders
+        left.fetch([*self.targets, *(path for path, entry in left.remaining().items() if not entry.get("intermediate"))])
+        if left.remaining():
+            print(f"{len(left.remaining())} large intermediate files stay at their sites: see left-at-sites.json", file=sys.stderr)
 
     def report(self, task: Any) -> None:
         last = task.logs[-1] if task.logs else None
@@ -173,16 +185,17 @@ def adapt(executor: Any, client: Client) -> Any:
             if not self.packed:
                 pack_sources(everything)
                 self.packed = True
+            client.targets |= outputs_of(self.dag.targetjobs)
             # Input functions are called again in the step, and read what checkpoints have made.
             made = outputs_of(j for j in everything if j.is_checkpoint and j not in jobs and self.dag.finished(j))
             image = getattr(self, "container_image", None) or self.workflow.remote_execution_settings.container_image
             with open(jobscript) as script:
-                return task_of(job, jobs, set(filter(os.path.exists, made)), image, script.read())
+                return task_of(job, jobs, set(filter(os.path.exists, made)), image, script.read(), client.placeholders)
 
     return Steps
 
 
-def task_of(job: Any, jobs: List[Any], more_inputs: Set[str], image: str, script: str) -> Any:
+def task_of(job: Any, jobs: List[Any], more_inputs: Set[str], image: str, script: str, placeholders: Placeholders) -> Any:
     outputs = outputs_of(jobs)
     for file in (f for j in jobs for f in j.output if not flagged(f, "remote_object", "storage_object")):
         if not inside(os.path.abspath(file), {TOP}):
@@ -193,14 +206,15 @@ def task_of(job: Any, jobs: List[Any], more_inputs: Set[str], image: str, script
     inputs = set(p for p in inputs if not inside(os.path.dirname(p), inputs))
     # Files arrive in any order, and Snakemake tells by their times what is to be made again.
     times = ["touch -d @%f %s" % (os.path.getmtime(p), shlex.quote(p)) for p in sorted(inputs)]
-    unpack = "tar -xf %s/sources.tar -C %s --skip-old-files --no-same-owner" % (OWN, shlex.quote(TOP))
-    begin = "\n".join(["set -e", unpack, "rm %s/sources.tar" % OWN, *times, "exec bash %s/job.sh" % OWN])
+    unpack = "tar -xf %s/sources.tar -C %s --skip-old-files" % (OWN, shlex.quote(TOP))
+    begin = "\n".join(["set -e", "export TAR_OPTIONS=--no-same-owner", unpack,
+                       "rm %s/sources.tar" % OWN, *times, "exec bash %s/job.sh" % OWN])
     disk = amount(job, "disk_mb") / 1024 + 2 * os.path.getsize(SOURCES) / 2**30
     return tes.Task(
         name=job.format_wildcards("snakejob.{%s}.{%s}.sh" % ("name", "jobid")),
         description=" & ".join(j.message for j in jobs if j.message),
         inputs=[
-            *(tes.Input(path=p, url=os.path.realpath(p)) for p in sorted(inputs)),
+            *(tes.Input(path=p, url=placeholders.url(p) or os.path.realpath(p), type=kind_of(p)) for p in sorted(inputs)),
             tes.Input(path=OWN + "/sources.tar", url=SOURCES),
             tes.Input(path=OWN + "/begin.sh", content=begin),
             tes.Input(path=OWN + "/job.sh", content=script),
@@ -208,8 +222,24 @@ def task_of(job: Any, jobs: List[Any], more_inputs: Set[str], image: str, script
         outputs=[output(p, optional=p not in outputs) for p in sorted(outputs | logs_of(jobs))],
         volumes=sorted({TOP} | set(os.path.dirname(p) for p in inputs if os.path.isdir(p))),  # else these are read-only
         executors=[tes.Executor(image=image, command=["/bin/bash", OWN + "/begin.sh"], workdir=TOP)],
-        resources=tes.Resources(cpu_cores=max(1, math.ceil(job.threads)), ram_gb=amount(job, "mem_mb") / 1024, disk_gb=disk),
+        resources=tes.Resources(cpu_cores=max(1, math.ceil(job.threads)), ram_gb=amount(job, "mem_mb") / 1024, disk_gb=disk,
+                                backend_parameters=PARAMETERS),
     )
+
+
+def kind_of(path: str) -> str:
+    return "DIRECTORY" if os.path.isdir(path) else "FILE"
+
+
+def fetch_for_local_rules(executor: Any, method: str, placeholders: Placeholders) -> None:
+    """Has the rules that run in the engine's own session find their inputs whole. `rule all` is one of them."""
+    run = getattr(executor, method)
+
+    def fetch_and_run(self: Any, job: Any, *args: Any, **more: Any) -> Any:
+        placeholders.fetch(paths(f for member in members(job) for f in member.input))
+        return run(self, job, *args, **more)
+
+    setattr(executor, method, fetch_and_run)
 
 
 def prepare_7(url: str, client: Client, arguments: List[str]) -> Callable[[], Any]:
@@ -220,6 +250,7 @@ def prepare_7(url: str, client: Client, arguments: List[str]) -> Callable[[], An
             super().__init__(*args, **dict(more, max_status_checks_per_second=10))
 
     scheduler.TaskExecutionServiceExecutor = Executor
+    fetch_for_local_rules(scheduler.CPUExecutor, "run", client.placeholders)
     return lambda: import_module("snakemake").main(["--tes", url, *arguments])
 
 
@@ -240,6 +271,7 @@ def prepare_8(url: str, client: Client, arguments: List[str]) -> Callable[[], An
                     yield job
 
     plugin.Executor = Executor
+    fetch_for_local_rules(import_module("snakemake.executors.local").Executor, "run_job", client.placeholders)
     # Files travel with the tasks, so that no storage plugin is needed.
     plugin.common_settings.can_transfer_local_files = True
     plugin.common_settings.auto_deploy_default_storage_provider = False
@@ -265,9 +297,13 @@ def main(parameters: str, url: str, *arguments: str) -> None:
     try:
         prepare(url, client, configured(list(arguments), parameters))()
     except SystemExit as end:
+        if not end.code:
+            client.fetch_results()
         if end.code and client.first_failure:
             print(client.first_failure, file=sys.stderr)  # the last line is the run's headline
         raise
+    finally:
+        client.placeholders.close()
 
 
 if __name__ == "__main__":

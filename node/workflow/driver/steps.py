@@ -18,6 +18,9 @@ log = logging.getLogger("cwltool")
 # How many bytes at the end of a step's standard error are searched for its last line.
 TAIL = 4096
 
+# A session's root can't give files away, and tar would fail when it tries.
+TAR_AS_ROOT = {"TAR_OPTIONS": "--no-same-owner"}
+
 
 class Booking:
     """The cores and the memory, in MiB, that the steps within the session share."""
@@ -56,6 +59,7 @@ class Run:
     checkpoints: Checkpoints
     failures: Failures
     service: Any  # runs containers; None: there is none
+    placeholders: Any  # None without a service
 
 
 class Step(CommandLineJob):
@@ -63,6 +67,7 @@ class Step(CommandLineJob):
 
     within: Run
     output_callback: Any
+    environment: Any
 
     def execute(self, context: Any, lock: Any) -> str:
         """Runs the program, calls output_callback, and returns the end of its standard error."""
@@ -100,8 +105,10 @@ class Step(CommandLineJob):
 
 class LocalStep(Step):
     def execute(self, context: Any, lock: Any) -> str:
-        if os.getuid() == 0:  # a session's root can't give files away, and tar would fail when it tries
-            self.environment.setdefault("TAR_OPTIONS", "--no-same-owner")
+        if os.getuid() == 0:
+            self.environment = {**TAR_AS_ROOT, **self.environment}
+        if self.within.placeholders:
+            self.within.placeholders.fetch(entry.resolved for _, entry in self.pathmapper.items() if not entry.type.startswith("Create"))
         asked = self.get_requirement("ResourceRequirement")[0] or {}
         memory = self.builder.resources["ram"] if "ramMin" in asked or "ramMax" in asked else 0
         with self.within.booking.share(self.name, self.builder.resources["cores"], memory):

@@ -4,67 +4,16 @@ import logging
 import math
 import os
 import shlex
-import time
-import uuid
+import urllib.parse
 from typing import Any, Dict, List
 
-import requests
 from cwltool.errors import WorkflowException
 from cwltool.pathmapper import MapperEnt, PathMapper
 
-from steps import Step
+from placeholders import PARAMETERS
+from steps import TAR_AS_ROOT, Step
 
 log = logging.getLogger("cwltool")
-
-ENDED = ("COMPLETE", "EXECUTOR_ERROR", "SYSTEM_ERROR", "CANCELED")
-
-# For how many seconds the node may be away, as when it restarts.
-MAX_OUTAGE = 600
-
-
-def pauses() -> Any:
-    """Yields at once, and then after pauses that grow to ten seconds."""
-    pause = 0.2
-    while True:
-        yield
-        time.sleep(pause)
-        pause = min(10, pause * 1.3)
-
-
-class Service:
-    def __init__(self, url: str, token: str) -> None:
-        self.url, self.token = url.rstrip("/") + "/ga4gh/tes/v1/tasks", token
-
-    def call(self, path: str, body: Any = None) -> Any:
-        headers = {"Authorization": "Bearer " + self.token, "Idempotency-Key": str(uuid.uuid4())}
-        deadline = time.monotonic() + MAX_OUTAGE
-        for _ in pauses():
-            try:
-                answer = requests.request("POST" if body else "GET", self.url + path, json=body, headers=headers, timeout=120)
-            except (requests.ConnectionError, requests.Timeout) as error:
-                if isinstance(error, requests.exceptions.SSLError) or time.monotonic() > deadline:
-                    raise
-                continue
-            if answer.ok:
-                return answer.json()
-            if answer.status_code not in (429, 502, 503, 504) or time.monotonic() > deadline:
-                raise WorkflowException(reason(answer))
-
-    def run(self, task: Any) -> Any:
-        """Returns a task when it has ended, with its logs."""
-        path = "/" + self.call("", task)["id"]
-        log.info("[job %s] is session %s", task["name"], path[1:])
-        for _ in pauses():
-            if self.call(path + "?view=MINIMAL")["state"] in ENDED:
-                return self.call(path + "?view=FULL")
-
-
-def reason(answer: Any) -> str:
-    try:
-        problem = answer.json()
-        return str(problem.get("detail") or problem["msg"])
-    except (ValueError, KeyError):
-        return f"the node answers {answer.status_code} {answer.reason}"
 
 
 def is_remote(location: str) -> bool:
@@ -84,13 +33,6 @@ class RemotePaths(PathMapper):
         self.visitlisting(obj.get("secondaryFiles", []), stagedir, basedir, copy=copy, staged=staged)
 
 
-def input_of(entry: Any, path: str) -> Dict[str, str]:
-    if entry.type.startswith("Create"):
-        return {"path": path, "content": entry.resolved}
-    url = entry.resolved if is_remote(entry.resolved) else "file://" + requests.utils.quote(entry.resolved)
-    return {"path": path, "url": url, "type": "DIRECTORY" if entry.type.endswith("Directory") else "FILE"}
-
-
 def is_literal_directory(entry: Any) -> bool:
     return bool(entry.type.endswith("Directory") and entry.resolved.startswith("_:"))
 
@@ -101,14 +43,16 @@ class TaskStep(Step):
 
     def execute(self, context: Any, lock: Any) -> str:
         os.makedirs(self.outdir)
-        document = self.task(context)
-        task = self.within.service.run(document)
+        session = self.within.service.create(self.task(context))
+        log.info("[job %s] is session %s", self.name, session)
+        task = self.within.service.wait(session)
         attempt = (task.get("logs") or [{}])[-1]
         programs = attempt.get("logs") or [{}]
         code, said = programs[-1].get("exit_code") or 0, str(programs[-1].get("stderr") or "")
         if task["state"] != "COMPLETE" and code == 0:
             raise WorkflowException("; ".join(attempt.get("system_logs") or [task["state"]]))
         if task["state"] == "COMPLETE" and self.is_success(code):
+            self.within.placeholders.add_outputs(task, lambda path: self.outdir + path[len(self.builder.outdir):])
             self.output_callback(self.collect_outputs(self.outdir, code), "success")
         else:
             log.warning("[job %s] exited with status: %d", self.name, code)
@@ -126,7 +70,7 @@ class TaskStep(Step):
         inputs: List[Dict[str, str]] = []
         script = self.stage(inputs, context)
         program = {"image": image, "command": [str(word) for word in self.command_line], "workdir": workdir,
-                   "env": dict(self.environment), "ignore_error": any(self.successCodes)}
+                   "env": {**TAR_AS_ROOT, **self.environment}, "ignore_error": any(self.successCodes)}
         for stream in ("stdin", "stdout", "stderr"):
             if getattr(self, stream):
                 program[stream] = os.path.join(workdir, getattr(self, stream))
@@ -136,17 +80,25 @@ class TaskStep(Step):
             "outputs": [{"path": workdir, "url": "file://" + self.outdir, "type": "DIRECTORY"}],
             "volumes": [e.target for _, e in self.pathmapper.items() if e.staged and is_literal_directory(e)],
             "resources": {"cpu_cores": math.ceil(wanted["cores"]), "ram_gb": wanted["ram"] / 1024,
-                          "disk_gb": (wanted["outdirSize"] + wanted["tmpdirSize"]) / 1024},
+                          "disk_gb": (wanted["outdirSize"] + wanted["tmpdirSize"]) / 1024, "backend_parameters": dict(PARAMETERS)},
         }
         if self.timelimit:
-            task["resources"]["backend_parameters"] = {"duration": f"PT{self.timelimit}S"}
+            task["resources"]["backend_parameters"]["duration"] = f"PT{self.timelimit}S"
         return task
+
+    def input(self, entry: Any, path: str) -> Dict[str, str]:
+        if entry.type.startswith("Create"):
+            return {"path": path, "content": entry.resolved}
+        url = entry.resolved
+        if not is_remote(url):
+            url = self.within.placeholders.url(url) or "file://" + urllib.parse.quote(url)
+        return {"path": path, "url": url, "type": "DIRECTORY" if entry.type.endswith("Directory") else "FILE"}
 
     def stage(self, inputs: List[Dict[str, str]], context: Any) -> List[str]:
         """Adds the step's inputs, and returns the commands that fill its initial working directory."""
         for _, entry in self.pathmapper.items():
             if entry.staged and not is_literal_directory(entry):
-                inputs.append(input_of(entry, entry.target))
+                inputs.append(self.input(entry, entry.target))
         script = []
         for _, entry in self.make_path_mapper(self.generatefiles["listing"], self.builder.outdir, context, False).items():
             target = shlex.quote(entry.target)
@@ -154,6 +106,6 @@ class TaskStep(Step):
                 script.append(f"mkdir -p {target}")
             elif entry.staged:  # inputs are read-only, so the step gets a copy
                 source = f"/cwl-initial/{len(inputs)}/entry"
-                inputs.append(input_of(entry, source))
+                inputs.append(self.input(entry, source))
                 script.append(f"mkdir -p {shlex.quote(os.path.dirname(entry.target))}; cp -RH {source} {target}; chmod -R u+w {target}")
         return script

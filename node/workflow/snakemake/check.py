@@ -1,4 +1,4 @@
-"""Prints why driver.py doesn't work with the Snakemake that is installed, and fails then.
+"""Prints why run_snakemake.py doesn't work with the Snakemake that is installed, and fails then.
 
 It loads none of the modules: that can take longer than a client waits.
 """

@@ -31,6 +31,8 @@ type Request struct {
 	file string
 	// parameters is the file with those of a workflow.
 	parameters string
+	// defaultContainer is the image of those of its steps that name none.
+	defaultContainer string
 	// engine is that which is to run a workflow.
 	engine string
 	// language is that of the workflow, where its file's name needn't tell.

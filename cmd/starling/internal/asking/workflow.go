@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"starling/api/ivoa"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/client"
 	"starling/cmd/starling/internal/request/workflow"
@@ -22,6 +23,7 @@ func (q *Request) WorkflowFlags(cmd *cobra.Command) {
 	for _, name := range []string{"engine", "workdir", "name", "cores", "memory", "for", "site", "priority", "max-cost"} {
 		cmd.Flags().AddFlag(all.Flags().Lookup(name))
 	}
+	cmd.Flags().StringVar(&q.defaultContainer, "default-container", "", "image for the steps that name none, so that every step is a session")
 }
 
 // NameCWL makes the request one for a CWL workflow, whatever its file is called.
@@ -60,6 +62,10 @@ func (q *Request) workflow(a *cli.App, cmd *cobra.Command) (client.Request, erro
 		return client.Request{}, err
 	}
 	w.Engine, q.Wish.Workdir = cmp.Or(q.engine, w.Engine), ""
+	if q.defaultContainer != "" {
+		w.Containers, w.Images = ivoa.ContainersRequired, append(w.Images, q.defaultContainer)
+		q.arguments = []string{"--default-container=" + q.defaultContainer}
+	}
 	if err := workflow.SetArguments(w, q.arguments); err != nil {
 		return client.Request{}, cli.Usage("the arguments after --: %v", err)
 	}

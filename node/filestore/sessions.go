@@ -1,0 +1,181 @@
+package filestore
+
+import (
+	"context"
+	"errors"
+	"io"
+	"iter"
+	"path"
+	"strings"
+
+	"starling/federation/identity"
+	"starling/node/data/tree"
+	"starling/node/problem"
+)
+
+// Results is the tree that a session has written.
+type Results interface {
+	// Entries yields the entries from a path on, in the order of tree.Compare.
+	Entries(from string) iter.Seq2[tree.Entry, error]
+	Open(tree.Entry) (io.ReadSeekCloser, error)
+	io.Closer
+}
+
+// sessionStore shows the results of a user's sessions as a store, so that a later session reads them
+// where they lie, like any other data.
+type sessionStore struct {
+	user string
+	open func(user string, id identity.UUID) (Results, error)
+}
+
+// maxLinks is how many links one path may lead through, as on Linux.
+const maxLinks = 40
+
+// find returns the entry at a path, and the results that have it. The caller closes these.
+func (s *sessionStore) find(at string) (Results, tree.Entry, error) {
+	session, name, _ := strings.Cut(strings.TrimSuffix(at, "/"), "/")
+	id, err := identity.ParseUUID(session)
+	if err != nil {
+		return nil, tree.Entry{}, problem.New(problem.CodeInvalid, "want starling://NODE/sessions/ID/PATH, with the whole id of a session")
+	}
+	results, err := s.open(s.user, id)
+	if err != nil {
+		return nil, tree.Entry{}, err
+	}
+	e, found, err := follow(results, name)
+	if err == nil && !found {
+		err = problem.New(problem.CodeNotFound, "session %s has no result %s, or it has expired", id, quoted(name))
+	}
+	if err == nil && e.Kind == tree.Omitted {
+		err = problem.New(problem.CodeConflict, "session %s couldn't keep %s: %s", id, quoted(name), e.Reason)
+	}
+	if err != nil {
+		return nil, e, errors.Join(err, results.Close())
+	}
+	return results, e, nil
+}
+
+// follow returns the entry at a path; of a link, the one among the results that it leads to.
+func follow(results Results, name string) (e tree.Entry, found bool, err error) {
+	for range maxLinks {
+		found = false
+		for e, err = range results.Entries(name) {
+			found = err == nil && tree.Within(e.Path, name)
+			break
+		}
+		switch {
+		case !found:
+			return e, false, err
+		case e.Path != name: // a directory that is known only by what is in it
+			return tree.Entry{Path: name, Kind: tree.Directory}, true, nil
+		case e.Kind != tree.Link:
+			return e, true, nil
+		case path.IsAbs(e.Target):
+			return e, false, nil
+		}
+		name = path.Join(path.Dir(name), e.Target)
+	}
+	return e, false, nil
+}
+
+func resultInfo(at string, e tree.Entry) Info {
+	return Info{Name: path.Base(at), Directory: e.Kind == tree.Directory, Bytes: e.Size, Modified: e.Modified}
+}
+
+// Stat implements Store.
+func (s *sessionStore) Stat(_ context.Context, at string) (Info, error) {
+	results, e, err := s.find(at)
+	if err != nil {
+		return Info{}, err
+	}
+	return resultInfo(at, e), results.Close()
+}
+
+// Open implements Store.
+func (s *sessionStore) Open(_ context.Context, at string) (io.ReadSeekCloser, Info, error) {
+	results, e, err := s.find(at)
+	if err != nil {
+		return nil, Info{}, err
+	}
+	var file io.ReadSeekCloser
+	if e.Kind == tree.Directory {
+		err = problem.New(problem.CodeConflict, "%s is a directory; write its name with a slash at the end", quoted(at))
+	} else if file, err = results.Open(e); err == nil {
+		return resultFile{file, results}, resultInfo(at, e), nil
+	}
+	return nil, Info{}, errors.Join(err, results.Close())
+}
+
+type resultFile struct {
+	io.ReadSeekCloser
+	of Results
+}
+
+func (f resultFile) Close() error { return errors.Join(f.ReadSeekCloser.Close(), f.of.Close()) }
+
+// walk is Tree.walk for a directory among results.
+func (s *sessionStore) walk(l *listing) (open tree.Opener, release func() error, err error) {
+	results, top, err := s.find(l.dir)
+	if err != nil {
+		return nil, nil, err
+	}
+	sources, err := listResults(l, results, top)
+	if err != nil {
+		return nil, nil, errors.Join(err, results.Close())
+	}
+	return func(e tree.Entry) (io.ReadSeekCloser, error) { return results.Open(sources[e.Path]) }, results.Close, nil
+}
+
+// listResults adds what is below top, and returns the result behind each file.
+func listResults(l *listing, results Results, top tree.Entry) (map[string]tree.Entry, error) {
+	if top.Kind != tree.Directory {
+		return nil, problem.New(problem.CodeConflict, "%s is no directory", quoted(l.dir))
+	}
+	sources := map[string]tree.Entry{}
+	for e, err := range results.Entries(top.Path) {
+		if err != nil {
+			return nil, err
+		}
+		if !tree.Within(e.Path, top.Path) {
+			break
+		}
+		if e.Partial {
+			return nil, problem.New(problem.CodeConflict, "the session has kept only the changed files of %s: name those, or another directory", quoted(e.Path))
+		}
+		listed := e
+		if listed.Path = strings.TrimPrefix(e.Path[len(top.Path):], "/"); listed.Path == "" {
+			continue
+		}
+		if leaves(listed) {
+			if target, found, err := follow(results, e.Path); err == nil && found && target.Kind == tree.File {
+				e, listed = target, tree.Entry{Path: listed.Path, Kind: tree.File, Mode: target.Mode, Modified: target.Modified, Size: target.Size}
+			}
+		}
+		if e.Kind == tree.File {
+			sources[listed.Path] = e
+		}
+		if err := l.add(listed, 0); err != nil {
+			return nil, err
+		}
+	}
+	return sources, nil
+}
+
+// List implements Store.
+func (s *sessionStore) List(context.Context, string, string, int) ([]Info, error) {
+	return nil, problem.New(problem.CodeInvalid, "results are listed by `starling files ID`")
+}
+
+// Write implements Store.
+func (s *sessionStore) Write(context.Context, string, io.Reader, int64) (Info, error) {
+	return Info{}, errReadOnly
+}
+
+// Unpack implements Store.
+func (s *sessionStore) Unpack(context.Context, Batch, io.Reader) error { return errReadOnly }
+
+// MakeDirectory implements Store.
+func (s *sessionStore) MakeDirectory(context.Context, string) error { return errReadOnly }
+
+// Remove implements Store.
+func (s *sessionStore) Remove(context.Context, string) error { return errReadOnly }
