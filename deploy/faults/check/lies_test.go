@@ -31,7 +31,7 @@ func honest() *evidence {
 		charged := attempt{HistoryRef: "1", Session: ran, Phase: "COMPLETED", Charges: []struct{ Name, Amount string }{{"monetary", "0.3"}}}
 		return &testimony{
 			site: site, record: recordSum{9, "x"}, sessions: map[string]session{ran: done}, history: []attempt{charged},
-			budgets: []budget{{Owner: load.Proposal(1), Allocated: "2"}, {Owner: "user:u", Limit: "hard", Allocated: "1", Charged: "0.3", Held: "0.7"}},
+			budgets: []budget{{Owner: load.Proposal(1, 0), Allocated: "2"}, {Owner: "user:u", Limit: "hard", Allocated: "1", Charged: "0.3", Held: "0.7"}},
 			accounts: []account{
 				{ID: "c", Resource: "monetary", Side: "charged", Balance: "0.3", entries: []entry{{"charge", "1", "0.3"}}},
 				{ID: "p", Resource: "monetary", Side: "provided", Balance: "-0.3", entries: []entry{{"charge", "1", "-0.3"}}},
@@ -40,7 +40,7 @@ func honest() *evidence {
 		}
 	}
 	read := func(amount int, second time.Duration) *load.Op {
-		o := op(load.ReadAllocated, load.Proposal(1), "", second)
+		o := op(load.ReadAllocated, load.Proposal(1, 0), "", second)
 		o.Amount = amount
 		return o
 	}
@@ -56,7 +56,7 @@ func honest() *evidence {
 			}},
 			Ops: []*load.Op{
 				op(load.Accept, ran, "WAITING", 1), op(load.Read, ran, "COMPLETED", 2), history,
-				op(load.Allocate, load.Proposal(1), "", 1), read(1, 2), op(load.Allocate, load.Proposal(1), "", 3), read(2, 4),
+				op(load.Allocate, load.Proposal(1, 0), "", 1), read(1, 2), op(load.Allocate, load.Proposal(1, 0), "", 3), read(2, 4),
 			},
 		},
 	}

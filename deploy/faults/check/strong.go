@@ -6,18 +6,29 @@ import (
 	"starling/deploy/faults/load"
 )
 
-// allocated: strong writes and reads have one order (5). What the load's proposal has only
+// allocated: strong writes and reads have one order (5). What a proposal of the load has only
 // grows, one at a time. So that holds exactly if each read shows at least what had been
 // acknowledged, or shown, before it was asked for, and at most what had been asked for when
 // it was answered.
 func allocated(e *evidence, r *Report) {
-	owner := load.Proposal(e.record.Seed)
+	owners := map[string]bool{}
+	for _, o := range e.record.Ops {
+		if o.Kind == load.ReadAllocated {
+			owners[o.Object] = true
+		}
+	}
+	for owner := range owners {
+		allocatedTo(owner, e, r)
+	}
+}
+
+func allocatedTo(owner string, e *evidence, r *Report) {
 	var writes, reads []*load.Op
 	for _, o := range e.record.Ops {
 		switch {
 		case o.Kind == load.Allocate && o.Object == owner && o.Outcome != load.Refused:
 			writes = append(writes, o)
-		case o.Kind == load.ReadAllocated && o.Outcome == load.Acknowledged:
+		case o.Kind == load.ReadAllocated && o.Object == owner && o.Outcome == load.Acknowledged:
 			reads = append(reads, o)
 		}
 	}
@@ -27,7 +38,8 @@ func allocated(e *evidence, r *Report) {
 			reads = append(reads, &load.Op{Site: e.sites[0].site, Amount: int(now), Call: e.record.Length, Return: e.record.Length})
 		}
 	}
-	r.Looked["strong writes"], r.Looked["strong reads"] = len(writes), len(reads)
+	r.Looked["strong writes"] += len(writes)
+	r.Looked["strong reads"] += len(reads)
 	for _, read := range reads {
 		least, most := 0, 0
 		for _, w := range writes {

@@ -21,7 +21,7 @@ const (
 	Read              Kind = "read"               // a session
 	Look              Kind = "look"               // at lists, history, accounts and nodes
 	Pry               Kind = "pry"                // into a session of somebody else
-	Allocate          Kind = "allocate"           // one more to the load's proposal: a strong write
+	Allocate          Kind = "allocate"           // one more to a proposal of the load: a strong write
 	ReadAllocated     Kind = "read-allocated"     // how much it has: a strong read
 	ReadHistory       Kind = "read-history"       // of a session: a strong read
 	Report            Kind = "report"             // by an executor

@@ -37,12 +37,13 @@ func (l *Load) giveBudgets(ctx context.Context) error {
 
 func hasHardLimit(name string) bool { return name == user(3).Name || name == user(7).Name }
 
-// Proposal is who owns what a load allocates.
-func Proposal(seed uint64) string { return fmt.Sprintf("proposal:load-%x", seed) }
+// Proposal is who owns what a load allocates at a site. Each site has its own, since an allocation can't be raised while
+// the site that granted it is down.
+func Proposal(seed uint64, site int) string { return fmt.Sprintf("proposal:load-%x-%d", seed, site) }
 
-// writeStrongly allocates one more to the load's proposal, again and again.
+// writeStrongly allocates one more to a site's proposal, again and again.
 func (l *Load) writeStrongly(site int) {
-	owner := Proposal(l.Seed)
+	owner := Proposal(l.Seed, site)
 	for number := 0; backoff.Sleep(l.using, l.Pace); number++ {
 		l.do(l.working, request{
 			kind: Allocate, who: accountant, method: "POST", path: "/allocations", body: allocation(owner, "soft", object{"name": "core-seconds", "amount": "1", "unit": "s"}),
@@ -51,10 +52,10 @@ func (l *Load) writeStrongly(site int) {
 	}
 }
 
-// readStrongly asks one site how much the proposal has.
+// readStrongly asks one site how much each proposal has, in turn.
 func (l *Load) readStrongly(site int) {
-	owner := Proposal(l.Seed)
-	for backoff.Sleep(l.using, 2*l.Pace) {
+	for number := 0; backoff.Sleep(l.using, 2*l.Pace); number++ {
+		owner := Proposal(l.Seed, number%len(l.Sites))
 		l.do(l.working, request{
 			kind: ReadAllocated, who: accountant, method: "GET", path: "/budgets?consistency=strong&owner=" + owner, object: owner, sites: []int{site},
 			read: func(o *Op, body []byte) {
