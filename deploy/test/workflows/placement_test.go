@@ -137,10 +137,11 @@ func TestSnakemakesLargeIntermediateFilesStayWhereTheyWereMade(t *testing.T) {
 	assert.Equal(t, sum+"  -\n", read(t, made, "checked.txt"), "a local rule reads its input whole")
 	var left map[string]struct{ URL string }
 	require.NoError(t, json.Unmarshal([]byte(read(t, made, "left-at-sites.json")), &left))
-	assert.ElementsMatch(t, []string{"cube.raw", "obs.ms/table.f0"}, slices.Collect(maps.Keys(left)))
+	assert.ElementsMatch(t, []string{"cube.raw", "obs.ms"}, slices.Collect(maps.Keys(left)))
 	assert.NoFileExists(t, filepath.Join(made, "cube.raw"))
+	assert.NoDirExists(t, filepath.Join(made, "obs.ms"), "a part of it would look whole")
 
-	counted := types(t, dir, "starling exec --data "+left["cube.raw"].URL+" -- sh -c 'wc -c </input/cube.raw'", node)
+	counted := types(t, dir, "starling exec --data "+left["obs.ms"].URL+" -- sh -c 'wc -c </input/obs.ms/table.f0'", node)
 	well(t, counted)
 	assert.Contains(t, counted.Said(), "20000000")
 }

@@ -8,6 +8,7 @@ program in its session, needs the content.
 import json
 import os
 import re
+import shutil
 import stat
 import sys
 import threading
@@ -31,6 +32,11 @@ def is_placeholder(path: str) -> bool:
         return os.stat(path).st_mode == stat.S_IFREG
     except (OSError, ValueError):
         return False
+
+
+def directory_url(entry: Any, path: str) -> str:
+    """The URL of a directory, by its path in the step that has made a file."""
+    return "/".join(entry["url"].split("/")[:5]) + urllib.parse.quote(path) + "/"
 
 
 class Placeholders:
@@ -86,7 +92,7 @@ class Placeholders:
                 return str(first["url"])
             remote = first["path"][:len(path) - len(found[0])]
             if within(remote, first["output"]):  # else several steps have filled the directory
-                return "/".join(first["url"].split("/")[:5]) + urllib.parse.quote(remote) + "/"
+                return directory_url(first, remote)
         self.fetch([path])
         return None
 
@@ -118,12 +124,19 @@ class Placeholders:
     def remaining(self) -> Dict[str, Any]:
         return {path: entry for path, entry in self.files.items() if is_placeholder(path)}
 
-    def close(self) -> None:
-        """Removes the placeholders, which must not pass for results, and writes the index."""
+    def close(self, finished: bool = False) -> None:
+        """Removes the placeholders, which must not pass for results, and writes the index.
+
+        A finished run doesn't keep the rest of a directory that lacks files: that would look whole.
+        """
         left = self.remaining()
         for path, entry in left.items():
             entry["modified"] = os.path.getmtime(path)
             os.remove(path)
+        if finished:
+            left = {e["output"]: {"url": e["url"] if e["output"] == e["path"] else directory_url(e, e["output"])} for e in left.values()}
+            for output in filter(os.path.isdir, left):
+                shutil.rmtree(output)
         if left:
             with open(self.index, "w") as file:
                 json.dump({os.path.relpath(path): entry for path, entry in left.items()}, file, indent=1)

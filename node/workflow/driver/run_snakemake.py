@@ -292,18 +292,19 @@ def configured(arguments: List[str], parameters: str) -> List[str]:
 
 
 def main(parameters: str, url: str, *arguments: str) -> None:
-    client = Client(url)
+    client, finished = Client(url), False
     prepare = prepare_7 if import_module("snakemake").__version__.startswith("7.") else prepare_8
     try:
         prepare(url, client, configured(list(arguments), parameters))()
     except SystemExit as end:
         if not end.code:
             client.fetch_results()
+            finished = True
         if end.code and client.first_failure:
             print(client.first_failure, file=sys.stderr)  # the last line is the run's headline
         raise
     finally:
-        client.placeholders.close()
+        client.placeholders.close(finished)
 
 
 if __name__ == "__main__":
