@@ -237,6 +237,16 @@ func TestASessionEndsWithAReasonWhateverItsBrokerDoes(t *testing.T) {
 		"it is gone": {func(w abroad, _ string) { w.broker.Break(unavailable) }, "abroad hasn't answered for 2h", 0.2},
 		"it goes on": {func(abroad, string) {}, "it ran at abroad for longer than the 20m", 12},
 		"it babbles": {func(w abroad, there string) { w.broker.SetPhase(there, "DREAMING", "") }, `the phase "DREAMING"`, 0.2},
+		"it withholds the output": {func(w abroad, there string) {
+			w.broker.SetPhase(there, "COMPLETED", "42")
+			w.broker.Break(func(to http.ResponseWriter, r *http.Request, serve http.HandlerFunc) {
+				if strings.HasSuffix(r.URL.Path, "/stdout-get") {
+					http.Error(to, "no", http.StatusForbidden)
+					return
+				}
+				serve(to, r)
+			})
+		}, "the output of abroad is missing or incomplete", 0.4},
 		"it is removed": {func(w abroad, _ string) {
 			w.options.Brokers = nil
 			w.crash()

@@ -269,8 +269,13 @@ func (f *follower) finish(tx *engine.Tx, s *store.Session, r foreign.Report, see
 	}
 	return tx.Change(s, func(s *store.Session) {
 		s.Attempt.Running, s.ExitCode = began, r.ExitCode
+		phase := r.Phase
 		if f.uncopied != nil && began != 0 {
-			store.Tell(s, now, ivoa.LevelWarn, "the output of {site} is missing or incomplete: {reason}", "site", string(s.Remote.Broker), "reason", f.uncopied.Error())
+			level := ivoa.LevelWarn
+			if len(r.Output) > 0 && phase == ivoa.SessionCompleted { // it has output, and that is the session's only result
+				level, phase = ivoa.LevelError, ivoa.SessionFailed
+			}
+			store.Tell(s, now, level, "the output of {site} is missing or incomplete: {reason}", "site", string(s.Remote.Broker), "reason", f.uncopied.Error())
 		}
 		s.Remote = new(*s.Remote)
 		s.Remote.Ended = plausible(r.Ended, began, now, now)
@@ -278,7 +283,7 @@ func (f *follower) finish(tx *engine.Tx, s *store.Session, r foreign.Report, see
 			store.Tell(s, now, ivoa.LevelError, "{site} reports that it is {phase}: {reason}",
 				"site", string(s.Remote.Broker), "phase", string(r.Phase), "reason", cmp.Or(r.Complaint, "it doesn't say why"))
 		}
-		store.Advance(s, r.Phase, now)
+		store.Advance(s, phase, now)
 	})
 }
 
