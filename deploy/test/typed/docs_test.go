@@ -58,8 +58,8 @@ func TestEveryRequestOfTheDocsRuns(t *testing.T) {
 
 // elsewhere are the beginnings of commands that want what a test hasn't: an issuer of
 // tokens, accounts that somebody has set up, an engine of containers or of workflows, machines
-// with GPUs or instruments, a server that takes files, or a session that still runs.
-var elsewhere = []string{"id=$(starling run --detach -- sleep 60)", "make ", "bin/starling serve", "starling login", "export STARLING_NODE", "starling run --image", "starling run --gpus", "starling run --attribute", "starling run -f workflow.cwl", "starling run --output fit.csv=https", "starling send", "starling statement --owner", "starling hold fit", "starling cancel fit"}
+// with GPUs or instruments, a server that takes files, a session that still runs, or one that has cost something.
+var elsewhere = []string{"id=$(starling run --detach -- sleep 60)", "make ", "bin/starling serve", "starling login", "export STARLING_NODE", "starling run --image", "starling run --gpus", "starling run --attribute", "starling run -f workflow.cwl", "starling run --output fit.csv=https", "starling send", "starling statement --owner", "starling dispute", "starling hold fit", "starling cancel fit"}
 
 // commands are those of a text, each with what it is shown to print. Lines that end with a
 // backslash go on.
