@@ -263,6 +263,7 @@ var sampled = []struct {
 	{op: "PUT /history/{ref}/files", path: "/history/" + attemptID.String() + "/files?fence=7", body: "text"},
 	{op: "GET /history/{ref}/data/{name}", path: "/history/" + attemptID.String() + "/data/stage-1/fit.py"},
 	{op: "GET /stores/{store}/access", path: "/stores/home/access"},
+	{op: "GET /stores/{store}/size", path: "/stores/home/size"},
 	{op: "GET /software", path: "/software?search=wsclean"},
 	{op: "POST /software", path: "/software", body: `{"image": "images.example.org/wsclean:3.4"}`},
 	{op: "GET /uploads", path: "/uploads"},

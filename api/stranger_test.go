@@ -495,7 +495,7 @@ func auditors(t *testing.T, sc *scene) {
 				assert.Contains(t, []int{http.StatusBadRequest, http.StatusForbidden, http.StatusNotFound}, resp.StatusCode, label)
 			case strings.HasSuffix(o.path, "/manifest"), strings.HasSuffix(o.path, "/pack"):
 				assert.Contains(t, body, "has no manifest", label)
-			case strings.HasSuffix(o.path, "/{part}/{file}"): // no period is closed
+			case strings.HasSuffix(o.path, "/{part}/{file}"), strings.HasSuffix(o.path, "/size"): // no period is closed, and there is no such store
 				assert.Equal(t, http.StatusNotFound, resp.StatusCode, label)
 			case o.method != http.MethodGet && o.names():
 				assert.Contains(t, []int{http.StatusForbidden, http.StatusNotFound}, resp.StatusCode, label)

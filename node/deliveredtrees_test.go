@@ -179,7 +179,7 @@ func TestAnInputThatIsGoneAtAnotherNodeFailsAtOnce(t *testing.T) {
 		}
 		return r.URL.Path == fanout.LendPath
 	}
-	b.accepted(alice, request(1, reads(homeAt("a", "x").Location(), ivoa.ReadOnly)))
+	b.acceptedHere(alice, request(1, reads(homeAt("a", "x").Location(), ivoa.ReadOnly)))
 	ref, err := identity.ParseUUID(b.takeWork().HistoryRef)
 	require.NoError(t, err)
 	_, err = b.Staging.Staged(t.Context(), builtIn, ref, "stage-1")

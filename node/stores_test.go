@@ -17,6 +17,7 @@ import (
 	"starling/federation/identity"
 	"starling/node/config"
 	"starling/node/filestore"
+	"starling/node/offers"
 	"starling/node/site"
 )
 
@@ -88,6 +89,22 @@ func said(set *ivoa.OfferSet) string {
 	return strings.Join(all, "\n")
 }
 
+// acceptedHere accepts the node's own offer, though the best is where the data are.
+func (w *world) acceptedHere(caller identity.Caller, req *ivoa.ExecutionRequest) {
+	w.t.Helper()
+	_, err := w.Sessions.Direct(context.Background(), caller, req, nil, "", offers.Asking{Sites: []identity.NodeName{w.options.Name}})
+	require.NoError(w.t, err)
+}
+
+func TestTheNodeThatHasAStoredFileMakesTheBestOffer(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		f := withHomes(t, "a", "b")
+		f.worlds["a"].keeps(alice, "x", "hers")
+		best := f.worlds["b"].offer(alice, request(1, reads(homeAt("a", "x").Location(), ivoa.ReadOnly)))
+		assert.Same(t, f.worlds["a"], f.ownerOf(best))
+	})
+}
+
 func TestASessionReadsWhatIsInAStoreOfAnyNode(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		f := withHomes(t, "a", "b")
@@ -95,7 +112,7 @@ func TestASessionReadsWhatIsInAStoreOfAnyNode(t *testing.T) {
 		a.keeps(alice, "my data/x.csv", "hers")
 		for _, w := range []*world{a, b} {
 			for path, want := range map[string]string{"my data/x.csv": "hers", "my data/": "x.csv"} {
-				w.accepted(alice, request(1, reads(homeAt("a", path).Location(), ivoa.ReadOnly)))
+				w.acceptedHere(alice, request(1, reads(homeAt("a", path).Location(), ivoa.ReadOnly)))
 				d := w.takeWork()
 				stage := d.Sequence[0].Stage
 				require.NotNil(t, stage)
@@ -208,7 +225,7 @@ func TestAStoredFileIsBroughtOnceForEachVersion(t *testing.T) {
 				a.keeps(alice, "x", text)
 			}
 			require.NoError(t, os.Chtimes(filepath.Join(a.options.Home, onlyIn(t, a.options.Home), "x"), time.Time{}, time.Unix(int64(len(text)), 0)))
-			b.accepted(alice, request(1, reads(location, ivoa.ReadOnly)))
+			b.acceptedHere(alice, request(1, reads(location, ivoa.ReadOnly)))
 			d := b.takeWork()
 			ref, err := identity.ParseUUID(d.HistoryRef)
 			require.NoError(t, err)

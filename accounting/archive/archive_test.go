@@ -89,6 +89,9 @@ func TestPromise17NoSiteCanRewriteAnArchive(t *testing.T) {
 	rows[1].Charged--
 	var column bytes.Buffer
 	require.NoError(t, parquet.Write(&column, rows))
+	signs := func(other []byte) func(*Manifest) { // a site signs other bytes under the true checksum
+		return func(m *Manifest) { *m = signed(t, other, seal, "a", "b") }
+	}
 
 	for name, c := range map[string]struct {
 		file []byte
@@ -96,10 +99,10 @@ func TestPromise17NoSiteCanRewriteAnArchive(t *testing.T) {
 		want string
 	}{
 		"a charge":            {changed, nil, "is not what was signed"},
-		"an attempt less":     {shorter, nil, "it has 1 attempts"},
-		"a column alone":      {column.Bytes(), nil, "row 2: the columns"},
+		"an attempt less":     {shorter, signs(shorter), "it has 1 attempts"},
+		"a column alone":      {column.Bytes(), signs(column.Bytes()), "row 2: the columns"},
 		"other bytes":         {rewritten.Bytes(), nil, "no site has signed these bytes"},
-		"a file cut short":    {file[:len(file)/2], nil, "no Parquet file"},
+		"a file cut short":    {file[:len(file)/2], signs(file[:len(file)/2]), "no Parquet file"},
 		"the checksum, too":   {changed, func(m *Manifest) { m.Seal = changedSeal }, "the manifest was changed"},
 		"the period":          {file, func(m *Manifest) { m.Period = "2020B" }, "the manifest was changed"},
 		"no signature":        {file, func(m *Manifest) { m.Signatures = nil }, "nobody has signed"},

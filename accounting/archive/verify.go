@@ -48,19 +48,20 @@ func Verify(m Manifest, file io.ReaderAt, size int64, siteOf func(*x509.Certific
 		}
 		v.Signers = append(v.Signers, signer)
 	}
+	// The Parquet library isn't safe with damaged files, so it gets only bytes that a site has signed.
+	bytes := sha256.New()
+	if _, err := io.Copy(bytes, io.NewSectionReader(file, 0, size)); err != nil {
+		return v, fmt.Errorf("%s: %w", AttemptsFile, err)
+	}
+	if sum := hex.EncodeToString(bytes.Sum(nil)); !slices.ContainsFunc(m.Signatures, func(s accounting.Signature) bool { return s.File == sum }) {
+		return v, fmt.Errorf("%s is not what was signed: it is damaged or was rewritten, and no site has signed these bytes", AttemptsFile)
+	}
 	seal, totals, err := Read(file, size)
 	if err != nil {
 		return v, fmt.Errorf("%s: %w", AttemptsFile, err)
 	}
 	if seal != m.Seal {
 		return v, fmt.Errorf("%s is not what was signed: it has %d attempts with the checksum %.16s, not %d with %.16s", AttemptsFile, seal.Attempts, seal.SHA256, m.Seal.Attempts, m.Seal.SHA256)
-	}
-	bytes := sha256.New()
-	if _, err := io.Copy(bytes, io.NewSectionReader(file, 0, size)); err != nil {
-		return v, fmt.Errorf("%s: %w", AttemptsFile, err)
-	}
-	if sum := hex.EncodeToString(bytes.Sum(nil)); !slices.ContainsFunc(m.Signatures, func(s accounting.Signature) bool { return s.File == sum }) {
-		return v, fmt.Errorf("%s has the attempts that were signed, but is damaged or was rewritten: no site has signed these bytes", AttemptsFile)
 	}
 	v.Totals = totals
 	for _, t := range totals {

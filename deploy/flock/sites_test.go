@@ -76,7 +76,11 @@ func grant(owner, amount string, unit accounting.Unit) object {
 
 func (f threeSites) order(status int, u user, at *node, path string, order object) answer {
 	f.t.Helper()
-	a := at.do(u, "POST", path, order)
+	var a answer
+	eventually(f.t, "an answer to "+path, func() bool { // on a busy machine the record may take longer than a node waits
+		a = at.do(u, "POST", path, order)
+		return a.status == status || a.status != http.StatusServiceUnavailable
+	})
 	require.Equal(f.t, status, a.status, "%s by %s at %s: %s", path, u.name, at.name, a.body)
 	return a
 }

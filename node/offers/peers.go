@@ -53,12 +53,12 @@ func (svc *Service) AskOthers(ctx context.Context, caller identity.Caller, q *In
 	if q.plain == nil || q.Hopeless {
 		return
 	}
-	ctx, span := tracing.Start(ctx, "ask others")
+	traced, span := tracing.Start(ctx, "ask others")
 	defer span.End()
 	var nodes []identity.NodeName
 	nodes, q.Others.left = q.whomToAsk()
 	span.Count(tracing.Asked, len(nodes))
-	q.Others.answers = svc.Network.Ask(ctx, caller, fanout.Question{
+	q.Others.answers = svc.Network.Ask(traced, caller, fanout.Question{
 		Request: q.plain, Set: q.set, Placement: q.policy.Name(), Deadline: svc.Placement.Deadline, Wanted: q.wanted(), Heard: q.hear,
 		Priority: q.Priority, Sites: q.sites, Auto: q.custody.Auto, Moving: q.moving, NoRestart: q.custody.NoRestart,
 	}, nodes)
@@ -68,7 +68,7 @@ func (svc *Service) AskOthers(ctx context.Context, caller identity.Caller, q *In
 	for _, a := range q.Others.answers {
 		svc.Counts.Answered(a)
 		if a.Err != nil {
-			svc.Log.InfoContext(ctx, "a node is left out of an answer", "node", a.Node, "offerset", q.set.String(), "took", a.Took.Round(time.Millisecond), "reason", a.Err, "cause", errors.Unwrap(a.Err))
+			svc.Log.InfoContext(traced, "a node is left out of an answer", "node", a.Node, "offerset", q.set.String(), "took", a.Took.Round(time.Millisecond), "reason", a.Err, "cause", errors.Unwrap(a.Err))
 		}
 	}
 }

@@ -45,6 +45,9 @@ func tellPlace(view *ivoa.Session, s *store.Session, names map[identity.UUID]str
 	} else {
 		reason = bookedReason(s, now)
 	}
-	view.AddMessages(ivoa.NewMessage(now.Time(), ivoa.LevelDebug, store.MessageQueue, "{user} has it at {executor}; {reason}",
-		"user", string(s.Owners.User.ID), "userName", s.Owners.User.Name, "executor", executor, "reason", reason))
+	values := []string{"user", string(s.Owners.User.ID), "executor", executor, "reason", reason}
+	if s.Owners.User.Name != "" {
+		values = append(values, "userName", s.Owners.User.Name)
+	}
+	view.AddMessages(ivoa.NewMessage(now.Time(), ivoa.LevelDebug, store.MessageQueue, "{user} has it at {executor}; {reason}", values...))
 }
