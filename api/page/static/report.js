@@ -62,7 +62,7 @@ export async function draw(signal, who, period = "") {
           (report.sites ?? []).flatMap(siteRows), "No sites.", "records"),
         el("p", { class: "soft" },
           `Normalised hours are those of a core of ${report.reference} GFLOP/s. Storage is the mean over the period.`
-          )),
+        )),
       owners("Proposal", report.proposals), owners("User", report.users),
       el("p", {}, act("Save as CSV", () => save(`/reports?${query}`, `report-${report.period}.csv`)), " ",
         everybody && act("Save for APEL", () => save(`/reports/apel?${query}`, `report-${report.period}.apel`)))));

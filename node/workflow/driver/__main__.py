@@ -14,6 +14,7 @@ import cwltool.main
 from cwltool.argparser import arg_parser
 from cwltool.command_line_tool import CommandLineTool
 from cwltool.context import LoadingContext, RuntimeContext
+from cwltool.errors import UnsupportedRequirement
 from cwltool.job import CommandLineJob
 from cwltool.task_queue import TaskQueue
 from cwltool.utils import visit_class
@@ -43,6 +44,8 @@ class Tool(CommandLineTool):
         context = context.copy()
         if self.run.service and context.default_container and not self.is_task():
             self.requirements.insert(0, {"class": "DockerRequirement", "dockerPull": context.default_container})
+        if self.is_task() and (self.get_requirement("InplaceUpdateRequirement")[0] or {}).get("inplaceUpdate"):
+            raise UnsupportedRequirement("a step in a container changes a copy of its inputs: remove its InplaceUpdateRequirement")
         context.compute_checksum = context.compute_checksum and not self.is_task()  # those of the run's outputs are added at its end
         context.outdir = self.run.checkpoints.directory([self.tool, self.requirements, self.hints, job_order])
         for step in super().job(job_order, output_callbacks, context):
