@@ -4,10 +4,12 @@ package examples
 import (
 	"bytes"
 	"fmt"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -45,7 +47,7 @@ func TestEveryExampleRequestIsUnderstoodWhole(t *testing.T) {
 
 // The requests of the astronomers' pages are examples, too. Some show only what they read.
 func TestTheRequestsOfTheAstronomersPagesAreUnderstoodWhole(t *testing.T) {
-	for _, page := range []string{"docs/astronomer.md", "docs/data.md"} {
+	for _, page := range []string{"docs/use/requests.md", "docs/data.md"} {
 		text, err := os.ReadFile("../../" + page)
 		require.NoError(t, err)
 		requests := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindAllSubmatch(text, -1)
@@ -63,10 +65,17 @@ func TestTheRequestsOfTheAstronomersPagesAreUnderstoodWhole(t *testing.T) {
 	}
 }
 
+// sitesManual returns the pages on configuration, and the given ones.
+func sitesManual(t *testing.T, others ...string) []string {
+	pages, err := fs.Glob(os.DirFS("../../docs"), "configure/*.md")
+	require.NoError(t, err)
+	return slices.Concat(pages, []string{"configure.md"}, others)
+}
+
 // Whatever the manual for sites shows in YAML is a part of a configuration, but for the files of others.
 func TestEveryExampleOfTheSitesManualLoads(t *testing.T) {
 	loaded := 0
-	for _, page := range []string{"install.md", "configure.md", "operate.md", "executor.md"} {
+	for _, page := range sitesManual(t, "install.md", "operate.md", "executor.md") {
 		text, err := os.ReadFile("../../docs/" + page)
 		require.NoError(t, err)
 		for _, example := range regexp.MustCompile("(?s)```yaml\n(.*?)```").FindAllSubmatch(text, -1) {
@@ -90,7 +99,7 @@ func TestEveryExampleOfTheSitesManualLoads(t *testing.T) {
 func TestTheCommandsOfTheSitesManualAreThere(t *testing.T) {
 	program, typed := filepath.Join(t.TempDir(), "starling"), 0
 	require.NoError(t, launch.Build(t.Context(), program))
-	for _, page := range []string{"install.md", "configure.md", "operate.md", "alerts.md", "executor.md"} {
+	for _, page := range sitesManual(t, "install.md", "operate.md", "alerts.md", "executor.md") {
 		text, err := os.ReadFile("../../docs/" + page)
 		require.NoError(t, err)
 		lines := strings.ReplaceAll(string(text), "\\\n", " ")

@@ -35,11 +35,11 @@ func TestWhatIsInstalledNeedsNothingOfTheRepository(t *testing.T) {
 		assert.NotZero(t, info.Size(), file)
 	}
 	// An operator has the manual without the repository, and all that it leads to.
-	for _, page := range []string{"install.md", "configure.md", "operate.md", "alerts.md"} {
+	for _, page := range []string{"install.md", "configure.md", "configure/executors.md", "operate.md", "alerts.md"} {
 		text, err := os.ReadFile(filepath.Join(at, "share/doc/starling/docs", page))
 		require.NoError(t, err)
 		for _, link := range regexp.MustCompile(`\]\(([^)#:]+)[^):]*\)`).FindAllSubmatch(text, -1) {
-			_, err := os.Stat(filepath.Join(at, "share/doc/starling/docs", string(link[1])))
+			_, err := os.Stat(filepath.Join(at, "share/doc/starling/docs", filepath.Dir(page), string(link[1])))
 			assert.NoError(t, err, page)
 		}
 	}

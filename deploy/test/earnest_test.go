@@ -72,7 +72,7 @@ func (n *Node) login() {
 	n.bearer = n.token("alice", identity.RoleUser, identity.RoleOperator, identity.RoleAuditor)
 }
 
-// A federation as it is meant to be run, made by following docs/configure.md: the first
+// A federation as it is meant to be run, made by following docs/configure/federation.md: the first
 // node was alone before, and what it did then is on record everywhere. Whoever
 // isn't vouched for gets nowhere (strangers_test.go), and changes nothing.
 func TestAFederationInEarnestIsItsNodesAndNobodyElse(t *testing.T) {

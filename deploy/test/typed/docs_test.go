@@ -2,6 +2,7 @@ package typed
 
 import (
 	"cmp"
+	"io/fs"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -43,7 +44,7 @@ var yamlBlock = regexp.MustCompile("(?s)```yaml\n(.*?)```")
 func TestEveryRequestOfTheDocsRuns(t *testing.T) {
 	t.Parallel()
 	s, settle := documented(t)
-	requests := yamlBlock.FindAllStringSubmatch(document(t, "docs/astronomer.md"), -1)
+	requests := yamlBlock.FindAllStringSubmatch(document(t, "docs/use/requests.md"), -1)
 	require.GreaterOrEqual(t, len(requests), 3)
 	for _, r := range requests {
 		dir, command := t.TempDir(), "starling run -f request.yaml"
@@ -60,6 +61,12 @@ func TestEveryRequestOfTheDocsRuns(t *testing.T) {
 // tokens, accounts that somebody has set up, an engine of containers or of workflows, machines
 // with GPUs or instruments, a server that takes files, a session that still runs, or one that has cost something.
 var elsewhere = []string{"id=$(starling run --detach -- sleep 60)", "make ", "bin/starling serve", "starling login", "export STARLING_NODE", "starling run --image", "starling run --gpus", "starling run --attribute", "starling run -f workflow.cwl", "starling run --output fit.csv=https", "starling send", "starling statement --owner", "starling dispute", "starling hold fit", "starling cancel fit"}
+
+// runsHere also leaves out notebooks, which last until their users end them: see test/notebook.
+func runsHere(command [2]string) bool {
+	return !strings.Contains(command[0], "--notebook") &&
+		!slices.ContainsFunc(elsewhere, func(begins string) bool { return strings.HasPrefix(command[0], begins) })
+}
 
 // commands are those of a text, each with what it is shown to print. Lines that end with a
 // backslash go on.
@@ -96,25 +103,28 @@ func remembering(typed string) string {
 
 func TestEveryCommandOfTheDocsRuns(t *testing.T) {
 	t.Parallel()
-	for name, listed := range map[string]func(*testing.T, *site) [][2]string{
-		"README.md":          func(t *testing.T, _ *site) [][2]string { return commands(document(t, "README.md")) },
-		"docs/astronomer.md": func(t *testing.T, _ *site) [][2]string { return commands(document(t, "docs/astronomer.md")) },
+	sources := map[string]func(*testing.T, *site) [][2]string{
 		"the help": func(t *testing.T, s *site) (list [][2]string) {
 			for _, command := range []string{"run", "offers", "files", "explain", "sessions", "history"} {
 				list = append(list, examples(t, s, command)...)
 			}
 			return list
 		},
-	} {
+	}
+	pages, err := fs.Glob(os.DirFS("../../.."), "docs/use/*.md")
+	require.NoError(t, err)
+	for _, page := range append(pages, "README.md") {
+		if list := commands(document(t, page)); slices.ContainsFunc(list, runsHere) {
+			sources[page] = func(*testing.T, *site) [][2]string { return list }
+		}
+	}
+	require.Greater(t, len(sources), 8)
+	for name, listed := range sources {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s, settle := documented(t)
-			list := slices.DeleteFunc(listed(t, s), func(typed [2]string) bool {
-				return strings.Contains(typed[0], "--notebook") // which lasts until its user ends it: see test/notebook
-			})
-			require.NotEmpty(t, list)
 			dir := t.TempDir()
-			request := yamlBlock.FindStringSubmatch(document(t, "docs/astronomer.md"))[1]
+			request := yamlBlock.FindStringSubmatch(document(t, "docs/use/requests.md"))[1]
 			require.NoError(t, os.WriteFile(filepath.Join(dir, "request.yaml"), []byte(request), 0o600))
 			for _, script := range []string{"job.sh", "calibrate.sh", "fit.sh", "plot.sh", "fit.py", "one.py", "two.py"} { // the reader's own
 				content := "print(5)\n"
@@ -127,8 +137,8 @@ func TestEveryCommandOfTheDocsRuns(t *testing.T) {
 			_, _, printed := s.types(t, dir, `starling run --name counts -- sh -c 'echo 5 > counts.txt'`)
 			last := session.FindString(printed)
 			require.NotEmpty(t, last, printed)
-			for _, c := range list {
-				if slices.ContainsFunc(elsewhere, func(begins string) bool { return strings.HasPrefix(c[0], begins) }) {
+			for _, c := range listed(t, s) {
+				if !runsHere(c) {
 					continue
 				}
 				want := 0

@@ -24,7 +24,7 @@ import (
 	"starling/federation/certificate/certificatetest"
 )
 
-// federation is three nodes in processes, as docs/configure.md has it, and an issuer of tokens.
+// federation is three nodes in processes, as docs/configure/federation.md has it, and an issuer of tokens.
 type federation struct {
 	launch.Federation
 	ctx      context.Context
