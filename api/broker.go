@@ -48,6 +48,7 @@ type SessionControl interface {
 	Sessions(ctx context.Context, caller identity.Caller, filter sessions.SessionFilter, cursor string, limit int) (sessions.SessionPage, error)
 	Queue(ctx context.Context, caller identity.Caller, filter sessions.QueueFilter) (*ivoa.SiteList[ivoa.SiteQueue], error)
 	Shares(ctx context.Context, caller identity.Caller, filter sessions.QueueFilter) (*ivoa.SiteList[ivoa.SiteShares], error)
+	Usage(ctx context.Context, caller identity.Caller, id identity.UUID) (*ivoa.SessionUsage, error)
 	// Events replays what happened after a sequence number, then follows.
 	Events(ctx context.Context, caller identity.Caller, id identity.UUID, after uint64) (<-chan events.Event, error)
 }

@@ -259,6 +259,19 @@ func (f *fake) OfferSet(_ context.Context, caller identity.Caller, id identity.U
 	return f.offers(), nil
 }
 
+func (f *fake) Usage(_ context.Context, caller identity.Caller, id identity.UUID) (*ivoa.SessionUsage, error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if err := f.mine(caller, id); err != nil {
+		return nil, err
+	}
+	return &ivoa.SessionUsage{
+		Phase: ivoa.SessionRunning, Started: ivoa.At(noonUTC), Booked: ivoa.Booked{Cores: 2, MemoryBytes: 4 << 30, Machines: 1},
+		Usage:   &ivoa.Usage{Seconds: 2, CPUSeconds: new(3.5), PeakMemoryBytes: new(int64(159 << 20))},
+		Samples: []ivoa.UsageSample{{Seconds: 2, Cores: 1.75, MemoryBytes: 159 << 20}},
+	}, nil
+}
+
 func (f *fake) Explanation(_ context.Context, caller identity.Caller, id identity.UUID) (*explain.Explanation, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -369,6 +369,22 @@ paths:
           content:
             application/json: {schema: {$ref: "#/components/schemas/Explanation"}}
         default: {$ref: "#/components/responses/ProblemAnswer"}
+  /sessions/{uuid}/usage:
+    parameters: [{$ref: "#/components/parameters/PathUUID"}]
+    get:
+      tags: [sessions]
+      operationId: getUsage
+      summary: What a session has booked, and what it has used over time
+      description: >-
+        Measured memory and CPU of its last attempt, while it runs and afterwards. A running session's numbers are renewed
+        every few seconds at first, later about twice a minute. Where nothing was measured there is no usage, and reason says why.
+        An array has none of its own: each of its runs has.
+      responses:
+        "200":
+          description: The usage.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/SessionUsage"}}
+        default: {$ref: "#/components/responses/ProblemAnswer"}
   /sessions/{uuid}/files:
     parameters: [{$ref: "#/components/parameters/PathUUID"}]
     get:
@@ -1914,6 +1930,41 @@ components:
       description: What names all that is done on behalf of one request, at whatever node.
       type: string
       pattern: "^[0-9a-f]{32}$"
+    Usage:
+      description: What the program has really used in its last attempt, so far. Of a session on several machines, on the first.
+      type: object
+      required: [seconds]
+      properties:
+        seconds: {type: number, description: "How long it had run at the last measurement."}
+        cpuSeconds: {type: number, description: "CPU time of all its processes until then. Absent if it wasn't measured."}
+        peakMemoryBytes: {type: integer, format: int64, description: "The most that they had together, without cached files. Absent if it wasn't measured."}
+    SessionUsage:
+      type: object
+      required: [phase, booked, samples]
+      properties:
+        phase: {type: string}
+        started: {$ref: "#/components/schemas/Time"}
+        booked:
+          description: The size of each machine.
+          type: object
+          required: [cores, memoryBytes, machines]
+          properties:
+            cores: {type: integer}
+            memoryBytes: {type: integer, format: int64}
+            machines: {type: integer}
+        usage: {$ref: "#/components/schemas/Usage"}
+        reason: {type: string, description: "Why there is no usage, as a sentence for people."}
+        samples:
+          description: In the order of time. Each describes the interval since the one before, which grows with the run. A short run may have none.
+          type: array
+          maxItems: 120
+          items:
+            type: object
+            required: [seconds, cores, memoryBytes]
+            properties:
+              seconds: {type: number, description: "The end of the interval, since the program started."}
+              cores: {type: number, description: "How many cores were busy, on average."}
+              memoryBytes: {type: integer, format: int64, description: "The most memory within the interval."}
     Explanation:
       description: What became of a session, and why.
       type: object
@@ -2035,6 +2086,7 @@ components:
             started: {allOf: [{$ref: "#/components/schemas/Time"}], description: "When the program began, in its last attempt."}
             ended: {allOf: [{$ref: "#/components/schemas/Time"}], description: "When the session came to its end."}
             exitCode: {$ref: "#/components/schemas/ExitCode"}
+            usage: {$ref: "#/components/schemas/Usage"}
             steps: {type: array, items: {$ref: "#/components/schemas/TaskStep"}}
             array: {$ref: "#/components/schemas/Array"}
             summary: {type: string, description: "The beginning of what it runs; only in lists that are asked for with `rows`."}
@@ -3032,6 +3084,25 @@ components:
           type: array
           items: {$ref: "#/components/schemas/ReportedUpdate"}
         walltimeSeconds: {type: number, minimum: 0, description: "For how long the executor lets the work run, as far as it knows. If the node knows better, it answers at once."}
+        usage: {$ref: "#/components/schemas/ReportedUsage"}
+    ReportedUsage:
+      description: What the program has really used so far. It replaces what was reported before. Nothing is charged by it.
+      type: object
+      required: [seconds]
+      properties:
+        seconds: {type: number, minimum: 0, description: "How long it had run at the last measurement."}
+        cpuSeconds: {type: number, minimum: 0}
+        peakMemoryBytes: {type: integer, format: int64, minimum: 0}
+        samples:
+          type: array
+          maxItems: 120
+          items:
+            type: object
+            required: [seconds, cpuSeconds, memoryBytes]
+            properties:
+              seconds: {type: number, minimum: 0, description: "Since the program started."}
+              cpuSeconds: {type: number, minimum: 0, description: "Since the program started."}
+              memoryBytes: {type: integer, format: int64, minimum: 0, description: "The most since the sample before."}
     ReportedUpdate:
       type: object
       required: [key, type, time]
@@ -3171,6 +3242,7 @@ components:
         checkpointError: {type: string, description: "Why the checkpoint of a preempted attempt was not saved. Its user is told."}
         resources: {type: array, items: {$ref: "#/components/schemas/UsedResource"}}
         quality: {type: array, items: {$ref: "#/components/schemas/Quality"}}
+        usage: {$ref: "#/components/schemas/ReportedUsage"}
         files: {type: array, items: {$ref: "#/components/schemas/File"}}
         manifest:
           type: object

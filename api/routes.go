@@ -39,6 +39,7 @@ func (s *Server) routes() []route {
 		{get, "/queue", siteReport(s, s.Broker.Queue)},
 		{get, "/shares", siteReport(s, s.Broker.Shares)},
 		{get, proxy.ExplanationPath, s.explanation},
+		{get, proxy.UsagePath, s.usage},
 		{post, "/sessions/:uuid/results", theSession(s.Broker.SendResults)},
 		{get, "/sessions/:uuid/events", s.events},
 		{get, "/sessions/:uuid/stdout", s.stdout},

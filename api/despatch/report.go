@@ -15,6 +15,8 @@ type Updates struct {
 	// WalltimeSeconds is for how long the executor lets the work run, as far as it knows:
 	// where the node knows better, it answers at once. 0 says nothing.
 	WalltimeSeconds float64 `json:"walltimeSeconds,omitzero"`
+	// Usage is what the program has used so far; nil says nothing.
+	Usage *Usage `json:"usage,omitempty"`
 }
 
 // The types of update.
@@ -158,6 +160,8 @@ type Completion struct {
 	Failure   *Failure          `json:"failure,omitempty"`
 	Resources []Resource        `json:"resources,omitempty"`
 	Quality   []Quality         `json:"quality,omitempty"`
+	// Usage is what the program has really used; nil: as last reported.
+	Usage *Usage `json:"usage,omitempty"`
 	// Files lists all that is kept, with size and checksum.
 	Files []File `json:"files,omitempty"`
 	// Manifest describes the results, where Files can't. Nodes before ProtocolManifest ignore it.

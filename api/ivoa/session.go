@@ -44,6 +44,8 @@ type Session struct {
 	// ExitCode is our own: the program's exit status in its last attempt, 128 and
 	// the signal's number where a signal ended it.
 	ExitCode *int64 `json:"exitCode,omitempty"`
+	// Usage is our own: what the program has really used; absent where nothing was measured.
+	Usage *Usage `json:"usage,omitempty"`
 	// Steps is our own: how far the steps of a task have come that have begun.
 	Steps []TaskStep `json:"steps,omitempty" xml:"steps>step"`
 	// Array is our own: how far the runs of an array have come.

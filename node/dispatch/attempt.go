@@ -48,8 +48,9 @@ type Attempt struct {
 	longer   chan struct{} // closed, and replaced, when it is given more time
 	Waiting  int           // reports that are being held back
 
-	overflowed bool           // it has listed more than MaxFiles
-	results    *store.Results // of its completion
+	overflowed bool            // it has listed more than MaxFiles
+	results    *store.Results  // of its completion
+	usage      *despatch.Usage // as last reported; never changed in place
 
 	// Of a session on the machines of several executors (gang.go).
 	members []*member // those that haven't ended

@@ -39,6 +39,9 @@ func (svc *Service) Complete(ctx context.Context, caller identity.Caller, ref id
 	if err := checkSteps(c.Steps); err != nil {
 		return none, err
 	}
+	if err := checkUsage(c.Usage); err != nil {
+		return none, err
+	}
 	if err := svc.Engine.Writable(); err != nil {
 		return none, err
 	}
@@ -197,6 +200,7 @@ func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command account
 		}
 	}
 	digest := command.Digest() // of what was reported, before anything is changed
+	a.usage = a.finalUsage(s, c)
 	withMembers(s, &c, &command)
 	written := a.Keep(c.Files)
 	if a.overflowed && c.Manifest == nil && achieved(c) {
@@ -233,7 +237,7 @@ func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command account
 	command.Draws = a.svc.billing.DrawExcess(tx, s, command.Charges, held(command.Estimate, again))
 	s = tx.Change(s, func(s *store.Session) {
 		dequeue(s, now)
-		s.Attempt.Ended, s.Attempt.Steps = true, stepsOf(s, c)
+		s.Attempt.Ended, s.Attempt.Steps, s.Attempt.Usage = true, stepsOf(s, c), a.totalUsage()
 		s.ExitCode = c.ExitCode
 		if again {
 			warnOfCheckpoint(s, c.CheckpointError, now)
@@ -249,7 +253,7 @@ func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command account
 	a.Finish(tx, s)
 	entry := a.svc.entryOf(tx, s, a, command)
 	ref, kept := a.Ref, a.Kept(a.svc.booking.Executors(tx)[a.Executor])
-	kept.Completion, kept.Results = digest, a.results
+	kept.Completion, kept.Results, kept.Samples = digest, a.results, a.samples()
 	tx.Store(func(disk *store.Tx) error {
 		if err := disk.DeleteUpdates(ref); err != nil {
 			return err

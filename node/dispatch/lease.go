@@ -82,7 +82,7 @@ func (a *Attempt) stall(tx *engine.Tx, why string, again bool, veto scheduling.S
 	voided := a.svc.billing.VoidHold(s, now)
 	s = tx.Change(s, func(s *store.Session) {
 		dequeue(s, now)
-		s.Attempt.Ended = true
+		s.Attempt.Ended, s.Attempt.Usage = true, a.totalUsage()
 		if !again {
 			s.Messages = store.AppendMessage(s.Messages, store.AttemptMessage(s, ivoa.LevelWarn, why, now))
 		}
@@ -94,6 +94,7 @@ func (a *Attempt) stall(tx *engine.Tx, why string, again bool, veto scheduling.S
 	a.svc.Counts.Completed(site.OutcomeStalled, now.Sub(s.Attempt.Started))
 	a.Finish(tx, s)
 	a.recordStall(tx, "stalled", why)
+	a.keepSamples(tx)
 	tx.Store(func(disk *store.Tx) error { return disk.DeleteUpdates(a.Ref) })
 	if again {
 		a.svc.tryAgain(tx, s, why, veto)

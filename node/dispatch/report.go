@@ -34,6 +34,9 @@ func (svc *Service) Report(ctx context.Context, caller identity.Caller, ref iden
 	if err := checkUpdates(report.Updates); err != nil {
 		return answer, err
 	}
+	if err := checkUsage(report.Usage); err != nil {
+		return answer, err
+	}
 	if err := svc.Engine.Writable(); err != nil {
 		return answer, err
 	}
@@ -54,6 +57,9 @@ func (svc *Service) Report(ctx context.Context, caller identity.Caller, ref iden
 		fresh, digests, duplicates := a.sift(report.Updates)
 		answer.Accepted, answer.Duplicates = len(report.Updates)-duplicates, duplicates
 		a.take(tx, fresh, digests)
+		if report.Usage != nil && (a.usage == nil || report.Usage.Seconds >= a.usage.Seconds) {
+			a.usage = report.Usage
+		}
 		if duplicates > 0 { // what they repeat may not be durable yet, and the executor will forget it
 			tx.Ticket()
 		}

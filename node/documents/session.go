@@ -57,7 +57,7 @@ func ViewSession(s *store.Session, request *ivoa.ExecutionRequest) *ivoa.Session
 	}
 	view.Started, view.Ended = store.Instant(s.Attempt.Running), ended(s)
 	view.Priority, view.NoRestart, view.Waiting = string(s.Priority), s.Custody.NoRestart, waiting(s)
-	view.Steps = viewSteps(s.Attempt.Steps)
+	view.Steps, view.Usage = viewSteps(s.Attempt.Steps), viewUsage(s.Attempt.Usage)
 	view.Kind = ivoa.KindScheduledSession
 	view.Costs, view.Metrics = costs(s.Costs), metrics(s.Metrics)
 	if s.Phase == ivoa.SessionOffered {

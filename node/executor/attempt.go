@@ -28,6 +28,8 @@ type attempt struct {
 	stop   context.CancelCauseFunc
 	time   walltime
 
+	measured measured
+
 	completion *despatch.Completion // known from an earlier life
 	bare       bool                 // it has been reduced to what must be on the record
 	saved      bool                 // the spool has a file

@@ -22,7 +22,7 @@ func (a *attempt) report(ended context.Context) {
 		}
 		a.journal()
 		asked := time.Now()
-		wait := a.held(lease, len(updates))
+		wait := a.measured.shorten(a.held(lease, len(updates)))
 		answer, err := a.update(ended, updates, wait)
 		if ended.Err() != nil {
 			return // the rest goes out with the completion
@@ -80,7 +80,7 @@ func (a *attempt) update(ctx context.Context, updates []despatch.Update, wait ti
 	if len(updates) == 0 {
 		updates = []despatch.Update{a.outbox.heartbeat()}
 	}
-	report := despatch.Updates{Fence: a.despatch.Fence, Updates: updates, WalltimeSeconds: a.time.seconds}
+	report := despatch.Updates{Fence: a.despatch.Fence, Updates: updates, WalltimeSeconds: a.time.seconds, Usage: a.measured.next()}
 	answer, err := a.Client.Update(ctx, a.despatch.HistoryRef, report, wait)
 	if err != nil && context.Cause(ctx) == errInterrupted {
 		err = errInterrupted
@@ -181,7 +181,7 @@ func (a *attempt) strip(why error) bool {
 	if done.Failure != nil {
 		done.Failure = shortened(*done.Failure, 200)
 	}
-	done.Files, done.Manifest, done.Quality = nil, nil, nil
+	done.Files, done.Manifest, done.Quality, done.Usage = nil, nil, nil, nil
 	a.completion = &done
 	return true
 }

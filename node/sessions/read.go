@@ -30,10 +30,11 @@ func (svc *Service) Session(ctx context.Context, caller identity.Caller, id iden
 	return view, nil
 }
 
-// Current is AsOfNow with today's estimate if the session is queued. It takes the engine's lock.
+// Current is AsOfNow with today's estimate if the session is queued, and its usage if it runs. It takes the engine's lock.
 func (svc *Service) Current(s *store.Session) *store.Session {
 	one := []*store.Session{svc.AsOfNow(s)}
 	svc.booking.WithEstimates(one)
+	svc.dispatch.WithUsage(one)
 	return one[0]
 }
 
@@ -183,6 +184,7 @@ func (svc *Service) ownSessions(ctx context.Context, caller identity.Caller, use
 		return Stretch{Sessions: brief, Rest: rest}, nil
 	}
 	svc.booking.WithEstimates(page)
+	svc.dispatch.WithUsage(page)
 	own, names := Stretch{Sessions: make([]Listed, len(page)), Rest: rest}, executorNames(svc, caller)
 	for i, s := range page {
 		view := documents.ViewSession(s, ivoa.Clone(requests[i]))

@@ -354,6 +354,8 @@ type Attempt struct {
 	Checkpoints bool `json:"checkpoints,omitzero"`
 	// Steps are those of a task that have begun. The last has no end while it runs.
 	Steps []despatch.Step `json:"steps,omitempty"`
+	// Usage is set when it has ended, without samples. A reader's copy has that of an attempt in progress, with them.
+	Usage *despatch.Usage `json:"usage,omitempty"`
 	// Members are the other executors of a session on several machines, from rank 1 on.
 	Members []Member `json:"members,omitempty"`
 }
@@ -370,6 +372,8 @@ type AttemptRef struct {
 	Completion string `json:"completion,omitzero"`
 	// Results is nil where the completion had no manifest.
 	Results *Results `json:"results,omitempty"`
+	// Samples are its usage over time.
+	Samples []despatch.Sample `json:"samples,omitempty"`
 }
 
 // Allowance is the node's own count of what it may spend of a budget with a

@@ -100,7 +100,7 @@ func (s *Proxy) OwnerOf(v *web.Context) identity.NodeName {
 
 // answeredFromRecord reports whether any node answers a request about a session whose own node is lost.
 func answeredFromRecord(path string) bool {
-	return path == "/sessions/:uuid" || path == "/sessions/:uuid/events" || path == ExplanationPath || strings.HasSuffix(path, TaskPath)
+	return path == "/sessions/:uuid" || path == "/sessions/:uuid/events" || path == ExplanationPath || path == UsagePath || strings.HasSuffix(path, TaskPath)
 }
 
 // Owner is the other node that answers for what bears a UUID; "" if there is none, or the record does.
@@ -379,6 +379,8 @@ func OwnedParameter(method, path string) string {
 		"/sessions/:uuid/files", "/sessions/:uuid/files/*", ManifestPath, PackPath, connect.LinkPath, connect.EnterPath, connect.ConnectBare, connect.ConnectInside, "/executors/:uuid", "/executors/:uuid/despatch",
 		"/executors/:uuid/estimates":
 		return "uuid"
+	case UsagePath:
+		return "uuid"
 	case "/history/:ref/completion", "/history/:ref/files/*", "/history/:ref/files", StagedPath:
 		return "ref"
 	case "/history/:ref/updates":
@@ -391,6 +393,9 @@ func OwnedParameter(method, path string) string {
 
 // ExplanationPath is where it is told what became of a session, and why.
 const ExplanationPath = "/sessions/:uuid/explanation"
+
+// UsagePath has what a session has used over time.
+const UsagePath = "/sessions/:uuid/usage"
 
 // Where the results of a session are to be had as a tree.
 const (

@@ -231,6 +231,7 @@ func (j *job) end(ctx context.Context, w *watch) (*ending, error) {
 		j.Report.Log(w.id, "not all that the program has printed can be had: "+err.Error())
 	}
 	found := j.outcome(ctx, state, w.why) // last, for it tells the last line that was printed
+	found.Ended.Usage = w.meter.Usage()
 	if err := j.Dir.Write(endedFile, found); err != nil {
 		j.log.Error("how a container ended can't be noted; a restart would take it for lost", "error", err)
 	}

@@ -13,6 +13,7 @@ import (
 	"starling/federation/backoff"
 	"starling/node/executor"
 	"starling/node/executor/container"
+	"starling/node/executor/meter"
 	"starling/node/executor/work"
 )
 
@@ -36,6 +37,7 @@ type watch struct {
 	executable *container.Executable
 	why        reasons
 	tasks      sync.WaitGroup
+	meter      *meter.Meter // a task has it until wait returns
 
 	doors  sync.Mutex // held while connectors are reported
 	closed bool       // none leads anywhere any more
@@ -52,6 +54,8 @@ func (w *watch) wait(ctx context.Context) (*containertypes.State, error) {
 	ended := make(chan *containertypes.State, 1)
 	w.tasks.Go(func() { w.await(watching, ended) })
 	w.tasks.Go(func() { w.feed(watching) })
+	w.meter = meter.New(string(w.Dir), meter.LocalDisk, meter.Read(string(w.Dir)))
+	w.tasks.Go(func() { w.measure(watching, w.meter) })
 	announce := time.NewTimer(announceAfter)
 	defer announce.Stop()
 	walltime := time.NewTimer(w.left())

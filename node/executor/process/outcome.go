@@ -97,7 +97,7 @@ func (j *job) ended() {
 // Ended is what an exit says of a program, for the completion.
 func Ended(exit *shim.Exit) *work.Ended {
 	cpu := time.Duration((exit.UserSeconds + exit.SystemSeconds) * float64(time.Second))
-	ended := &work.Ended{Start: exit.Start, End: exit.End, CPU: &cpu, MaxRSS: exit.MaxRSS}
+	ended := &work.Ended{Start: exit.Start, End: exit.End, CPU: &cpu, MaxRSS: exit.MaxRSS, Usage: exit.Usage}
 	if exit.Reason == "" || exit.Reason == shim.ReasonMemory {
 		code := exit.Code
 		ended.ExitCode = &code

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -23,6 +24,8 @@ type job struct {
 	ended chan struct{}
 	cores coreLimit
 	tmpfs tmpfsUsage
+	// reaped is the CPU time, in nanoseconds, of its processes that the shim has waited for.
+	reaped atomic.Int64
 
 	mu     sync.Mutex
 	reason string      // why it is being stopped; empty while it isn't
@@ -94,7 +97,13 @@ func (s *server) watch(j *job, exit *Exit) {
 	done := make(chan struct{})
 	var enforcing sync.WaitGroup
 	enforcing.Go(func() { s.enforce(j, done) })
-	defer func() { close(done); enforcing.Wait() }()
+	var measured *gauge
+	enforcing.Go(func() { measured = s.measure(j, done) })
+	defer func() {
+		close(done)
+		enforcing.Wait()
+		exit.Usage = measured.total(exit, time.Since(j.began))
+	}()
 	for {
 		pid, status, err := waitGroup(j.pid, exit)
 		if err != nil {
@@ -105,6 +114,7 @@ func (s *server) watch(j *job, exit *Exit) {
 			exit.setStatus(status)
 			break
 		}
+		j.reaped.Store(int64(exit.cpu()))
 	}
 	syscall.Kill(-j.pid, syscall.SIGKILL)
 	for {

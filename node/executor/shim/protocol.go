@@ -1,6 +1,10 @@
 package shim
 
-import "time"
+import (
+	"time"
+
+	"starling/api/despatch"
+)
 
 // Files of a job, below Job.Dir.
 const (
@@ -68,6 +72,8 @@ type Exit struct {
 	UserSeconds   float64   `json:"userSeconds"`
 	SystemSeconds float64   `json:"systemSeconds"`
 	MaxRSS        int64     `json:"maxRSS"` // bytes, of the largest process
+	// Usage is nil if it couldn't be started, or the shim is of an earlier version.
+	Usage *despatch.Usage `json:"usage,omitempty"`
 }
 
 // Exit codes of a program that couldn't be started, as shells have them.

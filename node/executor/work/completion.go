@@ -14,9 +14,10 @@ import (
 // Ended is how a program ended.
 type Ended struct {
 	Start, End time.Time
-	CPU        *time.Duration `json:"-"` // nil: not known
-	MaxRSS     int64          // bytes; 0: not known
-	ExitCode   *int           // nil where it was stopped, or didn't start
+	CPU        *time.Duration  `json:"-"` // nil: not known
+	MaxRSS     int64           // bytes; 0: not known
+	ExitCode   *int            // nil where it was stopped, or didn't start
+	Usage      *despatch.Usage `json:",omitempty"` // nil: not measured
 }
 
 // plainEnded is an Ended without methods.
@@ -59,7 +60,7 @@ func (a *Attempt) completion(ctx context.Context) (despatch.Completion, error) {
 		usage.Run = max(0, e.End.Sub(e.Start)-a.Steps.between())
 		done.Time, done.ExitCode = e.End, e.ExitCode
 	}
-	done.Steps = a.told()
+	done.Steps, done.Usage = a.told(), a.Steps.usage()
 	if a.preemption != nil {
 		done.CheckpointError = a.preemption.Error
 	}

@@ -11,6 +11,7 @@ import (
 
 	"starling/api/despatch"
 	"starling/node/executor"
+	"starling/node/executor/meter"
 )
 
 // Step is a run that has ended. A task has several, one after the other.
@@ -18,6 +19,8 @@ type Step struct {
 	despatch.Step
 	CPUSeconds *float64 `json:"cpuSeconds,omitempty"` // nil: not known
 	MaxRSS     int64    `json:"maxRSS,omitempty"`     // bytes; 0: not known
+	// Usage is nil if it wasn't measured.
+	Usage *despatch.Usage `json:"usage,omitempty"`
 	// QueuedSeconds is how long it waited for a machine.
 	QueuedSeconds float64 `json:"queuedSeconds,omitempty"`
 	// Failure is that of a program whose task goes on all the same.
@@ -91,6 +94,14 @@ func (all Steps) total() *Ended {
 	return sum
 }
 
+// usage is what they have used together; nil if none was measured.
+func (all Steps) usage() (sum *despatch.Usage) {
+	for _, s := range all {
+		sum = sum.Then(s.Usage)
+	}
+	return sum
+}
+
 // Started reports whether an earlier life has started a run, or was about to.
 func (s *State) Started(id string) bool {
 	return s.Run && (s.Action == id || s.Action == "") // earlier versions don't say it: they had one run
@@ -104,10 +115,15 @@ func (a *Attempt) run(ctx context.Context, action despatch.Action, run Run) (*de
 	}
 	a.Ended = nil
 	if !a.State.Started(action.ID) {
+		if len(a.Steps) > 0 {
+			_ = os.Remove(a.Dir.Join(meter.File)) // of the step before, if there is one
+		}
 		if err := a.misled(); err != nil {
 			return Failure(executor.CodeStaging, false, err), nil
 		}
 	}
+	before, dir := a.Steps.usage(), string(a.Dir)
+	executor.ReportUsage(ctx, func() *despatch.Usage { return before.Then(meter.Read(dir)) })
 	failure, err := run(ctx, action.ID, action.Run)
 	if err != nil {
 		return nil, err
@@ -155,7 +171,7 @@ func (a *Attempt) ended(id string) Step {
 		}
 		return despatch.Part{From: from, To: to}
 	}
-	step := Step{MaxRSS: a.Ended.MaxRSS, QueuedSeconds: a.Queued.Seconds(), Step: despatch.Step{
+	step := Step{MaxRSS: a.Ended.MaxRSS, Usage: a.Ended.Usage, QueuedSeconds: a.Queued.Seconds(), Step: despatch.Step{
 		Action: id, Start: a.Ended.Start, End: a.Ended.End, ExitCode: a.Ended.ExitCode, Stdout: part(StdoutFile), Stderr: part(StderrFile),
 	}}
 	a.Queued = 0
