@@ -78,9 +78,9 @@ func TestAStatementAddsUpInEightyColumns(t *testing.T) {
 	})
 	got := starling(t, n.URL, "statement", "--owner", "proposal:P-7", "--sessions")
 	assert.Equal(t, 0, got.status, got.err)
-	lines := `RESOURCE          ESTIMATED     USED  CHARGED  HELD
-core-seconds (s)             3600.25
-monetary (EUR)           30              25.5     3
+	lines := `RESOURCE          ESTIMATED  QUANTITY  CHARGED  HELD
+core-seconds (s)              3600.25
+monetary (EUR)           30               25.5     3
 
 ADJUSTED        PRICED  CORRECTED  DISCOUNTED  CHARGED
 monetary (EUR)      29         -1        -2.5     25.5
@@ -144,9 +144,9 @@ func TestHistoryShowsWhatACorrectionSays(t *testing.T) {
 	})
 	got := starling(t, n.URL, "history", firstID)
 	assert.Equal(t, 0, got.status, got.err)
-	assert.Contains(t, got.out, "\nused      3600 core-seconds\nreported  60 core-seconds, 5 s dark-time\n")
+	assert.Contains(t, got.out, "\nbooked    3600 core-seconds\nreported  60 core-seconds, 5 s dark-time\n")
 	got = starling(t, n.URL, "history", nextID)
-	assert.Contains(t, got.out, "\nused      60 core-seconds, 5 s dark-time\n")
+	assert.Contains(t, got.out, "\nbooked    60 core-seconds\nmeasured  5 s dark-time\n")
 	assert.NotContains(t, got.out, "reported")
 }
 
@@ -161,7 +161,8 @@ func TestACorrectionKeepsWhatIsNotNamed(t *testing.T) {
 	assert.Equal(t, 0, got.status, got.err)
 	assert.Equal(t, []string{`/history/` + firstID + `/corrections  {"reason":"idle","resources":[{"name":"core-seconds","amount":"30","unit":"s"},{"name":"dark-time","amount":"5","unit":"s"}]}`}, n.orders())
 	assert.Equal(t, `attempt `+firstID+` of proposal:P-7, 2026B
-  used      60 core-seconds, 5 s dark-time
+  booked    60 core-seconds
+  measured  5 s dark-time
   priced    4 EUR
   corrected to 2 EUR, by eve: idle
   charged   2 EUR

@@ -24,7 +24,7 @@ var wholeLife = []ivoa.SessionPhase{
 	ivoa.SessionRunning, ivoa.SessionReleasing, ivoa.SessionCompleted,
 }
 
-const attempt = `{"history": [{"historyRef": "` + nextID + `", "phase": "COMPLETED", "opened": "2026-12-01T12:00:00Z",
+const attempt = `{"history": [{"historyRef": "` + nextID + `", "phase": "COMPLETED", "opened": "2026-12-01T12:00:00Z", "ended": "2026-12-01T12:00:15Z",
 	"owners": {"user": {"id": "dev"}}, "resources": [{"name": "core-seconds", "amount": "6", "unit": "s"}],
 	"estimate": [{"name": "monetary", "amount": "0.0312", "unit": "EUR"}],
 	"charges": [{"name": "monetary", "amount": "0.0017", "unit": "EUR"}]}]}`
@@ -45,7 +45,7 @@ func TestRunShowsOffersAcceptsTheBestAndTellsTheEnd(t *testing.T) {
 	n.files = []client.File{{Name: "counts.txt", Bytes: 1200}}
 	n.content["counts.txt"] = "12\n"
 	dir := t.TempDir()
-	got := starling(t, n.URL, "run", "--download", dir, "--", "echo", "hello")
+	got := starling(t, n.URL, "run", "--verbose", "--download", dir, "--", "echo", "hello")
 	assert.Equal(t, 0, got.status, got.err)
 	assert.Equal(t, "hello\n", got.out, "the standard output is the session's own")
 
@@ -53,12 +53,12 @@ func TestRunShowsOffersAcceptsTheBestAndTellsTheEnd(t *testing.T) {
 	require.True(t, found, got.err)
 	assert.Contains(t, offers, "earliest: it starts at once")
 	assert.Equal(t, firstID+`: starts in 12 s at dev
-COMPLETED at dev: waited 12 s, ran 3 s
+COMPLETED at dev: waited 12 s, ran 3 s, cost 0.0017 EUR
   charged    0.0017 EUR, of 0.0312 EUR estimated
-  used       6 core-seconds
+  booked     6 core-seconds
   files      1 file, 1.2 KiB:
              counts.txt, 1.2 KiB
-             `+"`starling files "+firstID+" --all -d DIR` fetches them"+`
+             `+"`starling files "+firstID[:13]+" --all -d DIR` downloads them"+`
 `+filepath.Join(dir, "counts.txt")+`  1.2 KiB, it has no checksum
 `, rest)
 	assert.FileExists(t, filepath.Join(dir, "counts.txt"))
@@ -93,9 +93,9 @@ func TestRunOfAFailingSessionFailsAndShowsItsErrors(t *testing.T) {
 	n.stderr = "first\nsort: no such file"
 	got := starling(t, n.URL, "run", "--", "false")
 	assert.Equal(t, 1, got.status)
-	assert.Contains(t, got.err, "first\nsort: no such file\nFAILED at dev: waited 3 s, ran 3 s\n")
+	assert.Contains(t, got.err, "first\nsort: no such file\nFAILED at dev: waited 3 s, ran 3 s")
 	got = starling(t, n.URL, "run", "-q", "--", "false")
-	assert.Contains(t, got.err, "FAILED at dev: waited 3 s, ran 3 s\n")
+	assert.Contains(t, got.err, "FAILED at dev: waited 3 s, ran 3 s")
 	assert.Contains(t, got.err, "  | sort: no such file\n")
 }
 

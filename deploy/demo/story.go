@@ -106,7 +106,7 @@ func (s story) byCatalogue(ctx context.Context) error {
 	if _, err := s.types(ctx, spsrc, "reject", all[1]); err != nil {
 		return err
 	}
-	_, err = s.types(ctx, spsrc, "run", "--memory", "32", "--for", "10m", "--data", "sky:hubble1929.csv", "--", "wc", "-l", "/input/hubble1929.csv")
+	_, err = s.types(ctx, spsrc, "run", "--verbose", "--memory", "32", "--for", "10m", "--data", "sky:hubble1929.csv", "--", "wc", "-l", "/input/hubble1929.csv")
 	return err
 }
 
@@ -121,7 +121,7 @@ func (s story) byLoad(ctx context.Context) error {
 	if _, err := s.types(ctx, uksrc, "accept", best); err != nil {
 		return err
 	}
-	if _, err := s.types(ctx, uksrc, "run", "--placement", "fastest", "--cores", "4", "--for", "10m", "--", "echo", "free", "cores"); err != nil {
+	if _, err := s.types(ctx, uksrc, "run", "--verbose", "--placement", "fastest", "--cores", "4", "--for", "10m", "--", "echo", "free", "cores"); err != nil {
 		return err
 	}
 	if _, err = s.types(ctx, jpsrc, "cancel", best); err != nil {
@@ -159,7 +159,7 @@ func (s story) moves(ctx context.Context) error {
 }
 
 func (s story) byPrice(ctx context.Context) error {
-	_, err := s.types(ctx, s.Nodes[2], "run", "--placement", "cheapest", "--cores", "2", "--for", "1h", "--", "echo", "for", "less")
+	_, err := s.types(ctx, s.Nodes[2], "run", "--verbose", "--placement", "cheapest", "--cores", "2", "--for", "1h", "--", "echo", "for", "less")
 	return err
 }
 

@@ -128,7 +128,7 @@ func TestALargeDatasetIsReadAtTheSiteThatHasIt(t *testing.T) {
 	a, b := f.nodes[0], f.nodes[1]
 
 	began := time.Now()
-	said := a.starling("run", "--name", "large", "--site", b.name(), "--data", "ska:obs", "--", "sh", "-c", "find /input -type f | wc -l; find /input -type f -exec cat {} + | wc -c")
+	said := a.starling("run", "--verbose", "--name", "large", "--site", b.name(), "--data", "ska:obs", "--", "sh", "-c", "find /input -type f | wc -l; find /input -type f -exec cat {} + | wc -c")
 	t.Logf("%d files took %v", files, time.Since(began))
 	require.Zero(t, said.status, said.err)
 	assert.Equal(t, fmt.Sprintf("%d\n%d\n", files, bytes), said.out)
@@ -191,7 +191,7 @@ func TestAStoreIsReadInPlaceWhateverItsSize(t *testing.T) {
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "model"), []byte("sky\n"), 0o644))
 	n := startConfigured(t, fmt.Sprintf("stores: [{name: survey, directory: %q, inPlace: true}, {name: copied, directory: %[1]q}]", dir))
 
-	said := n.starling("run", "--data", "starling://test/survey/obs.ms/", "--data", "starling://test/survey/model", "--",
+	said := n.starling("run", "--verbose", "--data", "starling://test/survey/obs.ms/", "--data", "starling://test/survey/model", "--",
 		"sh", "-c", "ls /input; stat -c %s /input/obs.ms/table; cat /input/model; touch /input/obs.ms/new 2>/dev/null || echo read-only")
 	assert.Equal(t, "model\nobs.ms\n10000000000000\nsky\nread-only\n", said.out, said.err)
 	assert.Contains(t, oneLine(said.err), "9.1 TiB are read in place from store survey")

@@ -63,6 +63,8 @@ class Client:
         if then.get("sync") and ("workdir" not in given or "array" in given or program.needed_for(line, given)):
             raise ValueError("sync: it needs workdir, and a plain command without array; use download for others")
         job, sent = self._start(line, given, then.get("pick"))
+        if then.get("verbose"):
+            print(f"accepted {job.id} at {job.site}", file=sys.stderr)
         if then.get("detach") is False:
             job.wait()
             if not then.get("quiet"):

@@ -42,7 +42,7 @@ class _Session:
 
     @property
     def cost(self) -> float:
-        """The cost in `currency` if all of the booked time is used. What is used is charged."""
+        """The cost in `currency` if all of the booked time is used. Only the time that the job runs is charged."""
         return float(self._money().get("max", 0))
 
     @property

@@ -51,6 +51,7 @@ class Options(TypedDict, total=False):
     pick: str | int
     detach: bool
     quiet: bool
+    verbose: bool
     download: PathLike
     sync: bool
 
@@ -64,7 +65,7 @@ class Options(TypedDict, total=False):
 
 
 HEADERS = ("placement", "priority", "no_restart", "site", "proposal")
-AFTER_OFFERS = ("pick", "detach", "quiet", "download", "sync")
+AFTER_OFFERS = ("pick", "detach", "quiet", "verbose", "download", "sync")
 FOR_THE_PROGRAM = ("params", "engine", "resume", "notebook", "idle")
 
 _SYNONYMS = {

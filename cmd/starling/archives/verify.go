@@ -94,7 +94,7 @@ func printVerdict(a *cli.App, v archive.Verdict, ownCA bool) error {
 	for _, total := range v.Totals {
 		t.Add(string(total.Site), string(total.Side), string(total.Resource), string(total.Amount), string(total.Unit))
 	}
-	if err := a.WriteTable(t, "nothing was used or charged"); err != nil {
+	if err := a.WriteTable(t, "nothing was booked or charged"); err != nil {
 		return err
 	}
 	if !ownCA && v.Signers[0].Authority != "" {

@@ -196,7 +196,9 @@ func printAdjusted(a *cli.App, answer *client.Adjusted) error {
 	}
 	cli.Say(a.Out, "attempt %s of %s, %s", display.Clean(string(answer.HistoryRef)), display.Clean(answer.Owners.Payer().String()), display.Clean(string(answer.Period)))
 	row := func(name, value string) { cli.Label(a.Out, a.OutWidth, len("  priced    "), "  "+name, value) }
-	row("used", display.Quantities(inForce(&answer.HistoryEntry)))
+	booked, measured := display.Resources(inForce(&answer.HistoryEntry))
+	row("booked", booked)
+	row("measured", measured)
 	row("priced", exactly(answer.Charges))
 	for _, adjustment := range answer.Adjustments {
 		row(adjustmentLabel(adjustment), adjustmentText(adjustment))

@@ -166,7 +166,9 @@ func PrintEntry(a *cli.App, h *accounting.HistoryEntry) error {
 	row("started", display.Instant(h.Started.Time(), now))
 	row("ended", display.Instant(h.Ended.Time(), now))
 	row("took", took(h.Opened, h.Ended))
-	row("used", display.Quantities(inForce(h)))
+	booked, measured := display.Resources(inForce(h))
+	row("booked", booked)
+	row("measured", measured)
 	if h.Corrected != nil {
 		row("reported", display.Quantities(h.Resources))
 	}

@@ -18,8 +18,8 @@ func NewStatement(a *cli.App) *cobra.Command {
 	var sessions, all bool
 	cmd := &cobra.Command{
 		Use:   "statement",
-		Short: "Show what was estimated, used and charged in a semester",
-		Long: `Show what was estimated, used and charged in a semester, and what is left of
+		Short: "Show what was estimated, booked and charged in a semester",
+		Long: `Show what was estimated, booked and charged in a semester, and what is left of
 the allocations. If charges were corrected, discounted or refunded, a second
 table shows how they add up:
 
@@ -73,9 +73,9 @@ func printStatement(a *cli.App, s *client.Statement, sessions bool) error {
 		explainOverdrafts(a, s.Budgets)
 	}
 	cli.Say(a.Out, "")
-	nothing := "nothing was used or charged"
+	nothing := "nothing was booked or charged"
 	if s.Owner.Kind != accounting.KindUser && s.Owner.Kind != accounting.KindProposal {
-		nothing = "what was used stands in the statements of the proposals and users who pay"
+		nothing = "the jobs are in the statements of the proposals and users who pay"
 	}
 	if err := printLines(a, s.Totals, nothing); err != nil {
 		return err
@@ -137,7 +137,7 @@ func statementTable(lines []accounting.StatementLine) *display.Table {
 	t := display.NewTable(
 		display.Column{Name: "resource", Flexible: true},
 		display.Column{Name: "estimated", Right: true},
-		display.Column{Name: "used", Right: true},
+		display.Column{Name: "quantity", Right: true},
 		display.Column{Name: "charged", Right: true},
 		display.Column{Name: "held", Right: true, Optional: true},
 		display.Column{Name: "unbilled", Right: true, Optional: true},

@@ -17,8 +17,8 @@ func TestAStatementIsSideBySide(t *testing.T) {
 		{Resource: "monetary", Unit: "EUR", Estimated: "0.04", Charged: "0.0312"},
 	}).Write(&b, 80))
 	assert.Equal(t, `
-RESOURCE          ESTIMATED    USED  CHARGED
-core-seconds (s)       1200  131.25
-monetary (EUR)         0.04           0.0312
+RESOURCE          ESTIMATED  QUANTITY  CHARGED
+core-seconds (s)       1200    131.25
+monetary (EUR)         0.04             0.0312
 `[1:], b.String(), "to the last digit: totals add up")
 }

@@ -23,7 +23,7 @@ import (
 // after others it shows what that has printed.
 func watchArray(a *cli.App, ctx context.Context, c *client.Client, session *ivoa.Session, tail bool, results destination) error {
 	id := session.UUID()
-	_, err := followSession(a, ctx, c, session, display.NewProgress(a.Err, a.ErrWidth > 0, a.ErrWidth), nil)
+	told, err := followSession(a, ctx, c, session, display.NewProgress(a.Err, a.ErrWidth > 0, a.ErrWidth), nil)
 	if errors.Is(err, context.Canceled) {
 		cli.Say(a.Err, "the runs go on\n`starling watch %s` follows them\n`starling cancel %s` stops them", id, id)
 	}
@@ -40,9 +40,12 @@ func watchArray(a *cli.App, ctx context.Context, c *client.Client, session *ivoa
 	if a.ForPrograms() {
 		err = a.WriteIVOA(session)
 	} else {
-		cli.Say(a.Err, "%s: %s", session.Phase, arrayText(session.Array))
-		printMessages(a, warnings(messagesOf(&session.Component)))
-		err = all.tell(ctx, tail)
+		if tail && all.lone() {
+			if err = all.print(ctx, client.Stdout, false); client.NotFound(err) {
+				err = nil
+			}
+		}
+		all.summarise(ctx, session, told, results)
 	}
 	if err == nil && results.sync != nil && all.lone() {
 		err = results.sync.writeBack(a, ctx, c, all.list[0])
@@ -54,27 +57,6 @@ func watchArray(a *cli.App, ctx context.Context, c *client.Client, session *ivoa
 		return cli.ErrSaid
 	}
 	return err
-}
-
-// tell shows what a lone run has printed, or says how to look at many.
-func (r *runs) tell(ctx context.Context, tail bool) error {
-	if len(r.list) == 0 {
-		return nil
-	}
-	if !r.lone() {
-		r.tellSpent(ctx)
-		point(r.app, "runs", "`starling sessions --part-of "+r.of+"` lists them")
-		point(r.app, "output", "`starling logs "+r.of+"` shows what they printed, `starling logs "+r.of+"_INDEX` that of one")
-		point(r.app, "files", "`starling files "+r.of+" --download DIR` fetches them, each run's into DIR/INDEX")
-		return nil
-	}
-	if tail {
-		if err := r.print(ctx, client.Stdout, false); err != nil && !client.NotFound(err) {
-			return err
-		}
-	}
-	tellAttempts(r.app, ctx, r.client, r.list[0].UUID())
-	return nil
 }
 
 // lone reports whether there is one run, without an index.
@@ -91,22 +73,23 @@ type runs struct {
 	missing, unfinished error
 }
 
-// tellSpent says what all attempts at the runs have used and cost, as far as that is known.
-func (r *runs) tellSpent(ctx context.Context) {
+// spent is what all attempts at the runs have booked and cost, and whether all of them are recorded.
+func (r *runs) spent(ctx context.Context) (all *accounting.HistoryEntry, complete bool) {
 	var attempts []accounting.HistoryEntry
-	whole := await(r.app, ctx, func() bool {
+	complete = await(r.app, ctx, func() bool {
 		attempts = r.attempts(ctx)
 		return allOnRecord(r.list, attempts)
 	})
-	var all accounting.HistoryEntry
-	for _, h := range attempts {
-		all.Charges, all.Estimate, all.Resources = plus(all.Charges, h.Billed()), plus(all.Estimate, h.Estimate), plus(all.Resources, h.Resources)
-	}
+	return total(attempts), complete
+}
+
+// tellSpent prints that.
+func tellSpent(a *cli.App, all *accounting.HistoryEntry, complete bool) {
 	if len(all.Resources)+len(all.Charges) > 0 {
-		tellAttempt(r.app, &all)
+		tellAttempt(a, all)
 	}
-	if !whole {
-		point(r.app, "record", "some runs are not on record yet, and not counted here; `starling statement` will have them")
+	if !complete {
+		point(a, "record", "some runs are not on record yet, and not counted here; `starling statement` will have them")
 	}
 }
 

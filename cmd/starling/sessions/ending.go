@@ -14,20 +14,20 @@ import (
 	"starling/cmd/starling/internal/display"
 )
 
-// tellEnd tells how a session ended, and when.
-func tellEnd(a *cli.App, session *ivoa.Session, told *story) {
+// tellEnd tells how a session ended and when, with its warnings. cost continues the first line.
+func tellEnd(a *cli.App, session *ivoa.Session, told *story, cost string) {
 	times := told.times()
 	if series := seriesText(session.Repeats, session.Array); series != "" {
-		times = ": " + series + "; of the last one:"
+		times, cost = ": "+series, cost+"; the last one:"
 	}
-	cli.Say(a.Err, "%s%s%s", session.Phase, at(factsOf(session).site), times)
+	cli.Say(a.Err, "%s%s%s%s", session.Phase, at(factsOf(session).site), times, cost)
 	if session.Phase == ivoa.SessionFailed && told.failedStep != "" { // most engines don't end with the cause
 		printMessages(a, []ivoa.Message{{Level: ivoa.LevelError, Text: told.failedStep}})
 	}
-	printMessages(a, warnings(messagesOf(&session.Component)))
+	printMessages(a, told.unsaid(session))
 }
 
-// tellAttempts says what the last attempt at a session used, cost and left, and how to get
+// tellAttempts says what the last attempt at a session booked, cost and left, and how to get
 // it. What the node doesn't know is left out.
 func tellAttempts(a *cli.App, ctx context.Context, c *client.Client, id string) {
 	if last := lastAttempt(ctx, c, id); last != nil {
@@ -50,11 +50,11 @@ func lastAttempt(ctx context.Context, c *client.Client, id string) *accounting.H
 // recordPatience is how long the record of what has ended at another site may take to come.
 const recordPatience = 3 * time.Second
 
-// awaitRecord waits for it.
-func awaitRecord(a *cli.App, ctx context.Context, c *client.Client, id string) {
-	await(a, ctx, func() bool {
+// awaitRecord waits for it, and reports whether it has come.
+func awaitRecord(a *cli.App, ctx context.Context, c *client.Client, id string) bool {
+	return await(a, ctx, func() bool {
 		last := lastAttempt(ctx, c, id)
-		return last != nil && !last.Ended.IsZero()
+		return last != nil && !(last.Ended.IsZero() && last.Stalled.IsZero())
 	})
 }
 
@@ -88,7 +88,7 @@ func point(a *cli.App, name, text string) {
 	cli.Label(a.Err, a.ErrWidth, len("  footprint  "), strings.TrimRight("  "+name, " "), text)
 }
 
-// tellAttempt says what the last attempt used and cost.
+// tellAttempt says what the last attempt booked and cost.
 func tellAttempt(a *cli.App, h *accounting.HistoryEntry) {
 	charged, estimate := money(h.Billed()), money(h.Estimate)
 	if charged == "" && estimate != "" {
@@ -99,7 +99,9 @@ func tellAttempt(a *cli.App, h *accounting.HistoryEntry) {
 	}
 	point(a, "charged", charged)
 	point(a, "footprint", footprint(h.Billed()))
-	point(a, "used", display.Quantities(h.Resources))
+	booked, measured := display.Resources(h.Resources)
+	point(a, "booked", booked)
+	point(a, "measured", measured)
 }
 
 // money is what is to be paid, or "".
@@ -122,16 +124,22 @@ func only(list []accounting.Quantity, names ...accounting.Resource) []accounting
 // maxNamed is how many files are named at the end of a session.
 const maxNamed = 10
 
-// tellFiles names what a session has left, but for the output that was shown.
-func tellFiles(a *cli.App, id string, results *client.Results) {
-	count, total := int(results.TotalFiles), results.TotalBytes
-	files := slices.DeleteFunc(results.Files, func(f client.File) bool {
-		printed := f.Name == client.Stdout || f.Name == client.Stderr
-		if printed {
-			count, total = count-1, total-f.Bytes
+// writtenFiles returns the first page of a session's files, and the number and size of all, without standard output and error.
+func writtenFiles(results *client.Results) (files []client.File, count int, bytes int64) {
+	count, bytes = int(results.TotalFiles), results.TotalBytes
+	for _, f := range results.Files {
+		if f.Name == client.Stdout || f.Name == client.Stderr {
+			count, bytes = count-1, bytes-f.Bytes
+			continue
 		}
-		return printed
-	})
+		files = append(files, f)
+	}
+	return files, count, bytes
+}
+
+// tellFiles lists a session's files.
+func tellFiles(a *cli.App, id string, results *client.Results) {
+	files, count, total := writtenFiles(results)
 	if count+len(results.Others) == 0 {
 		return
 	}
@@ -146,7 +154,7 @@ func tellFiles(a *cli.App, id string, results *client.Results) {
 	for _, o := range results.Others[:min(len(results.Others), maxNamed)] {
 		point(a, "", otherText(o))
 	}
-	point(a, "", "`starling files "+id+" --all -d DIR` fetches them")
+	point(a, "", "`starling files "+display.Ids([]string{id})[0]+" --all -d DIR` downloads them")
 }
 
 // lastLines is how much of its standard error is shown of a failed session.
@@ -165,7 +173,7 @@ func tellStderr(a *cli.App, ctx context.Context, c *client.Client, id string) {
 	if len(lines[0]) == 0 {
 		return
 	}
-	cli.Say(a.Err, "  the end of its standard error (all of it: `starling logs --stderr %s`):", id)
+	cli.Say(a.Err, "  last lines of standard error (`starling logs --stderr %s` has all):", display.Ids([]string{id})[0])
 	for _, line := range lines[max(0, len(lines)-lastLines):] {
 		cli.Say(a.Err, "  | %s", display.Clean(string(line)))
 	}

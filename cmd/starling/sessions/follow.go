@@ -2,6 +2,7 @@ package sessions
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"starling/api/ivoa"
@@ -29,13 +30,22 @@ type story struct {
 	lookEvery time.Duration
 	saidQueue string // what a log was last told of it
 	lost      error  // why not all of what it printed was copied
+
+	verbose   bool
+	printed   map[string]bool // the messages that were shown
+	early     map[string]bool // the warnings that were shown first, and which events may repeat
+	usage     string          // as last measured
+	nextUsage time.Time       // when it is read again
 }
 
 // followSession watches a session to its end, showing how it goes. Where it runs, what it
 // prints is copied; to nowhere where to is nil.
 func followSession(a *cli.App, ctx context.Context, c *client.Client, session *ivoa.Session, line *display.Progress, to *streams) (*story, error) {
 	defer line.Clear()
-	told := &story{phase: session.Phase, since: a.Now(), start: factsOf(session).start, waiting: session.Waiting}
+	told := &story{phase: session.Phase, since: a.Now(), start: factsOf(session).start, waiting: session.Waiting, verbose: a.Verbose}
+	if !line.Silent() && !a.ForPrograms() && !client.Terminal(session.Phase) {
+		told.warnEarly(a, session)
+	}
 	for _, m := range messagesOf(&session.Component) {
 		if m.Kind == messageQueued {
 			told.last = m.Values["reason"]
@@ -77,8 +87,52 @@ func followSession(a *cli.App, ctx context.Context, c *client.Client, session *i
 		case <-second.C:
 			told.lookAtQueue(ctx, c, session.UUID(), a.Now(), line)
 			told.sayPhase(a.Now(), line)
+			if session.Array == nil {
+				told.lookAtUsage(ctx, c, session.UUID(), a.Now(), line)
+			}
 		}
 		line.Show(told.line(a.Now()))
+	}
+}
+
+// warnEarly shows the warnings that a session has already, such as those of its offer.
+func (s *story) warnEarly(a *cli.App, session *ivoa.Session) {
+	list := warnings(messagesOf(&session.Component))
+	printMessages(a, list)
+	s.early = map[string]bool{}
+	for _, m := range list {
+		s.early[m.Text] = true
+	}
+}
+
+// unsaid are a session's errors, and the warnings that were not shown while it was followed.
+func (s *story) unsaid(session *ivoa.Session) []ivoa.Message {
+	return slices.DeleteFunc(warnings(messagesOf(&session.Component)), func(m ivoa.Message) bool {
+		return m.Level == ivoa.LevelWarn && (s.early[m.Text] || s.printed[m.Text])
+	})
+}
+
+// How often the usage of a running session is read: for a terminal's status line, and for a verbose log.
+const (
+	usageOnTerminal = 3 * time.Second
+	usageInLog      = time.Minute
+)
+
+// lookAtUsage brings the usage of a running session up to date.
+func (s *story) lookAtUsage(ctx context.Context, c *client.Client, id string, now time.Time, line *display.Progress) {
+	if s.phase != ivoa.SessionRunning || line.Silent() || !line.Terminal() && !s.verbose || now.Before(s.nextUsage) {
+		return
+	}
+	s.nextUsage = now.Add(usageOnTerminal)
+	ctx, cancel := context.WithTimeout(ctx, usageOnTerminal)
+	defer cancel()
+	session, err := c.Session(ctx, id)
+	if err != nil || session.Usage == nil { // the stream of events reports errors
+		return
+	}
+	if s.usage = usageOf(session).text(); !line.Terminal() {
+		s.nextUsage = now.Add(usageInLog)
+		line.Say("starling: " + s.usage)
 	}
 }
 
@@ -88,7 +142,8 @@ const (
 	lastQueueLook  = 30 * time.Second
 )
 
-// lookAtQueue brings the estimate of a waiting session up to date, and tells a log when its place has changed.
+// lookAtQueue brings the estimate of a waiting session up to date, and tells a log its place: once, or with
+// --verbose whenever it changes.
 func (s *story) lookAtQueue(ctx context.Context, c *client.Client, id string, now time.Time, line *display.Progress) {
 	if !s.pending() || s.waiting == nil && !s.waitsAgain() || line.Silent() || now.Before(s.nextLook) {
 		return
@@ -103,7 +158,8 @@ func (s *story) lookAtQueue(ctx context.Context, c *client.Client, id string, no
 	}
 	s.waiting, s.start = session.Waiting, factsOf(session).start
 	if note := startNote(s.waiting, s.start, now); note != s.saidQueue && !isHeld(s.waiting) && !line.Terminal() {
-		if s.saidQueue = note; note != "" {
+		if note != "" && (s.verbose || s.saidQueue == "") {
+			s.saidQueue = note
 			line.Say("starling: starts " + display.Start(s.start, now) + note)
 		}
 	}
@@ -141,22 +197,34 @@ func (s *story) take(e client.Event, line *display.Progress) {
 			s.start = e.Start
 		}
 		s.sayWait(line)
-		if s.said == s.phase && e.Progress != nil && (before == nil || int(*e.Progress*10) > int(*before*10)) {
+		if s.verbose && s.said == s.phase && e.Progress != nil && (before == nil || int(*e.Progress*10) > int(*before*10)) {
 			line.Say("starling: " + display.Percent(*e.Progress) + " done")
 		}
 	case client.EventLog:
 		s.last = e.Message
 	case client.EventMessage:
-		line.Say("starling: " + display.Local(e.Message, e.Time))
+		s.sayMessage(e, line)
 		s.nextLook = time.Time{} // it may have been held or released
 	}
 }
 
-// sayWait says why the session waits, if that is new; a log is told, too.
+// sayMessage shows a message, unless it was among the first warnings.
+func (s *story) sayMessage(e client.Event, line *display.Progress) {
+	if s.printed == nil {
+		s.printed = map[string]bool{}
+	}
+	if s.printed[e.Message] = true; s.early[e.Message] {
+		delete(s.early, e.Message) // another time it is news
+		return
+	}
+	line.Say("starling: " + display.Local(e.Message, e.Time))
+}
+
+// sayWait says why the session waits: the first reason, or with --verbose each new one.
 func (s *story) sayWait(line *display.Progress) {
-	if waits := s.waits(); waits != "" && waits != s.queued {
+	if waits := s.waits(); waits != "" && waits != s.queued && (s.verbose || s.queued == "") {
 		s.queued = waits
-		line.Say("starling: it waits: " + waits)
+		line.Say("starling: queued: " + waits)
 	}
 }
 
@@ -179,10 +247,10 @@ func (s *story) pending() bool {
 // lasting is how long a phase goes on before a log is told of it: most are over in a moment.
 const lasting = time.Second
 
-// sayPhase tells a log in which phase the session is, once that lasts. A terminal shows it
+// sayPhase tells a verbose log in which phase the session is, once that lasts. A terminal shows it
 // all the time.
 func (s *story) sayPhase(now time.Time, line *display.Progress) {
-	if line.Terminal() || s.said == s.phase || client.Terminal(s.phase) || now.Sub(s.since) < lasting {
+	if !s.verbose || line.Terminal() || s.said == s.phase || client.Terminal(s.phase) || now.Sub(s.since) < lasting {
 		return
 	}
 	s.said = s.phase
@@ -191,7 +259,7 @@ func (s *story) sayPhase(now time.Time, line *display.Progress) {
 
 func (s *story) enter(e client.Event) {
 	if e.Phase != s.phase {
-		s.fraction, s.last = nil, "" // of what was done before
+		s.fraction, s.last, s.usage = nil, "", "" // of what was done before
 	}
 	s.phase, s.since = e.Phase, e.Time
 	switch e.Phase {
@@ -220,6 +288,9 @@ func (s *story) line(now time.Time) string {
 	}
 	if s.fraction != nil {
 		text += "  " + bar(*s.fraction) + " " + display.Percent(*s.fraction)
+	}
+	if s.usage != "" {
+		text += "  " + s.usage
 	}
 	if s.last != "" {
 		text += "  " + s.last

@@ -53,7 +53,7 @@ func TestAnOutputIsWaitedForAsLongAsItMoves(t *testing.T) {
 func TestALogIsToldOfPhasesThatLast(t *testing.T) {
 	var log strings.Builder
 	line, began := display.NewProgress(&log, false, 0), time.Now()
-	s := &story{}
+	s := &story{verbose: true}
 	half, more := 0.5, 0.7
 	enter := func(phase ivoa.SessionPhase, after, lasts time.Duration) {
 		s.take(client.Event{Type: client.EventPhase, Phase: phase, Time: began.Add(after)}, line)
@@ -75,6 +75,6 @@ func TestAWaitIsToldToThoseWhoComeLater(t *testing.T) {
 	s.sayWait(line)
 	s.take(client.Event{Type: client.EventPhase, Phase: ivoa.SessionWaiting, Time: time.Now()}, line)
 	s.take(client.Event{Type: client.EventProgress}, line)
-	assert.Equal(t, "starling: it waits: others come first\n", log.String())
+	assert.Equal(t, "starling: queued: others come first\n", log.String())
 	assert.Contains(t, s.line(time.Now()), "others come first")
 }

@@ -25,7 +25,8 @@ func NewRun(a *cli.App) *cobra.Command {
 		Long: `Run a command at the best site, and follow it to its end. The output of the
 program appears on standard output and standard error. Starling's own messages
 appear on standard error. The exit status is 0 if the session was completed and
-its whole output was shown.
+its whole output was shown. At the end you see the cost, the memory and CPU that
+the job used, and where its files are. --verbose shows more.
 
 A script that begins with #! is sent along. Comments at its beginning can contain
 flags, as in "#STARLING --cores 4 --for 2h". Flags on the command line override
@@ -92,6 +93,7 @@ exit status of the program.`,
 	f.BoolVar(&r.sync, "sync", false, "write what the session has made or changed back into the directory of --workdir")
 	f.BoolVarP(&r.quiet, "quiet", "q", false, "don't show the output of the program")
 	f.BoolVar(&r.detach, "detach", false, "print the id of the session, and don't wait for it")
+	verboseFlag(a, cmd, "also show the offers, phases, charges in detail, and each file")
 	cmd.MarkFlagsMutuallyExclusive("detach", "download")
 	cmd.MarkFlagsMutuallyExclusive("detach", "sync")
 	cmd.MarkFlagsMutuallyExclusive("file", "sync")
@@ -152,8 +154,13 @@ func (r *run) accept(ctx context.Context, a *cli.App, cmd *cobra.Command, comman
 // shows reports whether people read along.
 func (r *run) shows(a *cli.App) bool { return !a.ForPrograms() && !r.detach }
 
+// show prints the offers for those who asked for them or chose among them, and else only the warnings.
 func (r *run) show(a *cli.App, set *ivoa.OfferSet) error {
 	if !r.shows(a) {
+		return nil
+	}
+	if !a.Verbose && r.pick == "" {
+		printMessages(a, warnings(messagesOf(&set.Component)))
 		return nil
 	}
 	return printOffers(a.WithTables(a.Err, a.ErrWidth), set)

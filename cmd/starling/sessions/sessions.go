@@ -45,19 +45,10 @@ site.`,
 				if err != nil {
 					return err
 				}
-				if err := printSession(a, session); err != nil || a.ForPrograms() || !client.Terminal(session.Phase) {
+				if err := printSession(a, session); err != nil || a.ForPrograms() {
 					return err
 				}
-				asked := a.WithNotes(a.Out, a.OutWidth) // this is what was asked for
-				if session.Array != nil {
-					all, err := runsOf(asked, cmd.Context(), c, id)
-					if all != nil {
-						all.tellSpent(cmd.Context())
-					}
-					return err
-				}
-				tellAttempts(asked, cmd.Context(), c, session.UUID())
-				return nil
+				return tellDetails(a.WithNotes(a.Out, a.OutWidth), cmd.Context(), c, session) // this is what was asked for
 			}
 			if filter.PartOf != "" {
 				if filter.PartOf, err = a.Find(cmd.Context(), c, filter.PartOf); err != nil {

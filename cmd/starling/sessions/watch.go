@@ -35,10 +35,14 @@ couldn't show the whole output.`,
 			if err != nil {
 				return err
 			}
+			if session.Usage != nil && !client.Terminal(session.Phase) && a.ErrWidth == 0 && !a.ForPrograms() { // a terminal has it in the status line
+				cli.Say(a.Err, "%s%s: %s", session.Phase, at(factsOf(session).site), usageOf(session).text())
+			}
 			return watchSession(a, cmd.Context(), c, session, tail && !a.ForPrograms(), destination{})
 		},
 	}
 	cmd.Flags().BoolVar(&tail, "tail", false, "also show the output of the program")
+	verboseFlag(a, cmd, "also show phases, usage every minute, charges in detail, and each file")
 	return cmd
 }
 
@@ -76,14 +80,7 @@ func watchSession(a *cli.App, ctx context.Context, c *client.Client, session *iv
 	if a.ForPrograms() {
 		err = a.WriteIVOA(session)
 	} else {
-		tellEnd(a, session, told)
-		if session.Phase == ivoa.SessionFailed && !tail {
-			tellStderr(a, ctx, c, id)
-		}
-		if !told.running.IsZero() {
-			awaitRecord(a, ctx, c, id)
-		}
-		tellAttempts(a, ctx, c, id)
+		summarise(a, ctx, c, session, told, tail, results)
 	}
 	lost := tellLost(a, id, told.lost)
 	if err == nil {

@@ -57,7 +57,7 @@ func followWorkflow(a *cli.App, ctx context.Context, c *client.Client, session *
 }
 
 func tellWorkflowEnd(a *cli.App, ctx context.Context, c *client.Client, session *ivoa.Session, told *story) {
-	tellEnd(a, session, told)
+	tellEnd(a, session, told, "")
 	if id := session.UUID(); session.Phase == ivoa.SessionFailed {
 		tellStderr(a, ctx, c, id)
 		cli.Say(a.Err, "`starling run --resume %s` goes on after the finished steps", id)

@@ -114,7 +114,7 @@ func (s *story) anywhere(ctx context.Context) error {
 }
 
 func (s *story) greenest(ctx context.Context) error {
-	_, err := s.Types(ctx, s.at("espsrc"), "run", "--placement", "greenest", "--cores", "2", "--for", "1h", "--", "echo", "by", "water")
+	_, err := s.Types(ctx, s.at("espsrc"), "run", "--verbose", "--placement", "greenest", "--cores", "2", "--for", "1h", "--", "echo", "by", "water")
 	return err
 }
 
@@ -139,7 +139,7 @@ func (s *story) killed(ctx context.Context) (err error) {
 	if err := espsrc.Node.Kill(ctx); err != nil {
 		return err
 	}
-	if _, err := s.Types(ctx, s.at("jpsrc"), "run", "--cores", "1", "--for", "10m", "--", "echo", "elsewhere"); err != nil {
+	if _, err := s.Types(ctx, s.at("jpsrc"), "run", "--verbose", "--cores", "1", "--for", "10m", "--", "echo", "elsewhere"); err != nil {
 		return errors.Join(err, espsrc.Start(ctx))
 	}
 	fmt.Printf("\n$ docker start %s\n", espsrc.Node.Name())

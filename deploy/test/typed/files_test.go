@@ -7,7 +7,7 @@ func TestFilesOfTheUsersAreWhereHerProgramRuns(t *testing.T) {
 	fit := map[string]string{"fit.py": "import sys\nprint('fits', open(sys.argv[1]).read() if sys.argv[1:] else 'nothing')\nopen('plot', 'w').write('o')\n", "a.txt": "M31"}
 	tree := map[string]string{"Makefile": "all:\n\tcat src/a.txt > made; cat made\n", "src/a.txt": "M31\n"}
 	typedAt(t, processes, []line{
-		{typed: `starling run -- python3 fit.py a.txt`, files: fit, out: exactly("fits M31\n"), err: with("work/plot, 1 B", "1 file, 1 B")},
+		{typed: `starling run -v -- python3 fit.py a.txt`, files: fit, out: exactly("fits M31\n"), err: with("work/plot, 1 B", "1 file, 1 B")},
 		{typed: `starling run -- python3 - < fit.py`, files: fit, out: exactly("fits nothing\n")},
 		{typed: `cat fit.py | starling run -- python3 /dev/stdin`, files: fit, out: exactly("fits nothing\n")},
 		{typed: `printf 'one\ntwo\n' > list; while read x; do starling run -- echo $x; done < list`, out: exactly("one\ntwo\n")},

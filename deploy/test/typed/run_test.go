@@ -5,6 +5,7 @@ import "testing"
 func TestRunShowsWhatAProgramPrints(t *testing.T) {
 	typedAt(t, processes, []line{
 		{typed: `starling run -- echo hello`, out: exactly("hello\n"), err: with("accepted", "COMPLETED")},
+		{typed: `starling run -- sh -c 'echo hello; sleep 2.5; echo 5 >n' 2>&1 | grep -vc '^hello$'`, out: exactly("4\n")},
 		{typed: `starling run -- sh -c 'echo out; exit 3'`, status: 1, out: exactly("out\n"), err: with("FAILED")},
 		{typed: `starling run -- sh -c 'echo problem >&2; sleep 0.1; printf more >&2'`, out: exactly(""), err: with("\nproblem\n", "more\n", "\nCOMPLETED")},
 		{typed: `starling run -q -- echo hello`, out: exactly(""), err: with("COMPLETED")},
@@ -15,7 +16,7 @@ func TestRunShowsWhatAProgramPrints(t *testing.T) {
 
 func TestRunOffersAndPicks(t *testing.T) {
 	typedAt(t, []*site{bare}, []line{
-		{typed: `starling run --cores 1:4 -- true`, out: exactly(""), err: with("#  SITE", "\n1  ", "\n2  ", "\naccepted ")},
+		{typed: `starling run --verbose --cores 1:4 -- true`, out: exactly(""), err: with("#  SITE", "\n1  ", "\n2  ", "\naccepted ")},
 		{typed: `starling run --pick 2 --cores 1:4 -- true`, err: with("2 offers, good until", "\naccepted ")},
 		{typed: `starling run --pick 9 -- true`, status: 1, err: with("there is no offer 9", "given back")},
 		{typed: `id=$(starling run --detach -- sh -c 'echo here') && starling watch $id 2>&1 && starling logs $id`, out: with("COMPLETED", "\nhere\n"), err: exactly("")},

@@ -5,7 +5,7 @@ import "testing"
 func TestPromise14ResultsKeepLinksDirectoriesAndModes(t *testing.T) {
 	typedAt(t, processes, []line{
 		{
-			typed: `starling run --download got -- sh -c 'echo 3 > round; ln -s round final; ln -s "$PWD/round" whole; mkdir -p ms/EMPTY; : > redo; chmod 750 redo' &&
+			typed: `starling run -v --download got -- sh -c 'echo 3 > round; ln -s round final; ln -s "$PWD/round" whole; mkdir -p ms/EMPTY; : > redo; chmod 750 redo' &&
 				cd got && cat final whole && ls -d ms/EMPTY && stat -c %a redo`,
 			out: exactly("3\n3\nms/EMPTY\n750\n"), err: with("final -> round", "ms/EMPTY/"),
 		},

@@ -20,6 +20,7 @@ func TestSuite(t *testing.T) {
 		Does: func(own map[string]any, steps ...string) jsontext.Value {
 			return executable(theImage(), own, steps...)
 		},
+		Holds:       []string{"memory:64", "sleep:100"},
 		InPlace:     true,
 		Outlives:    true,
 		Many:        8,

@@ -44,6 +44,7 @@ type Attempt struct {
 	Updates    []despatch.Update // without duplicates and heartbeats
 	Duplicates int
 	Heartbeats int
+	Usage      *despatch.Usage // as last reported with updates
 	Completion *despatch.Completion
 	Repeated   int               // completions that were there already
 	Refused    int               // reports with a stale fence

@@ -31,6 +31,9 @@ func (n *Node) update(w http.ResponseWriter, r *http.Request, ref string) {
 		}
 		reply.Accepted, reply.Duplicates = a.take(updates.Updates)
 		a.Knows = updates.WalltimeSeconds
+		if updates.Usage != nil {
+			a.Usage = updates.Usage
+		}
 		lost = slices.ContainsFunc(updates.Updates, tells) && n.lose()
 		n.down = n.down || n.leaving
 	})

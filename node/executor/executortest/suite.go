@@ -36,6 +36,8 @@ type Suite struct {
 	// spare:memory:MIB (a child uses as much, and may fail), saves:FILE (takes a second to
 	// write it when it is asked to end). Nil: a backend that runs no programs.
 	Does func(own map[string]any, steps ...string) jsontext.Value
+	// Holds are the steps of Does that take 64 MiB of memory, and then wait. Nil: the backend measures no usage.
+	Holds []string
 	// Apart says that programs run on machines that don't see all directories of this one.
 	Apart bool
 	// InPlace says that it mounts inputs where they lie. Its stager has Directories.
@@ -92,6 +94,9 @@ func (s Suite) Run(t *testing.T) {
 		"ExecutorThatIsClosedWhileIdleEndsAtOnce": testIdleEnd,
 	}
 	maps.Copy(tests, tasks())
+	if s.Holds != nil {
+		tests["UsageIsMeasured"] = testUsage
+	}
 	if !s.BackendOnly {
 		maps.Copy(tests, protocol())
 	}

@@ -89,6 +89,7 @@ func suite(change func(*Options)) executortest.Suite {
 		Backend:  executortest.Lives(func(t testing.TB, dir string) *Backend { return newBackend(t, dir+"/work", change) }),
 		Program:  executortest.Program,
 		Does:     executortest.Does,
+		Holds:    []string{"spare:memory:64"},
 		InPlace:  true,
 		Outlives: true,
 		Many:     16,

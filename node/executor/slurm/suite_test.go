@@ -83,6 +83,7 @@ func TestSuite(t *testing.T) {
 			},
 			Program:     executortest.Program,
 			Does:        executortest.Does,
+			Holds:       []string{"spare:memory:64"},
 			InPlace:     true,
 			Outlives:    true,
 			Many:        16,

@@ -38,6 +38,7 @@ type App struct {
 	Node, Token, tokenFile, Proposal, ca string
 	Timeout                              time.Duration
 	Output                               string // "" for people, or JSON, YAML, CSV, Lines
+	Verbose                              bool   // set by the commands that have --verbose
 
 	began  bool // the command line is understood
 	client *client.Client

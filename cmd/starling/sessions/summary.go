@@ -1,0 +1,134 @@
+package sessions
+
+import (
+	"context"
+
+	"github.com/spf13/cobra"
+
+	"starling/accounting"
+	"starling/api/ivoa"
+	"starling/cmd/starling/internal/cli"
+	"starling/cmd/starling/internal/client"
+	"starling/cmd/starling/internal/display"
+	"starling/node/data/tree"
+)
+
+// Unless --verbose is given, the end of a job takes four lines at most: outcome and cost, usage, advice, and files.
+// Warnings and errors come on top of that.
+
+func verboseFlag(a *cli.App, cmd *cobra.Command, help string) {
+	cmd.Flags().BoolVarP(&a.Verbose, "verbose", "v", false, help)
+}
+
+// summarise tells how a job ended. outputShown says that the user has seen its standard error.
+func summarise(a *cli.App, ctx context.Context, c *client.Client, session *ivoa.Session, told *story, outputShown bool, results destination) {
+	id, cost := session.UUID(), ""
+	if !told.running.IsZero() {
+		recorded := awaitRecord(a, ctx, c, id)
+		if page, err := c.History(ctx, client.HistoryFilter{Session: id}, true); err == nil {
+			cost = costText(total(page.History), recorded)
+		}
+	}
+	tellEnd(a, session, told, cost)
+	if session.Phase == ivoa.SessionFailed && !outputShown {
+		tellStderr(a, ctx, c, id)
+	}
+	tellUsage(a, session.Phase, session)
+	tellResults(a, ctx, c, id, results)
+}
+
+// total adds up what attempts have booked and cost.
+func total(attempts []accounting.HistoryEntry) *accounting.HistoryEntry {
+	var all accounting.HistoryEntry
+	for _, h := range attempts {
+		all.Charges, all.Estimate, all.Resources = plus(all.Charges, h.Billed()), plus(all.Estimate, h.Estimate), plus(all.Resources, h.Resources)
+	}
+	return &all
+}
+
+// costText continues the line with the outcome; "" where nothing has a price. complete says that all attempts are recorded.
+func costText(all *accounting.HistoryEntry, complete bool) string {
+	switch charged := money(all.Charges); {
+	case charged == "" && !complete:
+		return ", cost not known yet"
+	case !complete:
+		return ", cost " + charged + " so far"
+	case charged != "":
+		return ", cost " + charged
+	case money(all.Estimate) != "":
+		return ", cost nothing"
+	}
+	return ""
+}
+
+// tellResults says where a job's files are, unless they are being downloaded, and which were not kept.
+func tellResults(a *cli.App, ctx context.Context, c *client.Client, id string, to destination) {
+	if a.Verbose {
+		tellAttempts(a, ctx, c, id)
+		return
+	}
+	results, err := c.Results(ctx, id, "")
+	if err != nil {
+		return
+	}
+	var omitted []string
+	for _, o := range results.Others {
+		if o.Kind != tree.Link.String() && o.Kind != tree.Directory.String() {
+			omitted = append(omitted, otherText(o))
+		}
+	}
+	for _, text := range omitted[:min(len(omitted), maxNamed)] {
+		printMessages(a, []ivoa.Message{{Level: ivoa.LevelWarn, Text: text}})
+	}
+	if more := len(omitted) - maxNamed; more > 0 {
+		printMessages(a, []ivoa.Message{{Level: ivoa.LevelWarn, Text: display.Many(more, "more file") + " not kept: `starling files " + id + "` lists them"}})
+	}
+	if _, count, bytes := writtenFiles(results); count+len(results.Others) > len(omitted) && to.dir == "" && to.sync == nil {
+		point(a, "files", display.Many(count, "file")+", "+display.Size(bytes)+": `starling files "+display.Ids([]string{id})[0]+" --all -d DIR`")
+	}
+}
+
+// summarise tells how the runs of an array ended, and how to get at their results.
+func (r *runs) summarise(ctx context.Context, array *ivoa.Session, told *story, results destination) {
+	a := r.app
+	spent, complete := r.spent(ctx)
+	cli.Say(a.Err, "%s: %s%s", array.Phase, arrayText(array.Array), costText(spent, complete))
+	printMessages(a, told.unsaid(array))
+	tellUsage(a, array.Phase, r.list...)
+	switch {
+	case len(r.list) == 0:
+	case r.lone():
+		tellResults(a, ctx, r.client, r.list[0].UUID(), results)
+	case a.Verbose:
+		tellSpent(a, spent, complete)
+		point(a, "runs", "`starling sessions --part-of "+r.of+"` lists them")
+		point(a, "output", "`starling logs "+r.of+"` shows what they printed, `starling logs "+r.of+"_INDEX` that of one")
+		point(a, "files", "`starling files "+r.of+" --download DIR` fetches them, each run's into DIR/INDEX")
+	case results.dir != "":
+		point(a, "output", "`starling logs "+r.of+"`")
+	default:
+		point(a, "results", "`starling logs "+r.of+"`, `starling files "+r.of+"`")
+	}
+}
+
+// tellDetails is what `starling sessions ID` adds to the description of a job.
+func tellDetails(a *cli.App, ctx context.Context, c *client.Client, session *ivoa.Session) error {
+	ended := client.Terminal(session.Phase)
+	if session.Array == nil {
+		tellUsage(a, session.Phase, session)
+		if ended {
+			tellAttempts(a, ctx, c, session.UUID())
+		}
+		return nil
+	}
+	all, err := runsOf(a, ctx, c, session.UUID())
+	if all == nil {
+		return err
+	}
+	tellUsage(a, session.Phase, all.list...)
+	if ended {
+		spent, complete := all.spent(ctx)
+		tellSpent(a, spent, complete)
+	}
+	return err
+}
