@@ -28,6 +28,7 @@ import (
 type Broker interface {
 	Discovery
 	SessionControl
+	Rerunner
 	Explainer
 	Outputs
 	UserFiles
@@ -110,7 +111,7 @@ var _ Federation = (*cluster.Cluster)(nil)
 // BrokerOf returns the calls of a node's services that the API may make.
 func BrokerOf(b *node.Broker) Broker {
 	return services{
-		Starter: b, Status: b, OfferSets: b.Sessions, SessionControl: b.Sessions, Outputs: b.Sessions, connectors: b.Sessions,
+		Starter: b, Status: b, OfferSets: b, Rerunner: b, SessionControl: b.Sessions, Outputs: b.Sessions, connectors: b.Sessions,
 		DataFinder: b.Offers, PolicyChecker: b.Explain, Explainer: b.Explain, UserFiles: b.Staging, Dispatcher: b.Dispatch,
 		RecordReader: b.Record, Ledger: b.Record, Revoker: b.Record, Finaliser: b.Record, Permitter: b.Audit, Allowances: b.Billing,
 		Disputer: b.Record, Approver: b.Record,
@@ -121,6 +122,7 @@ func BrokerOf(b *node.Broker) Broker {
 // services is a Broker whose calls go straight to the service that implements them.
 type services struct {
 	Starter
+	Rerunner
 	OfferSets
 	DataFinder
 	PolicyChecker

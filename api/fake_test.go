@@ -37,6 +37,8 @@ import (
 // It keeps to the contract: paths where URLs will be, *node.Problem for clients, and
 // no look at what is not the caller's.
 type fake struct {
+	Rerunner // only the tests with a real node call it
+
 	queueFilter sessions.QueueFilter
 
 	mu       sync.Mutex

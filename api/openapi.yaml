@@ -168,6 +168,22 @@ paths:
           content:
             application/json: {schema: {type: object, required: [bytes], properties: {bytes: {type: integer, format: int64}}}}
         default: {$ref: "#/components/responses/ProblemAnswer"}
+  /stores/{store}/matches:
+    parameters: [{name: store, in: path, required: true, schema: {type: string}}]
+    get:
+      tags: [broker]
+      operationId: matchStored
+      summary: The paths below a directory in a store of this node that match a pattern
+      description: Other nodes ask this for an array with a run for each file.
+      parameters:
+        - {name: path, in: query, schema: {type: string}, description: "The directory."}
+        - {name: pattern, in: query, schema: {type: string}, description: "As in a shell; absent: *."}
+      responses:
+        "200":
+          description: The paths, sorted. Those of directories end with a slash.
+          content:
+            application/json: {schema: {type: object, required: [paths], properties: {paths: {type: array, items: {type: string}}}}}
+        default: {$ref: "#/components/responses/ProblemAnswer"}
   /offersets/{uuid}:
     parameters: [{$ref: "#/components/parameters/PathUUID"}]
     get:
@@ -350,6 +366,69 @@ paths:
         409 where nothing is left to send.
       responses:
         "200": {$ref: "#/components/responses/SessionAnswer"}
+        default: {$ref: "#/components/responses/ProblemAnswer"}
+  /sessions/{uuid}/rerun:
+    parameters: [{$ref: "#/components/parameters/PathUUID"}]
+    post:
+      tags: [sessions]
+      operationId: rerunSession
+      summary: Run a session that has ended again, or the failed runs of an array
+      description: >-
+        Makes a new session with the same name, request, sites, priority and proposal, as POST /direct does. For the owner
+        only. With `failed`, the new array makes only the runs that have not completed, and counts the others as its own:
+        its counts, `GET /sessions?partOf=` and `session:UUID` cover all runs. The answer is 409 if the session has not
+        ended, is a workflow, or has nothing that failed. The body is optional.
+      parameters:
+        - {name: failed, in: query, description: "Leave out what has completed.", schema: {type: boolean}}
+        - {$ref: "#/components/parameters/IdempotencyKey"}
+      requestBody:
+        required: false
+        content:
+          application/json:
+            schema:
+              type: object
+              properties:
+                uploads:
+                  description: Files and directories that were uploaded again, each by the locations of its parts.
+                  type: array
+                  items:
+                    type: object
+                    required: [from, to]
+                    properties:
+                      run: {type: integer, description: "The index of the run whose item it is. Absent: it is among the data."}
+                      from: {type: array, items: {type: string}}
+                      to: {type: array, items: {type: string}}
+      responses:
+        "303": {$ref: "#/components/responses/SessionAnswer"}
+        "400":
+          description: A session that has FAILED and says why there is no offer, as at POST /direct; or a problem.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/Session"}}
+            application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}
+        default: {$ref: "#/components/responses/ProblemAnswer"}
+  /sessions/{uuid}/submission:
+    parameters: [{$ref: "#/components/parameters/PathUUID"}]
+    get:
+      tags: [sessions]
+      operationId: getSubmission
+      summary: How a session was submitted
+      description: For its owner only. The node that reruns a session reads this.
+      responses:
+        "200":
+          description: The request, and what its headers said.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [request, phase]
+                properties:
+                  request: {type: object, additionalProperties: true, description: "As POST /direct takes it."}
+                  phase: {type: string}
+                  sites: {type: array, items: {type: string}}
+                  priority: {type: string}
+                  placement: {type: string}
+                  noRestart: {type: boolean}
+                  proposal: {type: string}
         default: {$ref: "#/components/responses/ProblemAnswer"}
   /sessions/{uuid}/explanation:
     parameters: [{$ref: "#/components/parameters/PathUUID"}]
@@ -2181,7 +2260,9 @@ components:
       type: object
       required: [kind]
       properties:
-        kind: {const: "urn:starling:timing:array-1.0"}
+        kind:
+          enum: ["urn:starling:timing:array-1.0", "urn:starling:timing:runs-1.0"]
+          description: Use runs with afterAny, each, inputs, retries or placeholders, which nodes that know only array would ignore.
         indices:
           type: string
           description: >-
@@ -2191,6 +2272,28 @@ components:
           type: array
           description: Begin when these sessions are COMPLETED. If one of them ends otherwise this has FAILED.
           items: {$ref: "#/components/schemas/UUID"}
+        afterAny:
+          type: array
+          description: Begin when these sessions have ended, in whatever phase.
+          items: {$ref: "#/components/schemas/UUID"}
+        each: {$ref: "#/components/schemas/ArrayInput"}
+        inputs: {type: array, items: {$ref: "#/components/schemas/ArrayInput"}}
+        retries: {type: string, format: uuid, description: "An array with the same indices that has ended. Its completed runs count as this one's."}
+    ArrayInput:
+      description: >-
+        A data resource of which each run gets its own item. As `each`, it makes a run for each item, numbered from 1, which
+        finds it at STARLING_FILE; `indices` then choose among the files that the node lists. In the locations of other data,
+        and then also in the command and the environment, {index} and {index:03} are replaced, and with `each` {file}, {name}
+        and {stem}. A session's document leaves the items out.
+      type: object
+      required: [data]
+      properties:
+        data: {type: string, description: "The name of the data resource."}
+        match: {type: string, description: "For each without items: a shell pattern for paths within a directory of a store, or a dataset. Absent: all."}
+        items:
+          type: array
+          description: One for each index, in their order. A path within the data resource, or a location that replaces it.
+          items: {type: string}
     MaximumOfRepeats:
       description: How many executions there are at most, those that failed included; as many as `requested.start` has room for if it is absent.
       type: integer
@@ -2228,6 +2331,8 @@ components:
         completed: {type: integer}
         failed: {type: integer, description: "Those that were cancelled, too."}
         sites: {type: array, items: {type: string}, description: "The sites that may run them. Absent: all."}
+        single: {type: boolean, description: "It is one job that waits for others. Its run has no index, and has the output and the files."}
+        earlier: {type: array, items: {$ref: "#/components/schemas/UUID"}, description: "The arrays whose completed runs count as this one's, after a rerun of the failed ones."}
     QueueList:
       type: object
       required: [sites]
@@ -2676,7 +2781,8 @@ components:
         - type: object
           properties:
             storage: {type: string}
-            location: {type: string, description: "Of simple data: a URL. A checksum at its end is compared with the content (#sha256=…; adler32, md5, sha1 and sha512 as well), #size=… says how many bytes it has, so that the node knows how long they take; #name=… is what the file is called in the session, where that isn't how the URL ends; they are joined by &."}
+            location: {type: string, description: "Of simple data: a URL. A checksum at its end is compared with the content (#sha256=…; adler32, md5, sha1 and sha512 as well), #size=… says how many bytes it has, so that the node knows how long they take; #name=… is what the file is called in the session, where that isn't how the URL ends; they are joined by &. session:UUID or session:UUID/PATH is the results of another session, in a directory called as #name= says; for an array those of all runs, each below its index. POST /direct waits until that session has completed."}
+            only: {type: string, description: "Of a dataset: the path of the one file or directory that is wanted."}
             endpoint: {type: string, description: "This, template, bucket and object are of data in S3."}
             template: {type: string}
             bucket: {type: string}

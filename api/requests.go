@@ -71,6 +71,11 @@ func (h discoveryHandlers) Direct(v *web.Context) error {
 	session, err := web.AfterLookUp(v, &request, func(request *ivoa.ExecutionRequest) (*ivoa.Session, error) {
 		return h.Broker.Direct(v.Request().Context(), v.Caller, request, notices, key, how)
 	})
+	return answerDirect(v, media, session, err)
+}
+
+// answerDirect answers with a session that was accepted in one step, or with why none was.
+func answerDirect(v *web.Context, media ivoa.Media, session *ivoa.Session, err error) error {
 	var refusal *problem.Problem
 	if errors.As(err, &refusal) && refusal.Code == problem.CodeRefused {
 		no := refused(v, refusal)

@@ -41,6 +41,8 @@ func (s *Server) routes() []route {
 		{get, proxy.ExplanationPath, s.explanation},
 		{get, proxy.UsagePath, s.usage},
 		{post, "/sessions/:uuid/results", theSession(s.Broker.SendResults)},
+		{get, proxy.SubmissionPath, s.submission},
+		{post, "/sessions/:uuid/rerun", s.rerun},
 		{get, "/sessions/:uuid/events", s.events},
 		{get, "/sessions/:uuid/stdout", s.stdout},
 		{get, "/sessions/:uuid/stderr", s.stderr},
@@ -64,6 +66,7 @@ func (s *Server) routes() []route {
 		{http.MethodDelete, proxy.HomePath, s.removeFromHome},
 		{get, fanout.AccessRoute, s.storeAccess},
 		{get, fanout.SizeRoute, s.storedSize},
+		{get, fanout.MatchRoute, s.storedMatches},
 
 		// What runs in sessions.
 		{get, connect.ConnectBare, s.connectors.AddSlash},

@@ -56,3 +56,30 @@ func (s *Server) storedSize(v *web.Context) error {
 	}
 	return v.AnswerJSON(http.StatusOK, fanout.StoredSize{Bytes: bytes})
 }
+
+// storedMatches answers GET /stores/{store}/matches.
+func (s *Server) storedMatches(v *web.Context) error {
+	if err := v.OnlyJSON(); err != nil {
+		return err
+	}
+	q := v.Query("path", "pattern")
+	at, pattern := ivoa.Stored{Node: string(s.Node), Store: v.Param("store"), Path: q.Text("path")}, q.Text("pattern")
+	if err := ivoa.CheckStoredPath(at.Path); err != nil {
+		q.Wrong("path", err.Error())
+	}
+	if q.Err != nil {
+		return q.Err
+	}
+	if s.Stores == nil {
+		return problem.New(problem.CodeNotFound, "node %s has no stores", s.Node)
+	}
+	store, err := s.Stores.Open(v.Caller, at, filestore.ToRead)
+	if err != nil {
+		return err
+	}
+	paths, err := filestore.Match(v.Request().Context(), store, at.Path, pattern)
+	if err != nil {
+		return err
+	}
+	return v.AnswerJSON(http.StatusOK, fanout.Matches{Paths: paths})
+}

@@ -77,6 +77,7 @@ var sent = map[string]string{
 	"POST /requests":                                      sampleRequest,
 	"POST /direct":                                        sampleRequest,
 	"POST /sessions/{uuid}":                               strings.Replace(acceptUpdate, "ACCEPTED", "CANCELLED", 1),
+	"POST /sessions/{uuid}/rerun":                         `{}`,
 	"POST /executors":                                     `{"name": "mine", "kinds": ["urn:x"], "capacity": {"cores": 1, "memory": 1, "storage": 1}}`,
 	"POST /executors/{uuid}/despatch":                     `{"holding": []}`,
 	"POST /executors/{uuid}/estimates":                    `{"estimates": [{"id": "a", "refusal": "hacked"}]}`,
@@ -493,6 +494,10 @@ func auditors(t *testing.T, sc *scene) {
 				assert.Equal(t, http.StatusForbidden, resp.StatusCode, label)
 			case strings.HasPrefix(o.path, "/home/"), strings.Contains(o.path, "/uploads/"), strings.Contains(o.path, "/data/"): // which users have sent for their sessions alone
 				assert.Contains(t, []int{http.StatusBadRequest, http.StatusForbidden, http.StatusNotFound}, resp.StatusCode, label)
+			case strings.HasSuffix(o.path, "/submission"): // which may have signed URLs
+				assert.Equal(t, http.StatusForbidden, resp.StatusCode, label)
+			case strings.HasSuffix(o.path, "/matches"): // there is no such store
+				assert.Equal(t, http.StatusNotFound, resp.StatusCode, label)
 			case strings.HasSuffix(o.path, "/manifest"), strings.HasSuffix(o.path, "/pack"):
 				assert.Contains(t, body, "has no manifest", label)
 			case strings.HasSuffix(o.path, "/{part}/{file}"), strings.HasSuffix(o.path, "/size"): // no period is closed, and there is no such store

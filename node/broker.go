@@ -123,6 +123,7 @@ func assemble(node *site.Node) (*Broker, error) {
 	b.Stores.Results = func(user string, id identity.UUID) (filestore.Results, error) {
 		return b.Sessions.FinalResults(user, id)
 	}
+	b.Stores.Runs = b.Sessions.CompletedRuns
 	b.arrays = arrays.New(node, b.Audit, b.booking, b.Dispatch, b.Offers, b.Sessions)
 	b.StageOut = stageout.New(node, b.Billing, b.booking, b.Dispatch, b.Record, b.Sessions, b.Stores)
 	b.steps = steps.New(node, b.Sessions)

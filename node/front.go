@@ -10,6 +10,7 @@ import (
 	"starling/node/foreign"
 	"starling/node/maintenance"
 	"starling/node/offers"
+	"starling/node/sessions"
 	"starling/node/workflow"
 )
 
@@ -19,10 +20,30 @@ func (b *Broker) Direct(ctx context.Context, caller identity.Caller, req *ivoa.E
 	if !caller.Run.IsZero() {
 		return b.steps.Direct(ctx, caller, req, notices, key, how)
 	}
-	if arrays.Wanted(req) != nil {
-		return b.arrays.Direct(ctx, caller, req, notices, key, how)
+	return b.arrays.Direct(ctx, caller, req, notices, key, how)
+}
+
+// Ask answers a request with offers, once the results of other sessions that it reads are located.
+func (b *Broker) Ask(ctx context.Context, caller identity.Caller, req *ivoa.ExecutionRequest, notices []ivoa.Notice, how offers.Asking) (*ivoa.OfferSet, error) {
+	if err := b.arrays.Resolve(ctx, caller, req); err != nil {
+		return nil, err
 	}
-	return b.Sessions.Direct(ctx, caller, req, notices, key, how)
+	return b.Sessions.Ask(ctx, caller, req, notices, how)
+}
+
+// OfferSet returns the answer to an earlier Ask.
+func (b *Broker) OfferSet(ctx context.Context, caller identity.Caller, id identity.UUID) (*ivoa.OfferSet, error) {
+	return b.Sessions.OfferSet(ctx, caller, id)
+}
+
+// Submission returns how the caller's session was submitted.
+func (b *Broker) Submission(ctx context.Context, caller identity.Caller, id identity.UUID) (*sessions.Submission, error) {
+	return b.Sessions.Submission(ctx, caller, id)
+}
+
+// Rerun submits a session again.
+func (b *Broker) Rerun(ctx context.Context, caller identity.Caller, id identity.UUID, sub *sessions.Submission, again arrays.Again, key string) (*ivoa.Session, error) {
+	return b.arrays.Rerun(ctx, caller, id, sub, again, key)
 }
 
 // StepRefused records at a run why one of its steps wasn't accepted.

@@ -17,6 +17,17 @@ type ArrayTiming struct {
 	Indices string `json:"indices,omitempty"`
 	// After are the UUIDs of sessions that must have completed before any run begins.
 	After []string `json:"after,omitempty"`
+
+	// What follows came with KindRunsTiming.
+
+	// AfterAny are those of sessions that must have ended, in whatever phase.
+	AfterAny []string `json:"afterAny,omitempty"`
+	// Each has a run for each file of a data resource. Indices then choose among the files, from 1.
+	Each *ArrayInput `json:"each,omitempty"`
+	// Inputs are further data of which each run has its own.
+	Inputs []ArrayInput `json:"inputs,omitempty"`
+	// Retries is the UUID of an array with the same indices, whose completed runs count as this one's.
+	Retries string `json:"retries,omitempty"`
 }
 
 // Membership says that a session is part of another one. It is ours.
@@ -40,11 +51,16 @@ type Array struct {
 	Failed    int64 `json:"failed" wire:"always"`
 	// Sites are those that may run them; none: all.
 	Sites []string `json:"sites,omitempty"`
+	// Single says that this is one job which waits for others. Its run has no index.
+	Single bool `json:"single,omitzero"`
+	// Earlier are the arrays whose completed runs count as this one's, since it repeats only those that failed.
+	Earlier []string `json:"earlier,omitempty"`
 }
 
 // Bounds of an array.
 const (
 	MaxRuns        = 100_000
+	MaxEarlier     = 20 // each costs one more list of runs
 	maxIndexRanges = 1000
 	maxIndex       = 1<<31 - 1
 )
@@ -63,18 +79,22 @@ var errIndices = errors.New("want indices as 1-50, 0-100:10 (every tenth) or 1,5
 // ParseIndices reads the indices of an array as batch systems have them: numbers
 // and ranges with commas between them, a range with a step, and how many may run
 // at once: 1-50, 0-100:10, 1,5,9, 0-999%4.
-func ParseIndices(text string) (i Indices, err error) {
+func ParseIndices(text string) (Indices, error) {
+	if strings.Count(text, ",") >= maxIndexRanges {
+		return Indices{}, fmt.Errorf("%q: an array has at most %d ranges of indices", Clip(text), maxIndexRanges)
+	}
+	return ParseOwnIndices(text)
+}
+
+// ParseOwnIndices is ParseIndices for the text of Indices.String, which may have any number of ranges.
+func ParseOwnIndices(text string) (i Indices, err error) {
 	list, atOnce, limited := strings.Cut(text, "%")
 	if limited {
 		if i.AtOnce, err = wholeNumber(atOnce); err != nil || i.AtOnce == 0 {
 			return i, fmt.Errorf("%q: %w", Clip(text), errIndices)
 		}
 	}
-	parts := strings.Split(list, ",")
-	if len(parts) > maxIndexRanges {
-		return i, fmt.Errorf("%q: an array has at most %d ranges of indices", Clip(text), maxIndexRanges)
-	}
-	for _, part := range parts {
+	for part := range strings.SplitSeq(list, ",") {
 		r, err := parseRange(strings.TrimSpace(part))
 		if err != nil {
 			return i, fmt.Errorf("%q: %w", Clip(text), err)
@@ -140,4 +160,54 @@ func (i Indices) At(n int) int {
 		n -= r.count
 	}
 	return -1
+}
+
+// Position is the inverse of At; -1 if there is no such index.
+func (i Indices) Position(index int) int {
+	before := 0
+	for _, r := range i.ranges {
+		if n := (index - r.first) / r.step; index >= r.first && n < r.count && r.first+n*r.step == index {
+			return before + n
+		}
+		before += r.count
+	}
+	return -1
+}
+
+// Without returns the indices for which drop is false, in their order.
+func (i Indices) Without(drop func(index int) bool) Indices {
+	left := Indices{AtOnce: i.AtOnce}
+	for _, r := range i.ranges {
+		adjacent := false
+		for n := range r.count {
+			index := r.first + n*r.step
+			if drop(index) {
+				adjacent = false
+				continue
+			}
+			if !adjacent {
+				left.ranges, adjacent = append(left.ranges, indexRange{first: index, step: r.step}), true
+			}
+			left.ranges[len(left.ranges)-1].count++
+			left.Count++
+		}
+	}
+	return left
+}
+
+// String writes the indices as they are parsed.
+func (i Indices) String() string {
+	parts := make([]string, len(i.ranges))
+	for n, r := range i.ranges {
+		if parts[n] = strconv.Itoa(r.first); r.count > 1 {
+			parts[n] += "-" + strconv.Itoa(r.first+(r.count-1)*r.step)
+		}
+		if r.count > 1 && r.step > 1 {
+			parts[n] += ":" + strconv.Itoa(r.step)
+		}
+	}
+	if i.AtOnce > 0 {
+		return strings.Join(parts, ",") + "%" + strconv.Itoa(i.AtOnce)
+	}
+	return strings.Join(parts, ",")
 }

@@ -20,7 +20,9 @@ type Placement struct {
 	// Storage is the storage resource in which they are put: by name or UUID in a request, by
 	// UUID in an answer.
 	Storage string `json:"storage,omitempty"`
-	Found   *Found `json:"found,omitempty"`
+	// Only is ours: the path of the one file or directory of a dataset that is wanted.
+	Only  string `json:"only,omitempty"`
+	Found *Found `json:"found,omitempty"`
 }
 
 // Place returns the placement of any data resource.

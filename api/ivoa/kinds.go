@@ -44,6 +44,8 @@ const (
 	KindMinimumIntervalTiming = "urn:starling:timing:minimum-interval-1.0"
 	KindEphemerisTiming       = "urn:starling:timing:ephemeris-1.0"
 	KindArrayTiming           = "urn:starling:timing:array-1.0"
+	// KindRunsTiming is an ArrayTiming with members or placeholders that a node which knows only KindArrayTiming would ignore.
+	KindRunsTiming = "urn:starling:timing:runs-1.0"
 )
 
 // Compute, storage and volumes.

@@ -59,6 +59,7 @@ type command struct {
 // light are the commands that the small program has, too.
 var light = []command{
 	{"run", groupRun, sessions.NewRun},
+	{"rerun", groupRun, sessions.NewRerun},
 	{"exec", groupRun, sessions.NewExec},
 	{sessions.CWLRunner, groupRun, sessions.NewCWLRunner},
 	{"offers", groupRun, sessions.NewOffers},

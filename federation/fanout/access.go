@@ -49,8 +49,12 @@ func (p *Peers) askStore(ctx context.Context, caller identity.Caller, node ident
 	if caller.Proposal != "" {
 		header.Set(proposalHeader, caller.Proposal)
 	}
+	most := mostProblem
+	if route == MatchRoute {
+		most = maxMatches
+	}
 	status, body, err := p.call(ctx, caller, node, call{
-		method: http.MethodGet, path: "/stores/" + path, route: route, header: header, most: mostProblem,
+		method: http.MethodGet, path: "/stores/" + path, route: route, header: header, most: most,
 	})
 	switch {
 	case err != nil:

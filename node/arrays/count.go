@@ -3,6 +3,7 @@ package arrays
 import (
 	"slices"
 	"strconv"
+	"strings"
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
@@ -73,10 +74,21 @@ func (svc *Service) begun(tx *engine.Tx, id identity.UUID, user string, run stor
 	if s == nil || string(s.Owners.User.ID) != user || s.Array.Made == s.Array.Total || run.Name != svc.nameOf(tx, s, s.Array.Made) {
 		return
 	}
-	change(tx, s, func(_ *store.Session, a *store.Array) {
-		a.Made, a.Refused = a.Made+1, 0
-		a.Running = append(a.Running, run)
-	})
+	change(tx, s, func(s *store.Session, _ *store.Array) { svc.add(s, run) })
+}
+
+// add counts a run that was accepted. Lists show the site of a single job's run as the job's.
+func (svc *Service) add(s *store.Session, run store.Run) {
+	a := s.Array
+	a.Made, a.Refused, a.Running = a.Made+1, 0, append(a.Running, run)
+	if run.Name != "" {
+		return
+	}
+	site := svc.Name
+	if run.ID.Owner() != site.Tag() && svc.Network != nil {
+		site, _ = svc.Network.Owner(run.ID.Owner())
+	}
+	store.Tell(s, run.Made, ivoa.LevelInfo, "it was accepted at {site}, as session {session}", "site", string(site), "session", run.ID.String())
 }
 
 // nameOf is the name of an array's nth run: its index, or "" where there is but one without.
@@ -124,7 +136,7 @@ func (svc *Service) ended(tx *engine.Tx, id, run identity.UUID, phase ivoa.Sessi
 	now := tx.Now()
 	s = change(tx, s, func(s *store.Session, a *store.Array) {
 		at := a.RunAt(run)
-		name := a.Running[at].Name
+		name := svc.stateOf(tx, s).label(a.Running[at].Name)
 		a.Running = slices.Delete(a.Running, at, at+1)
 		switch {
 		case phase == ivoa.SessionCompleted:
@@ -136,21 +148,43 @@ func (svc *Service) ended(tx *engine.Tx, id, run identity.UUID, phase ivoa.Sessi
 				if phase == ivoa.SessionCancelled {
 					template = "run {run} was cancelled, session {session}"
 				}
+				if name == "" {
+					template = "the job" + strings.TrimPrefix(template, "run {run}")
+				}
 				store.Tell(s, now, ivoa.LevelWarn, template, "run", name, "phase", string(phase), "session", run.String(), "reason", why)
 			}
 		}
-		done := float64(a.Completed+a.Failed) / float64(a.Total)
-		s.Progress = &done
-		if a.Completed+a.Failed == a.Total && !store.Terminal(s.Phase) {
-			finish(s, now)
-		}
+		progress(s, now)
 	})
-	said := strconv.Itoa(s.Array.Completed) + " of " + strconv.Itoa(s.Array.Total) + " completed"
+	said := strconv.Itoa(s.Array.Completed+s.Array.Kept) + " of " + strconv.Itoa(s.Array.Total+s.Array.Kept) + " completed"
 	tx.OnDurable(func() {
 		svc.Hub.Pass(id, []events.Event{{Time: now.Time(), Type: events.EventProgress, Progress: s.Progress, Message: said}})
 	})
 	svc.stateOf(tx, s).pausedUntil = 0
 	svc.enqueue(tx, id)
+}
+
+// progress notes how far an array has come, and ends it with its last run.
+func progress(s *store.Session, now scheduling.Instant) {
+	a := s.Array
+	s.Progress = new(float64(a.Completed+a.Failed+a.Kept) / float64(a.Total+a.Kept))
+	if a.Completed+a.Failed == a.Total && !store.Terminal(s.Phase) {
+		finish(s, now)
+	}
+}
+
+// skip fails the next run of an array without making it, so that it doesn't hold up the others.
+func (svc *Service) skip(tx *engine.Tx, s *store.Session, name, reason string) {
+	template, label := "run {run} can't start: {reason}", svc.stateOf(tx, s).label(name)
+	level := ivoa.LevelWarn
+	if name == "" {
+		template, level = "the job can't start: {reason}", ivoa.LevelError
+	}
+	change(tx, s, func(s *store.Session, a *store.Array) {
+		a.Made, a.Failed, a.Refused = a.Made+1, a.Failed+1, 0
+		store.Tell(s, tx.Now(), level, template, "run", label, "reason", reason)
+		progress(s, tx.Now())
+	})
 }
 
 // finish ends an array all of whose runs have: it is COMPLETED if all of them are.
@@ -196,7 +230,7 @@ func (svc *Service) stateOf(tx *engine.Tx, s *store.Session) *state {
 	if known[s.ID] == nil {
 		known[s.ID] = new(state)
 		if s.Array.Indices != "" {
-			known[s.ID].indices, _ = ivoa.ParseIndices(s.Array.Indices) // they were read when it was asked for
+			known[s.ID].indices, _ = ivoa.ParseOwnIndices(s.Array.Indices) // they were read when it was asked for
 		}
 	}
 	return known[s.ID]

@@ -65,6 +65,9 @@ func (svc *Service) advance(ctx context.Context, id identity.UUID) (more bool) {
 			ask, name = true, svc.nameOf(tx, s, s.Array.Made)
 		}
 	})
+	if ask && s.Array.Unlisted {
+		return svc.listLate(ctx, s)
+	}
 	return ask && svc.askFor(ctx, s, name)
 }
 
@@ -102,11 +105,16 @@ func (svc *Service) askFor(ctx context.Context, s *store.Session, name string) b
 		})
 		return true
 	}
-	made, err := svc.accept(ctx, s, name)
+	var made store.Run
+	request, err := svc.RequestOf(s)
+	if err == nil {
+		svc.noteFiles(s.ID, Wanted(request))
+		made, err = svc.accept(ctx, s, request, name)
+	}
 	if ctx.Err() != nil {
 		return false
 	}
-	orphan, held := false, false
+	orphan, held, absent := false, false, whyAbsent(err)
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		switch now := arrayOf(tx, s.ID); {
 		case now == nil:
@@ -116,7 +124,10 @@ func (svc *Service) askFor(ctx context.Context, s *store.Session, name string) b
 			if held = now.Held; held { // in the same instant
 				svc.sessions.HoldRun(tx, now, made)
 			}
-		case !store.Terminal(now.Phase) && !now.Held:
+		case store.Terminal(now.Phase) || now.Held:
+		case absent != "":
+			svc.skip(tx, now, name, absent)
+		default:
 			svc.refused(tx, now, err)
 		}
 	})
@@ -130,20 +141,57 @@ func (svc *Service) askFor(ctx context.Context, s *store.Session, name string) b
 			svc.Log.WarnContext(site.ThreadOf(s), "a run of a cancelled array is not cancelled", "session", made.ID.String(), "error", left)
 		}
 	}
-	return err == nil
+	return err == nil || absent != ""
+}
+
+// noteFiles remembers which file each run of an array has, for messages.
+func (svc *Service) noteFiles(id identity.UUID, timing *ivoa.ArrayTiming) {
+	if timing == nil || timing.Each == nil {
+		return
+	}
+	svc.Engine.Decide(func(tx *engine.Tx) {
+		if s := arrayOf(tx, id); s != nil {
+			svc.stateOf(tx, s).timing = timing
+		}
+	})
+}
+
+// unusable is the error of a run whose inputs can't be had, however long it waits.
+type unusable struct{ error }
+
+// isFinal reports whether an error about inputs will stay as it is.
+func isFinal(err error) bool {
+	final := []problem.Code{problem.CodeNotFound, problem.CodeInvalid, problem.CodeConflict, problem.CodeTooLarge}
+	return slices.ContainsFunc(final, func(code problem.Code) bool { return problem.Is(err, code) })
+}
+
+// whyAbsent says which input of a run doesn't exist, or clashes with another; "" if it was refused for another reason, or not at all.
+func whyAbsent(err error) string {
+	if final, is := errors.AsType[unusable](err); is {
+		return problem.Reason(final.error)
+	}
+	if refused, is := errors.AsType[*problem.Problem](err); is && refused.Offers != nil && refused.Offers.Meta != nil {
+		for _, m := range refused.Offers.Meta.Messages {
+			if offers.SaysAbsent(m) || m.Kind == ivoa.MessageDuplicateResource {
+				return m.Text
+			}
+		}
+	}
+	return ""
 }
 
 // accept makes a run of an array, as anybody makes a session in one step.
-func (svc *Service) accept(ctx context.Context, s *store.Session, name string) (run store.Run, err error) {
-	request, err := svc.RequestOf(s)
-	if err != nil {
-		return run, err
-	}
+func (svc *Service) accept(ctx context.Context, s *store.Session, request *ivoa.ExecutionRequest, name string) (run store.Run, err error) {
 	if err := runOf(request, s.ID, name); err != nil {
 		return run, err
 	}
 	caller, err := svc.ownerOf(ctx, s)
 	if err != nil {
+		return run, err
+	}
+	if err := svc.Resolve(ctx, caller, request, s.Array.AfterAny...); isFinal(err) {
+		return run, unusable{err}
+	} else if err != nil {
 		return run, err
 	}
 	how := offers.Asking{Placement: s.Array.Placement, Sites: s.Sites, Priority: s.Priority, MayBeUrgent: s.Array.ByOperator, NoRestart: s.Custody.NoRestart}
@@ -163,9 +211,8 @@ func (svc *Service) taken(tx *engine.Tx, s *store.Session, run store.Run, before
 	if s.Array.Made != before {
 		return
 	}
-	change(tx, s, func(s *store.Session, a *store.Array) {
-		a.Made, a.Refused = a.Made+1, 0
-		a.Running = append(a.Running, run)
+	change(tx, s, func(s *store.Session, _ *store.Array) {
+		svc.add(s, run)
 		if !store.Terminal(s.Phase) && run.Start <= tx.Now() && !run.Queued {
 			store.Advance(s, ivoa.SessionRunning, tx.Now())
 		}
@@ -237,7 +284,7 @@ func (svc *Service) observe(ctx context.Context, id identity.UUID) (s *store.Ses
 		return s
 	}
 	for _, before := range s.Array.After {
-		runs = append(runs, store.Run{ID: before, Made: s.Created})
+		runs = append(runs, store.Run{ID: before}) // made long ago: its node is asked if the record is silent
 	}
 	ends, begun := svc.ends(ctx, s, runs)
 	svc.Engine.Decide(func(tx *engine.Tx) {
@@ -269,7 +316,7 @@ func begunElsewhere(tx *engine.Tx, id, run identity.UUID) {
 }
 
 // preceded notes that a session has ended for which an array waits. If that wasn't completed
-// the array has failed: it was to use what the other makes.
+// the array has failed, unless it was to start anyhow: it was to use what the other makes.
 func (svc *Service) preceded(tx *engine.Tx, id, before identity.UUID, phase ivoa.SessionPhase) {
 	s := arrayOf(tx, id)
 	if s == nil || !slices.Contains(s.Array.After, before) || store.Terminal(s.Phase) {
@@ -279,7 +326,11 @@ func (svc *Service) preceded(tx *engine.Tx, id, before identity.UUID, phase ivoa
 	change(tx, s, func(s *store.Session, a *store.Array) {
 		a.After = slices.DeleteFunc(a.After, func(one identity.UUID) bool { return one == before })
 		s.Waits(store.Wait{At: now, From: s.Created, Until: now, Cause: store.After, Why: before.String()})
-		if phase != ivoa.SessionCompleted {
+		switch {
+		case phase == ivoa.SessionCompleted:
+		case slices.Contains(a.AfterAny, before):
+			store.Tell(s, now, ivoa.LevelWarn, "job {session} is {phase}, and this one starts anyhow; of an array it gets only the results of completed runs", "session", before.String(), "phase", string(phase))
+		default:
 			store.Tell(s, now, ivoa.LevelError, "this was to begin after session {session}, which has {phase}", "session", before.String(), "phase", string(phase))
 			a.Made, a.Failed = a.Total, a.Total
 			finish(s, now)

@@ -1,7 +1,8 @@
 package arrays
 
 import (
-	"maps"
+	"slices"
+	"strconv"
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
@@ -12,19 +13,28 @@ import (
 // indexVariable tells a run which of its array it is.
 const indexVariable = "STARLING_ARRAY_INDEX"
 
-// runOf makes of the request for an array that for one of its runs.
+// runOf turns the request for an array into that for one of its runs.
 func runOf(request *ivoa.ExecutionRequest, array identity.UUID, index string) error {
+	timing := Wanted(request)
 	request.Schedule.Timing = nil
 	request.PartOf, request.Part = array.String(), index
 	if index == "" || request.Executable == nil {
 		return nil
 	}
-	if !tell(request.Executable, index) {
+	programs := programsOf(request.Executable)
+	if programs == nil {
 		return &problem.Problem{Code: problem.CodeInvalid, Field: "/schedule/timing/indices", Detail: "only processes and containers can be run as an array: " +
 			ivoa.ShortKind(request.Executable.Base().Kind) + " has no environment in which to find its index"}
 	}
-	if err := asked.Apart(request, index); err != nil {
+	if err := asked.Apart(request, index, func(d ivoa.DataResource) bool { return varies(d, timing.Each != nil) }); err != nil {
 		return &problem.Problem{Code: problem.CodeInvalid, Field: "/data", Detail: err.Error()}
+	}
+	number, _ := strconv.Atoi(index) // nameOf wrote it
+	if err := fillInputs(request, timing, number); err != nil {
+		return err
+	}
+	for _, p := range programs {
+		p.set(indexVariable, index)
 	}
 	if meta := request.Executable.Base().Meta; meta != nil && meta.Name != "" {
 		meta.Name += "_" + index
@@ -32,31 +42,36 @@ func runOf(request *ivoa.ExecutionRequest, array identity.UUID, index string) er
 	return nil
 }
 
-// tell puts the index into the environment of a program, or of each step of a task. It
-// reports whether there is one.
-func tell(executable ivoa.Executable, index string) bool {
-	switch e := executable.(type) {
-	case *ivoa.Process:
-		e.Environment = with(e.Environment, index)
-	case *ivoa.DockerContainer:
-		e.Environment = with(e.Environment, index)
-	case *ivoa.Task:
-		for _, step := range e.Steps {
-			if !tell(step, index) {
-				return false
-			}
-		}
-	default:
-		return false
-	}
-	return true
+// program is what a run may change of a process or a container.
+type program struct {
+	command     []string
+	environment *map[string]string
 }
 
-func with(environment map[string]string, index string) map[string]string {
-	all := maps.Clone(environment)
-	if all == nil {
-		all = map[string]string{}
+func (p program) set(name, value string) {
+	if *p.environment == nil {
+		*p.environment = map[string]string{}
 	}
-	all[indexVariable] = index
-	return all
+	(*p.environment)[name] = value
+}
+
+// programsOf returns an executable's program, or those of a task's steps; nil if any is of another kind.
+func programsOf(executable ivoa.Executable) []program {
+	switch e := executable.(type) {
+	case *ivoa.Process:
+		return []program{{e.Command, &e.Environment}}
+	case *ivoa.DockerContainer:
+		return []program{{e.Command, &e.Environment}}
+	case *ivoa.Task:
+		all := []program{}
+		for _, step := range e.Steps {
+			more := programsOf(step)
+			if more == nil {
+				return nil
+			}
+			all = slices.Concat(all, more)
+		}
+		return all
+	}
+	return nil
 }

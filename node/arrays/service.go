@@ -9,6 +9,7 @@ import (
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
+	"starling/federation/text"
 	"starling/node/audit"
 	"starling/node/booking"
 	"starling/node/dispatch"
@@ -34,11 +35,23 @@ type Service struct {
 // state is what is remembered of a live array beside what is stored.
 type state struct {
 	indices     ivoa.Indices
+	timing      *ivoa.ArrayTiming  // with the files of its runs; nil until one is asked for
 	busy        bool               // it is being reconciled
 	again       bool               // something has happened meanwhile
 	next        scheduling.Instant // when the next round is due; 0: when something happens
 	pausedUntil scheduling.Instant // until when no run is asked for, since none was to be had
 }
+
+// label is how messages call a run: by its index, and its file if that is known.
+func (t *state) label(name string) string {
+	if file := fileOfRun(t.timing, name); file != "" {
+		return name + " (" + text.Line(file, maxLabel) + ")"
+	}
+	return name
+}
+
+// maxLabel bounds a file's name in a message, in bytes.
+const maxLabel = 200
 
 // New returns a service.
 func New(node *site.Node, audit *audit.Service, booking *booking.Service, dispatch *dispatch.Service, offers *offers.Service, sessions *sessions.Service) *Service {

@@ -2,20 +2,20 @@ package arrays
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strconv"
 
 	"starling/api/ivoa"
-	"starling/federation/fanout"
 	"starling/federation/identity"
 	"starling/node/audit"
 	"starling/node/documents"
 	"starling/node/engine"
 	"starling/node/offers"
 	"starling/node/problem"
+	asked "starling/node/request"
 	"starling/node/sessions"
 	"starling/node/site"
 	"starling/node/store"
@@ -36,50 +36,89 @@ func Wanted(request *ivoa.ExecutionRequest) *ivoa.ArrayTiming {
 	return timing
 }
 
-// Direct accepts an array if its first run could be had now, which tells what each costs. That
-// run's offers are given back: the runs are asked for one by one, the first at once.
+// Direct accepts a request in one step: as an array if it asks for one, or has to wait for the results that it reads,
+// and otherwise as a plain session.
 func (svc *Service) Direct(ctx context.Context, caller identity.Caller, request *ivoa.ExecutionRequest, notices []ivoa.Notice, key string, how offers.Asking) (*ivoa.Session, error) {
-	return svc.sessions.Once(ctx, caller, key, func() (*ivoa.Session, error) {
-		s, err := svc.newArray(ctx, caller, Wanted(request), how)
+	if request.Schedule == nil || request.Schedule.Timing == nil {
+		wait, err := svc.mustWait(ctx, caller, request)
 		if err != nil {
 			return nil, err
 		}
-		notices = append(notices, svc.offers.Install(ctx, caller, request)...) // the same for all runs
-		plain, err := ivoa.Encode(ivoa.JSON, request)
-		if err != nil {
-			return nil, err
+		if wait {
+			request.Schedule = cmp.Or(request.Schedule, new(ivoa.RequestSchedule))
+			request.Schedule.Timing = &ivoa.ArrayTiming{TimingKind: ivoa.TimingKind{Kind: ivoa.KindRunsTiming}}
 		}
-		set := &store.OfferSet{User: caller.User, Offers: []identity.UUID{s.ID}, Request: bytes.Clone(plain)}
-		first := ivoa.Clone(request)
-		index := ""
-		if s.Array.Indices != "" {
-			indices, _ := ivoa.ParseIndices(s.Array.Indices)
-			index = strconv.Itoa(indices.At(0))
+	}
+	if Wanted(request) != nil {
+		return svc.sessions.Once(ctx, caller, key, func() (*ivoa.Session, error) { return svc.accepted(ctx, caller, request, notices, key, how) })
+	}
+	if err := svc.Resolve(ctx, caller, request); err != nil {
+		return nil, err
+	}
+	return svc.sessions.Direct(ctx, caller, request, notices, key, how)
+}
+
+// accepted accepts an array if its first run could be had now, which tells what each costs. That
+// run's offers are given back: the runs are asked for one by one, the first at once.
+func (svc *Service) accepted(ctx context.Context, caller identity.Caller, request *ivoa.ExecutionRequest, notices []ivoa.Notice, key string, how offers.Asking) (*ivoa.Session, error) {
+	d, err := svc.newArray(ctx, caller, request, how)
+	if err != nil {
+		return nil, err
+	}
+	s := d.session
+	notices = append(notices, svc.offers.Install(ctx, caller, request)...) // the same for all runs
+	plain, err := ivoa.Encode(ivoa.JSON, request)
+	if err != nil {
+		return nil, err
+	}
+	set := &store.OfferSet{User: caller.User, Offers: []identity.UUID{s.ID}, Request: bytes.Clone(plain)}
+	first, err := svc.trial(ctx, caller, request, d)
+	if err != nil {
+		return nil, err
+	}
+	how.AtOnce = true
+	q, err := svc.offers.Inquire(ctx, caller, first, notices, how)
+	if err != nil {
+		return nil, err
+	}
+	if request.Executable != nil {
+		s.Name = request.Executable.Base().Name()
+	}
+	for range documents.Walk(&request.Components) {
+		s.Components = append(s.Components, svc.Mint.New(s.Created))
+	}
+	var origin []byte
+	if s.Custody.NoRestart, s.Custody.Kept = how.NoRestart, svc.KeepsSessions(); s.Custody.Kept {
+		origin, s.Custody.Fixed = site.EncodeOrigin(store.Origin{Request: set.Request, Sites: how.Sites}, svc.Name)
+		if s.Array.Unlisted { // another node might number them differently
+			s.Custody.Fixed = "its files are listed when it starts, and only " + string(svc.Name) + " has that list"
 		}
-		if err := runOf(first, s.ID, index); err != nil {
-			return nil, err
-		}
-		how.AtOnce = true
-		q, err := svc.offers.Inquire(ctx, caller, first, notices, how)
-		if err != nil {
-			return nil, err
-		}
-		if request.Executable != nil {
-			s.Name = request.Executable.Base().Name()
-		}
-		for range documents.Walk(&request.Components) {
-			s.Components = append(s.Components, svc.Mint.New(s.Created))
-		}
-		var origin []byte
-		if s.Custody.NoRestart, s.Custody.Kept = how.NoRestart, svc.KeepsSessions(); s.Custody.Kept {
-			origin, s.Custody.Fixed = site.EncodeOrigin(store.Origin{Request: set.Request, Sites: how.Sites}, svc.Name)
-		}
-		tokens, err := svc.acquire(ctx, caller, s, request, q)
-		if err != nil {
-			return nil, err
-		}
-		return svc.submit(ctx, caller, q, s, set, key, origin, tokens)
-	})
+	}
+	tokens, err := svc.acquire(ctx, caller, s, request, q, locationsOfRuns(request, d.dataset))
+	if err != nil {
+		return nil, err
+	}
+	return svc.submit(ctx, caller, q, s, set, key, origin, tokens)
+}
+
+// trial returns the request of an array's first run, without the data that don't exist yet.
+func (svc *Service) trial(ctx context.Context, caller identity.Caller, request *ivoa.ExecutionRequest, d draft) (*ivoa.ExecutionRequest, error) {
+	first, a, index := ivoa.Clone(request), d.session.Array, ""
+	if indices, err := ivoa.ParseOwnIndices(a.Indices); err == nil {
+		index = strconv.Itoa(indices.At(0))
+	}
+	if timing := Wanted(first); a.Unlisted { // any name will do: that file is dropped
+		index, timing.Indices, timing.Each.Items = "1", "1", []string{d.session.ID.String()}
+	}
+	if err := runOf(first, d.session.ID, index); err != nil {
+		return nil, err
+	}
+	if a.Unlisted {
+		own, _ := dataOf(first, Wanted(request).Each) // runOf has found it
+		asked.DropData(first, own)
+	}
+	svc.dropUnwritten(ctx, caller, first, d.unfinished)
+	return first, svc.Resolve(ctx, caller, first, a.AfterAny...)
 }
 
 // submit asks for offers for the first run, and stores the array in the decision that makes them.
@@ -112,25 +151,30 @@ func (svc *Service) submit(ctx context.Context, caller identity.Caller, q *offer
 	if !tried.Yes() {
 		return nil, sessions.SaysNo(tried, q.Request)
 	}
-	asked, err := site.DecodeRequest(set)
+	stored, err := site.DecodeRequest(set)
 	if err != nil {
 		return nil, err
 	}
-	return documents.ViewSession(s, asked), nil
+	return documents.ViewSession(s, stored), nil
 }
 
 // fill says of an array whose it is, and what its runs take and cost.
 func (svc *Service) fill(tx *engine.Tx, s *store.Session, q *offers.Inquiry, tried *store.OfferSet) {
 	now, d := tx.Now(), q.Demand
 	s.Owners, s.Groups, s.Kind, s.Created, s.Modified = q.Owners, q.Groups, q.Kind, now, now
-	s.Staging = q.Staging // so that files which the user has sent are kept until the last run
+	s.Staging = slices.Concat(q.Staging, s.Staging) // so that files which the user has sent are kept until the last run
 	s.Plan = store.Plan{
 		Resources: d.Min, Start: now, Latest: now, End: now.Add(d.Total()),
 		Preparing: d.Preparing, Duration: d.Duration, Releasing: d.Releasing,
 	}
 	template, pairs := "{runs} runs, each of which is charged by itself", []string{"runs", strconv.Itoa(s.Array.Total)}
 	costs := ": about {price} {unit} for one, {total} {unit} for all"
-	if s.Array.Total == 1 {
+	switch a := s.Array; {
+	case a.Unlisted:
+		template, pairs, costs = "a run for each file, once the jobs before it have ended", nil, ": about {price} {unit} for one"
+	case a.Kept > 0:
+		template, pairs = "{runs} of {all} runs again; the others have completed", append(pairs, "all", strconv.Itoa(a.Total+a.Kept))
+	case a.Total == 1:
 		template, pairs, costs = "one run, which is asked for when it can begin", nil, ": about {price} {unit}, as things are"
 	}
 	for _, c := range q.CostsOfBest(tx, tried) {
@@ -147,44 +191,61 @@ func (svc *Service) fill(tx *engine.Tx, s *store.Session, q *offers.Inquiry, tri
 	store.Enter(s, ivoa.SessionWaiting, now)
 }
 
-// newArray reads what a timing asks for.
-func (svc *Service) newArray(ctx context.Context, caller identity.Caller, timing *ivoa.ArrayTiming, how offers.Asking) (*store.Session, error) {
-	wrong := func(member string, err error) error {
-		return &problem.Problem{Code: problem.CodeInvalid, Field: "/schedule/timing/" + member, Detail: err.Error()}
-	}
-	now := svc.Now()
-	a := &store.Array{Indices: timing.Indices, For: store.SubjectOf(caller), Placement: how.Placement, ByOperator: caller.Has(identity.RoleOperator), Total: 1}
-	if timing.Indices != "" {
-		indices, err := ivoa.ParseIndices(timing.Indices)
-		if err != nil {
-			return nil, wrong("indices", err)
-		}
-		a.Total = indices.Count
-	} else if len(timing.After) == 0 {
-		return nil, wrong("indices", errors.New("say which runs there are, or after which sessions this begins"))
-	}
-	if len(timing.After) > mostAfter {
-		return nil, wrong("after", fmt.Errorf("a session waits for at most %d others", mostAfter))
-	}
-	for _, text := range timing.After {
-		id, err := identity.ParseUUID(text)
-		if err != nil {
-			return nil, wrong("after", err)
-		}
-		if err := svc.mayWaitFor(ctx, caller, id); err != nil {
-			return nil, err
-		}
-		if !slices.Contains(a.After, id) {
-			a.After = append(a.After, id)
-		}
-	}
-	if err := svc.mayHaveMore(caller); err != nil {
-		return nil, err
-	}
-	return &store.Session{
+// draft is an array that hasn't been accepted yet.
+type draft struct {
+	session    *store.Session
+	unfinished []identity.UUID // of the sessions that it waits for
+	dataset    *ivoa.Found     // over whose files it runs, if any
+}
+
+// newArray reads what the timing of a request asks for. It writes the files that it finds into the timing.
+func (svc *Service) newArray(ctx context.Context, caller identity.Caller, request *ivoa.ExecutionRequest, how offers.Asking) (d draft, err error) {
+	now, timing := svc.Now(), Wanted(request)
+	a := &store.Array{For: store.SubjectOf(caller), Placement: how.Placement, ByOperator: caller.Has(identity.RoleOperator), Total: 1}
+	d.session = &store.Session{
 		ID: svc.Mint.New(now), Created: now, Asked: caller.Trace, Accepted: caller.Trace, Span: caller.Span, Array: a,
 		Priority: how.Priority, Sites: how.Sites,
-	}, nil
+	}
+	if d.unfinished, err = svc.readAfter(ctx, caller, request, a); err != nil {
+		return d, err
+	}
+	switch {
+	case unlisted(timing) && len(d.unfinished) > 0:
+		if a.Unlisted = true; len(timing.Inputs) > 0 || timing.Retries != "" {
+			return d, wrong("each", errors.New("files that are listed after other jobs have ended can't be combined with inputs or retries"))
+		}
+		return d, svc.mayHaveMore(caller)
+	case unlisted(timing):
+		d.dataset, err = svc.list(ctx, caller, request)
+	case timing.Each != nil && (timing.Indices == "" || timing.Indices[0] == '%'):
+		timing.Indices = "1-" + strconv.Itoa(len(timing.Each.Items)) + timing.Indices
+	case timing.Indices == "" && (len(a.After) == 0 || len(timing.Inputs) > 0 || timing.Retries != ""):
+		err = wrong("indices", errors.New("say which runs there are, or after which sessions this begins"))
+	}
+	if err == nil && timing.Indices != "" {
+		err = svc.readRuns(ctx, caller, request, d.session)
+	}
+	return d, cmp.Or(err, svc.mayHaveMore(caller))
+}
+
+// readRuns notes which runs an array has to make, and the uploads that they need.
+func (svc *Service) readRuns(ctx context.Context, caller identity.Caller, request *ivoa.ExecutionRequest, s *store.Session) error {
+	timing := Wanted(request)
+	indices, err := ivoa.ParseIndices(timing.Indices)
+	if err != nil {
+		return wrong("indices", err)
+	}
+	if err := checkInputs(request, indices); err != nil {
+		return err
+	}
+	s.Array.Indices, s.Array.Total = timing.Indices, indices.Count
+	if timing.Retries != "" {
+		if err := svc.keepCompleted(ctx, caller, timing, indices, s.Array); err != nil {
+			return err
+		}
+	}
+	s.Staging, err = svc.uploadsOf(caller, timing, s.Array)
+	return err
 }
 
 // mayHaveMore bounds how many arrays a user has.
@@ -201,43 +262,4 @@ func (svc *Service) mayHaveMore(caller identity.Caller) (err error) {
 		}
 	})
 	return err
-}
-
-// mayWaitFor looks on behalf of the caller whether a session is one whose end can be waited for.
-func (svc *Service) mayWaitFor(ctx context.Context, caller identity.Caller, id identity.UUID) error {
-	before, err := svc.find(ctx, caller, id)
-	if err != nil {
-		return err
-	}
-	refuse := func(why string) error {
-		return &problem.Problem{Code: problem.CodeInvalid, Field: "/schedule/timing/after", Detail: "session " + id.String() + " " + why}
-	}
-	switch before.Phase {
-	case ivoa.SessionOffered, ivoa.SessionRejected, ivoa.SessionExpired:
-		return refuse("was not accepted, so that nothing can begin after it")
-	case ivoa.SessionFailed, ivoa.SessionCancelled:
-		return refuse("is " + string(before.Phase) + ", and what begins after it would never begin")
-	}
-	if _, elsewhere := svc.nodeOf(id); elsewhere && (before.Array != nil || before.Repeats != nil) {
-		return refuse("has several runs and is another site's: only a node of that site can wait for all of them")
-	}
-	return nil
-}
-
-// find reads a session on behalf of the caller, wherever it is.
-func (svc *Service) find(ctx context.Context, caller identity.Caller, id identity.UUID) (*ivoa.Session, error) {
-	node, known := svc.nodeOf(id)
-	if !known || svc.Locate(ctx, id).Lost {
-		return svc.sessions.Session(ctx, caller, id)
-	}
-	ctx, cancel := context.WithTimeout(ctx, patience)
-	defer cancel()
-	s, err := svc.Network.Session(ctx, caller, node, id)
-	switch {
-	case fanout.HasNone(err):
-		return nil, problem.Missing("session", id)
-	case err != nil:
-		return nil, problem.New(problem.CodeUnavailable, "%s, which has session %s, doesn't say how that stands: %v", node, id, err)
-	}
-	return s, nil
 }

@@ -3,6 +3,7 @@ package arrays
 import (
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"starling/api/despatch"
@@ -17,9 +18,9 @@ import (
 )
 
 // acquire gets the tokens that all runs of an array need, while their user is there; nil: they need none.
-// First is the inquiry for the first run. Its data are those of all, and the directories for results in
-// the array's request lie above those of each run.
-func (svc *Service) acquire(ctx context.Context, caller identity.Caller, s *store.Session, asked *ivoa.ExecutionRequest, first *offers.Inquiry) ([]byte, error) {
+// First is the inquiry for the first run, and others are the locations that only some runs read. The directories
+// for results in the array's request lie above those of each run.
+func (svc *Service) acquire(ctx context.Context, caller identity.Caller, s *store.Session, asked *ivoa.ExecutionRequest, first *offers.Inquiry, others []string) ([]byte, error) {
 	if svc.Credentials == nil || len(first.Objections) > 0 {
 		return nil, nil
 	}
@@ -33,8 +34,15 @@ func (svc *Service) acquire(ctx context.Context, caller identity.Caller, s *stor
 		}
 		needs = append(needs, toRead...)
 	}
+	if more, err := svc.Credentials.Needs(others); err == nil { // else those runs are refused, and say why
+		for _, n := range more {
+			if n.Optional = true; svc.Credentials.Missing(caller, n) == nil {
+				needs = append(needs, n)
+			}
+		}
+	}
 	if first.Lent {
-		toSend, err := offers.NeedsToSend(svc.Node, asked)
+		toSend, err := offers.NeedsToSend(svc.Node, aboveTargets(asked))
 		if err != nil {
 			return nil, problem.New(problem.CodeConflict, "%v", err)
 		}
@@ -54,6 +62,19 @@ func (svc *Service) acquire(ctx context.Context, caller identity.Caller, s *stor
 	}
 	svc.warnOfEnd(s, until)
 	return sealed, nil
+}
+
+// aboveTargets returns a request in which each location for results that has placeholders is the directory above them.
+func aboveTargets(asked *ivoa.ExecutionRequest) *ivoa.ExecutionRequest {
+	above := ivoa.Clone(asked)
+	for i, written := range request.Written(above) {
+		if d := above.Data[i]; written && varies(d, Wanted(asked).Each != nil) {
+			address, _ := addressOf(d)
+			fixed, _, _ := strings.Cut(*address, "{")
+			*address = fixed[:strings.LastIndexByte(fixed, '/')+1]
+		}
+	}
+	return above
 }
 
 func (svc *Service) warnOfEnd(s *store.Session, until time.Time) {

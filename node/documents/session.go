@@ -343,7 +343,16 @@ func viewArray(s *store.Session, timing ivoa.Timing) *ivoa.Array {
 		return nil
 	}
 	a := s.Array
-	view := &ivoa.Array{Timing: timing, Runs: int64(a.Total), Running: int64(len(a.Running)), Completed: int64(a.Completed), Failed: int64(a.Failed)}
+	if asked, is := timing.(*ivoa.ArrayTiming); is {
+		timing = asked.WithoutItems()
+	}
+	view := &ivoa.Array{
+		Timing: timing, Runs: int64(a.Total + a.Kept), Running: int64(len(a.Running)), Completed: int64(a.Completed + a.Kept), Failed: int64(a.Failed),
+		Single: a.Indices == "" && !a.Unlisted,
+	}
+	for _, id := range a.Earlier {
+		view.Earlier = append(view.Earlier, id.String())
+	}
 	for _, site := range s.Sites {
 		view.Sites = append(view.Sites, string(site))
 	}

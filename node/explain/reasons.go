@@ -130,7 +130,11 @@ func (t *teller) waited(c *Chapter, last, began bool) {
 	}
 	if last && t.Session != nil && t.Session.Array != nil {
 		for _, before := range t.Session.Array.After {
-			t.add(c, until, kindWait, "it begins when session {session} is completed", "session", before.String())
+			template := "it begins when session {session} is completed"
+			if slices.Contains(t.Session.Array.AfterAny, before) {
+				template = "it begins when session {session} has ended"
+			}
+			t.add(c, until, kindWait, template, "session", before.String())
 		}
 	}
 	if last && t.Present != nil {

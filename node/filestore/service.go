@@ -20,6 +20,8 @@ import (
 type Service struct {
 	// Results opens what a user's session has written, for the store ivoa.StoreSessions.
 	Results func(user string, id identity.UUID) (Results, error)
+	// Runs lists the completed runs of a user's array at this node, with their indices.
+	Runs func(user string, array identity.UUID) (map[identity.UUID]string, error)
 
 	node  *site.Node
 	homes *homes  // nil: there are none
@@ -91,7 +93,7 @@ func (svc *Service) open(at ivoa.Stored, want Access, caller identity.Caller, ad
 		if want != ToRead {
 			return nil, errReadOnly
 		}
-		return &sessionStore{user: caller.User, open: svc.Results}, nil
+		return &sessionStore{user: caller.User, open: svc.Results, runs: svc.Runs}, nil
 	}
 	if i < 0 || !admits(&svc.named[i]) {
 		return nil, missing

@@ -8,6 +8,7 @@ import (
 	"path"
 	"strings"
 
+	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/data/tree"
 	"starling/node/problem"
@@ -26,6 +27,7 @@ type Results interface {
 type sessionStore struct {
 	user string
 	open func(user string, id identity.UUID) (Results, error)
+	runs func(user string, array identity.UUID) (map[identity.UUID]string, error)
 }
 
 // maxLinks is how many links one path may lead through, as on Linux.
@@ -84,6 +86,9 @@ func resultInfo(at string, e tree.Entry) Info {
 
 // Stat implements Store.
 func (s *sessionStore) Stat(_ context.Context, at string) (Info, error) {
+	if _, is := ivoa.ParseSelection(at); is {
+		return Info{Name: path.Base(at), Directory: true}, nil
+	}
 	results, e, err := s.find(at)
 	if err != nil {
 		return Info{}, err
@@ -115,6 +120,10 @@ func (f resultFile) Close() error { return errors.Join(f.ReadSeekCloser.Close(),
 
 // walk is Tree.walk for a directory among results.
 func (s *sessionStore) walk(l *listing) (open tree.Opener, release func() error, err error) {
+	if sel, is := ivoa.ParseSelection(l.dir); is {
+		open, err = s.walkSelection(l, sel)
+		return open, func() error { return nil }, err
+	}
 	results, top, err := s.find(l.dir)
 	if err != nil {
 		return nil, nil, err

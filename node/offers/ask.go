@@ -446,9 +446,7 @@ func (q *Inquiry) offer(set *store.OfferSet, p scheduling.Proposal) *store.Sessi
 		},
 		Priority: q.Priority, Interactive: q.interactive(),
 	}
-	if q.Kind == ivoa.KindWorkflow {
-		s.Sites = q.sites
-	}
+	s.Sites = q.sites
 	s.Summary = store.Summary(q.Request.Executable)
 	s.Labels = request.Labels(q.Request.Executable)
 	s.Expires = min(s.Expires, max(s.Plan.Latest, s.Plan.Start))

@@ -47,7 +47,7 @@ func (svc *Service) locate(ctx context.Context, caller identity.Caller, req *ivo
 			ctx, span := tracing.Start(ctx, "ask catalogues")
 			defer span.End()
 			findings[i] = svc.Catalogues.Find(ctx, caller.User, d, svc.tokensOf(caller))
-			d.Place().Found, unlisted[i] = svc.Shorten(caller.User, findings[i].Found)
+			d.Place().Found, unlisted[i] = svc.Shorten(caller.User, narrowed(findings[i].Found, d.Place().Only))
 		})
 	}
 	all.Wait()
@@ -67,7 +67,7 @@ func (svc *Service) locate(ctx context.Context, caller identity.Caller, req *ivo
 		now := svc.Now().Time()
 		switch {
 		case f.Final():
-			missing = append(missing, ivoa.NewMessage(now, ivoa.LevelError, ivoa.MessageResourceNotFound, "data {data}: {reason}, says the catalogue {catalogue}", pairs...))
+			missing = append(missing, ivoa.NewMessage(now, ivoa.LevelError, ivoa.MessageResourceNotFound, "data {data}: {reason}, says the catalogue {catalogue}", append(pairs, absentValue, "true")...))
 		case f.Pending && !catalogue.Optional(req.Data[i]):
 			err = pending("the catalogue " + f.Catalogue + " is still looking up the data " + called)
 		case f.Found != nil:
@@ -76,6 +76,9 @@ func (svc *Service) locate(ctx context.Context, caller identity.Caller, req *ivo
 		default:
 			remarks = append(remarks, ivoa.NewMessage(now, ivoa.LevelWarn, MessageCatalogue, "data {data}: the catalogue {catalogue} doesn't tell where the data are: {reason}", pairs...))
 		}
+	}
+	if err == nil && len(missing) == 0 {
+		missing = svc.unnarrowed(req)
 	}
 	if len(missing) > 0 { // the answer is NO, whatever else is found
 		return missing, remarks, nil

@@ -53,7 +53,10 @@ func (svc *Service) lookUp(ctx context.Context, caller identity.Caller, req *ivo
 			if here {
 				bytes, errs[i] = svc.measure(ctx, caller, at, live[i])
 			} else if errs[i] = svc.known(identity.NodeName(at.Node)); errs[i] == nil {
-				bytes, _ = svc.Network.StoredSize(ctx, caller, at) // without it, placement guesses
+				var err error // without a size, placement guesses
+				if bytes, err = svc.Network.StoredSize(ctx, caller, at); at.IsSelection() && isAbsent(err) {
+					errs[i] = problem.New(problem.CodeNotFound, "%s can't provide the results: %v", at.Node, err)
+				}
 			}
 			if errs[i] == nil && bytes > 0 && len(caller.Via) == 0 { // else it has been said
 				simple.Location = about(simple.Location, bytes)
@@ -64,7 +67,7 @@ func (svc *Service) lookUp(ctx context.Context, caller identity.Caller, req *ivo
 	for i, err := range errs {
 		if err != nil {
 			missing = append(missing, ivoa.NewMessage(svc.Now().Time(), ivoa.LevelError, ivoa.MessageResourceNotFound, "{path}: {reason}",
-				"path", "/data/"+strconv.Itoa(i)+"/location", "reason", cmp.Or(problem.Reason(err), err.Error())))
+				"path", "/data/"+strconv.Itoa(i)+"/location", "reason", cmp.Or(problem.Reason(err), err.Error()), absentValue, strconv.FormatBool(isAbsent(err))))
 		}
 	}
 	return missing

@@ -93,9 +93,10 @@ func (r *reader) files() {
 		}
 		called := r.entry("data", n-1)
 		sent, isSent, _ := ivoa.ParseSent(heldLocation(d))
-		archive := isSent && sent.Directory()
+		stored, _, _ := ivoa.ParseStored(heldLocation(d))
+		archive := isSent && sent.Directory() || stored.IsSelection()
 		for _, name := range fileNames(d, r.Staging[n-1].Location) {
-			// A large directory is sent as several archives, which are unpacked in one place.
+			// A large directory is sent as several archives, and so are an array's results, which are unpacked in one place.
 			if first := taken[at+"/"+name]; first != "" && !(archive && archives[at+"/"+name]) {
 				r.object(ivoa.MessageDuplicateResource, "{first} and {second} would both be the file {file}: mount one of them at another path", "first", first, "second", called, "file", at+"/"+name)
 			}

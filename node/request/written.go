@@ -230,10 +230,11 @@ func rankOf(v ivoa.VolumeMount) int {
 }
 
 // Apart has one run of an array send what it writes to a directory of its own: of its index, below
-// the one that all have. The error is that of a single file, which all would send.
-func Apart(req *ivoa.ExecutionRequest, index string) error {
+// the one that all have. Data for which own is true differ by run already. The error is that of a single
+// file, which all would send.
+func Apart(req *ivoa.ExecutionRequest, index string, own func(ivoa.DataResource) bool) error {
 	for i, is := range Written(req) {
-		if !is {
+		if !is || own(req.Data[i]) {
 			continue
 		}
 		_, name, err := TargetURL(req.Data[i])

@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"time"
 
 	"starling/accounting"
 	"starling/api/ivoa"
+	"starling/federation/fanout"
 	"starling/federation/identity"
 	"starling/node/audit"
 	"starling/node/engine"
@@ -266,4 +268,25 @@ func executorNames(svc *Service, caller identity.Caller) map[identity.UUID]strin
 		}
 	})
 	return names
+}
+
+// peerTimeout is how long another node may take to show a session.
+const peerTimeout = 5 * time.Second
+
+// Anywhere reads a session on behalf of a caller, at whichever node has it. That node decides whether the caller may.
+func (svc *Service) Anywhere(ctx context.Context, caller identity.Caller, id identity.UUID) (*ivoa.Session, error) {
+	at := svc.Locate(ctx, id)
+	if at.Node == "" || at.Node == svc.Name || at.Lost {
+		return svc.Session(ctx, caller, id)
+	}
+	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
+	defer cancel()
+	s, err := svc.Network.Session(ctx, caller, at.Node, id)
+	switch {
+	case fanout.HasNone(err):
+		return nil, problem.Missing("session", id)
+	case err != nil:
+		return nil, problem.New(problem.CodeUnavailable, "%s, which has job %s, doesn't answer: %v", at.Node, id, err)
+	}
+	return s, nil
 }

@@ -32,6 +32,8 @@ type SessionFilter struct {
 	Brief bool
 	// Rows wants what a table shows of each.
 	Rows bool
+
+	ownRuns bool // leaves out the runs that an array has kept of earlier ones
 }
 
 // end is the UUID before which all wanted sessions are; zero: any may be.

@@ -20,8 +20,15 @@ type Part struct {
 // Array is what a session has whose runs are sessions of their own. It is never despatched
 // itself, and books nothing.
 type Array struct {
-	Indices string          `json:"indices,omitzero"` // as they were written
+	Indices string          `json:"indices,omitzero"` // of the runs that it makes itself
 	After   []identity.UUID `json:"after,omitempty"`  // that must have completed before; those that have are taken out
+	// AfterAny are those of After that may end in any phase. None is taken out.
+	AfterAny []identity.UUID `json:"afterAny,omitempty"`
+	// Unlisted says that its files are found when After is empty. Until then it counts as one run.
+	Unlisted bool `json:"unlisted,omitzero"`
+	// Earlier are the arrays whose completed runs count as this one's, and Kept is how many those are.
+	Earlier []identity.UUID `json:"earlier,omitempty"`
+	Kept    int             `json:"kept,omitzero"`
 	// For is on whose behalf the runs are asked for, and Placement by which policy
 	// their offers are ranked.
 	For       Subject `json:"for"`

@@ -379,7 +379,7 @@ func OwnedParameter(method, path string) string {
 		"/sessions/:uuid/files", "/sessions/:uuid/files/*", ManifestPath, PackPath, connect.LinkPath, connect.EnterPath, connect.ConnectBare, connect.ConnectInside, "/executors/:uuid", "/executors/:uuid/despatch",
 		"/executors/:uuid/estimates":
 		return "uuid"
-	case UsagePath:
+	case UsagePath, SubmissionPath:
 		return "uuid"
 	case "/history/:ref/completion", "/history/:ref/files/*", "/history/:ref/files", StagedPath:
 		return "ref"
@@ -396,6 +396,9 @@ const ExplanationPath = "/sessions/:uuid/explanation"
 
 // UsagePath has what a session has used over time.
 const UsagePath = "/sessions/:uuid/usage"
+
+// SubmissionPath is where its owner reads how a session was submitted.
+const SubmissionPath = "/sessions/:uuid/submission"
 
 // Where the results of a session are to be had as a tree.
 const (

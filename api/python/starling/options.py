@@ -38,7 +38,9 @@ class Options(TypedDict, total=False):
     env: Mapping[str, object] | str | Iterable[str]
     max_cost: float
     array: str | Iterable[int]
+    each: PathLike
     after: Job | str | Iterable[Job | str]
+    after_any: Job | str | Iterable[Job | str]
 
     # These are sent as headers.
     placement: str

@@ -69,6 +69,7 @@ type runs struct {
 	of     string
 	since  time.Time // when it was asked for
 	list   []*ivoa.Session
+	single bool // it is one job that waits for others
 	// missing says which runs have begun and are not in the list, and unfinished which have not ended.
 	missing, unfinished error
 }
@@ -159,12 +160,21 @@ func runsOf(a *cli.App, ctx context.Context, c *client.Client, id string) (*runs
 	if made, err := identity.ParseUUID(session.UUID()); err == nil {
 		since = time.UnixMilli(made.Milliseconds())
 	}
-	r := &runs{app: a, client: c, of: display.Ids([]string{session.UUID()})[0], since: since, list: list.Sessions}
+	for _, run := range list.Sessions { // a rerun has those of earlier arrays
+		if created := run.NeedMeta().Created.Time; !created.IsZero() && created.Before(since) {
+			since = created
+		}
+	}
+	r := &runs{app: a, client: c, of: display.Ids([]string{session.UUID()})[0], since: since, list: list.Sessions, single: client.Single(session)}
 	array := session.Array
 	if lacking := int(array.Completed) - countIn(list.Sessions, ivoa.SessionCompleted); lacking > 0 || len(warnings(list.Messages)) > 0 && len(list.Sessions) < int(array.Runs) {
 		r.missing = fmt.Errorf("only %d of %s can be reached at present; try again when all sites answer", len(list.Sessions), display.Many(int(array.Runs), "run"))
 	}
-	if !client.Terminal(session.Phase) {
+	switch {
+	case client.Terminal(session.Phase):
+	case r.single:
+		r.unfinished = fmt.Errorf("the job has not ended; `starling wait %s` waits for it", r.of)
+	default:
 		r.unfinished = fmt.Errorf("the array has not ended: %s; `starling wait %s` waits for it", arrayText(array), r.of)
 	}
 	return r, nil
@@ -186,6 +196,8 @@ func (r *runs) files(ctx context.Context, get []string, all bool, dir string) er
 		return nil
 	case all:
 		return r.download(ctx, dir)
+	case len(get) > 0 && r.single:
+		return errors.New("the job has not started, so it has no files")
 	case len(get) > 0:
 		return cli.Usage("files are fetched of one run at a time: `starling files %s_INDEX --get %s`; or --all", r.of, get[0])
 	}
@@ -243,7 +255,7 @@ func (r *runs) print(ctx context.Context, output string, follow bool) error {
 	if r.lone() {
 		return r.client.CopyOutput(ctx, r.list[0].UUID(), output, follow, r.app.Out)
 	}
-	if follow {
+	if follow && !r.single {
 		return cli.Usage("the runs of an array are followed one at a time: `starling logs --follow %s_INDEX`", r.of)
 	}
 	for _, run := range r.list {

@@ -34,7 +34,7 @@ This works with every node, but only for browsers on this machine.`,
 			if err != nil {
 				return err
 			}
-			id, err := a.Find(cmd.Context(), c, args[0], ivoa.SessionRunning)
+			id, err := findStarted(a, cmd.Context(), c, args[0], ivoa.SessionRunning)
 			if err != nil {
 				return err
 			}

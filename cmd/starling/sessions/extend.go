@@ -34,7 +34,7 @@ Nobody else's session begins later for that. What the time costs is held in addi
 			if err != nil {
 				return err
 			}
-			id, err := a.Find(cmd.Context(), c, args[0], active...)
+			id, err := findStarted(a, cmd.Context(), c, args[0], active...)
 			if err != nil {
 				return err
 			}

@@ -41,6 +41,9 @@ func NewFiles(a *cli.App) *cobra.Command {
 				all, dir = true, into
 			}
 			ctx := cmd.Context()
+			if found.ID, err = runOrSelf(ctx, c, found.ID); err != nil {
+				return err
+			}
 			if array, err := runsOf(a, ctx, c, found.ID); err != nil || array != nil {
 				return errors.Join(err, array.files(ctx, get, all, dir))
 			}

@@ -34,6 +34,9 @@ line after the index of its run; SESSION_INDEX is one run.`,
 			if found.Attempt != nil && (!follow || !found.Attempt.Ended.IsZero()) {
 				return c.CopyAttemptOutput(cmd.Context(), found.ID, found.AttemptID(), output, a.Out)
 			}
+			if found.ID, err = runToRead(a, cmd.Context(), c, found.ID, follow); err != nil {
+				return err
+			}
 			array, err := runsOf(a, cmd.Context(), c, found.ID)
 			if err != nil || array != nil {
 				return errors.Join(err, array.print(cmd.Context(), output, follow))

@@ -31,7 +31,7 @@ The exit status is 0 if all have arrived.`,
 			if err != nil {
 				return err
 			}
-			id, err := a.Find(cmd.Context(), c, args[0])
+			id, err := findStarted(a, cmd.Context(), c, args[0])
 			if err != nil {
 				return err
 			}

@@ -11,7 +11,7 @@ import (
 // seriesText says how far a session that is executed again and again has come,
 // "" for others: "2 of 10 completed, 1 failed, 1 window missed".
 func seriesText(r *ivoa.Repeats, array *ivoa.Array) string {
-	if array != nil {
+	if array != nil && !array.Single {
 		return arrayText(array)
 	}
 	if r == nil {
@@ -35,7 +35,7 @@ func seriesText(r *ivoa.Repeats, array *ivoa.Array) string {
 func seriesCell(r *ivoa.Repeats, array *ivoa.Array) string {
 	completed, failed, most := int64(0), int64(0), (*int64)(nil)
 	switch {
-	case array != nil:
+	case array != nil && !array.Single:
 		completed, failed, most = array.Completed, array.Failed, &array.Runs
 	case r != nil:
 		completed, failed, most = r.Completed, r.Failed, r.Most

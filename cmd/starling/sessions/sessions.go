@@ -1,6 +1,7 @@
 package sessions
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -45,7 +46,13 @@ site.`,
 				if err != nil {
 					return err
 				}
-				if err := printSession(a, session); err != nil || a.ForPrograms() {
+				shown := session
+				if !a.ForPrograms() {
+					if run, _ := c.RunOf(cmd.Context(), session); run != nil { // else the job itself says what it can
+						shown, session = asOneJob(session, run), run
+					}
+				}
+				if err := printSession(a, shown); err != nil || a.ForPrograms() {
 					return err
 				}
 				return tellDetails(a.WithNotes(a.Out, a.OutWidth), cmd.Context(), c, session) // this is what was asked for
@@ -185,6 +192,9 @@ func printSession(a *cli.App, s *ivoa.Session) error {
 	row("name", s.Name())
 	row("phase", string(s.Phase))
 	row("series", seriesText(s.Repeats, s.Array))
+	if timing := timingOf(s); timing != nil && s.Phase == ivoa.SessionWaiting {
+		row("after", strings.Join(slices.Concat(timing.After, timing.AfterAny), ", "))
+	}
 	if !s.Expires.IsZero() {
 		row("expires", display.Instant(s.Expires.Time, now)+" ("+display.In(s.Expires.Time, now)+")")
 	}
@@ -193,6 +203,8 @@ func printSession(a *cli.App, s *ivoa.Session) error {
 	switch {
 	case isHeld(s.Waiting):
 		row("start", "when it is released")
+	case client.Single(s) && !over:
+		row("start", "when the jobs before it have ended")
 	case !f.start.IsZero() && !over:
 		row("start", display.Instant(f.start, now)+" ("+display.In(f.start, now)+")"+waitingText(s.Waiting))
 	}

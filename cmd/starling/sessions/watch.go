@@ -50,6 +50,9 @@ couldn't show the whole output.`,
 // destination. Any end but COMPLETED is errSaid, and so is an output that was
 // not shown to its end.
 func watchSession(a *cli.App, ctx context.Context, c *client.Client, session *ivoa.Session, tail bool, results destination) error {
+	if client.Single(session) && !a.ForPrograms() {
+		return watchSingle(a, ctx, c, session, tail, results)
+	}
 	if session.Array != nil {
 		return watchArray(a, ctx, c, session, tail, results)
 	}

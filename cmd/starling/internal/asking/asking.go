@@ -55,6 +55,8 @@ type Request struct {
 	Warnings io.Writer
 	// lines are those of a script that have set flags, by the flags' names.
 	lines map[string]string
+	// sources are the local files and directories that were uploaded for it.
+	sources []*sending.Source
 }
 
 // Flags declares the flags of a request.
@@ -83,7 +85,7 @@ func (q *Request) Flags(cmd *cobra.Command) {
 	f.StringVar(&q.Wish.Storage, "storage", "", "room in the working directory and the first --output, N or MIN:MAX, in GiB or with a unit")
 	f.StringVar(&q.Wish.For, "for", "", "maximum run time: 10m, 2h, 1d, 1:30:00")
 	f.StringVar(&q.Wish.Start, "start", "", "when to start, in UTC: 18:00, \"tomorrow 8:00\", now+2h, or an interval: 2026-12-01/P1D")
-	f.StringArrayVar(&q.Wish.Data, "data", nil, "input data, in /input: a local file or directory, URL[#sha256=…&size=BYTES], ivo://…, vos://…, s3+https://HOST/BUCKET/KEY, or SCOPE:NAME of a catalogue; add :/path for another place")
+	f.StringArrayVar(&q.Wish.Data, "data", nil, "input data, in /input: a local file or directory, URL[#sha256=…&size=BYTES], ivo://…, vos://…, s3+https://HOST/BUCKET/KEY, SCOPE:NAME of a catalogue, or session:JOB for the results of a job; add :/path for another place")
 	f.StringVar(&q.Wish.Workdir, "workdir", "", "a local directory to send, in which the command or the workflow starts: .")
 	f.StringArrayVar(&q.Wish.Outputs, "output", nil, "a directory for results, which are kept: /output, or results; PATH=URL also sends it, or a file, to a URL")
 	f.StringArrayVarP(&q.Wish.Env, "env", "e", nil, "an environment variable, NAME=VALUE")
@@ -98,7 +100,9 @@ func (q *Request) Flags(cmd *cobra.Command) {
 func (q *Request) ArrayFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.StringVar(&q.Wish.Array, "array", "", "run it once for each index: 1-50, 0-100:10, 1,5,9; 1-50%4 is four at a time")
+	f.StringVar(&q.Wish.Each, "each", "", "run it once for each file of a pattern in quotes, a directory or a dataset; {file} in the command is that file")
 	f.StringSliceVar(&q.Wish.After, "after", nil, "begin when these sessions have been completed")
+	f.StringSliceVar(&q.Wish.AfterAny, "after-any", nil, "start when these jobs have ended, even if they have failed")
 }
 
 // Build reads or builds the request, and adds the options that are sent as headers.
@@ -139,6 +143,9 @@ func (q *Request) document(a *cli.App, cmd *cobra.Command, command []string) (cl
 		if cmd.Flags().Changed("array") && strings.TrimSpace(q.Wish.Array) == "" {
 			return client.Request{}, cli.Usage("--array is empty: write the indices, as 1-50")
 		}
+		if cmd.Flags().Changed("each") && strings.TrimSpace(q.Wish.Each) == "" {
+			return client.Request{}, cli.Usage("--each is empty: write a pattern, as 'images/*.fits'")
+		}
 		if q.Wish.Image == "" && !q.Wish.Notebook && len(command) == 1 && isShellLine(command[0]) {
 			return client.Request{}, cli.Usage("%q is no program: for a line of a shell, write sh -c before it", command[0])
 		}
@@ -156,7 +163,9 @@ func (q *Request) document(a *cli.App, cmd *cobra.Command, command []string) (cl
 		if q.Wish.Stdin == nil && !q.Wish.Notebook && isUnreadPipe(a.In) {
 			q.warn(a, "the standard input is a pipe, and is not sent: `starling exec` passes it to the program; < /dev/null silences this message")
 		}
+		q.Wish.FindJob = func(typed string) (string, error) { return findJob(a, cmd.Context(), typed) }
 		built, err := q.Wish.Build(cmd.Context())
+		q.sources = sender.Sent
 		var unsent request.Unsent
 		switch {
 		case errors.As(err, &unsent):
@@ -180,7 +189,7 @@ func (q *Request) document(a *cli.App, cmd *cobra.Command, command []string) (cl
 			return client.Request{}, cli.Usage("--%s: %s is no workflow", name, q.file)
 		}
 	}
-	for _, name := range []string{"name", "image", "cores", "memory", "machines", "mpi", "dask", "ranks", "gpus", "gpu-model", "attribute", "storage", "for", "start", "data", "workdir", "output", "env", "max-cost", "array", "after", "notebook", "idle"} {
+	for _, name := range []string{"name", "image", "cores", "memory", "machines", "mpi", "dask", "ranks", "gpus", "gpu-model", "attribute", "storage", "for", "start", "data", "workdir", "output", "env", "max-cost", "array", "each", "after", "after-any", "notebook", "idle"} {
 		if cmd.Flags().Changed(name) {
 			return client.Request{}, cli.Usage("--%s builds a request; it changes nothing in that of -f %s", name, q.file)
 		}
@@ -202,21 +211,24 @@ func newSender(a *cli.App) *sending.Sender {
 	}
 }
 
-// findAfter finds the sessions that --after names.
-func (q *Request) findAfter(a *cli.App, ctx context.Context) error {
-	if len(q.Wish.After) == 0 {
-		return nil
-	}
-	c, err := a.Connect()
-	if err != nil {
-		return err
-	}
-	for i, typed := range q.Wish.After {
-		if q.Wish.After[i], err = a.Find(ctx, c, typed); err != nil {
-			return fmt.Errorf("%s: %w", cmp.Or(q.lines["--after"], "--after"), err)
+// findAfter finds the sessions that --after and --after-any name.
+func (q *Request) findAfter(a *cli.App, ctx context.Context) (err error) {
+	for flag, jobs := range map[string][]string{"--after": q.Wish.After, "--after-any": q.Wish.AfterAny} {
+		for i, typed := range jobs {
+			if jobs[i], err = findJob(a, ctx, typed); err != nil {
+				return fmt.Errorf("%s: %w", cmp.Or(q.lines[flag], flag), err)
+			}
 		}
 	}
 	return nil
+}
+
+func findJob(a *cli.App, ctx context.Context, typed string) (string, error) {
+	c, err := a.Connect()
+	if err != nil {
+		return "", err
+	}
+	return a.Find(ctx, c, typed)
 }
 
 // forgotten says so where a command can only be a request of which -f was forgotten:
@@ -297,6 +309,7 @@ func (q *Request) Ask(ctx context.Context, a *cli.App, cmd *cobra.Command, comma
 		if err := q.heeded(offer); err != nil {
 			return set, err
 		}
+		remember(a, offer, q.sources)
 	}
 	return set, nil
 }
@@ -357,6 +370,7 @@ func (q *Request) Take(ctx context.Context, a *cli.App, cmd *cobra.Command, comm
 		_, failed := c.SetPhase(ctx, session.UUID(), ivoa.SessionCancelled)
 		return nil, errors.Join(err, failed)
 	}
+	remember(a, session, q.sources)
 	return session, nil
 }
 

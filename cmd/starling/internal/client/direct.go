@@ -22,7 +22,11 @@ func (r *Refused) Error() string { return "nothing can be offered" }
 // asked for again, with a key by which the node knows that it is the same request. The error
 // is a *Refused where the answer is NO.
 func (c *Client) Direct(ctx context.Context, request Request) (*ivoa.Session, error) {
-	what := request.post("/direct")
+	return c.accept(ctx, request.post("/direct"))
+}
+
+// accept makes a call that has a session accepted in one step.
+func (c *Client) accept(ctx context.Context, what call) (*ivoa.Session, error) {
 	what.header.Set("Idempotency-Key", rand.Text())
 	got, err := c.do(ctx, what)
 	retry := backoff.Backoff{Min: firstPause, Max: lastPause}

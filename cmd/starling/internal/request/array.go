@@ -2,24 +2,83 @@ package request
 
 import (
 	"errors"
+	"slices"
+	"strings"
 
 	"starling/api/ivoa"
 )
 
 // array asks for many runs, or for one that begins after others.
-func (b *builder) array(w Wish) {
-	if w.Array == "" && len(w.After) == 0 {
+func (b *builder) array(w Wish, targets []target) {
+	t := &b.timing
+	if w.Array == "" && w.Each == "" && len(w.After)+len(w.AfterAny) == 0 {
 		return
 	}
-	if w.Array != "" {
-		_, err := ivoa.ParseIndices(w.Array)
-		b.wrong("--array", err)
-	}
-	if w.Start != "" && len(w.After) > 0 {
+	if w.Start != "" && len(w.After)+len(w.AfterAny) > 0 {
 		b.wrong("--start", errors.New("this begins when the sessions of --after have been completed"))
+	}
+	ownData := len(t.AllInputs()) > 0 || slices.ContainsFunc(w.Data, func(data string) bool { return ivoa.Varies(data, false) }) ||
+		slices.ContainsFunc(targets, func(to target) bool { return ivoa.Varies(to.location, false) })
+	if !ownData && w.Array != "" && slices.ContainsFunc(w.Command, func(word string) bool { return ivoa.Varies(word, false) }) {
+		b.hint("{index} in the command is replaced only if --data has it too; the program finds its index in $STARLING_ARRAY_INDEX")
+	}
+	t.Kind, t.After, t.AfterAny = ivoa.KindArrayTiming, w.After, w.AfterAny
+	if ownData || len(w.AfterAny) > 0 {
+		t.Kind = ivoa.KindRunsTiming
 	}
 	if b.request.Schedule == nil {
 		b.request.Schedule = &ivoa.RequestSchedule{}
 	}
-	b.request.Schedule.Timing = &ivoa.ArrayTiming{TimingKind: ivoa.TimingKind{Kind: ivoa.KindArrayTiming}, Indices: w.Array, After: w.After}
+	b.request.Schedule.Timing = t
+}
+
+// indices checks --array. With --each it may be only a limit, such as %4.
+func (b *builder) indices(w Wish) {
+	b.timing.Indices = strings.TrimSpace(w.Array)
+	if typed := w.Array; typed != "" {
+		if w.Each != "" && strings.HasPrefix(b.timing.Indices, "%") {
+			typed = "1" + b.timing.Indices
+		}
+		_, err := ivoa.ParseIndices(typed)
+		b.wrong("--array", err)
+	}
+}
+
+// results adds the results of another job, if the text of --data names some: session:JOB[/PATH][:/path].
+func (b *builder) results(w Wish, text string) bool {
+	if !strings.HasPrefix(text, ivoa.ResultsPrefix) || exists(text) {
+		return false
+	}
+	named, at := splitMount(strings.TrimPrefix(text, ivoa.ResultsPrefix))
+	job, part, _ := strings.Cut(named, "/")
+	if !ivoa.IsFileName(job) || w.FindJob == nil {
+		b.wrong("--data", errors.New("want session:JOB or session:JOB/PATH, with the name or the id of a job"))
+		return true
+	}
+	id, err := w.FindJob(job)
+	b.wrong("--data", err)
+	b.wrong("--data", ivoa.CheckStoredPath(part))
+	location := ivoa.ResultsOf{Session: id, Path: strings.TrimSuffix(part, "/"), Name: job}.Location()
+	for _, placeholder := range placeholdersIn(part) { // which the node looks for as they were typed
+		location = strings.ReplaceAll(location, strings.NewReplacer("{", "%7B", "}", "%7D").Replace(placeholder), placeholder)
+	}
+	b.addRemote(&ivoa.SimpleDataResource{Component: ivoa.Component{Kind: ivoa.KindSimpleData}, Location: location}, job, at)
+	return true
+}
+
+// placeholdersIn returns the parts of a text that stand in braces.
+func placeholdersIn(text string) (all []string) {
+	for _, after := range strings.Split(text, "{")[1:] {
+		if word, _, closed := strings.Cut(after, "}"); closed && ivoa.Varies("{"+word+"}", true) {
+			all = append(all, "{"+word+"}")
+		}
+	}
+	return all
+}
+
+// addRemote adds data that needn't be uploaded, to be read at a path.
+func (b *builder) addRemote(d ivoa.DataResource, name, at string) {
+	d.Base().NeedMeta().Name = b.unique(name)
+	b.request.Data = append(b.request.Data, d)
+	b.read(d.Base().Name(), at)
 }

@@ -56,6 +56,8 @@ type Wish struct {
 	Marked     string   // a script here that is sent without the ByteOrderMark at its beginning; "": none
 	Array      string   // indices, as ivoa.ParseIndices reads them
 	After      []string // UUIDs of sessions
+	AfterAny   []string // likewise, which may end in any phase
+	Each       string   // files, each of which gets a run: a pattern, a directory or a dataset
 	MaxCost    float64  // 0: whatever it costs
 	Now        time.Time
 	Stdin      io.Reader // what it is to read; nil: nothing
@@ -63,6 +65,8 @@ type Wish struct {
 	Sync *sending.Tree
 	// Send sends what is here to the node, and returns its location.
 	Send func(context.Context, sending.Parcel) (location string, err error)
+	// FindJob returns the UUID of the job that a user means.
+	FindJob func(typed string) (string, error)
 	// Tell, if not nil, hears what is done otherwise than it was typed.
 	Tell func(string)
 	// Warn, if not nil, hears in the place of Tell what the program may miss.
@@ -77,8 +81,12 @@ func (w Wish) Build(ctx context.Context) (client.Request, error) {
 	b.run(w)
 	b.compute(w)
 	b.start(w)
+	b.indices(w)
+	b.each(w)
 	for _, data := range w.Data {
-		b.data(data)
+		if !b.ownLocal(w, data) && !b.results(w, data) {
+			b.data(data)
+		}
 	}
 	b.sendImage(w.Image)
 	b.mountData()
@@ -88,7 +96,7 @@ func (w Wish) Build(ctx context.Context) (client.Request, error) {
 	}
 	b.sizeStorage(w.Storage, first)
 	b.schedule(w)
-	b.array(w)
+	b.array(w, targets)
 	if w.MaxCost > 0 {
 		most := w.MaxCost
 		cost := &ivoa.FloatCost{Quantity: ivoa.Quantity{Kind: ivoa.KindFloatCost, Type: ivoa.CostMonetary}, Max: &most}
@@ -117,6 +125,10 @@ type builder struct {
 	// readings are data by where they are to be found, deliveries those that are here.
 	readings   []reading
 	deliveries []delivery
+	// timing is that of an array, eachFiles are the local files of its runs, and ownUploads counts those and others of single runs.
+	timing     ivoa.ArrayTiming
+	eachFiles  []string
+	ownUploads int
 	err        error
 }
 

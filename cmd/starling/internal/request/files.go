@@ -29,6 +29,8 @@ const ByteOrderMark = "\ufeff"
 type delivery struct {
 	sending.Parcel
 	to *ivoa.SimpleDataResource
+	// item gets the location instead, if only one run of an array reads it.
+	item *string
 }
 
 // Unsent says that something couldn't be sent, which is no fault of the command line.
@@ -51,6 +53,10 @@ func (b *builder) deliver(ctx context.Context, w Wish) {
 			b.err = Unsent{err}
 			return
 		}
+		if d.item != nil {
+			*d.item = strings.TrimSpace(*d.item + " " + location)
+			continue
+		}
 		d.to.Location = location
 	}
 }
@@ -61,7 +67,7 @@ func (b *builder) bring(p sending.Parcel, storage string) *ivoa.SimpleDataResour
 	d := &ivoa.SimpleDataResource{Component: ivoa.Component{Kind: ivoa.KindSimpleData, Meta: &ivoa.Metadata{Name: b.unique(name)}}}
 	d.Storage = storage
 	b.request.Data = append(b.request.Data, d)
-	b.deliveries = append(b.deliveries, delivery{p, d})
+	b.deliveries = append(b.deliveries, delivery{Parcel: p, to: d})
 	return d
 }
 
@@ -74,7 +80,7 @@ func (b *builder) start(w Wish) {
 	if w.Sync != nil && w.Workdir == "" {
 		b.wrong("--sync", errors.New("it writes back into the directory of --workdir: name one"))
 	}
-	if w.Sync != nil && w.Array != "" {
+	if w.Sync != nil && w.Array+w.Each != "" {
 		b.wrong("--sync", errors.New("the runs of an array would write over each other: use --download DIR"))
 	}
 	if w.Workdir != "" {
@@ -151,7 +157,10 @@ func markedProgram(command []string) string {
 // as output/sorted does beside --output /output.
 func inVolume(w Wish, word string) bool {
 	volumes := append([]string{}, w.Outputs...)
-	for _, data := range w.Data {
+	for _, data := range append([]string{w.Each}, w.Data...) {
+		if data == "" {
+			continue
+		}
 		_, at := splitMount(data)
 		volumes = append(volumes, at)
 	}

@@ -52,6 +52,10 @@ func (t *Tree) Parcels(name, label string) (all []Parcel) {
 	if len(batch) > 0 || len(all) == 0 {
 		all = append(all, t.parcel(batch, name, label))
 	}
+	source := t.source(name, label)
+	for i := range all {
+		all[i].Source = source
+	}
 	return all
 }
 

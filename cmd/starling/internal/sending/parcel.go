@@ -25,6 +25,8 @@ type Parcel struct {
 	// Bytes is how much room it takes in the session.
 	Bytes int64
 	Open  func() (io.ReadSeekCloser, error)
+	// Source is shared by the parcels of one file or directory; nil if it can't be read again.
+	Source *Source
 }
 
 // A Sender sends parcels to the user's node.
@@ -34,6 +36,8 @@ type Sender struct {
 	Tell func(string)
 	// Line shows the progress; nil: nothing does.
 	Line *display.Progress
+	// Sent are the sources of what was sent, each with its locations.
+	Sent []*Source
 	room *client.Uploads
 }
 
@@ -84,7 +88,13 @@ func (s *Sender) Send(ctx context.Context, p Parcel) (location string, err error
 		}
 	}
 	location = s.room.Location + sum + "/" + ivoa.SentFile{Name: p.Name}.PathName()
-	return fmt.Sprintf("%s#size=%d", location, size), nil
+	location = fmt.Sprintf("%s#size=%d", location, size)
+	if p.Source != nil {
+		if p.Source.Locations = append(p.Source.Locations, location); len(p.Source.Locations) == 1 {
+			s.Sent = append(s.Sent, p.Source)
+		}
+	}
+	return location, nil
 }
 
 // TooLarge says that a file is too large to be sent.
@@ -129,5 +139,8 @@ func checksum(ctx context.Context, content io.ReadSeeker, size int64, progress f
 
 // File is a file as it is.
 func File(path, name string, size int64) Parcel {
-	return Parcel{Name: name, Label: path, Bytes: size, Open: func() (io.ReadSeekCloser, error) { return os.Open(path) }}
+	return Parcel{
+		Name: name, Label: path, Bytes: size, Open: func() (io.ReadSeekCloser, error) { return os.Open(path) },
+		Source: &Source{Name: name, Label: path, File: absolute(path)},
+	}
 }

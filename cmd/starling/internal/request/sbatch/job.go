@@ -201,18 +201,21 @@ func (j *job) array() {
 
 func (j *job) dependency() {
 	d, has := j.directives["dependency"]
-	if !has || d.Value == "" || len(j.wish.After) > 0 {
+	if !has || d.Value == "" || len(j.wish.After)+len(j.wish.AfterAny) > 0 {
 		return
 	}
 	for condition := range strings.SplitSeq(d.Value, ",") {
-		sessions, ok := strings.CutPrefix(condition, "afterok:")
-		if !ok || strings.Contains(condition, "?") {
-			j.refuse(d, "a session can only wait until others have completed: write afterok:SESSION, or use --after")
+		kind, jobs, _ := strings.Cut(condition, ":")
+		flag, list := "--after", &j.wish.After
+		if kind == "afterany" {
+			flag, list = "--after-any", &j.wish.AfterAny
+		}
+		if kind != "afterok" && kind != "afterany" || jobs == "" || strings.Contains(condition, "?") {
+			j.refuse(d, "a job can only wait until all of some others have ended: write afterok:JOB or afterany:JOB")
 			return
 		}
-		j.wish.After = append(j.wish.After, strings.Split(sessions, ":")...)
+		*list, j.Origins[flag] = append(*list, strings.Split(jobs, ":")...), d
 	}
-	j.Origins["--after"] = d
 }
 
 var delay = text.Pattern(`^now(?:\+([0-9]{1,6})(?:(second|minute|hour|day|week)s?)?)?$`)

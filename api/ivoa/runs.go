@@ -1,0 +1,235 @@
+package ivoa
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/url"
+	"path"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+)
+
+// ArrayInput is a data resource that differs from run to run.
+type ArrayInput struct {
+	// Data is the name of the data resource.
+	Data string `json:"data,omitempty"`
+	// Match is a pattern that the node applies to that directory or dataset to find Items. Without
+	// one, it takes every entry of a directory, and every file of a dataset.
+	Match string `json:"match,omitempty"`
+	// Items has one entry for each run, in the order of the indices: a path within the data resource, or
+	// a location that replaces it. The archives of one directory are locations separated by spaces.
+	Items []string `json:"items,omitempty"`
+}
+
+// MaxItems is how many runs an array can have whose inputs are listed.
+const MaxItems = 10_000
+
+// AllInputs returns Each, if it is set, and Inputs.
+func (t *ArrayTiming) AllInputs() (all []*ArrayInput) {
+	if t.Each != nil {
+		all = append(all, t.Each)
+	}
+	for i := range t.Inputs {
+		all = append(all, &t.Inputs[i])
+	}
+	return all
+}
+
+// WithoutItems returns a copy for documents, which would otherwise grow with the array.
+func (t *ArrayTiming) WithoutItems() *ArrayTiming {
+	short := *t
+	short.Inputs = slices.Clone(t.Inputs)
+	if t.Each != nil {
+		short.Each = new(*t.Each)
+	}
+	for _, in := range short.AllInputs() {
+		in.Items = nil
+	}
+	return &short
+}
+
+// ChooseItems numbers files from 1, and picks those that indices name. Indices that are empty, or
+// only a limit such as %4, pick all; they are returned in full.
+func ChooseItems(items []string, indices string) (chosen []string, full string, err error) {
+	full = strings.TrimSpace(indices)
+	if full == "" || full[0] == '%' {
+		chosen, full = items, "1-"+strconv.Itoa(len(items))+full
+	}
+	if len(chosen) > MaxItems {
+		return nil, "", fmt.Errorf("%d files match, and an array takes at most %d: narrow the pattern, or pick some with indices", len(items), MaxItems)
+	}
+	parsed, err := ParseIndices(full)
+	if err != nil || chosen != nil {
+		return chosen, full, err
+	}
+	if parsed.Count > MaxItems {
+		return nil, "", fmt.Errorf("an array over files has at most %d runs", MaxItems)
+	}
+	for n := range parsed.Count {
+		index := parsed.At(n)
+		if index < 1 || index > len(items) {
+			return nil, "", fmt.Errorf("there is no file number %d: they are numbered from 1 to %d", index, len(items))
+		}
+		chosen = append(chosen, items[index-1])
+	}
+	return chosen, full, nil
+}
+
+// MatchName reports whether one name matches one part of a pattern, as in a shell: wildcards don't
+// match a leading dot. The error is that of a malformed pattern.
+func MatchName(pattern, name string) (bool, error) {
+	matches, err := path.Match(strings.ReplaceAll(pattern, "[!", "[^"), name)
+	if err != nil {
+		return false, fmt.Errorf("%q is not a valid pattern", Clip(pattern))
+	}
+	return matches && (!strings.HasPrefix(name, ".") || strings.HasPrefix(pattern, ".")), nil
+}
+
+// RunValues are what the placeholders of one run stand for.
+type RunValues struct {
+	Index int
+	// File is the path of the run's file in the session; "" if the array isn't over files.
+	File string
+}
+
+// placeholder also matches ${name} and {{name}}, so that Fill can tell them from {name}.
+var placeholder = sync.OnceValue(func() *regexp.Regexp {
+	const word = `(?:index(?::[0-9]{1,2}d?)?|file|name|stem)`
+	return regexp.MustCompile(`\{\{` + word + `\}\}|\$?\{` + word + `\}`)
+})
+
+// Fill replaces {index}, {index:03}, {file}, {name} and {stem} in a text. A shell's ${name} stays as it
+// is, and {{name}} becomes {name}. Escape, unless it is nil, is applied to each value.
+func (v RunValues) Fill(text string, escape func(string) string) string {
+	return placeholder().ReplaceAllStringFunc(text, func(found string) string {
+		word := strings.Trim(found, "{}")
+		isIndex := strings.HasPrefix(word, "index")
+		switch {
+		case found[0] == '$', !isIndex && v.File == "":
+			return found
+		case found[1] == '{':
+			return "{" + word + "}"
+		case isIndex:
+			width, _ := strconv.Atoi(strings.Trim(word, "index:"))
+			return fmt.Sprintf("%0*d", width, v.Index)
+		}
+		value := map[string]string{"file": v.File, "name": path.Base(v.File), "stem": stem(path.Base(v.File))}[word]
+		if escape != nil {
+			return escape(value)
+		}
+		return value
+	})
+}
+
+// stem is a name without its extension, and without that of its compression: m31 for m31.fits.fz.
+func stem(name string) string {
+	bare := name
+	if ext := path.Ext(bare); slices.Contains([]string{".gz", ".fz", ".bz2", ".xz", ".zst"}, strings.ToLower(ext)) {
+		bare = strings.TrimSuffix(bare, ext)
+	}
+	return cmp.Or(strings.TrimSuffix(bare, path.Ext(bare)), name)
+}
+
+// Varies reports whether a text has a placeholder: {index}, or in an array over files any other.
+func Varies(text string, overFiles bool) bool {
+	one, other := RunValues{Index: 1}, RunValues{Index: 2}
+	if overFiles {
+		one.File, other.File = "a", "b"
+	}
+	return one.Fill(text, nil) != other.Fill(text, nil)
+}
+
+// ItemName is what an item of an ArrayInput is called below the path at which its data are mounted.
+func ItemName(item string) string {
+	if !strings.Contains(item, "://") {
+		return strings.TrimSuffix(item, "/")
+	}
+	first, _, _ := strings.Cut(item, " ")
+	content, _ := ParseContent(first)
+	if u, err := url.Parse(content.Location); err == nil && content.Name == "" {
+		return path.Base(u.Path)
+	}
+	return content.Name
+}
+
+// ResultsPrefix begins the locations of other sessions' results.
+const ResultsPrefix = "session:"
+
+// ResultsOf is the location of what a session has written, or all runs of an array:
+//
+//	session:UUID/PATH#name=NAME
+//
+// The node that is asked replaces it by places in stores, once that session has ended.
+type ResultsOf struct {
+	Session string
+	Path    string // of a part; "": all
+	Name    string // of the directory in which they appear; "": the UUID
+}
+
+// Location writes the location.
+func (r ResultsOf) Location() string {
+	location := ResultsPrefix + r.Session
+	if r.Path != "" {
+		location += "/" + (&url.URL{Path: r.Path}).EscapedPath()
+	}
+	if r.Name != "" {
+		location += "#name=" + url.PathEscape(r.Name)
+	}
+	return strings.ReplaceAll(location, "&", "%26")
+}
+
+// ParseResultsOf reads a location; is says whether it has that scheme.
+func ParseResultsOf(location string) (r ResultsOf, is bool, err error) {
+	if !strings.HasPrefix(location, ResultsPrefix) {
+		return r, false, nil
+	}
+	content, err := ParseContent(location)
+	if err != nil {
+		return r, true, err
+	}
+	session, escaped, _ := strings.Cut(strings.TrimPrefix(content.Location, ResultsPrefix), "/")
+	at, err := url.PathUnescape(escaped)
+	if err != nil {
+		return r, true, errors.New("a % in a file's name is written %25")
+	}
+	return ResultsOf{session, strings.TrimSuffix(at, "/"), content.Name}, true, CheckStoredPath(at)
+}
+
+// Selection is a directory of the store StoreSessions that has results at the paths to which `starling files`
+// downloads them. With Run and Runs unset, those are the results of one session.
+type Selection struct {
+	Session string
+	// Run is an index, below which the session's results appear.
+	Run string
+	// Runs says that Session is an array, of which the node has so many completed runs. The results of each
+	// appear below its index.
+	Runs int
+	// Path leaves out all results of a session but those at or below it.
+	Path string
+}
+
+// At is the selection's place at a node.
+func (s Selection) At(node string) Stored {
+	return Stored{Node: node, Store: StoreSessions, Path: path.Join(s.Session+"."+s.Run+"."+strconv.Itoa(s.Runs), s.Path) + "/"}
+}
+
+// ParseSelection reads a path of the store StoreSessions; is says whether it is that of a selection.
+func ParseSelection(at string) (s Selection, is bool) {
+	first, rest, _ := strings.Cut(at, "/")
+	parts := strings.Split(first, ".")
+	if len(parts) != 3 || digits(parts[1]) != len(parts[1]) {
+		return s, false
+	}
+	runs, err := wholeNumber(parts[2])
+	return Selection{Session: parts[0], Run: parts[1], Runs: runs, Path: strings.TrimSuffix(rest, "/")}, err == nil
+}
+
+// IsSelection reports whether a place is that of a Selection.
+func (s Stored) IsSelection() bool {
+	_, is := ParseSelection(s.Path)
+	return is && s.Store == StoreSessions
+}

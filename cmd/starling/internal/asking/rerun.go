@@ -1,0 +1,155 @@
+package asking
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io/fs"
+	"path/filepath"
+	"slices"
+	"strconv"
+
+	"starling/api/ivoa"
+	"starling/cmd/starling/internal/cli"
+	"starling/cmd/starling/internal/client"
+	"starling/cmd/starling/internal/display"
+	"starling/cmd/starling/internal/sending"
+	"starling/federation/identity"
+)
+
+// sourcesOf returns where this machine remembers what jobs have uploaded; false if the user has no home directory.
+func sourcesOf(a *cli.App) (sending.Sources, bool) {
+	if home := a.Getenv("HOME"); home != "" || a.Getenv("XDG_STATE_HOME") != "" {
+		return sending.Sources{Dir: filepath.Join(cmp.Or(a.Getenv("XDG_STATE_HOME"), filepath.Join(home, ".local", "state")), "starling", "uploads")}, true
+	}
+	return sending.Sources{}, false
+}
+
+// remember notes where the uploads of a job came from. The job runs without that, and a rerun says when it is missing.
+func remember(a *cli.App, session *ivoa.Session, sources []*sending.Source) {
+	kept, ok := sourcesOf(a)
+	if id, err := identity.ParseUUID(session.UUID()); ok && err == nil && len(sources) > 0 {
+		_ = kept.Save(id, sources, a.Now())
+	}
+}
+
+// Rerun has a job that has ended accepted again, with its local files as they are now. With failed, the runs
+// that have completed are left out. The error is a *client.Refused where the answer is NO.
+func Rerun(ctx context.Context, a *cli.App, c *client.Client, before *ivoa.Session, failed bool) (*ivoa.Session, error) {
+	var sources []*sending.Source
+	var uploads []client.Replacement
+	var err error
+	if runsAgain := client.Terminal(before.Phase) && (!failed || before.Phase != ivoa.SessionCompleted); runsAgain { // else the node says why not
+		if sources, uploads, err = uploadAgain(ctx, a, c, before, failed); err != nil {
+			return nil, err
+		}
+	}
+	within, end := outlasting(ctx, hearing)
+	defer end()
+	var session *ivoa.Session
+	err = a.AwaitLookUp(ctx, func() (pending string, err error) {
+		session, err = c.Rerun(within, before.UUID(), failed, uploads)
+		return client.Pending(err), err
+	})
+	if err == nil {
+		remember(a, session, sources)
+	}
+	return session, err
+}
+
+// uploadAgain uploads the sources of a job that the rerun needs, and returns all sources as they are then.
+func uploadAgain(ctx context.Context, a *cli.App, c *client.Client, before *ivoa.Session, failed bool) (sources []*sending.Source, uploads []client.Replacement, err error) {
+	id, err := identity.ParseUUID(before.UUID())
+	if kept, ok := sourcesOf(a); ok && err == nil {
+		sources, err = kept.Load(id)
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	if len(sources) == 0 && hasUploads(before) {
+		cli.Say(a.Err, "the job's files were not uploaded by this command on this machine, so it gets them as they were then")
+	}
+	completed, err := completedRuns(ctx, c, before, failed && len(sources) > 0)
+	if err != nil {
+		return nil, nil, err
+	}
+	sender := newSender(a)
+	var changed, gone []string
+	for _, source := range sources {
+		if source.Run != nil && completed[*source.Run] {
+			continue
+		}
+		locations, err := send(ctx, sender, source)
+		switch {
+		case errors.Is(err, fs.ErrNotExist):
+			gone = append(gone, source.Label)
+		case err != nil:
+			return nil, nil, err
+		case !slices.Equal(locations, source.Locations):
+			if !slices.EqualFunc(locations, source.Locations, sameContent) {
+				changed = append(changed, source.Label)
+			}
+			uploads = append(uploads, client.Replacement{Run: source.Run, From: source.Locations, To: locations})
+			source.Locations = locations
+		}
+	}
+	if len(changed) > 0 {
+		cli.Say(a.Err, "changed, and uploaded again: %s", display.Some(changed, 5))
+	}
+	if len(gone) > 0 {
+		cli.Say(a.Err, "no longer here, so the earlier upload is used: %s", display.Some(gone, 5))
+	}
+	return sources, uploads, nil
+}
+
+func send(ctx context.Context, sender *sending.Sender, source *sending.Source) (locations []string, err error) {
+	parcels, err := source.Parcels()
+	if err != nil {
+		return nil, err
+	}
+	for _, p := range parcels {
+		location, err := sender.Send(ctx, p)
+		if err != nil {
+			return nil, err
+		}
+		locations = append(locations, location)
+	}
+	return locations, nil
+}
+
+// sameContent reports whether two uploads are the same, at whichever nodes.
+func sameContent(one, other string) bool {
+	a, _, _ := ivoa.ParseSent(one)
+	b, _, _ := ivoa.ParseSent(other)
+	return a.SHA256 == b.SHA256
+}
+
+func hasUploads(s *ivoa.Session) bool {
+	return slices.ContainsFunc(s.Data, func(d ivoa.DataResource) bool {
+		simple, is := d.(*ivoa.SimpleDataResource)
+		if !is {
+			return false
+		}
+		_, sent, _ := ivoa.ParseSent(simple.Location)
+		return sent || simple.Location == "" // each run has its own
+	})
+}
+
+// completedRuns returns the indices of an array's completed runs, if they are wanted.
+func completedRuns(ctx context.Context, c *client.Client, array *ivoa.Session, wanted bool) (map[int]bool, error) {
+	if !wanted || array.Array == nil {
+		return nil, nil
+	}
+	filter := client.SessionFilter{PartOf: array.UUID(), Phases: []string{string(ivoa.SessionCompleted)}, Limit: 1000}
+	list, err := c.Sessions(ctx, filter, true)
+	if err != nil {
+		return nil, err
+	}
+	completed := map[int]bool{}
+	for _, run := range list.Sessions {
+		if index, err := strconv.Atoi(run.Part); err == nil {
+			completed[index] = true
+		}
+	}
+	return completed, nil
+}

@@ -1,0 +1,58 @@
+package client
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"net/url"
+
+	"starling/api/ivoa"
+)
+
+// Replacement is a file or a directory that was uploaded again, by the locations of its parts.
+type Replacement struct {
+	Run  *int     `json:"run,omitempty"` // the index of the run that alone reads it
+	From []string `json:"from"`
+	To   []string `json:"to"`
+}
+
+// Rerun has a session that has ended accepted again, like Direct; with failed, only its runs that have not completed.
+func (c *Client) Rerun(ctx context.Context, id string, failed bool, uploads []Replacement) (*ivoa.Session, error) {
+	body, err := json.Marshal(struct {
+		Uploads []Replacement `json:"uploads,omitempty"`
+	}{uploads})
+	if err != nil {
+		return nil, err
+	}
+	what := Request{Media: ivoa.JSON, Body: body}.post(sessionPath(id) + "/rerun")
+	if failed {
+		what.query = url.Values{"failed": {"true"}}
+	}
+	return c.accept(ctx, what)
+}
+
+// RunOf returns the run of a job that has waited for others; nil if it has none yet, or is no such job.
+func (c *Client) RunOf(ctx context.Context, s *ivoa.Session) (*ivoa.Session, error) {
+	if !Single(s) || s.Array.Running+s.Array.Completed+s.Array.Failed == 0 && s.Phase != ivoa.SessionCancelled {
+		return nil, nil
+	}
+	list, err := c.someSessions(ctx, SessionFilter{PartOf: s.UUID(), Phases: Names(Ran)})
+	switch {
+	case err != nil:
+		return nil, err
+	case len(list.Sessions) > 0:
+		return list.Sessions[0], nil
+	case s.Array.Running+s.Array.Completed > 0:
+		return nil, errors.New("the site that runs the job doesn't answer, or keeps it no longer; try again later")
+	}
+	return nil, nil
+}
+
+// Single reports whether a session is one job that waits for others, which the node keeps as an array of one run.
+func Single(s *ivoa.Session) bool {
+	if s.Array == nil {
+		return false
+	}
+	timing, _ := s.Array.Timing.(*ivoa.ArrayTiming) // by which earlier releases tell
+	return s.Array.Single || timing != nil && timing.Indices == "" && timing.Each == nil
+}

@@ -1,0 +1,149 @@
+package sending
+
+import (
+	"encoding/json"
+	"errors"
+	"io"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"starling/federation/identity"
+	"starling/node/data/atomicfile"
+	"starling/node/data/tree"
+)
+
+// Source says where on this machine some uploads came from, so that `starling rerun` can upload what has been
+// mended since. It is kept here and not with the job: a node must not choose which local files are read.
+type Source struct {
+	Name  string `json:"name"` // as Parcel has them
+	Label string `json:"label"`
+	// One of File, Dir and Files is set, with absolute paths. Files are by their paths in the archive.
+	File  string            `json:"file,omitempty"`
+	Dir   string            `json:"dir,omitempty"`
+	Files map[string]string `json:"files,omitempty"`
+	// Marked are scripts that were sent without their byte order mark.
+	Marked []string `json:"marked,omitempty"`
+	// Run is the index of the run that alone reads it; nil: all do.
+	Run       *int     `json:"run,omitempty"`
+	Locations []string `json:"locations"`
+}
+
+func absolute(path string) string {
+	if whole, err := filepath.Abs(path); err == nil {
+		return whole
+	}
+	return path
+}
+
+// source describes the tree.
+func (t *Tree) source(name, label string) *Source {
+	s := &Source{Name: name, Label: label, Dir: t.Dir}
+	if t.Dir == "" {
+		s.Files = map[string]string{}
+		for path, file := range t.sources {
+			s.Files[path] = absolute(file)
+		}
+	}
+	for path := range t.skipped {
+		if file, elsewhere := t.sources[path]; elsewhere {
+			s.Marked = append(s.Marked, absolute(file))
+		} else {
+			s.Marked = append(s.Marked, filepath.Join(t.Dir, path))
+		}
+	}
+	return s
+}
+
+// Parcels reads the source as it is now.
+func (s *Source) Parcels() ([]Parcel, error) {
+	if s.File != "" {
+		info, err := os.Stat(s.File)
+		if err != nil {
+			return nil, err
+		}
+		p := File(s.File, s.Name, info.Size())
+		p.Label = s.Label
+		return []Parcel{p}, nil
+	}
+	t, err := s.tree()
+	if err != nil {
+		return nil, err
+	}
+	for _, file := range s.Marked {
+		if startsWithMark(file) {
+			t.Skip(file, int64(len(byteOrderMark)))
+		}
+	}
+	return t.Parcels(s.Name, s.Label), nil
+}
+
+func (s *Source) tree() (*Tree, error) {
+	if s.Dir != "" {
+		return Directory(s.Dir)
+	}
+	t := newTree("")
+	for _, path := range slices.SortedFunc(maps.Keys(s.Files), tree.Compare) {
+		if err := t.add(s.Files[path], path); err != nil {
+			return nil, err
+		}
+	}
+	return t, nil
+}
+
+const byteOrderMark = "\ufeff"
+
+func startsWithMark(name string) bool {
+	file, err := os.Open(name)
+	if err != nil {
+		return false
+	}
+	defer file.Close()
+	start := make([]byte, len(byteOrderMark))
+	_, err = io.ReadFull(file, start)
+	return err == nil && string(start) == byteOrderMark
+}
+
+// Sources keeps the sources of jobs in a directory: a file for each job, in a directory for each day.
+type Sources struct{ Dir string }
+
+// keptDays is how long they are kept: longer than sites keep results.
+const keptDays = 60
+
+func (l Sources) fileOf(job identity.UUID) string {
+	return filepath.Join(l.Dir, time.UnixMilli(job.Milliseconds()).UTC().Format(time.DateOnly), job.String()+".json")
+}
+
+// Save keeps the sources of a job, and forgets those of old ones.
+func (l Sources) Save(job identity.UUID, sources []*Source, now time.Time) error {
+	days, _ := os.ReadDir(l.Dir) // there may be none yet
+	for _, day := range days {
+		if at, err := time.Parse(time.DateOnly, day.Name()); err == nil && at.Before(now.AddDate(0, 0, -keptDays)) {
+			_ = os.RemoveAll(filepath.Join(l.Dir, day.Name())) // the next job tries again
+		}
+	}
+	content, err := json.Marshal(sources)
+	if err == nil {
+		err = os.MkdirAll(filepath.Dir(l.fileOf(job)), 0o700)
+	}
+	if err != nil {
+		return err
+	}
+	return atomicfile.WriteUnsynced(l.fileOf(job), content, 0o600)
+}
+
+// Load returns the sources of a job; none if it uploaded nothing from this machine.
+func (l Sources) Load(job identity.UUID) (sources []*Source, err error) {
+	content, err := os.ReadFile(l.fileOf(job))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	err = json.Unmarshal(content, &sources)
+	return sources, err
+}

@@ -1,0 +1,63 @@
+package sessions
+
+import (
+	"errors"
+
+	"github.com/spf13/cobra"
+
+	"starling/api/ivoa"
+	"starling/cmd/starling/internal/asking"
+	"starling/cmd/starling/internal/cli"
+	"starling/cmd/starling/internal/client"
+)
+
+func NewRerun(a *cli.App) *cobra.Command {
+	r := &run{}
+	var failed bool
+	cmd := &cobra.Command{
+		Use:   "rerun JOB",
+		Short: "Run a job again, or the failed runs of an array",
+		Long: `Run a job that has ended again, and follow it as starling run does. The new job has
+the same name and a new id. Files that the job uploaded from this machine are
+uploaded again if you have changed them.
+
+With --failed, only the runs of an array that have not completed run again. The new
+array also has the earlier completed runs, so that its logs, its files and
+--data session:NAME cover all of them.`,
+		Example: `  starling rerun fit
+  starling rerun extract --failed --download results`,
+		Args:              cli.One("a job"),
+		ValidArgsFunction: completeSessions(a, ivoa.SessionFailed, ivoa.SessionCancelled, ivoa.SessionCompleted),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			ctx := cmd.Context()
+			c, err := a.Connect()
+			if err != nil {
+				return err
+			}
+			id, err := a.Find(ctx, c, args[0])
+			if err != nil {
+				return err
+			}
+			before, err := c.Session(ctx, id)
+			if err != nil {
+				return err
+			}
+			session, err := asking.Rerun(ctx, a, c, before, failed)
+			if no, is := errors.AsType[*client.Refused](err); is {
+				return runNo(a, no.Offers)
+			}
+			if err != nil {
+				return err
+			}
+			return r.follow(ctx, a, session)
+		},
+	}
+	f := cmd.Flags()
+	f.BoolVar(&failed, "failed", false, "only the runs that have failed or were cancelled")
+	f.StringVar(&r.dir, "download", "", "download the job's files to this directory when it has ended")
+	f.BoolVarP(&r.quiet, "quiet", "q", false, "don't show the output of the program")
+	f.BoolVar(&r.detach, "detach", false, "print the id of the new job, and don't wait for it")
+	cmd.MarkFlagsMutuallyExclusive("detach", "download")
+	_ = cmd.MarkFlagDirname("download")
+	return cmd
+}

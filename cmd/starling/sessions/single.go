@@ -1,0 +1,114 @@
+package sessions
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"starling/api/ivoa"
+	"starling/cmd/starling/internal/cli"
+	"starling/cmd/starling/internal/client"
+	"starling/federation/backoff"
+)
+
+// A job that waits for others is an array of one run at the node, since it gets its site only when they have
+// ended. Commands show that run in its place.
+
+// runOrSelf returns the id of a job's run, if it has waited for others and has started; otherwise its own.
+func runOrSelf(ctx context.Context, c *client.Client, id string) (string, error) {
+	session, err := c.Session(ctx, id)
+	if err != nil { // whoever uses the id says why, or finds what the job has left
+		return id, nil
+	}
+	run, err := c.RunOf(ctx, session)
+	if run != nil {
+		id = run.UUID()
+	}
+	return id, err
+}
+
+// runToRead is runOrSelf for a job's output. To follow that, it waits for the run.
+func runToRead(a *cli.App, ctx context.Context, c *client.Client, id string, follow bool) (string, error) {
+	if !follow {
+		return runOrSelf(ctx, c, id)
+	}
+	job, err := c.Session(ctx, id)
+	if err != nil || !client.Single(job) {
+		return id, nil
+	}
+	_, run, err := awaitRun(a, ctx, c, job)
+	if run != nil {
+		id = run.UUID()
+	}
+	return id, err
+}
+
+// findStarted is App.Find for commands that act on a job at its site.
+func findStarted(a *cli.App, ctx context.Context, c *client.Client, typed string, phases ...ivoa.SessionPhase) (string, error) {
+	id, err := a.Find(ctx, c, typed, phases...)
+	if err != nil {
+		return "", err
+	}
+	return runOrSelf(ctx, c, id)
+}
+
+// asOneJob returns what `starling sessions JOB` shows of a job that has waited for others: its run, under its own id.
+func asOneJob(job, run *ivoa.Session) *ivoa.Session {
+	shown, meta := *run, *run.NeedMeta()
+	meta.UUID, shown.Meta = job.UUID(), &meta
+	return &shown
+}
+
+// awaitRun waits until a job that waits for others has its run, and returns it as it is then. The run is nil if
+// the job has ended without one.
+func awaitRun(a *cli.App, ctx context.Context, c *client.Client, job *ivoa.Session) (now, run *ivoa.Session, err error) {
+	poll := backoff.Backoff{Min: firstLook / 4, Max: 2 * time.Second}
+	for {
+		run, err = c.RunOf(ctx, job)
+		if run != nil || client.Terminal(job.Phase) {
+			return job, run, err
+		}
+		if err := a.Sleep(ctx, poll.Next()); err != nil {
+			return job, nil, err
+		}
+		switch now, err = c.Session(ctx, job.UUID()); {
+		case err == nil:
+			job = now
+		case ctx.Err() != nil || !errors.As(err, new(*client.Unreachable)): // else its node may be restarting
+			return job, nil, errors.Join(ctx.Err(), err)
+		}
+	}
+}
+
+// watchSingle follows a job that waits for others as watchSession follows any other.
+func watchSingle(a *cli.App, ctx context.Context, c *client.Client, job *ivoa.Session, tail bool, results destination) error {
+	job, run, err := awaitRun(a, ctx, c, job)
+	if errors.Is(err, context.Canceled) {
+		cli.Say(a.Err, "the job goes on waiting\n`starling watch %s` follows it\n`starling cancel %[1]s` stops it", job.UUID())
+	}
+	if err != nil {
+		return err
+	}
+	if run == nil {
+		cli.Say(a.Err, "%s before it started", job.Phase)
+		printMessages(a, warnings(messagesOf(&job.Component)))
+		return cli.ErrSaid
+	}
+	if !client.Terminal(job.Phase) || job.Phase == ivoa.SessionCompleted { // else they repeat the run's
+		printMessages(a, warnings(messagesOf(&job.Component)))
+	}
+	err = watchSession(a, ctx, c, run, tail, results)
+	if err == nil || errors.Is(err, cli.ErrSaid) { // so that the next command finds it ended
+		_, _ = waitFor(ctx, a, c, job.UUID())
+	}
+	return err
+}
+
+// timingOf returns what an array has asked for; nil for other sessions.
+func timingOf(s *ivoa.Session) *ivoa.ArrayTiming {
+	if s.Array == nil {
+		return nil
+	}
+	timing, _ := s.Array.Timing.(*ivoa.ArrayTiming)
+	return timing
+}

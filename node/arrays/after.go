@@ -1,0 +1,165 @@
+package arrays
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"starling/api/ivoa"
+	"starling/federation/identity"
+	"starling/node/engine"
+	"starling/node/problem"
+	asked "starling/node/request"
+	"starling/node/store"
+)
+
+// Jobs that wait for others, and data that those are yet to write.
+
+// readAfter notes which sessions an array waits for: those that its timing names, and those whose results it reads.
+// It returns those that haven't ended.
+func (svc *Service) readAfter(ctx context.Context, caller identity.Caller, request *ivoa.ExecutionRequest, a *store.Array) (unfinished []identity.UUID, err error) {
+	timing := Wanted(request)
+	refs, err := referencesIn(request)
+	if err != nil {
+		return nil, err
+	}
+	all := slices.Concat(timing.After, timing.AfterAny)
+	for _, ref := range refs {
+		if !slices.Contains(all, ref.Session) {
+			all, timing.After = slices.Insert(all, 0, ref.Session), slices.Insert(timing.After, 0, ref.Session)
+		}
+	}
+	if len(all) > mostAfter {
+		return nil, wrong("after", fmt.Errorf("a job waits for at most %d others", mostAfter))
+	}
+	for i, text := range all {
+		id, err := identity.ParseUUID(text)
+		if err != nil {
+			return nil, wrong("after", err)
+		}
+		if slices.Contains(a.After, id) {
+			continue
+		}
+		anyhow := i >= len(timing.After) && i < len(timing.After)+len(timing.AfterAny)
+		ended, err := svc.mayWaitFor(ctx, caller, id, anyhow)
+		if err != nil {
+			return nil, err
+		}
+		if a.After = append(a.After, id); anyhow {
+			a.AfterAny = append(a.AfterAny, id)
+		}
+		if !ended {
+			unfinished = append(unfinished, id)
+		}
+	}
+	return unfinished, nil
+}
+
+// mayWaitFor checks on behalf of the caller that a session's end can be waited for.
+func (svc *Service) mayWaitFor(ctx context.Context, caller identity.Caller, id identity.UUID, anyhow bool) (ended bool, err error) {
+	before, err := svc.sessions.Anywhere(ctx, caller, id)
+	if err != nil {
+		return false, err
+	}
+	switch before.Phase {
+	case ivoa.SessionOffered, ivoa.SessionRejected, ivoa.SessionExpired:
+		return false, wrong("after", errors.New(called(before)+" was not accepted, so nothing can start after it"))
+	case ivoa.SessionFailed, ivoa.SessionCancelled:
+		if !anyhow {
+			return false, wrong("after", errors.New(unsuccessful(before)))
+		}
+	}
+	if _, elsewhere := svc.nodeOf(id); elsewhere && before.Repeats != nil {
+		return false, wrong("after", errors.New(called(before)+" repeats at another site: only the node of that site can wait for all its executions"))
+	}
+	return store.Terminal(before.Phase), nil
+}
+
+// mustWait reports whether a request reads the results of a session that hasn't ended.
+func (svc *Service) mustWait(ctx context.Context, caller identity.Caller, request *ivoa.ExecutionRequest) (bool, error) {
+	refs, err := referencesIn(request)
+	if err != nil {
+		return false, err
+	}
+	for _, ref := range refs {
+		if s, err := svc.sessions.Anywhere(ctx, caller, ref.id); err != nil || !store.Terminal(s.Phase) {
+			return err == nil, err
+		}
+	}
+	return false, nil
+}
+
+// dropUnwritten takes the data that unfinished sessions may yet write out of the request that tries a first run.
+func (svc *Service) dropUnwritten(ctx context.Context, caller identity.Caller, first *ivoa.ExecutionRequest, unfinished []identity.UUID) {
+	if len(unfinished) == 0 {
+		return
+	}
+	refs, _ := referencesIn(first) // readAfter has checked them
+	for _, ref := range refs {
+		if slices.Contains(unfinished, ref.id) {
+			asked.DropData(first, ref.data)
+		}
+	}
+	for _, d := range svc.offers.Absent(ctx, caller, first) {
+		asked.DropData(first, d)
+	}
+}
+
+// listLate finds the files of an array whose predecessors have now ended, and so how many runs it has. It reports
+// whether the first can be asked for.
+func (svc *Service) listLate(ctx context.Context, s *store.Session) bool {
+	request, encoded, err := svc.listedRequest(ctx, s)
+	if ctx.Err() != nil {
+		return false
+	}
+	svc.Engine.Decide(func(tx *engine.Tx) {
+		switch s = arrayOf(tx, s.ID); {
+		case s == nil || store.Terminal(s.Phase):
+		case isFinal(err):
+			change(tx, s, func(s *store.Session, a *store.Array) {
+				store.Tell(s, tx.Now(), ivoa.LevelError, "no run can start: {reason}", "reason", problem.Reason(err))
+				a.Made, a.Failed = a.Total, a.Total
+				finish(s, tx.Now())
+			})
+		case err != nil:
+			svc.refused(tx, s, err)
+		default:
+			timing, t := Wanted(request), svc.stateOf(tx, s)
+			t.indices, _ = ivoa.ParseIndices(timing.Indices)
+			set := &store.OfferSet{ID: s.OfferSet, User: string(s.Owners.User.ID), Offers: []identity.UUID{s.ID}, Request: encoded, Created: s.Created, Expires: s.Created}
+			tx.Store(func(disk *store.Tx) error { return disk.PutOfferSet(set) })
+			change(tx, s, func(s *store.Session, a *store.Array) {
+				a.Indices, a.Total, a.Unlisted, a.Refused = timing.Indices, t.indices.Count, false, 0
+				s.Costs = slices.Clone(s.Costs)
+				for i := range s.Costs {
+					s.Costs[i].Value *= float64(a.Total)
+				}
+			})
+		}
+	})
+	if err == nil { // runs are made of the stored request
+		err = svc.Engine.Do(ctx, func(tx *engine.Tx) error { tx.Ticket(); return nil })
+	}
+	return err == nil
+}
+
+// listedRequest returns the request of an array with its files, also as it is stored.
+func (svc *Service) listedRequest(ctx context.Context, s *store.Session) (request *ivoa.ExecutionRequest, encoded []byte, err error) {
+	if request, err = svc.RequestOf(s); err != nil {
+		return nil, nil, err
+	}
+	caller, err := svc.ownerOf(ctx, s)
+	if err != nil {
+		return nil, nil, err
+	}
+	if _, err := svc.list(ctx, caller, request); err != nil {
+		return nil, nil, err
+	}
+	indices, _ := ivoa.ParseIndices(Wanted(request).Indices) // list wrote them
+	if err := checkInputs(request, indices); err != nil {
+		return nil, nil, err
+	}
+	encoded, err = ivoa.Encode(ivoa.JSON, request)
+	return request, encoded, err
+}

@@ -1,0 +1,302 @@
+package arrays
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"path"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"starling/api/ivoa"
+	"starling/federation/identity"
+	"starling/node/data/blob"
+	"starling/node/problem"
+	asked "starling/node/request"
+	"starling/node/store"
+)
+
+// Data that differ from run to run: those with placeholders, and those whose items the timing lists.
+
+// fileVariable tells a run of an array over files which is its own.
+const fileVariable = "STARLING_FILE"
+
+func wrong(member string, err error) error {
+	return &problem.Problem{Code: problem.CodeInvalid, Field: "/schedule/timing/" + member, Detail: err.Error()}
+}
+
+// dataOf returns the data resource that an input names.
+func dataOf(request *ivoa.ExecutionRequest, in *ivoa.ArrayInput) (ivoa.DataResource, error) {
+	i := slices.IndexFunc(request.Data, func(d ivoa.DataResource) bool { return d.Base().Name() == in.Data })
+	if i < 0 || in.Data == "" {
+		return nil, wrong("each", fmt.Errorf("the request has no data resource called %.80q", in.Data))
+	}
+	if asked.MountPath(request, request.Data[i]) == "" || asked.Written(request)[i] {
+		return nil, wrong("each", fmt.Errorf("no volume mounts the data resource %.80q to be read", in.Data))
+	}
+	return request.Data[i], nil
+}
+
+// unlisted reports whether the node has yet to find the files of an array.
+func unlisted(timing *ivoa.ArrayTiming) bool {
+	return timing.Each != nil && len(timing.Each.Items) == 0
+}
+
+// list finds the files of an array over a directory or a dataset, and writes them and their indices into the
+// request. Of a dataset it returns what the catalogue knows.
+func (svc *Service) list(ctx context.Context, caller identity.Caller, request *ivoa.ExecutionRequest) (*ivoa.Found, error) {
+	timing := Wanted(request)
+	d, err := dataOf(request, timing.Each)
+	if err != nil {
+		return nil, err
+	}
+	paths, found, err := svc.offers.Matching(ctx, caller, d, timing.Each.Match)
+	if err != nil {
+		return nil, err
+	}
+	if len(paths) == 0 {
+		return nil, problem.New(problem.CodeNotFound, "no file in %s matches %q", timing.Each.Data, cmp.Or(timing.Each.Match, "*"))
+	}
+	if timing.Each.Items, timing.Indices, err = ivoa.ChooseItems(paths, timing.Indices); err != nil {
+		return nil, wrong("indices", err)
+	}
+	return found, nil
+}
+
+// checkInputs checks the items of all runs, so that none fails hours later for what is known now.
+func checkInputs(request *ivoa.ExecutionRequest, indices ivoa.Indices) error {
+	timing := Wanted(request)
+	for _, in := range timing.AllInputs() {
+		d, err := dataOf(request, in)
+		if err != nil {
+			return err
+		}
+		if len(in.Items) != indices.Count || indices.Count == 0 {
+			return wrong("indices", fmt.Errorf("there are %d indices, and %d items of %s: give one item for each index", indices.Count, len(in.Items), in.Data))
+		}
+		_, simple := d.(*ivoa.SimpleDataResource)
+		for _, item := range in.Items {
+			isLocation := strings.Contains(item, "://")
+			if name := ivoa.ItemName(item); isLocation && (!simple || !ivoa.IsFileName(name)) || name == "" || ivoa.CheckStoredPath(name) != nil {
+				return wrong("each", fmt.Errorf("%.200q is neither a path within %s nor the location of a file that can replace it", item, in.Data))
+			}
+		}
+	}
+	if timing.Each == nil {
+		return nil
+	}
+	return cmp.Or(checkShell(request.Executable, timing.Each.Items), checkTargets(request, indices))
+}
+
+// shellSyntax finds the characters of a name that a shell doesn't take as they are.
+var shellSyntax = regexp.MustCompile(`[^\pL\pN_.,+=:@%/-]`)
+
+// checkShell refuses to paste a name into the script of `sh -c` that the shell would read as code.
+func checkShell(executable ivoa.Executable, items []string) error {
+	for _, p := range programsOf(executable) {
+		shell := slices.IndexFunc(p.command, func(word string) bool {
+			return slices.Contains([]string{"sh", "bash", "dash", "zsh", "ksh", "csh", "tcsh"}, path.Base(word))
+		})
+		for i := shell + 2; shell >= 0 && i < len(p.command); i++ {
+			option, script := p.command[i-1], p.command[i]
+			pastes := ivoa.RunValues{File: "a"}.Fill(script, nil) != ivoa.RunValues{File: "b"}.Fill(script, nil)
+			if !pastes || !strings.HasPrefix(option, "-") || strings.HasPrefix(option, "--") || !strings.HasSuffix(option, "c") {
+				continue
+			}
+			if at := slices.IndexFunc(items, func(item string) bool { return shellSyntax.MatchString(ivoa.ItemName(item)) }); at >= 0 {
+				return &problem.Problem{Code: problem.CodeInvalid, Detail: fmt.Sprintf(
+					`the shell would misread the file name %q: in the script after -c, write "$%s" instead of a placeholder`, ivoa.ItemName(items[at]), fileVariable)}
+			}
+		}
+	}
+	return nil
+}
+
+// checkTargets refuses results that two runs would send to one place, because their files have the same name or stem.
+func checkTargets(request *ivoa.ExecutionRequest, indices ivoa.Indices) error {
+	items := Wanted(request).Each.Items
+	for i, written := range asked.Written(request) {
+		if !written || !varies(request.Data[i], true) {
+			continue
+		}
+		seen := map[string]string{}
+		for n, item := range items {
+			name := ivoa.ItemName(item)
+			address, _ := addressOf(request.Data[i])
+			target := ivoa.RunValues{Index: indices.At(n), File: name}.Fill(*address, nil)
+			if other, taken := seen[target]; taken {
+				return &problem.Problem{Code: problem.CodeInvalid, Detail: fmt.Sprintf("the runs of %q and %q would both send results to one place: add {index} to its URL", other, name)}
+			}
+			seen[target] = name
+		}
+	}
+	return nil
+}
+
+// addressOf returns the text that says which data are meant, or nil, and how values are escaped in it.
+func addressOf(d ivoa.DataResource) (address *string, escape func(string) string) {
+	switch d := d.(type) {
+	case *ivoa.SimpleDataResource:
+		return &d.Location, escapeValue
+	case *ivoa.S3DataResource:
+		return &d.Object, nil
+	case *ivoa.RucioDataResource:
+		if d.Rucio != nil {
+			return &d.Rucio.Object, nil
+		}
+	case *ivoa.SkaoDataResource:
+		if d.Skao != nil {
+			return &d.Skao.ObjectName, nil
+		}
+	case *ivoa.IvoaDataResource:
+		if d.Ivoa != nil {
+			return &d.Ivoa.Ivoid, nil
+		}
+	}
+	return nil, nil
+}
+
+// escapeValue escapes a text for any part of a URL.
+func escapeValue(value string) string { return strings.ReplaceAll(url.QueryEscape(value), "+", "%20") }
+
+func varies(d ivoa.DataResource, overFiles bool) bool {
+	address, _ := addressOf(d)
+	return address != nil && ivoa.Varies(*address, overFiles)
+}
+
+// fillInputs gives a run its own data, and fills in the placeholders of its command. An array whose runs all
+// have the same data keeps its command as it is: earlier releases passed {index} on to programs.
+func fillInputs(request *ivoa.ExecutionRequest, timing *ivoa.ArrayTiming, index int) error {
+	inputs := timing.AllInputs()
+	if len(inputs) == 0 && !slices.ContainsFunc(request.Data, func(d ivoa.DataResource) bool { return varies(d, false) }) {
+		return nil
+	}
+	indices, err := ivoa.ParseIndices(timing.Indices)
+	if err != nil {
+		return wrong("indices", err)
+	}
+	values, n := ivoa.RunValues{Index: index}, indices.Position(index)
+	shared := slices.Clone(request.Data)
+	for _, in := range inputs {
+		d, err := dataOf(request, in)
+		if err != nil || n < 0 || n >= len(in.Items) {
+			return cmp.Or(err, wrong("each", errors.New("a run has no item")))
+		}
+		if name := takeItem(request, d, in.Items[n]); in == timing.Each {
+			values.File = path.Join(asked.MountPath(request, d), name)
+		}
+		shared = slices.DeleteFunc(shared, func(other ivoa.DataResource) bool { return other == d })
+	}
+	for _, d := range shared {
+		if address, escape := addressOf(d); address != nil {
+			*address = values.Fill(*address, escape)
+		}
+	}
+	for _, p := range programsOf(request.Executable) {
+		for i, word := range p.command {
+			p.command[i] = values.Fill(word, nil)
+		}
+		for name, value := range *p.environment {
+			(*p.environment)[name] = values.Fill(value, nil)
+		}
+		if values.File != "" {
+			p.set(fileVariable, values.File)
+		}
+	}
+	return nil
+}
+
+// takeItem narrows a data resource to one item, and returns its path below the mount point.
+func takeItem(request *ivoa.ExecutionRequest, d ivoa.DataResource, item string) string {
+	name := ivoa.ItemName(item)
+	if simple, is := d.(*ivoa.SimpleDataResource); is {
+		if strings.Contains(item, "://") {
+			asked.Relocate(request, simple, strings.Fields(item))
+			return name
+		}
+		if at, stored, _ := ivoa.ParseStored(simple.Location); stored {
+			if !at.Directory() {
+				at.Path += "/"
+			}
+			at.Path += item
+			simple.Location = at.Location()
+			return at.Name()
+		}
+	}
+	d.Place().Only = item
+	return name
+}
+
+// uploadsOf returns the uploads among the items of the runs that an array has to make, so that they are kept until
+// it has ended. It fails if one of this node's is gone.
+func (svc *Service) uploadsOf(caller identity.Caller, timing *ivoa.ArrayTiming, a *store.Array) (uploads []store.Staging, err error) {
+	all, _ := ivoa.ParseIndices(timing.Indices) // both were checked
+	made, _ := ivoa.ParseOwnIndices(a.Indices)
+	for _, in := range timing.AllInputs() {
+		for n := range made.Count {
+			for location := range strings.FieldsSeq(in.Items[all.Position(made.At(n))]) {
+				f, sent, err := ivoa.ParseSent(location)
+				if !sent || err != nil {
+					continue
+				}
+				if identity.NodeName(f.Node) == svc.Name && !svc.hasUpload(caller, f) {
+					return nil, problem.New(problem.CodeConflict, "the file %q of run %d is not at %s, or has expired: upload it again", f.Name, made.At(n), f.Node)
+				}
+				uploads = append(uploads, store.Staging{Location: f.Location()})
+			}
+		}
+	}
+	return uploads, nil
+}
+
+func (svc *Service) hasUpload(caller identity.Caller, f ivoa.SentFile) (there bool) {
+	if svc.UserFiles != nil {
+		_, there = svc.UserFiles.Touch(blob.OfUser(caller.User, f.SHA256), f.SHA256)
+	}
+	return there
+}
+
+// locationsOfRuns returns the URLs that single runs read, as far as they are known without a catalogue or from dataset.
+func locationsOfRuns(request *ivoa.ExecutionRequest, dataset *ivoa.Found) (locations []string) {
+	timing := Wanted(request)
+	for _, f := range dataset.Parts() {
+		for _, c := range f.Copies {
+			locations = append(locations, c.Location)
+		}
+	}
+	for _, in := range timing.AllInputs() {
+		locations = append(locations, in.Items...)
+	}
+	indices, _ := ivoa.ParseIndices(timing.Indices) // none if it has none yet
+	for i, written := range asked.Written(request) {
+		address, escape := addressOf(request.Data[i])
+		if written || !varies(request.Data[i], timing.Each != nil) {
+			continue
+		}
+		for n := range indices.Count {
+			values := ivoa.RunValues{Index: indices.At(n)}
+			if timing.Each != nil && n < len(timing.Each.Items) {
+				values.File = ivoa.ItemName(timing.Each.Items[n])
+			}
+			locations = append(locations, values.Fill(*address, escape))
+		}
+	}
+	return slices.DeleteFunc(locations, func(l string) bool { return !strings.Contains(l, "://") || ivoa.HolderOf(l) != "" })
+}
+
+// fileOfRun is the name of a run's own file, for messages; "" if it has none.
+func fileOfRun(timing *ivoa.ArrayTiming, name string) string {
+	index, err := strconv.Atoi(name)
+	if err != nil || timing == nil || timing.Each == nil {
+		return ""
+	}
+	indices, _ := ivoa.ParseIndices(timing.Indices)
+	if n := indices.Position(index); n >= 0 && n < len(timing.Each.Items) {
+		return ivoa.ItemName(timing.Each.Items[n])
+	}
+	return ""
+}

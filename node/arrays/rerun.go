@@ -1,0 +1,186 @@
+package arrays
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"starling/api/ivoa"
+	"starling/federation/identity"
+	"starling/node/offers"
+	"starling/node/problem"
+	asked "starling/node/request"
+	"starling/node/sessions"
+	"starling/node/site"
+	"starling/node/store"
+)
+
+// A rerun is a new session, since one that has ended stays as it is. An array that repeats only the failed runs
+// of another counts that one's completed runs as its own.
+
+// Again says how a session is to be run again.
+type Again struct {
+	// Failed leaves out the runs that have completed.
+	Failed bool `json:"-"`
+	// Uploads replace those of the first time.
+	Uploads []Replacement `json:"uploads"`
+}
+
+// Replacement is a file or a directory that was uploaded again, by the locations of its parts.
+type Replacement struct {
+	Run  *int     `json:"run"` // the index of the run that alone reads it; nil: all do
+	From []string `json:"from"`
+	To   []string `json:"to"`
+}
+
+// Rerun submits a session again, with the request that its node has kept.
+func (svc *Service) Rerun(ctx context.Context, caller identity.Caller, id identity.UUID, sub *sessions.Submission, again Again, key string) (*ivoa.Session, error) {
+	request := new(ivoa.ExecutionRequest)
+	if _, err := ivoa.Decode(ivoa.JSON, sub.Request, site.StoredLimits, request); err != nil {
+		return nil, problem.New(problem.CodeUnavailable, "the request of job %s can't be read: %v", id, err)
+	}
+	_, isWorkflow := request.Executable.(*ivoa.Workflow)
+	switch {
+	case !store.Terminal(sub.Phase):
+		return nil, problem.New(problem.CodeConflict, "job %s is %s: wait until it has ended, or cancel it", id, sub.Phase)
+	case again.Failed && sub.Phase == ivoa.SessionCompleted:
+		return nil, problem.New(problem.CodeConflict, "job %s has completed, so nothing of it has failed; without --failed it runs again as a whole", id)
+	case isWorkflow:
+		return nil, problem.New(problem.CodeConflict, "job %s is a workflow: `starling run --resume %[1]s` goes on with it", id)
+	}
+	request.Membership = ivoa.Membership{}
+	svc.dropPastStart(request)
+	if timing := Wanted(request); timing != nil {
+		if timing.Retries = ""; again.Failed && timing.Indices != "" && !unlisted(timing) {
+			timing.Kind, timing.Retries = ivoa.KindRunsTiming, id.String()
+		}
+		svc.followReruns(ctx, caller, request)
+	}
+	for _, r := range again.Uploads {
+		if err := replace(request, r); err != nil {
+			return nil, &problem.Problem{Code: problem.CodeInvalid, Field: "/uploads", Detail: err.Error()}
+		}
+	}
+	return svc.Direct(ctx, caller, request, nil, key, offers.Asking{Placement: sub.Placement, Sites: sub.Sites, Priority: sub.Priority, NoRestart: sub.NoRestart})
+}
+
+// dropPastStart lets a request start now if its time to start is over.
+func (svc *Service) dropPastStart(request *ivoa.ExecutionRequest) {
+	if request.Schedule == nil || request.Schedule.Requested == nil {
+		return
+	}
+	if start, err := ivoa.ParseInterval(request.Schedule.Requested.Start); err == nil && start.End.Before(svc.Now().Time()) {
+		request.Schedule.Requested.Start = ""
+	}
+}
+
+// followReruns has a request wait for the newest job of a name in the place of one that has failed, and read that
+// one's results: the job after a failed one fails too, and both are run again.
+func (svc *Service) followReruns(ctx context.Context, caller identity.Caller, request *ivoa.ExecutionRequest) {
+	timing := Wanted(request)
+	for _, list := range [][]string{timing.After, timing.AfterAny} {
+		for i, id := range list {
+			list[i] = svc.successorOf(ctx, caller, id)
+		}
+	}
+	refs, _ := referencesIn(request) // Direct reports it
+	for _, ref := range refs {
+		ref.Session = svc.successorOf(ctx, caller, ref.Session)
+		ref.data.Location = ref.Location()
+	}
+}
+
+// successorOf returns the caller's newest job with the name of one that has failed, or else that one itself.
+func (svc *Service) successorOf(ctx context.Context, caller identity.Caller, text string) string {
+	id, _ := identity.ParseUUID(text) // no session has the zero UUID
+	s, err := svc.sessions.Anywhere(ctx, caller, id)
+	if err != nil || s.Name() == "" || s.Phase != ivoa.SessionFailed && s.Phase != ivoa.SessionCancelled {
+		return text
+	}
+	filter := sessions.SessionFilter{Owner: caller.User, Name: s.Name(), Since: store.MadeAt(id).Time(), Brief: true}
+	page, _ := svc.sessions.Sessions(ctx, caller, filter, "", 0) // without a list, the failed one is refused
+	for _, newer := range page.Sessions {
+		if store.Accepted(&store.Session{Phase: newer.Phase}) {
+			return newer.UUID()
+		}
+	}
+	return text
+}
+
+// replace puts a new upload in the place of an old one.
+func replace(request *ivoa.ExecutionRequest, r Replacement) error {
+	for _, location := range slices.Concat(r.From, r.To) {
+		if _, sent, err := ivoa.ParseSent(location); !sent || err != nil || strings.Contains(location, " ") {
+			return fmt.Errorf("%.200q is not the location of an upload", location)
+		}
+	}
+	if len(r.From) == 0 || len(r.To) == 0 {
+		return errors.New("a replacement needs locations in from and in to")
+	}
+	found := false
+	if timing := Wanted(request); r.Run != nil && timing != nil {
+		indices, _ := ivoa.ParseIndices(timing.Indices)
+		for _, in := range timing.AllInputs() {
+			if n := indices.Position(*r.Run); n >= 0 && n < len(in.Items) && in.Items[n] == strings.Join(r.From, " ") {
+				in.Items[n], found = strings.Join(r.To, " "), true
+			}
+		}
+	} else {
+		for i, from := range r.From {
+			at := slices.IndexFunc(request.Data, func(d ivoa.DataResource) bool {
+				simple, is := d.(*ivoa.SimpleDataResource)
+				return is && simple.Location == from
+			})
+			if found = at >= 0; !found {
+				break
+			}
+			var to []string // the last old part takes all new ones, once the others are gone
+			if i == len(r.From)-1 {
+				to = r.To
+			}
+			asked.Relocate(request, request.Data[at].(*ivoa.SimpleDataResource), to)
+		}
+	}
+	if !found {
+		return fmt.Errorf("the job has no upload %.200q", r.From[0])
+	}
+	return nil
+}
+
+// keepCompleted leaves out the runs that have completed in the array that a timing retries.
+func (svc *Service) keepCompleted(ctx context.Context, caller identity.Caller, timing *ivoa.ArrayTiming, indices ivoa.Indices, a *store.Array) error {
+	id, err := identity.ParseUUID(timing.Retries)
+	if err != nil {
+		return wrong("retries", err)
+	}
+	earlier, err := svc.sessions.Anywhere(ctx, caller, id)
+	if err != nil {
+		return err
+	}
+	if earlier.Array == nil || earlier.Array.Runs != int64(indices.Count) || !store.Terminal(earlier.Phase) {
+		return wrong("retries", errors.New(called(earlier)+" is not an array of these runs that has ended"))
+	}
+	runs, err := svc.runsOf(ctx, caller, earlier, ivoa.SessionCompleted)
+	if err != nil {
+		return err
+	}
+	completed := map[string]bool{}
+	for _, run := range runs {
+		completed[run.Part] = true
+		if of, err := identity.ParseUUID(run.PartOf); err == nil && !slices.Contains(a.Earlier, of) {
+			a.Earlier = append(a.Earlier, of)
+		}
+	}
+	left := indices.Without(func(index int) bool { return completed[strconv.Itoa(index)] })
+	switch {
+	case left.Count == 0:
+		return problem.New(problem.CodeConflict, "all runs of %s have completed", called(earlier))
+	case len(a.Earlier) > ivoa.MaxEarlier:
+		return problem.New(problem.CodeConflict, "the completed runs of %s come from more than %d tries: run it again as a whole", called(earlier), ivoa.MaxEarlier)
+	}
+	a.Indices, a.Total, a.Kept = left.String(), left.Count, indices.Count-left.Count
+	return nil
+}

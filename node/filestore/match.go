@@ -1,0 +1,47 @@
+package filestore
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"starling/api/ivoa"
+	"starling/node/data/tree"
+	"starling/node/problem"
+)
+
+// maxSearched bounds how many entries one pattern is compared with.
+const maxSearched = 200_000
+
+// Match returns the sorted paths below a directory that match a shell pattern. Those of directories end
+// with a slash; a pattern that ends with one matches only directories. The empty pattern is *.
+func Match(ctx context.Context, s Store, dir, pattern string) ([]string, error) {
+	pattern, onlyDirectories := strings.CutSuffix(cmp.Or(pattern, "*"), "/")
+	parts, found, left := strings.Split(pattern, "/"), []string{""}, maxSearched
+	for depth, part := range parts {
+		var deeper []string
+		for _, below := range found {
+			entries, err := s.List(ctx, tree.Join(strings.TrimSuffix(dir, "/"), strings.TrimSuffix(below, "/")), "", left+1)
+			if err != nil {
+				return nil, err
+			}
+			if left -= len(entries); left < 0 {
+				return nil, problem.New(problem.CodeTooLarge, "%s has more than %d entries to search: name a smaller directory", quoted(dir), maxSearched)
+			}
+			for _, e := range entries {
+				switch matches, err := ivoa.MatchName(part, e.Name); {
+				case err != nil:
+					return nil, problem.New(problem.CodeInvalid, "%v", err)
+				case matches && e.Directory:
+					deeper = append(deeper, below+e.Name+"/")
+				case matches && depth == len(parts)-1 && !onlyDirectories:
+					deeper = append(deeper, below+e.Name)
+				}
+			}
+		}
+		found = deeper
+	}
+	slices.Sort(found)
+	return found, nil
+}

@@ -1,0 +1,123 @@
+package filestore
+
+import (
+	"errors"
+	"io"
+	"slices"
+	"time"
+
+	"starling/api/ivoa"
+	"starling/federation/identity"
+	"starling/node/data/tree"
+	"starling/node/problem"
+)
+
+// A selection (ivoa.Selection) is one archive however many runs it has, so that the job after an
+// array has one input for each site, and not one for each run.
+
+// run is a session of a selection.
+type run struct {
+	ID    identity.UUID
+	Index string
+}
+
+// selected returns the sessions of a selection, in the order of its archive.
+func (s *sessionStore) selected(sel ivoa.Selection) ([]run, error) {
+	id, err := identity.ParseUUID(sel.Session)
+	if err != nil {
+		return nil, problem.New(problem.CodeInvalid, "%s is not the id of a job", quoted(sel.Session))
+	}
+	if sel.Runs == 0 {
+		return []run{{id, sel.Run}}, nil
+	}
+	indices, err := s.runs(s.user, id)
+	if err != nil {
+		return nil, err
+	}
+	var runs []run
+	for id, index := range indices {
+		if ivoa.IsFileName(index) {
+			runs = append(runs, run{id, index})
+		}
+	}
+	slices.SortFunc(runs, func(a, b run) int { return tree.Compare(a.Index, b.Index) })
+	if len(runs) != sel.Runs {
+		return nil, problem.New(problem.CodeNotFound, "this site has %d completed runs of array %s, and not %d: some have expired, or aren't yours", len(runs), id, sel.Runs)
+	}
+	return runs, nil
+}
+
+// origin is the result behind a file of a selection.
+type origin struct {
+	session identity.UUID
+	tree.Entry
+}
+
+// walkSelection is Tree.walk for a selection. It keeps no run's results open, since there may be thousands.
+func (s *sessionStore) walkSelection(l *listing, sel ivoa.Selection) (tree.Opener, error) {
+	runs, err := s.selected(sel)
+	if err != nil {
+		return nil, err
+	}
+	sources := map[string]origin{}
+	for _, run := range runs {
+		results, err := s.open(s.user, run.ID)
+		if err != nil {
+			return nil, err
+		}
+		if err := errors.Join(listRun(l, results, run, sel.Path, sources), results.Close()); err != nil {
+			return nil, err
+		}
+	}
+	return func(e tree.Entry) (io.ReadSeekCloser, error) {
+		from := sources[e.Path]
+		results, err := s.open(s.user, from.session)
+		if err != nil {
+			return nil, err
+		}
+		file, err := results.Open(from.Entry)
+		if err != nil {
+			return nil, errors.Join(err, results.Close())
+		}
+		return resultFile{file, results}, nil
+	}, nil
+}
+
+// listRun adds the results of one session that lie at or below a path.
+func listRun(l *listing, results Results, run run, part string, sources map[string]origin) error {
+	called := "job " + run.ID.String()
+	if run.Index != "" {
+		called = "run " + run.Index + " (" + called + ")"
+		if err := l.add(tree.Entry{Path: run.Index, Kind: tree.Directory, Mode: 0o755, Modified: time.UnixMilli(run.ID.Milliseconds())}, 0); err != nil {
+			return err
+		}
+	}
+	found := part == ""
+	for e, err := range results.Entries(part) {
+		if err != nil {
+			return err
+		}
+		if !tree.Within(e.Path, part) {
+			break
+		}
+		if found = true; e.Kind == tree.Omitted {
+			return problem.New(problem.CodeConflict, "%s couldn't keep %s (%s): name a part of its results without that", called, quoted(e.Path), e.Reason)
+		}
+		listed := e
+		if e.Kind == tree.Link && part != "" { // its target may not be selected
+			if target, there, err := follow(results, e.Path); err == nil && there && target.Kind == tree.File && !tree.Within(target.Path, part) {
+				e, listed = target, tree.Entry{Path: e.Path, Kind: tree.File, Mode: target.Mode, Modified: target.Modified, Size: target.Size}
+			}
+		}
+		if listed.Path, listed.Partial = tree.Join(run.Index, listed.Path), false; e.Kind == tree.File {
+			sources[listed.Path] = origin{run.ID, e}
+		}
+		if err := l.add(listed, 0); err != nil {
+			return err
+		}
+	}
+	if !found {
+		return problem.New(problem.CodeNotFound, "%s has no result %s; `starling files` lists its results", called, quoted(part))
+	}
+	return nil
+}

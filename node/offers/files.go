@@ -1,0 +1,165 @@
+package offers
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"starling/api/ivoa"
+	"starling/federation/fanout"
+	"starling/federation/identity"
+	"starling/federation/outbound"
+	"starling/node/data/tree"
+	"starling/node/filestore"
+	"starling/node/problem"
+)
+
+// The single files of directories and datasets, for arrays that have a run for each.
+
+// absentValue marks the messages about data that aren't there, as opposed to data that can't be reached.
+const absentValue = "absent"
+
+// SaysAbsent reports whether a message says that data of the request don't exist.
+func SaysAbsent(m ivoa.Message) bool {
+	return m.Kind == ivoa.MessageResourceNotFound && m.Values[absentValue] == "true"
+}
+
+// isAbsent reports whether an error of a store, here or at another node, is about the data and not the store.
+func isAbsent(err error) bool {
+	if fault, is := errors.AsType[*fanout.Fault](err); is {
+		return slices.Contains([]int{400, 404, 409, 410, 413}, fault.Status)
+	}
+	return slices.ContainsFunc([]problem.Code{problem.CodeNotFound, problem.CodeConflict, problem.CodeGone}, func(c problem.Code) bool { return problem.Is(err, c) })
+}
+
+// Absent returns the data of a request that don't exist at present.
+func (svc *Service) Absent(ctx context.Context, caller identity.Caller, req *ivoa.ExecutionRequest) (absent []ivoa.DataResource) {
+	looked := ivoa.Clone(req)
+	unknown, _, _ := svc.locate(ctx, caller, looked) // the inquiry meets an error again
+	messages := append(svc.lookUp(ctx, caller, looked), unknown...)
+	for i, d := range req.Data {
+		if slices.ContainsFunc(messages, func(m ivoa.Message) bool {
+			return SaysAbsent(m) && tree.Within(m.Values["path"], "/data/"+strconv.Itoa(i))
+		}) {
+			absent = append(absent, d)
+		}
+	}
+	return absent
+}
+
+// Matching returns the sorted paths within a directory of a store, or a dataset, that match a pattern. Those of
+// directories end with a slash. Of a dataset it also returns what its catalogue knows.
+func (svc *Service) Matching(ctx context.Context, caller identity.Caller, d ivoa.DataResource, pattern string) ([]string, *ivoa.Found, error) {
+	if simple, is := d.(*ivoa.SimpleDataResource); is {
+		if dir, stored, err := ivoa.ParseStored(simple.Location); err != nil {
+			return nil, nil, problem.New(problem.CodeInvalid, "%v", err)
+		} else if stored {
+			paths, err := svc.matchStored(ctx, caller, dir, pattern)
+			return paths, nil, err
+		}
+	}
+	unlistable := problem.New(problem.CodeInvalid, "%s is neither a directory of a store nor a dataset that a catalogue of this node lists; for numbered files, use {index} in an array", d.Base().Name())
+	if !svc.Catalogues.Knows(d) {
+		return nil, nil, unlistable
+	}
+	switch f := svc.Catalogues.Find(ctx, caller.User, d, svc.tokensOf(caller)); {
+	case f.Pending:
+		return nil, nil, pending("the catalogue " + f.Catalogue + " is still looking up the data " + d.Base().Name())
+	case f.Final():
+		return nil, nil, problem.New(problem.CodeNotFound, "data %s: %v, says the catalogue %s", d.Base().Name(), outbound.Plain(f.Err), f.Catalogue)
+	case f.Found == nil:
+		return nil, nil, problem.New(problem.CodeUnavailable, "the catalogue %s can't list %s: %v", f.Catalogue, d.Base().Name(), outbound.Plain(f.Err))
+	case f.Found.Files[0].Name == "":
+		return nil, nil, unlistable
+	default:
+		paths, err := matchFound(f.Found.Files, pattern)
+		return paths, f.Found, err
+	}
+}
+
+func (svc *Service) matchStored(ctx context.Context, caller identity.Caller, dir ivoa.Stored, pattern string) ([]string, error) {
+	if node := identity.NodeName(dir.Node); node != svc.Name {
+		if err := svc.known(node); err != nil {
+			return nil, problem.New(problem.CodeConflict, "%v", err)
+		}
+		ctx, cancel := context.WithTimeout(ctx, max(svc.Placement.Deadline, 4*lookUpPatience))
+		defer cancel()
+		paths, err := svc.Network.StoredMatches(ctx, caller, dir, pattern)
+		if err == nil {
+			return paths, nil
+		}
+		code := problem.CodeUnavailable
+		if isAbsent(err) {
+			code = problem.CodeNotFound
+		}
+		return nil, problem.New(code, "%s can't list %s: %v", node, dir.Location(), err)
+	}
+	s, err := svc.stores.Open(caller, dir, filestore.ToRead)
+	if err != nil {
+		return nil, err
+	}
+	return filestore.Match(ctx, s, dir.Path, pattern)
+}
+
+// matchFound is filestore.Match for the files of a dataset. The empty pattern matches all files.
+func matchFound(files []ivoa.FoundFile, pattern string) (paths []string, err error) {
+	pattern, onlyDirectories := strings.CutSuffix(pattern, "/")
+	parts := strings.Split(pattern, "/")
+	for _, f := range files {
+		if pattern == "" {
+			paths = append(paths, f.Name)
+			continue
+		}
+		names := strings.Split(f.Name, "/")
+		matches := len(names) > len(parts) || len(names) == len(parts) && !onlyDirectories
+		for i := 0; matches && i < len(parts); i++ {
+			if matches, err = ivoa.MatchName(parts[i], names[i]); err != nil {
+				return nil, problem.New(problem.CodeInvalid, "%v", err)
+			}
+		}
+		if matches {
+			paths = append(paths, strings.Join(names[:len(parts)], "/")+strings.Repeat("/", min(len(names)-len(parts), 1)))
+		}
+	}
+	if len(paths) == 0 {
+		return nil, problem.New(problem.CodeNotFound, "no file of the dataset matches %q; its files have names such as %q", pattern, files[0].Name)
+	}
+	slices.Sort(paths)
+	return slices.Compact(paths), nil
+}
+
+// narrowed leaves of a dataset the files at or below a path; all for "".
+func narrowed(found *ivoa.Found, only string) *ivoa.Found {
+	if found == nil || only == "" {
+		return found
+	}
+	part := &ivoa.Found{Catalogue: found.Catalogue, Asked: found.Asked}
+	for _, f := range found.Files {
+		if tree.Within(f.Name, strings.TrimSuffix(only, "/")) {
+			part.Files = append(part.Files, f)
+		}
+	}
+	return part
+}
+
+// unnarrowed objects to data of which only a part is wanted, and isn't found. An executor would fetch all of them.
+func (svc *Service) unnarrowed(req *ivoa.ExecutionRequest) (missing []ivoa.Message) {
+	for i, d := range req.Data {
+		at := d.Place()
+		if at.Only == "" || len(at.Found.Parts()) > 0 {
+			continue
+		}
+		reason := "no catalogue lists its files at present"
+		if at.Found != nil {
+			reason = fmt.Sprintf("it has no file %q", at.Only)
+		}
+		missing = append(missing, ivoa.NewMessage(svc.Now().Time(), ivoa.LevelError, ivoa.MessageResourceNotFound, "data {data}: {reason}",
+			"path", "/data/"+strconv.Itoa(i), "data", cmp.Or(d.Base().Name(), strconv.Itoa(i+1)), "reason", reason, absentValue, strconv.FormatBool(at.Found != nil)))
+		at.Found = nil
+	}
+	return missing
+}

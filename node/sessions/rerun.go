@@ -1,0 +1,118 @@
+package sessions
+
+import (
+	"context"
+	"slices"
+
+	"github.com/go-json-experiment/json/jsontext"
+
+	"starling/api/ivoa"
+	"starling/federation/identity"
+	"starling/node/problem"
+	"starling/node/request"
+	"starling/node/store"
+	"starling/scheduling"
+)
+
+// Submission is all that it takes to submit a session again.
+type Submission struct {
+	Request   jsontext.Value      `json:"request"`
+	Phase     ivoa.SessionPhase   `json:"phase"`
+	Sites     []identity.NodeName `json:"sites,omitempty"`
+	Priority  scheduling.Priority `json:"priority,omitempty"`
+	Placement string              `json:"placement,omitempty"`
+	NoRestart bool                `json:"noRestart,omitzero"`
+	Proposal  string              `json:"proposal,omitempty"`
+}
+
+// Submission returns how a session was submitted, to its owner only: a request may have signed URLs.
+func (svc *Service) Submission(_ context.Context, caller identity.Caller, id identity.UUID) (*Submission, error) {
+	s, err := svc.Stored(caller, ToRead, id)
+	if err != nil {
+		return nil, err
+	}
+	if string(s.Owners.User.ID) != caller.User {
+		return nil, problem.New(problem.CodeForbidden, "only its owner can get the request of job %s, or run it again", id)
+	}
+	req, err := svc.RequestOf(s)
+	if err != nil {
+		return nil, err
+	}
+	if req.Executable == nil {
+		return nil, problem.New(problem.CodeGone, "the request of job %s was lost with its site: submit it again", id)
+	}
+	request.Unparse(req)
+	sub := &Submission{Phase: s.Phase, Sites: s.Sites, Priority: s.Priority, NoRestart: s.Custody.NoRestart, Proposal: string(s.Owners.Proposal.ID)}
+	if s.Array != nil {
+		sub.Placement = s.Array.Placement
+	}
+	sub.Request, err = ivoa.Encode(ivoa.JSON, req)
+	return sub, err
+}
+
+// CompletedRuns returns the runs of a user's array that have completed at this node, with their indices.
+func (svc *Service) CompletedRuns(user string, array identity.UUID) (map[identity.UUID]string, error) {
+	runs, oldest := map[identity.UUID]string{}, store.MadeAt(array).Time().Add(-skew)
+	if user == "" { // who stands for everybody
+		return runs, nil
+	}
+	return runs, svc.Store.View(func(tx *store.Tx) error {
+		return tx.SessionsOf(user, identity.UUID{}, func(l store.Listed) (bool, error) {
+			if !l.Part || l.Phase != ivoa.SessionCompleted {
+				return store.MadeAt(l.ID).Time().After(oldest), nil
+			}
+			s, err := tx.Session(l.ID)
+			if s != nil && s.Part.Of == array {
+				runs[s.ID] = s.Part.Name
+			}
+			return store.MadeAt(l.ID).Time().After(oldest), err
+		})
+	})
+}
+
+// earlierArrays returns the arrays whose completed runs count as those of the array that a filter names.
+func (svc *Service) earlierArrays(ctx context.Context, caller identity.Caller, filter SessionFilter) (earlier []identity.UUID) {
+	if filter.PartOf.IsZero() || filter.ownRuns || len(caller.Via) > 0 || !caller.Run.IsZero() ||
+		len(filter.Phases) > 0 && !slices.Contains(filter.Phases, ivoa.SessionCompleted) {
+		return nil
+	}
+	whole, err := svc.Anywhere(ctx, caller, filter.PartOf)
+	if err != nil || whole.Array == nil { // the list says so if that site doesn't answer
+		return nil
+	}
+	for _, text := range whole.Array.Earlier[:min(len(whole.Array.Earlier), ivoa.MaxEarlier)] {
+		if id, err := identity.ParseUUID(text); err == nil {
+			earlier = append(earlier, id)
+		}
+	}
+	return earlier
+}
+
+// withEarlierRuns lists the runs of an array together with the completed runs of earlier ones.
+func (svc *Service) withEarlierRuns(ctx context.Context, caller identity.Caller, filter SessionFilter, earlier []identity.UUID, cursor string, limit int) (SessionPage, error) {
+	var lists []Stretch
+	var messages []ivoa.Message
+	filter.ownRuns = true
+	for _, filter.PartOf = range slices.Insert(earlier, 0, filter.PartOf) {
+		page, err := svc.Sessions(ctx, caller, filter, cursor, limit)
+		if err != nil {
+			return page, err
+		}
+		var one Stretch
+		one.Rest, _ = identity.ParseUUID(page.Cursor) // zero at the end
+		for _, s := range page.Sessions {
+			id, _ := identity.ParseUUID(s.UUID()) // it was listed by that
+			one.Sessions = append(one.Sessions, Listed{ID: id, view: s})
+		}
+		for _, m := range page.Messages {
+			if !slices.ContainsFunc(messages, func(other ivoa.Message) bool { return other.Text == m.Text }) {
+				messages = append(messages, m)
+			}
+		}
+		lists, filter.Phases = append(lists, one), []ivoa.SessionPhase{ivoa.SessionCompleted}
+	}
+	if limit <= 0 {
+		limit = defaultPage
+	}
+	return Merge(lists, min(limit, maxPage)).page(messages), nil
+}
