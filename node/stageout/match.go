@@ -96,8 +96,7 @@ func (p *plan) matching(s request.Sending) iter.Seq2[Parcel, error] {
 		if err != nil {
 			return failed(unsendable("the wildcards of %q can't be read: %v", s.Path, err))
 		}
-		below, _ := tree.Split(name[:strings.IndexAny(name, `*?[\`)])
-		return p.scan(s, selection{below: below, wanted: wanted, prefix: strings.TrimPrefix(s.Prefix, "/")})
+		return p.scan(s, selection{below: fixedPart(name), wanted: wanted, prefix: strings.TrimPrefix(s.Prefix, "/")})
 	}
 	// As with cp, a link that is named itself stands for what it leads to.
 	e, found, err := p.results.resolve(name)
@@ -222,6 +221,19 @@ func matcher(wildcards string, directories, deep bool) (func(tree.Entry) bool, e
 		}
 		return (!directories || e.Kind == tree.Directory || e.Kind == tree.Omitted) && matches.MatchString(e.Path)
 	}, nil
+}
+
+var oneCharacter = regexp.MustCompile(`\[([A-Za-z0-9])]`)
+
+// fixedPart is the path within which all matches of a pattern lie. Engines write an optional
+// output as [n]ame, and a search of its whole directory for each would take quadratic time.
+func fixedPart(wildcards string) string {
+	const special = `*?[\`
+	if plain := oneCharacter.ReplaceAllString(wildcards, "$1"); !strings.ContainsAny(plain, special) {
+		return plain
+	}
+	directory, _ := tree.Split(wildcards[:strings.IndexAny(wildcards, special)])
+	return directory
 }
 
 func hasWildcards(path string) bool { return strings.ContainsAny(path, "*?[") }

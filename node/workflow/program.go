@@ -70,7 +70,7 @@ else
 fi
 `
 	moveShared = `if [ $code = 0 ]; then
-  find . -mindepth 1 -maxdepth 1 ! -name '.*' -exec cp -R -t ` + Results + ` '{}' +
+  find . -mindepth 1 -maxdepth 1 ! -name '` + Reserved + `*' ! '(' -name '.*' -type d ')' -exec cp -R -t ` + Results + ` '{}' +
   code=$?
 fi
 `

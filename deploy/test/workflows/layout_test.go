@@ -32,3 +32,23 @@ func TestTheFailureOfASnakefileNamesItsStep(t *testing.T) {
 	assert.NotZero(t, ends(t, run))
 	assert.Regexp(t, `FAILED.*step snakejob.unwanted.* failed: the beam is missing`, run.Said())
 }
+
+// Steps remove their output's directory, write files that they don't declare, read those of
+// earlier steps, use pipes, and compute their threads.
+func TestSnakemakesStepsWorkAsOnOneMachine(t *testing.T) {
+	t.Parallel()
+	installed(t, "snakemake", "python", "bwrap")
+	require.Equal(t, seen, filepath.Dir(modules), "only root can put Python's modules where the engine sees them")
+	near := started(t)[0]
+	dir := workplace(t, near, "habits")
+	well(t, types(t, dir, "starling run -f Snakefile --download made -- --cores 3", "STARLING_NODE="+near.URL))
+	made := filepath.Join(dir, "made/workflow")
+	assert.Equal(t, "2 threads\n3\nbeam\nconverged\n", read(t, made, "report.txt"))
+	assert.Equal(t, "beam\n", read(t, made, "images/field.psf"))
+	assert.FileExists(t, filepath.Join(made, ".imaged"))
+	assert.Contains(t, read(t, made, "left-at-sites.json"), `"images/field.dirty"`)
+
+	broken := types(t, dir, "starling run -f Snakefile -- broken --cores 3", "STARLING_NODE="+near.URL)
+	assert.NotZero(t, ends(t, broken))
+	assert.Regexp(t, `FAILED.*step snakejob.broken.* failed: ValueError: the beam is too wide`, broken.Said())
+}

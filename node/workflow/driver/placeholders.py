@@ -13,6 +13,7 @@ import stat
 import sys
 import threading
 import urllib.parse
+from pathlib import Path
 from typing import Any, Callable, Dict, Iterable, List, Optional
 
 from service import Service
@@ -63,15 +64,29 @@ class Placeholders:
         os.chmod(path, 0)
         self.files[path] = entry
 
-    def add_outputs(self, task: Any, local: Callable[[str], str]) -> None:
-        """Makes placeholders for what a task has left at its site. Local translates the task's paths."""
-        roots = [output["path"].rstrip("/") for output in task.get("outputs", [])]
+    def add_outputs(self, files: List[Any], roots: Iterable[str], local: Callable[[str], str]) -> None:
+        """Makes placeholders for those files of a task that it has left at its site.
+
+        Roots are the outputs that it has declared, and local translates its paths.
+        """
         with self.lock:
-            for output in (task.get("logs") or [{}])[-1].get("outputs") or []:
-                if RESULT.fullmatch(output["url"]):
-                    root = next((root for root in roots if within(output["path"], root)), output["path"])
-                    self.add(local(output["path"]), {"url": output["url"], "bytes": int(output["size_bytes"]),
-                                                     "path": output["path"], "output": root})
+            for file in files:
+                if RESULT.fullmatch(file["url"]):
+                    root = next((root for root in roots if within(file["path"], root)), file["path"])
+                    self.add(local(file["path"]), {"url": file["url"], "bytes": int(file["size_bytes"]),
+                                                   "path": file["path"], "output": root})
+
+    def add_undeclared(self, files: List[Any]) -> None:
+        """Does the same for files that a task hasn't declared. Large ones stay at their site for good."""
+        with self.lock:
+            changed = set(directory for file in files for directory in map(str, Path(file["path"]).parents))
+            for entry in self.files.values():
+                if entry["output"] in changed:  # the directory at its site is out of date
+                    entry["output"] = entry["path"]
+            self.add_outputs(files, [], lambda path: path)
+            for file in files:
+                if RESULT.fullmatch(file["url"]):
+                    self.files[file["path"]]["intermediate"] = True
 
     def below(self, path: str) -> List[str]:
         """Lists the placeholders at or below a path."""

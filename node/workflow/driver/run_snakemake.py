@@ -5,104 +5,45 @@ task consists of, because by itself it refuses the standard layout, books no res
 too little: a step reads the Snakefile again, and must find the directory as the engine found it.
 """
 
+import json
 import math
 import os
 import re
 import shlex
 import shutil
 import sys
-import tarfile
 from importlib import import_module
-from typing import Any, AsyncIterator, Callable, Iterable, Iterator, List, Optional, Set
+from typing import Any, AsyncIterator, Callable, Dict, List, Optional, Set, Tuple
 
-from placeholders import PARAMETERS, Placeholders, is_placeholder
+from placeholders import PARAMETERS, Placeholders
 from service import Service
+from step_files import RESERVED, TOP, flagged, inputs_of, inside, logs_of, members, outputs_of, pack, pack_sources, paths, walk
 
 DRIVER = os.path.abspath(sys.path.pop(0))  # its modules must not hide the workflow's own
 
 tes: Any = import_module("tes")
 
-# The run's directory. Steps have it at the same path.
-TOP = os.getcwd()
-# The archive of what was in it before the first step, and where a step has that and its script.
-SOURCES = os.path.join(TOP, ".starling-sources.tar")
+# Where a step has its script and its archives, and where it links the files that it hasn't declared.
 OWN = "/starling-step"
-# How many bytes of the rules' inputs every step gets, in case the Snakefile reads them.
-MAX_SHARED_INPUTS = 16 << 20
-# What stands for the others: glob_wildcards finds it, and reading it fails.
-ABSENT = "/not-an-input-of-this-step"
+UNDECLARED = os.path.join(TOP, RESERVED + "undeclared")
 FAILED = ("EXECUTOR_ERROR", "SYSTEM_ERROR", "CANCELED")
 
 
-def inside(path: str, directories: Set[str]) -> bool:
-    """Reports whether a path is one of these, or lies in one."""
-    while path != "/" and path not in directories:
-        path = os.path.dirname(path)
-    return path in directories
+def output(path: str) -> Any:
+    """Describes an output as a pattern that matches only it, with a wildcard right below TOP.
 
-
-def flagged(file: Any, *flags: str) -> bool:
-    return any(getattr(file, "flags", dict()).get(flag) for flag in flags)
-
-
-def paths(files: Iterable[Any]) -> Set[str]:
-    """The paths of those files that lie in the run's directory, and that Snakemake doesn't move itself."""
-    plain = (os.path.abspath(f) for f in files if not flagged(f, "remote_object", "storage_object", "pipe", "service"))
-    return set(path for path in plain if path.startswith(TOP + "/"))
-
-
-def members(job: Any) -> List[Any]:
-    return [member for part in job.jobs for member in members(part)] if job.is_group() else [job]
-
-
-def logs_of(jobs: Iterable[Any]) -> Set[str]:
-    return paths(f for job in jobs for f in [*job.log, job.benchmark] if f)
-
-
-def outputs_of(jobs: Iterable[Any]) -> Set[str]:
-    return paths(f for job in jobs for f in job.output)
-
-
-def walk(directory: str, skipped: Set[str]) -> Iterator[str]:
-    for entry in os.scandir(directory):
-        if entry.path not in skipped and entry.name != ".snakemake":
-            yield entry.path
-            if entry.is_dir(follow_symlinks=False):
-                yield from walk(entry.path, skipped)
-
-
-def pack_sources(jobs: List[Any]) -> None:
-    """Archives the run's directory, without what rules write and without the bulk of their inputs."""
-    found = list(walk(TOP, outputs_of(jobs) | logs_of(jobs) | {SOURCES, DRIVER}))
-    inputs = paths(f for job in jobs for f in job.input)
-    settings = {os.path.join(TOP, "config"), os.path.join(TOP, "workflow")}
-    data = [p for p in found if os.path.isfile(p) and inside(p, inputs) and not inside(p, settings)]
-    absent, total = set(filter(is_placeholder, found)), 0
-    for path in sorted(set(data) - absent, key=os.path.getsize):
-        total += os.path.getsize(path)
-        if total > MAX_SHARED_INPUTS:
-            absent.add(path)
-    with tarfile.open(SOURCES, "w") as archive:
-        for path in found:
-            name = os.path.relpath(path, TOP)
-            if path in absent:
-                link = tarfile.TarInfo(name)
-                link.type, link.linkname = tarfile.SYMTYPE, ABSENT
-                archive.addfile(link)
-            else:
-                archive.add(path, name, recursive=False)
-
-
-def output(path: str, optional: bool) -> Any:
-    """Describes an output. One with wildcards may be missing, so that is how an optional one is written."""
-    if not optional and not re.search(r"[*?[]", path):
+    So it may be missing, which Snakemake judges itself, and its directory is no mount, which rules couldn't remove.
+    """
+    name = re.sub(r"([*?[\\])", r"\\\1", os.path.relpath(path, TOP))
+    name = re.sub(r"[A-Za-z0-9]", r"[\g<0>]", name, count=1)
+    if not re.search(r"[*?[]", name):
         return tes.Output(path=path, url=path)
-    pattern = re.sub(r"([*?[\\])", r"\\\1", path)
-    if optional:
-        pattern = re.sub(r"([A-Za-z0-9])$", r"[\1]", pattern)
-    if not re.search(r"[*?[]", pattern):
-        return tes.Output(path=path, url=path)
-    return tes.Output(path=pattern, path_prefix=TOP, url=TOP)
+    return tes.Output(path=os.path.join(TOP, name), path_prefix=TOP, url=TOP)
+
+
+def key_of(job: Any) -> Tuple[str, str]:
+    """Identifies a job, also when a checkpoint has had Snakemake make it anew."""
+    return job.rule.name, str(sorted(job.wildcards.items()))
 
 
 def amount(job: Any, resource: str) -> float:
@@ -120,6 +61,8 @@ class Client:
         self.service = Service(url, os.environ.get("TES_TOKEN", ""))
         self.placeholders = Placeholders(self.service, os.path.join(TOP, "left-at-sites.json"))
         self.targets: Set[str] = set()
+        self.running: Dict[str, Tuple[List[Any], List[str]]] = {}  # the jobs and the own archives of each task, by its name
+        self.undeclared: Dict[Tuple[str, str], List[str]] = {}  # the files, by the key of the job that wrote them
 
     def create_task(self, task: Any) -> str:
         while True:
@@ -140,10 +83,25 @@ class Client:
     def get_task(self, task_id: str, view: str) -> Any:
         task = self.client.get_task(task_id, view=view)
         if task.state == "COMPLETE":
-            self.placeholders.add_outputs(self.service.task(task_id, "BASIC"), lambda path: path)
+            self.receive(self.service.task(task_id, "BASIC"))
         elif task.state in FAILED:
             self.report(self.client.get_task(task_id, view="FULL"))
         return task
+
+    def receive(self, task: Any) -> None:
+        """Takes note of the files that a task has delivered, or has left at its site."""
+        jobs, archives = self.running.pop(task["name"])
+        for archive in archives:
+            os.remove(archive)
+        declared, undeclared = [], []
+        for file in task["logs"][-1].get("outputs") or []:
+            if inside(file["path"], {UNDECLARED}):
+                undeclared.append(dict(file, path=TOP + file["path"][len(UNDECLARED):]))
+            else:
+                declared.append(file)
+        self.placeholders.add_outputs(declared, outputs_of(jobs), lambda path: path)
+        self.placeholders.add_undeclared(undeclared)
+        self.undeclared.update((key_of(job), [file["path"] for file in undeclared]) for job in jobs)
 
     def fetch_results(self) -> None:
         """Fetches the large outputs that are targets, or that no step has read. The others stay at their sites."""
@@ -156,19 +114,25 @@ class Client:
         last = task.logs[-1] if task.logs else None
         said = (last and last.logs and last.logs[-1].stderr) or ""
         sys.stderr.write(said)
-        lines = (last and last.system_logs) or [task.state]
-        if task.state == "EXECUTOR_ERROR" and said:
-            # Snakemake's report begins with the time, or with the name of an exception.
-            own = re.split(r"^(?:\[[^\]\n]*\]\n)?(?:Error in (?:rule|group) |RuleException)", said, flags=re.M)[0]
-            lines = own.strip().splitlines() or lines
-        self.first_failure = self.first_failure or "step %s (%s) failed: %s" % (task.name, task.id, lines[-1].strip()[:500])
+        cause = (task.state == "EXECUTOR_ERROR" and cause_in(said)) or ((last and last.system_logs) or [task.state])[-1]
+        self.first_failure = self.first_failure or "step %s (%s) failed: %s" % (task.name, task.id, cause.strip()[:500])
+
+
+def cause_in(stderr: str) -> str:
+    """Finds the exception of a rule's own Python code, or else the last line that its program has printed."""
+    raised = re.search(r"^RuleException:\n(?!CalledProcessError|SpawnedJobError)(\w+) in .*:\n(.*)", stderr, flags=re.M)
+    if raised:
+        return "%s: %s" % raised.groups()
+    # Snakemake's report begins with the time, or with the name of an exception. Its announcement of the job ends with the resources.
+    own = re.split(r"^(?:\[[^\]\n]*\]\n)?(?:Error in (?:rule|group) |RuleException)", stderr, flags=re.M)[0]
+    return re.split(r"^ +resources: .*", own, flags=re.M)[-1].strip().rpartition("\n")[2]
 
 
 def adapt(executor: Any, client: Client) -> Any:
     """Returns Snakemake's executor for TES, changed in what is the same in all of its versions."""
 
     class Steps(executor):
-        packed = False
+        sources = ""
 
         def get_snakefile(self) -> str:
             return os.path.join(TOP, str(self.workflow.main_snakefile))
@@ -177,49 +141,80 @@ def adapt(executor: Any, client: Client) -> Any:
             return "cd " + shlex.quote(TOP)
 
         def get_job_args(self, job: Any) -> str:
-            return re.sub(r"--cores \S+", '--cores "$STARLING_CORES"', super().get_job_args(job), count=1)
+            cores = self.workflow._cores  # rules may compute their threads from those of the whole workflow
+            if isinstance(cores, int) and cores < sys.maxsize and not job.is_group():
+                limit = '--cores %d --max-threads "$STARLING_CORES"' % cores
+            else:
+                limit = '--cores "$STARLING_CORES"'
+            return re.sub(r"--cores \S+", limit, super().get_job_args(job), count=1)
 
         def _get_task(self, job: Any, jobscript: str) -> Any:
             self.tes_client = client
             everything, jobs = [j for j in list(self.dag.jobs) if not j.is_group()], members(job)
-            if not self.packed:
-                pack_sources(everything)
-                self.packed = True
+            self.sources = self.sources or pack_sources(everything)
             client.targets |= outputs_of(self.dag.targetjobs)
             # Input functions are called again in the step, and read what checkpoints have made.
             made = outputs_of(j for j in everything if j.is_checkpoint and j not in jobs and self.dag.finished(j))
             image = getattr(self, "container_image", None) or self.workflow.remote_execution_settings.container_image
+            earlier = set(other for member in jobs for other in self.dag.dependencies[member]) - set(jobs)
+            extras = pack_extras(job, earlier, client)
             with open(jobscript) as script:
-                return task_of(job, jobs, set(filter(os.path.exists, made)), image, script.read(), client.placeholders)
+                task = task_of(job, set(filter(os.path.exists, made)), [*extras, self.sources], image, script.read(), client.placeholders)
+            client.running[task.name] = jobs, extras
+            return task
 
     return Steps
 
 
-def task_of(job: Any, jobs: List[Any], more_inputs: Set[str], image: str, script: str, placeholders: Placeholders) -> Any:
+def pack_extras(job: Any, earlier: Set[Any], client: Client) -> List[str]:
+    """Archives what else a step would find on one machine, if there is anything.
+
+    These are the logs and undeclared files of the steps before it, and its own outputs that it updates or that are links.
+    """
+    jobs = members(job)
+    data = logs_of(earlier).union(*(client.undeclared.get(key_of(other), []) for other in earlier))
+    updated = paths(f for member in jobs for f in member.output if flagged(f, "update"))
+    client.placeholders.fetch(updated)
+    found = data | updated | set(filter(os.path.islink, outputs_of(jobs)))
+    found.update(*(walk(path, set()) for path in updated if os.path.isdir(path)))
+    inputs = inputs_of(jobs)
+    present = sorted(path for path in found if os.path.lexists(path) and not inside(path, inputs))
+    return [pack(str(job.jobid), present, data.intersection(present))] if present else []
+
+
+def task_of(job: Any, more_inputs: Set[str], archives: List[str], image: str, script: str, placeholders: Placeholders) -> Any:
+    jobs = members(job)
     outputs = outputs_of(jobs)
+    declared = sorted(outputs | logs_of(jobs))
     for file in (f for j in jobs for f in j.output if not flagged(f, "remote_object", "storage_object")):
         if not inside(os.path.abspath(file), {TOP}):
             raise RuntimeError("the output %s lies outside of the workflow's directory, and would be lost" % file)
-    for path in filter(os.path.isdir, outputs):  # the new one would be merged into it
-        shutil.rmtree(path)
-    inputs = (paths(f for j in jobs for f in j.input) | more_inputs) - outputs
+    for path in outputs:
+        if os.path.islink(path):
+            os.remove(path)
+        elif os.path.isdir(path):  # the new one would be merged into it
+            shutil.rmtree(path)
+    inputs = (inputs_of(jobs) | more_inputs) - outputs
     inputs = set(p for p in inputs if not inside(os.path.dirname(p), inputs))
     # Files arrive in any order, and Snakemake tells by their times what is to be made again.
     times = ["touch -d @%f %s" % (os.path.getmtime(p), shlex.quote(p)) for p in sorted(inputs)]
-    unpack = "tar -xf %s/sources.tar -C %s --skip-old-files" % (OWN, shlex.quote(TOP))
-    begin = "\n".join(["set -e", "export TAR_OPTIONS=--no-same-owner", unpack,
-                       "rm %s/sources.tar" % OWN, *times, "exec bash %s/job.sh" % OWN])
-    disk = amount(job, "disk_mb") / 1024 + 2 * os.path.getsize(SOURCES) / 2**30
+    unpack = [f"tar -xf {OWN}/{i}.tar --skip-old-files; rm {OWN}/{i}.tar" for i in range(len(archives))]
+    run = f"exec python {OWN}/undeclared.py {OWN}/declared.json {shlex.quote(UNDECLARED)} bash {OWN}/job.sh"
+    begin = "\n".join(["set -e", "export TAR_OPTIONS=--no-same-owner", *unpack, *times, run])
+    disk = amount(job, "disk_mb") / 1024 + 2 * sum(map(os.path.getsize, archives)) / 2**30
     return tes.Task(
         name=job.format_wildcards("snakejob.{%s}.{%s}.sh" % ("name", "jobid")),
         description=" & ".join(j.message for j in jobs if j.message),
         inputs=[
             *(tes.Input(path=p, url=placeholders.url(p) or os.path.realpath(p), type=kind_of(p)) for p in sorted(inputs)),
-            tes.Input(path=OWN + "/sources.tar", url=SOURCES),
+            *(tes.Input(path=f"{OWN}/{i}.tar", url=archive) for i, archive in enumerate(archives)),
+            tes.Input(path=OWN + "/undeclared.py", url=DRIVER + "/undeclared.py"),
+            tes.Input(path=OWN + "/declared.json", content=json.dumps(declared)),
             tes.Input(path=OWN + "/begin.sh", content=begin),
             tes.Input(path=OWN + "/job.sh", content=script),
         ],
-        outputs=[output(p, optional=p not in outputs) for p in sorted(outputs | logs_of(jobs))],
+        outputs=[*map(output, declared),
+                 *(tes.Output(path=f"{UNDECLARED}/{names}", path_prefix=UNDECLARED, url=TOP) for names in ("[!.]*", ".*"))],
         volumes=sorted({TOP} | set(os.path.dirname(p) for p in inputs if os.path.isdir(p))),  # else these are read-only
         executors=[tes.Executor(image=image, command=["/bin/bash", OWN + "/begin.sh"], workdir=TOP)],
         resources=tes.Resources(cpu_cores=max(1, math.ceil(job.threads)), ram_gb=amount(job, "mem_mb") / 1024, disk_gb=disk,

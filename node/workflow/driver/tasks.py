@@ -52,7 +52,8 @@ class TaskStep(Step):
         if task["state"] != "COMPLETE" and code == 0:
             raise WorkflowException("; ".join(attempt.get("system_logs") or [task["state"]]))
         if task["state"] == "COMPLETE" and self.is_success(code):
-            self.within.placeholders.add_outputs(task, lambda path: self.outdir + path[len(self.builder.outdir):])
+            remote = self.builder.outdir
+            self.within.placeholders.add_outputs(attempt.get("outputs") or [], [remote], lambda path: self.outdir + path[len(remote):])
             self.output_callback(self.collect_outputs(self.outdir, code), "success")
         else:
             log.warning("[job %s] exited with status: %d", self.name, code)
