@@ -2121,6 +2121,15 @@ components:
             timing: {$ref: "#/components/schemas/Timing"}
         costs: {type: array, description: "At most; all must hold.", items: {$ref: "#/components/schemas/Quantity"}}
         metrics: {type: array, description: "At least; all must hold.", items: {$ref: "#/components/schemas/Quantity"}}
+        notify:
+          type: array
+          description: "Where to notify of the start and end of the session, or of a whole array. At most 4. A node that ignores this shows no `notify` in its sessions."
+          items:
+            type: object
+            properties:
+              to: {type: string, description: "`mailto:` for the address in the token, or the URL of a webhook. No answer repeats it."}
+              events: {type: array, description: "Default: all.", items: {type: string, enum: [start, end, fail]}}
+              optional: {type: boolean, description: "Run the session even if the site can't notify."}
         partOf: {$ref: "#/components/schemas/PartOf"}
         part: {$ref: "#/components/schemas/Part"}
     OfferSet:
@@ -2160,6 +2169,15 @@ components:
             schedule: {$ref: "#/components/schemas/Schedule"}
             priority: {type: string, enum: [low, urgent], description: "Absent if it is normal."}
             noRestart: {type: boolean, description: "Its program is never started a second time."}
+            notify:
+              type: array
+              description: The notifications that were asked for, without their addresses.
+              items:
+                type: object
+                properties:
+                  via: {type: string, enum: [mail, webhook]}
+                  events: {type: array, items: {type: string, enum: [start, end, fail]}}
+                  disabled: {type: boolean, description: "The session's site doesn't send it. A message says why."}
             waiting: {$ref: "#/components/schemas/Waiting"}
             repeats: {$ref: "#/components/schemas/Repeats"}
             started: {allOf: [{$ref: "#/components/schemas/Time"}], description: "When the program began, in its last attempt."}

@@ -17,6 +17,7 @@ import (
 	"starling/node/explain"
 	"starling/node/filestore"
 	"starling/node/mobility"
+	"starling/node/notify"
 	"starling/node/offers"
 	"starling/node/recall"
 	"starling/node/record"
@@ -58,6 +59,7 @@ type Broker struct {
 	steps    *steps.Service
 	recall   *recall.Service
 	brokered *brokered.Service
+	notify   *notify.Service
 
 	cancel context.CancelFunc
 	done   sync.WaitGroup
@@ -129,6 +131,7 @@ func assemble(node *site.Node) (*Broker, error) {
 	b.steps = steps.New(node, b.Sessions)
 	b.recall = recall.New(node, b.booking, b.Dispatch)
 	b.brokered = brokered.New(node, b.Billing)
+	b.notify = notify.New(node)
 	b.Explain = explain.New(node, b.booking, b.Record, b.Offers, b.Sessions)
 	b.mobility = mobility.New(node, b.booking, b.Offers, b.Sessions, b.arrays)
 	node.Engine.OnChange(b.changed)
@@ -156,6 +159,7 @@ func (b *Broker) start(ctx context.Context, uncompared scheduling.Instant) {
 	b.aside(b.recall.Run)
 	b.aside(b.brokered.Run)
 	b.aside(b.mobility.Run)
+	b.aside(b.notify.Run)
 	b.aside(b.Staging.RunCopier)
 	b.aside(b.Staging.Run)
 	b.aside(b.Staging.RemoveCheckpoints)
@@ -191,6 +195,7 @@ func (b *Broker) changed(tx *engine.Tx, was, is *store.Session) {
 	b.recall.Changed(tx, was, is)
 	b.mobility.Changed(tx, was, is)
 	b.brokered.Changed(tx, was, is)
+	b.notify.Changed(tx, was, is)
 	switch {
 	case was == nil:
 		b.site.Counts.Moved("", is.Phase)

@@ -59,7 +59,7 @@ func (c claims) read(name string, into any) error {
 func (c claims) subject(of Trusted) (identity.Subject, error) {
 	s := identity.Subject{
 		Issuer: c.Issuer, Name: c.Subject, Capabilities: strings.Fields(c.Scope), Expires: c.ExpiresAt.UTC(),
-		FullName: c.fullName(),
+		FullName: c.fullName(), Email: c.email(),
 	}
 	if s.Expires.Year() > 9999 {
 		return identity.Subject{}, errors.New("it expires beyond the years that can be written")

@@ -35,14 +35,17 @@ type Grant struct {
 	Groups   []string
 	Roles    []identity.Role // none: user
 	Proposal string          // empty: none
+	Email    string          // counts as verified; empty: none
 }
 
 // granted is how a development token says it.
 type granted struct {
 	jwt.RegisteredClaims
-	Groups   []string        `json:"groups,omitempty"`
-	Roles    []identity.Role `json:"roles,omitempty"`
-	Proposal string          `json:"proposal,omitempty"`
+	Groups        []string        `json:"groups,omitempty"`
+	Roles         []identity.Role `json:"roles,omitempty"`
+	Proposal      string          `json:"proposal,omitempty"`
+	Email         string          `json:"email,omitempty"`
+	EmailVerified bool            `json:"email_verified,omitempty"`
 }
 
 // LoadIssuer returns the issuer of a data directory, which must exist. The key
@@ -105,6 +108,7 @@ func (i *Issuer) Issue(grant Grant, now time.Time, lifetime time.Duration) (stri
 			ID:        rand.Text(),
 		},
 		Groups: grant.Groups, Roles: grant.Roles, Proposal: grant.Proposal,
+		Email: grant.Email, EmailVerified: grant.Email != "",
 	})
 	token.Header["kid"] = fingerprint(i.Public())
 	signed, err := token.SignedString(i.key)

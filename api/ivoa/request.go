@@ -8,6 +8,8 @@ type ExecutionRequest struct {
 	Costs []CostItem `json:"costs,omitempty" xml:"cost"`
 	// Metrics are what the user wants at least; all must hold.
 	Metrics []MetricItem `json:"metrics,omitempty" xml:"metric"`
+	// Notify is our own: who is notified when the session starts and ends.
+	Notify []NotifyTarget `json:"notify,omitempty"`
 	Membership
 }
 

@@ -33,6 +33,8 @@ type Session struct {
 	Priority string `json:"priority,omitempty"`
 	// NoRestart is our own: its program is never started a second time.
 	NoRestart bool `json:"noRestart,omitzero"`
+	// Notify is our own: the notifications that were asked for.
+	Notify []NotifyStatus `json:"notify,omitempty"`
 	// Waiting is our own: set on offers, and on sessions that no executor has yet.
 	Waiting *Waiting `json:"waiting,omitempty"`
 	// Repeats is our own: how far a session that is repeated has come.

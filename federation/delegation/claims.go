@@ -41,6 +41,7 @@ type subject struct {
 	Issuer       string           `json:"iss"`
 	Name         string           `json:"sub"`
 	FullName     string           `json:"name,omitempty"`
+	Email        identity.Email   `json:"email,omitzero"`
 	Groups       []string         `json:"groups,omitempty"`
 	Capabilities []string         `json:"capabilities,omitempty"`
 	Expires      *jwt.NumericDate `json:"exp"`
@@ -66,7 +67,7 @@ func onItsWay(s identity.Subject) subject {
 		of = &run{s.Run.Session, s.Run.Attempt}
 	}
 	return subject{
-		Issuer: s.Issuer, Name: s.Name, FullName: s.FullName, Groups: s.Groups, Capabilities: s.Capabilities,
+		Issuer: s.Issuer, Name: s.Name, FullName: s.FullName, Email: s.Email, Groups: s.Groups, Capabilities: s.Capabilities,
 		Expires: jwt.NewNumericDate(s.Expires), Roles: s.Claims.Roles, Proposal: s.Claims.Proposal, Run: of,
 	}
 }
@@ -77,7 +78,7 @@ func (s subject) arrived() identity.Subject {
 		of = identity.Run{Session: s.Run.Session, Attempt: s.Run.Attempt}
 	}
 	return identity.Subject{
-		Issuer: s.Issuer, Name: s.Name, FullName: s.FullName, Groups: s.Groups, Capabilities: s.Capabilities,
+		Issuer: s.Issuer, Name: s.Name, FullName: s.FullName, Email: s.Email, Groups: s.Groups, Capabilities: s.Capabilities,
 		Expires: s.Expires.Time, Claims: identity.Claims{Roles: s.Roles, Proposal: s.Proposal}, Run: of,
 	}
 }
@@ -104,7 +105,7 @@ func (s subject) check() error {
 	if n := max(len(s.Groups), len(s.Capabilities), len(s.Roles)); n > maxEntries {
 		return fmt.Errorf("a list of %d entries: at most %d", n, maxEntries)
 	}
-	texts := slices.Concat([]string{s.Issuer, s.Name, s.FullName, s.Proposal}, s.Groups, s.Capabilities)
+	texts := slices.Concat([]string{s.Issuer, s.Name, s.FullName, s.Email.Address, s.Email.Verified, s.Proposal}, s.Groups, s.Capabilities)
 	for _, role := range s.Roles {
 		texts = append(texts, string(role))
 	}

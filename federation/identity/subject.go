@@ -10,6 +10,7 @@ type Subject struct {
 	Issuer       string    // who says it: the issuer's URL, or a development issuer's name
 	Name         string    // whom it says it of, unique at that issuer ("sub")
 	FullName     string    // for people to read; it may be empty, and decides nothing
+	Email        Email     // where notifications may be mailed; it may be empty
 	Groups       []string  // groups and entitlements, as the token has them
 	Capabilities []string  // the words of its scope
 	Expires      time.Time // until when it says so

@@ -16,6 +16,7 @@ const indexVariable = "STARLING_ARRAY_INDEX"
 // runOf turns the request for an array into that for one of its runs.
 func runOf(request *ivoa.ExecutionRequest, array identity.UUID, index string) error {
 	timing := Wanted(request)
+	request.Notify = nil // the array notifies, once for all
 	request.Schedule.Timing = nil
 	request.PartOf, request.Part = array.String(), index
 	if index == "" || request.Executable == nil {

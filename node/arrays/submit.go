@@ -13,6 +13,7 @@ import (
 	"starling/node/audit"
 	"starling/node/documents"
 	"starling/node/engine"
+	"starling/node/notify"
 	"starling/node/offers"
 	"starling/node/problem"
 	asked "starling/node/request"
@@ -66,6 +67,9 @@ func (svc *Service) accepted(ctx context.Context, caller identity.Caller, reques
 		return nil, err
 	}
 	s := d.session
+	if err := svc.offers.NotifyOfArray(caller, request, s); err != nil {
+		return nil, err
+	}
 	notices = append(notices, svc.offers.Install(ctx, caller, request)...) // the same for all runs
 	plain, err := ivoa.Encode(ivoa.JSON, request)
 	if err != nil {
@@ -89,7 +93,7 @@ func (svc *Service) accepted(ctx context.Context, caller identity.Caller, reques
 	}
 	var origin []byte
 	if s.Custody.NoRestart, s.Custody.Kept = how.NoRestart, svc.KeepsSessions(); s.Custody.Kept {
-		origin, s.Custody.Fixed = site.EncodeOrigin(store.Origin{Request: set.Request, Sites: how.Sites}, svc.Name)
+		origin, s.Custody.Fixed = site.EncodeOrigin(store.Origin{Request: set.Request, Sites: how.Sites, Email: notify.EmailFor(request.Notify, caller.Subject.Email)}, svc.Name)
 		if s.Array.Unlisted { // another node might number them differently
 			s.Custody.Fixed = "its files are listed when it starts, and only " + string(svc.Name) + " has that list"
 		}

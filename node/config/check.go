@@ -69,6 +69,7 @@ func (c *Config) check(k checker) {
 	}
 	k.tls(c)
 	k.tracing(c.Tracing)
+	k.mail(c.Mail)
 	k.federation(c)
 	k.auth(c)
 	k.storage(c)

@@ -57,6 +57,8 @@ func Default(dev bool) Config {
 			Machines:   Machines{Private: true},
 			Staging:    Staging{MaxBytes: 1 << 50, Timeout: 720 * time.Hour, AllowPrivate: dev},
 		},
+		// More than anybody reads, and far below what relays take for spam.
+		Mail: Mail{TLS: "starttls", PerHour: 60},
 		// A long lunch, and a meeting after it.
 		Notebooks: Notebooks{Idle: 2 * time.Hour},
 		Transfers: Transfers{

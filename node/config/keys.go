@@ -95,6 +95,9 @@ type Config struct {
 	// Where this node connects to because others say so.
 	Outbound Outbound `key:"outbound"`
 
+	// The relay for mail that notifies users of their jobs.
+	Mail Mail `key:"mail"`
+
 	// The storage elements of this site, by which it knows which data are here:
 	// [{name: JPSRC_STORM, bandwidth: 2 GB/s}].
 	StorageElements []StorageElement `key:"storageElements"`

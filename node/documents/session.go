@@ -58,6 +58,7 @@ func ViewSession(s *store.Session, request *ivoa.ExecutionRequest) *ivoa.Session
 	view.Started, view.Ended = store.Instant(s.Attempt.Running), ended(s)
 	view.Priority, view.NoRestart, view.Waiting = string(s.Priority), s.Custody.NoRestart, waiting(s)
 	view.Steps, view.Usage = viewSteps(s.Attempt.Steps), viewUsage(s.Attempt.Usage)
+	view.Notify = viewNotify(s)
 	view.Kind = ivoa.KindScheduledSession
 	view.Costs, view.Metrics = costs(s.Costs), metrics(s.Metrics)
 	if s.Phase == ivoa.SessionOffered {

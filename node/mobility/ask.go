@@ -59,6 +59,7 @@ func (svc *Service) requestOf(k *site.Kept) (r request, err error) {
 		r.limit = &price
 	}
 	r.caller = k.Origin.Subject.Caller()
+	r.caller.Subject.Email = k.Origin.Email
 	if !r.caller.Subject.Expires.IsZero() {
 		r.caller.Subject.Expires = svc.Now().Time().Add(vouchFor)
 	}

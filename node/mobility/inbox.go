@@ -9,6 +9,7 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/engine"
+	"starling/node/notify"
 	"starling/node/problem"
 	"starling/node/sessions"
 	"starling/node/site"
@@ -173,6 +174,9 @@ func (in *inbox) adopt(ctx context.Context, k *site.Kept) error {
 	move := k.Moves[len(k.Moves)-1]
 	news := "moved from " + string(move.From) + " to " + string(in.Name) + ": " + move.Reason
 	if k.Array {
+		if err := in.planNotifications(k); err != nil {
+			return err
+		}
 		return in.arrays.Adopt(ctx, k.Described, k.Origin.Request, news)
 	}
 	r, err := in.requestOf(k)
@@ -194,4 +198,13 @@ func (in *inbox) adopt(ctx context.Context, k *site.Kept) error {
 		return err
 	}
 	return in.sessions.Adopt(ctx, r.caller, r.body, r.how, arrival)
+}
+
+// planNotifications gives an array its targets back, whose addresses only its request has. Other sessions are asked for anew.
+func (in *inbox) planNotifications(k *site.Kept) error {
+	request, err := site.DecodeRequest(&store.OfferSet{ID: k.Described.ID, Request: k.Origin.Request})
+	if err == nil {
+		notify.NewPlan(in.Node, request.Notify, k.Origin.Email, true).Apply(k.Described)
+	}
+	return err
 }

@@ -178,6 +178,9 @@ func (svc *Service) handOver(ctx context.Context, id identity.UUID, here schedul
 		if !bid.Move.Worthwhile(svc.Now()) {
 			return "too little is gained"
 		}
+		if bid.Silent && !store.IsSilent(k.Described.Notify) {
+			return "its notifications would be lost"
+		}
 		return ""
 	})
 	if bid == nil {

@@ -21,6 +21,7 @@ import (
 	"starling/node/dispatch"
 	"starling/node/documents"
 	"starling/node/engine"
+	"starling/node/notify"
 	"starling/node/policy"
 	"starling/node/problem"
 	"starling/node/request"
@@ -95,6 +96,8 @@ type Inquiry struct {
 	heard   func(SiteAnswer)    // is told of others' answers; nil: nobody is
 	Others  others              // what other nodes say
 
+	notifications notify.Plan
+
 	forBrokers []byte // as plain, for brokers of other makes; nil: none is asked
 	brokers    []brokerAnswer
 
@@ -157,6 +160,7 @@ func (svc *Service) Inquire(ctx context.Context, caller identity.Caller, req *iv
 	if !caller.Run.IsZero() {
 		q.Part.Of, q.Part.During = caller.Run.Session, caller.Run.Attempt
 	}
+	q.planNotifications(caller)
 	q.needTokens(caller)
 	q.needSent(caller)
 	q.needPlaces(ctx, caller)
@@ -477,6 +481,7 @@ func (q *Inquiry) offer(set *store.OfferSet, p scheduling.Proposal) *store.Sessi
 	if store.Repeats(s) {
 		s.Messages = append(s.Messages, q.svc.booking.SeriesMessage(s))
 	}
+	q.notifications.Apply(s)
 	store.Note(s, store.Step{At: set.Created, Phase: ivoa.SessionOffered})
 	return s
 }

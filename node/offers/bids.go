@@ -9,6 +9,7 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/engine"
+	"starling/node/notify"
 	"starling/node/site"
 	"starling/node/store"
 	"starling/scheduling"
@@ -22,6 +23,8 @@ type Bid struct {
 	Set   identity.UUID
 	Move  placement.Move // without Here
 	Costs []store.Amount
+	// Silent says that the site wouldn't send all of the session's notifications.
+	Silent bool
 }
 
 // BestBid asks the sites of how.Sites, which may include this one, and returns the best offer that a function accepts.
@@ -40,8 +43,8 @@ func (svc *Service) BestBid(ctx context.Context, caller identity.Caller, req *iv
 		var options []placement.Option
 		var offers []identity.UUID
 		var reasons []string
-		consider := func(node identity.NodeName, id identity.UUID, o placement.Option, reserved bool) {
-			bid := Bid{Node: node, Set: q.set, Move: placement.Move{Slot: o.Start.Add(-o.Transfer), There: o.Start, Reserved: reserved}}
+		consider := func(node identity.NodeName, id identity.UUID, o placement.Option, reserved, silent bool) {
+			bid := Bid{Node: node, Set: q.set, Silent: silent, Move: placement.Move{Slot: o.Start.Add(-o.Transfer), There: o.Start, Reserved: reserved}}
 			for _, c := range o.Quote.Costs {
 				bid.Costs = append(bid.Costs, store.Amount(c))
 			}
@@ -54,7 +57,7 @@ func (svc *Service) BestBid(ctx context.Context, caller identity.Caller, req *iv
 		if q.mayOffer(svc.Name) || q.Hopeless {
 			own := svc.prospects(tx, caller, q, set)
 			for _, s := range own.sessions {
-				consider(svc.Name, s.ID, q.optionOf(s, now), !s.Plan.Unreserved)
+				consider(svc.Name, s.ID, q.optionOf(s, now), !s.Plan.Unreserved, store.IsSilent(s.Notify))
 			}
 			if len(own.sessions) == 0 {
 				reasons = append(reasons, FirstError(own.reasons))
@@ -63,7 +66,7 @@ func (svc *Service) BestBid(ctx context.Context, caller identity.Caller, req *iv
 		for _, a := range q.Others.answers {
 			for _, s := range a.Offers {
 				id, _ := identity.ParseUUID(s.UUID()) // package fanout has read it
-				consider(a.Node, id, foreignOption(q, a.Node, s, now), s.Waiting != nil && s.Waiting.Start == ivoa.StartReserved)
+				consider(a.Node, id, foreignOption(q, a.Node, s, now), s.Waiting != nil && s.Waiting.Start == ivoa.StartReserved, !q.notifiesAll(s))
 			}
 			if len(a.Offers) == 0 {
 				reasons = append(reasons, withoutOffers(a, ivoa.LevelError, now.Time()).Text)
@@ -98,6 +101,7 @@ func (q *Inquiry) prepareCustody(caller identity.Caller, request []byte, how Ask
 	}
 	q.origin, q.custody.Fixed = site.EncodeOrigin(store.Origin{
 		Request: request, Subject: store.SubjectOf(caller), Placement: how.Placement, Sites: how.Sites,
+		Email: notify.EmailFor(q.Request.Notify, caller.Subject.Email),
 	}, q.svc.Name)
 }
 

@@ -178,7 +178,7 @@ func (q *Inquiry) brokerOffer(set *store.OfferSet, a brokerAnswer, o foreign.Off
 	if s.Custody = q.custody; s.Custody.Kept {
 		s.Custody.Fixed = fmt.Sprintf("it runs at the broker %s, and only %s follows it there", a.broker.Name, q.svc.Name)
 	}
-	s.Messages = q.brokerMessages(s, a)
+	s.Messages = append(q.brokerMessages(s, a), q.notifications.Warnings...)
 	return s
 }
 

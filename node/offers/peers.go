@@ -104,6 +104,8 @@ func (q *Inquiry) ignoredBy(offer *ivoa.Session) string {
 		return "the runs of arrays"
 	case q.custody.NoRestart && !offer.NoRestart:
 		return "programs that must not run twice"
+	case q.ignoresNotifications(offer):
+		return "notifications"
 	case offer.Priority != string(q.Priority):
 		return "the priority " + q.Priority.String()
 	case q.Kind == ivoa.KindWorkflow && len(q.sites) > 0 && offer.Waiting == nil: // both came with one release

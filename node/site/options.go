@@ -16,6 +16,7 @@ import (
 	"starling/federation/digest"
 	"starling/federation/fanout"
 	"starling/federation/identity"
+	"starling/federation/mail"
 	"starling/federation/outbound"
 	"starling/federation/software"
 	"starling/federation/tracing"
@@ -104,6 +105,9 @@ type Options struct {
 	Results  config.Results
 	Rucio    []RucioTarget
 	Outbound outbound.Options
+	// Relay takes the site's mail; nil: it sends none. Mail has the rules for it.
+	Relay *mail.Relay
+	Mail  config.Mail
 	// Connect says where executors that aren't built in may have connectors.
 	Connect config.Connect
 

@@ -32,6 +32,8 @@ type Origin struct {
 	Subject   Subject             `json:"subject"`
 	Placement string              `json:"placement,omitzero"`
 	Sites     []identity.NodeName `json:"sites,omitempty"`
+	// Email is the user's address, if the request asks for mail.
+	Email identity.Email `json:"email,omitzero"`
 }
 
 // Absence marks a session that was read from the record, since its node can't answer for it.
@@ -51,6 +53,7 @@ func Portable(s *Session) *Session {
 		Checkpoint: s.Checkpoint, Costs: s.Costs, Custody: s.Custody,
 		Plan: Plan{Resources: s.Plan.Resources, Machines: s.Plan.Machines, Duration: s.Plan.Duration, Simulated: s.Plan.Simulated, Unreserved: true},
 	}
+	p.Notify = withoutAddresses(s.Notify)
 	for _, staging := range s.Staging {
 		if _, sent, _ := ivoa.ParseSent(staging.Location); sent {
 			p.Staging = append(p.Staging, Staging{Location: staging.Location})

@@ -109,6 +109,8 @@ type Session struct {
 	HeldByOperator bool    `json:"heldByOperator,omitzero"`
 	Front          bool    `json:"front,omitzero"` // an operator has moved it to the front of the queue
 	Custody        Custody `json:"custody,omitzero"`
+	// Notify is where its user is notified of its start and end.
+	Notify []NotifyTarget `json:"notify,omitempty"`
 	// Absent is set in a session that was read from the record.
 	Absent *Absence `json:"-"`
 	// Outlook is set in the copy of a queued session that a reader gets.

@@ -37,12 +37,15 @@ var (
 	// session: what package node/credentials has sealed for it, until its end
 	bucketCredentials = []byte("credentials")
 	bucketMeta        = []byte("meta")
+
+	bucketNotifications = []byte("notifications") // user NUL id: Notification
 )
 
 func createBuckets(tx *bbolt.Tx) error {
 	for _, name := range [][]byte{
 		bucketOfferSets, bucketSessions, bucketLive, bucketOwners, bucketAttempts,
 		bucketUpdates, bucketFiles, bucketExecutors, bucketKeys, bucketAllowances, bucketKept, bucketLearned, bucketNotices, bucketCredentials, bucketMeta,
+		bucketNotifications,
 	} {
 		if _, err := tx.CreateBucketIfNotExists(name); err != nil {
 			return err

@@ -18,7 +18,7 @@ import (
 
 // tokenFlags are what the flags of `starling token` say.
 type tokenFlags struct {
-	user               string
+	user, email        string
 	groups, roles      []string
 	data               string
 	issuer, secretFile string
@@ -70,6 +70,7 @@ also needed: it is the file admin.secret in the issuer's directory.`,
 	}
 	flags := cmd.Flags()
 	flags.StringVar(&f.user, "user", "", "name of the user")
+	flags.StringVar(&f.email, "email", "", "verified mail address of the user; not with --issuer")
 	flags.StringSliceVar(&f.groups, "groups", nil, "groups of the user")
 	flags.StringSliceVar(&f.roles, "roles", nil, "user, executor, operator, auditor, accountant (default: user); not with --issuer")
 	flags.StringVar(&f.data, "data", "./starling-data", "data directory of the node")
@@ -89,6 +90,9 @@ also needed: it is the file admin.secret in the issuer's directory.`,
 func (f tokenFlags) fit(given func(string) bool) error {
 	if f.issuer != "" && given("roles") {
 		return cli.Usage("--roles: an issuer's tokens contain no roles; the node's configuration assigns them (auth.roles)")
+	}
+	if f.issuer != "" && given("email") {
+		return cli.Usage("--email works only together with --data")
 	}
 	if f.issuer != "" {
 		return nil
@@ -129,7 +133,7 @@ func nodeToken(a *cli.App, f tokenFlags) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	grant := auth.Grant{User: f.user, Groups: f.groups, Proposal: a.Proposal}
+	grant := auth.Grant{User: f.user, Groups: f.groups, Proposal: a.Proposal, Email: f.email}
 	for _, role := range f.roles {
 		grant.Roles = append(grant.Roles, identity.Role(role))
 	}

@@ -304,6 +304,10 @@ func startBroker(o Options, sessions *store.Store, shared *record, others site.N
 	if err != nil {
 		return nil, err
 	}
+	relay, err := openRelay(o)
+	if err != nil {
+		return nil, err
+	}
 	home := ""
 	if own != nil {
 		home = filepath.Join(data, homeDir)
@@ -317,8 +321,8 @@ func startBroker(o Options, sessions *store.Store, shared *record, others site.N
 		Uploads: sent, UploadRetention: c.Uploads.Retention, Credentials: tokens, Cache: kept, Catalogues: catalogues, Workflows: engines, Notebooks: notebooks, UserFiles: own, UserFileLimits: c.UserFiles,
 		Results: c.Results, Rucio: rucioTargets(o), Outbound: outbound.Options{Allow: c.Outbound.Ranges(), AllowPrivate: c.Dev, Now: o.Now},
 		Home: home, Stores: c.Stores, Software: openSoftware(o, tokens, stops), RunRetention: c.Executor.Process.OutputRetention,
-		Archive: archiveOf(c, data, shared),
-		Store:   sessions, Outbox: shared.outbox, Record: shared.log, Logger: o.Log, Tracer: tracer, Metrics: metrics, Now: site.SteadyClock(o.Now),
+		Archive: archiveOf(c, data, shared), Relay: relay, Mail: c.Mail,
+		Store: sessions, Outbox: shared.outbox, Record: shared.log, Logger: o.Log, Tracer: tracer, Metrics: metrics, Now: site.SteadyClock(o.Now),
 	})
 	if err != nil {
 		return nil, err

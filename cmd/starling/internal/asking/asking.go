@@ -90,6 +90,7 @@ func (q *Request) Flags(cmd *cobra.Command) {
 	f.StringArrayVar(&q.Wish.Outputs, "output", nil, "a directory for results, which are kept: /output, or results; PATH=URL also sends it, or a file, to a URL")
 	f.StringArrayVarP(&q.Wish.Env, "env", "e", nil, "an environment variable, NAME=VALUE")
 	f.Float64Var(&q.Wish.MaxCost, "max-cost", 0, "maximum cost")
+	q.notifyFlags(cmd)
 	_ = cmd.MarkFlagFilename("file", "yaml", "yml", "json", "xml", "cwl", "smk")
 	_ = cmd.MarkFlagFilename("params", "yaml", "yml", "json")
 	_ = cmd.RegisterFlagCompletionFunc("priority", cobra.FixedCompletions([]string{"low", "normal", "urgent"}, cobra.ShellCompDirectiveNoFileComp))
@@ -189,7 +190,7 @@ func (q *Request) document(a *cli.App, cmd *cobra.Command, command []string) (cl
 			return client.Request{}, cli.Usage("--%s: %s is no workflow", name, q.file)
 		}
 	}
-	for _, name := range []string{"name", "image", "cores", "memory", "machines", "mpi", "dask", "ranks", "gpus", "gpu-model", "attribute", "storage", "for", "start", "data", "workdir", "output", "env", "max-cost", "array", "each", "after", "after-any", "notebook", "idle"} {
+	for _, name := range []string{"name", "image", "cores", "memory", "machines", "mpi", "dask", "ranks", "gpus", "gpu-model", "attribute", "storage", "for", "start", "data", "workdir", "output", "env", "max-cost", "notify", "notify-on", "array", "each", "after", "after-any", "notebook", "idle"} {
 		if cmd.Flags().Changed(name) {
 			return client.Request{}, cli.Usage("--%s builds a request; it changes nothing in that of -f %s", name, q.file)
 		}
@@ -311,7 +312,7 @@ func (q *Request) Ask(ctx context.Context, a *cli.App, cmd *cobra.Command, comma
 		}
 		remember(a, offer, q.sources)
 	}
-	return set, nil
+	return set, q.checkNotified(a, req, set.Offers...)
 }
 
 // heeded reports an error if a node of an earlier release has ignored a part of the request.
@@ -366,7 +367,7 @@ func (q *Request) Take(ctx context.Context, a *cli.App, cmd *cobra.Command, comm
 		_, err := c.SetPhase(within, session.UUID(), ivoa.SessionCancelled)
 		return nil, errors.Join(ctx.Err(), err)
 	}
-	if err := q.heeded(session); err != nil {
+	if err := cmp.Or(q.heeded(session), q.checkNotified(a, req, session)); err != nil {
 		_, failed := c.SetPhase(ctx, session.UUID(), ivoa.SessionCancelled)
 		return nil, errors.Join(err, failed)
 	}

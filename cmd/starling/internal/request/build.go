@@ -61,6 +61,9 @@ type Wish struct {
 	MaxCost    float64  // 0: whatever it costs
 	Now        time.Time
 	Stdin      io.Reader // what it is to read; nil: nothing
+	// Notify are mailto: addresses and URLs, and NotifyOn their events. SlurmMail is what a script's --mail-type asks for.
+	Notify, NotifyOn []string
+	SlurmMail        *ivoa.NotifyTarget
 	// Sync, if not nil, receives what is sent of Workdir, so that results can be written back there.
 	Sync *sending.Tree
 	// Send sends what is here to the node, and returns its location.
@@ -102,6 +105,7 @@ func (w Wish) Build(ctx context.Context) (client.Request, error) {
 		cost := &ivoa.FloatCost{Quantity: ivoa.Quantity{Kind: ivoa.KindFloatCost, Type: ivoa.CostMonetary}, Max: &most}
 		b.request.Costs = append(b.request.Costs, cost)
 	}
+	b.notify(w)
 	b.input(w)
 	b.deliver(ctx, w)
 	if b.err != nil {

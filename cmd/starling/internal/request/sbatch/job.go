@@ -74,6 +74,7 @@ func Apply(script string, w *request.Wish, environ []string) (Result, error) {
 	j.array()
 	j.dependency()
 	j.begin()
+	j.mail(directives)
 	j.export()
 	j.container()
 	j.directory()

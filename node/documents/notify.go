@@ -1,0 +1,14 @@
+package documents
+
+import (
+	"starling/api/ivoa"
+	"starling/node/store"
+)
+
+// viewNotify shows a session's notifications without their addresses, which even its owner doesn't get back.
+func viewNotify(s *store.Session) (list []ivoa.NotifyStatus) {
+	for _, t := range s.Notify {
+		list = append(list, ivoa.NotifyStatus{Via: t.Via, On: t.On, Disabled: t.Disabled})
+	}
+	return list
+}

@@ -1,0 +1,79 @@
+package notify
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"starling/federation/mail"
+	"starling/node/site"
+	"starling/node/store"
+)
+
+// payload is what a webhook gets. docs/use/notifications.md describes it.
+type payload struct {
+	ID       string            `json:"id"`
+	Event    string            `json:"event"`
+	Text     string            `json:"text"`
+	Job      string            `json:"job"`
+	Name     string            `json:"name,omitzero"`
+	Site     string            `json:"site"`
+	Time     string            `json:"time"`
+	URL      string            `json:"url"`
+	ExitCode *int              `json:"exitCode,omitzero"`
+	Reason   string            `json:"reason,omitzero"`
+	Runs     *store.RunsCounts `json:"runs,omitzero"`
+}
+
+func webhookBody(n *store.Notification, base string) ([]byte, error) {
+	line := headline(n)
+	if n.Reason != "" {
+		line += ": " + n.Reason
+	}
+	// Chat services read <…> as a link or a mention, and want these three characters escaped.
+	line = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;").Replace(line)
+	return json.Marshal(payload{
+		ID: n.ID, Event: n.Event, Text: line, Job: n.Session.String(), Name: n.Name, Site: n.Site, Time: n.At.Time().UTC().Format(time.RFC3339),
+		URL: base + site.SessionPath(n.Session), ExitCode: n.ExitCode, Reason: n.Reason, Runs: n.Runs,
+	})
+}
+
+// shortID is how much of an id a headline shows; commands take it for the whole.
+const shortID = len("01234567-89ab")
+
+// headline says in one line what has happened.
+func headline(n *store.Notification) string {
+	subject, verb := n.Session.String()[:shortID], n.Event
+	if n.Name != "" {
+		subject = n.Name + " (" + subject + ")"
+	}
+	if verb == cancelled {
+		verb = "was cancelled"
+	}
+	switch {
+	case n.Runs == nil:
+		return fmt.Sprintf("Job %s %s at %s", subject, verb, n.Site)
+	case n.Event == started:
+		return fmt.Sprintf("Array %s started: %d runs", subject, n.Runs.Total)
+	}
+	return fmt.Sprintf("Array %s %s: %d of %d runs completed", subject, verb, n.Runs.Completed, n.Runs.Total)
+}
+
+func mailOf(n *store.Notification, base string) mail.Message {
+	var b strings.Builder
+	field := func(name string, value any) { fmt.Fprintf(&b, "%-10s %v\n", name, value) }
+	fmt.Fprintf(&b, "%s.\n\n", headline(n))
+	field("job", n.Session)
+	field("time", n.At.Time().UTC().Format(time.DateTime)+" UTC")
+	if n.ExitCode != nil {
+		field("exit code", *n.ExitCode)
+	}
+	if n.Reason != "" {
+		field("reason", n.Reason)
+	}
+	fmt.Fprintf(&b, "\nFor details, run\n\n    starling sessions %s --node %s\n\n", n.Session, base)
+	b.WriteString("You get this mail because the job was submitted with --notify or --mail-type.\n")
+	return mail.Message{ID: n.ID, To: n.To, Subject: "[Starling] " + headline(n), Body: b.String(), Date: n.At.Time().UTC()}
+}
