@@ -58,7 +58,7 @@ test:
 BROWSER = ./deploy/test/notebook ./deploy/test/page
 INTEROP = $(BROWSER) ./deploy/examples ./deploy/kubernetes ./deploy/package ./deploy/prometheus ./deploy/systemd \
 	./deploy/test/dachs ./deploy/test/machines ./deploy/test/python ./deploy/test/slurm ./deploy/test/workflows ./deploy/test/xrootd \
-	./node/executor/docker ./node/executor/kubernetes ./node/executor/skaha ./node/executor/slurm/...
+	./federation/mail ./node/executor/docker ./node/executor/kubernetes ./node/executor/skaha ./node/executor/slurm/...
 test-interop:
 	$(GO_TEST) -race $(BROWSER)
 	$(GO_TEST) -race $(filter-out $(BROWSER),$(INTEROP))
@@ -128,7 +128,7 @@ lint:
 	@for file in $(SCRIPTS); do \
 		$(BEAUTIFY) $$file | cmp -s - $$file || { echo "make format would change $$file"; exit 1; }; \
 	done
-	flake8 --max-line-length 140 node/workflow/driver node/workflow/snakemake
+	flake8 --max-line-length 140 node/workflow/driver node/workflow/snakemake federation/mail/testdata
 	mypy --cache-dir=/dev/null --disable-error-code import --follow-imports=skip --disallow-untyped-defs node/workflow/driver
 	mypy --cache-dir=/dev/null --disallow-untyped-defs node/workflow/snakemake
 	flake8 --max-line-length 140 api/python

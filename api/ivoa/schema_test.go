@@ -221,6 +221,7 @@ func TestWhatWeWriteConformsToTheSchema(t *testing.T) {
 		request.Schedule.Requested.Start = "2026-12-01T00:00:00Z/P1D"
 		add("ExecutionRequest", &request, false)
 		request.Schedule.Timing, request.Membership = nil, Membership{}
+		request.Notify = nil
 		standardOnly(request.Compute.(*SimpleComputeResource))
 		onlyTheSchemas(request.Data)
 		add("ExecutionRequest", &request, strict)

@@ -78,8 +78,10 @@ func (svc *Service) stored() (all []*store.Notification) {
 	}); err != nil {
 		svc.Log.Error("some notifications can't be read, and aren't sent", "error", err)
 	}
-	// One transaction may start and end a session. Its ids then differ in "start" and "end".
-	slices.SortFunc(all, func(a, b *store.Notification) int { return cmp.Or(cmp.Compare(a.At, b.At), cmp.Compare(b.ID, a.ID)) })
+	// One transaction may start and end a session. Descending ids then put "start" before "end".
+	slices.SortFunc(all, func(a, b *store.Notification) int {
+		return cmp.Or(cmp.Compare(a.At, b.At), store.CompareUUIDs(a.Session, b.Session), cmp.Compare(b.ID, a.ID))
+	})
 	return all
 }
 

@@ -37,5 +37,9 @@ func (svc *Service) NotifyOfArray(caller identity.Caller, request *ivoa.Executio
 	no := &ivoa.OfferSet{Result: ivoa.No}
 	no.Kind = ivoa.KindOfferSet
 	no.AddMessages(plan.Objections...)
+	if !plan.Hopeless && svc.Network != nil {
+		no.AddMessages(ivoa.NewMessage(svc.Now().Time(), ivoa.LevelInfo, ivoa.MessageNotification,
+			"the node that you ask sends an array's notifications; another node may be able to"))
+	}
 	return &problem.Problem{Code: problem.CodeRefused, Detail: "the answer is NO: the messages say why", Offers: no}
 }

@@ -37,6 +37,8 @@ class Options(TypedDict, total=False):
     output: PathLike | Iterable[PathLike]
     env: Mapping[str, object] | str | Iterable[str]
     max_cost: float
+    notify: str | Iterable[str]
+    notify_on: str | Iterable[str]
     array: str | Iterable[int]
     each: PathLike
     after: Job | str | Iterable[Job | str]

@@ -63,6 +63,7 @@ def ignored_by_node(session: Document, options: dict[str, Any]) -> str:
     ignored = {
         "priority": str(options.get("priority")).lower() != "normal" and not session.get("priority"),
         "no_restart": not session.get("noRestart"),
+        "notify": not session.get("notify"),
         "site": not session["array"].get("sites") if "array" in session else site_of(session) not in sites,
         **dict.fromkeys(("gpus", "gpu_model", "attribute"), not session.get("compute", {}).get("extras")),
     }
@@ -77,6 +78,7 @@ def build(node: Node, command: list[str], options: dict[str, Any]) -> Request:
     command, script = _with_interpreter(command, workdir)
     executable = _executable(command, image, options)
     document: Document = {"executable": executable, "compute": _compute(options), "schedule": _schedule(options), "costs": _costs(options)}
+    document["notify"] = _notify(options)
 
     volumes, inputs = Volumes(word(options.get("name", ""))), words(options.get("data"))
     outputs = [split_output(text) for text in words(options.get("output"))]
@@ -187,3 +189,19 @@ def _costs(options: dict[str, Any]) -> list[Document]:
     if not re.fullmatch(r"[\d.]+(e[-+]?\d+)?", str(options["max_cost"])) or not float(options["max_cost"]):
         raise ValueError(f"max_cost: {options['max_cost']!r} is not a number of more than 0; leave it out for no limit")
     return [{"kind": kinds.COST, "type": kinds.MONEY, "max": float(options["max_cost"])}]
+
+
+def _notify(options: dict[str, Any]) -> list[Document]:
+    """No error repeats a target, which may be a secret."""
+    events: list[str] = []
+    for text in words(options.get("notify_on")):
+        for event in text.lower().replace(" ", "").split(","):
+            if event not in ("start", "begin", "end", "fail", "all"):
+                raise ValueError(f"notify_on: {event!r} is not an event; write start, end or fail")
+            events += {"all": ["start", "end", "fail"], "begin": ["start"]}.get(event, [event])
+    targets = [re.sub(r"^(?=[^:/]*@[^:/]*$)", "mailto:", text.strip()) for text in words(options.get("notify"))]
+    if not all(re.match(r"(?i)mailto:|https?://", target) for target in targets):
+        raise ValueError("notify: write mailto: for a mail to the address in your token, or the https:// URL of a webhook")
+    if events and not targets:
+        raise ValueError("notify_on: it needs notify, which says where notifications go")
+    return [_present({"to": target, "events": events}) for target in targets]

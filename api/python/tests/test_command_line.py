@@ -24,6 +24,9 @@ SAME = [
     ("--for 90m --start '2100-01-02 18:00'", dict(for_=timedelta(minutes=90), start=datetime(2100, 1, 2, 18)), "true"),
     ("--for 2:30:05 --start 2100-01-02T16:00:00Z/PT2H", dict(for_="2:30:05", start="2100-01-02T18:00+02:00/PT2H"), "true"),
     ("--array 0-8:2", dict(array=range(0, 10, 2)), "true"),
+    ("--notify mailto: --notify a@h.example --notify https://h.example/x@y", dict(
+        notify=["mailto:", "a@h.example", "https://h.example/x@y"]), "true"),
+    ("--notify mailto: --notify-on BEGIN,fail", dict(notify="mailto:", notify_on=["BEGIN", "fail"]), "true"),
     ("--array 1,5", dict(array=[1, 5]), "true"),
     ("", {}, "python3 fit.py --table=t.csv -o old.out @list.txt 'in=[sub/a.txt,t.csv]'"),
     ("", {}, "python3 sub ../outside.txt 'cat t.csv > old.out' test"),

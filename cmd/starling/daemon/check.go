@@ -22,7 +22,8 @@ func Check(o Options) error {
 	c := o.Config
 	_, public := loadPublic(o)
 	_, brokers := newBrokers(o)
-	errs := []error{public, brokers, checkSpans(c.Tracing)}
+	_, relay := openRelay(o)
+	errs := []error{public, brokers, relay, checkSpans(c.Tracing)}
 	for _, issuer := range c.Auth.Issuers {
 		_, err := issuerClient(o, issuer)
 		if issuer.Exchange.ClientID != "" {

@@ -9,6 +9,7 @@ import (
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/client"
+	"starling/cmd/starling/internal/display"
 )
 
 // notifyFlags declares the flags of notifications.
@@ -34,4 +35,13 @@ func (q *Request) checkNotified(a *cli.App, req *client.Request, sessions ...*iv
 	}
 	q.warn(a, "no notification will be sent from a site whose program is too old for them")
 	return nil
+}
+
+// warnOfNotifications passes on what the site won't send as it was asked. With --detach nobody would see it later.
+func (q *Request) warnOfNotifications(a *cli.App, s *ivoa.Session) {
+	for _, m := range s.NeedMeta().Messages {
+		if m.Kind == ivoa.MessageNotification {
+			q.warn(a, "%s", display.Clean(m.Text))
+		}
+	}
 }
