@@ -2127,7 +2127,7 @@ components:
           items:
             type: object
             properties:
-              to: {type: string, description: "`mailto:` for the address in the token, or the URL of a webhook. No answer repeats it."}
+              to: {type: string, description: "`mailto:` for the address in the token, or the URL of a webhook. Sessions don't show it."}
               events: {type: array, description: "Default: all.", items: {type: string, enum: [start, end, fail]}}
               optional: {type: boolean, description: "Run the session even if the site can't notify."}
         partOf: {$ref: "#/components/schemas/PartOf"}

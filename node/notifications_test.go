@@ -4,12 +4,15 @@ import (
 	"bytes"
 	"io"
 	"net/http"
+	"net/http/httptest"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
+	"starling/node/site"
 )
 
 // Promise 11: a peer that doesn't know notifications would run the job in silence.
@@ -32,4 +35,20 @@ func TestAPeerThatIgnoresNotificationsIsLeftOut(t *testing.T) {
 		assert.Contains(t, textsOfSet(set), "b is left out: its program is too old for notifications")
 		assert.Len(t, ask(true).Offers, 2)
 	})
+}
+
+func TestAWaitingJobMovesOnlyToASiteThatWillNotify(t *testing.T) {
+	hook := httptest.NewServer(http.NotFoundHandler())
+	defer hook.Close()
+	for _, able := range []bool{true, false} {
+		inTime(t, func(t *testing.T) {
+			g := newGrid(t, 3, func(o *site.Options) { o.Outbound.AllowPrivate = able || o.Name != "b" })
+			job := g.queuedAtA(func(r *ivoa.ExecutionRequest) { // it doesn't fail, so nothing is sent
+				r.Notify = []ivoa.NotifyTarget{{To: hook.URL, On: []string{ivoa.NotifyFail}}}
+			})
+			time.Sleep(20 * time.Second)
+			assert.Equal(t, able, len(g.sites[2].moves(job)) == 1)
+			assert.Equal(t, []ivoa.NotifyStatus{{Via: ivoa.ViaWebhook, On: []string{ivoa.NotifyFail}}}, g.read(g.sites[2], job).Notify)
+		})
+	}
 }

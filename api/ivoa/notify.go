@@ -38,7 +38,7 @@ const (
 
 // NotifyTarget asks for notifications. It is our own.
 type NotifyTarget struct {
-	// To is a mailto: address or the URL of a webhook. It may be a secret: no answer repeats it.
+	// To is a mailto: address or the URL of a webhook. It may be a secret: sessions don't show it.
 	To string `json:"to,omitempty"`
 	// On are the events; none: all.
 	On []string `json:"events,omitempty" xml:"event"`

@@ -159,6 +159,24 @@ func TestTheExamplesOfNotificationsWork(t *testing.T) {
 	assert.Equal(t, [2]int{4, 5}, [2]int{len(in.posts), len(in.mails)}, "the runs of arrays send nothing")
 }
 
+func TestJobsThatWaitAndRerunsNotifyToo(t *testing.T) {
+	t.Parallel()
+	in, n, g := newInbox(t), start(t), newGate(t)
+	first := n.submit("", g.program()...)
+	second := n.submit("--after "+first+" --notify "+in.url, "false")
+	g.Open()
+	posts := in.posted(second)
+	require.Len(t, posts, 2)
+	assert.Contains(t, posts[1]["text"], "Job "+second[:13]+" failed at test: ")
+	assert.Contains(t, posts[1]["reason"], "exit status 1")
+
+	array := n.submit("--array 1-3 --notify-on fail --notify "+in.url, sh(`exit $((STARLING_ARRAY_INDEX / 3))`)...)
+	in.posted(array)
+	again := in.posted(n.must("rerun", "--detach", "--failed", array))
+	require.Len(t, again, 1)
+	assert.Contains(t, again[0]["text"], "failed: 2 of 3 runs completed")
+}
+
 func TestMailIsRefusedWithTheReasonButSlurmScriptsRun(t *testing.T) {
 	t.Parallel()
 	in := newInbox(t)
@@ -199,6 +217,7 @@ func TestANotificationSurvivesAKillAndItsURLStaysSecret(t *testing.T) {
 	eventually(t, "the job to say so", func() bool {
 		return strings.Contains(oneLine(fmt.Sprint(n.starling("sessions", id))), `"started" is delayed: the webhook answered 503`)
 	})
+	assert.Contains(t, oneLine(n.must("sessions", id)), "notify webhook on start, end, fail")
 	shown := n.Said()
 	for _, path := range []string{"/sessions/" + id, "/sessions", "/history", "/audit", "/metrics"} {
 		answer := n.do("GET", path, nil)

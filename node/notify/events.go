@@ -1,6 +1,7 @@
 package notify
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -67,22 +68,32 @@ func (svc *Service) describe(s *store.Session, what string) *store.Notification 
 	if s.Remote != nil {
 		n.Site = string(s.Remote.Broker)
 	}
-	if a := s.Array; a != nil && a.Indices != "" {
-		n.Runs = &store.RunsCounts{Total: a.Total, Completed: a.Completed, Failed: a.Failed}
+	reasonLevel := ivoa.LevelError
+	switch a := s.Array; {
+	case a == nil:
+	case a.Indices != "" || a.Unlisted:
+		n.Runs = &store.RunsCounts{Total: a.Total + a.Kept, Completed: a.Completed + a.Kept, Failed: a.Failed}
+	default: // a job that has waited for others: only its messages say where its run went, and why that failed
+		reasonLevel = ivoa.LevelWarn
+		for _, m := range s.Messages {
+			if m.Kind == store.MessageAttempt {
+				n.Site = cmp.Or(m.Values["site"], n.Site)
+			}
+		}
 	}
 	if what != started {
 		n.ExitCode = s.ExitCode
 	}
 	if what == failed {
-		n.Reason = lastError(s)
+		n.Reason = lastTrouble(s, reasonLevel)
 	}
 	return n
 }
 
-// lastError is why a session has failed. URLs are left out: they may be signed.
-func lastError(s *store.Session) string {
+// lastTrouble is a session's last error, or message of a level. URLs are left out: they may be signed.
+func lastTrouble(s *store.Session, level ivoa.Level) string {
 	for _, m := range slices.Backward(s.Messages) {
-		if m.Level == ivoa.LevelError {
+		if m.Level == ivoa.LevelError || m.Level == level && m.Kind != ivoa.MessageNotification {
 			return text.Clip(text.WithoutURLs(text.Line(m.Text, 2*maxReason)), maxReason)
 		}
 	}

@@ -39,7 +39,7 @@ func (svc *Service) NotifyOfArray(caller identity.Caller, request *ivoa.Executio
 	no.AddMessages(plan.Objections...)
 	if !plan.Hopeless && svc.Network != nil {
 		no.AddMessages(ivoa.NewMessage(svc.Now().Time(), ivoa.LevelInfo, ivoa.MessageNotification,
-			"the node that you ask sends an array's notifications; another node may be able to"))
+			"for an array, or a job that waits for others, the node that you ask notifies; try another node"))
 	}
 	return &problem.Problem{Code: problem.CodeRefused, Detail: "the answer is NO: the messages say why", Offers: no}
 }

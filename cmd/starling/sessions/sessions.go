@@ -215,6 +215,7 @@ func printSession(a *cli.App, s *ivoa.Session) error {
 	row("gpus", f.gpus)
 	row("with", strings.Join(f.attributes, ", "))
 	row("cost", f.cost(ivoa.CostMonetary))
+	row("notify", notifyText(s.Notify))
 	messages := messagesOf(&s.Component)
 	if over {
 		messages = warnings(messages) // why it was offered matters no more

@@ -3,6 +3,7 @@ package sessions
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"starling/api/ivoa"
@@ -55,7 +56,12 @@ func findStarted(a *cli.App, ctx context.Context, c *client.Client, typed string
 // asOneJob returns what `starling sessions JOB` shows of a job that has waited for others: its run, under its own id.
 func asOneJob(job, run *ivoa.Session) *ivoa.Session {
 	shown, meta := *run, *run.NeedMeta()
-	meta.UUID, shown.Meta = job.UUID(), &meta
+	meta.UUID, shown.Meta, shown.Notify = job.UUID(), &meta, job.Notify
+	for _, m := range messagesOf(&job.Component) {
+		if m.Kind == ivoa.MessageNotification { // the job notifies, not its run
+			meta.Messages = append(slices.Clip(meta.Messages), m)
+		}
+	}
 	return &shown
 }
 

@@ -2,6 +2,7 @@ package asking
 
 import (
 	"errors"
+	"io"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -38,10 +39,10 @@ func (q *Request) checkNotified(a *cli.App, req *client.Request, sessions ...*iv
 }
 
 // warnOfNotifications passes on what the site won't send as it was asked. With --detach nobody would see it later.
-func (q *Request) warnOfNotifications(a *cli.App, s *ivoa.Session) {
+func warnOfNotifications(w io.Writer, s *ivoa.Session) {
 	for _, m := range s.NeedMeta().Messages {
 		if m.Kind == ivoa.MessageNotification {
-			q.warn(a, "%s", display.Clean(m.Text))
+			cli.Say(w, "%s", display.Clean(m.Text))
 		}
 	}
 }

@@ -53,6 +53,7 @@ func Rerun(ctx context.Context, a *cli.App, c *client.Client, before *ivoa.Sessi
 	})
 	if err == nil {
 		remember(a, session, sources)
+		warnOfNotifications(a.Err, session)
 	}
 	return session, err
 }

@@ -1,0 +1,19 @@
+package sessions
+
+import (
+	"strings"
+
+	"starling/api/ivoa"
+	"starling/cmd/starling/internal/display"
+)
+
+// notifyText lists the notifications that a job sends: "mail on end, fail; webhook on start".
+func notifyText(targets []ivoa.NotifyStatus) string {
+	var parts []string
+	for _, t := range targets {
+		if !t.Disabled {
+			parts = append(parts, t.Via+" on "+strings.Join(t.On, ", "))
+		}
+	}
+	return display.Clean(strings.Join(parts, "; "))
+}
