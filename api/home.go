@@ -31,18 +31,30 @@ type homeFile struct {
 	Location string `json:"location"`
 	Bytes    int64  `json:"bytes"`
 	Modified string `json:"modified,omitempty"`
+	Mode     string `json:"mode,omitempty"` // permission bits, in octal
 	Link     string `json:"link,omitempty"` // the target of a symbolic link
 }
 
-// openHome finds the place that a request is about, and the store that has it.
-func (s *Server) openHome(v *web.Context, want filestore.Access) (at ivoa.Stored, home filestore.Store, err error) {
+// mayUseStores says why this node doesn't answer a request about its homes and stores.
+func (s *Server) mayUseStores(v *web.Context) error {
 	named := identity.NodeName(v.Request().URL.Query().Get(proxy.NodeParameter))
-	if named != "" && named != s.Node { // else it would have been passed on
-		return at, nil, &web.Fault{Status: http.StatusNotFound, Code: "not-found", Field: proxy.NodeParameter,
-			Detail: fmt.Sprintf("%.80q is no node of this federation; GET /federation/nodes lists them", string(named))}
+	switch {
+	case named != "" && named != s.Node: // else it would have been passed on
+		return &web.Fault{Status: http.StatusNotFound, Code: "not-found", Field: proxy.NodeParameter,
+			Detail: fmt.Sprintf("%.80q is no node of this federation; `starling nodes` lists them", string(named))}
+	case !v.Caller.Has(identity.RoleUser):
+		return &web.Fault{Status: http.StatusForbidden, Code: "forbidden", Detail: "only users have a home, and you have no role of a user here"}
+	case s.Stores == nil:
+		return &web.Fault{Status: http.StatusNotFound, Code: "not-found", Field: "store", Detail: "this node keeps no files of users"}
 	}
-	if !v.Caller.Has(identity.RoleUser) {
-		return at, nil, &web.Fault{Status: http.StatusForbidden, Code: "forbidden", Detail: "only users have a home, and you have no role of a user here"}
+	return nil
+}
+
+// openHome finds the place that a request is about, and the store that has it: the caller's home, unless the
+// path names another.
+func (s *Server) openHome(v *web.Context, want filestore.Access) (at ivoa.Stored, home filestore.Store, err error) {
+	if err := s.mayUseStores(v); err != nil {
+		return at, nil, err
 	}
 	path, err := restOfPath(v)
 	if err != nil {
@@ -51,11 +63,11 @@ func (s *Server) openHome(v *web.Context, want filestore.Access) (at ivoa.Stored
 	if err := ivoa.CheckStoredPath(path); err != nil {
 		return at, nil, web.Invalid("path", err.Error())
 	}
-	if s.Stores == nil {
-		return at, nil, &web.Fault{Status: http.StatusNotFound, Code: "not-found", Detail: "this node keeps no files of users"}
-	}
 	at = ivoa.Stored{Node: string(s.Node), Store: ivoa.StoreHome, Path: path}
-	home, err = s.Stores.Open(v.Caller, at, want)
+	if v.Path() == proxy.StoreFilesPath {
+		at.Store = web.Clip(v.Param("store"))
+	}
+	home, err = s.Stores.OpenDirectly(v.Caller, at, want)
 	return at, home, err
 }
 
@@ -113,13 +125,20 @@ func (s *Server) listHome(v *web.Context, at ivoa.Stored, home filestore.Store, 
 
 // homeFileOf tells what is at a place, and where to get it by way of any node.
 func homeFileOf(v *web.Context, at ivoa.Stored, info filestore.Info) homeFile {
+	base := "/home/"
+	if v.Path() == proxy.StoreFilesPath {
+		base = "/stores/" + url.PathEscape(at.Store) + "/files/"
+	}
 	f := homeFile{
 		Name: strings.ToValidUTF8(at.Name(), "\uFFFD"), Location: at.Location(), Bytes: info.Bytes,
 		Link: strings.ToValidUTF8(info.Link, "\uFFFD"),
-		URL:  v.Absolute("/home/" + web.Escape(at.Path) + "?" + url.Values{proxy.NodeParameter: {at.Node}}.Encode()),
+		URL:  v.Absolute(base + web.Escape(at.Path) + "?" + url.Values{proxy.NodeParameter: {at.Node}}.Encode()),
 	}
 	if at.Directory() {
 		f.Name += "/"
+	}
+	if info != (filestore.Info{}) {
+		f.Mode = fmt.Sprintf("%03o", uint32(info.Permissions()))
 	}
 	if !info.Modified.IsZero() {
 		f.Modified = ivoa.FormatInstant(info.Modified)

@@ -50,7 +50,7 @@ paths:
         With Accept: text/event-stream come server-sent events: "answer" with a SiteAnswer for each other site, as soon
         as that has answered, and last "offers" with the OfferSet, or "problem" with a Problem. Offers can be accepted
         once the offer set is there.
-      parameters: [{$ref: "#/components/parameters/Prefer"}, {$ref: "#/components/parameters/Proposal"}, {$ref: "#/components/parameters/Placement"}, {$ref: "#/components/parameters/Priority"}, {$ref: "#/components/parameters/Sites"}, {$ref: "#/components/parameters/Restart"}, {$ref: "#/components/parameters/Forwarded"}]
+      parameters: [{$ref: "#/components/parameters/Prefer"}, {$ref: "#/components/parameters/Proposal"}, {$ref: "#/components/parameters/Placement"}, {$ref: "#/components/parameters/Priority"}, {$ref: "#/components/parameters/Sites"}, {$ref: "#/components/parameters/Restart"}, {$ref: "#/components/parameters/Share"}, {$ref: "#/components/parameters/Forwarded"}]
       requestBody: {$ref: "#/components/requestBodies/ExecutionRequestBody"}
       responses:
         "200": {$ref: "#/components/responses/OfferSetFollowed"}
@@ -69,7 +69,7 @@ paths:
 
         A request with an ArrayTiming makes a session whose runs are sessions of their own.
         It is accepted if its first run could be had now.
-      parameters: [{$ref: "#/components/parameters/Prefer"}, {$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/Proposal"}, {$ref: "#/components/parameters/Placement"}, {$ref: "#/components/parameters/Priority"}, {$ref: "#/components/parameters/Sites"}, {$ref: "#/components/parameters/Restart"}, {$ref: "#/components/parameters/Forwarded"}]
+      parameters: [{$ref: "#/components/parameters/Prefer"}, {$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/Proposal"}, {$ref: "#/components/parameters/Placement"}, {$ref: "#/components/parameters/Priority"}, {$ref: "#/components/parameters/Sites"}, {$ref: "#/components/parameters/Restart"}, {$ref: "#/components/parameters/Share"}, {$ref: "#/components/parameters/Forwarded"}]
       requestBody: {$ref: "#/components/requestBodies/ExecutionRequestBody"}
       responses:
         "200": {$ref: "#/components/responses/SessionAnswer"}
@@ -133,6 +133,122 @@ paths:
           description: What is known of each, in the order of the names.
           content:
             application/json: {schema: {$ref: "#/components/schemas/FoundData"}}
+        default: {$ref: "#/components/responses/ProblemAnswer"}
+  /stores:
+    get:
+      tags: [sessions]
+      operationId: listStores
+      summary: Your homes and stores at a node
+      parameters:
+        - {name: node, in: query, description: "The node that has them; the one that is asked, unless it is said.", schema: {type: string}}
+      responses:
+        "200":
+          description: Your home, that of each of your proposals, and the site's stores that are for you.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [node, stores]
+                properties:
+                  node: {type: string}
+                  stores:
+                    type: array
+                    items:
+                      type: object
+                      required: [name]
+                      properties:
+                        name: {type: string}
+                        proposal: {type: string, description: "Whose home it is."}
+                        readOnly: {type: boolean}
+                        usedBytes: {type: integer}
+                        quotaBytes: {type: integer}
+        default: {$ref: "#/components/responses/ProblemAnswer"}
+  /stores/{store}/files/{name}:
+    parameters:
+      - {name: store, in: path, required: true, description: "home, proposal, sessions, or one of the site's.", schema: {type: string}}
+      - {name: name, in: path, required: true, description: "The path of a file, with its slashes as they are; that of a directory ends with one.", schema: {type: string}}
+      - {name: node, in: query, description: "The node that has it; the one that is asked, unless it is said.", schema: {type: string}}
+      - {$ref: "#/components/parameters/Proposal"}
+    get:
+      tags: [sessions]
+      operationId: getStored
+      summary: A file of any store, or what a directory has
+      description: As GET /home/{name}. The store proposal is the home of the proposal that Starling-Proposal names, or of your only one.
+      parameters:
+        - name: view
+          in: query
+          description: >-
+            stat describes the file or directory; if there is none, the problem's field is path. manifest lists it with checksums,
+            and pack has its small files, both as those of a session.
+          schema: {type: string, enum: [stat, manifest, pack]}
+        - {name: archive, in: query, description: "Of a directory: all that is in it, as a tar archive.", schema: {type: boolean, default: false}}
+        - {name: after, in: query, description: "Of a directory: only names after this one.", schema: {type: string}}
+        - {$ref: "#/components/parameters/Limit"}
+        - {$ref: "#/components/parameters/RangeHeader"}
+      responses:
+        "200":
+          description: The bytes; or, for a directory and for stat, JSON.
+          headers:
+            ETag: {description: "Another one, once the file has changed.", schema: {type: string}}
+            Content-Disposition: {description: "The name to save it under.", schema: {type: string}}
+          content:
+            application/octet-stream: {schema: {type: string}}
+            application/json:
+              schema:
+                allOf:
+                  - {$ref: "#/components/schemas/HomeFile"}
+                  - type: object
+                    properties:
+                      files: {type: array, items: {$ref: "#/components/schemas/HomeFile"}}
+                      next: {$ref: "#/components/schemas/Next"}
+        "206": {$ref: "#/components/responses/Bytes"}
+        "304": {description: It is still what you have.}
+        "416": {description: There is no such range.}
+        default: {$ref: "#/components/responses/ProblemAnswer"}
+    put:
+      tags: [sessions]
+      operationId: putStored
+      summary: Write a file, or make a directory, as in a home
+      requestBody:
+        required: true
+        content:
+          application/octet-stream: {schema: {type: string, format: binary}}
+      responses:
+        "200":
+          description: It is there.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/HomeFile"}}
+        default: {$ref: "#/components/responses/ProblemAnswer"}
+    post:
+      tags: [sessions]
+      operationId: uploadStored
+      summary: Upload with checksums, modes, times and links
+      description: |
+        For a directory, the body is a tar archive of at most 4 MiB whose entries have their whole paths in the store, and lie in that directory.
+        For a file, it is all of the file from offset on; an empty body asks how much has arrived before. Nothing is written under its name unless
+        the checksum is right.
+      parameters:
+        - {name: sha256, in: query, required: true, description: "Of the archive, or of the whole file.", schema: {type: string, pattern: "^[0-9a-f]{64}$"}}
+        - {name: bytes, in: query, description: "Of the whole file.", schema: {type: integer, minimum: 1}}
+        - {name: offset, in: query, schema: {type: integer, minimum: 0, default: 0}}
+        - {name: mode, in: query, description: "The file's permission bits, in octal.", schema: {type: string, default: "644"}}
+        - {name: modified, in: query, schema: {type: string, format: date-time}}
+      requestBody:
+        required: false
+        content:
+          application/octet-stream: {schema: {type: string, format: binary}}
+      responses:
+        "200":
+          description: How many bytes the store has.
+          content:
+            application/json: {schema: {type: object, required: [bytes], properties: {bytes: {type: integer}}}}
+        default: {$ref: "#/components/responses/ProblemAnswer"}
+    delete:
+      tags: [sessions]
+      operationId: deleteStored
+      summary: Remove a file, or a directory with all that is in it
+      responses:
+        "204": {description: It is gone.}
         default: {$ref: "#/components/responses/ProblemAnswer"}
   /stores/{store}/access:
     parameters: [{name: store, in: path, required: true, schema: {type: string}}]
@@ -251,7 +367,8 @@ paths:
           in: query
           description: Only these phases; may be repeated, or hold several with commas.
           schema: {type: array, items: {$ref: "#/components/schemas/SessionPhase"}}
-        - {name: owner, in: query, description: "Whose sessions; for operators and auditors.", schema: {type: string}}
+        - {name: owner, in: query, description: "Whose sessions; for operators and auditors, and with `proposal` for its members.", schema: {type: string}}
+        - {name: proposal, in: query, description: "Only sessions that this proposal pays for: your own, and those that other members have shared.", schema: {type: string}}
         - {name: name, in: query, description: "Only sessions of this name.", schema: {type: string}}
         - {name: kind, in: query, description: "Only sessions that run this kind of executable: `process`, `docker-container`.", schema: {type: string}}
         - {name: namePrefix, in: query, description: "Only sessions whose name begins so.", schema: {type: string}}
@@ -428,6 +545,7 @@ paths:
                   priority: {type: string}
                   placement: {type: string}
                   noRestart: {type: boolean}
+                  shared: {type: boolean}
                   proposal: {type: string}
         default: {$ref: "#/components/responses/ProblemAnswer"}
   /sessions/{uuid}/explanation:
@@ -1884,6 +2002,14 @@ components:
         who may ask for it. The runs of an array and the steps of a workflow inherit it. Sites of an older release are left out
         unless it is normal.
       schema: {type: string, enum: [low, normal, urgent], default: normal}
+    Share:
+      name: Starling-Share
+      in: header
+      description: >-
+        With proposal, the members of the paying proposal may read the session, its output and its files. An enum update of
+        the path /sharing, to PROPOSAL or NONE, changes that later, also for the runs of an array and the steps of a workflow;
+        while there are more of those to change it is answered with the problem pending, and is to be repeated.
+      schema: {type: string, enum: [proposal, none], default: none}
     Restart:
       name: Starling-Restart
       in: header
@@ -2168,6 +2294,7 @@ components:
             connectors: {type: array, items: {$ref: "#/components/schemas/Connector"}}
             schedule: {$ref: "#/components/schemas/Schedule"}
             priority: {type: string, enum: [low, urgent], description: "Absent if it is normal."}
+            sharedWith: {type: string, description: "The proposal whose members may read it. They get no values of environment variables, and no queries or passwords of URLs."}
             noRestart: {type: boolean, description: "Its program is never started a second time."}
             notify:
               type: array
@@ -2440,7 +2567,8 @@ components:
               summary: {type: string, description: "What it runs, in a line."}
               site: {type: string}
               simulated: {type: boolean, description: "Nothing really runs."}
-              user: {type: string, description: "Whose it is: to operators and auditors, of others' sessions."}
+              user: {type: string, description: "Its owner, unless that is the caller."}
+              sharedWith: {type: string, description: "As a Session has it; only in lists by `proposal` or `partOf`."}
               repeats: {type: object, additionalProperties: true, description: "As a Session has it, without the timing."}
               array: {type: object, additionalProperties: true, description: "As a Session has it, without the timing."}
         next: {$ref: "#/components/schemas/Next"}
@@ -2869,7 +2997,9 @@ components:
         location: {type: string, format: uri, description: "By which sessions read it, and send results there."}
         bytes: {type: integer, description: "0 for a directory."}
         modified: {$ref: "#/components/schemas/Time"}
-        link: {type: string, description: "The target of a symbolic link. The other fields describe what it leads to, if that is in the home."}
+        mode: {type: string, description: "The permission bits, in octal."}
+        link: {type: string, description: "The target of a symbolic link. The other fields describe what it leads to, if that is in the same store."}
+        filesOnly: {type: boolean, description: "With view=stat: the store keeps no links, modes or times."}
     HomeList:
       allOf:
         - {$ref: "#/components/schemas/HomeFile"}

@@ -18,7 +18,6 @@ import (
 	"starling/api/internal/connect"
 	"starling/api/internal/proxy"
 	"starling/api/ivoa"
-	"starling/api/tes"
 	"starling/api/wes"
 	"starling/federation/identity"
 	"starling/federation/tracing"
@@ -39,7 +38,7 @@ type Options struct {
 	// Engines are those that run workflows at this node; nil: none.
 	Engines wes.Engines
 	// Stores are where users' files lie by name; nil: there are none.
-	Stores tes.Stores
+	Stores Stores
 	// Federation is nil for a node that is alone.
 	Federation Federation
 	// Issuers are whose tokens the authenticator takes, for those who look for one.

@@ -81,7 +81,7 @@ func (s *Server) sessions(v *web.Context) error {
 	if err != nil {
 		return err
 	}
-	q := v.Query("phase", "owner", "name", "namePrefix", "kind", "label", "since", "until", "partOf", "part", "parts", "here", "brief", "rows", "limit", "cursor")
+	q := v.Query("phase", "owner", "proposal", "name", "namePrefix", "kind", "label", "since", "until", "partOf", "part", "parts", "here", "brief", "rows", "limit", "cursor")
 	filter := sessions.SessionFilter{
 		Phases: phases(q),
 		Owner:  q.Text("owner"),
@@ -98,6 +98,7 @@ func (s *Server) sessions(v *web.Context) error {
 		Rows:   q.Flag("rows") || web.WantsRows(v),
 
 		NamePrefix: q.Text("namePrefix"),
+		Proposal:   q.Text("proposal"),
 	}
 	limit, cursor := q.Limit(s.Limits.Page), q.Text("cursor")
 	if q.Err != nil {

@@ -86,6 +86,8 @@ var sent = map[string]string{
 	"PUT /history/{ref}/files/{name}":                     "hacked",
 	"PUT /history/{ref}/files":                            "hacked",
 	"PUT /uploads/{sha256}":                               "hacked",
+	"PUT /stores/{store}/files/{name}":                    "hacked",
+	"POST /stores/{store}/files/{name}":                   "hacked",
 	"PUT /home/{name}":                                    "hacked",
 	"POST /allocations":                                   `{"owner": "user:alice", "period": "2026B", "limit": "hard", "amount": {"name": "monetary", "amount": 0, "unit": "EUR"}, "reason": "m"}`,
 	"POST /archives":                                      `{"period": "2026B", "early": true}`,
@@ -292,6 +294,8 @@ func (sc *scene) things(o operation) map[string][]string {
 	switch {
 	case strings.HasPrefix(o.path, "/offersets"):
 		ids["{uuid}"] = []string{sc.offers}
+	case strings.HasPrefix(o.path, "/stores/{store}/files"):
+		ids["{store}"] = []string{"home", "proposal"}
 	case strings.HasPrefix(o.path, "/executors"):
 		ids["{uuid}"] = []string{sc.executor}
 	}
@@ -440,6 +444,9 @@ var mayDo = map[string][]string{
 		"POST /policy/check 200", "POST /policy/check 403", // for herself, for alice
 		"PUT /uploads/{sha256} 400", "DELETE /uploads 200", "DELETE /uploads/{sha256} 404", "POST /software 409",
 		"PUT /home/{name} 200", "PUT /home/{name} 404", "DELETE /home/{name} 404", // in her own, which the node asked may not have
+		"PUT /stores/{store}/files/{name} 200", "PUT /stores/{store}/files/{name} 403", "PUT /stores/{store}/files/{name} 404", // 403: she has no proposal
+		"POST /stores/{store}/files/{name} 400", "POST /stores/{store}/files/{name} 403", "POST /stores/{store}/files/{name} 404",
+		"DELETE /stores/{store}/files/{name} 204", "DELETE /stores/{store}/files/{name} 403", "DELETE /stores/{store}/files/{name} 404",
 		"POST /requests 303", "POST /direct 303", "POST /executors 403", "POST /allocations 403", "POST /owners 403", "POST /pledges 403",
 		"POST /archives 403", "DELETE /archives/{period} 403",
 		"POST /federation/leave 403", "POST /federation/finalise 403", "POST /federation/revocations 403", "DELETE /federation/nodes/{name} 403", "POST /maintenance 403", "DELETE /maintenance 403", "POST /maintenance/capacity 403",
@@ -447,6 +454,7 @@ var mayDo = map[string][]string{
 	},
 	"drone": {
 		"POST /policy/check 403", "PUT /uploads/{sha256} 403", "DELETE /uploads 403", "DELETE /uploads/{sha256} 403", "POST /software 403", "PUT /home/{name} 403", "DELETE /home/{name} 403",
+		"PUT /stores/{store}/files/{name} 403", "POST /stores/{store}/files/{name} 403", "DELETE /stores/{store}/files/{name} 403",
 		"POST /requests 403", "POST /direct 403", "POST /executors 201", "POST /executors 200", "POST /allocations 403", "POST /owners 403", "POST /pledges 403",
 		"POST /archives 403", "DELETE /archives/{period} 403",
 		"POST /federation/leave 403", "POST /federation/finalise 403", "POST /federation/revocations 403", "DELETE /federation/nodes/{name} 403", "POST /maintenance 403", "DELETE /maintenance 403", "POST /maintenance/capacity 403",
@@ -492,7 +500,7 @@ func auditors(t *testing.T, sc *scene) {
 				assert.Equal(t, http.StatusPermanentRedirect, resp.StatusCode, label)
 			case strings.Contains(o.path, "/connect/"), strings.Contains(o.path, "/links/"):
 				assert.Equal(t, http.StatusForbidden, resp.StatusCode, label)
-			case strings.HasPrefix(o.path, "/home/"), strings.Contains(o.path, "/uploads/"), strings.Contains(o.path, "/data/"): // which users have sent for their sessions alone
+			case strings.HasPrefix(o.path, "/home/"), o.path == "/stores", strings.HasPrefix(o.path, "/stores/{store}/files"), strings.Contains(o.path, "/uploads/"), strings.Contains(o.path, "/data/"): // which users have sent for their sessions alone
 				assert.Contains(t, []int{http.StatusBadRequest, http.StatusForbidden, http.StatusNotFound}, resp.StatusCode, label)
 			case strings.HasSuffix(o.path, "/submission"): // which may have signed URLs
 				assert.Equal(t, http.StatusForbidden, resp.StatusCode, label)

@@ -122,8 +122,8 @@ func assemble(node *site.Node) (*Broker, error) {
 	b.Staging = staging.New(node, b.Record, b.Dispatch, b.Stores)
 	b.Offers = offers.New(node, b.Audit, b.Billing, b.booking, b.Dispatch, b.Stores)
 	b.Sessions = sessions.New(node, b.Audit, b.Billing, b.booking, b.Dispatch, b.Offers)
-	b.Stores.Results = func(user string, id identity.UUID) (filestore.Results, error) {
-		return b.Sessions.FinalResults(user, id)
+	b.Stores.Results = func(reader identity.Caller, id identity.UUID) (filestore.Results, error) {
+		return b.Sessions.FinalResults(reader, id)
 	}
 	b.Stores.Runs = b.Sessions.CompletedRuns
 	b.arrays = arrays.New(node, b.Audit, b.booking, b.Dispatch, b.Offers, b.Sessions)

@@ -13,7 +13,9 @@ type SessionRow struct {
 	Summary   string       `json:"summary,omitempty"` // what it runs
 	Site      string       `json:"site,omitempty"`
 	Simulated bool         `json:"simulated,omitempty"` // nothing really runs
-	User      string       `json:"user,omitempty"`      // whose it is, to operators, of others'
+	User      string       `json:"user,omitempty"`      // its owner, unless that is the caller
+	// SharedWith is set in lists of a proposal and of parts.
+	SharedWith string `json:"sharedWith,omitempty"`
 	// How far a session has come that is executed again and again, or an array. What was asked
 	// for is left out.
 	Repeats *Repeats `json:"repeats,omitempty"`
@@ -29,7 +31,7 @@ type SessionRows struct {
 
 // Row is what a table shows of the session.
 func (s *Session) Row() SessionRow {
-	row := SessionRow{UUID: s.UUID(), Name: s.Name(), Phase: s.Phase, Summary: s.Summary}
+	row := SessionRow{UUID: s.UUID(), Name: s.Name(), Phase: s.Phase, SharedWith: s.SharedWith, Summary: s.Summary}
 	if row.Summary == "" {
 		row.Summary = Summary(s.Executable)
 	}

@@ -35,6 +35,8 @@ type Session struct {
 	NoRestart bool `json:"noRestart,omitzero"`
 	// Notify is our own: the notifications that were asked for.
 	Notify []NotifyStatus `json:"notify,omitempty"`
+	// SharedWith is our own: the proposal whose members may read the session.
+	SharedWith string `json:"sharedWith,omitempty"`
 	// Waiting is our own: set on offers, and on sessions that no executor has yet.
 	Waiting *Waiting `json:"waiting,omitempty"`
 	// Repeats is our own: how far a session that is repeated has come.

@@ -23,7 +23,10 @@ type Stored struct {
 // StoreHome is the store that every user has to herself.
 const StoreHome = "home"
 
-// StoreSessions has the results of a user's sessions at a node, each in a directory called by its
+// StoreProposal is the home of the proposal that pays, which its members share.
+const StoreProposal = "proposal"
+
+// StoreSessions has the results of a user's sessions at a node, and of those shared with her, each in a directory called by its
 // UUID. It is read-only.
 const StoreSessions = "sessions"
 

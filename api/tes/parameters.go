@@ -93,6 +93,7 @@ func (t *Task) wishes(now time.Time) (w wishes, err error) {
 func (w wishes) asking(headers offers.Asking) offers.Asking {
 	how := offers.Asking{Placement: cmp.Or(w.policy, headers.Placement), Priority: cmp.Or(w.priority, headers.Priority), Sites: w.sites}
 	how.NoRestart = w.noRestart || headers.NoRestart
+	how.Share = headers.Share
 	if len(how.Sites) == 0 {
 		how.Sites = headers.Sites
 	}

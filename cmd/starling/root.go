@@ -3,6 +3,7 @@ package main
 import (
 	"github.com/spf13/cobra"
 
+	"starling/cmd/starling/files"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/record"
 	"starling/cmd/starling/sessions"
@@ -31,6 +32,7 @@ a program can run, and what that costs. You accept an offer, and it runs.
 	root.AddGroup(
 		&cobra.Group{ID: groupRun, Title: "Run something:"},
 		&cobra.Group{ID: groupSession, Title: "Sessions:"},
+		&cobra.Group{ID: groupFiles, Title: "Files in homes and stores:"},
 		&cobra.Group{ID: groupLogin, Title: "Login:"},
 		&cobra.Group{ID: groupRecord, Title: "History and costs:"},
 		&cobra.Group{ID: groupLedger, Title: "For operators and accountants:"},
@@ -73,6 +75,8 @@ var light = []command{
 	{"hold", groupSession, sessions.NewHold},
 	{"release", groupSession, sessions.NewRelease},
 	{"front", groupSession, sessions.NewFront},
+	{"share", groupSession, sessions.NewShare},
+	{"unshare", groupSession, sessions.NewUnshare},
 	{"logs", groupSession, sessions.NewLogs},
 	{"files", groupSession, sessions.NewFiles},
 	{"send", groupSession, sessions.NewSend},
@@ -82,6 +86,10 @@ var light = []command{
 	{"queue", groupSession, sessions.NewQueue},
 	{"shares", groupSession, sessions.NewShares},
 	{"explain", groupSession, sessions.NewExplain},
+
+	{"ls", groupFiles, files.NewLs},
+	{"cp", groupFiles, files.NewCp},
+	{"rm", groupFiles, files.NewRm},
 
 	{"history", groupRecord, record.NewHistory},
 	{"statement", groupRecord, record.NewStatement},
@@ -110,6 +118,7 @@ var light = []command{
 const (
 	groupRun     = "run"
 	groupSession = "session"
+	groupFiles   = "files"
 	groupLogin   = "login"
 	groupRecord  = "record"
 	groupLedger  = "ledger"

@@ -28,6 +28,8 @@ const (
 	PlacementHeader = "Starling-Placement"
 	// RestartHeader is "no" for a program that must not be started twice.
 	RestartHeader = "Starling-Restart"
+	// ShareHeader is "proposal" for a session that the members of the paying proposal may read.
+	ShareHeader = "Starling-Share"
 	// MoveHeader is MoveAuto or MoveNow, between nodes.
 	MoveHeader     = "Starling-Move"
 	MoveAuto       = "auto" // the node that asks chooses for its user, so the session may move later
@@ -66,6 +68,8 @@ type Question struct {
 	Priority  scheduling.Priority
 	// Auto, Moving and NoRestart set MoveHeader and RestartHeader.
 	Auto, Moving, NoRestart bool
+	// Share sets ShareHeader.
+	Share bool
 	// Sites are those that may run it; none: all. The site of a workflow needs them for its steps.
 	Sites []identity.NodeName
 	// Deadline is how long the answers may take.
@@ -169,6 +173,9 @@ func (p *Peers) ask(ctx context.Context, caller identity.Caller, q Question, wan
 	}
 	if q.NoRestart {
 		header.Set(RestartHeader, "no")
+	}
+	if q.Share {
+		header.Set(ShareHeader, "proposal")
 	}
 	for _, site := range q.Sites {
 		header.Add(SiteHeader, string(site))

@@ -77,3 +77,8 @@ func (c Caller) MayChange(owner string) bool {
 func (c Caller) SeesAll() bool {
 	return c.Has(RoleOperator) || c.Has(RoleAuditor) || c.Has(RoleAccountant)
 }
+
+// IsMember reports whether the caller may charge a proposal, and so belongs to it.
+func (c Caller) IsMember(proposal string) bool {
+	return c.User != "" && proposal != "" && (proposal == c.Proposal || slices.Contains(c.Proposals, proposal))
+}

@@ -195,10 +195,12 @@ func (svc *Service) accept(ctx context.Context, s *store.Session, request *ivoa.
 		return run, err
 	}
 	how := offers.Asking{Placement: s.Array.Placement, Sites: s.Sites, Priority: s.Priority, MayBeUrgent: s.Array.ByOperator, NoRestart: s.Custody.NoRestart}
+	how.Share = s.Shared
 	made, err := svc.sessions.Direct(ctx, caller, request, nil, "run "+strconv.Itoa(s.Array.Made)+" of "+s.ID.String(), how)
 	if err != nil {
 		return run, err
 	}
+	svc.sessions.InheritSharing(ctx, caller, s.ID, made)
 	run = store.Run{Name: name, Made: svc.Now(), Start: startOf(made)}
 	run.Queued = run.Start > run.Made.Add(scheduling.Soon) && made.Waiting != nil && made.Waiting.Start == ivoa.StartEstimated
 	run.ID, err = identity.ParseUUID(made.UUID())

@@ -64,7 +64,9 @@ func (svc *Service) Rerun(ctx context.Context, caller identity.Caller, id identi
 			return nil, &problem.Problem{Code: problem.CodeInvalid, Field: "/uploads", Detail: err.Error()}
 		}
 	}
-	return svc.Direct(ctx, caller, request, nil, key, offers.Asking{Placement: sub.Placement, Sites: sub.Sites, Priority: sub.Priority, NoRestart: sub.NoRestart})
+	how := offers.Asking{Placement: sub.Placement, Sites: sub.Sites, Priority: sub.Priority, NoRestart: sub.NoRestart}
+	how.Share = sub.Shared && caller.Proposal == sub.Proposal // never with another proposal than before
+	return svc.Direct(ctx, caller, request, nil, key, how)
 }
 
 // dropPastStart lets a request start now if its time to start is over.
@@ -159,6 +161,9 @@ func (svc *Service) keepCompleted(ctx context.Context, caller identity.Caller, t
 	earlier, err := svc.sessions.Anywhere(ctx, caller, id)
 	if err != nil {
 		return err
+	}
+	if owner := earlier.Row().User; owner != "" {
+		return wrong("retries", errors.New("only its owner, "+owner+", can run "+called(earlier)+" again"))
 	}
 	if earlier.Array == nil || earlier.Array.Runs != int64(indices.Count) || !store.Terminal(earlier.Phase) {
 		return wrong("retries", errors.New(called(earlier)+" is not an array of these runs that has ended"))

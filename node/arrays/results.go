@@ -58,6 +58,8 @@ func (svc *Service) Resolve(ctx context.Context, caller identity.Caller, request
 		switch {
 		case err != nil:
 			return err
+		case s.Row().User != "" && s.SharedWith != "" && s.SharedWith != caller.Proposal:
+			return problem.New(problem.CodeForbidden, "%s is shared with proposal %s, so only jobs that it pays for can read its results: add --proposal %[2]s", called(s), s.SharedWith)
 		case !store.Terminal(s.Phase):
 			return problem.New(problem.CodeConflict, "%s has not ended, so there can be no offers beside its results yet: `starling run` without --pick (POST /direct) waits for it", called(s))
 		case s.Phase != ivoa.SessionCompleted && !slices.Contains(anyhow, ref.id):
@@ -157,9 +159,12 @@ func (svc *Service) holderOf(ctx context.Context, s *ivoa.Session) (string, erro
 // runsPage is how many runs are listed at a time: few enough for a busy site to answer in time.
 const runsPage = 200
 
-// runsOf lists the runs of the caller's array in some phases. It fails unless all that have completed are among them.
+// runsOf lists the runs of the caller's array, or of one shared with her, in some phases. It fails unless all that have completed are among them.
 func (svc *Service) runsOf(ctx context.Context, caller identity.Caller, array *ivoa.Session, phases ...ivoa.SessionPhase) (runs []*ivoa.Session, err error) {
 	filter := sessions.SessionFilter{Owner: caller.User, Phases: phases}
+	if owner := array.Row().User; owner != "" && array.SharedWith != "" {
+		filter.Owner, filter.Proposal = owner, array.SharedWith
+	}
 	if filter.PartOf, err = identity.ParseUUID(array.UUID()); err != nil {
 		return nil, err
 	}

@@ -32,7 +32,9 @@ const (
 	ActionExtend   Action = "extend"
 	ActionHold     Action = "hold"
 	ActionRelease  Action = "release"
-	ActionFront    Action = "front"   // a session was moved to the front of the queue
+	ActionFront    Action = "front" // a session was moved to the front of the queue
+	ActionShare    Action = "share"
+	ActionUnshare  Action = "unshare"
 	ActionSend     Action = "send"    // results, once more
 	ActionRead     Action = "read"    // another's session, offers or history
 	ActionOpen     Action = "open"    // another's files or output
@@ -64,6 +66,9 @@ const (
 // RuleOwner is the rule that something is for whose it is. Where a role decides, that is
 // the rule; those of the site's policy have names of theirs.
 const RuleOwner = "owner"
+
+// RuleShared is the rule by which the members of a proposal read what its owner has shared.
+const RuleShared = "shared with the proposal"
 
 // RuleNode is the rule where the node does by itself what the owner might have done.
 const RuleNode = "node, for the owner"

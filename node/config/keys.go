@@ -255,11 +255,13 @@ type UserFiles struct {
 	Largest Size `key:"largest" min:"0" max:"1PiB"`
 	// The room for all files of one user.
 	PerUser Size `key:"perUser" min:"0" max:"1PiB"`
+	// The room in the home that the members of a proposal share. 0: as much as perUser.
+	PerProposal Size `key:"perProposal" min:"0" max:"1PiB"`
 	// The room for those of all users. 0: none are taken.
 	Space Size `key:"space" min:"0" max:"1PiB"`
 	// How long a file is kept that no session uses.
 	Retention time.Duration `key:"retention" min:"10m" max:"8760h"`
-	// How long a file in a user's home is kept that nobody writes or reads, sessions included.
+	// How long a file in a user's or a proposal's home is kept that nobody writes or reads, sessions included.
 	HomeRetention time.Duration `key:"homeRetention" min:"1h" max:"87600h"`
 }
 

@@ -46,7 +46,8 @@ func ViewWholeRow(s *store.Session, request *ivoa.ExecutionRequest, caller ident
 	whole := ViewSession(s, ivoa.Clone(request))
 	TellUser(whole, s, caller)
 	row := &ivoa.Session{Component: whole.Component, Phase: whole.Phase, ExitCode: whole.ExitCode, Repeats: whole.Repeats, Array: whole.Array, Summary: s.Summary}
-	if row.Summary == "" {
+	row.SharedWith = whole.SharedWith
+	if row.Summary == "" || !caller.MayRead(string(s.Owners.User.ID)) { // the stored one isn't redacted
 		row.Summary = store.Summary(whole.Executable)
 	}
 	row.Meta.Options = nil

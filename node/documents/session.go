@@ -59,6 +59,7 @@ func ViewSession(s *store.Session, request *ivoa.ExecutionRequest) *ivoa.Session
 	view.Priority, view.NoRestart, view.Waiting = string(s.Priority), s.Custody.NoRestart, waiting(s)
 	view.Steps, view.Usage = viewSteps(s.Attempt.Steps), viewUsage(s.Attempt.Usage)
 	view.Notify = viewNotify(s)
+	view.SharedWith = store.SharedWith(s)
 	view.Kind = ivoa.KindScheduledSession
 	view.Costs, view.Metrics = costs(s.Costs), metrics(s.Metrics)
 	if s.Phase == ivoa.SessionOffered {
@@ -151,6 +152,9 @@ func TellUser(view *ivoa.Session, s *store.Session, caller identity.Caller) {
 		whose := ivoa.NewMessage(s.Created.Time(), ivoa.LevelInfo, store.MessageUser, "it is {user}'s", "user", user)
 		view.Meta.Messages = append([]ivoa.Message{whose}, view.Meta.Messages...)
 		hideSignatures(view)
+		if !caller.SeesAll() {
+			redact(view)
+		}
 	}
 }
 
@@ -301,11 +305,8 @@ func connectors(s *store.Session) []ivoa.Connector {
 	return append(list, endpoints(s)...)
 }
 
-// anothers reports whether the caller sees something for being who she is, and not
-// for its being hers.
-func anothers(caller identity.Caller, owner string) bool {
-	return caller.SeesAll() && owner != caller.User
-}
+// anothers reports whether the caller sees something by a role or as a colleague, and not as its owner.
+func anothers(caller identity.Caller, owner string) bool { return owner != caller.User }
 
 // choices lists the phases that a user may ask for now.
 func choices(phase ivoa.SessionPhase) []string {

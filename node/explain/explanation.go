@@ -23,7 +23,7 @@ const mostExplained = 20
 // says, which every node has.
 func (svc *Service) Explanation(ctx context.Context, caller identity.Caller, id identity.UUID) (*Explanation, error) {
 	m := Material{Now: svc.Now(), Node: svc.Name}
-	s, err := svc.sessions.Stored(caller, sessions.ToRead, id)
+	s, err := svc.sessions.Stored(caller, sessions.ToExplain, id)
 	var missing *problem.Problem
 	switch {
 	case err == nil:

@@ -29,6 +29,8 @@ type listing struct {
 	entries []tree.Entry
 	paths   int       // bytes
 	inodes  hash.Hash // of the files, for the version
+	// keepLinks lists a link to a file outside of dir as a link, and not as that file.
+	keepLinks bool
 }
 
 // pack opens a directory as an archive.
@@ -38,16 +40,7 @@ func pack(ctx context.Context, s Store, dir string, prepare func(tree.Entry) tre
 		return nil, err
 	}
 	l := &listing{dir: strings.TrimSuffix(dir, "/"), inodes: sha256.New()}
-	open := func(e tree.Entry) (io.ReadSeekCloser, error) { return openListed(ctx, s, l.dir, e) }
-	release := func() error { return nil }
-	switch s := s.(type) {
-	case *Tree:
-		open, release, err = s.walk(ctx, l, open)
-	case *sessionStore:
-		open, release, err = s.walk(l)
-	default:
-		err = l.addListed(ctx, s, "")
-	}
+	open, release, err := l.fill(ctx, s)
 	if err != nil {
 		return nil, err
 	}
@@ -60,6 +53,18 @@ func pack(ctx context.Context, s Store, dir string, prepare func(tree.Entry) tre
 	}
 	l.inodes.Write([]byte(a.Version()))
 	return &Content{&archive{a, release}, info, a.Size(), hex.EncodeToString(l.inodes.Sum(nil))}, nil
+}
+
+// fill lists the directory, and returns how its files are opened until release is called.
+func (l *listing) fill(ctx context.Context, s Store) (open tree.Opener, release func() error, err error) {
+	open = func(e tree.Entry) (io.ReadSeekCloser, error) { return openListed(ctx, s, l.dir, e) }
+	switch s := s.(type) {
+	case *Tree:
+		return s.walk(ctx, l, open)
+	case *sessionStore:
+		return s.walk(l)
+	}
+	return open, func() error { return nil }, l.addListed(ctx, s, "")
 }
 
 // archive is an open archive, with the directory that it reads.
@@ -138,7 +143,7 @@ func (t *Tree) walk(ctx context.Context, l *listing, linked tree.Opener) (open t
 					return failure(e.Path, err)
 				}
 				full, inode := e.Path, n.Stat.Ino
-				if e.Path = strings.TrimPrefix(full[len(real):], "/"); leaves(e) {
+				if e.Path = strings.TrimPrefix(full[len(real):], "/"); leaves(e) && !l.keepLinks {
 					if found, err := root.Stat(full); err == nil && found.Mode().IsRegular() {
 						info, _ := infoOf(full, found)
 						e = tree.Entry{Path: e.Path, Kind: tree.File, Mode: found.Mode().Perm(), Modified: info.Modified, Size: info.Bytes}

@@ -1,6 +1,7 @@
 package filestore
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
@@ -57,11 +58,42 @@ func nameOf(user string) string {
 
 // of is a user's tree, which is made if need be.
 func (h *homes) of(user string) (*Tree, error) {
-	dir := filepath.Join(h.dir, nameOf(user))
+	return h.open(h.userDir(user), quota{h.limits.PerUser, "your home", "userFiles.perUser"})
+}
+
+// ofProposal is the tree that the members of a proposal share.
+func (h *homes) ofProposal(proposal string) (*Tree, error) {
+	return h.open(h.proposalDir(proposal), quota{h.proposalQuota(), "the home of proposal " + proposal, "userFiles.perProposal"})
+}
+
+func (h *homes) userDir(user string) string { return filepath.Join(h.dir, nameOf(user)) }
+
+// proposalDir is no user's directory, whose name has only one dot.
+func (h *homes) proposalDir(proposal string) string {
+	return filepath.Join(h.dir, "proposal."+nameOf(proposal))
+}
+
+func (h *homes) proposalQuota() config.Size { return cmp.Or(h.limits.PerProposal, h.limits.PerUser) }
+
+// quota is the room in a home, with what messages call the home and the key that sets it.
+type quota struct {
+	room      config.Size
+	home, key string
+}
+
+func (h *homes) open(dir string, q quota) (*Tree, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, failure("", err)
 	}
-	return &Tree{Dir: dir, Take: func(n, file int64) error { return h.take(dir, n, file) }}, nil
+	return &Tree{Dir: dir, Quota: int64(q.room), Take: func(n, file int64) error { return h.take(dir, q, n, file) }}, nil
+}
+
+// usedIfAny is usedBy for a home that may not have been made yet.
+func (h *homes) usedIfAny(dir string) (int64, error) {
+	if _, err := os.Stat(dir); errors.Is(err, fs.ErrNotExist) {
+		return 0, nil
+	}
+	return h.usedBy(dir)
 }
 
 // all lists the homes that exist. There are none where h is nil.
@@ -82,7 +114,7 @@ func (h *homes) all() (trees []*Tree, err error) {
 }
 
 // take counts bytes of a home that are about to be written, if they may be.
-func (h *homes) take(dir string, n, file int64) error {
+func (h *homes) take(dir string, q quota, n, file int64) error {
 	used, err := h.usedBy(dir)
 	if err != nil {
 		return err
@@ -96,12 +128,12 @@ func (h *homes) take(dir string, n, file int64) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	c := h.used[dir]
-	if n >= 0 && n > int64(h.limits.PerUser)-c.bytes {
+	if n >= 0 && n > int64(q.room)-c.bytes {
 		left := ""
 		if _, err := os.Stat(filepath.Join(dir, runsDirectory)); err == nil {
 			left = ", such as the files of workflows that failed, in " + runsDirectory
 		}
-		return problem.New(problem.CodeTooLarge, "your home here would have more than %s (userFiles.perUser): it has %d bytes already; remove what you don't need%s", h.limits.PerUser, used, left)
+		return problem.New(problem.CodeTooLarge, "%s here would have more than %s (%s): it has %d bytes already; remove what you don't need%s", q.home, q.room, q.key, used, left)
 	}
 	c.bytes = max(c.bytes+n, 0)
 	h.used[dir] = c

@@ -25,8 +25,8 @@ func (svc *Service) Mount(ctx context.Context, owners accounting.Owners, at ivoa
 		return despatch.Live{}, err
 	}
 	live := despatch.Live{Location: at.Location(), Root: t.Dir, Path: at.Path}
-	if at.Store == ivoa.StoreHome {
-		live.Limit = int64(svc.node.UserFileLimits.PerUser)
+	if t.Take != nil { // a home
+		live.Limit = t.Quota
 		if err := t.open(at.Path); err != nil {
 			return despatch.Live{}, err
 		}

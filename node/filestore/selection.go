@@ -30,7 +30,7 @@ func (s *sessionStore) selected(sel ivoa.Selection) ([]run, error) {
 	if sel.Runs == 0 {
 		return []run{{id, sel.Run}}, nil
 	}
-	indices, err := s.runs(s.user, id)
+	indices, err := s.runs(s.reader, id)
 	if err != nil {
 		return nil, err
 	}
@@ -61,7 +61,7 @@ func (s *sessionStore) walkSelection(l *listing, sel ivoa.Selection) (tree.Opene
 	}
 	sources := map[string]origin{}
 	for _, run := range runs {
-		results, err := s.open(s.user, run.ID)
+		results, err := s.open(s.reader, run.ID)
 		if err != nil {
 			return nil, err
 		}
@@ -71,7 +71,7 @@ func (s *sessionStore) walkSelection(l *listing, sel ivoa.Selection) (tree.Opene
 	}
 	return func(e tree.Entry) (io.ReadSeekCloser, error) {
 		from := sources[e.Path]
-		results, err := s.open(s.user, from.session)
+		results, err := s.open(s.reader, from.session)
 		if err != nil {
 			return nil, err
 		}

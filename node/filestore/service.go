@@ -18,10 +18,10 @@ import (
 
 // Service has the stores of a node.
 type Service struct {
-	// Results opens what a user's session has written, for the store ivoa.StoreSessions.
-	Results func(user string, id identity.UUID) (Results, error)
-	// Runs lists the completed runs of a user's array at this node, with their indices.
-	Runs func(user string, array identity.UUID) (map[identity.UUID]string, error)
+	// Results opens what a session has written, for a reader of the store ivoa.StoreSessions.
+	Results func(reader identity.Caller, id identity.UUID) (Results, error)
+	// Runs lists the completed runs of an array at this node, with their indices.
+	Runs func(reader identity.Caller, array identity.UUID) (map[identity.UUID]string, error)
 
 	node  *site.Node
 	homes *homes  // nil: there are none
@@ -87,13 +87,16 @@ func (svc *Service) open(at ivoa.Stored, want Access, caller identity.Caller, ad
 	if at.Store == ivoa.StoreHome {
 		return svc.home(caller)
 	}
+	if at.Store == ivoa.StoreProposal && !svc.configured(at.Store) { // a site's own store of this name comes first
+		return svc.proposalHome(caller)
+	}
 	missing := problem.New(problem.CodeNotFound, "node %s has no store %s, or it isn't for you", svc.node.Name, at.Store)
 	i := slices.IndexFunc(svc.named, func(n named) bool { return n.Name == at.Store })
 	if i < 0 && at.Store == ivoa.StoreSessions && svc.Results != nil { // a site's own store of this name comes first
 		if want != ToRead {
 			return nil, errReadOnly
 		}
-		return &sessionStore{user: caller.User, open: svc.Results, runs: svc.Runs}, nil
+		return &sessionStore{reader: identity.Caller{User: caller.User, Proposal: caller.Proposal}, open: svc.Results, runs: svc.Runs}, nil
 	}
 	if i < 0 || !admits(&svc.named[i]) {
 		return nil, missing
@@ -111,12 +114,16 @@ func (svc *Service) open(at ivoa.Stored, want Access, caller identity.Caller, ad
 // home is a caller's own store.
 func (svc *Service) home(caller identity.Caller) (Store, error) {
 	if svc.homes == nil {
-		return nil, problem.New(problem.CodeNotFound, "node %s keeps no files of users (userFiles.space is 0)", svc.node.Name)
+		return nil, svc.noHomes()
 	}
 	if caller.User == "" {
 		return nil, problem.New(problem.CodeForbidden, "a home is a user's, and you are none")
 	}
 	return svc.homes.of(caller.User)
+}
+
+func (svc *Service) noHomes() error {
+	return problem.New(problem.CodeNotFound, "node %s keeps no files of users (userFiles.space is 0)", svc.node.Name)
 }
 
 // Find translates a URL that a client knows into the location of what is there: of a file in

@@ -22,12 +22,12 @@ type Results interface {
 	io.Closer
 }
 
-// sessionStore shows the results of a user's sessions as a store, so that a later session reads them
+// sessionStore shows the results of a user's sessions, and of those shared with her, as a store, so that a later session reads them
 // where they lie, like any other data.
 type sessionStore struct {
-	user string
-	open func(user string, id identity.UUID) (Results, error)
-	runs func(user string, array identity.UUID) (map[identity.UUID]string, error)
+	reader identity.Caller // her name and proposals, without roles: an operator reads no more here than others
+	open   func(reader identity.Caller, id identity.UUID) (Results, error)
+	runs   func(reader identity.Caller, array identity.UUID) (map[identity.UUID]string, error)
 }
 
 // maxLinks is how many links one path may lead through, as on Linux.
@@ -40,7 +40,7 @@ func (s *sessionStore) find(at string) (Results, tree.Entry, error) {
 	if err != nil {
 		return nil, tree.Entry{}, problem.New(problem.CodeInvalid, "want starling://NODE/sessions/ID/PATH, with the whole id of a session")
 	}
-	results, err := s.open(s.user, id)
+	results, err := s.open(s.reader, id)
 	if err != nil {
 		return nil, tree.Entry{}, err
 	}
@@ -81,7 +81,11 @@ func follow(results Results, name string) (e tree.Entry, found bool, err error) 
 }
 
 func resultInfo(at string, e tree.Entry) Info {
-	return Info{Name: path.Base(at), Directory: e.Kind == tree.Directory, Bytes: e.Size, Modified: e.Modified}
+	info := Info{Name: path.Base(at), Directory: e.Kind == tree.Directory, Bytes: e.Size, Modified: e.Modified, Link: e.Target}
+	if e.Mode != 0 {
+		info.mode = &e.Mode
+	}
+	return info
 }
 
 // Stat implements Store.
@@ -155,7 +159,7 @@ func listResults(l *listing, results Results, top tree.Entry) (map[string]tree.E
 		if listed.Path = strings.TrimPrefix(e.Path[len(top.Path):], "/"); listed.Path == "" {
 			continue
 		}
-		if leaves(listed) {
+		if leaves(listed) && !l.keepLinks {
 			if target, found, err := follow(results, e.Path); err == nil && found && target.Kind == tree.File {
 				e, listed = target, tree.Entry{Path: listed.Path, Kind: tree.File, Mode: target.Mode, Modified: target.Modified, Size: target.Size}
 			}
@@ -171,8 +175,29 @@ func listResults(l *listing, results Results, top tree.Entry) (map[string]tree.E
 }
 
 // List implements Store.
-func (s *sessionStore) List(context.Context, string, string, int) ([]Info, error) {
-	return nil, problem.New(problem.CodeInvalid, "results are listed by `starling files ID`")
+func (s *sessionStore) List(_ context.Context, at, after string, limit int) (list []Info, err error) {
+	results, top, err := s.find(at)
+	if err != nil {
+		return nil, err
+	}
+	defer results.Close()
+	if top.Kind != tree.Directory {
+		return nil, problem.New(problem.CodeConflict, "%s is no directory", quoted(at))
+	}
+	for e, err := range results.Entries(strings.TrimSuffix(tree.Join(top.Path, after), "/")) {
+		if err != nil || len(list) == limit || !tree.Within(e.Path, top.Path) {
+			return list, err
+		}
+		name, _, deeper := strings.Cut(strings.TrimPrefix(e.Path[len(top.Path):], "/"), "/")
+		if name == "" || name == after || e.Kind == tree.Omitted {
+			continue
+		}
+		if after = name; deeper { // a directory that is known only by what is in it
+			e = tree.Entry{Kind: tree.Directory}
+		}
+		list = append(list, resultInfo(name, e))
+	}
+	return list, nil
 }
 
 // Write implements Store.

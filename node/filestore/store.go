@@ -3,6 +3,7 @@ package filestore
 import (
 	"context"
 	"io"
+	"io/fs"
 	"time"
 )
 
@@ -44,6 +45,18 @@ type Info struct {
 	Link string
 	// inode tells a file from one that has replaced it with the same size and time.
 	inode uint64
+	mode  *fs.FileMode // nil: the store keeps none
+}
+
+// Permissions are the permission bits, or the usual ones where the store keeps none.
+func (i Info) Permissions() fs.FileMode {
+	switch {
+	case i.mode != nil:
+		return *i.mode
+	case i.Directory:
+		return 0o755
+	}
+	return 0o644
 }
 
 // Batch describes an archive that is unpacked into a store.

@@ -31,6 +31,8 @@ type Tree struct {
 	// their file has then. Those that go, or have not been written after all, are given back as
 	// a negative number. nil: any may be.
 	Take func(bytes, file int64) error
+	// Quota is the room in a home, in bytes; 0 for other trees.
+	Quota int64
 }
 
 // in opens the tree for what is done with one path, as names without a slash at the end.
@@ -92,7 +94,7 @@ func (t *Tree) Stat(_ context.Context, at string) (info Info, err error) {
 // infoOf describes what is at a path. The error is that it is neither a file nor a directory,
 // or not the one of them that the path says.
 func infoOf(at string, found fs.FileInfo) (Info, error) {
-	info := Info{Name: ivoa.Stored{Path: at}.Name(), Directory: found.IsDir(), Modified: found.ModTime()}
+	info := Info{Name: ivoa.Stored{Path: at}.Name(), Directory: found.IsDir(), Modified: found.ModTime(), mode: new(found.Mode().Perm())}
 	switch {
 	case info.Directory:
 		return info, nil

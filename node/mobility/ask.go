@@ -53,6 +53,7 @@ func (svc *Service) requestOf(k *site.Kept) (r request, err error) {
 		r.body.Schedule.Requested.Duration = store.Duration(s.Plan.Duration)
 	}
 	r.how = offers.Asking{Placement: k.Origin.Placement, Sites: k.Origin.Sites, Priority: s.Priority, NoRestart: s.Custody.NoRestart}
+	r.how.Share = s.Shared
 	if !slices.ContainsFunc(r.body.Costs, limitsPrice) {
 		price := store.Price(s.Costs)
 		price.Value = max(price.Value, s.Custody.Accepted)

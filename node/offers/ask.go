@@ -12,6 +12,7 @@ import (
 	"starling/accounting"
 	"starling/api/despatch"
 	"starling/api/ivoa"
+	"starling/federation/fanout"
 	"starling/federation/identity"
 	"starling/federation/text"
 	"starling/federation/tracing"
@@ -51,6 +52,8 @@ type Asking struct {
 	Moving bool
 	// NoRestart says that the program must not be started twice.
 	NoRestart bool
+	// Share lets the members of the paying proposal read the session.
+	Share bool
 	// Forwarded says that a broker passes the request on, so no further broker is asked.
 	Forwarded bool
 	// Heard, if not nil, is told what other sites say as each of them has, before the answer is
@@ -85,6 +88,7 @@ type Inquiry struct {
 
 	atOnce  bool
 	moving  bool
+	shared  bool
 	custody store.Custody
 	origin  []byte
 	set     identity.UUID // of the answer
@@ -118,6 +122,10 @@ func (svc *Service) Inquire(ctx context.Context, caller identity.Caller, req *iv
 	if err != nil {
 		return nil, err
 	}
+	if how.Share && caller.Proposal == "" {
+		return nil, &problem.Problem{Code: problem.CodeInvalid, Field: fanout.ShareHeader,
+			Detail: "a job is shared with the proposal that pays for it, and none pays for this one: add --proposal NAME (`starling whoami` lists yours)"}
+	}
 	if err := svc.CheckSites(caller, how.Sites); err != nil {
 		return nil, err
 	}
@@ -146,7 +154,7 @@ func (svc *Service) Inquire(ctx context.Context, caller identity.Caller, req *iv
 	q := &Inquiry{
 		svc:    svc,
 		Parsed: *parsed, atOnce: how.AtOnce, set: svc.Mint.New(svc.Now()), policy: placed, Asked: asked, plain: plain, keeper: keeper, sites: how.Sites, heard: how.Heard, trace: caller.Trace,
-		Priority: how.Priority,
+		Priority: how.Priority, shared: how.Share,
 	}
 	if svc.asksBrokers(caller, how) {
 		q.forBrokers = plain
@@ -448,7 +456,7 @@ func (q *Inquiry) offer(set *store.OfferSet, p scheduling.Proposal) *store.Sessi
 			Bytes: q.Bytes, Label: string(p.Label),
 			Unreserved: p.Commitment != scheduling.Reservation, Queued: p.Commitment == scheduling.QueuePlace,
 		},
-		Priority: q.Priority, Interactive: q.interactive(),
+		Priority: q.Priority, Interactive: q.interactive(), Shared: q.shared,
 	}
 	s.Sites = q.sites
 	s.Summary = store.Summary(q.Request.Executable)

@@ -61,6 +61,7 @@ func (svc *Service) AskOthers(ctx context.Context, caller identity.Caller, q *In
 	q.Others.answers = svc.Network.Ask(traced, caller, fanout.Question{
 		Request: q.plain, Set: q.set, Placement: q.policy.Name(), Deadline: svc.Placement.Deadline, Wanted: q.wanted(), Heard: q.hear,
 		Priority: q.Priority, Sites: q.sites, Auto: q.custody.Auto, Moving: q.moving, NoRestart: q.custody.NoRestart,
+		Share: q.shared,
 	}, nodes)
 	for i := range q.Others.answers {
 		q.leaveOld(&q.Others.answers[i])
@@ -106,6 +107,8 @@ func (q *Inquiry) ignoredBy(offer *ivoa.Session) string {
 		return "programs that must not run twice"
 	case q.ignoresNotifications(offer):
 		return "notifications"
+	case q.shared && offer.SharedWith == "":
+		return "shared jobs"
 	case offer.Priority != string(q.Priority):
 		return "the priority " + q.Priority.String()
 	case q.Kind == ivoa.KindWorkflow && len(q.sites) > 0 && offer.Waiting == nil: // both came with one release

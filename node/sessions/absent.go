@@ -178,7 +178,7 @@ func (svc *Service) formerCustodians(ctx context.Context, members []digest.Known
 }
 
 // absentSessions lists the sessions that the record has for a node; with the empty name, those between two nodes.
-func (svc *Service) absentSessions(ctx context.Context, caller identity.Caller, user string, node identity.NodeName, filter SessionFilter, before identity.UUID, limit int) (list Stretch, err error) {
+func (svc *Service) absentSessions(ctx context.Context, caller identity.Caller, scope listScope, node identity.NodeName, filter SessionFilter, before identity.UUID, limit int) (list Stretch, err error) {
 	err = svc.Record.View(ctx, func(view accounting.View) error {
 		ids := ledger.InCustodyOf(view, accounting.NodeName(node), ledger.Page{After: before, Limit: maxLooked, Reverse: true})
 		for i, id := range ids {
@@ -186,14 +186,14 @@ func (svc *Service) absentSessions(ctx context.Context, caller identity.Caller, 
 				list.Rest = ids[i-1]
 				return nil
 			}
-			if c, err := ledger.FindCustody(view, id); err != nil || user != "" && string(c.Owners.User.ID) != user {
+			if c, err := ledger.FindCustody(view, id); err != nil || !scope.has(&store.Session{Owners: c.Owners, Shared: true}) { // spares reading the rest
 				continue
 			}
 			s, err := svc.absent(view, id)
 			if err != nil {
 				return err
 			}
-			if !filter.mayWant(store.List(s)) || !filter.wants(s) {
+			if !scope.has(s) || !filter.mayWant(store.List(s)) || !filter.wants(s) {
 				continue
 			}
 			request, err := svc.RequestOf(s)

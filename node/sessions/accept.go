@@ -32,6 +32,9 @@ func (svc *Service) Update(ctx context.Context, caller identity.Caller, id ident
 	if extends(update) {
 		return extend(ctx, svc, caller, id, update)
 	}
+	if changesSharing(update) {
+		return svc.changeSharing(ctx, caller, id, update)
+	}
 	if changesQueue(update) {
 		return svc.changeQueue(ctx, caller, id, update)
 	}

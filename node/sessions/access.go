@@ -42,7 +42,11 @@ var (
 	toHold        = permission{word: "hold", action: audit.ActionHold, changes: true}
 	toRelease     = permission{word: "release", action: audit.ActionRelease, changes: true}
 	toMoveToFront = permission{word: "move", action: audit.ActionFront, changes: true}
-	toSend        = permission{word: "send the results of", action: audit.ActionSend, changes: true}
+	toShare       = permission{word: "share", action: audit.ActionShare, changes: true}
+	toUnshare     = permission{word: "unshare", action: audit.ActionUnshare, changes: true}
+	// ToExplain is for the owner and those who see all, as the history is that an explanation rests on.
+	ToExplain = permission{word: "explain", action: audit.ActionRead}
+	toSend    = permission{word: "send the results of", action: audit.ActionSend, changes: true}
 )
 
 // may is the rule of ownership: nil, or why a caller may not have what a user owns.
@@ -136,10 +140,59 @@ func (svc *Service) mine(caller identity.Caller, p permission, s *store.Session)
 	if !caller.Run.IsZero() && s.Part.Of != caller.Run.Session && (p != toOpen || s.Part.During.IsZero()) {
 		return nil, problem.Missing("session", s.ID)
 	}
-	if err := svc.may(caller, p, "session", s.ID, string(s.Owners.User.ID)); err != nil {
+	owner := string(s.Owners.User.ID)
+	did := audit.Event{Caller: caller, Action: p.action, Object: audit.Object("session", s.ID), Rule: audit.RuleOwner}
+	if isColleague(caller, s) {
+		if did.Rule = audit.RuleShared; p != ToRead && p != toOpen {
+			return nil, svc.audit.Refuse(did, problem.New(problem.CodeForbidden, "job %s is shared with you for reading; only its owner, %s, can %s it", s.ID, owner, p.word))
+		}
+		if p.noted {
+			svc.audit.Note(did, accounting.Allowed)
+		}
+		return s, nil
+	}
+	if err := svc.may(caller, p, "session", s.ID, owner); err != nil {
 		return nil, err
 	}
+	if (p == toShare || p == toUnshare) && caller.User != owner {
+		return nil, svc.audit.Refuse(did, problem.New(problem.CodeForbidden, "only its owner, %s, can %s job %s", owner, p.word, s.ID))
+	}
 	return s, nil
+}
+
+// isColleague reports whether the caller may read a session only because it is shared with her proposal.
+func isColleague(caller identity.Caller, s *store.Session) bool {
+	return mayHaveColleagues(caller) && caller.User != string(s.Owners.User.ID) && store.Accepted(s) && caller.IsMember(store.SharedWith(s))
+}
+
+// mayHaveColleagues reports whether sharing can show the caller more than she sees anyway.
+func mayHaveColleagues(caller identity.Caller) bool {
+	return (caller.Proposal != "" || len(caller.Proposals) > 0) && caller.Has(identity.RoleUser) && caller.Run.IsZero() && !caller.SeesAll()
+}
+
+// listScope is whose sessions a list has.
+type listScope struct {
+	own    bool   // all sessions of owner are in it
+	owner  string // "": everybody
+	shared string // the proposal whose shared sessions are in it; "": none
+}
+
+// scopeOf decides whose sessions a caller gets who lists them by a filter.
+func (svc *Service) scopeOf(caller identity.Caller, filter SessionFilter) (listScope, error) {
+	if filter.Proposal == "" || caller.SeesAll() {
+		user, err := svc.whose(caller, filter.Owner)
+		return listScope{owner: user, own: true}, err
+	}
+	if !mayHaveColleagues(caller) || !caller.IsMember(filter.Proposal) {
+		return listScope{}, svc.audit.Refuse(audit.Event{Caller: caller, Action: audit.ActionList, Object: "sessions:proposal:" + filter.Proposal, Rule: audit.RuleShared},
+			problem.New(problem.CodeForbidden, "you are not a member of proposal %.100q; `starling whoami` lists yours", filter.Proposal))
+	}
+	return listScope{owner: caller.User, own: filter.Owner == "" || filter.Owner == caller.User, shared: filter.Proposal}, nil
+}
+
+// has reports whether a session is within the scope.
+func (scope listScope) has(s *store.Session) bool {
+	return scope.own && (scope.owner == "" || scope.owner == string(s.Owners.User.ID)) || scope.shared != "" && store.SharedWith(s) == scope.shared
 }
 
 // offerSet reads an offer set on behalf of a caller, with its offers that are kept.

@@ -17,14 +17,28 @@ func (svc *Service) Events(ctx context.Context, caller identity.Caller, id ident
 	if err != nil {
 		return nil, err
 	}
+	if !isColleague(caller, s) {
+		return svc.eventsOf(ctx, caller, s, after)
+	}
+	reading, stop := context.WithCancel(ctx)
+	all, err := svc.eventsOf(reading, caller, s, after)
+	if err != nil {
+		stop()
+		return nil, err
+	}
+	return svc.sharedEvents(ctx, caller, s, all, stop), nil
+}
+
+func (svc *Service) eventsOf(ctx context.Context, caller identity.Caller, s *store.Session, after uint64) (_ <-chan events.Event, err error) {
 	if s.Absent != nil {
 		return svc.absentEvents(ctx, s, after), nil
 	}
 	// Listen before it is read, so that nothing falls between what is stored and what
 	// comes.
-	live := svc.Hub.Listen(s.ID)
-	if s, err = svc.SessionOf(s.ID); err != nil {
-		svc.Hub.Leave(s.ID, live)
+	id := s.ID
+	live := svc.Hub.Listen(id)
+	if s, err = svc.SessionOf(id); err != nil {
+		svc.Hub.Leave(id, live)
 		return nil, err
 	}
 	if s.Custody.Gone { // just now

@@ -14,8 +14,10 @@ import (
 
 // SessionFilter says which sessions are wanted. Empty fields want any.
 type SessionFilter struct {
-	Phases       []ivoa.SessionPhase
-	Owner        string // a user; only those who see all may name another
+	Phases []ivoa.SessionPhase
+	Owner  string // a user; only those who see all may name another, or members with Proposal
+	// Proposal wants those that it pays for; its members also get what others have shared.
+	Proposal     string
 	Name         string
 	NamePrefix   string
 	Kind         string            // of the executable, in full or short
@@ -75,6 +77,9 @@ func (f *SessionFilter) wantsWhat(l store.Listed) bool {
 
 // wants reports whether a session is wanted that has been read.
 func (f *SessionFilter) wants(s *store.Session) bool {
+	if f.Proposal != "" && (string(s.Owners.Proposal.ID) != f.Proposal || f.Owner != "" && string(s.Owners.User.ID) != f.Owner) {
+		return false
+	}
 	return (f.PartOf.IsZero() || s.Part.Of == f.PartOf) && (f.Part == "" || s.Part.Name == f.Part) &&
 		(len(f.Phases) == 0 || slices.Contains(f.Phases, s.Phase)) && f.wantsWhat(store.List(s))
 }
@@ -88,7 +93,7 @@ func (f *SessionFilter) query() url.Values {
 	for _, phase := range f.Phases {
 		q.Add("phase", string(phase))
 	}
-	for name, text := range map[string]string{"owner": f.Owner, "name": f.Name, "namePrefix": f.NamePrefix, "kind": f.Kind, "part": f.Part} {
+	for name, text := range map[string]string{"owner": f.Owner, "proposal": f.Proposal, "name": f.Name, "namePrefix": f.NamePrefix, "kind": f.Kind, "part": f.Part} {
 		if text != "" {
 			q.Set(name, text)
 		}

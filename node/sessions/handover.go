@@ -91,6 +91,7 @@ func (svc *Service) adopt(tx *engine.Tx, caller identity.Caller, offer *store.Se
 	s, was := new(*offer), in.Described
 	s.ID, s.Created, s.Part, s.AcceptKey, s.Asked, s.Accepted = was.ID, was.Created, was.Part, was.AcceptKey, was.Asked, was.Accepted
 	s.Sites, s.Checkpoint, s.Custody = was.Sites, was.Checkpoint, was.Custody
+	s.Shared = was.Shared
 	s.Custody.Accepted = max(was.Custody.Accepted, store.Price(was.Costs).Value)
 	s.Times.Hold = svc.Mint.New(now) // its first hold was voided
 	s.Attempt.Number, s.Fence = in.Attempts, uint64(in.Attempts)

@@ -66,7 +66,7 @@ func (s Stretch) page(messages []ivoa.Message) SessionPage {
 }
 
 // othersSessions lists what other nodes have, and says of which ones that is missing.
-func (svc *Service) othersSessions(ctx context.Context, caller identity.Caller, user string, filter SessionFilter, before identity.UUID, limit int) (lists []Stretch, messages []ivoa.Message) {
+func (svc *Service) othersSessions(ctx context.Context, caller identity.Caller, scope listScope, filter SessionFilter, before identity.UUID, limit int) (lists []Stretch, messages []ivoa.Message) {
 	now := svc.Now().Time()
 	missing := func(node identity.NodeName, level ivoa.Level, reason string) {
 		messages = append(messages, ivoa.NewMessage(now, level, MessageMissing, "the sessions of {site} are missing: {reason}", "site", string(node), "reason", reason))
@@ -108,7 +108,7 @@ func (svc *Service) othersSessions(ctx context.Context, caller identity.Caller, 
 		lists = append(lists, one)
 	}
 	for _, node := range absent {
-		one, err := svc.absentSessions(ctx, caller, user, node, filter, before, limit)
+		one, err := svc.absentSessions(ctx, caller, scope, node, filter, before, limit)
 		if err != nil {
 			svc.Log.WarnContext(ctx, "sessions can't be listed from the record", "node", node, "error", err)
 			missing(cmp.Or(node, "sites that they move between"), ivoa.LevelWarn, "the record can't be read")
@@ -126,6 +126,9 @@ func askAll(ctx context.Context, network site.Network, caller identity.Caller, f
 	var old []identity.NodeName
 	for _, answer := range network.Sessions(ctx, caller, list, nodes) {
 		var f *fanout.Fault
+		if filter.Proposal != "" && errors.As(answer.Err, &f) && f.Status == http.StatusBadRequest {
+			answer.Err = &fanout.Fault{Kind: fanout.Broken, Detail: "its release can't list jobs by proposal"}
+		}
 		if filter.newer() && errors.As(answer.Err, &f) && f.Status == http.StatusBadRequest {
 			old = append(old, answer.Node)
 			continue

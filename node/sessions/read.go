@@ -93,10 +93,11 @@ const (
 // from a cursor that an earlier page gave; "" is the newest. Other nodes are asked as
 // for offers; each lists what the caller may see there.
 func (svc *Service) Sessions(ctx context.Context, caller identity.Caller, filter SessionFilter, cursor string, limit int) (SessionPage, error) {
+	filter = svc.scopeToWhole(ctx, caller, filter)
 	if earlier := svc.earlierArrays(ctx, caller, filter); len(earlier) > 0 {
 		return svc.withEarlierRuns(ctx, caller, filter, earlier, cursor, limit)
 	}
-	user, err := svc.whose(caller, filter.Owner)
+	scope, err := svc.scopeOf(caller, filter)
 	if err != nil {
 		return SessionPage{}, err
 	}
@@ -116,19 +117,36 @@ func (svc *Service) Sessions(ctx context.Context, caller identity.Caller, filter
 		limit = defaultPage
 	}
 	limit = min(limit, maxPage)
-	own, err := svc.ownSessions(ctx, caller, user, filter, before, limit)
+	own, err := svc.localSessions(ctx, caller, scope, filter, before, limit)
 	if err != nil {
 		return SessionPage{}, err
 	}
 	if filter.Here || !svc.offers.AsksOthers(caller) {
 		return own.page(nil), nil
 	}
-	others, messages := svc.othersSessions(ctx, caller, user, filter, before, limit)
+	others, messages := svc.othersSessions(ctx, caller, scope, filter, before, limit)
 	return Merge(append([]Stretch{own}, others...), limit).page(messages), nil
 }
 
-// ownSessions lists what this node has; user "" is everybody.
-func (svc *Service) ownSessions(ctx context.Context, caller identity.Caller, user string, filter SessionFilter, before identity.UUID, limit int) (Stretch, error) {
+// localSessions lists what this node has.
+func (svc *Service) localSessions(ctx context.Context, caller identity.Caller, scope listScope, filter SessionFilter, before identity.UUID, limit int) (Stretch, error) {
+	var own, shared Stretch
+	var err error
+	if scope.own {
+		own, err = svc.indexedSessions(ctx, caller, (*store.Tx).SessionsOf, scope.owner, filter, before, limit)
+	}
+	if scope.shared == "" || err != nil {
+		return own, err
+	}
+	shared, err = svc.indexedSessions(ctx, caller, (*store.Tx).SessionsSharedWith, scope.shared, filter, before, limit)
+	return Merge([]Stretch{own, shared}, limit), err
+}
+
+// index visits the sessions of a user or of a proposal, newest first.
+type index func(tx *store.Tx, key string, before identity.UUID, visit func(store.Listed) (more bool, err error)) error
+
+// indexedSessions lists what an index has under a key.
+func (svc *Service) indexedSessions(ctx context.Context, caller identity.Caller, each index, key string, filter SessionFilter, before identity.UUID, limit int) (Stretch, error) {
 	var brief []Listed
 	var page []*store.Session
 	var requests []*ivoa.ExecutionRequest
@@ -143,7 +161,7 @@ func (svc *Service) ownSessions(ctx context.Context, caller identity.Caller, use
 	looked := 0
 	if err := svc.Store.View(func(tx *store.Tx) error {
 		sets := map[identity.UUID]*ivoa.ExecutionRequest{}
-		return tx.SessionsOf(user, before, func(l store.Listed) (bool, error) {
+		return each(tx, key, before, func(l store.Listed) (bool, error) {
 			if looked++; looked > maxLooked || len(page)+len(brief) == limit {
 				rest = before
 				return false, ctx.Err()
@@ -154,7 +172,7 @@ func (svc *Service) ownSessions(ctx context.Context, caller identity.Caller, use
 			if !filter.mayWant(l) {
 				return true, nil
 			}
-			if l.Phase != ivoa.SessionOffered && filter.PartOf.IsZero() && filter.Part == "" && (filter.Brief && l.Told || filter.Rows && l.Row) {
+			if l.Phase != ivoa.SessionOffered && filter.PartOf.IsZero() && filter.Part == "" && filter.Proposal == "" && (filter.Brief && l.Told || filter.Rows && l.Row) {
 				brief = append(brief, Listed{l.ID, view(l)})
 				return true, nil
 			}

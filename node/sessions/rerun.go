@@ -23,6 +23,7 @@ type Submission struct {
 	Placement string              `json:"placement,omitempty"`
 	NoRestart bool                `json:"noRestart,omitzero"`
 	Proposal  string              `json:"proposal,omitempty"`
+	Shared    bool                `json:"shared,omitzero"`
 }
 
 // Submission returns how a session was submitted, to its owner only: a request may have signed URLs.
@@ -42,7 +43,7 @@ func (svc *Service) Submission(_ context.Context, caller identity.Caller, id ide
 		return nil, problem.New(problem.CodeGone, "the request of job %s was lost with its site: submit it again", id)
 	}
 	request.Unparse(req)
-	sub := &Submission{Phase: s.Phase, Sites: s.Sites, Priority: s.Priority, NoRestart: s.Custody.NoRestart, Proposal: string(s.Owners.Proposal.ID)}
+	sub := &Submission{Phase: s.Phase, Sites: s.Sites, Priority: s.Priority, NoRestart: s.Custody.NoRestart, Proposal: string(s.Owners.Proposal.ID), Shared: s.Shared}
 	if s.Array != nil {
 		sub.Placement = s.Array.Placement
 	}
@@ -50,24 +51,36 @@ func (svc *Service) Submission(_ context.Context, caller identity.Caller, id ide
 	return sub, err
 }
 
-// CompletedRuns returns the runs of a user's array that have completed at this node, with their indices.
-func (svc *Service) CompletedRuns(user string, array identity.UUID) (map[identity.UUID]string, error) {
-	runs, oldest := map[identity.UUID]string{}, store.MadeAt(array).Time().Add(-skew)
-	if user == "" { // who stands for everybody
+// CompletedRuns returns the runs of an array that have completed at this node, with their indices: the reader's
+// own, or else those that one colleague has shared with her.
+func (svc *Service) CompletedRuns(reader identity.Caller, array identity.UUID) (map[identity.UUID]string, error) {
+	runs, owners, oldest := map[identity.UUID]string{}, map[string]bool{}, store.MadeAt(array).Time().Add(-skew)
+	if reader.User == "" { // who stands for everybody
 		return runs, nil
 	}
-	return runs, svc.Store.View(func(tx *store.Tx) error {
-		return tx.SessionsOf(user, identity.UUID{}, func(l store.Listed) (bool, error) {
+	err := svc.Store.View(func(tx *store.Tx) error {
+		collect := func(l store.Listed) (bool, error) {
 			if !l.Part || l.Phase != ivoa.SessionCompleted {
 				return store.MadeAt(l.ID).Time().After(oldest), nil
 			}
 			s, err := tx.Session(l.ID)
 			if s != nil && s.Part.Of == array {
-				runs[s.ID] = s.Part.Name
+				runs[s.ID], owners[l.User] = s.Part.Name, true
 			}
 			return store.MadeAt(l.ID).Time().After(oldest), err
-		})
+		}
+		err := tx.SessionsOf(reader.User, identity.UUID{}, collect)
+		for _, proposal := range append([]string{reader.Proposal}, reader.Proposals...) {
+			if err == nil && len(runs) == 0 && proposal != "" {
+				err = tx.SessionsSharedWith(proposal, identity.UUID{}, collect)
+			}
+		}
+		return err
 	})
+	if len(owners) > 1 {
+		return nil, problem.New(problem.CodeConflict, "jobs of several users claim to be runs of array %s", array)
+	}
+	return runs, err
 }
 
 // earlierArrays returns the arrays whose completed runs count as those of the array that a filter names.

@@ -46,9 +46,13 @@ func (svc *Service) Results(_ context.Context, caller identity.Caller, id identi
 	return ResultsOf(svc, s, attempt...)
 }
 
-// FinalResults opens the results of a user's session that has ended, for another of her sessions.
-func (svc *Service) FinalResults(user string, id identity.UUID) (*Results, error) {
-	s, err := svc.Stored(identity.Caller{User: user, Roles: []identity.Role{identity.RoleUser}}, ToRead, id)
+// FinalResults opens the results of a session that has ended, for a reader of the store of sessions.
+func (svc *Service) FinalResults(reader identity.Caller, id identity.UUID) (*Results, error) {
+	reader.Roles = []identity.Role{identity.RoleUser}
+	s, err := svc.Stored(reader, toOpen, id)
+	if problem.Is(err, problem.CodeNotFound) {
+		return nil, problem.New(problem.CodeNotFound, "%s. To read a colleague's shared job, a job must be paid by the same proposal", problem.Reason(err))
+	}
 	if err != nil {
 		return nil, err
 	}

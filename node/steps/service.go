@@ -78,6 +78,14 @@ const longestEnd = 10 * time.Minute
 // of the run, and nobody has said how long that may take, the run gets more time. If it can't, the
 // step waits all the same: those before it may end early.
 func (svc *Service) Direct(ctx context.Context, caller identity.Caller, request *ivoa.ExecutionRequest, notices []ivoa.Notice, key string, how offers.Asking) (*ivoa.Session, error) {
+	step, err := svc.submit(ctx, caller, request, notices, key, how)
+	if err == nil {
+		svc.sessions.InheritSharing(ctx, caller, caller.Run.Session, step)
+	}
+	return step, err
+}
+
+func (svc *Service) submit(ctx context.Context, caller identity.Caller, request *ivoa.ExecutionRequest, notices []ivoa.Notice, key string, how offers.Asking) (*ivoa.Session, error) {
 	request.PartOf = caller.Run.Session.String()
 	how, err := svc.inherit(caller.Run, how)
 	if err != nil {
@@ -162,6 +170,7 @@ func (svc *Service) inherit(run identity.Run, how offers.Asking) (offers.Asking,
 	}
 	how.Priority, how.MayBeUrgent = cmp.Or(how.Priority, flow.Priority), flow.Priority == scheduling.Urgent
 	how.NoRestart = how.NoRestart || flow.Custody.NoRestart
+	how.Share = flow.Shared
 	switch {
 	case len(flow.Sites) == 0:
 	case len(how.Sites) == 0:

@@ -54,6 +54,7 @@ func Portable(s *Session) *Session {
 		Plan: Plan{Resources: s.Plan.Resources, Machines: s.Plan.Machines, Duration: s.Plan.Duration, Simulated: s.Plan.Simulated, Unreserved: true},
 	}
 	p.Notify = withoutAddresses(s.Notify)
+	p.Shared = s.Shared
 	for _, staging := range s.Staging {
 		if _, sent, _ := ivoa.ParseSent(staging.Location); sent {
 			p.Staging = append(p.Staging, Staging{Location: staging.Location})
@@ -70,6 +71,7 @@ func Portable(s *Session) *Session {
 // PortableChanged reports whether other nodes need to hear of a change.
 func PortableChanged(was, is *Session) bool {
 	return was.Held != is.Held || was.HeldByOperator != is.HeldByOperator || was.Checkpoint != is.Checkpoint || was.Plan.Duration != is.Plan.Duration || was.Times.Hold != is.Times.Hold ||
+		was.Shared != is.Shared ||
 		is.Array != nil && len(was.Array.After) != len(is.Array.After)
 }
 

@@ -44,6 +44,7 @@ func (tx *Tx) deleteSession(s *Session) error {
 	if err := errors.Join(
 		tx.Bucket(bucketSessions).Delete(s.ID[:]),
 		tx.Bucket(bucketOwners).Delete(ownerKey(string(s.Owners.User.ID), s.ID)),
+		tx.indexShared(s, false),
 		tx.DeleteFiles(s.ID),
 	); err != nil {
 		return err

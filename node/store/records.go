@@ -111,6 +111,8 @@ type Session struct {
 	Custody        Custody `json:"custody,omitzero"`
 	// Notify is where its user is notified of its start and end.
 	Notify []NotifyTarget `json:"notify,omitempty"`
+	// Shared says that the members of the paying proposal may read it.
+	Shared bool `json:"shared,omitzero"`
 	// Absent is set in a session that was read from the record.
 	Absent *Absence `json:"-"`
 	// Outlook is set in the copy of a queued session that a reader gets.

@@ -188,6 +188,9 @@ func (tx sessionRows) PutSession(s *Session) error {
 
 // index keeps a session's entry in the list of its user's. One that another node has is listed there.
 func (tx sessionRows) index(s *Session) error {
+	if err := tx.indexShared(s, isListedAsShared(s)); err != nil {
+		return err
+	}
 	key := ownerKey(string(s.Owners.User.ID), s.ID)
 	if s.Custody.Gone {
 		return tx.Bucket(bucketOwners).Delete(key)

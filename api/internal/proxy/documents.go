@@ -111,7 +111,7 @@ func (p *proxiedRequest) checkJSON(body []byte) ([]byte, error) {
 		return p.rewriteLink(body)
 	case "/sessions/:uuid/files":
 		return p.rewriteFiles(body)
-	case HomePath:
+	case HomePath, StoreFilesPath:
 		return p.checkHome(body)
 	case "/executors/:uuid/despatch":
 		var work struct{ Session struct{ URL string } }

@@ -1,7 +1,9 @@
 package proxy
 
 import (
+	"strconv"
 	"strings"
+	"time"
 
 	"github.com/go-json-experiment/json"
 
@@ -15,6 +17,17 @@ const (
 	HomeBare = "/home"
 )
 
+// StoresPath lists the stores of a node, and StoreFilesPath has the files of each.
+const (
+	StoresPath     = "/stores"
+	StoreFilesPath = "/stores/:store/files/*"
+)
+
+// forFiles reports whether a route is about the files that NodeParameter says where to find.
+func forFiles(route string) bool {
+	return route == HomePath || route == StoreFilesPath || route == StoresPath
+}
+
 // What may be said of them in a query.
 const (
 	// NodeParameter is the node that has them; the one that is asked, unless it is said.
@@ -22,6 +35,9 @@ const (
 	// ArchiveParameter asks for all that a directory has, as an archive of ArchiveType.
 	ArchiveParameter = "archive"
 	ArchiveType      = "application/x-tar"
+	// ViewParameter asks for something about a file or a directory: ViewStat is a document, the others are streams.
+	ViewParameter = "view"
+	ViewStat      = "stat"
 )
 
 // homeOf is the other node that a request about a home names; "" if there is none.
@@ -39,7 +55,8 @@ func (s *Proxy) homeOf(v *web.Context) identity.NodeName {
 // formOfHome is that of a file, or of a document that tells of some.
 func formOfHome(v *web.Context) form {
 	directory := strings.HasSuffix(v.Request().URL.Path, "/")
-	if web.SafeMethod(v.Request().Method) && (!directory || v.QueryParam(ArchiveParameter) != "") {
+	view := v.QueryParam(ViewParameter)
+	if web.SafeMethod(v.Request().Method) && view != ViewStat && (!directory || view != "" || v.QueryParam(ArchiveParameter) != "") {
 		return asStream
 	}
 	return asDocument
@@ -51,8 +68,17 @@ func (p *proxiedRequest) checkHome(body []byte) ([]byte, error) {
 	if err := json.Unmarshal(body, &list, json.MatchCaseInsensitiveNames(true)); err != nil {
 		return nil, badAnswer{"it can't be read: " + err.Error()}
 	}
-	if !UrlsBeginWith(body, p.Base) || list.Next != "" && !strings.HasPrefix(list.Next, "/home/") {
+	if !UrlsBeginWith(body, p.Base) || list.Next != "" && !strings.HasPrefix(list.Next, p.Request().URL.EscapedPath()+"?") {
 		return nil, badAnswer{"its files are elsewhere"}
 	}
 	return body, nil
+}
+
+// verifyTime is how long the owner may need to read a large upload for its checksum, at 50 MB/s.
+func verifyTime(v *web.Context) time.Duration {
+	bytes, err := strconv.ParseInt(v.QueryParam("bytes"), 10, 64)
+	if err != nil || v.Path() != StoreFilesPath {
+		return 0
+	}
+	return time.Duration(min(max(bytes/50e6, 0), 3600)) * time.Second
 }

@@ -80,7 +80,7 @@ type memberList interface{ Members() []cluster.Member }
 // OwnerOf is the node to which a request must be passed on; "" if there is none:
 // it is for any node, or for this one, or for what nobody owns.
 func (s *Proxy) OwnerOf(v *web.Context) identity.NodeName {
-	if v.Path() == HomePath {
+	if forFiles(v.Path()) {
 		return s.homeOf(v)
 	}
 	parameter := OwnedParameter(v.Request().Method, v.Path())
@@ -197,7 +197,7 @@ const (
 
 func formOf(v *web.Context) form {
 	switch v.Path() {
-	case HomePath:
+	case HomePath, StoreFilesPath:
 		return formOfHome(v)
 	case connect.ConnectInside:
 		return asProgram
@@ -211,7 +211,7 @@ func formOf(v *web.Context) form {
 
 // lasts reports whether a request may take long.
 func (p *proxiedRequest) lasts() bool {
-	return p.form == asProgram || p.form == asStream || p.Path() == HomePath || strings.HasPrefix(p.Path(), "/history/:ref/files") || p.QueryParam("wait") != ""
+	return p.form == asProgram || p.form == asStream || forFiles(p.Path()) || strings.HasPrefix(p.Path(), "/history/:ref/files") || p.QueryParam("wait") != ""
 }
 
 // proxiedRequest is one request on its way to its owner.
@@ -236,7 +236,7 @@ var errSlow = errors.New("there is no answer")
 // begin gives a request its time. The caller ends it.
 func (p *proxiedRequest) begin() {
 	s := p.proxy
-	p.patience = s.Patience
+	p.patience = s.Patience + verifyTime(p.Context)
 	if wait, err := web.ParseWait(p.QueryParam("wait")); err == nil {
 		p.patience += min(max(wait, 0), s.Wait)
 	}

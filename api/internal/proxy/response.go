@@ -126,7 +126,7 @@ func (p *proxiedRequest) rewriteBody(answer *http.Response, kept http.Header) er
 	}
 	if !strings.HasPrefix(kept.Get("Content-Disposition"), "attachment;") {
 		kept.Del("Content-Disposition")
-		if p.Path() == "/sessions/:uuid/files/*" || p.Path() == HomePath {
+		if p.Path() == "/sessions/:uuid/files/*" || forFiles(p.Path()) {
 			kept.Set("Content-Disposition", "attachment")
 		}
 	}

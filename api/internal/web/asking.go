@@ -38,6 +38,12 @@ func (v *Context) Asking() (how offers.Asking, err error) {
 	default:
 		return how, Invalid(fanout.RestartHeader, "want yes or no")
 	}
+	switch share := strings.ToLower(strings.Join(header[fanout.ShareHeader], ", ")); share {
+	case "", "none", "proposal":
+		how.Share = share == "proposal"
+	default:
+		return how, Invalid(fanout.ShareHeader, "want proposal or none")
+	}
 	how.Forwarded = header.Get(foreign.ForwardedHeader) != ""
 	if move := header.Get(fanout.MoveHeader); v.Peer != "" {
 		how.Auto, how.Moving = move == fanout.MoveAuto, move == fanout.MoveNow

@@ -48,6 +48,7 @@ class Options(TypedDict, total=False):
     placement: str
     priority: str
     no_restart: bool
+    share: bool
     site: str | Iterable[str]
     proposal: str
 
@@ -68,7 +69,7 @@ class Options(TypedDict, total=False):
     idle: timedelta | str
 
 
-HEADERS = ("placement", "priority", "no_restart", "site", "proposal")
+HEADERS = ("placement", "priority", "no_restart", "share", "site", "proposal")
 AFTER_OFFERS = ("pick", "detach", "quiet", "verbose", "download", "sync")
 FOR_THE_PROGRAM = ("params", "engine", "resume", "notebook", "idle")
 

@@ -9,7 +9,7 @@ from datetime import datetime, timezone
 from typing import Any, NamedTuple
 from urllib.parse import quote
 
-from . import kinds, mentions, upload, values
+from . import kinds, mentions, places, upload, values
 from .errors import warn
 from .node import Document, Node, site_of
 from .options import pairs, word, words
@@ -53,6 +53,7 @@ def headers(options: dict[str, Any]) -> dict[str, str]:
         "Starling-Priority": options.get("priority"),
         "Starling-Proposal": options.get("proposal"),
         "Starling-Restart": options.get("no_restart") and "no",
+        "Starling-Share": options.get("share") and "proposal",
     }
     return {name: word(value).encode().decode("latin-1") for name, value in found.items() if value}
 
@@ -64,6 +65,7 @@ def ignored_by_node(session: Document, options: dict[str, Any]) -> str:
         "priority": str(options.get("priority")).lower() != "normal" and not session.get("priority"),
         "no_restart": not session.get("noRestart"),
         "notify": not session.get("notify"),
+        "share": not session.get("sharedWith"),
         "site": not session["array"].get("sites") if "array" in session else site_of(session) not in sites,
         **dict.fromkeys(("gpus", "gpu_model", "attribute"), not session.get("compute", {}).get("extras")),
     }
@@ -80,8 +82,9 @@ def build(node: Node, command: list[str], options: dict[str, Any]) -> Request:
     document: Document = {"executable": executable, "compute": _compute(options), "schedule": _schedule(options), "costs": _costs(options)}
     document["notify"] = _notify(options)
 
-    volumes, inputs = Volumes(word(options.get("name", ""))), words(options.get("data"))
-    outputs = [split_output(text) for text in words(options.get("output"))]
+    volumes = Volumes(word(options.get("name", "")))
+    inputs = [places.expand_input(node, text) for text in words(options.get("data"))]
+    outputs = [split_output(places.expand_output(node, text)) for text in words(options.get("output"))]
     paths = [directory for directory, _ in outputs] + [split_mount(text)[1] for text in inputs]
     mentions.warn_of_foreign(command, workdir, paths)
     if workdir:

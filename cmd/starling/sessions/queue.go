@@ -42,7 +42,8 @@ while it has jobs waiting. USED is its part of everybody's recent usage, at all
 sites. STANDING is its place among the accounts beside it: the first one's jobs
 start next.
 
-You see your own accounts and those above them. Operators and auditors see all.`,
+You see your own accounts and those above them. Operators and auditors see all.
+To let colleagues read a job, see "starling share".`,
 		Example: `  starling shares --site uksrc`,
 	})
 }

@@ -33,6 +33,8 @@ func earlierRun(a *cli.App, ctx context.Context, typed, dir string) (*workflow.E
 	}
 	w, isWorkflow := session.Executable.(*ivoa.Workflow)
 	switch {
+	case session.SharedWith != "" && session.Row().User != "":
+		return nil, fmt.Errorf("job %s is shared with you for reading; only its owner, %s, can resume it", id, session.Row().User)
 	case !isWorkflow:
 		return nil, fmt.Errorf("session %s is no workflow, so it can't be resumed", id)
 	case session.Phase != ivoa.SessionFailed && session.Phase != ivoa.SessionCancelled:

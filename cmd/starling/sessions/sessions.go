@@ -26,6 +26,9 @@ Offers that you didn't accept are listed with --all, and in JSON and YAML.
 SESSION is the session's id, the beginning of its id, or its name. All commands
 take these.
 
+With --proposal, the list has the jobs that this proposal pays for: your own, and
+those that other members have shared.
+
 If a site doesn't answer, its sessions are missing, and a warning names the
 site.`,
 		Args: cli.OneOrNone("a session"),
@@ -37,6 +40,7 @@ site.`,
 			if err != nil {
 				return err
 			}
+			filter.Proposal, c.Proposal = a.Proposal, "" // here it chooses jobs, and nobody pays
 			if len(args) == 1 {
 				id, err := a.Find(cmd.Context(), c, args[0])
 				if err != nil {
@@ -83,6 +87,13 @@ site.`,
 				return printTable(a, cmd, queueTable(list.Sessions, a.Now()), list.Messages, list.Next)
 			}
 			t, add := sessionTable(a.Now())
+			if filter.Proposal != "" {
+				who, err := c.Whoami(cmd.Context())
+				if err != nil {
+					return err
+				}
+				t, add = proposalTable(a.Now(), who.User)
+			}
 			next, messages, err := c.SessionRows(cmd.Context(), filter, all, add)
 			if err != nil {
 				return err
@@ -190,6 +201,10 @@ func printSession(a *cli.App, s *ivoa.Session) error {
 	row := func(name, value string) { cli.Label(a.Out, a.OutWidth, len("session  "), name, value) }
 	row("session", s.UUID())
 	row("name", s.Name())
+	row("owner", s.Row().User)
+	if s.SharedWith != "" {
+		row("shared", "with proposal "+s.SharedWith)
+	}
 	row("phase", string(s.Phase))
 	row("series", seriesText(s.Repeats, s.Array))
 	if timing := timingOf(s); timing != nil && s.Phase == ivoa.SessionWaiting {

@@ -62,7 +62,7 @@ func (d *Download) Fetch(ctx context.Context, e tree.Entry, path string) error {
 	if e.Kind == tree.Link {
 		return d.Into.Put(local, nil)
 	}
-	if content, found := d.fromPack(ctx, e); found {
+	if content, found := d.FromPack(ctx, e); found {
 		d.Progress(e.Size)
 		return d.Into.Put(local, bytes.NewReader(content))
 	}
@@ -106,8 +106,9 @@ func (d *Download) scratch() []byte {
 // maxSkipped is how many bytes of the pack are read past rather than making a new request.
 const maxSkipped = 1 << 20
 
-// fromPack reads a file from the pack. Where that fails, a request for the file alone tells why.
-func (d *Download) fromPack(ctx context.Context, e tree.Entry) (content []byte, found bool) {
+// FromPack reads and verifies a file of the pack. The content is valid until the next call. Where that
+// fails, a request for the file alone tells why.
+func (d *Download) FromPack(ctx context.Context, e tree.Entry) (content []byte, found bool) {
 	if !e.Packed() || d.pack == nil && d.Pack() == nil {
 		return nil, false
 	}

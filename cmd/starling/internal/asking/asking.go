@@ -46,6 +46,7 @@ type Request struct {
 	placement string
 	priority  string
 	noRestart bool
+	share     bool
 	sites     []string
 	// Input says when the program gets this one's standard input.
 	Input sending.Input
@@ -70,6 +71,7 @@ func (q *Request) Flags(cmd *cobra.Command) {
 	f.StringVar(&q.placement, "placement", "", "how offers are ranked: "+strings.Join(placement.Names(), ", ")+" (default: the node's choice)")
 	f.StringVar(&q.priority, "priority", "", "low (may be preempted), normal or urgent (if the site allows it)")
 	f.BoolVar(&q.noRestart, "no-restart", false, "never start the program a second time, whatever is lost")
+	f.BoolVar(&q.share, "share", false, "let the members of the paying proposal read the job, its logs and its files")
 	f.StringSliceVar(&q.sites, "site", nil, "run it only at these sites: NAME[,NAME]")
 	f.StringVar(&q.Wish.Name, "name", "", "name of the session")
 	f.StringVar(&q.Wish.Image, "image", "", "container image or SIF file to run the command in (default: no container)")
@@ -85,9 +87,9 @@ func (q *Request) Flags(cmd *cobra.Command) {
 	f.StringVar(&q.Wish.Storage, "storage", "", "room in the working directory and the first --output, N or MIN:MAX, in GiB or with a unit")
 	f.StringVar(&q.Wish.For, "for", "", "maximum run time: 10m, 2h, 1d, 1:30:00")
 	f.StringVar(&q.Wish.Start, "start", "", "when to start, in UTC: 18:00, \"tomorrow 8:00\", now+2h, or an interval: 2026-12-01/P1D")
-	f.StringArrayVar(&q.Wish.Data, "data", nil, "input data, in /input: a local file or directory, URL[#sha256=…&size=BYTES], ivo://…, vos://…, s3+https://HOST/BUCKET/KEY, SCOPE:NAME of a catalogue, or session:JOB for the results of a job; add :/path for another place")
+	f.StringArrayVar(&q.Wish.Data, "data", nil, "input data, in /input: a local file or directory, home:PATH, proposal:PATH, STORE@NODE:PATH, URL[#sha256=…&size=BYTES], ivo://…, vos://…, s3+https://HOST/BUCKET/KEY, SCOPE:NAME of a catalogue, or session:JOB for the results of a job; add :/path for another place")
 	f.StringVar(&q.Wish.Workdir, "workdir", "", "a local directory to send, in which the command or the workflow starts: .")
-	f.StringArrayVar(&q.Wish.Outputs, "output", nil, "a directory for results, which are kept: /output, or results; PATH=URL also sends it, or a file, to a URL")
+	f.StringArrayVar(&q.Wish.Outputs, "output", nil, "a directory for results, which are kept: /output, or results; PATH=URL also sends it, or a file, to a URL or to a place such as home:results/")
 	f.StringArrayVarP(&q.Wish.Env, "env", "e", nil, "an environment variable, NAME=VALUE")
 	f.Float64Var(&q.Wish.MaxCost, "max-cost", 0, "maximum cost")
 	q.notifyFlags(cmd)
@@ -118,7 +120,11 @@ func (q *Request) Build(a *cli.App, cmd *cobra.Command, command []string) (clien
 	if err := cli.CheckSites(cmd, q.sites); err != nil {
 		return client.Request{}, err
 	}
+	if err := q.expandPlaces(cmd.Context(), a); err != nil {
+		return client.Request{}, err
+	}
 	req, err := q.document(a, cmd, command)
+	req.Share = q.share
 	req.Placement, req.Priority, req.Sites, req.NoRestart = q.placement, priority, q.sites, q.noRestart
 	return req, err
 }
@@ -319,6 +325,9 @@ func (q *Request) Ask(ctx context.Context, a *cli.App, cmd *cobra.Command, comma
 func (q *Request) heeded(s *ivoa.Session) error {
 	if priority, _ := scheduling.ParsePriority(q.priority); s.Priority != string(priority) {
 		return errors.New("this node's program is too old for --priority: ask another node")
+	}
+	if q.share && s.SharedWith == "" {
+		return errors.New("this node's program is too old for --share: ask another node")
 	}
 	if q.noRestart && !s.NoRestart {
 		return errors.New("this node's program is too old for --no-restart: ask another node")

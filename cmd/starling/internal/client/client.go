@@ -107,6 +107,9 @@ type call struct {
 	media        string // of the body
 	body         []byte
 	header       http.Header
+	// stream is sent in the place of body, and has length bytes.
+	stream io.Reader
+	length int64
 }
 
 // reply is an answer that has been read.
@@ -194,6 +197,9 @@ func (c *Client) send(ctx context.Context, what call) (*http.Response, error) {
 	req, err := http.NewRequestWithContext(ctx, what.method, address, bytes.NewReader(what.body))
 	if err != nil {
 		return nil, err
+	}
+	if what.stream != nil {
+		req.Body, req.GetBody, req.ContentLength = io.NopCloser(what.stream), nil, what.length
 	}
 	req.Header.Set("Accept", "application/json")
 	for name, values := range what.header {

@@ -73,6 +73,9 @@ func (c *Client) find(ctx context.Context, text string, phases []ivoa.SessionPha
 	case len(attempts) == 1:
 		return Found{ID: string(attempts[0].Session), Attempt: &attempts[0]}, nil
 	}
+	if shared, err := c.findShared(ctx, text, span); err != nil || shared.ID != "" {
+		return shared, err
+	}
 	return found, nil
 }
 

@@ -180,25 +180,30 @@ func (r *Results) fileOpener(path string) transfer.Opener {
 // opener opens something below the session's path.
 func (r *Results) opener(path string) transfer.Opener {
 	return func(ctx context.Context, offset int64) (io.ReadCloser, error) {
-		what := call{method: http.MethodGet, path: sessionPath(r.session) + path, query: r.query(), header: http.Header{"Accept": {"*/*"}}}
-		if offset > 0 {
-			what.header.Set("Range", fmt.Sprintf("bytes=%d-", offset))
-		}
-		resp, err := r.open(ctx, what)
-		if hasStatus(err, http.StatusRequestedRangeNotSatisfiable) { // it broke off after its last byte
-			return http.NoBody, nil
-		}
-		if err != nil {
-			return nil, err
-		}
-		if resp.StatusCode != http.StatusPartialContent {
-			if _, err := io.CopyN(io.Discard, resp.Body, offset); err != nil {
-				resp.Body.Close()
-				return nil, r.unreachable(err)
-			}
-		}
-		return resp.Body, nil
+		return r.openFrom(ctx, call{method: http.MethodGet, path: sessionPath(r.session) + path, query: r.query()}, offset)
 	}
+}
+
+// openFrom opens the bytes that a call answers with, from an offset on.
+func (c *Client) openFrom(ctx context.Context, what call, offset int64) (io.ReadCloser, error) {
+	what.header = http.Header{"Accept": {"*/*"}}
+	if offset > 0 {
+		what.header.Set("Range", fmt.Sprintf("bytes=%d-", offset))
+	}
+	resp, err := c.open(ctx, what)
+	if hasStatus(err, http.StatusRequestedRangeNotSatisfiable) { // it broke off after its last byte
+		return http.NoBody, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	if resp.StatusCode != http.StatusPartialContent {
+		if _, err := io.CopyN(io.Discard, resp.Body, offset); err != nil {
+			resp.Body.Close()
+			return nil, c.unreachable(err)
+		}
+	}
+	return resp.Body, nil
 }
 
 // transferTries is how often in a row a transfer may fail without a byte gained.

@@ -27,6 +27,7 @@ type Request struct {
 	Placement string
 	Priority  scheduling.Priority
 	NoRestart bool
+	Share     bool
 	// Sites may run it; none: all.
 	Sites []string
 }
@@ -36,6 +37,9 @@ func (r Request) post(path string) call {
 	header := http.Header{"Prefer": {"wait=0"}} // the command waits for catalogues itself, and says so
 	if r.Placement != "" {
 		header.Set(PlacementHeader, r.Placement)
+	}
+	if r.Share {
+		header.Set(ShareHeader, "proposal")
 	}
 	if r.NoRestart {
 		header.Set(RestartHeader, "no")
@@ -146,6 +150,8 @@ type SessionFilter struct {
 	Phases []string
 	Owner  string // for operators; empty: whoever's the caller may see
 	Name   string
+	// Proposal pays for them; the list then has those that other members have shared, too.
+	Proposal string
 	// Since and Until bound when they were offered.
 	Since, Until time.Time
 	// PartOf is a session whose parts are wanted, and Part the name of one; Parts wants those
@@ -165,6 +171,7 @@ func (f SessionFilter) query() url.Values {
 	query := limited(f.Limit)
 	setUnlessEmpty(query, "phase", strings.Join(f.Phases, ","))
 	setUnlessEmpty(query, "owner", f.Owner)
+	setUnlessEmpty(query, "proposal", f.Proposal)
 	setUnlessEmpty(query, "name", f.Name)
 	setUnlessEmpty(query, "partOf", f.PartOf)
 	setUnlessEmpty(query, "part", f.Part)

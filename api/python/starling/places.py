@@ -1,0 +1,44 @@
+"""Short spellings of places in homes and stores, as `starling run` takes them: home:PATH, proposal:PATH, STORE@NODE:PATH."""
+
+from __future__ import annotations
+
+import os
+import re
+from urllib.parse import quote
+
+from .node import Node
+
+# A site's store needs its node, since SCOPE:NAME is a dataset of a catalogue.
+_SHORT = re.compile(r"(?s)(?:(home|proposal)|([a-z0-9][a-z0-9-]*)@([A-Za-z0-9][A-Za-z0-9-]*)):(?!//)(.*)")
+
+
+def expand_input(node: Node, text: str) -> str:
+    """Replace a short spelling in a value of `data` by its location. A local file of that name comes first."""
+    if os.path.lexists(text) or not _SHORT.fullmatch(text):
+        return text
+    mount = text.rfind(":/")
+    if mount <= text.index(":"):
+        mount = len(text)
+    return _location(node, text[:mount]) + text[mount:]
+
+
+def expand_output(node: Node, text: str) -> str:
+    """Likewise for a value of `output`."""
+    if _SHORT.fullmatch(text):
+        raise ValueError(f"output: say what to send there, as in 'results={text}'")
+    path, equals, place = text.partition("=")
+    return path + equals + _location(node, place)
+
+
+def _location(node: Node, text: str) -> str:
+    short = _SHORT.fullmatch(text)
+    if not short:
+        return text
+    names = short[4].removeprefix("~/").split("/")
+    if ".." in names:
+        raise ValueError(f"{text}: a path in a store has no ..")
+    path = "/".join(quote(os.fsencode(name), safe="$&+=@") for name in names if name not in ("", "."))
+    if path and names[-1] in ("", "."):
+        path += "/"
+    holder = (short[3] or node.get("/")["node"]).lower()
+    return f"starling://{holder}/{short[1] or short[2]}/" + re.sub(r"%7B(index|file|name|stem)%7D", r"{\1}", path)

@@ -1,0 +1,224 @@
+package files
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"starling/cmd/starling/internal/cli"
+	"starling/cmd/starling/internal/client"
+	"starling/cmd/starling/internal/display"
+	"starling/cmd/starling/internal/place"
+	"starling/node/data/tree"
+)
+
+func NewCp(a *cli.App) *cobra.Command {
+	k := &copier{app: a, written: map[string]bool{}}
+	cmd := &cobra.Command{
+		Use:   "cp [-r] SOURCE… TARGET",
+		Short: "Copy files to, from and between homes and stores",
+		Long: `Upload, download, or copy between homes and stores. If TARGET is a directory or
+ends with a slash, the sources go into it; DIR/. is what a directory has.
+Missing directories are made. The TARGET - is the standard output.
+
+Permissions, times, links and empty directories are kept, and every file is
+verified by its checksum. After an interruption, the same command resumes.
+
+Write ./ before a local name that has a colon.` + placesHelp,
+		Example: `  starling cp table.csv home:
+  starling cp -r images proposal@uksrc:survey/
+  starling cp 'home:results/*.fits' .`,
+		RunE: func(cmd *cobra.Command, args []string) error { return k.run(cmd.Context(), args) },
+	}
+	recursiveFlag(cmd, &k.recursive, "copy directories with all that is in them")
+	f := cmd.Flags()
+	f.BoolVarP(&k.recursive, "archive", "a", false, "")
+	f.BoolP("preserve", "p", true, "")
+	_ = f.MarkHidden("archive")
+	_ = f.MarkHidden("preserve")
+	return cmd
+}
+
+// operand is an argument of cp.
+type operand struct {
+	typed  string
+	remote bool
+	at     place.Place // if it is remote
+}
+
+func operands(args []string) (all []operand, err error) {
+	if len(args) < 2 {
+		return nil, cli.Usage("name a source and a target, as in `starling cp table.csv home:`")
+	}
+	for _, typed := range args {
+		o := operand{typed: typed}
+		if o.at, o.remote, err = place.Parse(typed); err != nil {
+			return nil, cli.Usage("%s: %v", typed, err)
+		}
+		if typed == "" {
+			return nil, cli.Usage("the name of a file is empty")
+		}
+		all = append(all, o)
+	}
+	target := all[len(all)-1]
+	for _, o := range all[:len(all)-1] {
+		if !o.remote && !target.remote {
+			return nil, cli.Usage("%s and %s are both local; a place in your home is written home:PATH", o.typed, target.typed)
+		}
+	}
+	return all, nil
+}
+
+// copier is one `starling cp`. It goes on after a file that fails.
+type copier struct {
+	app       *cli.App
+	client    *client.Client
+	recursive bool
+
+	written  map[string]bool // the targets of files that were named
+	failures int
+
+	line        *display.Progress
+	done, total int64 // bytes of the source that is being copied
+	shown       time.Time
+}
+
+func (k *copier) run(ctx context.Context, args []string) error {
+	all, err := operands(args)
+	if err != nil {
+		return err
+	}
+	if k.client, err = k.app.Connect(); err != nil {
+		return err
+	}
+	k.line = display.NewProgress(k.app.Err, k.app.ErrWidth > 0, k.app.ErrWidth)
+	defer k.line.Clear()
+	to, err := k.findTarget(ctx, all[len(all)-1])
+	if err != nil {
+		return err
+	}
+	var sources []*source
+	for _, o := range all[:len(all)-1] {
+		found, err := k.findSources(ctx, o)
+		if sources = append(sources, found...); err != nil {
+			k.fail(err)
+		}
+	}
+	if max(len(sources), len(all)-1) > 1 && !to.directory && !to.stream {
+		return fmt.Errorf("%s is not a directory; with a slash at its end, it is made", to.typed)
+	}
+	for _, from := range sources {
+		err := k.copy(ctx, from, to)
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		if isOutage(err) {
+			return fmt.Errorf("%s: %w\nthe copy is incomplete; the same command resumes it", from.label, err)
+		}
+		if err != nil {
+			k.fail(fmt.Errorf("%s: %w", from.label, err))
+		}
+	}
+	if k.failures > maxSaid {
+		return fmt.Errorf("%d more files were not copied", k.failures-maxSaid)
+	}
+	if k.failures > 0 {
+		return cli.ErrSaid
+	}
+	return nil
+}
+
+// target is the last argument of cp.
+type target struct {
+	operand
+	directory bool // sources go into it
+	stream    bool // it is the standard output, a device or a pipe
+	filesOnly bool // its store keeps no links, modes or times
+}
+
+func (k *copier) findTarget(ctx context.Context, o operand) (target, error) {
+	to := target{operand: o}
+	if !o.remote {
+		info, err := os.Stat(o.typed)
+		to.stream = o.typed == "-" || o.typed == "/dev/stdout" || err == nil && !info.IsDir() && !info.Mode().IsRegular()
+		to.directory = !to.stream && (err == nil && info.IsDir() || strings.HasSuffix(o.typed, "/"))
+		return to, nil
+	}
+	there, err := k.client.Stat(ctx, o.at.Stored)
+	if to.directory = o.at.Directory() || there.IsDirectory(); client.NoSuchFile(err) {
+		there, err = k.client.Stat(ctx, o.at.With("").Stored)
+	}
+	if err != nil {
+		return to, fmt.Errorf("%s: %w", o.at, err)
+	}
+	to.at.Node, to.filesOnly = there.Place().Node, there.FilesOnly
+	return to, nil
+}
+
+// copy copies one source to the name that it gets at the target.
+func (k *copier) copy(ctx context.Context, from *source, to target) error {
+	directory := from.top.Kind == tree.Directory
+	if directory && (!k.recursive || to.stream) {
+		return errors.New("it is a directory; -r copies it into another")
+	}
+	name := ""
+	if to.directory {
+		name = from.name
+	}
+	if !directory && !to.stream {
+		if k.written[name] {
+			return fmt.Errorf("it would overwrite the %s that was just copied", tree.Printable(name))
+		}
+		k.written[name] = true
+	}
+	at := to.at.With(strings.Trim(to.at.Bare()+"/"+name, "/"))
+	if there := from.remote; to.remote && there.Node == at.Node && there.Store == at.Store && tree.Within(at.Path, there.Bare()) {
+		return errors.New("it can't be copied onto or into itself")
+	}
+	k.line.Show("listing " + from.label)
+	if err := from.list(ctx, k.client); err != nil {
+		return err
+	}
+	defer from.close()
+	k.done, k.total = 0, 0
+	for _, e := range from.entries {
+		k.total += e.Size
+	}
+	switch {
+	case to.remote:
+		return (&uploader{copier: k, from: from, to: at, filesOnly: to.filesOnly}).run(ctx)
+	case to.stream:
+		return k.print(ctx, from, to.typed)
+	case name == "":
+		return k.download(ctx, from, to.typed)
+	}
+	return k.download(ctx, from, to.typed+string(filepath.Separator)+name)
+}
+
+// maxSaid is how many failures get a line each.
+const maxSaid = 50
+
+func (k *copier) fail(err error) {
+	if k.failures++; k.failures <= maxSaid {
+		k.line.Clear()
+		cli.Say(k.app.Err, "starling: %v", err)
+	}
+}
+
+// failEntry reports a file of a directory that isn't copied.
+func (k *copier) failEntry(from *source, e tree.Entry, err error) {
+	k.fail(fmt.Errorf("%s: %w", from.labelOf(e), tree.Cause(err)))
+}
+
+func (k *copier) progress(bytes int64) {
+	if k.done += bytes; k.line.Terminal() && time.Since(k.shown) >= display.ProgressInterval {
+		k.shown = time.Now()
+		k.line.Show(display.Transfer("copying", k.done, k.total))
+	}
+}

@@ -1,0 +1,76 @@
+package files
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+
+	"starling/cmd/starling/internal/client"
+	"starling/node/data/transfer"
+	"starling/node/data/tree"
+)
+
+// isOutage reports whether an error would hit the remaining files too.
+func isOutage(err error) bool {
+	var refused *client.Problem
+	return errors.As(err, new(*client.Unreachable)) || errors.Is(err, transfer.ErrStalled) || errors.As(err, &refused) && refused.Status >= 500
+}
+
+// download makes a local file or directory of a source in a store.
+func (k *copier) download(ctx context.Context, from *source, to string) error {
+	if real, err := filepath.EvalSymlinks(to); err == nil { // cp writes through a link
+		to = real
+	}
+	dir, name := to, ""
+	if from.top.Kind == tree.File {
+		dir, name = filepath.Split(to)
+	}
+	_, missing := os.Stat(to)
+	into, err := tree.NewWriter(cmp.Or(dir, "."))
+	if err != nil {
+		return err
+	}
+	from.fetcher.Into, from.fetcher.Progress = into, k.progress
+	for _, e := range from.entries {
+		failure := from.fetcher.Fetch(ctx, e, cmp.Or(name, e.Path))
+		if ctx.Err() != nil || isOutage(failure) {
+			return cmp.Or(ctx.Err(), failure, into.Close())
+		}
+		if failure != nil {
+			k.failEntry(from, e, failure)
+		}
+	}
+	if err := into.Close(); err != nil || name != "" || from.name == "" && missing == nil { // one that only got content keeps its mode
+		return err
+	}
+	return errors.Join(os.Chmod(to, from.top.Mode), os.Chtimes(to, from.top.Modified, from.top.Modified))
+}
+
+// print writes a file of a store to the standard output, a device or a pipe.
+func (k *copier) print(ctx context.Context, from *source, to string) error {
+	k.line.Clear()
+	out, e := k.app.Out, from.entries[0]
+	if e.Kind != tree.File {
+		return errors.New(e.Reason)
+	}
+	if to != "-" && to != "/dev/stdout" {
+		device, err := os.OpenFile(to, os.O_WRONLY, 0)
+		if err != nil {
+			return err
+		}
+		defer device.Close()
+		out = device
+	}
+	file, err := from.open(ctx, e)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	sum, err := copyAndSum(ctx, out, file, e.Size)
+	if err == nil && sum != e.SHA256 {
+		return tree.ErrChanged
+	}
+	return err
+}

@@ -1,0 +1,89 @@
+package files
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"starling/api/ivoa"
+	"starling/cmd/starling/internal/cli"
+	"starling/cmd/starling/internal/client"
+	"starling/cmd/starling/internal/place"
+	"starling/node/data/tree"
+)
+
+// placesHelp ends the help of all three commands.
+const placesHelp = `
+
+A place is written as:
+  home:PATH          in your home at the node that you ask
+  proposal:PATH      in your proposal's home there; --proposal chooses among yours
+  STORE:PATH         in a store of that node
+  home@NODE:PATH     at another node; likewise proposal@NODE and STORE@NODE
+  starling://NODE/STORE/PATH
+
+Its last name may have the wildcards *, ? and [a-z]; quote them.`
+
+// remotePlaces reads arguments that must all be in stores.
+func remotePlaces(args []string) ([]place.Place, error) {
+	var places []place.Place
+	for _, typed := range args {
+		p, remote, err := place.Parse(typed)
+		if err != nil {
+			return nil, cli.Usage("%s: %v", typed, err)
+		}
+		if !remote {
+			return nil, cli.Usage("%q names no home or store; write home:%s", typed, tree.Printable(typed))
+		}
+		places = append(places, p)
+	}
+	return places, nil
+}
+
+// found is something that exists in a store.
+type found struct {
+	at place.Place // with a slash at the end of a directory's path
+	client.StoredFile
+}
+
+func (f found) name() string { return f.at.Name() }
+
+var errNoSuchFile = errors.New("no such file or directory")
+
+// find returns what is at a place, or else all that matches its last name as a shell's pattern would.
+func find(ctx context.Context, c *client.Client, p place.Place) ([]found, error) {
+	file, err := c.Stat(ctx, p.Stored)
+	switch {
+	case err == nil:
+		if file.IsDirectory() {
+			p = p.AsDirectory()
+		}
+		return []found{{p, file}}, nil
+	case !client.NoSuchFile(err):
+		return nil, fmt.Errorf("%s: %w", p, err)
+	}
+	matches, err := match(ctx, c, p)
+	if len(matches) == 0 && (err == nil || client.NoSuchFile(err)) {
+		err = errNoSuchFile
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", p, err)
+	}
+	return matches, nil
+}
+
+func match(ctx context.Context, c *client.Client, p place.Place) (matches []found, err error) {
+	dir, pattern := tree.Split(p.Bare())
+	if !strings.ContainsAny(pattern, "*?[") {
+		return nil, nil
+	}
+	files, err := c.List(ctx, p.With(dir).AsDirectory().Stored)
+	for _, file := range files {
+		one := found{p.With(file.Place().Path), file}
+		if fits, _ := ivoa.MatchName(pattern, one.name()); fits && (file.IsDirectory() || !p.Directory()) {
+			matches = append(matches, one)
+		}
+	}
+	return matches, err
+}

@@ -1,0 +1,192 @@
+package files
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"starling/api/ivoa"
+	"starling/cmd/starling/internal/cli"
+	"starling/cmd/starling/internal/client"
+	"starling/cmd/starling/internal/display"
+	"starling/node/data/tree"
+)
+
+func NewLs(a *cli.App) *cobra.Command {
+	l := &lister{app: a}
+	var stores bool
+	cmd := &cobra.Command{
+		Use:   "ls [-l] [-a] [PLACE… | --stores [NODE]]",
+		Short: "List files in a home or a store",
+		Long: `List files in a home or a store; without a place, your home. The names of
+directories end with a slash. For the files of a job, see "starling files".` + placesHelp,
+		Example: `  starling ls
+  starling ls -l proposal:catalogues
+  starling ls --stores uksrc`,
+		ValidArgsFunction: cobra.NoFileCompletions,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if stores {
+				return listStores(cmd.Context(), a, args)
+			}
+			if len(args) == 0 {
+				args = []string{ivoa.StoreHome + ":"}
+			}
+			return l.run(cmd.Context(), args)
+		},
+	}
+	f := cmd.Flags()
+	f.BoolVarP(&l.long, "long", "l", false, "show permissions, sizes and times")
+	f.BoolVarP(&l.hidden, "all", "a", false, "also list names that begin with a dot")
+	f.BoolVarP(&l.plain, "directory", "d", false, "list directories themselves, not what is in them")
+	f.BoolVar(&stores, "stores", false, "list your homes and stores at a node, and the space that they use")
+	f.Bool("help", false, "help for ls") // without -h, which people type in ls -lh
+	f.BoolP("human-readable", "h", true, "")
+	_ = f.MarkHidden("human-readable")
+	return cmd
+}
+
+// lister is one `starling ls`.
+type lister struct {
+	app                 *cli.App
+	long, hidden, plain bool
+}
+
+// section is the files of one directory, or those that were named.
+type section struct {
+	title string // "" for those that were named
+	files []found
+}
+
+func (l *lister) run(ctx context.Context, args []string) error {
+	places, err := remotePlaces(args)
+	if err != nil {
+		return err
+	}
+	c, err := l.app.Connect()
+	if err != nil {
+		return err
+	}
+	sections := []section{{}}
+	var failed []error
+	for _, p := range places {
+		all, err := find(ctx, c, p)
+		failed = append(failed, err)
+		for _, f := range all {
+			if !f.IsDirectory() || l.plain || l.long && f.Link != "" && !p.Directory() {
+				sections[0].files = append(sections[0].files, f)
+				continue
+			}
+			if files, err := l.list(ctx, c, f); err != nil {
+				failed = append(failed, fmt.Errorf("%s: %w", f.at, err))
+			} else {
+				sections = append(sections, section{f.at.String(), files})
+			}
+		}
+	}
+	if len(sections[0].files) == 0 {
+		sections = sections[1:]
+	}
+	return errors.Join(append(failed, l.print(sections, len(sections) > 1 || len(places) > 1))...)
+}
+
+func (l *lister) list(ctx context.Context, c *client.Client, dir found) (files []found, err error) {
+	listed, err := c.List(ctx, dir.at.Stored)
+	for _, file := range listed {
+		files = append(files, found{dir.at.With(file.Place().Path), file})
+	}
+	return slices.DeleteFunc(files, func(f found) bool { return !l.hidden && strings.HasPrefix(f.name(), ".") }), err
+}
+
+func (l *lister) print(sections []section, titled bool) error {
+	if l.app.ForPrograms() {
+		files := []client.StoredFile{}
+		for _, s := range sections {
+			for _, f := range s.files {
+				files = append(files, f.StoredFile)
+			}
+		}
+		return l.app.WriteDocument(map[string]any{"files": files})
+	}
+	out := bufio.NewWriter(l.app.Out)
+	for i, s := range sections {
+		if i > 0 {
+			fmt.Fprintln(out)
+		}
+		if titled && s.title != "" {
+			fmt.Fprintln(out, s.title)
+		}
+		for _, f := range s.files {
+			fmt.Fprintln(out, l.line(f, s.title == ""))
+		}
+	}
+	return out.Flush()
+}
+
+// line shows a file by its name, or by its whole place. Names are never cut, and a pipe gets their very bytes.
+func (l *lister) line(f found, whole bool) string {
+	name := f.name()
+	if whole {
+		name = f.at.With("").String() + f.at.Bare()
+	}
+	if f.IsDirectory() && f.Link == "" && f.at.Path != "" {
+		name += "/"
+	}
+	if l.long && f.Link != "" {
+		name += " -> " + f.Link
+	}
+	if l.app.OutWidth > 0 {
+		name = tree.Printable(name)
+	}
+	if !l.long {
+		return name
+	}
+	mode, size := f.Permissions().String(), display.Size(f.Bytes)
+	switch {
+	case f.Link != "":
+		mode, size = "lrwxrwxrwx", "-"
+	case f.IsDirectory():
+		mode, size = "d"+mode[1:], "-"
+	}
+	modified := "-"
+	if !f.Modified.IsZero() {
+		modified = f.Modified.UTC().Format("2006-01-02 15:04 MST")
+	}
+	return fmt.Sprintf("%s  %9s  %-20s  %s", mode, size, modified, name)
+}
+
+func listStores(ctx context.Context, a *cli.App, args []string) error {
+	if len(args) > 1 {
+		return cli.Usage("--stores takes the name of one node at most")
+	}
+	c, err := a.Connect()
+	if err != nil {
+		return err
+	}
+	list, err := c.Stores(ctx, strings.ToLower(strings.Join(args, "")))
+	if err != nil {
+		return err
+	}
+	if a.ForPrograms() {
+		return a.WriteDocument(list)
+	}
+	t := display.NewTable(
+		display.Column{Name: "store"}, display.Column{Name: "proposal", Optional: true, Flexible: true}, display.Column{Name: "access"},
+		display.Column{Name: "used", Right: true, Optional: true}, display.Column{Name: "quota", Right: true, Optional: true},
+	)
+	for _, s := range list.Stores {
+		access, used, quota := "read, write", "", ""
+		if s.ReadOnly {
+			access = "read"
+		}
+		if s.QuotaBytes > 0 {
+			used, quota = display.Size(s.UsedBytes), display.Size(s.QuotaBytes)
+		}
+		t.Add(s.Name+"@"+list.Node+":", s.Proposal, access, used, quota)
+	}
+	return a.WriteTable(t, "node "+list.Node+" has no homes, and no store for you")
+}

@@ -1,0 +1,77 @@
+package files
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"starling/cmd/starling/internal/cli"
+	"starling/cmd/starling/internal/client"
+	"starling/cmd/starling/internal/place"
+)
+
+func NewRm(a *cli.App) *cobra.Command {
+	var recursive, force bool
+	cmd := &cobra.Command{
+		Use:   "rm [-r] [-f] PLACE…",
+		Short: "Remove files from a home or a store",
+		Long: `Remove files from a home or a store. This can't be undone. A link is removed,
+and not what it leads to.` + placesHelp,
+		Example: `  starling rm home:table.csv
+  starling rm -r proposal:old-results 'home:*.log'`,
+		Args:              cli.Some("a place, as home:table.csv"),
+		ValidArgsFunction: cobra.NoFileCompletions,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			places, err := remotePlaces(args)
+			if err != nil {
+				return err
+			}
+			c, err := a.Connect()
+			if err != nil {
+				return err
+			}
+			var failed []error
+			for _, p := range places {
+				if err := remove(cmd.Context(), c, p, recursive); !force || !errors.Is(err, errNoSuchFile) {
+					failed = append(failed, err)
+				}
+			}
+			return errors.Join(failed...)
+		},
+	}
+	recursiveFlag(cmd, &recursive, "remove directories with all that is in them")
+	cmd.Flags().BoolVarP(&force, "force", "f", false, "ignore files that don't exist")
+	return cmd
+}
+
+// recursiveFlag declares -r, and -R as cp and rm have it too.
+func recursiveFlag(cmd *cobra.Command, recursive *bool, usage string) {
+	cmd.Flags().BoolVarP(recursive, "recursive", "r", false, usage)
+	cmd.Flags().BoolVarP(recursive, "recurse", "R", false, "")
+	_ = cmd.Flags().MarkHidden("recurse")
+}
+
+func remove(ctx context.Context, c *client.Client, p place.Place, recursive bool) error {
+	if p.Path == "" || p.Contents {
+		return fmt.Errorf("%s: a home or a store itself, or ., can't be removed; '%s*' names the files in it", p, p)
+	}
+	all, err := find(ctx, c, p)
+	failed := []error{err}
+	for _, f := range all {
+		at := f.at
+		if f.Link != "" {
+			at = at.With(at.Bare())
+		}
+		if at.Directory() && !recursive {
+			failed = append(failed, fmt.Errorf("%s is a directory; -r removes it with all that is in it", at))
+		} else if err := c.Remove(ctx, at.Stored); err != nil {
+			failed = append(failed, fmt.Errorf("%s: %w", at, err))
+		}
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+	}
+	return errors.Join(failed...)
+}

@@ -1,0 +1,212 @@
+package files
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"starling/cmd/starling/internal/client"
+	"starling/cmd/starling/internal/place"
+	"starling/node/data/transfer"
+	"starling/node/data/tree"
+)
+
+// source is a file or a directory that is copied. A link that is named is followed; those within a directory aren't.
+type source struct {
+	label string     // for messages
+	name  string     // in a directory at the target; "": its content goes there
+	top   tree.Entry // without a path
+
+	local  string      // "": it is in a store
+	remote place.Place // with its node
+
+	// entries is what a directory has, or the file itself. The other two read them.
+	entries []tree.Entry
+	root    *tree.Root
+	fetcher *transfer.Download
+}
+
+func (k *copier) findSources(ctx context.Context, o operand) (sources []*source, err error) {
+	if !o.remote {
+		s, err := localSource(o.typed)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", tree.Printable(o.typed), tree.Cause(err))
+		}
+		return []*source{s}, nil
+	}
+	all, err := find(ctx, k.client, o.at)
+	for _, f := range all {
+		s := &source{label: f.at.String(), name: f.name(), remote: f.at, top: tree.Entry{Kind: tree.File, Mode: f.Permissions(), Modified: f.Modified}}
+		if s.remote.Node = f.Place().Node; f.IsDirectory() {
+			s.top.Kind = tree.Directory
+		}
+		if f.at.Contents {
+			s.name = ""
+		}
+		sources = append(sources, s)
+	}
+	return sources, err
+}
+
+func localSource(typed string) (*source, error) {
+	info, err := os.Stat(typed)
+	if err != nil {
+		return nil, err
+	}
+	s := &source{label: tree.Printable(typed), name: filepath.Base(typed), local: typed}
+	s.top = tree.Entry{Kind: tree.File, Mode: info.Mode().Perm(), Modified: info.ModTime(), Size: info.Size()}
+	switch {
+	case info.IsDir():
+		s.top.Kind, s.top.Size = tree.Directory, 0
+	case !info.Mode().IsRegular():
+		return nil, errors.New("it is neither a file nor a directory")
+	}
+	if s.name == "." || s.name == ".." || s.name == "/" {
+		s.name = ""
+	}
+	return s, nil
+}
+
+func (s *source) labelOf(e tree.Entry) string {
+	if s.top.Kind != tree.Directory {
+		return s.label
+	}
+	if strings.HasSuffix(s.label, ":") {
+		return s.label + tree.Printable(e.Path)
+	}
+	return strings.TrimSuffix(s.label, "/") + "/" + tree.Printable(e.Path)
+}
+
+// list finds the entries. What can't be read is an entry of the kind Omitted.
+func (s *source) list(ctx context.Context, c *client.Client) (err error) {
+	switch {
+	case s.local == "":
+		s.fetcher = c.StoreDownload(s.remote.Stored)
+		if s.entries, err = c.Manifest(ctx, s.remote.Stored); err == nil && s.top.Kind == tree.File && (len(s.entries) != 1 || s.entries[0].Path != s.name) {
+			err = tree.ErrChanged
+		}
+		return err
+	case s.top.Kind == tree.File:
+		s.entries = []tree.Entry{s.top}
+		return nil
+	}
+	if s.root, err = tree.OpenRoot(s.local); err != nil {
+		return tree.Cause(err)
+	}
+	omit := func(n *tree.Node, err error) error {
+		s.entries = append(s.entries, tree.Entry{Path: n.Path(), Kind: tree.Omitted, Reason: tree.Cause(err).Error()})
+		return nil
+	}
+	return s.root.Walk("", tree.Visitor{Failed: omit, Enter: func(n *tree.Node) error {
+		e, err := n.Entry()
+		if err != nil {
+			return omit(n, err)
+		}
+		if s.entries = append(s.entries, e); len(s.entries) > tree.MaxEntries {
+			return fmt.Errorf("it has more than %d files; copy it in parts", tree.MaxEntries)
+		}
+		return ctx.Err()
+	}})
+}
+
+func (s *source) close() {
+	if s.root != nil {
+		s.root.Close()
+	}
+	if s.fetcher != nil {
+		s.fetcher.Close()
+	}
+	s.entries = nil
+}
+
+func (s *source) open(ctx context.Context, e tree.Entry) (io.ReadSeekCloser, error) {
+	switch {
+	case s.fetcher != nil:
+		return &remoteFile{ctx: ctx, fetcher: s.fetcher, entry: e}, nil
+	case s.root != nil:
+		return s.root.Open(e.Path)
+	}
+	return os.Open(s.local)
+}
+
+// read returns the content of a small file.
+func (s *source) read(ctx context.Context, e tree.Entry) ([]byte, error) {
+	if s.fetcher != nil {
+		if content, found := s.fetcher.FromPack(ctx, e); found {
+			return append([]byte{}, content...), nil
+		}
+	}
+	file, err := s.open(ctx, e)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	content, err := io.ReadAll(io.LimitReader(file, e.Size+1))
+	if err == nil && (int64(len(content)) != e.Size || e.SHA256 != "" && fmt.Sprintf("%x", sha256.Sum256(content)) != e.SHA256) {
+		err = tree.ErrChanged
+	}
+	return content, err
+}
+
+// copyAndSum copies a whole file, and returns its checksum.
+func copyAndSum(ctx context.Context, to io.Writer, file io.Reader, size int64) (string, error) {
+	const step = 16 << 20 // bytes, between looks at ctx
+	sum := sha256.New()
+	for left := size + 1; left > 0 && ctx.Err() == nil; {
+		n, err := io.CopyN(io.MultiWriter(to, sum), file, min(left, step))
+		if left -= n; err == io.EOF && left == 1 {
+			return hex.EncodeToString(sum.Sum(nil)), nil
+		}
+		if err == io.EOF {
+			break
+		}
+		if err != nil {
+			return "", err
+		}
+	}
+	if ctx.Err() != nil {
+		return "", ctx.Err()
+	}
+	return "", tree.ErrChanged
+}
+
+// remoteFile reads a file of a store from any offset.
+type remoteFile struct {
+	ctx     context.Context
+	fetcher *transfer.Download
+	entry   tree.Entry
+	offset  int64
+	body    *transfer.Reader // nil: nothing was read since the last seek
+}
+
+// Read implements io.Reader.
+func (f *remoteFile) Read(p []byte) (int, error) {
+	if f.body == nil {
+		f.body = transfer.NewReader(f.ctx, f.fetcher.Retry, f.fetcher.Idle, f.offset, f.fetcher.File(f.entry))
+	}
+	return f.body.Read(p)
+}
+
+// Seek implements io.Seeker, from the start of the file only.
+func (f *remoteFile) Seek(offset int64, whence int) (int64, error) {
+	if whence != io.SeekStart {
+		return 0, errors.ErrUnsupported
+	}
+	f.offset = offset
+	return offset, f.Close()
+}
+
+// Close implements io.Closer.
+func (f *remoteFile) Close() error {
+	if f.body != nil {
+		f.body.Close()
+		f.body = nil
+	}
+	return nil
+}

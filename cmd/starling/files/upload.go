@@ -1,0 +1,183 @@
+package files
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"slices"
+
+	"starling/api/ivoa"
+	"starling/cmd/starling/internal/client"
+	"starling/cmd/starling/internal/place"
+	"starling/node/data/tree"
+)
+
+// uploader writes one source into a store: first its directories, links and small files in batches,
+// then each large file by itself, and last the modes and times of the directories, which stay writable
+// until then.
+type uploader struct {
+	*copier
+	from      *source
+	to        place.Place // what the source is called there
+	filesOnly bool
+
+	batch     []tree.Entry      // with their paths in the store
+	contents  map[string][]byte // of its files
+	batchSize int64
+}
+
+func (u *uploader) run(ctx context.Context) error {
+	entries := u.from.entries
+	if u.from.top.Kind == tree.Directory && u.from.name != "" {
+		entries = slices.Insert(entries, 0, u.from.top)
+	}
+	var large, directories []tree.Entry
+	for _, e := range entries {
+		var content []byte
+		err := u.refusal(e)
+		switch {
+		case err != nil:
+		case e.Kind == tree.Directory:
+			directories = append(directories, e)
+			e.Mode |= 0o700
+		case e.Size > tree.MaxPacked:
+			large = append(large, e)
+			continue
+		case e.Kind == tree.File:
+			content, err = u.from.read(ctx, e)
+		}
+		switch {
+		case ctx.Err() != nil || isOutage(err):
+			return errors.Join(ctx.Err(), err)
+		case err != nil:
+			u.failEntry(u.from, e, err)
+		default:
+			if err := u.add(ctx, e, content); err != nil {
+				return err
+			}
+		}
+	}
+	if err := u.flush(ctx, len(entries) == 0); err != nil {
+		return err
+	}
+	if err := u.sendLarge(ctx, large); err != nil {
+		return err
+	}
+	return u.finish(ctx, directories)
+}
+
+// pathOf is where an entry lies in the store.
+func (u *uploader) pathOf(e tree.Entry) string {
+	if u.from.top.Kind != tree.Directory || e.Path == "" {
+		return u.to.Path
+	}
+	return tree.Join(u.to.Path, e.Path)
+}
+
+// refusal says why the store can't take an entry. In a batch it would fail the others too.
+func (u *uploader) refusal(e tree.Entry) error {
+	switch {
+	case e.Kind == tree.Omitted:
+		return errors.New(e.Reason)
+	case e.Kind == tree.Link && u.filesOnly:
+		return errors.New("it is a link, which this store can't hold")
+	}
+	return ivoa.CheckStoredPath(u.pathOf(e))
+}
+
+func (u *uploader) add(ctx context.Context, e tree.Entry, content []byte) error {
+	const (
+		archiveEnd = 1024 // bytes
+		maxEntries = 500  // so that a bucket writes them well within a timeout
+	)
+	e.Path = u.pathOf(e)
+	if u.batchSize+tree.ArchivedSize(e)+archiveEnd > client.MaxBatch || len(u.batch) == maxEntries {
+		if err := u.flush(ctx, false); err != nil {
+			return err
+		}
+	}
+	if u.contents == nil {
+		u.contents = map[string][]byte{}
+	}
+	u.batch, u.contents[e.Path], u.batchSize = append(u.batch, e), content, u.batchSize+tree.ArchivedSize(e)
+	return nil
+}
+
+// flush sends the batch. An empty one is sent only on demand, and makes the target directory.
+func (u *uploader) flush(ctx context.Context, evenEmpty bool) error {
+	if len(u.batch) == 0 && !evenEmpty {
+		return nil
+	}
+	batch, contents := u.batch, u.contents
+	u.batch, u.contents, u.batchSize = nil, nil, 0
+	archive, err := tree.NewArchive(batch, func(e tree.Entry) (io.ReadSeekCloser, error) { return inMemory{bytes.NewReader(contents[e.Path])}, nil })
+	if err != nil {
+		return err
+	}
+	defer archive.Close()
+	body, err := io.ReadAll(archive)
+	if err != nil {
+		return err
+	}
+	dir := u.to.Path
+	if u.from.top.Kind != tree.Directory {
+		dir, _ = tree.Split(dir)
+	}
+	if err := u.client.SendBatch(ctx, u.to.With(dir).AsDirectory().Stored, body); err != nil {
+		return err
+	}
+	for _, e := range batch {
+		u.progress(e.Size)
+	}
+	return nil
+}
+
+type inMemory struct{ *bytes.Reader }
+
+func (inMemory) Close() error { return nil }
+
+func (u *uploader) sendLarge(ctx context.Context, files []tree.Entry) error {
+	for _, e := range files {
+		err := u.sendFile(ctx, e)
+		if ctx.Err() != nil || isOutage(err) {
+			return errors.Join(ctx.Err(), err)
+		}
+		if err != nil {
+			u.failEntry(u.from, e, err)
+		}
+	}
+	return nil
+}
+
+func (u *uploader) sendFile(ctx context.Context, e tree.Entry) error {
+	file, err := u.from.open(ctx, e)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	if e.SHA256 == "" {
+		if e.SHA256, err = copyAndSum(ctx, io.Discard, file, e.Size); err != nil {
+			return err
+		}
+	}
+	var told int64
+	defer func() { u.progress(e.Size - told) }()
+	return u.client.SendLarge(ctx, u.to.With(u.pathOf(e)).Stored, e, file, func(sent int64) {
+		u.progress(sent - told)
+		told = sent
+	})
+}
+
+// finish gives the directories their modes and times, the innermost first.
+func (u *uploader) finish(ctx context.Context, directories []tree.Entry) error {
+	if u.filesOnly {
+		return nil
+	}
+	for _, e := range slices.Backward(directories) {
+		if err := u.add(ctx, e, nil); err != nil {
+			return err
+		}
+	}
+	return u.flush(ctx, false)
+}

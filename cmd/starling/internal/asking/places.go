@@ -1,0 +1,91 @@
+package asking
+
+import (
+	"cmp"
+	"context"
+	"os"
+	"strings"
+
+	"starling/api/ivoa"
+	"starling/cmd/starling/internal/cli"
+	"starling/cmd/starling/internal/client"
+	"starling/cmd/starling/internal/place"
+)
+
+// expandPlaces replaces short spellings in --data, --each and --output, as home:table.csv, by their locations.
+func (q *Request) expandPlaces(ctx context.Context, a *cli.App) error {
+	e := expander{app: a}
+	for i, typed := range q.Wish.Data {
+		if _, err := os.Lstat(typed); err == nil || !place.IsShort(typed) { // a local file of that name comes first
+			continue
+		}
+		short, mount := cutMount(typed)
+		location, err := e.location(ctx, "--data", short)
+		if err != nil {
+			return err
+		}
+		q.Wish.Data[i] = location + mount
+	}
+	if _, err := os.Lstat(q.Wish.Each); err != nil && place.IsShort(q.Wish.Each) {
+		short, mount := cutMount(q.Wish.Each)
+		dir := short
+		if wildcard := strings.IndexAny(short, "*?["); wildcard >= 0 {
+			dir = short[:max(strings.LastIndexByte(short[:wildcard], '/'), strings.IndexByte(short, ':'))+1]
+		}
+		location, err := e.location(ctx, "--each", dir)
+		if err != nil {
+			return err
+		}
+		q.Wish.Each = location + short[len(dir):] + mount
+	}
+	for i, typed := range q.Wish.Outputs {
+		if place.IsShort(typed) {
+			return cli.Usage("--output: say what to send there, as in --output results=%s", typed)
+		}
+		if dir, short, _ := strings.Cut(typed, "="); place.IsShort(short) {
+			location, err := e.location(ctx, "--output", short)
+			if err != nil {
+				return err
+			}
+			q.Wish.Outputs[i] = dir + "=" + location
+		}
+	}
+	return nil
+}
+
+// cutMount cuts :/path off a short spelling, whose own colon isn't that.
+func cutMount(typed string) (short, mount string) {
+	if at := strings.LastIndex(typed, ":/"); at > strings.IndexByte(typed, ':') {
+		return typed[:at], typed[at:]
+	}
+	return typed, ""
+}
+
+// expander asks the node once who it is.
+type expander struct {
+	app *cli.App
+	who *client.Who
+}
+
+func (e *expander) location(ctx context.Context, flag, short string) (string, error) {
+	p, _, err := place.Parse(short)
+	if err != nil {
+		return "", cli.Usage("%s %s: %v", flag, short, err)
+	}
+	if e.who == nil {
+		c, err := e.app.Connect()
+		if err != nil {
+			return "", err
+		}
+		if e.who, err = c.Whoami(ctx); err != nil {
+			return "", err
+		}
+	}
+	if p.Store == ivoa.StoreProposal && e.who.Proposal == "" {
+		return "", cli.Usage("%s %s: a job uses the home of the proposal that pays for it; add --proposal NAME", flag, short)
+	}
+	p.Node = cmp.Or(p.Node, e.who.Node)
+	scheme, rest, _ := strings.Cut(p.Location(), "://")
+	// What an array fills in stays as it was typed, and nothing may look like a mount path.
+	return scheme + "://" + strings.NewReplacer("%7Bindex%7D", "{index}", "%7Bfile%7D", "{file}", "%7Bname%7D", "{name}", "%7Bstem%7D", "{stem}", ":/", "%3A/").Replace(rest), nil
+}

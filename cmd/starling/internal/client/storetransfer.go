@@ -1,0 +1,132 @@
+package client
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"strconv"
+	"time"
+
+	"starling/api/ivoa"
+	"starling/node/data/transfer"
+	"starling/node/data/tree"
+)
+
+// Manifest lists all that is below a directory of a store, or one file under its name, with checksums.
+// The node reads the files for those, so this has no timeout.
+func (c *Client) Manifest(ctx context.Context, at ivoa.Stored) (entries []tree.Entry, err error) {
+	what := storeCall(http.MethodGet, at)
+	what.query.Set("view", "manifest")
+	retry := c.retry()
+	retry.Temporary = func(err error) bool { return passing(err) || errors.Is(err, io.ErrUnexpectedEOF) }
+	err = retry.Do(ctx, func() (bool, error) {
+		body, err := c.openFrom(ctx, what, 0)
+		if err != nil {
+			return false, err
+		}
+		defer body.Close()
+		entries = entries[:0]
+		for e, err := range tree.ReadManifest(body) {
+			if err != nil {
+				return false, err
+			}
+			entries = append(entries, e)
+		}
+		return false, nil
+	})
+	return entries, err
+}
+
+// StoreDownload prepares to fetch the entries of the Manifest of a place. The caller sets Into and Progress.
+func (c *Client) StoreDownload(at ivoa.Stored) *transfer.Download {
+	opener := func(what call) transfer.Opener {
+		return func(ctx context.Context, offset int64) (io.ReadCloser, error) { return c.openFrom(ctx, what, offset) }
+	}
+	return &transfer.Download{
+		Retry: c.retry(), Idle: c.idle(),
+		File: func(e tree.Entry) transfer.Opener {
+			file := at
+			if at.Directory() {
+				file.Path += e.Path
+			}
+			return opener(storeCall(http.MethodGet, file))
+		},
+		Pack: func() transfer.Opener {
+			if !at.Directory() {
+				return nil
+			}
+			what := storeCall(http.MethodGet, at)
+			what.query.Set("view", "pack")
+			return opener(what)
+		},
+	}
+}
+
+// MaxBatch is the size of the largest archive that SendBatch takes, in bytes.
+const MaxBatch = 4 << 20
+
+// SendBatch writes the entries of a tar archive below a directory. Their paths are those in the store.
+func (c *Client) SendBatch(ctx context.Context, dir ivoa.Stored, archive []byte) error {
+	what, sum := storeCall(http.MethodPost, dir), sha256.Sum256(archive)
+	what.query.Set("sha256", hex.EncodeToString(sum[:]))
+	return transfer.Upload{
+		Retry: c.uploadRetry(), Idle: c.idle(), Content: bytes.NewReader(archive), Size: int64(len(archive)),
+		Put: func(ctx context.Context, _ int64, body io.Reader, n int64) (int64, error) {
+			if n == 0 { // a batch doesn't resume
+				return 0, nil
+			}
+			return c.postBytes(ctx, what, body, n)
+		},
+	}.Send(ctx)
+}
+
+// SendLarge writes a file with the mode, time and checksum of an entry. It goes on where an earlier try broke off.
+func (c *Client) SendLarge(ctx context.Context, at ivoa.Stored, e tree.Entry, content io.ReadSeeker, progress func(sent int64)) error {
+	what := storeCall(http.MethodPost, at)
+	what.query.Set("sha256", e.SHA256)
+	what.query.Set("bytes", strconv.FormatInt(e.Size, 10))
+	what.query.Set("mode", fmt.Sprintf("%o", uint32(e.Mode.Perm())))
+	if !e.Modified.IsZero() {
+		what.query.Set("modified", e.Modified.UTC().Format(time.RFC3339Nano))
+	}
+	return transfer.Upload{
+		Retry: c.uploadRetry(), Content: content, Size: e.Size, Progress: progress,
+		Idle: c.idle() + time.Duration(e.Size/100e6)*time.Second, // the node may first read a file that it has, at 100 MB/s
+		Put: func(ctx context.Context, offset int64, body io.Reader, n int64) (int64, error) {
+			what.query.Set("offset", strconv.FormatInt(offset, 10))
+			return c.postBytes(ctx, what, body, n)
+		},
+	}.Send(ctx)
+}
+
+// uploadRetry also waits for a busy node, which the transport can't do for a body that is streamed.
+func (c *Client) uploadRetry() transfer.Retry {
+	retry := c.retry()
+	retry.Temporary = func(err error) bool { return passing(err) || hasStatus(err, http.StatusTooManyRequests) }
+	return retry
+}
+
+// postBytes streams a body, and returns how many bytes the node has.
+func (c *Client) postBytes(ctx context.Context, what call, body io.Reader, n int64) (int64, error) {
+	if what.media = "application/octet-stream"; n > 0 {
+		what.stream, what.length = body, n
+	}
+	resp, err := c.open(ctx, what)
+	if err != nil {
+		return 0, err
+	}
+	defer resp.Body.Close()
+	var received struct {
+		Bytes int64 `json:"bytes"`
+	}
+	if err := json.NewDecoder(io.LimitReader(resp.Body, 1<<10)).Decode(&received); err != nil {
+		return 0, c.unreachable(err)
+	}
+	return max(received.Bytes, 0), nil
+}

@@ -1,0 +1,107 @@
+package sessions
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"starling/api/ivoa"
+	"starling/cmd/starling/internal/cli"
+	"starling/cmd/starling/internal/client"
+	"starling/cmd/starling/internal/display"
+)
+
+func NewShare(a *cli.App) *cobra.Command {
+	return sharingCommand(a, true, &cobra.Command{
+		Use:   "share JOB…",
+		Short: "Let the members of a job's proposal read it",
+		Long: `Let the members of the proposal that pays for a job read it: its request, its
+logs and its files. Sharing an array or a workflow shares all of its runs or
+steps, also later ones. Members can't change the job or connect to it.
+
+They don't see the values of environment variables, or the queries and
+passwords of URLs. They do see the command, and all that the program prints.
+
+"starling run --share" shares a job from the start, and "starling unshare" makes
+it private again. For a site's fair-share order, see "starling shares".`,
+		Example: `  starling share fit
+  starling sessions --proposal P-7`,
+	})
+}
+
+func NewUnshare(a *cli.App) *cobra.Command {
+	return sharingCommand(a, false, &cobra.Command{
+		Use:   "unshare JOB…",
+		Short: "Make shared jobs private again",
+	})
+}
+
+// sharingCommand completes share or unshare. It goes on after a job that fails.
+func sharingCommand(a *cli.App, shared bool, cmd *cobra.Command) *cobra.Command {
+	cmd.Args, cmd.ValidArgsFunction = cli.Some("a job"), completeSessions(a)
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		c, err := a.Connect()
+		if err != nil {
+			return err
+		}
+		var failed []error
+		for _, typed := range args {
+			failed = append(failed, setShared(cmd.Context(), a, c, typed, shared))
+		}
+		return errors.Join(failed...)
+	}
+	return cmd
+}
+
+func setShared(ctx context.Context, a *cli.App, c *client.Client, typed string, shared bool) error {
+	id, err := a.Find(ctx, c, typed)
+	if err != nil {
+		return err
+	}
+	var session *ivoa.Session
+	err = a.AwaitLookUp(ctx, func() (pending string, err error) { // a large array takes several requests
+		session, err = c.SetShared(ctx, id, shared)
+		return client.Pending(err), err
+	})
+	switch {
+	case err != nil:
+		return fmt.Errorf("%s: %w", typed, err)
+	case a.Proposal != "" && shared && a.Proposal != session.SharedWith:
+		cli.Say(a.Err, "--proposal is ignored: a job is shared with the proposal that pays for it")
+	}
+	switch {
+	case a.ForPrograms():
+		return a.WriteIVOA(session)
+	case shared:
+		cli.Say(a.Out, "%s is shared with proposal %s", id, session.SharedWith)
+	default:
+		cli.Say(a.Out, "%s is private", id)
+	}
+	return nil
+}
+
+// proposalTable is sessionTable for the jobs of a proposal. Self is the user who asks.
+func proposalTable(now time.Time, self string) (t *display.Table, add func(ivoa.SessionRow)) {
+	t = display.NewTable(
+		display.Column{Name: "id", Short: display.Ids},
+		display.Column{Name: "name", Flexible: true, Optional: true},
+		display.Column{Name: "owner", Flexible: true},
+		display.Column{Name: "shared"},
+		display.Column{Name: "phase", Paint: display.ColourPhase},
+		display.Column{Name: "site", Optional: true},
+		display.Column{Name: "created", Right: true},
+		display.Column{Name: "series", Optional: true},
+	)
+	return t, func(s ivoa.SessionRow) {
+		shared := "no"
+		if s.SharedWith != "" {
+			shared = "yes"
+		}
+		t.Add(s.UUID, cmp.Or(s.Name, display.Cut(s.Summary, mostCommand)), cmp.Or(s.User, self), shared, string(s.Phase), s.Site,
+			display.Instant(s.Created.Time, now), seriesCell(s.Repeats, s.Array))
+	}
+}

@@ -1,0 +1,45 @@
+package filestore
+
+import (
+	"slices"
+
+	"starling/api/ivoa"
+	"starling/federation/identity"
+)
+
+// Summary describes a store to a user.
+type Summary struct {
+	Name     string `json:"name"`
+	Proposal string `json:"proposal,omitempty"` // whose home it is
+	ReadOnly bool   `json:"readOnly,omitzero"`
+	// UsedBytes and QuotaBytes are those of a home.
+	UsedBytes  int64 `json:"usedBytes,omitzero"`
+	QuotaBytes int64 `json:"quotaBytes,omitzero"`
+}
+
+// Overview lists the homes and the site's stores that a caller may use.
+func (svc *Service) Overview(caller identity.Caller) ([]Summary, error) {
+	list := []Summary{}
+	if h := svc.homes; h != nil {
+		used, err := h.usedIfAny(h.userDir(caller.User))
+		if err != nil {
+			return nil, err
+		}
+		list = append(list, Summary{Name: ivoa.StoreHome, UsedBytes: used, QuotaBytes: int64(h.limits.PerUser)})
+		for _, proposal := range slices.Sorted(slices.Values(caller.Proposals)) {
+			if svc.configured(ivoa.StoreProposal) {
+				break
+			}
+			if used, err = h.usedIfAny(h.proposalDir(proposal)); err != nil {
+				return nil, err
+			}
+			list = append(list, Summary{Name: ivoa.StoreProposal, Proposal: proposal, UsedBytes: used, QuotaBytes: int64(h.proposalQuota())})
+		}
+	}
+	for _, n := range svc.named {
+		if n.serves.Admits(caller) {
+			list = append(list, Summary{Name: n.Name, ReadOnly: n.ReadOnly})
+		}
+	}
+	return list, nil
+}

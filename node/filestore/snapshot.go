@@ -1,0 +1,117 @@
+package filestore
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"io"
+	"os"
+	"path"
+	"strings"
+
+	"starling/api/ivoa"
+	"starling/node/data/tree"
+	"starling/node/problem"
+)
+
+// Describe is Stat that also finds a link which leads nowhere, and names its target.
+func Describe(ctx context.Context, s Store, at string) (info Info, err error) {
+	t, ok := s.(*Tree)
+	if !ok || (ivoa.Stored{Path: at}).Directory() {
+		return s.Stat(ctx, at)
+	}
+	err = t.in(at, func(root *os.Root, name string) error {
+		info, err = entryOf(root, root, "", name)
+		info.Name = path.Base(name)
+		return err
+	})
+	return info, err
+}
+
+// Snapshot is a file or a directory of a store, as it was listed for a download. Links stay links.
+type Snapshot struct {
+	entries []tree.Entry
+	open    tree.Opener
+	release func() error
+}
+
+// OpenSnapshot lists all that is below a directory, or one file under its name. The caller closes it.
+func OpenSnapshot(ctx context.Context, s Store, at string) (*Snapshot, error) {
+	info, err := s.Stat(ctx, at)
+	if err != nil {
+		return nil, err
+	}
+	if info.Directory {
+		l := &listing{dir: strings.TrimSuffix(at, "/"), inodes: sha256.New(), keepLinks: true}
+		open, release, err := l.fill(ctx, s)
+		return &Snapshot{l.entries, open, release}, err
+	}
+	dir, name := tree.Split(at)
+	return &Snapshot{
+		entries: []tree.Entry{{Path: name, Kind: tree.File, Mode: info.Permissions(), Modified: info.Modified, Size: info.Bytes}},
+		open:    func(e tree.Entry) (io.ReadSeekCloser, error) { return openListed(ctx, s, dir, e) },
+		release: func() error { return nil },
+	}, nil
+}
+
+// Close implements io.Closer.
+func (s *Snapshot) Close() error { return s.release() }
+
+// WriteManifest writes the entries with their checksums, for which it reads every file. One that can't
+// be read is listed as omitted.
+func (s *Snapshot) WriteManifest(ctx context.Context, to io.Writer) error {
+	w := tree.NewManifestWriter(to)
+	for _, e := range s.entries {
+		if e.Kind == tree.File && e.SHA256 == "" {
+			var err error
+			if e.SHA256, err = s.checksum(ctx, e); err != nil {
+				e = tree.Entry{Path: e.Path, Kind: tree.Omitted, Reason: cmp.Or(problem.Reason(err), "it changed, or can't be read")}
+			}
+		}
+		if err := cmp.Or(ctx.Err(), w.Add(e)); err != nil {
+			return err
+		}
+	}
+	return w.Flush()
+}
+
+func (s *Snapshot) checksum(ctx context.Context, e tree.Entry) (string, error) {
+	file, err := s.open(e)
+	if err != nil {
+		return "", err
+	}
+	defer file.Close()
+	return checksumOf(ctx, file, e.Size)
+}
+
+// checksumOf reads so many bytes, unless ctx ends first.
+func checksumOf(ctx context.Context, content io.Reader, size int64) (string, error) {
+	const step = 16 << 20 // bytes
+	sum := sha256.New()
+	for ; size > 0; size -= step {
+		if _, err := io.CopyN(sum, content, min(size, step)); err != nil || ctx.Err() != nil {
+			return "", cmp.Or(err, ctx.Err())
+		}
+	}
+	return hex.EncodeToString(sum.Sum(nil)), nil
+}
+
+// Pack returns the small files one after the other, at the offsets that the manifest has while nothing changes.
+func (s *Snapshot) Pack() (io.ReadSeekCloser, error) {
+	var layout bytes.Buffer
+	w := tree.NewManifestWriter(&layout)
+	unknown := strings.Repeat("0", sha256.Size*2) // only files with a checksum are packed
+	for _, e := range s.entries {
+		if e.Kind != tree.File {
+			continue
+		}
+		e.SHA256 = cmp.Or(e.SHA256, unknown)
+		if err := w.Add(e); err != nil {
+			return nil, err
+		}
+	}
+	err := w.Flush()
+	return tree.Manifest{File: bytes.NewReader(layout.Bytes()), Size: int64(layout.Len())}.Pack(w.Packed, s.open), err
+}
