@@ -18,6 +18,7 @@ import (
 
 	"starling/api/ivoa"
 	"starling/federation/backoff"
+	"starling/federation/delegation"
 	"starling/federation/digest"
 	"starling/federation/fanout"
 	"starling/federation/identity"
@@ -96,6 +97,9 @@ func (e *end) Known() (list []digest.Known) {
 const testCaller = "X-Test-Caller"
 
 func (e *end) Authorize(_ context.Context, r *http.Request, caller identity.Caller, to identity.NodeName) error {
+	if ends := caller.Subject.Expires; !ends.IsZero() && !time.Now().Before(ends) {
+		return delegation.ErrExpired
+	}
 	r.Header.Set(testCaller, caller.User)
 	return nil
 }

@@ -177,9 +177,9 @@ func (r ResultsOf) Location() string {
 		location += "/" + (&url.URL{Path: r.Path}).EscapedPath()
 	}
 	if r.Name != "" {
-		location += "#name=" + url.PathEscape(r.Name)
+		location += "#name=" + strings.ReplaceAll(url.PathEscape(r.Name), "&", "%26")
 	}
-	return strings.ReplaceAll(location, "&", "%26")
+	return location
 }
 
 // ParseResultsOf reads a location; is says whether it has that scheme.

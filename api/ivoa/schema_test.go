@@ -128,7 +128,7 @@ func (set schemaSet) compareFamily(t *testing.T, at string, n schemaNode, s *Sha
 var ours = map[reflect.Type][]string{
 	typeOf[DockerContainer](): {"labels", "stdin", "workdir", "stdout", "stderr", "ignoreFailure"}, typeOf[JupyterNotebook](): {"image", "environment", "idle"}, typeOf[RequestSchedule](): {"timing"},
 	typeOf[SimpleComputeResource](): {"extras", "machines", "launcher", "ranks"}, typeOf[ExecutionRequest](): {"notify", "partOf", "part"}, typeOf[Session](): {"priority", "noRestart", "notify", "waiting", "repeats", "started", "ended", "exitCode", "steps", "array", "summary", "partOf", "part"},
-	typeOf[SimpleDataResource](): {"found"}, typeOf[S3DataResource](): {"found"}, typeOf[RucioDataResource](): {"found"}, typeOf[IvoaDataResource](): {"found", "cutout"}, typeOf[SkaoDataResource](): {"found"},
+	typeOf[SimpleDataResource](): {"found", "only"}, typeOf[S3DataResource](): {"found", "only"}, typeOf[RucioDataResource](): {"found", "only"}, typeOf[IvoaDataResource](): {"found", "only", "cutout"}, typeOf[SkaoDataResource](): {"found", "only"},
 }
 
 func (set schemaSet) compareObject(t *testing.T, at string, n schemaNode, s *Shape) {
@@ -253,7 +253,7 @@ func TestWhatWeWriteConformsToTheSchema(t *testing.T) {
 // onlyTheSchemas takes out of data what the schema hasn't.
 func onlyTheSchemas(data []DataResource) {
 	for _, d := range data {
-		d.Place().Found = nil
+		d.Place().Found, d.Place().Only = nil, ""
 		if i, ok := d.(*IvoaDataResource); ok {
 			i.Cutout = nil
 		}

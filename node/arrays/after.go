@@ -26,6 +26,11 @@ func (svc *Service) readAfter(ctx context.Context, caller identity.Caller, reque
 	}
 	all := slices.Concat(timing.After, timing.AfterAny)
 	for _, ref := range refs {
+		if timing.Each != nil && timing.Each.Data == ref.data.Name() { // which is listed only later
+			if s, err := svc.sessions.Anywhere(ctx, caller, ref.id); err == nil && listable(s) != nil {
+				return nil, listable(s)
+			}
+		}
 		if !slices.Contains(all, ref.Session) {
 			all, timing.After = slices.Insert(all, 0, ref.Session), slices.Insert(timing.After, 0, ref.Session)
 		}
@@ -153,7 +158,7 @@ func (svc *Service) listedRequest(ctx context.Context, s *store.Session) (reques
 	if err != nil {
 		return nil, nil, err
 	}
-	if _, err := svc.list(ctx, caller, request); err != nil {
+	if _, err := svc.list(ctx, svc.reader(caller), request); err != nil {
 		return nil, nil, err
 	}
 	indices, _ := ivoa.ParseIndices(Wanted(request).Indices) // list wrote them

@@ -54,6 +54,9 @@ func (svc *Service) list(ctx context.Context, caller identity.Caller, request *i
 	if err != nil {
 		return nil, err
 	}
+	if err := svc.resolveDirectory(ctx, caller, request, d); err != nil {
+		return nil, err
+	}
 	paths, found, err := svc.offers.Matching(ctx, caller, d, timing.Each.Match)
 	if err != nil {
 		return nil, err
@@ -65,6 +68,14 @@ func (svc *Service) list(ctx context.Context, caller identity.Caller, request *i
 		return nil, wrong("indices", err)
 	}
 	return found, nil
+}
+
+// datasetOf returns what a catalogue knows of the dataset over whose files an array runs; nil if none does.
+func (svc *Service) datasetOf(ctx context.Context, caller identity.Caller, request *ivoa.ExecutionRequest) (found *ivoa.Found) {
+	if d, err := dataOf(request, Wanted(request).Each); err == nil && svc.Catalogues.Knows(d) {
+		_, found, _ = svc.offers.Matching(ctx, caller, d, "") // the first run meets the same error
+	}
+	return found
 }
 
 // checkInputs checks the items of all runs, so that none fails hours later for what is known now.

@@ -172,7 +172,10 @@ func whyAbsent(err error) string {
 	}
 	if refused, is := errors.AsType[*problem.Problem](err); is && refused.Offers != nil && refused.Offers.Meta != nil {
 		for _, m := range refused.Offers.Meta.Messages {
-			if offers.SaysAbsent(m) || m.Kind == ivoa.MessageDuplicateResource {
+			switch {
+			case offers.SaysAbsent(m) && m.Values["data"] != "" && m.Values["catalogue"] == "":
+				return "data " + m.Values["data"] + ": " + m.Values["reason"]
+			case offers.SaysAbsent(m), m.Kind == ivoa.MessageDuplicateResource:
 				return m.Text
 			}
 		}
@@ -189,7 +192,7 @@ func (svc *Service) accept(ctx context.Context, s *store.Session, request *ivoa.
 	if err != nil {
 		return run, err
 	}
-	if err := svc.Resolve(ctx, caller, request, s.Array.AfterAny...); isFinal(err) {
+	if err := svc.Resolve(ctx, svc.reader(caller), request, s.Array.AfterAny...); isFinal(err) {
 		return run, unusable{err}
 	} else if err != nil {
 		return run, err
@@ -432,7 +435,7 @@ func (svc *Service) ask(ctx context.Context, s *store.Session, id identity.UUID)
 	}
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	there, err := svc.Network.Session(ctx, s.Array.For.Caller(), node, id)
+	there, err := svc.Network.Session(ctx, svc.reader(s.Array.For.Caller()), node, id)
 	if err != nil {
 		return nil
 	}

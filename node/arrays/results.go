@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -78,6 +79,39 @@ func (svc *Service) Resolve(ctx context.Context, caller identity.Caller, request
 	return nil
 }
 
+// resolveDirectory gives data that name a directory among the results of one job their place in a store, where it can
+// be listed. That job has ended. Other data stay as they are.
+func (svc *Service) resolveDirectory(ctx context.Context, caller identity.Caller, request *ivoa.ExecutionRequest, d ivoa.DataResource) error {
+	refs, _ := referencesIn(request) // readAfter has checked them
+	i := slices.IndexFunc(refs, func(ref reference) bool { return ivoa.DataResource(ref.data) == d })
+	if i < 0 {
+		return nil
+	}
+	s, err := svc.sessions.Anywhere(ctx, caller, refs[i].id)
+	if err != nil {
+		return err
+	}
+	if err := listable(s); err != nil {
+		return err
+	}
+	places, err := svc.placesOf(ctx, caller, s, refs[i])
+	if err != nil {
+		return err
+	}
+	job, _ := ivoa.ParseSelection(places[0].Path)
+	places[0].Path = path.Join(job.Session, job.Path) + "/"
+	refs[i].data.Location = places[0].Location()
+	return nil
+}
+
+// listable refuses to list the results of an array, which lie at several sites.
+func listable(s *ivoa.Session) error {
+	if s.Array != nil && !s.Array.Single {
+		return problem.New(problem.CodeInvalid, "%s is an array, whose results --each can't list: for a run after each of its runs, use --array with --data 'session:%s/{index}'", called(s), cmp.Or(s.Name(), s.UUID()))
+	}
+	return nil
+}
+
 // called is how messages name a session.
 func called(s *ivoa.Session) string {
 	if s.Name() != "" {
@@ -118,6 +152,9 @@ func (svc *Service) placesOf(ctx context.Context, caller identity.Caller, s *ivo
 	if i := slices.IndexFunc(runs, func(run *ivoa.Session) bool { return run.Part == first }); i >= 0 {
 		return svc.placeOf(ctx, runs[i], ivoa.Selection{Run: first, Path: rest})
 	}
+	if index, err := strconv.Atoi(first); err == nil && hasRun(s, index) {
+		return nil, problem.New(problem.CodeConflict, "run %d of %s has not completed", index, called(s))
+	}
 	if first != "*" {
 		rest = ref.Path
 	}
@@ -135,6 +172,16 @@ func (svc *Service) placesOf(ctx context.Context, caller identity.Caller, s *ivo
 		places = append(places, ivoa.Selection{Session: g.array, Runs: counts[g], Path: rest}.At(g.node))
 	}
 	return places, nil
+}
+
+// hasRun reports whether an array has a run of an index.
+func hasRun(array *ivoa.Session, index int) bool {
+	timing, _ := array.Array.Timing.(*ivoa.ArrayTiming)
+	if timing == nil {
+		return false
+	}
+	indices, _ := ivoa.ParseIndices(timing.Indices)
+	return indices.Position(index) >= 0
 }
 
 func (svc *Service) placeOf(ctx context.Context, s *ivoa.Session, part ivoa.Selection) ([]ivoa.Stored, error) {

@@ -213,6 +213,11 @@ func (svc *Service) newArray(ctx context.Context, caller identity.Caller, reques
 	if d.unfinished, err = svc.readAfter(ctx, caller, request, a); err != nil {
 		return d, err
 	}
+	if refs, _ := referencesIn(request); len(refs)+len(timing.AllInputs()) > 0 || timing.Kind == ivoa.KindRunsTiming {
+		if err := svc.RequireUpgrade("giving runs inputs of their own, --after-any and rerun --failed"); err != nil { // a former program would ignore them
+			return d, err
+		}
+	}
 	switch {
 	case unlisted(timing) && len(d.unfinished) > 0:
 		if a.Unlisted = true; len(timing.Inputs) > 0 || timing.Retries != "" {
@@ -225,6 +230,9 @@ func (svc *Service) newArray(ctx context.Context, caller identity.Caller, reques
 		timing.Indices = "1-" + strconv.Itoa(len(timing.Each.Items)) + timing.Indices
 	case timing.Indices == "" && (len(a.After) == 0 || len(timing.Inputs) > 0 || timing.Retries != ""):
 		err = wrong("indices", errors.New("say which runs there are, or after which sessions this begins"))
+	}
+	if err == nil && timing.Retries != "" && timing.Each != nil {
+		d.dataset = svc.datasetOf(ctx, caller, request)
 	}
 	if err == nil && timing.Indices != "" {
 		err = svc.readRuns(ctx, caller, request, d.session)

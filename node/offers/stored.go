@@ -67,7 +67,8 @@ func (svc *Service) lookUp(ctx context.Context, caller identity.Caller, req *ivo
 	for i, err := range errs {
 		if err != nil {
 			missing = append(missing, ivoa.NewMessage(svc.Now().Time(), ivoa.LevelError, ivoa.MessageResourceNotFound, "{path}: {reason}",
-				"path", "/data/"+strconv.Itoa(i)+"/location", "reason", cmp.Or(problem.Reason(err), err.Error()), absentValue, strconv.FormatBool(isAbsent(err))))
+				"path", "/data/"+strconv.Itoa(i)+"/location", "reason", cmp.Or(problem.Reason(err), err.Error()),
+				"data", req.Data[i].Base().Name(), absentValue, strconv.FormatBool(isAbsent(err))))
 		}
 	}
 	return missing

@@ -81,7 +81,7 @@ class Client:
 
     def offers(self, command: Command = None, **options: Unpack[Options]) -> Table[Offer]:
         """Return the offers of all sites, the best first. Raise Refused if there are none."""
-        given = self._prepare(options, "Client.offers", (*AFTER_OFFERS, "array", "after", "resume", "notebook", "idle"))
+        given = self._prepare(options, "Client.offers", (*AFTER_OFFERS, "array", "each", "after", "after_any", "resume", "notebook", "idle"))
         line = request.command_words(command)
         if program.needed_for(line, given):
             return self._offers_in(program.call(self._node, self._ca, ["offers"], line, given), given)
@@ -93,7 +93,11 @@ class Client:
         line = request.command_words(command)
         if "file" in given or program.needed_for(line, given):
             return program.call(self._node, self._ca, ["run", "--print-request"], line, given)
-        return request.build(self._node, line, given).document
+        return request.build(self._node, line, given, self._id_of).document
+
+    def rerun(self, job: Job | str, *, failed: bool = False) -> Job:
+        """Run a job again, or with `failed` the runs of an array that have not completed. It needs the program `starling`."""
+        return Job(self._node, program.call(self._node, self._ca, ["rerun", "--detach"], [self._id_of(str(job))], {"failed": failed}))
 
     def job(self, id_or_name: str) -> Job:
         """Find a job by its id, or the newest of a name."""
@@ -117,9 +121,12 @@ class Client:
         given = checked(options, caller, unsupported)
         if self.proposal:
             given.setdefault("proposal", self.proposal)
-        if "after" in given:
-            given["after"] = [self.job(name).id for name in words(given["after"])]
+        for keyword in given.keys() & {"after", "after_any"}:
+            given[keyword] = [self._id_of(name) for name in words(given[keyword])]
         return given
+
+    def _id_of(self, id_or_name: str) -> str:
+        return self.job(id_or_name).id
 
     def _start(self, line: list[str], options: dict[str, Any], pick: str | int | None) -> tuple[Job, list[Entry]]:
         """Have a job accepted. Also return what was sent of workdir."""
@@ -151,7 +158,7 @@ class Client:
             file = Path(options["file"])
             body, headers["Content-Type"] = file.read_bytes(), program.REQUEST_TYPES[file.suffix.lower()]
         else:
-            body, sent = request.build(self._node, line, options)
+            body, sent = request.build(self._node, line, options, self._id_of)
         delays = pauses()
         while True:
             try:

@@ -71,7 +71,7 @@ class Options(TypedDict, total=False):
 
 HEADERS = ("placement", "priority", "no_restart", "share", "site", "proposal")
 AFTER_OFFERS = ("pick", "detach", "quiet", "verbose", "download", "sync")
-FOR_THE_PROGRAM = ("params", "engine", "resume", "notebook", "idle")
+FOR_THE_PROGRAM = ("each", "params", "engine", "resume", "notebook", "idle")
 
 _SYNONYMS = {
     "duration": "for_", "time": "for_", "walltime": "for_", "timeout": "for_", "cpus": "cores",

@@ -25,6 +25,9 @@ def needed_for(command: list[str], options: dict[str, Any]) -> str:
     for name in FOR_THE_PROGRAM:
         if options.get(name):
             return name
+    for text in words(options.get("data")) + words(options.get("output")):
+        if "array" in options and "{index" in text:
+            return f"the placeholder in {text}"
     if "file" in options:
         with open(options["file"], "rb") as file:
             is_request = os.path.splitext(file.name)[1].lower() in REQUEST_TYPES and b"cwlVersion" not in file.read()
@@ -61,7 +64,8 @@ def call(node: Node, ca: str | None, arguments: list[str], command: list[str], o
     """Run `starling ARGUMENTS`, and return the document that it prints."""
     program = shutil.which("starling")
     if not program:
-        raise Error(f"{needed_for(command, options) or 'file'}: this needs the program `starling`, which is not on the PATH; install it")
+        feature = needed_for(command, options) or ("file" if "file" in options else arguments[0])
+        raise Error(f"{feature}: this needs the program `starling`, which is not on the PATH; install it")
     environment = {**os.environ, "STARLING_NODE": node.url, "STARLING_TOKEN": node.tokens(), "STARLING_CA": ca or ""}
     dashes = ["--"] if command and ("file" in options or "resume" in options) else []  # before the arguments of an engine
     line = [program, *arguments, "--format=json", *_flags(options), *dashes, *command]

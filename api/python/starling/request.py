@@ -6,7 +6,7 @@ import os
 import re
 import shlex
 from datetime import datetime, timezone
-from typing import Any, NamedTuple
+from typing import Any, Callable, NamedTuple
 from urllib.parse import quote
 
 from . import kinds, mentions, places, upload, values
@@ -72,8 +72,8 @@ def ignored_by_node(session: Document, options: dict[str, Any]) -> str:
     return next((name for name, absent in ignored.items() if absent and options.get(name) and options[name] != "0"), "")
 
 
-def build(node: Node, command: list[str], options: dict[str, Any]) -> Request:
-    """Build a request, and upload the local files that go with it. `after` has the ids of jobs."""
+def build(node: Node, command: list[str], options: dict[str, Any], find: Callable[[str], str]) -> Request:
+    """Build a request, and upload the local files that go with it. `after` has the ids of jobs, and `find` gives that of a name."""
     image, workdir = word(options.get("image", "")), word(options.get("workdir", ""))
     if not command and not image:
         raise ValueError('there is nothing to run: give a command, as ["python3", "fit.py"]')
@@ -95,7 +95,7 @@ def build(node: Node, command: list[str], options: dict[str, Any]) -> Request:
         volumes.add_workdir(entries if workdir or entries else None, workdir or "the files of the command")
         executable["workdir"] = WORKDIR
     for text in inputs:
-        volumes.add_input(text)
+        volumes.add_input(text, find)
     if _is_local_image(image):
         volumes.add_local(image, _IMAGE_DIRECTORY)
     volumes.mount_inputs()
@@ -179,11 +179,13 @@ def _schedule(options: dict[str, Any]) -> Document:
     if "for_" in options:
         requested["duration"] = values.iso_duration(values.duration("for_", options["for_"]))
     if "start" in options:
-        if options.get("after"):
+        if options.get("after") or options.get("after_any"):
             raise ValueError("start: it can't be combined with after, which starts the job when others have completed")
         requested["start"] = values.start(options["start"], datetime.now(timezone.utc))
-    timing = _present({"indices": "array" in options and values.indices(options["array"]), "after": options.get("after")})
-    return _present({"requested": requested, "timing": timing and {"kind": kinds.ARRAY, **timing}})
+    indices = "array" in options and values.indices(options["array"])
+    timing = _present({"indices": indices, "after": options.get("after"), "afterAny": options.get("after_any")})
+    kind = kinds.RUNS if "afterAny" in timing else kinds.ARRAY
+    return _present({"requested": requested, "timing": timing and {"kind": kind, **timing}})
 
 
 def _costs(options: dict[str, Any]) -> list[Document]:

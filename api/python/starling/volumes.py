@@ -85,10 +85,13 @@ class Volumes:
             self._uploads.append((data, partial(upload.send_archive, entries=archive, name="", label=label)))
         self._mount(storage, WORKDIR, "READWRITE")
 
-    def add_input(self, text: str) -> None:
+    def add_input(self, text: str, find: Callable[[str], str]) -> None:
         location, at = split_mount(text)
         data = None if os.path.lexists(text) else _catalogued(location)
-        if data:
+        if location.startswith("session:") and not os.path.lexists(text):
+            name, slash, part = location.removeprefix("session:").rstrip("/").partition("/")
+            data = {"kind": kinds.DATA, "location": f"session:{find(name)}{slash}{quote(part)}#name={quote(name)}"}
+        elif data:
             name = (location.partition("#")[0] if "cutout" in data else location).partition(":")[2]
         elif "://" in location and not location.startswith("file://"):
             data, name = {"kind": kinds.DATA, "location": location}, location.partition("#")[0]

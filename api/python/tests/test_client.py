@@ -49,6 +49,16 @@ class Jobs(Case):
         array.download("r")
         self.assertEqual((["3/o/i", "10/o/i"], b"10\n", "3\n"), (array.files(), array.read("10/o/i"), Path("r/3/o/i").read_text()))
 
+    def test_a_run_for_each_file_a_rerun_and_a_job_that_reads_all(self):
+        write({"in/a.txt": "ok a\n", "in/b.txt": "bad\n"})
+        array = self.client.run(["sh", "-c", "grep ok {file} > {stem}.out"], each="in/*.txt")
+        some = self.client.run("cat /input/*/*/*.out", data=f"session:{array}", after_any=array)
+        self.assertEqual(("ok a\n", "FAILED"), (some.wait(TIMEOUT, check=True).logs(), array.phase))
+        write({"in/b.txt": "ok b\n"})
+        with self.assertWarnsRegex(starling.StarlingWarning, "uploaded again: in/b.txt"):
+            array = self.client.rerun(array, failed=True)
+        self.assertEqual("ok a\nok b\n", self.client.run("cat /input/*/*/*.out", data=f"session:{array}").wait(TIMEOUT).logs())
+
     def test_a_request_in_a_file_at_the_picked_offer(self):
         write({"r.yaml": "executable: {kind: process, command: [echo, filed]}"})
         self.assertEqual("filed\n", self.client.run(file="r.yaml", pick="cheapest").wait(TIMEOUT).logs())

@@ -38,6 +38,7 @@ func watchArray(a *cli.App, ctx context.Context, c *client.Client, session *ivoa
 		return err
 	}
 	if a.ForPrograms() {
+		addExitCode(ctx, c, session)
 		err = a.WriteIVOA(session)
 	} else {
 		if tail && all.lone() {

@@ -57,6 +57,7 @@ array also has the earlier completed runs, so that its logs, its files and
 	f.StringVar(&r.dir, "download", "", "download the job's files to this directory when it has ended")
 	f.BoolVarP(&r.quiet, "quiet", "q", false, "don't show the output of the program")
 	f.BoolVar(&r.detach, "detach", false, "print the id of the new job, and don't wait for it")
+	verboseFlag(a, cmd, "also show phases, usage every minute, charges in detail, and each file")
 	cmd.MarkFlagsMutuallyExclusive("detach", "download")
 	_ = cmd.MarkFlagDirname("download")
 	return cmd

@@ -13,7 +13,6 @@ import (
 	"starling/cmd/starling/internal/asking"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/client"
-	"starling/cmd/starling/internal/display"
 	"starling/cmd/starling/internal/sending"
 )
 
@@ -180,7 +179,7 @@ func (r *run) follow(ctx context.Context, a *cli.App, session *ivoa.Session) err
 		return err
 	}
 	f := factsOf(session)
-	cli.Say(a.Err, "accepted %s: starts %s%s", session.UUID(), display.Start(f.start, a.Now()), at(f.site))
+	cli.Say(a.Err, "accepted %s: starts %s%s", session.UUID(), startText(a, session), at(f.site))
 	results := destination{dir: r.dir}
 	if r.Wish.Sync != nil {
 		results.sync = &workdir{r.Wish.Workdir, r.Wish.Sync}

@@ -51,10 +51,10 @@ site.`,
 					return err
 				}
 				shown := session
-				if !a.ForPrograms() {
-					if run, _ := c.RunOf(cmd.Context(), session); run != nil { // else the job itself says what it can
-						shown, session = asOneJob(session, run), run
-					}
+				if a.ForPrograms() {
+					addExitCode(cmd.Context(), c, session)
+				} else if run, _ := c.RunOf(cmd.Context(), session); run != nil { // else the job itself says what it can
+					shown, session = asOneJob(session, run), run
 				}
 				if err := printSession(a, shown); err != nil || a.ForPrograms() {
 					return err

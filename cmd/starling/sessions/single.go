@@ -9,6 +9,7 @@ import (
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/client"
+	"starling/cmd/starling/internal/display"
 	"starling/federation/backoff"
 )
 
@@ -117,4 +118,19 @@ func timingOf(s *ivoa.Session) *ivoa.ArrayTiming {
 	}
 	timing, _ := s.Array.Timing.(*ivoa.ArrayTiming)
 	return timing
+}
+
+// startText says when a job that was just accepted starts.
+func startText(a *cli.App, s *ivoa.Session) string {
+	if timing := timingOf(s); timing != nil && len(timing.After)+len(timing.AfterAny) > 0 {
+		return "after " + display.Some(display.Ids(slices.Concat(timing.After, timing.AfterAny)), 1)
+	}
+	return display.Start(factsOf(s).start, a.Now())
+}
+
+// addExitCode gives a job that has waited for others the exit status of its run, if that can be reached.
+func addExitCode(ctx context.Context, c *client.Client, job *ivoa.Session) {
+	if run, _ := c.RunOf(ctx, job); run != nil {
+		job.ExitCode = run.ExitCode
+	}
 }

@@ -104,6 +104,8 @@ func (r *runs) summarise(ctx context.Context, array *ivoa.Session, told *story, 
 		point(a, "runs", "`starling sessions --part-of "+r.of+"` lists them")
 		point(a, "output", "`starling logs "+r.of+"` shows what they printed, `starling logs "+r.of+"_INDEX` that of one")
 		point(a, "files", "`starling files "+r.of+" --download DIR` fetches them, each run's into DIR/INDEX")
+	case array.Phase == ivoa.SessionFailed:
+		point(a, "next", "`starling logs --stderr "+r.of+"_INDEX`, `starling rerun "+r.of+" --failed`")
 	case results.dir != "":
 		point(a, "output", "`starling logs "+r.of+"`")
 	default:

@@ -41,6 +41,7 @@ program.`,
 				if err != nil {
 					return err
 				}
+				addExitCode(cmd.Context(), c, session)
 				if err := printPhase(a, session); err != nil {
 					return err
 				}

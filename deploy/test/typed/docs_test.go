@@ -126,12 +126,16 @@ func TestEveryCommandOfTheDocsRuns(t *testing.T) {
 			dir := t.TempDir()
 			request := yamlBlock.FindStringSubmatch(document(t, "docs/use/requests.md"))[1]
 			require.NoError(t, os.WriteFile(filepath.Join(dir, "request.yaml"), []byte(request), 0o600))
-			for _, script := range []string{"job.sh", "calibrate.sh", "fit.sh", "plot.sh", "fit.py", "one.py", "two.py"} { // the reader's own
+			for _, script := range []string{"job.sh", "calibrate.sh", "fit.sh", "plot.sh", "extract.sh", "merge.py", "fit.py", "one.py", "two.py"} { // the reader's own
 				content := "print(5)\n"
 				if strings.HasSuffix(script, ".sh") {
 					content = "#!/bin/sh\necho 5\n"
 				}
 				require.NoError(t, os.WriteFile(filepath.Join(dir, script), []byte(content), 0o700))
+			}
+			require.NoError(t, os.Mkdir(filepath.Join(dir, "images"), 0o700))
+			for _, image := range []string{"field01.fits", "field02.fits", "field01.weight", "field02.weight"} {
+				require.NoError(t, os.WriteFile(filepath.Join(dir, "images", image), []byte(image), 0o600))
 			}
 			require.NoError(t, os.WriteFile(filepath.Join(dir, "sources.csv"), []byte("name,flux\nM31,3.4\nM33,5.7\nM51,1.2\n"), 0o600))
 			_, _, printed := s.types(t, dir, `starling run --name counts -- sh -c 'echo 5 > counts.txt'`)

@@ -146,7 +146,7 @@ func (s *site) types(t *testing.T, dir, text string) (status int, out, err strin
 	shell := exec.CommandContext(ctx, "sh", "-c", text)
 	shell.Dir = dir
 	shell.Env = append(os.Environ(), "PATH="+filepath.Dir(program)+":"+os.Getenv("PATH"),
-		"STARLING_NODE="+s.node.URL, "XDG_CONFIG_HOME="+s.node.Data, "IMAGE="+s.image)
+		"STARLING_NODE="+s.node.URL, "XDG_CONFIG_HOME="+s.node.Data, "XDG_STATE_HOME="+home, "IMAGE="+s.image)
 	shell.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	shell.Cancel = func() error { return syscall.Kill(-shell.Process.Pid, syscall.SIGKILL) }
 	var printed, errs bytes.Buffer

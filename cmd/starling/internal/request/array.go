@@ -50,20 +50,27 @@ func (b *builder) results(w Wish, text string) bool {
 		return false
 	}
 	named, at := splitMount(strings.TrimPrefix(text, ivoa.ResultsPrefix))
+	if d, name := b.resultsOf(w, "--data", named); d != nil {
+		b.addRemote(d, name, at)
+	}
+	return true
+}
+
+// resultsOf reads JOB[/PATH], and returns those results and the job as it was typed; nil if something is wrong.
+func (b *builder) resultsOf(w Wish, flag, named string) (d ivoa.DataResource, job string) {
 	job, part, _ := strings.Cut(named, "/")
 	if !ivoa.IsFileName(job) || w.FindJob == nil {
-		b.wrong("--data", errors.New("want session:JOB or session:JOB/PATH, with the name or the id of a job"))
-		return true
+		b.wrong(flag, errors.New("want session:JOB or session:JOB/PATH, with the name or the id of a job"))
+		return nil, ""
 	}
 	id, err := w.FindJob(job)
-	b.wrong("--data", err)
-	b.wrong("--data", ivoa.CheckStoredPath(part))
+	b.wrong(flag, err)
+	b.wrong(flag, ivoa.CheckStoredPath(part))
 	location := ivoa.ResultsOf{Session: id, Path: strings.TrimSuffix(part, "/"), Name: job}.Location()
 	for _, placeholder := range placeholdersIn(part) { // which the node looks for as they were typed
 		location = strings.ReplaceAll(location, strings.NewReplacer("{", "%7B", "}", "%7D").Replace(placeholder), placeholder)
 	}
-	b.addRemote(&ivoa.SimpleDataResource{Component: ivoa.Component{Kind: ivoa.KindSimpleData}, Location: location}, job, at)
-	return true
+	return &ivoa.SimpleDataResource{Component: ivoa.Component{Kind: ivoa.KindSimpleData}, Location: location}, job
 }
 
 // placeholdersIn returns the parts of a text that stand in braces.

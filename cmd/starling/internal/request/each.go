@@ -1,7 +1,6 @@
 package request
 
 import (
-	"errors"
 	"fmt"
 	"os"
 	"path"
@@ -19,7 +18,7 @@ import (
 // maxOwnUploads is how many files can be uploaded for single runs: their locations have to fit into a request.
 const maxOwnUploads = 5000
 
-// each reads --each: a pattern or a directory here, a directory of a store, or a dataset.
+// each reads --each: a pattern or a directory here, a directory of a store or of a job's results, or a dataset.
 func (b *builder) each(w Wish) {
 	if w.Each == "" || b.err != nil {
 		return
@@ -31,7 +30,9 @@ func (b *builder) each(w Wish) {
 	dir, pattern := splitPattern(text)
 	switch d, name, _ := catalogued(dir); {
 	case strings.HasPrefix(text, ivoa.ResultsPrefix) && !exists(dir):
-		b.wrong("--each", errors.New("it can't list the results of a job: have that job write to a store with --output, or use --array with --data 'session:JOB/{index}'"))
+		if d, name := b.resultsOf(w, "--each", strings.TrimPrefix(dir, ivoa.ResultsPrefix)); d != nil {
+			b.eachRemote(d, name, pattern, at)
+		}
 	case d != nil:
 		if rucio, is := d.(*ivoa.RucioDataResource); is {
 			rucio.Rucio.Object = strings.TrimSuffix(rucio.Rucio.Object, "/")
