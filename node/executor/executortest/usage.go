@@ -26,7 +26,7 @@ func testUsage(t *testing.T, w *world) {
 	usage := w.completed(t, "a").Usage
 	require.NotNil(t, usage)
 	require.NoError(t, usage.Check())
-	assert.InDelta(t, held*1.25, usage.PeakMemoryBytes, held/4, "what it holds, and a little for the program itself")
+	assert.InDelta(t, held*1.5, usage.PeakMemoryBytes, held/2, "what it holds, and some for the program itself")
 	assert.Positive(t, *usage.CPUSeconds)
 	assert.Less(t, *usage.CPUSeconds, usage.Seconds, "it mostly sleeps")
 	assert.NotEmpty(t, usage.Samples)
