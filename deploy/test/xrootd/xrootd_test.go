@@ -31,7 +31,7 @@ func (s *site) readInPlace(t *testing.T) {
 	s.put("ada/empty", nil)
 	s.put("ada/other.fits", []byte("not asked for"))
 
-	out, said, err := s.starling(t, "ada", "run", "--data", server+"/ska/ada/cube.fits", "--data", server+"/ska/ada/empty", "--",
+	out, said, err := s.starling(t, "ada", "run", "--verbose", "--data", server+"/ska/ada/cube.fits", "--data", server+"/ska/ada/empty", "--",
 		"sh", "-c", "ls /input; stat -c %s /input/cube.fits; tail -c 8 /input/cube.fits; echo x 2>/dev/null >>/input/empty || echo read-only")
 	require.NoError(t, err, said)
 	assert.Equal(t, fmt.Sprintf("cube.fits\nempty\n%d\nthe end\nread-only\n", size), out)
