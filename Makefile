@@ -57,8 +57,8 @@ test:
 # tests come first.
 BROWSER = ./deploy/test/notebook ./deploy/test/page
 INTEROP = $(BROWSER) ./deploy/examples ./deploy/kubernetes ./deploy/package ./deploy/prometheus ./deploy/systemd \
-	./deploy/test/dachs ./deploy/test/machines ./deploy/test/python ./deploy/test/slurm ./deploy/test/workflows ./deploy/test/xrootd \
-	./federation/mail ./node/executor/docker ./node/executor/kubernetes ./node/executor/skaha ./node/executor/slurm/...
+	./deploy/test/dachs ./deploy/test/machines ./deploy/test/python ./deploy/test/slurm ./deploy/test/tutorial ./deploy/test/workflows \
+	./deploy/test/xrootd ./federation/mail ./node/executor/docker ./node/executor/kubernetes ./node/executor/skaha ./node/executor/slurm/...
 test-interop:
 	$(GO_TEST) -race $(BROWSER)
 	$(GO_TEST) -race $(filter-out $(BROWSER),$(INTEROP))
@@ -131,7 +131,8 @@ lint:
 	flake8 --max-line-length 140 node/workflow/driver node/workflow/snakemake federation/mail/testdata
 	mypy --cache-dir=/dev/null --disable-error-code import --follow-imports=skip --disallow-untyped-defs node/workflow/driver
 	mypy --cache-dir=/dev/null --disallow-untyped-defs node/workflow/snakemake
-	flake8 --max-line-length 140 api/python
+	flake8 --max-line-length 140 api/python deploy/examples/catalogue
+	mypy --cache-dir=/dev/null --strict deploy/examples/catalogue
 	mypy --cache-dir=/dev/null --strict --no-warn-unused-ignores --enable-incomplete-feature=Unpack api/python/starling
 	$(GO) vet ./...
 	$(GO) tool staticcheck -tags docker ./...

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -13,6 +14,7 @@ import (
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/client"
 	"starling/cmd/starling/internal/display"
+	"starling/cmd/starling/internal/request"
 	"starling/node/data/tree"
 )
 
@@ -115,15 +117,18 @@ func otherText(o client.Other) string {
 	return o.Name + " is not kept: " + o.Reason
 }
 
-// downloadSome fetches files and directories by their names, once it has found all of them.
+// downloadSome fetches files and directories by their names, once it has found all of them. A name that
+// isn't listed is looked for in the working directory, so that users can type it as their program did.
 func downloadSome(a *cli.App, ctx context.Context, results *client.Results, names []string, dir string) error {
+	workdir := strings.TrimPrefix(request.Workdir, "/") + "/"
 	holds := func(name string, e *tree.Entry) bool { return tree.Within(e.Name(), path.Clean(name)) }
-	missing := slices.Clone(names)
+	unlisted, missing := slices.Clone(names), slices.Clone(names)
 	for e, err := range results.Entries(ctx) {
 		if err != nil {
 			return err
 		}
-		if missing = slices.DeleteFunc(missing, func(name string) bool { return holds(name, &e) }); len(missing) == 0 {
+		missing = slices.DeleteFunc(missing, func(name string) bool { return holds(name, &e) || holds(workdir+name, &e) })
+		if unlisted = slices.DeleteFunc(unlisted, func(name string) bool { return holds(name, &e) }); len(unlisted) == 0 {
 			break
 		}
 	}
@@ -133,6 +138,9 @@ func downloadSome(a *cli.App, ctx context.Context, results *client.Results, name
 	return (&downloader{app: a, dir: dir, place: func(_ *tree.Writer, e *tree.Entry) string {
 		if slices.ContainsFunc(names, func(name string) bool { return holds(name, e) }) {
 			return path.Clean(e.Path)
+		}
+		if slices.ContainsFunc(unlisted, func(name string) bool { return holds(workdir+name, e) }) {
+			return strings.TrimPrefix(path.Clean(e.Path), workdir)
 		}
 		return ""
 	}}).run(ctx, results)

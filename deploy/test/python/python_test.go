@@ -2,12 +2,10 @@ package python
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"hash/adler32"
 	"io"
 	"io/fs"
-	"net/http"
 	"net/http/httptest"
 	"os"
 	"os/exec"
@@ -142,25 +140,8 @@ func startSites(t *testing.T, home string) []string {
 		start(&n.Process)
 		require.NoError(t, n.Ready(ctx))
 	}
-	for _, n := range f.Nodes {
-		require.Eventually(t, func() bool { return sitesKnownAt(n.URL) == len(f.Nodes) }, timeout, 50*time.Millisecond)
-	}
+	require.NoError(t, f.Acquainted(ctx))
 	return []string{"HOME=" + home, "STARLING_NODE=" + f.Nodes[0].URL, "TEST_OTHER_NODE=" + f.Nodes[1].URL, "TEST_ISSUER=" + issuerURL, "TEST_PROGRAM=" + program}
-}
-
-// sitesKnownAt counts the sites of which a node knows what they run.
-func sitesKnownAt(url string) (known int) {
-	response, err := http.Get(url + "/federation/nodes")
-	if err != nil {
-		return 0
-	}
-	defer response.Body.Close()
-	var answer struct{ Nodes []struct{ Kinds []string } }
-	_ = json.NewDecoder(response.Body).Decode(&answer) // none are known then
-	for _, n := range answer.Nodes {
-		known += min(1, len(n.Kinds))
-	}
-	return known
 }
 
 const cube = "SIMPLE = T"

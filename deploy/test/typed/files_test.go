@@ -8,6 +8,7 @@ func TestFilesOfTheUsersAreWhereHerProgramRuns(t *testing.T) {
 	tree := map[string]string{"Makefile": "all:\n\tcat src/a.txt > made; cat made\n", "src/a.txt": "M31\n"}
 	typedAt(t, processes, []line{
 		{typed: `starling run -v -- python3 fit.py a.txt`, files: fit, out: exactly("fits M31\n"), err: with("work/plot, 1 B", "1 file, 1 B")},
+		{typed: `starling run --name plot -- python3 fit.py >/dev/null && starling files plot --get plot >/dev/null && cat plot`, files: fit, out: exactly("o")},
 		{typed: `starling run -- python3 - < fit.py`, files: fit, out: exactly("fits nothing\n")},
 		{typed: `cat fit.py | starling run -- python3 /dev/stdin`, files: fit, out: exactly("fits nothing\n")},
 		{typed: `printf 'one\ntwo\n' > list; while read x; do starling run -- echo $x; done < list`, out: exactly("one\ntwo\n")},

@@ -39,7 +39,7 @@ func startSites(t *testing.T, configuration func(name, store string) string, fla
 		require.NoError(t, m.Start())
 		require.NoError(t, m.Ready(ctx))
 	}
-	require.NoError(t, s.acquainted(ctx))
+	require.NoError(t, s.Acquainted(ctx))
 	return s, stores
 }
 

@@ -2,15 +2,12 @@ package workflows
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"net/http"
 	"os"
 	"path/filepath"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -71,60 +68,11 @@ func (s *sites) start() error {
 			return err
 		}
 	}
-	return s.acquainted(ctx)
+	return s.Acquainted(ctx)
 }
 
 // shared is the directory of a site's store.
 func shared(name string) string { return filepath.Join(home, "shared-"+name) }
-
-// acquainted waits until each site knows what the others run.
-func (s *sites) acquainted(ctx context.Context) error {
-	for _, m := range s.Nodes {
-		for {
-			var answer struct {
-				Nodes []struct {
-					Alive bool
-					Kinds []string
-				}
-			}
-			if err := get(ctx, m.URL+"/federation/nodes", &answer); err != nil {
-				return err
-			}
-			known := 0
-			for _, n := range answer.Nodes {
-				if n.Alive && len(n.Kinds) > 0 {
-					known++
-				}
-			}
-			if known == len(s.Nodes) {
-				break
-			}
-			select {
-			case <-ctx.Done():
-				return fmt.Errorf("%s knows %d of %d sites: %w", m.Name, known, len(s.Nodes), ctx.Err())
-			case <-time.After(50 * time.Millisecond):
-			}
-		}
-	}
-	return nil
-}
-
-// get reads a document of a node.
-func get(ctx context.Context, url string, into any) error {
-	r, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
-	if err != nil {
-		return err
-	}
-	answer, err := http.DefaultClient.Do(r)
-	if err != nil {
-		return err
-	}
-	defer answer.Body.Close()
-	if answer.StatusCode != http.StatusOK {
-		return fmt.Errorf("%s: %s", url, answer.Status)
-	}
-	return json.NewDecoder(answer.Body).Decode(into)
-}
 
 func (s *sites) stop() (err error) {
 	for _, m := range s.Nodes {
