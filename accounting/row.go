@@ -5,6 +5,7 @@ import "slices"
 // A HistoryRow is what a table shows of an attempt.
 type HistoryRow struct {
 	HistoryRef Ref       `json:"historyRef"`
+	Session    SessionID `json:"session,omitempty"`
 	Name       string    `json:"name,omitempty"`
 	Phase      Phase     `json:"phase"`
 	Pending    bool      `json:"pending,omitzero"`
@@ -16,7 +17,7 @@ type HistoryRow struct {
 
 // Row is what a table shows of the attempt.
 func (e *HistoryEntry) Row() HistoryRow {
-	row := HistoryRow{HistoryRef: e.HistoryRef, Name: e.Name, Phase: e.Phase, Pending: e.Pending, Superseded: e.Superseded, Opened: e.Opened, Ended: e.Ended}
+	row := HistoryRow{HistoryRef: e.HistoryRef, Session: e.Session, Name: e.Name, Phase: e.Phase, Pending: e.Pending, Superseded: e.Superseded, Opened: e.Opened, Ended: e.Ended}
 	charges := e.Billed()
 	if money := slices.IndexFunc(charges, func(q Quantity) bool { return q.Name == Monetary }); money >= 0 {
 		row.Charged = &charges[money]

@@ -2569,6 +2569,11 @@ components:
               simulated: {type: boolean, description: "Nothing really runs."}
               user: {type: string, description: "Its owner, unless that is the caller."}
               sharedWith: {type: string, description: "As a Session has it; only in lists by `proposal` or `partOf`."}
+              partOf: {type: string, description: "The array of a run. This and the next four are given in lists with `partOf`."}
+              part: {type: string, description: "Its index."}
+              started: {$ref: "#/components/schemas/Time"}
+              ended: {$ref: "#/components/schemas/Time"}
+              exitCode: {$ref: "#/components/schemas/ExitCode"}
               repeats: {type: object, additionalProperties: true, description: "As a Session has it, without the timing."}
               array: {type: object, additionalProperties: true, description: "As a Session has it, without the timing."}
         next: {$ref: "#/components/schemas/Next"}
@@ -3690,6 +3695,7 @@ components:
             required: [historyRef, phase, opened]
             properties:
               historyRef: {$ref: "#/components/schemas/UUID"}
+              session: {$ref: "#/components/schemas/UUID"}
               name: {type: string}
               phase: {$ref: "#/components/schemas/AttemptPhase"}
               pending: {type: boolean, description: "Some of it is known to this node, and not on record yet."}

@@ -206,7 +206,7 @@ func HistoryRows(view accounting.View, filter accounting.HistoryFilter, cursor a
 			return row, false, fmt.Errorf("attempt %x: %w: decode row: %w", raw, accounting.ErrCorrupt, err)
 		}
 		entry := accounting.HistoryEntry{
-			HistoryRef: h.HistoryRef, Name: h.Name, Phase: h.Phase, Node: h.Node, Executor: h.Executor, Owners: h.Owners,
+			HistoryRef: h.HistoryRef, Session: h.Session, Name: h.Name, Phase: h.Phase, Node: h.Node, Executor: h.Executor, Owners: h.Owners,
 			Trace: h.Trace, Opened: h.Opened, Ended: h.Ended, Charges: h.Charges, Bill: h.Bill, Superseded: h.Superseded,
 		}
 		if !wantsAttempt(filter, &entry) {
@@ -220,6 +220,7 @@ func HistoryRows(view accounting.View, filter accounting.HistoryFilter, cursor a
 // shown is as much of an attempt's head as filters and tables look at.
 type shown struct {
 	HistoryRef accounting.Ref        `json:"historyRef"`
+	Session    accounting.SessionID  `json:"session"`
 	Name       string                `json:"name"`
 	Phase      accounting.Phase      `json:"phase"`
 	Node       accounting.NodeName   `json:"node"`

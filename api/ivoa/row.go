@@ -16,6 +16,12 @@ type SessionRow struct {
 	User      string       `json:"user,omitempty"`      // its owner, unless that is the caller
 	// SharedWith is set in lists of a proposal and of parts.
 	SharedWith string `json:"sharedWith,omitempty"`
+	// Of the runs of an array: the array, the index, and how each went.
+	PartOf   string `json:"partOf,omitempty"`
+	Part     string `json:"part,omitempty"`
+	Started  Time   `json:"started,omitzero"`
+	Ended    Time   `json:"ended,omitzero"`
+	ExitCode *int64 `json:"exitCode,omitempty"`
 	// How far a session has come that is executed again and again, or an array. What was asked
 	// for is left out.
 	Repeats *Repeats `json:"repeats,omitempty"`
@@ -34,6 +40,9 @@ func (s *Session) Row() SessionRow {
 	row := SessionRow{UUID: s.UUID(), Name: s.Name(), Phase: s.Phase, SharedWith: s.SharedWith, Summary: s.Summary}
 	if row.Summary == "" {
 		row.Summary = Summary(s.Executable)
+	}
+	if s.PartOf != "" {
+		row.PartOf, row.Part, row.Started, row.Ended, row.ExitCode = s.PartOf, s.Part, s.Started, s.Ended, s.ExitCode
 	}
 	if s.Repeats != nil {
 		repeats := *s.Repeats

@@ -3,15 +3,17 @@
 package page
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"embed"
 	"encoding/base64"
 	"encoding/hex"
 	"fmt"
 	"io/fs"
+	"mime"
 	"net/http"
 	"net/url"
-	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -59,7 +61,23 @@ func (p *Page) Serves(r *http.Request) bool {
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
 		return false
 	}
-	return strings.HasPrefix(r.URL.Path, prefix) || r.URL.Path == "/" && slices.ContainsFunc(r.Header["Accept"], func(accept string) bool { return strings.Contains(accept, "text/html") })
+	return strings.HasPrefix(r.URL.Path, prefix) || r.URL.Path == "/" && wantsHTML(strings.Join(r.Header["Accept"], ","))
+}
+
+// wantsHTML reports whether an Accept header is a browser's, or leaves no choice but HTML. That it
+// names text/html is not enough: Java's default header does, too. Every browser also names XHTML.
+func wantsHTML(accept string) bool {
+	accepted := map[string]bool{}
+	for part := range strings.SplitSeq(accept, ",") {
+		name, parameters, err := mime.ParseMediaType(part)
+		if err != nil {
+			continue
+		}
+		q, err := strconv.ParseFloat(cmp.Or(parameters["q"], "1"), 64)
+		accepted[name] = err == nil && q > 0
+	}
+	acceptsJSON := accepted["application/json"] || accepted["application/*"] || accepted["*/*"]
+	return accepted["text/html"] && (accepted["application/xhtml+xml"] || !acceptsJSON)
 }
 
 // ServeHTTP implements http.Handler.

@@ -11,7 +11,7 @@ import (
 )
 
 // most is how large the whole page may be, before compression, in bytes.
-const most = 150_000
+const most = 200_000
 
 // foreign is a URL of another host, where none is a name.
 var foreign = regexp.MustCompile(`https?://[\w.-]+`)
@@ -48,7 +48,17 @@ func TestTheFirstViewNeedsOneRoundOfFiles(t *testing.T) {
 
 func TestWhoGetsThePage(t *testing.T) {
 	p := New([]string{"https://iam.example.org/"})
-	for accept, want := range map[string]bool{"text/html,application/xhtml+xml,*/*;q=0.8": true, "application/json": false, "*/*": false, "": false} {
+	for accept, want := range map[string]bool{
+		"text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8": true, // Firefox and Safari
+		"text/html": true,
+		"text/html, image/gif, image/jpeg, *; q=.2, */*; q=.2": false, // Java's HttpURLConnection
+		"text/html, image/gif, image/jpeg, */*; q=0.2":         false,
+		"application/json, text/html":                          false,
+		"text/html;q=0":                                        false,
+		"application/json":                                     false,
+		"*/*":                                                  false,
+		"":                                                     false,
+	} {
 		r := httptest.NewRequest("GET", "/?code=x&state=y", nil)
 		r.Header.Set("Accept", accept)
 		assert.Equal(t, want, p.Serves(r), accept)

@@ -50,6 +50,9 @@ func ViewWholeRow(s *store.Session, request *ivoa.ExecutionRequest, caller ident
 	if row.Summary == "" || !caller.MayRead(string(s.Owners.User.ID)) { // the stored one isn't redacted
 		row.Summary = store.Summary(whole.Executable)
 	}
+	if whole.PartOf != "" {
+		row.Membership, row.Started, row.Ended = whole.Membership, whole.Started, whole.Ended
+	}
 	row.Meta.Options = nil
 	return row
 }

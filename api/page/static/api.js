@@ -43,7 +43,7 @@ async function send(path, { method, body, accept = "application/json", headers, 
       if (wrong.name === "AbortError") throw wrong;
       if (again) {
         lost.hidden = false;
-        throw new Lost("The node doesn't answer.");
+        throw new Lost("The server is not responding.");
       }
     }
     await new Promise(
@@ -54,8 +54,12 @@ async function send(path, { method, body, accept = "application/json", headers, 
 export async function ask(path, how) {
   let answer = await send(path, how);
   if (answer.status === 401 && renew && await renew()) answer = await send(path, how);
+  for (let tries = 0; answer.status === 429 && answer.headers.has("RateLimit") && tries < 5; tries++) {
+    await new Promise((later) => setTimeout(later, 1000 * Math.min(10, answer.headers.get("Retry-After") || 1)));
+    answer = await send(path, how);
+  }
   if (answer.ok) return answer;
-  let detail = `The node answers ${answer.status} ${answer.statusText}.`;
+  let detail = `The server returned ${answer.status} ${answer.statusText}.`;
   try {
     const said = await answer.json();
     detail = said.detail ?? said.meta?.messages?.at(-1)?.message ?? detail;
@@ -66,6 +70,17 @@ export async function ask(path, how) {
 }
 
 export const get = async (path, how) => (await ask(path, how)).json();
+
+// rowsType asks for the short form of a list.
+export const rowsType = "application/vnd.starling.rows+json";
+
+// inParallel does something with each item, four at a time: a browser has six connections to a node.
+export async function inParallel(items, does) {
+  const left = items.values();
+  await Promise.all([1, 2, 3, 4].map(async () => {
+    for (const item of left) await does(item);
+  }));
+}
 
 // update changes a session: its phase, its place in the queue, or how long it may take.
 export const update = (session, path, value) => ask(`/sessions/${session}`, {

@@ -19,7 +19,7 @@ const names = {
   sites: "Sites",
   run: "Run",
   work: "My work",
-  session: "Session",
+  session: "Job",
   queue: "Queue",
   costs: "Costs",
   report: "Report",
@@ -54,7 +54,7 @@ async function go() {
       await pause(2, signal);
       return signal.aborted ? undefined : go();
     }
-    show(el("h1", {}, "This can't be shown"), el("p", {}, wrong.message),
+    show(el("h1", {}, "This page can't be shown"), el("p", {}, wrong.message),
       el("p", {}, el("button", { type: "button", click: () => location.reload() }, "Try again")));
   }
 }
@@ -64,7 +64,7 @@ async function start() {
     who = await get("/");
   } catch (wrong) {
     if (wrong instanceof Refused && wrong.status === 401) return login(start, wrong);
-    return show(el("h1", {}, "The node doesn't answer"), el("p", {}, wrong.message),
+    return show(el("h1", {}, "The server is not responding"), el("p", {}, wrong.message),
       el("p", {}, el("button", { type: "button", click: start }, "Try again")));
   }
   document.getElementById("who").replaceChildren(`${who.user} at ${who.node}`, ...logout());

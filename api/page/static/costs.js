@@ -1,7 +1,7 @@
 // What one's work cost: budgets, and sums by month, site and proposal.
 
 import { ask, get } from "./api.js";
-import { act, bar, el, fill, show, table } from "./dom.js";
+import { act, bar, choice, el, fill, saveAs, show, table } from "./dom.js";
 import { amount, at, many, phases } from "./words.js";
 
 const money = (lines) => lines?.find((l) => (l.resource ?? l.name) === "monetary");
@@ -46,10 +46,8 @@ function budget(b) {
 }
 
 export async function save(path, name) {
-  const content = URL.createObjectURL(await (await ask(path, { accept: "text/csv" })).blob());
-  el("a", { href: content, download: name }).click();
-  setTimeout(() => URL.revokeObjectURL(content), 60000);
-  return `${name} is saved.`;
+  saveAs(await (await ask(path, { accept: "text/csv" })).blob(), name);
+  return `Downloaded ${name}.`;
 }
 
 export async function draw(signal, who) {
@@ -73,36 +71,29 @@ export async function draw(signal, who) {
     const held = Number(money(statement.totals)?.held ?? 0);
     fill(its,
       el("p", { class: "lead" }, `${amount(total)} ${unit} in the last twelve months`,
-        held > 0 && `, and ${amount(held)} ${unit} are held for what is under way`, "."),
+        held > 0 && `, and ${amount(held)} ${unit} are held for unfinished jobs`, "."),
       budgets.length > 0 && el("div", { class: "cards" }, budgets.map(budget)),
       el("div", { class: "cards" }, bars("By month", sums(charges, "month", month), unit),
         bars("By site", sums(charges, "node", (n) => n), unit),
         bars("By proposal", sums(charges, "proposal", (p) => p ?? "paid by users"), unit)),
-      el("div", { class: "row" }, el("h2", {}, statement.period ? `Sessions of ${statement.period}` :
-          "Sessions"),
-        act("Save all as CSV", () => save(`/history?${whose}`, "starling-costs.csv"))),
+      el("div", { class: "row" }, el("h2", {}, statement.period ? `Jobs in ${statement.period}` : "Jobs"),
+        act("Download CSV", () => save(`/history?${whose}`, "starling-costs.csv"))),
       statement.sessions
       ? el("section", { class: "card" },
-        table(["Session", "How it is", "Ended", `#${unit || "Cost"}`],
+        table(["Job", "Status", "Ended", `#${unit || "Cost"}`],
           statement.sessions.toReversed().map(
             (s) => [el("a", { href: `#session/${s.session}` }, s.name || s.session.slice(0, 13)),
-              phases[s.phase] ?? "not ended yet",
+              phases[s.phase] ?? "unfinished",
               at(s.ended),
               `${amount(money(s.lines)?.charged ?? 0)}${
                     s.ended ? "" : ` (${amount(money(s.lines)?.held ?? 0)} held)`}`,
             ]),
           "None yet.", "records"))
-      : el("p", { class: "soft" }, "The file has them all."));
+      : el("p", { class: "soft" }, "The CSV file lists all jobs."));
   };
   const choose = owners.length > 1 &&
-    el("fieldset", { class: "choice" }, el("legend", { class: "hidden" }, "Whose costs"),
-      owners.map(([owner, name], i) => el("label", {}, el("input", {
-          type: "radio",
-          name: "owner",
-          checked: i === 0,
-          change: () => read(owner).catch((wrong) => fill(its, el("p", { class: "bad" }, wrong.message)))
-        }),
-        el("span", {}, name))));
+    choice("Whose costs", owners, owners[0][0],
+      (owner) => read(owner).catch((wrong) => fill(its, el("p", { class: "bad" }, wrong.message))));
   show(el("div", { class: "row" }, el("h1", {}, "What it cost"), choose), its);
   await read(owners[0][0]);
 }

@@ -91,13 +91,48 @@ export function renew(parent, items, key, draw) {
 // below each other.
 export function table(columns, rows, nothing, kind) {
   if (rows.length === 0) return el("p", { class: "soft" }, nothing);
-  const number = (i) => (columns[i].startsWith("#") ? "number" : undefined),
-    name = (i) => columns[i].replace("#", "");
-  return el("table", { class: kind },
-    el("thead", {}, el("tr", {}, columns.map((_, i) => el("th", { class: number(i), scope: "col" }, name(i))))),
-    el("tbody", {},
-      rows.map((row) => el("tr", {},
-        row.map((cell, i) => el("td", { class: number(i), "data-name": name(i) }, cell ?? ""))))));
+  return el("table", { class: kind }, el("thead", {}, el("tr", {}, headings(columns))),
+    el("tbody", {}, rows.map((row) => el("tr", {}, cells(columns, row)))));
+}
+
+const numeric = (column) => column.startsWith("#") && "number";
+export const headings = (columns) =>
+  columns.map((column) => el("th", { class: numeric(column), scope: "col" }, column.replace("#", "")));
+export const cells = (columns, row) =>
+  row.map((cell, i) => el("td", { class: numeric(columns[i]), "data-name": columns[i].replace("#", "") }, cell));
+
+// choice is a row of radio buttons. Options are pairs of a value and its label.
+export const choice = (name, options, chosen, changed, { labelled } = {}) => el("fieldset", { class: "choice" },
+  el("legend", { class: !labelled && "unseen" }, name),
+  options.map(([value, text]) => el("label", {},
+    el("input", { type: "radio", name, value, checked: value === chosen, change: () => changed(value) }),
+    el("span", {}, text))));
+
+// facts lists those pairs of a name and a value that have a value.
+export const facts = (pairs) => el("dl", { class: "facts" },
+  pairs.filter(([, value]) => value).map(([name, value]) => el("div", {}, el("dt", {}, name), el("dd", {}, value))));
+
+// confirmed asks a question in a dialog, and resolves to whether the answer was yes.
+export const confirmed = (question, details, yes, no) => new Promise((answer) => {
+  const button = (text, value, attributes) =>
+    el("button", { type: "button", ...attributes, click: () => dialog.close(value) }, text);
+  const dialog = el("dialog", {
+      "aria-label": question,
+      close: () => {
+        dialog.remove();
+        answer(dialog.returnValue === "yes");
+      }
+    }, el("h2", {}, question), el("p", {}, details),
+    el("p", { class: "actions" }, button(yes, "yes", { class: "first" }), button(no, "no", { autofocus: true })));
+  document.body.append(dialog);
+  dialog.showModal();
+});
+
+// saveAs hands a blob to the browser's downloads.
+export function saveAs(blob, name) {
+  const content = URL.createObjectURL(blob);
+  el("a", { href: content, download: name }).click();
+  setTimeout(() => URL.revokeObjectURL(content), 60000);
 }
 
 // act is a button that does something, and says what came of it.

@@ -1,7 +1,7 @@
 // The files of a session, to look at and to fetch.
 
 import { ask, get, pause } from "./api.js";
-import { act, el, fill, renew, table } from "./dom.js";
+import { act, el, fill, renew, saveAs, table } from "./dom.js";
 import { cards, picture } from "./fits.js";
 import { size } from "./words.js";
 
@@ -20,10 +20,8 @@ async function bytes(id, file, most) {
 }
 
 async function save(id, file) {
-  const content = URL.createObjectURL(await (await ask(path(id, file.name), { accept: "*/*" })).blob());
-  el("a", { href: content, download: file.name.split("/").at(-1) }).click();
-  setTimeout(() => URL.revokeObjectURL(content), 60000);
-  return `${file.name} is saved.`;
+  saveAs(await (await ask(path(id, file.name), { accept: "*/*" })).blob(), file.name.split("/").at(-1));
+  return `Downloaded ${file.name}.`;
 }
 
 // cells reads a table with commas or tabs between its cells (RFC 4180).
@@ -59,14 +57,15 @@ function grid(text, between) {
     || !isNaN(row[i])));
   return el("div", { class: "scroll", tabindex: 0 }, table(names.map((name, i) =>
     `${number[i] ? "#" : ""}${name.replace(/^#/, "")}`), rows.slice(0, 500).map((row) => names.map((_, i) => row[
-    i])), "It has no rows."));
+    i])), "The table has no rows."));
 }
 
 // look shows a file by what it is.
 async function look(id, file) {
   const name = file.name.toLowerCase();
   if (/\.(png|jpe?g|gif|webp|svg)$/.test(name)) {
-    if (file.bytes > largest) throw new Error(`${file.name} has ${size(file.bytes)}. Save it to look at it.`);
+    if (file.bytes > largest) throw new Error(
+      `${file.name} is ${size(file.bytes)}, too large to preview. Download it instead.`);
     const type = { svg: "image/svg+xml", jpg: "image/jpeg" } [name.split(".").at(-1)] ??
       `image/${name.split(".").at(-1)}`;
     const content = URL.createObjectURL(new Blob([await bytes(id, file, largest)], { type }));
@@ -78,15 +77,15 @@ async function look(id, file) {
     if (units.length === 0) throw new Error(`${file.name} has no FITS header.`);
     return [picture(content, units), el("div", {}, units.map((unit, i) => el("details", { open: i === 0 }, el(
         "summary", {}, i ? unit.name || `Extension ${i}` : "Header"),
-      el("div", { class: "scroll", tabindex: 0 }, table(["Keyword", "Value", "Meaning"], unit.cards,
-        "It is empty.")))))];
+      el("div", { class: "scroll", tabindex: 0 }, table(["Keyword", "Value", "Comment"], unit.cards,
+        "The header is empty.")))))];
   }
   const content = await bytes(id, file, head),
     start = new Uint8Array(content);
   if (start.subarray(0, 8192).includes(0)) throw new Error(
-    `${file.name} is neither a text nor a picture. Save it to use it.`);
+    `${file.name} is a binary file and has no preview. Download it instead.`);
   const text = new TextDecoder().decode(content),
-    cut = file.bytes > head && el("p", { class: "soft" }, `This is its beginning; it has ${size(file.bytes)}.`);
+    cut = file.bytes > head && el("p", { class: "soft" }, `Showing the first ${size(head)} of ${size(file.bytes)}.`);
   if (/\.(csv|tsv)$/.test(name)) return [grid(text, name.endsWith("tsv") ? "\t" : ","), cut];
   return [el("pre", { tabindex: 0, "aria-label": file.name }, text), cut];
 }
@@ -106,17 +105,17 @@ export async function files(place, shown, id, signal, ended, heard) {
     shown.scrollIntoView({ block: "nearest", behavior: "smooth" });
   };
   const line = (file) => el("li", {}, act(file.name, () => open(file), { class: "link" }), el(
-    "span", { class: "soft" }, size(file.bytes)), act("Save", () => save(id,
-    file), { class: "link", "aria-label": `Save ${file.name}` }));
+    "span", { class: "soft" }, size(file.bytes)), act("Download", () => save(id,
+    file), { class: "link", "aria-label": `Download ${file.name}` }));
   const read = async () => {
     const page = await get(`/sessions/${id}/files?limit=1000`, { signal }).catch(() => ({}));
     const written = page.files ?? [],
       others = page.others?.length ?? 0;
     renew(list, written.map(({ name, bytes: its }) => ({ name, bytes: its })), (file) => file.name, line);
-    const rest = `“starling files ${id}” lists all.`;
+    const rest = `“starling files ${id}” lists everything.`;
     if (page.next) none.textContent = `These are the first of ${page.totalFiles} files. ${rest}`;
     else if (others) none.textContent = `Links and empty directories are not shown. ${rest}`;
-    else none.textContent = written.length ? "" : ended() ? "It has written none." : "None yet.";
+    else none.textContent = written.length ? "" : ended() ? "The job wrote no files." : "No files yet.";
   };
   let wake = () => {};
   heard(() => wake());

@@ -20,8 +20,8 @@ const kept = (name) => JSON.parse(sessionStorage.getItem(name) ?? "null");
 async function begin(offer, resource, silently) {
   if (!offer.authorization_endpoint)
     throw new Error(
-      `${host(offer.issuer)} can't be reached by the node at the moment, or has no page to log in at.`);
-  if (!crypto.subtle) throw new Error("Browsers log in at nodes with TLS only (https).");
+      `${host(offer.issuer)} is unreachable at the moment, or has no login page.`);
+  if (!crypto.subtle) throw new Error("Logging in from a browser needs an https address.");
   const verifier = random(),
     state = random(),
     nonce = random(),
@@ -63,13 +63,13 @@ async function grant(login, form) {
   const answer = await post().catch(() => new Promise((later) => setTimeout(later, 500)).then(post)).catch(() => {
     throw new Error(`${
       host(login.offer
-          .issuer)} doesn't answer this page. Either it can't be reached, or it must be told to admit pages of ${
+          .issuer)} is not responding. It is unreachable, or must be configured to allow requests from ${
       location.origin} (CORS).`);
   });
   const said = await answer.json().catch(() => ({}));
   if (!answer.ok || !said.access_token) {
-    const wrong = new Error(`${host(login.offer.issuer)} gives no token: ${
-      said.error_description ?? said.error ?? `it answers ${answer.status}`}`);
+    const wrong = new Error(`${host(login.offer.issuer)} did not issue a token: ${
+      said.error_description ?? said.error ?? `it returned ${answer.status}`}`);
     wrong.final = answer.status < 500;
     throw wrong;
   }
@@ -110,9 +110,9 @@ export async function returned() {
   if (!said.has("state")) return;
   keep("login");
   history.replaceState(null, "", back() + (login?.hash ?? ""));
-  if (said.get("state") !== login?.state) throw new Error("This login was not begun here. Log in again.");
+  if (said.get("state") !== login?.state) throw new Error("This login was not started in this tab. Log in again.");
   if (said.has("iss") && said.get("iss") !== login.offer.issuer)
-    throw new Error("Another issuer has answered (RFC 9207). Log in again.");
+    throw new Error("The response came from a different issuer (RFC 9207). Log in again.");
   if (said.has("code"))
     return grant(login, {
       grant_type: "authorization_code",
@@ -125,9 +125,9 @@ export async function returned() {
       said.get("error")))
     return; // a silent try that came to nothing
   if (said.get("error") === "access_denied")
-    throw new Error("You have said no at the issuer. Log in again if that was a mistake.");
-  throw new Error(`${host(login.offer.issuer)} doesn't let you in: ${
-    said.get("error_description") ?? said.get("error") ?? "it doesn't say why"}`);
+    throw new Error("You declined the login. Log in again if that was a mistake.");
+  throw new Error(`${host(login.offer.issuer)} refused the login: ${
+    said.get("error_description") ?? said.get("error") ?? "no reason given"}`);
 }
 
 // logout is the button that ends a login, where there is one.
@@ -159,8 +159,8 @@ export async function login(then, wrong) {
     el("p", {}, "Run your programs where the data are, at any site of the network."),
     ended &&
     el("p", { class: "bad", role: "alert" },
-      lapsed ? "Your login is over. Log in again, and go on where you were."
-      : `The node doesn't take this login: ${wrong.message}`),
+      lapsed ? "Your login has expired. Log in again to continue."
+      : `The server rejected this login: ${wrong.message}`),
     offers.map((offer) => act(
       `Log in at ${host(offer.issuer)}`, () => begin(offer, site.resource), { class: "first wide" })),
     el("details", { open: offers.length === 0 }, el("summary", {}, "Use a token"),
@@ -172,5 +172,5 @@ export async function login(then, wrong) {
             then();
           },
         },
-        el("label", {}, "Token, as your issuer gave it", typed), el("button", {}, "Use it")))));
+        el("label", {}, "Access token", typed), el("button", {}, "Log in with token")))));
 }

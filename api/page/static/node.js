@@ -2,7 +2,7 @@
 
 import { ask, get, pause } from "./api.js";
 import { act, bar, el, fill, renew, say, show } from "./dom.js";
-import { at, many, span, told } from "./words.js";
+import { at, many, span, told, zone } from "./words.js";
 
 // health is what somebody should look at: errors first.
 async function health(signal) {
@@ -11,10 +11,10 @@ async function health(signal) {
   for (const { name, member: m } of nodes) {
     if (!m || m.self) continue;
     if (m.state !== "alive")
-      wrong.push(`${name} is ${m.state === "dead" ? "away" : m.state}, since ${
+      wrong.push(`${name} is ${m.state === "dead" ? "offline" : m.state}, since ${
         at(new Date(60000 * Math.round(Date.now() / 60000 - m.sinceSeconds / 60)))}.`);
     else if (m.trouble)
-      wrong.push(`${name} can't be spoken to: ${m.trouble}`);
+      wrong.push(`${name} is unreachable: ${m.trouble}`);
     if (m.clockSkewSeconds)
       wrong.push(`The clock of ${name} is ${span(Math.abs(m.clockSkewSeconds))} ${
         m.clockSkewSeconds > 0 ? "ahead" : "behind"}.`);
@@ -34,7 +34,7 @@ export async function draw(signal, who) {
     head = el("div"),
     executors = el("ul", { class: "executors" }),
     closures = el("ul", { class: "closures" }),
-    refused = el("ul", { class: "chapters scroll", tabindex: 0, "aria-label": "What was refused" });
+    refused = el("ul", { class: "chapters scroll", tabindex: 0, "aria-label": "Denied requests" });
   let names = [],
     again = () => {};
   const change = (how, then) => async () => {
@@ -44,7 +44,7 @@ export async function draw(signal, who) {
   };
   const resume = (executor) => change(
     () => ask(`/maintenance${executor ? `?executor=${encodeURIComponent(executor)}` : ""}`, { method: "DELETE" }),
-    `${executor ?? "The node"} takes work again.`);
+    `${executor ?? "The node"} accepts jobs again.`);
 
   const form = el("form", {
     submit: async (event) => {
@@ -61,8 +61,9 @@ export async function draw(signal, who) {
             reason: its.reason || undefined
           }
         })).json();
-        say(ordered.running.length ? `Ordered. ${many(ordered.running.length, "session")} may still run then.`
-          : "Ordered. Nothing is planned to run then.");
+        say(ordered.running.length ?
+          `Maintenance is scheduled. ${many(ordered.running.length, "job")} may still be running then.`
+          : "Maintenance is scheduled. No jobs are planned for that time.");
         form.reset();
         again();
       } catch (wrong) {
@@ -71,18 +72,24 @@ export async function draw(signal, who) {
     },
   });
   const which = el("select", { name: "executor" });
-  form.append(el("label", {}, "Who takes no new work", which),
-    el("label", {}, "From, or at once", el("input", { type: "datetime-local", name: "from" })),
-    el("label", {}, "Until, or until you resume it", el("input", { type: "datetime-local", name: "to" })),
-    el("label", {}, "Reason, for your users",
+  form.append(el("label", {}, "What to drain", which),
+    el("label", {}, `From (${zone(Date.now())}; empty: now)`, el("input", {
+      type: "datetime-local",
+      name: "from"
+    })),
+    el("label", {}, `Until (${zone(Date.now())}; empty: until you resume it)`, el("input", {
+      type: "datetime-local",
+      name: "to"
+    })),
+    el("label", {}, "Reason, shown to users",
       el("input", { name: "reason", maxlength: 500, placeholder: "new disks" })),
-    el("button", { class: "first" }, "Take no new work"));
+    el("button", { class: "first" }, "Schedule maintenance"));
 
   show(head, el("section", { class: "card" }, el("h2", {}, "Executors"), executors),
     el("div", { class: "two wide" },
       el("section", { class: "card" }, el("h2", {}, "Maintenance"), closures,
-        operates && el("details", {}, el("summary", {}, "Plan some, or begin now"), form)),
-      el("section", { class: "card" }, el("h2", {}, "Refused lately"), refused)));
+        operates && el("details", {}, el("summary", {}, "New maintenance window"), form)),
+      el("section", { class: "card" }, el("h2", {}, "Recently denied"), refused)));
 
   for (; !signal.aborted; await Promise.race([
       pause(5, signal), new Promise((done) => {
@@ -96,9 +103,9 @@ export async function draw(signal, who) {
     renew(head, [its], () => 0,
       () => el("div", {}, el("h1", {}, who.node),
         el("p", { class: its.ready ? "lead" : "lead bad", role: "status" },
-          its.ready ? "The node is well and takes work."
-          : its.drained ? "The node is well, and takes no new work."
-          : "The node takes no work."),
+          its.ready ? "The node is healthy and accepts jobs."
+          : its.drained ? "The node is healthy, but drained: it accepts no new jobs."
+          : "The node does not accept jobs."),
         its.alerts.length > 0 &&
         el("ul", { class: "alerts" },
           its.alerts.map((a) => el("li", { class: a.bad ? "bad" : "warns" }, told(a.text))))));
@@ -118,9 +125,9 @@ export async function draw(signal, who) {
       (e) => el("li", {}, el("strong", {}, e.name),
         el("span", { class: e.alive && !e.off ? "phase COMPLETED" : "phase FAILED" },
           e.off ? "signed off"
-          : !e.alive ? `not heard of since ${at(e.seen)}`
-          : e.closed ? "takes no new work"
-          : "at work"),
+          : !e.alive ? `not responding since ${at(e.seen)}`
+          : e.closed ? "drained"
+          : "active"),
         el("span", { class: "soft" },
           `${e.running} running · ${many(e.capacity?.cores ?? 0, "core")}, ${e.capacity?.memory ?? 0} GiB${
             e.capacity?.gpus ? `, ${many(e.capacity.gpus, "GPU")}` : ""}${e.simulated ? " · simulated" : ""}`),
@@ -128,7 +135,7 @@ export async function draw(signal, who) {
         (e.closed ? act("Resume", resume(e.name))
           : act("Drain",
             change(() => ask("/maintenance", { method: "POST", body: { executor: e.name } }),
-              `${e.name} takes no new work. What runs goes on.`)))));
+              `${e.name} accepts no new jobs. Running jobs continue.`)))));
     renew(closures, closed.length ? closed : [{ none: true }], (c) => `${c.executor}${c.from}${c.none}`,
       (c) => (c.none
         ? el("li", { class: "soft" }, "None is planned.")
@@ -138,7 +145,7 @@ export async function draw(signal, who) {
                     c.to ? `until ${at(c.to)}` : "until it is resumed"]
                     .join(" ")
                     .replace("since now", c.from ? `since ${at(c.from)}` : "")}${c.reason ? `: ${c.reason}` : ""}`,
-          operates && act(c.from > now ? "Call off" : "Resume", resume(c.executor)))));
+          operates && act(c.from > now ? "Cancel" : "Resume", resume(c.executor)))));
     if (names.join() !== all.map((e) => e.name).join()) {
       names = all.map((e) => e.name);
       fill(which, el("option", { value: "" }, "The whole node"), names.map((n) => el("option", {}, n)));
@@ -148,7 +155,7 @@ export async function draw(signal, who) {
       ? audit.map(({ id, time, user, action, reason, count }) => ({ id, time, user, action, reason, count }))
       : [{ id: "none" }],
       (a) => a.id,
-      (a) => (a.time ? el("li", {}, el("strong", {}, a.user), ` wanted to ${a.action.replaceAll("-", " ")} `,
+      (a) => (a.time ? el("li", {}, el("strong", {}, a.user), ` tried to ${a.action.replaceAll("-", " ")} `,
           el("span", { class: "soft" }, at(a.time)),
           el("p", {}, told(a.reason ?? ""), a.count > 1 && ` (${a.count} times)`))
         : el("li", { class: "soft" }, "Nothing.")));

@@ -36,7 +36,7 @@ const grams = (carbon) =>
 // price is one of the two amounts that stand beside each other, and a bar that compares it.
 const price = (name, text, value, most) =>
   el("div", { class: "price" }, el("span", { class: "soft" }, name), el("strong", {}, text || "–"),
-    value !== undefined && bar(most ? value / most : 0, `${text}, the most is ${amount(most)}`));
+    value !== undefined && bar(most ? value / most : 0, `${text}, the highest is ${amount(most)}`));
 
 function drawn(all, ready, accept) {
   const now = Date.now(),
@@ -50,7 +50,11 @@ function drawn(all, ready, accept) {
         el("div", { class: "where" }, el("h3", {}, o.site), el("span", {},
             `starts ${when(o, now)}${o.startKind ? `, ${o.startKind}` : ""}`),
           el("span", { class: "soft" }, `${many(o.cores ?? 0, "core")}, ${o.memory} GiB`)),
-        el("div", { class: "lane", role: "img", "aria-label": `from ${at(o.starts)} until ${at(o.ends)} at most` },
+        el("div", {
+            class: "lane",
+            role: "img",
+            "aria-label": `from ${at(o.starts)} until ${at(o.ends)} at the latest`
+          },
           o.prepares < o.starts && part("data", place(o.prepares), place(o.starts)),
           part("run", place(o.starts), place(o.ends))),
         price("Cost", o.price && priced(o.price), o.price?.value, most("price")),
@@ -71,7 +75,7 @@ function drawn(all, ready, accept) {
 // offers asks for them, and shows them in a place until its signal ends.
 export async function offers(place, wanted, signal) {
   const heard = [],
-    head = el("h2", { "aria-live": "polite" }, "The sites are asked…"),
+    head = el("h2", { "aria-live": "polite" }, "Asking the sites…"),
     list = el("div"),
     others = el("div");
   fill(place, head, list, others);
@@ -93,7 +97,7 @@ export async function offers(place, wanted, signal) {
       fill(list, drawn(heard, false));
     }
   });
-  if (!set) throw new Error("The node broke off its answer. Ask again.");
+  if (!set) throw new Error("The connection was interrupted. Try again.");
   const why = (set.meta.messages ?? []).map((m) => el("li", { class: m.level === "WARN" ? "warns" : undefined }, told(
     m.message)));
   if (set.result !== "YES") {
@@ -114,7 +118,7 @@ export async function offers(place, wanted, signal) {
   fill(list, drawn(all, true, accept));
   fill(others,
     why.length > 0 &&
-    el("details", {}, el("summary", {}, "What the other sites say"), el("ul", { class: "reasons" }, why)));
+    el("details", {}, el("summary", {}, "Why other sites made no offer"), el("ul", { class: "reasons" }, why)));
   const count = () => {
     const left = Math.round((until - Date.now()) / 1000);
     hold.textContent =

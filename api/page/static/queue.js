@@ -2,13 +2,13 @@
 
 import { get, pause, update } from "./api.js";
 import { act, el, renew, show, table } from "./dom.js";
-import { amount, at, many, seconds, span } from "./words.js";
+import { amount, at, many, percent, seconds, span } from "./words.js";
 
 // changes are the updates of /queue: the name of each one's button, and what is said when it is done.
 const changes = {
-  HOLD: ["Hold", "It is held."],
-  RELEASE: ["Release", "It is back in the queue."],
-  FRONT: ["To the front", "It is at the front of the queue."]
+  HOLD: ["Hold", "The job is on hold."],
+  RELEASE: ["Release", "The job is back in the queue."],
+  FRONT: ["Move to front", "The job is at the front of the queue."]
 };
 
 // changeButton holds a session, releases it, or moves it to the front.
@@ -18,7 +18,6 @@ export const changeButton = (id, change, done, attributes) => changes[change] &&
   return changes[change][1];
 }, attributes);
 
-const percent = (part) => `${Math.round(100 * part)} %`;
 const more = (count) => count > 0 && el("p", { class: "soft" }, `And ${count.toLocaleString()} more.`);
 
 function jobRow(job, who, redraw) {
@@ -26,7 +25,7 @@ function jobRow(job, who, redraw) {
     button = (change) => [changeButton(job.uuid, change, redraw, { class: "link" }), " "];
   return [
     job.position ?? "–",
-    el("a", { href: `#session/${job.uuid}` }, job.name || job.summary || "without a name"),
+    el("a", { href: `#session/${job.uuid}` }, job.name || job.summary || "unnamed"),
     job.userName ? `${job.userName} (${job.user})` : job.user, job.cores, job.priority ?? "normal",
     job.start ? `${job.start}, ${job.reserved ? "reserved" : "estimated"}` : "–",
     job.reason,
@@ -46,15 +45,15 @@ const site = ({ queue, shares }, who, redraw) => el("section", { class: "card qu
     el("span", { class: "soft" },
       `${queue.running} running, ${queue.reserved} reserved, ${queue.queued.toLocaleString()} queued, ${queue.held} held`
     )),
-  table(["#Position", "Job", "User", "#Cores", "Priority", "Start", "Reason", "Change"],
-    queue.jobs.map((job) => jobRow(job, who, redraw)), "None of your jobs waits here.", "records"),
+  table(["#Position", "Job", "User", "#Cores", "Priority", "Start", "Reason", "Actions"],
+    queue.jobs.map((job) => jobRow(job, who, redraw)), "You have no queued jobs here.", "records"),
   more(queue.more),
   shares?.accounts.length > 0 && [
     el("h3", {}, "Fair shares"),
-    table(["Account", "#Weight", "#Share", "#Used", "#Core-hours", "#Standing", "#Cores", "#Queued"],
+    table(["Account", "#Weight", "#Share", "#Used", "#Core-hours", "#Rank", "#Cores", "#Queued"],
       shares.accounts.map(accountRow), "", "records"),
     more(shares.more),
-    el("p", { class: "soft" }, `Usage is of all sites, and counts half after ${span(seconds(shares.halfLife))}.`)
+    el("p", { class: "soft" }, `Usage at all sites counts, with a half-life of ${span(seconds(shares.halfLife))}.`)
   ]);
 
 export async function draw(signal, who) {
@@ -65,7 +64,8 @@ export async function draw(signal, who) {
     const [queues, shares] = await Promise.all(["/queue", "/shares"].map((path) => get(
       `${path}?limit=25`, { signal })));
     const waiting = queues.sites.reduce((sum, q) => sum + q.reserved + q.queued + q.held, 0);
-    lead.textContent = `${many(waiting, "job waits", "jobs wait")} at ${many(queues.sites.length, "site")}. ` +
+    lead.textContent =
+      `${many(waiting, "job is waiting", "jobs are waiting")} at ${many(queues.sites.length, "site")}. ` +
       "A reserved start is promised; an estimated one can move either way.";
     missing.textContent = (queues.messages ?? []).map((m) => `${m.message}.`).join(" ");
     const all = queues.sites.map((queue) => ({

@@ -13,7 +13,7 @@ const percent = (share) => share.toLocaleString(undefined, { style: "percent", m
 const resources = [
   ["Core-hours", "coreHours", "cores", 1],
   ["GPU-hours", "gpuHours", "gpus", 1],
-  ["Storage, TB", "storageBytes", "storage", 1e12]
+  ["Storage, TiB", "storageBytes", "storage", 2 ** 40]
 ];
 
 function siteRows(s) {
@@ -35,8 +35,8 @@ const owners = (title, all = []) => el("section", { class: "card" }, el("h2", {}
   table([title, "#Attempts", "#Core-hours", "#Normalised", "#GPU-hours"],
     all.slice(0, shown).map((o) => [o.name && o.name !== o.id ? `${o.name} (${o.id})` : o.id || "none",
       figure(o.attempts), figure(o.used.coreHours), figure(o.used.normalisedCoreHours), figure(o.used.gpuHours)
-    ]), "Nothing that you may see.", "records"),
-  all.length > shown && el("p", { class: "soft" }, `The file has ${many(all.length - shown, "more", "more")}.`));
+    ]), "No usage that you are allowed to see.", "records"),
+  all.length > shown && el("p", { class: "soft" }, `The CSV file has ${many(all.length - shown, "more", "more")}.`));
 
 export async function draw(signal, who, period = "") {
   const query = period && `period=${encodeURIComponent(period)}`,
@@ -55,6 +55,7 @@ export async function draw(signal, who, period = "") {
       }, el("label", {}, "Semester, year or month", typed), el("button", {}, "Show"))),
     el("p", { class: "lead" },
       new Intl.DateTimeFormat(undefined, { dateStyle: "long", timeZone: "UTC" }).formatRange(start, end - 1),
+      " (UTC)",
       passed > 0 && passed < 1 && `; ${percent(passed)} of it has passed`, "."),
     el("div", { class: "stack" },
       el("section", { class: "card" }, el("h2", {}, "Pledged and delivered"),
@@ -64,6 +65,7 @@ export async function draw(signal, who, period = "") {
           `Normalised hours are those of a core of ${report.reference} GFLOP/s. Storage is the mean over the period.`
         )),
       owners("Proposal", report.proposals), owners("User", report.users),
-      el("p", {}, act("Save as CSV", () => save(`/reports?${query}`, `report-${report.period}.csv`)), " ",
-        everybody && act("Save for APEL", () => save(`/reports/apel?${query}`, `report-${report.period}.apel`)))));
+      el("p", {}, act("Download CSV", () => save(`/reports?${query}`, `report-${report.period}.csv`)), " ",
+        everybody && act("Download for APEL", () => save(`/reports/apel?${query}`, `report-${report.period}.apel`)))
+    ));
 }

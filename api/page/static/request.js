@@ -24,7 +24,7 @@ export function words(line) {
     } else
       word = (word ?? "") + c;
   }
-  if (quote) throw new Error(`The command has a ${quote} without another one.`);
+  if (quote) throw new Error(`The command has an unmatched ${quote}.`);
   return word === undefined ? all : [...all, word];
 }
 
@@ -65,7 +65,7 @@ export function request(wish) {
     const its = { meta: { name: `data-${i + 1}` }, ...(data.length > 1 && { storage: "input" }) };
     if (d.includes("://")) return { kind: "simple-data-resource", ...its, location: d };
     if (!d.includes(":"))
-      throw new Error(`“${d}” is neither SCOPE:NAME nor a URL. To send a file of yours, drop it onto the page.`);
+      throw new Error(`“${d}” is neither SCOPE:NAME nor a URL. To upload a file, drop it onto the page.`);
     return {
       kind: "rucio-data-resource",
       ...its,

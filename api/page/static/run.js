@@ -1,11 +1,11 @@
 // A new request: what to run, with what, and the offers of all sites.
 
 import { get } from "./api.js";
-import { el, fill, say, show } from "./dom.js";
+import { choice, el, fill, say, show } from "./dom.js";
 import { offers } from "./offers.js";
 import { command, request, wishOf, yaml } from "./request.js";
 import { send } from "./send.js";
-import { seconds, size, span } from "./words.js";
+import { minutesOf, seconds, size, span } from "./words.js";
 
 const doubled = (most) => Array.from({ length: Math.floor(Math.log2(Math.max(1, most))) + 1 }, (_, i) => 2 ** i);
 const minutes = [5, 10, 15, 30, 60, 120, 240, 480, 720, 1440, 2880, 4320, 10080];
@@ -15,11 +15,11 @@ const kinds = {
   notebook: "Notebook"
 };
 const placements = {
-  "": "Best of all",
-  fastest: "Soonest done",
+  "": "Best overall",
+  fastest: "Fastest",
   cheapest: "Cheapest",
   greenest: "Least CO₂",
-  "data-local": "Near its data"
+  "data-local": "Near the data"
 };
 
 const priorities = {
@@ -42,31 +42,61 @@ let draft = {
   image: ""
 };
 
-// slider chooses among steps. A value that is none of them becomes one.
-function slider(label, name, steps, says, changed) {
-  if (!steps.includes(draft[name])) steps = [...steps, draft[name]].sort((a, b) => a - b);
-  const value = el("strong", {}, says(draft[name])); // an output would take the label for itself
-  const input = el("input", {
+// slider sets a number by dragging along steps, or by typing any value into the field above it.
+function slider(label, name, steps, changed, typing = wholeNumber(steps[0])) {
+  const nearest = () => Math.max(0, steps.findLastIndex((step) => step <= draft[name]));
+  const set = (value) => {
+    draft[name] = value;
+    range.setAttribute("aria-valuetext", typing.write(value));
+    changed();
+  };
+  const typed = el("input", {
+    name,
+    required: true,
+    autocomplete: "off",
+    inputmode: typing.keys,
+    value: typing.write(draft[name]),
+    input: () => {
+      const value = typing.read(typed.value);
+      typed.setCustomValidity(Number.isSafeInteger(value) && value >= typing.min ? "" : typing.help);
+      if (!typed.validity.valid) return;
+      set(value);
+      range.value = nearest();
+    }
+  });
+  const range = el("input", {
     type: "range",
     min: 0,
     max: steps.length - 1,
-    value: steps.indexOf(draft[name]),
-    "aria-valuetext": says(draft[name]),
+    value: nearest(),
+    "aria-label": label,
+    "aria-valuetext": typing.write(draft[name]),
     input: () => {
-      draft[name] = steps[input.value];
-      value.textContent = says(draft[name]);
-      input.setAttribute("aria-valuetext", value.textContent);
-      changed();
+      set(steps[range.value]);
+      typed.value = typing.write(draft[name]);
+      typed.setCustomValidity("");
     },
   });
-  return el("label", { class: "slider" }, el("span", {}, label, value), input);
+  return el("div", { class: "slider" }, el("label", {}, label, typed), range);
 }
 
-const choice = (name, options, chosen, changed) => el("fieldset", { class: "choice" }, el("legend", {}, name),
-  Object.entries(options).map(
-    ([value, text]) => el("label", {},
-      el("input", { type: "radio", name, value, checked: value === chosen, change: () => changed(value) }),
-      el("span", {}, text))));
+// How the values of sliders are typed.
+const wholeNumber = (min) => ({
+  min,
+  keys: "numeric",
+  read: (text) => (/^\s*\d+\s*$/.test(text) ? Number(text) : NaN),
+  write: String,
+  help: `Type a whole number, ${min} or more.`
+});
+const duration = {
+  min: 1,
+  read: minutesOf,
+  write: (all) => [span(86400 * Math.floor(all / 1440)), span(60 * (all % 1440))].filter((s) => s[0] !== "<").join(
+    " "),
+  help: "Type a time such as 45 min, 1.5 h or 2 d 12 h."
+};
+
+const options = (name, all, chosen, changed) => choice(name, Object.entries(all), chosen, changed, { labelled: true });
 
 // again takes over what a session was asked with.
 async function again(id, signal) {
@@ -89,9 +119,9 @@ export async function draw(signal, who, from) {
     await again(from, signal);
     history.replaceState(null, "", "#run");
   }
-  const head = el("div", {}, el("h1", {}, "Run something"),
+  const head = el("div", {}, el("h1", {}, "Run a job"),
     el("p", { class: "lead" },
-      "Say what you want to run. Every site tells when it could, and what that costs. You choose."));
+      "Describe your job. Each site offers a start time and a price, and you choose one."));
   show(head);
   const { nodes } = await get("/federation/nodes", { signal });
   const largest = (of) =>
@@ -111,7 +141,7 @@ export async function draw(signal, who, from) {
       fill(same, el("h2", {}, "The same in a terminal"),
         el("pre", { tabindex: 0, "aria-label": "The command" }, command(its)),
         el("details", { open: same.querySelector("details")?.open },
-          el("summary", {}, "As a document for starling run -f"),
+          el("summary", {}, "As a request file for starling run -f"),
           el("pre", { tabindex: 0, "aria-label": "The request in YAML" }, yaml(request(its)))));
     } catch {
       /* it is said when the sites are asked */
@@ -137,17 +167,17 @@ export async function draw(signal, who, from) {
     fill(files,
       draft.files.map(
         (f) => el("li", {}, el("span", {}, f.name),
-          el("span", { class: "soft" }, f.location ? size(f.bytes) : `${Math.round(100 * f.sent)} % sent`),
+          el("span", { class: "soft" }, f.location ? size(f.bytes) : `${Math.round(100 * f.sent)} % uploaded`),
           el("button", {
               type: "button",
               class: "link",
-              "aria-label": `Leave ${f.name} out`,
+              "aria-label": `Remove ${f.name}`,
               click: () => {
                 draft.files = draft.files.filter((other) => other !== f);
                 listed();
               }
             },
-            "Leave out"))));
+            "Remove"))));
     learn();
   };
   const take = (list) => [...list].forEach(async (file) => {
@@ -183,7 +213,7 @@ export async function draw(signal, who, from) {
   const drop = el("div", { class: "drop" },
     el("p", {}, "Drop your files here, or ",
       el("button", { type: "button", class: "link", click: () => chooser.click() }, "choose them"),
-      ". They lie where your program starts."),
+      ". They are uploaded to the job's working directory."),
     chooser, files);
   const over = (event) => {
     event.preventDefault();
@@ -203,14 +233,14 @@ export async function draw(signal, who, from) {
     const { kind } = draft;
     fill(form,
       el("div", {},
-        choice("What", kinds, kind,
+        options("Type", kinds, kind,
           (value) => {
             draft.kind = value;
             filled();
             learn();
           }),
         kind !== "program" &&
-        field(kind === "notebook" ? "Image with Jupyter, if the site's own won't do" : "Image",
+        field(kind === "notebook" ? "Image with Jupyter (optional)" : "Image",
           "image", {
             required: kind === "container",
             placeholder: "docker.io/library/python:3.13",
@@ -221,18 +251,18 @@ export async function draw(signal, who, from) {
         field(
           "Command", "command", { required: true, rows: 2, placeholder: "python3 fit.py stars.csv" }, "textarea"),
         drop,
-        field("Data that sites can fetch, by name or URL", "data", { placeholder: "testing:obs1/cube.fits" })),
-      el("div", {}, slider("Cores", "cores", doubled(largest("cores")), (n) => n.toLocaleString(), learn),
-        slider("Memory", "memory", doubled(largest("memory")), (n) => `${n.toLocaleString()} GiB`, learn),
+        field("Input data, by catalogue name or URL", "data", { placeholder: "testing:obs1/cube.fits" })),
+      el("div", {}, slider("Cores", "cores", doubled(largest("cores")), learn),
+        slider("Memory in GiB", "memory", doubled(largest("memory")), learn),
         nodes.some((n) => n.capacity?.gpus) &&
-        slider("GPUs", "gpus", [0, ...doubled(largest("gpus"))], (n) => (n ? n.toLocaleString() : "none"), learn),
-        slider("Time at most", "minutes", minutes, (n) => span(60 * n), learn),
-        choice("Which offer is the best?", placements, draft.placement ?? "",
+        slider("GPUs", "gpus", [0, ...doubled(largest("gpus"))], learn),
+        slider("Time limit", "minutes", minutes, learn, duration),
+        options("Rank offers by", placements, draft.placement ?? "",
           (value) => {
             draft.placement = value;
             learn();
           }),
-        choice("Priority", priorities, draft.priority ?? "",
+        options("Priority", priorities, draft.priority ?? "",
           (value) => {
             draft.priority = value;
             learn();
@@ -248,12 +278,12 @@ export async function draw(signal, who, from) {
             el("option", { value: "" }, who.proposal ?? "I do"),
             who.proposals.filter((p) => p !== who.proposal)
             .map((p) => el("option", { value: p, selected: p === draft.proposal }, p)))),
-        field("Name, to find it again", "name", { maxlength: 100, placeholder: "light curves" }),
+        field("Job name (optional)", "name", { maxlength: 100, placeholder: "light curves" }),
         el("button", { class: "first wide" }, "Show me where and when")));
   };
   form.addEventListener("submit", async (event) => {
     event.preventDefault();
-    if (sending) return say("Your files are still on their way to the node.");
+    if (sending) return say("Your files are still uploading.");
     asking.abort();
     asking = new AbortController();
     try {
@@ -270,7 +300,7 @@ export async function draw(signal, who, from) {
       answer.scrollIntoView({ block: "nearest", behavior: "smooth" });
     } catch (wrong) {
       if (wrong.name !== "AbortError")
-        fill(answer, el("h2", {}, "The sites can't be asked"), el("p", { class: "bad" }, wrong.message));
+        fill(answer, el("h2", {}, "The request failed"), el("p", { class: "bad" }, wrong.message));
     }
   });
   filled();

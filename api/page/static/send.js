@@ -10,10 +10,10 @@ const piece = 8 * 2 ** 20;
 export async function send(file, progress) {
   const room = await get("/uploads");
   if (file.size > Math.min(most, room.largestBytes)) {
-    throw new Error(`${file.name} has ${size(file.size)}, and this page sends files of at most ${
+    throw new Error(`${file.name} is ${size(file.size)}, and this page uploads files of up to ${
       size(Math.min(most, room.largestBytes))}. Put it where sites can fetch it by a URL, or use “starling run”.`);
   }
-  if (!crypto.subtle) throw new Error("A browser sends files to nodes with TLS only (https).");
+  if (!crypto.subtle) throw new Error("Uploads from a browser need an https address.");
   const content = await file.arrayBuffer().catch(() => {
     throw new Error(`${file.name} can't be read. Folders can't be dropped: choose the files in them.`);
   });

@@ -1,23 +1,28 @@
-// One session: how it is, what it prints and writes, and why it waited.
+// One job: its status, what it booked and uses, its output and files, and why it waited.
 
 import { ask, follow, get, pause, update } from "./api.js";
+import { counts, grid, progressBar } from "./array.js";
 import { scale } from "./charts.js";
-import { act, bar, el, fill, part, renew, show } from "./dom.js";
+import { act, bar, confirmed, el, facts, fill, part, renew, show } from "./dom.js";
+import { downloadAll } from "./download.js";
 import { files } from "./files.js";
+import { booked, charges, elapsed, estimate, isArray, isSingle, ownerOf, phase, program, siteOf,
+  status } from "./job.js";
 import { changeButton } from "./queue.js";
-import { amount, at, cost, over, phases, priced, seconds, size, span, told } from "./words.js";
-import { phase, program, runs, siteOf } from "./work.js";
+import { Runs } from "./runs.js";
+import { usage } from "./usage.js";
+import { at, capital, many, over, percent, phases, seconds, size, span, told } from "./words.js";
 
 // openProgram leads to what runs in a session, by a link that is good once; or to where another
 // service shows it.
 async function openProgram(connector) {
   const to = new URL(connector.location);
-  if (!/^https?:$/.test(to.protocol)) throw new Error("Its address is none of a page.");
+  if (!/^https?:$/.test(to.protocol)) throw new Error("Its address is not a web address.");
   if (connector.kind.includes(":connector:page-")) return void window.open(to, "_blank", "noopener");
   const [, , session, , name] = to.pathname.split("/");
   const link = await (await ask(`/sessions/${session}/links/${name}`, { method: "POST", body: {} })).json();
   window.open(link.url, "_blank", "noopener");
-  return "It opens in a window of its own.";
+  return "Opened in a new window.";
 }
 
 const pages = (session) => (session.connectors ?? [])
@@ -28,37 +33,24 @@ const pages = (session) => (session.connectors ?? [])
 async function more(session, hours) {
   const now = seconds(session.schedule.available.duration) + 3600 * hours;
   const its = await update(session.meta.uuid, "/schedule/available/duration", `PT${Math.round(now)}S`);
-  return `It can run for ${span(seconds(its.schedule.available.duration))} now.`;
+  return `The time limit is now ${span(seconds(its.schedule.available.duration))}.`;
 }
 
-// paid is what attempts were charged.
-function paid(attempts) {
-  const money = attempts.flatMap((a) => a.charges ?? []).filter((c) => c.name === "monetary");
-  return attempts.length > 0 &&
-    `${amount(money.reduce((sum, c) => sum + Number(c.amount), 0))} ${money[0]?.unit ?? ""}`.trim();
-}
-
-// sentence says in one line how a session is.
+// sentence gives a job's status in one line.
 function sentence(session, why) {
   const site = siteOf(session),
     { phase: its, started, ended } = session;
+  if (session.waiting?.reason === "held") return "The job is on hold, and won't start until it is released.";
+  if (isArray(session)) return `${counts(session)}.`;
+  if (session.array && !over.has(its)) return "The job starts when the jobs that it depends on have ended.";
   const until = started && new Date(Date.parse(started) + 1000 * seconds(session.schedule?.available?.duration));
-  if (its === "RUNNING" && started) return `Running at ${site} since ${at(started)}, until ${at(until)} at most.`;
-  if (over.has(its)) {
-    const end = `${phases[its][0].toUpperCase()}${phases[its].slice(1)}`;
-    return started && ended ? `${end}. It ran at ${site} for ${
-                                span((Date.parse(ended) - Date.parse(started)) / 1000)}, until ${at(ended)}.`
-      : `${end}${ended ? ` at ${at(ended)}` : ""}.`;
-  }
-  if (session.waiting?.reason === "held") return "It is held, and doesn't start until it is released.";
-  if (session.array)
-    return `${session.array.completed} of ${session.array.runs} runs have completed, ${
-      session.array.running} are under way.`;
+  if (its === "RUNNING" && started) return `Running at ${site} since ${at(started)}. It times out at ${at(until)}.`;
+  if (over.has(its)) return `${capital(phases[its])}${ended ? ` at ${at(ended)}` : ""}.`;
   const planned = session.schedule?.available?.start?.split("/")[0],
     reason = its === "WAITING" && why?.chapters?.at(-1)?.reasons?.find((r) => r.level !== "DEBUG")?.message;
-  if (reason) return `Waiting at ${site}: ${told(reason)}.`;
-  return `${site} has accepted it${
-    planned && Date.parse(planned) > Date.now() ? `. It starts at ${at(planned)}` : ""}.`;
+  if (reason) return `Queued at ${site}: ${told(reason)}.`;
+  return `${capital(phases[its] ?? its)}${site && ` at ${site}`}${
+    Date.parse(planned) > Date.now() ? `. It starts at ${at(planned)}` : ""}.`;
 }
 
 // history draws the phases of a session on a time line.
@@ -116,7 +108,7 @@ async function printed(id, out, note, signal, ended) {
         ] = /bytes (\d+)-\d+\/(\d+)/.exec(answer.headers.get("Content-Range") ?? "") ?? [0, 0, bytes.byteLength];
       if (bytes.byteLength === 0 || answer.status === 200 && read[role]) continue;
       note.textContent = "";
-      if (!read[role] && Number(from) > 0) note.textContent = `This is the end of ${size(Number(all))}.`;
+      if (!read[role] && Number(from) > 0) note.textContent = `Showing the end of ${size(Number(all))} of output.`;
       read[role] = Number(from) + bytes.byteLength;
       const low = out.scrollHeight - out.scrollTop - out.clientHeight < 40;
       out.append(el("span", { class: role }, text[role].decode(bytes, { stream: true })));
@@ -130,106 +122,191 @@ async function printed(id, out, note, signal, ended) {
   }
 }
 
+// summary is all that the top of the page depends on.
+function summary(session, { why, progress, paid, sites }) {
+  const { meta } = session, array = isArray(session) && session.array, done = over.has(session.phase), options = meta
+    .options ?? [],
+    cancel = !done && options.some((o) => o.path === "/phase"),
+    own = !ownerOf(session);
+  return {
+    name: meta.name || program(session),
+    command: meta.name ? program(session) : "",
+    phase: session.phase,
+    status: status(session),
+    says: sentence(session, why),
+    wrong: session.phase === "FAILED" && told(meta.messages?.filter((m) => m.level === "ERROR").at(-1)?.message),
+    progress: !done && progress,
+    array,
+    done,
+    pages: pages(session),
+    own,
+    cancel,
+    extend: !done && !session.array && (own || cancel), // a colleague may read a shared job, but not change it
+    changes: options.find((o) => o.path === "/queue")?.values ?? [],
+    facts: [
+      ["Owner", ownerOf(session)],
+      ["Shared with", session.sharedWith],
+      [array ? "Sites" : "Site", array ? sites?.join(", ") : siteOf(session)],
+      [array ? "Booked per run" : "Booked", booked(session)],
+      ["Time limit", session.schedule?.available && span(seconds(session.schedule.available.duration))],
+      ["Priority", session.priority],
+      ["Submitted", at(meta.created)],
+      ["Duration", elapsed(session)],
+      ["Exit code", session.exitCode?.toString()],
+      ["Cost", done ? paid?.text : estimate(session)]
+    ]
+  };
+}
+
+// jobOf is the ID that the user knows. The run of a job that has waited for others stands for that job.
+const jobOf = (session) => (session.partOf && !session.part ? session.partOf : session.meta.uuid);
+
+// rerun submits the failed runs of an array again, and shows the new array. The key makes a retry harmless.
+async function rerun(id) {
+  const key = crypto.getRandomValues(new Uint32Array(4)).join("-"),
+    again = await get(`/sessions/${id}/rerun?failed=true`, { method: "POST", headers: { "Idempotency-Key": key } });
+  location.hash = `#session/${again.meta.uuid}`;
+  return `Resubmitted ${many(again.array.runs - again.array.completed, "run")} as a new array.`;
+}
+
+async function cancel(session) {
+  if (isArray(session) && !await confirmed("Cancel this array?", "All its unfinished runs are cancelled.",
+      "Cancel array",
+      "Keep it")) return;
+  await update(jobOf(session), "/phase", "CANCELLED");
+  return "Cancelling the job.";
+}
+
+// actions are the buttons of a job; current returns its latest document.
+function actions(its, current) {
+  const id = current().meta.uuid;
+  return el("p", { class: "actions" },
+    its.pages.map((c) => act(its.pages.length > 1 ? `Open ${c.location.split("/").filter(Boolean).at(-1)}` : "Open",
+      () => openProgram(c), { class: "first" })),
+    (its.array ? its.array.completed + its.array.failed > 0 : its.done && current().started) &&
+    act("Download all", () => downloadAll(current())),
+    its.own && its.array && its.done && its.phase !== "COMPLETED" &&
+    act(its.phase === "FAILED" ? "Rerun failed" : "Rerun unfinished", () => rerun(id), { class: "first" }),
+    its.extend && act("Add one hour", () => more(current(), 1)),
+    its.changes.map((change) => changeButton(id, change)),
+    its.cancel && act("Cancel", () => cancel(current())),
+    its.own && !its.array && el("a", { class: "button", href: `#run/${id}` }, "Run again"));
+}
+
+const heading = (its, current) => el("div", { class: "head" },
+  el("div", { class: "row" }, el("h1", {}, its.name), phase(its.phase, its.status)),
+  el("p", { class: "lead", role: "status" }, its.says), its.wrong && el("p", { class: "bad" }, its.wrong),
+  its.array ? el("p", { class: "progress" }, progressBar(its))
+  : its.progress && el("p", { class: "progress" }, bar(its.progress.share, `${percent(its.progress.share)} done`),
+    el("span", { class: "soft" }, ` ${percent(its.progress.share)}`, its.progress.message &&
+      `, ${its.progress.message}`)),
+  actions(its, current));
+
+const identity = (id) => el("p", { class: "id" }, el("span", { class: "soft" }, "ID"), el("code", {}, id),
+  navigator.clipboard && act("Copy", () => navigator.clipboard.writeText(id).then(() => "Copied the ID."), {
+    class: "link",
+    "aria-label": "Copy the ID"
+  }));
+
+// back leads to the array of a run, the workflow of a step, or the list of jobs.
+function back({ partOf, part: name }) {
+  if (!name) return el("p", {}, el("a", { href: "#work" }, "← My work"));
+  const isRun = /^\d+$/.test(name);
+  return el("p", {}, el("a", { href: `#session/${partOf}` }, isRun ? "← All runs" : "← Workflow"),
+    el("span", { class: "soft" }, ` · ${isRun ? "run" : "step"} ${name}`));
+}
+
 export async function draw(signal, who, id) {
   const head = el("div"),
-    out = el("pre", { tabindex: 0, class: "out", "aria-label": "What the program prints" }),
-    note = el("p", { class: "soft" }),
-    written = el("div"),
-    looked = el("section", { class: "card look", hidden: true, "aria-label": "The file" }),
-    story = el("div");
-  const parts = el("ul", { class: "work" });
-  let session = await get(`/sessions/${id}`, { signal }),
-    progress, changed = () => {};
-  const array = session.array; // which prints and writes nothing itself
-  show(el("p", {}, el("a", { href: "#work" }, "← My work")), head,
-    array ? el("section", {}, el("h2", {}, "Runs"), parts, note)
-    : el("div", { class: "two wide" }, el("section", { class: "card" }, el("h2", {}, "Output"), out, note),
-      el("section", { class: "card" }, el("h2", {}, "Files"), written)),
-    looked, el("section", { class: "card" }, el("h2", {}, "What happened"), story));
-
-  const redraw = async () => {
-    const why = await get(`/sessions/${id}/explanation`, { signal }).catch(() => undefined),
-      done = over.has(session.phase);
-    const { history: attempts = [] } = await get(`/history?session=${id}`, { signal }).catch(() => ({})),
-      last = attempts[0]?.progress;
-    if (last?.fraction) progress ??= { share: last.fraction, message: last.message };
-    if (session.array)
-      progress = {
-        share: (session.array.completed + session.array.failed) / session.array.runs,
-        message: `${session.array.completed} of ${session.array.runs} runs done${
-          session.array.failed ? `, ${session.array.failed} failed` : ""}`
-      };
-    const name = session.meta.name || program(session),
-      charged = done && paid(attempts);
-    const options = session.meta.options ?? [],
-      can = (path) => options.some((o) => o.path === path);
-    const its = {
-      name,
-      phase: session.phase,
-      says: sentence(session, why),
-      progress,
-      command: session.meta.name ? program(session) : "",
-      price: charged
-        ? `cost ${charged}`
-        : priced(cost(session.costs, "monetary")) && `costs at most ${priced(cost(session.costs, "monetary"))}`,
-      done,
-      pages: pages(session),
-      cancel: can("/phase"),
-      extend: !done,
-      priority: session.priority,
-      changes: options.find((o) => o.path === "/queue")?.values ?? [],
-      wrong: done && session.phase === "FAILED"
-        ? told(session.meta.messages?.filter((m) => m.level === "ERROR").at(-1)?.message ?? "")
-        : ""
-    };
-    renew(head, [its], () => 0,
-      () => el("div", { class: "head" }, el("div", { class: "row" }, el("h1", {}, name), phase(its.phase)),
-        el("p", { class: "lead", role: "status" }, its.says), its.wrong && el("p", { class: "bad" }, its.wrong),
-        its.progress && !done &&
-        el("p", { class: "progress" }, bar(its.progress.share,
-            `${Math.round(100 * its.progress.share)} % done`),
-          el("span", { class: "soft" },
-            ` ${Math.round(100 * its.progress.share)} %${
-                its.progress.message ? `, ${its.progress.message}` : ""}`)),
-        its.command && el("p", { class: "command" }, el("code", {}, its.command)),
-        el("p", { class: "actions" },
-          its.pages.map(
-            (c) => act(its.pages.length > 1 ? `Open ${c.location.split("/").filter(Boolean).at(-1)}` : "Open",
-              () => openProgram(c), { class: "first" })),
-          its.extend && act("One hour more", () => more(session, 1)),
-          its.changes.map((change) => changeButton(id, change)),
-          its.cancel && !done &&
-          act("Cancel", () => update(id, "/phase", "CANCELLED").then(() => "It is being stopped.")),
-          el("a", { class: "button", href: `#run/${id}` }, "Run again"),
-          its.priority && el("span", { class: "soft" }, `${its.priority} priority`),
-          its.price && el("span", { class: "soft" }, its.price))));
-    fill(story, history(why) ?? el("p", { class: "soft" }, "Nothing yet."));
-    if (array) await runs(parts, note, id, signal);
-    changed();
+    details = el("div"),
+    story = el("div"),
+    known = {};
+  let session = await get(`/sessions/${id}`, { signal });
+  const ended = () => over.has(session.phase),
+    runs = session.array && new Runs(signal);
+  const card = (title, ...content) => el("section", { class: "card" }, el("h2", {}, title), content);
+  const frame = (...content) => show(back(session), head,
+    el("section", { class: "card", "aria-label": "Details" }, identity(jobOf(session)), details), content,
+    card("Timeline", story));
+  const paint = () => {
+    const { facts: pairs, command, ...its } = summary(session, known);
+    renew(head, [its], () => 0, () => heading(its, () => session));
+    renew(details, [{ pairs, command }], () => 0,
+      () => el("div", {}, command && el("pre", { class: "command", tabindex: 0, "aria-label": "The command" },
+        command), facts(pairs)));
   };
-  await redraw();
-  while (array && !over.has(session.phase) && !signal.aborted) {
-    await pause(2, signal);
-    session = await get(`/sessions/${id}`, { signal }).catch(() => session);
+  const redraw = async () => {
+    known.why = await get(`/sessions/${id}/explanation`, { signal }).catch(() => undefined);
+    fill(story, history(known.why) ?? el("p", { class: "soft" }, "Nothing yet."));
+    paint();
+  };
+  // A charge reaches the history a moment after its job has ended.
+  const settle = async () => {
+    for (let wait = 1; !signal.aborted && ended() && wait < 60; wait *= 2) {
+      known.paid = await charges(session, runs, who, signal).catch(() => undefined);
+      paint();
+      if (known.paid?.final) return;
+      await pause(wait, signal);
+    }
+  };
+
+  if (runs) {
+    const place = el("div", { class: "stack" }),
+      showRuns = isArray(session) && grid(place, id);
+    frame(showRuns && card("Runs", place));
     await redraw();
+    while (!signal.aborted) {
+      await runs.refresh(session);
+      known.sites = runs.sites;
+      if (showRuns) showRuns(session, runs);
+      else if (runs.byId.size > 0) return draw(signal, who, runs.all(session.array)[0].id);
+      paint();
+      const complete = runs.warnings.length === 0;
+      if (ended() && [...runs.byId.values()].every((run) => over.has(run.phase))) {
+        await settle();
+        if (complete) return;
+      }
+      await pause(complete ? 2 : 10, signal);
+      session = await get(`/sessions/${id}`, { signal });
+      await redraw();
+    }
+    return;
   }
-  if (array) return;
-  files(written, looked, id, signal, () => over.has(session.phase), (call) => {
+
+  const out = el("pre", { tabindex: 0, class: "out", "aria-label": "The job's output" }),
+    note = el("p", { class: "soft" }, "No output yet."),
+    written = el("div"),
+    used = el("div"),
+    looked = el("section", { class: "card look", hidden: true, "aria-label": "File preview" });
+  frame(el("div", { class: "two wide" }, card("Output", out, note), card("Files", written)), looked,
+    card("Usage", used));
+  if (!ended()) {
+    const { history: [last] = [] } = await get(`/history?session=${id}`, { signal }).catch(() => ({}));
+    if (last?.progress?.fraction) known.progress = { share: last.progress.fraction, message: last.progress.message };
+  }
+  await redraw();
+  let changed = () => {},
+    waiting;
+  files(written, looked, id, signal, ended, (call) => {
     changed = call;
   });
-  note.textContent = "Nothing yet.";
-  printed(id, out, note, signal, () => over.has(session.phase)).then(() => {
-    if (!out.textContent && !signal.aborted) note.textContent = "It has printed nothing.";
+  usage(used, id, signal, ended);
+  printed(id, out, note, signal, ended).then(() => {
+    if (!out.textContent && !signal.aborted) note.textContent = "The job printed nothing.";
   });
-  if (over.has(session.phase)) return;
-  let waiting;
+  if (ended()) return settle();
+  const reload = async () => {
+    waiting = undefined;
+    if (signal.aborted) return;
+    session = await get(`/sessions/${id}`, { signal }).catch(() => session);
+    await redraw();
+    changed();
+    await settle();
+  };
+  const ticking = setInterval(paint, 1000); // for the duration
   await follow(`/sessions/${id}/events`, signal, (kind, event) => {
-    if (kind === "progress") progress = { share: event.progress ?? 0, message: event.message };
-    waiting ??= setTimeout(async () => {
-      waiting = undefined;
-      if (signal.aborted) return;
-      session = await get(`/sessions/${id}`, { signal }).catch(() => session);
-      await redraw();
-    }, 150);
+    if (kind === "progress") known.progress = { share: event.progress ?? 0, message: event.message };
+    waiting ??= setTimeout(reload, 150);
   });
+  clearInterval(ticking);
 }

@@ -2,13 +2,13 @@
 
 import { follow } from "./api.js";
 import { outlook, ring, scale } from "./charts.js";
-import { bar, el, fill, renew, show } from "./dom.js";
+import { bar, cells, el, facts, headings, renew, show } from "./dom.js";
 import { amount, at, many, size, span } from "./words.js";
 
 const hours = 24;
 const resources = [
-  ["cores", "cores", ""],
-  ["memory", "memory", " GiB"],
+  ["cores", "Cores", ""],
+  ["memory", "Memory", " GiB"],
   ["gpus", "GPUs", ""]
 ];
 
@@ -55,11 +55,13 @@ function view(node, now) {
 
 // state says in a few words how a site is.
 function state(n) {
-  if (n.broker) return n.alive ? "another broker" : "another broker, not asked now";
-  if (!n.alive) return `away since ${at(n.since)}`;
-  if (n.closed) return "takes no new work now";
-  if (!n.capacity) return "nothing known yet";
-  return [`${n.running} running`, n.queue && `${n.queue} waiting`, n.old && `news ${n.old} old`]
+  if (n.broker) return n.alive ? "another broker" : "another broker, unavailable";
+  if (!n.alive) return `offline since ${at(n.since)}`;
+  if (n.closed) return "not accepting new jobs";
+  if (!n.capacity) return "no status yet";
+  return [!n.free.cores && "full", `${n.running} running`, n.queue && `${n.queue} queued`, n.old &&
+      `updated ${n.old} ago`
+    ]
     .filter(Boolean)
     .join(" · ");
 }
@@ -67,9 +69,18 @@ function state(n) {
 const price = (n) => (
   n.price?.coreHour || n.price?.hour ? `${amount(n.price.coreHour || n.price.hour)} ${n.price.unit}` : "no charge");
 
+const usedOf = (n, of) => n.capacity[of] - (n.free[of] ?? 0);
+const load = (n, of, unit) => `${usedOf(n, of).toLocaleString()} of ${n.capacity[of].toLocaleString()}${unit}`;
+
+// gauge is a bar that fills with what is in use.
+const gauge = (n, [of, name, unit]) => n.alive && n.capacity?.[of] > 0 && el("span", { class: "gauge" },
+  bar(usedOf(n, of) / n.capacity[of], `${name}: ${load(n, of, unit)} in use`), load(n, of, unit));
+
+const columns = ["Site", "Cores in use", "Memory in use", "GPUs in use", "Jobs", "#Per core-hour", "Storage"];
+
 function detail(n) {
   const now = Date.now();
-  const facts = [
+  const known = [
     [
       "Runs",
       n.runs
@@ -83,42 +94,39 @@ function detail(n) {
       .filter(Boolean)
       .join(", ")
     ],
-    ["Data here", n.elements.map((e) => (e.bandwidth ? `${e.name} (${size(e.bandwidth)}/s)` : e.name)).join(", ")],
+    ["Storage", n.elements.map((e) => (e.bandwidth ? `${e.name} (${size(e.bandwidth)}/s)` : e.name)).join(", ")],
     [
-      "An hour of a core",
+      "Price per core-hour",
       n.capacity && [price(n), n.carbon?.coreHour && `${amount(1000 * n.carbon.coreHour)} g CO₂`].filter(Boolean)
       .join(", ")
     ],
-    ["Asked by", n.broker && `${n.broker.via}, over the IVOA API. It doesn't publish what it has free.`],
-    ["Trouble", n.broker?.trouble],
-    ["Longest session", n.longest && span(n.longest)],
-    ["News", n.old ? `${n.old} old` : n.alive && "seconds old"],
-  ].filter(([, value]) => value);
+    ["Reached through", n.broker && `${n.broker.via}, over the IVOA API. It doesn't publish its load.`],
+    ["Problem", n.broker?.trouble],
+    ["Longest job", n.longest && span(n.longest)],
+    ["Updated", n.old ? `${n.old} ago` : n.alive && "just now"],
+  ];
   return [
     el("div", { class: "row" }, el("h2", {}, n.name),
       el("span", { class: n.alive ? "soft" : "soft bad" }, state(n))),
     n.alive && n.capacity && [
-      resources.filter(([of]) => n.capacity[of])
-      .map(([of, name,
-        unit
-      ]) => [el("div", { class: "row" }, el("strong", {}, name),
-          el("span", { class: "soft" },
-            `${n.free[of].toLocaleString()} of ${n.capacity[of].toLocaleString()}${unit} free now`)),
-        outlook(n.points.map((p) => ({ hour: p.minute / 60, free: p.free[of] ?? 0 })), n.capacity[of],
-          hours, `${name} free over the next ${hours} hours`),
+      el("p", { class: "soft" }, `Booked over the next ${hours} hours`),
+      resources.filter(([of]) => n.capacity[of]).map(([of, name, unit]) => [
+        el("div", { class: "row" }, el("strong", {}, name),
+          el("span", { class: "soft" }, `${load(n, of, unit)} in use now`)),
+        outlook(n.points.map((p) => ({ hour: p.minute / 60, used: n.capacity[of] - (p.free[of] ?? 0) })),
+          n.capacity[of], hours, `${name} booked over the next ${hours} hours`),
       ]),
       scale(now, now + 3600000 * hours),
     ],
-    el("dl", { class: "facts" },
-      facts.map(([name, value]) => el("div", {}, el("dt", {}, name), el("dd", {}, value)))),
+    facts(known),
   ];
 }
 
 export async function draw(signal, who) {
   const nodes = new Map();
   let chosen, drawing;
-  const flock = el("div", { class: "flock" }),
-    one = el("section", { class: "card", "aria-live": "off", "aria-label": "The chosen site" }),
+  const flock = el("section", { class: "card flock", "aria-label": "All sites" }),
+    one = el("section", { class: "card", "aria-live": "off", "aria-label": "The selected site" }),
     head = el("p", { class: "lead" });
   const list = el("tbody");
   const choose = (name) => {
@@ -131,14 +139,10 @@ export async function draw(signal, who) {
     },
     el("th", { scope: "row" },
       el("button", { type: "button", class: "link", "aria-pressed": String(n.chosen) }, n.name)),
-    el("td", { "data-name": "Cores free" },
-      n.alive && n.capacity
-      ? el("span", {}, bar(n.free.cores / n.capacity.cores, `${n.free.cores} of ${n.capacity.cores} cores free`),
-        ` ${n.free.cores} of ${n.capacity.cores}`)
-      : "–"),
-    el("td", { "data-name": "Now" }, state(n)),
-    el("td", { "data-name": "A core hour", class: "number" }, n.capacity ? price(n) : ""),
-    el("td", { "data-name": "Data here" }, n.elements.map((e) => e.name).join(", ")));
+    cells(columns.slice(1), [...resources.map((resource) => gauge(n, resource)), state(n), n.capacity && price(n),
+      n.elements.map((e) => e.name).join(", ")
+    ]));
+  const sites = el("table", { class: "sites records" }, el("thead", {}, el("tr", {}, headings(columns))), list);
   const redraw = () => {
     drawing = undefined;
     const now = Date.now(),
@@ -148,20 +152,16 @@ export async function draw(signal, who) {
     if (!nodes.has(chosen)) chosen = nodes.has(who.node) ? who.node : all[0]?.name;
     const away = all.filter((n) => !n.alive);
     head.textContent = `${many(all.length, "site")}${
-      away.length ? `, ${away.length} of them away` : ""}. Your programs run wherever there is room.`;
+      away.length ? `, ${away.length} of them offline` : ""}. Jobs run at any site that has free capacity.`;
+    sites.classList.toggle("no-gpus", !all.some((n) => n.capacity?.gpus));
     const few = ({ name, alive, capacity, free, running }) => ({ name, alive, capacity, free, running });
     renew(flock, [{ chosen, all: all.map(few) }], () => 0, (its) => ring(its.all, its.chosen, choose));
     renew(one, all.filter((n) => n.name === chosen), (n) => n.name, (n) => el("div", {}, detail(n)));
     renew(list, all.map((n) => ({ ...n, points: undefined, chosen: n.name === chosen })), (n) => n.name, line);
   };
   const put = (n) => nodes.set(n.name, { ...n, heard: Date.now() });
-  show(el("div", {}, el("h1", {}, "The flock now"), head), el("div", { class: "two" }, flock, one),
-    el("table", { class: "sites records" },
-      el("thead", {},
-        el("tr", {},
-          ["Site", "Cores free", "Now", "#A core hour", "Data here"].map(
-            (c) => el("th", { scope: "col", class: c.startsWith("#") && "number" }, c.replace("#", ""))))),
-      list));
+  show(el("div", {}, el("h1", {}, "Sites"), head), el("div", { class: "sheet tall" }, sites),
+    el("div", { class: "two wider" }, one, flock));
   await follow("/federation/nodes", signal, (kind, data) => {
     if (kind === "nodes") {
       nodes.clear();

@@ -3,14 +3,19 @@
 const clock = new Intl.DateTimeFormat(undefined, { hour: "2-digit", minute: "2-digit", hourCycle: "h23" });
 const day = new Intl.DateTimeFormat(undefined, { day: "numeric", month: "short" });
 const full = new Intl.DateTimeFormat(undefined, { dateStyle: "medium" });
+const zones = new Intl.DateTimeFormat(undefined, { timeZoneName: "short" });
 
-// at is a time of today, or one with its day.
+// zone names the reader's time zone at an instant: CET, GMT+8.
+export const zone = (time) => zones.formatToParts(new Date(time)).find((p) => p.type === "timeZoneName").value;
+
+// at is a time with its zone, and with its day unless that is today.
 export function at(time) {
   if (!time) return "";
   const then = new Date(time),
-    now = new Date();
-  if (then.toDateString() === now.toDateString()) return clock.format(then);
-  return `${(then.getFullYear() === now.getFullYear() ? day : full).format(then)}, ${clock.format(then)}`;
+    now = new Date(),
+    hour = `${clock.format(then)}\u00a0${zone(then)}`;
+  if (then.toDateString() === now.toDateString()) return hour;
+  return `${(then.getFullYear() === now.getFullYear() ? day : full).format(then)}, ${hour}`;
 }
 
 // told is a message with its times as the reader's clock has them.
@@ -18,7 +23,7 @@ export const told = (message = "") => message.replace(/\d{4}-\d\d-\d\dT\d\d:\d\d
 
 export function span(seconds) {
   if (!isFinite(seconds)) return "";
-  if (seconds < 1) return "under a second";
+  if (seconds < 1) return "< 1 s";
   const units = [
     ["d", 86400],
     ["h", 3600],
@@ -36,20 +41,35 @@ export function span(seconds) {
     .join(" ");
 }
 
+// size uses binary units, as requests and the command line do.
 export function size(bytes) {
-  const units = ["B", "kB", "MB", "GB", "TB", "PB"];
+  const units = ["B", "KiB", "MiB", "GiB", "TiB", "PiB"];
   let n = 0;
-  for (; bytes >= 1000 && n < units.length - 1; n++) bytes /= 1000;
+  for (; bytes >= 1024 && n < units.length - 1; n++) bytes /= 1024;
   return `${bytes.toLocaleString(undefined, { maximumFractionDigits: n && bytes < 100 ? 1 : 0 })} ${units[n]}`;
 }
 
-export const amount = (value) => Number(value).toLocaleString(undefined, { maximumSignificantDigits: 3 });
+const significant = new Intl.NumberFormat(undefined, { maximumSignificantDigits: 3 });
+export const amount = (value) => significant.format(Number(value));
+export const percent = (share) => `${Math.round(100 * share)}\u00a0%`;
+export const capital = (text) => text.charAt(0).toUpperCase() + text.slice(1);
 export const many = (count, one, more = `${one}s`) => `${count.toLocaleString()} ${count === 1 ? one : more}`;
 
 // seconds reads a duration of ISO 8601 with days at most: PT1H30M.
 export function seconds(text) {
   const [, d, h, m, s] = /^P(?:(\d+)D)?(?:T(?:(\d+)H)?(?:(\d+)M)?(?:([\d.]+)S)?)?$/.exec(text ?? "") ?? [];
   return (d ?? 0) * 86400 + (h ?? 0) * 3600 + (m ?? 0) * 60 + Number(s ?? 0);
+}
+
+// minutesOf reads a typed duration: 45 (minutes), 90m, 1.5 h, 2d 12h. It is NaN for anything else.
+export function minutesOf(text) {
+  if (/^\s*\d+\s*$/.test(text)) return Number(text);
+  let sum = 0;
+  const rest = text.toLowerCase().replace(/(\d+(?:\.\d+)?)\s*(days?|d|hours?|h|minutes?|mins?|m)/g, (_, n, unit) => {
+    sum += n * { d: 1440, h: 60, m: 1 } [unit[0]];
+    return "";
+  });
+  return rest.trim() || !sum ? NaN : Math.ceil(sum - 1e-9);
 }
 
 // cost is how much of something a session or an offer takes: monetary, carbon or energy.
@@ -64,8 +84,8 @@ export const priced = (its) => (its ? `${amount(its.value)} ${its.unit}` : "");
 export const phases = {
   OFFERED: "offered",
   ACCEPTED: "accepted",
-  WAITING: "waiting",
-  PREPARING: "getting its data",
+  WAITING: "queued",
+  PREPARING: "staging data",
   AVAILABLE: "ready",
   DESPATCHED: "starting",
   RUNNING: "running",
@@ -73,10 +93,10 @@ export const phases = {
   COMPLETED: "done",
   FAILED: "failed",
   CANCELLED: "cancelled",
-  REJECTED: "given back",
+  REJECTED: "rejected",
   EXPIRED: "expired",
-  ABANDONED: "given up",
+  ABANDONED: "abandoned",
   PARTIAL: "partly done",
-  STALLED: "not heard of",
+  STALLED: "not responding",
 };
 export const over = new Set(["COMPLETED", "FAILED", "CANCELLED", "ABANDONED", "REJECTED", "EXPIRED"]);

@@ -52,7 +52,7 @@ func TestAUserLogsInAtHerInstitute(t *testing.T) {
 			node := believing(t, i.url, i.authority)
 			tab := open(t, node.URL+"/#costs")
 			in := `Log in at ` + i.server.Listener.Addr().String()
-			tab.See(t, press(in), click("#no"), until(says("#say", "You have said no")), press(in), click("#yes"),
+			tab.See(t, press(in), click("#no"), until(says("#say", "You declined the login")), press(in), click("#yes"),
 				until(says("#who", "alice at jodrell")), until(says("h1", "What it cost")))
 			assert.Equal(t, node.URL+"/#costs", browser.Find[string](t, tab, `location.href`), "where she wanted to be, without the code")
 			assert.NotContains(t, browser.Find[string](t, tab, `JSON.stringify([localStorage, sessionStorage, document.cookie])`), "ey", "tokens are in memory only")

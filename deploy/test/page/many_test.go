@@ -119,12 +119,15 @@ func TestAThousandSessionsAndAHundredSitesDontStutter(t *testing.T) {
 	took := (tab.Busy(t) - busy) / times
 	t.Logf("%s for a site that has changed", took)
 	assert.Less(t, took, most)
+	// Site 0 has no core free, and site 64 all of them.
+	const filled = `[0, 64].map(i => document.querySelectorAll(".sites tbody tr")[i].querySelector(".bar i").style.width)`
+	assert.Equal(t, []string{"100%", "0%"}, browser.Find[[]string](t, tab, filled))
 
-	tab.See(t, do(`location.hash = "#work"`), until(fmt.Sprintf(`document.querySelectorAll(".work li").length == %d`, manySessions)))
+	tab.See(t, do(`location.hash = "#work"`), until(fmt.Sprintf(`document.querySelectorAll(".work tbody tr").length == 100 && %s`, says(".lead", "1,000 jobs"))))
 	busy = tab.Busy(t)
 	for n := range times {
 		find := strings.Repeat("9", n%3)
-		tab.See(t, fill("[type=search]", find), until(fmt.Sprintf(`document.querySelector(".work").clientHeight > 0 && [...document.querySelectorAll(".work li")].every(e => e.textContent.includes(%q))`, find)))
+		tab.See(t, fill("[type=search]", find), until(fmt.Sprintf(`document.querySelector(".work").clientHeight > 0 && [...document.querySelectorAll(".work tbody tr")].every(e => e.textContent.includes(%q))`, find)))
 	}
 	took = (tab.Busy(t) - busy) / times
 	t.Logf("%s to find sessions", took)

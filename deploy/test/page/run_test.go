@@ -53,14 +53,14 @@ func TestAProgramIsRunFromThePage(t *testing.T) {
 	assert.Equal(t, []any{"a", "b"}, browser.Find[[]any](t, tab, `[...document.querySelectorAll(".offers h3")].map(e => e.innerText).sort()`), "an offer of each site")
 	assert.Equal(t, 2.0, browser.Find[float64](t, tab, `document.querySelectorAll(".offers .lane i.run").length`), "on one time line")
 	accept(t, tab)
-	tab.See(t, until(says("h1", name)), until(says(".head .phase", "done")), until(says("pre", "out of the page")),
+	tab.See(t, until(says("h1", name)), until(says(".head .phase", "done")), until(says(".out", "out of the page")),
 		press("work/stars.csv"), until(says(".look td", "M 31")))
 
 	hash := browser.Find[string](t, tab, `location.hash`)
 	other := open(t, sites.Nodes[1].URL+"/"+hash)
-	other.See(t, until(says("h1", name)), until(says("pre", "out of the page")), until(says(".files", "stars.csv")),
+	other.See(t, until(says("h1", name)), until(says(".out", "out of the page")), until(says(".files", "stars.csv")),
 		do(`location.hash = "#work"`), until(says(".work a", name)), do(`location.hash = "#costs"`), until(says("td a", name)),
-		press("Save all as CSV"), until(says("#say", "starling-costs.csv is saved")))
+		press("Download CSV"), until(says("#say", "Downloaded starling-costs.csv")))
 	for _, tab := range []browser.Tab{tab, other} {
 		assert.False(t, browser.Find[bool](t, tab, `"broken" in window`))
 	}
@@ -69,28 +69,14 @@ func TestAProgramIsRunFromThePage(t *testing.T) {
 // What runs is watched, gets more time, is cancelled, and run again.
 func TestASessionIsWatchedExtendedCancelledAndRunAgain(t *testing.T) {
 	tab := open(t, sites.Nodes[1].URL+"/#run")
+	tab.See(t, until(`document.querySelector("[name=minutes]")`), fill("[name=minutes]", "soon"), until(`!document.querySelector("form").checkValidity()`),
+		fill("[name=minutes]", "1h 7m"), fill("[name=memory]", "1"))
 	ask(t, tab, "slow", `echo begun; sleep 600`)
 	accept(t, tab)
-	tab.See(t, until(says(".head .phase", "running")), until(says("pre", "begun")), press("One hour more"), until(says("#say", "It can run for 2 h now.")),
+	tab.See(t, until(says(".head .phase", "running")), until(says(".out", "begun")), until(`location.hash.endsWith(document.querySelector(".id code").innerText)`),
+		until(says(".facts dd", "1\u00a0core, 1\u00a0GiB")), until(says(".usage", "of 1 GiB")), until(`document.querySelector(".usage svg path")`), press("Add one hour"), until(says("#say", "The time limit is now 2 h 7 min.")),
 		press("Cancel"), until(says(".head .phase", "cancelled")),
 		press("Run again"), until(`document.querySelector("textarea")?.value == "echo begun; sleep 600"`))
-}
-
-// follows clicks the link to a session, and is true when there was one: lists are drawn anew meanwhile.
-func follows(name string) string {
-	return fmt.Sprintf(`[...document.querySelectorAll(".work a")].some(a => a.innerText.includes(%q) && !a.click())`, name)
-}
-
-// An array shows its runs, each of which leads to what it has printed.
-func TestTheRunsOfAnArrayAreListed(t *testing.T) {
-	typed := exec.Command(program, "run", "--name", "many", "--array", "1-3", "--", "sh", "-c", "echo this is $STARLING_ARRAY_INDEX")
-	typed.Env = append(os.Environ(), "STARLING_NODE="+sites.Nodes[0].URL, "HOME="+t.TempDir())
-	said, err := typed.CombinedOutput()
-	require.NoError(t, err, "%s", said)
-	tab := open(t, sites.Nodes[0].URL+"/#work")
-	tab.See(t, until(says(".work a", "many")), until(follows("many")),
-		until(says("h2", "Runs")), until(`document.querySelectorAll(".work a .phase.COMPLETED").length == 3`),
-		until(follows("run 2")), until(says("pre", "this is 2")))
 }
 
 // What the page shows of a request is what it asks with: as a document for starling, and as a command.
@@ -133,7 +119,7 @@ func TestThePageIsUsedByKeyboard(t *testing.T) {
 	tab := open(t, sites.Nodes[0].URL+"/#run")
 	tab.See(t, until(`document.activeElement.name == "command"`), browser.Type("echo by keys"),
 		browser.TabTo("Show me where and when"), browser.Type("\r"), until(says(".hold", "held for you")),
-		browser.TabTo("Accept"), browser.Type("\r"), until(says("pre", "by keys")))
+		browser.TabTo("Accept"), browser.Type("\r"), until(says(".out", "by keys")))
 }
 
 // Everything that can be operated has a name, for those who hear the page.
@@ -154,8 +140,8 @@ func TestASiteDiesWhileOneLooks(t *testing.T) {
 	its := open(t, sites.Nodes[1].URL+"/#work")
 	its.See(t, until(says("h1", "My work")))
 	sites.Nodes[1].Kill()
-	its.See(t, until(says("#lost", "The node doesn't answer.")), until(says("h1", "My work")))
-	tab.See(t, until(says("tr.away", "away since")), until(says(".lead", "1 of them away")))
+	its.See(t, until(says("#lost", "The server is not responding")), until(says("h1", "My work")))
+	tab.See(t, until(says("tr.away", "offline since")), until(says(".lead", "1 of them offline")))
 	assert.NoError(t, sites.Nodes[1].Start())
 	tab.See(t, until(`!document.querySelector("tr.away")`))
 	assert.NoError(t, sites.Nodes[1].Ready(t.Context()))
@@ -165,6 +151,6 @@ func TestASiteDiesWhileOneLooks(t *testing.T) {
 // Operators drain an executor, and have it work again.
 func TestAnExecutorIsDrainedAndResumed(t *testing.T) {
 	tab := open(t, sites.Nodes[1].URL+"/#node")
-	tab.See(t, press("Drain"), until(says(".executors li", "takes no new work")), until(says(".closures li", "since")),
-		press("Resume"), until(says(".executors li", "at work")), until(says(".closures li", "None is planned")))
+	tab.See(t, press("Drain"), until(says(".executors li", "drained")), until(says(".closures li", "since")),
+		press("Resume"), until(says(".executors li", "active")), until(says(".closures li", "None is planned")))
 }

@@ -1,0 +1,173 @@
+// "Download all": the files of a job, or of all runs of an array, as one tar archive. The node passes
+// each request on to the site that has the file. What can't be fetched is named, also in the archive.
+
+import { ask, get, inParallel, Lost } from "./api.js";
+import { act, bar, el, fill, saveAs } from "./dom.js";
+import { Runs } from "./runs.js";
+import { end, entry } from "./tar.js";
+import { many, over, phases, size, told } from "./words.js";
+
+// maxBuffered is the largest archive, in bytes, for browsers that must hold it until it is complete.
+const maxBuffered = 2 * 2 ** 30;
+
+const panel = document.getElementById("download");
+let busy = false;
+
+// destination writes straight to a file where the browser allows that.
+async function destination(name) {
+  if (window.showSaveFilePicker) {
+    const file = await showSaveFilePicker({ suggestedName: name }),
+      stream = await file.createWritable();
+    return { name: file.name, max: Infinity, writer: stream.getWriter() };
+  }
+  const parts = [];
+  return {
+    name,
+    max: maxBuffered,
+    writer: new WritableStream({
+      write: (blob) => void parts.push(blob),
+      close: () => saveAs(new Blob(parts, { type: "application/x-tar" }), name)
+    }).getWriter()
+  };
+}
+
+// inside reports whether a path stays below its directory. Other sites are not trusted with that.
+const inside = (path) => !/^[/\\]|\0/.test(path) && !path.split(/[/\\]/).includes("..");
+
+// Archive collects the files, and notes each that is missing.
+class Archive {
+  files = [];
+  others = [];
+  missing = [];
+
+  constructor(root, signal) {
+    this.root = root;
+    this.signal = signal;
+  }
+
+  // attempt notes a failure and goes on, unless nothing else can succeed either.
+  async attempt(what, does) {
+    try {
+      return await does();
+    } catch (wrong) {
+      if (this.signal.aborted || wrong instanceof Lost || wrong.status === 401) throw wrong;
+      this.missing.push(`${what}: ${told(wrong.message)}`);
+    }
+  }
+
+  async list({ id, index, phase }) {
+    const what = index ? `run ${index}` : "the job",
+      below = (name) => (index ? `${index}/${name}` : name);
+    if (!id) return this.missing.push(`${what}: it has not started, or no site lists it`);
+    if (!over.has(phase)) return this.missing.push(`${what}: it has not ended yet`);
+    if (phase !== "COMPLETED") this.missing.push(`${what}: ${phases[phase]}, so its files may be incomplete`);
+    await this.attempt(what, async () => {
+      for (let next = `/sessions/${id}/files?limit=1000`; next;) {
+        const page = await get(own(id, next), { signal: this.signal });
+        for (const file of [...page.files, ...page.others ?? []]) {
+          const name = below(file.name);
+          if (file.kind === "omitted") this.missing.push(`${name}: ${file.reason}`);
+          else if (!inside(file.name)) this.missing.push(`${name}: the name is not safe to unpack`);
+          else if (!inside(file.target ?? "")) this.missing.push(
+            `${name}: a link to ${file.target} is left out`);
+          else(file.kind ? this.others : this.files).push({ ...file, name, id });
+        }
+        next = page.next;
+      }
+    });
+  }
+
+  // fetch returns a file's entry. Browsers keep a large blob on disk.
+  fetch = (file) => this.attempt(file.name, async () => {
+    const content = await (await ask(own(file.id, file.url), { accept: "*/*", signal: this.signal })).blob();
+    if (content.size !== file.bytes) throw new Error(`received ${content.size} of ${file.bytes} bytes`);
+    return this.entry({ ...file, content });
+  });
+
+  entry = (file) => entry({ ...file, name: `${this.root}/${file.name}` });
+}
+
+// own is the path of a URL at this node. The token goes to nothing but the job's files.
+function own(id, url) {
+  const { pathname, search } = new URL(url, location.origin);
+  if (!pathname.startsWith(`/sessions/${id}/files`)) throw new Error("its site gave a wrong address");
+  return pathname + search;
+}
+
+async function write(session, archive, to, progress) {
+  let runs = [{ id: session.meta.uuid, phase: session.phase }],
+    listed = 0;
+  if (session.array) {
+    const known = await new Runs(archive.signal).refresh(session);
+    runs = known.all(session.array);
+    if (runs.some((run) => !run.id)) archive.missing.push(...known.warnings.map((text) => told(text)));
+  }
+  await inParallel(runs, async (run) => {
+    await archive.list(run);
+    progress(0, `listing files, ${(++listed).toLocaleString()} of ${many(runs.length, "run")}`);
+  });
+  const total = archive.files.reduce((sum, file) => sum + file.bytes, 0),
+    written = { files: 0, bytes: 0 };
+  if (total > to.max)
+    throw new Error(`The files have ${size(total)}, and this browser can download ${size(to.max)} at most. ` +
+      `Use Chrome or Edge, or “starling files ${session.meta.uuid} --download DIR”.`);
+  await inParallel(archive.files, async (file) => {
+    const blob = await archive.fetch(file);
+    if (!blob) return;
+    await to.writer.write(blob);
+    written.files++;
+    written.bytes += file.bytes;
+    progress(written.bytes / total, `${size(written.bytes)} of ${size(total)}`);
+  });
+  // Links come last, so that no file is unpacked through one.
+  for (const other of archive.others) await to.writer.write(archive.entry(other));
+  archive.missing.sort(new Intl.Collator("en", { numeric: true }).compare);
+  if (archive.missing.length > 0)
+    await to.writer.write(entry({
+      name: `${archive.root}.MISSING.txt`,
+      content: new Blob([archive.missing.join("\n"), "\n"])
+    }));
+  await to.writer.write(end());
+  await to.writer.close();
+  return written;
+}
+
+// downloadAll goes on while other parts of the page are shown.
+export async function downloadAll(session) {
+  if (busy) throw new Error("Another download is in progress. Wait for it, or stop it.");
+  const root = (session.meta.name ?? "").replace(/[^\p{L}\p{N}_.+-]+/gu, "_").replace(/^[._-]+/, "").slice(0, 60) ||
+    session.meta.uuid;
+  let to;
+  try {
+    to = await destination(`${root}.tar`);
+  } catch (wrong) {
+    if (wrong.name === "AbortError") return; // the user closed the dialog
+    throw wrong;
+  }
+  const stop = new AbortController(),
+    archive = new Archive(root, stop.signal),
+    state = el("p", { class: "gauge" }, `Downloading ${to.name}…`);
+  const finish = (said, ...details) => fill(panel, el("div", { class: "row" }, said, act("Close", () => {
+    panel.hidden = true;
+  })), details);
+  fill(panel, el("div", { class: "row" }, state, act("Stop", () => stop.abort())));
+  panel.hidden = false;
+  panel.scrollIntoView({ block: "nearest" });
+  busy = true;
+  try {
+    const { files, bytes } = await write(session, archive, to,
+      (share, text) => fill(state, bar(share, text), `Downloading ${to.name}: ${text}`));
+    const { missing } = archive;
+    finish(el("p", { role: "status" }, `Downloaded ${to.name}: ${many(files, "file")}, ${size(bytes)}. `,
+        missing.length > 0 && el("strong", { class: "warns" }, "Missing or incomplete:")),
+      missing.length > 0 && el("ul", { class: "reasons" }, missing.slice(0, 5).map((text) => el("li", {}, text)),
+        missing.length > 5 &&
+        el("li", {}, `and ${(missing.length - 5).toLocaleString()} more, listed in ${root}.MISSING.txt`)));
+  } catch (wrong) {
+    const why = stop.signal.aborted ? "You stopped it." : wrong.message;
+    stop.abort();
+    await to.writer.abort().catch(() => {}); // it may have failed already
+    finish(el("p", { class: "bad", role: "alert" }, `${to.name} was not downloaded. ${why}`));
+  }
+  busy = false;
+}
