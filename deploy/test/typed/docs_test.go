@@ -2,6 +2,7 @@ package typed
 
 import (
 	"cmp"
+	"io"
 	"io/fs"
 	"net/http"
 	"net/http/httptest"
@@ -10,6 +11,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -26,7 +29,21 @@ func documented(t *testing.T) (s *site, settle func(text string) string) {
 	t.Cleanup(func() { assert.NoError(t, s.close()) })
 	table, err := os.ReadFile("../../examples/hubble/hubble1929.csv")
 	require.NoError(t, err)
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { _, _ = w.Write(table) }))
+	var stored sync.Map // by path
+	var refused atomic.Bool
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method != http.MethodPut {
+			content, _ := stored.LoadOrStore(r.URL.Path, table)
+			_, _ = w.Write(content.([]byte))
+			return
+		}
+		content, _ := io.ReadAll(r.Body)
+		if r.URL.Path == "/refused-once" && !refused.Swap(true) {
+			w.WriteHeader(http.StatusUnauthorized)
+			return
+		}
+		stored.Store(r.URL.Path, content)
+	}))
 	t.Cleanup(server.Close)
 	return s, strings.NewReplacer("https://example.org", server.URL, "http://127.0.0.1:7733", s.node.URL).Replace
 }
@@ -57,10 +74,21 @@ func TestEveryRequestOfTheDocsRuns(t *testing.T) {
 	}
 }
 
-// elsewhere are the beginnings of commands that want what a test hasn't: an issuer of
-// tokens, accounts that somebody has set up, an engine of containers or of workflows, machines
-// with GPUs or instruments, a server that takes files, a session that still runs, or one that has cost something.
-var elsewhere = []string{"id=$(starling run --detach -- sleep 60)", "make ", "bin/starling serve", "starling login", "export STARLING_NODE", "starling run --image", "starling run --gpus", "starling run --attribute", "starling run -f workflow.cwl", "starling run --output fit.csv=https", "starling send", "starling statement --owner", "starling dispute", "starling hold fit", "starling cancel fit"}
+// elsewhere are the beginnings of commands that need what this site lacks: an issuer of tokens, a
+// catalogue of software, GPUs or instruments, a workflow, or a minute. Only their options are checked.
+var elsewhere = []string{
+	"make ", "bin/starling serve", "starling login", "export STARLING_NODE", "starling run --image ska:", "starling run --gpus",
+	"starling run --attribute", "starling run -f workflow.cwl", "id=$(starling run --detach -- sleep 60)",
+}
+
+// prerequisites are what a reader has done before the commands that begin so.
+var prerequisites = map[string]string{
+	"starling hold fit":                    "starling run --detach --name fit --array 1-2 -- sleep 600",
+	"starling run --name plot --after fit": "starling run --name fit -- true",
+	"starling send fit":                    "! starling run --name fit --output fit.csv=https://example.org/refused-once -- python3 fit.py",
+	"starling statement --owner":           "starling run --proposal P-7 -- true",
+	"starling dispute counts":              "starling run --name counts --cores 8 -- sleep 1 && starling history --consistency strong",
+}
 
 // runsHere also leaves out notebooks, which last until their users end them: see test/notebook.
 func runsHere(command [2]string) bool {
@@ -114,7 +142,7 @@ func TestEveryCommandOfTheDocsRuns(t *testing.T) {
 	pages, err := fs.Glob(os.DirFS("../../.."), "docs/use/*.md")
 	require.NoError(t, err)
 	for _, page := range append(pages, "README.md") {
-		if list := commands(document(t, page)); slices.ContainsFunc(list, runsHere) {
+		if list := commands(document(t, page)); len(list) > 0 {
 			sources[page] = func(*testing.T, *site) [][2]string { return list }
 		}
 	}
@@ -127,7 +155,7 @@ func TestEveryCommandOfTheDocsRuns(t *testing.T) {
 			request := yamlBlock.FindStringSubmatch(document(t, "docs/use/requests.md"))[1]
 			require.NoError(t, os.WriteFile(filepath.Join(dir, "request.yaml"), []byte(request), 0o600))
 			for _, script := range []string{"job.sh", "calibrate.sh", "fit.sh", "plot.sh", "extract.sh", "merge.py", "fit.py", "one.py", "two.py"} { // the reader's own
-				content := "print(5)\n"
+				content := "print(5, file=open('fit.csv', 'w'))\n"
 				if strings.HasSuffix(script, ".sh") {
 					content = "#!/bin/sh\necho 5\n"
 				}
@@ -143,7 +171,17 @@ func TestEveryCommandOfTheDocsRuns(t *testing.T) {
 			require.NotEmpty(t, last, printed)
 			for _, c := range listed(t, s) {
 				if !runsHere(c) {
+					if options, _, _ := strings.Cut(c[0], " -- "); strings.HasPrefix(options, "starling ") {
+						status, _, err := s.types(t, dir, options+" --help")
+						assert.Zero(t, status, "$ %s\n%s", options, err)
+					}
 					continue
+				}
+				for begins, line := range prerequisites {
+					if strings.HasPrefix(c[0], begins) {
+						status, _, err := s.types(t, dir, settle(line))
+						require.Zero(t, status, "$ %s\n%s", line, err)
+					}
 				}
 				want := 0
 				if strings.Contains(c[1], "    NO: ") {
