@@ -22,8 +22,8 @@ type Results interface {
 	io.Closer
 }
 
-// sessionStore shows the results of a user's sessions, and of those shared with her, as a store, so that a later session reads them
-// where they lie, like any other data.
+// sessionStore shows the results of a user's sessions, and of those shared with her, as a store, so that
+// a later session reads them where they lie, like any other data.
 type sessionStore struct {
 	reader identity.Caller // her name and proposals, without roles: an operator reads no more here than others
 	open   func(reader identity.Caller, id identity.UUID) (Results, error)

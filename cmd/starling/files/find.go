@@ -1,6 +1,7 @@
 package files
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -21,6 +22,7 @@ A place is written as:
   proposal:PATH      in your proposal's home there; --proposal chooses among yours
   STORE:PATH         in a store of that node
   home@NODE:PATH     at another node; likewise proposal@NODE and STORE@NODE
+  session:JOB/PATH   among the results of a job that has ended; read-only
   starling://NODE/STORE/PATH
 
 Its last name may have the wildcards *, ? and [a-z]; quote them.`
@@ -53,6 +55,10 @@ var errNoSuchFile = errors.New("no such file or directory")
 
 // find returns what is at a place, or else all that matches its last name as a shell's pattern would.
 func find(ctx context.Context, c *client.Client, p place.Place) ([]found, error) {
+	p, err := resolveJob(ctx, c, p)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", p, err)
+	}
 	file, err := c.Stat(ctx, p.Stored)
 	switch {
 	case err == nil:
@@ -71,6 +77,27 @@ func find(ctx context.Context, c *client.Client, p place.Place) ([]found, error)
 		return nil, fmt.Errorf("%s: %w", p, err)
 	}
 	return matches, nil
+}
+
+// resolveJob turns session:JOB/PATH, as --data takes it, into a place at the job's site. Other places stay as they are.
+func resolveJob(ctx context.Context, c *client.Client, p place.Place) (place.Place, error) {
+	if p.Store+":" != ivoa.ResultsPrefix || p.Node != "" {
+		return p, nil
+	}
+	name, _, _ := strings.Cut(p.Path, "/")
+	job, err := c.Find(ctx, name)
+	if err != nil || name == "" || job.ID == "" {
+		return p, cmp.Or(err, errors.New("there is no such job; `starling sessions` lists yours"))
+	}
+	session, err := c.Session(ctx, job.ID)
+	if err != nil {
+		return p, err
+	}
+	if session.Array != nil {
+		return p, fmt.Errorf("its results are those of its runs; use `starling files %s`", name)
+	}
+	p.Stored = ivoa.Stored{Node: session.Row().Site, Store: ivoa.StoreSessions, Path: job.ID + p.Path[len(name):]}
+	return p, nil
 }
 
 func match(ctx context.Context, c *client.Client, p place.Place) (matches []found, err error) {

@@ -78,6 +78,10 @@ type runs struct {
 // spent is what all attempts at the runs have booked and cost, and whether all of them are recorded.
 func (r *runs) spent(ctx context.Context) (all *accounting.HistoryEntry, complete bool) {
 	var attempts []accounting.HistoryEntry
+	if len(r.list) > 0 && isColleagues(r.list[0]) {
+		attempts = r.attempts(ctx) // none, unless a role shows them
+		return total(attempts), len(attempts) == 0 || allOnRecord(r.list, attempts)
+	}
 	complete = await(r.app, ctx, func() bool {
 		attempts = r.attempts(ctx)
 		return allOnRecord(r.list, attempts)

@@ -33,7 +33,7 @@ func earlierRun(a *cli.App, ctx context.Context, typed, dir string) (*workflow.E
 	}
 	w, isWorkflow := session.Executable.(*ivoa.Workflow)
 	switch {
-	case session.SharedWith != "" && session.Row().User != "":
+	case isColleagues(session):
 		return nil, fmt.Errorf("job %s is shared with you for reading; only its owner, %s, can resume it", id, session.Row().User)
 	case !isWorkflow:
 		return nil, fmt.Errorf("session %s is no workflow, so it can't be resumed", id)

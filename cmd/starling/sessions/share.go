@@ -84,6 +84,9 @@ func setShared(ctx context.Context, a *cli.App, c *client.Client, typed string, 
 	return nil
 }
 
+// isColleagues reports whether a job is another user's, who has shared it. Its history and charges aren't shared.
+func isColleagues(s *ivoa.Session) bool { return s.SharedWith != "" && s.Row().User != "" }
+
 // proposalTable is sessionTable for the jobs of a proposal. Self is the user who asks.
 func proposalTable(now time.Time, self string) (t *display.Table, add func(ivoa.SessionRow)) {
 	t = display.NewTable(

@@ -23,7 +23,7 @@ func verboseFlag(a *cli.App, cmd *cobra.Command, help string) {
 // summarise tells how a job ended. outputShown says that the user has seen its standard error.
 func summarise(a *cli.App, ctx context.Context, c *client.Client, session *ivoa.Session, told *story, outputShown bool, results destination) {
 	id, cost := session.UUID(), ""
-	if !told.running.IsZero() {
+	if !told.running.IsZero() && !isColleagues(session) {
 		recorded := awaitRecord(a, ctx, c, id)
 		if page, err := c.History(ctx, client.HistoryFilter{Session: id}, true); err == nil {
 			cost = costText(total(page.History), recorded)

@@ -1,0 +1,41 @@
+package typed
+
+import "testing"
+
+// Each line has a directory of its own in the home, since they run at the same time.
+func TestLsCpAndRmBehaveAsTheShellsDo(t *testing.T) {
+	const awkward = `mkdir -p t/empty t/locked/in && head -c 3000000 /dev/urandom > t/locked/large && : > t/nothing && echo x > 't/50% #1?.csv' &&
+		echo y > "t/$(printf 'new\nline\377')" && echo z > t/.hidden && ln -s ../nothing t/empty-link && ln -s /nowhere t/dangling && ln -s locked t/dirlink &&
+		chmod 750 t/nothing && touch -d 2001-02-03 t/nothing t/locked/large t/locked/in t/empty t && chmod 555 t/locked && `
+	const described = `describe() { (cd $1 && find . -printf '%p %y %m %T@ %l\n' | sort); }; `
+	two := map[string]string{"a.csv": "a\n", "b.csv": "b\n", "d/a.csv": "other\n"}
+	typedAt(t, []*site{sandboxed}, []line{
+		{typed: described + awkward + `starling cp -r t home:tree && starling cp -r t/. home:tree && starling cp -r home:tree home:tree2 && starling cp -r home:tree2 back &&
+			diff -r --no-dereference t back && describe t | tail -n +2 > want && describe back | tail -n +2 | diff want - && starling rm -r home:tree home:tree2/; s=$?; chmod -R u+w .; exit $s`,
+			out: exactly(""), err: exactly("")},
+		{typed: `starling cp a.csv b.csv home:several/ && starling cp -r d/ home:several && starling cp a.csv home:several/.c && starling ls home:several && starling ls -a home:several | wc -l`,
+			files: two, out: exactly("a.csv\nb.csv\nd/\n4\n")},
+		{typed: `chmod 640 a.csv && touch -d '2001-02-03 04:05 UTC' a.csv && starling cp a.csv home:long/x && starling ls -lh home:long`,
+			files: two, out: with("-rw-r-----", "2 B", "2001-02-03 04:05 UTC  x\n")},
+		{typed: `starling cp a.csv b.csv home:glob/ && starling cp 'home:glob/*.csv' new/ && cat new/* && starling rm 'home:glob/a*' && starling ls 'home:glob/?.csv' && starling cp home:glob/b.csv -`,
+			files: two, out: exactly("a\nb\nhome:glob/b.csv\nb\n")},
+		{typed: `starling cp a.csv b.csv home:no-directory`, files: two, status: 1, err: with("is not a directory")},
+		{typed: `starling cp d missing a.csv home:partly/; s=$?; starling ls home:partly; exit $s`, files: two, status: 1,
+			out: exactly("a.csv\n"), err: with("d: it is a directory; -r", "missing: no such file")},
+		{typed: `starling cp a.csv d/a.csv home:twice/; s=$?; starling cp home:twice/a.csv -; exit $s`, files: two, status: 1, out: exactly("a\n"), err: with("just copied")},
+		{typed: `mkfifo d/pipe; starling cp -r d home:pipe; s=$?; starling ls home:pipe; exit $s`, files: two, status: 1, out: exactly("a.csv\n"), err: with("d/pipe: ")},
+		{typed: `starling cp -r d home:self && starling cp -r home:self home:self/in`, files: two, status: 1, err: with("into itself")},
+		{typed: `starling cp -r d home:kept && starling rm home:kept home:kept/; s=$?; starling ls home:kept; exit $s`, files: two, status: 1, out: exactly("a.csv\n"), err: with("is a directory; -r")},
+		{typed: `ln -s . d/here && starling cp -r d home:link && starling rm -r home:link/here/ && starling ls home:link`, files: two, out: exactly("a.csv\n")},
+		{typed: `starling cp a.csv b.csv home:each/ && id=$(starling run --detach --each 'home:each/*.csv' -- cat {file}) && starling wait $id >/dev/null && starling logs $id`,
+			files: two, out: exactly("1: a\n2: b\n")},
+		{typed: `starling rm -r home:`, status: 1, err: with("can't be removed")},
+		{typed: `starling rm -f home:absent && starling rm home:absent`, status: 1, err: once("home:absent: no such file")},
+		{typed: `starling rm -f nostore:a`, status: 1, err: with("has no store nostore")},
+		{typed: `starling ls home@nowhere:`, status: 1, err: with("is no node")},
+		{typed: `starling rm a.csv`, files: two, status: 2, err: with("write home:a.csv")},
+		{typed: `starling cp a.csv c.csv`, files: two, status: 2, err: with("both local")},
+		{typed: `starling cp a.csv 'home:job/50% a.csv' && starling run -q --data 'home:job/50% a.csv:/in' --output out=home:job/out/ -- sh -c 'cp /in/50* out/copy' &&
+			starling cp home:job/out/copy -`, files: two, out: exactly("a\n")},
+	})
+}

@@ -1,0 +1,99 @@
+package filestore
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"fmt"
+	"io"
+	"strings"
+	"testing"
+	"testing/iotest"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"starling/api/ivoa"
+	"starling/federation/identity"
+	"starling/node/data/tree"
+	"starling/node/problem"
+)
+
+func uploadOf(text string) Upload {
+	return Upload{User: "alice", Entry: tree.Entry{
+		Path: "a/cube.fits", Kind: tree.File, Mode: 0o640, Modified: time.Unix(1e9, 0), Size: int64(len(text)), SHA256: fmt.Sprintf("%x", sha256.Sum256([]byte(text))),
+	}}
+}
+
+func TestAnUploadResumesWhereItBroke(t *testing.T) {
+	s, u := &Tree{Dir: t.TempDir()}, uploadOf("0123456789")
+	require.Error(t, u.Write(t.Context(), s, 0, io.MultiReader(strings.NewReader("0123"), iotest.ErrReader(io.ErrClosedPipe))))
+	_, err := s.Stat(t.Context(), u.Path)
+	assert.Equal(t, problem.CodeNotFound, codeOf(t, err))
+	have, err := u.Received(t.Context(), s)
+	require.NoError(t, err)
+	require.EqualValues(t, 4, have)
+
+	require.NoError(t, u.Write(t.Context(), s, 4, strings.NewReader("456789")))
+	assert.Equal(t, "0123456789", get(t, s, u.Path))
+	info, err := s.Stat(t.Context(), u.Path)
+	require.NoError(t, err)
+	assert.Equal(t, u.Mode, info.Permissions())
+	assert.True(t, u.Modified.Equal(info.Modified))
+
+	for text, want := range map[string]int64{"0123456789": 10, "9876543210": 0} {
+		have, err = uploadOf(text).Received(t.Context(), s)
+		require.NoError(t, err)
+		assert.Equal(t, want, have, "only the same content counts as there")
+	}
+}
+
+func TestPromise14AnUploadWithAWrongChecksumLeavesWhatWasThere(t *testing.T) {
+	bucket, _ := newBucket(t)
+	text := strings.Repeat("x", tree.MaxPacked+1)
+	for _, s := range []Store{&Tree{Dir: t.TempDir()}, bucket} {
+		u := uploadOf(text)
+		put(t, s, u.Path, "before")
+		assert.ErrorIs(t, u.Write(t.Context(), s, 0, strings.NewReader("y"+text[1:])), ErrChecksum)
+		assert.Equal(t, "before", get(t, s, u.Path))
+
+		require.NoError(t, u.Write(t.Context(), s, 0, strings.NewReader(text)))
+		snapshot, err := OpenSnapshot(t.Context(), s, "a/")
+		require.NoError(t, err)
+		var manifest bytes.Buffer
+		require.NoError(t, snapshot.WriteManifest(t.Context(), &manifest))
+		require.NoError(t, snapshot.Close())
+		assert.Contains(t, manifest.String(), u.SHA256+" 0 cube.fits\n")
+	}
+}
+
+func TestPromise8AProposalsHomeIsItsMembers(t *testing.T) {
+	svc := newService(t)
+	at := ivoa.Stored{Node: "jodrell", Store: ivoa.StoreProposal}
+	shared, err := svc.OpenDirectly(identity.Caller{User: "alice", Proposals: []string{"P-7"}}, at, ToWrite)
+	require.NoError(t, err)
+	put(t, shared, "a", "0123456789")
+	put(t, shared, "b", "0123456789")
+	_, err = shared.Write(t.Context(), "c", strings.NewReader("x"), 1)
+	assert.ErrorContains(t, err, "the home of proposal P-7 here would have more than")
+	put(t, home(t, svc, identity.Caller{User: "P-7"}), "a", "a user's")
+
+	same, err := svc.OpenDirectly(identity.Caller{User: "bob", Proposal: "P-7", Proposals: []string{"P-6", "P-7"}}, at, ToRead)
+	require.NoError(t, err)
+	assert.Equal(t, "0123456789", get(t, same, "a"))
+	for said, caller := range map[string]identity.Caller{
+		"not a member of any": {User: "carol"},
+		"choose one":          {User: "bob", Proposals: []string{"P-6", "P-7"}},
+		"not a member of pro": {User: "olga", Proposal: "P-7", Roles: []identity.Role{identity.RoleOperator}},
+	} {
+		_, err := svc.OpenDirectly(caller, at, ToRead)
+		assert.ErrorContains(t, err, said)
+	}
+	_, err = svc.Open(identity.Caller{User: "bob", Proposals: []string{"P-7"}}, at, ToRead)
+	assert.ErrorContains(t, err, "none pays for this one")
+
+	svc.node.UserFileLimits.HomeRetention = time.Hour
+	require.NoError(t, svc.Sweep(t.Context(), time.Now().Add(2*time.Hour), func(identity.UUID) bool { return false }))
+	_, err = shared.Stat(t.Context(), "a")
+	assert.Equal(t, problem.CodeNotFound, codeOf(t, err), "it expires as a user's home does")
+}
