@@ -155,7 +155,7 @@ func (k *copier) findTarget(ctx context.Context, o operand) (target, error) {
 		there, err = k.client.Stat(ctx, o.at.With("").Stored)
 	}
 	if err != nil {
-		return to, fmt.Errorf("%s: %w", o.at, err)
+		return to, failedAt(o.at, err)
 	}
 	to.at.Node, to.filesOnly = there.Place().Node, there.FilesOnly
 	return to, nil

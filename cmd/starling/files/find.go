@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"strings"
 
 	"starling/api/ivoa"
@@ -43,6 +44,19 @@ func remotePlaces(args []string) ([]place.Place, error) {
 	return places, nil
 }
 
+// failedAt names the place of an error. A refusal becomes plain text: it is the user's to put right, and needs no trace for an operator.
+func failedAt(p place.Place, err error) error {
+	name := strings.TrimSuffix(p.String(), ":")
+	refused, is := errors.AsType[*client.Problem](err)
+	switch {
+	case is && refused.Field == client.ProposalHeader:
+		return fmt.Errorf("%s: you are not a member of this proposal; `starling whoami` lists yours", name)
+	case is && refused.Status < http.StatusInternalServerError:
+		return fmt.Errorf("%s: %v", name, err)
+	}
+	return fmt.Errorf("%s: %w", name, err)
+}
+
 // found is something that exists in a store.
 type found struct {
 	at place.Place // with a slash at the end of a directory's path
@@ -57,7 +71,7 @@ var errNoSuchFile = errors.New("no such file or directory")
 func find(ctx context.Context, c *client.Client, p place.Place) ([]found, error) {
 	p, err := resolveJob(ctx, c, p)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", p, err)
+		return nil, failedAt(p, err)
 	}
 	file, err := c.Stat(ctx, p.Stored)
 	switch {
@@ -67,14 +81,14 @@ func find(ctx context.Context, c *client.Client, p place.Place) ([]found, error)
 		}
 		return []found{{p, file}}, nil
 	case !client.NoSuchFile(err):
-		return nil, fmt.Errorf("%s: %w", p, err)
+		return nil, failedAt(p, err)
 	}
 	matches, err := match(ctx, c, p)
 	if len(matches) == 0 && (err == nil || client.NoSuchFile(err)) {
 		err = errNoSuchFile
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", p, err)
+		return nil, failedAt(p, err)
 	}
 	return matches, nil
 }

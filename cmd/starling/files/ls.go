@@ -82,7 +82,7 @@ func (l *lister) run(ctx context.Context, args []string) error {
 				continue
 			}
 			if files, err := l.list(ctx, c, f); err != nil {
-				failed = append(failed, fmt.Errorf("%s: %w", f.at, err))
+				failed = append(failed, failedAt(f.at, err))
 			} else {
 				sections = append(sections, section{f.at.String(), files})
 			}

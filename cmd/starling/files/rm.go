@@ -67,7 +67,7 @@ func remove(ctx context.Context, c *client.Client, p place.Place, recursive bool
 		if at.Directory() && !recursive {
 			failed = append(failed, fmt.Errorf("%s is a directory; -r removes it with all that is in it", at))
 		} else if err := c.Remove(ctx, at.Stored); err != nil {
-			failed = append(failed, fmt.Errorf("%s: %w", at, err))
+			failed = append(failed, failedAt(at, err))
 		}
 		if ctx.Err() != nil {
 			return ctx.Err()

@@ -118,7 +118,11 @@ site.`,
 
 // printTable shows a list of sessions, and says what is missing and whether it goes on.
 func printTable(a *cli.App, cmd *cobra.Command, t *display.Table, messages []ivoa.Message, next string) error {
-	if err := a.WriteTable(t, cli.Nothing(cmd, "you have run nothing yet; --all lists offers, too")); err != nil {
+	nothing := "you have run nothing yet; --all lists offers, too"
+	if a.Proposal != "" {
+		nothing = "proposal " + a.Proposal + " has paid for none of your jobs, and no member has shared one"
+	}
+	if err := a.WriteTable(t, cli.Nothing(cmd, nothing)); err != nil {
 		return err
 	}
 	printMessages(a, warnings(messages))
