@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"io"
+	"net"
 	"os"
 	"time"
 
@@ -33,6 +34,7 @@ type Broker interface {
 	Outputs
 	UserFiles
 	connect.Broker
+	ShellOpener
 	Dispatcher
 	RecordReader
 	Ledger
@@ -101,6 +103,8 @@ type Dispatcher interface {
 	// Estimates takes an executor's estimates of starts, and waits for more shapes to estimate.
 	Estimates(ctx context.Context, caller identity.Caller, executor identity.UUID, estimates []despatch.Estimate, wait time.Duration) ([]despatch.Shape, error)
 	Report(ctx context.Context, caller identity.Caller, ref identity.UUID, updates despatch.Updates, wait time.Duration) (despatch.UpdatesAnswer, error)
+	// JoinShell finds the user who waits for a shell; deliver takes over the executor's connection.
+	JoinShell(ctx context.Context, caller identity.Caller, ref identity.UUID, fence uint64, id string) (deliver func(net.Conn), err error)
 	// Receive takes a piece of a file; an error of the body comes back as it is.
 	Receive(ctx context.Context, caller identity.Caller, ref identity.UUID, fence uint64, piece despatch.Piece, body io.Reader) (despatch.Received, error)
 	Complete(ctx context.Context, caller identity.Caller, ref identity.UUID, done despatch.Completion) (record.CompletionAnswer, error)
@@ -115,7 +119,7 @@ func BrokerOf(b *node.Broker) Broker {
 		DataFinder: b.Offers, PolicyChecker: b.Explain, Explainer: b.Explain, UserFiles: b.Staging, Dispatcher: b.Dispatch,
 		RecordReader: b.Record, Ledger: b.Record, Revoker: b.Record, Finaliser: b.Record, Permitter: b.Audit, Allowances: b.Billing,
 		Disputer: b.Record, Approver: b.Record,
-		Archiver: b.Retention,
+		Archiver: b.Retention, ShellOpener: b.Sessions,
 	}
 }
 
@@ -130,6 +134,7 @@ type services struct {
 	Explainer
 	Outputs
 	connectors
+	ShellOpener
 	UserFiles
 	Dispatcher
 	RecordReader

@@ -51,6 +51,9 @@ func (t *localTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	if r.Method == http.MethodGet && strings.HasPrefix(r.URL.Path, "/history/") && strings.Contains(r.URL.Path, "/data/") {
 		return t.stream(r, inside)
 	}
+	if r.Header.Get("Upgrade") != "" && strings.Contains(r.URL.Path, "/shells/") {
+		return t.upgrade(r, inside)
+	}
 	answer := &localAnswer{header: make(http.Header, 8)}
 	if err := t.serve(answer, inside); err != nil {
 		return nil, err

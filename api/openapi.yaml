@@ -817,6 +817,19 @@ paths:
         "204": {description: It is gone.}
         default: {$ref: "#/components/responses/ProblemAnswer"}
 
+  /sessions/{uuid}/shell:
+    parameters: [{$ref: "#/components/parameters/PathUUID"}]
+    get:
+      tags: [sessions]
+      operationId: openShell
+      summary: Run a command inside a running job
+      description: |
+        A WebSocket to the job's executor, for the job's owner alone. Its binary messages are a stream of frames, which
+        "Shells" in docs/executor.md describes. A request with the header Origin is refused, so web pages can't use it.
+        409: the job doesn't run yet, or its executor has no shells. 410: it has ended.
+      responses:
+        "101": {description: The executor has connected.}
+        default: {$ref: "#/components/responses/ProblemAnswer"}
   /sessions/{uuid}/links/{connector}:
     parameters:
       - {$ref: "#/components/parameters/PathUUID"}
@@ -955,6 +968,20 @@ paths:
           description: The shapes of jobs that users ask for; none if the time is up.
           content:
             application/json: {schema: {$ref: "#/components/schemas/Shapes"}}
+        default: {$ref: "#/components/responses/ProblemAnswer"}
+  /history/{ref}/shells/{shell}:
+    parameters:
+      - {$ref: "#/components/parameters/Ref"}
+      - {name: shell, in: path, required: true, description: "One of the shells in the answer to a report.", schema: {type: string}}
+    get:
+      tags: [despatch]
+      operationId: joinShell
+      summary: Connect to a user who waits for a shell
+      description: The executor's end of the WebSocket at /sessions/{uuid}/shell. The answer is 410 if she has gone.
+      parameters:
+        - {name: fence, in: query, required: true, description: "Of the despatch.", schema: {type: integer, minimum: 1}}
+      responses:
+        "101": {description: The user's frames follow.}
         default: {$ref: "#/components/responses/ProblemAnswer"}
   /history/{ref}/updates:
     parameters: [{$ref: "#/components/parameters/Ref"}]
@@ -3074,6 +3101,7 @@ components:
         maxWalltimeSeconds: {type: integer, minimum: 0, description: "The most time that a session can have. Absent: any."}
         simulated: {type: boolean, description: "It runs nothing, and every offer says so."}
         elsewhere: {type: boolean, description: "The work is done on other machines than the executor's own, such as a batch system's."}
+        shells: {type: boolean, description: "It runs commands inside running jobs for their owners."}
         checkpoints: {type: boolean, description: "It saves and restores checkpoints. A session that has one goes to no other executor."}
         inPlace: {type: array, items: {type: string}, description: "The directories of the site's file system from which it mounts data read-only. It needs urn:starling:data:listing-1.0 among its kinds."}
         maxFileBytes: {type: integer, description: "The largest file that it fetches. A larger one is refused at the ask. Absent: no limit."}
@@ -3480,6 +3508,7 @@ components:
         lease: {$ref: "#/components/schemas/Lease"}
         stop: {$ref: "#/components/schemas/Stop"}
         walltimeSeconds: {type: number, minimum: 0, description: "How long the run action may take in all, if the user has asked for more time since the despatch."}
+        shells: {type: array, items: {type: string}, description: "The ids of shells that the owner of the job waits for. Each is repeated until the executor has connected to it."}
     Stop:
       description: "The order to stop the work, and then to complete the attempt as always."
       type: object
@@ -3732,7 +3761,7 @@ components:
         user: {type: string}
         issuer: {type: string, description: "Who says that it was this user."}
         roles: {type: array, items: {type: string}}
-        action: {type: string, description: "accept, direct, reject, cancel, extend, hold, release, front, read, open, connect, link, ask, list, register, drive, allocate, enrol, correct, credit, leave, expel and others."}
+        action: {type: string, description: "accept, direct, reject, cancel, extend, hold, release, front, read, open, connect, link, shell, ask, list, register, drive, allocate, enrol, correct, credit, leave, expel and others."}
         object: {type: string, description: "Of what: its kind and name, as session:UUID."}
         decision: {$ref: "#/components/schemas/Verdict"}
         rule: {type: string, description: "What decided it: owner, a role, or a rule of the site's policy."}

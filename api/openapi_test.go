@@ -343,6 +343,8 @@ var sampled = []struct {
 	{op: "GET /sessions/{uuid}/stdout", path: on("/stdout")},
 	{op: "POST /sessions/{uuid}/results", path: on("/results")},
 	{op: "GET /sessions/{uuid}/stderr", path: on("/stderr")},
+	{op: "GET /sessions/{uuid}/shell", path: on("/shell")},
+	{op: "GET /history/{ref}/shells/{shell}", path: "/history/" + attemptID.String() + "/shells/x?fence=7"},
 	{op: "POST /sessions/{uuid}/links/{connector}", path: on("/links/lab")},
 	{op: "GET /sessions/{uuid}/links/{connector}/{secret}", path: on("/links/lab/secret"), prepare: func(f *fake) { f.grant = "g" }},
 	{op: "GET /home", path: "/home"},

@@ -35,7 +35,7 @@ func forExecutors(method, path string) bool {
 	switch path {
 	case "/executors", "/":
 		return true
-	case proxy.StagedPath:
+	case proxy.StagedPath, proxy.JoinShellPath:
 		return web.SafeMethod(method)
 	case "/executors/:uuid":
 		return method == http.MethodDelete

@@ -83,6 +83,7 @@ func (s *Server) routes() []route {
 		{http.MethodOptions, connect.ConnectInside, s.connectors.Forward},
 		{post, connect.LinkPath, s.connectors.CreateLink},
 		{get, connect.EnterPath, s.connectors.Enter},
+		{get, proxy.ShellPath, s.openShell},
 
 		// The despatch protocol.
 		{post, "/executors", s.register},
@@ -92,6 +93,7 @@ func (s *Server) routes() []route {
 		{post, "/executors/:uuid/estimates", s.estimates},
 		{post, "/history/:ref/updates", s.report},
 		{post, "/history/:ref/completion", s.complete},
+		{get, proxy.JoinShellPath, s.joinShell},
 		{put, "/history/:ref/files/*", s.receiveFile},
 		{put, "/history/:ref/files", s.receiveFile},
 

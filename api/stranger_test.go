@@ -276,7 +276,7 @@ func (sc *scene) places(o operation, ids map[string][]string) (list []string) {
 		list = next
 	}
 	for i := range list {
-		list[i] = strings.NewReplacer("{connector}", secretNotebook, "{secret}", "x", "{name}", nameIn(o.path)).Replace(list[i])
+		list[i] = strings.NewReplacer("{connector}", secretNotebook, "{secret}", "x", "{shell}", "x", "{name}", nameIn(o.path)).Replace(list[i])
 	}
 	return list
 }

@@ -71,6 +71,8 @@ type Registration struct {
 	// Checkpoints says that it saves and restores checkpoints: see Checkpoint. A session that has one goes to
 	// no other executor.
 	Checkpoints bool `json:"checkpoints,omitzero"`
+	// Shells says that it runs commands inside running jobs for their owners: see UpdatesAnswer.Shells.
+	Shells bool `json:"shells,omitzero"`
 	// Origins are all that its connectors may ever lead to: addresses or
 	// networks, with or without a port ("172.18.0.0/16", "172.18.0.2:8888",
 	// "[fd00::]/64:8888"). None means that it has no connectors. An executor that

@@ -119,6 +119,8 @@ type UpdatesAnswer struct {
 	// WalltimeSeconds replaces that of the despatch, where the user has asked for more time
 	// since: how long the run action may take in all. 0: nothing has changed.
 	WalltimeSeconds float64 `json:"walltimeSeconds,omitzero"`
+	// Shells are the ids of shells that the job's owner waits for: see Client.Shell.
+	Shells []string `json:"shells,omitempty"`
 }
 
 // Stop orders the executor to end the work and then to send its completion.

@@ -81,6 +81,7 @@ var light = []command{
 	{"files", groupSession, sessions.NewFiles},
 	{"send", groupSession, sessions.NewSend},
 	{"uploads", groupSession, sessions.NewUploads},
+	{"shell", groupSession, sessions.NewShell},
 	{"connect", groupSession, sessions.NewConnect},
 	{"sessions", groupSession, sessions.NewSessions},
 	{"queue", groupSession, sessions.NewQueue},

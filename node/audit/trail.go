@@ -40,6 +40,7 @@ const (
 	ActionOpen     Action = "open"    // another's files or output
 	ActionConnect  Action = "connect" // to what runs in another's session
 	ActionLink     Action = "link"    // a browser was let in by a one-time link
+	ActionShell    Action = "shell"   // a command was run inside a job
 	ActionAsk      Action = "ask"
 	ActionList     Action = "list"
 	ActionRegister Action = "register" // an executor

@@ -45,8 +45,10 @@ type Attempt struct {
 	heardOf  scheduling.Instant  // when it last reported more than that it lives
 	Stop     *despatch.Stop
 	Stopped  chan struct{} // closed when stop is set, or the attempt has ended
-	longer   chan struct{} // closed, and replaced, when it is given more time
+	longer   chan struct{} // closed, and replaced, when it is given more time or a shell is wanted
 	Waiting  int           // reports that are being held back
+
+	shells []*PendingShell
 
 	overflowed bool            // it has listed more than MaxFiles
 	results    *store.Results  // of its completion

@@ -35,6 +35,11 @@ func lengthens(s *store.Session) bool { return s.Attempt.Protocol >= despatch.Pr
 // Lengthen has the attempt's executor told that it may take longer.
 func (a *Attempt) Lengthen() {
 	a.warned = false
+	a.wake()
+}
+
+// wake answers the reports that are held back.
+func (a *Attempt) wake() {
 	close(a.longer)
 	a.longer = make(chan struct{})
 }

@@ -69,6 +69,9 @@ func (svc *Service) Report(ctx context.Context, caller identity.Caller, ref iden
 		if may := changedWalltime(tx.Session(a.Session)); may > 0 && report.WalltimeSeconds > 0 && may != report.WalltimeSeconds {
 			patience = 0
 		}
+		if a.hasNewShell() {
+			patience = 0
+		}
 	})
 	if late != nil {
 		return answer, svc.lateReport(accounting.Ref(ref.String()), report, svc.overdue(ctx, caller, ref, late))
@@ -83,6 +86,7 @@ func (svc *Service) Report(ctx context.Context, caller identity.Caller, ref iden
 	a.awaitOrder(ctx, longer, patience)
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		answer.Stop, answer.Lease, answer.WalltimeSeconds = a.Stop, a.Renew(tx.Now()), changedWalltime(tx.Session(a.Session))
+		answer.Shells = a.announceShells()
 	})
 	return answer, nil
 }

@@ -27,6 +27,7 @@ type attempt struct {
 	work   context.Context // of the backend; its cause says why it ended
 	stop   context.CancelCauseFunc
 	time   walltime
+	shells shells
 
 	measured measured
 
@@ -107,6 +108,7 @@ func (a *attempt) run(ctx context.Context) bool {
 	if !short {
 		<-reporting
 	}
+	a.shells.served.Wait()
 
 	cause := context.Cause(a.work)
 	switch {

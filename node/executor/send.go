@@ -40,6 +40,10 @@ func (a *attempt) report(ended context.Context) {
 			lease = answer.Lease
 			a.obey(answer.Stop)
 			a.time.set(answer.WalltimeSeconds)
+			a.openShells(ended, answer.Shells)
+		}
+		if len(answer.Shells) > 0 { // that is why the answer came early
+			wait = 0
 		}
 		a.rest(ended, asked, wait, lease)
 	}

@@ -63,3 +63,14 @@ func New(c Config) (*Policy, error) {
 func (p *Policy) JudgesTimes(rules ...string) bool {
 	return slices.ContainsFunc(p.rules, func(r *rule) bool { return r.times && (len(rules) == 0 || slices.Contains(rules, r.name)) })
 }
+
+// RuleOnCommands names a rule that allows or denies work by its command; "" if there is none. A
+// shell would get around such a rule.
+func (p *Policy) RuleOnCommands() string {
+	for _, r := range p.rules {
+		if r.command && (r.then == Allow || r.then == Deny) {
+			return r.name
+		}
+	}
+	return ""
+}

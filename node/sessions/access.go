@@ -35,6 +35,7 @@ var (
 	ToRead        = permission{word: "read", action: audit.ActionRead}
 	toOpen        = permission{word: "open", action: audit.ActionOpen, noted: true}
 	toUse         = permission{word: "use", action: audit.ActionConnect, changes: true, noted: true}
+	toOpenShell   = permission{word: "open a shell in", action: audit.ActionShell, changes: true}
 	toAccept      = permission{word: "accept", action: audit.ActionAccept, changes: true}
 	toReject      = permission{word: "reject", action: audit.ActionReject, changes: true}
 	toCancel      = permission{word: "cancel", action: audit.ActionCancel, changes: true}
@@ -271,6 +272,18 @@ func (svc *Service) entered(tx *engine.Tx, secret string, id identity.UUID, conn
 func mayLend(caller identity.Caller, s *store.Session) error {
 	if owner := string(s.Owners.User.ID); caller.User != owner {
 		return problem.New(problem.CodeForbidden, "the data of session %s are read with a token of %s, who alone can accept it", s.ID, owner)
+	}
+	return nil
+}
+
+// mayOpenShell: a shell acts as the job's owner, with her tokens and her home, so nobody else gets
+// one, whatever else they may do with the job. Nor may it get around a site's rules for commands.
+func (svc *Service) mayOpenShell(did audit.Event, s *store.Session) error {
+	if did.Caller.User != string(s.Owners.User.ID) || !did.Caller.Run.IsZero() {
+		return svc.audit.Refuse(did, problem.New(problem.CodeForbidden, "only the owner of job %s can open a shell in it", s.ID))
+	}
+	if did.Rule = svc.Policy().RuleOnCommands(); did.Rule != "" {
+		return svc.audit.Refuse(did, problem.New(problem.CodeForbidden, "%s opens no shells, because it restricts the commands that jobs run (rule %s)", svc.Name, did.Rule))
 	}
 	return nil
 }

@@ -71,7 +71,7 @@ func (s *Handlers) Forward(v *web.Context) error {
 	defer s.Connections.Leave(target.User)
 	ctx, done := s.Connections.Until(v.Request().Context())
 	defer done()
-	ctx, stop := whileOpen(ctx, target.Done)
+	ctx, stop := WhileOpen(ctx, target.Done)
 	defer stop()
 
 	r := v.Request().WithContext(ctx)

@@ -125,8 +125,8 @@ func OriginOf(base string) string {
 	return u.Scheme + "://" + u.Host
 }
 
-// whileOpen is a context that also ends when a channel is closed.
-func whileOpen(ctx context.Context, closed <-chan struct{}) (context.Context, func()) {
+// WhileOpen is a context that also ends when a channel is closed.
+func WhileOpen(ctx context.Context, closed <-chan struct{}) (context.Context, func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	gone := make(chan struct{})
 	go func() {

@@ -134,6 +134,11 @@ func (s *Proxy) Serve(v *web.Context) error {
 			return err
 		}
 	}
+	if p.form == asShell {
+		if err := connect.RefuseBrowser(v); err != nil {
+			return err
+		}
+	}
 	leave, err := s.reserve(p)
 	if err != nil {
 		return err
@@ -193,6 +198,7 @@ const (
 	asStream        // as it comes, of whatever length
 	asProgram       // what runs in a session answers, and may take the connection over
 	asEntry         // a browser is let in
+	asShell         // a WebSocket, or a document that says why not
 )
 
 func formOf(v *web.Context) form {
@@ -201,6 +207,8 @@ func formOf(v *web.Context) form {
 		return formOfHome(v)
 	case connect.ConnectInside:
 		return asProgram
+	case ShellPath, JoinShellPath:
+		return asShell
 	case connect.EnterPath:
 		return asEntry
 	case "/sessions/:uuid/events", "/sessions/:uuid/stdout", "/sessions/:uuid/stderr", "/sessions/:uuid/files/*", ManifestPath, PackPath, StagedPath:
@@ -211,7 +219,7 @@ func formOf(v *web.Context) form {
 
 // lasts reports whether a request may take long.
 func (p *proxiedRequest) lasts() bool {
-	return p.form == asProgram || p.form == asStream || forFiles(p.Path()) || strings.HasPrefix(p.Path(), "/history/:ref/files") || p.QueryParam("wait") != ""
+	return p.form == asProgram || p.form == asStream || p.form == asShell || forFiles(p.Path()) || strings.HasPrefix(p.Path(), "/history/:ref/files") || p.QueryParam("wait") != ""
 }
 
 // proxiedRequest is one request on its way to its owner.
@@ -272,7 +280,7 @@ const ownerCheck = time.Second
 // off would stay silent for minutes. The client then asks again.
 func (p *proxiedRequest) followOwner(cancel context.CancelCauseFunc) (stop func()) {
 	id, err := identity.ParseUUID(p.Param("uuid"))
-	if p.form != asStream || p.proxy.Locate == nil || err != nil {
+	if p.form != asStream && p.form != asShell || p.proxy.Locate == nil || err != nil {
 		return func() {}
 	}
 	ctx, done := context.WithCancel(p.ctx)
@@ -322,6 +330,9 @@ func (p *proxiedRequest) rewriteRequest(to *httputil.ProxyRequest) {
 				out.Header[name] = values
 			}
 		}
+	}
+	if p.form == asShell && strings.EqualFold(in.Header.Get("Upgrade"), "websocket") {
+		copyHandshake(out.Header, in.Header)
 	}
 	out.Header.Set(web.BaseHeader, base)
 	out.Header.Set("X-Request-Id", p.ID)
@@ -377,11 +388,11 @@ func OwnedParameter(method, path string) string {
 	switch path {
 	case "/offersets/:uuid", "/sessions/:uuid", ExplanationPath, "/sessions/:uuid/results", "/sessions/:uuid/events", "/sessions/:uuid/stdout", "/sessions/:uuid/stderr",
 		"/sessions/:uuid/files", "/sessions/:uuid/files/*", ManifestPath, PackPath, connect.LinkPath, connect.EnterPath, connect.ConnectBare, connect.ConnectInside, "/executors/:uuid", "/executors/:uuid/despatch",
-		"/executors/:uuid/estimates":
+		"/executors/:uuid/estimates", ShellPath:
 		return "uuid"
 	case UsagePath, SubmissionPath:
 		return "uuid"
-	case "/history/:ref/completion", "/history/:ref/files/*", "/history/:ref/files", StagedPath:
+	case "/history/:ref/completion", "/history/:ref/files/*", "/history/:ref/files", StagedPath, JoinShellPath:
 		return "ref"
 	case "/history/:ref/updates":
 		if method == http.MethodPost {

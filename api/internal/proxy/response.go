@@ -42,6 +42,10 @@ func (p *proxiedRequest) rewriteResponse(answer *http.Response) error {
 		p.answered()
 		return p.programAnswers(answer)
 	}
+	if p.opensShell(answer) {
+		p.shellAnswers(answer)
+		return nil
+	}
 	if answer.StatusCode == http.StatusSwitchingProtocols {
 		return badAnswer{"it switches to another protocol, and nobody has asked for that"}
 	}

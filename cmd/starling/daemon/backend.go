@@ -86,6 +86,7 @@ func newProcess(c config.Config, client *despatch.Client, log *slog.Logger, stop
 		Capacity:    capacity,
 		OtherPaths:  !backend.SamePaths(),
 		Checkpoints: true,
+		Shells:      true,
 		Attributes:  backend.GPUs.Attributes(),
 	}
 	fabric, err := backend.Fabric()

@@ -60,6 +60,7 @@ func newBatch(name string, system batchSystem, c config.Config, client *despatch
 		return nil, registration, err
 	}
 	registration.Elsewhere = true
+	_, registration.Shells = o.System.(batch.ShellRunner)
 	if _, can := o.System.(batch.Extender); !can {
 		registration.Protocol = despatch.ProtocolLonger - 1 // users are told to ask for more time before
 	}

@@ -36,5 +36,6 @@ func newDocker(c config.Config, client *despatch.Client, log *slog.Logger, stops
 		Origins:  backend.Origins(),
 		Capacity: capacity, Attributes: backend.GPUs.Attributes(),
 		Checkpoints: true,
+		Shells:      true,
 	}, nil
 }

@@ -32,6 +32,9 @@ or if a file that the command names isn't sent.
 The command begins when all of the standard input has been read. Add < /dev/null
 if it needs none and something else keeps that open, as ssh does.
 
+At a terminal, a shell or an interpreter without arguments is interactive, and the
+job ends when you leave it. --tty makes any command interactive.
+
 The exit status is that of the command. It is 128+N if signal N ended the command,
 as in a shell, and 127 or 126 if there is no such command or it can't be started.
 It is 125 if the command couldn't be run, or if nobody knows how it ended. A message
@@ -41,13 +44,21 @@ Ctrl-C and SIGTERM cancel the session and wait until it has ended. Another Ctrl-
 a second later, ends the wait.`,
 		Example: `  starling exec -- wc -l < catalogue.csv
   starling exec --cores 4 --for 1h -- python3 fit.py > fit.json || echo "failed: $?"
-  zcat survey.gz | starling exec -- sort -u | head`,
+  zcat survey.gz | starling exec -- sort -u | head
+  starling exec --cores 4 --for 2h -- bash`,
 		Annotations:       map[string]string{cli.FailureStatus: "125"},
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			// A reader that has gone, as head has, is an error of writing: it ends the session.
 			signal.Ignore(syscall.SIGPIPE)
 			defer signal.Reset(syscall.SIGPIPE)
+			interactive, err := wantsTerminal(a, cmd, q.Wish, args)
+			if err != nil {
+				return err
+			}
+			if interactive {
+				q.Wish.Wrapper = waiter()
+			}
 			quiet := a.WithNotes(io.Discard, 0)
 			q.Warnings = a.Err
 			session, err := q.Take(cmd.Context(), quiet, cmd, args)
@@ -62,10 +73,14 @@ a second later, ends the wait.`,
 			if factsOf(session).simulated {
 				printMessages(a, warnings(messagesOf(&session.Component)))
 			}
+			if interactive {
+				return interact(cmd.Context(), a, session)
+			}
 			return inPlace(cmd.Context(), a, session)
 		},
 	}
 	q.Flags(cmd)
+	cmd.Flags().BoolP("tty", "t", false, "give the command your terminal (default: if it is a shell or an interpreter without arguments)")
 	return cmd
 }
 

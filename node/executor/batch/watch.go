@@ -79,6 +79,7 @@ func (w *watch) wait(ctx context.Context) (refused *ending, err error) {
 			full, endLooks = w.Watch(watching, nil)
 			order := w.order
 			w.tasks.Go(func() { w.attend(watching, order) })
+			w.tasks.Go(func() { w.offerShell(watching, order) })
 			w.tasks.Go(func() { w.reach(watching, order, ways) })
 		}
 		if !ending && w.ending() {

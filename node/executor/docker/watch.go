@@ -51,6 +51,7 @@ func (w *watch) wait(ctx context.Context) (*containertypes.State, error) {
 	defer end()
 	full, endLooks := w.Watch(watching, w.layer)
 	defer endLooks()
+	defer executor.OfferShell(ctx, w.shell)()
 	ended := make(chan *containertypes.State, 1)
 	w.tasks.Go(func() { w.await(watching, ended) })
 	w.tasks.Go(func() { w.feed(watching) })

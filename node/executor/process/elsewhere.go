@@ -119,6 +119,9 @@ func Main(args []string) int {
 	if len(args) == 2 && args[0] == containCommand {
 		return rootless.Enter(args[1])
 	}
+	if len(args) == 2 && args[0] == AttachCommand {
+		return attach(args[1])
+	}
 	return shim.Main(args)
 }
 

@@ -34,6 +34,7 @@ func (j *job) run(ctx context.Context, id string, r *despatch.Run) (*despatch.Co
 		j.closePorts(id)
 		return failure, nil
 	}
+	defer executor.OfferShell(ctx, j.shell)()
 	announce := time.NewTimer(announceAfter)
 	defer announce.Stop()
 	full, endWatch := j.Watch(ctx, nil)

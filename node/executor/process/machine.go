@@ -82,9 +82,12 @@ func (m machine) order(a *work.Attempt, e *Executable, gpus []gpu.GPU) (*shim.Jo
 		devices = gpu.Devices(gpus)
 	}
 	argv, cwd := work.Strings(e.Command), cmp.Or(e.Workdir, home)
+	order.Shell = &shim.Shell{Shim: m.options.Shim, Cwd: cwd}
 	switch {
 	case m.sandbox != nil:
-		order.Argv, order.Env = m.sandbox.wrap(a, order.Memory, devices, made, cwd, m.environment(a, e, home, "/tmp"), argv)
+		env := m.environment(a, e, home, "/tmp")
+		order.Argv, order.Env = m.sandbox.wrap(a, order.Memory, devices, made, cwd, env, argv)
+		order.Shell.Env = loaderVariables(env)
 		order.Depth, order.Tmpfs = 2, []string{"/"}
 		if !a.InVolume(sharedMemory) {
 			order.Tmpfs = append(order.Tmpfs, sharedMemory)
@@ -94,7 +97,7 @@ func (m machine) order(a *work.Attempt, e *Executable, gpus []gpu.GPU) (*shim.Jo
 		order.Argv = viewOf(a, cwd).Command(m.options.Shim, argv)
 	default:
 		order.Argv, order.Env = argv, m.environment(a, e, a.Dir.Work(), a.Dir.Tmp())
-		order.Cwd = workdir
+		order.Cwd, order.Shell.Cwd = workdir, workdir
 	}
 	if a.Despatch.Gang != nil {
 		if err := m.joinGang(a, order, len(argv)); err != nil {

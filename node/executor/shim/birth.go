@@ -18,7 +18,7 @@ import (
 
 // birth asks the forking goroutine for a process.
 type birth struct {
-	job  *job
+	fork func() error
 	done chan error
 }
 
@@ -26,7 +26,12 @@ var errStopped = errors.New("stopped before it was started")
 
 // bear starts a job's first process.
 func (s *server) bear(j *job) error {
-	b := birth{job: j, done: make(chan error, 1)}
+	return s.onForkThread(func() error { return s.forkOne(j) })
+}
+
+// onForkThread calls a function that forks.
+func (s *server) onForkThread(fork func() error) error {
+	b := birth{fork: fork, done: make(chan error, 1)}
 	s.births <- b
 	return <-b.done
 }
@@ -37,7 +42,7 @@ func (s *server) bear(j *job) error {
 func (s *server) fork() {
 	runtime.LockOSThread()
 	for b := range s.births {
-		b.done <- s.forkOne(b.job)
+		b.done <- b.fork()
 	}
 }
 

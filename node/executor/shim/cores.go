@@ -44,6 +44,20 @@ func (s *server) enterCores(j *job) (leave func()) {
 	return func() { complain("restore the CPU affinity", unix.SchedSetaffinity(0, &allowed)) }
 }
 
+// rejoinCores is enterCores for a job that has its limit already.
+func (j *job) rejoinCores() (leave func()) {
+	if j.cores.cgroup != "" {
+		complain("enter a job's cgroup", moveThread(j.cores.cgroup))
+		return func() { complain("leave a job's cgroup", moveThread(j.Cgroup)) }
+	}
+	var allowed unix.CPUSet
+	if len(j.cores.cpus) == 0 || unix.SchedGetaffinity(0, &allowed) != nil {
+		return func() {}
+	}
+	complain("set the CPU affinity", unix.SchedSetaffinity(0, cpuSet(j.cores.cpus)))
+	return func() { complain("restore the CPU affinity", unix.SchedSetaffinity(0, &allowed)) }
+}
+
 // releaseCores undoes enterCores when a job's processes have ended.
 func (s *server) releaseCores(j *job) {
 	if j.cores.cgroup != "" {

@@ -26,6 +26,10 @@ type job struct {
 	tmpfs tmpfsUsage
 	// reaped is the CPU time, in nanoseconds, of its processes that the shim has waited for.
 	reaped atomic.Int64
+	// shells wait for the processes that serve the job's shells.
+	shells sync.WaitGroup
+	// shellCPU is the CPU time, in nanoseconds, of those that have ended.
+	shellCPU atomic.Int64
 
 	mu     sync.Mutex
 	reason string      // why it is being stopped; empty while it isn't
@@ -104,6 +108,8 @@ func (s *server) watch(j *job, exit *Exit) {
 		enforcing.Wait()
 		exit.Usage = measured.total(exit, time.Since(j.began))
 	}()
+	refuseShells := s.acceptShells(j)
+	defer refuseShells()
 	for {
 		pid, status, err := waitGroup(j.pid, exit)
 		if err != nil {
@@ -116,6 +122,7 @@ func (s *server) watch(j *job, exit *Exit) {
 		}
 		j.reaped.Store(int64(exit.cpu()))
 	}
+	refuseShells()
 	syscall.Kill(-j.pid, syscall.SIGKILL)
 	for {
 		if _, _, err := waitGroup(j.pid, exit); err != nil {
@@ -123,6 +130,8 @@ func (s *server) watch(j *job, exit *Exit) {
 		}
 	}
 	s.clearStrays(j, exit)
+	j.shells.Wait()
+	exit.UserSeconds += time.Duration(j.shellCPU.Load()).Seconds()
 	s.mu.Lock()
 	delete(s.mains, j.pid)
 	s.mu.Unlock()

@@ -27,6 +27,9 @@ func Main(args []string) int {
 	if len(args) > 0 && args[0] == placeCommand {
 		return place(args[1:])
 	}
+	if len(args) > 0 && args[0] == shellCommand {
+		return serveShell()
+	}
 	server, listener, err := prepare()
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "shim:", err)

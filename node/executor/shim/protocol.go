@@ -44,10 +44,20 @@ type Job struct {
 	Processes uint64 `json:"processes,omitempty"`
 	// Nice is the niceness of its processes; nil: the shim's.
 	Nice *int `json:"nice,omitempty"`
+	// Shell lets the job's owner run commands in it; nil: nobody can.
+	Shell *Shell `json:"shell,omitempty"`
 	// WalltimeSeconds is how long the job may run; 0 is for ever. GraceSeconds
 	// is how long it has between being asked to end and being killed.
 	WalltimeSeconds float64 `json:"walltimeSeconds,omitempty"`
 	GraceSeconds    float64 `json:"graceSeconds"`
+}
+
+// Shell is what the shim needs to start a command beside a job's program.
+type Shell struct {
+	Shim []string `json:"shim"` // the command that starts a shim
+	Cwd  string   `json:"cwd"`  // as the program sees it
+	// Env are the program's variables that aren't in Job.Env, because its sandbox sets them.
+	Env []string `json:"env,omitempty"`
 }
 
 // Why a job ended other than by itself.

@@ -56,7 +56,7 @@ func (g *gauge) sample(s *server, j *job) (cost time.Duration) {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	began := threadTime()
-	cpu := time.Duration(j.reaped.Load())
+	cpu := time.Duration(j.reaped.Load() + j.shellCPU.Load())
 	var pids []int
 	s.visit(j, func(pid, depth int) { // parents come first, so a child that ends meanwhile doesn't count twice
 		if depth >= j.Depth {

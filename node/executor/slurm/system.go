@@ -37,6 +37,8 @@ var (
 	_ batch.Extender  = (*System)(nil)
 	_ batch.Limited   = (*System)(nil)
 	_ batch.Estimator = (*System)(nil)
+
+	_ batch.ShellRunner = (*System)(nil)
 )
 
 // New doesn't ask Slurm anything yet.

@@ -28,6 +28,8 @@ type Wish struct {
 	Script string
 	// Launcher goes before Command, and Reads are files here that it reads.
 	Launcher, Reads []string
+	// Wrapper goes before both.
+	Wrapper []string
 	// Chdir is the directory below Workdir to which the launcher changes; "": none.
 	Chdir string
 	// Workflow is to be run instead of a command.

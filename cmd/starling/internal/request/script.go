@@ -68,7 +68,7 @@ func (b *builder) command(w Wish) []string {
 			command[i], _ = filepath.Rel(w.Chdir, b.script.name) // both lie in the working directory
 		}
 	}
-	return slices.Concat(w.Launcher, command)
+	return slices.Concat(w.Wrapper, w.Launcher, command)
 }
 
 // bringScript sends a script that lies elsewhere into the storage of the working directory. It

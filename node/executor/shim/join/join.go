@@ -1,0 +1,138 @@
+//go:build linux
+
+package join
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"os/signal"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"golang.org/x/sys/unix"
+
+	"starling/api/shell"
+)
+
+// The files that Main inherits. Its standard input is the Spec.
+const (
+	// ConnFD is the connection to the client.
+	ConnFD = 3
+	// TargetFD is the directory in /proc of the process whose namespaces are joined.
+	TargetFD = 4
+)
+
+// Spec is what a command shares with the job's program, beside its namespaces.
+type Spec struct {
+	Env []string `json:"env"`
+	Cwd string   `json:"cwd"`
+	// Sandboxed drops all capabilities, and takes the terminal from the job's own /dev.
+	Sandboxed  bool                `json:"sandboxed"`
+	NoNewPrivs bool                `json:"noNewPrivs"`
+	Limits     map[int]unix.Rlimit `json:"limits"` // by resource
+	Nice       *int                `json:"nice,omitempty"`
+}
+
+// hangupGrace is how long a command has between SIGHUP and SIGKILL when its client has gone.
+const hangupGrace = 2 * time.Second
+
+// Main serves one shell, and returns the exit status of this process. started is called with the
+// command's pid.
+func Main(started func(spec Spec, pid int)) int {
+	// A job that is stopped has its grace, and so has its shell.
+	signal.Notify(make(chan os.Signal, 1), syscall.SIGTERM)
+	file := os.NewFile(ConnFD, "client")
+	conn, err := net.FileConn(file)
+	file.Close()
+	var spec Spec
+	if err = errors.Join(err, json.UnmarshalRead(os.Stdin, &spec)); err != nil {
+		fmt.Fprintln(os.Stderr, "shim: shell:", err)
+		return 1
+	}
+	shell.Serve(context.Background(), conn, func(ctx context.Context, c shell.Command) (int, error) {
+		return spec.run(ctx, c, started)
+	})
+	return 0
+}
+
+func (s Spec) run(ctx context.Context, c shell.Command, started func(Spec, int)) (int, error) {
+	target, err := openTarget(TargetFD)
+	// No directory of the machine may be open in the child: /proc/self/fd would lead there.
+	unix.Close(TargetFD)
+	if err != nil {
+		return 0, fmt.Errorf("the job can't be entered: %w", err)
+	}
+	defer target.close()
+	files, err := openStdio(c, target, s.Sandboxed)
+	if err != nil {
+		return 0, fmt.Errorf("the job can't have a terminal: %w", err)
+	}
+	defer files.close()
+	if c.Terminal != nil {
+		for _, variable := range c.Terminal.Env() {
+			name, _, _ := strings.Cut(variable, "=")
+			s.Env = append(slices.DeleteFunc(s.Env, isVariable(name)), variable)
+		}
+	}
+	pid, err := s.spawn(target, c.Request, files.child)
+	files.closeChild()
+	var unstarted *execError
+	if errors.As(err, &unstarted) {
+		_, _ = io.WriteString(c.Stderr, unstarted.message(c.Terminal != nil))
+		return unstarted.code(), nil
+	}
+	if err != nil {
+		return 0, fmt.Errorf("the job can't be entered: %w", err)
+	}
+	started(s, pid)
+	return supervise(ctx, pid, files, c), nil
+}
+
+// supervise copies a command's input and output until it has ended, or ends it when ctx is done.
+func supervise(ctx context.Context, pid int, files *stdio, c shell.Command) int {
+	ended := make(chan struct{})
+	var tasks sync.WaitGroup
+	tasks.Go(func() { files.copyOutput(c, ended) })
+	tasks.Go(func() { files.resize(c.Resized, ended) })
+	go files.copyInput(c) // see shell.Runner
+
+	hungUp := make(chan struct{})
+	stay := context.AfterFunc(ctx, func() {
+		defer close(hungUp)
+		files.close()
+		_ = syscall.Kill(-pid, syscall.SIGHUP)
+		for deadline := time.Now().Add(hangupGrace); syscall.Kill(-pid, 0) == nil; time.Sleep(hangupGrace / 40) {
+			if time.Now().After(deadline) {
+				_ = syscall.Kill(-pid, syscall.SIGKILL)
+				return
+			}
+		}
+	})
+	status := wait(pid)
+	close(ended)
+	files.drain()
+	tasks.Wait()
+	if !stay() {
+		<-hungUp
+	}
+	if status.Signaled() {
+		return 128 + int(status.Signal())
+	}
+	return status.ExitStatus()
+}
+
+func wait(pid int) (status syscall.WaitStatus) {
+	for {
+		if _, err := syscall.Wait4(pid, &status, 0, nil); err != syscall.EINTR {
+			return status
+		}
+	}
+}

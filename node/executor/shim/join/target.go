@@ -1,0 +1,96 @@
+//go:build linux
+
+package join
+
+import (
+	"fmt"
+
+	"golang.org/x/sys/unix"
+)
+
+// target is a process of the job, as open files.
+type target struct {
+	// namespaces are those that differ from this process's, in the order in which to enter them.
+	namespaces []namespace
+	root       int // its root directory; -1 if it shares this process's mounts
+}
+
+type namespace struct{ fd, kind int }
+
+// openTarget opens the namespaces of the process whose directory in /proc this is.
+//
+// Bubblewrap puts a program into a user namespace below the one that owns its mounts. So the
+// outermost user namespace is entered first, for the right to enter the others, and the program's
+// own last, which gives that right up.
+func openTarget(proc int) (_ *target, err error) {
+	t := &target{root: -1}
+	defer func() {
+		if err != nil {
+			t.close()
+		}
+	}()
+	for _, n := range []struct {
+		name string
+		kind int
+	}{
+		{"mnt", unix.CLONE_NEWNS}, {"pid", unix.CLONE_NEWPID}, {"ipc", unix.CLONE_NEWIPC},
+		{"net", unix.CLONE_NEWNET}, {"uts", unix.CLONE_NEWUTS}, {"user", unix.CLONE_NEWUSER},
+	} {
+		fd, err := unix.Openat(proc, "ns/"+n.name, unix.O_RDONLY|unix.O_CLOEXEC, 0)
+		if err != nil {
+			return nil, fmt.Errorf("open its %s namespace: %w", n.name, err)
+		}
+		if isOwn(fd, n.name) {
+			unix.Close(fd)
+			continue
+		}
+		t.namespaces = append(t.namespaces, namespace{fd, n.kind})
+		switch n.kind {
+		case unix.CLONE_NEWNS:
+			t.root, err = unix.Openat(proc, "root", unix.O_PATH|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
+		case unix.CLONE_NEWUSER:
+			err = t.addOutermost(fd)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("open its %s namespace: %w", n.name, err)
+		}
+	}
+	return t, nil
+}
+
+// addOutermost puts first the ancestor of a user namespace that is a child of this process's, if
+// that isn't the namespace itself.
+func (t *target) addOutermost(user int) error {
+	for fd := user; ; {
+		parent, err := unix.IoctlRetInt(fd, unix.NS_GET_PARENT)
+		if err == nil && isOwn(parent, "user") {
+			unix.Close(parent)
+			if fd != user {
+				t.namespaces = append([]namespace{{fd, unix.CLONE_NEWUSER}}, t.namespaces...)
+			}
+			return nil
+		}
+		if fd != user {
+			unix.Close(fd)
+		}
+		if err != nil {
+			return err
+		}
+		fd = parent
+	}
+}
+
+// isOwn reports whether an open namespace is the one of that name which this process is in.
+func isOwn(fd int, name string) bool {
+	var its, own unix.Stat_t
+	return unix.Fstat(fd, &its) == nil && unix.Stat("/proc/self/ns/"+name, &own) == nil && its.Dev == own.Dev && its.Ino == own.Ino
+}
+
+func (t *target) close() {
+	for _, n := range t.namespaces {
+		unix.Close(n.fd)
+	}
+	if t.root >= 0 {
+		unix.Close(t.root)
+	}
+}
