@@ -142,6 +142,9 @@ func TestEveryCommandOfTheDocsRuns(t *testing.T) {
 	pages, err := fs.Glob(os.DirFS("../../.."), "docs/use/*.md")
 	require.NoError(t, err)
 	for _, page := range append(pages, "README.md") {
+		if page == "docs/use/shell.md" { // TestTheExamplesOfShellsRun has a terminal for it
+			continue
+		}
 		if list := commands(document(t, page)); len(list) > 0 {
 			sources[page] = func(*testing.T, *site) [][2]string { return list }
 		}

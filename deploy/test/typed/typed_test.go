@@ -165,6 +165,8 @@ type site struct {
 	name  string
 	flags []string
 	image string // of busybox; $IMAGE in a line; "" where no containers run
+	// unprivileged runs the node as nobody.
+	unprivileged bool
 
 	once  sync.Once
 	node  *launch.Node
@@ -178,6 +180,10 @@ var (
 	docker    = &site{name: "docker", flags: []string{"--executors", "process,docker"}, image: fmt.Sprintf("starling-typed:%d", os.Getpid())}
 	// What a site simulates it was started for.
 	simulating = &site{name: "simulating", flags: []string{"--executors", "process,simulator"}}
+
+	// A node that isn't root puts its jobs into user namespaces.
+	userSandboxed = &site{name: "user-sandboxed", flags: sandboxed.flags, unprivileged: true}
+	userBare      = &site{name: "user-bare", flags: bare.flags, unprivileged: true}
 
 	processes  = []*site{sandboxed, bare}
 	everywhere = []*site{sandboxed, bare, docker}
@@ -213,7 +219,7 @@ func run(m *testing.M) (status int, err error) {
 		return 1, err
 	}
 	defer func() {
-		for _, s := range append(everywhere, simulating) {
+		for _, s := range append(everywhere, simulating, userSandboxed, userBare) {
 			err = errors.Join(err, s.close())
 		}
 	}()
@@ -243,6 +249,11 @@ func (s *site) start() (err error) {
 	flags := append([]string{"--capacity", "cores=256,memory=256,storage=1000,gpus=0"}, s.flags...)
 	if s.node, err = launch.NewNode(program, s.name, dir, flags...); err != nil {
 		return err
+	}
+	if s.unprivileged {
+		if err := s.dropRoot(dir); err != nil {
+			return err
+		}
 	}
 	if err := s.node.Start(); err != nil {
 		return err

@@ -58,16 +58,17 @@ func openTarget(proc int) (_ *target, err error) {
 	return t, nil
 }
 
-// addOutermost puts first the ancestor of a user namespace that is a child of this process's, if
-// that isn't the namespace itself.
+// addOutermost puts first the ancestor of a user namespace that is a child of this process's. That
+// may be the namespace itself, which is the last so far.
 func (t *target) addOutermost(user int) error {
 	for fd := user; ; {
 		parent, err := unix.IoctlRetInt(fd, unix.NS_GET_PARENT)
 		if err == nil && isOwn(parent, "user") {
 			unix.Close(parent)
-			if fd != user {
-				t.namespaces = append([]namespace{{fd, unix.CLONE_NEWUSER}}, t.namespaces...)
+			if fd == user { // it is entered once
+				t.namespaces = t.namespaces[:len(t.namespaces)-1]
 			}
+			t.namespaces = append([]namespace{{fd, unix.CLONE_NEWUSER}}, t.namespaces...)
 			return nil
 		}
 		if fd != user {
