@@ -54,6 +54,12 @@ func TestOnTwoExecutors(t *testing.T) {
 func (s *site) everywhere(t *testing.T) {
 	t.Run("the manual", s.manual)
 	t.Run("each has the inputs, and the results of all come back for one charge", s.filesAndCharge)
+	t.Run("a shell opens on the first machine", func(t *testing.T) {
+		id := s.must(t, "", "run --detach --machines 2 --for 10m -- sleep 600")
+		defer s.must(t, "", "cancel "+id)
+		await(t, "the job accepts a shell", func() bool { _, _, status := s.typed(t, "", "starling shell "+id+" -- true"); return status == 0 })
+		assert.Equal(t, "machine-0", s.must(t, "", "shell "+id+" -- uname -n"))
+	})
 	t.Run("a rank is killed", func(t *testing.T) {
 		mark := rand.Text()
 		_, said, status := s.typed(t, "", `starling exec --machines 2 --mpi -- python3 -c '
