@@ -1,13 +1,13 @@
 package sessions
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"path"
 	"slices"
-	"sync"
 
 	"github.com/spf13/cobra"
 
@@ -28,7 +28,8 @@ const (
 	makePipe = `p=/dev/shm/starling-$STARLING_SESSION; mkfifo -m 600 "$p" 2>/dev/null; `
 	// waitScript gives up after two minutes if nobody connects.
 	waitScript = makePipe + `(sleep 120; echo 125 >"$p") & exec 3<"$p"; kill $!; rm "$p"; read status <&3; exit "${status:-129}"`
-	holdScript = makePipe + `exec cat >"$p"`
+	// holdScript prints a line once it has the pipe.
+	holdScript = makePipe + `exec 3>"$p"; echo; exec cat >&3`
 )
 
 // waiter goes before the user's command in the job's request. It doesn't run that command.
@@ -92,27 +93,57 @@ func runHeld(ctx context.Context, a *cli.App, c *client.Client, session *ivoa.Se
 	if len(command) < len(waiter()) {
 		return 0, fmt.Errorf("the node doesn't show the command of job %s", id)
 	}
-	if err := awaitStart(ctx, a, c, session); err != nil {
+	site, err := awaitStart(ctx, a, c, id)
+	if err != nil {
 		return 0, err
 	}
-	conn, err := c.OpenShell(ctx, id)
+	status, err := hold(ctx, c, id)
 	if err != nil {
 		return 0, fmt.Errorf("the job can't be interactive: %w", err)
 	}
-	status, report := io.Pipe()
-	var holding sync.WaitGroup
-	holding.Go(func() {
-		defer status.Close()
-		hold := shell.Request{Args: []string{"sh", "-c", holdScript}}
-		_, _ = shell.Run(ctx, conn, shell.Command{Request: hold, Stdin: status, Stdout: io.Discard, Stderr: io.Discard}) // it ends with the job
-	})
-	defer holding.Wait()
-	defer report.Close()
+	defer status.Close()
+	cli.Say(a.Err, "job %s runs at %s until you leave it", display.Ids([]string{id})[0], site)
 	code, err := runShell(ctx, a, c, id, command[len(waiter()):])
 	if err == nil {
-		fmt.Fprintln(report, code)
+		fmt.Fprintln(status, code)
 	}
 	return code, err
+}
+
+// holder is the shell that holds a job's pipe open. What is written to it arrives there.
+type holder struct {
+	*io.PipeWriter
+	ended chan struct{}
+}
+
+// hold returns once the job's life depends on the connection.
+func hold(ctx context.Context, c *client.Client, id string) (*holder, error) {
+	conn, err := c.OpenShell(ctx, id)
+	if err != nil {
+		return nil, err
+	}
+	stdin, status := io.Pipe()
+	printed, stdout := io.Pipe()
+	defer printed.Close()
+	h := &holder{status, make(chan struct{})}
+	go func() {
+		defer close(h.ended)
+		defer stdin.Close()
+		request := shell.Request{Args: []string{"sh", "-c", holdScript}}
+		_, err := shell.Run(ctx, conn, shell.Command{Request: request, Stdin: stdin, Stdout: stdout, Stderr: io.Discard})
+		stdout.CloseWithError(cmp.Or(err, errors.New("it needs sh, mkfifo, cat and a writable /dev/shm")))
+	}()
+	if _, err := printed.Read(make([]byte, 1)); err != nil {
+		return nil, errors.Join(err, h.Close())
+	}
+	return h, nil
+}
+
+// Close lets the job end, and waits until the shell has.
+func (h *holder) Close() error {
+	err := h.PipeWriter.Close()
+	<-h.ended
+	return err
 }
 
 func commandOf(session *ivoa.Session) []string {
@@ -125,32 +156,29 @@ func commandOf(session *ivoa.Session) []string {
 	return nil
 }
 
-// awaitStart returns when a job runs, and tells the user where.
-func awaitStart(ctx context.Context, a *cli.App, c *client.Client, session *ivoa.Session) error {
-	id := session.UUID()
+// awaitStart returns when a job runs, with the name of its site.
+func awaitStart(ctx context.Context, a *cli.App, c *client.Client, id string) (site string, err error) {
 	short := display.Ids([]string{id})[0]
 	line := display.NewProgress(a.Err, a.ErrWidth > 0, a.ErrWidth)
 	defer line.Clear()
 	line.Show(fmt.Sprintf("job %s is waiting to start; Ctrl-C cancels it", short))
 	for event, err := range c.Watch(ctx, id) {
 		if err != nil {
-			return err
+			return "", err
 		}
 		if event.Type == client.EventPhase && event.Phase == ivoa.SessionRunning {
 			break
 		}
 	}
 	if ctx.Err() != nil {
-		return ctx.Err()
+		return "", ctx.Err()
 	}
 	session, err := c.Session(ctx, id)
 	if err != nil {
-		return err
+		return "", err
 	}
 	if client.Terminal(session.Phase) {
-		return fmt.Errorf("job %s ended before its terminal was open; an interactive job needs sh, mkfifo and cat. `starling explain %[1]s` says what happened", short)
+		return "", fmt.Errorf("job %s ended before its terminal was open; an interactive job needs sh, mkfifo and cat. `starling explain %[1]s` says what happened", short)
 	}
-	line.Clear()
-	cli.Say(a.Err, "job %s runs at %s until you leave it", short, session.Row().Site)
-	return nil
+	return session.Row().Site, nil
 }

@@ -41,7 +41,7 @@ await starling shell $j -- true
 const idle = "sleep 600"
 
 // What a shell must have in common with its job's program.
-const rights = `id; pwd; grep -E "^(Cap|NoNew|Seccomp:|Cpus_allowed:)" /proc/self/status; for n in /proc/self/ns/*; do readlink $n; done; ` +
+const rights = `id; pwd; grep -E "^(Cap(Inh|Prm|Eff|Amb)|NoNew|Seccomp:|Cpus_allowed:)" /proc/self/status; ls -l /proc/self/ns | sed "s/.* //"; ` +
 	`cat /proc/self/limits /proc/self/cgroup; cut -d" " -f19 /proc/self/stat; env | grep -v "^SHLVL=" | sort`
 
 func TestAShellIsInsideItsJob(t *testing.T) {
@@ -80,7 +80,7 @@ starling shell $j; echo $?`),
 // The shim kills a shell's process together with its command, and must then reap both, or the sandbox never ends.
 func TestAShellCountsAgainstItsJobsMemory(t *testing.T) {
 	typedAt(t, []*site{sandboxed}, []line{{
-		typed: inJob("--memory 1", idle, `starling shell $j -- sh -c 'head -c 1100M /dev/zero >/dev/shm/full; exec sleep 600' 2>/dev/null; echo $?
+		typed: inJob("--memory 1", idle, `starling shell $j -- sh -c 'fallocate -l 1024M /dev/shm/full; exec sleep 600' 2>/dev/null; echo $?
 starling wait $j 2>&1`),
 		status: 1, out: with("125\n", "memory"),
 	}})
@@ -133,7 +133,7 @@ func TestExecIsInteractiveAtATerminal(t *testing.T) {
 			t.Parallel()
 			s.open(t)
 			screen := s.atTerminal(t, `starling exec --name by-hand --for 10m --output /output ${IMAGE:+--image $IMAGE} -- sh; echo "status $?"
-starling files by-hand; starling sessions --name by-hand -o json
+starling files by-hand; starling sessions by-hand -o json | grep exitCode
 starling exec --name left --for 10m --tty ${IMAGE:+--image $IMAGE} -- sh -c 'echo "rea""dy"; exec sleep 600' </dev/tty &
 until [ -e go ]; do sleep 0.1; done; kill -9 $!; starling wait left; echo "ended $?"`)
 			screen.await("until you leave it")

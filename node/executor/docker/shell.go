@@ -45,7 +45,9 @@ func (j *job) shell(ctx context.Context, c shell.Command) (int, error) {
 	var tasks sync.WaitGroup
 	defer tasks.Wait()
 	defer end()
-	tasks.Go(func() { j.resize(running, id, c.Resized) })
+	if c.Terminal != nil {
+		tasks.Go(func() { j.resize(running, id, c, stdout.known) })
+	}
 	go feedShell(attached, c, stdout.known, running.Done()) // see shell.Runner
 
 	copied := make(chan error, 1)
@@ -73,12 +75,14 @@ func (j *job) shell(ctx context.Context, c shell.Command) (int, error) {
 func (j *job) startShell(ctx context.Context, r shell.Request) (id string, attached client.HijackedResponse, err error) {
 	options := client.ExecCreateOptions{
 		AttachStdin: true, AttachStdout: true, AttachStderr: true, DetachKeys: noDetachKeys,
-		Cmd: append([]string{"/bin/sh", "-c", startScript, "sh"}, r.Args...),
 	}
+	script := startScript
 	if t := r.Terminal; t != nil {
 		options.TTY, options.Env = true, t.Env()
 		options.ConsoleSize = client.ConsoleSize{Height: uint(t.Size.Rows), Width: uint(t.Size.Columns)}
+		script = fmt.Sprintf("stty rows %d cols %d 2>/dev/null; %s", t.Size.Rows, t.Size.Columns, script) // engines before 23 ignore ConsoleSize
 	}
+	options.Cmd = append([]string{"/bin/sh", "-c", script, "sh"}, r.Args...)
 	ctx, cancel := timely(ctx)
 	defer cancel()
 	made, err := j.engine.ExecCreate(ctx, j.name, options)
@@ -114,14 +118,17 @@ func copyShell(from client.HijackedResponse, c shell.Command, stdout io.Writer) 
 	return err
 }
 
-func (j *job) resize(ctx context.Context, id string, sizes <-chan shell.Size) {
-	for {
+// resize sets the terminal's size when the command has started, for images without stty, and whenever it changes.
+func (j *job) resize(ctx context.Context, id string, c shell.Command, started <-chan struct{}) {
+	for size := c.Terminal.Size; ; {
 		select {
-		case size := <-sizes:
-			_, _ = j.engine.ExecResize(ctx, id, client.ExecResizeOptions{Height: uint(size.Rows), Width: uint(size.Columns)})
+		case <-started:
+			started = nil
+		case size = <-c.Resized:
 		case <-ctx.Done():
 			return
 		}
+		_, _ = j.engine.ExecResize(ctx, id, client.ExecResizeOptions{Height: uint(size.Rows), Width: uint(size.Columns)})
 	}
 }
 
