@@ -37,8 +37,8 @@ func (roles) Authenticate(r *http.Request) (identity.Caller, error) {
 func TestPromise8AnExecutorsTokenIsForTheDespatchProtocolOnly(t *testing.T) {
 	mine := map[string]bool{
 		"GET /": true, "GET /executors": true, "POST /executors": true, "POST /executors/:uuid/despatch": true, "DELETE /executors/:uuid": true,
-		"POST /executors/:uuid/estimates": true,
-		"POST /history/:ref/updates":      true, "POST /history/:ref/completion": true, "PUT /history/:ref/files/*": true, "PUT /history/:ref/files": true, "GET /history/:ref/data/*": true,
+		"POST /executors/:uuid/estimates": true, "GET /history/:ref/shells/:shell": true,
+		"POST /history/:ref/updates": true, "POST /history/:ref/completion": true, "PUT /history/:ref/files/*": true, "PUT /history/:ref/files": true, "GET /history/:ref/data/*": true,
 	}
 	w := newWorld(t, func(o *Options) { o.Authenticator = roles{} })
 	w.broker.idle = true

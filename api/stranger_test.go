@@ -504,6 +504,8 @@ func auditors(t *testing.T, sc *scene) {
 				assert.Contains(t, []int{http.StatusBadRequest, http.StatusForbidden, http.StatusNotFound}, resp.StatusCode, label)
 			case strings.HasSuffix(o.path, "/submission"): // which may have signed URLs
 				assert.Equal(t, http.StatusForbidden, resp.StatusCode, label)
+			case strings.Contains(o.path, "/shell"): // shells_test.go asks with a WebSocket
+				assert.Contains(t, []int{http.StatusBadRequest, http.StatusNotFound}, resp.StatusCode, label)
 			case strings.HasSuffix(o.path, "/matches"): // there is no such store
 				assert.Equal(t, http.StatusNotFound, resp.StatusCode, label)
 			case strings.HasSuffix(o.path, "/manifest"), strings.HasSuffix(o.path, "/pack"):
