@@ -41,15 +41,14 @@ await starling shell $j -- true
 const idle = "sleep 600"
 
 // What a shell must have in common with its job's program.
-const rights = `id; pwd; grep -E "^(Cap(Inh|Prm|Eff|Amb)|NoNew|Seccomp:|Cpus_allowed:)" /proc/self/status; ls -l /proc/self/ns | sed "s/.* //"; ` +
-	`cat /proc/self/limits /proc/self/cgroup; cut -d" " -f19 /proc/self/stat; env | grep -v "^SHLVL=" | sort`
+const rights = `pwd; grep -E "^(Uid|Gid|Groups|Cap(Inh|Prm|Eff|Amb)|NoNewPrivs|Seccomp|Cpus_allowed):" /proc/self/status; stat -Lc %i /proc/self/ns/*; ` +
+	`cat /proc/self/limits /proc/self/cgroup; cut -d" " -f19 /proc/self/stat; unset SHLVL; export -p`
 
 func TestAShellIsInsideItsJob(t *testing.T) {
 	typedAt(t, shellSites(), []line{
 		{
 			typed: inJob("--cores 1 -e COLOUR=red -e LD_TRIED=yes", `(`+rights+`) >$TMPDIR/new; mv $TMPDIR/new $TMPDIR/own; `+idle,
-				`await starling shell $j -- sh -c 'test -e $TMPDIR/own'
-starling shell $j -- sh -c '(`+rights+`) | diff $TMPDIR/own - && echo $COLOUR $LD_TRIED'`),
+				`starling shell $j -- sh -c 'mine=$(`+rights+`); until [ -e $TMPDIR/own ]; do sleep 1; done; echo "$mine" | diff $TMPDIR/own - && echo $COLOUR $LD_TRIED'`),
 			out: exactly("red yes\n"),
 		},
 		{

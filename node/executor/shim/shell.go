@@ -171,9 +171,9 @@ func (s *server) startShell(ctx context.Context, j *job, conn *net.UnixConn) err
 	}
 	j.shells.Go(func() {
 		var used Exit
-		_, _, _ = wait(pid, 0, &used)
+		_, status, _ := wait(pid, 0, &used)
 		j.shellCPU.Add(int64(used.cpu()))
-		if j.Depth > 0 {
+		if j.Depth > 0 && status != 0 {
 			reapOrphans(pid, target, namespace)
 		}
 	})
@@ -187,10 +187,16 @@ func reapOrphans(group, init int, namespace string) {
 	for err := error(nil); err == nil; {
 		_, _, err = waitGroup(group, nil)
 	}
-	for _, pid := range children(os.Getpid()) {
-		if pid != init && namespace != "" && pidNamespace(pid) == namespace {
-			_ = syscall.Kill(pid, syscall.SIGKILL)
-			_, _, _ = wait(pid, 0, nil)
+	// The kernel's list of children can skip one while others end, so it is read again.
+	for deadline := time.Now().Add(clearance); ; time.Sleep(shellRetry) {
+		for _, pid := range children(os.Getpid()) {
+			if pid != init && namespace != "" && pidNamespace(pid) == namespace {
+				_ = syscall.Kill(pid, syscall.SIGKILL)
+				_, _, _ = wait(pid, 0, nil)
+			}
+		}
+		if !lives(init) || time.Now().After(deadline) {
+			return
 		}
 	}
 }
