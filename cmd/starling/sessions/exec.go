@@ -70,6 +70,9 @@ a second later, ends the wait.`,
 			if err != nil || session == nil {
 				return err
 			}
+			if session, err = startedOrCancelled(a, cmd.Context(), session); err != nil {
+				return err
+			}
 			if factsOf(session).simulated {
 				printMessages(a, warnings(messagesOf(&session.Component)))
 			}

@@ -87,6 +87,27 @@ func awaitRun(a *cli.App, ctx context.Context, c *client.Client, job *ivoa.Sessi
 	}
 }
 
+// startedOrCancelled returns the run of a job that waits for others, and any other job as it is. The job is
+// cancelled if ctx ends first.
+func startedOrCancelled(a *cli.App, ctx context.Context, job *ivoa.Session) (*ivoa.Session, error) {
+	if !client.Single(job) {
+		return job, nil
+	}
+	c, err := a.Connect()
+	if err != nil {
+		return nil, err
+	}
+	job, run, err := awaitRun(a, ctx, c, job)
+	switch {
+	case ctx.Err() != nil:
+		_, err := c.SetPhase(context.WithoutCancel(ctx), job.UUID(), ivoa.SessionCancelled)
+		return nil, interrupted(context.Cause(ctx), err)
+	case err == nil && run == nil:
+		return nil, outcome(job, "")
+	}
+	return run, err
+}
+
 // watchSingle follows a job that waits for others as watchSession follows any other.
 func watchSingle(a *cli.App, ctx context.Context, c *client.Client, job *ivoa.Session, tail bool, results destination) error {
 	job, run, err := awaitRun(a, ctx, c, job)

@@ -39,6 +39,8 @@ func TestTheStepAfterAJob(t *testing.T) {
 		{typed: two + `starling run --data session:a$$/none -- true`, status: 1, err: with(`has no result "none"`)},
 		{typed: `id=$(starling run --detach -- sh -c 'echo 1 > a.txt; echo 2 > b.txt; touch c') &&
 			starling run --name s$$ --each "session:$id/*.txt" -- cat {file} && starling logs s$$ | sort`, out: exactly("1: 1\n2: 2\n")},
+		{typed: `id=$(starling run --detach -- sh -c 'sleep 1; echo late > f') && starling exec --data session:$id -- sh -c 'cat /input/*/f; exit 4'`,
+			status: 4, out: exactly("late\n"), err: exactly("")},
 		{typed: `starling run --data session:nothing -- true`, status: 2, err: with("--data", `"nothing"`)},
 
 		// One that waits is a job like any other.
