@@ -81,7 +81,8 @@ class Client:
 
     def offers(self, command: Command = None, **options: Unpack[Options]) -> Table[Offer]:
         """Return the offers of all sites, the best first. Raise Refused if there are none."""
-        given = self._prepare(options, "Client.offers", (*AFTER_OFFERS, "array", "each", "after", "after_any", "resume", "notebook", "idle"))
+        only_for_run = (*AFTER_OFFERS, "array", "each", "after", "after_any", "resume", "notebook", "idle")
+        given = self._prepare(options, "Client.offers", only_for_run)
         line = request.command_words(command)
         if program.needed_for(line, given):
             return self._offers_in(program.call(self._node, self._ca, ["offers"], line, given), given)
