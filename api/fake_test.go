@@ -17,6 +17,7 @@ import (
 	"starling/consensus"
 	"starling/federation/digest"
 	"starling/federation/identity"
+	"starling/node/arrays"
 	"starling/node/data/blob"
 	"starling/node/data/tree"
 	"starling/node/dispatch"
@@ -37,8 +38,6 @@ import (
 // It keeps to the contract: paths where URLs will be, *node.Problem for clients, and
 // no look at what is not the caller's.
 type fake struct {
-	Rerunner // only the tests with a real node call it
-
 	queueFilter sessions.QueueFilter
 
 	mu       sync.Mutex
@@ -250,6 +249,16 @@ func (f *fake) Direct(_ context.Context, caller identity.Caller, req *ivoa.Execu
 		return nil, &problem.Problem{Code: problem.CodeRefused, Detail: "no", Offers: f.offers()}
 	}
 	return sampleSession(ivoa.SessionAccepted), nil
+}
+
+func (f *fake) Submission(_ context.Context, caller identity.Caller, id identity.UUID) (*sessions.Submission, error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return &sessions.Submission{Request: []byte("{}"), Phase: ivoa.SessionFailed, Sites: []identity.NodeName{"kth"}}, f.mine(caller, id)
+}
+
+func (f *fake) Rerun(ctx context.Context, caller identity.Caller, _ identity.UUID, _ *sessions.Submission, _ arrays.Again, key string) (*ivoa.Session, error) {
+	return f.Direct(ctx, caller, nil, nil, key, offers.Asking{})
 }
 
 func (f *fake) OfferSet(_ context.Context, caller identity.Caller, id identity.UUID) (*ivoa.OfferSet, error) {

@@ -56,10 +56,10 @@ func TestRunsOfAnArrayDontMeet(t *testing.T) {
 		"vos://x~v/home/7/":                       &ivoa.IvoaDataResource{Ivoa: &ivoa.Ivoa{Ivoid: "vos://x~v/home/"}},
 	} {
 		r := request(d)
-		assert.NoError(t, Apart(r, "7"))
+		assert.NoError(t, Apart(r, "7", func(ivoa.DataResource) bool { return false }))
 		location, _, err := TargetURL(r.Data[0])
 		assert.NoError(t, err)
 		assert.Equal(t, want, location)
 	}
-	assert.ErrorContains(t, Apart(request(&ivoa.SimpleDataResource{Location: "https://x/fit.csv"}), "7"), "all runs would send fit.csv to the same place")
+	assert.ErrorContains(t, Apart(request(&ivoa.SimpleDataResource{Location: "https://x/fit.csv"}), "7", func(ivoa.DataResource) bool { return false }), "all runs would send fit.csv to the same place")
 }

@@ -41,7 +41,7 @@ job or the connection ended first.`,
 			if err != nil {
 				return err
 			}
-			id, err := a.Find(cmd.Context(), c, args[0], ivoa.SessionRunning)
+			id, err := findStarted(a, cmd.Context(), c, args[0], ivoa.SessionRunning)
 			if err != nil {
 				return err
 			}
