@@ -75,6 +75,8 @@ a second later, ends the wait.`,
 			}
 			if factsOf(session).simulated {
 				printMessages(a, warnings(messagesOf(&session.Component)))
+			} else {
+				printMessages(a, notificationWarnings(session))
 			}
 			if interactive {
 				return interact(cmd.Context(), a, session)

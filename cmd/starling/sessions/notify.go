@@ -17,3 +17,13 @@ func notifyText(targets []ivoa.NotifyStatus) string {
 	}
 	return display.Clean(strings.Join(parts, "; "))
 }
+
+// notificationWarnings say which notifications aren't sent as they were asked for.
+func notificationWarnings(s *ivoa.Session) (found []ivoa.Message) {
+	for _, m := range messagesOf(&s.Component) {
+		if m.Kind == ivoa.MessageNotification {
+			found = append(found, m)
+		}
+	}
+	return found
+}

@@ -58,11 +58,7 @@ func findStarted(a *cli.App, ctx context.Context, c *client.Client, typed string
 func asOneJob(job, run *ivoa.Session) *ivoa.Session {
 	shown, meta := *run, *run.NeedMeta()
 	meta.UUID, shown.Meta, shown.Notify = job.UUID(), &meta, job.Notify
-	for _, m := range messagesOf(&job.Component) {
-		if m.Kind == ivoa.MessageNotification { // the job notifies, not its run
-			meta.Messages = append(slices.Clip(meta.Messages), m)
-		}
-	}
+	meta.Messages = slices.Concat(meta.Messages, notificationWarnings(job)) // the job notifies, not its run
 	return &shown
 }
 

@@ -44,9 +44,9 @@ def authenticate(server: Any, session: Any, envelope: Any, mechanism: str, data:
 
 def connection() -> SMTP:
     return SMTP(
-        Handler(), hostname="relay.test", tls_context=context if encryption == "starttls" else None, require_starttls=encryption == "starttls",
-        authenticator=authenticate, auth_required=mechanism != "none", auth_require_tls=encryption == "starttls",
-        auth_exclude_mechanism={"PLAIN", "LOGIN"} - {mechanism},
+        Handler(), hostname="relay.test", tls_context=context if encryption == "starttls" else None,
+        require_starttls=encryption == "starttls", authenticator=authenticate, auth_required=mechanism != "none",
+        auth_require_tls=encryption == "starttls", auth_exclude_mechanism={"PLAIN", "LOGIN"} - {mechanism},
     )
 
 

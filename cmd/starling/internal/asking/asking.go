@@ -381,7 +381,6 @@ func (q *Request) Take(ctx context.Context, a *cli.App, cmd *cobra.Command, comm
 		return nil, errors.Join(err, failed)
 	}
 	remember(a, session, q.sources)
-	warnOfNotifications(cmp.Or(q.Warnings, a.Err), session)
 	return session, nil
 }
 

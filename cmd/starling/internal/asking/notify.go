@@ -2,7 +2,6 @@ package asking
 
 import (
 	"errors"
-	"io"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -10,7 +9,6 @@ import (
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/client"
-	"starling/cmd/starling/internal/display"
 )
 
 // notifyFlags declares the flags of notifications.
@@ -36,13 +34,4 @@ func (q *Request) checkNotified(a *cli.App, req *client.Request, sessions ...*iv
 	}
 	q.warn(a, "no notification will be sent from a site whose program is too old for them")
 	return nil
-}
-
-// warnOfNotifications passes on what the site won't send as it was asked. With --detach nobody would see it later.
-func warnOfNotifications(w io.Writer, s *ivoa.Session) {
-	for _, m := range s.NeedMeta().Messages {
-		if m.Kind == ivoa.MessageNotification {
-			cli.Say(w, "%s", display.Clean(m.Text))
-		}
-	}
 }

@@ -53,7 +53,6 @@ func Rerun(ctx context.Context, a *cli.App, c *client.Client, before *ivoa.Sessi
 	})
 	if err == nil {
 		remember(a, session, sources)
-		warnOfNotifications(a.Err, session)
 	}
 	return session, err
 }
