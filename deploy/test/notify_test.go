@@ -225,9 +225,10 @@ func TestANotificationSurvivesAKillAndItsURLStaysSecret(t *testing.T) {
 		shown += string(answer.Body)
 	}
 	shown += n.must("explain", id, "-o", "json")
+	n.Kill()
+	shown += n.must("debug", "session", id, "--data", n.Data) + n.must("debug", "sessions", "-o", "json", "--data", n.Data)
 	assert.NotContains(t, shown, webhookSecret)
 
-	n.Kill()
 	in.down.Store(false)
 	n.Start()
 	posts := in.posted(id)

@@ -53,7 +53,7 @@ func Portable(s *Session) *Session {
 		Checkpoint: s.Checkpoint, Costs: s.Costs, Custody: s.Custody,
 		Plan: Plan{Resources: s.Plan.Resources, Machines: s.Plan.Machines, Duration: s.Plan.Duration, Simulated: s.Plan.Simulated, Unreserved: true},
 	}
-	p.Notify = withoutAddresses(s.Notify)
+	p.Notify = WithoutAddresses(s.Notify)
 	p.Shared = s.Shared
 	for _, staging := range s.Staging {
 		if _, sent, _ := ivoa.ParseSent(staging.Location); sent {

@@ -23,8 +23,8 @@ func IsSilent(targets []NotifyTarget) bool {
 	return slices.ContainsFunc(targets, func(t NotifyTarget) bool { return t.Disabled })
 }
 
-// withoutAddresses returns targets as other nodes may know them.
-func withoutAddresses(targets []NotifyTarget) (shown []NotifyTarget) {
+// WithoutAddresses returns targets as others than their user may know them.
+func WithoutAddresses(targets []NotifyTarget) (shown []NotifyTarget) {
 	for _, t := range targets {
 		t.To = ""
 		shown = append(shown, t)

@@ -62,6 +62,7 @@ func newDebugSession(a *cli.App, data *string) *cobra.Command {
 				if err != nil {
 					return err
 				}
+				session.Notify = store.WithoutAddresses(session.Notify) // this output ends up in bug reports
 				return a.WriteDocument(session)
 			})
 		},
@@ -103,6 +104,7 @@ func newestSessions(tx *store.Tx, live bool, limit int) ([]*store.Session, error
 			return false, err
 		}
 		if !live || s.Live() {
+			s.Notify = store.WithoutAddresses(s.Notify)
 			found = append(found, s)
 		}
 		return len(found) < limit, nil
