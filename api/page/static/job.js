@@ -24,6 +24,13 @@ export const isSingle = ({ array }) => Boolean(array) && (array.single ?? (!arra
   ?.each));
 export const isArray = (session) => Boolean(session.array) && !isSingle(session);
 
+export const seesAll = (who) => who.roles?.some((role) => role === "operator" || role === "auditor");
+export const mayCancel = (session) =>
+  !over.has(session.phase) && Boolean(session.meta.options?.some((option) => option.path === "/phase"));
+
+// mayAudit reports whether the reader may see a job's charges and explanation, which a colleague may not.
+export const mayAudit = (session, who) => !ownerOf(session) || seesAll(who);
+
 // ownerOf is the user whose job it is, unless that is the reader.
 export const ownerOf = (session) => session.meta.messages?.find((m) => m.kind?.endsWith(":user"))?.values?.user;
 
@@ -62,6 +69,7 @@ export function estimate(session) {
 // charges adds up what was charged for a job that has ended, or for the runs of an array. It is final
 // once the history has every attempt. Runs that a rerun has kept were paid for by the earlier array.
 export async function charges(session, runs, who, signal) {
+  if (!mayAudit(session, who)) return { final: true, text: "" };
   const ran = runs ? [...runs.byId.values()].filter((run) => run.partOf === session.meta.uuid)
     : [{ id: session.meta.uuid, started: session.started }],
     ids = new Set(ran.map((run) => run.id)),

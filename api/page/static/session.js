@@ -6,8 +6,8 @@ import { scale } from "./charts.js";
 import { act, bar, confirmed, el, facts, fill, part, renew, show } from "./dom.js";
 import { downloadAll } from "./download.js";
 import { files } from "./files.js";
-import { booked, charges, elapsed, estimate, isArray, isSingle, ownerOf, phase, program, siteOf,
-  status } from "./job.js";
+import { booked, charges, elapsed, estimate, isArray, mayAudit, mayCancel } from "./job.js";
+import { ownerOf, phase, program, siteOf, status } from "./job.js";
 import { changeButton } from "./queue.js";
 import { Runs } from "./runs.js";
 import { usage } from "./usage.js";
@@ -126,7 +126,7 @@ async function printed(id, out, note, signal, ended) {
 function summary(session, { why, progress, paid, sites }) {
   const { meta } = session, array = isArray(session) && session.array, done = over.has(session.phase), options = meta
     .options ?? [],
-    cancel = !done && options.some((o) => o.path === "/phase"),
+    cancel = mayCancel(session),
     own = !ownerOf(session);
   return {
     name: meta.name || program(session),
@@ -227,7 +227,7 @@ export async function draw(signal, who, id) {
   const card = (title, ...content) => el("section", { class: "card" }, el("h2", {}, title), content);
   const frame = (...content) => show(back(session), head,
     el("section", { class: "card", "aria-label": "Details" }, identity(jobOf(session)), details), content,
-    card("Timeline", story));
+    mayAudit(session, who) && card("Timeline", story));
   const paint = () => {
     const { facts: pairs, command, ...its } = summary(session, known);
     renew(head, [its], () => 0, () => heading(its, () => session));
@@ -236,7 +236,8 @@ export async function draw(signal, who, id) {
         command), facts(pairs)));
   };
   const redraw = async () => {
-    known.why = await get(`/sessions/${id}/explanation`, { signal }).catch(() => undefined);
+    if (mayAudit(session, who))
+      known.why = await get(`/sessions/${id}/explanation`, { signal }).catch(() => undefined);
     fill(story, history(known.why) ?? el("p", { class: "soft" }, "Nothing yet."));
     paint();
   };

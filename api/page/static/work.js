@@ -4,7 +4,7 @@ import { get, inParallel, pause, update } from "./api.js";
 import { progressBar } from "./array.js";
 import { act, bar, cells, choice, confirmed, el, fill, headings, renew, show } from "./dom.js";
 import { activePhases, booked, charges, elapsed, estimate, isArray, isSingle, jobPhases } from "./job.js";
-import { ownerOf, phase, program, siteOf, status } from "./job.js";
+import { mayCancel, ownerOf, phase, program, seesAll, siteOf, status } from "./job.js";
 import { Runs } from "./runs.js";
 import { at, capital, many, over, percent, told } from "./words.js";
 
@@ -20,14 +20,14 @@ const columns = ["Job", "ID", "Status", "Progress", "Size", "Site", "Submitted",
 const pageSize = 100,
   searchDepth = 2000;
 
-// Jobs are those of one user, or of everybody, as far as they are loaded.
+// Jobs are those of a user, of a proposal or of everybody, as far as they are loaded.
 class Jobs {
   byId = new Map();
   next; // the path of older ones
   warnings = "";
 
-  constructor(owner, who, signal) {
-    Object.assign(this, { who, signal, whose: owner ? `&owner=${encodeURIComponent(owner)}` : "" });
+  constructor(whose, who, signal) {
+    Object.assign(this, { who, signal, whose: `&${new URLSearchParams(whose)}` });
   }
 
   put(session) {
@@ -109,6 +109,7 @@ function view({ id, session, site, share, paid, run }, selected) {
     created: meta.created,
     duration: elapsed(run ?? session),
     cost: ended ? paid?.text : estimate(session),
+    cancellable: mayCancel(session),
     selected: selected.has(id)
   };
 }
@@ -123,7 +124,7 @@ function progress(job) {
 }
 
 const row = (job, select) => el("tr", {},
-  el("td", { class: "select" }, !over.has(job.phase) && el("input", {
+  el("td", { class: "select" }, job.cancellable && el("input", {
     type: "checkbox",
     checked: job.selected,
     "aria-label": `Select ${job.name}`,
@@ -145,9 +146,29 @@ async function cancel(chosen, jobs) {
   return failures;
 }
 
+// scopes are the lists that a user can choose from. That of a proposal has the jobs that colleagues share.
+const scopes = (who) => [
+  { key: "", label: "My jobs", title: "My work", query: { owner: who.user } },
+  ...(who.proposals ?? []).map((proposal) => ({
+    key: `proposal:${proposal}`,
+    label: `Proposal ${proposal}`,
+    title: `Jobs of ${proposal}`,
+    query: { proposal }
+  })),
+  ...(seesAll(who) ? [{ key: "all", label: "All users", title: "All jobs", query: {} }] : [])
+];
+
+const scopeMenu = (all, chosen) => all.length > 1 && el("select", {
+  class: "scope",
+  "aria-label": "Whose jobs",
+  change: ({ target }) => {
+    location.hash = `#work/${encodeURIComponent(target.value)}`;
+  }
+}, all.map(({ key, label }) => el("option", { value: key, selected: key === chosen.key }, label)));
+
 export async function draw(signal, who, whose) {
-  const everybody = whose === "all",
-    jobs = new Jobs(everybody ? "" : who.user, who, signal),
+  const scope = scopes(who).find(({ key }) => key === whose) ?? scopes(who)[0],
+    jobs = new Jobs(scope.query, who, signal),
     selected = new Set();
   let chosen = "",
     words = [],
@@ -157,7 +178,7 @@ export async function draw(signal, who, whose) {
   const fits = ({ session, text, site = "" }) =>
     (!chosen || session.phase === chosen || chosen === "active" && !over.has(session.phase)) &&
     words.every((word) => text.includes(word) || site.toLowerCase().includes(word));
-  const cancellable = () => found.filter((job) => !over.has(job.session.phase));
+  const cancellable = () => found.filter((job) => mayCancel(job.session));
   const select = (ids, on) => {
     for (const id of ids) on ? selected.add(id) : selected.delete(id);
     redraw();
@@ -256,11 +277,10 @@ export async function draw(signal, who, whose) {
   });
 
   await jobs.refresh();
-  const seesAll = who.roles?.some((role) => role === "operator" || role === "auditor");
-  show(el("div", {}, el("div", { class: "row" }, el("h1", {}, everybody ? "All jobs" : "My work"),
-      el("p", { class: "actions" },
-        seesAll && el("a", { href: everybody ? "#work" : "#work/all" }, everybody ? "Only mine" : "All users"),
-        el("a", { class: "button first", href: "#run" }, "Run a job"))), count),
+  const run = el("a", { class: "button first", href: "#run" }, "Run a job");
+  show(el("div", {},
+      el("div", { class: "row" }, el("h1", {}, scope.title),
+        el("p", { class: "actions" }, scopeMenu(scopes(who), scope), run)), count),
     el("div", { class: "row filters" }, filter, search), missing, failures, bulk, sheet,
     el("p", { class: "actions" }, more, note));
 
