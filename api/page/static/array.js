@@ -129,7 +129,7 @@ export function grid(place, id) {
       lacking = runs.warnings.length > 0 || its.filter((run) => run.phase === "COMPLETED").length < session.array
       .completed;
     all = its.map((run) => ({ ...run, state: stateOf(run, lacking ? "unknown" : "pending") }));
-    warnings.textContent = runs.warnings.map((text) => `${capital(told(text))}.`).join(" ");
+    warnings.textContent = runs.warnings.map((text) => `${told(text)}.`).join(" ");
     redraw();
   };
 }

@@ -78,6 +78,7 @@ export async function draw(signal, who) {
         bars("By proposal", sums(charges, "proposal", (p) => p ?? "paid by users"), unit)),
       el("div", { class: "row" }, el("h2", {}, statement.period ? `Jobs in ${statement.period}` : "Jobs"),
         act("Download CSV", () => save(`/history?${whose}`, "starling-costs.csv"))),
+      statement.next && el("p", { class: "soft" }, "These are the first 200. The CSV file lists all jobs."),
       statement.sessions
       ? el("section", { class: "card" },
         table(["Job", "Status", "Ended", `#${unit || "Cost"}`],

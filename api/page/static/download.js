@@ -58,7 +58,7 @@ class Archive {
   async list({ id, index, phase }) {
     const what = index ? `run ${index}` : "the job",
       below = (name) => (index ? `${index}/${name}` : name);
-    if (!id) return this.missing.push(`${what}: it has not started, or no site lists it`);
+    if (!id) return this.missing.push(`${what}: not started, or not listed by its site`);
     if (!over.has(phase)) return this.missing.push(`${what}: it has not ended yet`);
     if (phase !== "COMPLETED") this.missing.push(`${what}: ${phases[phase]}, so its files may be incomplete`);
     await this.attempt(what, async () => {
@@ -96,11 +96,12 @@ function own(id, url) {
 
 async function write(session, archive, to, progress) {
   let runs = [{ id: session.meta.uuid, phase: session.phase }],
+    causes = [],
     listed = 0;
   if (session.array) {
     const known = await new Runs(archive.signal).refresh(session);
     runs = known.all(session.array);
-    if (runs.some((run) => !run.id)) archive.missing.push(...known.warnings.map((text) => told(text)));
+    if (runs.some((run) => !run.id)) causes = known.warnings.map((text) => told(text));
   }
   await inParallel(runs, async (run) => {
     await archive.list(run);
@@ -121,7 +122,7 @@ async function write(session, archive, to, progress) {
   });
   // Links come last, so that no file is unpacked through one.
   for (const other of archive.others) await to.writer.write(archive.entry(other));
-  archive.missing.sort(new Intl.Collator("en", { numeric: true }).compare);
+  archive.missing.sort(new Intl.Collator("en", { numeric: true }).compare).unshift(...causes);
   if (archive.missing.length > 0)
     await to.writer.write(entry({
       name: `${archive.root}.MISSING.txt`,

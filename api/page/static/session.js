@@ -275,7 +275,7 @@ export async function draw(signal, who, id) {
   }
 
   const out = el("pre", { tabindex: 0, class: "out", "aria-label": "The job's output" }),
-    note = el("p", { class: "soft" }, "No output yet."),
+    note = el("p", { class: "soft" }, ended() ? "Loading…" : "No output yet."),
     written = el("div"),
     used = el("div"),
     looked = el("section", { class: "card look", hidden: true, "aria-label": "File preview" });

@@ -102,14 +102,14 @@ function detail(n) {
     ],
     ["Reached through", n.broker && `${n.broker.via}, over the IVOA API. It doesn't publish its load.`],
     ["Problem", n.broker?.trouble],
-    ["Longest job", n.longest && span(n.longest)],
-    ["Updated", n.old ? `${n.old} ago` : n.alive && "just now"],
+    ["Time limit", n.longest && span(n.longest)],
+    ["Updated", n.old && `${n.old} ago`],
   ];
   return [
     el("div", { class: "row" }, el("h2", {}, n.name),
       el("span", { class: n.alive ? "soft" : "soft bad" }, state(n))),
     n.alive && n.capacity && [
-      el("p", { class: "soft" }, `Booked over the next ${hours} hours`),
+      el("p", { class: "soft" }, `Running and reserved jobs over the next ${hours} hours`),
       resources.filter(([of]) => n.capacity[of]).map(([of, name, unit]) => [
         el("div", { class: "row" }, el("strong", {}, name),
           el("span", { class: "soft" }, `${load(n, of, unit)} in use now`)),

@@ -6,7 +6,7 @@ import { act, bar, cells, choice, confirmed, el, fill, headings, renew, show } f
 import { activePhases, booked, charges, elapsed, estimate, isArray, isSingle, jobPhases } from "./job.js";
 import { mayCancel, ownerOf, phase, program, seesAll, siteOf, status } from "./job.js";
 import { Runs } from "./runs.js";
-import { at, capital, many, over, percent, told } from "./words.js";
+import { at, many, over, percent, told } from "./words.js";
 
 const filters = [
   ["", "All"],
@@ -53,7 +53,7 @@ class Jobs {
     const first = this.byId.size === 0,
       list = (phases, more) => `/sessions?phase=${phases.join()}${this.whose}&${more}`;
     const page = await this.#read(list(jobPhases, `limit=${pageSize}`));
-    this.warnings = (page.messages ?? []).map((m) => `${capital(told(m.message))}.`).join(" ");
+    this.warnings = (page.messages ?? []).map((m) => `${told(m.message)}.`).join(" ");
     if (first) this.next = page.next;
     if (first && page.next) await this.#read(list(activePhases, "limit=1000"));
     const latest = new Set(page.sessions?.map((s) => s.meta.uuid)),

@@ -207,12 +207,12 @@ func TestADownloadNamesWhatIsMissing(t *testing.T) {
 	tab := largeArray(5).open(t)
 	assert.Equal(t, map[string]string{
 		"large/1/result": "ok", "large/4/result": "ok", "large/5/result": "ok",
-		"large.MISSING.txt": `3/../up: the name is not safe to unpack
+		"large.MISSING.txt": `c is unreachable
+3/../up: the name is not safe to unpack
 3/gone: not found
 3/out: a link to /etc is left out
 3/short: received 2 of 5 bytes
-c is unreachable
-run 2: it has not started, or no site lists it
+run 2: not started, or not listed by its site
 run 4: failed, so its files may be incomplete
 `}, download(t, tab, toBlob))
 	tab.See(t, until(says("#download", "3/gone: not found")), until(says("#download", "and 2 more")))
