@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/accounting"
+	"starling/federation/certificate/certificatetest"
 	"starling/federation/identity"
 )
 
@@ -17,11 +18,12 @@ import (
 // port. An operator doesn't, and the audit trail has both.
 func TestPromise8AShellThroughAnotherNodeIsForTheOwnerAlone(t *testing.T) {
 	t.Parallel()
-	k, dir := newKeys(t), t.TempDir()
-	f := &federation{t: t}
-	owner, asked := f.addInEarnest(dir, k), f.addInEarnest(dir, k)
-	owner.Arguments = append(owner.Arguments, "--executors", "")
+	f, dir := &federation{t: t}, t.TempDir()
+	f.add(dir, "--executors", "")
+	f.add(dir)
+	owner, asked := f.nodes[0], f.nodes[1]
 	for _, n := range f.nodes {
+		n.Private(certificatetest.Server(t, t.TempDir()))
 		n.Start()
 		n.login()
 	}
@@ -35,7 +37,7 @@ func TestPromise8AShellThroughAnotherNodeIsForTheOwnerAlone(t *testing.T) {
 
 	input := strings.Repeat("\x00\xff\r\n", 500_000)
 	got := asked.starlingIn(input, "shell", id, "--", "sh", "-c", "cat; echo $STARLING_SESSION >&2; exit 3")
-	assert.Equal(t, 3, got.status)
+	require.Equal(t, 3, got.status, got.err)
 	assert.Equal(t, id+"\n", got.err)
 	assert.True(t, got.out == input, "%d bytes came back", len(got.out))
 
@@ -58,5 +60,5 @@ func TestPromise8AShellThroughAnotherNodeIsForTheOwnerAlone(t *testing.T) {
 	executor.start()
 	assert.Equal(t, "again\n", asked.starling("shell", id, "--", "echo", "again").out)
 	require.Zero(t, owner.starling("cancel", id).status)
-	eventually(t, "the job's end", func() bool { return owner.history(id)[0].Phase == "CANCELLED" })
+	eventually(t, "the job's end", func() bool { return owner.history(id)[0].Phase == "ABANDONED" })
 }
