@@ -90,7 +90,7 @@ func TestPromise8MembersReadWhatItsOwnerHasShared(t *testing.T) {
 	for _, command := range []string{"cancel", "hold", "unshare", "send", "explain"} {
 		bob.isRefused("starling "+command+" "+id, "only its owner, alice")
 	}
-	assert.Equal(t, 403, b.do("POST", "/sessions/"+id, phaseUpdate("CANCELLED"), as(bob.own)).Status)
+	bob.isRefused("starling shell "+id+" -- true </dev/null", "only its owner, alice")
 	assert.Equal(t, 403, b.do("POST", "/sessions/"+id+"/links/x", nil, as(bob.own)).Status)
 	assert.Equal(t, 403, b.do("GET", "/sessions/"+id+"/connect/x/", nil, as(bob.own)).Status)
 	g.Open()

@@ -47,6 +47,8 @@ SAME = [
     ("--data t.csv --data sub --data sub:/other", dict(data=[Path("t.csv"), "sub", "sub:/other"]), "true"),
     ("--data ska:obs/a.fits:/sky --data 'https://h.example/t.vot#size=5' --data s3+https://h.example/b/k/x", dict(
         data=["ska:obs/a.fits:/sky", "https://h.example/t.vot#size=5", "s3+https://h.example/b/k/x"]), "true"),
+    ("--data 'home:/a b/50%.csv:/in' --data pub@UK:d/ --output r=home:fit/", dict(
+        data=["home:/a b/50%.csv:/in", "pub@UK:d/"], output="r=home:fit/"), "true"),
     ("--data 'ivo://a/b?c#pos=CIRCLE 1 2 3&band=1 2'", dict(data="ivo://a/b?c#pos=CIRCLE 1 2 3&band=1 2"), "true"),
 ]
 
