@@ -54,7 +54,7 @@ func TestFilesThatAreListedLateAreRunAndRerunThroughCrashes(t *testing.T) {
 			return despatch.Completed
 		}))
 
-		w.keeps(alice, "in/0.fits", "new") // which would shift the numbers
+		w.keeps(alice, "in/0.fits", "0") // which would shift the numbers
 		again := w.rerunFailed(s)
 		w.crash()
 		d = w.takeWork()
