@@ -25,9 +25,9 @@ def needed_for(command: list[str], options: dict[str, Any]) -> str:
     for name in FOR_THE_PROGRAM:
         if options.get(name):
             return name
-    for text in words(options.get("data")) + words(options.get("output")):
-        if "array" in options and "{index" in text:
-            return f"the placeholder in {text}"
+    for place in words(options.get("data")) + words(options.get("output")):
+        if "array" in options and "{index" in place:
+            return f"the placeholder in {place}"
     if "file" in options:
         with open(options["file"], "rb") as file:
             is_request = os.path.splitext(file.name)[1].lower() in REQUEST_TYPES and b"cwlVersion" not in file.read()

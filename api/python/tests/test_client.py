@@ -6,7 +6,7 @@ from unittest import mock
 
 import starling
 from starling import download
-from support import TIMEOUT, Case, write
+from support import PROGRAM, TIMEOUT, Case, write
 
 
 class Jobs(Case):
@@ -49,6 +49,7 @@ class Jobs(Case):
         array.download("r")
         self.assertEqual((["3/o/i", "10/o/i"], b"10\n", "3\n"), (array.files(), array.read("10/o/i"), Path("r/3/o/i").read_text()))
 
+    @mock.patch.dict(os.environ, PATH=os.path.dirname(PROGRAM))
     def test_a_run_for_each_file_a_rerun_and_a_job_that_reads_all(self):
         write({"in/a.txt": "ok a\n", "in/b.txt": "bad\n"})
         array = self.client.run(["sh", "-c", "grep ok {file} > {stem}.out"], each="in/*.txt")
