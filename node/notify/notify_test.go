@@ -104,9 +104,12 @@ func (w *world) job(user string, target store.NotifyTarget, phases ...ivoa.Sessi
 		Owners: accounting.Owners{User: accounting.Party{ID: accounting.OwnerID(user)}},
 	}
 	w.Engine.Decide(func(tx *engine.Tx) { tx.Add(s) })
-	for _, phase := range phases {
+	for i, phase := range phases {
+		if i > 0 { // an event that came again before the first was sent would be merged with it
+			w.after(time.Second)
+		}
 		w.Engine.Decide(func(tx *engine.Tx) {
-			s = tx.Change(s, func(s *store.Session) { assert.True(w.t, store.Advance(s, phase, tx.Now())) })
+			tx.Change(tx.Session(s.ID), func(s *store.Session) { assert.True(w.t, store.Advance(s, phase, tx.Now())) })
 		})
 	}
 	return s.ID
