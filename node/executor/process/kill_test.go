@@ -20,7 +20,7 @@ import (
 
 // patient is a program that ends when it finds a file.
 func patient() *despatch.Despatch {
-	return shell(`echo $$ >main; while ! test -e go; do sleep 0.01; done; echo result >r.txt; exit 3`)
+	return shellLine(`echo $$ >main; while ! test -e go; do sleep 0.01; done; echo result >r.txt; exit 3`)
 }
 
 // live is a life of a broker, in a process of its own, that is going to be

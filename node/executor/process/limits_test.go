@@ -36,7 +36,7 @@ func sandboxes(t *testing.T, test func(t *testing.T, b *Backend)) {
 
 func TestPromise14NoStepIsKilledForTheSizeOfAFile(t *testing.T) {
 	modes(t, func(t *testing.T, b *Backend) {
-		done := run(t, b, shell(`truncate -s 3G $TMPDIR/cube; stat -c %s $TMPDIR/cube`))
+		done := run(t, b, shellLine(`truncate -s 3G $TMPDIR/cube; stat -c %s $TMPDIR/cube`))
 		assert.Equal(t, despatch.Completed, done.Outcome, "%+v", done.Failure)
 		assert.Equal(t, fmt.Sprintln(3<<30), content(t, done, "stdout"))
 	})
@@ -45,7 +45,7 @@ func TestPromise14NoStepIsKilledForTheSizeOfAFile(t *testing.T) {
 func TestPromise14AStepThatWritesTooMuchFailsTheSession(t *testing.T) {
 	for _, step := range []string{"truncate -s 2G cube", "fallocate -l 2G $TMPDIR/cube"} {
 		modes(t, func(t *testing.T, b *Backend) {
-			done := run(t, b, shell(step+"; echo the script goes on"))
+			done := run(t, b, shellLine(step+"; echo the script goes on"))
 			require.NotNil(t, done.Failure, step)
 			assert.Equal(t, executor.CodeSpace, done.Failure.Code)
 			assert.Contains(t, done.Failure.Message, "book at least 2 GiB (starling run --storage 2)")
@@ -55,7 +55,7 @@ func TestPromise14AStepThatWritesTooMuchFailsTheSession(t *testing.T) {
 
 func TestTheSandboxHasNoUnboundedFileSystemInMemory(t *testing.T) {
 	sandboxes(t, func(t *testing.T, b *Backend) {
-		done := run(t, b, shell(`touch /dev/shm/a /a /dev/a; echo >/dev/null; for d in / /dev/shm; do echo $(($(stat -fc '%b * %S' $d) >> 20)); done`))
+		done := run(t, b, shellLine(`touch /dev/shm/a /a /dev/a; echo >/dev/null; for d in / /dev/shm; do echo $(($(stat -fc '%b * %S' $d) >> 20)); done`))
 		assert.Equal(t, "touch: cannot touch '/dev/a': Read-only file system\n", strings.NewReplacer("‘", "'", "’", "'").Replace(content(t, done, "stderr")))
 		if b.sandbox.sized {
 			assert.Equal(t, "1025\n1025\n", content(t, done, "stdout"), "MiB")
@@ -65,7 +65,7 @@ func TestTheSandboxHasNoUnboundedFileSystemInMemory(t *testing.T) {
 
 func TestFilesInMemoryCountAsMemory(t *testing.T) {
 	sandboxes(t, func(t *testing.T, b *Backend) {
-		done := run(t, b, shell(`fallocate -l 520M /dev/shm/a; fallocate -l 520M /b; exec sleep 20`))
+		done := run(t, b, shellLine(`fallocate -l 520M /dev/shm/a; fallocate -l 520M /b; exec sleep 20`))
 		require.NotNil(t, done.Failure)
 		assert.Contains(t, done.Failure.Message, "more than its 1 GiB of memory")
 	})

@@ -36,8 +36,8 @@ func modes(t *testing.T, test func(t *testing.T, b *Backend)) {
 	t.Run("sandbox", func(t *testing.T) { test(t, newBackend(t, t.TempDir(), sandboxed(t))) })
 }
 
-// shell is a despatch of a shell script with volumes.
-func shell(script string, volumes ...despatch.Volume) *despatch.Despatch {
+// shellLine is a despatch of a shell script with volumes.
+func shellLine(script string, volumes ...despatch.Volume) *despatch.Despatch {
 	d := executortest.Despatch("a", executortest.Command("/bin/sh", "-c", script))
 	d.Sequence[0].Run.Volumes = volumes
 	return d
@@ -75,7 +75,7 @@ func content(t *testing.T, done despatch.Completion, name string) string {
 
 func TestFilesInWritableVolumesAreKeptAndNothingElse(t *testing.T) {
 	modes(t, func(t *testing.T, b *Backend) {
-		done := run(t, b, shell(`mkdir output/deep; echo result >output/deep/r.txt; echo scratch >scratch.txt; ln -s /etc/passwd output/link; mkfifo output/pipe; echo said`,
+		done := run(t, b, shellLine(`mkdir output/deep; echo result >output/deep/r.txt; echo scratch >scratch.txt; ln -s /etc/passwd output/link; mkfifo output/pipe; echo said`,
 			despatch.Volume{Path: "/output", Mode: despatch.ReadWrite}))
 		assert.Equal(t, despatch.Completed, done.Outcome, "%+v", done.Failure)
 		assert.Equal(t, map[string]int64{"stdout": 5, "stderr": 0, "output/deep/r.txt": 7}, files(done))
@@ -100,7 +100,7 @@ func TestPromise3AProgramNamesItsFilesAsItLikes(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	ended := make(chan error)
 	go func() { ended <- e.Run(ctx) }()
-	node.Enqueue(shell(`mkdir "output/$(printf '\351')"; echo in >"output/$(printf '\351')/x"; echo tab >"output/$(printf 'a\tb')"; echo percent >output/a%09b; echo result >output/r.txt`,
+	node.Enqueue(shellLine(`mkdir "output/$(printf '\351')"; echo in >"output/$(printf '\351')/x"; echo tab >"output/$(printf 'a\tb')"; echo percent >output/a%09b; echo result >output/r.txt`,
 		despatch.Volume{Path: "/output", Mode: despatch.ReadWrite}))
 	completed := node.Await(ctx, "a", func(a *executortest.Attempt) bool { return a.Completion != nil })
 	cancel()
@@ -124,14 +124,14 @@ func TestPromise3AProgramNamesItsFilesAsItLikes(t *testing.T) {
 
 func TestWithoutWritableVolumesTheCurrentDirectoryIsTheOutput(t *testing.T) {
 	modes(t, func(t *testing.T, b *Backend) {
-		done := run(t, b, shell(`echo result >r.txt`, despatch.Volume{Path: "/input", Mode: despatch.ReadOnly}))
+		done := run(t, b, shellLine(`echo result >r.txt`, despatch.Volume{Path: "/input", Mode: despatch.ReadOnly}))
 		assert.Equal(t, map[string]int64{"stdout": 0, "stderr": 0, "r.txt": 7}, files(done))
 	})
 }
 
 func TestVolumesThatLeadOutsideAreRefused(t *testing.T) {
 	b := newBackend(t, t.TempDir(), sandboxOff)
-	done := run(t, b, shell("true", despatch.Volume{Path: "/../x", Mode: despatch.ReadWrite}))
+	done := run(t, b, shellLine("true", despatch.Volume{Path: "/../x", Mode: despatch.ReadWrite}))
 	assert.Equal(t, executor.CodeUnsupported, done.Failure.Code)
 }
 
@@ -139,7 +139,7 @@ func TestLinkedVolumeShowsNothingOfTheNode(t *testing.T) {
 	secret := t.TempDir()
 	require.NoError(t, os.WriteFile(filepath.Join(secret, "key"), []byte("k"), 0o600))
 	b := newBackend(t, t.TempDir(), sandboxOff)
-	done := run(t, b, shell(`rmdir output && ln -s `+secret+` output`, despatch.Volume{Path: "/output", Mode: despatch.ReadWrite}))
+	done := run(t, b, shellLine(`rmdir output && ln -s `+secret+` output`, despatch.Volume{Path: "/output", Mode: despatch.ReadWrite}))
 	assert.NotContains(t, files(done), "output/key")
 }
 
@@ -149,9 +149,9 @@ func TestStagedDataIsReadOnlyAndGoneAfterwards(t *testing.T) {
 	}))
 	defer server.Close()
 	modes(t, func(t *testing.T, b *Backend) {
-		d := shell(`cat input/t.vot; echo x >>input/t.vot`, despatch.Volume{Path: "/input", Mode: despatch.ReadOnly})
+		d := shellLine(`cat input/t.vot; echo x >>input/t.vot`, despatch.Volume{Path: "/input", Mode: despatch.ReadOnly})
 		if b.sandbox != nil {
-			d = shell(`cat /input/t.vot; echo x >>input/t.vot; echo y >>/input/new`, d.Sequence[0].Run.Volumes...)
+			d = shellLine(`cat /input/t.vot; echo x >>input/t.vot; echo y >>/input/new`, d.Sequence[0].Run.Volumes...)
 		}
 		d.Sequence = append([]despatch.Action{{ID: "stage", Kind: despatch.ActionStageData,
 			Stage: &despatch.Stage{Location: server.URL + "/t.vot", Path: "/input", Mode: despatch.ReadOnly}}}, d.Sequence...)
@@ -170,7 +170,7 @@ func TestDataThatCannotBeStagedFailsTheAttempt(t *testing.T) {
 	server := httptest.NewServer(http.NotFoundHandler())
 	defer server.Close()
 	b := newBackend(t, t.TempDir(), sandboxOff)
-	d := shell("echo not run")
+	d := shellLine("echo not run")
 	d.Sequence = append([]despatch.Action{{ID: "stage", Kind: despatch.ActionStageData,
 		Stage: &despatch.Stage{Location: server.URL + "/t?secret=1", Path: "/input"}}}, d.Sequence...)
 	done := run(t, b, d)
@@ -229,7 +229,7 @@ func TestFailuresAreExplained(t *testing.T) {
 // However late the shim begins with a program, users read what it prints while it runs.
 func TestWhatIsPrintedIsAnnouncedHoweverLateItBegins(t *testing.T) {
 	b := newBackend(t, t.TempDir(), sandboxOff)
-	run(t, b, shell("true")) // by a shim that stays
+	run(t, b, shellLine("true")) // by a shim that stays
 	b.supervisor.mu.Lock()
 	idle := b.supervisor.link.child.Process
 	b.supervisor.mu.Unlock()
@@ -249,7 +249,7 @@ func TestWhatIsPrintedIsAnnouncedHoweverLateItBegins(t *testing.T) {
 
 func TestWalltimeEndsAProgram(t *testing.T) {
 	modes(t, func(t *testing.T, b *Backend) {
-		d := shell("sleep 600")
+		d := shellLine("sleep 600")
 		d.WalltimeSeconds = 0.2
 		done := run(t, b, d)
 		assert.Equal(t, executor.CodeWalltime, done.Failure.Code)
@@ -259,7 +259,7 @@ func TestWalltimeEndsAProgram(t *testing.T) {
 // What a program does when it is told to end is bounded as all that it does.
 func TestAProgramThatIsStoppedGetsNoMoreMemory(t *testing.T) {
 	b := newBackend(t, t.TempDir(), func(o *Options) { sandboxOff(o); o.Grace = patience })
-	d := shell(`trap '` + executortest.Dd + ` if=/dev/zero of=/dev/null bs=1200M count=100000' TERM; while :; do sleep 0.1; done`)
+	d := shellLine(`trap '` + executortest.Dd + ` if=/dev/zero of=/dev/null bs=1200M count=100000' TERM; while :; do sleep 0.1; done`)
 	d.WalltimeSeconds, d.Resources.Memory = 0.5, 1
 	began := time.Now()
 	done := run(t, b, d)
@@ -289,7 +289,7 @@ func TestPromise7StopEndsTheWholeTree(t *testing.T) {
 	var done despatch.Completion
 	var wait sync.WaitGroup
 	wait.Go(func() {
-		done, _ = b.Run(ctx, shell(`trap "" TERM
+		done, _ = b.Run(ctx, shellLine(`trap "" TERM
 			setsid sh -c 'trap "" TERM; echo $$ >daemon; while :; do sleep 1; done' &
 			echo $$ >main; while :; do sleep 1; done`), func(despatch.Update) {})
 	})
@@ -308,7 +308,7 @@ func TestAStoppedProgramIsAskedBeforeItIsKilled(t *testing.T) {
 	ctx, cancel := context.WithCancelCause(t.Context())
 	var wait sync.WaitGroup
 	wait.Go(func() {
-		b.Run(ctx, shell(`trap "echo 1 >asked; exit" TERM
+		b.Run(ctx, shellLine(`trap "echo 1 >asked; exit" TERM
 			echo $$ >main; while :; do sleep 0.05; done`), func(despatch.Update) {})
 	})
 	started(t, b, "main")
@@ -319,7 +319,7 @@ func TestAStoppedProgramIsAskedBeforeItIsKilled(t *testing.T) {
 
 func TestWhatAProgramLeavesBehindIsEnded(t *testing.T) {
 	b := newBackend(t, t.TempDir(), sandboxOff)
-	done := run(t, b, shell(`env -i setsid sh -c 'echo $$ >daemon; exec sleep 600' >/dev/null 2>&1 & while ! test -s daemon; do sleep 0.01; done; cp daemon d.txt`))
+	done := run(t, b, shellLine(`env -i setsid sh -c 'echo $$ >daemon; exec sleep 600' >/dev/null 2>&1 & while ! test -s daemon; do sleep 0.01; done; cp daemon d.txt`))
 	assert.Equal(t, despatch.Completed, done.Outcome)
 	assert.True(t, gone(started(t, b, "daemon")))
 }
@@ -327,7 +327,7 @@ func TestWhatAProgramLeavesBehindIsEnded(t *testing.T) {
 func TestSandboxEndsWhatAProgramLeavesBehind(t *testing.T) {
 	b := newBackend(t, t.TempDir(), sandboxed(t))
 	mark := fmt.Sprint("6", os.Getpid(), ".25")
-	run(t, b, shell(`setsid sleep `+mark+` >/dev/null 2>&1 & exit 0`))
+	run(t, b, shellLine(`setsid sleep `+mark+` >/dev/null 2>&1 & exit 0`))
 	assert.NotContains(t, commandLines(t), mark)
 }
 
@@ -349,7 +349,7 @@ func TestPromise8SandboxShowsNothingOfTheNode(t *testing.T) {
 	hidden := t.TempDir()
 	b := newBackend(t, t.TempDir(), sandboxed(t))
 	require.NoError(t, os.WriteFile(filepath.Join(b.Root, "other"), nil, 0o666))
-	done := run(t, b, shell(`ls `+b.Root+` `+hidden+` /home /root; cat /etc/shadow; echo x >/usr/x; ls /tmp | wc -l; pwd; ps ax 2>/dev/null | grep -c shim; exit 0`))
+	done := run(t, b, shellLine(`ls `+b.Root+` `+hidden+` /home /root; cat /etc/shadow; echo x >/usr/x; ls /tmp | wc -l; pwd; ps ax 2>/dev/null | grep -c shim; exit 0`))
 	out := content(t, done, "stdout")
 	assert.NotContains(t, out, "other")
 	assert.NotContains(t, out, "root:")
@@ -359,7 +359,7 @@ func TestPromise8SandboxShowsNothingOfTheNode(t *testing.T) {
 
 func TestUsageIsMeasured(t *testing.T) {
 	modes(t, func(t *testing.T, b *Backend) {
-		done := run(t, b, shell(`i=0; while test $i -lt 100000; do i=$((i+1)); done`))
+		done := run(t, b, shellLine(`i=0; while test $i -lt 100000; do i=$((i+1)); done`))
 		used := map[string]string{}
 		for _, r := range done.Resources {
 			used[r.Name] = string(r.Amount)
@@ -373,7 +373,7 @@ func TestUsageIsMeasured(t *testing.T) {
 
 func TestProgramThatTakesMoreStorageThanItHasBookedIsStopped(t *testing.T) {
 	b := newBackend(t, t.TempDir(), sandboxOff)
-	done := run(t, b, shell(`for n in 1 2 3; do fallocate -l 500M $TMPDIR/big.$n; done; exec sleep 600`))
+	done := run(t, b, shellLine(`for n in 1 2 3; do fallocate -l 500M $TMPDIR/big.$n; done; exec sleep 600`))
 	require.NotNil(t, done.Failure)
 	assert.Equal(t, executor.CodeSpace, done.Failure.Code)
 	assert.Contains(t, done.Failure.Message, "1 GiB of storage")
@@ -383,7 +383,7 @@ func TestProgramThatTakesMoreStorageThanItHasBookedIsStopped(t *testing.T) {
 func TestAdoptedAttemptRepeatsTheSameCompletion(t *testing.T) {
 	root := t.TempDir()
 	b := newBackend(t, root, sandboxOff)
-	d := shell("echo result >r.txt; exit 3")
+	d := shellLine("echo result >r.txt; exit 3")
 	first := run(t, b, d)
 	b.Close()
 	again := newBackend(t, root, sandboxOff)
@@ -401,7 +401,9 @@ func TestProgramWhoseShimWasKilledIsLostAndMayBeRetried(t *testing.T) {
 	b := newBackend(t, t.TempDir(), sandboxOff)
 	var done despatch.Completion
 	var wait sync.WaitGroup
-	wait.Go(func() { done, _ = b.Run(t.Context(), shell("echo $$ >main; exec sleep 600"), func(despatch.Update) {}) })
+	wait.Go(func() {
+		done, _ = b.Run(t.Context(), shellLine("echo $$ >main; exec sleep 600"), func(despatch.Update) {})
+	})
 	pid := started(t, b, "main")
 	b.supervisor.mu.Lock()
 	require.NoError(t, b.supervisor.link.child.Process.Kill())
@@ -410,7 +412,7 @@ func TestProgramWhoseShimWasKilledIsLostAndMayBeRetried(t *testing.T) {
 	assert.Equal(t, executor.CodeLost, done.Failure.Code)
 	assert.True(t, done.Failure.Retry)
 	require.Eventually(t, func() bool { return gone(pid) }, 30*time.Second, time.Millisecond, "jobs die with their shim")
-	next := shell("true")
+	next := shellLine("true")
 	next.Session.UUID = "next"
 	assert.Equal(t, despatch.Completed, run(t, b, next).Outcome, "a new shim is started")
 }
@@ -436,7 +438,7 @@ func TestExecutablesAreChecked(t *testing.T) {
 // What is cut is told, also where the program doesn't mind.
 func TestOutputThatWasCutIsToldOf(t *testing.T) {
 	b := newBackend(t, t.TempDir(), sandboxOff)
-	done := run(t, b, shell(`fallocate -l 1020M /dev/stdout; dd if=/dev/zero bs=1M seek=1020 count=80 conv=notrunc 2>/dev/null; exit 0`))
+	done := run(t, b, shellLine(`fallocate -l 1020M /dev/stdout; dd if=/dev/zero bs=1M seek=1020 count=80 conv=notrunc 2>/dev/null; exit 0`))
 	require.NotNil(t, done.Failure)
 	assert.Equal(t, executor.CodeSpace, done.Failure.Code)
 	assert.Regexp(t, `its storage is full: the session takes 1\.0[1-7] GiB of the 1 GiB of storage that it may use`, done.Failure.Message, "it may be measured while it writes")
@@ -454,7 +456,7 @@ func TestMemoryThatIsOnlyReservedIsFree(t *testing.T) {
 
 func TestCachesInTheHomeDirectoryAreNoResults(t *testing.T) {
 	modes(t, func(t *testing.T, b *Backend) {
-		done := run(t, b, shell(`mkdir ~/.cache; echo x >~/.cache/fonts; echo x >~/.RData; mkdir d; echo x >d/.kept; echo x >r.txt`))
+		done := run(t, b, shellLine(`mkdir ~/.cache; echo x >~/.cache/fonts; echo x >~/.RData; mkdir d; echo x >d/.kept; echo x >r.txt`))
 		assert.Equal(t, map[string]int64{"stdout": 0, "stderr": 0, "r.txt": 2, "d/.kept": 2, ".RData": 2}, files(done))
 		assert.NoDirExists(t, filepath.Join(b.Root, "session-of-a.1", "work", ".cache"))
 	})
@@ -466,7 +468,7 @@ func TestProgramsInheritNothingOfTheNode(t *testing.T) {
 	require.NoError(t, err)
 	defer syscall.Close(lock)
 	modes(t, func(t *testing.T, b *Backend) {
-		done := run(t, b, shell(`for fd in /proc/self/fd/*; do readlink $fd; done | grep lock; grep -E 'SigIgn|CapEff' /proc/self/status`))
+		done := run(t, b, shellLine(`for fd in /proc/self/fd/*; do readlink $fd; done | grep lock; grep -E 'SigIgn|CapEff' /proc/self/status`))
 		said := content(t, done, "stdout")
 		assert.Regexp(t, `SigIgn:\t00000000[08]0000000\n`, said, "at most signal 32, which the race detector ignores")
 		assert.NotContains(t, said, "lock")
@@ -480,7 +482,7 @@ func TestStagedProgramsCanBeRun(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "#!/bin/sh\necho ran\n") }))
 	defer server.Close()
 	modes(t, func(t *testing.T, b *Backend) {
-		d := shell(`/input/fit`, despatch.Volume{Path: "/input", Mode: despatch.ReadOnly})
+		d := shellLine(`/input/fit`, despatch.Volume{Path: "/input", Mode: despatch.ReadOnly})
 		d.Sequence = append([]despatch.Action{{ID: "stage", Kind: despatch.ActionStageData,
 			Stage: &despatch.Stage{Location: server.URL + "/fit", Path: "/input"}}}, d.Sequence...)
 		assert.Equal(t, "ran\n", content(t, run(t, b, d), "stdout"))
@@ -493,7 +495,7 @@ func TestAProgramWithinAScriptHasTimeToSave(t *testing.T) {
 		ctx, cancel := context.WithCancelCause(t.Context())
 		var wait sync.WaitGroup
 		wait.Go(func() {
-			b.Run(ctx, shell(`sh -c 'trap "sleep 0.3; echo saved >r.txt; exit" TERM; echo $$ >main; while :; do sleep 0.02; done'; echo more >>r.txt; sleep 600`), func(despatch.Update) {})
+			b.Run(ctx, shellLine(`sh -c 'trap "sleep 0.3; echo saved >r.txt; exit" TERM; echo $$ >main; while :; do sleep 0.02; done'; echo more >>r.txt; sleep 600`), func(despatch.Update) {})
 		})
 		started(t, b, "main")
 		cancel(&executor.StopError{Stop: despatch.Stop{Reason: despatch.StopCancelled}})
@@ -509,7 +511,7 @@ func TestProgramsRunAtALowerPriorityAndTheExecutorKeepsItsOwn(t *testing.T) {
 	for name, mode := range map[string]func(*Options){"sandbox": sandboxed(t), "bare": sandboxOff} {
 		t.Run(name, func(t *testing.T) {
 			b := newBackend(t, t.TempDir(), mode, func(o *Options) { o.LowerPriority = true })
-			d := shell(`until [ $(ps -o ni= $$) = ` + strconv.Itoa(min(max(own, 0)+15, 19)) + ` ]; do :; done`)
+			d := shellLine(`until [ $(ps -o ni= $$) = ` + strconv.Itoa(min(max(own, 0)+15, 19)) + ` ]; do :; done`)
 			d.WalltimeSeconds = patience.Seconds()
 			assert.Equal(t, despatch.Completed, run(t, b, d).Outcome)
 			assert.Equal(t, own, shim.Niceness())

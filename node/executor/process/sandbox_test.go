@@ -114,7 +114,7 @@ func TestProgramsInTheSandboxLookNamesUpAsTheMachineDoes(t *testing.T) {
 	want, err := os.ReadFile(resolver)
 	require.NoError(t, err)
 	b := newBackend(t, t.TempDir(), sandboxed(t))
-	assert.Equal(t, string(want), content(t, run(t, b, shell("cat "+resolver)), "stdout"))
+	assert.Equal(t, string(want), content(t, run(t, b, shellLine("cat "+resolver)), "stdout"))
 }
 
 // Promise 8: what an earlier program has left leads nobody out, and bubblewrap would follow it.
@@ -139,7 +139,7 @@ func TestPromise8WorkingDirectoriesAreMadeWithinTheSandbox(t *testing.T) {
 // Volumes may lie where an image has room and this machine has its own files, which stay as they are.
 func TestVolumesHaveRoomAmongTheMachinesFiles(t *testing.T) {
 	b := newBackend(t, t.TempDir(), sandboxed(t))
-	done := run(t, b, shell(`echo a >/opt/sky/survey/a; echo b >/etc/sky/b; touch /etc/c /opt/c /opt/sky/c; ls /etc/passwd; cat /etc/shadow; ls -d /opt/*`,
+	done := run(t, b, shellLine(`echo a >/opt/sky/survey/a; echo b >/etc/sky/b; touch /etc/c /opt/c /opt/sky/c; ls /etc/passwd; cat /etc/shadow; ls -d /opt/*`,
 		despatch.Volume{Path: "/opt/sky/survey", Mode: despatch.ReadWrite}, despatch.Volume{Path: "/etc/sky", Mode: despatch.ReadWrite}))
 	require.Equal(t, despatch.Completed, done.Outcome, "%+v", done.Failure)
 	assert.Equal(t, "a\n", content(t, done, "opt/sky/survey/a"))
@@ -162,7 +162,7 @@ func TestPromise8SandboxedProgramsHaveNoPrivileges(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := newBackend(t, t.TempDir(), sandboxed(t), func(o *Options) { o.Processes = 1000 })
-			d := shell(c.script)
+			d := shellLine(c.script)
 			d.WalltimeSeconds = 30
 			assert.Equal(t, c.want, content(t, run(t, b, d), "stdout"))
 		})
@@ -175,7 +175,7 @@ func TestProgramsInTheSandboxEndWithTheirShim(t *testing.T) {
 	var done despatch.Completion
 	var wait sync.WaitGroup
 	wait.Go(func() {
-		done, _ = b.Run(t.Context(), shell("echo $$ >main; setsid sleep "+mark+" & sleep "+mark), func(despatch.Update) {})
+		done, _ = b.Run(t.Context(), shellLine("echo $$ >main; setsid sleep "+mark+" & sleep "+mark), func(despatch.Update) {})
 	})
 	started(t, b, "main")
 	require.Eventually(t, func() bool { return strings.Count(commandLines(t), "sleep\x00"+mark) == 2 }, patience, poll)
