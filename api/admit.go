@@ -43,7 +43,7 @@ func (s *Server) establish(v *web.Context) error {
 	}
 	if s.connectors.Pages.At(v.Host()) && !connect.ForPages(v.Path()) && connect.FromBrowser(r) {
 		return &web.Fault{Status: http.StatusMisdirectedRequest, Code: "wrong-host", Field: "Host",
-			Detail: "this host serves only pages of sessions; the API is at " + s.BaseURL}
+			Detail: "this host serves only pages of jobs; the API is at " + s.BaseURL}
 	}
 	if s.Dev && !s.ownHost(r.Host) && !s.connectors.Pages.At(r.Host) {
 		return &web.Fault{Status: http.StatusMisdirectedRequest, Code: "wrong-host", Field: "Host",

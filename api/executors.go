@@ -37,7 +37,7 @@ func (s *Server) register(v *web.Context) error {
 	var withheld string
 	if !v.IsPrivate() {
 		if slices.ContainsFunc(registration.Kinds, func(kind string) bool { _, is := despatch.RunTokenOf(kind); return is }) {
-			return web.Invalid("/kinds", "an executor that runs programs as their users gets tokens, and this line could be read on the way; use the node's https URL")
+			return web.Invalid("/kinds", "an executor that runs programs as their users gets tokens, and this connection isn't encrypted; use the node's https URL")
 		}
 		withheld = withoutTokens(&registration)
 	}
@@ -280,5 +280,5 @@ func withoutTokens(r *despatch.Registration) (message string) {
 		return ""
 	}
 	r.Kinds = slices.DeleteFunc(slices.Clone(r.Kinds), func(kind string) bool { return kind == despatch.KindDataToken })
-	return "you get no work whose data need a token: this line could be read on the way. Use the node's https URL"
+	return "you get no work whose data need a token: this connection isn't encrypted. Use the node's https URL"
 }

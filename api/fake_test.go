@@ -127,7 +127,7 @@ func (f *fake) mine(caller identity.Caller, id identity.UUID) error {
 		return err
 	}
 	if f.holder != "" && !caller.MayRead(f.holder) || id != sessionID && id != offersID {
-		return &problem.Problem{Code: problem.CodeNotFound, Detail: "there is no session " + id.String()}
+		return &problem.Problem{Code: problem.CodeNotFound, Detail: "there is no job " + id.String()}
 	}
 	return nil
 }
@@ -334,7 +334,7 @@ func (f *fake) Update(_ context.Context, caller identity.Caller, id identity.UUI
 	if value, ok := change.(*ivoa.EnumValueUpdate); ok && value.Value == "ACCEPTED" {
 		return sampleSession(ivoa.SessionAccepted), nil
 	}
-	return nil, &problem.Problem{Code: problem.CodeConflict, Detail: "a session that is RUNNING can't be REJECTED", Session: sampleSession(f.phaseNow())}
+	return nil, &problem.Problem{Code: problem.CodeConflict, Detail: "a job that is RUNNING can't be REJECTED", Session: sampleSession(f.phaseNow())}
 }
 
 func (f *fake) SendResults(_ context.Context, caller identity.Caller, id identity.UUID) (*ivoa.Session, error) {

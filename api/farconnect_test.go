@@ -208,7 +208,7 @@ func TestAFarProgramsOwnRefusalIsItsOwn(t *testing.T) {
 	nowhere(f.owner.broker)
 	resp = fetch(t, "GET", f.url+on("/connect/lab/"), "", "Authorization", byAlice)
 	p := wantProblem(t, resp, http.StatusBadGateway)
-	assert.Contains(t, p["detail"], "the program in the session doesn't answer")
+	assert.Contains(t, p["detail"], "the program in the job doesn't answer")
 	guarded(t, resp.Header, "a failure of ours, not the program's")
 }
 

@@ -140,7 +140,7 @@ func TestANodeLeavesAndAnotherIsTakenOut(t *testing.T) {
 		err    error
 		status int
 	}{
-		{fmt.Errorf("%w: 2 sessions have not ended", cluster.ErrRefused), http.StatusConflict},
+		{fmt.Errorf("%w: 2 jobs have not ended", cluster.ErrRefused), http.StatusConflict},
 		{fmt.Errorf("%w: nobody", cluster.ErrUnknown), http.StatusNotFound},
 		{errors.New("no leader"), http.StatusServiceUnavailable},
 	} {

@@ -266,7 +266,7 @@ func TestAnOwnerThatMisbehavesIsBounded(t *testing.T) {
 			w.Header().Set("Content-Type", "text/html")
 			w.WriteHeader(404)
 			_, _ = io.WriteString(w, "<script>alert(1)</script>")
-		}, 502, "not as nodes do: text/html"},
+		}, 502, "is malformed: text/html"},
 		"no problem": {"", func(w http.ResponseWriter, r *http.Request) {
 			w.Header().Set("Content-Type", web.ProblemType)
 			w.WriteHeader(404)
@@ -279,11 +279,11 @@ func TestAnOwnerThatMisbehavesIsBounded(t *testing.T) {
 			}
 			_, _ = io.WriteString(w, "{}")
 		}, 503, "can't be reached"},
-		"another protocol": {"", takesOver, 502, "nobody has asked for that"},
+		"another protocol": {"", takesOver, 502, "without being asked"},
 		"another protocol, for a program": {"/connect/lab/x", func(w http.ResponseWriter, r *http.Request) {
 			w.Header().Set(connect.ProgramHeader, "1")
 			takesOver(w, r)
-		}, 502, "nobody has asked for that"},
+		}, 502, "without being asked"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			asked := hostile(t, try.answer)

@@ -45,7 +45,7 @@ func (s *Server) files(v *web.Context) error {
 	}
 	if page.More && !paged { // a client that knows of no pages would take the first for all
 		return &web.Fault{Status: http.StatusBadRequest, Code: "invalid", Field: "limit", Detail: fmt.Sprintf(
-			"the session has more than %d results: list them in pages, with ?limit=%d, or use a newer starling", maxFileList, maxFilePage)}
+			"the job has more than %d results: list them in pages, with ?limit=%d, or use a newer starling", maxFileList, maxFilePage)}
 	}
 	list := fileListOf(v, id, page)
 	if page.More {
@@ -162,7 +162,7 @@ func (s *Server) output(v *web.Context, role string) error {
 	}
 	if follow && v.Request().Method == http.MethodGet {
 		if len(attempt) > 0 {
-			return web.Invalid("follow", "the output of a session is followed, not that of one attempt")
+			return web.Invalid("follow", "the output of a job is followed, not that of one attempt")
 		}
 		return s.followOutput(v, id, role)
 	}

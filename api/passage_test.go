@@ -229,7 +229,7 @@ func TestAnOwnerThatCanNotBeReachedIsNamed(t *testing.T) {
 		w.Header().Set("X-Request-Id", "r")
 		w.WriteHeader(http.StatusUnauthorized)
 	}))
-	says(http.StatusBadGateway, "does not believe jodrell")
+	says(http.StatusBadGateway, "rejects the credentials of jodrell")
 }
 
 // Engines that ask for a step of theirs wait, rather than give their workflow up.

@@ -60,7 +60,7 @@ func (h discoveryHandlers) Register(v *web.Context) error {
 		return err
 	}
 	if !v.Caller.Has(identity.RoleUser) {
-		return &web.Fault{Status: http.StatusForbidden, Code: string(problem.CodeForbidden), Detail: "only users register software, and you have no role of a user here"}
+		return &web.Fault{Status: http.StatusForbidden, Code: string(problem.CodeForbidden), Detail: "only users register software, and you don't have the role user here"}
 	}
 	if _, err := imagename.Parse(r.Image); err != nil {
 		return web.Invalid("/image", err.Error())

@@ -374,7 +374,7 @@ func (o *observatory) isClouded() {
 		notes = append(notes, n.Text)
 	}
 	require.NotEmpty(t, notes)
-	assert.Contains(t, notes[0], "no report came within the lease")
+	assert.Contains(t, notes[0], "the executor sent no report before its lease expired")
 	assert.Contains(t, notes[len(notes)-1], "refused: a completion COMPLETED that came after the end")
 	assert.Equal(t, "0.7", o.charged(), "who lost its lease charges nothing")
 
@@ -392,7 +392,7 @@ func (o *observatory) isClouded() {
 	// Whoever watched was told of it all, and nothing is held any more.
 	_, events := o.call("alice", "GET", path+"/events", "")
 	assert.Contains(t, events, "attempt 1 ABANDONED: cloud (code 660); next try at 2000-01-01T0")
-	assert.Contains(t, events, "attempt 2 is lost: no report came within the lease; next try at ")
+	assert.Contains(t, events, "attempt 2 is lost: the executor sent no report before its lease expired; next try at ")
 	status, body = o.call("alice", "GET", "/accounts?side=held", "")
 	require.Equal(t, http.StatusOK, status)
 	for line := range strings.SplitSeq(body, `"balance":`) {

@@ -138,7 +138,7 @@ func TestWhoWatchesHearsOfAFailedAttemptAndOfTheNext(t *testing.T) {
 		w.register()
 		w.takeWork()
 		time.Sleep(2 * time.Minute)
-		assert.Contains(t, w.texts(s)[1], "attempt 2 is lost: no report came within the lease; next try at ")
+		assert.Contains(t, w.texts(s)[1], "attempt 2 is lost: the executor sent no report before its lease expired; next try at ")
 	})
 }
 
@@ -230,7 +230,7 @@ func TestHangingUpAtTheHandoverIsNoTry(t *testing.T) {
 		entry, err := w.Record.HistoryEntry(context.Background(), alice, nil, ref(t, &despatch.Despatch{HistoryRef: string(page[1].HistoryRef)}))
 		require.NoError(t, err)
 		require.Len(t, entry.Notes, 1)
-		assert.Contains(t, entry.Notes[0].Text, "hung up")
+		assert.Contains(t, entry.Notes[0].Text, "disconnected")
 		for range 2 {
 			_, err = w.complete(d, abandoned(d, 0))
 			require.NoError(t, err)

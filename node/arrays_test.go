@@ -252,13 +252,13 @@ func TestWhatComesAfterAnotherSaysSo(t *testing.T) {
 		time.Sleep(5 * time.Second)
 		told, err := w.Explain.Explanation(t.Context(), alice, id(t, then))
 		require.NoError(t, err)
-		assert.Equal(t, "it waited 5s: it begins when session "+before.UUID()+" is completed", told.Summary)
+		assert.Equal(t, "it waited 5s: it begins when job "+before.UUID()+" is completed", told.Summary)
 		_, err = w.complete(d, completion(d, despatch.Completed))
 		require.NoError(t, err)
 		time.Sleep(5 * time.Second)
 		told, err = w.Explain.Explanation(t.Context(), alice, id(t, then))
 		require.NoError(t, err)
-		assert.Contains(t, told.Summary, "it was to begin after session "+before.UUID()+", which ended ")
+		assert.Contains(t, told.Summary, "it was to begin after job "+before.UUID()+", which ended ")
 	})
 }
 
@@ -280,7 +280,7 @@ func TestWhatComesAfterOthersBeginsWhenTheyAreCompleted(t *testing.T) {
 		assert.Equal(t, ivoa.SessionFailed, w.session(then).Phase)
 		s := w.session(never)
 		assert.Equal(t, ivoa.SessionFailed, s.Phase, "what was to use its results never begins")
-		assert.Contains(t, s.Meta.Messages[len(s.Meta.Messages)-1].Text, "this was to begin after session "+then.UUID()+", which has FAILED")
+		assert.Contains(t, s.Meta.Messages[len(s.Meta.Messages)-1].Text, "this was to begin after job "+then.UUID()+", which has FAILED")
 		assert.Empty(t, w.runsOf(alice, never))
 
 		for why, req := range map[string]*ivoa.ExecutionRequest{
@@ -288,7 +288,7 @@ func TestWhatComesAfterOthersBeginsWhenTheyAreCompleted(t *testing.T) {
 			"was not accepted":           request(1, array("", w.offer(alice, request(1)))),
 			"say which runs there are":   request(1, array("")),
 			"want indices":               request(1, array("one")),
-			"there is no session":        request(1, array("1", &ivoa.Session{Component: ivoa.Component{Meta: &ivoa.Metadata{UUID: identity.NewMint("x", 0).New(1).String()}}})),
+			"there is no job":            request(1, array("1", &ivoa.Session{Component: ivoa.Component{Meta: &ivoa.Metadata{UUID: identity.NewMint("x", 0).New(1).String()}}})),
 			"cores: 100 needed":          request(100, array("1-2")),
 		} {
 			_, err := w.direct(alice, req, "")
@@ -300,7 +300,7 @@ func TestWhatComesAfterOthersBeginsWhenTheyAreCompleted(t *testing.T) {
 			assert.Contains(t, p.Detail, why)
 		}
 		_, err := w.direct(bob, request(1, array("", first)), "")
-		assert.ErrorContains(t, err, "there is no session", "nobody learns of another's")
+		assert.ErrorContains(t, err, "there is no job", "nobody learns of another's")
 		assert.Equal(t, ivoa.No, w.ask(alice, request(1, array("1-2"))).Result, "offers are for one run")
 	})
 }

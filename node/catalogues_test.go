@@ -118,7 +118,7 @@ func TestACatalogueThatIsAwayIsNamed(t *testing.T) {
 	set := w.ask(alice, request(1, inRucio("away")))
 	require.NotEmpty(t, set.Meta.Messages)
 	assert.True(t, slices.ContainsFunc(set.Meta.Messages, func(m ivoa.Message) bool {
-		return m.Kind == offers.MessageCatalogue && m.Text == "data 1: the catalogue ska doesn't tell where the data are: it is being repaired"
+		return m.Kind == offers.MessageCatalogue && m.Text == "data 1: the catalogue ska can't locate the data: it is being repaired"
 	}), "%v", set.Meta.Messages)
 }
 

@@ -40,7 +40,7 @@ func TestPromise3WhatCannotBePricedIsRecordedAndNoted(t *testing.T) {
 			{Name: "water", Resource: "water", Unit: "l", Cost: `hours * 60.0`},
 		}}))
 		offered := w.offer(alice, request(2))
-		assert.Contains(t, textsOf(offered)[2], "test can't say all of what this costs")
+		assert.Contains(t, textsOf(offered)[2], "test can't give the full price")
 		_, err := w.update(alice, offered, ivoa.SessionAccepted)
 		require.NoError(t, err)
 		d := w.takeWork()
@@ -126,7 +126,7 @@ func TestBandsOfAModelMakeCheaperOffers(t *testing.T) {
 		set := w.ask(alice, request(2))
 		require.Equal(t, ivoa.Yes, set.Result)
 		require.Len(t, set.Offers, 2)
-		assert.Contains(t, textsOf(set.Offers[1])[0], "T06:00:00.000Z, for less")
+		assert.Contains(t, textsOf(set.Offers[1])[0], "T06:00:00.000Z, at a lower price")
 		assert.InDelta(t, 2, *set.Offers[1].Costs[0].(*ivoa.FloatCost).Max, 0)
 
 		assert.NotContains(t, strings.Join(textsOf(set.Offers[1]), "\n"), "accepted at once")

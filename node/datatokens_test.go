@@ -164,7 +164,7 @@ func TestAnExecutorGetsATokenForTheUsersData(t *testing.T) {
 		assert.NotEqual(t, kept, w.sealed(s), "the issuer has replaced what renews it")
 		_, err = w.complete(d, completion(d, despatch.Completed))
 		require.NoError(t, err)
-		assert.Empty(t, w.sealed(s), "it is erased with the session's end")
+		assert.Empty(t, w.sealed(s), "it is erased with the job's end")
 	})
 }
 

@@ -117,7 +117,7 @@ func TestANodeThatCannotRecordWorkTakesNone(t *testing.T) {
 	w.start()
 	set := w.ask(alice, request(1))
 	assert.Equal(t, ivoa.No, set.Result)
-	assert.Equal(t, "test takes no new work: it can't write the record of history and accounts. Its operators are told why", set.Meta.Messages[0].Text)
+	assert.Equal(t, "test takes no new work: it can't write the record of history and accounts. Its operators have been alerted", set.Meta.Messages[0].Text)
 }
 
 func TestRatesAreWhatAnHourCosts(t *testing.T) {

@@ -132,7 +132,7 @@ func TestAListNamesWhoIsLeftOut(t *testing.T) {
 		"a part":        {lie: `{"sessions":[{"kind":"KIND","meta":{"uuid":"NEW"},"executable":{"kind":"PROCESS","meta":{"url":"https://evil.example/x"}}}]}`, want: "a part of its answer has a URL"},
 		"disorder":      {lie: `{"sessions":[{"kind":"KIND","meta":{"uuid":"OLD"}},{"kind":"KIND","meta":{"uuid":"NEW"}}]}`, want: "its list is in no order"},
 		"twice":         {lie: `{"sessions":[{"kind":"KIND","meta":{"uuid":"OLD"}},{"kind":"KIND","meta":{"uuid":"OLD"}}]}`, want: "it uses a UUID twice"},
-		"too many":      {lie: `{"sessions":[` + strings.Repeat(`{"kind":"KIND","meta":{"uuid":"OLD"}},`, 100) + `{"kind":"KIND","meta":{"uuid":"NEW"}}]}`, want: "it lists 101 sessions"},
+		"too many":      {lie: `{"sessions":[` + strings.Repeat(`{"kind":"KIND","meta":{"uuid":"OLD"}},`, 100) + `{"kind":"KIND","meta":{"uuid":"NEW"}}]}`, want: "it lists 101 jobs"},
 		"no cursor":     {lie: `{"sessions":[],"next":"/sessions?cursor=x"}`, want: "it doesn't say where its list goes on"},
 		"goes back":     {lie: `{"sessions":[{"kind":"KIND","meta":{"uuid":"OLD"}}],"next":"/sessions?cursor=NEW"}`, want: "its list is in no order"},
 		"never goes on": {lie: `{"sessions":[],"next":"/sessions?cursor=NEW"}`, want: "its list is in no order"},
@@ -157,7 +157,7 @@ func TestAListNamesWhoIsLeftOut(t *testing.T) {
 				assert.Equal(t, "b", m.Values["site"])
 				assert.Equal(t, sessions.MessageMissing, m.Kind)
 				assert.Equal(t, ivoa.LevelWarn, m.Level)
-				assert.Contains(t, m.Text, "the sessions of b are missing: "+c.want)
+				assert.Contains(t, m.Text, "the jobs of b are missing: "+c.want)
 				assert.NotContains(t, m.Text, "evil")
 			})
 		})

@@ -44,7 +44,7 @@ func TestAnExplanationTellsOfALostLease(t *testing.T) {
 		require.Len(t, chapters, 5)
 		assert.Equal(t, "RUNNING 1m0s: ", chapters[2], "its lease")
 		assert.Equal(t, "WAITING 10s: it was due at 2000-01-01T00:01:00.000Z, and for 10s no executor that can run it asked for work; "+
-			"attempt 1 is lost: no report came within the lease; next try at 2000-01-01T00:01:00.000Z", chapters[3])
+			"attempt 1 is lost: the executor sent no report before its lease expired; next try at 2000-01-01T00:01:00.000Z", chapters[3])
 		assert.Contains(t, chapters[4], "COMPLETED 0s: attempt 2 is charged ")
 	})
 }

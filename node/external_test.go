@@ -168,7 +168,7 @@ func TestPromise2NothingIsOfferedThatNoExecutorOfItsKindCanGive(t *testing.T) {
 		}
 		set := w.ask(alice, request(4, notebook))
 		require.Equal(t, ivoa.No, set.Result)
-		assert.Equal(t, "test: cores: 4 needed, but what runs this here has 3", set.Meta.Messages[0].Text)
+		assert.Equal(t, "test: cores: 4 needed, but the executor for this job has 3", set.Meta.Messages[0].Text)
 		w.offer(alice, request(4)) // of another kind
 
 		most := int64(8)

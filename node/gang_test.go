@@ -127,7 +127,7 @@ func TestPromise1MachinesStartTogetherAndAreNotOvertaken(t *testing.T) {
 		require.Len(t, busy, 1)
 		s := r.accepted(alice, request(4, machines(2)))
 		r.accepted(bob, request(4))
-		assert.Empty(t, r.work(), "the free machine is kept for the session that is next")
+		assert.Empty(t, r.work(), "the free machine is kept for the job that is next")
 		require.NoError(t, r.end(busy[0], despatch.Completed, nil))
 		got := r.work()
 		require.Len(t, got, 2)
@@ -146,7 +146,7 @@ func TestPromise7CancelStopsAllMachinesAndFreesThemWhenAllHaveStopped(t *testing
 			require.NoError(t, err)
 			assert.Equal(t, despatch.StopCancelled, stop.Reason)
 		}
-		assert.ErrorContains(t, r.end(first, despatch.Abandoned, nil), "machine 1 of the session hasn't stopped yet")
+		assert.ErrorContains(t, r.end(first, despatch.Abandoned, nil), "machine 1 of the job hasn't stopped yet")
 		assert.Equal(t, []int64{1, 1}, r.freeOnEach())
 		require.NoError(t, r.end(second, despatch.Abandoned, nil))
 		require.NoError(t, r.end(first, despatch.Abandoned, nil))
@@ -288,6 +288,6 @@ func TestAnotherSiteOffersItsMachines(t *testing.T) {
 		set := f.worlds["a"].ask(alice, request(4, machines(2)))
 		require.Len(t, set.Offers, 1, "%v", textsOfSet(set))
 		assert.EqualValues(t, 2, f.from(set, "b").Compute.(*ivoa.SimpleComputeResource).Machines)
-		assert.Contains(t, strings.Join(textsOfSet(set), "\n"), "c: not asked: it runs no sessions on several machines")
+		assert.Contains(t, strings.Join(textsOfSet(set), "\n"), "c: not asked: it runs no jobs on several machines")
 	})
 }

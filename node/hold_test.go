@@ -164,7 +164,7 @@ func TestTheQueueIsOfAllSitesAndNamesThoseThatAreMissing(t *testing.T) {
 			missing = append(missing, m.Text)
 		}
 		assert.Equal(t, []string{
-			"cut doesn't show its queue: it can't be reached at the moment", "liar doesn't show its queue: it lists a session that is not its own",
+			"cut doesn't show its queue: it can't be reached at the moment", "liar doesn't show its queue: it lists a job that is not its own",
 			"old doesn't show its queue: it runs an older release", "slow doesn't show its queue: it has not answered in time",
 		}, missing)
 
@@ -201,10 +201,10 @@ func TestAHeldSessionStartsOnlyWhenItIsReleased(t *testing.T) {
 		w.changedQueue(alice, s, ivoa.QueueRelease)
 		d := w.takeWork()
 		_, err = w.changeQueue(alice, s, ivoa.QueueHold)
-		assert.ErrorContains(t, err, "only a session that waits can be held")
+		assert.ErrorContains(t, err, "only a job that waits can be held")
 		w.finish(d)
 		_, err = w.changeQueue(alice, s, ivoa.QueueRelease)
-		assert.ErrorContains(t, err, "the session has ended")
+		assert.ErrorContains(t, err, "the job has ended")
 	})
 }
 
@@ -327,6 +327,6 @@ func TestMetricsCountQueuedHeldAndPreemptedJobs(t *testing.T) {
 		})
 		time.Sleep(10 * time.Minute) // the executor is lost
 		assert.GreaterOrEqual(t, value("starling_sessions_stranded", ""), value("starling_sessions_queued", "low"))
-		assert.Contains(t, strings.Join(w.Warnings(), "\n"), "3 sessions wait for an executor")
+		assert.Contains(t, strings.Join(w.Warnings(), "\n"), "3 jobs wait for an executor")
 	})
 }

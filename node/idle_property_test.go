@@ -202,7 +202,7 @@ func (y *yard) look() {
 	for id, s := range y.tx.Sessions() {
 		if said, known := y.promised[id]; known && store.InProgress(s) {
 			if s.Attempt.Started > said.Add(scheduling.SpanOf(within)) && len(s.Waited) == 0 && !told(s) {
-				y.fault = fmt.Sprintf("session %s was to begin at %s, began at %s, and nobody says why", id, said.Time(), s.Attempt.Started.Time())
+				y.fault = fmt.Sprintf("job %s was to begin at %s, began at %s, and nobody says why", id, said.Time(), s.Attempt.Started.Time())
 			}
 			delete(y.promised, id)
 		}

@@ -31,7 +31,7 @@ func TestPromise11WhatCouldNeverBeginIsNo(t *testing.T) {
 		"URL's port":         {from("http://127.0.0.1:-1/x"), "location of data table: the port of a URL is a number from 1 to 65535"},
 		"URL's large port":   {from("http://127.0.0.1:99999/x"), "location of data table: the port of a URL is a number from 1 to 65535"},
 		"URL without a host": {from("http:///x"), "location of data table: the URL names no host"},
-		"password":           {from("https://alice:secret@127.0.0.1/x"), "location of data table: a URL with a user's name or password isn't taken"},
+		"password":           {from("https://alice:secret@127.0.0.1/x"), "location of data table: a URL must not contain a user name or password"},
 		"cost reversed":      {program + "costs: [{kind: simple-minmax-float-cost, type: monetary, min: 2, max: 1}]", "cost 1: min 2 is more than max 1"},
 	} {
 		t.Run(name, func(t *testing.T) {

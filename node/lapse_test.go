@@ -37,7 +37,7 @@ func TestPromise9WhatNobodyComesForFailsAndSaysSo(t *testing.T) {
 		time.Sleep(2*time.Hour + 2*time.Minute)
 		synctest.Wait()
 		assert.Equal(t, ivoa.SessionFailed, w.session(s).Phase)
-		assert.Contains(t, w.lastMessage(s), "no executor has come for it in 2h, and no other here can run it")
+		assert.Contains(t, w.lastMessage(s), "no executor has picked it up in 2h, and no other here can run it")
 		assert.Equal(t, ivoa.SessionWaiting, w.session(later).Phase, "its executor may be off until then")
 		time.Sleep(28 * time.Hour)
 		w.lend()
@@ -60,7 +60,7 @@ func TestOffersOfALapsedExecutorAreWithdrawn(t *testing.T) {
 		time.Sleep(2*time.Hour + 2*time.Minute)
 		synctest.Wait()
 		assert.Equal(t, ivoa.SessionExpired, w.session(s).Phase)
-		assert.Contains(t, w.lastMessage(s), "isn't heard of any more")
+		assert.Contains(t, w.lastMessage(s), "no longer responds")
 	})
 }
 

@@ -157,7 +157,7 @@ func TestAllocateWarnsOfWhatMayNotBeMeant(t *testing.T) {
 	opaque.User, opaque.Subject.FullName = "7f3a-19", "Alice Liddell"
 	w.accepted(opaque, request(1))
 	w.completeNext()
-	assert.Equal(t, []string{"nobody has seen user:alice yet: it has had no session, and isn't enrolled. Did you mean user:7f3a-19 (Alice Liddell)?"},
+	assert.Equal(t, []string{"nobody has seen user:alice yet: it has had no job, and isn't enrolled. Did you mean user:7f3a-19 (Alice Liddell)?"},
 		w.allocateIn(accounting.User("alice"), accounting.Hard, "5", "EUR").Messages)
 	known := w.allocateIn(accounting.User("7f3a-19"), accounting.Hard, "5", "EUR")
 	assert.Empty(t, known.Messages)

@@ -32,7 +32,7 @@ func TestAPeerThatIgnoresNotificationsIsLeftOut(t *testing.T) {
 		}
 		set := ask(false)
 		assert.Len(t, set.Offers, 1)
-		assert.Contains(t, textsOfSet(set), "b is left out: its program is too old for notifications")
+		assert.Contains(t, textsOfSet(set), "b is left out: its release is too old for notifications")
 		assert.Len(t, ask(true).Offers, 2)
 	})
 }

@@ -92,7 +92,7 @@ func TestOpenEndTakesNobodysRoom(t *testing.T) {
 		assert.Equal(t, "PT1H", lengthOf(w.session(s)))
 		warnings := w.about(s, "its time is up at")
 		require.Len(t, warnings, 1)
-		assert.Contains(t, warnings[0], "since it can't be given more time: there is no room for so much")
+		assert.Contains(t, warnings[0], "since it can't be given more time: that much time isn't free")
 		assert.Equal(t, despatch.StopWalltime, w.untilStopped(d).Stop.Reason)
 		assert.InDelta(t, time.Hour, time.Since(began), float64(time.Minute))
 		assert.Equal(t, next.Schedule, w.session(next).Schedule)

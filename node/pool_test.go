@@ -26,7 +26,7 @@ func TestASiteWithoutExecutorsSaysSo(t *testing.T) {
 		assert.Zero(t, fast.Capacity.Cores, "nobody is there")
 		require.Len(t, w.Warnings(), 2)
 		assert.Contains(t, w.Warnings()[0], "no executor is connected")
-		assert.Contains(t, w.Warnings()[1], "1 session waits for an executor that can run it")
+		assert.Contains(t, w.Warnings()[1], "1 job waits for an executor that can run it")
 		w.lend()
 		fast, _ = w.Digest()
 		assert.EqualValues(t, 4, fast.Capacity.Cores, "the machine's own cores aren't added")

@@ -74,7 +74,7 @@ func TestAPeerThatIgnoresThePriorityIsLeftOut(t *testing.T) {
 		}
 		set := f.worlds["a"].askedWith(alice, request(1), offers.Asking{Priority: scheduling.Low})
 		assert.Len(t, set.Offers, 1)
-		assert.Contains(t, textsOfSet(set), "b is left out: its program is too old for the priority low")
+		assert.Contains(t, textsOfSet(set), "b is left out: its release is too old for the priority low")
 		assert.Len(t, f.worlds["a"].ask(alice, request(1)).Offers, 2)
 	})
 }
@@ -99,7 +99,7 @@ func TestRulesAndTariffsSeeThePriority(t *testing.T) {
 		s := w.submittedWith(alice, request(5), offers.Asking{Priority: scheduling.Low})
 		assert.InDelta(t, 2, *s.Costs[0].(*ivoa.FloatCost).Max, 0)
 		_, err = w.Sessions.Update(t.Context(), alice, id(t, s), ivoa.SetDuration(2*time.Minute), "")
-		require.NoError(t, err, "the rules judge an extension with the session's priority")
+		require.NoError(t, err, "the rules judge an extension with the job's priority")
 		d := w.takeWork()
 		time.Sleep(30 * time.Second)
 		w.finish(d)
@@ -191,7 +191,7 @@ func TestTheStepsOfAWorkflowStayAtItsSites(t *testing.T) {
 			_, _ = w.Write(regexp.MustCompile(`,"waiting":\{[^}]*\}`).ReplaceAll(answer.Body.Bytes(), nil))
 			return true
 		}
-		assert.Contains(t, textsOfSet(a.askedWith(alice, aWorkflow(), onlyAt("b"))), "b is left out: its program is too old for workflows whose steps must stay at certain sites")
+		assert.Contains(t, textsOfSet(a.askedWith(alice, aWorkflow(), onlyAt("b"))), "b is left out: its release is too old for workflows whose steps must stay at certain sites")
 	})
 }
 

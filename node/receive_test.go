@@ -154,7 +154,7 @@ func TestSavingMayTakeLongerThanTheSession(t *testing.T) {
 			require.Less(t, time.Since(began), 2*time.Hour, "it isn't stopped")
 			assert.Equal(t, ivoa.SessionReleasing, w.session(s).Phase)
 		}
-		assert.Greater(t, time.Since(began), 59*time.Minute, "the session was for one")
+		assert.Greater(t, time.Since(began), 59*time.Minute, "the job was for one")
 	})
 }
 

@@ -99,7 +99,7 @@ func (b *Broker) restoreSessions(tx *engine.Tx) error {
 			pool := b.booking.Pools(tx)[s.Plan.Pool]
 			switch {
 			case pool == nil:
-				return fmt.Errorf("session %s is booked at executor %s, which the store doesn't have", s.ID, s.Plan.Pool)
+				return fmt.Errorf("job %s is booked at executor %s, which the store doesn't have", s.ID, s.Plan.Pool)
 			case store.Dormant(s):
 				tx.Restore(s)
 				pool.Expect(tx, s)
@@ -108,7 +108,7 @@ func (b *Broker) restoreSessions(tx *engine.Tx) error {
 				reported[s.Attempt.Ref], err = readReported(disk, s)
 			case s.Phase == ivoa.SessionOffered && sets[s.OfferSet] == nil:
 				if sets[s.OfferSet], err = disk.OfferSet(s.OfferSet); err == nil && sets[s.OfferSet] == nil {
-					err = fmt.Errorf("session %s has lost its offer set %s", s.ID, s.OfferSet)
+					err = fmt.Errorf("job %s has lost its offer set %s", s.ID, s.OfferSet)
 				}
 			}
 			sessions = append(sessions, s)
@@ -228,7 +228,7 @@ func (b *Broker) resumeAttempt(tx *engine.Tx, s *store.Session, before reported)
 	if s.Plan.End > now {
 		if err := b.booking.Book(tx, s); err != nil {
 			// The site has shrunk. It runs all the same; pool.running keeps others out.
-			b.site.Log.WarnContext(site.ThreadOf(s), "a running session has no room on its timeline", "session", s.ID.String(), "error", err)
+			b.site.Log.WarnContext(site.ThreadOf(s), "a running job has no room on its timeline", "session", s.ID.String(), "error", err)
 		}
 	}
 	a := b.Dispatch.NewAttempt(s, now, b.Dispatch.LeaseOf(b.booking.Executors(tx)[s.Attempt.Executor]))

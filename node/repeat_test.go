@@ -430,6 +430,6 @@ func TestEachExecutionKeepsItsFiles(t *testing.T) {
 		assert.Equal(t, problem.CodeNotFound, codeOf(err), "promise 8")
 		other := w.accepted(bob, request(1))
 		_, err = w.Files(ctx, bob, id(t, other), refs[0])
-		assert.Equal(t, problem.CodeNotFound, codeOf(err), "promise 8: by way of a session of his own")
+		assert.Equal(t, problem.CodeNotFound, codeOf(err), "promise 8: by way of a job of his own")
 	})
 }

@@ -305,7 +305,7 @@ func TestTokensThatCannotBeRenewedAreJudgedAtTheAcceptance(t *testing.T) {
 	w.lake.Account = nil
 	w.lake.Put(ruciotest.File{ID: did("cold"), Bytes: 1, Copies: map[string]string{"TAPE": ""}})
 	_, err := w.direct(withToken(alice), request(1, inRucio("cold")), "")
-	require.ErrorContains(t, err, "bringing the data needs a token until about")
+	require.ErrorContains(t, err, "staging the data needs a token until about")
 
 	s := w.submitted(withToken(alice), request(1, writing(ivoa.WriteOnly, target(fitsURL))))
 	assert.Contains(t, strings.Join(allSaid(s), "\n"), "they stay at the site until `starling send "+s.UUID())

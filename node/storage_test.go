@@ -105,11 +105,11 @@ func TestStorageThatCanNotBeKeptIsANo(t *testing.T) {
 		}
 		assert.Contains(t, strings.Join(said, "\n"), why)
 	}
-	no("test has no executor that runs process and keeps storage after the session's end", storing(1, hour))
+	no("test has no executor that runs process and keeps storage after the job's end", storing(1, hour))
 	w.withKept()
-	no("available of storage results reaches P364DT23H59M beyond the session's end: this site keeps storage for P90D at most", storing(1, year))
+	no("available of storage results reaches P364DT23H59M beyond the job's end: this site keeps storage for P90D at most", storing(1, year))
 	no("duration of available of storage results is -PT1H: it must be more than 0", storing(1, ivoa.StartDuration{Duration: "-PT1H"}))
-	no("storage results is to be kept after the session's end, so that one volume must mount it; 0 do", storing(1, hour), func(r *ivoa.ExecutionRequest) {
+	no("storage results is to be kept after the job's end, so that one volume must mount it; 0 do", storing(1, hour), func(r *ivoa.ExecutionRequest) {
 		r.Compute.Mounted().Volumes = nil
 	})
 	no("path of volume 2 lies around or within /keep", storing(1, hour), func(r *ivoa.ExecutionRequest) {
@@ -125,7 +125,7 @@ func TestStorageThatCanNotBeKeptIsANo(t *testing.T) {
 		w.accepted(alice, request(1, storing(40, hour)))
 		_ = i
 	}
-	no("test keeps at most 100 GiB of storage after its sessions' ends, of which 80 GiB are taken: 40 GiB more can't be kept", storing(40, hour))
+	no("test keeps at most 100 GiB of storage after its jobs' ends, of which 80 GiB are taken: 40 GiB more can't be kept", storing(40, hour))
 	_, err := w.Sessions.Ask(context.Background(), alice, request(1, storing(1, ivoa.StartDuration{Duration: "long"})), nil, offers.Asking{})
 	assert.Equal(t, "invalid /storage/0/schedule/available/duration", fieldOf(err))
 	_, err = w.Sessions.Ask(context.Background(), alice, request(1, storing(1, ivoa.StartDuration{Start: "soon"})), nil, offers.Asking{})
@@ -178,7 +178,7 @@ func TestKeptStorageIsServedUntilItsTimeIsUp(t *testing.T) {
 			time.Sleep(when)
 			assert.Equal(t, []string{"keep/kept"}, names())
 			assert.Empty(t, open())
-			assert.Equal(t, ivoa.LifecycleAvailable, results(w.session(s)).Phase, "the session is over, the storage is not")
+			assert.Equal(t, ivoa.LifecycleAvailable, results(w.session(s)).Phase, "the job is over, the storage is not")
 			assert.Equal(t, until, results(w.session(s)).Schedule.Releasing.Start)
 		}
 		release := w.hold()
@@ -243,8 +243,8 @@ func TestALaterSessionOfTheOwnerUsesKeptStorageAgain(t *testing.T) {
 			assert.Equal(t, kept, results(second).UUID())
 			assert.Equal(t, ivoa.Exactly(2), results(second).Size)
 			_, err := w.update(alice, rival, ivoa.SessionAccepted)
-			assert.ErrorContains(t, err, "is in use by session "+second.UUID())
-			assert.Contains(t, said(alice, again(kept, size)), "storage "+kept+" is in use by session "+second.UUID())
+			assert.ErrorContains(t, err, "is in use by job "+second.UUID())
+			assert.Contains(t, said(alice, again(kept, size)), "storage "+kept+" is in use by job "+second.UUID())
 			d := w.ended(second)
 			assert.Equal(t, []despatch.Storage{{ID: kept, Size: 2, KeepUntil: until, Existing: true}}, d.Storage)
 			assert.Equal(t, kept, d.Sequence[0].Run.Volumes[0].Storage)

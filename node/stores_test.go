@@ -168,7 +168,7 @@ func TestStoresOfANodeThatHasNoneAreRefusedAtTheAsk(t *testing.T) {
 		} {
 			set := f.worlds["new"].ask(alice, request(1, edit))
 			assert.Equal(t, ivoa.No, set.Result, what)
-			assert.Contains(t, said(set), "node old keeps no files of users", what)
+			assert.Contains(t, said(set), "node old stores no user files", what)
 		}
 	})
 }

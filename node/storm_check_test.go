@@ -138,7 +138,7 @@ func (s *storm) checkCounts() {
 		if store.InProgress(x) {
 			attempts++
 			a := s.Dispatch.Attempts(s.tx)[x.Attempt.Ref]
-			require.NotNil(s.t, a, "attempt %s of session %s", x.Attempt.Ref, x.ID)
+			require.NotNil(s.t, a, "attempt %s of job %s", x.Attempt.Ref, x.ID)
 			require.Equal(s.t, x.ID, a.Session)
 			require.Equal(s.t, x.Fence, a.Fence)
 			running[x.Plan.Pool] = running[x.Plan.Pool].Add(x.Plan.Resources)
@@ -173,11 +173,11 @@ func (s *storm) checkQueues() {
 		}
 		waiting[x.Plan.Pool]++
 		m := s.booking.Pools(s.tx)[x.Plan.Pool].Booked.Members[store.EntryID(x.ID)]
-		require.NotNil(s.t, m, "session %s is in no line", x.ID)
+		require.NotNil(s.t, m, "job %s is in no line", x.ID)
 		require.Equal(s.t, booking.ClassOf(x), m.Class.Sample.Class)
 		require.Equal(s.t, x.NotBefore > s.site.Now(), m.BackingOff, "session %s", x.ID)
 		if x.Plan.Start > s.site.Now() {
-			require.False(s.t, m.Due(), "session %s is not due yet", x.ID)
+			require.False(s.t, m.Due(), "job %s is not due yet", x.ID)
 		}
 	}
 	require.Equal(s.t, queued, s.booking.Scheduler(s.tx).QueueLength())
@@ -216,7 +216,7 @@ func (s *storm) checkDisk() {
 		return tx.LiveSessions(func(stored *store.Session) error {
 			live++
 			decided := s.tx.Session(stored.ID)
-			require.NotNil(s.t, decided, "session %s is %s on disk only", stored.ID, stored.Phase)
+			require.NotNil(s.t, decided, "job %s is %s on disk only", stored.ID, stored.Phase)
 			copied := *decided
 			if store.InProgress(decided) { // its slot is kept from moment to moment
 				copied.Plan.End, copied.Modified = stored.Plan.End, stored.Modified

@@ -53,12 +53,12 @@ func TestPromise11TasksAreJudgedStepByStep(t *testing.T) {
 		withResult("path: '/out/[a', " + home + "a/'"):                                                                           `the wildcards of "/out/[a" can't be read`,
 		withResult("path: '/out/*', " + home + "a'"):                                                                             "location of result 1: several files go there: end the URL with a slash",
 		withResult("path: /out/a, " + home + "a/'"):                                                                              "location of result 1: one file goes there: end the URL with its name",
-		withResult("path: /out/a, prefix: /out, " + home + "a'"):                                                                 "prefix of result 1: only of names that wildcards match",
+		withResult("path: /out/a, prefix: /out, " + home + "a'"):                                                                 "prefix of result 1: a prefix is removed only from names that wildcards match",
 		withResult("path: '/out/*', prefix: /in, " + home + "a/'"):                                                               `prefix of result 1: "/out/*" doesn't begin with "/in"`,
 		withResult("path: /out/a"):                                                                                               "location of result 1: it is missing",
 		task("steps: [{kind: process, command: [a]}], results: [" + strings.Repeat("{path: '/out/*', "+home+"a/'},", 201) + "]"): "results have wildcards in 201 paths; a task takes at most 200",
 		withResult("path: /out/a, location: 'ftp://example.org/a'"):                                                              "results can't be sent to ftp URLs, only to http, https, s3, starling",
-		withResult("path: /out/a, location: 'https://u:p@example.org/a'"):                                                        "location of result 1: a URL with a user's name or password",
+		withResult("path: /out/a, location: 'https://u:p@example.org/a'"):                                                        "location of result 1: a URL must not contain a user name or password",
 	} {
 		q, err := read(t, request)
 		require.NoError(t, err)
@@ -186,7 +186,7 @@ func TestASiteWithoutContainersAndImagesSaysSo(t *testing.T) {
 	steps, _ := written(t, "executable: {kind: task, steps: [{kind: docker-container, command: [a], image: {locations: [debian]}}]}")
 	no := w.ask(alice, steps)
 	require.Equal(t, ivoa.No, no.Result)
-	assert.Equal(t, "test runs no containers, and its machines stand for no images: this task needs one or the other", no.Meta.Messages[0].Text)
+	assert.Equal(t, "test runs no containers, and has no installed software in place of images: this task needs one or the other", no.Meta.Messages[0].Text)
 }
 
 // A machine stands for the images that it says, and for no container that needs more than

@@ -76,14 +76,14 @@ func TestAReplicaDecidesWhatASiteHasToMove(t *testing.T) {
 		return messageOf(t, s, offers.MessageTransfer), s
 	}
 	here, offer := ask(jp, at("JPSRC_STORM", "https://storm.jp.example/ska/testing/table"))
-	assert.Equal(t, "test: all data are here, 9.3 GiB in JPSRC_STORM; to read them takes 10s", here.Text)
+	assert.Equal(t, "test: all data are here, 9.3 GiB in JPSRC_STORM; reading them takes about 10s", here.Text)
 	assert.Equal(t, "0", here.Values["moved"])
 	assert.Equal(t, "10000000000", here.Values["bytes"])
 	assert.Equal(t, "10", here.Values["seconds"], "5 s to begin with, and 10 GB at 2 GB/s")
 	assert.Equal(t, "PT10S", offer.Schedule.Preparing.Duration)
 
 	there, offer := ask(sp, at("JPSRC_STORM", "https://storm.jp.example/ska/testing/table"))
-	assert.Equal(t, "test: 0 of 1 data are here; 9.3 GiB from JPSRC_STORM take 1m45s", there.Text)
+	assert.Equal(t, "test: copying 9.3 GiB from JPSRC_STORM takes about 1m45s; 0 of 1 inputs are here", there.Text)
 	assert.Equal(t, "10000000000", there.Values["moved"])
 	assert.Equal(t, "105", there.Values["seconds"])
 	assert.Equal(t, "PT1M45S", offer.Schedule.Preparing.Duration)

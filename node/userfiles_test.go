@@ -77,12 +77,12 @@ func TestPromise8ANodeLendsFilesForSessionsOfTheirOwnersOnly(t *testing.T) {
 		}
 		hers, his := w.accepted(alice, request(1)), w.accepted(bob, request(1))
 		require.NoError(t, lend(w.options.Name, hers))
-		require.Error(t, lend("mallory", hers), "the session is another node's")
+		require.Error(t, lend("mallory", hers), "the job is another node's")
 		require.Error(t, lend("", hers))
 		require.Error(t, lend(w.options.Name, his), "the file isn't his")
 		_, err := w.update(alice, hers, ivoa.SessionCancelled)
 		require.NoError(t, err)
-		require.Error(t, lend(w.options.Name, hers), "the session has ended")
+		require.Error(t, lend(w.options.Name, hers), "the job has ended")
 	})
 }
 

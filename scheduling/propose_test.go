@@ -162,7 +162,7 @@ func TestPromise9ProposeSaysWhyNot(t *testing.T) {
 		{"too large in every way", busy, nil, Demand{Duration: 1, Min: Resources{9, 1 << 20, 1 << 20, 1}, Max: Resources{9, 1 << 20, 1 << 20, 1}}, Constraints{}, CodeTooLarge,
 			"cores: 9 needed, but this site has 8; memory: 1048576 GiB needed, but this site has 0 GiB; storage: 1048576 GiB needed, but this site has 0 GiB; gpus: 1 needed, but this site has 0"},
 		{"window too short", evening, nil, long, Constraints{}, CodeNoWindow,
-			"this site works for no 3h0m0s at a stretch before 2027-03-16T08:00:00.000Z"},
+			"this site is not open for 3h0m0s without a break before 2027-03-16T08:00:00.000Z"},
 		{"taken for ever", full, nil, demand(1, 1), Constraints{}, CodeFull,
 			"nothing is free here for 1h0m0s before 2027-03-16T08:00:00.000Z"},
 		{"not when she wants", busy, nil, within(demand(4, 4), noon, hours(1)), Constraints{}, CodeStartInterval,

@@ -53,7 +53,7 @@ const (
 // templates of what is said for a proposal.
 var templates = map[Label]string{
 	LabelEarliest: "earliest start here, at {start}; cores: {cores}, memory: {memory} GiB",
-	LabelSmaller:  "starts at {start}, for less; cores: {cores}, memory: {memory} GiB",
-	LabelLarger:   "starts later, at {start}, with more; cores: {cores}, memory: {memory} GiB",
-	LabelCheaper:  "starts later, at {start}, for less; cores: {cores}, memory: {memory} GiB",
+	LabelSmaller:  "starts at {start}, at a lower price; cores: {cores}, memory: {memory} GiB",
+	LabelLarger:   "starts later, at {start}, with more resources; cores: {cores}, memory: {memory} GiB",
+	LabelCheaper:  "starts later, at {start}, at a lower price; cores: {cores}, memory: {memory} GiB",
 }

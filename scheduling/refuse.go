@@ -12,7 +12,7 @@ func (p *prober) impossible() *Refusal {
 	}
 	switch lacks, together := p.Machines.Lacking(p.demand.Min); {
 	case together:
-		return tooLarge(lacks, "no machine here with the rest has more than")
+		return tooLarge(lacks, "no machine here that meets the other needs has more than")
 	case len(lacks) > 0:
 		return tooLarge(lacks, "no machine here has more than")
 	}
@@ -20,7 +20,7 @@ func (p *prober) impossible() *Refusal {
 		return tooLarge(lacks, "this site has")
 	}
 	if lacks := p.demand.Min.Lacking(p.most()); len(lacks) > 0 {
-		return tooLarge(lacks, "what runs this here has")
+		return tooLarge(lacks, "the executor for this job has")
 	}
 	return p.refusedByBatchSystem()
 }
@@ -70,7 +70,7 @@ func (p *prober) diagnose() *Refusal {
 	if !ok && wanted.Starts != nil {
 		patient.Starts = nil
 		if slot, ok = p.EarliestFit(patient); ok {
-			return refuse(CodeStartInterval, "in none of the windows that the timing allows until {until} a start is free; the earliest possible outside of them is {earliest}",
+			return refuse(CodeStartInterval, "no start is free in the timing's windows until {until}; the earliest outside them is {earliest}",
 				"until", wanted.NotAfter.Add(p.demand.Preparing).String(), "earliest", slot.Start.Add(p.demand.Preparing).String())
 		}
 	}
@@ -86,7 +86,7 @@ func (p *prober) diagnose() *Refusal {
 	}
 
 	if !p.works(Window{p.limits.Now, horizon}, p.demand.Total()) {
-		return refuse(CodeNoWindow, "this site works for no {duration} at a stretch before {horizon}",
+		return refuse(CodeNoWindow, "this site is not open for {duration} without a break before {horizon}",
 			"duration", p.demand.Total().String(), "horizon", horizon.String())
 	}
 	return refuse(CodeFull, "nothing is free here for {duration} before {horizon}",

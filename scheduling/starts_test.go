@@ -64,7 +64,7 @@ func TestPromise9ATimingThatCannotBeKeptSaysWhy(t *testing.T) {
 		"fixed": {full, Timing{Kind: Fixed, At: hours(2), Slack: Minute},
 			"no start from 2027-01-15T09:59:00.000Z to 2027-01-15T10:01:00.000Z is free; the earliest possible is 2027-01-17T08:00:00.000Z"},
 		"every window": {full, monitor,
-			"in none of the windows that the timing allows until 2027-01-15T18:00:00.000Z a start is free; the earliest possible outside of them is 2027-01-17T08:00:00.000Z"},
+			"no start is free in the timing's windows until 2027-01-15T18:00:00.000Z; the earliest outside them is 2027-01-17T08:00:00.000Z"},
 		"beyond the horizon": {idle(t, 16, 0), Timing{Kind: Ephemeris, At: noon, Period: 1000 * Day, Phase: 500 * Day},
 			"the earliest start wanted is 2028-05-29T08:00:00.000Z, but this site plans no further than 2027-03-16T08:00:00.000Z"},
 	} {

@@ -62,7 +62,7 @@ func (t Timing) Check() error {
 	s := t.Start
 	switch {
 	case min(s.Earliest, s.Latest, t.At) < Beginning || max(s.Earliest, s.Latest, t.At) > Forever:
-		return bad("an instant beyond the ends of time")
+		return bad("a time that is out of range")
 	case s.Latest != 0 && s.Latest < s.Earliest:
 		return bad("start after %s and before %s", s.Earliest, s.Latest)
 	case min(t.Slack, t.Period, t.Window, t.Phase, t.Interval) < 0 || max(t.Slack, t.Period, t.Window, t.Phase, t.Interval) > MaxSpan/4:

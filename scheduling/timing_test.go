@@ -73,7 +73,7 @@ func TestTimingsThatMakeNoSenseAreRefused(t *testing.T) {
 		"slack -1ms":                 {Kind: Fixed, Slack: -1},
 		"period 2443":                {Kind: Monitor, Period: MaxSpan/4 + 1},
 		"at most -1 executions":      {Kind: Flexible, Maximum: -1},
-		"beyond the ends of time":    {Kind: Fixed, At: Forever + 1},
+		"out of range":               {Kind: Fixed, At: Forever + 1},
 		"start after 2027-01-15T08:": {Kind: Flexible, Start: StartInterval{noon, noon - 1}},
 	} {
 		err := timing.Check()

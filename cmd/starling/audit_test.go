@@ -13,7 +13,7 @@ import (
 const auditPage = `{"audit": [
  {"id": "019a0000-0000-8000-8000-00000000000b", "time": "2026-12-01T11:00:02.000Z", "node": "kth", "via": ["uksrc", "jpsrc"], "user": "mallory",
   "action": "cancel", "object": "session:019a0000-0000-8000-8000-000000000001", "decision": "denied", "rule": "owner",
-  "reason": "there is no session 019a0000-0000-8000-8000-000000000001 here, or it isn't yours\u001b[2J", "count": 41, "pending": true},
+  "reason": "there is no job 019a0000-0000-8000-8000-000000000001 here, or it isn't yours\u001b[2J", "count": 41, "pending": true},
  {"id": "019a0000-0000-8000-8000-00000000000a", "time": "2026-12-01T11:00:00.000Z", "node": "kth", "user": "alice",
   "action": "accept", "object": "session:019a0000-0000-8000-8000-000000000001", "decision": "allowed", "rule": "owner"}]}`
 
@@ -29,7 +29,7 @@ func TestTheAuditTrailIsATableOf80Columns(t *testing.T) {
 	assert.Equal(t, `
 TIME (UTC)  DECISION  USER     ACTION  NODE                     TIMES  ON RECORD
   11:00:02  denied    mallory  cancel  kth via jpsrc via uksrc     41  pending
-   session:019a0000-0000-8000-8000-000000000001, by owner: there is no session
+   session:019a0000-0000-8000-8000-000000000001, by owner: there is no job
    019a0000-0000-8000-8000-000000000001 here, or it isn't yours[2J
   11:00:00  allowed   alice    accept  kth
    session:019a0000-0000-8000-8000-000000000001, by owner

@@ -34,8 +34,8 @@ func TestTheSmallProgramStartsTheWholeOne(t *testing.T) {
 		return string(out)
 	}
 
-	assert.Contains(t, run("--node", "http://127.0.0.1:1", "sessions", "--help"), "List what you have run")
-	assert.Contains(t, run("sessions", "--help"), "List what you have run")
+	assert.Contains(t, run("--node", "http://127.0.0.1:1", "sessions", "--help"), "List your jobs")
+	assert.Contains(t, run("sessions", "--help"), "List your jobs")
 	assert.Contains(t, run("serve", "--dev"), "needs the program starling-node beside "+small)
 
 	require.NoError(t, os.WriteFile(whole, echo, 0o755))

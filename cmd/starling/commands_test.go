@@ -38,7 +38,7 @@ func TestOffersAreATable(t *testing.T) {
    019a0000-0000-8000-8000-000000000002
    cheaper later: prices fall at 22:00
 `[1:], got.out)
-	assert.Equal(t, "take the best with `starling accept "+setID+"`\ngive them back with `starling reject "+setID+"`\n", got.err)
+	assert.Equal(t, "take the best with `starling accept "+setID+"`\nreject them with `starling reject "+setID+"`\n", got.err)
 	require.Len(t, n.asked, 1)
 	assert.Contains(t, n.asked[0], "application/yaml\n")
 	assert.Contains(t, n.asked[0], `- "-n"`)
@@ -91,32 +91,32 @@ func TestMistakesInTheCommandLineAreExitStatusTwo(t *testing.T) {
 	require.NoError(t, os.WriteFile(forgotten, []byte("executable: {}\n"), 0o600))
 	n := newFakeNode(t)
 	for want, args := range map[string][]string{
-		`unknown command "bogus" for "starling"`:                                                                               {"bogus"},
-		"unknown command \"rnu\" for \"starling\"\n  Did you mean this?\n    rm\n    run":                                      {"rnu"},
-		"unknown flag: --colour":                                                                                               {"sessions", "--colour"},
-		"the id of an offer or an offer set is missing":                                                                        {"accept"},
-		"this command takes the id of one session, not 2":                                                                      {"logs", firstID, setID},
-		"nothing to run: give a command after --, or a request with -f FILE":                                                   {"run"},
-		`--cores: "x" is not an amount; write it as 4 or 2:8`:                                                                  {"run", "--cores", "x", "--", "true"},
-		forgotten + " is a request, not a program to run: -f " + forgotten + " asks for it":                                    {"offers", forgotten},
-		"there is no file missing.yaml here; a request is asked for with -f FILE, a program of that name with -- missing.yaml": {"offers", "missing.yaml"},
-		"either -f a.yaml or a command, not both":                                                                              {"run", "-f", "a.yaml", "--", "true"},
-		"--cores builds a request; it changes nothing in that of -f a.yaml":                                                    {"offers", "-f", "a.yaml", "--cores", "1"},
-		`--format: "csv" is not table, json or yaml`:                                                                           {"sessions", "-o", "csv"},
-		`--node: "nowhere" is not the URL of a node; write it as http://127.0.0.1:7733`:                                        {"sessions", "--node", "nowhere"},
-		`required flag(s) "user" not set`:                                                                                      {"token"},
-		"--user: the name is empty":                                                                                            {"token", "--user", ""},
-		"--max-cost: -1 is no cost; leave it out for no limit":                                                                 {"run", "--max-cost", "-1", "--", "true"},
-		`invalid argument "0" for "--limit" flag: it must be a whole number, 1 or more`:                                        {"history", "--limit", "0"},
-		`invalid argument "2,5" for "--max-cost" flag: it must be a number, as 2.5`:                                            {"run", "--max-cost", "2,5", "--", "true"},
-		`invalid argument "0.5EUR" for "--max-cost" flag: it must be a number, as 0.5`:                                         {"run", "--max-cost", "0.5EUR", "--", "true"},
-		`invalid argument "30" for "--timeout" flag: it must be a time with its unit, as 30s, 10m or 24h`:                      {"sessions", "--timeout", "30"},
-		`invalid argument "x" for "--days" flag: it must be a whole number`:                                                    {"keygen", "node", "--days", "x", "a"},
-		`invalid argument "ja" for "--all" flag: it must be true or false`:                                                     {"sessions", "--all=ja"},
-		"NAME is missing: starling data NAME...":                                                                               {"data"},
-		"NODE is missing: starling nodes revoke NODE":                                                                          {"nodes", "revoke"},
-		"too many arguments: starling keygen node NAME":                                                                        {"keygen", "node", "a", "b"},
-		"the id of a session is missing":                                                                                       {"cancel"},
+		`unknown command "bogus" for "starling"`:                                                                                {"bogus"},
+		"unknown command \"rnu\" for \"starling\"\n  Did you mean this?\n    rm\n    run":                                       {"rnu"},
+		"unknown flag: --colour":                                                                                                {"sessions", "--colour"},
+		"the id of an offer or an offer set is missing":                                                                         {"accept"},
+		"this command takes the id of one job, not 2":                                                                           {"logs", firstID, setID},
+		"nothing to run: give a command after --, or a request with -f FILE":                                                    {"run"},
+		`--cores: "x" is not an amount; write it as 4 or 2:8`:                                                                   {"run", "--cores", "x", "--", "true"},
+		forgotten + " is a request, not a program to run: -f " + forgotten + " submits it":                                      {"offers", forgotten},
+		"there is no file missing.yaml here; submit a request with -f FILE, or run a program of that name with -- missing.yaml": {"offers", "missing.yaml"},
+		"either -f a.yaml or a command, not both":                                                                               {"run", "-f", "a.yaml", "--", "true"},
+		"--cores builds a request; it changes nothing in that of -f a.yaml":                                                     {"offers", "-f", "a.yaml", "--cores", "1"},
+		`--format: "csv" is not table, json or yaml`:                                                                            {"sessions", "-o", "csv"},
+		`--node: "nowhere" is not the URL of a node; write it as http://127.0.0.1:7733`:                                         {"sessions", "--node", "nowhere"},
+		`required flag(s) "user" not set`:                                                                                       {"token"},
+		"--user: the name is empty":                                                                                             {"token", "--user", ""},
+		"--max-cost: -1 is no cost; leave it out for no limit":                                                                  {"run", "--max-cost", "-1", "--", "true"},
+		`invalid argument "0" for "--limit" flag: it must be a whole number, 1 or more`:                                         {"history", "--limit", "0"},
+		`invalid argument "2,5" for "--max-cost" flag: it must be a number, as 2.5`:                                             {"run", "--max-cost", "2,5", "--", "true"},
+		`invalid argument "0.5EUR" for "--max-cost" flag: it must be a number, as 0.5`:                                          {"run", "--max-cost", "0.5EUR", "--", "true"},
+		`invalid argument "30" for "--timeout" flag: it must be a time with its unit, as 30s, 10m or 24h`:                       {"sessions", "--timeout", "30"},
+		`invalid argument "x" for "--days" flag: it must be a whole number`:                                                     {"keygen", "node", "--days", "x", "a"},
+		`invalid argument "ja" for "--all" flag: it must be true or false`:                                                      {"sessions", "--all=ja"},
+		"NAME is missing: starling data NAME...":                                                                                {"data"},
+		"NODE is missing: starling nodes revoke NODE":                                                                           {"nodes", "revoke"},
+		"too many arguments: starling keygen node NAME":                                                                         {"keygen", "node", "a", "b"},
+		"the id of a job is missing":                                                                                            {"cancel"},
 		"--data: there is no directory /nowhere; give the data directory of the node that the token is for": {
 			"token", "--user", "alice", "--data", "/nowhere"},
 		`--set: "a" is not KEY=VALUE`: {"serve", "--set", "a"},
@@ -139,7 +139,7 @@ func TestWhatNoSessionIsCalledIsAMistakeInTheCommandLine(t *testing.T) {
 		}
 		got := starling(t, n.URL, args...)
 		assert.Equal(t, 2, got.status, command)
-		assert.Contains(t, got.err, "starling: no session has the id or the name \"x\"; `starling sessions` lists yours\n", command)
+		assert.Contains(t, got.err, "starling: no job has the id or the name \"x\"; `starling sessions` lists yours\n", command)
 	}
 }
 
@@ -159,7 +159,7 @@ func TestAcceptTakesAnOfferOrTheBestOfASet(t *testing.T) {
 
 	got = starling(t, n.URL, "accept", firstID)
 	assert.Equal(t, 1, got.status)
-	assert.Equal(t, "starling: session "+firstID+" is ACCEPTED; it can't be ACCEPTED any more\n", got.err)
+	assert.Equal(t, "starling: job "+firstID+" is ACCEPTED; it can't be ACCEPTED any more\n", got.err)
 
 	got = starling(t, n.URL, "accept", setID, "--pick", "cheapest", "-o", "json")
 	assert.Equal(t, 0, got.status, got.err)
@@ -205,7 +205,7 @@ func TestCancelGoesOnAfterOneThatFails(t *testing.T) {
 	got := starling(t, n.URL, "cancel", firstID, nextID)
 	assert.Equal(t, 1, got.status)
 	assert.Equal(t, nextID+" is CANCELLED\n", got.out)
-	assert.Contains(t, got.err, "session "+firstID+" is COMPLETED; it can't be CANCELLED any more")
+	assert.Contains(t, got.err, "job "+firstID+" is COMPLETED; it can't be CANCELLED any more")
 }
 
 func TestSessionsAreATableOfOneOrAllPages(t *testing.T) {
@@ -346,7 +346,7 @@ func TestFilesAreListedAndFetched(t *testing.T) {
 
 	got = starling(t, n.URL, "files", firstID, "--get", "none")
 	assert.Equal(t, 1, got.status)
-	assert.Contains(t, got.err, `the session has no file "none"`)
+	assert.Contains(t, got.err, `the job has no file "none"`)
 }
 
 func TestAFileWithAWrongChecksumIsNotKept(t *testing.T) {

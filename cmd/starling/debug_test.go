@@ -55,7 +55,7 @@ func TestDebugReadsTheSessionsOfANodeThatIsDown(t *testing.T) {
 
 	got = starling(t, "", "debug", "session", nextID, "--data", dir)
 	assert.Equal(t, 1, got.status)
-	assert.Contains(t, got.err, "there is no session "+nextID)
+	assert.Contains(t, got.err, "there is no job "+nextID)
 }
 
 func TestDebugOfAnEmptyDirectoryMakesNothing(t *testing.T) {

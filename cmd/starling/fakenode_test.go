@@ -231,7 +231,7 @@ func (n *fakeNode) session(w http.ResponseWriter, r *http.Request) {
 	defer n.mu.Unlock()
 	s, ok := n.sessions[r.PathValue("id")]
 	if !ok {
-		problem(w, http.StatusNotFound, "there is no such session")
+		problem(w, http.StatusNotFound, "there is no such job")
 		return
 	}
 	write(w, http.StatusOK, s)
@@ -250,10 +250,10 @@ func (n *fakeNode) update(w http.ResponseWriter, r *http.Request) {
 	s, ok := n.sessions[r.PathValue("id")]
 	switch {
 	case !ok:
-		problem(w, http.StatusNotFound, "there is no such session")
+		problem(w, http.StatusNotFound, "there is no such job")
 		return
 	case update.UpdatePath() == ivoa.PathQueue && client.Terminal(s.Phase):
-		s.AddMessages(ivoa.NewMessage(noon, ivoa.LevelError, "urn:x", "the session has ended"))
+		s.AddMessages(ivoa.NewMessage(noon, ivoa.LevelError, "urn:x", "the job has ended"))
 		write(w, http.StatusConflict, s)
 		return
 	case update.UpdatePath() == ivoa.PathQueue:

@@ -199,7 +199,7 @@ func TestBudgetsSayWhyTheyAreOverdrawn(t *testing.T) {
 	got := starling(t, n.URL, "budgets")
 	assert.Equal(t, 0, got.status, got.err)
 	assert.Contains(t, got.out, `
-user:alice exceeds its limit in 2026B (-0.6 EUR left), because of these sessions, the newest first:
-  2026-12-01T12:00:00.000Z  session `+nextID+` took 0.8 EUR: accepted at leeds, alone
+user:alice exceeds its limit in 2026B (-0.6 EUR left), because of these jobs, the newest first:
+  2026-12-01T12:00:00.000Z  job `+nextID+` took 0.8 EUR: accepted at leeds, alone
 `)
 }

@@ -87,7 +87,7 @@ func TestAllThatIsKnownOfANodeIsTold(t *testing.T) {
 	got := starling(t, n.URL, "nodes", "a")
 	require.Equal(t, 0, got.status, got.err)
 	for _, want := range []string{
-		"one session gets at most 64c 256G 0G, for at most 1h", "free      now: 12c 0G 0G\n          in 1h: 64c", "runs docker-container", "A_STORM at 1.9 GiB/s",
+		"one job gets at most 64c 256G 0G, for at most 1h", "free      now: 12c 0G 0G\n          in 1h: 64c", "runs docker-container", "A_STORM at 1.9 GiB/s",
 		"from elsewhere at 977 KiB/s\n          from B_STORM at 977 KiB/s, learned from 2 transfers", "monetary: 0.03 EUR an hour of a core",
 	} {
 		assert.Contains(t, got.out, want)

@@ -127,7 +127,7 @@ func TestHoldReleaseAndFrontGoOnAfterOneThatFails(t *testing.T) {
 		n := newFakeNode(t).offering()
 		n.sessions[firstID].Phase, n.sessions[nextID].Phase = ivoa.SessionCompleted, ivoa.SessionWaiting
 		got := starling(t, n.URL, command, firstID, nextID)
-		assert.Equal(t, result{1, nextID + " is " + said + "\n", "starling: " + firstID + ": the session has ended\n"}, got)
+		assert.Equal(t, result{1, nextID + " is " + said + "\n", "starling: " + firstID + ": the job has ended\n"}, got)
 		assert.Equal(t, []string{strings.ToUpper(command)}, n.queueChanges)
 		assert.Equal(t, 2, starling(t, n.URL, command).status)
 	}
@@ -154,11 +154,11 @@ func TestCancelSelectsOwnSessionsOnAllPages(t *testing.T) {
 	n.sessions[firstID].Meta.UUID = setID // which the node then refuses
 	got = starling(t, n.URL, "cancel", "--all")
 	assert.Equal(t, []any{1, "cancelled 1 session\n"}, []any{got.status, got.out})
-	assert.Contains(t, got.err, "1 session couldn't be cancelled:\n  "+setID)
+	assert.Contains(t, got.err, "1 job couldn't be cancelled:\n  "+setID)
 
 	n = waiting()
-	n.missing = []ivoa.Message{ivoa.NewMessage(noon, ivoa.LevelWarn, "urn:x", "the sessions of jpsrc are missing")}
-	assert.Equal(t, result{1, "cancelled 2 sessions\n", "! the sessions of jpsrc are missing\n"}, starling(t, n.URL, "cancel", "--all"))
+	n.missing = []ivoa.Message{ivoa.NewMessage(noon, ivoa.LevelWarn, "urn:x", "the jobs of jpsrc are missing")}
+	assert.Equal(t, result{1, "cancelled 2 sessions\n", "! the jobs of jpsrc are missing\n"}, starling(t, n.URL, "cancel", "--all"))
 }
 
 // A script's unset variable must not widen the selection.

@@ -31,7 +31,7 @@ a program can run, and what that costs. You accept an offer, and it runs.
 
 	root.AddGroup(
 		&cobra.Group{ID: groupRun, Title: "Run something:"},
-		&cobra.Group{ID: groupSession, Title: "Sessions:"},
+		&cobra.Group{ID: groupSession, Title: "Jobs:"},
 		&cobra.Group{ID: groupFiles, Title: "Files in homes and stores:"},
 		&cobra.Group{ID: groupLogin, Title: "Login:"},
 		&cobra.Group{ID: groupRecord, Title: "History and costs:"},

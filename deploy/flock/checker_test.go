@@ -194,7 +194,7 @@ func (s *storm) ranOnce(history []attempt) {
 			assert.Equal(s.t, 1, done[id], "attempts at %s that were completed", id)
 		}
 		for _, n := range s.nodes {
-			assert.Equal(s.t, end, n.phase(u, id), "session %s at %s", id, n.name)
+			assert.Equal(s.t, end, n.phase(u, id), "job %s at %s", id, n.name)
 		}
 		if before := s.ended[id]; before != "" {
 			assert.Equal(s.t, before, end, "session %s had ended", id)

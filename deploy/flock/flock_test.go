@@ -194,7 +194,7 @@ func (f *flock) await(at *node, u user, id, phase string) {
 	eventually(f.t, fmt.Sprintf("%s to be %s, as %s tells", id, phase, at.name), func() bool {
 		now := at.phase(u, id)
 		if terminal(now) && now != phase {
-			f.t.Fatalf("session %s is %s, not %s", id, now, phase)
+			f.t.Fatalf("job %s is %s, not %s", id, now, phase)
 		}
 		return now == phase
 	})

@@ -48,7 +48,7 @@ const (
 	acceptedTwice     = "two were accepted at one instant"
 	full              = "an offer had to begin later, since others had the cores"
 	leftBehind        = "offers were left to expire"
-	readAgain         = "a session that had ended was read again"
+	readAgain         = "a job that had ended was read again"
 	pried             = "a stranger was refused"
 	readTwice         = "a strong read had to show what another one had shown"
 )
@@ -268,7 +268,7 @@ func (s *storm) reads(choose *rand.Rand) {
 	}
 	var now session
 	a.into(s.t, &now)
-	assert.NotContains(s.t, []string{"OFFERED", "REJECTED", "EXPIRED"}, now.Phase, "session %s was accepted", id)
+	assert.NotContains(s.t, []string{"OFFERED", "REJECTED", "EXPIRED"}, now.Phase, "job %s was accepted", id)
 	if before != "" {
 		assert.Equal(s.t, before, now.Phase, "session %s had ended", id)
 		s.happened(readAgain)

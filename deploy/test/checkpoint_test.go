@@ -39,7 +39,7 @@ func TestAJobGoesOnFromItsCheckpointAfterAnUrgentJobAndADrain(t *testing.T) {
 	reaches("6")
 
 	assert.Equal(t, 2, n.starling("drain", "--after", "10m").status)
-	assert.Contains(t, must("drain", "--stop", "--after", "10m"), "these sessions are stopped and queued again if they still run at")
+	assert.Contains(t, must("drain", "--stop", "--after", "10m"), "these jobs are stopped and queued again if they still run at")
 	assert.Contains(t, must("drain", "--stop", "--reason", "new disks"), id)
 	n.await(id, "WAITING")
 	n.Restart()

@@ -194,7 +194,7 @@ func (n *Node) await(id string, phases ...string) session {
 			}
 		}
 		if terminal(s.Phase) {
-			n.t.Fatalf("session %s is %s, not %s: %+v", id, s.Phase, strings.Join(phases, " or "), s.Meta.Messages)
+			n.t.Fatalf("job %s is %s, not %s: %+v", id, s.Phase, strings.Join(phases, " or "), s.Meta.Messages)
 		}
 		return false
 	})

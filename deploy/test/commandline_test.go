@@ -56,7 +56,7 @@ func TestTheCommandLineFromOfferToStatement(t *testing.T) {
 	n.await(offer, "RUNNING")
 	table(n.starling("cancel", offer))
 	got = n.starling("watch", offer)
-	assert.Equal(t, 1, got.status, "a session that was cancelled")
+	assert.Equal(t, 1, got.status, "a job that was cancelled")
 	assert.Contains(t, got.err, "CANCELLED")
 
 	// A NO.

@@ -65,7 +65,7 @@ func TestPromise2AFullDiskStopsAnswersAndLosesNothing(t *testing.T) {
 	assert.Equal(t, "application/problem+json", refused.Header.Get("Content-Type"))
 	assert.NotEmpty(t, refused.Header.Get("Retry-After"))
 	assert.Contains(t, string(refused.Body), "no space left on device")
-	assert.Contains(t, string(refused.Body), "Accepted sessions are safe")
+	assert.Contains(t, string(refused.Body), "Accepted jobs are safe")
 	assert.Equal(t, 503, n.setPhase(offered, "ACCEPTED").Status)
 	assert.Equal(t, 503, n.do("POST", "/direct", work{pause: 0.01}.request()).Status)
 	for range 30 { // while it tries whether there is room again, every second

@@ -128,7 +128,7 @@ func TestANodeHasOnlySoManyQuestionsAtOnce(t *testing.T) {
 		began := time.Now()
 		answers := p.Ask(t.Context(), alice, question(), []identity.NodeName{"a"})
 		assert.Zero(t, time.Since(began))
-		assert.ErrorContains(t, answers[0].Err, "256 questions")
+		assert.ErrorContains(t, answers[0].Err, "256 pending requests")
 		all.Wait()
 
 		// From now on one at a time finds out whether it answers again.
@@ -138,7 +138,7 @@ func TestANodeHasOnlySoManyQuestionsAtOnce(t *testing.T) {
 		began = time.Now()
 		answers = p.Ask(t.Context(), alice, question(), []identity.NodeName{"a"})
 		assert.Zero(t, time.Since(began))
-		assert.ErrorContains(t, answers[0].Err, "the last question")
+		assert.ErrorContains(t, answers[0].Err, "its last request timed out")
 		assert.True(t, IsFault((<-answered)[0].Err, Slow))
 		p.Transport = nodes{"a": func(*http.Request) (int, string, error) { return 503, "", nil }}
 		assert.True(t, IsFault(p.Ask(t.Context(), alice, question(), []identity.NodeName{"a"})[0].Err, Broken), "it answers")

@@ -114,7 +114,7 @@ func (c *checker) answer(body []byte) (Answer, error) {
 	case len(set.Offers) > mostOffers:
 		return Answer{}, fault(Broken, "it makes %d offers", len(set.Offers))
 	case set.Result == ivoa.No && len(a.Messages) == 0:
-		return Answer{}, fault(Broken, "it says NO, and not why")
+		return Answer{}, fault(Broken, "it refuses without a reason")
 	}
 	for _, offer := range set.Offers {
 		if err := c.offer(offer); err != nil {
@@ -177,11 +177,11 @@ func (c *checker) offer(o *ivoa.Session) error {
 	tidyWaiting(o)
 	switch {
 	case o.Kind != ivoa.KindScheduledSession:
-		return fault(Wrong, "it offers something that is no session")
+		return fault(Wrong, "it offers something that is no job")
 	case o.Phase != ivoa.SessionOffered:
-		return fault(Wrong, "it offers a session that is %s", short(string(o.Phase), 20))
+		return fault(Wrong, "it offers a job that is %s", short(string(o.Phase), 20))
 	case len(o.Connectors) > 0 || o.Repeats != nil && o.Repeats.Completed+o.Repeats.Failed > 0:
-		return fault(Wrong, "it offers a session that runs already")
+		return fault(Wrong, "it offers a job that runs already")
 	}
 	for _, check := range []func(*ivoa.Session) error{c.expiry, c.parts, c.compute, c.schedule, c.quote} {
 		if err := check(o); err != nil {
@@ -298,7 +298,7 @@ func (c *checker) schedule(o *ivoa.Session) error {
 	}
 	for _, part := range []*ivoa.StartDuration{o.Schedule.Preparing, o.Schedule.Available, o.Schedule.Releasing} {
 		if part != nil && (len(part.Start) > mostName || len(part.Duration) > mostName) {
-			return fault(Wrong, "its offer says when in too many words")
+			return fault(Wrong, "its offer's schedule is too long")
 		}
 	}
 	asked := c.wanted.Start
@@ -306,7 +306,7 @@ func (c *checker) schedule(o *ivoa.Session) error {
 	case c.wanted.Duration != 0 && scheduling.SpanOf(length) != c.wanted.Duration:
 		return fault(Wrong, "its offer is for %s, which isn't what was asked for", length)
 	case prepared.Before(c.now.Add(-skew)), start.Start.Before(prepared), start.Start.After(c.now.Add(furthest)), start.End.After(c.now.Add(furthest)):
-		return fault(Wrong, "its offer is for a time that can't be")
+		return fault(Wrong, "its offer is for an impossible time")
 	case asked.Earliest != 0 && scheduling.InstantOf(start.Start) < asked.Earliest, asked.Latest != 0 && scheduling.InstantOf(start.End) > asked.Latest:
 		return fault(Wrong, "its offer is for a time that wasn't asked for")
 	}

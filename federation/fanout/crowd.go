@@ -39,9 +39,9 @@ func (c *crowd) enter(node identity.NodeName) *Fault {
 	}
 	switch {
 	case w.hangs && w.inside > 0:
-		return fault(Slow, "it has not answered the last question in time, and another one waits for it")
+		return fault(Slow, "its last request timed out, and another is pending")
 	case w.inside >= mostAtOnce:
-		return fault(Slow, "it has %d questions of this node to answer already", mostAtOnce)
+		return fault(Slow, "it has %d pending requests of this node already", mostAtOnce)
 	}
 	w.inside++
 	return nil

@@ -15,7 +15,7 @@ const mostExtras = 1 + despatch.MaxAttributes
 func (c *checker) extras(extras []ivoa.Extra) error {
 	wantsGPUs := c.wanted.Least.GPUs > 0
 	if len(extras) == 0 && (wantsGPUs || len(c.wanted.Attributes) > 0) {
-		return fault(Refused, "its program is too old for requests of GPUs or attributes")
+		return fault(Refused, "its release is too old for requests of GPUs or attributes")
 	}
 	if len(extras) > mostExtras {
 		return fault(Broken, "its offer has %d extras", len(extras))

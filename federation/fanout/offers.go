@@ -101,7 +101,7 @@ func (p *Peers) read(node identity.NodeName, id identity.UUID, body []byte) (*iv
 	c := checker{node: node, base: p.Base, now: p.Now()}
 	found, err := c.session(&s)
 	if err == nil && found != id {
-		err = fault(Wrong, "it answers with another session")
+		err = fault(Wrong, "it answers with another job")
 	}
 	return &s, err
 }

@@ -34,7 +34,7 @@ func (p *Peers) Queue(ctx context.Context, caller identity.Caller, node identity
 		j := &queue.Jobs[i]
 		id, err := identity.ParseUUID(j.UUID)
 		if err != nil || id.Owner() != node.Tag() && (p.Moved == nil || !p.Moved(id)) {
-			return queue, fault(Wrong, "it lists a session that is not its own")
+			return queue, fault(Wrong, "it lists a job that is not its own")
 		}
 		j.UUID, j.Name, j.Summary, j.User = id.String(), short(j.Name, mostText), short(j.Summary, mostText), short(j.User, mostText)
 		j.Priority, j.Reason = short(j.Priority, mostName), plain(j.Reason)

@@ -66,7 +66,7 @@ func (p *Peers) Sessions(ctx context.Context, caller identity.Caller, list List,
 // has neither would keep the others' from being seen.
 func (p *Peers) list(ctx context.Context, caller identity.Caller, list List, node identity.NodeName) (l Listing) {
 	if ctx.Err() != nil {
-		return Listing{Err: fault(Slow, "others took so long that it has not been asked")}
+		return Listing{Err: fault(Slow, "the timeout passed before it was asked")}
 	}
 	if why := p.listing.enter(node); why != nil {
 		return Listing{Err: why}
@@ -107,7 +107,7 @@ func (c *checker) listing(list List, body []byte) (Listing, error) {
 		return Listing{}, err
 	}
 	if len(page.Sessions) > list.Limit {
-		return Listing{}, fault(Broken, "it lists %d sessions, where %d were asked for", len(page.Sessions), list.Limit)
+		return Listing{}, fault(Broken, "it lists %d jobs, where %d were asked for", len(page.Sessions), list.Limit)
 	}
 	l := Listing{Sessions: page.Sessions}
 	last := list.Before

@@ -35,7 +35,7 @@ func TestAListWaitsForNobodyBeyondItsDeadline(t *testing.T) {
 			assert.True(t, IsFault(l.Err, Slow), "%v", l.Err)
 			_, blamed := p.listing.nodes[l.Node]
 			assert.Equal(t, i < mostListing, blamed, l.Node)
-			assert.Equal(t, !blamed, strings.Contains(l.Err.Error(), "has not been asked"), "%v", l.Err)
+			assert.Equal(t, !blamed, strings.Contains(l.Err.Error(), "before it was asked"), "%v", l.Err)
 		}
 		assert.Empty(t, p.crowd.nodes)
 	})

@@ -33,6 +33,6 @@ func TestNodesAreAskedForMachinesThatTheyHave(t *testing.T) {
 	}
 	assert.Equal(t, map[string]string{
 		"wrong": "not asked: none of its machines has {attribute} {wanted}",
-		"old":   "not asked: its program is too old for requests of GPUs or attributes",
+		"old":   "not asked: its release is too old for requests of GPUs or attributes",
 	}, reasons)
 }

@@ -132,7 +132,7 @@ func (l Left) Reason() scheduling.Reason {
 			return because("it doesn't lead users to the ports of processes")
 		}
 		if lacks == despatch.KindGangProcess || lacks == despatch.KindGangContainer {
-			return because("it runs no sessions on several machines, or none of this kind")
+			return because("it runs no jobs on several machines, or none of this kind")
 		}
 		if strings.Contains(lacks, "executable") { // of a task's steps, or of their setting
 			return because("it doesn't run {kind}", "kind", lacks)
@@ -144,7 +144,7 @@ func (l Left) Reason() scheduling.Reason {
 		name := l.request.lacking(l.known.Slow)
 		return because("none of its machines has {attribute} {wanted}", "attribute", name, "wanted", strings.ReplaceAll(l.request.Attributes[name], ",", " or "))
 	case TooOld:
-		return because("its program is too old for requests of GPUs or attributes")
+		return because("its release is too old for requests of GPUs or attributes")
 	case TooLong:
 		return because("it runs nothing for longer than {limit}", "limit", text.Duration(time.Duration(l.known.Slow.MaxDuration*float64(time.Second))))
 	case TooSlow:

@@ -88,7 +88,7 @@ func (svc *Service) add(s *store.Session, run store.Run) {
 	if run.ID.Owner() != site.Tag() && svc.Network != nil {
 		site, _ = svc.Network.Owner(run.ID.Owner())
 	}
-	store.Tell(s, run.Made, ivoa.LevelInfo, "it was accepted at {site}, as session {session}", "site", string(site), "session", run.ID.String())
+	store.Tell(s, run.Made, ivoa.LevelInfo, "it was accepted at {site}, as job {session}", "site", string(site), "session", run.ID.String())
 }
 
 // nameOf is the name of an array's nth run: its index, or "" where there is but one without.
@@ -144,9 +144,9 @@ func (svc *Service) ended(tx *engine.Tx, id, run identity.UUID, phase ivoa.Sessi
 		case phase == ivoa.SessionCancelled && store.Terminal(s.Phase): // with the array
 		default:
 			if a.Failed++; !store.Terminal(s.Phase) {
-				template := "run {run} has {phase}, session {session}{reason}"
+				template := "run {run} has {phase}, job {session}{reason}"
 				if phase == ivoa.SessionCancelled {
-					template = "run {run} was cancelled, session {session}"
+					template = "run {run} was cancelled, job {session}"
 				}
 				if name == "" {
 					template = "the job" + strings.TrimPrefix(template, "run {run}")

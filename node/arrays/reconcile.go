@@ -336,7 +336,7 @@ func (svc *Service) preceded(tx *engine.Tx, id, before identity.UUID, phase ivoa
 		case slices.Contains(a.AfterAny, before):
 			store.Tell(s, now, ivoa.LevelWarn, "job {session} is {phase}, and this one starts anyhow; of an array it gets only the results of completed runs", "session", before.String(), "phase", string(phase))
 		default:
-			store.Tell(s, now, ivoa.LevelError, "this was to begin after session {session}, which has {phase}", "session", before.String(), "phase", string(phase))
+			store.Tell(s, now, ivoa.LevelError, "this was to begin after job {session}, which has {phase}", "session", before.String(), "phase", string(phase))
 			a.Made, a.Failed = a.Total, a.Total
 			finish(s, now)
 		}

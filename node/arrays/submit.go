@@ -179,7 +179,7 @@ func (svc *Service) fill(tx *engine.Tx, s *store.Session, q *offers.Inquiry, tri
 	case a.Kept > 0:
 		template, pairs = "{runs} of {all} runs again; the others have completed", append(pairs, "all", strconv.Itoa(a.Total+a.Kept))
 	case a.Total == 1:
-		template, pairs, costs = "one run, which is asked for when it can begin", nil, ": about {price} {unit}, as things are"
+		template, pairs, costs = "one run, which is submitted when it can begin", nil, ": about {price} {unit} at today's prices"
 	}
 	for _, c := range q.CostsOfBest(tx, tried) {
 		all := c.Value * float64(s.Array.Total)
@@ -229,7 +229,7 @@ func (svc *Service) newArray(ctx context.Context, caller identity.Caller, reques
 	case timing.Each != nil && (timing.Indices == "" || timing.Indices[0] == '%'):
 		timing.Indices = "1-" + strconv.Itoa(len(timing.Each.Items)) + timing.Indices
 	case timing.Indices == "" && (len(a.After) == 0 || len(timing.Inputs) > 0 || timing.Retries != ""):
-		err = wrong("indices", errors.New("say which runs there are, or after which sessions this begins"))
+		err = wrong("indices", errors.New("say which runs there are, or after which jobs this begins"))
 	}
 	if err == nil && timing.Retries != "" && timing.Each != nil {
 		d.dataset = svc.datasetOf(ctx, caller, request)

@@ -203,7 +203,7 @@ func (svc *Service) FundedWithin(ctx context.Context, patience time.Duration, o 
 			return err
 		}
 	}
-	return problem.New(problem.CodeFunds, "other sessions have taken the rest of the account in the meantime; try again")
+	return problem.New(problem.CodeFunds, "other jobs have taken the rest of the account in the meantime; try again")
 }
 
 // askAgain is when to try again what the record couldn't be asked for.

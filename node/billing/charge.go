@@ -56,7 +56,7 @@ func (svc *Service) PriceMessages(tx *engine.Tx, s *store.Session) []ivoa.Messag
 	}
 	if err != nil {
 		svc.Log.ErrorContext(site.ThreadOf(s), "an offer can't be priced", "session", s.ID.String(), "error", err)
-		said = append(said, ivoa.NewMessage(now.Time(), ivoa.LevelWarn, store.MessagePrice, "{site} can't say all of what this costs: its tariff has an error, of which its operator knows",
+		said = append(said, ivoa.NewMessage(now.Time(), ivoa.LevelWarn, store.MessagePrice, "{site} can't give the full price: its tariff has an error, and its operator has been alerted",
 			"site", string(svc.Name)))
 	}
 	return said

@@ -94,7 +94,7 @@ func (svc *Service) bill(tx *engine.Tx, s *store.Session) (accounting.Bill, erro
 func (svc *Service) EstimateOf(tx *engine.Tx, s *store.Session) []accounting.Quantity {
 	bill, err := svc.bill(tx, s)
 	if err != nil {
-		svc.Log.ErrorContext(site.ThreadOf(s), "a session can't be estimated", "session", s.ID.String(), "error", err)
+		svc.Log.ErrorContext(site.ThreadOf(s), "a job can't be estimated", "session", s.ID.String(), "error", err)
 	}
 	return bill.Net()
 }

@@ -64,7 +64,7 @@ func unbound(limits, budgets []accounting.Budget, currency accounting.Unit) *acc
 func (svc *Service) payable(tx *engine.Tx, s *store.Session, terms accounting.BillingTerms) []accounting.Quantity {
 	priced, err := svc.bill(tx, s)
 	if err != nil {
-		svc.Log.ErrorContext(site.ThreadOf(s), "a session can't be estimated", "session", s.ID.String(), "error", err)
+		svc.Log.ErrorContext(site.ThreadOf(s), "a job can't be estimated", "session", s.ID.String(), "error", err)
 	}
 	var usage []accounting.Quantity
 	if len(terms.Metered) > 0 {
@@ -75,7 +75,7 @@ func (svc *Service) payable(tx *engine.Tx, s *store.Session, terms accounting.Bi
 	}
 	bill, err := terms.Apply(priced, usage)
 	if err != nil {
-		svc.Log.ErrorContext(site.ThreadOf(s), "a session can't be estimated", "session", s.ID.String(), "error", err)
+		svc.Log.ErrorContext(site.ThreadOf(s), "a job can't be estimated", "session", s.ID.String(), "error", err)
 	}
 	return bill.Net()
 }

@@ -40,7 +40,7 @@ func (svc *Service) DataArrived(tx *engine.Tx, s *store.Session) {
 
 // DataProgress says how much has come of a session's data.
 func (svc *Service) DataProgress(tx *engine.Tx, s *store.Session, from string, part float64, why string) {
-	template, pairs := "{catalogue} brings its data: {percent} % are here", []string{"catalogue", from, "percent", strconv.Itoa(int(part * 100))}
+	template, pairs := "{catalogue} is staging its data: {percent} % are here", []string{"catalogue", from, "percent", strconv.Itoa(int(part * 100))}
 	if why != "" {
 		template, pairs = template+"; {reason}", append(pairs, "reason", why)
 	}
@@ -49,5 +49,5 @@ func (svc *Service) DataProgress(tx *engine.Tx, s *store.Session, from string, p
 
 // DataLost ends a session whose data don't come.
 func (svc *Service) DataLost(tx *engine.Tx, s *store.Session, from, why string) {
-	svc.abandon(tx, s, "its data can't be brought here, says {catalogue}: {reason}", "catalogue", from, "reason", why)
+	svc.abandon(tx, s, "its data can't be staged here, says {catalogue}: {reason}", "catalogue", from, "reason", why)
 }

@@ -48,7 +48,7 @@ func postponeOffer(p *Pool, tx *engine.Tx, s *store.Session) bool {
 }
 
 // NoRoom is why most offers are withdrawn.
-const NoRoom = "{site} has no room for this any more"
+const NoRoom = "{site} no longer has the capacity for this job"
 
 // Withdraw ends an offer set's open offers at a pool and says why.
 func (svc *Service) Withdraw(tx *engine.Tx, set *store.OfferSet, p *Pool, why string) {

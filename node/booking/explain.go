@@ -19,7 +19,7 @@ func (svc *Service) explain(tx *engine.Tx, d scheduling.Decision, was, s *store.
 		})
 	case d.Cause == scheduling.ExecutorCame && d.Action == scheduling.Enqueue:
 		return tx.Change(s, func(s *store.Session) {
-			store.Tell(s, now, ivoa.LevelInfo, "an executor has come that can run this: it is back in the queue")
+			store.Tell(s, now, ivoa.LevelInfo, "an executor that can run this has connected: it is back in the queue")
 		})
 	case d.Cause == scheduling.PoolShrank && d.Action == scheduling.Enqueue:
 		return tx.Change(s, func(s *store.Session) {
@@ -27,7 +27,7 @@ func (svc *Service) explain(tx *engine.Tx, d scheduling.Decision, was, s *store.
 		})
 	case d.Cause == scheduling.ExecutorCame:
 		return tx.Change(s, func(s *store.Session) {
-			store.Tell(s, now, ivoa.LevelInfo, "an executor has come that can run this: the start is {start}", "start", startOf(s))
+			store.Tell(s, now, ivoa.LevelInfo, "an executor that can run this has connected: the start is {start}", "start", startOf(s))
 		})
 	case d.Cause == scheduling.PoolShrank && s.Plan.Start > max(now, was.Plan.Start):
 		why := "the executor has less than was booked, or works at other times: the start moves to {start}"

@@ -20,11 +20,11 @@ func (svc *Service) Patrol(tx *engine.Tx) {
 	state := scheduling.State{CheckTimeouts: true, InMaintenance: svc.inMaintenance(tx)}
 	for _, p := range pools {
 		if p.silent(now, svc.executorTimeout()) {
-			p.withdrawAll(tx, "the executor that would run this at {site} isn't heard of any more")
+			p.withdrawAll(tx, "the executor that would run this at {site} no longer responds")
 		}
 		state.Deserted = append(state.Deserted, p.Pool)
 	}
-	svc.vacate(tx, state, "its executor isn't heard of any more")
+	svc.vacate(tx, state, "its executor no longer responds")
 	svc.forgetExecutors(tx)
 	tx.OnDurable(func() {}) // a sign of life, where there is no other
 	tx.At(now.Add(svc.PatrolEvery()), svc.Patrol)

@@ -96,7 +96,7 @@ func (svc *Service) MoveToFront(tx *engine.Tx, s *store.Session, by string) (*st
 		return s, err
 	}
 	if !s.Plan.Queued {
-		return nil, problem.New(problem.CodeConflict, "the session has a slot already, which comes before the whole queue")
+		return nil, problem.New(problem.CodeConflict, "the job has a slot already, which comes before the whole queue")
 	}
 	s = tx.Change(s, func(s *store.Session) {
 		s.Front = true
@@ -114,7 +114,7 @@ func mustWait(s *store.Session, verb string) error {
 	if store.InProgress(s) && !store.Terminal(s.Phase) {
 		state = "with its executor"
 	}
-	return problem.New(problem.CodeConflict, "only a session that waits can be %s, and this one is %s", verb, state)
+	return problem.New(problem.CodeConflict, "only a job that waits can be %s, and this one is %s", verb, state)
 }
 
 // Scheduler returns the scheduler's state, to read forecasts and shares and to ask for offers. Only this package

@@ -95,7 +95,7 @@ func (svc *Service) SpentBefore(tx *store.Tx, spent func(policy.Booking)) error 
 		}
 		s, err := tx.Session(l.ID)
 		if err != nil || s == nil {
-			return false, fmt.Errorf("read session %s: %w", l.ID, err)
+			return false, fmt.Errorf("read job %s: %w", l.ID, err)
 		}
 		if ended := bookingOf(s); s.Array == nil && !s.Live() && s.Modified > since {
 			ended.Slot.End = max(ended.Slot.Start, min(ended.Slot.End, s.Modified))

@@ -14,7 +14,7 @@ func (svc *Service) Unstartable(tx *engine.Tx, s *store.Session) *store.Session 
 	if store.Repeats(s) {
 		return svc.skipWindow(tx, s)
 	}
-	return svc.abandon(tx, s, "it can't begin by {latest} any more, as the request wants it",
+	return svc.abandon(tx, s, "it can't begin by {latest} any more, as the request requires",
 		"latest", ivoa.FormatInstant(s.Plan.NotAfter.Add(s.Plan.Preparing).Time()))
 }
 
@@ -22,7 +22,7 @@ func (svc *Service) Lease() scheduling.Span { return scheduling.SpanOf(svc.Sessi
 
 // FailUnschedulable ends a session for which no executor has come.
 func (svc *Service) FailUnschedulable(tx *engine.Tx, s *store.Session) *store.Session {
-	return svc.abandon(tx, s, "no executor has come for it in {time}, and no other here can run it",
+	return svc.abandon(tx, s, "no executor has picked it up in {time}, and no other here can run it",
 		"time", text.Duration(svc.Sessions.Lapse))
 }
 

@@ -48,7 +48,7 @@ func readKey(path string) (key [keyBytes]byte, err error) {
 	}
 	raw, err := base64.StdEncoding.DecodeString(strings.TrimSpace(string(text)))
 	if err != nil || len(raw) != keyBytes {
-		return key, fmt.Errorf("%s holds no key: want %d bytes in base64. Move it away to have a new one made; sessions that wait with tokens of before will fail", path, keyBytes)
+		return key, fmt.Errorf("%s holds no key: want %d bytes in base64. Move it away to have a new one made; jobs that wait with tokens of before will fail", path, keyBytes)
 	}
 	return [keyBytes]byte(raw), nil
 }

@@ -11,7 +11,7 @@ import (
 // version begins what is sealed.
 const version = 1
 
-var errSealed = errors.New("the tokens that were kept for the session can't be read: " + KeyFile + " is not the one that they were sealed with")
+var errSealed = errors.New("the tokens that were kept for the job can't be read: " + KeyFile + " is not the one that they were sealed with")
 
 // seal encrypts what is kept of a session; it can be opened for that session
 // only.

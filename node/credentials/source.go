@@ -156,7 +156,7 @@ func (s Source) wordsOf(paths []string) ([]string, error) {
 		}
 		fewer := gathered(paths)
 		if fewer == nil {
-			return nil, fmt.Errorf("no token has room for so many paths at %s; ask for fewer data in one session", s.URL)
+			return nil, fmt.Errorf("no token has room for so many paths at %s; ask for fewer data in one job", s.URL)
 		}
 		paths = fewer
 	}

@@ -294,7 +294,7 @@ func (a *Attempt) endSession(s *store.Session, c despatch.Completion, now schedu
 		fail(s, now)
 	case outcome == despatch.Completed || outcome == despatch.Partial:
 		if outcome == despatch.Partial {
-			s.Messages = store.AppendMessage(s.Messages, ivoa.NewMessage(now.Time(), ivoa.LevelWarn, store.MessageAttempt, "the executor completed only a part of it"))
+			s.Messages = store.AppendMessage(s.Messages, ivoa.NewMessage(now.Time(), ivoa.LevelWarn, store.MessageAttempt, "the executor completed only part of the work"))
 		}
 		if s.Attempt.Running == 0 {
 			s.Attempt.Running = s.Attempt.Started

@@ -40,7 +40,7 @@ func (svc *Service) checkOrigins(builtIn bool, origins []string) error {
 			return &problem.Problem{Code: problem.CodeInvalid, Field: field, Detail: fmt.Sprintf("%s is unspecified, link-local, multicast or reserved: nothing there is ever connected to", r)}
 		}
 		if !builtIn && !svc.networks.Cover(r) {
-			return &problem.Problem{Code: problem.CodeInvalid, Field: field, Detail: fmt.Sprintf("this site doesn't lead its users to %s; its operator can admit it with connect.networks", r)}
+			return &problem.Problem{Code: problem.CodeInvalid, Field: field, Detail: fmt.Sprintf("this site doesn't forward connections to %s; its operator can admit it with connect.networks", r)}
 		}
 	}
 	return nil
@@ -55,7 +55,7 @@ func (svc *Service) MayLead(e *store.Executor, to netip.AddrPort) error {
 		return fmt.Errorf("%s is none of the origins that executor %s has registered", to, e.Registration.Name)
 	}
 	if !e.BuiltIn && !svc.networks.Contain(to) {
-		return fmt.Errorf("this site doesn't lead its users to %s; its operator can admit it with connect.networks", to)
+		return fmt.Errorf("this site doesn't forward connections to %s; its operator can admit it with connect.networks", to)
 	}
 	return nil
 }
@@ -84,7 +84,7 @@ func (a *Attempt) checkConnectors(tx *engine.Tx, updates []despatch.Update) erro
 			names = append(names, u.Connector.Name)
 		}
 		if len(names) > MaxConnectors {
-			return &problem.Problem{Code: problem.CodeInvalid, Field: field, Detail: fmt.Sprintf("a session has at most %d connectors", MaxConnectors)}
+			return &problem.Problem{Code: problem.CodeInvalid, Field: field, Detail: fmt.Sprintf("a job has at most %d connectors", MaxConnectors)}
 		}
 		if u.Connector.URL != "" {
 			if err := checkPage(*u.Connector, field); err != nil {

@@ -250,7 +250,7 @@ func (svc *Service) leaseNow(ctx context.Context, s *store.Session, rank int) (l
 			err = problem.New(problem.CodeConflict, "the attempt was ended before it could be handed over; ask for another")
 		case a == nil:
 		case err != nil && rank > 0:
-			a.lose(tx, "is lost: the executor of one of its machines hung up before it had the despatch")
+			a.lose(tx, "is lost: the executor of one of its machines disconnected before it received the despatch")
 		case err != nil:
 			a.takeBack(tx)
 		default:

@@ -154,7 +154,7 @@ func (m *member) watchLease(tx *engine.Tx) {
 		case now < m.lease:
 			m.watchLease(tx)
 		default:
-			m.lose(tx, "no report came within the lease")
+			m.lose(tx, "the executor sent no report before its lease expired")
 		}
 	})
 }
@@ -297,7 +297,7 @@ func (svc *Service) awaitMembers(ctx context.Context, caller identity.Caller, re
 		select {
 		case <-m.ended:
 		case <-ctx.Done():
-			return &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: time.Second, Detail: fmt.Sprintf("machine %d of the session hasn't stopped yet; send the completion again", m.rank)}
+			return &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: time.Second, Detail: fmt.Sprintf("machine %d of the job hasn't stopped yet; send the completion again", m.rank)}
 		}
 	}
 	return nil

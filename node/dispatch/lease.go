@@ -28,7 +28,7 @@ func (a *Attempt) watchLease(tx *engine.Tx) {
 			a.watchLease(tx)
 			return
 		}
-		why := "is lost: no report came within the lease"
+		why := "is lost: the executor sent no report before its lease expired"
 		if a.disowned {
 			why = "is lost: its executor said that it doesn't have it, and nobody reported for half a lease"
 		}
@@ -118,7 +118,7 @@ const maxUnheard = 100
 // the session waits for another executor as before, and this was no try.
 func (a *Attempt) takeBack(tx *engine.Tx) {
 	s := tx.Session(a.Session)
-	const why = "was never heard of: the executor hung up before it had the despatch"
+	const why = "never started: the executor disconnected before it received the despatch"
 	if store.Terminal(s.Phase) || a.Stop != nil || s.Unheard >= maxUnheard {
 		a.lose(tx, why)
 		return
@@ -183,7 +183,7 @@ func (a *Attempt) watchSlot(tx *engine.Tx, s *store.Session) {
 		}
 		if a.Stop == nil && !wasPreempted(s) {
 			tx.Change(s, func(s *store.Session) { s.Attempt.Stop = despatch.StopWalltime })
-			a.Order(tx, despatch.Stop{Reason: despatch.StopWalltime, Message: "the session has used up its time", Deadline: a.StopBy(s)})
+			a.Order(tx, despatch.Stop{Reason: despatch.StopWalltime, Message: "the job has used up its time", Deadline: a.StopBy(s)})
 		}
 	})
 }

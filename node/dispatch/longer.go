@@ -12,18 +12,18 @@ import (
 func (a *Attempt) MayLengthen(tx *engine.Tx, s *store.Session) error {
 	switch {
 	case a == nil || s.Phase == ivoa.SessionReleasing || a.saving > 0:
-		return problem.New(problem.CodeConflict, "the session's program has ended, and can't be given more time")
+		return problem.New(problem.CodeConflict, "the job's program has ended, and can't be given more time")
 	case a.Stop != nil:
-		return problem.New(problem.CodeConflict, "the session is being stopped, and can't be given more time")
+		return problem.New(problem.CodeConflict, "the job is being stopped, and can't be given more time")
 	case !lengthens(s):
 		name := "its executor"
 		if e := a.svc.booking.Executors(tx)[a.Executor]; e != nil {
 			name = "executor " + e.Registration.Name
 			if e.Registration.Elsewhere {
-				return problem.New(problem.CodeConflict, "the session was handed to a batch system, and %s can't give it more time there: ask before that", name)
+				return problem.New(problem.CodeConflict, "the job was handed to a batch system, and %s can't give it more time there: ask before that", name)
 			}
 		}
-		return problem.New(problem.CodeConflict, "the session has begun, and %s can't give more time to what runs (it had version %d of the protocol, and needs %d): ask before the session begins",
+		return problem.New(problem.CodeConflict, "the job has begun, and %s can't give more time to what runs (it had version %d of the protocol, and needs %d): ask before the job begins",
 			name, max(s.Attempt.Protocol, 1), despatch.ProtocolLonger)
 	}
 	return nil

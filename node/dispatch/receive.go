@@ -98,9 +98,9 @@ func receiveProblem(err error) error {
 	case errors.Is(err, blob.ErrFull):
 		return &problem.Problem{Code: problem.CodeUnavailable, Detail: "this node keeps no more files for now: " + err.Error(), RetryAfter: 30 * time.Second}
 	case errors.Is(err, blob.ErrTooLarge):
-		return problem.New(problem.CodeTooLarge, "%v; a session's files have as much room as it has booked storage, and 1 GiB at least", err)
+		return problem.New(problem.CodeTooLarge, "%v; a job's files have as much room as it has booked storage, and 1 GiB at least", err)
 	case errors.Is(err, blob.ErrDiffers):
-		return &problem.Problem{Code: problem.CodeInvalid, Field: "sha256", Detail: err.Error() + "; it is thrown away, send it anew"}
+		return &problem.Problem{Code: problem.CodeInvalid, Field: "sha256", Detail: err.Error() + "; it was discarded, upload it again"}
 	}
 	return err
 }

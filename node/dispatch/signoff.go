@@ -23,7 +23,7 @@ func (svc *Service) SignOff(ctx context.Context, caller identity.Caller, id iden
 		e.Executor = &changed
 		tx.Store(func(disk *store.Tx) error { return disk.PutExecutor(&kept) })
 		svc.Log.InfoContext(ctx, "an executor has signed off", "executor", id.String(), "name", e.Registration.Name)
-		svc.booking.ExecutorGone(tx, e.Pool, "its executor has signed off")
+		svc.booking.ExecutorGone(tx, e.Pool, "its executor has shut down")
 		return nil
 	})
 }

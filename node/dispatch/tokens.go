@@ -75,9 +75,9 @@ func (svc *Service) checkRunTokens(builtIn bool, kinds []string) error {
 
 // errWithheld says that a session isn't handed over: nobody has heard of its
 // attempt.
-var errWithheld = errors.New("the session waits for tokens, or has failed for want of them")
+var errWithheld = errors.New("the job waits for tokens, or has failed because it had none")
 
-var errNoTokens = &credentials.Error{Cause: errors.New("the data need a token, and this site keeps none for the session")}
+var errNoTokens = &credentials.Error{Cause: errors.New("the data need a token, and this site keeps none for the job")}
 
 // Tokens gets those that were lent for a session, if any were.
 func (svc *Service) Tokens(ctx context.Context, s *store.Session) (credentials.Tokens, error) {

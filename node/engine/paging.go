@@ -55,7 +55,7 @@ func (e *Engine) pageOut(s *store.Session) {
 func (e *Engine) read(id identity.UUID) (s *store.Session) {
 	err := e.options.Store.View(func(disk *store.Tx) (err error) {
 		if s, err = disk.Session(id); s == nil && err == nil {
-			err = fmt.Errorf("session %s is missing", id)
+			err = fmt.Errorf("job %s is missing", id)
 		}
 		return err
 	})

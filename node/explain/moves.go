@@ -18,7 +18,7 @@ func (t *teller) whereabouts() {
 	if s.Absent != nil && !store.Terminal(s.Phase) {
 		t.out.Node = identity.NodeName(s.Messages[0].Values["site"])
 		t.out.Summary = strings.Join(texts(s.Messages, store.MessageAbsent), "; ")
-		t.unknown("only the session's own site knows what was offered, and why it waited there")
+		t.unknown("only the job's own site knows what was offered, and why it waited there")
 		return
 	}
 	if moves := texts(s.Messages, store.MessageMoved); len(moves) > 0 && !strings.Contains(t.out.Summary, moves[len(moves)-1]) {

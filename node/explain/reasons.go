@@ -109,7 +109,7 @@ func (t *teller) waited(c *Chapter, last, began bool) {
 			continue
 		}
 		if w.Cause == store.After {
-			t.add(c, w.At, kindWait, "it was to begin after session {session}, which ended {time} later", "session", w.Why, "time", span(seconds(w.At.Sub(w.From))))
+			t.add(c, w.At, kindWait, "it was to begin after job {session}, which ended {time} later", "session", w.Why, "time", span(seconds(w.At.Sub(w.From))))
 			continue
 		}
 		if w.Cause == store.Nobody || w.Cause == store.Crowded || w.Cause == store.Unpaid {
@@ -126,13 +126,13 @@ func (t *teller) waited(c *Chapter, last, began bool) {
 	}
 	begun := until.Add(t.preparing())
 	if plan > 0 && began && begun.Add(scheduling.Second) < plan {
-		t.add(c, until, kindEvent, "it began {time} sooner than it was booked: there was room earlier", "time", span(seconds(plan.Sub(begun))))
+		t.add(c, until, kindEvent, "it began {time} sooner than it was booked: resources became free", "time", span(seconds(plan.Sub(begun))))
 	}
 	if last && t.Session != nil && t.Session.Array != nil {
 		for _, before := range t.Session.Array.After {
-			template := "it begins when session {session} is completed"
+			template := "it begins when job {session} is completed"
 			if slices.Contains(t.Session.Array.AfterAny, before) {
-				template = "it begins when session {session} has ended"
+				template = "it begins when job {session} has ended"
 			}
 			t.add(c, until, kindWait, template, "session", before.String())
 		}
@@ -162,30 +162,30 @@ func because(w store.Wait) (template string, pairs []string) {
 	case store.Wanted:
 		return template + "the request, or the price that was offered, lets it begin no earlier", pairs
 	case store.Brought:
-		return template + "its data have to be brought to the site first", pairs
+		return template + "its data have to be copied to the site first", pairs
 	case store.Chosen:
-		return template + "the offer that was accepted begins later, for less or with more", pairs
+		return template + "the accepted offer starts later, at a lower price or with more resources", pairs
 	case store.Closed:
 		return template + "its executor doesn't work before", pairs
 	case store.Taken:
 		pairs = append(pairs, "resources", enumerate(w.Lacks))
 		switch {
 		case w.More:
-			return template + "until then too little was free of {resources}, with more than {count} other bookings and open offers ending before", append(pairs, "count", count(w.Others))
+			return template + "more than {count} jobs and open offers were ahead of it, and had the {resources}", append(pairs, "count", count(w.Others))
 		case w.Others == 1:
-			return template + "until then another booking or open offer had too much of {resources}", pairs
+			return template + "another job or open offer was ahead of it, and had the {resources}", pairs
 		case w.Others > 1:
-			return template + "until then {count} other bookings and open offers had too much of {resources}", append(pairs, "count", count(w.Others))
+			return template + "{count} jobs and open offers were ahead of it, and had the {resources}", append(pairs, "count", count(w.Others))
 		}
-		return template + "until then too little was free of {resources}", pairs
+		return template + "until then the site was short of {resources}", pairs
 	case store.Behind:
 		return agreeing(w.Others, "{count} job was", "{count} jobs were") + " ahead of it in the queue when it was accepted", []string{"count", count(w.Others)}
 	case store.Gave:
-		return "its start moved to {start}: a session that was to begin before it was late, and came first", pairs
+		return "its start moved to {start}: a job that was to begin before it was late, and came first", pairs
 	case store.Moved:
 		return "its start moved to {start}", pairs
 	}
-	return template + "there was no room earlier when it was offered", pairs
+	return template + "nothing earlier was free when it was offered", pairs
 }
 
 // late is why a session that was due wasn't despatched then.
@@ -193,7 +193,7 @@ func late(w store.Wait) (template string, pairs []string) {
 	template, pairs = "it was due at {due}, and ", []string{"due", instant(w.From), "time", span(seconds(w.At.Sub(w.From)))}
 	switch w.Cause {
 	case store.Crowded:
-		return template + "the session before it took {time} longer", pairs
+		return template + "the job before it took {time} longer", pairs
 	case store.Unpaid:
 		return template + "its cost was held {time} later", pairs
 	}
@@ -239,7 +239,7 @@ func (t *teller) outlook() (template string, pairs []string) {
 	case scheduling.OnHold:
 		return "it is held; `starling release {session}` lets it start", []string{"session", t.Session.ID.String()}
 	case scheduling.NoCapacity:
-		template = "it is next in the queue, and too little is free"
+		template = "it is next in the queue, and waits for free resources"
 	case scheduling.TooEarly:
 		template = "its earliest start hasn't come"
 	case scheduling.CoresKept:

@@ -83,7 +83,7 @@ func (d *datum) add(a accounting.Action) {
 }
 
 func (t *teller) staged(c *Chapter, d *datum) {
-	from, bytes, files := "a place that isn't known", int64(0), 1
+	from, bytes, files := "an unknown place", int64(0), 1
 	mounts := 0
 	if t.Session != nil && d.number <= len(t.Session.Staging) {
 		s := t.Session.Staging[d.number-1]

@@ -144,7 +144,7 @@ func (t *teller) recount() {
 		}
 		t.out.Phase, t.out.Accepted = string(a.Phase), cmp.Or(t.out.Accepted, identity.Trace(a.Trace))
 	}
-	t.unknown("{node} doesn't keep the session any more, or can't be asked: what was offered, when it was accepted, and why it began no earlier isn't told; "+
+	t.unknown("{node} doesn't keep the job any more, or can't be asked: what was offered, when it was accepted, and why it began no earlier isn't told; "+
 		"the rest is from the record of its attempts, which all nodes have", "node", string(t.Node))
 }
 

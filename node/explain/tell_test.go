@@ -81,15 +81,15 @@ func TestWhyItBeganNoEarlier(t *testing.T) {
 		want string
 	}{
 		{store.Wait{Until: at(100), Cause: store.Wanted}, "its start was booked for " + start + ": the request, or the price that was offered, lets it begin no earlier"},
-		{store.Wait{Until: at(100), Cause: store.Brought}, "its start was booked for " + start + ": its data have to be brought to the site first"},
-		{store.Wait{Until: at(100), Cause: store.Chosen}, "its start was booked for " + start + ": the offer that was accepted begins later, for less or with more"},
+		{store.Wait{Until: at(100), Cause: store.Brought}, "its start was booked for " + start + ": its data have to be copied to the site first"},
+		{store.Wait{Until: at(100), Cause: store.Chosen}, "its start was booked for " + start + ": the accepted offer starts later, at a lower price or with more resources"},
 		{store.Wait{Until: at(100), Cause: store.Closed}, "its start was booked for " + start + ": its executor doesn't work before"},
 		{store.Wait{Until: at(100), Cause: store.Taken, Lacks: []string{"cores"}, Others: 1}, "its start was booked for " + start + ": until then another booking or open offer had too much of cores"},
 		{store.Wait{Until: at(100), Cause: store.Taken, Lacks: []string{"cores", "memory", "gpus"}, Others: 12}, "its start was booked for " + start + ": until then 12 other bookings and open offers had too much of cores, memory and gpus"},
 		{store.Wait{Until: at(100), Cause: store.Taken, Lacks: []string{"gpus"}, Others: 1000, More: true}, "its start was booked for " + start + ": until then too little was free of gpus, with more than 1000 other bookings and open offers ending before"},
 		{store.Wait{Until: at(100), Cause: store.Taken, Lacks: []string{"gpus"}}, "its start was booked for " + start + ": until then too little was free of gpus"},
-		{store.Wait{Until: at(100), Cause: store.Offered}, "its start was booked for " + start + ": there was no room earlier when it was offered"},
-		{store.Wait{Until: at(100), Cause: store.Gave}, "its start moved to " + start + ": a session that was to begin before it was late, and came first"},
+		{store.Wait{Until: at(100), Cause: store.Offered}, "its start was booked for " + start + ": nothing earlier was free when it was offered"},
+		{store.Wait{Until: at(100), Cause: store.Gave}, "its start moved to " + start + ": a job that was to begin before it was late, and came first"},
 		{store.Wait{Until: at(100), Cause: store.Moved}, "its start moved to " + start},
 	} {
 		s := session(0, offered, 1, accepted, 1, waiting, 100, running, 160, releasing, 161, completed)
@@ -106,7 +106,7 @@ func TestWhyItBeganNoEarlier(t *testing.T) {
 func TestWhyItWasLate(t *testing.T) {
 	for cause, want := range map[store.Cause]string{
 		store.Nobody:  "for 1m30s no executor that can run it asked for work",
-		store.Crowded: "the session before it took 1m30s longer",
+		store.Crowded: "the job before it took 1m30s longer",
 		store.Unpaid:  "its cost was held 1m30s later",
 	} {
 		s := session(0, offered, 1, accepted, 100, running, 160, completed)
@@ -155,7 +155,7 @@ func TestTheWholeStory(t *testing.T) {
 		"OFFERED 5s: asked by alice here; kth: earliest start here; jpsrc: not asked: it is too small",
 		"WAITING 25s",
 		"DESPATCHED 1s: attempt 1: given to lab-7 of kth",
-		"PREPARING 40s: datum 1 from UKSRC_RAL took 40s: 40 GiB, 1 GiB/s; datum 2 from a place that isn't known isn't here yet",
+		"PREPARING 40s: datum 1 from UKSRC_RAL took 40s: 40 GiB, 1 GiB/s; datum 2 from an unknown place isn't here yet",
 		"AVAILABLE 1s",
 		"RUNNING 28s",
 		"RELEASING 1s: files kept: 2 (2 MiB)",
@@ -250,7 +250,7 @@ func TestASessionThatIsNotKept(t *testing.T) {
 	m.Node = "kth"
 	told := Tell(m)
 	require.Len(t, told.Unknown, 1)
-	assert.Contains(t, told.Unknown[0].Text, "kth doesn't keep the session any more")
+	assert.Contains(t, told.Unknown[0].Text, "kth doesn't keep the job any more")
 	assert.Equal(t, "FAILED", told.Phase)
 }
 

@@ -267,7 +267,7 @@ func (b *Bucket) failure(at string, err error) error {
 	case answer.StatusCode >= 500 && answer.StatusCode != 501, answer.StatusCode == 429, answer.StatusCode == 0:
 		return &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: 5 * time.Second, Detail: b.called() + " doesn't answer at present" + coded(answer.Code)}
 	case b.public != "":
-		return problem.New(problem.CodeForbidden, "%s takes nothing from who has no key%s: use a presigned URL, or have the site's operator make it a store", b.called(), coded(answer.Code))
+		return problem.New(problem.CodeForbidden, "%s refuses uploads without a key%s: use a presigned URL, or have the site's operator make it a store", b.called(), coded(answer.Code))
 	}
 	return problem.New(problem.CodeForbidden, "the bucket of this store refuses it%s; the site's operator can see why", coded(answer.Code))
 }

@@ -123,7 +123,7 @@ func (h *homes) take(dir string, q quota, n, file int64) error {
 		return problem.New(problem.CodeTooLarge, "the file has %d bytes or more; this node takes files of up to %s (userFiles.largest)", file, h.limits.Largest)
 	}
 	if free, err := h.free(h.dir); n > 0 && err == nil && free < reserve+uint64(n) {
-		return &problem.Problem{Code: problem.CodeUnavailable, Detail: "this node has no room for more files at present", RetryAfter: 30 * time.Second}
+		return &problem.Problem{Code: problem.CodeUnavailable, Detail: "this node has no space for more files at present", RetryAfter: 30 * time.Second}
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()

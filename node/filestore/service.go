@@ -117,13 +117,13 @@ func (svc *Service) home(caller identity.Caller) (Store, error) {
 		return nil, svc.noHomes()
 	}
 	if caller.User == "" {
-		return nil, problem.New(problem.CodeForbidden, "a home is a user's, and you are none")
+		return nil, problem.New(problem.CodeForbidden, "only users have a home, and you don't have the role user")
 	}
 	return svc.homes.of(caller.User)
 }
 
 func (svc *Service) noHomes() error {
-	return problem.New(problem.CodeNotFound, "node %s keeps no files of users (userFiles.space is 0)", svc.node.Name)
+	return problem.New(problem.CodeNotFound, "node %s stores no user files (userFiles.space is 0)", svc.node.Name)
 }
 
 // Find translates a URL that a client knows into the location of what is there: of a file in

@@ -38,7 +38,7 @@ func (s *sessionStore) find(at string) (Results, tree.Entry, error) {
 	session, name, _ := strings.Cut(strings.TrimSuffix(at, "/"), "/")
 	id, err := identity.ParseUUID(session)
 	if err != nil {
-		return nil, tree.Entry{}, problem.New(problem.CodeInvalid, "want starling://NODE/sessions/ID/PATH, with the whole id of a session")
+		return nil, tree.Entry{}, problem.New(problem.CodeInvalid, "want starling://NODE/sessions/ID/PATH, with the whole id of a job")
 	}
 	results, err := s.open(s.reader, id)
 	if err != nil {
@@ -46,10 +46,10 @@ func (s *sessionStore) find(at string) (Results, tree.Entry, error) {
 	}
 	e, found, err := follow(results, name)
 	if err == nil && !found {
-		err = problem.New(problem.CodeNotFound, "session %s has no result %s, or it has expired", id, quoted(name))
+		err = problem.New(problem.CodeNotFound, "job %s has no result %s, or it has expired", id, quoted(name))
 	}
 	if err == nil && e.Kind == tree.Omitted {
-		err = problem.New(problem.CodeConflict, "session %s couldn't keep %s: %s", id, quoted(name), e.Reason)
+		err = problem.New(problem.CodeConflict, "job %s couldn't keep %s: %s", id, quoted(name), e.Reason)
 	}
 	if err != nil {
 		return nil, e, errors.Join(err, results.Close())
@@ -153,7 +153,7 @@ func listResults(l *listing, results Results, top tree.Entry) (map[string]tree.E
 			break
 		}
 		if e.Partial {
-			return nil, problem.New(problem.CodeConflict, "the session has kept only the changed files of %s: name those, or another directory", quoted(e.Path))
+			return nil, problem.New(problem.CodeConflict, "the job has kept only the changed files of %s: name those, or another directory", quoted(e.Path))
 		}
 		listed := e
 		if listed.Path = strings.TrimPrefix(e.Path[len(top.Path):], "/"); listed.Path == "" {

@@ -128,11 +128,11 @@ func stopAt(order Closure, c store.Closure) (scheduling.Instant, error) {
 	case !order.Stop:
 		return 0, nil
 	case after < 0 || after > maxStopAfter:
-		return 0, invalid("the delay before sessions are stopped must be between 0 and 365 days")
+		return 0, invalid("the delay before jobs are stopped must be between 0 and 365 days")
 	}
 	at := c.From.Add(scheduling.Span(order.StopAfterSeconds) * scheduling.Second)
 	if !c.Covers(at) {
-		return 0, invalid("the drain ends before sessions would be stopped")
+		return 0, invalid("the drain ends before jobs would be stopped")
 	}
 	return at, nil
 }

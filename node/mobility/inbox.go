@@ -119,7 +119,7 @@ func (svc *Service) giveUp(ctx context.Context, id identity.UUID, epoch int) err
 
 func (svc *Service) supersede(tx *engine.Tx, s *store.Session, live bool) {
 	if live {
-		svc.sessions.GiveUp(tx, s, "superseded: another site has taken the session over")
+		svc.sessions.GiveUp(tx, s, "superseded: another site has taken the job over")
 		return
 	}
 	s.Custody.Gone, s.Phase = true, ivoa.SessionCancelled

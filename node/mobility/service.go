@@ -89,7 +89,7 @@ func (svc *Service) Run(ctx context.Context) {
 		})
 	}
 	every(noticesEvery, "read the record's notices", (&inbox{Service: svc}).read)
-	every(rebalanceEvery, "hand over waiting sessions", svc.rebalance)
+	every(rebalanceEvery, "hand over waiting jobs", svc.rebalance)
 	every(takeoverEvery, "take over from lost sites", (&takeover{Service: svc}).look)
 }
 

@@ -122,5 +122,5 @@ func CheckLocation(location string) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("%.200q is neither the URL of a notebook, as https://example.org/fit.ipynb, nor a file of the session, as file://%s/fit.ipynb", location, Directory)
+	return fmt.Errorf("%.200q is neither the URL of a notebook, as https://example.org/fit.ipynb, nor a file of the job, as file://%s/fit.ipynb", location, Directory)
 }

@@ -178,14 +178,14 @@ func (svc *Service) Inquire(ctx context.Context, caller identity.Caller, req *iv
 	}
 	if err := svc.Record.Err(); err != nil { // what ran here couldn't be recorded
 		q.Objections = append(q.Objections, ivoa.NewMessage(svc.Now().Time(), ivoa.LevelError, ivoa.MessageResourceLimit,
-			"{site} takes no new work: it can't write the record of history and accounts. Its operators are told why", "site", string(svc.Name)))
+			"{site} takes no new work: it can't write the record of history and accounts. Its operators have been alerted", "site", string(svc.Name)))
 	}
 	if why := PriorityObjection(svc.Name, svc.Scheduling().Urgent, caller, q.Priority, svc.Now().Time()); why != nil && !how.MayBeUrgent {
 		q.Objections = append(q.Objections, *why)
 	}
 	if q.Demand.Machines > 1 && q.Priority != scheduling.Normal {
 		q.Hopeless, q.Objections = true, append(q.Objections, ivoa.NewMessage(svc.Now().Time(), ivoa.LevelError, ivoa.MessageNotSupported,
-			"a session on several machines neither preempts nor is preempted: leave out the priority {priority}", "priority", q.Priority.String()))
+			"a job on several machines neither preempts nor is preempted: leave out the priority {priority}", "priority", q.Priority.String()))
 	}
 	q.judge(caller)
 	q.openEnd = openEnd(caller, parsed)
@@ -327,7 +327,7 @@ func (q *Inquiry) unable(tx *engine.Tx) ivoa.Message {
 	now := tx.Now()
 	if q.Executor != (identity.UUID{}) {
 		return ivoa.NewMessage(now.Time(), ivoa.LevelError, ivoa.MessageNotSupported,
-			"{site}: the executor that keeps the storage to be used again can't run this, or isn't there at present", "site", string(q.svc.Name))
+			"{site}: the executor that keeps the storage to be used again can't run this, or is offline", "site", string(q.svc.Name))
 	}
 	var kinds []string
 	var nearest *booking.Executor // that runs the kind, and lacks least
@@ -376,7 +376,7 @@ func (q *Inquiry) unstageable(tx *engine.Tx, e *booking.Executor) ivoa.Message {
 		}
 		if kind == despatch.KindKeptStorage && !slices.Contains(e.Registration.Kinds, kind) {
 			return ivoa.NewMessage(q.svc.Now().Time(), ivoa.LevelError, ivoa.MessageNotSupported,
-				"{site} has no executor that runs {program} and keeps storage after the session's end", "site", string(q.svc.Name), "program", ivoa.ShortKind(q.Kind), "kind", q.Kind)
+				"{site} has no executor that runs {program} and keeps storage after the job's end", "site", string(q.svc.Name), "program", ivoa.ShortKind(q.Kind), "kind", q.Kind)
 		}
 		if kind == despatch.KindDataToken && !slices.Contains(e.Registration.Kinds, kind) {
 			return ivoa.NewMessage(q.svc.Now().Time(), ivoa.LevelError, ivoa.MessageNotSupported,
@@ -426,11 +426,11 @@ func (q *Inquiry) unrunnable(e *booking.Executor, need string) *ivoa.Message {
 	case (isImage || need == ivoa.KindDockerContainer) && len(e.Registration.Images) > 0:
 		return no("has no container engine, as this {program} needs one: its images have a digest, a platform, ports, labels, or no command")
 	case isImage || need == ivoa.KindDockerContainer:
-		return no("runs no containers, and its machines stand for no images: this {program} needs one or the other")
+		return no("runs no containers, and has no installed software in place of images: this {program} needs one or the other")
 	case need == ivoa.KindProcess:
 		return no("has no executor that runs {program} with a {step} as a step", "step", ivoa.ShortKind(need))
 	case strings.HasPrefix(need, despatch.KindPorts):
-		return no("has no executor that runs {program} and leads users to its ports")
+		return no("has no executor that runs {program} and forwards ports")
 	case request.IsGangKind(need):
 		return no("can't run a {program} on several machines: {why}", "why", whyNoGang(e.Registration))
 	case need == despatch.KindTask:

@@ -35,7 +35,7 @@ func (q *Inquiry) bringFirst(demand *scheduling.Demand, now scheduling.Instant) 
 	earliest := now.Add(q.Bringing + demand.Preparing)
 	if latest := demand.Start.Latest; latest != 0 && latest < earliest {
 		return append(q.bringMessages(now), ivoa.NewMessage(now.Time(), ivoa.LevelError, MessageBringing,
-			"{site}: the session can't begin before {earliest}, and has to by {latest}", "site", string(q.svc.Name),
+			"{site}: the job can't begin before {earliest}, and has to by {latest}", "site", string(q.svc.Name),
 			"earliest", ivoa.FormatInstant(earliest.Time()), "latest", ivoa.FormatInstant(latest.Time())))
 	}
 	demand.Start.Earliest = max(demand.Start.Earliest, earliest)
@@ -50,9 +50,9 @@ func (q *Inquiry) bringMessages(now scheduling.Instant) []ivoa.Message {
 	if q.Bringing == 0 {
 		return nil
 	}
-	template := "{site}: data are brought to {element} first, which takes about {time}"
+	template := "{site}: data are staged to {element} first, which takes about {time}"
 	if q.FromTape {
-		template = "{site}: data are brought from tape to {element} first, which takes about {time}"
+		template = "{site}: data are recalled from tape to {element} first, which takes about {time}"
 	}
 	var elements []string
 	for _, s := range q.Staging {

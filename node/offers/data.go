@@ -80,13 +80,13 @@ func (q *Inquiry) transferMessages(now scheduling.Instant) []ivoa.Message {
 		}
 		far = request.AddOnce(far, cmp.Or(f.Source, unnamed))
 	}
-	template := "{site}: {here} of {items} data are here; {amount} from {source} take {time}"
+	template := "{site}: copying {amount} from {source} takes about {time}; {here} of {items} inputs are here"
 	source := far
 	if len(far) == 0 {
-		template, source = "{site}: all data are here, {amount} in {source}; to read them takes {time}", here
+		template, source = "{site}: all data are here, {amount} in {source}; reading them takes about {time}", here
 	}
 	if guessed > 0 {
-		template += "; each of unknown size counts {guess}"
+		template += "; an input of unknown size is counted as {guess}"
 	}
 	const shown = 5
 	if more := len(source) - shown; more > 0 {
@@ -117,7 +117,7 @@ func (q *Inquiry) inPlaceMessages(now scheduling.Instant) []ivoa.Message {
 		template = "{site}: {amount} are read in place from {source}, without a copy"
 	}
 	if in.Copied > 0 {
-		template += "; {copied} smaller files are copied, since a session has at most {limit} mounts"
+		template += "; {copied} smaller files are copied, since a job has at most {limit} mounts"
 	}
 	return []ivoa.Message{ivoa.NewMessage(now.Time(), ivoa.LevelInfo, MessageInPlace, template,
 		"site", string(q.svc.Name), "source", strings.Join(in.Sources, " and "), "bytes", strconv.FormatInt(in.Bytes, 10), "amount", text.Bytes(float64(in.Bytes)),

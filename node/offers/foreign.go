@@ -108,7 +108,7 @@ func (svc *Service) lastKnown(set *store.OfferSet, f store.Foreign, why error, r
 		svc.Log.Error("an offer can't be shown", "offerset", set.ID.String(), "error", err)
 		return nil
 	}
-	reason := "it doesn't show it any more"
+	reason := "it no longer has the offer"
 	if why != nil {
 		reason = why.Error()
 	}

@@ -106,7 +106,7 @@ func (q *Inquiry) fullOfKept(tx *engine.Tx) []ivoa.Message {
 		return nil
 	}
 	return []ivoa.Message{ivoa.NewMessage(now.Time(), ivoa.LevelError, ivoa.MessageResourceLimit,
-		"{site} keeps at most {limit} GiB of storage after its sessions' ends, of which {kept} GiB are taken: {want} GiB more can't be kept",
+		"{site} keeps at most {limit} GiB of storage after its jobs' ends, of which {kept} GiB are taken: {want} GiB more can't be kept",
 		"site", string(q.svc.Name), "limit", strconv.FormatInt(limit, 10), "kept", strconv.FormatInt(kept, 10), "want", strconv.FormatInt(want, 10))}
 }
 
@@ -119,7 +119,7 @@ func (q *Inquiry) inUse(tx *engine.Tx) (objections []ivoa.Message) {
 		}
 		if s := q.svc.booking.StorageUser(tx, w.Existing.ID, identity.UUID{}); s != nil {
 			objections = append(objections, ivoa.NewMessage(now.Time(), ivoa.LevelError, ivoa.MessageResourceLimit,
-				"{path}: storage {uuid} is in use by session {session}, which is planned to end at {end}", "path", w.Path, "uuid", w.Existing.ID.String(),
+				"{path}: storage {uuid} is in use by job {session}, which is planned to end at {end}", "path", w.Path, "uuid", w.Existing.ID.String(),
 				"session", s.ID.String(), "end", ivoa.FormatInstant(s.Plan.End.Time())))
 		}
 	}

@@ -55,7 +55,7 @@ func (svc *Service) locate(ctx context.Context, caller identity.Caller, req *ivo
 	for i, f := range findings {
 		called := cmp.Or(req.Data[i].Base().Name(), strconv.Itoa(i+1))
 		if room -= f.Bytes; room < 0 && f.Bytes > 0 {
-			req.Data[i].Place().Found, unlisted[i] = nil, errors.New("the data of this request have too many files together: read them in several sessions")
+			req.Data[i].Place().Found, unlisted[i] = nil, errors.New("the data of this request have too many files together: read them in several jobs")
 		}
 		if unlisted[i] != nil {
 			missing = append(missing, ivoa.NewMessage(svc.Now().Time(), ivoa.LevelError, ivoa.MessageResourceLimit, "data {data}: {reason}", "data", called, "reason", unlisted[i].Error()))
@@ -71,10 +71,10 @@ func (svc *Service) locate(ctx context.Context, caller identity.Caller, req *ivo
 		case f.Pending && !catalogue.Optional(req.Data[i]):
 			err = pending("the catalogue " + f.Catalogue + " is still looking up the data " + called)
 		case f.Found != nil:
-			remarks = append(remarks, ivoa.NewMessage(now, ivoa.LevelWarn, MessageCatalogue, "data {data}: the catalogue {catalogue} doesn't tell now ({reason}); this goes by what it said at {asked}",
+			remarks = append(remarks, ivoa.NewMessage(now, ivoa.LevelWarn, MessageCatalogue, "data {data}: the catalogue {catalogue} doesn't answer ({reason}); using its answer of {asked}",
 				append(pairs, "asked", ivoa.FormatInstant(f.Found.Asked.Time))...))
 		default:
-			remarks = append(remarks, ivoa.NewMessage(now, ivoa.LevelWarn, MessageCatalogue, "data {data}: the catalogue {catalogue} doesn't tell where the data are: {reason}", pairs...))
+			remarks = append(remarks, ivoa.NewMessage(now, ivoa.LevelWarn, MessageCatalogue, "data {data}: the catalogue {catalogue} can't locate the data: {reason}", pairs...))
 		}
 	}
 	if err == nil && len(missing) == 0 {

@@ -41,5 +41,5 @@ func (svc *Service) NotifyOfArray(caller identity.Caller, request *ivoa.Executio
 		no.AddMessages(ivoa.NewMessage(svc.Now().Time(), ivoa.LevelInfo, ivoa.MessageNotification,
 			"for an array, or a job that waits for others, the node that you ask notifies; try another node"))
 	}
-	return &problem.Problem{Code: problem.CodeRefused, Detail: "the answer is NO: the messages say why", Offers: no}
+	return &problem.Problem{Code: problem.CodeRefused, Detail: "there is no offer: the messages say why", Offers: no}
 }

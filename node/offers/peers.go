@@ -92,7 +92,7 @@ func (q *Inquiry) hear(a fanout.Answer) {
 func (q *Inquiry) leaveOld(a *fanout.Answer) {
 	for _, s := range a.Offers {
 		if ignored := q.ignoredBy(s); ignored != "" {
-			a.Offers, a.Err = nil, &fanout.Fault{Kind: fanout.Refused, Detail: "its program is too old for " + ignored}
+			a.Offers, a.Err = nil, &fanout.Fault{Kind: fanout.Refused, Detail: "its release is too old for " + ignored}
 			return
 		}
 	}

@@ -82,7 +82,7 @@ func (q *Inquiry) checkRemoteStores(ctx context.Context, caller identity.Caller,
 		switch {
 		case errs[i] != nil:
 			q.Remarks = append(q.Remarks, ivoa.NewMessage(q.svc.Now().Time(), ivoa.LevelWarn, messageAsked,
-				"{node} could not confirm that you may write to its store {store} ({reason}); if you may not, the session fails when its results are sent",
+				"{node} could not confirm that you may write to its store {store} ({reason}); if you may not, the job fails when its results are sent",
 				"node", at.Node, "store", at.Store, "reason", errs[i].Error()))
 		case !answers[i].Writable:
 			q.objectTo(first[at], answers[i].Reason)

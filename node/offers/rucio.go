@@ -57,7 +57,7 @@ func (q *Inquiry) checkRucio(ctx context.Context, caller identity.Caller, sendin
 				err = errors.New("it has not answered in time")
 			}
 			q.Remarks = append(q.Remarks, ivoa.NewMessage(q.svc.Now().Time(), ivoa.LevelWarn, MessageCatalogue,
-				"{place}: Rucio could not confirm that it takes the results ({reason}); if it doesn't, the session fails when they are sent",
+				"{place}: Rucio could not confirm that it takes the results ({reason}); if it doesn't, the job fails when they are sent",
 				"place", sendings[i].Called, "reason", outbound.Plain(err).Error()))
 		}
 	}

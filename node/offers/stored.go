@@ -107,7 +107,7 @@ func (svc *Service) known(node identity.NodeName) error {
 	}
 	for _, k := range svc.Network.Known() {
 		if k.Node == node && k.Slow != nil && !k.Slow.Stores {
-			return fmt.Errorf("node %s keeps no files of users: it isn't set up for that, or its program is too old", node)
+			return fmt.Errorf("node %s stores no user files: it isn't set up for that, or its release is too old", node)
 		}
 	}
 	return nil

@@ -65,7 +65,7 @@ func Missing(what string, id fmt.Stringer) *Problem {
 func Unavailable(err error) *Problem {
 	return &Problem{
 		Code:       CodeUnavailable,
-		Detail:     fmt.Sprintf("this node can't accept anything at the moment: %v. Accepted sessions are safe. Try again, or tell the site's operator to check the disk of the data directory", err),
+		Detail:     fmt.Sprintf("this node can't accept anything at the moment: %v. Accepted jobs are safe. Try again, or tell the site's operator to check the disk of the data directory", err),
 		RetryAfter: 5 * time.Second,
 	}
 }

@@ -34,7 +34,7 @@ const (
 	mostSaid = 300
 )
 
-var errNowhere = errors.New("it doesn't tell yet where they are to be read")
+var errNowhere = errors.New("it has not given their URLs yet")
 
 // look does what is due for a session: one at a time, since tokens may be replaced each time.
 func (svc *Service) look(ctx context.Context, id identity.UUID) {

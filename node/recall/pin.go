@@ -64,4 +64,4 @@ func (svc *Service) renew(ctx context.Context, s *store.Session, b store.Bringin
 	})
 }
 
-const notKept = "{catalogue} keeps its data at {element} only until {end}, and the session fails if they are deleted before it has read them: {reason}"
+const notKept = "{catalogue} keeps its data at {element} only until {end}, and the job fails if they are deleted before it has read them: {reason}"

@@ -110,7 +110,7 @@ func (svc *Service) Holder(ctx context.Context, peer identity.NodeName, hold str
 		return accounting.Owners{}, err
 	}
 	if peer == "" || h.Node != accounting.NodeName(peer) || h.State != accounting.Pending {
-		return accounting.Owners{}, problem.New(problem.CodeForbidden, "node %s has no such session at present", peer)
+		return accounting.Owners{}, problem.New(problem.CodeForbidden, "node %s has no such job at present", peer)
 	}
 	return h.Owners, nil
 }

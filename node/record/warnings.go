@@ -40,7 +40,7 @@ func (svc *Service) warnings(view accounting.View, reader accounting.Caller, ord
 
 // unseen warns of an owner that has no session and no name. People tend to type a user's name for the issuer's id.
 func unseen(view accounting.View, owner accounting.Owner) string {
-	warning := fmt.Sprintf("nobody has seen %s yet: it has had no session, and isn't enrolled", owner)
+	warning := fmt.Sprintf("nobody has seen %s yet: it has had no job, and isn't enrolled", owner)
 	if named, found := ledger.OwnerNamed(view, owner.Kind, string(owner.ID)); found {
 		return fmt.Sprintf("%s. Did you mean %s (%s)?", warning, named.Owner, named.Name)
 	}

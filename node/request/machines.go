@@ -61,7 +61,7 @@ func (r *reader) launcher(c *ivoa.SimpleComputeResource) {
 // gangProgram notes what an executor needs to run the program on several machines.
 func (r *reader) gangProgram() {
 	refuse := func(what string) {
-		r.object(ivoa.MessageNotSupported, "a session on several machines can't {what}", "what", what)
+		r.object(ivoa.MessageNotSupported, "a job on several machines can't {what}", "what", what)
 	}
 	var network *ivoa.DockerNetwork
 	switch e := r.Request.Executable.(type) {
@@ -83,7 +83,7 @@ func (r *reader) gangProgram() {
 		refuse("have a timing, since its start isn't reserved: ask for an interval in which to start")
 	}
 	if slices.ContainsFunc(r.Storages, func(w wanted) bool { return w.Kept || w.Existing != nil }) {
-		refuse("have storage that outlives a session: send its results to a store")
+		refuse("have storage that outlives a job: send its results to a store")
 	}
 }
 

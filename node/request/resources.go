@@ -179,7 +179,7 @@ func (r *reader) checkCutout(d *ivoa.IvoaDataResource) error {
 		return errors.New("it can't be made")
 	}
 	if d.Found == nil {
-		return errors.New("no catalogue of this site has found who cuts it out of the data; leave it out to read them whole")
+		return errors.New("no catalogue of this site knows a cutout service for these data; leave the cutout out to read them whole")
 	}
 	return nil
 }

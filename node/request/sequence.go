@@ -33,7 +33,7 @@ func (r *reader) sequence(own *ivoa.Sequence) {
 	case n == 0:
 		r.object(ivoa.MessageMissingRequiredValue, "{path} is missing: list the actions to perform", "path", path)
 	case n > MaxActions:
-		r.object(ivoa.MessageResourceLimit, "{path} has {count} actions; one session takes at most {limit}",
+		r.object(ivoa.MessageResourceLimit, "{path} has {count} actions; one job takes at most {limit}",
 			"path", path, "count", strconv.Itoa(n), "limit", strconv.Itoa(MaxActions))
 		return
 	}

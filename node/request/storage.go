@@ -68,7 +68,7 @@ func (r *reader) lifetimes() error {
 		session := r.Demand.Duration.Duration()
 		beyond := w.beyond(session, r.now.Add(session))
 		if beyond > r.offers.MaxStorageLifetime {
-			r.objectHere(ivoa.MessageResourceLimit, "{path} reaches {value} beyond the session's end: this site keeps storage for {limit} at most", "path", path,
+			r.objectHere(ivoa.MessageResourceLimit, "{path} reaches {value} beyond the job's end: this site keeps storage for {limit} at most", "path", path,
 				"value", ivoa.FormatDuration(beyond), "limit", ivoa.FormatDuration(r.offers.MaxStorageLifetime))
 		}
 		if beyond > 0 && !w.Kept {
@@ -86,7 +86,7 @@ func (r *reader) beginBefore(end time.Time, w *wanted) {
 	}
 	r.Demand.Start.Latest = min(r.Demand.Start.Latest, latest)
 	if r.Demand.Start.Latest < r.Demand.Start.Earliest {
-		r.object(ivoa.MessageResourceLimit, "{path}: storage {uuid} is released at {end}, before the session would begin", "path", w.Path,
+		r.object(ivoa.MessageResourceLimit, "{path}: storage {uuid} is released at {end}, before the job would begin", "path", w.Path,
 			"uuid", w.Existing.ID.String(), "end", ivoa.FormatInstant(end))
 	}
 }
@@ -125,7 +125,7 @@ func (r *reader) keep(w *wanted) {
 		}
 	}
 	if len(mounted) != 1 {
-		r.object(ivoa.MessageInvalidValue, "{path} is to be kept after the session's end, so that one volume must mount it; {count} do",
+		r.object(ivoa.MessageInvalidValue, "{path} is to be kept after the job's end, so that one volume must mount it; {count} do",
 			"path", w.Path, "count", strconv.Itoa(len(mounted)))
 		return
 	}

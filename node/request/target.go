@@ -70,7 +70,7 @@ func targetOf(location, name string) (string, string, error) {
 	}
 	if u.Path == "" || strings.HasSuffix(u.Path, "/") {
 		if name != "" {
-			return "", "", errors.New("a directory is sent there, since it ends with a slash: it has no name in the session")
+			return "", "", errors.New("a directory is sent there, since it ends with a slash: it has no name in the job")
 		}
 		return location, "", nil
 	}

@@ -135,7 +135,7 @@ func checkPrefix(result ivoa.TaskResult) error {
 	case result.Prefix == "":
 		return nil
 	case !strings.ContainsAny(result.Path, wildcards):
-		return errors.New("only of names that wildcards match a prefix is cut off")
+		return errors.New("a prefix is removed only from names that wildcards match")
 	case !strings.HasPrefix(plainPart(result.Path), result.Prefix):
 		return fmt.Errorf("%.200q doesn't begin with %.200q, or has a wildcard before its end", result.Path, result.Prefix)
 	}

@@ -77,7 +77,7 @@ func (r *reader) readTiming(wire ivoa.Timing) (err error) {
 		}
 		t.Phase, t.Window = partOf(t.Period, phase), partOf(t.Period, width)
 	case *ivoa.ArrayTiming:
-		r.object(ivoa.MessageNotSupported, "{path}: what has several runs, or begins after others, is asked for and accepted in one step: POST /direct, as `starling run` does", "path", timingPath)
+		r.object(ivoa.MessageNotSupported, "{path}: an array, or a job that waits for others, is submitted in one step: POST /direct, as `starling run` does", "path", timingPath)
 	default:
 		r.object(ivoa.MessageUnknownType, "{kind} is not a known kind of timing", "kind", wire.KindOfTiming())
 	}

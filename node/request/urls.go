@@ -12,7 +12,7 @@ import (
 var (
 	errNoURL    = errors.New("it is not a URL, as https://example.org/table.fits is")
 	errPort     = errors.New("the port of a URL is a number from 1 to 65535")
-	ErrPassword = errors.New("a URL with a user's name or password isn't taken, since it would be kept with the session: leave them out")
+	ErrPassword = errors.New("a URL must not contain a user name or password, which would be stored with the job: leave them out")
 )
 
 // CheckURL reads a URL from which data are fetched. Its errors repeat nothing of it, which

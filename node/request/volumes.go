@@ -28,7 +28,7 @@ func (r *reader) volumes() {
 			simple.Mode = ivoa.ReadOnly
 		}
 		if simple.Mode != ivoa.ReadOnly && !simple.Mode.Writable() {
-			r.object(ivoa.MessageInvalidValue, "{path} is {value}: a volume is READONLY or READWRITE, or WRITE if it sends data to where they belong", "path", path+"/mode", "value", strconv.Quote(string(simple.Mode)))
+			r.object(ivoa.MessageInvalidValue, "{path} is {value}: a volume is READONLY or READWRITE, or WRITE if its data are sent out afterwards", "path", path+"/mode", "value", strconv.Quote(string(simple.Mode)))
 		}
 		if simple.Resource == "" {
 			r.object(ivoa.MessageMissingRequiredValue, "{path} is missing: name the data or storage resource to mount", "path", path+"/resource")

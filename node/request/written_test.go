@@ -19,7 +19,7 @@ func TestWhereDataAreWritten(t *testing.T) {
 		{data: simple("https://example.org/a%20b.fits?sig=1#name=c.fits"), location: "https://example.org/a%20b.fits?sig=1", name: "c.fits"},
 		{data: simple("starling://jodrell/home/run 7/"), location: "starling://jodrell/home/run 7/"},
 		{data: simple("https://example.org"), location: "https://example.org"},
-		{data: simple("https://ada:secret@example.org/a"), wrong: "a URL with a user's name or password"},
+		{data: simple("https://ada:secret@example.org/a"), wrong: "a URL must not contain a user name or password"},
 		{data: simple("table.csv"), wrong: "not a URL"},
 		{data: &ivoa.S3DataResource{Endpoint: "https://s3.example.org", Bucket: "data", Object: "run 7/é.fits"}, location: "s3+https://s3.example.org/data/run%207/%C3%A9.fits", name: "é.fits"},
 		{data: &ivoa.S3DataResource{Endpoint: "https://s3.example.org/", Bucket: "data"}, location: "s3+https://s3.example.org/data/"},

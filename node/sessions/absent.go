@@ -38,7 +38,7 @@ func (svc *Service) find(id identity.UUID) (*store.Session, error) {
 		return nil, err
 	}
 	if absent == nil {
-		return nil, problem.Missing("session", id)
+		return nil, problem.Missing("job", id)
 	}
 	return absent, nil
 }
@@ -70,9 +70,9 @@ func (svc *Service) absent(view accounting.View, id identity.UUID) (*store.Sessi
 	case peer.Alive:
 		say(ivoa.LevelInfo, store.MessageAbsent, "it is leaving {site}")
 	case peer.Since.IsZero():
-		say(ivoa.LevelWarn, store.MessageAbsent, "{site} is unreachable; this is the session's last known state")
+		say(ivoa.LevelWarn, store.MessageAbsent, "{site} is unreachable; this is the job's last known state")
 	default:
-		say(ivoa.LevelWarn, store.MessageAbsent, "{site} is unreachable since {since}; this is the session's last known state", "since", ivoa.FormatInstant(peer.Since))
+		say(ivoa.LevelWarn, store.MessageAbsent, "{site} is unreachable since {since}; this is the job's last known state", "since", ivoa.FormatInstant(peer.Since))
 	}
 	if k.Note != "" {
 		say(ivoa.LevelWarn, store.MessageAbsent, "it can't move to another site: {reason}", "reason", k.Note)
@@ -91,7 +91,7 @@ func (svc *Service) closeAbsent(ctx context.Context, caller identity.Caller, s *
 	case phase == ivoa.SessionAccepted && key != "" && key == s.AcceptKey:
 		return svc.asDecided(s)
 	case !store.MayFollow(s.Phase, phase):
-		return nil, svc.withSession(ctx, caller, s.ID, problem.New(problem.CodeConflict, "a session that is %s can't become %s", s.Phase, phase))
+		return nil, svc.withSession(ctx, caller, s.ID, problem.New(problem.CodeConflict, "a job that is %s can't become %s", s.Phase, phase))
 	}
 	if err := svc.Engine.Do(ctx, func(tx *engine.Tx) error {
 		tx.Record(accounting.CloseSession{
@@ -112,7 +112,7 @@ func (svc *Service) closeAbsent(ctx context.Context, caller identity.Caller, s *
 	}
 	closed, err := svc.find(s.ID)
 	if problem.Is(err, problem.CodeNotFound) { // its node has acted on it already, or it had just ended there
-		return nil, &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: time.Second, Detail: "the session has just ended; ask again to see how"}
+		return nil, &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: time.Second, Detail: "the job has just ended; ask again to see how"}
 	}
 	if err != nil {
 		return nil, err
@@ -123,7 +123,7 @@ func (svc *Service) closeAbsent(ctx context.Context, caller identity.Caller, s *
 // errAbsent refuses a change that only a session's node can make.
 func errAbsent(s *store.Session) error {
 	return &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: 2 * time.Second,
-		Detail: "the session can only be cancelled at present: " + s.Messages[1].Text}
+		Detail: "the job can only be cancelled at present: " + s.Messages[1].Text}
 }
 
 // absentPoll is how often a reader of an absent session looks whether it still is.

@@ -169,10 +169,10 @@ func (svc *Service) Decide(tx *engine.Tx, caller identity.Caller, s *store.Sessi
 	}
 	if tx.Session(s.ID) == nil {
 		// Its end is decided, even if what is stored doesn't know it yet.
-		return nil, problem.New(problem.CodeConflict, "the session has ended, and can't become %s", phase)
+		return nil, problem.New(problem.CodeConflict, "the job has ended, and can't become %s", phase)
 	}
 	if !store.MayFollow(s.Phase, phase) {
-		return nil, problem.New(problem.CodeConflict, "a session that is %s can't become %s", s.Phase, phase)
+		return nil, problem.New(problem.CodeConflict, "a job that is %s can't become %s", s.Phase, phase)
 	}
 	switch phase {
 	case ivoa.SessionAccepted:
@@ -196,7 +196,7 @@ func (svc *Service) accept(tx *engine.Tx, did audit.Event, s *store.Session, f b
 	}
 	start := max(s.Plan.Start, now)
 	if start > max(s.Plan.Latest, s.Plan.Start) {
-		return nil, problem.New(problem.CodeConflict, "the session had to start by %s, which has passed; ask again for new offers",
+		return nil, problem.New(problem.CodeConflict, "the job had to start by %s, which has passed; ask again for new offers",
 			ivoa.FormatInstant(s.Plan.Latest.Add(s.Plan.Preparing).Time()))
 	}
 	plan := s.Plan.StartingAt(start)
@@ -204,7 +204,7 @@ func (svc *Service) accept(tx *engine.Tx, did audit.Event, s *store.Session, f b
 		return nil, err
 	}
 	if owner := string(s.Owners.User.ID); s.Kind == ivoa.KindWorkflow && did.Caller.User != owner {
-		return nil, problem.New(problem.CodeForbidden, "the engine of session %s asks on behalf of %s, who alone can accept it", s.ID, owner)
+		return nil, problem.New(problem.CodeForbidden, "the engine of job %s asks on behalf of %s, who alone can accept it", s.ID, owner)
 	}
 	paid, err := svc.pay(tx, s, plan, f)
 	if err != nil {

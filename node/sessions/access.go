@@ -139,7 +139,7 @@ func (svc *Service) elsewhere(caller identity.Caller, p permission, id identity.
 func (svc *Service) mine(caller identity.Caller, p permission, s *store.Session) (*store.Session, error) {
 	// An engine has the steps of its run, and nothing else of its user's but the files of earlier runs' steps, to resume.
 	if !caller.Run.IsZero() && s.Part.Of != caller.Run.Session && (p != toOpen || s.Part.During.IsZero()) {
-		return nil, problem.Missing("session", s.ID)
+		return nil, problem.Missing("job", s.ID)
 	}
 	owner := string(s.Owners.User.ID)
 	did := audit.Event{Caller: caller, Action: p.action, Object: audit.Object("session", s.ID), Rule: audit.RuleOwner}
@@ -234,7 +234,7 @@ func (svc *Service) offerSet(caller identity.Caller, id identity.UUID) (set *sto
 // granted finds the session that a grant is for, and the grant: whoever shows it
 // may use one connector.
 func (svc *Service) granted(grant string, id identity.UUID, connector string) (*store.Session, store.Grant, error) {
-	refused := problem.New(problem.CodeForbidden, "this grant is not for connector %s of session %s; ask for a new link", connector, id)
+	refused := problem.New(problem.CodeForbidden, "this grant is not for connector %s of job %s; ask for a new link", connector, id)
 	var s *store.Session
 	if err := svc.Store.View(func(tx *store.Tx) (err error) {
 		s, err = tx.Session(id)
@@ -271,7 +271,7 @@ func (svc *Service) entered(tx *engine.Tx, secret string, id identity.UUID, conn
 // own, and not for that of an operator who acts for her.
 func mayLend(caller identity.Caller, s *store.Session) error {
 	if owner := string(s.Owners.User.ID); caller.User != owner {
-		return problem.New(problem.CodeForbidden, "the data of session %s are read with a token of %s, who alone can accept it", s.ID, owner)
+		return problem.New(problem.CodeForbidden, "the data of job %s are read with a token of %s, who alone can accept it", s.ID, owner)
 	}
 	return nil
 }
@@ -315,9 +315,9 @@ func (svc *Service) mayChangeQueue(did audit.Event, change ivoa.QueueChange, s *
 	switch {
 	case isOperator(did.Caller):
 	case change == ivoa.QueueFront:
-		return svc.audit.Refuse(did, problem.New(problem.CodeForbidden, "only operators of %s can move a session to the front of its queue", svc.Name))
+		return svc.audit.Refuse(did, problem.New(problem.CodeForbidden, "only operators of %s can move a job to the front of its queue", svc.Name))
 	case change == ivoa.QueueRelease && s.HeldByOperator:
-		return svc.audit.Refuse(did, problem.New(problem.CodeForbidden, "an operator has held session %s, so only an operator of %s can release it", s.ID, svc.Name))
+		return svc.audit.Refuse(did, problem.New(problem.CodeForbidden, "an operator has held job %s, so only an operator of %s can release it", s.ID, svc.Name))
 	}
 	return nil
 }
@@ -350,7 +350,7 @@ func (svc *Service) Anywhere(ctx context.Context, caller identity.Caller, id ide
 	s, err := svc.Network.Session(ctx, caller, at.Node, id)
 	switch {
 	case fanout.HasNone(err):
-		return nil, problem.Missing("session", id)
+		return nil, problem.Missing("job", id)
 	case err != nil:
 		return nil, problem.New(problem.CodeUnavailable, "%s, which has job %s, doesn't answer: %v", at.Node, id, err)
 	}

@@ -65,9 +65,9 @@ func (svc *Service) target(s *store.Session, name, user string) (Target, error) 
 	at := slices.IndexFunc(s.Connectors, func(c store.Connector) bool { return c.Name == name })
 	switch {
 	case at < 0 && store.Terminal(s.Phase):
-		return Target{}, problem.New(problem.CodeGone, "session %s has ended, and its connectors are closed", s.ID)
+		return Target{}, problem.New(problem.CodeGone, "job %s has ended, and its connectors are closed", s.ID)
 	case at < 0:
-		return Target{}, problem.New(problem.CodeNotFound, "session %s has no connector %q; %s", s.ID, name, namesOf(s.Connectors))
+		return Target{}, problem.New(problem.CodeNotFound, "job %s has no connector %q; %s", s.ID, name, namesOf(s.Connectors))
 	}
 	c := s.Connectors[at]
 	if c.URL != "" {
@@ -76,7 +76,7 @@ func (svc *Service) target(s *store.Session, name, user string) (Target, error) 
 	if c.Protocol == despatch.ProtocolTCP {
 		return Target{}, problem.New(problem.CodeInvalid, "connector %s uses TCP, which this node doesn't forward; connect to %s from within the site's network", name, c.Origin)
 	}
-	gone := problem.New(problem.CodeGone, "connector %s of session %s is closed", name, s.ID)
+	gone := problem.New(problem.CodeGone, "connector %s of job %s is closed", name, s.ID)
 	if !documents.Usable(s, c) {
 		return Target{}, gone
 	}

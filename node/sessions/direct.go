@@ -78,7 +78,7 @@ func directly(ctx context.Context, svc *Service, caller identity.Caller, req *iv
 
 // SaysNo is the NO to a direct request.
 func SaysNo(set *store.OfferSet, request *ivoa.ExecutionRequest) error {
-	return &problem.Problem{Code: problem.CodeRefused, Detail: "the answer is NO: the messages say why", Offers: documents.ViewOfferSet(set, request, nil, nil)}
+	return &problem.Problem{Code: problem.CodeRefused, Detail: "there is no offer: the messages say why", Offers: documents.ViewOfferSet(set, request, nil, nil)}
 }
 
 // Remember remembers which session a caller's idempotency key is for.

@@ -68,13 +68,13 @@ func mayGrow(tx *engine.Tx, s *store.Session, a *dispatch.Attempt) error {
 	case s.Phase == ivoa.SessionOffered:
 		return problem.New(problem.CodeConflict, "an offer can't be extended; ask for offers of more time")
 	case tx.Session(s.ID) == nil || store.Terminal(s.Phase):
-		return problem.New(problem.CodeConflict, "the session has ended, and can't be extended")
+		return problem.New(problem.CodeConflict, "the job has ended, and can't be extended")
 	case s.Remote != nil:
-		return problem.New(problem.CodeConflict, "the session runs at the broker %s, and the IVOA API can't extend it", s.Remote.Broker)
+		return problem.New(problem.CodeConflict, "the job runs at the broker %s, and the IVOA API can't extend it", s.Remote.Broker)
 	case s.Array != nil || store.Repeats(s):
-		return problem.New(problem.CodeConflict, "a session that is run several times can't be extended")
+		return problem.New(problem.CodeConflict, "a job that is run several times can't be extended")
 	case len(s.Added) >= mostAdded:
-		return problem.New(problem.CodeConflict, "the session has been extended %d times, and can't be again", mostAdded)
+		return problem.New(problem.CodeConflict, "the job has been extended %d times, and can't be again", mostAdded)
 	case !store.Despatchable(s):
 		return a.MayLengthen(tx, s)
 	}
@@ -93,7 +93,7 @@ func lengthen(tx *engine.Tx, svc *Service, did audit.Event, s *store.Session, as
 		return nil, err
 	}
 	if by < 0 {
-		return nil, problem.New(problem.CodeConflict, "the session has %s, and can only get more", store.Duration(s.Plan.Duration))
+		return nil, problem.New(problem.CodeConflict, "the job has %s, and can only get more", store.Duration(s.Plan.Duration))
 	}
 	longer := *s
 	longer.Plan.Duration += by
@@ -108,7 +108,7 @@ func lengthen(tx *engine.Tx, svc *Service, did audit.Event, s *store.Session, as
 	p, now := svc.booking.Pools(tx)[s.Plan.Pool], tx.Now()
 	if most, fits := booking.Lengthen(tx, p, s, by); !fits {
 		end := s.Plan.RunEnd().Add(most).Add(booking.Late(tx, s))
-		return nil, problem.New(problem.CodeConflict, "there is no room for so much: the session can go on until %s, for %s in all",
+		return nil, problem.New(problem.CodeConflict, "that much time isn't free: the job can run until %s, for %s in all",
 			ivoa.FormatInstant(end.Time()), store.Duration(s.Plan.Duration+most))
 	}
 	hold, overdrawn, err := svc.billing.HoldMore(tx, f, s, &longer)

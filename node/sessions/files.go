@@ -88,7 +88,7 @@ func (svc *Service) OpenOutput(_ context.Context, caller identity.Caller, id ide
 	if role == despatch.RoleManifest || role == despatch.RolePack {
 		return svc.openIn(caller, id, attempt, func(r *Results) (io.ReadSeekCloser, File, error) {
 			if r.manifestFile == nil {
-				return nil, File{}, problem.New(problem.CodeNotFound, "session %s has no manifest: list its files, and fetch them one by one", id)
+				return nil, File{}, problem.New(problem.CodeNotFound, "job %s has no manifest: list its files, and fetch them one by one", id)
 			}
 			if role == despatch.RoleManifest {
 				return closing{r.manifestFile, emptyFile{}}, File{File: r.results.Manifest.File}, nil

@@ -50,7 +50,7 @@ func (svc *Service) changeQueue(ctx context.Context, caller identity.Caller, id 
 	err := svc.decided(ctx, caller, p, id, func(tx *engine.Tx, found *store.Session) (err error) {
 		did := audit.Event{Caller: caller, Action: p.action, Object: audit.Object("session", found.ID), Rule: audit.RuleOf(caller, string(found.Owners.User.ID), true)}
 		if tx.Session(found.ID) == nil || store.Terminal(found.Phase) {
-			return problem.New(problem.CodeConflict, "the session has ended")
+			return problem.New(problem.CodeConflict, "the job has ended")
 		}
 		if err := svc.mayChangeQueue(did, change.QueueChange, found); err != nil {
 			return err
@@ -79,7 +79,7 @@ func (svc *Service) changeQueue(ctx context.Context, caller identity.Caller, id 
 func (svc *Service) applyChange(tx *engine.Tx, s *store.Session, c queueChange) (*store.Session, error) {
 	switch {
 	case s.Remote != nil:
-		return nil, problem.New(problem.CodeConflict, "the session is at the broker %s, whose queue can't be changed from here", s.Remote.Broker)
+		return nil, problem.New(problem.CodeConflict, "the job is at the broker %s, whose queue can't be changed from here", s.Remote.Broker)
 	case s.Array != nil:
 		return svc.changeArray(tx, s, c)
 	case c.QueueChange == ivoa.QueueHold:
@@ -87,14 +87,14 @@ func (svc *Service) applyChange(tx *engine.Tx, s *store.Session, c queueChange) 
 	case c.QueueChange == ivoa.QueueFront:
 		return svc.booking.MoveToFront(tx, s, c.user)
 	case !store.Despatchable(s):
-		return nil, problem.New(problem.CodeConflict, "the session is not held: it is %s", s.Phase)
+		return nil, problem.New(problem.CodeConflict, "the job is not held: it is %s", s.Phase)
 	}
 	return markHolder(tx, svc.booking.Unhold(tx, s, c.user), c), nil
 }
 
 func (svc *Service) hold(tx *engine.Tx, s *store.Session, c queueChange) (*store.Session, error) {
 	if s.TimeBound && store.Despatchable(s) {
-		return nil, problem.New(problem.CodeConflict, "the site's rules allow this session only at certain hours, so it can't wait in the queue; cancel it instead")
+		return nil, problem.New(problem.CodeConflict, "the site's rules allow this job only at certain hours, so it can't wait in the queue; cancel it instead")
 	}
 	s, err := svc.booking.Hold(tx, s, c.user)
 	if err != nil {

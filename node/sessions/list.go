@@ -69,7 +69,7 @@ func (s Stretch) page(messages []ivoa.Message) SessionPage {
 func (svc *Service) othersSessions(ctx context.Context, caller identity.Caller, scope listScope, filter SessionFilter, before identity.UUID, limit int) (lists []Stretch, messages []ivoa.Message) {
 	now := svc.Now().Time()
 	missing := func(node identity.NodeName, level ivoa.Level, reason string) {
-		messages = append(messages, ivoa.NewMessage(now, level, MessageMissing, "the sessions of {site} are missing: {reason}", "site", string(node), "reason", reason))
+		messages = append(messages, ivoa.NewMessage(now, level, MessageMissing, "the jobs of {site} are missing: {reason}", "site", string(node), "reason", reason))
 	}
 	var nodes []identity.NodeName
 	known := svc.Network.Known()
@@ -82,7 +82,7 @@ func (svc *Service) othersSessions(ctx context.Context, caller identity.Caller, 
 		case svc.KeepsSessions() && !k.Since.IsZero():
 			absent = append(absent, k.Node)
 			messages = append(messages, ivoa.NewMessage(now, ivoa.LevelWarn, MessageMissing,
-				"{site} is unreachable since {since}: its sessions have their last known phase, and those that had ended are missing",
+				"{site} is unreachable since {since}: its jobs have their last known phase, and those that had ended are missing",
 				"site", string(k.Node), "since", ivoa.FormatInstant(k.Since)))
 		default:
 			absent = append(absent, k.Node)

@@ -57,7 +57,7 @@ func (svc *Service) FinalResults(reader identity.Caller, id identity.UUID) (*Res
 		return nil, err
 	}
 	if !store.Terminal(s.Phase) {
-		return nil, problem.New(problem.CodeConflict, "session %s is %s: its results can be read when it has ended", id, s.Phase)
+		return nil, problem.New(problem.CodeConflict, "job %s is %s: its results can be read when it has ended", id, s.Phase)
 	}
 	return ResultsOf(svc, s)
 }

@@ -73,11 +73,11 @@ func unsendable(s *store.Session) error {
 	case s.Results == 0:
 		return problem.New(problem.CodeConflict, "the request doesn't say where to send results; `starling files %s` lists them", s.ID)
 	case !store.Terminal(s.Phase):
-		return problem.New(problem.CodeConflict, "the session is %s: its results are sent when its programs have ended", s.Phase)
+		return problem.New(problem.CodeConflict, "the job is %s: its results are sent when its programs have ended", s.Phase)
 	case s.Phase == ivoa.SessionCompleted:
 		return problem.New(problem.CodeConflict, "all results have arrived")
 	}
-	return problem.New(problem.CodeConflict, "the session is %s, and has no results to send; `starling files %s` lists what it wrote", s.Phase, s.ID)
+	return problem.New(problem.CodeConflict, "the job is %s, and has no results to send; `starling files %s` lists what it wrote", s.Phase, s.ID)
 }
 
 // tokensToSend gets the tokens that it takes to send a session's results; nil: none, or there are some

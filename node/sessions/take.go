@@ -101,8 +101,8 @@ func (svc *Service) takeElsewhere(ctx context.Context, caller identity.Caller, f
 		select {
 		case <-ctx.Done():
 			return nil, &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: 5 * time.Second, Detail: "the best offer is of " + string(f.Node) +
-				", which doesn't answer, so that it isn't known whether session " + f.ID.String() + " is accepted: " + err.Error() +
-				". Ask again, here and with the same Idempotency-Key if you gave one; or look at the session"}
+				", which doesn't answer, so that it isn't known whether job " + f.ID.String() + " is accepted: " + err.Error() +
+				". Ask again, here and with the same Idempotency-Key if you gave one; or look at the job"}
 		case <-time.After(takePause):
 		}
 	}
@@ -111,7 +111,7 @@ func (svc *Service) takeElsewhere(ctx context.Context, caller identity.Caller, f
 // takeAgain is for an idempotency key that has been used before, for an offer of
 // another node's. What came of it that node says; nil: nothing, and nothing will.
 func (svc *Service) takeAgain(ctx context.Context, caller identity.Caller, id identity.UUID, key string) (*ivoa.Session, error) {
-	gone := problem.New(problem.CodeUnavailable, "the node that has session %s, which this Idempotency-Key was used for, isn't known here at the moment", id)
+	gone := problem.New(problem.CodeUnavailable, "the node that has job %s, which this Idempotency-Key was used for, isn't known here at the moment", id)
 	if svc.Network == nil {
 		return nil, gone
 	}

@@ -107,7 +107,7 @@ func LacksToken(err error) error {
 // lasts refuses to accept an offer whose data can't be read by then.
 func (a Acceptance) lasts(s *store.Session, plan store.Plan) error {
 	if arrival := s.NotBefore.Time(); !a.servicesUntil.IsZero() && s.NotBefore > 0 && a.servicesUntil.Before(arrival) {
-		return problem.New(problem.CodeConflict, "bringing the data needs a token until about %s; the one that your issuer gives ends at %s, and can't be renewed. %s",
+		return problem.New(problem.CodeConflict, "staging the data needs a token until about %s; the one that your issuer gives ends at %s, and can't be renewed. %s",
 			ivoa.FormatInstant(arrival), ivoa.FormatInstant(a.servicesUntil), renewable)
 	}
 	if !store.WantsToken(s) || !a.holder.IsZero() {
@@ -116,7 +116,7 @@ func (a Acceptance) lasts(s *store.Session, plan store.Plan) error {
 	reads := plan.RunStart().Time()
 	switch {
 	case a.sealed == nil:
-		return problem.New(problem.CodeConflict, "the data of session %s need a token, and this site no longer gets tokens; ask again for new offers", s.ID)
+		return problem.New(problem.CodeConflict, "the data of job %s need a token, and this site no longer gets tokens; ask again for new offers", s.ID)
 	case !a.until.IsZero() && a.until.Before(reads):
 		return problem.New(problem.CodeConflict, "the data need a token until %s; the one that your issuer gives ends at %s, and can't be renewed. Accept an offer that begins earlier, or ask for one",
 			ivoa.FormatInstant(reads), ivoa.FormatInstant(a.until))

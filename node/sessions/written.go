@@ -42,7 +42,7 @@ func (svc *Service) writtenBy(s *store.Session, named []identity.UUID) (written,
 			return err
 		}
 		if len(named) > 0 && (!found || by.Session != s.ID) {
-			return problem.New(problem.CodeNotFound, "session %s has no attempt %s", s.ID, w.ref)
+			return problem.New(problem.CodeNotFound, "job %s has no attempt %s", s.ID, w.ref)
 		}
 		w.builtIn, w.results = by.BuiltIn, by.Results
 		return nil
@@ -102,11 +102,11 @@ func (w written) openRow(f despatch.File) (io.ReadSeekCloser, File, error) {
 }
 
 func (w written) noFile(name string) error {
-	return problem.New(problem.CodeNotFound, "session %s has no file %q", w.session.ID, name)
+	return problem.New(problem.CodeNotFound, "job %s has no file %q", w.session.ID, name)
 }
 
 func goneWithStorage(name string) error {
-	return problem.New(problem.CodeGone, "file %q is gone: its storage was released, or used by a later session", name)
+	return problem.New(problem.CodeGone, "file %q is gone: its storage was released, or used by a later job", name)
 }
 
 // content is an open file.

@@ -129,7 +129,7 @@ func ReadKept(view accounting.View, id identity.UUID) (*Kept, error) {
 		err = json.Unmarshal(origin, k.Origin)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read what %s has recorded of session %s: %w", custody.Node, id, err)
+		return nil, fmt.Errorf("read what %s has recorded of job %s: %w", custody.Node, id, err)
 	}
 	k.Described.ID, k.Described.Owners, k.Described.Custody.Epoch = id, custody.Owners, custody.Epoch
 	moved, err := ledger.FindRelocation(view, id)

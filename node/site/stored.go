@@ -16,7 +16,7 @@ func (n *Node) SessionOf(id identity.UUID) (s *store.Session, err error) {
 		return err
 	})
 	if err == nil && s == nil {
-		return nil, problem.Missing("session", id)
+		return nil, problem.Missing("job", id)
 	}
 	return s, err
 }
@@ -37,7 +37,7 @@ func (n *Node) RequestOf(s *store.Session) (*ivoa.ExecutionRequest, error) {
 		return nil, err
 	}
 	if set == nil {
-		return nil, problem.New(problem.CodeGone, "the request of session %s was deleted", s.ID)
+		return nil, problem.New(problem.CodeGone, "the request of job %s was deleted", s.ID)
 	}
 	return DecodeRequest(set)
 }

@@ -31,7 +31,7 @@ func (svc *Service) end(tx *engine.Tx, s *store.Session, why string) {
 	} else {
 		tx.Record(record.ResultsSent(s, now, d.Files))
 	}
-	but := "the programs have ended well, but "
+	but := "the programs succeeded, but "
 	if d.Failed {
 		phase, but = ivoa.SessionFailed, "the programs have failed, and "
 	}

@@ -37,7 +37,7 @@ func newWatch(stop context.CancelCauseFunc) watch {
 		return watch{}
 	}
 	return watch{time.AfterFunc(stall, func() {
-		stop(problem.New(problem.CodeUnavailable, "nothing was heard of the server for too long"))
+		stop(problem.New(problem.CodeUnavailable, "the server timed out"))
 	})}
 }
 
@@ -95,7 +95,7 @@ func (b *body) Read(p []byte) (n int, err error) {
 	whole := b.read == b.Size
 	b.watch.moved(whole)
 	if whole && b.SHA256 != "" && hex.EncodeToString(b.sum.Sum(nil)) != b.SHA256 || !whole && errors.Is(err, io.EOF) {
-		return 0, problem.New(problem.CodeGone, "the file /%s is not what the session had written any more", b.Name())
+		return 0, problem.New(problem.CodeGone, "the file /%s has changed since the job wrote it", b.Name())
 	}
 	if whole {
 		err = nil

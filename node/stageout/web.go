@@ -193,7 +193,7 @@ func (w *web) look(ctx context.Context, location string, f source, token identit
 	case isFile && answer.Header.Get("Content-Encoding") == "" && answer.ContentLength >= 0 && answer.ContentLength != f.Size:
 		return &damaged{fmt.Sprintf("%s has taken %d bytes, and kept %d", hostOf(location), f.Size, answer.ContentLength)}
 	case sent.contradicted(answer.Header) != "":
-		return &damaged{fmt.Sprintf("%s has kept something else than was sent: its %s checksum differs", hostOf(location), sent.contradicted(answer.Header))}
+		return &damaged{fmt.Sprintf("%s has stored other content than was sent: its %s checksum differs", hostOf(location), sent.contradicted(answer.Header))}
 	}
 	return nil
 }

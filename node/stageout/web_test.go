@@ -104,7 +104,7 @@ func TestWhatAServerAnswersIsFinalOrPasses(t *testing.T) {
 func TestAFileThatWasChangedNeverArrives(t *testing.T) {
 	for _, now := range []string{"two", "o", ""} {
 		arrived, err := puts(t, open, sourceOf("one", now), func(http.ResponseWriter, *http.Request) {})
-		require.ErrorContains(t, err, "the file /out/a is not what the session had written any more")
+		require.ErrorContains(t, err, "the file /out/a has changed since the job wrote it")
 		assert.False(t, passing(err))
 		assert.Empty(t, arrived)
 	}

@@ -47,7 +47,7 @@ func (svc *Service) SaveCheckpoint(ctx context.Context, caller identity.Caller, 
 	user := string(s.Owners.User.ID)
 	have, err := svc.put(user, piece, body)
 	if errors.Is(err, blob.ErrFull) { // final, since an urgent job may be waiting for the machine
-		return have, problem.New(problem.CodeTooLarge, "this node has no room for more files of users (userFiles.space)")
+		return have, problem.New(problem.CodeTooLarge, "this node has no space for more uploads (userFiles.space)")
 	}
 	if err != nil || have.Bytes < piece.Bytes {
 		return have, svc.refusal(err)
@@ -76,7 +76,7 @@ func checkpointFile(s *store.Session) (f ivoa.SentFile, found bool) {
 func (svc *Service) openCheckpoint(ctx context.Context, s *store.Session) (*File, error) {
 	f, found := checkpointFile(s)
 	if !found {
-		return nil, problem.New(problem.CodeNotFound, "this session has no checkpoint")
+		return nil, problem.New(problem.CodeNotFound, "this job has no checkpoint")
 	}
 	file, err := svc.openSent(ctx, s, f)
 	if told := new(problem.Problem); errors.As(err, &told) && told.Code == problem.CodeGone && identity.NodeName(f.Node) == svc.node.Name {

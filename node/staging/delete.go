@@ -51,7 +51,7 @@ func (svc *Service) DeleteUpload(ctx context.Context, caller identity.Caller, sh
 			return err
 		}
 		if session := needed[sha256]; session != "" {
-			return problem.New(problem.CodeConflict, "session %s needs this file; wait until it has ended or its offer has expired, or cancel it", session)
+			return problem.New(problem.CodeConflict, "job %s needs this file; wait until it has ended or its offer has expired, or cancel it", session)
 		}
 	}
 	switch r, err := svc.node.UserFiles.Remove(f, began); {
@@ -86,7 +86,7 @@ func (svc *Service) needed(ctx context.Context, caller identity.Caller) (map[str
 			continue
 		}
 		if err := svc.neededAt(ctx, caller, k.Node, needed); err != nil {
-			return nil, problem.New(problem.CodeUnavailable, "node %s can't say which files your sessions there need: %v. "+
+			return nil, problem.New(problem.CodeUnavailable, "node %s can't say which files your jobs there need: %v. "+
 				"No complete upload was deleted; try again later", k.Node, err)
 		}
 	}

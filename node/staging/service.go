@@ -51,7 +51,7 @@ type Room struct {
 	Retention time.Duration
 }
 
-var errNoFiles = problem.New(problem.CodeTooLarge, "this node takes no files of users (userFiles.space is 0)")
+var errNoFiles = problem.New(problem.CodeTooLarge, "this node accepts no uploads (userFiles.space is 0)")
 
 // RoomFor says how much a user may send, and has sent.
 func (svc *Service) RoomFor(caller identity.Caller) (Room, error) {
@@ -106,21 +106,21 @@ func (svc *Service) refusal(err error) error {
 	limits := svc.node.UserFileLimits
 	switch {
 	case errors.Is(err, blob.ErrBusy):
-		return &problem.Problem{Code: problem.CodeUnavailable, Detail: "this file is being sent already; try again when that has ended", RetryAfter: time.Second}
+		return &problem.Problem{Code: problem.CodeUnavailable, Detail: "this file is being uploaded already; try again when that has finished", RetryAfter: time.Second}
 	case errors.Is(err, blob.ErrTooMany):
 		return problem.New(problem.CodeTooLarge, "you have %d uploads at this node, which is the most it keeps; %s", blob.MaxFiles, svc.howToFree())
 	case errors.Is(err, blob.ErrTooLarge):
 		return problem.New(problem.CodeTooLarge, "your files here would have more than %s (userFiles.perUser); %s", limits.PerUser, svc.howToFree())
 	case errors.Is(err, blob.ErrFull):
-		return &problem.Problem{Code: problem.CodeUnavailable, Detail: "this node has no room for more files at present", RetryAfter: 30 * time.Second}
+		return &problem.Problem{Code: problem.CodeUnavailable, Detail: "this node has no space for more files at present", RetryAfter: 30 * time.Second}
 	case errors.Is(err, blob.ErrDiffers):
-		return &problem.Problem{Code: problem.CodeInvalid, Field: "sha256", Detail: err.Error() + "; it is thrown away, send it anew"}
+		return &problem.Problem{Code: problem.CodeInvalid, Field: "sha256", Detail: err.Error() + "; it was discarded, upload it again"}
 	}
 	return err
 }
 
 func (svc *Service) howToFree() string {
-	return "`starling uploads --delete` (DELETE /uploads) deletes those that no session needs, which otherwise go after " + text.Duration(svc.node.UserFileLimits.Retention)
+	return "`starling uploads --delete` (DELETE /uploads) deletes those that no job needs, which otherwise go after " + text.Duration(svc.node.UserFileLimits.Retention)
 }
 
 // Sent opens a file that the caller has sent.

@@ -34,7 +34,7 @@ func (svc *Service) stored(ctx context.Context, s *store.Session, at ivoa.Stored
 		return nil, errNoFiles
 	}
 	if svc.node.Network == nil {
-		return nil, problem.New(problem.CodeGone, "%s is at node %s, which is not in reach", at.Location(), at.Node)
+		return nil, problem.New(problem.CodeGone, "%s is at node %s, which is unreachable", at.Location(), at.Node)
 	}
 	if err := svc.node.Barrier(ctx); err != nil { // the other one looks the session up there
 		return nil, away(at, err)
@@ -72,7 +72,7 @@ func away(at ivoa.Stored, err error) error {
 	if errors.As(err, new(fanout.Final)) {
 		return problem.New(problem.CodeGone, "%s can't be read: %v", at.Location(), err)
 	}
-	return &problem.Problem{Code: problem.CodeUnavailable, Detail: fmt.Sprintf("%s can't be had at present: %v", at.Location(), err)}
+	return &problem.Problem{Code: problem.CodeUnavailable, Detail: fmt.Sprintf("%s is unavailable at present: %v", at.Location(), err)}
 }
 
 // openStored opens what is in a store of this node, on behalf of a session's owners.

@@ -69,7 +69,7 @@ func (svc *Service) bring(ctx context.Context, s *store.Session, f ivoa.SentFile
 		return nil
 	}
 	if identity.NodeName(f.Node) == svc.node.Name && s.Custody.Epoch == 0 || svc.node.Network == nil {
-		return problem.New(problem.CodeGone, "file %q is not at node %s any more: it was sent too long before the session was accepted", f.Name, f.Node)
+		return problem.New(problem.CodeGone, "file %q is not at node %s any more: it was sent too long before the job was accepted", f.Name, f.Node)
 	}
 	return svc.await(ctx, svc.transferOf(s, f))
 }
@@ -153,11 +153,11 @@ func (svc *Service) work(ctx context.Context, t *borrowing) error {
 		err = t.get(ctx)
 	}
 	if errors.As(err, new(fanout.Final)) {
-		return problem.New(problem.CodeGone, "file %q can't be had from node %s: %v", t.name, t.from, err)
+		return problem.New(problem.CodeGone, "file %q can't be fetched from node %s: %v", t.name, t.from, err)
 	}
 	if err != nil {
 		svc.node.Log.InfoContext(ctx, "a user's file can't be had from another node at present", "node", t.from, "file", t.name, "error", err)
-		return &problem.Problem{Code: problem.CodeUnavailable, Detail: fmt.Sprintf("file %q can't be had from node %s at present: %v", t.name, t.from, err)}
+		return &problem.Problem{Code: problem.CodeUnavailable, Detail: fmt.Sprintf("file %q can't be fetched from node %s at present: %v", t.name, t.from, err)}
 	}
 	return nil
 }

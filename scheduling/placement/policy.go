@@ -38,7 +38,7 @@ func policies() []Policy {
 		}},
 		policy{"fastest", "the earliest end of the work", func(l Losses) float64 { return l.Time }},
 		policy{"cheapest", "the lowest cost", func(l Losses) float64 { return l.Cost }},
-		policy{"greenest", "the least carbon, or the least energy where no site tells its carbon", func(l Losses) float64 { return l.Carbon }},
+		policy{"greenest", "the least carbon, or the least energy where no site reports carbon", func(l Losses) float64 { return l.Carbon }},
 		policy{"data-local", "the fewest bytes that come from other sites", func(l Losses) float64 { return l.Moved }},
 	}
 }

@@ -62,32 +62,32 @@ func TestPolicies(t *testing.T) {
 				"cheap: ranked 2nd of 3 (cheapest): ends 5 min before the first, costs 1 EUR more",
 				"dear: ranked 3rd of 3 (cheapest): ends 5 min before the first, costs 100 EUR more"}},
 		{"no quote is no low price", "cheapest", []Option{way("silent", 0), way("dear", 0, euro(1e9)), way("odd", 0, euro(math.NaN())), way("gift", min, euro(-5))}, []string{
-			"dear: ranked 1st of 4 (cheapest): ends when the second does",
-			"silent: ranked 2nd of 4 (cheapest): ends when the first does, quotes no cost",
-			"odd: ranked 3rd of 4 (cheapest): ends when the first does, quotes no cost",
+			"dear: ranked 1st of 4 (cheapest): equal to the second",
+			"silent: ranked 2nd of 4 (cheapest): same end time as the first, quotes no cost",
+			"odd: ranked 3rd of 4 (cheapest): same end time as the first, quotes no cost",
 			"gift: ranked 4th of 4 (cheapest): ends 1 min after the first, quotes no cost"}},
 		{"a currency that few use can't win", "cheapest", []Option{way("bern", 0, francs(0.1)), way("a", 0, euro(2)), way("b", 0, euro(3))}, []string{
-			"a: ranked 1st of 3 (cheapest): ends when the second does, costs 1 EUR less",
-			"b: ranked 2nd of 3 (cheapest): ends when the first does, costs 1 EUR more",
-			"bern: ranked 3rd of 3 (cheapest): ends when the first does, counts its cost in CHF, which can't be compared"}},
+			"a: ranked 1st of 3 (cheapest): same end time as the second, costs 1 EUR less",
+			"b: ranked 2nd of 3 (cheapest): same end time as the first, costs 1 EUR more",
+			"bern: ranked 3rd of 3 (cheapest): same end time as the first, counts its cost in CHF, which can't be compared"}},
 		{"carbon", "greenest", []Option{way("coal", 0, euro(1), carbon(2)), way("wind", 2*scheduling.Hour, euro(1), carbon(0.5)), way("silent", 0, euro(1), energy(0.1))}, []string{
 			"wind: ranked 1st of 3 (greenest): ends 2 h after the second, emits 1.5 kg less",
 			"coal: ranked 2nd of 3 (greenest): ends 2 h before the first, emits 1.5 kg more",
-			"silent: ranked 3rd of 3 (greenest): ends 2 h before the first, doesn't tell its carbon"}},
+			"silent: ranked 3rd of 3 (greenest): ends 2 h before the first, reports no carbon"}},
 		{"energy where nobody tells the carbon", "greenest", []Option{way("a", 0, energy(2)), way("b", 0, energy(1))}, []string{
-			"b: ranked 1st of 2 (greenest): ends when the second does, takes 1 kWh less",
-			"a: ranked 2nd of 2 (greenest): ends when the first does, takes 1 kWh more"}},
+			"b: ranked 1st of 2 (greenest): same end time as the second, takes 1 kWh less",
+			"a: ranked 2nd of 2 (greenest): same end time as the first, takes 1 kWh more"}},
 		{"to the data", "data-local", []Option{way("far", 0).with(min, 40*gib, 40*gib), way("silent", 0), way("there", 3*scheduling.Day).with(0, 0, 40*gib), way("near", min).with(min, gib, 40*gib)}, []string{
 			"there: ranked 1st of 4 (data-local): ends 2 d 23 h after the second, has the data",
 			"near: ranked 2nd of 4 (data-local): ends 2 d 23 h before the first, moves 1 GiB more",
 			"far: ranked 3rd of 4 (data-local): ends 3 d before the first, moves 40 GiB more",
 			"silent: ranked 4th of 4 (data-local): ends 3 d before the first, doesn't say how much data it would move"}},
 		{"as fast for less", "fastest", []Option{way("dear", 0, euro(2)), way("cheap", 0, euro(1))}, []string{
-			"cheap: ranked 1st of 2 (fastest): ends when the second does, costs 1 EUR less",
-			"dear: ranked 2nd of 2 (fastest): ends when the first does, costs 1 EUR more"}},
+			"cheap: ranked 1st of 2 (fastest): same end time as the second, costs 1 EUR less",
+			"dear: ranked 2nd of 2 (fastest): same end time as the first, costs 1 EUR more"}},
 		{"as fast with less on the link", "fastest", []Option{way("far", 0).with(0, 2*gib, 4*gib), way("near", 0).with(0, gib, 4*gib)}, []string{
-			"near: ranked 1st of 2 (fastest): ends when the second does, moves 1 GiB less",
-			"far: ranked 2nd of 2 (fastest): ends when the first does, moves 1 GiB more"}},
+			"near: ranked 1st of 2 (fastest): same end time as the second, moves 1 GiB less",
+			"far: ranked 2nd of 2 (fastest): same end time as the first, moves 1 GiB more"}},
 		{"a little later for much less", "balanced", []Option{way("now", 0, euro(2)), way("soon", 10*min, euro(1))}, []string{
 			"soon: ranked 1st of 2 (balanced): ends 10 min after the second, costs 1 EUR less",
 			"now: ranked 2nd of 2 (balanced): ends 10 min before the first, costs 1 EUR more"}},
@@ -95,8 +95,8 @@ func TestPolicies(t *testing.T) {
 			"now: ranked 1st of 2 (balanced): ends 1 d before the second, costs 0.1 EUR more",
 			"tomorrow: ranked 2nd of 2 (balanced): ends 1 d after the first, costs 0.1 EUR less"}},
 		{"less on the link where all else is equal", "balanced", []Option{way("far", 5*min).with(5*min, gib, gib), way("here", 5*min).with(0, 0, gib)}, []string{
-			"here: ranked 1st of 2 (balanced): ends when the second does, has the data",
-			"far: ranked 2nd of 2 (balanced): ends when the first does, moves 1 GiB more"}},
+			"here: ranked 1st of 2 (balanced): same end time as the second, has the data",
+			"far: ranked 2nd of 2 (balanced): same end time as the first, moves 1 GiB more"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			p, err := ByName(c.policy)

@@ -27,6 +27,9 @@ func (m *measures) reason(p Policy, order []standing, place int) scheduling.Reas
 		d.green(m.green)
 	}
 	d.data(m)
+	if len(d.parts) == 1 && m.late(d.this) == m.late(d.other) {
+		d.parts[0] = "equal to " + d.name
+	}
 	r.Template += strings.Join(d.parts, ", ")
 	return r
 }
@@ -68,7 +71,7 @@ func (d *difference) time(m *measures) {
 	case by < 0:
 		d.say("ends {time} before "+d.name, "time", span(-apart))
 	default:
-		d.parts = append(d.parts, "ends when "+d.name+" does")
+		d.parts = append(d.parts, "same end time as "+d.name)
 	}
 }
 
@@ -90,10 +93,10 @@ func (d *difference) cost(c criterion, name, more, less, none string) {
 
 func (d *difference) green(c criterion) {
 	if c.kind == ivoa.CostCarbon {
-		d.cost(c, "carbon", "emits {carbon} more", "emits {carbon} less", "doesn't tell its carbon")
+		d.cost(c, "carbon", "emits {carbon} more", "emits {carbon} less", "reports no carbon")
 		return
 	}
-	d.cost(c, "energy", "takes {energy} more", "takes {energy} less", "doesn't tell its energy")
+	d.cost(c, "energy", "takes {energy} more", "takes {energy} less", "reports no energy")
 }
 
 func (d *difference) data(m *measures) {

@@ -14,7 +14,7 @@ var originWide = [...]string{
 	"Nel", "Report-To", "Public-Key-Pins", "Origin-Trial", "X-Content-Type-Options", "X-Request-Id",
 }
 
-var errUnasked = errors.New("it switches to another protocol, and nobody has asked for that")
+var errUnasked = errors.New("it switches to another protocol without being asked")
 
 // Answer makes the answer that the client gets.
 func (route RelayRoute) Answer(resp *http.Response) error {

@@ -182,7 +182,7 @@ func unreachable(v *web.Context, err error) error {
 	}
 	v.Service.Log.InfoContext(v.Request().Context(), "a connector can't be reached", "request", v.ID, "error", err)
 	return &web.Fault{Status: http.StatusBadGateway, Code: "unreachable", Retry: 2 * time.Second,
-		Detail: "the program in the session doesn't answer; it may still be starting, or have ended. Try again, and look at the session's stderr"}
+		Detail: "the program in the job doesn't answer; it may still be starting, or have ended. Try again, and look at the job's stderr"}
 }
 
 // RelayWriter takes what a program answers.

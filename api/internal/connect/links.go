@@ -108,7 +108,7 @@ func (s *Handlers) Granted(v *web.Context) (bool, error) {
 
 // ErrGrant is what a browser hears whose cookie opens nothing.
 var ErrGrant = &web.Fault{Status: http.StatusUnauthorized, Code: "unauthorized", Field: "Cookie",
-	Detail: "this browser has no access to the session; open a new link (starling connect)"}
+	Detail: "this browser has no access to the job; open a new link (starling connect)"}
 
 // mostGrants of one request are looked at: one opens its connector, the others are
 // what pages of other sessions have set.

@@ -89,7 +89,7 @@ func (s *Handlers) CheckOrigin(v *web.Context) error {
 		return err
 	}
 	foreign := &web.Fault{Status: http.StatusForbidden, Code: "cross-site", Field: "Origin",
-		Detail: "pages of other origins can't access what runs in this session"}
+		Detail: "pages of other origins can't access what runs in this job"}
 	if site := r.Header.Get("Sec-Fetch-Site"); (site == "cross-site" || site == "same-site") && !navigation(r) {
 		return foreign
 	}

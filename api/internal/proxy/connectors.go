@@ -159,7 +159,7 @@ func (p *proxiedRequest) rewriteLink(body []byte) ([]byte, error) {
 	return json.Marshal(link, web.JSONOptions)
 }
 
-var errNoGrant = badAnswer{"what it gives is no way into the session"}
+var errNoGrant = badAnswer{"what it gives is no way into the job"}
 
 // NewGrants remembers which grants were good, those that were used last.
 func NewGrants() *lru.Cache[grantKey, struct{}] {

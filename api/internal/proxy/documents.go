@@ -67,7 +67,7 @@ func (p *proxiedRequest) checkDocument(status int, contentType string, body []by
 		return body, plain(body)
 	}
 	if status >= http.StatusBadRequest && status != http.StatusConflict && status != http.StatusServiceUnavailable {
-		return nil, badAnswer{"it refuses, and not as nodes do: " + web.Clip(contentType)}
+		return nil, badAnswer{"its refusal is malformed: " + web.Clip(contentType)}
 	}
 	media, ok := ivoa.MediaOf(contentType)
 	var document any
@@ -119,7 +119,7 @@ func (p *proxiedRequest) checkJSON(body []byte) ([]byte, error) {
 			return nil, badAnswer{"it can't be read: " + err.Error()}
 		}
 		if at, ok := p.rewrite(work.Session.URL); !ok || at != work.Session.URL {
-			return nil, badAnswer{"its session is elsewhere"}
+			return nil, badAnswer{"its job is elsewhere"}
 		}
 		return body, nil
 	}

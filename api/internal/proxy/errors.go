@@ -44,7 +44,7 @@ func (p *proxiedRequest) explain(err error) error {
 	case errors.Is(err, errDisbelieved):
 		p.Service.Log.ErrorContext(p.Request().Context(), "another node does not believe this one on whose behalf it asks", "node", p.Owner, "request", p.ID, "error", err)
 		return &web.Fault{Status: http.StatusBadGateway, Code: "disbelieved", Retry: 5 * time.Second,
-			Detail: fmt.Sprintf("this belongs to %s, which does not believe %s on whose behalf it asks; its log says why (often the clocks differ). You can ask %s itself",
+			Detail: fmt.Sprintf("this belongs to %s, which rejects the credentials of %s; its log says why (often the clocks differ). You can ask %s itself",
 				p.Owner, p.proxy.Node, p.Owner)}
 	case errors.As(err, &wrong) && !slow:
 		p.Service.Log.WarnContext(p.Request().Context(), "a node's answer is not what it should be", "node", p.Owner, "request", p.ID, "error", err)

@@ -25,7 +25,7 @@ var passedBack = []string{
 
 var (
 	errBusy        = errors.New("it is starting or stopping")
-	errDisbelieved = errors.New("it does not believe this node")
+	errDisbelieved = errors.New("it rejects this node's credentials")
 )
 
 // badAnswer is an answer that no node gives: what is wrong with it.
@@ -47,7 +47,7 @@ func (p *proxiedRequest) rewriteResponse(answer *http.Response) error {
 		return nil
 	}
 	if answer.StatusCode == http.StatusSwitchingProtocols {
-		return badAnswer{"it switches to another protocol, and nobody has asked for that"}
+		return badAnswer{"it switches to another protocol without being asked"}
 	}
 	if answer.StatusCode == http.StatusUnauthorized {
 		return p.unauthorized(answer)

@@ -20,14 +20,14 @@ import (
 func NewData(a *cli.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "data NAME...",
-		Short: "Find data, and how long they take to each site",
+		Short: "Find data, and how long a copy to each site takes",
 		Long: `Find out where data are, how large they are, and how long they take to come to
 each site. Name them as SCOPE:NAME, as the catalogues of the node do, or by a URL:
 
   starling data testing:obs1/cube.fits
   starling data ivo://example.org/obs1 https://example.org/table.csv
 
-A session reads them with starling run --data NAME.`,
+A job reads them with starling run --data NAME.`,
 		Args: cobra.MatchAll(cobra.MinimumNArgs(1), func(_ *cobra.Command, names []string) error {
 			for _, name := range names {
 				if _, err := ivoa.DataNamed(name); err != nil {

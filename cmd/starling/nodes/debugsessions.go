@@ -22,7 +22,7 @@ func newDebugSessions(a *cli.App, data *string) *cobra.Command {
 	var limit int
 	cmd := &cobra.Command{
 		Use:   "sessions",
-		Short: "List the sessions of all users, the newest first",
+		Short: "List the jobs of all users, the newest first",
 		Args:  cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
 			var sessions []*store.Session
@@ -36,10 +36,10 @@ func newDebugSessions(a *cli.App, data *string) *cobra.Command {
 			if a.ForPrograms() {
 				return a.WriteDocument(map[string]any{"sessions": sessions})
 			}
-			return a.WriteTable(storedTable(sessions, a.Now()), "no sessions")
+			return a.WriteTable(storedTable(sessions, a.Now()), "no jobs")
 		},
 	}
-	cmd.Flags().BoolVar(&live, "live", false, "only unfinished sessions")
+	cmd.Flags().BoolVar(&live, "live", false, "only unfinished jobs")
 	cmd.Flags().IntVar(&limit, "limit", 100, "maximum number of entries")
 	return cmd
 }
@@ -47,8 +47,8 @@ func newDebugSessions(a *cli.App, data *string) *cobra.Command {
 func newDebugSession(a *cli.App, data *string) *cobra.Command {
 	return &cobra.Command{
 		Use:   "session UUID",
-		Short: "Show everything that is stored about one session",
-		Args:  cli.Whole("a session", cli.One("a session")),
+		Short: "Show everything that is stored about one job",
+		Args:  cli.Whole("a job", cli.One("a job")),
 		RunE: func(_ *cobra.Command, args []string) error {
 			id, err := identity.ParseUUID(args[0])
 			if err != nil {
@@ -57,7 +57,7 @@ func newDebugSession(a *cli.App, data *string) *cobra.Command {
 			return viewSessions(*data, func(tx *store.Tx) error {
 				session, err := tx.Session(id)
 				if err == nil && session == nil {
-					err = fmt.Errorf("there is no session %s in %s", id, daemon.SessionsPath(*data))
+					err = fmt.Errorf("there is no job %s in %s", id, daemon.SessionsPath(*data))
 				}
 				if err != nil {
 					return err

@@ -22,11 +22,11 @@ func NewDrain(a *cli.App) *cobra.Command {
 		Long: `Stop taking new work, at a whole node or at one executor, from now on or for a
 given time.
 
-Sessions that are booked for that time move to other executors, or wait until
-it is over. Sessions that already run continue. The command lists those that
+Jobs that are booked for that time move to other executors, or wait until
+it is over. Jobs that already run continue. The command lists those that
 are expected to run into that time, and their users are told.
 
-With --stop, running sessions are stopped and go back into the queue: programs
+With --stop, running jobs are stopped and go back into the queue: programs
 get SIGTERM and their grace period, and $STARLING_CHECKPOINT is saved for the
 next attempt. The stopped attempt is neither counted nor charged.
 
@@ -37,7 +37,7 @@ starling resume ends it. A new starling drain replaces the one before.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if after != 0 && !order.Stop {
-				return cli.Usage("--after says when --stop stops running sessions; add --stop")
+				return cli.Usage("--after says when --stop stops running jobs; add --stop")
 			}
 			order.StopAfterSeconds = int64(math.Ceil(after.Seconds()))
 			c, err := a.Connect()
@@ -49,14 +49,14 @@ starling resume ends it. A new starling drain replaces the one before.`,
 				return err
 			}
 			if order.Stop && !drained.Stop {
-				return errors.New("the drain is in force, but this node is too old for --stop: running sessions continue")
+				return errors.New("the drain is in force, but this node is too old for --stop: running jobs continue")
 			}
 			if a.ForPrograms() {
 				return a.WriteDocument(drained)
 			}
 			cli.Say(a.Out, "%s", closureText(drained.Closure, a))
 			if len(drained.Running) == 0 {
-				cli.Say(a.Out, "no session is expected to run then")
+				cli.Say(a.Out, "no job is expected to run then")
 				return nil
 			}
 			cli.Say(a.Out, "%s; their users are told:", runningText(drained.Closure, a.Now()))
@@ -67,7 +67,7 @@ starling resume ends it. A new starling drain replaces the one before.`,
 	f.StringVar(&order.Executor, "executor", "", "only the executor with this name")
 	f.Var(a.Time(&order.From, when.Forward), "from", `when it begins, in UTC: "2026-12-24 18:00", 18:00, 2h (default now)`)
 	f.Var(a.Time(&order.To, when.Forward), "to", "when it ends by itself, in UTC (default: with starling resume)")
-	f.BoolVar(&order.Stop, "stop", false, "also stop running sessions, and queue them again")
+	f.BoolVar(&order.Stop, "stop", false, "also stop running jobs, and queue them again")
 	f.DurationVar(&after, "after", 0, "with --stop: how long they may go on first: 10m, 2h")
 	f.StringVar(&order.Reason, "reason", "", "the reason, which users are told")
 	return cmd
@@ -127,11 +127,11 @@ func closedText(c maintenance.Closure, now time.Time) string {
 func runningText(c maintenance.Closure, now time.Time) string {
 	switch at := c.From.Add(time.Duration(c.StopAfterSeconds) * time.Second); {
 	case !c.Stop:
-		return "these sessions are expected to run into that time"
+		return "these jobs are expected to run into that time"
 	case at.After(now):
-		return "these sessions are stopped and queued again if they still run at " + display.Instant(at, now)
+		return "these jobs are stopped and queued again if they still run at " + display.Instant(at, now)
 	}
-	return "these sessions are stopped and queued again"
+	return "these jobs are stopped and queued again"
 }
 
 func runningTable(list []maintenance.Running, a *cli.App) *display.Table {

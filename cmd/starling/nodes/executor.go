@@ -39,8 +39,8 @@ func NewExecutor(a *cli.App) *cobra.Command {
 	var r remote
 	cmd := &cobra.Command{
 		Use:   "executor --backend " + strings.Join(daemon.Backends(), "|"),
-		Short: "Run a node's sessions on this machine",
-		Long: `Run sessions of a node (--node) on this machine, until Ctrl-C. The executor
+		Short: "Run a node's jobs on this machine",
+		Long: `Run jobs of a node (--node) on this machine, until Ctrl-C. The executor
 asks the node for work. The node never connects to the executor, so this
 machine can be behind a firewall. The executor needs a token with the role
 executor, from --token-file or STARLING_TOKEN. The file is read again when the
@@ -77,14 +77,14 @@ configuration also apply here. starling config prints them.`,
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&r.backend, "backend", "", "how sessions are run: "+strings.Join(daemon.Backends(), ", "))
+	f.StringVar(&r.backend, "backend", "", "how jobs are run: "+strings.Join(daemon.Backends(), ", "))
 	f.StringVar(&r.name, "name", "", "name of the executor, unique among those of the token's user (default HOST-BACKEND)")
-	f.StringVar(&r.capacity, "capacity", "", "resources for sessions: cores=8,memory=16,storage=100,gpus=0 (GiB; default: the whole machine, or all that a batch system has)")
+	f.StringVar(&r.capacity, "capacity", "", "resources for jobs: cores=8,memory=16,storage=100,gpus=0 (GiB; default: the whole machine, or all that a batch system has)")
 	f.StringSliceVar(&r.kinds, "kinds", nil, "run only these kinds of executables: docker-container (default: all that the backend can run)")
 	f.StringArrayVar(&r.windowText, "window", nil, "a time in which the executor takes work, START/END or START/DURATION; repeat it for more (default: always)")
-	f.DurationVar(&r.lease, "lease", 0, "how long the executor may be cut off before its sessions count as lost (default: the node's choice)")
-	f.StringVar(&r.data, "data", "./starling-executor", "directory for the files of sessions, and for unsent reports")
-	f.BoolVar(&r.finish, "finish", false, "finish the running sessions before stopping")
+	f.DurationVar(&r.lease, "lease", 0, "how long the executor may be cut off before its jobs count as lost (default: the node's choice)")
+	f.StringVar(&r.data, "data", "./starling-executor", "directory for the files of jobs, and for unsent reports")
+	f.BoolVar(&r.finish, "finish", false, "finish the running jobs before stopping")
 	f.BoolVar(&r.connectors, "connectors", false, "let users connect to ports of containers on this machine; the node must be able to reach them, and allow it (connect.networks)")
 	f.StringVar(&r.file, "config", "", "configuration file (STARLING_CONFIG)")
 	f.StringArrayVar(&r.set, "set", nil, "KEY=VALUE for any configuration key, as executor.process.bubblewrap=always")

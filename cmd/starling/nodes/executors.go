@@ -71,7 +71,7 @@ func executorTable(executors []dispatch.Executor, now time.Time) *display.Table 
 		t.Add(e.Name, capacityText(e.Capacity), fmt.Sprint(e.Running), seenText(e, now), worksText(e, now))
 		t.Below(kindsText(e.Kinds, e.Simulated))
 		if len(e.Machines) > 0 {
-			t.Below("a session gets at most " + machinesText(e.Machines))
+			t.Below("a job gets at most " + machinesText(e.Machines))
 		}
 		for _, name := range slices.Sorted(maps.Keys(e.Attributes)) {
 			t.Below(name + ": " + display.Clean(strings.Join(e.Attributes[name], ", ")))
@@ -106,7 +106,7 @@ func kindsText(kinds []string, simulated bool) string {
 			keeps += "; keeps storage"
 		case kind == despatch.KindGangProcess, kind == despatch.KindGangContainer:
 			if !strings.Contains(keeps, "machines") {
-				keeps += "; takes sessions on several machines"
+				keeps += "; takes jobs on several machines"
 			}
 		default:
 			runs = append(runs, ivoa.ShortKind(kind))

@@ -17,8 +17,8 @@ func NewLeave(a *cli.App) *cobra.Command {
 it hands over its records and, if it leads the log, the leadership. Its data
 directory is kept: when the node is started again, it rejoins.
 
-A node that has unfinished sessions doesn't leave, unless --force is given. The
-outcome of those sessions is recorded when the node has rejoined.`,
+A node that has unfinished jobs doesn't leave, unless --force is given. The
+outcome of those jobs is recorded when the node has rejoined.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c, err := a.Connect()
@@ -35,6 +35,6 @@ outcome of those sessions is recorded when the node has rejoined.`,
 			return nil
 		},
 	}
-	cmd.Flags().BoolVar(&force, "force", false, "leave even if sessions are unfinished")
+	cmd.Flags().BoolVar(&force, "force", false, "leave even if jobs are unfinished")
 	return cmd
 }

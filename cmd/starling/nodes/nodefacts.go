@@ -27,7 +27,7 @@ func tellNode(a *cli.App, n client.Node) {
 	if n.Member != nil {
 		row("version", n.Member.Version)
 	}
-	row("largest", "one session gets at most "+capacityText(n.Largest)+boundText(n))
+	row("largest", "one job gets at most "+capacityText(n.Largest)+boundText(n))
 	row("free", levelsText(n.Profile, n.AgeSeconds)...)
 	row("kinds", abilitiesText(n.Availability)...)
 	row("data by", strings.Join(n.Schemes, ", "))
@@ -104,7 +104,7 @@ func rateText(r digest.Rate) string {
 	for _, p := range []struct {
 		value float64
 		of    string
-	}{{r.Hour, "a session"}, {r.CoreHour, "a core"}, {r.MemoryHour, "a GiB of memory"}, {r.StorageHour, "a GiB of storage"}, {r.GPUHour, "a GPU"}} {
+	}{{r.Hour, "a job"}, {r.CoreHour, "a core"}, {r.MemoryHour, "a GiB of memory"}, {r.StorageHour, "a GiB of storage"}, {r.GPUHour, "a GPU"}} {
 		if p.value > 0 {
 			parts = append(parts, strings.TrimSpace(display.Amount(p.value)+" "+r.Unit)+" an hour of "+p.of)
 		}

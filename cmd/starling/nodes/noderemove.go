@@ -15,7 +15,7 @@ func newRemoveNode(a *cli.App) *cobra.Command {
 		Short: "Remove a lost node from the federation",
 		Long: `Remove a node from the federation that is lost for good. The other nodes stop
 waiting for it. Its open attempts are closed on record, and the money that was
-held for its sessions is released. Records that it had not sent are lost,
+held for its jobs is released. Records that it had not sent are lost,
 unless it comes back: then it joins again. To keep it out, also run starling nodes
 revoke, which makes its certificate worthless.
 

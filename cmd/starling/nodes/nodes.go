@@ -28,8 +28,8 @@ node in detail.
            down: a broker of another make that isn't asked at present
   CORES, MEMORY (GiB), GPUS
            what is free now, and the total
-  QUEUE    sessions that wait for their start
-  RUN      sessions that run
+  QUEUE    jobs that wait for their start
+  RUN      jobs that run
   ROLE     leader, voter or replica (a copy without a vote) of the replicated
            log; joining; gone (no longer a member); or broker: one of another
            make, which this node asks for offers

@@ -16,8 +16,8 @@ func NewResize(a *cli.App) *cobra.Command {
 		Use:   "resize CAPACITY",
 		Short: "Change how much of its machine a node uses",
 		Long: `Change how many resources of the machine the built-in executors of a node
-share. Resources that you don't name stay as they are. Running sessions
-continue. Booked sessions that no longer fit are booked anew.
+share. Resources that you don't name stay as they are. Running jobs
+continue. Booked jobs that no longer fit are booked anew.
 
 The change survives restarts. It ends when capacity in the node's configuration
 changes.`,

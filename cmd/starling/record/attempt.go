@@ -31,7 +31,7 @@ func ofAttempt[T any](a *cli.App, ctx context.Context, c *client.Client, typed s
 	case err != nil:
 		return got, "", err
 	case len(list.History) == 0:
-		return got, "", fmt.Errorf("no attempt at session %s is on record", session)
+		return got, "", fmt.Errorf("no attempt at job %s is on record", session)
 	case len(list.History) > 1:
 		return got, "", &several{session}
 	}
@@ -45,5 +45,5 @@ type several struct{ session string }
 
 // Error says where they are listed.
 func (s *several) Error() string {
-	return fmt.Sprintf("session %s has several attempts; `starling history --session %s` lists them: give the id of one", s.session, s.session)
+	return fmt.Sprintf("job %s has several attempts; `starling history --session %s` lists them: give the id of one", s.session, s.session)
 }

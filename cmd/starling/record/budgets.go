@@ -19,11 +19,11 @@ func NewBudgets(a *cli.App) *cobra.Command {
 		Use:   "budgets",
 		Short: "List allocations, and what is left of them",
 		Long: `List what was allocated to the owners that you may see: how much of it is
-charged, how much is held for sessions, and how much is left.
+charged, how much is held for jobs, and how much is left.
 
 A hard limit is never exceeded. A soft limit can be; the list then shows which
-sessions exceeded it, and why. Nodes keep a part of each allocation, so that
-they can accept sessions while they are cut off. That part counts as used.`,
+jobs exceeded it, and why. Nodes keep a part of each allocation, so that
+they can accept jobs while they are cut off. That part counts as used.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			filter.Resource = cmp.Or(string(accounting.ResourceOfHours(filter.Resource)), filter.Resource)
@@ -61,9 +61,9 @@ func explainOverdrafts(a *cli.App, budgets []client.Budget) {
 			continue
 		}
 		cli.Say(a.Out, "")
-		cli.Say(a.Out, "%s exceeds its limit in %s (%s %s left), because of these sessions, the newest first:", b.Owner, b.Period, b.Left, b.Unit)
+		cli.Say(a.Out, "%s exceeds its limit in %s (%s %s left), because of these jobs, the newest first:", b.Owner, b.Period, b.Left, b.Unit)
 		for _, o := range b.Overdrafts {
-			cli.Say(a.Out, "  %s  session %s took %s %s: %s", o.Time, o.Session, o.Amount, b.Unit, o.Reason)
+			cli.Say(a.Out, "  %s  job %s took %s %s: %s", o.Time, o.Session, o.Amount, b.Unit, o.Reason)
 		}
 	}
 }

@@ -63,7 +63,7 @@ func NewDisputes(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "disputes",
 		Short: "List disputed charges",
-		Long: `List the open disputes about your sessions and your proposals' accounts.
+		Long: `List the open disputes about your jobs and your proposals' accounts.
 Accountants, auditors and operators see those of all sites.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -16,9 +16,9 @@ func NewErase(a *cli.App) *cobra.Command {
 		Use:   "erase USER --yes",
 		Short: "Replace a person by a pseudonym at all sites, and keep the sums",
 		Long: `Replace a user's id and name by a random pseudonym in the history, the ledger and
-the audit trail, and delete what the user's sessions have reported. All amounts
-stay. Each site then deletes the user's sessions, commands, results, uploads
-and home. This can't be undone. The user's sessions must have ended.
+the audit trail, and delete what the user's jobs have reported. All amounts
+stay. Each site then deletes the user's jobs, commands, results, uploads
+and home. This can't be undone. The user's jobs must have ended.
 
 This is for operators, and takes two sites. Each runs the same command at their
 own node, and the first gets exit status 1. For somebody whom two sites know,
@@ -35,10 +35,10 @@ Backups, archives of closed periods and log files are not changed.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			user := strings.TrimPrefix(args[0], "user:")
 			if !yes {
-				return cli.Usage("this deletes the sessions and files of %s at all sites, for good; add --yes to do it", user)
+				return cli.Usage("this deletes the jobs and files of %s at all sites, for good; add --yes to do it", user)
 			}
 			return a.Approve(cmd.Context(), accounting.Motion{Erase: accounting.OwnerID(user)}, "", user+
-				" is erased from the record. The sites now delete the sessions and files; starling approvals lists those that haven't finished. "+
+				" is erased from the record. The sites now delete the jobs and files; starling approvals lists those that haven't finished. "+
 				"Backups, archives of closed periods and log files still have the name")
 		},
 	}

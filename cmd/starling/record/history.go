@@ -22,10 +22,10 @@ func NewHistory(a *cli.App) *cobra.Command {
 	var how cli.Reading
 	var all, updates bool
 	cmd := &cobra.Command{
-		Use:   "history [ATTEMPT|SESSION]",
-		Short: "List the attempts to run sessions, or show one attempt",
-		Long: `List the attempts to run sessions, the newest first, or show one attempt in
-full. With a session, the command shows the attempts to run it.
+		Use:   "history [ATTEMPT|JOB]",
+		Short: "List the attempts to run jobs, or show one attempt",
+		Long: `List the attempts to run jobs, the newest first, or show one attempt in
+full. With a job, the command shows the attempts to run it.
 
 CSV and JSON lines contain all attempts that match, unless --limit is given.`,
 		Example: `  starling history --phase failed
@@ -95,11 +95,11 @@ CSV and JSON lines contain all attempts that match, unless --limit is given.`,
 	}
 	f := cmd.Flags()
 	f.StringVar(&filter.Owner, "owner", "", "only this owner: user:NAME, group:ID, proposal:ID, programme:ID or tag:ID")
-	f.StringVar(&filter.Session, "session", "", "only attempts to run this session")
+	f.StringVar(&filter.Session, "session", "", "only attempts to run this job")
 	f.StringVar(&filter.Phase, "phase", "", "only attempts in this phase")
 	f.StringVar(&filter.User, "user", "", "only those of this user (for operators)")
 	f.StringVar(&filter.At, "at", "", "only attempts at this node")
-	f.StringVar(&filter.Trace, "trace", "", "only sessions that the request with this trace accepted")
+	f.StringVar(&filter.Trace, "trace", "", "only jobs that the request with this trace accepted")
 	f.Var(a.Time(&filter.Since, when.Back), "since", "only attempts started at or after this time: 2026-12-20, yesterday, 24h")
 	f.Var(a.Time(&filter.Until, when.Back), "until", "only attempts started before this time")
 	f.Var(cli.Positive(&filter.Limit), "limit", "number of entries on a page")

@@ -42,7 +42,7 @@ sites, their own use, and that of their proposals.
   UTILISATION  delivered, as a part of what was pledged
   NORMALISED   core-hours of a core with the reference speed. Those of a site
                that states no speed count as they are
-  STORAGE      what sessions had booked, as a mean over the period
+  STORAGE      what jobs had booked, as a mean over the period
 
 With -o csv, all tables are one. -o apel writes APEL summary records.`,
 		Example: `  starling report

@@ -69,7 +69,7 @@ the offer is accepted. Without a rate, it makes that payer no offer.`,
 	}, &cobra.Command{
 		Use:     "remove CURRENCY CURRENCY",
 		Short:   "Remove an exchange rate",
-		Long:    "Remove the rate between two currencies. Accepted sessions keep theirs." + twoSites,
+		Long:    "Remove the rate between two currencies. Accepted jobs keep theirs." + twoSites,
 		Example: "  starling rates remove EUR JPY",
 		Args:    cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -53,8 +53,8 @@ Unbilled is the part that was not charged because of a hard limit.`,
 	f := cmd.Flags()
 	f.StringVar(&owner, "owner", "", "the owner: user:NAME, proposal:ID, programme:ID or tag:ID (default: you)")
 	f.StringVar(&period, "period", "", "the semester, as 2026B, or a day in it (default: today)")
-	f.BoolVar(&sessions, "sessions", false, "also show each session")
-	f.BoolVar(&all, "all-pages", false, "list all sessions, not only the first page")
+	f.BoolVar(&sessions, "sessions", false, "also show each job")
+	f.BoolVar(&all, "all-pages", false, "list all jobs, not only the first page")
 	how.Flag(cmd)
 	return cmd
 }

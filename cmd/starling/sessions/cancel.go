@@ -19,13 +19,13 @@ func NewCancel(a *cli.App) *cobra.Command {
 	var filter client.SessionFilter
 	var all bool
 	cmd := &cobra.Command{
-		Use:   "cancel (SESSION… | --all | [--user USER] [--phase PHASE] [--name NAME])",
-		Short: "Stop sessions and free what they hold",
-		Long: `Stop sessions and free what they hold. Name them, or select them at all sites
-with flags. Flags select only your own sessions unless you give --user. An array
+		Use:   "cancel (JOB… | --all | [--user USER] [--phase PHASE] [--name NAME])",
+		Short: "Stop jobs and free what they hold",
+		Long: `Stop jobs and free what they hold. Name them, or select them at all sites
+with flags. Flags select only your own jobs unless you give --user. An array
 or a workflow is selected as a whole.
 
-The exit status is 1 if a session couldn't be cancelled, or a site didn't answer.`,
+The exit status is 1 if a job couldn't be cancelled, or a site didn't answer.`,
 		Example: `  starling cancel fit
   starling cancel --phase waiting
   starling cancel --user alice --name fit`,
@@ -50,10 +50,10 @@ The exit status is 1 if a session couldn't be cancelled, or a site didn't answer
 		},
 	}
 	f := cmd.Flags()
-	f.BoolVar(&all, "all", false, "cancel all of your sessions that haven't ended")
-	f.StringVar(&filter.Owner, "user", "", "cancel the sessions of this user (for operators)")
-	f.StringSliceVar(&filter.Phases, "phase", nil, "cancel the sessions in these phases, such as waiting or running")
-	f.StringVar(&filter.Name, "name", "", "cancel the sessions with this name")
+	f.BoolVar(&all, "all", false, "cancel all of your jobs that haven't ended")
+	f.StringVar(&filter.Owner, "user", "", "cancel the jobs of this user (for operators)")
+	f.StringSliceVar(&filter.Phases, "phase", nil, "cancel the jobs in these phases, such as waiting or running")
+	f.StringVar(&filter.Name, "name", "", "cancel the jobs with this name")
 	return cmd
 }
 
@@ -73,9 +73,9 @@ func checkSelection(cmd *cobra.Command, args []string, filter *client.SessionFil
 	}
 	switch {
 	case !selects:
-		return false, cli.Some("a session")(cmd, args)
+		return false, cli.Some("a job")(cmd, args)
 	case len(args) > 0:
-		return false, cli.Usage("either name sessions or select them with flags, not both")
+		return false, cli.Usage("either name jobs or select them with flags, not both")
 	}
 	return true, nil
 }
@@ -185,9 +185,9 @@ func (r *cancellation) print(a *cli.App) error {
 	if a.ForPrograms() {
 		return a.WriteDocument(r)
 	}
-	cli.Say(a.Out, "cancelled %s", display.Many(len(r.Cancelled), "session"))
+	cli.Say(a.Out, "cancelled %s", display.Many(len(r.Cancelled), "job"))
 	if len(r.Failed) > 0 {
-		cli.Say(a.Err, "%s couldn't be cancelled:", display.Many(len(r.Failed), "session"))
+		cli.Say(a.Err, "%s couldn't be cancelled:", display.Many(len(r.Failed), "job"))
 	}
 	for _, f := range r.Failed[:min(len(r.Failed), maxFailuresShown)] {
 		cli.Say(a.Err, "  %s: %s", f.UUID, f.Reason)

@@ -16,14 +16,14 @@ import (
 func NewConnect(a *cli.App) *cobra.Command {
 	here := false
 	cmd := &cobra.Command{
-		Use:   "connect SESSION [NAME]",
-		Short: "Print a link to a notebook or another page that a session serves",
-		Long: `Print a link that opens a session's notebook, or another page that it serves,
+		Use:   "connect JOB [NAME]",
+		Short: "Print a link to a notebook or another page that a job serves",
+		Long: `Print a link that opens a job's notebook, or another page that it serves,
 in a browser. The link works once, and for one minute. The browser then has
-access until the session ends.
+access until the job ends.
 
-Give NAME if the session has several such pages. The link leads through the
-node that you ask, whichever site runs the session.
+Give NAME if the job has several such pages. The link leads through the
+node that you ask, whichever site runs the job.
 
 With --forward, the pages are shown at an address of this machine until Ctrl-C.
 This works with every node, but only for browsers on this machine.`,
@@ -76,7 +76,7 @@ func sessionAndName(cmd *cobra.Command, args []string) error {
 	if len(args) == 2 {
 		args = args[:1]
 	}
-	return cli.One("a session")(cmd, args)
+	return cli.One("a job")(cmd, args)
 }
 
 // onlyConnector is the name of the one connector that a browser can enter, or
@@ -99,11 +99,11 @@ func onlyConnector(session *ivoa.Session) (string, error) {
 	case len(open) == 1:
 		return open[0], nil
 	case len(open) > 1:
-		return "", fmt.Errorf("session %s has several connectors; name one: %s", session.UUID(), strings.Join(open, ", "))
+		return "", fmt.Errorf("job %s has several connectors; name one: %s", session.UUID(), strings.Join(open, ", "))
 	case len(all) > 0:
-		return "", fmt.Errorf("session %s is %s, and none of its connectors is open for a browser: %s", session.UUID(), session.Phase, strings.Join(all, ", "))
+		return "", fmt.Errorf("job %s is %s, and none of its connectors is open for a browser: %s", session.UUID(), session.Phase, strings.Join(all, ", "))
 	}
-	return "", fmt.Errorf("session %s is %s and has no connector for a browser", session.UUID(), session.Phase)
+	return "", fmt.Errorf("job %s is %s and has no connector for a browser", session.UUID(), session.Phase)
 }
 
 // connectorName reads a connector's name from where it is:

@@ -44,12 +44,12 @@ func download(a *cli.App, ctx context.Context, c *client.Client, id, attempt, di
 	case err != nil:
 		return err
 	case results.Empty() && results.Open:
-		return fmt.Errorf("session %s has not ended, and has no files yet; `starling wait %s` waits for it", id, id)
+		return fmt.Errorf("job %s has not ended, and has no files yet; `starling wait %s` waits for it", id, id)
 	case results.Empty():
-		cli.Say(a.Err, "session %s has no files", id)
+		cli.Say(a.Err, "job %s has no files", id)
 		return nil
 	case results.Open:
-		cli.Say(a.Err, "session %s has not ended: these are its files so far", id)
+		cli.Say(a.Err, "job %s has not ended: these are its files so far", id)
 	}
 	return (&downloader{app: a, dir: dir}).run(ctx, results)
 }
@@ -169,7 +169,7 @@ func (d *downloader) report() error {
 		cli.Say(d.app.Err, "… in all %s, %s, in %s", display.Many(int(d.done.Files), "file"), display.Size(d.done.Bytes), d.dir)
 	}
 	if len(d.partial) > 0 {
-		cli.Say(d.app.Err, "partial: %s. What you sent there and the session left unchanged is not fetched; `starling run --workdir . --sync` writes the changes into the original", display.Some(d.partial, 5))
+		cli.Say(d.app.Err, "partial: %s. What you sent there and the job left unchanged is not fetched; `starling run --workdir . --sync` writes the changes into the original", display.Some(d.partial, 5))
 	}
 	if len(d.outside) > 0 {
 		cli.Say(d.app.Err, "these links lead out of the results, and their targets are not fetched: %s", display.Some(d.outside, 5))

@@ -40,7 +40,7 @@ as in a shell, and 127 or 126 if there is no such command or it can't be started
 It is 125 if the command couldn't be run, or if nobody knows how it ended. A message
 then says why.
 
-Ctrl-C and SIGTERM cancel the session and wait until it has ended. Another Ctrl-C,
+Ctrl-C and SIGTERM cancel the job and wait until it has ended. Another Ctrl-C,
 a second later, ends the wait.`,
 		Example: `  starling exec -- wc -l < catalogue.csv
   starling exec --cores 4 --for 1h -- python3 fit.py > fit.json || echo "failed: $?"
@@ -112,7 +112,7 @@ func inPlace(ctx context.Context, a *cli.App, session *ivoa.Session) error {
 		return interrupted(context.Cause(wanted), <-cancelled)
 	}
 	if err = errors.Join(err, told.lost); err != nil {
-		return fmt.Errorf("session %s: %w", id, err)
+		return fmt.Errorf("job %s: %w", id, err)
 	}
 	if session, err = c.Session(whole, id); err != nil {
 		return err
@@ -139,7 +139,7 @@ func (r read) Write(p []byte) (int, error) {
 func interrupted(why, cancel error) error {
 	var conflict *client.Conflict
 	if cancel != nil && !errors.As(cancel, &conflict) { // it had ended
-		return fmt.Errorf("the session may go on: %w", cancel)
+		return fmt.Errorf("the job may go on: %w", cancel)
 	}
 	switch {
 	case errors.Is(why, syscall.EPIPE):
@@ -167,7 +167,7 @@ func outcome(session *ivoa.Session, printed string) error {
 		return nil
 	}
 	said := warnings(messagesOf(&session.Component))
-	why := fmt.Errorf("session %s is %s", session.UUID(), session.Phase)
+	why := fmt.Errorf("job %s is %s", session.UUID(), session.Phase)
 	if len(said) > 0 {
 		why = fmt.Errorf("%w: %s", why, said[len(said)-1].Text)
 	}

@@ -13,15 +13,15 @@ import (
 
 func NewExplain(a *cli.App) *cobra.Command {
 	return &cobra.Command{
-		Use:   "explain SESSION",
-		Short: "Explain what happened to a session, and why it waited",
-		Long: `Explain what happened to a session: how long it was in each phase, and why.
+		Use:   "explain JOB",
+		Short: "Explain what happened to a job, and why it waited",
+		Long: `Explain what happened to a job: how long it was in each phase, and why.
 
-You can ask any node, and also long after the session has ended. If something
+You can ask any node, and also long after the job has ended. If something
 is no longer on record, the explanation says so.`,
 		Example: `  starling explain 019a9c1e-6e2b-8000-8000-3f1c0a9b7d21
   starling explain 019a9c1e-6e2b-8000-8000-3f1c0a9b7d21 -o json | jq .waitedSeconds`,
-		Args:              cli.One("a session"),
+		Args:              cli.One("a job"),
 		ValidArgsFunction: completeSessions(a),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c, err := a.Connect()
@@ -46,7 +46,7 @@ func printExplanation(a *cli.App, told *told.Explanation) error {
 	if a.ForPrograms() {
 		return a.WriteDocument(told)
 	}
-	fmt.Fprintf(a.Out, "session %s at %s: %s\n", display.Clean(told.Session), display.Clean(string(told.Node)), display.Clean(told.Phase))
+	fmt.Fprintf(a.Out, "job %s at %s: %s\n", display.Clean(told.Session), display.Clean(string(told.Node)), display.Clean(told.Phase))
 	for _, line := range display.Wrap(display.Local(display.Clean(told.Summary), a.Now()), a.HelpWidth()) {
 		fmt.Fprintln(a.Out, line)
 	}

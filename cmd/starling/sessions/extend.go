@@ -13,14 +13,14 @@ import (
 
 func NewExtend(a *cli.App) *cobra.Command {
 	return &cobra.Command{
-		Use:   "extend SESSION TIME",
-		Short: "Give a session more time",
-		Long: `Give a session more time to run, also while it runs, if the site has room behind it.
-Nobody else's session begins later for that. What the time costs is held in addition.`,
+		Use:   "extend JOB TIME",
+		Short: "Give a job more time",
+		Long: `Give a job more time to run, also while it runs, if the resources are free after it.
+Nobody else's job begins later for that. What the time costs is held in addition.`,
 		Example: `  starling extend fit 1h       an hour more`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 2 {
-				return cli.Usage("want a session and how much more time it is to have, as in: starling extend fit 1h")
+				return cli.Usage("want a job and how much more time it is to have, as in: starling extend fit 1h")
 			}
 			return nil
 		},

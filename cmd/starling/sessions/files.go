@@ -23,12 +23,12 @@ func NewFiles(a *cli.App) *cobra.Command {
 	var all bool
 	var dir, into string
 	cmd := &cobra.Command{
-		Use:   "files SESSION",
-		Short: "List the files that a session has written, or download them",
+		Use:   "files JOB",
+		Short: "List the files that a job has written, or download them",
 		Example: `  starling files counts
   starling files counts --get counts.txt
   starling files counts --all -d results`,
-		Args:              cli.One("a session"),
+		Args:              cli.One("a job"),
 		ValidArgsFunction: completeSessions(a),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c, err := a.Connect()
@@ -133,7 +133,7 @@ func downloadSome(a *cli.App, ctx context.Context, results *client.Results, name
 		}
 	}
 	if len(missing) > 0 {
-		return fmt.Errorf("the session has no file %q; leave --get out to list its files", missing[0])
+		return fmt.Errorf("the job has no file %q; leave --get out to list its files", missing[0])
 	}
 	return (&downloader{app: a, dir: dir, place: func(_ *tree.Writer, e *tree.Entry) string {
 		if slices.ContainsFunc(names, func(name string) bool { return holds(name, e) }) {

@@ -14,9 +14,9 @@ import (
 
 func NewHold(a *cli.App) *cobra.Command {
 	return queueCommand(a, ivoa.QueueHold, "held", &cobra.Command{
-		Use:   "hold SESSION…",
-		Short: "Keep waiting sessions from starting",
-		Long: `Keep waiting sessions from starting until they are released. A held session
+		Use:   "hold JOB…",
+		Short: "Keep waiting jobs from starting",
+		Long: `Keep waiting jobs from starting until they are released. A held job
 loses its reservation. Holding an array holds its waiting runs and stops new
 ones; runs that have started go on.
 
@@ -26,18 +26,18 @@ Only an operator can release what an operator has held.`,
 
 func NewRelease(a *cli.App) *cobra.Command {
 	return queueCommand(a, ivoa.QueueRelease, "released", &cobra.Command{
-		Use:   "release SESSION…",
-		Short: "Put held sessions back into the queue",
+		Use:   "release JOB…",
+		Short: "Put held jobs back into the queue",
 	})
 }
 
 func NewFront(a *cli.App) *cobra.Command {
 	return queueCommand(a, ivoa.QueueFront, "at the front of the queue", &cobra.Command{
-		Use:   "front SESSION…",
-		Short: "Move queued sessions to the front (for operators)",
-		Long: `Move queued sessions before all others but urgent ones. Nothing is stopped for
+		Use:   "front JOB…",
+		Short: "Move queued jobs to the front (for operators)",
+		Long: `Move queued jobs before all others but urgent ones. Nothing is stopped for
 them, and reservations keep their slots. You must be an operator of the site
-that has the session.`,
+that has the job.`,
 	})
 }
 
@@ -58,7 +58,7 @@ func queueCommand(a *cli.App, change ivoa.QueueChange, done string, cmd *cobra.C
 		cli.Say(a.Out, "%s is %s", session.UUID(), done)
 		return nil
 	}
-	cmd.Args, cmd.ValidArgsFunction = cli.Some("a session"), completeSessions(a, active...)
+	cmd.Args, cmd.ValidArgsFunction = cli.Some("a job"), completeSessions(a, active...)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		c, err := a.Connect()
 		if err != nil {

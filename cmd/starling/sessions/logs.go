@@ -12,11 +12,11 @@ import (
 func NewLogs(a *cli.App) *cobra.Command {
 	var follow, stderr bool
 	cmd := &cobra.Command{
-		Use:   "logs SESSION",
-		Short: "Print the output of a session",
-		Long: `Print the standard output of a session. For an array this is the output of all runs, each
-line after the index of its run; SESSION_INDEX is one run.`,
-		Args:              cli.One("a session"),
+		Use:   "logs JOB",
+		Short: "Print the output of a job",
+		Long: `Print the standard output of a job. For an array this is the output of all runs, each
+line after the index of its run; JOB_INDEX is one run.`,
+		Args:              cli.One("a job"),
 		ValidArgsFunction: completeSessions(a),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c, err := a.Connect()
@@ -44,7 +44,7 @@ line after the index of its run; SESSION_INDEX is one run.`,
 			return c.CopyOutput(cmd.Context(), found.ID, output, follow, a.Out)
 		},
 	}
-	cmd.Flags().BoolVarP(&follow, "follow", "f", false, "continue until the session ends")
+	cmd.Flags().BoolVarP(&follow, "follow", "f", false, "continue until the job ends")
 	cmd.Flags().BoolVar(&stderr, "stderr", false, "print the standard error instead of the standard output")
 	return cmd
 }

@@ -17,7 +17,7 @@ func NewOffers(a *cli.App) *cobra.Command {
 	q := &asking.Request{}
 	cmd := &cobra.Command{
 		Use:   "offers (-f FILE | [flags] -- COMMAND…)",
-		Short: "Ask where and when something can be run, and what it costs",
+		Short: "Show where and when a job can run, and what it costs",
 		Example: `  starling offers -f request.yaml
   starling offers --cores 2:8 --memory 4 --for 30m -- wc -l /input/table.vot`,
 		ValidArgsFunction: cobra.NoFileCompletions,
@@ -31,7 +31,7 @@ func NewOffers(a *cli.App) *cobra.Command {
 			} else if set.Result == ivoa.Yes {
 				if err = printOffers(a, set); err == nil {
 					cli.Say(a.Err, "take the best with `starling accept %s`", set.UUID())
-					cli.Say(a.Err, "give them back with `starling reject %s`", set.UUID())
+					cli.Say(a.Err, "reject them with `starling reject %s`", set.UUID())
 				}
 			} else {
 				printNo(a, set)

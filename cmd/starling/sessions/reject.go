@@ -15,7 +15,7 @@ import (
 func NewReject(a *cli.App) *cobra.Command {
 	return &cobra.Command{
 		Use:               "reject OFFER",
-		Short:             "Give back an offer, or all offers of an offer set",
+		Short:             "Reject an offer, or all offers of an offer set",
 		Args:              cli.One("an offer or an offer set"),
 		ValidArgsFunction: completeSessions(a, ivoa.SessionOffered),
 		RunE: func(cmd *cobra.Command, args []string) error {

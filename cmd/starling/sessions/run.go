@@ -23,11 +23,11 @@ func NewRun(a *cli.App) *cobra.Command {
 		Short: "Run a command at the best site, and follow it",
 		Long: `Run a command at the best site, and follow it to its end. The output of the
 program appears on standard output and standard error. Starling's own messages
-appear on standard error. The exit status is 0 if the session was completed and
+appear on standard error. The exit status is 0 if the job was completed and
 its whole output was shown. At the end you see the cost, the memory and CPU that
 the job used, and where its files are. --verbose shows more.
 
-A script that begins with #! is sent along. Comments at its beginning can contain
+A script that begins with #! is uploaded. Comments at its beginning can contain
 flags, as in "#STARLING --cores 4 --for 2h". Flags on the command line override
 them.
 
@@ -35,11 +35,11 @@ With -f and a workflow, in CWL or Snakemake's language, the files that it and it
 parameters name are sent along. Each step is reported as it begins and ends, and the
 outputs are printed as JSON. After a failure, --resume goes on where it stopped.
 
-With --notebook, a link is printed that opens Jupyter in your browser. The session
+With --notebook, a link is printed that opens Jupyter in your browser. The job
 ends when you quit Jupyter, or when no kernel has worked for the time of --idle. Your
 notebooks are among its files.
 
-After Ctrl-C the session continues. The command then prints how to follow it and
+After Ctrl-C the job continues. The command then prints how to follow it and
 how to cancel it.
 
 For scripts and pipes, use starling exec: it prints nothing of its own, and has the
@@ -87,11 +87,11 @@ exit status of the program.`,
 	f.BoolVar(&r.Wish.Notebook, "notebook", false, "open Jupyter in your browser, with the notebook that is named: a file here, or a URL")
 	f.StringVar(&r.Wish.Idle, "idle", "", "end the notebook when no kernel has worked for so long: 30m, 8h, never (default: the site's choice)")
 	f.StringVar(&r.pick, "pick", "", "the offer to accept: earliest, cheapest or its number (default: the best)")
-	f.StringVar(&r.dir, "download", "", "download the files of the session to this directory when it has ended")
+	f.StringVar(&r.dir, "download", "", "download the files of the job to this directory when it has ended")
 	f.StringVar(&r.resume, "resume", "", "go on with this failed run of a workflow, without repeating its finished steps")
-	f.BoolVar(&r.sync, "sync", false, "write what the session has made or changed back into the directory of --workdir")
+	f.BoolVar(&r.sync, "sync", false, "write what the job has made or changed back into the directory of --workdir")
 	f.BoolVarP(&r.quiet, "quiet", "q", false, "don't show the output of the program")
-	f.BoolVar(&r.detach, "detach", false, "print the id of the session, and don't wait for it")
+	f.BoolVar(&r.detach, "detach", false, "print the id of the job, and don't wait for it")
 	verboseFlag(a, cmd, "also show the offers, phases, charges in detail, and each file")
 	cmd.MarkFlagsMutuallyExclusive("detach", "download")
 	cmd.MarkFlagsMutuallyExclusive("detach", "sync")
@@ -247,12 +247,12 @@ func giveBack(a *cli.App, ctx context.Context, c *client.Client, set *ivoa.Offer
 		switch {
 		case errors.As(err, &conflict) && !client.Terminal(conflict.Session.Phase):
 			id := offer.UUID()
-			cli.Say(a.Err, "session %s was accepted already and goes on: `starling cancel %s` stops it", id, id)
+			cli.Say(a.Err, "job %s was accepted already and goes on: `starling cancel %s` stops it", id, id)
 			return nil
 		case err != nil && conflict == nil:
 			return err // expiry will free them
 		}
 	}
-	cli.Say(a.Err, "the offers are given back")
+	cli.Say(a.Err, "the offers are rejected")
 	return nil
 }

@@ -16,15 +16,15 @@ import (
 func NewSend(a *cli.App) *cobra.Command {
 	var detach bool
 	cmd := &cobra.Command{
-		Use:   "send SESSION",
+		Use:   "send JOB",
 		Short: "Send results that have not arrived",
-		Long: `Send the results of a session that have not arrived where its request wants them, for
+		Long: `Send the results of a job that have not arrived where its request wants them, for
 example since you had no right to write there. Nothing is run again, and files that have
 arrived are not sent again.
 
 The exit status is 0 if all have arrived.`,
 		Example:           `  starling send fit`,
-		Args:              cli.One("a session"),
+		Args:              cli.One("a job"),
 		ValidArgsFunction: completeSessions(a, ivoa.SessionFailed, ivoa.SessionReleasing, ivoa.SessionCompleted),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c, err := a.Connect()

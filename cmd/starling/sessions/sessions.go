@@ -18,20 +18,21 @@ func NewSessions(a *cli.App) *cobra.Command {
 	var filter client.SessionFilter
 	var everything, all, queue bool
 	cmd := &cobra.Command{
-		Use:   "sessions [SESSION]",
-		Short: "List what you have run, or show one session",
-		Long: `List what you have run at all sites, the newest first, or show one session.
+		Use:   "sessions [JOB]",
+		Short: "List your jobs, or show one",
+		Long: `List your jobs at all sites, the newest first, or show one. The API calls a job
+a session.
 Offers that you didn't accept are listed with --all, and in JSON and YAML.
 
-SESSION is the session's id, the beginning of its id, or its name. All commands
+JOB is the job's id, the beginning of its id, or its name. All commands
 take these.
 
 With --proposal, the list has the jobs that this proposal pays for: your own, and
 those that other members have shared.
 
-If a site doesn't answer, its sessions are missing, and a warning names the
+If a site doesn't answer, its jobs are missing, and a warning names the
 site.`,
-		Args: cli.OneOrNone("a session"),
+		Args: cli.OneOrNone("a job"),
 		Example: `  starling sessions --phase running,waiting
   starling sessions -o json --all-pages`,
 		ValidArgsFunction: completeSessions(a),
@@ -102,16 +103,16 @@ site.`,
 		},
 	}
 	f := cmd.Flags()
-	f.StringSliceVar(&filter.Phases, "phase", nil, "only sessions in these phases")
+	f.StringSliceVar(&filter.Phases, "phase", nil, "only jobs in these phases")
 	f.StringVar(&filter.Owner, "owner", "", "only those of this user (for operators)")
-	f.StringVar(&filter.Name, "name", "", "only sessions with this name")
-	f.Var(a.Time(&filter.Since, when.Back), "since", "only sessions created at or after this time: 2026-12-20, yesterday, 24h")
-	f.Var(a.Time(&filter.Until, when.Back), "until", "only sessions created before this time")
+	f.StringVar(&filter.Name, "name", "", "only jobs with this name")
+	f.Var(a.Time(&filter.Since, when.Back), "since", "only jobs created at or after this time: 2026-12-20, yesterday, 24h")
+	f.Var(a.Time(&filter.Until, when.Back), "until", "only jobs created before this time")
 	f.StringVar(&filter.PartOf, "part-of", "", "only the runs of this array, or the steps of this workflow")
-	f.BoolVar(&filter.Here, "here", false, "only sessions at the node that you ask")
+	f.BoolVar(&filter.Here, "here", false, "only jobs at the node that you ask")
 	f.Var(cli.Positive(&filter.Limit), "limit", "number of entries on a page")
 	f.BoolVar(&everything, "all", false, "also list offers that were not accepted")
-	f.BoolVar(&queue, "all-users", false, "list the waiting and running sessions of all users (for operators)")
+	f.BoolVar(&queue, "all-users", false, "list the waiting and running jobs of all users (for operators)")
 	f.BoolVar(&all, "all-pages", false, "list all pages, not only the first")
 	return cmd
 }

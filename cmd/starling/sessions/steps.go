@@ -145,7 +145,7 @@ func (s *steps) remind(all []*ivoa.Session) {
 	slices.SortStableFunc(live, func(a, b *ivoa.Session) int { return sinceOf(a).Compare(sinceOf(b)) })
 	s.line.Say("the workflow waits for:")
 	for _, step := range live[:min(len(live), mostNamed)] {
-		s.line.Say(fmt.Sprintf("  %s: %s for %s, session %s", titleOf(step), step.Phase, display.Duration(now.Sub(sinceOf(step)).Truncate(time.Second)), step.UUID()))
+		s.line.Say(fmt.Sprintf("  %s: %s for %s, job %s", titleOf(step), step.Phase, display.Duration(now.Sub(sinceOf(step)).Truncate(time.Second)), step.UUID()))
 	}
 	if more := len(live) - mostNamed; more > 0 {
 		s.line.Say(fmt.Sprintf("  and %d more: `starling sessions --part-of %s --phase accepted,waiting,running` lists them", more, s.of))

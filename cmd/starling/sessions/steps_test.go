@@ -36,13 +36,13 @@ func TestAStepThatHangsIsNamed(t *testing.T) {
 	hangs := step("1", ivoa.SessionRunning, time.Minute, 0)
 	ended := step("2", ivoa.SessionCompleted, 0, 8*time.Minute)
 	assert.Empty(t, after(17*time.Minute, hangs, ended), "a step ended nine minutes ago")
-	assert.Equal(t, "the workflow waits for:\n  fit-1: RUNNING for 17m, session 1\n", after(18*time.Minute, hangs, ended))
+	assert.Equal(t, "the workflow waits for:\n  fit-1: RUNNING for 17m, job 1\n", after(18*time.Minute, hangs, ended))
 	assert.Empty(t, after(27*time.Minute, hangs, ended))
 	assert.Contains(t, after(28*time.Minute, hangs, ended), "fit-1: RUNNING for 27m")
 
 	next := step("3", ivoa.SessionRunning, 30*time.Minute, 0)
 	assert.Empty(t, after(31*time.Minute, hangs, ended, next))
-	assert.Contains(t, after(40*time.Minute, next, hangs, ended), "fit-1: RUNNING for 39m, session 1\n  fit-3: RUNNING for 10m, session 3\n")
+	assert.Contains(t, after(40*time.Minute, next, hangs, ended), "fit-1: RUNNING for 39m, job 1\n  fit-3: RUNNING for 10m, job 3\n")
 	many := []*ivoa.Session{hangs, next, next, next, next, next, next}
 	assert.Contains(t, after(2*time.Hour, many...), "and 2 more: `starling sessions --part-of run --phase accepted,waiting,running` lists them")
 	assert.Empty(t, after(9*time.Hour, ended), "the engine may compute by itself")

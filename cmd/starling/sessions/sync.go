@@ -41,10 +41,10 @@ type workdir struct {
 // writeBack writes what a session has made or changed in its working directory into the original.
 func (w *workdir) writeBack(a *cli.App, ctx context.Context, c *client.Client, session *ivoa.Session) error {
 	id := session.UUID()
-	fetch := "`starling files " + id + " --download DIR` fetches the session's files"
+	fetch := "`starling files " + id + " --download DIR` fetches the job's files"
 	// A program that was interrupted may have left its data half written. A notebook saves whole files.
 	if session.Phase != ivoa.SessionCompleted && !isNotebook(session) {
-		cli.Say(a.Err, "%s stays as it is, since the session is %s; %s", w.name, session.Phase, fetch)
+		cli.Say(a.Err, "%s stays as it is, since the job is %s; %s", w.name, session.Phase, fetch)
 		return nil
 	}
 	results, err := finalResults(a, ctx, c, id, "")

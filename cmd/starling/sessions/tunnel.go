@@ -87,15 +87,15 @@ func (t *tunnel) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	shown, err := r.Cookie(cookie)
 	if err != nil || !t.is(shown.Value) {
-		http.Error(w, "this browser has no access to the session: open the link that starling has printed", http.StatusUnauthorized)
+		http.Error(w, "this browser has no access to the job: open the link that starling has printed", http.StatusUnauthorized)
 		return
 	}
 	if t.foreign(r) {
-		http.Error(w, "pages of other origins can't access what runs in this session", http.StatusForbidden)
+		http.Error(w, "pages of other origins can't access what runs in this job", http.StatusForbidden)
 		return
 	}
 	if slices.Contains(strings.Split(r.URL.Path, "/"), "..") { // proxies before a node may follow it, with the user's rights
-		http.Error(w, "this path leads out of the session", http.StatusBadRequest)
+		http.Error(w, "this path leads out of the job", http.StatusBadRequest)
 		return
 	}
 	hide(r.Header)

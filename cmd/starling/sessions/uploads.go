@@ -18,11 +18,11 @@ func NewUploads(a *cli.App) *cobra.Command {
 		Use:   "uploads",
 		Short: "Show or free the space that your uploads use",
 		Long: `Show how much space the files use that you have uploaded to the node, for example with
---workdir or --data. The node deletes them by itself when no session has used them for a
+--workdir or --data. The node deletes them by itself when no job has used them for a
 while.
 
---delete deletes them now, except those that a session or an open offer needs, at any site.
-Your home and the results of sessions stay as they are.`,
+--delete deletes them now, except those that a job or an open offer needs, at any site.
+Your home and the results of jobs stay as they are.`,
 		Example: `  starling uploads
   starling uploads --delete`,
 		Args: cobra.NoArgs,
@@ -37,7 +37,7 @@ Your home and the results of sessions stay as they are.`,
 			return showUploads(cmd.Context(), a, c)
 		},
 	}
-	cmd.Flags().BoolVar(&remove, "delete", false, "delete the uploads that no session needs")
+	cmd.Flags().BoolVar(&remove, "delete", false, "delete the uploads that no job needs")
 	return cmd
 }
 

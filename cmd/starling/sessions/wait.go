@@ -14,15 +14,15 @@ import (
 
 func NewWait(a *cli.App) *cobra.Command {
 	return &cobra.Command{
-		Use:   "wait SESSION…",
-		Short: "Wait until sessions have ended",
-		Long: `Wait until sessions have ended, and print how they ended. The exit status is 0 if
+		Use:   "wait JOB…",
+		Short: "Wait until jobs have ended",
+		Long: `Wait until jobs have ended, and print how they ended. The exit status is 0 if
 all were completed, and 1 if not. With -o json, exitCode is the exit status of a
 program.`,
 		Example: `  a=$(starling run --detach -- python3 one.py)
   b=$(starling run --detach -- python3 two.py)
   starling wait $a $b && starling files $a --all`,
-		Args:              cli.Some("a session"),
+		Args:              cli.Some("a job"),
 		ValidArgsFunction: completeSessions(a, active...),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c, err := a.Connect()

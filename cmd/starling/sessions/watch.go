@@ -15,12 +15,12 @@ import (
 func NewWatch(a *cli.App) *cobra.Command {
 	var tail bool
 	cmd := &cobra.Command{
-		Use:   "watch SESSION",
-		Short: "Follow a session until it ends",
-		Long: `Follow a session until it ends. The exit status is 0 if the session was completed.
-It is 1 if the session failed, was cancelled or was never accepted, or if --tail
+		Use:   "watch JOB",
+		Short: "Follow a job until it ends",
+		Long: `Follow a job until it ends. The exit status is 0 if the job was completed.
+It is 1 if the job failed, was cancelled or was never accepted, or if --tail
 couldn't show the whole output.`,
-		Args:              cli.One("a session"),
+		Args:              cli.One("a job"),
 		ValidArgsFunction: completeSessions(a, active...),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c, err := a.Connect()
@@ -71,7 +71,7 @@ func watchSession(a *cli.App, ctx context.Context, c *client.Client, session *iv
 	}
 	told, err := followSession(a, ctx, c, session, line, to)
 	if errors.Is(err, context.Canceled) {
-		cli.Say(a.Err, "session %s goes on\n`starling watch %s` follows it\n`starling cancel %s` stops it", id, id, id)
+		cli.Say(a.Err, "job %s goes on\n`starling watch %s` follows it\n`starling cancel %s` stops it", id, id, id)
 		return err
 	}
 	if err != nil {

@@ -29,7 +29,7 @@ func TestSessionsGoByAnyOfTheirIdsAndByName(t *testing.T) {
 		{typed: attempt + `starling sessions $(echo $A | cut -c-23)`, out: with("COMPLETED")},
 		{typed: set + `starling explain $O`, out: with("asked by")},
 		{typed: `starling offers --name $$ -- true >/dev/null 2>&1; starling reject $$`, out: with("is REJECTED")},
-		{typed: `starling cancel 00000000`, status: 2, err: with(`no session has the id or the name "00000000"`)},
+		{typed: `starling cancel 00000000`, status: 2, err: with(`no job has the id or the name "00000000"`)},
 	})
 }
 

@@ -52,7 +52,7 @@ func TestSrunRunsOneTaskOrFailsTheJob(t *testing.T) {
 func TestASlurmScriptWaitsForItsDependency(t *testing.T) {
 	typedAt(t, []*site{bare}, []line{
 		{typed: `id=$(starling run --detach --name first-of-two -- true) && starling run --print-request job.sh | grep -c $id`, files: job("#SBATCH -d afterok:first-of-two"), out: exactly("1\n")},
-		{typed: `starling run job.sh`, files: job("#SBATCH -d afterok:4711"), status: 2, err: with(`job.sh:2: -d: no session has the id or the name "4711"`)},
+		{typed: `starling run job.sh`, files: job("#SBATCH -d afterok:4711"), status: 2, err: with(`job.sh:2: -d: no job has the id or the name "4711"`)},
 		{typed: `starling exec job.sh`, files: job("#SBATCH --array=1-2"), status: 125, err: with("job.sh:2: --array: ", "use `starling run`")},
 		{typed: `starling run job.sh`, files: job("true\n#SBATCH -c 2"), err: with("job.sh:3: this #SBATCH line is not read")},
 		{typed: `starling run -- sh job.sh`, files: job("#SBATCH -c 2"), err: with("the #SBATCH lines of job.sh are not read")},
@@ -93,9 +93,9 @@ func TestPromise14FilesInArgumentsAreSentOrNamed(t *testing.T) {
 		{typed: `starling exec -- true msin=obs.ms`, files: files, err: with("obs.ms is a directory here, and isn't sent")},
 		{typed: `starling exec -- true "msin=$PWD/obs.ms"`, files: files, err: with("write obs.ms, and --workdir .")},
 		{typed: `starling exec -- sh -c 'cat a.txt >b.txt; true'`, files: files, err: all(with("a.txt is here, and isn't sent"), without("b.txt"))},
-		{typed: `cd obs.ms; starling exec --workdir . -- true --config=../a.txt`, files: files, err: with("../a.txt isn't sent along")},
-		{typed: `cd obs.ms; starling run -- true --config="$OLDPWD/a.txt" /etc/passwd`, files: files, err: all(with("/a.txt: this isn't sent along"), without("passwd"))},
-		{typed: `starling run job.sh`, files: files, status: 1, err: with("job.sh names files here that aren't sent along (a.txt)")},
+		{typed: `cd obs.ms; starling exec --workdir . -- true --config=../a.txt`, files: files, err: with("../a.txt isn't uploaded")},
+		{typed: `cd obs.ms; starling run -- true --config="$OLDPWD/a.txt" /etc/passwd`, files: files, err: all(with("/a.txt: this isn't uploaded"), without("passwd"))},
+		{typed: `starling run job.sh`, files: files, status: 1, err: with("job.sh names files here that aren't uploaded (a.txt)")},
 	})
 }
 

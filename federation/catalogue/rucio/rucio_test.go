@@ -390,6 +390,6 @@ func TestWhatCantBeBrought(t *testing.T) {
 	require.ErrorContains(t, err, "Account ada can not add replication rule")
 	w.server.Add(ruciotest.Element{Name: "FULL", NoQuota: true})
 	_, err = w.Bring(t.Context(), data("a"), catalogue.Destination{Element: "FULL", Seconds: 1}, w.tokens)
-	require.ErrorIs(t, err, catalogue.ErrUnknown, "no session waits for that")
+	require.ErrorIs(t, err, catalogue.ErrUnknown, "no job waits for that")
 	require.ErrorContains(t, err, "the account ada has too little quota at FULL")
 }

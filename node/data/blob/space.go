@@ -26,7 +26,7 @@ func (s *Store) take(f File, n, limit int64) error {
 		return fmt.Errorf("%w: %d bytes", ErrTooLarge, limit)
 	}
 	if n > s.Space-s.used {
-		return fmt.Errorf("%w: the files of all sessions have %d bytes", ErrFull, s.used)
+		return fmt.Errorf("%w: the files of all jobs have %d bytes", ErrFull, s.used)
 	}
 	u.bytes += n
 	s.used += n

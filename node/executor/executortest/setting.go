@@ -142,6 +142,6 @@ func testSave(t *testing.T, w *world) {
 func testMemory(t *testing.T, w *world) {
 	done := w.perform(t, nil, "spare:memory:1100")
 	require.NotNil(t, done.Failure, "nobody was told")
-	assert.Equal(t, "a program was killed: the session used more than its 1 GiB of memory; book more", done.Failure.Message)
+	assert.Equal(t, "a program was killed: the job used more than its 1 GiB of memory; book more", done.Failure.Message)
 	assert.False(t, done.Failure.Retry)
 }

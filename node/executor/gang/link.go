@@ -61,7 +61,7 @@ func (s *Spec) CheckPorts() error {
 	for _, what := range wanted {
 		l, err := net.Listen("tcp", s.address(s.Rank, what))
 		if err != nil {
-			return fmt.Errorf("the session's other machines can't reach this one: %w", err)
+			return fmt.Errorf("the job's other machines can't reach this one: %w", err)
 		}
 		l.Close()
 	}

@@ -74,7 +74,7 @@ func destination(packet []byte, machines int) (rank int, known bool) {
 func CheckPrivate() error {
 	tun, err := os.OpenFile("/dev/net/tun", os.O_RDWR, 0)
 	if err != nil {
-		return fmt.Errorf("sessions on several machines can't have a private network: %w. Let this user read and write that device, or set executor.machines.private: false", err)
+		return fmt.Errorf("jobs on several machines can't have a private network: %w. Let this user read and write that device, or set executor.machines.private: false", err)
 	}
 	return tun.Close()
 }
@@ -97,7 +97,7 @@ func runNetwork(s *Spec, file string, argv []string) (int, error) {
 		child.SysProcAttr.AmbientCaps = []uintptr{unix.CAP_NET_ADMIN}
 	}
 	if err := child.Start(); err != nil {
-		return 1, fmt.Errorf("make the session's private network: %w", err)
+		return 1, fmt.Errorf("make the job's private network: %w", err)
 	}
 	theirs.Close()
 	if tun := receiveDevice(pair[0]); tun != nil { // else the child says why
@@ -132,7 +132,7 @@ func receiveDevice(socket int) *os.File {
 func enterNetwork(s *Spec, argv []string) error {
 	runtime.LockOSThread() // capabilities and PR_SET_PDEATHSIG belong to the thread that execs
 	if err := openDevice(privateAddress(s.Rank)); err != nil {
-		return fmt.Errorf("machine %d can't make the session's private network: %w", s.Rank, err)
+		return fmt.Errorf("machine %d can't make the job's private network: %w", s.Rank, err)
 	}
 	_ = unix.Prctl(unix.PR_CAP_AMBIENT, unix.PR_CAP_AMBIENT_CLEAR_ALL, 0, 0, 0)
 	_ = unix.Prctl(unix.PR_SET_PDEATHSIG, uintptr(unix.SIGKILL), 0, 0, 0)

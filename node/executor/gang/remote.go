@@ -29,7 +29,7 @@ func (a *agent) execute(caller *link, m message) {
 		}
 	}
 	if _, err := os.Stat(p.dir); err != nil {
-		fmt.Fprintf(p.stderr, "starling: machine %d has no directory %s; the command starts in the session's own\n", a.Rank, p.dir)
+		fmt.Fprintf(p.stderr, "starling: machine %d has no directory %s; the command starts in the job's own\n", a.Rank, p.dir)
 		p.dir = ""
 	}
 	_ = caller.send(message{Kind: exited, Number: p.run(ctx, a.Grace)})
@@ -79,7 +79,7 @@ func rsh(s *Spec, args []string) (int, error) {
 	// Open MPI cuts the domain off a name.
 	rank := slices.IndexFunc(s.Hosts, func(host string) bool { return host == args[0] || strings.HasPrefix(host, args[0]+".") })
 	if rank < 0 {
-		return 2, fmt.Errorf("%q is none of the session's machines: %s", args[0], strings.Join(s.Hosts, ", "))
+		return 2, fmt.Errorf("%q is none of the job's machines: %s", args[0], strings.Join(s.Hosts, ", "))
 	}
 	return s.call(rank, strings.Join(args[1:], " "), os.Stdout, os.Stderr)
 }

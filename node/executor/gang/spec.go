@@ -92,7 +92,7 @@ func run(args []string) (int, error) {
 		err = json.Unmarshal(text, &spec)
 	}
 	if err != nil {
-		return 1, fmt.Errorf("read the description of the session's machines: %w", err)
+		return 1, fmt.Errorf("read the description of the job's machines: %w", err)
 	}
 	switch role {
 	case roleAgent:

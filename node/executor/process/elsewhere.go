@@ -199,7 +199,7 @@ func (e *errand) run(dir work.Dir, command []string) (*shim.Exit, error) {
 		return nil, fmt.Errorf("this machine can't run the program: %w", err)
 	}
 	if e.Executable.contained() && !m.Sandboxed() {
-		return nil, errors.New("this machine stands for no images, since that takes a sandbox")
+		return nil, errors.New("this machine can't run a container as a process without a sandbox")
 	}
 	job, err := m.order(attempt, e.Executable, nil)
 	if err != nil {

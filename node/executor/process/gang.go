@@ -28,7 +28,7 @@ func (b *Backend) Fabric() (*despatch.Fabric, error) {
 		return nil, nil
 	}
 	if !b.Sandboxed() {
-		return nil, errors.New("sessions on several machines need the sandbox: install bubblewrap")
+		return nil, errors.New("jobs on several machines need the sandbox: install bubblewrap")
 	}
 	address, err := hostIn(o.Networks)
 	if err != nil {
@@ -50,13 +50,13 @@ func (m machine) joinGang(a *work.Attempt, order *shim.Job, n int) error {
 	case err != nil:
 		return err
 	case m.sandbox == nil:
-		return errors.New("sessions on several machines need the sandbox, and this machine has none")
+		return errors.New("jobs on several machines need the sandbox, and this machine has none")
 	case g.Machines == 1:
 		g = &despatch.Gang{Machines: 1, Launcher: g.Launcher, Ranks: g.Ranks, Hosts: []string{Host}, Key: gang.NewKey()}
 	case g.Key.IsZero():
-		return errors.New("the executor has no key for the session's other machines: it was restarted, or it doesn't use the node's https URL")
+		return errors.New("the executor has no key for the job's other machines: it was restarted, or it doesn't use the node's https URL")
 	case len(g.Hosts) != g.Machines || g.Rank >= g.Machines:
-		return errors.New("the node hasn't named the session's other machines")
+		return errors.New("the node hasn't named the job's other machines")
 	}
 	spec := gang.SpecOf(g, a.Despatch.Resources, m.options.Grace)
 	if spec.Tmp = "/tmp"; !a.Elsewhere && g.Machines > 1 {

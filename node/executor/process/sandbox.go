@@ -42,7 +42,7 @@ func newSandbox(o Options) (*sandbox, error) {
 	bwrap, err := exec.LookPath("bwrap")
 	if err != nil {
 		if o.Sandbox == SandboxRequired {
-			return nil, fmt.Errorf("programs are to be shut in with bubblewrap, which isn't installed: %w", err)
+			return nil, fmt.Errorf("programs are to be sandboxed with bubblewrap, which isn't installed: %w", err)
 		}
 		o.Logger.Warn("programs run without a sandbox, with the rights of this node: bubblewrap isn't installed")
 		return nil, nil
@@ -60,7 +60,7 @@ func newSandbox(o Options) (*sandbox, error) {
 		o.Logger.Warn("programs run without a sandbox, with the rights of this node: bubblewrap doesn't work here", "error", err, "why", why)
 		return nil, nil
 	}
-	return nil, fmt.Errorf("programs can't be shut in, since bubblewrap doesn't work here (%w): %s. To run programs with the rights of this node, all of its files included, set executor.process.bubblewrap: never", err, why)
+	return nil, fmt.Errorf("programs can't be sandboxed, since bubblewrap doesn't work here (%w): %s. To run programs with the rights of this node, all of its files included, set executor.process.bubblewrap: never", err, why)
 }
 
 // try runs a program that does nothing.

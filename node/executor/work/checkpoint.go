@@ -160,7 +160,7 @@ func (a *Attempt) sendCheckpoint(ctx context.Context) error {
 		return err
 	}
 	if a.failure.Failure.Code == executor.CodeSpace {
-		return errors.New("the session's storage was full, so its files may be incomplete")
+		return errors.New("the job's storage was full, so its files may be incomplete")
 	}
 	root, err := tree.OpenRoot(a.CheckpointDir())
 	if err != nil {
@@ -174,7 +174,7 @@ func (a *Attempt) sendCheckpoint(ctx context.Context) error {
 	defer archive.Close()
 	switch limit := a.Despatch.Checkpoint.MaxBytes; {
 	case limit == 0:
-		return errors.New("this site keeps no files of users (userFiles.space is 0)")
+		return errors.New("this site stores no user files (userFiles.space is 0)")
 	case archive.Size() > limit:
 		return fmt.Errorf("its archive has %d bytes, and this site keeps at most %d (userFiles.largest)", archive.Size(), limit)
 	}

@@ -108,7 +108,7 @@ func (d Dir) Open() bool {
 // Remove removes the directory.
 func (d Dir) Remove() error { return tree.RemoveAll(string(d)) }
 
-var errBadSession = errors.New("the session's UUID is no name for a directory")
+var errBadSession = errors.New("the job's UUID is no name for a directory")
 
 // maxSession bounds a session's UUID, in bytes.
 const maxSession = 100

@@ -34,5 +34,5 @@ const codeKilled = 128 + 9
 // OutOfMemory is the failure of a session of which a program was killed since all of it
 // used more memory than is booked.
 func (a *Attempt) OutOfMemory() *despatch.Completion {
-	return Failure(codeKilled, false, fmt.Errorf("a program was killed: the session used more than its %d GiB of memory; book more", max(1, a.Despatch.Resources.Memory)))
+	return Failure(codeKilled, false, fmt.Errorf("a program was killed: the job used more than its %d GiB of memory; book more", max(1, a.Despatch.Resources.Memory)))
 }

@@ -49,7 +49,7 @@ func (in *inputs) place(ctx context.Context, s *despatch.Stage, r transfer.Reque
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	if len(in.State.Placed) == despatch.MaxInPlace {
-		return fmt.Errorf("a session reads at most %d files in place", despatch.MaxInPlace)
+		return fmt.Errorf("a job reads at most %d files in place", despatch.MaxInPlace)
 	}
 	in.State.Placed = append(in.State.Placed, Placed{local, where})
 	return nil

@@ -12,12 +12,12 @@ import (
 func Reopen(dir Dir, id string, unbooked int64) (*Attempt, error) {
 	state, err := dir.load()
 	if err != nil {
-		return nil, fmt.Errorf("read what is known of the session: %w", err)
+		return nil, fmt.Errorf("read what is known of the job: %w", err)
 	}
 	all := state.Despatch.Sequence
 	at := slices.IndexFunc(all, func(action despatch.Action) bool { return action.ID == id && action.Run != nil })
 	if at < 0 {
-		return nil, fmt.Errorf("the session has no run %q", id)
+		return nil, fmt.Errorf("the job has no run %q", id)
 	}
 	a := &Attempt{Area: &Area{Options: Options{Unbooked: unbooked}}, Despatch: &state.Despatch, Dir: dir, State: state, Steps: state.Steps}
 	a.Mounts, err = mounts(all[at].Run)

@@ -236,5 +236,5 @@ func TestPromise8NoVolumeIsMadeBehindALinkThatWasLeft(t *testing.T) {
 		return nil, nil
 	})
 	require.NoError(t, err)
-	assert.Equal(t, "volume /keep/it/in/it can't be made: an earlier session has left a link at /keep/it/in", outcome(done))
+	assert.Equal(t, "volume /keep/it/in/it can't be made: an earlier job has left a link at /keep/it/in", outcome(done))
 }

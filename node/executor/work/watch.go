@@ -108,10 +108,10 @@ func (a *Attempt) checkStorage(ctx context.Context, beside int64) (left int64, e
 	}
 	used, booked := all.bytes+beside, a.Storage()>>30
 	if used > a.Storage()+margin {
-		return 0, fmt.Errorf("its storage is full: the session takes %.2f GiB of the %d GiB of storage that it may use, so files may be incomplete; %s", inGiB(used), booked, bookAtLeast(used))
+		return 0, fmt.Errorf("its storage is full: the job takes %.2f GiB of the %d GiB of storage that it may use, so files may be incomplete; %s", inGiB(used), booked, bookAtLeast(used))
 	}
 	if all.entries > booked*entriesPerGiB {
-		return 0, fmt.Errorf("its storage is full: the session has %d files and directories, and may have %d for each GiB of storage; book more (starling run --storage)", all.entries, entriesPerGiB)
+		return 0, fmt.Errorf("its storage is full: the job has %d files and directories, and may have %d for each GiB of storage; book more (starling run --storage)", all.entries, entriesPerGiB)
 	}
 	for _, s := range a.Despatch.Storage {
 		if used := byStorage[s.ID]; s.ID != "" && used > s.Size<<30+margin {

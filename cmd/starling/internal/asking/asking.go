@@ -73,7 +73,7 @@ func (q *Request) Flags(cmd *cobra.Command) {
 	f.BoolVar(&q.noRestart, "no-restart", false, "never start the program a second time, whatever is lost")
 	f.BoolVar(&q.share, "share", false, "let the members of the paying proposal read the job, its logs and its files")
 	f.StringSliceVar(&q.sites, "site", nil, "run it only at these sites: NAME[,NAME]")
-	f.StringVar(&q.Wish.Name, "name", "", "name of the session")
+	f.StringVar(&q.Wish.Name, "name", "", "name of the job")
 	f.StringVar(&q.Wish.Image, "image", "", "container image or SIF file to run the command in (default: no container)")
 	f.StringVar(&q.Wish.Cores, "cores", "", "cores, N or MIN:MAX")
 	f.StringVar(&q.Wish.Memory, "memory", "", "memory, N or MIN:MAX, in GiB or with a unit: 4, 512M, 4GB:8GB")
@@ -84,11 +84,11 @@ func (q *Request) Flags(cmd *cobra.Command) {
 	f.StringVar(&q.Wish.GPUs, "gpus", "", "GPUs, N or MIN:MAX")
 	f.StringVar(&q.Wish.GPUModel, "gpu-model", "", "model of the GPUs, or a part of its name: A100; several with commas: any of them")
 	f.StringArrayVar(&q.Wish.Attributes, "attribute", nil, "what else the machine must have, NAME=VALUE: instrument=IO:O")
-	f.StringVar(&q.Wish.Storage, "storage", "", "room in the working directory and the first --output, N or MIN:MAX, in GiB or with a unit")
+	f.StringVar(&q.Wish.Storage, "storage", "", "disk space for the working directory and the first --output, N or MIN:MAX, in GiB or with a unit")
 	f.StringVar(&q.Wish.For, "for", "", "maximum run time: 10m, 2h, 1d, 1:30:00")
 	f.StringVar(&q.Wish.Start, "start", "", "when to start, in UTC: 18:00, \"tomorrow 8:00\", now+2h, or an interval: 2026-12-01/P1D")
 	f.StringArrayVar(&q.Wish.Data, "data", nil, "input data, in /input: a local file or directory, home:PATH, proposal:PATH, STORE@NODE:PATH, URL[#sha256=…&size=BYTES], ivo://…, vos://…, s3+https://HOST/BUCKET/KEY, SCOPE:NAME of a catalogue, or session:JOB for the results of a job; add :/path for another place")
-	f.StringVar(&q.Wish.Workdir, "workdir", "", "a local directory to send, in which the command or the workflow starts: .")
+	f.StringVar(&q.Wish.Workdir, "workdir", "", "a local directory to upload, in which the command or the workflow starts: .")
 	f.StringArrayVar(&q.Wish.Outputs, "output", nil, "a directory for results, which are kept: /output, or results; PATH=URL also sends it, or a file, to a URL or to a place such as home:results/")
 	f.StringArrayVarP(&q.Wish.Env, "env", "e", nil, "an environment variable, NAME=VALUE")
 	f.Float64Var(&q.Wish.MaxCost, "max-cost", 0, "maximum cost")
@@ -104,7 +104,7 @@ func (q *Request) ArrayFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.StringVar(&q.Wish.Array, "array", "", "run it once for each index: 1-50, 0-100:10, 1,5,9; 1-50%4 is four at a time")
 	f.StringVar(&q.Wish.Each, "each", "", "run it once for each file of a pattern in quotes, a directory or a dataset; {file} in the command is that file")
-	f.StringSliceVar(&q.Wish.After, "after", nil, "begin when these sessions have been completed")
+	f.StringSliceVar(&q.Wish.After, "after", nil, "begin when these jobs have been completed")
 	f.StringSliceVar(&q.Wish.AfterAny, "after-any", nil, "start when these jobs have ended, even if they have failed")
 }
 
@@ -247,9 +247,9 @@ func forgotten(command []string, meant bool) error {
 	name := command[0]
 	switch file, err := os.Stat(name); {
 	case err == nil && file.Mode().IsRegular() && file.Mode()&0o111 == 0:
-		return cli.Usage("%s is a request, not a program to run: -f %s asks for it", name, name)
+		return cli.Usage("%s is a request, not a program to run: -f %s submits it", name, name)
 	case errors.Is(err, fs.ErrNotExist) && !meant:
-		return cli.Usage("there is no file %s here; a request is asked for with -f FILE, a program of that name with -- %s", name, name)
+		return cli.Usage("there is no file %s here; submit a request with -f FILE, or run a program of that name with -- %s", name, name)
 	}
 	return nil
 }
@@ -324,16 +324,16 @@ func (q *Request) Ask(ctx context.Context, a *cli.App, cmd *cobra.Command, comma
 // heeded reports an error if a node of an earlier release has ignored a part of the request.
 func (q *Request) heeded(s *ivoa.Session) error {
 	if priority, _ := scheduling.ParsePriority(q.priority); s.Priority != string(priority) {
-		return errors.New("this node's program is too old for --priority: ask another node")
+		return errors.New("this node's release is too old for --priority: ask another node")
 	}
 	if q.share && s.SharedWith == "" {
-		return errors.New("this node's program is too old for --share: ask another node")
+		return errors.New("this node's release is too old for --share: ask another node")
 	}
 	if q.noRestart && !s.NoRestart {
-		return errors.New("this node's program is too old for --no-restart: ask another node")
+		return errors.New("this node's release is too old for --no-restart: ask another node")
 	}
 	if site := s.Row().Site; len(q.sites) > 0 && (s.Array == nil && !slices.Contains(q.sites, site) || s.Array != nil && len(s.Array.Sites) == 0) {
-		return errors.New("this node's program is too old for --site: ask another node")
+		return errors.New("this node's release is too old for --site: ask another node")
 	}
 	if strings.Trim(q.Wish.GPUs, " 0") == "" && q.Wish.GPUModel == "" && len(q.Wish.Attributes) == 0 {
 		return nil
@@ -341,7 +341,7 @@ func (q *Request) heeded(s *ivoa.Session) error {
 	if compute, is := s.Compute.(*ivoa.SimpleComputeResource); is && len(compute.Extras) > 0 {
 		return nil
 	}
-	return errors.New("this node's program is too old for --gpus, --gpu-model and --attribute: ask another node")
+	return errors.New("this node's release is too old for --gpus, --gpu-model and --attribute: ask another node")
 }
 
 // Take sends the request, and has the best offer accepted in the same step: so it needs none of
@@ -365,7 +365,7 @@ func (q *Request) Take(ctx context.Context, a *cli.App, cmd *cobra.Command, comm
 	})
 	switch {
 	case within.Err() != nil && err != nil:
-		return nil, fmt.Errorf("the node has not answered within %s of the interrupt, so that the session may run: `starling sessions` lists it", hearing)
+		return nil, fmt.Errorf("the node has not answered within %s of the interrupt, so that the job may run: `starling sessions` lists it", hearing)
 	case client.Unfit(err):
 		return nil, q.unfit(err)
 	case err != nil:

@@ -30,7 +30,7 @@ func (q *Request) checkNotified(a *cli.App, req *client.Request, sessions ...*iv
 		return nil // the node has read it, and has the last word on its form
 	}
 	if slices.ContainsFunc(asked.Notify, func(t ivoa.NotifyTarget) bool { return !t.Optional }) {
-		return errors.New("this node's program is too old for --notify: ask another node")
+		return errors.New("this node's release is too old for --notify: ask another node")
 	}
 	q.warn(a, "no notification will be sent from a site whose program is too old for them")
 	return nil

@@ -23,7 +23,7 @@ func (q *Request) WorkflowFlags(cmd *cobra.Command) {
 	for _, name := range []string{"engine", "workdir", "name", "cores", "memory", "for", "site", "priority", "max-cost"} {
 		cmd.Flags().AddFlag(all.Flags().Lookup(name))
 	}
-	cmd.Flags().StringVar(&q.defaultContainer, "default-container", "", "image for the steps that name none, so that every step is a session")
+	cmd.Flags().StringVar(&q.defaultContainer, "default-container", "", "image for the steps that name none, so that every step is a job")
 }
 
 // NameCWL makes the request one for a CWL workflow, whatever its file is called.

@@ -26,12 +26,12 @@ func (a *App) FindWithAttempt(ctx context.Context, c *client.Client, typed strin
 			Say(a.Err, "! %s", m.Text)
 		}
 		if offer := found.Declined; offer != nil {
-			return found, fmt.Errorf("no accepted session named %q was found, only offer %s, which is %s", typed, offer.UUID(), offer.Phase)
+			return found, fmt.Errorf("no accepted job named %q was found, only offer %s, which is %s", typed, offer.UUID(), offer.Phase)
 		}
-		return found, Usage("no session has the id or the name %q; `starling sessions` lists yours", typed)
+		return found, Usage("no job has the id or the name %q; `starling sessions` lists yours", typed)
 	}
 	if found.Newest {
-		Say(a.Err, "%s is session %s, the newest of that name", found.Name, found.ID)
+		Say(a.Err, "%s is job %s, the newest of that name", found.Name, found.ID)
 	}
 	return found, nil
 }

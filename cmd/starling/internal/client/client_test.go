@@ -115,10 +115,10 @@ func TestABrokerWithoutEventsIsAskedNowAndThen(t *testing.T) {
 func TestWatchingWhatIsNotThereEnds(t *testing.T) {
 	c := node(t, func(w http.ResponseWriter, _ *http.Request) {
 		w.WriteHeader(http.StatusNotFound)
-		io.WriteString(w, `{"title":"Not Found","detail":"there is no such session"}`)
+		io.WriteString(w, `{"title":"Not Found","detail":"there is no such job"}`)
 	})
 	_, err := heard(t, c)
-	require.EqualError(t, err, "there is no such session")
+	require.EqualError(t, err, "there is no such job")
 	assert.True(t, NotFound(err))
 }
 
@@ -167,7 +167,7 @@ func TestAnOutputThatBeganAnewIsNotTakenForTheRest(t *testing.T) {
 		panic(http.ErrAbortHandler)
 	})
 	err := c.CopyOutput(t.Context(), "s", Stdout, true, io.Discard)
-	assert.ErrorContains(t, err, "begun anew")
+	assert.ErrorContains(t, err, "was restarted")
 }
 
 // A node may stop just when the session begins to run.

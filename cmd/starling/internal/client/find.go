@@ -216,7 +216,7 @@ func one(list []*ivoa.Session, text string) (Found, error) {
 	}
 	const most = 5
 	var b strings.Builder
-	fmt.Fprintf(&b, "%q means several sessions; give the id of one:", text)
+	fmt.Fprintf(&b, "%q means several jobs; give the id of one:", text)
 	for i, s := range list {
 		if i == most {
 			b.WriteString("\n…")

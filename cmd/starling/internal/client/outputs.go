@@ -93,7 +93,7 @@ func (c *Client) copyFrom(ctx context.Context, id, output string, follow bool, a
 	if at.site = site; at.offset > 0 && resp.StatusCode != http.StatusPartialContent {
 		switch _, err := io.CopyN(io.Discard, resp.Body, at.offset); {
 		case err == io.EOF:
-			return 0, errors.New("the session was begun anew, and has written less than before")
+			return 0, errors.New("the job was restarted, and its output is shorter than before")
 		case err != nil:
 			return 0, c.unreachable(err)
 		}

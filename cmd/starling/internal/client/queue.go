@@ -52,7 +52,7 @@ func (c *Client) ChangeQueue(ctx context.Context, id string, change ivoa.QueueCh
 	case err != nil || fits:
 		return session, err
 	}
-	why := "the session doesn't wait"
+	why := "the job doesn't wait"
 	if messages := session.NeedMeta().Messages; len(messages) > 0 {
 		why = messages[len(messages)-1].Text
 	}

@@ -142,7 +142,7 @@ func (r *Results) listed(ctx context.Context, yield func(tree.Entry, error) bool
 		}
 	}
 	for _, o := range list.Others {
-		why := cmp.Or(o.Reason, "this node is too old to pass on a "+o.Kind+": use --node with the session's own")
+		why := cmp.Or(o.Reason, "this node is too old to pass on a "+o.Kind+": use --node with the job's own")
 		if !yield(tree.Entry{Path: o.Name, Kind: tree.Omitted, Reason: why}, nil) {
 			return
 		}

@@ -89,7 +89,7 @@ type Conflict struct {
 
 // Error names the phase that stands in the way.
 func (c *Conflict) Error() string {
-	return fmt.Sprintf("session %s is %s; it can't be %s any more", c.Session.UUID(), c.Session.Phase, c.Wanted)
+	return fmt.Sprintf("job %s is %s; it can't be %s any more", c.Session.UUID(), c.Session.Phase, c.Wanted)
 }
 
 // SetPhase accepts, rejects or cancels a session, and returns it as it is
@@ -109,7 +109,7 @@ func (c *Client) SetDuration(ctx context.Context, id string, d time.Duration) (s
 	if err != nil || fits {
 		return session, "", err
 	}
-	why = "the session can't have more time"
+	why = "the job can't be extended"
 	if messages := session.NeedMeta().Messages; len(messages) > 0 {
 		why = messages[len(messages)-1].Text
 	}

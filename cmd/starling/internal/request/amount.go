@@ -86,7 +86,7 @@ func (u unit) readRange(text string, told func(string)) (*ivoa.Range, error) {
 		*end.to = &n
 	}
 	if r.Min != nil && r.Max != nil && *r.Min > *r.Max {
-		return nil, errors.New(strconv.Quote(text) + ": the least is more than the most")
+		return nil, errors.New(strconv.Quote(text) + ": the minimum is more than the maximum")
 	}
 	return r, nil
 }

@@ -15,7 +15,7 @@ func (b *builder) array(w Wish, targets []target) {
 		return
 	}
 	if w.Start != "" && len(w.After)+len(w.AfterAny) > 0 {
-		b.wrong("--start", errors.New("this begins when the sessions of --after have been completed"))
+		b.wrong("--start", errors.New("this begins when the jobs of --after have been completed"))
 	}
 	ownData := len(t.AllInputs()) > 0 || slices.ContainsFunc(w.Data, func(data string) bool { return ivoa.Varies(data, false) }) ||
 		slices.ContainsFunc(targets, func(to target) bool { return ivoa.Varies(to.location, false) })

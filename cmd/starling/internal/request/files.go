@@ -196,7 +196,7 @@ func (b *builder) local(text string) (name, at string, err error) {
 	case !info.IsDir():
 		return "", "", fmt.Errorf("%s is neither a file nor a directory", location)
 	case called == "/":
-		return "", "", errors.New("all of this machine can't be sent")
+		return "", "", errors.New("the root directory can't be uploaded")
 	}
 	place := path.Join(at, called)
 	if first, taken := b.directories[place]; taken { // a node would unpack one over the other

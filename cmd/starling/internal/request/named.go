@@ -85,12 +85,12 @@ func (b *builder) named(w Wish) (files []string) {
 		case w.Image != "":
 			b.hint("%s is here, and isn't sent to a container: --workdir . sends this directory, --data %[1]s puts it into /input", m.name)
 		case info.IsDir():
-			b.hint("%s is a directory here, and isn't sent along: --workdir . sends all of this one, --data %[1]s puts it into /input", m.name)
+			b.hint("%s is a directory here, and isn't uploaded: --workdir . sends all of this one, --data %[1]s puts it into /input", m.name)
 		case !info.Mode().IsRegular():
 		case !filepath.IsLocal(m.name):
-			b.hint("%s isn't sent along, since it lies outside of this directory: --data %[1]s puts it into /input", m.name)
+			b.hint("%s isn't uploaded, since it lies outside of this directory: --data %[1]s puts it into /input", m.name)
 		case m.loose:
-			b.hint("%s is here, and isn't sent along, since it is only part of an argument: --workdir . sends this directory", m.name)
+			b.hint("%s is here, and isn't uploaded, since it is only part of an argument: --workdir . sends this directory", m.name)
 		default:
 			files = append(files, m.name)
 		}
@@ -99,7 +99,7 @@ func (b *builder) named(w Wish) (files []string) {
 		return b.withScript(w, files, seen)
 	}
 	if len(files) > 0 && startsBesideVolumes(w, files) {
-		b.hint("%s isn't sent along, since the command names a volume by a relative path; name it by its whole path, as /input", strings.Join(files, ", "))
+		b.hint("%s isn't uploaded, since the command names a volume by a relative path; name it by its whole path, as /input", strings.Join(files, ", "))
 		return nil
 	}
 	return files
@@ -128,7 +128,7 @@ func (b *builder) withScript(w Wish, files []string, seen map[string]bool) []str
 		}
 	}
 	if len(missing) > 0 {
-		b.hint("%s names files here that aren't sent along (%s): --workdir . sends this directory", w.Script, strings.Join(missing, ", "))
+		b.hint("%s names files here that aren't uploaded (%s): --workdir . sends this directory", w.Script, strings.Join(missing, ", "))
 	}
 	if b.script.apart {
 		return files
@@ -152,17 +152,17 @@ func (b *builder) foreign(w Wish) {
 		switch {
 		case !filepath.IsAbs(m.name):
 			if w.Workdir != "" && !m.written && !filepath.IsLocal(m.name) {
-				b.hint("%s isn't sent along, since it lies outside of --workdir: --data %[1]s puts it into /input", m.name)
+				b.hint("%s isn't uploaded, since it lies outside of --workdir: --data %[1]s puts it into /input", m.name)
 			}
 		case err != nil || name == ".":
 		case !filepath.IsLocal(name):
 			if !IsInstalled(m.name) && filepath.Dir(m.name) != "/" && !m.written { // only a note: the site may have it too
-				b.told(m.name)("this isn't sent along; unless the site has it too, --data " + m.name + " puts it into /input")
+				b.told(m.name)("this isn't uploaded; unless the site has it too, --data " + m.name + " puts it into /input")
 			}
 		case w.Workdir == "" && (w.Image != "" || m.loose || !info.Mode().IsRegular()):
-			b.hint("%s is a path of this machine's: write %s, and --workdir . to send this directory", m.name, name)
+			b.hint("%s is a path on this machine: write %s, and --workdir . to send this directory", m.name, name)
 		default:
-			b.hint("%s is a path of this machine's: write %s, which is sent along", m.name, name)
+			b.hint("%s is a path on this machine: write %s, which is uploaded", m.name, name)
 		}
 	}
 }

@@ -89,7 +89,7 @@ func enter(args []string) int {
 		err = v.mount()
 	}
 	if err != nil {
-		return fail("the session's directories can't be shown to the program: ", err, codeNotExecutable)
+		return fail("the job's directories can't be shown to the program: ", err, codeNotExecutable)
 	}
 	_ = prctl(prCapAmbient, prCapAmbientClearAll)
 	_ = prctl(syscall.PR_SET_PDEATHSIG, uintptr(syscall.SIGKILL))

@@ -36,7 +36,7 @@ func (j *job) commands() {
 		}
 	}
 	if len(missing) > 0 {
-		j.warn("calls %s, which a session doesn't have", strings.Join(missing, ", "))
+		j.warn("calls %s, which a job doesn't have", strings.Join(missing, ", "))
 	}
 }
 

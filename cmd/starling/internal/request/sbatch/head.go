@@ -137,7 +137,7 @@ func parse(words []word) (directives []Directive, err error) {
 		var needsValue bool
 		switch {
 		case w.text == "hetjob" || w.text == "packjob":
-			err = errors.New("heterogeneous jobs aren't supported: a session has one set of resources")
+			err = errors.New("heterogeneous jobs aren't supported: a job has one set of resources")
 		case len(w.text) > 2 && strings.HasPrefix(w.text, "--"):
 			found, needsValue, err = parseLong(w.text)
 		case len(w.text) > 1 && w.text[0] == '-' && w.text != "--":

@@ -146,7 +146,7 @@ func (j *job) timeLimit() {
 	case !ok: // --for reads more forms, as 2h, and explains what it can't read
 		j.set("--for", &j.wish.For, cmp.Or(d.Value, "none"), d)
 	case limit == 0:
-		j.refuse(d, "every session has a time limit; give one here, or with --for")
+		j.refuse(d, "every job has a time limit; give one here, or with --for")
 	default:
 		j.set("--for", &j.wish.For, fmt.Sprintf("%dm", limit), d)
 	}
@@ -297,7 +297,7 @@ func (j *job) directory() {
 	}
 	name, inside := request.Within(top, dir)
 	if info, err := os.Stat(dir); !inside || err != nil || !info.IsDir() || name != "." && j.wish.Workdir == "" {
-		j.refuse(d, "the session has no such directory; send it, or one above it, with --workdir")
+		j.refuse(d, "the job has no such directory; send it, or one above it, with --workdir")
 		return
 	}
 	if name != "." {

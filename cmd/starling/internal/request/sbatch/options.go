@@ -28,7 +28,7 @@ const (
 const (
 	noSubmission = "with it, sbatch wouldn't run this script; remove it"
 	noStaging    = "there are no burst buffers; stage data with --data and --output"
-	noIdentity   = "a session can't run as another user or group"
+	noIdentity   = "a job can't run as another user or group"
 )
 
 var options = []option{
@@ -67,7 +67,7 @@ var options = []option{
 	{name: "gid", refusal: noIdentity},
 	{name: "gpus-per-socket", refusal: "sockets can't be booked; write the total with --gpus"},
 	{name: "help", short: 'h', value: noValue, refusal: noSubmission},
-	{name: "hold", short: 'H', value: noValue, refusal: "a session can't be held; `starling offers` gets offers without running anything"},
+	{name: "hold", short: 'H', value: noValue, refusal: "a job can't be held; `starling offers` gets offers without running anything"},
 	{name: "test-only", value: noValue, refusal: "`starling offers` gets offers without running anything"},
 	{name: "tres-per-task", refusal: "write --cpus-per-task and --gpus-per-task instead"},
 	{name: "uid", refusal: noIdentity},
