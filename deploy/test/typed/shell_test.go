@@ -80,8 +80,8 @@ starling shell $j; echo $?`),
 func TestAShellCountsAgainstItsJobsMemory(t *testing.T) {
 	typedAt(t, []*site{sandboxed}, []line{{
 		typed: inJob("--memory 1", idle, `starling shell $j -- sh -c 'fallocate -l 1024M /dev/shm/full; exec sleep 600' 2>/dev/null; echo $?
-starling wait $j 2>&1`),
-		status: 1, out: with("125\n", "memory"),
+starling wait $j; starling sessions $j -o json`),
+		out: with("125\n", "is FAILED", "more than its 1 GiB of memory"),
 	}})
 }
 
