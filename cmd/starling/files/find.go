@@ -86,6 +86,9 @@ func find(ctx context.Context, c *client.Client, p place.Place) ([]found, error)
 	matches, err := match(ctx, c, p)
 	if len(matches) == 0 && (err == nil || client.NoSuchFile(err)) {
 		err = errNoSuchFile
+		if p.Store == ivoa.StoreProposal && p.Node == "" { // a colleague may have used another node
+			err = fmt.Errorf("%w at this node; write proposal@NODE:PATH for the proposal's home at another", err)
+		}
 	}
 	if err != nil {
 		return nil, failedAt(p, err)

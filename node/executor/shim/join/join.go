@@ -71,6 +71,9 @@ func (s Spec) run(ctx context.Context, c shell.Command, started func(Spec, int))
 		return 0, fmt.Errorf("the job can't be entered: %w", err)
 	}
 	defer target.close()
+	if s.Sandboxed && target.root < 0 { // its pid has gone to a process of the machine
+		return 0, errors.New("the job's sandbox has ended")
+	}
 	files, err := openStdio(c, target, s.Sandboxed)
 	if err != nil {
 		return 0, fmt.Errorf("the job can't have a terminal: %w", err)
