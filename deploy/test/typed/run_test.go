@@ -18,7 +18,7 @@ func TestRunOffersAndPicks(t *testing.T) {
 	typedAt(t, []*site{bare}, []line{
 		{typed: `starling run --verbose --cores 1:4 -- true`, out: exactly(""), err: with("#  SITE", "\n1  ", "\n2  ", "\naccepted ")},
 		{typed: `starling run --pick 2 --cores 1:4 -- true`, err: with("2 offers, good until", "\naccepted ")},
-		{typed: `starling run --pick 9 -- true`, status: 1, err: with("there is no offer 9", "given back")},
+		{typed: `starling run --pick 9 -- true`, status: 1, err: with("there is no offer 9", "rejected")},
 		{typed: `id=$(starling run --detach -- sh -c 'echo here') && starling watch $id 2>&1 && starling logs $id`, out: with("COMPLETED", "\nhere\n"), err: exactly("")},
 		{typed: `starling run --print-request -o json -- true`, out: with(`"command": [`), err: exactly("")},
 		{typed: `starling run --print-request -- true`, out: with("command:"), err: exactly("")},

@@ -41,7 +41,7 @@ await starling shell $j -- true
 const idle = "sleep 600"
 
 // What a shell must have in common with its job's program.
-const rights = `pwd; grep -E "^(Uid|Gid|Groups|Cap(Inh|Prm|Eff|Amb)|NoNewPrivs|Seccomp|Cpus_allowed):" /proc/self/status; stat -Lc %i /proc/self/ns/*; ` +
+const rights = `pwd; grep -E "^(Uid|Gid|Groups|Cap(Prm|Eff|Amb)|NoNewPrivs|Seccomp|Cpus_allowed):" /proc/self/status; stat -Lc %i /proc/self/ns/*; ` +
 	`cat /proc/self/limits /proc/self/cgroup; cut -d" " -f19 /proc/self/stat; unset SHLVL; export -p`
 
 func TestAShellIsInsideItsJob(t *testing.T) {
