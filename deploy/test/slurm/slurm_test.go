@@ -141,7 +141,7 @@ func TestPromise2SessionsOutliveTheControllerAndTheExecutor(t *testing.T) {
 		}
 	}, patience, 100*time.Millisecond, "the runs have ended")
 	if err != nil {
-		for _, failed := range regexp.MustCompile(`FAILED: session (\S+)`).FindAllStringSubmatch(said.String(), 5) {
+		for _, failed := range regexp.MustCompile(`FAILED, job (\S+)`).FindAllStringSubmatch(said.String(), 5) {
 			out, _ := s.command("explain", failed[1]).CombinedOutput()
 			t.Log(string(out))
 		}
