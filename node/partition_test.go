@@ -274,6 +274,6 @@ func TestASoftLimitOverdrawnByAPartitionSettlesAndSaysWhy(t *testing.T) {
 		f.audited()
 		page, _, err := cut.Record.Budgets(context.Background(), alice, nil, accounting.BudgetFilter{Owner: accounting.User("alice"), Resource: accounting.Monetary, Period: "test"}, "", 0)
 		require.NoError(t, err)
-		assert.Contains(t, page[0].Overdrafts[0].Reason+page[0].Overdrafts[1].Reason+page[0].Overdrafts[2].Reason, "the limit is soft")
+		assert.Contains(t, page[0].Overdrafts[0].Reason+page[0].Overdrafts[1].Reason+page[0].Overdrafts[2].Reason, "the limit is a soft one")
 	})
 }

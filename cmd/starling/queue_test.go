@@ -140,7 +140,7 @@ func TestCancelSelectsOwnSessionsOnAllPages(t *testing.T) {
 		return n
 	}
 	n := waiting()
-	assert.Equal(t, result{0, "cancelled 2 sessions\n", ""}, starling(t, n.URL, "cancel", "--all"))
+	assert.Equal(t, result{0, "cancelled 2 jobs\n", ""}, starling(t, n.URL, "cancel", "--all"))
 	assert.Equal(t, "dev", n.listed[0].Get("owner"), "also if dev is an operator")
 
 	n = waiting()
@@ -153,12 +153,12 @@ func TestCancelSelectsOwnSessionsOnAllPages(t *testing.T) {
 	n = waiting()
 	n.sessions[firstID].Meta.UUID = setID // which the node then refuses
 	got = starling(t, n.URL, "cancel", "--all")
-	assert.Equal(t, []any{1, "cancelled 1 session\n"}, []any{got.status, got.out})
+	assert.Equal(t, []any{1, "cancelled 1 job\n"}, []any{got.status, got.out})
 	assert.Contains(t, got.err, "1 job couldn't be cancelled:\n  "+setID)
 
 	n = waiting()
 	n.missing = []ivoa.Message{ivoa.NewMessage(noon, ivoa.LevelWarn, "urn:x", "the jobs of jpsrc are missing")}
-	assert.Equal(t, result{1, "cancelled 2 sessions\n", "! the jobs of jpsrc are missing\n"}, starling(t, n.URL, "cancel", "--all"))
+	assert.Equal(t, result{1, "cancelled 2 jobs\n", "! the jobs of jpsrc are missing\n"}, starling(t, n.URL, "cancel", "--all"))
 }
 
 // A script's unset variable must not widen the selection.

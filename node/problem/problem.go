@@ -58,6 +58,9 @@ func New(code Code, format string, values ...any) *Problem {
 // Missing says that there is no such thing, or that it isn't the caller's: which of the
 // two is nobody's business.
 func Missing(what string, id fmt.Stringer) *Problem {
+	if what == "session" { // as the audit trail calls it
+		what = "job"
+	}
 	return New(CodeNotFound, "there is no %s %s here, or it isn't yours", what, id)
 }
 

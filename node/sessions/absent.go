@@ -38,7 +38,7 @@ func (svc *Service) find(id identity.UUID) (*store.Session, error) {
 		return nil, err
 	}
 	if absent == nil {
-		return nil, problem.Missing("job", id)
+		return nil, problem.Missing("session", id)
 	}
 	return absent, nil
 }

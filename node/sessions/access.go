@@ -139,7 +139,7 @@ func (svc *Service) elsewhere(caller identity.Caller, p permission, id identity.
 func (svc *Service) mine(caller identity.Caller, p permission, s *store.Session) (*store.Session, error) {
 	// An engine has the steps of its run, and nothing else of its user's but the files of earlier runs' steps, to resume.
 	if !caller.Run.IsZero() && s.Part.Of != caller.Run.Session && (p != toOpen || s.Part.During.IsZero()) {
-		return nil, problem.Missing("job", s.ID)
+		return nil, problem.Missing("session", s.ID)
 	}
 	owner := string(s.Owners.User.ID)
 	did := audit.Event{Caller: caller, Action: p.action, Object: audit.Object("session", s.ID), Rule: audit.RuleOwner}
@@ -350,7 +350,7 @@ func (svc *Service) Anywhere(ctx context.Context, caller identity.Caller, id ide
 	s, err := svc.Network.Session(ctx, caller, at.Node, id)
 	switch {
 	case fanout.HasNone(err):
-		return nil, problem.Missing("job", id)
+		return nil, problem.Missing("session", id)
 	case err != nil:
 		return nil, problem.New(problem.CodeUnavailable, "%s, which has job %s, doesn't answer: %v", at.Node, id, err)
 	}

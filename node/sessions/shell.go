@@ -20,7 +20,7 @@ import (
 func (svc *Service) OpenShell(ctx context.Context, caller identity.Caller, id identity.UUID) (executor net.Conn, stopped <-chan struct{}, err error) {
 	var attempt *dispatch.Attempt
 	err = svc.decided(ctx, caller, toOpenShell, id, func(tx *engine.Tx, s *store.Session) error {
-		did := audit.Event{Caller: caller, Action: audit.ActionShell, Object: audit.Object("session", id), Rule: audit.RuleOwner}
+		did := audit.Event{Caller: caller, Action: audit.ActionShell, Object: audit.Object("session", s.ID), Rule: audit.RuleOwner}
 		if err := svc.mayOpenShell(did, s); err != nil {
 			return err
 		}
@@ -29,7 +29,7 @@ func (svc *Service) OpenShell(ctx context.Context, caller identity.Caller, id id
 			return err
 		}
 		if e := svc.booking.Executors(tx)[attempt.Executor]; e == nil || !e.Registration.Shells {
-			return problem.New(problem.CodeConflict, "the executor that runs job %s at %s can't open a shell; `starling logs` shows the job's output", id, svc.Name)
+			return problem.New(problem.CodeConflict, "the executor that runs job %s at %s can't open a shell; `starling logs` shows the job's output", s.ID, svc.Name)
 		}
 		tx.Record(svc.audit.Allowed(did))
 		return nil

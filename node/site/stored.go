@@ -16,7 +16,7 @@ func (n *Node) SessionOf(id identity.UUID) (s *store.Session, err error) {
 		return err
 	})
 	if err == nil && s == nil {
-		return nil, problem.Missing("job", id)
+		return nil, problem.Missing("session", id)
 	}
 	return s, err
 }

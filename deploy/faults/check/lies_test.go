@@ -145,7 +145,7 @@ func TestASessionThatEndedAtALostSiteIsNotGone(t *testing.T) {
 	e := honest()
 	e.record.Loss = load.Loss{Site: "c", At: time.Minute}
 	e.record.Ops = append(e.record.Ops, op(load.Direct, "failed", "WAITING", 5))
-	assert.Equal(t, []string{"promise 2: job failed was accepted, and is gone"}, e.check().Broken)
+	assert.Equal(t, []string{"promise 2: session failed was accepted, and is gone"}, e.check().Broken)
 	e.record.Loss.Ended = map[string]bool{"failed": true}
 	assert.Empty(t, e.check().Broken)
 }

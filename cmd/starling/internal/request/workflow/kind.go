@@ -22,7 +22,7 @@ func Language(file string) string {
 	switch ext := strings.ToLower(filepath.Ext(name)); {
 	case ext == ".cwl":
 		return CWL
-	case ext == ".smk" || ext == ".snakefile" || strings.EqualFold(name, "Snakefile"):
+	case ext == ".smk" || ext == ".snakefile" || strings.EqualFold(name, "Snakefile") || ext == "" && strings.HasPrefix(name, "Snakefile"):
 		return SMK
 	case ext == ".wdl":
 		return "WDL"

@@ -78,6 +78,11 @@ inputs:
 	assert.Equal(t, []string{"data/m31.fits.gz", "data/m31.fits.gz.idx", "data/m31.fits.gz.md5", "data/m31.fits.hdr", "data/m31.txt", "main.cwl", "tool.cwl"}, names)
 }
 
+func TestASnakefileMayHaveASuffix(t *testing.T) {
+	assert.Equal(t, SMK, Language("rules/Snakefile_imaging"))
+	assert.Empty(t, Language("Snakefile_maker.py"))
+}
+
 func TestASnakefileGoesWithWhatItReads(t *testing.T) {
 	place(t, map[string]string{
 		"Snakefile": `
