@@ -51,4 +51,9 @@ func TestSnakemakesStepsWorkAsOnOneMachine(t *testing.T) {
 	broken := types(t, dir, "starling run -f Snakefile -- broken --cores 3", "STARLING_NODE="+near.URL)
 	assert.NotZero(t, ends(t, broken))
 	assert.Regexp(t, `FAILED.*step snakejob.broken.* failed: ValueError: the beam is too wide`, broken.Said())
+
+	save(t, dir, "Snakefile_typo", "beam = bean\n")
+	typo := types(t, dir, "starling run -f Snakefile_typo", "STARLING_NODE="+near.URL)
+	assert.NotZero(t, ends(t, typo))
+	assert.Regexp(t, `FAILED: NameError in .*Snakefile_typo.*name 'bean' is not defined`, typo.Said())
 }

@@ -286,17 +286,32 @@ def configured(arguments: List[str], parameters: str) -> List[str]:
     return ["--configfile", parameters, *arguments]
 
 
+def record_errors() -> List[str]:
+    """Collects the errors that Snakemake logs, each in one line and without its traceback."""
+    errors: List[str] = []
+    logger: Any = import_module("snakemake.logging").logger
+    log = logger.error
+
+    def record(message: Any, *args: Any, **more: Any) -> None:
+        errors.append(" ".join(line.strip() for line in str(message).splitlines() if not line.startswith('  File "'))[:500])
+        log(message, *args, **more)
+
+    logger.error = record
+    return errors
+
+
 def main(parameters: str, url: str, *arguments: str) -> None:
     client, finished = Client(url), False
     prepare = prepare_7 if import_module("snakemake").__version__.startswith("7.") else prepare_8
+    errors = record_errors()
     try:
         prepare(url, client, configured(list(arguments), parameters))()
     except SystemExit as end:
         if not end.code:
             client.fetch_results()
             finished = True
-        if end.code and client.first_failure:
-            print(client.first_failure, file=sys.stderr)  # the last line is the run's headline
+        if end.code and (client.first_failure or errors):
+            print(client.first_failure or errors[0], file=sys.stderr)  # the last line is the run's headline
         raise
     finally:
         client.placeholders.close(finished)
