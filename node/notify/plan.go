@@ -85,7 +85,7 @@ func noun(via string) string {
 	return "mail"
 }
 
-var errOtherAddress = errors.New("mail goes only to the address in your token, and you named another; write just mailto:")
+var errOtherAddress = errors.New("mail goes only to the address in your token, and you named another; write mailto: without an address")
 
 // resolve finds where a valid target's notifications go, and why this site wouldn't send them.
 func resolve(node *site.Node, w ivoa.NotifyTarget, email identity.Email) (store.NotifyTarget, error) {

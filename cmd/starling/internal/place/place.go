@@ -38,7 +38,7 @@ func Parse(typed string) (p Place, remote bool, err error) {
 	}
 	names := strings.Split(strings.TrimPrefix(found[3], "~/"), "/")
 	if slices.Contains(names, "..") {
-		return p, true, errors.New("a path in a store has no ..")
+		return p, true, errors.New("a path in a store must not contain .. as a name")
 	}
 	last := names[len(names)-1]
 	p.Contents = last == "."
