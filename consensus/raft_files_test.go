@@ -213,11 +213,13 @@ func TestACorruptFileIsNotServed(t *testing.T) {
 		m := c.members[0]
 		m.write(consensustest.Run(0)...)
 		m.barrier()
-		require.NoError(t, m.log.raft.Barrier(0).Error())
-		last, err := m.log.disk.LastIndex()
+		m.kill() // first: a running leader would write its next entry over this one
+		disk, err := openLogStore(m.dir, true)
 		require.NoError(t, err)
-		require.NoError(t, m.log.disk.StoreLog(&raft.Log{Index: last + 1, Term: 1, Type: raft.LogCommand, Data: []byte("\x01never ours")}))
-		m.kill()
+		last, err := disk.LastIndex()
+		require.NoError(t, err)
+		require.NoError(t, disk.StoreLog(&raft.Log{Index: last + 1, Term: 1, Type: raft.LogCommand, Data: []byte("\x01never ours")}))
+		require.NoError(t, disk.Close())
 		assert.ErrorIs(t, m.open(false), boltfile.ErrCorrupt)
 	})
 	inVirtualTime(t, "a row changed while it runs", func(t *testing.T) {
