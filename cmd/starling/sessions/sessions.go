@@ -136,7 +136,7 @@ func sessionTable(now time.Time) (t *display.Table, add func(ivoa.SessionRow)) {
 	t = display.NewTable(
 		display.Column{Name: "id", Short: display.Ids},
 		display.Column{Name: "name", Flexible: true, Optional: true},
-		display.Column{Name: "command", Flexible: true, Optional: true},
+		display.Column{Name: "command", Flexible: true, Fallback: true},
 		display.Column{Name: "phase", Paint: display.ColourPhase},
 		display.Column{Name: "site", Optional: true},
 		display.Column{Name: "created", Right: true},
@@ -234,7 +234,11 @@ func printSession(a *cli.App, s *ivoa.Session) error {
 	row("memory", f.memory)
 	row("gpus", f.gpus)
 	row("with", strings.Join(f.attributes, ", "))
-	row("cost", f.cost(ivoa.CostMonetary))
+	cost := f.cost(ivoa.CostMonetary)
+	if over && cost != "" {
+		cost += " (estimated)" // what was charged follows
+	}
+	row("cost", cost)
 	row("notify", notifyText(s.Notify))
 	messages := messagesOf(&s.Component)
 	if over {

@@ -3,7 +3,9 @@ package display
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"io"
+	"slices"
 	"strings"
 	"unicode/utf8"
 )
@@ -15,6 +17,9 @@ type Column struct {
 	Right bool
 	// Flexible is cut where the table is wider than the screen.
 	Flexible bool
+	// Fallback is left out where it would be cut too short to read. Its cells then fill the empty
+	// ones of the column before it.
+	Fallback bool
 	// Optional is left out where no row has anything in it.
 	Optional bool
 	// Short shortens its cells, which it gets all together.
@@ -72,6 +77,8 @@ const (
 	indent = 3 // spaces before text beneath a row
 	// narrowest is how narrow a flexible column becomes at most, in characters.
 	narrowest = 6
+	// readable is how many characters of a fallback column are worth showing.
+	readable = 12
 )
 
 // Write writes the table, no line wider than width characters; 0 means as wide
@@ -80,6 +87,9 @@ func (t *Table) Write(w io.Writer, width int) error {
 	t.shorten()
 	names := t.names()
 	shown, widths := t.layout(names, width)
+	if t.mergeFallbacks(widths) {
+		shown, widths = t.layout(names, width)
+	}
 	out := bufio.NewWriterSize(w, 64<<10)
 	line := t.line(nil, names, shown, widths, false)
 	for _, r := range t.rows {
@@ -144,7 +154,7 @@ func (t *Table) layout(names []string, width int) (shown []int, widths []int) {
 		for _, r := range t.rows {
 			content = max(content, utf8.RuneCountInString(r.cells[i]))
 		}
-		if c.Optional && content == 0 {
+		if (c.Optional || c.Fallback) && content == 0 {
 			continue
 		}
 		widths[i] = max(content, utf8.RuneCountInString(names[i]))
@@ -167,6 +177,21 @@ func (t *Table) layout(names []string, width int) (shown []int, widths []int) {
 		widths[widest]--
 	}
 	return shown, widths
+}
+
+// mergeFallbacks empties the fallback columns that these widths cut too short, and reports whether there were any.
+func (t *Table) mergeFallbacks(widths []int) (merged bool) {
+	for i, c := range t.columns {
+		cut := func(r row) bool { return utf8.RuneCountInString(r.cells[i]) > widths[i] }
+		if !c.Fallback || widths[i] >= readable || !slices.ContainsFunc(t.rows, cut) {
+			continue
+		}
+		for _, r := range t.rows {
+			r.cells[i-1], r.cells[i] = cmp.Or(r.cells[i-1], r.cells[i]), ""
+		}
+		merged = true
+	}
+	return merged
 }
 
 // line appends a line of the table.

@@ -34,6 +34,19 @@ func TestTheWidestColumnsAreCut(t *testing.T) {
 	assert.Equal(t, "NAME    COMMAND                  PHASE\ncounts  sort -o /output/sorted…  running\n", b.String())
 }
 
+func TestAFallbackColumnGivesWayOnANarrowScreen(t *testing.T) {
+	written := func(width int) string {
+		tab := NewTable(Column{Name: "name", Flexible: true, Optional: true}, Column{Name: "command", Flexible: true, Fallback: true}, Column{Name: "phase"})
+		tab.Add("extraction", "sh extract.sh", "FAILED")
+		tab.Add("", "echo hello", "RUNNING")
+		var b strings.Builder
+		require.NoError(t, tab.Write(&b, width))
+		return b.String()
+	}
+	assert.Equal(t, "NAME        COMMAND        PHASE\nextraction  sh extract.sh  FAILED\n            echo hello     RUNNING\n", written(34))
+	assert.Equal(t, "NAME        PHASE\nextraction  FAILED\necho hello  RUNNING\n", written(24))
+}
+
 func TestATableWithoutAScreenIsNotCut(t *testing.T) {
 	tab := NewTable(Column{Name: "about", Flexible: true})
 	tab.Add(strings.Repeat("x", 200))
