@@ -35,6 +35,10 @@ func tellPlace(view *ivoa.Session, s *store.Session, names map[identity.UUID]str
 	executor, reason := names[s.Plan.Pool], ""
 	if s.Remote != nil {
 		executor = s.Remote.Reporter()
+	} else if s.Array != nil { // its runs wait, each for reasons of its own
+		if len(s.Array.After) > 0 {
+			reason = "dependency"
+		}
 	} else if store.InProgress(s) {
 		executor = names[s.Attempt.Executor]
 		if s.Attempt.Queued != 0 {

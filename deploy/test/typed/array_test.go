@@ -15,6 +15,8 @@ func TestManyRunsAtOnce(t *testing.T) {
 		{typed: `id=$(starling run --detach --array 1-300 -- sleep 60) && starling cancel $id`, out: with("CANCELLED")},
 		{typed: `starling run --array 3-1 -- true`, status: 2, err: with("--array", "ends before it begins")},
 		{typed: `starling run --array 1-3 --cores 5000 -- true`, status: 1, err: with("NO: ", "5000 needed")},
+		{typed: `first=$(starling run --detach -- sleep 600) && next=$(starling run --detach --after $first -- true)
+			starling sessions --all-users --all-pages | grep "^$(echo $next | cut -c1-13)"; starling cancel $next $first > ids`, out: with("dependency")},
 		{typed: `starling run --after nothing -- true`, status: 2, err: with("--after", `"nothing"`)},
 		{typed: `starling offers -f many.yaml; starling run -f many.yaml`, files: map[string]string{"many.yaml": `
 executable: {kind: process, command: [sh, -c, "echo run $STARLING_ARRAY_INDEX"]}
