@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"net/url"
+	"strings"
 
 	"starling/api/ivoa"
 )
@@ -28,7 +29,11 @@ func (c *Client) Rerun(ctx context.Context, id string, failed bool, uploads []Re
 	if failed {
 		what.query = url.Values{"failed": {"true"}}
 	}
-	return c.accept(ctx, what)
+	session, err := c.accept(ctx, what)
+	if problem, is := errors.AsType[*Problem](err); is && NotFound(err) && strings.HasPrefix(problem.Detail, "there is no such path") {
+		return nil, errors.New("this node's release is too old to rerun a job: submit it again with `starling run`")
+	}
+	return session, err
 }
 
 // RunOf returns the run of a job that has waited for others; nil if it has none yet, or is no such job.
