@@ -10,6 +10,7 @@ import (
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/client"
 	"starling/cmd/starling/internal/place"
+	"starling/cmd/starling/internal/request"
 )
 
 // expandPlaces replaces short spellings in --data, --each and --output, as home:table.csv, by their locations.
@@ -86,6 +87,5 @@ func (e *expander) location(ctx context.Context, flag, short string) (string, er
 	}
 	p.Node = cmp.Or(p.Node, e.who.Node)
 	scheme, rest, _ := strings.Cut(p.Location(), "://")
-	// What an array fills in stays as it was typed, and nothing may look like a mount path.
-	return scheme + "://" + strings.NewReplacer("%7Bindex%7D", "{index}", "%7Bfile%7D", "{file}", "%7Bname%7D", "{name}", "%7Bstem%7D", "{stem}", ":/", "%3A/").Replace(rest), nil
+	return scheme + "://" + strings.ReplaceAll(request.KeepPlaceholders(rest, short), ":/", "%3A/"), nil // nothing may look like a mount path
 }

@@ -66,21 +66,18 @@ func (b *builder) resultsOf(w Wish, flag, named string) (d ivoa.DataResource, jo
 	id, err := w.FindJob(job)
 	b.wrong(flag, err)
 	b.wrong(flag, ivoa.CheckStoredPath(part))
-	location := ivoa.ResultsOf{Session: id, Path: strings.TrimSuffix(part, "/"), Name: job}.Location()
-	for _, placeholder := range placeholdersIn(part) { // which the node looks for as they were typed
-		location = strings.ReplaceAll(location, strings.NewReplacer("{", "%7B", "}", "%7D").Replace(placeholder), placeholder)
-	}
+	location := KeepPlaceholders(ivoa.ResultsOf{Session: id, Path: strings.TrimSuffix(part, "/"), Name: job}.Location(), part)
 	return &ivoa.SimpleDataResource{Component: ivoa.Component{Kind: ivoa.KindSimpleData}, Location: location}, job
 }
 
-// placeholdersIn returns the parts of a text that stand in braces.
-func placeholdersIn(text string) (all []string) {
-	for _, after := range strings.Split(text, "{")[1:] {
+// KeepPlaceholders unescapes the placeholders of a typed path in its location: the node looks for them as they were typed.
+func KeepPlaceholders(location, typed string) string {
+	for _, after := range strings.Split(typed, "{")[1:] {
 		if word, _, closed := strings.Cut(after, "}"); closed && ivoa.Varies("{"+word+"}", true) {
-			all = append(all, "{"+word+"}")
+			location = strings.ReplaceAll(location, "%7B"+word+"%7D", "{"+word+"}")
 		}
 	}
-	return all
+	return location
 }
 
 // addRemote adds data that needn't be uploaded, to be read at a path.
