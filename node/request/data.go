@@ -6,10 +6,12 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/node/config"
+	files "starling/node/data/transfer"
 	"starling/node/store"
 	"starling/scheduling/transfer"
 )
@@ -244,12 +246,21 @@ func (r *reader) stageSingle(d ivoa.DataResource, f transfer.Fetch, copies []cop
 }
 
 // nameOfItsOwn is what data are called in a session; "" where executors call them so by
-// themselves, as their URL ends. They hide no file unless they are told to.
+// themselves, as their URL ends. They change an unusual name unless they are told it, as they
+// are of a user's own files.
 func nameOfItsOwn(c ivoa.Content) string {
-	if u, err := url.Parse(c.Location); err == nil && path.Base(u.Path) == c.Name && !strings.HasPrefix(c.Name, ".") {
+	u, err := url.Parse(c.Location)
+	if err != nil {
+		return c.Name
+	}
+	name, last := c.Name, path.Base(u.Path)
+	if name == "" && ivoa.HolderOf(c.Location) != "" && !strings.HasSuffix(u.Path, "/") && ivoa.IsFileName(last) && utf8.ValidString(last) {
+		name = last
+	}
+	if name == last && files.Sanitise(name) == name {
 		return ""
 	}
-	return c.Name
+	return name
 }
 
 // LocatedAt comes between a kind of data and the scheme of the URL at which they are:
