@@ -94,6 +94,7 @@ func ParseOwnIndices(text string) (i Indices, err error) {
 			return i, fmt.Errorf("%q: %w", Clip(text), errIndices)
 		}
 	}
+	ascending, last := true, -1
 	for part := range strings.SplitSeq(list, ",") {
 		r, err := parseRange(strings.TrimSpace(part))
 		if err != nil {
@@ -103,6 +104,10 @@ func ParseOwnIndices(text string) (i Indices, err error) {
 			return i, fmt.Errorf("%q: an array has at most %d runs", Clip(text), MaxRuns)
 		}
 		i.ranges = append(i.ranges, r)
+		ascending, last = ascending && r.first > last, r.first+(r.count-1)*r.step
+	}
+	if ascending { // so none is there twice. Each run reads them again, and must not take longer in a larger array
+		return i, nil
 	}
 	seen := make(map[int]bool, i.Count)
 	for _, r := range i.ranges {
