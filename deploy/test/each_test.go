@@ -3,6 +3,7 @@ package systemtest
 import (
 	"fmt"
 	"io"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
@@ -12,6 +13,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/federation/catalogue/ruciotest"
+	"starling/federation/catalogue/s3/s3test"
+	"starling/federation/vospace/vospacetest"
 )
 
 // sitesOfRuns lists the site of each run of an array, by the run's name.
@@ -91,4 +94,24 @@ func TestARunForEachFileAndTheStepAfterItAtThreeSites(t *testing.T) {
 		a.must("wait", each)
 		assert.ElementsMatch(t, []string{"1: /input/x.ms/table:x", "2: /input/y:y"}, strings.Split(a.must("logs", each), "\n"))
 	})
+}
+
+func TestARunForEachFileOfABucketOrAVOSpace(t *testing.T) {
+	t.Parallel()
+	space, bucket := vospacetest.New(t), &s3test.Service{Public: true, Page: 2, Objects: map[string]string{}}
+	for name, content := range map[string]string{"50% é.fits": "one\n", "b.fits": "two\n", "notes.txt": "", "deep/c.fits": ""} {
+		space.Put("home/ada/obs/"+name, content)
+		bucket.Objects["obs/"+name] = content
+	}
+	service := httptest.NewServer(bucket)
+	t.Cleanup(service.Close)
+	n := newNode(t, filepath.Join(t.TempDir(), "data"))
+	require.NoError(t, os.WriteFile(n.Data+".yaml", fmt.Appendf(nil, "%s\nresults: {vospaces: {%s: %q}}\ntransfers: {start: 0s}\n", prices, space.Authority, space.URL+"/vospace"), 0o600))
+	n.Start()
+	for _, dir := range []string{"s3+" + service.URL + "/bucket/obs", "vos://example.org~vospace/home/ada/obs"} {
+		id := n.submit("--each "+dir+"/*.fits", "sh", "-c", `cat "$STARLING_FILE" && test $(find /input -type f | wc -l) = 1`)
+		n.must("wait", id)
+		assert.ElementsMatch(t, []string{"1: one", "2: two"}, strings.Split(n.must("logs", id), "\n"), dir)
+		assert.Contains(t, n.starling("run", "--each", dir+"/*.none", "--", "true").err, `such as "50% é.fits"`)
+	}
 }

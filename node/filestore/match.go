@@ -17,6 +17,9 @@ const maxSearched = 200_000
 // Match returns the sorted paths below a directory that match a shell pattern. Those of directories end
 // with a slash; a pattern that ends with one matches only directories. The empty pattern is *.
 func Match(ctx context.Context, s Store, dir, pattern string) ([]string, error) {
+	if info, err := s.Stat(ctx, strings.TrimSuffix(dir, "/")); err == nil && !info.Directory {
+		return nil, problem.New(problem.CodeConflict, "%s is a file: name a directory, or a pattern", quoted(strings.TrimSuffix(dir, "/")))
+	}
 	pattern, onlyDirectories := strings.CutSuffix(cmp.Or(pattern, "*"), "/")
 	parts, found, left := strings.Split(pattern, "/"), []string{""}, maxSearched
 	for depth, part := range parts {

@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/url"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -76,7 +78,7 @@ func (svc *Service) Matching(ctx context.Context, caller identity.Caller, d ivoa
 	case f.Found.Files[0].Name == "":
 		return nil, nil, unlistable
 	default:
-		paths, err := matchFound(f.Found.Files, pattern)
+		paths, err := matchFound(f.Found.Files, containerOf(d), pattern)
 		return paths, f.Found, err
 	}
 }
@@ -105,8 +107,19 @@ func (svc *Service) matchStored(ctx context.Context, caller identity.Caller, dir
 	return filestore.Match(ctx, s, dir.Path, pattern)
 }
 
-// matchFound is filestore.Match for the files of a dataset. The empty pattern matches all files.
-func matchFound(files []ivoa.FoundFile, pattern string) (paths []string, err error) {
+// containerOf returns what the names of a dataset's files begin with: a container that a vos:// location names keeps its name.
+func containerOf(d ivoa.DataResource) string {
+	simple, is := d.(*ivoa.SimpleDataResource)
+	if !is || !ivoa.InVOSpace(simple.Location) {
+		return ""
+	}
+	content, _ := ivoa.ParseContent(simple.Location) // the catalogue has read it
+	at, _ := url.Parse(content.Location)
+	return cmp.Or(content.Name, path.Base(at.Path)) + "/"
+}
+
+// matchFound is filestore.Match for the files of a dataset, whose names may begin with dir. The empty pattern matches all files.
+func matchFound(files []ivoa.FoundFile, dir, pattern string) (paths []string, err error) {
 	pattern, onlyDirectories := strings.CutSuffix(pattern, "/")
 	parts := strings.Split(pattern, "/")
 	for _, f := range files {
@@ -114,7 +127,8 @@ func matchFound(files []ivoa.FoundFile, pattern string) (paths []string, err err
 			paths = append(paths, f.Name)
 			continue
 		}
-		names := strings.Split(f.Name, "/")
+		below := strings.TrimPrefix(f.Name, dir)
+		names := strings.Split(below, "/")
 		matches := len(names) > len(parts) || len(names) == len(parts) && !onlyDirectories
 		for i := 0; matches && i < len(parts); i++ {
 			if matches, err = ivoa.MatchName(parts[i], names[i]); err != nil {
@@ -122,11 +136,11 @@ func matchFound(files []ivoa.FoundFile, pattern string) (paths []string, err err
 			}
 		}
 		if matches {
-			paths = append(paths, strings.Join(names[:len(parts)], "/")+strings.Repeat("/", min(len(names)-len(parts), 1)))
+			paths = append(paths, strings.TrimSuffix(f.Name, below)+strings.Join(names[:len(parts)], "/")+strings.Repeat("/", min(len(names)-len(parts), 1)))
 		}
 	}
 	if len(paths) == 0 {
-		return nil, problem.New(problem.CodeNotFound, "no file of the dataset matches %q; its files have names such as %q", pattern, files[0].Name)
+		return nil, problem.New(problem.CodeNotFound, "no file of the dataset matches %q; its files have names such as %q", pattern, strings.TrimPrefix(files[0].Name, dir))
 	}
 	slices.Sort(paths)
 	return slices.Compact(paths), nil
