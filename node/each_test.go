@@ -1,6 +1,7 @@
 package node
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -87,5 +88,21 @@ func TestAJobGetsTheResultsOfAnotherSiteAfterItsOwnersLoginHasEnded(t *testing.T
 		time.Sleep(3 * time.Second)
 		assert.Len(t, b.work(all(despatch.Completed)), 2)
 		assert.Equal(t, "/shared/fit", a.takeWork().Sequence[0].Stage.Path)
+	})
+}
+
+func TestNoRunBeginsAtAnotherSiteAfterItsOwnersLoginHasEnded(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		f := withHomes(t, "a", "b")
+		a, b := f.worlds["a"], f.worlds["b"]
+		first := b.submittedWith(alice, request(1, array("1")), onlyAt("b"))
+		leaving := alice
+		leaving.Subject.Expires = time.Now().Add(2 * time.Second)
+		s := a.submittedWith(leaving, request(1, array("1", first)), onlyAt("b"))
+		time.Sleep(3 * time.Second)
+		assert.Len(t, b.work(all(despatch.Completed)), 1)
+		time.Sleep(time.Minute)
+		assert.Empty(t, b.work(all(despatch.Completed)))
+		assert.Contains(t, strings.Join(allSaid(a.session(s)), "\n"), "no run can begin")
 	})
 }

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
@@ -92,8 +93,11 @@ func checkInputs(request *ivoa.ExecutionRequest, indices ivoa.Indices) error {
 		_, simple := d.(*ivoa.SimpleDataResource)
 		for _, item := range in.Items {
 			isLocation := strings.Contains(item, "://")
-			if name := ivoa.ItemName(item); isLocation && (!simple || !ivoa.IsFileName(name)) || name == "" || ivoa.CheckStoredPath(name) != nil {
+			switch name := ivoa.ItemName(item); {
+			case isLocation && (!simple || !ivoa.IsFileName(name)) || name == "" || ivoa.CheckStoredPath(name) != nil:
 				return wrong("each", fmt.Errorf("%.200q is neither a path within %s nor the location of a file that can replace it", item, in.Data))
+			case !utf8.ValidString(name):
+				return problem.New(problem.CodeInvalid, "the file name %.200q is not UTF-8, so a run can't be told it: rename the file", name)
 			}
 		}
 	}
@@ -108,23 +112,42 @@ var shellSyntax = regexp.MustCompile(`[^\pL\pN_.,+=:@%/-]`)
 
 // checkShell refuses to paste a name into the script of `sh -c` that the shell would read as code.
 func checkShell(executable ivoa.Executable, items []string) error {
+	at := slices.IndexFunc(items, func(item string) bool { return shellSyntax.MatchString(ivoa.ItemName(item)) })
+	if at < 0 {
+		return nil
+	}
 	for _, p := range programsOf(executable) {
-		shell := slices.IndexFunc(p.command, func(word string) bool {
-			return slices.Contains([]string{"sh", "bash", "dash", "zsh", "ksh", "csh", "tcsh"}, path.Base(word))
-		})
-		for i := shell + 2; shell >= 0 && i < len(p.command); i++ {
-			option, script := p.command[i-1], p.command[i]
-			pastes := ivoa.RunValues{File: "a"}.Fill(script, nil) != ivoa.RunValues{File: "b"}.Fill(script, nil)
-			if !pastes || !strings.HasPrefix(option, "-") || strings.HasPrefix(option, "--") || !strings.HasSuffix(option, "c") {
-				continue
-			}
-			if at := slices.IndexFunc(items, func(item string) bool { return shellSyntax.MatchString(ivoa.ItemName(item)) }); at >= 0 {
+		for i := range p.command {
+			if script := scriptOf(p.command[i:]); (ivoa.RunValues{File: "a"}).Fill(script, nil) != (ivoa.RunValues{File: "b"}).Fill(script, nil) {
 				return &problem.Problem{Code: problem.CodeInvalid, Detail: fmt.Sprintf(
 					`the shell would misread the file name %q: in the script after -c, write "$%s" instead of a placeholder`, ivoa.ItemName(items[at]), fileVariable)}
 			}
 		}
 	}
 	return nil
+}
+
+// scriptOf returns the script of a command that is a shell with the option -c; "" for any other.
+func scriptOf(command []string) string {
+	if !slices.Contains([]string{"sh", "bash", "dash", "zsh", "ksh", "csh", "tcsh"}, path.Base(command[0])) {
+		return ""
+	}
+	inline, isValue := false, false
+	for _, word := range command[1:] {
+		switch {
+		case isValue:
+			isValue = false
+		case strings.HasPrefix(word, "--"):
+			isValue = word == "--rcfile" || word == "--init-file"
+		case strings.HasPrefix(word, "-"), strings.HasPrefix(word, "+"):
+			inline, isValue = inline || strings.Contains(word, "c"), strings.ContainsAny(word, "oO") // as in -o pipefail
+		case inline:
+			return word
+		default:
+			return ""
+		}
+	}
+	return ""
 }
 
 // checkTargets refuses results that two runs would send to one place, because their files have the same name or stem.
@@ -269,34 +292,6 @@ func (svc *Service) hasUpload(caller identity.Caller, f ivoa.SentFile) (there bo
 		_, there = svc.UserFiles.Touch(blob.OfUser(caller.User, f.SHA256), f.SHA256)
 	}
 	return there
-}
-
-// locationsOfRuns returns the URLs that single runs read, as far as they are known without a catalogue or from dataset.
-func locationsOfRuns(request *ivoa.ExecutionRequest, dataset *ivoa.Found) (locations []string) {
-	timing := Wanted(request)
-	for _, f := range dataset.Parts() {
-		for _, c := range f.Copies {
-			locations = append(locations, c.Location)
-		}
-	}
-	for _, in := range timing.AllInputs() {
-		locations = append(locations, in.Items...)
-	}
-	indices, _ := ivoa.ParseIndices(timing.Indices) // none if it has none yet
-	for i, written := range asked.Written(request) {
-		address, escape := addressOf(request.Data[i])
-		if written || !varies(request.Data[i], timing.Each != nil) {
-			continue
-		}
-		for n := range indices.Count {
-			values := ivoa.RunValues{Index: indices.At(n)}
-			if timing.Each != nil && n < len(timing.Each.Items) {
-				values.File = ivoa.ItemName(timing.Each.Items[n])
-			}
-			locations = append(locations, values.Fill(*address, escape))
-		}
-	}
-	return slices.DeleteFunc(locations, func(l string) bool { return !strings.Contains(l, "://") || ivoa.HolderOf(l) != "" })
 }
 
 // fileOfRun is the name of a run's own file, for messages; "" if it has none.

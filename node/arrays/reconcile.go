@@ -114,7 +114,7 @@ func (svc *Service) askFor(ctx context.Context, s *store.Session, name string) b
 	if ctx.Err() != nil {
 		return false
 	}
-	orphan, held, absent := false, false, whyAbsent(err)
+	orphan, held, never := false, false, whyNever(s, err)
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		switch now := arrayOf(tx, s.ID); {
 		case now == nil:
@@ -125,8 +125,8 @@ func (svc *Service) askFor(ctx context.Context, s *store.Session, name string) b
 				svc.sessions.HoldRun(tx, now, made)
 			}
 		case store.Terminal(now.Phase) || now.Held:
-		case absent != "":
-			svc.skip(tx, now, name, absent)
+		case never != "":
+			svc.skip(tx, now, name, never)
 		default:
 			svc.refused(tx, now, err)
 		}
@@ -141,7 +141,7 @@ func (svc *Service) askFor(ctx context.Context, s *store.Session, name string) b
 			svc.Log.WarnContext(site.ThreadOf(s), "a run of a cancelled array is not cancelled", "session", made.ID.String(), "error", left)
 		}
 	}
-	return err == nil || absent != ""
+	return err == nil || never != ""
 }
 
 // noteFiles remembers which file each run of an array has, for messages.
@@ -154,33 +154,6 @@ func (svc *Service) noteFiles(id identity.UUID, timing *ivoa.ArrayTiming) {
 			svc.stateOf(tx, s).timing = timing
 		}
 	})
-}
-
-// unusable is the error of a run whose inputs can't be had, however long it waits.
-type unusable struct{ error }
-
-// isFinal reports whether an error about inputs will stay as it is.
-func isFinal(err error) bool {
-	final := []problem.Code{problem.CodeNotFound, problem.CodeInvalid, problem.CodeConflict, problem.CodeTooLarge}
-	return slices.ContainsFunc(final, func(code problem.Code) bool { return problem.Is(err, code) })
-}
-
-// whyAbsent says which input of a run doesn't exist, or clashes with another; "" if it was refused for another reason, or not at all.
-func whyAbsent(err error) string {
-	if final, is := errors.AsType[unusable](err); is {
-		return problem.Reason(final.error)
-	}
-	if refused, is := errors.AsType[*problem.Problem](err); is && refused.Offers != nil && refused.Offers.Meta != nil {
-		for _, m := range refused.Offers.Meta.Messages {
-			switch {
-			case offers.SaysAbsent(m) && m.Values["data"] != "" && m.Values["catalogue"] == "":
-				return "data " + m.Values["data"] + ": " + m.Values["reason"]
-			case offers.SaysAbsent(m), m.Kind == ivoa.MessageDuplicateResource:
-				return m.Text
-			}
-		}
-	}
-	return ""
 }
 
 // accept makes a run of an array, as anybody makes a session in one step.
@@ -261,19 +234,6 @@ func (svc *Service) refused(tx *engine.Tx, s *store.Session, why error) {
 		}
 	})
 	svc.stateOf(tx, s).pausedUntil = now.Add(min(max(now.Sub(s.Array.Refused), shortest), longest))
-}
-
-// reasonOf says why there is no run: of a NO, the first reason.
-func reasonOf(err error) string {
-	var refused *problem.Problem
-	if errors.As(err, &refused) && refused.Offers != nil && refused.Offers.Meta != nil {
-		for _, m := range refused.Offers.Meta.Messages {
-			if m.Level == ivoa.LevelError {
-				return m.Text
-			}
-		}
-	}
-	return err.Error()
 }
 
 // observe finds out which runs elsewhere have ended, and which of the sessions that the array

@@ -98,7 +98,7 @@ func (svc *Service) accepted(ctx context.Context, caller identity.Caller, reques
 			s.Custody.Fixed = "its files are listed when it starts, and only " + string(svc.Name) + " has that list"
 		}
 	}
-	tokens, err := svc.acquire(ctx, caller, s, request, q, locationsOfRuns(request, d.dataset))
+	tokens, err := svc.acquire(ctx, caller, s, request, q, d.dataset)
 	if err != nil {
 		return nil, err
 	}
@@ -231,7 +231,7 @@ func (svc *Service) newArray(ctx context.Context, caller identity.Caller, reques
 	case timing.Indices == "" && (len(a.After) == 0 || len(timing.Inputs) > 0 || timing.Retries != ""):
 		err = wrong("indices", errors.New("say which runs there are, or after which jobs this begins"))
 	}
-	if err == nil && timing.Retries != "" && timing.Each != nil {
+	if err == nil && timing.Each != nil && d.dataset == nil { // its files were given, as in a rerun
 		d.dataset = svc.datasetOf(ctx, caller, request)
 	}
 	if err == nil && timing.Indices != "" {

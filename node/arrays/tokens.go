@@ -8,6 +8,7 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
+	"starling/federation/catalogue/rucio"
 	"starling/federation/identity"
 	"starling/node/credentials"
 	"starling/node/offers"
@@ -18,13 +19,13 @@ import (
 )
 
 // acquire gets the tokens that all runs of an array need, while their user is there; nil: they need none.
-// First is the inquiry for the first run, and others are the locations that only some runs read. The directories
+// First is the inquiry for the first run, and dataset is that over whose files the array runs, if any. The directories
 // for results in the array's request lie above those of each run.
-func (svc *Service) acquire(ctx context.Context, caller identity.Caller, s *store.Session, asked *ivoa.ExecutionRequest, first *offers.Inquiry, others []string) ([]byte, error) {
+func (svc *Service) acquire(ctx context.Context, caller identity.Caller, s *store.Session, asked *ivoa.ExecutionRequest, first *offers.Inquiry, dataset *ivoa.Found) ([]byte, error) {
 	if svc.Credentials == nil || len(first.Objections) > 0 {
 		return nil, nil
 	}
-	needs := slices.DeleteFunc(svc.Credentials.ServiceNeeds(svc.Catalogues.Services(asked.Data)), func(n credentials.Need) bool {
+	needs := slices.DeleteFunc(svc.Credentials.ServiceNeeds(svc.cataloguesOf(asked)), func(n credentials.Need) bool {
 		return svc.Credentials.Missing(caller, n) != nil // the first run does without that catalogue
 	})
 	if slices.Contains(first.DataKinds, despatch.KindDataToken) {
@@ -34,13 +35,11 @@ func (svc *Service) acquire(ctx context.Context, caller identity.Caller, s *stor
 		}
 		needs = append(needs, toRead...)
 	}
-	if more, err := svc.Credentials.Needs(others); err == nil { // else those runs are refused, and say why
-		for _, n := range more {
-			if n.Optional = true; svc.Credentials.Missing(caller, n) == nil {
-				needs = append(needs, n)
-			}
-		}
+	more, err := svc.needsOfRuns(caller, append(locationsOfRuns(asked, dataset), svc.scopeDirectories(asked, first.Request)...))
+	if err != nil {
+		return nil, problem.New(problem.CodeConflict, "%v", err)
 	}
+	needs = append(needs, more...)
 	if first.Lent {
 		toSend, err := offers.NeedsToSend(svc.Node, aboveTargets(asked))
 		if err != nil {
@@ -62,6 +61,114 @@ func (svc *Service) acquire(ctx context.Context, caller identity.Caller, s *stor
 	}
 	svc.warnOfEnd(s, until)
 	return sealed, nil
+}
+
+// cataloguesOf returns the URLs of the services at which each run looks up its data.
+func (svc *Service) cataloguesOf(asked *ivoa.ExecutionRequest) []string {
+	services := svc.Catalogues.Services(asked.Data)
+	for i, written := range request.Written(asked) {
+		if address, _ := addressOf(asked.Data[i]); !written && address != nil && ivoa.InVOSpace(*address) {
+			services = append(services, svc.ServiceOf(*address))
+		}
+	}
+	return services
+}
+
+// needsOfRuns returns the tokens that the caller can get for locations which some runs may read.
+func (svc *Service) needsOfRuns(caller identity.Caller, locations []string) ([]credentials.Need, error) {
+	needs, err := svc.Credentials.Needs(slices.DeleteFunc(locations, func(location string) bool {
+		_, err := svc.Credentials.Needs([]string{location})
+		return err != nil // that run fails, and says why
+	}))
+	for i := range needs {
+		needs[i].Optional = true
+	}
+	return slices.DeleteFunc(needs, func(n credentials.Need) bool { return svc.Credentials.Missing(caller, n) != nil }), err
+}
+
+// locationsOfRuns returns the URLs that runs read, as far as they are known without a catalogue or from dataset.
+func locationsOfRuns(asked *ivoa.ExecutionRequest, dataset *ivoa.Found) (locations []string) {
+	timing := Wanted(asked)
+	if dataset != nil {
+		locations = copiesOf(dataset, timing.Each.Items)
+	}
+	for _, in := range timing.AllInputs() {
+		locations = append(locations, in.Items...)
+	}
+	indices, _ := ivoa.ParseIndices(timing.Indices) // none if it has none yet
+	for i, written := range request.Written(asked) {
+		address, escape := addressOf(asked.Data[i])
+		switch {
+		case written || address == nil:
+		case !varies(asked.Data[i], timing.Each != nil): // the first run was tried without it if it doesn't exist yet
+			locations = append(locations, *address)
+		default:
+			for n := range indices.Count {
+				values := ivoa.RunValues{Index: indices.At(n)}
+				if timing.Each != nil && n < len(timing.Each.Items) {
+					values.File = ivoa.ItemName(timing.Each.Items[n])
+				}
+				locations = append(locations, values.Fill(*address, escape))
+			}
+		}
+	}
+	return slices.DeleteFunc(locations, func(l string) bool { return !strings.Contains(l, "://") || ivoa.HolderOf(l) != "" })
+}
+
+// copiesOf returns the locations of the files of a dataset that are among items, or lie below one.
+func copiesOf(dataset *ivoa.Found, items []string) (locations []string) {
+	chosen := map[string]bool{}
+	for _, item := range items {
+		chosen[ivoa.ItemName(item)] = true
+	}
+	for _, f := range dataset.Parts() {
+		name := f.Name
+		for !chosen[name] && strings.Contains(name, "/") {
+			name = name[:strings.LastIndexByte(name, '/')]
+		}
+		if !chosen[name] {
+			continue
+		}
+		for _, c := range f.Copies {
+			locations = append(locations, c.Location)
+		}
+	}
+	return locations
+}
+
+// scopeDirectories returns where runs are likely to find data of Rucio that can't be located yet, since they don't exist
+// or their names differ from run to run: in the directory of their scope, at this site and where the first run has its data.
+func (svc *Service) scopeDirectories(asked, first *ivoa.ExecutionRequest) (directories []string) {
+	for i, written := range request.Written(asked) {
+		id := didOf(asked.Data[i])
+		if written || id.scope == "" || slices.ContainsFunc(first.Data, func(d ivoa.DataResource) bool { return didOf(d) == id }) {
+			continue
+		}
+		for _, target := range svc.Rucio {
+			directories = append(directories, svc.ScopeDirectory(&target, id.scope))
+		}
+		scope := "/" + rucio.ScopeDirectory(id.scope)
+		for _, location := range request.ReplicaLocations(first) {
+			if at := strings.LastIndex(location, scope+"/"); at >= 0 {
+				directories = append(directories, location[:at]+scope)
+			}
+		}
+	}
+	return directories
+}
+
+// did identifies data in Rucio.
+type did struct{ scope, name string }
+
+// didOf is zero for data that Rucio doesn't have.
+func didOf(d ivoa.DataResource) did {
+	if d, is := d.(*ivoa.RucioDataResource); is && d.Rucio != nil {
+		return did{d.Rucio.Scope, d.Rucio.Object}
+	}
+	if d, is := d.(*ivoa.SkaoDataResource); is && d.Skao != nil {
+		return did{d.Skao.Namespace, d.Skao.ObjectName}
+	}
+	return did{}
 }
 
 // aboveTargets returns a request in which each location for results that has placeholders is the directory above them.
@@ -100,8 +207,8 @@ func (svc *Service) ownerOf(ctx context.Context, s *store.Session) (identity.Cal
 // readFor is how long a look-up may take for which other nodes are told that a user is who she was.
 const readFor = 5 * time.Minute
 
-// reader is the owner of an array for look-ups at other nodes: how the jobs that it waits for have ended, and where
-// its inputs are. Her login may have ended by the time that they are needed. No run is asked for in this way.
+// reader is the owner of an array for look-ups at other nodes: how its runs and the jobs that it waits for have ended, and
+// where its inputs are. Her login may have ended by then. Pass it only to calls that read: it could start work as well.
 func (svc *Service) reader(owner identity.Caller) identity.Caller {
 	if until := svc.Now().Time().Add(readFor); !owner.Subject.Expires.IsZero() && owner.Subject.Expires.Before(until) {
 		owner.Subject.Expires = until

@@ -30,6 +30,22 @@ func TestEachRunGetsItsOwnInput(t *testing.T) {
 	})
 }
 
+func TestRunsGetTheirFilesUnderAnyName(t *testing.T) {
+	odd := map[string]string{"in/ lead": "1\n", "in/-d": "2\n", "in/50%41": "3\n", `in/b\'"s`: "4\n", "in/é星#?": "5\n", ".hidden": "6\n"}
+	spaced := map[string]string{"in/a b": "", "s.sh": `echo "$2"`}
+	typedAt(t, []*site{bare}, []line{
+		{typed: `starling run --name o$$ --each in --data .hidden -- cat {file} /input/.hidden && starling logs o$$ | grep -v 6 | sort`,
+			files: odd, out: exactly("1: 1\n2: 2\n3: 3\n4: 4\n5: 5\n")},
+		{typed: `starling cp -r in home:$$ && starling run --name o$$ --each home:$$ --array 1,4 -- cat {file} && starling logs o$$ | sort`, files: odd, out: exactly("1: 1\n4: 4\n")},
+		{typed: `touch "$(printf 'caf\351')" && starling run --each 'caf*' -- true`, status: 1, err: with(`"caf\xe9"`, "rename")},
+		{typed: `starling run --each in -- sh -ce 'cat {file}'`, files: spaced, status: 1, err: with("$STARLING_FILE")},
+		{typed: `starling run --each in -- bash -c -o pipefail -- 'cat {file}'`, files: spaced, status: 1, err: with("$STARLING_FILE")},
+		{typed: `starling run --name s$$ --each in -- sh s.sh -c {name} && starling logs s$$`, files: spaced, out: exactly("1: a b\n")},
+		{typed: `starling run --array 1 --output "/o=home:$$/{index:02}/" -- touch /o/f && starling ls home:$$`, out: exactly("01/\n")},
+		{typed: `starling cp s.sh home:$$.sh && starling run --each home:$$.sh -- true`, files: spaced, status: 1, err: with("is a file")},
+	})
+}
+
 func TestTheStepAfterAJob(t *testing.T) {
 	const two = `starling run -q --name a$$ --array 1-2 -- sh -c 'mkdir d; echo $STARLING_ARRAY_INDEX | tee x > d/y' && `
 	typedAt(t, []*site{bare}, []line{

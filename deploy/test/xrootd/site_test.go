@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"os/user"
@@ -24,6 +25,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"starling/deploy/launch"
+	"starling/federation/catalogue/ruciotest"
 	"starling/federation/certificate/certificatetest"
 )
 
@@ -43,6 +45,7 @@ type site struct {
 	storage string // what XRootD has below /ska
 	node    *launch.Node
 	link    *link
+	rucio   *ruciotest.Server // a stand-in, whose one storage element is the XRootD
 }
 
 func start(t *testing.T) *site {
@@ -126,6 +129,10 @@ func (s *site) give(dir string) {
 }
 
 func (s *site) startNode() {
+	s.rucio = ruciotest.New()
+	s.rucio.Add(ruciotest.Element{Name: "HERE", URL: server + "/ska"})
+	rucio := httptest.NewServer(s.rucio)
+	s.t.Cleanup(rucio.Close)
 	configuration := s.write("node.yaml", fmt.Sprintf(`
 auth:
   issuers: [{url: %[1]q, exchange: {clientID: node, secretFile: %[2]q}}]
@@ -136,8 +143,9 @@ dataTokens:
 storageElements:
   - {name: HERE, bandwidth: 1 GB/s, url: %[3]s/ska, directory: %[5]q}
 catalogues:
+  - {name: ska, kind: rucio, url: %[6]q}
   - {name: web, kind: web}
-`, issuer, filepath.Join(s.dir, "node.secret"), server, redirector, s.storage))
+`, issuer, filepath.Join(s.dir, "node.secret"), server, redirector, s.storage, rucio.URL))
 	var err error
 	s.node, err = launch.NewNode(os.Getenv(programVariable), "jodrell", filepath.Join(s.dir, "node"), "--config", configuration)
 	require.NoError(s.t, err)

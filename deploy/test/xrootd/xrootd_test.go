@@ -1,6 +1,7 @@
 package xrootd
 
 import (
+	"crypto/md5"
 	"crypto/sha256"
 	"fmt"
 	"math/rand/v2"
@@ -11,6 +12,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"starling/federation/catalogue/ruciotest"
 )
 
 func TestWithARealXRootD(t *testing.T) {
@@ -19,6 +22,7 @@ func TestWithARealXRootD(t *testing.T) {
 	t.Run("promise 8: a file that the server refuses is not mounted", s.refuse)
 	t.Run("a download resumes behind a redirector", s.resume)
 	t.Run("a result of 30 MB passes a redirector", s.upload)
+	t.Run("each run reads and writes its own files", s.each)
 }
 
 func (s *site) readInPlace(t *testing.T) {
@@ -78,4 +82,24 @@ func (s *site) upload(t *testing.T) {
 	content, err := os.ReadFile(filepath.Join(s.storage, "ada/results/deep/fit.dat"))
 	require.NoError(t, err)
 	assert.Equal(t, fmt.Sprintf("%x  -\n", sha256.Sum256(content)), out)
+}
+
+func (s *site) each(t *testing.T) {
+	stems := []string{"m31", "m33"}
+	for _, stem := range stems {
+		id := ruciotest.ID{Scope: "ada", Name: stem + ".fits"}
+		hash := md5.Sum([]byte("ada:" + id.Name))
+		s.put(fmt.Sprintf("ada/%02x/%02x/%s", hash[0], hash[1], id.Name), []byte(stem))
+		s.put("ada/weights/"+stem+".w", []byte(" weight of "+stem))
+		s.rucio.Put(ruciotest.File{ID: id, Bytes: int64(len(stem)), Copies: map[string]string{"HERE": ""}})
+		s.rucio.Collect(ruciotest.ID{Scope: "ada", Name: "obs"}, id)
+	}
+	_, said, err := s.starling(t, "ada", "run", "--each", "ada:obs/*.fits", "--data", redirector+"/ska/ada/weights/{stem}.w",
+		"--output", "/output="+redirector+"/ska/ada/fits/{stem}/", "--", "sh", "-c", "cat /input/* > /output/both")
+	require.NoError(t, err, said)
+	for _, stem := range stems {
+		content, err := os.ReadFile(filepath.Join(s.storage, "ada/fits", stem, "both"))
+		require.NoError(t, err)
+		assert.Equal(t, stem+" weight of "+stem, string(content))
+	}
 }

@@ -1,0 +1,59 @@
+package arrays
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+
+	"starling/api/ivoa"
+	"starling/node/offers"
+	"starling/node/problem"
+	"starling/node/store"
+)
+
+// Why a run is refused, and whether waiting can help.
+
+// unusable is the error of a run whose inputs can't be had, however long it waits.
+type unusable struct{ error }
+
+// isFinal reports whether an error about inputs will stay as it is.
+func isFinal(err error) bool {
+	final := []problem.Code{problem.CodeNotFound, problem.CodeInvalid, problem.CodeConflict, problem.CodeTooLarge}
+	return slices.ContainsFunc(final, func(code problem.Code) bool { return problem.Is(err, code) })
+}
+
+// whyNever says why a run can never start: an input doesn't exist, clashes with another, or needs a token that the
+// array doesn't have. It is "" if the run was refused for another reason, or not at all.
+func whyNever(array *store.Session, err error) string {
+	if final, is := errors.AsType[unusable](err); is {
+		return problem.Reason(final.error)
+	}
+	for _, m := range objectionsOf(err) {
+		switch {
+		case offers.SaysAbsent(m) && m.Values["data"] != "" && m.Values["catalogue"] == "":
+			return "data " + m.Values["data"] + ": " + m.Values["reason"]
+		case offers.SaysAbsent(m), m.Kind == ivoa.MessageDuplicateResource:
+			return m.Text
+		case m.Kind == offers.MessageToken && !array.TokensOf.IsZero(): // one without tokens relies on sites that need none
+			return m.Text
+		}
+	}
+	return ""
+}
+
+// reasonOf says why there is no run: of a NO, the first reason.
+func reasonOf(err error) string {
+	if objections := objectionsOf(err); len(objections) > 0 {
+		return objections[0].Text
+	}
+	return cmp.Or(problem.Reason(err), err.Error())
+}
+
+// objectionsOf returns the reasons of a NO; none for any other error.
+func objectionsOf(err error) []ivoa.Message {
+	refused, is := errors.AsType[*problem.Problem](err)
+	if !is || refused.Offers == nil || refused.Offers.Meta == nil {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(refused.Offers.Meta.Messages), func(m ivoa.Message) bool { return m.Level != ivoa.LevelError })
+}
