@@ -106,3 +106,8 @@ func TestNoRunBeginsAtAnotherSiteAfterItsOwnersLoginHasEnded(t *testing.T) {
 		assert.Contains(t, strings.Join(allSaid(a.session(s)), "\n"), "no run can begin")
 	})
 }
+
+func TestThePriceOfALargeArrayHasNoExponent(t *testing.T) {
+	s := newWorld(t).submitted(alice, request(1, array("1-100000")))
+	assert.Contains(t, allSaid(s)[0], "about 0.6 EUR for one, 60000 EUR for all")
+}

@@ -185,7 +185,7 @@ func (svc *Service) fill(tx *engine.Tx, s *store.Session, q *offers.Inquiry, tri
 		all := c.Value * float64(s.Array.Total)
 		if c.Type == ivoa.CostMonetary {
 			template += costs
-			pairs = append(pairs, "price", strconv.FormatFloat(c.Value, 'g', 3, 64), "total", strconv.FormatFloat(all, 'g', 3, 64), "unit", c.Unit)
+			pairs = append(pairs, "price", roughly(c.Value), "total", roughly(all), "unit", c.Unit)
 		}
 		c.Value = all
 		s.Costs = append(s.Costs, c)
@@ -193,6 +193,12 @@ func (svc *Service) fill(tx *engine.Tx, s *store.Session, q *offers.Inquiry, tri
 	s.Messages = slices.Insert(s.Messages, 0, ivoa.NewMessage(now.Time(), ivoa.LevelInfo, store.MessageRepeats, template, pairs...))
 	store.Enter(s, ivoa.SessionAccepted, now)
 	store.Enter(s, ivoa.SessionWaiting, now)
+}
+
+// roughly writes a price with three significant digits, and no exponent.
+func roughly(price float64) string {
+	rounded, _ := strconv.ParseFloat(strconv.FormatFloat(price, 'g', 3, 64), 64)
+	return strconv.FormatFloat(rounded, 'f', -1, 64)
 }
 
 // draft is an array that hasn't been accepted yet.

@@ -368,6 +368,8 @@ func (q *Request) Take(ctx context.Context, a *cli.App, cmd *cobra.Command, comm
 		return nil, fmt.Errorf("the node has not answered within %s of the interrupt, so that the job may run: `starling sessions` lists it", hearing)
 	case client.Unfit(err):
 		return nil, q.unfit(err)
+	case refusesRuns(err) && !a.ForPrograms():
+		return nil, errors.New("this node's release is too old for --each, --after-any and {index} in --data or --output: ask another node")
 	case err != nil:
 		return nil, err
 	case ctx.Err() != nil:
@@ -382,6 +384,14 @@ func (q *Request) Take(ctx context.Context, a *cli.App, cmd *cobra.Command, comm
 	}
 	remember(a, session, q.sources)
 	return session, nil
+}
+
+// refusesRuns reports whether an error is the NO of a node that doesn't know ivoa.KindRunsTiming.
+func refusesRuns(err error) bool {
+	no, is := errors.AsType[*client.Refused](err)
+	return is && no.Offers.Meta != nil && slices.ContainsFunc(no.Offers.Meta.Messages, func(m ivoa.Message) bool {
+		return m.Kind == ivoa.MessageUnknownType && m.Values["kind"] == ivoa.KindRunsTiming
+	})
 }
 
 // hearing is how long after Ctrl-C the answer to a request is still waited for: without it,
