@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 import re
-from urllib.parse import quote, unquote
+from urllib.parse import quote
 
 from .node import Node
 
@@ -41,5 +41,4 @@ def _location(node: Node, text: str) -> str:
     if path and names[-1] in ("", "."):
         path += "/"
     holder = (short[3] or node.get("/")["node"]).lower()
-    path = re.sub(r"%7B(index(%3A[0-9]{1,2}d?)?|file|name|stem)%7D", lambda placeholder: unquote(placeholder[0]), path)
-    return f"starling://{holder}/{short[1] or short[2]}/{path}"
+    return f"starling://{holder}/{short[1] or short[2]}/" + re.sub(r"%7B(index|file|name|stem)%7D", r"{\1}", path)

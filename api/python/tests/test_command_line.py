@@ -49,7 +49,6 @@ SAME = [
         data=["ska:obs/a.fits:/sky", "https://h.example/t.vot#size=5", "s3+https://h.example/b/k/x"]), "true"),
     ("--data 'home:/a b/50%.csv:/in' --data pub@UK:d/ --output r=home:fit/", dict(
         data=["home:/a b/50%.csv:/in", "pub@UK:d/"], output="r=home:fit/"), "true"),
-    ("--array 1-2 --data 'home:f{index:02}'", dict(array="1-2", data="home:f{index:02}"), "true"),
     ("--data 'ivo://a/b?c#pos=CIRCLE 1 2 3&band=1 2'", dict(data="ivo://a/b?c#pos=CIRCLE 1 2 3&band=1 2"), "true"),
 ]
 
