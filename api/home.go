@@ -148,7 +148,7 @@ func homeFileOf(v *web.Context, at ivoa.Stored, info filestore.Info) homeFile {
 
 // writeHome answers PUT /home/{path}: the whole file is replaced, or a directory made.
 func (s *Server) writeHome(v *web.Context) error {
-	at, home, err := s.openHomeToChange(v)
+	at, home, err := s.openHomeToChange(v, filestore.ToWrite)
 	if err != nil {
 		v.Discard()
 		return err
@@ -176,7 +176,7 @@ func (s *Server) writeHome(v *web.Context) error {
 
 // removeFromHome answers DELETE /home/{path}.
 func (s *Server) removeFromHome(v *web.Context) error {
-	at, home, err := s.openHomeToChange(v)
+	at, home, err := s.openHomeToChange(v, filestore.ToRemove)
 	if err != nil {
 		return err
 	}
@@ -190,7 +190,7 @@ func (s *Server) removeFromHome(v *web.Context) error {
 var unsupportedByHomes = []string{"Content-Range", "Content-Encoding", "If-Match", "If-None-Match", "If-Unmodified-Since"}
 
 // openHomeToChange is openHome for a request that changes something.
-func (s *Server) openHomeToChange(v *web.Context) (at ivoa.Stored, home filestore.Store, err error) {
+func (s *Server) openHomeToChange(v *web.Context, want filestore.Access) (at ivoa.Stored, home filestore.Store, err error) {
 	if err := v.Query(proxy.NodeParameter).Err; err != nil {
 		return at, nil, err
 	}
@@ -199,5 +199,5 @@ func (s *Server) openHomeToChange(v *web.Context) (at ivoa.Stored, home filestor
 			return at, nil, web.Invalid(name, "files are sent whole, as they are and without conditions; leave this header out")
 		}
 	}
-	return s.openHome(v, filestore.ToWrite)
+	return s.openHome(v, want)
 }

@@ -18,6 +18,8 @@ type Store struct {
 	Serves StoreServes `key:"serves" optional:"yes"`
 	// Whether it can only be read.
 	ReadOnly bool `key:"readOnly" optional:"yes"`
+	// Whether all its users can remove any of its files, with `starling rm`. With mount they always can.
+	Removable bool `key:"removable" optional:"yes"`
 	// Whether sessions at this node can mount directories of it and write to them live. All
 	// that lies there must then be of the users whom it is for.
 	Mount bool `key:"mount" optional:"yes"`

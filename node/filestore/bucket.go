@@ -225,18 +225,18 @@ func (b *Bucket) Remove(ctx context.Context, at string) error {
 	if b.readOnly {
 		return errReadOnly
 	}
+	if at == "" {
+		return errWholeStore
+	}
 	if _, err := b.Stat(ctx, at); err != nil {
 		return err
 	}
 	if !(ivoa.Stored{Path: at}).Directory() {
 		return b.failure(at, b.core.RemoveObject(ctx, b.name, key, minio.RemoveObjectOptions{}))
 	}
-	if key != "" && !strings.HasSuffix(key, "/") {
-		key += "/"
-	}
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	below := b.core.Client.ListObjects(ctx, b.name, minio.ListObjectsOptions{Prefix: key, Recursive: true})
+	below := b.core.Client.ListObjects(ctx, b.name, minio.ListObjectsOptions{Prefix: key + "/", Recursive: true})
 	for found := range below {
 		if err := found.Err; err != nil {
 			return b.failure(at, err)

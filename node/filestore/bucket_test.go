@@ -56,6 +56,7 @@ func TestABucketIsAStore(t *testing.T) {
 	list, err := b.List(t.Context(), "new/", "", 10)
 	require.NoError(t, err)
 	assert.Empty(t, list)
+	assert.Equal(t, problem.CodeInvalid, codeOf(t, b.Remove(t.Context(), "")), "the whole bucket")
 	require.NoError(t, b.Remove(t.Context(), "dir/"))
 	require.NoError(t, b.Remove(t.Context(), "empty"))
 	assert.Equal(t, problem.CodeNotFound, codeOf(t, b.Remove(t.Context(), "empty")))

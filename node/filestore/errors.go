@@ -14,7 +14,10 @@ import (
 	"starling/node/problem"
 )
 
-var errReadOnly = problem.New(problem.CodeForbidden, "this store is read-only")
+var (
+	errReadOnly   = problem.New(problem.CodeForbidden, "this store is read-only")
+	errWholeStore = problem.New(problem.CodeInvalid, "a store itself can't be removed; name what is in it")
+)
 
 // permanent are further errors of file systems that come again at every try.
 var permanent = []unix.Errno{unix.EROFS, unix.ELOOP, unix.EFBIG, unix.EXDEV, unix.EINVAL, unix.EILSEQ, unix.EMLINK, unix.ENOTSUP}

@@ -37,7 +37,7 @@ func (svc *Service) Overview(caller identity.Caller) ([]Summary, error) {
 		}
 	}
 	for _, n := range svc.named {
-		if n.serves.Admits(caller) {
+		if n.serves.Admits(caller) && svc.servesDirectly(caller, n.Name) {
 			list = append(list, Summary{Name: n.Name, ReadOnly: n.ReadOnly})
 		}
 	}

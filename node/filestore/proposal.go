@@ -25,7 +25,10 @@ func (svc *Service) proposalHome(caller identity.Caller) (Store, error) {
 
 // OpenDirectly is Open for a user who reads or writes a store herself, without a job.
 func (svc *Service) OpenDirectly(caller identity.Caller, at ivoa.Stored, want Access) (Store, error) {
-	if at.Store == ivoa.StoreProposal && !svc.configured(at.Store) {
+	switch {
+	case svc.configured(at.Store) && !svc.servesDirectly(caller, at.Store):
+		return nil, svc.noStore(at.Store)
+	case at.Store == ivoa.StoreProposal && !svc.configured(at.Store):
 		var err error
 		if caller.Proposal, err = chosenProposal(caller); err != nil {
 			return nil, err
@@ -36,6 +39,12 @@ func (svc *Service) OpenDirectly(caller identity.Caller, at ivoa.Stored, want Ac
 		results.reader.Proposals = caller.Proposals
 	}
 	return s, err
+}
+
+// servesDirectly keeps a store that doesn't say whom it is for from those whom the site doesn't serve.
+func (svc *Service) servesDirectly(caller identity.Caller, store string) bool {
+	restricted := slices.ContainsFunc(svc.named, func(n named) bool { return n.Name == store && n.serves.Restricts() })
+	return restricted || svc.node.Policy().Serves(caller)
 }
 
 // chosenProposal is the proposal whose home a user means. An operator may charge any, but must be a member for this.

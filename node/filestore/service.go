@@ -44,6 +44,7 @@ const (
 	ToRead Access = iota
 	ToWrite
 	ToMount // live, and writable
+	ToRemove
 )
 
 // New opens the stores of a node. The error is for its operator.
@@ -90,7 +91,6 @@ func (svc *Service) open(at ivoa.Stored, want Access, caller identity.Caller, ad
 	if at.Store == ivoa.StoreProposal && !svc.configured(at.Store) { // a site's own store of this name comes first
 		return svc.proposalHome(caller)
 	}
-	missing := problem.New(problem.CodeNotFound, "node %s has no store %s, or it isn't for you", svc.node.Name, at.Store)
 	i := slices.IndexFunc(svc.named, func(n named) bool { return n.Name == at.Store })
 	if i < 0 && at.Store == ivoa.StoreSessions && svc.Results != nil { // a site's own store of this name comes first
 		if want != ToRead {
@@ -99,7 +99,7 @@ func (svc *Service) open(at ivoa.Stored, want Access, caller identity.Caller, ad
 		return &sessionStore{reader: identity.Caller{User: caller.User, Proposal: caller.Proposal}, open: svc.Results, runs: svc.Runs}, nil
 	}
 	if i < 0 || !admits(&svc.named[i]) {
-		return nil, missing
+		return nil, svc.noStore(at.Store)
 	}
 	n := &svc.named[i]
 	switch {
@@ -107,8 +107,14 @@ func (svc *Service) open(at ivoa.Stored, want Access, caller identity.Caller, ad
 		return nil, problem.New(problem.CodeForbidden, "store %s of node %s is read-only", n.Name, svc.node.Name)
 	case want == ToMount && !n.Mount:
 		return nil, problem.New(problem.CodeForbidden, "store %s of node %s can't be mounted", n.Name, svc.node.Name)
+	case want == ToRemove && !n.Removable && !n.Mount: // a job that mounts it can remove files anyway
+		return nil, problem.New(problem.CodeForbidden, "store %s of node %s doesn't let users remove files; its operator can allow that (removable)", n.Name, svc.node.Name)
 	}
 	return n.Place, nil
+}
+
+func (svc *Service) noStore(name string) error {
+	return problem.New(problem.CodeNotFound, "node %s has no store %s, or it isn't for you", svc.node.Name, name)
 }
 
 // home is a caller's own store.

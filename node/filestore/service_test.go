@@ -4,6 +4,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -15,6 +16,7 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/config"
+	"starling/node/policy"
 	"starling/node/problem"
 	"starling/node/site"
 	"starling/node/store"
@@ -126,4 +128,33 @@ func TestAStoreIsForWhomItsConfigurationSays(t *testing.T) {
 	}
 	_, err = svc.Find(alice, "file://"+dir+"/x")
 	assert.Equal(t, problem.CodeInvalid, codeOf(t, err))
+}
+
+func TestASiteDecidesWhetherUsersRemoveFilesFromAStore(t *testing.T) {
+	dir := t.TempDir()
+	svc := newService(t, config.Store{Name: "plain", Directory: dir}, config.Store{Name: "removable", Directory: dir, Removable: true},
+		config.Store{Name: "mounted", Directory: dir, Mount: true})
+	for name, allowed := range map[string]bool{"plain": false, "removable": true, "mounted": true, "home": true} {
+		_, err := svc.OpenDirectly(alice, ivoa.Stored{Node: "jodrell", Store: name}, ToRemove)
+		assert.Equal(t, allowed, err == nil, name)
+	}
+}
+
+func TestAStoreIsByDefaultForThoseWhomTheSiteServes(t *testing.T) {
+	dir := t.TempDir()
+	svc := newService(t, config.Store{Name: "default", Directory: dir}, config.Store{Name: "hers", Directory: dir, Serves: config.StoreServes{Users: []string{"alice"}}})
+	rules, err := policy.New(policy.Config{Serves: policy.Serves{Groups: []string{"pulsars"}, Proposals: []string{"P-7"}}})
+	require.NoError(t, err)
+	svc.node.SetTerms(site.Terms{Policy: rules})
+	opens := func(caller identity.Caller, name string) bool {
+		_, err := svc.OpenDirectly(caller, ivoa.Stored{Node: "jodrell", Store: name}, ToRead)
+		stores, failed := svc.Overview(caller)
+		require.NoError(t, failed)
+		assert.Equal(t, err == nil, slices.Contains(stores, Summary{Name: name}), "it is listed if it opens")
+		return err == nil
+	}
+	assert.False(t, opens(alice, "default"))
+	assert.True(t, opens(alice, "hers"))
+	assert.True(t, opens(bob, "default"))
+	assert.True(t, opens(identity.Caller{User: "carol", Proposals: []string{"P-6", "P-7"}}, "default"))
 }

@@ -208,7 +208,7 @@ func (t *Tree) Remove(_ context.Context, at string) error {
 	}
 	return t.in(at, func(root *os.Root, name string) error {
 		if name == "." {
-			return problem.New(problem.CodeInvalid, "a store itself can't be removed; name what is in it")
+			return errWholeStore
 		}
 		found, err := root.Lstat(name)
 		switch {

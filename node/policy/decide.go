@@ -38,7 +38,7 @@ type Decision struct {
 // Decide judges a request.
 func (p *Policy) Decide(r Request) *Decision {
 	d := &Decision{Allowed: true, Max: r.Max, policy: p, request: &r}
-	if why := p.serves.judge(r.Caller); d.step(RuleServes, p.serves.restricts(), why) {
+	if why := p.serves.judge(r.Caller); d.step(RuleServes, p.serves.Restricts(), why) {
 		return d
 	}
 	if why := p.judgeSize(&r); why != nil {

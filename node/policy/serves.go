@@ -31,7 +31,15 @@ func (s Serves) judge(c identity.Caller) *Message {
 	return &Message{"this site doesn't serve {user} (proposal: {proposal})", []string{"user", clean(c.User), "proposal", clean(proposal)}}
 }
 
-// restricts reports whether anybody is not served.
-func (s Serves) restricts() bool {
+// Serves reports whether the site serves a caller, for herself or for any of her proposals.
+func (p *Policy) Serves(c identity.Caller) bool {
+	return p.serves.Admits(c) || slices.ContainsFunc(c.Proposals, func(proposal string) bool {
+		c.Proposal = proposal
+		return p.serves.Admits(c)
+	})
+}
+
+// Restricts reports whether anybody is not served.
+func (s Serves) Restricts() bool {
 	return len(s.Issuers)+len(s.Users)+len(s.Groups)+len(s.Proposals) > 0
 }
