@@ -71,6 +71,6 @@ func chargeTo(v *web.Context, named string) error {
 		return &web.Fault{Status: http.StatusBadRequest, Code: "invalid", Field: web.ProposalHeader,
 			Detail: "a proposal's name has at most 200 printable bytes"}
 	}
-	v.Caller.Proposal = named
+	v.Caller.Charge(named)
 	return nil
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/api/auth"
+	"starling/federation/identity"
 )
 
 // person is a user of a proposal at the command line of one node.
@@ -148,6 +149,16 @@ func TestPromise8MembersReadWhatItsOwnerHasShared(t *testing.T) {
 	assert.Equal(t, "M31\nM33\n5", alice.does("cd "+dir+"; cat sorted/sources.csv; tail -1 counts/counts.txt"))
 	assert.Empty(t, carol.does("starling ls proposal@"+c.name()+":"), "her own proposal's home is another")
 	carol.isRefused("starling ls --proposal P-7 proposal@"+c.name()+":", "proposal")
+
+	// An operator may charge any proposal, which doesn't make her a member. She asks at a; the files are at c.
+	olga, charged := person{a, a.token("olga", identity.RoleUser, identity.RoleOperator)}, "starling run --proposal P-7 --site "+a.name()
+	for _, flags := range []string{"--data proposal:", "--data proposal@" + c.name() + ":sorted/", "--output out=proposal@" + c.name() + ":out/"} {
+		olga.isRefused(charged+" "+flags+" -- true", "not a member")
+	}
+	alice.does("starling share fit")
+	olga.isRefused(charged+" --data "+result+" -- true", "can't provide the results")
+	later := olga.does(charged + " --detach --after $(" + charged + " --detach -- true) --data " + result + " -- true")
+	assert.Contains(t, oneLine(olga.does("starling wait "+later+"; starling sessions "+later+" 2>&1")), "can't provide the results", "nor in her absence")
 
 	// Between stores of two other nodes.
 	bob.does("mkdir -p t/empty && head -c 3000000 /dev/urandom > t/large && echo small > t/small && ln -s small t/link && starling cp -r t home@" + a.name() + ": && " +

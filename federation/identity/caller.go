@@ -28,6 +28,8 @@ type Caller struct {
 	Proposal string // the proposal that pays; empty: the user's personal account
 	// Proposals are those that the caller may choose to pay, Proposal among them.
 	Proposals []string
+	// Outsider says that she charges Proposal as an operator, and is no member of it.
+	Outsider bool
 	// Namespace begins the names of the caller and of all proposals that she may charge, if only this site's own key
 	// vouches for her. It is empty for everybody else.
 	Namespace string
@@ -78,7 +80,14 @@ func (c Caller) SeesAll() bool {
 	return c.Has(RoleOperator) || c.Has(RoleAuditor) || c.Has(RoleAccountant)
 }
 
-// IsMember reports whether the caller may charge a proposal, and so belongs to it.
+// Charge has a proposal pay for the caller. Whether she may charge it has been checked.
+func (c *Caller) Charge(proposal string) {
+	if proposal != c.Proposal {
+		c.Proposal, c.Outsider = proposal, proposal != "" && !slices.Contains(c.Proposals, proposal)
+	}
+}
+
+// IsMember reports whether the caller belongs to a proposal.
 func (c Caller) IsMember(proposal string) bool {
-	return c.User != "" && proposal != "" && (proposal == c.Proposal || slices.Contains(c.Proposals, proposal))
+	return c.User != "" && proposal != "" && (proposal == c.Proposal && !c.Outsider || slices.Contains(c.Proposals, proposal))
 }

@@ -20,7 +20,15 @@ func (svc *Service) proposalHome(caller identity.Caller) (Store, error) {
 	if caller.User == "" || caller.Proposal == "" {
 		return nil, problem.New(problem.CodeForbidden, "a job uses the home of the proposal that pays for it, and none pays for this one: add --proposal NAME")
 	}
+	if caller.Outsider {
+		return nil, NoMember(caller.Proposal)
+	}
 	return svc.homes.ofProposal(caller.Proposal)
+}
+
+// NoMember is the refusal of a proposal's home to an operator, who may charge any proposal.
+func NoMember(proposal string) error {
+	return problem.New(problem.CodeForbidden, "you are not a member of proposal %q, and only members can use its home", proposal)
 }
 
 // OpenDirectly is Open for a user who reads or writes a store herself, without a job.
@@ -47,13 +55,13 @@ func (svc *Service) servesDirectly(caller identity.Caller, store string) bool {
 	return restricted || svc.node.Policy().Serves(caller)
 }
 
-// chosenProposal is the proposal whose home a user means. An operator may charge any, but must be a member for this.
+// chosenProposal is the proposal whose home a user means.
 func chosenProposal(caller identity.Caller) (string, error) {
 	switch {
 	case slices.Contains(caller.Proposals, caller.Proposal):
 		return caller.Proposal, nil
 	case caller.Proposal != "":
-		return "", problem.New(problem.CodeForbidden, "you are not a member of proposal %q", caller.Proposal)
+		return "", NoMember(caller.Proposal)
 	case len(caller.Proposals) == 0:
 		return "", problem.New(problem.CodeForbidden, "you are not a member of any proposal, so you have no proposal's home")
 	case len(caller.Proposals) > 1:

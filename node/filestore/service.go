@@ -96,7 +96,7 @@ func (svc *Service) open(at ivoa.Stored, want Access, caller identity.Caller, ad
 		if want != ToRead {
 			return nil, errReadOnly
 		}
-		return &sessionStore{reader: identity.Caller{User: caller.User, Proposal: caller.Proposal}, open: svc.Results, runs: svc.Runs}, nil
+		return &sessionStore{reader: identity.Caller{User: caller.User, Proposal: caller.Proposal, Outsider: caller.Outsider}, open: svc.Results, runs: svc.Runs}, nil
 	}
 	if i < 0 || !admits(&svc.named[i]) {
 		return nil, svc.noStore(at.Store)

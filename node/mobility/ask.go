@@ -101,7 +101,7 @@ func (svc *Service) ownCaller(asked identity.Caller) (identity.Caller, error) {
 	case asked.Proposal != "" && asked.Proposal != caller.Proposal && !slices.Contains(caller.Proposals, asked.Proposal) && !caller.Has(identity.RoleOperator):
 		return asked, fmt.Errorf("%s doesn't let %s charge proposal %s", svc.Name, asked.User, asked.Proposal)
 	}
-	caller.Proposal = asked.Proposal
+	caller.Charge(asked.Proposal)
 	return caller, nil
 }
 

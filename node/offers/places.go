@@ -99,11 +99,12 @@ func (svc *Service) takes(caller identity.Caller, location string) error {
 	if !stored {
 		return svc.named(caller, location)
 	}
-	if node := identity.NodeName(at.Node); node != svc.Name {
-		return svc.known(node)
+	if identity.NodeName(at.Node) != svc.Name {
+		err = svc.reachable(caller, at)
+	} else { // Open also records that the caller was admitted: her groups aren't known when the results come
+		_, err = svc.stores.Open(caller, at, filestore.ToWrite)
 	}
-	// Open also records that the caller was admitted: her groups aren't known when the results come.
-	if _, err := svc.stores.Open(caller, at, filestore.ToWrite); err != nil {
+	if err != nil {
 		return errors.New(cmp.Or(problem.Reason(err), err.Error()))
 	}
 	return nil

@@ -52,9 +52,11 @@ func (svc *Service) lookUp(ctx context.Context, caller identity.Caller, req *ivo
 			var bytes int64
 			if here {
 				bytes, errs[i] = svc.measure(ctx, caller, at, live[i])
-			} else if errs[i] = svc.known(identity.NodeName(at.Node)); errs[i] == nil {
+			} else if errs[i] = svc.reachable(caller, at); errs[i] == nil {
 				var err error // without a size, placement guesses
-				if bytes, err = svc.Network.StoredSize(ctx, caller, at); at.IsSelection() && isAbsent(err) {
+				bytes, err = svc.Network.StoredSize(ctx, caller, at)
+				// That node will give a job all results that are shared with its payer, so an outsider needs its yes now.
+				if at.IsSelection() && isAbsent(err) || err != nil && caller.Outsider && at.Store == ivoa.StoreSessions {
 					errs[i] = problem.New(problem.CodeNotFound, "%s can't provide the results: %v", at.Node, err)
 				}
 			}
@@ -95,6 +97,15 @@ func (svc *Service) measure(ctx context.Context, caller identity.Caller, at ivoa
 		return 0, err
 	}
 	return filestore.Size(ctx, s, at.Path)
+}
+
+// reachable says why a caller's job can't use a place at another node, as far as this node knows. That node
+// learns only who pays for the job, and not whether she is a member.
+func (svc *Service) reachable(caller identity.Caller, at ivoa.Stored) error {
+	if caller.Outsider && at.Store == ivoa.StoreProposal {
+		return filestore.NoMember(caller.Proposal)
+	}
+	return svc.known(identity.NodeName(at.Node))
 }
 
 // known says why another node has no files of users by name; nil: it may have some.

@@ -62,6 +62,7 @@ type Subject struct {
 	User     string   `json:"user"`
 	Groups   []string `json:"groups,omitempty"`
 	Proposal string   `json:"proposal,omitzero"`
+	Outsider bool     `json:"outsider,omitzero"`
 
 	Issuer       string             `json:"issuer,omitzero"`
 	Name         string             `json:"name,omitzero"`
@@ -75,8 +76,8 @@ type Subject struct {
 // SubjectOf is what is kept of a caller.
 func SubjectOf(c identity.Caller) Subject {
 	s := Subject{
-		User: c.User, Groups: c.Groups, Proposal: c.Proposal, Issuer: c.Subject.Issuer, Name: c.Subject.Name, Entitlements: c.Subject.Groups,
-		Capabilities: c.Subject.Capabilities, Roles: c.Subject.Claims.Roles, Claims: c.Subject.Claims.Proposal,
+		User: c.User, Groups: c.Groups, Proposal: c.Proposal, Outsider: c.Outsider, Issuer: c.Subject.Issuer, Name: c.Subject.Name,
+		Entitlements: c.Subject.Groups, Capabilities: c.Subject.Capabilities, Roles: c.Subject.Claims.Roles, Claims: c.Subject.Claims.Proposal,
 	}
 	if !c.Subject.Expires.IsZero() {
 		s.Expires = scheduling.InstantOf(c.Subject.Expires)
@@ -86,7 +87,7 @@ func SubjectOf(c identity.Caller) Subject {
 
 // Caller is the subject as a user who asks.
 func (s Subject) Caller() identity.Caller {
-	c := identity.Caller{User: s.User, Groups: s.Groups, Proposal: s.Proposal, Roles: []identity.Role{identity.RoleUser}}
+	c := identity.Caller{User: s.User, Groups: s.Groups, Proposal: s.Proposal, Outsider: s.Outsider, Roles: []identity.Role{identity.RoleUser}}
 	c.Subject = identity.Subject{
 		Issuer: s.Issuer, Name: s.Name, Groups: s.Entitlements, Capabilities: s.Capabilities,
 		Claims: identity.Claims{Roles: s.Roles, Proposal: s.Claims},
