@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"golang.org/x/sync/errgroup"
+	"golang.org/x/sys/unix"
 
 	"starling/node/data/tree"
 	"starling/node/problem"
@@ -23,7 +24,11 @@ func readBatch(ctx context.Context, b Batch, archive io.Reader, put func(tree.En
 		if !tree.Within(e.Path, b.Dir) || e.Path == b.Dir && e.Kind != tree.Directory {
 			return problem.New(problem.CodeInvalid, "%s isn't in %s", quoted(e.Path), quoted(b.Dir))
 		}
-		return failure(e.Path, put(e, content))
+		err := put(e, content)
+		if errors.Is(err, unix.EISDIR) {
+			return problem.New(problem.CodeConflict, "%s is a directory, which a file can't replace", quoted(e.Path))
+		}
+		return failure(e.Path, err)
 	})
 	var body bodyError
 	if errors.As(err, &body) {

@@ -72,7 +72,17 @@ func operands(args []string) (all []operand, err error) {
 			return nil, cli.Usage("%s and %s are both local; a place in your home is written home:PATH", o.typed, target.typed)
 		}
 	}
-	return all, nil
+	return all, checkTarget(target)
+}
+
+func checkTarget(o operand) error {
+	if o.remote && isJob(o.at) {
+		return cli.Usage("%s: the results of a job are read-only", o.typed)
+	}
+	if first, _, _ := strings.Cut(o.typed, "/"); !o.remote && strings.Contains(first, ":") { // a mistyped place would become a local file
+		return cli.Usage("%s names no home or store; for a local file write ./%[1]s", tree.Printable(o.typed))
+	}
+	return nil
 }
 
 // copier is one `starling cp`. It goes on after a file that fails.

@@ -85,10 +85,7 @@ func find(ctx context.Context, c *client.Client, p place.Place) ([]found, error)
 	}
 	matches, err := match(ctx, c, p)
 	if len(matches) == 0 && (err == nil || client.NoSuchFile(err)) {
-		err = errNoSuchFile
-		if p.Store == ivoa.StoreProposal && p.Node == "" { // a colleague may have used another node
-			err = fmt.Errorf("%w at this node; write proposal@NODE:PATH for the proposal's home at another", err)
-		}
+		err = nothingAt(p)
 	}
 	if err != nil {
 		return nil, failedAt(p, err)
@@ -96,9 +93,22 @@ func find(ctx context.Context, c *client.Client, p place.Place) ([]found, error)
 	return matches, nil
 }
 
+// nothingAt is the error for a place that names no file.
+func nothingAt(p place.Place) error {
+	switch dir, _ := tree.Split(p.Bare()); {
+	case strings.ContainsAny(dir, "*?"): // rm -f must not ignore this: the files that were meant are still there
+		return errors.New("only the last name of a place may have wildcards")
+	case p.Store == ivoa.StoreProposal && p.Node == "": // a colleague may have used another node
+		return fmt.Errorf("%w at this node; write proposal@NODE:PATH for the proposal's home at another", errNoSuchFile)
+	}
+	return errNoSuchFile
+}
+
+func isJob(p place.Place) bool { return p.Store+":" == ivoa.ResultsPrefix && p.Node == "" }
+
 // resolveJob turns session:JOB/PATH, as --data takes it, into a place at the job's site. Other places stay as they are.
 func resolveJob(ctx context.Context, c *client.Client, p place.Place) (place.Place, error) {
-	if p.Store+":" != ivoa.ResultsPrefix || p.Node != "" {
+	if !isJob(p) {
 		return p, nil
 	}
 	name, _, _ := strings.Cut(p.Path, "/")

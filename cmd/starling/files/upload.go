@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"slices"
 
@@ -125,6 +126,9 @@ func (u *uploader) flush(ctx context.Context, evenEmpty bool) error {
 		dir, _ = tree.Split(dir)
 	}
 	if err := u.client.SendBatch(ctx, u.to.With(dir).AsDirectory().Stored, body); err != nil {
+		if u.from.top.Kind == tree.Directory && !isOutage(err) {
+			return fmt.Errorf("%w\nthe rest of this directory was not copied", err)
+		}
 		return err
 	}
 	for _, e := range batch {

@@ -36,7 +36,10 @@ func Parse(typed string) (p Place, remote bool, err error) {
 	if !ivoa.IsStoreName(p.Store) {
 		return p, true, fmt.Errorf("%q is not the name of a store; `starling ls --stores` lists them", p.Store)
 	}
-	names := strings.Split(strings.TrimPrefix(found[3], "~/"), "/")
+	names := strings.Split(found[3], "/")
+	if names[0] == "~" { // as scp has it
+		names[0] = ""
+	}
 	if slices.Contains(names, "..") {
 		return p, true, errors.New("a path in a store must not contain .. as a name")
 	}

@@ -11,7 +11,8 @@ import (
 
 func TestPlacesAreReadAsPeopleTypeThem(t *testing.T) {
 	for typed, want := range map[string]string{
-		"home:": "home:", "home:/": "home:", "home:~/a": "home:a", "home:.": "home:", "home:./a//b/": "home:a/b/", "home:a/.": "home:a/",
+		"home:": "home:", "home:/": "home:", "home:~/a": "home:a", "home:~": "home:", "home:./~": "home:~",
+		"home:.": "home:", "home:./a//b/": "home:a/b/", "home:a/.": "home:a/",
 		"archive@UKSRC:50% #1?.csv": "archive@uksrc:50% #1?.csv", "home:a://b": "home:a:/b",
 		"starling://uksrc/home": "home@uksrc:", "starling://uksrc/home/a%20b/": "home@uksrc:a b/",
 	} {
