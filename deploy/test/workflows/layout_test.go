@@ -47,10 +47,12 @@ func TestSnakemakesStepsWorkAsOnOneMachine(t *testing.T) {
 	assert.Equal(t, "beam\n", read(t, made, "images/field.psf"))
 	assert.FileExists(t, filepath.Join(made, ".imaged"))
 	assert.Contains(t, read(t, made, "left-at-sites.json"), `"images/field.dirty"`)
+	assert.Equal(t, "reused\n", read(t, made, "scratch"), "a step writes a file that was too large to bring along")
 
-	broken := types(t, dir, "starling run -f Snakefile -- broken --cores 3", "STARLING_NODE="+near.URL)
+	broken := types(t, dir, "starling run -f Snakefile --download failed -- broken --cores 3", "STARLING_NODE="+near.URL)
 	assert.NotZero(t, ends(t, broken))
 	assert.Regexp(t, `FAILED.*step snakejob.broken.* failed: ValueError: the beam is too wide`, broken.Said())
+	assert.Equal(t, "12 arcsec\n", read(t, dir, "failed/workflow/broken.log"))
 
 	save(t, dir, "Snakefile_typo", "beam = bean\n")
 	typo := types(t, dir, "starling run -f Snakefile_typo", "STARLING_NODE="+near.URL)

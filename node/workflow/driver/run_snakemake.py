@@ -13,11 +13,11 @@ import shlex
 import shutil
 import sys
 from importlib import import_module
-from typing import Any, AsyncIterator, Callable, Dict, List, Optional, Set, Tuple
+from typing import Any, AsyncIterator, Callable, Dict, List, Set, Tuple
 
 from placeholders import PARAMETERS, Placeholders
 from service import Service
-from step_files import RESERVED, TOP, flagged, inputs_of, inside, logs_of, members, outputs_of, pack, pack_sources, paths, walk
+from step_files import ABSENT, RESERVED, TOP, flagged, inputs_of, inside, logs_of, members, outputs_of, pack, pack_sources, paths, walk
 
 DRIVER = os.path.abspath(sys.path.pop(0))  # its modules must not hide the workflow's own
 
@@ -57,7 +57,7 @@ class Client:
     def __init__(self, url: str) -> None:
         self.client = tes.HTTPClient(url=url, token=os.environ.get("TES_TOKEN"), timeout=300)
         self.cancel_task = self.client.cancel_task
-        self.first_failure: Optional[str] = None
+        self.failures: Dict[str, str] = {}  # why each step has failed, by its name, unless a retry has succeeded
         self.service = Service(url, os.environ.get("TES_TOKEN", ""))
         self.placeholders = Placeholders(self.service, os.path.join(TOP, "left-at-sites.json"))
         self.targets: Set[str] = set()
@@ -77,7 +77,7 @@ class Client:
             if task.resources.cpu_cores > 1 and reason.startswith("no site runs"):
                 task.resources.cpu_cores //= 2
                 continue
-            self.first_failure = self.first_failure or "step %s was refused: %s" % (task.name, reason)
+            self.failures[task.name] = "step %s was refused: %s" % (task.name, reason)
             raise RuntimeError(reason)
 
     def get_task(self, task_id: str, view: str) -> Any:
@@ -91,6 +91,7 @@ class Client:
     def receive(self, task: Any) -> None:
         """Takes note of the files that a task has delivered, or has left at its site."""
         jobs, archives = self.running.pop(task["name"])
+        self.failures.pop(task["name"], None)
         for archive in archives:
             os.remove(archive)
         declared, undeclared = [], []
@@ -115,7 +116,7 @@ class Client:
         said = (last and last.logs and last.logs[-1].stderr) or ""
         sys.stderr.write(said)
         cause = (task.state == "EXECUTOR_ERROR" and cause_in(said)) or ((last and last.system_logs) or [task.state])[-1]
-        self.first_failure = self.first_failure or "step %s (%s) failed: %s" % (task.name, task.id, cause.strip()[:500])
+        self.failures[task.name] = "step %s (%s) failed: %s" % (task.name, task.id, cause.strip()[:500])
 
 
 def cause_in(stderr: str) -> str:
@@ -200,7 +201,7 @@ def task_of(job: Any, more_inputs: Set[str], archives: List[str], image: str, sc
     times = ["touch -d @%f %s" % (os.path.getmtime(p), shlex.quote(p)) for p in sorted(inputs)]
     unpack = [f"tar -xf {OWN}/{i}.tar --skip-old-files; rm {OWN}/{i}.tar" for i in range(len(archives))]
     run = f"exec python {OWN}/undeclared.py {OWN}/declared.json {shlex.quote(UNDECLARED)} bash {OWN}/job.sh"
-    begin = "\n".join(["set -e", "export TAR_OPTIONS=--no-same-owner", *unpack, *times, run])
+    begin = "\n".join(["set -e", "export TAR_OPTIONS=--no-same-owner", "mkdir " + shlex.quote(ABSENT), *unpack, *times, run])
     disk = amount(job, "disk_mb") / 1024 + 2 * sum(map(os.path.getsize, archives)) / 2**30
     return tes.Task(
         name=job.format_wildcards("snakejob.{%s}.{%s}.sh" % ("name", "jobid")),
@@ -310,8 +311,9 @@ def main(parameters: str, url: str, *arguments: str) -> None:
         if not end.code:
             client.fetch_results()
             finished = True
-        if end.code and (client.first_failure or errors):
-            print(client.first_failure or errors[0], file=sys.stderr)  # the last line is the run's headline
+        causes = [*client.failures.values(), *errors]
+        if end.code and causes:
+            print(causes[0], file=sys.stderr)  # the last line is the run's headline
         raise
     finally:
         client.placeholders.close(finished)

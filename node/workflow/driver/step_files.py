@@ -1,5 +1,6 @@
 """The files of Snakemake's jobs, and the archives that bring a step those that it doesn't declare."""
 
+import hashlib
 import os
 import tarfile
 from typing import Any, Iterable, Iterator, List, Set
@@ -12,13 +13,13 @@ TOP = os.getcwd()
 RESERVED = ".starling-"
 # How many bytes of data an archive holds.
 MAX_SHARED_DATA = 16 << 20
-# What stands for other data: glob_wildcards finds it, and reading it fails.
-ABSENT = "/not-an-input-of-this-step"
+# Other data are broken links into this empty directory: glob_wildcards finds them, reading fails, and writing makes a new file.
+ABSENT = os.path.join(TOP, RESERVED + "not-an-input-of-this-step")
 
 
 def inside(path: str, directories: Set[str]) -> bool:
     """Reports whether a path is one of these, or lies in one."""
-    while path != "/" and path not in directories:
+    while path != os.path.dirname(path) and path not in directories:
         path = os.path.dirname(path)
     return path in directories
 
@@ -72,7 +73,7 @@ def pack(name: str, found: List[str], data: Iterable[str]) -> str:
         for path in found:
             if path in absent:
                 link = tarfile.TarInfo(os.path.relpath(path, TOP))
-                link.type, link.linkname = tarfile.SYMTYPE, ABSENT
+                link.type, link.linkname = tarfile.SYMTYPE, os.path.join(ABSENT, hashlib.sha256(os.fsencode(path)).hexdigest()[:32])
                 archive.addfile(link)
             else:
                 archive.add(path, os.path.relpath(path, TOP), recursive=False)
