@@ -79,6 +79,11 @@ func (r *runs) Send(_ identity.Caller, piece despatch.Piece, body io.Reader) (de
 	return despatch.Received{Bytes: int64(len(content))}, err
 }
 
+func (r *runs) Sent(caller identity.Caller, sha256 string) (*os.File, error) {
+	kept := fake{output: []byte(r.kept[sha256])}
+	return kept.Sent(caller, sha256)
+}
+
 // engines are cwltool and Snakemake.
 type engines struct{}
 
@@ -219,6 +224,31 @@ func TestAWorkflowIsAskedForWithAllThatWasSent(t *testing.T) {
 	}
 	assert.Equal(t, []string{"sort.cwl", "data/in.txt", "maps/m 31.csv"}, names)
 	assert.Contains(t, r.kept, checksum([]byte(large)))
+}
+
+func TestTheContainersThatAttachmentsRequireAreAskedFor(t *testing.T) {
+	files := []part{
+		{"workflow_attachment", "tools/a b.cwl", "requirements: [{$import: ../image.yaml}]"},
+		{"workflow_attachment", "image.yaml", "{class: DockerRequirement, dockerPull: linc}"},
+		{"workflow_attachment", "unused.cwl", "requirements: {DockerRequirement: {dockerPull: unused}}"},
+		{"workflow_attachment", "large.cwl", "requirements: {DockerRequirement: {dockerPull: large}}\n#" + strings.Repeat("x", 1<<20)},
+	}
+	for document, want := range map[string][]string{
+		"steps: {a: {run: tools/a%20b.cwl}, b: {run: {requirements: {DockerRequirement: {dockerImageId: dp3}}}}}": {"dp3", "linc"},
+		`{"$graph": [{"steps": [{"run": "#a"}]}, {"requirements": [{"class": "DockerRequirement"}]}]}`:            {""},
+		"steps: [{run: main.cwl}, {run: 'https://example.org/a.cwl'}, {run: large.cwl}]":                          nil,
+		"hints: {DockerRequirement: {dockerPull: linc}}":                                                          nil,
+		"requirements: {DockerRequirement: {$import: 'https://example.org/a.yaml'}}":                              nil,
+		"$import: main.cwl": nil,
+		"steps: [":          nil,
+	} {
+		w, r := newRuns(t)
+		main := []part{{"workflow_type", "", "cwl"}, {"workflow_url", "", "main.cwl#main"}, {"workflow_attachment", "main.cwl", document}}
+		require.Contains(t, plainText(t, w.do(form(append(main, files...)...))), "run_id", document)
+		asked := r.asked.Executable.(*ivoa.Workflow)
+		assert.Equal(t, want, asked.Images, document)
+		assert.Equal(t, want != nil, asked.Containers == ivoa.ContainersRequired, document)
+	}
 }
 
 // What clients send that attach nothing, and JSON, mean the same.

@@ -13,6 +13,14 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
+// ReadYAML reads a document that is none of ours, in YAML or JSON, as safely as a request.
+func ReadYAML(body []byte, limits Limits) (Node, error) {
+	if limits = limits.orDefault(); len(body) > limits.Bytes {
+		return Node{}, ErrTooLarge
+	}
+	return readYAML(body, &budget{limits: limits})
+}
+
 // readYAML reads a body as one YAML document of maps, lists and scalars. What
 // makes YAML dangerous is refused: merge keys, tags of types, keys that aren't
 // scalars, names given twice. Aliases are followed within the budget.

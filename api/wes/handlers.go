@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"net/http"
+	"os"
 	"strings"
 
 	"starling/api/despatch"
@@ -43,6 +44,7 @@ type Broker interface {
 	Listed(ctx context.Context, caller identity.Caller, id identity.UUID) ([]web.ListedFile, error)
 	RoomFor(caller identity.Caller) (staging.Room, error)
 	Send(caller identity.Caller, piece despatch.Piece, body io.Reader) (despatch.Received, error)
+	Sent(caller identity.Caller, sha256 string) (*os.File, error)
 	Inputs(caller identity.Caller) *staging.Inputs
 }
 

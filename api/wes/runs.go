@@ -34,7 +34,9 @@ func (h *Handlers) start(v *web.Context) (err error) {
 	if err := h.checkEngine(v, r); err != nil {
 		return err
 	}
-	session, err := h.Broker.Direct(v.Request().Context(), v.Caller, &ivoa.ExecutionRequest{Components: ivoa.Components{Executable: r.workflow(attachments)}}, nil, key, how)
+	w := r.workflow(attachments)
+	h.noteContainers(v, w)
+	session, err := h.Broker.Direct(v.Request().Context(), v.Caller, &ivoa.ExecutionRequest{Components: ivoa.Components{Executable: w}}, nil, key, how)
 	if err != nil {
 		return refusal(err)
 	}
