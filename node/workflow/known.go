@@ -14,19 +14,16 @@ func Known() []Engine {
 			Name: "cwltool", Type: "CWL", Versions: []string{"v1.0", "v1.1", "v1.2"},
 			Command: cwltool("--no-container"), Environment: map[string]string{"CWL_CORES": wordCores, "CWL_MEMORY": wordMemory},
 			Version: []string{"cwltool", "--version"}, Outputs: OutputsStdout,
-			Exits: map[string]string{"33": "the workflow needs something that cwltool can't do"},
 		},
 		{
 			Name: "cwltool-tes", Type: "CWL", Versions: []string{"v1.0", "v1.1", "v1.2"},
 			Command:     cwltool(),
 			Environment: map[string]string{"CWL_CORES": wordCores, "CWL_MEMORY": wordMemory, "CWL_TES": wordTES, "CWL_TES_TOKEN": wordToken},
 			Needs:       []string{"sh", "-c", cwltoolPython + `[ -n "$python" ]`}, Version: []string{"cwltool", "--version"}, Outputs: OutputsStdout,
-			Exits: map[string]string{"33": "the workflow needs something that cwltool can't do"},
 		},
 		{
 			Name: "toil-cwl-runner", Type: "CWL", Versions: []string{"v1.0", "v1.1", "v1.2"},
-			// What an earlier attempt has done is in the job store.
-			Command: []string{"sh", "-c", `[ ! -d "$0" ] || set -- --restart "$@"; exec toil-cwl-runner --jobStore "$0" "$@"`, wordDirectory + "/.toil",
+			Command: []string{"sh", "-c", startToil, wordDirectory + "/.toil",
 				"--batchSystem", "tes", "--tesEndpoint", wordTES, "--clean", "onSuccess", "--no-container", "--outdir", wordOutputs, wordOptions, wordWorkflow, wordOriginal},
 			Environment: map[string]string{"TOIL_TES_BEARER_TOKEN": wordToken},
 			Needs:       modules("tes", "toil"), Version: []string{"toil-cwl-runner", "--version"}, Outputs: OutputsStdout,
@@ -41,6 +38,11 @@ func Known() []Engine {
 		},
 	}
 }
+
+// startToil goes on with what an earlier attempt or run has left in the job store, $0. Toil can neither
+// restart nor start with a store in which the workflow hasn't begun.
+const startToil = `if [ -e "$0/files/shared/rootJobStoreID" ]; then set -- --restart "$@"; else rm -rf "$0"; fi
+exec toil-cwl-runner --jobStore "$0" "$@"`
 
 // modules is a command that succeeds where Python has all of these modules. It doesn't load
 // them: that can take longer than a client waits.

@@ -139,6 +139,9 @@ func (e *Start) Program(w *ivoa.Workflow) (p *ivoa.Process, secrets map[string]s
 	if w.ParametersAttached {
 		delete(p.Environment, "WORKFLOW_PARAMETERS")
 	}
+	if len(w.Images) > 0 { // the request was refused unless they can run
+		p.Environment["WORKFLOW_IMAGES_CHECKED"] = "yes"
+	}
 	if isYAML {
 		p.Environment["WORKFLOW_ORIGINAL"] = w.ParametersText
 	}

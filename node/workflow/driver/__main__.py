@@ -23,6 +23,7 @@ from schema_salad.ref_resolver import uri_file_path
 
 from checkpoints import Checkpoints
 from failures import Failures
+from images import check_accepted, check_none_required
 from placeholders import Placeholders
 from service import Service
 from steps import Booking, LocalStep, Run
@@ -64,11 +65,15 @@ class Tool(CommandLineTool):
         return super().make_path_mapper(files, stagedir, context, separate)
 
 
-def make_executor(threads: int, placeholders: Optional[Placeholders]) -> Any:
+def make_executor(threads: int, service: Optional[Service], placeholders: Optional[Placeholders]) -> Any:
     base: Any = cwltool.executors.MultithreadedJobExecutor if threads > 1 else cwltool.executors.SingleJobExecutor
 
     class Executor(base):
         def run_jobs(self, process: Any, job_order: Any, logger: Any, context: Any) -> None:
+            if not service:
+                check_none_required(process)
+            elif "WORKFLOW_IMAGES_CHECKED" not in os.environ:
+                check_accepted(process, service)
             super().run_jobs(process, job_order, logger, context)
             if self.final_status != ["success"]:  # leave the finished steps whole
                 context.move_outputs, context.rm_tmpdir = "copy", False
@@ -105,7 +110,7 @@ def main(arguments: "list[str]") -> int:
         return tool
 
     loading.construct_tool_object = make_tool
-    executor = make_executor(MAX_TASKS if service else cores, placeholders)
+    executor = make_executor(MAX_TASKS if service else cores, service, placeholders)
     code: int = cwltool.main.run(arguments, executor=executor, loadingContext=loading, runtimeContext=context)
     if placeholders:
         placeholders.close()

@@ -37,7 +37,7 @@ class Service:
         deadline = time.monotonic() + MAX_OUTAGE
         for _ in pauses():
             try:
-                answer = requests.request("POST" if body else "GET", self.url + path, json=body, headers=headers, timeout=120,
+                answer = requests.request("GET" if body is None else "POST", self.url + path, json=body, headers=headers, timeout=120,
                                           stream=not path.startswith(TASKS))
             except (requests.ConnectionError, requests.Timeout) as error:
                 if isinstance(error, requests.exceptions.SSLError) or time.monotonic() > deadline:
@@ -50,6 +50,9 @@ class Service:
 
     def create(self, task: Any) -> str:
         return str(self.call(TASKS, task).json()["id"])
+
+    def cancel(self, session: str) -> None:
+        self.call(f"{TASKS}/{session}:cancel", {})
 
     def task(self, session: str, view: str) -> Any:
         return self.call(f"{TASKS}/{session}?view={view}").json()

@@ -10,6 +10,7 @@ from typing import Any, Dict, List
 from cwltool.errors import WorkflowException
 from cwltool.pathmapper import MapperEnt, PathMapper
 
+from images import NO_IMAGE, image_of
 from placeholders import PARAMETERS
 from steps import TAR_AS_ROOT, Step
 
@@ -65,9 +66,9 @@ class TaskStep(Step):
 
     def task(self, context: Any) -> Dict[str, Any]:
         container = self.get_requirement("DockerRequirement")[0]
-        image, workdir, wanted = container.get("dockerPull") or container.get("dockerImageId"), self.builder.outdir, self.builder.resources
+        image, workdir, wanted = image_of(container), self.builder.outdir, self.builder.resources
         if not image:
-            raise WorkflowException("its DockerRequirement needs dockerPull: sites don't build or import images")
+            raise WorkflowException(NO_IMAGE)
         inputs: List[Dict[str, str]] = []
         script = self.stage(inputs, context)
         program = {"image": image, "command": [str(word) for word in self.command_line], "workdir": workdir,
