@@ -14,6 +14,9 @@ import (
 // ErrLost says that the connection ended before the command did.
 var ErrLost = errors.New("the connection to the job is lost")
 
+// ErrJobEnded says that the job ended before the command did.
+var ErrJobEnded = errors.New("the job has ended, and its shell with it")
+
 // Run has the other end of conn run a command, and returns its exit status. It closes conn, which
 // ends a command that still runs. It doesn't wait for a read of c.Stdin: that of a terminal can't
 // be interrupted.

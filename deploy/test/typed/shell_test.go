@@ -41,7 +41,7 @@ await starling shell $j -- true
 const idle = "sleep 600"
 
 // What a shell must have in common with its job's program.
-const rights = `pwd; grep -E "^(Uid|Gid|Groups|Cap(Prm|Eff|Amb)|NoNewPrivs|Seccomp|Cpus_allowed):" /proc/self/status; stat -Lc %i /proc/self/ns/*; ` +
+const rights = `pwd; grep -E "^(Uid|Gid|Groups|Cap(Inh|Prm|Eff|Amb)|NoNewPrivs|Seccomp|Umask|Cpus_allowed):" /proc/self/status; ls /proc/self/fd; stat -Lc %i /proc/self/ns/*; ` +
 	`cat /proc/self/limits /proc/self/cgroup; cut -d" " -f19 /proc/self/stat; unset SHLVL; export -p`
 
 func TestAShellIsInsideItsJob(t *testing.T) {
@@ -59,7 +59,7 @@ echo 'echo $((6*7))' | starling shell $j
 head -c 3000000 /dev/urandom >sent; starling shell $j -- cat <sent | cmp - sent && echo whole
 yes | starling shell $j -- head -n 1
 starling shell $j -- yes | head -n 1`),
-			out: exactly("out\n3\n138\n127\n42\nwhole\ny\ny\n"), err: with("err\n", "no-such-program", "not found"),
+			out: exactly("out\n3\n138\n127\n42\nwhole\ny\ny\n"), err: with("err\n", "no-such-program"),
 		},
 		{ // the command ends with its client, even one that ignores SIGHUP and reads nothing, and the job goes on
 			typed: inJob("", idle, `yes | starling shell $j -- sh -c 'trap "" HUP; echo $$ >$TMPDIR/pid; exec sleep 600' &
@@ -74,6 +74,26 @@ starling shell $j; echo $?`),
 			out: exactly("125\n0\n125\n"), err: with("has ended, and its shell with it", "has ended (completed)"),
 		},
 	})
+}
+
+// A command starts as the job's own program does.
+func TestAShellRunsWhatItsJobWould(t *testing.T) {
+	typedAt(t, processes, []line{{
+		typed: inJob("-e my.band=r", idle, `starling shell $j -- sh -c 'mkdir run=3; echo "echo plain \$1" >script; chmod +x script; cp script run=3'
+starling shell $j -- ./script one
+starling shell $j -- run=3/script two
+starling shell $j -- printenv my.band
+starling shell $j -- ./run=3 2>/dev/null; echo $?`),
+		out: exactly("plain one\nplain two\nr\n126\n"),
+	}})
+}
+
+// Promise 8: the node's program lies outside the sandbox, and a process that runs it could change that file.
+func TestPromise8AShellDoesNotBringTheNodesProgramIntoTheSandbox(t *testing.T) {
+	typedAt(t, []*site{sandboxed}, []line{{
+		typed: inJob("", idle, `starling shell $j -- /proc/self/exe --help 2>&1; starling shell $j -- printenv PWD`),
+		out:   all(without("starling"), with("/session\n")),
+	}})
 }
 
 // The shim kills a shell's process together with its command, and must then reap both, or the sandbox never ends.

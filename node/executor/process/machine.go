@@ -87,7 +87,7 @@ func (m machine) order(a *work.Attempt, e *Executable, gpus []gpu.GPU) (*shim.Jo
 	case m.sandbox != nil:
 		env := m.environment(a, e, home, "/tmp")
 		order.Argv, order.Env = m.sandbox.wrap(a, order.Memory, devices, made, cwd, env, argv)
-		order.Shell.Env = loaderVariables(env)
+		order.Shell.Env = append(loaderVariables(env), "PWD="+cwd) // bubblewrap sets it
 		order.Depth, order.Tmpfs = 2, []string{"/"}
 		if !a.InVolume(sharedMemory) {
 			order.Tmpfs = append(order.Tmpfs, sharedMemory)

@@ -140,6 +140,10 @@ func (s *server) startShell(ctx context.Context, j *job, conn *net.UnixConn) err
 		return errNotRunning
 	}
 	defer proc.Close()
+	// The pid may have gone to another process before it was opened. The open directory can't.
+	if targetOf(j) != target || ctx.Err() != nil {
+		return errNotRunning
+	}
 	spec, err := specFile(j, target)
 	if err != nil {
 		return err

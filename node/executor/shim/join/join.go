@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"os"
 	"os/signal"
@@ -65,14 +64,12 @@ func Main(started func(spec Spec, pid int)) int {
 
 func (s Spec) run(ctx context.Context, c shell.Command, started func(Spec, int)) (int, error) {
 	target, err := openTarget(TargetFD)
-	// No directory of the machine may be open in the child: /proc/self/fd would lead there.
-	unix.Close(TargetFD)
 	if err != nil {
 		return 0, fmt.Errorf("the job can't be entered: %w", err)
 	}
 	defer target.close()
-	if s.Sandboxed && target.root < 0 { // its pid has gone to a process of the machine
-		return 0, errors.New("the job's sandbox has ended")
+	if s.Sandboxed && target.root < 0 {
+		return 0, errors.New("the job's sandbox can't be found")
 	}
 	files, err := openStdio(c, target, s.Sandboxed)
 	if err != nil {
@@ -82,21 +79,20 @@ func (s Spec) run(ctx context.Context, c shell.Command, started func(Spec, int))
 	if c.Terminal != nil {
 		for _, variable := range c.Terminal.Env() {
 			name, _, _ := strings.Cut(variable, "=")
-			s.Env = append(slices.DeleteFunc(s.Env, isVariable(name)), variable)
+			s.Env = append(slices.DeleteFunc(s.Env, func(v string) bool { return strings.HasPrefix(v, name+"=") }), variable)
 		}
 	}
 	pid, err := s.spawn(target, c.Request, files.child)
 	files.closeChild()
-	var unstarted *execError
-	if errors.As(err, &unstarted) {
-		_, _ = io.WriteString(c.Stderr, unstarted.message(c.Terminal != nil))
-		return unstarted.code(), nil
-	}
 	if err != nil {
 		return 0, fmt.Errorf("the job can't be entered: %w", err)
 	}
 	started(s, pid)
-	return supervise(ctx, pid, files, c), nil
+	code := supervise(ctx, pid, files, c)
+	if code == 128+int(syscall.SIGKILL) && target.ended() {
+		return 0, shell.ErrJobEnded
+	}
+	return code, nil
 }
 
 // supervise copies a command's input and output until it has ended, or ends it when ctx is done.
@@ -111,12 +107,10 @@ func supervise(ctx context.Context, pid int, files *stdio, c shell.Command) int 
 	stay := context.AfterFunc(ctx, func() {
 		defer close(hungUp)
 		files.close()
-		_ = syscall.Kill(-pid, syscall.SIGHUP)
-		for deadline := time.Now().Add(hangupGrace); syscall.Kill(-pid, 0) == nil; time.Sleep(hangupGrace / 40) {
-			if time.Now().After(deadline) {
-				_ = syscall.Kill(-pid, syscall.SIGKILL)
-				return
-			}
+		select {
+		case <-ended: // perhaps long ago, and its pid is another's by now. What it has left ends with the job
+		default:
+			hangUp(pid)
 		}
 	})
 	status := wait(pid)
@@ -130,6 +124,17 @@ func supervise(ctx context.Context, pid int, files *stdio, c shell.Command) int 
 		return 128 + int(status.Signal())
 	}
 	return status.ExitStatus()
+}
+
+// hangUp ends a process group.
+func hangUp(group int) {
+	_ = syscall.Kill(-group, syscall.SIGHUP)
+	for deadline := time.Now().Add(hangupGrace); syscall.Kill(-group, 0) == nil; time.Sleep(hangupGrace / 40) {
+		if time.Now().After(deadline) {
+			_ = syscall.Kill(-group, syscall.SIGKILL)
+			return
+		}
+	}
 }
 
 func wait(pid int) (status syscall.WaitStatus) {

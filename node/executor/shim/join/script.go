@@ -27,7 +27,7 @@ type script struct {
 
 type call struct {
 	trap  uintptr
-	args  [4]uintptr
+	args  [5]uintptr
 	doing string // for the error; "" if the call may fail
 }
 
@@ -72,8 +72,8 @@ func (p *script) resetSignals() {
 	p.must("unblock signals", unix.SYS_RT_SIGPROCMASK, unix.SIG_SETMASK, zeros, 0, setBytes)
 }
 
-// run runs a script that clones once and ends with calls of execve. It returns the pid of the clone
-// when one of those has succeeded.
+// run runs a script that clones once and ends with an exec. It returns the pid of the clone when that
+// has succeeded.
 func (p *script) run() (pid int, err error) {
 	defer p.pinner.Unpin()
 	reports, childEnd, err := os.Pipe()
@@ -126,20 +126,12 @@ func forkAndCall(calls []call, reports uintptr) (uintptr, syscall.Errno) {
 		return pid, errno
 	}
 	var r report
-	for i := 0; i <= len(calls); i++ {
-		r = report{Call: uint32(i)} // past the last call, this says that no execve has succeeded
-		last := i == len(calls)
-		if !last {
-			c := &calls[i]
-			result, _, errno := syscall.RawSyscall6(c.trap, c.args[0], c.args[1], c.args[2], c.args[3], 0, 0)
-			r.Errno, r.Result = uint32(errno), uint32(result)
-			last = errno != 0 && c.doing != "" || c.trap == unix.SYS_CLONE && result != 0
-			if !last && c.trap != unix.SYS_EXECVE {
-				continue
-			}
-		}
-		syscall.RawSyscall6(unix.SYS_WRITE, reports, uintptr(unsafe.Pointer(&r)), unsafe.Sizeof(r), 0, 0, 0)
-		if last {
+	for i := range calls {
+		c := &calls[i]
+		result, _, errno := syscall.RawSyscall6(c.trap, c.args[0], c.args[1], c.args[2], c.args[3], c.args[4], 0)
+		if errno != 0 && c.doing != "" || c.trap == unix.SYS_CLONE && result != 0 {
+			r = report{Call: uint32(i), Errno: uint32(errno), Result: uint32(result)}
+			syscall.RawSyscall6(unix.SYS_WRITE, reports, uintptr(unsafe.Pointer(&r)), unsafe.Sizeof(r), 0, 0, 0)
 			break
 		}
 	}
@@ -150,25 +142,16 @@ func forkAndCall(calls []call, reports uintptr) (uintptr, syscall.Errno) {
 
 // read reads reports until the child has exited and its clone has exited or execed.
 func (p *script) read(reports io.Reader) (pid int, failure error) {
-	unstarted := &execError{errno: syscall.ENOENT}
 	for {
 		var r report
 		if binary.Read(reports, binary.NativeEndian, &r) != nil {
 			break
 		}
-		errno := syscall.Errno(r.Errno)
-		switch {
-		case int(r.Call) >= len(p.calls):
-			failure = unstarted
-		case p.calls[r.Call].trap == unix.SYS_EXECVE:
-			if errno != syscall.ENOENT && errno != syscall.ENOTDIR {
-				unstarted.errno = errno
-			}
-		case errno != 0:
-			failure = fmt.Errorf("%s: %w", p.calls[r.Call].doing, errno)
-		default:
+		if r.Errno == 0 {
 			pid = int(r.Result)
+			continue
 		}
+		failure = fmt.Errorf("%s: %w", p.calls[r.Call].doing, syscall.Errno(r.Errno))
 	}
 	if pid == 0 && failure == nil {
 		failure = errors.New("the process was killed before it could start the command")

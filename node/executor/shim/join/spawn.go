@@ -3,13 +3,10 @@
 package join
 
 import (
-	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 
 	"golang.org/x/sys/unix"
 
@@ -18,7 +15,16 @@ import (
 
 // spawn starts a command in the job, as a child of this process and leader of a new session.
 func (s Spec) spawn(t *target, r shell.Request, files [3]*os.File) (pid int, err error) {
+	starter := -1
+	if s.Sandboxed {
+		if starter, err = t.open(envProgram, unix.O_PATH); err != nil {
+			return 0, fmt.Errorf("open %s: %w", envProgram, err)
+		}
+		defer unix.Close(starter)
+	}
 	p := &script{}
+	// No directory of the machine may be open in the child: /proc/self/fd would lead there.
+	p.must("close a file", unix.SYS_CLOSE, uintptr(t.proc))
 	for _, n := range t.namespaces {
 		p.must("enter a namespace", unix.SYS_SETNS, uintptr(n.fd), uintptr(n.kind))
 	}
@@ -41,21 +47,43 @@ func (s Spec) spawn(t *target, r shell.Request, files [3]*os.File) (pid int, err
 	}
 	p.must("change to "+s.Cwd, unix.SYS_CHDIR, p.text(s.Cwd))
 	p.resetSignals()
-	env := p.texts(s.Env)
-	for _, args := range alternatives(r.Args) {
-		argv := p.texts(args)
-		for _, file := range s.candidates(args[0]) {
-			p.try(unix.SYS_EXECVE, p.text(file), argv, env)
-		}
+	argv, env := p.texts(slices.Concat([]string{"env", "--"}, s.command(t, r.Args))), p.texts(s.Env)
+	if s.Sandboxed {
+		p.must("run "+envProgram, unix.SYS_EXECVEAT, uintptr(starter), p.text(""), argv, env, unix.AT_EMPTY_PATH)
+	} else {
+		p.must("run "+envProgram, unix.SYS_EXECVE, p.text(envProgram), argv, env)
 	}
-	pid, err = p.run()
-	if unstarted := (*execError)(nil); errors.As(err, &unstarted) {
-		unstarted.program = "sh"
-		if len(r.Args) > 0 {
-			unstarted.program = r.Args[0]
-		}
+	return p.run()
+}
+
+// envProgram finds and starts the command. The child must not exec a name that the job or its owner
+// chooses: /proc/self/exe is still Starling's program then, a file outside the sandbox. So it execs a
+// descriptor that was opened inside. If that were a script, the kernel would refuse it, because of O_CLOEXEC.
+const envProgram = "/usr/bin/env"
+
+// command returns the arguments for env.
+func (s Spec) command(t *target, args []string) []string {
+	switch {
+	case len(args) == 0 && s.has(t, "/bin/bash"):
+		return []string{"/bin/bash"}
+	case len(args) == 0:
+		return []string{"/bin/sh"}
+	case args[0] == "-" || strings.Contains(args[0], "="): // which env wouldn't take for a program
+		return append([]string{"/bin/sh", "-c", `exec "$@"`, "sh"}, args...)
 	}
-	return pid, err
+	return args
+}
+
+// has reports whether the job has a file.
+func (s Spec) has(t *target, path string) bool {
+	if !s.Sandboxed {
+		return unix.Access(path, unix.F_OK) == nil
+	}
+	fd, err := t.open(path, unix.O_PATH)
+	if err == nil {
+		unix.Close(fd)
+	}
+	return err == nil
 }
 
 // limit gives the command the job's limits, and no more rights than the job has.
@@ -79,58 +107,4 @@ func (s Spec) limit(p *script) {
 	}
 	p.must("drop capabilities", unix.SYS_CAPSET,
 		pin(p, &unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}), pin(p, &[2]unix.CapUserData{}))
-}
-
-// alternatives are the commands to try, in order.
-func alternatives(args []string) [][]string {
-	if len(args) == 0 {
-		return [][]string{{"bash"}, {"sh"}, {"/bin/sh"}}
-	}
-	return [][]string{args}
-}
-
-// candidates are the files that a program's name may mean. Only the child sees which of them exist.
-func (s Spec) candidates(name string) (files []string) {
-	if strings.Contains(name, "/") || name == "" {
-		return []string{name}
-	}
-	if at := slices.IndexFunc(s.Env, isVariable("PATH")); at >= 0 {
-		for _, dir := range filepath.SplitList(strings.TrimPrefix(s.Env[at], "PATH=")) {
-			files = append(files, filepath.Join(dir, name))
-		}
-	}
-	return files
-}
-
-func isVariable(name string) func(string) bool {
-	return func(variable string) bool { return strings.HasPrefix(variable, name+"=") }
-}
-
-// execError says that the job was entered, but the program couldn't be run.
-type execError struct {
-	program string
-	errno   syscall.Errno
-}
-
-func (e *execError) Error() string {
-	if e.errno == syscall.ENOENT {
-		return e.program + ": command not found"
-	}
-	return fmt.Sprintf("%s: %v", e.program, e.errno)
-}
-
-// message is the line for standard error. A terminal in raw mode needs the carriage return.
-func (e *execError) message(terminal bool) string {
-	if terminal {
-		return e.Error() + "\r\n"
-	}
-	return e.Error() + "\n"
-}
-
-// code is the exit status that a shell would give.
-func (e *execError) code() int {
-	if e.errno == syscall.ENOENT {
-		return 127
-	}
-	return 126
 }

@@ -10,6 +10,7 @@ import (
 
 // target is a process of the job, as open files.
 type target struct {
+	proc int // its directory in /proc
 	// namespaces are those that differ from this process's, in the order in which to enter them.
 	namespaces []namespace
 	root       int // its root directory; -1 if it shares this process's mounts
@@ -23,7 +24,7 @@ type namespace struct{ fd, kind int }
 // outermost user namespace is entered first, for the right to enter the others, and the program's
 // own last, which gives that right up.
 func openTarget(proc int) (_ *target, err error) {
-	t := &target{root: -1}
+	t := &target{proc: proc, root: -1}
 	defer func() {
 		if err != nil {
 			t.close()
@@ -85,6 +86,25 @@ func (t *target) addOutermost(user int) error {
 func isOwn(fd int, name string) bool {
 	var its, own unix.Stat_t
 	return unix.Fstat(fd, &its) == nil && unix.Stat("/proc/self/ns/"+name, &own) == nil && its.Dev == own.Dev && its.Ino == own.Ino
+}
+
+// open opens a file of a process that has mounts of its own. No link leads out of them.
+func (t *target) open(path string, flags uint64) (int, error) {
+	how := &unix.OpenHow{Flags: flags | unix.O_CLOEXEC, Resolve: unix.RESOLVE_IN_ROOT | unix.RESOLVE_NO_MAGICLINKS}
+	const tries = 100 // EAGAIN: something on the machine was mounted or renamed while a link with .. was followed
+	for try := 1; ; try++ {
+		if fd, err := unix.Openat2(t.root, path, how); err != unix.EAGAIN || try == tries {
+			return fd, err
+		}
+	}
+}
+
+// ended reports whether the process has ended or is exiting. The init of a sandbox leaves its
+// namespaces before the kernel kills the other processes in it.
+func (t *target) ended() bool {
+	var stat unix.Stat_t
+	err := unix.Fstatat(t.proc, "ns/mnt", &stat, 0)
+	return err == unix.ENOENT || err == unix.ESRCH
 }
 
 func (t *target) close() {
