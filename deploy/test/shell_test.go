@@ -60,5 +60,8 @@ func TestPromise8AShellThroughAnotherNodeIsForTheOwnerAlone(t *testing.T) {
 	executor.start()
 	assert.Equal(t, "again\n", asked.starling("shell", id, "--", "echo", "again").out)
 	require.Zero(t, owner.starling("cancel", id).status)
-	eventually(t, "the job's end", func() bool { return owner.history(id)[0].Phase == "ABANDONED" })
+	eventually(t, "the job's end", func() bool {
+		attempts := owner.history(id)
+		return len(attempts) > 0 && attempts[0].Phase == "ABANDONED"
+	})
 }

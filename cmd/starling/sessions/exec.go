@@ -1,6 +1,7 @@
 package sessions
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -57,7 +58,7 @@ a second later, ends the wait.`,
 				return err
 			}
 			if interactive {
-				q.Wish.Wrapper = waiter()
+				q.Wish.Wrapper, q.Wish.Name = waiter(), cmp.Or(q.Wish.Name, "interactive") // lists show the waiter as its command
 			}
 			quiet := a.WithNotes(io.Discard, 0)
 			q.Warnings = a.Err

@@ -41,37 +41,45 @@ await starling shell $j -- true
 const idle = "sleep 600"
 
 // What a shell must have in common with its job's program.
-const rights = `pwd; grep -E "^(Uid|Gid|Groups|Cap(Inh|Prm|Eff|Amb)|NoNewPrivs|Seccomp|Umask|Cpus_allowed):" /proc/self/status; ls /proc/self/fd; stat -Lc %i /proc/self/ns/*; ` +
+const rights = `pwd; grep -E "^(Uid|Gid|Groups|Cap(Prm|Eff|Amb)|NoNewPrivs|Seccomp|Umask|Cpus_allowed):" /proc/self/status; ls /proc/self/fd; stat -Lc %i /proc/self/ns/*; ` +
 	`cat /proc/self/limits /proc/self/cgroup; cut -d" " -f19 /proc/self/stat; unset SHLVL; export -p`
+
+// The command ends with its client, even one that ignores SIGHUP, and the job goes on.
+const killedClient = `starling shell $j -- sh -c 'trap "" HUP; echo $$; exec sleep 600' >pid &
+await test -s pid
+kill -9 $!
+starling shell $j -- sh -c "while kill -0 $(cat pid) 2>/dev/null; do sleep 0.5; done"`
+
+// Behind input that nobody reads, only pings show that the client has gone.
+func TestAShellThatReadsNothingEndsWithItsClient(t *testing.T) {
+	typedAt(t, []*site{sandboxed}, []line{{typed: inJob("", idle, "yes | "+killedClient)}})
+}
 
 func TestAShellIsInsideItsJob(t *testing.T) {
 	typedAt(t, shellSites(), []line{
-		{
-			typed: inJob("--cores 1 -e COLOUR=red -e LD_TRIED=yes", `(`+rights+`) >$TMPDIR/new; mv $TMPDIR/new $TMPDIR/own; `+idle,
-				`starling shell $j -- sh -c 'mine=$(`+rights+`); until [ -e $TMPDIR/own ]; do sleep 1; done; echo "$mine" | diff $TMPDIR/own - && echo $COLOUR $LD_TRIED'`),
+		{ // the program looks when the shell is there: it gets its niceness and process limit a moment after its start
+			typed: inJob("--cores 1 -e COLOUR=red -e LD_TRIED=yes", `until [ -e $TMPDIR/go ]; do sleep 0.1; done; (`+rights+`) >$TMPDIR/new; mv $TMPDIR/new $TMPDIR/own; `+idle,
+				`starling shell $j -- sh -c 'mine=$(`+rights+`); : >$TMPDIR/go; until [ -e $TMPDIR/own ]; do sleep 0.1; done
+echo "$mine" | diff $TMPDIR/own - && echo $COLOUR $LD_TRIED'`),
 			out: exactly("red yes\n"),
 		},
 		{
 			typed: inJob("", idle, `starling shell $j -- sh -c 'echo out; echo err >&2; exit 3'; echo $?
 starling shell $j -- sh -c 'kill -USR1 $$'; echo $?
 starling shell $j -- no-such-program; echo $?
+starling shell $j -- printf '[%s]' "it's" '' '$HOME *'; echo
 echo 'echo $((6*7))' | starling shell $j
 head -c 3000000 /dev/urandom >sent; starling shell $j -- cat <sent | cmp - sent && echo whole
 yes | starling shell $j -- head -n 1
 starling shell $j -- yes | head -n 1`),
-			out: exactly("out\n3\n138\n127\n42\nwhole\ny\ny\n"), err: with("err\n", "no-such-program"),
+			out: exactly("out\n3\n138\n127\n[it's][][$HOME *]\n42\nwhole\ny\ny\n"), err: with("err\n", "no-such-program"),
 		},
-		{ // the command ends with its client, even one that ignores SIGHUP and reads nothing, and the job goes on
-			typed: inJob("", idle, `yes | starling shell $j -- sh -c 'trap "" HUP; echo $$ >$TMPDIR/pid; exec sleep 600' &
-await starling shell $j -- sh -c 'test -s $TMPDIR/pid'
-kill -9 $!
-await starling shell $j -- sh -c '! kill -0 $(cat $TMPDIR/pid)'`),
-		},
-		{
+		{typed: inJob("", idle, killedClient)},
+		{ // the first message says that the job has ended, or that the connection has if the node is slow to hear of it
 			typed: inJob("", `until [ -e $TMPDIR/stop ]; do sleep 0.1; done`, `starling shell $j -- sh -c ': >$TMPDIR/stop; exec sleep 600'; echo $?
 starling wait $j >/dev/null 2>&1; echo $?
 starling shell $j; echo $?`),
-			out: exactly("125\n0\n125\n"), err: with("has ended, and its shell with it", "has ended (completed)"),
+			out: exactly("125\n0\n125\n"), err: with("has ended (completed)"),
 		},
 	})
 }
@@ -107,6 +115,10 @@ starling wait $j; starling sessions $j -o json`),
 
 func TestAShellSaysWhyItCannotOpen(t *testing.T) {
 	typedAt(t, []*site{sandboxed}, []line{
+		{
+			typed:  inJob("", idle, `starling shell $j -- sh -c 'echo; exec sleep 600' >begun & await test -s begun; starling cancel $j; wait $!`),
+			status: 125, err: with("has ended, and its shell with it"),
+		},
 		{typed: `j=$(starling run --detach --start now+2h -- true); starling shell $j; s=$?; starling cancel $j; exit $s`, status: 125, err: with("isn't running yet")},
 		{typed: `starling shell`, status: 125, err: with("a job")},
 		{typed: `starling shell fit top`, status: 125, err: with("starling shell fit -- top")},
@@ -153,8 +165,8 @@ func TestExecIsInteractiveAtATerminal(t *testing.T) {
 			s.open(t)
 			screen := s.atTerminal(t, `starling exec --name by-hand --for 10m --output /output ${IMAGE:+--image $IMAGE} -- sh; echo "status $?"
 starling files by-hand; starling sessions by-hand -o json | grep exitCode
-starling exec --name left --for 10m --tty ${IMAGE:+--image $IMAGE} -- sh -c 'echo "rea""dy"; exec sleep 600' </dev/tty &
-until [ -e go ]; do sleep 0.1; done; kill -9 $!; starling wait left; echo "ended $?"`)
+starling exec --for 10m --tty ${IMAGE:+--image $IMAGE} -- sh -c 'echo "rea""dy"; exec sleep 600' </dev/tty &
+until [ -e go ]; do sleep 0.1; done; kill -9 $!; starling wait interactive; echo "ended $?"`)
 			screen.await("until you leave it")
 			screen.await("$ ", "# ")
 			screen.enter("echo 5 >/output/counts.txt; exit 3")

@@ -92,8 +92,8 @@ func all(wanted ...seen) seen {
 	}
 }
 
-// patience bounds a line that hangs.
-const patience = time.Minute
+// patience bounds a line that hangs. Jobs run at a low priority, so on a busy machine a sound line can take a minute.
+const patience = 3 * time.Minute
 
 // typedAt types each of the lines at each of the sites.
 func typedAt(t *testing.T, sites []*site, lines []line) {

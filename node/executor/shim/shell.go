@@ -33,9 +33,12 @@ const (
 	shellCommand = "shell"
 	// listenAfter is how old a job is when its socket is made. Short jobs are spared the cost.
 	listenAfter = 200 * time.Millisecond
-	// shellTimeout is how long a shell waits for the socket, and then for the job's sandbox.
+	// shellTimeout is how long a shell waits for the socket.
 	shellTimeout = 15 * time.Second
-	shellRetry   = 50 * time.Millisecond
+	// targetTimeout is how long it then waits for the job's sandbox, which is made at the job's low
+	// priority. It is less than the silence that ends a connection.
+	targetTimeout = 90 * time.Second
+	shellRetry    = 50 * time.Millisecond
 )
 
 // DialShell connects to the shim of the job in a directory, on the machine where it runs. Pass the
@@ -215,7 +218,7 @@ var errNotRunning = errors.New("the job's program isn't running")
 
 // awaitTarget returns the process whose namespaces a shell joins, once they are complete.
 func awaitTarget(ctx context.Context, j *job) (int, error) {
-	ctx, cancel := context.WithTimeout(ctx, shellTimeout)
+	ctx, cancel := context.WithTimeout(ctx, targetTimeout)
 	defer cancel()
 	for {
 		if pid := targetOf(j); pid != 0 {
