@@ -22,6 +22,9 @@ func TestFilesOfTheUsersAreWhereHerProgramRuns(t *testing.T) {
 		{typed: `ln -s a.txt link; mkdir empty; starling run --workdir . -- sh -c 'cat link; ls -d empty'`, files: fit, out: exactly("M31empty\n")},
 		{typed: `starling run -v --output results -- sh -c 'echo x > results/x'`, err: with("work/results/x")},
 		{typed: `truncate -s 10G big; starling run --data big -- ls`, status: 1, out: exactly(""), err: with("big has 10.0 GiB", "at most 4.0 GiB")},
+		{typed: `f=$(printf 'caf\351.txt'); echo x > $f; starling run --data $f -- ls`, status: 2, err: with(`--data: the file name "caf\xe9.txt" is not UTF-8`)},
+		{typed: `starling run -- echo $(printf 'caf\351')`, status: 2, err: with(`"caf\xe9" is not UTF-8`)},
+		{typed: `starling run --env A=$(printf 'caf\351') -- true`, status: 2, err: with(`--env: the variable "A" is not UTF-8`)},
 		{typed: `starling run --data none.txt -- ls`, status: 2, err: with("there is no file none.txt here")},
 		{typed: `starling run --memory 0.5 --for 90 -- ls`, status: 2, err: with(`"90" has no unit`)},
 	})

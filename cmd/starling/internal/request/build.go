@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/client"
@@ -200,6 +201,9 @@ func environment(list []string) (map[string]string, error) {
 		name, value, found := strings.Cut(entry, "=")
 		if !found || name == "" {
 			return nil, fmt.Errorf("%q is not NAME=VALUE", entry)
+		}
+		if !utf8.ValidString(entry) {
+			return nil, fmt.Errorf("the variable %q is not UTF-8: convert it, or set it in a script", name)
 		}
 		env[name] = value
 	}

@@ -11,6 +11,7 @@ import (
 	"path"
 	"path/filepath"
 	"strings"
+	"unicode/utf8"
 
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/sending"
@@ -191,6 +192,8 @@ func (b *builder) local(text string) (name, at string, err error) {
 	}
 	called := filepath.Base(whole)
 	switch {
+	case info.Mode().IsRegular() && !utf8.ValidString(called):
+		return "", "", fmt.Errorf("the file name %q is not UTF-8: rename the file, or upload its directory", called)
 	case info.Mode().IsRegular():
 		return b.bring(sending.File(location, called, info.Size()), "").Name(), at, nil
 	case !info.IsDir():

@@ -2,9 +2,11 @@ package request
 
 import (
 	"cmp"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
+	"unicode/utf8"
 
 	"starling/cmd/starling/internal/sending"
 )
@@ -66,6 +68,11 @@ func (b *builder) command(w Wish) []string {
 		command[i] = b.script.name
 		if w.Chdir != "" {
 			command[i], _ = filepath.Rel(w.Chdir, b.script.name) // both lie in the working directory
+		}
+	}
+	for _, word := range command {
+		if !utf8.ValidString(word) { // a request can carry nothing else
+			b.wrong("the command", fmt.Errorf("%.60q is not UTF-8: convert it, or put the command in a script", word))
 		}
 	}
 	return slices.Concat(w.Wrapper, w.Launcher, command)
