@@ -1,6 +1,7 @@
 package imagename
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/distribution/reference"
@@ -15,13 +16,14 @@ func Matches(pattern, location string) bool {
 		return false
 	}
 	pattern = strings.TrimPrefix(pattern, "docker://")
-	for _, text := range []string{name.String(), reference.FamiliarString(name), name.Name(), reference.FamiliarName(name)} {
-		if glob(pattern, text) {
-			return true
-		}
+	spellings := []string{name.String(), reference.FamiliarString(name), name.Name(), reference.FamiliarName(name)}
+	if reference.Domain(name) == hub {
+		spellings = append(spellings, hub+"/"+reference.FamiliarString(name), hub+"/"+reference.FamiliarName(name))
 	}
-	return false
+	return slices.ContainsFunc(spellings, func(text string) bool { return glob(pattern, text) })
 }
+
+const hub = "docker.io"
 
 // glob reports whether a text is as a pattern says, in which * stands for any characters.
 func glob(pattern, text string) bool {

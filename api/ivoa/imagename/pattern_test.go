@@ -14,6 +14,8 @@ func TestPatternsAreOfImages(t *testing.T) {
 		"snakemake/*":               {{"snakemake/snakemake:v7", "docker.io/snakemake/x"}, {"ghcr.io/snakemake/x"}},
 		"ghcr.io/ska/*:1.*":         {{"ghcr.io/ska/a/b:1.2"}, {"ghcr.io/ska/a:2", "evil.com/ghcr.io/ska/a:1.2"}},
 		"docker.io/library/debian*": {{"debian:12", "debian-x"}, {"x/debian"}},
+		"docker.io/python:3-slim":   {{"docker.io/python:3-slim", "python:3-slim"}, {"python", "ghcr.io/python:3-slim"}},
+		"docker.io/*":               {{"python", "snakemake/x"}, {"ghcr.io/a/b"}},
 		"a*b*a":                     {{"aba", "axbxa"}, {"ab", "aa"}},
 	} {
 		for _, image := range images[0] {
