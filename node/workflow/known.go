@@ -39,11 +39,6 @@ func Known() []Engine {
 	}
 }
 
-// startToil goes on with what an earlier attempt or run has left in the job store, $0. Toil can neither
-// restart nor start with a store in which the workflow hasn't begun.
-const startToil = `if [ -e "$0/files/shared/rootJobStoreID" ]; then set -- --restart "$@"; else rm -rf "$0"; fi
-exec toil-cwl-runner --jobStore "$0" "$@"`
-
 // modules is a command that succeeds where Python has all of these modules. It doesn't load
 // them: that can take longer than a client waits.
 func modules(names ...string) []string {

@@ -1,9 +1,7 @@
 package workflow
 
 import (
-	"os"
 	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -108,25 +106,6 @@ func TestAnExitCodeIsExplained(t *testing.T) {
 	said, err := c.CombinedOutput()
 	assert.Equal(t, "it can't; that's $all\n", string(said))
 	assert.Equal(t, 33, c.ProcessState.ExitCode(), err)
-}
-
-func TestToilIsRestartedOnlyIfItsWorkflowHadBegun(t *testing.T) {
-	dir := t.TempDir()
-	require.NoError(t, os.Symlink("/bin/echo", filepath.Join(dir, "toil-cwl-runner")))
-	store := filepath.Join(dir, "store")
-	start := func(left string) string {
-		require.NoError(t, os.MkdirAll(store+"/files/shared", 0o700))
-		require.NoError(t, os.WriteFile(store+"/files/shared/"+left, nil, 0o600))
-		c := exec.Command("sh", "-c", startToil, store, "a.cwl")
-		c.Env = []string{"PATH=" + dir + ":/usr/bin:/bin"}
-		said, err := c.CombinedOutput()
-		require.NoError(t, err, "%s", said)
-		return string(said)
-	}
-	assert.Equal(t, "--jobStore "+store+" a.cwl\n", start("config.pickle"))
-	assert.NoDirExists(t, store)
-	assert.Equal(t, "--jobStore "+store+" --restart a.cwl\n", start("rootJobStoreID"))
-	assert.DirExists(t, store)
 }
 
 func TestAWorkflowOnTheWebIsReadThereOrFetched(t *testing.T) {
