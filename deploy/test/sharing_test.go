@@ -157,7 +157,9 @@ func TestPromise8MembersReadWhatItsOwnerHasShared(t *testing.T) {
 	}
 	alice.does("starling share fit")
 	olga.isRefused(charged+" --data "+result+" -- true", "can't provide the results")
-	later := olga.does(charged + " --detach --after $(" + charged + " --detach -- true) --data " + result + " -- true")
+	before := olga.does(charged + " --detach -- sleep 600")
+	later := olga.does(charged + " --detach --after-any " + before + " --data " + result + " -- true")
+	olga.does("starling cancel " + before)
 	assert.Contains(t, oneLine(olga.does("starling wait "+later+"; starling sessions "+later+" 2>&1")), "can't provide the results", "nor in her absence")
 
 	// Between stores of two other nodes.

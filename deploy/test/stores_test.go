@@ -20,7 +20,7 @@ func TestPromise14CpIntoABucketNamesWhatItCannotHold(t *testing.T) {
 	for name, content := range map[string]string{
 		"secret": s3test.SecretKey,
 		"ca.pem": string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: service.Certificate().Raw})),
-		"data.yaml": prices + fmt.Sprintf("\nstores: [{name: archive, s3: {endpoint: %q, bucket: %q, accessKey: %q, secretFile: %q, ca: %q}}]\n",
+		"data.yaml": prices + fmt.Sprintf("\nstores: [{name: archive, removable: true, s3: {endpoint: %q, bucket: %q, accessKey: %q, secretFile: %q, ca: %q}}]\n",
 			service.URL, s3test.Bucket, s3test.AccessKey, filepath.Join(dir, "secret"), filepath.Join(dir, "ca.pem")),
 	} {
 		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600))
