@@ -29,7 +29,7 @@ def containers(process: Any) -> Iterator[Tuple[str, bool]]:
 
 
 def check_none_required(process: Any) -> None:
-    for image, required in containers(process):
+    for image, required in sorted(containers(process)):  # cwltool shuffles the steps
         if required:
             raise UnsupportedRequirement(f'it requires the image "{image}", and the engine cwltool runs no containers: '
                                          "add --engine cwltool-tes (in WES: workflow_engine)" if image else NO_IMAGE)
