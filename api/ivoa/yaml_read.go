@@ -13,7 +13,7 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// ReadYAML reads a document that is none of ours, in YAML or JSON, as safely as a request.
+// ReadYAML reads any YAML or JSON document, with the same limits and checks as a request.
 func ReadYAML(body []byte, limits Limits) (Node, error) {
 	if limits = limits.orDefault(); len(body) > limits.Bytes {
 		return Node{}, ErrTooLarge

@@ -92,7 +92,7 @@ func all(wanted ...seen) seen {
 	}
 }
 
-// patience bounds a line that hangs. Jobs run at a low priority, so on a busy machine a sound line can take a minute.
+// patience is the timeout of a command line. Jobs run at a low priority, so on a busy machine a correct one can take a minute.
 const patience = 3 * time.Minute
 
 // typedAt types each of the lines at each of the sites.
