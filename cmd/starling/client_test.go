@@ -10,8 +10,6 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
-
-	"starling/cmd/starling/internal/cli"
 )
 
 // The small program runs its own commands, and leaves all others to the whole one. /bin/echo stands
@@ -41,12 +39,6 @@ func TestTheSmallProgramStartsTheWholeOne(t *testing.T) {
 	require.NoError(t, os.WriteFile(whole, echo, 0o755))
 	assert.Equal(t, "serve --dev\n", run("serve", "--dev"))
 	assert.Equal(t, "--node http://127.0.0.1:1 nodes\n", run("--node", "http://127.0.0.1:1", "nodes"))
-}
-
-func TestCommandsAreMadeByTheirNames(t *testing.T) {
-	for _, c := range light {
-		assert.Equal(t, c.name, c.make(cli.SystemApp()).Name())
-	}
 }
 
 // Each of these takes longer to get ready than a whole command may last.

@@ -19,6 +19,7 @@ import (
 	"go.uber.org/goleak"
 
 	"starling/api/ivoa"
+	"starling/cmd/starling/commands"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/client"
 )
@@ -409,5 +410,5 @@ func starlingUntil(t *testing.T, node string, interrupt func(cancel func(), errs
 
 // execute runs one command line of the whole program and returns its exit status.
 func execute(ctx context.Context, a *cli.App, args []string) int {
-	return executeOf(ctx, a, newWhole(a), args)
+	return commands.Execute(ctx, a, commands.Whole(a), args)
 }

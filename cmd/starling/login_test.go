@@ -21,6 +21,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/api/auth/issuer"
+	"starling/cmd/starling/commands"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/login"
 )
@@ -301,7 +302,7 @@ func TestALoginCanBeInterrupted(t *testing.T) {
 		cancel()
 		return ctx.Err()
 	}
-	assert.Equal(t, exitInterrupted, execute(ctx, &world, []string{"login"}))
+	assert.Equal(t, commands.ExitInterrupted, execute(ctx, &world, []string{"login"}))
 	assert.NotContains(t, errs.String(), "starling:")
 	store, err := p.Logins()
 	require.NoError(t, err)

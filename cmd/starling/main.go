@@ -4,7 +4,7 @@
 //
 // One file is one command: in sessions those of astronomers, in record those for the
 // history and the ledger, in nodes those of operators, in credentials those for logins and
-// keys. root.go lists them all, and exit.go says what their end means to a shell. They share
+// keys. Package commands lists them all, and says what their end means to a shell. They share
 // internal/cli. Package daemon makes a node of a configuration.
 //
 // `go build` makes the whole program (whole.go). Most commands only send a request or two, so the
@@ -22,6 +22,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"starling/cmd/starling/commands"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/sessions"
 )
@@ -32,7 +33,7 @@ func run(a *cli.App, root *cobra.Command) {
 	// A second Ctrl-C ends the program at once. What comes within a second is the first one again: timeout(1)
 	// signals a program and then its group, and that must not keep it from cancelling its session.
 	context.AfterFunc(ctx, func() { time.AfterFunc(time.Second, stop) })
-	os.Exit(executeOf(ctx, a, root, arguments(os.Args)))
+	os.Exit(commands.Execute(ctx, a, root, arguments(os.Args)))
 }
 
 // arguments are those of a command line. A program called cwl-runner is that command.

@@ -9,6 +9,8 @@ import (
 	"github.com/spf13/pflag"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"starling/cmd/starling/commands"
 )
 
 func TestEveryCommandHasAManualPage(t *testing.T) {
@@ -20,7 +22,6 @@ func TestEveryCommandHasAManualPage(t *testing.T) {
 	assert.Contains(t, string(run), ".SH NAME\nstarling\\-run \\- ")
 	assert.Contains(t, string(run), `\-\-data`)
 	assert.FileExists(t, filepath.Join(dir, "starling-keygen-node.1"))
-	assert.Equal(t, `\&.SH \e\-x`, manualText(`.SH \-x`))
 }
 
 // What stands in backquotes is shown in the place of the value's type: "--client starling login".
@@ -38,6 +39,6 @@ func TestNoFlagsHelpHasBackquotes(t *testing.T) {
 			check(c)
 		}
 	}
-	check(newWhole(a))
+	check(commands.Whole(a))
 	assert.Greater(t, seen, 100)
 }

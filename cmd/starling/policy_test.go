@@ -11,6 +11,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"starling/cmd/starling/commands"
 )
 
 const policyFile = `
@@ -56,7 +58,7 @@ func TestAPolicyIsExplainedOffline(t *testing.T) {
 
 func TestAMistypedTimeIsAMistakeOfTheCommandLine(t *testing.T) {
 	r := checked(t, "--at", "tonight", "--", "true")
-	assert.Equal(t, exitUsage, r.status)
+	assert.Equal(t, commands.ExitUsage, r.status)
 	assert.Contains(t, r.err, `"tonight" is not a time`)
 }
 

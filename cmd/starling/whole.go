@@ -5,14 +5,8 @@ package main
 import (
 	"os"
 
-	"github.com/spf13/cobra"
-
-	"starling/cmd/starling/archives"
-	"starling/cmd/starling/credentials"
-	"starling/cmd/starling/discovery"
+	"starling/cmd/starling/commands"
 	"starling/cmd/starling/internal/cli"
-	"starling/cmd/starling/nodes"
-	"starling/cmd/starling/setup"
 	"starling/node/executor/process"
 )
 
@@ -24,18 +18,5 @@ func main() {
 		os.Exit(process.Main(os.Args[2:]))
 	}
 	a := cli.SystemApp()
-	run(a, newWhole(a))
-}
-
-// newWhole returns the program's command with all others: also those that take a node's code with
-// them, and what needs all commands.
-func newWhole(a *cli.App) *cobra.Command {
-	root := newRoot(a, light)
-	add(root, groupRun, discovery.NewData(a), discovery.NewSoftware(a))
-	add(root, groupNode, setup.NewInit(a), setup.NewInvite(a), nodes.NewServe(a), nodes.NewHealth(a), nodes.NewNodes(a), nodes.NewLeave(a), nodes.NewExecutor(a), nodes.NewExecutors(a), nodes.NewDrain(a), nodes.NewResume(a), nodes.NewResize(a), nodes.NewBackup(a), nodes.NewRestore(a), nodes.NewConfig(a), nodes.NewPolicy(a), credentials.NewToken(a), credentials.NewIssuer(a), credentials.NewKeygen(a), nodes.NewDebug(a))
-	add(root, groupLedger, archives.NewClose(a), archives.NewArchives(a), archives.NewVerify(a))
-	add(root, groupLogin, credentials.NewLogin(a), credentials.NewLogout(a), credentials.NewWhoami(a))
-	root.AddCommand(newManual())
-	complete(a, root)
-	return root
+	run(a, commands.Whole(a))
 }

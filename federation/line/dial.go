@@ -18,12 +18,12 @@ func alive() net.KeepAliveConfig {
 }
 
 // dialer calls whoever there is; without credentials, nobody beyond loopback.
-func (o Options) dialer() func(ctx context.Context, network, address string) (net.Conn, error) {
+func (o Options) dialer() func(ctx context.Context, address string) (net.Conn, error) {
 	dialer := net.Dialer{KeepAliveConfig: alive()}
 	if o.Credentials == nil {
 		dialer.Control = func(_, address string, _ syscall.RawConn) error { return mustBeLoopback(address) }
 	}
-	return dialer.DialContext
+	return func(ctx context.Context, address string) (net.Conn, error) { return o.Host.Dial(ctx, dialer, address) }
 }
 
 // dial calls a node at an address and greets it. What answers there is that node
@@ -44,7 +44,7 @@ func (p *Port) dial(ctx context.Context, protocol, node, address string) (net.Co
 	defer cancel()
 	defer context.AfterFunc(p.ctx, cancel)()
 
-	bare, err := p.dialer(ctx, "tcp", address)
+	bare, err := p.dialer(ctx, address)
 	if err != nil {
 		p.metrics.failed(protocol)
 		return nil, fmt.Errorf("call %s: %w", node, err)

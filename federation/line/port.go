@@ -14,6 +14,7 @@ import (
 
 	"starling/federation/certificate"
 	"starling/federation/identity"
+	"starling/federation/sockets"
 )
 
 // Options are what a node's port is made of.
@@ -38,8 +39,8 @@ type Options struct {
 	Log *slog.Logger
 	// Registerer takes the metrics; nil for none.
 	Registerer prometheus.Registerer
-	// Dial calls other nodes, in place of a net.Dialer. Tests cut lines with it.
-	Dial func(ctx context.Context, network, address string) (net.Conn, error)
+	// Host opens the sockets; nil: this machine.
+	Host sockets.Host
 
 	patience time.Duration // tests have less
 }
@@ -61,7 +62,7 @@ type Port struct {
 	metrics     *metrics
 	quiet       *quiet
 	patience    time.Duration
-	dialer      func(ctx context.Context, network, address string) (net.Conn, error)
+	dialer      func(ctx context.Context, address string) (net.Conn, error)
 
 	listener net.Listener
 	gate     *Gate
@@ -97,17 +98,14 @@ func Listen(ctx context.Context, options Options) (*Port, error) {
 	if options.patience == 0 {
 		options.patience = patience
 	}
-	if options.Dial == nil {
-		options.Dial = options.dialer()
-	}
-	config := net.ListenConfig{KeepAliveConfig: alive()}
-	listener, err := config.Listen(ctx, "tcp", options.Listen)
+	options.Host = sockets.OrSystem(options.Host)
+	listener, err := options.Host.Listen(ctx, net.ListenConfig{KeepAliveConfig: alive()}, "tcp", options.Listen)
 	if err != nil {
 		return nil, fmt.Errorf("listen for other nodes on %s: %w", options.Listen, err)
 	}
 	p := &Port{
 		node: options.Node, federation: options.Federation, credentials: options.Credentials,
-		log: options.Log, quiet: newQuiet(), patience: options.patience, dialer: options.Dial, listener: listener, gate: NewGate(mostWaiting, mostWaitingFromOne),
+		log: options.Log, quiet: newQuiet(), patience: options.patience, dialer: options.dialer(), listener: listener, gate: NewGate(mostWaiting, mostWaitingFromOne),
 		revoked: options.Revoked, open: make(map[net.Conn]string), met: make(map[string][]string), callers: make(map[string]int),
 	}
 	if p.address, err = advertised(options.Advertise, listener.Addr()); err != nil {

@@ -11,6 +11,8 @@ import (
 
 	"github.com/hashicorp/memberlist"
 	"github.com/prometheus/client_golang/prometheus"
+
+	"starling/federation/sockets"
 )
 
 // Options are what a node's membership is made of.
@@ -31,6 +33,8 @@ type Options struct {
 	Profile Profile
 	// File is where peers are remembered; nowhere if empty.
 	File string
+	// Host opens the sockets; nil: this machine.
+	Host sockets.Host
 	// Wrap, if there is one, puts something between memberlist and the network.
 	// Tests lose packets with it.
 	Wrap func(memberlist.NodeAwareTransport) memberlist.NodeAwareTransport
@@ -108,7 +112,7 @@ func Start(ctx context.Context, options Options) (_ *Membership, err error) {
 		return nil, err
 	}
 	m.wire, err = listen(ctx, options.Listen, wireOptions{
-		given: options.Advertise, before: m.before, dial: m.profile.Dial, federation: m.Federation, encrypted: len(options.Keys) > 0, metrics: m.metrics,
+		host: options.Host, given: options.Advertise, before: m.before, dial: m.profile.Dial, federation: m.Federation, encrypted: len(options.Keys) > 0, metrics: m.metrics,
 	})
 	if err != nil {
 		return nil, err

@@ -39,8 +39,7 @@ func (w *wire) DialAddressTimeout(to memberlist.Address, timeout time.Duration) 
 	if to.Name == asking {
 		federation = ""
 	}
-	dialer := net.Dialer{Timeout: min(timeout, w.dial)}
-	conn, err := dialer.DialContext(w.closing, "tcp", to.Addr)
+	conn, err := w.host.Dial(w.closing, net.Dialer{Timeout: min(timeout, w.dial)}, to.Addr)
 	if err != nil {
 		return nil, err
 	}
@@ -61,7 +60,7 @@ func (w *wire) DialAddressTimeout(to memberlist.Address, timeout time.Duration) 
 // accept lets connections in, as many as are allowed.
 func (w *wire) accept() {
 	for {
-		conn, err := w.tcp.AcceptTCP()
+		conn, err := w.tcp.Accept()
 		if w.closing.Err() != nil {
 			if err == nil {
 				_ = conn.Close()

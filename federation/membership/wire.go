@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/memberlist"
 
 	"starling/federation/line"
+	"starling/federation/sockets"
 )
 
 // What strangers may cost.
@@ -23,6 +24,7 @@ const (
 )
 
 type wireOptions struct {
+	host          sockets.Host  // nil: this machine
 	given, before string        // to advertise; what it was in an earlier life
 	dial          time.Duration // bounds the making of a connection
 	federation    func() string // "" while there is none
@@ -35,8 +37,8 @@ type wireOptions struct {
 // who knows the protocol, ends here.
 type wire struct {
 	wireOptions
-	tcp       *net.TCPListener
-	udp       *net.UDPConn
+	tcp       net.Listener
+	udp       net.PacketConn
 	advertise netip.AddrPort
 
 	packets chan *memberlist.Packet
@@ -57,6 +59,7 @@ var _ memberlist.NodeAwareTransport = (*wire)(nil)
 
 // listen opens both ports and begins to read them.
 func listen(ctx context.Context, address string, options wireOptions) (*wire, error) {
+	options.host = sockets.OrSystem(options.host)
 	w := &wire{
 		wireOptions: options,
 		packets:     make(chan *memberlist.Packet), streams: make(chan net.Conn), ready: make(chan struct{}),
@@ -79,18 +82,16 @@ func listen(ctx context.Context, address string, options wireOptions) (*wire, er
 // choose one for TCP that is in use for UDP: then it is asked again.
 func (w *wire) bind(ctx context.Context, address string) error {
 	const attempts = 20
-	var config net.ListenConfig
 	var last error
 	for range attempts {
-		tcp, err := config.Listen(ctx, "tcp", address)
+		tcp, err := w.host.Listen(ctx, net.ListenConfig{}, "tcp", address)
 		if err != nil {
 			return fmt.Errorf("listen for gossip on %s: %w", address, err)
 		}
-		w.tcp = tcp.(*net.TCPListener)
-		udp, err := config.ListenPacket(ctx, "udp", w.tcp.Addr().String())
+		w.tcp = tcp
+		udp, err := w.host.ListenUDP(ctx, w.tcp.Addr().String())
 		if err == nil {
-			w.udp = udp.(*net.UDPConn)
-			_ = w.udp.SetReadBuffer(2 << 20) // bursts wait there; less is slower, not wrong
+			w.udp = udp
 			return nil
 		}
 		last = errors.Join(err, w.tcp.Close())
@@ -146,7 +147,7 @@ func (w *wire) WriteToAddress(b []byte, to memberlist.Address) (time.Time, error
 	if err != nil {
 		return time.Time{}, err
 	}
-	_, err = w.udp.WriteToUDPAddrPort(packet, at)
+	_, err = w.udp.WriteTo(packet, net.UDPAddrFromAddrPort(at))
 	w.metrics.sent.packet.Add(float64(len(packet)))
 	return time.Now(), err
 }
@@ -155,7 +156,7 @@ func (w *wire) WriteToAddress(b []byte, to memberlist.Address) (time.Time, error
 func (w *wire) receive() {
 	buffer := make([]byte, 1<<16)
 	for {
-		n, from, err := w.udp.ReadFromUDPAddrPort(buffer)
+		n, from, err := w.udp.ReadFrom(buffer)
 		if w.closing.Err() != nil {
 			return
 		}
@@ -173,7 +174,7 @@ func (w *wire) receive() {
 			return
 		}
 		select {
-		case w.packets <- &memberlist.Packet{Buf: packet, From: net.UDPAddrFromAddrPort(from), Timestamp: time.Now()}:
+		case w.packets <- &memberlist.Packet{Buf: packet, From: from, Timestamp: time.Now()}:
 		case <-w.closing.Done():
 			return
 		}

@@ -7,14 +7,12 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net"
 	"net/http"
 	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/hashicorp/memberlist"
 	"github.com/prometheus/client_golang/prometheus"
 
 	"starling/accounting"
@@ -25,6 +23,7 @@ import (
 	"starling/federation/identity"
 	"starling/federation/line"
 	"starling/federation/membership"
+	"starling/federation/sockets"
 	"starling/node/config"
 )
 
@@ -56,10 +55,10 @@ type Options struct {
 // Network stands between a node and the others; tests break it. Its zero value is
 // the network that there is.
 type Network struct {
-	// Dial calls another node's line, in place of a net.Dialer.
-	Dial func(ctx context.Context, network, address string) (net.Conn, error)
-	// Gossip stands between memberlist and its transport.
-	Gossip func(memberlist.NodeAwareTransport) memberlist.NodeAwareTransport
+	// Host opens all of the node's ports, and its connections to other nodes.
+	Host sockets.Host
+	// Forward wraps what carries the node's outbox to the leader.
+	Forward func(consensus.Forwarder) consensus.Forwarder
 	// Answer stands between the other nodes and what answers their requests of the
 	// API: a node that is slow, or lies.
 	Answer func(http.Handler) http.Handler
@@ -137,14 +136,18 @@ func Open(ctx context.Context, o Options) (_ *Cluster, err error) {
 	c.delegate(o)
 	if c.port, err = line.Listen(ctx, line.Options{
 		Node: c.name, Federation: c.Federation, Listen: o.Config.Raft, Advertise: o.Config.RaftAdvertise,
-		Credentials: credentials, Revoked: c.revoked.why, Log: o.Log, Registerer: o.Metrics, Dial: o.Network.Dial,
+		Credentials: credentials, Revoked: c.revoked.why, Log: o.Log, Registerer: o.Metrics, Host: o.Network.Host,
 	}); err != nil {
 		return nil, err
 	}
 	c.peers = c.port.Client(c.find)
+	var forward consensus.Forwarder = forwarder{c.port.Client(c.find)}
+	if o.Network.Forward != nil {
+		forward = o.Network.Forward(forward)
+	}
 	if c.log, err = consensus.OpenRaft(consensus.RaftOptions{
 		Options: consensus.Options{Node: c.name, Dir: o.Dir, Outbox: o.Outbox, Log: o.Log, Registerer: o.Metrics, NoSync: o.noSync},
-		Stream:  c.port.Stream(), Forward: forwarder{c.port.Client(c.find)}, Bootstrap: o.begins(), Founding: func() error { return unclaimed(ctx, c) },
+		Stream:  c.port.Stream(), Forward: forward, Bootstrap: o.begins(), Founding: func() error { return unclaimed(ctx, c) },
 		Timing: timingOf(o.Config), Policy: policyOf(o.Config),
 		Members: c.judged, Admit: c.admit, Applied: c.revoked.apply, NameSenders: true, Now: o.Now,
 	}); err != nil {
@@ -302,7 +305,7 @@ func (c *Cluster) startGossip(ctx context.Context, o Options, keys [][]byte) (*m
 			URL: o.URL, CommandVersion: accounting.Version, Version: o.Version,
 		},
 		Listen: o.Config.Gossip, Advertise: o.Config.GossipAdvertise, Join: o.Config.Join, Keys: keys,
-		Profile: profileOf(o.Config), File: filepath.Join(o.Dir, PeersFile), Log: o.Log, Registerer: o.Metrics, Now: o.Now, Wrap: o.Network.Gossip,
+		Profile: profileOf(o.Config), File: filepath.Join(o.Dir, PeersFile), Log: o.Log, Registerer: o.Metrics, Now: o.Now, Host: o.Network.Host,
 	})
 }
 

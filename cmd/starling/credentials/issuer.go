@@ -21,6 +21,7 @@ import (
 	"starling/cmd/starling/daemon"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/login"
+	"starling/federation/sockets"
 	"starling/node/config"
 )
 
@@ -89,7 +90,7 @@ func issue(a *cli.App, ctx context.Context, f issuerFlags, log *slog.Logger) (er
 		return err
 	}
 	options.Logger = log
-	socket, err := daemon.Bind(ctx, f.listen)
+	socket, err := daemon.Bind(ctx, sockets.System{}, f.listen)
 	if errors.Is(err, syscall.EADDRINUSE) {
 		return fmt.Errorf("another program listens on %s; choose another address with --listen", f.listen)
 	}

@@ -28,7 +28,8 @@ const headStart = 5 * time.Second
 // startExecutors starts the built-in executors, and waits until they have
 // registered. They speak the despatch protocol as any other executor does,
 // straight to the handlers.
-func startExecutors(ctx context.Context, c config.Config, engines *workflow.Site, server *api.Server, tracer *tracing.Tracer, log *slog.Logger, stops *stack) error {
+func startExecutors(ctx context.Context, o Options, engines *workflow.Site, server *api.Server, tracer *tracing.Tracer, stops *stack) error {
+	c, log := o.Config, o.Log
 	client := &despatch.Client{
 		Base: "http://" + c.HTTP,
 		HTTP: &http.Client{Transport: server.Local(identity.Caller{User: c.Name, Roles: []identity.Role{identity.RoleBuiltIn}})},
@@ -40,7 +41,7 @@ func startExecutors(ctx context.Context, c config.Config, engines *workflow.Site
 		if Elsewhere(name) {
 			its.Capacity = config.Capacity{} // that of this machine is no limit
 		}
-		backend, err := NewBackend(name, its, client, log)
+		backend, err := o.NewBackend(name, its, client, log)
 		if err != nil {
 			return fmt.Errorf("make executor %s: %w", name, err)
 		}

@@ -7,13 +7,13 @@ import (
 	"net"
 	"syscall"
 
+	"starling/federation/sockets"
 	"starling/node/config"
 )
 
 // Bind binds a port for clients.
-func Bind(ctx context.Context, address string) (net.Listener, error) {
-	var config net.ListenConfig
-	socket, err := config.Listen(ctx, "tcp", address)
+func Bind(ctx context.Context, host sockets.Host, address string) (net.Listener, error) {
+	socket, err := host.Listen(ctx, net.ListenConfig{}, "tcp", address)
 	if err != nil {
 		return nil, fmt.Errorf("listen on %s: %w", address, err)
 	}

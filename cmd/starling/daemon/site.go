@@ -23,10 +23,12 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
 	"starling/api"
+	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/federation/catalogue"
 	"starling/federation/identity"
 	"starling/federation/outbound"
+	"starling/federation/sockets"
 	"starling/federation/tracing"
 	"starling/node"
 	"starling/node/cluster"
@@ -75,6 +77,9 @@ type Options struct {
 	Reload func() (config.Config, error)
 	// Network, if there is one, stands between this node and the others. Tests break it.
 	Network cluster.Network
+	Disk    Disk
+	// NewBackend makes the back ends of the built-in executors; nil: the function of that name.
+	NewBackend func(name string, c config.Config, client *despatch.Client, log *slog.Logger) (*Backend, error)
 	// Drain is for clients' requests in the place of the constant, for tests on busy machines.
 	Drain time.Duration
 }
@@ -108,6 +113,10 @@ func Open(ctx context.Context, o Options) (_ *Node, err error) {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
+	if o.NewBackend == nil {
+		o.NewBackend = NewBackend
+	}
+	o.Network.Host = sockets.OrSystem(o.Network.Host)
 	n := &Node{Options: o}
 	c, log, stops := o.Config, o.Log, &n.stops
 	signals := hangups(o, stops)
@@ -133,12 +142,12 @@ func Open(ctx context.Context, o Options) (_ *Node, err error) {
 		return nil, err
 	}
 	stops.push(func() error { spans.Close(); return nil })
-	socket, err := Bind(ctx, c.HTTP)
+	socket, err := Bind(ctx, o.Network.Host, c.HTTP)
 	if err != nil {
 		return nil, unavailable(err, c)
 	}
 	stops.push(func() error { return closed(socket) })
-	sessions, err := openStore(c, o.Now, metrics, stops)
+	sessions, err := openStore(o, metrics, stops)
 	if err != nil {
 		return nil, err
 	}
@@ -182,7 +191,7 @@ func Open(ctx context.Context, o Options) (_ *Node, err error) {
 	// The executors come first, so that nobody is told that there are none. They
 	// need no port; but they go early too, while it still answers.
 	var executors stack
-	err = startExecutors(ctx, c, engines, server, spans.Tracer(), log, &executors)
+	err = startExecutors(ctx, o, engines, server, spans.Tracer(), &executors)
 	if err != nil {
 		return nil, errors.Join(err, executors.unwind())
 	}
@@ -224,8 +233,8 @@ func (n *Node) Wait(ctx context.Context) error {
 func (n *Node) Close() error { return n.stops.unwind() }
 
 // openStore opens the session store, which locks the data directory.
-func openStore(c config.Config, now func() time.Time, metrics prometheus.Registerer, stops *stack) (*store.Store, error) {
-	if err := os.MkdirAll(c.Data, 0o700); err != nil {
+func openStore(o Options, metrics prometheus.Registerer, stops *stack) (*store.Store, error) {
+	if err := os.MkdirAll(o.Config.Data, 0o700); err != nil {
 		return nil, fmt.Errorf("make the data directory: %w", err)
 	}
 	commits := prometheus.NewHistogram(prometheus.HistogramOpts{
@@ -240,7 +249,7 @@ func openStore(c config.Config, now func() time.Time, metrics prometheus.Registe
 	})
 	metrics.MustRegister(commits, writes, failures)
 	s, err := store.Open(store.Options{
-		Path: SessionsPath(c.Data), Now: now,
+		Path: SessionsPath(o.Config.Data), Now: o.Now, Commit: o.Disk.Commit,
 		Committed: func(n int, took time.Duration, err error) {
 			if err != nil {
 				failures.Inc()
@@ -282,13 +291,13 @@ func startBroker(o Options, sessions *store.Store, shared *record, others site.N
 	}
 	sent, err := blob.Open(blob.Options{
 		Dir: filepath.Join(c.Data, filesDir), Space: int64(c.Uploads.Space), Reserve: reserve,
-		Free: func() (uint64, error) { return config.FreeSpace(c.Data) },
+		Free: o.Disk.freeIn(c.Data),
 	})
 	if err != nil {
 		return nil, err
 	}
 	measureUploads(sent, metrics)
-	own, err := openUserFiles(c, metrics)
+	own, err := openUserFiles(c, o.Disk, metrics)
 	if err != nil {
 		return nil, err
 	}

@@ -13,6 +13,7 @@ import (
 	"go.etcd.io/bbolt"
 
 	"starling/consensus/statedb"
+	"starling/federation/sockets"
 	"starling/node/store"
 )
 
@@ -24,7 +25,7 @@ const snapshotSocket = "snapshots.sock"
 // serveSnapshots answers `starling backup` until the node stops. A node works without it, too.
 func serveSnapshots(o Options, sessions *store.Store, shared *record, stops *stack) {
 	databases := map[string]func(io.Writer) error{sessionsFile: copied(sessions.DB().View), statedb.FileName: copied(shared.log.Snapshot)}
-	socket, err := listenIn(o.Config.Data)
+	socket, err := listenIn(o.Network.Host, o.Config.Data)
 	if err != nil {
 		o.Log.Warn("no backup can be made while this node runs", "error", err)
 		return
@@ -67,7 +68,7 @@ func inDirectory(dir *os.File, name string) string {
 	return fmt.Sprintf("/proc/self/fd/%d/%s", dir.Fd(), name)
 }
 
-func listenIn(data string) (net.Listener, error) {
+func listenIn(host sockets.Host, data string) (net.Listener, error) {
 	dir, err := os.Open(data)
 	if err != nil {
 		return nil, err
@@ -76,7 +77,7 @@ func listenIn(data string) (net.Listener, error) {
 	if err := os.Remove(path); err != nil && !errors.Is(err, os.ErrNotExist) { // of a node that was killed
 		return nil, errors.Join(err, dir.Close())
 	}
-	socket, err := new(net.ListenConfig).Listen(context.Background(), "unix", path)
+	socket, err := host.Listen(context.Background(), net.ListenConfig{}, "unix", path)
 	if err != nil {
 		return nil, errors.Join(err, dir.Close())
 	}

@@ -10,13 +10,13 @@ import (
 )
 
 // openUserFiles opens the store of the files that users send; nil where none are taken.
-func openUserFiles(c config.Config, metrics prometheus.Registerer) (*blob.Store, error) {
+func openUserFiles(c config.Config, disk Disk, metrics prometheus.Registerer) (*blob.Store, error) {
 	if c.UserFiles.Space == 0 {
 		return nil, nil
 	}
 	s, err := blob.Open(blob.Options{
 		Dir: filepath.Join(c.Data, userFilesDir), Space: int64(c.UserFiles.Space), Reserve: reserve,
-		Free: func() (uint64, error) { return config.FreeSpace(c.Data) },
+		Free: disk.freeIn(c.Data),
 	})
 	if err != nil {
 		return nil, err

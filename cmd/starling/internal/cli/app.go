@@ -6,6 +6,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"io"
+	"net"
 	"net/http"
 	"os"
 	"time"
@@ -34,6 +35,8 @@ type App struct {
 	Now       func() time.Time
 	Sleep     func(context.Context, time.Duration) error
 	ConfigDir func() (string, error)
+	// Dial connects to nodes; nil: over the machine's network.
+	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 
 	Node, Token, tokenFile, Proposal, ca string
 	Timeout                              time.Duration
@@ -161,6 +164,9 @@ func (a *App) Connect() (*client.Client, error) {
 	}
 	if authorities != nil {
 		c.Trust(authorities)
+	}
+	if a.Dial != nil {
+		c.DialWith(a.Dial)
 	}
 	if c.Token, err = a.FindToken(c.Base); err != nil {
 		return nil, err

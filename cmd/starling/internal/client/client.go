@@ -15,6 +15,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/url"
 	"strings"
@@ -95,6 +96,11 @@ func New(base string, timeout time.Duration) (*Client, error) {
 // Trust has the client believe these CAs of nodes that speak TLS.
 func (c *Client) Trust(authorities *x509.CertPool) {
 	c.transport.TLSClientConfig = &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: authorities}
+}
+
+// DialWith replaces the machine's network.
+func (c *Client) DialWith(dial func(ctx context.Context, network, address string) (net.Conn, error)) {
+	c.transport.DialContext = dial
 }
 
 // Close ends idle connections.

@@ -1,4 +1,4 @@
-package main
+package commands
 
 import (
 	"context"
@@ -16,13 +16,13 @@ import (
 
 // What the program's exit status means.
 const (
-	exitFailure     = 1   // the answer was NO, or something failed
-	exitUsage       = 2   // the command line was wrong
-	exitInterrupted = 130 // Ctrl-C, as shells have it
+	ExitFailure     = 1   // the answer was NO, or something failed
+	ExitUsage       = 2   // the command line was wrong
+	ExitInterrupted = 130 // Ctrl-C, as shells have it
 )
 
-// executeOf runs one command line of a program that has these commands, and returns its exit status.
-func executeOf(ctx context.Context, a *cli.App, root *cobra.Command, args []string) int {
+// Execute runs one command line of a program that has these commands, and returns its exit status.
+func Execute(ctx context.Context, a *cli.App, root *cobra.Command, args []string) int {
 	defer a.Close()
 	root.SetArgs(args)
 	root.SetIn(a.In)
@@ -37,7 +37,7 @@ func executeOf(ctx context.Context, a *cli.App, root *cobra.Command, args []stri
 		return int(ended)
 	}
 	status := statusOf(ctx, a, cmd, err)
-	if own, err := strconv.Atoi(cmd.Annotations[cli.FailureStatus]); err == nil && (status == exitFailure || status == exitUsage) {
+	if own, err := strconv.Atoi(cmd.Annotations[cli.FailureStatus]); err == nil && (status == ExitFailure || status == ExitUsage) {
 		return own
 	}
 	return status
@@ -49,9 +49,9 @@ func statusOf(ctx context.Context, a *cli.App, cmd *cobra.Command, err error) in
 	case err == nil:
 		return 0
 	case errors.Is(err, context.Canceled) && ctx.Err() != nil:
-		return exitInterrupted
+		return ExitInterrupted
 	case errors.Is(err, cli.ErrSaid):
-		return exitFailure
+		return ExitFailure
 	}
 	tell(a, counted(cmd, err))
 	if trace, is := client.ForOperator(err); is {
@@ -59,9 +59,9 @@ func statusOf(ctx context.Context, a *cli.App, cmd *cobra.Command, err error) in
 	}
 	if a.Misused(err) {
 		fmt.Fprintf(a.Err, "`%s --help` shows how to use it\n", cmd.CommandPath())
-		return exitUsage
+		return ExitUsage
 	}
-	return exitFailure
+	return ExitFailure
 }
 
 // counted says which arguments a command takes, where Cobra has only counted them.

@@ -1,6 +1,6 @@
 //go:build !client
 
-package main
+package commands
 
 import (
 	"context"

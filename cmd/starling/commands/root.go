@@ -1,4 +1,5 @@
-package main
+// Package commands puts the commands of starling together, and turns their errors into exit statuses.
+package commands
 
 import (
 	"github.com/spf13/cobra"
@@ -8,6 +9,27 @@ import (
 	"starling/cmd/starling/record"
 	"starling/cmd/starling/sessions"
 )
+
+// Light returns the small program's command for a command line, or nil if that needs the whole program.
+func Light(a *cli.App, args []string) *cobra.Command {
+	root := newRoot(a, typed(args))
+	root.CompletionOptions.DisableDefaultCmd = true // the whole program has it
+	if cmd, _, err := root.Find(args); err != nil || cmd == root {
+		return nil
+	}
+	return root
+}
+
+// typed is the command that a command line begins with; all, where it begins with something else.
+// To make all of them would take longer than most need for their work.
+func typed(args []string) []command {
+	for i, c := range light {
+		if len(args) > 0 && args[0] == c.name {
+			return light[i : i+1]
+		}
+	}
+	return light
+}
 
 // newRoot returns the program's command, with some others below it.
 func newRoot(a *cli.App, commands []command) *cobra.Command {
