@@ -1,0 +1,203 @@
+package simulation
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"starling/api/despatch"
+	"starling/api/ivoa"
+	"starling/node/data/transfer"
+	"starling/node/executor"
+	"starling/node/executor/work"
+)
+
+// machine is an executor's back end. It stages and saves files with the code of the real ones, and knows one program:
+//
+//	sim TAG DURATION [fail | fail=INDEX] [linger]
+//
+// With linger, it takes lingerTime to stop. As under the shim, a program outlives the executor's process.
+type machine struct {
+	*work.Area
+	site    *site
+	process *process
+	name    string
+}
+
+const lingerTime = 10 * time.Second
+
+func newMachine(s *site, p *process, name, dir string, client *despatch.Client) *machine {
+	area, err := work.Open(work.Options{Root: dir, Home: true, Stager: transfer.New(transfer.Options{Node: client.Fetch}), Logger: s.f.logger(p)})
+	require.NoError(s.f.t, err)
+	return &machine{Area: area, site: s, process: p, name: name}
+}
+
+func (m *machine) close() {
+	m.Close()
+	m.Stager.Close()
+}
+
+func (m *machine) registration(addr netip.Addr) despatch.Registration {
+	return despatch.Registration{
+		Name: m.name, Capacity: despatch.Capacity(m.site.config.Capacity), Checkpoints: true,
+		Kinds:   []string{ivoa.KindProcess, ivoa.KindTask, ivoa.KindSimpleData, despatch.KindChecksums, despatch.KindListing, despatch.KindGangProcess},
+		Schemes: []string{despatch.SchemeSent},
+		Fabric:  &despatch.Fabric{Network: m.site.name, Address: addr.String()},
+	}
+}
+
+// Run implements executor.Backend.
+func (m *machine) Run(ctx context.Context, d *despatch.Despatch, report executor.Reporter) (despatch.Completion, error) {
+	a, err := m.Attempt(d, report)
+	if err != nil {
+		return despatch.Completion{}, err
+	}
+	if _, broken := m.site.broken.Load(m.name); broken && !a.State.Run {
+		m.site.f.note("%s/%s fails attempt %d of %s", m.site.name, m.name, d.Attempt, d.Session.UUID)
+		return executor.Failure(executor.CodeInternal, "the executor is broken", true), nil
+	}
+	return a.Perform(ctx, func(ctx context.Context, action string, r *despatch.Run) (*despatch.Completion, error) {
+		p := &program{machine: m, attempt: a, secrets: r.Secrets}
+		if err := json.Unmarshal(r.Executable, p); err != nil || len(p.Command) < 3 {
+			return work.Failure(executor.CodeUnsupported, false, fmt.Errorf("%s is no simulated program", r.Executable)), nil
+		}
+		return p.run(ctx, action)
+	})
+}
+
+type program struct {
+	Command     []string
+	Environment map[string]string
+
+	*machine
+	attempt *work.Attempt
+	secrets map[string]despatch.Token
+}
+
+func (p *program) run(ctx context.Context, action string) (*despatch.Completion, error) {
+	a, f := p.attempt, p.site.f
+	if p.process.killed.Load() {
+		return nil, executor.ErrDetached
+	}
+	a.Report.Started(action)
+	if !a.State.Started(action) {
+		if ctx.Err() != nil {
+			return work.Stopped(ctx)
+		}
+		if err := p.launch(action); err != nil {
+			return work.Failure(executor.CodeInternal, true, err), nil
+		}
+	}
+	found := f.startsWhere(func(s start) bool { return s.attempt == a.Despatch.HistoryRef })
+	s := found[len(found)-1]
+	a.Announce(action)
+	if s.end == "" {
+		s.end, s.ended = p.wait(ctx, s)
+		if p.process.killed.Load() {
+			return nil, executor.ErrDetached
+		}
+		f.finish(s, s.end, s.ended)
+		f.note("%s %s", s, s.end)
+	}
+	return p.outcome(ctx, s)
+}
+
+func (p *program) launch(action string) error {
+	a, d := p.attempt, p.attempt.Despatch
+	if err := a.Begin(action); err != nil {
+		return err
+	}
+	s := start{
+		tag: p.Command[1], index: p.Environment["STARLING_ARRAY_INDEX"], id: d.Session.UUID, attempt: d.HistoryRef,
+		site: p.site.name, executor: p.name, user: d.Identification.User.ID, proposal: d.Identification.Proposal.ID,
+		cores: int(d.Resources.Cores), machines: d.Machines(), env: p.Environment,
+		inputs: readTree(filepath.Join(a.Dir.Work(), "input")), checkpoint: readTree(a.CheckpointDir())["state"],
+	}
+	if d.Gang != nil {
+		s.rank = d.Gang.Rank
+	}
+	s = p.site.f.begin(s)
+	p.site.f.note("%s starts: %s, attempt %d, inputs %v", s, s.id, d.Attempt, s.inputs)
+	return errors.Join(
+		writeFile(a.Dir.Join("stdout"), s.result()), writeFile(a.Dir.Join("stderr"), ""),
+		writeFile(filepath.Join(a.Dir.Work(), "output", "result"), s.result()),
+	)
+}
+
+// wait returns how and when the program ends.
+func (p *program) wait(ctx context.Context, s start) (end string, at time.Time) {
+	duration, err := time.ParseDuration(p.Command[2])
+	due := s.began.Add(duration)
+	select {
+	case <-time.After(time.Until(due)):
+	case <-ctx.Done():
+	}
+	switch {
+	case time.Now().Before(due):
+		return p.stop(ctx), time.Now()
+	case err != nil || slices.Contains(p.Command, "fail") || slices.Contains(p.Command, "fail="+s.index):
+		return failed, due
+	}
+	return succeeded, due
+}
+
+func (p *program) stop(ctx context.Context) (end string) {
+	if slices.Contains(p.Command, "linger") && !p.process.killed.Load() {
+		time.Sleep(executor.Grace(context.Cause(ctx), lingerTime))
+	}
+	if executor.Preempted(ctx) {
+		return preempted
+	}
+	return stopped
+}
+
+func (p *program) outcome(ctx context.Context, s start) (*despatch.Completion, error) {
+	a := p.attempt
+	a.Ended = &work.Ended{Start: s.began, End: s.ended}
+	switch {
+	case s.end == succeeded:
+		a.Ended.ExitCode = new(0)
+		return nil, nil
+	case s.end == failed:
+		a.Ended.ExitCode = new(1)
+		return work.Failure(1, false, errors.New("exit status 1")), nil
+	case s.end == lost || ctx.Err() == nil:
+		a.Ended = nil
+		return work.Failure(executor.CodeLost, true, errors.New("the program is gone")), nil
+	case s.end == preempted && a.CheckpointDir() != "":
+		if err := writeFile(filepath.Join(a.CheckpointDir(), "state"), s.result()); err != nil {
+			return work.Failure(executor.CodeInternal, true, err), nil
+		}
+	}
+	return work.Stopped(ctx)
+}
+
+// writeFile writes a line, or an empty file.
+func writeFile(path, line string) error {
+	if line != "" {
+		line += "\n"
+	}
+	return errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, []byte(line), 0o644))
+}
+
+// readTree returns the lines of the files below a directory, by their paths.
+func readTree(dir string) map[string]string {
+	files := map[string]string{}
+	_ = fs.WalkDir(os.DirFS(dir), ".", func(path string, _ fs.DirEntry, _ error) error {
+		if content, err := os.ReadFile(filepath.Join(dir, path)); err == nil {
+			files[path] = strings.TrimSpace(string(content))
+		}
+		return nil
+	})
+	return files
+}

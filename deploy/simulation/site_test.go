@@ -1,0 +1,175 @@
+package simulation
+
+import (
+	"context"
+	"log/slog"
+	"net/http"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"starling/api/auth"
+	"starling/api/despatch"
+	"starling/cmd/starling/daemon"
+	"starling/consensus"
+	"starling/federation/identity"
+	"starling/federation/sockets/memnet"
+	"starling/node/cluster"
+	"starling/node/config"
+	"starling/node/executor"
+)
+
+// A site has two executors of machineCores each: the node's own, and one on another machine.
+const (
+	builtIn      = "process"
+	worker       = "worker"
+	machineCores = 2
+)
+
+// site is a node with its executors. Only the test's own goroutine starts and stops it.
+type site struct {
+	f            *federation
+	name         string
+	addr         netip.Addr
+	config       config.Config
+	node, worker *process // nil while it is down
+	stopping     sync.WaitGroup
+	issuer       atomic.Pointer[auth.Issuer]
+	faults
+}
+
+// process is one run of a node or of an executor.
+type process struct {
+	name   string
+	host   *memnet.Host
+	killed atomic.Bool
+	stop   func()
+}
+
+func newSite(f *federation, i int, edits []func(*config.Config)) *site {
+	address := func(i int) netip.Addr { return netip.AddrFrom4([4]byte{127, 0, byte(i + 1), 1}) }
+	s := &site{f: f, name: string(rune('a' + i)), addr: address(i), config: config.Default(true)}
+	c, host := &s.config, s.addr.String()
+	c.Name, c.Data = s.name, filepath.Join(f.dir, s.name, "data")
+	c.HTTP, c.Federation.Gossip, c.Federation.Raft = host+":7733", host+":7734", host+":7735"
+	c.URL = "http://" + c.HTTP
+	c.Capacity = config.Capacity{Cores: machineCores, Memory: 16, Storage: 100}
+	c.Sessions.Takeover = takeover
+	c.Federation.Bootstrap = i == 0
+	if i > 0 {
+		c.Federation.Join = []string{f.sites[0].config.Federation.Gossip}
+	}
+	for _, edit := range edits {
+		edit(c)
+	}
+	return s
+}
+
+// start starts what is down of the site. A node without a log needs a majority of the others.
+func (s *site) start() {
+	s.f.t.Helper()
+	s.awaitStopped()
+	if s.node == nil {
+		s.startNode()
+	}
+	if s.worker == nil {
+		s.startWorker()
+	}
+}
+
+func (s *site) startNode() {
+	s.f.t.Helper()
+	s.f.note("%s starts", s.name)
+	p := &process{name: s.name, host: s.f.network.Host(s.addr)}
+	var backend *machine
+	node, err := daemon.Open(context.Background(), daemon.Options{
+		Config: s.config, Version: "test", Log: s.f.logger(p), Now: s.now, Disk: s.disk(),
+		Network: cluster.Network{Host: p.host, Forward: func(next consensus.Forwarder) consensus.Forwarder { return lateOutbox{s, next} }},
+		NewBackend: func(_ string, c config.Config, client *despatch.Client, _ *slog.Logger) (*daemon.Backend, error) {
+			client.HTTP.Transport = pausable{s, p, client.HTTP.Transport}
+			backend = newMachine(s, p, builtIn, filepath.Join(c.Data, "work"), client)
+			return &daemon.Backend{Works: backend, Registration: backend.registration(s.addr)}, nil
+		},
+	})
+	require.NoError(s.f.t, err, "start %s", s.name)
+	p.stop = func() {
+		_ = node.Close() // it has been killed, and may complain of that
+		backend.close()
+	}
+	s.node = p
+	issuer, err := auth.LoadIssuer(s.config.Data)
+	require.NoError(s.f.t, err)
+	s.issuer.Store(issuer)
+
+	s.config.Federation.Bootstrap, s.config.Federation.Join = false, nil
+	for _, other := range s.f.others(s) {
+		s.config.Federation.Join = append(s.config.Federation.Join, other.config.Federation.Gossip)
+	}
+}
+
+func (s *site) workerDir() string { return filepath.Join(s.f.dir, s.name, worker) }
+
+func (s *site) startWorker() {
+	p := &process{name: s.name + "/" + worker, host: s.f.network.Host(s.addr.Next())}
+	client := &despatch.Client{
+		Base: s.config.URL, Token: s.token(user{User: worker, Roles: []identity.Role{identity.RoleExecutor}}),
+		HTTP: &http.Client{Transport: &http.Transport{DialContext: p.host.DialContext, MaxIdleConnsPerHost: 16}},
+	}
+	backend := newMachine(s, p, worker, filepath.Join(s.workerDir(), "work"), client)
+	e, err := executor.New(executor.Options{
+		Client: client, Registration: backend.registration(s.addr.Next()), Backend: backend,
+		Spool: filepath.Join(s.workerDir(), "spool"), SendFiles: true, Logger: s.f.logger(p),
+	})
+	require.NoError(s.f.t, err)
+	ctx, cancel := context.WithCancel(context.Background())
+	var running sync.WaitGroup
+	running.Go(func() {
+		if err := e.Run(ctx); err != nil && !p.killed.Load() {
+			s.f.t.Errorf("executor %s has ended: %v", p.name, err)
+		}
+	})
+	p.stop = func() {
+		cancel()
+		running.Wait()
+		backend.close()
+	}
+	s.worker = p
+}
+
+func (s *site) stopWorker() { s.abandon(s.worker); s.worker = nil }
+
+func (s *site) abandonNode() { s.abandon(s.node); s.node = nil }
+
+// abandon disconnects a process at once. Goroutines can't be killed, so it then shuts down unseen.
+func (s *site) abandon(p *process) {
+	if p != nil {
+		p.killed.Store(true)
+		p.host.Kill()
+		s.stopping.Go(p.stop)
+	}
+}
+
+// remains is where the data directory is kept as it was when the node was killed.
+func (s *site) remains() string { return s.config.Data + ".killed" }
+
+// awaitStopped waits for abandoned processes, and undoes what a killed node has written since.
+func (s *site) awaitStopped() {
+	s.stopping.Wait()
+	if _, err := os.Stat(s.remains()); err == nil {
+		require.NoError(s.f.t, os.RemoveAll(s.config.Data))
+		require.NoError(s.f.t, os.Rename(s.remains(), s.config.Data))
+	}
+}
+
+func (s *site) token(u user) string {
+	token, err := s.issuer.Load().Issue(u, time.Now().Add(-time.Hour), 24*time.Hour)
+	if err != nil {
+		s.f.t.Error(err)
+	}
+	return token
+}

@@ -1,0 +1,92 @@
+package simulation
+
+import (
+	"fmt"
+	"sync"
+	"time"
+)
+
+// start is an executor's evidence that it has started a program.
+type start struct {
+	number         int    // in the whole federation, from 1
+	tag            string // the program's first argument
+	index          string // of a run of an array
+	id, attempt    string // the job's id, and the attempt's in the history
+	site, executor string
+	user, proposal string
+	cores          int
+	rank, machines int
+	env            map[string]string
+	inputs         map[string]string // the files below /input, and their content
+	checkpoint     string            // the result() of the start that saved the checkpoint which this one found
+	began, ended   time.Time
+	end            string // "" while it runs
+}
+
+// How a program ends.
+const (
+	succeeded = "succeeded"
+	failed    = "failed"
+	stopped   = "is stopped"
+	preempted = "is preempted"
+	lost      = "is lost"
+)
+
+// result is what the program prints, and writes to /output/result. It is different for each start.
+func (s start) result() string {
+	if s.index != "" {
+		return fmt.Sprintf("%s[%s]#%d", s.tag, s.index, s.number)
+	}
+	return fmt.Sprintf("%s#%d", s.tag, s.number)
+}
+
+func (s start) String() string { return s.result() + " at " + s.site + "/" + s.executor }
+
+// witness collects the starts of all sites.
+type witness struct {
+	mu  sync.Mutex
+	all []start
+}
+
+func (w *witness) begin(s start) start {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	s.number, s.began = len(w.all)+1, time.Now()
+	w.all = append(w.all, s)
+	return s
+}
+
+func (w *witness) finish(s start, end string, at time.Time) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.all[s.number-1].end, w.all[s.number-1].ended = end, at
+}
+
+func (w *witness) losePrograms(site string) {
+	for _, s := range w.startsWhere(func(s start) bool { return s.site == site && s.end == "" }) {
+		w.finish(s, lost, time.Now())
+	}
+}
+
+// starts returns the starts of a program. On several machines, only the first counts.
+func (w *witness) starts(tag string) []start {
+	return w.startsWhere(func(s start) bool { return s.tag == tag && s.rank == 0 })
+}
+
+func (w *witness) startsWhere(match func(start) bool) (found []start) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, s := range w.all {
+		if match(s) {
+			found = append(found, s)
+		}
+	}
+	return found
+}
+
+// awaitStart waits until a program has started, and returns its first start.
+func (f *federation) awaitStart(tag string) start {
+	f.t.Helper()
+	f.eventually(tag+" to start", func() bool { return len(f.starts(tag)) > 0 })
+	return f.starts(tag)[0]
+}
