@@ -92,13 +92,14 @@ func (p *Peers) update(ctx context.Context, caller identity.Caller, node identit
 	return s, status == http.StatusConflict, err
 }
 
-// read reads one session of a node's.
+// read decodes the session that a node was asked for. The caller has located it there, so it doesn't matter which node
+// made its UUID.
 func (p *Peers) read(node identity.NodeName, id identity.UUID, body []byte) (*ivoa.Session, error) {
 	var s ivoa.Session
 	if err := decode(body, &s); err != nil {
 		return nil, err
 	}
-	c := checker{node: node, base: p.Base, now: p.Now()}
+	c := checker{node: node, base: p.Base, now: p.Now(), moved: func(found identity.UUID) bool { return found == id }}
 	found, err := c.session(&s)
 	if err == nil && found != id {
 		err = fault(Wrong, "it answers with another job")

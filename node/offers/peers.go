@@ -186,22 +186,7 @@ func (svc *Service) keeperOf(req *ivoa.ExecutionRequest) identity.Tag {
 	if i := slices.Index(live, true); i >= 0 {
 		return identity.NodeName(ivoa.HolderOf(req.Data[i].(*ivoa.SimpleDataResource).Location)).Tag()
 	}
-	refs := make([]string, 0, len(req.Storage))
-	for _, s := range req.Storage {
-		refs = append(refs, s.Base().UUID())
-	}
-	if req.Compute != nil {
-		for _, v := range req.Compute.Mounted().Volumes {
-			if v, ok := v.(*ivoa.SimpleVolumeMount); ok {
-				refs = append(refs, v.Resource)
-			}
-		}
-	}
-	for _, ref := range refs {
-		id, err := identity.ParseUUID(ref)
-		if err != nil {
-			continue
-		}
+	for _, id := range request.StorageIDs(req) {
 		if _, known := svc.Network.Owner(id.Owner()); known || id.Owner() == svc.Name.Tag() {
 			return id.Owner()
 		}

@@ -223,3 +223,29 @@ func (r *reader) reuse(w *wanted, size *ivoa.Range) {
 	}
 	r.Executor = k.Executor
 }
+
+// StorageIDs returns the UUIDs by which a request may refer to kept storage: those of its storage resources, and those
+// that volumes mount. A volume that names a component of the request means that component, even if the name is a UUID.
+func StorageIDs(req *ivoa.ExecutionRequest) (ids []identity.UUID) {
+	add := func(ref string) {
+		if id, err := identity.ParseUUID(ref); err == nil {
+			ids = append(ids, id)
+		}
+	}
+	for _, s := range req.Storage {
+		add(s.Base().UUID())
+	}
+	if req.Compute == nil {
+		return ids
+	}
+	components := map[string]bool{}
+	for _, c := range documents.Walk(&req.Components) {
+		components[c.Base().Name()], components[c.Base().UUID()] = true, true
+	}
+	for _, v := range req.Compute.Mounted().Volumes {
+		if v, ok := v.(*ivoa.SimpleVolumeMount); ok && !components[v.Resource] {
+			add(v.Resource)
+		}
+	}
+	return ids
+}
