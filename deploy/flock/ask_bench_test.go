@@ -20,7 +20,7 @@ import (
 // second are answered: alone, and by eight who ask at the same time. All five share
 // this machine.
 func BenchmarkAskOfFive(b *testing.B) {
-	f := newFlock(b, 5, func(_ int, c *config.Config) {
+	f := newLoopbackFlock(b, 5, func(_ int, c *config.Config) {
 		c.Capacity = config.Capacity{Cores: 100_000, Memory: 200_000, Storage: 100_000}
 		c.Offers.HoldGroupsPerUser, c.Offers.HoldTime = 100_000, 5*time.Second
 	})

@@ -35,7 +35,9 @@ func (n *node) attemptsOf(u user, id string) (attempts []struct{ Phase, Node, Ex
 	return attempts
 }
 
+// In real time: a node calls other brokers through real sockets.
 func TestBrokersOfOtherMakes(t *testing.T) {
+	t.Parallel()
 	server := httptest.NewUnstartedServer(nil)
 	reference := foreigntest.New("http://" + server.Listener.Addr().String())
 	reference.Token, reference.Price, server.Config.Handler = "the-nodes-own", 2, reference
@@ -51,7 +53,7 @@ func TestBrokersOfOtherMakes(t *testing.T) {
 	}))
 	t.Cleanup(issuer.Close)
 
-	outsider := newFlock(t, 1, nil).nodes[0]
+	outsider := newLoopbackFlock(t, 1, nil).nodes[0]
 	customer := user{name: "starling"}
 	f := newFlock(t, 2, func(i int, c *config.Config) {
 		if i == 0 {

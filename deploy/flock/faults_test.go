@@ -24,19 +24,20 @@ var faults = []struct {
 // while users ask and accept at all of them. -seed N makes the same choices again;
 // -nodes 15 -rounds 10 is a long one.
 func TestPromises1To6And8OfAFederationInAStorm(t *testing.T) {
-	t.Parallel()
-	s := newStorm(t)
-	for range *roundsFlag {
-		for _, i := range s.random.Perm(len(faults)) {
-			begun := time.Now()
-			faults[i].strike(s)
-			s.goesOn(2, s.nodes...)
-			t.Logf("%s: %s", faults[i].name, time.Since(begun).Round(time.Second/10))
+	inVirtualTime(t, func(t *testing.T) {
+		s := newStorm(t)
+		for range *roundsFlag {
+			for _, i := range s.random.Perm(len(faults)) {
+				begun := time.Now()
+				faults[i].strike(s)
+				s.goesOn(2, s.nodes...)
+				t.Logf("%s: %s", faults[i].name, time.Since(begun).Round(time.Second/10))
+			}
 		}
-	}
-	s.seesAll()
-	s.calm()
-	s.keepsPromises()
+		s.seesAll()
+		s.calm()
+		s.keepsPromises()
+	})
 }
 
 // some are so many nodes, by chance, and the rest.

@@ -7,21 +7,24 @@ import (
 	"slices"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"starling/consensus/consensustest"
 	"starling/federation/identity"
+	"starling/federation/sockets"
 	"starling/node/config"
 )
 
 // patience bounds a test that hangs; no claim is made by it.
 const patience = 4 * time.Minute
 
-// eventually waits for a condition.
+// eventually waits for a condition. It looks less often the longer it waits.
 func eventually(t testing.TB, what string, holds func() bool) {
 	t.Helper()
-	for until := time.Now().Add(patience); time.Now().Before(until); time.Sleep(20 * time.Millisecond) {
+	for began := time.Now(); time.Since(began) < patience; time.Sleep(20*time.Millisecond + time.Since(began)/20) {
 		if holds() {
 			return
 		}
@@ -37,53 +40,64 @@ type flock struct {
 	nodes []*node
 }
 
-// newFlock starts a federation of so many nodes, called a, b, c…, which know each
-// other, for one test. Edit, if there is one, changes the configuration of the node of
-// a number.
-func newFlock(t testing.TB, size int, edit func(i int, c *config.Config)) *flock {
-	t.Helper()
-	f := makeFlock(t, t.TempDir(), size, edit)
-	t.Cleanup(f.end)
-	f.start()
-	return f
+// inVirtualTime runs a test in a bubble of testing/synctest.
+func inVirtualTime(t *testing.T, test func(*testing.T)) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		t.Cleanup(func() { time.Sleep(5 * time.Minute) }) // memberlist and Raft leave goroutines that end with their timers
+		test(t)
+	})
 }
 
-// makeFlock makes the nodes, and starts none.
-func makeFlock(t testing.TB, dir string, size int, edit func(i int, c *config.Config)) *flock {
+// newFlock starts a federation of so many nodes, called a, b, c…, on a network in memory.
+// Edit, if there is one, changes the configuration of the node of a number.
+func newFlock(t testing.TB, size int, edit func(i int, c *config.Config)) *flock {
 	t.Helper()
-	f := &flock{network: newNetwork(), log: &journal{}}
+	return startFlock(t, newMemoryNetwork(size), consensustest.Dir(t), size, edit)
+}
+
+// newLoopbackFlock is newFlock with real sockets and a real disk. Its nodes can't be killed or cut off.
+func newLoopbackFlock(t testing.TB, size int, edit func(i int, c *config.Config)) *flock {
+	t.Helper()
+	return startFlock(t, &network{users: sockets.System{}}, t.TempDir(), size, edit)
+}
+
+// newFive starts the federation of most tests: a, b and c run jobs, d and e have no executors, and three of the five vote.
+func newFive(t *testing.T) *flock {
+	t.Helper()
+	return newFlock(t, 5, func(i int, c *config.Config) {
+		c.Federation.Voters = 3
+		if i > 2 {
+			c.Executors = nil
+		}
+		if i == 3 {
+			c.Placement.Deadline = time.Second // d waits for nobody
+		}
+	})
+}
+
+func startFlock(t testing.TB, network *network, dir string, size int, edit func(i int, c *config.Config)) *flock {
+	t.Helper()
+	f := &flock{t: t, network: network, log: &journal{}}
 	join := ""
 	for i := range size {
-		n := newNode(t, f, string(rune('a'+i)), dir, join)
+		n := newNode(f, i, dir, join)
 		if edit != nil {
 			edit(i, &n.config)
 		}
 		f.nodes = append(f.nodes, n)
 		join = f.nodes[0].config.Federation.Gossip
 	}
-	f.serves(t)
-	return f
-}
-
-// serves makes the flock a test's: its failures are the test's, and so is what it logs.
-func (f *flock) serves(t testing.TB) {
-	f.t = t
-	for _, n := range f.nodes {
-		n.t = t
-	}
-	f.log.forget()
 	t.Cleanup(func() {
+		f.end()
 		if t.Failed() {
 			t.Logf("the nodes' log:\n%s", f.log)
 		}
 	})
-}
-
-func (f *flock) start() {
-	f.t.Helper()
 	f.nodes[0].up()
 	f.together(f.nodes[1:], (*node).start)
 	f.acquainted()
+	return f
 }
 
 // end stops all nodes at the same time.

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -32,43 +31,44 @@ func (f *flock) leader(of ...*node) *node {
 }
 
 func TestPromise6ALeaderThatStopsHandsOverBeforeItWaitsForRequestsUnderWay(t *testing.T) {
-	f := borrow(t)
-	old := f.leader(f.nodes...)
+	inVirtualTime(t, func(t *testing.T) {
+		f := newFive(t)
+		old := f.leader(f.nodes...)
 
-	// A user whose question isn't all there yet: the node waits for the rest of it. The
-	// first half goes out once the node reads it.
-	rest, question := io.Pipe()
-	r, err := http.NewRequestWithContext(t.Context(), "POST", old.config.URL+"/executors", rest)
-	require.NoError(t, err)
-	r.Header.Set("Authorization", "Bearer "+old.token(operator))
-	r.Header.Set("Expect", "100-continue")
-	answered := make(chan int, 1)
-	var waits sync.WaitGroup
-	t.Cleanup(func() { _ = question.Close(); waits.Wait() })
-	waits.Go(func() {
-		defer close(answered)
-		transport := &http.Transport{DisableKeepAlives: true, ExpectContinueTimeout: time.Minute}
-		if answer, err := transport.RoundTrip(r); err == nil {
-			answered <- answer.StatusCode
-			_ = answer.Body.Close()
+		// A user whose question isn't all there yet: the node waits for the rest of it. The
+		// first half goes out once the node reads it.
+		rest, question := io.Pipe()
+		r, err := http.NewRequestWithContext(t.Context(), "POST", old.config.URL+"/executors", rest)
+		require.NoError(t, err)
+		r.Header.Set("Authorization", "Bearer "+old.token(operator))
+		r.Header.Set("Expect", "100-continue")
+		answered := make(chan int, 1)
+		var waits sync.WaitGroup
+		t.Cleanup(func() { _ = question.Close(); waits.Wait() })
+		waits.Go(func() {
+			defer close(answered)
+			if answer, err := f.transport().RoundTrip(r); err == nil {
+				answered <- answer.StatusCode
+				_ = answer.Body.Close()
+			}
+		})
+		_, err = question.Write([]byte(`{"name": "slow",`))
+		require.NoError(t, err)
+
+		others, stopped := f.but(old), make(chan struct{})
+		waits.Go(func() { defer close(stopped); old.down() })
+		eventually(t, "another leader", func() bool { return f.leader(others...) != old })
+		select {
+		case <-answered:
+			assert.Fail(t, "the old leader had answered all before another led")
+		case <-stopped:
+			assert.Fail(t, "the old leader had ended before another led")
+		default:
 		}
+		_, err = question.Write([]byte(`"kinds": []}`))
+		require.NoError(t, err)
+		require.NoError(t, question.Close())
+		assert.NotZero(t, <-answered, "who asked is answered")
+		<-stopped
 	})
-	_, err = question.Write([]byte(`{"name": "slow",`))
-	require.NoError(t, err)
-
-	others, stopped := f.but(old), make(chan struct{})
-	waits.Go(func() { defer close(stopped); old.down() })
-	eventually(t, "another leader", func() bool { return f.leader(others...) != old })
-	select {
-	case <-answered:
-		assert.Fail(t, "the old leader had answered all before another led")
-	case <-stopped:
-		assert.Fail(t, "the old leader had ended before another led")
-	default:
-	}
-	_, err = question.Write([]byte(`"kinds": []}`))
-	require.NoError(t, err)
-	require.NoError(t, question.Close())
-	assert.NotZero(t, <-answered, "who asked is answered")
-	<-stopped
 }

@@ -17,7 +17,6 @@ func TestMain(m *testing.M) {
 		os.Exit(process.Main(os.Args[2:]))
 	}
 	code := m.Run()
-	returned()
 	var left error
 	for until := time.Now().Add(time.Minute); time.Now().Before(until); time.Sleep(20 * time.Millisecond) {
 		if left = goleak.Find(); left == nil {

@@ -3,7 +3,7 @@ package flock
 import (
 	"context"
 	"log/slog"
-	"net"
+	"net/netip"
 	"path/filepath"
 	"strconv"
 	"sync"
@@ -15,6 +15,9 @@ import (
 
 	"starling/api/auth"
 	"starling/cmd/starling/daemon"
+	"starling/federation/sockets"
+	"starling/federation/sockets/memnet"
+	"starling/node/cluster"
 	"starling/node/config"
 )
 
@@ -22,6 +25,8 @@ import (
 type node struct {
 	t       testing.TB
 	name    string
+	addr    netip.Addr
+	host    sockets.Host // of the present life
 	flock   *flock
 	config  config.Config
 	dir     string // above the data directories of its lives
@@ -34,11 +39,12 @@ type node struct {
 	tokens map[string]string // by user
 }
 
-func newNode(t testing.TB, f *flock, name, dir, join string) *node {
+func newNode(f *flock, i int, dir, join string) *node {
+	name := string(rune('a' + i))
 	c := config.Default(true)
 	c.Name, c.Executors = name, []string{"simulator"}
 	c.Capacity = config.Capacity{Cores: 8, Memory: 16, Storage: 100}
-	freeAddresses(t, f.host(name), &c.HTTP, &c.Federation.Gossip, &c.Federation.Raft)
+	f.freeAddresses(f.t, addrOf(i), &c.HTTP, &c.Federation.Gossip, &c.Federation.Raft)
 	c.URL = "http://" + c.HTTP
 	// As many nodes as one process has are slow, and not dead: all are to answer.
 	c.Federation.Heartbeat, c.Placement.Deadline = 2*time.Second, patience
@@ -46,19 +52,9 @@ func newNode(t testing.TB, f *flock, name, dir, join string) *node {
 	if join != "" {
 		c.Federation.Join = []string{join}
 	}
-	n := &node{t: t, name: name, flock: f, config: c, dir: dir, tokens: map[string]string{}}
+	n := &node{t: f.t, name: name, addr: addrOf(i), flock: f, config: c, dir: dir, tokens: map[string]string{}}
 	n.config.Data = n.data()
 	return n
-}
-
-// freeAddresses are addresses of a node's own host.
-func freeAddresses(t testing.TB, host string, free ...*string) {
-	for _, address := range free {
-		listener, err := net.Listen("tcp", host+":0")
-		require.NoError(t, err)
-		defer listener.Close() // once there are all: they are different
-		*address = listener.Addr().String()
-	}
 }
 
 // data is the data directory of the present life.
@@ -66,10 +62,10 @@ func (n *node) data() string { return filepath.Join(n.dir, n.name, strconv.Itoa(
 
 // start starts the node, and returns once it takes work.
 func (n *node) start() error {
-	n.corpses.Wait() // it has the ports
-	n.flock.live(n.name, n.config.HTTP, n.config.Federation.Gossip, n.config.Federation.Raft)
+	n.host = n.flock.host(n.addr)
+	network := cluster.Network{Host: n.host, Answer: n.flock.intercept(n.name)}
 	log := slog.New(slog.NewTextHandler(n.flock.log, &slog.HandlerOptions{Level: slog.LevelWarn})).With("node", n.name)
-	running, err := daemon.Open(context.Background(), daemon.Options{Config: n.config, Version: "test", Log: log, Network: n.flock.of(n.name), Drain: time.Minute})
+	running, err := daemon.Open(context.Background(), daemon.Options{Config: n.config, Version: "test", Log: log, Network: network, Drain: time.Minute})
 	if err != nil {
 		return err
 	}
@@ -105,7 +101,7 @@ func (n *node) kill() {
 	}
 	corpse := n.running
 	n.running = nil
-	n.flock.die(n.name)
+	n.host.(*memnet.Host).Kill()
 	old := n.data()
 	n.lives++
 	remains(n.t, old, n.data())

@@ -16,7 +16,7 @@ import (
 
 // How many simulated sessions a second three nodes place, run and record. They share this process with eight clients.
 func BenchmarkSessionsOfThree(b *testing.B) {
-	f := newFlock(b, 3, func(_ int, c *config.Config) {
+	f := newLoopbackFlock(b, 3, func(_ int, c *config.Config) {
 		c.Capacity = config.Capacity{Cores: 1000, Memory: 2000, Storage: 10_000}
 		c.Offers.HoldGroupsPerUser, c.Limits.Rates.PerUser = 100_000, 100_000
 	})

@@ -86,27 +86,28 @@ func (f threeSites) order(status int, u user, at *node, path string, order objec
 }
 
 func TestThreeSitesWithTheirOwnOperatorsTariffsAndCurrencies(t *testing.T) {
-	t.Parallel()
-	f := newThreeSites(t)
-	for _, step := range []struct {
-		name string
-		do   func()
-	}{
-		{"promise 17: an attempt is adjusted by its site alone, at its prices", f.adjustments},
-		{"promise 17: an allocation is changed by its grantor alone", f.allocations},
-		{"promise 4: limits bind at every site", f.limits},
-		{"promise 17: two sites name who may grant", f.grantors},
-		{"others clean up after a site that is removed", f.removal},
-	} {
-		t.Log(step.name)
-		step.do()
-	}
-	for _, n := range f.up() {
-		var open struct{ Disputes []accounting.Dispute }
-		n.get(operator, "/disputes?consistency=strong", &open)
-		assert.Empty(t, open.Disputes)
-	}
-	assert.NotContains(t, f.log.String(), "record refused", "no node sends what the ledger refuses")
+	inVirtualTime(t, func(t *testing.T) {
+		f := newThreeSites(t)
+		for _, step := range []struct {
+			name string
+			do   func()
+		}{
+			{"promise 17: an attempt is adjusted by its site alone, at its prices", f.adjustments},
+			{"promise 17: an allocation is changed by its grantor alone", f.allocations},
+			{"promise 4: limits bind at every site", f.limits},
+			{"promise 17: two sites name who may grant", f.grantors},
+			{"others clean up after a site that is removed", f.removal},
+		} {
+			t.Log(step.name)
+			step.do()
+		}
+		for _, n := range f.up() {
+			var open struct{ Disputes []accounting.Dispute }
+			n.get(operator, "/disputes?consistency=strong", &open)
+			assert.Empty(t, open.Disputes)
+		}
+		assert.NotContains(t, f.log.String(), "record refused", "no node sends what the ledger refuses")
+	})
 }
 
 func (f threeSites) adjustments() {

@@ -58,7 +58,8 @@ func becomes(t *testing.T, c *otlptest.Collector, trace string, want ...string) 
 }
 
 // A request is one tree of spans, whatever nodes it goes through and however much later
-// its session runs: so that who looks at it sees where the time went.
+// its session runs: so that who looks at it sees where the time went. In real time: the
+// collector has a real socket.
 func TestARequestIsOneTreeOfSpans(t *testing.T) {
 	t.Parallel()
 	const (

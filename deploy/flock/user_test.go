@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"io"
-	"net"
 	"net/http"
 	"strings"
 	"testing"
@@ -75,10 +74,7 @@ func (n *node) try(ctx context.Context, u user, method, path string, body any, h
 	for i := 0; i+1 < len(headers); i += 2 {
 		r.Header.Set(headers[i], headers[i+1])
 	}
-	transport := &http.Transport{DisableKeepAlives: true, DialContext: func(ctx context.Context, _, address string) (net.Conn, error) {
-		return n.flock.dial(ctx, outside, address)
-	}}
-	resp, err := transport.RoundTrip(r)
+	resp, err := n.flock.transport().RoundTrip(r)
 	if err != nil {
 		return answer{}, err
 	}
