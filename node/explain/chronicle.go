@@ -38,6 +38,8 @@ type Material struct {
 	Outages  []store.Outage
 	// Present is how a session that waits stands now; nil: it doesn't wait, or nobody knows.
 	Present *Present
+	// Stranded are the runs of an array that are at unreachable sites.
+	Stranded []Stranded
 }
 
 // Present is for whom a session waits, of all executors that might run it.

@@ -31,6 +31,9 @@ func (svc *Service) Explanation(ctx context.Context, caller identity.Caller, id 
 		if err := svc.kept(&m); err != nil {
 			return nil, err
 		}
+		if m.Stranded, err = svc.stranded(ctx, s); err != nil {
+			return nil, err
+		}
 	case errors.As(err, &missing) && missing.Code == problem.CodeNotFound:
 	default:
 		return nil, err

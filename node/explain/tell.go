@@ -30,6 +30,7 @@ func Tell(m Material) Explanation {
 	t.account()
 	t.conclude()
 	t.whereabouts()
+	t.strandedRuns()
 	return e
 }
 

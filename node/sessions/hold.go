@@ -8,7 +8,6 @@ import (
 	"sync"
 
 	"starling/api/ivoa"
-	"starling/federation/fanout"
 	"starling/federation/identity"
 	"starling/node/audit"
 	"starling/node/documents"
@@ -160,21 +159,20 @@ func (svc *Service) ChangeRunsElsewhere(ctx context.Context, caller identity.Cal
 	if svc.Network == nil {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, 5*fanout.Patience)
+	ctx, cancel := context.WithTimeout(ctx, updateTimeout)
 	defer cancel()
 	caller.Via = nil // the request is this node's own, and may go to the node through which the caller came
 	failures, places := make([]error, len(runs)), make(chan struct{}, maxChanging)
 	var changing sync.WaitGroup
 	for i, run := range runs {
-		node := svc.Locate(ctx, run.ID).Node
-		if node == "" || node == svc.Name {
+		if svc.isChangedHere(run, change) {
 			continue
 		}
 		places <- struct{}{}
 		changing.Go(func() {
 			defer func() { <-places }()
-			if _, _, err := svc.Network.Update(ctx, caller, node, run.ID, ivoa.ChangeQueue(change)); err != nil {
-				failures[i] = fmt.Errorf("%s: %w", node, err)
+			if err := svc.updateAnywhere(ctx, caller, run.ID, ivoa.ChangeQueue(change)); !problem.Is(err, problem.CodeConflict) {
+				failures[i] = err
 			}
 		})
 	}
@@ -185,4 +183,13 @@ func (svc *Service) ChangeRunsElsewhere(ctx context.Context, caller identity.Cal
 	}
 	done := map[ivoa.QueueChange]string{ivoa.QueueHold: "held", ivoa.QueueRelease: "released"}[change]
 	return problem.New(problem.CodeConflict, "the array is %s, but not %d of its runs at other sites; try again (%v)", done, len(failed.Unwrap()), failed.Unwrap()[0])
+}
+
+// isChangedHere reports whether this node has a run, and changeRun has left nothing to do. A run may have moved here since.
+func (svc *Service) isChangedHere(run store.Run, change ivoa.QueueChange) (changed bool) {
+	svc.Engine.Decide(func(tx *engine.Tx) {
+		s := ownLive(tx, run.ID)
+		changed = s != nil && (!store.Despatchable(s) || s.HeldByOperator || s.Held == (change == ivoa.QueueHold))
+	})
+	return changed
 }

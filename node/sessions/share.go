@@ -10,7 +10,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"starling/api/ivoa"
-	"starling/federation/fanout"
 	"starling/federation/identity"
 	"starling/node/audit"
 	"starling/node/documents"
@@ -144,21 +143,7 @@ func (svc *Service) sharePart(ctx context.Context, caller identity.Caller, part 
 	if err != nil {
 		return err
 	}
-	node := svc.Locate(ctx, id).Node
-	if node == "" || node == svc.Name {
-		_, err := svc.Update(ctx, caller, id, ivoa.SetShared(shared), "")
-		return err
-	}
-	ctx, cancel := context.WithTimeout(ctx, 5*fanout.Patience)
-	defer cancel()
-	answer, refused, err := svc.Network.Update(ctx, caller, node, id, ivoa.SetShared(shared))
-	switch {
-	case err != nil:
-		return fmt.Errorf("%s: %w", node, err)
-	case refused:
-		return fmt.Errorf("%s: %s", node, lastWord(answer))
-	}
-	return nil
+	return svc.updateAnywhere(ctx, caller, id, ivoa.SetShared(shared))
 }
 
 // InheritSharing corrects a new run or step whose array or workflow was shared or made private while it was submitted.

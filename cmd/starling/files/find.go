@@ -68,8 +68,8 @@ func (f found) name() string { return f.at.Name() }
 var errNoSuchFile = errors.New("no such file or directory")
 
 // find returns what is at a place, or else all that matches its last name as a shell's pattern would.
-func find(ctx context.Context, c *client.Client, p place.Place) ([]found, error) {
-	p, err := resolveJob(ctx, c, p)
+func find(ctx context.Context, a *cli.App, c *client.Client, p place.Place) ([]found, error) {
+	p, err := resolveJob(ctx, a, c, p)
 	if err != nil {
 		return nil, failedAt(p, err)
 	}
@@ -107,7 +107,7 @@ func nothingAt(p place.Place) error {
 func isJob(p place.Place) bool { return p.Store+":" == ivoa.ResultsPrefix && p.Node == "" }
 
 // resolveJob turns session:JOB/PATH, as --data takes it, into a place at the job's site. Other places stay as they are.
-func resolveJob(ctx context.Context, c *client.Client, p place.Place) (place.Place, error) {
+func resolveJob(ctx context.Context, a *cli.App, c *client.Client, p place.Place) (place.Place, error) {
 	if !isJob(p) {
 		return p, nil
 	}
@@ -116,6 +116,7 @@ func resolveJob(ctx context.Context, c *client.Client, p place.Place) (place.Pla
 	if err != nil || name == "" || job.ID == "" {
 		return p, cmp.Or(err, errors.New("there is no such job; `starling sessions` lists yours"))
 	}
+	a.SayWhich(job)
 	session, err := c.Session(ctx, job.ID)
 	if err != nil {
 		return p, err

@@ -74,7 +74,7 @@ func (l *lister) run(ctx context.Context, args []string) error {
 	sections := []section{{}}
 	var failed []error
 	for _, p := range places {
-		all, err := find(ctx, c, p)
+		all, err := find(ctx, l.app, c, p)
 		failed = append(failed, err)
 		for _, f := range all {
 			if !f.IsDirectory() || l.plain || l.long && f.Link != "" && !p.Directory() {

@@ -34,7 +34,7 @@ and not what it leads to.` + placesHelp,
 			}
 			var failed []error
 			for _, p := range places {
-				if err := remove(cmd.Context(), c, p, recursive); !force || !errors.Is(err, errNoSuchFile) {
+				if err := remove(cmd.Context(), a, c, p, recursive); !force || !errors.Is(err, errNoSuchFile) {
 					failed = append(failed, err)
 				}
 			}
@@ -53,11 +53,11 @@ func recursiveFlag(cmd *cobra.Command, recursive *bool, usage string) {
 	_ = cmd.Flags().MarkHidden("recurse")
 }
 
-func remove(ctx context.Context, c *client.Client, p place.Place, recursive bool) error {
+func remove(ctx context.Context, a *cli.App, c *client.Client, p place.Place, recursive bool) error {
 	if p.Path == "" || p.Contents {
 		return fmt.Errorf("%s: a home or a store itself, or ., can't be removed; '%s*' names the files in it", p, p)
 	}
-	all, err := find(ctx, c, p)
+	all, err := find(ctx, a, c, p)
 	failed := []error{err}
 	for _, f := range all {
 		at := f.at

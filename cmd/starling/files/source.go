@@ -40,7 +40,7 @@ func (k *copier) findSources(ctx context.Context, o operand) (sources []*source,
 		}
 		return []*source{s}, nil
 	}
-	all, err := find(ctx, k.client, o.at)
+	all, err := find(ctx, k.app, k.client, o.at)
 	for _, f := range all {
 		s := &source{label: f.at.String(), name: f.name(), remote: f.at, top: tree.Entry{Kind: tree.File, Mode: f.Permissions(), Modified: f.Modified}}
 		if s.remote.Node = f.Place().Node; f.IsDirectory() {

@@ -30,8 +30,18 @@ func (a *App) FindWithAttempt(ctx context.Context, c *client.Client, typed strin
 		}
 		return found, Usage("no job has the id or the name %q; `starling sessions` lists yours", typed)
 	}
+	a.SayWhich(found)
+	return found, nil
+}
+
+// SayWhich says which job a name was taken to mean, if it could mean another.
+func (a *App) SayWhich(found client.Found) {
 	if found.Newest {
 		Say(a.Err, "%s is job %s, the newest of that name", found.Name, found.ID)
 	}
-	return found, nil
+	for _, m := range found.Missing {
+		if m.Level == ivoa.LevelWarn { // the other sites don't serve this user
+			Say(a.Err, "! %s doesn't answer, and may have a newer job called %s; using %s", m.Values["site"], found.Name, found.ID)
+		}
+	}
 }

@@ -163,11 +163,13 @@ func (c *Client) findName(ctx context.Context, name string, phases []ivoa.Sessio
 		if err != nil {
 			return Found{}, err
 		}
-		missing = list.Messages
+		missing = addMissing(missing, list.Messages)
 		switch {
 		case len(list.Sessions) == 0:
 		case len(phases) > 0 && i == 0:
-			return one(list.Sessions, name)
+			found, err := one(list.Sessions, name)
+			found.Name, found.Missing = name, missing
+			return found, err
 		case list.Sessions[0].Phase == ivoa.SessionRejected, list.Sessions[0].Phase == ivoa.SessionExpired:
 			return Found{Declined: list.Sessions[0], Missing: missing}, nil
 		default:
@@ -203,10 +205,22 @@ func (c *Client) someSessions(ctx context.Context, filter SessionFilter) (*ivoa.
 		if wrong != nil {
 			return nil, wrong
 		}
+		missing := list.Messages
 		list = new(ivoa.SessionList)
 		err = c.get(ctx, path, query, list)
+		list.Messages = addMissing(missing, list.Messages)
 	}
 	return list, err
+}
+
+// addMissing joins the messages of two lists, one for each site. A site that missed one list may answer the next.
+func addMissing(missing, more []ivoa.Message) []ivoa.Message {
+	for _, m := range more {
+		if !slices.ContainsFunc(missing, func(other ivoa.Message) bool { return other.Values["site"] == m.Values["site"] }) {
+			missing = append(missing, m)
+		}
+	}
+	return missing
 }
 
 // one returns the only session of a list, or says which there are.

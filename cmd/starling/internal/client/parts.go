@@ -35,5 +35,9 @@ func (c *Client) findPart(ctx context.Context, text string) (Found, error) {
 	if err != nil || len(list.Sessions) == 0 {
 		return Found{}, err
 	}
-	return one(list.Sessions, text)
+	run, err := one(list.Sessions, text)
+	if whole.Name != "" {
+		run.Name, run.Newest, run.Missing = text, whole.Newest, whole.Missing
+	}
+	return run, err
 }
