@@ -18,6 +18,7 @@ type Custody struct {
 	Epoch   int       `json:"epoch,omitzero"`
 	Owners  Owners    `json:"owners"`
 	Hold    HoldID    `json:"hold,omitempty"`
+	Period  Period    `json:"period,omitempty"` // whose closing deletes its Outcome; see OutcomesSince
 	Array   bool      `json:"array,omitzero"`
 	// RunOf is the array that the session is a run of, and Run its name there.
 	RunOf SessionID `json:"runOf,omitempty"`
@@ -36,7 +37,7 @@ type Custody struct {
 	Note string `json:"note,omitempty"`
 }
 
-// Relocation is all that stays on record of a session that was taken from its first node.
+// Relocation says where a session went that was taken from its first node.
 type Relocation struct {
 	Node  NodeName `json:"node"` // which answers for it
 	Epoch int      `json:"epoch"`
@@ -52,7 +53,10 @@ type Move struct {
 	Reason string   `json:"reason"`
 }
 
-// ArrayRun is a run of an array that hasn't ended.
+// SurplusRun is the reason for which the log closes a run that its array doesn't count.
+const SurplusRun = "its array has another run for this, or has ended"
+
+// ArrayRun is the run that counts for one name in an array. It lasts as long as the array's Custody or Outcome.
 type ArrayRun struct {
 	Session SessionID `json:"session"`
 	Phase   string    `json:"phase,omitempty"` // once the run has ended
@@ -99,6 +103,10 @@ type EndSession struct {
 	Node    NodeName  `json:"node"`
 	Epoch   int       `json:"epoch,omitzero"`
 	Phase   string    `json:"phase"`
+	// Time and State go into the Outcome; see OutcomesSince. Without State it keeps that of the Custody. The command
+	// may be sent again with a newer State.
+	Time  Instant        `json:"time,omitzero"`
+	State jsontext.Value `json:"state,omitzero"`
 }
 
 // ClearNotice says that a node has acted on what the log decided about a session, up to an epoch.
@@ -125,8 +133,35 @@ func (ClearNotice) commandType() string  { return "clear-notice" }
 
 // A node keeps sessions only while all members know these commands. If an older one joins just then, the two that don't
 // depend on a row in the record become a command without effect, rather than hold up the outbox.
-func (KeepSession) without(int) Command { return noEffect() }
-func (EndSession) without(int) Command  { return noEffect() }
+func (c KeepSession) without(version int) Command {
+	if version < custodySince {
+		return noEffect()
+	}
+	c.Period = ""
+	return c
+}
+
+func (c EndSession) without(version int) Command {
+	if version < custodySince {
+		return noEffect()
+	}
+	c.Time, c.State = 0, nil
+	return c
+}
+
+func (c KeepSession) needs() int {
+	if c.Period != "" {
+		return OutcomesSince
+	}
+	return custodySince
+}
+
+func (c EndSession) needs() int {
+	if c.Time != 0 || c.State != nil {
+		return OutcomesSince
+	}
+	return custodySince
+}
 
 func noEffect() Command { return VoidHold{Hold: "00000000-0000-0000-0000-000000000000", Time: 1} }
 
@@ -162,6 +197,9 @@ func (c KeepSession) Validate() error {
 		check(c.Origin == nil || len(c.Origin) <= MaxOriginBytes && c.Origin.IsValid(), "session", "its request is too large, or no JSON"),
 		check(c.To == "" && c.OfferSet == "" && c.Closed == "" && c.Note == "", "session", "it sets what only other commands may"),
 	}
+	if c.Period != "" {
+		problems = append(problems, c.Period.ValidateOf("session"))
+	}
 	for _, keeper := range c.Keepers {
 		problems = append(problems, validateNode(keeper))
 	}
@@ -185,7 +223,14 @@ func (c NoteSession) Validate() error {
 
 // Validate is described at Command.
 func (c EndSession) Validate() error {
-	return validateCustody(c.Session, c.Epoch, validateNode(c.Node), validatePhase(c.Phase))
+	problems := []error{
+		validateNode(c.Node), validatePhase(c.Phase),
+		check(c.State == nil || len(c.State) <= MaxStateBytes && c.State.IsValid(), "session", "its state is too large, or no JSON"),
+	}
+	if c.Time != 0 {
+		problems = append(problems, validateTime("session", "time", c.Time))
+	}
+	return validateCustody(c.Session, c.Epoch, problems...)
 }
 
 // Validate is described at Command.

@@ -11,7 +11,7 @@ import (
 // the earlier ones, too, and writes each command as of the earliest version that can
 // say it, so that nodes with older programs take part for as long as they can. A new
 // type, or a new field, is a new version.
-const Version = 5
+const Version = 6
 
 // A grammar is what a program knows of commands.
 type grammar struct {
@@ -62,6 +62,7 @@ var ours = grammar{newest: Version, types: map[string]commandType{
 	"advance-closing":    {closingSince, decodeAs[AdvanceClosing]},
 	"count-lines":        {closingSince, decodeAs[CountLines]},
 	"expire-audit":       {closingSince, decodeAs[ExpireAudit]},
+	"expire-outcomes":    {OutcomesSince, decodeAs[ExpireOutcomes]},
 }}
 
 // An updated command has fields that came after its type.

@@ -26,7 +26,7 @@ func (r *core) commandVersion() int {
 		return used
 	}
 	supported := r.supportedVersion()
-	if supported == accounting.Version { // nobody can tell any more which program the nodes had before
+	if supported > lastAutomaticVersion { // nobody can tell any more which program the nodes had before
 		return max(used, firstReleaseVersion)
 	}
 	return max(used, min(supported, lastAutomaticVersion))

@@ -61,7 +61,7 @@ func TestTheLogKeepsItsVersionUntilAnUpgradeIsFinalised(t *testing.T) {
 		c.speak(m.name, lastAutomaticVersion)
 		leader := c.mustLead()
 		assert.Equal(t, []string{m.name}, leader.log.Status().Upgrade.OlderNodes)
-		leader.write(accounting.FinaliseUpgrade{Node: "a", Time: consensustest.Noon})
+		leader.write(accounting.FinaliseUpgrade{Node: "a", Time: consensustest.Noon, Version: accounting.Version})
 		leader.write(sized(1)...)
 		c.eventually("the order waits for the older node", func() error {
 			if leader.log.Status().Error == "" {

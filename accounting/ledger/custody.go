@@ -14,7 +14,10 @@ var late = accounting.Result{Late: true}
 // maxMoves bounds the moves that are kept of one session: the newest.
 const maxMoves = 16
 
-const cancelled = "CANCELLED"
+const (
+	cancelled = "CANCELLED"
+	completed = "COMPLETED"
+)
 
 func sessionKey(tag byte, id accounting.SessionID) []byte {
 	raw, _ := accounting.UUIDBytes(string(id))
@@ -24,10 +27,6 @@ func sessionKey(tag byte, id accounting.SessionID) []byte {
 func nodeKey(tag byte, node accounting.NodeName, id accounting.SessionID) []byte {
 	raw, _ := accounting.UUIDBytes(string(id))
 	return append(nameKey(tag, string(node)), raw[:]...)
-}
-
-func runKey(array accounting.SessionID, run string) []byte {
-	return append(sessionKey(tagArrayRun, array), run...)
 }
 
 // indexKeys are the keys under which a row is found: that of its node, or of no node while it moves, and of its keepers.
@@ -92,7 +91,7 @@ func applyKeepSession(c accounting.KeepSession, s *state) (accounting.Result, er
 	switch {
 	case err != nil:
 		return accounting.Result{}, err
-	case was == nil && c.Epoch == 0 && !s.has(sessionKey(tagRelocation, c.Session)):
+	case was == nil && c.Epoch == 0 && !s.has(sessionKey(tagRelocation, c.Session)) && !s.has(sessionKey(tagOutcome, c.Session)):
 		return accounting.Result{}, s.keepNew(c)
 	case was == nil || was.Epoch != c.Epoch || was.Closed != "" || cmp.Or(was.To, was.Node) != c.Node:
 		return late, nil
@@ -104,31 +103,19 @@ func applyKeepSession(c accounting.KeepSession, s *state) (accounting.Result, er
 	return accounting.Result{}, s.replaceCustody(was, &c.Custody)
 }
 
-// keepNew takes a session into custody. A run that its array has already, or whose array was closed, comes from a node
-// that was cut off, and is closed at once.
+// keepNew takes a session into custody.
 func (s *state) keepNew(c accounting.KeepSession) error {
 	if c.Origin != nil {
 		s.put(sessionKey(tagOrigin, c.Session), c.Origin)
 	}
-	if err := s.replaceCustody(nil, &c.Custody); err != nil || c.RunOf == "" {
-		return err
+	err := s.replaceCustody(nil, &c.Custody)
+	if err == nil && c.Array {
+		err = s.countEarlyRuns(c.Session, c.Time)
 	}
-	moved, err := s.relocation(c.RunOf)
-	if err != nil {
-		return err
+	if err == nil && c.RunOf != "" {
+		err = s.countRun(accounting.Outcome{Custody: c.Custody}, c.Time)
 	}
-	array, err := s.custody(c.RunOf)
-	if err != nil {
-		return err
-	}
-	ended := moved != nil && moved.Phase != ""
-	if !ended && (array == nil || !array.Array || array.Owners.User.ID != c.Owners.User.ID) { // any user can name any array
-		return nil
-	}
-	if ended || s.has(runKey(c.RunOf, c.Run)) {
-		return s.close(accounting.CloseSession{Session: c.Session, Phase: cancelled, Reason: "its array has another run for this, or has ended", Time: c.Time})
-	}
-	return s.putJSON(runKey(c.RunOf, c.Run), accounting.ArrayRun{Session: c.Session})
+	return err
 }
 
 func applyMoveSession(c accounting.MoveSession, s *state) (accounting.Result, error) {
@@ -228,20 +215,23 @@ func (s *state) close(c accounting.CloseSession) error {
 	if err != nil {
 		return err
 	}
-	is.Closed, is.Note, is.Keepers = c.Phase, c.Reason, nil
-	if err := s.ended(was, c.Phase); err != nil {
+	is.Closed, is.Note = c.Phase, c.Reason
+	if err := s.ended(is, c.Phase, c.Time); err != nil {
 		return err
 	}
+	is.Keepers = nil
 	return s.replaceCustody(was, is)
 }
 
-// ended notes a session's last phase where others look for it, and deletes its request and the runs of an array.
-func (s *state) ended(c *accounting.Custody, phase string) error {
+// ended notes a session's last phase where others look for it, and deletes its request.
+func (s *state) ended(c *accounting.Custody, phase string, at accounting.Instant) error {
 	s.delete(sessionKey(tagOrigin, c.Session))
-	if c.Array {
-		for _, k := range s.keys(sessionKey(tagArrayRun, c.Session)) {
-			s.delete(k)
+	if s.keepsOutcomes() {
+		if err := s.addOutcome(accounting.Outcome{Custody: *c, Phase: phase, Time: at}); err != nil {
+			return err
 		}
+	} else if c.Array {
+		s.deleteRuns(c.Session)
 	}
 	if c.RunOf != "" {
 		run, err := optionalRow[accounting.ArrayRun](s.get(runKey(c.RunOf, c.Run)))
@@ -257,10 +247,16 @@ func (s *state) ended(c *accounting.Custody, phase string) error {
 
 func applyEndSession(c accounting.EndSession, s *state) (accounting.Result, error) {
 	was, err := s.custody(c.Session)
-	if err != nil || was == nil || was.Epoch != c.Epoch || was.Node != c.Node || was.To != "" && was.Closed == "" {
+	if err == nil && was == nil {
+		return s.updateOutcome(c)
+	}
+	if err != nil || was.Epoch != c.Epoch || was.Node != c.Node || was.To != "" && was.Closed == "" {
 		return late, err
 	}
-	if err := s.ended(was, cmp.Or(was.Closed, c.Phase)); err != nil {
+	if c.State != nil {
+		was.State = c.State
+	}
+	if err := s.ended(was, cmp.Or(was.Closed, c.Phase), c.Time); err != nil {
 		return accounting.Result{}, err
 	}
 	return accounting.Result{}, s.replaceCustody(was, nil)

@@ -11,9 +11,9 @@ func Family(key []byte) (prefix []byte, pilesUp bool) {
 		tail = 8 + 16
 	case tagLine:
 		tail = 16 + 16
-	case tagOverdraft:
+	case tagOverdraft, tagEndedAt:
 		tail = 16
-	case tagAttempt, tagHold, tagByTime, tagBySession, tagUpdate, tagUpdateKey, tagNote, tagAdjusted, tagTrail, tagRelocation:
+	case tagAttempt, tagHold, tagByTime, tagBySession, tagUpdate, tagUpdateKey, tagNote, tagAdjusted, tagTrail, tagRelocation, tagOutcome:
 	default:
 		return key[:1], false
 	}

@@ -54,6 +54,11 @@ const (
 	tagArrayRun    = 'A' // array, run -> ArrayRun
 	tagRelocation  = 'R' // session -> Relocation
 
+	tagOutcome      = 'E' // session -> Outcome
+	tagEndedAt      = 'D' // node, session -> nothing
+	tagEarlyRun     = 'B' // array, session -> nothing; a run whose array isn't on record yet
+	tagOutcomesKept = 'V' // nothing -> nothing; present once outcomes are kept
+
 	tagCounted  = '=' // nothing -> the key before which lines are in totals
 	tagTotals   = '+' // owner, period -> totals
 	tagPeriod   = '(' // period -> periodRow

@@ -12,6 +12,11 @@ func FindCustody(view accounting.View, id [16]byte) (*accounting.Custody, error)
 	return optionalRow[accounting.Custody](view.Get(key(tagCustody, id)))
 }
 
+// InCustody reports whether a session has a Custody.
+func InCustody(view accounting.View, id accounting.SessionID) bool {
+	return view.Get(sessionKey(tagCustody, id)) != nil
+}
+
 // FindRelocation returns where a session went, or nil if it was never taken from its first node.
 func FindRelocation(view accounting.View, id [16]byte) (*accounting.Relocation, error) {
 	return optionalRow[accounting.Relocation](view.Get(key(tagRelocation, id)))
@@ -20,11 +25,6 @@ func FindRelocation(view accounting.View, id [16]byte) (*accounting.Relocation, 
 // FindOrigin returns KeepSession.Origin of a session in custody, or nil.
 func FindOrigin(view accounting.View, id [16]byte) []byte {
 	return bytes.Clone(view.Get(key(tagOrigin, id)))
-}
-
-// FindRun returns the run of that name of an array that hasn't ended, or nil.
-func FindRun(view accounting.View, array accounting.SessionID, run string) (*accounting.ArrayRun, error) {
-	return optionalRow[accounting.ArrayRun](view.Get(runKey(array, run)))
 }
 
 // Custodians lists the nodes that have sessions. The empty name stands for sessions between two nodes.

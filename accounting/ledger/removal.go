@@ -7,7 +7,7 @@ import (
 	"starling/accounting"
 )
 
-// A closing that is signed goes through the attempts, the holds and the accounts, a part of them with each command.
+// A closing that is signed goes through the attempts, the holds, the outcomes and the accounts, a part of them with each command.
 // It leaves balances, budgets and the totals of statements as they are.
 
 // rowsPerStep bounds the attempts, holds or accounts that one command looks at, and entriesPerStep the entries.
@@ -46,6 +46,8 @@ func (s *state) removeSome(p periodRow, c *closingRow) (err error) {
 			budget, err = s.removeAttempt(k, p, c, budget)
 		case tagHold:
 			err = s.removeHold(k, c)
+		case tagOutcome:
+			err = s.removeOutcome(k, c)
 		default:
 			budget, err = s.removeEntries(k, c, budget)
 		}
@@ -59,7 +61,9 @@ func (s *state) removeSome(p periodRow, c *closingRow) (err error) {
 		c.Next = append(keys[len(keys)-1], 0)
 	case tag == tagAttempt:
 		c.Next = []byte{tagHold}
-	case tag == tagHold:
+	case tag == tagHold && s.keepsOutcomes():
+		c.Next = []byte{tagOutcome}
+	case tag == tagHold || tag == tagOutcome:
 		c.Next = []byte{tagAccountIndex}
 	default:
 		c.State, c.Next = accounting.Closed, nil

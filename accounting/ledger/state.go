@@ -77,6 +77,9 @@ func (b *Batch) apply(c accounting.Command) (accounting.Result, error) {
 			return accounting.Result{}, err
 		}
 	}
+	if accounting.KeepsOutcomes(c) && !b.state.keepsOutcomes() {
+		b.state.put([]byte{tagOutcomesKept}, present)
+	}
 	result, err := b.state.apply(c)
 	if err != nil {
 		return accounting.Result{}, err
@@ -179,6 +182,8 @@ func (s *state) apply(c accounting.Command) (accounting.Result, error) {
 		return applyNoteSession(c, s)
 	case accounting.EndSession:
 		return applyEndSession(c, s)
+	case accounting.ExpireOutcomes:
+		return applyExpireOutcomes(c, s)
 	case accounting.ClearNotice:
 		return applyClearNotice(c, s)
 	case accounting.BeginClosing:

@@ -363,6 +363,9 @@ func lastAttempt(view accounting.View, id identity.UUID) ([]accounting.HistoryEn
 // recorded is in which phase a session has ended, by its hold, which its end settles; "": it
 // has not. Known is false where nothing was held.
 func recorded(view accounting.View, id identity.UUID) (phase ivoa.SessionPhase, known bool, err error) {
+	if outcome, err := ledger.FindOutcome(view, id); outcome != nil || err != nil {
+		return ivoa.SessionPhase(cmp.Or(outcome, new(accounting.Outcome)).Phase), true, err
+	}
 	if moved, err := ledger.FindRelocation(view, id); moved != nil || err != nil { // its first hold says nothing
 		return ivoa.SessionPhase(cmp.Or(moved, new(accounting.Relocation)).Phase), true, err
 	}

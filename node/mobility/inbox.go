@@ -148,7 +148,7 @@ func (in *inbox) close(ctx context.Context, k *site.Kept) error {
 			closed(s)
 			tx.Store(func(disk *store.Tx) error { return disk.PutSession(s) })
 		}
-		tx.Record(in.end(s))
+		in.End(tx, s)
 	})
 }
 

@@ -50,14 +50,10 @@ func (svc *Service) Changed(tx *engine.Tx, was, is *store.Session) {
 	case was.Phase == ivoa.SessionOffered:
 		svc.Keep(tx, is, svc.booking.OpenSets(tx)[is.OfferSet].Origin)
 	case store.Terminal(is.Phase):
-		tx.Record(svc.end(is))
+		svc.End(tx, is)
 	case store.PortableChanged(was, is):
 		svc.Keep(tx, is, nil)
 	}
-}
-
-func (svc *Service) end(s *store.Session) accounting.EndSession {
-	return accounting.EndSession{Session: sessionID(s.ID), Node: accounting.NodeName(svc.Name), Epoch: s.Custody.Epoch, Phase: string(s.Phase)}
 }
 
 func sessionID(id identity.UUID) accounting.SessionID { return accounting.SessionID(id.String()) }

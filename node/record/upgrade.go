@@ -29,6 +29,6 @@ func (svc *Service) Finalise(ctx context.Context, caller identity.Caller) (Final
 		return Finalised{}, problem.New(problem.CodeConflict, "not all nodes are upgraded: upgrade %s first, or remove what is lost for good (starling nodes remove)",
 			strings.Join(upgrade.OlderNodes, ", "))
 	}
-	order := accounting.FinaliseUpgrade{Node: accounting.NodeName(svc.Name), Time: accounting.Instant(svc.Now())}
+	order := accounting.FinaliseUpgrade{Node: accounting.NodeName(svc.Name), Time: accounting.Instant(svc.Now()), Version: accounting.Version}
 	return Finalised{Version: accounting.Version}, svc.record(ctx, did, order, "starling nodes shows whether it is done")
 }

@@ -35,6 +35,37 @@ func (svc *Service) expireSessions(ctx context.Context) error {
 		}
 	}
 	svc.expireAt = svc.Now().Add(scheduling.Minute)
+	return svc.expireOutcomes(ctx, before)
+}
+
+// expireOutcomes deletes, at all nodes, the outcomes of the sessions that this node has expired.
+func (svc *Service) expireOutcomes(ctx context.Context, before scheduling.Instant) error {
+	if may, _ := svc.mayWrite(); !may || !svc.Speaks(accounting.OutcomesSince) {
+		return nil
+	}
+	for page, more := (ledger.Page{Limit: sessionsPerWrite}), true; more; {
+		expire := accounting.ExpireOutcomes{Node: svc.site()}
+		err := svc.Record.View(ctx, func(view accounting.View) error {
+			ids := ledger.EndedAt(view, svc.site(), page)
+			for _, id := range ids {
+				o, err := ledger.FindOutcome(view, id)
+				if err != nil {
+					return err
+				}
+				if page.After = id; o.Time < accounting.Instant(before) && !ledger.InCustody(view, o.RunOf) {
+					expire.Sessions = append(expire.Sessions, o.Session)
+				}
+			}
+			more = len(ids) == page.Limit && identity.UUID(page.After).Milliseconds() < int64(before)
+			return nil
+		})
+		if err == nil && len(expire.Sessions) > 0 {
+			err = svc.commit(ctx, expire)
+		}
+		if err != nil {
+			return err
+		}
+	}
 	return nil
 }
 

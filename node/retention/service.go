@@ -60,7 +60,7 @@ const (
 func (svc *Service) Run(ctx context.Context) {
 	var applied uint64
 	for pause := lookEvery; ; {
-		if version := svc.Record.SharedVersion(); version == 0 || version >= accounting.Version {
+		if svc.RequireUpgrade("") == nil {
 			svc.Store.Compress()
 		}
 		select {
@@ -82,7 +82,7 @@ func (svc *Service) Run(ctx context.Context) {
 	}
 }
 
-// mayWrite reports whether commands of the newest version would reach the log now. One that can't would hold up
+// mayWrite reports whether commands of version 5 would reach the log now. One that can't would hold up
 // all behind it.
 func (svc *Service) mayWrite() (may, leads bool) {
 	status := svc.Record.Status()

@@ -63,6 +63,9 @@ func (svc *Service) setShared(tx *engine.Tx, caller identity.Caller, p permissio
 	if s.Shared != shared {
 		tx.Record(svc.audit.Allowed(audit.Event{Caller: caller, Action: p.action, Object: audit.Object("session", s.ID), Rule: audit.RuleOwner}))
 	}
+	changed := *s
+	changed.Shared = shared
+	svc.UpdateOutcome(tx, &changed)
 	if ownLive(tx, s.ID) == nil {
 		// The copy that was read may be older than a write that is still queued, so it is read again behind that.
 		tx.Store(func(disk *store.Tx) error {

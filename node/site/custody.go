@@ -36,14 +36,20 @@ func (n *Node) Keep(tx *engine.Tx, s *store.Session, origin []byte) {
 		c.RunOf, c.Run = accounting.SessionID(s.Part.Of.String()), s.Part.Name
 	}
 	described := store.Portable(s)
-	if c.State = encode(described); len(c.State) > accounting.MaxStateBytes {
-		described.Labels, described.Staging, described.Custody.Fixed = nil, nil, "it has too many labels or files"
-		c.State = encode(described)
-	}
+	c.State, c.Period = encodeState(described), cmp.Or(s.Period, accounting.PeriodAt(tx.Now().Time()))
 	if described.Custody.Fixed == "" {
 		c.Origin, c.Keepers = origin, n.keepers(s)
 	}
 	tx.Record(c)
+}
+
+// encodeState writes a session's description. One that is too large is cut, and then says that the session can't move.
+func encodeState(described *store.Session) []byte {
+	if state := encode(described); len(state) <= accounting.MaxStateBytes {
+		return state
+	}
+	described.Labels, described.Staging, described.Custody.Fixed = nil, nil, "it has too many labels or files"
+	return encode(described)
 }
 
 // encode writes one of our own records, which can't fail. Bytes that are no text are replaced.

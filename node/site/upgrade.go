@@ -1,14 +1,25 @@
 package site
 
-import (
-	"starling/accounting"
-	"starling/node/problem"
-)
+import "starling/node/problem"
 
-// RequireUpgrade refuses a feature that needs the newest commands while the federation doesn't use them.
-// Such a command must not reach the outbox: it would wait there, and so would all behind it.
+// firstFinalisedVersion is the first version of the commands that waits for starling nodes finalise.
+const firstFinalisedVersion = 5
+
+// Speaks reports whether the log takes commands of a version.
+func (n *Node) Speaks(version int) bool {
+	shared := n.Record.SharedVersion()
+	return shared == 0 || shared >= version
+}
+
+// RequireUpgrade is RequireVersion for the features of version 5.
 func (n *Node) RequireUpgrade(feature string) error {
-	if version := n.Record.SharedVersion(); version == 0 || version >= accounting.Version {
+	return n.RequireVersion(firstFinalisedVersion, feature)
+}
+
+// RequireVersion refuses a feature that needs commands of a version while the federation doesn't use them.
+// Such a command must not reach the outbox: it would wait there, and so would all behind it.
+func (n *Node) RequireVersion(version int, feature string) error {
+	if n.Speaks(version) {
 		return nil
 	}
 	advice := "An operator must run: starling nodes finalise"
