@@ -4,7 +4,7 @@ GO ?= go
 # The commit stands in the programs where git tells which it is.
 STAMP := $(shell git status >/dev/null 2>&1 && echo -buildvcs=true || echo -buildvcs=false)
 
-.PHONY: all build install dist module test test-interop demo cluster-up cluster-demo cluster-down test-docker bench soak faults fuzz format lint clean
+.PHONY: all build install dist module test test-interop demo cluster-up cluster-demo cluster-down test-docker bench soak explore faults fuzz format lint clean
 
 all: build
 
@@ -101,6 +101,10 @@ bench: build
 DURATION ?= 1h
 soak: build
 	$(GO) run ./deploy/soak -duration $(DURATION) bin/starling
+
+# New seeds for the simulation and all property tests, for DURATION. Failures are kept in bin/explore.
+explore:
+	@GO="$(GO)" bash deploy/explore/explore.sh "$(DURATION)" bin/explore
 
 # A short run of every fuzz target. Counted, not timed: when the time of a run is
 # over, `go test` now and then takes its own deadline for a failure.

@@ -56,8 +56,7 @@ func listModel() porcupine.Model {
 // Promise 5: strong reads and writes are linearizable, at any node, while leaders
 // change and the network breaks. STARLING_STORMS and STARLING_SEED as for storms.
 func TestPromise5StrongReadsAreLinearizable(t *testing.T) {
-	first := setting("STARLING_SEED", 1)
-	for seed := first; seed < first+setting("STARLING_STORMS", 2); seed++ {
+	for _, seed := range consensustest.Seeds(t, 1, 2) {
 		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) { readsAreLinearizable(t, seed) })

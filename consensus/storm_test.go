@@ -9,7 +9,6 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"strconv"
 	"syscall"
 	"testing"
 	"testing/synctest"
@@ -59,8 +58,7 @@ type stormSession struct {
 // and STARLING_SEED begins at another seed than 1. Any stormsForAll runs from there have
 // every fault.
 func TestStormsLeaveOneRecord(t *testing.T) {
-	runs, first := setting("STARLING_STORMS", stormsForAll), setting("STARLING_SEED", 1)
-	for seed := first; seed < first+runs; seed++ {
+	for _, seed := range consensustest.Seeds(t, 1, stormsForAll) {
 		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) { runStorm(t, seed) })
@@ -84,13 +82,6 @@ func dealt(seed uint64) []fault {
 		}
 	}
 	return all[place*stormFaults:][:stormFaults]
-}
-
-func setting(name string, otherwise uint64) uint64 {
-	if n, err := strconv.ParseUint(os.Getenv(name), 10, 32); err == nil {
-		return n
-	}
-	return otherwise
 }
 
 func runStorm(t *testing.T, seed uint64) {

@@ -23,6 +23,7 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
+	"starling/consensus/consensustest"
 	"starling/federation/identity"
 	"starling/node/offers"
 	"starling/node/problem"
@@ -136,7 +137,7 @@ func TestAnArrayRunsEachOfItsIndicesOnce(t *testing.T) {
 // Whatever happens to an array, each index is run once, never more at a time than was asked
 // for, and the counts are those of its runs: through crashes, failures and cancels.
 func TestArraysCountRightThroughCrashes(t *testing.T) {
-	for seed := range uint64(4) {
+	for _, seed := range consensustest.Seeds(t, 0, 4) {
 		inTime(t, func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 1))
 			w := newWorld(t)

@@ -4,8 +4,6 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
-	"os"
-	"strconv"
 	"testing"
 	"time"
 
@@ -14,6 +12,7 @@ import (
 
 	"starling/accounting"
 	"starling/api/ivoa"
+	"starling/consensus/consensustest"
 	"starling/node/problem"
 	"starling/node/sessions"
 )
@@ -31,14 +30,7 @@ type moneyStorm struct {
 // hard limit, and soft ones settle. STARLING_STORMS=n makes n runs, and
 // STARLING_SEED begins at another seed than 1.
 func TestPromise4NoPartitionPassesAHardLimit(t *testing.T) {
-	setting := func(name string, otherwise uint64) uint64 {
-		if n, err := strconv.ParseUint(os.Getenv(name), 10, 32); err == nil {
-			return n
-		}
-		return otherwise
-	}
-	first := setting("STARLING_SEED", 1)
-	for seed := first; seed < first+setting("STARLING_STORMS", 2); seed++ {
+	for _, seed := range consensustest.Seeds(t, 1, 2) {
 		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
 			t.Parallel()
 			inTime(t, func(t *testing.T) { runMoneyStorm(t, seed) })

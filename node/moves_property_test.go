@@ -1,7 +1,6 @@
 package node
 
 import (
-	"flag"
 	"fmt"
 	"slices"
 	"testing"
@@ -13,11 +12,10 @@ import (
 
 	"starling/accounting"
 	"starling/api/ivoa"
+	"starling/consensus/consensustest"
 	"starling/federation/identity"
 	"starling/node/offers"
 )
-
-var gridCases = flag.Int("grids", 4, "how many loads TestPromises10And16… tries, with faults and without")
 
 // gridEvent is a job or a fault, and the pause after it.
 type gridEvent struct {
@@ -37,14 +35,14 @@ func gridEvents(kinds ...string) *rapid.Generator[[]gridEvent] {
 }
 
 // Whatever is lost, every session ends once and is charged once. Without faults no program runs twice, and no job
-// waits beside an idle site. A case takes seconds, so there are few unless -grids says more.
+// waits beside an idle site. A case takes seconds, so there are few unless STARLING_STORMS says more.
 func TestPromises10And16WorkMovesAndEndsOnce(t *testing.T) {
-	for seed := range *gridCases {
+	for _, seed := range consensustest.Seeds(t, 0, 4) {
 		for _, kinds := range [][]string{{"job", "job", "job", "blocker"}, {"job", "cut", "job", "kill", "job", "blocker", "job"}} {
 			faulty := slices.Contains(kinds, "cut")
 			t.Run(fmt.Sprint(seed, " faults=", faulty), func(t *testing.T) {
 				t.Parallel()
-				events := gridEvents(kinds...).Example(seed)
+				events := gridEvents(kinds...).Example(int(seed))
 				inTime(t, func(t *testing.T) {
 					(&gridRun{grid: newGrid(t, 3), faulty: faulty, idle: map[idleBeside]int{}}).play(events)
 				})

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"slices"
 	"strconv"
 	"sync"
@@ -17,6 +16,7 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
+	"starling/consensus/consensustest"
 	"starling/federation/identity"
 	"starling/node/offers"
 	"starling/node/problem"
@@ -27,17 +27,12 @@ import (
 // Promises 1 to 4: whatever users, executors, the clock and the disk do, in
 // any order, nothing is booked twice, every session ends in one terminal phase,
 // every completion is charged once, what is in memory is what is on disk, and in
-// the end nothing is left over. One seed is one schedule of faults: run it again
-// with -run 'TestStorm/seed-N'. STORM_SEEDS=n runs the first n.
+// the end nothing is left over. One seed is one schedule of faults.
 func TestStorm(t *testing.T) {
-	seeds := 2
-	if n, err := strconv.Atoi(os.Getenv("STORM_SEEDS")); err == nil {
-		seeds = n
-	}
-	for seed := range seeds {
-		t.Run("seed-"+strconv.Itoa(seed), func(t *testing.T) {
+	for _, seed := range consensustest.Seeds(t, 0, 2) {
+		t.Run(fmt.Sprint("seed-", seed), func(t *testing.T) {
 			inTime(t, func(t *testing.T) {
-				s := newStorm(t, uint64(seed))
+				s := newStorm(t, seed)
 				s.blow()
 				s.calm()
 			})

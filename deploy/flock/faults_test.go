@@ -1,9 +1,12 @@
 package flock
 
 import (
+	"fmt"
 	"net/http"
 	"testing"
 	"time"
+
+	"starling/consensus/consensustest"
 )
 
 // faults are what befalls a federation in a storm.
@@ -21,23 +24,29 @@ var faults = []struct {
 }
 
 // Promises 1 to 6 and 8 hold for the whole federation, whatever befalls its nodes
-// while users ask and accept at all of them. -seed N makes the same choices again;
-// -nodes 15 -rounds 10 is a long one.
+// while users ask and accept at all of them. -nodes 15 -rounds 10 is a long one.
 func TestPromises1To6And8OfAFederationInAStorm(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
-		s := newStorm(t)
-		for range *roundsFlag {
-			for _, i := range s.random.Perm(len(faults)) {
-				begun := time.Now()
-				faults[i].strike(s)
-				s.goesOn(2, s.nodes...)
-				t.Logf("%s: %s", faults[i].name, time.Since(begun).Round(time.Second/10))
-			}
+	t.Parallel()
+	for _, seed := range consensustest.Seeds(t, 1, 1) {
+		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
+			inVirtualTime(t, func(t *testing.T) { runStorm(t, seed) })
+		})
+	}
+}
+
+func runStorm(t *testing.T, seed uint64) {
+	s := newStorm(t, seed)
+	for range *roundsFlag {
+		for _, i := range s.random.Perm(len(faults)) {
+			begun := time.Now()
+			faults[i].strike(s)
+			s.goesOn(2, s.nodes...)
+			t.Logf("%s: %s", faults[i].name, time.Since(begun).Round(time.Second/10))
 		}
-		s.seesAll()
-		s.calm()
-		s.keepsPromises()
-	})
+	}
+	s.seesAll()
+	s.calm()
+	s.keepsPromises()
 }
 
 // some are so many nodes, by chance, and the rest.

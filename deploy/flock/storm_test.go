@@ -18,7 +18,6 @@ import (
 )
 
 var (
-	seedFlag   = flag.Uint64("seed", 0, "seed of the storm; 0 draws one")
 	nodesFlag  = flag.Int("nodes", 5, "nodes in the storm, 3 to 15")
 	roundsFlag = flag.Int("rounds", 1, "how often the storm has each of its faults")
 )
@@ -60,14 +59,9 @@ const fewCores = 5
 
 // newStorm begins one. Whatever users leave behind is free again soon, and who is slow
 // is waited for by nobody.
-func newStorm(t *testing.T) *storm {
+func newStorm(t *testing.T, seed uint64) *storm {
 	// As many as keep the nodes busy: with more, most ask in vain.
 	const users = 3
-	seed := *seedFlag
-	if seed == 0 {
-		seed = rand.Uint64()
-	}
-	t.Logf("-seed %d", seed)
 	s := &storm{
 		flock: newFlock(t, *nodesFlag, func(i int, c *config.Config) {
 			c.Offers.HoldTime, c.Offers.HoldGroupsPerUser, c.Placement.Deadline = 3*time.Second, 1000, lateAfter

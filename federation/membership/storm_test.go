@@ -3,33 +3,19 @@ package membership
 import (
 	"fmt"
 	"math/rand/v2"
-	"os"
-	"strconv"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"starling/consensus/consensustest"
 )
 
 // Whatever was cut, in one direction or two, lost, killed, restarted, moved or
 // told meanwhile: when the network is whole again, all are there for all, with
-// the newest note of each. STARLING_STORMS=n lets n storms loose, and STARLING_STORM
-// replays one by its seed.
+// the newest note of each.
 func TestAfterAStormAllKnowTheSame(t *testing.T) {
-	storms := 2
-	if n, err := strconv.Atoi(os.Getenv("STARLING_STORMS")); err == nil {
-		storms = n
-	}
-	var seeds []uint64
-	for range storms {
-		seeds = append(seeds, rand.Uint64())
-	}
-	if text := os.Getenv("STARLING_STORM"); text != "" {
-		seed, err := strconv.ParseUint(text, 10, 64)
-		require.NoError(t, err)
-		seeds = []uint64{seed}
-	}
-	for _, seed := range seeds {
+	for _, seed := range consensustest.Seeds(t, 1, 2) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) { storm(t, seed) })
 	}
 }
