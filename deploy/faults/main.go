@@ -9,6 +9,9 @@
 // never waits for a time, but for what must come true. If a promise was broken, logs, data and
 // the record of all requests are kept.
 //
+// It shows what deploy/simulation can't: real signals, a frozen process, the kernel's TCP with TLS, a file system that is
+// full, and real programs that pass files between sites. Combinations of features and faults belong to the simulation.
+//
 // It needs root, a Docker engine, iptables and nsenter, and what deploy/cluster needs.
 package main
 
@@ -75,7 +78,7 @@ func run(ctx context.Context, seed uint64, names []string) (err error) {
 	}
 	defer func() { err = errors.Join(err, f.end(context.WithoutCancel(ctx), err != nil)) }()
 	say("five sites are up")
-	if f.load, err = load.Start(ctx, load.Options{Sites: f.asUsersSeeThem(), Seed: seed, Rate: 60, Pace: 200 * time.Millisecond}); err != nil {
+	if f.load, err = load.Start(ctx, load.Options{Sites: f.asUsersSeeThem(), Seed: seed, Rate: 60, Pace: 200 * time.Millisecond, ChainInterval: 3 * time.Second}); err != nil {
 		return err
 	}
 	for _, name := range names {

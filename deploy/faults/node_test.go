@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"log/slog"
 	"net/http"
+	"os"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -19,9 +20,15 @@ import (
 	"starling/deploy/faults/load"
 	"starling/deploy/launch"
 	"starling/node/config"
+	"starling/node/executor/process"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	if len(os.Args) > 1 && os.Args[1] == "shim" { // the node starts this program again for each job
+		os.Exit(process.Main(os.Args[2:]))
+	}
+	goleak.VerifyTestMain(m)
+}
 
 // open runs a whole node in this process, and returns it as users reach it.
 func open(t *testing.T, executors []string, now func() time.Time) load.Site {
@@ -45,8 +52,8 @@ func open(t *testing.T, executors []string, now func() time.Time) load.Site {
 func TestANodeUnderLoadKeepsItsPromises(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute) // for a test that hangs
 	defer cancel()
-	sites := []load.Site{open(t, nil, nil)}
-	l, err := load.Start(ctx, load.Options{Sites: sites, Seed: 7, Rate: 400, Pace: 10 * time.Millisecond})
+	sites := []load.Site{open(t, []string{"process"}, nil)}
+	l, err := load.Start(ctx, load.Options{Sites: sites, Seed: 7, Rate: 400, Pace: 10 * time.Millisecond, ChainInterval: 500 * time.Millisecond})
 	require.NoError(t, err)
 	for _, kind := range []load.Kind{load.Accept, load.Direct, load.Cancel, load.Pry, load.ReadHistory, load.CompleteAgain, load.CompleteOtherwise, load.Send} {
 		require.Eventually(t, func() bool { return l.Figures().Answered[kind] > 1 }, time.Minute, time.Millisecond, kind)
@@ -56,7 +63,7 @@ func TestANodeUnderLoadKeepsItsPromises(t *testing.T) {
 	found, err := check.Promises(ctx, sites, record)
 	require.NoError(t, err)
 	assert.Empty(t, found.Broken)
-	assert.Len(t, found.Looked, 18)
+	assert.Len(t, found.Looked, 21)
 }
 
 // A clock that is set, an hour off and right again, ends neither offers nor what runs.

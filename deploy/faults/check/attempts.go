@@ -35,7 +35,7 @@ func attempts(e *evidence, r *Report) {
 		}
 	}
 	for id, s := range e.sites[0].sessions {
-		if n := completed[id]; n > 1 || n == 0 && s.Phase == "COMPLETED" {
+		if n := completed[id]; n > 1 || n == 0 && s.Phase == "COMPLETED" && s.Array == nil {
 			r.broken(3, "session %s is %s, and has %d attempts that were completed", id, s.Phase, n)
 		}
 	}

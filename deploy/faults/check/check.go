@@ -1,11 +1,11 @@
-// Package check holds sites to their promises (1 to 10 and 16 in docs/architecture.md) from outside: by the
+// Package check holds sites to their promises (1 to 10, 16 and 18 in docs/architecture.md) from outside: by the
 // record of a load, which has every answer that users and executors were given, and by what
 // each site tells now over its API.
 //
 // Evidence is collected first (collect.go), until the sites have come to rest. What can't be
 // true of it is a broken promise: each is a sentence that begins with the promise's number and
 // names the object. The checks look at the evidence alone, a file for each kind of it:
-// sessions.go, attempts.go, ledger.go, strong.go and takeover.go.
+// sessions.go, attempts.go, ledger.go, strong.go, chains.go and takeover.go.
 package check
 
 import (
@@ -48,6 +48,7 @@ func (e *evidence) check() Report {
 	for _, check := range []func(*evidence, *Report){
 		sameEverywhere, accepted, phases, lapses, alternatives, keys, strangers, refusals,
 		attempts, completions, cancelled, pools, files, balances, limits, charges, allocated, histories, minorities, superseded,
+		arrays, chainEnds, chainOrder,
 	} {
 		check(e, r)
 	}

@@ -45,15 +45,17 @@ type (
 		Sum   string
 	}
 	session struct {
-		Phase string
-		Meta  struct {
+		Phase, PartOf, Part string
+		Array               *struct{} // its attempts are those of its runs
+		Meta                struct {
 			UUID     string
 			Messages []message
 		}
 	}
-	message struct{ Kind string }
+	message struct{ Kind, Message string }
 	attempt struct {
 		HistoryRef, Session, Phase, Node string
+		Opened, Ended                    time.Time
 		Superseded                       bool
 		Charges                          []struct{ Name, Amount string }
 		Bill                             []json.RawMessage
@@ -127,7 +129,7 @@ func hear(ctx context.Context, site load.Site, entries bool) (*testimony, error)
 	if err != nil {
 		return nil, err
 	}
-	sessions, err := list[session](ctx, site, "/sessions?limit=200&phase=COMPLETED&phase=FAILED&phase=CANCELLED&phase=ACCEPTED&phase=WAITING&phase=PREPARING&phase=AVAILABLE&phase=RUNNING&phase=RELEASING", "sessions", nil)
+	sessions, err := list[session](ctx, site, "/sessions?limit=200&parts=true&phase=COMPLETED&phase=FAILED&phase=CANCELLED&phase=ACCEPTED&phase=WAITING&phase=PREPARING&phase=AVAILABLE&phase=RUNNING&phase=RELEASING", "sessions", nil)
 	if err != nil {
 		return nil, err
 	}

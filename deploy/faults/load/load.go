@@ -5,7 +5,8 @@
 // containers; whatever befalls the sites meanwhile is somebody else's doing. Users
 // (users.go) ask for offers and take them at any site, read what is theirs, cancel, come too
 // late, and pry. Executors (executor.go) poll for work, report and complete it. At every
-// site somebody writes and reads what only a majority can (strong.go).
+// site somebody writes and reads what only a majority can (strong.go). One user submits
+// arrays, and jobs that wait for them (chains.go).
 //
 // Whoever gets no answer asks the next site, with the same Idempotency-Key. Times in the
 // record are since the load began, by a clock that never leaps.
@@ -34,6 +35,8 @@ type Options struct {
 	Rate float64
 	// Pace is how long strong writers wait after each answer.
 	Pace time.Duration
+	// ChainInterval is the time between chains; 0: there are none. They need sites that run processes.
+	ChainInterval time.Duration
 	// Forget keeps figures and no record: for loads of hours.
 	Forget bool
 }
@@ -107,6 +110,9 @@ func Start(ctx context.Context, o Options) (*Load, error) {
 	for number := range visitors {
 		l.visits.Go(func() { l.visit(l.draw(1, number)) })
 	}
+	if o.ChainInterval > 0 {
+		l.visits.Go(l.submitChains)
+	}
 	return l, nil
 }
 
@@ -146,7 +152,7 @@ func (l *Load) Stop(ctx context.Context) (*Record, error) {
 
 // awaitEnds waits until no session that was accepted is still to end, as all sites tell.
 func (l *Load) awaitEnds(ctx context.Context) error {
-	const open = "/sessions?limit=1&phase=ACCEPTED&phase=WAITING&phase=PREPARING&phase=AVAILABLE&phase=RUNNING&phase=RELEASING"
+	const open = "/sessions?limit=1&parts=true&phase=ACCEPTED&phase=WAITING&phase=PREPARING&phase=AVAILABLE&phase=RUNNING&phase=RELEASING"
 	for left := true; left; backoff.Sleep(ctx, 100*time.Millisecond) {
 		o := l.do(ctx, request{
 			kind: Look, who: Operator, method: "GET", path: open, sites: l.from(0),

@@ -91,6 +91,7 @@ type Record struct {
 	Ops       []*Op
 	Offers    map[string]*Offer // by session
 	Attempts  []*Attempt
+	Chains    []Chain
 	Executors map[string]int64 // their cores, by UUID
 }
 

@@ -72,8 +72,13 @@ func (w work) request(draw *rand.Rand) object {
 		"executable": object{"kind": kindSequence, "actions": []any{w}},
 		"compute":    object{"kind": kindCompute, "cores": object{"min": cores, "max": cores}, "memory": object{"min": 1, "max": 1}},
 		"schedule":   object{"requested": object{"duration": duration, "start": start}},
-		"costs":      []any{object{"kind": ivoa.KindFloatCost, "type": ivoa.CostMonetary, "max": 1}}, // so that it may move to a dearer site
+		"costs":      generousCosts(),
 	}
+}
+
+// generousCosts lets a job move to a dearer site.
+func generousCosts() []object {
+	return []object{{"kind": ivoa.KindFloatCost, "type": ivoa.CostMonetary, "max": 1}}
 }
 
 // tasks are what users come for.
