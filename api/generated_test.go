@@ -76,7 +76,7 @@ func TestAClientIsGeneratedFromTheDocument(t *testing.T) {
 	overlay, err := json.Marshal(map[string]any{"Replace": map[string]string{filepath.Join(program, "client.go"): client}})
 	require.NoError(t, err)
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "overlay.json"), overlay, 0o600))
-	run := exec.CommandContext(t.Context(), "go", "run", "-overlay", filepath.Join(dir, "overlay.json"), "./testdata/generated", url)
+	run := exec.CommandContext(t.Context(), "go", "run", "-trimpath", "-overlay", filepath.Join(dir, "overlay.json"), "./testdata/generated", url)
 	run.Env = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "GOFLAGS=") })
 	said, err := run.CombinedOutput()
 	require.NoError(t, err, string(said))

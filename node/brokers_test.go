@@ -16,6 +16,7 @@ import (
 	"starling/accounting/ledger"
 	"starling/api/despatch"
 	"starling/api/ivoa"
+	"starling/consensus/consensustest"
 	"starling/federation/identity"
 	"starling/node/config"
 	"starling/node/data/blob"
@@ -41,7 +42,7 @@ type abroad struct {
 func newAbroad(t *testing.T, edit ...func(*site.Options)) abroad {
 	broker := foreigntest.New("https://broker.example.net")
 	broker.Price = 12
-	uploads, err := blob.Open(blob.Options{Dir: t.TempDir(), Space: 1 << 30})
+	uploads, err := blob.Open(blob.Options{Dir: consensustest.Dir(t), Space: 1 << 30})
 	require.NoError(t, err)
 	return abroad{broker: broker, world: newWorld(t, append(edit, func(o *site.Options) {
 		o.Uploads, o.UploadRetention, o.Placement = uploads, 30*24*time.Hour, config.Default(true).Placement

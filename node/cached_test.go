@@ -16,6 +16,7 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
+	"starling/consensus/consensustest"
 	"starling/federation/identity"
 	"starling/node/cache"
 	fetching "starling/node/data/transfer"
@@ -70,7 +71,7 @@ func TestDataThatWereReadHereAreHere(t *testing.T) {
 		{Name: "obs 1/kühl.fits", Size: 1 << 20, Checksums: []ivoa.Checksum{{Type: "adler32", Value: "00000000"}}, Copies: []ivoa.FoundCopy{copyAt("SPSRC_STORM", location)}},
 		{Name: "here.fits", Size: 5, Copies: []ivoa.FoundCopy{copyAt("JPSRC_STORM", "https://storm.jp.example/1")}},
 	}}
-	w := newWorld(t, withSite(japan), withCatalogue(t, known), withCache(t, t.TempDir()))
+	w := newWorld(t, withSite(japan), withCatalogue(t, known), withCache(t, consensustest.Dir(t)))
 	w.sends(despatch.KindTask, despatch.KindChecksums)
 	for i, who := range []identity.Caller{alice, bob} {
 		offer := w.offer(who, request(1, inRucio("obs1")))
@@ -97,7 +98,7 @@ func TestDataThatWereReadHereAreHere(t *testing.T) {
 
 // An executor that doesn't know files of its node's fetches data by itself.
 func TestAnExecutorOfTheFirstReleaseFetchesByItself(t *testing.T) {
-	w := newWorld(t, withCache(t, t.TempDir()))
+	w := newWorld(t, withCache(t, consensustest.Dir(t)))
 	w.accepted(alice, reading("https://example.org/a.fits#size=10"))
 	assert.Equal(t, "https://example.org/a.fits", w.takeWork().Sequence[0].Stage.Location)
 }

@@ -20,6 +20,7 @@ import (
 	"starling/api/auth/exchange"
 	"starling/api/despatch"
 	"starling/api/ivoa"
+	"starling/consensus/consensustest"
 	"starling/consensus/statedb"
 	"starling/federation/identity"
 	"starling/node/credentials"
@@ -100,7 +101,7 @@ func withToken(c identity.Caller) identity.Caller {
 func tokened(t *testing.T, edit ...func(*site.Options)) (*world, *iam) {
 	issuer := &iam{}
 	keeper, err := credentials.Open(credentials.Options{
-		Dir: t.TempDir(),
+		Dir: consensustest.Dir(t),
 		Sources: []credentials.Source{{URL: stormURL, Issuer: iamURL, Audience: "storm", Scope: "storage.read:{path}"},
 			{URL: platformURL, Issuer: iamURL, Audience: "platform", Scope: "openid", Programs: true}},
 		Issuers: map[string]credentials.Issuer{iamURL: issuer},

@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/api/despatch"
+	"starling/consensus/consensustest"
 	"starling/federation/identity"
 	"starling/node/data/tree"
 	"starling/node/events"
@@ -27,7 +28,7 @@ import (
 // and none by way of a link: within an area it may lead to another's.
 func TestPromise8OnlyFilesOfAnAreaAreServed(t *testing.T) {
 	w := newWorld(t)
-	area, outside := filepath.Join(w.dir, "area"), t.TempDir()
+	area, outside := filepath.Join(w.dir, "area"), consensustest.Dir(t)
 	w.Broker.site.Areas = []string{area}
 	require.NoError(t, os.MkdirAll(filepath.Join(area, "in ner"), 0o700))
 	write := func(path string) {

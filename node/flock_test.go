@@ -51,7 +51,7 @@ type member struct {
 // bubble (inTime).
 func newFlock(t *testing.T, size int, seed uint64, edit ...func(*site.Options)) *flock {
 	f := &flock{t: t, network: consensustest.NewNetwork(seed)}
-	t.TempDir() // is removed after the nodes are down
+	consensustest.Dir(t) // is removed after the nodes are down
 	t.Cleanup(f.stop)
 	for i := range size {
 		s := f.member(string(rune('a' + i)))
@@ -75,7 +75,7 @@ func (f *flock) member(name string) *member {
 		Currency: "EUR", Rates: map[string]accounting.RateConfig{"core-seconds": {Price: "0.01"}},
 	})
 	require.NoError(f.t, err)
-	w := &world{t: f.t, dir: f.t.TempDir(), diskFull: &atomic.Bool{}}
+	w := &world{t: f.t, dir: consensustest.Dir(f.t), diskFull: &atomic.Bool{}}
 	w.options = site.Options{
 		Name: identity.NodeName(name), Capacity: scheduling.Resources{Cores: 64, Memory: 64, Storage: 100},
 		Offers: defaults.Offers, Sessions: defaults.Sessions, Transfers: defaults.TransferSite(), Costs: costs, Areas: []string{w.dir},

@@ -12,6 +12,7 @@ import (
 	"starling/accounting"
 	"starling/api/despatch"
 	"starling/api/ivoa"
+	"starling/consensus/consensustest"
 	"starling/node/problem"
 )
 
@@ -119,7 +120,7 @@ func TestASeriesOfARestoredNodeGoesOn(t *testing.T) {
 func TestWhatANodeHasForgottenIsClosedOnRecord(t *testing.T) {
 	for name, before := range map[string]func(*world) string{
 		"an old backup": (*world).backup,
-		"a new store":   func(w *world) string { return w.t.TempDir() },
+		"a new store":   func(w *world) string { return consensustest.Dir(w.t) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			inTime(t, func(t *testing.T) {

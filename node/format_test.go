@@ -16,6 +16,7 @@ import (
 	"starling/accounting"
 	"starling/api/despatch"
 	"starling/api/ivoa"
+	"starling/consensus/consensustest"
 	"starling/node/sessions"
 )
 
@@ -26,7 +27,7 @@ func TestPromise13WhatTheFirstReleaseStoredOpensWhole(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.stop()
-		w.dir = t.TempDir()
+		w.dir = consensustest.Dir(t)
 		unpack(t, filepath.Join("testdata", "format1"), w.dir)
 		time.Sleep(time.Minute)
 		w.start()

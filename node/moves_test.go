@@ -52,7 +52,7 @@ func newGrid(t *testing.T, size int, edit ...func(*site.Options)) *grid {
 		flock: &flock{t: t, network: consensustest.NewNetwork(1)}, field: newField(t, nil), ctx: ctx,
 		digest: map[identity.NodeName]digest.Known{}, gone: map[identity.NodeName]time.Time{}, starts: map[identity.UUID]int{},
 	}
-	t.TempDir() // is removed after the nodes are down
+	consensustest.Dir(t) // is removed after the nodes are down
 	t.Cleanup(func() { cancel(); g.tasks.Wait(); g.stop() })
 	for i := range size {
 		s := g.member(string(rune('a' + i)))

@@ -17,6 +17,7 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
+	"starling/consensus/consensustest"
 	"starling/federation/identity"
 	"starling/node/data/blob"
 	"starling/node/problem"
@@ -25,7 +26,7 @@ import (
 
 // remote is a world in which one lent executor has taken up alice's session.
 func remote(t *testing.T, retention time.Duration) (*world, *ivoa.Session, *despatch.Despatch) {
-	sent, err := blob.Open(blob.Options{Dir: t.TempDir(), Space: 1 << 30})
+	sent, err := blob.Open(blob.Options{Dir: consensustest.Dir(t), Space: 1 << 30})
 	require.NoError(t, err)
 	w := onlyLent(t, func(o *site.Options) { o.Uploads, o.UploadRetention = sent, retention })
 	e := w.lend()

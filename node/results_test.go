@@ -24,6 +24,7 @@ import (
 	"starling/accounting"
 	"starling/api/despatch"
 	"starling/api/ivoa"
+	"starling/consensus/consensustest"
 	"starling/federation/catalogue/s3/s3test"
 	"starling/federation/digest"
 	"starling/federation/fanout"
@@ -355,7 +356,7 @@ func TestPromise2ResultsAfterARestore(t *testing.T) {
 
 func TestAPlaceThatTakesNoResultsIsRefusedAtTheAsk(t *testing.T) {
 	inTime(t, func(t *testing.T) {
-		dir := t.TempDir()
+		dir := consensustest.Dir(t)
 		w := newSender(t, func(o *site.Options) {
 			o.Stores = []config.Store{{Name: "archive", Directory: dir, ReadOnly: true}, {Name: "theirs", Directory: dir, Serves: config.StoreServes{Users: []string{"bob"}}}}
 		})
@@ -467,7 +468,7 @@ func TestResultsAreSentWithTheUsersToken(t *testing.T) {
 	})
 	issuer := &iam{}
 	keeper, err := credentials.Open(credentials.Options{
-		Dir: t.TempDir(), Issuers: map[string]credentials.Issuer{iamURL: issuer},
+		Dir: consensustest.Dir(t), Issuers: map[string]credentials.Issuer{iamURL: issuer},
 		Targets: []credentials.Source{{URL: there.URL, Issuer: iamURL, Audience: "storm", Scope: "storage.modify:{path}", Writes: true}},
 	})
 	require.NoError(t, err)

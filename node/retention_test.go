@@ -12,6 +12,7 @@ import (
 
 	"starling/accounting"
 	"starling/api/despatch"
+	"starling/consensus/consensustest"
 	"starling/federation/identity"
 	"starling/node/config"
 	"starling/node/retention"
@@ -22,7 +23,7 @@ import (
 
 func keeping(t *testing.T, keep config.Retention) func(*site.Options) {
 	return func(o *site.Options) {
-		o.Archive = site.Archive{Dir: filepath.Join(t.TempDir(), "archive"), Retention: keep}
+		o.Archive = site.Archive{Dir: filepath.Join(consensustest.Dir(t), "archive"), Retention: keep}
 	}
 }
 

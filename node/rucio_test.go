@@ -18,6 +18,7 @@ import (
 	"starling/api/auth/exchange"
 	"starling/api/despatch"
 	"starling/api/ivoa"
+	"starling/consensus/consensustest"
 	"starling/federation/catalogue"
 	"starling/federation/catalogue/rucio"
 	"starling/federation/catalogue/ruciotest"
@@ -95,7 +96,7 @@ func newRucioSite(t *testing.T, edit ...func(*site.Options, *credentials.Options
 	w.lake.Add(ruciotest.Element{Name: "CAM", URL: storage}, ruciotest.Element{Name: "TAPE", URL: ruciotest.URL(server.URL, "TAPE"), Tape: true})
 	client := rucio.New(rucio.Options{URL: server.URL, HTTP: server.Client(), Now: time.Now, Schemes: []string{"http"}})
 	tokens := credentials.Options{
-		Dir: t.TempDir(), Issuers: map[string]credentials.Issuer{iamURL: &audiences{good: map[string]bool{}}},
+		Dir: consensustest.Dir(t), Issuers: map[string]credentials.Issuer{iamURL: &audiences{good: map[string]bool{}}},
 		Sources: []credentials.Source{
 			{URL: server.URL, Issuer: iamURL, Audience: "rucio", Scope: "openid profile"},
 			{URL: storage, Issuer: iamURL, Audience: "storage", Scope: "storage.read:{path}"},

@@ -14,6 +14,7 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
+	"starling/consensus/consensustest"
 	"starling/federation/identity"
 	"starling/node/config"
 	"starling/node/filestore"
@@ -26,7 +27,7 @@ import (
 func withHomes(t *testing.T, names ...identity.NodeName) *field {
 	f := newField(t, names, func(o *site.Options) {
 		withUserFiles(t)(o)
-		o.Home = t.TempDir()
+		o.Home = consensustest.Dir(t)
 	})
 	for _, w := range f.worlds {
 		_, _, err := w.Dispatch.Register(context.Background(), builtIn, despatch.Registration{
@@ -158,7 +159,7 @@ func TestStoresOfANodeThatHasNoneAreRefusedAtTheAsk(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		f := newField(t, []identity.NodeName{"new", "old"}, func(o *site.Options) {
 			if o.Name == "new" {
-				o.Home = t.TempDir()
+				o.Home = consensustest.Dir(t)
 			}
 		})
 		f.worlds["new"].runTasks()
@@ -203,7 +204,7 @@ func TestADirectoryIsMountedLiveAtItsNode(t *testing.T) {
 
 func TestASiteSaysWhichStoresAreMountedLive(t *testing.T) {
 	inTime(t, func(t *testing.T) {
-		dir := t.TempDir()
+		dir := consensustest.Dir(t)
 		f := newField(t, []identity.NodeName{"a"}, withUserFiles(t), func(o *site.Options) {
 			o.Stores = []config.Store{{Name: "archive", Directory: dir, ReadOnly: true}, {Name: "plain", Directory: dir}}
 		})

@@ -13,6 +13,7 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
+	"starling/consensus/consensustest"
 	"starling/federation/fanout"
 	"starling/federation/identity"
 	"starling/node/config"
@@ -23,7 +24,7 @@ import (
 
 func TestAnOperatorHearsThatFilesAreRefused(t *testing.T) {
 	free := uint64(10)
-	files, err := blob.Open(blob.Options{Dir: t.TempDir(), Space: 50, Reserve: 10, Free: func() (uint64, error) { return free, nil }})
+	files, err := blob.Open(blob.Options{Dir: consensustest.Dir(t), Space: 50, Reserve: 10, Free: func() (uint64, error) { return free, nil }})
 	require.NoError(t, err)
 	w := newWorld(t, func(o *site.Options) { o.UserFiles = files })
 	assert.Empty(t, w.Warnings())
@@ -34,7 +35,7 @@ func TestAnOperatorHearsThatFilesAreRefused(t *testing.T) {
 
 // withUserFiles has a node take files of up to ten bytes, and twenty of each user.
 func withUserFiles(t *testing.T) func(*site.Options) {
-	files, err := blob.Open(blob.Options{Dir: t.TempDir(), Space: 1 << 20})
+	files, err := blob.Open(blob.Options{Dir: consensustest.Dir(t), Space: 1 << 20})
 	require.NoError(t, err)
 	return func(o *site.Options) {
 		o.UserFiles, o.UserFileLimits = files, config.UserFiles{Largest: 10, PerUser: 20}

@@ -20,6 +20,7 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/consensus"
+	"starling/consensus/consensustest"
 	"starling/consensus/outbox"
 	"starling/consensus/statedb"
 	"starling/federation/identity"
@@ -69,7 +70,7 @@ type world struct {
 // newWorld returns a broker for 8 cores with one built-in executor that takes
 // processes and containers, and data over http.
 func newWorld(t testing.TB, edit ...func(*site.Options)) *world {
-	w := &world{t: t, dir: t.TempDir(), diskFull: &atomic.Bool{}}
+	w := &world{t: t, dir: consensustest.Dir(t), diskFull: &atomic.Bool{}}
 	defaults := config.Default(true)
 	costs, err := accounting.NewTariff(accounting.TariffConfig{
 		Currency: "EUR", Rates: map[string]accounting.RateConfig{"core-seconds": {Price: "0.01", Energy: "0.001", Carbon: "0.0001"}},
@@ -154,7 +155,7 @@ func (w *world) crash() { w.restore(w.backup()) }
 
 // backup is a directory with the session store as it is now.
 func (w *world) backup() (copied string) {
-	copied = filepath.Join(w.t.TempDir(), "copy")
+	copied = filepath.Join(consensustest.Dir(w.t), "copy")
 	require.NoError(w.t, os.MkdirAll(copied, 0o700))
 	// The store commits whole transactions, so that a copy taken within a read
 	// transaction is what a crash leaves.
