@@ -4,7 +4,7 @@ GO ?= go
 # The commit stands in the programs where git tells which it is.
 STAMP := $(shell git status >/dev/null 2>&1 && echo -buildvcs=true || echo -buildvcs=false)
 
-.PHONY: all build install dist module test test-interop demo cluster-up cluster-demo cluster-down test-docker bench soak explore faults fuzz format lint clean
+.PHONY: all build install dist module test test-slow test-interop demo cluster-up cluster-demo cluster-down test-docker bench soak explore faults fuzz format lint clean
 
 all: build
 
@@ -34,22 +34,33 @@ endif
 module:
 	GO="$(GO)" sh deploy/package/module.sh "$(MODULE)"
 
-# Every test that needs no more than Go and a shell. Those of the pure core, which knows no
-# goroutines, run without the race detector, ten times as fast. Many others wait, for clocks
-# and for other programs: twice as many packages at once as there are cores keep those busy,
-# and as many tests in each. A program with the detector would also wait a second at its end,
-# and some tests start a hundred. Those that take the longest begin first, so that none is left
-# alone at the end. `make lint` vets everything, and more than `go test` would.
+# Many tests wait, for clocks and for other programs: twice as many packages at once as there are
+# cores keep those busy, and as many tests in each. Those that take the longest begin first, so that
+# none is left alone at the end. `make lint` vets everything, and more than `go test` would.
 AT_ONCE = $$((2 * $$(getconf _NPROCESSORS_ONLN)))
 GO_TEST = $(GO) test -vet=off -p $(AT_ONCE) -parallel $(AT_ONCE) -timeout 20m $(TESTFLAGS)
-PURE = ./accounting/... ./scheduling/... ./federation/digest ./federation/shortlist ./api/ivoa/...
-LONGEST = ./deploy/test/... ./deploy/flock ./node ./node/executor/... ./consensus
-test test-interop: export GORACE := atexit_sleep_ms=0 $(GORACE)
-# Property tests draw the same cases each time. `make test RAPID_SEED=0` looks for new ones.
-test test-interop: export RAPID_SEED ?= 1
+PROCESSES = ./deploy/test/...
+LONGEST = $(PROCESSES) ./deploy/simulation ./deploy/flock ./deploy/faults ./node ./node/executor/... ./consensus
+all_but = $$($(GO) list $(LONGEST) ./... | grep -vxF "$$($(GO) list $(1))")
+# Property tests draw the same cases each time. `make explore` looks for new ones.
+test test-slow test-interop: export RAPID_SEED ?= 1
+
+# The tests to run after every change. They are compiled like the programs that some of them build,
+# so that no package is compiled twice. GOGC trades memory for time, in the compiler and linker too.
+test: export GOFLAGS += -trimpath
+test: export CGO_ENABLED = 0
+test: export GOGC ?= 400
 test:
-	$(GO_TEST) $(PURE)
-	$(GO_TEST) -race $$($(GO) list $(LONGEST) ./... | grep -vxF "$$($(GO) list $(PURE) $(INTEROP))")
+	$(GO_TEST) $(call all_but,$(PROCESSES) $(INTEROP))
+
+# The tests of the program in real processes, and those of `make test` again with the race detector.
+# That makes them ten times as slow, so they try fewer seeds, and the pure core, which has no
+# goroutines, is left out. A program with the detector would also wait a second at its end.
+PURE = ./accounting/... ./scheduling/... ./federation/digest ./federation/shortlist ./api/ivoa/...
+test-slow test-interop: export GORACE := atexit_sleep_ms=0 $(GORACE)
+test-slow: export STARLING_STORMS ?= 1
+test-slow:
+	$(GO_TEST) -race -short $(call all_but,$(PURE) $(INTEROP))
 
 # What is tested with others' programs: batch systems, containers, workflow engines, notebooks,
 # a browser, and the tools that read what sites are given. `.ci/run` installs them. A browser gives

@@ -13,8 +13,8 @@
 // to get into it; recover_test.go spoils and loses what most of the nodes have.
 //
 // A process is dear: what doesn't need one is held by the packages themselves, and what
-// needs whole nodes by deploy/flock. Here is what users, programs, signals and disks do
-// to a real one.
+// needs whole nodes by deploy/simulation and deploy/flock. Here is what users, programs,
+// signals and disks do to a real one. `make test-slow` runs it.
 //
 // The binary is the one that users get, without the race detector: the detector sees whole
 // nodes in deploy/flock, and commands in cmd/starling. Nothing here waits for a time, but
