@@ -118,7 +118,7 @@ func BrokerOf(b *node.Broker) Broker {
 		Starter: b, Status: b, OfferSets: b, Rerunner: b, SessionControl: b.Sessions, Outputs: b.Sessions, connectors: b.Sessions,
 		DataFinder: b.Offers, PolicyChecker: b.Explain, Explainer: b.Explain, UserFiles: b.Staging, Dispatcher: b.Dispatch,
 		RecordReader: b.Record, Ledger: b.Record, Revoker: b.Record, Finaliser: b.Record, Permitter: b.Audit, Allowances: b.Billing,
-		Disputer: b.Record, Approver: b.Record,
+		Disputer: b.Record, Approver: b.Record, NameAssigner: b.Names,
 		Archiver: b.Retention, ShellOpener: b.Sessions,
 	}
 }
@@ -144,6 +144,7 @@ type services struct {
 	Status
 	Revoker
 	Finaliser
+	NameAssigner
 	Approver
 	Permitter
 	Allowances

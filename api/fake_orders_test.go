@@ -6,6 +6,7 @@ import (
 
 	"starling/accounting"
 	"starling/federation/identity"
+	"starling/node/localnames"
 	"starling/node/record"
 	"starling/node/retention"
 )
@@ -133,4 +134,10 @@ func (f *fake) adjusted(ctx context.Context, caller identity.Caller, order accou
 	f.mu.Unlock()
 	entry, err := f.HistoryEntry(ctx, caller, nil, attemptID)
 	return record.CompletionAnswer{HistoryEntry: entry}, err
+}
+
+func (f *fake) AssignName(_ context.Context, caller identity.Caller, order localnames.Order) (localnames.Assigned, error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return localnames.Assigned{Owner: order.User}, f.enter(caller)
 }

@@ -118,6 +118,7 @@ type Operation interface {
 	Permitter
 	Revoker
 	Finaliser
+	NameAssigner
 	Approver
 	Allowances
 	Status

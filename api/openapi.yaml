@@ -1850,6 +1850,34 @@ paths:
                   version: {type: integer, description: Of the log's commands.}
                   duplicate: {type: boolean, description: There was nothing to finalise.}
         default: {$ref: "#/components/responses/ProblemAnswer"}
+  /federation/names:
+    post:
+      tags: [federation]
+      operationId: assignName
+      summary: Say who owns the files and limits of an ambiguous user name (operators)
+      description: They were stored at this node before the users of its own key were called local:SITE:NAME. /readyz lists such names. An assignment to own-key can't be undone (409).
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [user, to]
+              properties:
+                user: {type: string, description: The name without prefix.}
+                to: {type: string, enum: [own-key, issuer]}
+      responses:
+        "200":
+          description: The name is assigned.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [owner]
+                properties:
+                  owner: {type: string}
+                  left: {type: string, description: The directory in the owner's home with the files whose paths were taken.}
+        default: {$ref: "#/components/responses/ProblemAnswer"}
   /federation/leave:
     post:
       tags: [federation]

@@ -331,6 +331,7 @@ var sampled = []struct {
 	{op: "POST /history/{ref}/dispute/answer", path: "/history/" + attemptID.String() + "/dispute/answer", body: `{"reason": "x"}`},
 	{op: "GET /federation/log", path: "/federation/log"},
 	{op: "POST /federation/finalise", path: "/federation/finalise"},
+	{op: "POST /federation/names", path: "/federation/names", body: `{"user": "alice", "to": "own-key"}`},
 	{op: "GET /availability", path: "/availability"},
 	{op: "GET /capabilities", path: "/capabilities"},
 	{op: "GET /.well-known/oauth-protected-resource", path: "/.well-known/oauth-protected-resource"},

@@ -134,6 +134,7 @@ func (s *Server) routes() []route {
 		{get, "/federation/revocations", s.federation.Revocations},
 		{post, "/federation/revocations", s.federation.Revoke},
 		{post, "/federation/finalise", s.federation.Finalise},
+		{post, "/federation/names", s.federation.AssignName},
 		{get, "/federation/rules", s.federation.Rules},
 		{post, approvalsPath, s.federation.Approve},
 		{post, "/federation/leave", s.federation.LeaveFederation},

@@ -73,6 +73,7 @@ var sent = map[string]string{
 	"POST /software":                                      `{"image": "images.example.org/m"}`,
 	"POST /maintenance":                                   `{"reason": "m"}`,
 	"POST /maintenance/capacity":                          `{"cores": 1}`,
+	"POST /federation/names":                              `{"user": "alice", "to": "own-key"}`,
 	"POST /federation/revocations":                        `{"node": "jpsrc", "reason": "m"}`,
 	"POST /requests":                                      sampleRequest,
 	"POST /direct":                                        sampleRequest,
@@ -450,7 +451,7 @@ var mayDo = map[string][]string{
 		"POST /requests 303", "POST /direct 303", "POST /executors 403", "POST /allocations 403", "POST /owners 403", "POST /pledges 403",
 		"POST /archives 403", "DELETE /archives/{period} 403",
 		"POST /federation/leave 403", "POST /federation/finalise 403", "POST /federation/revocations 403", "DELETE /federation/nodes/{name} 403", "POST /maintenance 403", "DELETE /maintenance 403", "POST /maintenance/capacity 403",
-		"POST /federation/approvals 403",
+		"POST /federation/approvals 403", "POST /federation/names 403",
 	},
 	"drone": {
 		"POST /policy/check 403", "PUT /uploads/{sha256} 403", "DELETE /uploads 403", "DELETE /uploads/{sha256} 403", "POST /software 403", "PUT /home/{name} 403", "DELETE /home/{name} 403",
@@ -458,14 +459,14 @@ var mayDo = map[string][]string{
 		"POST /requests 403", "POST /direct 403", "POST /executors 201", "POST /executors 200", "POST /allocations 403", "POST /owners 403", "POST /pledges 403",
 		"POST /archives 403", "DELETE /archives/{period} 403",
 		"POST /federation/leave 403", "POST /federation/finalise 403", "POST /federation/revocations 403", "DELETE /federation/nodes/{name} 403", "POST /maintenance 403", "DELETE /maintenance 403", "POST /maintenance/capacity 403",
-		"POST /federation/approvals 403",
+		"POST /federation/approvals 403", "POST /federation/names 403",
 	},
 	"eve": {
 		"POST /policy/check 200", "DELETE /uploads 200", "POST /software 403",
 		"POST /requests 403", "POST /direct 403", "POST /executors 403", "POST /allocations 403", "POST /owners 403", "POST /pledges 403",
 		"POST /archives 403", "DELETE /archives/{period} 403",
 		"POST /federation/leave 403", "POST /federation/finalise 403", "POST /federation/revocations 403", "DELETE /federation/nodes/{name} 403", "POST /maintenance 403", "DELETE /maintenance 403", "POST /maintenance/capacity 403",
-		"POST /federation/approvals 403",
+		"POST /federation/approvals 403", "POST /federation/names 403",
 	},
 }
 

@@ -16,6 +16,7 @@ import (
 	"starling/node/engine"
 	"starling/node/explain"
 	"starling/node/filestore"
+	"starling/node/localnames"
 	"starling/node/mobility"
 	"starling/node/notify"
 	"starling/node/offers"
@@ -51,6 +52,7 @@ type Broker struct {
 	Audit    *audit.Service
 
 	Retention *retention.Service
+	Names     *localnames.Service
 
 	site     *site.Node
 	booking  *booking.Service
@@ -101,6 +103,9 @@ func New(ctx context.Context, options site.Options) (*Broker, error) {
 	if err := b.endRecorded(ctx); err != nil {
 		return nil, fmt.Errorf("compare the session store with the record: %w", err)
 	}
+	if err := b.Names.Start(ctx, highWater == 0); err != nil {
+		return nil, fmt.Errorf("migrate the users of auth.ownKey: %w", err)
+	}
 	b.site.Engine.Decide(b.excuseSilence)
 	b.start(ctx, uncompared)
 	return b, nil
@@ -115,6 +120,7 @@ func assemble(node *site.Node) (*Broker, error) {
 	if b.Stores, err = filestore.New(node); err != nil {
 		return nil, err
 	}
+	b.Names = localnames.New(node, b.Audit, b.Billing, b.booking, b.Stores)
 	b.Retention = retention.New(node, b.Audit, b.Billing, b.Stores)
 	if b.Dispatch, err = dispatch.New(node, b.Audit, b.Billing, b.Record, b.booking, b.Stores); err != nil {
 		return nil, err

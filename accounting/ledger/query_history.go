@@ -15,7 +15,7 @@ func History(view accounting.View, caller accounting.Caller, ref accounting.Ref)
 	if !ok {
 		return accounting.HistoryEntry{}, accounting.NotFound("attempt " + accounting.Clip(string(ref)))
 	}
-	h, err := readAttempt(view, raw)
+	h, err := readRenamed(view, raw)
 	if err != nil {
 		return accounting.HistoryEntry{}, err
 	}
@@ -143,7 +143,7 @@ func Updates(view accounting.View, caller accounting.Caller, ref accounting.Ref,
 	if !ok {
 		return nil, "", accounting.NotFound("attempt " + accounting.Clip(string(ref)))
 	}
-	h, err := readAttempt(view, raw)
+	h, err := readRenamed(view, raw)
 	if err != nil {
 		return nil, "", err
 	}
@@ -184,7 +184,7 @@ func timeReported(u accounting.Update) accounting.Instant {
 // looks at a bounded number of rows.
 func Histories(view accounting.View, filter accounting.HistoryFilter, cursor accounting.Cursor, limit int) ([]accounting.HistoryEntry, accounting.Cursor, error) {
 	return attempts(view, filter, cursor, limit, func(filter accounting.HistoryFilter, raw [16]byte) (entry accounting.HistoryEntry, wanted bool, err error) {
-		h, err := readAttempt(view, raw)
+		h, err := readRenamed(view, raw)
 		if err != nil || h == nil || !wantsAttempt(filter, &h.HistoryEntry) {
 			return entry, false, err
 		}
@@ -209,8 +209,8 @@ func HistoryRows(view accounting.View, filter accounting.HistoryFilter, cursor a
 			HistoryRef: h.HistoryRef, Session: h.Session, Name: h.Name, Phase: h.Phase, Node: h.Node, Executor: h.Executor, Owners: h.Owners,
 			Trace: h.Trace, Opened: h.Opened, Ended: h.Ended, Charges: h.Charges, Bill: h.Bill, Superseded: h.Superseded,
 		}
-		if !wantsAttempt(filter, &entry) {
-			return row, false, nil
+		if err := applyRename(view, &entry); err != nil || !wantsAttempt(filter, &entry) {
+			return row, false, err
 		}
 		entry.Pending = accounting.IsPending(view, at)
 		return entry.Row(), true, nil
@@ -250,7 +250,7 @@ func attempts[T any](view accounting.View, filter accounting.HistoryFilter, curs
 	if span, err = cursor.After(span); err != nil {
 		return nil, "", err
 	}
-	return accounting.PageOf(view, span, limit, func(k []byte) (T, bool, error) {
+	return accounting.PageOf(withRenamed{view, filter.User}, span, limit, func(k []byte) (T, bool, error) {
 		_, raw := timedRef(k)
 		return read(filter, raw)
 	})

@@ -84,12 +84,15 @@ func CheckIDs(ids map[string]string, s *store.Session) error {
 		"tag": string(o.TAG.ID), "programme": string(o.Programme.ID), "proposal": string(o.Proposal.ID),
 		"user": string(o.User.ID), "group": string(o.Group.ID), "session": s.ID.String(),
 	}
+	_, _, renamed := o.User.ID.CutLocal() // perhaps after the despatch
 	for _, kind := range slices.Sorted(maps.Keys(ids)) {
 		wanted, known := own[kind]
+		_, plain, _ := accounting.OwnerID(wanted).CutLocal()
 		field := "/ids/" + kind
 		switch {
 		case !known:
 			return &problem.Problem{Code: problem.CodeInvalid, Field: field, Detail: fmt.Sprintf("%.40q is no owner of an attempt: those are tag, programme, proposal, user, group and session", kind)}
+		case renamed && (ids[kind] == string(plain) || kind == "tag" || kind == "programme"):
 		case ids[kind] != wanted && wanted == "":
 			return &problem.Problem{Code: problem.CodeInvalid, Field: field, Detail: fmt.Sprintf("the attempt has no %s", kind)}
 		case ids[kind] != wanted:

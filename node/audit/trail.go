@@ -54,6 +54,7 @@ const (
 	ActionExpel    Action = "expel"
 	ActionRevoke   Action = "revoke"
 	ActionErase    Action = "erase"    // a user
+	ActionAssign   Action = "assign"   // the files and limits of an ambiguous name
 	ActionFinalise Action = "finalise" // an upgrade
 	ActionClose    Action = "close"    // a period
 	ActionDrain    Action = "drain"    // and resume

@@ -81,10 +81,16 @@ func (svc *Service) Draw(tx *engine.Tx, f Funds, v Verdict) ([]accounting.Draw, 
 	var draws []accounting.Draw
 	var changed []store.Allowance
 	var missing Lacking
-	now := tx.Now()
+	now, inherited := tx.Now(), false
 	for _, id := range v.hard {
 		need := amountOf(v.Estimate, id)
 		if need == 0 {
+			continue
+		}
+		if f.inherits(id) {
+			if inherited = true; f.recordedHolds != svc.inheritedHolds.Load() { // the verdict may have missed a hold
+				missing.shares = append(missing.shares, share{id: id, least: need})
+			}
 			continue
 		}
 		a := svc.allowance(tx, id, f)
@@ -99,6 +105,9 @@ func (svc *Service) Draw(tx *engine.Tx, f Funds, v Verdict) ([]accounting.Draw, 
 	}
 	if len(missing.shares) > 0 {
 		return nil, nil, &missing
+	}
+	if inherited {
+		svc.inheritedHolds.Add(1)
 	}
 	return draws, changed, nil
 }
@@ -228,10 +237,11 @@ const maxAsks = 256
 // ask asks the record for allowances and waits for the answer, which FundsOf
 // then reads. Where another asks already, it waits for that.
 func (svc *Service) ask(ctx context.Context, patience time.Duration, f Funds, missing *Lacking) error {
+	holds := svc.inheritedHolds.Load()
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		for _, x := range missing.shares {
 			a := svc.allowance(tx, x.id, f)
-			if a.Number > f.allowances[x.id].Number {
+			if a.Number > f.allowances[x.id].Number || f.inherits(x.id) {
 				continue
 			}
 			a.Number++
@@ -250,6 +260,7 @@ func (svc *Service) ask(ctx context.Context, patience time.Duration, f Funds, mi
 		}
 		return &problem.Problem{Code: problem.CodeFunds, RetryAfter: askAgain, Detail: svc.unasked(f, missing.shares[0], err)}
 	}
+	svc.recordedHolds.Store(holds)
 	return nil
 }
 

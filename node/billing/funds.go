@@ -28,18 +28,24 @@ type Funds struct {
 	// apart is since when others may have spent what this node doesn't know of; 0 if
 	// it hears them.
 	apart scheduling.Instant
+	// inherited are among Budgets. They count the first recordedHolds of Service.inheritedHolds.
+	inherited     []accounting.Budget
+	recordedHolds int64
 }
 
 // FundsOf reads what the record says of those who pay.
 func (svc *Service) FundsOf(ctx context.Context, o accounting.Owners) (Funds, error) {
-	f := Funds{allowances: map[accounting.BudgetID]accounting.Allowance{}, apart: svc.apart()}
+	f := Funds{allowances: map[accounting.BudgetID]accounting.Allowance{}, apart: svc.apart(), recordedHolds: svc.recordedHolds.Load()}
 	if o.User.ID == "" {
 		return f, nil
 	}
-	err := svc.Record.View(ctx, func(view accounting.View) error {
+	err := svc.Record.View(ctx, func(view accounting.View) (err error) {
+		if f.inherited, err = svc.InheritedLimits(view, o.Payer()); err != nil {
+			return err
+		}
+		f.Budgets = slices.Clone(f.inherited)
 		for _, owner := range o.Path() {
-			filter := accounting.BudgetFilter{Caller: accounting.Everyone(), Owner: owner, Limited: true}
-			budgets, _, err := ledger.Budgets(view, filter, "", accounting.MaxLimit)
+			budgets, err := limitsOf(view, owner)
 			if err != nil {
 				return err
 			}

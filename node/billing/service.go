@@ -4,6 +4,7 @@
 package billing
 
 import (
+	"sync/atomic"
 	"time"
 
 	"starling/accounting"
@@ -21,6 +22,8 @@ type Service struct {
 	rates  *Rates
 	// poolName is the name of the executor whose own a pool is, "" for the node's.
 	poolName func(*engine.Tx, identity.UUID) string
+	// inheritedHolds counts the holds against inherited limits, and recordedHolds those known to be in the record.
+	inheritedHolds, recordedHolds atomic.Int64
 }
 
 type state struct {
@@ -44,6 +47,7 @@ func (svc *Service) state(tx *engine.Tx) *state { return svc.memory.In(tx) }
 // Restore takes up the allowances that the store has.
 func (svc *Service) Restore(tx *engine.Tx, allowances map[accounting.BudgetID]store.Allowance) {
 	*svc.state(tx) = state{allowances: allowances}
+	svc.inheritedHolds.Add(1) // the outbox may have some
 }
 
 // RatesAt is what an hour costs at present, for other nodes to compare with theirs.

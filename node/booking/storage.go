@@ -174,3 +174,15 @@ func (svc *Service) keptFor(tx *engine.Tx, caller identity.Caller, id identity.U
 	}
 	return nil
 }
+
+// RenameKept gives another user the storage that some sessions have left.
+func (svc *Service) RenameKept(tx *engine.Tx, from, to string, sessions map[identity.UUID]bool) {
+	for id, k := range svc.state(tx).kept {
+		if k.User == from && sessions[k.Session] {
+			renamed := *k
+			renamed.User = to
+			svc.state(tx).kept[id] = &renamed
+			tx.Store(func(disk *store.Tx) error { return disk.PutKept(&renamed) })
+		}
+	}
+}

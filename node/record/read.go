@@ -95,6 +95,9 @@ func (svc *Service) Budgets(ctx context.Context, caller identity.Caller, how *Lo
 		if page, next, err = ledger.Budgets(view, filter, cursor, limit); err != nil {
 			return err
 		}
+		if page, err = svc.billing.WithInherited(view, filter, page, cursor == ""); err != nil {
+			return err
+		}
 		return ledger.Explain(view, page)
 	})
 	return page, next, err

@@ -2,6 +2,7 @@ package retention
 
 import (
 	"context"
+	"slices"
 
 	"starling/accounting"
 	"starling/accounting/ledger"
@@ -90,6 +91,8 @@ func (svc *Service) expireAudit(ctx context.Context) error {
 		}); err != nil {
 			return err
 		}
+		// Renames stay, since the history is read by them.
+		page = slices.DeleteFunc(page, func(r accounting.AuditEntry) bool { return r.Action == accounting.ActionRename })
 		if len(page) == 0 {
 			continue
 		}

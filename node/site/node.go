@@ -22,8 +22,11 @@ type Node struct {
 	Mint   store.Mint
 	Counts *counts
 	Hub    *events.Hub
-	terms  atomic.Pointer[Terms]
-	lists  Claims
+	// LocalNames is nil unless the users of the node's own key have a prefix.
+	LocalNames atomic.Pointer[store.LocalNames]
+
+	terms atomic.Pointer[Terms]
+	lists Claims
 }
 
 // New completes options. The first UUIDs are newer than a time.

@@ -71,6 +71,7 @@ type Options struct {
 	Sessions   config.Sessions
 	Scheduling config.Scheduling
 	Site       config.Site
+	OwnKey     OwnKey
 	// StorageElements are the site's own; Transfers says of them, and of all else,
 	// how data come here.
 	StorageElements []config.StorageElement

@@ -82,6 +82,8 @@ type Options struct {
 	NewBackend func(name string, c config.Config, client *despatch.Client, log *slog.Logger) (*Backend, error)
 	// Drain is for clients' requests in the place of the constant, for tests on busy machines.
 	Drain time.Duration
+
+	hadPrefix bool // the store has users of the own key under local:SITE:NAME
 }
 
 // A Node is a whole node at work.
@@ -155,6 +157,13 @@ func Open(ctx context.Context, o Options) (_ *Node, err error) {
 	if err != nil {
 		return nil, unavailable(err, c)
 	}
+	if err := sessions.View(func(disk *store.Tx) error {
+		names, err := disk.LocalNames()
+		o.hadPrefix = names != nil
+		return err
+	}); err != nil {
+		return nil, err
+	}
 	known, err := openTrust(o, metrics, stops)
 	if err != nil {
 		return nil, err
@@ -171,18 +180,20 @@ func Open(ctx context.Context, o Options) (_ *Node, err error) {
 	if err != nil {
 		return nil, err
 	}
-	broker, err := startBroker(o, sessions, n.shared, networkOf(o, n.shared, known), delegatedBy(c, known), tokens, catalogues, engines, spans.Tracer(), metrics, stops)
+	broker, err := startBroker(o, sessions, n.shared, known, tokens, catalogues, engines, spans.Tracer(), metrics, stops)
 	if err != nil {
 		return nil, err
 	}
-	known.engine = broker.EngineOf
+	known.engine, known.meet = broker.EngineOf, broker.Names.Meet
 	again := make(chan os.Signal)
 	keys, err := keepKeys(o, public, n.shared, metrics, again, stops)
 	if err != nil {
 		return nil, err
 	}
 	reload := &reloading{Options: o, broker: broker, known: known, keys: keys, now: c}
-	warnings := func() []string { return slices.Concat(keys.reloader.Troubles(), known.troubles(), reload.troubles()) }
+	warnings := func() []string {
+		return slices.Concat(keys.reloader.Troubles(), known.troubles(), reload.troubles(), broker.Names.Warnings())
+	}
 	server, err := newServer(o, broker, engines, n.shared, warnings, known, spans.Tracer(), metrics)
 	if err != nil {
 		return nil, err
@@ -271,7 +282,7 @@ func openStore(o Options, metrics prometheus.Registerer, stops *stack) (*store.S
 const reserve = 1 << 30
 
 // startBroker starts the broker.
-func startBroker(o Options, sessions *store.Store, shared *record, others site.Network, delegated delegatedFunc, tokens *credentials.Keeper, catalogues *catalogue.Finder, engines *workflow.Site, tracer *tracing.Tracer, metrics prometheus.Registerer, stops *stack) (*node.Broker, error) {
+func startBroker(o Options, sessions *store.Store, shared *record, known *trust, tokens *credentials.Keeper, catalogues *catalogue.Finder, engines *workflow.Site, tracer *tracing.Tracer, metrics prometheus.Registerer, stops *stack) (*node.Broker, error) {
 	c := o.Config
 	terms, err := termsOf(c)
 	if err != nil {
@@ -326,7 +337,7 @@ func startBroker(o Options, sessions *store.Store, shared *record, others site.N
 		Capacity: terms.Capacity,
 		BuiltIn:  append([]string{}, c.Executors...),
 		Offers:   c.Offers, Sessions: c.Sessions, Site: c.Site, StorageElements: c.StorageElements, Transfers: c.TransferSite(), Costs: terms.Costs, Policy: terms.Policy, Areas: areas, Connect: c.Connect,
-		Network: others, Brokers: brokers, Delegated: delegated, Placement: c.Placement, Scheduling: c.Scheduling,
+		Network: networkOf(o, shared, known), Brokers: brokers, Delegated: delegatedBy(c, known), OwnKey: known.now.Load().ownKey, Placement: c.Placement, Scheduling: c.Scheduling,
 		Uploads: sent, UploadRetention: c.Uploads.Retention, Credentials: tokens, Cache: kept, Catalogues: catalogues, Workflows: engines, Notebooks: notebooks, UserFiles: own, UserFileLimits: c.UserFiles,
 		Results: c.Results, Rucio: rucioTargets(o), Outbound: outbound.Options{Allow: c.Outbound.Ranges(), AllowPrivate: c.Dev, Now: o.Now},
 		Home: home, Stores: c.Stores, Software: openSoftware(o, tokens, stops), RunRetention: c.Executor.Process.OutputRetention,

@@ -12,6 +12,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"starling/accounting"
 	"starling/api"
 	"starling/api/auth"
 	"starling/api/auth/exchange"
@@ -20,6 +21,7 @@ import (
 	"starling/federation/outbound"
 	"starling/node/config"
 	"starling/node/credentials"
+	"starling/node/site"
 )
 
 // trust is whose tokens a node believes, and what it makes of their bearers.
@@ -30,6 +32,8 @@ type trust struct {
 	now atomic.Pointer[belief]
 	// engine says on whose behalf the engine of a workflow asks.
 	engine func(token string) (caller identity.Caller, is bool, err error)
+	// meet sees each caller before her request is served; it may be nil.
+	meet func(context.Context, identity.Caller)
 	// exchanges are the issuers that give tokens in exchange for those of their users, by their URLs.
 	exchanges map[string]*exchange.Client
 }
@@ -39,6 +43,7 @@ type belief struct {
 	bearer  auth.Bearer
 	issuers []api.Issuer
 	sources []source
+	ownKey  site.OwnKey
 }
 
 // source is an issuer, as it was configured when it was first asked.
@@ -51,7 +56,7 @@ type source struct {
 // to be there.
 func openTrust(o Options, metrics prometheus.Registerer, stops *stack) (*trust, error) {
 	t := &trust{options: o, metrics: metrics, exchanges: map[string]*exchange.Client{}}
-	t.now.Store(&belief{})
+	t.now.Store(&belief{ownKey: site.OwnKey{Prefixed: o.hadPrefix}})
 	stops.push(func() error { t.drop(t.now.Load().sources); return nil })
 	if err := t.follow(o.Config); err != nil {
 		return nil, err
@@ -97,18 +102,20 @@ func (t *trust) follow(c config.Config) error {
 		mapping.Executors[key.Issuer()] = name
 		trusted = append(trusted, auth.Executor(key, append(slices.Clone(c.Auth.Audience), c.URL)))
 	}
+	next := &belief{}
 	if c.Dev || c.Auth.OwnKey { // the node's own key counts in development, or where configuration says so
 		own, err := auth.LoadIssuer(c.Data)
 		if err != nil {
 			return err
 		}
 		mapping.Own = own.Name()
-		if !c.Dev && (len(c.Auth.Issuers) > 0 || !c.Federation.Alone()) { // the ledger has users whom others vouch for
-			mapping.Namespace = "local:" + c.Name + ":"
+		// The prefix comes when the ledger has users whom others vouch for. It stays, or users would lose their data.
+		if !c.Dev && (len(c.Auth.Issuers) > 0 || !c.Federation.Alone() || t.now.Load().ownKey.Prefixed) {
+			mapping.Namespace = accounting.LocalPrefix(accounting.NodeName(c.Name))
 		}
+		next.ownKey = site.OwnKey{Issuer: own.Name(), Prefixed: mapping.Namespace != ""}
 		trusted = append(trusted, own.Trusted())
 	}
-	next := &belief{}
 	t.drop(slices.DeleteFunc(slices.Clone(before), func(s source) bool { return slices.ContainsFunc(c.Auth.Issuers, s.reaches) }))
 	for _, issuer := range c.Auth.Issuers {
 		at := slices.IndexFunc(before, func(s source) bool { return s.reaches(issuer) })
@@ -122,6 +129,7 @@ func (t *trust) follow(c config.Config) error {
 			}
 			next.sources = append(next.sources, source{issuer, provider})
 		}
+		next.ownKey.OtherPrefixes = append(next.ownKey.OtherPrefixes, issuer.Prefix)
 		provider := next.sources[len(next.sources)-1].Provider
 		trusted = append(trusted, auth.Trusted{Name: issuer.URL, Audiences: c.Auth.Audience, Keys: provider, Groups: issuer.Groups, UserInfo: provider.UserInfo})
 		next.issuers = append(next.issuers, api.Issuer{
@@ -155,7 +163,11 @@ func (t *trust) drop(sources []source) {
 func (t *trust) Authenticate(r *http.Request) (identity.Caller, error) {
 	bearer := t.now.Load().bearer
 	bearer.Engine = t.engine
-	return bearer.Authenticate(r)
+	caller, err := bearer.Authenticate(r)
+	if err == nil && t.meet != nil {
+		t.meet(r.Context(), caller)
+	}
+	return caller, err
 }
 
 // Delegated is described at api.Mapping.

@@ -80,7 +80,7 @@ json.`,
 	}
 	cmd.Flags().BoolVarP(&watch, "watch", "w", false, "keep the table up to date until Ctrl-C")
 	cmd.Flags().BoolVar(&log, "log", false, "show each node's copy of the replicated log")
-	cmd.AddCommand(newRemoveNode(a), newNodeKeys(a), newFinalise(a), newRevokeNode(a), newRevokedNodes(a), newReinstateNode(a))
+	cmd.AddCommand(newRemoveNode(a), newNodeKeys(a), newFinalise(a), newAssign(a), newRevokeNode(a), newRevokedNodes(a), newReinstateNode(a))
 	return cmd
 }
 

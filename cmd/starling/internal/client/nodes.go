@@ -18,6 +18,7 @@ import (
 	"starling/node/cluster"
 	"starling/node/dispatch"
 	"starling/node/foreign"
+	"starling/node/localnames"
 	"starling/node/record"
 )
 
@@ -48,6 +49,12 @@ func (c *Client) Nodes(ctx context.Context) (*NodeList, error) {
 func (c *Client) Finalise(ctx context.Context) (*record.Finalised, error) {
 	out := new(record.Finalised)
 	return out, c.read(ctx, call{method: http.MethodPost, path: "/federation/finalise"}, out)
+}
+
+// AssignName says who owns the files and limits of an ambiguous user name.
+func (c *Client) AssignName(ctx context.Context, order localnames.Order) (*localnames.Assigned, error) {
+	out := new(localnames.Assigned)
+	return out, c.order(ctx, "/federation/names", order, "", out)
 }
 
 // Expel takes another node out, that is gone for good, and returns the nodes that

@@ -1,0 +1,33 @@
+package api
+
+import (
+	"context"
+	"net/http"
+
+	"github.com/go-json-experiment/json"
+
+	"starling/api/internal/web"
+	"starling/federation/identity"
+	"starling/node/localnames"
+)
+
+// NameAssigner settles a name that a user of the node's own key has shared with a user of an issuer.
+type NameAssigner interface {
+	AssignName(ctx context.Context, caller identity.Caller, order localnames.Order) (localnames.Assigned, error)
+}
+
+// AssignName answers POST /federation/names.
+func (s *nodeHandlers) AssignName(v *web.Context) error {
+	if err := v.OnlyJSON(); err != nil {
+		return err
+	}
+	var order localnames.Order
+	if err := v.DecodeJSON(&order, json.RejectUnknownMembers(true)); err != nil {
+		return err
+	}
+	answer, err := s.Broker.AssignName(v.Request().Context(), v.Caller, order)
+	if err != nil {
+		return err
+	}
+	return v.AnswerJSON(http.StatusOK, answer)
+}
