@@ -2,7 +2,6 @@ package simulation
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -49,7 +48,7 @@ func (m *machine) close() {
 
 func (m *machine) registration(addr netip.Addr) despatch.Registration {
 	return despatch.Registration{
-		Name: m.name, Capacity: despatch.Capacity(m.site.config.Capacity), Checkpoints: true,
+		Name: m.name, Capacity: despatch.Capacity(m.site.config.Capacity), Checkpoints: true, Images: []string{"sim"},
 		Kinds:   []string{ivoa.KindProcess, ivoa.KindTask, ivoa.KindSimpleData, despatch.KindChecksums, despatch.KindListing, despatch.KindGangProcess},
 		Schemes: []string{despatch.SchemeSent},
 		Fabric:  &despatch.Fabric{Network: m.site.name, Address: addr.String()},
@@ -68,7 +67,7 @@ func (m *machine) Run(ctx context.Context, d *despatch.Despatch, report executor
 	}
 	return a.Perform(ctx, func(ctx context.Context, action string, r *despatch.Run) (*despatch.Completion, error) {
 		p := &program{machine: m, attempt: a, secrets: r.Secrets}
-		if err := json.Unmarshal(r.Executable, p); err != nil || len(p.Command) < 3 {
+		if err := p.parse(r.Executable); err != nil || len(p.Command) < 3 {
 			return work.Failure(executor.CodeUnsupported, false, fmt.Errorf("%s is no simulated program", r.Executable)), nil
 		}
 		return p.run(ctx, action)
@@ -94,7 +93,7 @@ func (p *program) run(ctx context.Context, action string) (*despatch.Completion,
 		if ctx.Err() != nil {
 			return work.Stopped(ctx)
 		}
-		if err := p.launch(action); err != nil {
+		if err := p.launch(ctx, action); err != nil {
 			return work.Failure(executor.CodeInternal, true, err), nil
 		}
 	}
@@ -112,7 +111,7 @@ func (p *program) run(ctx context.Context, action string) (*despatch.Completion,
 	return p.outcome(ctx, s)
 }
 
-func (p *program) launch(action string) error {
+func (p *program) launch(ctx context.Context, action string) error {
 	a, d := p.attempt, p.attempt.Despatch
 	if err := a.Begin(action); err != nil {
 		return err
@@ -128,6 +127,7 @@ func (p *program) launch(action string) error {
 	}
 	s = p.site.f.begin(s)
 	p.site.f.note("%s starts: %s, attempt %d, inputs %v", s, s.id, d.Attempt, s.inputs)
+	defer p.sendSteps(ctx, s)
 	return errors.Join(
 		writeFile(a.Dir.Join("stdout"), s.result()), writeFile(a.Dir.Join("stderr"), ""),
 		writeFile(filepath.Join(a.Dir.Work(), "output", "result"), s.result()),

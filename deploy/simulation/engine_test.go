@@ -1,0 +1,51 @@
+package simulation
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"strings"
+
+	"starling/api/ivoa"
+	"starling/node/config"
+	"starling/node/workflow"
+)
+
+// A simulated workflow is a simulated program that first sends two steps over TES. The longer one outlasts it.
+
+// withEngine gives a site the simulated engine, and none of those that this machine may have.
+func withEngine(c *config.Config) {
+	c.Engines = []config.Engine{{Name: "sim", Type: "SIM", Command: []string{"true", "{tes}", "{workflow}"}, Environment: map[string]string{"TOKEN": "{token}"}}}
+	for _, known := range workflow.Known() {
+		c.Engines = append(c.Engines, config.Engine{Name: known.Name, Command: []string{"/nonexistent"}})
+	}
+}
+
+// workflowRequest names a workflow that nobody fetches: the engine reads only its parameters.
+func workflowRequest(name string, command []string) string {
+	return fmt.Sprintf(`{"meta": {"name": %q}, "schedule": {"requested": {"duration": "PT10M"}}, "executable": {"kind": %q, "type": "SIM",
+		"url": "https://workflow.invalid/sim", "parameters": {"command": ["%s"], "environment": {"TAG": %q}}}}`,
+		name, ivoa.KindWorkflow, strings.Join(command, `", "`), command[1])
+}
+
+// parse reads an executable. That of a workflow has the program in its parameters.
+func (p *program) parse(executable []byte) error {
+	if err := json.Unmarshal(executable, p); err != nil || p.Environment["WORKFLOW_PARAMETERS"] == "" {
+		return err
+	}
+	return json.Unmarshal([]byte(p.Environment["WORKFLOW_PARAMETERS"]), p)
+}
+
+func (p *program) sendSteps(ctx context.Context, engine start) {
+	token, isEngine := p.secrets["TOKEN"]
+	if !isEngine {
+		return
+	}
+	for _, duration := range []string{"3s", "70s"} {
+		var step struct{ ID string }
+		task := fmt.Sprintf(`{"executors": [{"image": "sim", "command": ["sim", "%s/step", %q], "env": {"ENGINE": %q}}]}`, engine.tag, duration, engine.result())
+		err := p.site.call(ctx, token.Reveal(), http.MethodPost, "/ga4gh/tes/v1/tasks", task, &step)
+		p.site.f.note("%s sends step %s (error: %.300v)", engine, step.ID, err)
+	}
+}

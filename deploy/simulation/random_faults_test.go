@@ -1,0 +1,212 @@
+package simulation
+
+import (
+	"time"
+)
+
+// An episode is a fault or an operator's action at a site. It calls meanwhile, and then undoes what can be undone.
+type episode func(sc *scenario, s *site, meanwhile func())
+
+func episodes() []episode {
+	return []episode{
+		(*scenario).killNode, (*scenario).cutPower, (*scenario).pauseNode, (*scenario).partition, (*scenario).cutOneWay,
+		(*scenario).slowLinks, (*scenario).delayOutbox, (*scenario).runOutOfSpace, (*scenario).skewClock, (*scenario).sicken,
+		(*scenario).replaceDisk, (*scenario).replaceDisk, (*scenario).removeSite,
+		(*scenario).drainSite, (*scenario).runUrgentJob, (*scenario).closePeriod,
+	}
+}
+
+// playEpisode plays one, which ends before or after the takeover. Sometimes a second one happens during it.
+func (sc *scenario) playEpisode(from []episode) {
+	wait := func() {
+		time.Sleep(pick(sc.dice, sc.between(0, 20*time.Second), sc.between(takeover, 2*takeover)))
+	}
+	first := pick(sc.dice, sc.up()...)
+	pick(sc.dice, from...)(sc, first, func() {
+		if second := pick(sc.dice, sc.up()...); second != first && sc.chance(0.25) {
+			time.Sleep(sc.between(0, takeover))
+			pick(sc.dice, from...)(sc, second, wait)
+		}
+		wait()
+	})
+}
+
+// lastMoments sometimes keeps what a site does before a fault out of the record. The returned function ends that.
+func (sc *scenario) lastMoments(s *site) (end func()) {
+	if sc.chance(0.6) {
+		return func() {}
+	}
+	over := sc.open(unrecorded, s)
+	s.holdOutbox(true)
+	time.Sleep(sc.between(time.Second, 20*time.Second))
+	return func() { s.holdOutbox(false); over() }
+}
+
+// goDown stops a site in some way, and returns the function that ends its outage in the timeline.
+func (sc *scenario) goDown(s *site, how func()) (end func()) {
+	defer sc.lastMoments(s)()
+	end = sc.open(down, s)
+	how()
+	return end
+}
+
+func (sc *scenario) killNode(s *site, meanwhile func()) {
+	defer sc.goDown(s, s.kill)()
+	meanwhile()
+	s.start()
+}
+
+func (sc *scenario) cutPower(s *site, meanwhile func()) {
+	defer sc.goDown(s, s.powerOff)()
+	meanwhile()
+	s.start()
+}
+
+func (sc *scenario) pauseNode(s *site, meanwhile func()) {
+	defer sc.goDown(s, s.pause)()
+	meanwhile()
+	s.resume()
+}
+
+// partition cuts one site off, or all from each other, so that there is no majority.
+func (sc *scenario) partition(s *site, meanwhile func()) {
+	defer sc.open(unrecorded, s)()
+	sc.isolate(s)
+	if sc.chance(0.3) {
+		for _, other := range sc.others(s) {
+			sc.isolate(other)
+		}
+		time.Sleep(sc.between(10*time.Second, takeover))
+		sc.mendLinks()
+		sc.isolate(s)
+	}
+	meanwhile()
+	sc.mendLinks()
+}
+
+func (sc *scenario) cutOneWay(s *site, meanwhile func()) {
+	defer sc.open(unrecorded, s)()
+	outbound := sc.chance(0.5)
+	for _, other := range some(sc.dice, 0.7, sc.others(s)) {
+		if outbound {
+			sc.cut(s, other)
+		} else {
+			sc.cut(other, s)
+		}
+	}
+	meanwhile()
+	sc.mendLinks()
+}
+
+func (sc *scenario) slowLinks(s *site, meanwhile func()) {
+	defer sc.open(unrecorded, s)()
+	sc.delay(s, pick(sc.dice, 50*time.Millisecond, 300*time.Millisecond, 1500*time.Millisecond))
+	meanwhile()
+	sc.delay(s, latency)
+}
+
+func (sc *scenario) delayOutbox(s *site, meanwhile func()) {
+	defer sc.open(unrecorded, s)()
+	s.holdOutbox(true)
+	meanwhile()
+	s.holdOutbox(false)
+}
+
+func (sc *scenario) runOutOfSpace(s *site, meanwhile func()) {
+	defer sc.open(noSpace, s)()
+	s.fillDisk(true)
+	meanwhile()
+	s.fillDisk(false)
+}
+
+// maxSkew keeps two clocks within the 30 s beyond which nodes refuse each other.
+const maxSkew = 10 * time.Second
+
+// skewClock restarts a node with a wrong clock, which it keeps.
+func (sc *scenario) skewClock(s *site, meanwhile func()) {
+	sc.open(wrongClock, s)
+	sc.killNode(s, func() { s.setClock(sc.between(-maxSkew, maxSkew).Round(time.Second)) })
+	meanwhile()
+}
+
+func (sc *scenario) sicken(s *site, meanwhile func()) {
+	defer sc.open(sick, s)()
+	s.breakExecutors(pick(sc.dice, []string{builtIn}, []string{worker}, []string{builtIn, worker})...)
+	meanwhile()
+	s.breakExecutors()
+}
+
+// maySpare reports whether the federation can do without a site's copy of the log, and waits until that is safe.
+func (sc *scenario) maySpare() bool {
+	if sc.active(outage) || len(sc.up()) < 3 {
+		return false
+	}
+	sc.settle()
+	return true
+}
+
+// replaceDisk loses a site's data, and starts it from a backup or from nothing.
+func (sc *scenario) replaceDisk(s *site, meanwhile func()) {
+	if !sc.maySpare() {
+		return
+	}
+	if sc.chance(0.7) {
+		sc.backups[s] = s.backup()
+		time.Sleep(sc.between(5*time.Second, 2*time.Minute))
+	}
+	defer sc.goDown(s, func() { sc.open(dataLoss, s)(); s.loseDisk() })()
+	meanwhile()
+	if backup := sc.backups[s]; backup != "" {
+		s.restore(backup)
+	}
+	s.start()
+	sc.settle()
+}
+
+// removeSite loses a site for good. The first stays, since it decides about Carol's allocation.
+func (sc *scenario) removeSite(s *site, meanwhile func()) {
+	if s == sc.a || sc.active(sick|drained) || !sc.maySpare() {
+		return
+	}
+	defer sc.goDown(s, func() { sc.open(dataLoss|removed, s)(); s.loseDisk() })()
+	meanwhile()
+	sc.eventually(s.name+" to be removed", func() bool {
+		time.Sleep(5 * time.Second)
+		return pick(sc.dice, sc.up()...).try(operator, "nodes remove %s", s.name).status == 0
+	})
+}
+
+func (sc *scenario) drainSite(s *site, meanwhile func()) {
+	defer sc.open(drained, s)()
+	executor := pick(sc.dice, "", "", "--executor "+builtIn)
+	if s.try(operator, "drain %s %s --reason test", executor, pick(sc.dice, "", "--stop")).status == 0 {
+		meanwhile()
+		s.do(operator, "resume %s", executor)
+	}
+}
+
+func (sc *scenario) runUrgentJob(s *site, meanwhile func()) {
+	s.try(operator, "run --detach --priority urgent --cores %d --for 2m -- sim urgent 15s", machineCores)
+	meanwhile()
+}
+
+// closePeriod archives the attempts that have ended. As the manual says, older backups are no good after that.
+func (sc *scenario) closePeriod(*site, func()) {
+	if sc.during(outage, time.Now(), time.Now()) {
+		return
+	}
+	for i, s := range sc.up() {
+		if s.try(operator, "close 2026A --early").status != 0 {
+			return
+		}
+		if i == 0 { // nothing is deleted before a second site has signed
+			sc.archived = append(sc.archived, s.attempts()...)
+			sc.open(closed, s)()
+			clear(sc.backups)
+		}
+		var list struct{ Archives []struct{ Awaited []string } }
+		if s.get(operator, "/archives", &list) != nil || i > 0 && len(list.Archives[len(list.Archives)-1].Awaited) == 0 {
+			return
+		}
+	}
+}

@@ -1,0 +1,163 @@
+package simulation
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// submission is a command line in the making, with what it means.
+type submission struct {
+	*job
+	flags, arguments []string
+}
+
+func (s *submission) flag(format string, args ...any) {
+	s.flags = append(s.flags, fmt.Sprintf(format, args...))
+}
+
+// A jobOption is one feature of `starling run`.
+type jobOption struct {
+	probability float64
+	workflows   bool // can have it too
+	apply       func(*astronomer, *submission)
+}
+
+func jobOptions() []jobOption {
+	return []jobOption{
+		{0.08, true, func(_ *astronomer, s *submission) { s.workflow = true }},
+		{0.35, false, (*astronomer).asArray},
+		{0.3, false, (*astronomer).withUpload},
+		{0.45, false, (*astronomer).afterAnother},
+		{0.1, false, (*astronomer).afterAnother},
+		{0.2, true, (*astronomer).atSites},
+		{0.2, true, func(_ *astronomer, s *submission) { s.noRestart = true; s.flag("--no-restart") }},
+		{0.3, true, func(_ *astronomer, s *submission) { s.priority = "low"; s.flag("--priority low") }},
+		{0.4, false, func(_ *astronomer, s *submission) { s.cores = machineCores; s.flag("--cores %d", s.cores) }},
+		{0.08, false, func(_ *astronomer, s *submission) { s.machines = 2; s.flag("--machines 2") }},
+		{0.3, false, func(_ *astronomer, s *submission) { s.arguments = append(s.arguments, "linger") }},
+		{0.15, false, func(u *astronomer, s *submission) {
+			s.failing = []string{pick(u.dice, s.indices...)}
+			s.arguments = append(s.arguments, "fail="+s.failing[0])
+		}},
+		{0.2, true, func(u *astronomer, s *submission) {
+			if u.Proposal != "" {
+				s.shared = new(true)
+				s.flag("--share")
+			}
+		}},
+	}
+}
+
+func (u *astronomer) asArray(s *submission) {
+	s.indices, s.each = nil, u.chance(0.3)
+	for i := range 2 + u.IntN(5) {
+		s.indices = append(s.indices, strconv.Itoa(i+1))
+	}
+	if s.each {
+		for _, index := range s.indices {
+			u.sc.file(s.tag+"/part"+index, s.tag+"."+index)
+		}
+		s.flag("--each %s", u.sc.path(s.tag+"/part*"))
+		return
+	}
+	if s.atOnce = u.IntN(3); s.atOnce > 0 {
+		s.flag("--array 1-%d%%%d", len(s.indices), s.atOnce)
+		return
+	}
+	s.flag("--array 1-%d", len(s.indices))
+}
+
+// withUpload sends a file of the job's own, or one that other jobs have too.
+func (u *astronomer) withUpload(s *submission) {
+	content := pick(u.dice, s.tag, "common")
+	s.uploads = map[string]string{"table": content}
+	s.flag("--data %s", u.sc.file(s.tag+"/table", content))
+}
+
+func (u *astronomer) afterAnother(s *submission) {
+	d := dependency{job: u.recent()}
+	if d.job == nil || slices.ContainsFunc(s.after, func(other dependency) bool { return other.tag == d.tag }) {
+		return
+	}
+	switch {
+	case u.chance(0.5) && !d.workflow:
+		d.reads = true
+		s.flag("--data session:%s:/input/%s", u.refer(d.job), d.tag)
+	case u.chance(0.25):
+		d.anyEnd = true
+		s.flag("--after-any %s", u.refer(d.job))
+	default:
+		s.flag("--after %s", u.refer(d.job))
+	}
+	s.after = append(s.after, d)
+}
+
+func (u *astronomer) atSites(s *submission) {
+	s.sites = slices.Compact([]string{u.anySite().name, u.anySite().name}[:1+u.IntN(2)])
+	s.flag("--site %s", strings.Join(s.sites, ","))
+}
+
+func (u *astronomer) submit() {
+	s := &submission{job: &job{shared: new(false), spec: spec{
+		owner: u.user, name: pick(u.dice, "fit", "image", "merge"), tag: fmt.Sprintf("%s%d", u.User, len(u.jobs)+1),
+		indices: []string{""}, cores: 1, machines: 1,
+	}}}
+	for _, option := range u.options {
+		if u.chance(option.probability) && (option.workflows || !s.workflow) {
+			option.apply(u, s)
+		}
+	}
+	command := append([]string{"sim", s.tag, pick(u.dice, "1s", "5s", "15s", "30s", "50s")}, s.arguments...)
+	if s.workflow {
+		s.flag("-f %s", u.sc.file(s.tag+"/request.json", workflowRequest(s.name, command)))
+	} else {
+		s.flag("--name %s --for %s --output /output --env TAG=%s -- %s", s.name, pick(u.dice, "4m", "10m"), s.tag, strings.Join(command, " "))
+	}
+	u.create(s.job, "run --detach "+strings.Join(s.flags, " "))
+}
+
+// create types a command that makes a job.
+func (u *astronomer) create(j *job, line string) {
+	u.jobs, j.asked = append(u.jobs, j), time.Now()
+	o := u.anySite().try(u.user, "%s", line)
+	j.answered = time.Now()
+	switch {
+	case o.status == 0:
+		j.id = o.out
+		u.sc.alias(j.id, "<"+j.String()+">")
+	case !u.mayBeRefused(j, o):
+		u.sc.violation("refused", "%s: %s", j, o.err)
+	}
+}
+
+func (u *astronomer) mayBeRefused(j *job, o outcome) bool {
+	for _, d := range j.after {
+		if phase := u.anySite().phase(u.user, d.id); !d.anyEnd && (phase == "FAILED" || phase == "CANCELLED") {
+			return true
+		}
+	}
+	if j.original != nil && (u.sc.mayBeForgotten(j.original) || u.sc.uploadsLost(j.original) || u.sc.mayBeArchived(j.original)) {
+		return true
+	}
+	return u.sc.since(outage|drained, j.asked) || u.sc.hopeless(j) || u.User == carol.User && strings.Contains(o.err, "core-hours")
+}
+
+func (u *astronomer) rerun() {
+	old := u.recent()
+	// During a fault, the old job could still start somewhere, and witnesses couldn't tell the two apart.
+	if old == nil || old.rerun != nil || old.workflow || !ended(u.look(old)) || u.sc.since(outage, time.Now()) {
+		return
+	}
+	j := &job{spec: old.spec, original: old, shared: old.shared, sharedAt: old.sharedAt}
+	j.failedOnly = old.isArray() && old.seen == "FAILED" && u.chance(0.7)
+	line := "rerun --detach " + u.refer(old)
+	if j.failedOnly {
+		line += " --failed"
+	}
+	time.Sleep(time.Second)
+	old.rerun = j
+	u.create(j, line)
+}

@@ -1,0 +1,179 @@
+package simulation
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+)
+
+// astronomer is a user who types one random command after the other, each at a random node.
+type astronomer struct {
+	user
+	dice
+	sc      *scenario
+	options []jobOption
+	actions []userAction
+	pace    time.Duration // the longest time between two commands
+	jobs    []*job
+}
+
+type userAction func(*astronomer)
+
+func userActions() []userAction {
+	return []userAction{
+		(*astronomer).rerun, (*astronomer).rerun, onRecent((*astronomer).cancel), onRecent((*astronomer).hold), (*astronomer).releaseAll,
+		onRecent((*astronomer).share), onRecent((*astronomer).readLogs), onRecent((*astronomer).explain),
+	}
+}
+
+func onRecent(do func(*astronomer, *job)) userAction {
+	return func(u *astronomer) {
+		if j := u.recent(); j != nil {
+			do(u, j)
+		}
+	}
+}
+
+func (u *astronomer) work(until time.Time) {
+	for time.Now().Before(until) {
+		time.Sleep(u.between(100*time.Millisecond, pick(u.dice, 2*time.Second, u.pace)))
+		pick(u.dice, u.actions...)(u)
+	}
+}
+
+// anySite returns a site that hasn't been removed. Users soon learn to avoid one that is down.
+func (u *astronomer) anySite() *site {
+	for {
+		s := pick(u.dice, u.sc.sites...)
+		isDown := slices.ContainsFunc(u.sc.find(down, time.Now(), time.Now()), func(i incident) bool { return i.site == s.name && i.to.IsZero() })
+		if !u.sc.hit(removed, s.name, time.Time{}) && (!isDown || u.chance(0.05)) {
+			return s
+		}
+	}
+}
+
+func (u *astronomer) accepted() []*job {
+	return slices.DeleteFunc(slices.Clone(u.jobs), func(j *job) bool { return j.id == "" })
+}
+
+// recent returns one of the last jobs, or nil.
+func (u *astronomer) recent() *job {
+	jobs := u.accepted()
+	if len(jobs) == 0 {
+		return nil
+	}
+	return pick(u.dice, jobs[max(0, len(jobs)-pick(u.dice, 2, 8)):]...)
+}
+
+// refer returns the job's id, or its name if that surely means it.
+func (u *astronomer) refer(j *job) string {
+	for _, other := range u.jobs {
+		margin := time.Duration(0)
+		if u.sc.since(wrongClock, time.Time{}) {
+			margin = 2 * maxSkew
+		}
+		if other.id == "" && u.sc.during(outage, other.asked, other.answered) { // a paused node may have accepted it later
+			margin = busyTime
+		}
+		if other != j && other.name == j.name && other.answered.Add(margin).After(j.asked) {
+			return j.id
+		}
+	}
+	if u.sc.mayBeForgotten(j) {
+		return j.id
+	}
+	return pick(u.dice, j.id, j.name)
+}
+
+// look returns a job's phase at some node.
+func (u *astronomer) look(j *job) string {
+	asked := time.Now()
+	phase := u.anySite().phase(u.user, j.id)
+	if ended(phase) && j.seen == "" && !u.sc.since(outage, asked) {
+		j.seen, j.seenAt = phase, time.Now()
+	}
+	return phase
+}
+
+// change types a command that changes a job. While all is well, it may fail only in some phases.
+func (u *astronomer) change(command string, j *job, refusedIn ...string) order {
+	typed := time.Now()
+	o := u.anySite().try(u.user, "%s %s", command, j.id)
+	result := order{typed, time.Now(), o.status == 0}
+	if !result.ok && !slices.Contains(refusedIn, u.look(j)) && !u.sc.since(outage, typed) && !u.sc.mayBeForgotten(j) {
+		u.sc.violation(command+" fails", "%s: %s", j, o.err)
+	}
+	return result
+}
+
+func (u *astronomer) cancel(j *job) {
+	j.cancels = append(j.cancels, u.change("cancel", j, "COMPLETED", "FAILED", "CANCELLED"))
+}
+
+// startedPhases are those in which a job can't be held or released.
+func startedPhases(j *job) []string {
+	if j.isArray() {
+		return []string{"COMPLETED", "FAILED", "CANCELLED"}
+	}
+	return []string{"PREPARING", "AVAILABLE", "RUNNING", "RELEASING", "COMPLETED", "FAILED", "CANCELLED"}
+}
+
+func (u *astronomer) hold(j *job) {
+	if !u.sc.since(sick, time.Now()) { // or its phase may have changed again by the time that it is checked
+		j.holds = append(j.holds, hold{order: u.change("hold", j, startedPhases(j)...)})
+	}
+}
+
+func (u *astronomer) releaseAll() {
+	for _, j := range u.jobs {
+		if !slices.ContainsFunc(j.holds, func(h hold) bool {
+			return h.released.IsZero() || u.sc.during(outage, h.released, h.released.Add(time.Second))
+		}) {
+			continue
+		}
+		o := u.change("release", j, startedPhases(j)...)
+		for i := range j.holds {
+			h := &j.holds[i]
+			if h.released = o.answered; h.until.IsZero() {
+				h.until = o.typed
+			}
+		}
+	}
+}
+
+// cancelHopeless gives up the jobs that have waited long for something that is lost.
+func (u *astronomer) cancelHopeless() {
+	for _, j := range u.accepted() {
+		if j.seen == "" && time.Since(j.asked) > 2*busyTime && u.sc.hopeless(j) {
+			if phase := u.look(j); phase != "" && !ended(phase) {
+				u.cancel(j)
+			}
+		}
+	}
+}
+
+func (u *astronomer) share(j *job) {
+	if u.Proposal == "" || u.sc.since(dataLoss, j.asked) {
+		return
+	}
+	command := pick(u.dice, "share", "unshare")
+	if j.shared = nil; u.change(command, j).ok && !u.sc.split(time.Now(), time.Now()) {
+		j.shared, j.sharedAt = new(command == "share"), time.Now()
+	}
+}
+
+func (u *astronomer) readLogs(j *job) {
+	o := u.anySite().try(u.user, "logs %s", u.refer(j))
+	for line := range strings.Lines(o.out) {
+		if !regexp.MustCompile(j.tag + `\b`).MatchString(line) {
+			u.sc.violation("another job's output", "the logs of %s have %q", j, line)
+		}
+	}
+}
+
+func (u *astronomer) explain(j *job) {
+	typed := time.Now()
+	o := u.anySite().try(u.user, "explain %s", j.id)
+	u.sc.checkExplanation(j, o, typed)
+}
