@@ -250,6 +250,9 @@ func (svc *Service) reconciled(tx *engine.Tx, id identity.UUID, more bool) {
 		return
 	}
 	due := t.pausedUntil
+	if due <= tx.Now() { // one more round follows the end of a pause, and no more
+		t.pausedUntil = 0
+	}
 	if len(s.Array.After) > 0 || slices.ContainsFunc(s.Array.Running, func(run store.Run) bool { return !isHere(tx, run) }) {
 		due = tx.Now().Add(observeEvery)
 	}
