@@ -23,7 +23,7 @@ const (
 	// waitTimeout is how long a test waits for a condition, in virtual time.
 	waitTimeout = 15 * time.Minute
 	// stallTimeout is how long the virtual clock may stand still, in real time.
-	stallTimeout = 2 * time.Minute
+	stallTimeout = 30 * time.Second
 )
 
 // federation is the world of one test.
@@ -43,10 +43,11 @@ func simulate(t *testing.T, size int, test func(*testing.T, *federation), edits 
 	t.Parallel()
 	dir := consensustest.Dir(t)
 	var ticks atomic.Int64
-	defer watchForStall(t.Name(), &ticks)()
+	h := new(history)
+	defer watchForStall(t.Name(), h, &ticks)()
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(time.Date(2026, time.March, 2, 0, 0, 0, 0, time.UTC)))
-		f := &federation{t: t, dir: dir, network: memnet.New(), history: &history{}, witness: &witness{}}
+		f := &federation{t: t, dir: dir, network: memnet.New(), history: h, witness: &witness{}}
 		f.laptop = f.network.Host(netip.MustParseAddr("127.1.0.1"))
 		for i := range size {
 			f.sites = append(f.sites, newSite(f, i, edits))
@@ -71,7 +72,7 @@ func simulate(t *testing.T, size int, test func(*testing.T, *federation), edits 
 
 // watchForStall ends the program with all stacks if the virtual clock stops. It does when a goroutine spins, or waits
 // for a mutex whose holder waits for the network or a timer.
-func watchForStall(test string, ticks *atomic.Int64) (stop func()) {
+func watchForStall(test string, h *history, ticks *atomic.Int64) (stop func()) {
 	done := make(chan struct{})
 	var watcher sync.WaitGroup
 	watcher.Go(func() {
@@ -83,6 +84,7 @@ func watchForStall(test string, ticks *atomic.Int64) (stop func()) {
 			case <-time.After(stallTimeout):
 			}
 		}
+		fmt.Print(h)
 		debug.SetTraceback("all")
 		panic("the virtual clock of " + test + " has stopped: look for a goroutine that is running, or in sync.Mutex.Lock")
 	})

@@ -11,10 +11,10 @@ import (
 
 // document is what the model reads of a job.
 type document struct {
-	Meta            struct{ UUID string }
-	Phase, Priority string
-	NoRestart       bool
-	Ended           time.Time
+	Meta                    struct{ UUID string }
+	Phase, Priority, PartOf string
+	NoRestart               bool
+	Ended                   time.Time
 }
 
 // end is a time by which the job had ended, whatever its node's clock says.

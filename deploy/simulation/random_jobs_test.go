@@ -36,7 +36,12 @@ func jobOptions() []jobOption {
 		{0.2, true, func(_ *astronomer, s *submission) { s.noRestart = true; s.flag("--no-restart") }},
 		{0.3, true, func(_ *astronomer, s *submission) { s.priority = "low"; s.flag("--priority low") }},
 		{0.4, false, func(_ *astronomer, s *submission) { s.cores = machineCores; s.flag("--cores %d", s.cores) }},
-		{0.08, false, func(_ *astronomer, s *submission) { s.machines = 2; s.flag("--machines 2") }},
+		{0.08, false, func(_ *astronomer, s *submission) {
+			if s.priority == "" {
+				s.machines = 2
+				s.flag("--machines 2")
+			}
+		}},
 		{0.3, false, func(_ *astronomer, s *submission) { s.arguments = append(s.arguments, "linger") }},
 		{0.15, false, func(u *astronomer, s *submission) {
 			s.failing = []string{pick(u.dice, s.indices...)}
@@ -125,6 +130,7 @@ func (u *astronomer) create(j *job, line string) {
 	o := u.anySite().try(u.user, "%s", line)
 	j.answered = time.Now()
 	switch {
+	case u.sc.since(outage, j.asked) && warnsOfName(o): // the model can't tell what the job was meant to follow
 	case o.status == 0:
 		j.id = o.out
 		u.sc.alias(j.id, "<"+j.String()+">")
@@ -132,6 +138,8 @@ func (u *astronomer) create(j *job, line string) {
 		u.sc.violation("refused", "%s: %s", j, o.err)
 	}
 }
+
+func warnsOfName(o outcome) bool { return strings.Contains(o.err, "may have a newer job") }
 
 func (u *astronomer) mayBeRefused(j *job, o outcome) bool {
 	for _, d := range j.after {

@@ -17,9 +17,9 @@ var (
 
 const (
 	// busyTime is how long users work and faults come.
-	busyTime = 6 * time.Minute
+	busyTime = 5 * time.Minute
 	// drainTimeout is how long the jobs may take to end after that.
-	drainTimeout = 30 * time.Minute
+	drainTimeout = 20 * time.Minute
 )
 
 // Promise 18, with 1 to 8, 10 and 16: whatever users and operators do, and whatever fails, the model holds.
@@ -51,7 +51,7 @@ func newScenario(f *federation, d dice) *scenario {
 	sc := &scenario{federation: f, dice: d, backups: map[*site]string{}}
 	f.alias(f.path("")+"/", "")
 	options, actions := some(d, 0.7, jobOptions()), append(some(d, 0.7, userActions()), slices.Repeat([]userAction{(*astronomer).submit}, 6)...)
-	pace := pick(d, 10*time.Second, 20*time.Second, 30*time.Second)
+	pace := pick(d, 20*time.Second, 35*time.Second, 50*time.Second)
 	for _, u := range []user{alice, bob, carol} {
 		sc.users = append(sc.users, &astronomer{sc: sc, dice: newDice(d.Uint64()), user: u, options: options, actions: actions, pace: pace})
 	}

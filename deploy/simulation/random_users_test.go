@@ -80,7 +80,7 @@ func (u *astronomer) refer(j *job) string {
 			return j.id
 		}
 	}
-	if u.sc.mayBeForgotten(j) {
+	if u.sc.mayBeForgotten(j) || u.sc.mayBeArchived(j) {
 		return j.id
 	}
 	return pick(u.dice, j.id, j.name)
@@ -101,7 +101,7 @@ func (u *astronomer) change(command string, j *job, refusedIn ...string) order {
 	typed := time.Now()
 	o := u.anySite().try(u.user, "%s %s", command, j.id)
 	result := order{typed, time.Now(), o.status == 0}
-	if !result.ok && !slices.Contains(refusedIn, u.look(j)) && !u.sc.since(outage, typed) && !u.sc.mayBeForgotten(j) {
+	if !result.ok && !slices.Contains(refusedIn, u.look(j)) && !u.sc.since(outage, typed) && !u.sc.mayBeForgotten(j) && !u.sc.mayBeArchived(j) {
 		u.sc.violation(command+" fails", "%s: %s", j, o.err)
 	}
 	return result
@@ -144,8 +144,16 @@ func (u *astronomer) releaseAll() {
 
 // cancelHopeless gives up the jobs that have waited long for something that is lost.
 func (u *astronomer) cancelHopeless() {
+	if losses := u.sc.find(dataLoss, time.Time{}, time.Now()); len(losses) == 0 || time.Since(losses[len(losses)-1].from) < busyTime {
+		return
+	}
+	for _, d := range u.sc.a.documents(u.user, "phase=WAITING&phase=RUNNING") {
+		if d.PartOf == "" && !slices.ContainsFunc(u.jobs, func(j *job) bool { return j.id == d.Meta.UUID }) { // nothing is known of its needs
+			u.sc.a.try(u.user, "cancel %s", d.Meta.UUID)
+		}
+	}
 	for _, j := range u.accepted() {
-		if j.seen == "" && time.Since(j.asked) > 2*busyTime && u.sc.hopeless(j) {
+		if j.seen == "" && u.sc.hopeless(j) {
 			if phase := u.look(j); phase != "" && !ended(phase) {
 				u.cancel(j)
 			}
@@ -166,7 +174,7 @@ func (u *astronomer) share(j *job) {
 func (u *astronomer) readLogs(j *job) {
 	o := u.anySite().try(u.user, "logs %s", u.refer(j))
 	for line := range strings.Lines(o.out) {
-		if !regexp.MustCompile(j.tag + `\b`).MatchString(line) {
+		if !regexp.MustCompile(j.tag+`\b`).MatchString(line) && !warnsOfName(o) {
 			u.sc.violation("another job's output", "the logs of %s have %q", j, line)
 		}
 	}

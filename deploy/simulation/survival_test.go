@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -35,5 +36,32 @@ func TestPromise16AJobTakesItsUploadsToAnotherSite(t *testing.T) {
 		require.Len(t, starts, 2)
 		require.Equal(t, map[string]string{"table": "1 2 3"}, starts[1].inputs)
 		require.Equal(t, starts[1].result(), first.do(alice, "logs %s", id))
+	})
+}
+
+func TestPromise14AKillDuringStagingLeavesNoPartialInput(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.b.do(operator, "drain --executor %s", worker)
+		f.delay(f.b, 200*time.Millisecond)
+		id := f.a.submit(alice, "--site b --data %s -- sim fit 1s", f.file("table", "1 2 3"))
+		f.b.await(alice, id, "PREPARING")
+		f.b.kill()
+		f.b.start()
+		require.Equal(t, map[string]string{"table": "1 2 3"}, f.awaitStart("fit").inputs)
+	})
+}
+
+// An array that spins stops the virtual clock.
+func TestAnArrayThatIsHeldAfterARefusalRests(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		id := f.a.submit(alice, "--site b --array 1-2%%1 -- sim fit 5s")
+		f.awaitStart("fit")
+		f.b.do(operator, "drain")
+		f.eventually("a refusal", func() bool { return strings.Contains(f.a.quietly(alice, "explain "+id).out, "no run can begin") })
+		f.a.do(alice, "hold %s", id)
+		f.b.do(operator, "resume")
+		require.False(t, within(2*time.Minute, func() bool { return len(f.starts("fit")) > 1 }))
+		f.a.do(alice, "release %s", id)
+		f.a.await(alice, id, "COMPLETED")
 	})
 }

@@ -101,7 +101,7 @@ func (s *Stager) Fetch(ctx context.Context, r Request) (Result, error) {
 	if err := os.MkdirAll(r.Dir, 0o755); err != nil {
 		return Result{}, err
 	}
-	part, err := os.CreateTemp(r.Dir, ".staging-")
+	part, err := os.CreateTemp(r.Dir, partialPrefix)
 	if err != nil {
 		return Result{}, err
 	}

@@ -132,7 +132,10 @@ func (a *Area) Attempt(d *despatch.Despatch, report executor.Reporter) (*Attempt
 	if err == nil && old.Despatch.HistoryRef == d.HistoryRef && old.Despatch.Fence == d.Fence {
 		t.State = old
 		t.State.durable = a.Elsewhere
-		return t, nil
+		if old.Run {
+			return t, nil
+		}
+		return t, transfer.RemovePartial(dir.Work())
 	}
 	if _, lost := os.Lstat(string(dir)); lost == nil {
 		if err == nil {
