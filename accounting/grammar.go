@@ -63,6 +63,7 @@ var ours = grammar{newest: Version, types: map[string]commandType{
 	"count-lines":        {closingSince, decodeAs[CountLines]},
 	"expire-audit":       {closingSince, decodeAs[ExpireAudit]},
 	"expire-outcomes":    {OutcomesSince, decodeAs[ExpireOutcomes]},
+	"take-requests":      {OutcomesSince, decodeAs[TakeRequests]},
 }}
 
 // An updated command has fields that came after its type.

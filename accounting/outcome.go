@@ -13,6 +13,8 @@ type Outcome struct {
 	Custody
 	Phase string  `json:"phase"`
 	Time  Instant `json:"time,omitzero"` // 0 if it ended just before the upgrade was finalised
+	// RequestAt is the node that has taken a copy of the request.
+	RequestAt NodeName `json:"requestAt,omitempty"`
 }
 
 // ExpireOutcomes deletes the outcomes of sessions that their node no longer keeps.
@@ -31,3 +33,15 @@ func (c ExpireOutcomes) Validate() error {
 	}
 	return firstOf(problems...)
 }
+
+// TakeRequests says that a node has copied the requests of sessions that have ended, and deletes them from the record.
+// The first node to take one keeps it.
+type TakeRequests struct {
+	Node     NodeName    `json:"node"`
+	Sessions []SessionID `json:"sessions"`
+}
+
+func (TakeRequests) commandType() string { return "take-requests" }
+
+// Validate is described at Command.
+func (c TakeRequests) Validate() error { return ExpireOutcomes(c).Validate() }

@@ -530,6 +530,8 @@ paths:
       operationId: getSubmission
       summary: How a session was submitted
       description: For its owner only. The node that reruns a session reads this.
+      parameters:
+        - {name: copy, in: query, schema: {type: boolean}, description: "Ask the node that keeps a copy of the request, in place of the session's own."}
       responses:
         "200":
           description: The request, and what its headers said.
@@ -547,6 +549,7 @@ paths:
                   noRestart: {type: boolean}
                   shared: {type: boolean}
                   proposal: {type: string}
+                  uploadsAt: {type: string, description: "A node that has had a copy of the session's uploads."}
         default: {$ref: "#/components/responses/ProblemAnswer"}
   /sessions/{uuid}/explanation:
     parameters: [{$ref: "#/components/parameters/PathUUID"}]
@@ -2533,6 +2536,7 @@ components:
         sites: {type: array, items: {type: string}, description: "The sites that may run them. Absent: all."}
         single: {type: boolean, description: "It is one job that waits for others. Its run has no index, and has the output and the files."}
         earlier: {type: array, items: {$ref: "#/components/schemas/UUID"}, description: "The arrays whose completed runs count as this one's, after a rerun of the failed ones."}
+        replaced: {type: array, items: {type: string}, description: "ARRAY@SITE: the runs of an earlier array that don't count, since their site was lost and they were run again."}
     QueueList:
       type: object
       required: [sites]

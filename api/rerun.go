@@ -78,6 +78,20 @@ func (s *Server) rerun(v *web.Context) error {
 
 // Submission returns how the caller's session was submitted, wherever it is.
 func (a anywhere) Submission(ctx context.Context, caller identity.Caller, id identity.UUID) (*sessions.Submission, error) {
+	sub, err := a.original(ctx, caller, id)
+	if fault, is := errors.AsType[*web.Fault](err); !problem.Is(err, problem.CodeGone) && (!is || fault.Status != http.StatusGone) {
+		return sub, err
+	}
+	answer, err := a.ask(ctx, caller, http.MethodGet, "/sessions/"+id.String()+"/submission?copy=true", nil, "")
+	if err != nil {
+		return nil, err
+	}
+	sub = new(sessions.Submission)
+	return sub, json.Unmarshal(answer, sub)
+}
+
+// original asks the session's own node how it was submitted.
+func (a anywhere) original(ctx context.Context, caller identity.Caller, id identity.UUID) (*sessions.Submission, error) {
 	if a.server.proxy.Owner(id) == "" {
 		return a.Broker.Submission(ctx, caller, id)
 	}

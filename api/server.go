@@ -78,7 +78,7 @@ func New(o Options) (*Server, error) {
 		s.connectors.Pages.Own, _ = url.Parse(o.PagesURL)
 	}
 	s.proxy = &proxy.Proxy{
-		Service: s.Service, Node: o.Node, Peers: o.Peers, Authorizer: o.Authorizer, Connectors: s.connectors, Locate: o.Locate,
+		Service: s.Service, Node: o.Node, Peers: o.Peers, Authorizer: o.Authorizer, Connectors: s.connectors, Locate: o.Locate, RequestKeeper: o.RequestKeeper,
 		Broker: o.Broker, Federation: o.Federation, Patience: o.ownerPatience, Wait: o.Limits.Wait,
 		Requests:   web.NewStreams(o.Limits.Passages, o.Limits.PassagesPerUser, web.FullForUser),
 		GoodGrants: proxy.NewGrants(),

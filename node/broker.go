@@ -167,6 +167,7 @@ func (b *Broker) start(ctx context.Context, uncompared scheduling.Instant) {
 	b.aside(b.mobility.Run)
 	b.aside(b.notify.Run)
 	b.aside(b.Staging.RunCopier)
+	b.aside(b.Sessions.FindForgotten)
 	b.aside(b.Staging.Run)
 	b.aside(b.Staging.RemoveCheckpoints)
 	b.aside(func(ctx context.Context) { b.runComparison(ctx, uncompared) })
@@ -185,6 +186,11 @@ func (b *Broker) Close() {
 	b.cancel()
 	b.site.Hub.Close()
 	b.done.Wait()
+}
+
+// RequestKeeper returns the other node that has a copy of a session's request, or "".
+func (b *Broker) RequestKeeper(ctx context.Context, id identity.UUID) identity.NodeName {
+	return b.site.RequestKeeper(ctx, id)
 }
 
 // Locate says which node answers for a session, or for anything else that has a UUID.

@@ -177,6 +177,8 @@ func (s *state) authorize(command accounting.Command) error {
 		return s.sentBy(c.Node, c)
 	case accounting.EndSession:
 		return s.sentBy(c.Node, c)
+	case accounting.TakeRequests:
+		return s.sentBy(c.Node, c)
 	case accounting.ExpireOutcomes:
 		return s.sentBy(c.Node, c)
 	case accounting.ClearNotice:

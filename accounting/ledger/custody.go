@@ -223,9 +223,9 @@ func (s *state) close(c accounting.CloseSession) error {
 	return s.replaceCustody(was, is)
 }
 
-// ended notes a session's last phase where others look for it, and deletes its request.
+// ended notes a session's last phase where others look for it, and releases its request.
 func (s *state) ended(c *accounting.Custody, phase string, at accounting.Instant) error {
-	s.delete(sessionKey(tagOrigin, c.Session))
+	s.releaseRequest(c.Session)
 	if s.keepsOutcomes() {
 		if err := s.addOutcome(accounting.Outcome{Custody: *c, Phase: phase, Time: at}); err != nil {
 			return err

@@ -57,6 +57,7 @@ const (
 	tagOutcome      = 'E' // session -> Outcome
 	tagEndedAt      = 'D' // node, session -> nothing
 	tagEarlyRun     = 'B' // array, session -> nothing; a run whose array isn't on record yet
+	tagUntaken      = 'Q' // session -> nothing; it has ended, and no node has taken its request yet
 	tagOutcomesKept = 'V' // nothing -> nothing; present once outcomes are kept
 
 	tagCounted  = '=' // nothing -> the key before which lines are in totals

@@ -36,6 +36,7 @@ func (s *state) updateOutcome(c accounting.EndSession) (accounting.Result, error
 func (s *state) deleteOutcome(o *accounting.Outcome) {
 	s.delete(sessionKey(tagOutcome, o.Session))
 	s.delete(nodeKey(tagEndedAt, o.Node, o.Session))
+	s.deleteRequest(o.Session)
 	if o.RunOf != "" {
 		s.deleteIfThere(earlyRunKey(o.RunOf, o.Session))
 	}

@@ -3,6 +3,7 @@ package ledger
 import (
 	"bytes"
 	"encoding/binary"
+	"strings"
 
 	"starling/accounting"
 )
@@ -22,20 +23,26 @@ func FindRelocation(view accounting.View, id [16]byte) (*accounting.Relocation, 
 	return optionalRow[accounting.Relocation](view.Get(key(tagRelocation, id)))
 }
 
-// FindOrigin returns KeepSession.Origin of a session in custody, or nil.
+// FindOrigin returns KeepSession.Origin of a session in custody or among UntakenRequests, or nil.
 func FindOrigin(view accounting.View, id [16]byte) []byte {
 	return bytes.Clone(view.Get(key(tagOrigin, id)))
 }
 
 // Custodians lists the nodes that have sessions. The empty name stands for sessions between two nodes.
-func Custodians(view accounting.View) (nodes []accounting.NodeName) {
-	span := accounting.Prefix([]byte{tagByCustodian})
+func Custodians(view accounting.View) []accounting.NodeName { return nodesIn(view, tagByCustodian) }
+
+// NodesWithOutcomes lists the nodes that outcomes name.
+func NodesWithOutcomes(view accounting.View) []accounting.NodeName { return nodesIn(view, tagEndedAt) }
+
+// nodesIn lists the nodes of an index by node and session.
+func nodesIn(view accounting.View, tag byte) (nodes []accounting.NodeName) {
+	span := accounting.Prefix([]byte{tag})
 	for more := true; more; {
 		more = false
 		for k := range view.Scan(span) {
 			name := string(k[1 : len(k)-17])
 			nodes, more = append(nodes, accounting.NodeName(name)), true
-			span.From = accounting.Prefix(nameKey(tagByCustodian, name)).To
+			span.From = accounting.Prefix(nameKey(tag, name)).To
 			break
 		}
 	}
@@ -90,4 +97,12 @@ func Notices(view accounting.View, node accounting.NodeName, p Page) (list []Not
 		list = append(list, Notice{id, int(binary.BigEndian.Uint64(view.Get(append(bytes.Clone(prefix), id[:]...))))})
 	}
 	return list
+}
+
+// Mentions reports whether a session's custody or outcome may contain a text. It decodes neither.
+func Mentions(view accounting.View, id [16]byte, text string) bool {
+	if strings.ContainsFunc(text, func(r rune) bool { return r < ' ' || r > '~' || strings.ContainsRune(`"\<>&`, r) }) { // JSON may escape these
+		return true
+	}
+	return bytes.Contains(view.Get(key(tagCustody, id)), []byte(text)) || bytes.Contains(view.Get(key(tagOutcome, id)), []byte(text))
 }

@@ -182,6 +182,8 @@ func (s *state) apply(c accounting.Command) (accounting.Result, error) {
 		return applyNoteSession(c, s)
 	case accounting.EndSession:
 		return applyEndSession(c, s)
+	case accounting.TakeRequests:
+		return applyTakeRequests(c, s)
 	case accounting.ExpireOutcomes:
 		return applyExpireOutcomes(c, s)
 	case accounting.ClearNotice:

@@ -55,7 +55,12 @@ type Array struct {
 	Single bool `json:"single,omitzero"`
 	// Earlier are the arrays whose completed runs count as this one's, since it repeats only those that failed.
 	Earlier []string `json:"earlier,omitempty"`
+	// Replaced are the runs of earlier arrays that don't count, since their site was lost and they were run again: see RunsAt.
+	Replaced []string `json:"replaced,omitempty"`
 }
+
+// RunsAt names the runs of an array at one site.
+func RunsAt(array, site string) string { return array + "@" + site }
 
 // Bounds of an array.
 const (

@@ -34,6 +34,9 @@ const (
 
 // Kinds of ours that clients look for.
 const (
+	// MessageResultsLost says that a session has ended, and that its site can't serve its output and files.
+	MessageResultsLost = "urn:starling:message:results-lost"
+
 	MessageSimulated = "urn:starling:message:simulated"
 	MessageUser      = "urn:starling:message:user"     // whose a session is
 	MessageQueue     = "urn:starling:message:queue"    // which executor has one, and why it waits
@@ -67,4 +70,17 @@ func NewMessage(at time.Time, level Level, kind, template string, pairs ...strin
 	}
 	m.Text = strings.NewReplacer(replacements...).Replace(template)
 	return m
+}
+
+// ResultsLost returns the text of the session's MessageResultsLost, or "".
+func (s *Session) ResultsLost() string {
+	if s.Meta == nil {
+		return ""
+	}
+	for _, m := range s.Meta.Messages {
+		if m.Kind == MessageResultsLost {
+			return m.Text
+		}
+	}
+	return ""
 }

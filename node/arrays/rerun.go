@@ -46,7 +46,7 @@ func (svc *Service) Rerun(ctx context.Context, caller identity.Caller, id identi
 	switch {
 	case !store.Terminal(sub.Phase):
 		return nil, problem.New(problem.CodeConflict, "job %s is %s: wait until it has ended, or cancel it", id, sub.Phase)
-	case again.Failed && sub.Phase == ivoa.SessionCompleted:
+	case again.Failed && sub.Phase == ivoa.SessionCompleted && !svc.hasLostResults(ctx, caller, id):
 		return nil, problem.New(problem.CodeConflict, "job %s has completed, so nothing of it has failed; without --failed it runs again as a whole", id)
 	case isWorkflow:
 		return nil, problem.New(problem.CodeConflict, "job %s is a workflow: `starling run --resume %[1]s` goes on with it", id)
@@ -64,7 +64,8 @@ func (svc *Service) Rerun(ctx context.Context, caller identity.Caller, id identi
 			return nil, &problem.Problem{Code: problem.CodeInvalid, Field: "/uploads", Detail: err.Error()}
 		}
 	}
-	how := offers.Asking{Placement: sub.Placement, Sites: sub.Sites, Priority: sub.Priority, NoRestart: sub.NoRestart}
+	svc.redirectUploads(request, sub.UploadsAt)
+	how := offers.Asking{Placement: sub.Placement, Sites: svc.offers.RemainingSites(caller, sub.Sites), Priority: sub.Priority, NoRestart: sub.NoRestart}
 	how.Share = sub.Shared && caller.Proposal == sub.Proposal // never with another proposal than before
 	return svc.Direct(ctx, caller, request, nil, key, how)
 }
@@ -152,7 +153,7 @@ func replace(request *ivoa.ExecutionRequest, r Replacement) error {
 	return nil
 }
 
-// keepCompleted leaves out the runs that have completed in the array that a timing retries.
+// keepCompleted leaves out the runs that have completed in the array that a timing retries, unless their results are lost.
 func (svc *Service) keepCompleted(ctx context.Context, caller identity.Caller, timing *ivoa.ArrayTiming, indices ivoa.Indices, a *store.Array) error {
 	id, err := identity.ParseUUID(timing.Retries)
 	if err != nil {
@@ -173,7 +174,16 @@ func (svc *Service) keepCompleted(ctx context.Context, caller identity.Caller, t
 		return err
 	}
 	completed := map[string]bool{}
+	a.Replaced = earlier.Array.Replaced
 	for _, run := range runs {
+		if at := ivoa.RunsAt(run.PartOf, run.Row().Site); run.ResultsLost() != "" && !slices.Contains(a.Replaced, at) {
+			a.Replaced = append(a.Replaced, at)
+		}
+	}
+	for _, run := range runs {
+		if slices.Contains(a.Replaced, ivoa.RunsAt(run.PartOf, run.Row().Site)) {
+			continue
+		}
 		completed[run.Part] = true
 		if of, err := identity.ParseUUID(run.PartOf); err == nil && !slices.Contains(a.Earlier, of) {
 			a.Earlier = append(a.Earlier, of)

@@ -350,7 +350,7 @@ func viewArray(s *store.Session, timing ivoa.Timing) *ivoa.Array {
 	}
 	view := &ivoa.Array{
 		Timing: timing, Runs: int64(a.Total + a.Kept), Running: int64(len(a.Running)), Completed: int64(a.Completed + a.Kept), Failed: int64(a.Failed),
-		Single: a.Indices == "" && !a.Unlisted,
+		Single: a.Indices == "" && !a.Unlisted, Replaced: a.Replaced,
 	}
 	for _, id := range a.Earlier {
 		view.Earlier = append(view.Earlier, id.String())

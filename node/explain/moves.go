@@ -15,9 +15,9 @@ func (t *teller) whereabouts() {
 	if s == nil {
 		return
 	}
-	if s.Absent != nil && !store.Terminal(s.Phase) {
+	if s.Absent != nil {
 		t.out.Node = identity.NodeName(s.Messages[0].Values["site"])
-		t.out.Summary = strings.Join(texts(s.Messages, store.MessageAbsent), "; ")
+		t.out.Summary = strings.Join(slices.Concat(texts(s.Messages, store.MessagePhase), texts(s.Messages, store.MessageAbsent), texts(s.Messages, ivoa.MessageResultsLost)), "; ")
 		t.unknown("only the job's own site knows what was offered, and why it waited there")
 		return
 	}

@@ -28,6 +28,7 @@ const (
 	CodeTooLarge    Code = "too-large"   // more than is taken at all
 	CodeGone        Code = "gone"        // it was there, and is no more
 	CodeUnavailable Code = "unavailable" // not now; try again
+	CodeUnreachable Code = "unreachable" // it is at a site that is lost, and may return
 	CodePending     Code = "pending"     // a catalogue is still looking up the data; nothing was done, ask again
 )
 

@@ -60,7 +60,7 @@ func (svc *Service) erase(ctx context.Context, user string, before scheduling.In
 	}); err != nil || b.Live {
 		return false, err
 	}
-	if err := svc.eraseFiles(user, b); err != nil {
+	if err := errors.Join(svc.eraseFiles(user, b), svc.deleteRequests(ctx, user, scheduling.Forever)); err != nil {
 		return false, err
 	}
 	for _, rows := range []struct {

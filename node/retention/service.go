@@ -74,7 +74,8 @@ func (svc *Service) Run(ctx context.Context) {
 			pause = idlePause
 		}
 		svc.runJobs(ctx)
-		err := errors.Join(svc.followClosings(ctx), svc.followErasures(ctx), svc.countLines(ctx), svc.expireAudit(ctx), svc.expireSessions(ctx), svc.Record.Tidy(ctx))
+		err := errors.Join(svc.followClosings(ctx), svc.followErasures(ctx), svc.countLines(ctx), svc.expireAudit(ctx), svc.expireSessions(ctx),
+			svc.takeRequests(ctx), svc.expireRequests(ctx), svc.Record.Tidy(ctx))
 		if err != nil && ctx.Err() == nil {
 			svc.Log.Warn("housekeeping is interrupted, and goes on in a minute", "error", err)
 			pause = retryAfter

@@ -1,6 +1,7 @@
 package sessions
 
 import (
+	"bytes"
 	"context"
 	"slices"
 	"time"
@@ -43,11 +44,14 @@ func (svc *Service) find(id identity.UUID) (*store.Session, error) {
 	return absent, nil
 }
 
-// absent builds the last known state of a session in custody; nil if there is none.
+// absent builds the last known state of a session from the record; nil if there is none.
 func (svc *Service) absent(view accounting.View, id identity.UUID) (*store.Session, error) {
 	k, err := site.ReadKept(view, id)
-	if k == nil || err != nil {
+	if err != nil {
 		return nil, err
+	}
+	if k == nil {
+		return svc.ended(view, id)
 	}
 	s, now := k.Described, svc.Now()
 	s.Absent, s.Phase, s.Modified, s.Plan = new(store.Absence), ivoa.SessionWaiting, now, s.Plan.StartingAt(now)
@@ -117,11 +121,17 @@ func (svc *Service) closeAbsent(ctx context.Context, caller identity.Caller, s *
 	if err != nil {
 		return nil, err
 	}
+	if closed.Phase != phase && store.Terminal(closed.Phase) { // its own end reached the log first
+		return svc.closeAbsent(ctx, caller, closed, phase, key)
+	}
 	return svc.asDecided(closed)
 }
 
 // errAbsent refuses a change that only a session's node can make.
-func errAbsent(s *store.Session) error {
+func (svc *Service) errAbsent(s *store.Session) error {
+	if node := identity.NodeName(s.Messages[0].Values["site"]); store.Terminal(s.Phase) && (s.Absent.EndedAt != "" || !svc.Peer(node).Alive) {
+		return svc.errLost(node, "the job is %s, and can be changed only at %s, which %s", s.Phase, node, svc.stateOf(node))
+	}
 	return &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: 2 * time.Second,
 		Detail: "the job can only be cancelled at present: " + s.Messages[1].Text}
 }
@@ -166,9 +176,9 @@ func (svc *Service) absentEvents(ctx context.Context, s *store.Session, after ui
 // formerCustodians lists the nodes that have sessions in the record, and are no members any more.
 func (svc *Service) formerCustodians(ctx context.Context, members []digest.Known) (nodes []identity.NodeName) {
 	_ = svc.Record.View(ctx, func(view accounting.View) error { // absentSessions reports the failure
-		for _, custodian := range ledger.Custodians(view) {
+		for _, custodian := range append(ledger.Custodians(view), ledger.NodesWithOutcomes(view)...) {
 			node := identity.NodeName(custodian)
-			if node != "" && !slices.ContainsFunc(members, func(k digest.Known) bool { return k.Node == node }) {
+			if node != "" && !slices.Contains(nodes, node) && !slices.ContainsFunc(members, func(k digest.Known) bool { return k.Node == node }) {
 				nodes = append(nodes, node)
 			}
 		}
@@ -178,22 +188,32 @@ func (svc *Service) formerCustodians(ctx context.Context, members []digest.Known
 }
 
 // absentSessions lists the sessions that the record has for a node; with the empty name, those between two nodes.
-func (svc *Service) absentSessions(ctx context.Context, caller identity.Caller, scope listScope, node identity.NodeName, filter SessionFilter, before identity.UUID, limit int) (list Stretch, err error) {
+func (svc *Service) absentSessions(ctx context.Context, caller identity.Caller, scope listScope, node identity.NodeName, filter SessionFilter, before identity.UUID, limit int) (Stretch, error) {
+	return svc.recordedSessions(ctx, caller, scope, filter, limit, func(view accounting.View) [][16]byte {
+		return recordedAt(view, accounting.NodeName(node), filter, before)
+	})
+}
+
+// recordedSessions lists those of some candidates that a filter wants, from the record. The newest candidate comes first.
+func (svc *Service) recordedSessions(ctx context.Context, caller identity.Caller, scope listScope, filter SessionFilter, limit int, candidates func(accounting.View) [][16]byte) (list Stretch, err error) {
 	err = svc.Record.View(ctx, func(view accounting.View) error {
-		ids := ledger.InCustodyOf(view, accounting.NodeName(node), ledger.Page{After: before, Limit: maxLooked, Reverse: true})
+		ids := candidates(view)
 		for i, id := range ids {
+			if filter.tooOld(id) {
+				return nil
+			}
 			if len(list.Sessions) == limit || i == maxLooked-1 {
 				list.Rest = ids[i-1]
 				return nil
 			}
-			if c, err := ledger.FindCustody(view, id); err != nil || !scope.has(&store.Session{Owners: c.Owners, Shared: true}) { // spares reading the rest
+			if scope.shared == "" && !ledger.Mentions(view, id, scope.owner) || !ledger.Mentions(view, id, filter.Name) { // spares decoding it
 				continue
 			}
 			s, err := svc.absent(view, id)
 			if err != nil {
 				return err
 			}
-			if !scope.has(s) || !filter.mayWant(store.List(s)) || !filter.wants(s) {
+			if s == nil || !scope.has(s) || !filter.mayWant(store.List(s)) || !filter.wants(s) {
 				continue
 			}
 			request, err := svc.RequestOf(s)
@@ -205,6 +225,17 @@ func (svc *Service) absentSessions(ctx context.Context, caller identity.Caller, 
 		return nil
 	})
 	return list, err
+}
+
+// recordedAt lists the sessions that the record has for a node, the newest first. The first maxLooked have no gaps.
+func recordedAt(view accounting.View, node accounting.NodeName, filter SessionFilter, before identity.UUID) [][16]byte {
+	page := ledger.Page{After: filter.startOf(before), Limit: maxLooked, Reverse: true}
+	ids := ledger.InCustodyOf(view, node, page)
+	if len(filter.Phases) == 0 || slices.ContainsFunc(filter.Phases, store.Terminal) {
+		ids = append(ids, ledger.EndedAt(view, node, page)...)
+	}
+	slices.SortFunc(ids, func(a, b [16]byte) int { return bytes.Compare(b[:], a[:]) })
+	return slices.Compact(ids)
 }
 
 func viewAbsent(s *store.Session, request *ivoa.ExecutionRequest, filter SessionFilter, caller identity.Caller) *ivoa.Session {

@@ -90,7 +90,7 @@ func (svc *Service) decided(ctx context.Context, caller identity.Caller, p permi
 				return err
 			}
 			if s.Absent != nil {
-				return errAbsent(s)
+				return svc.errAbsent(s)
 			}
 			return decide(tx, s)
 		})

@@ -1,6 +1,7 @@
 package sessions
 
 import (
+	"bytes"
 	"net/url"
 	"slices"
 	"strings"
@@ -44,6 +45,14 @@ func (f *SessionFilter) end() identity.UUID {
 		return identity.UUID{}
 	}
 	return store.FirstID(max(1, scheduling.InstantOf(f.Until.Add(time.Millisecond-1))))
+}
+
+// startOf returns the UUID before which a page begins, given its cursor; zero: with the newest.
+func (f *SessionFilter) startOf(cursor identity.UUID) identity.UUID {
+	if end := f.end(); !end.IsZero() && (cursor.IsZero() || bytes.Compare(end[:], cursor[:]) < 0) {
+		return end
+	}
+	return cursor
 }
 
 // tooOld reports whether neither a session nor any older one is wanted.

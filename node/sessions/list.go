@@ -81,9 +81,8 @@ func (svc *Service) othersSessions(ctx context.Context, caller identity.Caller, 
 			nodes = append(nodes, k.Node)
 		case svc.KeepsSessions() && !k.Since.IsZero():
 			absent = append(absent, k.Node)
-			messages = append(messages, ivoa.NewMessage(now, ivoa.LevelWarn, MessageMissing,
-				"{site} is unreachable since {since}: its jobs have their last known phase, and those that had ended are missing",
-				"site", string(k.Node), "since", ivoa.FormatInstant(k.Since)))
+			template := "{site} is unreachable since {since}: its jobs have their last known phase, and some may be missing"
+			messages = append(messages, ivoa.NewMessage(now, ivoa.LevelWarn, MessageMissing, template, "site", string(k.Node), "since", ivoa.FormatInstant(k.Since)))
 		default:
 			absent = append(absent, k.Node)
 			missing(k.Node, ivoa.LevelWarn, "it can't be reached at the moment")

@@ -1,7 +1,6 @@
 package sessions
 
 import (
-	"bytes"
 	"context"
 	"time"
 
@@ -94,8 +93,8 @@ const (
 // for offers; each lists what the caller may see there.
 func (svc *Service) Sessions(ctx context.Context, caller identity.Caller, filter SessionFilter, cursor string, limit int) (SessionPage, error) {
 	filter = svc.scopeToWhole(ctx, caller, filter)
-	if earlier := svc.earlierArrays(ctx, caller, filter); len(earlier) > 0 {
-		return svc.withEarlierRuns(ctx, caller, filter, earlier, cursor, limit)
+	if earlier, replaced := svc.earlierArrays(ctx, caller, filter); len(earlier) > 0 {
+		return svc.withEarlierRuns(ctx, caller, filter, earlier, replaced, cursor, limit)
 	}
 	scope, err := svc.scopeOf(caller, filter)
 	if err != nil {
@@ -120,6 +119,13 @@ func (svc *Service) Sessions(ctx context.Context, caller identity.Caller, filter
 	own, err := svc.localSessions(ctx, caller, scope, filter, before, limit)
 	if err != nil {
 		return SessionPage{}, err
+	}
+	forgotten, err := svc.forgottenSessions(ctx, caller, scope, filter, before, limit)
+	if err != nil {
+		return SessionPage{}, err
+	}
+	if len(forgotten.Sessions) > 0 || !forgotten.Rest.IsZero() {
+		own = Merge([]Stretch{own, forgotten}, limit)
 	}
 	if filter.Here || !svc.offers.AsksOthers(caller) {
 		return own.page(nil), nil
@@ -151,9 +157,7 @@ func (svc *Service) indexedSessions(ctx context.Context, caller identity.Caller,
 	var page []*store.Session
 	var requests []*ivoa.ExecutionRequest
 	var rest identity.UUID
-	if end := filter.end(); !end.IsZero() && (before.IsZero() || bytes.Compare(end[:], before[:]) < 0) {
-		before = end
-	}
+	before = filter.startOf(before)
 	view := documents.ViewListed
 	if filter.Rows && !filter.Brief {
 		view = func(l store.Listed) *ivoa.Session { return documents.ViewRow(l, svc.Name, caller) }

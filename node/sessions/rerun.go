@@ -1,6 +1,7 @@
 package sessions
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -10,6 +11,7 @@ import (
 	"starling/federation/identity"
 	"starling/node/problem"
 	"starling/node/request"
+	"starling/node/site"
 	"starling/node/store"
 	"starling/scheduling"
 )
@@ -24,10 +26,12 @@ type Submission struct {
 	NoRestart bool                `json:"noRestart,omitzero"`
 	Proposal  string              `json:"proposal,omitempty"`
 	Shared    bool                `json:"shared,omitzero"`
+	// UploadsAt is a node that has had a copy of its uploads.
+	UploadsAt identity.NodeName `json:"uploadsAt,omitempty"`
 }
 
 // Submission returns how a session was submitted, to its owner only: a request may have signed URLs.
-func (svc *Service) Submission(_ context.Context, caller identity.Caller, id identity.UUID) (*Submission, error) {
+func (svc *Service) Submission(ctx context.Context, caller identity.Caller, id identity.UUID) (*Submission, error) {
 	s, err := svc.Stored(caller, ToRead, id)
 	if err != nil {
 		return nil, err
@@ -35,20 +39,37 @@ func (svc *Service) Submission(_ context.Context, caller identity.Caller, id ide
 	if string(s.Owners.User.ID) != caller.User {
 		return nil, problem.New(problem.CodeForbidden, "only its owner can get the request of job %s, or run it again", id)
 	}
+	origin := new(store.Origin)
+	if !site.HasRequest(s) {
+		if origin, err = svc.copiedOrigin(ctx, s); err != nil {
+			return nil, err
+		}
+		s.Absent = &store.Absence{Request: origin.Request}
+	}
 	req, err := svc.RequestOf(s)
 	if err != nil {
 		return nil, err
-	}
-	if req.Executable == nil {
-		return nil, problem.New(problem.CodeGone, "the request of job %s was lost with its site: submit it again", id)
 	}
 	request.Unparse(req)
 	sub := &Submission{Phase: s.Phase, Sites: s.Sites, Priority: s.Priority, NoRestart: s.Custody.NoRestart, Proposal: string(s.Owners.Proposal.ID), Shared: s.Shared}
 	if s.Array != nil {
 		sub.Placement = s.Array.Placement
 	}
+	sub.Placement, sub.UploadsAt = cmp.Or(sub.Placement, origin.Placement), svc.uploadsAt(ctx, s)
 	sub.Request, err = ivoa.Encode(ivoa.JSON, req)
 	return sub, err
+}
+
+// uploadsAt returns a living node that has had a copy of a session's uploads.
+func (svc *Service) uploadsAt(ctx context.Context, s *store.Session) identity.NodeName {
+	if e, _ := svc.Ended(ctx, s.ID); e != nil && s.Absent != nil && svc.Network != nil { // without the record, this node is the best guess
+		for _, keeper := range e.Keepers {
+			if keeper != e.Node && svc.Peer(identity.NodeName(keeper)).Alive {
+				return identity.NodeName(keeper)
+			}
+		}
+	}
+	return svc.Name
 }
 
 // CompletedRuns returns the runs of an array that have completed at this node, with their indices: the reader's
@@ -83,26 +104,27 @@ func (svc *Service) CompletedRuns(reader identity.Caller, array identity.UUID) (
 	return runs, err
 }
 
-// earlierArrays returns the arrays whose completed runs count as those of the array that a filter names.
-func (svc *Service) earlierArrays(ctx context.Context, caller identity.Caller, filter SessionFilter) (earlier []identity.UUID) {
+// earlierArrays returns the arrays whose completed runs count as those of the array that a filter names, and
+// the runs that are excepted.
+func (svc *Service) earlierArrays(ctx context.Context, caller identity.Caller, filter SessionFilter) (earlier []identity.UUID, replaced []string) {
 	if filter.PartOf.IsZero() || filter.ownRuns || len(caller.Via) > 0 || !caller.Run.IsZero() ||
 		len(filter.Phases) > 0 && !slices.Contains(filter.Phases, ivoa.SessionCompleted) {
-		return nil
+		return nil, nil
 	}
 	whole, err := svc.Anywhere(ctx, caller, filter.PartOf)
 	if err != nil || whole.Array == nil { // the list says so if that site doesn't answer
-		return nil
+		return nil, nil
 	}
 	for _, text := range whole.Array.Earlier[:min(len(whole.Array.Earlier), ivoa.MaxEarlier)] {
 		if id, err := identity.ParseUUID(text); err == nil {
 			earlier = append(earlier, id)
 		}
 	}
-	return earlier
+	return earlier, whole.Array.Replaced
 }
 
 // withEarlierRuns lists the runs of an array together with the completed runs of earlier ones.
-func (svc *Service) withEarlierRuns(ctx context.Context, caller identity.Caller, filter SessionFilter, earlier []identity.UUID, cursor string, limit int) (SessionPage, error) {
+func (svc *Service) withEarlierRuns(ctx context.Context, caller identity.Caller, filter SessionFilter, earlier []identity.UUID, replaced []string, cursor string, limit int) (SessionPage, error) {
 	var lists []Stretch
 	var messages []ivoa.Message
 	filter.ownRuns = true
@@ -115,7 +137,9 @@ func (svc *Service) withEarlierRuns(ctx context.Context, caller identity.Caller,
 		one.Rest, _ = identity.ParseUUID(page.Cursor) // zero at the end
 		for _, s := range page.Sessions {
 			id, _ := identity.ParseUUID(s.UUID()) // it was listed by that
-			one.Sessions = append(one.Sessions, Listed{ID: id, view: s})
+			if len(replaced) == 0 || !slices.Contains(replaced, ivoa.RunsAt(filter.PartOf.String(), string(svc.Locate(ctx, id).Node))) {
+				one.Sessions = append(one.Sessions, Listed{ID: id, view: s})
+			}
 		}
 		for _, m := range page.Messages {
 			if !slices.ContainsFunc(messages, func(other ivoa.Message) bool { return other.Text == m.Text }) {

@@ -23,6 +23,9 @@ func (svc *Service) SendResults(ctx context.Context, caller identity.Caller, id 
 	if err != nil {
 		return nil, err
 	}
+	if err := svc.resultsLost(s); err != nil {
+		return nil, err
+	}
 	if err := unsendable(s); err != nil {
 		return nil, err
 	}

@@ -3,6 +3,8 @@
 package sessions
 
 import (
+	"sync/atomic"
+
 	"starling/federation/identity"
 	"starling/node/audit"
 	"starling/node/billing"
@@ -23,6 +25,8 @@ type Service struct {
 	offers   *offers.Service
 	memory   engine.State[state]
 	claims   site.Claims // idempotency keys in use
+	// forgotten are the sessions that ended here and aren't in the store, the newest first.
+	forgotten atomic.Pointer[[][16]byte]
 }
 
 type state struct {

@@ -32,6 +32,9 @@ type written struct {
 
 // writtenBy finds an attempt of a session: the last, unless one is named.
 func (svc *Service) writtenBy(s *store.Session, named []identity.UUID) (written, error) {
+	if err := svc.resultsLost(s); err != nil {
+		return written{}, err
+	}
 	w := written{svc: svc, session: s, ref: s.Attempt.Ref, last: true, ended: s.Attempt.Ended, storage: svc.booking.GoneStorage(s)}
 	if len(named) > 0 && named[0] != w.ref {
 		w.ref, w.last, w.ended = named[0], false, true

@@ -23,11 +23,11 @@ func (n *Node) SessionOf(id identity.UUID) (s *store.Session, err error) {
 
 // RequestOf reads what was asked when a session was offered.
 func (n *Node) RequestOf(s *store.Session) (*ivoa.ExecutionRequest, error) {
+	if !HasRequest(s) {
+		return outline(s), nil
+	}
 	if s.Absent != nil {
 		return DecodeRequest(&store.OfferSet{ID: s.ID, Request: s.Absent.Request})
-	}
-	if s.Custody.Kept && s.OfferSet.IsZero() { // the record closed it, and this node never had its request
-		return DecodeRequest(&store.OfferSet{ID: s.ID})
 	}
 	var set *store.OfferSet
 	if err := n.Store.View(func(tx *store.Tx) (err error) {
@@ -40,6 +40,33 @@ func (n *Node) RequestOf(s *store.Session) (*ivoa.ExecutionRequest, error) {
 		return nil, problem.New(problem.CodeGone, "the request of job %s was deleted", s.ID)
 	}
 	return DecodeRequest(set)
+}
+
+// HasRequest reports whether RequestOf returns a session's request, and not just an outline. One that came from the
+// record may lack it.
+func HasRequest(s *store.Session) bool {
+	if s.Absent != nil {
+		return len(s.Absent.Request) > 0
+	}
+	return !s.Custody.Kept || !s.OfferSet.IsZero()
+}
+
+// outline stands in for a request, with enough to show a session as an array, a task or a workflow.
+func outline(s *store.Session) *ivoa.ExecutionRequest {
+	req := new(ivoa.ExecutionRequest)
+	switch s.Kind {
+	case ivoa.KindTask:
+		req.Executable = &ivoa.Task{Labels: s.Labels}
+	case ivoa.KindWorkflow:
+		req.Executable = &ivoa.Workflow{Labels: s.Labels}
+	}
+	if req.Executable != nil {
+		req.Executable.Base().Kind, req.Executable.Base().NeedMeta().Name = s.Kind, s.Name
+	}
+	if s.Array != nil {
+		req.Schedule = new(ivoa.RequestSchedule)
+	}
+	return req
 }
 
 // SessionPath is where a session is found at every node.

@@ -27,8 +27,9 @@ type Array struct {
 	// Unlisted says that its files are found when After is empty. Until then it counts as one run.
 	Unlisted bool `json:"unlisted,omitzero"`
 	// Earlier are the arrays whose completed runs count as this one's, and Kept is how many those are.
-	Earlier []identity.UUID `json:"earlier,omitempty"`
-	Kept    int             `json:"kept,omitzero"`
+	Earlier  []identity.UUID `json:"earlier,omitempty"`
+	Kept     int             `json:"kept,omitzero"`
+	Replaced []string        `json:"replaced,omitempty"` // as in ivoa.Array
 	// For is on whose behalf the runs are asked for, and Placement by which policy
 	// their offers are ranked.
 	For       Subject `json:"for"`

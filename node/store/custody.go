@@ -38,7 +38,8 @@ type Origin struct {
 
 // Absence marks a session that was read from the record, since its node can't answer for it.
 type Absence struct {
-	Request []byte // may be empty
+	Request []byte            // may be empty
+	EndedAt identity.NodeName // set if the session was built from its outcome
 }
 
 // StepsPerEpoch is how far apart the steps of a session's trail are numbered at two nodes, so that a reader who

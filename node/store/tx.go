@@ -39,13 +39,14 @@ var (
 	bucketMeta        = []byte("meta")
 
 	bucketNotifications = []byte("notifications") // user NUL id: Notification
+	bucketRequests      = []byte("requests")      // end and session: RequestCopy
 )
 
 func createBuckets(tx *bbolt.Tx) error {
 	for _, name := range [][]byte{
 		bucketOfferSets, bucketSessions, bucketLive, bucketOwners, bucketAttempts,
 		bucketUpdates, bucketFiles, bucketExecutors, bucketKeys, bucketAllowances, bucketKept, bucketLearned, bucketNotices, bucketCredentials, bucketMeta,
-		bucketNotifications,
+		bucketNotifications, bucketRequests,
 	} {
 		if _, err := tx.CreateBucketIfNotExists(name); err != nil {
 			return err
@@ -426,4 +427,9 @@ func (tx *Tx) fill(bytes int) error {
 func ownerKey(user string, session identity.UUID) []byte {
 	key := make([]byte, 0, len(user)+1+len(session))
 	return append(append(append(key, user...), 0), session[:]...)
+}
+
+// HasSession reports whether a session is stored, without reading it.
+func (tx sessionRows) HasSession(id identity.UUID) bool {
+	return tx.Bucket(bucketSessions).Get(id[:]) != nil
 }

@@ -53,12 +53,14 @@ type Proxy struct {
 	Peers      Peers // nil: this node is alone
 	Authorizer Authorizer
 	// Locate finds sessions that have moved; nil: everything is at the node that made its UUID.
-	Locate     func(context.Context, identity.UUID) site.Location
-	Connectors *connect.Handlers
-	Broker     recordReader
-	Federation memberList    // nil: this node is alone
-	Patience   time.Duration // for the beginning of an owner's answer
-	Wait       time.Duration // the longest that a request may ask for
+	Locate func(context.Context, identity.UUID) site.Location
+	// RequestKeeper finds the other node that has a copy of a session's request; may be nil.
+	RequestKeeper func(context.Context, identity.UUID) identity.NodeName
+	Connectors    *connect.Handlers
+	Broker        recordReader
+	Federation    memberList    // nil: this node is alone
+	Patience      time.Duration // for the beginning of an owner's answer
+	Wait          time.Duration // the longest that a request may ask for
 	// Requests are the requests that are being passed on to other nodes.
 	Requests *web.Streams
 	// Lasting are those of them that may last, by node: the line carries so many.
@@ -92,10 +94,14 @@ func (s *Proxy) OwnerOf(v *web.Context) identity.NodeName {
 	if err != nil {
 		return ""
 	}
-	if at := s.locate(id); !at.Lost || !answeredFromRecord(v.Path()) {
-		return at.Node
+	at := s.locate(id)
+	switch {
+	case v.Path() == SubmissionPath && s.RequestKeeper != nil && (at.Lost || v.QueryParam("copy") == "true"):
+		return s.RequestKeeper(v.Request().Context(), id)
+	case at.Ended, at.Lost && answeredFromRecord(v.Path()):
+		return ""
 	}
-	return ""
+	return at.Node
 }
 
 // answeredFromRecord reports whether any node answers a request about a session whose own node is lost.

@@ -76,7 +76,7 @@ func statusOf(code problem.Code) int {
 		return http.StatusRequestEntityTooLarge
 	case problem.CodeGone:
 		return http.StatusGone
-	case problem.CodeUnavailable, problem.CodePending:
+	case problem.CodeUnavailable, problem.CodeUnreachable, problem.CodePending:
 		return http.StatusServiceUnavailable
 	}
 	return http.StatusInternalServerError

@@ -8,6 +8,8 @@ import (
 	"net"
 	"strings"
 
+	"github.com/spf13/cobra"
+
 	"starling/cmd/starling/internal/cli"
 )
 
@@ -37,3 +39,6 @@ func (p Process) Run(ctx context.Context, args ...string) int {
 	}
 	return Execute(ctx, a, root, args)
 }
+
+// Tree returns all commands, to be inspected.
+func Tree() *cobra.Command { return Whole(cli.SystemApp()) }

@@ -121,6 +121,9 @@ func resolveJob(ctx context.Context, a *cli.App, c *client.Client, p place.Place
 	if err != nil {
 		return p, err
 	}
+	if lost := session.ResultsLost(); lost != "" {
+		return p, errors.New(lost)
+	}
 	if session.Array != nil {
 		return p, fmt.Errorf("its results are those of its runs; use `starling files %s`", name)
 	}

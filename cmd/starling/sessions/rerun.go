@@ -53,7 +53,7 @@ array also has the earlier completed runs, so that its logs, its files and
 		},
 	}
 	f := cmd.Flags()
-	f.BoolVar(&failed, "failed", false, "only the runs that have failed or were cancelled")
+	f.BoolVar(&failed, "failed", false, "only the runs that failed, were cancelled, or ended at a lost site")
 	f.StringVar(&r.dir, "download", "", "download the job's files to this directory when it has ended")
 	f.BoolVarP(&r.quiet, "quiet", "q", false, "don't show the output of the program")
 	f.BoolVar(&r.detach, "detach", false, "print the id of the new job, and don't wait for it")

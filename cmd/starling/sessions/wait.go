@@ -45,6 +45,9 @@ program.`,
 				if err := printPhase(a, session); err != nil {
 					return err
 				}
+				if lost := session.ResultsLost(); lost != "" {
+					cli.Say(a.Err, "! %s", display.Local(lost, a.Now()))
+				}
 				completed = completed && session.Phase == ivoa.SessionCompleted
 			}
 			if !completed {

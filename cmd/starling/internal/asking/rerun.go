@@ -39,7 +39,8 @@ func Rerun(ctx context.Context, a *cli.App, c *client.Client, before *ivoa.Sessi
 	var sources []*sending.Source
 	var uploads []client.Replacement
 	var err error
-	if runsAgain := client.Terminal(before.Phase) && (!failed || before.Phase != ivoa.SessionCompleted); runsAgain { // else the node says why not
+	mayLackResults := before.Phase != ivoa.SessionCompleted || before.Array != nil || before.ResultsLost() != ""
+	if client.Terminal(before.Phase) && (!failed || mayLackResults) { // else the node says why not
 		if sources, uploads, err = uploadAgain(ctx, a, c, before, failed); err != nil {
 			return nil, err
 		}
@@ -147,7 +148,7 @@ func completedRuns(ctx context.Context, c *client.Client, array *ivoa.Session, w
 	}
 	completed := map[int]bool{}
 	for _, run := range list.Sessions {
-		if index, err := strconv.Atoi(run.Part); err == nil {
+		if index, err := strconv.Atoi(run.Part); err == nil && run.ResultsLost() == "" {
 			completed[index] = true
 		}
 	}

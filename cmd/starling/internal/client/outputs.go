@@ -31,7 +31,7 @@ func (c *Client) CopyOutput(ctx context.Context, id, output string, follow bool,
 			retry.Reset()
 		}
 		switch {
-		case !follow, err != nil && !passing(err):
+		case !follow, isAtLostSite(err), err != nil && !passing(err):
 			return err
 		case err == nil && c.over(ctx, id):
 			return nil
@@ -49,6 +49,12 @@ func (c *Client) CopyAttemptOutput(ctx context.Context, id, attempt, output stri
 	defer content.Close()
 	_, err := io.Copy(w, content)
 	return err
+}
+
+// isAtLostSite reports whether a job has ended at a site that is lost, so that no other will take it over.
+func isAtLostSite(err error) bool {
+	p, is := errors.AsType[*Problem](err)
+	return is && p.Type == "urn:starling:problem:unreachable"
 }
 
 // passing reports whether an error may be gone in a while.
