@@ -375,7 +375,7 @@ paths:
         - {name: label, in: query, description: "Only tasks with this label: `name=value`, or `name=` for any value, each escaped as in a URL; may be repeated.", schema: {type: array, items: {type: string}}}
         - {name: since, in: query, description: "Created at or after.", schema: {type: string, format: date-time}}
         - {name: until, in: query, description: "Created before.", schema: {type: string, format: date-time}}
-        - {name: partOf, in: query, description: "Only the parts of this session: the runs of an array.", schema: {$ref: "#/components/schemas/UUID"}}
+        - {name: partOf, in: query, description: "Only the parts of this session: the runs of an array. A job with `after` is listed as its own run once it is placed.", schema: {$ref: "#/components/schemas/UUID"}}
         - {name: part, in: query, description: "Of parts only those of this name: an array's run by its index.", schema: {type: string}}
         - {name: parts, in: query, description: "The parts of all sessions, too. Without this and `partOf` they are left out.", schema: {type: boolean}}
         - {name: here, in: query, description: "Only those of the node that is asked.", schema: {type: boolean}}
@@ -2314,6 +2314,7 @@ components:
               to: {type: string, description: "`mailto:` for the address in the token, or the URL of a webhook. Sessions don't show it."}
               events: {type: array, description: "Default: all.", items: {type: string, enum: [start, end, fail]}}
               optional: {type: boolean, description: "Run the session even if the site can't notify."}
+        rerunOf: {allOf: [{$ref: "#/components/schemas/UUID"}], description: "The session that this one repeats; after several reruns, the first. A rerun sets it."}
         partOf: {$ref: "#/components/schemas/PartOf"}
         part: {$ref: "#/components/schemas/Part"}
     OfferSet:
@@ -2364,6 +2365,8 @@ components:
                   events: {type: array, items: {type: string, enum: [start, end, fail]}}
                   disabled: {type: boolean, description: "The session's site doesn't send it. A message says why."}
             waiting: {$ref: "#/components/schemas/Waiting"}
+            after: {type: array, items: {$ref: "#/components/schemas/UUID"}, description: "The sessions that a job waits for, or has waited for. An array has them in its timing."}
+            rerunOf: {allOf: [{$ref: "#/components/schemas/UUID"}], description: "As in its request."}
             repeats: {$ref: "#/components/schemas/Repeats"}
             started: {allOf: [{$ref: "#/components/schemas/Time"}], description: "When the program began, in its last attempt."}
             ended: {allOf: [{$ref: "#/components/schemas/Time"}], description: "When the session came to its end."}
@@ -2508,7 +2511,7 @@ components:
       properties:
         start: {type: string, enum: [reserved, estimated], description: "reserved: it has a slot, and starts then or earlier. estimated: it may start earlier or later."}
         ahead: {type: integer, minimum: 0, description: "How many queued jobs go before it. Absent unless it is in the queue."}
-        reason: {type: string, description: "Why a queued or held session hasn't started: resources, jobs ahead, earliest start, kept cores, no executor or held."}
+        reason: {type: string, description: "Why a queued or held session hasn't started: resources, jobs ahead, earliest start, kept cores, no executor, dependency or held."}
     Repeats:
       description: How far a session that is executed again and again has come. Absent from others.
       type: object
@@ -2534,7 +2537,7 @@ components:
         completed: {type: integer}
         failed: {type: integer, description: "Those that were cancelled, too."}
         sites: {type: array, items: {type: string}, description: "The sites that may run them. Absent: all."}
-        single: {type: boolean, description: "It is one job that waits for others. Its run has no index, and has the output and the files."}
+        single: {type: boolean, description: "It is one job that waits for others, kept as an array, as earlier releases keep all such jobs. Its run has no index, and has the output and the files."}
         earlier: {type: array, items: {$ref: "#/components/schemas/UUID"}, description: "The arrays whose completed runs count as this one's, after a rerun of the failed ones."}
         replaced: {type: array, items: {type: string}, description: "ARRAY@SITE: the runs of an earlier array that don't count, since their site was lost and they were run again."}
     QueueList:

@@ -10,6 +10,8 @@ type ExecutionRequest struct {
 	Metrics []MetricItem `json:"metrics,omitempty" xml:"metric"`
 	// Notify is our own: who is notified when the session starts and ends.
 	Notify []NotifyTarget `json:"notify,omitempty"`
+	// RerunOf is our own: the UUID of the session that this one repeats; after several reruns, of the first.
+	RerunOf string `json:"rerunOf,omitempty"`
 	Membership
 }
 

@@ -39,6 +39,10 @@ type Session struct {
 	SharedWith string `json:"sharedWith,omitempty"`
 	// Waiting is our own: set on offers, and on sessions that no executor has yet.
 	Waiting *Waiting `json:"waiting,omitempty"`
+	// After is our own: the UUIDs of the sessions that a job waits for, or has waited for. An array has them in its timing.
+	After []string `json:"after,omitempty"`
+	// RerunOf is that of its request.
+	RerunOf string `json:"rerunOf,omitempty"`
 	// Repeats is our own: how far a session that is repeated has come.
 	Repeats *Repeats `json:"repeats,omitempty"`
 	// Started and Ended are our own: when the program began in its last attempt, and when

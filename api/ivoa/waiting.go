@@ -18,3 +18,6 @@ const (
 
 // ReasonHeld is the Waiting.Reason of a session that doesn't start until it is released.
 const ReasonHeld = "held"
+
+// ReasonDependency is that of a job which is placed when the jobs before it have ended.
+const ReasonDependency = "dependency"

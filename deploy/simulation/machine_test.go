@@ -23,9 +23,10 @@ import (
 
 // machine is an executor's back end. It stages and saves files with the code of the real ones, and knows one program:
 //
-//	sim TAG DURATION [fail | fail=INDEX] [linger]
+//	sim TAG DURATION [fail | fail=INDEX] [linger] [slow-release]
 //
-// With linger, it takes lingerTime to stop. As under the shim, a program outlives the executor's process.
+// With linger, it takes lingerTime to stop, and with slow-release its job is RELEASING for as long.
+// As under the shim, a program outlives the executor's process.
 type machine struct {
 	*work.Area
 	site    *site
@@ -65,10 +66,15 @@ func (m *machine) Run(ctx context.Context, d *despatch.Despatch, report executor
 		m.site.f.note("%s/%s fails attempt %d of %s", m.site.name, m.name, d.Attempt, d.Session.UUID)
 		return executor.Failure(executor.CodeInternal, "the executor is broken", true), nil
 	}
+	var releasing time.Duration
+	defer func() { time.Sleep(releasing) }()
 	return a.Perform(ctx, func(ctx context.Context, action string, r *despatch.Run) (*despatch.Completion, error) {
 		p := &program{machine: m, attempt: a, secrets: r.Secrets}
 		if err := p.parse(r.Executable); err != nil || len(p.Command) < 3 {
 			return work.Failure(executor.CodeUnsupported, false, fmt.Errorf("%s is no simulated program", r.Executable)), nil
+		}
+		if slices.Contains(p.Command, "slow-release") {
+			releasing = lingerTime
 		}
 		return p.run(ctx, action)
 	})

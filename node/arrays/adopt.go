@@ -15,7 +15,7 @@ import (
 	"starling/node/store"
 )
 
-// Adopt takes over an array whose node is lost. It begins at the first run again, and finds those that were made in the record.
+// Adopt takes a deferred job or an array that has moved here. An array begins at the first run again, and finds those that were made in the record.
 func (svc *Service) Adopt(ctx context.Context, described *store.Session, request []byte, news string) error {
 	s := new(*described)
 	set := &store.OfferSet{User: string(s.Owners.User.ID), Offers: []identity.UUID{s.ID}, Request: request}
@@ -32,6 +32,9 @@ func (svc *Service) Adopt(ctx context.Context, described *store.Session, request
 		s.OfferSet, s.Plan = set.ID, s.Plan.StartingAt(now)
 		for range documents.Walk(&decoded.Components) {
 			s.Components = append(s.Components, svc.Mint.New(now))
+		}
+		if s.Deferred != nil {
+			s.Messages = append(s.Messages, ivoa.NewMessage(now.Time(), ivoa.LevelInfo, store.MessageDeferred, notPlacedYet))
 		}
 		sessions.Arrive(s, news, tx)
 		tx.Store(func(disk *store.Tx) error { return disk.PutOfferSet(set) })

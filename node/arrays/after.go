@@ -122,10 +122,8 @@ func (svc *Service) listLate(ctx context.Context, s *store.Session) bool {
 		switch s = arrayOf(tx, s.ID); {
 		case s == nil || store.Terminal(s.Phase):
 		case isFinal(err):
-			change(tx, s, func(s *store.Session, a *store.Array) {
-				store.Tell(s, tx.Now(), ivoa.LevelError, "no run can start: {reason}", "reason", problem.Reason(err))
-				a.Made, a.Failed = a.Total, a.Total
-				finish(s, tx.Now())
+			change(tx, s, func(s *store.Session, _ *store.Array) {
+				failUnstarted(s, tx.Now(), "no run can start: {reason}", "reason", problem.Reason(err))
 			})
 		case err != nil:
 			svc.refused(tx, s, err)

@@ -19,7 +19,7 @@ import (
 // Changed keeps what arrays know of their runs. It is called for every change of a session,
 // within the decision that makes it.
 func (svc *Service) Changed(tx *engine.Tx, was, is *store.Session) {
-	if is.Array != nil {
+	if store.DeferredOf(is) != nil {
 		svc.changed(tx, was, is)
 	}
 	switch {
@@ -43,7 +43,7 @@ func (svc *Service) changed(tx *engine.Tx, was, is *store.Session) {
 	case was.Held != is.Held:
 		svc.enqueue(tx, is.ID)
 	case was.Phase != is.Phase:
-		if is.Phase == ivoa.SessionCancelled {
+		if is.Array != nil && is.Phase == ivoa.SessionCancelled {
 			svc.cancelRuns(tx, is)
 		}
 		svc.enqueue(tx, is.ID)
@@ -212,7 +212,7 @@ func (svc *Service) cancelOwn(tx *engine.Tx, run store.Run) {
 
 // enqueue has an array reconciled, unless that is under way: then it is done again.
 func (svc *Service) enqueue(tx *engine.Tx, id identity.UUID) {
-	s := arrayOf(tx, id)
+	s := deferredOf(tx, id)
 	if s == nil {
 		delete(*svc.memory.In(tx), id)
 		return
@@ -229,7 +229,7 @@ func (svc *Service) stateOf(tx *engine.Tx, s *store.Session) *state {
 	known := *svc.memory.In(tx)
 	if known[s.ID] == nil {
 		known[s.ID] = new(state)
-		if s.Array.Indices != "" {
+		if s.Array != nil && s.Array.Indices != "" {
 			known[s.ID].indices, _ = ivoa.ParseOwnIndices(s.Array.Indices) // they were read when it was asked for
 		}
 	}
@@ -239,7 +239,7 @@ func (svc *Service) stateOf(tx *engine.Tx, s *store.Session) *state {
 // reconciled ends one round. The next is at once where something has happened meanwhile or more
 // is to be done, and otherwise when something happens, or it is time to ask other nodes.
 func (svc *Service) reconciled(tx *engine.Tx, id identity.UUID, more bool) {
-	s, t := arrayOf(tx, id), (*svc.memory.In(tx))[id]
+	s, t := deferredOf(tx, id), (*svc.memory.In(tx))[id]
 	if s == nil || t == nil {
 		svc.enqueue(tx, id)
 		return
@@ -253,7 +253,7 @@ func (svc *Service) reconciled(tx *engine.Tx, id identity.UUID, more bool) {
 	if due <= tx.Now() { // one more round follows the end of a pause, and no more
 		t.pausedUntil = 0
 	}
-	if len(s.Array.After) > 0 || slices.ContainsFunc(s.Array.Running, func(run store.Run) bool { return !isHere(tx, run) }) {
+	if len(store.DeferredOf(s).After) > 0 || s.Array != nil && slices.ContainsFunc(s.Array.Running, func(run store.Run) bool { return !isHere(tx, run) }) {
 		due = tx.Now().Add(observeEvery)
 	}
 	if at := store.CancelledAt(s); at > 0 { // those that can't be reached aren't besieged

@@ -51,6 +51,10 @@ func (svc *Service) reconcile(ctx context.Context, id identity.UUID) {
 
 // advance takes one step; more says that another can follow at once.
 func (svc *Service) advance(ctx context.Context, id identity.UUID) (more bool) {
+	if s := svc.observePredecessors(ctx, id); s != nil && s.Array == nil {
+		svc.placeIfDue(ctx, id)
+		return false
+	}
 	s := svc.observe(ctx, id)
 	if s == nil {
 		return false
@@ -236,8 +240,7 @@ func (svc *Service) refused(tx *engine.Tx, s *store.Session, why error) {
 	svc.stateOf(tx, s).pausedUntil = now.Add(min(max(now.Sub(s.Array.Refused), shortest), longest))
 }
 
-// observe finds out which runs elsewhere have ended, and which of the sessions that the array
-// waits for. It returns the array as it is then.
+// observe finds out which runs elsewhere have ended. It returns the array as it is then.
 func (svc *Service) observe(ctx context.Context, id identity.UUID) (s *store.Session) {
 	var runs []store.Run
 	svc.Engine.Decide(func(tx *engine.Tx) {
@@ -245,11 +248,8 @@ func (svc *Service) observe(ctx context.Context, id identity.UUID) (s *store.Ses
 			runs = slices.DeleteFunc(slices.Clone(s.Array.Running), func(run store.Run) bool { return isHere(tx, run) })
 		}
 	})
-	if s == nil || len(runs)+len(s.Array.After) == 0 {
+	if s == nil || len(runs) == 0 {
 		return s
-	}
-	for _, before := range s.Array.After {
-		runs = append(runs, store.Run{ID: before}) // made long ago: its node is asked if the record is silent
 	}
 	ends, begun := svc.ends(ctx, s, runs)
 	svc.Engine.Decide(func(tx *engine.Tx) {
@@ -259,7 +259,6 @@ func (svc *Service) observe(ctx context.Context, id identity.UUID) (s *store.Ses
 			}
 			if phase, over := ends[run.ID]; over {
 				svc.ended(tx, id, run.ID, phase, "")
-				svc.preceded(tx, id, run.ID, phase)
 			}
 		}
 		s = arrayOf(tx, id)
@@ -277,29 +276,6 @@ func begunElsewhere(tx *engine.Tx, id, run identity.UUID) {
 		begun := &a.Running[a.RunAt(run)]
 		begun.Start, begun.Queued = tx.Now(), false
 		store.Advance(s, ivoa.SessionRunning, tx.Now())
-	})
-}
-
-// preceded notes that a session has ended for which an array waits. If that wasn't completed
-// the array has failed, unless it was to start anyhow: it was to use what the other makes.
-func (svc *Service) preceded(tx *engine.Tx, id, before identity.UUID, phase ivoa.SessionPhase) {
-	s := arrayOf(tx, id)
-	if s == nil || !slices.Contains(s.Array.After, before) || store.Terminal(s.Phase) {
-		return
-	}
-	now := tx.Now()
-	change(tx, s, func(s *store.Session, a *store.Array) {
-		a.After = slices.DeleteFunc(a.After, func(one identity.UUID) bool { return one == before })
-		s.Waits(store.Wait{At: now, From: s.Created, Until: now, Cause: store.After, Why: before.String()})
-		switch {
-		case phase == ivoa.SessionCompleted:
-		case slices.Contains(a.AfterAny, before):
-			store.Tell(s, now, ivoa.LevelWarn, "job {session} is {phase}, and this one starts anyhow; of an array it gets only the results of completed runs", "session", before.String(), "phase", string(phase))
-		default:
-			store.Tell(s, now, ivoa.LevelError, "this was to begin after job {session}, which has {phase}", "session", before.String(), "phase", string(phase))
-			a.Made, a.Failed = a.Total, a.Total
-			finish(s, now)
-		}
 	})
 }
 
@@ -398,7 +374,7 @@ func (svc *Service) ask(ctx context.Context, s *store.Session, id identity.UUID)
 	}
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	there, err := svc.Network.Session(ctx, svc.reader(s.Array.For.Caller()), node, id)
+	there, err := svc.Network.Session(ctx, svc.reader(store.DeferredOf(s).For.Caller()), node, id)
 	if err != nil {
 		return nil
 	}

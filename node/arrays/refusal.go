@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"slices"
+	"strings"
 
 	"starling/api/ivoa"
 	"starling/node/offers"
@@ -15,6 +16,26 @@ import (
 
 // unusable is the error of a run whose inputs can't be had, however long it waits.
 type unusable struct{ error }
+
+// refusal is this site's error for a deferred job, and why no other site takes it.
+type refusal struct{ here, elsewhere error }
+
+// RefusedEverywhere joins the two for a Placer. It is nil if this site has taken the job.
+func RefusedEverywhere(here, elsewhere error) error {
+	if here == nil {
+		return nil
+	}
+	return refusal{here, elsewhere}
+}
+
+func (r refusal) Unwrap() []error { return []error{r.here, r.elsewhere} }
+
+func (r refusal) Error() string {
+	if here := reasonOf(r.here); !strings.Contains(r.elsewhere.Error(), here) {
+		return r.elsewhere.Error() + "; " + here
+	}
+	return r.elsewhere.Error()
+}
 
 // isFinal reports whether an error about inputs will stay as it is.
 func isFinal(err error) bool {
@@ -43,6 +64,9 @@ func whyNever(array *store.Session, err error) string {
 
 // reasonOf says why there is no run: of a NO, the first reason.
 func reasonOf(err error) string {
+	if both, is := errors.AsType[refusal](err); is {
+		return both.Error()
+	}
 	if objections := objectionsOf(err); len(objections) > 0 {
 		return objections[0].Text
 	}

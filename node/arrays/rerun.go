@@ -1,6 +1,7 @@
 package arrays
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -51,7 +52,7 @@ func (svc *Service) Rerun(ctx context.Context, caller identity.Caller, id identi
 	case isWorkflow:
 		return nil, problem.New(problem.CodeConflict, "job %s is a workflow: `starling run --resume %[1]s` goes on with it", id)
 	}
-	request.Membership = ivoa.Membership{}
+	request.Membership, request.RerunOf = ivoa.Membership{}, cmp.Or(request.RerunOf, id.String())
 	svc.dropPastStart(request)
 	if timing := Wanted(request); timing != nil {
 		if timing.Retries = ""; again.Failed && timing.Indices != "" && !unlisted(timing) {
@@ -80,7 +81,7 @@ func (svc *Service) dropPastStart(request *ivoa.ExecutionRequest) {
 	}
 }
 
-// followReruns has a request wait for the newest job of a name in the place of one that has failed, and read that
+// followReruns has a request wait for the newest rerun of a predecessor that has failed, and read that
 // one's results: the job after a failed one fails too, and both are run again.
 func (svc *Service) followReruns(ctx context.Context, caller identity.Caller, request *ivoa.ExecutionRequest) {
 	timing := Wanted(request)
@@ -96,19 +97,23 @@ func (svc *Service) followReruns(ctx context.Context, caller identity.Caller, re
 	}
 }
 
-// successorOf returns the caller's newest job with the name of one that has failed, or else that one itself.
+// successorOf returns the caller's newest rerun of a job that has failed, or else that job itself.
 func (svc *Service) successorOf(ctx context.Context, caller identity.Caller, text string) string {
 	id, _ := identity.ParseUUID(text) // no session has the zero UUID
 	s, err := svc.sessions.Anywhere(ctx, caller, id)
-	if err != nil || s.Name() == "" || s.Phase != ivoa.SessionFailed && s.Phase != ivoa.SessionCancelled {
+	if err != nil || s.Phase != ivoa.SessionFailed && s.Phase != ivoa.SessionCancelled {
 		return text
 	}
-	filter := sessions.SessionFilter{Owner: caller.User, Name: s.Name(), Since: store.MadeAt(id).Time(), Brief: true}
-	page, _ := svc.sessions.Sessions(ctx, caller, filter, "", 0) // without a list, the failed one is refused
-	for _, newer := range page.Sessions {
-		if store.Accepted(&store.Session{Phase: newer.Phase}) {
-			return newer.UUID()
+	first := cmp.Or(s.RerunOf, s.UUID())
+	filter := sessions.SessionFilter{Owner: caller.User, Name: s.Name(), Since: store.MadeAt(id).Time()}
+	for cursor, more := "", true; more; more = cursor != "" {
+		page, _ := svc.sessions.Sessions(ctx, caller, filter, cursor, 0) // without a list, the failed one is refused
+		for _, newer := range page.Sessions {
+			if newer.RerunOf == first && store.Accepted(&store.Session{Phase: newer.Phase}) {
+				return newer.UUID()
+			}
 		}
+		cursor = page.Cursor
 	}
 	return text
 }

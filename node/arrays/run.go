@@ -17,7 +17,7 @@ const indexVariable = "STARLING_ARRAY_INDEX"
 func runOf(request *ivoa.ExecutionRequest, array identity.UUID, index string) error {
 	timing := Wanted(request)
 	request.Notify = nil // the array notifies, once for all
-	request.Schedule.Timing = nil
+	request.Schedule.Timing, request.RerunOf = nil, ""
 	request.PartOf, request.Part = array.String(), index
 	if index == "" || request.Executable == nil {
 		return nil

@@ -1,6 +1,6 @@
 // Package arrays looks after sessions whose runs are sessions of their own. It asks for the
 // runs a few at a time, so that each finds its best site and none waits in vain, and counts
-// how they end.
+// how they end. It also keeps jobs and arrays back until their predecessors have ended.
 package arrays
 
 import (
@@ -23,6 +23,9 @@ import (
 // Service looks after arrays.
 type Service struct {
 	*site.Node
+	// Placer must be set before Run.
+	Placer Placer
+
 	audit    *audit.Service
 	booking  *booking.Service
 	dispatch *dispatch.Service
@@ -32,7 +35,7 @@ type Service struct {
 	queue    *engine.Queue
 }
 
-// state is what is remembered of a live array beside what is stored.
+// state is what is remembered of a live array or deferred job beside what is stored.
 type state struct {
 	indices     ivoa.Indices
 	timing      *ivoa.ArrayTiming  // with the files of its runs; nil until one is asked for

@@ -37,8 +37,8 @@ func Wanted(request *ivoa.ExecutionRequest) *ivoa.ArrayTiming {
 	return timing
 }
 
-// Direct accepts a request in one step: as an array if it asks for one, or has to wait for the results that it reads,
-// and otherwise as a plain session.
+// Direct accepts a request in one step: as an array if it asks for one, as a deferred job if it waits for others or
+// for their results, and otherwise as a plain session.
 func (svc *Service) Direct(ctx context.Context, caller identity.Caller, request *ivoa.ExecutionRequest, notices []ivoa.Notice, key string, how offers.Asking) (*ivoa.Session, error) {
 	if request.Schedule == nil || request.Schedule.Timing == nil {
 		wait, err := svc.mustWait(ctx, caller, request)
@@ -80,6 +80,10 @@ func (svc *Service) accepted(ctx context.Context, caller identity.Caller, reques
 	if err != nil {
 		return nil, err
 	}
+	first.RerunOf = request.RerunOf // so that it is checked
+	if svc.mayDefer(s.Array) {      // the site that runs it notifies
+		first.Notify = request.Notify
+	}
 	how.AtOnce = true
 	q, err := svc.offers.Inquire(ctx, caller, first, notices, how)
 	if err != nil {
@@ -93,7 +97,9 @@ func (svc *Service) accepted(ctx context.Context, caller identity.Caller, reques
 	}
 	var origin []byte
 	if s.Custody.NoRestart, s.Custody.Kept = how.NoRestart, svc.KeepsSessions(); s.Custody.Kept {
-		origin, s.Custody.Fixed = site.EncodeOrigin(store.Origin{Request: set.Request, Sites: how.Sites, Email: notify.EmailFor(request.Notify, caller.Subject.Email)}, svc.Name)
+		origin, s.Custody.Fixed = site.EncodeOrigin(store.Origin{
+			Request: set.Request, Subject: s.Array.For, Placement: how.Placement, Sites: how.Sites, Email: notify.EmailFor(request.Notify, caller.Subject.Email),
+		}, svc.Name)
 		if s.Array.Unlisted { // another node might number them differently
 			s.Custody.Fixed = "its files are listed when it starts, and only " + string(svc.Name) + " has that list"
 		}
@@ -132,7 +138,11 @@ func (svc *Service) submit(ctx context.Context, caller identity.Caller, q *offer
 		if !tried.Yes() {
 			return
 		}
-		svc.fill(tx, s, q, tried)
+		if fill(tx, s, q); svc.mayDefer(s.Array) && canReach(s, sessions, tried) {
+			svc.deferJob(tx, s, q, tried)
+		} else {
+			priceRuns(tx, s, q, tried)
+		}
 		set.ID, set.Created, set.Expires = svc.Mint.New(s.Created), s.Created, s.Created
 		s.OfferSet, s.AcceptKey = set.ID, key
 		tx.Store(func(disk *store.Tx) error { return disk.PutOfferSet(set) })
@@ -162,8 +172,8 @@ func (svc *Service) submit(ctx context.Context, caller identity.Caller, q *offer
 	return documents.ViewSession(s, stored), nil
 }
 
-// fill says of an array whose it is, and what its runs take and cost.
-func (svc *Service) fill(tx *engine.Tx, s *store.Session, q *offers.Inquiry, tried *store.OfferSet) {
+// fill accepts a draft, and says whose it is and what one run takes.
+func fill(tx *engine.Tx, s *store.Session, q *offers.Inquiry) {
 	now, d := tx.Now(), q.Demand
 	s.Owners, s.Groups, s.Kind, s.Created, s.Modified = q.Owners, q.Groups, q.Kind, now, now
 	s.Staging = slices.Concat(q.Staging, s.Staging) // so that files which the user has sent are kept until the last run
@@ -171,6 +181,12 @@ func (svc *Service) fill(tx *engine.Tx, s *store.Session, q *offers.Inquiry, tri
 		Resources: d.Min, Start: now, Latest: now, End: now.Add(d.Total()),
 		Preparing: d.Preparing, Duration: d.Duration, Releasing: d.Releasing,
 	}
+	store.Enter(s, ivoa.SessionAccepted, now)
+	store.Enter(s, ivoa.SessionWaiting, now)
+}
+
+// priceRuns says what the runs of an array cost.
+func priceRuns(tx *engine.Tx, s *store.Session, q *offers.Inquiry, tried *store.OfferSet) {
 	template, pairs := "{runs} runs, each of which is charged by itself", []string{"runs", strconv.Itoa(s.Array.Total)}
 	costs := ": about {price} {unit} for one, {total} {unit} for all"
 	switch a := s.Array; {
@@ -190,9 +206,7 @@ func (svc *Service) fill(tx *engine.Tx, s *store.Session, q *offers.Inquiry, tri
 		c.Value = all
 		s.Costs = append(s.Costs, c)
 	}
-	s.Messages = slices.Insert(s.Messages, 0, ivoa.NewMessage(now.Time(), ivoa.LevelInfo, store.MessageRepeats, template, pairs...))
-	store.Enter(s, ivoa.SessionAccepted, now)
-	store.Enter(s, ivoa.SessionWaiting, now)
+	s.Messages = slices.Insert(s.Messages, 0, ivoa.NewMessage(tx.Now().Time(), ivoa.LevelInfo, store.MessageRepeats, template, pairs...))
 }
 
 // roughly writes a price with three significant digits, and no exponent.
@@ -211,7 +225,7 @@ type draft struct {
 // newArray reads what the timing of a request asks for. It writes the files that it finds into the timing.
 func (svc *Service) newArray(ctx context.Context, caller identity.Caller, request *ivoa.ExecutionRequest, how offers.Asking) (d draft, err error) {
 	now, timing := svc.Now(), Wanted(request)
-	a := &store.Array{For: store.SubjectOf(caller), Placement: how.Placement, ByOperator: caller.Has(identity.RoleOperator), Total: 1}
+	a := &store.Array{Deferred: store.Deferred{For: store.SubjectOf(caller), Placement: how.Placement, ByOperator: caller.Has(identity.RoleOperator)}, Total: 1}
 	d.session = &store.Session{
 		ID: svc.Mint.New(now), Created: now, Asked: caller.Trace, Accepted: caller.Trace, Span: caller.Span, Array: a,
 		Priority: how.Priority, Sites: how.Sites, Shared: how.Share,
@@ -266,17 +280,17 @@ func (svc *Service) readRuns(ctx context.Context, caller identity.Caller, reques
 	return err
 }
 
-// mayHaveMore bounds how many arrays a user has.
+// mayHaveMore bounds how many arrays and deferred jobs a user has.
 func (svc *Service) mayHaveMore(caller identity.Caller) (err error) {
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		n := 0
 		for _, s := range tx.Resident() {
-			if s.Array != nil && string(s.Owners.User.ID) == caller.User {
+			if store.DeferredOf(s) != nil && string(s.Owners.User.ID) == caller.User {
 				n++
 			}
 		}
 		if n >= mostArrays {
-			err = problem.New(problem.CodeConflict, "you have %d arrays that haven't ended, which is as many as one user may have here", n)
+			err = problem.New(problem.CodeConflict, "you have %d arrays that haven't ended or jobs that wait for others, which is as many as one user may have here", n)
 		}
 	})
 	return err

@@ -57,7 +57,7 @@ func (svc *Service) acquire(ctx context.Context, caller identity.Caller, s *stor
 	}
 	s.TokensOf = s.ID
 	if s.Custody.Kept && s.Custody.Fixed == "" {
-		s.Custody.Fixed = "its runs need a token of their user's, which only " + string(svc.Name) + " has"
+		s.Custody.Fixed = "it needs a token of its user's, which only " + string(svc.Name) + " has"
 	}
 	svc.warnOfEnd(s, until)
 	return sealed, nil
@@ -192,9 +192,9 @@ func (svc *Service) warnOfEnd(s *store.Session, until time.Time) {
 	}
 }
 
-// ownerOf is the caller on whose behalf the runs of an array are asked for.
+// ownerOf is the caller on whose behalf a deferred job or the runs of an array are asked for.
 func (svc *Service) ownerOf(ctx context.Context, s *store.Session) (identity.Caller, error) {
-	caller := s.Array.For.Caller()
+	caller := store.DeferredOf(s).For.Caller()
 	caller.Trace, caller.Span = s.Accepted, s.Span
 	if s.TokensOf.IsZero() {
 		return caller, nil

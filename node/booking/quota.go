@@ -24,7 +24,7 @@ const MessageQuota = "urn:starling:message:quota"
 
 // count notes in the tally what has become of a session. Of an array its runs count.
 func (svc *Service) count(tx *engine.Tx, s *store.Session) {
-	if s.Array != nil {
+	if store.DeferredOf(s) != nil {
 		return
 	}
 	if s.Live() && (s.Delivery == nil || store.Repeats(s)) {
@@ -97,7 +97,7 @@ func (svc *Service) SpentBefore(tx *store.Tx, spent func(policy.Booking)) error 
 		if err != nil || s == nil {
 			return false, fmt.Errorf("read job %s: %w", l.ID, err)
 		}
-		if ended := bookingOf(s); s.Array == nil && !s.Live() && s.Modified > since {
+		if ended := bookingOf(s); store.DeferredOf(s) == nil && !s.Live() && s.Modified > since {
 			ended.Slot.End = max(ended.Slot.Start, min(ended.Slot.End, s.Modified))
 			spent(ended)
 		}

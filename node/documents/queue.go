@@ -28,7 +28,7 @@ func ViewWaiting(s *store.Session, reason string) ivoa.WaitingJob {
 func queueOptions(s *store.Session, operator bool) []ivoa.Option {
 	var values []string
 	switch {
-	case !store.Despatchable(s) && (s.Array == nil || store.Terminal(s.Phase)):
+	case !store.Despatchable(s) && (store.DeferredOf(s) == nil || store.Terminal(s.Phase)):
 	case s.Held && (operator || !s.HeldByOperator):
 		values = append(values, string(ivoa.QueueRelease))
 	case !s.Held && !s.TimeBound:

@@ -51,6 +51,10 @@ func ViewSession(s *store.Session, request *ivoa.ExecutionRequest) *ivoa.Session
 	if !s.Part.Of.IsZero() {
 		view.PartOf, view.Part = s.Part.Of.String(), s.Part.Name
 	}
+	for _, p := range s.Predecessors {
+		view.After = append(view.After, p.ID.String())
+	}
+	view.RerunOf = request.RerunOf
 	if s.ExitCode != nil {
 		code := int64(*s.ExitCode)
 		view.ExitCode = &code
@@ -81,8 +85,11 @@ func ViewSession(s *store.Session, request *ivoa.ExecutionRequest) *ivoa.Session
 
 // waiting says how sure the start of an offer or a waiting session is.
 func waiting(s *store.Session) *ivoa.Waiting {
-	if s.Array != nil && s.Held && !store.Terminal(s.Phase) {
+	if store.DeferredOf(s) != nil && s.Held && !store.Terminal(s.Phase) {
 		return &ivoa.Waiting{Start: ivoa.StartEstimated, Reason: ivoa.ReasonHeld}
+	}
+	if s.Deferred != nil && !store.Terminal(s.Phase) {
+		return &ivoa.Waiting{Start: ivoa.StartEstimated, Reason: ivoa.ReasonDependency}
 	}
 	if s.Phase != ivoa.SessionOffered && !store.Despatchable(s) {
 		return nil

@@ -128,10 +128,11 @@ func (t *teller) waited(c *Chapter, last, began bool) {
 	if plan > 0 && began && begun.Add(scheduling.Second) < plan {
 		t.add(c, until, kindEvent, "it began {time} sooner than it was booked: resources became free", "time", span(seconds(plan.Sub(begun))))
 	}
-	if last && t.Session != nil && t.Session.Array != nil {
-		for _, before := range t.Session.Array.After {
+	if last && t.Session != nil && store.DeferredOf(t.Session) != nil {
+		d := store.DeferredOf(t.Session)
+		for _, before := range d.After {
 			template := "it begins when job {session} is completed"
-			if slices.Contains(t.Session.Array.AfterAny, before) {
+			if slices.Contains(d.AfterAny, before) {
 				template = "it begins when job {session} has ended"
 			}
 			t.add(c, until, kindWait, template, "session", before.String())

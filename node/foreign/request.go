@@ -31,7 +31,7 @@ type Request struct {
 // Limits on costs and metrics aren't passed on: a seller needn't know them, and offers are
 // filtered here.
 func NewRequest(r *ivoa.ExecutionRequest, demand scheduling.Demand) (*Request, error) {
-	r.Costs, r.Metrics, r.Notify, r.Membership = nil, nil, nil, ivoa.Membership{} // this node's business
+	r.Costs, r.Metrics, r.Notify, r.RerunOf, r.Membership = nil, nil, nil, "", ivoa.Membership{} // this node's business
 	if err := reduceExecutable(r.Executable); err != nil {
 		return nil, err
 	}

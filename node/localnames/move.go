@@ -149,9 +149,8 @@ func (svc *Service) addPrefix(s *store.Session) {
 		return &next
 	}
 	s.For, s.OpenEnd = renamed(s.For), renamed(s.OpenEnd)
-	if s.Array != nil {
-		array := *s.Array
-		array.For = *renamed(&array.For)
-		s.Array = &array
+	if store.DeferredOf(s) != nil {
+		d := store.EditDeferred(s)
+		d.For = *renamed(&d.For)
 	}
 }

@@ -1,6 +1,7 @@
 package mobility
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -39,25 +40,12 @@ func (svc *Service) requestOf(k *site.Kept) (r request, err error) {
 	if r.body, err = site.DecodeRequest(&store.OfferSet{ID: s.ID, Request: k.Origin.Request}); err != nil {
 		return r, err
 	}
-	if r.body.Schedule == nil {
-		r.body.Schedule = new(ivoa.RequestSchedule)
-	}
-	if r.body.Schedule.Requested == nil {
-		r.body.Schedule.Requested = new(ivoa.RequestedSchedule)
-	}
-	if isOver(r.body.Schedule.Requested.Start, svc.Now().Time()) { // a late session still runs, as it would at its own site
-		r.body.Schedule.Requested.Start = ""
-	}
-	// It may have been extended, and sites have different defaults. A workflow without a duration gets more as it needs it.
-	if s.Kind != ivoa.KindWorkflow || r.body.Schedule.Requested.Duration != "" {
-		r.body.Schedule.Requested.Duration = store.Duration(s.Plan.Duration)
-	}
 	r.how = offers.Asking{Placement: k.Origin.Placement, Sites: k.Origin.Sites, Priority: s.Priority, NoRestart: s.Custody.NoRestart}
 	r.how.Share = s.Shared
-	if !slices.ContainsFunc(r.body.Costs, limitsPrice) {
-		price := store.Price(s.Costs)
-		price.Value = max(price.Value, s.Custody.Accepted)
-		r.limit = &price
+	if s.Deferred != nil {
+		r.how.MayBeUrgent = s.Deferred.ByOperator && k.Node == accounting.NodeName(svc.Name)
+	} else {
+		r.keepTerms(s, svc.Now().Time())
 	}
 	r.caller = k.Origin.Subject.Caller()
 	r.caller.Subject.Email = k.Origin.Email
@@ -71,6 +59,28 @@ func (svc *Service) requestOf(k *site.Kept) (r request, err error) {
 	}
 	r.caller.Trace = s.Accepted
 	return r, nil
+}
+
+// keepTerms asks for the duration and the price with which a session was placed.
+func (r *request) keepTerms(s *store.Session, now time.Time) {
+	if r.body.Schedule == nil {
+		r.body.Schedule = new(ivoa.RequestSchedule)
+	}
+	if r.body.Schedule.Requested == nil {
+		r.body.Schedule.Requested = new(ivoa.RequestedSchedule)
+	}
+	if isOver(r.body.Schedule.Requested.Start, now) { // a late session still runs, as it would at its own site
+		r.body.Schedule.Requested.Start = ""
+	}
+	// It may have been extended, and sites have different defaults. A workflow without a duration gets more as it needs it.
+	if s.Kind != ivoa.KindWorkflow || r.body.Schedule.Requested.Duration != "" {
+		r.body.Schedule.Requested.Duration = store.Duration(s.Plan.Duration)
+	}
+	if !slices.ContainsFunc(r.body.Costs, limitsPrice) {
+		price := store.Price(s.Costs)
+		price.Value = max(price.Value, s.Custody.Accepted)
+		r.limit = &price
+	}
 }
 
 // isOver reports whether the time in which a session was to start has passed.
@@ -117,6 +127,9 @@ func (svc *Service) bestBid(ctx context.Context, k *site.Kept, except []identity
 	r, err := svc.requestOf(k)
 	if err != nil {
 		return nil, "", err
+	}
+	if err := svc.arrays.Runnable(ctx, r.caller, k.Described, r.body); err != nil {
+		return nil, cmp.Or(problem.Reason(err), err.Error()), nil
 	}
 	named := r.how.Sites
 	r.how.Sites = slices.DeleteFunc(svc.Living(), func(node identity.NodeName) bool {
@@ -184,7 +197,7 @@ func (svc *Service) place(ctx context.Context, k *site.Kept, except identity.Nod
 	switch {
 	case k.Origin == nil:
 		why = k.Described.Custody.Fixed
-	case k.Array && svc.Delegated != nil: // it needs no machine
+	case store.DeferredOf(k.Described) != nil && svc.Delegated != nil && except != svc.Name: // it needs no machine
 		bid = &offers.Bid{Node: svc.Name}
 	default:
 		bid, why, err = svc.bestBid(ctx, k, []identity.NodeName{except}, func(offers.Bid) string { return "" })

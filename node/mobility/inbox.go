@@ -186,7 +186,16 @@ func (in *inbox) adopt(ctx context.Context, k *site.Kept) error {
 	if r.unknown != nil {
 		return r.unknown
 	}
+	if k.Described.Deferred != nil {
+		return in.adoptDeferred(ctx, k, r.caller, news)
+	}
+	if err := in.arrays.Runnable(ctx, r.caller, k.Described, r.body); err != nil {
+		return err
+	}
 	arrival := sessions.Arrival{Described: k.Described, News: news, Affordable: r.affordable}
+	if len(k.Described.Predecessors) > 0 {
+		arrival.Submitted = k.Origin.Request
+	}
 	arrival.Replaces, _ = identity.ParseUUID(k.OfferSet) // zero if there is none
 	if err := in.Record.View(ctx, func(view accounting.View) error {
 		last, _, err := ledger.Histories(view, accounting.HistoryFilter{Caller: accounting.Everyone(), Session: k.Session}, "", 1)
@@ -200,7 +209,7 @@ func (in *inbox) adopt(ctx context.Context, k *site.Kept) error {
 	return in.sessions.Adopt(ctx, r.caller, r.body, r.how, arrival)
 }
 
-// planNotifications gives an array its targets back, whose addresses only its request has. Other sessions are asked for anew.
+// planNotifications gives an array or a deferred job its targets back, whose addresses only its request has. Other sessions are asked for anew.
 func (in *inbox) planNotifications(k *site.Kept) error {
 	request, err := site.DecodeRequest(&store.OfferSet{ID: k.Described.ID, Request: k.Origin.Request})
 	if err == nil {

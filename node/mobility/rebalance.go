@@ -16,6 +16,7 @@ import (
 	"starling/federation/text"
 	"starling/node/engine"
 	"starling/node/offers"
+	"starling/node/site"
 	"starling/node/store"
 	"starling/scheduling"
 	"starling/scheduling/placement"
@@ -160,8 +161,7 @@ func (svc *Service) startHere(tx *engine.Tx, s *store.Session, forecast *schedul
 	return s.Plan.RunStart()
 }
 
-// handOver gives a waiting session to another site if that starts it much sooner. The session ends here in the
-// transaction that records the move, so the other site can't have it before this one has durably let go.
+// handOver gives a waiting session to another site if that starts it much sooner.
 func (svc *Service) handOver(ctx context.Context, id identity.UUID, here scheduling.Instant, drained bool) (gone bool, err error) {
 	k, err := svc.Kept(ctx, id)
 	if k == nil || k.Origin == nil || k.Node != accounting.NodeName(svc.Name) || k.To != "" || k.Closed != "" {
@@ -186,10 +186,15 @@ func (svc *Service) handOver(ctx context.Context, id identity.UUID, here schedul
 	if bid == nil {
 		return false, err
 	}
-	reason := reasonToMove(svc.Name, here, bid.Move.There, drained)
+	return svc.letGo(ctx, k, bid, reasonToMove(svc.Name, here, bid.Move.There, drained), mayMove)
+}
+
+// letGo moves a session to the site of a bid, if it is still movable. The session ends here in the transaction that
+// records the move, so the other site can't have it before this one has durably let go.
+func (svc *Service) letGo(ctx context.Context, k *site.Kept, bid *offers.Bid, reason string, movable func(*store.Session) bool) (gone bool, err error) {
 	err = svc.Engine.Do(ctx, func(tx *engine.Tx) error {
 		s := tx.Session(k.Described.ID)
-		if gone = mayMove(s) && s.Custody.Epoch == k.Epoch; !gone { // it has started or changed meanwhile
+		if gone = movable(s) && s.Custody.Epoch == k.Epoch; !gone { // it has started or changed meanwhile
 			svc.offers.Notify(tx, &store.OfferNotice{Node: bid.Node, Set: bid.Set, Until: tx.Now().Add(offers.LongestHold)})
 			return nil
 		}

@@ -28,6 +28,7 @@ type Service struct {
 	sessions *sessions.Service
 	arrays   *arrays.Service
 	waiting  engine.State[waiting]
+	placing  site.Claims
 	removed  sync.Map // the names of nodes that an operator has taken out here
 }
 

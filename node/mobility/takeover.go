@@ -155,9 +155,9 @@ func (t *takeover) confirm(ctx context.Context, node identity.NodeName) bool {
 // stays says why a session can never leave its lost node; "" if it can.
 func (svc *Service) stays(ctx context.Context, k *site.Kept) (why string, err error) {
 	switch {
-	case k.Origin == nil:
+	case k.Origin == nil || k.Described.Custody.Fixed != "":
 		return k.Described.Custody.Fixed, nil
-	case k.Described.Custody.NoRestart && !k.Array: // a site that is only cut off may be running it
+	case k.Described.Custody.NoRestart: // a site that is only cut off may be running it, or starting its runs
 		return "it must not run twice", nil
 	}
 	err = svc.Record.View(ctx, func(view accounting.View) error {

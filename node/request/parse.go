@@ -150,8 +150,13 @@ func Parse(req *ivoa.ExecutionRequest, notices []ivoa.Notice, now time.Time, off
 // maxPart bounds the name of a part, in bytes.
 const maxPart = 100
 
-// membership reads of which session this one is to be part.
+// membership reads of which session this one is to be part, or a rerun.
 func (r *reader) membership() {
+	if first := r.Request.RerunOf; first != "" {
+		if _, err := identity.ParseUUID(first); err != nil {
+			r.object(ivoa.MessageInvalidValue, "{path}: {reason}", "path", "/rerunOf", "reason", err.Error())
+		}
+	}
 	if r.Request.PartOf == "" && r.Request.Part == "" {
 		return
 	}

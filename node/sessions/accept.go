@@ -324,7 +324,7 @@ func (svc *Service) stop(tx *engine.Tx, s *store.Session, edit func(*store.Sessi
 	case s.Delivery != nil:
 		tx.Record(svc.billing.VoidHold(s, tx.Now())...)
 		tx.Record(record.ResultsLost(s, tx.Now(), why.Text))
-	case s.Array == nil && s.Remote == nil: // else it has nothing booked, and package brokered settles it
+	case store.DeferredOf(s) == nil && s.Remote == nil: // else it has nothing booked, and package brokered settles it
 		svc.booking.Release(tx, cancelled)
 		tx.Record(svc.billing.VoidHold(cancelled, tx.Now())...)
 	}

@@ -71,6 +71,8 @@ func mayGrow(tx *engine.Tx, s *store.Session, a *dispatch.Attempt) error {
 		return problem.New(problem.CodeConflict, "the job has ended, and can't be extended")
 	case s.Remote != nil:
 		return problem.New(problem.CodeConflict, "the job runs at the broker %s, and the IVOA API can't extend it", s.Remote.Broker)
+	case s.Deferred != nil:
+		return errNotPlaced("extended")
 	case s.Array != nil || store.Repeats(s):
 		return problem.New(problem.CodeConflict, "a job that is run several times can't be extended")
 	case len(s.Added) >= mostAdded:

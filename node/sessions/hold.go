@@ -81,6 +81,10 @@ func (svc *Service) applyChange(tx *engine.Tx, s *store.Session, c queueChange) 
 		return nil, problem.New(problem.CodeConflict, "the job is at the broker %s, whose queue can't be changed from here", s.Remote.Broker)
 	case s.Array != nil:
 		return svc.changeArray(tx, s, c)
+	case s.Deferred != nil && c.QueueChange == ivoa.QueueFront:
+		return nil, errNotPlaced("moved to the front")
+	case s.Deferred != nil:
+		return holdDeferred(tx, s, c, "it doesn't start"), nil
 	case c.QueueChange == ivoa.QueueHold:
 		return svc.hold(tx, s, c)
 	case c.QueueChange == ivoa.QueueFront:
@@ -111,22 +115,27 @@ func markHolder(tx *engine.Tx, s *store.Session, c queueChange) *store.Session {
 	return tx.Change(s, func(s *store.Session) { s.HeldByOperator = locked })
 }
 
+// holdDeferred holds or releases a session that books nothing.
+func holdDeferred(tx *engine.Tx, s *store.Session, c queueChange, effect string) *store.Session {
+	if held := c.QueueChange == ivoa.QueueHold; held != s.Held {
+		s = tx.Change(s, func(s *store.Session) {
+			template := "released by {user}"
+			if held {
+				template = "held by {user}: " + effect + " until it is released"
+			}
+			s.Held, store.EditDeferred(s).Refused = held, 0
+			store.Tell(s, tx.Now(), ivoa.LevelInfo, template, "user", c.user)
+		})
+	}
+	return markHolder(tx, s, c)
+}
+
 // changeArray holds or releases an array and its waiting runs at this site. A held array makes no new runs.
 func (svc *Service) changeArray(tx *engine.Tx, s *store.Session, c queueChange) (*store.Session, error) {
 	if c.QueueChange == ivoa.QueueFront {
 		return nil, problem.New(problem.CodeConflict, "an array has no place in the queue; move its runs to the front")
 	}
-	if held := c.QueueChange == ivoa.QueueHold; held != s.Held {
-		s = tx.Change(s, func(s *store.Session) {
-			a, template := *s.Array, "released by {user}"
-			if a.Refused = 0; held {
-				template = "held by {user}: no run starts until it is released"
-			}
-			s.Held, s.Array = held, &a
-			store.Tell(s, tx.Now(), ivoa.LevelInfo, template, "user", c.user)
-		})
-	}
-	s = markHolder(tx, s, c)
+	s = holdDeferred(tx, s, c, "no run starts")
 	for _, run := range s.Array.Running {
 		svc.changeRun(tx, run, c)
 	}

@@ -35,9 +35,9 @@ func tellPlace(view *ivoa.Session, s *store.Session, names map[identity.UUID]str
 	executor, reason := names[s.Plan.Pool], ""
 	if s.Remote != nil {
 		executor = s.Remote.Reporter()
-	} else if s.Array != nil { // its runs wait, each for reasons of its own
-		if len(s.Array.After) > 0 {
-			reason = "dependency"
+	} else if d := store.DeferredOf(s); d != nil { // the runs of an array wait each for reasons of its own
+		if len(d.After) > 0 {
+			reason = ivoa.ReasonDependency
 		}
 	} else if store.InProgress(s) {
 		executor = names[s.Attempt.Executor]

@@ -128,10 +128,10 @@ func (svc *Service) Sessions(ctx context.Context, caller identity.Caller, filter
 		own = Merge([]Stretch{own, forgotten}, limit)
 	}
 	if filter.Here || !svc.offers.AsksOthers(caller) {
-		return own.page(nil), nil
+		return svc.withOwnRun(ctx, caller, filter, cursor, own.page(nil)), nil
 	}
 	others, messages := svc.othersSessions(ctx, caller, scope, filter, before, limit)
-	return Merge(append([]Stretch{own}, others...), limit).page(messages), nil
+	return svc.withOwnRun(ctx, caller, filter, cursor, Merge(append([]Stretch{own}, others...), limit).page(messages)), nil
 }
 
 // localSessions lists what this node has.

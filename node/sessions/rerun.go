@@ -46,14 +46,15 @@ func (svc *Service) Submission(ctx context.Context, caller identity.Caller, id i
 		}
 		s.Absent = &store.Absence{Request: origin.Request}
 	}
-	req, err := svc.RequestOf(s)
+	req, err := svc.SubmittedRequestOf(s)
 	if err != nil {
 		return nil, err
 	}
 	request.Unparse(req)
 	sub := &Submission{Phase: s.Phase, Sites: s.Sites, Priority: s.Priority, NoRestart: s.Custody.NoRestart, Proposal: string(s.Owners.Proposal.ID), Shared: s.Shared}
-	if s.Array != nil {
-		sub.Placement = s.Array.Placement
+	sub.Placement = s.Placement
+	if d := store.DeferredOf(s); d != nil {
+		sub.Placement = d.Placement
 	}
 	sub.Placement, sub.UploadsAt = cmp.Or(sub.Placement, origin.Placement), svc.uploadsAt(ctx, s)
 	sub.Request, err = ivoa.Encode(ivoa.JSON, req)

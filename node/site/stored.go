@@ -69,6 +69,21 @@ func outline(s *store.Session) *ivoa.ExecutionRequest {
 	return req
 }
 
+// SubmittedRequestOf is RequestOf with a job's predecessors, which its request loses when it is placed.
+func (n *Node) SubmittedRequestOf(s *store.Session) (*ivoa.ExecutionRequest, error) {
+	var set *store.OfferSet
+	if err := n.Store.View(func(tx *store.Tx) (err error) {
+		set, err = tx.OfferSet(s.OfferSet)
+		return err
+	}); err != nil {
+		return nil, err
+	}
+	if set == nil || len(set.Submitted) == 0 {
+		return n.RequestOf(s)
+	}
+	return DecodeRequest(&store.OfferSet{ID: set.ID, Request: set.Submitted})
+}
+
 // SessionPath is where a session is found at every node.
 func SessionPath(id identity.UUID) string { return "/sessions/" + id.String() }
 

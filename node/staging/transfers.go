@@ -211,7 +211,7 @@ func (svc *Service) Sweep(ctx context.Context) {
 					continue
 				}
 				file := blob.OfUser(string(s.Owners.User.ID), f.SHA256)
-				if store.Accepted(s) && s.Array == nil && identity.NodeName(f.Node) != svc.node.Name {
+				if store.Accepted(s) && store.DeferredOf(s) == nil && identity.NodeName(f.Node) != svc.node.Name {
 					coming[file] = svc.transferOf(s, f)
 				}
 				kept[file] = true

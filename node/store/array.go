@@ -20,30 +20,20 @@ type Part struct {
 // Array is what a session has whose runs are sessions of their own. It is never despatched
 // itself, and books nothing.
 type Array struct {
-	Indices string          `json:"indices,omitzero"` // of the runs that it makes itself
-	After   []identity.UUID `json:"after,omitempty"`  // that must have completed before; those that have are taken out
-	// AfterAny are those of After that may end in any phase. None is taken out.
-	AfterAny []identity.UUID `json:"afterAny,omitempty"`
+	Deferred
+	Indices string `json:"indices,omitzero"` // of the runs that it makes itself
 	// Unlisted says that its files are found when After is empty. Until then it counts as one run.
 	Unlisted bool `json:"unlisted,omitzero"`
 	// Earlier are the arrays whose completed runs count as this one's, and Kept is how many those are.
 	Earlier  []identity.UUID `json:"earlier,omitempty"`
 	Kept     int             `json:"kept,omitzero"`
 	Replaced []string        `json:"replaced,omitempty"` // as in ivoa.Array
-	// For is on whose behalf the runs are asked for, and Placement by which policy
-	// their offers are ranked.
-	For       Subject `json:"for"`
-	Placement string  `json:"placement,omitzero"`
-	// ByOperator says that an operator submitted it, so its runs may be urgent. For has no such role.
-	ByOperator bool `json:"byOperator,omitzero"`
 
 	Total     int   `json:"total"`
 	Made      int   `json:"made,omitzero"`     // so many were accepted, in the order of the indices
 	Running   []Run `json:"running,omitempty"` // accepted, and not at their end
 	Completed int   `json:"completed,omitzero"`
 	Failed    int   `json:"failed,omitzero"`
-	// Refused is since when none could be made, though it was tried; 0: the last could.
-	Refused scheduling.Instant `json:"refused,omitzero"`
 }
 
 // Run is a run of an array that was accepted and hasn't ended.

@@ -61,6 +61,10 @@ func Portable(s *Session) *Session {
 			p.Staging = append(p.Staging, Staging{Location: staging.Location})
 		}
 	}
+	if p.Predecessors, p.Placement = s.Predecessors, s.Placement; s.Deferred != nil {
+		p.Deferred = new(*s.Deferred)
+		p.Deferred.Refused = 0
+	}
 	if s.Array != nil {
 		a := *s.Array
 		a.After, a.Running, a.Made, a.Completed, a.Failed, a.Refused = slices.Clone(a.After), nil, 0, 0, 0, 0
@@ -73,7 +77,7 @@ func Portable(s *Session) *Session {
 func PortableChanged(was, is *Session) bool {
 	return was.Held != is.Held || was.HeldByOperator != is.HeldByOperator || was.Checkpoint != is.Checkpoint || was.Plan.Duration != is.Plan.Duration || was.Times.Hold != is.Times.Hold ||
 		was.Shared != is.Shared ||
-		is.Array != nil && len(was.Array.After) != len(is.Array.After)
+		(was.Deferred == nil) != (is.Deferred == nil) || DeferredOf(is) != nil && len(DeferredOf(was).After) != len(DeferredOf(is).After)
 }
 
 // SentFiles lists the uploads that a session needs: its inputs and its checkpoint.

@@ -64,7 +64,7 @@ func indexed(s *Session) []byte {
 		code = strconv.Itoa(*s.ExitCode)
 	}
 	entry = append(entry, 0)
-	if s.Summary != "" && s.Array == nil && s.Remote == nil && !Repeats(s) {
+	if s.Summary != "" && DeferredOf(s) == nil && s.Remote == nil && !Repeats(s) {
 		simulated := ""
 		if s.Plan.Simulated {
 			simulated = "simulated"

@@ -42,6 +42,7 @@ const (
 	MessageQueued    = "urn:starling:message:queued"
 	MessageAbsent    = "urn:starling:message:absent" // why a session's node doesn't answer for it
 	MessageMoved     = "urn:starling:message:moved"
+	MessageDeferred  = "urn:starling:message:deferred" // true only until the job is placed
 	MessagePrice     = "urn:starling:message:price"
 	MessageRepeats   = "urn:starling:message:repeats"
 	MessagePhase     = "urn:starling:message:phase"

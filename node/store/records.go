@@ -19,6 +19,8 @@ type OfferSet struct {
 	// Request is what was asked, as JSON of package ivoa, with every reference
 	// by name made good.
 	Request []byte `json:"request,omitempty"`
+	// Submitted is the request of a job with predecessors as it came. Request has the places of their results instead.
+	Submitted []byte `json:"submitted,omitempty"`
 	// Origin is the encoded Origin of sessions that can move.
 	Origin []byte `json:"origin,omitempty"`
 	// For is whose question this answers, where another node has put it.
@@ -96,6 +98,11 @@ type Session struct {
 	// For is on whose behalf the engine of a workflow asks.
 	For   *Subject `json:"for,omitempty"`
 	Array *Array   `json:"array,omitempty"`
+	// Deferred is set until a job with Predecessors is placed. An array has its own.
+	Deferred     *Deferred     `json:"deferred,omitempty"`
+	Predecessors []Predecessor `json:"predecessors,omitempty"`
+	// Placement is the policy by which such a job was placed, for its rerun.
+	Placement string `json:"placement,omitzero"`
 	// Remote says that a broker of another make runs it.
 	Remote *Remote `json:"remote,omitempty"`
 	// Sites are those that may run the parts of an array or a workflow; none: all.

@@ -67,7 +67,7 @@ func RunTokens(s *Session) (services []string) {
 // open that has not reported anything yet its phase is still WAITING, and it is
 // not to be despatched a second time.
 func Despatchable(s *Session) bool {
-	return s.Array == nil && s.Remote == nil && (s.Phase == ivoa.SessionAccepted || s.Phase == ivoa.SessionWaiting) && !InProgress(s)
+	return DeferredOf(s) == nil && s.Remote == nil && (s.Phase == ivoa.SessionAccepted || s.Phase == ivoa.SessionWaiting) && !InProgress(s)
 }
 
 // Dormant reports whether a session waits in the queue, and nothing but the scheduler has to find

@@ -19,7 +19,7 @@ export const program = (session) => typed(session.executable?.command) ||
   (session.executable?.kind?.includes("jupyter") ? "Jupyter" : session.executable?.url ?? "");
 export const siteOf = (session) => (session.meta.messages ?? []).map((m) => m.values?.site).find(Boolean) ?? "";
 
-// A job that waits for others is an array of one run without an index. The page shows it as a job.
+// Earlier releases keep a job that waits for others as an array of one run. The page shows it as a job.
 export const isSingle = ({ array }) => Boolean(array) && (array.single ?? (!array.timing?.indices && !array.timing
   ?.each));
 export const isArray = (session) => Boolean(session.array) && !isSingle(session);

@@ -42,7 +42,8 @@ function sentence(session, why) {
     { phase: its, started, ended } = session;
   if (session.waiting?.reason === "held") return "The job is on hold, and won't start until it is released.";
   if (isArray(session)) return `${counts(session)}.`;
-  if (session.array && !over.has(its)) return "The job starts when the jobs that it depends on have ended.";
+  if (session.waiting?.reason === "dependency" || (session.array && !over.has(its)))
+    return "The job starts when the jobs that it depends on have ended.";
   const until = started && new Date(Date.parse(started) + 1000 * seconds(session.schedule?.available?.duration));
   if (its === "RUNNING" && started) return `Running at ${site} since ${at(started)}. It times out at ${at(until)}.`;
   if (over.has(its)) return `${capital(phases[its])}${ended ? ` at ${at(ended)}` : ""}.`;

@@ -17,6 +17,9 @@ import (
 // tellEnd tells how a session ended and when, with its warnings. cost continues the first line.
 func tellEnd(a *cli.App, session *ivoa.Session, told *story, cost string) {
 	times := told.times()
+	if len(session.After) > 0 && len(session.Connectors) == 0 { // it has had no attempt
+		times = " before it started"
+	}
 	if series := seriesText(session.Repeats, session.Array); series != "" {
 		times, cost = ": "+series, cost+"; the last one:"
 	}

@@ -126,6 +126,8 @@ func startNote(w *ivoa.Waiting, start, now time.Time) string {
 	return " (" + w.Start + ")"
 }
 
+func isDeferred(w *ivoa.Waiting) bool { return w != nil && w.Reason == ivoa.ReasonDependency }
+
 func isHeld(w *ivoa.Waiting) bool { return w != nil && w.Reason == ivoa.ReasonHeld }
 
 func rangeText(r *ivoa.Range, unit string) string {

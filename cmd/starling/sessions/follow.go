@@ -157,7 +157,7 @@ func (s *story) lookAtQueue(ctx context.Context, c *client.Client, id string, no
 		return
 	}
 	s.waiting, s.start = session.Waiting, factsOf(session).start
-	if note := startNote(s.waiting, s.start, now); note != s.saidQueue && !isHeld(s.waiting) && !line.Terminal() {
+	if note := startNote(s.waiting, s.start, now); note != s.saidQueue && !isHeld(s.waiting) && !isDeferred(s.waiting) && !line.Terminal() {
 		if note != "" && (s.verbose || s.saidQueue == "") {
 			s.saidQueue = note
 			line.Say("starling: starts " + display.Start(s.start, now) + note)
@@ -281,6 +281,8 @@ func (s *story) line(now time.Time) string {
 	text := string(s.phase)
 	if s.pending() && isHeld(s.waiting) {
 		text += ", held"
+	} else if s.pending() && isDeferred(s.waiting) {
+		text += " for the jobs before it"
 	} else if note := startNote(s.waiting, s.start, now); s.pending() && (s.start.After(now) || note != "") {
 		text += ", starts " + display.Start(s.start, now) + note
 	} else if elapsed := now.Sub(s.since).Truncate(time.Second); elapsed > 0 {

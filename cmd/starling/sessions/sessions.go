@@ -1,7 +1,6 @@
 package sessions
 
 import (
-	"slices"
 	"strings"
 	"time"
 
@@ -212,8 +211,8 @@ func printSession(a *cli.App, s *ivoa.Session) error {
 	}
 	row("phase", string(s.Phase))
 	row("series", seriesText(s.Repeats, s.Array))
-	if timing := timingOf(s); timing != nil && s.Phase == ivoa.SessionWaiting {
-		row("after", strings.Join(slices.Concat(timing.After, timing.AfterAny), ", "))
+	if s.Phase == ivoa.SessionWaiting {
+		row("after", strings.Join(predecessorsOf(s), ", "))
 	}
 	if !s.Expires.IsZero() {
 		row("expires", display.Instant(s.Expires.Time, now)+" ("+display.In(s.Expires.Time, now)+")")
@@ -223,7 +222,7 @@ func printSession(a *cli.App, s *ivoa.Session) error {
 	switch {
 	case isHeld(s.Waiting):
 		row("start", "when it is released")
-	case client.Single(s) && !over:
+	case isDeferred(s.Waiting), client.Single(s) && !over:
 		row("start", "when the jobs before it have ended")
 	case !f.start.IsZero() && !over:
 		row("start", display.Instant(f.start, now)+" ("+display.In(f.start, now)+")"+waitingText(s.Waiting))

@@ -13,8 +13,8 @@ import (
 	"starling/federation/backoff"
 )
 
-// A job that waits for others is an array of one run at the node, since it gets its site only when they have
-// ended. Commands show that run in its place.
+// Earlier releases keep a job that waits for others as an array of one run, and so does a node that couldn't move
+// it to its site. Commands show that run in its place.
 
 // runOrSelf returns the id of a job's run, if it has waited for others and has started; otherwise its own.
 func runOrSelf(ctx context.Context, c *client.Client, id string) (string, error) {
@@ -128,19 +128,20 @@ func watchSingle(a *cli.App, ctx context.Context, c *client.Client, job *ivoa.Se
 	return err
 }
 
-// timingOf returns what an array has asked for; nil for other sessions.
-func timingOf(s *ivoa.Session) *ivoa.ArrayTiming {
-	if s.Array == nil {
-		return nil
+// predecessorsOf returns the ids of the jobs after which a job or an array starts.
+func predecessorsOf(s *ivoa.Session) []string {
+	if s.Array != nil {
+		if timing, is := s.Array.Timing.(*ivoa.ArrayTiming); is {
+			return slices.Concat(timing.After, timing.AfterAny)
+		}
 	}
-	timing, _ := s.Array.Timing.(*ivoa.ArrayTiming)
-	return timing
+	return s.After
 }
 
 // startText says when a job that was just accepted starts.
 func startText(a *cli.App, s *ivoa.Session) string {
-	if timing := timingOf(s); timing != nil && len(timing.After)+len(timing.AfterAny) > 0 {
-		return "after " + display.Some(display.Ids(slices.Concat(timing.After, timing.AfterAny)), 1)
+	if before := predecessorsOf(s); len(before) > 0 {
+		return "after " + display.Some(display.Ids(before), 1)
 	}
 	return display.Start(factsOf(s).start, a.Now())
 }

@@ -49,7 +49,7 @@ func Read(path string, stdin io.Reader) (client.Request, error) {
 }
 
 // members are those of a request.
-var members = []string{"executable", "compute", "storage", "data", "schedule", "costs", "metrics", "notify", "partOf", "part"}
+var members = []string{"executable", "compute", "storage", "data", "schedule", "costs", "metrics", "notify", "rerunOf", "partOf", "part"}
 
 // isRequest reports whether a document may be meant as a request. What is wrong with one, the
 // node says.

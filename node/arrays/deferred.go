@@ -1,0 +1,153 @@
+package arrays
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"starling/api/ivoa"
+	"starling/federation/identity"
+	"starling/node/engine"
+	"starling/node/offers"
+	"starling/node/problem"
+	asked "starling/node/request"
+	"starling/node/store"
+	"starling/scheduling"
+)
+
+// A job that waits for others is deferred: it books nothing until they have ended, and is then placed under its own id.
+
+// Placer gives a deferred job to the site with the best offer. It calls here if that is this site, or if the job can't move.
+type Placer func(ctx context.Context, s *store.Session, here func() error) error
+
+// ErrNoMajority is a Placer's error for a job that this site refuses, and that can't move at present.
+var ErrNoMajority = errors.New("it can't move to another site until a majority of the sites can be reached")
+
+// deferredSince is the version of the log's commands whose nodes can all take a deferred job over.
+const deferredSince = 6
+
+// mayDefer reports whether a draft is a single job, and all nodes know deferred ones.
+func (svc *Service) mayDefer(a *store.Array) bool {
+	return a.Indices == "" && !a.Unlisted && svc.Speaks(deferredSince)
+}
+
+// canReach reports whether a deferred job could get to a site that has made an offer for it. No job moves to a broker of
+// another make, and some never move. These stay an array of one, whose run is a new session at that site.
+func canReach(s *store.Session, own []*store.Session, tried *store.OfferSet) bool {
+	return slices.ContainsFunc(own, func(offer *store.Session) bool { return offer.Remote == nil }) ||
+		len(tried.Elsewhere) > 0 && s.Custody.Kept && s.Custody.Fixed == ""
+}
+
+const notPlacedYet = "it is placed when the jobs before it have ended"
+
+// deferJob turns the draft of a single job into a deferred one.
+func (svc *Service) deferJob(tx *engine.Tx, s *store.Session, q *offers.Inquiry, tried *store.OfferSet) {
+	s.Deferred, s.Placement, s.Array = &s.Array.Deferred, s.Array.Placement, nil
+	for _, id := range s.Deferred.After {
+		s.Predecessors = append(s.Predecessors, store.Predecessor{ID: id})
+	}
+	s.Summary, s.Labels = store.Summary(q.Request.Executable), asked.Labels(q.Request.Executable)
+	s.Costs, s.Plan.Machines, s.Custody.Auto = q.CostsOfBest(tx, tried), q.Demand.Machines, true
+	template, pairs := notPlacedYet, []string(nil)
+	if len(s.Sites) > 0 { // clients check by this that the node has heeded them
+		best := svc.Name
+		if len(tried.Elsewhere) > 0 && tried.Elsewhere[0].Place == 0 {
+			best = tried.Elsewhere[0].Node
+		}
+		template, pairs = template+", probably at {site}", []string{"site", string(best)}
+	}
+	if price := store.Price(s.Costs); price.Type != "" {
+		template, pairs = template+": about {price} {unit} at today's prices", append(pairs, "price", roughly(price.Value), "unit", price.Unit)
+	}
+	s.Messages = slices.Insert(s.Messages, 0, ivoa.NewMessage(tx.Now().Time(), ivoa.LevelInfo, store.MessageDeferred, template, pairs...))
+}
+
+// Runnable turns the request of a job whose predecessors have ended into one that sites make offers for. It leaves the
+// request of a job without predecessors as it is.
+func (svc *Service) Runnable(ctx context.Context, owner identity.Caller, s *store.Session, request *ivoa.ExecutionRequest) error {
+	if len(s.Predecessors) == 0 || Wanted(request) == nil {
+		return nil
+	}
+	var judged []identity.UUID
+	for _, p := range s.Predecessors {
+		if p.Phase != ivoa.SessionCompleted {
+			judged = append(judged, p.ID)
+		}
+	}
+	request.Schedule.Timing, request.Membership = nil, ivoa.Membership{}
+	return svc.Resolve(ctx, svc.reader(owner), request, judged...)
+}
+
+// placeIfDue places a deferred job that has nothing more to wait for.
+func (svc *Service) placeIfDue(ctx context.Context, id identity.UUID) {
+	var s *store.Session
+	svc.Engine.Decide(func(tx *engine.Tx) {
+		if live := tx.Session(id); store.Placeable(live) && svc.stateOf(tx, live).pausedUntil <= tx.Now() {
+			s = live
+		}
+	})
+	if s == nil {
+		return
+	}
+	err := svc.Placer(ctx, s, func() error { return svc.placeHere(ctx, s) })
+	if ctx.Err() != nil {
+		return
+	}
+	svc.Engine.Decide(func(tx *engine.Tx) {
+		if s := tx.Session(id); store.Placeable(s) {
+			svc.notPlaced(tx, s, err)
+		}
+	})
+}
+
+func (svc *Service) placeHere(ctx context.Context, s *store.Session) error {
+	request, err := svc.RequestOf(s)
+	if err != nil {
+		return err
+	}
+	submitted, err := ivoa.Encode(ivoa.JSON, request)
+	if err != nil {
+		return err
+	}
+	owner, err := svc.ownerOf(ctx, s)
+	if err != nil {
+		return err
+	}
+	if err := svc.Runnable(ctx, owner, s, request); isFinal(err) {
+		return unusable{err}
+	} else if err != nil {
+		return err
+	}
+	request.Notify = nil // the job has its targets already
+	return svc.sessions.Place(ctx, owner, s, request, submitted)
+}
+
+// notPlaced fails a job that can never start, or that all sites have refused for sessions.lapse. Any other is tried again.
+func (svc *Service) notPlaced(tx *engine.Tx, s *store.Session, why error) {
+	now, t := tx.Now(), svc.stateOf(tx, s)
+	if why == nil || problem.Is(why, problem.CodePending) { // no refusal: it has changed meanwhile, or a look-up goes on
+		t.pausedUntil = now.Add(shortest)
+		return
+	}
+	s = tx.Change(s, func(s *store.Session) {
+		d := store.EditDeferred(s)
+		d.Bid = identity.UUID{}
+		switch never := whyNever(s, why); {
+		case never != "":
+			failUnstarted(s, now, "the job can't start: {reason}", "reason", never)
+		case d.Refused == 0:
+			d.Refused = now
+			m := ivoa.NewMessage(now.Time(), ivoa.LevelWarn, store.MessageDeferred, "the job can't start at present: {reason}", "reason", reasonOf(why))
+			s.Messages = store.RestateMessage(s.Messages, m)
+			store.Note(s, store.Step{At: now, Message: m.Text})
+		case errors.Is(why, ErrNoMajority): // a partition fails no job, however long it lasts
+			d.Refused = max(d.Refused, now.Add(-majorityPause))
+		case now.Sub(d.Refused) >= scheduling.SpanOf(svc.Sessions.Lapse):
+			failUnstarted(s, now, "the job couldn't start for {time}, and is given up: {reason}", "time", svc.Sessions.Lapse.String(), "reason", reasonOf(why))
+		}
+	})
+	t.pausedUntil = now.Add(min(max(now.Sub(s.Deferred.Refused), shortest), longest))
+}
+
+// majorityPause bounds the pause of a job that waits for a majority.
+const majorityPause = 15 * scheduling.Second

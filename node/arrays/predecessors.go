@@ -1,0 +1,76 @@
+package arrays
+
+import (
+	"context"
+	"slices"
+
+	"starling/api/ivoa"
+	"starling/federation/identity"
+	"starling/node/engine"
+	"starling/node/store"
+	"starling/scheduling"
+)
+
+// deferredOf returns a live array, or a live job that hasn't been placed; nil if there is none.
+func deferredOf(tx *engine.Tx, id identity.UUID) *store.Session {
+	if s := tx.Session(id); s != nil && store.DeferredOf(s) != nil {
+		return s
+	}
+	return nil
+}
+
+// observePredecessors notes which predecessors of a job or an array have ended, and returns deferredOf.
+func (svc *Service) observePredecessors(ctx context.Context, id identity.UUID) (s *store.Session) {
+	svc.Engine.Decide(func(tx *engine.Tx) { s = deferredOf(tx, id) })
+	if s == nil || len(store.DeferredOf(s).After) == 0 {
+		return s
+	}
+	var pending []store.Run
+	for _, before := range store.DeferredOf(s).After {
+		pending = append(pending, store.Run{ID: before}) // made long ago: its node is asked if the record is silent
+	}
+	ends, _ := svc.ends(ctx, s, pending)
+	svc.Engine.Decide(func(tx *engine.Tx) {
+		for _, before := range pending {
+			if phase, over := ends[before.ID]; over {
+				preceded(tx, id, store.Predecessor{ID: before.ID, Phase: phase, Ended: tx.Now()})
+			}
+		}
+		s = deferredOf(tx, id)
+	})
+	return s
+}
+
+// preceded notes that a predecessor has ended. Unless it has completed, the session fails or was to start anyhow.
+func preceded(tx *engine.Tx, id identity.UUID, p store.Predecessor) {
+	s := deferredOf(tx, id)
+	if s == nil || !slices.Contains(store.DeferredOf(s).After, p.ID) || store.Terminal(s.Phase) {
+		return
+	}
+	tx.Change(s, func(s *store.Session) {
+		d := store.EditDeferred(s)
+		d.After = slices.DeleteFunc(slices.Clone(d.After), func(one identity.UUID) bool { return one == p.ID })
+		if i := slices.Index(s.Predecessors, store.Predecessor{ID: p.ID}); i >= 0 {
+			s.Predecessors = slices.Replace(slices.Clone(s.Predecessors), i, i+1, p)
+		}
+		s.Waits(p.Wait(s))
+		switch {
+		case p.Phase == ivoa.SessionCompleted:
+		case slices.Contains(d.AfterAny, p.ID):
+			warning := p.Warning()
+			s.Messages = store.AppendMessage(s.Messages, warning)
+			store.Note(s, store.Step{At: p.Ended, Message: warning.Text})
+		default:
+			failUnstarted(s, p.Ended, "this was to begin after job {session}, which has {phase}", "session", p.ID.String(), "phase", string(p.Phase))
+		}
+	})
+}
+
+// failUnstarted ends a job that hasn't been placed, or an array that has no runs yet.
+func failUnstarted(s *store.Session, now scheduling.Instant, template string, pairs ...string) {
+	store.Tell(s, now, ivoa.LevelError, template, pairs...)
+	if a := s.Array; a != nil {
+		a.Made, a.Failed = a.Total, a.Total
+	}
+	store.Enter(s, ivoa.SessionFailed, now)
+}

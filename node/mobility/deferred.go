@@ -1,0 +1,79 @@
+package mobility
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"starling/federation/identity"
+	"starling/node/arrays"
+	"starling/node/offers"
+	"starling/node/site"
+	"starling/node/store"
+)
+
+// PlaceDeferred implements arrays.Placer. The job moves while it is still deferred, and its new node places it.
+func (svc *Service) PlaceDeferred(ctx context.Context, s *store.Session, here func() error) error {
+	asks := s.Custody.Kept && s.Deferred.Bid.IsZero() && svc.Network != nil
+	current := asks && svc.catchUp(ctx)
+	// One at a time for each user: jobs that become due together would all be offered the same idle cores.
+	defer svc.placing.Claim(string(s.Owners.User.ID), "place")()
+	if !asks {
+		return here()
+	}
+	k, err := svc.Kept(ctx, s.ID)
+	switch {
+	case err != nil:
+		return err
+	case k != nil && (k.Epoch > s.Custody.Epoch || k.Closed != ""): // the inbox ends this copy
+		return nil
+	case s.Custody.Fixed != "" || current && (k == nil || k.Origin == nil):
+		return here()
+	case !current || svc.Record.Status().Leader == "":
+		return arrays.RefusedEverywhere(here(), arrays.ErrNoMajority)
+	}
+	bid, why, err := svc.firstBid(ctx, k)
+	switch {
+	case err != nil || bid != nil && bid.Node == svc.Name:
+		return here() // which meets the same error
+	case bid == nil:
+		return arrays.RefusedEverywhere(here(), errors.New(why))
+	}
+	_, err = svc.letGo(ctx, k, bid, fmt.Sprintf("%s made the best offer when the jobs before it had ended", bid.Node), store.Placeable)
+	return err
+}
+
+// catchUp reports whether this node's commands reach the log, and its record is up to date.
+func (svc *Service) catchUp(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	return svc.Record.Status().Leader != "" && svc.Barrier(ctx) == nil && svc.Strong(ctx) == nil
+}
+
+// firstBid asks all sites for a job that has none yet. One that can't send its notifications is the last resort.
+func (svc *Service) firstBid(ctx context.Context, k *site.Kept) (best *offers.Bid, why string, err error) {
+	skipped := false
+	best, why, err = svc.bestBid(ctx, k, nil, func(bid offers.Bid) string {
+		if bid.Silent && !store.IsSilent(k.Described.Notify) {
+			skipped = true
+			return "its notifications would be lost"
+		}
+		return ""
+	})
+	if best == nil && skipped {
+		return svc.bestBid(ctx, k, nil, func(offers.Bid) string { return "" })
+	}
+	return best, why, err
+}
+
+// adoptDeferred takes a job that hasn't been placed. Its owner has the rights that this site gives her.
+func (in *inbox) adoptDeferred(ctx context.Context, k *site.Kept, owner identity.Caller, news string) error {
+	s := k.Described
+	s.Deferred.For, s.Deferred.ByOperator = store.SubjectOf(owner), owner.Has(identity.RoleOperator)
+	s.Deferred.Bid, _ = identity.ParseUUID(k.OfferSet) // zero if there is none
+	s.Times.Hold = in.Mint.New(in.Now())               // a node that is only cut off may use the first
+	if err := in.planNotifications(k); err != nil {
+		return err
+	}
+	return in.arrays.Adopt(ctx, s, k.Origin.Request, news)
+}

@@ -1,0 +1,77 @@
+package store
+
+import (
+	"starling/api/ivoa"
+	"starling/federation/identity"
+	"starling/scheduling"
+)
+
+// Deferred is a request that the node submits later on its user's behalf: that of a job which waits for others, or
+// those of an array's runs.
+type Deferred struct {
+	After []identity.UUID `json:"after,omitempty"` // the predecessors that haven't been seen to end
+	// AfterAny are the predecessors that may end in any phase. None is taken out.
+	AfterAny []identity.UUID `json:"afterAny,omitempty"`
+	For      Subject         `json:"for"`
+	// Placement is the policy by which offers are ranked.
+	Placement string `json:"placement,omitzero"`
+	// ByOperator says that an operator submitted it, so it may be urgent. For has no such role.
+	ByOperator bool `json:"byOperator,omitzero"`
+	// Refused is since when all tries were refused; 0: the last was not.
+	Refused scheduling.Instant `json:"refused,omitzero"`
+	// Bid is the offer set of the node that has moved the job here, because this site's offer was the best.
+	Bid identity.UUID `json:"bid,omitzero"`
+}
+
+// DeferredOf returns that of an array, or of a job that hasn't been placed. Such sessions book nothing. Others have nil.
+func DeferredOf(s *Session) *Deferred {
+	if s.Array != nil {
+		return &s.Array.Deferred
+	}
+	return s.Deferred
+}
+
+// EditDeferred is DeferredOf for the session that a transaction changes: it gives that a shallow copy of its own.
+func EditDeferred(s *Session) *Deferred {
+	if s.Array != nil {
+		s.Array = new(*s.Array)
+	} else {
+		s.Deferred = new(*s.Deferred)
+	}
+	return DeferredOf(s)
+}
+
+// Predecessor is a session after which another starts.
+type Predecessor struct {
+	ID    identity.UUID      `json:"id"`
+	Phase ivoa.SessionPhase  `json:"phase,omitzero"` // in which it has ended
+	Ended scheduling.Instant `json:"ended,omitzero"` // when that was noticed
+}
+
+// Wait is the time that a session has waited for it.
+func (p Predecessor) Wait(s *Session) Wait {
+	return Wait{At: p.Ended, From: s.Created, Until: p.Ended, Cause: After, Why: p.ID.String()}
+}
+
+// Warning is for a session that starts although this predecessor hasn't completed.
+func (p Predecessor) Warning() ivoa.Message {
+	return ivoa.NewMessage(p.Ended.Time(), ivoa.LevelWarn, MessageAttempt,
+		"job {session} is {phase}, and this one starts anyhow; of an array it gets only the results of completed runs", "session", p.ID.String(), "phase", string(p.Phase))
+}
+
+// RestoreWaits gives a session that has moved the waits and warnings of its predecessors again.
+func RestoreWaits(s *Session) {
+	for _, p := range s.Predecessors {
+		if p.Phase == "" {
+			continue
+		}
+		if s.Waits(p.Wait(s)); p.Phase != ivoa.SessionCompleted {
+			s.Messages = AppendMessage(s.Messages, p.Warning())
+		}
+	}
+}
+
+// Placeable reports whether a session, which may be nil, is a deferred job that has nothing more to wait for.
+func Placeable(s *Session) bool {
+	return s != nil && s.Deferred != nil && len(s.Deferred.After) == 0 && !s.Held && !Terminal(s.Phase)
+}
