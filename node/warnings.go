@@ -1,7 +1,6 @@
 package node
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -31,10 +30,8 @@ func (b *Broker) Warnings() []string {
 	for _, rule := range b.Offers.Failed.List() {
 		list = append(list, fmt.Sprintf("rule %s of the site's policy failed for some requests, which were therefore denied", rule))
 	}
-	if files := cmp.Or(b.site.UserFiles, b.site.Uploads); files != nil {
-		if err := files.Spare(); err != nil {
-			list = append(list, fmt.Sprintf("files of users and executors are refused: %v", err))
-		}
+	if err := b.site.DiskNearlyFull(); err != nil {
+		list = append(list, fmt.Sprintf("the node makes no offers, and files of users and executors are refused: %v", err))
 	}
 	b.site.Engine.Decide(func(tx *engine.Tx) { list = append(list, idleness(tx, b.booking)...) })
 	return list

@@ -23,6 +23,7 @@ import (
 // faults is what is wrong with a site.
 type faults struct {
 	paused, outboxHeld, diskFull atomic.Bool
+	diskLow                      atomic.Bool  // the node finds no free space, but its commits succeed
 	skew                         atomic.Int64 // nanoseconds
 	broken                       sync.Map     // the names of executors that fail every attempt
 }
@@ -157,7 +158,7 @@ func (s *site) fillDisk(full bool) {
 func (s *site) disk() daemon.Disk {
 	return daemon.Disk{
 		Free: func(string) (uint64, error) {
-			if s.diskFull.Load() {
+			if s.diskFull.Load() || s.diskLow.Load() {
 				return 0, nil
 			}
 			return 1 << 40, nil

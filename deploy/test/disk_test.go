@@ -89,3 +89,37 @@ func TestPromise2AFullDiskStopsAnswersAndLosesNothing(t *testing.T) {
 	n.await(running, "COMPLETED")
 	n.settled()
 }
+
+func TestPromise2AProgramThatEndsOnAFullDiskRunsOnceAndCompletes(t *testing.T) {
+	t.Parallel()
+	for _, killed := range []bool{false, true} {
+		disk := smallDisk(t, "24")
+		n, g := newNode(t, filepath.Join(disk, "data")), newGate(t)
+		n.Start()
+		// The list of its results needs more room than its end gives back.
+		id := n.accept(work{command: append([]string{"sh", "-c", `seq 1000 | xargs touch && exec "$@"`, "sh"}, g.program()...)})
+		g.began(1)
+		n.await(id, "RUNNING")
+		filler := filepath.Join(disk, "filler")
+		fill(t, filler)
+		if killed {
+			n.Kill()
+		}
+		g.Open()
+		eventually(t, "the program to end", func() bool { return g.count("ended") == 1 && g.waiting() == 0 })
+		if !killed {
+			eventually(t, "a try at listing the results", func() bool {
+				found, _ := filepath.Glob(filepath.Join(n.Data, "work", id+".*", "manifest"))
+				return len(found) > 0
+			})
+			n.findsTheDiskFull()
+		}
+		require.NoError(t, os.Remove(filler))
+		if killed {
+			n.Start()
+		}
+		n.await(id, "COMPLETED")
+		assert.Equal(t, 1, g.count("ended"))
+		assert.Equal(t, 200, n.do("GET", "/sessions/"+id+"/files/1000", nil).Status)
+	}
+}

@@ -33,18 +33,31 @@ func MachineCapacity(data string) (Capacity, error) {
 // FreeSpace is how many bytes are free where a directory is, or the nearest one
 // above it that exists.
 func FreeSpace(dir string) (uint64, error) {
-	dir, err := filepath.Abs(dir)
+	stat, err := statfs(dir)
+	return stat.Bavail * uint64(stat.Bsize), err
+}
+
+// DiskReserve is how many bytes of a directory's disk are kept for the node's own writes and for jobs that it has
+// accepted: 1 GiB, or a tenth of a small disk.
+func DiskReserve(dir string) uint64 {
+	stat, err := statfs(dir)
 	if err != nil {
-		return 0, err
+		return uint64(GiB)
 	}
-	var stat unix.Statfs_t
+	return min(uint64(GiB), stat.Blocks*uint64(stat.Bsize)/10)
+}
+
+func statfs(dir string) (stat unix.Statfs_t, err error) {
+	if dir, err = filepath.Abs(dir); err != nil {
+		return stat, err
+	}
 	for {
 		err := unix.Statfs(dir, &stat)
 		if err == nil {
-			return stat.Bavail * uint64(stat.Bsize), nil
+			return stat, nil
 		}
 		if !errors.Is(err, fs.ErrNotExist) || dir == filepath.Dir(dir) {
-			return 0, fmt.Errorf("ask how much space there is in %s: %w", dir, err)
+			return stat, fmt.Errorf("ask how much space there is in %s: %w", dir, err)
 		}
 		dir = filepath.Dir(dir)
 	}

@@ -12,3 +12,6 @@ func MachineCapacity(string) (Capacity, error) {
 
 // FreeSpace is how many bytes are free where a directory is; see Capacity.
 func FreeSpace(string) (uint64, error) { return 10 << 30, nil }
+
+// DiskReserve is how many bytes of a directory's disk are kept for the node's own writes.
+func DiskReserve(string) uint64 { return uint64(GiB) }

@@ -53,6 +53,10 @@ func (a *Attempt) watchStop(tx *engine.Tx) {
 			a.watchStop(tx)
 			return
 		}
+		if a.Stop.Reason == despatch.StopWalltime && tx.Session(a.Session).Phase == ivoa.SessionReleasing {
+			a.lose(tx, "is lost: its program has ended, but its results were not saved in time; a disk may be full")
+			return
+		}
 		a.stall(tx, "is lost: its executor was told to stop and didn't say that it has", false, 0)
 	})
 }

@@ -52,6 +52,19 @@ func Life(work context.Context) context.Context {
 	return context.WithoutCancel(work)
 }
 
+// PastWalltime returns a context that ends with that of a backend's work, except when the job's time is up. The
+// walltime limits the program, and not how long its results wait for a disk.
+func PastWalltime(work context.Context) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancelCause(context.WithoutCancel(work))
+	onStop := context.AfterFunc(work, func() {
+		if stop := new(StopError); !errors.As(context.Cause(work), &stop) || stop.Reason != despatch.StopWalltime {
+			cancel(context.Cause(work))
+		}
+	})
+	onEnd := context.AfterFunc(Life(work), func() { cancel(ErrDetached) })
+	return ctx, func() { onStop(); onEnd(); cancel(nil) }
+}
+
 // ErrRefused is the cause when the node refuses the attempt's reports: it has
 // been taken for lost and somebody else has it now, or nobody knows it.
 var ErrRefused = errors.New("the node refuses this attempt")

@@ -96,6 +96,11 @@ func (e *errand) follow(running context.Context, f despatch.File) {
 // deliver sends every file of a completion, and returns it as the node is to see it. An attempt
 // fails of which a file can't be sent.
 func (e *errand) deliver(ctx context.Context, done despatch.Completion) (despatch.Completion, error) {
+	if done.Outcome == despatch.Completed { // the node refuses the files once it has given the attempt up
+		var cancel context.CancelFunc
+		ctx, cancel = PastWalltime(ctx)
+		defer cancel()
+	}
 	sending, cancel := soonAfter(ctx)
 	defer cancel()
 	if e.speaks.readsNoManifest() {

@@ -19,11 +19,12 @@ import (
 
 // homes are the trees of all users, each a directory of its own below one.
 type homes struct {
-	dir    string
-	limits config.UserFiles
-	mu     sync.Mutex
-	used   map[string]counted // by directory
-	free   func(dir string) (uint64, error)
+	dir     string
+	limits  config.UserFiles
+	mu      sync.Mutex
+	used    map[string]counted // by directory
+	free    func(dir string) (uint64, error)
+	reserve uint64 // bytes of the disk that homes leave
 }
 
 // counted is how much a home had when it was last looked through. Programs write there, too.
@@ -36,11 +37,8 @@ type counted struct {
 // the store.
 const countAgain = time.Minute
 
-// reserve is what homes leave of the disk, in bytes: the node's own writes go to the same.
-const reserve = 1 << 30
-
 func newHomes(dir string, limits config.UserFiles) *homes {
-	return &homes{dir: dir, limits: limits, used: map[string]counted{}, free: config.FreeSpace}
+	return &homes{dir: dir, limits: limits, used: map[string]counted{}, free: config.FreeSpace, reserve: config.DiskReserve(dir)}
 }
 
 // nameOf is what a user's directory is called: so that operators recognise it, and no two
@@ -122,7 +120,7 @@ func (h *homes) take(dir string, q quota, n, file int64) error {
 	if file > int64(h.limits.Largest) {
 		return problem.New(problem.CodeTooLarge, "the file has %d bytes or more; this node takes files of up to %s (userFiles.largest)", file, h.limits.Largest)
 	}
-	if free, err := h.free(h.dir); n > 0 && err == nil && free < reserve+uint64(n) {
+	if free, err := h.free(h.dir); n > 0 && err == nil && free < h.reserve+uint64(n) {
 		return &problem.Problem{Code: problem.CodeUnavailable, Detail: "this node has no space for more files at present", RetryAfter: 30 * time.Second}
 	}
 	h.mu.Lock()

@@ -23,7 +23,8 @@ func openCache(c config.Config, metrics prometheus.Registerer, stops *stack) (*c
 	})
 	kept, err := cache.Open(cache.Options{
 		Dir: dir, Space: int64(c.Cache.Space), Largest: c.Cache.Most(), Stager: stager,
-		Reserve: reserve, Free: func() (uint64, error) { return config.FreeSpace(dir) },
+		// A cache that took all but the reserve would keep the node from making offers.
+		Reserve: 2 * config.DiskReserve(dir), Free: func() (uint64, error) { return config.FreeSpace(dir) },
 	})
 	if err != nil {
 		stager.Close()

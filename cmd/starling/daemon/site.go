@@ -277,10 +277,6 @@ func openStore(o Options, metrics prometheus.Registerer, stops *stack) (*store.S
 	return s, nil
 }
 
-// reserve is what sent files leave of the disk, in bytes: the node's own writes
-// go to the same.
-const reserve = 1 << 30
-
 // startBroker starts the broker.
 func startBroker(o Options, sessions *store.Store, shared *record, known *trust, tokens *credentials.Keeper, catalogues *catalogue.Finder, engines *workflow.Site, tracer *tracing.Tracer, metrics prometheus.Registerer, stops *stack) (*node.Broker, error) {
 	c := o.Config
@@ -301,7 +297,7 @@ func startBroker(o Options, sessions *store.Store, shared *record, known *trust,
 		areas = append(areas, dir)
 	}
 	sent, err := blob.Open(blob.Options{
-		Dir: filepath.Join(c.Data, filesDir), Space: int64(c.Uploads.Space), Reserve: reserve,
+		Dir: filepath.Join(c.Data, filesDir), Space: int64(c.Uploads.Space), Reserve: config.DiskReserve(c.Data),
 		Free: o.Disk.freeIn(c.Data),
 	})
 	if err != nil {

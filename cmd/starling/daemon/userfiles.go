@@ -15,7 +15,7 @@ func openUserFiles(c config.Config, disk Disk, metrics prometheus.Registerer) (*
 		return nil, nil
 	}
 	s, err := blob.Open(blob.Options{
-		Dir: filepath.Join(c.Data, userFilesDir), Space: int64(c.UserFiles.Space), Reserve: reserve,
+		Dir: filepath.Join(c.Data, userFilesDir), Space: int64(c.UserFiles.Space), Reserve: config.DiskReserve(c.Data),
 		Free: disk.freeIn(c.Data),
 	})
 	if err != nil {

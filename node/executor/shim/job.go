@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/go-json-experiment/json"
+	"golang.org/x/sys/unix"
 )
 
 // job is a Job that runs.
@@ -60,6 +61,7 @@ func (s *server) add(spec *Job) *job {
 // run sees a job from its birth to its exit.json.
 func (s *server) run(j *job) *Exit {
 	exit := &Exit{Start: j.began.UTC(), Sandboxed: j.Depth > 0}
+	reserveExit(j.Dir)
 	if err := s.perform(j, exit); err != nil {
 		exit.Error = err.Error()
 		exit.Code = CodeNotExecutable
@@ -247,7 +249,28 @@ func (e *Exit) Record(dir string) error {
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(filepath.Join(dir, ExitFile), text, 0o600)
+	file, err := openExit(dir)
+	if err != nil {
+		return err
+	}
+	_, err = file.Write(text)
+	return errors.Join(err, file.Truncate(int64(len(text))), file.Close())
+}
+
+// openExit doesn't truncate the file, which would give its reserved space back.
+func openExit(dir string) (*os.File, error) {
+	return os.OpenFile(filepath.Join(dir, ExitFile), os.O_WRONLY|os.O_CREATE, 0o600)
+}
+
+// exitBytes is enough for an exit with its usage.
+const exitBytes = 32 << 10
+
+// reserveExit makes an empty exit.json that can be written on a full disk, where the file system allows that.
+func reserveExit(dir string) {
+	if file, err := openExit(dir); err == nil {
+		_ = unix.Fallocate(int(file.Fd()), unix.FALLOC_FL_KEEP_SIZE, 0, exitBytes)
+		_ = file.Close()
+	}
 }
 
 // setStatus notes how the first process ended.

@@ -145,7 +145,7 @@ func (a *Attempt) act(ctx context.Context, action despatch.Action, run Run) (*de
 	case action.Kind == despatch.ActionSave:
 		return a.save(ctx, action.ID)
 	case action.Kind == despatch.ActionRelease:
-		return a.release(), nil
+		return a.release(ctx, action.ID)
 	}
 	return Failure(executor.CodeUnsupported, false, fmt.Errorf("actions of kind %q are not performed here", action.Kind)), nil
 }
@@ -192,10 +192,18 @@ func (a *Attempt) room() int64 { return max(1, a.Storage()-a.State.BytesStaged) 
 // release removes everything but the outputs. Empty directories stay until the
 // attempt is swept: on ext4, files that were just deleted make it slow to create
 // others.
-func (a *Attempt) release() *despatch.Completion {
-	if err := a.keepStorage(); err != nil {
-		return Failure(executor.CodeInternal, false, fmt.Errorf("storage can't be kept: %w", err))
+func (a *Attempt) release(ctx context.Context, id string) (*despatch.Completion, error) {
+	switch err := a.awaitSpace(ctx, id, a.keepStorage); {
+	case errors.Is(err, executor.ErrDetached):
+		return nil, err
+	case err != nil:
+		return Failure(executor.CodeInternal, false, fmt.Errorf("storage can't be kept: %w", err)), nil
 	}
+	a.removeAllButResults()
+	return nil, nil
+}
+
+func (a *Attempt) removeAllButResults() {
 	empty(a.Dir.Tmp())
 	if dir := a.CheckpointDir(); dir != "" {
 		empty(dir)
@@ -203,5 +211,4 @@ func (a *Attempt) release() *despatch.Completion {
 	a.removeInputs()
 	a.removeUnchanged()
 	a.removeScratch(".")
-	return nil
 }

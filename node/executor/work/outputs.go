@@ -39,7 +39,8 @@ func (a *Attempt) save(ctx context.Context, id string) (*despatch.Completion, er
 		a.Report.Log(id, "these directories are not kept, since their names begin with a dot: "+strings.Join(f.hidden[:min(len(f.hidden), 10)], ", "))
 	}
 	if err == nil && len(f.found) > 0 {
-		err = cmp.Or(a.restoreModes(modesFile, f.found), f.writeManifest(ctx))
+		giveAliases(f.found)
+		err = cmp.Or(a.restoreModes(modesFile, f.found), a.awaitSpace(ctx, id, func() error { return f.tryManifest(ctx) }))
 	}
 	switch {
 	case errors.Is(err, executor.ErrDetached):
@@ -50,6 +51,25 @@ func (a *Attempt) save(ctx context.Context, id string) (*despatch.Completion, er
 		return Failure(executor.CodeResults, false, fmt.Errorf("%d of the results can't be kept, such as %.300q: %s", len(f.lost), f.lost[0].Path, f.lost[0].Reason)), nil
 	}
 	return nil, nil
+}
+
+// tryManifest is writeManifest, and can be repeated if the disk is full.
+func (f *finder) tryManifest(ctx context.Context) error {
+	if f.waited {
+		if err := f.probeSpace(); err != nil { // spares reading all results again
+			return err
+		}
+		var cancel context.CancelFunc
+		ctx, cancel = executor.PastWalltime(ctx) // or they would get no checksums
+		defer cancel()
+	}
+	files, lost, summed := f.files, f.lost, f.summed
+	err := f.writeManifest(ctx)
+	if isDiskFull(err) {
+		f.files, f.lost, f.summed, f.manifest, f.waited = files, lost, summed, nil, true
+		f.freeSpace()
+	}
+	return err
 }
 
 func (f *finder) writeManifest(ctx context.Context) error {
@@ -66,7 +86,6 @@ func (f *finder) writeManifest(ctx context.Context) error {
 	sum := sha256.New()
 	out, few := tree.NewManifestWriter(io.MultiWriter(file, sum)), len(f.found) <= maxSyncs
 	m := &despatch.Manifest{Places: f.places()}
-	giveAliases(f.found)
 	for i, e := range f.found {
 		if e.Kind == tree.File {
 			if e, err = f.withChecksum(ctx, root, e, few); err != nil {

@@ -20,6 +20,7 @@ type finder struct {
 	parents []parent // of the entry that is being visited
 	hidden  []string // directories that were left out as private
 	lost    []tree.Entry
+	waited  bool // for disk space
 }
 
 // parent is a directory that is being visited.

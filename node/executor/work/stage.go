@@ -10,7 +10,6 @@ import (
 	"path"
 	"path/filepath"
 	"sync"
-	"syscall"
 	"time"
 
 	"starling/api/despatch"
@@ -242,7 +241,7 @@ func bearerOf(a *despatch.Authorization) (transfer.Bearer, *despatch.Completion)
 
 // stagingCode is the code of data that couldn't be staged.
 func stagingCode(err error) int {
-	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
+	if isDiskFull(err) {
 		return executor.CodeSpace
 	}
 	return executor.CodeStaging

@@ -117,6 +117,9 @@ func (a *Attempt) run(ctx context.Context, action despatch.Action, run Run) (*de
 	if !a.State.Started(action.ID) {
 		if len(a.Steps) > 0 {
 			_ = os.Remove(a.Dir.Join(meter.File)) // of the step before, if there is one
+			if a.awaitSpace(ctx, action.ID, a.probeSpace) != nil {
+				return Stopped(ctx)
+			}
 		}
 		if err := a.misled(); err != nil {
 			return Failure(executor.CodeStaging, false, err), nil
@@ -139,8 +142,18 @@ func (a *Attempt) run(ctx context.Context, action despatch.Action, run Run) (*de
 	if a.Ended == nil {
 		return failure, nil
 	}
+	// On a full disk a program can't even print why it has failed.
+	if failure != nil && a.Ended.ExitCode != nil && failure.Failure.Code == *a.Ended.ExitCode && a.probeSpace() != nil {
+		failure, ignored = Failure(executor.CodeSpace, true, fmt.Errorf("the disk was full when the program failed: %s", failure.Failure.Message)), false
+	}
 	step := a.ended(action.ID)
-	if err := a.copyPrinted(set, step.Step); err != nil && (failure == nil || ignored) {
+	if err = a.copyPrinted(set, step.Step); isDiskFull(err) && (failure == nil || ignored) {
+		err = a.awaitSpace(ctx, action.ID, func() error { return a.copyPrinted(set, step.Step) })
+	}
+	if errors.Is(err, executor.ErrDetached) {
+		return nil, err
+	}
+	if err != nil && (failure == nil || ignored) {
 		failure, ignored = Failure(executor.CodeStaging, false, err), false
 	}
 	if ignored {

@@ -1,0 +1,49 @@
+package simulation
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestPromise9ANearlyFullSiteMakesNoOfferAndSaysWhy(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.a.diskLow.Store(true)
+		for _, asked := range []*site{f.a, f.b} {
+			refused := asked.try(alice, "run --detach --site a -- sim refused 1s")
+			require.NotZero(t, refused.status)
+			require.Contains(t, refused.text(), "disk is nearly full")
+		}
+		f.a.submit(alice, "-- sim elsewhere 1s")
+		require.NotEqual(t, "a", f.awaitStart("elsewhere").site)
+		f.a.diskLow.Store(false)
+		f.a.await(alice, f.a.submit(alice, "--site a -- sim again 1s"), "COMPLETED")
+	})
+}
+
+func TestPromise2ResultsWaitForDiskSpaceBeyondTheJobsTime(t *testing.T) {
+	for name, fault := range map[string]struct {
+		set   func(*site, bool)
+		lasts time.Duration
+	}{
+		"full":        {(*site).fillDisk, 5 * time.Minute},
+		"nearly full": {func(s *site, low bool) { s.diskLow.Store(low) }, 65 * time.Minute},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, 3, func(t *testing.T, f *federation) {
+				for range 2 { // one for each executor
+					f.a.await(alice, f.a.submit(alice, "--site a --cores %d --for 1m -- sim fit 50s", machineCores), "RUNNING")
+				}
+				fault.set(f.a, true)
+				time.Sleep(fault.lasts)
+				fault.set(f.a, false)
+				for _, s := range f.starts("fit") {
+					f.a.await(alice, s.id, "COMPLETED")
+					require.Equal(t, s.result(), f.a.do(alice, "logs %s", s.id))
+				}
+				require.Len(t, f.starts("fit"), 2)
+			})
+		})
+	}
+}
