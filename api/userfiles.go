@@ -59,8 +59,10 @@ func (s *Server) receiveUpload(v *web.Context) error {
 	if body.Err != nil {
 		return web.Unreadable(body.Err)
 	}
-	if err != nil {
+	if err != nil || int64(body.Bytes) < v.Request().ContentLength { // another upload may have completed the file
 		v.Discard()
+	}
+	if err != nil {
 		return err
 	}
 	return v.AnswerJSON(http.StatusOK, received)

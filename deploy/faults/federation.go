@@ -80,8 +80,7 @@ func begin(ctx context.Context, random *rand.Rand) (_ *federation, err error) {
 	return f, f.Up(ctx)
 }
 
-// mountSmallDisk has a directory be a file system that is soon full. A node takes files only
-// while 1 GiB is left.
+// mountSmallDisk has a directory be a file system that is soon full.
 func mountSmallDisk(dir string) error {
 	var owner syscall.Stat_t
 	if err := syscall.Stat(dir, &owner); err != nil {

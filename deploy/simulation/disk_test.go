@@ -23,27 +23,20 @@ func TestPromise9ANearlyFullSiteMakesNoOfferAndSaysWhy(t *testing.T) {
 }
 
 func TestPromise2ResultsWaitForDiskSpaceBeyondTheJobsTime(t *testing.T) {
-	for name, fault := range map[string]struct {
-		set   func(*site, bool)
-		lasts time.Duration
-	}{
-		"full":        {(*site).fillDisk, 5 * time.Minute},
-		"nearly full": {func(s *site, low bool) { s.diskLow.Store(low) }, 65 * time.Minute},
-	} {
-		t.Run(name, func(t *testing.T) {
-			simulate(t, 3, func(t *testing.T, f *federation) {
-				for range 2 { // one for each executor
-					f.a.await(alice, f.a.submit(alice, "--site a --cores %d --for 1m -- sim fit 50s", machineCores), "RUNNING")
-				}
-				fault.set(f.a, true)
-				time.Sleep(fault.lasts)
-				fault.set(f.a, false)
-				for _, s := range f.starts("fit") {
-					f.a.await(alice, s.id, "COMPLETED")
-					require.Equal(t, s.result(), f.a.do(alice, "logs %s", s.id))
-				}
-				require.Len(t, f.starts("fit"), 2)
-			})
-		})
-	}
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		for range 2 { // one for each executor
+			f.a.await(alice, f.a.submit(alice, "--site a --cores %d --for 1m -- sim fit 50s", machineCores), "RUNNING")
+		}
+		f.a.fillDisk(true)
+		f.a.diskLow.Store(true)
+		time.Sleep(3 * time.Minute)
+		f.a.fillDisk(false)
+		time.Sleep(65 * time.Minute) // after an hour the node orders the stop
+		f.a.diskLow.Store(false)
+		for _, s := range f.starts("fit") {
+			f.a.await(alice, s.id, "COMPLETED")
+			require.Equal(t, s.result(), f.a.do(alice, "logs %s", s.id))
+		}
+		require.Len(t, f.starts("fit"), 2)
+	})
 }

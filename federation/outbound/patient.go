@@ -62,7 +62,7 @@ func repeats(r *http.Request, status int) bool {
 	case http.StatusTooManyRequests:
 		return true
 	case http.StatusServiceUnavailable:
-		return r.Method != http.MethodPost && r.Method != http.MethodPatch
+		return r.Method != http.MethodPost && r.Method != http.MethodPatch || r.Header.Get("Idempotency-Key") != ""
 	}
 	return false
 }

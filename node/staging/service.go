@@ -106,7 +106,7 @@ func (svc *Service) refusal(err error) error {
 	limits := svc.node.UserFileLimits
 	switch {
 	case errors.Is(err, blob.ErrBusy):
-		return &problem.Problem{Code: problem.CodeUnavailable, Detail: "this file is being uploaded already; try again when that has finished", RetryAfter: time.Second}
+		return &problem.Problem{Code: problem.CodeUnavailable, Detail: "this file is being uploaded already", RetryAfter: time.Second}
 	case errors.Is(err, blob.ErrTooMany):
 		return problem.New(problem.CodeTooLarge, "you have %d uploads at this node, which is the most it keeps; %s", blob.MaxFiles, svc.howToFree())
 	case errors.Is(err, blob.ErrTooLarge):

@@ -51,10 +51,18 @@ async function send(path, { method, body, accept = "application/json", headers, 
   }
 }
 
+// How often a request is repeated. An upload may wait for another of the same file: some ten seconds a try.
+function maxRetries(answer, { method, headers } = {}) {
+  if (answer.status === 429 && answer.headers.has("RateLimit")) return 5;
+  if (answer.status !== 503 || !answer.headers.has("Retry-After")) return 0;
+  if (method === "PUT") return 360;
+  return headers?.["Idempotency-Key"] ? 5 : 0;
+}
+
 export async function ask(path, how) {
   let answer = await send(path, how);
   if (answer.status === 401 && renew && await renew()) answer = await send(path, how);
-  for (let tries = 0; answer.status === 429 && answer.headers.has("RateLimit") && tries < 5; tries++) {
+  for (let tries = 0; tries < maxRetries(answer, how); tries++) {
     await new Promise((later) => setTimeout(later, 1000 * Math.min(10, answer.headers.get("Retry-After") || 1)));
     answer = await send(path, how);
   }

@@ -18,6 +18,8 @@ Document = dict[str, Any]
 
 # How often in a row a transfer or a request may break off.
 TRIES = 6
+# For how many seconds an upload follows Retry-After. Another upload of the same file may have gigabytes to go.
+MAX_UPLOAD_WAIT = 3600
 
 
 def pauses(longest: float = 2.0) -> Iterator[float]:
@@ -48,7 +50,8 @@ class Node:
 
     def open(self, method: str, path: str, body: bytes | None = None, headers: dict[str, str] | None = None) -> http.client.HTTPResponse:
         """Send a request, again for as long as the node asks for that within the timeout. 303 is a success."""
-        deadline = time.monotonic() + self.transport.timeout
+        uploading, warned = method == "PUT" and path.startswith("/uploads/"), False
+        deadline = time.monotonic() + (MAX_UPLOAD_WAIT if uploading else self.transport.timeout)
         while True:
             token = self.tokens().strip()
             if not token.isprintable():  # http.client's own error would show it
@@ -65,6 +68,9 @@ class Node:
             delay = response.headers.get("Retry-After", "")
             if not is_temporary(error) or not delay.isdecimal() or time.monotonic() + int(delay) > deadline:
                 raise error
+            if uploading and response.status == 503 and not warned:
+                warned = True
+                warn(f"{error}; waiting")
             time.sleep(max(int(delay), 0.1))
 
     def call(self, method: str, path: str, body: Document | bytes | None = None, headers: dict[str, str] | None = None) -> Document:

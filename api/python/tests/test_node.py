@@ -3,6 +3,7 @@
 import threading
 import unittest
 from http.server import BaseHTTPRequestHandler, HTTPServer
+from unittest import mock
 
 import starling
 
@@ -18,7 +19,7 @@ class Node(unittest.TestCase):
                 requests.append(self.headers)
                 self.wfile.write(left.pop(0))
 
-            do_POST = do_GET
+            do_POST = do_PUT = do_GET
 
         server = HTTPServer(("127.0.0.1", 0), Handler)
         threading.Thread(target=server.serve_forever, args=[0.01]).start()
@@ -42,6 +43,12 @@ class Node(unittest.TestCase):
         self.assertEqual("u", self.client.run(["true"]).id)
         self.assertEqual(3, len(requests))
         self.assertEqual({requests[0]["Idempotency-Key"]}, {request["Idempotency-Key"] or "none" for request in requests})
+
+    def test_an_upload_waits_for_longer_than_the_timeout(self):
+        node, _ = self.serve(b"HTTP/1.1 503 Busy\r\nRetry-After: 600\r\n\r\n", b'HTTP/1.1 200 OK\r\n\r\n{"bytes": 1}')
+        with mock.patch("time.sleep") as sleep, self.assertWarnsRegex(Warning, "waiting"):
+            self.assertEqual({"bytes": 1}, node.call("PUT", "/uploads/abc", b"x"))
+        sleep.assert_called_once_with(600)
 
     def test_a_token_follows_no_redirect(self):
         node, requests = self.serve(b"HTTP/1.1 302 Found\r\nLocation: /elsewhere\r\n\r\n")

@@ -2,12 +2,17 @@ package daemon
 
 import (
 	"path/filepath"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"starling/node/config"
 	"starling/node/data/blob"
 )
+
+// uploadBusyTimeout is how long an upload waits for another of the same file, before its client is told to try again.
+// Clients wait 30 s for an answer.
+const uploadBusyTimeout = 10 * time.Second
 
 // openUserFiles opens the store of the files that users send; nil where none are taken.
 func openUserFiles(c config.Config, disk Disk, metrics prometheus.Registerer) (*blob.Store, error) {
@@ -16,7 +21,7 @@ func openUserFiles(c config.Config, disk Disk, metrics prometheus.Registerer) (*
 	}
 	s, err := blob.Open(blob.Options{
 		Dir: filepath.Join(c.Data, userFilesDir), Space: int64(c.UserFiles.Space), Reserve: config.DiskReserve(c.Data),
-		Free: disk.freeIn(c.Data),
+		Free: disk.freeIn(c.Data), BusyTimeout: uploadBusyTimeout,
 	})
 	if err != nil {
 		return nil, err

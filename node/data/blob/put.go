@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"time"
 
 	"starling/federation/identity"
 	"starling/node/data/tree"
@@ -66,27 +67,42 @@ func (s *Store) Put(f File, p Piece) (have int64, err error) {
 
 // begin makes sure that one piece of a file is written at a time.
 func (s *Store) begin(f File) (done func(), err error) {
-	return s.claim(f.Attempt, f.key())
+	timeout := time.After(s.BusyTimeout)
+	for {
+		done, other, err := s.claim(f.Attempt, f.key())
+		if other == nil {
+			return done, err
+		}
+		select {
+		case <-other:
+		case <-timeout:
+			return nil, err
+		}
+	}
 }
 
-// claim is begin for a file by what it is called.
-func (s *Store) claim(ref identity.UUID, key string) (done func(), err error) {
+// claim is begin without waiting. If another has the file, it returns ErrBusy and a channel that is closed at its end.
+func (s *Store) claim(ref identity.UUID, key string) (done func(), other <-chan struct{}, err error) {
 	if err := s.know(ref); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	u := s.attempts[ref]
-	if u == nil || u.busy[key] { // nil: it has just ended
-		return nil, ErrBusy
+	if u == nil { // it has just ended
+		return nil, nil, ErrBusy
 	}
-	u.busy[key] = true
+	if other := u.busy[key]; other != nil {
+		return nil, other, ErrBusy
+	}
+	u.busy[key] = make(chan struct{})
 	return func() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
+		close(u.busy[key])
 		delete(u.busy, key)
 		s.forget(ref, u)
-	}, nil
+	}, nil, nil
 }
 
 // part opens the file so far, or begins one.

@@ -101,6 +101,11 @@ func (s *Store) Received(f File) int64 {
 // taken. Where room is short, the parts of other files that weren't written since a time give way:
 // her own for her limit, and everybody's for the store's space.
 func (s *Store) MakeRoom(f File, bytes, limit int64, stale time.Time) error {
+	done, err := s.begin(f) // or the bytes of another upload of it would count twice
+	if err != nil {
+		return err
+	}
+	defer done()
 	if _, whole := s.Touch(f, f.Name); whole {
 		return nil
 	}
@@ -140,7 +145,7 @@ func (s *Store) dropParts(owner identity.UUID, except File, stale time.Time) {
 // expire removes a file, unless somebody goes on with it just now.
 func (s *Store) expire(ref identity.UUID, name string, before time.Time) (removed bool, err error) {
 	key, suffix, _ := strings.Cut(name, ".")
-	done, err := s.claim(ref, key)
+	done, _, err := s.claim(ref, key)
 	if errors.Is(err, ErrBusy) {
 		return false, nil
 	}

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"time"
 
 	"starling/federation/identity"
 	"starling/node/data/tree"
@@ -23,6 +24,8 @@ type Options struct {
 	// than Reserve isn't taken, since the node itself writes to it.
 	Free    func() (uint64, error)
 	Reserve uint64
+	// BusyTimeout is how long a piece waits while another of its file is being written.
+	BusyTimeout time.Duration
 }
 
 // MaxFiles is how many files one attempt, or one user, may have.
@@ -40,7 +43,7 @@ type Store struct {
 type usage struct {
 	bytes int64
 	files int
-	busy  map[string]bool // files that are being written
+	busy  map[string]chan struct{} // files that are being written; closed at the end
 	ended bool
 	// parts and sums spare reading the directory for each file. Sums has the checksums of whole
 	// files by their keys, except for those of users, which are called by their checksums.
@@ -49,7 +52,7 @@ type usage struct {
 }
 
 func newUsage() *usage {
-	return &usage{busy: map[string]bool{}, parts: map[string]bool{}, sums: map[string]string{}}
+	return &usage{busy: map[string]chan struct{}{}, parts: map[string]bool{}, sums: map[string]string{}}
 }
 
 // add notes a file by the two halves of its name on disk.

@@ -16,6 +16,8 @@ type Retry struct {
 	Tries int
 	// MinBackoff and MaxBackoff bound the pause between tries, which doubles.
 	MinBackoff, MaxBackoff time.Duration
+	// Postponed, if not nil, returns the pause after an error that doesn't count as a failure, and otherwise 0.
+	Postponed func(error) time.Duration
 }
 
 // Do calls try until it succeeds, and returns its last error. Progress starts the count and the
@@ -31,10 +33,15 @@ func (r Retry) Do(ctx context.Context, try func() (progress bool, err error)) er
 			failures = 1
 			delays.Reset()
 		}
-		if failures == r.Tries {
+		pause := delays.Next()
+		if r.Postponed != nil {
+			if asked := r.Postponed(err); asked > 0 {
+				pause, failures = min(asked, longestPause), failures-1
+			}
+		}
+		if r.Tries > 0 && failures == r.Tries {
 			return err
 		}
-		pause := delays.Next()
 		if busy := (busyError{}); errors.As(err, &busy) {
 			pause = max(pause, busy.after)
 		}

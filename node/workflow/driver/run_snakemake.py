@@ -16,7 +16,7 @@ from importlib import import_module
 from typing import Any, AsyncIterator, Callable, Dict, List, Set, Tuple
 
 from placeholders import PARAMETERS, Placeholders
-from service import Service
+from service import Refused, Service
 from step_files import ABSENT, RESERVED, TOP, flagged, inputs_of, inside, logs_of, members, outputs_of, pack, pack_sources, paths, walk
 
 DRIVER = os.path.abspath(sys.path.pop(0))  # its modules must not hide the workflow's own
@@ -56,9 +56,9 @@ class Client:
 
     def __init__(self, url: str) -> None:
         self.client = tes.HTTPClient(url=url, token=os.environ.get("TES_TOKEN"), timeout=300)
-        self.cancel_task = self.client.cancel_task
         self.failures: Dict[str, str] = {}  # why each step has failed, by its name, unless a retry has succeeded
         self.service = Service(url, os.environ.get("TES_TOKEN", ""))
+        self.cancel_task = self.service.cancel
         self.placeholders = Placeholders(self.service, os.path.join(TOP, "left-at-sites.json"))
         self.targets: Set[str] = set()
         self.running: Dict[str, Tuple[List[Any], List[str]]] = {}  # the jobs and the own archives of each task, by its name
@@ -67,12 +67,9 @@ class Client:
     def create_task(self, task: Any) -> str:
         while True:
             try:
-                return str(self.client.create_task(task))
-            except OSError as error:
-                answer = getattr(error, "response", None)
-                if answer is None or answer.status_code >= 500:
-                    raise
-                reason = answer.json().get("message", answer.text)
+                return self.service.create(json.loads(task.as_json()))
+            except Refused as error:
+                reason = str(error)
             # As on one machine, threads are a maximum. The reason may be that of one site only.
             if task.resources.cpu_cores > 1 and reason.startswith("no site runs"):
                 task.resources.cpu_cores //= 2
@@ -81,12 +78,21 @@ class Client:
             raise RuntimeError(reason)
 
     def get_task(self, task_id: str, view: str) -> Any:
-        task = self.client.get_task(task_id, view=view)
+        task = self.read_task(task_id, view)
         if task.state == "COMPLETE":
             self.receive(self.service.task(task_id, "BASIC"))
         elif task.state in FAILED:
-            self.report(self.client.get_task(task_id, view="FULL"))
+            self.report(self.read_task(task_id, "FULL"))
         return task
+
+    def read_task(self, task_id: str, view: str) -> Any:
+        """Returns a task as the executor's own client reads it. That one never waits for a busy node; the service does."""
+        for _ in range(10):
+            try:
+                return self.client.get_task(task_id, view=view)
+            except OSError:
+                self.service.task(task_id, view)
+        return self.client.get_task(task_id, view=view)
 
     def receive(self, task: Any) -> None:
         """Takes note of the files that a task has delivered, or has left at its site."""

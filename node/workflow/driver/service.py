@@ -47,6 +47,8 @@ class Service:
                 return answer
             if answer.status_code not in (429, 502, 503, 504) or time.monotonic() > deadline:
                 raise Refused(reason(answer))
+            if (delay := answer.headers.get("Retry-After", "")).isdecimal():
+                time.sleep(min(int(delay), 60))
 
     def create(self, task: Any) -> str:
         return str(self.call(TASKS, task).json()["id"])

@@ -158,6 +158,7 @@ func (a *App) Connect() (*client.Client, error) {
 	if err != nil {
 		return nil, Usage("--node: %v", err)
 	}
+	c.OnWait = func(reason string) { Say(a.Err, "starling: %s; waiting", reason) }
 	authorities, err := a.Authorities()
 	if err != nil {
 		return nil, err

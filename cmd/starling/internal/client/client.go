@@ -63,6 +63,8 @@ type Client struct {
 	// Trace is that of all calls of this client, by which nodes' logs and records tell
 	// what they have done for it.
 	Trace identity.Trace
+	// OnWait, if not nil, is told why an upload waits.
+	OnWait func(reason string)
 
 	http      *http.Client
 	transport *http.Transport // of http

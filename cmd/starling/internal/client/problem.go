@@ -11,6 +11,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"starling/federation/outbound"
 )
 
 // Problem is an error that the node answered (RFC 9457).
@@ -28,6 +30,8 @@ type Problem struct {
 	offerSet string // that of a NO to a direct request
 	// stale says that a token was sent, which is no good (RFC 6750 section 3.1).
 	stale bool
+	// retryAfter is the pause that the node asks for; 0: it names none.
+	retryAfter time.Duration
 }
 
 // Error says what is wrong, where, and what to do where that is known.
@@ -77,6 +81,7 @@ func problemOf(resp *http.Response, body []byte) *Problem {
 		p.Detail = "this node speaks TLS: use https:// in its URL"
 	}
 	p.Status, p.body, p.offerSet = resp.StatusCode, body, resp.Header.Get(offerSetHeader)
+	p.retryAfter, _ = outbound.RetryAfter(resp.Header, time.Now())
 	p.stale = strings.Contains(resp.Header.Get("WWW-Authenticate"), `error="invalid_token"`)
 	return p
 }

@@ -105,10 +105,29 @@ func (c *Client) SendLarge(ctx context.Context, at ivoa.Stored, e tree.Entry, co
 	}.Send(ctx)
 }
 
+// maxUploadWait is how long an upload follows Retry-After. Another upload of the same file may have gigabytes to go.
+const maxUploadWait = time.Hour
+
 // uploadRetry also waits for a busy node, which the transport can't do for a body that is streamed.
 func (c *Client) uploadRetry() transfer.Retry {
 	retry := c.retry()
 	retry.Temporary = func(err error) bool { return passing(err) || hasStatus(err, http.StatusTooManyRequests) }
+	var since time.Time
+	retry.Postponed = func(err error) time.Duration {
+		var p *Problem
+		if !errors.As(err, &p) || p.retryAfter == 0 || p.Known != nil || p.Status == http.StatusBadGateway { // a site may be lost for good
+			return 0
+		}
+		if since.IsZero() {
+			if since = time.Now(); c.OnWait != nil && p.Status != http.StatusTooManyRequests {
+				c.OnWait(p.said())
+			}
+		}
+		if time.Since(since) > maxUploadWait {
+			return 0
+		}
+		return p.retryAfter
+	}
 	return retry
 }
 

@@ -39,7 +39,7 @@ func (c *Client) HasUpload(ctx context.Context, sha256 string) (bool, error) {
 // Upload sends a file. Where the connection breaks it goes on from what has arrived.
 func (c *Client) Upload(ctx context.Context, sha256 string, content io.ReadSeeker, size int64, progress func(sent int64)) error {
 	err := transfer.Upload{
-		Retry: c.retry(), Idle: c.idle(), Content: content, Size: size, Progress: progress,
+		Retry: c.uploadRetry(), Idle: c.idle(), Content: content, Size: size, Progress: progress,
 		Put: func(ctx context.Context, from int64, body io.Reader, n int64) (int64, error) {
 			return c.sendPiece(ctx, sha256, size, from, body, n)
 		},
