@@ -31,7 +31,11 @@ func workflowRequest(name string, command []string) string {
 
 // parse reads an executable. That of a workflow has the program in its parameters.
 func (p *program) parse(executable []byte) error {
-	if err := json.Unmarshal(executable, p); err != nil || p.Environment["WORKFLOW_PARAMETERS"] == "" {
+	err := json.Unmarshal(executable, p)
+	if p.Entrypoint != "" {
+		p.Command = append([]string{p.Entrypoint}, p.Command...)
+	}
+	if err != nil || p.Environment["WORKFLOW_PARAMETERS"] == "" {
 		return err
 	}
 	return json.Unmarshal([]byte(p.Environment["WORKFLOW_PARAMETERS"]), p)

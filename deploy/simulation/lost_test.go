@@ -1,7 +1,9 @@
 package simulation
 
 import (
+	"context"
 	"maps"
+	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -177,5 +179,29 @@ func TestTheCopyOfARequestIsErasedOrExpires(t *testing.T) {
 		f.b.do(alice, "wait %s", id)
 	}, func(c *config.Config) {
 		c.Uploads.Retention, c.Executor.Process.OutputRetention = time.Minute, time.Minute
+	})
+}
+
+func TestATaskThatEndedAtALostSiteKeepsItsState(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		const tasks = "/ga4gh/tes/v1/tasks"
+		var task struct{ ID, State string }
+		require.NoError(t, f.a.call(context.Background(), f.a.token(alice), http.MethodPost, tasks, `{"executors": [{"image": "sim", "command": ["sim", "step", "1s"]}]}`, &task))
+		f.a.await(alice, task.ID, "COMPLETED")
+		f.lose(f.siteOf(task.ID))
+		require.NoError(t, f.up()[0].get(alice, tasks+"/"+task.ID, &task))
+		assert.Equal(t, "COMPLETE", task.State)
+		assert.NoError(t, f.up()[0].get(alice, tasks+"?view=BASIC", &task))
+		assert.NoError(t, f.up()[0].get(alice, tasks+"/"+task.ID+"?view=FULL", &task))
+	})
+}
+
+func TestAnArrayGoesOnWhenOneOfItsSitesIsRemoved(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		first := f.a.submit(alice, "--site a -- sim first 40s")
+		array, job := f.a.submit(alice, "--site a,b --after %s --array 1-2 -- sim scan 1s", first), f.a.submit(alice, "--site a,b --after %s -- sim fit 1s", first)
+		f.remove(f.b)
+		f.a.await(alice, array, "COMPLETED")
+		f.a.await(alice, job, "COMPLETED")
 	})
 }

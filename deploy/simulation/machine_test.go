@@ -81,6 +81,7 @@ func (m *machine) Run(ctx context.Context, d *despatch.Despatch, report executor
 }
 
 type program struct {
+	Entrypoint  string // of a task's step
 	Command     []string
 	Environment map[string]string
 

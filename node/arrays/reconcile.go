@@ -175,7 +175,7 @@ func (svc *Service) accept(ctx context.Context, s *store.Session, request *ivoa.
 		return run, err
 	}
 	how := offers.Asking{Placement: s.Array.Placement, Sites: s.Sites, Priority: s.Priority, MayBeUrgent: s.Array.ByOperator, NoRestart: s.Custody.NoRestart}
-	how.Share = s.Shared
+	how.Share, how.InheritedSites = s.Shared, true
 	made, err := svc.sessions.Direct(ctx, caller, request, nil, "run "+strconv.Itoa(s.Array.Made)+" of "+s.ID.String(), how)
 	if err != nil {
 		return run, err

@@ -66,7 +66,7 @@ func (svc *Service) Rerun(ctx context.Context, caller identity.Caller, id identi
 		}
 	}
 	svc.redirectUploads(request, sub.UploadsAt)
-	how := offers.Asking{Placement: sub.Placement, Sites: svc.offers.RemainingSites(caller, sub.Sites), Priority: sub.Priority, NoRestart: sub.NoRestart}
+	how := offers.Asking{Placement: sub.Placement, Sites: sub.Sites, InheritedSites: true, Priority: sub.Priority, NoRestart: sub.NoRestart}
 	how.Share = sub.Shared && caller.Proposal == sub.Proposal // never with another proposal than before
 	return svc.Direct(ctx, caller, request, nil, key, how)
 }

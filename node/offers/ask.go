@@ -41,6 +41,8 @@ type Asking struct {
 	// AtOnce says that the best offer is accepted as soon as it is made: it needs no share of
 	// what may be held.
 	AtOnce bool
+	// InheritedSites says that Sites come from an earlier request, so some may have left the federation since.
+	InheritedSites bool
 	// Sites are those that may make offers; none: all.
 	Sites    []identity.NodeName
 	Priority scheduling.Priority
@@ -125,6 +127,9 @@ func (svc *Service) Inquire(ctx context.Context, caller identity.Caller, req *iv
 	if how.Share && caller.Proposal == "" {
 		return nil, &problem.Problem{Code: problem.CodeInvalid, Field: fanout.ShareHeader,
 			Detail: "a job is shared with the proposal that pays for it, and none pays for this one: add --proposal NAME (`starling whoami` lists yours)"}
+	}
+	if how.InheritedSites || how.Moving {
+		how.Sites = svc.remainingSites(caller, how.Sites)
 	}
 	if err := svc.CheckSites(caller, how.Sites); err != nil {
 		return nil, err

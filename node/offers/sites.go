@@ -37,9 +37,9 @@ func (svc *Service) CheckSites(caller identity.Caller, names []identity.NodeName
 	return nil
 }
 
-// RemainingSites leaves the sites that have left the federation out of those that an earlier request named. If none
+// remainingSites leaves the sites that have left the federation out of those that an earlier request named. If none
 // remains it returns them all, so that the request is refused and doesn't run just anywhere.
-func (svc *Service) RemainingSites(caller identity.Caller, named []identity.NodeName) []identity.NodeName {
+func (svc *Service) remainingSites(caller identity.Caller, named []identity.NodeName) []identity.NodeName {
 	remaining := slices.DeleteFunc(slices.Clone(named), func(name identity.NodeName) bool { return svc.CheckSites(caller, []identity.NodeName{name}) != nil })
 	if len(remaining) == 0 {
 		return named

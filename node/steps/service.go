@@ -174,7 +174,7 @@ func (svc *Service) inherit(run identity.Run, how offers.Asking) (offers.Asking,
 	switch {
 	case len(flow.Sites) == 0:
 	case len(how.Sites) == 0:
-		how.Sites = flow.Sites
+		how.Sites, how.InheritedSites = flow.Sites, true
 	default:
 		how.Sites = slices.DeleteFunc(slices.Clone(how.Sites), func(site identity.NodeName) bool { return !slices.Contains(flow.Sites, site) })
 		if len(how.Sites) == 0 {
