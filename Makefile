@@ -39,8 +39,8 @@ module:
 # none is left alone at the end. `make lint` vets everything, and more than `go test` would.
 AT_ONCE = $$((2 * $$(getconf _NPROCESSORS_ONLN)))
 GO_TEST = $(GO) test -vet=off -p $(AT_ONCE) -parallel $(AT_ONCE) -timeout 20m $(TESTFLAGS)
-PROCESSES = ./deploy/test/...
-LONGEST = $(PROCESSES) ./deploy/simulation ./deploy/flock ./deploy/faults ./node ./node/executor/... ./consensus
+PROCESSES = ./deploy/test/... ./deploy/faults ./node/executor/process
+LONGEST = $(PROCESSES) ./deploy/simulation ./deploy/flock ./node ./node/executor/... ./consensus
 all_but = $$($(GO) list $(LONGEST) ./... | grep -vxF "$$($(GO) list $(1))")
 # Property tests draw the same cases each time. `make explore` looks for new ones.
 test test-slow test-interop: export RAPID_SEED ?= 1
