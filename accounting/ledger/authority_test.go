@@ -84,6 +84,7 @@ func TestPromise17TheLedgerRefusesCommandsAboutAnotherSite(t *testing.T) {
 		{KeepSession{Custody: Custody{Session: session(2), Node: "a", Owners: ownersOf("alice", ""), State: []byte("{}")}, Time: noon}, false},
 		{EndSession{Session: session(2), Node: "a", Phase: "FAILED"}, false},
 		{ClearNotice{Session: session(2), Node: "a"}, false},
+		{TakeRequests{Sessions: []SessionID{session(2)}, Node: "a"}, false},
 	} {
 		t.Run(TypeOf(tt.command), func(t *testing.T) {
 			l := siteA(t)

@@ -20,6 +20,7 @@ type jobCommand struct {
 	phase, line string
 	want        answer
 	lost        answer // in place of want, if the job's site is lost
+	unplaced    answer // in place of want, if the job waits for another
 	byOperator  bool
 	once        bool // it can't be repeated, so it isn't tried with the job's name too
 }
@@ -35,6 +36,7 @@ func refuses(pattern string) answer { return answer{1, pattern} }
 
 var (
 	resultsLost = refuses("results.* SITE")
+	noSiteYet   = refuses("no site until the jobs before it have ended")
 	siteLost    = refuses("SITE")
 )
 
@@ -49,8 +51,8 @@ var jobCommands = []jobCommand{
 	{phase: "WAITING", line: "sessions JOB -o json", want: prints(`"reason": ?"held"`)},
 	{phase: "WAITING", line: "release JOB", want: prints("released")},
 	{phase: "WAITING", line: "front JOB", want: refuses("only operators")},
-	{phase: "WAITING", line: "front JOB", byOperator: true, want: prints("front")},
-	{phase: "WAITING", line: "extend JOB 1m", want: prints("")},
+	{phase: "WAITING", line: "front JOB", byOperator: true, want: prints("front"), unplaced: noSiteYet},
+	{phase: "WAITING", line: "extend JOB 1m", want: prints(""), unplaced: noSiteYet},
 	{phase: "WAITING", line: "reject JOB", want: refuses("WAITING")},
 	{phase: "WAITING", line: "share JOB", want: prints("P-1")},
 	{phase: "WAITING", line: "run --detach --site c --after JOB -- sim follower 1s", want: prints("")},

@@ -168,6 +168,9 @@ func (c *cell) typeOne(command jobCommand, job string, own, asked *site) {
 	if own.node == nil {
 		want = cmp.Or(command.lost, want)
 	}
+	if strings.Contains(c.options, "--after") {
+		want = cmp.Or(command.unplaced, want)
+	}
 	if starts := c.starts("fit"); len(starts) > 0 {
 		result = strings.ReplaceAll(starts[0].result(), "[", `\[`)
 	}
