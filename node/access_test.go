@@ -36,7 +36,7 @@ var findUploads = []string{"readManifest", "sent"}
 // at nowhere else.
 func TestPromise8NoCallOfTheBrokerGoesRoundTheGate(t *testing.T) {
 	p := plan{}
-	for _, room := range []string{"booking", "billing", "audit", "record", "dispatch", "offers", "sessions", "explain", "staging", "stageout", "localnames", "maintenance"} { // a name of two is the later's
+	for _, room := range []string{"localnames", "booking", "billing", "audit", "record", "dispatch", "offers", "sessions", "explain", "staging", "stageout", "maintenance"} { // a name of two is the later's
 		files, err := filepath.Glob(filepath.Join(room, "*.go"))
 		require.NoError(t, err)
 		require.NotEmpty(t, files, room)
@@ -232,7 +232,7 @@ func holder(above []ast.Node, id *ast.Ident) (call *ast.CallExpr, ok bool) {
 
 // judges lists where a function decides by a caller's roles, or speaks for everyone.
 func judges(f function) (list []string) {
-	forTheNode := []string{"completedBefore", "FundsOf", "entryOnRecord"}
+	forTheNode := []string{"completedBefore", "limitsOf", "limitsBefore", "ownKeyUsers", "readTrail", "readJobs", "entryOnRecord"}
 	ast.Inspect(f.Body, func(n ast.Node) bool {
 		s, ok := n.(*ast.SelectorExpr)
 		if !ok {

@@ -135,10 +135,11 @@ type Assigned struct {
 // AssignName says who owns the home, uploads and limits of a name, and the jobs of which the audit trail says nothing.
 func (svc *Service) AssignName(ctx context.Context, caller identity.Caller, order Order) (Assigned, error) {
 	name := strings.TrimPrefix(order.User, svc.prefix)
-	did := audit.Event{Caller: caller, Action: audit.ActionAssign, Object: "user:" + name, Rule: audit.RuleOfRole(identity.RoleOperator), Reason: "to " + string(order.To)}
-	if caller.User == "" || !caller.Has(identity.RoleOperator) {
-		return Assigned{}, svc.audit.RefuseRole(caller, did.Action, did.Object, identity.RoleOperator, "only operators assign a name")
+	did, err := svc.mayAssign(caller, name)
+	if err != nil {
+		return Assigned{}, err
 	}
+	did.Reason = "to " + string(order.To)
 	defer svc.lock()()
 	names := svc.LocalNames.Load()
 	switch {
