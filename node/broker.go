@@ -100,7 +100,10 @@ func New(ctx context.Context, options site.Options) (*Broker, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := b.endRecorded(ctx); err != nil {
+	if err = b.endRecorded(ctx); err == nil {
+		err = b.mobility.Compare(ctx)
+	}
+	if err != nil {
 		return nil, fmt.Errorf("compare the session store with the record: %w", err)
 	}
 	if err := b.Names.Start(ctx, highWater == 0); err != nil {

@@ -15,6 +15,7 @@ import (
 	"starling/node/booking"
 	"starling/node/engine"
 	"starling/node/record"
+	"starling/node/site"
 	"starling/node/store"
 	"starling/scheduling"
 )
@@ -28,17 +29,23 @@ import (
 // begins, so that none of them is despatched again.
 func (b *Broker) endRecorded(ctx context.Context) (err error) {
 	b.site.Engine.Decide(func(tx *engine.Tx) {
-		ended := map[identity.UUID]ivoa.SessionPhase{}
+		ended, outcomes := map[identity.UUID]ivoa.SessionPhase{}, map[identity.UUID]*site.Ended{}
 		err = b.site.Record.View(ctx, func(view accounting.View) error {
 			suspects, err := mayHaveEnded(tx, view)
 			if err != nil {
 				return err
 			}
 			for _, s := range suspects {
-				if !store.Accepted(s) || store.Terminal(s.Phase) || s.Times.Unpaid {
+				if !store.Accepted(s) || store.Terminal(s.Phase) {
 					continue
 				}
-				phase, err := b.recordedPhase(view, s)
+				var phase ivoa.SessionPhase
+				outcome, err := readOutcome(view, s)
+				if outcome != nil {
+					phase, outcomes[s.ID] = outcome.Described.Phase, outcome
+				} else if err == nil && !s.Times.Unpaid && s.Deferred == nil {
+					phase, err = b.recordedPhase(view, s)
+				}
 				if err != nil {
 					return err
 				}
@@ -52,11 +59,48 @@ func (b *Broker) endRecorded(ctx context.Context) (err error) {
 			return
 		}
 		for _, id := range slices.SortedFunc(maps.Keys(ended), store.CompareUUIDs) {
-			b.endAs(tx, tx.Session(id), ended[id])
+			if s := tx.Session(id); s != nil && !store.Terminal(s.Phase) { // an array and its runs end each other
+				b.endAs(tx, s, ended[id], outcomes[id])
+			}
 		}
 		b.site.Log.Warn("sessions had ended that this node has forgotten the end of: its store was restored from a backup", "sessions", len(ended))
 	})
 	return err
+}
+
+// readOutcome returns a session's outcome, or nil. That of an array lists the runs that haven't ended, since a
+// cancel may not have reached them.
+func readOutcome(view accounting.View, s *store.Session) (*site.Ended, error) {
+	outcome, err := site.ReadEnded(view, s.ID)
+	if outcome == nil || err != nil || outcome.Described.Array == nil {
+		return outcome, err
+	}
+	runs, err := ledger.Runs(view, outcome.Session)
+	a := outcome.Described.Array
+	for name, run := range runs {
+		if id, err := identity.ParseUUID(string(run.Session)); err == nil && run.Phase == "" && outcome.Described.Phase == ivoa.SessionCancelled {
+			a.Running = append(a.Running, store.Run{ID: id, Name: name})
+		}
+	}
+	return outcome, err
+}
+
+// dropAccepted hides the offers that were accepted after the backup, and returns the other sessions. Those offers
+// would expire, and so contradict the record.
+func (b *Broker) dropAccepted(tx *engine.Tx, sessions []*store.Session) []*store.Session {
+	// A record that can't be read stops the node's start a moment later.
+	_ = b.site.Record.View(context.Background(), func(view accounting.View) error {
+		sessions = slices.DeleteFunc(sessions, func(s *store.Session) bool {
+			if s.Phase != ivoa.SessionOffered || !ledger.WasKept(view, s.ID) {
+				return false
+			}
+			s.Custody.Gone, s.Phase = true, ivoa.SessionExpired
+			tx.Store(func(disk *store.Tx) error { return disk.PutSession(s) })
+			return true
+		})
+		return nil
+	})
+	return sessions
 }
 
 // mayHaveEnded returns the live sessions, without reading those that are paged out and whose
@@ -133,14 +177,17 @@ func (b *Broker) cancelledSince(view accounting.View, s *store.Session, settled 
 	}
 }
 
-// endAs ends a session's execution without another word to the record.
-func (b *Broker) endAs(tx *engine.Tx, s *store.Session, phase ivoa.SessionPhase) {
+// endAs ends a session's execution without charging it. With an outcome, it ends the whole session.
+func (b *Broker) endAs(tx *engine.Tx, s *store.Session, phase ivoa.SessionPhase, outcome *site.Ended) {
 	now := tx.Now()
 	a := b.Dispatch.Attempts(tx)[s.Attempt.Ref]
 	s = tx.Change(s, func(s *store.Session) {
 		s.Attempt.Ended, s.Delivery = true, nil
 		store.Tell(s, now, ivoa.LevelWarn, "this had ended before {site} was restored from a backup; its history says how", "site", string(b.site.Name))
-		if phase == ivoa.SessionCancelled { // and with it a whole series
+		if outcome != nil {
+			s.Shared, s.Array = outcome.Described.Shared, outcome.Described.Array
+		}
+		if phase == ivoa.SessionCancelled || outcome != nil { // and with it a whole series
 			store.Enter(s, phase, now)
 			return
 		}

@@ -118,7 +118,7 @@ func (b *Broker) restoreSessions(tx *engine.Tx) error {
 		return fmt.Errorf("read the session store: %w", err)
 	}
 	b.excuseSilence(tx)
-	b.place(tx, sessions, sets, reported)
+	b.place(tx, b.dropAccepted(tx, sessions), sets, reported)
 	return nil
 }
 

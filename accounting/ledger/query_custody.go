@@ -18,6 +18,11 @@ func InCustody(view accounting.View, id accounting.SessionID) bool {
 	return view.Get(sessionKey(tagCustody, id)) != nil
 }
 
+// WasKept reports whether a session has a Custody or an Outcome.
+func WasKept(view accounting.View, id [16]byte) bool {
+	return view.Get(key(tagCustody, id)) != nil || view.Get(key(tagOutcome, id)) != nil
+}
+
 // FindRelocation returns where a session went, or nil if it was never taken from its first node.
 func FindRelocation(view accounting.View, id [16]byte) (*accounting.Relocation, error) {
 	return optionalRow[accounting.Relocation](view.Get(key(tagRelocation, id)))

@@ -44,9 +44,37 @@ func (svc *Service) Adopt(ctx context.Context, described *store.Session, request
 	})
 }
 
-// madeBefore returns the run of a name that the record has for an array which has moved; false if there is none.
+// countRecorded counts the next runs of an array as long as the record has them, and reports whether it had any. They
+// were made before the array was taken over or restored. A hold or a cancel must reach them, so no limit applies.
+func (svc *Service) countRecorded(ctx context.Context, id identity.UUID) (counted bool) {
+	for ; ; counted = true {
+		var s *store.Session
+		var name string
+		svc.Engine.Decide(func(tx *engine.Tx) {
+			if live := arrayOf(tx, id); live != nil && !live.Array.Unlisted && len(live.Array.After) == 0 && live.Array.Made < live.Array.Total {
+				s, name = live, svc.nameOf(tx, live, live.Array.Made)
+			}
+		})
+		if s == nil {
+			return counted
+		}
+		run, phase, found := svc.madeBefore(ctx, s, name)
+		if !found {
+			return counted
+		}
+		svc.Engine.Decide(func(tx *engine.Tx) {
+			if now := arrayOf(tx, id); now != nil {
+				if svc.taken(tx, now, run, s.Array.Made); phase != "" {
+					svc.ended(tx, id, run.ID, phase, "")
+				}
+			}
+		})
+	}
+}
+
+// madeBefore returns the run of a name that the record has for an array; false if there is none.
 func (svc *Service) madeBefore(ctx context.Context, s *store.Session, name string) (run store.Run, ended ivoa.SessionPhase, found bool) {
-	if s.Custody.Epoch == 0 {
+	if !s.Custody.Kept {
 		return run, "", false
 	}
 	// Without the record the run is made again, and the record then closes one of the two.
@@ -62,8 +90,8 @@ func (svc *Service) madeBefore(ctx context.Context, s *store.Session, name strin
 	return run, ended, found
 }
 
-// replaceDuplicate has an array that has moved follow the run that the record counts, if its lost node made that one
-// while this node made another. It reports whether it did.
+// replaceDuplicate has an array follow the run that the record counts, if that isn't the one that it knows.
+// It reports whether it did.
 func (svc *Service) replaceDuplicate(tx *engine.Tx, s *store.Session, at int) bool {
 	own := s.Array.Running[at]
 	counted, _, found := svc.madeBefore(context.Background(), s, own.Name)

@@ -129,7 +129,7 @@ func (svc *Service) ended(tx *engine.Tx, id, run identity.UUID, phase ivoa.Sessi
 	if s == nil || s.Array.RunAt(run) < 0 {
 		return
 	}
-	if phase == ivoa.SessionCancelled && svc.replaceDuplicate(tx, s, s.Array.RunAt(run)) {
+	if (phase == ivoa.SessionCancelled || s.Custody.Epoch > 0) && svc.replaceDuplicate(tx, s, s.Array.RunAt(run)) {
 		svc.enqueue(tx, id)
 		return
 	}

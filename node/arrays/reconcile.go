@@ -43,7 +43,7 @@ const (
 
 // reconcile finds out which runs of an array have ended elsewhere, and asks for the next.
 func (svc *Service) reconcile(ctx context.Context, id identity.UUID) {
-	more := svc.advance(ctx, id)
+	more := svc.gate.Wait(ctx, svc.Node) == nil && svc.advance(ctx, id)
 	if ctx.Err() == nil {
 		svc.Engine.Decide(func(tx *engine.Tx) { svc.reconciled(tx, id, more) })
 	}
@@ -55,6 +55,8 @@ func (svc *Service) advance(ctx context.Context, id identity.UUID) (more bool) {
 		svc.placeIfDue(ctx, id)
 		return false
 	}
+	svc.countRecorded(ctx, id)
+	svc.replaceAllLost(ctx, id)
 	s := svc.observe(ctx, id)
 	if s == nil {
 		return false
@@ -71,6 +73,9 @@ func (svc *Service) advance(ctx context.Context, id identity.UUID) (more bool) {
 	})
 	if ask && s.Array.Unlisted {
 		return svc.listLate(ctx, s)
+	}
+	if ask && svc.countRecorded(ctx, id) { // observe may have taken long
+		return true
 	}
 	return ask && svc.askFor(ctx, s, name)
 }
@@ -99,21 +104,11 @@ func (svc *Service) mayAsk(tx *engine.Tx, s *store.Session) bool {
 // askFor asks for an array's next run, and accepts the best offer; it reports whether that was
 // to be had. The key makes it harmless to do it again, after a crash.
 func (svc *Service) askFor(ctx context.Context, s *store.Session, name string) bool {
-	if before, phase, found := svc.madeBefore(ctx, s, name); found {
-		svc.Engine.Decide(func(tx *engine.Tx) {
-			if now := arrayOf(tx, s.ID); now != nil {
-				if svc.taken(tx, now, before, s.Array.Made); phase != "" {
-					svc.ended(tx, s.ID, before.ID, phase, "")
-				}
-			}
-		})
-		return true
-	}
 	var made store.Run
 	request, err := svc.RequestOf(s)
 	if err == nil {
 		svc.noteFiles(s.ID, Wanted(request))
-		made, err = svc.accept(ctx, s, request, name)
+		made, err = svc.accept(ctx, s, request, name, keyOfNextRun(s))
 	}
 	if ctx.Err() != nil {
 		return false
@@ -140,12 +135,22 @@ func (svc *Service) askFor(ctx context.Context, s *store.Session, name string) b
 			svc.Log.WarnContext(site.ThreadOf(s), "a run of a held array is not held", "session", made.ID.String(), "error", err)
 		}
 	}
-	if orphan { // the array was cancelled in the same instant, with no other run
+	if orphan && svc.wasCancelled(ctx, s.ID) { // in the same instant, with no other run
 		if left := svc.cancel(ctx, s, made); left != nil {
 			svc.Log.WarnContext(site.ThreadOf(s), "a run of a cancelled array is not cancelled", "session", made.ID.String(), "error", left)
 		}
 	}
 	return err == nil || never != ""
+}
+
+// wasCancelled reports whether an array that is no longer live here was cancelled. If another node has taken it over
+// instead, that node needs its runs.
+func (svc *Service) wasCancelled(ctx context.Context, id identity.UUID) bool {
+	if svc.Engine.Settle(ctx) != nil {
+		return false
+	}
+	s, err := svc.SessionOf(id)
+	return err == nil && s.Phase == ivoa.SessionCancelled && !s.Custody.Gone
 }
 
 // noteFiles remembers which file each run of an array has, for messages.
@@ -161,7 +166,10 @@ func (svc *Service) noteFiles(id identity.UUID, timing *ivoa.ArrayTiming) {
 }
 
 // accept makes a run of an array, as anybody makes a session in one step.
-func (svc *Service) accept(ctx context.Context, s *store.Session, request *ivoa.ExecutionRequest, name string) (run store.Run, err error) {
+func (svc *Service) accept(ctx context.Context, s *store.Session, request *ivoa.ExecutionRequest, name, key string) (run store.Run, err error) {
+	if key, err = svc.usableKey(ctx, s, key); err != nil {
+		return run, err
+	}
 	if err := runOf(request, s.ID, name); err != nil {
 		return run, err
 	}
@@ -176,7 +184,7 @@ func (svc *Service) accept(ctx context.Context, s *store.Session, request *ivoa.
 	}
 	how := offers.Asking{Placement: s.Array.Placement, Sites: s.Sites, Priority: s.Priority, MayBeUrgent: s.Array.ByOperator, NoRestart: s.Custody.NoRestart}
 	how.Share, how.InheritedSites = s.Shared, true
-	made, err := svc.sessions.Direct(ctx, caller, request, nil, "run "+strconv.Itoa(s.Array.Made)+" of "+s.ID.String(), how)
+	made, err := svc.sessions.Direct(ctx, caller, request, nil, key, how)
 	if err != nil {
 		return run, err
 	}
@@ -321,6 +329,7 @@ func (svc *Service) ends(ctx context.Context, s *store.Session, runs []store.Run
 	for _, run := range silent[:min(len(silent), mostWaiting)] {
 		switch there := svc.ask(ctx, s, run.ID); {
 		case there == nil:
+		case isOffer(there.Phase) && s.Array != nil && s.Array.RunAt(run.ID) >= 0 && s.Custody.Kept && svc.Speaks(accounting.OutcomesSince): // see replaceLost
 		case store.Terminal(there.Phase):
 			ends[run.ID] = there.Phase
 		case there.Waiting == nil:
@@ -369,7 +378,7 @@ const patience = 5 * time.Second
 // ask asks another node for a session of its own; nil: it doesn't say.
 func (svc *Service) ask(ctx context.Context, s *store.Session, id identity.UUID) *ivoa.Session {
 	node, known := svc.nodeOf(id)
-	if !known {
+	if !known || !svc.Peer(node).Alive {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, patience)

@@ -33,6 +33,7 @@ type Service struct {
 	sessions *sessions.Service
 	memory   engine.State[map[identity.UUID]*state]
 	queue    *engine.Queue
+	gate     site.Gate
 }
 
 // state is what is remembered of a live array or deferred job beside what is stored.
@@ -43,6 +44,7 @@ type state struct {
 	again       bool               // something has happened meanwhile
 	next        scheduling.Instant // when the next round is due; 0: when something happens
 	pausedUntil scheduling.Instant // until when no run is asked for, since none was to be had
+	lossCheck   scheduling.Instant // when it next looks for lost runs
 }
 
 // label is how messages call a run: by its index, and its file if that is known.

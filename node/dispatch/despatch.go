@@ -30,6 +30,14 @@ const MaxWait = 60 * time.Second
 // When it returns a despatch, the history entry is open and durable.
 func (svc *Service) Despatch(ctx context.Context, caller identity.Caller, id identity.UUID, patience time.Duration) (*despatch.Despatch, despatch.Reasons, error) {
 	until := time.Now().Add(min(patience, MaxWait))
+	if !svc.InSync() {
+		if err := svc.awaitRecord(ctx, caller, id); err != nil {
+			return nil, nil, err
+		}
+		if !svc.InSync() && time.Until(until) > site.GateTimeout/2 { // the next poll keeps the gate open
+			until = time.Now().Add(site.GateTimeout / 2)
+		}
+	}
 	for {
 		if err := svc.Engine.Writable(); err != nil {
 			return nil, nil, err
@@ -52,6 +60,20 @@ func (svc *Service) Despatch(ctx context.Context, caller identity.Caller, id ide
 	}
 }
 
+// awaitRecord holds an executor's poll at the gate.
+func (svc *Service) awaitRecord(ctx context.Context, caller identity.Caller, id identity.UUID) (err error) {
+	svc.Engine.Decide(func(tx *engine.Tx) {
+		var e *booking.Executor
+		if e, err = svc.executorFor(tx, caller, id); err == nil {
+			e.Heard(tx.Now())
+		}
+	})
+	if err != nil {
+		return err
+	}
+	return svc.gate.Wait(ctx, svc.Node)
+}
+
 // poll gives an executor a session that is due. Where there is none it has to wait its
 // turn; one that has no patience left is told why.
 func (svc *Service) poll(caller identity.Caller, id identity.UUID, left time.Duration) (given booking.Handover, waiting *booking.Waiter, reasons despatch.Reasons, err error) {
@@ -67,6 +89,10 @@ func (svc *Service) poll(caller identity.Caller, id identity.UUID, left time.Dur
 		}
 		if e.Left != 0 {
 			reasons = despatch.Reasons{despatch.ReasonSignedOff: 1}
+			return
+		}
+		if !svc.gate.Open(svc.Node) {
+			reasons = svc.whyNoWork(tx, e)
 			return
 		}
 		if s := svc.next(tx, e); s != nil {

@@ -84,6 +84,10 @@ func (svc *Service) serveAllLater(tx *engine.Tx) {
 
 // answerWaiters runs the scheduler for the waiting polls of a pool, and wakes those that get a session.
 func (svc *Service) answerWaiters(tx *engine.Tx, p *booking.Pool) {
+	if !svc.gate.Open(svc.Node) { // these polls may be from before a pause, so the executors must ask again
+		p.Scatter(tx)
+		return
+	}
 	polls := make([]*booking.Executor, len(p.Waiters))
 	for i, w := range p.Waiters {
 		polls[i] = w.Executor

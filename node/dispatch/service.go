@@ -28,6 +28,8 @@ type Service struct {
 	booking *booking.Service
 	stores  *filestore.Service
 	memory  engine.State[state]
+	// gate is kept open by polls alone: they show that the node is cut off from its peers, and not paused.
+	gate site.Gate
 	// networks are those in which an executor that isn't built in may have
 	// connectors.
 	networks outbound.Ranges

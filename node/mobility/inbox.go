@@ -3,6 +3,7 @@ package mobility
 import (
 	"context"
 	"maps"
+	"slices"
 
 	"starling/accounting"
 	"starling/accounting/ledger"
@@ -117,9 +118,11 @@ func (svc *Service) giveUp(ctx context.Context, id identity.UUID, epoch int) err
 	})
 }
 
+const superseded = "superseded: another site has taken the job over"
+
 func (svc *Service) supersede(tx *engine.Tx, s *store.Session, live bool) {
 	if live {
-		svc.sessions.GiveUp(tx, s, "superseded: another site has taken the job over")
+		svc.sessions.GiveUp(tx, s, superseded)
 		return
 	}
 	s.Custody.Gone, s.Phase = true, ivoa.SessionCancelled
@@ -130,15 +133,23 @@ func (svc *Service) supersede(tx *engine.Tx, s *store.Session, live bool) {
 func (in *inbox) close(ctx context.Context, k *site.Kept) error {
 	phase := ivoa.SessionPhase(k.Closed)
 	return in.ownCopy(ctx, k.Described.ID, func(tx *engine.Tx, s *store.Session, live bool) {
+		if k.Note == accounting.SurplusRun {
+			in.dropSurplus(tx, k, s, live)
+			return
+		}
 		if live && !store.Terminal(s.Phase) {
 			in.sessions.Close(tx, s, k.Epoch, phase, k.Note)
 			return
 		}
 		if s == nil {
 			s = k.Described
+			s.Plan = s.Plan.StartingAt(s.Created)
+			store.Enter(s, ivoa.SessionAccepted, s.Created)
+			store.Enter(s, ivoa.SessionWaiting, s.Created)
 		}
 		closed := func(s *store.Session) {
 			s.Custody.Gone, s.Custody.Epoch, s.Phase, s.ExitCode, s.Modified = false, k.Epoch, phase, nil, tx.Now()
+			forgetSuperseded(s)
 			store.Tell(s, tx.Now(), ivoa.LevelInfo, "{reason}", "reason", k.Note)
 			s.Trail = append(s.Trail, store.Step{Seq: uint64(k.Epoch)*store.StepsPerEpoch + 1, At: tx.Now(), Phase: phase})
 		}
@@ -150,6 +161,21 @@ func (in *inbox) close(ctx context.Context, k *site.Kept) error {
 		}
 		in.End(tx, s)
 	})
+}
+
+// forgetSuperseded removes an earlier end from a copy that the record has closed.
+func forgetSuperseded(s *store.Session) {
+	s.Trail = slices.DeleteFunc(slices.Clone(s.Trail), func(step store.Step) bool { return store.Terminal(step.Phase) })
+	s.Messages = slices.DeleteFunc(slices.Clone(s.Messages), func(m ivoa.Message) bool { return m.Text == superseded })
+}
+
+// dropSurplus hides a run that its array doesn't count, so that each index has one job.
+func (in *inbox) dropSurplus(tx *engine.Tx, k *site.Kept, s *store.Session, live bool) {
+	if s != nil && !s.Custody.Gone {
+		in.supersede(tx, s, live)
+	}
+	k.Described.Phase = ivoa.SessionCancelled
+	in.End(tx, k.Described)
 }
 
 // take adopts a session that was given to this node. If this site can't run it after all, it looks for another.
@@ -173,6 +199,9 @@ func (in *inbox) adopt(ctx context.Context, k *site.Kept) error {
 	}
 	move := k.Moves[len(k.Moves)-1]
 	news := "moved from " + string(move.From) + " to " + string(in.Name) + ": " + move.Reason
+	if move.From == move.To {
+		news = "was queued again from the record: " + move.Reason
+	}
 	if k.Array {
 		if err := in.planNotifications(k); err != nil {
 			return err
@@ -198,10 +227,7 @@ func (in *inbox) adopt(ctx context.Context, k *site.Kept) error {
 	}
 	arrival.Replaces, _ = identity.ParseUUID(k.OfferSet) // zero if there is none
 	if err := in.Record.View(ctx, func(view accounting.View) error {
-		last, _, err := ledger.Histories(view, accounting.HistoryFilter{Caller: accounting.Everyone(), Session: k.Session}, "", 1)
-		if len(last) > 0 {
-			arrival.Attempts = last[0].Attempt
-		}
+		arrival.Attempts, err = attemptsOf(view, k)
 		return err
 	}); err != nil {
 		return err

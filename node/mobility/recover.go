@@ -5,6 +5,7 @@ import (
 
 	"starling/accounting"
 	"starling/accounting/ledger"
+	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/engine"
 	"starling/node/problem"
@@ -19,10 +20,7 @@ func (svc *Service) DropMoved(ctx context.Context, tx *engine.Tx) error {
 	if svc.Network == nil {
 		return nil
 	}
-	ids := tx.PagedOut()
-	for id := range tx.Resident() {
-		ids = append(ids, id)
-	}
+	ids := liveIDs(tx)
 	epochs := map[identity.UUID]int{}
 	err := svc.Record.View(ctx, func(view accounting.View) error {
 		for _, id := range ids {
@@ -47,13 +45,8 @@ func (svc *Service) DropMoved(ctx context.Context, tx *engine.Tx) error {
 // recover gives this node the sessions again that the record has under its name and that its store lacks. It runs once,
 // when the record is up to date.
 func (in *inbox) recover(ctx context.Context) error {
-	if in.recovered || in.Record.Status().Leader == "" {
+	if in.recovered || !in.catchUp(ctx) {
 		return nil
-	}
-	soon, cancel := context.WithTimeout(ctx, probeTimeout)
-	defer cancel()
-	if in.Barrier(soon) != nil || in.Strong(soon) != nil {
-		return nil // the next time, then
 	}
 	for after := (ledger.Page{Limit: page}); ; {
 		var ids [][16]byte
@@ -96,9 +89,31 @@ func (in *inbox) recoverOne(ctx context.Context, id identity.UUID) error {
 	if s != nil && store.Accepted(s) && s.Custody.Epoch == k.Epoch { // it has just ended or left
 		return nil
 	}
-	const reason = " has lost its store, or was restored from a backup"
-	if k.Origin == nil || k.Described.Custody.NoRestart {
-		return in.record(ctx, accounting.CloseSession{Session: k.Session, Phase: "FAILED", Reason: string(in.Name) + reason, Time: accounting.Instant(in.Now())})
+	why, err := in.stays(ctx, k)
+	switch {
+	case err != nil:
+		return err
+	case why == "":
+		return in.record(ctx, in.move(k, in.Name, identity.UUID{}, in.storeLost()))
+	case k.Origin == nil:
+		why = "the record doesn't have its request, since " + why
+	case why != noRestart:
+		why = resultsLost
 	}
-	return in.record(ctx, in.move(k, in.Name, identity.UUID{}, string(in.Name)+reason))
+	return in.record(ctx, in.fail(k, why))
+}
+
+// Why a session can't start again.
+const (
+	noRestart   = "it must not run twice"
+	resultsLost = "it has run, and its results are lost"
+)
+
+func (svc *Service) storeLost() string {
+	return string(svc.Name) + " has lost its store, or was restored from a backup"
+}
+
+// fail closes a session that this node has forgotten and can't start again.
+func (svc *Service) fail(k *site.Kept, why string) accounting.CloseSession {
+	return accounting.CloseSession{Session: k.Session, Phase: string(ivoa.SessionFailed), Reason: line(svc.storeLost() + "; " + why), Time: accounting.Instant(svc.Now())}
 }

@@ -85,6 +85,7 @@ func (svc *Service) Run(ctx context.Context) {
 			}
 		})
 	}
+	tasks.Go(func() { svc.keepInSync(ctx) })
 	every(noticesEvery, "read the record's notices", (&inbox{Service: svc}).read)
 	every(rebalanceEvery, "hand over waiting jobs", svc.rebalance)
 	every(takeoverEvery, "take over from lost sites", (&takeover{Service: svc}).look)

@@ -3,7 +3,6 @@ package mobility
 import (
 	"cmp"
 	"context"
-	"errors"
 	"maps"
 	"time"
 
@@ -158,15 +157,12 @@ func (svc *Service) stays(ctx context.Context, k *site.Kept) (why string, err er
 	case k.Origin == nil || k.Described.Custody.Fixed != "":
 		return k.Described.Custody.Fixed, nil
 	case k.Described.Custody.NoRestart: // a site that is only cut off may be running it, or starting its runs
-		return "it must not run twice", nil
+		return noRestart, nil
 	}
 	err = svc.Record.View(ctx, func(view accounting.View) error {
-		hold, err := ledger.FindHold(view, accounting.Everyone(), k.Hold)
-		if err == nil && hold.State == accounting.Posted {
+		charged, err := isCharged(view, k)
+		if charged {
 			why = "it has run, and its results are at " + string(k.Node)
-		}
-		if k.Hold == "" || errors.Is(err, accounting.ErrNotFound) {
-			return nil
 		}
 		return err
 	})

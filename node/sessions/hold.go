@@ -202,3 +202,19 @@ func (svc *Service) isChangedHere(run store.Run, change ivoa.QueueChange) (chang
 	})
 	return changed
 }
+
+// RestoreHold holds or releases a session as the record describes it. An array's runs have descriptions of their own.
+func (svc *Service) RestoreHold(tx *engine.Tx, s, described *store.Session) {
+	c := queueChange{QueueChange: ivoa.QueueRelease, user: "a request from before the restore"}
+	if described.Held {
+		c.QueueChange, c.operator = ivoa.QueueHold, described.HeldByOperator
+	}
+	s = tx.Change(s, func(s *store.Session) { s.HeldByOperator = s.Held && described.HeldByOperator })
+	if s.Array != nil {
+		holdDeferred(tx, s, c, "no run starts")
+	} else if _, err := svc.applyChange(tx, s, c); err != nil && described.Held {
+		tx.Change(s, func(s *store.Session) {
+			store.Tell(s, tx.Now(), ivoa.LevelWarn, "it is no longer held: its site was restored from a backup in which it ran")
+		})
+	}
+}

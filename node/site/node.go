@@ -25,8 +25,9 @@ type Node struct {
 	// LocalNames is nil unless the users of the node's own key have a prefix.
 	LocalNames atomic.Pointer[store.LocalNames]
 
-	terms atomic.Pointer[Terms]
-	lists Claims
+	terms       atomic.Pointer[Terms]
+	lists       Claims
+	inSyncUntil atomic.Int64 // a scheduling.Instant
 }
 
 // New completes options. The first UUIDs are newer than a time.
