@@ -88,3 +88,9 @@ func Runs(view accounting.View, array accounting.SessionID) (map[string]accounti
 	}
 	return runs, nil
 }
+
+// IsSurplus reports whether the log has closed a session because its array doesn't count it.
+func IsSurplus(view accounting.View, id [16]byte) bool {
+	o, err := FindOutcome(view, id)
+	return err == nil && o != nil && o.Note == accounting.SurplusRun
+}

@@ -1,11 +1,14 @@
 package simulation
 
 import (
+	"regexp"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"starling/node/config"
 )
 
 // afterBackup backs a site up, lets the test go on, and then restores the site on a new disk.
@@ -147,4 +150,50 @@ func TestExplainSaysThatANodeHasLostItsStore(t *testing.T) {
 			assert.NotRegexp(t, "never accepted|from a to a", said)
 		}
 	})
+}
+
+func TestPromise14ARestoredNodeSaysWhichResultsAreLost(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		running := f.a.submit(alice, "--site a -- sim fit 20s")
+		offered := regexp.MustCompile(`[0-9a-f-]{36}`).FindString(f.a.do(alice, "offers --site a -- sim fit 1s"))
+		f.a.afterBackup(func() {
+			f.a.do(alice, "accept %s", offered)
+			f.a.await(alice, running, "COMPLETED")
+		})
+
+		for _, id := range []string{running, offered} {
+			assert.Equal(t, "COMPLETED", f.b.phase(alice, id))
+			for _, line := range []string{"logs %s", "run --detach --data session:%s -- sim plot 1s"} {
+				o := f.b.try(alice, line, id)
+				assert.NotZero(t, o.status, line)
+				assert.Contains(t, o.text(), "were lost", line)
+			}
+		}
+	})
+}
+
+func TestJobsOfAClosedPeriodStayEndedAfterARestore(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		array := f.a.submit(alice, "--site a --array 1-2%%1 -- sim scan 10s")
+		f.a.afterBackup(func() {
+			f.a.await(alice, array, "COMPLETED")
+			f.settle()
+			f.a.do(operator, "close 2026A --early")
+			f.b.do(operator, "close 2026A --early")
+			f.eventually("the closing", func() bool { return f.b.charges() == 0 })
+		})
+
+		time.Sleep(2 * f.a.config.Sessions.Lease)
+		assert.Len(t, f.starts("scan"), 2)
+	})
+}
+
+func TestAnOutcomeExpiresWithItsJob(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		id := f.a.submit(alice, "--site a -- sim fit 1s")
+		f.a.await(alice, id, "COMPLETED")
+		f.eventually("the job to expire", func() bool { return f.b.phase(alice, id) == "" })
+		f.lose(f.a)
+		assert.Empty(t, f.b.phase(alice, id))
+	}, func(c *config.Config) { c.Retention.Sessions = time.Minute })
 }

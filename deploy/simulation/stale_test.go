@@ -78,6 +78,9 @@ func TestRunsThatAStaleArrayMadeAgainAreHidden(t *testing.T) {
 		var runs struct{ Sessions []struct{ Phase string } }
 		assert.NoError(t, f.b.get(alice, "/sessions?phase=COMPLETED,CANCELLED&partOf="+array, &runs))
 		assert.Len(t, runs.Sessions, 8)
+		f.lose(f.a)
+		assert.NoError(t, f.b.get(alice, "/sessions?phase=COMPLETED,CANCELLED&partOf="+array, &runs))
+		assert.Len(t, runs.Sessions, 8)
 	})
 }
 

@@ -225,6 +225,24 @@ func TestASiteThatComesBackStopsWhatWasTakenFromIt(t *testing.T) {
 	f.sameEverywhere()
 }
 
+// Unlike in the simulation, the timers of a stopped process jump, and it finds old heartbeats in its sockets.
+func TestPromise7AStoppedNodeStartsNoJobThatWasCancelledMeanwhile(t *testing.T) {
+	t.Parallel()
+	_, a, b, _ := threeSites(t)
+	name, filler := a.name(), occupy(t, "1h", a)[0]
+	id := a.submit("--site "+name, "true")
+	a.must("history", "--consistency", "strong")
+	require.NoError(t, syscall.Kill(a.Pid(), syscall.SIGSTOP))
+	filler.Open()
+	eventually(t, "b to miss the node", func() bool { return strings.Contains(oneLine(b.starling("sessions").err), "unreachable since") })
+	b.must("cancel", id)
+	require.NoError(t, syscall.Kill(a.Pid(), syscall.SIGCONT))
+
+	b.completedOnce(a.submit("--cores 8 --site "+name, "true"))
+	a.await(id, "CANCELLED")
+	assert.Empty(t, b.history(id))
+}
+
 func TestACheckpointFollowsItsJobToAnotherSite(t *testing.T) {
 	t.Parallel()
 	f, a, b, c := threeSites(t)

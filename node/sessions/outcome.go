@@ -87,12 +87,18 @@ func (svc *Service) errLost(node identity.NodeName, format string, values ...any
 	return problem.New(problem.CodeGone, format, values...)
 }
 
-// resultsLost refuses to read the results of a session that was built from its outcome; nil for any other.
+// resultsLost refuses to read the results of a session whose end only the record knows; nil for any other.
 func (svc *Service) resultsLost(s *store.Session) error {
-	if s.Absent == nil || s.Absent.EndedAt == "" {
-		return nil
+	const lost = "the results of job %s %s; `starling rerun %[1]s` makes them again"
+	if s.Absent != nil && s.Absent.EndedAt != "" {
+		return svc.errLost(s.Absent.EndedAt, lost, s.ID, svc.whereResultsAre(s.Absent.EndedAt))
 	}
-	return svc.errLost(s.Absent.EndedAt, "the results of job %s %s; `starling rerun %[1]s` makes them again", s.ID, svc.whereResultsAre(s.Absent.EndedAt))
+	for _, m := range s.Messages {
+		if m.Kind == ivoa.MessageResultsLost {
+			return problem.New(problem.CodeGone, lost, s.ID, m.Values["reason"])
+		}
+	}
+	return nil
 }
 
 // copiedOrigin reads the request of a session whose node doesn't have it: from the record, or from this node's copy.
