@@ -24,7 +24,7 @@ func withEngine(c *config.Config) {
 
 // workflowRequest names a workflow that nobody fetches: the engine reads only its parameters.
 func workflowRequest(name string, command []string) string {
-	return fmt.Sprintf(`{"meta": {"name": %q}, "schedule": {"requested": {"duration": "PT10M"}}, "executable": {"kind": %q, "type": "SIM",
+	return fmt.Sprintf(`{"schedule": {"requested": {"duration": "PT10M"}}, "executable": {"meta": {"name": %q}, "kind": %q, "type": "SIM",
 		"url": "https://workflow.invalid/sim", "parameters": {"command": ["%s"], "environment": {"TAG": %q}}}}`,
 		name, ivoa.KindWorkflow, strings.Join(command, `", "`), command[1])
 }

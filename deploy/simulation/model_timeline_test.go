@@ -16,7 +16,7 @@ const (
 	dataLoss
 	removed
 	sick
-	drained
+	drained // a site takes no new work
 	wrongClock
 	closed // a period
 
@@ -25,6 +25,9 @@ const (
 
 // recoveryTime is how long a fault may go on having effects after it has ended.
 const recoveryTime = 40 * time.Second
+
+// recordTime is how long a node may take to bring something into the record while all is well.
+const recordTime = time.Second
 
 type incident struct {
 	effect
@@ -84,12 +87,12 @@ func (t *timeline) split(from, to time.Time) bool {
 	for _, i := range t.find(removed, time.Time{}, to) {
 		absent[i.site] = true
 	}
-	return len(absent) > 1 || t.during(unrecorded, from, to)
+	return len(absent) > 1 || t.during(unrecorded, from, to.Add(recordTime))
 }
 
 // forgettable reports whether a site may have lost what it did at a time, before the record had it.
 func (t *timeline) forgettable(at time.Time) bool {
 	return slices.ContainsFunc(t.find(dataLoss, at, at.Add(recoveryTime)), func(loss incident) bool {
-		return loss.from.Sub(at).Abs() < time.Second || t.during(unrecorded, at, at)
+		return loss.from.Sub(at).Abs() < recordTime || t.during(unrecorded, at, at.Add(recordTime))
 	})
 }

@@ -11,7 +11,7 @@ func episodes() []episode {
 	return []episode{
 		(*scenario).killNode, (*scenario).cutPower, (*scenario).pauseNode, (*scenario).partition, (*scenario).cutOneWay,
 		(*scenario).slowLinks, (*scenario).delayOutbox, (*scenario).runOutOfSpace, (*scenario).skewClock, (*scenario).sicken,
-		(*scenario).replaceDisk, (*scenario).replaceDisk, (*scenario).removeSite,
+		(*scenario).runLowOnSpace, (*scenario).replaceDisk, (*scenario).replaceDisk, (*scenario).removeSite,
 		(*scenario).drainSite, (*scenario).runUrgentJob, (*scenario).closePeriod,
 	}
 }
@@ -117,6 +117,15 @@ func (sc *scenario) runOutOfSpace(s *site, meanwhile func()) {
 	s.fillDisk(true)
 	meanwhile()
 	s.fillDisk(false)
+}
+
+func (sc *scenario) runLowOnSpace(s *site, meanwhile func()) {
+	defer sc.open(noSpace, s)()
+	sc.note("FAULT the disk of %s is nearly full", s.name)
+	s.diskLow.Store(true)
+	meanwhile()
+	sc.note("FAULT the disk of %s has room again", s.name)
+	s.diskLow.Store(false)
 }
 
 // maxSkew keeps two clocks within the 30 s beyond which nodes refuse each other.

@@ -101,7 +101,8 @@ func (u *astronomer) change(command string, j *job, refusedIn ...string) order {
 	typed := time.Now()
 	o := u.anySite().try(u.user, "%s %s", command, j.id)
 	result := order{typed, time.Now(), o.status == 0}
-	if !result.ok && !slices.Contains(refusedIn, u.look(j)) && !u.sc.since(outage, typed) && !u.sc.mayBeForgotten(j) && !u.sc.mayBeArchived(j) {
+	starting := command != "cancel" && strings.Contains(o.err, "is with its executor") // its phase follows with the first report
+	if !result.ok && !starting && !slices.Contains(refusedIn, u.look(j)) && !u.sc.since(outage, typed) && !u.sc.mayBeForgotten(j) && !u.sc.mayBeArchived(j) {
 		u.sc.violation(command+" fails", "%s: %s", j, o.err)
 	}
 	return result

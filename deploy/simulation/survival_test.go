@@ -65,3 +65,14 @@ func TestAnArrayThatIsHeldAfterARefusalRests(t *testing.T) {
 		f.a.await(alice, id, "COMPLETED")
 	})
 }
+
+func TestPromise10AJobOnSeveralMachinesMovesToAnIdleSite(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.a.occupy(time.Hour)
+		f.b.do(operator, "drain")
+		f.c.do(operator, "drain")
+		f.a.submit(alice, "--machines 2 --cores %d -- sim fit 5s", machineCores)
+		f.b.do(operator, "resume")
+		require.Equal(t, "b", f.awaitStart("fit").site)
+	})
+}

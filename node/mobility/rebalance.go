@@ -26,10 +26,11 @@ import (
 type waiting map[groupKey]*group
 
 type groupKey struct {
-	user string
-	kind string
-	need scheduling.Resources
-	auto bool
+	user     string
+	kind     string
+	need     scheduling.Resources
+	auto     bool
+	machines int
 }
 
 type group struct {
@@ -45,7 +46,7 @@ func mayMove(s *store.Session) bool {
 }
 
 func keyOf(s *store.Session) groupKey {
-	return groupKey{string(s.Owners.User.ID), s.Kind, s.Plan.Resources, s.Custody.Auto}
+	return groupKey{string(s.Owners.User.ID), s.Kind, s.Plan.Resources, s.Custody.Auto, s.Plan.Machines}
 }
 
 func (w waiting) update(was, is *store.Session) {
@@ -87,7 +88,7 @@ func (svc *Service) rebalance(ctx context.Context) error {
 	peers := slices.DeleteFunc(svc.Network.Known(), func(k digest.Known) bool { return k.Self || !k.Alive || !k.Said || k.Fast.Closed })
 	keys = slices.DeleteFunc(keys, func(key groupKey) bool {
 		return !slices.ContainsFunc(peers, func(k digest.Known) bool {
-			return key.need.Fits(k.Fast.Largest) && (drained || key.auto && key.need.Fits(k.Fast.Free))
+			return key.need.Per(key.machines).Fits(k.Fast.Largest) && (drained || key.auto && key.need.Fits(k.Fast.Free))
 		})
 	})
 	misses, moved := map[groupKey]int{}, map[groupKey]bool{}
