@@ -61,6 +61,7 @@ type world struct {
 	stuck    error // why the log doesn't get on
 	// startTakes is how long the first reading of the record takes, as it does with a long queue.
 	startTakes time.Duration
+	version    int // of the log's commands; 0: the newest
 	// checkpoints says that its executor saves and restores them.
 	checkpoints bool
 	// tx outlives its decision, so that tests can look at what is in memory.
@@ -120,6 +121,9 @@ func (w *world) start() {
 	}
 	if w.startTakes > 0 {
 		w.options.Record = slowStart{w.log, sync.OnceFunc(func() { time.Sleep(w.startTakes) })}
+	}
+	if w.version > 0 {
+		w.options.Record = unfinalised{w.options.Record, w.version}
 	}
 	w.Broker, err = New(context.Background(), w.options)
 	require.NoError(w.t, err)

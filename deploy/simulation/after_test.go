@@ -172,3 +172,59 @@ func TestTheDependantsOfAJobCancelledWhileReleasingFail(t *testing.T) {
 		require.Empty(t, f.starts("never"))
 	})
 }
+
+func TestTheDependantOfAJobThatNeverReachedTheRecordEnds(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.c.holdOutbox(true)
+		first := f.c.submit(alice, "--site %s -- sim fit 10m", f.c.name)
+		strict := f.a.submit(alice, "--after %s -- sim never 1s", first)
+		anyhow := f.a.submit(alice, "--after-any %s -- sim report 1s", first)
+		f.c.powerOff()
+		f.remove(f.c)
+		f.a.await(alice, strict, "FAILED")
+		f.a.await(alice, anyhow, "COMPLETED")
+		require.Contains(t, f.a.do(alice, "explain %s", strict), "is lost")
+	})
+}
+
+func TestARerunFollowsAPredecessorWhoseResultsWereLost(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		fit := f.a.submit(alice, "--name fit --site %s,%s -- sim fit 10s", f.b.name, f.c.name)
+		plot := f.a.submit(alice, "--data session:fit -- sim plot 1s")
+		f.a.do(alice, "hold %s", plot)
+		f.a.await(alice, fit, "COMPLETED")
+		f.settle()
+		lost := f.site(f.starts("fit")[0].site)
+		f.lose(lost)
+		f.remove(lost)
+		f.a.do(alice, "release %s", plot)
+		f.a.await(alice, plot, "FAILED")
+		f.a.do(alice, "rerun %s", fit)
+		f.a.do(alice, "rerun %s", plot)
+		require.Equal(t, map[string]string{"fit/output/result": f.starts("fit")[1].result()}, f.starts("plot")[0].inputs)
+	})
+}
+
+func TestARestoreStartsNoWaitingJobAgain(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		first := f.a.submit(alice, "--site %s -- sim fit 20s", f.c.name)
+		done := f.a.submit(alice, "--after %s --site %s -- sim done 1s", first, f.a.name)
+		moved := f.a.submit(alice, "--after %s --site %s -- sim moved 1m", first, f.b.name)
+		running := f.a.submit(alice, "--after %s --site %s --no-restart -- sim running 10m", first, f.a.name)
+		waiting := f.a.submit(alice, "--after %s -- sim waiting 1s", moved)
+		backup := f.a.backup()
+		f.a.await(alice, done, "COMPLETED")
+		f.awaitStart("moved")
+		f.awaitStart("running")
+		f.settle()
+		f.a.loseDisk()
+		f.a.restore(backup)
+		f.settle()
+		f.a.await(alice, waiting, "COMPLETED")
+		f.a.await(alice, running, "FAILED")
+		f.a.await(alice, done, "COMPLETED")
+		for _, tag := range []string{"done", "moved", "running", "waiting"} {
+			require.Len(t, f.starts(tag), 1, tag)
+		}
+	})
+}

@@ -24,7 +24,7 @@ type loss struct {
 	final  bool // its site will never report it
 }
 
-// lossOf returns nil unless a run is lost. Only a node with a majority can tell.
+// lossOf returns nil unless a run or a predecessor is lost. Only a node with a majority can tell.
 func (svc *Service) lossOf(ctx context.Context, s *store.Session, run identity.UUID) *loss {
 	if !s.Custody.Kept || svc.Network == nil || run.Owner() == svc.Name.Tag() || !svc.Speaks(accounting.OutcomesSince) ||
 		!svc.InSync() || svc.isRecorded(ctx, run) {
@@ -61,12 +61,13 @@ func (svc *Service) askSite(ctx context.Context, s *store.Session, run identity.
 		}
 		return &loss{reason: string(peer.Node) + " is unreachable"}
 	}
-	if s.Array.RunAt(run) < 0 || svc.Now().Sub(made) <= unheard { // the former is an offer, which may never have been accepted
+	accepted := s.Array != nil && s.Array.RunAt(run) >= 0 || slices.Contains(store.DeferredOf(s).After, run) // else it is an offer
+	if !accepted || svc.Now().Sub(made) <= unheard {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	there, err := svc.Network.Session(ctx, svc.reader(s.Array.For.Caller()), peer.Node, run)
+	there, err := svc.Network.Session(ctx, svc.reader(store.DeferredOf(s).For.Caller()), peer.Node, run)
 	if fanout.HasNone(err) || err == nil && isOffer(there.Phase) {
 		return &loss{string(peer.Node) + " has lost its store, or was restored from a backup", true}
 	}

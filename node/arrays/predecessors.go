@@ -30,6 +30,7 @@ func (svc *Service) observePredecessors(ctx context.Context, id identity.UUID) (
 		pending = append(pending, store.Run{ID: before}) // made long ago: its node is asked if the record is silent
 	}
 	ends, _ := svc.ends(ctx, s, pending)
+	svc.confirmCompleted(ctx, s, ends)
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		for _, before := range pending {
 			if phase, over := ends[before.ID]; over {
@@ -38,7 +39,47 @@ func (svc *Service) observePredecessors(ctx context.Context, id identity.UUID) (
 		}
 		s = deferredOf(tx, id)
 	})
+	if s != nil {
+		svc.failLostPredecessors(ctx, s)
+	}
 	return s
+}
+
+// confirmCompleted asks the nodes of predecessors that have no outcome on record, as before an upgrade is finalised.
+// The record then has only their attempts, and one may complete although its job is cancelled.
+func (svc *Service) confirmCompleted(ctx context.Context, s *store.Session, ends map[identity.UUID]ivoa.SessionPhase) {
+	for id, phase := range ends {
+		if outcome, _ := svc.Ended(ctx, id); outcome != nil || phase != ivoa.SessionCompleted {
+			continue
+		}
+		if there := svc.ask(ctx, s, id); there != nil && store.Terminal(there.Phase) {
+			ends[id] = there.Phase
+		}
+	}
+}
+
+// failLostPredecessors counts those as FAILED that never reached the record, and that their site will never report.
+func (svc *Service) failLostPredecessors(ctx context.Context, s *store.Session) {
+	var pending []identity.UUID
+	svc.Engine.Decide(func(tx *engine.Tx) {
+		if t := svc.stateOf(tx, s); t.lossCheck <= tx.Now() {
+			t.lossCheck, pending = tx.Now().Add(lossEvery), store.DeferredOf(s).After
+		}
+	})
+	for _, before := range pending {
+		lost := svc.lossOf(ctx, s, before)
+		if lost == nil || !lost.final {
+			continue
+		}
+		svc.Engine.Decide(func(tx *engine.Tx) {
+			if s := deferredOf(tx, s.ID); s != nil {
+				tx.Change(s, func(s *store.Session) {
+					store.Tell(s, tx.Now(), ivoa.LevelWarn, "job {session} is lost: {reason}", "session", before.String(), "reason", lost.reason)
+				})
+				preceded(tx, s.ID, store.Predecessor{ID: before, Phase: ivoa.SessionFailed, Ended: tx.Now()})
+			}
+		})
+	}
 }
 
 // preceded notes that a predecessor has ended. Unless it has completed, the session fails or was to start anyhow.

@@ -97,11 +97,11 @@ func (svc *Service) followReruns(ctx context.Context, caller identity.Caller, re
 	}
 }
 
-// successorOf returns the caller's newest rerun of a job that has failed, or else that job itself.
+// successorOf returns the caller's newest rerun of a job that has failed or whose results are lost, or else that job itself.
 func (svc *Service) successorOf(ctx context.Context, caller identity.Caller, text string) string {
 	id, _ := identity.ParseUUID(text) // no session has the zero UUID
 	s, err := svc.sessions.Anywhere(ctx, caller, id)
-	if err != nil || s.Phase != ivoa.SessionFailed && s.Phase != ivoa.SessionCancelled {
+	if err != nil || !store.Terminal(s.Phase) || s.Phase == ivoa.SessionCompleted && !svc.hasLostResults(ctx, caller, id) {
 		return text
 	}
 	first := cmp.Or(s.RerunOf, s.UUID())

@@ -228,7 +228,7 @@ func (svc *Service) newArray(ctx context.Context, caller identity.Caller, reques
 	a := &store.Array{Deferred: store.Deferred{For: store.SubjectOf(caller), Placement: how.Placement, ByOperator: caller.Has(identity.RoleOperator)}, Total: 1}
 	d.session = &store.Session{
 		ID: svc.Mint.New(now), Created: now, Asked: caller.Trace, Accepted: caller.Trace, Span: caller.Span, Array: a,
-		Priority: how.Priority, Sites: how.Sites, Shared: how.Share,
+		Priority: how.Priority, Sites: how.Sites, Shared: how.Share, RerunOf: request.RerunOf,
 	}
 	if d.unfinished, err = svc.readAfter(ctx, caller, request, a); err != nil {
 		return d, err

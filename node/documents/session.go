@@ -54,7 +54,7 @@ func ViewSession(s *store.Session, request *ivoa.ExecutionRequest) *ivoa.Session
 	for _, p := range s.Predecessors {
 		view.After = append(view.After, p.ID.String())
 	}
-	view.RerunOf = request.RerunOf
+	view.RerunOf = s.RerunOf
 	if s.ExitCode != nil {
 		code := int64(*s.ExitCode)
 		view.ExitCode = &code

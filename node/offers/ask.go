@@ -467,7 +467,7 @@ func (q *Inquiry) offer(set *store.OfferSet, p scheduling.Proposal) *store.Sessi
 		},
 		Priority: q.Priority, Interactive: q.interactive(), Shared: q.shared,
 	}
-	s.Sites = q.sites
+	s.Sites, s.RerunOf = q.sites, q.Request.RerunOf
 	s.Summary = store.Summary(q.Request.Executable)
 	s.Labels = request.Labels(q.Request.Executable)
 	s.Expires = min(s.Expires, max(s.Plan.Latest, s.Plan.Start))

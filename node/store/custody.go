@@ -55,7 +55,7 @@ func Portable(s *Session) *Session {
 		Plan: Plan{Resources: s.Plan.Resources, Machines: s.Plan.Machines, Duration: s.Plan.Duration, Simulated: s.Plan.Simulated, Unreserved: true},
 	}
 	p.Notify = WithoutAddresses(s.Notify)
-	p.Shared = s.Shared
+	p.Shared, p.RerunOf = s.Shared, s.RerunOf
 	for _, staging := range s.Staging {
 		if _, sent, _ := ivoa.ParseSent(staging.Location); sent {
 			p.Staging = append(p.Staging, Staging{Location: staging.Location})

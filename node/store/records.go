@@ -103,6 +103,8 @@ type Session struct {
 	Predecessors []Predecessor `json:"predecessors,omitempty"`
 	// Placement is the policy by which such a job was placed, for its rerun.
 	Placement string `json:"placement,omitzero"`
+	// RerunOf is that of its request, which the record doesn't keep.
+	RerunOf string `json:"rerunOf,omitzero"`
 	// Remote says that a broker of another make runs it.
 	Remote *Remote `json:"remote,omitempty"`
 	// Sites are those that may run the parts of an array or a workflow; none: all.

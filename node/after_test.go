@@ -1,0 +1,74 @@
+package node
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"starling/api/despatch"
+	"starling/api/ivoa"
+	"starling/node/site"
+)
+
+// unfinalised is the record of a federation that still uses an earlier version of the commands.
+type unfinalised struct {
+	site.Record
+	version int
+}
+
+func (u unfinalised) SharedVersion() int { return u.version }
+
+func TestPromise13AWaitingJobIsAnArrayOfOneUntilTheUpgradeIsFinalised(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.version = 5
+		w.crash()
+		old := w.submitted(alice, request(1, array("", w.submitted(alice, request(1)))))
+		require.True(t, old.Array.Single)
+		w.version = 0
+		w.crash()
+		job := w.submitted(alice, request(1, array("", old)))
+		assert.Nil(t, job.Array)
+		assert.Equal(t, []string{old.UUID()}, job.After)
+		w.crash()
+
+		assert.Len(t, w.work(all(despatch.Completed)), 3)
+		assert.Equal(t, ivoa.SessionCompleted, w.session(old).Phase)
+		assert.Equal(t, ivoa.SessionCompleted, w.session(job).Phase)
+		assert.NotEqual(t, old.UUID(), w.runsOf(alice, old)[0].UUID())
+		assert.Equal(t, job.UUID(), w.runsOf(alice, job)[0].UUID())
+	})
+}
+
+func TestAWaitingJobReadsWithTheTokenOfItsSubmission(t *testing.T) {
+	w := newRucioSite(t)
+	job := w.submitted(withToken(alice), request(1, reads(w.storage+"/d/a", ivoa.ReadOnly), array("", w.submitted(alice, request(1)))))
+	w.completes(job, 1)
+	d := w.takeWork()
+	assert.Equal(t, job.UUID(), d.Session.UUID)
+	assert.NotNil(t, d.Sequence[0].Stage.Authorization)
+}
+
+func TestAWaitingJobThatNoSiteTakesIsGivenUp(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := newWorld(t)
+		first := w.submitted(alice, request(1))
+		job := w.submitted(alice, request(1, array("", first)))
+		change := func(c ivoa.QueueChange) {
+			_, err := w.Sessions.Update(t.Context(), alice, id(t, job), ivoa.ChangeQueue(c), "")
+			require.NoError(t, err)
+		}
+		change(ivoa.QueueHold)
+		assert.Len(t, w.work(all(despatch.Completed)), 1)
+		time.Sleep(time.Hour) // the executor has gone
+		change(ivoa.QueueRelease)
+		time.Sleep(w.options.Sessions.Lapse - time.Minute)
+		assert.Equal(t, ivoa.SessionWaiting, w.session(job).Phase)
+		time.Sleep(3 * time.Minute)
+		assert.Equal(t, ivoa.SessionFailed, w.session(job).Phase)
+		assert.Contains(t, strings.Join(allSaid(w.session(job)), "\n"), "no executor")
+	})
+}
