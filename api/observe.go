@@ -38,6 +38,10 @@ func (s *Server) receive(next echo.HandlerFunc) echo.HandlerFunc {
 			handle = adapt(s.pass)
 		}
 		err := handle(v)
+		if s.proxy.LostMeanwhile(v, err) {
+			v.Owner = ""
+			err = next(v)
+		}
 		if v.Lingers {
 			v.LimitWrite() // what is left of the answer is small
 		}

@@ -100,7 +100,9 @@ func TestRerunOfFailedRunsTakesThoseAtALostSite(t *testing.T) {
 				require.Equal(t, 2, atB)
 				f.lose(f.b)
 				f.c.do(alice, "wait scan")
-				assert.Equal(t, 1, f.c.try(alice, "logs scan").status)
+				logs := f.c.try(alice, "logs scan")
+				assert.Equal(t, 1, logs.status)
+				assert.Regexp(t, `scan\[.*scan\[.*only 2 of 4 runs`, logs.text())
 				assert.Equal(t, 1, f.c.try(alice, "files scan --download %s", f.path("results")).status)
 				assert.Contains(t, f.c.try(alice, "run --data session:scan -- sim merge 1s").text(), "--failed` makes them again")
 
@@ -203,5 +205,16 @@ func TestAnArrayGoesOnWhenOneOfItsSitesIsRemoved(t *testing.T) {
 		f.remove(f.b)
 		f.a.await(alice, array, "COMPLETED")
 		f.a.await(alice, job, "COMPLETED")
+	})
+}
+
+func TestWaitGetsTheRecordsAnswerAsSoonAsASiteIsMissed(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		id := f.b.runAt(alice, "-- sim fit 1s")
+		f.settle()
+		f.b.pause()
+		o := f.a.try(alice, "wait %s", id)
+		assert.Zero(t, o.status)
+		assert.Less(t, o.took, 20*time.Second)
 	})
 }

@@ -225,6 +225,12 @@ func TestSRCNetsJobsAPI(t *testing.T) {
 			return len(attempts) > 0 && attempts[0].Phase == "COMPLETED"
 		})
 		require.Zero(t, c.Stop())
-		assert.Contains(t, a.jobs(http.StatusServiceUnavailable, "GET", "/read", nil).Detail, "try again later")
+		assert.Contains(t, a.jobs(http.StatusServiceUnavailable, "GET", "/unrecorded", nil).Detail, "try again later")
+		eventually(t, "the record to answer", func() bool {
+			status := a.do("GET", "/v1/jobs/read", nil).Status
+			require.Contains(t, []int{http.StatusOK, http.StatusServiceUnavailable}, status)
+			return status == http.StatusOK
+		})
+		assert.Equal(t, session, a.jobEnded("read").Backend.Session)
 	})
 }

@@ -190,7 +190,7 @@ func (svc *Service) formerCustodians(ctx context.Context, members []digest.Known
 // absentSessions lists the sessions that the record has for a node; with the empty name, those between two nodes.
 func (svc *Service) absentSessions(ctx context.Context, caller identity.Caller, scope listScope, node identity.NodeName, filter SessionFilter, before identity.UUID, limit int) (Stretch, error) {
 	return svc.recordedSessions(ctx, caller, scope, filter, limit, func(view accounting.View) [][16]byte {
-		return recordedAt(view, accounting.NodeName(node), filter, before)
+		return svc.recordedAt(view, node, filter, before)
 	})
 }
 
@@ -228,11 +228,12 @@ func (svc *Service) recordedSessions(ctx context.Context, caller identity.Caller
 }
 
 // recordedAt lists the sessions that the record has for a node, the newest first. The first maxLooked have no gaps.
-func recordedAt(view accounting.View, node accounting.NodeName, filter SessionFilter, before identity.UUID) [][16]byte {
+// Those that have ended count only once the node is lost, as in Locate.
+func (svc *Service) recordedAt(view accounting.View, node identity.NodeName, filter SessionFilter, before identity.UUID) [][16]byte {
 	page := ledger.Page{After: filter.startOf(before), Limit: maxLooked, Reverse: true}
-	ids := ledger.InCustodyOf(view, node, page)
-	if len(filter.Phases) == 0 || slices.ContainsFunc(filter.Phases, store.Terminal) {
-		ids = append(ids, ledger.EndedAt(view, node, page)...)
+	ids := ledger.InCustodyOf(view, accounting.NodeName(node), page)
+	if !svc.Peer(node).Alive && (len(filter.Phases) == 0 || slices.ContainsFunc(filter.Phases, store.Terminal)) {
+		ids = append(ids, ledger.EndedAt(view, accounting.NodeName(node), page)...)
 	}
 	slices.SortFunc(ids, func(a, b [16]byte) int { return bytes.Compare(b[:], a[:]) })
 	return slices.Compact(ids)

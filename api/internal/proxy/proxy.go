@@ -109,6 +109,17 @@ func answeredFromRecord(path string) bool {
 	return path == "/sessions/:uuid" || path == "/sessions/:uuid/events" || path == ExplanationPath || path == UsagePath || strings.HasSuffix(path, TaskPath)
 }
 
+// readsSession reports whether a request only reads a session's document.
+func readsSession(v *web.Context) bool {
+	return v.Request().Method == http.MethodGet && v.Path() == "/sessions/:uuid"
+}
+
+// LostMeanwhile reports whether a session couldn't be read at its node, and this one can answer for it by now.
+func (s *Proxy) LostMeanwhile(v *web.Context, err error) bool {
+	fault, is := errors.AsType[*web.Fault](err)
+	return is && v.Owner != "" && fault.Status == http.StatusServiceUnavailable && readsSession(v) && s.OwnerOf(v) == ""
+}
+
 // Owner is the other node that answers for what bears a UUID; "" if there is none, or the record does.
 func (s *Proxy) Owner(id identity.UUID) identity.NodeName {
 	if at := s.locate(id); !at.Lost {
@@ -282,11 +293,11 @@ func (p *proxiedRequest) begin() {
 // ownerCheck is how often a stream about a session is checked for whether its node still has the session.
 const ownerCheck = time.Second
 
-// followOwner ends a stream about a session when its node is lost or has it no more. A connection to a site that is cut
+// followOwner ends a stream or a read of a session when its node is lost or has it no more. A connection to a site that is cut
 // off would stay silent for minutes. The client then asks again.
 func (p *proxiedRequest) followOwner(cancel context.CancelCauseFunc) (stop func()) {
 	id, err := identity.ParseUUID(p.Param("uuid"))
-	if p.form != asStream && p.form != asShell || p.proxy.Locate == nil || err != nil {
+	if p.form != asStream && p.form != asShell && !readsSession(p.Context) || p.proxy.Locate == nil || err != nil {
 		return func() {}
 	}
 	ctx, done := context.WithCancel(p.ctx)

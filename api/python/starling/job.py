@@ -21,6 +21,7 @@ ENDED = ("COMPLETED", "FAILED", "CANCELLED")
 ACCEPTED = ("ACCEPTED", "WAITING", "PREPARING", "AVAILABLE", "RUNNING", "RELEASING", *ENDED)
 # Waiting for a job outlasts a restart of the node of so many seconds.
 MAX_OUTAGE = 600
+_RESULTS_LOST = "urn:starling:message:results-lost"
 
 
 class _Session:
@@ -188,8 +189,11 @@ class Job(_Session):
 
     def _each_run(self) -> Iterator[Job]:
         completed = self._current()["array"]["completed"]
-        runs = self.runs()
+        listed = self.runs()
+        runs = [run for run in listed if all(m.get("kind") != _RESULTS_LOST for m in run.document["meta"].get("messages", ()))]
         yield from runs
+        if len(runs) < len(listed):
+            raise Incomplete(f"only {len(runs)} of {len(listed)} runs can be reached: the others' results are at a site that is lost")
         if (reached := sum(run.document["phase"] == "COMPLETED" for run in runs)) < completed:
             raise Incomplete(f"only {reached} of {completed} completed runs can be reached; try again when all sites answer")
 

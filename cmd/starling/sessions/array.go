@@ -161,6 +161,8 @@ func runsOf(a *cli.App, ctx context.Context, c *client.Client, id string) (*runs
 		return nil, err
 	}
 	printMessages(a, warnings(list.Messages))
+	listed := len(list.Sessions)
+	list.Sessions = slices.DeleteFunc(list.Sessions, func(run *ivoa.Session) bool { return run.ResultsLost() != "" })
 	var since time.Time
 	if made, err := identity.ParseUUID(session.UUID()); err == nil {
 		since = time.UnixMilli(made.Milliseconds())
@@ -174,6 +176,10 @@ func runsOf(a *cli.App, ctx context.Context, c *client.Client, id string) (*runs
 	array := session.Array
 	if lacking := int(array.Completed) - countIn(list.Sessions, ivoa.SessionCompleted); lacking > 0 || len(warnings(list.Messages)) > 0 && len(list.Sessions) < int(array.Runs) {
 		r.missing = fmt.Errorf("only %d of %s can be reached at present; try again when all sites answer", len(list.Sessions), display.Many(int(array.Runs), "run"))
+	}
+	if lost := listed - len(list.Sessions); lost > 0 {
+		r.missing = fmt.Errorf("only %d of %s can be reached: the results of %d were lost with their site, unless it returns; `starling rerun %s --failed` makes them again",
+			len(list.Sessions), display.Many(int(array.Runs), "run"), lost, r.of)
 	}
 	switch {
 	case client.Terminal(session.Phase):

@@ -29,8 +29,8 @@ take these.
 With --proposal, the list has the jobs that this proposal pays for: your own, and
 those that other members have shared.
 
-If a site doesn't answer, its jobs are missing, and a warning names the
-site.`,
+If a site doesn't answer, its jobs have their last known phase, and a warning
+names the site.`,
 		Args: cli.OneOrNone("a job"),
 		Example: `  starling sessions --phase running,waiting
   starling sessions -o json --all-pages`,
