@@ -114,6 +114,10 @@ func TestOnlyJobsThatMayRestartDoAfterARestore(t *testing.T) {
 
 func TestHoldsAndSharingSurviveARestore(t *testing.T) {
 	simulate(t, 3, func(t *testing.T, f *federation) {
+		done, shown := f.a.submit(alice, "--site a --share -- sim fit 1s"), f.a.submit(alice, "--site a -- sim fit 1s")
+		f.a.await(alice, done, "COMPLETED")
+		f.a.await(alice, shown, "COMPLETED")
+		f.a.do(alice, "share %s", shown)
 		f.a.occupy(time.Minute)
 		released := f.a.submit(alice, "--site a --share -- sim released 1s")
 		array := f.a.submit(alice, "--site a --array 1-2 -- sim released 1s")
@@ -122,10 +126,12 @@ func TestHoldsAndSharingSurviveARestore(t *testing.T) {
 		f.a.afterBackup(func() {
 			f.a.do(alice, "release %s %s", released, array)
 			f.a.do(alice, "hold %s", held)
-			f.a.do(alice, "unshare %s", released)
+			f.a.do(alice, "unshare %s %s", released, done)
 		})
 
 		assert.Empty(t, f.b.phase(bob, released))
+		assert.Empty(t, f.b.phase(bob, done))
+		assert.Equal(t, "COMPLETED", f.b.phase(bob, shown))
 		f.b.await(alice, released, "COMPLETED")
 		f.b.await(alice, array, "COMPLETED")
 		f.a.awaitQueue()
@@ -162,6 +168,7 @@ func TestPromise14ARestoredNodeSaysWhichResultsAreLost(t *testing.T) {
 		})
 
 		for _, id := range []string{running, offered} {
+			assert.Contains(t, f.b.do(alice, "sessions --phase COMPLETED -o json"), id)
 			assert.Equal(t, "COMPLETED", f.b.phase(alice, id))
 			for _, line := range []string{"logs %s", "run --detach --data session:%s -- sim plot 1s"} {
 				o := f.b.try(alice, line, id)

@@ -27,7 +27,7 @@ type recorded struct {
 	archived bool // it has ended, and the closing of its period has deleted its outcome
 }
 
-// Compare updates the live sessions from the record. It is called before the node starts work.
+// Compare updates the sessions from the record. It is called before the node starts work.
 func (svc *Service) Compare(ctx context.Context) error {
 	if svc.Network == nil {
 		return nil
@@ -64,7 +64,32 @@ func (svc *Service) Compare(ctx context.Context) error {
 			}
 		})
 	}
-	return nil
+	return svc.unshareEnded(ctx)
+}
+
+// unshareEnded keeps a restore from showing colleagues the ended sessions that their owners have unshared since.
+func (svc *Service) unshareEnded(ctx context.Context) error {
+	var shared, unshared []identity.UUID
+	if err := svc.Store.View(func(disk *store.Tx) error {
+		shared = disk.SharedSessions()
+		return nil
+	}); err != nil || len(shared) == 0 {
+		return err
+	}
+	err := svc.Record.Overlaid(ctx, func(view accounting.View, overlay outbox.Overlay) error {
+		for _, id := range shared {
+			if e, err := site.ReadEnded(view, id); err == nil && e != nil && !e.Described.Shared && overlay.Omitted == 0 {
+				unshared = append(unshared, id)
+			}
+		}
+		return nil
+	})
+	svc.Engine.Decide(func(tx *engine.Tx) {
+		for _, id := range unshared {
+			svc.sessions.Unshare(tx, id)
+		}
+	})
+	return err
 }
 
 func liveIDs(tx *engine.Tx) []identity.UUID {

@@ -37,8 +37,16 @@ func (svc *Service) findForgotten(ctx context.Context) error {
 	}
 	var forgotten, ids [][16]byte
 	for page := (ledger.Page{Limit: maxPage, Reverse: true}); ctx.Err() == nil; page.After = ids[len(ids)-1] {
+		users := map[[16]byte]string{}
 		if err := svc.Record.View(ctx, func(view accounting.View) error {
 			ids = ledger.EndedAt(view, accounting.NodeName(svc.Name), page)
+			for _, id := range ids {
+				outcome, err := ledger.FindOutcome(view, id)
+				if err != nil {
+					return err
+				}
+				users[id] = string(outcome.Owners.User.ID)
+			}
 			return nil
 		}); err != nil {
 			return err
@@ -48,7 +56,14 @@ func (svc *Service) findForgotten(ctx context.Context) error {
 			return nil
 		}
 		if err := svc.Store.View(func(tx *store.Tx) error {
-			forgotten = append(forgotten, slices.DeleteFunc(slices.Clone(ids), func(id [16]byte) bool { return tx.HasSession(id) })...)
+			for _, id := range ids {
+				if tx.Lists(users[id], id) {
+					continue
+				}
+				if s, err := tx.Session(id); err == nil && (s == nil || s.Custody.Gone) { // else its user has another name here
+					forgotten = append(forgotten, id)
+				}
+			}
 			return nil
 		}); err != nil {
 			return err

@@ -67,15 +67,7 @@ func (svc *Service) setShared(tx *engine.Tx, caller identity.Caller, p permissio
 	changed.Shared = shared
 	svc.UpdateOutcome(tx, &changed)
 	if ownLive(tx, s.ID) == nil {
-		// The copy that was read may be older than a write that is still queued, so it is read again behind that.
-		tx.Store(func(disk *store.Tx) error {
-			ended, _ := disk.Session(s.ID) // an error here would fail everybody's writes
-			if ended == nil || ended.Shared == shared {
-				return nil
-			}
-			ended.Shared = shared
-			return disk.PutSession(ended)
-		})
+		setSharedOnDisk(tx, s.ID, shared)
 		return
 	}
 	if s.Shared == shared {
@@ -91,6 +83,27 @@ func (svc *Service) setShared(tx *engine.Tx, caller identity.Caller, p permissio
 			store.Note(s, store.Step{At: tx.Now(), Message: news})
 		}
 	})
+}
+
+// setSharedOnDisk changes a session that isn't live. It reads the session again, behind the writes that are queued.
+func setSharedOnDisk(tx *engine.Tx, id identity.UUID, shared bool) {
+	tx.Store(func(disk *store.Tx) error {
+		ended, _ := disk.Session(id) // an error here would fail everybody's writes
+		if ended == nil || ended.Shared == shared {
+			return nil
+		}
+		ended.Shared = shared
+		return disk.PutSession(ended)
+	})
+}
+
+// Unshare repeats a change that a restored store lacks.
+func (svc *Service) Unshare(tx *engine.Tx, id identity.UUID) {
+	if s := ownLive(tx, id); s != nil {
+		tx.Change(s, func(s *store.Session) { s.Shared = false })
+		return
+	}
+	setSharedOnDisk(tx, id, false)
 }
 
 // shareTimeout is how long one request changes parts, well within the timeouts of clients and of other nodes.

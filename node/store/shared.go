@@ -17,7 +17,9 @@ func SharedWith(s *Session) string {
 	return string(s.Owners.Proposal.ID)
 }
 
-func sharedPrefix(proposal string) []byte { return []byte("shared\x00" + proposal + "\x00") }
+const sharedIndex = "shared\x00"
+
+func sharedPrefix(proposal string) []byte { return []byte(sharedIndex + proposal + "\x00") }
 
 // indexShared adds a session to the index of its proposal, or removes it.
 func (tx sessionRows) indexShared(s *Session, listed bool) error {
@@ -55,6 +57,15 @@ func (tx sessionRows) SessionsSharedWith(proposal string, before identity.UUID, 
 		}
 	}
 	return nil
+}
+
+// SharedSessions lists the sessions that are shared with any proposal.
+func (tx sessionRows) SharedSessions() (ids []identity.UUID) {
+	cursor, prefix := tx.Bucket(bucketMeta).Cursor(), []byte(sharedIndex)
+	for key, _ := cursor.Seek(prefix); bytes.HasPrefix(key, prefix); key, _ = cursor.Next() {
+		ids = append(ids, identity.UUID(key[len(key)-len(identity.UUID{}):]))
+	}
+	return ids
 }
 
 func isListedAsShared(s *Session) bool { return s.Shared && Accepted(s) && !s.Custody.Gone }

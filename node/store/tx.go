@@ -429,7 +429,7 @@ func ownerKey(user string, session identity.UUID) []byte {
 	return append(append(append(key, user...), 0), session[:]...)
 }
 
-// HasSession reports whether a session is stored, without reading it.
-func (tx sessionRows) HasSession(id identity.UUID) bool {
-	return tx.Bucket(bucketSessions).Get(id[:]) != nil
+// Lists reports whether a session is in its user's list, without reading it. A hidden copy isn't.
+func (tx sessionRows) Lists(user string, id identity.UUID) bool {
+	return tx.Bucket(bucketOwners).Get(ownerKey(user, id)) != nil
 }
