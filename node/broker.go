@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 
@@ -101,7 +102,7 @@ func New(ctx context.Context, options site.Options) (*Broker, error) {
 		return nil, err
 	}
 	if err = b.endRecorded(ctx); err == nil {
-		err = b.mobility.Compare(ctx)
+		err = errors.Join(b.mobility.Compare(ctx), b.mobility.NoteMissing(ctx))
 	}
 	if err != nil {
 		return nil, fmt.Errorf("compare the session store with the record: %w", err)

@@ -193,6 +193,7 @@ func (svc *Service) handOver(ctx context.Context, id identity.UUID, here schedul
 // letGo moves a session to the site of a bid, if it is still movable. The session ends here in the transaction that
 // records the move, so the other site can't have it before this one has durably let go.
 func (svc *Service) letGo(ctx context.Context, k *site.Kept, bid *offers.Bid, reason string, movable func(*store.Session) bool) (gone bool, err error) {
+	svc.sessions.NoteLeaving(ctx, map[identity.UUID]int{k.Described.ID: k.Epoch})
 	err = svc.Engine.Do(ctx, func(tx *engine.Tx) error {
 		s := tx.Session(k.Described.ID)
 		if gone = movable(s) && s.Custody.Epoch == k.Epoch; !gone { // it has started or changed meanwhile

@@ -2,6 +2,7 @@ package mobility
 
 import (
 	"context"
+	"math"
 
 	"starling/accounting"
 	"starling/accounting/ledger"
@@ -39,6 +40,35 @@ func (svc *Service) DropMoved(ctx context.Context, tx *engine.Tx) error {
 			svc.supersede(tx, s, true)
 		}
 	}
+	return err
+}
+
+// NoteMissing keeps the sessions in lists that the record has at this node and that aren't live here: their moves are
+// in the outbox, or recover has yet to find them. It is called before the node answers.
+func (svc *Service) NoteMissing(ctx context.Context) error {
+	if svc.Network == nil {
+		return nil
+	}
+	live, epochs := map[identity.UUID]bool{}, map[identity.UUID]int{}
+	svc.Engine.Decide(func(tx *engine.Tx) {
+		for _, id := range liveIDs(tx) {
+			live[id] = true
+		}
+	})
+	err := svc.Record.View(ctx, func(view accounting.View) error {
+		for _, id := range ledger.InCustodyOf(view, accounting.NodeName(svc.Name), ledger.Page{Limit: math.MaxInt}) {
+			if live[id] {
+				continue
+			}
+			custody, err := ledger.FindCustody(view, id)
+			if err != nil {
+				return err
+			}
+			epochs[id] = custody.Epoch
+		}
+		return nil
+	})
+	svc.sessions.NoteLeaving(ctx, epochs)
 	return err
 }
 

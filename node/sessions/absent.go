@@ -129,11 +129,15 @@ func (svc *Service) closeAbsent(ctx context.Context, caller identity.Caller, s *
 
 // errAbsent refuses a change that only a session's node can make.
 func (svc *Service) errAbsent(s *store.Session) error {
-	if node := identity.NodeName(s.Messages[0].Values["site"]); store.Terminal(s.Phase) && (s.Absent.EndedAt != "" || !svc.Peer(node).Alive) {
+	node := identity.NodeName(s.Messages[0].Values["site"])
+	if store.Terminal(s.Phase) && (s.Absent.EndedAt != "" || !svc.Peer(node).Alive) {
 		return svc.errLost(node, "the job is %s, and can be changed only at %s, which %s", s.Phase, node, svc.stateOf(node))
 	}
-	return &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: 2 * time.Second,
-		Detail: "the job can only be cancelled at present: " + s.Messages[1].Text}
+	pause := time.Second // for a move
+	if s.Messages[1].Level == ivoa.LevelWarn {
+		pause = time.Minute // for a lost site, which no client waits for
+	}
+	return &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: pause, Detail: "the job can only be cancelled at present: " + s.Messages[1].Text}
 }
 
 // absentPoll is how often a reader of an absent session looks whether it still is.

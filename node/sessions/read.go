@@ -124,9 +124,11 @@ func (svc *Service) Sessions(ctx context.Context, caller identity.Caller, filter
 	if err != nil {
 		return SessionPage{}, err
 	}
-	if len(forgotten.Sessions) > 0 || !forgotten.Rest.IsZero() {
-		own = Merge([]Stretch{own, forgotten}, limit)
+	leaving, err := svc.leavingSessions(ctx, caller, scope, filter, before, limit)
+	if err != nil {
+		return SessionPage{}, err
 	}
+	own = Merge([]Stretch{own, forgotten, leaving}, limit)
 	if filter.Here || !svc.offers.AsksOthers(caller) {
 		return svc.withOwnRun(ctx, caller, filter, cursor, own.page(nil)), nil
 	}

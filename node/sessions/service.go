@@ -3,6 +3,7 @@
 package sessions
 
 import (
+	"sync"
 	"sync/atomic"
 
 	"starling/federation/identity"
@@ -27,6 +28,7 @@ type Service struct {
 	claims   site.Claims // idempotency keys in use
 	// forgotten are the sessions that ended here and aren't in the store, the newest first.
 	forgotten atomic.Pointer[[][16]byte]
+	leaving   sync.Map // session ids and their epochs; see NoteLeaving
 }
 
 type state struct {

@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"net/http"
@@ -134,7 +135,11 @@ func (c *Client) update(ctx context.Context, id string, update ivoa.Update) (ses
 		return nil, false, err
 	}
 	session = new(ivoa.Session)
-	got, err := c.do(ctx, call{method: http.MethodPost, path: sessionPath(id), media: ivoa.JSON.String(), body: body})
+	post := call{method: http.MethodPost, path: sessionPath(id), media: ivoa.JSON.String(), body: body}
+	if update.UpdatePath() != ivoa.SetPhase("").UpdatePath() { // it sets a value, and is repeated while the job is between two sites
+		post.header = http.Header{"Idempotency-Key": {rand.Text()}}
+	}
+	got, err := c.do(ctx, post)
 	var p *Problem
 	if errors.As(err, &p) && p.Status == http.StatusConflict && decode(p.body, session) == nil && session.Phase != "" {
 		return session, false, nil

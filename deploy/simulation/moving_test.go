@@ -1,0 +1,37 @@
+package simulation
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+// aFollower returns a site that doesn't lead the log.
+func (f *federation) aFollower() *site {
+	var log struct{ Leader string }
+	require.NoError(f.t, f.a.get(operator, "/federation/log", &log))
+	return f.others(f.site(log.Leader))[0]
+}
+
+func TestPromise18AJobBetweenTwoSitesKeepsItsNameAndTakesOrders(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		from := f.aFollower()
+		to := f.others(from)[0]
+		to.await(alice, to.submit(alice, "--name fit -- sim older 1s"), "COMPLETED")
+		from.occupy(time.Hour)
+		to.do(operator, "drain")
+		id := from.submit(alice, "--name fit --site %s,%s -- sim newer 1m", from.name, to.name)
+		f.settle()
+		from.holdOutbox(true)
+		to.do(operator, "resume")
+		f.eventually("the job to leave", func() bool { return matches("it is leaving", to.quietly(alice, "explain "+id).text()) })
+
+		for _, s := range f.sites {
+			require.Contains(t, s.do(alice, "sessions fit"), id, "at %s", s.name)
+		}
+		time.AfterFunc(time.Second, func() { from.holdOutbox(false) })
+		to.do(alice, "share %s", id)
+		to.await(bob, id, "COMPLETED")
+	})
+}
