@@ -179,7 +179,8 @@ func (sc *scenario) checkAccess(j *job) {
 		if u.User == j.owner.User || colleague && (j.shared == nil || sc.forgettable(j.sharedAt)) {
 			continue
 		}
-		if sees := u.anySite().phase(u.user, j.id) != ""; sees != (colleague && *j.shared) {
+		mustShareAgain := !j.sharedAt.IsZero() && sc.since(dataLoss, j.sharedAt) // if it had ended before the backup
+		if sees := u.anySite().phase(u.user, j.id) != ""; sees != (colleague && *j.shared) && (sees || !mustShareAgain) {
 			sc.blame(j, "access", "%s sees it: %t", u.User, sees)
 		}
 	}

@@ -76,3 +76,25 @@ func TestPromise10AJobOnSeveralMachinesMovesToAnIdleSite(t *testing.T) {
 		require.Equal(t, "b", f.awaitStart("fit").site)
 	})
 }
+
+func TestPromise3AJobIsChargedThoughItsNodesClockWasSetBack(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		id := f.b.submit(alice, "--site b -- sim fit 3s")
+		f.b.await(alice, id, "RUNNING")
+		f.b.kill()
+		f.b.setClock(-20 * time.Second)
+		f.b.start()
+		f.b.await(alice, id, "COMPLETED")
+		f.settle()
+		require.NotEmpty(t, f.a.attempts()[0].Charges)
+	})
+}
+
+func TestARestoredNodeWasNotDownSinceItsBackup(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.b.occupy(time.Hour)
+		id := f.b.submit(alice, "--site b -- sim fit 1s")
+		f.b.afterBackup(func() { time.Sleep(time.Minute) })
+		require.NotContains(t, f.b.do(alice, "explain %s", id), "was down")
+	})
+}

@@ -1,7 +1,11 @@
 package store
 
 import (
+	"errors"
 	"slices"
+	"time"
+
+	"go.etcd.io/bbolt"
 
 	"starling/scheduling"
 )
@@ -92,4 +96,19 @@ func (tx *Tx) PutOutage(o Outage) error {
 func (tx *Tx) Outages() (list []Outage, err error) {
 	_, err = tx.get(bucketMeta, keyOutages, &list)
 	return list, err
+}
+
+// ForgetLastWrite is for a store that was copied from a backup. Its node went on after that write, and would otherwise
+// tell users that it has been down ever since.
+func ForgetLastWrite(path string) error {
+	db, err := bbolt.Open(path, 0o600, &bbolt.Options{Timeout: time.Second})
+	if err != nil {
+		return err
+	}
+	return errors.Join(db.Update(func(tx *bbolt.Tx) error {
+		if meta := tx.Bucket(bucketMeta); meta != nil {
+			return meta.Delete(keyAlive)
+		}
+		return nil
+	}), db.Close())
 }

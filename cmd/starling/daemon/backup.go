@@ -11,6 +11,7 @@ import (
 	"starling/consensus"
 	"starling/consensus/statedb"
 	"starling/node/data/tree"
+	"starling/node/store"
 )
 
 // Backup says what was copied.
@@ -91,6 +92,9 @@ func Restore(ctx context.Context, backup, data string, record bool) (b Backup, e
 	}
 	if err = c.files(); err == nil {
 		err = errors.Join(c.databases(), c.owned("."))
+	}
+	if err == nil {
+		err = store.ForgetLastWrite(SessionsPath(data))
 	}
 	if err == nil && b.Federation {
 		err = errors.Join(consensus.Restore(data, rand.Reader), c.ownedLike(consensus.LogFile, statedb.FileName))
