@@ -98,3 +98,16 @@ func TestARestoredNodeWasNotDownSinceItsBackup(t *testing.T) {
 		require.NotContains(t, f.b.do(alice, "explain %s", id), "was down")
 	})
 }
+
+func TestPromise16AnArrayOutlivesTheNodeThatItsUploadsWereSentTo(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		id := f.c.submit(alice, "--array 1-3%%1 --data %s -- sim fit 20s", f.file("table", "1 2 3"))
+		f.awaitStarts("fit", 2)
+		f.lose(f.c)
+		f.remove(f.c)
+		f.a.await(alice, id, "COMPLETED")
+		for _, s := range f.starts("fit") {
+			require.Equal(t, map[string]string{"table": "1 2 3"}, s.inputs)
+		}
+	})
+}

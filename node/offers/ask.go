@@ -175,7 +175,7 @@ func (svc *Service) Inquire(ctx context.Context, caller identity.Caller, req *iv
 	}
 	q.planNotifications(caller)
 	q.needTokens(caller)
-	q.needSent(caller)
+	q.needSent(ctx, caller)
 	q.needPlaces(ctx, caller)
 	q.Remarks = append(q.Remarks, untold...)
 	if len(missing) > 0 {

@@ -1,18 +1,25 @@
 package offers
 
 import (
+	"context"
+	"slices"
+
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/data/blob"
+	"starling/node/store"
 )
 
 // needSent objects to files that should have been sent to this node, and aren't here, or to
 // a node that nobody knows. What another node has, that one looks at.
-func (q *Inquiry) needSent(caller identity.Caller) {
+func (q *Inquiry) needSent(ctx context.Context, caller identity.Caller) {
 	if q.moving { // its keepers have them
 		return
 	}
 	object := func(template string, f ivoa.SentFile) {
+		if q.isKeptForArray(ctx, caller, f) {
+			return
+		}
 		q.Hopeless = true
 		q.Objections = append(q.Objections, ivoa.NewMessage(q.svc.Now().Time(), ivoa.LevelError, ivoa.MessageResourceNotFound,
 			template, "file", f.Name, "sha256", f.SHA256, "node", f.Node))
@@ -40,4 +47,15 @@ func (q *Inquiry) needSent(caller identity.Caller) {
 			object("file {file} is not at {node}: send it with PUT /uploads/{sha256}", f)
 		}
 	}
+}
+
+// isKeptForArray reports whether the request is for a run of the caller's array, and that array's keepers have a file.
+func (q *Inquiry) isKeptForArray(ctx context.Context, caller identity.Caller, f ivoa.SentFile) bool {
+	id, err := identity.ParseUUID(q.Request.PartOf)
+	if err != nil {
+		return false
+	}
+	array, _ := q.svc.Kept(ctx, id) // without the record, the array asks again
+	return array != nil && len(array.Keepers) > 0 && string(array.Owners.User.ID) == caller.User &&
+		slices.ContainsFunc(store.SentFiles(array.Described), func(kept ivoa.SentFile) bool { return kept.SHA256 == f.SHA256 })
 }
