@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
+	"time"
 
 	"starling/api/ivoa"
 	"starling/node/config"
@@ -13,6 +14,14 @@ import (
 )
 
 // A simulated workflow is a simulated program that first sends two steps over TES. The longer one outlasts it.
+
+// stepInput is the content of a file that every step gets.
+const stepInput = "go"
+
+// sendTime is what an engine takes beyond its DURATION, to send its steps.
+const sendTime = 2 * time.Second
+
+func (s start) isEngine() bool { return s.env["WORKFLOW_PARAMETERS"] != "" }
 
 // withEngine gives a site the simulated engine, and none of those that this machine may have.
 func withEngine(c *config.Config) {
@@ -48,8 +57,12 @@ func (p *program) sendSteps(ctx context.Context, engine start) {
 	}
 	for _, duration := range []string{"3s", "70s"} {
 		var step struct{ ID string }
-		task := fmt.Sprintf(`{"executors": [{"image": "sim", "command": ["sim", "%s/step", %q], "env": {"ENGINE": %q}}]}`, engine.tag, duration, engine.result())
+		task := fmt.Sprintf(`{"inputs": [{"path": "/input/script", "content": %q}],
+			"executors": [{"image": "sim", "command": ["sim", "%s/step", %q], "env": {"ENGINE": %q}}]}`, stepInput, engine.tag, duration, engine.result())
 		err := p.site.call(ctx, token.Reveal(), http.MethodPost, "/ga4gh/tes/v1/tasks", task, &step)
 		p.site.f.note("%s sends step %s (error: %.300v)", engine, step.ID, err)
+		if err != nil && ctx.Err() == nil {
+			p.site.f.stepRefused(engine, err)
+		}
 	}
 }

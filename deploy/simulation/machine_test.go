@@ -144,6 +144,9 @@ func (p *program) launch(ctx context.Context, action string) error {
 // wait returns how and when the program ends.
 func (p *program) wait(ctx context.Context, s start) (end string, at time.Time) {
 	duration, err := time.ParseDuration(p.Command[2])
+	if s.isEngine() {
+		duration += sendTime
+	}
 	due := s.began.Add(duration)
 	select {
 	case <-time.After(time.Until(due)):

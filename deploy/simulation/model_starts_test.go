@@ -149,12 +149,15 @@ func (sc *scenario) checkWait(j *job, s start) {
 	}
 }
 
-// checkSteps checks that a workflow's steps have its owner and sites, and end with their engine.
+// checkSteps checks that a workflow's steps are accepted, have its owner and sites, and end with their engine.
 func (sc *scenario) checkSteps(j *job, engine start) {
+	if engine.refusal != "" && j.owner.User != carol.User && len(j.cancels) == 0 && engine.end != preempted && !sc.during(outage|drained, engine.began, engine.ended) {
+		sc.blame(j, "step refused", "%s: %s", engine, engine.refusal)
+	}
 	seen := map[string]bool{}
 	for _, step := range sc.startsWhere(func(s start) bool { return s.env["ENGINE"] == engine.result() }) {
 		switch {
-		case !j.permits(step) || j.noRestart && seen[step.id] && !sc.since(dataLoss, engine.began):
+		case !j.permits(step) || step.inputs["script"] != stepInput || j.noRestart && seen[step.id] && !sc.since(dataLoss, engine.began):
 			sc.blame(j, "wrong options", "%#v", step)
 		case step.ended.Sub(engine.ended) > orderTime && !sc.during(outage, engine.began, step.ended):
 			sc.blame(j, "step outlived its engine", "%s", step)

@@ -35,3 +35,16 @@ func TestPromise18AJobBetweenTwoSitesKeepsItsNameAndTakesOrders(t *testing.T) {
 		to.await(bob, id, "COMPLETED")
 	})
 }
+
+func TestPromise10AJobThatWasTakenOverReturnsToItsIdleSite(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.b.occupy(time.Hour)
+		id := f.a.submit(alice, "--site a,b -- sim fit 30s")
+		f.settle()
+		f.a.powerOff()
+		f.eventually("the takeover", func() bool { return f.siteOf(id) == f.b })
+		f.a.start()
+		f.c.await(alice, id, "COMPLETED")
+		require.Equal(t, "a", f.starts("fit")[1].site)
+	})
+}

@@ -117,6 +117,7 @@ func (u *astronomer) submit() {
 	}
 	command := append([]string{"sim", s.tag, pick(u.dice, "1s", "5s", "15s", "30s", "50s")}, s.arguments...)
 	if s.workflow {
+		defer u.anySite().uploadSlowly(u.user, stepInput)() // as another of her workflows would
 		s.flag("-f %s", u.sc.file(s.tag+"/request.json", workflowRequest(s.name, command)))
 	} else {
 		s.flag("--name %s --for %s --output /output --env TAG=%s -- %s", s.name, pick(u.dice, "4m", "10m"), s.tag, strings.Join(command, " "))

@@ -102,7 +102,11 @@ func (u *astronomer) change(command string, j *job, refusedIn ...string) order {
 	o := u.anySite().try(u.user, "%s %s", command, j.id)
 	result := order{typed, time.Now(), o.status == 0}
 	starting := command != "cancel" && strings.Contains(o.err, "is with its executor") // its phase follows with the first report
-	if !result.ok && !starting && !slices.Contains(refusedIn, u.look(j)) && !u.sc.since(outage, typed) && !u.sc.mayBeForgotten(j) && !u.sc.mayBeArchived(j) {
+	homeless := command != "cancel" && u.sc.hopeless(j)                                // no site may take it
+	if result.ok || starting || homeless || slices.Contains(refusedIn, u.look(j)) {
+		return result
+	}
+	if !u.sc.since(outage, typed) && !u.sc.mayBeForgotten(j) && !u.sc.mayBeArchived(j) {
 		u.sc.violation(command+" fails", "%s: %s", j, o.err)
 	}
 	return result

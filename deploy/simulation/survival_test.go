@@ -111,3 +111,18 @@ func TestPromise16AnArrayOutlivesTheNodeThatItsUploadsWereSentTo(t *testing.T) {
 		}
 	})
 }
+
+func TestPromise16TheStepsOfALostEngineEndWithIt(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		id := f.a.do(alice, "run --detach -f %s", f.file("flow.json", workflowRequest("flow", []string{"sim", "flow", "30s"})))
+		f.awaitStarts("flow/step", 2)
+		f.settle()
+		first := f.site(f.starts("flow")[0].site)
+		first.powerOff()
+		f.others(first)[0].await(alice, id, "COMPLETED")
+
+		engine := f.starts("flow")[1].result()
+		require.Len(t, f.startsWhere(func(s start) bool { return s.env["ENGINE"] == engine }), 2)
+		require.True(t, within(orderTime, func() bool { return len(f.startsWhere(func(s start) bool { return s.end == "" })) == 0 }))
+	}, withEngine)
+}

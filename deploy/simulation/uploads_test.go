@@ -15,12 +15,13 @@ import (
 )
 
 // uploadSlowly begins an upload of a byte a second.
-func (s *site) uploadSlowly(u user, content string) (wait func()) {
+func (s *site) uploadSlowly(u user, content string) (wait func() (arrived bool)) {
 	body, feed := io.Pipe()
 	r, err := http.NewRequest(http.MethodPut, fmt.Sprintf("%s/uploads/%x?bytes=%d", s.config.URL, sha256.Sum256([]byte(content)), len(content)), body)
 	require.NoError(s.f.t, err)
 	r.Header.Set("Authorization", "Bearer "+s.token(u))
 	var running sync.WaitGroup
+	arrived := false
 	running.Go(func() {
 		defer feed.Close()
 		for _, b := range []byte(content) {
@@ -30,18 +31,20 @@ func (s *site) uploadSlowly(u user, content string) (wait func()) {
 	})
 	running.Go(func() {
 		answer, err := (&http.Transport{DialContext: s.f.laptop.DialContext, DisableKeepAlives: true}).RoundTrip(r)
-		if assert.NoError(s.f.t, err) {
+		if err == nil {
 			answer.Body.Close()
-			assert.Equal(s.f.t, http.StatusOK, answer.StatusCode)
+			arrived = answer.StatusCode == http.StatusOK
 		}
+		body.Close()
 	})
 	time.Sleep(time.Second)
-	return running.Wait
+	return func() bool { running.Wait(); return arrived }
 }
 
 func TestAStepWaitsForAnotherUploadOfItsInput(t *testing.T) {
 	simulate(t, 3, func(t *testing.T, f *federation) {
-		defer f.a.uploadSlowly(alice, "1 2 3")()
+		arrived := f.a.uploadSlowly(alice, "1 2 3")
+		defer func() { assert.True(t, arrived()) }()
 		task := `{"inputs": [{"path": "/input/table", "content": "1 2 3"}], "executors": [{"image": "sim", "command": ["sim", "step", "1s"]}]}`
 		var made struct{ ID string }
 		require.NoError(t, f.a.call(t.Context(), f.a.token(alice), http.MethodPost, "/ga4gh/tes/v1/tasks", task, &made))
@@ -52,7 +55,8 @@ func TestAStepWaitsForAnotherUploadOfItsInput(t *testing.T) {
 func TestRunWaitsForALongUploadOfTheSameFile(t *testing.T) {
 	simulate(t, 3, func(t *testing.T, f *federation) {
 		line := strings.Repeat("x", 200)
-		defer f.a.uploadSlowly(alice, line+"\n")()
+		arrived := f.a.uploadSlowly(alice, line+"\n")
+		defer func() { assert.True(t, arrived()) }()
 		run := f.a.try(alice, "run --data %s -- sim fit 1s", f.file("table", line))
 		require.Zero(t, run.status, run.err)
 		require.Equal(t, 1, strings.Count(run.err, "being uploaded"), "it says once why it waits")

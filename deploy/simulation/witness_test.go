@@ -19,6 +19,7 @@ type start struct {
 	env            map[string]string
 	inputs         map[string]string // the files below /input, and their content
 	checkpoint     string            // the result() of the start that saved the checkpoint which this one found
+	refusal        string            // of one of its steps, if it is a workflow's engine
 	began, ended   time.Time
 	end            string // "" while it runs
 }
@@ -60,6 +61,12 @@ func (w *witness) finish(s start, end string, at time.Time) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.all[s.number-1].end, w.all[s.number-1].ended = end, at
+}
+
+func (w *witness) stepRefused(engine start, err error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.all[engine.number-1].refusal = err.Error()
 }
 
 func (w *witness) losePrograms(site string) {

@@ -70,6 +70,8 @@ const (
 	maxLooked = 64
 	// maxPause bounds the pause of a group whose sessions no site takes.
 	maxPause = 8 * scheduling.Second
+	// returnAfter is how long a session stays away from a site that it has left, so that it doesn't go back and forth.
+	returnAfter = scheduling.Minute
 	// maxRound bounds a round, after which the digests are read anew.
 	maxRound = 2 * time.Second
 )
@@ -170,7 +172,7 @@ func (svc *Service) handOver(ctx context.Context, id identity.UUID, here schedul
 	}
 	except := []identity.NodeName{svc.Name}
 	for _, move := range k.Moves {
-		if !drained { // never back and forth
+		if !drained && svc.Now().Sub(scheduling.Instant(move.Time)) < returnAfter {
 			except = append(except, identity.NodeName(move.From))
 		}
 	}

@@ -69,6 +69,8 @@ func (svc *Service) absent(view accounting.View, id identity.UUID) (*store.Sessi
 		s.Trail[0].Seq = uint64(k.Epoch) * store.StepsPerEpoch
 		store.Enter(s, ivoa.SessionPhase(k.Closed), now)
 		return s, nil
+	case k.To == k.Node:
+		say(ivoa.LevelInfo, store.MessageAbsent, "{site} has lost it, and is taking it from the record again")
 	case k.To != "":
 		say(ivoa.LevelInfo, store.MessageAbsent, "it is moving from {site} to {to}", "to", string(k.To))
 	case peer.Alive:
