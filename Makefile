@@ -58,9 +58,10 @@ test:
 # goroutines, is left out. A program with the detector would also wait a second at its end.
 PURE = ./accounting/... ./scheduling/... ./federation/digest ./federation/shortlist ./api/ivoa/...
 test-slow test-interop: export GORACE := atexit_sleep_ms=0 $(GORACE)
-test-slow: export STARLING_STORMS ?= 1
+test-slow: export STORM_COUNT ?= 1
 test-slow:
-	$(GO_TEST) -race -short $(call all_but,$(PURE) $(INTEROP))
+	$(GO_TEST) -race -short $(call all_but,$(PURE) $(INTEROP) ./deploy/simulation)
+	$(GO_TEST) -race -short -run TestRandomFederations ./deploy/simulation
 
 # What is tested with others' programs: batch systems, containers, workflow engines, notebooks,
 # a browser, and the tools that read what sites are given. `.ci/run` installs them. A browser gives

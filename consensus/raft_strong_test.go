@@ -54,7 +54,7 @@ func listModel() porcupine.Model {
 }
 
 // Promise 5: strong reads and writes are linearizable, at any node, while leaders
-// change and the network breaks. STARLING_STORMS and STARLING_SEED as for storms.
+// change and the network breaks. STORM_COUNT and STORM_SEED as for storms.
 func TestPromise5StrongReadsAreLinearizable(t *testing.T) {
 	for _, seed := range consensustest.Seeds(t, 1, 2) {
 		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {

@@ -54,8 +54,8 @@ type stormSession struct {
 }
 
 // Promises 3, 4, 5 and 6: whatever goes wrong with the nodes and between them, once
-// it is over all tell the same, each session once. STARLING_STORMS=n makes n runs
-// and STARLING_SEED begins at another seed than 1. Any stormsForAll runs from there have
+// it is over all tell the same, each session once. STORM_COUNT=n makes n runs
+// and STORM_SEED begins at another seed than 1. Any stormsForAll runs from there have
 // every fault.
 func TestStormsLeaveOneRecord(t *testing.T) {
 	for _, seed := range consensustest.Seeds(t, 1, stormsForAll) {
@@ -98,7 +98,7 @@ func runStorm(t *testing.T, seed uint64) {
 			m.disk.Mend()
 		}
 		if t.Failed() {
-			t.Logf("STARLING_SEED=%d STARLING_STORMS=1, of %d nodes:", seed, len(s.members))
+			t.Logf("STORM_SEED=%d STORM_COUNT=1, of %d nodes:", seed, len(s.members))
 			for _, call := range s.calls {
 				t.Log("  ", call)
 			}

@@ -27,8 +27,8 @@ type moneyStorm struct {
 }
 
 // Promise 4, whatever the partition: what all nodes together accept never passes a
-// hard limit, and soft ones settle. STARLING_STORMS=n makes n runs, and
-// STARLING_SEED begins at another seed than 1.
+// hard limit, and soft ones settle. STORM_COUNT=n makes n runs, and
+// STORM_SEED begins at another seed than 1.
 func TestPromise4NoPartitionPassesAHardLimit(t *testing.T) {
 	for _, seed := range consensustest.Seeds(t, 1, 2) {
 		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
@@ -42,7 +42,7 @@ func runMoneyStorm(t *testing.T, seed uint64) {
 	s := &moneyStorm{flock: newFlock(t, 3, seed), rng: rand.New(rand.NewPCG(seed, 1)), open: map[*member][]*ivoa.Session{}}
 	t.Cleanup(func() {
 		if t.Failed() {
-			t.Logf("STARLING_SEED=%d STARLING_STORMS=1: %v", seed, s.told)
+			t.Logf("STORM_SEED=%d STORM_COUNT=1: %v", seed, s.told)
 		}
 	})
 	hard, soft := accounting.Proposal("hard"), accounting.Proposal("soft")

@@ -35,7 +35,7 @@ func gridEvents(kinds ...string) *rapid.Generator[[]gridEvent] {
 }
 
 // Whatever is lost, every session ends once and is charged once. Without faults no program runs twice, and no job
-// waits beside an idle site. A case takes seconds, so there are few unless STARLING_STORMS says more.
+// waits beside an idle site. A case takes seconds, so there are few unless STORM_COUNT says more.
 func TestPromises10And16WorkMovesAndEndsOnce(t *testing.T) {
 	for _, seed := range consensustest.Seeds(t, 0, 4) {
 		for _, kinds := range [][]string{{"job", "job", "job", "blocker"}, {"job", "cut", "job", "kill", "job", "blocker", "job"}} {

@@ -6,12 +6,12 @@ import (
 	"testing"
 )
 
-// Seeds returns the seeds of a storm: count of them, from first. STARLING_SEED and STARLING_STORMS replace the two
+// Seeds returns the seeds of a storm: count of them, from first. STORM_SEED and STORM_COUNT replace the two
 // numbers. `make explore` finds the tests that call it.
 func Seeds(t testing.TB, first, count uint64) (seeds []uint64) {
 	t.Helper()
-	first = setting(t, "STARLING_SEED", first)
-	for i := range setting(t, "STARLING_STORMS", count) {
+	first = setting(t, "STORM_SEED", first)
+	for i := range setting(t, "STORM_COUNT", count) {
 		seeds = append(seeds, first+i)
 	}
 	return seeds

@@ -31,7 +31,7 @@ done
 # try PACKAGE TEST FLAG... runs a test with $seed.
 failures=()
 try() {
-	local package=$1 test=$2 settings=("RAPID_SEED=$seed" "STARLING_SEED=$seed" RAPID_NOFAILFILE=1)
+	local package=$1 test=$2 settings=("RAPID_SEED=$seed" "STORM_SEED=$seed" RAPID_NOFAILFILE=1)
 	shift 2
 	if (cd "$package" && env "${settings[@]}" "$work/$package/test" -test.run "^$test\$" -test.timeout 15m "$@") >"$work/output" 2>&1 ||
 		[ -n "$interrupted" ]; then

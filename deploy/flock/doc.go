@@ -14,5 +14,5 @@
 //
 // What a single broker can get wrong is held where that is cheap: by package node,
 // by fanout, shortlist and otlp alone. Here is what needs whole nodes. The
-// storm is short; -nodes 15 -rounds 10 is a long one, and STARLING_SEED=N another.
+// storm is short; -nodes 15 -rounds 10 is a long one, and STORM_SEED=N another.
 package flock
