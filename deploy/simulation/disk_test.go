@@ -23,7 +23,7 @@ func TestPromise9ANearlyFullSiteMakesNoOfferAndSaysWhy(t *testing.T) {
 }
 
 func TestPromise2ResultsWaitForDiskSpaceBeyondTheJobsTime(t *testing.T) {
-	simulate(t, 3, func(t *testing.T, f *federation) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
 		for range 2 { // one for each executor
 			f.a.await(alice, f.a.submit(alice, "--site a --cores %d --for 1m -- sim fit 50s", machineCores), "RUNNING")
 		}

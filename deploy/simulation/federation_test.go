@@ -38,7 +38,7 @@ type federation struct {
 	*witness
 }
 
-// simulate runs a test on a new federation of at least three sites, which are called a, b, c…
+// simulate runs a test on a new federation of one site or at least three, which are called a, b, c…
 func simulate(t *testing.T, size int, test func(*testing.T, *federation), edits ...func(*config.Config)) {
 	t.Parallel()
 	dir := consensustest.Dir(t)
@@ -52,7 +52,9 @@ func simulate(t *testing.T, size int, test func(*testing.T, *federation), edits 
 		for i := range size {
 			f.sites = append(f.sites, newSite(f, i, edits))
 		}
-		f.a, f.b, f.c = f.sites[0], f.sites[1], f.sites[2]
+		if f.a = f.sites[0]; size > 1 {
+			f.b, f.c = f.sites[1], f.sites[2]
+		}
 		var clock sync.WaitGroup
 		clock.Go(func() {
 			for ; t.Context().Err() == nil; time.Sleep(time.Second) {

@@ -67,7 +67,7 @@ func TestABackupHasDirectoriesOfAnyDepth(t *testing.T) {
 			if create {
 				require.NoError(t, os.Mkdir("d", 0o700))
 			}
-			require.NoError(t, os.Chdir("d"))
+			require.NoError(t, syscall.Chdir("d")) // for the test cache, os.Chdir walks up the whole path each time
 		}
 	}
 	restored := backUpAndRestore(t, func(dir string) {

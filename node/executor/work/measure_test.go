@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"syscall"
 	"testing"
 	"time"
 
@@ -82,7 +83,7 @@ func TestFilesCountAtAnyDepth(t *testing.T) {
 	const depth = 3000 // paths are longer than the kernel takes
 	for range depth {
 		require.NoError(t, os.Mkdir("d", 0o700))
-		require.NoError(t, os.Chdir("d"))
+		require.NoError(t, syscall.Chdir("d")) // for the test cache, os.Chdir walks up the whole path each time
 	}
 	require.NoError(t, os.WriteFile("deep", []byte("abc"), 0o600))
 	used, byStorage := measure(t.Context(), dir, "", map[string]string{"d/d": "id"})
