@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
@@ -52,13 +53,23 @@ func newField(t testing.TB, names []identity.NodeName, edit ...func(*site.Option
 		lies: map[identity.NodeName]func(http.ResponseWriter, *http.Request) bool{},
 	}
 	for _, name := range names {
-		f.worlds[name] = newWorld(t, append([]func(*site.Options){func(o *site.Options) {
+		w := newWorld(t, append([]func(*site.Options){func(o *site.Options) {
 			end := &end{field: f, name: name}
 			o.Name, o.Network, o.Placement = name, end, config.Default(true).Placement
 			end.Peers = &fanout.Peers{Transport: end, Authorizer: end, Base: "http://" + string(name), Now: time.Now}
 		}}, edit...)...)
+		f.mu.Lock()
+		f.worlds[name] = w
+		f.mu.Unlock()
 	}
 	return f
+}
+
+// started returns the nodes so far: the first ones look for peers while the others still start.
+func (f *field) started() map[identity.NodeName]*world {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return maps.Clone(f.worlds)
 }
 
 // end is one node's end of the field.
@@ -69,7 +80,7 @@ type end struct {
 }
 
 func (e *end) Owner(tag identity.Tag) (identity.NodeName, bool) {
-	for name := range e.worlds {
+	for name := range e.started() {
 		if name.Tag() == tag {
 			return name, true
 		}
@@ -78,7 +89,7 @@ func (e *end) Owner(tag identity.Tag) (identity.NodeName, bool) {
 }
 
 func (e *end) Known() (list []digest.Known) {
-	for name, w := range e.worlds {
+	for name, w := range e.started() {
 		k := digest.Known{Node: name, Self: name == e.name, Alive: true, Said: true}
 		slow := digest.Slow{}
 		at := w.reached.Load()
@@ -115,7 +126,7 @@ func (e *end) RoundTrip(r *http.Request) (*http.Response, error) {
 	cut, slow, lie := f.cut[to] || f.cut[e.name], f.slow[to], f.lies[to]
 	f.mu.Unlock()
 	var at *Broker
-	if world := f.worlds[to]; world != nil {
+	if world := f.started()[to]; world != nil {
 		at = world.reached.Load()
 	}
 	if cut || at == nil {
