@@ -164,7 +164,7 @@ func (f *federation) revoke(t *testing.T) {
 }
 
 // restore puts back what a backup of c has, without its part of the log, which would have
-// forgotten votes. What came later is gone from the node, and on record.
+// forgotten votes. Later jobs have lost their results, and the record answers for them.
 func (f *federation) restore(t *testing.T) {
 	c := f.Nodes[2]
 	f.lendExecutor(t)
@@ -181,7 +181,11 @@ func (f *federation) restore(t *testing.T) {
 	assert.NotEqual(t, server, f.members(t, 0)["c"].Server, "it votes as another server, which has forgotten nothing")
 	sessions := f.starling(t, f.program, 2, "sessions", "--here", "--all-pages", "-o", "json")
 	assert.Contains(t, sessions, kept)
-	assert.NotContains(t, sessions, forgotten)
+	const lost = "urn:starling:message:results-lost"
+	assert.NotContains(t, f.starling(t, f.program, 2, "sessions", kept, "-o", "json"), lost)
+	fromRecord := f.starling(t, f.program, 2, "sessions", forgotten, "-o", "json")
+	assert.Contains(t, fromRecord, `"phase": "COMPLETED"`)
+	assert.Contains(t, fromRecord, lost)
 	f.recorded(t, kept, forgotten, f.work(t))
 }
 
