@@ -160,12 +160,12 @@ func (sc *scenario) checkExplanation(j *job, o outcome, typed time.Time) {
 
 // silentSiteOf returns the site with which the job's program was lost, if all have noticed and none has taken over yet.
 func (sc *scenario) silentSiteOf(j *job, at time.Time) string {
-	faults := sc.find(outage, j.asked, time.Now())
+	faults := sc.find(outage, at.Add(-takeover), time.Now())
 	if len(faults) != 1 || !faults[0].to.IsZero() || len(j.cancels) > 0 || sc.since(removed, j.asked) {
 		return ""
 	}
 	for _, s := range sc.startsWhere(j.owns) {
-		if s.end == lost && at.Sub(s.ended) > 15*time.Second && time.Since(s.ended) < takeover {
+		if s.end == lost && s.ended.Sub(s.began) > recordTime && at.Sub(s.ended) > 15*time.Second && time.Since(s.ended) < takeover {
 			return s.site
 		}
 	}

@@ -65,6 +65,11 @@ func (j *job) String() string {
 	return j.tag
 }
 
+// followsFailure reports whether a predecessor fails, or was cancelled.
+func (j *job) followsFailure() bool {
+	return slices.ContainsFunc(j.after, func(d dependency) bool { return len(d.failing)+len(d.cancels) > 0 })
+}
+
 // owns reports whether a start belongs to the job, and not to its original or its rerun.
 func (j *job) owns(s start) bool {
 	return s.tag == j.tag && s.rank == 0 && !s.began.Before(j.asked) && (j.rerun == nil || s.began.Before(j.rerun.asked))

@@ -111,7 +111,7 @@ func (sc *scenario) checkOrders(j *job, s start) {
 
 // checkRestart checks that a program starts again only if its last start came to nothing, or the record couldn't know of it.
 func (sc *scenario) checkRestart(j *job, last, s start) {
-	switch interrupted := sc.during(outage, last.began, last.ended.Add(time.Second)); {
+	switch interrupted := sc.during(outage, last.began, last.ended.Add(lingerTime+recordTime)); {
 	case j.noRestart:
 		if !sc.forgettable(last.began) {
 			sc.blame(j, "restarted against --no-restart", "%s, then %s", last, s)

@@ -43,6 +43,7 @@ func jobOptions() []jobOption {
 			}
 		}},
 		{0.3, false, func(_ *astronomer, s *submission) { s.arguments = append(s.arguments, "linger") }},
+		{0.3, false, func(_ *astronomer, s *submission) { s.arguments = append(s.arguments, "slow-release") }},
 		{0.15, false, func(u *astronomer, s *submission) {
 			s.failing = []string{pick(u.dice, s.indices...)}
 			s.arguments = append(s.arguments, "fail="+s.failing[0])
@@ -155,7 +156,7 @@ func (u *astronomer) mayBeRefused(j *job, o outcome) bool {
 }
 
 func (u *astronomer) rerun() {
-	old := u.recent()
+	old := u.preferring(func(j *job) bool { return j.rerun == nil && j.followsFailure() })
 	// During a fault, the old job could still start somewhere, and witnesses couldn't tell the two apart.
 	if old == nil || old.rerun != nil || old.workflow || !ended(u.look(old)) || u.sc.since(outage, time.Now()) {
 		return

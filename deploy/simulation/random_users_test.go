@@ -23,7 +23,7 @@ type userAction func(*astronomer)
 func userActions() []userAction {
 	return []userAction{
 		(*astronomer).rerun, (*astronomer).rerun, onRecent((*astronomer).cancel), onRecent((*astronomer).hold), (*astronomer).releaseAll,
-		onRecent((*astronomer).share), onRecent((*astronomer).readLogs), onRecent((*astronomer).explain),
+		onRecent((*astronomer).share), onRecent((*astronomer).readLogs), (*astronomer).explain, (*astronomer).cancelAtTheEnd,
 	}
 }
 
@@ -64,6 +64,15 @@ func (u *astronomer) recent() *job {
 		return nil
 	}
 	return pick(u.dice, jobs[max(0, len(jobs)-pick(u.dice, 2, 8)):]...)
+}
+
+// preferring mostly returns a job of some kind, if there is one: chance alone seldom finds the hard cases.
+func (u *astronomer) preferring(wanted func(*job) bool) *job {
+	jobs := slices.DeleteFunc(u.accepted(), func(j *job) bool { return !wanted(j) })
+	if len(jobs) == 0 || u.chance(0.2) {
+		return u.recent()
+	}
+	return pick(u.dice, jobs...)
 }
 
 // refer returns the job's id, or its name if that surely means it.
@@ -114,6 +123,20 @@ func (u *astronomer) change(command string, j *job, refusedIn ...string) order {
 
 func (u *astronomer) cancel(j *job) {
 	j.cancels = append(j.cancels, u.change("cancel", j, "COMPLETED", "FAILED", "CANCELLED"))
+}
+
+// cancelAtTheEnd cancels a job that another waits for, just after its program has ended.
+func (u *astronomer) cancelAtTheEnd() {
+	runs := func(j *job) bool {
+		return slices.ContainsFunc(u.sc.startsWhere(j.owns), func(s start) bool { return s.end == "" })
+	}
+	for _, j := range u.accepted() {
+		if len(j.after) > 0 && runs(j.after[0].job) {
+			within(time.Minute, func() bool { return !runs(j.after[0].job) })
+			u.cancel(j.after[0].job)
+			return
+		}
+	}
 }
 
 // startedPhases are those in which a job can't be held or released.
@@ -185,8 +208,12 @@ func (u *astronomer) readLogs(j *job) {
 	}
 }
 
-func (u *astronomer) explain(j *job) {
+func (u *astronomer) explain() {
 	typed := time.Now()
+	j := u.preferring(func(j *job) bool { return u.sc.silentSiteOf(j, typed) != "" })
+	if j == nil {
+		return
+	}
 	o := u.anySite().try(u.user, "explain %s", j.id)
 	u.sc.checkExplanation(j, o, typed)
 }
