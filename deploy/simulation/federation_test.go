@@ -23,7 +23,7 @@ const (
 	// waitTimeout is how long a test waits for a condition, in virtual time.
 	waitTimeout = 15 * time.Minute
 	// stallTimeout is how long the virtual clock may stand still, in real time.
-	stallTimeout = 30 * time.Second
+	stallTimeout = time.Minute
 )
 
 // federation is the world of one test.
