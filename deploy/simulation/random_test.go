@@ -93,7 +93,7 @@ func (sc *scenario) allocate(coreHours string) {
 	sc.settle()
 }
 
-// drain releases what is held, and waits until no node has anything left to do.
+// drain releases what is held, and waits until no job is left, at a node or in the record.
 func (sc *scenario) drain() {
 	for _, u := range sc.users {
 		u.releaseAll()
@@ -106,7 +106,7 @@ func (sc *scenario) drain() {
 		}
 		clear(live)
 		for _, s := range sc.up() {
-			for _, d := range s.documents(operator, "here=true&phase=ACCEPTED&phase=WAITING&phase=PREPARING&phase=AVAILABLE&phase=RUNNING&phase=RELEASING") {
+			for _, d := range s.documents(operator, "parts=true&phase=ACCEPTED&phase=WAITING&phase=PREPARING&phase=AVAILABLE&phase=RUNNING&phase=RELEASING") {
 				live[d.Meta.UUID] = s
 			}
 		}
