@@ -42,8 +42,9 @@ func (s *storm) check() {
 func (s *storm) slots(pool identity.UUID) (booked []store.Plan, held map[scheduling.EntryID][]store.Plan) {
 	held = map[scheduling.EntryID][]store.Plan{}
 	for _, x := range s.tx.Sessions() {
-		switch {
-		case x.Plan.Pool != pool || x.Plan.Queued:
+		switch _, hasSlot := s.booking.Pools(s.tx)[pool].Timeline.Booking(store.EntryID(x.ID)); {
+		case x.Plan.Pool != pool || x.Plan.Queued || s.isParked(x):
+		case store.InProgress(x) && !hasSlot && !pool.IsZero(): // its executor has shrunk, and the node has restarted
 		case x.Phase == ivoa.SessionOffered:
 			group, _, _ := s.booking.Pools(s.tx)[pool].Timeline.Group(store.EntryID(x.ID))
 			held[group] = append(held[group], x.Plan)
@@ -52,6 +53,11 @@ func (s *storm) slots(pool identity.UUID) (booked []store.Plan, held map[schedul
 		}
 	}
 	return booked, held
+}
+
+// isParked reports whether a session has no slot because no executor can run it.
+func (s *storm) isParked(x *store.Session) bool {
+	return s.booking.Scheduler(s.tx).Unschedulable(store.EntryID(x.ID))
 }
 
 func takenAt(at scheduling.Instant, booked []store.Plan, held map[scheduling.EntryID][]store.Plan) scheduling.Resources {
@@ -114,7 +120,7 @@ func (s *storm) checkTimelines() {
 // waiting are the bookings of a pool of which nothing runs yet.
 func (s *storm) waiting(pool identity.UUID) (plans []store.Plan) {
 	for _, x := range s.tx.Sessions() {
-		if x.Plan.Pool == pool && store.Despatchable(x) && !x.Plan.Queued && x.Plan.Start > s.site.Now() {
+		if x.Plan.Pool == pool && store.Despatchable(x) && !x.Plan.Queued && !s.isParked(x) && x.Plan.Start > s.site.Now() {
 			plans = append(plans, x.Plan)
 		}
 	}
@@ -244,6 +250,7 @@ func (s *storm) promises() []string {
 		switch b, found := p.Timeline.Booking(store.EntryID(x.ID)); {
 		case x.Phase == ivoa.SessionOffered:
 			slot, held := p.Timeline.Held(store.EntryID(x.ID))
+			slot.Start = max(slot.Start, s.site.Now()) // the past isn't held again
 			line += fmt.Sprintf(" %v held %v %v", x.Plan, held, slot)
 		case store.InProgress(x):
 			line += fmt.Sprintf(" attempt %s %q", x.Attempt.Ref, x.Attempt.Stop)
@@ -333,7 +340,20 @@ func (s *storm) checkRecord() {
 		assert.True(s.t, s.done[attempt] || s.unsure[attempt], "attempt %s was not completed", attempt)
 	}
 	for attempt := range s.done {
-		assert.Equal(s.t, 1, charged[attempt], "attempt %s was completed", attempt)
+		assert.True(s.t, charged[attempt] == 1 || s.wasCancelledAtOnce(attempt), "attempt %s was completed", attempt)
 	}
 	s.audit()
+}
+
+// wasCancelledAtOnce reports whether an attempt was cancelled before it had used anything that costs money.
+func (s *storm) wasCancelledAtOnce(attempt string) bool {
+	ref, err := identity.ParseUUID(attempt)
+	require.NoError(s.t, err)
+	entry, err := s.Record.HistoryEntry(context.Background(), operator, nil, ref)
+	require.NoError(s.t, err)
+	id, err := identity.ParseUUID(string(entry.Session))
+	require.NoError(s.t, err)
+	x, err := s.site.SessionOf(id)
+	require.NoError(s.t, err)
+	return x.Phase == ivoa.SessionCancelled && store.CancelledAt(x).Sub(scheduling.Instant(max(entry.Opened, entry.Started))) < scheduling.Second
 }

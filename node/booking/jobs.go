@@ -80,10 +80,13 @@ func (svc *Service) updateJob(tx *engine.Tx, was, is *store.Session) {
 		return
 	}
 	site.Put(svc.jobOf(tx, is), now)
-	if is.NotBefore <= now || is.Plan.Queued || was != nil && is.NotBefore == was.NotBefore && is.Plan.Pool == was.Plan.Pool {
+	if is.NotBefore <= now || is.Plan.Queued {
 		return
 	}
 	site.SetBackingOff(id, true)
+	if was != nil && !was.Plan.Queued && is.NotBefore == was.NotBefore && is.Plan.Pool == was.Plan.Pool { // its timer is set
+		return
+	}
 	tx.At(is.NotBefore, func(tx *engine.Tx) {
 		if j := site.Job(id); j != nil && j.BackOff <= tx.Now() {
 			site.SetBackingOff(id, false)
