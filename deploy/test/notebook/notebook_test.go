@@ -175,7 +175,8 @@ func use(t *testing.T, site, other *launch.Member) {
 	at, err := chromedp.Run(tab, chromedp.Location())
 	require.NoError(t, err)
 	base, _, _ := strings.Cut(at, "notebooks/")
-	tab.See(t, chromedp.Navigate(base+"tree"), browser.Click("#shutdown"))
+	const listens = `$._data($("#shutdown")[0], "events").click` // the button shows before Jupyter's scripts have run
+	tab.See(t, chromedp.Navigate(base+"tree"), browser.Until(listens), browser.Click("#shutdown"))
 	assert.Contains(t, here.end(t), "COMPLETED")
 
 	text, err := os.ReadFile(filepath.Join(dir, "back", "work", "sum.ipynb"))
