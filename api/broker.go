@@ -12,13 +12,13 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node"
+	"starling/node/broker/dispatch"
+	"starling/node/broker/explain"
+	"starling/node/broker/sessions"
 	"starling/node/cluster"
 	"starling/node/data/blob"
-	"starling/node/dispatch"
 	"starling/node/events"
-	"starling/node/explain"
 	"starling/node/record"
-	"starling/node/sessions"
 	"starling/node/staging"
 )
 

@@ -24,8 +24,8 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node"
-	"starling/node/offers"
-	"starling/node/sessions"
+	"starling/node/broker/offers"
+	"starling/node/broker/sessions"
 )
 
 // nowhere is a connector to a port at which nobody listens.

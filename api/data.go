@@ -10,8 +10,8 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/federation/software"
-	"starling/node/explain"
-	"starling/node/offers"
+	"starling/node/broker/explain"
+	"starling/node/broker/offers"
 	"starling/scheduling"
 )
 

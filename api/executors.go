@@ -17,7 +17,7 @@ import (
 	"starling/api/internal/web"
 	"starling/api/ivoa"
 	"starling/federation/text"
-	"starling/node/dispatch"
+	"starling/node/broker/dispatch"
 )
 
 // register answers POST /executors: 201 for a new executor, 200 for one that

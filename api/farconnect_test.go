@@ -20,7 +20,7 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/federation/line"
-	"starling/node/sessions"
+	"starling/node/broker/sessions"
 )
 
 // far is a session's program at node kth, used through jodrell, whose port is at url.

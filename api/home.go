@@ -12,8 +12,8 @@ import (
 	"starling/api/internal/web"
 	"starling/api/ivoa"
 	"starling/federation/identity"
+	"starling/node/broker/sessions"
 	"starling/node/filestore"
-	"starling/node/sessions"
 )
 
 // homeList is what a directory has.

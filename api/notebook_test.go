@@ -16,7 +16,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"starling/node/sessions"
+	"starling/node/broker/sessions"
 )
 
 // notebook behaves as Jupyter does where nobody has told it under which path it is seen: its

@@ -8,7 +8,7 @@ import (
 
 	"starling/api/internal/web"
 	"starling/api/ivoa"
-	"starling/node/offers"
+	"starling/node/broker/offers"
 )
 
 // wantsEvents reports whether a client names server-sent events, and prefers them.

@@ -14,8 +14,8 @@ import (
 	"starling/api/despatch"
 	"starling/api/internal/web"
 	"starling/federation/identity"
+	"starling/node/broker/sessions"
 	"starling/node/data/tree"
-	"starling/node/sessions"
 )
 
 // files answers GET /sessions/{uuid}/files.

@@ -22,9 +22,9 @@ import (
 	"starling/api/internal/web"
 	"starling/api/ivoa"
 	"starling/federation/identity"
+	"starling/node/broker/offers"
 	"starling/node/cluster"
 	"starling/node/events"
-	"starling/node/offers"
 	"starling/node/problem"
 	"starling/node/record"
 )

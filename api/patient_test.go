@@ -20,8 +20,8 @@ import (
 	"starling/api/internal/proxy"
 	"starling/api/internal/web"
 	"starling/api/ivoa"
+	"starling/node/broker/sessions"
 	"starling/node/events"
-	"starling/node/sessions"
 )
 
 // overHTTP2 is a client of a server as clients reach it, with all its timeouts.

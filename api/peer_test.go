@@ -13,7 +13,7 @@ import (
 	"starling/federation/delegation"
 	"starling/federation/identity"
 	"starling/federation/line"
-	"starling/node/offers"
+	"starling/node/broker/offers"
 )
 
 // Promise 8: through another node, everybody is who he is at this one, and nobody

@@ -5,7 +5,7 @@ import (
 
 	"starling/api/internal/web"
 	"starling/api/ivoa"
-	"starling/node/offers"
+	"starling/node/broker/offers"
 )
 
 // Policy answers POST /policy/check: what the site's policy makes of a

@@ -7,7 +7,7 @@ import (
 
 	"starling/api/internal/web"
 	"starling/federation/identity"
-	"starling/node/sessions"
+	"starling/node/broker/sessions"
 )
 
 // siteReport answers GET /queue and GET /shares: a report of each site.

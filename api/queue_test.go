@@ -9,7 +9,7 @@ import (
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
-	"starling/node/sessions"
+	"starling/node/broker/sessions"
 )
 
 func (f *fake) Queue(_ context.Context, caller identity.Caller, filter sessions.QueueFilter) (*ivoa.SiteList[ivoa.SiteQueue], error) {

@@ -13,7 +13,7 @@ import (
 	"starling/api/internal/web"
 	"starling/api/ivoa"
 	"starling/federation/identity"
-	"starling/node/offers"
+	"starling/node/broker/offers"
 	"starling/node/problem"
 	"starling/scheduling"
 )

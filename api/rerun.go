@@ -11,8 +11,8 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/arrays"
+	"starling/node/broker/sessions"
 	"starling/node/problem"
-	"starling/node/sessions"
 )
 
 // Rerunner submits sessions again.

@@ -19,10 +19,10 @@ import (
 	"starling/api/ivoa"
 	"starling/api/tes"
 	"starling/federation/identity"
+	"starling/node/broker/sessions"
 	"starling/node/data/tree"
 	"starling/node/filestore"
 	"starling/node/problem"
-	"starling/node/sessions"
 )
 
 // The files of all stores are read and written as those of a home are (home.go). What is here makes

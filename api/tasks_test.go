@@ -18,8 +18,8 @@ import (
 	"starling/api/ivoa"
 	"starling/api/tes"
 	"starling/federation/identity"
-	"starling/node/offers"
-	"starling/node/sessions"
+	"starling/node/broker/offers"
+	"starling/node/broker/sessions"
 	"starling/scheduling"
 )
 

@@ -9,8 +9,8 @@ import (
 	"starling/api/internal/web"
 	"starling/api/ivoa"
 	"starling/federation/identity"
-	"starling/node/request"
-	"starling/node/sessions"
+	"starling/node/broker/request"
+	"starling/node/broker/sessions"
 )
 
 // roomAnswer is how much a user may send to this node.

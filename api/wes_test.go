@@ -23,8 +23,8 @@ import (
 	"starling/api/ivoa"
 	"starling/api/wes"
 	"starling/federation/identity"
-	"starling/node/offers"
-	"starling/node/sessions"
+	"starling/node/broker/offers"
+	"starling/node/broker/sessions"
 	"starling/node/staging"
 	"starling/node/workflow"
 )

@@ -12,8 +12,8 @@ import (
 	"starling/accounting"
 	"starling/api/despatch"
 	"starling/api/ivoa"
+	"starling/node/broker/sessions"
 	"starling/node/events"
-	"starling/node/sessions"
 )
 
 // startingWithin asks for a start between now and a span from now.

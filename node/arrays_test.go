@@ -25,9 +25,9 @@ import (
 	"starling/api/ivoa"
 	"starling/consensus/consensustest"
 	"starling/federation/identity"
-	"starling/node/offers"
+	"starling/node/broker/offers"
+	"starling/node/broker/sessions"
 	"starling/node/problem"
-	"starling/node/sessions"
 	"starling/node/store"
 )
 

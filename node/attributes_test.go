@@ -10,7 +10,7 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
-	"starling/node/offers"
+	"starling/node/broker/offers"
 )
 
 // with lends an executor that has GPUs of a model, and an instrument.

@@ -6,7 +6,7 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
-	"starling/node/dispatch"
+	"starling/node/broker/dispatch"
 	"starling/node/site"
 	"starling/scheduling"
 )

@@ -18,7 +18,7 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/catalogue"
 	"starling/federation/identity"
-	"starling/node/offers"
+	"starling/node/broker/offers"
 	"starling/node/site"
 )
 

@@ -18,9 +18,9 @@ import (
 	"starling/api/ivoa"
 	"starling/consensus/consensustest"
 	"starling/federation/identity"
+	"starling/node/broker/offers"
 	"starling/node/cache"
 	fetching "starling/node/data/transfer"
-	"starling/node/offers"
 	"starling/node/site"
 	"starling/scheduling/transfer"
 )

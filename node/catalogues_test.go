@@ -19,7 +19,7 @@ import (
 	"starling/federation/catalogue/datalink"
 	"starling/federation/catalogue/linktest"
 	"starling/federation/outbound"
-	"starling/node/offers"
+	"starling/node/broker/offers"
 	"starling/node/site"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
-	parse "starling/node/request"
+	parse "starling/node/broker/request"
 )
 
 // Promise 11: a checksum that can't be compared is NO at the ask, and one that not every

@@ -13,8 +13,8 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/federation/identity"
-	"starling/node/dispatch"
-	"starling/node/documents"
+	"starling/node/broker/dispatch"
+	"starling/node/broker/documents"
 	"starling/node/problem"
 	"starling/node/site"
 )

@@ -10,7 +10,7 @@ import (
 	"starling/federation/digest"
 	"starling/federation/identity"
 	"starling/federation/text"
-	"starling/node/booking"
+	"starling/node/broker/booking"
 	"starling/node/engine"
 	"starling/scheduling"
 	"starling/scheduling/transfer"

@@ -17,8 +17,8 @@ import (
 	"starling/federation/digest"
 	"starling/federation/identity"
 	"starling/node/billing"
-	"starling/node/booking"
-	"starling/node/offers"
+	"starling/node/broker/booking"
+	"starling/node/broker/offers"
 	"starling/node/site"
 	"starling/scheduling"
 )

@@ -12,7 +12,7 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/arrays"
-	"starling/node/offers"
+	"starling/node/broker/offers"
 )
 
 // eachOf makes a request one for a run for each file of the data that reads has added.

@@ -15,7 +15,7 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/federation/identity"
-	"starling/node/offers"
+	"starling/node/broker/offers"
 	"starling/node/problem"
 	"starling/node/site"
 	"starling/scheduling"

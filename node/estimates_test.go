@@ -14,7 +14,7 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/federation/identity"
-	"starling/node/offers"
+	"starling/node/broker/offers"
 )
 
 // estimating lends a batch system that others fill until a time, and that answers shapes with a function.

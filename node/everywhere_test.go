@@ -15,7 +15,7 @@ import (
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
-	"starling/node/sessions"
+	"starling/node/broker/sessions"
 )
 
 // here makes a session of a node's own, without others being asked.

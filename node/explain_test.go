@@ -10,8 +10,8 @@ import (
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
-	"starling/node/explain"
-	"starling/node/offers"
+	"starling/node/broker/explain"
+	"starling/node/broker/offers"
 	"starling/node/policy"
 	"starling/node/problem"
 	"starling/scheduling"

@@ -11,7 +11,7 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
-	"starling/node/explain"
+	"starling/node/broker/explain"
 )
 
 // explained is why a session waited, by chapters: "PHASE seconds: reason; reason".

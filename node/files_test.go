@@ -17,10 +17,10 @@ import (
 	"starling/api/despatch"
 	"starling/consensus/consensustest"
 	"starling/federation/identity"
+	"starling/node/broker/sessions"
 	"starling/node/data/tree"
 	"starling/node/events"
 	"starling/node/problem"
-	"starling/node/sessions"
 	"starling/node/store"
 )
 

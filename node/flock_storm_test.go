@@ -13,8 +13,8 @@ import (
 	"starling/accounting"
 	"starling/api/ivoa"
 	"starling/consensus/consensustest"
+	"starling/node/broker/sessions"
 	"starling/node/problem"
-	"starling/node/sessions"
 )
 
 // moneyStorm is one run: users of one proposal spend what it has, at all nodes,

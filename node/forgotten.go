@@ -12,7 +12,7 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/audit"
-	"starling/node/booking"
+	"starling/node/broker/booking"
 	"starling/node/engine"
 	"starling/node/record"
 	"starling/node/site"

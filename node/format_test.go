@@ -17,7 +17,7 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/consensus/consensustest"
-	"starling/node/sessions"
+	"starling/node/broker/sessions"
 )
 
 // Promise 13: testdata/format1 was written by the first release, at the turn of the year

@@ -7,10 +7,10 @@ import (
 	"starling/federation/identity"
 	"starling/federation/software"
 	"starling/node/arrays"
+	"starling/node/broker/offers"
+	"starling/node/broker/sessions"
 	"starling/node/foreign"
 	"starling/node/maintenance"
-	"starling/node/offers"
-	"starling/node/sessions"
 	"starling/node/workflow"
 )
 

@@ -13,7 +13,7 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/federation/identity"
-	"starling/node/dispatch"
+	"starling/node/broker/dispatch"
 	"starling/node/engine"
 	"starling/node/problem"
 )

@@ -14,10 +14,10 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/federation/identity"
-	"starling/node/offers"
+	"starling/node/broker/offers"
+	"starling/node/broker/sessions"
 	"starling/node/policy"
 	"starling/node/problem"
-	"starling/node/sessions"
 	"starling/node/site"
 	"starling/scheduling"
 )

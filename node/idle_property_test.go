@@ -14,7 +14,7 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/federation/identity"
-	"starling/node/offers"
+	"starling/node/broker/offers"
 	"starling/node/store"
 	"starling/scheduling"
 )

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/api/ivoa"
-	parse "starling/node/request"
+	parse "starling/node/broker/request"
 )
 
 // Promise 11: what no executor could start, or fetch, is NO when it is asked.

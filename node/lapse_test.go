@@ -12,7 +12,7 @@ import (
 	"starling/accounting"
 	"starling/api/despatch"
 	"starling/api/ivoa"
-	"starling/node/booking"
+	"starling/node/broker/booking"
 	"starling/node/engine"
 	"starling/node/problem"
 	"starling/node/site"

@@ -10,7 +10,7 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
-	"starling/node/booking"
+	"starling/node/broker/booking"
 )
 
 // Promise 3: a session whose slot had passed when somebody came for it is booked

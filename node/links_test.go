@@ -10,8 +10,8 @@ import (
 
 	"starling/api/despatch"
 	"starling/federation/identity"
+	"starling/node/broker/sessions"
 	"starling/node/problem"
-	"starling/node/sessions"
 )
 
 // connecting is a world with a session of alice's that has a connector.

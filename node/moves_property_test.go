@@ -14,7 +14,7 @@ import (
 	"starling/api/ivoa"
 	"starling/consensus/consensustest"
 	"starling/federation/identity"
-	"starling/node/offers"
+	"starling/node/broker/offers"
 )
 
 // gridEvent is a job or a fault, and the pause after it.

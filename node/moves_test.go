@@ -21,8 +21,8 @@ import (
 	"starling/federation/digest"
 	"starling/federation/fanout"
 	"starling/federation/identity"
+	"starling/node/broker/offers"
 	"starling/node/config"
-	"starling/node/offers"
 	"starling/node/site"
 )
 

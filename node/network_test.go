@@ -24,10 +24,10 @@ import (
 	"starling/federation/fanout"
 	"starling/federation/identity"
 	nodes "starling/federation/line"
+	"starling/node/broker/offers"
+	"starling/node/broker/sessions"
 	"starling/node/config"
-	"starling/node/offers"
 	"starling/node/problem"
-	"starling/node/sessions"
 	"starling/node/site"
 	"starling/scheduling"
 )

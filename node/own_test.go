@@ -11,7 +11,7 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
-	"starling/node/offers"
+	"starling/node/broker/offers"
 	"starling/node/site"
 )
 

@@ -13,8 +13,8 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/federation/identity"
+	"starling/node/broker/sessions"
 	"starling/node/problem"
-	"starling/node/sessions"
 )
 
 // enrolled is a world in which proposal JL1, which alice works for, belongs to a

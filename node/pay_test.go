@@ -12,7 +12,7 @@ import (
 	"starling/accounting"
 	"starling/api/despatch"
 	"starling/api/ivoa"
-	"starling/node/booking"
+	"starling/node/broker/booking"
 )
 
 // Promise 4: a series is executed as often as its owner can pay for, and not

@@ -9,9 +9,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/api/ivoa"
-	"starling/node/booking"
+	"starling/node/broker/booking"
+	"starling/node/broker/sessions"
 	"starling/node/maintenance"
-	"starling/node/sessions"
 	"starling/node/store"
 )
 

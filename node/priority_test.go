@@ -17,7 +17,7 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/fanout"
 	"starling/federation/identity"
-	"starling/node/offers"
+	"starling/node/broker/offers"
 	"starling/node/policy"
 	"starling/node/problem"
 	"starling/node/site"

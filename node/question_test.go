@@ -9,10 +9,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/api/ivoa"
+	"starling/node/broker/documents"
+	parse "starling/node/broker/request"
 	"starling/node/config"
-	"starling/node/documents"
 	"starling/node/problem"
-	parse "starling/node/request"
 	"starling/scheduling"
 )
 

@@ -11,10 +11,10 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
-	"starling/node/booking"
-	"starling/node/offers"
+	"starling/node/broker/booking"
+	"starling/node/broker/offers"
+	"starling/node/broker/sessions"
 	"starling/node/problem"
-	"starling/node/sessions"
 )
 
 // Promise 2: whatever was answered survives a crash at any step of a session's

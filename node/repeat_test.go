@@ -18,9 +18,9 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/federation/identity"
-	"starling/node/booking"
+	"starling/node/broker/booking"
+	"starling/node/broker/sessions"
 	"starling/node/problem"
-	"starling/node/sessions"
 	"starling/node/store"
 	"starling/scheduling"
 )

@@ -14,9 +14,9 @@ import (
 	"starling/accounting"
 	"starling/api/despatch"
 	"starling/api/ivoa"
-	"starling/node/dispatch"
+	"starling/node/broker/dispatch"
+	"starling/node/broker/sessions"
 	"starling/node/problem"
-	"starling/node/sessions"
 )
 
 // A session with thousands of files is not written anew, with all of them, for

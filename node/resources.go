@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"starling/federation/identity"
-	"starling/node/booking"
+	"starling/node/broker/booking"
 	"starling/node/engine"
 	"starling/scheduling"
 )

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/api/despatch"
-	"starling/node/booking"
+	"starling/node/broker/booking"
 	"starling/node/site"
 )
 

@@ -14,9 +14,9 @@ import (
 	"starling/api/despatch"
 	"starling/consensus/consensustest"
 	"starling/federation/identity"
+	"starling/node/broker/sessions"
 	"starling/node/config"
 	"starling/node/retention"
-	"starling/node/sessions"
 	"starling/node/site"
 	"starling/node/store"
 )

@@ -12,8 +12,8 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
+	parse "starling/node/broker/request"
 	"starling/node/config"
-	parse "starling/node/request"
 )
 
 // sequence asks for a user's own actions.

@@ -16,11 +16,11 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/billing"
-	"starling/node/dispatch"
+	"starling/node/broker/dispatch"
+	"starling/node/broker/offers"
+	"starling/node/broker/sessions"
 	"starling/node/engine"
-	"starling/node/offers"
 	"starling/node/problem"
-	"starling/node/sessions"
 )
 
 func conflictOf(t *testing.T, err error) *problem.Problem {

@@ -16,9 +16,9 @@ import (
 	"starling/api/ivoa"
 	"starling/consensus/consensustest"
 	"starling/federation/identity"
+	"starling/node/broker/offers"
 	"starling/node/config"
 	"starling/node/filestore"
-	"starling/node/offers"
 	"starling/node/site"
 )
 

@@ -15,8 +15,8 @@ import (
 	"starling/accounting"
 	"starling/api/ivoa"
 	"starling/federation/identity"
-	"starling/node/booking"
-	"starling/node/sessions"
+	"starling/node/broker/booking"
+	"starling/node/broker/sessions"
 	"starling/node/store"
 	"starling/scheduling"
 )

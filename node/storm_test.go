@@ -18,7 +18,7 @@ import (
 	"starling/api/ivoa"
 	"starling/consensus/consensustest"
 	"starling/federation/identity"
-	"starling/node/offers"
+	"starling/node/broker/offers"
 	"starling/node/problem"
 	"starling/node/site"
 	"starling/scheduling"

@@ -18,9 +18,9 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/audit"
-	"starling/node/offers"
+	"starling/node/broker/offers"
+	"starling/node/broker/sessions"
 	"starling/node/problem"
-	"starling/node/sessions"
 	"starling/node/site"
 )
 

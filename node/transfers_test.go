@@ -11,9 +11,9 @@ import (
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
+	"starling/node/broker/offers"
+	parse "starling/node/broker/request"
 	"starling/node/config"
-	"starling/node/offers"
-	parse "starling/node/request"
 	"starling/node/site"
 	"starling/scheduling"
 	"starling/scheduling/transfer"

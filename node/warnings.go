@@ -9,7 +9,7 @@ import (
 	"starling/api/ivoa"
 	"starling/consensus"
 	"starling/federation/text"
-	"starling/node/booking"
+	"starling/node/broker/booking"
 	"starling/node/engine"
 	"starling/node/site"
 )

@@ -12,8 +12,8 @@ import (
 	"starling/api/internal/web"
 	"starling/api/ivoa"
 	"starling/federation/identity"
+	"starling/node/broker/sessions"
 	"starling/node/problem"
-	"starling/node/sessions"
 )
 
 // job is a session that was submitted by this API.

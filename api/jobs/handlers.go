@@ -9,9 +9,9 @@ import (
 	"starling/api/internal/web"
 	"starling/api/ivoa"
 	"starling/federation/identity"
-	"starling/node/offers"
+	"starling/node/broker/offers"
+	"starling/node/broker/sessions"
 	"starling/node/record"
-	"starling/node/sessions"
 )
 
 // Handlers answer the API's operations.

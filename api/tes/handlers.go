@@ -13,10 +13,10 @@ import (
 	"starling/api/internal/web"
 	"starling/api/ivoa"
 	"starling/federation/identity"
+	"starling/node/broker/offers"
+	"starling/node/broker/sessions"
 	"starling/node/filestore"
-	"starling/node/offers"
 	"starling/node/record"
-	"starling/node/sessions"
 	"starling/node/staging"
 )
 

@@ -11,7 +11,7 @@ import (
 	"starling/api/internal/web"
 	"starling/api/ivoa"
 	"starling/federation/identity"
-	"starling/node/offers"
+	"starling/node/broker/offers"
 	"starling/scheduling"
 )
 

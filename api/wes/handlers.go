@@ -11,8 +11,8 @@ import (
 	"starling/api/internal/web"
 	"starling/api/ivoa"
 	"starling/federation/identity"
-	"starling/node/offers"
-	"starling/node/sessions"
+	"starling/node/broker/offers"
+	"starling/node/broker/sessions"
 	"starling/node/staging"
 	"starling/node/workflow"
 )

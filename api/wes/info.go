@@ -8,7 +8,7 @@ import (
 	"starling/api/internal/web"
 	"starling/api/ivoa"
 	"starling/federation/identity"
-	"starling/node/sessions"
+	"starling/node/broker/sessions"
 )
 
 // serviceInfo is what the service says of itself.

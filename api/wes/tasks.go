@@ -7,7 +7,7 @@ import (
 	"starling/api/internal/web"
 	"starling/api/ivoa"
 	"starling/federation/identity"
-	"starling/node/sessions"
+	"starling/node/broker/sessions"
 )
 
 // tasks answers GET /runs/{run_id}/tasks: the steps of a run at all sites, the newest first.

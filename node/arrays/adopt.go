@@ -7,10 +7,10 @@ import (
 	"starling/accounting/ledger"
 	"starling/api/ivoa"
 	"starling/federation/identity"
-	"starling/node/documents"
+	"starling/node/broker/documents"
+	"starling/node/broker/sessions"
 	"starling/node/engine"
 	"starling/node/problem"
-	"starling/node/sessions"
 	"starling/node/site"
 	"starling/node/store"
 )

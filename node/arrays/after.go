@@ -8,9 +8,9 @@ import (
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
+	asked "starling/node/broker/request"
 	"starling/node/engine"
 	"starling/node/problem"
-	asked "starling/node/request"
 	"starling/node/store"
 )
 

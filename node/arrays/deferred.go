@@ -7,10 +7,10 @@ import (
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
+	"starling/node/broker/offers"
+	asked "starling/node/broker/request"
 	"starling/node/engine"
-	"starling/node/offers"
 	"starling/node/problem"
-	asked "starling/node/request"
 	"starling/node/store"
 	"starling/scheduling"
 )

@@ -15,9 +15,9 @@ import (
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
+	asked "starling/node/broker/request"
 	"starling/node/data/blob"
 	"starling/node/problem"
-	asked "starling/node/request"
 	"starling/node/store"
 )
 

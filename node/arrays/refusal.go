@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"starling/api/ivoa"
-	"starling/node/offers"
+	"starling/node/broker/offers"
 	"starling/node/problem"
 	"starling/node/store"
 )

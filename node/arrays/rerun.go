@@ -11,10 +11,10 @@ import (
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
-	"starling/node/offers"
+	"starling/node/broker/offers"
+	asked "starling/node/broker/request"
+	"starling/node/broker/sessions"
 	"starling/node/problem"
-	asked "starling/node/request"
-	"starling/node/sessions"
 	"starling/node/site"
 	"starling/node/store"
 )

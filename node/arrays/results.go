@@ -12,9 +12,9 @@ import (
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
+	asked "starling/node/broker/request"
+	"starling/node/broker/sessions"
 	"starling/node/problem"
-	asked "starling/node/request"
-	"starling/node/sessions"
 	"starling/node/store"
 )
 

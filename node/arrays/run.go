@@ -6,8 +6,8 @@ import (
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
+	asked "starling/node/broker/request"
 	"starling/node/problem"
-	asked "starling/node/request"
 )
 
 // indexVariable tells a run which of its array it is.

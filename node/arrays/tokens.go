@@ -10,11 +10,11 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/catalogue/rucio"
 	"starling/federation/identity"
+	"starling/node/broker/offers"
+	"starling/node/broker/request"
+	"starling/node/broker/sessions"
 	"starling/node/credentials"
-	"starling/node/offers"
 	"starling/node/problem"
-	"starling/node/request"
-	"starling/node/sessions"
 	"starling/node/store"
 )
 

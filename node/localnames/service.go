@@ -16,7 +16,7 @@ import (
 	"starling/federation/identity"
 	"starling/node/audit"
 	"starling/node/billing"
-	"starling/node/booking"
+	"starling/node/broker/booking"
 	"starling/node/engine"
 	"starling/node/filestore"
 	"starling/node/problem"

@@ -6,9 +6,9 @@ import (
 	"starling/api/despatch"
 	"starling/federation/identity"
 	"starling/node/audit"
+	"starling/node/broker/request"
 	"starling/node/engine"
 	"starling/node/problem"
-	"starling/node/request"
 	"starling/node/store"
 	"starling/scheduling"
 )

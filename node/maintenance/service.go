@@ -12,7 +12,7 @@ import (
 	"starling/federation/identity"
 	"starling/federation/text"
 	"starling/node/audit"
-	"starling/node/booking"
+	"starling/node/broker/booking"
 	"starling/node/engine"
 	"starling/node/problem"
 	"starling/node/site"

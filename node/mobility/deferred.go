@@ -7,7 +7,7 @@ import (
 
 	"starling/federation/identity"
 	"starling/node/arrays"
-	"starling/node/offers"
+	"starling/node/broker/offers"
 	"starling/node/site"
 	"starling/node/store"
 )

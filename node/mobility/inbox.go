@@ -9,10 +9,10 @@ import (
 	"starling/accounting/ledger"
 	"starling/api/ivoa"
 	"starling/federation/identity"
+	"starling/node/broker/sessions"
 	"starling/node/engine"
 	"starling/node/notify"
 	"starling/node/problem"
-	"starling/node/sessions"
 	"starling/node/site"
 	"starling/node/store"
 )

@@ -12,10 +12,10 @@ import (
 	"starling/federation/backoff"
 	"starling/federation/identity"
 	"starling/node/arrays"
-	"starling/node/booking"
+	"starling/node/broker/booking"
+	"starling/node/broker/offers"
+	"starling/node/broker/sessions"
 	"starling/node/engine"
-	"starling/node/offers"
-	"starling/node/sessions"
 	"starling/node/site"
 	"starling/node/store"
 )

@@ -12,9 +12,9 @@ import (
 	"starling/federation/catalogue"
 	"starling/federation/identity"
 	"starling/federation/text"
+	"starling/node/broker/request"
 	"starling/node/credentials"
 	"starling/node/engine"
-	"starling/node/request"
 	"starling/node/store"
 	"starling/scheduling"
 )

@@ -5,8 +5,8 @@ import (
 	"sync"
 
 	"starling/federation/identity"
-	"starling/node/booking"
-	"starling/node/dispatch"
+	"starling/node/broker/booking"
+	"starling/node/broker/dispatch"
 	"starling/node/engine"
 	"starling/node/site"
 	"starling/node/store"

@@ -6,10 +6,10 @@ import (
 	"strings"
 	"sync"
 
+	"starling/node/broker/request"
 	"starling/node/data/tree"
 	"starling/node/filestore"
 	"starling/node/problem"
-	"starling/node/request"
 )
 
 // buckets are those without a key that a round has written to, by where they are.

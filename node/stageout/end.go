@@ -7,7 +7,7 @@ import (
 
 	"starling/api/ivoa"
 	"starling/federation/text"
-	"starling/node/booking"
+	"starling/node/broker/booking"
 	"starling/node/engine"
 	"starling/node/record"
 	"starling/node/store"

@@ -12,8 +12,8 @@ import (
 	"mvdan.cc/sh/v3/pattern"
 
 	"starling/api/ivoa"
+	"starling/node/broker/request"
 	"starling/node/data/tree"
-	"starling/node/request"
 )
 
 // Parcel is one entry of a session's results, and where it is sent. A directory is a parcel only

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 
+	"starling/node/broker/request"
 	"starling/node/data/tree"
 	"starling/node/problem"
-	"starling/node/request"
 )
 
 // plan says which results of a session are sent where. It is read as a stream, anew for each

@@ -14,8 +14,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/api/ivoa"
+	"starling/node/broker/request"
 	"starling/node/data/tree"
-	"starling/node/request"
 )
 
 // fakeResults are entries without content.

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"starling/node/broker/dispatch"
 	"starling/node/data/tree"
-	"starling/node/dispatch"
 )
 
 // Results is the tree that a session has written.

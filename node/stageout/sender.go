@@ -11,10 +11,10 @@ import (
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
+	"starling/node/broker/request"
 	"starling/node/credentials"
 	"starling/node/data/tree"
 	"starling/node/problem"
-	"starling/node/request"
 	"starling/node/site"
 	"starling/node/store"
 )

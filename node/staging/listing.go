@@ -11,10 +11,10 @@ import (
 
 	"starling/api/despatch"
 	"starling/federation/identity"
+	"starling/node/broker/dispatch"
+	"starling/node/broker/request"
 	"starling/node/credentials"
-	"starling/node/dispatch"
 	"starling/node/problem"
-	"starling/node/request"
 	"starling/node/storagetokens"
 	"starling/node/store"
 )

@@ -13,10 +13,10 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/fanout"
 	"starling/federation/identity"
+	"starling/node/broker/request"
 	"starling/node/data/blob"
 	"starling/node/engine"
 	"starling/node/problem"
-	"starling/node/request"
 	"starling/node/store"
 )
 

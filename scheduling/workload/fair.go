@@ -16,7 +16,7 @@ const (
 )
 
 // fair replays a log as a node schedules it: every user accepts the best offer at once. It makes the calls that package
-// node/booking makes, and decides nothing itself.
+// node/broker/booking makes, and decides nothing itself.
 type fair struct {
 	*replay
 	pools      []*scheduling.Pool

@@ -14,7 +14,7 @@ import (
 	"starling/api/auth"
 	"starling/api/internal/web"
 	"starling/federation/identity"
-	"starling/node/sessions"
+	"starling/node/broker/sessions"
 )
 
 // The routes to what runs in sessions.

@@ -6,8 +6,8 @@ import (
 
 	"starling/federation/fanout"
 	"starling/federation/identity"
+	"starling/node/broker/offers"
 	"starling/node/foreign"
-	"starling/node/offers"
 	"starling/scheduling"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"starling/federation/identity"
 	"starling/federation/tracing"
-	"starling/node/sessions"
+	"starling/node/broker/sessions"
 )
 
 // Context is one request on its way through the server: echo's context, and what

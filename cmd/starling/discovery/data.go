@@ -14,7 +14,7 @@ import (
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/client"
 	"starling/cmd/starling/internal/display"
-	"starling/node/offers"
+	"starling/node/broker/offers"
 )
 
 func NewData(a *cli.App) *cobra.Command {

@@ -14,7 +14,7 @@ import (
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/display"
 	"starling/federation/identity"
-	"starling/node/dispatch"
+	"starling/node/broker/dispatch"
 )
 
 func NewExecutors(a *cli.App) *cobra.Command {

@@ -17,8 +17,8 @@ import (
 	"starling/cmd/starling/internal/display"
 	"starling/cmd/starling/internal/when"
 	"starling/federation/identity"
-	"starling/node/explain"
-	"starling/node/offers"
+	"starling/node/broker/explain"
+	"starling/node/broker/offers"
 	"starling/node/policy"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/display"
-	"starling/node/explain/told"
+	"starling/node/broker/explain/told"
 )
 
 func NewExplain(a *cli.App) *cobra.Command {

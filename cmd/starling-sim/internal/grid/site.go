@@ -21,7 +21,7 @@ const patrolEvery = scheduling.Hour
 
 var oneCore = scheduling.Resources{Cores: 1}
 
-// site drives the scheduler of one site with one pool. It makes the calls that package node/booking makes, and decides
+// site drives the scheduler of one site with one pool. It makes the calls that package node/broker/booking makes, and decides
 // nothing itself.
 type site struct {
 	*scheduling.Site

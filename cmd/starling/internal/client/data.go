@@ -6,7 +6,7 @@ import (
 	"context"
 	"net/url"
 
-	"starling/node/offers"
+	"starling/node/broker/offers"
 )
 
 // FoundData is where data are.

@@ -3,7 +3,7 @@ package client
 import (
 	"context"
 
-	"starling/node/explain/told"
+	"starling/node/broker/explain/told"
 )
 
 // Explanation tells what became of a session, and why it waited.

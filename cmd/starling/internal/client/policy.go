@@ -7,8 +7,8 @@ import (
 	"net/url"
 	"time"
 
-	"starling/node/explain"
-	"starling/node/offers"
+	"starling/node/broker/explain"
+	"starling/node/broker/offers"
 )
 
 // CheckPolicy returns what a node's policy makes of a request: on behalf of the

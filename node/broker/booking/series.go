@@ -1,0 +1,204 @@
+package booking
+
+import (
+	"strconv"
+
+	"starling/api/ivoa"
+	"starling/node/billing"
+	"starling/node/broker/documents"
+	"starling/node/engine"
+	"starling/node/site"
+	"starling/node/store"
+	"starling/scheduling"
+)
+
+// EndExecution brings a session to the phase in which its execution has ended.
+// One that is to be executed again waits instead: CarryOn books that.
+func EndExecution(s *store.Session, phase ivoa.SessionPhase, now scheduling.Instant) {
+	s.Checkpoint = "" // the next execution of a series starts afresh
+	if store.Repeats(s) {
+		countExecution(s, phase, now)
+		if _, more := s.Times.Timing.Next(now, s.Times.Done); more {
+			if phase == ivoa.SessionCompleted {
+				store.Advance(s, ivoa.SessionReleasing, now)
+			}
+			phase = ivoa.SessionWaiting
+		} else {
+			store.Tell(s, now, ivoa.LevelInfo, "execution {execution} {outcome}; it was the last", "execution", store.NumberOf(s, now), "outcome", s.Times.Outcome())
+			phase = phaseOfAll(s)
+		}
+	}
+	if phase == ivoa.SessionFailed {
+		store.Enter(s, phase, now)
+		return
+	}
+	store.Advance(s, phase, now)
+}
+
+// countExecution notes that an execution has ended. One that began a moment
+// outside of its window has used that up all the same.
+func countExecution(s *store.Session, phase ivoa.SessionPhase, now scheduling.Instant) {
+	began := s.Attempt.Running
+	if began == 0 {
+		began = s.Attempt.Started
+	}
+	t := &s.Times
+	t.Done.Last = min(max(began, t.Window.Earliest), t.Window.Latest)
+	t.Done.Ended = now
+	if t.Done.Count++; t.Done.Count == 1 {
+		t.Done.First = t.Done.Last
+	}
+	if t.LastFailed = phase != ivoa.SessionCompleted; t.LastFailed {
+		t.Failed++
+	}
+	s.Tries, s.Unheard = 0, 0
+	s.Trail = s.Trail[max(0, len(s.Trail)-store.MaxSteps/2):] // a series may be long
+}
+
+// phaseOfAll is the phase in which a session ends that can't be executed any
+// more: COMPLETED if it is a series of which any execution was.
+func phaseOfAll(s *store.Session) ivoa.SessionPhase {
+	if s.Times.Done.Count > s.Times.Failed {
+		return ivoa.SessionCompleted
+	}
+	return ivoa.SessionFailed
+}
+
+// ContinueSeries books the next execution of a session of which one has just ended, and
+// tells those who watch.
+func (svc *Service) ContinueSeries(tx *engine.Tx, s *store.Session, veto scheduling.Span) *store.Session {
+	now := tx.Now()
+	if !store.Repeats(s) || store.Terminal(s.Phase) || s.Delivery != nil {
+		return s
+	}
+	return svc.bookNext(tx, s, now.Add(veto), news{"execution {execution} {outcome}", []string{"execution", store.NumberOf(s, now), "outcome", s.Times.Outcome()}})
+}
+
+// skipWindow gives up the window in which a session was to be executed, and books the
+// next. Where an attempt was made in the window, it was an execution, which has
+// failed.
+func (svc *Service) skipWindow(tx *engine.Tx, s *store.Session) *store.Session {
+	now := tx.Now()
+	tx.Record(svc.billing.VoidHold(s, now)...)
+	if s.Tries > 0 {
+		s = tx.Change(s, func(s *store.Session) { countExecution(s, ivoa.SessionFailed, now) })
+		return svc.ContinueSeries(tx, s, max(0, s.NotBefore.Sub(now)))
+	}
+	missed := news{"no execution could begin", nil}
+	if w := documents.IntervalOf(s.Times.Window); w != "" {
+		missed = news{"no execution could begin in {window}", []string{"window", w}}
+	}
+	return svc.bookNext(tx, s, now, missed)
+}
+
+// news is what has happened before a next execution is booked.
+type news struct {
+	template string
+	pairs    []string
+}
+
+func (n news) and(template string, pairs ...string) news {
+	return news{n.template + "; " + template, append(n.pairs[:len(n.pairs):len(n.pairs)], pairs...)}
+}
+
+// bookNext books a session's next execution in the first window in which there
+// is room for it, from an instant on, and has it paid for. Where there is no such
+// window, the session ends.
+func (svc *Service) bookNext(tx *engine.Tx, s *store.Session, from scheduling.Instant, so news) *store.Session {
+	now := tx.Now()
+	p, t := svc.state(tx).pools[s.Plan.Pool], s.Times
+	length, preparing := store.SpanOf(s), s.Plan.Preparing
+	svc.Unbook(tx, s)
+	slot, found := p.Timeline.EarliestFit(scheduling.Query{
+		Need: s.Plan.Resources, Duration: length, NotBefore: from,
+		NotAfter: scheduling.Forever.Add(-2 * length), Starts: t.Timing.Starts(t.Done).Earlier(preparing),
+	})
+	if !found {
+		return svc.endSeries(tx, s, so, "no window is left in which there is room for another")
+	}
+	start := slot.Start.Add(preparing)
+	window, _ := t.Timing.Next(start, t.Done)
+	missed := int(t.Timing.Passed(t.Window.Earliest, start, t.Done))
+	level := ivoa.LevelInfo
+	if missed > 0 {
+		so, level = so.and("windows without an execution: {missed}", "missed", strconv.Itoa(missed)), ivoa.LevelWarn
+	}
+	so = so.and("next at {start}", "start", ivoa.FormatInstant(start.Time()))
+	s = tx.Change(s, func(s *store.Session) {
+		s.Times.Window, s.Times.Unpaid = window, true
+		s.Times.Missed += missed
+		s.NotBefore = from
+		s.Plan = s.Plan.StartingAt(slot.Start)
+		s.Plan.Queued, s.Plan.Unreserved = true, true
+		s.Plan.Earliest, s.Plan.NotAfter = svc.StartBounds(window, slot.Start, preparing)
+		s.Plan.Earliest = billing.EarliestAtPrice(svc.Costs(), svc.billing.Work(tx, s), s.Plan, now)
+		store.Tell(s, now, level, so.template, so.pairs...)
+	})
+	s = svc.reserveNext(tx, s)
+	svc.PayNext(tx, s.ID)
+	return s
+}
+
+// reserveNext books the slot of a series' next execution if it is within its owner's share. If not, it stays queued.
+func (svc *Service) reserveNext(tx *engine.Tx, s *store.Session) *store.Session {
+	p, scheduler := svc.state(tx).pools[s.Plan.Pool], svc.state(tx).site
+	j := scheduler.Job(store.EntryID(s.ID))
+	if s.Held || !s.TimeBound && !scheduler.MayReserve(j, scheduling.Resources{}, p.Timeline.Capacity(), tx.Now()) {
+		return s
+	}
+	s = tx.Change(s, func(s *store.Session) { s.Plan.Queued, s.Plan.Unreserved = false, false })
+	if err := svc.Book(tx, s); err != nil {
+		svc.Log.ErrorContext(site.ThreadOf(s), "the next execution could not be booked", "session", s.ID.String(), "error", err)
+	}
+	return s
+}
+
+// StartBounds is when a plan may start so that the work begins in a window: no
+// earlier than the tariff last changed, either, which may be when the work is to
+// begin, and no later than notAfter, 0 where the window has no end.
+func (svc *Service) StartBounds(window scheduling.StartInterval, start scheduling.Instant, preparing scheduling.Span) (earliest, notAfter scheduling.Instant) {
+	bound := max(window.Earliest.Add(-preparing), 0)
+	begins := start.Add(preparing)
+	if changes := svc.Costs().Changes(svc.Now().Time(), begins.Add(1).Time()); len(changes) > 0 {
+		bound = max(bound, scheduling.InstantOf(changes[len(changes)-1]).Add(-preparing))
+	}
+	if window.Latest < scheduling.Forever {
+		notAfter = max(1, window.Latest.Add(-preparing))
+	}
+	return bound, notAfter
+}
+
+// endSeries ends a session for which there is no further execution.
+func (svc *Service) endSeries(tx *engine.Tx, s *store.Session, so news, why string) *store.Session {
+	now := tx.Now()
+	svc.state(tx).pools[s.Plan.Pool].Free(tx)
+	so = so.and(why)
+	return tx.Change(s, func(s *store.Session) {
+		store.Tell(s, now, ivoa.LevelWarn, so.template, so.pairs...)
+		store.Enter(s, phaseOfAll(s), now) // from WAITING: what it waited for comes no more
+	})
+}
+
+// SeriesMessage says on an offer what its costs are of.
+func (svc *Service) SeriesMessage(s *store.Session) ivoa.Message {
+	template, pairs := "this job repeats, and each run is charged separately: the costs are those of the first", []string{"site", string(svc.Name)}
+	if most := store.MostOf(s, s.Plan.Start); most > 0 {
+		template, pairs = template+"; at most {most} executions", append(pairs, "most", strconv.FormatInt(most, 10))
+		for _, c := range s.Costs {
+			if c.Type == ivoa.CostMonetary {
+				template += ", {total} {unit} for all at its price"
+				pairs = append(pairs, "total", PriceOf(c.Value*float64(most)), "unit", c.Unit)
+			}
+		}
+	}
+	return ivoa.NewMessage(s.Created.Time(), ivoa.LevelInfo, store.MessageRepeats, template, pairs...)
+}
+
+// PriceOf writes a price with cents, or where it has none with all that is
+// counted of one.
+func PriceOf(price float64) string {
+	if price < 0.01 {
+		return strconv.FormatFloat(price, 'f', 6, 64)
+	}
+	return strconv.FormatFloat(price, 'f', 2, 64)
+}

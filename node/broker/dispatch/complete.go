@@ -1,0 +1,398 @@
+package dispatch
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"starling/accounting"
+	"starling/accounting/ledger"
+	"starling/api/despatch"
+	"starling/api/ivoa"
+	"starling/federation/identity"
+	"starling/federation/text"
+	"starling/node/audit"
+	"starling/node/broker/booking"
+	"starling/node/data/blob"
+	"starling/node/engine"
+	"starling/node/problem"
+	"starling/node/record"
+	"starling/node/store"
+	"starling/scheduling"
+)
+
+// Complete takes the final report of an attempt. The end of the session, the
+// history entry's end and all charges are one durable write. The same report
+// again changes nothing and says so; a different one is a conflict (promise 3).
+func (svc *Service) Complete(ctx context.Context, caller identity.Caller, ref identity.UUID, c despatch.Completion) (record.CompletionAnswer, error) {
+	var none record.CompletionAnswer
+	switch c.Outcome {
+	case despatch.Completed, despatch.Partial, despatch.Failed, despatch.Abandoned:
+	default:
+		return none, &problem.Problem{Code: problem.CodeInvalid, Field: "/outcome", Detail: fmt.Sprintf("%q is no outcome: it is COMPLETED, PARTIAL, FAILED or ABANDONED", c.Outcome)}
+	}
+	if len(c.Files) > MaxFiles {
+		return none, &problem.Problem{Code: problem.CodeInvalid, Field: "/files", Detail: fmt.Sprintf("%d files; at most %d are kept of one attempt", len(c.Files), MaxFiles)}
+	}
+	if err := checkSteps(c.Steps); err != nil {
+		return none, err
+	}
+	if err := checkUsage(c.Usage); err != nil {
+		return none, err
+	}
+	if err := svc.Engine.Writable(); err != nil {
+		return none, err
+	}
+	now := svc.Now()
+	command, err := RecordCompletion(ref, c, now)
+	if err != nil {
+		return none, err
+	}
+	if err := svc.billing.CountUsage(command.Resources); err != nil {
+		return none, err
+	}
+	if entry, is, err := svc.completeMember(ctx, caller, ref, c, command.Resources); is {
+		return record.CompletionAnswer{HistoryEntry: entry}, err
+	}
+	if err := svc.awaitMembers(ctx, caller, ref, c.Fence); err != nil {
+		return none, err
+	}
+	files, err := recordFiles(c.Files, now)
+	if err != nil {
+		return none, err
+	}
+	results, err := svc.readManifest(caller, ref, c.Manifest)
+	if err != nil {
+		return none, err
+	}
+	missing := unsent(c.Files, func(f despatch.File) bool {
+		inManifest := results != nil && cmp.Or(f.Role, despatch.RoleOutput) == despatch.RoleOutput
+		return inManifest || svc.sent(ctx, caller, ref, c.Fence, f)
+	})
+	var answer accounting.HistoryEntry
+	var late error // it is no attempt in progress, or not the caller's
+	err = svc.Engine.Do(ctx, func(tx *engine.Tx) error {
+		a, err := svc.attemptFor(tx, caller, ref, c.Fence)
+		if err != nil {
+			late = err
+			return err
+		}
+		if err := audit.CheckIDs(c.IDs, tx.Session(a.Session)); err != nil {
+			return err
+		}
+		a.results = results
+		answer = a.Conclude(tx, c, command, files)
+		return nil
+	})
+	if late != nil {
+		return svc.completedBefore(ctx, caller, ref, command, svc.overdue(ctx, caller, ref, late))
+	}
+	if err != nil {
+		return none, err
+	}
+	said := record.CompletionAnswer{HistoryEntry: answer}
+	if missing != "" {
+		said.Messages = []string{missing}
+		svc.keepNotes(accounting.AddNote{Ref: command.Ref, Key: "unsent", Time: command.Recorded, Text: missing})
+	}
+	return said, nil
+}
+
+// unsent says which files of a completion nobody will ever read: they have no location, and
+// were not sent. They stay listed, since that they were made is worth knowing.
+func unsent(files []despatch.File, sent func(despatch.File) bool) string {
+	var names []string
+	for _, f := range files {
+		if f.Location == "" && !sent(f) {
+			names = append(names, f.Name)
+		}
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	return text.Line(fmt.Sprintf("files that can't be read here, since they have no location and were not sent with this role and checksum before the completion: %d, as %s",
+		len(names), strings.Join(names[:min(len(names), 3)], ", ")), 1000)
+}
+
+// sent reports whether a file of a completion can be read here. One that has come without its size
+// and checksum is compared with those of the completion now.
+func (svc *Service) sent(ctx context.Context, caller identity.Caller, ref identity.UUID, fence uint64, f despatch.File) bool {
+	if svc.Uploads == nil {
+		return false
+	}
+	kept := blob.File{Attempt: ref, Role: cmp.Or(f.Role, despatch.RoleOutput), Name: f.Name}
+	if file, err := svc.Uploads.Open(kept, f.SHA256); err == nil {
+		file.Close()
+		return true
+	}
+	file, err := svc.Uploads.Open(kept, "")
+	if err != nil {
+		return false
+	}
+	defer file.Close()
+	if info, err := file.Stat(); err != nil || info.Size() != f.Bytes {
+		return false
+	}
+	have, err := svc.Receive(ctx, caller, ref, fence, despatch.Piece{
+		Name: f.Name, Role: kept.Role, Offset: f.Bytes, Bytes: f.Bytes, SHA256: f.SHA256,
+	}, strings.NewReader(""))
+	return err == nil && have.Bytes == f.Bytes
+}
+
+// held is what of an estimate is released as the charge is posted: nothing where
+// the session will be despatched again, and keeps its hold.
+func held(estimate []accounting.Quantity, again bool) []accounting.Quantity {
+	if again {
+		return nil
+	}
+	return estimate
+}
+
+// completedBefore answers a completion of an attempt that has ended already.
+func (svc *Service) completedBefore(ctx context.Context, caller identity.Caller, ref identity.UUID, command accounting.CompleteAttempt, refused error) (record.CompletionAnswer, error) {
+	p, ok := refused.(*problem.Problem)
+	if !ok || p.Code != problem.CodeConflict {
+		return record.CompletionAnswer{}, refused
+	}
+	kept, err := svc.attemptKept(caller, ref)
+	if err != nil {
+		return record.CompletionAnswer{}, err
+	}
+	if kept.Completion != "" && kept.Completion == command.Digest() {
+		answer := record.CompletionAnswer{Duplicate: true}
+		err := svc.record.Look(ctx, nil, func(view accounting.View) (err error) {
+			answer.HistoryEntry, err = ledger.History(view, accounting.Everyone(), command.Ref)
+			return err
+		})
+		return answer, err
+	}
+	if kept.Completion != "" {
+		refused = problem.New(problem.CodeConflict, "attempt %s was completed with another report; an operator can correct it", ref)
+	}
+	svc.keepNotes(accounting.AddNote{
+		Ref: command.Ref, Key: accounting.Key("late-" + command.Digest()), Time: command.Recorded,
+		Text: fmt.Sprintf("refused: a completion %s that came after the end", command.Outcome),
+	})
+	return record.CompletionAnswer{}, refused
+}
+
+// Conclude ends an attempt as its executor says.
+func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command accounting.CompleteAttempt, files []accounting.Update) accounting.HistoryEntry {
+	now := tx.Now()
+	s := tx.Session(a.Session)
+	began := s.Attempt.Running
+	switch {
+	case began == 0 && s.Attempt.Queued != 0: // it never did
+		began = now
+	case began == 0:
+		began = s.Attempt.Started
+	}
+	until := now
+	cancelled := store.CancelledAt(s)
+	if cancelled != 0 { // promise 7: the bill stops there
+		until = cancelled
+		if began > cancelled { // it was late to say that it had begun, or never did
+			if began = s.Attempt.Started; s.Attempt.Queued != 0 {
+				began = cancelled
+			}
+		}
+	}
+	digest := command.Digest() // of what was reported, before anything is changed
+	a.usage = a.finalUsage(s, c)
+	withMembers(s, &c, &command)
+	written := a.Keep(c.Files)
+	if a.overflowed && c.Manifest == nil && achieved(c) {
+		c.Outcome, c.Failure = despatch.Failed, &despatch.Failure{Code: despatch.CodeResults, Message: fmt.Sprintf(
+			"the executor has listed more than %d files, and sends no manifest: the others are lost. Put them into an archive, or have the executor upgraded", MaxFiles)}
+		command.Outcome, command.Failure = accounting.Phase(c.Outcome), &accounting.Failure{Code: c.Failure.Code, Message: c.Failure.Message}
+	}
+	command.Started = accounting.Instant(began)
+	if command.Time < command.Started || command.Time > command.Recorded { // of a wrong clock
+		command.Time = command.Recorded
+	}
+	if len(files) > 0 { // which are the first that the record hears, where nothing was reported before
+		a.known = cmp.Or(a.known, files[0].Recorded)
+	}
+	command.Time = max(command.Time, a.dated, a.known)
+	if cancelled != 0 {
+		command.Resources = a.svc.billing.UsedUntil(s, command.Resources, began, until, scheduling.Instant(command.Time))
+	}
+	command.Resources = a.svc.billing.WithFootprint(s, command.Resources, until.Sub(began))
+	var notes, discounts []accounting.Command
+	if wasPreempted(s) && !achieved(c) {
+		notes = append(notes, waive(s, &command, until.Sub(began)))
+	} else {
+		notes, discounts = a.svc.billing.Charge(tx, s, &command, began, until)
+	}
+	tx.Record(recordUpdates(a.Ref, files)...)
+	tx.Record(notes...)
+	if a.results != nil && a.results.Manifest.Unlisted > 0 {
+		tx.Record(accounting.AddNote{Ref: command.Ref, Key: "unlisted", Time: command.Recorded, Text: fmt.Sprintf(
+			"the history doesn't list %d of the results; `starling files` lists all", a.results.Manifest.Unlisted)})
+	}
+
+	again, hold := a.mayTryAgain(s, c), store.HoldOf(s)
+	command.Draws = a.svc.billing.DrawExcess(tx, s, command.Charges, held(command.Estimate, again))
+	s = tx.Change(s, func(s *store.Session) {
+		dequeue(s, now)
+		s.Attempt.Ended, s.Attempt.Steps, s.Attempt.Usage = true, stepsOf(s, c), a.totalUsage()
+		s.ExitCode = c.ExitCode
+		if again {
+			warnOfCheckpoint(s, c.CheckpointError, now)
+		}
+		if !again {
+			if c.Failure != nil {
+				s.Messages = store.AppendMessage(s.Messages, store.AttemptMessage(s, levelOf(s, c), reasonOf(c), now))
+			}
+			a.endSession(s, c, now)
+			a.svc.booking.LeaveStorage(tx, s, a.Executor)
+		}
+	})
+	a.Finish(tx, s)
+	entry := a.svc.entryOf(tx, s, a, command)
+	ref, kept := a.Ref, a.Kept(a.svc.booking.Executors(tx)[a.Executor])
+	kept.Completion, kept.Results, kept.Samples = digest, a.results, a.samples()
+	tx.Store(func(disk *store.Tx) error {
+		if err := disk.DeleteUpdates(ref); err != nil {
+			return err
+		}
+		if err := putFiles(disk, ref, written); err != nil {
+			return err
+		}
+		return disk.PutAttempt(ref, kept)
+	})
+	// A hold that is given back since there is no other try pays for this one: so the
+	// charge is recorded behind that.
+	if again {
+		a.svc.tryAgain(tx, s, reasonOf(c), veto(s, c))
+	} else {
+		command.Hold = hold
+		if s.Delivery != nil { // before the charge, so that nobody takes the session for ended
+			tx.Record(a.svc.billing.HoldResults(s, now))
+		}
+		tx.Record(a.svc.billing.VoidAdded(s, now)...)
+		a.svc.booking.ContinueSeries(tx, s, veto(s, c))
+	}
+	tx.Record(command)
+	tx.Record(discounts...)
+	a.svc.Counts.Completed(string(c.Outcome), now.Sub(began))
+	return entry
+}
+
+// endSession brings a session to its last phase, unless it is there already
+// because its owner has cancelled it.
+func (a *Attempt) endSession(s *store.Session, c despatch.Completion, now scheduling.Instant) {
+	outcome := c.Outcome
+	switch {
+	case store.Terminal(s.Phase):
+	case a.Stop != nil && a.Stop.Reason == despatch.StopWalltime && !achieved(c):
+		s.Messages = store.AppendMessage(s.Messages, ivoa.NewMessage(now.Time(), ivoa.LevelError, store.MessageAttempt,
+			"stopped: it ran for longer than the {booked} that were booked; ask for more",
+			"booked", text.Duration(s.Plan.Duration.Duration()), "duration", store.Duration(s.Plan.Duration)))
+		fail(s, now)
+	case outcome == despatch.Completed || outcome == despatch.Partial:
+		if outcome == despatch.Partial {
+			s.Messages = store.AppendMessage(s.Messages, ivoa.NewMessage(now.Time(), ivoa.LevelWarn, store.MessageAttempt, "the executor completed only part of the work"))
+		}
+		if s.Attempt.Running == 0 {
+			s.Attempt.Running = s.Attempt.Started
+		}
+		if s.Results > 0 {
+			store.Deliver(s, now)
+			return
+		}
+		booking.EndExecution(s, ivoa.SessionCompleted, now)
+	default:
+		fail(s, now)
+	}
+}
+
+// fail ends an execution that has failed, unless its results are sent first.
+func fail(s *store.Session, now scheduling.Instant) {
+	if !store.DeliverFailed(s, now) {
+		booking.EndExecution(s, ivoa.SessionFailed, now)
+	}
+}
+
+// reasonOf says in a line why an attempt didn't come to its end.
+func reasonOf(c despatch.Completion) string {
+	if c.Failure == nil {
+		return string(c.Outcome)
+	}
+	return fmt.Sprintf("%s: %s (code %d)", c.Outcome, c.Failure.Message, c.Failure.Code)
+}
+
+// levelOf is the log level of a final failure, which is expected where the session was
+// cancelled.
+func levelOf(s *store.Session, c despatch.Completion) ivoa.Level {
+	if s.Phase == ivoa.SessionCancelled || c.Failure.Retry {
+		return ivoa.LevelWarn
+	}
+	return ivoa.LevelError
+}
+
+// achieved reports whether an executor says that there is a result. It is
+// believed, also when it had been told to stop: the order may have crossed the
+// end of the work.
+func achieved(c despatch.Completion) bool {
+	return (c.Outcome == despatch.Completed || c.Outcome == despatch.Partial) && (c.ExitCode == nil || *c.ExitCode == 0)
+}
+
+// Finish forgets an attempt and frees what it had.
+func (a *Attempt) Finish(tx *engine.Tx, s *store.Session) {
+	a.dismiss(tx, s)
+	if p := a.svc.booking.Pools(tx)[s.Plan.Pool]; p != nil {
+		a.svc.booking.Release(tx, s)
+		a.svc.serve(tx, p)
+	}
+}
+
+// dismiss forgets an attempt: its executor works on it no more.
+func (a *Attempt) dismiss(tx *engine.Tx, s *store.Session) {
+	delete(a.svc.state(tx).attempts, a.Ref)
+	a.letGo()
+	for _, m := range a.members {
+		m.dismiss(tx)
+	}
+	if a.svc.Uploads != nil {
+		a.svc.Uploads.Ended(a.Ref)
+	}
+	if e := a.svc.booking.Executors(tx)[a.Executor]; e != nil {
+		e.Running--
+	}
+	a.occupy(tx, s, false)
+}
+
+// recordFiles makes updates of the files of a completion.
+func recordFiles(files []despatch.File, now scheduling.Instant) ([]accounting.Update, error) {
+	updates := make([]accounting.Update, 0, len(files))
+	for i, f := range files {
+		if err := f.Check(); err != nil {
+			return nil, &problem.Problem{Code: problem.CodeInvalid, Field: fmt.Sprintf("/files/%d", i), Detail: fmt.Sprintf("%.200q can't be listed: %v", f.Name, err)}
+		}
+		u := recorded(despatch.Update{Key: "file-" + strconv.Itoa(i), Type: despatch.FileSeen, File: &f}, now)
+		if err := (accounting.RecordUpdates{Ref: SomeRef, Updates: []accounting.Update{u}}).Validate(); err != nil {
+			return nil, &problem.Problem{Code: problem.CodeInvalid, Field: fmt.Sprintf("/files/%d", i), Detail: whyNot(err)}
+		}
+		updates = append(updates, u)
+	}
+	return updates, nil
+}
+
+// entryOf is the history entry of a completed attempt as it will be recorded,
+// without what was reported piece by piece.
+func (svc *Service) entryOf(tx *engine.Tx, s *store.Session, a *Attempt, c accounting.CompleteAttempt) accounting.HistoryEntry {
+	entry := accounting.HistoryEntry{
+		HistoryRef: c.Ref, Session: accounting.SessionID(s.ID.String()), Phase: c.Outcome, Attempt: s.Attempt.Number,
+		Node: accounting.NodeName(svc.Name), Executor: accounting.ExecutorID(a.Executor.String()),
+		Owners: audit.OwnersOf(s), Period: svc.billing.Period(s), Opened: accounting.Instant(s.Attempt.Started), Started: c.Started,
+		Ended: c.Time, Updated: c.Recorded, Resources: c.Resources, Estimate: c.Estimate, Charges: c.Charges,
+		Tariff: c.Tariff, Failure: c.Failure, Quality: c.Quality, ExitCode: c.ExitCode,
+	}
+	if e := svc.booking.Executors(tx)[a.Executor]; e != nil {
+		entry.ExecutorName = e.Registration.Name
+	}
+	return entry
+}

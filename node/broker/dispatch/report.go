@@ -1,0 +1,348 @@
+package dispatch
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"starling/accounting"
+	"starling/api/despatch"
+	"starling/api/ivoa"
+	"starling/federation/identity"
+	"starling/federation/text"
+	"starling/node/broker/request"
+	"starling/node/engine"
+	"starling/node/events"
+	"starling/node/problem"
+	"starling/node/store"
+	"starling/scheduling"
+	"starling/scheduling/transfer"
+)
+
+// Bounds of what executors report.
+const MaxReport = 1000 // updates
+
+// Report takes an executor's updates: those that are new are recorded, in order
+// and durably, those that came before are counted as duplicates. It renews the
+// lease. With patience, the answer is held back until there is an order for the
+// executor, as long as the patience lasts.
+func (svc *Service) Report(ctx context.Context, caller identity.Caller, ref identity.UUID, report despatch.Updates, patience time.Duration) (despatch.UpdatesAnswer, error) {
+	var answer despatch.UpdatesAnswer
+	if err := checkUpdates(report.Updates); err != nil {
+		return answer, err
+	}
+	if err := checkUsage(report.Usage); err != nil {
+		return answer, err
+	}
+	if err := svc.Engine.Writable(); err != nil {
+		return answer, err
+	}
+	if answer, is, err := svc.reportMember(ctx, caller, ref, report, patience); is {
+		return answer, err
+	}
+	var a *Attempt
+	var late error // it is no attempt in progress, or not the caller's
+	var refused error
+	var longer <-chan struct{}
+	ticket := svc.Engine.Decide(func(tx *engine.Tx) {
+		if a, late = svc.attemptFor(tx, caller, ref, report.Fence); late != nil {
+			return
+		}
+		if refused = a.checkConnectors(tx, report.Updates); refused != nil {
+			return
+		}
+		fresh, digests, duplicates := a.sift(report.Updates)
+		answer.Accepted, answer.Duplicates = len(report.Updates)-duplicates, duplicates
+		a.take(tx, fresh, digests)
+		if report.Usage != nil && (a.usage == nil || report.Usage.Seconds >= a.usage.Seconds) {
+			a.usage = report.Usage
+		}
+		if duplicates > 0 { // what they repeat may not be durable yet, and the executor will forget it
+			tx.Ticket()
+		}
+		a.Renew(tx.Now())
+		a.Waiting++
+		longer = a.longer
+		if may := changedWalltime(tx.Session(a.Session)); may > 0 && report.WalltimeSeconds > 0 && may != report.WalltimeSeconds {
+			patience = 0
+		}
+		if a.hasNewShell() {
+			patience = 0
+		}
+	})
+	if late != nil {
+		return answer, svc.lateReport(accounting.Ref(ref.String()), report, svc.overdue(ctx, caller, ref, late))
+	}
+	if refused != nil {
+		return answer, refused
+	}
+	defer a.heard()
+	if err := problem.OfStore(ticket.Wait()); err != nil {
+		return answer, err
+	}
+	a.awaitOrder(ctx, longer, patience)
+	svc.Engine.Decide(func(tx *engine.Tx) {
+		answer.Stop, answer.Lease, answer.WalltimeSeconds = a.Stop, a.Renew(tx.Now()), changedWalltime(tx.Session(a.Session))
+		answer.Shells = a.announceShells()
+	})
+	return answer, nil
+}
+
+// awaitOrder waits until there is an order for an attempt's executor, or it may take longer.
+func (a *Attempt) awaitOrder(ctx context.Context, longer <-chan struct{}, patience time.Duration) {
+	// A report that is held for longer than half a lease would risk it.
+	patience = min(patience, MaxWait, a.Span.Duration()/2)
+	if patience <= 0 {
+		return
+	}
+	timer := time.NewTimer(patience)
+	defer timer.Stop()
+	select {
+	case <-a.Stopped:
+	case <-longer:
+	case <-timer.C:
+	case <-ctx.Done():
+	}
+}
+
+// heard renews the lease at the end of a report.
+func (a *Attempt) heard() {
+	a.svc.Engine.Decide(func(tx *engine.Tx) {
+		a.Waiting--
+		a.Renew(tx.Now())
+	})
+}
+
+// errEnded says that an attempt is not in progress; overdue says why.
+var errEnded = errors.New("the attempt is not in progress")
+
+// overdue says what became of an attempt that is not in progress; other errors
+// stay as they are.
+func (svc *Service) overdue(ctx context.Context, caller identity.Caller, ref identity.UUID, err error) error {
+	if !errors.Is(err, errEnded) {
+		return err
+	}
+	if err := svc.Engine.Settle(ctx); err != nil {
+		return err
+	}
+	if _, err := svc.attemptKept(caller, ref); err != nil {
+		return err
+	}
+	return problem.New(problem.CodeConflict, "attempt %s has ended: its lease was lost, or it was completed", ref)
+}
+
+// lateReport keeps a note of a report that came too late, and returns why it
+// was refused.
+func (svc *Service) lateReport(ref accounting.Ref, report despatch.Updates, refused error) error {
+	p, ok := refused.(*problem.Problem)
+	if !ok || p.Code != problem.CodeConflict {
+		return refused
+	}
+	now := svc.Now()
+	var notes []accounting.Command
+	for _, u := range report.Updates {
+		if u.Type != despatch.Heartbeat && len(notes) < 10 {
+			notes = append(notes, accounting.AddNote{
+				Ref: ref, Key: accounting.Key("late-" + u.Key), Time: accounting.Instant(now),
+				Text: fmt.Sprintf("refused, too late: %s, with fence %d", lateText(u), report.Fence),
+			})
+		}
+	}
+	svc.keepNotes(notes...)
+	return refused
+}
+
+// lateText is what an update that came too late would have said, in short.
+func lateText(u despatch.Update) string {
+	said := strings.Join(slices.DeleteFunc([]string{string(u.Type), u.Action, u.Message}, func(s string) bool { return s == "" }), " ")
+	if u.Exposure != nil {
+		said += " " + u.Exposure.ID
+	}
+	return text.Line(said, 300)
+}
+
+// keepNotes adds notes to the record.
+func (svc *Service) keepNotes(notes ...accounting.Command) {
+	ticket := svc.Engine.Decide(func(tx *engine.Tx) {
+		for _, n := range notes {
+			if n.Validate() == nil {
+				tx.Record(n)
+			}
+		}
+	})
+	if err := ticket.Wait(); err != nil {
+		svc.Log.Warn("a note of a late report is lost", "error", err)
+	}
+}
+
+// checkUpdates refuses a report that makes no sense, as a whole.
+func checkUpdates(updates []despatch.Update) error {
+	if len(updates) > MaxReport {
+		return problem.New(problem.CodeInvalid, "%d updates in one report; send at most %d at a time", len(updates), MaxReport)
+	}
+	for i, u := range updates {
+		if u.Type == despatch.Heartbeat {
+			continue
+		}
+		if err := checkType(u, fmt.Sprintf("/updates/%d", i)); err != nil {
+			return err
+		}
+		if u.Bytes < 0 {
+			return &problem.Problem{Code: problem.CodeInvalid, Field: fmt.Sprintf("/updates/%d/bytes", i), Detail: "data have 0 bytes or more"}
+		}
+		if u.Step != nil {
+			if err := u.Step.Check(); err != nil {
+				return &problem.Problem{Code: problem.CodeInvalid, Field: fmt.Sprintf("/updates/%d/step", i), Detail: err.Error()}
+			}
+		}
+		for _, f := range filesOf(u) {
+			if err := f.Check(); err != nil {
+				return &problem.Problem{Code: problem.CodeInvalid, Field: fmt.Sprintf("/updates/%d", i), Detail: fmt.Sprintf("%.200q can't be listed: %v", f.Name, err)}
+			}
+		}
+		command := accounting.RecordUpdates{Ref: SomeRef, Updates: []accounting.Update{recorded(u, 1)}}
+		if err := command.Validate(); err != nil {
+			return &problem.Problem{Code: problem.CodeInvalid, Field: fmt.Sprintf("/updates/%d", i), Detail: whyNot(err)}
+		}
+		if size := sizeOfUpdate(command.Updates[0]); size > maxUpdateBytes {
+			return problem.New(problem.CodeInvalid, "update %q has some %d bytes; at most %d are recorded of one: send its files in several updates", u.Key, size, maxUpdateBytes)
+		}
+	}
+	return nil
+}
+
+// take applies new updates to the session of an attempt.
+func (a *Attempt) take(tx *engine.Tx, fresh []despatch.Update, digests []uint64) {
+	s := tx.Session(a.Session)
+	if s == nil || len(fresh) == 0 {
+		return
+	}
+	now := tx.Now()
+	a.heardOf = now
+	if len(digests) > 0 && len(a.Seen) == MaxUpdates { // with the last of them, and so once
+		fresh = append(fresh, despatch.Update{Key: "last-line", Type: despatch.LogLine, Time: now.Time(),
+			Message: fmt.Sprintf("there have been %d reports of this attempt: further lines of its log are not kept", MaxUpdates)})
+	}
+	updates := make([]accounting.Update, 0, len(fresh))
+	var passing []events.Event
+	var files []despatch.File
+	var learned []transfer.Change
+	next := *s
+	for _, u := range fresh {
+		r := recorded(u, now)
+		a.date(&r, accounting.Instant(s.Attempt.Started))
+		updates = append(updates, r)
+		files = append(files, filesOf(u)...)
+		at := a.timeOf(&next, u, now)
+		learned = append(learned, a.learn(tx, s, u, at)...)
+		if e, ok := a.svc.applyUpdate(tx, &next, u, at); ok {
+			passing = append(passing, e)
+		}
+	}
+	if slices.ContainsFunc(fresh, changesSession) {
+		a.follow(tx, s, tx.Change(s, func(s *store.Session) { modified := s.Modified; *s = next; s.Modified = modified }))
+	}
+	a.svc.Counts.Updates(len(fresh))
+	ref, written := a.Ref, a.Keep(files)
+	tx.Record(recordUpdates(ref, updates)...)
+	tx.Store(func(disk *store.Tx) error {
+		if err := putFiles(disk, ref, written); err != nil {
+			return err
+		}
+		if err := putLearned(disk, learned); err != nil {
+			return err
+		}
+		return disk.PutUpdates(ref, digests)
+	})
+	tx.OnDurable(func() { a.svc.Hub.Pass(s.ID, passing) })
+}
+
+// changesSession reports whether an update changes its session's own record. Most
+// go into the history, and into rows of their own.
+func changesSession(u despatch.Update) bool {
+	switch u.Type {
+	case despatch.ExposureTaken, despatch.FileSeen, despatch.LogLine:
+		return false
+	}
+	return true
+}
+
+// filesOf is what an update says of files.
+func filesOf(u despatch.Update) []despatch.File {
+	switch {
+	case u.Type == despatch.FileSeen && u.File != nil:
+		return []despatch.File{*u.File}
+	case u.Type == despatch.ExposureTaken && u.Exposure != nil:
+		return u.Exposure.Files
+	}
+	return nil
+}
+
+// applyUpdate changes a session as an update says, and returns the passing
+// event that those who watch it should see, if it is one.
+func (svc *Service) applyUpdate(tx *engine.Tx, s *store.Session, u despatch.Update, now scheduling.Instant) (events.Event, bool) {
+	switch u.Type {
+	case despatch.ActionStarted, despatch.ActionCompleted:
+		svc.applyAction(tx, s, u, now)
+		noteUpdate(s, u, now)
+	case despatch.ActionFailed:
+		noteUpdate(s, u, now)
+	case despatch.ConnectorOpened:
+		s.Connectors = putConnector(s.Connectors, *u.Connector, now)
+		return events.Event{Time: now.Time(), Type: events.EventLog, Message: textOf(u)}, true
+	case despatch.ConnectorClosed:
+		s.Connectors = closeConnector(s.Connectors, u.Connector.Name, now)
+		return events.Event{Time: now.Time(), Type: events.EventLog, Message: textOf(u)}, true
+	case despatch.Progressed:
+		svc.queue(s, u, now)
+		s.Progress = u.Progress
+		return events.Event{Time: now.Time(), Type: events.EventProgress, Progress: u.Progress, Message: u.Message, Start: u.Start}, true
+	case despatch.LogLine:
+		return events.Event{Time: now.Time(), Type: events.EventLog, Message: u.Message}, true
+	}
+	return events.Event{}, false
+}
+
+// applyAction moves a session's phase as its actions go on. The user may have
+// cancelled it meanwhile: a terminal phase stays.
+func (svc *Service) applyAction(tx *engine.Tx, s *store.Session, u despatch.Update, now scheduling.Instant) {
+	started := u.Type == despatch.ActionStarted
+	stage, complete := request.Staged(s, u.Action)
+	main, last := request.IsMain(s, u.Action)
+	switch {
+	case stage > 0:
+		store.Advance(s, ivoa.SessionPreparing, now)
+		if !started && complete && stage == s.Stages {
+			store.Advance(s, ivoa.SessionAvailable, now)
+		}
+	case main && started:
+		if s.Attempt.Queued != 0 {
+			postpone(s, now)
+			dequeue(s, now)
+		}
+		if store.Advance(s, ivoa.SessionRunning, now) && s.Attempt.Running == 0 {
+			s.Attempt.Running = now
+			svc.stretch(tx, s)
+		}
+	case main:
+		if s.Attempt.Running == 0 {
+			s.Attempt.Running = now
+		}
+		if last {
+			store.Advance(s, ivoa.SessionReleasing, now)
+		}
+	}
+}
+
+// putFiles stores files of an attempt.
+func putFiles(tx *store.Tx, ref identity.UUID, files []despatch.File) error {
+	for _, f := range files {
+		if err := tx.PutFile(ref, f); err != nil {
+			return err
+		}
+	}
+	return nil
+}

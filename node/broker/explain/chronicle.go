@@ -1,0 +1,60 @@
+package explain
+
+import (
+	"starling/accounting"
+	"starling/api/ivoa"
+	"starling/federation/identity"
+	"starling/node/broker/explain/told"
+	"starling/node/store"
+	"starling/scheduling"
+)
+
+// What is told of a session.
+type (
+	Explanation = told.Explanation
+	Chapter     = told.Chapter
+)
+
+// The phases that only chapters have, beside those of sessions.
+const (
+	phaseOffered    = string(ivoa.SessionOffered)
+	phaseWaiting    = string(ivoa.SessionWaiting)
+	phaseDespatched = "DESPATCHED"
+	phasePreparing  = string(ivoa.SessionPreparing)
+	phaseRunning    = string(ivoa.SessionRunning)
+	phaseReleasing  = string(ivoa.SessionReleasing)
+)
+
+// Material is what an explanation is made of.
+type Material struct {
+	Now  scheduling.Instant
+	ID   identity.UUID
+	Node identity.NodeName // whose session it is
+	// Session is nil where this node hasn't it, or no longer. Set is that which offered it.
+	Session *store.Session
+	Set     *store.OfferSet
+	// Attempts are those on record, the oldest first, with what was reported of them.
+	Attempts []accounting.HistoryEntry
+	Outages  []store.Outage
+	// Present is how a session that waits stands now; nil: it doesn't wait, or nobody knows.
+	Present *Present
+	// Stranded are the runs of an array that are at unreachable sites.
+	Stranded []Stranded
+}
+
+// Present is for whom a session waits, of all executors that might run it.
+type Present struct {
+	Able   int  // could run it and are there
+	Away   int  // could run it and haven't been heard of for a while
+	Unable int  // never can
+	Closed bool // they don't work now
+}
+
+// The kinds of reasons.
+const (
+	kindWait    = "urn:starling:message:wait"    // why it began no earlier
+	kindEvent   = "urn:starling:message:event"   // what happened
+	kindData    = "urn:starling:message:staging" // how long data took
+	kindAccount = "urn:starling:message:account" // what it held and was charged
+	kindUnknown = "urn:starling:message:unknown" // what isn't on record
+)

@@ -1,0 +1,170 @@
+package explain
+
+import (
+	"context"
+	"time"
+
+	"starling/accounting"
+	"starling/api/ivoa"
+	"starling/federation/identity"
+	"starling/node/audit"
+	"starling/node/broker/offers"
+	"starling/node/broker/request"
+	"starling/node/config"
+	"starling/node/engine"
+	"starling/node/policy"
+	"starling/scheduling"
+)
+
+// PolicyCheck is what a site's policy says of a request, and how it comes to that.
+type PolicyCheck struct {
+	Node   identity.NodeName    `json:"node"`
+	As     offers.PolicySubject `json:"as"`
+	Result ivoa.Result          `json:"result"`
+	// Rule is the rule or the quota that has decided; "" where none did.
+	Rule string `json:"rule,omitempty"`
+	// Messages say why it is NO, or what is cut down.
+	Messages []string         `json:"messages,omitempty"`
+	Rules    []policy.Step    `json:"rules,omitempty"`
+	Caps     []policy.Ceiling `json:"caps,omitempty"`
+	// Offer is the one for which rules about offers were judged: at the time that was
+	// given, as large as is allowed.
+	Offer  PolicyOffer       `json:"offer"`
+	Quotas []policy.Standing `json:"quotas,omitempty"`
+	// Offline says that no node was asked, so that nobody knows what is used of quotas.
+	Offline bool `json:"offline,omitempty"`
+}
+
+// PolicyOffer is an offer as rules see it: sizes in cores and GiB.
+type PolicyOffer struct {
+	Start   time.Time          `json:"start"`
+	End     time.Time          `json:"end"`
+	Cores   int64              `json:"cores"`
+	Memory  int64              `json:"memory"`
+	Storage int64              `json:"storage"`
+	GPUs    int64              `json:"gpus"`
+	Price   map[string]float64 `json:"price,omitempty"`
+}
+
+// Explainer says what a site's policy makes of requests. It needs no broker, so
+// that a policy can be tried out before a node has it.
+type Explainer struct {
+	Name   identity.NodeName
+	Policy *policy.Policy
+	Costs  accounting.CostModel
+	Offers config.Offers
+	Urgent config.Urgent
+}
+
+// Explain decides on a request without looking for room: for a caller, as if an
+// offer began at a time. Nothing is used of any quota. The error is a *problem.Problem for
+// a request that makes no sense.
+func (e Explainer) Explain(as identity.Caller, req *ivoa.ExecutionRequest, notices []ivoa.Notice, priority scheduling.Priority, at time.Time) (*PolicyCheck, error) {
+	parsed, err := request.Parse(req, notices, at, e.Offers)
+	if err != nil {
+		return nil, err
+	}
+	check := e.explain(as, &offers.Inquiry{Parsed: *parsed, Priority: priority}, at, policy.NewTally(e.Policy))
+	check.Offline = true
+	return check, nil
+}
+
+// CheckPolicy says what the site's policy makes of a request without asking for
+// offers: for the caller or, where operators and auditors ask, for another; as if an
+// offer began at a time, zero being now.
+func (svc *Service) CheckPolicy(ctx context.Context, caller identity.Caller, whom offers.PolicySubject, req *ivoa.ExecutionRequest, notices []ivoa.Notice, priority scheduling.Priority, at time.Time) (*PolicyCheck, error) {
+	as, err := offers.AsWhom(caller, whom)
+	if err != nil {
+		return nil, err
+	}
+	if at.IsZero() {
+		at = svc.Now().Time()
+	}
+	notices = append(notices, svc.offers.Install(ctx, caller, req)...)
+	parsed, err := request.Parse(req, notices, svc.Now().Time(), svc.Offers, svc.offers.Known(ctx, as, req))
+	if err != nil {
+		return nil, err
+	}
+	e := Explainer{svc.Name, svc.Policy(), svc.Costs(), svc.Offers, svc.Scheduling().Urgent}
+	var check *PolicyCheck
+	svc.Engine.Decide(func(tx *engine.Tx) {
+		check = e.explain(as, &offers.Inquiry{Parsed: *parsed, Priority: priority}, at, svc.booking.Tally(tx))
+	})
+	return check, nil
+}
+
+func (e Explainer) explain(as identity.Caller, q *offers.Inquiry, at time.Time, tally *policy.Tally) *PolicyCheck {
+	check := &PolicyCheck{
+		Node: e.Name, Result: ivoa.Yes,
+		As: offers.PolicySubject{User: as.User, Issuer: as.Subject.Issuer, Groups: as.Groups, Proposal: as.Proposal},
+	}
+	for _, m := range q.Objections { // the request's own faults
+		check.no("", m.Text)
+	}
+	if why := offers.PriorityObjection(e.Name, e.Urgent, as, q.Priority, at); why != nil {
+		check.no("scheduling.urgent", why.Text)
+	}
+	d := e.Policy.Decide(q.Judged(as, tally.Sessions(as.User)))
+	check.Caps, check.Rules = d.Caps, d.Trace()
+	for _, remark := range d.Remarks {
+		check.Messages = append(check.Messages, remark.String())
+	}
+	if !d.Allowed {
+		check.no(d.Rule, d.Message.String())
+	}
+	size := e.quotas(check, as, q, d, tally, at)
+	offer := e.offer(as, q, size, scheduling.InstantOf(at))
+	judged := d.Allowed && d.Judged()
+	if least := q.Demand.Min; judged && size != least && !d.Offer(offer).Allowed { // then it is offered what is allowed
+		size = least
+		offer = e.offer(as, q, size, scheduling.InstantOf(at))
+	}
+	check.Offer = PolicyOffer{offer.Start, offer.End, size.Cores, size.Memory, size.Storage, size.GPUs, offer.Price}
+	if !judged {
+		return check
+	}
+	v := d.Offer(offer)
+	check.Rules = v.Trace()
+	if !v.Allowed {
+		possible := check.Result == ivoa.Yes && e.Policy.JudgesTimes(v.Rule)
+		check.no(v.Rule, v.Message.String())
+		if start, allowed := offers.PutOff(d, offer, q.Demand, e.Offers.Horizon); possible && allowed {
+			check.Messages = append(check.Messages, "it is allowed from "+ivoa.FormatInstant(start)+", and would be offered for then")
+		}
+	} else if check.Result == ivoa.Yes {
+		check.Rule = v.Rule
+	}
+	return check
+}
+
+// no makes the answer NO; what said so first has decided.
+func (c *PolicyCheck) no(rule, why string) {
+	if c.Result == ivoa.Yes {
+		c.Result, c.Rule = ivoa.No, rule
+	}
+	c.Messages = append(c.Messages, why)
+}
+
+// quotas fills in where the caller stands, and returns the size that is left.
+func (e Explainer) quotas(check *PolicyCheck, as identity.Caller, q *offers.Inquiry, d *policy.Decision, tally *policy.Tally, at time.Time) scheduling.Resources {
+	q.Demand.Max = d.Max.Max(q.Demand.Min)
+	q.Owners, q.Groups = audit.Owners(as), e.Policy.Counted(as.Groups)
+	r := offers.RoomIn(tally, q, e.Offers.PerRequest, scheduling.InstantOf(at))
+	check.Quotas = r.Standings
+	for _, s := range r.Standings {
+		if s.Over() {
+			check.no(s.Quota, s.Message().String())
+		}
+	}
+	return r.Max.Max(q.Demand.Min)
+}
+
+// offer is the one that would begin at a time, if there were room.
+func (e Explainer) offer(as identity.Caller, q *offers.Inquiry, size scheduling.Resources, at scheduling.Instant) policy.Offer {
+	available := at.From(q.Demand.Duration)
+	quote := offers.Terms{
+		Costs: e.Costs, Bytes: q.Bytes,
+		Work: accounting.Work{Kind: q.Kind, Site: accounting.NodeName(e.Name), Owners: audit.Owners(as), Priority: string(q.Priority)},
+	}.Quote(scheduling.Phases{Resources: size, Preparing: at.From(0), Available: available, Releasing: available.End.From(q.Demand.Releasing)})
+	return policy.Offer{Start: available.Start.Time(), End: available.End.Time(), Size: size, Price: offers.PricesOf(e.Costs, quote)}
+}

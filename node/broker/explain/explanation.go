@@ -1,0 +1,121 @@
+package explain
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"starling/accounting"
+	"starling/accounting/ledger"
+	"starling/federation/identity"
+	"starling/node/audit"
+	"starling/node/broker/sessions"
+	"starling/node/engine"
+	"starling/node/problem"
+	"starling/node/store"
+)
+
+// mostExplained bounds the attempts of which an explanation tells, the newest.
+const mostExplained = 20
+
+// Explanation tells what became of a session that the caller may see, and why it
+// waited. Of a session that isn't kept here it tells what the record of its attempts
+// says, which every node has.
+func (svc *Service) Explanation(ctx context.Context, caller identity.Caller, id identity.UUID) (*Explanation, error) {
+	m := Material{Now: svc.Now(), Node: svc.Name}
+	s, err := svc.sessions.Stored(caller, sessions.ToExplain, id)
+	var missing *problem.Problem
+	switch {
+	case err == nil:
+		m.ID, m.Session = s.ID, svc.sessions.Current(s)
+		if err := svc.kept(&m); err != nil {
+			return nil, err
+		}
+		if m.Stranded, err = svc.stranded(ctx, s); err != nil {
+			return nil, err
+		}
+	case errors.As(err, &missing) && missing.Code == problem.CodeNotFound:
+	default:
+		return nil, err
+	}
+	entries, recordErr := svc.attemptsOf(ctx, caller, id)
+	if recordErr != nil {
+		return nil, recordErr
+	}
+	if m.Attempts = entries; m.Session == nil && len(entries) == 0 {
+		return nil, missing
+	}
+	if m.Session == nil { // the record says which it is, to whom may know
+		m.ID, err = identity.ParseUUID(string(entries[0].Session))
+		m.Node = identity.NodeName(entries[0].Node)
+		if err != nil {
+			return nil, err
+		}
+	}
+	told := Tell(m)
+	return &told, nil
+}
+
+// kept gathers what the node keeps of a session beside itself.
+func (svc *Service) kept(m *Material) error {
+	if err := svc.Store.View(func(tx *store.Tx) (err error) {
+		if m.Set, err = tx.OfferSet(m.Session.OfferSet); err != nil {
+			return err
+		}
+		m.Outages, err = tx.Outages()
+		return err
+	}); err != nil {
+		return err
+	}
+	m.Present = svc.present(m.Session.ID)
+	return nil
+}
+
+// present counts for whom a session waits that waits to be despatched.
+func (svc *Service) present(id identity.UUID) (present *Present) {
+	svc.Engine.Decide(func(tx *engine.Tx) {
+		s := tx.Session(id)
+		if s == nil || !store.Despatchable(s) {
+			return
+		}
+		present = &Present{}
+		closed := 0
+		for _, e := range svc.booking.Executors(tx) { // it isn't bound to the one where it is booked
+			switch {
+			case e.Unable(s) != "":
+				present.Unable++
+			case !e.Available(tx.Now()):
+				present.Away++
+			case !e.Pool.Working(tx.Now()):
+				closed++
+			default:
+				present.Able++
+			}
+		}
+		if present.Able == 0 && closed > 0 {
+			present.Able, present.Closed = closed, true
+		}
+	})
+	return present
+}
+
+// attemptsOf reads what is on record of a session's attempts, the oldest first, as far
+// as the caller may see it.
+func (svc *Service) attemptsOf(ctx context.Context, caller identity.Caller, id identity.UUID) (entries []accounting.HistoryEntry, err error) {
+	err = svc.record.Look(ctx, nil, func(view accounting.View) error {
+		found, _, err := ledger.Histories(view, accounting.HistoryFilter{Caller: audit.Asker(caller), Session: accounting.SessionID(id.String())}, "", mostExplained)
+		if err != nil {
+			return err
+		}
+		entries = entries[:0]
+		for _, e := range slices.Backward(found) {
+			whole, err := ledger.History(view, audit.Asker(caller), e.HistoryRef)
+			if err != nil {
+				return err
+			}
+			entries = append(entries, whole)
+		}
+		return nil
+	})
+	return entries, err
+}

@@ -1,0 +1,172 @@
+package offers
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/url"
+	"slices"
+	"strings"
+
+	"golang.org/x/sync/errgroup"
+
+	"starling/api/ivoa"
+	"starling/federation/fanout"
+	"starling/federation/identity"
+	"starling/node/broker/request"
+	"starling/node/filestore"
+	"starling/node/problem"
+	"starling/node/site"
+)
+
+// needPlaces objects to results that can't be sent where the request wants them.
+func (q *Inquiry) needPlaces(ctx context.Context, caller identity.Caller) {
+	remote := map[ivoa.Stored]request.Sending{} // the first result for each store of another node
+	var forRucio []request.Sending
+	for _, sending := range request.Sendings(q.Request) {
+		switch err := q.svc.takes(caller, sending.Location); {
+		case errors.As(err, new(misconfigured)):
+			q.objectHere(sending, err.Error())
+			continue
+		case err != nil:
+			q.objectTo(sending, err.Error())
+			continue
+		}
+		if _, is := site.ParseRucio(sending.Location); is {
+			forRucio = append(forRucio, sending)
+		}
+		at, stored, _ := ivoa.ParseStored(sending.Location)
+		store := ivoa.Stored{Node: at.Node, Store: at.Store}
+		if _, seen := remote[store]; !seen && stored && identity.NodeName(at.Node) != q.svc.Name && at.Store != ivoa.StoreHome {
+			remote[store] = sending
+		}
+	}
+	if len(forRucio) > 0 && len(q.Objections) == 0 {
+		q.checkRucio(ctx, caller, forRucio)
+	}
+	if len(remote) > 0 && q.svc.AsksOthers(caller) && !q.Hopeless { // a node that asks this one has done it
+		q.checkRemoteStores(ctx, caller, remote)
+	}
+}
+
+func (q *Inquiry) objectTo(sending request.Sending, reason string) {
+	q.Hopeless = true
+	q.objectHere(sending, reason)
+}
+
+// objectHere is objectTo for a reason that other sites may not have.
+func (q *Inquiry) objectHere(sending request.Sending, reason string) {
+	q.Objections = append(q.Objections, ivoa.NewMessage(q.svc.Now().Time(), ivoa.LevelError, ivoa.MessageInvalidValue, "{place}: {reason}",
+		"path", sending.At, "place", sending.Called, "reason", reason))
+}
+
+// checkRemoteStores asks other nodes whether the caller may write to their stores. One that doesn't
+// answer gets a warning and no refusal: it may be back when the results are sent.
+func (q *Inquiry) checkRemoteStores(ctx context.Context, caller identity.Caller, first map[ivoa.Stored]request.Sending) {
+	ctx, cancel := context.WithTimeout(ctx, q.svc.Placement.Deadline)
+	defer cancel()
+	places := slices.SortedFunc(maps.Keys(first), func(a, b ivoa.Stored) int { return strings.Compare(a.Location(), b.Location()) })
+	answers, errs := make([]fanout.StoreAccess, len(places)), make([]error, len(places))
+	var calls errgroup.Group
+	calls.SetLimit(mostLookedUp)
+	for i, at := range places {
+		calls.Go(func() error {
+			answers[i], errs[i] = q.svc.Network.StoreAccess(ctx, caller, identity.NodeName(at.Node), at.Store)
+			return nil
+		})
+	}
+	_ = calls.Wait()
+	for i, at := range places {
+		switch {
+		case errs[i] != nil:
+			q.Remarks = append(q.Remarks, ivoa.NewMessage(q.svc.Now().Time(), ivoa.LevelWarn, messageAsked,
+				"{node} could not confirm that you may write to its store {store} ({reason}); if you may not, the job fails when its results are sent",
+				"node", at.Node, "store", at.Store, "reason", errs[i].Error()))
+		case !answers[i].Writable:
+			q.objectTo(first[at], answers[i].Reason)
+		}
+	}
+}
+
+// takes says why a location takes no results of a caller's, as far as this node knows.
+func (svc *Service) takes(caller identity.Caller, location string) error {
+	at, stored, err := ivoa.ParseStored(location)
+	if err != nil {
+		return err
+	}
+	if !stored {
+		return svc.named(caller, location)
+	}
+	if identity.NodeName(at.Node) != svc.Name {
+		err = svc.reachable(caller, at)
+	} else { // Open also records that the caller was admitted: her groups aren't known when the results come
+		_, err = svc.stores.Open(caller, at, filestore.ToWrite)
+	}
+	if err != nil {
+		return errors.New(cmp.Or(problem.Reason(err), err.Error()))
+	}
+	return nil
+}
+
+// named judges a place that isn't named as one of a node.
+func (svc *Service) named(caller identity.Caller, location string) error {
+	u, err := url.Parse(location)
+	if err != nil {
+		return err
+	}
+	scheme := strings.ToLower(u.Scheme)
+	if scheme == request.SchemeVOSpace {
+		if svc.Results.VOSpace(u.Host) == "" {
+			return fmt.Errorf("%s doesn't know the VOSpace %s: its operator can add it (results.vospaces)", svc.Name, u.Host)
+		}
+		return nil
+	}
+	if at, is := site.ParseRucio(location); is {
+		if svc.RucioAt(at.Host) == nil { // other sites may
+			named := ""
+			if u.Host != "" {
+				named = fmt.Sprintf(" at %q", u.Host)
+			}
+			return misconfigured(fmt.Sprintf("%s sends nothing to Rucio%s: its operator can name a storage element for that (catalogues, bringTo)", svc.Name, named))
+		}
+		if at.Scope == "" {
+			return errors.New("it names no scope: write rucio://HOST/SCOPE/NAME")
+		}
+		return nil
+	}
+	if at, found := svc.stores.OfBucket(location); found {
+		return svc.takes(caller, at.Location())
+	}
+	if scheme == "s3" {
+		return fmt.Errorf("results go to buckets by way of a store, and %s has none in this bucket: ask its operator for one, or name the service of a bucket that everybody can write to, as s3+https://s3.example.org/BUCKET/", svc.Name)
+	}
+	return nil
+}
+
+// byStores names places in buckets as the stores of this node that they are: so that every node can
+// send results there.
+func byStores(svc *Service, req *ivoa.ExecutionRequest) {
+	there := func(location string) string {
+		plain, said, has := strings.Cut(location, "#")
+		at, found := svc.stores.OfBucket(plain)
+		if !found {
+			return location
+		}
+		if plain = at.Location(); has {
+			plain += "#" + said
+		}
+		return plain
+	}
+	if task, ok := req.Executable.(*ivoa.Task); ok {
+		for i := range task.Results {
+			task.Results[i].Location = there(task.Results[i].Location)
+		}
+	}
+	for i, is := range request.Written(req) {
+		if d, ok := req.Data[i].(*ivoa.SimpleDataResource); ok && is {
+			d.Location = there(d.Location)
+		}
+	}
+}

@@ -1,0 +1,72 @@
+package offers
+
+import (
+	"starling/accounting"
+	"starling/api/ivoa"
+	"starling/node/billing"
+	"starling/node/broker/booking"
+	"starling/node/engine"
+	"starling/scheduling"
+)
+
+// Terms is what this site asks for running a question's session, and how well
+// it would do.
+type Terms struct {
+	Costs accounting.CostModel
+	site  siteMetrics
+	Work  accounting.Work // without its size and its time
+	Bytes int64           // to be staged
+	most  scheduling.Resources
+}
+
+type siteMetrics struct{ computePerformance, ioThroughput float64 }
+
+func (q *Inquiry) terms(tx *engine.Tx, e *booking.Executor) scheduling.Terms {
+	return Terms{
+		Costs: q.svc.Costs(), Bytes: q.Bytes, most: scheduling.Resources(e.Registration.Capacity).Times(max(1, q.Demand.Machines)),
+		Work: accounting.Work{Kind: q.Kind, Site: accounting.NodeName(q.svc.Name), Pool: q.svc.booking.PoolName(tx, e.Pool.ID), Owners: q.Owners, Priority: string(q.Priority)},
+		site: siteMetrics{q.svc.Site.ComputePerformance, q.svc.Site.IOThroughput},
+	}
+}
+
+// Quote prices a plan as if it used all that it books for all of its time.
+// What costs nothing is quoted as 0, so that a limit on it can be met; what
+// can't be priced is not quoted, so that none can.
+func (t Terms) Quote(p scheduling.Phases) scheduling.Quote {
+	work := t.Work
+	work.Size = accounting.Footprint{Resources: p.Resources, BytesStaged: t.Bytes}
+	bill, err := billing.Estimate(t.Costs, work, p.Available.Start.Time(), p.Available.Length().Duration())
+	net := bill.Net()
+	var quote scheduling.Quote
+	for _, q := range t.Costs.Units() {
+		value, charged := billing.ValueOf(net, q.Name)
+		if charged || err == nil {
+			quote.Costs = append(quote.Costs, scheduling.Amount{Type: billing.CostType(q.Name), Value: value})
+		}
+	}
+	if t.site.computePerformance > 0 {
+		quote.Metrics = append(quote.Metrics, scheduling.Amount{
+			Type: ivoa.MetricComputePerformance, Value: t.site.computePerformance * float64(p.Resources.Cores),
+		})
+	}
+	if t.site.ioThroughput > 0 {
+		quote.Metrics = append(quote.Metrics, scheduling.Amount{Type: ivoa.MetricIOThroughput, Value: t.site.ioThroughput})
+	}
+	return quote
+}
+
+// Most is what the executor has: those that share the node's own pool may each give less
+// than all of it.
+func (t Terms) Most() scheduling.Resources { return t.most }
+
+// Changes returns when prices change within a window.
+func (t Terms) Changes(w scheduling.Window, limit int) []scheduling.Instant {
+	var at []scheduling.Instant
+	for _, change := range t.Costs.Changes(w.Start.Time(), w.End.Time()) {
+		if len(at) == limit {
+			break
+		}
+		at = append(at, scheduling.InstantOf(change))
+	}
+	return at
+}

@@ -1,0 +1,58 @@
+// Package offers answers requests: it looks for room on the node's timelines, prices what it
+// finds, asks other nodes what they offer, and ranks all of it.
+package offers
+
+import (
+	"slices"
+	"sync"
+
+	"starling/federation/shortlist"
+	"starling/node/audit"
+	"starling/node/billing"
+	"starling/node/broker/booking"
+	"starling/node/broker/dispatch"
+	"starling/node/filestore"
+	"starling/node/site"
+	"starling/node/store"
+)
+
+// Service makes offers.
+type Service struct {
+	*site.Node
+	audit    *audit.Service
+	billing  *billing.Service
+	booking  *booking.Service
+	dispatch *dispatch.Service
+	stores   *filestore.Service
+	Failed   FailedRules
+	notifier notifier
+
+	placing     sync.Mutex             // guards what follows
+	unconfirmed *shortlist.Unconfirmed // of what others have, by this node's doing
+}
+
+// New returns a service.
+func New(node *site.Node, audit *audit.Service, billing *billing.Service, booking *booking.Service, dispatch *dispatch.Service, stores *filestore.Service) *Service {
+	return &Service{
+		Node: node, audit: audit, billing: billing, booking: booking, dispatch: dispatch, stores: stores,
+		notifier: newNotifier(), unconfirmed: shortlist.NewUnconfirmed(),
+	}
+}
+
+// RestoreNotices has other nodes told what the store says that they are to be told.
+func (svc *Service) RestoreNotices(notices []*store.OfferNotice) { svc.notifier.restock(notices) }
+
+// FailedRules are the rules of the site's policy that could not be evaluated for some requests.
+type FailedRules struct{ names sync.Map }
+
+// List returns their names.
+func (f *FailedRules) List() (rules []string) {
+	for rule := range f.names.Range {
+		rules = append(rules, rule.(string))
+	}
+	slices.Sort(rules)
+	return rules
+}
+
+// Forget begins anew, for another policy.
+func (f *FailedRules) Forget() { f.names.Clear() }

@@ -1,0 +1,128 @@
+package offers
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"sync"
+
+	"starling/api/ivoa"
+	"starling/federation/identity"
+	"starling/node/broker/request"
+	"starling/node/engine"
+	"starling/scheduling/transfer"
+)
+
+// Whereabouts is where data are that somebody has named, and how far from each site.
+type Whereabouts struct {
+	Name      string `json:"name"`
+	Catalogue string `json:"catalogue,omitempty"`
+	// Asked is when the catalogue has told.
+	Asked ivoa.Time `json:"asked,omitzero"`
+	Files int       `json:"files,omitempty"`
+	// Bytes is their size; absent: not known.
+	Bytes     int64           `json:"bytes,omitempty"`
+	Checksums []ivoa.Checksum `json:"checksums,omitempty"` // of a single file
+	Copies    []Copies        `json:"copies,omitempty"`
+	Sites     []Distance      `json:"sites,omitempty"` // the nearest first
+	// Problem is what the catalogue could not tell.
+	Problem string `json:"problem,omitempty"`
+	// Pending says that the look-up goes on: ask again.
+	Pending bool `json:"pending,omitempty"`
+}
+
+// Copies are the files that one place has.
+type Copies struct {
+	At    string `json:"at"` // a storage element, or the host of URLs
+	Files int    `json:"files"`
+	Bytes int64  `json:"bytes,omitempty"`
+	Tape  bool   `json:"tape,omitempty"` // some must be read from tape first
+}
+
+// Distance is how long data take to come to a site.
+type Distance struct {
+	Node    identity.NodeName `json:"node"`
+	Seconds float64           `json:"seconds"`
+	Moved   int64             `json:"moved"` // bytes that come from elsewhere
+}
+
+// Whereabouts asks the catalogues where data are.
+func (svc *Service) Whereabouts(ctx context.Context, caller identity.Caller, names []string, data []ivoa.DataResource) []Whereabouts {
+	all := make([]Whereabouts, len(data))
+	places := make(chan struct{}, mostLookedUp)
+	var asking sync.WaitGroup
+	for i, d := range data {
+		places <- struct{}{}
+		asking.Go(func() {
+			defer func() { <-places }()
+			all[i] = svc.whereabouts(ctx, caller, names[i], d)
+		})
+	}
+	asking.Wait()
+	return all
+}
+
+func (svc *Service) whereabouts(ctx context.Context, caller identity.Caller, name string, d ivoa.DataResource) Whereabouts {
+	w := Whereabouts{Name: name}
+	if !svc.Catalogues.Knows(d) {
+		w.Problem = "this node has no catalogue for such data; its operator can name one at `catalogues`"
+		return w
+	}
+	finding := svc.Catalogues.Find(ctx, caller.User, d, svc.tokensOf(caller))
+	w.Catalogue, w.Pending = finding.Catalogue, finding.Pending
+	if finding.Err != nil {
+		w.Problem = finding.Err.Error()
+	}
+	found := finding.Found
+	if found == nil {
+		return w
+	}
+	w.Asked, w.Files, w.Bytes, w.Copies = found.Asked, len(found.Files), found.Bytes(), copiesIn(found)
+	if w.Files == 1 {
+		w.Checksums = found.Files[0].Checksums
+	}
+	d.Place().Found = found
+	w.Sites = svc.distances(request.Items(d))
+	return w
+}
+
+// copiesIn counts what each place has.
+func copiesIn(found *ivoa.Found) (all []Copies) {
+	for _, f := range found.Files {
+		for _, c := range f.Copies {
+			at := cmp.Or(c.Element, request.URLHost(c.Location))
+			i := slices.IndexFunc(all, func(o Copies) bool { return o.At == at })
+			if i < 0 {
+				i, all = len(all), append(all, Copies{At: at})
+			}
+			all[i].Files++
+			all[i].Bytes += f.Size
+			all[i].Tape = all[i].Tape || c.Tape
+		}
+	}
+	return all
+}
+
+// distances estimates how long data take to each site, by what that tells of its links.
+func (svc *Service) distances(items []transfer.Item) (all []Distance) {
+	add := func(node identity.NodeName, model *transfer.Model) {
+		plan := model.Estimate(items)
+		all = append(all, Distance{Node: node, Seconds: plan.Span.Duration().Seconds(), Moved: plan.Moved})
+	}
+	var own *transfer.Model
+	svc.Engine.Decide(func(tx *engine.Tx) { own = svc.dispatch.Transfers(tx) })
+	add(svc.Name, own)
+	if svc.Network != nil {
+		for _, k := range svc.Network.Known() {
+			switch {
+			case k.Self || k.Slow == nil:
+			case k.Transfers != nil:
+				add(k.Node, k.Transfers)
+			default:
+				add(k.Node, k.Slow.Transfers(k.Node))
+			}
+		}
+	}
+	slices.SortStableFunc(all, func(a, b Distance) int { return cmp.Or(cmp.Compare(a.Seconds, b.Seconds), cmp.Compare(a.Node, b.Node)) })
+	return all
+}

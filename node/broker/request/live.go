@@ -1,0 +1,60 @@
+package request
+
+import (
+	"starling/api/despatch"
+	"starling/api/ivoa"
+	"starling/federation/identity"
+	"starling/node/broker/documents"
+	"starling/node/store"
+)
+
+// Live are the directories of stores that a request mounts READWRITE, by how its volumes refer
+// to them. Each is mounted itself, and is no copy: the session runs at its node, beside others
+// that have it. Of says which of the request's data they are.
+func Live(req *ivoa.ExecutionRequest) (live map[string]ivoa.Stored, of []bool) {
+	live, of = map[string]ivoa.Stored{}, make([]bool, len(req.Data))
+	writable := map[string]bool{}
+	if req.Compute != nil {
+		for _, v := range req.Compute.Mounted().Volumes {
+			if v, ok := v.(*ivoa.SimpleVolumeMount); ok && v.Mode == ivoa.ReadWrite && v.Resource != "" {
+				writable[v.Resource] = true
+			}
+		}
+	}
+	first := len(documents.Walk(&req.Components)) - len(req.Data)
+	for i, d := range req.Data {
+		simple, ok := d.(*ivoa.SimpleDataResource)
+		if !ok {
+			continue
+		}
+		at, stored, err := ivoa.ParseStored(simple.Location)
+		if !stored || err != nil || !at.Directory() {
+			continue
+		}
+		for _, name := range []string{documents.PlaceRef(first + i), d.Base().Name(), d.Base().UUID()} {
+			if writable[name] {
+				live[name], of[i] = at, true
+			}
+		}
+	}
+	return live, of
+}
+
+// mountLive says what is to be done for data that are mounted live, in the place of staging.
+func (r *reader) mountLive(at string) store.Staging {
+	r.DataKinds = AddOnce(r.DataKinds, despatch.KindLive)
+	if node := ivoa.HolderOf(at); r.ours != (identity.Tag{}) && identity.NodeName(node).Tag() != r.ours {
+		r.objectHere(ivoa.MessageNotSupported, "{location} is mounted READWRITE, and so only at {node}: mount it READONLY for a copy", "location", at, "node", node)
+	}
+	return store.Staging{Location: at, Live: true}
+}
+
+// LastStaged is the number of the last of a question's data that is staged.
+func (q *Parsed) LastStaged() int {
+	for n := len(q.Staging); n > 0; n-- {
+		if !q.Staging[n-1].Live {
+			return n
+		}
+	}
+	return 0
+}

@@ -1,0 +1,139 @@
+package request
+
+import (
+	"fmt"
+	"net/url"
+	"path"
+	"strconv"
+	"strings"
+
+	"starling/api/ivoa"
+	"starling/node/broker/documents"
+)
+
+func (r *reader) volumes() {
+	mounted := map[string]*ivoa.SimpleVolumeMount{}
+	live, _ := Live(r.Request)
+	for i, v := range r.Request.Compute.Mounted().Volumes {
+		path := fmt.Sprintf("/compute/volumes/%d", i)
+		simple, ok := v.(*ivoa.SimpleVolumeMount)
+		if !ok {
+			r.unknown("volume", v.Base().Kind)
+			continue
+		}
+		if !goodMountPath(simple.Path) {
+			r.object(ivoa.MessageInvalidValue, "{path} is {value}: a volume is mounted at an absolute path without .., . or //", "path", path+"/path", "value", strconv.Quote(simple.Path))
+		}
+		if simple.Mode == "" {
+			simple.Mode = ivoa.ReadOnly
+		}
+		if simple.Mode != ivoa.ReadOnly && !simple.Mode.Writable() {
+			r.object(ivoa.MessageInvalidValue, "{path} is {value}: a volume is READONLY or READWRITE, or WRITE if its data are sent out afterwards", "path", path+"/mode", "value", strconv.Quote(string(simple.Mode)))
+		}
+		if simple.Resource == "" {
+			r.object(ivoa.MessageMissingRequiredValue, "{path} is missing: name the data or storage resource to mount", "path", path+"/resource")
+			continue
+		}
+		_, itself := live[simple.Resource]
+		simple.Resource = r.place(path+"/resource", simple.Resource, "data or storage")
+		at := strings.TrimSuffix(simple.Path, "/")
+		if first := mounted[at]; first != nil && (itself || !r.shared(first, simple)) {
+			r.object(ivoa.MessageDuplicateResource, "{path}: another volume is mounted at {value} already; only data can share a place, in one mode", "path", path+"/path", "value", simple.Path)
+		}
+		if mounted[at] == nil || simple.Mode != ivoa.WriteOnly {
+			mounted[at] = simple
+		}
+	}
+	r.files()
+	writing(r)
+}
+
+// shared reports whether two volumes can be at one path: data, each a file there; or data that are
+// sent home from a volume that is there; or a directory of a store that is copied into such a volume.
+func (r *reader) shared(one, other *ivoa.SimpleVolumeMount) bool {
+	if one.Mode == ivoa.WriteOnly || other.Mode == ivoa.WriteOnly {
+		return one.Mode.Writable() && other.Mode.Writable()
+	}
+	if d, ok := r.at(other.Resource).(*ivoa.SimpleDataResource); ok && one.Mode == ivoa.ReadWrite && other.Mode == ivoa.ReadOnly {
+		live, _ := Live(r.Request)
+		_, intoLive := live[one.Resource]
+		at, stored, err := ivoa.ParseStored(d.Location)
+		return stored && err == nil && at.Directory() && !intoLive
+	}
+	_, first := r.at(one.Resource).(ivoa.DataResource)
+	_, second := r.at(other.Resource).(ivoa.DataResource)
+	return first && second && one.Mode == other.Mode
+}
+
+// files looks whether all data that are mounted in one place have names of their own
+// there: those of their URLs.
+func (r *reader) files() {
+	mounts := map[string]string{}
+	for _, v := range r.Request.Compute.Mounted().Volumes {
+		if v, ok := v.(*ivoa.SimpleVolumeMount); ok {
+			mounts[v.Resource] = strings.TrimSuffix(v.Path, "/")
+		}
+	}
+	taken, archives := map[string]string{}, map[string]bool{}
+	n := 0
+	for i, c := range r.components {
+		d, ok := c.(ivoa.DataResource)
+		if !ok {
+			continue
+		}
+		if n++; r.written[n-1] {
+			continue
+		}
+		at, direct := mounts[documents.PlaceRef(i)]
+		if !direct {
+			at = mounts[d.Place().Storage]
+		}
+		if at == "" {
+			continue
+		}
+		called := r.entry("data", n-1)
+		sent, isSent, _ := ivoa.ParseSent(heldLocation(d))
+		stored, _, _ := ivoa.ParseStored(heldLocation(d))
+		archive := isSent && sent.Directory() || stored.IsSelection()
+		for _, name := range fileNames(d, r.Staging[n-1].Location) {
+			// A large directory is sent as several archives, and so are an array's results, which are unpacked in one place.
+			if first := taken[at+"/"+name]; first != "" && !(archive && archives[at+"/"+name]) {
+				r.object(ivoa.MessageDuplicateResource, "{first} and {second} would both be the file {file}: mount one of them at another path", "first", first, "second", called, "file", at+"/"+name)
+			}
+			taken[at+"/"+name], archives[at+"/"+name] = called, archive
+		}
+	}
+}
+
+// fileNames are the names under which data are staged; none where only their executor knows.
+func fileNames(d ivoa.DataResource, location string) (names []string) {
+	for _, f := range filesOf(d) { // of a large dataset only some: its executor finds the other clashes
+		names = append(names, strings.TrimPrefix(path.Clean("/"+f.Name), "/"))
+	}
+	if name := fileName(d, location); len(names) == 0 && name != "" {
+		names = append(names, name)
+	}
+	return names
+}
+
+// fileName is the name under which data are staged; "" where only their executor knows.
+func fileName(d ivoa.DataResource, location string) string {
+	if simple, ok := d.(*ivoa.SimpleDataResource); ok {
+		if content, _ := ivoa.ParseContent(simple.Location); content.Name != "" {
+			return content.Name
+		}
+		location = simple.Location
+	}
+	u, err := url.Parse(location)
+	if err != nil || u.Path == "" {
+		return ""
+	}
+	return path.Base(u.Path)
+}
+
+// goodMountPath takes one way of writing a path, so that two of them tell whether one
+// volume lies within the other.
+func goodMountPath(at string) bool {
+	return len(at) > 1 && len(at) <= 1024 && at[0] == '/' && !strings.ContainsRune(at, 0) &&
+		at != "//" && path.Clean(at) == strings.TrimSuffix(at, "/")
+}

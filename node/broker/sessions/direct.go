@@ -1,0 +1,151 @@
+package sessions
+
+import (
+	"context"
+	"errors"
+
+	"starling/api/ivoa"
+	"starling/federation/identity"
+	"starling/node/audit"
+	"starling/node/billing"
+	"starling/node/broker/documents"
+	"starling/node/broker/offers"
+	"starling/node/engine"
+	"starling/node/problem"
+	"starling/node/store"
+)
+
+// Direct asks and accepts the best offer in one step, here or at another node. With a
+// key, the same caller's same key again, at this node, is answered with the session
+// that the first made; where that was offered and never accepted, it is tried again. Where the answer is NO the error is a *problem.Problem that carries it.
+func (svc *Service) Direct(ctx context.Context, caller identity.Caller, req *ivoa.ExecutionRequest, notices []ivoa.Notice, key string, how offers.Asking) (*ivoa.Session, error) {
+	return svc.Once(ctx, caller, key, func() (*ivoa.Session, error) { return directly(ctx, svc, caller, req, notices, key, how) })
+}
+
+// Once makes a session, unless the same caller's same key has made one before.
+func (svc *Service) Once(ctx context.Context, caller identity.Caller, key string, make func() (*ivoa.Session, error)) (*ivoa.Session, error) {
+	release := svc.claims.Claim(caller.User, key)
+	defer release()
+	if done, err := svc.madeBefore(ctx, caller, key); done != nil || err != nil {
+		return done, err
+	}
+	return make()
+}
+
+func directly(ctx context.Context, svc *Service, caller identity.Caller, req *ivoa.ExecutionRequest, notices []ivoa.Notice, key string, how offers.Asking) (*ivoa.Session, error) {
+	how.AtOnce = true
+	q, err := svc.offers.Inquire(ctx, caller, req, notices, how)
+	if err != nil {
+		return nil, err
+	}
+	svc.offers.AskOthers(ctx, caller, q)
+	var accepted *store.Session
+	var refused error
+	set, _, err := svc.offers.Answer(ctx, caller, q, func(tx *engine.Tx, set *store.OfferSet, sessions []*store.Session) {
+		if !set.Yes() {
+			return
+		}
+		offers := ranking(set)
+		svc.Remember(tx, caller, key, offers[0].id)
+		if offers[0].elsewhere != nil || svc.needsTokens(sessions[0]) { // which are to be had only without the lock
+			return
+		}
+		did := audit.Event{Caller: caller, Action: audit.ActionDirect, Object: audit.Object("session", sessions[0].ID), Rule: audit.RuleOwner}
+		accepted, refused = svc.accept(tx, did, sessions[0], q.Funds, Acceptance{key: key})
+	})
+	if err != nil {
+		return nil, err
+	}
+	svc.Counts.Asked(set.Yes())
+	if !set.Yes() {
+		return nil, SaysNo(set, q.Request)
+	}
+	var missing *billing.Lacking
+	switch {
+	case accepted != nil:
+		return documents.ViewSession(accepted, q.Request), nil
+	case errors.As(refused, &missing):
+		return svc.Update(ctx, caller, ranking(set)[0].id, ivoa.SetPhase(ivoa.SessionAccepted), key)
+	case refused != nil:
+		return nil, refused
+	}
+	taken, err := svc.takeBest(ctx, caller, ranking(set), key)
+	if err == nil {
+		taken.OfferSet = set.ID.String() // another node has put it in one of its own
+	}
+	return taken, err
+}
+
+// SaysNo is the NO to a direct request.
+func SaysNo(set *store.OfferSet, request *ivoa.ExecutionRequest) error {
+	return &problem.Problem{Code: problem.CodeRefused, Detail: "there is no offer: the messages say why", Offers: documents.ViewOfferSet(set, request, nil, nil)}
+}
+
+// Remember remembers which session a caller's idempotency key is for.
+func (svc *Service) Remember(tx *engine.Tx, caller identity.Caller, key string, session identity.UUID) {
+	if key != "" {
+		tx.Store(func(disk *store.Tx) error { return disk.PutKey(caller.User, key, session) })
+	}
+}
+
+// madeBefore finds the session that an idempotency key has made before; nil where there
+// is none, or none that was ever accepted.
+func (svc *Service) madeBefore(ctx context.Context, caller identity.Caller, key string) (*ivoa.Session, error) {
+	if key == "" {
+		return nil, nil
+	}
+	if len(key) > maxKey {
+		return nil, problem.New(problem.CodeInvalid, "an Idempotency-Key has at most %d bytes", maxKey)
+	}
+	var id identity.UUID
+	if err := svc.Store.View(func(tx *store.Tx) error {
+		id = tx.Key(caller.User, key)
+		return nil
+	}); err != nil || id.IsZero() {
+		return nil, err
+	}
+	if at := svc.Locate(ctx, id); at.Node != svc.Name && !at.Lost {
+		return svc.takeAgain(ctx, caller, id, key)
+	}
+	made, err := svc.Session(ctx, caller, id)
+	var gone *problem.Problem
+	if errors.As(err, &gone) && gone.Code == problem.CodeNotFound { // only what was never accepted is forgotten
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	switch made.Phase {
+	case ivoa.SessionOffered: // it was refused, or broken off before it was answered
+		return svc.Update(ctx, caller, id, ivoa.SetPhase(ivoa.SessionAccepted), key)
+	case ivoa.SessionExpired, ivoa.SessionRejected: // and can't be had any more
+		return nil, nil
+	}
+	return made, nil
+}
+
+// Ask answers a request with offers, which are held until they expire, or with
+// NO and the reasons. Other nodes are asked as well, unless it is one of them that
+// asks. The answer is durable. Notices are what the decoder had to say of the
+// request. The error is a *problem.Problem where the request makes no sense at all, or
+// nothing can be written.
+func (svc *Service) Ask(ctx context.Context, caller identity.Caller, req *ivoa.ExecutionRequest, notices []ivoa.Notice, how offers.Asking) (*ivoa.OfferSet, error) {
+	q, err := svc.offers.Inquire(ctx, caller, req, notices, how)
+	if err != nil {
+		return nil, err
+	}
+	svc.offers.AskOthers(ctx, caller, q)
+	set, sessions, err := svc.offers.Answer(ctx, caller, q, nil)
+	if err != nil {
+		return nil, err
+	}
+	svc.Counts.Asked(set.Yes())
+	if !q.Asked.Set.IsZero() && ctx.Err() != nil { // the node that asked waits no longer, so that nobody will hear of it
+		svc.booking.Retract(set.ID)
+		return nil, ctx.Err()
+	}
+	return documents.ViewOfferSet(set, q.Request, sessions, q.Others.Sessions(set)), nil
+}
+
+// maxKey bounds idempotency keys, in bytes.
+const maxKey = 255

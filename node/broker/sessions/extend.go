@@ -1,0 +1,134 @@
+package sessions
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"starling/api/ivoa"
+	"starling/federation/identity"
+	"starling/node/audit"
+	"starling/node/billing"
+	"starling/node/broker/booking"
+	"starling/node/broker/dispatch"
+	"starling/node/engine"
+	"starling/node/problem"
+	"starling/node/store"
+	"starling/scheduling"
+)
+
+// extends reports whether an update is about how long a session may run.
+func extends(update ivoa.Update) bool {
+	return strings.TrimPrefix(update.UpdatePath(), "/") == strings.TrimPrefix(ivoa.PathDuration, "/")
+}
+
+// extend gives a session more time, also one that runs. The update has the whole of it, so that the
+// same update again changes nothing.
+func extend(ctx context.Context, svc *Service, caller identity.Caller, id identity.UUID, update ivoa.Update) (*ivoa.Session, error) {
+	u, ok := update.(*ivoa.StringValueUpdate)
+	if !ok {
+		return nil, &problem.Problem{Code: problem.CodeInvalid, Field: "/kind", Detail: "a duration is changed by a " + ivoa.KindStringValueUpdate}
+	}
+	length, err := ivoa.ParseDuration(u.Value)
+	if err != nil {
+		return nil, &problem.Problem{Code: problem.CodeInvalid, Field: "/value", Detail: err.Error()}
+	}
+	if err := svc.Engine.Writable(); err != nil {
+		return nil, err
+	}
+	s, err := svc.latest(caller, toExtend, id)
+	if err != nil {
+		return nil, err
+	}
+	asked, err := svc.RequestOf(s)
+	if err != nil {
+		return nil, err
+	}
+	var extended *store.Session
+	err = svc.billing.Funded(ctx, s.Owners, func(f billing.Funds) error {
+		return svc.decided(ctx, caller, toExtend, id, func(tx *engine.Tx, found *store.Session) (err error) {
+			did := audit.Event{Caller: caller, Action: toExtend.action, Object: audit.Object("session", id), Rule: audit.RuleOf(caller, string(found.Owners.User.ID), true)}
+			extended, err = lengthen(tx, svc, did, found, asked, length, f)
+			return err
+		})
+	})
+	if err != nil {
+		return nil, svc.withSession(ctx, caller, id, err)
+	}
+	return svc.asDecided(extended)
+}
+
+// mostAdded bounds how often one session is extended: each time has a hold of its own.
+const mostAdded = 20
+
+// mayGrow says why a session can't have more time, whatever there is room for; nil: it can.
+func mayGrow(tx *engine.Tx, s *store.Session, a *dispatch.Attempt) error {
+	switch {
+	case s.Phase == ivoa.SessionOffered:
+		return problem.New(problem.CodeConflict, "an offer can't be extended; ask for offers of more time")
+	case tx.Session(s.ID) == nil || store.Terminal(s.Phase):
+		return problem.New(problem.CodeConflict, "the job has ended, and can't be extended")
+	case s.Remote != nil:
+		return problem.New(problem.CodeConflict, "the job runs at the broker %s, and the IVOA API can't extend it", s.Remote.Broker)
+	case s.Deferred != nil:
+		return errNotPlaced("extended")
+	case s.Array != nil || store.Repeats(s):
+		return problem.New(problem.CodeConflict, "a job that is run several times can't be extended")
+	case len(s.Added) >= mostAdded:
+		return problem.New(problem.CodeConflict, "the job has been extended %d times, and can't be again", mostAdded)
+	case !store.Despatchable(s):
+		return a.MayLengthen(tx, s)
+	}
+	return nil
+}
+
+// lengthen decides whether a session gets more time: if the site's rules, quotas and whoever
+// pays allow it, and nobody else has booked what follows.
+func lengthen(tx *engine.Tx, svc *Service, did audit.Event, s *store.Session, asked *ivoa.ExecutionRequest, length time.Duration, f billing.Funds) (*store.Session, error) {
+	by := scheduling.SpanOf(length) - s.Plan.Duration
+	if by == 0 {
+		return s, nil
+	}
+	attempt := svc.dispatch.Attempts(tx)[s.Attempt.Ref]
+	if err := mayGrow(tx, s, attempt); err != nil {
+		return nil, err
+	}
+	if by < 0 {
+		return nil, problem.New(problem.CodeConflict, "the job has %s, and can only get more", store.Duration(s.Plan.Duration))
+	}
+	longer := *s
+	longer.Plan.Duration += by
+	longer.Plan.End = longer.Plan.End.Add(by)
+	longer.Costs = svc.billing.CostsOf(tx, &longer)
+	if err := svc.offers.MayLast(tx, did.Caller, &longer, asked); err != nil {
+		return nil, err
+	}
+	if err := svc.booking.OverQuota(tx, s, longer.Plan); err != nil {
+		return nil, err
+	}
+	p, now := svc.booking.Pools(tx)[s.Plan.Pool], tx.Now()
+	if most, fits := booking.Lengthen(tx, p, s, by); !fits {
+		end := s.Plan.RunEnd().Add(most).Add(booking.Late(tx, s))
+		return nil, problem.New(problem.CodeConflict, "that much time isn't free: the job can run until %s, for %s in all",
+			ivoa.FormatInstant(end.Time()), store.Duration(s.Plan.Duration+most))
+	}
+	hold, overdrawn, err := svc.billing.HoldMore(tx, f, s, &longer)
+	if err != nil {
+		p.Extend(tx, s, now, s.Plan.End) // as it was
+		return nil, err
+	}
+	tx.Record(svc.audit.Allowed(did))
+	s = tx.Change(s, func(s *store.Session) {
+		s.Plan, s.Costs = longer.Plan, longer.Costs
+		s.Added = append(slices.Clone(s.Added), hold)
+		if overdrawn != nil {
+			s.Messages = store.RestateMessage(s.Messages, overdrawn.Message(now, ivoa.LevelWarn))
+		}
+		store.Retell(s, now, ivoa.LevelInfo, "it was given more time: {duration} in all", "duration", store.Duration(s.Plan.Duration))
+	})
+	if attempt != nil {
+		attempt.Lengthen()
+	}
+	return s, nil
+}

@@ -1,0 +1,156 @@
+package sessions
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"starling/api/ivoa"
+	"starling/federation/identity"
+	"starling/node/billing"
+	"starling/node/broker/offers"
+	"starling/node/engine"
+	"starling/node/problem"
+	"starling/node/store"
+)
+
+// GiveUp ends this node's copy of a session that another node has, or is about to have. Its program is stopped.
+func (svc *Service) GiveUp(tx *engine.Tx, s *store.Session, why string) {
+	svc.stop(tx, s, func(s *store.Session) {
+		s.Custody.Gone = true
+		if s.Array != nil { // its runs go on
+			a := *s.Array
+			a.Running, s.Array = nil, &a
+		}
+	}, "{reason}", "reason", why)
+}
+
+// Close ends a session in the phase in which the record has closed it.
+func (svc *Service) Close(tx *engine.Tx, s *store.Session, epoch int, phase ivoa.SessionPhase, why string) {
+	svc.stop(tx, s, func(s *store.Session) {
+		s.Custody.Epoch, s.Phase = epoch, phase
+		s.Trail[len(s.Trail)-1].Phase, s.Trail[len(s.Trail)-1].Seq = phase, uint64(epoch)*store.StepsPerEpoch+1
+	}, "{reason}", "reason", why)
+}
+
+// Arrival is a session that the record has given to this node.
+type Arrival struct {
+	Described *store.Session // store.Portable, in its new epoch
+	Attempts  int            // on record so far
+	News      string         // how it came here
+	// Replaces is the other node's offer set for which this one has made offers; they are given back.
+	Replaces identity.UUID
+	// Submitted is store.OfferSet.Submitted.
+	Submitted []byte
+	// Affordable reports whether the session may cost so much.
+	Affordable func([]store.Amount) bool
+}
+
+// Adopt asks this site for a session that has moved here, and accepts the best offer under the session's own UUID.
+// The site judges it as it would a new request. A NO is a *problem.Problem with the code CodeRefused.
+func (svc *Service) Adopt(ctx context.Context, caller identity.Caller, req *ivoa.ExecutionRequest, how offers.Asking, in Arrival) error {
+	q, set, offered, err := svc.askHere(ctx, caller, req, how, in.Replaces)
+	if err != nil {
+		return err
+	}
+	defer svc.booking.Retract(set.ID)
+	if len(offered) == 0 {
+		return problem.New(problem.CodeRefused, "%s", offers.FirstError(set.Messages))
+	}
+	best := slices.IndexFunc(offered, func(s *store.Session) bool { return in.Affordable(s.Costs) && !store.WantsToken(s) })
+	if best < 0 {
+		return problem.New(problem.CodeRefused, "%s costs more than was accepted, or needs a token", svc.Name)
+	}
+	return svc.billing.Funded(ctx, q.Owners, func(f billing.Funds) error {
+		return svc.Engine.Do(ctx, func(tx *engine.Tx) error {
+			offer := tx.Session(offered[best].ID)
+			if offer == nil || tx.Session(in.Described.ID) != nil {
+				return problem.New(problem.CodeUnavailable, "its offer has expired, or its earlier attempt here hasn't stopped yet")
+			}
+			return svc.adopt(tx, caller, offer, in, f)
+		})
+	})
+}
+
+func (svc *Service) adopt(tx *engine.Tx, caller identity.Caller, offer *store.Session, in Arrival, f billing.Funds) error {
+	now, set := tx.Now(), *svc.booking.OpenSets(tx)[offer.OfferSet]
+	paid, err := svc.takeOffer(tx, offer, f)
+	if err != nil {
+		return err
+	}
+	was := in.Described
+	s := underIdentityOf(offer, was)
+	s.Custody.Accepted = max(was.Custody.Accepted, store.Price(was.Costs).Value)
+	s.Times.Hold = svc.Mint.New(now) // its first hold was voided
+	s.Attempt.Number, s.Fence = in.Attempts, uint64(in.Attempts)
+	paid.apply(s, caller, now)
+	Arrive(s, in.News, tx)
+	if s.Held, s.HeldByOperator = was.Held, was.HeldByOperator; s.Held {
+		s.Plan.Queued, s.Plan.Unreserved = true, true
+	}
+	set.Offers = append(slices.Clone(set.Offers), s.ID) // so that the request stays
+	set.Submitted = in.Submitted
+	tx.Store(func(disk *store.Tx) error { return disk.PutOfferSet(&set) })
+	tx.Add(s)
+	svc.Keep(tx, s, nil)
+	svc.bookTaken(tx, s, paid, f)
+	return nil
+}
+
+// askHere gets this site's offers for a session that exists already. It first gives back those that it holds for
+// another node's offer set.
+func (svc *Service) askHere(ctx context.Context, caller identity.Caller, req *ivoa.ExecutionRequest, how offers.Asking, replaces identity.UUID) (*offers.Inquiry, *store.OfferSet, []*store.Session, error) {
+	how.AtOnce, how.Moving = true, true
+	q, err := svc.offers.Inquire(ctx, caller, req, nil, how)
+	if err != nil {
+		return nil, nil, nil, err
+	}
+	svc.Engine.Decide(func(tx *engine.Tx) {
+		if set := svc.booking.OpenSets(tx)[svc.booking.SetsForPeers(tx)[replaces]]; set != nil {
+			svc.booking.CloseOffers(tx, set, identity.UUID{}, ivoa.SessionRejected)
+		}
+	})
+	set, offered, err := svc.offers.Answer(ctx, caller, q, nil)
+	return q, set, offered, err
+}
+
+// takeOffer checks that an offer can be paid for, and frees its slot for bookTaken.
+func (svc *Service) takeOffer(tx *engine.Tx, offer *store.Session, f billing.Funds) (payment, error) {
+	paid, err := svc.pay(tx, offer, offer.Plan.StartingAt(max(offer.Plan.Start, tx.Now())), f)
+	if err == nil {
+		svc.booking.CloseOffers(tx, svc.booking.OpenSets(tx)[offer.OfferSet], identity.UUID{}, ivoa.SessionRejected)
+	}
+	return paid, err
+}
+
+// underIdentityOf returns a copy of an offer that continues an existing session.
+func underIdentityOf(offer, was *store.Session) *store.Session {
+	s := new(*offer)
+	s.ID, s.Created, s.Part, s.AcceptKey, s.Asked, s.Accepted = was.ID, was.Created, was.Part, was.AcceptKey, was.Asked, was.Accepted
+	s.Sites, s.Checkpoint, s.Custody, s.Shared, s.Predecessors = was.Sites, was.Checkpoint, was.Custody, was.Shared, was.Predecessors
+	s.Placement = was.Placement
+	return s
+}
+
+// bookTaken places the hold of a session that has taken an offer, and books it.
+func (svc *Service) bookTaken(tx *engine.Tx, s *store.Session, paid payment, f billing.Funds) {
+	now := tx.Now()
+	svc.billing.KeepAllowances(tx, paid.spent...)
+	tx.Record(svc.billing.PlaceHold(s, paid.verdict.Estimate, paid.draws, f, now))
+	if svc.booking.Book(tx, s) != nil {
+		s = svc.booking.Place(tx, s, now)
+	}
+	if s.Live() {
+		svc.booking.Accepted(tx, s)
+	}
+}
+
+// Arrive begins the trail of a session at a node that it has moved to.
+func Arrive(s *store.Session, news string, tx *engine.Tx) {
+	s.Trail = []store.Step{{Seq: uint64(s.Custody.Epoch)*store.StepsPerEpoch + 1, At: cmp.Or(s.Created, tx.Now()), Phase: ivoa.SessionAccepted}}
+	store.Enter(s, ivoa.SessionWaiting, tx.Now())
+	store.RestoreWaits(s)
+	m := ivoa.NewMessage(tx.Now().Time(), ivoa.LevelInfo, store.MessageMoved, "{move}", "move", news)
+	s.Messages = store.AppendMessage(s.Messages, m)
+	store.Note(s, store.Step{At: tx.Now(), Message: m.Text})
+}

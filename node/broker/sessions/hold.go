@@ -1,0 +1,220 @@
+package sessions
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+
+	"starling/api/ivoa"
+	"starling/federation/identity"
+	"starling/node/audit"
+	"starling/node/broker/documents"
+	"starling/node/engine"
+	"starling/node/problem"
+	"starling/node/store"
+)
+
+// changesQueue reports whether an update holds a session, releases it, or moves it to the front.
+func changesQueue(update ivoa.Update) bool {
+	return "/"+strings.TrimPrefix(update.UpdatePath(), "/") == ivoa.PathQueue
+}
+
+var queuePermissions = map[ivoa.QueueChange]permission{ivoa.QueueHold: toHold, ivoa.QueueRelease: toRelease, ivoa.QueueFront: toMoveToFront}
+
+// queueChange is such an update, and who makes it.
+type queueChange struct {
+	ivoa.QueueChange
+	user     string
+	operator bool
+}
+
+// changeQueue applies such an update. The same update again changes nothing, but reaches the runs of an array that the
+// first has missed.
+func (svc *Service) changeQueue(ctx context.Context, caller identity.Caller, id identity.UUID, update ivoa.Update) (*ivoa.Session, error) {
+	u, ok := update.(*ivoa.EnumValueUpdate)
+	if !ok {
+		return nil, &problem.Problem{Code: problem.CodeInvalid, Field: "/kind", Detail: ivoa.PathQueue + " is changed by a " + ivoa.KindEnumValueUpdate}
+	}
+	change := queueChange{ivoa.QueueChange(u.Value), caller.User, isOperator(caller)}
+	p, known := queuePermissions[change.QueueChange]
+	if !known {
+		return nil, &problem.Problem{Code: problem.CodeInvalid, Field: "/value", Detail: fmt.Sprintf("%.40q can't be requested; use HOLD, RELEASE or FRONT", u.Value)}
+	}
+	if err := svc.Engine.Writable(); err != nil {
+		return nil, err
+	}
+	var s *store.Session
+	err := svc.decided(ctx, caller, p, id, func(tx *engine.Tx, found *store.Session) (err error) {
+		did := audit.Event{Caller: caller, Action: p.action, Object: audit.Object("session", found.ID), Rule: audit.RuleOf(caller, string(found.Owners.User.ID), true)}
+		if tx.Session(found.ID) == nil || store.Terminal(found.Phase) {
+			return problem.New(problem.CodeConflict, "the job has ended")
+		}
+		if err := svc.mayChangeQueue(did, change.QueueChange, found); err != nil {
+			return err
+		}
+		if s, err = svc.applyChange(tx, found, change); err == nil && s != found {
+			tx.Record(svc.audit.Allowed(did))
+		}
+		return err
+	})
+	if err == nil && s.Array != nil {
+		err = svc.ChangeRunsElsewhere(ctx, caller, s.Array.Running, change.QueueChange)
+	}
+	if err != nil {
+		return nil, svc.withSession(ctx, caller, id, err)
+	}
+	request, err := svc.RequestOf(s)
+	if err != nil {
+		return nil, err
+	}
+	view := documents.ViewSession(svc.Current(s), request)
+	documents.TellUser(view, s, caller)
+	return view, nil
+}
+
+// applyChange returns the session itself if there is nothing to change.
+func (svc *Service) applyChange(tx *engine.Tx, s *store.Session, c queueChange) (*store.Session, error) {
+	switch {
+	case s.Remote != nil:
+		return nil, problem.New(problem.CodeConflict, "the job is at the broker %s, whose queue can't be changed from here", s.Remote.Broker)
+	case s.Array != nil:
+		return svc.changeArray(tx, s, c)
+	case s.Deferred != nil && c.QueueChange == ivoa.QueueFront:
+		return nil, errNotPlaced("moved to the front")
+	case s.Deferred != nil:
+		return holdDeferred(tx, s, c, "it doesn't start"), nil
+	case c.QueueChange == ivoa.QueueHold:
+		return svc.hold(tx, s, c)
+	case c.QueueChange == ivoa.QueueFront:
+		return svc.booking.MoveToFront(tx, s, c.user)
+	case !store.Despatchable(s):
+		return nil, problem.New(problem.CodeConflict, "the job is not held: it is %s", s.Phase)
+	}
+	return markHolder(tx, svc.booking.Unhold(tx, s, c.user), c), nil
+}
+
+func (svc *Service) hold(tx *engine.Tx, s *store.Session, c queueChange) (*store.Session, error) {
+	if s.TimeBound && store.Despatchable(s) {
+		return nil, problem.New(problem.CodeConflict, "the site's rules allow this job only at certain hours, so it can't wait in the queue; cancel it instead")
+	}
+	s, err := svc.booking.Hold(tx, s, c.user)
+	if err != nil {
+		return nil, err
+	}
+	return markHolder(tx, s, c), nil
+}
+
+// markHolder stores whether an operator has held another user's session.
+func markHolder(tx *engine.Tx, s *store.Session, c queueChange) *store.Session {
+	locked := s.Held && (s.HeldByOperator || c.operator && c.user != string(s.Owners.User.ID))
+	if locked == s.HeldByOperator {
+		return s
+	}
+	return tx.Change(s, func(s *store.Session) { s.HeldByOperator = locked })
+}
+
+// holdDeferred holds or releases a session that books nothing.
+func holdDeferred(tx *engine.Tx, s *store.Session, c queueChange, effect string) *store.Session {
+	if held := c.QueueChange == ivoa.QueueHold; held != s.Held {
+		s = tx.Change(s, func(s *store.Session) {
+			template := "released by {user}"
+			if held {
+				template = "held by {user}: " + effect + " until it is released"
+			}
+			s.Held, store.EditDeferred(s).Refused = held, 0
+			store.Tell(s, tx.Now(), ivoa.LevelInfo, template, "user", c.user)
+		})
+	}
+	return markHolder(tx, s, c)
+}
+
+// changeArray holds or releases an array and its waiting runs at this site. A held array makes no new runs.
+func (svc *Service) changeArray(tx *engine.Tx, s *store.Session, c queueChange) (*store.Session, error) {
+	if c.QueueChange == ivoa.QueueFront {
+		return nil, problem.New(problem.CodeConflict, "an array has no place in the queue; move its runs to the front")
+	}
+	s = holdDeferred(tx, s, c, "no run starts")
+	for _, run := range s.Array.Running {
+		svc.changeRun(tx, run, c)
+	}
+	return s, nil
+}
+
+// changeRun holds or releases a run of this site along with its array. A run that an operator has held stays held
+// unless an operator releases it, and one that can't be held goes on.
+func (svc *Service) changeRun(tx *engine.Tx, run store.Run, c queueChange) {
+	if s := tx.Session(run.ID); s != nil && store.Despatchable(s) && (c.operator || !s.HeldByOperator) {
+		_, _ = svc.applyChange(tx, s, c) // a refusal changes nothing
+	}
+}
+
+// HoldRun holds a run of this site that was accepted just as its array was held.
+func (svc *Service) HoldRun(tx *engine.Tx, array *store.Session, run store.Run) {
+	c := queueChange{QueueChange: ivoa.QueueHold, user: array.Array.For.User}
+	if array.HeldByOperator {
+		c.user, c.operator = "an operator", true
+	}
+	svc.changeRun(tx, run, c)
+}
+
+// maxChanging bounds the runs at other sites that are changed at a time.
+const maxChanging = 16
+
+// ChangeRunsElsewhere holds or releases the runs of an array that other sites have. Each judges the caller by its own
+// rules. Runs that have started are left alone.
+func (svc *Service) ChangeRunsElsewhere(ctx context.Context, caller identity.Caller, runs []store.Run, change ivoa.QueueChange) error {
+	if svc.Network == nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, updateTimeout)
+	defer cancel()
+	caller.Via = nil // the request is this node's own, and may go to the node through which the caller came
+	failures, places := make([]error, len(runs)), make(chan struct{}, maxChanging)
+	var changing sync.WaitGroup
+	for i, run := range runs {
+		if svc.isChangedHere(run, change) {
+			continue
+		}
+		places <- struct{}{}
+		changing.Go(func() {
+			defer func() { <-places }()
+			if err := svc.updateAnywhere(ctx, caller, run.ID, ivoa.ChangeQueue(change)); !problem.Is(err, problem.CodeConflict) {
+				failures[i] = err
+			}
+		})
+	}
+	changing.Wait()
+	failed, some := errors.Join(failures...).(interface{ Unwrap() []error })
+	if !some {
+		return nil
+	}
+	done := map[ivoa.QueueChange]string{ivoa.QueueHold: "held", ivoa.QueueRelease: "released"}[change]
+	return problem.New(problem.CodeConflict, "the array is %s, but not %d of its runs at other sites; try again (%v)", done, len(failed.Unwrap()), failed.Unwrap()[0])
+}
+
+// isChangedHere reports whether this node has a run, and changeRun has left nothing to do. A run may have moved here since.
+func (svc *Service) isChangedHere(run store.Run, change ivoa.QueueChange) (changed bool) {
+	svc.Engine.Decide(func(tx *engine.Tx) {
+		s := ownLive(tx, run.ID)
+		changed = s != nil && (!store.Despatchable(s) || s.HeldByOperator || s.Held == (change == ivoa.QueueHold))
+	})
+	return changed
+}
+
+// RestoreHold holds or releases a session as the record describes it. An array's runs have descriptions of their own.
+func (svc *Service) RestoreHold(tx *engine.Tx, s, described *store.Session) {
+	c := queueChange{QueueChange: ivoa.QueueRelease, user: "a request from before the restore"}
+	if described.Held {
+		c.QueueChange, c.operator = ivoa.QueueHold, described.HeldByOperator
+	}
+	s = tx.Change(s, func(s *store.Session) { s.HeldByOperator = s.Held && described.HeldByOperator })
+	if s.Array != nil {
+		holdDeferred(tx, s, c, "no run starts")
+	} else if _, err := svc.applyChange(tx, s, c); err != nil && described.Held {
+		tx.Change(s, func(s *store.Session) {
+			store.Tell(s, tx.Now(), ivoa.LevelWarn, "it is no longer held: its site was restored from a backup in which it ran")
+		})
+	}
+}

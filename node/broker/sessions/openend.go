@@ -1,0 +1,123 @@
+package sessions
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"starling/federation/identity"
+	"starling/node/audit"
+	"starling/node/billing"
+	"starling/node/broker/dispatch"
+	"starling/node/engine"
+	"starling/node/problem"
+	"starling/node/store"
+	"starling/scheduling"
+)
+
+// Run does so when their time is nearly up, until ctx ends.
+func (svc *Service) Run(ctx context.Context) {
+	var under sync.WaitGroup
+	defer under.Wait()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-svc.dispatch.Ending.Wake:
+		}
+		for _, id := range svc.dispatch.Ending.Take() {
+			under.Go(func() { svc.goOn(ctx, id) })
+		}
+	}
+}
+
+// goOn gives a session more time, or tells its user why it can't have any.
+func (svc *Service) goOn(ctx context.Context, id identity.UUID) {
+	err := svc.double(ctx, id, func(tx *engine.Tx) *store.Session { s, _ := svc.ending(tx, id); return s })
+	if err == nil || ctx.Err() != nil {
+		return
+	}
+	why := err.Error()
+	if refused := (*problem.Problem)(nil); errors.As(err, &refused) {
+		why = refused.Detail
+	}
+	svc.Engine.Decide(func(tx *engine.Tx) {
+		if s, attempt := svc.ending(tx, id); s != nil {
+			attempt.Warn(tx, s, why)
+		}
+	})
+}
+
+// ending finds a session whose time is nearly up; nil: it has ended, or has more by now.
+func (svc *Service) ending(tx *engine.Tx, id identity.UUID) (*store.Session, *dispatch.Attempt) {
+	s := tx.Session(id)
+	if s == nil {
+		return nil, nil
+	}
+	attempt := svc.dispatch.Attempts(tx)[s.Attempt.Ref]
+	if attempt == nil || !attempt.NearlyUp(tx, s) {
+		return nil, nil
+	}
+	return s, attempt
+}
+
+// GoOnBeyond gives a session that runs with an open end as much time again as it has had, since
+// others need it beyond an instant; nothing is done if it has that time already.
+func (svc *Service) GoOnBeyond(ctx context.Context, id identity.UUID, end time.Time) error {
+	return svc.double(ctx, id, func(tx *engine.Tx) *store.Session {
+		s := tx.Session(id)
+		if s == nil || s.OpenEnd == nil || !store.InProgress(s) || store.Terminal(s.Phase) || s.Plan.RunEnd().Add(-1).Time().After(end) {
+			return nil
+		}
+		return s
+	})
+}
+
+// FitsBesideEngines reports whether some pool has room for more beside the engines of all workflows
+// that run there.
+func (svc *Service) FitsBesideEngines(tx *engine.Tx, need scheduling.Resources) bool {
+	free := map[identity.UUID]scheduling.Resources{}
+	for id, p := range svc.booking.Pools(tx) {
+		free[id] = p.Timeline.Capacity()
+	}
+	for _, a := range svc.dispatch.Attempts(tx) {
+		if s := tx.Session(a.Session); s != nil && s.For != nil {
+			free[s.Plan.Pool] = free[s.Plan.Pool].Sub(s.Plan.Resources)
+		}
+	}
+	return slices.ContainsFunc(slices.Collect(maps.Values(free)), need.Fits)
+}
+
+// double gives a session as much time again as it has had, or what the site lets it have. Nothing
+// is done when it isn't found any more.
+func (svc *Service) double(ctx context.Context, id identity.UUID, find func(*engine.Tx) *store.Session) error {
+	var s *store.Session
+	svc.Engine.Decide(func(tx *engine.Tx) { s = find(tx) })
+	if s == nil {
+		return nil
+	}
+	asked, err := svc.RequestOf(s)
+	if err != nil {
+		return err
+	}
+	did := audit.Event{Caller: s.OpenEnd.Caller(), Action: toExtend.action, Object: audit.Object("session", id), Rule: audit.RuleNode}
+	did.Caller.Trace = s.Accepted
+	return svc.billing.Funded(ctx, s.Owners, func(f billing.Funds) error {
+		return svc.Engine.Do(ctx, func(tx *engine.Tx) error {
+			s := find(tx)
+			if s == nil {
+				return nil
+			}
+			had := s.Plan.Duration.Duration()
+			length := 2 * had
+			if most := svc.Offers.MaxDuration; had < most {
+				length = min(length, most)
+			}
+			_, err := lengthen(tx, svc, did, s, asked, length, f)
+			return err
+		})
+	})
+}

@@ -1,0 +1,51 @@
+// Package sessions is what a user does with offers and sessions: accept and cancel them,
+// watch them, read what they wrote, and connect to what runs in them.
+package sessions
+
+import (
+	"sync"
+	"sync/atomic"
+
+	"starling/federation/identity"
+	"starling/node/audit"
+	"starling/node/billing"
+	"starling/node/broker/booking"
+	"starling/node/broker/dispatch"
+	"starling/node/broker/offers"
+	"starling/node/engine"
+	"starling/node/site"
+)
+
+// Service looks after sessions on behalf of their users.
+type Service struct {
+	*site.Node
+	audit    *audit.Service
+	billing  *billing.Service
+	booking  *booking.Service
+	dispatch *dispatch.Service
+	offers   *offers.Service
+	memory   engine.State[state]
+	claims   site.Claims // idempotency keys in use
+	// forgotten are the sessions that ended here and aren't in the store, the newest first.
+	forgotten atomic.Pointer[[][16]byte]
+	leaving   sync.Map // session ids and their epochs; see NoteLeaving
+}
+
+type state struct {
+	links map[identity.UUID][]link // that have not been used, by session
+}
+
+// New returns a service.
+func New(node *site.Node, audit *audit.Service, billing *billing.Service, booking *booking.Service, dispatch *dispatch.Service, offers *offers.Service) *Service {
+	return &Service{Node: node, audit: audit, billing: billing, booking: booking, dispatch: dispatch, offers: offers}
+}
+
+func (svc *Service) state(tx *engine.Tx) *state { return svc.memory.In(tx) }
+
+// Reset forgets all links, which are good for a minute only.
+func (svc *Service) Reset(tx *engine.Tx) {
+	*svc.state(tx) = state{links: map[identity.UUID][]link{}}
+}
+
+// Links is how many sessions have links that were not used.
+func (svc *Service) Links(tx *engine.Tx) int { return len(svc.state(tx).links) }

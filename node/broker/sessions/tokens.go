@@ -1,0 +1,145 @@
+package sessions
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"starling/api/ivoa"
+	"starling/federation/identity"
+	"starling/federation/tracing"
+	"starling/node/broker/offers"
+	"starling/node/broker/request"
+	"starling/node/credentials"
+	"starling/node/problem"
+	"starling/node/store"
+	"starling/scheduling"
+)
+
+// Acceptance is what comes with the acceptance of an offer.
+type Acceptance struct {
+	key    string    // the Idempotency-Key, or ""
+	sealed []byte    // the tokens for the session's data; nil: none
+	until  time.Time // when the first of them ends that can't be renewed; zero: none does
+	// services are the tokens for the services that are to bring data; nil: none.
+	services []byte
+	// servicesUntil is until, for those.
+	servicesUntil time.Time
+	// holder is the array whose tokens the session uses instead; zero: none.
+	holder identity.UUID
+}
+
+// needsTokens reports whether a session can't be accepted without tokens: for its data, for the services
+// that bring them, or for its results.
+func (svc *Service) needsTokens(s *store.Session) bool {
+	return store.WantsToken(s) || s.Lent || len(offers.ServicesOf(svc.offers, s.Staging)) > 0
+}
+
+// acquire gets what the acceptance of an offer takes, before it is decided: an
+// issuer may be slow to answer. Of anything that decide will refuse it leaves the
+// refusal to that.
+func (svc *Service) acquire(ctx context.Context, caller identity.Caller, id identity.UUID, phase ivoa.SessionPhase, key string) (Acceptance, error) {
+	a := Acceptance{key: key}
+	if phase != ivoa.SessionAccepted || svc.Credentials == nil {
+		return a, nil
+	}
+	s, err := svc.latest(caller, toAccept, id)
+	if err != nil || s.Phase != ivoa.SessionOffered || svc.Now() >= s.Expires || !svc.needsTokens(s) {
+		return a, nil
+	}
+	if caller.Loan != nil { // the ask has found that it covers them
+		a.holder = caller.Loan.Holder()
+		return a, nil
+	}
+	if needs := offers.ServicesOf(svc.offers, s.Staging); len(needs) > 0 {
+		if a.services, a.servicesUntil, err = svc.Credentials.Acquire(ctx, s.ID, caller, needs); err != nil {
+			return a, LacksToken(err)
+		}
+	}
+	if !store.WantsToken(s) && !s.Lent {
+		return a, nil
+	}
+	needs, err := svc.needs(caller, s)
+	if err != nil || len(needs) == 0 {
+		return a, err
+	}
+	ctx, span := tracing.Start(ctx, "get tokens")
+	defer span.End()
+	a.sealed, a.until, err = svc.Credentials.Acquire(ctx, s.ID, caller, needs)
+	span.FailWith(err)
+	return a, LacksToken(err)
+}
+
+// needs are the tokens that a session takes, to read its data and to send its results.
+func (svc *Service) needs(caller identity.Caller, s *store.Session) (needs []credentials.Need, err error) {
+	if store.WantsToken(s) {
+		if err := mayLend(caller, s); err != nil {
+			return nil, err
+		}
+		asked, err := svc.RequestOf(s)
+		if err != nil {
+			return nil, err
+		}
+		if needs, err = offers.NeedsToRead(svc.Node, asked, s.Staging, store.RunTokens(s)...); err != nil {
+			return nil, problem.New(problem.CodeConflict, "%v; ask again", err)
+		}
+		needs = svc.Credentials.WithReplicas(needs, request.ReplicaLocations(asked))
+	}
+	if !s.Lent {
+		return needs, nil
+	}
+	more, err := svc.needsToSend(caller, s)
+	return append(needs, more...), err
+}
+
+// LacksToken tells the user why there is no token for her data.
+func LacksToken(err error) error {
+	var failure *credentials.Error
+	if !errors.As(err, &failure) {
+		return err
+	}
+	if failure.Passing() {
+		return &problem.Problem{Code: problem.CodeUnavailable, Detail: failure.Error() + ". The offer still stands; try again", RetryAfter: 10 * time.Second}
+	}
+	return problem.New(problem.CodeConflict, "%v", failure)
+}
+
+// lasts refuses to accept an offer whose data can't be read by then.
+func (a Acceptance) lasts(s *store.Session, plan store.Plan) error {
+	if arrival := s.NotBefore.Time(); !a.servicesUntil.IsZero() && s.NotBefore > 0 && a.servicesUntil.Before(arrival) {
+		return problem.New(problem.CodeConflict, "staging the data needs a token until about %s; the one that your issuer gives ends at %s, and can't be renewed. %s",
+			ivoa.FormatInstant(arrival), ivoa.FormatInstant(a.servicesUntil), renewable)
+	}
+	if !store.WantsToken(s) || !a.holder.IsZero() {
+		return nil
+	}
+	reads := plan.RunStart().Time()
+	switch {
+	case a.sealed == nil:
+		return problem.New(problem.CodeConflict, "the data of job %s need a token, and this site no longer gets tokens; ask again for new offers", s.ID)
+	case !a.until.IsZero() && a.until.Before(reads):
+		return problem.New(problem.CodeConflict, "the data need a token until %s; the one that your issuer gives ends at %s, and can't be renewed. Accept an offer that begins earlier, or ask for one",
+			ivoa.FormatInstant(reads), ivoa.FormatInstant(a.until))
+	}
+	return nil
+}
+
+const renewable = "Log in with the scope offline_access to get one that can"
+
+// apply notes the tokens in a session that is accepted, and warns of those that may end too early.
+func (a Acceptance) apply(s *store.Session, now scheduling.Instant) {
+	s.AcceptKey, s.BringTokens, s.TokensOf = a.key, a.services, a.holder
+	warn := func(template string) {
+		s.Messages = store.AppendMessage(s.Messages, ivoa.NewMessage(now.Time(), ivoa.LevelWarn, offers.MessageToken, template+". "+renewable,
+			"end", ivoa.FormatInstant(a.until), "session", s.ID.String()))
+	}
+	if a.until.IsZero() {
+		return
+	}
+	if store.WantsToken(s) && s.Plan.Queued {
+		warn("its start is an estimate, and the token for its data ends at {end} and can't be renewed: it fails if it hasn't begun by then")
+	}
+	if s.Lent && a.until.Before(s.Plan.End.Time()) {
+		warn("the token for its results ends at {end} and can't be renewed: after that they stay at the site until `starling send {session}`")
+	}
+}
