@@ -18,6 +18,7 @@ import (
 	"starling/federation/digest"
 	"starling/federation/identity"
 	"starling/node/arrays"
+	"starling/node/broker/booking"
 	"starling/node/broker/dispatch"
 	"starling/node/broker/explain"
 	"starling/node/broker/offers"
@@ -26,7 +27,6 @@ import (
 	"starling/node/data/tree"
 	"starling/node/events"
 	"starling/node/foreign"
-	"starling/node/maintenance"
 	"starling/node/policy"
 	"starling/node/problem"
 	"starling/node/record"
@@ -461,7 +461,7 @@ func (f *fake) Executors(_ context.Context, caller identity.Caller) ([]dispatch.
 	return []dispatch.Executor{{
 		UUID: workerID.String(), Name: "lt-1", Kinds: []string{ivoa.KindDockerContainer}, Capacity: despatch.Capacity{Cores: 8, Memory: 32},
 		Windows: []despatch.Window{{Start: noonUTC, End: noonUTC.Add(time.Hour)}}, Simulated: true, Alive: true, LastSeen: noonUTC, Running: 1,
-		Closures: []maintenance.Closure{closure},
+		Closures: []booking.Closure{closure},
 	}}, f.enter(caller)
 }
 
@@ -608,24 +608,24 @@ func (f *fake) Unfinished() int { return f.unfinished }
 
 func (f *fake) Brokers() []*foreign.Broker { return nil }
 
-func (f *fake) Maintenance() maintenance.Orders { return closed{f.planned} }
+func (f *fake) Maintenance() booking.MaintenanceOrders { return closed{f.planned} }
 
 // closed is a node that takes no new work.
 type closed struct{ planned []string }
 
 func (c closed) Planned() []string { return c.planned }
 
-var closure = maintenance.Closure{Executor: "lt-1", From: noonUTC, To: noonUTC.Add(time.Hour), Reason: "new disks", By: "oscar"}
+var closure = booking.Closure{Executor: "lt-1", From: noonUTC, To: noonUTC.Add(time.Hour), Reason: "new disks", By: "oscar"}
 
-func (closed) Drain(context.Context, identity.Caller, maintenance.Closure) (maintenance.Drained, error) {
-	return maintenance.Drained{Closure: closure, Running: []maintenance.Running{{UUID: sessionID.String(), User: "alice", Name: "m31", Ends: noonUTC}}}, nil
+func (closed) Drain(context.Context, identity.Caller, booking.Closure) (booking.Drained, error) {
+	return booking.Drained{Closure: closure, Running: []booking.Running{{UUID: sessionID.String(), User: "alice", Name: "m31", Ends: noonUTC}}}, nil
 }
-func (closed) Resize(context.Context, identity.Caller, maintenance.Resize) (maintenance.Resized, error) {
-	return maintenance.Resized{Capacity: despatch.Capacity{Cores: 4, Memory: 8}, Messages: []string{"there are no built-in executors"}}, nil
+func (closed) Resize(context.Context, identity.Caller, booking.Resize) (booking.Resized, error) {
+	return booking.Resized{Capacity: despatch.Capacity{Cores: 4, Memory: 8}, Messages: []string{"there are no built-in executors"}}, nil
 }
 func (closed) Resume(context.Context, identity.Caller, string) error { return nil }
-func (closed) Closures(context.Context, identity.Caller) []maintenance.Closure {
-	return []maintenance.Closure{closure}
+func (closed) Closures(context.Context, identity.Caller) []booking.Closure {
+	return []booking.Closure{closure}
 }
 
 func (f *fake) ReturnAllowances() error { return nil }

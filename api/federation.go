@@ -14,9 +14,9 @@ import (
 	"starling/federation/digest"
 	"starling/federation/identity"
 	"starling/node/audit"
+	"starling/node/broker/booking"
 	"starling/node/cluster"
 	"starling/node/foreign"
-	"starling/node/maintenance"
 )
 
 // LogStatus answers GET /federation/log.
@@ -133,7 +133,7 @@ type Status interface {
 	Digest() (digest.Fast, digest.Slow)
 	Brokers() []*foreign.Broker // of other makes
 	// Maintenance takes executors, or the whole node, out of service for a time.
-	Maintenance() maintenance.Orders
+	Maintenance() booking.MaintenanceOrders
 	Unfinished() int // sessions that were accepted and have not ended
 	// CloseFor closes what a node that was taken out has open on record, in its own time.
 	CloseFor(node identity.NodeName)

@@ -4,12 +4,12 @@ import (
 	"net/http"
 
 	"starling/api/internal/web"
-	"starling/node/maintenance"
+	"starling/node/broker/booking"
 )
 
 // closures lists when no new work begins.
 type closures struct {
-	Closures []maintenance.Closure `json:"closures"`
+	Closures []booking.Closure `json:"closures"`
 }
 
 // Closures answers GET /maintenance.
@@ -25,7 +25,7 @@ func (s *nodeHandlers) Drain(v *web.Context) error {
 	if err := v.OnlyJSON(); err != nil {
 		return err
 	}
-	var order maintenance.Closure
+	var order booking.Closure
 	if err := v.DecodeJSON(&order); err != nil {
 		return err
 	}
@@ -41,7 +41,7 @@ func (s *nodeHandlers) Resize(v *web.Context) error {
 	if err := v.OnlyJSON(); err != nil {
 		return err
 	}
-	var order maintenance.Resize
+	var order booking.Resize
 	if err := v.DecodeJSON(&order); err != nil {
 		return err
 	}

@@ -17,10 +17,10 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/fanout"
 	"starling/federation/identity"
+	"starling/node/broker/booking"
 	"starling/node/broker/dispatch"
 	"starling/node/broker/offers"
 	"starling/node/engine"
-	"starling/node/maintenance"
 	"starling/node/problem"
 	"starling/node/site"
 	"starling/node/store"
@@ -186,7 +186,7 @@ func TestPromise13OnlyAnExecutorThatCanRestoreACheckpointGetsItsSession(t *testi
 		s := w.submit(alice, scheduling.Normal, request(1))
 		d := w.runNext()
 		old := w.lend()
-		_, err := w.Maintenance().Drain(t.Context(), operator, maintenance.Closure{Executor: "process"})
+		_, err := w.Maintenance().Drain(t.Context(), operator, booking.Closure{Executor: "process"})
 		require.NoError(t, err)
 		require.NoError(t, w.saveCheckpoint(d, "state"))
 		failed := completion(d, despatch.Failed)

@@ -7,10 +7,10 @@ import (
 	"starling/federation/identity"
 	"starling/federation/software"
 	"starling/node/arrays"
+	"starling/node/broker/booking"
 	"starling/node/broker/offers"
 	"starling/node/broker/sessions"
 	"starling/node/foreign"
-	"starling/node/maintenance"
 	"starling/node/workflow"
 )
 
@@ -62,8 +62,8 @@ func (b *Broker) EngineOf(token string) (caller identity.Caller, is bool, err er
 }
 
 // Maintenance takes executors, or the whole node, out of service for a time.
-func (b *Broker) Maintenance() maintenance.Orders {
-	return maintenance.New(b.site, b.Audit, b.booking)
+func (b *Broker) Maintenance() booking.MaintenanceOrders {
+	return booking.NewMaintenance(b.site, b.Audit, b.booking)
 }
 
 // Brokers are the brokers of other makes that this node asks.

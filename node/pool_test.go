@@ -11,7 +11,6 @@ import (
 	"starling/api/ivoa"
 	"starling/node/broker/booking"
 	"starling/node/broker/sessions"
-	"starling/node/maintenance"
 	"starling/node/store"
 )
 
@@ -67,7 +66,7 @@ func placeOf(s *ivoa.Session) map[string]string {
 
 func TestADrainedNodeIsNotAskedByOthers(t *testing.T) {
 	w := newWorld(t)
-	_, err := w.Maintenance().Drain(t.Context(), operator, maintenance.Closure{Reason: "power"})
+	_, err := w.Maintenance().Drain(t.Context(), operator, booking.Closure{Reason: "power"})
 	require.NoError(t, err)
 	fast, _ := w.Digest()
 	assert.True(t, fast.Closed)

@@ -14,7 +14,6 @@ import (
 	"starling/node/broker/booking"
 	"starling/node/broker/dispatch"
 	"starling/node/engine"
-	"starling/node/maintenance"
 	"starling/node/site"
 	"starling/node/store"
 	"starling/scheduling"
@@ -72,7 +71,7 @@ func (b *Broker) reload(tx *engine.Tx) error {
 		return err
 	}
 	b.booking.RestoreClosures(tx, closures)
-	if err := maintenance.New(b.site, b.Audit, b.booking).Restore(tx, resized); err != nil {
+	if err := booking.NewMaintenance(b.site, b.Audit, b.booking).Restore(tx, resized); err != nil {
 		return err
 	}
 	for _, k := range kept {

@@ -15,7 +15,6 @@ import (
 	"starling/node/broker/request"
 	"starling/node/credentials"
 	"starling/node/problem"
-	"starling/node/storagetokens"
 	"starling/node/store"
 )
 
@@ -104,7 +103,7 @@ func newPlans() plans {
 // plan is what an attempt fetches, and with which tokens.
 type plan struct {
 	inputs  *request.Inputs
-	storage *storagetokens.Source
+	storage *dispatch.StorageTokens
 	mu      sync.Mutex
 	tokens  *credentials.Tokens // nil: not asked for yet
 }
@@ -119,7 +118,7 @@ func (svc *Service) planOf(s *store.Session) (*plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &plan{inputs: request.InputsOf(s, asked, request.DirectoriesOf(svc.node)), storage: storagetokens.New(svc.node.Credentials, svc.node.Catalogues, asked.Data)}
+	p := &plan{inputs: request.InputsOf(s, asked, request.DirectoriesOf(svc.node)), storage: dispatch.NewStorageTokens(svc.node.Credentials, svc.node.Catalogues, asked.Data)}
 	svc.latest.Add(s.Attempt.Ref, p)
 	return p, nil
 }

@@ -16,7 +16,6 @@ import (
 	"starling/node/broker/booking"
 	"starling/node/broker/request"
 	"starling/node/engine"
-	"starling/node/maintenance"
 	"starling/node/problem"
 	"starling/node/site"
 	"starling/node/store"
@@ -308,7 +307,7 @@ type Executor struct {
 	LastSeen  time.Time `json:"lastSeen"`
 	Running   int       `json:"running"`
 	// Closures are when it takes no new work, by an operator's order.
-	Closures []maintenance.Closure `json:"closures,omitempty"`
+	Closures []booking.Closure `json:"closures,omitempty"`
 }
 
 // Executors lists the registered executors that the caller drives, or all of
@@ -325,7 +324,7 @@ func (svc *Service) Executors(ctx context.Context, caller identity.Caller) ([]Ex
 				UUID: e.ID.String(), Name: r.Name, Kinds: r.Kinds, Capacity: r.Capacity, Machines: r.Machines, Windows: r.Windows, Simulated: r.Simulated,
 				Attributes: r.Attributes, Shared: len(r.Expected) > 0,
 				Alive: e.Alive(tx.Now()), SignedOff: e.Left != 0, LastSeen: e.Seen.Time(), Running: e.Running,
-				Closures: maintenance.Of(tx, svc.booking, e.ID),
+				Closures: booking.ClosuresOf(tx, svc.booking, e.ID),
 			})
 		}
 	})

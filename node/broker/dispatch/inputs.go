@@ -14,7 +14,6 @@ import (
 	"starling/node/cache"
 	"starling/node/credentials"
 	"starling/node/engine"
-	"starling/node/storagetokens"
 	"starling/node/store"
 	"starling/scheduling/transfer"
 )
@@ -112,7 +111,7 @@ func (svc *Service) routeInputs(s *store.Session, asked *ivoa.ExecutionRequest, 
 const parallelTokens = 16
 
 // Authorise gives files the tokens that their servers want. The error is a *credentials.Error.
-func Authorise(ctx context.Context, stages []*despatch.Stage, tokens credentials.Tokens, storage *storagetokens.Source) error {
+func Authorise(ctx context.Context, stages []*despatch.Stage, tokens credentials.Tokens, storage *StorageTokens) error {
 	all, ctx := errgroup.WithContext(ctx)
 	all.SetLimit(parallelTokens)
 	for _, stage := range stages {
@@ -122,7 +121,7 @@ func Authorise(ctx context.Context, stages []*despatch.Stage, tokens credentials
 }
 
 // authoriseFile fails only if none of a file's copies can have its token.
-func authoriseFile(ctx context.Context, stage *despatch.Stage, tokens credentials.Tokens, storage *storagetokens.Source) error {
+func authoriseFile(ctx context.Context, stage *despatch.Stage, tokens credentials.Tokens, storage *StorageTokens) error {
 	if stage.Kind == ivoa.KindSimpleData { // no catalogue knows it, even if it lies beside a dataset
 		stage.Authorization = authorization(tokens.For(stage.Location))
 		return nil

@@ -13,7 +13,6 @@ import (
 	"starling/node/credentials"
 	"starling/node/engine"
 	"starling/node/problem"
-	"starling/node/storagetokens"
 	"starling/node/store"
 	"starling/scheduling"
 )
@@ -27,7 +26,7 @@ func (svc *Service) authorise(ctx context.Context, s *store.Session, asked *ivoa
 	tokens, err := svc.freshTokens(ctx, s)
 	renewed := err == nil
 	if renewed {
-		err = Authorise(ctx, stagesIn(sequence), tokens, storagetokens.New(svc.Credentials, svc.Catalogues, asked.Data))
+		err = Authorise(ctx, stagesIn(sequence), tokens, NewStorageTokens(svc.Credentials, svc.Catalogues, asked.Data))
 	}
 	var failure *credentials.Error
 	if errors.As(err, &failure) {

@@ -7,10 +7,10 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/federation/identity"
+	"starling/node/broker/dispatch"
 	"starling/node/broker/request"
 	"starling/node/credentials"
 	"starling/node/site"
-	"starling/node/storagetokens"
 	"starling/node/store"
 	"starling/scheduling"
 )
@@ -69,7 +69,7 @@ func (q *Inquiry) needTokens(caller identity.Caller) {
 // catalogue hands out the tokens for its storage, the one for that catalogue is among them.
 func NeedsToRead(node *site.Node, req *ivoa.ExecutionRequest, staging []store.Staging, services ...string) ([]credentials.Need, error) {
 	needs, err := node.Credentials.Needs(append(Locations(req, staging), services...))
-	catalogues := node.Credentials.ServiceNeeds(storagetokens.New(node.Credentials, node.Catalogues, req.Data).Services())
+	catalogues := node.Credentials.ServiceNeeds(dispatch.NewStorageTokens(node.Credentials, node.Catalogues, req.Data).Services())
 	return credentials.Merged(append(needs, catalogues...)), err
 }
 

@@ -8,8 +8,8 @@ import (
 	"net/url"
 
 	"starling/accounting"
+	"starling/node/broker/booking"
 	"starling/node/cluster"
-	"starling/node/maintenance"
 )
 
 // Leave takes the node that is asked out of its federation; with force even if
@@ -24,14 +24,14 @@ func (c *Client) Leave(ctx context.Context, force bool) error {
 }
 
 // Drain has an executor, or the whole node, take no new work for a time.
-func (c *Client) Drain(ctx context.Context, order maintenance.Closure) (*maintenance.Drained, error) {
-	out := new(maintenance.Drained)
+func (c *Client) Drain(ctx context.Context, order booking.Closure) (*booking.Drained, error) {
+	out := new(booking.Drained)
 	return out, c.order(ctx, "/maintenance", order, "", out)
 }
 
 // Resize gives a node's built-in executors more or less of their machine.
-func (c *Client) Resize(ctx context.Context, order maintenance.Resize) (*maintenance.Resized, error) {
-	out := new(maintenance.Resized)
+func (c *Client) Resize(ctx context.Context, order booking.Resize) (*booking.Resized, error) {
+	out := new(booking.Resized)
 	return out, c.order(ctx, "/maintenance/capacity", order, "", out)
 }
 

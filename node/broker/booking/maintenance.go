@@ -1,6 +1,4 @@
-// Package maintenance takes executors, or the whole node, out of service for a time: no new
-// work begins, what is booked then is moved, and what runs goes on unless it is to be stopped.
-package maintenance
+package booking
 
 import (
 	"context"
@@ -12,7 +10,6 @@ import (
 	"starling/federation/identity"
 	"starling/federation/text"
 	"starling/node/audit"
-	"starling/node/broker/booking"
 	"starling/node/engine"
 	"starling/node/problem"
 	"starling/node/site"
@@ -20,8 +17,8 @@ import (
 	"starling/scheduling"
 )
 
-// Orders is what a node does for its operators and users.
-type Orders interface {
+// MaintenanceOrders is what a node does for its operators and users.
+type MaintenanceOrders interface {
 	Drain(ctx context.Context, caller identity.Caller, order Closure) (Drained, error)
 	Resume(ctx context.Context, caller identity.Caller, executor string) error
 	Closures(ctx context.Context, caller identity.Caller) []Closure
@@ -29,16 +26,16 @@ type Orders interface {
 	Resize(ctx context.Context, caller identity.Caller, order Resize) (Resized, error)
 }
 
-// Service keeps the times of maintenance.
-type Service struct {
+// Maintenance takes executors, or the whole node, out of service for a time: no new work begins,
+// what is booked then is moved, and what runs goes on unless it is to be stopped.
+type Maintenance struct {
 	*site.Node
 	audit   *audit.Service
-	booking *booking.Service
+	booking *Service
 }
 
-// New returns a service.
-func New(node *site.Node, audit *audit.Service, booking *booking.Service) *Service {
-	return &Service{Node: node, audit: audit, booking: booking}
+func NewMaintenance(node *site.Node, audit *audit.Service, booking *Service) *Maintenance {
+	return &Maintenance{Node: node, audit: audit, booking: booking}
 }
 
 // Closure is a time in which no new work begins.
@@ -77,7 +74,7 @@ const (
 
 // Drain has an executor, or the whole node, take no new work for a time. The same again
 // replaces what was ordered before.
-func (svc *Service) Drain(ctx context.Context, caller identity.Caller, order Closure) (answer Drained, err error) {
+func (svc *Maintenance) Drain(ctx context.Context, caller identity.Caller, order Closure) (answer Drained, err error) {
 	if err := svc.audit.Permit(ctx, caller, audit.ActionDrain, objectOf(svc.Name, order.Executor)); err != nil {
 		return answer, err
 	}
@@ -102,13 +99,13 @@ func (svc *Service) Drain(ctx context.Context, caller identity.Caller, order Clo
 		if c.Executor, err = svc.named(tx, order.Executor); err != nil {
 			return err
 		}
-		rest := others(svc.booking.Closures(tx), c.Executor)
+		rest := otherClosures(svc.booking.Closures(tx), c.Executor)
 		if len(rest) >= maxClosures {
 			return problem.New(problem.CodeLimit, "%d closures are planned already, which is the limit; end some with starling resume", len(rest))
 		}
 		running := svc.booking.RunningInto(tx, c)
 		svc.booking.PutClosures(tx, append(rest, c))
-		answer = Drained{Closure: view(tx, svc.booking, c), Running: []Running{}}
+		answer = Drained{Closure: closureView(tx, svc.booking, c), Running: []Running{}}
 		for _, s := range running {
 			answer.Running = append(answer.Running, Running{UUID: s.ID.String(), User: string(s.Owners.User.ID), Name: s.Name, Ends: s.Plan.End.Time()})
 		}
@@ -138,7 +135,7 @@ func stopAt(order Closure, c store.Closure) (scheduling.Instant, error) {
 }
 
 // Resume has an executor, or the node, take work again.
-func (svc *Service) Resume(ctx context.Context, caller identity.Caller, executor string) error {
+func (svc *Maintenance) Resume(ctx context.Context, caller identity.Caller, executor string) error {
 	if err := svc.audit.Permit(ctx, caller, audit.ActionDrain, objectOf(svc.Name, executor)); err != nil {
 		return err
 	}
@@ -148,7 +145,7 @@ func (svc *Service) Resume(ctx context.Context, caller identity.Caller, executor
 			return err
 		}
 		all := svc.booking.Closures(tx)
-		rest := others(all, id)
+		rest := otherClosures(all, id)
 		if len(rest) == len(all) {
 			return problem.New(problem.CodeNotFound, "%s takes work already", nameOr(executor, "the node"))
 		}
@@ -158,18 +155,18 @@ func (svc *Service) Resume(ctx context.Context, caller identity.Caller, executor
 }
 
 // Closures lists what is ordered, for everybody: it concerns their work.
-func (svc *Service) Closures(_ context.Context, _ identity.Caller) (list []Closure) {
+func (svc *Maintenance) Closures(_ context.Context, _ identity.Caller) (list []Closure) {
 	list = []Closure{}
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		for _, c := range svc.booking.Closures(tx) {
-			list = append(list, view(tx, svc.booking, c))
+			list = append(list, closureView(tx, svc.booking, c))
 		}
 	})
 	return list
 }
 
 // Planned says, in words for people, when no new work will begin.
-func (svc *Service) Planned() (list []string) {
+func (svc *Maintenance) Planned() (list []string) {
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		for _, c := range svc.booking.Closures(tx) {
 			if c.From > tx.Now() {
@@ -180,18 +177,18 @@ func (svc *Service) Planned() (list []string) {
 	return list
 }
 
-// Of lists what is ordered for an executor, and for the whole node.
-func Of(tx *engine.Tx, booking *booking.Service, executor identity.UUID) (list []Closure) {
-	for _, c := range booking.Closures(tx) {
+// ClosuresOf lists what is ordered for an executor, and for the whole node.
+func ClosuresOf(tx *engine.Tx, svc *Service, executor identity.UUID) (list []Closure) {
+	for _, c := range svc.Closures(tx) {
 		if c.Executor.IsZero() || c.Executor == executor {
-			list = append(list, view(tx, booking, c))
+			list = append(list, closureView(tx, svc, c))
 		}
 	}
 	return list
 }
 
-func view(tx *engine.Tx, booking *booking.Service, c store.Closure) Closure {
-	view := Closure{Executor: booking.PoolName(tx, c.Executor), From: c.From.Time(), Reason: c.Reason, By: c.By}
+func closureView(tx *engine.Tx, svc *Service, c store.Closure) Closure {
+	view := Closure{Executor: svc.PoolName(tx, c.Executor), From: c.From.Time(), Reason: c.Reason, By: c.By}
 	if c.To != 0 {
 		view.To = c.To.Time()
 	}
@@ -202,7 +199,7 @@ func view(tx *engine.Tx, booking *booking.Service, c store.Closure) Closure {
 }
 
 // named finds an executor by its name or UUID; "" is the whole node.
-func (svc *Service) named(tx *engine.Tx, name string) (id identity.UUID, err error) {
+func (svc *Maintenance) named(tx *engine.Tx, name string) (id identity.UUID, err error) {
 	if name == "" {
 		return id, nil
 	}
@@ -224,8 +221,8 @@ func (svc *Service) named(tx *engine.Tx, name string) (id identity.UUID, err err
 	return id, problem.New(problem.CodeNotFound, "no executor is called %.100q; there are: %s", name, strings.Join(slices.Compact(known), ", "))
 }
 
-// others leaves out the closures of an executor, or the node's own.
-func others(list []store.Closure, executor identity.UUID) []store.Closure {
+// otherClosures leaves out the closures of an executor, or the node's own.
+func otherClosures(list []store.Closure, executor identity.UUID) []store.Closure {
 	return slices.DeleteFunc(list, func(c store.Closure) bool { return c.Executor == executor })
 }
 

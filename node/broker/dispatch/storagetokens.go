@@ -1,6 +1,4 @@
-// Package storagetokens gets the tokens that a catalogue hands out for its storage, as SRCNet's does. A
-// session keeps only the token for the catalogue (package credentials), and these are got when its files are fetched.
-package storagetokens
+package dispatch
 
 import (
 	"context"
@@ -17,8 +15,8 @@ import (
 	"starling/node/credentials"
 )
 
-// Source gets the tokens for the copies of one request's data. It is safe for concurrent use.
-type Source struct {
+// StorageTokens gets the tokens for the copies of one request's data. It is safe for concurrent use.
+type StorageTokens struct {
 	// copies are by location: that of a file, or the directory of a group of them.
 	copies   map[string]issued
 	services []string
@@ -34,10 +32,10 @@ type issued struct {
 	by   catalogue.Named
 }
 
-// New finds the copies whose tokens come from a catalogue: those for whose storage the site names
+// NewStorageTokens finds the copies whose tokens come from a catalogue: those for whose storage the site names
 // no issuer, of a catalogue for which it does. A nil Keeper finds none.
-func New(k *credentials.Keeper, catalogues *catalogue.Finder, data []ivoa.DataResource) *Source {
-	s := &Source{copies: map[string]issued{}, shared: map[string]credentials.Token{}}
+func NewStorageTokens(k *credentials.Keeper, catalogues *catalogue.Finder, data []ivoa.DataResource) *StorageTokens {
+	s := &StorageTokens{copies: map[string]issued{}, shared: map[string]credentials.Token{}}
 	for _, d := range data {
 		by, found := catalogues.TokenIssuer(d)
 		if !found || !k.Protects(by.URL) {
@@ -59,14 +57,14 @@ func New(k *credentials.Keeper, catalogues *catalogue.Finder, data []ivoa.DataRe
 }
 
 // Services are the URLs of the catalogues that will be asked, each with a token of the user's.
-func (s *Source) Services() []string { return s.services }
+func (s *StorageTokens) Services() []string { return s.services }
 
-// margin is how long a token must still last to be handed out again.
-const margin = time.Minute
+// storageTokenMargin is how long a token must still last to be handed out again.
+const storageTokenMargin = time.Minute
 
 // For returns the token for a location: that of its issuer among the session's tokens, or else one from
 // its catalogue. The error is a *credentials.Error.
-func (s *Source) For(ctx context.Context, tokens credentials.Tokens, location string) (t credentials.Token, found bool, err error) {
+func (s *StorageTokens) For(ctx context.Context, tokens credentials.Tokens, location string) (t credentials.Token, found bool, err error) {
 	if t, found := tokens.For(location); found {
 		return t, true, nil
 	}
@@ -77,7 +75,7 @@ func (s *Source) For(ctx context.Context, tokens credentials.Tokens, location st
 	s.mu.Lock()
 	t, found = above(s.shared, c.Area+" "+location)
 	s.mu.Unlock()
-	if found && time.Until(t.Expires) > margin { // by the machine's clock, as whoever fetches goes by it
+	if found && time.Until(t.Expires) > storageTokenMargin { // by the machine's clock, as whoever fetches goes by it
 		return t, true, nil
 	}
 	c.Location = location

@@ -1,4 +1,4 @@
-package storagetokens
+package dispatch
 
 import (
 	"context"
@@ -37,9 +37,9 @@ func TestACataloguesTokensGoOnlyToItsCopies(t *testing.T) {
 	d := new(ivoa.RucioDataResource)
 	d.Found = &ivoa.Found{List: "list", Groups: []ivoa.FoundFile{{Copies: []ivoa.FoundCopy{{Area: "1", Location: "https://far.example/ska"}, {Area: "2", Location: "https://own.example/ska"}}}}}
 	keeper := &credentials.Keeper{Options: credentials.Options{Sources: []credentials.Source{{URL: service}, {URL: "https://own.example"}}}}
-	storage := New(keeper, finder, []ivoa.DataResource{d})
+	storage := NewStorageTokens(keeper, finder, []ivoa.DataResource{d})
 	assert.Equal(t, []string{service}, storage.Services())
-	assert.Empty(t, New(nil, finder, []ivoa.DataResource{d}).Services(), "a catalogue that wants no token gives none")
+	assert.Empty(t, NewStorageTokens(nil, finder, []ivoa.DataResource{d}).Services(), "a catalogue that wants no token gives none")
 	token := func(location string) string {
 		got, _, err := storage.For(t.Context(), credentials.Tokens{}, location)
 		require.NoError(t, err)

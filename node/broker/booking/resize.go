@@ -1,4 +1,4 @@
-package maintenance
+package booking
 
 import (
 	"context"
@@ -31,7 +31,7 @@ type Resized struct {
 }
 
 // Resize changes what the built-in executors share, and returns what that is.
-func (svc *Service) Resize(ctx context.Context, caller identity.Caller, order Resize) (Resized, error) {
+func (svc *Maintenance) Resize(ctx context.Context, caller identity.Caller, order Resize) (Resized, error) {
 	if err := svc.audit.Permit(ctx, caller, audit.ActionDrain, objectOf(svc.Name, "")); err != nil {
 		return Resized{}, err
 	}
@@ -47,7 +47,7 @@ func (svc *Service) Resize(ctx context.Context, caller identity.Caller, order Re
 	return answer, nil
 }
 
-func (svc *Service) resize(ctx context.Context, order Resize) (now despatch.Capacity, err error) {
+func (svc *Maintenance) resize(ctx context.Context, order Resize) (now despatch.Capacity, err error) {
 	err = svc.Engine.Do(ctx, func(tx *engine.Tx) error {
 		own := svc.booking.Pools(tx)[identity.UUID{}]
 		now = despatch.Capacity(own.Timeline.Capacity())
@@ -75,7 +75,7 @@ func (svc *Service) resize(ctx context.Context, order Resize) (now despatch.Capa
 
 // Restore gives the built-in executors what they had before a restart, unless the configuration
 // says something else since.
-func (svc *Service) Restore(tx *engine.Tx, r store.Resized) error {
+func (svc *Maintenance) Restore(tx *engine.Tx, r store.Resized) error {
 	if r == (store.Resized{}) {
 		return nil
 	}
