@@ -13,7 +13,7 @@ import (
 	"starling/accounting/archive"
 	"starling/api/internal/web"
 	"starling/federation/identity"
-	"starling/node/retention"
+	"starling/node/controller/retention"
 )
 
 // Archiver closes periods, and has their archives.

@@ -16,10 +16,10 @@ import (
 	"starling/node/broker/explain"
 	"starling/node/broker/sessions"
 	"starling/node/cluster"
+	"starling/node/controller/staging"
 	"starling/node/data/blob"
 	"starling/node/events"
 	"starling/node/record"
-	"starling/node/staging"
 )
 
 // Broker is all that this package asks of a node. Every call takes the caller

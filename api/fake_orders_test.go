@@ -6,9 +6,9 @@ import (
 
 	"starling/accounting"
 	"starling/federation/identity"
+	"starling/node/controller/retention"
 	"starling/node/localnames"
 	"starling/node/record"
-	"starling/node/retention"
 )
 
 // What the fake was ordered, and what it knows of budgets.

@@ -17,12 +17,13 @@ import (
 	"starling/consensus"
 	"starling/federation/digest"
 	"starling/federation/identity"
-	"starling/node/arrays"
 	"starling/node/broker/booking"
 	"starling/node/broker/dispatch"
 	"starling/node/broker/explain"
 	"starling/node/broker/offers"
 	"starling/node/broker/sessions"
+	"starling/node/controller/arrays"
+	"starling/node/controller/staging"
 	"starling/node/data/blob"
 	"starling/node/data/tree"
 	"starling/node/events"
@@ -30,7 +31,6 @@ import (
 	"starling/node/policy"
 	"starling/node/problem"
 	"starling/node/record"
-	"starling/node/staging"
 	"starling/scheduling"
 )
 

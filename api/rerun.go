@@ -10,8 +10,8 @@ import (
 	"starling/api/internal/web"
 	"starling/api/ivoa"
 	"starling/federation/identity"
-	"starling/node/arrays"
 	"starling/node/broker/sessions"
+	"starling/node/controller/arrays"
 	"starling/node/problem"
 )
 

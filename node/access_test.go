@@ -36,7 +36,7 @@ var findUploads = []string{"readManifest", "sent"}
 // at nowhere else.
 func TestPromise8NoCallOfTheBrokerGoesRoundTheGate(t *testing.T) {
 	p := plan{}
-	for _, room := range []string{"localnames", "broker/booking", "billing", "audit", "record", "broker/dispatch", "broker/offers", "broker/sessions", "broker/explain", "staging", "stageout"} { // a name of two is the later's
+	for _, room := range []string{"localnames", "broker/booking", "billing", "audit", "record", "broker/dispatch", "broker/offers", "broker/sessions", "broker/explain", "controller/staging", "controller/stageout"} { // a name of two is the later's
 		files, err := filepath.Glob(filepath.Join(room, "*.go"))
 		require.NoError(t, err)
 		require.NotEmpty(t, files, room)

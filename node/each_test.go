@@ -11,8 +11,8 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/federation/identity"
-	"starling/node/arrays"
 	"starling/node/broker/offers"
+	"starling/node/controller/arrays"
 )
 
 // eachOf makes a request one for a run for each file of the data that reads has added.

@@ -15,7 +15,7 @@ import (
 	"starling/federation/catalogue/ruciotest"
 	"starling/federation/catalogue/vos"
 	"starling/federation/vospace/vospacetest"
-	"starling/node/arrays"
+	"starling/node/controller/arrays"
 	"starling/node/credentials"
 	"starling/node/site"
 )

@@ -6,10 +6,10 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/federation/software"
-	"starling/node/arrays"
 	"starling/node/broker/booking"
 	"starling/node/broker/offers"
 	"starling/node/broker/sessions"
+	"starling/node/controller/arrays"
 	"starling/node/foreign"
 	"starling/node/workflow"
 )

@@ -16,7 +16,7 @@ import (
 	"starling/federation/identity"
 	"starling/node/broker/sessions"
 	"starling/node/config"
-	"starling/node/retention"
+	"starling/node/controller/retention"
 	"starling/node/site"
 	"starling/node/store"
 )

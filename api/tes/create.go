@@ -16,8 +16,8 @@ import (
 	"starling/api/despatch"
 	"starling/api/internal/web"
 	"starling/api/ivoa"
+	"starling/node/controller/staging"
 	"starling/node/problem"
-	"starling/node/staging"
 )
 
 const (

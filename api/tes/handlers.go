@@ -15,9 +15,9 @@ import (
 	"starling/federation/identity"
 	"starling/node/broker/offers"
 	"starling/node/broker/sessions"
+	"starling/node/controller/staging"
 	"starling/node/filestore"
 	"starling/node/record"
-	"starling/node/staging"
 )
 
 // Handlers answer the standard's operations.

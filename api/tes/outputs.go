@@ -6,8 +6,8 @@ import (
 	"starling/api/internal/web"
 	"starling/api/ivoa"
 	"starling/federation/identity"
+	"starling/node/controller/stageout"
 	"starling/node/data/tree"
-	"starling/node/stageout"
 )
 
 // outputs are the files that a task has sent to where they belong, once all of them are there.

@@ -14,7 +14,7 @@ import (
 
 	"starling/api/internal/web"
 	"starling/api/ivoa"
-	"starling/node/staging"
+	"starling/node/controller/staging"
 )
 
 // read reads a request in whichever form it comes, and keeps the files that come with it.

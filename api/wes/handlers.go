@@ -13,7 +13,7 @@ import (
 	"starling/federation/identity"
 	"starling/node/broker/offers"
 	"starling/node/broker/sessions"
-	"starling/node/staging"
+	"starling/node/controller/staging"
 	"starling/node/workflow"
 )
 

@@ -14,7 +14,7 @@ import (
 	"starling/api/despatch"
 	"starling/api/internal/web"
 	"starling/api/ivoa"
-	"starling/node/staging"
+	"starling/node/controller/staging"
 )
 
 // inMemory is up to how many bytes a file is held in memory until its checksum is known, by

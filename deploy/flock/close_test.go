@@ -9,7 +9,7 @@ import (
 
 	"starling/accounting"
 	"starling/consensus"
-	"starling/node/retention"
+	"starling/node/controller/retention"
 )
 
 func TestPromise17APeriodIsClosedByAllWhoWorkedInIt(t *testing.T) {

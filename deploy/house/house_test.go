@@ -130,24 +130,13 @@ func TestThePureCoreIsPure(t *testing.T) {
 	}
 }
 
-// The parts of a node's broker, from the ground up: each knows only those before it.
-var broker = []string{
-	"problem", "engine", "events", "site", "documents", "request", "audit", "filestore", "billing", "record", "booking", "maintenance", "dispatch", "recall", "offers", "sessions", "arrays", "stageout", "explain",
-}
-
-func TestThePartsOfABrokerKnowOnlyThoseBelowThem(t *testing.T) {
+func TestOnlyControllersAndTheNodeImportControllers(t *testing.T) {
 	for folder, p := range packages(t) {
-		part, _ := strings.CutPrefix(folder, "node/")
-		at := slices.Index(broker, part)
-		if at < 0 {
-			assert.False(t, within(folder, "node/store") && slices.ContainsFunc(p.Imports, func(i string) bool { return i == "starling/node" }), folder)
+		if !strings.HasPrefix(folder, "node/") || within(folder, "node/controller") {
 			continue
 		}
 		for _, imported := range p.Imports {
-			assert.NotEqual(t, "starling/node", imported, folder)
-			if below := slices.Index(broker, strings.TrimPrefix(imported, "starling/node/")); below >= 0 {
-				assert.Less(t, below, at, "%s imports %s", folder, imported)
-			}
+			assert.False(t, within(imported, "starling/node/controller"), "%s imports %s", folder, imported)
 		}
 	}
 }

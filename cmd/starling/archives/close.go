@@ -13,7 +13,7 @@ import (
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/client"
 	"starling/federation/backoff"
-	"starling/node/retention"
+	"starling/node/controller/retention"
 )
 
 // NewClose returns starling close.

@@ -16,7 +16,7 @@ import (
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/client"
 	"starling/cmd/starling/internal/display"
-	"starling/node/retention"
+	"starling/node/controller/retention"
 )
 
 // NewArchives returns starling archives.

@@ -16,7 +16,7 @@ import (
 	"starling/accounting/archive"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/display"
-	"starling/node/retention"
+	"starling/node/controller/retention"
 )
 
 // NewVerify returns starling verify.

@@ -23,7 +23,6 @@ import (
 	"starling/node/broker/documents"
 	"starling/node/broker/request"
 	"starling/node/engine"
-	"starling/node/notify"
 	"starling/node/policy"
 	"starling/node/problem"
 	"starling/node/site"
@@ -102,7 +101,7 @@ type Inquiry struct {
 	heard   func(SiteAnswer)    // is told of others' answers; nil: nobody is
 	Others  others              // what other nodes say
 
-	notifications notify.Plan
+	notifications request.NotifyPlan
 
 	forBrokers []byte // as plain, for brokers of other makes; nil: none is asked
 	brokers    []brokerAnswer

@@ -8,8 +8,8 @@ import (
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
+	"starling/node/broker/request"
 	"starling/node/engine"
-	"starling/node/notify"
 	"starling/node/site"
 	"starling/node/store"
 	"starling/scheduling"
@@ -95,13 +95,13 @@ func FirstError(messages []ivoa.Message) string {
 }
 
 // prepareCustody has the sessions of a request go into the record's custody.
-func (q *Inquiry) prepareCustody(caller identity.Caller, request []byte, how Asking) {
+func (q *Inquiry) prepareCustody(caller identity.Caller, encoded []byte, how Asking) {
 	if q.custody.Kept = true; how.Moving { // the record has the request already
 		return
 	}
 	q.origin, q.custody.Fixed = site.EncodeOrigin(store.Origin{
-		Request: request, Subject: store.SubjectOf(caller), Placement: how.Placement, Sites: how.Sites,
-		Email: notify.EmailFor(q.Request.Notify, caller.Subject.Email),
+		Request: encoded, Subject: store.SubjectOf(caller), Placement: how.Placement, Sites: how.Sites,
+		Email: request.EmailFor(q.Request.Notify, caller.Subject.Email),
 	}, q.svc.Name)
 }
 

@@ -5,14 +5,14 @@ import (
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
-	"starling/node/notify"
+	"starling/node/broker/request"
 	"starling/node/problem"
 	"starling/node/store"
 )
 
 // planNotifications checks the notifications that the request asks for.
 func (q *Inquiry) planNotifications(caller identity.Caller) {
-	q.notifications = notify.NewPlan(q.svc.Node, q.Request.Notify, caller.Subject.Email, q.moving)
+	q.notifications = request.PlanNotifications(q.svc.Node, q.Request.Notify, caller.Subject.Email, q.moving)
 	q.Hopeless, q.Objections = q.Hopeless || q.notifications.Hopeless, append(q.Objections, q.notifications.Objections...)
 }
 
@@ -28,8 +28,8 @@ func (q *Inquiry) notifiesAll(offer *ivoa.Session) bool {
 
 // NotifyOfArray gives an array the notifications of its request; its runs have none. This node
 // sends them, so its NO is the answer whatever other sites could do.
-func (svc *Service) NotifyOfArray(caller identity.Caller, request *ivoa.ExecutionRequest, array *store.Session) error {
-	plan := notify.NewPlan(svc.Node, request.Notify, caller.Subject.Email, false)
+func (svc *Service) NotifyOfArray(caller identity.Caller, req *ivoa.ExecutionRequest, array *store.Session) error {
+	plan := request.PlanNotifications(svc.Node, req.Notify, caller.Subject.Email, false)
 	if len(plan.Objections) == 0 {
 		plan.Apply(array)
 		return nil

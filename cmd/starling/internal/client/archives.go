@@ -10,7 +10,7 @@ import (
 	"net/url"
 
 	"starling/accounting"
-	"starling/node/retention"
+	"starling/node/controller/retention"
 )
 
 // ArchiveList lists the periods that are closed, or being closed.

@@ -20,8 +20,8 @@ import (
 	"starling/scheduling"
 )
 
-// request is a session's request, ready to be asked again.
-type request struct {
+// moveRequest is a session's request, ready to be asked again.
+type moveRequest struct {
 	caller identity.Caller
 	body   *ivoa.ExecutionRequest
 	how    offers.Asking
@@ -35,7 +35,7 @@ type request struct {
 const vouchFor = time.Hour
 
 // requestOf rebuilds the request of a session that can move.
-func (svc *Service) requestOf(k *site.Kept) (r request, err error) {
+func (svc *Service) requestOf(k *site.Kept) (r moveRequest, err error) {
 	s := k.Described
 	if r.body, err = site.DecodeRequest(&store.OfferSet{ID: s.ID, Request: k.Origin.Request}); err != nil {
 		return r, err
@@ -62,7 +62,7 @@ func (svc *Service) requestOf(k *site.Kept) (r request, err error) {
 }
 
 // keepTerms asks for the duration and the price with which a session was placed.
-func (r *request) keepTerms(s *store.Session, now time.Time) {
+func (r *moveRequest) keepTerms(s *store.Session, now time.Time) {
 	if r.body.Schedule == nil {
 		r.body.Schedule = new(ivoa.RequestSchedule)
 	}
@@ -116,7 +116,7 @@ func (svc *Service) ownCaller(asked identity.Caller) (identity.Caller, error) {
 }
 
 // affordable reports whether the session may cost so much. Prices in two currencies can't be compared.
-func (r request) affordable(costs []store.Amount) bool {
+func (r moveRequest) affordable(costs []store.Amount) bool {
 	const rounding = 1e-9
 	price := store.Price(costs)
 	return r.limit == nil || price.Value == 0 || price.Unit == r.limit.Unit && price.Value <= r.limit.Value*(1+rounding)

@@ -16,7 +16,6 @@ import (
 	asked "starling/node/broker/request"
 	"starling/node/broker/sessions"
 	"starling/node/engine"
-	"starling/node/notify"
 	"starling/node/problem"
 	"starling/node/site"
 	"starling/node/store"
@@ -98,7 +97,7 @@ func (svc *Service) accepted(ctx context.Context, caller identity.Caller, reques
 	var origin []byte
 	if s.Custody.NoRestart, s.Custody.Kept = how.NoRestart, svc.KeepsSessions(); s.Custody.Kept {
 		origin, s.Custody.Fixed = site.EncodeOrigin(store.Origin{
-			Request: set.Request, Subject: s.Array.For, Placement: how.Placement, Sites: how.Sites, Email: notify.EmailFor(request.Notify, caller.Subject.Email),
+			Request: set.Request, Subject: s.Array.For, Placement: how.Placement, Sites: how.Sites, Email: asked.EmailFor(request.Notify, caller.Subject.Email),
 		}, svc.Name)
 		if s.Array.Unlisted { // another node might number them differently
 			s.Custody.Fixed = "its files are listed when it starts, and only " + string(svc.Name) + " has that list"

@@ -1,4 +1,4 @@
-package notify
+package request
 
 import (
 	"errors"
@@ -16,9 +16,9 @@ import (
 	"starling/node/store"
 )
 
-// Plan is what a site makes of the notifications that a request asks for. Its messages name no
+// NotifyPlan is what a site makes of the notifications that a request asks for. Its messages name no
 // address or URL, since they reach colleagues and the record.
-type Plan struct {
+type NotifyPlan struct {
 	Targets  []store.NotifyTarget
 	Warnings []ivoa.Message // for the session
 	// Objections make the answer NO. Hopeless says that every site would make one of them.
@@ -27,36 +27,36 @@ type Plan struct {
 }
 
 // Apply gives a new session its targets.
-func (p Plan) Apply(s *store.Session) {
+func (p NotifyPlan) Apply(s *store.Session) {
 	s.Notify, s.Messages = p.Targets, append(s.Messages, p.Warnings...)
 }
 
-// NewPlan checks the targets of a request. A session that is moving isn't refused for them: to
+// PlanNotifications checks the targets of a request. A session that is moving isn't refused for them: to
 // run matters more.
-func NewPlan(node *site.Node, wanted []ivoa.NotifyTarget, email identity.Email, moving bool) (p Plan) {
+func PlanNotifications(node *site.Node, wanted []ivoa.NotifyTarget, email identity.Email, moving bool) (p NotifyPlan) {
 	say := func(level ivoa.Level, template string, pairs ...string) ivoa.Message {
 		return ivoa.NewMessage(node.Now().Time(), level, ivoa.MessageNotification, template, pairs...)
 	}
 	if len(wanted) > ivoa.MaxNotifyTargets {
 		tooMany := say(ivoa.LevelError, "/notify has {count} targets; the limit is {limit}", "count", strconv.Itoa(len(wanted)), "limit", strconv.Itoa(ivoa.MaxNotifyTargets))
-		return Plan{Objections: []ivoa.Message{tooMany}, Hopeless: true}
+		return NotifyPlan{Objections: []ivoa.Message{tooMany}, Hopeless: true}
 	}
 	for i, w := range wanted {
 		if err := w.Validate(); err != nil {
 			p.Hopeless, p.Objections = true, append(p.Objections, say(ivoa.LevelError, "{path}: {reason}", "path", fmt.Sprint("/notify/", i), "reason", err.Error()))
 			continue
 		}
-		target, refused := resolve(node, w, email)
+		target, refused := resolveTarget(node, w, email)
 		switch {
 		case refused == nil:
 		case errors.Is(refused, errOtherAddress) && w.Optional:
 			p.Warnings = append(p.Warnings, say(ivoa.LevelWarn, "mail goes to the address in your token, not to the one that was named"))
 		case w.Optional || moving:
 			target.To, target.Disabled = "", true
-			p.Warnings = append(p.Warnings, say(ivoa.LevelWarn, "no {via} will be sent: {reason}", "via", noun(target.Via), "reason", refused.Error()))
+			p.Warnings = append(p.Warnings, say(ivoa.LevelWarn, "no {via} will be sent: {reason}", "via", ChannelName(target.Via), "reason", refused.Error()))
 		default:
 			p.Hopeless = p.Hopeless || errors.Is(refused, errOtherAddress)
-			p.Objections = append(p.Objections, say(ivoa.LevelError, "no {via} can be sent: {reason}", "via", noun(target.Via), "reason", refused.Error()))
+			p.Objections = append(p.Objections, say(ivoa.LevelError, "no {via} can be sent: {reason}", "via", ChannelName(target.Via), "reason", refused.Error()))
 		}
 		p.add(target)
 	}
@@ -64,21 +64,22 @@ func NewPlan(node *site.Node, wanted []ivoa.NotifyTarget, email identity.Email, 
 }
 
 // add merges a target with an earlier one for the same place, which would get everything twice.
-func (p *Plan) add(t store.NotifyTarget) {
+func (p *NotifyPlan) add(t store.NotifyTarget) {
 	i := slices.IndexFunc(p.Targets, func(earlier store.NotifyTarget) bool { return !t.Disabled && earlier.To == t.To })
 	if i < 0 {
 		p.Targets = append(p.Targets, t)
 		return
 	}
-	p.Targets[i].On = events(slices.Concat(p.Targets[i].On, t.On))
+	p.Targets[i].On = notifyEvents(slices.Concat(p.Targets[i].On, t.On))
 }
 
-// events returns the named events in their usual order, or all if none is named.
-func events(named []string) []string {
+// notifyEvents returns the named events in their usual order, or all if none is named.
+func notifyEvents(named []string) []string {
 	return slices.DeleteFunc(ivoa.NotifyEvents(), func(event string) bool { return len(named) > 0 && !slices.Contains(named, event) })
 }
 
-func noun(via string) string {
+// ChannelName names a way to notify, for messages.
+func ChannelName(via string) string {
 	if via == ivoa.ViaWebhook {
 		return "webhook notification"
 	}
@@ -87,12 +88,12 @@ func noun(via string) string {
 
 var errOtherAddress = errors.New("mail goes only to the address in your token, and you named another; write mailto: without an address")
 
-// resolve finds where a valid target's notifications go, and why this site wouldn't send them.
-func resolve(node *site.Node, w ivoa.NotifyTarget, email identity.Email) (store.NotifyTarget, error) {
+// resolveTarget finds where a valid target's notifications go, and why this site wouldn't send them.
+func resolveTarget(node *site.Node, w ivoa.NotifyTarget, email identity.Email) (store.NotifyTarget, error) {
 	if named, isMail := w.Address(); isMail {
-		return store.NotifyTarget{Via: ivoa.ViaMail, To: email.Address, On: events(w.On)}, checkMail(node, named, email)
+		return store.NotifyTarget{Via: ivoa.ViaMail, To: email.Address, On: notifyEvents(w.On)}, checkMail(node, named, email)
 	}
-	target := store.NotifyTarget{Via: ivoa.ViaWebhook, To: w.To, On: events(w.On)}
+	target := store.NotifyTarget{Via: ivoa.ViaWebhook, To: w.To, On: notifyEvents(w.On)}
 	u, _ := url.Parse(w.To) // it is valid
 	if refusal := new(outbound.Refusal); errors.As(node.Outbound.Check(u), &refusal) {
 		return target, fmt.Errorf("for %s, the webhook's address %s", node.Name, refusal.Why)
@@ -104,7 +105,7 @@ func checkMail(node *site.Node, named string, email identity.Email) error {
 	unescaped, _ := url.PathUnescape(named)
 	switch {
 	case node.Relay == nil:
-		return errNoRelay(node)
+		return NoRelayError(node)
 	case email.Address == "":
 		return errors.New("your token has no mail address (the claim email); log in with the scope email, or use a webhook")
 	case !mail.IsAddress(email.Address):
@@ -119,7 +120,8 @@ func checkMail(node *site.Node, named string, email identity.Email) error {
 	return nil
 }
 
-func errNoRelay(node *site.Node) error {
+// NoRelayError says that a node sends no mail.
+func NoRelayError(node *site.Node) error {
 	return fmt.Errorf("%s has no mail relay; use a webhook, or ask its operator to set mail.relay", node.Name)
 }
 

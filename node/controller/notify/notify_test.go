@@ -22,6 +22,7 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/federation/mail"
+	"starling/node/broker/request"
 	"starling/node/config"
 	"starling/node/engine"
 	"starling/node/site"
@@ -257,7 +258,7 @@ func TestTargetsAreCheckedWhenTheyAreAskedFor(t *testing.T) {
 		if c.site != nil {
 			c.site(&options)
 		}
-		p := NewPlan(site.New(options, 0), []ivoa.NotifyTarget{{To: c.to}}, c.email, false)
+		p := request.PlanNotifications(site.New(options, 0), []ivoa.NotifyTarget{{To: c.to}}, c.email, false)
 		if c.refusal == "" {
 			assert.Empty(t, p.Objections, c.to)
 			continue
@@ -271,11 +272,11 @@ func TestTargetsAreCheckedWhenTheyAreAskedFor(t *testing.T) {
 func TestOptionalTargetsAndMovingJobsAreWarnedInstead(t *testing.T) {
 	email := identity.Email{Address: "alice@example.org", Verified: identity.EmailVerified}
 	with, without := site.New(site.Options{Relay: new(mail.Relay)}, 0), site.New(site.Options{}, 0)
-	p := NewPlan(with, []ivoa.NotifyTarget{{To: "mailto:bob", On: []string{"fail"}, Optional: true}, {To: "mailto:", On: []string{"start"}}}, email, false)
+	p := request.PlanNotifications(with, []ivoa.NotifyTarget{{To: "mailto:bob", On: []string{"fail"}, Optional: true}, {To: "mailto:", On: []string{"start"}}}, email, false)
 	assert.Equal(t, []store.NotifyTarget{{Via: "mail", To: email.Address, On: []string{"start", "fail"}}}, p.Targets)
 	assert.Len(t, p.Warnings, 1)
 	for _, moving := range []bool{true, false} {
-		p = NewPlan(without, []ivoa.NotifyTarget{{To: "mailto:", Optional: !moving}}, email, moving)
+		p = request.PlanNotifications(without, []ivoa.NotifyTarget{{To: "mailto:", Optional: !moving}}, email, moving)
 		assert.Empty(t, p.Objections)
 		assert.Equal(t, []store.NotifyTarget{{Via: "mail", On: ivoa.NotifyEvents(), Disabled: true}}, p.Targets)
 		assert.Len(t, p.Warnings, 1)

@@ -9,9 +9,9 @@ import (
 	"starling/accounting/ledger"
 	"starling/api/ivoa"
 	"starling/federation/identity"
+	"starling/node/broker/request"
 	"starling/node/broker/sessions"
 	"starling/node/engine"
-	"starling/node/notify"
 	"starling/node/problem"
 	"starling/node/site"
 	"starling/node/store"
@@ -237,9 +237,9 @@ func (in *inbox) adopt(ctx context.Context, k *site.Kept) error {
 
 // planNotifications gives an array or a deferred job its targets back, whose addresses only its request has. Other sessions are asked for anew.
 func (in *inbox) planNotifications(k *site.Kept) error {
-	request, err := site.DecodeRequest(&store.OfferSet{ID: k.Described.ID, Request: k.Origin.Request})
+	req, err := site.DecodeRequest(&store.OfferSet{ID: k.Described.ID, Request: k.Origin.Request})
 	if err == nil {
-		notify.NewPlan(in.Node, request.Notify, k.Origin.Email, true).Apply(k.Described)
+		request.PlanNotifications(in.Node, req.Notify, k.Origin.Email, true).Apply(k.Described)
 	}
 	return err
 }

@@ -6,8 +6,8 @@ import (
 	"fmt"
 
 	"starling/federation/identity"
-	"starling/node/arrays"
 	"starling/node/broker/offers"
+	"starling/node/controller/arrays"
 	"starling/node/site"
 	"starling/node/store"
 )

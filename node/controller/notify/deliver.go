@@ -9,6 +9,7 @@ import (
 
 	"starling/api/ivoa"
 	"starling/federation/backoff"
+	"starling/node/broker/request"
 	"starling/node/engine"
 	"starling/node/store"
 	"starling/scheduling"
@@ -128,7 +129,7 @@ func report(tx *engine.Tx, n *store.Notification, state string, why error) {
 		s.Messages = slices.DeleteFunc(slices.Clone(s.Messages), about)
 		if why != nil {
 			s.Messages = store.AppendMessage(s.Messages, ivoa.NewMessage(now.Time(), ivoa.LevelWarn, ivoa.MessageNotification,
-				`the {via} "{event}" `+state+": {reason}", "id", n.ID, "via", noun(n.Via), "event", n.Event, "reason", why.Error()))
+				`the {via} "{event}" `+state+": {reason}", "id", n.ID, "via", request.ChannelName(n.Via), "event", n.Event, "reason", why.Error()))
 		}
 	}
 	if s := tx.Session(n.Session); s != nil {

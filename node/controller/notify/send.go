@@ -13,6 +13,7 @@ import (
 
 	"starling/federation/mail"
 	"starling/federation/outbound"
+	"starling/node/broker/request"
 	"starling/node/store"
 )
 
@@ -77,7 +78,7 @@ func unreached(err error) error {
 // mail hands a notification to the relay.
 func (svc *Service) mail(ctx context.Context, n *store.Notification) error {
 	if svc.Relay == nil { // it had one when the session was accepted
-		return permanent{errNoRelay(svc.Node)}
+		return permanent{request.NoRelayError(svc.Node)}
 	}
 	err := svc.Relay.Send(ctx, mailOf(n, svc.URL))
 	var rejected *mail.Rejected
