@@ -18,7 +18,7 @@ import (
 	"starling/node/cluster"
 	"starling/node/controller/staging"
 	"starling/node/data/blob"
-	"starling/node/events"
+	"starling/node/engine"
 	"starling/node/record"
 )
 
@@ -53,7 +53,7 @@ type SessionControl interface {
 	Shares(ctx context.Context, caller identity.Caller, filter sessions.QueueFilter) (*ivoa.SiteList[ivoa.SiteShares], error)
 	Usage(ctx context.Context, caller identity.Caller, id identity.UUID) (*ivoa.SessionUsage, error)
 	// Events replays what happened after a sequence number, then follows.
-	Events(ctx context.Context, caller identity.Caller, id identity.UUID, after uint64) (<-chan events.Event, error)
+	Events(ctx context.Context, caller identity.Caller, id identity.UUID, after uint64) (<-chan engine.Event, error)
 }
 
 // Explainer explains sessions.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"starling/api/internal/web"
-	"starling/node/events"
+	"starling/node/engine"
 )
 
 // events answers GET /sessions/{uuid}/events with server-sent events: all that
@@ -92,7 +92,7 @@ type sessionEvents struct {
 // follow writes events until there are no more, those that come together in one
 // piece, with comments in between so that silence is never taken for a broken
 // connection.
-func (w *sessionEvents) follow(ctx context.Context, events <-chan events.Event) error {
+func (w *sessionEvents) follow(ctx context.Context, events <-chan engine.Event) error {
 	beat := time.NewTicker(w.heartbeat)
 	defer beat.Stop()
 	for w.Err == nil {
@@ -115,8 +115,8 @@ func (w *sessionEvents) follow(ctx context.Context, events <-chan events.Event) 
 	return nil
 }
 
-func (w *sessionEvents) event(event events.Event) {
-	w.last = w.last || event.Type == events.EventPhase && over(event.Phase)
+func (w *sessionEvents) event(event engine.Event) {
+	w.last = w.last || event.Type == engine.EventPhase && over(event.Phase)
 	id := ""
 	if event.Seq != 0 { // passing events are not replayed, and leave the id as it was
 		id = strconv.FormatUint(event.Seq, 10)

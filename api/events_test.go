@@ -15,7 +15,7 @@ import (
 
 	"starling/api/internal/web"
 	"starling/api/ivoa"
-	"starling/node/events"
+	"starling/node/engine"
 )
 
 // over the network, as streams need to be seen.
@@ -56,7 +56,7 @@ func block(t *testing.T, in *bufio.Reader) string {
 	}
 }
 
-var threeEvents = []events.Event{
+var threeEvents = []engine.Event{
 	{Seq: 1, Time: noonUTC, Type: "phase", Phase: ivoa.SessionRunning},
 	{Seq: 2, Time: noonUTC, Type: "progress", Progress: ptr(0.5), Message: "half\nof it"},
 	{Seq: 3, Time: noonUTC, Type: "phase", Phase: ivoa.SessionCompleted},
@@ -64,7 +64,7 @@ var threeEvents = []events.Event{
 
 func TestEventsAreReplayedThenFollowed(t *testing.T) {
 	w := newWorld(t)
-	w.broker.list, w.broker.live = threeEvents[:1], make(chan events.Event)
+	w.broker.list, w.broker.live = threeEvents[:1], make(chan engine.Event)
 	resp, in := w.stream(w.serve(), on("/events"), nil)
 	assert.Equal(t, web.EventStream, resp.Header.Get("Content-Type"))
 	assert.Equal(t, "no-store", resp.Header.Get("Cache-Control"))
@@ -72,7 +72,7 @@ func TestEventsAreReplayedThenFollowed(t *testing.T) {
 	assert.Equal(t, "id: 1\nevent: phase\ndata: {\"seq\":1,\"time\":\"2026-11-22T12:00:00.000Z\",\"type\":\"phase\",\"phase\":\"RUNNING\"}\n", block(t, in))
 	w.broker.live <- threeEvents[1]
 	assert.Equal(t, "id: 2\nevent: progress\ndata: {\"seq\":2,\"time\":\"2026-11-22T12:00:00.000Z\",\"type\":\"progress\",\"message\":\"half\\nof it\",\"progress\":0.5}\n", block(t, in))
-	w.broker.live <- events.Event{Time: noonUTC, Type: events.EventLog, Message: "passing"}
+	w.broker.live <- engine.Event{Time: noonUTC, Type: engine.EventLog, Message: "passing"}
 	assert.Equal(t, "event: log\ndata: {\"time\":\"2026-11-22T12:00:00.000Z\",\"type\":\"log\",\"message\":\"passing\"}\n", block(t, in))
 	w.broker.live <- threeEvents[2]
 	assert.Contains(t, block(t, in), "COMPLETED")
@@ -100,7 +100,7 @@ func TestEventsResumeAfterTheLastOneSeen(t *testing.T) {
 
 func TestASilentStreamBeats(t *testing.T) {
 	w := newWorld(t, func(o *Options) { o.Limits.Heartbeat = time.Millisecond })
-	w.broker.live = make(chan events.Event)
+	w.broker.live = make(chan engine.Event)
 	_, in := w.stream(w.serve(), on("/events"), nil)
 	block(t, in)
 	assert.Equal(t, ": still here\n", block(t, in))
@@ -108,7 +108,7 @@ func TestASilentStreamBeats(t *testing.T) {
 
 func TestStreamsEndWhenTheServerStops(t *testing.T) {
 	w := newWorld(t)
-	w.broker.live = make(chan events.Event)
+	w.broker.live = make(chan engine.Event)
 	server := w.serve()
 	_, in := w.stream(server, on("/events"), nil)
 	block(t, in)
@@ -120,7 +120,7 @@ func TestStreamsEndWhenTheServerStops(t *testing.T) {
 
 func TestStreamsEndWhenTheClientLeaves(t *testing.T) {
 	w := newWorld(t)
-	w.broker.live = make(chan events.Event)
+	w.broker.live = make(chan engine.Event)
 	resp, in := w.stream(w.serve(), on("/events"), nil)
 	block(t, in)
 	require.Equal(t, 1, w.server.Streams.Open())
@@ -130,7 +130,7 @@ func TestStreamsEndWhenTheClientLeaves(t *testing.T) {
 
 func TestStreamsAreBounded(t *testing.T) {
 	w := newWorld(t, func(o *Options) { o.Limits.StreamsPerUser, o.Limits.Streams = 1, 2 })
-	w.broker.live = make(chan events.Event)
+	w.broker.live = make(chan engine.Event)
 	server := w.serve()
 	_, in := w.stream(server, on("/events"), nil)
 	block(t, in)
@@ -151,7 +151,7 @@ func TestEventsAreServerSentEventsOnly(t *testing.T) {
 func TestStreamsAndPollsOutliveTheTimeouts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
-		w.broker.live = make(chan events.Event)
+		w.broker.live = make(chan engine.Event)
 		in := bufio.NewReader(askLong(t, w.server, http.MethodGet, on("/events")).Body)
 		begun := time.Now()
 		for time.Since(begun) < 3*writeTimeout {

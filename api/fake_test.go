@@ -26,7 +26,7 @@ import (
 	"starling/node/controller/staging"
 	"starling/node/data/blob"
 	"starling/node/data/tree"
-	"starling/node/events"
+	"starling/node/engine"
 	"starling/node/foreign"
 	"starling/node/policy"
 	"starling/node/problem"
@@ -82,8 +82,8 @@ type fake struct {
 	copy    record.Copy    // what is read of the record
 	// attempts makes the pages of the history, if set.
 	attempts   func(ctx context.Context, cursor accounting.Cursor, limit int) ([]accounting.HistoryEntry, accounting.Cursor, error)
-	list       []events.Event
-	live       chan events.Event // after list, until closed; nil: closes after list
+	list       []engine.Event
+	live       chan engine.Event // after list, until closed; nil: closes after list
 	output     []byte
 	open       bool // the output grows
 	idle       bool // no despatch before the wait is over
@@ -356,18 +356,18 @@ func (f *fake) Sessions(_ context.Context, caller identity.Caller, filter sessio
 	return sessions.SessionPage{Sessions: slices.Repeat([]*ivoa.Session{f.session()}, max(1, f.copies)), Cursor: f.next, Messages: f.missing}, nil
 }
 
-func (f *fake) Events(ctx context.Context, caller identity.Caller, id identity.UUID, after uint64) (<-chan events.Event, error) {
+func (f *fake) Events(ctx context.Context, caller identity.Caller, id identity.UUID, after uint64) (<-chan engine.Event, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.after = after
 	if err := f.mine(caller, id); err != nil {
 		return nil, err
 	}
-	out := make(chan events.Event)
+	out := make(chan engine.Event)
 	list, live := slices.Clone(f.list), f.live
 	go func() {
 		defer close(out)
-		send := func(e events.Event) bool {
+		send := func(e engine.Event) bool {
 			if e.Seq != 0 && e.Seq <= after {
 				return true
 			}

@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"starling/node/events"
+	"starling/node/engine"
 )
 
 func TestTheAccessLogHasOneLineForWhatMatters(t *testing.T) {
@@ -166,7 +166,7 @@ func TestListenerServesAndDrains(t *testing.T) {
 	assert.Equal(t, "ok\n", plainText(t, resp))
 
 	// A poll and a stream are under way, and end.
-	w.broker.live, w.broker.waiting = make(chan events.Event), make(chan struct{})
+	w.broker.live, w.broker.waiting = make(chan engine.Event), make(chan struct{})
 	waiting := w.broker.waiting
 	stream, err := http.NewRequest(http.MethodGet, url+on("/events"), nil)
 	require.NoError(t, err)

@@ -20,7 +20,7 @@ import (
 	"starling/api/jobs"
 	"starling/api/tes"
 	"starling/api/wes"
-	"starling/node/events"
+	"starling/node/engine"
 )
 
 type jsonObject = map[string]any
@@ -343,7 +343,7 @@ var sampled = []struct {
 	{op: "GET /metrics", path: "/metrics"},
 	{op: "GET /openapi.yaml", path: "/openapi.yaml"},
 	{op: "GET /", path: "/"},
-	{op: "GET /sessions/{uuid}/events", path: on("/events"), prepare: func(f *fake) { f.list = []events.Event{{Seq: 1, Time: noonUTC, Type: "log", Message: "x"}} }},
+	{op: "GET /sessions/{uuid}/events", path: on("/events"), prepare: func(f *fake) { f.list = []engine.Event{{Seq: 1, Time: noonUTC, Type: "log", Message: "x"}} }},
 	{op: "GET /sessions/{uuid}/events", path: on("/events"), prepare: func(f *fake) { f.phase = ivoa.SessionCompleted }},
 	{op: "GET /sessions/{uuid}/stdout", path: on("/stdout")},
 	{op: "POST /sessions/{uuid}/results", path: on("/results")},
@@ -422,7 +422,7 @@ func TestDocumentDescribesWhatHandlersReturn(t *testing.T) {
 
 func TestDocumentDescribesEvents(t *testing.T) {
 	d := readDocument(t)
-	data, err := json.Marshal(events.Event{Seq: 1, Time: time.Now().UTC().Truncate(time.Hour), Type: "phase", Phase: ivoa.SessionRunning, Message: "m", Progress: ptr(0.5)})
+	data, err := json.Marshal(engine.Event{Seq: 1, Time: time.Now().UTC().Truncate(time.Hour), Type: "phase", Phase: ivoa.SessionRunning, Message: "m", Progress: ptr(0.5)})
 	require.NoError(t, err)
 	var value jsonObject
 	require.NoError(t, json.Unmarshal(data, &value))

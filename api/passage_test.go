@@ -24,7 +24,7 @@ import (
 	"starling/federation/identity"
 	"starling/node/broker/offers"
 	"starling/node/cluster"
-	"starling/node/events"
+	"starling/node/engine"
 	"starling/node/problem"
 	"starling/node/record"
 )
@@ -126,7 +126,7 @@ func TestAnOwnerHasTheTimeThatARequestMayWait(t *testing.T) {
 func TestEventsComeAsTheyHappen(t *testing.T) {
 	for _, ends := range []string{"asked", "owner"} {
 		asked, owner := pair(t)
-		owner.broker.list, owner.broker.live = threeEvents[:2], make(chan events.Event)
+		owner.broker.list, owner.broker.live = threeEvents[:2], make(chan engine.Event)
 		resp, in := asked.stream(asked.serve(), on("/events"), map[string]string{"Last-Event-ID": "1"})
 		require.Equal(t, http.StatusOK, resp.StatusCode)
 		assert.Equal(t, "retry: 2000\n", block(t, in))
@@ -415,7 +415,7 @@ func TestFewRequestsOfOneUserArePassedOnAtATime(t *testing.T) {
 	s := newSites(t)
 	asked := s.node("jodrell", func(o *Options) { o.Limits.PassagesPerUser = 1 })
 	owner := s.node("kth")
-	owner.broker.live = make(chan events.Event)
+	owner.broker.live = make(chan engine.Event)
 	_, in := asked.stream(asked.serve(), on("/events"), nil)
 	block(t, in)
 	wantProblem(t, asked.get(on("")), http.StatusTooManyRequests)

@@ -21,7 +21,7 @@ import (
 	"starling/api/internal/web"
 	"starling/api/ivoa"
 	"starling/node/broker/sessions"
-	"starling/node/events"
+	"starling/node/engine"
 )
 
 // overHTTP2 is a client of a server as clients reach it, with all its timeouts.
@@ -93,11 +93,11 @@ func TestWhatIsSilentForLongIsNotCutOff(t *testing.T) {
 						c.how(t, o)
 					}
 				})
-				w.broker.output, w.broker.open, w.broker.live = []byte("at first, "), true, make(chan events.Event, 1)
+				w.broker.output, w.broker.open, w.broker.live = []byte("at first, "), true, make(chan engine.Event, 1)
 				time.AfterFunc(long, func() {
 					w.change(func(f *fake) {
 						f.output, f.open, f.phase = []byte("at first, and at last"), false, ivoa.SessionCompleted
-						f.live <- events.Event{Seq: 1, Type: "log", Message: "at last"}
+						f.live <- engine.Event{Seq: 1, Type: "log", Message: "at last"}
 						close(f.live)
 					})
 				})

@@ -13,7 +13,7 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/node/broker/sessions"
-	"starling/node/events"
+	"starling/node/engine"
 )
 
 // startingWithin asks for a start between now and a span from now.
@@ -55,7 +55,7 @@ func (w *world) texts(s *ivoa.Session) (list []string) {
 	for more := true; more; {
 		select {
 		case e, open := <-stream:
-			if more = open; open && e.Type == events.EventMessage {
+			if more = open; open && e.Type == engine.EventMessage {
 				list = append(list, e.Message)
 			}
 		default:

@@ -19,7 +19,7 @@ import (
 	"starling/federation/identity"
 	"starling/node/broker/sessions"
 	"starling/node/data/tree"
-	"starling/node/events"
+	"starling/node/engine"
 	"starling/node/problem"
 	"starling/node/store"
 )
@@ -156,7 +156,7 @@ func TestASlowReaderOfEventsIsCutOffAndMissesNoPhase(t *testing.T) {
 		require.NoError(t, err)
 		d := w.takeWork()
 		updates := despatch.Updates{Fence: d.Fence}
-		for i := range 2 * events.EventBuffer {
+		for i := range 2 * engine.EventBuffer {
 			updates.Updates = append(updates.Updates, despatch.Update{Key: strconv.Itoa(i), Type: despatch.LogLine, Message: "line"})
 		}
 		_, err = w.Dispatch.Report(context.Background(), builtIn, ref(t, d), updates, 0)
@@ -169,7 +169,7 @@ func TestASlowReaderOfEventsIsCutOffAndMissesNoPhase(t *testing.T) {
 		}
 		rest, err := w.Sessions.Events(context.Background(), alice, id(t, s), last)
 		require.NoError(t, err)
-		var end events.Event
+		var end engine.Event
 		for e := range rest {
 			assert.Greater(t, e.Seq, last)
 			end = e

@@ -15,14 +15,13 @@ import (
 	"starling/federation/identity"
 	"starling/federation/outbound"
 	"starling/federation/text"
-	"starling/node/config/schema"
 )
 
 // checker reports what is wrong with values that are well formed, naming the
 // source of the key that should be changed.
 type checker struct {
 	sources map[string]string
-	bad     *schema.Problems
+	bad     *Problems
 }
 
 // want reports a key unless the condition holds.
@@ -44,7 +43,7 @@ func (k checker) source(key string) string {
 			return source
 		}
 	}
-	return schema.ByDefault
+	return ByDefault
 }
 
 // check is what bounds of single values can't say.

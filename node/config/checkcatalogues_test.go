@@ -5,8 +5,6 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
-
-	"starling/node/config/schema"
 )
 
 func TestWhatIsWrongWithACatalogueIsSaid(t *testing.T) {
@@ -14,7 +12,7 @@ func TestWhatIsWrongWithACatalogueIsSaid(t *testing.T) {
 	c.StorageElements = []StorageElement{{Name: "UKSRC_RAL", Bandwidth: 1e9}}
 	said := func(it ...Catalogue) string {
 		c.Catalogues = it
-		var bad schema.Problems
+		var bad Problems
 		checker{bad: &bad}.catalogues(&c)
 		return fmt.Sprint(bad.Err())
 	}

@@ -11,8 +11,6 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
-
-	"starling/node/config/schema"
 )
 
 // load reads a file with the given text, in the place of "node.yaml".
@@ -415,8 +413,8 @@ func TestTheReferenceReadsBackAsTheDefaults(t *testing.T) {
 
 func TestEveryKeyIsDocumented(t *testing.T) {
 	said, reference := comments(), Reference()
-	var visit func(keys []*schema.Key)
-	visit = func(keys []*schema.Key) {
+	var visit func(keys []*Key)
+	visit = func(keys []*Key) {
 		for _, k := range keys {
 			assert.NotEmpty(t, said[k.Field], k.Path)
 			assert.Contains(t, reference, k.Name+":", k.Path)
@@ -429,7 +427,7 @@ func TestEveryKeyIsDocumented(t *testing.T) {
 		reflect.TypeFor[Rate](), reflect.TypeFor[Daily](), reflect.TypeFor[Model](), reflect.TypeFor[Band](), reflect.TypeFor[Discount](),
 		reflect.TypeFor[Issuer](), reflect.TypeFor[RoleRule](), reflect.TypeFor[ProposalRule](), reflect.TypeFor[Store](),
 	} {
-		visit(schema.Of(entry, "").Inside)
+		visit(schemaOf(entry, "").Inside)
 	}
 }
 
@@ -446,7 +444,7 @@ func TestDefaultsKeepTheirBounds(t *testing.T) {
 			}
 		}
 		if k.Example == "" && settable(k.Kind) && k.Kind.Kind() != reflect.Slice {
-			_, err := schema.ParseScalar(scalarText(value), k.Kind, k.Bounds)
+			_, err := ParseScalar(scalarText(value), k.Kind, k.Bounds)
 			assert.NoError(t, err, k.Path)
 		}
 	}

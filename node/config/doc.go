@@ -14,4 +14,9 @@
 // commented YAML file, with bounds and defaults. To add a key, add a field with
 // its comment and tags, and a default in defaults.go; reading, checking,
 // environment and reference follow.
+//
+// The tags of the configuration's fields say what can be set: key is a field's name, min, max and
+// oneof are its bounds, unit is what numbers may have, and optional marks what may be missing in
+// an entry of a list. [ReadFile], [Environment] and [Flagged] each read one source into a [Layer],
+// and gather all that is wrong as [Problems].
 package config

@@ -3,15 +3,7 @@ package config
 import (
 	"errors"
 	"strings"
-
-	"starling/node/config/schema"
 )
-
-// Flag is one setting of the command line.
-type Flag = schema.Flag
-
-// Error is one thing that is wrong with the configuration.
-type Error = schema.Error
 
 // ErrCapacity says that a text is no list of capacities.
 var ErrCapacity = errors.New("want cores=8,memory=16,storage=100,gpus=0 (GiB)")

@@ -8,8 +8,6 @@ import (
 	"github.com/go-viper/mapstructure/v2"
 	"github.com/knadh/koanf/providers/confmap"
 	"github.com/knadh/koanf/v2"
-
-	"starling/node/config/schema"
 )
 
 // Sources are where settings come from, weakest first.
@@ -30,7 +28,7 @@ type Sources struct {
 }
 
 // tree is that of all keys.
-func tree() *schema.Key { return schema.Of(reflect.TypeFor[Config](), "") }
+func tree() *Key { return schemaOf(reflect.TypeFor[Config](), "") }
 
 // Differences are the keys at which two configurations differ, in the order of the reference.
 func Differences(a, b Config) []string {
@@ -42,15 +40,15 @@ func Differences(a, b Config) []string {
 // error joins one Error for each thing that is wrong.
 func Load(from Sources) (Config, error) {
 	root := tree()
-	var bad schema.Problems
-	file, where, err := schema.ReadFile(root, from.File, &bad)
+	var bad Problems
+	file, where, err := ReadFile(root, from.File, &bad)
 	if err != nil {
 		return Config{}, err
 	}
-	layers := []schema.Layer{
+	layers := []Layer{
 		file,
-		schema.Environment(root, from.Environ, &bad),
-		schema.Flagged(root, from.Flags, &bad),
+		Environment(root, from.Environ, &bad),
+		Flagged(root, from.Flags, &bad),
 	}
 	c, err := merge(layers)
 	if err != nil {
@@ -72,7 +70,7 @@ func Load(from Sources) (Config, error) {
 }
 
 // merge lays the layers over each other, and the result over the defaults.
-func merge(layers []schema.Layer) (Config, error) {
+func merge(layers []Layer) (Config, error) {
 	merged := koanf.New(".")
 	for _, l := range layers {
 		if err := merged.Load(confmap.Provider(l.Values(), "."), nil); err != nil {
@@ -90,7 +88,7 @@ func merge(layers []schema.Layer) (Config, error) {
 
 // provenance says for each key that is set where the value stands that won, and
 // for what lies within the file's lists where that stands.
-func provenance(where map[string]string, layers []schema.Layer) map[string]string {
+func provenance(where map[string]string, layers []Layer) map[string]string {
 	sources := map[string]string{}
 	maps.Copy(sources, where)
 	for _, l := range layers {

@@ -14,7 +14,6 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"starling/federation/text"
-	"starling/node/config/schema"
 )
 
 // The comments of the fields are the documentation of the keys: the program
@@ -48,7 +47,7 @@ func (w *referenceWriter) line(depth int, text string) {
 	w.text.WriteString(strings.TrimRight(strings.Repeat("  ", depth)+text, " ") + "\n")
 }
 
-func (w *referenceWriter) key(k *schema.Key, value reflect.Value, depth int) {
+func (w *referenceWriter) key(k *Key, value reflect.Value, depth int) {
 	for text := range strings.SplitSeq(strings.TrimSpace(w.comments[k.Field]), "\n") {
 		w.line(depth, "# "+text)
 	}
@@ -76,10 +75,10 @@ func (w *referenceWriter) entries(t reflect.Type, depth int, indent string) {
 	if t.Kind() != reflect.Slice && t.Kind() != reflect.Map || t.Elem().Kind() != reflect.Struct {
 		return
 	}
-	w.members(schema.Of(t.Elem(), "").Inside, depth, indent)
+	w.members(schemaOf(t.Elem(), "").Inside, depth, indent)
 }
 
-func (w *referenceWriter) members(keys []*schema.Key, depth int, indent string) {
+func (w *referenceWriter) members(keys []*Key, depth int, indent string) {
 	for _, k := range keys {
 		text := strings.Join(strings.Fields(w.comments[k.Field]), " ")
 		if k.Lax {
@@ -109,10 +108,10 @@ func wrap(text string, width int) (lines []string) {
 }
 
 // facts are a key's bounds and its variable, in one line.
-func facts(k *schema.Key) string {
+func facts(k *Key) string {
 	var facts []string
 	if len(k.Bounds.OneOf) > 0 {
-		facts = append(facts, schema.Alternatives(k.Bounds.OneOf))
+		facts = append(facts, Alternatives(k.Bounds.OneOf))
 	}
 	if k.Bounds.Min != "" {
 		facts = append(facts, k.Bounds.Min+" to "+k.Bounds.Max)
@@ -147,7 +146,7 @@ func (w *referenceWriter) value(name string, value reflect.Value, depth int) {
 // flow writes a struct in one line, without what is empty.
 func flow(v reflect.Value) string {
 	var parts []string
-	for _, k := range schema.Of(v.Type(), "").Inside {
+	for _, k := range schemaOf(v.Type(), "").Inside {
 		if f := v.FieldByName(fieldName(k)); !f.IsZero() {
 			parts = append(parts, k.Name+": "+scalarText(f))
 		}
@@ -174,7 +173,7 @@ func scalarText(v reflect.Value) string {
 	return strings.TrimSpace(string(text))
 }
 
-func fieldName(k *schema.Key) string { return k.Field[strings.LastIndexByte(k.Field, '.')+1:] }
+func fieldName(k *Key) string { return k.Field[strings.LastIndexByte(k.Field, '.')+1:] }
 
 // comments reads the comments of all struct fields, by "Type.Field".
 func comments() map[string]string {

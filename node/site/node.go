@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"starling/node/engine"
-	"starling/node/events"
 	"starling/node/policy"
 	"starling/node/store"
 	"starling/scheduling"
@@ -21,7 +20,7 @@ type Node struct {
 	Log    *slog.Logger
 	Mint   store.Mint
 	Counts *counts
-	Hub    *events.Hub
+	Hub    *engine.Hub
 	// LocalNames is nil unless the users of the node's own key have a prefix.
 	LocalNames atomic.Pointer[store.LocalNames]
 
@@ -42,7 +41,7 @@ func New(options Options, highWater scheduling.Instant) *Node {
 		Options: options,
 		Engine:  engine.New(engine.Options{Store: options.Store, Outbox: options.Outbox, Log: options.Logger, Now: options.Now}),
 		Log:     options.Logger, Mint: store.NewMint(options.Name, highWater),
-		Counts: newCounts(options.Metrics, options.Policy.Rules()), Hub: events.NewHub(),
+		Counts: newCounts(options.Metrics, options.Policy.Rules()), Hub: engine.NewHub(),
 	}
 	node.SetTerms(Terms{options.Policy, options.Costs, options.Capacity, options.Scheduling})
 	return node

@@ -15,7 +15,6 @@ import (
 	"starling/federation/text"
 	"starling/node/broker/request"
 	"starling/node/engine"
-	"starling/node/events"
 	"starling/node/problem"
 	"starling/node/store"
 	"starling/scheduling"
@@ -227,7 +226,7 @@ func (a *Attempt) take(tx *engine.Tx, fresh []despatch.Update, digests []uint64)
 			Message: fmt.Sprintf("there have been %d reports of this attempt: further lines of its log are not kept", MaxUpdates)})
 	}
 	updates := make([]accounting.Update, 0, len(fresh))
-	var passing []events.Event
+	var passing []engine.Event
 	var files []despatch.File
 	var learned []transfer.Change
 	next := *s
@@ -283,7 +282,7 @@ func filesOf(u despatch.Update) []despatch.File {
 
 // applyUpdate changes a session as an update says, and returns the passing
 // event that those who watch it should see, if it is one.
-func (svc *Service) applyUpdate(tx *engine.Tx, s *store.Session, u despatch.Update, now scheduling.Instant) (events.Event, bool) {
+func (svc *Service) applyUpdate(tx *engine.Tx, s *store.Session, u despatch.Update, now scheduling.Instant) (engine.Event, bool) {
 	switch u.Type {
 	case despatch.ActionStarted, despatch.ActionCompleted:
 		svc.applyAction(tx, s, u, now)
@@ -292,18 +291,18 @@ func (svc *Service) applyUpdate(tx *engine.Tx, s *store.Session, u despatch.Upda
 		noteUpdate(s, u, now)
 	case despatch.ConnectorOpened:
 		s.Connectors = putConnector(s.Connectors, *u.Connector, now)
-		return events.Event{Time: now.Time(), Type: events.EventLog, Message: textOf(u)}, true
+		return engine.Event{Time: now.Time(), Type: engine.EventLog, Message: textOf(u)}, true
 	case despatch.ConnectorClosed:
 		s.Connectors = closeConnector(s.Connectors, u.Connector.Name, now)
-		return events.Event{Time: now.Time(), Type: events.EventLog, Message: textOf(u)}, true
+		return engine.Event{Time: now.Time(), Type: engine.EventLog, Message: textOf(u)}, true
 	case despatch.Progressed:
 		svc.queue(s, u, now)
 		s.Progress = u.Progress
-		return events.Event{Time: now.Time(), Type: events.EventProgress, Progress: u.Progress, Message: u.Message, Start: u.Start}, true
+		return engine.Event{Time: now.Time(), Type: engine.EventProgress, Progress: u.Progress, Message: u.Message, Start: u.Start}, true
 	case despatch.LogLine:
-		return events.Event{Time: now.Time(), Type: events.EventLog, Message: u.Message}, true
+		return engine.Event{Time: now.Time(), Type: engine.EventLog, Message: u.Message}, true
 	}
-	return events.Event{}, false
+	return engine.Event{}, false
 }
 
 // applyAction moves a session's phase as its actions go on. The user may have

@@ -16,7 +16,6 @@ import (
 	"starling/node/audit"
 	"starling/node/broker/documents"
 	"starling/node/engine"
-	"starling/node/events"
 	"starling/node/problem"
 	"starling/node/site"
 	"starling/node/store"
@@ -146,18 +145,18 @@ func (svc *Service) errAbsent(s *store.Session) error {
 const absentPoll = 250 * time.Millisecond
 
 // absentEvents tells why a session is absent, and ends when that changes. The reader then asks again, wherever it is by then.
-func (svc *Service) absentEvents(ctx context.Context, s *store.Session, after uint64) <-chan events.Event {
-	out := make(chan events.Event, len(s.Messages)+1)
+func (svc *Service) absentEvents(ctx context.Context, s *store.Session, after uint64) <-chan engine.Event {
+	out := make(chan engine.Event, len(s.Messages)+1)
 	last := s.Trail[len(s.Trail)-1]
 	if store.Terminal(s.Phase) && last.Seq <= after {
 		close(out)
 		return out
 	}
 	for _, m := range s.Messages[1:] {
-		out <- events.Event{Time: m.Time.Time, Type: events.EventMessage, Message: m.Text, Warning: m.Level == ivoa.LevelWarn}
+		out <- engine.Event{Time: m.Time.Time, Type: engine.EventMessage, Message: m.Text, Warning: m.Level == ivoa.LevelWarn}
 	}
 	if store.Terminal(s.Phase) {
-		out <- events.EventOf(last)
+		out <- engine.EventOf(last)
 		close(out)
 		return out
 	}

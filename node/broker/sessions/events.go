@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"starling/federation/identity"
-	"starling/node/events"
+	"starling/node/engine"
 	"starling/node/store"
 )
 
@@ -12,7 +12,7 @@ import (
 // beginning), and then what happens, until it is at its end or ctx is. A reader
 // that is too slow is cut off, and may ask again from where it was. The channel
 // is closed at the end.
-func (svc *Service) Events(ctx context.Context, caller identity.Caller, id identity.UUID, after uint64) (<-chan events.Event, error) {
+func (svc *Service) Events(ctx context.Context, caller identity.Caller, id identity.UUID, after uint64) (<-chan engine.Event, error) {
 	s, err := svc.Stored(caller, ToRead, id)
 	if err != nil {
 		return nil, err
@@ -29,7 +29,7 @@ func (svc *Service) Events(ctx context.Context, caller identity.Caller, id ident
 	return svc.sharedEvents(ctx, caller, s, all, stop), nil
 }
 
-func (svc *Service) eventsOf(ctx context.Context, caller identity.Caller, s *store.Session, after uint64) (_ <-chan events.Event, err error) {
+func (svc *Service) eventsOf(ctx context.Context, caller identity.Caller, s *store.Session, after uint64) (_ <-chan engine.Event, err error) {
 	if s.Absent != nil {
 		return svc.absentEvents(ctx, s, after), nil
 	}
@@ -45,14 +45,14 @@ func (svc *Service) eventsOf(ctx context.Context, caller identity.Caller, s *sto
 		svc.Hub.Leave(s.ID, live)
 		return svc.Events(ctx, caller, id, after)
 	}
-	var past []events.Event
+	var past []engine.Event
 	for _, step := range s.Trail {
 		if step.Seq > after {
-			past, after = append(past, events.EventOf(step)), step.Seq
+			past, after = append(past, engine.EventOf(step)), step.Seq
 		}
 	}
 	// What is past is there at once, for the reader to take in one go.
-	out := make(chan events.Event, len(past)+1)
+	out := make(chan engine.Event, len(past)+1)
 	for _, e := range past {
 		out <- e
 	}
@@ -67,8 +67,8 @@ func (svc *Service) eventsOf(ctx context.Context, caller identity.Caller, s *sto
 }
 
 // relay sends what happens to a session after a sequence number.
-func (svc *Service) relay(ctx context.Context, after uint64, live *events.Listener, out chan<- events.Event) {
-	send := func(e events.Event) bool {
+func (svc *Service) relay(ctx context.Context, after uint64, live *engine.Listener, out chan<- engine.Event) {
+	send := func(e engine.Event) bool {
 		select {
 		case out <- e:
 			return true

@@ -14,7 +14,6 @@ import (
 	"starling/node/audit"
 	"starling/node/broker/documents"
 	"starling/node/engine"
-	"starling/node/events"
 	"starling/node/problem"
 	"starling/node/store"
 )
@@ -193,8 +192,8 @@ func (svc *Service) scopeToWhole(ctx context.Context, caller identity.Caller, fi
 }
 
 // sharedEvents passes a session's events on to a colleague without secrets, and ends when she may no longer read it.
-func (svc *Service) sharedEvents(ctx context.Context, caller identity.Caller, s *store.Session, in <-chan events.Event, stop func()) <-chan events.Event {
-	out := make(chan events.Event, len(in)+1)
+func (svc *Service) sharedEvents(ctx context.Context, caller identity.Caller, s *store.Session, in <-chan engine.Event, stop func()) <-chan engine.Event {
+	out := make(chan engine.Event, len(in)+1)
 	svc.Hub.Readers.Go(func() {
 		defer close(out)
 		defer stop()

@@ -8,7 +8,6 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/engine"
-	"starling/node/events"
 	"starling/node/store"
 	"starling/scheduling"
 )
@@ -158,7 +157,7 @@ func (svc *Service) ended(tx *engine.Tx, id, run identity.UUID, phase ivoa.Sessi
 	})
 	said := strconv.Itoa(s.Array.Completed+s.Array.Kept) + " of " + strconv.Itoa(s.Array.Total+s.Array.Kept) + " completed"
 	tx.OnDurable(func() {
-		svc.Hub.Pass(id, []events.Event{{Time: now.Time(), Type: events.EventProgress, Progress: s.Progress, Message: said}})
+		svc.Hub.Pass(id, []engine.Event{{Time: now.Time(), Type: engine.EventProgress, Progress: s.Progress, Message: said}})
 	})
 	svc.stateOf(tx, s).pausedUntil = 0
 	svc.enqueue(tx, id)

@@ -16,7 +16,6 @@ import (
 	"starling/node/broker/request"
 	"starling/node/broker/sessions"
 	"starling/node/engine"
-	"starling/node/events"
 	"starling/node/problem"
 	"starling/node/site"
 	"starling/node/store"
@@ -165,8 +164,8 @@ func (svc *Service) progress(id identity.UUID, r *round, now store.Delivery) {
 	if left := now.Missing(); left > len(now.Refused) {
 		sent := now.Files - left
 		done := float64(sent) / float64(now.Files)
-		svc.Hub.Pass(id, []events.Event{{
-			Time: svc.Now().Time(), Type: events.EventProgress, Progress: &done, Message: fmt.Sprintf("%d of %d files sent", sent, now.Files),
+		svc.Hub.Pass(id, []engine.Event{{
+			Time: svc.Now().Time(), Type: engine.EventProgress, Progress: &done, Message: fmt.Sprintf("%d of %d files sent", sent, now.Files),
 		}})
 	}
 }

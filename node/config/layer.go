@@ -1,4 +1,4 @@
-package schema
+package config
 
 import (
 	"cmp"
@@ -55,10 +55,10 @@ func (l Layer) setText(k *Key, text, source string, bad *Problems) {
 	l[k.Path] = Setting{value.Interface(), source}
 }
 
-// foreign are the variables that set nothing of a node's: those of the commands
+// foreignVariables are the variables that set nothing of a node's: those of the commands
 // that talk to one, that which says where the file is, and those that a session
 // is given, in which somebody may start a node.
-var foreign = map[string]bool{
+var foreignVariables = map[string]bool{
 	"NODE": true, "TOKEN": true, "PROPOSAL": true, "CA": true, "CONFIG": true,
 	"SESSION": true, "ATTEMPT": true, "CORES": true, "MEMORY_GIB": true, "STORAGE_GIB": true, "GPUS": true, "JOB": true,
 }
@@ -68,13 +68,13 @@ var foreign = map[string]bool{
 func Environment(root *Key, environ []string, bad *Problems) Layer {
 	known := map[string]*Key{}
 	for _, k := range root.Leaves() {
-		known[strings.TrimPrefix(k.Variable(), prefix)] = k
+		known[strings.TrimPrefix(k.Variable(), envPrefix)] = k
 	}
 	l := Layer{}
 	for _, entry := range slices.Sorted(slices.Values(environ)) {
 		name, text, _ := strings.Cut(entry, "=")
-		short, ours := strings.CutPrefix(name, prefix)
-		if !ours || foreign[short] {
+		short, ours := strings.CutPrefix(name, envPrefix)
+		if !ours || foreignVariables[short] {
 			continue
 		}
 		k, ok := known[short]
@@ -95,7 +95,7 @@ func guessVariable(short string, known map[string]*Key) string {
 	if near == "" {
 		return "; `starling config` lists those that there are"
 	}
-	return "; did you mean " + prefix + near + "?"
+	return "; did you mean " + envPrefix + near + "?"
 }
 
 // Flag is one setting of the command line.

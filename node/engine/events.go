@@ -1,5 +1,4 @@
-// Package events passes what happens to sessions on to those who watch them.
-package events
+package engine
 
 import (
 	"sync"

@@ -1,4 +1,4 @@
-package schema
+package config
 
 import (
 	"reflect"
@@ -24,9 +24,9 @@ type Bounds struct {
 	unit     string // GiB: numbers may have it
 }
 
-// Of is the tree of all keys, read from the fields of a struct. The paths begin with
+// schemaOf is the tree of all keys, read from the fields of a struct. The paths begin with
 // that of the block above, if there is one.
-func Of(t reflect.Type, above string) *Key {
+func schemaOf(t reflect.Type, above string) *Key {
 	root := &Key{Path: above}
 	for f := range t.Fields() {
 		k := &Key{
@@ -42,7 +42,7 @@ func Of(t reflect.Type, above string) *Key {
 		}
 		k.Path = join(above, k.Name)
 		if f.Type.Kind() == reflect.Struct {
-			k.Inside = Of(f.Type, k.Path).Inside
+			k.Inside = schemaOf(f.Type, k.Path).Inside
 		}
 		root.Inside = append(root.Inside, k)
 	}
@@ -83,11 +83,11 @@ func (k *Key) Leaves() []*Key {
 
 // Variable is the environment variable that sets a leaf.
 func (k *Key) Variable() string {
-	return prefix + strings.ToUpper(strings.ReplaceAll(k.Path, ".", "_"))
+	return envPrefix + strings.ToUpper(strings.ReplaceAll(k.Path, ".", "_"))
 }
 
-// prefix begins the environment variables that are meant for Starling.
-const prefix = "STARLING_"
+// envPrefix begins the environment variables that are meant for Starling.
+const envPrefix = "STARLING_"
 
 // Differences are the keys within a block at which two values of its struct differ, in
 // the order of the fields.

@@ -1,4 +1,4 @@
-package schema
+package config
 
 import (
 	"bytes"
@@ -21,8 +21,8 @@ import (
 // maxFile bounds the configuration file, in bytes. Ours has a hundred lines.
 const maxFile = 1 << 20
 
-// reader reads one configuration file.
-type reader struct {
+// fileReader reads one configuration file.
+type fileReader struct {
 	name string // the file's, for messages
 	root *Key
 	bad  *Problems
@@ -45,7 +45,7 @@ func ReadFile(root *Key, path string, bad *Problems) (Layer, map[string]string, 
 	if err != nil {
 		return nil, nil, &Error{Problem: err.Error()}
 	}
-	r := &reader{name: path, root: root, bad: bad, set: Layer{}, where: map[string]string{}, glued: map[int]string{}}
+	r := &fileReader{name: path, root: root, bad: bad, set: Layer{}, where: map[string]string{}, glued: map[int]string{}}
 	if err := r.document(body); err != nil {
 		return nil, nil, err
 	}
@@ -68,7 +68,7 @@ func readBounded(path string) ([]byte, error) {
 	return body, nil
 }
 
-func (r *reader) document(body []byte) error {
+func (r *fileReader) document(body []byte) error {
 	body = blank.ReplaceAll(body, nil)
 	r.tabbed = tabbed.Match(body)
 	for _, at := range glued.FindAllSubmatchIndex(body, -1) {
@@ -108,7 +108,7 @@ var (
 var yamlLine = regexp.MustCompile(`^yaml: (?:line (\d+): )?(.*)$`)
 
 // syntax is what the YAML parser has to say, with the line where ours goes.
-func (r *reader) syntax(err error) error {
+func (r *fileReader) syntax(err error) error {
 	m := yamlLine.FindStringSubmatch(strings.SplitN(err.Error(), "\n", 2)[0])
 	if m == nil {
 		return &Error{Source: r.name, Problem: fmt.Sprintf("not YAML: %s", err)}
@@ -132,17 +132,17 @@ func (r *reader) syntax(err error) error {
 }
 
 // unspaced says that a line lacks the space behind its colon; nil: it doesn't.
-func (r *reader) unspaced(line int) error {
+func (r *fileReader) unspaced(line int) error {
 	if word := r.glued[line]; word != "" {
 		return &Error{Source: fmt.Sprintf("%s:%d", r.name, line), Problem: fmt.Sprintf("write a space after %s:", word)}
 	}
 	return nil
 }
 
-func (r *reader) at(n *yaml.Node) string { return fmt.Sprintf("%s:%d", r.name, n.Line) }
+func (r *fileReader) at(n *yaml.Node) string { return fmt.Sprintf("%s:%d", r.name, n.Line) }
 
 // block reads a mapping of keys.
-func (r *reader) block(n *yaml.Node, k *Key) {
+func (r *fileReader) block(n *yaml.Node, k *Key) {
 	if isNull(n) {
 		return
 	}
@@ -170,7 +170,7 @@ func (r *reader) block(n *yaml.Node, k *Key) {
 }
 
 // suggestion looks for a name beside it first, then for the same name elsewhere.
-func (r *reader) suggestion(k *Key, name string) string {
+func (r *fileReader) suggestion(k *Key, name string) string {
 	var names []string
 	for _, c := range k.Inside {
 		names = append(names, c.Name)
@@ -192,7 +192,7 @@ func (r *reader) suggestion(k *Key, name string) string {
 	return "; there are " + strings.Join(names, ", ")
 }
 
-func (r *reader) leaf(n *yaml.Node, k *Key) {
+func (r *fileReader) leaf(n *yaml.Node, k *Key) {
 	value, ok := r.value(n, k.Path, k.Kind, k.Bounds)
 	if ok {
 		r.set[k.Path] = Setting{value.Interface(), r.at(n)}
@@ -200,7 +200,7 @@ func (r *reader) leaf(n *yaml.Node, k *Key) {
 }
 
 // value reads a scalar, a list, or a mapping with free or fixed names.
-func (r *reader) value(n *yaml.Node, path string, t reflect.Type, b Bounds) (reflect.Value, bool) {
+func (r *fileReader) value(n *yaml.Node, path string, t reflect.Type, b Bounds) (reflect.Value, bool) {
 	r.where[path] = r.at(n)
 	switch {
 	case t.Kind() == reflect.Slice:
@@ -229,7 +229,7 @@ func (r *reader) value(n *yaml.Node, path string, t reflect.Type, b Bounds) (ref
 	return value, err == nil
 }
 
-func (r *reader) list(n *yaml.Node, path string, t reflect.Type, b Bounds) (reflect.Value, bool) {
+func (r *fileReader) list(n *yaml.Node, path string, t reflect.Type, b Bounds) (reflect.Value, bool) {
 	if n.Kind != yaml.SequenceNode {
 		r.bad.Add(r.at(n), path, "want a list, as [a, b] is, found %s", describe(n))
 		return reflect.Value{}, false
@@ -244,7 +244,7 @@ func (r *reader) list(n *yaml.Node, path string, t reflect.Type, b Bounds) (refl
 	return list, ok
 }
 
-func (r *reader) mapping(n *yaml.Node, path string, t reflect.Type, b Bounds) (reflect.Value, bool) {
+func (r *fileReader) mapping(n *yaml.Node, path string, t reflect.Type, b Bounds) (reflect.Value, bool) {
 	if n.Kind != yaml.MappingNode {
 		r.bad.Add(r.at(n), path, "want names and values, found %s", describe(n))
 		return reflect.Value{}, false
@@ -265,9 +265,9 @@ func (r *reader) mapping(n *yaml.Node, path string, t reflect.Type, b Bounds) (r
 }
 
 // entry reads a struct that stands in a list or under a free name.
-func (r *reader) entry(n *yaml.Node, path string, t reflect.Type) (reflect.Value, bool) {
+func (r *fileReader) entry(n *yaml.Node, path string, t reflect.Type) (reflect.Value, bool) {
 	before := len(*r.bad)
-	inner := &reader{name: r.name, root: Of(t, path), bad: r.bad, set: Layer{}, where: r.where}
+	inner := &fileReader{name: r.name, root: schemaOf(t, path), bad: r.bad, set: Layer{}, where: r.where}
 	inner.block(n, inner.root)
 	value := reflect.New(t).Elem()
 	missing := inner.fill(value, inner.root)
@@ -281,7 +281,7 @@ func (r *reader) entry(n *yaml.Node, path string, t reflect.Type) (reflect.Value
 
 // fill sets a struct's fields to what was read, and returns the keys that should
 // have been. A block that may be absent wants its keys if any of them is there.
-func (r *reader) fill(value reflect.Value, block *Key) (missing []*Key) {
+func (r *fileReader) fill(value reflect.Value, block *Key) (missing []*Key) {
 	for i, k := range block.Inside {
 		if k.IsBlock() {
 			within := r.fill(value.Field(i), k)
