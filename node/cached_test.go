@@ -19,7 +19,7 @@ import (
 	"starling/consensus/consensustest"
 	"starling/federation/identity"
 	"starling/node/broker/offers"
-	"starling/node/cache"
+	"starling/node/data/cache"
 	fetching "starling/node/data/transfer"
 	"starling/node/site"
 	"starling/scheduling/transfer"

@@ -6,8 +6,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"starling/node/cache"
 	"starling/node/config"
+	"starling/node/data/cache"
 	"starling/node/data/transfer"
 )
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"starling/api/despatch"
-	"starling/node/cache"
+	"starling/node/data/cache"
 	"starling/scheduling/transfer"
 )
 

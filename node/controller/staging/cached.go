@@ -5,8 +5,8 @@ import (
 	"errors"
 	"time"
 
-	"starling/node/cache"
 	"starling/node/credentials"
+	"starling/node/data/cache"
 	"starling/node/data/transfer"
 	"starling/node/problem"
 	"starling/node/store"
