@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"starling/api/internal/connect"
+	"starling/api/internal/proxy"
 	"starling/api/internal/web"
 	"starling/api/wes"
 	"starling/federation/identity"
@@ -41,7 +41,7 @@ func (s *Server) establish(v *web.Context) error {
 	if fromPeer(r) {
 		return s.admitPeer(v)
 	}
-	if s.connectors.Pages.At(v.Host()) && !connect.ForPages(v.Path()) && connect.FromBrowser(r) {
+	if s.connectors.Pages.At(v.Host()) && !proxy.ForPages(v.Path()) && proxy.FromBrowser(r) {
 		return &web.Fault{Status: http.StatusMisdirectedRequest, Code: "wrong-host", Field: "Host",
 			Detail: "this host serves only pages of jobs; the API is at " + s.BaseURL}
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"starling/api/internal/connect"
+	"starling/api/internal/proxy"
 	"starling/api/internal/web"
 )
 
@@ -17,7 +17,7 @@ func TestWithoutATokenOnlyTheOpenPathsAnswer(t *testing.T) {
 	w := newWorld(t)
 	for _, r := range w.server.routes() {
 		resp := w.do(call{method: r.method, path: template(r.path), stranger: true})
-		if r.path == connect.EnterPath { // whose secret is all that it takes
+		if r.path == proxy.EnterPath { // whose secret is all that it takes
 			assert.Equal(t, http.StatusBadRequest, resp.StatusCode, r.path)
 			continue
 		}

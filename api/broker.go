@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"starling/api/despatch"
-	"starling/api/internal/connect"
+	"starling/api/internal/proxy"
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node"
@@ -33,7 +33,7 @@ type Broker interface {
 	Explainer
 	Outputs
 	UserFiles
-	connect.Broker
+	proxy.Broker
 	ShellOpener
 	Dispatcher
 	RecordReader
@@ -150,4 +150,4 @@ type services struct {
 	Allowances
 }
 
-type connectors = connect.Broker
+type connectors = proxy.Broker

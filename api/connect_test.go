@@ -20,7 +20,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/api/despatch"
-	"starling/api/internal/connect"
+	"starling/api/internal/proxy"
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node"
@@ -134,7 +134,7 @@ func TestAnswersOfAProgramStayBelowItsPrefix(t *testing.T) {
 		assert.Empty(t, resp.Header[name], name)
 	}
 	assert.Equal(t, []string{strictTransport}, resp.Header["Strict-Transport-Security"], "the node's own")
-	assert.Equal(t, []string{connect.PagePolicy}, resp.Header["Content-Security-Policy"])
+	assert.Equal(t, []string{proxy.PagePolicy}, resp.Header["Content-Security-Policy"])
 	resp = fetch(t, "GET", url+on("/connect/lab?a=b"), "", "Authorization", byAlice)
 	assert.Equal(t, 308, resp.StatusCode)
 	assert.Equal(t, testBase+on("/connect/lab/?a=b"), resp.Header.Get("Location"))
@@ -314,7 +314,7 @@ func TestPagesHaveAHostOfTheirOwn(t *testing.T) {
 		assert.Empty(t, page.Header["Content-Security-Policy"], "at home a page may do as it likes")
 	}
 	for _, elsewhere := range []string{"broker.example", "other.pages.example", "pages.example", sessionID.String() + "-other.pages.example.org"} {
-		assert.Equal(t, []string{connect.PagePolicy}, at(elsewhere, on("/connect/lab/x"), cookie...).Header["Content-Security-Policy"], elsewhere)
+		assert.Equal(t, []string{proxy.PagePolicy}, at(elsewhere, on("/connect/lab/x"), cookie...).Header["Content-Security-Policy"], elsewhere)
 	}
 
 	// The API isn't to be had by a page there, not even in development, and nor is the node's own page:

@@ -15,7 +15,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"starling/api/internal/connect"
+	"starling/api/internal/proxy"
 	"starling/api/internal/web"
 	"starling/api/ivoa"
 	"starling/federation/identity"
@@ -149,11 +149,11 @@ func TestAnswersOfAFarProgramStayBelowItsPrefix(t *testing.T) {
 	assert.Equal(t, on("/connect/lab/lab?a=b"), resp.Header.Get("Location"))
 	resp = fetch(t, "GET", f.url+on("/connect/lab/bad"), "", "Authorization", byAlice)
 	assert.Equal(t, []string{"mine=1; Path=" + on("/connect/lab/")}, resp.Header["Set-Cookie"])
-	for _, name := range []string{"Service-Worker-Allowed", "Starling-Reasons", connect.ProgramHeader} {
+	for _, name := range []string{"Service-Worker-Allowed", "Starling-Reasons", proxy.ProgramHeader} {
 		assert.Empty(t, resp.Header[name], name)
 	}
 	assert.Equal(t, []string{strictTransport}, resp.Header["Strict-Transport-Security"], "the node's own")
-	assert.Equal(t, []string{connect.PagePolicy}, resp.Header["Content-Security-Policy"])
+	assert.Equal(t, []string{proxy.PagePolicy}, resp.Header["Content-Security-Policy"])
 	resp = fetch(t, "GET", f.url+on("/connect/lab?a=b"), "", "Authorization", byAlice)
 	assert.Equal(t, 308, resp.StatusCode)
 	assert.Equal(t, "https://jodrell.example"+on("/connect/lab/?a=b"), resp.Header.Get("Location"))
@@ -172,7 +172,7 @@ func TestPromise8AFarOwnerSpeaksForItsProgramsPathOnly(t *testing.T) {
 	s.listen("kth", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		h := w.Header()
 		h.Set("X-Request-Id", "theirs")
-		h.Set(connect.ProgramHeader, "1")
+		h.Set(proxy.ProgramHeader, "1")
 		h.Add("Set-Cookie", "starling-connect=stolen; Path=/")
 		h.Add("Set-Cookie", "mine=1; Path=/sessions/other/connect/lab/; Domain=example.org")
 		h.Set("Clear-Site-Data", "*")
@@ -188,7 +188,7 @@ func TestPromise8AFarOwnerSpeaksForItsProgramsPathOnly(t *testing.T) {
 	assert.Empty(t, resp.Header["Clear-Site-Data"])
 	assert.Empty(t, resp.Header["Starling-Applied"])
 	assert.NotEqual(t, "theirs", resp.Header.Get("X-Request-Id"))
-	assert.Equal(t, []string{connect.PagePolicy}, resp.Header["Content-Security-Policy"])
+	assert.Equal(t, []string{proxy.PagePolicy}, resp.Header["Content-Security-Policy"])
 }
 
 // What a program answers is its own, also where it would mean something of a node.
@@ -319,7 +319,7 @@ func TestFarPagesAreShownAtTheHostOfTheNodeThatIsAsked(t *testing.T) {
 	assert.Equal(t, 200, page.StatusCode)
 	assert.Empty(t, page.Header["Content-Security-Policy"])
 	assert.Contains(t, plainText(t, page), "X-Forwarded-Host: "+host+"\r\n")
-	assert.Equal(t, []string{connect.PagePolicy}, at("jodrell.example", on("/connect/lab/x")).Header["Content-Security-Policy"])
+	assert.Equal(t, []string{proxy.PagePolicy}, at("jodrell.example", on("/connect/lab/x")).Header["Content-Security-Policy"])
 }
 
 // Promise 8: only a grant, a link or her own token lets anybody into alice's notebook
@@ -356,7 +356,7 @@ func TestPromise8GrantsAreTakenFromNodesByTheOwner(t *testing.T) {
 	program(t, &kth.broker.target)
 	visit := func(w *world, peer line.Peer, path string) int {
 		r := httptest.NewRequest("GET", web.PeerPath+on(path), nil)
-		r.Header.Set(connect.GrantHeader, "the-grant")
+		r.Header.Set(proxy.GrantHeader, "the-grant")
 		answer := httptest.NewRecorder()
 		http.StripPrefix(web.PeerPath, w.server.Peer()).ServeHTTP(answer, r.WithContext(line.WithPeer(r.Context(), peer)))
 		return answer.Code
@@ -380,24 +380,24 @@ func TestPromise8ATokenGoesNoFurtherThanTheNodeThatIsAsked(t *testing.T) {
 	got := make(chan http.Header, 1)
 	s.listen("kth", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("X-Request-Id", "theirs")
-		w.Header().Set(connect.ProgramHeader, "1")
+		w.Header().Set(proxy.ProgramHeader, "1")
 		got <- r.Header
 	}))
 	for _, header := range [][]string{{"Authorization", byAlice}, {"Authorization", byAlice, "Cookie", withGrant}, {"Authorization", "bearer  alice", "Cookie", withGrant}} {
 		fetch(t, "GET", url+on("/connect/lab/x"), "", header...)
 		h := <-got
 		assert.Empty(t, h["Authorization"])
-		assert.Empty(t, h[connect.ProgramAuthorization])
+		assert.Empty(t, h[proxy.ProgramAuthorization])
 		assert.Empty(t, h["Cookie"])
 	}
 	r := httptest.NewRequest("GET", "/", nil)
-	r.Header.Set(connect.ProgramAuthorization, "token mine")
+	r.Header.Set(proxy.ProgramAuthorization, "token mine")
 	w := newWorld(t)
 	v := &web.Context{Context: w.server.echo.NewContext(r, httptest.NewRecorder()), Service: w.server.Service}
-	connect.RestoreHeaders(v)
+	proxy.RestoreHeaders(v)
 	assert.Empty(t, r.Header["Authorization"])
 	v.Target = &sessions.Target{}
-	connect.RestoreHeaders(v)
+	proxy.RestoreHeaders(v)
 	assert.Equal(t, "token mine", r.Header.Get("Authorization"))
 }
 

@@ -13,7 +13,6 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"starling/api/internal/connect"
 	"starling/api/internal/proxy"
 	"starling/api/internal/web"
 	"starling/api/ivoa"
@@ -281,7 +280,7 @@ func TestAnOwnerThatMisbehavesIsBounded(t *testing.T) {
 		}, 503, "can't be reached"},
 		"another protocol": {"", takesOver, 502, "without being asked"},
 		"another protocol, for a program": {"/connect/lab/x", func(w http.ResponseWriter, r *http.Request) {
-			w.Header().Set(connect.ProgramHeader, "1")
+			w.Header().Set(proxy.ProgramHeader, "1")
 			takesOver(w, r)
 		}, 502, "without being asked"},
 	} {

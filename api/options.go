@@ -15,7 +15,6 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"starling/api/internal/connect"
 	"starling/api/internal/proxy"
 	"starling/api/ivoa"
 	"starling/api/wes"
@@ -139,7 +138,7 @@ func (o *Options) complete() error {
 	}
 	if o.PagesURL = strings.TrimRight(o.PagesURL, "/"); o.PagesURL != "" {
 		own, err := url.Parse(strings.Replace(o.PagesURL, "*", "x", 1))
-		if err != nil || own.Host == "" || own.Scheme != "http" && own.Scheme != "https" || own.RawQuery != "" || connect.SameHost(own.Host, o.BaseURL) {
+		if err != nil || own.Host == "" || own.Scheme != "http" && own.Scheme != "https" || own.RawQuery != "" || proxy.SameHost(own.Host, o.BaseURL) {
 			return fmt.Errorf("api: URL of pages %q: want http(s)://host[:port][/path] with another host than %s", o.PagesURL, o.BaseURL)
 		}
 	}

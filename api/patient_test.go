@@ -16,7 +16,6 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"starling/api/internal/connect"
 	"starling/api/internal/proxy"
 	"starling/api/internal/web"
 	"starling/api/ivoa"
@@ -52,8 +51,8 @@ func (n thoughtful) RoundTrip(r *http.Request) (*http.Response, error) {
 		_ = word.CloseWithError(err)
 	}()
 	header := http.Header{"X-Request-Id": {"r"}, "Content-Type": {web.PlainText}}
-	if strings.Contains(r.URL.Path, connect.ConnectPrefix) {
-		header.Set(connect.ProgramHeader, "1")
+	if strings.Contains(r.URL.Path, proxy.ConnectPrefix) {
+		header.Set(proxy.ProgramHeader, "1")
 	}
 	return &http.Response{StatusCode: http.StatusOK, ProtoMajor: 1, ProtoMinor: 1, Header: header, Body: body, ContentLength: -1, Request: r}, nil
 }

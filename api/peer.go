@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"starling/api/internal/connect"
 	"starling/api/internal/proxy"
 	"starling/api/internal/web"
 	"starling/federation/delegation"
@@ -86,7 +85,7 @@ func (s *Server) admitPeer(v *web.Context) error {
 // forBrowsers reports whether a request may be of a browser's, whose user its node
 // doesn't know.
 func forBrowsers(v *web.Context) bool {
-	return connect.ForPages(v.Path()) && (v.Path() == connect.EnterPath || v.Request().Header.Get(connect.GrantHeader) != "")
+	return proxy.ForPages(v.Path()) && (v.Path() == proxy.EnterPath || v.Request().Header.Get(proxy.GrantHeader) != "")
 }
 
 // admitBrowser lets in a browser at another node: by a link, or by what one has given
@@ -96,12 +95,12 @@ func (s *Server) admitBrowser(v *web.Context) error {
 	if owner := s.proxy.OwnerOf(v); owner != "" {
 		return &web.Fault{Status: http.StatusLoopDetected, Code: "loop", Detail: fmt.Sprintf("this belongs to %s, and not to %s", owner, s.Node)}
 	}
-	if v.Path() == connect.EnterPath {
+	if v.Path() == proxy.EnterPath {
 		return nil
 	}
 	granted, err := s.connectors.Granted(v)
 	if err == nil && !granted {
-		err = connect.ErrGrant
+		err = proxy.ErrGrant
 	}
 	return err
 }

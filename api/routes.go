@@ -4,7 +4,6 @@ import (
 	"net/http"
 
 	"starling/api/despatch"
-	"starling/api/internal/connect"
 	"starling/api/internal/proxy"
 	"starling/api/internal/web"
 	"starling/api/wes"
@@ -74,15 +73,15 @@ func (s *Server) routes() []route {
 		{get, fanout.MatchRoute, s.storedMatches},
 
 		// What runs in sessions.
-		{get, connect.ConnectBare, s.connectors.AddSlash},
-		{get, connect.ConnectInside, s.connectors.Forward},
-		{post, connect.ConnectInside, s.connectors.Forward},
-		{http.MethodPut, connect.ConnectInside, s.connectors.Forward},
-		{http.MethodPatch, connect.ConnectInside, s.connectors.Forward},
-		{http.MethodDelete, connect.ConnectInside, s.connectors.Forward},
-		{http.MethodOptions, connect.ConnectInside, s.connectors.Forward},
-		{post, connect.LinkPath, s.connectors.CreateLink},
-		{get, connect.EnterPath, s.connectors.Enter},
+		{get, proxy.ConnectBare, s.connectors.AddSlash},
+		{get, proxy.ConnectInside, s.connectors.Forward},
+		{post, proxy.ConnectInside, s.connectors.Forward},
+		{http.MethodPut, proxy.ConnectInside, s.connectors.Forward},
+		{http.MethodPatch, proxy.ConnectInside, s.connectors.Forward},
+		{http.MethodDelete, proxy.ConnectInside, s.connectors.Forward},
+		{http.MethodOptions, proxy.ConnectInside, s.connectors.Forward},
+		{post, proxy.LinkPath, s.connectors.CreateLink},
+		{get, proxy.EnterPath, s.connectors.Enter},
 		{get, proxy.ShellPath, s.openShell},
 
 		// The despatch protocol.
@@ -171,7 +170,7 @@ const (
 // after one, has no token yet; and a one-time link is its own.
 func openToAll(path string) bool {
 	switch path {
-	case availabilityPath, capabilitiesPath, healthPath, readyPath, documentPath, web.ResourcePath, connect.EnterPath, wes.LoginPath:
+	case availabilityPath, capabilitiesPath, healthPath, readyPath, documentPath, web.ResourcePath, proxy.EnterPath, wes.LoginPath:
 		return true
 	}
 	return false

@@ -9,7 +9,6 @@ import (
 
 	"github.com/labstack/echo/v4"
 
-	"starling/api/internal/connect"
 	"starling/api/internal/proxy"
 	"starling/api/internal/web"
 	"starling/api/tes"
@@ -25,7 +24,7 @@ type Server struct {
 	echo       *echo.Echo
 	metrics    *metrics
 	origins    *http.CrossOriginProtection
-	connectors *connect.Handlers
+	connectors *proxy.Connectors
 	proxy      *proxy.Proxy
 	shown      atomic.Pointer[shown]
 	records    *recordHandlers
@@ -70,8 +69,8 @@ func New(o Options) (*Server, error) {
 	}
 	s.throttle.refused = s.metrics.throttled
 	s.SetIssuers(o.Issuers)
-	s.connectors = &connect.Handlers{
-		Service: s.Service, Broker: o.Broker, Dev: o.Dev, Pages: connect.Pages{Trusted: o.TrustPages},
+	s.connectors = &proxy.Connectors{
+		Service: s.Service, Broker: o.Broker, Dev: o.Dev, Pages: proxy.Pages{Trusted: o.TrustPages},
 		Connections: web.NewStreams(o.Limits.Connections, o.Limits.ConnectionsPerUser, web.FullForUser),
 	}
 	if o.PagesURL != "" {

@@ -7,7 +7,7 @@ import (
 	"net/http"
 	"strings"
 
-	"starling/api/internal/connect"
+	"starling/api/internal/proxy"
 	"starling/api/internal/web"
 	"starling/api/shell"
 	"starling/federation/identity"
@@ -15,7 +15,7 @@ import (
 
 // openShell answers GET /sessions/{uuid}/shell: a WebSocket that leads to the job's executor.
 func (s *Server) openShell(v *web.Context) error {
-	if err := connect.RefuseBrowser(v); err != nil {
+	if err := proxy.RefuseBrowser(v); err != nil {
 		return err
 	}
 	id, err := v.Uuid("uuid")
@@ -39,7 +39,7 @@ func (s *Server) openShell(v *web.Context) error {
 	}
 	defer executor.Close()
 	if user := acceptWebSocket(v); user != nil {
-		ctx, stop := connect.WhileOpen(ctx, stopped)
+		ctx, stop := proxy.WhileOpen(ctx, stopped)
 		defer stop()
 		shell.Splice(ctx, user, executor)
 	}
@@ -81,7 +81,7 @@ func wantWebSocket(v *web.Context) error {
 // acceptWebSocket returns nil if the handshake is wrong; the request has been answered then.
 func acceptWebSocket(v *web.Context) net.Conn {
 	v.LiftWriteDeadline()
-	conn, err := shell.Accept(&connect.RelayWriter{PatientWriter: web.PatientWriter{Context: v}}, v.Request())
+	conn, err := shell.Accept(&proxy.RelayWriter{PatientWriter: web.PatientWriter{Context: v}}, v.Request())
 	if err != nil {
 		return nil
 	}

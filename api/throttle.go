@@ -9,7 +9,6 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"starling/api/internal/connect"
 	"starling/api/internal/proxy"
 	"starling/api/internal/web"
 	"starling/federation/identity"
@@ -71,7 +70,7 @@ func (t *throttle) check(v *web.Context, refusal error) error {
 	case caller.Has(identity.RoleExecutor):
 		return slow(v, t.refused, t.executors, caller.User, byExecutor, "of this executor")
 	case caller.User != "":
-		programs := v.Path() == connect.ConnectBare || v.Path() == connect.ConnectInside
+		programs := v.Path() == proxy.ConnectBare || v.Path() == proxy.ConnectInside
 		return slow(v, t.refused, t.users, user{caller.User, programs}, byUser, "of yours")
 	case v.Entered:
 		return slow(v, t.refused, t.users, user{proxy.CountedAs(v), true}, byUser, "of this page")

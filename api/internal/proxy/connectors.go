@@ -11,7 +11,6 @@ import (
 	"github.com/go-json-experiment/json"
 	lru "github.com/hashicorp/golang-lru/v2"
 
-	"starling/api/internal/connect"
 	"starling/api/internal/web"
 )
 
@@ -39,18 +38,18 @@ func keyOf(v *web.Context, grant string) grantKey {
 // says what that is good for, and the request need have no other caller.
 func (s *Proxy) AcceptGrants(v *web.Context) bool {
 	route := v.Path()
-	if !connect.ForPages(route) {
+	if !ForPages(route) {
 		return false
 	}
 	owner := s.OwnerOf(v)
 	if owner == "" {
 		return false
 	}
-	if route == connect.EnterPath {
+	if route == EnterPath {
 		v.Owner = owner
 		return true
 	}
-	if v.Grants = connect.GrantsShown(v); len(v.Grants) == 0 {
+	if v.Grants = GrantsShown(v); len(v.Grants) == 0 {
 		return false
 	}
 	v.Owner = owner
@@ -86,9 +85,9 @@ func (p *proxiedRequest) toProgram() (done bool, err error) {
 	}
 	p.shown = p.proxy.Connectors.Pages.ShownAt(p.Context, id)
 	prefix := p.shown.Prefix(id, p.Param("connector"))
-	p.route = connect.RelayRoute{
-		Path: prefix, Origin: connect.OriginOf(p.shown.Base), Prefix: prefix, PrivateCookie: connect.IsGrantCookie, PrivateHeader: connect.InternalHeader,
-		KeepAuthorization: len(p.Grants) > 0 && !connect.Bearer(p.Request()), Policy: p.shown.Policy,
+	p.route = RelayRoute{
+		Path: prefix, Origin: OriginOf(p.shown.Base), Prefix: prefix, PrivateCookie: IsGrantCookie, PrivateHeader: InternalHeader,
+		KeepAuthorization: len(p.Grants) > 0 && !Bearer(p.Request()), Policy: p.shown.Policy,
 	}
 	return false, nil
 }
@@ -99,12 +98,12 @@ func (p *proxiedRequest) programHeaders(to *httputil.ProxyRequest) http.Header {
 	h := to.Out.Header
 	p.route.Hide(h)
 	if own := h.Get("Authorization"); own != "" {
-		h.Set(connect.ProgramAuthorization, own)
+		h.Set(ProgramAuthorization, own)
 		h.Del("Authorization")
 	}
-	h.Set(connect.ClientHeader, connect.ClientOf(p.Context))
+	h.Set(ClientHeader, ClientOf(p.Context))
 	if p.shown.Alone {
-		h.Set(connect.AloneHeader, "1")
+		h.Set(AloneHeader, "1")
 	}
 	return h
 }
@@ -131,8 +130,8 @@ func (p *proxiedRequest) rewriteEntry(answer, kept http.Header) error {
 		return err
 	}
 	for _, cookie := range (&http.Response{Header: answer}).Cookies() {
-		if connect.IsGrantCookie(cookie.Name) && connect.SecretLike(cookie.Value) {
-			return connect.LetIn(p.Context, kept, p.proxy.Connectors.Pages.ShownAt(p.Context, id), id, cookie.Value)
+		if IsGrantCookie(cookie.Name) && SecretLike(cookie.Value) {
+			return LetIn(p.Context, kept, p.proxy.Connectors.Pages.ShownAt(p.Context, id), id, cookie.Value)
 		}
 	}
 	return errNoGrant
@@ -145,13 +144,13 @@ func (p *proxiedRequest) rewriteLink(body []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	var link connect.OneTimeLink
+	var link OneTimeLink
 	if err := json.Unmarshal(body, &link); err != nil {
 		return nil, badAnswer{"it can't be read: " + err.Error()}
 	}
 	at := "/sessions/" + id.String() + "/links/" + p.Param("connector") + "/"
 	place, secret := path.Split(link.URL)
-	if !connect.SecretLike(secret) || !strings.HasSuffix(place, at) {
+	if !SecretLike(secret) || !strings.HasSuffix(place, at) {
 		return nil, errNoGrant
 	}
 	pages := p.proxy.Connectors.Pages

@@ -14,7 +14,6 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
-	"starling/api/internal/connect"
 	"starling/api/internal/web"
 	"starling/api/ivoa"
 )
@@ -107,7 +106,7 @@ func (p *proxiedRequest) checkDocument(status int, contentType string, body []by
 // checkJSON is checked for what isn't a document of the standard's.
 func (p *proxiedRequest) checkJSON(body []byte) ([]byte, error) {
 	switch p.Path() {
-	case connect.LinkPath:
+	case LinkPath:
 		return p.rewriteLink(body)
 	case "/sessions/:uuid/files":
 		return p.rewriteFiles(body)

@@ -11,7 +11,6 @@ import (
 
 	"starling/accounting"
 	"starling/api/auth/exchange"
-	"starling/api/internal/connect"
 	"starling/api/internal/web"
 	"starling/federation/delegation"
 	"starling/federation/identity"
@@ -25,9 +24,9 @@ func (p *proxiedRequest) explain(err error) error {
 	var refused unauthorized
 	var wrong badAnswer
 	switch {
-	case errors.Is(err, connect.ErrGrant):
-		p.Challenge("", connect.ErrGrant.Detail)
-		return connect.ErrGrant
+	case errors.Is(err, ErrGrant):
+		p.Challenge("", ErrGrant.Detail)
+		return ErrGrant
 	case p.Request().Context().Err() != nil, p.ctx.Err() != nil && !slow: // the client has left, or this node stops
 		return err
 	case errors.Is(err, delegation.ErrLoop):

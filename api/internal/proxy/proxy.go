@@ -17,7 +17,6 @@ import (
 	lru "github.com/hashicorp/golang-lru/v2"
 
 	"starling/accounting"
-	"starling/api/internal/connect"
 	"starling/api/internal/web"
 	"starling/federation/backoff"
 	"starling/federation/identity"
@@ -56,7 +55,7 @@ type Proxy struct {
 	Locate func(context.Context, identity.UUID) site.Location
 	// RequestKeeper finds the other node that has a copy of a session's request; may be nil.
 	RequestKeeper func(context.Context, identity.UUID) identity.NodeName
-	Connectors    *connect.Handlers
+	Connectors    *Connectors
 	Broker        recordReader
 	Federation    memberList    // nil: this node is alone
 	Patience      time.Duration // for the beginning of an owner's answer
@@ -152,7 +151,7 @@ func (s *Proxy) Serve(v *web.Context) error {
 		}
 	}
 	if p.form == asShell {
-		if err := connect.RefuseBrowser(v); err != nil {
+		if err := RefuseBrowser(v); err != nil {
 			return err
 		}
 	}
@@ -173,7 +172,7 @@ func (s *Proxy) Serve(v *web.Context) error {
 		}{movingReader{body, p}, r.Body}
 	}
 	v.LiftWriteDeadline()
-	proxy := httputil.ReverseProxy{
+	reverse := httputil.ReverseProxy{
 		Rewrite:        p.rewriteRequest,
 		Transport:      p,
 		ModifyResponse: p.rewriteResponse,
@@ -182,9 +181,9 @@ func (s *Proxy) Serve(v *web.Context) error {
 		ErrorHandler:   func(_ http.ResponseWriter, _ *http.Request, err error) { p.failed = err },
 	}
 	if p.form != asDocument {
-		proxy.FlushInterval = -1 // at once: who streams wants it seen
+		reverse.FlushInterval = -1 // at once: who streams wants it seen
 	}
-	proxy.ServeHTTP(&connect.RelayWriter{PatientWriter: web.PatientWriter{Context: v}}, r)
+	reverse.ServeHTTP(&RelayWriter{PatientWriter: web.PatientWriter{Context: v}}, r)
 	if p.failed == nil {
 		return nil
 	}
@@ -222,11 +221,11 @@ func formOf(v *web.Context) form {
 	switch v.Path() {
 	case HomePath, StoreFilesPath:
 		return formOfHome(v)
-	case connect.ConnectInside:
+	case ConnectInside:
 		return asProgram
 	case ShellPath, JoinShellPath:
 		return asShell
-	case connect.EnterPath:
+	case EnterPath:
 		return asEntry
 	case "/sessions/:uuid/events", "/sessions/:uuid/stdout", "/sessions/:uuid/stderr", "/sessions/:uuid/files/*", ManifestPath, PackPath, StagedPath:
 		return asStream
@@ -244,8 +243,8 @@ type proxiedRequest struct {
 	*web.Context
 	proxy    *Proxy
 	form     form
-	shown    connect.Shown      // to the browser, where a program answers
-	route    connect.RelayRoute // likewise
+	shown    Shown      // to the browser, where a program answers
+	route    RelayRoute // likewise
 	ctx      context.Context
 	patience time.Duration
 	slow     *time.Timer // ends ctx when the owner takes too long
@@ -266,7 +265,7 @@ func (p *proxiedRequest) begin() {
 		p.patience += min(max(wait, 0), s.Wait)
 	}
 	if p.form == asProgram {
-		p.patience += connect.ConnectHeaders // for which the owner waits
+		p.patience += ConnectHeaders // for which the owner waits
 	}
 	ctx, done := p.Request().Context(), func() {}
 	if web.SafeMethod(p.Request().Method) || web.IsPoll(p.Path()) || p.form == asProgram { // others end by themselves, and soon
@@ -359,7 +358,7 @@ func (p *proxiedRequest) rewriteRequest(to *httputil.ProxyRequest) {
 		out.Header.Set(web.PrivateHeader, "1")
 	}
 	if len(p.Grants) > 0 {
-		out.Header.Set(connect.GrantHeader, strings.Join(p.Grants, ","))
+		out.Header.Set(GrantHeader, strings.Join(p.Grants, ","))
 	}
 }
 
@@ -404,7 +403,7 @@ func OwnedParameter(method, path string) string {
 	}
 	switch path {
 	case "/offersets/:uuid", "/sessions/:uuid", ExplanationPath, "/sessions/:uuid/results", "/sessions/:uuid/events", "/sessions/:uuid/stdout", "/sessions/:uuid/stderr",
-		"/sessions/:uuid/files", "/sessions/:uuid/files/*", ManifestPath, PackPath, connect.LinkPath, connect.EnterPath, connect.ConnectBare, connect.ConnectInside, "/executors/:uuid", "/executors/:uuid/despatch",
+		"/sessions/:uuid/files", "/sessions/:uuid/files/*", ManifestPath, PackPath, LinkPath, EnterPath, ConnectBare, ConnectInside, "/executors/:uuid", "/executors/:uuid/despatch",
 		"/executors/:uuid/estimates", ShellPath:
 		return "uuid"
 	case UsagePath, SubmissionPath:

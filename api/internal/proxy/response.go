@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"starling/api/internal/connect"
 	"starling/api/internal/web"
 	"starling/federation/identity"
 )
@@ -38,7 +37,7 @@ func (p *proxiedRequest) rewriteResponse(answer *http.Response) error {
 	if answer.Header.Get("X-Request-Id") == "" { // it isn't the API's, which answers with one whatever happens
 		return fmt.Errorf("%w: it answers %s", errBusy, answer.Status)
 	}
-	if p.form == asProgram && answer.Header.Get(connect.ProgramHeader) != "" {
+	if p.form == asProgram && answer.Header.Get(ProgramHeader) != "" {
 		p.answered()
 		return p.programAnswers(answer)
 	}
@@ -86,7 +85,7 @@ func (p *proxiedRequest) unauthorized(answer *http.Response) error {
 		for _, grant := range p.Grants {
 			p.proxy.GoodGrants.Remove(keyOf(p.Context, grant))
 		}
-		return connect.ErrGrant
+		return ErrGrant
 	}
 	said, _ := io.ReadAll(io.LimitReader(answer.Body, 4<<10))
 	return fmt.Errorf("%w: %q", errDisbelieved, said)

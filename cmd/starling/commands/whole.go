@@ -7,9 +7,9 @@ import (
 
 	"starling/cmd/starling/archives"
 	"starling/cmd/starling/credentials"
-	"starling/cmd/starling/discovery"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/nodes"
+	"starling/cmd/starling/sessions"
 	"starling/cmd/starling/setup"
 )
 
@@ -17,7 +17,7 @@ import (
 // them, and what needs all commands.
 func Whole(a *cli.App) *cobra.Command {
 	root := newRoot(a, light)
-	add(root, groupRun, discovery.NewData(a), discovery.NewSoftware(a))
+	add(root, groupRun, sessions.NewData(a), sessions.NewSoftware(a))
 	add(root, groupNode, setup.NewInit(a), setup.NewInvite(a), nodes.NewServe(a), nodes.NewHealth(a), nodes.NewNodes(a), nodes.NewLeave(a), nodes.NewExecutor(a), nodes.NewExecutors(a), nodes.NewDrain(a), nodes.NewResume(a), nodes.NewResize(a), nodes.NewBackup(a), nodes.NewRestore(a), nodes.NewConfig(a), nodes.NewPolicy(a), credentials.NewToken(a), credentials.NewIssuer(a), credentials.NewKeygen(a), nodes.NewDebug(a))
 	add(root, groupLedger, archives.NewClose(a), archives.NewArchives(a), archives.NewVerify(a))
 	add(root, groupLogin, credentials.NewLogin(a), credentials.NewLogout(a), credentials.NewWhoami(a))

@@ -1,4 +1,4 @@
-package connect
+package proxy
 
 import (
 	"cmp"
@@ -82,7 +82,7 @@ func navigation(r *http.Request) bool {
 
 // CheckOrigin refuses what a page of another origin sends to a session's
 // program: whatever changes something, WebSockets, and pieces of a page.
-func (s *Handlers) CheckOrigin(v *web.Context) error {
+func (s *Connectors) CheckOrigin(v *web.Context) error {
 	r := v.Request()
 	id, err := v.Uuid("uuid")
 	if err != nil {
@@ -102,7 +102,7 @@ func (s *Handlers) CheckOrigin(v *web.Context) error {
 
 // RedirectToPages leads a browser that needs no token, and so no link, to where a page
 // is shown; false if it is there.
-func (s *Handlers) RedirectToPages(v *web.Context, id identity.UUID) bool {
+func (s *Connectors) RedirectToPages(v *web.Context, id identity.UUID) bool {
 	if !s.Dev || !navigation(v.Request()) || s.Pages.At(v.Host()) || s.Pages.Own == nil {
 		return false
 	}

@@ -1,4 +1,4 @@
-package connect
+package proxy
 
 import (
 	"errors"
@@ -39,7 +39,7 @@ type OneTimeLink struct {
 
 // CreateLink answers POST /sessions/{uuid}/links/{name} with a link into a connector
 // that works once.
-func (s *Handlers) CreateLink(v *web.Context) error {
+func (s *Connectors) CreateLink(v *web.Context) error {
 	if err := v.OnlyJSON(); err != nil {
 		return err
 	}
@@ -60,7 +60,7 @@ func (s *Handlers) CreateLink(v *web.Context) error {
 
 // Enter answers GET /sessions/{uuid}/links/{name}/{secret}: it uses the link up,
 // sets the cookie and leads to the connector.
-func (s *Handlers) Enter(v *web.Context) error {
+func (s *Connectors) Enter(v *web.Context) error {
 	id, err := v.Uuid("uuid")
 	if err != nil {
 		return err
@@ -83,7 +83,7 @@ func (s *Handlers) Enter(v *web.Context) error {
 // Granted reports whether the request has a grant for the connector that it
 // asks for, and notes where that leads. A grant for another connector, which
 // the page of another session may have set, counts for nothing.
-func (s *Handlers) Granted(v *web.Context) (bool, error) {
+func (s *Connectors) Granted(v *web.Context) (bool, error) {
 	if !ForPages(v.Path()) {
 		return false, nil
 	}

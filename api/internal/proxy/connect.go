@@ -1,4 +1,4 @@
-package connect
+package proxy
 
 import (
 	"bufio"
@@ -30,8 +30,8 @@ const (
 	connectMaxBytes = 64 << 10         // of an answer's header
 )
 
-// Handlers answers for what runs in this node's sessions, and lets browsers in.
-type Handlers struct {
+// Connectors answers for what runs in this node's sessions, and lets browsers in.
+type Connectors struct {
 	*web.Service
 	Broker Broker
 	Dev    bool
@@ -42,7 +42,7 @@ type Handlers struct {
 
 // Forward leads a request to what runs in a session, under
 // /sessions/{uuid}/connect/{name}/.
-func (s *Handlers) Forward(v *web.Context) error {
+func (s *Connectors) Forward(v *web.Context) error {
 	if v.Peer == "" { // otherwise that node has seen to it
 		if err := s.CheckOrigin(v); err != nil {
 			return err
@@ -102,7 +102,7 @@ func (s *Handlers) Forward(v *web.Context) error {
 }
 
 // AddSlash leads to the connector's own path, so that relative links work.
-func (s *Handlers) AddSlash(v *web.Context) error {
+func (s *Connectors) AddSlash(v *web.Context) error {
 	if _, err := s.findTarget(v); err != nil {
 		return err
 	}
@@ -111,7 +111,7 @@ func (s *Handlers) AddSlash(v *web.Context) error {
 
 // findTarget finds where the connector of a request leads. Where a grant let the
 // request in, that is known.
-func (s *Handlers) findTarget(v *web.Context) (sessions.Target, error) {
+func (s *Connectors) findTarget(v *web.Context) (sessions.Target, error) {
 	if v.Target != nil {
 		return *v.Target, nil
 	}
@@ -123,7 +123,7 @@ func (s *Handlers) findTarget(v *web.Context) (sessions.Target, error) {
 }
 
 // route is the way of a request to its target.
-func (s *Handlers) route(v *web.Context, target sessions.Target, shown Shown) RelayRoute {
+func (s *Connectors) route(v *web.Context, target sessions.Target, shown Shown) RelayRoute {
 	path, instead := target.Path, ""
 	if shown.Alone {
 		path = "/"

@@ -1,5 +1,4 @@
-// Package discovery has the commands that find what sessions need.
-package discovery
+package sessions
 
 import (
 	"context"

@@ -1,4 +1,4 @@
-package connect
+package proxy
 
 import (
 	"net/http"
@@ -57,7 +57,7 @@ const uuidLength = 36
 
 // Resolve makes of a request to a connector's own host the one for its path, which is the
 // same at every host. The one-time link is the only path there that isn't the program's.
-func (s *Handlers) Resolve(r *http.Request) *http.Request {
+func (s *Connectors) Resolve(r *http.Request) *http.Request {
 	name, _ := s.Pages.named(s.HostOf(r))
 	if len(name) <= uuidLength {
 		return r

@@ -1,4 +1,0 @@
-// Package connect leads browsers and other clients to the programs that run in this
-// node's sessions, notebooks for example. It issues the one-time links and cookies for
-// them, and decides at which origin their pages are shown.
-package connect
