@@ -13,8 +13,8 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/catalogue"
 	"starling/federation/catalogue/ruciotest"
-	"starling/federation/catalogue/vos"
-	"starling/federation/vospace/vospacetest"
+	"starling/federation/catalogue/vospace"
+	"starling/federation/catalogue/vospace/vospacetest"
 	"starling/node/controller/arrays"
 	"starling/node/credentials"
 	"starling/node/site"
@@ -93,7 +93,7 @@ func TestTheTokensOfAnArrayCoverTheFilesOfAllRuns(t *testing.T) {
 		space.Put("home/ada/obs/a.fits", "a")
 		w := newRucioSite(t, func(o *site.Options, c *credentials.Options) {
 			o.Results.VOSpaces = map[string]string{space.Authority: space.URL + "/vospace"}
-			named := catalogue.Named{Name: "VOSpace", Catalogue: vos.New(vos.Options{HTTP: space.Client(), Service: o.Results.VOSpace})}
+			named := catalogue.Named{Name: "VOSpace", Catalogue: vospace.New(vospace.Options{HTTP: space.Client(), Service: o.Results.VOSpace})}
 			o.Catalogues = catalogue.NewFinder(catalogue.Options{Catalogues: []catalogue.Named{named}, Patience: time.Minute})
 			t.Cleanup(o.Catalogues.Close)
 			c.Sources = append(c.Sources, credentials.Source{URL: space.URL + "/vospace", Issuer: iamURL, Audience: space.Token, Scope: "openid"})

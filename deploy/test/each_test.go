@@ -14,7 +14,7 @@ import (
 
 	"starling/federation/catalogue/ruciotest"
 	"starling/federation/catalogue/s3/s3test"
-	"starling/federation/vospace/vospacetest"
+	"starling/federation/catalogue/vospace/vospacetest"
 )
 
 // sitesOfRuns lists the site of each run of an array, by the run's name.

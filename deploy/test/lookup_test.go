@@ -17,7 +17,7 @@ import (
 	"starling/deploy/launch"
 	"starling/federation/catalogue/linktest"
 	"starling/federation/catalogue/s3/s3test"
-	"starling/federation/vospace/vospacetest"
+	"starling/federation/catalogue/vospace/vospacetest"
 )
 
 // slowService serves nothing until it is released.

@@ -12,7 +12,7 @@ import (
 	"starling/federation/catalogue/rucio"
 	"starling/federation/catalogue/s3"
 	"starling/federation/catalogue/srcnet"
-	"starling/federation/catalogue/vos"
+	"starling/federation/catalogue/vospace"
 	"starling/federation/catalogue/web"
 	"starling/federation/outbound"
 	"starling/node/config"
@@ -48,7 +48,7 @@ func openCatalogues(o Options, stops *stack) (*catalogue.Finder, error) {
 		}
 		finder.Catalogues = append(finder.Catalogues, catalogue.Named{Name: it.Name, Catalogue: made, URL: it.URL, BringTo: it.BringTo, BringAll: it.BringAll})
 	}
-	finder.Catalogues = append(finder.Catalogues, catalogue.Named{Name: "VOSpace", Catalogue: vos.New(vos.Options{HTTP: catalogueClient(o), Service: c.Results.VOSpace})})
+	finder.Catalogues = append(finder.Catalogues, catalogue.Named{Name: "VOSpace", Catalogue: vospace.New(vospace.Options{HTTP: catalogueClient(o), Service: c.Results.VOSpace})})
 	f := catalogue.NewFinder(finder)
 	stops.push(func() error { f.Close(); return nil })
 	return f, nil

@@ -1,5 +1,4 @@
-// Package vos finds the files of a node in a VOSpace: a file, or a container with all that is below it.
-package vos
+package vospace
 
 import (
 	"cmp"
@@ -16,7 +15,6 @@ import (
 	"starling/federation/catalogue"
 	"starling/federation/catalogue/web"
 	"starling/federation/outbound"
-	"starling/federation/vospace"
 )
 
 // Options of a Catalogue.
@@ -58,7 +56,7 @@ func (c *Catalogue) Find(ctx context.Context, d ivoa.DataResource, as catalogue.
 	if !valid {
 		return nil, catalogue.Unknown("their location is no node of a VOSpace, as vos://example.org~vospace/home/ada/cube.fits is")
 	}
-	w := walk{Client: vospace.Client{URL: c.Service(authority), HTTP: c.HTTP}, authority: authority, as: as}
+	w := walk{Client: Client{URL: c.Service(authority), HTTP: c.HTTP}, authority: authority, as: as}
 	if w.URL == "" {
 		return nil, fmt.Errorf("this site doesn't know the VOSpace %s: its operator can add it (results.vospaces)", authority)
 	}
@@ -101,7 +99,7 @@ func split(uri string) (authority, at string, valid bool) {
 
 // walk collects the files below a node.
 type walk struct {
-	vospace.Client
+	Client
 	authority string
 	as        catalogue.Tokens
 
@@ -152,7 +150,7 @@ func (w *walk) visit(ctx context.Context, at, name string, above []string) (err 
 	return nil
 }
 
-func (w *walk) add(node vospace.Node, at, name string) error {
+func (w *walk) add(node Node, at, name string) error {
 	if len(w.files) == catalogue.MostFiles {
 		return catalogue.ErrTooMany
 	}
@@ -188,9 +186,9 @@ func (w *walk) locate(ctx context.Context) error {
 
 // failure says in words for users why a node can't be listed.
 func (w *walk) failure(at string, err error) error {
-	refusal := new(vospace.Refusal)
+	refusal := new(Refusal)
 	switch {
-	case errors.Is(err, vospace.ErrTooMany):
+	case errors.Is(err, ErrTooMany):
 		return catalogue.ErrTooMany
 	case !errors.As(err, &refusal):
 		return outbound.Plain(err)

@@ -8,10 +8,10 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"starling/federation/catalogue/vospace"
+	"starling/federation/catalogue/vospace/vospacetest"
 	"starling/federation/identity"
 	"starling/federation/outbound"
-	"starling/federation/vospace"
-	"starling/federation/vospace/vospacetest"
 )
 
 func clientOf(s *vospacetest.Space) *vospace.Client {

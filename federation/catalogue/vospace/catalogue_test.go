@@ -1,4 +1,4 @@
-package vos
+package vospace
 
 import (
 	"context"
@@ -12,8 +12,8 @@ import (
 
 	"starling/api/ivoa"
 	"starling/federation/catalogue"
+	"starling/federation/catalogue/vospace/vospacetest"
 	"starling/federation/identity"
-	"starling/federation/vospace/vospacetest"
 )
 
 const home = "vos://example.org~vospace/home/ada"
