@@ -19,7 +19,7 @@ import (
 	"starling/api/internal/web"
 	"starling/api/ivoa"
 	"starling/federation/identity"
-	"starling/federation/line"
+	"starling/federation/peer"
 	"starling/node/broker/sessions"
 )
 
@@ -354,21 +354,21 @@ func TestPromise8GrantsAreTakenFromNodesByTheOwner(t *testing.T) {
 	jodrell, kth := s.node("jodrell"), s.node("kth")
 	kth.broker.grant = "the-grant"
 	program(t, &kth.broker.target)
-	visit := func(w *world, peer line.Peer, path string) int {
+	visit := func(w *world, sender peer.Peer, path string) int {
 		r := httptest.NewRequest("GET", web.PeerPath+on(path), nil)
 		r.Header.Set(proxy.GrantHeader, "the-grant")
 		answer := httptest.NewRecorder()
-		http.StripPrefix(web.PeerPath, w.server.Peer()).ServeHTTP(answer, r.WithContext(line.WithPeer(r.Context(), peer)))
+		http.StripPrefix(web.PeerPath, w.server.Peer()).ServeHTTP(answer, r.WithContext(peer.WithPeer(r.Context(), sender)))
 		return answer.Code
 	}
 	for _, path := range []string{"/connect/lab/x", "/links/lab/secret"} {
-		assert.Less(t, visit(kth, line.Peer{Node: "srcnet"}, path), 400, path)
-		assert.Equal(t, http.StatusForbidden, visit(kth, line.Peer{}, path), "nobody")
-		assert.Equal(t, http.StatusForbidden, visit(kth, line.Peer{Node: "srcnet", Newcomer: true}, path), "a newcomer")
-		assert.Equal(t, http.StatusLoopDetected, visit(jodrell, line.Peer{Node: "srcnet"}, path), "not the owner")
+		assert.Less(t, visit(kth, peer.Peer{Node: "srcnet"}, path), 400, path)
+		assert.Equal(t, http.StatusForbidden, visit(kth, peer.Peer{}, path), "nobody")
+		assert.Equal(t, http.StatusForbidden, visit(kth, peer.Peer{Node: "srcnet", Newcomer: true}, path), "a newcomer")
+		assert.Equal(t, http.StatusLoopDetected, visit(jodrell, peer.Peer{Node: "srcnet"}, path), "not the owner")
 	}
 	for _, path := range []string{"", "/stdout", "/files"} {
-		assert.Equal(t, http.StatusUnauthorized, visit(kth, line.Peer{Node: "srcnet"}, path), "a grant is for connectors")
+		assert.Equal(t, http.StatusUnauthorized, visit(kth, peer.Peer{Node: "srcnet"}, path), "a grant is for connectors")
 	}
 }
 

@@ -13,7 +13,7 @@ import (
 	"starling/api/internal/web"
 	"starling/federation/delegation"
 	"starling/federation/identity"
-	"starling/federation/line"
+	"starling/federation/peer"
 )
 
 // Mapping makes callers of this node of those on whose behalf another one asks.
@@ -27,7 +27,7 @@ type peerVisit struct{}
 
 // Peer answers the requests of other nodes on behalf of their users: the same API,
 // but for how the caller is established. It is for the line between the nodes,
-// which says whose a request is (line.PeerOf).
+// which says whose a request is (peer.PeerOf).
 func (s *Server) Peer() http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		s.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), peerVisit{}, true)))
@@ -40,8 +40,8 @@ func fromPeer(r *http.Request) bool { return r.Context().Value(peerVisit{}) != n
 // node as such, and no role of one site is any at another.
 func (s *Server) admitPeer(v *web.Context) error {
 	r := v.Request()
-	v.Peer = identity.NodeName(line.PeerOf(r.Context()))
-	if v.Peer == "" || line.Newcomer(r.Context()) || s.Peers == nil || s.Mapping == nil {
+	v.Peer = identity.NodeName(peer.PeerOf(r.Context()))
+	if v.Peer == "" || peer.Newcomer(r.Context()) || s.Peers == nil || s.Mapping == nil {
 		return &web.Fault{Status: http.StatusForbidden, Code: "forbidden", Detail: "only nodes of the same federation may use this address"}
 	}
 	base, err := baseSaid(r.Header[web.BaseHeader])

@@ -12,7 +12,7 @@ import (
 	"starling/api/internal/web"
 	"starling/federation/delegation"
 	"starling/federation/identity"
-	"starling/federation/line"
+	"starling/federation/peer"
 	"starling/node/broker/offers"
 )
 
@@ -76,16 +76,16 @@ func TestPromise8ANodeIsNotBelievedWithoutProof(t *testing.T) {
 		require.NoError(t, err)
 		return signed
 	}
-	visit := func(peer line.Peer, header http.Header) *http.Response {
+	visit := func(sender peer.Peer, header http.Header) *http.Response {
 		r := httptest.NewRequest("GET", path, nil)
 		r.Header = header
 		answer := httptest.NewRecorder()
-		http.StripPrefix(web.PeerPath, owner.server.Peer()).ServeHTTP(answer, r.WithContext(line.WithPeer(r.Context(), peer)))
+		http.StripPrefix(web.PeerPath, owner.server.Peer()).ServeHTTP(answer, r.WithContext(peer.WithPeer(r.Context(), sender)))
 		return answer.Result()
 	}
-	member := line.Peer{Node: "jodrell"}
+	member := peer.Peer{Node: "jodrell"}
 	for name, try := range map[string]struct {
-		peer   line.Peer
+		sender peer.Peer
 		header http.Header
 		status int
 	}{
@@ -95,14 +95,14 @@ func TestPromise8ANodeIsNotBelievedWithoutProof(t *testing.T) {
 		"one, and a token":      {member, http.Header{delegation.Header: {assertion("alice")}, "Authorization": {"Bearer alice"}}, http.StatusUnauthorized},
 		"a bad token":           {member, http.Header{"Authorization": {"Bearer bad"}}, http.StatusForbidden},
 		"two tokens":            {member, http.Header{"Authorization": {"Bearer alice", "Bearer alice"}}, http.StatusUnauthorized},
-		"of another node":       {line.Peer{Node: "srcnet"}, http.Header{delegation.Header: {assertion("alice")}}, http.StatusUnauthorized},
-		"of a newcomer":         {line.Peer{Node: "jodrell", Newcomer: true}, http.Header{delegation.Header: {assertion("alice")}}, http.StatusForbidden},
-		"of nobody":             {line.Peer{}, http.Header{delegation.Header: {assertion("alice")}}, http.StatusForbidden},
+		"of another node":       {peer.Peer{Node: "srcnet"}, http.Header{delegation.Header: {assertion("alice")}}, http.StatusUnauthorized},
+		"of a newcomer":         {peer.Peer{Node: "jodrell", Newcomer: true}, http.Header{delegation.Header: {assertion("alice")}}, http.StatusForbidden},
+		"of nobody":             {peer.Peer{}, http.Header{delegation.Header: {assertion("alice")}}, http.StatusForbidden},
 		"a built-in executor's": {member, http.Header{delegation.Header: {assertion("impostor")}}, http.StatusForbidden},
 		"by token, built in":    {member, http.Header{"Authorization": {"Bearer impostor"}}, http.StatusForbidden},
 		"with a base of none":   {member, http.Header{delegation.Header: {assertion("alice")}, web.BaseHeader: {"javascript:alert(1)"}}, http.StatusBadRequest},
 	} {
-		wantProblem(t, visit(try.peer, try.header), try.status)
+		wantProblem(t, visit(try.sender, try.header), try.status)
 		assert.True(t, owner.untouched(), name)
 	}
 	good := http.Header{delegation.Header: {assertion("alice")}}
@@ -147,7 +147,7 @@ func TestPromise8AClientIsNoNode(t *testing.T) {
 	r.Header.Set(delegation.Header, assertion)
 	r.Header.Set(web.BaseHeader, "https://evil.example")
 	answer := httptest.NewRecorder()
-	owner.server.ServeHTTP(answer, r.WithContext(line.WithPeer(r.Context(), line.Peer{Node: "jodrell"})))
+	owner.server.ServeHTTP(answer, r.WithContext(peer.WithPeer(r.Context(), peer.Peer{Node: "jodrell"})))
 	wantProblem(t, answer.Result(), http.StatusUnauthorized)
 	resp := owner.do(call{path: on(""), header: map[string]string{web.BaseHeader: "https://evil.example"}})
 	assert.NotContains(t, object(t, resp)["meta"].(map[string]any)["url"], "evil.example")

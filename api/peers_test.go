@@ -19,7 +19,7 @@ import (
 	"starling/api/internal/web"
 	"starling/federation/delegation"
 	"starling/federation/identity"
-	"starling/federation/line"
+	"starling/federation/peer"
 )
 
 // sites are nodes of a test that reach each other.
@@ -92,7 +92,7 @@ func (p *peers) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 func (p *peers) Delegated(r *http.Request) (identity.Subject, []identity.NodeName, error) {
-	from := identity.NodeName(line.PeerOf(r.Context()))
+	from := identity.NodeName(peer.PeerOf(r.Context()))
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.verifier.Verify(r.Header.Get(delegation.Header), delegation.Peer{Node: from, Key: p.keys[from]}, r.Method, r.RequestURI)
@@ -144,7 +144,7 @@ func (s *sites) node(name identity.NodeName, change ...func(*Options)) *world {
 func (s *sites) listen(name identity.NodeName, h http.Handler) {
 	h = http.StripPrefix(web.PeerPath, h)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		h.ServeHTTP(w, r.WithContext(line.WithPeer(r.Context(), line.Peer{Node: r.Header.Get(whoAsks)})))
+		h.ServeHTTP(w, r.WithContext(peer.WithPeer(r.Context(), peer.Peer{Node: r.Header.Get(whoAsks)})))
 	}))
 	s.Cleanup(server.Close)
 	s.mu.Lock()

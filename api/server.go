@@ -13,7 +13,7 @@ import (
 	"starling/api/internal/web"
 	"starling/api/tes"
 	"starling/api/wes"
-	"starling/federation/line"
+	"starling/federation/peer"
 )
 
 // Server answers HTTP requests on behalf of one broker. It owns no port and
@@ -81,7 +81,7 @@ func New(o Options) (*Server, error) {
 		Broker: o.Broker, Federation: o.Federation, Patience: o.ownerPatience, Wait: o.Limits.Wait,
 		Requests:   web.NewStreams(o.Limits.Passages, o.Limits.PassagesPerUser, web.FullForUser),
 		GoodGrants: proxy.NewGrants(),
-		Lasting:    web.NewStreams(o.Limits.Passages, line.MostLasting, web.FullForNode),
+		Lasting:    web.NewStreams(o.Limits.Passages, peer.MostLasting, web.FullForNode),
 	}
 	s.records = &recordHandlers{Service: s.Service, Broker: o.Broker, Page: o.Limits.Page, Sites: otherSites{o.Peers, o.Authorizer}}
 	s.federation = &nodeHandlers{

@@ -22,7 +22,7 @@ import (
 	"starling/node/data/cache"
 	fetching "starling/node/data/transfer"
 	"starling/node/site"
-	"starling/scheduling/transfer"
+	"starling/scheduling/bandwidth"
 )
 
 func withCache(t *testing.T, dir string) func(*site.Options) {
@@ -33,7 +33,7 @@ func withCache(t *testing.T, dir string) func(*site.Options) {
 		require.NoError(t, err)
 		t.Cleanup(kept.Close)
 		o.Cache = kept
-		o.Transfers.Elements = append(o.Transfers.Elements, transfer.Element{Name: transfer.Cache, Rate: 1e9})
+		o.Transfers.Elements = append(o.Transfers.Elements, bandwidth.Element{Name: bandwidth.Cache, Rate: 1e9})
 	}
 }
 

@@ -13,7 +13,7 @@ import (
 	"starling/node/broker/booking"
 	"starling/node/engine"
 	"starling/scheduling"
-	"starling/scheduling/transfer"
+	"starling/scheduling/bandwidth"
 )
 
 // outlook is how far a digest's profile reaches: what is to start later is decided by
@@ -43,7 +43,7 @@ func (b *Broker) Digest() (digest.Fast, digest.Slow) {
 	attributes := map[string]map[string]bool{}
 	var machines scheduling.Machines
 	clusters := false // some pool is of several machines
-	var transfers *transfer.Model
+	var transfers *bandwidth.Model
 	b.site.Engine.Decide(func(tx *engine.Tx) {
 		now := tx.Now()
 		fast.Closed = fast.Closed || b.booking.NodeClosed(tx)
@@ -111,7 +111,7 @@ func (b *Broker) Digest() (digest.Fast, digest.Slow) {
 		}
 	})
 	for _, e := range b.site.Transfers.Elements {
-		if e.Name == transfer.Cache {
+		if e.Name == bandwidth.Cache {
 			continue
 		}
 		slow.Elements = append(slow.Elements, digest.Element{Name: e.Name, Host: e.Host, Bandwidth: float64(e.Rate)})

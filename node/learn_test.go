@@ -16,7 +16,7 @@ import (
 	"starling/federation/identity"
 	"starling/node/config"
 	"starling/node/store"
-	"starling/scheduling/transfer"
+	"starling/scheduling/bandwidth"
 )
 
 // stages reports an action that stages data as it happens: it begins now, takes a
@@ -189,8 +189,8 @@ func TestWhatIsLearnedIsBounded(t *testing.T) {
 		w := newWorld(t, withSite(japan))
 		require.NoError(t, w.options.Store.DB().Update(func(tx *bbolt.Tx) error {
 			for i := range 250 { // as many as are kept
-				known := transfer.Learned{Source: fmt.Sprintf("E%d", i), Rate: 1e6, Samples: 1, At: instantOf(w.site.Now())}
-				known.Said = transfer.Link{Source: known.Source, Rate: known.Rate, Samples: known.Samples}
+				known := bandwidth.Learned{Source: fmt.Sprintf("E%d", i), Rate: 1e6, Samples: 1, At: instantOf(w.site.Now())}
+				known.Said = bandwidth.Link{Source: known.Source, Rate: known.Rate, Samples: known.Samples}
 				if err := store.Of(tx).PutLearned(known, ""); err != nil {
 					return err
 				}
@@ -205,7 +205,7 @@ func TestWhatIsLearnedIsBounded(t *testing.T) {
 			w.finish(d)
 		}
 		_, told := w.Digest()
-		assert.LessOrEqual(t, len(told.Links), transfer.MaxLinks)
+		assert.LessOrEqual(t, len(told.Links), bandwidth.MaxLinks)
 		require.NoError(t, w.options.Store.View(func(tx *store.Tx) error {
 			all, err := tx.Learned()
 			assert.LessOrEqual(t, len(all), 250)

@@ -23,7 +23,7 @@ import (
 	"starling/federation/digest"
 	"starling/federation/fanout"
 	"starling/federation/identity"
-	nodes "starling/federation/line"
+	nodes "starling/federation/peer"
 	"starling/node/broker/offers"
 	"starling/node/broker/sessions"
 	"starling/node/config"

@@ -17,7 +17,7 @@ import (
 	"starling/node/site"
 	"starling/node/store"
 	"starling/scheduling"
-	"starling/scheduling/transfer"
+	"starling/scheduling/bandwidth"
 )
 
 // reload reads the state from the store: at the start, and after the disk has
@@ -36,7 +36,7 @@ func (b *Broker) reload(tx *engine.Tx) error {
 	var executors []*store.Executor
 	var kept []*store.Kept
 	var allowances map[accounting.BudgetID]store.Allowance
-	var learned []transfer.Learned
+	var learned []bandwidth.Learned
 	var notices []*store.OfferNotice
 	var closures []store.Closure
 	var resized store.Resized

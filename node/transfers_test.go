@@ -16,7 +16,7 @@ import (
 	"starling/node/config"
 	"starling/node/site"
 	"starling/scheduling"
-	"starling/scheduling/transfer"
+	"starling/scheduling/bandwidth"
 )
 
 // lake are data of the lake with so many bytes at these replicas: ELEMENT or
@@ -105,7 +105,7 @@ func TestItemsSayWhereDataAreToBeHad(t *testing.T) {
 `)
 	require.NoError(t, err)
 	assert.Empty(t, q.Objections)
-	assert.Equal(t, []transfer.Item{
+	assert.Equal(t, []bandwidth.Item{
 		{Name: "simple", Sources: []string{"archive.example.org"}},
 		{Name: "data 2", Sources: []string{"s3.example.org"}},
 		{Name: "data 3", Sources: []string{"rucio.example.org"}},

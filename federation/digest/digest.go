@@ -6,7 +6,7 @@ import (
 	"starling/api/despatch"
 	"starling/federation/identity"
 	"starling/scheduling"
-	"starling/scheduling/transfer"
+	"starling/scheduling/bandwidth"
 )
 
 // MaxPoints bounds a profile.
@@ -103,7 +103,7 @@ type Element struct {
 
 // Link is how fast data come to a site from a source.
 type Link struct {
-	// Source is a storage element, or the host of a URL; transfer.Anywhere stands for
+	// Source is a storage element, or the host of a URL; bandwidth.Anywhere stands for
 	// all that have no link of their own.
 	Source string `json:"source"`
 	// Bandwidth is in bytes per second; Samples, how many stagings have taught it, 0
@@ -138,5 +138,5 @@ type Known struct {
 	Slow *Slow // nil while it is not known
 	// Transfers is Slow.Transfers(), if somebody has made it before: it costs too much to
 	// be made for each question.
-	Transfers *transfer.Model
+	Transfers *bandwidth.Model
 }

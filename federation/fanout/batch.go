@@ -9,7 +9,7 @@ import (
 	"strconv"
 
 	"starling/federation/identity"
-	"starling/federation/line"
+	"starling/federation/peer"
 )
 
 // BatchPath is ResultPath for many results at a time, as a tar archive. GET asks what a store
@@ -80,8 +80,8 @@ type BatchTaker interface {
 // TakingBatches is the end of BatchPath that has the stores, behind the line that says who sends.
 func TakingBatches(t BatchTaker) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		peer := identity.NodeName(line.PeerOf(r.Context()))
-		if peer == "" || line.Newcomer(r.Context()) {
+		sender := identity.NodeName(peer.PeerOf(r.Context()))
+		if sender == "" || peer.Newcomer(r.Context()) {
 			http.Error(w, "only nodes of this node's federation send results", http.StatusForbidden)
 			return
 		}
@@ -92,9 +92,9 @@ func TakingBatches(t BatchTaker) http.Handler {
 		case err != nil, r.Method != http.MethodGet && r.Method != http.MethodPut:
 			http.Error(w, "want GET or PUT, with an offset", http.StatusBadRequest)
 		case r.Method == http.MethodPut:
-			answerSender(w, t.TakeBatch(r.Context(), peer, b, &patientReader{Reader: r.Body, control: http.NewResponseController(w)}))
+			answerSender(w, t.TakeBatch(r.Context(), sender, b, &patientReader{Reader: r.Body, control: http.NewResponseController(w)}))
 		default:
-			ability, err := t.StoreAbility(r.Context(), peer, b)
+			ability, err := t.StoreAbility(r.Context(), sender, b)
 			if err != nil {
 				answerSender(w, err)
 				return

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"starling/federation/identity"
-	"starling/federation/line"
+	"starling/federation/peer"
 )
 
 // ResultPath is where nodes send the results of their sessions to each other's stores, as
@@ -45,7 +45,7 @@ func (p *Peers) SendResult(ctx context.Context, node identity.NodeName, f Result
 }
 
 func (p *Peers) put(ctx context.Context, node identity.NodeName, path string, query url.Values, body io.Reader, bytes int64) error {
-	r, err := http.NewRequestWithContext(line.Lasting(ctx), http.MethodPut, "http://"+string(node)+path+"?"+query.Encode(), io.NopCloser(body))
+	r, err := http.NewRequestWithContext(peer.Lasting(ctx), http.MethodPut, "http://"+string(node)+path+"?"+query.Encode(), io.NopCloser(body))
 	if err != nil {
 		return err
 	}
@@ -81,8 +81,8 @@ type Taker interface {
 // Taking is the end of ResultPath that has the stores, behind the line that says who sends.
 func Taking(t Taker) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		peer := identity.NodeName(line.PeerOf(r.Context()))
-		if peer == "" || line.Newcomer(r.Context()) {
+		sender := identity.NodeName(peer.PeerOf(r.Context()))
+		if sender == "" || peer.Newcomer(r.Context()) {
 			http.Error(w, "only nodes of this node's federation send results", http.StatusForbidden)
 			return
 		}
@@ -92,7 +92,7 @@ func Taking(t Taker) http.Handler {
 		}
 		query, control := r.URL.Query(), http.NewResponseController(w)
 		f := Result{Hold: query.Get("hold"), Store: query.Get("store"), Path: query.Get("path"), Bytes: r.ContentLength}
-		err := t.TakeResult(r.Context(), peer, f, &patientReader{Reader: r.Body, control: control})
+		err := t.TakeResult(r.Context(), sender, f, &patientReader{Reader: r.Body, control: control})
 		answerSender(w, err)
 	})
 }

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"starling/federation/identity"
-	"starling/federation/line"
+	"starling/federation/peer"
 )
 
 // SentPath is where nodes lend each other what users have sent, as themselves: for a
@@ -31,7 +31,7 @@ type SentFile struct {
 // closes it.
 func (p *Peers) SentFile(ctx context.Context, node identity.NodeName, f SentFile) (io.ReadCloser, int64, error) {
 	query := url.Values{"hold": {f.Hold}, "sha256": {f.SHA256}}
-	r, err := http.NewRequestWithContext(line.Lasting(ctx), http.MethodGet, "http://"+string(node)+SentPath+"?"+query.Encode(), http.NoBody)
+	r, err := http.NewRequestWithContext(peer.Lasting(ctx), http.MethodGet, "http://"+string(node)+SentPath+"?"+query.Encode(), http.NoBody)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -67,13 +67,13 @@ type Lender interface {
 // Lending is the end of SentPath that has the files, behind the line that says who asks.
 func Lending(l Lender) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		peer := identity.NodeName(line.PeerOf(r.Context()))
-		if peer == "" || line.Newcomer(r.Context()) {
+		sender := identity.NodeName(peer.PeerOf(r.Context()))
+		if sender == "" || peer.Newcomer(r.Context()) {
 			http.Error(w, "only nodes of this node's federation get files", http.StatusForbidden)
 			return
 		}
 		query := r.URL.Query()
-		file, err := l.Lend(r.Context(), peer, SentFile{Hold: query.Get("hold"), SHA256: query.Get("sha256")})
+		file, err := l.Lend(r.Context(), sender, SentFile{Hold: query.Get("hold"), SHA256: query.Get("sha256")})
 		if err != nil {
 			refuseLoan(w, err)
 			return

@@ -13,7 +13,7 @@ import (
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
-	"starling/federation/line"
+	"starling/federation/peer"
 )
 
 // LendPath is where nodes lend each other what users have in stores, as themselves: for a
@@ -90,7 +90,7 @@ func refusedLoan(answer *http.Response, reason string) error {
 
 func (p *Peers) borrow(ctx context.Context, method string, f StoredFile) (*http.Response, error) {
 	query := url.Values{"hold": {f.Hold}, "location": {f.At.Location()}}
-	r, err := http.NewRequestWithContext(line.Lasting(ctx), method, "http://"+f.At.Node+LendPath+"?"+query.Encode(), http.NoBody)
+	r, err := http.NewRequestWithContext(peer.Lasting(ctx), method, "http://"+f.At.Node+LendPath+"?"+query.Encode(), http.NoBody)
 	if err != nil {
 		return nil, err
 	}
@@ -110,8 +110,8 @@ type StoreLender interface {
 // LendingStored is the end of LendPath that has the stores, behind the line that says who asks.
 func LendingStored(l StoreLender) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		peer := identity.NodeName(line.PeerOf(r.Context()))
-		if peer == "" || line.Newcomer(r.Context()) {
+		sender := identity.NodeName(peer.PeerOf(r.Context()))
+		if sender == "" || peer.Newcomer(r.Context()) {
 			http.Error(w, "only nodes of this node's federation get files", http.StatusForbidden)
 			return
 		}
@@ -121,7 +121,7 @@ func LendingStored(l StoreLender) http.Handler {
 			http.Error(w, "this is no place in a store", http.StatusBadRequest)
 			return
 		}
-		file, version, err := l.LendStored(r.Context(), peer, query.Get("hold"), at)
+		file, version, err := l.LendStored(r.Context(), sender, query.Get("hold"), at)
 		if err != nil {
 			refuseLoan(w, err)
 			return

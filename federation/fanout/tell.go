@@ -11,7 +11,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"starling/federation/identity"
-	"starling/federation/line"
+	"starling/federation/peer"
 )
 
 // TellPath is where nodes tell each other what has become of offers. What is said
@@ -75,8 +75,8 @@ type Hearer interface {
 // Listener is the end of TellPath that listens, behind the line that says who tells.
 func Listener(h Hearer) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		peer := identity.NodeName(line.PeerOf(r.Context()))
-		if peer == "" || line.Newcomer(r.Context()) {
+		sender := identity.NodeName(peer.PeerOf(r.Context()))
+		if sender == "" || peer.Newcomer(r.Context()) {
 			http.Error(w, "only nodes of this node's federation are heard", http.StatusForbidden)
 			return
 		}
@@ -94,7 +94,7 @@ func Listener(h Hearer) http.Handler {
 			http.Error(w, err.Error(), http.StatusBadRequest)
 			return
 		}
-		if err := h.Hear(r.Context(), peer, notices); err != nil {
+		if err := h.Hear(r.Context(), sender, notices); err != nil {
 			http.Error(w, "not now", http.StatusServiceUnavailable)
 			return
 		}

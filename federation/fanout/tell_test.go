@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/federation/identity"
-	"starling/federation/line"
+	"starling/federation/peer"
 )
 
 // heard takes what it is told.
@@ -32,14 +32,14 @@ func (h *heard) Hear(_ context.Context, peer identity.NodeName, notices []OfferN
 // over leads requests to a handler, as the line of a node does.
 type over struct {
 	http.Handler
-	peer line.Peer
+	peer peer.Peer
 }
 
 func (o over) RoundTrip(r *http.Request) (*http.Response, error) {
 	w := httptest.NewRecorder()
 	in := httptest.NewRequest(r.Method, r.URL.RequestURI(), r.Body)
 	in.Header = r.Header
-	o.ServeHTTP(w, in.WithContext(line.WithPeer(r.Context(), o.peer)))
+	o.ServeHTTP(w, in.WithContext(peer.WithPeer(r.Context(), o.peer)))
 	return w.Result(), nil
 }
 
@@ -50,7 +50,7 @@ func TestWhatIsToldIsHeard(t *testing.T) {
 		{Set: mint.New(6)},
 	}
 	var h heard
-	p := Peers{Transport: over{Listener(&h), line.Peer{Node: "inaf"}}, Now: time.Now}
+	p := Peers{Transport: over{Listener(&h), peer.Peer{Node: "inaf"}}, Now: time.Now}
 	require.NoError(t, p.Tell(t.Context(), teller, told))
 	assert.EqualValues(t, "inaf", h.peer, "as the line says")
 	assert.Equal(t, told, h.notices)
@@ -63,7 +63,7 @@ func TestWhatIsNotANoticeIsNotHeard(t *testing.T) {
 	many := strings.TrimSuffix(strings.Repeat(`{"set":"`+mint.New(1).String()+`"},`, MostNotices+1), ",")
 	keeps := strings.TrimSuffix(strings.Repeat(`"`+mint.New(1).String()+`",`, mostOffers+1), ",")
 	set := `"set":"` + mint.New(1).String() + `"`
-	for body, peer := range map[string]line.Peer{
+	for body, sender := range map[string]peer.Peer{
 		`[{` + set + `}]`:                        {},                             // who isn't known
 		`[{` + set + `} ]`:                       {Node: "inaf", Newcomer: true}, // who doesn't belong yet
 		`{`:                                      {Node: "inaf"},                 //
@@ -77,7 +77,7 @@ func TestWhatIsNotANoticeIsNotHeard(t *testing.T) {
 		var h heard
 		w := httptest.NewRecorder()
 		r := httptest.NewRequest(http.MethodPost, TellPath, strings.NewReader(body))
-		Listener(&h).ServeHTTP(w, r.WithContext(line.WithPeer(r.Context(), peer)))
+		Listener(&h).ServeHTTP(w, r.WithContext(peer.WithPeer(r.Context(), sender)))
 		assert.GreaterOrEqual(t, w.Code, 400, "%.80s", body)
 		assert.Less(t, w.Code, 500, "%.80s", body)
 		assert.Empty(t, h.peer, "%.80s", body)

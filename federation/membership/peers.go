@@ -28,11 +28,11 @@ type peers struct {
 	// clock says by then.
 	Start uint64 `json:"start"`
 	// Advertised is where others reached this node.
-	Advertised string `json:"advertised,omitempty"`
-	Peers      []peer `json:"peers"`
+	Advertised string      `json:"advertised,omitempty"`
+	Peers      []savedPeer `json:"peers"`
 }
 
-type peer struct {
+type savedPeer struct {
 	Name           string    `json:"name"`
 	Server         string    `json:"server"`
 	Gossip         string    `json:"gossip"`
@@ -46,7 +46,7 @@ type peer struct {
 	federation string
 }
 
-func (p peer) self() Self {
+func (p savedPeer) self() Self {
 	return Self{Name: p.Name, Federation: p.federation, Server: p.Server, Raft: p.Raft, URL: p.URL, CommandVersion: p.CommandVersion, Version: p.Version}
 }
 
@@ -179,16 +179,16 @@ func (m *Membership) write() {
 }
 
 // peers is the roster as the file has it.
-func (r *roster) peers(now time.Time) []peer {
-	all := []peer{}
+func (r *roster) peers(now time.Time) []savedPeer {
+	all := []savedPeer{}
 	for _, m := range r.members(now, true) {
 		if m.Name != r.own && m.Gossip != "" {
-			all = append(all, peer{
+			all = append(all, savedPeer{
 				Name: m.Name, Server: m.Server, Gossip: m.Gossip, Raft: m.Raft, URL: m.URL, CommandVersion: m.CommandVersion,
 				Version: m.Version, Seen: m.Seen.UTC().Truncate(time.Second), Left: m.State == Left,
 			})
 		}
 	}
-	slices.SortFunc(all, func(a, b peer) int { return strings.Compare(a.Name, b.Name) })
+	slices.SortFunc(all, func(a, b savedPeer) int { return strings.Compare(a.Name, b.Name) })
 	return all
 }

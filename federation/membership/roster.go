@@ -174,7 +174,7 @@ func (r *roster) count() map[State]int {
 }
 
 // remember takes in what was known in an earlier life of this process.
-func (r *roster) remember(p peer, now time.Time) {
+func (r *roster) remember(p savedPeer, now time.Time) {
 	if p.Name == r.own || r.admit(p.Name) != nil {
 		return
 	}

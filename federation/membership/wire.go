@@ -11,7 +11,7 @@ import (
 
 	"github.com/hashicorp/memberlist"
 
-	"starling/federation/line"
+	"starling/federation/peer"
 	"starling/federation/sockets"
 )
 
@@ -50,7 +50,7 @@ type wire struct {
 	wait    sync.WaitGroup
 	once    sync.Once
 
-	gate *line.Gate // of accepted connections
+	gate *peer.Gate // of accepted connections
 	mu   sync.Mutex
 	open map[*stream]struct{}
 }
@@ -63,7 +63,7 @@ func listen(ctx context.Context, address string, options wireOptions) (*wire, er
 	w := &wire{
 		wireOptions: options,
 		packets:     make(chan *memberlist.Packet), streams: make(chan net.Conn), ready: make(chan struct{}),
-		gate: line.NewGate(mostStreams, mostStreamsHost), open: map[*stream]struct{}{},
+		gate: peer.NewGate(mostStreams, mostStreamsHost), open: map[*stream]struct{}{},
 	}
 	if err := w.bind(ctx, address); err != nil {
 		return nil, err

@@ -7,8 +7,8 @@ import (
 	"starling/federation/digest"
 	"starling/federation/identity"
 	"starling/scheduling"
+	"starling/scheduling/bandwidth"
 	"starling/scheduling/placement"
-	"starling/scheduling/transfer"
 )
 
 // Request is what somebody wants to run, as far as it matters for whom to ask.
@@ -22,7 +22,7 @@ type Request struct {
 	Attributes map[string]string
 	// Schemes are those of the data's URLs; Items, the data themselves.
 	Schemes     []string
-	Items       []transfer.Item
+	Items       []bandwidth.Item
 	Constraints scheduling.Constraints
 	Policy      placement.Policy // nil: the default one
 	Ask         int              // how many others to ask; 0: DefaultAsk

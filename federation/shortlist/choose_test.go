@@ -14,8 +14,8 @@ import (
 	"starling/federation/digest"
 	"starling/federation/identity"
 	"starling/scheduling"
+	"starling/scheduling/bandwidth"
 	"starling/scheduling/placement"
-	"starling/scheduling/transfer"
 )
 
 const (
@@ -271,12 +271,12 @@ func TestDataCount(t *testing.T) {
 		{"fastest", 1e12, []string{"there", "near", "far"}},
 	} {
 		r := job(4).by(c.policy)
-		r.Items = []transfer.Item{{Name: "cube", Bytes: c.bytes, Sources: []string{"RAL"}}}
+		r.Items = []bandwidth.Item{{Name: "cube", Bytes: c.bytes, Sources: []string{"RAL"}}}
 		asked, _ := Choose(r, known, nil, steady(1))
 		assert.Equal(t, c.want, names(asked), "%s %d", c.policy, c.bytes)
 	}
 	r := job(4)
-	r.Items = []transfer.Item{{Name: "cube", Bytes: 1e9, Sources: []string{"RAL"}}}
+	r.Items = []bandwidth.Item{{Name: "cube", Bytes: 1e9, Sources: []string{"RAL"}}}
 	asked, _ := Choose(r, known, nil, steady(1))
 	assert.Equal(t, "near", asked[0].Estimate.Site)
 	assert.Equal(t, 15*scheduling.Second, asked[0].Estimate.Transfer)
@@ -288,7 +288,7 @@ func TestDataCount(t *testing.T) {
 // The work begins in a window that is allowed, and its data come before.
 func TestStartsAreInTheWindowsThatAreAllowed(t *testing.T) {
 	r := job(4)
-	r.Items = []transfer.Item{{Name: "cube", Bytes: 95 * 50 << 20, Sources: []string{"RAL"}}} // 100 s
+	r.Items = []bandwidth.Item{{Name: "cube", Bytes: 95 * 50 << 20, Sources: []string{"RAL"}}} // 100 s
 	later := noon.Add(2 * scheduling.Hour)
 	r.Demand.Start.Earliest = later
 	asked, _ := Choose(r, []digest.Known{site("a", 16)}, nil, steady(1))

@@ -21,8 +21,8 @@ import (
 	"starling/federation/certificate"
 	"starling/federation/delegation"
 	"starling/federation/identity"
-	"starling/federation/line"
 	"starling/federation/membership"
+	"starling/federation/peer"
 	"starling/federation/sockets"
 	"starling/node/config"
 )
@@ -74,7 +74,7 @@ type Cluster struct {
 	now    func() time.Time
 	// network is what tests have put between this node and the others.
 	network Network
-	port    *line.Port
+	port    *peer.Port
 	// credentials are nil for nodes in development that have none.
 	credentials *certificate.Credentials
 	log         *consensus.Raft
@@ -134,7 +134,7 @@ func Open(ctx context.Context, o Options) (_ *Cluster, err error) {
 		signal(c.lookNow)
 	}
 	c.delegate(o)
-	if c.port, err = line.Listen(ctx, line.Options{
+	if c.port, err = peer.Listen(ctx, peer.Options{
 		Node: c.name, Federation: c.Federation, Listen: o.Config.Raft, Advertise: o.Config.RaftAdvertise,
 		Credentials: credentials, Revoked: c.revoked.why, Log: o.Log, Registerer: o.Metrics, Host: o.Network.Host,
 	}); err != nil {

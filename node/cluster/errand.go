@@ -10,8 +10,8 @@ import (
 
 	"starling/federation/delegation"
 	"starling/federation/identity"
-	"starling/federation/line"
 	"starling/federation/membership"
+	"starling/federation/peer"
 )
 
 // APIPath is the path below which nodes reach each other's API, on behalf of who
@@ -41,7 +41,7 @@ func (c *Cluster) Authorize(_ context.Context, r *http.Request, caller identity.
 // Delegated finds out on whose behalf another node makes a request, and by way of
 // which nodes, itself the last. Errors are those of delegation.Verifier.
 func (c *Cluster) Delegated(r *http.Request) (identity.Subject, []identity.NodeName, error) {
-	from := delegation.Peer{Node: identity.NodeName(line.PeerOf(r.Context())), Key: line.KeyOf(r.Context())}
+	from := delegation.Peer{Node: identity.NodeName(peer.PeerOf(r.Context())), Key: peer.KeyOf(r.Context())}
 	if c.credentials == nil {
 		if from.Key = c.acquaintances.Load().of(from.Node).key; from.Key == nil {
 			from.Key = gossipedKey(r.Context(), c.gossip.Load(), string(from.Node))

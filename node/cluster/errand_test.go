@@ -18,7 +18,7 @@ import (
 	"starling/federation/certificate/certificatetest"
 	"starling/federation/delegation"
 	"starling/federation/identity"
-	"starling/federation/line"
+	"starling/federation/peer"
 )
 
 var alice = identity.Caller{
@@ -148,7 +148,7 @@ func TestANodeThatStopsWaitsForItsGuests(t *testing.T) {
 	visit := func() *httptest.ResponseRecorder {
 		answer := httptest.NewRecorder()
 		r := httptest.NewRequest("GET", APIPath+"/x", nil)
-		c.guests.ServeHTTP(answer, r.WithContext(line.WithPeer(r.Context(), line.Peer{Node: "b"})))
+		c.guests.ServeHTTP(answer, r.WithContext(peer.WithPeer(r.Context(), peer.Peer{Node: "b"})))
 		return answer
 	}
 	done := make(chan *httptest.ResponseRecorder)
@@ -167,10 +167,10 @@ func TestANodeThatStopsWaitsForItsGuests(t *testing.T) {
 func TestANewcomerGetsNothingOfTheAPI(t *testing.T) {
 	c := &Cluster{}
 	c.ServeAPI(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("it was let in") }), http.NotFoundHandler())
-	for _, peer := range []line.Peer{{Node: "b", Newcomer: true}, {}} {
+	for _, sender := range []peer.Peer{{Node: "b", Newcomer: true}, {}} {
 		answer := httptest.NewRecorder()
 		r := httptest.NewRequest("GET", APIPath+"/x", nil)
-		c.guests.ServeHTTP(answer, r.WithContext(line.WithPeer(r.Context(), peer)))
+		c.guests.ServeHTTP(answer, r.WithContext(peer.WithPeer(r.Context(), sender)))
 		assert.Equal(t, http.StatusForbidden, answer.Code)
 	}
 }

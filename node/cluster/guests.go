@@ -6,7 +6,7 @@ import (
 	"strings"
 	"sync"
 
-	"starling/federation/line"
+	"starling/federation/peer"
 )
 
 // guests are the requests that other nodes make to this one's API.
@@ -57,7 +57,7 @@ func (g *guests) stop(ctx context.Context) error {
 
 // ServeHTTP is described at http.Handler.
 func (g *guests) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if line.PeerOf(r.Context()) == "" || line.Newcomer(r.Context()) {
+	if peer.PeerOf(r.Context()) == "" || peer.Newcomer(r.Context()) {
 		http.Error(w, "a node that belongs to no federation may only ask to join", http.StatusForbidden)
 		return
 	}

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"starling/consensus"
-	"starling/federation/line"
 	"starling/federation/membership"
+	"starling/federation/peer"
 )
 
 // The states of members: gossip's, and more.
@@ -90,7 +90,7 @@ func (c *Cluster) Members() []Member {
 		}
 		if trouble := troubles[heard.Name]; m.State == Alive && trouble != nil {
 			m.Trouble = trouble.Error()
-			if line.IsAnother(trouble) {
+			if peer.IsAnother(trouble) {
 				m.State = Impostor
 			}
 		}

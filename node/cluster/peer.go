@@ -10,8 +10,8 @@ import (
 
 	"starling/consensus"
 	"starling/federation/fanout"
-	"starling/federation/line"
 	"starling/federation/membership"
+	"starling/federation/peer"
 )
 
 // logPath is where nodes bring what they ask of each other's part of the log.
@@ -26,12 +26,12 @@ func (c *Cluster) handler() http.Handler {
 			http.Error(w, "the request can't be read: "+err.Error(), http.StatusBadRequest)
 			return
 		}
-		if line.Newcomer(r.Context()) && !consensus.ForNewcomers(request) {
+		if peer.Newcomer(r.Context()) && !consensus.ForNewcomers(request) {
 			http.Error(w, "a node that belongs to no federation may only ask to join", http.StatusForbidden)
 			return
 		}
 		w.Header().Set("Content-Type", "application/octet-stream")
-		_, _ = w.Write(c.log.Answer(r.Context(), line.PeerOf(r.Context()), request)) // the asker will ask again
+		_, _ = w.Write(c.log.Answer(r.Context(), peer.PeerOf(r.Context()), request)) // the asker will ask again
 	})
 	mux.Handle("GET "+slowPath, &c.describing)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -12,8 +12,8 @@ import (
 	"starling/federation/backoff"
 	"starling/federation/digest"
 	"starling/federation/identity"
-	"starling/federation/line"
-	"starling/scheduling/transfer"
+	"starling/federation/peer"
+	"starling/scheduling/bandwidth"
 )
 
 // slowPath is where nodes have the slow parts of their digests.
@@ -48,7 +48,7 @@ type slows struct {
 type slowPart struct {
 	at     string       // the server that has it, and where
 	has    *digest.Slow // nil: nothing yet
-	model  *transfer.Model
+	model  *bandwidth.Model
 	done   bool        // it is what was wanted
 	wanted digest.Hash // zero of a node that doesn't say what it has: it is asked who it is
 	busy   bool        // it is being fetched
@@ -80,7 +80,7 @@ func (s *slows) look(ctx context.Context, list []acquaintance) time.Duration {
 			part.retry.Reset()
 		}
 		asked := !a.Self && a.Alive && !part.done
-		a.Alive = a.Alive && !line.IsAnother(part.err)
+		a.Alive = a.Alive && !peer.IsAnother(part.err)
 		if !asked {
 			continue
 		}
@@ -155,14 +155,14 @@ func (s *slows) note(node identity.NodeName, err error, vain int) {
 		return
 	}
 	s.counts.failed.Inc()
-	if vain == vainly || vain == 1 && line.IsAnother(err) {
+	if vain == vainly || vain == 1 && peer.IsAnother(err) {
 		s.log.Warn("a node is heard of, but what it can do and asks can't be had from it; it is tried again", "node", node, "error", err)
 	}
 }
 
 // ServeHTTP answers other nodes that ask for this one's slow part.
 func (s *describing) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if line.Newcomer(r.Context()) {
+	if peer.Newcomer(r.Context()) {
 		http.Error(w, "a node that belongs to no federation may only ask to join", http.StatusForbidden)
 		return
 	}

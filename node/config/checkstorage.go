@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"starling/scheduling/transfer"
+	"starling/scheduling/bandwidth"
 )
 
 // storage reports what is wrong with where data lie, and how they come here.
@@ -16,7 +16,7 @@ func (k checker) storage(c *Config) {
 	k.want(len(c.StorageElements) <= maxElements, "storageElements", "are %d; a site has at most %d", len(c.StorageElements), maxElements)
 	for i, e := range c.StorageElements {
 		key := fmt.Sprintf("storageElements[%d]", i)
-		k.want(e.Name != transfer.Anywhere && sourceName(e.Name), key+".name", "%q is no name; write it as replicas of data name it, in at most %d printing bytes, as JPSRC_STORM", e.Name, maxSource)
+		k.want(e.Name != bandwidth.Anywhere && sourceName(e.Name), key+".name", "%q is no name; write it as replicas of data name it, in at most %d printing bytes, as JPSRC_STORM", e.Name, maxSource)
 		before := slices.IndexFunc(c.StorageElements[:i], func(o StorageElement) bool { return o.Name == e.Name })
 		k.want(before < 0, key+".name", "%s is that of storageElements[%d] too", e.Name, before)
 		k.want(e.URL == "" || elementURL(e.URL), key+".url",
@@ -28,10 +28,10 @@ func (k checker) storage(c *Config) {
 				fmt.Sprintf("catalogues[%d].staged", j), "is not below %s.url, so staged files can't be found in its directory", key)
 		}
 	}
-	k.want(len(c.Bandwidths) <= transfer.MaxConfigured, "bandwidths", "are %d; at most %d can be set", len(c.Bandwidths), transfer.MaxConfigured)
+	k.want(len(c.Bandwidths) <= bandwidth.MaxConfigured, "bandwidths", "are %d; at most %d can be set", len(c.Bandwidths), bandwidth.MaxConfigured)
 	for i, l := range c.Bandwidths {
 		key := fmt.Sprintf("bandwidths[%d]", i)
-		k.want(l.From != transfer.Anywhere, key+".from", "%s is no source; for all that have no entry of their own set transfers.bandwidth", l.From)
+		k.want(l.From != bandwidth.Anywhere, key+".from", "%s is no source; for all that have no entry of their own set transfers.bandwidth", l.From)
 		k.want(sourceName(l.From), key+".from",
 			"%q is neither the name of a storage element, as SPSRC_STORM is, nor a host, as archive.example.org is", l.From)
 		before := slices.IndexFunc(c.Bandwidths[:i], func(o Link) bool { return o.From == l.From })

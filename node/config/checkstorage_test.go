@@ -9,7 +9,7 @@ import (
 
 	"starling/node/config/unit"
 	"starling/scheduling"
-	"starling/scheduling/transfer"
+	"starling/scheduling/bandwidth"
 )
 
 func TestASiteSaysWhereItsDataLieAndHowFastTheyCome(t *testing.T) {
@@ -21,10 +21,10 @@ bandwidths: [{from: SPSRC_STORM, bandwidth: 10 Gbit/s}, {from: Archive.Example.o
 transfers: {bandwidth: 20 MB/s, start: 1s, size: 1GiB}
 `, nil)
 	require.NoError(t, err)
-	assert.Equal(t, transfer.Site{
-		Elements: []transfer.Element{{Name: "JPSRC_STORM", Host: "storm.example.org", Rate: 2e9}, {Name: "JPSRC_TAPE", Rate: 50 << 20}},
-		Links: []transfer.Link{
-			{Source: transfer.Anywhere, Rate: 20e6}, {Source: "SPSRC_STORM", Rate: 1.25e9},
+	assert.Equal(t, bandwidth.Site{
+		Elements: []bandwidth.Element{{Name: "JPSRC_STORM", Host: "storm.example.org", Rate: 2e9}, {Name: "JPSRC_TAPE", Rate: 50 << 20}},
+		Links: []bandwidth.Link{
+			{Source: bandwidth.Anywhere, Rate: 20e6}, {Source: "SPSRC_STORM", Rate: 1.25e9},
 			{Source: "Archive.Example.org", Rate: 1.5e6}, {Source: "archive.example.org", Rate: 1.5e6}, {Source: "fd00::1", Rate: 1e12},
 		},
 		Start: scheduling.Second, Size: 1 << 30, Tape: 4 * scheduling.Hour,
@@ -32,9 +32,9 @@ transfers: {bandwidth: 20 MB/s, start: 1s, size: 1GiB}
 
 	c, err = load(t, "", nil)
 	require.NoError(t, err)
-	assert.Equal(t, transfer.Site{
-		Links: []transfer.Link{{Source: transfer.Anywhere, Rate: transfer.DefaultRate}},
-		Start: transfer.DefaultStart, Size: transfer.DefaultSize, Tape: 4 * scheduling.Hour,
+	assert.Equal(t, bandwidth.Site{
+		Links: []bandwidth.Link{{Source: bandwidth.Anywhere, Rate: bandwidth.DefaultRate}},
+		Start: bandwidth.DefaultStart, Size: bandwidth.DefaultSize, Tape: 4 * scheduling.Hour,
 	}, c.TransferSite())
 }
 

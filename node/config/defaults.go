@@ -3,7 +3,7 @@ package config
 import (
 	"time"
 
-	"starling/scheduling/transfer"
+	"starling/scheduling/bandwidth"
 )
 
 // Default is the configuration of an empty file. A development node (dev) is
@@ -64,7 +64,7 @@ func Default(dev bool) Config {
 		Transfers: Transfers{
 			Catalogues: 2 * time.Second,
 			Tape:       4 * time.Hour,
-			Bandwidth:  Bandwidth(transfer.DefaultRate), Start: transfer.DefaultStart.Duration(), Size: Size(transfer.DefaultSize),
+			Bandwidth:  Bandwidth(bandwidth.DefaultRate), Start: bandwidth.DefaultStart.Duration(), Size: Size(bandwidth.DefaultSize),
 		},
 		Cache:  Cache{Bandwidth: 500e6},
 		Tariff: defaultTariff(),

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"starling/scheduling"
-	"starling/scheduling/transfer"
+	"starling/scheduling/bandwidth"
 )
 
 // Host is that of the element's URL, "" where it has none.
@@ -19,21 +19,21 @@ func (e StorageElement) Host() string {
 
 // TransferSite is how data come to the site, as it is configured. Hosts are written
 // in any case.
-func (c *Config) TransferSite() transfer.Site {
-	site := transfer.Site{
+func (c *Config) TransferSite() bandwidth.Site {
+	site := bandwidth.Site{
 		Start: scheduling.SpanOf(c.Transfers.Start), Size: int64(c.Transfers.Size), Tape: scheduling.SpanOf(c.Transfers.Tape),
-		Links: []transfer.Link{{Source: transfer.Anywhere, Rate: transfer.Rate(c.Transfers.Bandwidth)}},
+		Links: []bandwidth.Link{{Source: bandwidth.Anywhere, Rate: bandwidth.Rate(c.Transfers.Bandwidth)}},
 	}
 	for _, e := range c.StorageElements {
-		site.Elements = append(site.Elements, transfer.Element{Name: e.Name, Host: e.Host(), Rate: transfer.Rate(e.Bandwidth)})
+		site.Elements = append(site.Elements, bandwidth.Element{Name: e.Name, Host: e.Host(), Rate: bandwidth.Rate(e.Bandwidth)})
 	}
 	if c.Cache.Space > 0 {
-		site.Elements = append(site.Elements, transfer.Element{Name: transfer.Cache, Rate: transfer.Rate(c.Cache.Bandwidth)})
+		site.Elements = append(site.Elements, bandwidth.Element{Name: bandwidth.Cache, Rate: bandwidth.Rate(c.Cache.Bandwidth)})
 	}
 	for _, l := range c.Bandwidths {
-		site.Links = append(site.Links, transfer.Link{Source: l.From, Rate: transfer.Rate(l.Bandwidth)})
+		site.Links = append(site.Links, bandwidth.Link{Source: l.From, Rate: bandwidth.Rate(l.Bandwidth)})
 		if host := strings.ToLower(l.From); host != l.From && strings.Contains(host, ".") {
-			site.Links = append(site.Links, transfer.Link{Source: host, Rate: transfer.Rate(l.Bandwidth)})
+			site.Links = append(site.Links, bandwidth.Link{Source: host, Rate: bandwidth.Rate(l.Bandwidth)})
 		}
 	}
 	return site

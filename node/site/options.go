@@ -31,7 +31,7 @@ import (
 	"starling/node/store"
 	"starling/node/workflow"
 	"starling/scheduling"
-	"starling/scheduling/transfer"
+	"starling/scheduling/bandwidth"
 )
 
 // Record is where commands end up in order: the log with the history and the
@@ -75,7 +75,7 @@ type Options struct {
 	// StorageElements are the site's own; Transfers says of them, and of all else,
 	// how data come here.
 	StorageElements []config.StorageElement
-	Transfers       transfer.Site
+	Transfers       bandwidth.Site
 	Costs           accounting.CostModel
 	Policy          *policy.Policy // nil: everything is allowed
 	// Network is the other nodes; nil: there are none. Placement says how they are

@@ -1,10 +1,10 @@
 package store
 
-import "starling/scheduling/transfer"
+import "starling/scheduling/bandwidth"
 
 // PutLearned stores what is learned of how fast data come from a source, and forgets
 // of another, "" for none.
-func (tx siteRows) PutLearned(l transfer.Learned, forgotten string) error {
+func (tx siteRows) PutLearned(l bandwidth.Learned, forgotten string) error {
 	if err := tx.put(bucketLearned, []byte(l.Source), l); err != nil || forgotten == "" {
 		return err
 	}
@@ -22,8 +22,8 @@ func (tx siteRows) ForgetLearned(sources []string) error {
 }
 
 // Learned reads what is learned of all sources.
-func (tx siteRows) Learned() ([]transfer.Learned, error) {
-	var all []transfer.Learned
-	err := each(tx.rows, bucketLearned, func(l *transfer.Learned) { all = append(all, *l) })
+func (tx siteRows) Learned() ([]bandwidth.Learned, error) {
+	var all []bandwidth.Learned
+	err := each(tx.rows, bucketLearned, func(l *bandwidth.Learned) { all = append(all, *l) })
 	return all, err
 }

@@ -20,7 +20,7 @@ import (
 	"starling/api/internal/web"
 	"starling/federation/backoff"
 	"starling/federation/identity"
-	"starling/federation/line"
+	"starling/federation/peer"
 	"starling/federation/tracing"
 	"starling/node/cluster"
 	"starling/node/record"
@@ -272,7 +272,7 @@ func (p *proxiedRequest) begin() {
 		ctx, done = s.Requests.Until(ctx)
 	}
 	if p.lasts() {
-		ctx = line.Lasting(ctx)
+		ctx = peer.Lasting(ctx)
 	}
 	route, method := web.Labels(p.Context)
 	ctx, p.span = tracing.Call(ctx, method, route, string(p.Owner))

@@ -11,7 +11,7 @@ import (
 	"starling/cmd/starling/internal/display"
 	"starling/federation/digest"
 	"starling/node"
-	"starling/scheduling/transfer"
+	"starling/scheduling/bandwidth"
 )
 
 // tellNode writes beneath its row what else is known of a node.
@@ -81,7 +81,7 @@ func abilitiesText(a *node.Availability) (texts []string) {
 
 func linkText(l digest.Link) string {
 	from := l.Source
-	if from == transfer.Anywhere {
+	if from == bandwidth.Anywhere {
 		from = "elsewhere"
 	}
 	return "from " + from + speedText(l.Bandwidth, l.Samples)

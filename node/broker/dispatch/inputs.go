@@ -15,7 +15,7 @@ import (
 	"starling/node/data/cache"
 	"starling/node/engine"
 	"starling/node/store"
-	"starling/scheduling/transfer"
+	"starling/scheduling/bandwidth"
 )
 
 // How long a signed URL is good: data may have to wait for others of their session, and come more
@@ -29,7 +29,7 @@ const (
 type Route struct {
 	svc     *Service
 	session *store.Session
-	model   *transfer.Model
+	model   *bandwidth.Model
 	lists   bool // it reads listings
 	relays  bool // it can read from the site's cache
 }
@@ -72,7 +72,7 @@ func (r Route) Stage(in request.Input) (stage despatch.Stage, err error) {
 }
 
 func (r Route) far(source string) bool {
-	return source == transfer.Cache || r.model.Local(source) == ""
+	return source == bandwidth.Cache || r.model.Local(source) == ""
 }
 
 // routeInputs completes the actions that stage a request's data. An executor that reads no listings gets

@@ -6,7 +6,7 @@ import (
 	"starling/node/engine"
 	"starling/node/store"
 	"starling/scheduling"
-	"starling/scheduling/transfer"
+	"starling/scheduling/bandwidth"
 )
 
 // What really happens corrects what this node believes of how fast data come: the
@@ -17,7 +17,7 @@ import (
 
 // learn notes when an action that stages data begins, and learns from its end. It
 // returns what is to be stored.
-func (a *Attempt) learn(tx *engine.Tx, s *store.Session, u despatch.Update, at scheduling.Instant) []transfer.Change {
+func (a *Attempt) learn(tx *engine.Tx, s *store.Session, u despatch.Update, at scheduling.Instant) []bandwidth.Change {
 	n, _ := request.Staged(s, u.Action)
 	if n == 0 || s.Plan.Simulated || s.Staging[n-1].Mounts > 0 { // a mount teaches nothing
 		return nil
@@ -40,7 +40,7 @@ func (a *Attempt) learn(tx *engine.Tx, s *store.Session, u despatch.Update, at s
 	if (bytes-1)/request.Gib >= s.Plan.Storage {
 		return nil
 	}
-	next, change, learned := a.svc.state(tx).transfers.Learn(transfer.Staging{
+	next, change, learned := a.svc.state(tx).transfers.Learn(bandwidth.Staging{
 		Source: staging.Source, Bytes: bytes, Took: at.Sub(before.At), At: at,
 		Private: staging.Host, // from a URL of some user's
 	})
@@ -48,7 +48,7 @@ func (a *Attempt) learn(tx *engine.Tx, s *store.Session, u despatch.Update, at s
 		return nil
 	}
 	a.svc.state(tx).transfers = next
-	return []transfer.Change{change}
+	return []bandwidth.Change{change}
 }
 
 // staged is how much has come: what the executor reports, or where it says nothing
@@ -64,7 +64,7 @@ func staged(said, reported int64) int64 {
 }
 
 // putLearned stores what was learned.
-func putLearned(tx *store.Tx, changes []transfer.Change) error {
+func putLearned(tx *store.Tx, changes []bandwidth.Change) error {
 	for _, c := range changes {
 		if err := tx.PutLearned(c.Learned, c.Forgotten); err != nil {
 			return err
@@ -75,7 +75,7 @@ func putLearned(tx *store.Tx, changes []transfer.Change) error {
 
 // RecallLearned takes up what was learned before, and forgets what the site has
 // configured otherwise since.
-func (svc *Service) RecallLearned(tx *engine.Tx, learned []transfer.Learned) {
+func (svc *Service) RecallLearned(tx *engine.Tx, learned []bandwidth.Learned) {
 	var forgotten []string
 	if svc.state(tx).transfers, forgotten = svc.state(tx).transfers.Recall(learned); len(forgotten) > 0 {
 		tx.Store(func(disk *store.Tx) error { return disk.ForgetLearned(forgotten) })

@@ -18,7 +18,7 @@ import (
 	"starling/node/problem"
 	"starling/node/store"
 	"starling/scheduling"
-	"starling/scheduling/transfer"
+	"starling/scheduling/bandwidth"
 )
 
 // Bounds of what executors report.
@@ -228,7 +228,7 @@ func (a *Attempt) take(tx *engine.Tx, fresh []despatch.Update, digests []uint64)
 	updates := make([]accounting.Update, 0, len(fresh))
 	var passing []engine.Event
 	var files []despatch.File
-	var learned []transfer.Change
+	var learned []bandwidth.Change
 	next := *s
 	for _, u := range fresh {
 		r := recorded(u, now)

@@ -16,7 +16,7 @@ import (
 	"starling/node/record"
 	"starling/node/site"
 	"starling/scheduling"
-	"starling/scheduling/transfer"
+	"starling/scheduling/bandwidth"
 )
 
 // Service hands out work.
@@ -46,7 +46,7 @@ type state struct {
 	members    map[identity.UUID]*member   // of attempts in progress, by their own refs
 	invited    map[identity.UUID][]*member // those that are still to be despatched, by executor
 	servingAll bool                        // the timer of serveAllLater is set
-	transfers  *transfer.Model             // how data come here
+	transfers  *bandwidth.Model            // how data come here
 }
 
 // New returns a service.
@@ -69,14 +69,14 @@ func New(node *site.Node, audit *audit.Service, billing *billing.Service, record
 func (svc *Service) state(tx *engine.Tx) *state { return svc.memory.In(tx) }
 
 // Transfers is how data come to the site.
-func (svc *Service) Transfers(tx *engine.Tx) *transfer.Model { return svc.state(tx).transfers }
+func (svc *Service) Transfers(tx *engine.Tx) *bandwidth.Model { return svc.state(tx).transfers }
 
 // Reset forgets all attempts, and what was learned of how data come, before that is read anew.
 func (svc *Service) Reset(tx *engine.Tx) {
 	transfers := svc.Node.Transfers
 	transfers.Node = string(svc.Name)
 	*svc.state(tx) = state{
-		attempts: map[identity.UUID]*Attempt{}, transfers: transfer.New(transfers),
+		attempts: map[identity.UUID]*Attempt{}, transfers: bandwidth.New(transfers),
 		members: map[identity.UUID]*member{}, invited: map[identity.UUID][]*member{},
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"starling/federation/identity"
 	"starling/node/broker/request"
 	"starling/node/engine"
-	"starling/scheduling/transfer"
+	"starling/scheduling/bandwidth"
 )
 
 // Whereabouts is where data are that somebody has named, and how far from each site.
@@ -104,12 +104,12 @@ func copiesIn(found *ivoa.Found) (all []Copies) {
 }
 
 // distances estimates how long data take to each site, by what that tells of its links.
-func (svc *Service) distances(items []transfer.Item) (all []Distance) {
-	add := func(node identity.NodeName, model *transfer.Model) {
+func (svc *Service) distances(items []bandwidth.Item) (all []Distance) {
+	add := func(node identity.NodeName, model *bandwidth.Model) {
 		plan := model.Estimate(items)
 		all = append(all, Distance{Node: node, Seconds: plan.Span.Duration().Seconds(), Moved: plan.Moved})
 	}
-	var own *transfer.Model
+	var own *bandwidth.Model
 	svc.Engine.Decide(func(tx *engine.Tx) { own = svc.dispatch.Transfers(tx) })
 	add(svc.Name, own)
 	if svc.Network != nil {

@@ -11,7 +11,7 @@ import (
 	"starling/federation/catalogue/rucio"
 	"starling/node/store"
 	"starling/scheduling"
-	"starling/scheduling/transfer"
+	"starling/scheduling/bandwidth"
 )
 
 // Some data can't be fetched: they lie on tape, or in storage elements that tell no URLs. Then a
@@ -30,7 +30,7 @@ func (r *reader) bring(d ivoa.DataResource) (b brought, is bool) {
 	if found == nil {
 		return b, false
 	}
-	item := transfer.Item{Bytes: found.Bytes()}
+	item := bandwidth.Item{Bytes: found.Bytes()}
 	fetchable, here := true, true
 	for _, f := range found.Parts() {
 		disk, located, local := false, false, false

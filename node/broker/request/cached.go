@@ -5,7 +5,7 @@ import (
 
 	"starling/api/despatch"
 	"starling/node/data/cache"
-	"starling/scheduling/transfer"
+	"starling/scheduling/bandwidth"
 )
 
 // What a site's cache has counts as lying there. Executors read it from their node, which also
@@ -14,11 +14,11 @@ import (
 // andCached adds to the copies of a file the one that the site's cache has. No replica is called
 // as that is.
 func (r *reader) andCached(found []copied, stage despatch.Stage) []copied {
-	found = slices.DeleteFunc(found, func(c copied) bool { return c.source == transfer.Cache })
+	found = slices.DeleteFunc(found, func(c copied) bool { return c.source == bandwidth.Cache })
 	for _, c := range found {
 		stage.Location = c.location
 		if r.cache.Has(cache.WantOf(stage)) {
-			return append(found, copied{source: transfer.Cache, location: c.location, place: c.place})
+			return append(found, copied{source: bandwidth.Cache, location: c.location, place: c.place})
 		}
 	}
 	return found

@@ -13,7 +13,7 @@ import (
 	"starling/node/config"
 	files "starling/node/data/transfer"
 	"starling/node/store"
-	"starling/scheduling/transfer"
+	"starling/scheduling/bandwidth"
 )
 
 // Where the data of a request are to be had, in the words of package transfer.
@@ -28,11 +28,11 @@ type copied struct {
 }
 
 // Items are data as they are known at every site.
-func Items(data ...ivoa.DataResource) []transfer.Item { return itemsOf(data) }
+func Items(data ...ivoa.DataResource) []bandwidth.Item { return itemsOf(data) }
 
 // itemsOf is what a request reads.
-func itemsOf(data []ivoa.DataResource) []transfer.Item {
-	var items []transfer.Item
+func itemsOf(data []ivoa.DataResource) []bandwidth.Item {
+	var items []bandwidth.Item
 	for i, d := range data {
 		item := itemOf(i, d, copiesOf(d, nil))
 		parts, _ := partsOf(filesOf(d), nil)
@@ -52,8 +52,8 @@ func fetchable(copies []copied) []copied {
 	return copies
 }
 
-func itemOf(i int, d ivoa.DataResource, copies []copied) transfer.Item {
-	item := transfer.Item{Name: d.Base().Name(), Bytes: max(dataBytes(d), 0)}
+func itemOf(i int, d ivoa.DataResource, copies []copied) bandwidth.Item {
+	item := bandwidth.Item{Name: d.Base().Name(), Bytes: max(dataBytes(d), 0)}
 	if item.Name == "" {
 		item.Name = "data " + strconv.Itoa(i+1)
 	}
@@ -152,7 +152,7 @@ func (r *reader) fetch() {
 		r.takers = r.executors(r.Parsed)
 	}
 	inPlace := r.chooseInPlace(first)
-	here, copies := make([]transfer.Item, len(data)), make([][][]copied, len(data))
+	here, copies := make([]bandwidth.Item, len(data)), make([][][]copied, len(data))
 	for i, d := range data {
 		if here[i], copies[i] = r.itemHere(i, d, first[i], inPlace[i]); live[i] {
 			here[i].Bytes = 1 // nothing has to come; 0 would be unknown
@@ -180,7 +180,7 @@ func (r *reader) fetch() {
 }
 
 // itemHere is a piece of data with the copies that count at this site, of each of its parts.
-func (r *reader) itemHere(i int, d ivoa.DataResource, b brought, inPlace []local) (item transfer.Item, copies [][]copied) {
+func (r *reader) itemHere(i int, d ivoa.DataResource, b brought, inPlace []local) (item bandwidth.Item, copies [][]copied) {
 	found := r.andCached(fetchable(copiesOf(d, r.directories.Elements)), wholeOf(d))
 	if b.by.Name != "" {
 		found = []copied{{source: b.by.BringTo}}
@@ -201,7 +201,7 @@ func (r *reader) itemHere(i int, d ivoa.DataResource, b brought, inPlace []local
 }
 
 // stageDataset says how data come that have several files.
-func (r *reader) stageDataset(d ivoa.DataResource, f transfer.Fetch, copies [][]copied) {
+func (r *reader) stageDataset(d ivoa.DataResource, f bandwidth.Fetch, copies [][]copied) {
 	s, kind := store.Staging{Source: f.Source, Bytes: max(dataBytes(d), 0), Local: f.Local}, d.Base().Kind
 	r.stageFiles(&s, kind, copies, f.Parts)
 	if slices.ContainsFunc(filesOf(d), hasOtherChecksums) {
@@ -212,7 +212,7 @@ func (r *reader) stageDataset(d ivoa.DataResource, f transfer.Fetch, copies [][]
 }
 
 // stageSingle says how data come that are one file, or a directory of a store.
-func (r *reader) stageSingle(d ivoa.DataResource, f transfer.Fetch, copies []copied) {
+func (r *reader) stageSingle(d ivoa.DataResource, f bandwidth.Fetch, copies []copied) {
 	s, kind := store.Staging{Source: f.Source, Bytes: max(dataBytes(d), 0), Local: f.Local}, d.Base().Kind
 	simple, isSimple := d.(*ivoa.SimpleDataResource)
 	if f.Choice >= 0 {
@@ -223,7 +223,7 @@ func (r *reader) stageSingle(d ivoa.DataResource, f transfer.Fetch, copies []cop
 	}
 	// A request may call any URL a replica of the site's own element. What comes
 	// from elsewhere teaches nothing about that.
-	if host := URLHost(s.Location); f.Local && f.Source != transfer.Cache && s.Location != "" && r.model.Local(host) != f.Source {
+	if host := URLHost(s.Location); f.Local && f.Source != bandwidth.Cache && s.Location != "" && r.model.Local(host) != f.Source {
 		s.Source, s.Host = host, true
 	}
 	if sent := heldLocation(d); sent != "" {

@@ -10,7 +10,7 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/catalogue"
 	"starling/node/store"
-	"starling/scheduling/transfer"
+	"starling/scheduling/bandwidth"
 )
 
 // What catalogues have found of data (package catalogue): a single file, or the many of a
@@ -69,21 +69,21 @@ func copiesOfFile(f ivoa.FoundFile) []copied {
 
 // partsOf are the files of data as transfers know them, with the copies of each that count here,
 // and those that a site has beside.
-func partsOf(files []ivoa.FoundFile, beside func([]copied, despatch.Stage) []copied) (parts []transfer.Item, copies [][]copied) {
+func partsOf(files []ivoa.FoundFile, beside func([]copied, despatch.Stage) []copied) (parts []bandwidth.Item, copies [][]copied) {
 	for _, f := range files {
 		found := fetchable(copiesOfFile(f))
 		if beside != nil {
 			found = beside(found, fileStage(despatch.Stage{}, f))
 		}
 		bytes, _ := f.Bytes()
-		parts, copies = append(parts, transfer.Item{Name: f.Name, Bytes: bytes, Sources: sourcesOf(found)}), append(copies, found)
+		parts, copies = append(parts, bandwidth.Item{Name: f.Name, Bytes: bytes, Sources: sourcesOf(found)}), append(copies, found)
 	}
 	return parts, copies
 }
 
 // together are parts with those of the same places as one, for whoever only wants to know how long
 // they take.
-func together(parts []transfer.Item) (fewer []transfer.Item) {
+func together(parts []bandwidth.Item) (fewer []bandwidth.Item) {
 	at := map[string]int{}
 	for _, p := range parts {
 		places := strings.Join(p.Sources, "\x00")

@@ -16,7 +16,7 @@ import (
 	"starling/federation/catalogue"
 	"starling/federation/identity"
 	"starling/node/store"
-	"starling/scheduling/transfer"
+	"starling/scheduling/bandwidth"
 )
 
 // Input is a file, or a directory of a store, as an executor fetches it.
@@ -114,7 +114,7 @@ func ListOf(s *store.Session, action string) (list ivoa.SentFile, listed bool) {
 // single is the input of data that are one file, or a directory of a store.
 func (in *Inputs) single(action string, d ivoa.DataResource, s store.Staging) Input {
 	input := Input{ID: action, Stage: *in.stages[action]}
-	if !input.Here && (!s.Local || s.Source == transfer.Cache) {
+	if !input.Here && (!s.Local || s.Source == bandwidth.Cache) {
 		input.Source = cmp.Or(s.Source, "elsewhere")
 	}
 	if len(s.InPlace) > 0 {

@@ -22,7 +22,7 @@ import (
 	"starling/node/store"
 	"starling/node/workflow"
 	"starling/scheduling"
-	"starling/scheduling/transfer"
+	"starling/scheduling/bandwidth"
 )
 
 // Parsed is a request as a node understands it: what to look for on the timelines, and the
@@ -34,8 +34,8 @@ type Parsed struct {
 	DataKinds []string // what else its executor must take: kinds of data to stage, of a task's steps, and images
 	Schemes   []string // URL schemes of simple data resources
 	Bytes     int64    // to be staged, as far as the request says
-	Items     []transfer.Item
-	Transfer  transfer.Plan // of the items, to this site
+	Items     []bandwidth.Item
+	Transfer  bandwidth.Plan // of the items, to this site
 	Staging   []store.Staging
 	InPlace   InPlace
 	// InputStorage is how many GiB of its storage another site may not need, which reads the data in place.
@@ -64,7 +64,7 @@ type reader struct {
 	kept   []*store.Kept  // storage of the caller's that the request refers to
 	ours   identity.Tag   // of the UUIDs that this node gives
 
-	model       *transfer.Model
+	model       *bandwidth.Model
 	cache       *cache.Cache
 	catalogues  *catalogue.Finder
 	directories Directories
@@ -86,7 +86,7 @@ type reader struct {
 type Known struct {
 	Kept        []*store.Kept // of the caller's
 	Node        identity.Tag  // of the UUIDs that this node gives
-	Model       *transfer.Model
+	Model       *bandwidth.Model
 	Cache       *cache.Cache      // nil: the site has none
 	Catalogues  *catalogue.Finder // nil: there are none, and nobody brings data
 	Directories Directories
@@ -112,7 +112,7 @@ func Parse(req *ivoa.ExecutionRequest, notices []ivoa.Notice, now time.Time, off
 		r.mayRunImage, r.known = k.MayRunImage, true
 	}
 	if r.model == nil {
-		r.model = transfer.New(transfer.Default())
+		r.model = bandwidth.New(bandwidth.Default())
 	}
 	for _, n := range notices {
 		r.notice(n)

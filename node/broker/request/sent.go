@@ -8,7 +8,7 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/federation/identity"
-	"starling/scheduling/transfer"
+	"starling/scheduling/bandwidth"
 )
 
 // heldLocation is the location of data that a node has, since their user has sent them or
@@ -35,7 +35,7 @@ func sentHere(r *reader) {
 		}
 	}
 	if len(r.Staging) > 0 {
-		r.Transfer, r.Demand.Preparing = transfer.Plan{Bytes: r.Transfer.Bytes}, 0
+		r.Transfer, r.Demand.Preparing = bandwidth.Plan{Bytes: r.Transfer.Bytes}, 0
 	}
 }
 

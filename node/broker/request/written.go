@@ -10,7 +10,7 @@ import (
 	"starling/api/ivoa"
 	"starling/node/broker/documents"
 	"starling/node/store"
-	"starling/scheduling/transfer"
+	"starling/scheduling/bandwidth"
 )
 
 // Data that a session writes: they aren't staged, and nobody asks a catalogue for them. Once its
@@ -156,14 +156,14 @@ func needsNoTransfer(r *reader, i int) bool {
 
 // leaveUnfetched leaves such data out of the estimate of how the session's data come.
 func leaveUnfetched(r *reader) {
-	var fetches []transfer.Fetch
+	var fetches []bandwidth.Fetch
 	for i, f := range r.Transfer.Fetches {
 		if !needsNoTransfer(r, i) {
 			fetches = append(fetches, f)
 		}
 	}
 	if r.Transfer.Fetches = fetches; len(fetches) == 0 {
-		r.Transfer, r.Demand.Preparing = transfer.Plan{}, 0
+		r.Transfer, r.Demand.Preparing = bandwidth.Plan{}, 0
 	}
 }
 

@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"starling/federation/identity"
-	"starling/federation/line"
 	"starling/federation/outbound"
+	"starling/federation/peer"
 	"starling/node/problem"
 )
 
@@ -244,7 +244,7 @@ func unsent(ctx context.Context, host string, err error) error {
 		return problem.New(problem.CodeForbidden, "%v", refusal)
 	case refusal != nil:
 		return problem.New(problem.CodeForbidden, "%s can't be reached: %v", host, refusal)
-	case errors.Is(err, line.ErrUnknownNode):
+	case errors.Is(err, peer.ErrUnknownNode):
 		return problem.New(problem.CodeNotFound, "there is no %s in this federation", host)
 	case errors.As(err, &about):
 		err = about.Err // without the URL

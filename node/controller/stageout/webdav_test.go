@@ -19,7 +19,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/federation/identity"
-	"starling/federation/line"
+	"starling/federation/peer"
 	"starling/node/data/tree"
 )
 
@@ -167,7 +167,7 @@ func TestAnErrorThatCannotPassIsFinal(t *testing.T) {
 	}
 	for cause, passes := range map[error]bool{
 		&net.DNSError{IsNotFound: true}: false, &net.DNSError{IsTemporary: true}: true,
-		&net.AddrError{Err: "invalid port"}: false, line.ErrUnknownNode: false,
+		&net.AddrError{Err: "invalid port"}: false, peer.ErrUnknownNode: false,
 	} {
 		assert.Equal(t, passes, passing(unsent(t.Context(), "there", &url.Error{Err: &net.OpError{Op: "dial", Err: cause}})), cause)
 	}

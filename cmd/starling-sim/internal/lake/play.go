@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"starling/scheduling"
+	"starling/scheduling/bandwidth"
 	"starling/scheduling/placement"
-	"starling/scheduling/transfer"
 )
 
 // Result is what came of one way to place requests.
@@ -55,10 +55,10 @@ func (w *world) play(sees bool) (result Result, err error) {
 	}
 	total := 0.0
 	for n, r := range w.requests {
-		options, plans := make([]placement.Option, w.Sites), make([]transfer.Plan, w.Sites)
+		options, plans := make([]placement.Option, w.Sites), make([]bandwidth.Plan, w.Sites)
 		for site := range options {
 			lines[site].Prune(r.at - 1)
-			plans[site] = w.models[site].Estimate([]transfer.Item{w.item(r.data, site, &caches[site])})
+			plans[site] = w.models[site].Estimate([]bandwidth.Item{w.item(r.data, site, &caches[site])})
 			options[site] = w.option(lines[site], site, r, plans[site], sees)
 		}
 		site := placement.Rank(policy, options, draw.IntN)[0].Option
@@ -80,8 +80,8 @@ func (w *world) play(sees bool) (result Result, err error) {
 }
 
 // item is a dataset as a site knows it: its own copy first, if there is one.
-func (w *world) item(data, site int, c *cache) transfer.Item {
-	item := transfer.Item{Bytes: w.data[data].bytes}
+func (w *world) item(data, site int, c *cache) bandwidth.Item {
+	item := bandwidth.Item{Bytes: w.data[data].bytes}
 	for _, at := range w.data[data].at {
 		item.Sources = append(item.Sources, element(at))
 	}
@@ -92,9 +92,9 @@ func (w *world) item(data, site int, c *cache) transfer.Item {
 }
 
 // option is what a site offers; who doesn't see data takes it for granted that they are there.
-func (w *world) option(line *scheduling.Timeline, site int, r request, plan transfer.Plan, sees bool) placement.Option {
+func (w *world) option(line *scheduling.Timeline, site int, r request, plan bandwidth.Plan, sees bool) placement.Option {
 	if !sees {
-		plan = transfer.Plan{}
+		plan = bandwidth.Plan{}
 	}
 	need, window := scheduling.Resources{Cores: r.cores}, plan.Span+r.run
 	slot, _ := line.EarliestFit(scheduling.Query{Need: need, Duration: window, NotBefore: r.at, NotAfter: scheduling.Forever})

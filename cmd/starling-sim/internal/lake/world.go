@@ -6,7 +6,7 @@ import (
 	"math/rand/v2"
 
 	"starling/scheduling"
-	"starling/scheduling/transfer"
+	"starling/scheduling/bandwidth"
 )
 
 const (
@@ -43,8 +43,8 @@ type request struct {
 // world is what both ways to place requests find.
 type world struct {
 	Options
-	models   []*transfer.Model // of each site
-	prices   []float64         // of an hour of a core
+	models   []*bandwidth.Model // of each site
+	prices   []float64          // of an hour of a core
 	data     []dataset
 	requests []request
 }
@@ -57,14 +57,14 @@ func newWorld(o Options) *world {
 	draw := rand.New(rand.NewPCG(o.Seed, 1))
 	w := &world{Options: o}
 	for i := range o.Sites {
-		site := transfer.Default()
-		site.Elements = []transfer.Element{{Name: element(i), Rate: local}}
+		site := bandwidth.Default()
+		site.Elements = []bandwidth.Element{{Name: element(i), Rate: local}}
 		for j := range o.Sites {
 			if j != i {
-				site.Links = append(site.Links, transfer.Link{Source: element(j), Rate: transfer.Rate(0.05*gb + 0.45*gb*draw.Float64())})
+				site.Links = append(site.Links, bandwidth.Link{Source: element(j), Rate: bandwidth.Rate(0.05*gb + 0.45*gb*draw.Float64())})
 			}
 		}
-		w.models = append(w.models, transfer.New(site))
+		w.models = append(w.models, bandwidth.New(site))
 		w.prices = append(w.prices, 0.01+0.04*draw.Float64())
 	}
 	shares, total := make([]float64, o.Data), 0.0
