@@ -131,7 +131,7 @@ func (p plan) read(name string, source []byte) error {
 		}
 		f := function{FuncDecl: decl, file: name}
 		if decl.Recv != nil {
-			if f.broker = slices.Contains([]string{"*Service", "*Broker"}, types.ExprString(decl.Recv.List[0].Type)); !f.broker {
+			if f.broker = slices.Contains([]string{"*Service", "*Broker", "*Maintenance"}, types.ExprString(decl.Recv.List[0].Type)); !f.broker {
 				continue
 			}
 		}
