@@ -17,15 +17,20 @@ import (
 	"golang.org/x/sys/unix"
 
 	"starling/node/executor/shim"
+	"starling/node/executor/shim/view"
 	"starling/node/executor/work"
 )
 
 // home is where a sandboxed program finds its work directory.
 const home = work.Home
 
+// nobody is the uid and gid of root's programs in the sandbox. Many programs need their uid to be in
+// /etc/passwd, and this one is there on most systems.
+const nobody = 65534
+
 // sandbox wraps commands in bubblewrap; nil wraps nothing.
 type sandbox struct {
-	bwrap string
+	bwrap []string // the command that starts bubblewrap
 	// What is the same for every program: arguments that show the machine's files, and those that
 	// then hide some.
 	shown, common []string
@@ -47,10 +52,11 @@ func newSandbox(o Options) (*sandbox, error) {
 		o.Logger.Warn("programs run without a sandbox, with the rights of this node: bubblewrap isn't installed")
 		return nil, nil
 	}
-	s := &sandbox{bwrap: bwrap, shown: shown(o), common: common(o), sized: true}
-	if err = s.try(); err != nil {
-		s.sized = false
-		err = s.try()
+	s := &sandbox{shown: shown(o), common: common(o)}
+	if os.Getuid() == 0 {
+		err = s.probeAsRoot(o, bwrap)
+	} else {
+		err = s.probe([]string{bwrap})
 	}
 	if err == nil {
 		return s, nil
@@ -61,6 +67,29 @@ func newSandbox(o Options) (*sandbox, error) {
 		return nil, nil
 	}
 	return nil, fmt.Errorf("programs can't be sandboxed, since bubblewrap doesn't work here (%w): %s. To run programs with the rights of this node, all of its files included, set executor.process.bubblewrap: never", err, why)
+}
+
+// probe finds out whether bubblewrap works when this command starts it, and what it supports.
+func (s *sandbox) probe(bwrap []string) error {
+	s.bwrap, s.sized = bwrap, true
+	if s.try() == nil {
+		return nil
+	}
+	s.sized = false
+	return s.try()
+}
+
+// probeAsRoot is probe for root, who can have a sandbox even where user namespaces are forbidden.
+func (s *sandbox) probeAsRoot(o Options, bwrap string) error {
+	refusal := s.probe(view.Unroot(o.Shim, nobody, bwrap))
+	if refusal == nil {
+		return nil
+	}
+	if err := s.probe(view.Unroot(o.Shim, 0, bwrap)); err != nil {
+		return err
+	}
+	o.Logger.Warn("programs have uid 0 in the sandbox, so tar needs --no-same-owner there", "error", refusal, "why", forbidden(refusal, "/proc/sys"))
+	return nil
 }
 
 // try runs a program that does nothing.
@@ -78,7 +107,7 @@ func (s *sandbox) try() error {
 // with is bubblewrap's command line where some of the machine's directories have room for others.
 // memory is the program's limit in bytes, or 0.
 func (s *sandbox) with(memory uint64, room []string, more ...string) []string {
-	return slices.Concat([]string{s.bwrap}, s.tmpfs("/", memory), s.shown, room, s.common, s.tmpfs(sharedMemory, memory), more)
+	return slices.Concat(s.bwrap, s.tmpfs("/", memory), s.shown, room, s.common, s.tmpfs(sharedMemory, memory), more)
 }
 
 const (
@@ -226,9 +255,10 @@ func makeWithin(dir work.Dir, made string) error {
 }
 
 // hazardous reports whether a variable may change how a program is loaded or
-// how its C library works.
+// how its C library works, or Go's runtime in the commands of the shim that start bubblewrap.
 func hazardous(name string) bool {
-	for _, prefix := range []string{"LD_", "GLIBC_", "GCONV_", "LOCPATH", "NLSPATH", "MALLOC_", "LIBC_", "RES_", "RESOLV_"} {
+	for _, prefix := range []string{"LD_", "GLIBC_", "GCONV_", "LOCPATH", "NLSPATH", "MALLOC_", "LIBC_", "RES_", "RESOLV_",
+		"GODEBUG", "GOGC", "GOMAXPROCS", "GOMEMLIMIT", "GOTRACEBACK"} {
 		if strings.HasPrefix(name, prefix) {
 			return true
 		}

@@ -24,9 +24,9 @@ import (
 // Shims by what they understand: a lock, a socket and a log within the root bear the
 // name. One that an earlier version has started lives until its programs have ended, and
 // would ignore what is new in a job or a request.
-const shimName = "shim-6"
+const shimName = "shim-7"
 
-var formerShims = []string{"shim-5", "shim-4", "shim-3", "shim-2", "shim"}
+var formerShims = []string{"shim-6", "shim-5", "shim-4", "shim-3", "shim-2", "shim"}
 
 // connectPatience is how long a shim may take to come up, or to go away.
 const connectPatience = 10 * time.Second

@@ -207,6 +207,7 @@ def task_of(job: Any, more_inputs: Set[str], archives: List[str], image: str, sc
     times = ["touch -d @%f %s" % (os.path.getmtime(p), shlex.quote(p)) for p in sorted(inputs)]
     unpack = [f"tar -xf {OWN}/{i}.tar --skip-old-files; rm {OWN}/{i}.tar" for i in range(len(archives))]
     run = f"exec python {OWN}/undeclared.py {OWN}/declared.json {shlex.quote(UNDECLARED)} bash {OWN}/job.sh"
+    # Root in a container has no capabilities, so tar would fail to restore the owners of files.
     begin = "\n".join(["set -e", "export TAR_OPTIONS=--no-same-owner", "mkdir " + shlex.quote(ABSENT), *unpack, *times, run])
     disk = amount(job, "disk_mb") / 1024 + 2 * sum(map(os.path.getsize, archives)) / 2**30
     return tes.Task(

@@ -18,9 +18,6 @@ log = logging.getLogger("cwltool")
 # How many bytes at the end of a step's standard error are searched for its last line.
 TAIL = 4096
 
-# A session's root can't give files away, and tar would fail when it tries.
-TAR_AS_ROOT = {"TAR_OPTIONS": "--no-same-owner"}
-
 
 class Booking:
     """The cores and the memory, in MiB, that the steps within the session share."""
@@ -105,8 +102,6 @@ class Step(CommandLineJob):
 
 class LocalStep(Step):
     def execute(self, context: Any, lock: Any) -> str:
-        if os.getuid() == 0:
-            self.environment = {**TAR_AS_ROOT, **self.environment}
         if self.within.placeholders:
             self.within.placeholders.fetch(entry.resolved for _, entry in self.pathmapper.items() if not entry.type.startswith("Create"))
         asked = self.get_requirement("ResourceRequirement")[0] or {}

@@ -12,9 +12,12 @@ from cwltool.pathmapper import MapperEnt, PathMapper
 
 from images import NO_IMAGE, image_of
 from placeholders import PARAMETERS
-from steps import TAR_AS_ROOT, Step
+from steps import Step
 
 log = logging.getLogger("cwltool")
+
+# Root in a container has no capabilities, so tar would fail to restore the owners of files.
+TAR_AS_ROOT = {"TAR_OPTIONS": "--no-same-owner"}
 
 
 def is_remote(location: str) -> bool:

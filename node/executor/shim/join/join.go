@@ -68,7 +68,7 @@ func (s Spec) run(ctx context.Context, c shell.Command, started func(Spec, int))
 		return 0, fmt.Errorf("the job can't be entered: %w", err)
 	}
 	defer target.close()
-	if s.Sandboxed && target.root < 0 {
+	if s.Sandboxed && !target.inSandbox() {
 		return 0, errors.New("the job's sandbox can't be found")
 	}
 	files, err := openStdio(c, target, s.Sandboxed)

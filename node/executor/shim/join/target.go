@@ -4,6 +4,7 @@ package join
 
 import (
 	"fmt"
+	"slices"
 
 	"golang.org/x/sys/unix"
 )
@@ -22,7 +23,8 @@ type namespace struct{ fd, kind int }
 //
 // Bubblewrap puts a program into a user namespace below the one that owns its mounts. So the
 // outermost user namespace is entered first, for the right to enter the others, and the program's
-// own last, which gives that right up.
+// own last, which gives that right up. Under root, the others belong to this process's own user
+// namespace, and are entered before it is left.
 func openTarget(proc int) (_ *target, err error) {
 	t := &target{proc: proc, root: -1}
 	defer func() {
@@ -56,7 +58,21 @@ func openTarget(proc int) (_ *target, err error) {
 			return nil, fmt.Errorf("open its %s namespace: %w", n.name, err)
 		}
 	}
+	slices.SortStableFunc(t.namespaces, func(a, b namespace) int { return a.rank() - b.rank() })
 	return t, nil
+}
+
+// rank is 0 for a namespace that can only be entered from this process's user namespace, else 1.
+func (n namespace) rank() int {
+	owner, err := unix.IoctlRetInt(n.fd, unix.NS_GET_USERNS)
+	if err != nil {
+		return 1
+	}
+	defer unix.Close(owner)
+	if n.kind != unix.CLONE_NEWUSER && isOwn(owner, "user") {
+		return 0
+	}
+	return 1
 }
 
 // addOutermost puts first the ancestor of a user namespace that is a child of this process's. That
@@ -86,6 +102,12 @@ func (t *target) addOutermost(user int) error {
 func isOwn(fd int, name string) bool {
 	var its, own unix.Stat_t
 	return unix.Fstat(fd, &its) == nil && unix.Stat("/proc/self/ns/"+name, &own) == nil && its.Dev == own.Dev && its.Ino == own.Ino
+}
+
+// inSandbox reports whether the process has mounts and a PID namespace of its own. Mounts alone
+// don't tell: the processes that start a sandbox may have their own, and see the whole machine.
+func (t *target) inSandbox() bool {
+	return t.root >= 0 && slices.ContainsFunc(t.namespaces, func(n namespace) bool { return n.kind == unix.CLONE_NEWPID })
 }
 
 // open opens a file of a process that has mounts of its own. No link leads out of them.

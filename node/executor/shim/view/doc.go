@@ -1,5 +1,6 @@
 // Package view gives a program that runs without a sandbox a mount namespace in which its
-// directories are at the usual paths, such as /session and /input.
+// directories are at the usual paths, such as /session and /input. It also prepares the namespaces
+// in which root starts a sandbox: see [Unroot].
 //
 // Go can't run code between fork and exec, so the shim starts this executable again, as
 // `shim enter …`, to make the mounts and exec the program. Initialising all packages of starling

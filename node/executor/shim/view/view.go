@@ -61,8 +61,14 @@ func parse(args []string) (v View, argv []string, err error) {
 
 // init runs on the process's first thread, which has the shim's PR_SET_PDEATHSIG.
 func init() {
-	if len(os.Args) > 2 && os.Args[1] == "shim" && os.Args[2] == enterCommand {
+	if len(os.Args) < 3 || os.Args[1] != "shim" {
+		return
+	}
+	switch os.Args[2] {
+	case enterCommand:
 		os.Exit(enter(os.Args[3:]))
+	case unrootCommand:
+		os.Exit(fail("the sandbox can't be started: ", unroot(os.Args[3:]), codeNotExecutable))
 	}
 }
 
