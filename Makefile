@@ -70,7 +70,8 @@ test-slow:
 BROWSER = ./deploy/test/notebook ./deploy/test/page
 INTEROP = $(BROWSER) ./deploy/examples ./deploy/kubernetes ./deploy/package ./deploy/prometheus ./deploy/systemd \
 	./deploy/test/dachs ./deploy/test/machines ./deploy/test/python ./deploy/test/slurm ./deploy/test/tutorial ./deploy/test/workflows \
-	./deploy/test/xrootd ./federation/mail ./node/executor/docker ./node/executor/kubernetes ./node/executor/skaha ./node/executor/slurm/...
+	./deploy/test/xrootd ./federation/mail ./node/executor/docker ./node/executor/kubernetes ./node/executor/shim/join \
+	./node/executor/skaha ./node/executor/slurm/...
 test-interop:
 	$(GO_TEST) -race $(BROWSER)
 	$(GO_TEST) -race $(filter-out $(BROWSER),$(INTEROP))

@@ -129,6 +129,7 @@ func Main(args []string) int {
 // A second call, as for a batch job that was queued again, runs nothing. The command shim is
 // Options.Shim.
 func RunHere(dir string, command []string) int {
+	closeInherited()
 	at := work.Dir(dir)
 	var task errand
 	if err := at.Read(errandFile, &task); err != nil {

@@ -20,12 +20,11 @@ import (
 	"starling/node/data/transfer"
 	"starling/node/executor"
 	"starling/node/executor/executortest"
-	"starling/node/executor/shim"
 )
 
 func TestMain(m *testing.M) {
 	if len(os.Args) > 1 && os.Args[1] == "shim" {
-		os.Exit(shim.Main(os.Args[2:]))
+		os.Exit(Main(os.Args[2:]))
 	}
 	if len(os.Args) > 1 && os.Args[1] == "life" {
 		os.Exit(live(os.Args[2]))

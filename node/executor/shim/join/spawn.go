@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 
 	"golang.org/x/sys/unix"
@@ -22,9 +23,15 @@ func (s Spec) spawn(t *target, r shell.Request, files [3]*os.File) (pid int, err
 		}
 		defer unix.Close(starter)
 	}
+	inherited, err := inheritedFiles()
+	if err != nil {
+		return 0, fmt.Errorf("list open files: %w", err)
+	}
 	p := &script{}
 	// No directory of the machine may be open in the child: /proc/self/fd would lead there.
-	p.must("close a file", unix.SYS_CLOSE, uintptr(t.proc))
+	for _, fd := range inherited {
+		p.must("close a file", unix.SYS_CLOSE, fd)
+	}
 	for _, n := range t.namespaces {
 		p.must("enter a namespace", unix.SYS_SETNS, uintptr(n.fd), uintptr(n.kind))
 	}
@@ -54,6 +61,19 @@ func (s Spec) spawn(t *target, r shell.Request, files [3]*os.File) (pid int, err
 		p.must("run "+envProgram, unix.SYS_EXECVE, p.text(envProgram), argv, env)
 	}
 	return p.run()
+}
+
+// inheritedFiles lists the descriptors that this process was started with, such as TargetFD, except
+// for the standard streams. Those that it has opened itself are close-on-exec.
+func inheritedFiles() (fds []uintptr, err error) {
+	entries, err := os.ReadDir("/proc/self/fd")
+	for _, entry := range entries {
+		fd, _ := strconv.Atoi(entry.Name())
+		if flags, err := unix.FcntlInt(uintptr(fd), unix.F_GETFD, 0); err == nil && flags&unix.FD_CLOEXEC == 0 && fd > unix.Stderr {
+			fds = append(fds, uintptr(fd))
+		}
+	}
+	return fds, err
 }
 
 // envProgram finds and starts the command. The child must not exec a name that the job or its owner
