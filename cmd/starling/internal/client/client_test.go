@@ -123,14 +123,21 @@ func TestWatchingWhatIsNotThereEnds(t *testing.T) {
 }
 
 func TestWatchingStopsWithItsReader(t *testing.T) {
+	var opened, closed atomic.Int32
 	c := node(t, func(w http.ResponseWriter, r *http.Request) {
+		opened.Add(1)
 		io.WriteString(w, "data: {\"seq\":1,\"type\":\"phase\",\"phase\":\"RUNNING\"}\n\n")
 		_ = http.NewResponseController(w).Flush()
 		<-r.Context().Done()
+		closed.Add(1)
 	})
-	for range c.Watch(t.Context(), "s") {
+	for event, err := range c.Watch(t.Context(), "s") {
+		require.NoError(t, err)
+		assert.EqualValues(t, "RUNNING", event.Phase)
 		break
 	}
+	assert.Eventually(t, func() bool { return closed.Load() > 0 }, time.Minute, time.Millisecond, "the stream is closed")
+	assert.EqualValues(t, 1, opened.Load(), "and not opened again")
 }
 
 func TestAFollowedOutputIsTakenUpWhereItBroke(t *testing.T) {
