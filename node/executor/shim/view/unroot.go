@@ -61,7 +61,7 @@ func unroot(args []string) error {
 }
 
 // openUserNamespace makes a user namespace in which this process's user and group are id. The
-// descriptor survives an exec. A namespace is made with a process; any will do, even one that has exited.
+// descriptor survives an exec. A namespace is made with a process; any will do, and it keeps it until it is reaped.
 func openUserNamespace(id int, bwrap string) (int, error) {
 	const closed = ^uintptr(0)
 	pid, err := syscall.ForkExec(bwrap, []string{bwrap, "--version"}, &syscall.ProcAttr{
@@ -75,6 +75,7 @@ func openUserNamespace(id int, bwrap string) (int, error) {
 	if err != nil {
 		return 0, err
 	}
+	_ = syscall.Kill(pid, syscall.SIGKILL) // saves the time that it takes to load its libraries
 	defer syscall.Wait4(pid, nil, 0, nil)
 	return syscall.Open("/proc/"+strconv.Itoa(pid)+"/ns/user", syscall.O_RDONLY, 0)
 }
