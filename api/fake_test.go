@@ -14,6 +14,7 @@ import (
 	"starling/accounting"
 	"starling/api/despatch"
 	"starling/api/ivoa"
+	"starling/api/submit"
 	"starling/consensus"
 	"starling/federation/digest"
 	"starling/federation/identity"
@@ -254,7 +255,7 @@ func (f *fake) Direct(_ context.Context, caller identity.Caller, req *ivoa.Execu
 func (f *fake) Submission(_ context.Context, caller identity.Caller, id identity.UUID) (*sessions.Submission, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return &sessions.Submission{Request: []byte("{}"), Phase: ivoa.SessionFailed, Sites: []identity.NodeName{"kth"}}, f.mine(caller, id)
+	return &sessions.Submission{Request: []byte("{}"), Phase: ivoa.SessionFailed, Options: submit.Options{Sites: []identity.NodeName{"kth"}}}, f.mine(caller, id)
 }
 
 func (f *fake) Rerun(ctx context.Context, caller identity.Caller, _ identity.UUID, _ *sessions.Submission, _ arrays.Again, key string) (*ivoa.Session, error) {

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"starling/api/internal/web"
-	"starling/federation/fanout"
+	"starling/api/submit"
 	"starling/federation/identity"
 )
 
@@ -98,7 +98,7 @@ func (f *follower) look(ctx context.Context) (ended bool, err error) {
 func (f *follower) begin() {
 	h := f.Header()
 	h.Set("Content-Type", web.PlainText)
-	h.Set(fanout.SiteHeader, string(f.site)) // a client that resumes at another site reads another attempt
+	h.Set(submit.SiteHeader, string(f.site)) // a client that resumes at another site reads another attempt
 	h.Set("Content-Security-Policy", web.SandboxPolicy)
 	f.to.WriteHeader(http.StatusOK)
 	_ = f.to.FlushError()

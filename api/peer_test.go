@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/api/internal/web"
+	"starling/api/submit"
 	"starling/federation/delegation"
 	"starling/federation/identity"
 	"starling/federation/peer"
@@ -198,6 +199,6 @@ func TestANodeAsksForAnOfferSetOfItsOwn(t *testing.T) {
 		return resp
 	}
 	require.Equal(t, http.StatusSeeOther, ask(offersID.String()).StatusCode)
-	assert.Equal(t, offers.Asking{Placement: "greenest", For: offersID}, owner.broker.how)
+	assert.Equal(t, offers.Asking{Options: submit.Options{Placement: "greenest"}, For: offersID}, owner.broker.how)
 	wantProblem(t, ask("mine"), http.StatusBadRequest)
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"starling/api/internal/web"
+	"starling/api/submit"
 	"starling/federation/identity"
 	"starling/node/broker/sessions"
 )
@@ -22,8 +23,8 @@ func siteReport[T any](s *Server, read func(context.Context, identity.Caller, se
 			return q.Err
 		}
 		if sites := q.All("site"); len(sites) > 0 {
-			if filter.Sites, err = web.ParseSites("site", strings.Join(sites, ",")); err != nil {
-				return err
+			if filter.Sites, err = submit.ParseSites(strings.Join(sites, ",")); err != nil {
+				return web.Invalid("site", err.Error())
 			}
 		}
 		report, err := read(v.Request().Context(), v.Caller, filter)

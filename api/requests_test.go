@@ -12,6 +12,7 @@ import (
 
 	"starling/api/internal/web"
 	"starling/api/ivoa"
+	"starling/api/submit"
 	"starling/federation/identity"
 	"starling/node/broker/offers"
 	"starling/node/problem"
@@ -161,7 +162,7 @@ func TestAskPassesOnHowItIsToBeAnswered(t *testing.T) {
 		w.do(call{method: http.MethodPost, path: path, body: sampleRequest, header: map[string]string{
 			"Starling-Placement": "cheapest", "Starling-Offer-Set": offersID.String(),
 		}})
-		assert.Equal(t, offers.Asking{Placement: "cheapest"}, w.broker.how, path)
+		assert.Equal(t, offers.Asking{Options: submit.Options{Placement: "cheapest"}}, w.broker.how, path)
 		wantProblem(t, w.do(call{method: http.MethodPost, path: path, body: sampleRequest, header: map[string]string{
 			"Starling-Placement": strings.Repeat("x", 101),
 		}}), http.StatusBadRequest)

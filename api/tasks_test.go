@@ -16,6 +16,7 @@ import (
 
 	"starling/api/internal/web"
 	"starling/api/ivoa"
+	"starling/api/submit"
 	"starling/api/tes"
 	"starling/federation/identity"
 	"starling/node/broker/offers"
@@ -208,9 +209,9 @@ func TestATaskSaysWhereAndForWhom(t *testing.T) {
 	w := newWorld(t)
 	resp := w.post("/tasks", `{"resources": {"zones": ["jodrell"], "backend_parameters": {"policy": "greenest"}}, "executors": [{"image": "a", "command": ["b"]}]}`)
 	assert.Equal(t, `{"id":"`+sessionID.String()+`"}`, plainText(t, resp))
-	assert.Equal(t, offers.Asking{Placement: "greenest", Sites: []identity.NodeName{"jodrell"}}, w.broker.how)
+	assert.Equal(t, offers.Asking{Options: submit.Options{Placement: "greenest", Sites: []identity.NodeName{"jodrell"}}}, w.broker.how)
 	w.post("/tasks", `{"resources": {"backend_parameters": {"priority": "urgent", "site": "a,b"}}, "executors": [{"image": "a", "command": ["b"]}]}`)
-	assert.Equal(t, offers.Asking{Priority: scheduling.Urgent, Sites: []identity.NodeName{"a", "b"}}, w.broker.how)
+	assert.Equal(t, offers.Asking{Options: submit.Options{Priority: scheduling.Urgent, Sites: []identity.NodeName{"a", "b"}}}, w.broker.how)
 	wrong := w.post("/tasks", `{"resources": {"backend_parameters": {"priority": "high"}}, "executors": [{"image": "a", "command": ["b"]}]}`)
 	assert.Contains(t, wantProblemAs(t, web.JsonType, wrong, http.StatusBadRequest)["message"], `"high" is not a priority`)
 	p := wantProblemAs(t, web.JsonType, w.post("/tasks", `{"resources": {"backend_parameters": {"proposal": "P-1"}}, "executors": [{"image": "a", "command": ["b"]}]}`), http.StatusForbidden)

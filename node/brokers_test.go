@@ -16,6 +16,7 @@ import (
 	"starling/accounting/ledger"
 	"starling/api/despatch"
 	"starling/api/ivoa"
+	"starling/api/submit"
 	"starling/consensus/consensustest"
 	"starling/federation/identity"
 	"starling/node/broker/offers"
@@ -65,7 +66,7 @@ func pinnedImage(r *ivoa.ExecutionRequest) {
 	r.Schedule.Requested.Duration = "PT10M"
 }
 
-var onlyAbroad = offers.Asking{Sites: []identity.NodeName{"abroad"}}
+var onlyAbroad = offers.Asking{Options: submit.Options{Sites: []identity.NodeName{"abroad"}}}
 
 func (w abroad) askAbroad(edit ...func(*ivoa.ExecutionRequest)) *ivoa.OfferSet {
 	w.t.Helper()
@@ -128,7 +129,7 @@ func TestABrokersOffersAreRankedWithTheNodesOwn(t *testing.T) {
 		w := newAbroad(t)
 		w.broker.Price = 0.5
 		for policy, best := range map[string]string{"fastest": "test", "cheapest": "abroad"} {
-			set, err := w.Sessions.Ask(t.Context(), alice, request(2, pinnedImage), nil, offers.Asking{Placement: policy})
+			set, err := w.Sessions.Ask(t.Context(), alice, request(2, pinnedImage), nil, offers.Asking{Options: submit.Options{Placement: policy}})
 			require.NoError(t, err)
 			assert.Equal(t, best, set.Offers[0].Row().Site, policy)
 			document, err := ivoa.Encode(ivoa.JSON, set)
@@ -359,10 +360,10 @@ func TestABrokerIsLeftOutWhereARequestNeedsMoreThanTheAPIHas(t *testing.T) {
 			how     offers.Asking
 		}{
 			"the IVOA API runs only containers":         {request(1), offers.Asking{}},
-			"the IVOA API has no priorities":            {request(1, pinnedImage), offers.Asking{Priority: scheduling.Low}},
-			"the IVOA API can't promise that a program": {request(1, pinnedImage), offers.Asking{NoRestart: true}},
+			"the IVOA API has no priorities":            {request(1, pinnedImage), offers.Asking{Options: submit.Options{Priority: scheduling.Low}}},
+			"the IVOA API can't promise that a program": {request(1, pinnedImage), offers.Asking{Options: submit.Options{NoRestart: true}}},
 			"files written to /out can't be fetched":    {request(1, pinnedImage, output), offers.Asking{}},
-			"the request is for test":                   {request(1, pinnedImage), offers.Asking{Sites: []identity.NodeName{"test"}}},
+			"the request is for test":                   {request(1, pinnedImage), offers.Asking{Options: submit.Options{Sites: []identity.NodeName{"test"}}}},
 		} {
 			set, err := w.Sessions.Ask(t.Context(), alice, c.request, nil, c.how)
 			require.NoError(t, err)

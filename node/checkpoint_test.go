@@ -15,6 +15,7 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
+	"starling/api/submit"
 	"starling/federation/fanout"
 	"starling/federation/identity"
 	"starling/node/broker/booking"
@@ -255,7 +256,7 @@ func TestACheckpointIsFetchedFromTheNodeThatHasIt(t *testing.T) {
 			}
 			return r.URL.Path == fanout.SentPath
 		}
-		s, err := b.Sessions.Direct(t.Context(), alice, request(1), nil, "", offers.Asking{Sites: []identity.NodeName{"b"}})
+		s, err := b.Sessions.Direct(t.Context(), alice, request(1), nil, "", offers.Asking{Options: submit.Options{Sites: []identity.NodeName{"b"}}})
 		require.NoError(t, err)
 		b.site.Engine.Decide(func(tx *engine.Tx) {
 			tx.Change(tx.Session(id(t, s)), func(s *store.Session) {

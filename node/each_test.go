@@ -10,6 +10,7 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
+	"starling/api/submit"
 	"starling/federation/identity"
 	"starling/node/broker/offers"
 	"starling/node/controller/arrays"
@@ -80,7 +81,7 @@ func TestAJobGetsTheResultsOfAnotherSiteAfterItsOwnersLoginHasEnded(t *testing.T
 			Capacity: despatch.Capacity{Cores: 8, Memory: 16, Storage: 100},
 		})
 		require.NoError(t, err)
-		first, err := b.Direct(t.Context(), alice, request(1, array("1-2")), nil, "", offers.Asking{Sites: []identity.NodeName{"b"}})
+		first, err := b.Direct(t.Context(), alice, request(1, array("1-2")), nil, "", offers.Asking{Options: submit.Options{Sites: []identity.NodeName{"b"}}})
 		require.NoError(t, err)
 		leaving := alice
 		leaving.Subject.Expires = time.Now().Add(2 * time.Second)

@@ -14,6 +14,7 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
+	"starling/api/submit"
 	"starling/federation/identity"
 	"starling/node/broker/offers"
 	"starling/node/problem"
@@ -64,7 +65,7 @@ func TestOffersAreRankedAsTheRequestSays(t *testing.T) {
 		f := newField(t, three)
 		f.worlds["c"].fill("PT1H")
 		ranked := func(policy string) (sites string) {
-			set, err := f.worlds["a"].Sessions.Ask(context.Background(), alice, request(8), nil, offers.Asking{Placement: policy})
+			set, err := f.worlds["a"].Sessions.Ask(context.Background(), alice, request(8), nil, offers.Asking{Options: submit.Options{Placement: policy}})
 			require.NoError(t, err)
 			for _, o := range set.Offers {
 				sites += string(f.ownerOf(o).options.Name)
@@ -72,7 +73,7 @@ func TestOffersAreRankedAsTheRequestSays(t *testing.T) {
 			return sites
 		}
 		assert.True(t, strings.HasSuffix(ranked("fastest"), "c"))
-		_, err := f.worlds["a"].Sessions.Ask(context.Background(), alice, request(8), nil, offers.Asking{Placement: "nicest"})
+		_, err := f.worlds["a"].Sessions.Ask(context.Background(), alice, request(8), nil, offers.Asking{Options: submit.Options{Placement: "nicest"}})
 		require.Equal(t, problem.CodeInvalid, codeOf(err))
 		assert.ErrorContains(t, err, "balanced, fastest, cheapest")
 	})

@@ -11,6 +11,7 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
+	"starling/api/submit"
 	"starling/federation/identity"
 	"starling/node/broker/offers"
 	"starling/scheduling"
@@ -264,7 +265,7 @@ func TestPromise11WhatSeveralMachinesCannotDoIsRefused(t *testing.T) {
 		refused("2 needed", offers.Asking{})
 		r.lend(inNetwork("here", 2))
 		r.offer(alice, request(1, machines(2)))
-		refused("leave out the priority low", offers.Asking{Priority: scheduling.Low})
+		refused("leave out the priority low", offers.Asking{Options: submit.Options{Priority: scheduling.Low}})
 		for want, edit := range map[string]func(*ivoa.ExecutionRequest){
 			"from 1 to 1024":      machines(0),
 			"need the kind":       func(r *ivoa.ExecutionRequest) { compute(r).Kind = ivoa.KindSimpleCompute },

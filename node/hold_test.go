@@ -13,6 +13,7 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
+	"starling/api/submit"
 	"starling/federation/identity"
 	"starling/node/broker/offers"
 	"starling/node/broker/sessions"
@@ -301,13 +302,13 @@ func TestMetricsCountQueuedHeldAndPreemptedJobs(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		registry := prometheus.NewRegistry()
 		w := newWorld(t, func(o *site.Options) { o.Metrics = registry })
-		low := offers.Asking{Priority: scheduling.Low}
+		low := offers.Asking{Options: submit.Options{Priority: scheduling.Low}}
 		w.submittedWith(alice, request(8, lasting("PT1H")), low)
 		_, err := w.report(w.takeWork(), despatch.ActionStarted, "run")
 		require.NoError(t, err)
 		w.submittedWith(alice, request(8), low)
 		w.changedQueue(alice, w.submittedWith(alice, request(8), low), ivoa.QueueHold)
-		w.submittedWith(operator, request(8), offers.Asking{Priority: scheduling.Urgent})
+		w.submittedWith(operator, request(8), offers.Asking{Options: submit.Options{Priority: scheduling.Urgent}})
 		time.Sleep(time.Second)
 		value := func(name, label string) float64 {
 			families, err := registry.Gather()

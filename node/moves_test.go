@@ -16,6 +16,7 @@ import (
 	"starling/accounting/ledger"
 	"starling/api/despatch"
 	"starling/api/ivoa"
+	"starling/api/submit"
 	"starling/consensus/consensustest"
 	"starling/federation/backoff"
 	"starling/federation/digest"
@@ -164,7 +165,7 @@ func (g *grid) submit(at *member, cores int64, seconds int, how offers.Asking, e
 }
 
 func only(site identity.NodeName) offers.Asking {
-	return offers.Asking{Sites: []identity.NodeName{site}}
+	return offers.Asking{Options: submit.Options{Sites: []identity.NodeName{site}}}
 }
 
 // cut cuts a site off from all others, or joins it to them again.
@@ -319,7 +320,7 @@ func TestAProgramThatMustNotRunTwiceWaitsForItsSite(t *testing.T) {
 		a, b := g.sites[0], g.sites[1]
 		g.submit(b, gridCores, 5, only("b"))
 		g.submit(g.sites[2], gridCores, 5, only("c"))
-		job := g.submit(a, 1, 20, offers.Asking{NoRestart: true})
+		job := g.submit(a, 1, 20, offers.Asking{Options: submit.Options{NoRestart: true}})
 		g.settle()
 		g.cut(a, true)
 		time.Sleep(4 * gridTakeover)

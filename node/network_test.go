@@ -18,6 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/api/ivoa"
+	"starling/api/submit"
 	"starling/federation/backoff"
 	"starling/federation/delegation"
 	"starling/federation/digest"
@@ -29,7 +30,6 @@ import (
 	"starling/node/config"
 	"starling/node/problem"
 	"starling/node/site"
-	"starling/scheduling"
 )
 
 // field is brokers that reach each other as nodes of a federation do, but for the
@@ -161,12 +161,10 @@ func (f *field) serve(at *Broker, from identity.NodeName, w http.ResponseWriter,
 		notices, err := ivoa.Decode(ivoa.JSON, body, ivoa.Limits{}, &req)
 		require.NoError(f.t, err)
 		set, _ := identity.ParseUUID(r.Header.Get(fanout.SetHeader))
-		how := offers.Asking{Placement: r.Header.Get(fanout.PlacementHeader), For: set, Priority: scheduling.Priority(r.Header.Get(fanout.PriorityHeader))}
-		for _, name := range r.Header[fanout.SiteHeader] {
-			how.Sites = append(how.Sites, identity.NodeName(name))
-		}
+		options, err := submit.Parse(r.Header)
+		require.NoError(f.t, err)
 		move := r.Header.Get(fanout.MoveHeader)
-		how.Auto, how.Moving, how.NoRestart = move == fanout.MoveAuto, move == fanout.MoveNow, r.Header.Get(fanout.RestartHeader) == "no"
+		how := offers.Asking{Options: options, For: set, Auto: move == fanout.MoveAuto, Moving: move == fanout.MoveNow}
 		offers, err := at.Sessions.Ask(r.Context(), caller, &req, notices, how)
 		f.answer(w, http.StatusSeeOther, offers, err)
 	case strings.HasPrefix(path, "/offersets/"):

@@ -15,7 +15,7 @@ import (
 	pricing "starling/accounting/costs"
 	"starling/api/despatch"
 	"starling/api/ivoa"
-	"starling/federation/fanout"
+	"starling/api/submit"
 	"starling/federation/identity"
 	"starling/node/broker/offers"
 	"starling/node/policy"
@@ -40,13 +40,15 @@ func (w *world) submittedWith(caller identity.Caller, req *ivoa.ExecutionRequest
 	return s
 }
 
-func onlyAt(sites ...identity.NodeName) offers.Asking { return offers.Asking{Sites: sites} }
+func onlyAt(sites ...identity.NodeName) offers.Asking {
+	return offers.Asking{Options: submit.Options{Sites: sites}}
+}
 
 func TestAPeersOfferKeepsItsPriorityAndItsKindOfStart(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		f := newField(t, []identity.NodeName{"a", "b"})
 		a := f.worlds["a"]
-		set := a.askedWith(alice, request(1), offers.Asking{Priority: scheduling.Low})
+		set := a.askedWith(alice, request(1), offers.Asking{Options: submit.Options{Priority: scheduling.Low}})
 		f.set(func() { f.cut["b"] = true })
 		stored, err := a.Sessions.OfferSet(t.Context(), alice, id(t, &ivoa.Session{Component: set.Component}))
 		require.NoError(t, err)
@@ -69,12 +71,12 @@ func TestAPeerThatIgnoresThePriorityIsLeftOut(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		f := newField(t, []identity.NodeName{"a", "b"})
 		f.lies["b"] = func(_ http.ResponseWriter, r *http.Request) bool {
-			r.Header.Del(fanout.PriorityHeader)
+			r.Header.Del(submit.PriorityHeader)
 			return false
 		}
-		set := f.worlds["a"].askedWith(alice, request(1), offers.Asking{Priority: scheduling.Low})
+		set := f.worlds["a"].askedWith(alice, request(1), offers.Asking{Options: submit.Options{Priority: scheduling.Low}})
 		assert.Len(t, set.Offers, 1)
-		assert.Contains(t, textsOfSet(set), "b is left out: its release is too old for the priority low")
+		assert.Contains(t, textsOfSet(set), "b is left out: its release is too old for --priority")
 		assert.Len(t, f.worlds["a"].ask(alice, request(1)).Offers, 2)
 	})
 }
@@ -96,7 +98,7 @@ func TestRulesAndTariffsSeeThePriority(t *testing.T) {
 		require.NoError(t, err)
 		assert.Equal(t, "scheduling.urgent", check.Rule)
 
-		s := w.submittedWith(alice, request(5), offers.Asking{Priority: scheduling.Low})
+		s := w.submittedWith(alice, request(5), offers.Asking{Options: submit.Options{Priority: scheduling.Low}})
 		assert.InDelta(t, 2, *s.Costs[0].(*ivoa.FloatCost).Max, 0)
 		_, err = w.Sessions.Update(t.Context(), alice, id(t, s), ivoa.SetDuration(2*time.Minute), "")
 		require.NoError(t, err, "the rules judge an extension with the job's priority")
@@ -113,7 +115,7 @@ func TestTheRunsOfAnArrayInheritPriorityAndSites(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		f := newField(t, []identity.NodeName{"a", "b"})
 		a, b := f.worlds["a"], f.worlds["b"]
-		s := a.submittedWith(alice, request(8, array("1-3")), offers.Asking{Priority: scheduling.Low, Sites: []identity.NodeName{"b"}})
+		s := a.submittedWith(alice, request(8, array("1-3")), offers.Asking{Options: submit.Options{Priority: scheduling.Low, Sites: []identity.NodeName{"b"}}})
 		assert.Equal(t, "low", s.Priority)
 		assert.Equal(t, []string{"b"}, s.Array.Sites)
 		synctest.Wait()
@@ -123,12 +125,12 @@ func TestTheRunsOfAnArrayInheritPriorityAndSites(t *testing.T) {
 			assert.Equal(t, "low", run.Priority)
 		}
 
-		_, err := a.Direct(t.Context(), alice, request(1, array("1-3")), nil, "", offers.Asking{Priority: scheduling.Urgent})
+		_, err := a.Direct(t.Context(), alice, request(1, array("1-3")), nil, "", offers.Asking{Options: submit.Options{Priority: scheduling.Urgent}})
 		assert.Equal(t, problem.CodeRefused, codeOf(err))
 		_, err = a.Direct(t.Context(), alice, request(1, array("1-3")), nil, "", onlyAt("c"))
 		assert.ErrorContains(t, err, "no site is called c; there are a, b")
 
-		s = a.submittedWith(operator, request(1, array("1-3")), offers.Asking{Priority: scheduling.Urgent})
+		s = a.submittedWith(operator, request(1, array("1-3")), offers.Asking{Options: submit.Options{Priority: scheduling.Urgent}})
 		assert.Len(t, a.work(all(despatch.Completed)), 3, "an operator's runs may be urgent")
 		assert.Equal(t, "urgent", a.runsOf(operator, s)[2].Priority)
 	})
@@ -162,10 +164,10 @@ func TestTheStepsOfAWorkflowInheritItsPriority(t *testing.T) {
 		inTime(t, func(t *testing.T) {
 			w := newWorld(t, withEngine)
 			w.runsWorkflows()
-			w.submittedWith(operator, aWorkflow(), offers.Asking{Priority: priority})
+			w.submittedWith(operator, aWorkflow(), offers.Asking{Options: submit.Options{Priority: priority}})
 			engine := w.engineCaller()
 			assert.Equal(t, string(priority), w.submitted(engine, request(1)).Priority)
-			_, err := w.Direct(t.Context(), engine, request(1), nil, "", offers.Asking{Priority: scheduling.Urgent})
+			_, err := w.Direct(t.Context(), engine, request(1), nil, "", offers.Asking{Options: submit.Options{Priority: scheduling.Urgent}})
 			assert.Equal(t, priority == scheduling.Urgent, err == nil, "a step of a low workflow has no right to be urgent: %v", err)
 		})
 	}

@@ -13,6 +13,7 @@ import (
 	"starling/accounting"
 	"starling/api/despatch"
 	"starling/api/ivoa"
+	"starling/api/submit"
 	"starling/federation/identity"
 	"starling/node/broker/offers"
 	"starling/node/config"
@@ -25,7 +26,7 @@ import (
 
 func (w *world) submit(caller identity.Caller, priority scheduling.Priority, req *ivoa.ExecutionRequest) *ivoa.Session {
 	w.t.Helper()
-	s, err := w.Sessions.Direct(context.Background(), caller, req, nil, "", offers.Asking{Priority: priority})
+	s, err := w.Sessions.Direct(context.Background(), caller, req, nil, "", offers.Asking{Options: submit.Options{Priority: priority}})
 	require.NoError(w.t, err)
 	return s
 }
@@ -220,7 +221,7 @@ func TestUrgentWorkPreemptsLowWorkAtNoCost(t *testing.T) {
 func TestUrgentWorkIsForTheSitesGroupsAndOperators(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := newWorld(t, func(o *site.Options) { o.Scheduling.Urgent.Groups = []string{"/transients"} })
-		set, err := w.Sessions.Ask(context.Background(), alice, request(1), nil, offers.Asking{Priority: scheduling.Urgent})
+		set, err := w.Sessions.Ask(context.Background(), alice, request(1), nil, offers.Asking{Options: submit.Options{Priority: scheduling.Urgent}})
 		require.NoError(t, err)
 		assert.Equal(t, ivoa.No, set.Result)
 		assert.True(t, says(set.Meta.Messages, offers.MessagePolicy, "only from operators and members of /transients"), "%v", set.Meta.Messages)

@@ -14,6 +14,7 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
+	"starling/api/submit"
 	"starling/consensus/consensustest"
 	"starling/federation/identity"
 	"starling/node/broker/offers"
@@ -93,7 +94,7 @@ func said(set *ivoa.OfferSet) string {
 // acceptedHere accepts the node's own offer, though the best is where the data are.
 func (w *world) acceptedHere(caller identity.Caller, req *ivoa.ExecutionRequest) {
 	w.t.Helper()
-	_, err := w.Sessions.Direct(context.Background(), caller, req, nil, "", offers.Asking{Sites: []identity.NodeName{w.options.Name}})
+	_, err := w.Sessions.Direct(context.Background(), caller, req, nil, "", offers.Asking{Options: submit.Options{Sites: []identity.NodeName{w.options.Name}}})
 	require.NoError(w.t, err)
 }
 

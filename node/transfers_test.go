@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/api/ivoa"
+	"starling/api/submit"
 	"starling/federation/identity"
 	"starling/node/broker/offers"
 	parse "starling/node/broker/request"
@@ -247,7 +248,7 @@ func TestASessionIsOfferedWhereItsDataAre(t *testing.T) {
 			o.Placement.Ask = 1
 		})
 		sites := func(policy string, replicas ...ivoa.SkaoReplica) (sites []string, first *ivoa.Session) {
-			set, err := f.worlds["a"].Sessions.Ask(context.Background(), alice, request(1, lake(100e9, replicas...)), nil, offers.Asking{Placement: policy})
+			set, err := f.worlds["a"].Sessions.Ask(context.Background(), alice, request(1, lake(100e9, replicas...)), nil, offers.Asking{Options: submit.Options{Placement: policy}})
 			require.NoError(t, err)
 			require.Equal(t, ivoa.Yes, set.Result, "%v", set.Meta.Messages)
 			for _, o := range set.Offers {
@@ -277,7 +278,7 @@ func TestWhatASiteHasLearnedOthersKnow(t *testing.T) {
 			o.Placement.Ask = 1
 		})
 		best := func() string {
-			set, err := f.worlds["a"].Sessions.Ask(context.Background(), alice, request(1, lake(10e9, at("FAR", "https://far.example/x"))), nil, offers.Asking{Placement: "fastest"})
+			set, err := f.worlds["a"].Sessions.Ask(context.Background(), alice, request(1, lake(10e9, at("FAR", "https://far.example/x"))), nil, offers.Asking{Options: submit.Options{Placement: "fastest"}})
 			require.NoError(t, err)
 			return string(f.ownerOf(set.Offers[0]).options.Name)
 		}

@@ -16,6 +16,7 @@ import (
 	"starling/api/despatch"
 	"starling/api/internal/web"
 	"starling/api/ivoa"
+	"starling/api/submit"
 	"starling/node/controller/staging"
 	"starling/node/problem"
 )
@@ -83,10 +84,11 @@ func (h *Handlers) accept(v *web.Context, task *Task, key string) (_ string, err
 	if err != nil {
 		return "", err
 	}
-	headers, err := v.Asking()
+	how, err := v.Asking()
 	if err != nil {
 		return "", err
 	}
+	how.Options = submit.WithDefaults(wishes.options, how.Options)
 	if err := h.Charge(v, wishes.proposal); err != nil {
 		return "", err
 	}
@@ -106,7 +108,7 @@ func (h *Handlers) accept(v *web.Context, task *Task, key string) (_ string, err
 	session, err := web.AfterLookUp(v, request, func(request *ivoa.ExecutionRequest) (*ivoa.Session, error) {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(v.Request().Context()), patience)
 		defer cancel()
-		return h.Broker.Direct(ctx, v.Caller, request, nil, key, wishes.asking(headers))
+		return h.Broker.Direct(ctx, v.Caller, request, nil, key, how)
 	})
 	if err != nil {
 		return "", refusal(err)

@@ -1,7 +1,6 @@
 package tes
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 	"strconv"
@@ -10,8 +9,8 @@ import (
 
 	"starling/api/internal/web"
 	"starling/api/ivoa"
+	"starling/api/submit"
 	"starling/federation/identity"
-	"starling/node/broker/offers"
 	"starling/scheduling"
 )
 
@@ -21,16 +20,13 @@ var Parameters = []string{"duration", "latest_start", "leave_above", "mount", "p
 
 // wishes are what a task asks for beyond the standard.
 type wishes struct {
-	sites      []identity.NodeName // that may run it; none: any
-	policy     string              // by which offers are ranked
-	priority   scheduling.Priority
-	noRestart  bool
-	proposal   string        // that pays
-	duration   time.Duration // the longest that it may run; 0: the site's default
-	latest     time.Time     // when it must have begun; zero: any time
-	leaveAbove int64         // bytes; see ivoa.Task
-	noMount    bool          // directories of stores are inputs like any other
-	unknown    []string      // keys that nothing is made of
+	options    submit.Options // they win over the headers of the request
+	proposal   string         // that pays
+	duration   time.Duration  // the longest that it may run; 0: the site's default
+	latest     time.Time      // when it must have begun; zero: any time
+	leaveAbove int64          // bytes; see ivoa.Task
+	noMount    bool           // directories of stores are inputs like any other
+	unknown    []string       // keys that nothing is made of
 }
 
 // wishes reads what a task asks for, and leaves the keys that aren't known out of it, as
@@ -41,22 +37,22 @@ func (t *Task) wishes(now time.Time) (w wishes, err error) {
 		return w, nil
 	}
 	for _, zone := range r.Zones {
-		w.sites = append(w.sites, identity.NodeName(zone))
+		w.options.Sites = append(w.options.Sites, identity.NodeName(zone))
 	}
 	for _, key := range slices.Sorted(maps.Keys(r.BackendParameters)) {
 		value, field := r.BackendParameters[key], "/resources/backend_parameters/"+key
 		var wrong string
 		switch strings.ToLower(strings.ReplaceAll(key, "_", "")) {
 		case "site":
-			if w.sites, err = web.ParseSites(field, value); err != nil {
-				return w, err
+			if w.options.Sites, err = submit.ParseSites(value); err != nil {
+				wrong = err.Error()
 			}
 		case "priority":
-			if w.priority, err = scheduling.ParsePriority(value); err != nil {
+			if w.options.Priority, err = scheduling.ParsePriority(value); err != nil {
 				wrong = err.Error()
 			}
 		case "restart":
-			w.noRestart, wrong = parseNo(value)
+			w.options.NoRestart, wrong = parseNo(value)
 		case "mount":
 			w.noMount, wrong = parseNo(value)
 		case "leaveabove":
@@ -64,7 +60,7 @@ func (t *Task) wishes(now time.Time) (w wishes, err error) {
 				wrong = "want a number of bytes, as 16777216"
 			}
 		case "policy":
-			w.policy = value
+			w.options.Placement = value
 		case "proposal":
 			w.proposal = value
 		case "duration":
@@ -87,17 +83,6 @@ func (t *Task) wishes(now time.Time) (w wishes, err error) {
 		}
 	}
 	return w, nil
-}
-
-// asking is how a task is placed. Its own parameters win over the headers of the request.
-func (w wishes) asking(headers offers.Asking) offers.Asking {
-	how := offers.Asking{Placement: cmp.Or(w.policy, headers.Placement), Priority: cmp.Or(w.priority, headers.Priority), Sites: w.sites}
-	how.NoRestart = w.noRestart || headers.NoRestart
-	how.Share = headers.Share
-	if len(how.Sites) == 0 {
-		how.Sites = headers.Sites
-	}
-	return how
 }
 
 // parseNo reads yes or no.

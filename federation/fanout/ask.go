@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"starling/api/ivoa"
+	"starling/api/submit"
 	"starling/federation/identity"
 	"starling/federation/tracing"
-	"starling/scheduling"
 )
 
 // Where nodes have each other's API, and what they say in headers there
@@ -22,22 +22,13 @@ import (
 const (
 	apiPath    = "/peer/api"
 	baseHeader = "Starling-Base"
-	// SetHeader names the asking node's offer set, to which the answer will belong;
-	// PlacementHeader, the policy by which offers are ranked.
-	SetHeader       = "Starling-Offer-Set"
-	PlacementHeader = "Starling-Placement"
-	// RestartHeader is "no" for a program that must not be started twice.
-	RestartHeader = "Starling-Restart"
-	// ShareHeader is "proposal" for a session that the members of the paying proposal may read.
-	ShareHeader = "Starling-Share"
+	// SetHeader names the asking node's offer set, to which the answer will belong.
+	SetHeader = "Starling-Offer-Set"
 	// MoveHeader is MoveAuto or MoveNow, between nodes.
 	MoveHeader     = "Starling-Move"
 	MoveAuto       = "auto" // the node that asks chooses for its user, so the session may move later
 	MoveNow        = "now"  // the session waits elsewhere, and is to move
 	proposalHeader = "Starling-Proposal"
-	// PriorityHeader is the priority of a request, and SiteHeader lists the sites that may run it.
-	PriorityHeader = "Starling-Priority"
-	SiteHeader     = "Starling-Site"
 )
 
 // Authorizer says in a request to another node on whose behalf it is made.
@@ -63,15 +54,9 @@ type Peers struct {
 type Question struct {
 	Request []byte        // as JSON of package ivoa
 	Set     identity.UUID // the asking node's, to which the offers will belong
-	// Placement is the policy by which the user wants offers ranked.
-	Placement string
-	Priority  scheduling.Priority
-	// Auto, Moving and NoRestart set MoveHeader and RestartHeader.
-	Auto, Moving, NoRestart bool
-	// Share sets ShareHeader.
-	Share bool
-	// Sites are those that may run it; none: all. The site of a workflow needs them for its steps.
-	Sites []identity.NodeName
+	Options submit.Options
+	// Auto and Moving set MoveHeader.
+	Auto, Moving bool
 	// Deadline is how long the answers may take.
 	Deadline time.Duration
 	Wanted   Wanted
@@ -159,26 +144,12 @@ func (p *Peers) ask(ctx context.Context, caller identity.Caller, q Question, wan
 		return Answer{Err: why}
 	}
 	defer func() { p.crowd.leave(node, !IsFault(a.Err, Slow) && !IsFault(a.Err, Unreachable)) }()
-	header := http.Header{SetHeader: {q.Set.String()}}
-	if q.Placement != "" {
-		header.Set(PlacementHeader, q.Placement)
-	}
-	if q.Priority != scheduling.Normal {
-		header.Set(PriorityHeader, q.Priority.String())
-	}
+	header := submit.Header(q.Options)
+	header.Set(SetHeader, q.Set.String())
 	if q.Moving {
 		header.Set(MoveHeader, MoveNow)
 	} else if q.Auto {
 		header.Set(MoveHeader, MoveAuto)
-	}
-	if q.NoRestart {
-		header.Set(RestartHeader, "no")
-	}
-	if q.Share {
-		header.Set(ShareHeader, "proposal")
-	}
-	for _, site := range q.Sites {
-		header.Add(SiteHeader, string(site))
 	}
 	if caller.Proposal != "" {
 		header.Set(proposalHeader, caller.Proposal)

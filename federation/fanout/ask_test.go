@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"starling/api/submit"
 	"starling/federation/delegation"
 	"starling/federation/identity"
 )
@@ -44,7 +45,7 @@ func asking(to nodes) *Peers {
 var alice = identity.Caller{User: "alice", Proposal: "p1"}
 
 func question() Question {
-	return Question{Request: []byte(`{"a":1}`), Set: mint.New(1), Placement: "cheapest", Deadline: 2 * time.Second, Wanted: asked()}
+	return Question{Request: []byte(`{"a":1}`), Set: mint.New(1), Options: submit.Options{Placement: "cheapest"}, Deadline: 2 * time.Second, Wanted: asked()}
 }
 
 func TestAQuestionSaysWhoseItIsAndWhatFor(t *testing.T) {
@@ -52,7 +53,7 @@ func TestAQuestionSaysWhoseItIsAndWhatFor(t *testing.T) {
 	p := asking(nodes{"kth": func(r *http.Request) (int, string, error) {
 		assert.Equal(t, "/peer/api/requests", r.URL.Path)
 		assert.Equal(t, q.Set.String(), r.Header.Get(SetHeader))
-		assert.Equal(t, "cheapest", r.Header.Get(PlacementHeader))
+		assert.Equal(t, "cheapest", r.Header.Get(submit.PlacementHeader))
 		assert.Equal(t, "p1", r.Header.Get("Starling-Proposal"))
 		assert.Equal(t, base, r.Header.Get("Starling-Base"))
 		assert.Equal(t, "alice to kth", r.Header.Get("X-For"))

@@ -133,6 +133,7 @@ func ReadKept(view accounting.View, id identity.UUID) (*Kept, error) {
 	if origin := ledger.FindOrigin(view, id); origin != nil && err == nil {
 		k.Origin = new(store.Origin)
 		err = json.Unmarshal(origin, k.Origin)
+		k.Origin.RestoreOptions(k.Described)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("read what %s has recorded of job %s: %w", custody.Node, id, err)

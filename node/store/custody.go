@@ -6,6 +6,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"starling/api/ivoa"
+	"starling/api/submit"
 	"starling/federation/identity"
 )
 
@@ -18,8 +19,6 @@ type Custody struct {
 	Gone bool `json:"gone,omitzero"`
 	// Auto says that the broker chose its site, not its user: it may move to start sooner.
 	Auto bool `json:"auto,omitzero"`
-	// NoRestart says that its program must not be started twice.
-	NoRestart bool `json:"noRestart,omitzero"`
 	// Fixed says why it can never move; "": it can.
 	Fixed string `json:"fixed,omitzero"`
 	// Accepted is the price that its user accepted, if it has moved since.
@@ -28,10 +27,10 @@ type Custody struct {
 
 // Origin is what it takes to ask for a session again at another node.
 type Origin struct {
-	Request   jsontext.Value      `json:"request"` // as peers get it, without this node's defaults
-	Subject   Subject             `json:"subject"`
-	Placement string              `json:"placement,omitzero"`
-	Sites     []identity.NodeName `json:"sites,omitempty"`
+	Request jsontext.Value `json:"request"` // as peers get it, without this node's defaults
+	Subject Subject        `json:"subject"`
+	// Options are those of the submission. The session has the current ones.
+	submit.Options
 	// Email is the user's address, if the request asks for mail.
 	Email identity.Email `json:"email,omitzero"`
 }
@@ -50,18 +49,18 @@ const StepsPerEpoch = 1 << 30
 func Portable(s *Session) *Session {
 	p := &Session{
 		ID: s.ID, Name: s.Name, Kind: s.Kind, Summary: s.Summary, Labels: s.Labels, Part: s.Part, AcceptKey: s.AcceptKey,
-		Asked: s.Asked, Accepted: s.Accepted, Created: s.Created, Priority: s.Priority, Sites: s.Sites, Held: s.Held, HeldByOperator: s.HeldByOperator,
+		Asked: s.Asked, Accepted: s.Accepted, Created: s.Created, Options: s.Options, Held: s.Held, HeldByOperator: s.HeldByOperator,
 		Checkpoint: s.Checkpoint, Costs: s.Costs, Custody: s.Custody,
 		Plan: Plan{Resources: s.Plan.Resources, Machines: s.Plan.Machines, Duration: s.Plan.Duration, Simulated: s.Plan.Simulated, Unreserved: true},
 	}
 	p.Notify = WithoutAddresses(s.Notify)
-	p.Shared, p.RerunOf = s.Shared, s.RerunOf
+	p.RerunOf = s.RerunOf
 	for _, staging := range s.Staging {
 		if _, sent, _ := ivoa.ParseSent(staging.Location); sent {
 			p.Staging = append(p.Staging, Staging{Location: staging.Location})
 		}
 	}
-	if p.Predecessors, p.Placement = s.Predecessors, s.Placement; s.Deferred != nil {
+	if p.Predecessors = s.Predecessors; s.Deferred != nil {
 		p.Deferred = new(*s.Deferred)
 		p.Deferred.Refused = 0
 	}

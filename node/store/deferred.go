@@ -13,8 +13,6 @@ type Deferred struct {
 	// AfterAny are the predecessors that may end in any phase. None is taken out.
 	AfterAny []identity.UUID `json:"afterAny,omitempty"`
 	For      Subject         `json:"for"`
-	// Placement is the policy by which offers are ranked.
-	Placement string `json:"placement,omitzero"`
 	// ByOperator says that an operator submitted it, so it may be urgent. For has no such role.
 	ByOperator bool `json:"byOperator,omitzero"`
 	// Refused is since when all tries were refused; 0: the last was not.

@@ -4,6 +4,7 @@ import (
 	"starling/accounting"
 	"starling/api/despatch"
 	"starling/api/ivoa"
+	"starling/api/submit"
 	"starling/federation/identity"
 	"starling/scheduling"
 )
@@ -101,27 +102,22 @@ type Session struct {
 	// Deferred is set until a job with Predecessors is placed. An array has its own.
 	Deferred     *Deferred     `json:"deferred,omitempty"`
 	Predecessors []Predecessor `json:"predecessors,omitempty"`
-	// Placement is the policy by which such a job was placed, for its rerun.
-	Placement string `json:"placement,omitzero"`
 	// RerunOf is that of its request, which the record doesn't keep.
 	RerunOf string `json:"rerunOf,omitzero"`
 	// Remote says that a broker of another make runs it.
 	Remote *Remote `json:"remote,omitempty"`
-	// Sites are those that may run the parts of an array or a workflow; none: all.
-	Sites []identity.NodeName `json:"sites,omitempty"`
 
-	Priority    scheduling.Priority `json:"priority,omitzero"`
-	Interactive bool                `json:"interactive,omitzero"` // a user connects to it
-	TimeBound   bool                `json:"timeBound,omitzero"`   // the site's rules allow it at certain times only, so it is never queued
-	Held        bool                `json:"held,omitzero"`        // it doesn't start until it is released
+	submit.Options
+
+	Interactive bool `json:"interactive,omitzero"` // a user connects to it
+	TimeBound   bool `json:"timeBound,omitzero"`   // the site's rules allow it at certain times only, so it is never queued
+	Held        bool `json:"held,omitzero"`        // it doesn't start until it is released
 	// HeldByOperator says that only an operator can release it.
 	HeldByOperator bool    `json:"heldByOperator,omitzero"`
 	Front          bool    `json:"front,omitzero"` // an operator has moved it to the front of the queue
 	Custody        Custody `json:"custody,omitzero"`
 	// Notify is where its user is notified of its start and end.
 	Notify []NotifyTarget `json:"notify,omitempty"`
-	// Shared says that the members of the paying proposal may read it.
-	Shared bool `json:"shared,omitzero"`
 	// Absent is set in a session that was read from the record.
 	Absent *Absence `json:"-"`
 	// Outlook is set in the copy of a queued session that a reader gets.

@@ -128,7 +128,7 @@ func (q *checking) offline(a *cli.App, cmd *cobra.Command, request client.Reques
 		User: cmp.Or(q.whom.User, "nobody"), Groups: q.whom.Groups, Roles: []identity.Role{identity.RoleUser},
 		Proposal: cmp.Or(a.Proposal, a.Getenv("STARLING_PROPOSAL")), Subject: identity.Subject{Issuer: q.whom.Issuer},
 	}
-	return explain.Explainer{Name: identity.NodeName(c.Name), Policy: rules, Costs: costs, Offers: c.Offers, Urgent: c.Scheduling.Urgent}.Explain(as, &req, notices, request.Priority, at.UTC())
+	return explain.Explainer{Name: identity.NodeName(c.Name), Policy: rules, Costs: costs, Offers: c.Offers, Urgent: c.Scheduling.Urgent}.Explain(as, &req, notices, request.Options.Priority, at.UTC())
 }
 
 // printCheck shows a decision and how it was come to.

@@ -42,7 +42,7 @@ func (svc *Service) drain(tx *engine.Tx, c store.Closure) {
 }
 
 func afterStop(s *store.Session) string {
-	if s.Custody.NoRestart {
+	if s.NoRestart {
 		return "fails, since it must not run twice"
 	}
 	return "will run again"

@@ -17,14 +17,14 @@ import (
 
 // triesLeft reports whether a session may be despatched once more.
 func (svc *Service) triesLeft(s *store.Session) bool {
-	return !store.Terminal(s.Phase) && !s.Custody.NoRestart && (s.Tries < svc.Sessions.Attempts || wasPreempted(s))
+	return !store.Terminal(s.Phase) && !s.NoRestart && (s.Tries < svc.Sessions.Attempts || wasPreempted(s))
 }
 
 // mayTryAgain decides whether a session that its executor gave up is to be
 // despatched again.
 func (a *Attempt) mayTryAgain(s *store.Session, c despatch.Completion) bool {
 	if wasPreempted(s) {
-		return !achieved(c) && !s.Custody.NoRestart
+		return !achieved(c) && !s.NoRestart
 	}
 	return c.Failure != nil && (c.Failure.Retry || a.wasCutOff(s)) && (c.Outcome == despatch.Failed || c.Outcome == despatch.Abandoned) &&
 		(a.Stop == nil || a.Stop.Reason == despatch.StopMachineFailed) && a.svc.triesLeft(s)

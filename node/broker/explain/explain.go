@@ -6,6 +6,7 @@ import (
 
 	"starling/accounting"
 	"starling/api/ivoa"
+	"starling/api/submit"
 	"starling/federation/identity"
 	"starling/node/audit"
 	"starling/node/broker/offers"
@@ -64,7 +65,7 @@ func (e Explainer) Explain(as identity.Caller, req *ivoa.ExecutionRequest, notic
 	if err != nil {
 		return nil, err
 	}
-	check := e.explain(as, &offers.Inquiry{Parsed: *parsed, Priority: priority}, at, policy.NewTally(e.Policy))
+	check := e.explain(as, &offers.Inquiry{Parsed: *parsed, Options: submit.Options{Priority: priority}}, at, policy.NewTally(e.Policy))
 	check.Offline = true
 	return check, nil
 }
@@ -88,7 +89,7 @@ func (svc *Service) CheckPolicy(ctx context.Context, caller identity.Caller, who
 	e := Explainer{svc.Name, svc.Policy(), svc.Costs(), svc.Offers, svc.Scheduling().Urgent}
 	var check *PolicyCheck
 	svc.Engine.Decide(func(tx *engine.Tx) {
-		check = e.explain(as, &offers.Inquiry{Parsed: *parsed, Priority: priority}, at, svc.booking.Tally(tx))
+		check = e.explain(as, &offers.Inquiry{Parsed: *parsed, Options: submit.Options{Priority: priority}}, at, svc.booking.Tally(tx))
 	})
 	return check, nil
 }

@@ -52,7 +52,7 @@ func (svc *Service) whyStays(ctx context.Context, array *store.Session, run iden
 	switch {
 	case !array.Custody.Kept:
 		return "jobs didn't move in this federation when the array was accepted", nil
-	case array.Custody.NoRestart:
+	case array.NoRestart:
 		return "it must not run twice", nil
 	}
 	k, err := svc.Kept(ctx, run)

@@ -12,7 +12,7 @@ import (
 	"starling/accounting"
 	"starling/api/despatch"
 	"starling/api/ivoa"
-	"starling/federation/fanout"
+	"starling/api/submit"
 	"starling/federation/identity"
 	"starling/federation/text"
 	"starling/federation/tracing"
@@ -31,10 +31,9 @@ import (
 	"starling/scheduling/placement"
 )
 
-// Asking is how a question is to be answered.
+// Asking is the options of a request, and the circumstances in which it is made. Only the options stay with the job.
 type Asking struct {
-	// Placement names the policy by which offers are ranked; "": the node's own.
-	Placement string
+	submit.Options
 	// For is the offer set that another node puts together, and asks for.
 	For identity.UUID
 	// AtOnce says that the best offer is accepted as soon as it is made: it needs no share of
@@ -42,19 +41,12 @@ type Asking struct {
 	AtOnce bool
 	// InheritedSites says that Sites come from an earlier request, so some may have left the federation since.
 	InheritedSites bool
-	// Sites are those that may make offers; none: all.
-	Sites    []identity.NodeName
-	Priority scheduling.Priority
 	// MayBeUrgent says that the right to be urgent was checked for the array or workflow that the request is part of.
 	MayBeUrgent bool
 	// Auto says that the peer who asks will accept the best offer for its user, so the session may move later.
 	Auto bool
 	// Moving says that the request is for a session that waits elsewhere. It gets no room that the user's other offers hold.
 	Moving bool
-	// NoRestart says that the program must not be started twice.
-	NoRestart bool
-	// Share lets the members of the paying proposal read the session.
-	Share bool
 	// Forwarded says that a broker passes the request on, so no further broker is asked.
 	Forwarded bool
 	// Heard, if not nil, is told what other sites say as each of them has, before the answer is
@@ -85,21 +77,19 @@ type Inquiry struct {
 	Lent  bool
 	lacks error // why the user can't lend a token with which programs are run as hers
 
-	Priority scheduling.Priority
+	submit.Options
 
 	atOnce  bool
 	moving  bool
-	shared  bool
 	custody store.Custody
 	origin  []byte
 	set     identity.UUID // of the answer
 	policy  placement.Policy
-	Asked   store.For           // by whom, where another node asks
-	plain   []byte              // the request as JSON, as it came; nil: no other node is asked
-	keeper  identity.Tag        // of the node with the storage that is to be used again; zero: none
-	sites   []identity.NodeName // that may make offers; none: all
-	heard   func(SiteAnswer)    // is told of others' answers; nil: nobody is
-	Others  others              // what other nodes say
+	Asked   store.For        // by whom, where another node asks
+	plain   []byte           // the request as JSON, as it came; nil: no other node is asked
+	keeper  identity.Tag     // of the node with the storage that is to be used again; zero: none
+	heard   func(SiteAnswer) // is told of others' answers; nil: nobody is
+	Others  others           // what other nodes say
 
 	notifications request.NotifyPlan
 
@@ -123,8 +113,8 @@ func (svc *Service) Inquire(ctx context.Context, caller identity.Caller, req *iv
 	if err != nil {
 		return nil, err
 	}
-	if how.Share && caller.Proposal == "" {
-		return nil, &problem.Problem{Code: problem.CodeInvalid, Field: fanout.ShareHeader,
+	if how.Shared && caller.Proposal == "" {
+		return nil, &problem.Problem{Code: problem.CodeInvalid, Field: submit.ShareHeader,
 			Detail: "a job is shared with the proposal that pays for it, and none pays for this one: add --proposal NAME (`starling whoami` lists yours)"}
 	}
 	if how.InheritedSites || how.Moving {
@@ -157,8 +147,8 @@ func (svc *Service) Inquire(ctx context.Context, caller identity.Caller, req *iv
 	}
 	q := &Inquiry{
 		svc:    svc,
-		Parsed: *parsed, atOnce: how.AtOnce, set: svc.Mint.New(svc.Now()), policy: placed, Asked: asked, plain: plain, keeper: keeper, sites: how.Sites, heard: how.Heard, trace: caller.Trace,
-		Priority: how.Priority, shared: how.Share,
+		Parsed: *parsed, atOnce: how.AtOnce, set: svc.Mint.New(svc.Now()), policy: placed, Asked: asked, plain: plain, keeper: keeper, heard: how.Heard, trace: caller.Trace,
+		Options: how.Options,
 	}
 	if svc.asksBrokers(caller, how) {
 		q.forBrokers = plain
@@ -166,7 +156,7 @@ func (svc *Service) Inquire(ctx context.Context, caller identity.Caller, req *iv
 	if q.moving = how.Moving; keeps {
 		q.prepareCustody(caller, plain, how)
 	}
-	if q.custody.Auto, q.custody.NoRestart = how.AtOnce || how.Auto, how.NoRestart; !svc.AsksOthers(caller) {
+	if q.custody.Auto = how.AtOnce || how.Auto; !svc.AsksOthers(caller) {
 		q.plain = nil
 	}
 	if !caller.Run.IsZero() {
@@ -210,7 +200,7 @@ func (svc *Service) Inquire(ctx context.Context, caller identity.Caller, req *iv
 func (svc *Service) asking(caller identity.Caller, how Asking) (placement.Policy, store.For, error) {
 	policy, err := placement.ByName(cmp.Or(how.Placement, svc.Placement.Policy))
 	if err != nil {
-		return nil, store.For{}, &problem.Problem{Code: problem.CodeInvalid, Field: "Starling-Placement", Detail: err.Error()}
+		return nil, store.For{}, &problem.Problem{Code: problem.CodeInvalid, Field: submit.PlacementHeader, Detail: err.Error()}
 	}
 	if how.For.IsZero() {
 		return policy, store.For{}, nil
@@ -464,9 +454,8 @@ func (q *Inquiry) offer(set *store.OfferSet, p scheduling.Proposal) *store.Sessi
 			Bytes: q.Bytes, Label: string(p.Label),
 			Unreserved: p.Commitment != scheduling.Reservation, Queued: p.Commitment == scheduling.QueuePlace,
 		},
-		Priority: q.Priority, Interactive: q.interactive(), Shared: q.shared,
+		Options: q.Options, Interactive: q.interactive(), RerunOf: q.Request.RerunOf,
 	}
-	s.Sites, s.RerunOf = q.sites, q.Request.RerunOf
 	s.Summary = store.Summary(q.Request.Executable)
 	s.Labels = request.Labels(q.Request.Executable)
 	s.Expires = min(s.Expires, max(s.Plan.Latest, s.Plan.Start))

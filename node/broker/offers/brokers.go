@@ -47,7 +47,7 @@ func (q *Inquiry) askBrokers(ctx context.Context) {
 	for i, b := range q.svc.Brokers {
 		a := &q.brokers[i]
 		a.broker = b
-		named := slices.Contains(q.sites, b.Name) // then the user knows what she gets, and waits for it
+		named := slices.Contains(q.Sites, b.Name) // then the user knows what she gets, and waits for it
 		switch trouble := b.Health().Trouble; {
 		case !q.mayOffer(b.Name):
 		case q.svc.isNode(b.Name):
@@ -87,7 +87,7 @@ func (q *Inquiry) brokerRequest() (*foreign.Request, error) {
 		return nil, errors.New("the IVOA API has no priorities")
 	case slices.ContainsFunc(q.Request.Data, func(d ivoa.DataResource) bool { return d.Place().Only != "" }):
 		return nil, errors.New("the IVOA API can't name one file of a dataset")
-	case q.custody.NoRestart:
+	case q.NoRestart:
 		return nil, errors.New("the IVOA API can't promise that a program starts only once")
 	case q.Lent || slices.Contains(q.DataKinds, despatch.KindDataToken):
 		return nil, errors.New("the request needs a token of yours, which no broker of another make gets")

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"starling/api/ivoa"
+	"starling/api/submit"
 	"starling/federation/digest"
 	"starling/federation/fanout"
 	"starling/federation/identity"
@@ -58,10 +59,11 @@ func (svc *Service) AskOthers(ctx context.Context, caller identity.Caller, q *In
 	var nodes []identity.NodeName
 	nodes, q.Others.left = q.whomToAsk()
 	span.Count(tracing.Asked, len(nodes))
+	options := q.Options
+	options.Placement = q.policy.Name() // a peer's default may differ
 	q.Others.answers = svc.Network.Ask(traced, caller, fanout.Question{
-		Request: q.plain, Set: q.set, Placement: q.policy.Name(), Deadline: svc.Placement.Deadline, Wanted: q.wanted(), Heard: q.hear,
-		Priority: q.Priority, Sites: q.sites, Auto: q.custody.Auto, Moving: q.moving, NoRestart: q.custody.NoRestart,
-		Share: q.shared,
+		Request: q.plain, Set: q.set, Deadline: svc.Placement.Deadline, Wanted: q.wanted(), Heard: q.hear,
+		Options: options, Auto: q.custody.Auto, Moving: q.moving,
 	}, nodes)
 	for i := range q.Others.answers {
 		q.leaveOld(&q.Others.answers[i])
@@ -103,18 +105,12 @@ func (q *Inquiry) ignoredBy(offer *ivoa.Session) string {
 	switch {
 	case offer.PartOf != q.Request.PartOf: // nobody would find the run there
 		return "the runs of arrays"
-	case q.custody.NoRestart && !offer.NoRestart:
-		return "programs that must not run twice"
 	case q.ignoresNotifications(offer):
 		return "notifications"
-	case q.shared && offer.SharedWith == "":
-		return "shared jobs"
-	case offer.Priority != string(q.Priority):
-		return "the priority " + q.Priority.String()
-	case q.Kind == ivoa.KindWorkflow && len(q.sites) > 0 && offer.Waiting == nil: // both came with one release
+	case q.Kind == ivoa.KindWorkflow && len(q.Sites) > 0 && offer.Waiting == nil: // both came with one release
 		return "workflows whose steps must stay at certain sites"
 	}
-	return ""
+	return submit.Ignored(q.Options, offer)
 }
 
 // CostsOfBest is what the best offer of an answer costs.

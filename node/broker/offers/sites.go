@@ -49,10 +49,10 @@ func (svc *Service) remainingSites(caller identity.Caller, named []identity.Node
 
 // mayOffer reports whether a site is one of those that are to make offers.
 func (q *Inquiry) mayOffer(site identity.NodeName) bool {
-	return len(q.sites) == 0 || slices.Contains(q.sites, site)
+	return len(q.Sites) == 0 || slices.Contains(q.Sites, site)
 }
 
-func (q *Inquiry) wantedSites() string { return listed(q.sites) }
+func (q *Inquiry) wantedSites() string { return listed(q.Sites) }
 
 func listed(names []identity.NodeName) string {
 	texts := make([]string, len(names))
@@ -64,7 +64,7 @@ func listed(names []identity.NodeName) string {
 
 // onlySites parts the nodes that may make offers from the others.
 func (q *Inquiry) onlySites(known []digest.Known) (wanted []digest.Known, others []left) {
-	if len(q.sites) == 0 {
+	if len(q.Sites) == 0 {
 		return known, nil
 	}
 	for _, k := range known {

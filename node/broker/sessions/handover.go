@@ -127,8 +127,7 @@ func (svc *Service) takeOffer(tx *engine.Tx, offer *store.Session, f billing.Fun
 func underIdentityOf(offer, was *store.Session) *store.Session {
 	s := new(*offer)
 	s.ID, s.Created, s.Part, s.AcceptKey, s.Asked, s.Accepted = was.ID, was.Created, was.Part, was.AcceptKey, was.Asked, was.Accepted
-	s.Sites, s.Checkpoint, s.Custody, s.Shared, s.Predecessors = was.Sites, was.Checkpoint, was.Custody, was.Shared, was.Predecessors
-	s.Placement = was.Placement
+	s.Options, s.Checkpoint, s.Custody, s.Predecessors = was.Options, was.Checkpoint, was.Custody, was.Predecessors
 	return s
 }
 

@@ -1,31 +1,26 @@
 package sessions
 
 import (
-	"cmp"
 	"context"
 	"slices"
 
 	"github.com/go-json-experiment/json/jsontext"
 
 	"starling/api/ivoa"
+	"starling/api/submit"
 	"starling/federation/identity"
 	"starling/node/broker/request"
 	"starling/node/problem"
 	"starling/node/site"
 	"starling/node/store"
-	"starling/scheduling"
 )
 
 // Submission is all that it takes to submit a session again.
 type Submission struct {
-	Request   jsontext.Value      `json:"request"`
-	Phase     ivoa.SessionPhase   `json:"phase"`
-	Sites     []identity.NodeName `json:"sites,omitempty"`
-	Priority  scheduling.Priority `json:"priority,omitempty"`
-	Placement string              `json:"placement,omitempty"`
-	NoRestart bool                `json:"noRestart,omitzero"`
-	Proposal  string              `json:"proposal,omitempty"`
-	Shared    bool                `json:"shared,omitzero"`
+	Request  jsontext.Value    `json:"request"`
+	Phase    ivoa.SessionPhase `json:"phase"`
+	Proposal string            `json:"proposal,omitempty"`
+	submit.Options
 	// UploadsAt is a node that has had a copy of its uploads.
 	UploadsAt identity.NodeName `json:"uploadsAt,omitempty"`
 }
@@ -39,24 +34,20 @@ func (svc *Service) Submission(ctx context.Context, caller identity.Caller, id i
 	if string(s.Owners.User.ID) != caller.User {
 		return nil, problem.New(problem.CodeForbidden, "only its owner can get the request of job %s, or run it again", id)
 	}
-	origin := new(store.Origin)
 	if !site.HasRequest(s) {
-		if origin, err = svc.copiedOrigin(ctx, s); err != nil {
+		origin, err := svc.copiedOrigin(ctx, s)
+		if err != nil {
 			return nil, err
 		}
 		s.Absent = &store.Absence{Request: origin.Request}
+		origin.RestoreOptions(s)
 	}
 	req, err := svc.SubmittedRequestOf(s)
 	if err != nil {
 		return nil, err
 	}
 	request.Unparse(req)
-	sub := &Submission{Phase: s.Phase, Sites: s.Sites, Priority: s.Priority, NoRestart: s.Custody.NoRestart, Proposal: string(s.Owners.Proposal.ID), Shared: s.Shared}
-	sub.Placement = s.Placement
-	if d := store.DeferredOf(s); d != nil {
-		sub.Placement = d.Placement
-	}
-	sub.Placement, sub.UploadsAt = cmp.Or(sub.Placement, origin.Placement), svc.uploadsAt(ctx, s)
+	sub := &Submission{Phase: s.Phase, Options: s.Options, Proposal: string(s.Owners.Proposal.ID), UploadsAt: svc.uploadsAt(ctx, s)}
 	sub.Request, err = ivoa.Encode(ivoa.JSON, req)
 	return sub, err
 }

@@ -42,7 +42,7 @@ const notPlacedYet = "it is placed when the jobs before it have ended"
 
 // deferJob turns the draft of a single job into a deferred one.
 func (svc *Service) deferJob(tx *engine.Tx, s *store.Session, q *offers.Inquiry, tried *store.OfferSet) {
-	s.Deferred, s.Placement, s.Array = &s.Array.Deferred, s.Array.Placement, nil
+	s.Deferred, s.Array = &s.Array.Deferred, nil
 	for _, id := range s.Deferred.After {
 		s.Predecessors = append(s.Predecessors, store.Predecessor{ID: id})
 	}

@@ -95,9 +95,9 @@ func (svc *Service) usableKey(ctx context.Context, s *store.Session, key string)
 		}
 		if next.IsZero() {
 			switch lost := svc.lossOf(ctx, s, offer); {
-			case lost == nil || s.Custody.NoRestart && !lost.final:
+			case lost == nil || s.NoRestart && !lost.final:
 				return key, nil
-			case s.Custody.NoRestart:
+			case s.NoRestart:
 				return "", unusable{problem.New(problem.CodeConflict, "%s, and it must not run twice", lost.reason)}
 			}
 		}
@@ -126,7 +126,7 @@ func (svc *Service) replaceLost(ctx context.Context, s *store.Session, run store
 		})
 	case store.Terminal(s.Phase):
 		end(ivoa.SessionCancelled, "")
-	case s.Custody.NoRestart:
+	case s.NoRestart:
 		end(ivoa.SessionFailed, ", and it must not run twice")
 	case !s.Held:
 		if why := svc.makeAgain(ctx, s, run, lost.reason); why != "" {

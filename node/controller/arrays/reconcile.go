@@ -182,8 +182,7 @@ func (svc *Service) accept(ctx context.Context, s *store.Session, request *ivoa.
 	} else if err != nil {
 		return run, err
 	}
-	how := offers.Asking{Placement: s.Array.Placement, Sites: s.Sites, Priority: s.Priority, MayBeUrgent: s.Array.ByOperator, NoRestart: s.Custody.NoRestart}
-	how.Share, how.InheritedSites = s.Shared, true
+	how := offers.Asking{Options: s.Options, InheritedSites: true, MayBeUrgent: s.Array.ByOperator}
 	made, err := svc.sessions.Direct(ctx, caller, request, nil, key, how)
 	if err != nil {
 		return run, err

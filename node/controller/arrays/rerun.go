@@ -66,8 +66,8 @@ func (svc *Service) Rerun(ctx context.Context, caller identity.Caller, id identi
 		}
 	}
 	svc.redirectUploads(request, sub.UploadsAt)
-	how := offers.Asking{Placement: sub.Placement, Sites: sub.Sites, InheritedSites: true, Priority: sub.Priority, NoRestart: sub.NoRestart}
-	how.Share = sub.Shared && caller.Proposal == sub.Proposal // never with another proposal than before
+	how := offers.Asking{Options: sub.Options, InheritedSites: true}
+	how.Shared = sub.Shared && caller.Proposal == sub.Proposal // never with another proposal than before
 	return svc.Direct(ctx, caller, request, nil, key, how)
 }
 

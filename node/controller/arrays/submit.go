@@ -95,9 +95,9 @@ func (svc *Service) accepted(ctx context.Context, caller identity.Caller, reques
 		s.Components = append(s.Components, svc.Mint.New(s.Created))
 	}
 	var origin []byte
-	if s.Custody.NoRestart, s.Custody.Kept = how.NoRestart, svc.KeepsSessions(); s.Custody.Kept {
+	if s.Custody.Kept = svc.KeepsSessions(); s.Custody.Kept {
 		origin, s.Custody.Fixed = site.EncodeOrigin(store.Origin{
-			Request: set.Request, Subject: s.Array.For, Placement: how.Placement, Sites: how.Sites, Email: asked.EmailFor(request.Notify, caller.Subject.Email),
+			Request: set.Request, Subject: s.Array.For, Options: how.Options, Email: asked.EmailFor(request.Notify, caller.Subject.Email),
 		}, svc.Name)
 		if s.Array.Unlisted { // another node might number them differently
 			s.Custody.Fixed = "its files are listed when it starts, and only " + string(svc.Name) + " has that list"
@@ -224,10 +224,10 @@ type draft struct {
 // newArray reads what the timing of a request asks for. It writes the files that it finds into the timing.
 func (svc *Service) newArray(ctx context.Context, caller identity.Caller, request *ivoa.ExecutionRequest, how offers.Asking) (d draft, err error) {
 	now, timing := svc.Now(), Wanted(request)
-	a := &store.Array{Deferred: store.Deferred{For: store.SubjectOf(caller), Placement: how.Placement, ByOperator: caller.Has(identity.RoleOperator)}, Total: 1}
+	a := &store.Array{Deferred: store.Deferred{For: store.SubjectOf(caller), ByOperator: caller.Has(identity.RoleOperator)}, Total: 1}
 	d.session = &store.Session{
 		ID: svc.Mint.New(now), Created: now, Asked: caller.Trace, Accepted: caller.Trace, Span: caller.Span, Array: a,
-		Priority: how.Priority, Sites: how.Sites, Shared: how.Share, RerunOf: request.RerunOf,
+		Options: how.Options, RerunOf: request.RerunOf,
 	}
 	if d.unfinished, err = svc.readAfter(ctx, caller, request, a); err != nil {
 		return d, err

@@ -40,8 +40,7 @@ func (svc *Service) requestOf(k *site.Kept) (r moveRequest, err error) {
 	if r.body, err = site.DecodeRequest(&store.OfferSet{ID: s.ID, Request: k.Origin.Request}); err != nil {
 		return r, err
 	}
-	r.how = offers.Asking{Placement: k.Origin.Placement, Sites: k.Origin.Sites, Priority: s.Priority, NoRestart: s.Custody.NoRestart}
-	r.how.Share = s.Shared
+	r.how.Options = s.Options
 	if s.Deferred != nil {
 		r.how.MayBeUrgent = s.Deferred.ByOperator && k.Node == accounting.NodeName(svc.Name)
 	} else {

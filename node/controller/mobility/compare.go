@@ -162,10 +162,10 @@ func (svc *Service) update(tx *engine.Tx, s *store.Session, r recorded) {
 	case r.started(s) && r.charged:
 		tx.Record(svc.fail(r.kept, resultsLost))
 		svc.supersede(tx, s, true)
-	case r.started(s) && s.Custody.NoRestart:
+	case r.started(s) && s.NoRestart:
 		tx.Record(svc.fail(r.kept, noRestart))
 		svc.supersede(tx, s, true)
-	case r.replanned(s) && r.kept.Origin != nil && !r.charged && !(s.Custody.NoRestart && r.attempts > 0):
+	case r.replanned(s) && r.kept.Origin != nil && !r.charged && !(s.NoRestart && r.attempts > 0):
 		tx.Record(svc.move(r.kept, svc.Name, identity.UUID{}, svc.storeLost()))
 		svc.supersede(tx, s, true)
 	default:

@@ -156,7 +156,7 @@ func (svc *Service) stays(ctx context.Context, k *site.Kept) (why string, err er
 	switch {
 	case k.Origin == nil || k.Described.Custody.Fixed != "":
 		return k.Described.Custody.Fixed, nil
-	case k.Described.Custody.NoRestart: // a site that is only cut off may be running it, or starting its runs
+	case k.Described.NoRestart: // a site that is only cut off may be running it, or starting its runs
 		return noRestart, nil
 	}
 	err = svc.Record.View(ctx, func(view accounting.View) error {

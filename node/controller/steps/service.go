@@ -9,7 +9,6 @@ package steps
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,6 +17,7 @@ import (
 	"time"
 
 	"starling/api/ivoa"
+	"starling/api/submit"
 	"starling/federation/identity"
 	"starling/federation/text"
 	"starling/node/broker/offers"
@@ -161,21 +161,17 @@ func (svc *Service) Refused(run identity.Run, name, reason string) {
 	})
 }
 
-// inherit gives a step the priority of its workflow, unless it has its own, and keeps it at the workflow's sites.
+// inherit gives a step each option of its workflow that it doesn't set itself, and keeps it at the workflow's sites.
 func (svc *Service) inherit(run identity.Run, how offers.Asking) (offers.Asking, error) {
 	var flow *store.Session
 	svc.Engine.Decide(func(tx *engine.Tx) { flow = tx.Session(run.Session) })
 	if flow == nil {
 		return how, errEnded
 	}
-	how.Priority, how.MayBeUrgent = cmp.Or(how.Priority, flow.Priority), flow.Priority == scheduling.Urgent
-	how.NoRestart = how.NoRestart || flow.Custody.NoRestart
-	how.Share = flow.Shared
-	switch {
-	case len(flow.Sites) == 0:
-	case len(how.Sites) == 0:
-		how.Sites, how.InheritedSites = flow.Sites, true
-	default:
+	how.InheritedSites, how.MayBeUrgent = len(how.Sites) == 0, flow.Priority == scheduling.Urgent
+	how.Options = submit.WithDefaults(how.Options, flow.Options)
+	how.Shared = flow.Shared // an engine can't share what its user hasn't
+	if len(flow.Sites) > 0 {
 		how.Sites = slices.DeleteFunc(slices.Clone(how.Sites), func(site identity.NodeName) bool { return !slices.Contains(flow.Sites, site) })
 		if len(how.Sites) == 0 {
 			return how, &problem.Problem{Code: problem.CodeInvalid, Field: "site", Detail: fmt.Sprintf("the step names none of its workflow's sites, %s", flow.Sites)}

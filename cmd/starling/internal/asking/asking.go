@@ -16,13 +16,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"starling/api/ivoa"
+	"starling/api/submit"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/client"
 	"starling/cmd/starling/internal/display"
 	"starling/cmd/starling/internal/request"
 	"starling/cmd/starling/internal/request/workflow"
 	"starling/cmd/starling/internal/sending"
-	"starling/scheduling"
 	"starling/scheduling/placement"
 )
 
@@ -42,12 +42,9 @@ type Request struct {
 	Print   bool
 	// arguments are those for a workflow's engine.
 	arguments []string
-	// placement is the policy by which offers are ranked.
-	placement string
-	priority  string
-	noRestart bool
-	share     bool
-	sites     []string
+	options   submit.Options
+	// sites are options.Sites as they were typed.
+	sites []string
 	// Input says when the program gets this one's standard input.
 	Input sending.Input
 	Wish  request.Wish
@@ -68,10 +65,10 @@ func (q *Request) Flags(cmd *cobra.Command) {
 	f.StringVar(&q.parameters, "params", "", "file with the parameters of a workflow, in YAML or JSON")
 	f.StringVar(&q.engine, "engine", "", "engine that runs a workflow, such as toil-cwl-runner (default: the site's choice)")
 	f.BoolVar(&q.Print, "print-request", false, "print the request and don't send it")
-	f.StringVar(&q.placement, "placement", "", "how offers are ranked: "+strings.Join(placement.Names(), ", ")+" (default: the node's choice)")
-	f.StringVar(&q.priority, "priority", "", "low (may be preempted), normal or urgent (if the site allows it)")
-	f.BoolVar(&q.noRestart, "no-restart", false, "never start the program a second time, whatever is lost")
-	f.BoolVar(&q.share, "share", false, "let the members of the paying proposal read the job, its logs and its files")
+	f.StringVar(&q.options.Placement, "placement", "", "how offers are ranked: "+strings.Join(placement.Names(), ", ")+" (default: the node's choice)")
+	f.StringVar((*string)(&q.options.Priority), "priority", "", "low (may be preempted), normal or urgent (if the site allows it)")
+	f.BoolVar(&q.options.NoRestart, "no-restart", false, "never start the program a second time, whatever is lost")
+	f.BoolVar(&q.options.Shared, "share", false, "let the members of the paying proposal read the job, its logs and its files")
 	f.StringSliceVar(&q.sites, "site", nil, "run it only at these sites: NAME[,NAME]")
 	f.StringVar(&q.Wish.Name, "name", "", "name of the job")
 	f.StringVar(&q.Wish.Image, "image", "", "container image or SIF file to run the command in (default: no container)")
@@ -110,23 +107,28 @@ func (q *Request) ArrayFlags(cmd *cobra.Command) {
 
 // Build reads or builds the request, and adds the options that are sent as headers.
 func (q *Request) Build(a *cli.App, cmd *cobra.Command, command []string) (client.Request, error) {
-	if _, err := placement.ByName(q.placement); err != nil {
-		return client.Request{}, cli.Usage("%s", q.located(fmt.Errorf("--placement: %w", err)))
-	}
-	priority, err := scheduling.ParsePriority(q.priority)
-	if err != nil {
-		return client.Request{}, cli.Usage("%s", q.located(fmt.Errorf("--priority: %w", err)))
-	}
-	if err := cli.CheckSites(cmd, q.sites); err != nil {
+	if err := q.checkOptions(cmd); err != nil {
 		return client.Request{}, err
 	}
 	if err := q.expandPlaces(cmd.Context(), a); err != nil {
 		return client.Request{}, err
 	}
 	req, err := q.document(a, cmd, command)
-	req.Share = q.share
-	req.Placement, req.Priority, req.Sites, req.NoRestart = q.placement, priority, q.sites, q.noRestart
+	req.Options = q.options
 	return req, err
+}
+
+// checkOptions reads the options as the node will, before anything is uploaded.
+func (q *Request) checkOptions(cmd *cobra.Command) (err error) {
+	if err := cli.CheckSites(cmd, q.sites); err != nil {
+		return err
+	}
+	header := submit.Header(q.options)
+	header[submit.SiteHeader] = q.sites
+	if q.options, err = submit.Parse(header); err != nil {
+		return cli.Usage("%s", q.located(err))
+	}
+	return nil
 }
 
 // document reads or builds the body of the request.
@@ -323,14 +325,8 @@ func (q *Request) Ask(ctx context.Context, a *cli.App, cmd *cobra.Command, comma
 
 // heeded reports an error if a node of an earlier release has ignored a part of the request.
 func (q *Request) heeded(s *ivoa.Session) error {
-	if priority, _ := scheduling.ParsePriority(q.priority); s.Priority != string(priority) {
-		return errors.New("this node's release is too old for --priority: ask another node")
-	}
-	if q.share && s.SharedWith == "" {
-		return errors.New("this node's release is too old for --share: ask another node")
-	}
-	if q.noRestart && !s.NoRestart {
-		return errors.New("this node's release is too old for --no-restart: ask another node")
+	if flag := submit.Ignored(q.options, s); flag != "" {
+		return fmt.Errorf("this node's release is too old for %s: ask another node", flag)
 	}
 	if site := s.Row().Site; len(q.sites) > 0 && (s.Array == nil && !slices.Contains(q.sites, site) || s.Array != nil && len(s.Array.Sites) == 0) {
 		return errors.New("this node's release is too old for --site: ask another node")

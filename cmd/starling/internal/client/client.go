@@ -29,16 +29,6 @@ import (
 // ProposalHeader names the proposal that pays for what is asked.
 const ProposalHeader = "Starling-Proposal"
 
-// PlacementHeader names the policy by which offers are ranked.
-const PlacementHeader = "Starling-Placement"
-
-// The headers with the priority of a request, the sites that may run it, and whether it may be started again.
-const (
-	PriorityHeader = "Starling-Priority"
-	SiteHeader     = "Starling-Site"
-	RestartHeader  = "Starling-Restart"
-)
-
 // maxAnswer bounds the size of an answer that is read into memory, in bytes: a
 // page of a thousand sessions has some megabytes.
 const maxAnswer = 64 << 20

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/url"
 
+	"starling/api/submit"
 	"starling/federation/backoff"
 	"starling/node/data/transfer"
 )
@@ -92,7 +93,7 @@ func (c *Client) copyFrom(ctx context.Context, id, output string, follow bool, a
 		return 0, err
 	}
 	defer resp.Body.Close()
-	site := resp.Header.Get(SiteHeader)
+	site := resp.Header.Get(submit.SiteHeader)
 	if at.site != "" && site != at.site { // it has moved, and this is another attempt
 		at.offset = 0
 	}

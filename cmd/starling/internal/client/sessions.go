@@ -14,7 +14,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"starling/api/ivoa"
-	"starling/scheduling"
+	"starling/api/submit"
 )
 
 // answerLimits bound the documents of a node, which are larger than requests.
@@ -22,35 +22,15 @@ var answerLimits = ivoa.Limits{Bytes: maxAnswer, Depth: 64, Entries: 1_000_000, 
 
 // Request is a request as its author wrote it.
 type Request struct {
-	Media ivoa.Media
-	Body  []byte
-	// Placement is the policy by which offers are ranked; empty leaves it to the node.
-	Placement string
-	Priority  scheduling.Priority
-	NoRestart bool
-	Share     bool
-	// Sites may run it; none: all.
-	Sites []string
+	Media   ivoa.Media
+	Body    []byte
+	Options submit.Options
 }
 
 // post is the call that sends a request.
 func (r Request) post(path string) call {
-	header := http.Header{"Prefer": {"wait=0"}} // the command waits for catalogues itself, and says so
-	if r.Placement != "" {
-		header.Set(PlacementHeader, r.Placement)
-	}
-	if r.Share {
-		header.Set(ShareHeader, "proposal")
-	}
-	if r.NoRestart {
-		header.Set(RestartHeader, "no")
-	}
-	if r.Priority != scheduling.Normal {
-		header.Set(PriorityHeader, r.Priority.String())
-	}
-	if len(r.Sites) > 0 {
-		header.Set(SiteHeader, strings.Join(r.Sites, ","))
-	}
+	header := submit.Header(r.Options)
+	header.Set("Prefer", "wait=0") // the command waits for catalogues itself, and says so
 	return call{method: http.MethodPost, path: path, media: r.Media.String(), body: r.Body, header: header}
 }
 

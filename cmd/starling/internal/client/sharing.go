@@ -9,9 +9,6 @@ import (
 	"starling/api/ivoa"
 )
 
-// ShareHeader is "proposal" for a job that the members of the paying proposal may read.
-const ShareHeader = "Starling-Share"
-
 // SetShared shares a session with its proposal, or makes it private, and returns it as it is then.
 func (c *Client) SetShared(ctx context.Context, id string, shared bool) (*ivoa.Session, error) {
 	session, fits, err := c.update(ctx, id, ivoa.SetShared(shared))

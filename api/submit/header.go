@@ -1,0 +1,61 @@
+package submit
+
+import (
+	"net/http"
+	"reflect"
+	"strings"
+
+	"starling/api/ivoa"
+)
+
+// InvalidError says which option has a bad value.
+type InvalidError struct {
+	Flag, Header string
+	Err          error
+}
+
+func (e *InvalidError) Error() string { return e.Flag + ": " + e.Err.Error() }
+
+// Parse reads and checks the options of a request. The error is an *InvalidError.
+func Parse(header http.Header) (o Options, err error) {
+	for _, row := range table() {
+		if values := header.Values(row.header); len(values) > 0 {
+			if err := row.parse(&o, strings.Join(values, ", ")); err != nil {
+				return Options{}, &InvalidError{Flag: row.flag, Header: row.header, Err: err}
+			}
+		}
+	}
+	return o, nil
+}
+
+// Header returns the headers of the options that are set.
+func Header(o Options) http.Header {
+	header := http.Header{}
+	for _, row := range table() {
+		if text := row.format(o); text != "" {
+			header.Set(row.header, text)
+		}
+	}
+	return header
+}
+
+// Ignored returns the flag of an option that the node of an offer is too old for, or "".
+func Ignored(o Options, offer *ivoa.Session) string {
+	for _, row := range table() {
+		if row.shownBy != nil && row.format(o) != "" && !row.shownBy(o, offer) {
+			return row.flag
+		}
+	}
+	return ""
+}
+
+// WithDefaults takes each option that o doesn't set from defaults.
+func WithDefaults(o, defaults Options) Options {
+	fields := reflect.ValueOf(&o).Elem()
+	for i := range fields.NumField() {
+		if field := fields.Field(i); field.IsZero() {
+			field.Set(reflect.ValueOf(defaults).Field(i))
+		}
+	}
+	return o
+}

@@ -1,0 +1,142 @@
+// Package submit holds the options with which a job is submitted, and their form as HTTP headers.
+//
+// Clients and nodes share one value, [Options]. It is stored whole with the job, and passed whole to peers, runs, steps,
+// reruns and moves. Code that must change an option copies the value and names that field.
+package submit
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"starling/api/ivoa"
+	"starling/federation/identity"
+	"starling/scheduling"
+	"starling/scheduling/placement"
+)
+
+// Options say how the broker treats a request. The zero value of each field is its default.
+//
+// They are stored under these JSON names, beside the other fields of a session. Every site can read them in the record, so
+// they hold no secrets: the addresses of notifications stay in the request's document. The proposal that pays is a right
+// that each site checks, and travels with identity.Caller.
+type Options struct {
+	// Placement is the policy by which offers are ranked. The default is the node's.
+	Placement string `json:"placement,omitzero"`
+	// Sites are those that may run the job, and its runs or steps. The default is all.
+	Sites    []identity.NodeName `json:"sites,omitempty"`
+	Priority scheduling.Priority `json:"priority,omitzero"`
+	// NoRestart says that the program must not be started twice.
+	NoRestart bool `json:"noRestart,omitzero"`
+	// Shared lets the members of the paying proposal read the job.
+	Shared bool `json:"shared,omitzero"`
+}
+
+// The headers of the options.
+const (
+	PlacementHeader = "Starling-Placement"
+	SiteHeader      = "Starling-Site"
+	PriorityHeader  = "Starling-Priority"
+	RestartHeader   = "Starling-Restart"
+	ShareHeader     = "Starling-Share"
+)
+
+// option describes one field of Options.
+type option struct {
+	flag, header string
+	// format returns the value of the header, or "" for the default. parse is its inverse, and checks the value.
+	format func(o Options) string
+	parse  func(o *Options, text string) error
+	// shownBy reports whether an offer confirms the option, which is set. A node that is too old for an option ignores
+	// its header. If shownBy is nil, that node's offers are taken all the same.
+	shownBy func(o Options, offer *ivoa.Session) bool
+}
+
+// table has a row for each field of Options.
+func table() []option {
+	return []option{{
+		flag: "--placement", header: PlacementHeader,
+		format: func(o Options) string { return o.Placement },
+		parse:  func(o *Options, text string) (err error) { o.Placement, err = parsePlacement(text); return err },
+	}, {
+		flag: "--site", header: SiteHeader,
+		format: func(o Options) string { return formatSites(o.Sites) },
+		parse:  func(o *Options, text string) (err error) { o.Sites, err = ParseSites(text); return err },
+	}, {
+		flag: "--priority", header: PriorityHeader,
+		format: func(o Options) string { return string(o.Priority) },
+		parse: func(o *Options, text string) (err error) {
+			o.Priority, err = scheduling.ParsePriority(text)
+			return err
+		},
+		shownBy: func(o Options, offer *ivoa.Session) bool { return offer.Priority == string(o.Priority) },
+	}, {
+		flag: "--no-restart", header: RestartHeader,
+		format: func(o Options) string { return formatSwitch(o.NoRestart, "no") },
+		parse: func(o *Options, text string) (err error) {
+			o.NoRestart, err = parseSwitch(text, "no", "yes")
+			return err
+		},
+		shownBy: func(_ Options, offer *ivoa.Session) bool { return offer.NoRestart },
+	}, {
+		flag: "--share", header: ShareHeader,
+		format: func(o Options) string { return formatSwitch(o.Shared, "proposal") },
+		parse: func(o *Options, text string) (err error) {
+			o.Shared, err = parseSwitch(text, "proposal", "none")
+			return err
+		},
+		shownBy: func(_ Options, offer *ivoa.Session) bool { return offer.SharedWith != "" },
+	}}
+}
+
+// Bounds of what a request can name.
+const (
+	maxSites = 256
+	maxName  = 100 // bytes
+)
+
+func parsePlacement(text string) (string, error) {
+	if len(text) > maxName {
+		return "", errors.New("want the name of one policy")
+	}
+	_, err := placement.ByName(text)
+	return text, err
+}
+
+// ParseSites reads the names of sites, separated by commas.
+func ParseSites(text string) (sites []identity.NodeName, err error) {
+	for name := range strings.SplitSeq(text, ",") {
+		site := identity.NodeName(strings.TrimSpace(name))
+		if site == "" || len(site) > maxName || len(sites) == maxSites {
+			return nil, errors.New("want the names of sites, separated by commas")
+		}
+		if !slices.Contains(sites, site) {
+			sites = append(sites, site)
+		}
+	}
+	return sites, nil
+}
+
+func formatSites(sites []identity.NodeName) string {
+	names := make([]string, len(sites))
+	for i, site := range sites {
+		names[i] = string(site)
+	}
+	return strings.Join(names, ",")
+}
+
+// parseSwitch reads a boolean option, given its words for true and false.
+func parseSwitch(text, on, off string) (bool, error) {
+	if text = strings.ToLower(text); text != on && text != off && text != "" {
+		return false, fmt.Errorf("want %s or %s", off, on)
+	}
+	return text == on, nil
+}
+
+func formatSwitch(set bool, on string) string {
+	if set {
+		return on
+	}
+	return ""
+}
