@@ -48,7 +48,7 @@ func (t *Timeline) enter(b Booking) {
 
 // settle sees to it that the next compression looks at a booking which was not placed as early as it could be.
 func (t *Timeline) settle(e *entry) {
-	if start, ok := t.earlier(e, e.NotBefore, e.Slot.Start-1); ok {
+	if start, ok := t.gapBefore(e, e.NotBefore, e.Slot.Start-1); ok {
 		t.widen(Window{start, e.Slot.Start})
 	}
 }

@@ -35,8 +35,12 @@ func (t *Timeline) Compress(now Instant, budget int) []Moved {
 		budget--
 		// A slot that doesn't touch the room was no more free before than it is now.
 		from := max(now, e.NotBefore, room.Start-Instant(e.Slot.Length())+1)
-		start, ok := t.earlier(e, from, min(e.Slot.Start, room.End)-1)
+		start, ok := t.gapBefore(e, from, min(e.Slot.Start, room.End)-1)
 		if !ok {
+			continue
+		}
+		if !t.keepsRoom(e, start) {
+			t.widen(Window{start, e.Slot.Start}) // for when its own room is no longer overbooked
 			continue
 		}
 		moved = append(moved, Moved{e.ID, e.Slot.Start, start})
@@ -48,26 +52,33 @@ func (t *Timeline) Compress(now Instant, budget int) []Moved {
 }
 
 // earlier returns the earliest start in [from, latest] to which a movable booking could move.
+func (t *Timeline) earlier(e *entry, from, latest Instant) (Instant, bool) {
+	start, ok := t.gapBefore(e, from, latest)
+	return start, ok && t.keepsRoom(e, start)
+}
+
+// gapBefore returns the earliest start in [from, latest] at which the time that a movable booking would gain is free.
 //
 // The booking itself needs no lifting: from its present start on it has its own room, so what must be free is the time
 // from the new start until then, or for its whole length if it would leave its present place altogether.
-func (t *Timeline) earlier(e *entry, from, latest Instant) (Instant, bool) {
+func (t *Timeline) gapBefore(e *entry, from, latest Instant) (Instant, bool) {
 	if !e.Movable {
 		return 0, false
 	}
-	start, ok := t.free.seek(search{
+	return t.free.seek(search{
 		need:   e.Slot.Resources,
 		from:   max(from, t.floor, Beginning+1),
 		latest: min(latest, e.Slot.Start-1),
 		length: e.Slot.Length(),
 		enough: e.Slot.Start,
 	})
-	// Its own room may be what SetCapacity took away. A later start would need even more of that.
+}
+
+// keepsRoom reports whether the part of its slot that a booking keeps at an earlier start is within the capacity.
+// SetCapacity or ForceBook may have taken it away, and a later start would need even more of it.
+func (t *Timeline) keepsRoom(e *entry, start Instant) bool {
 	kept := Window{e.Slot.Start, start.Add(e.Slot.Length())}
-	if ok && !kept.Empty() && !(Resources{}).Fits(t.free.least(kept)) {
-		return 0, false
-	}
-	return start, ok
+	return kept.Empty() || (Resources{}).Fits(t.free.least(kept))
 }
 
 // advance moves a booking to an earlier start where there is room for it.

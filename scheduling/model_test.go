@@ -488,3 +488,17 @@ func (m *machine) prune(t *rapid.T) {
 	}
 	require.Equal(t, left, m.line.Len())
 }
+
+func TestAnOverbookedBookingMovesUpOnceItsRoomIsBack(t *testing.T) {
+	core := Resources{Cores: 1}
+	line, err := NewTimeline(core)
+	require.NoError(t, err)
+	running, waiting, forced := numbered(1), numbered(2), numbered(3)
+	require.NoError(t, line.Book(Booking{ID: running, Slot: Slot{Window{0, 15}, core}}))
+	require.NoError(t, line.Book(Booking{ID: waiting, Slot: Slot{Window{15, 30}, core}, Movable: true}))
+	require.NoError(t, ForceBook(line, Booking{ID: forced, Slot: Slot{Window{15, 20}, core}}))
+	require.NoError(t, line.End(running, 11))
+	require.Empty(t, line.Compress(8, 0))
+	require.NoError(t, line.End(forced, 15))
+	require.Equal(t, []Moved{{waiting, 15, 11}}, line.Compress(8, 0))
+}
