@@ -1,6 +1,7 @@
 package booking
 
 import (
+	"maps"
 	"slices"
 
 	"starling/api/ivoa"
@@ -45,11 +46,35 @@ func (svc *Service) ReopenSet(tx *engine.Tx, set *store.OfferSet) (full []*Pool)
 	}
 	for _, p := range inOrder(svc.state(tx).pools) {
 		// The share that holds may take was checked when they were made.
-		if alternatives := alternativesIn(p, offered, tx.Now()); len(alternatives) > 0 && p.hold(tx, set, 0, alternatives) != nil {
+		alternatives := alternativesIn(p, offered, tx.Now())
+		if len(alternatives) == 0 || p.hold(tx, set, 0, alternatives) == nil {
+			continue
+		}
+		// The store doesn't say which offers shared room, so older ones may have taken more than they had.
+		p.packHolds(tx)
+		if p.hold(tx, set, 0, alternatives) != nil {
 			full = append(full, p)
 		}
 	}
 	return full
+}
+
+// packHolds makes each user's offers share room, in as few groups as their size allows.
+func (p *Pool) packHolds(tx *engine.Tx) {
+	for _, user := range slices.Sorted(maps.Keys(p.svc.state(tx).open)) {
+		var packed []ownGroup
+		for _, own := range p.ownGroups(tx, user) {
+			_ = p.Timeline.DropGroup(own.id)
+			if last := len(packed) - 1; last >= 0 && len(packed[last].alternatives)+len(own.alternatives) <= scheduling.MaxAlternatives {
+				packed[last].alternatives = append(packed[last].alternatives, own.alternatives...)
+			} else {
+				packed = append(packed, own)
+			}
+		}
+		for _, own := range packed {
+			_ = p.Timeline.Hold(own.id, 0, own.alternatives...) // no more than was just dropped
+		}
+	}
 }
 
 func alternativesIn(p *Pool, sessions []*store.Session, now scheduling.Instant) (list []scheduling.Alternative) {
