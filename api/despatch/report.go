@@ -176,6 +176,9 @@ type Completion struct {
 	CheckpointError string `json:"checkpointError,omitempty"`
 }
 
+// CodeWalltime is the code of a Failure whose program was stopped because its time was up.
+const CodeWalltime = 602
+
 // Failure says why an attempt did not complete.
 type Failure struct {
 	Code    int    `json:"code"`

@@ -287,7 +287,7 @@ func (a *Attempt) endSession(s *store.Session, c despatch.Completion, now schedu
 	outcome := c.Outcome
 	switch {
 	case store.Terminal(s.Phase):
-	case a.Stop != nil && a.Stop.Reason == despatch.StopWalltime && !achieved(c):
+	case a.timedOut(c):
 		s.Messages = store.AppendMessage(s.Messages, ivoa.NewMessage(now.Time(), ivoa.LevelError, store.MessageAttempt,
 			"stopped: it ran for longer than the {booked} that were booked; ask for more",
 			"booked", text.Duration(s.Plan.Duration.Duration()), "duration", store.Duration(s.Plan.Duration)))
@@ -307,6 +307,12 @@ func (a *Attempt) endSession(s *store.Session, c despatch.Completion, now schedu
 	default:
 		fail(s, now)
 	}
+}
+
+// timedOut reports whether an attempt has failed for its walltime. The node and the executor both
+// watch that, and either may be the first to stop the program.
+func (a *Attempt) timedOut(c despatch.Completion) bool {
+	return !achieved(c) && (a.Stop != nil && a.Stop.Reason == despatch.StopWalltime || c.Failure != nil && c.Failure.Code == despatch.CodeWalltime)
 }
 
 // fail ends an execution that has failed, unless its results are sent first.
