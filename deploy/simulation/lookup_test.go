@@ -85,6 +85,35 @@ func TestResultsAreReadAtAnotherSiteByAWholeID(t *testing.T) {
 	})
 }
 
+func TestAJobWaitsForTheSiteThatHasItsInput(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		fit := f.a.submit(alice, "--site a -- sim fit 1s")
+		f.a.await(alice, fit, "COMPLETED")
+		f.b.occupy(20 * time.Second)
+		plot := f.b.submit(alice, "--site b --no-restart --data session:%s -- sim plot 1s", fit)
+		f.a.kill()
+		time.Sleep(4 * time.Minute)
+		assert.Contains(t, f.b.do(alice, "explain %s", plot), "neither")
+		f.a.start()
+		f.b.await(alice, plot, "COMPLETED")
+		require.Len(t, f.starts("plot"), 1)
+		assert.Len(t, f.starts("plot")[0].inputs, 1)
+	})
+}
+
+func TestAJobFailsWhenTheSiteThatHasItsInputIsRemoved(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		fit := f.a.submit(alice, "--site a -- sim fit 1s")
+		f.a.await(alice, fit, "COMPLETED")
+		f.b.occupy(20 * time.Second)
+		plot := f.b.submit(alice, "--site b --data session:%s -- sim plot 1s", fit)
+		f.lose(f.a)
+		f.remove(f.a)
+		f.b.await(alice, plot, "FAILED")
+		assert.Empty(t, f.starts("plot"))
+	})
+}
+
 // The record never hears of the newer jobs, so nobody can know that they exist.
 func TestANameWarnsOfASiteThatMayHaveANewerJob(t *testing.T) {
 	simulate(t, 3, func(t *testing.T, f *federation) {

@@ -36,7 +36,7 @@ func (p *Peers) SentFile(ctx context.Context, node identity.NodeName, f SentFile
 		return nil, 0, err
 	}
 	r.Header.Set("Range", "bytes="+strconv.FormatInt(f.From, 10)+"-")
-	answer, err := p.Transport.RoundTrip(r)
+	answer, err := p.requestFile(r)
 	if err != nil {
 		return nil, 0, err
 	}

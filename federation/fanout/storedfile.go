@@ -98,7 +98,21 @@ func (p *Peers) borrow(ctx context.Context, method string, f StoredFile) (*http.
 		r.Header.Set("If-Match", `"`+f.Version+`"`)
 		r.Header.Set("Range", "bytes="+strconv.FormatInt(f.From, 10)+"-")
 	}
-	return p.Transport.RoundTrip(r)
+	return p.requestFile(r)
+}
+
+// NoAnswer is the failure to reach the node that has a file, as opposed to its refusal.
+type NoAnswer struct{ Cause error }
+
+func (e NoAnswer) Error() string { return e.Cause.Error() }
+func (e NoAnswer) Unwrap() error { return e.Cause }
+
+func (p *Peers) requestFile(r *http.Request) (*http.Response, error) {
+	answer, err := p.Transport.RoundTrip(r)
+	if err != nil {
+		return nil, NoAnswer{err}
+	}
+	return answer, nil
 }
 
 // StoreLender opens what another node may have of this one's stores, and says which version it

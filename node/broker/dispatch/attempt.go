@@ -50,6 +50,8 @@ type Attempt struct {
 
 	shells []*PendingShell
 
+	inputUnreachable bool // it has asked for a file at a node that is down
+
 	overflowed bool            // it has listed more than MaxFiles
 	results    *store.Results  // of its completion
 	usage      *despatch.Usage // as last reported; never changed in place

@@ -221,9 +221,13 @@ func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command account
 	}
 	command.Resources = a.svc.billing.WithFootprint(s, command.Resources, until.Sub(began))
 	var notes, discounts []accounting.Command
-	if wasPreempted(s) && !achieved(c) {
+	awaitsInput := a.awaitsInput(s, c)
+	switch {
+	case awaitsInput:
+		command.Resources = nil
+	case wasPreempted(s) && !achieved(c):
 		notes = append(notes, waive(s, &command, until.Sub(began)))
-	} else {
+	default:
 		notes, discounts = a.svc.billing.Charge(tx, s, &command, began, until)
 	}
 	tx.Record(recordUpdates(a.Ref, files)...)
@@ -233,7 +237,7 @@ func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command account
 			"the history doesn't list %d of the results; `starling files` lists all", a.results.Manifest.Unlisted)})
 	}
 
-	again, hold := a.mayTryAgain(s, c), store.HoldOf(s)
+	again, hold := awaitsInput || a.mayTryAgain(s, c), store.HoldOf(s)
 	command.Draws = a.svc.billing.DrawExcess(tx, s, command.Charges, held(command.Estimate, again))
 	s = tx.Change(s, func(s *store.Session) {
 		dequeue(s, now)
@@ -265,9 +269,12 @@ func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command account
 	})
 	// A hold that is given back since there is no other try pays for this one: so the
 	// charge is recorded behind that.
-	if again {
+	switch {
+	case awaitsInput:
+		a.svc.awaitInput(tx, s, reasonOf(c))
+	case again:
 		a.svc.tryAgain(tx, s, reasonOf(c), veto(s, c))
-	} else {
+	default:
 		command.Hold = hold
 		if s.Delivery != nil { // before the charge, so that nobody takes the session for ended
 			tx.Record(a.svc.billing.HoldResults(s, now))

@@ -30,6 +30,32 @@ func (a *Attempt) mayTryAgain(s *store.Session, c despatch.Completion) bool {
 		(a.Stop == nil || a.Stop.Reason == despatch.StopMachineFailed) && a.svc.triesLeft(s)
 }
 
+// NoteUnreachableInput notes that a session's attempt has asked for a file at a node that is down.
+func (svc *Service) NoteUnreachableInput(s *store.Session) {
+	svc.Engine.Decide(func(tx *engine.Tx) {
+		if a := svc.state(tx).attempts[s.Attempt.Ref]; a != nil {
+			a.inputUnreachable = true
+		}
+	})
+}
+
+// awaitsInput reports whether an attempt has failed before its program started, for want of such a
+// file. It is then neither counted nor charged: the session waits for that node, without its cores.
+func (a *Attempt) awaitsInput(s *store.Session, c despatch.Completion) bool {
+	return a.inputUnreachable && s.Attempt.Running == 0 && !achieved(c) && c.Failure != nil && c.Failure.Retry &&
+		(a.Stop == nil || a.Stop.Reason == despatch.StopMachineFailed) && !store.Terminal(s.Phase) && !wasPreempted(s) && s.Unheard < maxUnheard
+}
+
+// awaitInput books such a session anew. The pauses grow slowly, so that it starts soon after
+// the node's return; all of them together are seven hours.
+func (svc *Service) awaitInput(tx *engine.Tx, s *store.Session, why string) {
+	s = tx.Change(s, func(s *store.Session) {
+		s.Tries--
+		s.Unheard++
+	})
+	svc.tryAgain(tx, s, why+", and is neither counted nor charged", firstPause*scheduling.Span(s.Unheard))
+}
+
 // wasCutOff reports whether the node was restarted while the engine of a workflow was at work:
 // it may have failed for want of it, and goes on where it was when it is started again.
 func (a *Attempt) wasCutOff(s *store.Session) bool {

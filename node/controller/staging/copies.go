@@ -100,7 +100,7 @@ func (svc *Service) fetchAnywhere(ctx context.Context, file blob.File, f ivoa.Se
 	living := svc.node.Living()
 	var failure error = fanout.Final("it has expired there, or was deleted")
 	if !slices.Contains(living, first) {
-		failure = errors.New("it is unreachable, and no other node has a copy")
+		failure = fanout.NoAnswer{Cause: errors.New("it is unreachable, and no other node has a copy")}
 	} else {
 		living = slices.Insert(slices.DeleteFunc(living, func(node identity.NodeName) bool { return node == first }), 0, first)
 	}

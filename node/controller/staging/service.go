@@ -163,6 +163,14 @@ func (svc *Service) Staged(ctx context.Context, caller identity.Caller, ref iden
 	if err != nil {
 		return nil, err
 	}
+	file, err := svc.openInput(ctx, s, action)
+	if p, ok := errors.AsType[*problem.Problem](err); ok && p.Code == problem.CodeUnreachable {
+		svc.dispatch.NoteUnreachableInput(s)
+	}
+	return file, err
+}
+
+func (svc *Service) openInput(ctx context.Context, s *store.Session, action string) (*File, error) {
 	if action == dispatch.CheckpointAction {
 		return svc.openCheckpoint(ctx, s)
 	}

@@ -36,14 +36,14 @@ func (svc *Service) stored(ctx context.Context, s *store.Session, at ivoa.Stored
 	if svc.node.Network == nil {
 		return nil, problem.New(problem.CodeGone, "%s is at node %s, which is unreachable", at.Location(), at.Node)
 	}
-	if err := svc.node.Barrier(ctx); err != nil { // the other one looks the session up there
-		return nil, away(at, err)
+	if err := svc.awaitRecord(ctx); err != nil {
+		return nil, svc.away(at, err)
 	}
 	wanted := fanout.StoredFile{Hold: string(store.HoldOf(s)), At: at}
 	for range mostVersions {
 		version, bytes, err := svc.node.Network.StoredVersion(ctx, wanted)
 		if err != nil {
-			return nil, away(at, err)
+			return nil, svc.away(at, err)
 		}
 		kept := blob.File{Attempt: blob.Owner(string(s.Owners.User.ID)), Role: roleStored, Name: at.Location() + "\x00" + version}
 		file, err := svc.node.UserFiles.Whole(kept)
@@ -61,18 +61,34 @@ func (svc *Service) stored(ctx context.Context, s *store.Session, at ivoa.Stored
 			return nil, err
 		}
 	}
-	return nil, away(at, errors.New("it changes all the time"))
+	return nil, svc.away(at, errors.New("it changes all the time"))
 }
 
 // mostVersions of a file that changes while it is read are brought here before an executor is
 // told to ask again.
 const mostVersions = 3
 
-func away(at ivoa.Stored, err error) error {
+func (svc *Service) away(at ivoa.Stored, err error) error {
 	if errors.As(err, new(fanout.Final)) {
 		return problem.New(problem.CodeGone, "%s can't be read: %v", at.Location(), err)
 	}
-	return &problem.Problem{Code: problem.CodeUnavailable, Detail: fmt.Sprintf("%s is unavailable at present: %v", at.Location(), err)}
+	return &problem.Problem{Code: svc.codeOf(at.Node, err), Detail: fmt.Sprintf("%s is unavailable at present: %v", at.Location(), err)}
+}
+
+// awaitRecord waits until the record has this node's sessions, since the node of a file looks them up there.
+func (svc *Service) awaitRecord(ctx context.Context) error {
+	if err := svc.node.Barrier(ctx); err != nil {
+		return fanout.NoAnswer{Cause: err}
+	}
+	return nil
+}
+
+// codeOf tells a node that is down and may return from other reasons why a file didn't come.
+func (svc *Service) codeOf(node string, err error) problem.Code {
+	if errors.As(err, new(fanout.NoAnswer)) && svc.node.IsMember(identity.NodeName(node)) {
+		return problem.CodeUnreachable
+	}
+	return problem.CodeUnavailable
 }
 
 // openStored opens what is in a store of this node, on behalf of a session's owners.

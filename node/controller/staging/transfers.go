@@ -148,7 +148,7 @@ func (svc *Service) Run(ctx context.Context) {
 func (svc *Service) work(ctx context.Context, t *borrowing) error {
 	ctx, cancel := context.WithTimeout(ctx, longest)
 	defer cancel()
-	err := svc.node.Barrier(ctx) // the other one looks the session up there
+	err := svc.awaitRecord(ctx)
 	if err == nil {
 		err = t.get(ctx)
 	}
@@ -157,7 +157,7 @@ func (svc *Service) work(ctx context.Context, t *borrowing) error {
 	}
 	if err != nil {
 		svc.node.Log.InfoContext(ctx, "a user's file can't be had from another node at present", "node", t.from, "file", t.name, "error", err)
-		return &problem.Problem{Code: problem.CodeUnavailable, Detail: fmt.Sprintf("file %q can't be fetched from node %s at present: %v", t.name, t.from, err)}
+		return &problem.Problem{Code: svc.codeOf(t.from, err), Detail: fmt.Sprintf("file %q can't be fetched from node %s at present: %v", t.name, t.from, err)}
 	}
 	return nil
 }
