@@ -40,6 +40,11 @@ func TestStorm(t *testing.T) {
 	}
 }
 
+// In this storm, a user's offers share room when the node restarts, and another's newer offer has the rest.
+func TestARestartKeepsOffersBesideThoseThatShareRoom(t *testing.T) {
+	inTime(t, func(t *testing.T) { newStorm(t, 645552551).blow() })
+}
+
 // storm does random things to a world.
 type storm struct {
 	*world

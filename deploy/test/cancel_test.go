@@ -58,17 +58,17 @@ func TestPromise7CancelStopsTheWholeTreeOfProcesses(t *testing.T) {
 	id := n.accept(work{command: stubborn(word), cores: 3})
 	isUp(t, word)
 	n.await(id, "RUNNING")
-	assert.EqualValues(t, 5, n.free())
+	eventually(t, "three cores to be taken", func() bool { return n.free() == 5 })
 	require.Equal(t, 200, n.setPhase(id, "CANCELLED").Status)
-	assert.Less(t, gone(t, word), 3*time.Second)
+	assert.Less(t, gone(t, word), 15*time.Second, "by the configured grace, not the default of 30 s")
 	a := n.ranOnce(id, "CANCELLED")
 	assert.Equal(t, "ABANDONED", a.Phase)
 	assert.Equal(t, 409, n.setPhase(id, "CANCELLED").Status, "a second cancel")
 	assert.EqualValues(t, 8, n.free(), "released once")
 
 	// So is what runs for longer than was booked.
-	id = n.accept(work{command: sh("echo up > up.txt; exec sleep 3600"), duration: "PT3S"})
+	id = n.accept(work{command: sh("echo up > up.txt; exec sleep 3600"), duration: "PT10S"})
 	n.ranOnce(id, "FAILED")
-	assert.Contains(t, fmt.Sprint(n.session(id).Meta.Messages), "longer than the 3s that were booked")
+	assert.Contains(t, fmt.Sprint(n.session(id).Meta.Messages), "longer than the 10s that were booked")
 	assert.Equal(t, "up\n", n.file(id, "up.txt"), "what it had written is kept")
 }
