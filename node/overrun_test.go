@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/api/despatch"
+	"starling/node/store"
 )
 
 // Promise 1 is about what really runs: work that overruns keeps its cores, though the next
@@ -30,5 +31,18 @@ func TestPromise1WhatOverrunsIsNotDoubleBooked(t *testing.T) {
 		_, err = w.complete(running, completion(running, despatch.Completed))
 		require.NoError(t, err)
 		assert.Equal(t, next.UUID(), w.takeWork().Session.UUID)
+	})
+}
+
+func TestAJobThatItsExecutorStopsForItsWalltimeIsToldToAskForMore(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := newWorld(t)
+		s := w.accepted(alice, request(1))
+		d := w.takeWork()
+		stopped := completion(d, despatch.Failed)
+		stopped.Failure = &despatch.Failure{Code: despatch.CodeWalltime, Message: "the walltime is over"}
+		_, err := w.complete(d, stopped)
+		require.NoError(t, err)
+		assert.True(t, says(w.session(s).Meta.Messages, store.MessageAttempt, "ask for more"))
 	})
 }
