@@ -12,20 +12,20 @@ import (
 	"starling/accounting"
 	"starling/accounting/archive"
 	"starling/api/internal/web"
+	"starling/api/wire"
 	"starling/federation/identity"
-	"starling/node/controller/retention"
 )
 
 // Archiver closes periods, and has their archives.
 type Archiver interface {
-	Archives(ctx context.Context, caller identity.Caller, period accounting.Period) ([]retention.Archive, error)
-	ClosePeriod(ctx context.Context, caller identity.Caller, order retention.Order) (retention.Archive, error)
+	Archives(ctx context.Context, caller identity.Caller, period accounting.Period) ([]wire.Archive, error)
+	ClosePeriod(ctx context.Context, caller identity.Caller, order wire.ClosePeriod) (wire.Archive, error)
 	CancelClosing(ctx context.Context, caller identity.Caller, period accounting.Period) error
 	OpenArchive(ctx context.Context, caller identity.Caller, period accounting.Period, part int, name string) (*os.File, error)
 }
 
 type archiveList struct {
-	Archives []retention.Archive `json:"archives"`
+	Archives []wire.Archive `json:"archives"`
 }
 
 // archives answers GET /archives: the periods that are closed, or being closed.
@@ -50,7 +50,7 @@ func (s *Server) closePeriod(v *web.Context) error {
 	if err := v.OnlyJSON(); err != nil {
 		return err
 	}
-	var order retention.Order
+	var order wire.ClosePeriod
 	if err := v.DecodeJSON(&order, json.RejectUnknownMembers(true)); err != nil {
 		return err
 	}

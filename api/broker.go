@@ -10,9 +10,9 @@ import (
 	"starling/api/despatch"
 	"starling/api/internal/proxy"
 	"starling/api/ivoa"
+	"starling/api/wire"
 	"starling/federation/identity"
 	"starling/node"
-	"starling/node/broker/dispatch"
 	"starling/node/broker/explain"
 	"starling/node/broker/sessions"
 	"starling/node/cluster"
@@ -92,7 +92,7 @@ type UserFiles interface {
 // Dispatcher is the broker's side of the despatch protocol.
 type Dispatcher interface {
 	Register(ctx context.Context, caller identity.Caller, r despatch.Registration) (answer despatch.Registered, created bool, err error)
-	Executors(ctx context.Context, caller identity.Caller) ([]dispatch.Executor, error)
+	Executors(ctx context.Context, caller identity.Caller) ([]wire.Executor, error)
 	// SignOff says that an executor takes no more work.
 	SignOff(ctx context.Context, caller identity.Caller, executor identity.UUID) error
 	// Hold takes an executor's word on which attempts it has, and returns those of them

@@ -8,9 +8,9 @@ import (
 
 	"starling/api/internal/web"
 	"starling/api/ivoa"
+	"starling/api/wire"
 	"starling/federation/identity"
 	"starling/federation/software"
-	"starling/node/broker/explain"
 	"starling/node/broker/offers"
 	"starling/scheduling"
 )
@@ -42,13 +42,13 @@ type OfferSets interface {
 type PolicyChecker interface {
 	// CheckPolicy says what the site's policy makes of a request, without asking for
 	// offers: zero whom is the caller, zero at is now.
-	CheckPolicy(ctx context.Context, caller identity.Caller, whom offers.PolicySubject, req *ivoa.ExecutionRequest, notices []ivoa.Notice, priority scheduling.Priority, at time.Time) (*explain.PolicyCheck, error)
+	CheckPolicy(ctx context.Context, caller identity.Caller, whom wire.PolicySubject, req *ivoa.ExecutionRequest, notices []ivoa.Notice, priority scheduling.Priority, at time.Time) (*wire.PolicyCheck, error)
 }
 
 // DataFinder locates data.
 type DataFinder interface {
 	// Whereabouts says where data are, and how far from each site.
-	Whereabouts(ctx context.Context, caller identity.Caller, names []string, data []ivoa.DataResource) []offers.Whereabouts
+	Whereabouts(ctx context.Context, caller identity.Caller, names []string, data []ivoa.DataResource) []wire.Whereabouts
 }
 
 // discoveryHandlers answer for a broker.
@@ -59,7 +59,7 @@ const mostNamed = 100
 
 // dataAnswer is what GET /data answers.
 type dataAnswer struct {
-	Data []offers.Whereabouts `json:"data"`
+	Data []wire.Whereabouts `json:"data"`
 }
 
 // Data answers GET /data: where data are, how large, and how long they take to each site.

@@ -16,8 +16,8 @@ import (
 	"starling/api/despatch"
 	"starling/api/internal/web"
 	"starling/api/ivoa"
+	"starling/api/wire"
 	"starling/federation/text"
-	"starling/node/broker/dispatch"
 )
 
 // register answers POST /executors: 201 for a new executor, 200 for one that
@@ -77,7 +77,7 @@ func notOfACapacity(registration []byte) (messages []string) {
 const mostUnknown = 10
 
 type executorList struct {
-	Executors []dispatch.Executor `json:"executors"`
+	Executors []wire.Executor `json:"executors"`
 }
 
 // executors answers GET /executors.

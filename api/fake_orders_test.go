@@ -5,9 +5,8 @@ import (
 	"os"
 
 	"starling/accounting"
+	"starling/api/wire"
 	"starling/federation/identity"
-	"starling/node/controller/retention"
-	"starling/node/localnames"
 	"starling/node/record"
 )
 
@@ -76,11 +75,11 @@ func (f *fake) UsageReport(_ context.Context, caller identity.Caller, _ *record.
 	}, f.enter(caller)
 }
 
-func (f *fake) Archives(_ context.Context, caller identity.Caller, _ accounting.Period) ([]retention.Archive, error) {
+func (f *fake) Archives(_ context.Context, caller identity.Caller, _ accounting.Period) ([]wire.Archive, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	now := accounting.At(noonUTC)
-	return []retention.Archive{{
+	return []wire.Archive{{
 		Closing: accounting.Closing{
 			Period: "2026A", Part: 1, State: accounting.Signing, Began: now, Node: "uksrc", Sites: []accounting.NodeName{"jpsrc"}, Removed: 1,
 			Seal: accounting.Seal{Attempts: 2, SHA256: "00"}, Signatures: []accounting.Signature{{Node: "uksrc", Time: now, Certificate: []byte("c"), Value: []byte("v")}},
@@ -89,7 +88,7 @@ func (f *fake) Archives(_ context.Context, caller identity.Caller, _ accounting.
 	}}, f.enter(caller)
 }
 
-func (f *fake) ClosePeriod(ctx context.Context, caller identity.Caller, order retention.Order) (retention.Archive, error) {
+func (f *fake) ClosePeriod(ctx context.Context, caller identity.Caller, order wire.ClosePeriod) (wire.Archive, error) {
 	list, err := f.Archives(ctx, caller, order.Period)
 	list[0].Duplicate = !order.Early
 	return list[0], err
@@ -107,10 +106,10 @@ func (f *fake) OpenArchive(ctx context.Context, caller identity.Caller, period a
 	return os.Open("openapi.yaml")
 }
 
-func (f *fake) Finalise(_ context.Context, caller identity.Caller) (record.Finalised, error) {
+func (f *fake) Finalise(_ context.Context, caller identity.Caller) (wire.Finalised, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return record.Finalised{Version: accounting.Version}, f.enter(caller)
+	return wire.Finalised{Version: accounting.Version}, f.enter(caller)
 }
 
 func (f *fake) Enrol(_ context.Context, caller identity.Caller, order accounting.EnrolOwner) (accounting.OwnerRecord, error) {
@@ -136,8 +135,8 @@ func (f *fake) adjusted(ctx context.Context, caller identity.Caller, order accou
 	return record.CompletionAnswer{HistoryEntry: entry}, err
 }
 
-func (f *fake) AssignName(_ context.Context, caller identity.Caller, order localnames.Order) (localnames.Assigned, error) {
+func (f *fake) AssignName(_ context.Context, caller identity.Caller, order wire.AssignName) (wire.AssignedName, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return localnames.Assigned{Owner: order.User}, f.enter(caller)
+	return wire.AssignedName{Owner: order.User}, f.enter(caller)
 }

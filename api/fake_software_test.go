@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 
+	"starling/api/wire"
 	"starling/federation/identity"
 	"starling/federation/software"
 )
@@ -10,9 +11,9 @@ import (
 // shelf is a service that knows one program, and takes all images.
 type shelf struct{}
 
-func (shelf) Find(context.Context, string, identity.Secret) ([]software.Program, bool, error) {
-	return []software.Program{{
-		Name: "ska:wsclean", Version: "3.4", Description: "images wide fields", Status: software.Stable, Format: software.Docker,
+func (shelf) Find(context.Context, string, identity.Secret) ([]wire.Program, bool, error) {
+	return []wire.Program{{
+		Name: "ska:wsclean", Version: "3.4", Description: "images wide fields", Status: wire.Stable, Format: wire.Docker,
 		Location: "images.example.org/wsclean:3.4", Digest: "sha256:0a", Architecture: "amd64", Cores: 2, Memory: 4, GPU: true,
 	}}, true, nil
 }

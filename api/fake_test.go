@@ -15,11 +15,11 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/api/submit"
+	"starling/api/wire"
 	"starling/consensus"
 	"starling/federation/digest"
 	"starling/federation/identity"
 	"starling/node/broker/booking"
-	"starling/node/broker/dispatch"
 	"starling/node/broker/explain"
 	"starling/node/broker/offers"
 	"starling/node/broker/sessions"
@@ -213,29 +213,29 @@ func (f *fake) offers() *ivoa.OfferSet {
 	return o
 }
 
-func (f *fake) Whereabouts(_ context.Context, _ identity.Caller, names []string, _ []ivoa.DataResource) (all []offers.Whereabouts) {
+func (f *fake) Whereabouts(_ context.Context, _ identity.Caller, names []string, _ []ivoa.DataResource) (all []wire.Whereabouts) {
 	for _, name := range names {
-		all = append(all, offers.Whereabouts{
+		all = append(all, wire.Whereabouts{
 			Name: name, Catalogue: "ska", Asked: ivoa.At(time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC)), Files: 1, Bytes: 5, Checksums: []ivoa.Checksum{{Type: "md5", Value: "0"}},
-			Copies: []offers.Copies{{At: "JPSRC_STORM", Files: 1, Bytes: 5, Tape: true}}, Sites: []offers.Distance{{Node: "jodrell", Seconds: 1.5, Moved: 5}}, Problem: "it is slow",
+			Copies: []wire.Copies{{At: "JPSRC_STORM", Files: 1, Bytes: 5, Tape: true}}, Sites: []wire.Distance{{Node: "jodrell", Seconds: 1.5, Moved: 5}}, Problem: "it is slow",
 		})
 	}
 	return all
 }
 
-func (f *fake) CheckPolicy(_ context.Context, caller identity.Caller, whom offers.PolicySubject, req *ivoa.ExecutionRequest, notices []ivoa.Notice, _ scheduling.Priority, at time.Time) (*explain.PolicyCheck, error) {
+func (f *fake) CheckPolicy(_ context.Context, caller identity.Caller, whom wire.PolicySubject, req *ivoa.ExecutionRequest, notices []ivoa.Notice, _ scheduling.Priority, at time.Time) (*wire.PolicyCheck, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.asked, f.notices = req, notices
 	if err := f.enter(caller); err != nil {
 		return nil, err
 	}
-	return &explain.PolicyCheck{
+	return &wire.PolicyCheck{
 		Node: "jodrell", As: whom, Result: ivoa.No, Rule: "quota user *", Messages: []string{"too much"},
-		Rules:  []policy.Step{{Rule: "small", Then: policy.Limit, Result: policy.Matched}, {Rule: "late", Then: policy.Deny, Result: policy.NotReached, Detail: "too late"}},
-		Caps:   []policy.Ceiling{{What: "cores", Most: 8, Rule: "small"}},
-		Offer:  explain.PolicyOffer{Start: at, End: at.Add(time.Hour), Cores: 8, Memory: 16, Price: map[string]float64{"monetary": 2.5}},
-		Quotas: []policy.Standing{{Quota: "quota user *", For: policy.PerUser, Name: "alice", What: policy.LimitSessions, Used: 3, Asked: 1, Limit: 3}},
+		Rules:  []wire.PolicyStep{{Rule: "small", Then: "cap", Result: "match"}, {Rule: "late", Then: "deny", Result: "not reached", Detail: "too late"}},
+		Caps:   []wire.PolicyCap{{What: "cores", Most: 8, Rule: "small"}},
+		Offer:  wire.PolicyOffer{Start: at, End: at.Add(time.Hour), Cores: 8, Memory: 16, Price: map[string]float64{"monetary": 2.5}},
+		Quotas: []wire.PolicyQuota{{Quota: "quota user *", For: "user", Name: "alice", What: policy.LimitSessions, Used: 3, Asked: 1, Limit: 3}},
 	}, nil
 }
 
@@ -456,13 +456,13 @@ func (f *fake) Register(_ context.Context, caller identity.Caller, r despatch.Re
 	return despatch.Registered{UUID: workerID.String(), RenewSeconds: 30}, created, f.enter(caller)
 }
 
-func (f *fake) Executors(_ context.Context, caller identity.Caller) ([]dispatch.Executor, error) {
+func (f *fake) Executors(_ context.Context, caller identity.Caller) ([]wire.Executor, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return []dispatch.Executor{{
+	return []wire.Executor{{
 		UUID: workerID.String(), Name: "lt-1", Kinds: []string{ivoa.KindDockerContainer}, Capacity: despatch.Capacity{Cores: 8, Memory: 32},
 		Windows: []despatch.Window{{Start: noonUTC, End: noonUTC.Add(time.Hour)}}, Simulated: true, Alive: true, LastSeen: noonUTC, Running: 1,
-		Closures: []booking.Closure{closure},
+		Closures: []wire.Closure{closure},
 	}}, f.enter(caller)
 }
 
@@ -616,17 +616,17 @@ type closed struct{ planned []string }
 
 func (c closed) Planned() []string { return c.planned }
 
-var closure = booking.Closure{Executor: "lt-1", From: noonUTC, To: noonUTC.Add(time.Hour), Reason: "new disks", By: "oscar"}
+var closure = wire.Closure{Executor: "lt-1", From: noonUTC, To: noonUTC.Add(time.Hour), Reason: "new disks", By: "oscar"}
 
-func (closed) Drain(context.Context, identity.Caller, booking.Closure) (booking.Drained, error) {
-	return booking.Drained{Closure: closure, Running: []booking.Running{{UUID: sessionID.String(), User: "alice", Name: "m31", Ends: noonUTC}}}, nil
+func (closed) Drain(context.Context, identity.Caller, wire.Closure) (wire.Drained, error) {
+	return wire.Drained{Closure: closure, Running: []wire.RunningSession{{UUID: sessionID.String(), User: "alice", Name: "m31", Ends: noonUTC}}}, nil
 }
-func (closed) Resize(context.Context, identity.Caller, booking.Resize) (booking.Resized, error) {
-	return booking.Resized{Capacity: despatch.Capacity{Cores: 4, Memory: 8}, Messages: []string{"there are no built-in executors"}}, nil
+func (closed) Resize(context.Context, identity.Caller, wire.Resize) (wire.Resized, error) {
+	return wire.Resized{Capacity: despatch.Capacity{Cores: 4, Memory: 8}, Messages: []string{"there are no built-in executors"}}, nil
 }
 func (closed) Resume(context.Context, identity.Caller, string) error { return nil }
-func (closed) Closures(context.Context, identity.Caller) []booking.Closure {
-	return []booking.Closure{closure}
+func (closed) Closures(context.Context, identity.Caller) []wire.Closure {
+	return []wire.Closure{closure}
 }
 
 func (f *fake) ReturnAllowances() error { return nil }

@@ -10,6 +10,7 @@ import (
 	"starling/accounting"
 	"starling/api/internal/proxy"
 	"starling/api/internal/web"
+	"starling/api/wire"
 	"starling/consensus"
 	"starling/federation/digest"
 	"starling/federation/identity"
@@ -163,7 +164,7 @@ type Federation interface {
 	// Trouble is what keeps this node from being one of them; nil: nothing does.
 	Trouble() error
 	// Members are all nodes, this one included.
-	Members() []cluster.Member
+	Members() []wire.Member
 	// Known are those that gossip knows of, with their digests.
 	Known() []digest.Known
 	// Leave takes this node out of the federation, after which it stops; Expel
@@ -176,5 +177,5 @@ type Federation interface {
 	// adds some of a node, on behalf of a user; record writes each. Errors are as
 	// above.
 	Revocations() []accounting.RevokeCertificate
-	Revoke(ctx context.Context, r cluster.Revocation, by string, record func(context.Context, accounting.RevokeCertificate) error) (cluster.Exclusion, error)
+	Revoke(ctx context.Context, r wire.Revocation, by string, record func(context.Context, accounting.RevokeCertificate) error) (wire.Exclusion, error)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/accounting"
+	"starling/api/wire"
 	"starling/federation/digest"
 	"starling/federation/identity"
 	"starling/node/cluster"
@@ -28,8 +29,8 @@ type flock struct {
 
 func (f *flock) Trouble() error { return f.trouble }
 
-func (f *flock) Members() []cluster.Member {
-	return []cluster.Member{
+func (f *flock) Members() []wire.Member {
+	return []wire.Member{
 		{Name: "jpsrc", URL: "https://jp.example", State: "dead", Role: "voter", AgeSeconds: 60, Applied: 3, Lag: 4, ClockSkewSeconds: -3, Gossip: "192.0.2.1:1", Raft: "192.0.2.1:2", Server: "jpsrc.1", Version: "1", Trouble: "call jpsrc: no route"},
 		{Name: "kth", URL: "https://elsewhere.example", State: cluster.Alive, Role: "leader", Applied: 7, Self: true},
 	}
@@ -62,12 +63,12 @@ func (f *flock) Revocations() []accounting.RevokeCertificate {
 	return []accounting.RevokeCertificate{revoked}
 }
 
-func (f *flock) Revoke(ctx context.Context, r cluster.Revocation, by string, record func(context.Context, accounting.RevokeCertificate) error) (cluster.Exclusion, error) {
+func (f *flock) Revoke(ctx context.Context, r wire.Revocation, by string, record func(context.Context, accounting.RevokeCertificate) error) (wire.Exclusion, error) {
 	f.asked = fmt.Sprint("revoke ", r.Node, " ", r.Fingerprint, " ", r.Reason, " by ", by)
 	if f.err != nil {
-		return cluster.Exclusion{}, f.err
+		return wire.Exclusion{}, f.err
 	}
-	return cluster.Exclusion{Revocations: []accounting.RevokeCertificate{revoked}, Removed: true, Messages: []string{"exchange the key"}}, record(ctx, revoked)
+	return wire.Exclusion{Revocations: []accounting.RevokeCertificate{revoked}, Removed: true, Messages: []string{"exchange the key"}}, record(ctx, revoked)
 }
 
 func inFlock(f *flock) func(*Options) { return func(o *Options) { o.Federation = f } }

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"starling/api/wire"
 	"starling/federation/identity"
 	"starling/node/cluster"
 )
@@ -17,11 +18,11 @@ type crowd struct {
 	self string
 }
 
-func (c *crowd) Members() (list []cluster.Member) {
+func (c *crowd) Members() (list []wire.Member) {
 	for _, name := range []string{"jodrell", "kth", "srcnet"} {
-		list = append(list, cluster.Member{Name: name, State: cluster.Alive, Self: name == c.self})
+		list = append(list, wire.Member{Name: name, State: cluster.Alive, Self: name == c.self})
 	}
-	return append(list, cluster.Member{Name: "jpsrc", State: "dead"})
+	return append(list, wire.Member{Name: "jpsrc", State: "dead"})
 }
 
 // Each node decides for itself whether the operator of another is one there.

@@ -16,6 +16,7 @@ import (
 	"starling/api/internal/proxy"
 	"starling/api/internal/web"
 	"starling/api/ivoa"
+	"starling/api/wire"
 	"starling/node/cluster"
 )
 
@@ -24,7 +25,7 @@ import (
 func hostile(t *testing.T, answer http.HandlerFunc) *world {
 	s := newSites(t)
 	asked := s.node("jodrell", func(o *Options) {
-		o.Federation = heard{&flock{}, cluster.Member{Name: "kth", URL: "https://kth.example", State: cluster.Alive}}
+		o.Federation = heard{&flock{}, wire.Member{Name: "kth", URL: "https://kth.example", State: cluster.Alive}}
 		o.ownerPatience = 20 * time.Second
 	})
 	s.listen("kth", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -38,10 +39,10 @@ func hostile(t *testing.T, answer http.HandlerFunc) *world {
 // heard is a federation of which one other node is known.
 type heard struct {
 	*flock
-	of cluster.Member
+	of wire.Member
 }
 
-func (h heard) Members() []cluster.Member { return []cluster.Member{h.of} }
+func (h heard) Members() []wire.Member { return []wire.Member{h.of} }
 
 // An owner speaks for what it owns, and not for the origin of another node.
 func TestAnOwnersAnswerSaysNothingOfThisOrigin(t *testing.T) {

@@ -4,12 +4,12 @@ import (
 	"net/http"
 
 	"starling/api/internal/web"
-	"starling/node/broker/booking"
+	"starling/api/wire"
 )
 
 // closures lists when no new work begins.
 type closures struct {
-	Closures []booking.Closure `json:"closures"`
+	Closures []wire.Closure `json:"closures"`
 }
 
 // Closures answers GET /maintenance.
@@ -25,7 +25,7 @@ func (s *nodeHandlers) Drain(v *web.Context) error {
 	if err := v.OnlyJSON(); err != nil {
 		return err
 	}
-	var order booking.Closure
+	var order wire.Closure
 	if err := v.DecodeJSON(&order); err != nil {
 		return err
 	}
@@ -41,7 +41,7 @@ func (s *nodeHandlers) Resize(v *web.Context) error {
 	if err := v.OnlyJSON(); err != nil {
 		return err
 	}
-	var order booking.Resize
+	var order wire.Resize
 	if err := v.DecodeJSON(&order); err != nil {
 		return err
 	}

@@ -7,13 +7,13 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"starling/api/internal/web"
+	"starling/api/wire"
 	"starling/federation/identity"
-	"starling/node/localnames"
 )
 
 // NameAssigner settles a name that a user of the node's own key has shared with a user of an issuer.
 type NameAssigner interface {
-	AssignName(ctx context.Context, caller identity.Caller, order localnames.Order) (localnames.Assigned, error)
+	AssignName(ctx context.Context, caller identity.Caller, order wire.AssignName) (wire.AssignedName, error)
 }
 
 // AssignName answers POST /federation/names.
@@ -21,7 +21,7 @@ func (s *nodeHandlers) AssignName(v *web.Context) error {
 	if err := v.OnlyJSON(); err != nil {
 		return err
 	}
-	var order localnames.Order
+	var order wire.AssignName
 	if err := v.DecodeJSON(&order, json.RejectUnknownMembers(true)); err != nil {
 		return err
 	}

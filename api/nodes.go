@@ -6,12 +6,11 @@ import (
 	"time"
 
 	"starling/api/internal/web"
-	"starling/consensus"
+	"starling/api/wire"
 	"starling/federation/digest"
 	"starling/federation/identity"
 	"starling/node"
 	"starling/node/cluster"
-	"starling/node/foreign"
 )
 
 // nodeEntry is one node in GET /federation/nodes: what gossip and the log say of
@@ -21,14 +20,14 @@ type nodeEntry struct {
 	URL        string  `json:"url"`
 	Alive      bool    `json:"alive"`
 	AgeSeconds float64 `json:"ageSeconds"` // of what it said of itself
-	*node.Availability
-	Member *cluster.Member  `json:"member,omitempty"` // nil: the node is alone
-	Broker *foreign.Listing `json:"broker,omitempty"` // it is no node, but a broker of another make
+	*wire.Availability
+	Member *wire.Member        `json:"member,omitempty"` // nil: the node is alone
+	Broker *wire.ForeignBroker `json:"broker,omitempty"` // it is no node, but a broker of another make
 }
 
 type nodeList struct {
-	Nodes   []nodeEntry        `json:"nodes"`
-	Upgrade *consensus.Upgrade `json:"upgrade,omitempty"`
+	Nodes   []nodeEntry   `json:"nodes"`
+	Upgrade *wire.Upgrade `json:"upgrade,omitempty"`
 }
 
 // Nodes answers GET /federation/nodes: how every node is, as this one knows it; as a
@@ -54,7 +53,7 @@ func (s *nodeHandlers) nodeList(base string) nodeList {
 			continue // it isn't asked either
 		}
 		health := b.Health()
-		entry := nodeEntry{Name: string(b.Name), URL: b.URL, Alive: health.Trouble == nil, Broker: &foreign.Listing{Via: string(s.Node), Heard: !health.Heard.IsZero()}}
+		entry := nodeEntry{Name: string(b.Name), URL: b.URL, Alive: health.Trouble == nil, Broker: &wire.ForeignBroker{Via: string(s.Node), Heard: !health.Heard.IsZero()}}
 		if entry.Broker.Heard {
 			entry.AgeSeconds = b.Now().Sub(health.Heard).Seconds()
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/api/internal/web"
+	"starling/api/wire"
 	"starling/federation/digest"
 	"starling/federation/identity"
 	"starling/node/cluster"
@@ -23,14 +24,14 @@ import (
 type murmuration struct {
 	flock
 	mu      sync.Mutex
-	members []cluster.Member
+	members []wire.Member
 	known   []digest.Known
 }
 
 func newMurmuration(names ...string) *murmuration {
 	m := &murmuration{}
 	for i, name := range names {
-		m.members = append(m.members, cluster.Member{Name: name, URL: "http://" + name, State: cluster.Alive, Role: "voter", Self: i == 0, AgeSeconds: float64(10 * i)})
+		m.members = append(m.members, wire.Member{Name: name, URL: "http://" + name, State: cluster.Alive, Role: "voter", Self: i == 0, AgeSeconds: float64(10 * i)})
 		m.known = append(m.known, digest.Known{Node: identity.NodeName(name), Self: i == 0, Alive: true, Said: true, Fast: digest.Fast{Queue: 1}})
 	}
 	return m
@@ -42,10 +43,10 @@ func (m *murmuration) edit(edit func()) {
 	edit()
 }
 
-func (m *murmuration) Members() []cluster.Member {
+func (m *murmuration) Members() []wire.Member {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return append([]cluster.Member{}, m.members...)
+	return append([]wire.Member{}, m.members...)
 }
 
 func (m *murmuration) Known() []digest.Known {
@@ -109,7 +110,7 @@ func TestNodesAreFollowed(t *testing.T) {
 	m.edit(func() { m.members = m.members[:2] })
 	next("gone", "srcnet")
 	m.edit(func() {
-		m.members = append(m.members, cluster.Member{Name: "new", State: cluster.Alive})
+		m.members = append(m.members, wire.Member{Name: "new", State: cluster.Alive})
 		m.members[0].Applied = 5
 	})
 	next("node", "kth")

@@ -21,9 +21,9 @@ import (
 	"starling/api/internal/proxy"
 	"starling/api/internal/web"
 	"starling/api/ivoa"
+	"starling/api/wire"
 	"starling/federation/identity"
 	"starling/node/broker/offers"
-	"starling/node/cluster"
 	"starling/node/engine"
 	"starling/node/problem"
 	"starling/node/record"
@@ -248,7 +248,7 @@ func TestATaskWhoseNodeCanNotBeReachedIsUnknown(t *testing.T) {
 func TestOfAnUnreachableOwnersSessionTheRecordIsTold(t *testing.T) {
 	s := newSites(t)
 	asked := s.node("jodrell", func(o *Options) {
-		o.Federation = heard{&flock{}, cluster.Member{Name: "kth", State: "dead", SinceSeconds: 93.2}}
+		o.Federation = heard{&flock{}, wire.Member{Name: "kth", State: "dead", SinceSeconds: 93.2}}
 	})
 	asked.broker.copy = record.Copy{Applied: 42, Age: 1500 * time.Millisecond}
 	p := wantProblem(t, asked.get(on("")), http.StatusServiceUnavailable)

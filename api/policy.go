@@ -5,7 +5,7 @@ import (
 
 	"starling/api/internal/web"
 	"starling/api/ivoa"
-	"starling/node/broker/offers"
+	"starling/api/wire"
 )
 
 // Policy answers POST /policy/check: what the site's policy makes of a
@@ -15,7 +15,7 @@ func (h discoveryHandlers) Policy(v *web.Context) error {
 		return err
 	}
 	q := v.Query("user", "issuer", "group", "proposal", "at")
-	whom := offers.PolicySubject{User: q.Text("user"), Issuer: q.Text("issuer"), Groups: q.List("group"), Proposal: q.Text("proposal")}
+	whom := wire.PolicySubject{User: q.Text("user"), Issuer: q.Text("issuer"), Groups: q.List("group"), Proposal: q.Text("proposal")}
 	at := q.Instant("at")
 	if q.Err != nil {
 		return q.Err

@@ -9,6 +9,7 @@ import (
 
 	"starling/accounting"
 	"starling/api/internal/web"
+	"starling/api/wire"
 	"starling/federation/identity"
 	"starling/node/audit"
 	"starling/node/cluster"
@@ -37,8 +38,8 @@ func (s *nodeHandlers) Revocations(v *web.Context) error {
 // Revoke answers POST /federation/revocations: a node's certificates are good for
 // nothing any more.
 func (s *nodeHandlers) Revoke(v *web.Context) error {
-	var order cluster.Revocation
-	var out cluster.Exclusion
+	var order wire.Revocation
+	var out wire.Exclusion
 	return s.govern(v, audit.ActionRevoke, "certificate:new", func(ctx context.Context) (err error) {
 		if err := v.OnlyJSON(); err != nil {
 			return err

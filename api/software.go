@@ -7,6 +7,7 @@ import (
 
 	"starling/api/internal/web"
 	"starling/api/ivoa/imagename"
+	"starling/api/wire"
 	"starling/federation/identity"
 	"starling/federation/software"
 	"starling/node/problem"
@@ -17,7 +18,7 @@ const mostListed = 1000
 
 // softwareList is what GET /software answers.
 type softwareList struct {
-	Software []software.Program `json:"software"`
+	Software []wire.Program `json:"software"`
 	// Messages say what is missing, and why.
 	Messages []string `json:"messages,omitempty"`
 }
@@ -33,7 +34,7 @@ func (h discoveryHandlers) Search(v *web.Context) error {
 		return q.Err
 	}
 	found, notes := h.Broker.Software().Search(v.Request().Context(), v.Caller, text)
-	list := softwareList{Software: append([]software.Program{}, found[:min(len(found), mostListed)]...)}
+	list := softwareList{Software: append([]wire.Program{}, found[:min(len(found), mostListed)]...)}
 	for _, note := range notes {
 		list.Messages = append(list.Messages, note.Error())
 	}

@@ -5,13 +5,13 @@ import (
 	"net/http"
 
 	"starling/api/internal/web"
+	"starling/api/wire"
 	"starling/federation/identity"
-	"starling/node/record"
 )
 
 // Finaliser ends an upgrade.
 type Finaliser interface {
-	Finalise(ctx context.Context, caller identity.Caller) (record.Finalised, error)
+	Finalise(ctx context.Context, caller identity.Caller) (wire.Finalised, error)
 }
 
 // Finalise answers POST /federation/finalise.

@@ -16,6 +16,7 @@ import (
 
 	"starling/accounting"
 	"starling/accounting/ledger"
+	"starling/api/wire"
 	"starling/consensus/consensustest"
 	"starling/consensus/entries"
 	"starling/consensus/outbox"
@@ -153,7 +154,7 @@ func TestTheOutboxTellsItsAge(t *testing.T) {
 	assert.Equal(t, 8, depth)
 	assert.Equal(t, 90*time.Second, oldest)
 	w.openLog()
-	assert.Equal(t, Status{Node: "a", Role: "leader", Leader: "a", Outbox: OutboxStatus{Depth: 8, OldestSeconds: 90}}, w.log.Status())
+	assert.Equal(t, Status{Node: "a", Role: "leader", Leader: "a", Outbox: wire.OutboxStatus{Depth: 8, OldestSeconds: 90}}, w.log.Status())
 	_, err = w.log.step()
 	require.NoError(t, err)
 	assert.Equal(t, Status{Node: "a", Role: "leader", Leader: "a", Applied: 8, Commit: 8}, w.log.Status())

@@ -1,6 +1,7 @@
 package consensus
 
 import (
+	"starling/api/wire"
 	"starling/consensus/statedb"
 )
 
@@ -18,18 +19,12 @@ type Status struct {
 	// Record is the sum of all that the record holds; nothing at a node by itself.
 	Record statedb.RecordSum `json:"record,omitzero"`
 	// AgeSeconds is for how long this copy may have been behind the others.
-	AgeSeconds float64      `json:"ageSeconds"`
-	Outbox     OutboxStatus `json:"outbox"`
+	AgeSeconds float64           `json:"ageSeconds"`
+	Outbox     wire.OutboxStatus `json:"outbox"`
 	// Upgrade is set while the federation doesn't use all that this node's program can do.
-	Upgrade *Upgrade `json:"upgrade,omitempty"`
+	Upgrade *wire.Upgrade `json:"upgrade,omitempty"`
 	// Error is why records don't get on; it may pass.
 	Error string `json:"error,omitempty"`
-}
-
-// OutboxStatus is what waits at this node.
-type OutboxStatus struct {
-	Depth         int     `json:"depth"`
-	OldestSeconds float64 `json:"oldestSeconds"`
 }
 
 // Status reports where the log stands.
@@ -46,7 +41,7 @@ func (p *progress) outboxStatus() Status {
 	err := p.err
 	p.mu.Unlock()
 	depth, oldest, outboxErr := p.outbox.Depth()
-	s.Outbox = OutboxStatus{Depth: depth, OldestSeconds: oldest.Seconds()}
+	s.Outbox = wire.OutboxStatus{Depth: depth, OldestSeconds: oldest.Seconds()}
 	if err == nil {
 		err = outboxErr
 	}

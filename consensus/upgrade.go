@@ -2,9 +2,9 @@ package consensus
 
 import (
 	"slices"
-	"strings"
 
 	"starling/accounting"
+	"starling/api/wire"
 )
 
 // The versions of commands of the releases that used a new version as soon as all members knew it.
@@ -43,24 +43,9 @@ func (r *Raft) SharedVersion() int { return r.commandVersion() }
 // SharedVersion is 0: no other node reads this log.
 func (l *Local) SharedVersion() int { return 0 }
 
-// An Upgrade is one that hasn't been finalised.
-type Upgrade struct {
-	Version    int      `json:"version"` // of the commands that the log takes
-	Newest     int      `json:"newest"`  // of those that this node knows
-	OlderNodes []string `json:"olderNodes,omitempty"`
-}
-
-// Advice tells an operator what is left to do.
-func (u Upgrade) Advice() string {
-	if len(u.OlderNodes) == 0 {
-		return "All nodes are upgraded, and can still go back. New features are off until an operator runs: starling nodes finalise"
-	}
-	return "New features are off until all nodes are upgraded (not yet: " + strings.Join(u.OlderNodes, ", ") + ") and an operator runs: starling nodes finalise"
-}
-
 // upgrade is nil if the log uses this program's version.
-func (r *core) upgrade() *Upgrade {
-	u := Upgrade{Version: r.commandVersion(), Newest: accounting.Version}
+func (r *core) upgrade() *wire.Upgrade {
+	u := wire.Upgrade{Version: r.commandVersion(), Newest: accounting.Version}
 	if u.Version >= u.Newest {
 		return nil
 	}

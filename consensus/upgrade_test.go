@@ -13,6 +13,7 @@ import (
 	"go.etcd.io/bbolt"
 
 	"starling/accounting"
+	"starling/api/wire"
 	"starling/consensus/consensustest"
 	"starling/consensus/entries"
 	"starling/consensus/statedb"
@@ -55,7 +56,7 @@ func TestTheLogKeepsItsVersionUntilAnUpgradeIsFinalised(t *testing.T) {
 		m := c.follower()
 		m.write(sized(0)...)
 		c.check(1)
-		assert.Equal(t, &Upgrade{Version: lastAutomaticVersion, Newest: accounting.Version}, m.log.Status().Upgrade)
+		assert.Equal(t, &wire.Upgrade{Version: lastAutomaticVersion, Newest: accounting.Version}, m.log.Status().Upgrade)
 		assert.Equal(t, lastAutomaticVersion, m.log.state.Version(), "though all nodes have the new program")
 
 		c.speak(m.name, lastAutomaticVersion)

@@ -16,9 +16,9 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/api/submit"
+	"starling/api/wire"
 	"starling/federation/fanout"
 	"starling/federation/identity"
-	"starling/node/broker/booking"
 	"starling/node/broker/dispatch"
 	"starling/node/broker/offers"
 	"starling/node/engine"
@@ -187,7 +187,7 @@ func TestPromise13OnlyAnExecutorThatCanRestoreACheckpointGetsItsSession(t *testi
 		s := w.submit(alice, scheduling.Normal, request(1))
 		d := w.runNext()
 		old := w.lend()
-		_, err := w.Maintenance().Drain(t.Context(), operator, booking.Closure{Executor: "process"})
+		_, err := w.Maintenance().Drain(t.Context(), operator, wire.Closure{Executor: "process"})
 		require.NoError(t, err)
 		require.NoError(t, w.saveCheckpoint(d, "state"))
 		failed := completion(d, despatch.Failed)

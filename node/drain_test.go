@@ -11,7 +11,7 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
-	"starling/node/broker/booking"
+	"starling/api/wire"
 	"starling/node/problem"
 	"starling/node/site"
 	"starling/scheduling"
@@ -27,7 +27,7 @@ func TestDrainingAnExecutorMovesWhatWaitsThere(t *testing.T) {
 		require.NotNil(t, d)
 		s := w.accepted(alice, request(3))
 		other := w.lend(second)
-		drained, err := w.Maintenance().Drain(t.Context(), operator, booking.Closure{Executor: "lt-1", Reason: "new disks"})
+		drained, err := w.Maintenance().Drain(t.Context(), operator, wire.Closure{Executor: "lt-1", Reason: "new disks"})
 		require.NoError(t, err)
 		require.Len(t, drained.Running, 1)
 		assert.Equal(t, runs.UUID(), drained.Running[0].UUID)
@@ -49,9 +49,9 @@ func TestADrainedNodeKeepsWhatWaitsUntilItResumes(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := newWorld(t)
 		s := w.accepted(alice, request(1))
-		_, err := w.Maintenance().Drain(t.Context(), alice, booking.Closure{})
+		_, err := w.Maintenance().Drain(t.Context(), alice, wire.Closure{})
 		assert.Equal(t, problem.CodeForbidden, codeOf(err))
-		_, err = w.Maintenance().Drain(t.Context(), operator, booking.Closure{Reason: "power"})
+		_, err = w.Maintenance().Drain(t.Context(), operator, wire.Closure{Reason: "power"})
 		require.NoError(t, err)
 		assert.Contains(t, w.lastMessage(s), "test takes no new work: power")
 		w.crash()
@@ -81,11 +81,11 @@ func TestMaintenanceIsShown(t *testing.T) {
 		w.lend(second)
 		from := w.site.Now().Time().Add(time.Hour)
 		warned := w.Warnings()
-		_, err := w.Maintenance().Drain(t.Context(), operator, booking.Closure{Executor: "lt-1", From: from, Reason: "new disks"})
+		_, err := w.Maintenance().Drain(t.Context(), operator, wire.Closure{Executor: "lt-1", From: from, Reason: "new disks"})
 		require.NoError(t, err)
 		_, slow := w.Digest()
 		assert.Empty(t, slow.Maintenance)
-		_, err = w.Maintenance().Drain(t.Context(), operator, booking.Closure{From: from, To: from.Add(time.Hour)})
+		_, err = w.Maintenance().Drain(t.Context(), operator, wire.Closure{From: from, To: from.Add(time.Hour)})
 		require.NoError(t, err)
 		const node = "test takes no new work from 2000-01-01T01:03:00.000Z until 2000-01-01T02:03:00.000Z"
 		_, slow = w.Digest()
@@ -111,7 +111,7 @@ func TestPlannedMaintenanceIsWorkedAround(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := newWorld(t)
 		from := w.site.Now().Time().Add(20 * time.Minute)
-		_, err := w.Maintenance().Drain(t.Context(), operator, booking.Closure{From: from, To: from.Add(time.Hour)})
+		_, err := w.Maintenance().Drain(t.Context(), operator, wire.Closure{From: from, To: from.Add(time.Hour)})
 		require.NoError(t, err)
 		assert.True(t, w.startsNow(w.offer(alice, request(1))))
 		long := w.offer(alice, request(1, func(r *ivoa.ExecutionRequest) { r.Schedule.Requested.Duration = "PT30M" }))
@@ -128,13 +128,13 @@ func TestPlannedMaintenanceIsWorkedAround(t *testing.T) {
 func TestANodeIsResizedWhileItRuns(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := newWorld(t)
-		cores := func(n int64) booking.Resize { return booking.Resize{Cores: &n} }
+		cores := func(n int64) wire.Resize { return wire.Resize{Cores: &n} }
 		_, err := w.Maintenance().Resize(t.Context(), alice, cores(2))
 		assert.Equal(t, problem.CodeForbidden, codeOf(err))
 		s := w.accepted(alice, request(6))
 		now, err := w.Maintenance().Resize(t.Context(), operator, cores(2))
 		require.NoError(t, err)
-		assert.Equal(t, booking.Resized{Capacity: despatch.Capacity{Cores: 2, Memory: 16, Storage: 100}}, now)
+		assert.Equal(t, wire.Resized{Capacity: despatch.Capacity{Cores: 2, Memory: 16, Storage: 100}}, now)
 		w.register()
 		assert.Contains(t, w.lastMessage(s), "no executor of test has 6 cores")
 		assert.Equal(t, ivoa.No, w.ask(bob, request(4)).Result)
@@ -153,7 +153,7 @@ func TestANodeWithoutExecutorsOfItsOwnSaysThatItIsResizedInVain(t *testing.T) {
 	w.options.BuiltIn = []string{}
 	w.crash()
 	cores := int64(2)
-	now, err := w.Maintenance().Resize(t.Context(), operator, booking.Resize{Cores: &cores})
+	now, err := w.Maintenance().Resize(t.Context(), operator, wire.Resize{Cores: &cores})
 	require.NoError(t, err)
 	assert.Equal(t, cores, now.Cores, "it is kept for those to come")
 	require.Len(t, now.Messages, 1)
@@ -171,7 +171,7 @@ func TestAResizedNodeStaysSoUntilItIsConfiguredOtherwise(t *testing.T) {
 			return fast.Capacity.Cores
 		}
 		cores := int64(12)
-		_, err := w.Maintenance().Resize(t.Context(), operator, booking.Resize{Cores: &cores})
+		_, err := w.Maintenance().Resize(t.Context(), operator, wire.Resize{Cores: &cores})
 		require.NoError(t, err)
 		s := w.accepted(alice, request(12))
 		w.crash()
@@ -200,7 +200,7 @@ func TestADrainThatStopsSessionsQueuesThemAgainAtNoCost(t *testing.T) {
 			w := newWorld(t, withUserFiles(t), func(o *site.Options) { o.Sessions.Attempts = 1 }).withCheckpoints()
 			s := w.submit(alice, scheduling.Normal, request(8, anHour))
 			d := w.runNext()
-			order := booking.Closure{Stop: true, StopAfterSeconds: 600, Reason: "power"}
+			order := wire.Closure{Stop: true, StopAfterSeconds: 600, Reason: "power"}
 			drained, err := w.Maintenance().Drain(t.Context(), operator, order)
 			require.NoError(t, err)
 			assert.Equal(t, []any{true, int64(600)}, []any{drained.Stop, drained.StopAfterSeconds})
@@ -245,11 +245,11 @@ func TestADrainThatWasResumedOrReplacedStopsNothing(t *testing.T) {
 		for _, takeBack := range []func() error{
 			func() error { return w.Maintenance().Resume(t.Context(), operator, "") },
 			func() error {
-				_, err := w.Maintenance().Drain(t.Context(), operator, booking.Closure{})
+				_, err := w.Maintenance().Drain(t.Context(), operator, wire.Closure{})
 				return err
 			},
 		} {
-			_, err := w.Maintenance().Drain(t.Context(), operator, booking.Closure{Stop: true, StopAfterSeconds: 5})
+			_, err := w.Maintenance().Drain(t.Context(), operator, wire.Closure{Stop: true, StopAfterSeconds: 5})
 			require.NoError(t, err)
 			require.NoError(t, takeBack())
 			time.Sleep(10 * time.Second)
@@ -277,7 +277,7 @@ func TestADrainOfOneExecutorStopsItsSessionsOnly(t *testing.T) {
 		}
 		report(ending, despatch.Update{Key: "ran", Type: despatch.ActionCompleted, Action: "run", Time: time.Now()})
 
-		_, err := w.Maintenance().Drain(t.Context(), operator, booking.Closure{Executor: "lt-1", Stop: true})
+		_, err := w.Maintenance().Drain(t.Context(), operator, wire.Closure{Executor: "lt-1", Stop: true})
 		require.NoError(t, err)
 		time.Sleep(time.Second)
 		assert.NotNil(t, report(stopped))
@@ -294,7 +294,7 @@ func TestADrainOfOneExecutorStopsItsSessionsOnly(t *testing.T) {
 func TestADelayOfADrainThatMakesNoSenseIsRefused(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := newWorld(t)
-		for _, order := range []booking.Closure{
+		for _, order := range []wire.Closure{
 			{StopAfterSeconds: 1}, {Stop: true, StopAfterSeconds: -1}, {Stop: true, StopAfterSeconds: 1 << 62},
 			{Stop: true, StopAfterSeconds: 60, To: time.Now().Add(time.Minute)},
 		} {
@@ -310,7 +310,7 @@ func TestAStoppedSessionWhoseLatestStartHasPassedFails(t *testing.T) {
 		w := newWorld(t)
 		s := w.submit(alice, scheduling.Normal, request(8, anHour, between(time.Now(), time.Now().Add(time.Second))))
 		d := w.runNext()
-		_, err := w.Maintenance().Drain(t.Context(), operator, booking.Closure{Stop: true, StopAfterSeconds: 5})
+		_, err := w.Maintenance().Drain(t.Context(), operator, wire.Closure{Stop: true, StopAfterSeconds: 5})
 		require.NoError(t, err)
 		time.Sleep(10 * time.Second)
 		w.abandon(d, "")

@@ -9,15 +9,15 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/api/ivoa"
+	"starling/api/wire"
 	"starling/federation/identity"
 	"starling/node/broker/explain"
-	"starling/node/broker/offers"
 	"starling/node/policy"
 	"starling/node/problem"
 	"starling/scheduling"
 )
 
-func (w *world) check(caller identity.Caller, whom offers.PolicySubject, req *ivoa.ExecutionRequest, at time.Time) *explain.PolicyCheck {
+func (w *world) check(caller identity.Caller, whom wire.PolicySubject, req *ivoa.ExecutionRequest, at time.Time) *wire.PolicyCheck {
 	w.t.Helper()
 	check, err := w.Explain.CheckPolicy(context.Background(), caller, whom, req, nil, scheduling.Normal, at)
 	require.NoError(w.t, err)
@@ -34,9 +34,9 @@ func TestACheckExplainsWhatAnAskWouldDecide(t *testing.T) {
 		},
 		Quotas: []policy.Quota{{For: policy.PerUser, Sessions: most(int64(1)), Cores: most(int64(1))}},
 	})
-	yes := w.check(alice, offers.PolicySubject{}, ranging(1, 8), noon)
+	yes := w.check(alice, wire.PolicySubject{}, ranging(1, 8), noon)
 	assert.Equal(t, ivoa.Yes, yes.Result)
-	assert.Equal(t, []policy.Step{{Rule: "bobs", Then: policy.Deny, Result: policy.NotMatched}, {Rule: "small", Then: policy.Limit, Result: policy.Matched}, {Rule: "far off", Then: policy.Deny, Result: policy.NotMatched}}, yes.Rules)
+	assert.Equal(t, []wire.PolicyStep{{Rule: "bobs", Then: "deny", Result: "no match"}, {Rule: "small", Then: "cap", Result: "match"}, {Rule: "far off", Then: "deny", Result: "no match"}}, yes.Rules)
 	assert.Equal(t, []string{"cores: 2 instead of 8 (rule small)"}, yes.Messages)
 	assert.Equal(t, int64(1), yes.Offer.Cores, "which the quota leaves")
 	assert.Equal(t, noon, yes.Offer.Start)
@@ -44,18 +44,18 @@ func TestACheckExplainsWhatAnAskWouldDecide(t *testing.T) {
 	assert.Len(t, yes.Quotas, 2)
 	assert.Empty(t, w.booking.OpenSets(w.tx), "nothing is held")
 
-	late := w.check(alice, offers.PolicySubject{}, request(1), noon.AddDate(100, 0, 0))
+	late := w.check(alice, wire.PolicySubject{}, request(1), noon.AddDate(100, 0, 0))
 	assert.Equal(t, ivoa.No, late.Result)
 	assert.Equal(t, "far off", late.Rule)
-	assert.Equal(t, "bobs", w.check(bob, offers.PolicySubject{}, request(1), noon).Rule)
+	assert.Equal(t, "bobs", w.check(bob, wire.PolicySubject{}, request(1), noon).Rule)
 
 	w.accepted(alice, request(1))
-	full := w.check(alice, offers.PolicySubject{}, request(1), noon)
+	full := w.check(alice, wire.PolicySubject{}, request(1), noon)
 	assert.Equal(t, ivoa.No, full.Result)
 	assert.Equal(t, "quota user *", full.Rule)
 	assert.InDelta(t, 1.0, full.Quotas[0].Used, 0)
 
-	bad := w.check(alice, offers.PolicySubject{}, request(1, func(r *ivoa.ExecutionRequest) { r.Executable = &ivoa.Process{} }), noon)
+	bad := w.check(alice, wire.PolicySubject{}, request(1, func(r *ivoa.ExecutionRequest) { r.Executable = &ivoa.Process{} }), noon)
 	assert.Equal(t, ivoa.No, bad.Result)
 	assert.Contains(t, bad.Messages[0], "command is missing")
 }
@@ -63,10 +63,10 @@ func TestACheckExplainsWhatAnAskWouldDecide(t *testing.T) {
 // An offer is as large as the rules let it be.
 func TestACheckOfARangeIsOfWhatIsAllowed(t *testing.T) {
 	w := under(t, policy.Config{Rules: []policy.RuleConfig{rule("large", `offer.cores > 2`)}})
-	check := w.check(alice, offers.PolicySubject{}, ranging(1, 8), noon)
+	check := w.check(alice, wire.PolicySubject{}, ranging(1, 8), noon)
 	assert.Equal(t, ivoa.Yes, check.Result)
 	assert.Equal(t, int64(1), check.Offer.Cores)
-	assert.Equal(t, ivoa.No, w.check(alice, offers.PolicySubject{}, ranging(3, 8), noon).Result)
+	assert.Equal(t, ivoa.No, w.check(alice, wire.PolicySubject{}, ranging(3, 8), noon).Result)
 }
 
 // Promise 8: what the policy makes of somebody, and what she has used, is for her to
@@ -76,19 +76,19 @@ func TestPromise8WhoMayCheckForWhom(t *testing.T) {
 		Rules:  []policy.RuleConfig{rule("outsiders", `!("ska" in groups) || issuer != "https://iam.example.org/"`)},
 		Quotas: []policy.Quota{{For: policy.PerUser, Sessions: most(int64(5))}},
 	})
-	for _, whom := range []offers.PolicySubject{{User: "bob"}, {Groups: []string{"ska"}}, {User: "alice", Proposal: "P-7"}, {Issuer: "https://iam.example.org/"}} {
+	for _, whom := range []wire.PolicySubject{{User: "bob"}, {Groups: []string{"ska"}}, {User: "alice", Proposal: "P-7"}, {Issuer: "https://iam.example.org/"}} {
 		_, err := w.Explain.CheckPolicy(context.Background(), alice, whom, request(1), nil, scheduling.Normal, noon)
 		var p *problem.Problem
 		require.ErrorAs(t, err, &p, "%v", whom)
 		assert.Equal(t, problem.CodeForbidden, p.Code)
 	}
-	_, err := w.Explain.CheckPolicy(context.Background(), identity.Caller{}, offers.PolicySubject{}, request(1), nil, scheduling.Normal, noon)
+	_, err := w.Explain.CheckPolicy(context.Background(), identity.Caller{}, wire.PolicySubject{}, request(1), nil, scheduling.Normal, noon)
 	require.Error(t, err)
-	assert.Equal(t, "alice", w.check(alice, offers.PolicySubject{User: "alice"}, request(1), noon).As.User)
-	assert.Equal(t, ivoa.No, w.check(operator, offers.PolicySubject{User: "bob"}, request(1), noon).Result)
-	carol := w.check(auditor, offers.PolicySubject{User: "carol", Groups: []string{"ska"}, Issuer: "https://iam.example.org/", Proposal: "P-7"}, request(1), noon)
+	assert.Equal(t, "alice", w.check(alice, wire.PolicySubject{User: "alice"}, request(1), noon).As.User)
+	assert.Equal(t, ivoa.No, w.check(operator, wire.PolicySubject{User: "bob"}, request(1), noon).Result)
+	carol := w.check(auditor, wire.PolicySubject{User: "carol", Groups: []string{"ska"}, Issuer: "https://iam.example.org/", Proposal: "P-7"}, request(1), noon)
 	assert.Equal(t, ivoa.Yes, carol.Result)
-	assert.Equal(t, offers.PolicySubject{User: "carol", Groups: []string{"ska"}, Issuer: "https://iam.example.org/", Proposal: "P-7"}, carol.As)
+	assert.Equal(t, wire.PolicySubject{User: "carol", Groups: []string{"ska"}, Issuer: "https://iam.example.org/", Proposal: "P-7"}, carol.As)
 }
 
 // Without a node nobody knows what is used; all else is the same.

@@ -12,6 +12,7 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
+	"starling/api/wire"
 	"starling/federation/identity"
 	"starling/node/broker/booking"
 	"starling/node/broker/offers"
@@ -138,7 +139,7 @@ func TestWhatIsForbiddenByDayIsOfferedForTheEvening(t *testing.T) {
 		accepted, err := w.update(alice, evening, ivoa.SessionAccepted)
 		require.NoError(t, err)
 		assert.Equal(t, evening.Schedule, accepted.Schedule, "it doesn't begin before")
-		check := w.check(alice, offers.PolicySubject{}, request(3), time.Time{})
+		check := w.check(alice, wire.PolicySubject{}, request(3), time.Time{})
 		assert.Equal(t, ivoa.No, check.Result, "now")
 		assert.Contains(t, check.Messages, "it is allowed from "+ivoa.FormatInstant(startOf(t, evening))+", and would be offered for then")
 

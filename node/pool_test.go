@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/api/ivoa"
+	"starling/api/wire"
 	"starling/node/broker/booking"
 	"starling/node/broker/sessions"
 	"starling/node/store"
@@ -66,7 +67,7 @@ func placeOf(s *ivoa.Session) map[string]string {
 
 func TestADrainedNodeIsNotAskedByOthers(t *testing.T) {
 	w := newWorld(t)
-	_, err := w.Maintenance().Drain(t.Context(), operator, booking.Closure{Reason: "power"})
+	_, err := w.Maintenance().Drain(t.Context(), operator, wire.Closure{Reason: "power"})
 	require.NoError(t, err)
 	fast, _ := w.Digest()
 	assert.True(t, fast.Closed)

@@ -16,6 +16,7 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/api/submit"
+	"starling/api/wire"
 	"starling/federation/identity"
 	"starling/node/broker/offers"
 	"starling/node/policy"
@@ -90,11 +91,11 @@ func TestRulesAndTariffsSeeThePriority(t *testing.T) {
 		assert.Equal(t, ivoa.No, w.ask(alice, request(5)).Result)
 		assert.InDelta(t, 8, *w.offer(bob, request(1)).Costs[0].(*ivoa.FloatCost).Max, 0)
 
-		check, err := w.Explain.CheckPolicy(t.Context(), alice, offers.PolicySubject{}, request(5), nil, scheduling.Low, time.Time{})
+		check, err := w.Explain.CheckPolicy(t.Context(), alice, wire.PolicySubject{}, request(5), nil, scheduling.Low, time.Time{})
 		require.NoError(t, err)
 		assert.Equal(t, ivoa.Yes, check.Result)
 		assert.InDelta(t, 2, check.Offer.Price["monetary"], 0)
-		check, err = w.Explain.CheckPolicy(t.Context(), alice, offers.PolicySubject{}, request(1), nil, scheduling.Urgent, time.Time{})
+		check, err = w.Explain.CheckPolicy(t.Context(), alice, wire.PolicySubject{}, request(1), nil, scheduling.Urgent, time.Time{})
 		require.NoError(t, err)
 		assert.Equal(t, "scheduling.urgent", check.Rule)
 

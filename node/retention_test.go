@@ -12,6 +12,7 @@ import (
 
 	"starling/accounting"
 	"starling/api/despatch"
+	"starling/api/wire"
 	"starling/consensus/consensustest"
 	"starling/federation/identity"
 	"starling/node/broker/sessions"
@@ -28,7 +29,7 @@ func keeping(t *testing.T, keep config.Retention) func(*site.Options) {
 }
 
 // closePeriod orders it, and returns the period's last part when the node has done all that it can.
-func (w *world) closePeriod(order retention.Order) retention.Archive {
+func (w *world) closePeriod(order wire.ClosePeriod) wire.Archive {
 	w.t.Helper()
 	_, err := w.Retention.ClosePeriod(w.t.Context(), operator, order)
 	require.NoError(w.t, err)
@@ -49,7 +50,7 @@ func (w *world) statementOf(caller identity.Caller) accounting.Statement {
 func TestAClosedPeriodIsInItsArchiveAndItsTotalsStay(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := newWorld(t, keeping(t, config.Retention{}))
-		order := retention.Order{Period: accounting.PeriodAt(time.Now())}
+		order := wire.ClosePeriod{Period: accounting.PeriodAt(time.Now())}
 		_, err := w.Retention.ClosePeriod(t.Context(), operator, order)
 		assert.ErrorContains(t, err, "no attempt of a period")
 		done := w.accepted(alice, request(1))
@@ -95,7 +96,7 @@ func TestNothingIsDeletedWithoutAnArchiveOnTheDisk(t *testing.T) {
 		require.NoError(t, os.WriteFile(w.options.Archive.Dir, nil, 0o600)) // no directory can be made there
 		done := w.accepted(alice, request(1))
 		w.execute(despatch.Completed)
-		order := retention.Order{Period: accounting.PeriodAt(time.Now()), Early: true}
+		order := wire.ClosePeriod{Period: accounting.PeriodAt(time.Now()), Early: true}
 		failed := w.closePeriod(order)
 		assert.Equal(t, accounting.Signing, failed.State)
 		assert.Contains(t, failed.Error, w.options.Archive.Dir)

@@ -10,15 +10,16 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/api/ivoa"
+	"starling/api/wire"
 	"starling/federation/identity"
 	"starling/federation/software"
 	"starling/node/site"
 )
 
 // shelf is a service that knows some programs.
-type shelf []software.Program
+type shelf []wire.Program
 
-func (s shelf) Find(context.Context, string, identity.Secret) ([]software.Program, bool, error) {
+func (s shelf) Find(context.Context, string, identity.Secret) ([]wire.Program, bool, error) {
 	return s, false, nil
 }
 
@@ -32,9 +33,9 @@ var imageDigest = "sha256:" + strings.Repeat("5e", 32)
 func withSoftware(t *testing.T) func(*site.Options) {
 	return func(o *site.Options) {
 		o.Software = software.NewFinder(software.Options{Services: []software.Known{{Name: "ska", Service: shelf{
-			{Name: "ska:wsclean:image", Version: "3.4", Status: software.Deprecated, Format: software.Docker, Location: "example.org/wsclean:3.4", Cores: 2, Memory: 4},
-			{Name: "ska:wsclean:image", Version: "3.10", Status: software.Stable, Format: software.Docker, Location: "example.org/wsclean:3.10", Digest: imageDigest, Cores: 3, Memory: 5},
-			{Name: "ska:finder:arm", Version: "1", Status: software.Alpha, Format: software.Docker, Location: "example.org/finder", Architecture: "arm64", GPU: true},
+			{Name: "ska:wsclean:image", Version: "3.4", Status: wire.Deprecated, Format: wire.Docker, Location: "example.org/wsclean:3.4", Cores: 2, Memory: 4},
+			{Name: "ska:wsclean:image", Version: "3.10", Status: wire.Stable, Format: wire.Docker, Location: "example.org/wsclean:3.10", Digest: imageDigest, Cores: 3, Memory: 5},
+			{Name: "ska:finder:arm", Version: "1", Status: wire.Alpha, Format: wire.Docker, Location: "example.org/finder", Architecture: "arm64", GPU: true},
 		}}}})
 		t.Cleanup(o.Software.Close)
 	}

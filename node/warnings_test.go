@@ -5,11 +5,12 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
+	"starling/api/wire"
 	"starling/consensus"
 )
 
 func TestAnOutboxThatGrowsIsWarnedOf(t *testing.T) {
-	well := consensus.Status{Node: "a", Role: "follower", Leader: "b", AgeSeconds: 0.2, Outbox: consensus.OutboxStatus{Depth: 500, OldestSeconds: 2}}
+	well := consensus.Status{Node: "a", Role: "follower", Leader: "b", AgeSeconds: 0.2, Outbox: wire.OutboxStatus{Depth: 500, OldestSeconds: 2}}
 	assert.Empty(t, warningsOf(well), "a busy node")
 	for _, c := range []struct {
 		name  string

@@ -18,8 +18,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/accounting"
+	"starling/api/client"
 	"starling/api/ivoa"
-	"starling/cmd/starling/internal/client"
 	"starling/cmd/starling/record"
 	"starling/node/store"
 )

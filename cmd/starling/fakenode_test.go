@@ -18,10 +18,10 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
+	"starling/api/client"
 	"starling/api/ivoa"
 	"starling/cmd/starling/commands"
 	"starling/cmd/starling/internal/cli"
-	"starling/cmd/starling/internal/client"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -11,9 +11,9 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"starling/api/client"
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/cli"
-	"starling/cmd/starling/internal/client"
 )
 
 // hostile would set a terminal's title and colours, ring, begin the line again

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/accounting"
+	"starling/api/wire"
 	"starling/consensus"
 	"starling/node/controller/retention"
 )
@@ -27,8 +28,8 @@ func TestPromise17APeriodIsClosedByAllWhoWorkedInIt(t *testing.T) {
 		}
 		require.Len(t, history.History, 2)
 		period := history.History[0].Period
-		archiveAt := func(n *node) (last retention.Archive) {
-			var list struct{ Archives []retention.Archive }
+		archiveAt := func(n *node) (last wire.Archive) {
+			var list struct{ Archives []wire.Archive }
 			n.get(operator, "/archives", &list)
 			for _, last = range list.Archives {
 				require.Empty(t, last.Error)

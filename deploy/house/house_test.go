@@ -33,6 +33,7 @@ var rooms = []struct {
 	folder string
 	may    []string
 }{
+	{"api/wire", []string{"accounting", "scheduling", "federation/digest"}},
 	{"api/ivoa", nil},
 	{"api/despatch", nil},
 	{"api/shell", nil},
@@ -49,10 +50,11 @@ var rooms = []struct {
 	{"node/credentials", nil},
 	{"scheduling", []string{"scheduling"}},
 	{"accounting", []string{"accounting", "scheduling"}},
-	{"consensus", []string{"consensus", "accounting"}},
+	{"consensus", []string{"consensus", "accounting", "api/wire"}},
+	{"federation/software", []string{"federation", "api/wire"}},
 	{"federation", []string{"federation", "scheduling"}},
 	{"node/executor", []string{"node/executor"}},
-	{"node", []string{"node", "consensus", "accounting", "scheduling", "federation"}},
+	{"node", []string{"node", "api/wire", "consensus", "accounting", "scheduling", "federation"}},
 	{"api", []string{"api", "node", "node/policy", "consensus", "accounting", "scheduling", "federation"}},
 	{"cmd", []string{"*"}},
 	{"deploy", []string{"*"}},
@@ -139,6 +141,23 @@ func TestOnlyControllersAndTheNodeImportControllers(t *testing.T) {
 			assert.False(t, within(imported, "starling/node/controller"), "%s imports %s", folder, imported)
 		}
 	}
+}
+
+func TestTheClientDoesNotImportTheServer(t *testing.T) {
+	all := packages(t)
+	allowed := append([]string{"api/wire", "accounting", "scheduling", "scheduling/bandwidth", "federation/digest"}, leaves...)
+	reached := []string{"api/client"}
+	for i := 0; i < len(reached); i++ {
+		for _, imported := range all[reached[i]].Imports {
+			ours, ok := strings.CutPrefix(imported, "starling/")
+			if ok && !slices.Contains(reached, ours) &&
+				assert.Contains(t, allowed, ours, "api/client depends on it through %s: move shared types to api/wire", reached[i]) {
+				reached = append(reached, ours)
+			}
+		}
+	}
+	assert.Empty(t, all["api/client"].AllTags, "build tags in api/client")
+	assert.Empty(t, all["api/wire"].AllTags, "build tags in api/wire")
 }
 
 func TestNoPackageHasAnInitFunction(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 
+	"starling/api/wire"
 	"starling/federation/identity"
 	"starling/federation/text"
 )
@@ -26,8 +27,8 @@ type ImageDiscovery struct {
 // softwareTypes are the types of software that are images, and their formats.
 var softwareTypes = []struct {
 	name   string
-	format Format
-}{{"docker-container", Docker}, {"singularity-container", Singularity}}
+	format wire.ImageFormat
+}{{"docker-container", wire.Docker}, {"singularity-container", wire.Singularity}}
 
 // described is software as the service describes it.
 type described struct {
@@ -52,7 +53,7 @@ type least struct {
 }
 
 // Find implements Service. The service finds whole names only, so that it is asked for everything.
-func (d *ImageDiscovery) Find(ctx context.Context, wanted string, token identity.Secret) (found []Program, more bool, err error) {
+func (d *ImageDiscovery) Find(ctx context.Context, wanted string, token identity.Secret) (found []wire.Program, more bool, err error) {
 	wanted = strings.ToLower(wanted)
 	for _, kind := range softwareTypes {
 		list, err := d.list(ctx, kind.name, token)
@@ -61,7 +62,7 @@ func (d *ImageDiscovery) Find(ctx context.Context, wanted string, token identity
 		}
 		for _, s := range list {
 			p := d.program(s, kind.format)
-			if p.Name == d.Name+":" || p.Location == "" || !p.has(wanted) {
+			if p.Name == d.Name+":" || p.Location == "" || !mentions(p, wanted) {
 				continue
 			}
 			if len(found) == MostPrograms {
@@ -89,8 +90,8 @@ func (d *ImageDiscovery) list(ctx context.Context, kind string, token identity.S
 	return list, nil
 }
 
-func (d *ImageDiscovery) program(s described, format Format) Program {
-	p := Program{
+func (d *ImageDiscovery) program(s described, format wire.ImageFormat) wire.Program {
+	p := wire.Program{
 		Name: d.Name + ":" + text.Line(s.Executable.Name, mostName), Version: text.Line(s.Metadata.Version, mostWord),
 		Description: text.Line(s.Metadata.Description, mostDescription), Format: format, Digest: text.Line(s.Executable.Digest, mostName),
 		Cores: atLeast(s.Resources.Cores.Min), Memory: atLeast(s.Resources.Memory.Min),

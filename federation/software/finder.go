@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"starling/api/wire"
 	"starling/federation/answers"
 	"starling/federation/identity"
 )
@@ -60,7 +61,7 @@ type question struct{ service, user, text string }
 
 // list is what a service has said to a question.
 type list struct {
-	programs []Program
+	programs []wire.Program
 	more     bool
 }
 
@@ -104,11 +105,11 @@ var errSlow = errors.New("it hasn't answered yet; ask again in a moment")
 
 // Search finds programs in whose names or descriptions a text stands: by name, and the newest version first.
 // Notes say what is missing, and why.
-func (f *Finder) Search(ctx context.Context, caller identity.Caller, text string) (found []Program, notes []error) {
+func (f *Finder) Search(ctx context.Context, caller identity.Caller, text string) (found []wire.Program, notes []error) {
 	if f == nil {
 		return nil, []error{ErrNoService}
 	}
-	lists, errs := make([][]Program, len(f.Services)), make([]error, 2*len(f.Services))
+	lists, errs := make([][]wire.Program, len(f.Services)), make([]error, 2*len(f.Services))
 	var all sync.WaitGroup
 	for i, service := range f.Services {
 		all.Go(func() {
@@ -121,7 +122,7 @@ func (f *Finder) Search(ctx context.Context, caller identity.Caller, text string
 	}
 	all.Wait()
 	found = slices.Concat(lists...)
-	slices.SortStableFunc(found, func(a, b Program) int {
+	slices.SortStableFunc(found, func(a, b wire.Program) int {
 		return cmp.Or(strings.Compare(a.Name, b.Name), CompareVersions(b.Version, a.Version))
 	})
 	return found, slices.DeleteFunc(errs, func(err error) bool { return err == nil })
@@ -129,13 +130,13 @@ func (f *Finder) Search(ctx context.Context, caller identity.Caller, text string
 
 // find is Search at one service. Most services say everything at once, so that all names are known
 // when they are down. The error is a *Late where there is an answer all the same.
-func (f *Finder) find(ctx context.Context, caller identity.Caller, of Known, text string) (found []Program, more bool, err error) {
+func (f *Finder) find(ctx context.Context, caller identity.Caller, of Known, text string) (found []wire.Program, more bool, err error) {
 	all, more, err := f.ask(ctx, caller, of, "")
 	if more && text != "" {
 		all, more, err = f.ask(ctx, caller, of, text)
 	}
 	for _, p := range all {
-		if p.has(text) {
+		if mentions(p, text) {
 			found = append(found, p)
 		}
 	}
@@ -144,7 +145,7 @@ func (f *Finder) find(ctx context.Context, caller identity.Caller, of Known, tex
 
 // ask returns what a service says to a question, or has said. It waits for a short time only: the
 // question goes on after that, and whoever asks next has the answer.
-func (f *Finder) ask(ctx context.Context, caller identity.Caller, of Known, text string) ([]Program, bool, error) {
+func (f *Finder) ask(ctx context.Context, caller identity.Caller, of Known, text string) ([]wire.Program, bool, error) {
 	q := question{service: of.Name, text: text}
 	if of.Token != nil {
 		q.user = caller.User

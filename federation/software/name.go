@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"starling/api/ivoa/imagename"
+	"starling/api/wire"
 	"starling/federation/identity"
 	"starling/federation/text"
 )
@@ -51,13 +52,13 @@ func (f *Finder) Name(reference string) (name Name, may bool) {
 
 // Wanted is on what a program is to run.
 type Wanted struct {
-	Format       Format
+	Format       wire.ImageFormat
 	Architecture string // "": any, but rather amd64
 }
 
 // Choice is the program that a name stands for.
 type Choice struct {
-	Program
+	wire.Program
 	// Newest is the newest stable version, where the program is a deprecated one and there is such.
 	Newest string
 	// Late says that the service doesn't answer, and that the choice is by what it said before.
@@ -78,18 +79,18 @@ func (f *Finder) Choose(ctx context.Context, caller identity.Caller, name Name, 
 		}
 		return Choice{}, fmt.Errorf("%s can't be looked up: %w", name.Reference, err)
 	}
-	list = slices.DeleteFunc(list, func(p Program) bool { return !name.means(p) })
+	list = slices.DeleteFunc(list, func(p wire.Program) bool { return !name.means(p) })
 	if len(list) == 0 {
 		return Choice{}, f.unknown(ctx, caller, name)
 	}
-	slices.SortStableFunc(list, func(a, b Program) int {
+	slices.SortStableFunc(list, func(a, b wire.Program) int {
 		return cmp.Or(CompareVersions(b.Version, a.Version), strings.Compare(a.Name, b.Name))
 	})
 	first := slices.IndexFunc(list, name.takes)
 	if first < 0 {
 		return Choice{}, name.noVersion(list)
 	}
-	best, err := wanted.best(slices.DeleteFunc(slices.Clone(list), func(p Program) bool {
+	best, err := wanted.best(slices.DeleteFunc(slices.Clone(list), func(p wire.Program) bool {
 		return !name.takes(p) || CompareVersions(p.Version, list[first].Version) != 0
 	}))
 	if err != nil {
@@ -99,34 +100,34 @@ func (f *Finder) Choose(ctx context.Context, caller identity.Caller, name Name, 
 	if late != nil {
 		choice.Late = late
 	}
-	if i := slices.IndexFunc(list, func(p Program) bool { return p.Status == Stable }); best.Status == Deprecated && i >= 0 {
+	if i := slices.IndexFunc(list, func(p wire.Program) bool { return p.Status == wire.Stable }); best.Status == wire.Deprecated && i >= 0 {
 		choice.Newest = list[i].Reference()
 	}
 	return choice, nil
 }
 
 // means reports whether a name is that of a program, in any version.
-func (n Name) means(p Program) bool {
+func (n Name) means(p wire.Program) bool {
 	program := strings.ToLower(p.Name)
 	return program == n.program || strings.HasPrefix(program, n.program+":")
 }
 
 // takes reports whether a version is the one that was asked for. A service that knows no statuses
 // has stable ones only.
-func (n Name) takes(p Program) bool {
+func (n Name) takes(p wire.Program) bool {
 	if n.version == "" {
-		return p.Status == Stable || p.Status == ""
+		return p.Status == wire.Stable || p.Status == ""
 	}
 	return CompareVersions(p.Version, n.version) == 0
 }
 
 // noVersion says which versions there are.
-func (n Name) noVersion(list []Program) error {
+func (n Name) noVersion(list []wire.Program) error {
 	const shown = 5
 	var there []string
 	for _, p := range list {
 		version := p.Version
-		if p.Status != "" && p.Status != Stable {
+		if p.Status != "" && p.Status != wire.Stable {
 			version += " (" + string(p.Status) + ")"
 		}
 		if !slices.Contains(there, version) {
@@ -168,12 +169,12 @@ func (f *Finder) unknown(ctx context.Context, caller identity.Caller, name Name)
 }
 
 // best chooses among the images of one version.
-func (w Wanted) best(list []Program) (Program, error) {
-	rank := func(p Program) int {
+func (w Wanted) best(list []wire.Program) (wire.Program, error) {
+	rank := func(p wire.Program) int {
 		switch {
 		case w.Architecture != "" && p.Architecture != "" && p.Architecture != w.Architecture:
 			return 4
-		case p.Format != w.Format && p.Format == Singularity:
+		case p.Format != w.Format && p.Format == wire.Singularity:
 			return 4 // it runs nowhere else
 		case p.Format != w.Format:
 			return 3
@@ -182,13 +183,13 @@ func (w Wanted) best(list []Program) (Program, error) {
 		}
 		return 2
 	}
-	best := slices.MinFunc(list, func(a, b Program) int { return cmp.Compare(rank(a), rank(b)) })
+	best := slices.MinFunc(list, func(a, b wire.Program) int { return cmp.Compare(rank(a), rank(b)) })
 	if rank(best) == 4 {
 		var there []string
 		for _, p := range list {
 			there = append(there, strings.TrimSpace(string(p.Format)+" "+p.Architecture))
 		}
-		return Program{}, fmt.Errorf("has no %s image that fits; it has: %s", strings.TrimSpace(string(w.Format)+" "+w.Architecture), strings.Join(there, ", "))
+		return wire.Program{}, fmt.Errorf("has no %s image that fits; it has: %s", strings.TrimSpace(string(w.Format)+" "+w.Architecture), strings.Join(there, ", "))
 	}
 	return best, nil
 }

@@ -9,11 +9,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/api/ivoa/imagename"
+	"starling/api/wire"
 	"starling/federation/software"
 	"starling/federation/software/softwaretest"
 )
 
-var onDocker = software.Wanted{Format: software.Docker}
+var onDocker = software.Wanted{Format: wire.Docker}
 
 func (w *world) choose(t *testing.T, reference string, wanted software.Wanted) (software.Choice, error) {
 	t.Helper()
@@ -41,10 +42,10 @@ func TestANameStandsForAnImage(t *testing.T) {
 		assert.Equal(t, want == "", err != nil, "%s: %v", reference, err)
 		assert.Equal(t, want, choice.Location, reference)
 	}
-	choice, err := w.choose(t, "ska:wsclean@3.10", software.Wanted{Format: software.Docker, Architecture: "arm64"})
+	choice, err := w.choose(t, "ska:wsclean@3.10", software.Wanted{Format: wire.Docker, Architecture: "arm64"})
 	require.NoError(t, err)
 	assert.Equal(t, "images.example.org/ska/wsclean:3.10-arm", choice.Location)
-	choice, err = w.choose(t, "ska:wsclean@3.10", software.Wanted{Format: software.Singularity})
+	choice, err = w.choose(t, "ska:wsclean@3.10", software.Wanted{Format: wire.Singularity})
 	require.NoError(t, err)
 	assert.Equal(t, "https://images.example.org/wsclean-3.10.sif", choice.Location)
 	choice, err = w.choose(t, "ska:wsclean@3.4", onDocker)

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
+	"starling/api/wire"
 	"starling/federation/identity"
 	"starling/federation/software"
 	"starling/federation/software/softwaretest"
@@ -46,17 +47,17 @@ func TestBothServicesSayTheSameOfAProgram(t *testing.T) {
 		found, _, err := tap.Find(t.Context(), "3.10", identity.Secret{})
 		require.NoError(t, err)
 		require.Len(t, found, 3)
-		assert.Equal(t, software.Program{
-			Name: "ska:wsclean:docker-wsclean", Version: "3.10", Description: "Fast imager for wide fields", Status: software.Stable, Format: software.Docker,
+		assert.Equal(t, wire.Program{
+			Name: "ska:wsclean:docker-wsclean", Version: "3.10", Description: "Fast imager for wide fields", Status: wire.Stable, Format: wire.Docker,
 			Location: "images.example.org/ska/wsclean:3.10@" + softwaretest.Digest, Digest: softwaretest.Digest, Architecture: "amd64", Cores: 4, Memory: 16,
 		}, found[0])
 		assert.Equal(t, "arm64", found[1].Architecture)
-		assert.Equal(t, software.Singularity, found[2].Format)
+		assert.Equal(t, wire.Singularity, found[2].Format)
 	}
 	found, _, err := discovery.Find(t.Context(), "CUBES", identity.Secret{})
 	require.NoError(t, err)
-	assert.Equal(t, []software.Program{{
-		Name: "old:carta", Version: "5.0", Description: "Shows images and cubes", Format: software.Docker,
+	assert.Equal(t, []wire.Program{{
+		Name: "old:carta", Version: "5.0", Description: "Shows images and cubes", Format: wire.Docker,
 		Location: "images.example.org/skaha/carta:5.0", Digest: softwaretest.Digest, Cores: 2, Memory: 3,
 	}}, found)
 	assert.Empty(t, find(t, discovery, "wsclean"))

@@ -14,6 +14,7 @@ import (
 	"strconv"
 	"strings"
 
+	"starling/api/wire"
 	"starling/federation/identity"
 	"starling/federation/text"
 )
@@ -30,10 +31,10 @@ type TAP struct {
 var columns = []string{"uri", "description", "status", "kind", "location", "cpu_architecture", "min_cpu_cores", "min_memory", "requires_gpu"}
 
 // formats are those of images that sites run, by what the service calls them.
-var formats = map[string]Format{"DOCKER": Docker, "SINGULARITY": Singularity}
+var formats = map[string]wire.ImageFormat{"DOCKER": wire.Docker, "SINGULARITY": wire.Singularity}
 
 // Find implements Service.
-func (t *TAP) Find(ctx context.Context, wanted string, token identity.Secret) (found []Program, more bool, err error) {
+func (t *TAP) Find(ctx context.Context, wanted string, token identity.Secret) (found []wire.Program, more bool, err error) {
 	body, err := open(ctx, t.HTTP, http.MethodPost, below(t.URL, "/sync", nil), url.Values{
 		"REQUEST": {"doQuery"}, "LANG": {"ADQL"}, "FORMAT": {"csv"}, "MAXREC": {strconv.Itoa(MostPrograms + 1)}, "QUERY": {t.query(wanted)},
 	}, token)
@@ -66,7 +67,7 @@ func (t *TAP) query(wanted string) string {
 func literal(text string) string { return "'" + strings.ReplaceAll(text, "'", "''") + "'" }
 
 // read reads an answer, of which only so many rows are taken.
-func (t *TAP) read(from io.Reader, wanted string) (found []Program, more bool, err error) {
+func (t *TAP) read(from io.Reader, wanted string) (found []wire.Program, more bool, err error) {
 	rows := csv.NewReader(from)
 	rows.ReuseRecord = true
 	head, err := rows.Read()
@@ -91,7 +92,7 @@ func (t *TAP) read(from io.Reader, wanted string) (found []Program, more bool, e
 			return nil, false, unread(err)
 		}
 		p, usable := t.program(func(name string) string { return row[at[slices.Index(columns, name)]] })
-		if !usable || !p.has(wanted) {
+		if !usable || !mentions(p, wanted) {
 			continue
 		}
 		if len(found) == MostPrograms {
@@ -101,11 +102,11 @@ func (t *TAP) read(from io.Reader, wanted string) (found []Program, more bool, e
 	}
 }
 
-func (t *TAP) program(value func(column string) string) (Program, bool) {
+func (t *TAP) program(value func(column string) string) (wire.Program, bool) {
 	name, version, _ := strings.Cut(text.Line(value("uri"), mostName), "@")
-	p := Program{
+	p := wire.Program{
 		Name: name, Version: version, Description: text.Line(value("description"), mostDescription),
-		Status: Status(strings.ToUpper(text.Line(value("status"), mostWord))), Format: formats[strings.ToUpper(value("kind"))],
+		Status: wire.ProgramStatus(strings.ToUpper(text.Line(value("status"), mostWord))), Format: formats[strings.ToUpper(value("kind"))],
 		Location: text.Line(value("location"), mostLocation), Architecture: Architecture(value("cpu_architecture")),
 		Cores: atLeast(number(value("min_cpu_cores"))), Memory: atLeast(number(value("min_memory"))), GPU: truth(value("requires_gpu")),
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"starling/api/wire"
 	"starling/consensus"
 	"starling/consensus/statedb"
 	"starling/federation/membership"
@@ -40,7 +41,7 @@ func TestNodesThatJoinHoldOneRecordAndBecomeVoters(t *testing.T) {
 	})
 	assert.Equal(t, "http://a.example", c.member("a").URL)
 	c.eventually("one of them to lead", func() bool {
-		return slices.ContainsFunc(c.cluster.Members(), func(m Member) bool { return m.Role == "leader" })
+		return slices.ContainsFunc(c.cluster.Members(), func(m wire.Member) bool { return m.Role == "leader" })
 	})
 }
 

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"starling/api/wire"
 	"starling/consensus/entries"
 )
 
@@ -61,7 +62,7 @@ func (c *Cluster) Expel(ctx context.Context, node string) error {
 		return fmt.Errorf("%w: this is %s itself; starling leave takes it out", ErrRefused, node)
 	}
 	members := c.Members()
-	i := slices.IndexFunc(members, func(m Member) bool { return m.Name == node })
+	i := slices.IndexFunc(members, func(m wire.Member) bool { return m.Name == node })
 	if i < 0 {
 		return fmt.Errorf("%w: %s is not among the nodes that this one knows (starling nodes)", ErrUnknown, node)
 	}

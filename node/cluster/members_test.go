@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
+	"starling/api/wire"
 	"starling/federation/membership"
 )
 
@@ -26,8 +27,8 @@ func TestClocksAreComparedOnlyWithWhatANodeSaysNow(t *testing.T) {
 		{"it is dead", membership.Dead, tells, time.Minute, 0},
 		{"it has left", membership.Left, tells, 0, 0},
 	} {
-		var m Member
-		m.hear(membership.Member{State: tt.state}, tt.said, tt.age, now)
+		var m wire.Member
+		hear(&m, membership.Member{State: tt.state}, tt.said, tt.age, now)
 		assert.InDelta(t, tt.skew, m.ClockSkewSeconds, 0.01, tt.name)
 	}
 }

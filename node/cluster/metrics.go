@@ -3,6 +3,7 @@ package cluster
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
+	"starling/api/wire"
 	"starling/consensus"
 )
 
@@ -60,7 +61,7 @@ func (c *Cluster) register(at prometheus.Registerer) error {
 	if at == nil {
 		return nil
 	}
-	peers := newPeerMetrics(func() []Member {
+	peers := newPeerMetrics(func() []wire.Member {
 		if c.gossip.Load() == nil {
 			return nil // nobody has been heard of yet
 		}

@@ -1,16 +1,20 @@
 package cluster
 
-import "github.com/prometheus/client_golang/prometheus"
+import (
+	"github.com/prometheus/client_golang/prometheus"
+
+	"starling/api/wire"
+)
 
 // peerMetrics are what this node knows of the others, gathered when they are asked
 // for. That a voter is gone, a clock is off or another node answers in some node's
 // place is seen by those who are left, so that each of them tells it.
 type peerMetrics struct {
-	members         func() []Member
+	members         func() []wire.Member
 	info, skew, lag *prometheus.Desc
 }
 
-func newPeerMetrics(members func() []Member) *peerMetrics {
+func newPeerMetrics(members func() []wire.Member) *peerMetrics {
 	of := func(name, help string, labels ...string) *prometheus.Desc {
 		return prometheus.NewDesc(name, help, append([]string{"peer"}, labels...), nil)
 	}

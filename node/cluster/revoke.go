@@ -9,33 +9,13 @@ import (
 	"time"
 
 	"starling/accounting"
+	"starling/api/wire"
 	"starling/consensus"
 	"starling/federation/backoff"
 )
 
 // Revoked is the state of a node whose certificate was revoked: nobody speaks to it.
 const Revoked = "revoked"
-
-// A Revocation says that certificates of a node are good for nothing any more.
-type Revocation struct {
-	Node string `json:"node"`
-	// Fingerprint is that of one certificate; empty: all that the node has shown to
-	// this one.
-	Fingerprint string `json:"fingerprint,omitempty"`
-	Reason      string `json:"reason,omitempty"`
-}
-
-// An Exclusion is what came of a revocation.
-type Exclusion struct {
-	Revocations []accounting.RevokeCertificate `json:"revocations"`
-	// Pending reports that nothing is revoked yet: a second site has to approve.
-	Pending bool `json:"pending,omitempty"`
-	// Removed reports whether the node is out of the replicated log, where it could
-	// vote.
-	Removed bool `json:"removed"`
-	// Messages say what is still to be done.
-	Messages []string `json:"messages,omitempty"`
-}
 
 // Unapproved is the error of a revocation that is on record, and waits for a second site. It says what to do.
 type Unapproved struct{ Advice []string }
@@ -50,19 +30,19 @@ func (c *Cluster) Revocations() []accounting.RevokeCertificate { return c.revoke
 // on. (Not before: the node may be the one that leads the record.) A node that is cut
 // off hears of it when it is back; until then it believes the certificate. Where the
 // others have a majority without the node, it is taken out of the log, too.
-func (c *Cluster) Revoke(ctx context.Context, r Revocation, by string, record func(context.Context, accounting.RevokeCertificate) error) (Exclusion, error) {
+func (c *Cluster) Revoke(ctx context.Context, r wire.Revocation, by string, record func(context.Context, accounting.RevokeCertificate) error) (wire.Exclusion, error) {
 	fingerprints, err := c.meant(ctx, r)
 	if err != nil {
-		return Exclusion{}, err
+		return wire.Exclusion{}, err
 	}
-	var out Exclusion
+	var out wire.Exclusion
 	for _, fingerprint := range fingerprints {
 		one := accounting.RevokeCertificate{
 			Fingerprint: accounting.Fingerprint(fingerprint), Node: accounting.NodeName(r.Node), Reason: r.Reason,
 			By: accounting.OwnerID(by), Time: accounting.At(c.now()),
 		}
 		if err := one.Validate(); err != nil {
-			return Exclusion{}, fmt.Errorf("%w: %w", ErrRefused, err)
+			return wire.Exclusion{}, fmt.Errorf("%w: %w", ErrRefused, err)
 		}
 		out.Revocations = append(out.Revocations, one)
 	}
@@ -80,7 +60,7 @@ func (c *Cluster) Revoke(ctx context.Context, r Revocation, by string, record fu
 		}
 	}
 	if len(waiting) > 0 {
-		return Exclusion{Revocations: []accounting.RevokeCertificate{}, Pending: true, Messages: waiting}, nil
+		return wire.Exclusion{Revocations: []accounting.RevokeCertificate{}, Pending: true, Messages: waiting}, nil
 	}
 	if err := c.dismiss(ctx, r.Node); err != nil {
 		out.Messages = append(out.Messages, fmt.Sprintf("nobody speaks to %s any more, but it is still counted in the log: %s. When that is mended: starling nodes remove %s", r.Node, err, r.Node))
@@ -120,7 +100,7 @@ const (
 // meant are the certificates that are to be revoked. Without one that is named, they
 // are those that the node has shown, and it is asked to show what it has now: what
 // others say of it would be no proof.
-func (c *Cluster) meant(ctx context.Context, r Revocation) ([]string, error) {
+func (c *Cluster) meant(ctx context.Context, r wire.Revocation) ([]string, error) {
 	switch {
 	case c.credentials == nil:
 		return nil, fmt.Errorf("%w: the nodes of this federation have no certificates (--dev)", ErrRefused)

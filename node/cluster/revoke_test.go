@@ -13,6 +13,7 @@ import (
 	"go.etcd.io/bbolt"
 
 	"starling/accounting"
+	"starling/api/wire"
 	"starling/federation/certificate"
 	"starling/federation/certificate/certificatetest"
 )
@@ -36,7 +37,7 @@ func (s *site) approve(m accounting.Motion) error {
 }
 
 // revoke revokes with the approval of other sites.
-func (s *site) revoke(r Revocation, seconders ...*site) (Exclusion, error) {
+func (s *site) revoke(r wire.Revocation, seconders ...*site) (wire.Exclusion, error) {
 	return s.cluster.Revoke(context.Background(), r, "olga", func(_ context.Context, one accounting.RevokeCertificate) error {
 		for _, approver := range append(seconders, s) {
 			if err := approver.approve(accounting.Motion{Revoke: &accounting.Certificate{Node: one.Node, Fingerprint: one.Fingerprint}}); err != nil {
@@ -56,13 +57,13 @@ func TestPromise17ARevocationTakesTwoSitesAndCanBeUndone(t *testing.T) {
 	a, b, c := sites[0], sites[1], sites[2]
 	alone := accounting.RevokeCertificate{Fingerprint: accounting.Fingerprint(b.cluster.credentials.Fingerprint()), Node: "b", By: "olga", Time: 1}
 	require.NoError(t, c.record(context.Background(), alone))
-	out, err := c.revoke(Revocation{Node: "b"})
+	out, err := c.revoke(wire.Revocation{Node: "b"})
 	require.NoError(t, err)
 	assert.True(t, out.Pending)
 	assert.Empty(t, c.cluster.Revocations())
 	assert.Len(t, c.cluster.Log().Sites(), 3)
 
-	out, err = a.revoke(Revocation{Node: "b"})
+	out, err = a.revoke(wire.Revocation{Node: "b"})
 	require.NoError(t, err)
 	assert.True(t, out.Removed, "%v", out.Messages)
 	b.eventually("to be refused", func() bool { return b.cluster.Trouble() != nil })
@@ -88,16 +89,16 @@ func TestPromise8ARevokedNodeIsOutEverywhereUntilItHasAnotherCertificate(t *test
 	b.eventually("the record", func() bool { return b.has(1) })
 	d.down() // it hears of the revocation when it is back
 
-	_, err := b.revoke(Revocation{Node: "b"})
+	_, err := b.revoke(wire.Revocation{Node: "b"})
 	require.ErrorIs(t, err, ErrRefused, "it is itself")
-	_, err = a.revoke(Revocation{Node: "nobody"})
+	_, err = a.revoke(wire.Revocation{Node: "nobody"})
 	require.ErrorIs(t, err, ErrUnknown)
 	assert.ErrorContains(t, err, "--certificate")
-	_, err = a.revoke(Revocation{Node: "b", Fingerprint: "short"})
+	_, err = a.revoke(wire.Revocation{Node: "b", Fingerprint: "short"})
 	require.ErrorIs(t, err, ErrRefused)
 	assert.Empty(t, c.cluster.Revocations(), "nothing has changed")
 
-	out, err := c.revoke(Revocation{Node: "b", Reason: "stolen"}, a)
+	out, err := c.revoke(wire.Revocation{Node: "b", Reason: "stolen"}, a)
 	require.NoError(t, err)
 	require.Len(t, out.Revocations, 1)
 	assert.True(t, out.Removed, "%v", out.Messages)
@@ -108,7 +109,7 @@ func TestPromise8ARevokedNodeIsOutEverywhereUntilItHasAnotherCertificate(t *test
 		s.eventually("the revocation", func() bool { return len(s.cluster.Revocations()) == 1 })
 		s.eventually("b to be shown as revoked", func() bool { return s.member("b").State == Revoked && s.member("b").Role == gone })
 	}
-	_, err = c.revoke(Revocation{Node: "b"})
+	_, err = c.revoke(wire.Revocation{Node: "b"})
 	require.ErrorIs(t, err, ErrRefused, "there is nothing left to revoke")
 	b.eventually("to know why", func() bool {
 		trouble := b.cluster.Trouble()
@@ -155,7 +156,7 @@ func TestARevocationHoldsAtOnceWhereTheRecordDoesNotGetOn(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, "b", node)
 	stuck := func(context.Context, accounting.RevokeCertificate) error { return os.ErrDeadlineExceeded }
-	out, err := a.cluster.Revoke(context.Background(), Revocation{Node: "b", Fingerprint: fingerprint}, "olga", stuck)
+	out, err := a.cluster.Revoke(context.Background(), wire.Revocation{Node: "b", Fingerprint: fingerprint}, "olga", stuck)
 	require.NoError(t, err)
 	assert.False(t, out.Removed)
 	assert.Contains(t, out.Messages[1], "a refuses the certificate from now on")

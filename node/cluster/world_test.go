@@ -20,6 +20,7 @@ import (
 
 	"starling/accounting"
 	"starling/accounting/ledger"
+	"starling/api/wire"
 	"starling/consensus/outbox"
 	"starling/federation/identity"
 	"starling/node/config"
@@ -171,13 +172,13 @@ func (s *site) eventually(what string, holds func() bool) {
 }
 
 // member is what this site knows of another.
-func (s *site) member(name string) (m Member) {
+func (s *site) member(name string) (m wire.Member) {
 	for _, m := range s.cluster.Members() {
 		if m.Name == name {
 			return m
 		}
 	}
-	return Member{}
+	return wire.Member{}
 }
 
 // votes reports whether a node has a vote, as far as this site knows. It may lead, too: when

@@ -27,13 +27,6 @@ type Health struct {
 	Heard   time.Time // its last answer; zero: none yet
 }
 
-// Listing is what the list of nodes says of a broker, beside its name and URL.
-type Listing struct {
-	Via     string `json:"via"`   // the node that asks it
-	Heard   bool   `json:"heard"` // it has answered since that node started
-	Trouble string `json:"trouble,omitempty"`
-}
-
 type health struct {
 	mu          sync.Mutex
 	heard       time.Time

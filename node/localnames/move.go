@@ -10,6 +10,7 @@ import (
 
 	"starling/accounting"
 	"starling/accounting/ledger"
+	"starling/api/wire"
 	"starling/federation/identity"
 	"starling/node/audit"
 	"starling/node/data/blob"
@@ -18,7 +19,7 @@ import (
 )
 
 // move gives the own key's user her jobs and their uploads; withFiles, also all that is unattributed.
-func (svc *Service) move(ctx context.Context, e *evidence, to store.Assignment, withFiles bool, commands ...accounting.Command) (result Assigned, err error) {
+func (svc *Service) move(ctx context.Context, e *evidence, to store.Assignment, withFiles bool, commands ...accounting.Command) (result wire.AssignedName, err error) {
 	hers := map[identity.UUID]bool{}
 	for id, issuer := range e.jobs {
 		if issuer == svc.OwnKey.Issuer || issuer == "" && withFiles {

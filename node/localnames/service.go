@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"starling/accounting"
+	"starling/api/wire"
 	"starling/federation/identity"
 	"starling/node/audit"
 	"starling/node/billing"
@@ -119,47 +120,35 @@ func (svc *Service) migrateOnce(ctx context.Context, name string) error {
 	return nil
 }
 
-// Order is an operator's word on a name.
-type Order struct {
-	User string           `json:"user"`
-	To   store.Assignment `json:"to"`
-}
-
-// Assigned is the result of an Order.
-type Assigned struct {
-	Owner string `json:"owner"`
-	// Left is the directory in the owner's home with the files whose paths were taken.
-	Left string `json:"left,omitempty"`
-}
-
 // AssignName says who owns the home, uploads and limits of a name, and the jobs of which the audit trail says nothing.
-func (svc *Service) AssignName(ctx context.Context, caller identity.Caller, order Order) (Assigned, error) {
+func (svc *Service) AssignName(ctx context.Context, caller identity.Caller, order wire.AssignName) (wire.AssignedName, error) {
 	name := strings.TrimPrefix(order.User, svc.prefix)
 	did, err := svc.mayAssign(caller, name)
 	if err != nil {
-		return Assigned{}, err
+		return wire.AssignedName{}, err
 	}
-	did.Reason = "to " + string(order.To)
+	did.Reason = "to " + order.To
+	to := store.Assignment(order.To)
 	defer svc.lock()()
 	names := svc.LocalNames.Load()
 	switch {
-	case name == "" || strings.HasPrefix(name, svc.prefix) || order.To != store.ToOwnKey && order.To != store.ToIssuer:
-		return Assigned{}, problem.New(problem.CodeInvalid, "name a user, and assign to %s or %s", store.ToOwnKey, store.ToIssuer)
+	case name == "" || strings.HasPrefix(name, svc.prefix) || to != store.ToOwnKey && to != store.ToIssuer:
+		return wire.AssignedName{}, problem.New(problem.CodeInvalid, "name a user, and assign to %s or %s", store.ToOwnKey, store.ToIssuer)
 	case names == nil || names.Since == 0:
-		return Assigned{}, problem.New(problem.CodeConflict, "%s has renamed no users of its own key: ask the node that warns", svc.Name)
-	case names.Users[name] == store.ToOwnKey && order.To == store.ToOwnKey:
-		return Assigned{Owner: svc.prefix + name}, nil
+		return wire.AssignedName{}, problem.New(problem.CodeConflict, "%s has renamed no users of its own key: ask the node that warns", svc.Name)
+	case names.Users[name] == store.ToOwnKey && to == store.ToOwnKey:
+		return wire.AssignedName{Owner: svc.prefix + name}, nil
 	case names.Users[name] == store.ToOwnKey:
-		return Assigned{}, problem.New(problem.CodeConflict, "%s has the files of %s already, and that can't be undone", svc.prefix+name, name)
+		return wire.AssignedName{}, problem.New(problem.CodeConflict, "%s has the files of %s already, and that can't be undone", svc.prefix+name, name)
 	}
 	e, err := svc.examine(ctx, name)
 	if err != nil {
-		return Assigned{}, err
+		return wire.AssignedName{}, err
 	}
 	if names.Users[name] == "" && !e.unattributed && !e.limited {
-		return Assigned{}, problem.New(problem.CodeNotFound, "%s has nothing to assign under the name %.80q: starling health lists the names", svc.Name, name)
+		return wire.AssignedName{}, problem.New(problem.CodeNotFound, "%s has nothing to assign under the name %.80q: starling health lists the names", svc.Name, name)
 	}
-	return svc.move(context.WithoutCancel(ctx), e, order.To, order.To == store.ToOwnKey, svc.audit.Allowed(did))
+	return svc.move(context.WithoutCancel(ctx), e, to, to == store.ToOwnKey, svc.audit.Allowed(did))
 }
 
 // update stores a change of the state, with commands for the record.

@@ -13,10 +13,10 @@ func (c Cap) isZero() bool { return c == Cap{} }
 
 // A Ceiling is a limit that a rule sets.
 type Ceiling struct {
-	What  string  `json:"what"` // cores, memory, storage, gpus, duration, price
-	Most  float64 `json:"most"` // GiB of memory and storage, seconds of the duration
-	Rule  string  `json:"rule"`
-	since *rule   // whose message says more
+	What  string  // cores, memory, storage, gpus, duration, price
+	Most  float64 // GiB of memory and storage, seconds of the duration
+	Rule  string
+	since *rule // whose message says more
 }
 
 // ceilings are all that caps limit, by what.

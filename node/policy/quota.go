@@ -109,14 +109,14 @@ const (
 
 // A Standing is where a party stands with one limit.
 type Standing struct {
-	Quota string        `json:"quota"` // what it is called
-	For   Kind          `json:"for"`
-	Name  string        `json:"name,omitempty"` // whose it is
-	What  string        `json:"what"`
-	Used  float64       `json:"used"`
-	Asked float64       `json:"asked"`
-	Limit float64       `json:"limit"`
-	Since time.Duration `json:"-"` // how far core hours are counted back
+	Quota string // what it is called
+	For   Kind
+	Name  string // whose it is
+	What  string
+	Used  float64
+	Asked float64
+	Limit float64
+	Since time.Duration // how far core hours are counted back
 	over  bool
 }
 

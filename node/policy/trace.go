@@ -1,16 +1,11 @@
 package policy
 
-import (
-	"fmt"
-	"slices"
-)
-
 // A Step is what one rule has to say.
 type Step struct {
-	Rule   string  `json:"rule"`
-	Then   Outcome `json:"then"`
-	Result Result  `json:"result"`
-	Detail string  `json:"detail,omitempty"`
+	Rule   string
+	Then   Outcome
+	Result Result
+	Detail string
 }
 
 // A Result is what came of a rule.
@@ -31,9 +26,6 @@ var results = [...]string{"unknown", "match", "no match", "error", "per offer", 
 // String is the result in words.
 func (r Result) String() string { return results[r] }
 
-// MarshalText implements encoding.TextMarshaler.
-func (r Result) MarshalText() ([]byte, error) { return []byte(r.String()), nil }
-
 // trace sets the results of a course beside the rules.
 func (o outcome) trace(p *Policy) []Step {
 	steps := make([]Step, len(o.results))
@@ -47,14 +39,4 @@ func (o outcome) trace(p *Policy) []Step {
 		}
 	}
 	return steps
-}
-
-// UnmarshalText implements encoding.TextUnmarshaler.
-func (r *Result) UnmarshalText(text []byte) error {
-	i := slices.Index(results[:], string(text))
-	if i < 0 {
-		return fmt.Errorf("%.40q is no result of a rule", text)
-	}
-	*r = Result(i)
-	return nil
 }

@@ -12,6 +12,7 @@ import (
 	"starling/accounting"
 	"starling/api/auth/exchange"
 	"starling/api/internal/web"
+	"starling/api/wire"
 	"starling/federation/delegation"
 	"starling/federation/identity"
 	"starling/node/cluster"
@@ -149,16 +150,16 @@ func (k *Known) silence() string {
 }
 
 // member is what this node knows of another.
-func (s *Proxy) member(name identity.NodeName) (cluster.Member, bool) {
+func (s *Proxy) member(name identity.NodeName) (wire.Member, bool) {
 	if s.Federation == nil {
-		return cluster.Member{}, false
+		return wire.Member{}, false
 	}
 	for _, m := range s.Federation.Members() {
 		if m.Name == string(name) {
 			return m, true
 		}
 	}
-	return cluster.Member{}, false
+	return wire.Member{}, false
 }
 
 // urlOf is by what URL clients reach another node, as it says; "" if that isn't known.

@@ -18,11 +18,11 @@ import (
 
 	"starling/accounting"
 	"starling/api/internal/web"
+	"starling/api/wire"
 	"starling/federation/backoff"
 	"starling/federation/identity"
 	"starling/federation/peer"
 	"starling/federation/tracing"
-	"starling/node/cluster"
 	"starling/node/record"
 	"starling/node/site"
 )
@@ -76,7 +76,7 @@ type recordReader interface {
 }
 
 // memberList has the nodes of the federation, as gossip and the log have them.
-type memberList interface{ Members() []cluster.Member }
+type memberList interface{ Members() []wire.Member }
 
 // OwnerOf is the node to which a request must be passed on; "" if there is none:
 // it is for any node, or for this one, or for what nobody owns.

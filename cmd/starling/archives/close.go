@@ -10,15 +10,15 @@ import (
 	"github.com/spf13/cobra"
 
 	"starling/accounting"
+	"starling/api/client"
+	"starling/api/wire"
 	"starling/cmd/starling/internal/cli"
-	"starling/cmd/starling/internal/client"
 	"starling/federation/backoff"
-	"starling/node/controller/retention"
 )
 
 // NewClose returns starling close.
 func NewClose(a *cli.App) *cobra.Command {
-	var order retention.Order
+	var order wire.ClosePeriod
 	var cancel bool
 	var to string
 	cmd := &cobra.Command{
@@ -92,7 +92,7 @@ func isSemester(p accounting.Period) bool {
 	return is
 }
 
-func closePeriod(ctx context.Context, a *cli.App, c *client.Client, order retention.Order, to string) error {
+func closePeriod(ctx context.Context, a *cli.App, c *client.Client, order wire.ClosePeriod, to string) error {
 	first, err := c.ClosePeriod(ctx, order)
 	if err != nil {
 		return err
@@ -118,7 +118,7 @@ const (
 )
 
 // await follows a closing until it is done, or waits for other sites.
-func await(ctx context.Context, a *cli.App, c *client.Client, now retention.Archive) (retention.Archive, error) {
+func await(ctx context.Context, a *cli.App, c *client.Client, now wire.Archive) (wire.Archive, error) {
 	for shown := time.Now(); now.Writing || now.State == accounting.Removing; {
 		if time.Since(shown) > progressEvery {
 			shown = time.Now()
@@ -143,7 +143,7 @@ func await(ctx context.Context, a *cli.App, c *client.Client, now retention.Arch
 	return now, nil
 }
 
-func describe(a *cli.App, c retention.Archive, before bool) {
+func describe(a *cli.App, c wire.Archive, before bool) {
 	switch {
 	case before:
 		cli.Say(a.Out, "%s was closed before, and no attempt of it has ended since", c.Period)
@@ -192,7 +192,7 @@ func joined(sites []accounting.NodeName) string {
 }
 
 // stateOf says what is going on with a closing.
-func stateOf(c retention.Archive) string {
+func stateOf(c wire.Archive) string {
 	switch {
 	case c.Writing:
 		return attempts(c.Written) + " written"

@@ -13,8 +13,8 @@ import (
 
 	"starling/accounting"
 	"starling/accounting/archive"
+	"starling/api/client"
 	"starling/cmd/starling/internal/cli"
-	"starling/cmd/starling/internal/client"
 	"starling/cmd/starling/internal/display"
 	"starling/node/controller/retention"
 )

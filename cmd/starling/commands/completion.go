@@ -8,8 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"starling/api/client"
 	"starling/cmd/starling/internal/cli"
-	"starling/cmd/starling/internal/client"
 )
 
 // complete has shells complete the values of flags, and the names of sites, wherever commands

@@ -8,6 +8,7 @@ import (
 
 	"starling/api"
 	"starling/api/auth/exchange"
+	"starling/api/wire"
 	"starling/federation/delegation"
 	"starling/federation/identity"
 	"starling/node/cluster"
@@ -34,7 +35,7 @@ func otherNodes(c config.Config, all *cluster.Cluster, known *trust) (api.Peers,
 // audienceOf is a node's audience: the URL that it gossips. It says that itself, so
 // that one which is another's, or some storage's, is none: a token for that would be
 // sent to this node.
-func audienceOf(c config.Config, members []cluster.Member, node identity.NodeName) (string, bool) {
+func audienceOf(c config.Config, members []wire.Member, node identity.NodeName) (string, bool) {
 	var url string
 	for _, m := range members {
 		if m.Name == string(node) {

@@ -5,15 +5,15 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
+	"starling/api/wire"
 	"starling/federation/delegation"
 	"starling/federation/identity"
-	"starling/node/cluster"
 	"starling/node/config"
 )
 
 // Promise 8: a node that says that it is somebody else gets no token for that one.
 func TestPromise8NoNodeGetsATokenForAnother(t *testing.T) {
-	members := []cluster.Member{
+	members := []wire.Member{
 		{Name: "kth", URL: "https://kth.example.org"}, {Name: "one", URL: "https://same.example.org/"}, {Name: "two", URL: "https://SAME.example.org"},
 		{Name: "plain", URL: "http://plain.example.org"}, {Name: "storm", URL: "https://storm.example.org:8443"}, {Name: "data", URL: "https://storm.example.org/ska"},
 		{Name: "us", URL: "https://us.example.org"}, {Name: "silent"},

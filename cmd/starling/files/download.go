@@ -7,7 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"starling/cmd/starling/internal/client"
+	"starling/api/client"
 	"starling/node/data/transfer"
 	"starling/node/data/tree"
 )

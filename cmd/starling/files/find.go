@@ -8,9 +8,9 @@ import (
 	"net/http"
 	"strings"
 
+	"starling/api/client"
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/cli"
-	"starling/cmd/starling/internal/client"
 	"starling/cmd/starling/internal/place"
 	"starling/node/data/tree"
 )

@@ -11,7 +11,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"starling/cmd/starling/internal/client"
+	"starling/api/client"
 	"starling/cmd/starling/internal/place"
 	"starling/node/data/transfer"
 	"starling/node/data/tree"

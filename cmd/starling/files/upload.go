@@ -8,8 +8,8 @@ import (
 	"io"
 	"slices"
 
+	"starling/api/client"
 	"starling/api/ivoa"
-	"starling/cmd/starling/internal/client"
 	"starling/cmd/starling/internal/place"
 	"starling/node/data/tree"
 )

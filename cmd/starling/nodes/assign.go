@@ -3,9 +3,8 @@ package nodes
 import (
 	"github.com/spf13/cobra"
 
+	"starling/api/wire"
 	"starling/cmd/starling/internal/cli"
-	"starling/node/localnames"
-	"starling/node/store"
 )
 
 func newAssign(a *cli.App) *cobra.Command {
@@ -27,7 +26,7 @@ and the limits no longer bind local:SITE:USER.`,
 			if err != nil {
 				return err
 			}
-			out, err := c.AssignName(cmd.Context(), localnames.Order{User: args[0], To: store.Assignment(to)})
+			out, err := c.AssignName(cmd.Context(), wire.AssignName{User: args[0], To: to})
 			if err != nil {
 				return err
 			}

@@ -10,9 +10,9 @@ import (
 	"sync"
 	"time"
 
+	"starling/api/client"
 	"starling/api/despatch"
 	"starling/cmd/starling/internal/cli"
-	"starling/cmd/starling/internal/client"
 	"starling/cmd/starling/internal/login"
 	"starling/federation/outbound"
 )

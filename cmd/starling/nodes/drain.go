@@ -7,14 +7,14 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"starling/api/wire"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/display"
 	"starling/cmd/starling/internal/when"
-	"starling/node/broker/booking"
 )
 
 func NewDrain(a *cli.App) *cobra.Command {
-	var order booking.Closure
+	var order wire.Closure
 	var after time.Duration
 	cmd := &cobra.Command{
 		Use:   "drain",
@@ -103,7 +103,7 @@ func whoDrains(executor string) string {
 }
 
 // closureText says in a sentence when no new work begins.
-func closureText(c booking.Closure, a *cli.App) string {
+func closureText(c wire.Closure, a *cli.App) string {
 	text := whoDrains(c.Executor) + " " + closedText(c, a.Now())
 	if c.To.IsZero() {
 		text += " until you resume it"
@@ -112,7 +112,7 @@ func closureText(c booking.Closure, a *cli.App) string {
 }
 
 // closedText says from when, and until when, no new work begins.
-func closedText(c booking.Closure, now time.Time) string {
+func closedText(c wire.Closure, now time.Time) string {
 	text := "takes no new work"
 	if c.From.After(now) {
 		text += " from " + display.Instant(c.From, now)
@@ -124,7 +124,7 @@ func closedText(c booking.Closure, now time.Time) string {
 }
 
 // runningText introduces the sessions that run into a drain.
-func runningText(c booking.Closure, now time.Time) string {
+func runningText(c wire.Closure, now time.Time) string {
 	switch at := c.From.Add(time.Duration(c.StopAfterSeconds) * time.Second); {
 	case !c.Stop:
 		return "these jobs are expected to run into that time"
@@ -134,7 +134,7 @@ func runningText(c booking.Closure, now time.Time) string {
 	return "these jobs are stopped and queued again"
 }
 
-func runningTable(list []booking.Running, a *cli.App) *display.Table {
+func runningTable(list []wire.RunningSession, a *cli.App) *display.Table {
 	t := display.NewTable(display.Column{Name: "session"}, display.Column{Name: "user", Flexible: true}, display.Column{Name: "name", Flexible: true}, display.Column{Name: "ends"})
 	for _, r := range list {
 		t.Add(r.UUID, r.User, r.Name, display.Instant(r.Ends, a.Now()))

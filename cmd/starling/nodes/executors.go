@@ -11,10 +11,10 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
+	"starling/api/wire"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/display"
 	"starling/federation/identity"
-	"starling/node/broker/dispatch"
 )
 
 func NewExecutors(a *cli.App) *cobra.Command {
@@ -59,7 +59,7 @@ func noExecutors(roles []string) string {
 	return "no executors that you may see: only operators see all"
 }
 
-func executorTable(executors []dispatch.Executor, now time.Time) *display.Table {
+func executorTable(executors []wire.Executor, now time.Time) *display.Table {
 	t := display.NewTable(
 		display.Column{Name: "name", Flexible: true},
 		display.Column{Name: "capacity"},
@@ -140,7 +140,7 @@ func capacityText(c despatch.Capacity) string {
 	return text
 }
 
-func seenText(e dispatch.Executor, now time.Time) string {
+func seenText(e wire.Executor, now time.Time) string {
 	text := display.In(e.LastSeen, now)
 	if e.SignedOff {
 		return text + ", signed off"
@@ -153,7 +153,7 @@ func seenText(e dispatch.Executor, now time.Time) string {
 
 // worksText says when an executor works: always, or in the window of now or the
 // next, and until it is drained.
-func worksText(e dispatch.Executor, now time.Time) string {
+func worksText(e wire.Executor, now time.Time) string {
 	var drained time.Time // next
 	for _, c := range e.Closures {
 		if !c.From.After(now) {

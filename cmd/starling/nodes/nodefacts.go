@@ -6,11 +6,11 @@ import (
 	"slices"
 	"strings"
 
+	"starling/api/client"
+	"starling/api/wire"
 	"starling/cmd/starling/internal/cli"
-	"starling/cmd/starling/internal/client"
 	"starling/cmd/starling/internal/display"
 	"starling/federation/digest"
-	"starling/node"
 	"starling/scheduling/bandwidth"
 )
 
@@ -54,7 +54,7 @@ func boundText(n client.Node) string {
 }
 
 // levelsText says what one session could get, from when on.
-func levelsText(levels []node.Level, age float64) (texts []string) {
+func levelsText(levels []wire.Level, age float64) (texts []string) {
 	for i, l := range levels {
 		if i+1 < len(levels) && levels[i+1].AfterSeconds <= age {
 			continue // it is over
@@ -68,7 +68,7 @@ func levelsText(levels []node.Level, age float64) (texts []string) {
 	return texts
 }
 
-func abilitiesText(a *node.Availability) (texts []string) {
+func abilitiesText(a *wire.Availability) (texts []string) {
 	really := slices.DeleteFunc(slices.Clone(a.Kinds), func(kind string) bool { return slices.Contains(a.Simulated, kind) })
 	if len(really) > 0 {
 		texts = append(texts, kindsText(really, false))

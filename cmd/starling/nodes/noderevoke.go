@@ -8,14 +8,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"starling/accounting"
+	"starling/api/wire"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/display"
 	"starling/federation/certificate"
-	"starling/node/cluster"
 )
 
 func newRevokeNode(a *cli.App) *cobra.Command {
-	var order cluster.Revocation
+	var order wire.Revocation
 	var file string
 	cmd := &cobra.Command{
 		Use:   "revoke NODE",

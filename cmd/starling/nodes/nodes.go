@@ -7,8 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"starling/api/client"
 	"starling/cmd/starling/internal/cli"
-	"starling/cmd/starling/internal/client"
 	"starling/cmd/starling/internal/display"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"starling/cmd/starling/internal/client"
+	"starling/api/client"
 	"starling/cmd/starling/internal/display"
 	"starling/node/cluster"
 )

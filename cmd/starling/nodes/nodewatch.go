@@ -12,8 +12,8 @@ import (
 	"sync"
 	"time"
 
+	"starling/api/client"
 	"starling/cmd/starling/internal/cli"
-	"starling/cmd/starling/internal/client"
 	"starling/cmd/starling/internal/display"
 )
 

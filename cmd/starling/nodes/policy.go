@@ -10,15 +10,15 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"starling/api/client"
 	"starling/api/ivoa"
+	"starling/api/wire"
 	"starling/cmd/starling/internal/asking"
 	"starling/cmd/starling/internal/cli"
-	"starling/cmd/starling/internal/client"
 	"starling/cmd/starling/internal/display"
 	"starling/cmd/starling/internal/when"
 	"starling/federation/identity"
 	"starling/node/broker/explain"
-	"starling/node/broker/offers"
 	"starling/node/policy"
 )
 
@@ -32,7 +32,7 @@ func NewPolicy(a *cli.App) *cobra.Command {
 type checking struct {
 	asking.Request
 	config string
-	whom   offers.PolicySubject
+	whom   wire.PolicySubject
 	at     time.Time
 }
 
@@ -79,7 +79,7 @@ already used.`,
 }
 
 // check has a node decide or, with --config, decides here.
-func (q *checking) check(ctx context.Context, a *cli.App, cmd *cobra.Command, command []string) (*explain.PolicyCheck, error) {
+func (q *checking) check(ctx context.Context, a *cli.App, cmd *cobra.Command, command []string) (*wire.PolicyCheck, error) {
 	req, err := q.Build(a, cmd, command)
 	if err != nil {
 		return nil, err
@@ -103,7 +103,7 @@ func (q *checking) check(ctx context.Context, a *cli.App, cmd *cobra.Command, co
 }
 
 // offline tries the policy of a configuration file.
-func (q *checking) offline(a *cli.App, cmd *cobra.Command, request client.Request, at time.Time) (*explain.PolicyCheck, error) {
+func (q *checking) offline(a *cli.App, cmd *cobra.Command, request client.Request, at time.Time) (*wire.PolicyCheck, error) {
 	c, err := loadConfig(a, cmd.Flags(), settings{file: q.config})
 	if err != nil {
 		return nil, err
@@ -132,7 +132,7 @@ func (q *checking) offline(a *cli.App, cmd *cobra.Command, request client.Reques
 }
 
 // printCheck shows a decision and how it was come to.
-func printCheck(a *cli.App, c *explain.PolicyCheck) error {
+func printCheck(a *cli.App, c *wire.PolicyCheck) error {
 	who := display.Clean(c.As.User)
 	if len(c.As.Groups) > 0 {
 		who += ", in " + display.Clean(strings.Join(c.As.Groups, " "))
@@ -190,10 +190,10 @@ func priceText(price map[string]float64) string {
 // monetaryName is the resource that money is.
 const monetaryName = "monetary"
 
-func stepTable(steps []policy.Step) *display.Table {
+func stepTable(steps []wire.PolicyStep) *display.Table {
 	t := display.NewTable(display.Column{Name: "rule", Flexible: true}, display.Column{Name: "then"}, display.Column{Name: "result"})
 	for _, s := range steps {
-		t.Add(s.Rule, string(s.Then), s.Result.String())
+		t.Add(s.Rule, s.Then, s.Result)
 		if s.Detail != "" {
 			t.Below(s.Detail)
 		}
@@ -201,15 +201,15 @@ func stepTable(steps []policy.Step) *display.Table {
 	return t
 }
 
-func capTable(caps []policy.Ceiling) *display.Table {
+func capTable(caps []wire.PolicyCap) *display.Table {
 	t := display.NewTable(display.Column{Name: "cap"}, display.Column{Name: "most", Right: true}, display.Column{Name: "by rule", Flexible: true})
 	for _, c := range caps {
-		t.Add(c.What, c.String(), c.Rule)
+		t.Add(c.What, policy.Ceiling{What: c.What, Most: c.Most}.String(), c.Rule)
 	}
 	return t
 }
 
-func quotaTable(list []policy.Standing, offline bool) *display.Table {
+func quotaTable(list []wire.PolicyQuota, offline bool) *display.Table {
 	t := display.NewTable(
 		display.Column{Name: "quota", Flexible: true}, display.Column{Name: "of"}, display.Column{Name: "used", Right: true},
 		display.Column{Name: "asked", Right: true}, display.Column{Name: "limit", Right: true}, display.Column{Name: "", Optional: true},
@@ -223,7 +223,7 @@ func quotaTable(list []policy.Standing, offline bool) *display.Table {
 		if s.Used+s.Asked > s.Limit {
 			note = "over"
 		}
-		t.Add(strings.TrimSpace(string(s.For)+" "+s.Name), s.What, used, number(s.Asked), number(s.Limit), note)
+		t.Add(strings.TrimSpace(s.For+" "+s.Name), s.What, used, number(s.Asked), number(s.Limit), note)
 	}
 	return t
 }

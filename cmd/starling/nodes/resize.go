@@ -6,8 +6,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"starling/api/wire"
 	"starling/cmd/starling/internal/cli"
-	"starling/node/broker/booking"
 	"starling/node/config"
 )
 
@@ -49,7 +49,7 @@ changes.`,
 }
 
 // readResize reads "cores=64,memory=256".
-func readResize(text string) (order booking.Resize, err error) {
+func readResize(text string) (order wire.Resize, err error) {
 	amounts, err := config.CapacityFlags("CAPACITY", text)
 	if err != nil {
 		return order, cli.Usage("%v", err)

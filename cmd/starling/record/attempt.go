@@ -4,8 +4,8 @@ import (
 	"context"
 	"fmt"
 
+	"starling/api/client"
 	"starling/cmd/starling/internal/cli"
-	"starling/cmd/starling/internal/client"
 	"starling/federation/identity"
 )
 

@@ -10,8 +10,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"starling/accounting"
+	"starling/api/client"
 	"starling/cmd/starling/internal/cli"
-	"starling/cmd/starling/internal/client"
 	"starling/cmd/starling/internal/display"
 )
 

@@ -9,11 +9,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"starling/api/client"
 	"starling/api/ivoa"
+	"starling/api/wire"
 	"starling/cmd/starling/internal/cli"
-	"starling/cmd/starling/internal/client"
 	"starling/cmd/starling/internal/display"
-	"starling/node/broker/offers"
 )
 
 func NewData(a *cli.App) *cobra.Command {
@@ -71,7 +71,7 @@ A job reads them with starling run --data NAME.`,
 func findData(ctx context.Context, a *cli.App, c *client.Client, names []string) (found *client.FoundData, err error) {
 	err = a.AwaitLookUp(ctx, func() (pending string, err error) {
 		found, err = c.FindData(ctx, names)
-		if i := slices.IndexFunc(found.Data, func(w offers.Whereabouts) bool { return w.Pending }); i >= 0 {
+		if i := slices.IndexFunc(found.Data, func(w wire.Whereabouts) bool { return w.Pending }); i >= 0 {
 			pending = "the catalogue " + found.Data[i].Catalogue + " is still looking up the data " + found.Data[i].Name
 		}
 		return pending, err
@@ -79,7 +79,7 @@ func findData(ctx context.Context, a *cli.App, c *client.Client, names []string)
 	return found, err
 }
 
-func printWhereabouts(a *cli.App, w offers.Whereabouts) error {
+func printWhereabouts(a *cli.App, w wire.Whereabouts) error {
 	name := display.Clean(w.Name)
 	if w.Files == 0 {
 		cli.Say(a.Out, "%s: %s", name, display.Clean(w.Problem))

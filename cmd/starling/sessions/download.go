@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"time"
 
+	"starling/api/client"
 	"starling/cmd/starling/internal/cli"
-	"starling/cmd/starling/internal/client"
 	"starling/cmd/starling/internal/display"
 	"starling/federation/backoff"
 	"starling/node/data/transfer"

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"starling/accounting"
+	"starling/api/client"
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/cli"
-	"starling/cmd/starling/internal/client"
 	"starling/cmd/starling/internal/display"
 )
 

@@ -6,9 +6,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"starling/api/wire"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/display"
-	"starling/node/broker/explain/told"
 )
 
 func NewExplain(a *cli.App) *cobra.Command {
@@ -42,7 +42,7 @@ is no longer on record, the explanation says so.`,
 }
 
 // printExplanation tells people what became of a session.
-func printExplanation(a *cli.App, told *told.Explanation) error {
+func printExplanation(a *cli.App, told *wire.Explanation) error {
 	if a.ForPrograms() {
 		return a.WriteDocument(told)
 	}
@@ -69,7 +69,7 @@ func printExplanation(a *cli.App, told *told.Explanation) error {
 }
 
 // chapterTable has a line for each chapter, and its reasons beneath.
-func chapterTable(chapters []told.Chapter, now time.Time) *display.Table {
+func chapterTable(chapters []wire.Chapter, now time.Time) *display.Table {
 	t := display.NewTable(
 		display.Column{Name: "phase"},
 		display.Column{Name: "from", Right: true},

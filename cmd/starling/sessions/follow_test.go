@@ -9,8 +9,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
+	"starling/api/client"
 	"starling/api/ivoa"
-	"starling/cmd/starling/internal/client"
 	"starling/cmd/starling/internal/display"
 )
 

@@ -11,11 +11,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"starling/api/client"
 	"starling/api/ivoa"
 	"starling/api/shell"
 	"starling/cmd/starling/internal/asking"
 	"starling/cmd/starling/internal/cli"
-	"starling/cmd/starling/internal/client"
 	"starling/cmd/starling/internal/display"
 	"starling/cmd/starling/internal/request"
 )

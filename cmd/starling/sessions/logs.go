@@ -5,8 +5,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"starling/api/client"
 	"starling/cmd/starling/internal/cli"
-	"starling/cmd/starling/internal/client"
 )
 
 func NewLogs(a *cli.App) *cobra.Command {

@@ -5,10 +5,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"starling/api/client"
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/asking"
 	"starling/cmd/starling/internal/cli"
-	"starling/cmd/starling/internal/client"
 )
 
 func NewRerun(a *cli.App) *cobra.Command {

@@ -6,9 +6,9 @@ import (
 	"io"
 	"strings"
 
+	"starling/api/client"
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/cli"
-	"starling/cmd/starling/internal/client"
 	"starling/cmd/starling/internal/request/workflow"
 	"starling/node/data/tree"
 )

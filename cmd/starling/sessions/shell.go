@@ -11,10 +11,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"starling/api/client"
 	"starling/api/ivoa"
 	"starling/api/shell"
 	"starling/cmd/starling/internal/cli"
-	"starling/cmd/starling/internal/client"
 )
 
 func NewShell(a *cli.App) *cobra.Command {

@@ -7,10 +7,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"starling/api/client"
+	"starling/api/wire"
 	"starling/cmd/starling/internal/cli"
-	"starling/cmd/starling/internal/client"
 	"starling/cmd/starling/internal/display"
-	"starling/federation/software"
 )
 
 func NewSoftware(a *cli.App) *cobra.Command {
@@ -58,7 +58,7 @@ whose name or description it stands.`,
 }
 
 // softwareTable has a row for each version, and the description below the first of each program.
-func softwareTable(list []software.Program) *display.Table {
+func softwareTable(list []wire.Program) *display.Table {
 	t := display.NewTable(
 		display.Column{Name: "name", Flexible: true},
 		display.Column{Name: "version"},
@@ -80,7 +80,7 @@ func softwareTable(list []software.Program) *display.Table {
 		if p.GPU {
 			gpu = "yes"
 		}
-		if p.Format == software.Singularity {
+		if p.Format == wire.Singularity {
 			machine = strings.TrimSpace("singularity " + machine)
 		} else if machine == "amd64" { // as nearly all are
 			machine = ""

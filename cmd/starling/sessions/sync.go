@@ -7,9 +7,9 @@ import (
 	"io/fs"
 	"strings"
 
+	"starling/api/client"
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/cli"
-	"starling/cmd/starling/internal/client"
 	"starling/cmd/starling/internal/request"
 	"starling/cmd/starling/internal/sending"
 	"starling/node/data/tree"

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
+	"starling/api/client"
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/cli"
-	"starling/cmd/starling/internal/client"
 	"starling/cmd/starling/internal/display"
 )
 

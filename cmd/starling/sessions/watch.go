@@ -6,9 +6,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"starling/api/client"
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/cli"
-	"starling/cmd/starling/internal/client"
 	"starling/cmd/starling/internal/display"
 )
 

@@ -4,9 +4,9 @@ import (
 	"context"
 	"slices"
 	"strings"
-	"time"
 
 	"starling/api/ivoa"
+	"starling/api/wire"
 	"starling/federation/identity"
 	"starling/federation/text"
 	"starling/node/audit"
@@ -19,11 +19,11 @@ import (
 
 // MaintenanceOrders is what a node does for its operators and users.
 type MaintenanceOrders interface {
-	Drain(ctx context.Context, caller identity.Caller, order Closure) (Drained, error)
+	Drain(ctx context.Context, caller identity.Caller, order wire.Closure) (wire.Drained, error)
 	Resume(ctx context.Context, caller identity.Caller, executor string) error
-	Closures(ctx context.Context, caller identity.Caller) []Closure
+	Closures(ctx context.Context, caller identity.Caller) []wire.Closure
 	Planned() []string
-	Resize(ctx context.Context, caller identity.Caller, order Resize) (Resized, error)
+	Resize(ctx context.Context, caller identity.Caller, order wire.Resize) (wire.Resized, error)
 }
 
 // Maintenance takes executors, or the whole node, out of service for a time: no new work begins,
@@ -38,33 +38,6 @@ func NewMaintenance(node *site.Node, audit *audit.Service, booking *Service) *Ma
 	return &Maintenance{Node: node, audit: audit, booking: booking}
 }
 
-// Closure is a time in which no new work begins.
-type Closure struct {
-	Executor string    `json:"executor,omitempty"` // its name; absent: the whole node
-	From     time.Time `json:"from,omitzero"`      // absent: at once
-	To       time.Time `json:"to,omitzero"`        // absent: until somebody resumes
-	// Stop has running sessions stopped and queued again, StopAfterSeconds after From.
-	Stop             bool   `json:"stop,omitzero"`
-	StopAfterSeconds int64  `json:"stopAfterSeconds,omitzero"`
-	Reason           string `json:"reason,omitempty"`
-	By               string `json:"by,omitempty"` // who ordered it
-}
-
-// Drained is the answer to an order to take no new work.
-type Drained struct {
-	Closure
-	// Running is what goes on when that begins, by the end that it is planned to have.
-	Running []Running `json:"running"`
-}
-
-// Running is a session that runs into maintenance.
-type Running struct {
-	UUID string    `json:"uuid"`
-	User string    `json:"user"`
-	Name string    `json:"name,omitempty"`
-	Ends time.Time `json:"ends"`
-}
-
 // Bounds of what is kept.
 const (
 	maxClosures  = 100
@@ -74,7 +47,7 @@ const (
 
 // Drain has an executor, or the whole node, take no new work for a time. The same again
 // replaces what was ordered before.
-func (svc *Maintenance) Drain(ctx context.Context, caller identity.Caller, order Closure) (answer Drained, err error) {
+func (svc *Maintenance) Drain(ctx context.Context, caller identity.Caller, order wire.Closure) (answer wire.Drained, err error) {
 	if err := svc.audit.Permit(ctx, caller, audit.ActionDrain, objectOf(svc.Name, order.Executor)); err != nil {
 		return answer, err
 	}
@@ -105,9 +78,9 @@ func (svc *Maintenance) Drain(ctx context.Context, caller identity.Caller, order
 		}
 		running := svc.booking.RunningInto(tx, c)
 		svc.booking.PutClosures(tx, append(rest, c))
-		answer = Drained{Closure: closureView(tx, svc.booking, c), Running: []Running{}}
+		answer = wire.Drained{Closure: closureView(tx, svc.booking, c), Running: []wire.RunningSession{}}
 		for _, s := range running {
-			answer.Running = append(answer.Running, Running{UUID: s.ID.String(), User: string(s.Owners.User.ID), Name: s.Name, Ends: s.Plan.End.Time()})
+			answer.Running = append(answer.Running, wire.RunningSession{UUID: s.ID.String(), User: string(s.Owners.User.ID), Name: s.Name, Ends: s.Plan.End.Time()})
 		}
 		return nil
 	})
@@ -115,7 +88,7 @@ func (svc *Maintenance) Drain(ctx context.Context, caller identity.Caller, order
 }
 
 // stopAt is when an order has running sessions stopped; 0: never.
-func stopAt(order Closure, c store.Closure) (scheduling.Instant, error) {
+func stopAt(order wire.Closure, c store.Closure) (scheduling.Instant, error) {
 	invalid := func(detail string) error {
 		return &problem.Problem{Code: problem.CodeInvalid, Field: "/stopAfterSeconds", Detail: detail}
 	}
@@ -155,8 +128,8 @@ func (svc *Maintenance) Resume(ctx context.Context, caller identity.Caller, exec
 }
 
 // Closures lists what is ordered, for everybody: it concerns their work.
-func (svc *Maintenance) Closures(_ context.Context, _ identity.Caller) (list []Closure) {
-	list = []Closure{}
+func (svc *Maintenance) Closures(_ context.Context, _ identity.Caller) (list []wire.Closure) {
+	list = []wire.Closure{}
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		for _, c := range svc.booking.Closures(tx) {
 			list = append(list, closureView(tx, svc.booking, c))
@@ -178,7 +151,7 @@ func (svc *Maintenance) Planned() (list []string) {
 }
 
 // ClosuresOf lists what is ordered for an executor, and for the whole node.
-func ClosuresOf(tx *engine.Tx, svc *Service, executor identity.UUID) (list []Closure) {
+func ClosuresOf(tx *engine.Tx, svc *Service, executor identity.UUID) (list []wire.Closure) {
 	for _, c := range svc.Closures(tx) {
 		if c.Executor.IsZero() || c.Executor == executor {
 			list = append(list, closureView(tx, svc, c))
@@ -187,8 +160,8 @@ func ClosuresOf(tx *engine.Tx, svc *Service, executor identity.UUID) (list []Clo
 	return list
 }
 
-func closureView(tx *engine.Tx, svc *Service, c store.Closure) Closure {
-	view := Closure{Executor: svc.PoolName(tx, c.Executor), From: c.From.Time(), Reason: c.Reason, By: c.By}
+func closureView(tx *engine.Tx, svc *Service, c store.Closure) wire.Closure {
+	view := wire.Closure{Executor: svc.PoolName(tx, c.Executor), From: c.From.Time(), Reason: c.Reason, By: c.By}
 	if c.To != 0 {
 		view.To = c.To.Time()
 	}

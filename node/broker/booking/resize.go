@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"starling/api/despatch"
+	"starling/api/wire"
 	"starling/federation/identity"
 	"starling/node/audit"
 	"starling/node/broker/request"
@@ -13,33 +14,16 @@ import (
 	"starling/scheduling"
 )
 
-// Resize gives the built-in executors more or less of their machine: what is absent stays. What
-// no longer fits is booked anew, and what runs goes on. It lasts until the next, or until the node
-// is started with another capacity in its configuration.
-type Resize struct {
-	Cores   *int64 `json:"cores,omitempty"`
-	Memory  *int64 `json:"memory,omitempty"`  // GiB
-	Storage *int64 `json:"storage,omitempty"` // GiB
-	GPUs    *int64 `json:"gpus,omitempty"`
-}
-
-// Resized is what the built-in executors share.
-type Resized struct {
-	despatch.Capacity
-	// Messages say why that makes no difference now.
-	Messages []string `json:"messages,omitempty"`
-}
-
 // Resize changes what the built-in executors share, and returns what that is.
-func (svc *Maintenance) Resize(ctx context.Context, caller identity.Caller, order Resize) (Resized, error) {
+func (svc *Maintenance) Resize(ctx context.Context, caller identity.Caller, order wire.Resize) (wire.Resized, error) {
 	if err := svc.audit.Permit(ctx, caller, audit.ActionDrain, objectOf(svc.Name, "")); err != nil {
-		return Resized{}, err
+		return wire.Resized{}, err
 	}
 	now, err := svc.resize(ctx, order)
 	if err != nil {
-		return Resized{}, err
+		return wire.Resized{}, err
 	}
-	answer := Resized{Capacity: now}
+	answer := wire.Resized{Capacity: now}
 	if svc.BuiltIn != nil && len(svc.BuiltIn) == 0 {
 		answer.Messages = []string{"the node has no executors of its own that could share this. Others get another capacity where they run: " +
 			"change --capacity, or capacity in their configuration, and start them again"}
@@ -47,7 +31,7 @@ func (svc *Maintenance) Resize(ctx context.Context, caller identity.Caller, orde
 	return answer, nil
 }
 
-func (svc *Maintenance) resize(ctx context.Context, order Resize) (now despatch.Capacity, err error) {
+func (svc *Maintenance) resize(ctx context.Context, order wire.Resize) (now despatch.Capacity, err error) {
 	err = svc.Engine.Do(ctx, func(tx *engine.Tx) error {
 		own := svc.booking.Pools(tx)[identity.UUID{}]
 		now = despatch.Capacity(own.Timeline.Capacity())

@@ -6,11 +6,11 @@ import (
 	"path"
 	"slices"
 	"strings"
-	"time"
 
 	"starling/accounting"
 	"starling/api/despatch"
 	"starling/api/ivoa/imagename"
+	"starling/api/wire"
 	"starling/federation/identity"
 	"starling/node/audit"
 	"starling/node/broker/booking"
@@ -287,40 +287,17 @@ func WindowsOf(r despatch.Registration) []scheduling.Window {
 	return windows
 }
 
-// Executor is what is told of a registered executor.
-type Executor struct {
-	UUID     string            `json:"uuid"`
-	Name     string            `json:"name"`
-	Kinds    []string          `json:"kinds"`
-	Capacity despatch.Capacity `json:"capacity"`
-	// Machines are the sizes of its machines, one of which has to hold a session. None: one session
-	// can have all of the capacity.
-	Machines []despatch.Capacity `json:"machines,omitempty"`
-	Windows  []despatch.Window   `json:"windows,omitempty"`
-	// Attributes are what it says of its machines.
-	Attributes map[string][]string `json:"attributes,omitempty"`
-	// Shared says that others use its machines too, so that starts there are expected.
-	Shared    bool      `json:"shared,omitempty"`
-	Simulated bool      `json:"simulated,omitempty"`
-	Alive     bool      `json:"alive"`
-	SignedOff bool      `json:"signedOff,omitempty"` // it takes no more work
-	LastSeen  time.Time `json:"lastSeen"`
-	Running   int       `json:"running"`
-	// Closures are when it takes no new work, by an operator's order.
-	Closures []booking.Closure `json:"closures,omitempty"`
-}
-
 // Executors lists the registered executors that the caller drives, or all of
 // them for those who see all.
-func (svc *Service) Executors(ctx context.Context, caller identity.Caller) ([]Executor, error) {
-	list := []Executor{}
+func (svc *Service) Executors(ctx context.Context, caller identity.Caller) ([]wire.Executor, error) {
+	list := []wire.Executor{}
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		for _, e := range svc.booking.Executors(tx) {
 			if !lists(caller, e) {
 				continue
 			}
 			r := e.Registration
-			list = append(list, Executor{
+			list = append(list, wire.Executor{
 				UUID: e.ID.String(), Name: r.Name, Kinds: r.Kinds, Capacity: r.Capacity, Machines: r.Machines, Windows: r.Windows, Simulated: r.Simulated,
 				Attributes: r.Attributes, Shared: len(r.Expected) > 0,
 				Alive: e.Alive(tx.Now()), SignedOff: e.Left != 0, LastSeen: e.Seen.Time(), Running: e.Running,
@@ -328,6 +305,6 @@ func (svc *Service) Executors(ctx context.Context, caller identity.Caller) ([]Ex
 			})
 		}
 	})
-	slices.SortFunc(list, func(x, y Executor) int { return strings.Compare(x.UUID, y.UUID) })
+	slices.SortFunc(list, func(x, y wire.Executor) int { return strings.Compare(x.UUID, y.UUID) })
 	return list, nil
 }

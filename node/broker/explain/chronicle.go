@@ -3,16 +3,16 @@ package explain
 import (
 	"starling/accounting"
 	"starling/api/ivoa"
+	"starling/api/wire"
 	"starling/federation/identity"
-	"starling/node/broker/explain/told"
 	"starling/node/store"
 	"starling/scheduling"
 )
 
 // What is told of a session.
 type (
-	Explanation = told.Explanation
-	Chapter     = told.Chapter
+	Explanation = wire.Explanation
+	Chapter     = wire.Chapter
 )
 
 // The phases that only chapters have, beside those of sessions.

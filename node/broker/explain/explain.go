@@ -7,6 +7,7 @@ import (
 	"starling/accounting"
 	"starling/api/ivoa"
 	"starling/api/submit"
+	"starling/api/wire"
 	"starling/federation/identity"
 	"starling/node/audit"
 	"starling/node/broker/offers"
@@ -16,36 +17,6 @@ import (
 	"starling/node/policy"
 	"starling/scheduling"
 )
-
-// PolicyCheck is what a site's policy says of a request, and how it comes to that.
-type PolicyCheck struct {
-	Node   identity.NodeName    `json:"node"`
-	As     offers.PolicySubject `json:"as"`
-	Result ivoa.Result          `json:"result"`
-	// Rule is the rule or the quota that has decided; "" where none did.
-	Rule string `json:"rule,omitempty"`
-	// Messages say why it is NO, or what is cut down.
-	Messages []string         `json:"messages,omitempty"`
-	Rules    []policy.Step    `json:"rules,omitempty"`
-	Caps     []policy.Ceiling `json:"caps,omitempty"`
-	// Offer is the one for which rules about offers were judged: at the time that was
-	// given, as large as is allowed.
-	Offer  PolicyOffer       `json:"offer"`
-	Quotas []policy.Standing `json:"quotas,omitempty"`
-	// Offline says that no node was asked, so that nobody knows what is used of quotas.
-	Offline bool `json:"offline,omitempty"`
-}
-
-// PolicyOffer is an offer as rules see it: sizes in cores and GiB.
-type PolicyOffer struct {
-	Start   time.Time          `json:"start"`
-	End     time.Time          `json:"end"`
-	Cores   int64              `json:"cores"`
-	Memory  int64              `json:"memory"`
-	Storage int64              `json:"storage"`
-	GPUs    int64              `json:"gpus"`
-	Price   map[string]float64 `json:"price,omitempty"`
-}
 
 // Explainer says what a site's policy makes of requests. It needs no broker, so
 // that a policy can be tried out before a node has it.
@@ -60,7 +31,7 @@ type Explainer struct {
 // Explain decides on a request without looking for room: for a caller, as if an
 // offer began at a time. Nothing is used of any quota. The error is a *problem.Problem for
 // a request that makes no sense.
-func (e Explainer) Explain(as identity.Caller, req *ivoa.ExecutionRequest, notices []ivoa.Notice, priority scheduling.Priority, at time.Time) (*PolicyCheck, error) {
+func (e Explainer) Explain(as identity.Caller, req *ivoa.ExecutionRequest, notices []ivoa.Notice, priority scheduling.Priority, at time.Time) (*wire.PolicyCheck, error) {
 	parsed, err := request.Parse(req, notices, at, e.Offers)
 	if err != nil {
 		return nil, err
@@ -73,7 +44,7 @@ func (e Explainer) Explain(as identity.Caller, req *ivoa.ExecutionRequest, notic
 // CheckPolicy says what the site's policy makes of a request without asking for
 // offers: for the caller or, where operators and auditors ask, for another; as if an
 // offer began at a time, zero being now.
-func (svc *Service) CheckPolicy(ctx context.Context, caller identity.Caller, whom offers.PolicySubject, req *ivoa.ExecutionRequest, notices []ivoa.Notice, priority scheduling.Priority, at time.Time) (*PolicyCheck, error) {
+func (svc *Service) CheckPolicy(ctx context.Context, caller identity.Caller, whom wire.PolicySubject, req *ivoa.ExecutionRequest, notices []ivoa.Notice, priority scheduling.Priority, at time.Time) (*wire.PolicyCheck, error) {
 	as, err := offers.AsWhom(caller, whom)
 	if err != nil {
 		return nil, err
@@ -87,31 +58,34 @@ func (svc *Service) CheckPolicy(ctx context.Context, caller identity.Caller, who
 		return nil, err
 	}
 	e := Explainer{svc.Name, svc.Policy(), svc.Costs(), svc.Offers, svc.Scheduling().Urgent}
-	var check *PolicyCheck
+	var check *wire.PolicyCheck
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		check = e.explain(as, &offers.Inquiry{Parsed: *parsed, Options: submit.Options{Priority: priority}}, at, svc.booking.Tally(tx))
 	})
 	return check, nil
 }
 
-func (e Explainer) explain(as identity.Caller, q *offers.Inquiry, at time.Time, tally *policy.Tally) *PolicyCheck {
-	check := &PolicyCheck{
+func (e Explainer) explain(as identity.Caller, q *offers.Inquiry, at time.Time, tally *policy.Tally) *wire.PolicyCheck {
+	check := &wire.PolicyCheck{
 		Node: e.Name, Result: ivoa.Yes,
-		As: offers.PolicySubject{User: as.User, Issuer: as.Subject.Issuer, Groups: as.Groups, Proposal: as.Proposal},
+		As: wire.PolicySubject{User: as.User, Issuer: as.Subject.Issuer, Groups: as.Groups, Proposal: as.Proposal},
 	}
 	for _, m := range q.Objections { // the request's own faults
-		check.no("", m.Text)
+		deny(check, "", m.Text)
 	}
 	if why := offers.PriorityObjection(e.Name, e.Urgent, as, q.Priority, at); why != nil {
-		check.no("scheduling.urgent", why.Text)
+		deny(check, "scheduling.urgent", why.Text)
 	}
 	d := e.Policy.Decide(q.Judged(as, tally.Sessions(as.User)))
-	check.Caps, check.Rules = d.Caps, d.Trace()
+	check.Rules = steps(d.Trace())
+	for _, c := range d.Caps {
+		check.Caps = append(check.Caps, wire.PolicyCap{What: c.What, Most: c.Most, Rule: c.Rule})
+	}
 	for _, remark := range d.Remarks {
 		check.Messages = append(check.Messages, remark.String())
 	}
 	if !d.Allowed {
-		check.no(d.Rule, d.Message.String())
+		deny(check, d.Rule, d.Message.String())
 	}
 	size := e.quotas(check, as, q, d, tally, at)
 	offer := e.offer(as, q, size, scheduling.InstantOf(at))
@@ -120,15 +94,15 @@ func (e Explainer) explain(as identity.Caller, q *offers.Inquiry, at time.Time, 
 		size = least
 		offer = e.offer(as, q, size, scheduling.InstantOf(at))
 	}
-	check.Offer = PolicyOffer{offer.Start, offer.End, size.Cores, size.Memory, size.Storage, size.GPUs, offer.Price}
+	check.Offer = wire.PolicyOffer{Start: offer.Start, End: offer.End, Cores: size.Cores, Memory: size.Memory, Storage: size.Storage, GPUs: size.GPUs, Price: offer.Price}
 	if !judged {
 		return check
 	}
 	v := d.Offer(offer)
-	check.Rules = v.Trace()
+	check.Rules = steps(v.Trace())
 	if !v.Allowed {
 		possible := check.Result == ivoa.Yes && e.Policy.JudgesTimes(v.Rule)
-		check.no(v.Rule, v.Message.String())
+		deny(check, v.Rule, v.Message.String())
 		if start, allowed := offers.PutOff(d, offer, q.Demand, e.Offers.Horizon); possible && allowed {
 			check.Messages = append(check.Messages, "it is allowed from "+ivoa.FormatInstant(start)+", and would be offered for then")
 		}
@@ -138,8 +112,15 @@ func (e Explainer) explain(as identity.Caller, q *offers.Inquiry, at time.Time, 
 	return check
 }
 
-// no makes the answer NO; what said so first has decided.
-func (c *PolicyCheck) no(rule, why string) {
+func steps(trace []policy.Step) (list []wire.PolicyStep) {
+	for _, s := range trace {
+		list = append(list, wire.PolicyStep{Rule: s.Rule, Then: string(s.Then), Result: s.Result.String(), Detail: s.Detail})
+	}
+	return list
+}
+
+// deny makes the answer NO; what said so first has decided.
+func deny(c *wire.PolicyCheck, rule, why string) {
 	if c.Result == ivoa.Yes {
 		c.Result, c.Rule = ivoa.No, rule
 	}
@@ -147,14 +128,14 @@ func (c *PolicyCheck) no(rule, why string) {
 }
 
 // quotas fills in where the caller stands, and returns the size that is left.
-func (e Explainer) quotas(check *PolicyCheck, as identity.Caller, q *offers.Inquiry, d *policy.Decision, tally *policy.Tally, at time.Time) scheduling.Resources {
+func (e Explainer) quotas(check *wire.PolicyCheck, as identity.Caller, q *offers.Inquiry, d *policy.Decision, tally *policy.Tally, at time.Time) scheduling.Resources {
 	q.Demand.Max = d.Max.Max(q.Demand.Min)
 	q.Owners, q.Groups = audit.Owners(as), e.Policy.Counted(as.Groups)
 	r := offers.RoomIn(tally, q, e.Offers.PerRequest, scheduling.InstantOf(at))
-	check.Quotas = r.Standings
 	for _, s := range r.Standings {
+		check.Quotas = append(check.Quotas, wire.PolicyQuota{Quota: s.Quota, For: string(s.For), Name: s.Name, What: s.What, Used: s.Used, Asked: s.Asked, Limit: s.Limit})
 		if s.Over() {
-			check.no(s.Quota, s.Message().String())
+			deny(check, s.Quota, s.Message().String())
 		}
 	}
 	return r.Max.Max(q.Demand.Min)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"starling/api/wire"
 	"starling/federation/fanout"
 	"starling/federation/identity"
 	"starling/node/audit"
@@ -48,7 +49,7 @@ func (svc *Service) mayAsk(caller identity.Caller) error {
 
 // AsWhom is on whose behalf a policy is checked: everybody's own, or for those who
 // see all anybody's.
-func AsWhom(caller identity.Caller, whom PolicySubject) (identity.Caller, error) {
+func AsWhom(caller identity.Caller, whom wire.PolicySubject) (identity.Caller, error) {
 	if caller.User == "" {
 		return caller, problem.New(problem.CodeForbidden, "you need to log in to check the policy")
 	}
@@ -56,7 +57,7 @@ func AsWhom(caller identity.Caller, whom PolicySubject) (identity.Caller, error)
 	if own.User == caller.User {
 		own.User = ""
 	}
-	if own.isZero() {
+	if own.IsZero() {
 		return caller, nil
 	}
 	if !caller.SeesAll() {
@@ -66,19 +67,6 @@ func AsWhom(caller identity.Caller, whom PolicySubject) (identity.Caller, error)
 		User: cmp.Or(whom.User, caller.User), Groups: whom.Groups, Proposal: whom.Proposal,
 		Roles: []identity.Role{identity.RoleUser}, Subject: identity.Subject{Issuer: whom.Issuer},
 	}, nil
-}
-
-// PolicySubject is on whose behalf a policy is checked. What is empty is the
-// caller's own where nothing is said of another.
-type PolicySubject struct {
-	User     string   `json:"user,omitempty"`
-	Issuer   string   `json:"issuer,omitempty"`
-	Groups   []string `json:"groups,omitempty"`
-	Proposal string   `json:"proposal,omitempty"`
-}
-
-func (s PolicySubject) isZero() bool {
-	return s.User == "" && s.Issuer == "" && len(s.Groups) == 0 && s.Proposal == ""
 }
 
 // mayBeUrgent reports whether a caller is an operator, or in one of the groups that may send urgent jobs.

@@ -11,6 +11,7 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/api/ivoa/imagename"
+	"starling/api/wire"
 	"starling/federation/identity"
 	"starling/federation/software"
 	"starling/federation/text"
@@ -45,9 +46,9 @@ func (s *installer) executable(at string, e ivoa.Executable) {
 	case *ivoa.JupyterNotebook:
 		s.image(at+"/image", e.Image)
 	case *ivoa.SingularityContainer:
-		if p, found := s.choose(at+"/location", e.Location, software.Wanted{Format: software.Singularity}); found {
+		if p, found := s.choose(at+"/location", e.Location, software.Wanted{Format: wire.Singularity}); found {
 			e.Location = exactly(p)
-			if p.Format == software.Docker {
+			if p.Format == wire.Docker {
 				e.Location = "docker://" + e.Location
 			}
 		}
@@ -62,7 +63,7 @@ func (s *installer) image(at string, image *ivoa.DockerImage) {
 	if image == nil || len(image.Locations) > imagename.MaxLocations {
 		return
 	}
-	wanted := software.Wanted{Format: software.Docker}
+	wanted := software.Wanted{Format: wire.Docker}
 	if image.Platform != nil {
 		wanted.Architecture = software.Architecture(image.Platform.Architecture)
 	}
@@ -83,7 +84,7 @@ func (s *installer) image(at string, image *ivoa.DockerImage) {
 }
 
 // exactly is the location of a program's image, with its digest.
-func exactly(p software.Program) string {
+func exactly(p wire.Program) string {
 	if p.Digest == "" || strings.Contains(p.Location, "@") {
 		return p.Location
 	}
@@ -94,7 +95,7 @@ func exactly(p software.Program) string {
 const mostNamed = 32
 
 // choose finds the image that something in a request stands for, if that is the name of a program.
-func (s *installer) choose(path, reference string, wanted software.Wanted) (p software.Program, found bool) {
+func (s *installer) choose(path, reference string, wanted software.Wanted) (p wire.Program, found bool) {
 	name, may := s.Name(reference)
 	if !may {
 		return p, false
@@ -134,9 +135,9 @@ func (s *installer) tell(path, reference string, p software.Choice) {
 	switch {
 	case p.Newest != "":
 		s.say(path, ivoa.LevelWarn, "%s is deprecated; the newest stable version is %s", p.Reference(), p.Newest)
-	case p.Status == software.Deprecated:
+	case p.Status == wire.Deprecated:
 		s.say(path, ivoa.LevelWarn, "%s is deprecated, and there is no stable version", p.Reference())
-	case p.Status == software.Alpha:
+	case p.Status == wire.Alpha:
 		s.say(path, ivoa.LevelWarn, "%s is an alpha version: much of it may not work yet", p.Reference())
 	}
 	if p.Late != nil {
@@ -145,7 +146,7 @@ func (s *installer) tell(path, reference string, p software.Choice) {
 }
 
 // needs says what a program needs at least.
-func needs(p software.Program) string {
+func needs(p wire.Program) string {
 	var list []string
 	if p.Cores > 0 {
 		list = append(list, "cores: "+strconv.FormatInt(p.Cores, 10))

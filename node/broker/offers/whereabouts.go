@@ -7,48 +7,16 @@ import (
 	"sync"
 
 	"starling/api/ivoa"
+	"starling/api/wire"
 	"starling/federation/identity"
 	"starling/node/broker/request"
 	"starling/node/engine"
 	"starling/scheduling/bandwidth"
 )
 
-// Whereabouts is where data are that somebody has named, and how far from each site.
-type Whereabouts struct {
-	Name      string `json:"name"`
-	Catalogue string `json:"catalogue,omitempty"`
-	// Asked is when the catalogue has told.
-	Asked ivoa.Time `json:"asked,omitzero"`
-	Files int       `json:"files,omitempty"`
-	// Bytes is their size; absent: not known.
-	Bytes     int64           `json:"bytes,omitempty"`
-	Checksums []ivoa.Checksum `json:"checksums,omitempty"` // of a single file
-	Copies    []Copies        `json:"copies,omitempty"`
-	Sites     []Distance      `json:"sites,omitempty"` // the nearest first
-	// Problem is what the catalogue could not tell.
-	Problem string `json:"problem,omitempty"`
-	// Pending says that the look-up goes on: ask again.
-	Pending bool `json:"pending,omitempty"`
-}
-
-// Copies are the files that one place has.
-type Copies struct {
-	At    string `json:"at"` // a storage element, or the host of URLs
-	Files int    `json:"files"`
-	Bytes int64  `json:"bytes,omitempty"`
-	Tape  bool   `json:"tape,omitempty"` // some must be read from tape first
-}
-
-// Distance is how long data take to come to a site.
-type Distance struct {
-	Node    identity.NodeName `json:"node"`
-	Seconds float64           `json:"seconds"`
-	Moved   int64             `json:"moved"` // bytes that come from elsewhere
-}
-
 // Whereabouts asks the catalogues where data are.
-func (svc *Service) Whereabouts(ctx context.Context, caller identity.Caller, names []string, data []ivoa.DataResource) []Whereabouts {
-	all := make([]Whereabouts, len(data))
+func (svc *Service) Whereabouts(ctx context.Context, caller identity.Caller, names []string, data []ivoa.DataResource) []wire.Whereabouts {
+	all := make([]wire.Whereabouts, len(data))
 	places := make(chan struct{}, mostLookedUp)
 	var asking sync.WaitGroup
 	for i, d := range data {
@@ -62,8 +30,8 @@ func (svc *Service) Whereabouts(ctx context.Context, caller identity.Caller, nam
 	return all
 }
 
-func (svc *Service) whereabouts(ctx context.Context, caller identity.Caller, name string, d ivoa.DataResource) Whereabouts {
-	w := Whereabouts{Name: name}
+func (svc *Service) whereabouts(ctx context.Context, caller identity.Caller, name string, d ivoa.DataResource) wire.Whereabouts {
+	w := wire.Whereabouts{Name: name}
 	if !svc.Catalogues.Knows(d) {
 		w.Problem = "this node has no catalogue for such data; its operator can name one at `catalogues`"
 		return w
@@ -87,13 +55,13 @@ func (svc *Service) whereabouts(ctx context.Context, caller identity.Caller, nam
 }
 
 // copiesIn counts what each place has.
-func copiesIn(found *ivoa.Found) (all []Copies) {
+func copiesIn(found *ivoa.Found) (all []wire.Copies) {
 	for _, f := range found.Files {
 		for _, c := range f.Copies {
 			at := cmp.Or(c.Element, request.URLHost(c.Location))
-			i := slices.IndexFunc(all, func(o Copies) bool { return o.At == at })
+			i := slices.IndexFunc(all, func(o wire.Copies) bool { return o.At == at })
 			if i < 0 {
-				i, all = len(all), append(all, Copies{At: at})
+				i, all = len(all), append(all, wire.Copies{At: at})
 			}
 			all[i].Files++
 			all[i].Bytes += f.Size
@@ -104,10 +72,10 @@ func copiesIn(found *ivoa.Found) (all []Copies) {
 }
 
 // distances estimates how long data take to each site, by what that tells of its links.
-func (svc *Service) distances(items []bandwidth.Item) (all []Distance) {
+func (svc *Service) distances(items []bandwidth.Item) (all []wire.Distance) {
 	add := func(node identity.NodeName, model *bandwidth.Model) {
 		plan := model.Estimate(items)
-		all = append(all, Distance{Node: node, Seconds: plan.Span.Duration().Seconds(), Moved: plan.Moved})
+		all = append(all, wire.Distance{Node: node, Seconds: plan.Span.Duration().Seconds(), Moved: plan.Moved})
 	}
 	var own *bandwidth.Model
 	svc.Engine.Decide(func(tx *engine.Tx) { own = svc.dispatch.Transfers(tx) })
@@ -123,6 +91,8 @@ func (svc *Service) distances(items []bandwidth.Item) (all []Distance) {
 			}
 		}
 	}
-	slices.SortStableFunc(all, func(a, b Distance) int { return cmp.Or(cmp.Compare(a.Seconds, b.Seconds), cmp.Compare(a.Node, b.Node)) })
+	slices.SortStableFunc(all, func(a, b wire.Distance) int {
+		return cmp.Or(cmp.Compare(a.Seconds, b.Seconds), cmp.Compare(a.Node, b.Node))
+	})
 	return all
 }

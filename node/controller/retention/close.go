@@ -7,6 +7,7 @@ import (
 
 	"starling/accounting"
 	"starling/accounting/ledger"
+	"starling/api/wire"
 	"starling/federation/identity"
 	"starling/node/audit"
 	"starling/node/billing"
@@ -14,44 +15,20 @@ import (
 	"starling/node/site"
 )
 
-// An Order asks a node to archive a period and to sign that.
-type Order struct {
-	Period accounting.Period `json:"period"`
-	// Early allows a period that hasn't ended.
-	Early bool `json:"early,omitzero"`
-}
-
-// Archive is a closing as one node sees it.
-type Archive struct {
-	accounting.Closing
-	// Awaited are the sites that must still sign, and Witness says that one more of any site is needed.
-	Awaited []accounting.NodeName `json:"awaited,omitempty"`
-	Witness bool                  `json:"witness,omitzero"`
-	// Directory is where this node has the archive, if it has signed it.
-	Directory string `json:"directory,omitempty"`
-	// Writing says that this node is at work on it, and Written how many attempts it has so far.
-	Writing bool  `json:"writing,omitzero"`
-	Written int64 `json:"written,omitzero"`
-	// Error is why this node's last try to write and sign it failed.
-	Error string `json:"error,omitempty"`
-	// Duplicate says that the order found nothing to do.
-	Duplicate bool `json:"duplicate,omitzero"`
-}
-
 // Archives lists the closings of a period, or of all.
-func (svc *Service) Archives(ctx context.Context, caller identity.Caller, period accounting.Period) ([]Archive, error) {
+func (svc *Service) Archives(ctx context.Context, caller identity.Caller, period accounting.Period) ([]wire.Archive, error) {
 	if err := svc.audit.Permit(ctx, caller, audit.ActionReadAll, "archives:"+string(svc.Name)); err != nil {
 		return nil, err
 	}
 	return svc.archives(ctx, period)
 }
 
-func (svc *Service) archives(ctx context.Context, period accounting.Period) (list []Archive, err error) {
+func (svc *Service) archives(ctx context.Context, period accounting.Period) (list []wire.Archive, err error) {
 	svc.mu.Lock() // before the record is read: a job that ends meanwhile has its signature there
 	defer svc.mu.Unlock()
 	closings, err := svc.closings(ctx, period)
 	for _, c := range closings {
-		a := Archive{Closing: c}
+		a := wire.Archive{Closing: c}
 		if c.State == accounting.Signing {
 			a.Awaited, a.Witness = c.Awaited(svc.Record.Sites())
 		}
@@ -75,10 +52,10 @@ func (svc *Service) closings(ctx context.Context, period accounting.Period) (lis
 }
 
 // newest returns the last part of a period; its state is empty if there is none.
-func (svc *Service) newest(ctx context.Context, period accounting.Period) (Archive, error) {
+func (svc *Service) newest(ctx context.Context, period accounting.Period) (wire.Archive, error) {
 	list, err := svc.archives(ctx, period)
 	if len(list) == 0 {
-		return Archive{}, err
+		return wire.Archive{}, err
 	}
 	return list[len(list)-1], err
 }
@@ -87,7 +64,7 @@ func (svc *Service) site() accounting.NodeName { return accounting.NodeName(svc.
 
 // ClosePeriod begins to close a period, or joins the closing that another site has begun. The node then writes and
 // signs its archive in the background; Archives shows how far it is.
-func (svc *Service) ClosePeriod(ctx context.Context, caller identity.Caller, order Order) (Archive, error) {
+func (svc *Service) ClosePeriod(ctx context.Context, caller identity.Caller, order wire.ClosePeriod) (wire.Archive, error) {
 	did, a, err := svc.prepare(ctx, caller, order.Period)
 	if err != nil {
 		return a, err
@@ -118,19 +95,19 @@ func (svc *Service) ClosePeriod(ctx context.Context, caller identity.Caller, ord
 }
 
 // prepare checks an order about a period, and returns the period's last part as all sites know it.
-func (svc *Service) prepare(ctx context.Context, caller identity.Caller, period accounting.Period) (audit.Event, Archive, error) {
+func (svc *Service) prepare(ctx context.Context, caller identity.Caller, period accounting.Period) (audit.Event, wire.Archive, error) {
 	did := audit.Event{Caller: caller, Action: audit.ActionClose, Object: "period:" + accounting.Clip(string(period))}
 	roles := []identity.Role{identity.RoleOperator, identity.RoleAccountant}
 	role := slices.IndexFunc(roles, caller.Has)
 	if role < 0 || caller.User == "" {
-		return did, Archive{}, svc.audit.RefuseRole(caller, did.Action, did.Object, identity.RoleOperator, "only operators and accountants close periods")
+		return did, wire.Archive{}, svc.audit.RefuseRole(caller, did.Action, did.Object, identity.RoleOperator, "only operators and accountants close periods")
 	}
 	did.Rule = audit.RuleOfRole(roles[role])
 	if err := period.Validate(); err != nil {
-		return did, Archive{}, &problem.Problem{Code: problem.CodeInvalid, Field: "/period", Detail: "want a period's name, such as 2026A"}
+		return did, wire.Archive{}, &problem.Problem{Code: problem.CodeInvalid, Field: "/period", Detail: "want a period's name, such as 2026A"}
 	}
 	if err := svc.RequireUpgrade("closing a period"); err != nil {
-		return did, Archive{}, err
+		return did, wire.Archive{}, err
 	}
 	timeout, cancel := context.WithTimeout(ctx, site.RecordPatience)
 	defer cancel()
@@ -139,7 +116,7 @@ func (svc *Service) prepare(ctx context.Context, caller identity.Caller, period 
 		err = svc.Strong(timeout)
 	}
 	if err != nil {
-		return did, Archive{}, svc.unavailable(ctx, err)
+		return did, wire.Archive{}, svc.unavailable(ctx, err)
 	}
 	a, err := svc.newest(ctx, period)
 	return did, a, err
@@ -155,7 +132,7 @@ func (svc *Service) unavailable(ctx context.Context, err error) error {
 }
 
 // mayBegin refuses a period that isn't ready, and reports whether it has attempts to archive.
-func (svc *Service) mayBegin(ctx context.Context, order Order, closedBefore bool) (found bool, err error) {
+func (svc *Service) mayBegin(ctx context.Context, order wire.ClosePeriod, closedBefore bool) (found bool, err error) {
 	for cursor := accounting.Cursor(""); ; {
 		var page []accounting.ArchivedAttempt
 		if err := svc.Record.View(ctx, func(view accounting.View) (err error) {

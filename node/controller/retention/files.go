@@ -11,6 +11,7 @@ import (
 
 	"starling/accounting"
 	"starling/accounting/archive"
+	"starling/api/wire"
 	"starling/federation/certificate"
 	"starling/federation/identity"
 	"starling/node/data/atomicfile"
@@ -95,7 +96,7 @@ func (svc *Service) OpenArchive(ctx context.Context, caller identity.Caller, per
 	if err != nil {
 		return nil, err
 	}
-	i := slices.IndexFunc(list, func(a Archive) bool { return a.Period == period && a.Part == part })
+	i := slices.IndexFunc(list, func(a wire.Archive) bool { return a.Period == period && a.Part == part })
 	if i < 0 || name != archive.AttemptsFile && name != archive.ManifestFile {
 		return nil, problem.New(problem.CodeNotFound, "there is no such file of an archive")
 	}

@@ -15,10 +15,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"starling/api/client"
 	"starling/api/ivoa"
 	"starling/api/submit"
 	"starling/cmd/starling/internal/cli"
-	"starling/cmd/starling/internal/client"
 	"starling/cmd/starling/internal/display"
 	"starling/cmd/starling/internal/request"
 	"starling/cmd/starling/internal/request/workflow"

@@ -6,9 +6,9 @@ import (
 	"os"
 	"strings"
 
+	"starling/api/client"
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/cli"
-	"starling/cmd/starling/internal/client"
 	"starling/cmd/starling/internal/place"
 	"starling/cmd/starling/internal/request"
 )

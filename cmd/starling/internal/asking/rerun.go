@@ -9,9 +9,9 @@ import (
 	"slices"
 	"strconv"
 
+	"starling/api/client"
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/cli"
-	"starling/cmd/starling/internal/client"
 	"starling/cmd/starling/internal/display"
 	"starling/cmd/starling/internal/sending"
 	"starling/federation/identity"

@@ -14,7 +14,7 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
-	"starling/cmd/starling/internal/client"
+	"starling/api/client"
 	"starling/cmd/starling/internal/login"
 	"starling/federation/certificate"
 	"starling/federation/outbound"
@@ -159,6 +159,7 @@ func (a *App) Connect() (*client.Client, error) {
 		return nil, Usage("--node: %v", err)
 	}
 	c.OnWait = func(reason string) { Say(a.Err, "starling: %s; waiting", reason) }
+	c.DescribeKnown = func(k *client.Known) string { return describeKnown(k, time.Now()) }
 	authorities, err := a.Authorities()
 	if err != nil {
 		return nil, err

@@ -4,8 +4,8 @@ import (
 	"context"
 	"fmt"
 
+	"starling/api/client"
 	"starling/api/ivoa"
-	"starling/cmd/starling/internal/client"
 )
 
 // Find returns the UUID of the session that a user means: see client.Find. It says which one

@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"starling/cmd/starling/internal/client"
+	"starling/api/client"
 	"starling/cmd/starling/internal/display"
 )
 

@@ -13,8 +13,8 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"starling/api/client"
 	"starling/api/ivoa"
-	"starling/cmd/starling/internal/client"
 	"starling/cmd/starling/internal/sending"
 	"starling/cmd/starling/internal/when"
 )

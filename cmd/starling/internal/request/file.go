@@ -11,8 +11,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"starling/api/client"
 	"starling/api/ivoa"
-	"starling/cmd/starling/internal/client"
 )
 
 // maxFile bounds a request's file, in bytes; nodes usually take 1 MiB.

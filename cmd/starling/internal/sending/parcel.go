@@ -11,8 +11,8 @@ import (
 	"sync"
 	"time"
 
+	"starling/api/client"
 	"starling/api/ivoa"
-	"starling/cmd/starling/internal/client"
 	"starling/cmd/starling/internal/display"
 )
 

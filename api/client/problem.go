@@ -27,6 +27,7 @@ type Problem struct {
 	Known     *Known `json:"known"`
 
 	body     []byte
+	known    string // Known, as Client.DescribeKnown words it
 	offerSet string // that of a NO to a direct request
 	// stale says that a token was sent, which is no good (RFC 6750 section 3.1).
 	stale bool
@@ -66,12 +67,12 @@ func ForOperator(err error) (trace string, is bool) {
 
 func (p *Problem) said() string {
 	if p.Detail != "" {
-		return p.Detail + p.Known.told(time.Now())
+		return p.Detail + p.known
 	}
 	return fmt.Sprintf("the node answered %d %s", p.Status, p.Title)
 }
 
-func problemOf(resp *http.Response, body []byte) *Problem {
+func (c *Client) problemOf(resp *http.Response, body []byte) *Problem {
 	p := &Problem{}
 	// Whatever isn't a problem document is told by its status alone.
 	if json.Unmarshal(body, p) != nil || p.Title == "" && p.Detail == "" {
@@ -83,6 +84,9 @@ func problemOf(resp *http.Response, body []byte) *Problem {
 	p.Status, p.body, p.offerSet = resp.StatusCode, body, resp.Header.Get(offerSetHeader)
 	p.retryAfter, _ = outbound.RetryAfter(resp.Header, time.Now())
 	p.stale = strings.Contains(resp.Header.Get("WWW-Authenticate"), `error="invalid_token"`)
+	if p.Known != nil && c.DescribeKnown != nil {
+		p.known = c.DescribeKnown(p.Known)
+	}
 	return p
 }
 

@@ -1,4 +1,4 @@
-// Package client speaks a node's HTTP API on behalf of the command line: one
+// Package client speaks a node's HTTP API for the command line and the test tools: one
 // method for each thing that a command needs, typed answers, and errors that
 // say what to do.
 //
@@ -55,6 +55,8 @@ type Client struct {
 	Trace identity.Trace
 	// OnWait, if not nil, is told why an upload waits.
 	OnWait func(reason string)
+	// DescribeKnown, if not nil, returns a suffix for the message of a Problem that has Known.
+	DescribeKnown func(*Known) string
 
 	http      *http.Client
 	transport *http.Transport // of http
@@ -139,7 +141,7 @@ func (c *Client) do(ctx context.Context, what call) (*reply, error) {
 		return nil, fmt.Errorf("the answer to %s %s has more than %d MiB", what.method, what.path, maxAnswer>>20)
 	}
 	if resp.StatusCode >= 400 {
-		return nil, problemOf(resp, body)
+		return nil, c.problemOf(resp, body)
 	}
 	c.noteCopy(resp.Header)
 	return &reply{resp.StatusCode, resp.Header, body}, nil
@@ -184,7 +186,7 @@ func (c *Client) open(ctx context.Context, what call) (*http.Response, error) {
 	if err != nil {
 		return nil, c.unreachable(err)
 	}
-	return nil, problemOf(resp, body)
+	return nil, c.problemOf(resp, body)
 }
 
 func (c *Client) send(ctx context.Context, what call) (*http.Response, error) {

@@ -1,36 +1,19 @@
-package client
+package cli
 
 import (
 	"fmt"
 	"strings"
 	"time"
 
+	"starling/api/client"
 	"starling/cmd/starling/internal/display"
 )
-
-// Known is what a node knows of something of another node's that can't be reached.
-type Known struct {
-	Node       string         `json:"node"`
-	Attempts   []KnownAttempt `json:"attempts"`
-	AgeSeconds float64        `json:"ageSeconds"`
-}
-
-// KnownAttempt is one that is on record.
-type KnownAttempt struct {
-	HistoryRef string    `json:"historyRef"`
-	Attempt    int       `json:"attempt"`
-	Phase      string    `json:"phase"`
-	Executor   string    `json:"executor"`
-	Opened     time.Time `json:"opened"`
-	Started    time.Time `json:"started"`
-	Ended      time.Time `json:"ended"`
-}
 
 // mostTold attempts are told of in a line.
 const mostTold = 3
 
-// told says in a few words what is known; "" if that is nothing.
-func (k *Known) told(now time.Time) string {
+// describeKnown says in a few words what is known; "" if that is nothing.
+func describeKnown(k *client.Known, now time.Time) string {
 	if k == nil || len(k.Attempts) == 0 {
 		return ""
 	}

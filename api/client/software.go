@@ -1,5 +1,3 @@
-//go:build !client
-
 package client
 
 import (
@@ -8,13 +6,13 @@ import (
 	"net/http"
 	"net/url"
 
-	"starling/federation/software"
+	"starling/api/wire"
 )
 
 // SoftwareList is the programs that requests can name, and what is missing there.
 type SoftwareList struct {
-	Software []software.Program `json:"software"`
-	Messages []string           `json:"messages,omitempty"`
+	Software []wire.Program `json:"software"`
+	Messages []string       `json:"messages,omitempty"`
 }
 
 // Software lists the programs in whose names or descriptions a text stands.

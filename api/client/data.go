@@ -1,17 +1,15 @@
-//go:build !client
-
 package client
 
 import (
 	"context"
 	"net/url"
 
-	"starling/node/broker/offers"
+	"starling/api/wire"
 )
 
 // FoundData is where data are.
 type FoundData struct {
-	Data []offers.Whereabouts `json:"data"`
+	Data []wire.Whereabouts `json:"data"`
 }
 
 // FindData asks where data are, by their names.

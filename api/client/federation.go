@@ -1,5 +1,3 @@
-//go:build !client
-
 package client
 
 import (
@@ -8,8 +6,7 @@ import (
 	"net/url"
 
 	"starling/accounting"
-	"starling/node/broker/booking"
-	"starling/node/cluster"
+	"starling/api/wire"
 )
 
 // Leave takes the node that is asked out of its federation; with force even if
@@ -24,14 +21,14 @@ func (c *Client) Leave(ctx context.Context, force bool) error {
 }
 
 // Drain has an executor, or the whole node, take no new work for a time.
-func (c *Client) Drain(ctx context.Context, order booking.Closure) (*booking.Drained, error) {
-	out := new(booking.Drained)
+func (c *Client) Drain(ctx context.Context, order wire.Closure) (*wire.Drained, error) {
+	out := new(wire.Drained)
 	return out, c.order(ctx, "/maintenance", order, "", out)
 }
 
 // Resize gives a node's built-in executors more or less of their machine.
-func (c *Client) Resize(ctx context.Context, order booking.Resize) (*booking.Resized, error) {
-	out := new(booking.Resized)
+func (c *Client) Resize(ctx context.Context, order wire.Resize) (*wire.Resized, error) {
+	out := new(wire.Resized)
 	return out, c.order(ctx, "/maintenance/capacity", order, "", out)
 }
 
@@ -57,7 +54,7 @@ type RevocationList struct {
 }
 
 // Revoke has certificates of a node be good for nothing any more.
-func (c *Client) Revoke(ctx context.Context, r cluster.Revocation) (*cluster.Exclusion, error) {
-	out := new(cluster.Exclusion)
+func (c *Client) Revoke(ctx context.Context, r wire.Revocation) (*wire.Exclusion, error) {
+	out := new(wire.Exclusion)
 	return out, c.order(ctx, "/federation/revocations", r, "", out)
 }

@@ -77,7 +77,7 @@ func (c *Client) sendPiece(ctx context.Context, sha256 string, size, from int64,
 		return 0, c.unreachable(err)
 	}
 	if resp.StatusCode >= 300 {
-		return 0, problemOf(resp, answer)
+		return 0, c.problemOf(resp, answer)
 	}
 	var received struct {
 		Bytes int64 `json:"bytes"`

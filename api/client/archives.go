@@ -1,5 +1,3 @@
-//go:build !client
-
 package client
 
 import (
@@ -10,12 +8,12 @@ import (
 	"net/url"
 
 	"starling/accounting"
-	"starling/node/controller/retention"
+	"starling/api/wire"
 )
 
 // ArchiveList lists the periods that are closed, or being closed.
 type ArchiveList struct {
-	Archives []retention.Archive `json:"archives"`
+	Archives []wire.Archive `json:"archives"`
 }
 
 // Archives lists the parts of a period's archive; with the empty period, those of all.
@@ -28,7 +26,7 @@ func (c *Client) Archives(ctx context.Context, period accounting.Period) (*Archi
 }
 
 // ClosePeriod has the node archive a period and sign that. The work goes on after the answer.
-func (c *Client) ClosePeriod(ctx context.Context, order retention.Order) (answer retention.Archive, err error) {
+func (c *Client) ClosePeriod(ctx context.Context, order wire.ClosePeriod) (answer wire.Archive, err error) {
 	err = c.order(ctx, "/archives", order, "", &answer)
 	return answer, err
 }

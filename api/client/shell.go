@@ -38,7 +38,7 @@ func (c *Client) OpenShell(ctx context.Context, id string) (net.Conn, error) {
 		return nil, fmt.Errorf("the node at %s doesn't open a WebSocket: %w", c.Base, err)
 	}
 	body, _ := io.ReadAll(resp.Body)
-	problem := problemOf(resp, body)
+	problem := c.problemOf(resp, body)
 	if problem.Status == http.StatusNotFound && strings.HasPrefix(problem.Detail, "there is no such path") {
 		return nil, errors.New("this node, or the one that runs the job, is too old to open a shell")
 	}

@@ -1,5 +1,3 @@
-//go:build !client
-
 package client
 
 import (
@@ -12,14 +10,8 @@ import (
 	"net/http"
 	"net/url"
 
-	"starling/consensus"
+	"starling/api/wire"
 	"starling/federation/backoff"
-	broker "starling/node"
-	"starling/node/broker/dispatch"
-	"starling/node/cluster"
-	"starling/node/foreign"
-	"starling/node/localnames"
-	"starling/node/record"
 )
 
 // Node is one node of the federation, as the one that was asked knows it.
@@ -28,15 +20,15 @@ type Node struct {
 	URL        string  `json:"url"`
 	Alive      bool    `json:"alive"`
 	AgeSeconds float64 `json:"ageSeconds"`
-	*broker.Availability
-	Member *cluster.Member  `json:"member,omitempty"` // nil: the node is alone
-	Broker *foreign.Listing `json:"broker,omitempty"` // it is no node, but a broker of another make
+	*wire.Availability
+	Member *wire.Member        `json:"member,omitempty"` // nil: the node is alone
+	Broker *wire.ForeignBroker `json:"broker,omitempty"` // it is no node, but a broker of another make
 }
 
 // NodeList lists the nodes of the federation.
 type NodeList struct {
-	Nodes   []Node             `json:"nodes"`
-	Upgrade *consensus.Upgrade `json:"upgrade,omitempty"`
+	Nodes   []Node        `json:"nodes"`
+	Upgrade *wire.Upgrade `json:"upgrade,omitempty"`
 }
 
 // Nodes lists the nodes of the federation.
@@ -46,14 +38,14 @@ func (c *Client) Nodes(ctx context.Context) (*NodeList, error) {
 }
 
 // Finalise ends the upgrade of the federation.
-func (c *Client) Finalise(ctx context.Context) (*record.Finalised, error) {
-	out := new(record.Finalised)
+func (c *Client) Finalise(ctx context.Context) (*wire.Finalised, error) {
+	out := new(wire.Finalised)
 	return out, c.read(ctx, call{method: http.MethodPost, path: "/federation/finalise"}, out)
 }
 
 // AssignName says who owns the files and limits of an ambiguous user name.
-func (c *Client) AssignName(ctx context.Context, order localnames.Order) (*localnames.Assigned, error) {
-	out := new(localnames.Assigned)
+func (c *Client) AssignName(ctx context.Context, order wire.AssignName) (*wire.AssignedName, error) {
+	out := new(wire.AssignedName)
 	return out, c.order(ctx, "/federation/names", order, "", out)
 }
 
@@ -169,7 +161,7 @@ func nodeChange(e sent) (change NodeChange, known bool, err error) {
 
 // ExecutorList lists a node's executors.
 type ExecutorList struct {
-	Executors []dispatch.Executor `json:"executors"`
+	Executors []wire.Executor `json:"executors"`
 }
 
 // Executors lists the executors that the caller may see.

@@ -1,5 +1,3 @@
-//go:build !client
-
 package client
 
 import (
@@ -7,13 +5,12 @@ import (
 	"net/url"
 	"time"
 
-	"starling/node/broker/explain"
-	"starling/node/broker/offers"
+	"starling/api/wire"
 )
 
 // CheckPolicy returns what a node's policy makes of a request: on behalf of the
 // caller, where whom is zero, and as if an offer began at a time; zero is now.
-func (c *Client) CheckPolicy(ctx context.Context, request Request, whom offers.PolicySubject, at time.Time) (*explain.PolicyCheck, error) {
+func (c *Client) CheckPolicy(ctx context.Context, request Request, whom wire.PolicySubject, at time.Time) (*wire.PolicyCheck, error) {
 	query := url.Values{}
 	setUnlessEmpty(query, "user", whom.User)
 	setUnlessEmpty(query, "issuer", whom.Issuer)
@@ -24,7 +21,7 @@ func (c *Client) CheckPolicy(ctx context.Context, request Request, whom offers.P
 	if !at.IsZero() {
 		query.Set("at", at.UTC().Format(time.RFC3339))
 	}
-	check := new(explain.PolicyCheck)
+	check := new(wire.PolicyCheck)
 	post := request.post("/policy/check")
 	post.query = query
 	return check, c.read(ctx, post, check)

@@ -1,5 +1,4 @@
-// Package told is what a chronicle tells, as clients read it.
-package told
+package wire
 
 import (
 	"starling/accounting"

@@ -1,0 +1,39 @@
+package wire
+
+import (
+	"strings"
+)
+
+// An Upgrade is one that hasn't been finalised.
+type Upgrade struct {
+	Version    int      `json:"version"` // of the commands that the log takes
+	Newest     int      `json:"newest"`  // of those that this node knows
+	OlderNodes []string `json:"olderNodes,omitempty"`
+}
+
+// Advice tells an operator what is left to do.
+func (u Upgrade) Advice() string {
+	if len(u.OlderNodes) == 0 {
+		return "All nodes are upgraded, and can still go back. New features are off until an operator runs: starling nodes finalise"
+	}
+	return "New features are off until all nodes are upgraded (not yet: " + strings.Join(u.OlderNodes, ", ") + ") and an operator runs: starling nodes finalise"
+}
+
+// Finalised is the answer to Finalise.
+type Finalised struct {
+	Version   int  `json:"version"`             // of the log's commands
+	Duplicate bool `json:"duplicate,omitempty"` // there was nothing to finalise
+}
+
+// AssignName is an operator's word on a name.
+type AssignName struct {
+	User string `json:"user"`
+	To   string `json:"to"` // "own-key" or "issuer"
+}
+
+// AssignedName is the result of an AssignName.
+type AssignedName struct {
+	Owner string `json:"owner"`
+	// Left is the directory in the owner's home with the files whose paths were taken.
+	Left string `json:"left,omitempty"`
+}
