@@ -48,6 +48,7 @@ var rooms = []struct {
 	{"node/policy", []string{"scheduling"}},
 	{"accounting/expression", nil},
 	{"node/credentials", nil},
+	{"node/worker", nil},
 	{"scheduling", []string{"scheduling"}},
 	{"accounting", []string{"accounting", "scheduling"}},
 	{"consensus", []string{"consensus", "accounting", "api/wire"}},
