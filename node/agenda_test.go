@@ -27,6 +27,6 @@ func TestTheAgendaDoesNotGrowWithEachEarlyEnd(t *testing.T) {
 		}
 		synctest.Wait()
 		defer w.hold()()
-		assert.Less(t, w.tx.Events(), 4*booked)
+		assert.Less(t, w.tx.Timers(), 4*booked)
 	})
 }

@@ -94,8 +94,10 @@ func (b *Broker) dropAccepted(tx *engine.Tx, sessions []*store.Session) []*store
 			if s.Phase != ivoa.SessionOffered || !ledger.WasKept(view, s.ID) {
 				return false
 			}
-			s.Custody.Gone, s.Phase = true, ivoa.SessionExpired
-			tx.Store(func(disk *store.Tx) error { return disk.PutSession(s) })
+			tx.Rewrite(s, func(s *store.Session) {
+				s.Custody.Gone = true
+				store.Fire(s, store.EventExpire, tx.Now())
+			})
 			return true
 		})
 		return nil
@@ -191,11 +193,10 @@ func (b *Broker) endAs(tx *engine.Tx, s *store.Session, phase ivoa.SessionPhase,
 		if outcome != nil {
 			s.Shared, s.Array = outcome.Described.Shared, outcome.Described.Array
 		}
-		if phase == ivoa.SessionCancelled || outcome != nil { // and with it a whole series
-			store.Enter(s, phase, now)
-			return
+		if phase != ivoa.SessionCancelled && outcome == nil { // a series may go on
+			phase = booking.CloseExecution(s, phase, now)
 		}
-		booking.EndExecution(s, phase, now)
+		store.Overrule(s, phase, now)
 	})
 	if a != nil {
 		a.Finish(tx, s)

@@ -42,7 +42,7 @@ func (b *Broker) registerGauges(registry prometheus.Registerer) {
 	registry.MustRegister(
 		gauge("starling_open_offer_sets", "Offer sets whose slots are held.", func(tx *engine.Tx) float64 { return float64(len(b.booking.OpenSets(tx))) }),
 		gauge("starling_attempts_running", "Attempts in progress.", func(tx *engine.Tx) float64 { return float64(len(b.Dispatch.Attempts(tx))) }),
-		gauge("starling_agenda_events", "Events on the agenda.", func(tx *engine.Tx) float64 { return float64(tx.Events()) }),
+		gauge("starling_agenda_events", "Timers that are pending.", func(tx *engine.Tx) float64 { return float64(tx.Timers()) }),
 		gauge("starling_sessions_due", "Sessions that are due and wait for an executor.", func(tx *engine.Tx) float64 {
 			n := 0
 			for _, p := range b.booking.Pools(tx) {

@@ -18,12 +18,12 @@ import (
 	"starling/node/problem"
 )
 
-// Promise 2: a mistake of ours within a decision doesn't freeze the node, nor
-// leave it with half of a decision: the process ends, although its server
+// Promise 2: a mistake of ours within a transaction doesn't freeze the node, nor
+// leave it with half of a transaction: the process ends, although its server
 // recovers from panics.
-func TestPromise2APanicWithinADecisionEndsTheProcess(t *testing.T) {
+func TestPromise2APanicWithinATransactionEndsTheProcess(t *testing.T) {
 	if os.Getenv("STARLING_TEST_PANIC") != "" {
-		panicWithinADecision(t)
+		panicWithinATransaction(t)
 		return
 	}
 	child := exec.Command(os.Args[0], "-test.run", "^"+t.Name()+"$", "-test.timeout", "5m")
@@ -32,11 +32,11 @@ func TestPromise2APanicWithinADecisionEndsTheProcess(t *testing.T) {
 	var exit *exec.ExitError
 	require.ErrorAs(t, err, &exit, "%s", out)
 	assert.Equal(t, 2, exit.ExitCode(), "%s", out)
-	assert.Contains(t, string(out), "panic: a decision has failed: runtime error")
+	assert.Contains(t, string(out), "panic: a transaction has failed: runtime error")
 	assert.NotContains(t, string(out), "still there")
 }
 
-func panicWithinADecision(t *testing.T) {
+func panicWithinATransaction(t *testing.T) {
 	w := newWorld(t)
 	w.booking.Executors(w.tx)[w.executor].Pool = nil // as a mistake would have it
 	go func() {

@@ -206,7 +206,7 @@ func (y *yard) look() {
 			}
 			delete(y.promised, id)
 		}
-		if !store.Despatchable(s) || s.NotBefore > now {
+		if !s.In(store.Waiting) || s.NotBefore > now {
 			delete(y.idle, id)
 			continue
 		}

@@ -197,7 +197,7 @@ func (b *Broker) place(tx *engine.Tx, sessions []*store.Session, sets map[identi
 		}
 	}
 	for _, s := range sessions {
-		if !store.Despatchable(s) {
+		if !s.In(store.Waiting) {
 			continue
 		}
 		// One whose time is over is booked anew when somebody comes for it.

@@ -59,7 +59,7 @@ func (w *world) await() *despatch.Despatch {
 	release := w.hold()
 	next := scheduling.Forever
 	for _, s := range w.tx.Sessions() {
-		if store.Despatchable(s) {
+		if s.In(store.Waiting) {
 			next = min(next, s.Plan.Start)
 		}
 	}

@@ -120,7 +120,7 @@ func (s *storm) checkTimelines() {
 // waiting are the bookings of a pool of which nothing runs yet.
 func (s *storm) waiting(pool identity.UUID) (plans []store.Plan) {
 	for _, x := range s.tx.Sessions() {
-		if x.Plan.Pool == pool && store.Despatchable(x) && !x.Plan.Queued && !s.isParked(x) && x.Plan.Start > s.site.Now() {
+		if x.Plan.Pool == pool && x.In(store.Waiting) && !x.Plan.Queued && !s.isParked(x) && x.Plan.Start > s.site.Now() {
 			plans = append(plans, x.Plan)
 		}
 	}
@@ -170,7 +170,7 @@ func (s *storm) checkCounts() {
 func (s *storm) checkQueues() {
 	waiting, queued := map[identity.UUID]int{}, 0
 	for _, x := range s.tx.Sessions() {
-		if !store.Despatchable(x) {
+		if !x.In(store.Waiting) {
 			continue
 		}
 		if x.Plan.Queued {

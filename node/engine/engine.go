@@ -1,12 +1,12 @@
-// Package engine makes a node's decisions, one at a time.
+// Package engine runs a node's transactions, one at a time.
 //
-// A decision is a function that gets a Tx. It runs in memory, under the engine's one
+// A transaction is a function that gets a Tx. It runs in memory, under the engine's one
 // lock, and takes microseconds: it must not wait for anything. Only through its Tx can it
 // change sessions, record commands, store rows and set timers, so that nothing changes
-// outside of a decision.
+// outside of a transaction.
 //
-// What a decision changed is submitted to the session store as one write, while the lock
-// is still held: writes reach the disk in the order of the decisions. Do waits for the
+// What a transaction changed is submitted to the session store as one write, while the lock
+// is still held: writes reach the disk in the order of the transactions. Do waits for the
 // disk, without the lock, so that nothing is answered that a crash could take back.
 package engine
 
@@ -18,6 +18,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
 	"go.etcd.io/bbolt"
 
 	"starling/accounting"
@@ -36,39 +37,44 @@ type Outbox interface {
 
 // Options is what an engine needs.
 type Options struct {
-	Store  *store.Store
-	Outbox Outbox
-	Log    *slog.Logger
-	Now    func() time.Time // must not run backwards
+	Store   *store.Store
+	Outbox  Outbox
+	Log     *slog.Logger
+	Now     func() time.Time      // must not run backwards
+	Metrics prometheus.Registerer // may be nil
+	// Strict makes a broken invariant a panic. Otherwise it is logged and counted.
+	Strict bool
 }
 
-// Engine makes decisions. It is safe for concurrent use.
+// Engine runs transactions. It is safe for concurrent use.
 type Engine struct {
-	options Options
-	changed []func(tx *Tx, was, is *store.Session)
-	crash   func(reason any, stack []byte)
+	options    Options
+	changed    []func(tx *Tx, was, is *store.Session)
+	crash      func(reason any, stack []byte)
+	violations violations
+	wake       chan struct{} // holds one token when the earliest timer has changed
 
-	mu   sync.Mutex                       // guards what follows, and every State
-	live map[identity.UUID]*store.Session // without those that are paged out
-	agenda
+	mu     sync.Mutex                       // guards what follows, and every State
+	live   map[identity.UUID]*store.Session // without those that are paged out
+	timers timerHeap
 	paging
 }
 
 // New returns an engine that knows of no sessions yet: Tx.Restore adds those of the store.
 func New(options Options) *Engine {
 	return &Engine{
-		options: options, crash: crash, live: map[identity.UUID]*store.Session{}, agenda: newAgenda(),
-		paging: paging{pagedOut: map[identity.UUID]struct{}{}},
+		options: options, crash: crash, live: map[identity.UUID]*store.Session{}, wake: make(chan struct{}, 1),
+		paging: paging{pagedOut: map[identity.UUID]scheduling.Instant{}}, violations: newViolations(options.Metrics),
 	}
 }
 
-// OnChange has a function called for every change of a session, within the decision that
-// makes it: was is nil for a new one. It is called before the first decision.
+// OnChange has a function called for every change of a session, within the transaction that
+// makes it: was is nil for a new one. It is called before the first transaction.
 func (e *Engine) OnChange(changed func(tx *Tx, was, is *store.Session)) {
 	e.changed = append(e.changed, changed)
 }
 
-// OnCrash replaces what happens when a decision panics, which is that the process ends.
+// OnCrash replaces what happens when a transaction panics, which is that the process ends.
 func (e *Engine) OnCrash(crash func(reason any, stack []byte)) { e.crash = crash }
 
 // Now is the time of the node.
@@ -79,34 +85,34 @@ func (e *Engine) Now() scheduling.Instant { return scheduling.InstantOf(e.option
 // If the function returns an error, nothing is written and Do returns the error at once. There
 // is no rollback of memory, so the function must check first and change afterwards. An error
 // after a change is a bug and is treated like a panic: the node restarts from the disk.
-func (e *Engine) Do(ctx context.Context, decide func(*Tx) error) error {
+func (e *Engine) Do(ctx context.Context, run func(*Tx) error) error {
 	var refused error
 	ticket := e.Decide(func(tx *Tx) {
-		if refused = decide(tx); refused != nil && tx.hasWrites() {
+		if refused = run(tx); refused != nil && tx.hasWrites() {
 			panic(fmt.Errorf("a transaction made changes and then returned an error: %w", refused))
 		}
 	})
 	if refused != nil {
 		return refused
 	}
-	if ticket == nil { // its answer may rely on decisions that are not durable yet
+	if ticket == nil { // its answer may rely on transactions that are not durable yet
 		return e.Settle(ctx)
 	}
 	return Wait(ctx, ticket)
 }
 
-// Decide makes a decision and returns before it is durable. The ticket is nil where
+// Decide runs a transaction and returns before it is durable. The ticket is nil where
 // nothing changed, which is as good as written.
-func (e *Engine) Decide(decide func(*Tx)) *store.Ticket {
+func (e *Engine) Decide(run func(*Tx)) *store.Ticket {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	defer e.guard()
 	tx := e.begin()
-	decide(tx)
+	run(tx)
 	return e.submit(tx)
 }
 
-// Settle waits until everything that was decided before is durable, so that what is
+// Settle waits until every earlier transaction is durable, so that what is
 // stored can be relied on.
 func (e *Engine) Settle(ctx context.Context) error {
 	return Wait(ctx, e.options.Store.Submit(func(*store.Tx) error { return nil }, nil))
@@ -129,24 +135,24 @@ func Wait(ctx context.Context, ticket *store.Ticket) error {
 	return err
 }
 
-// guard ends the process when a decision panics. A server recovers from the panics of its
+// guard ends the process when a transaction panics. A server recovers from the panics of its
 // handlers, but this one leaves the state changed by half, and nothing would be right any
 // more. What is on the disk is right, and is read when the process is started again.
 func (e *Engine) guard() {
 	if reason := recover(); reason != nil {
-		e.options.Log.Error("a decision has failed: the process ends, and goes on from the disk when it is started again", "reason", reason)
+		e.options.Log.Error("a transaction has failed: the process ends, and goes on from the disk when it is started again", "reason", reason)
 		e.crash(reason, debug.Stack())
 	}
 }
 
 // crash ends the process: nobody recovers from a panic in a goroutine of its own.
 func crash(reason any, stack []byte) {
-	go panic(fmt.Sprintf("a decision has failed: %v\n%s", reason, stack))
+	go panic(fmt.Sprintf("a transaction has failed: %v\n%s", reason, stack))
 	select {}
 }
 
 // State is what a part of the node keeps in memory beside the sessions. It can be reached
-// within a decision only.
+// within a transaction only.
 type State[t any] struct{ value t }
 
 // In returns the state.

@@ -8,13 +8,14 @@ import (
 
 	"starling/federation/identity"
 	"starling/node/store"
+	"starling/scheduling"
 )
 
 // A session takes some 4 kB of memory, and a queue can hold a million. So the engine pages out
 // dormant sessions ([store.Dormant]) once they are durable: it keeps their ids, and reads them
 // from the store when a transaction asks for them.
 type paging struct {
-	pagedOut map[identity.UUID]struct{} // guarded by the engine's lock
+	pagedOut map[identity.UUID]scheduling.Instant // when each was modified; guarded by the engine's lock
 
 	// The store's goroutine reports durable sessions here, so that it never waits for a transaction.
 	durableMu sync.Mutex
@@ -46,7 +47,7 @@ func (e *Engine) pageOutDurable() {
 func (e *Engine) pageOut(s *store.Session) {
 	if e.live[s.ID] == s {
 		delete(e.live, s.ID)
-		e.pagedOut[s.ID] = struct{}{}
+		e.pagedOut[s.ID] = s.Modified
 	}
 }
 

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"iter"
 	"maps"
 	"slices"
@@ -11,8 +12,8 @@ import (
 	"starling/scheduling"
 )
 
-// Tx is one decision: the only way to change what the node knows. It is good until the
-// decision returns.
+// Tx is one transaction: the only way to change what the node knows. It is good until the
+// transaction returns.
 type Tx struct {
 	engine   *Engine
 	now      scheduling.Instant
@@ -29,14 +30,14 @@ func (e *Engine) begin() *Tx {
 	return &Tx{engine: e, now: e.Now()}
 }
 
-// Now is the time of the decision.
+// Now is the time of the transaction.
 func (tx *Tx) Now() scheduling.Instant { return tx.now }
 
 // Refresh moves the transaction's time to the present, after it has read the store for long.
 func (tx *Tx) Refresh() { tx.now = tx.engine.Now() }
 
 // Session returns a live session, nil where there is none. It must not be changed: Change
-// puts a copy in its place, so that what was submitted stays as it was decided.
+// puts a copy in its place, so that what was submitted stays as it was.
 func (tx *Tx) Session(id identity.UUID) *store.Session {
 	if _, out := tx.engine.pagedOut[id]; out {
 		return tx.engine.read(id)
@@ -65,8 +66,9 @@ func (tx *Tx) Live() int { return len(tx.engine.live) + len(tx.engine.pagedOut) 
 
 // Add takes in a new session.
 func (tx *Tx) Add(s *store.Session) {
-	tx.insert(s)
+	tx.engine.checkTransition(nil, s)
 	tx.put(s)
+	tx.insert(s)
 }
 
 // Restore takes in a live session as it was read from the store.
@@ -84,12 +86,22 @@ func (tx *Tx) insert(s *store.Session) {
 	}
 }
 
-// Change puts a changed copy of a live session in its place and returns it. One that has
-// come to its end is no longer live.
+// Change replaces a session by an edited copy, and returns that. An edit that changes the stage or the phase must fire
+// an event ([store.Fire]).
+//
+// s must be the newest version. A stale copy is a bug, and is never written, since that would undo the changes in
+// between: the edit goes to the newest version if it still suits that, and is dropped otherwise.
 func (tx *Tx) Change(s *store.Session, edit func(*store.Session)) *store.Session {
+	if current := tx.current(s); current != s {
+		if !tx.engine.refuseStale(s, current) {
+			return cmp.Or(current, s)
+		}
+		s = current
+	}
 	next := *s
 	next.Modified = tx.now
 	edit(&next)
+	tx.engine.checkTransition(s, &next)
 	delete(tx.engine.pagedOut, next.ID)
 	if next.Live() {
 		tx.engine.live[next.ID] = &next
@@ -103,7 +115,16 @@ func (tx *Tx) Change(s *store.Session, edit func(*store.Session)) *store.Session
 	return tx.sessions[tx.at[next.ID]]
 }
 
-// put has a session written, once, as it is at the end of the decision.
+// Rewrite is Change for a session that the engine doesn't have, and that isn't live afterwards. It calls no OnChange function.
+func (tx *Tx) Rewrite(s *store.Session, edit func(*store.Session)) *store.Session {
+	next := *s
+	edit(&next)
+	tx.engine.checkTransition(s, &next)
+	tx.put(&next)
+	return &next
+}
+
+// put has a session written, once, as it is at the end of the transaction.
 func (tx *Tx) put(s *store.Session) {
 	if i, known := tx.at[s.ID]; known {
 		tx.sessions[i] = s
@@ -119,14 +140,14 @@ func (tx *Tx) put(s *store.Session) {
 // Record adds commands to the record of history and accounts, in their order.
 func (tx *Tx) Record(commands ...accounting.Command) { tx.commands = append(tx.commands, commands...) }
 
-// Store writes other rows of the session store with the decision.
+// Store writes other rows of the session store with the transaction.
 func (tx *Tx) Store(write func(*store.Tx) error) { tx.rows = append(tx.rows, write) }
 
-// OnDurable has something done once the decision is on the disk, without the lock. It must
+// OnDurable has something done once the transaction is on the disk, without the lock. It must
 // be quick: other writes wait for it.
 func (tx *Tx) OnDurable(do func()) { tx.durable = append(tx.durable, do) }
 
-// Ticket is for others who wait until the decision is durable.
+// Ticket is for others who wait until the transaction is durable.
 func (tx *Tx) Ticket() *store.Ticket {
 	if tx.ticket == nil {
 		tx.ticket = store.NewTicket()
@@ -138,7 +159,7 @@ func (tx *Tx) Ticket() *store.Ticket {
 func (tx *Tx) Reset() {
 	clear(tx.engine.live)
 	clear(tx.engine.pagedOut)
-	tx.engine.events = nil
+	tx.engine.timers = nil
 }
 
 // hasWrites reports whether the transaction has anything to commit, or anyone waiting for its commit.
@@ -146,9 +167,9 @@ func (tx *Tx) hasWrites() bool {
 	return len(tx.sessions)+len(tx.rows)+len(tx.commands)+len(tx.durable) > 0 || tx.ticket != nil
 }
 
-// submit queues what a decision has changed as one write; nil: nothing has.
+// submit queues what a transaction has changed as one write; nil: nothing has.
 func (e *Engine) submit(tx *Tx) *store.Ticket {
-	tx.commands = e.sound(tx.commands)
+	tx.commands = e.dropInvalid(tx.commands)
 	if !tx.hasWrites() {
 		return nil
 	}
@@ -176,19 +197,4 @@ func (e *Engine) submit(tx *Tx) *store.Ticket {
 		}
 	})
 	return ticket
-}
-
-// sound leaves out commands that the record would refuse. What clients send is checked
-// before it gets here, so this is for mistakes of our own: one of them must not fail the
-// writes of everybody.
-func (e *Engine) sound(commands []accounting.Command) []accounting.Command {
-	good := commands[:0:0]
-	for _, c := range commands {
-		if err := accounting.Acceptable(c); err != nil {
-			e.options.Log.Error("a command is not recorded", "type", accounting.TypeOf(c), "error", err)
-			continue
-		}
-		good = append(good, c)
-	}
-	return good
 }

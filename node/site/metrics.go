@@ -110,14 +110,14 @@ const OutcomeStalled = "STALLED"
 // Recount begins to count live sessions anew.
 func (m *counts) Recount() {
 	m.phases.Reset()
-	for phase := range store.Transitions {
+	for _, phase := range append(store.ActivePhases(), ivoa.SessionOffered) {
 		m.phases.WithLabelValues(string(phase))
 	}
 }
 
 // Moved counts a live session from one phase to another; "" is none.
 func (m *counts) Moved(from, to ivoa.SessionPhase) {
-	if from != "" {
+	if from != "" && !store.Terminal(from) {
 		m.phases.WithLabelValues(string(from)).Dec()
 	}
 	if !store.Terminal(to) {

@@ -5,6 +5,7 @@ package site
 import (
 	"log/slog"
 	"sync/atomic"
+	"testing"
 	"time"
 
 	"starling/node/engine"
@@ -39,8 +40,11 @@ func New(options Options, highWater scheduling.Instant) *Node {
 	}
 	node := &Node{
 		Options: options,
-		Engine:  engine.New(engine.Options{Store: options.Store, Outbox: options.Outbox, Log: options.Logger, Now: options.Now}),
-		Log:     options.Logger, Mint: store.NewMint(options.Name, highWater),
+		Engine: engine.New(engine.Options{
+			Store: options.Store, Outbox: options.Outbox, Log: options.Logger, Now: options.Now, Metrics: options.Metrics,
+			Strict: testing.Testing(), // not an option of the node, so that no test can forget it
+		}),
+		Log: options.Logger, Mint: store.NewMint(options.Name, highWater),
 		Counts: newCounts(options.Metrics, options.Policy.Rules()), Hub: engine.NewHub(),
 	}
 	node.SetTerms(Terms{options.Policy, options.Costs, options.Capacity, options.Scheduling})

@@ -65,7 +65,8 @@ func ReadEnded(view accounting.View, id identity.UUID) (*Ended, error) {
 	if err := json.Unmarshal(outcome.State, s); err != nil {
 		return nil, fmt.Errorf("read what %s has recorded of job %s: %w", outcome.Node, id, err)
 	}
-	s.ID, s.Owners, s.Custody.Epoch, s.Phase = id, outcome.Owners, outcome.Epoch, ivoa.SessionPhase(outcome.Phase)
+	s.ID, s.Owners, s.Custody.Epoch = id, outcome.Owners, outcome.Epoch
+	store.ShowAs(s, ivoa.SessionPhase(outcome.Phase))
 	e := &Ended{Outcome: *outcome, Described: s}
 	moved, err := ledger.FindRelocation(view, id)
 	if moved != nil {

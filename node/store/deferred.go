@@ -71,5 +71,5 @@ func RestoreWaits(s *Session) {
 
 // Placeable reports whether a session, which may be nil, is a deferred job that has nothing more to wait for.
 func Placeable(s *Session) bool {
-	return s != nil && s.Deferred != nil && len(s.Deferred.After) == 0 && !s.Held && !Terminal(s.Phase)
+	return s.In(StageDeferred) && len(s.Deferred.After) == 0 && !s.Held
 }

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"starling/accounting"
-	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/scheduling"
 )
@@ -84,8 +83,8 @@ func (d *Delivery) Resume(hold identity.UUID, now scheduling.Instant) *Delivery 
 
 // Deliver brings a session that has run into the phase in which its results are sent.
 func Deliver(s *Session, now scheduling.Instant) {
-	Advance(s, ivoa.SessionReleasing, now)
 	s.Delivery = &Delivery{Since: now}
+	Fire(s, EventStageOut, now)
 }
 
 // DeliverFailed begins to send what a failed program wrote, and reports whether that is wanted.

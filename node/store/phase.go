@@ -7,55 +7,40 @@ import (
 	"starling/scheduling"
 )
 
-// Transitions is the one table of the phases that may follow a phase. The first
-// that is named is the usual one: advance walks along it.
-var Transitions = map[ivoa.SessionPhase][]ivoa.SessionPhase{
-	ivoa.SessionOffered:   {ivoa.SessionAccepted, ivoa.SessionRejected, ivoa.SessionExpired},
-	ivoa.SessionAccepted:  {ivoa.SessionWaiting, ivoa.SessionFailed, ivoa.SessionCancelled},
-	ivoa.SessionWaiting:   {ivoa.SessionPreparing, ivoa.SessionFailed, ivoa.SessionCancelled},
-	ivoa.SessionPreparing: {ivoa.SessionAvailable, ivoa.SessionWaiting, ivoa.SessionFailed, ivoa.SessionCancelled},
-	ivoa.SessionAvailable: {ivoa.SessionRunning, ivoa.SessionWaiting, ivoa.SessionFailed, ivoa.SessionCancelled},
-	ivoa.SessionRunning:   {ivoa.SessionReleasing, ivoa.SessionWaiting, ivoa.SessionFailed, ivoa.SessionCancelled},
-	ivoa.SessionReleasing: {ivoa.SessionCompleted, ivoa.SessionWaiting, ivoa.SessionFailed, ivoa.SessionCancelled},
+// ActivePhases returns the phases between an offer and the end, in their order.
+func ActivePhases() []ivoa.SessionPhase {
+	return []ivoa.SessionPhase{ivoa.SessionAccepted, ivoa.SessionWaiting, ivoa.SessionPreparing, ivoa.SessionAvailable, ivoa.SessionRunning, ivoa.SessionReleasing}
 }
 
-// MayFollow reports whether a session may go from one phase straight to another.
-func MayFollow(from, to ivoa.SessionPhase) bool { return slices.Contains(Transitions[from], to) }
+// Precedes reports whether two phases are active ones, and the first comes before the second.
+func Precedes(first, second ivoa.SessionPhase) bool {
+	i := slices.Index(ActivePhases(), first)
+	return i >= 0 && i < slices.Index(ActivePhases(), second)
+}
 
-// Advance brings a session to a phase, through the phases that lie between: a
-// report that comes later implies the earlier ones. A session that is there
-// already, or beyond, stays as it is. It reports whether the phase is reached.
-func Advance(s *Session, to ivoa.SessionPhase, at scheduling.Instant) bool {
-	for s.Phase != to {
-		next := to
-		if !MayFollow(s.Phase, to) {
-			usual := Transitions[s.Phase]
-			if len(usual) == 0 || !leadsTo(usual[0], to) {
-				return false
-			}
-			next = usual[0]
-		}
-		Enter(s, next, at)
+// MayRequest reports whether a user may ask for a phase, of a session that is in another.
+func MayRequest(from, to ivoa.SessionPhase) bool {
+	if from == ivoa.SessionOffered {
+		return to == ivoa.SessionAccepted || to == ivoa.SessionRejected
 	}
-	return true
+	return to == ivoa.SessionCancelled && slices.Contains(ActivePhases(), from)
 }
 
-// leadsTo reports whether the usual way from a phase comes to another.
-func leadsTo(from, to ivoa.SessionPhase) bool {
-	for {
-		if from == to || MayFollow(from, to) {
-			return true
-		}
-		usual := Transitions[from]
-		if len(usual) == 0 {
-			return false
-		}
-		from = usual[0]
+// ShowAs sets the phase of a copy that is only shown. It is no event, so the engine reports an attempt to store the copy.
+func ShowAs(s *Session, phase ivoa.SessionPhase) { s.Phase = phase }
+
+// Resume makes the copy of an offer continue the phase and the trail of the session that takes the offer.
+func Resume(offer, s *Session) { offer.Phase, offer.Trail, offer.Expires = s.Phase, s.Trail, 0 }
+
+// walk enters each active phase up to one, since clients expect to see them all.
+func walk(s *Session, to ivoa.SessionPhase, at scheduling.Instant) {
+	for phases := ActivePhases(); Precedes(s.Phase, to); {
+		enter(s, phases[slices.Index(phases, s.Phase)+1], at)
 	}
 }
 
-// Enter puts a session into a phase and notes it in its trail.
-func Enter(s *Session, phase ivoa.SessionPhase, at scheduling.Instant) {
+// enter puts a session into a phase and notes it in its trail.
+func enter(s *Session, phase ivoa.SessionPhase, at scheduling.Instant) {
 	s.Phase, s.Modified = phase, at
 	if phase != ivoa.SessionOffered {
 		s.Expires = 0

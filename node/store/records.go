@@ -83,7 +83,8 @@ type Session struct {
 	// Groups are those of the user's by which quotas count.
 	Groups []string `json:"groups,omitempty"`
 	// Queue is where a batch system is to have it.
-	Queue despatch.Queue    `json:"queue,omitzero"`
+	Queue despatch.Queue `json:"queue,omitzero"`
+	// Phase is what the IVOA's API shows of its Stage. Only an Event changes it.
 	Phase ivoa.SessionPhase `json:"phase"`
 	// Asked and Accepted are the traces of the requests that made the session, and
 	// that accepted it; Span is the part of the latter that this node has recorded.
@@ -186,6 +187,8 @@ type Session struct {
 	Connectors []Connector `json:"connectors,omitempty"`
 	// Grants let browsers use connectors; they outlive an attempt.
 	Grants []Grant `json:"grants,omitempty"`
+
+	unchecked []fired // see Fire
 }
 
 // Outlook is where a queued session stands.

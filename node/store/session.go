@@ -63,24 +63,17 @@ func RunTokens(s *Session) (services []string) {
 	return services
 }
 
-// Despatchable reports whether a session waits to be run. While an attempt is
-// open that has not reported anything yet its phase is still WAITING, and it is
-// not to be despatched a second time.
-func Despatchable(s *Session) bool {
-	return DeferredOf(s) == nil && s.Remote == nil && (s.Phase == ivoa.SessionAccepted || s.Phase == ivoa.SessionWaiting) && !InProgress(s)
-}
-
 // Dormant reports whether a session waits in the queue, and nothing but the scheduler has to find
 // it there. It has no uploads, checkpoint or recalled data to protect, no storage that outlives a session,
 // and no budget hold but its own. The engine doesn't keep such a session in memory.
 func Dormant(s *Session) bool {
-	if !s.Plan.Queued || s.Phase != ivoa.SessionWaiting || !Despatchable(s) {
+	if !s.In(Waiting) || !s.Plan.Queued || s.Phase != ivoa.SessionWaiting {
 		return false
 	}
 	uploaded := func(st Staging) bool { _, sent, _ := ivoa.ParseSent(st.Location); return sent }
 	kept := func(st Storage) bool { return st.Existing || st.Lasts(0) > 0 }
 	return !slices.ContainsFunc(s.Staging, uploaded) && s.Checkpoint == "" && len(s.Bringing) == 0 && !slices.ContainsFunc(s.Storage, kept) &&
-		s.Times.Hold.IsZero() && !s.Times.Unpaid && s.Delivery == nil
+		s.Times.Hold.IsZero() && !s.Times.Unpaid
 }
 
 // NotBefore is how far a session's booking may be moved forward.
@@ -101,10 +94,6 @@ func Accepted(s *Session) bool {
 func InProgress(s *Session) bool {
 	return s.Remote == nil && !s.Attempt.Ref.IsZero() && !s.Attempt.Ended
 }
-
-// A session whose timing repeats is executed again and again. What happens
-// between the end of one execution and the beginning of the next is decided in
-// this file alone.
 
 // Repeats reports whether a session is executed again and again.
 func Repeats(s *Session) bool { return s.Times.Timing.Repeats() }

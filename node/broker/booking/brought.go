@@ -26,7 +26,7 @@ func (svc *Service) delayForData(tx *engine.Tx, s *store.Session) *store.Session
 func (svc *Service) DataArrived(tx *engine.Tx, s *store.Session) {
 	now := tx.Now()
 	s = tx.Change(s, func(s *store.Session) { s.NotBefore = 0 })
-	if !store.Despatchable(s) {
+	if !s.In(store.Waiting) {
 		return
 	}
 	s = svc.Place(tx, s, max(now, s.Plan.Earliest))

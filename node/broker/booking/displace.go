@@ -71,7 +71,7 @@ func (svc *Service) withdraw(tx *engine.Tx, s *store.Session, why string) {
 	tx.Change(s, func(s *store.Session) {
 		s.Messages = store.AppendMessage(s.Messages, ivoa.NewMessage(now.Time(), ivoa.LevelWarn, store.MessagePhase,
 			"withdrawn: "+why, "site", string(svc.Name)))
-		store.Enter(s, ivoa.SessionExpired, now)
+		store.Fire(s, store.EventExpire, now)
 	})
 }
 

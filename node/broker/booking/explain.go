@@ -51,6 +51,7 @@ func (svc *Service) explainParked(tx *engine.Tx, s *store.Session, since schedul
 	if c, closed := svc.ClosureOf(tx, svc.state(tx).pools[s.Plan.Pool]); closed {
 		return tx.Change(s, func(s *store.Session) {
 			s.Plan.Queued = false
+			store.Fire(s, store.EventPark, now)
 			m := svc.ClosureMessage(c, svc.PoolName(tx, c.Executor), now, ivoa.LevelWarn)
 			s.Messages = store.AppendMessage(s.Messages, m)
 			store.Note(s, store.Step{At: now, Message: m.Text})
@@ -62,6 +63,7 @@ func (svc *Service) explainParked(tx *engine.Tx, s *store.Session, since schedul
 	}
 	return tx.Change(s, func(s *store.Session) {
 		s.Plan.Queued = false
+		store.Fire(s, store.EventPark, now)
 		store.Tell(s, now, ivoa.LevelWarn, "no executor of {site} has {resources} for this at present: it begins when one has, and fails at {until} if none comes",
 			"site", string(svc.Name), "resources", s.Plan.Resources.String(), "until", ivoa.FormatInstant(until.Time()))
 	})

@@ -295,7 +295,7 @@ func (svc *Service) ExpireOffer(tx *engine.Tx, id identity.UUID) {
 	if s == nil || s.Phase != ivoa.SessionOffered {
 		return
 	}
-	svc.DropOffer(tx, s, ivoa.SessionExpired)
+	svc.DropOffer(tx, s, store.EventExpire)
 	if set := svc.state(tx).sets[s.OfferSet]; set != nil && !svc.AnyOpen(tx, set) {
 		svc.CloseSet(tx, set)
 	}
@@ -319,16 +319,16 @@ func (svc *Service) CloseSet(tx *engine.Tx, set *store.OfferSet) {
 // ExpireSet ends what is still open of an offer set.
 func (svc *Service) ExpireSet(tx *engine.Tx, id identity.UUID) {
 	if set := svc.state(tx).sets[id]; set != nil {
-		svc.CloseOffers(tx, set, identity.UUID{}, ivoa.SessionExpired)
+		svc.CloseOffers(tx, set, identity.UUID{}, store.EventExpire)
 	}
 }
 
-// CloseOffers ends an offer set: its open offers but the one given come to a
-// phase, and their slots are freed.
-func (svc *Service) CloseOffers(tx *engine.Tx, set *store.OfferSet, but identity.UUID, phase ivoa.SessionPhase) {
+// CloseOffers ends an offer set: its open offers but the one given are rejected or
+// expire, and their slots are freed.
+func (svc *Service) CloseOffers(tx *engine.Tx, set *store.OfferSet, but identity.UUID, end store.Event) {
 	for _, id := range set.Offers {
 		if s := tx.Session(id); s != nil && id != but && s.Phase == ivoa.SessionOffered {
-			svc.DropOffer(tx, s, phase)
+			svc.DropOffer(tx, s, end)
 		}
 	}
 	svc.CloseSet(tx, set)
@@ -338,19 +338,19 @@ func (svc *Service) CloseOffers(tx *engine.Tx, set *store.OfferSet, but identity
 func (svc *Service) Retract(id identity.UUID) {
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		if set := svc.state(tx).sets[id]; set != nil {
-			svc.CloseOffers(tx, set, identity.UUID{}, ivoa.SessionRejected)
+			svc.CloseOffers(tx, set, identity.UUID{}, store.EventReject)
 		}
 	})
 }
 
 // DropOffer ends an open offer, and frees its slot.
-func (svc *Service) DropOffer(tx *engine.Tx, s *store.Session, phase ivoa.SessionPhase) *store.Session {
+func (svc *Service) DropOffer(tx *engine.Tx, s *store.Session, end store.Event) *store.Session {
 	p := svc.state(tx).pools[s.Plan.Pool]
 	// Where a sibling was accepted, the timeline has dropped it already.
 	if err := p.Timeline.DropAlternative(store.EntryID(s.ID)); err == nil {
 		p.Free(tx)
 	}
-	return tx.Change(s, func(s *store.Session) { store.Enter(s, phase, tx.Now()) })
+	return tx.Change(s, func(s *store.Session) { store.Fire(s, end, tx.Now()) })
 }
 
 func (svc *Service) AnyOpen(tx *engine.Tx, set *store.OfferSet) bool {

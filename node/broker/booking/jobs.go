@@ -74,7 +74,7 @@ func (svc *Service) jobOf(tx *engine.Tx, s *store.Session) *scheduling.Job {
 // updateJob keeps the scheduler's jobs in step with a session that has changed. was is nil for a new session.
 func (svc *Service) updateJob(tx *engine.Tx, was, is *store.Session) {
 	site, id, now := svc.state(tx).site, store.EntryID(is.ID), tx.Now()
-	if !store.Despatchable(is) {
+	if !is.In(store.Waiting) {
 		delete(svc.state(tx).dueTimers, is.ID)
 		svc.updateRunning(tx, was, is)
 		return

@@ -12,7 +12,7 @@ import (
 // Late is how much later than it is booked a session ends that ought to have begun; one that
 // has begun ends as it is booked.
 func Late(tx *engine.Tx, s *store.Session) scheduling.Span {
-	if !store.Despatchable(s) {
+	if !s.In(store.Waiting) {
 		return 0
 	}
 	return max(0, tx.Now().Sub(s.Plan.Start))

@@ -254,7 +254,7 @@ const AwaitDelay = 50 * scheduling.Millisecond
 func (svc *Service) awaitAccepted(tx *engine.Tx) {
 	for _, id := range svc.state(tx).accepted {
 		if s := tx.Session(id); s != nil && s.Phase == ivoa.SessionAccepted {
-			tx.Change(s, func(s *store.Session) { store.Advance(s, ivoa.SessionWaiting, tx.Now()) })
+			tx.Change(s, func(s *store.Session) { store.Fire(s, store.EventWait, tx.Now()) })
 		}
 	}
 	svc.state(tx).accepted = nil

@@ -59,6 +59,7 @@ func (svc *Service) enqueue(tx *engine.Tx, s *store.Session, from scheduling.Ins
 	s = tx.Change(s, func(s *store.Session) {
 		s.Plan.Queued, s.Plan.Unreserved, s.OtherPools = true, true, nil
 		s.Plan = s.Plan.StartingAt(from)
+		store.Fire(s, store.EventEnqueue, tx.Now())
 	})
 	svc.state(tx).pools[s.Plan.Pool].Expect(tx, s)
 	return s
@@ -72,6 +73,7 @@ func (svc *Service) Hold(tx *engine.Tx, s *store.Session, by string) (*store.Ses
 	svc.Unbook(tx, s)
 	s = tx.Change(s, func(s *store.Session) {
 		s.Held = true
+		store.Fire(s, store.EventHold, tx.Now())
 		store.Tell(s, tx.Now(), ivoa.LevelInfo, "held by {user}: it doesn't start until it is released", "user", by)
 	})
 	return svc.enqueue(tx, s, max(tx.Now(), s.Plan.Start)), nil
@@ -79,11 +81,12 @@ func (svc *Service) Hold(tx *engine.Tx, s *store.Session, by string) (*store.Ses
 
 // Unhold puts a held session back at its place among its owner's queued sessions.
 func (svc *Service) Unhold(tx *engine.Tx, s *store.Session, by string) *store.Session {
-	if !s.Held || !store.Despatchable(s) {
+	if !s.Held || !s.In(store.Waiting) {
 		return s
 	}
 	s = tx.Change(s, func(s *store.Session) {
 		s.Held = false
+		store.Fire(s, store.EventRelease, tx.Now())
 		store.Tell(s, tx.Now(), ivoa.LevelInfo, "released by {user}", "user", by)
 	})
 	svc.state(tx).pools[s.Plan.Pool].Expect(tx, s)
@@ -107,7 +110,7 @@ func (svc *Service) MoveToFront(tx *engine.Tx, s *store.Session, by string) (*st
 }
 
 func mustWait(s *store.Session, verb string) error {
-	if store.Despatchable(s) {
+	if s.In(store.Waiting) {
 		return nil
 	}
 	state := string(s.Phase)
@@ -126,7 +129,7 @@ func (svc *Service) Scheduler(tx *engine.Tx) *scheduling.Site { return svc.state
 func (svc *Service) WithEstimates(sessions []*store.Session) {
 	var queued []int
 	for i, s := range sessions {
-		if s.Plan.Queued && store.Despatchable(s) {
+		if s.Plan.Queued && s.In(store.Waiting) {
 			queued = append(queued, i)
 		}
 	}

@@ -28,7 +28,7 @@ func (svc *Service) schedule(tx *engine.Tx, state scheduling.State, then applied
 			svc.preempt(tx, was, d.At)
 			continue
 		}
-		if was == nil || !store.Despatchable(was) { // an earlier decision has ended it, too
+		if was == nil || !was.In(store.Waiting) { // an earlier decision has ended it, too
 			continue
 		}
 		is := svc.apply(tx, d, was)
@@ -85,6 +85,7 @@ func (svc *Service) setSlot(tx *engine.Tx, s *store.Session, to *Pool, start sch
 			s.Rates = &rates
 		}
 		s.Plan = plan
+		store.Fire(s, store.EventBook, tx.Now())
 		if !was.Queued {
 			to.moved(tx, s, was.Start)
 		}

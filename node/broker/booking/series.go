@@ -12,27 +12,33 @@ import (
 	"starling/scheduling"
 )
 
-// EndExecution brings a session to the phase in which its execution has ended.
-// One that is to be executed again waits instead: CarryOn books that.
-func EndExecution(s *store.Session, phase ivoa.SessionPhase, now scheduling.Instant) {
+// EndExecution ends a session whose execution has completed or failed. A series with more executions waits instead, and
+// ContinueSeries books the next.
+func EndExecution(s *store.Session, outcome ivoa.SessionPhase, now scheduling.Instant) {
+	switch next := CloseExecution(s, outcome, now); {
+	case next == ivoa.SessionCompleted:
+		store.Fire(s, store.EventComplete, now)
+	case next == ivoa.SessionFailed:
+		store.Fire(s, store.EventFail, now)
+	case outcome == ivoa.SessionCompleted:
+		store.Fire(s, store.EventRepeat, now)
+	default:
+		store.Fire(s, store.EventRetry, now)
+	}
+}
+
+// CloseExecution counts an execution that has ended, and returns the session's next phase.
+func CloseExecution(s *store.Session, outcome ivoa.SessionPhase, now scheduling.Instant) ivoa.SessionPhase {
 	s.Checkpoint = "" // the next execution of a series starts afresh
-	if store.Repeats(s) {
-		countExecution(s, phase, now)
-		if _, more := s.Times.Timing.Next(now, s.Times.Done); more {
-			if phase == ivoa.SessionCompleted {
-				store.Advance(s, ivoa.SessionReleasing, now)
-			}
-			phase = ivoa.SessionWaiting
-		} else {
-			store.Tell(s, now, ivoa.LevelInfo, "execution {execution} {outcome}; it was the last", "execution", store.NumberOf(s, now), "outcome", s.Times.Outcome())
-			phase = phaseOfAll(s)
-		}
+	if !store.Repeats(s) {
+		return outcome
 	}
-	if phase == ivoa.SessionFailed {
-		store.Enter(s, phase, now)
-		return
+	countExecution(s, outcome, now)
+	if _, more := s.Times.Timing.Next(now, s.Times.Done); more {
+		return ivoa.SessionWaiting
 	}
-	store.Advance(s, phase, now)
+	store.Tell(s, now, ivoa.LevelInfo, "execution {execution} {outcome}; it was the last", "execution", store.NumberOf(s, now), "outcome", s.Times.Outcome())
+	return lastEvent(s).Phase()
 }
 
 // countExecution notes that an execution has ended. One that began a moment
@@ -55,20 +61,19 @@ func countExecution(s *store.Session, phase ivoa.SessionPhase, now scheduling.In
 	s.Trail = s.Trail[max(0, len(s.Trail)-store.MaxSteps/2):] // a series may be long
 }
 
-// phaseOfAll is the phase in which a session ends that can't be executed any
-// more: COMPLETED if it is a series of which any execution was.
-func phaseOfAll(s *store.Session) ivoa.SessionPhase {
+// lastEvent ends a session that can't be executed any more. A series has completed if any of its executions has.
+func lastEvent(s *store.Session) store.Event {
 	if s.Times.Done.Count > s.Times.Failed {
-		return ivoa.SessionCompleted
+		return store.EventEndSeries
 	}
-	return ivoa.SessionFailed
+	return store.EventFail
 }
 
 // ContinueSeries books the next execution of a session of which one has just ended, and
 // tells those who watch.
 func (svc *Service) ContinueSeries(tx *engine.Tx, s *store.Session, veto scheduling.Span) *store.Session {
 	now := tx.Now()
-	if !store.Repeats(s) || store.Terminal(s.Phase) || s.Delivery != nil {
+	if !store.Repeats(s) || !s.In(store.Waiting) {
 		return s
 	}
 	return svc.bookNext(tx, s, now.Add(veto), news{"execution {execution} {outcome}", []string{"execution", store.NumberOf(s, now), "outcome", s.Times.Outcome()}})
@@ -130,6 +135,7 @@ func (svc *Service) bookNext(tx *engine.Tx, s *store.Session, from scheduling.In
 		s.NotBefore = from
 		s.Plan = s.Plan.StartingAt(slot.Start)
 		s.Plan.Queued, s.Plan.Unreserved = true, true
+		store.Fire(s, store.EventEnqueue, now)
 		s.Plan.Earliest, s.Plan.NotAfter = svc.StartBounds(window, slot.Start, preparing)
 		s.Plan.Earliest = billing.EarliestAtPrice(svc.Costs(), svc.billing.Work(tx, s), s.Plan, now)
 		store.Tell(s, now, level, so.template, so.pairs...)
@@ -146,7 +152,10 @@ func (svc *Service) reserveNext(tx *engine.Tx, s *store.Session) *store.Session 
 	if s.Held || !s.TimeBound && !scheduler.MayReserve(j, scheduling.Resources{}, p.Timeline.Capacity(), tx.Now()) {
 		return s
 	}
-	s = tx.Change(s, func(s *store.Session) { s.Plan.Queued, s.Plan.Unreserved = false, false })
+	s = tx.Change(s, func(s *store.Session) {
+		s.Plan.Queued, s.Plan.Unreserved = false, false
+		store.Fire(s, store.EventBook, tx.Now())
+	})
 	if err := svc.Book(tx, s); err != nil {
 		svc.Log.ErrorContext(site.ThreadOf(s), "the next execution could not be booked", "session", s.ID.String(), "error", err)
 	}
@@ -175,7 +184,7 @@ func (svc *Service) endSeries(tx *engine.Tx, s *store.Session, so news, why stri
 	so = so.and(why)
 	return tx.Change(s, func(s *store.Session) {
 		store.Tell(s, now, ivoa.LevelWarn, so.template, so.pairs...)
-		store.Enter(s, phaseOfAll(s), now) // from WAITING: what it waited for comes no more
+		store.Fire(s, lastEvent(s), now)
 	})
 }
 

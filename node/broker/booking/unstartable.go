@@ -34,6 +34,6 @@ func (svc *Service) abandon(tx *engine.Tx, s *store.Session, template string, pa
 	tx.Record(svc.billing.VoidHold(s, now)...)
 	return tx.Change(s, func(s *store.Session) {
 		s.Messages = store.AppendMessage(s.Messages, ivoa.NewMessage(now.Time(), ivoa.LevelError, store.MessageAttempt, template, pairs...))
-		store.Enter(s, phaseOfAll(s), now)
+		store.Fire(s, lastEvent(s), now)
 	})
 }

@@ -245,8 +245,8 @@ func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command account
 		s.ExitCode = c.ExitCode
 		if again {
 			warnOfCheckpoint(s, c.CheckpointError, now)
-		}
-		if !again {
+			store.Fire(s, store.EventRetry, now)
+		} else {
 			if c.Failure != nil {
 				s.Messages = store.AppendMessage(s.Messages, store.AttemptMessage(s, levelOf(s, c), reasonOf(c), now))
 			}
@@ -294,6 +294,7 @@ func (a *Attempt) endSession(s *store.Session, c despatch.Completion, now schedu
 	outcome := c.Outcome
 	switch {
 	case store.Terminal(s.Phase):
+		store.Fire(s, store.EventStopped, now)
 	case a.timedOut(c):
 		s.Messages = store.AppendMessage(s.Messages, ivoa.NewMessage(now.Time(), ivoa.LevelError, store.MessageAttempt,
 			"stopped: it ran for longer than the {booked} that were booked; ask for more",

@@ -135,7 +135,6 @@ func (svc *Service) open(tx *engine.Tx, e *booking.Executor, s *store.Session) *
 	now := tx.Now()
 	p, members := e.Pool, svc.newMembers(tx, s)
 	s = tx.Change(s, func(s *store.Session) {
-		store.Advance(s, ivoa.SessionWaiting, now)
 		s.Fence++
 		s.Tries++
 		s.Avoid = identity.UUID{}
@@ -146,6 +145,7 @@ func (svc *Service) open(tx *engine.Tx, e *booking.Executor, s *store.Session) *
 		}
 		s.Progress, s.ExitCode, s.Connectors = nil, nil, nil
 		s.Storage = store.KeptFrom(s, now)
+		store.Fire(s, store.EventDespatch, now)
 	})
 	a := svc.NewAttempt(s, now, svc.LeaseOf(e))
 	svc.Begin(tx, p, e, s, a)

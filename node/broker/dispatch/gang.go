@@ -177,6 +177,7 @@ func (m *member) end(tx *engine.Tx, cpu accounting.Amount, failure *despatch.Fai
 		s.Attempt.Members = slices.Clone(s.Attempt.Members)
 		if s.Attempt.Members[m.rank-1] = m.Member; m.Failure != nil {
 			s.Attempt.Stop = despatch.StopMachineFailed
+			store.Fire(s, store.EventStop, tx.Now())
 		}
 	})
 	m.dismiss(tx)

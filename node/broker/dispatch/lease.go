@@ -87,10 +87,14 @@ func (a *Attempt) stall(tx *engine.Tx, why string, again bool, veto scheduling.S
 	s = tx.Change(s, func(s *store.Session) {
 		dequeue(s, now)
 		s.Attempt.Ended, s.Attempt.Usage = true, a.totalUsage()
-		if !again {
-			s.Messages = store.AppendMessage(s.Messages, store.AttemptMessage(s, ivoa.LevelWarn, why, now))
+		if again {
+			store.Fire(s, store.EventRetry, now)
+			return
 		}
-		if !again && !store.Terminal(s.Phase) {
+		s.Messages = store.AppendMessage(s.Messages, store.AttemptMessage(s, ivoa.LevelWarn, why, now))
+		if s.In(store.Final) {
+			store.Fire(s, store.EventStopped, now)
+		} else {
 			booking.EndExecution(s, ivoa.SessionFailed, now)
 		}
 	})
@@ -131,6 +135,7 @@ func (a *Attempt) takeBack(tx *engine.Tx) {
 		s.Attempt.Ended = true
 		s.Tries--
 		s.Unheard++
+		store.Fire(s, store.EventRetry, tx.Now())
 	})
 	a.svc.Counts.Completed(site.OutcomeStalled, tx.Now().Sub(s.Attempt.Started))
 	a.dismiss(tx, s)
@@ -180,13 +185,17 @@ func (a *Attempt) watchSlot(tx *engine.Tx, s *store.Session) {
 		if !a.Overrun {
 			a.Overrun = true
 			a.keepBooked(tx)
+			s = tx.Session(s.ID)
 		}
 		if now < a.Grace {
 			tx.At(a.Grace, func(tx *engine.Tx) { a.watchSlot(tx, s) })
 			return
 		}
 		if a.Stop == nil && !wasPreempted(s) {
-			tx.Change(s, func(s *store.Session) { s.Attempt.Stop = despatch.StopWalltime })
+			tx.Change(s, func(s *store.Session) {
+				s.Attempt.Stop = despatch.StopWalltime
+				store.Fire(s, store.EventStop, now)
+			})
 			a.Order(tx, despatch.Stop{Reason: despatch.StopWalltime, Message: "the job has used up its time", Deadline: a.StopBy(s)})
 		}
 	})

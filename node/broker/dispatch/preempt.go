@@ -16,6 +16,7 @@ func (svc *Service) preempt(tx *engine.Tx, s *store.Session, deadline scheduling
 	a := svc.state(tx).attempts[s.Attempt.Ref]
 	tx.Change(s, func(s *store.Session) {
 		s.Attempt.Stop, s.Plan.End = despatch.StopPreempted, min(s.Plan.End, deadline)
+		store.Fire(s, store.EventStop, tx.Now())
 		store.Tell(s, tx.Now(), ivoa.LevelWarn, "an urgent job needs the machine: this one is stopped, and "+afterStop(s))
 	})
 	svc.Counts.Preemptions.WithLabelValues(s.Priority.String()).Inc()
@@ -35,6 +36,7 @@ func (svc *Service) drain(tx *engine.Tx, c store.Closure) {
 		}
 		tx.Change(s, func(s *store.Session) {
 			s.Attempt.Stop, s.Attempt.Drained = despatch.StopPreempted, true
+			store.Fire(s, store.EventStop, tx.Now())
 			store.Tell(s, tx.Now(), ivoa.LevelWarn, "{reason}: this job is stopped, and "+afterStop(s), "reason", why)
 		})
 		a.orderDurably(tx, despatch.Stop{Reason: despatch.StopPreempted, Message: why, Deadline: a.StopBy(s)})

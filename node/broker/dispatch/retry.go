@@ -99,7 +99,6 @@ func (svc *Service) tryAgain(tx *engine.Tx, s *store.Session, why string, veto s
 		} else {
 			s.Avoid = s.Attempt.Executor
 		}
-		store.Advance(s, ivoa.SessionWaiting, now)
 	})
 	s = svc.booking.Place(tx, s, now.Add(veto))
 	if store.Terminal(s.Phase) {

@@ -28,13 +28,13 @@ func ViewWaiting(s *store.Session, reason string) ivoa.WaitingJob {
 func queueOptions(s *store.Session, operator bool) []ivoa.Option {
 	var values []string
 	switch {
-	case !store.Despatchable(s) && (store.DeferredOf(s) == nil || store.Terminal(s.Phase)):
+	case !s.In(store.Waiting) && (store.DeferredOf(s) == nil || store.Terminal(s.Phase)):
 	case s.Held && (operator || !s.HeldByOperator):
 		values = append(values, string(ivoa.QueueRelease))
 	case !s.Held && !s.TimeBound:
 		values = append(values, string(ivoa.QueueHold))
 	}
-	if operator && store.Despatchable(s) && s.Plan.Queued && !s.Front {
+	if operator && s.In(store.Waiting) && s.Plan.Queued && !s.Front {
 		values = append(values, string(ivoa.QueueFront))
 	}
 	if values == nil {

@@ -74,7 +74,7 @@ func ViewSession(s *store.Session, request *ivoa.ExecutionRequest) *ivoa.Session
 	meta.Created, meta.Modified = store.Instant(s.Created), store.Instant(s.Modified)
 	meta.Messages = s.Messages
 	meta.Options = optionsIn(s.Phase)
-	if store.Despatchable(s) && !store.Repeats(s) {
+	if s.In(store.Waiting) && !store.Repeats(s) {
 		meta.Options = append(meta.Options, &ivoa.StringValueOption{Target: ivoa.Target{Kind: ivoa.KindStringValueOption, Path: ivoa.PathDuration}})
 	}
 	meta.Options = append(meta.Options, queueOptions(s, false)...)
@@ -91,7 +91,7 @@ func waiting(s *store.Session) *ivoa.Waiting {
 	if s.Deferred != nil && !store.Terminal(s.Phase) {
 		return &ivoa.Waiting{Start: ivoa.StartEstimated, Reason: ivoa.ReasonDependency}
 	}
-	if s.Phase != ivoa.SessionOffered && !store.Despatchable(s) {
+	if s.Phase != ivoa.SessionOffered && !s.In(store.Waiting) {
 		return nil
 	}
 	w := &ivoa.Waiting{Start: ivoa.StartReserved}
@@ -320,7 +320,7 @@ func choices(phase ivoa.SessionPhase) []string {
 	switch {
 	case phase == ivoa.SessionOffered:
 		return []string{string(ivoa.SessionAccepted), string(ivoa.SessionRejected)}
-	case store.MayFollow(phase, ivoa.SessionCancelled):
+	case store.MayRequest(phase, ivoa.SessionCancelled):
 		return []string{string(ivoa.SessionCancelled)}
 	}
 	return nil

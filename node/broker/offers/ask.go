@@ -442,7 +442,7 @@ func (q *Inquiry) offer(set *store.OfferSet, p scheduling.Proposal) *store.Sessi
 	s := &store.Session{
 		ID: q.svc.Mint.New(set.Created), OfferSet: set.ID, Owners: q.Owners, Name: q.Name, Part: q.Part,
 		Kind: q.Kind, Schemes: q.Schemes, Stages: q.LastStaged(), Staging: q.Staging, Actions: request.OwnActions(q.Request.Executable), Steps: request.Steps(q.Request.Executable),
-		Groups: q.Groups, Phase: ivoa.SessionOffered, Asked: q.trace, Created: set.Created, Modified: set.Created, Expires: set.Expires,
+		Groups: q.Groups, Asked: q.trace, Created: set.Created, Modified: set.Created, Expires: set.Expires,
 		Costs: q.svc.amounts(p.Quote.Costs), Metrics: q.svc.amounts(p.Quote.Metrics),
 		Plan: store.Plan{
 			Resources: p.Resources,
@@ -487,7 +487,7 @@ func (q *Inquiry) offer(set *store.OfferSet, p scheduling.Proposal) *store.Sessi
 		s.Messages = append(s.Messages, q.svc.booking.SeriesMessage(s))
 	}
 	q.notifications.Apply(s)
-	store.Note(s, store.Step{At: set.Created, Phase: ivoa.SessionOffered})
+	store.Fire(s, store.EventOffer, set.Created)
 	return s
 }
 

@@ -81,7 +81,7 @@ func (svc *Service) Hear(ctx context.Context, peer identity.NodeName, notices []
 		}
 		for i, set := range accepted {
 			if open := svc.booking.OpenSets(tx)[set.ID]; open != nil {
-				svc.booking.CloseOffers(tx, open, owners[i], ivoa.SessionRejected)
+				svc.booking.CloseOffers(tx, open, owners[i], store.EventReject)
 			}
 			svc.Notify(tx, Traced(identity.Caller{Trace: traces[i]}, svc.notWanted(set, peer))...)
 		}
@@ -97,7 +97,7 @@ func (svc *Service) keepOnly(tx *engine.Tx, set *store.OfferSet, keep []identity
 	}
 	for _, id := range set.Offers {
 		if s := tx.Session(id); s != nil && s.Phase == ivoa.SessionOffered && !wanted[id] {
-			svc.booking.DropOffer(tx, s, ivoa.SessionRejected)
+			svc.booking.DropOffer(tx, s, store.EventReject)
 		}
 	}
 	if !svc.booking.AnyOpen(tx, set) {

@@ -53,7 +53,8 @@ func (svc *Service) absent(view accounting.View, id identity.UUID) (*store.Sessi
 		return svc.ended(view, id)
 	}
 	s, now := k.Described, svc.Now()
-	s.Absent, s.Phase, s.Modified, s.Plan = new(store.Absence), ivoa.SessionWaiting, now, s.Plan.StartingAt(now)
+	s.Absent, s.Modified, s.Plan = new(store.Absence), now, s.Plan.StartingAt(now)
+	store.ShowAs(s, ivoa.SessionWaiting)
 	if k.Origin != nil {
 		s.Absent.Request = k.Origin.Request
 	}
@@ -66,7 +67,7 @@ func (svc *Service) absent(view accounting.View, id identity.UUID) (*store.Sessi
 	case k.Closed != "":
 		say(ivoa.LevelInfo, store.MessagePhase, "{reason}", "reason", k.Note)
 		s.Trail[0].Seq = uint64(k.Epoch) * store.StepsPerEpoch
-		store.Enter(s, ivoa.SessionPhase(k.Closed), now)
+		store.Overrule(s, ivoa.SessionPhase(k.Closed), now)
 		return s, nil
 	case k.To == k.Node:
 		say(ivoa.LevelInfo, store.MessageAbsent, "{site} has lost it, and is taking it from the record again")
@@ -95,7 +96,7 @@ func (svc *Service) closeAbsent(ctx context.Context, caller identity.Caller, s *
 	switch {
 	case phase == ivoa.SessionAccepted && key != "" && key == s.AcceptKey:
 		return svc.asDecided(s)
-	case !store.MayFollow(s.Phase, phase):
+	case !store.MayRequest(s.Phase, phase):
 		return nil, svc.withSession(ctx, caller, s.ID, problem.New(problem.CodeConflict, "a job that is %s can't become %s", s.Phase, phase))
 	}
 	if err := svc.Engine.Do(ctx, func(tx *engine.Tx) error {

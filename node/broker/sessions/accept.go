@@ -171,7 +171,7 @@ func (svc *Service) Decide(tx *engine.Tx, caller identity.Caller, s *store.Sessi
 		// Its end is decided, even if what is stored doesn't know it yet.
 		return nil, problem.New(problem.CodeConflict, "the job has ended, and can't become %s", phase)
 	}
-	if !store.MayFollow(s.Phase, phase) {
+	if !store.MayRequest(s.Phase, phase) {
 		return nil, problem.New(problem.CodeConflict, "a job that is %s can't become %s", s.Phase, phase)
 	}
 	switch phase {
@@ -221,9 +221,9 @@ func (svc *Service) accept(tx *engine.Tx, did audit.Event, s *store.Session, f b
 		if why, waits := p.PendingReason(tx, s, now); waits {
 			s.Waits(why)
 		}
-		store.Enter(s, ivoa.SessionAccepted, now)
+		store.Fire(s, store.EventAccept, now)
 	})
-	svc.booking.CloseOffers(tx, set, s.ID, ivoa.SessionRejected)
+	svc.booking.CloseOffers(tx, set, s.ID, store.EventReject)
 	if shared {
 		p.HoldRest(tx, set.User, set)
 	}
@@ -274,7 +274,7 @@ func (paid payment) apply(s *store.Session, by identity.Caller, now scheduling.I
 
 // reject gives an offer back. That is recorded only of another's.
 func (svc *Service) reject(tx *engine.Tx, did audit.Event, s *store.Session) *store.Session {
-	rejected := svc.booking.DropOffer(tx, s, ivoa.SessionRejected)
+	rejected := svc.booking.DropOffer(tx, s, store.EventReject)
 	if set := svc.booking.OpenSets(tx)[s.OfferSet]; set != nil && !svc.booking.AnyOpen(tx, set) {
 		svc.booking.CloseSet(tx, set)
 	}
@@ -287,6 +287,7 @@ func (svc *Service) reject(tx *engine.Tx, did audit.Event, s *store.Session) *st
 // cancelSession ends a session at once for its owner.
 func (svc *Service) cancelSession(tx *engine.Tx, did audit.Event, s *store.Session) *store.Session {
 	s = svc.stop(tx, s, func(s *store.Session) {
+		store.Fire(s, store.EventCancel, tx.Now())
 		if s.Array != nil && did.Caller.User == s.Array.For.User { // her word is newer than what was kept of it
 			a := *s.Array
 			a.For, s.Array = store.SubjectOf(did.Caller), &a
@@ -296,18 +297,17 @@ func (svc *Service) cancelSession(tx *engine.Tx, did audit.Event, s *store.Sessi
 	return s
 }
 
-// stop makes a session CANCELLED, with a message, and edits it further. Where an attempt is in progress its executor is
+// stop ends a session with a message; end fires the event. Where an attempt is in progress its executor is
 // told to stop, and what it has is freed once it says that it has stopped, or is taken for lost.
-func (svc *Service) stop(tx *engine.Tx, s *store.Session, edit func(*store.Session), template string, pairs ...string) *store.Session {
+func (svc *Service) stop(tx *engine.Tx, s *store.Session, end func(*store.Session), template string, pairs ...string) *store.Session {
 	why := ivoa.NewMessage(tx.Now().Time(), ivoa.LevelInfo, store.MessagePhase, template, pairs...)
 	running := svc.dispatch.Attempts(tx)[s.Attempt.Ref]
 	cancelled := tx.Change(s, func(s *store.Session) {
-		store.Enter(s, ivoa.SessionCancelled, tx.Now())
 		s.Messages = store.AppendMessage(s.Messages, why)
 		if running != nil {
 			s.Attempt.Stop = despatch.StopCancelled
 		}
-		edit(s)
+		end(s)
 		if s.Delivery != nil {
 			s.Delivery = nil
 			svc.booking.LeaveStorage(tx, s, s.Attempt.Executor)

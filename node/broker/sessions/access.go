@@ -208,7 +208,8 @@ func (svc *Service) offerSet(caller identity.Caller, id identity.UUID) (set *sto
 				return err
 			}
 			if s != nil && s.Custody.Gone { // its own document says how it stands
-				s.Phase, s.Messages = ivoa.SessionAccepted, s.Messages[:len(s.Messages)-1]
+				store.ShowAs(s, ivoa.SessionAccepted)
+				s.Messages = s.Messages[:len(s.Messages)-1]
 			}
 			if s != nil {
 				sessions = append(sessions, s)

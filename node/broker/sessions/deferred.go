@@ -42,6 +42,7 @@ func (svc *Service) Place(ctx context.Context, owner identity.Caller, s *store.S
 			svc.bookTaken(tx, tx.Change(was, func(s *store.Session) {
 				*s = *svc.placed(offer, was)
 				paid.apply(s, owner, tx.Now())
+				store.Fire(s, store.EventPlace, tx.Now())
 			}), paid, f)
 			return nil
 		})
@@ -51,8 +52,9 @@ func (svc *Service) Place(ctx context.Context, owner identity.Caller, s *store.S
 // placed returns a deferred job with the plan and the price of an offer.
 func (svc *Service) placed(offer, was *store.Session) *store.Session {
 	s := underIdentityOf(offer, was)
-	s.OfferSet, s.Phase, s.Expires, s.Span, s.Times.Hold = was.OfferSet, was.Phase, 0, was.Span, was.Times.Hold
-	s.Trail, s.Waited, s.Notify, s.TokensOf = was.Trail, was.Waited, was.Notify, was.TokensOf
+	store.Resume(s, was)
+	s.OfferSet, s.Span, s.Times.Hold = was.OfferSet, was.Span, was.Times.Hold
+	s.Waited, s.Notify, s.TokensOf = was.Waited, was.Notify, was.TokensOf
 	s.Messages = slices.DeleteFunc(slices.Concat(offer.Messages, was.Messages), func(m ivoa.Message) bool { return m.Kind == store.MessageDeferred })
 	switch {
 	case !s.Custody.Kept || s.Custody.Fixed != "":

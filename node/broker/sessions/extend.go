@@ -77,7 +77,7 @@ func mayGrow(tx *engine.Tx, s *store.Session, a *dispatch.Attempt) error {
 		return problem.New(problem.CodeConflict, "a job that is run several times can't be extended")
 	case len(s.Added) >= mostAdded:
 		return problem.New(problem.CodeConflict, "the job has been extended %d times, and can't be again", mostAdded)
-	case !store.Despatchable(s):
+	case !s.In(store.Waiting):
 		return a.MayLengthen(tx, s)
 	}
 	return nil

@@ -18,6 +18,7 @@ import (
 func (svc *Service) GiveUp(tx *engine.Tx, s *store.Session, why string) {
 	svc.stop(tx, s, func(s *store.Session) {
 		s.Custody.Gone = true
+		store.Fire(s, store.EventMove, tx.Now())
 		if s.Array != nil { // its runs go on
 			a := *s.Array
 			a.Running, s.Array = nil, &a
@@ -28,8 +29,8 @@ func (svc *Service) GiveUp(tx *engine.Tx, s *store.Session, why string) {
 // Close ends a session in the phase in which the record has closed it.
 func (svc *Service) Close(tx *engine.Tx, s *store.Session, epoch int, phase ivoa.SessionPhase, why string) {
 	svc.stop(tx, s, func(s *store.Session) {
-		s.Custody.Epoch, s.Phase = epoch, phase
-		s.Trail[len(s.Trail)-1].Phase, s.Trail[len(s.Trail)-1].Seq = phase, uint64(epoch)*store.StepsPerEpoch+1
+		store.Overrule(s, phase, tx.Now())
+		s.Custody.Epoch, s.Trail[len(s.Trail)-1].Seq = epoch, uint64(epoch)*store.StepsPerEpoch+1
 	}, "{reason}", "reason", why)
 }
 
@@ -107,7 +108,7 @@ func (svc *Service) askHere(ctx context.Context, caller identity.Caller, req *iv
 	}
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		if set := svc.booking.OpenSets(tx)[svc.booking.SetsForPeers(tx)[replaces]]; set != nil {
-			svc.booking.CloseOffers(tx, set, identity.UUID{}, ivoa.SessionRejected)
+			svc.booking.CloseOffers(tx, set, identity.UUID{}, store.EventReject)
 		}
 	})
 	set, offered, err := svc.offers.Answer(ctx, caller, q, nil)
@@ -118,7 +119,7 @@ func (svc *Service) askHere(ctx context.Context, caller identity.Caller, req *iv
 func (svc *Service) takeOffer(tx *engine.Tx, offer *store.Session, f billing.Funds) (payment, error) {
 	paid, err := svc.pay(tx, offer, offer.Plan.StartingAt(max(offer.Plan.Start, tx.Now())), f)
 	if err == nil {
-		svc.booking.CloseOffers(tx, svc.booking.OpenSets(tx)[offer.OfferSet], identity.UUID{}, ivoa.SessionRejected)
+		svc.booking.CloseOffers(tx, svc.booking.OpenSets(tx)[offer.OfferSet], identity.UUID{}, store.EventReject)
 	}
 	return paid, err
 }
@@ -147,7 +148,7 @@ func (svc *Service) bookTaken(tx *engine.Tx, s *store.Session, paid payment, f b
 // Arrive begins the trail of a session at a node that it has moved to.
 func Arrive(s *store.Session, news string, tx *engine.Tx) {
 	s.Trail = []store.Step{{Seq: uint64(s.Custody.Epoch)*store.StepsPerEpoch + 1, At: cmp.Or(s.Created, tx.Now()), Phase: ivoa.SessionAccepted}}
-	store.Enter(s, ivoa.SessionWaiting, tx.Now())
+	store.Fire(s, store.EventAdmit, tx.Now())
 	store.RestoreWaits(s)
 	m := ivoa.NewMessage(tx.Now().Time(), ivoa.LevelInfo, store.MessageMoved, "{move}", "move", news)
 	s.Messages = store.AppendMessage(s.Messages, m)

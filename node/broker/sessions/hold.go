@@ -89,14 +89,14 @@ func (svc *Service) applyChange(tx *engine.Tx, s *store.Session, c queueChange) 
 		return svc.hold(tx, s, c)
 	case c.QueueChange == ivoa.QueueFront:
 		return svc.booking.MoveToFront(tx, s, c.user)
-	case !store.Despatchable(s):
+	case !s.In(store.Waiting):
 		return nil, problem.New(problem.CodeConflict, "the job is not held: it is %s", s.Phase)
 	}
 	return markHolder(tx, svc.booking.Unhold(tx, s, c.user), c), nil
 }
 
 func (svc *Service) hold(tx *engine.Tx, s *store.Session, c queueChange) (*store.Session, error) {
-	if s.TimeBound && store.Despatchable(s) {
+	if s.TimeBound && s.In(store.Waiting) {
 		return nil, problem.New(problem.CodeConflict, "the site's rules allow this job only at certain hours, so it can't wait in the queue; cancel it instead")
 	}
 	s, err := svc.booking.Hold(tx, s, c.user)
@@ -145,7 +145,7 @@ func (svc *Service) changeArray(tx *engine.Tx, s *store.Session, c queueChange) 
 // changeRun holds or releases a run of this site along with its array. A run that an operator has held stays held
 // unless an operator releases it, and one that can't be held goes on.
 func (svc *Service) changeRun(tx *engine.Tx, run store.Run, c queueChange) {
-	if s := tx.Session(run.ID); s != nil && store.Despatchable(s) && (c.operator || !s.HeldByOperator) {
+	if s := tx.Session(run.ID); s != nil && s.In(store.Waiting) && (c.operator || !s.HeldByOperator) {
 		_, _ = svc.applyChange(tx, s, c) // a refusal changes nothing
 	}
 }
@@ -198,7 +198,7 @@ func (svc *Service) ChangeRunsElsewhere(ctx context.Context, caller identity.Cal
 func (svc *Service) isChangedHere(run store.Run, change ivoa.QueueChange) (changed bool) {
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		s := ownLive(tx, run.ID)
-		changed = s != nil && (!store.Despatchable(s) || s.HeldByOperator || s.Held == (change == ivoa.QueueHold))
+		changed = s != nil && (!s.In(store.Waiting) || s.HeldByOperator || s.Held == (change == ivoa.QueueHold))
 	})
 	return changed
 }

@@ -43,13 +43,13 @@ func (svc *Service) ended(view accounting.View, id identity.UUID) (*store.Sessio
 		if s.ExitCode = last[0].ExitCode; last[0].Started > 0 {
 			s.Attempt.Running = scheduling.Instant(last[0].Started)
 			s.Plan = s.Plan.StartingAt(s.Attempt.Running)
-			store.Enter(s, ivoa.SessionRunning, s.Attempt.Running)
+			store.Overrule(s, ivoa.SessionRunning, s.Attempt.Running)
 		}
 		if failure := last[0].Failure; failure != nil && e.Phase == string(ivoa.SessionFailed) {
 			say(ivoa.LevelError, store.MessagePhase, "{reason}", "reason", failure.Message)
 		}
 	}
-	store.Enter(s, ivoa.SessionPhase(e.Phase), end)
+	store.Overrule(s, ivoa.SessionPhase(e.Phase), end)
 	return s, err
 }
 

@@ -42,7 +42,7 @@ func (svc *Service) Current(s *store.Session) *store.Session {
 func (svc *Service) AsOfNow(s *store.Session) *store.Session {
 	if now := svc.Now(); s.Phase == ivoa.SessionOffered && now >= s.Expires {
 		expired := *s
-		store.Enter(&expired, ivoa.SessionExpired, s.Expires)
+		store.Fire(&expired, store.EventExpire, s.Expires)
 		return &expired
 	}
 	return booking.Released(s, svc.Now())

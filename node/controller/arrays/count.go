@@ -189,10 +189,10 @@ func (svc *Service) skip(tx *engine.Tx, s *store.Session, name, reason string) {
 // finish ends an array all of whose runs have: it is COMPLETED if all of them are.
 func finish(s *store.Session, now scheduling.Instant) {
 	if s.Array.Failed == 0 {
-		store.Advance(s, ivoa.SessionCompleted, now)
+		store.Fire(s, store.EventComplete, now)
 		return
 	}
-	store.Enter(s, ivoa.SessionFailed, now)
+	store.Fire(s, store.EventFail, now)
 }
 
 // cancelRuns cancels those runs of an array that this node has. The others are told when it is
@@ -204,7 +204,7 @@ func (svc *Service) cancelRuns(tx *engine.Tx, s *store.Session) {
 }
 
 func (svc *Service) cancelOwn(tx *engine.Tx, run store.Run) {
-	if own := tx.Session(run.ID); own != nil && store.MayFollow(own.Phase, ivoa.SessionCancelled) {
+	if own := tx.Session(run.ID); own.In(store.Active) {
 		svc.sessions.CancelPart(tx, own)
 	}
 }

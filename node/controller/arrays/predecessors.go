@@ -113,5 +113,5 @@ func failUnstarted(s *store.Session, now scheduling.Instant, template string, pa
 	if a := s.Array; a != nil {
 		a.Made, a.Failed = a.Total, a.Total
 	}
-	store.Enter(s, ivoa.SessionFailed, now)
+	store.Fire(s, store.EventFail, now)
 }

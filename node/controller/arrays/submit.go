@@ -154,7 +154,7 @@ func (svc *Service) submit(ctx context.Context, caller identity.Caller, q *offer
 		}
 		svc.sessions.Remember(tx, caller, key, s.ID)
 		tx.Record(svc.audit.Allowed(audit.Event{Caller: caller, Action: audit.ActionDirect, Object: audit.Object("session", s.ID), Rule: audit.RuleOwner}))
-		svc.booking.CloseOffers(tx, tried, identity.UUID{}, ivoa.SessionRejected)
+		svc.booking.CloseOffers(tx, tried, identity.UUID{}, store.EventReject)
 		svc.offers.Notify(tx, offers.Traced(caller, svc.offers.Siblings(tried, identity.UUID{}))...)
 	})
 	if err != nil {
@@ -180,8 +180,8 @@ func fill(tx *engine.Tx, s *store.Session, q *offers.Inquiry) {
 		Resources: d.Min, Start: now, Latest: now, End: now.Add(d.Total()),
 		Preparing: d.Preparing, Duration: d.Duration, Releasing: d.Releasing,
 	}
-	store.Enter(s, ivoa.SessionAccepted, now)
-	store.Enter(s, ivoa.SessionWaiting, now)
+	store.Note(s, store.Step{At: now, Phase: ivoa.SessionAccepted})
+	store.Fire(s, store.EventAdmit, now)
 }
 
 // priceRuns says what the runs of an array cost.

@@ -245,7 +245,7 @@ func (f *follower) progress(tx *engine.Tx, s *store.Session, r foreign.Report) *
 		phase = ivoa.SessionRunning
 	}
 	// The bound keeps a broker that goes back and forth from filling the store.
-	if s.Phase == phase || len(s.Trail) >= store.MaxSteps || !store.Advance(&store.Session{Phase: s.Phase}, phase, now) {
+	if s.Phase == phase || len(s.Trail) >= store.MaxSteps || phase != ivoa.SessionWaiting && !store.Precedes(s.Phase, phase) {
 		return s
 	}
 	return tx.Change(s, func(s *store.Session) {
@@ -253,6 +253,7 @@ func (f *follower) progress(tx *engine.Tx, s *store.Session, r foreign.Report) *
 		switch {
 		case phase == ivoa.SessionWaiting: // the broker tries it again
 			s.Attempt.Running = 0
+			store.Fire(s, store.EventWait, now)
 		case phase != ivoa.SessionPreparing && s.Attempt.Running == 0:
 			s.Attempt.Running = plausible(r.Started, acceptedAt(s), now, now)
 			s.Plan = s.Plan.StartingAt(s.Attempt.Running.Add(-s.Plan.Preparing))
@@ -269,11 +270,13 @@ func (f *follower) finish(tx *engine.Tx, s *store.Session, r foreign.Report, see
 	}
 	return tx.Change(s, func(s *store.Session) {
 		s.Attempt.Running, s.ExitCode = began, r.ExitCode
-		phase := r.Phase
+		end := map[ivoa.SessionPhase]store.Event{
+			ivoa.SessionCompleted: store.EventComplete, ivoa.SessionFailed: store.EventFail, ivoa.SessionCancelled: store.EventCancel,
+		}[r.Phase]
 		if f.uncopied != nil && began != 0 {
 			level := ivoa.LevelWarn
-			if len(r.Output) > 0 && phase == ivoa.SessionCompleted { // it has output, and that is the session's only result
-				level, phase = ivoa.LevelError, ivoa.SessionFailed
+			if len(r.Output) > 0 && end == store.EventComplete { // it has output, and that is the session's only result
+				level, end = ivoa.LevelError, store.EventFail
 			}
 			store.Tell(s, now, level, "the output of {site} is missing or incomplete: {reason}", "site", string(s.Remote.Broker), "reason", f.uncopied.Error())
 		}
@@ -283,7 +286,7 @@ func (f *follower) finish(tx *engine.Tx, s *store.Session, r foreign.Report, see
 			store.Tell(s, now, ivoa.LevelError, "{site} reports that it is {phase}: {reason}",
 				"site", string(s.Remote.Broker), "phase", string(r.Phase), "reason", cmp.Or(r.Complaint, "it doesn't say why"))
 		}
-		store.Advance(s, phase, now)
+		store.Fire(s, end, now)
 	})
 }
 
@@ -297,7 +300,7 @@ func (f *follower) fail(tx *engine.Tx, s *store.Session, until scheduling.Instan
 		s.Remote.Ended = until
 		s.Messages = store.WithoutMessage(s.Messages, silenceTemplate)
 		store.Tell(s, tx.Now(), ivoa.LevelError, template, append(pairs, "site", string(s.Remote.Broker))...)
-		store.Enter(s, ivoa.SessionFailed, tx.Now())
+		store.Fire(s, store.EventFail, tx.Now())
 	})
 }
 

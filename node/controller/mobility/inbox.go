@@ -125,8 +125,10 @@ func (svc *Service) supersede(tx *engine.Tx, s *store.Session, live bool) {
 		svc.sessions.GiveUp(tx, s, superseded)
 		return
 	}
-	s.Custody.Gone, s.Phase = true, ivoa.SessionCancelled
-	tx.Store(func(disk *store.Tx) error { return disk.PutSession(s) })
+	tx.Rewrite(s, func(s *store.Session) {
+		s.Custody.Gone = true
+		store.Fire(s, store.EventMove, tx.Now())
+	})
 }
 
 // close ends a session that the record has closed, and keeps it for those who ask later.
@@ -144,20 +146,20 @@ func (in *inbox) close(ctx context.Context, k *site.Kept) error {
 		if s == nil {
 			s = k.Described
 			s.Plan = s.Plan.StartingAt(s.Created)
-			store.Enter(s, ivoa.SessionAccepted, s.Created)
-			store.Enter(s, ivoa.SessionWaiting, s.Created)
+			store.Note(s, store.Step{At: s.Created, Phase: ivoa.SessionAccepted})
+			store.Note(s, store.Step{At: s.Created, Phase: ivoa.SessionWaiting})
 		}
 		closed := func(s *store.Session) {
-			s.Custody.Gone, s.Custody.Epoch, s.Phase, s.ExitCode, s.Modified = false, k.Epoch, phase, nil, tx.Now()
+			s.Custody.Gone, s.Custody.Epoch, s.ExitCode = false, k.Epoch, nil
 			forgetSuperseded(s)
 			store.Tell(s, tx.Now(), ivoa.LevelInfo, "{reason}", "reason", k.Note)
-			s.Trail = append(s.Trail, store.Step{Seq: uint64(k.Epoch)*store.StepsPerEpoch + 1, At: tx.Now(), Phase: phase})
+			store.Overrule(s, phase, tx.Now())
+			s.Trail[len(s.Trail)-1].Seq = uint64(k.Epoch)*store.StepsPerEpoch + 1
 		}
 		if live {
 			s = tx.Change(s, closed)
 		} else {
-			closed(s)
-			tx.Store(func(disk *store.Tx) error { return disk.PutSession(s) })
+			s = tx.Rewrite(s, closed)
 		}
 		in.End(tx, s)
 	})
@@ -174,7 +176,7 @@ func (in *inbox) dropSurplus(tx *engine.Tx, k *site.Kept, s *store.Session, live
 	if s != nil && !s.Custody.Gone {
 		in.supersede(tx, s, live)
 	}
-	k.Described.Phase = ivoa.SessionCancelled
+	store.ShowAs(k.Described, ivoa.SessionCancelled)
 	in.End(tx, k.Described)
 }
 

@@ -98,19 +98,31 @@ func webhook(events ...string) store.NotifyTarget {
 	return store.NotifyTarget{Via: ivoa.ViaWebhook, To: hook, On: events}
 }
 
-// job leads a new session through some phases, one transaction each.
+// job leads a new session through some phases, one transaction each. A broker's session needs no attempt for that.
 func (w *world) job(user string, target store.NotifyTarget, phases ...ivoa.SessionPhase) identity.UUID {
 	s := &store.Session{
-		ID: w.Mint.New(w.Now()), Name: "<!channel>", Phase: ivoa.SessionOffered, Notify: []store.NotifyTarget{target},
+		ID: w.Mint.New(w.Now()), Name: "<!channel>", Remote: &store.Remote{Broker: w.Name}, Notify: []store.NotifyTarget{target},
 		Owners: accounting.Owners{User: accounting.Party{ID: accounting.OwnerID(user)}},
 	}
+	store.Fire(s, store.EventOffer, w.Now())
 	w.Engine.Decide(func(tx *engine.Tx) { tx.Add(s) })
+	events := map[ivoa.SessionPhase]store.Event{}
+	for _, e := range []store.Event{store.EventReject, store.EventExpire, store.EventWait, store.EventComplete, store.EventFail, store.EventCancel} {
+		events[e.Phase()] = e
+	}
 	for i, phase := range phases {
 		if i > 0 { // an event that came again before the first was sent would be merged with it
 			w.after(time.Second)
 		}
 		w.Engine.Decide(func(tx *engine.Tx) {
-			tx.Change(tx.Session(s.ID), func(s *store.Session) { assert.True(w.t, store.Advance(s, phase, tx.Now())) })
+			tx.Change(tx.Session(s.ID), func(s *store.Session) {
+				if i == 0 && phase != ivoa.SessionRejected && phase != ivoa.SessionExpired {
+					store.Fire(s, store.EventAccept, tx.Now())
+				}
+				if !store.Advance(s, phase, tx.Now()) {
+					store.Fire(s, events[phase], tx.Now())
+				}
+			})
 		})
 	}
 	return s.ID

@@ -239,6 +239,7 @@ func (svc *Service) arrived(s *store.Session, b store.Bringing, asked *ivoa.Exec
 					s.Bringing[i] = b
 				}
 			}
+			store.Fire(s, store.EventRecalled, tx.Now())
 		})
 		if !store.AwaitsData(s) {
 			svc.booking.DataArrived(tx, s)
