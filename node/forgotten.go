@@ -36,7 +36,7 @@ func (b *Broker) endRecorded(ctx context.Context) (err error) {
 				return err
 			}
 			for _, s := range suspects {
-				if !store.Accepted(s) || store.Terminal(s.Phase) {
+				if !s.In(store.Active) {
 					continue
 				}
 				var phase ivoa.SessionPhase
@@ -59,7 +59,7 @@ func (b *Broker) endRecorded(ctx context.Context) (err error) {
 			return
 		}
 		for _, id := range slices.SortedFunc(maps.Keys(ended), store.CompareUUIDs) {
-			if s := tx.Session(id); s != nil && !store.Terminal(s.Phase) { // an array and its runs end each other
+			if s := tx.Session(id); s.In(store.Active) { // an array and its runs end each other
 				b.endAs(tx, s, ended[id], outcomes[id])
 			}
 		}
@@ -91,7 +91,7 @@ func (b *Broker) dropAccepted(tx *engine.Tx, sessions []*store.Session) []*store
 	// A record that can't be read stops the node's start a moment later.
 	_ = b.site.Record.View(context.Background(), func(view accounting.View) error {
 		sessions = slices.DeleteFunc(sessions, func(s *store.Session) bool {
-			if s.Phase != ivoa.SessionOffered || !ledger.WasKept(view, s.ID) {
+			if !s.In(store.StageOffered) || !ledger.WasKept(view, s.ID) {
 				return false
 			}
 			tx.Rewrite(s, func(s *store.Session) {

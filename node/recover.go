@@ -9,7 +9,6 @@ import (
 
 	"starling/accounting"
 	"starling/api/despatch"
-	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/broker/booking"
 	"starling/node/broker/dispatch"
@@ -105,7 +104,7 @@ func (b *Broker) restoreSessions(tx *engine.Tx) error {
 				return nil
 			case store.InProgress(s):
 				reported[s.Attempt.Ref], err = readReported(disk, s)
-			case s.Phase == ivoa.SessionOffered && sets[s.OfferSet] == nil:
+			case s.In(store.StageOffered) && sets[s.OfferSet] == nil:
 				if sets[s.OfferSet], err = disk.OfferSet(s.OfferSet); err == nil && sets[s.OfferSet] == nil {
 					err = fmt.Errorf("job %s has lost its offer set %s", s.ID, s.OfferSet)
 				}

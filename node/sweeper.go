@@ -167,7 +167,7 @@ func (b *Broker) oldSets(after identity.UUID, before scheduling.Instant) (oldSet
 				if s == nil || s.Phase == ivoa.SessionExpired || s.Phase == ivoa.SessionRejected {
 					continue
 				}
-				stale, old.open = false, old.open || s.Phase == ivoa.SessionOffered
+				stale, old.open = false, old.open || s.In(store.StageOffered)
 			}
 			if stale {
 				old.stale = append(old.stale, set)

@@ -150,7 +150,7 @@ func (n *Node) autopsy() {
 func (n *Node) checkLogs() {
 	shim, _ := os.ReadFile(filepath.Join(n.Data, "work", "shim.log"))
 	for _, log := range []string{n.Said(), string(shim)} {
-		for _, bad := range []string{"panic", "a request failed", "fatal error"} {
+		for _, bad := range []string{"panic", "a request failed", "broke an invariant", "fatal error"} {
 			if at := strings.Index(log, bad); at >= 0 {
 				n.t.Errorf("the log says %q:\n%s", bad, log[at:min(len(log), at+2000)])
 			}

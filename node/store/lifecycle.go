@@ -65,7 +65,7 @@ var lifecycle = []transition{
 
 	{Waiting | StageRemote, EventWait, sameStage},
 	{startable, EventHold, StageHeld},
-	{StageHeld, EventRelease, startable},
+	{StageHeld, EventRelease, StageRecalling | StageQueued},
 	{StageRecalling, EventRecalled, StageQueued | StageBooked},
 	{StageQueued, EventBook, StageBooked},
 	{StageQueued, EventPark, StageBooked},

@@ -35,7 +35,7 @@ func (svc *Service) Applicant(tx *engine.Tx, path []string, user string) schedul
 	for _, set := range svc.state(tx).open[user] {
 		var largest scheduling.Resources // only one offer of a set can be accepted
 		for _, id := range set.Offers {
-			if s := tx.Session(id); s != nil && !store.Accepted(s) && !s.Plan.Unreserved {
+			if s := tx.Session(id); s.In(store.StageOffered) && !s.Plan.Unreserved {
 				largest = largest.Max(s.Plan.Resources)
 			}
 		}

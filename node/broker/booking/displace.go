@@ -16,7 +16,7 @@ import (
 func (p *Pool) displace(tx *engine.Tx) {
 	now := tx.Now()
 	for _, id := range p.Timeline.OverCapacity(now) {
-		if s := tx.Session(identity.UUID(id)); s != nil && s.Phase == ivoa.SessionOffered && !postponeOffer(p, tx, s) {
+		if s := tx.Session(identity.UUID(id)); s.In(store.StageOffered) && !postponeOffer(p, tx, s) {
 			p.svc.Withdraw(tx, p.svc.state(tx).sets[s.OfferSet], p, NoRoom)
 		}
 	}
@@ -54,7 +54,7 @@ const NoRoom = "{site} no longer has the capacity for this job"
 func (svc *Service) Withdraw(tx *engine.Tx, set *store.OfferSet, p *Pool, why string) {
 	for _, id := range set.Offers {
 		s := tx.Session(id)
-		if s == nil || s.Phase != ivoa.SessionOffered || s.Plan.Pool != p.ID {
+		if !s.In(store.StageOffered) || s.Plan.Pool != p.ID {
 			continue
 		}
 		svc.withdraw(tx, s, why)

@@ -40,7 +40,7 @@ func (svc *Service) HoldOffers(tx *engine.Tx, set *store.OfferSet, share float64
 func (svc *Service) ReopenSet(tx *engine.Tx, set *store.OfferSet) (full []*Pool) {
 	var offered []*store.Session
 	for _, id := range set.Offers {
-		if s := tx.Session(id); s != nil && s.Phase == ivoa.SessionOffered {
+		if s := tx.Session(id); s.In(store.StageOffered) {
 			offered = append(offered, s)
 		}
 	}
@@ -218,7 +218,7 @@ func (p *Pool) HoldRest(tx *engine.Tx, user string, accepted *store.OfferSet) {
 		}
 		var lost []*store.Session
 		for _, id := range set.Offers {
-			if s := tx.Session(id); s != nil && s.Phase == ivoa.SessionOffered && s.Plan.Pool == p.ID && !s.Plan.Queued {
+			if s := tx.Session(id); s.In(store.StageOffered) && s.Plan.Pool == p.ID && !s.Plan.Queued {
 				if _, _, held := p.Timeline.Group(store.EntryID(id)); !held {
 					lost = append(lost, s)
 				}
@@ -292,7 +292,7 @@ func (svc *Service) OpenSet(tx *engine.Tx, set *store.OfferSet) {
 // ExpireOffer ends an offer that can't begin any more as its user wants.
 func (svc *Service) ExpireOffer(tx *engine.Tx, id identity.UUID) {
 	s := tx.Session(id)
-	if s == nil || s.Phase != ivoa.SessionOffered {
+	if !s.In(store.StageOffered) {
 		return
 	}
 	svc.DropOffer(tx, s, store.EventExpire)
@@ -327,7 +327,7 @@ func (svc *Service) ExpireSet(tx *engine.Tx, id identity.UUID) {
 // expire, and their slots are freed.
 func (svc *Service) CloseOffers(tx *engine.Tx, set *store.OfferSet, but identity.UUID, end store.Event) {
 	for _, id := range set.Offers {
-		if s := tx.Session(id); s != nil && id != but && s.Phase == ivoa.SessionOffered {
+		if s := tx.Session(id); id != but && s.In(store.StageOffered) {
 			svc.DropOffer(tx, s, end)
 		}
 	}
@@ -353,11 +353,7 @@ func (svc *Service) DropOffer(tx *engine.Tx, s *store.Session, end store.Event) 
 	return tx.Change(s, func(s *store.Session) { store.Fire(s, end, tx.Now()) })
 }
 
+// AnyOpen reports whether an offer of a set can still be accepted.
 func (svc *Service) AnyOpen(tx *engine.Tx, set *store.OfferSet) bool {
-	for _, id := range set.Offers {
-		if s := tx.Session(id); s != nil && s.Phase == ivoa.SessionOffered {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(set.Offers, func(id identity.UUID) bool { return tx.Session(id).In(store.StageOffered) })
 }

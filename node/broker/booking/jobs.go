@@ -102,7 +102,7 @@ func (svc *Service) updateRunning(tx *engine.Tx, was, is *store.Session) {
 		return
 	}
 	site.Put(svc.jobOf(tx, is), tx.Now())
-	if was != nil && !store.InProgress(was) && site.Queued(scheduling.Urgent) > 0 { // it can be preempted now
+	if was.In(store.Waiting) && site.Queued(scheduling.Urgent) > 0 { // it can be preempted now
 		svc.serveQueue(tx)
 	}
 }

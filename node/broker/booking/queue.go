@@ -81,7 +81,7 @@ func (svc *Service) Hold(tx *engine.Tx, s *store.Session, by string) (*store.Ses
 
 // Unhold puts a held session back at its place among its owner's queued sessions.
 func (svc *Service) Unhold(tx *engine.Tx, s *store.Session, by string) *store.Session {
-	if !s.Held || !s.In(store.Waiting) {
+	if !s.In(store.StageHeld) {
 		return s
 	}
 	s = tx.Change(s, func(s *store.Session) {
@@ -114,7 +114,7 @@ func mustWait(s *store.Session, verb string) error {
 		return nil
 	}
 	state := string(s.Phase)
-	if store.InProgress(s) && !store.Terminal(s.Phase) {
+	if s.In(store.Executing) {
 		state = "with its executor"
 	}
 	return problem.New(problem.CodeConflict, "only a job that waits can be %s, and this one is %s", verb, state)

@@ -38,7 +38,7 @@ func (svc *Service) count(tx *engine.Tx, s *store.Session) {
 func bookingOf(s *store.Session) policy.Booking {
 	b := policy.Booking{
 		Party:   partyOf(s),
-		Offered: s.Phase == ivoa.SessionOffered, Size: s.Plan.Resources, Slot: store.SlotOf(s.Plan).Window,
+		Offered: s.In(store.StageOffered), Size: s.Plan.Resources, Slot: store.SlotOf(s.Plan).Window,
 	}
 	if s.Times.Done.Count > 0 {
 		b.Past = scheduling.Window{Start: s.Times.Done.First, End: max(s.Times.Done.Ended, s.Times.Done.First.Add(1))}

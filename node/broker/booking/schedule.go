@@ -28,7 +28,7 @@ func (svc *Service) schedule(tx *engine.Tx, state scheduling.State, then applied
 			svc.preempt(tx, was, d.At)
 			continue
 		}
-		if was == nil || !was.In(store.Waiting) { // an earlier decision has ended it, too
+		if !was.In(store.Waiting) { // an earlier decision has ended it, too
 			continue
 		}
 		is := svc.apply(tx, d, was)

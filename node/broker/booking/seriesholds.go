@@ -89,7 +89,7 @@ func (svc *Service) payPatience() time.Duration {
 
 // Unpaid finds a session whose next execution is to be paid for.
 func Unpaid(tx *engine.Tx, id identity.UUID) *store.Session {
-	if s := tx.Session(id); s != nil && s.Times.Unpaid && !store.Terminal(s.Phase) {
+	if s := tx.Session(id); s.In(store.Waiting) && s.Times.Unpaid {
 		return s
 	}
 	return nil

@@ -142,7 +142,7 @@ func (svc *Service) RecallStorage(tx *engine.Tx, caller identity.Caller, req *iv
 // the one given.
 func (svc *Service) StorageUser(tx *engine.Tx, storage, but identity.UUID) *store.Session {
 	for _, s := range tx.Resident() {
-		if s.Phase != ivoa.SessionOffered && s.ID != but &&
+		if !s.In(store.StageOffered) && s.ID != but &&
 			slices.ContainsFunc(s.Storage, func(st store.Storage) bool { return st.Existing && st.ID == storage }) {
 			return s
 		}

@@ -31,7 +31,7 @@ func (svc *Service) drain(tx *engine.Tx, c store.Closure) {
 	}
 	for _, a := range svc.state(tx).attempts {
 		s := tx.Session(a.Session)
-		if !c.Executor.IsZero() && !s.Attempt.RunsOn(c.Executor) || s.Attempt.Stop != "" || s.Phase == ivoa.SessionReleasing {
+		if !c.Executor.IsZero() && !s.Attempt.RunsOn(c.Executor) || !s.In(store.StageRunning) || s.Phase == ivoa.SessionReleasing {
 			continue
 		}
 		tx.Change(s, func(s *store.Session) {

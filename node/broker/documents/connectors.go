@@ -17,7 +17,7 @@ func connectPath(s *store.Session, name string) string {
 
 // Usable reports whether a connector of a session leads anywhere still.
 func Usable(s *store.Session, c store.Connector) bool {
-	return c.Closed == 0 && store.InProgress(s) && !store.Terminal(s.Phase)
+	return c.Closed == 0 && s.In(store.Executing)
 }
 
 // endpoints are a session's connectors to what runs in it.

@@ -28,7 +28,7 @@ func ViewWaiting(s *store.Session, reason string) ivoa.WaitingJob {
 func queueOptions(s *store.Session, operator bool) []ivoa.Option {
 	var values []string
 	switch {
-	case !s.In(store.Waiting) && (store.DeferredOf(s) == nil || store.Terminal(s.Phase)):
+	case !s.In(store.Waiting | store.Unplaced):
 	case s.Held && (operator || !s.HeldByOperator):
 		values = append(values, string(ivoa.QueueRelease))
 	case !s.Held && !s.TimeBound:

@@ -66,7 +66,7 @@ func ViewSession(s *store.Session, request *ivoa.ExecutionRequest) *ivoa.Session
 	view.SharedWith = store.SharedWith(s)
 	view.Kind = ivoa.KindScheduledSession
 	view.Costs, view.Metrics = costs(s.Costs), metrics(s.Metrics)
-	if s.Phase == ivoa.SessionOffered {
+	if s.In(store.StageOffered) {
 		view.Expires = store.Instant(s.Expires)
 	}
 	meta := view.NeedMeta()
@@ -85,23 +85,20 @@ func ViewSession(s *store.Session, request *ivoa.ExecutionRequest) *ivoa.Session
 
 // waiting says how sure the start of an offer or a waiting session is.
 func waiting(s *store.Session) *ivoa.Waiting {
-	if store.DeferredOf(s) != nil && s.Held && !store.Terminal(s.Phase) {
+	if s.In(store.Unplaced|store.Waiting) && s.Held {
 		return &ivoa.Waiting{Start: ivoa.StartEstimated, Reason: ivoa.ReasonHeld}
 	}
-	if s.Deferred != nil && !store.Terminal(s.Phase) {
+	if s.In(store.StageDeferred) {
 		return &ivoa.Waiting{Start: ivoa.StartEstimated, Reason: ivoa.ReasonDependency}
 	}
-	if s.Phase != ivoa.SessionOffered && !s.In(store.Waiting) {
+	if !s.In(store.StageOffered | store.Waiting) {
 		return nil
 	}
 	w := &ivoa.Waiting{Start: ivoa.StartReserved}
 	if s.Plan.Unreserved || slices.ContainsFunc(s.Messages, func(m ivoa.Message) bool { return m.Kind == store.MessageExpected }) {
 		w.Start = ivoa.StartEstimated
 	}
-	switch {
-	case s.Held:
-		w.Reason = ivoa.ReasonHeld
-	case s.Outlook != nil:
+	if s.Outlook != nil {
 		w.Ahead, w.Reason = new(int64(s.Outlook.Ahead)), string(s.Outlook.Reason)
 	}
 	return w

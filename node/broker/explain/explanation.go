@@ -75,7 +75,7 @@ func (svc *Service) kept(m *Material) error {
 func (svc *Service) present(id identity.UUID) (present *Present) {
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		s := tx.Session(id)
-		if s == nil || !s.In(store.Waiting) {
+		if !s.In(store.Waiting) {
 			return
 		}
 		present = &Present{}

@@ -22,7 +22,7 @@ type Stranded struct {
 
 // stranded finds the runs of an array that are at unreachable sites.
 func (svc *Service) stranded(ctx context.Context, s *store.Session) (all []Stranded, err error) {
-	if s.Array == nil || svc.Network == nil || store.Terminal(s.Phase) {
+	if !s.In(store.StageParent) || svc.Network == nil {
 		return nil, nil
 	}
 	for _, run := range s.Array.Running {

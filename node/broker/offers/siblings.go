@@ -3,7 +3,6 @@ package offers
 import (
 	"context"
 
-	"starling/api/ivoa"
 	"starling/federation/fanout"
 	"starling/federation/identity"
 	"starling/node/engine"
@@ -96,7 +95,7 @@ func (svc *Service) keepOnly(tx *engine.Tx, set *store.OfferSet, keep []identity
 		wanted[id] = true
 	}
 	for _, id := range set.Offers {
-		if s := tx.Session(id); s != nil && s.Phase == ivoa.SessionOffered && !wanted[id] {
+		if s := tx.Session(id); s.In(store.StageOffered) && !wanted[id] {
 			svc.booking.DropOffer(tx, s, store.EventReject)
 		}
 	}

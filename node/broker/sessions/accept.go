@@ -63,7 +63,7 @@ func (svc *Service) Update(ctx context.Context, caller identity.Caller, id ident
 	var expired error // the update is refused, but the expiry must be committed
 	err = svc.billing.Funded(ctx, payers, func(f billing.Funds) error {
 		return svc.decided(ctx, caller, permissionFor(phase), id, func(tx *engine.Tx, found *store.Session) (err error) {
-			if found.Phase == ivoa.SessionOffered && tx.Now() >= found.Expires {
+			if found.In(store.StageOffered) && tx.Now() >= found.Expires {
 				svc.booking.ExpireOffer(tx, found.ID)
 				expired = problem.New(problem.CodeConflict, "the offer expired at %s; ask again for new ones", ivoa.FormatInstant(found.Expires.Time()))
 				return nil
@@ -96,7 +96,7 @@ func (svc *Service) payersOf(caller identity.Caller, id identity.UUID, phase ivo
 		return accounting.Owners{}, nil
 	}
 	s, err := svc.latest(caller, toAccept, id)
-	if err != nil || s.Phase != ivoa.SessionOffered {
+	if err != nil || !s.In(store.StageOffered) {
 		return accounting.Owners{}, err
 	}
 	return s.Owners, nil

@@ -65,13 +65,13 @@ const mostAdded = 20
 // mayGrow says why a session can't have more time, whatever there is room for; nil: it can.
 func mayGrow(tx *engine.Tx, s *store.Session, a *dispatch.Attempt) error {
 	switch {
-	case s.Phase == ivoa.SessionOffered:
+	case s.In(store.StageOffered):
 		return problem.New(problem.CodeConflict, "an offer can't be extended; ask for offers of more time")
-	case tx.Session(s.ID) == nil || store.Terminal(s.Phase):
+	case !tx.Session(s.ID).In(store.Active):
 		return problem.New(problem.CodeConflict, "the job has ended, and can't be extended")
-	case s.Remote != nil:
+	case s.In(store.StageRemote):
 		return problem.New(problem.CodeConflict, "the job runs at the broker %s, and the IVOA API can't extend it", s.Remote.Broker)
-	case s.Deferred != nil:
+	case s.In(store.StageDeferred):
 		return errNotPlaced("extended")
 	case s.Array != nil || store.Repeats(s):
 		return problem.New(problem.CodeConflict, "a job that is run several times can't be extended")

@@ -48,7 +48,7 @@ func (svc *Service) changeQueue(ctx context.Context, caller identity.Caller, id 
 	var s *store.Session
 	err := svc.decided(ctx, caller, p, id, func(tx *engine.Tx, found *store.Session) (err error) {
 		did := audit.Event{Caller: caller, Action: p.action, Object: audit.Object("session", found.ID), Rule: audit.RuleOf(caller, string(found.Owners.User.ID), true)}
-		if tx.Session(found.ID) == nil || store.Terminal(found.Phase) {
+		if !tx.Session(found.ID).In(store.StageOffered | store.Active) {
 			return problem.New(problem.CodeConflict, "the job has ended")
 		}
 		if err := svc.mayChangeQueue(did, change.QueueChange, found); err != nil {
@@ -145,7 +145,7 @@ func (svc *Service) changeArray(tx *engine.Tx, s *store.Session, c queueChange) 
 // changeRun holds or releases a run of this site along with its array. A run that an operator has held stays held
 // unless an operator releases it, and one that can't be held goes on.
 func (svc *Service) changeRun(tx *engine.Tx, run store.Run, c queueChange) {
-	if s := tx.Session(run.ID); s != nil && s.In(store.Waiting) && (c.operator || !s.HeldByOperator) {
+	if s := tx.Session(run.ID); s.In(store.Waiting) && (c.operator || !s.HeldByOperator) {
 		_, _ = svc.applyChange(tx, s, c) // a refusal changes nothing
 	}
 }

@@ -69,7 +69,7 @@ func (svc *Service) ending(tx *engine.Tx, id identity.UUID) (*store.Session, *di
 func (svc *Service) GoOnBeyond(ctx context.Context, id identity.UUID, end time.Time) error {
 	return svc.double(ctx, id, func(tx *engine.Tx) *store.Session {
 		s := tx.Session(id)
-		if s == nil || s.OpenEnd == nil || !store.InProgress(s) || store.Terminal(s.Phase) || s.Plan.RunEnd().Add(-1).Time().After(end) {
+		if !s.In(store.Executing) || s.OpenEnd == nil || s.Plan.RunEnd().Add(-1).Time().After(end) {
 			return nil
 		}
 		return s

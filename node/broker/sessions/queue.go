@@ -29,7 +29,7 @@ func bookedReason(s *store.Session, now scheduling.Instant) string {
 
 // tellPlace says where a session that hasn't ended is, and why it waits.
 func tellPlace(view *ivoa.Session, s *store.Session, names map[identity.UUID]string, now scheduling.Instant) {
-	if names == nil || store.Terminal(s.Phase) || s.Phase == ivoa.SessionOffered {
+	if names == nil || !s.In(store.Active) {
 		return
 	}
 	executor, reason := names[s.Plan.Pool], ""

@@ -40,7 +40,7 @@ func (svc *Service) Current(s *store.Session) *store.Session {
 // AsOfNow shows an offer that has expired as EXPIRED, and storage whose time is up
 // as released, even before that is written.
 func (svc *Service) AsOfNow(s *store.Session) *store.Session {
-	if now := svc.Now(); s.Phase == ivoa.SessionOffered && now >= s.Expires {
+	if now := svc.Now(); s.In(store.StageOffered) && now >= s.Expires {
 		expired := *s
 		store.Fire(&expired, store.EventExpire, s.Expires)
 		return &expired

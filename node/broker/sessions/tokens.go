@@ -44,7 +44,7 @@ func (svc *Service) acquire(ctx context.Context, caller identity.Caller, id iden
 		return a, nil
 	}
 	s, err := svc.latest(caller, toAccept, id)
-	if err != nil || s.Phase != ivoa.SessionOffered || svc.Now() >= s.Expires || !svc.needsTokens(s) {
+	if err != nil || !s.In(store.StageOffered) || svc.Now() >= s.Expires || !svc.needsTokens(s) {
 		return a, nil
 	}
 	if caller.Loan != nil { // the ask has found that it covers them

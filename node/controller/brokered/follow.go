@@ -111,7 +111,7 @@ func hasBegun(r foreign.Report) bool {
 func (f *follower) takeOutput(ctx context.Context, b *foreign.Broker, r foreign.Report) (done bool, err error) {
 	var attempt identity.UUID
 	if err := f.Engine.Do(ctx, func(tx *engine.Tx) error {
-		if s := tx.Session(f.id); s != nil && !store.Terminal(s.Phase) {
+		if s := tx.Session(f.id); s.In(store.Active) {
 			if s.Attempt.Ref.IsZero() {
 				s = f.open(tx, s)
 			}

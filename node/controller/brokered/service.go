@@ -51,7 +51,7 @@ func (svc *Service) Changed(tx *engine.Tx, was, is *store.Session) {
 		return
 	}
 	ended := was != nil && !store.Terminal(was.Phase) && store.Terminal(is.Phase)
-	if b := svc.brokers[is.Remote.Broker]; ended && !store.Accepted(is) && b != nil {
+	if b := svc.brokers[is.Remote.Broker]; ended && is.In(store.StageDeclined) && b != nil {
 		tx.OnDurable(func() { b.Release(is.Remote.ID) })
 	}
 	if store.Followed(is) && (was == nil || !store.Accepted(was) || ended) {

@@ -38,7 +38,7 @@ func (svc *Service) Compare(ctx context.Context) error {
 		var live []*store.Session
 		svc.Engine.Decide(func(tx *engine.Tx) {
 			for _, id := range ids {
-				if s := tx.Session(id); s != nil && s.Custody.Kept && store.Accepted(s) && !store.Terminal(s.Phase) {
+				if s := tx.Session(id); s.In(store.Active) && s.Custody.Kept {
 					live = append(live, s)
 				}
 			}
@@ -156,7 +156,7 @@ func (r recorded) replanned(s *store.Session) bool {
 // update makes a session of a restored store agree with the record.
 func (svc *Service) update(tx *engine.Tx, s *store.Session, r recorded) {
 	switch {
-	case s == nil || store.Terminal(s.Phase):
+	case !s.In(store.Active):
 	case r.archived:
 		svc.sessions.GiveUp(tx, s, "it had ended, and its period is closed")
 	case r.started(s) && r.charged:

@@ -42,7 +42,7 @@ type group struct {
 }
 
 func mayMove(s *store.Session) bool {
-	return s != nil && s.Custody.Fixed == "" && s.In(store.Waiting) && !s.Held && !s.Front && len(s.Bringing) == 0
+	return s.In(store.StageQueued|store.StageBooked) && s.Custody.Fixed == "" && !s.Front && len(s.Bringing) == 0
 }
 
 func keyOf(s *store.Session) groupKey {

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"starling/accounting"
-	"starling/api/ivoa"
 	"starling/federation/backoff"
 	"starling/federation/identity"
 	"starling/node/broker/booking"
@@ -47,8 +46,8 @@ func (svc *Service) Changed(tx *engine.Tx, was, is *store.Session) {
 	}
 	svc.waiting.In(tx).update(was, is)
 	switch {
-	case was == nil || is.Custody.Gone || !store.Accepted(is) || store.Terminal(was.Phase):
-	case was.Phase == ivoa.SessionOffered:
+	case !store.ChangedJob(was, is):
+	case was.In(store.StageOffered):
 		svc.Keep(tx, is, svc.booking.OpenSets(tx)[is.OfferSet].Origin)
 	case store.Terminal(is.Phase):
 		svc.End(tx, is)

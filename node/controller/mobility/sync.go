@@ -56,7 +56,7 @@ func (svc *Service) hasRevoked(ctx context.Context) (found bool) {
 		svc.Engine.Decide(func(tx *engine.Tx) {
 			found = slices.ContainsFunc(notices, func(n ledger.Notice) bool {
 				s := tx.Session(n.Session)
-				return s != nil && !store.Terminal(s.Phase) && s.Custody.Epoch < n.Epoch
+				return s.In(store.StageOffered|store.Active) && s.Custody.Epoch < n.Epoch
 			})
 		})
 	}

@@ -28,7 +28,7 @@ const (
 // Changed stores the notifications that a change of a session causes, in the same transaction.
 // A session that was read from the store, has arrived from another site or has left for one causes none.
 func (svc *Service) Changed(tx *engine.Tx, was, is *store.Session) {
-	if len(is.Notify) == 0 || was == nil || is.Custody.Gone || !store.Accepted(is) || store.Terminal(was.Phase) {
+	if len(is.Notify) == 0 || !store.ChangedJob(was, is) {
 		return
 	}
 	if !hasRun(was) && hasRun(is) {

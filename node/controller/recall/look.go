@@ -172,7 +172,7 @@ func (svc *Service) proceed(ctx context.Context, s *store.Session, b store.Bring
 // live does something with a session that hasn't ended meanwhile.
 func (svc *Service) live(s *store.Session, do func(*engine.Tx, *store.Session)) {
 	svc.log(s, svc.Engine.Decide(func(tx *engine.Tx) {
-		if s := tx.Session(s.ID); s != nil && !store.Terminal(s.Phase) {
+		if s := tx.Session(s.ID); s.In(store.Active) {
 			do(tx, s)
 		}
 	}).Wait())

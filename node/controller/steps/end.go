@@ -25,7 +25,7 @@ func (svc *Service) Changed(tx *engine.Tx, was, is *store.Session) {
 	if is.For == nil || was == nil || !store.InProgress(was) {
 		return
 	}
-	if !store.InProgress(is) || store.Terminal(is.Phase) {
+	if !is.In(store.Executing) {
 		svc.end(tx, was.Attempt.Ref)
 	}
 }
@@ -34,7 +34,7 @@ func (svc *Service) Changed(tx *engine.Tx, was, is *store.Session) {
 func (svc *Service) note(tx *engine.Tx, s *store.Session) {
 	live, during := *svc.memory.In(tx), s.Part.During
 	at := slices.Index(live[during], s.ID)
-	switch wanted := store.Accepted(s) && !store.Terminal(s.Phase); {
+	switch wanted := s.In(store.Active); {
 	case wanted && at < 0:
 		live[during] = append(live[during], s.ID)
 	case !wanted && at >= 0:
@@ -47,7 +47,7 @@ func (svc *Service) note(tx *engine.Tx, s *store.Session) {
 // end cancels the steps that an engine has left behind.
 func (svc *Service) end(tx *engine.Tx, attempt identity.UUID) {
 	for _, id := range slices.Clone((*svc.memory.In(tx))[attempt]) {
-		if s := tx.Session(id); s != nil && !store.Terminal(s.Phase) {
+		if s := tx.Session(id); s.In(store.Active) {
 			svc.sessions.CancelPart(tx, s)
 		}
 	}

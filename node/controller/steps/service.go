@@ -151,7 +151,7 @@ const (
 func (svc *Service) Refused(run identity.Run, name, reason string) {
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		s := tx.Session(run.Session)
-		if s == nil || s.Attempt.Ref != run.Attempt || store.Terminal(s.Phase) {
+		if !s.In(store.Active) || s.Attempt.Ref != run.Attempt {
 			return
 		}
 		tx.Change(s, func(s *store.Session) {
@@ -225,7 +225,7 @@ func beginsLate(err error) bool {
 func (svc *Service) endOf(run identity.Run) (end time.Time, err error) {
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		s := tx.Session(run.Session)
-		if err = errEnded; s != nil && s.Attempt.Ref == run.Attempt && store.InProgress(s) && !store.Terminal(s.Phase) {
+		if err = errEnded; s.In(store.Executing) && s.Attempt.Ref == run.Attempt {
 			end, err = s.Plan.RunEnd().Add(-1).Time(), nil
 		}
 	})
