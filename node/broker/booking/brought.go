@@ -4,8 +4,10 @@ import (
 	"strconv"
 
 	"starling/api/ivoa"
+	"starling/node/broker/documents"
 	"starling/node/engine"
 	"starling/node/store"
+	"starling/scheduling"
 )
 
 // delayForData books a session for later whose data are still on their way.
@@ -18,7 +20,7 @@ func (svc *Service) delayForData(tx *engine.Tx, s *store.Session) *store.Session
 		return s
 	}
 	return tx.Change(s, func(s *store.Session) {
-		store.Retell(s, now, ivoa.LevelInfo, "its data are still on their way: the start moves to {start}", "start", ivoa.FormatInstant(s.Plan.RunStart().Time()))
+		store.Retell(s, now, ivoa.LevelInfo, documents.Sentence(scheduling.NoData, documents.Usual), "start", startOf(s))
 	})
 }
 
@@ -34,7 +36,7 @@ func (svc *Service) DataArrived(tx *engine.Tx, s *store.Session) {
 		return
 	}
 	tx.Change(s, func(s *store.Session) {
-		store.Tell(s, now, ivoa.LevelInfo, "its data are here: the start is {start}", "start", ivoa.FormatInstant(s.Plan.RunStart().Time()))
+		store.Tell(s, now, ivoa.LevelInfo, "its data are here: the start is {start}", "start", startOf(s))
 	})
 }
 

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"starling/api/ivoa"
+	"starling/node/broker/documents"
 	"starling/node/engine"
 	"starling/node/store"
 	"starling/scheduling"
@@ -11,30 +12,22 @@ import (
 
 // explain tells the user why the scheduler moved a session, where the cause calls for it.
 func (svc *Service) explain(tx *engine.Tx, d scheduling.Decision, was, s *store.Session) *store.Session {
-	now := tx.Now()
+	now, variant := tx.Now(), documents.Usual
+	if d.Action == scheduling.Enqueue {
+		variant = documents.Requeued
+	}
 	switch {
-	case d.Cause == scheduling.Overtaken:
+	case d.Cause == scheduling.Overtaken, d.Cause == scheduling.ExecutorCame:
 		return tx.Change(s, func(s *store.Session) {
-			store.Tell(s, now, ivoa.LevelInfo, "other jobs have overtaken this one for a day, so its start is now reserved: {start}", "start", startOf(s))
+			store.Tell(s, now, ivoa.LevelInfo, documents.Sentence(d.Cause, variant), "start", startOf(s))
 		})
-	case d.Cause == scheduling.ExecutorCame && d.Action == scheduling.Enqueue:
-		return tx.Change(s, func(s *store.Session) {
-			store.Tell(s, now, ivoa.LevelInfo, "an executor that can run this has connected: it is back in the queue")
-		})
-	case d.Cause == scheduling.PoolShrank && d.Action == scheduling.Enqueue:
-		return tx.Change(s, func(s *store.Session) {
-			store.Retell(s, now, ivoa.LevelWarn, "the executor has less than was booked, or works at other times: this is back in the queue")
-		})
-	case d.Cause == scheduling.ExecutorCame:
-		return tx.Change(s, func(s *store.Session) {
-			store.Tell(s, now, ivoa.LevelInfo, "an executor that can run this has connected: the start is {start}", "start", startOf(s))
-		})
-	case d.Cause == scheduling.PoolShrank && s.Plan.Start > max(now, was.Plan.Start):
-		why := "the executor has less than was booked, or works at other times: the start moves to {start}"
-		if svc.state(tx).pools[was.Plan.Pool].Shared() {
-			why = "others use the machines for longer than was expected: the start moves to {start}"
+	case d.Cause == scheduling.PoolShrank && (variant == documents.Requeued || s.Plan.Start > max(now, was.Plan.Start)):
+		if variant == documents.Usual && svc.state(tx).pools[was.Plan.Pool].Shared() {
+			variant = documents.SharedPool
 		}
-		return tx.Change(s, func(s *store.Session) { store.Retell(s, now, ivoa.LevelWarn, why, "start", startOf(s)) })
+		return tx.Change(s, func(s *store.Session) {
+			store.Retell(s, now, ivoa.LevelWarn, documents.Sentence(d.Cause, variant), "start", startOf(s))
+		})
 	case d.Cause == scheduling.MadeWay && s.Plan.Start > was.Plan.Start:
 		return tx.Change(s, func(s *store.Session) {
 			// Replace the general reason that setSlot noted.

@@ -6,6 +6,7 @@ import (
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
+	"starling/node/broker/documents"
 	"starling/node/engine"
 	"starling/node/store"
 	"starling/scheduling"
@@ -143,7 +144,7 @@ func (svc *Service) vacate(tx *engine.Tx, state scheduling.State, why string) {
 	plan := svc.schedule(tx, state, func(d scheduling.Decision, was, is *store.Session) {
 		if d.Cause == scheduling.ExecutorLeft && is.Plan.Start > max(now, was.Plan.Start).Add(scheduling.Soon) {
 			tx.Change(is, func(s *store.Session) {
-				store.Tell(s, now, ivoa.LevelWarn, why+": another takes this over, and the start moves to {start}", "start", startOf(s))
+				store.Tell(s, now, ivoa.LevelWarn, why+": "+documents.Sentence(d.Cause, documents.Usual), "start", startOf(s))
 			})
 		}
 	})

@@ -7,6 +7,7 @@ import (
 
 	"starling/accounting"
 	"starling/api/ivoa"
+	"starling/node/broker/documents"
 	"starling/node/store"
 	"starling/scheduling"
 )
@@ -41,7 +42,7 @@ func (t *teller) queued(c *Chapter, last bool) {
 	for _, w := range t.waits(scheduling.Instant(c.From).Add(1), t.end(c)) {
 		if w.Cause == store.Queued {
 			t.inQueue(seconds(w.At.Sub(w.From)), w.Why)
-			template, pairs := said("it waited in the queue of a batch system for {time}", w.Why, "time", span(seconds(w.At.Sub(w.From))))
+			template, pairs := said(documents.Sentence(store.Queued, documents.Usual), w.Why, "time", span(seconds(w.At.Sub(w.From))))
 			t.add(c, w.At, kindWait, template, pairs...)
 		}
 	}
@@ -50,7 +51,7 @@ func (t *teller) queued(c *Chapter, last bool) {
 		return
 	}
 	t.inQueue(seconds(t.Now.Sub(a.Queued)), a.Why)
-	template, pairs := said("it has waited in the queue of a batch system for {time}", a.Why, "time", span(seconds(t.Now.Sub(a.Queued))))
+	template, pairs := said(documents.Sentence(store.Queued, documents.Ongoing), a.Why, "time", span(seconds(t.Now.Sub(a.Queued))))
 	if a.Begins > t.Now {
 		template, pairs = template+"; it is expected to begin at {start}", append(pairs, "start", instant(a.Begins))
 	}
@@ -105,24 +106,19 @@ func (t *teller) waited(c *Chapter, last, began bool) {
 	from, until := scheduling.Instant(c.From), t.end(c)
 	var plan scheduling.Instant
 	for _, w := range t.waits(from, until) {
-		if w.Cause == store.Queued { // that was after its despatch
+		switch w.Cause {
+		case store.Queued: // that was after its despatch
 			continue
-		}
-		if w.Cause == store.After {
-			t.add(c, w.At, kindWait, "it was to begin after job {session}, which ended {time} later", "session", w.Why, "time", span(seconds(w.At.Sub(w.From))))
-			continue
-		}
-		if w.Cause == store.Nobody || w.Cause == store.Crowded || w.Cause == store.Unpaid {
+		case store.After:
+		case store.Nobody, store.Crowded, store.Unpaid:
 			if w.At.Sub(w.From) < scheduling.Second { // it took a moment
 				continue
 			}
-			template, pairs := late(w)
-			t.add(c, w.At, kindWait, template, pairs...)
-			continue
+		default:
+			plan = w.Until
 		}
 		template, pairs := because(w)
 		t.add(c, w.At, kindWait, template, pairs...)
-		plan = w.Until
 	}
 	begun := until.Add(t.preparing())
 	if plan > 0 && began && begun.Add(scheduling.Second) < plan {
@@ -131,11 +127,11 @@ func (t *teller) waited(c *Chapter, last, began bool) {
 	if last && t.Session != nil && store.DeferredOf(t.Session) != nil {
 		d := store.DeferredOf(t.Session)
 		for _, before := range d.After {
-			template := "it begins when job {session} is completed"
+			variant := documents.Usual
 			if slices.Contains(d.AfterAny, before) {
-				template = "it begins when job {session} has ended"
+				variant = documents.AnyEnd
 			}
-			t.add(c, until, kindWait, template, "session", before.String())
+			t.add(c, until, kindWait, documents.Sentence(ivoa.ReasonDependency, variant), "session", before.String())
 		}
 	}
 	if last && t.Present != nil {
@@ -156,49 +152,22 @@ func (t *teller) waits(from, until scheduling.Instant) (list []store.Wait) {
 	return list
 }
 
-// because is why a start was booked for when it was.
+// because puts a stored wait into words.
 func because(w store.Wait) (template string, pairs []string) {
-	template, pairs = "its start was booked for {start}: ", []string{"start", instant(w.Until)}
-	switch w.Cause {
-	case store.Wanted:
-		return template + "the request, or the price that was offered, lets it begin no earlier", pairs
-	case store.Brought:
-		return template + "its data have to be copied to the site first", pairs
-	case store.Chosen:
-		return template + "the accepted offer starts later, at a lower price or with more resources", pairs
-	case store.Closed:
-		return template + "its executor doesn't work before", pairs
-	case store.Taken:
-		pairs = append(pairs, "resources", enumerate(w.Lacks))
-		switch {
-		case w.More:
-			return template + "more than {count} jobs and open offers were ahead of it, and had the {resources}", append(pairs, "count", count(w.Others))
-		case w.Others == 1:
-			return template + "another job or open offer was ahead of it, and had the {resources}", pairs
-		case w.Others > 1:
-			return template + "{count} jobs and open offers were ahead of it, and had the {resources}", append(pairs, "count", count(w.Others))
+	variant := documents.Counted(w.Others)
+	if w.More {
+		variant = documents.MoreJobs
+	}
+	template = documents.Sentence(w.Cause, variant)
+	for _, pair := range [][]string{
+		{"start", instant(w.Until)}, {"due", instant(w.From)}, {"time", span(seconds(w.At.Sub(w.From)))},
+		{"count", count(w.Others)}, {"resources", enumerate(w.Lacks)}, {"session", w.Why},
+	} {
+		if strings.Contains(template, "{"+pair[0]+"}") {
+			pairs = append(pairs, pair...)
 		}
-		return template + "until then the site was short of {resources}", pairs
-	case store.Behind:
-		return agreeing(w.Others, "{count} job was", "{count} jobs were") + " ahead of it in the queue when it was accepted", []string{"count", count(w.Others)}
-	case store.Gave:
-		return "its start moved to {start}: a job that was to begin before it was late, and came first", pairs
-	case store.Moved:
-		return "its start moved to {start}", pairs
 	}
-	return template + "nothing earlier was free when it was offered", pairs
-}
-
-// late is why a session that was due wasn't despatched then.
-func late(w store.Wait) (template string, pairs []string) {
-	template, pairs = "it was due at {due}, and ", []string{"due", instant(w.From), "time", span(seconds(w.At.Sub(w.From)))}
-	switch w.Cause {
-	case store.Crowded:
-		return template + "the job before it took {time} longer", pairs
-	case store.Unpaid:
-		return template + "its cost was held {time} later", pairs
-	}
-	return template + "for {time} no executor that can run it asked for work", pairs
+	return template, pairs
 }
 
 // present says what a session waits for now.
@@ -210,7 +179,7 @@ func (t *teller) present(c *Chapter) {
 		template, pairs := t.outlook()
 		t.add(c, t.Now, kindWait, template, pairs...)
 	case s.Times.Unpaid:
-		t.add(c, t.Now, kindWait, "it waits until the cost of its next execution is held")
+		t.add(c, t.Now, kindWait, documents.Sentence(store.Unpaid, documents.Ongoing))
 	case s.Plan.Start > t.Now:
 		t.add(c, t.Now, kindEvent, "it is expected to begin at {start}, in {time}", "start", instant(start), "time", span(seconds(start.Sub(t.Now))))
 	default:
@@ -236,22 +205,11 @@ func (t *teller) present(c *Chapter) {
 // outlook says where a queued session stands today.
 func (t *teller) outlook() (template string, pairs []string) {
 	o, start := t.Session.Outlook, t.Session.Plan.RunStart()
-	switch o.Reason {
-	case scheduling.OnHold:
-		return "it is held; `starling release {session}` lets it start", []string{"session", t.Session.ID.String()}
-	case scheduling.NoCapacity:
-		template = "it is next in the queue, and waits for free resources"
-	case scheduling.TooEarly:
-		template = "its earliest start hasn't come"
-	case scheduling.CoresKept:
-		template = "the free cores are kept for short jobs"
-	case scheduling.NoExecutor:
-		template = "no executor that can run it is connected"
-	default:
-		template = agreeing(o.Ahead, "{count} job is", "{count} jobs are") + " ahead of yours"
+	template = documents.Sentence(o.Reason, documents.Counted(o.Ahead))
+	if o.Reason == scheduling.OnHold {
+		return template, []string{"session", t.Session.ID.String()}
 	}
-	return template + "; the estimated start is {start}, in {time}",
-		[]string{"count", count(o.Ahead), "start", instant(start), "time", span(seconds(start.Sub(t.Now)))}
+	return template, []string{"count", count(o.Ahead), "start", instant(start), "time", span(seconds(start.Sub(t.Now)))}
 }
 
 // agreeing is the template whose words agree with a number.

@@ -5,16 +5,10 @@ import (
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
+	"starling/node/broker/documents"
 	"starling/node/store"
 	"starling/scheduling"
 )
-
-// whyWaits is a session's reason for waiting in a word or two, for a column.
-var whyWaits = map[store.Cause]string{
-	store.Wanted: "as asked", store.Chosen: "as chosen", store.Taken: "resources", store.Closed: "executor closed",
-	store.Offered: "resources", store.Gave: "behind a late one", store.Moved: "moved", store.Nobody: "no executor",
-	store.Crowded: "resources", store.Unpaid: "funds", store.Queued: "in a queue", store.Behind: "resources",
-}
 
 // bookedReason says why a session with a slot hasn't started.
 func bookedReason(s *store.Session, now scheduling.Instant) string {
@@ -22,9 +16,9 @@ func bookedReason(s *store.Session, now scheduling.Instant) string {
 	case s.Plan.Start <= now:
 		return "due"
 	case len(s.Waited) == 0:
-		return "resources"
+		return string(scheduling.NoCapacity)
 	}
-	return cmp.Or(whyWaits[s.Waited[len(s.Waited)-1].Cause], "resources")
+	return documents.Brief(s.Waited[len(s.Waited)-1].Cause)
 }
 
 // tellPlace says where a session that hasn't ended is, and why it waits.
@@ -33,20 +27,21 @@ func tellPlace(view *ivoa.Session, s *store.Session, names map[identity.UUID]str
 		return
 	}
 	executor, reason := names[s.Plan.Pool], ""
-	if s.Remote != nil {
+	switch {
+	case s.In(store.StageRemote):
 		executor = s.Remote.Reporter()
-	} else if d := store.DeferredOf(s); d != nil { // the runs of an array wait each for reasons of its own
-		if len(d.After) > 0 {
+	case s.In(store.Unplaced): // the runs of an array wait each for reasons of its own
+		if len(store.DeferredOf(s).After) > 0 {
 			reason = ivoa.ReasonDependency
 		}
-	} else if store.InProgress(s) {
+	case s.In(store.Executing):
 		executor = names[s.Attempt.Executor]
 		if s.Attempt.Queued != 0 {
-			reason = cmp.Or(s.Attempt.Why, "in a queue")
+			reason = cmp.Or(s.Attempt.Why, documents.Brief(store.Queued))
 		}
-	} else if s.Outlook != nil {
+	case s.Outlook != nil:
 		reason = string(s.Outlook.Reason)
-	} else {
+	default:
 		reason = bookedReason(s, now)
 	}
 	values := []string{"user", string(s.Owners.User.ID), "executor", executor, "reason", reason}
