@@ -37,11 +37,10 @@ const (
 var errNowhere = errors.New("it has not given their URLs yet")
 
 // look does what is due for a session: one at a time, since tokens may be replaced each time.
-func (svc *Service) look(ctx context.Context, id identity.UUID) {
-	defer svc.claims.Claim("", id.String())()
+func (svc *Service) look(ctx context.Context, id identity.UUID) error {
 	s := svc.session(id)
 	if s == nil {
-		return
+		return nil
 	}
 	as := svc.tokensOf(s)
 	for _, b := range s.Bringing {
@@ -59,10 +58,11 @@ func (svc *Service) look(ctx context.Context, id identity.UUID) {
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		if s := tx.Session(id); s != nil && ctx.Err() == nil {
 			if at := next(s); at > 0 || store.Terminal(s.Phase) && len(s.Bringing) > 0 {
-				svc.due(tx, id, max(at, tx.Now().Add(1)))
+				svc.worker.AddAfter(id, max(at.Sub(tx.Now()), 1).Duration())
 			}
 		}
 	})
+	return nil
 }
 
 // session is one as it is stored, if something is to be brought for it.

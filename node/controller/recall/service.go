@@ -2,7 +2,6 @@ package recall
 
 import (
 	"context"
-	"sync"
 
 	"starling/federation/identity"
 	"starling/node/broker/booking"
@@ -10,6 +9,7 @@ import (
 	"starling/node/engine"
 	"starling/node/site"
 	"starling/node/store"
+	"starling/node/worker"
 	"starling/scheduling"
 )
 
@@ -18,13 +18,15 @@ type Service struct {
 	*site.Node
 	booking  *booking.Service
 	dispatch *dispatch.Service
-	queue    *engine.Queue
+	worker   *worker.Worker[identity.UUID]
 	claims   site.Claims
 }
 
 // New returns a service. Run does its work.
 func New(node *site.Node, b *booking.Service, d *dispatch.Service) *Service {
-	return &Service{Node: node, booking: b, dispatch: d, queue: engine.NewQueue()}
+	svc := &Service{Node: node, booking: b, dispatch: d}
+	svc.worker = worker.New(svc.look, worker.Options[identity.UUID]{Name: "recall", Metrics: node.Metrics, MaxCalls: maxCalls})
+	return svc
 }
 
 // Changed begins to have a session's data brought when it is accepted, or read from the store, and
@@ -41,7 +43,7 @@ func (svc *Service) Changed(tx *engine.Tx, was, is *store.Session) {
 	if ended {
 		at = tx.Now()
 	}
-	tx.OnDurable(func() { svc.Engine.Decide(func(tx *engine.Tx) { svc.due(tx, is.ID, at) }) })
+	tx.OnDurable(func() { svc.worker.AddAfter(is.ID, at.Sub(svc.Now()).Duration()) })
 }
 
 // next is when something is to be done for a session next.
@@ -59,43 +61,8 @@ func next(s *store.Session) (at scheduling.Instant) {
 	return at
 }
 
-// due looks after a session from a time on.
-func (svc *Service) due(tx *engine.Tx, id identity.UUID, at scheduling.Instant) {
-	if at <= tx.Now() {
-		svc.queue.Add(id)
-		return
-	}
-	tx.At(at, func(tx *engine.Tx) {
-		if tx.Session(id) != nil {
-			svc.queue.Add(id)
-		}
-	})
-}
-
-// atOnce is of how many sessions the services are asked at a time.
-const atOnce = 16
+// maxCalls is for how many sessions the services are called at a time.
+const maxCalls = 16
 
 // Run asks services, until ctx ends.
-func (svc *Service) Run(ctx context.Context) {
-	places := make(chan struct{}, atOnce)
-	var working sync.WaitGroup
-	defer working.Wait()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-svc.queue.Wake:
-		}
-		for _, id := range svc.queue.Take() {
-			working.Go(func() {
-				select {
-				case places <- struct{}{}:
-				case <-ctx.Done():
-					return
-				}
-				defer func() { <-places }()
-				svc.look(ctx, id)
-			})
-		}
-	}
-}
+func (svc *Service) Run(ctx context.Context) { svc.worker.Run(ctx) }
