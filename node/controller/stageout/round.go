@@ -31,20 +31,25 @@ const (
 	longest  = 5 * scheduling.Minute
 )
 
-// try sends what is left of a session's results, and decides what follows.
-func (svc *Service) try(ctx context.Context, id identity.UUID) {
+// try sends what is left of a session's results, and decides what follows. It returns no error, since
+// the back-off is stored with the session.
+func (svc *Service) try(ctx context.Context, k key) error {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	r := &round{stop}
+	id, r := k.session, &round{stop}
 	var s *store.Session
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		rounds := *svc.memory.In(tx)
-		if found := tx.Session(id); found != nil && found.Delivery != nil && rounds[id] == nil {
+		switch found := tx.Session(id); {
+		case found == nil || found.Delivery == nil || rounds[id] != nil:
+		case found.Delivery.Next > tx.Now():
+			svc.schedule(found)
+		default:
 			s, rounds[id] = found, r
 		}
 	})
 	if s == nil {
-		return
+		return nil
 	}
 	err := svc.send(ctx, s, r)
 	svc.Engine.Decide(func(tx *engine.Tx) {
@@ -56,6 +61,7 @@ func (svc *Service) try(ctx context.Context, id identity.UUID) {
 			svc.settle(tx, s, err)
 		}
 	})
+	return nil
 }
 
 // send sends the results that haven't been tried yet.
@@ -200,7 +206,7 @@ func (svc *Service) settle(tx *engine.Tx, s *store.Session, err error) {
 		}
 		d.Next = now.Add(pause)
 	})
-	svc.due(tx, s.ID, s.Delivery.Next)
+	svc.schedule(s)
 }
 
 const (

@@ -3,7 +3,6 @@ package stageout
 import (
 	"context"
 	"net/http"
-	"sync"
 
 	"starling/accounting"
 	"starling/federation/identity"
@@ -16,7 +15,7 @@ import (
 	"starling/node/record"
 	"starling/node/site"
 	"starling/node/store"
-	"starling/scheduling"
+	"starling/node/worker"
 )
 
 // Service sends the results of this node's sessions, and takes those that other nodes send to
@@ -30,8 +29,14 @@ type Service struct {
 	sessions *sessions.Service
 	stores   *filestore.Service
 	client   *http.Client
-	queue    *engine.Queue
+	worker   *worker.Worker[key]
 	memory   engine.State[map[identity.UUID]*round]
+}
+
+// key is a session with results to send.
+type key struct {
+	session identity.UUID
+	user    accounting.OwnerID
 }
 
 // round is one try to send what is left of a session's results.
@@ -39,10 +44,16 @@ type round struct{ stop context.CancelFunc }
 
 // New returns a service. Run does its work.
 func New(node *site.Node, billing *billing.Service, booking *booking.Service, dispatch *dispatch.Service, record *record.Service, sessions *sessions.Service, stores *filestore.Service) *Service {
-	return &Service{
+	svc := &Service{
 		Node: node, billing: billing, booking: booking, dispatch: dispatch, record: record, sessions: sessions, stores: stores,
-		client: client(node.Outbound), queue: engine.NewQueue(),
+		client: client(node.Outbound),
 	}
+	svc.worker = worker.New(svc.try, worker.Options[key]{
+		Name: "stageout", Metrics: node.Metrics, MaxCalls: max(1, node.Results.AtOnce),
+		// One user's servers may be slow, and others must not wait for them.
+		MaxPerGroup: max(1, node.Results.AtOnce/4), Group: func(k key) string { return string(k.user) },
+	})
+	return svc
 }
 
 // Reset ends all rounds, before the sessions are read anew.
@@ -59,10 +70,8 @@ func (svc *Service) Reset(tx *engine.Tx) {
 func (svc *Service) Changed(tx *engine.Tx, was, is *store.Session) {
 	before, after := was != nil && was.Delivery != nil, is.Delivery != nil
 	switch {
-	case after && before && is.Delivery.Next < was.Delivery.Next: // somebody doesn't want to wait
-		tx.OnDurable(func() { svc.queue.Add(is.ID) })
-	case after && !before:
-		tx.OnDurable(func() { svc.Engine.Decide(func(tx *engine.Tx) { svc.due(tx, is.ID, is.Delivery.Next) }) })
+	case after && (!before || is.Delivery.Next < was.Delivery.Next): // it is new, or somebody doesn't want to wait
+		tx.OnDurable(func() { svc.schedule(is) })
 	case before && !after:
 		if r := (*svc.memory.In(tx))[is.ID]; r != nil {
 			r.stop()
@@ -71,40 +80,14 @@ func (svc *Service) Changed(tx *engine.Tx, was, is *store.Session) {
 	}
 }
 
-// due has a session's results sent from a time on.
-func (svc *Service) due(tx *engine.Tx, id identity.UUID, at scheduling.Instant) {
-	if at <= tx.Now() {
-		svc.queue.Add(id)
-		return
-	}
-	tx.At(at, func(tx *engine.Tx) {
-		if s := tx.Session(id); s != nil && s.Delivery != nil && s.Delivery.Next == at {
-			svc.queue.Add(id)
-		}
-	})
+// schedule asks for a session's next round.
+func (svc *Service) schedule(s *store.Session) {
+	svc.worker.AddAfter(key{s.ID, s.Owners.User.ID}, s.Delivery.Next.Sub(svc.Now()).Duration())
 }
 
 // Run sends what is due, the results of so many sessions at a time as the site lets it, until
 // ctx ends.
 func (svc *Service) Run(ctx context.Context) {
 	defer svc.client.CloseIdleConnections()
-	places := newPlaces(svc.Results.AtOnce)
-	var working sync.WaitGroup
-	defer working.Wait()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-svc.queue.Wake:
-		}
-		for _, id := range svc.queue.Take() {
-			var user accounting.OwnerID
-			svc.Engine.Decide(func(tx *engine.Tx) {
-				if s := tx.Session(id); s != nil {
-					user = s.Owners.User.ID
-				}
-			})
-			working.Go(func() { places.with(ctx, user, func() { svc.try(ctx, id) }) })
-		}
-	}
+	svc.worker.Run(ctx)
 }
