@@ -8,11 +8,11 @@ import (
 	"time"
 
 	"starling/api/ivoa"
-	"starling/federation/backoff"
 	"starling/federation/identity"
 	"starling/federation/text"
 	"starling/node/engine"
 	"starling/node/foreign"
+	"starling/node/problem"
 	"starling/node/store"
 	"starling/scheduling"
 )
@@ -33,52 +33,46 @@ const (
 type follower struct {
 	*Service
 	id        identity.UUID
+	phase     ivoa.SessionPhase
+	changed   scheduling.Instant // when that phase was first seen
 	heard     scheduling.Instant // the broker's last answer about it, or this node's start
 	doubted   scheduling.Instant // see doubtEnds
 	uncopied  error              // why the copy of its output is incomplete
 	copyTries int                // of the last of its output
 }
 
-// run compares the session with the broker's until both have ended. It acts only on what is durable.
-func (f *follower) run(ctx context.Context, wake <-chan struct{}) {
-	var phase ivoa.SessionPhase
-	changed := f.Now()
-	for {
-		s, err := f.SessionOf(f.id)
-		if err == nil && !store.Followed(s) {
-			return
-		}
-		if err == nil {
-			if s.Phase != phase {
-				phase, changed = s.Phase, f.Now()
-			}
-			err = f.round(ctx, s)
-		}
-		if err != nil && ctx.Err() == nil {
-			f.Log.ErrorContext(ctx, "a session at another broker can't be followed", "session", f.id.String(), "error", err)
-		}
-		if !backoff.SleepOrWake(ctx, min(max(minPoll, f.Now().Sub(changed).Duration()/5), maxPoll), wake) {
-			return
-		}
+// follow compares a session with the broker's, and asks for another call until both have ended. It acts only on what is durable.
+func (svc *Service) follow(ctx context.Context, k key) error {
+	s, err := svc.SessionOf(k.session)
+	if problem.Is(err, problem.CodeNotFound) || err == nil && !store.Followed(s) {
+		svc.followers.Delete(k.session)
+		return nil
 	}
+	if err == nil {
+		known, _ := svc.followers.LoadOrStore(s.ID, &follower{Service: svc, id: s.ID, heard: svc.Now()})
+		f := known.(*follower)
+		if s.Phase != f.phase {
+			f.phase, f.changed = s.Phase, svc.Now()
+		}
+		err = f.round(ctx, s)
+		svc.worker.AddAfter(k, min(max(minPoll, svc.Now().Sub(f.changed).Duration()/5), maxPoll))
+	}
+	if err != nil && ctx.Err() == nil {
+		svc.Log.ErrorContext(ctx, "a session at another broker can't be followed", "session", k.session.String(), "error", err)
+	}
+	return err
 }
 
 // round asks the broker once, and stores what follows from its answer.
 func (f *follower) round(ctx context.Context, s *store.Session) error {
 	r, failure := foreign.Report{}, errors.New("this node's configuration no longer lists it")
 	if b := f.brokers[s.Remote.Broker]; b != nil {
-		select {
-		case b.calls <- struct{}{}:
-			defer func() { <-b.calls }()
-		case <-ctx.Done():
-			return nil
-		}
-		if r, failure = align(ctx, b.Broker, s); failure == nil && hasBegun(r) && !store.Terminal(s.Phase) {
-			if done, err := f.takeOutput(ctx, b.Broker, r); !done {
+		if r, failure = align(ctx, b, s); failure == nil && hasBegun(r) && !store.Terminal(s.Phase) {
+			if done, err := f.takeOutput(ctx, b, r); !done {
 				return err
 			}
 		} else if failure == nil && !s.Attempt.Ref.IsZero() && store.Terminal(r.Phase) {
-			_ = f.copyOutput(ctx, b.Broker, s.Attempt.Ref, r) // the last lines of a program that was stopped, if they can be had
+			_ = f.copyOutput(ctx, b, s.Attempt.Ref, r) // the last lines of a program that was stopped, if they can be had
 		}
 	}
 	if ctx.Err() != nil {

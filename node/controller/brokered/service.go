@@ -10,12 +10,14 @@ import (
 	"context"
 	"sync"
 
+	"starling/federation/backoff"
 	"starling/federation/identity"
 	"starling/node/billing"
 	"starling/node/engine"
 	"starling/node/foreign"
 	"starling/node/site"
 	"starling/node/store"
+	"starling/node/worker"
 )
 
 // maxCalls is how many sessions of one broker are looked after at the same time.
@@ -24,22 +26,27 @@ const maxCalls = 8
 // Service follows remote sessions.
 type Service struct {
 	*site.Node
-	billing *billing.Service
-	brokers map[identity.NodeName]*broker
-	queue   *engine.Queue
+	billing   *billing.Service
+	brokers   map[identity.NodeName]*foreign.Broker
+	worker    *worker.Worker[key]
+	followers sync.Map // by session id
 }
 
-// broker is a configured broker, with a semaphore of its own so that a slow one delays no other.
-type broker struct {
-	*foreign.Broker
-	calls chan struct{}
+// key is a session at a broker. Each broker has its own limit, so that a slow one delays no other.
+type key struct {
+	session identity.UUID
+	broker  identity.NodeName
 }
 
 // New returns a service.
 func New(node *site.Node, billing *billing.Service) *Service {
-	svc := &Service{Node: node, billing: billing, brokers: map[identity.NodeName]*broker{}, queue: engine.NewQueue()}
+	svc := &Service{Node: node, billing: billing, brokers: map[identity.NodeName]*foreign.Broker{}}
+	svc.worker = worker.New(svc.follow, worker.Options[key]{
+		Name: "brokered", Metrics: node.Metrics, Retry: backoff.Backoff{Min: minPoll, Max: maxPoll},
+		MaxPerGroup: maxCalls, Group: func(k key) string { return string(k.broker) },
+	})
 	for _, b := range node.Brokers {
-		svc.brokers[b.Name] = &broker{Broker: b, calls: make(chan struct{}, maxCalls)}
+		svc.brokers[b.Name] = b
 	}
 	return svc
 }
@@ -55,7 +62,7 @@ func (svc *Service) Changed(tx *engine.Tx, was, is *store.Session) {
 		tx.OnDurable(func() { b.Release(is.Remote.ID) })
 	}
 	if store.Followed(is) && (was == nil || !store.Accepted(was) || ended) {
-		tx.OnDurable(func() { svc.queue.Add(is.ID) })
+		tx.OnDurable(func() { svc.worker.Add(key{is.ID, is.Remote.Broker}) })
 	}
 	if ended && store.Accepted(is) && !is.Attempt.Ended { // else the record had its end before the store
 		svc.settle(tx, is)
@@ -69,26 +76,5 @@ func (svc *Service) Run(ctx context.Context) {
 	for _, b := range svc.brokers {
 		running.Go(func() { b.Run(ctx) })
 	}
-	var followers sync.Map // the channels that wake them, by session
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-svc.queue.Wake:
-		}
-		for _, id := range svc.queue.Take() {
-			wake := make(chan struct{}, 1)
-			if known, found := followers.LoadOrStore(id, wake); found {
-				select {
-				case known.(chan struct{}) <- struct{}{}:
-				default:
-				}
-				continue
-			}
-			running.Go(func() {
-				defer followers.Delete(id)
-				(&follower{Service: svc, id: id, heard: svc.Now()}).run(ctx, wake)
-			})
-		}
-	}
+	svc.worker.Run(ctx)
 }
