@@ -225,7 +225,7 @@ func (a *Attempt) warn(tx *engine.Tx, s *store.Session) {
 	case a.warned || !a.NearlyUp(tx, s):
 		return
 	case s.OpenEnd != nil:
-		a.svc.Ending.Add(s.ID)
+		a.svc.OnEnding(s.ID)
 	default:
 		a.Warn(tx, s, "")
 	}

@@ -33,10 +33,10 @@ type Service struct {
 	// networks are those in which an executor that isn't built in may have
 	// connectors.
 	networks outbound.Ranges
-	// Ending are sessions with an open end whose time is nearly up.
-	Ending *engine.Queue
-	claims site.Claims        // sessions for which tokens are being fetched
-	began  scheduling.Instant // the service
+	// OnEnding is called for a session with an open end whose time is nearly up. It is set before the first transaction.
+	OnEnding func(identity.UUID)
+	claims   site.Claims        // sessions for which tokens are being fetched
+	began    scheduling.Instant // the service
 	// estimators say when their batch systems would start jobs.
 	estimators estimators
 }
@@ -57,7 +57,7 @@ func New(node *site.Node, audit *audit.Service, billing *billing.Service, record
 	}
 	svc := &Service{
 		Node: node, audit: audit, billing: billing, record: record, booking: booking, stores: stores,
-		networks: networks, Ending: engine.NewQueue(), began: node.Now(),
+		networks: networks, began: node.Now(),
 		estimators: estimators{all: map[identity.UUID]*estimator{}},
 	}
 	booking.OnDue(svc.serve)

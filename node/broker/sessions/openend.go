@@ -5,7 +5,6 @@ import (
 	"errors"
 	"maps"
 	"slices"
-	"sync"
 	"time"
 
 	"starling/federation/identity"
@@ -18,27 +17,14 @@ import (
 	"starling/scheduling"
 )
 
-// Run does so when their time is nearly up, until ctx ends.
-func (svc *Service) Run(ctx context.Context) {
-	var under sync.WaitGroup
-	defer under.Wait()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-svc.dispatch.Ending.Wake:
-		}
-		for _, id := range svc.dispatch.Ending.Take() {
-			under.Go(func() { svc.goOn(ctx, id) })
-		}
-	}
-}
+// Run extends sessions with an open end when their time is nearly up, until ctx ends.
+func (svc *Service) Run(ctx context.Context) { svc.extender.Run(ctx) }
 
 // goOn gives a session more time, or tells its user why it can't have any.
-func (svc *Service) goOn(ctx context.Context, id identity.UUID) {
+func (svc *Service) goOn(ctx context.Context, id identity.UUID) error {
 	err := svc.double(ctx, id, func(tx *engine.Tx) *store.Session { s, _ := svc.ending(tx, id); return s })
 	if err == nil || ctx.Err() != nil {
-		return
+		return nil
 	}
 	why := err.Error()
 	if refused := (*problem.Problem)(nil); errors.As(err, &refused) {
@@ -49,6 +35,7 @@ func (svc *Service) goOn(ctx context.Context, id identity.UUID) {
 			attempt.Warn(tx, s, why)
 		}
 	})
+	return nil
 }
 
 // ending finds a session whose time is nearly up; nil: it has ended, or has more by now.

@@ -14,6 +14,7 @@ import (
 	"starling/node/broker/offers"
 	"starling/node/engine"
 	"starling/node/site"
+	"starling/node/worker"
 )
 
 // Service looks after sessions on behalf of their users.
@@ -29,6 +30,7 @@ type Service struct {
 	// forgotten are the sessions that ended here and aren't in the store, the newest first.
 	forgotten atomic.Pointer[[][16]byte]
 	leaving   sync.Map // session ids and their epochs; see NoteLeaving
+	extender  *worker.Worker[identity.UUID]
 }
 
 type state struct {
@@ -37,7 +39,10 @@ type state struct {
 
 // New returns a service.
 func New(node *site.Node, audit *audit.Service, billing *billing.Service, booking *booking.Service, dispatch *dispatch.Service, offers *offers.Service) *Service {
-	return &Service{Node: node, audit: audit, billing: billing, booking: booking, dispatch: dispatch, offers: offers}
+	svc := &Service{Node: node, audit: audit, billing: billing, booking: booking, dispatch: dispatch, offers: offers}
+	svc.extender = worker.New(svc.goOn, worker.Options[identity.UUID]{Name: "extend", Metrics: node.Metrics})
+	dispatch.OnEnding = svc.extender.Add
+	return svc
 }
 
 func (svc *Service) state(tx *engine.Tx) *state { return svc.memory.In(tx) }
