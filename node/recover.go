@@ -206,7 +206,7 @@ func (b *Broker) place(tx *engine.Tx, sessions []*store.Session, sets map[identi
 		}
 		b.booking.Pools(tx)[s.Plan.Pool].Await(tx, s.ID)
 		if s.Times.Unpaid {
-			b.booking.PayNext(tx, s.ID)
+			b.booking.PayNext(s.ID)
 		}
 	}
 	for _, id := range slices.SortedFunc(maps.Keys(sets), store.CompareUUIDs) {

@@ -141,7 +141,7 @@ func (svc *Service) bookNext(tx *engine.Tx, s *store.Session, from scheduling.In
 		store.Tell(s, now, level, so.template, so.pairs...)
 	})
 	s = svc.reserveNext(tx, s)
-	svc.PayNext(tx, s.ID)
+	svc.PayNext(s.ID)
 	return s
 }
 

@@ -12,7 +12,6 @@ import (
 	"starling/node/problem"
 	"starling/node/site"
 	"starling/node/store"
-	"starling/scheduling"
 )
 
 // Each execution of a series has a hold of its own. That of the first is placed
@@ -21,41 +20,22 @@ import (
 // execution isn't despatched.
 
 // PayNext has the next execution of a session paid for.
-func (svc *Service) PayNext(tx *engine.Tx, id identity.UUID) {
-	svc.state(tx).unpaid = append(svc.state(tx).unpaid, id)
-	select {
-	case svc.payments <- struct{}{}:
-	default:
-	}
-}
+func (svc *Service) PayNext(id identity.UUID) { svc.payer.Add(id) }
 
 // RunPayer pays for what is booked, until ctx ends.
-func (svc *Service) RunPayer(ctx context.Context) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-svc.payments:
-		}
-		var due []identity.UUID
-		svc.Engine.Decide(func(tx *engine.Tx) { due, svc.state(tx).unpaid = svc.state(tx).unpaid, nil })
-		for _, id := range due {
-			svc.pay(ctx, id)
-		}
-	}
-}
+func (svc *Service) RunPayer(ctx context.Context) { svc.payer.Run(ctx) }
 
 // payAgainAfter is when it is tried again to pay what couldn't be asked for.
-const payAgainAfter = 10 * scheduling.Second
+const payAgainAfter = 10 * time.Second
 
 // pay places the hold of a session's next execution. Where nobody can pay for
 // it, the series has come to its end; where that can't be found out, it is tried
 // again.
-func (svc *Service) pay(ctx context.Context, id identity.UUID) {
+func (svc *Service) pay(ctx context.Context, id identity.UUID) error {
 	var s *store.Session
 	svc.Engine.Decide(func(tx *engine.Tx) { s = Unpaid(tx, id) })
 	if s == nil {
-		return
+		return nil
 	}
 	// What the last execution held and didn't need can pay for this one.
 	err := svc.Engine.Settle(ctx)
@@ -72,10 +52,9 @@ func (svc *Service) pay(ctx context.Context, id identity.UUID) {
 		svc.cannotPay(id, refused.Detail)
 	default:
 		svc.Log.Warn("the next execution can't be paid for yet", "session", id.String(), "error", err)
-		svc.Engine.Decide(func(tx *engine.Tx) {
-			tx.At(tx.Now().Add(payAgainAfter), func(tx *engine.Tx) { svc.PayNext(tx, id) })
-		})
+		return err
 	}
+	return nil
 }
 
 // payPatience is how long the payer waits for the record: not at all for one that

@@ -4,24 +4,26 @@
 package booking
 
 import (
+	"starling/federation/backoff"
 	"starling/federation/identity"
 	"starling/node/billing"
 	"starling/node/engine"
 	"starling/node/policy"
 	"starling/node/site"
 	"starling/node/store"
+	"starling/node/worker"
 	"starling/scheduling"
 )
 
 // Service keeps the timelines.
 type Service struct {
 	*site.Node
-	billing  *billing.Service
-	memory   engine.State[state]
-	payments chan struct{} // holds one token when an execution is to be paid for
-	due      func(*engine.Tx, *Pool)
-	preempt  func(*engine.Tx, *store.Session, scheduling.Instant)
-	drain    func(*engine.Tx, store.Closure)
+	billing *billing.Service
+	memory  engine.State[state]
+	payer   *worker.Worker[identity.UUID]
+	due     func(*engine.Tx, *Pool)
+	preempt func(*engine.Tx, *store.Session, scheduling.Instant)
+	drain   func(*engine.Tx, store.Closure)
 }
 
 type state struct {
@@ -35,7 +37,6 @@ type state struct {
 	kept      map[identity.UUID]*store.Kept        // storage that outlives its session
 	accepted  []identity.UUID                      // since WAITING was last written
 	closures  []store.Closure
-	unpaid    []identity.UUID    // sessions whose next execution is to be paid for
 	tally     *policy.Tally      // what quotas count
 	began     scheduling.Instant // when this state was built
 	wake      scheduling.Instant // when a timer serves the queue next; 0: none is set
@@ -44,7 +45,10 @@ type state struct {
 
 // New returns a service without pools.
 func New(node *site.Node, billing *billing.Service) *Service {
-	svc := &Service{Node: node, billing: billing, payments: make(chan struct{}, 1)}
+	svc := &Service{Node: node, billing: billing}
+	svc.payer = worker.New(svc.pay, worker.Options[identity.UUID]{
+		Name: "series", Metrics: node.Metrics, MaxCalls: 1, Retry: backoff.Backoff{Min: payAgainAfter, Max: payAgainAfter},
+	})
 	billing.NamePools(svc.PoolName)
 	return svc
 }
