@@ -6,12 +6,12 @@ import (
 	"sync"
 	"time"
 
-	"starling/federation/backoff"
 	"starling/federation/fanout"
 	"starling/federation/identity"
 	"starling/federation/tracing"
 	"starling/node/engine"
 	"starling/node/store"
+	"starling/node/worker"
 )
 
 // What another node has to know of offers is written with the decision that makes it
@@ -21,54 +21,31 @@ import (
 
 // notifier has what is to be told, by node.
 type notifier struct {
-	mu   sync.Mutex
-	bags map[identity.NodeName]*mailbox
-	wake chan struct{} // holds one token when a mailbox has come
+	mu      sync.Mutex
+	pending map[identity.NodeName][]*store.OfferNotice
+	worker  *worker.Worker[identity.NodeName]
 }
 
-// mailbox is what one node is to be told.
-type mailbox struct {
-	notices []*store.OfferNotice
-	busy    bool // somebody is on the way with it
-}
-
-// mostWaiting bounds what one node is to be told. What is beyond it is told after a
+// maxPending bounds what one node is to be told. What is beyond it is told after a
 // restart, if ever: it frees nothing that expiry doesn't.
-const mostWaiting = 50_000
-
-func newNotifier() notifier {
-	return notifier{bags: map[identity.NodeName]*mailbox{}, wake: make(chan struct{}, 1)}
-}
+const maxPending = 50_000
 
 // take adds what is to be told. It is quick: the store calls it.
 func (c *notifier) take(notices []*store.OfferNotice) {
-	if len(notices) == 0 {
-		return
-	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, t := range notices {
-		in := c.bags[t.Node]
-		if in == nil {
-			in = &mailbox{}
-			c.bags[t.Node] = in
+		if len(c.pending[t.Node]) < maxPending {
+			c.pending[t.Node] = append(c.pending[t.Node], t)
 		}
-		if len(in.notices) < mostWaiting {
-			in.notices = append(in.notices, t)
-		}
-	}
-	select {
-	case c.wake <- struct{}{}:
-	default:
+		c.worker.Add(t.Node)
 	}
 }
 
 // restock has what is on the disk, and nothing else.
 func (c *notifier) restock(notices []*store.OfferNotice) {
 	c.mu.Lock()
-	for _, in := range c.bags {
-		in.notices = nil
-	}
+	clear(c.pending)
 	c.mu.Unlock()
 	c.take(notices)
 }
@@ -77,41 +54,26 @@ func (c *notifier) restock(notices []*store.OfferNotice) {
 func (svc *Service) Untold() int {
 	svc.notifier.mu.Lock()
 	defer svc.notifier.mu.Unlock()
-	return len(svc.notifier.bags)
+	return len(svc.notifier.pending)
 }
 
-// idle lists the nodes to which nobody is on the way with what they are to be told,
-// and says that now somebody is.
-func (c *notifier) idle() (nodes []identity.NodeName) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	for node, in := range c.bags {
-		if !in.busy && len(in.notices) > 0 {
-			in.busy = true
-			nodes = append(nodes, node)
-		}
-	}
-	return nodes
-}
-
-// next is what to tell a node next; nothing ends the way there.
+// next returns a node's next batch.
 func (c *notifier) next(node identity.NodeName) []*store.OfferNotice {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	in := c.bags[node]
-	if len(in.notices) == 0 {
-		delete(c.bags, node)
-		return nil
-	}
-	return slices.Clone(in.notices[:min(len(in.notices), fanout.MostNotices)])
+	return slices.Clone(c.pending[node][:min(len(c.pending[node]), fanout.MostNotices)])
 }
 
-// done takes out what has been told.
+// done removes a batch that has arrived, and asks for a call if more is pending.
 func (c *notifier) done(node identity.NodeName, told []*store.OfferNotice) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	in := c.bags[node]
-	in.notices = slices.DeleteFunc(in.notices, func(t *store.OfferNotice) bool { return slices.Contains(told, t) })
+	c.pending[node] = slices.DeleteFunc(c.pending[node], func(t *store.OfferNotice) bool { return slices.Contains(told, t) })
+	if len(c.pending[node]) == 0 {
+		delete(c.pending, node)
+	} else {
+		c.worker.Add(node)
+	}
 }
 
 // Notify has other nodes told of offers, once that is durable.
@@ -125,20 +87,7 @@ func (svc *Service) Notify(tx *engine.Tx, notices ...*store.OfferNotice) {
 }
 
 // RunNotifier tells each node what it is to be told, until ctx ends.
-func (svc *Service) RunNotifier(ctx context.Context) {
-	var under sync.WaitGroup
-	defer under.Wait()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-svc.notifier.wake:
-		}
-		for _, node := range svc.notifier.idle() {
-			under.Go(func() { svc.deliver(ctx, node) })
-		}
-	}
-}
+func (svc *Service) RunNotifier(ctx context.Context) { svc.notifier.worker.Run(ctx) }
 
 // How long it may take to tell a node something, and how long the pauses are after
 // which it is told again.
@@ -148,29 +97,20 @@ const (
 	TellAgainMax = 15 * time.Second
 )
 
-// deliver tells a node what it is to be told, until it has heard it all.
-func (svc *Service) deliver(ctx context.Context, node identity.NodeName) {
-	retry := backoff.Backoff{Min: tellAgain, Max: TellAgainMax}
-	for {
-		batch := svc.notifier.next(node)
-		if len(batch) == 0 {
-			return
-		}
-		if err := svc.tell(ctx, node, batch); err != nil {
-			svc.Log.Debug("a node can't be told what became of offers", "node", node, "notices", len(batch), "again", retry.Peek(), "error", err)
-			if !retry.Wait(ctx) {
-				return
-			}
-			continue
-		}
-		retry.Reset()
-		svc.Engine.Decide(func(tx *engine.Tx) {
-			for _, t := range batch {
-				tx.Store(func(disk *store.Tx) error { return disk.DeleteNotice(t) })
-			}
-		})
-		svc.notifier.done(node, batch)
+// deliver sends a node its next batch of notices.
+func (svc *Service) deliver(ctx context.Context, node identity.NodeName) error {
+	batch := svc.notifier.next(node)
+	if err := svc.tell(ctx, node, batch); err != nil {
+		svc.Log.Debug("a node can't be told what became of offers", "node", node, "notices", len(batch), "error", err)
+		return err
 	}
+	svc.Engine.Decide(func(tx *engine.Tx) {
+		for _, t := range batch {
+			tx.Store(func(disk *store.Tx) error { return disk.DeleteNotice(t) })
+		}
+	})
+	svc.notifier.done(node, batch)
+	return nil
 }
 
 // tell tells a node what still matters.

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"sync"
 
+	"starling/federation/backoff"
+	"starling/federation/identity"
 	"starling/federation/shortlist"
 	"starling/node/audit"
 	"starling/node/billing"
@@ -14,6 +16,7 @@ import (
 	"starling/node/filestore"
 	"starling/node/site"
 	"starling/node/store"
+	"starling/node/worker"
 )
 
 // Service makes offers.
@@ -33,10 +36,15 @@ type Service struct {
 
 // New returns a service.
 func New(node *site.Node, audit *audit.Service, billing *billing.Service, booking *booking.Service, dispatch *dispatch.Service, stores *filestore.Service) *Service {
-	return &Service{
+	svc := &Service{
 		Node: node, audit: audit, billing: billing, booking: booking, dispatch: dispatch, stores: stores,
-		notifier: newNotifier(), unconfirmed: shortlist.NewUnconfirmed(),
+		unconfirmed: shortlist.NewUnconfirmed(),
 	}
+	svc.notifier.pending = map[identity.NodeName][]*store.OfferNotice{}
+	svc.notifier.worker = worker.New(svc.deliver, worker.Options[identity.NodeName]{
+		Name: "offer-notices", Metrics: node.Metrics, Retry: backoff.Backoff{Min: tellAgain, Max: TellAgainMax},
+	})
+	return svc
 }
 
 // RestoreNotices has other nodes told what the store says that they are to be told.
