@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"starling/api/ivoa"
-	"starling/federation/backoff"
 	"starling/node/broker/request"
 	"starling/node/engine"
 	"starling/node/store"
@@ -25,57 +24,73 @@ const (
 // permanent is a failure that another attempt wouldn't mend.
 type permanent struct{ error }
 
-// drain sends the notifications of a queue until it is empty, or ctx ends.
-func (svc *Service) drain(ctx context.Context, q *queue) {
-	for n := svc.queues.next(q); n != nil && ctx.Err() == nil; n = svc.queues.next(q) {
-		svc.deliver(ctx, q.user, n)
-		svc.queues.done(q)
+// deliverNext tries the head of a queue once.
+func (svc *Service) deliverNext(ctx context.Context, to destination) error {
+	d := svc.queues.first(to)
+	if d == nil {
+		return nil
 	}
+	if svc.isPending(d.Notification) {
+		switch wait, limit := svc.reserveTurn(d); {
+		case limit == nil:
+			if err := svc.deliver(ctx, d); err != nil {
+				return err
+			}
+		case wait > d.At.Add(giveUpAfter).Sub(svc.Now()).Duration():
+			d.turn.CancelAt(svc.Now().Time())
+			svc.drop(ctx, d.Notification, limit)
+		default:
+			svc.reportDelay(d, limit)
+			svc.worker.AddAfter(to, wait)
+			return nil
+		}
+	}
+	if svc.queues.pop(to, svc.Now().Time()) {
+		svc.worker.Add(to)
+	}
+	return nil
 }
 
-// deliver tries to send a notification until it has arrived or is given up. If ctx ends first, it stays in the store.
-func (svc *Service) deliver(ctx context.Context, u *user, n *store.Notification) {
-	deadline, reported := n.At.Add(giveUpAfter), ""
-	delayed := func(why error) {
-		if why.Error() != reported {
-			reported = why.Error()
-			svc.Engine.Decide(func(tx *engine.Tx) { report(tx, n, "is delayed", why) })
-		}
+// reserveTurn counts a mail against its user's limit, once. If it has to wait, it says how long and why.
+func (svc *Service) reserveTurn(d *delivery) (wait time.Duration, limit error) {
+	if d.Via != ivoa.ViaMail || svc.Relay == nil {
+		return 0, nil
 	}
-	if n.Via == ivoa.ViaMail && svc.Relay != nil && svc.isPending(n) {
-		now, limit := svc.Now(), fmt.Errorf("%s sends one user at most %d mails an hour", svc.Name, svc.Mail.PerHour)
-		turn := u.mails.ReserveN(now.Time(), 1)
-		if wait := turn.DelayFrom(now.Time()); wait > 0 {
-			if wait > deadline.Sub(now).Duration() {
-				turn.CancelAt(now.Time())
-				svc.drop(ctx, n, limit)
-				return
-			}
-			if delayed(limit); !backoff.Sleep(ctx, wait) {
-				return
-			}
-		}
+	now := svc.Now().Time()
+	if d.turn == nil {
+		d.turn = d.mails.ReserveN(now, 1)
 	}
-	for retry := (backoff.Backoff{Min: firstRetry, Max: lastRetry, Jitter: true}); svc.isPending(n); {
-		switch err := svc.attempt(ctx, u, n); {
-		case err == nil:
-			svc.finish(ctx, n, "delivered", nil)
-			return
-		case ctx.Err() != nil:
-			return
-		case errors.As(err, new(permanent)):
-			svc.drop(ctx, n, err)
-			return
-		case svc.Now() >= deadline:
-			svc.drop(ctx, n, fmt.Errorf("after a day, %w", err))
-			return
-		default:
-			svc.outcomes.WithLabelValues(n.Via, "retried").Inc()
-			delayed(err)
-		}
-		if !retry.Wait(ctx) {
-			return
-		}
+	if wait = d.turn.DelayFrom(now); wait == 0 {
+		return 0, nil
+	}
+	// The node's clock counts whole milliseconds.
+	return max(wait, time.Millisecond), fmt.Errorf("%s sends one user at most %d mails an hour", svc.Name, svc.Mail.PerHour)
+}
+
+// deliver sends a notification or gives it up. After an error it is still in the store, and is to be retried.
+func (svc *Service) deliver(ctx context.Context, d *delivery) error {
+	n := d.Notification
+	switch err := svc.attempt(ctx, n); {
+	case err == nil:
+		svc.finish(ctx, n, "delivered", nil)
+	case ctx.Err() != nil:
+		return err
+	case errors.As(err, new(permanent)):
+		svc.drop(ctx, n, err)
+	case svc.Now() >= n.At.Add(giveUpAfter):
+		svc.drop(ctx, n, fmt.Errorf("after a day, %w", err))
+	default:
+		svc.outcomes.WithLabelValues(n.Via, "retried").Inc()
+		svc.reportDelay(d, err)
+		return err
+	}
+	return nil
+}
+
+func (svc *Service) reportDelay(d *delivery, why error) {
+	if why.Error() != d.reported {
+		d.reported = why.Error()
+		svc.Engine.Decide(func(tx *engine.Tx) { report(tx, d.Notification, "is delayed", why) })
 	}
 }
 
@@ -91,13 +106,7 @@ func (svc *Service) isPending(n *store.Notification) bool {
 }
 
 // attempt sends a notification once. The error is fit for everybody who may read the session.
-func (svc *Service) attempt(ctx context.Context, u *user, n *store.Notification) error {
-	select {
-	case u.connections <- struct{}{}:
-		defer func() { <-u.connections }()
-	case <-ctx.Done():
-		return ctx.Err()
-	}
+func (svc *Service) attempt(ctx context.Context, n *store.Notification) error {
 	if n.Via == ivoa.ViaMail {
 		return svc.mail(ctx, n)
 	}

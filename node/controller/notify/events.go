@@ -59,7 +59,7 @@ func (svc *Service) emit(tx *engine.Tx, s *store.Session, what string, events ..
 		n := svc.describe(s, what)
 		n.ID, n.Via, n.To, n.At = fmt.Sprintf("%s.%s.%d", s.ID, events[0], i+1), target.Via, target.To, tx.Now()
 		tx.Store(func(disk *store.Tx) error { return disk.PutNotification(n) })
-		tx.OnDurable(func() { svc.inbox.add(n) })
+		tx.OnDurable(func() { svc.enqueue(n) })
 	}
 }
 

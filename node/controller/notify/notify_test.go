@@ -299,7 +299,10 @@ func TestOptionalTargetsAndMovingJobsAreWarnedInstead(t *testing.T) {
 func TestAWebhookInTheNodesOwnNetworkIsNotCalled(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("it was called") }))
 	defer server.Close()
-	err := New(site.New(site.Options{}, 0)).post(t.Context(), &store.Notification{To: server.URL + "/SECRET"})
+	disk, err := store.Open(store.Options{Path: filepath.Join(t.TempDir(), "sessions.db"), Now: time.Now})
+	require.NoError(t, err)
+	defer disk.Close()
+	err = New(site.New(site.Options{Store: disk}, 0)).post(t.Context(), &store.Notification{To: server.URL + "/SECRET"})
 	assert.ErrorAs(t, err, new(permanent))
 	assert.ErrorContains(t, err, "own machine or network")
 	assert.NotRegexp(t, `SECRET|127`, err.Error())

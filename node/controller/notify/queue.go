@@ -30,69 +30,62 @@ type queues struct {
 
 // user is what one user's queues share.
 type user struct {
-	mails       *rate.Limiter
-	connections chan struct{} // a semaphore
-	// The rest is guarded by queues.mu.
+	mails   *rate.Limiter
 	pending int
-	queues  map[string]*queue // by destination
+	queues  map[string][]*delivery // by address
 }
 
-// queue has one goroutine, for as long as it isn't empty.
-type queue struct {
-	*user
-	to      string
-	waiting []*store.Notification
+// destination is the key of a queue.
+type destination struct{ user, to string }
+
+// delivery is a notification in a queue. Only the worker's call for that queue changes it.
+type delivery struct {
+	*store.Notification
+	mails    *rate.Limiter     // its user's
+	turn     *rate.Reservation // at that limiter
+	reported string            // the reason for a delay that its session shows
 }
 
-// add queues a notification. It returns the queue if that is new, and needs its goroutine.
-func (all *queues) add(n *store.Notification) (*queue, error) {
+// add queues a notification, unless its user has too many.
+func (all *queues) add(n *store.Notification) bool {
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	u := all.users[n.User]
 	if u == nil {
-		u = &user{
-			mails:       rate.NewLimiter(rate.Limit(float64(all.perHour)/time.Hour.Seconds()), all.perHour),
-			connections: make(chan struct{}, maxConnections), queues: map[string]*queue{},
-		}
+		u = &user{mails: rate.NewLimiter(rate.Limit(float64(all.perHour)/time.Hour.Seconds()), all.perHour), queues: map[string][]*delivery{}}
 		all.users[n.User] = u
 	}
 	if u.pending >= maxPending {
-		return nil, errTooMany
+		return false
 	}
 	u.pending++
-	if q := u.queues[n.To]; q != nil {
-		q.waiting = append(q.waiting, n)
-		return nil, nil
+	u.queues[n.To] = append(u.queues[n.To], &delivery{Notification: n, mails: u.mails})
+	return true
+}
+
+// first returns the head of a queue, or nil.
+func (all *queues) first(d destination) *delivery {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	if u := all.users[d.user]; u != nil && len(u.queues[d.to]) > 0 {
+		return u.queues[d.to][0]
 	}
-	u.queues[n.To] = &queue{user: u, to: n.To, waiting: []*store.Notification{n}}
-	return u.queues[n.To], nil
+	return nil
 }
 
-// next takes the first notification of a queue. Nil ends the queue.
-func (all *queues) next(q *queue) *store.Notification {
+// pop removes the head of a queue, and reports whether there are more. It forgets the users who have nothing to
+// send, and their whole allowance of mails.
+func (all *queues) pop(d destination, now time.Time) (more bool) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
-	if len(q.waiting) == 0 {
-		delete(q.queues, q.to)
-		return nil
+	u := all.users[d.user]
+	u.pending--
+	if u.queues[d.to] = u.queues[d.to][1:]; len(u.queues[d.to]) > 0 {
+		return true
 	}
-	n := q.waiting[0]
-	q.waiting[0], q.waiting = nil, q.waiting[1:]
-	return n
-}
-
-// done frees the place of a notification that next has returned.
-func (all *queues) done(q *queue) {
-	all.mu.Lock()
-	defer all.mu.Unlock()
-	q.pending--
-}
-
-// forgetIdle drops the users who have nothing to send, and their whole allowance of mails.
-func (all *queues) forgetIdle(now time.Time) {
-	all.mu.Lock()
-	defer all.mu.Unlock()
+	delete(u.queues, d.to)
 	maps.DeleteFunc(all.users, func(_ string, u *user) bool {
-		return len(u.queues) == 0 && u.mails.TokensAt(now) >= float64(all.perHour)
+		return u.pending == 0 && u.mails.TokensAt(now) >= float64(all.perHour)
 	})
+	return false
 }

@@ -12,16 +12,19 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"starling/federation/backoff"
 	"starling/federation/outbound"
 	"starling/node/site"
 	"starling/node/store"
+	"starling/node/worker"
 )
 
 // Service sends the notifications of this node's sessions.
 type Service struct {
 	*site.Node
 	client   *http.Client
-	inbox    inbox
+	worker   *worker.Worker[destination]
+	overflow *worker.Worker[*store.Notification] // drops those beyond maxPending
 	queues   queues
 	outcomes *prometheus.CounterVec
 }
@@ -34,7 +37,7 @@ func New(node *site.Node) *Service {
 	options := node.Outbound
 	options.Redirects, options.Whole = 0, webhookTimeout
 	svc := &Service{
-		Node: node, client: outbound.New(options), inbox: inbox{wake: make(chan struct{}, 1)}, queues: queues{perHour: node.Mail.PerHour, users: map[string]*user{}},
+		Node: node, client: outbound.New(options), queues: queues{perHour: node.Mail.PerHour, users: map[string]*user{}},
 		outcomes: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "starling_notifications_total", Help: "Attempts to notify users, by channel (mail, webhook) and outcome (delivered, retried, dropped).",
 		}, []string{"via", "outcome"}),
@@ -44,30 +47,36 @@ func New(node *site.Node) *Service {
 	if node.Metrics != nil {
 		node.Metrics.MustRegister(svc.outcomes)
 	}
+	svc.worker = worker.New(svc.deliverNext, worker.Options[destination]{
+		Name: "notify", Metrics: node.Metrics, Retry: backoff.Backoff{Min: firstRetry, Max: lastRetry, Jitter: true},
+		MaxPerGroup: maxConnections, Group: func(d destination) string { return d.user },
+	})
+	svc.overflow = worker.New(func(ctx context.Context, n *store.Notification) error {
+		svc.drop(ctx, n, errTooMany)
+		return nil
+	}, worker.Options[*store.Notification]{MaxCalls: 1})
+	for _, n := range svc.stored() {
+		svc.enqueue(n)
+	}
 	return svc
+}
+
+// enqueue doesn't wait, since the store's writer calls it.
+func (svc *Service) enqueue(n *store.Notification) {
+	if svc.queues.add(n) {
+		svc.worker.Add(destination{n.User, n.To})
+	} else {
+		svc.overflow.Add(n)
+	}
 }
 
 // Run sends what was stored before the start, and then what comes, until ctx ends.
 func (svc *Service) Run(ctx context.Context) {
 	defer svc.client.CloseIdleConnections()
-	var senders sync.WaitGroup
-	defer senders.Wait()
-	for batch := svc.stored(); ; batch = svc.inbox.take() {
-		for _, n := range batch {
-			switch q, err := svc.queues.add(n); {
-			case err != nil:
-				svc.drop(ctx, n, err)
-			case q != nil:
-				senders.Go(func() { svc.drain(ctx, q) })
-			}
-		}
-		svc.queues.forgetIdle(svc.Now().Time())
-		select {
-		case <-ctx.Done():
-			return
-		case <-svc.inbox.wake:
-		}
-	}
+	var dropping sync.WaitGroup
+	defer dropping.Wait()
+	dropping.Go(func() { svc.overflow.Run(ctx) })
+	svc.worker.Run(ctx)
 }
 
 // stored reads the notifications that an earlier process has left, oldest first.
@@ -83,29 +92,4 @@ func (svc *Service) stored() (all []*store.Notification) {
 		return cmp.Or(cmp.Compare(a.At, b.At), store.CompareUUIDs(a.Session, b.Session), cmp.Compare(b.ID, a.ID))
 	})
 	return all
-}
-
-// inbox passes notifications from the store's writer, which must not wait, to Run.
-type inbox struct {
-	mu      sync.Mutex
-	waiting []*store.Notification
-	wake    chan struct{}
-}
-
-func (in *inbox) add(n *store.Notification) {
-	in.mu.Lock()
-	in.waiting = append(in.waiting, n)
-	in.mu.Unlock()
-	select {
-	case in.wake <- struct{}{}:
-	default:
-	}
-}
-
-func (in *inbox) take() []*store.Notification {
-	in.mu.Lock()
-	defer in.mu.Unlock()
-	taken := in.waiting
-	in.waiting = nil
-	return taken
 }
