@@ -34,7 +34,7 @@ func (svc *Service) RunCopier(ctx context.Context) {
 	for backoff.Sleep(ctx, copyEvery) {
 		copies, _, err := svc.copies(ctx, ledger.Page{Limit: newestSessions, Reverse: true})
 		if err == nil { // Sweep reports it
-			svc.fetchMissing(ctx, copies)
+			svc.fetchMissing(copies)
 		}
 	}
 }
@@ -74,20 +74,15 @@ func (svc *Service) allCopies(ctx context.Context, into map[blob.File]*borrowing
 	return nil
 }
 
-// fetchMissing begins to fetch the files that aren't here, as far as there are free places.
-func (svc *Service) fetchMissing(ctx context.Context, wanted map[blob.File]*borrowing) {
-	for _, t := range wanted { // in no order, so that none waits for ever behind others
-		if _, found := svc.node.UserFiles.Touch(t.file, t.file.Name); found || svc.node.Network == nil {
-			continue
-		}
-		soon, cancel := context.WithTimeout(ctx, time.Second)
-		svc.begin(soon, t)
-		full := soon.Err() != nil
-		cancel()
-		if full {
-			return
+// fetchMissing queues the files that aren't here, and reports whether there are any.
+func (svc *Service) fetchMissing(wanted map[blob.File]*borrowing) (missing bool) {
+	for _, t := range wanted {
+		if _, found := svc.node.UserFiles.Touch(t.file, t.file.Name); !found && svc.node.Network != nil {
+			svc.begin(t, false)
+			missing = true
 		}
 	}
+	return missing
 }
 
 // fetchAnywhere gets an upload from the node that it was sent to, or else from a keeper. A copy is as good: its

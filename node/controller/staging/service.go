@@ -6,6 +6,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"strconv"
 	"time"
 
 	"starling/api/despatch"
@@ -19,6 +20,7 @@ import (
 	"starling/node/record"
 	"starling/node/site"
 	"starling/node/store"
+	"starling/node/worker"
 )
 
 // Service has the files that users have sent.
@@ -35,8 +37,12 @@ type Service struct {
 
 // New returns a service. Run does its work.
 func New(node *site.Node, record *record.Service, dispatch *dispatch.Service, stores *filestore.Service) *Service {
-	svc := &Service{node: node, record: record, dispatch: dispatch, stores: stores, transfers: transfers{wanted: make(chan *borrowing), under: map[blob.File]*borrowing{}}, plans: newPlans(),
+	svc := &Service{node: node, record: record, dispatch: dispatch, stores: stores, transfers: transfers{under: map[blob.File]*borrowing{}}, plans: newPlans(),
 		provisional: provisional{waiting: map[blob.File]*int{}}, checkpoints: checkpoints{released: map[blob.File]bool{}, wake: make(chan struct{}, 1)}}
+	svc.fetcher = worker.New(svc.runTransfer, worker.Options[transferKey]{
+		Name: "transfers", Metrics: node.Metrics, MaxCalls: maxTransfers,
+		MaxPerGroup: maxTransfers, Group: func(k transferKey) string { return strconv.FormatBool(k.awaited) },
+	})
 	node.Engine.OnChange(svc.releaseCheckpoint)
 	return svc
 }

@@ -18,11 +18,12 @@ import (
 	"starling/node/engine"
 	"starling/node/problem"
 	"starling/node/store"
+	"starling/node/worker"
 )
 
 const (
-	// mostTransfers come here at a time.
-	mostTransfers = 8
+	// maxTransfers come here at a time.
+	maxTransfers = 8
 	// patience is how long an executor's request waits for a file to come. It asks
 	// again.
 	patience = 25 * time.Second
@@ -32,16 +33,24 @@ const (
 
 // transfers are the files that are on their way here from other nodes.
 type transfers struct {
-	wanted chan *borrowing
-	mu     sync.Mutex
-	under  map[blob.File]*borrowing
+	fetcher *worker.Worker[transferKey]
+	mu      sync.Mutex
+	under   map[blob.File]*borrowing
+}
+
+// transferKey puts the files that somebody waits for into a group of their own, so that they don't queue behind
+// all that is fetched ahead. A file may be in both groups: the first call fetches it.
+type transferKey struct {
+	file    blob.File
+	awaited bool
 }
 
 type borrowing struct {
 	file       blob.File // as it is kept here
 	name, from string    // of the file for users, and the node that has it
 	get        func(context.Context) error
-	done       chan struct{} // once it is begun
+	started    bool          // guarded by transfers.mu
+	done       chan struct{} // once it is queued
 	err        error         // once it is done
 }
 
@@ -82,7 +91,7 @@ func (svc *Service) transferOf(s *store.Session, f ivoa.SentFile) *borrowing {
 
 // await has a file fetched, and waits a while for it.
 func (svc *Service) await(ctx context.Context, wanted *borrowing) error {
-	t := svc.begin(ctx, wanted)
+	t := svc.begin(wanted, true)
 	late := time.NewTimer(patience)
 	defer late.Stop()
 	select {
@@ -95,54 +104,51 @@ func (svc *Service) await(ctx context.Context, wanted *borrowing) error {
 	}
 }
 
-// begin has a file fetched, unless it is under way.
-func (svc *Service) begin(ctx context.Context, t *borrowing) *borrowing {
+// begin queues a transfer, unless the file has one already, and returns the file's transfer.
+func (svc *Service) begin(wanted *borrowing, awaited bool) *borrowing {
 	svc.mu.Lock()
-	if under := svc.under[t.file]; under != nil {
-		svc.mu.Unlock()
-		return under
+	defer svc.mu.Unlock()
+	t := svc.under[wanted.file]
+	switch {
+	case t == nil:
+		t, wanted.done = wanted, make(chan struct{})
+		svc.under[t.file] = t
+	case t.started:
+		return t
+	case awaited: // the session that queued it may have ended, and peers lend nothing for that
+		t.get = wanted.get
 	}
-	t.done = make(chan struct{})
-	svc.under[t.file] = t
-	svc.mu.Unlock()
-	select {
-	case svc.wanted <- t:
-	case <-ctx.Done():
-		svc.end(t, ctx.Err())
-	}
+	svc.fetcher.Add(transferKey{t.file, awaited})
 	return t
 }
 
-func (svc *Service) end(t *borrowing, err error) {
+// runTransfer passes a failure to those who wait, and doesn't retry: whoever still needs the file asks again.
+func (svc *Service) runTransfer(ctx context.Context, k transferKey) error {
+	t := svc.claimTransfer(k.file)
+	if t == nil {
+		return nil
+	}
+	t.err = svc.work(ctx, t)
 	svc.mu.Lock()
+	defer svc.mu.Unlock()
 	delete(svc.under, t.file)
-	svc.mu.Unlock()
-	t.err = err
 	close(t.done)
+	return nil
+}
+
+func (svc *Service) claimTransfer(file blob.File) *borrowing {
+	svc.mu.Lock()
+	defer svc.mu.Unlock()
+	t := svc.under[file]
+	if t == nil || t.started {
+		return nil
+	}
+	t.started = true
+	return t
 }
 
 // Run fetches what is wanted, until ctx ends.
-func (svc *Service) Run(ctx context.Context) {
-	places := make(chan struct{}, mostTransfers)
-	var working sync.WaitGroup
-	defer working.Wait()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case places <- struct{}{}:
-		}
-		select {
-		case <-ctx.Done():
-			return
-		case t := <-svc.wanted:
-			working.Go(func() {
-				defer func() { <-places }()
-				svc.end(t, svc.work(ctx, t))
-			})
-		}
-	}
-}
+func (svc *Service) Run(ctx context.Context) { svc.fetcher.Run(ctx) }
 
 // work gets a file from the node that has it. The error is for users.
 func (svc *Service) work(ctx context.Context, t *borrowing) error {
@@ -225,7 +231,7 @@ func (svc *Service) Sweep(ctx context.Context) {
 	for file := range coming {
 		kept[file] = true
 	}
-	svc.fetchMissing(ctx, coming)
+	svc.fetchMissing(coming)
 	// Files bear the system's time, not the broker's.
 	before := time.Now().Add(-svc.node.UserFileLimits.Retention)
 	if err := svc.node.UserFiles.Expire(before, func(owner identity.UUID, sha256 string) bool {
