@@ -10,13 +10,13 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
-	"starling/federation/backoff"
 	"starling/federation/identity"
 	"starling/node/broker/dispatch"
 	"starling/node/data/blob"
 	"starling/node/engine"
 	"starling/node/problem"
 	"starling/node/store"
+	"starling/node/worker"
 )
 
 // A checkpoint is an archive that is kept as an upload of its session's user. So it counts against her quota, and
@@ -30,7 +30,7 @@ type checkpoints struct {
 
 	releasing sync.Mutex
 	released  map[blob.File]bool
-	wake      chan struct{} // has a token while released isn't empty
+	remover   *worker.Worker[struct{}]
 }
 
 // SaveCheckpoint takes a piece of the checkpoint of an attempt, and says how much of it is there. With its last
@@ -101,10 +101,7 @@ func (svc *Service) releaseCheckpoint(tx *engine.Tx, was, is *store.Session) {
 		svc.releasing.Lock()
 		defer svc.releasing.Unlock()
 		svc.released[blob.OfUser(string(was.Owners.User.ID), f.SHA256)] = true
-		select {
-		case svc.wake <- struct{}{}:
-		default:
-		}
+		svc.remover.Add(struct{}{})
 	})
 }
 
@@ -112,20 +109,10 @@ func (svc *Service) releaseCheckpoint(tx *engine.Tx, was, is *store.Session) {
 const removeEvery = time.Second
 
 // RemoveCheckpoints removes the archives that sessions release, until ctx ends.
-func (svc *Service) RemoveCheckpoints(ctx context.Context) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-svc.wake:
-		}
-		svc.removeReleased()
-		backoff.Sleep(ctx, removeEvery)
-	}
-}
+func (svc *Service) RemoveCheckpoints(ctx context.Context) { svc.remover.Run(ctx) }
 
 // removeReleased removes the released archives that no live session needs.
-func (svc *Service) removeReleased() {
+func (svc *Service) removeReleased(context.Context, struct{}) error {
 	svc.releasing.Lock()
 	unused := maps.Clone(svc.released)
 	clear(svc.released)
@@ -152,4 +139,5 @@ func (svc *Service) removeReleased() {
 			svc.node.Log.Error("a checkpoint that is no longer needed can't be removed", "error", err)
 		}
 	}
+	return nil
 }

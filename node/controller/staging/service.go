@@ -38,11 +38,12 @@ type Service struct {
 // New returns a service. Run does its work.
 func New(node *site.Node, record *record.Service, dispatch *dispatch.Service, stores *filestore.Service) *Service {
 	svc := &Service{node: node, record: record, dispatch: dispatch, stores: stores, transfers: transfers{under: map[blob.File]*borrowing{}}, plans: newPlans(),
-		provisional: provisional{waiting: map[blob.File]*int{}}, checkpoints: checkpoints{released: map[blob.File]bool{}, wake: make(chan struct{}, 1)}}
+		provisional: provisional{waiting: map[blob.File]*int{}}, checkpoints: checkpoints{released: map[blob.File]bool{}}}
 	svc.fetcher = worker.New(svc.runTransfer, worker.Options[transferKey]{
 		Name: "transfers", Metrics: node.Metrics, MaxCalls: maxTransfers,
 		MaxPerGroup: maxTransfers, Group: func(k transferKey) string { return strconv.FormatBool(k.awaited) },
 	})
+	svc.remover = worker.New(svc.removeReleased, worker.Options[struct{}]{Name: "checkpoints", Metrics: node.Metrics, Pause: removeEvery})
 	node.Engine.OnChange(svc.releaseCheckpoint)
 	return svc
 }
