@@ -2,9 +2,9 @@ package audit
 
 import (
 	"sync"
-	"time"
 
 	"starling/accounting"
+	"starling/node/worker"
 	"starling/scheduling"
 )
 
@@ -17,7 +17,7 @@ const (
 
 // notes are what is gathered for the audit trail.
 type notes struct {
-	wake chan struct{} // holds one token when there is something new
+	writer *worker.Worker[struct{}]
 
 	mu   sync.Mutex
 	open map[noteKey]*noted
@@ -38,8 +38,6 @@ type noted struct {
 	until          scheduling.Instant
 }
 
-func newNotes() notes { return notes{wake: make(chan struct{}, 1), open: map[noteKey]*noted{}} }
-
 // add notes something, and reports whether there was room for it.
 func (n *notes) add(key noteKey, now scheduling.Instant, first func() accounting.AuditRecord) bool {
 	n.mu.Lock()
@@ -53,29 +51,23 @@ func (n *notes) add(key noteKey, now scheduling.Instant, first func() accounting
 		return false
 	}
 	n.open[key] = &noted{AuditRecord: first(), count: 1, until: now.Add(noteFor)}
-	select {
-	case n.wake <- struct{}{}:
-	default:
-	}
+	n.writer.Add(struct{}{})
 	return true
 }
 
-// due is what is to be written now, or all that isn't written, and for how long
-// nothing else will be.
-func (n *notes) due(now scheduling.Instant, all bool) (list []accounting.AuditRecord, next time.Duration) {
+// due is what is to be written now, or all that isn't written.
+func (n *notes) due(now scheduling.Instant, all bool) (list []accounting.AuditRecord) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	next = time.Hour
 	for _, same := range n.open {
 		if same.count > same.written && (same.written == 0 || now >= same.until || all) {
 			list = append(list, same.AuditRecord)
 		}
-		next = min(next, max(0, same.until.Sub(now).Duration()))
 	}
-	return list, next
+	return list
 }
 
-// settle remembers what was written, and forgets that of which the time is over.
+// settle remembers what was written, forgets the notes whose time is over, and asks for a call when the next one's is.
 func (n *notes) settle(list []accounting.AuditRecord, now scheduling.Instant) {
 	written := make(map[accounting.AuditID]int, len(list))
 	for _, r := range list {
@@ -87,6 +79,8 @@ func (n *notes) settle(list []accounting.AuditRecord, now scheduling.Instant) {
 		same.written = max(same.written, written[same.ID])
 		if now >= same.until && same.count == same.written {
 			delete(n.open, key)
+		} else {
+			n.writer.AddAfter(struct{}{}, same.until.Sub(now).Duration())
 		}
 	}
 }

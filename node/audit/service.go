@@ -6,7 +6,14 @@
 // that nobody can fill the log.
 package audit
 
-import "starling/node/site"
+import (
+	"context"
+	"time"
+
+	"starling/federation/backoff"
+	"starling/node/site"
+	"starling/node/worker"
+)
 
 // Service writes the audit trail.
 type Service struct {
@@ -15,4 +22,10 @@ type Service struct {
 }
 
 // New returns a service; Run writes what it gathers.
-func New(node *site.Node) *Service { return &Service{Node: node, notes: newNotes()} }
+func New(node *site.Node) *Service {
+	svc := &Service{Node: node, notes: notes{open: map[noteKey]*noted{}}}
+	svc.notes.writer = worker.New(func(context.Context, struct{}) error { return svc.writeNotes(false) }, worker.Options[struct{}]{
+		Name: "audit", Metrics: node.Metrics, Retry: backoff.Backoff{Min: time.Second, Max: 5 * time.Second},
+	})
+	return svc
+}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 	"strings"
-	"time"
 
 	"starling/accounting"
 	"starling/federation/identity"
@@ -135,33 +134,21 @@ func (svc *Service) Note(d Event, decision accounting.Verdict) {
 
 // Run writes what is gathered, until ctx ends.
 func (svc *Service) Run(ctx context.Context) {
-	timer := time.NewTimer(time.Hour)
-	defer timer.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			svc.writeNotes(true)
-			return
-		case <-svc.notes.wake:
-		case <-timer.C:
-		}
-		timer.Reset(svc.writeNotes(false))
-	}
+	svc.notes.writer.Run(ctx)
+	_ = svc.writeNotes(true) // it logs a failure
 }
 
-// writeNotes writes what is to be written now, or all there is, and returns when to
-// look again. What can't be written is tried again.
-func (svc *Service) writeNotes(all bool) time.Duration {
-	const again = 5 * time.Second
+// writeNotes writes what is to be written now, or all there is.
+func (svc *Service) writeNotes(all bool) error {
 	now := svc.Now()
-	records, next := svc.notes.due(now, all)
+	records := svc.notes.due(now, all)
 	for chunk := range slices.Chunk(records, accounting.MaxAuditRecords) {
 		ticket := svc.Engine.Decide(func(tx *engine.Tx) { tx.Record(accounting.RecordAudit{Records: chunk}) })
 		if err := ticket.Wait(); err != nil {
 			svc.Log.Warn("what was refused or looked at can't be recorded yet", "error", err)
-			return again
+			return err
 		}
 	}
 	svc.notes.settle(records, now)
-	return max(next, time.Millisecond)
+	return nil
 }
