@@ -14,6 +14,7 @@ type progress struct {
 	outbox   *outbox.Outbox
 	hurry    chan struct{} // holds one token when somebody waits for the outbox
 	overlays outbox.Overlays
+	subscribers
 
 	mu      sync.Mutex
 	err     error
@@ -70,6 +71,7 @@ func (p *progress) never() error {
 
 // advance says how far the state is now.
 func (p *progress) advance(applied entries.Sequence, index uint64) {
+	defer p.notifySubscribers()
 	p.outbox.Applied.Store(uint64(applied))
 	p.mu.Lock()
 	defer p.mu.Unlock()

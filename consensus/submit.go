@@ -131,6 +131,7 @@ func (r *Raft) watch() {
 		for {
 			select {
 			case <-seen:
+				r.notifySubscribers()
 				select {
 				case r.changed <- struct{}{}:
 				default:

@@ -47,6 +47,8 @@ type Record interface {
 	Strong(ctx context.Context) error
 	// Barrier waits until all that was committed before the call can be read.
 	Barrier(ctx context.Context) error
+	// Subscribe has notify called when there is more to read, or another leader. notify must not wait.
+	Subscribe(notify func()) (cancel func())
 	// Status is where the record stands.
 	Status() consensus.Status
 	// SharedVersion is the newest version of commands that a shared log takes; 0: it isn't shared. See RequireUpgrade.

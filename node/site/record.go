@@ -7,6 +7,7 @@ import (
 
 	"starling/federation/tracing"
 	"starling/node/store"
+	"starling/node/worker"
 )
 
 // Barrier waits until the record has all that was committed here before, as a part of
@@ -26,6 +27,14 @@ func (n *Node) Strong(ctx context.Context) error {
 	err := n.Record.Strong(ctx)
 	span.FailWith(err)
 	return err
+}
+
+// FollowRecord runs a worker until ctx ends, and adds its one key at the start and whenever the record changes.
+// The worker needs a Pause, or it is called for every batch of commands.
+func (n *Node) FollowRecord(ctx context.Context, w *worker.Worker[struct{}]) {
+	defer n.Record.Subscribe(func() { w.Add(struct{}{}) })()
+	w.Add(struct{}{})
+	w.Run(ctx)
 }
 
 // ThreadOf leads on from the request that accepted a session, or else from the one that
