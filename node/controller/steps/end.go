@@ -13,8 +13,8 @@ import (
 	"starling/node/store"
 )
 
-// lookEvery is how often the record is asked for the ends of engines at other nodes.
-const lookEvery = time.Second
+// readPause paces the reads of the record for the ends of engines at other nodes.
+const readPause = time.Second
 
 // Changed knows which steps are live, and ends those of an engine of this node's in the
 // decision that ends it.
@@ -37,6 +37,7 @@ func (svc *Service) note(tx *engine.Tx, s *store.Session) {
 	switch wanted := s.In(store.Active); {
 	case wanted && at < 0:
 		live[during] = append(live[during], s.ID)
+		svc.worker.Add(struct{}{}) // its engine may have ended already
 	case !wanted && at >= 0:
 		if live[during] = slices.Delete(live[during], at, at+1); len(live[during]) == 0 {
 			delete(live, during)
@@ -54,32 +55,24 @@ func (svc *Service) end(tx *engine.Tx, attempt identity.UUID) {
 }
 
 // Run ends the steps of engines that have ended at other nodes, until ctx ends.
-func (svc *Service) Run(ctx context.Context) {
-	tick := time.NewTicker(lookEvery)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
-		var engines []identity.UUID
-		svc.Engine.Decide(func(tx *engine.Tx) { engines = slices.Collect(maps.Keys(*svc.memory.In(tx))) })
-		if len(engines) == 0 {
-			continue
-		}
-		ended, err := svc.ended(ctx, engines)
-		if err != nil && ctx.Err() == nil {
-			svc.Log.Warn("the record can't tell which engines of workflows have ended", "error", err)
-		}
-		if len(ended) > 0 {
-			svc.Engine.Decide(func(tx *engine.Tx) {
-				for _, attempt := range ended {
-					svc.end(tx, attempt)
-				}
-			})
-		}
+func (svc *Service) Run(ctx context.Context) { svc.FollowRecord(ctx, svc.worker) }
+
+func (svc *Service) endOrphans(ctx context.Context, _ struct{}) error {
+	var engines []identity.UUID
+	svc.Engine.Decide(func(tx *engine.Tx) { engines = slices.Collect(maps.Keys(*svc.memory.In(tx))) })
+	if len(engines) == 0 {
+		return nil
 	}
+	ended, err := svc.ended(ctx, engines)
+	if err != nil && ctx.Err() == nil {
+		svc.Log.Warn("the record can't tell which engines of workflows have ended", "error", err)
+	}
+	svc.Engine.Decide(func(tx *engine.Tx) {
+		for _, attempt := range ended {
+			svc.end(tx, attempt)
+		}
+	})
+	return err
 }
 
 // ended are those attempts that have, as far as the record knows. A stalled one is lost to its

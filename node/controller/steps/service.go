@@ -27,6 +27,7 @@ import (
 	"starling/node/problem"
 	"starling/node/site"
 	"starling/node/store"
+	"starling/node/worker"
 	"starling/scheduling"
 )
 
@@ -35,11 +36,14 @@ type Service struct {
 	*site.Node
 	sessions *sessions.Service
 	memory   engine.State[map[identity.UUID][]identity.UUID] // live steps, by the attempt that they don't outlive
+	worker   *worker.Worker[struct{}]
 }
 
 // New returns a service. Run does its work.
 func New(node *site.Node, sessions *sessions.Service) *Service {
-	return &Service{Node: node, sessions: sessions}
+	svc := &Service{Node: node, sessions: sessions}
+	svc.worker = worker.New(svc.endOrphans, worker.Options[struct{}]{Name: "steps", Metrics: node.Metrics, Pause: readPause})
+	return svc
 }
 
 // Reset forgets all steps, before they are read anew.
