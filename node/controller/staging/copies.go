@@ -9,7 +9,6 @@ import (
 	"starling/accounting"
 	"starling/accounting/ledger"
 	"starling/api/ivoa"
-	"starling/federation/backoff"
 	"starling/federation/fanout"
 	"starling/federation/identity"
 	"starling/node/data/blob"
@@ -21,8 +20,8 @@ import (
 // session outlives the node that they were sent to.
 
 const (
-	// copyEvery is how often the newest sessions are looked at, and newestSessions how many. Sweep looks at all.
-	copyEvery      = time.Second
+	// copyPause paces the reads of the newest sessions, and newestSessions is their number. Sweep reads all.
+	copyPause      = time.Second
 	newestSessions = 256
 )
 
@@ -31,12 +30,15 @@ func (svc *Service) RunCopier(ctx context.Context) {
 	if svc.node.Network == nil || svc.node.UserFiles == nil || svc.node.Record.SharedVersion() == 0 {
 		return
 	}
-	for backoff.Sleep(ctx, copyEvery) {
-		copies, _, err := svc.copies(ctx, ledger.Page{Limit: newestSessions, Reverse: true})
-		if err == nil { // Sweep reports it
-			svc.fetchMissing(copies)
-		}
+	svc.node.FollowRecord(ctx, svc.copier)
+}
+
+func (svc *Service) copyNewest(ctx context.Context, key struct{}) error {
+	copies, _, err := svc.copies(ctx, ledger.Page{Limit: newestSessions, Reverse: true})
+	if err == nil && svc.fetchMissing(copies) {
+		svc.copier.Add(key) // a transfer may fail
 	}
+	return err // Sweep logs it
 }
 
 // copies lists the uploads of a page of the sessions that this node is a keeper of, and where the page ends.

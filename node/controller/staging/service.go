@@ -29,6 +29,7 @@ type Service struct {
 	record   *record.Service
 	dispatch *dispatch.Service
 	stores   *filestore.Service
+	copier   *worker.Worker[struct{}]
 	transfers
 	plans
 	provisional
@@ -44,6 +45,7 @@ func New(node *site.Node, record *record.Service, dispatch *dispatch.Service, st
 		MaxPerGroup: maxTransfers, Group: func(k transferKey) string { return strconv.FormatBool(k.awaited) },
 	})
 	svc.remover = worker.New(svc.removeReleased, worker.Options[struct{}]{Name: "checkpoints", Metrics: node.Metrics, Pause: removeEvery})
+	svc.copier = worker.New(svc.copyNewest, worker.Options[struct{}]{Name: "copies", Metrics: node.Metrics, Pause: copyPause})
 	node.Engine.OnChange(svc.releaseCheckpoint)
 	return svc
 }
