@@ -24,6 +24,7 @@ type Service struct {
 	due     func(*engine.Tx, *Pool)
 	preempt func(*engine.Tx, *store.Session, scheduling.Instant)
 	drain   func(*engine.Tx, store.Closure)
+	usage   *worker.Worker[struct{}]
 }
 
 type state struct {
@@ -49,6 +50,7 @@ func New(node *site.Node, billing *billing.Service) *Service {
 	svc.payer = worker.New(svc.pay, worker.Options[identity.UUID]{
 		Name: "series", Metrics: node.Metrics, MaxCalls: 1, Retry: backoff.Backoff{Min: payAgainAfter, Max: payAgainAfter},
 	})
+	svc.usage = worker.New((&usageReader{Service: svc}).update, worker.Options[struct{}]{Name: "usage", Metrics: node.Metrics, Pause: usagePause})
 	billing.NamePools(svc.PoolName)
 	return svc
 }
@@ -81,6 +83,7 @@ func (svc *Service) state(tx *engine.Tx) *state { return svc.memory.In(tx) }
 
 // Reset forgets everything, before it is read anew.
 func (svc *Service) Reset(tx *engine.Tx) {
+	svc.usage.Add(struct{}{})
 	*svc.state(tx) = state{
 		pools: map[identity.UUID]*Pool{}, site: scheduling.NewSite(), executors: map[identity.UUID]*Executor{},
 		dueTimers: map[identity.UUID]scheduling.Instant{},

@@ -16,8 +16,8 @@ import (
 )
 
 const (
-	// usageEvery is how often the record is read for usage at other sites.
-	usageEvery = 2 * time.Second
+	// usagePause paces the reads of the record for usage at other sites.
+	usagePause = 2 * time.Second
 	// recently is how far back each reading looks for attempts that have reached the record meanwhile.
 	recently = scheduling.Minute
 	// rereadEvery is how often a reading looks at the whole history instead, for sites that were cut off.
@@ -43,26 +43,28 @@ type usageReader struct {
 
 // RunUsage keeps the scheduler's usage up to date until ctx ends.
 func (svc *Service) RunUsage(ctx context.Context) {
-	var r usageReader
-	for {
-		now, pause := svc.Now(), usageEvery
-		svc.Engine.Decide(func(tx *engine.Tx) {
-			if state := svc.state(tx); state.site != r.site {
-				r = usageReader{Service: svc, site: state.site, began: state.began, newest: map[identity.Tag]ledger.Opening{}, open: map[[16]byte]struct{}{}}
-			}
-		})
-		if err := r.read(ctx, now); err != nil && ctx.Err() == nil {
-			svc.Log.Warn("usage can't be read from the record: fair share goes on with the usage that it knows", "error", err)
-			pause = time.Minute
-		} else if svc.Network == nil && len(r.open) == 0 { // nothing new can come
-			pause = rereadEvery.Duration()
-		}
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(pause):
-		}
+	if svc.Network == nil { // the scheduler counts all new attempts itself
+		svc.usage.Run(ctx)
+		return
 	}
+	svc.FollowRecord(ctx, svc.usage)
+}
+
+func (r *usageReader) update(ctx context.Context, key struct{}) error {
+	r.Engine.Decide(func(tx *engine.Tx) {
+		if state := r.state(tx); state.site != r.site {
+			*r = usageReader{Service: r.Service, site: state.site, began: state.began, newest: map[identity.Tag]ledger.Opening{}, open: map[[16]byte]struct{}{}}
+		}
+	})
+	err := r.read(ctx, r.Now())
+	if err != nil && ctx.Err() == nil {
+		r.Log.Warn("usage can't be read from the record: fair share goes on with the usage that it knows", "error", err)
+	}
+	if len(r.open) > 0 { // their usage grows without a command
+		r.usage.Add(key)
+	}
+	r.usage.AddAfter(key, r.reread.Add(rereadEvery).Sub(r.Now()).Duration())
+	return err
 }
 
 func (r *usageReader) read(ctx context.Context, now scheduling.Instant) error {
