@@ -26,7 +26,7 @@ type inbox struct {
 	recovered bool
 }
 
-func (in *inbox) read(ctx context.Context) error {
+func (in *inbox) read(ctx context.Context) (again bool, err error) {
 	if in.tried == nil {
 		in.tried, in.cleared = retries{}, map[ledger.Notice]bool{}
 	}
@@ -37,11 +37,12 @@ func (in *inbox) read(ctx context.Context) error {
 			notices = ledger.Notices(view, accounting.NodeName(in.Name), after)
 			return nil
 		}); err != nil {
-			return err
+			return false, err
 		}
 		if len(notices) == 0 {
 			maps.DeleteFunc(in.cleared, func(n ledger.Notice, _ bool) bool { return !seen[n] })
-			return in.recover(ctx)
+			err := in.recover(ctx)
+			return len(seen) > len(in.cleared) || !in.recovered, err
 		}
 		after.After = notices[len(notices)-1].Session
 		for _, n := range notices {
@@ -49,7 +50,7 @@ func (in *inbox) read(ctx context.Context) error {
 				continue
 			}
 			if err := in.act(ctx, n); err != nil {
-				return err
+				return false, err
 			}
 		}
 	}

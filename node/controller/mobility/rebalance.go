@@ -78,14 +78,14 @@ const (
 
 // rebalance offers waiting sessions to the sites that have room, one session of each group in turn. A drained site
 // offers all of them.
-func (svc *Service) rebalance(ctx context.Context) error {
+func (svc *Service) rebalance(ctx context.Context) (again bool, err error) {
 	var keys []groupKey
 	var drained bool
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		keys, drained = slices.Collect(maps.Keys(*svc.waiting.In(tx))), svc.booking.NodeClosed(tx)
 	})
 	if len(keys) == 0 {
-		return nil
+		return false, nil
 	}
 	peers := slices.DeleteFunc(svc.Network.Known(), func(k digest.Known) bool { return k.Self || !k.Alive || !k.Said || k.Fast.Closed })
 	keys = slices.DeleteFunc(keys, func(key groupKey) bool {
@@ -103,7 +103,7 @@ func (svc *Service) rebalance(ctx context.Context) error {
 		}
 		gone, err := svc.handOver(ctx, id, here, drained)
 		if err != nil {
-			return err
+			return false, err
 		}
 		if moved[key] = moved[key] || gone; !gone {
 			misses[key]++
@@ -122,7 +122,7 @@ func (svc *Service) rebalance(ctx context.Context) error {
 			}
 		}
 	})
-	return nil
+	return true, nil
 }
 
 // next returns the next session of a group that would gain from an idle site, and its start here.

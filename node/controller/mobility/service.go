@@ -17,23 +17,27 @@ import (
 	"starling/node/engine"
 	"starling/node/site"
 	"starling/node/store"
+	"starling/node/worker"
 )
 
 // Service moves the sessions of one node.
 type Service struct {
 	*site.Node
-	booking  *booking.Service
-	offers   *offers.Service
-	sessions *sessions.Service
-	arrays   *arrays.Service
-	waiting  engine.State[waiting]
-	placing  site.Claims
-	removed  sync.Map // the names of nodes that an operator has taken out here
+	booking    *booking.Service
+	offers     *offers.Service
+	sessions   *sessions.Service
+	arrays     *arrays.Service
+	waiting    engine.State[waiting]
+	placing    site.Claims
+	removed    sync.Map // the names of nodes that an operator has taken out here
+	rebalancer *worker.Worker[struct{}]
 }
 
 // New returns a service. Run does its work.
 func New(node *site.Node, booking *booking.Service, offers *offers.Service, sessions *sessions.Service, arrays *arrays.Service) *Service {
-	return &Service{Node: node, booking: booking, offers: offers, sessions: sessions, arrays: arrays}
+	svc := &Service{Node: node, booking: booking, offers: offers, sessions: sessions, arrays: arrays}
+	svc.rebalancer = svc.newTask("rebalance", rebalancePause, svc.rebalance)
+	return svc
 }
 
 // Reset forgets the waiting sessions, before they are read anew.
@@ -45,6 +49,9 @@ func (svc *Service) Changed(tx *engine.Tx, was, is *store.Session) {
 		return
 	}
 	svc.waiting.In(tx).update(was, is)
+	if mayMove(is) {
+		svc.rebalancer.AddAfter(struct{}{}, rebalancePause) // most have started by then
+	}
 	switch {
 	case !store.ChangedJob(was, is):
 	case was.In(store.StageOffered):
@@ -58,11 +65,11 @@ func (svc *Service) Changed(tx *engine.Tx, was, is *store.Session) {
 
 func sessionID(id identity.UUID) accounting.SessionID { return accounting.SessionID(id.String()) }
 
-// How often the three tasks look for work.
+// The least time between two rounds of each task.
 const (
-	noticesEvery   = 200 * time.Millisecond
-	rebalanceEvery = time.Second
-	takeoverEvery  = time.Second
+	noticesPause   = 200 * time.Millisecond
+	rebalancePause = time.Second
+	takeoverPause  = time.Second
 )
 
 // Run moves sessions until ctx ends. The tasks run apart, since each may wait for a slow peer.
@@ -72,22 +79,25 @@ func (svc *Service) Run(ctx context.Context) {
 	}
 	var tasks sync.WaitGroup
 	defer tasks.Wait()
-	every := func(pause time.Duration, what string, step func(context.Context) error) {
-		tasks.Go(func() {
-			for failures := (backoff.Backoff{Min: pause, Max: 30 * time.Second}); failures.Wait(ctx); {
-				switch err := step(ctx); {
-				case err == nil:
-					failures.Reset()
-				case ctx.Err() == nil:
-					svc.Log.Warn("sessions can't be moved at present", "task", what, "error", err)
-				}
-			}
-		})
-	}
 	tasks.Go(func() { svc.keepInSync(ctx) })
-	every(noticesEvery, "read the record's notices", (&inbox{Service: svc}).read)
-	every(rebalanceEvery, "hand over waiting jobs", svc.rebalance)
-	every(takeoverEvery, "take over from lost sites", (&takeover{Service: svc}).look)
+	tasks.Go(func() { svc.rebalancer.Run(ctx) })
+	tasks.Go(func() { svc.FollowRecord(ctx, svc.newTask("moves", noticesPause, (&inbox{Service: svc}).read)) })
+	tasks.Go(func() { svc.FollowRecord(ctx, svc.newTask("takeover", takeoverPause, (&takeover{Service: svc}).look)) })
+}
+
+// newTask returns a worker that repeats a round for as long as that has something to watch.
+func (svc *Service) newTask(name string, pause time.Duration, round func(context.Context) (again bool, err error)) (w *worker.Worker[struct{}]) {
+	w = worker.New(func(ctx context.Context, key struct{}) error {
+		again, err := round(ctx)
+		if err != nil && ctx.Err() == nil {
+			svc.Log.Warn("sessions can't be moved at present", "task", name, "error", err)
+		}
+		if again {
+			w.Add(key)
+		}
+		return err
+	}, worker.Options[struct{}]{Name: name, Metrics: svc.Metrics, Pause: pause, Retry: backoff.Backoff{Min: pause, Max: 30 * time.Second}})
+	return w
 }
 
 // record writes commands and waits until they are durable here.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"maps"
+	"slices"
 	"time"
 
 	"starling/accounting"
@@ -35,21 +36,26 @@ type takeover struct {
 // Removed has the sessions of a node taken over at once, since an operator has taken it out for good.
 func (svc *Service) Removed(node identity.NodeName) { svc.removed.Store(node, true) }
 
-func (t *takeover) look(ctx context.Context) error {
-	now := t.Now()
-	if t.Record.Status().Leader == "" {
-		t.connected = 0
-		return nil
-	}
-	if t.connected = cmp.Or(t.connected, now); now.Sub(t.connected) < settleTime {
-		return nil
-	}
+// look goes on while other nodes have sessions, since no command says that one has fallen silent.
+func (t *takeover) look(ctx context.Context) (again bool, err error) {
 	var custodians []accounting.NodeName
 	if err := t.Record.View(ctx, func(view accounting.View) error {
 		custodians = ledger.Custodians(view)
 		return nil
 	}); err != nil {
-		return err
+		return false, err
+	}
+	if !slices.ContainsFunc(custodians, func(node accounting.NodeName) bool { return node != accounting.NodeName(t.Name) }) {
+		*t = takeover{Service: t.Service} // what it has observed would be stale by the next round
+		return false, nil
+	}
+	now := t.Now()
+	if t.Record.Status().Leader == "" {
+		t.connected = 0
+		return true, nil
+	}
+	if t.connected = cmp.Or(t.connected, now); now.Sub(t.connected) < settleTime {
+		return true, nil
 	}
 	if t.tried == nil {
 		t.tried, t.missing = retries{}, map[identity.NodeName]scheduling.Instant{}
@@ -61,10 +67,10 @@ func (t *takeover) look(ctx context.Context) error {
 			continue
 		}
 		if err := t.takeFrom(ctx, node); err != nil {
-			return err
+			return false, err
 		}
 	}
-	return nil
+	return true, nil
 }
 
 // lost reports whether a node has been unreachable for sessions.takeover, or was taken out.
