@@ -58,6 +58,7 @@ func (svc *Service) erase(ctx context.Context, user string, before scheduling.In
 		b, err = tx.BelongingsOf(user, before)
 		return err
 	}); err != nil || b.Live {
+		svc.soon() // an offer expires without a command
 		return false, err
 	}
 	if err := errors.Join(svc.eraseFiles(user, b), svc.deleteRequests(ctx, user, scheduling.Forever)); err != nil {

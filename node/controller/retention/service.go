@@ -10,12 +10,14 @@ import (
 
 	"starling/accounting"
 	"starling/accounting/ledger"
+	"starling/federation/backoff"
 	"starling/node/audit"
 	"starling/node/billing"
 	"starling/node/engine"
 	"starling/node/filestore"
 	"starling/node/site"
 	"starling/node/store"
+	"starling/node/worker"
 	"starling/scheduling"
 )
 
@@ -25,30 +27,42 @@ type Service struct {
 	audit   *audit.Service
 	billing *billing.Service
 	stores  *filestore.Service
-	wake    chan struct{} // holds one token when there is a job
+	worker  *worker.Worker[task]
 
 	mu   sync.Mutex
 	jobs map[accounting.Period]*job
 
-	// Of Run alone.
+	// Of the worker alone.
 	manifests map[string]int     // signatures that each archive's directory is known to have
 	trimmed   bool               // the outbox keeps nothing any more
 	expireAt  scheduling.Instant // when sessions are looked at next
 	auditFrom accounting.Instant // before which this node has no audit records
 }
 
+// A task is a key of the worker. They run one at a time, since both write to the archives.
+type task int
+
+const (
+	housekeeping task = iota
+	archiving
+)
+
 // New returns a service. Run does its work.
 func New(node *site.Node, audit *audit.Service, billing *billing.Service, stores *filestore.Service) *Service {
-	return &Service{
-		Node: node, audit: audit, billing: billing, stores: stores, wake: make(chan struct{}, 1),
+	svc := &Service{
+		Node: node, audit: audit, billing: billing, stores: stores,
 		jobs: map[accounting.Period]*job{}, manifests: map[string]int{},
 	}
+	svc.worker = worker.New(svc.do, worker.Options[task]{
+		Name: "retention", Metrics: node.Metrics, MaxCalls: 1, Retry: backoff.Backoff{Min: retryAfter, Max: retryAfter},
+	})
+	return svc
 }
 
 const (
-	// lookEvery is how often a node looks for work. Rows wait for so long to be compressed.
-	lookEvery = 5 * time.Second
-	// idlePause is for a node by itself that has recorded nothing: no other site can bring it work.
+	// gatherFor is how long housekeeping waits after a change of the record. Rows wait for so long to be compressed.
+	gatherFor = 5 * time.Second
+	// idlePause is how often it runs without one, for what expires.
 	idlePause = time.Minute
 	// retryAfter is the pause after an error, such as a full disk.
 	retryAfter = time.Minute
@@ -58,29 +72,34 @@ const (
 
 // Run does the work until ctx ends.
 func (svc *Service) Run(ctx context.Context) {
-	var applied uint64
-	for pause := lookEvery; ; {
-		if svc.RequireUpgrade("") == nil {
-			svc.Store.Compress()
-		}
-		select {
-		case <-ctx.Done():
-			return
-		case <-svc.wake:
-		case <-time.After(pause):
-		}
-		was := applied
-		if applied, pause = svc.Record.Status().Applied, lookEvery; applied == was && svc.Network == nil {
-			pause = idlePause
-		}
-		svc.runJobs(ctx)
-		err := errors.Join(svc.followClosings(ctx), svc.followErasures(ctx), svc.countLines(ctx), svc.expireAudit(ctx), svc.expireSessions(ctx),
-			svc.takeRequests(ctx), svc.expireRequests(ctx), svc.Record.Tidy(ctx))
-		if err != nil && ctx.Err() == nil {
-			svc.Log.Warn("housekeeping is interrupted, and goes on in a minute", "error", err)
-			pause = retryAfter
-		}
+	svc.compressIfFinal()
+	defer svc.Record.Subscribe(svc.soon)()
+	svc.soon()
+	svc.worker.Run(ctx)
+}
+
+func (svc *Service) soon() { svc.worker.AddAfter(housekeeping, gatherFor) }
+
+func (svc *Service) compressIfFinal() {
+	if svc.RequireUpgrade("") == nil {
+		svc.Store.Compress()
 	}
+}
+
+func (svc *Service) do(ctx context.Context, t task) error {
+	if t == archiving {
+		svc.runJobs(ctx)
+		svc.worker.Add(housekeeping)
+		return nil
+	}
+	svc.compressIfFinal()
+	err := errors.Join(svc.followClosings(ctx), svc.followErasures(ctx), svc.countLines(ctx), svc.expireAudit(ctx), svc.expireSessions(ctx),
+		svc.takeRequests(ctx), svc.expireRequests(ctx), svc.Record.Tidy(ctx))
+	if err != nil && ctx.Err() == nil {
+		svc.Log.Warn("housekeeping is interrupted, and goes on in a minute", "error", err)
+	}
+	svc.worker.AddAfter(housekeeping, idlePause)
+	return err
 }
 
 // mayWrite reports whether commands of version 5 would reach the log now. One that can't would hold up

@@ -31,10 +31,7 @@ func (svc *Service) addJob(c accounting.Closing) {
 	if j := svc.jobs[c.Period]; j == nil || j.failure != "" || j.closing.Began != c.Began {
 		svc.jobs[c.Period] = &job{closing: c}
 	}
-	select {
-	case svc.wake <- struct{}{}:
-	default:
-	}
+	svc.worker.Add(archiving)
 }
 
 func (svc *Service) runJobs(ctx context.Context) {
