@@ -121,6 +121,19 @@ type reply struct {
 
 // do makes a call and reads its answer. Answers of 400 and above are errors.
 func (c *Client) do(ctx context.Context, what call) (*reply, error) {
+	resp, body, err := c.exchange(ctx, what)
+	if err != nil {
+		return nil, err
+	}
+	if resp.StatusCode >= 400 {
+		return nil, c.problemOf(resp, body)
+	}
+	c.noteCopy(resp.Header)
+	return &reply{resp.StatusCode, resp.Header, body}, nil
+}
+
+// exchange makes a call and reads its answer, whatever the status.
+func (c *Client) exchange(ctx context.Context, what call) (*http.Response, []byte, error) {
 	if c.Timeout > 0 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, c.Timeout)
@@ -128,23 +141,19 @@ func (c *Client) do(ctx context.Context, what call) (*reply, error) {
 	}
 	resp, err := c.send(ctx, what)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	defer resp.Body.Close()
 	var read bytes.Buffer
 	read.Grow(int(max(0, min(resp.ContentLength, maxAnswer))) + bytes.MinRead)
 	if _, err := read.ReadFrom(io.LimitReader(resp.Body, maxAnswer+1)); err != nil {
-		return nil, c.unreachable(err)
+		return nil, nil, c.unreachable(err)
 	}
 	body := read.Bytes()
 	if len(body) > maxAnswer {
-		return nil, fmt.Errorf("the answer to %s %s has more than %d MiB", what.method, what.path, maxAnswer>>20)
+		return nil, nil, fmt.Errorf("the answer to %s %s has more than %d MiB", what.method, what.path, maxAnswer>>20)
 	}
-	if resp.StatusCode >= 400 {
-		return nil, c.problemOf(resp, body)
-	}
-	c.noteCopy(resp.Header)
-	return &reply{resp.StatusCode, resp.Header, body}, nil
+	return resp, body, nil
 }
 
 // read makes a call and decodes its answer, which is JSON.

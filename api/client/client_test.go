@@ -266,3 +266,26 @@ func TestOnlyURLsOfNodesAreTaken(t *testing.T) {
 		require.Error(t, err, base)
 	}
 }
+
+func TestPlainSendsARequestOnceAndAsItIs(t *testing.T) {
+	var requests atomic.Int32
+	c := node(t, func(w http.ResponseWriter, r *http.Request) {
+		requests.Add(1)
+		assert.Equal(t, "Bearer secret", r.Header.Get("Authorization"))
+		assert.Empty(t, r.Header.Get("Idempotency-Key")+r.Header.Get("Traceparent")+r.Header.Get("Accept"))
+		if r.URL.Path == "/direct" {
+			panic(http.ErrAbortHandler)
+		}
+		w.Header().Set("Retry-After", "1")
+		http.Error(w, "busy", http.StatusTooManyRequests)
+	})
+	p := Plain{Base: c.Base, Token: "secret", HTTP: &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}}
+
+	got, err := p.Do(t.Context(), http.MethodPost, "/requests", nil, []byte("{}"))
+	require.NoError(t, err)
+	assert.Equal(t, http.StatusTooManyRequests, got.Status)
+	assert.ErrorContains(t, p.Get(t.Context(), "/sessions", nil), "429 Too Many Requests: busy")
+	_, err = p.Do(t.Context(), http.MethodPost, "/direct", nil, []byte("{}"))
+	assert.ErrorIs(t, err, io.EOF)
+	assert.EqualValues(t, 3, requests.Load())
+}

@@ -2,10 +2,8 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"net/http"
 	"path/filepath"
 	"time"
 
@@ -74,7 +72,7 @@ func (s *sites) idle(ctx context.Context, at *launch.Member) error {
 func (s *sites) await(ctx context.Context, at *launch.Member, holds func(known) bool) error {
 	for {
 		var answer struct{ Nodes []known }
-		if err := s.get(ctx, at, "/federation/nodes", &answer); err != nil {
+		if err := at.Get(ctx, "/federation/nodes", &answer); err != nil {
 			return err
 		}
 		fit := 0
@@ -92,27 +90,6 @@ func (s *sites) await(ctx context.Context, at *launch.Member, holds func(known) 
 		case <-time.After(50 * time.Millisecond):
 		}
 	}
-}
-
-// get reads a document of a node.
-func (s *sites) get(ctx context.Context, m *launch.Member, path string, into any) error {
-	transport, err := m.Transport()
-	if err != nil {
-		return err
-	}
-	r, err := http.NewRequestWithContext(ctx, http.MethodGet, m.URL+path, nil)
-	if err != nil {
-		return err
-	}
-	answer, err := (&http.Client{Transport: transport}).Do(r)
-	if err != nil {
-		return err
-	}
-	defer answer.Body.Close()
-	if answer.StatusCode != http.StatusOK {
-		return fmt.Errorf("%s%s: %s", m.URL, path, answer.Status)
-	}
-	return json.NewDecoder(answer.Body).Decode(into)
 }
 
 // stop stops all that were started.

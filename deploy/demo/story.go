@@ -195,7 +195,7 @@ func (s story) same(ctx context.Context, path string) error {
 	for {
 		answers := make([]map[string]any, len(s.Nodes))
 		for i, m := range s.Nodes {
-			if err := s.get(ctx, m, path, &answers[i]); err != nil {
+			if err := m.Get(ctx, path, &answers[i]); err != nil {
 				return err
 			}
 		}

@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -162,9 +164,9 @@ func fillDisk(ctx context.Context, f *federation) (string, error) {
 		return "", err
 	}
 	err = until(ctx, func() error {
-		said, err := get(ctx, f.small, "/readyz", "")
-		if err == nil && !strings.Contains(string(said), "no space left") {
-			err = fmt.Errorf("%s has no room left, and says %s", f.small.Name, said)
+		said, err := f.small.API("", 5*time.Second).Do(ctx, http.MethodGet, "/readyz", nil, nil)
+		if err == nil && !strings.Contains(string(said.Body), "no space left") {
+			err = fmt.Errorf("%s has no room left, and says %s", f.small.Name, said.Body)
 		}
 		return err
 	})

@@ -2,12 +2,9 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"math/rand/v2"
-	"net/http"
 	"os"
 	"path/filepath"
 	"syscall"
@@ -167,30 +164,8 @@ func (f *federation) logOf(ctx context.Context, s *launch.Site) (l log, err erro
 	if err != nil {
 		return l, err
 	}
-	body, err := get(ctx, s, "/federation/log", token)
-	if err == nil {
-		err = json.Unmarshal(body, &l)
-	}
+	err = s.API(token, 5*time.Second).Get(ctx, "/federation/log", &l)
 	return l, err
-}
-
-// get reads what a site says, whatever the status is.
-func get(ctx context.Context, s *launch.Site, path, token string) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
-	defer cancel()
-	r, err := http.NewRequestWithContext(ctx, http.MethodGet, s.URL+path, nil)
-	if err != nil {
-		return nil, err
-	}
-	r.Header.Set("Authorization", "Bearer "+token)
-	client := s.Client()
-	defer client.CloseIdleConnections()
-	answer, err := client.Do(r)
-	if err != nil {
-		return nil, err
-	}
-	defer answer.Body.Close()
-	return io.ReadAll(answer.Body)
 }
 
 // leader waits until some sites follow the same one, which isn't old, and returns it.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"path/filepath"
 	"slices"
@@ -96,20 +95,11 @@ func (f *federation) remove(ctx context.Context, at, site *launch.Site) error {
 	if err != nil {
 		return err
 	}
-	r, err := http.NewRequestWithContext(ctx, http.MethodDelete, at.URL+"/federation/nodes/"+site.Name, nil)
-	if err != nil {
-		return err
+	answer, err := at.API(token, 0).Do(ctx, http.MethodDelete, "/federation/nodes/"+site.Name, nil, nil)
+	if answer.Status >= http.StatusBadRequest {
+		return fmt.Errorf("take %s out: %d: %s", site.Name, answer.Status, answer.Body)
 	}
-	r.Header.Set("Authorization", "Bearer "+token)
-	answer, err := at.Client().Do(r)
-	if err != nil {
-		return err
-	}
-	defer answer.Body.Close()
-	if said, _ := io.ReadAll(answer.Body); answer.StatusCode >= http.StatusBadRequest {
-		return fmt.Errorf("take %s out: %s: %s", site.Name, answer.Status, said)
-	}
-	return nil
+	return err
 }
 
 // living are the sites that weren't killed for good.

@@ -2,17 +2,17 @@ package launch
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
-	"net/http"
 	"time"
+
+	"starling/api/client"
 )
 
 // Acquainted waits until each node knows what all others run.
 func (f *Federation) Acquainted(ctx context.Context) error {
 	for _, m := range f.Nodes {
 		for {
-			known, err := m.sitesKnown(ctx)
+			known, err := sitesKnown(ctx, m.Get)
 			if known == len(f.Nodes) {
 				break
 			}
@@ -26,25 +26,12 @@ func (f *Federation) Acquainted(ctx context.Context) error {
 	return nil
 }
 
-func (m *Member) sitesKnown(ctx context.Context) (known int, err error) {
-	r, err := http.NewRequestWithContext(ctx, http.MethodGet, m.URL+"/federation/nodes", nil)
-	if err != nil {
-		return 0, err
-	}
-	response, err := http.DefaultClient.Do(r)
-	if err != nil {
-		return 0, err
-	}
-	defer response.Body.Close()
-	var answer struct {
-		Nodes []struct {
-			Alive bool
-			Kinds []string
-		}
-	}
-	err = json.NewDecoder(response.Body).Decode(&answer)
-	for _, n := range answer.Nodes {
-		if n.Alive && len(n.Kinds) > 0 {
+// sitesKnown counts the living sites of which a node knows what they run.
+func sitesKnown(ctx context.Context, get func(context.Context, string, any) error) (known int, err error) {
+	var list client.NodeList
+	err = get(ctx, "/federation/nodes", &list)
+	for _, n := range list.Nodes {
+		if n.Alive && n.Availability != nil && len(n.Kinds) > 0 {
 			known++
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"time"
 
+	"starling/api/client"
 	"starling/federation/certificate"
 )
 
@@ -59,29 +60,27 @@ func NewNode(program, name, data string, flags ...string) (*Node, error) {
 	}, nil
 }
 
-// Ready waits until the node takes work.
-func (n *Node) Ready(ctx context.Context) error {
+// Get reads a document of the node, as client.Plain does.
+func (n *Node) Get(ctx context.Context, path string, into any) error {
 	transport, err := n.Transport()
 	if err != nil {
 		return err
 	}
-	client := http.Client{Transport: transport}
+	return client.Plain{Base: n.URL, HTTP: &http.Client{Transport: transport}}.Get(ctx, path, into)
+}
+
+// Ready waits until the node takes work.
+func (n *Node) Ready(ctx context.Context) error {
 	for {
-		request, err := http.NewRequestWithContext(ctx, http.MethodGet, n.URL+"/readyz", nil)
-		if err != nil {
-			return err
-		}
-		if answer, err := client.Do(request); err == nil {
-			answer.Body.Close()
-			if answer.StatusCode == http.StatusOK {
-				return nil
-			}
+		err := n.Get(ctx, "/readyz", nil)
+		if err == nil {
+			return nil
 		}
 		select {
 		case <-n.Ended():
 			return fmt.Errorf("the node has ended with status %d; it said:\n%s", n.Status(), n.Said())
 		case <-ctx.Done():
-			return fmt.Errorf("the node did not become ready: %w; it said:\n%s", ctx.Err(), n.Said())
+			return fmt.Errorf("the node did not become ready: %w (last error: %v); it said:\n%s", ctx.Err(), err, n.Said())
 		case <-time.After(20 * time.Millisecond):
 		}
 	}

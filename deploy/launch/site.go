@@ -3,14 +3,14 @@ package launch
 import (
 	"context"
 	"crypto/tls"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"net/http"
 	"path/filepath"
 	"time"
+
+	"starling/api/client"
 )
 
 // Site is one of a cluster: a node, an executor, and the network that they share.
@@ -119,7 +119,7 @@ func (s *Site) Client() *http.Client {
 func (s *Site) Ready(ctx context.Context) error {
 	var last error
 	for {
-		if last = s.ask(ctx, "/readyz", "", nil); last == nil {
+		if last = s.API("", 10*time.Second).Get(ctx, "/readyz", nil); last == nil {
 			return nil
 		}
 		select {
@@ -137,19 +137,7 @@ func (s *Site) acquainted(ctx context.Context, nodes int) error {
 		return err
 	}
 	for {
-		var answer struct {
-			Nodes []struct {
-				Alive bool
-				Kinds []string
-			}
-		}
-		err := s.ask(ctx, "/federation/nodes", token, &answer)
-		known := 0
-		for _, n := range answer.Nodes {
-			if n.Alive && len(n.Kinds) > 0 {
-				known++
-			}
-		}
+		known, err := sitesKnown(ctx, s.API(token, 10*time.Second).Get)
 		if err == nil && known >= nodes {
 			return nil
 		}
@@ -161,35 +149,11 @@ func (s *Site) acquainted(ctx context.Context, nodes int) error {
 	}
 }
 
-// ask reads a document of the node. What isn't answered by 200 is an error.
-func (s *Site) ask(ctx context.Context, path, token string, into any) error {
-	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
-	defer cancel()
-	r, err := http.NewRequestWithContext(ctx, http.MethodGet, s.URL+path, nil)
-	if err != nil {
-		return err
-	}
-	if token != "" {
-		r.Header.Set("Authorization", "Bearer "+token)
-	}
-	client := s.Client()
-	defer client.CloseIdleConnections()
-	answer, err := client.Do(r)
-	if err != nil {
-		return err
-	}
-	defer answer.Body.Close()
-	text, err := io.ReadAll(io.LimitReader(answer.Body, 16<<20))
-	if err != nil {
-		return err
-	}
-	if answer.StatusCode != http.StatusOK {
-		return fmt.Errorf("%s%s: %s: %.300s", s.URL, path, answer.Status, text)
-	}
-	if into == nil {
-		return nil
-	}
-	return json.Unmarshal(text, into)
+// API returns a client of the site's node that keeps no connection.
+func (s *Site) API(token string, timeout time.Duration) client.Plain {
+	via, transport := s.Client(), s.Transport()
+	via.Transport, transport.DisableKeepAlives = transport, true
+	return client.Plain{Base: s.URL, Token: token, HTTP: via, Timeout: timeout}
 }
 
 // Command runs starling with these arguments where the node's data and configuration

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"io"
 	"net/http"
 	"path/filepath"
 	"strings"
@@ -14,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/api/auth"
+	"starling/api/client"
 	"starling/cmd/starling/commands"
 	"starling/federation/identity"
 )
@@ -101,23 +101,10 @@ func (s *site) get(u user, path string, into any) error {
 }
 
 func (s *site) call(ctx context.Context, token, method, path, body string, into any) error {
-	r, err := http.NewRequestWithContext(ctx, method, s.config.URL+path, strings.NewReader(body))
+	via := &http.Client{Transport: &http.Transport{DialContext: s.f.laptop.DialContext, DisableKeepAlives: true}}
+	answer, err := client.Plain{Base: s.config.URL, Token: token, HTTP: via, Timeout: 30 * time.Second}.Expect(ctx, http.StatusOK, method, path, []byte(body))
 	if err != nil {
 		return err
-	}
-	r.Header = http.Header{"Authorization": {"Bearer " + token}, "Accept": {"application/json"}, "Content-Type": {"application/json"}}
-	client := http.Client{Timeout: 30 * time.Second, Transport: &http.Transport{DialContext: s.f.laptop.DialContext, DisableKeepAlives: true}}
-	response, err := client.Do(r)
-	if err != nil {
-		return err
-	}
-	defer response.Body.Close()
-	answer, err := io.ReadAll(response.Body)
-	if err != nil {
-		return err
-	}
-	if response.StatusCode != http.StatusOK {
-		return fmt.Errorf("%s %s at %s: %s: %s", method, path, s.name, response.Status, answer)
 	}
 	return json.Unmarshal(answer, into)
 }

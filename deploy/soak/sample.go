@@ -1,11 +1,9 @@
 package main
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"net/http"
 	"os"
@@ -13,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"starling/api/client"
 	"starling/deploy/launch"
 )
 
@@ -91,26 +90,18 @@ func (s *sample) measure(data string) error {
 
 // scrape reads a node's metrics that have no labels.
 func scrape(ctx context.Context, url string) (map[string]float64, error) {
-	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
-	defer cancel()
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url+"/metrics", nil)
+	api := client.Plain{Base: url, HTTP: &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}, Timeout: 10 * time.Second}
+	text, err := api.Expect(ctx, http.StatusOK, http.MethodGet, "/metrics", nil)
 	if err != nil {
 		return nil, err
 	}
-	request.Close = true
-	answer, err := http.DefaultClient.Do(request)
-	if err != nil {
-		return nil, err
-	}
-	defer answer.Body.Close()
 	found := map[string]float64{}
-	lines := bufio.NewScanner(io.LimitReader(answer.Body, 16<<20))
-	for lines.Scan() {
+	for line := range strings.Lines(string(text)) {
 		var name string
 		var value float64
-		if n, _ := fmt.Sscanf(lines.Text(), "%s %g", &name, &value); n == 2 {
+		if n, _ := fmt.Sscanf(line, "%s %g", &name, &value); n == 2 {
 			found[name] = value
 		}
 	}
-	return found, lines.Err()
+	return found, nil
 }

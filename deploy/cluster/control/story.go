@@ -2,10 +2,8 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -67,22 +65,15 @@ func (s *story) network(ctx context.Context) error {
 
 // closed knocks as a stranger does.
 func (s *story) closed(ctx context.Context) error {
-	site := s.sites.Site("uksrc")
-	client := site.Client()
-	defer client.CloseIdleConnections()
-	for _, url := range []string{site.URL + "/sessions", "http" + strings.TrimPrefix(site.URL, "https") + "/sessions"} {
-		r, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
+	api := s.sites.Site("uksrc").API("", time.Minute)
+	for _, api.Base = range []string{api.Base, "http" + strings.TrimPrefix(api.Base, "https")} {
+		answer, err := api.Do(ctx, http.MethodGet, "/sessions", nil, nil)
 		if err != nil {
 			return err
 		}
-		answer, err := client.Do(r)
-		if err != nil {
-			return err
-		}
-		answer.Body.Close()
-		fmt.Printf("GET %s: %s\n", url, answer.Status)
-		if answer.StatusCode == http.StatusOK {
-			return fmt.Errorf("%s is open to strangers", url)
+		fmt.Printf("GET %s/sessions: %d %s\n", api.Base, answer.Status, http.StatusText(answer.Status))
+		if answer.Status == http.StatusOK {
+			return fmt.Errorf("%s/sessions is open to strangers", api.Base)
 		}
 	}
 	return nil
@@ -130,7 +121,7 @@ func (s *story) killed(ctx context.Context) (err error) {
 	}
 	if err := s.until(ctx, "the session to run", func() (bool, error) {
 		var session struct{ Phase string }
-		err := s.get(ctx, espsrc, "/sessions/"+best, &session)
+		err := espsrc.API(s.token, time.Minute).Get(ctx, "/sessions/"+best, &session)
 		return session.Phase == "RUNNING", err
 	}); err != nil {
 		return err
@@ -174,7 +165,7 @@ func (s *story) same(ctx context.Context, path string) (bool, error) {
 	var first any
 	for i, site := range s.sites.Sites {
 		var answer any
-		if err := s.get(ctx, site, path, &answer); err != nil {
+		if err := site.API(s.token, time.Minute).Get(ctx, path, &answer); err != nil {
 			return false, err
 		}
 		if i == 0 {
@@ -185,26 +176,6 @@ func (s *story) same(ctx context.Context, path string) (bool, error) {
 		}
 	}
 	return true, nil
-}
-
-// get reads a document of a site's node.
-func (s *story) get(ctx context.Context, at *launch.Site, path string, into any) error {
-	r, err := http.NewRequestWithContext(ctx, http.MethodGet, at.URL+path, nil)
-	if err != nil {
-		return err
-	}
-	r.Header.Set("Authorization", "Bearer "+s.token)
-	client := at.Client()
-	defer client.CloseIdleConnections()
-	answer, err := client.Do(r)
-	if err != nil {
-		return err
-	}
-	defer answer.Body.Close()
-	if answer.StatusCode != http.StatusOK {
-		return fmt.Errorf("%s%s: %s", at.URL, path, answer.Status)
-	}
-	return json.NewDecoder(io.LimitReader(answer.Body, 16<<20)).Decode(into)
 }
 
 // until waits until something holds.

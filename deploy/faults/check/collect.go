@@ -7,7 +7,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"net/http"
 	"net/url"
@@ -15,6 +14,7 @@ import (
 	"sync"
 	"time"
 
+	"starling/api/client"
 	"starling/deploy/faults/load"
 )
 
@@ -236,27 +236,11 @@ func (e *evidence) fetchFiles(ctx context.Context, sites []load.Site) error {
 
 // get reads a document as the operator.
 func get(ctx context.Context, site load.Site, path string) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
-	defer cancel()
 	token, err := site.Token(load.Operator)
 	if err != nil {
 		return nil, err
 	}
-	r, err := http.NewRequestWithContext(ctx, http.MethodGet, site.URL+path, nil)
-	if err != nil {
-		return nil, err
-	}
-	r.Header.Set("Authorization", "Bearer "+token)
-	answer, err := site.Client.Do(r)
-	if err != nil {
-		return nil, err
-	}
-	defer answer.Body.Close()
-	body, err := io.ReadAll(answer.Body)
-	if err == nil && answer.StatusCode != http.StatusOK {
-		err = fmt.Errorf("%s at %s: %s: %.300s", path, site.Name, answer.Status, body)
-	}
-	return body, err
+	return client.Plain{Base: site.URL, Token: token, HTTP: site.Client, Timeout: 30 * time.Second}.Expect(ctx, http.StatusOK, http.MethodGet, path, nil)
 }
 
 func terminal(phase string) bool {

@@ -1,16 +1,15 @@
 package load
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"math/rand/v2"
 	"net/http"
 	"time"
 
+	"starling/api/client"
 	"starling/federation/backoff"
 )
 
@@ -74,28 +73,16 @@ func (l *Load) send(ctx context.Context, site int, q request) (status int, body 
 			return 0, nil, err
 		}
 	}
-	r, err := http.NewRequestWithContext(ctx, q.method, l.Sites[site].URL+q.path, bytes.NewReader(text))
-	if err != nil {
-		return 0, nil, err
-	}
 	token, err := l.token(site, q.who)
 	if err != nil {
 		return 0, nil, err
 	}
-	r.Header.Set("Authorization", "Bearer "+token)
-	if q.body != nil {
-		r.Header.Set("Content-Type", "application/json")
-	}
+	header := http.Header{}
 	if q.key != "" {
-		r.Header.Set("Idempotency-Key", q.key)
+		header.Set("Idempotency-Key", q.key)
 	}
-	answer, err := l.Sites[site].Client.Do(r)
-	if err != nil {
-		return 0, nil, err
-	}
-	defer answer.Body.Close()
-	body, err = io.ReadAll(answer.Body)
-	return answer.StatusCode, body, err
+	answer, err := client.Plain{Base: l.Sites[site].URL, Token: token, HTTP: l.Sites[site].Client}.Do(ctx, q.method, q.path, header, text)
+	return answer.Status, answer.Body, err
 }
 
 // token is somebody's at a site; it is made once.

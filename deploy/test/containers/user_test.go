@@ -5,8 +5,6 @@ package containers
 import (
 	"bytes"
 	"encoding/json"
-	"io"
-	"net/http"
 	"os"
 	"os/exec"
 	"testing"
@@ -47,20 +45,12 @@ func (u user) ask(method, path string, body, into any) (status int) {
 	u.t.Helper()
 	text, err := json.Marshal(body)
 	require.NoError(u.t, err)
-	r, err := http.NewRequestWithContext(u.t.Context(), method, u.URL+path, bytes.NewReader(text))
-	require.NoError(u.t, err)
-	r.Header = http.Header{"Authorization": {"Bearer " + u.token}, "Content-Type": {"application/json"}}
-	client := u.Client()
-	defer client.CloseIdleConnections()
-	answer, err := client.Do(r)
-	require.NoError(u.t, err)
-	defer answer.Body.Close()
-	said, err := io.ReadAll(answer.Body)
+	answer, err := u.API(u.token, 0).Do(u.t.Context(), method, path, nil, text)
 	require.NoError(u.t, err)
 	if into != nil {
-		require.NoError(u.t, json.Unmarshal(said, into), "%s: %s", path, said)
+		require.NoError(u.t, json.Unmarshal(answer.Body, into), "%s: %s", path, answer.Body)
 	}
-	return answer.StatusCode
+	return answer.Status
 }
 
 // starling runs a command line, as somebody types it on this machine, and returns what it has

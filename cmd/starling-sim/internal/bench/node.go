@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"os"
 	"os/exec"
@@ -17,6 +16,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"starling/api/auth"
+	"starling/api/client"
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/deploy/launch"
@@ -366,22 +366,6 @@ func (n *node) call(ctx context.Context, method, path, body string, want int) ([
 }
 
 func (n *node) callAs(ctx context.Context, token, method, path, body string, want int) ([]byte, error) {
-	r, err := http.NewRequestWithContext(ctx, method, n.URL+path, strings.NewReader(body))
-	if err != nil {
-		return nil, err
-	}
-	r.Header.Set("Content-Type", "application/json")
-	if token != "" { // or else a development node takes us for its user
-		r.Header.Set("Authorization", "Bearer "+token)
-	}
-	resp, err := n.http.Do(r)
-	if err != nil {
-		return nil, err
-	}
-	defer resp.Body.Close()
-	answer, err := io.ReadAll(resp.Body)
-	if err == nil && resp.StatusCode != want {
-		err = fmt.Errorf("%s %s was answered %d: %.500s", method, path, resp.StatusCode, answer)
-	}
-	return answer, err
+	// Without a token, a development node takes us for its user.
+	return client.Plain{Base: n.URL, Token: token, HTTP: n.http}.Expect(ctx, want, method, path, []byte(body))
 }
