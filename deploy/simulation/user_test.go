@@ -101,12 +101,16 @@ func (s *site) get(u user, path string, into any) error {
 }
 
 func (s *site) call(ctx context.Context, token, method, path, body string, into any) error {
-	via := &http.Client{Transport: &http.Transport{DialContext: s.f.laptop.DialContext, DisableKeepAlives: true}}
-	answer, err := client.Plain{Base: s.config.URL, Token: token, HTTP: via, Timeout: 30 * time.Second}.Expect(ctx, http.StatusOK, method, path, []byte(body))
+	answer, err := s.api(token).Expect(ctx, http.StatusOK, method, path, []byte(body))
 	if err != nil {
 		return err
 	}
 	return json.Unmarshal(answer, into)
+}
+
+func (s *site) api(token string) client.Plain {
+	via := &http.Client{Transport: &http.Transport{DialContext: s.f.laptop.DialContext, DisableKeepAlives: true}}
+	return client.Plain{Base: s.config.URL, Token: token, HTTP: via, Timeout: 30 * time.Second}
 }
 
 // phase returns a job's phase, or "" if the node doesn't say.
