@@ -16,6 +16,7 @@ import (
 	"starling/node/broker/dispatch"
 	"starling/node/engine"
 	"starling/node/problem"
+	"starling/node/store"
 )
 
 // Promise 2: a mistake of ours within a transaction doesn't freeze the node, nor
@@ -80,4 +81,13 @@ func TestATransactionThatReturnsAnErrorWritesNothing(t *testing.T) {
 	require.NoError(t, w.site.Engine.Settle(t.Context()))
 	assert.Equal(t, ivoa.SessionOffered, w.session(offer).Phase)
 	assert.True(t, crashed, "memory no longer matches the disk")
+}
+
+func TestEveryNodeUnderTestPanicsOnABrokenInvariant(t *testing.T) {
+	w := newWorld(t)
+	offer := w.offer(alice, request(1))
+	var crashed error
+	w.site.Engine.OnCrash(func(reason any, _ []byte) { crashed, _ = reason.(error) })
+	w.site.Engine.Decide(func(tx *engine.Tx) { w.booking.DropOffer(tx, tx.Session(id(t, offer)), store.EventComplete) })
+	assert.ErrorContains(t, crashed, `no event "complete" from offered`)
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/api/despatch"
+	"starling/node/engine"
 	"starling/node/store"
 )
 
@@ -44,5 +45,28 @@ func TestAJobThatItsExecutorStopsForItsWalltimeIsToldToAskForMore(t *testing.T) 
 		_, err := w.complete(d, stopped)
 		require.NoError(t, err)
 		assert.True(t, says(w.session(s).Meta.Messages, store.MessageAttempt, "ask for more"))
+	})
+}
+
+// A restart books what is stored.
+func TestTheLongerBookingOfAJobThatOverrunsIsStored(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := newWorld(t)
+		job := id(t, w.accepted(alice, request(1)))
+		running := w.takeWork()
+		w.site.Engine.Decide(func(tx *engine.Tx) { // as if the timer fired late, with little of the slot left
+			tx.Change(tx.Session(job), func(s *store.Session) { s.Plan.End, s.Plan.Releasing = s.Plan.RunEnd(), 0 })
+		})
+		for {
+			time.Sleep(700 * time.Millisecond)
+			_, err := w.report(running, despatch.Heartbeat, "")
+			require.NoError(t, err)
+			s, err := w.site.SessionOf(job)
+			require.NoError(t, err)
+			if s.In(store.StageStopping) {
+				assert.Greater(t, s.Plan.End, s.Plan.Start.Add(store.SpanOf(s)))
+				return
+			}
+		}
 	})
 }

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"fmt"
+	"maps"
 	"runtime/debug"
 	"slices"
 
@@ -71,11 +72,11 @@ func (e *Engine) refuseStale(stale, current *store.Session) (suits bool) {
 
 // dropInvalid leaves out commands that the record would refuse, since one of them would fail everybody's writes.
 // Clients' input is checked before it gets here.
-func (e *Engine) dropInvalid(commands []accounting.Command) []accounting.Command {
-	return slices.DeleteFunc(commands, func(c accounting.Command) bool {
+func (e *Engine) dropInvalid(tx *Tx) {
+	tx.commands = slices.DeleteFunc(tx.commands, func(c accounting.Command) bool {
 		err := accounting.Acceptable(c)
 		if err != nil {
-			e.violated(e.violations.commands, fmt.Errorf("the command %s is not recorded: %w", accounting.TypeOf(c), err))
+			e.violated(e.violations.commands, fmt.Errorf("the command %s is not recorded (jobs %s): %w", accounting.TypeOf(c), slices.Collect(maps.Keys(tx.at)), err))
 		}
 		return err != nil
 	})

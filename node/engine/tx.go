@@ -169,7 +169,7 @@ func (tx *Tx) hasWrites() bool {
 
 // submit queues what a transaction has changed as one write; nil: nothing has.
 func (e *Engine) submit(tx *Tx) *store.Ticket {
-	tx.commands = e.dropInvalid(tx.commands)
+	e.dropInvalid(tx)
 	if !tx.hasWrites() {
 		return nil
 	}

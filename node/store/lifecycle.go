@@ -88,7 +88,8 @@ var lifecycle = []transition{
 	// The record wins over whatever this node's store says.
 	{anyStage, EventMove, StageMoved | StageAborting},
 	{anyStage, eventOverrule, StageEnded | StageAborting},
-	{Waiting | Executing | StageStagingOut, eventOverrule, Waiting}, // one execution of a series had ended
+	{Executing | StageStagingOut, eventOverrule, StageBooked}, // one execution of a series had ended
+	{Waiting, eventOverrule, sameStage},
 }
 
 // Phase returns the phase that an event leads to; "": it keeps the phase.

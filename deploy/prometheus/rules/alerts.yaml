@@ -84,6 +84,18 @@ groups:
         annotations:
           summary: "the record has refused what {{ $labels.instance }} handed in"
           runbook_url: docs/alerts.md#starlingledgerrefuses
+      - alert: StarlingCommandDropped
+        expr: increase(starling_dropped_commands_total[1h]) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} has dropped an invalid entry for the history or the ledger"
+          runbook_url: docs/alerts.md#starlingcommanddropped
+      - alert: StarlingInvalidChange
+        expr: increase(starling_invalid_changes_total[1h]) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} has made an invalid change to a job"
+          runbook_url: docs/alerts.md#starlinginvalidchange
       - alert: StarlingUnpriced
         expr: increase(starling_unpriced_attempts_total[1h]) > 0
         labels: {severity: ticket}

@@ -94,6 +94,34 @@ tests:
             exp_annotations:
               summary: "the record has refused what bad handed in"
               runbook_url: docs/alerts.md#starlingledgerrefuses
+  - name: StarlingCommandDropped
+    interval: 1m
+    input_series:
+      - {series: 'starling_dropped_commands_total{instance="bad"}', values: '0x5 1x20'}
+      - {series: 'starling_dropped_commands_total{instance="good"}', values: '7x25'}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: StarlingCommandDropped}
+      - eval_time: 8m
+        alertname: StarlingCommandDropped
+        exp_alerts:
+          - exp_labels: {instance: bad, severity: ticket}
+            exp_annotations:
+              summary: "bad has dropped an invalid entry for the history or the ledger"
+              runbook_url: docs/alerts.md#starlingcommanddropped
+  - name: StarlingInvalidChange
+    interval: 1m
+    input_series:
+      - {series: 'starling_invalid_changes_total{instance="bad",kind="stale"}', values: '0x5 1x20'}
+      - {series: 'starling_invalid_changes_total{instance="good",kind="stale"}', values: '7x25'}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: StarlingInvalidChange}
+      - eval_time: 8m
+        alertname: StarlingInvalidChange
+        exp_alerts:
+          - exp_labels: {instance: bad, kind: stale, severity: ticket}
+            exp_annotations:
+              summary: "bad has made an invalid change to a job"
+              runbook_url: docs/alerts.md#starlinginvalidchange
   - name: StarlingUnpriced
     interval: 1m
     input_series:
