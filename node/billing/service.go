@@ -29,7 +29,7 @@ type Service struct {
 type state struct {
 	// allowances are what the node may spend of accounts with a hard limit.
 	allowances map[accounting.BudgetID]store.Allowance
-	returning  bool // what is idle of them is on the agenda to be returned
+	returning  bool // a timer is set to return the idle ones
 	// tariff is the last one that this run of the node has put on record.
 	tariff accounting.TariffHash
 }

@@ -280,7 +280,7 @@ func (svc *Service) OpenSet(tx *engine.Tx, set *store.OfferSet) {
 		svc.state(tx).made[set.For.Set] = set.ID
 	}
 	svc.state(tx).open[set.User] = append(svc.state(tx).open[set.User], set)
-	id := set.ID // the agenda mustn't keep the set: most are closed long before they would expire
+	id := set.ID // the timer mustn't keep the set: most are closed long before they would expire
 	tx.At(set.Expires, func(tx *engine.Tx) { svc.ExpireSet(tx, id) })
 	for _, id := range set.Offers {
 		if s := tx.Session(id); s != nil && s.Expires < set.Expires {

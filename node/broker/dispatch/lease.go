@@ -12,9 +12,9 @@ import (
 	"starling/scheduling"
 )
 
-// watchLease puts the end of an attempt's lease on the agenda.
+// watchLease sets a timer for the end of an attempt's lease.
 func (a *Attempt) watchLease(tx *engine.Tx) {
-	svc, ref := a.svc, a.Ref // the agenda mustn't keep the attempt: most end long before their lease would
+	svc, ref := a.svc, a.Ref // the timer mustn't keep the attempt: most end long before their lease would
 	tx.At(a.Lease, func(tx *engine.Tx) {
 		now := tx.Now()
 		a := svc.state(tx).attempts[ref]
@@ -148,11 +148,11 @@ func (a *Attempt) takeBack(tx *engine.Tx) {
 	a.svc.booking.Pools(tx)[s.Plan.Pool].Expect(tx, s)
 }
 
-// watchSlot puts the end of a running session's time on the agenda: when only
+// watchSlot sets a timer for the end of a running session's time: when only
 // the time for release is left, its executor is told to stop; when that has
 // passed too, the booking goes on as long as nobody else needs it.
 //
-// It looks once in a lease at least, so that no event outlives a session that
+// It looks once in a lease at least, so that no timer outlives a session that
 // ended early by more than that, however long it was booked for.
 func (a *Attempt) watchSlot(tx *engine.Tx, s *store.Session) {
 	svc, ref, next := a.svc, a.Ref, s.Plan.RunEnd()

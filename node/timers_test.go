@@ -11,7 +11,7 @@ import (
 	"starling/api/ivoa"
 )
 
-// Each early end moves all that wait forward. What the agenda had for their starts
+// Each early end moves all that wait forward. The timers for their starts
 // before mustn't stay until then.
 func TestTheAgendaDoesNotGrowWithEachEarlyEnd(t *testing.T) {
 	inTime(t, func(t *testing.T) {
