@@ -2050,7 +2050,7 @@ components:
       description: >-
         What the best offer is. balanced weighs the end of the work, its cost and the transfer of its data; fastest, cheapest
         and greenest (carbon, or energy) look at one of them; data-local moves the fewest bytes from other sites. Left out, the
-        node's configuration decides.
+        node's configuration decides. The runs of an array and the steps of a workflow inherit it.
       schema: {type: string, enum: [balanced, fastest, cheapest, greenest, data-local]}
     Priority:
       name: Starling-Priority

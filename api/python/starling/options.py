@@ -69,7 +69,15 @@ class Options(TypedDict, total=False):
     idle: timedelta | str
 
 
-HEADERS = ("placement", "priority", "no_restart", "share", "site", "proposal")
+# The header of each keyword that is sent as one. A switch also has the value that is sent for True.
+HEADERS = {
+    "placement": ("Starling-Placement", None),
+    "priority": ("Starling-Priority", None),
+    "no_restart": ("Starling-Restart", "no"),
+    "share": ("Starling-Share", "proposal"),
+    "site": ("Starling-Site", None),
+    "proposal": ("Starling-Proposal", None),
+}
 AFTER_OFFERS = ("pick", "detach", "quiet", "verbose", "download", "sync")
 FOR_THE_PROGRAM = ("each", "params", "engine", "resume", "notebook", "idle")
 

@@ -12,7 +12,7 @@ from urllib.parse import quote
 from . import kinds, mentions, places, upload, values
 from .errors import warn
 from .node import Document, Node, site_of
-from .options import pairs, word, words
+from .options import HEADERS, pairs, word, words
 from .volumes import WORKDIR, Volumes, split_mount, split_output
 
 _IMAGE_DIRECTORY = "/starling-image"
@@ -46,16 +46,11 @@ def headers(options: dict[str, Any]) -> dict[str, str]:
     sites = ",".join(words(options.get("site")))
     if "site" in options and not sites.strip():
         raise ValueError("site: it is empty; name sites, or leave it out for all")
-    found = {
-        "Prefer": "wait=0",  # the client waits for catalogues itself
-        "Starling-Site": sites,
-        "Starling-Placement": options.get("placement"),
-        "Starling-Priority": options.get("priority"),
-        "Starling-Proposal": options.get("proposal"),
-        "Starling-Restart": options.get("no_restart") and "no",
-        "Starling-Share": options.get("share") and "proposal",
-    }
-    return {name: word(value).encode().decode("latin-1") for name, value in found.items() if value}
+    found = {"Prefer": "wait=0"}  # the client waits for catalogues itself
+    for keyword, (header, switch) in HEADERS.items():
+        if value := sites if keyword == "site" else options.get(keyword):
+            found[header] = word(switch or value).encode().decode("latin-1")
+    return found
 
 
 def ignored_by_node(session: Document, options: dict[str, Any]) -> str:
