@@ -8,19 +8,13 @@ import (
 	"strings"
 
 	"starling/api/ivoa"
+	"starling/api/wire"
 )
 
-// Replacement is a file or a directory that was uploaded again, by the locations of its parts.
-type Replacement struct {
-	Run  *int     `json:"run,omitempty"` // the index of the run that alone reads it
-	From []string `json:"from"`
-	To   []string `json:"to"`
-}
-
 // Rerun has a session that has ended accepted again, like Direct; with failed, only its runs that have not completed.
-func (c *Client) Rerun(ctx context.Context, id string, failed bool, uploads []Replacement) (*ivoa.Session, error) {
+func (c *Client) Rerun(ctx context.Context, id string, failed bool, uploads []wire.Replacement) (*ivoa.Session, error) {
 	body, err := json.Marshal(struct {
-		Uploads []Replacement `json:"uploads,omitempty"`
+		Uploads []wire.Replacement `json:"uploads,omitempty"`
 	}{uploads})
 	if err != nil {
 		return nil, err

@@ -1,6 +1,9 @@
 package main
 
 import (
+	"io"
+	"net/http"
+	"net/http/httptest"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -13,6 +16,24 @@ func TestRerunSaysThatANodeIsTooOld(t *testing.T) {
 	got := starling(t, url, "rerun", firstID)
 	assert.Equal(t, 1, got.status)
 	assert.Contains(t, got.err, "too old to rerun a job")
+}
+
+func TestOnlyTheFlagChangesWhoPaysForARerun(t *testing.T) {
+	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodPost {
+			problem(w, http.StatusForbidden, "named ["+r.Header.Get("Starling-Proposal")+"]")
+			return
+		}
+		io.WriteString(w, `{"kind": "urn:test", "meta": {"uuid": "`+firstID+`"}, "phase": "FAILED"}`)
+	}))
+	defer node.Close()
+	environment := map[string]string{"STARLING_NODE": node.URL, "STARLING_PROPOSAL": "usual"}
+	for want, flags := range map[string][]string{"named []": nil, "named [other]": {"--proposal", "other"}} {
+		a, _, errs := testApp(t, node.URL)
+		a.Getenv = func(name string) string { return environment[name] }
+		execute(t.Context(), a, append([]string{"rerun", firstID}, flags...))
+		assert.Contains(t, errs.String(), want)
+	}
 }
 
 func TestRunSaysThatANodeIsTooOldForRunsWithTheirOwnData(t *testing.T) {

@@ -167,27 +167,3 @@ export function yaml(value, indent = "") {
       item(`${/^[\w-]+$/.test(key) ? key : JSON.stringify(key)}:`, its, `${indent}  `);
   return lines.join("\n");
 }
-
-// wishOf reads a session back, to run it again.
-export function wishOf(session) {
-  const { executable: e = {}, compute = {}, data = [], schedule } = session;
-  const kind = e.kind ?? "",
-    location = (d) => d.location ?? (d.rucio && `${d.rucio.scope}:${d.rucio.object}`);
-  const sent = data.filter((d) => /^starling:.*\/uploads\//.test(d.location ?? ""));
-  return {
-    kind: kind.includes("jupyter") ? "notebook" : "program",
-    name: session.meta.name,
-    image: e.image?.locations?.[0],
-    command: typed(e.command),
-    cores: compute.cores?.min ?? 1,
-    memory: compute.memory?.min ?? 1,
-    gpus: compute.extras?.find((x) => x.kind.includes("gpu"))?.count?.min,
-    duration: schedule?.available?.duration,
-    data: data.filter((d) => !sent.includes(d)).map(location).filter(Boolean),
-    files: sent.map((d) => ({
-      location: d.location,
-      name: decodeURIComponent(d.location.split("#")[0].split("/").at(-1)) || "your files",
-      bytes: Number(/size=(\d+)/.exec(d.location)?.[1] ?? 0)
-    })),
-  };
-}

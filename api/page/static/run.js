@@ -3,9 +3,9 @@
 import { get } from "./api.js";
 import { choice, el, fill, say, show } from "./dom.js";
 import { offers } from "./offers.js";
-import { command, request, wishOf, yaml } from "./request.js";
+import { command, request, yaml } from "./request.js";
 import { send } from "./send.js";
-import { minutesOf, seconds, size, span } from "./words.js";
+import { minutesOf, size, span } from "./words.js";
 
 const doubled = (most) => Array.from({ length: Math.floor(Math.log2(Math.max(1, most))) + 1 }, (_, i) => 2 ** i);
 const minutes = [5, 10, 15, 30, 60, 120, 240, 480, 720, 1440, 2880, 4320, 10080];
@@ -98,27 +98,7 @@ const duration = {
 
 const options = (name, all, chosen, changed) => choice(name, Object.entries(all), chosen, changed, { labelled: true });
 
-// again takes over what a session was asked with.
-async function again(id, signal) {
-  const session = await get(`/sessions/${id}`, { signal }),
-    wish = wishOf(session);
-  draft = {
-    ...draft,
-    ...wish,
-    kind: wish.kind === "program" && wish.image ? "container" : wish.kind,
-    gpus: wish.gpus ?? 0,
-    image: wish.image ?? "",
-    name: wish.name ?? "",
-    priority: session.priority,
-    minutes: Math.max(1, Math.round(seconds(wish.duration) / 60)) || 60
-  };
-}
-
-export async function draw(signal, who, from) {
-  if (from) {
-    await again(from, signal);
-    history.replaceState(null, "", "#run");
-  }
+export async function draw(signal, who) {
   const head = el("div", {}, el("h1", {}, "Run a job"),
     el("p", { class: "lead" },
       "Describe your job. Each site offers a start time and a price, and you choose one."));

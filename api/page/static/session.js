@@ -162,11 +162,13 @@ function summary(session, { why, progress, paid, sites }) {
 // jobOf is the ID that the user knows. The run of a job that has waited for others stands for that job.
 const jobOf = (session) => (session.partOf && !session.part ? session.partOf : session.meta.uuid);
 
-// rerun submits the failed runs of an array again, and shows the new array. The key makes a retry harmless.
-async function rerun(id) {
+// rerun has the node submit a job again, or only its failed runs, and shows the new job. The key makes a retry harmless.
+async function rerun(id, failed) {
   const key = crypto.getRandomValues(new Uint32Array(4)).join("-"),
-    again = await get(`/sessions/${id}/rerun?failed=true`, { method: "POST", headers: { "Idempotency-Key": key } });
+    headers = { "Idempotency-Key": key },
+    again = await get(`/sessions/${id}/rerun?failed=${failed}`, { method: "POST", headers });
   location.hash = `#session/${again.meta.uuid}`;
+  if (!failed) return "Resubmitted as a new job.";
   return `Resubmitted ${many(again.array.runs - again.array.completed, "run")} as a new array.`;
 }
 
@@ -187,11 +189,11 @@ function actions(its, current) {
     (its.array ? its.array.completed + its.array.failed > 0 : its.done && current().started) &&
     act("Download all", () => downloadAll(current())),
     its.own && its.array && its.done && its.phase !== "COMPLETED" &&
-    act(its.phase === "FAILED" ? "Rerun failed" : "Rerun unfinished", () => rerun(id), { class: "first" }),
+    act(its.phase === "FAILED" ? "Rerun failed" : "Rerun unfinished", () => rerun(id, true), { class: "first" }),
     its.extend && act("Add one hour", () => more(current(), 1)),
     its.changes.map((change) => changeButton(id, change)),
     its.cancel && act("Cancel", () => cancel(current())),
-    its.own && !its.array && el("a", { class: "button", href: `#run/${id}` }, "Run again"));
+    its.own && !its.array && its.done && act("Run again", () => rerun(jobOf(current()), false)));
 }
 
 const heading = (its, current) => el("div", { class: "head" },

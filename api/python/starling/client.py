@@ -6,12 +6,13 @@ import itertools
 import os
 import re
 import secrets
+import shutil
 import sys
 import time
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Iterable, Union
 
-from . import download, login, program, request
+from . import download, kinds, login, program, request
 from .errors import Error, JobFailed, NodeError, Refused, Unreachable, warn
 from .job import ACCEPTED, Job, Offer
 from .node import Document, Node, pauses, problems
@@ -97,8 +98,20 @@ class Client:
         return request.build(self._node, line, given, self._id_of).document
 
     def rerun(self, job: Job | str, *, failed: bool = False) -> Job:
-        """Run a job again, or with `failed` the runs of an array that have not completed. It needs the program `starling`."""
-        return Job(self._node, program.call(self._node, self._ca, ["rerun", "--detach"], [self._id_of(str(job))], {"failed": failed}))
+        """Run a job again with all its options, or with `failed` the runs of an array that have not completed.
+
+        Files that the program `starling` uploaded for it are uploaded again if they have changed. Others stay as they were.
+        """
+        before = self.job(str(job))
+        if _has_uploads(before.document):
+            if shutil.which("starling"):  # it knows where its uploads came from
+                return Job(self._node, program.call(self._node, self._ca, ["rerun", "--detach"], [before.id], {"failed": failed}))
+            warn("the job gets its files as they were when they were uploaded; Client.run sends them as they are now")
+        headers = {**request.headers({}), "Idempotency-Key": secrets.token_hex(16)}
+        document = self._post(f"/sessions/{before.id}/rerun" + ("?failed=true" if failed else ""), {}, headers)
+        for problem in problems(document):
+            warn(problem)
+        return Job(self._node, document)
 
     def job(self, id_or_name: str) -> Job:
         """Find a job by its id, or the newest of a name."""
@@ -160,12 +173,15 @@ class Client:
             body, headers["Content-Type"] = file.read_bytes(), program.REQUEST_TYPES[file.suffix.lower()]
         else:
             body, sent = request.build(self._node, line, options, self._id_of)
+        return self._post(path, body, headers), sent
+
+    def _post(self, path: str, body: Document | bytes, headers: dict[str, str]) -> Document:
         delays = pauses()
         while True:
             try:
-                return self._node.call("POST", path, body, headers), sent
+                return self._node.call("POST", path, body, headers)
             except Unreachable as error:
-                if path == "/direct" and not isinstance(getattr(error.__cause__, "reason", None), ConnectionRefusedError):
+                if path != "/requests" and not isinstance(getattr(error.__cause__, "reason", None), ConnectionRefusedError):
                     raise Unreachable(f"{error}; the job may run all the same: Client.jobs() lists it") from error
                 raise
             except NodeError as error:
@@ -184,6 +200,12 @@ class Client:
         for problem in problems(offer_set):
             warn(problem)
         return Table(Offer(self._node, offer) for offer in offer_set["offers"])
+
+
+def _has_uploads(job: Document) -> bool:
+    """Data without a location are uploaded for each run."""
+    locations = [data.get("location") for data in job.get("data", []) if data.get("kind") == kinds.DATA]
+    return any(not location or re.match(r"starling://[^/]+/uploads/", location) for location in locations)
 
 
 def _refusal(document: Document) -> Refused:

@@ -60,6 +60,19 @@ class Jobs(Case):
             array = self.client.rerun(array, failed=True)
         self.assertEqual("ok a\nok b\n", self.client.run("cat /input/*/*/*.out", data=f"session:{array}").wait(TIMEOUT).logs())
 
+    @mock.patch.dict(os.environ, PATH="")
+    def test_a_rerun_keeps_the_options_and_needs_no_program(self):
+        first = self.client.run("printenv BAND", env={"BAND": "r"}, site="b", placement="greenest").wait(TIMEOUT)
+        again = self.client.rerun(first).wait(TIMEOUT, check=True)
+        kept = self.client._node.get(f"/sessions/{again.id}/submission")
+        self.assertEqual((first.id, "r\n", ["b"], "greenest"), (again.document["rerunOf"], again.logs(), kept["sites"], kept["placement"]))
+        self.assertRaisesRegex(starling.Error, "nothing of it has failed", self.client.rerun, first, failed=True)
+
+        write({"t.csv": "old"})
+        first = self.client.run("cat t.csv").wait(TIMEOUT)
+        with self.assertWarnsRegex(starling.StarlingWarning, "as they were"):
+            self.assertEqual("old", self.client.rerun(first).wait(TIMEOUT).logs())
+
     def test_a_request_in_a_file_at_the_picked_offer(self):
         write({"r.yaml": "executable: {kind: process, command: [echo, filed]}"})
         self.assertEqual("filed\n", self.client.run(file="r.yaml", pick="cheapest").wait(TIMEOUT).logs())

@@ -18,8 +18,8 @@ func NewRerun(a *cli.App) *cobra.Command {
 		Use:   "rerun JOB",
 		Short: "Run a job again, or the failed runs of an array",
 		Long: `Run a job that has ended again, and follow it as starling run does. The new job has
-the same name and a new id. Files that the job uploaded from this machine are
-uploaded again if you have changed them.
+a new id, and the same name, options and proposal. Files that the job uploaded
+from this machine are uploaded again if you have changed them.
 
 With --failed, only the runs of an array that have not completed run again. The new
 array also has the earlier completed runs, so that its logs, its files and

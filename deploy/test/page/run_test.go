@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -66,8 +67,8 @@ func TestAProgramIsRunFromThePage(t *testing.T) {
 	}
 }
 
-// What runs is watched, gets more time, is cancelled, and run again.
-func TestASessionIsWatchedExtendedCancelledAndRunAgain(t *testing.T) {
+// What runs is watched, gets more time, and is cancelled.
+func TestASessionIsWatchedExtendedAndCancelled(t *testing.T) {
 	tab := open(t, sites.Nodes[1].URL+"/#run")
 	tab.See(t, until(`document.querySelector("[name=minutes]")`), fill("[name=minutes]", "soon"), until(`!document.querySelector("form").checkValidity()`),
 		fill("[name=minutes]", "1h 7m"), fill("[name=memory]", "1"))
@@ -75,8 +76,24 @@ func TestASessionIsWatchedExtendedCancelledAndRunAgain(t *testing.T) {
 	accept(t, tab)
 	tab.See(t, until(says(".head .phase", "running")), until(says(".out", "begun")), until(`location.hash.endsWith(document.querySelector(".id code").innerText)`),
 		until(says(".facts dd", "1\u00a0core, 1\u00a0GiB")), until(says(".usage", "of 1 GiB")), until(`document.querySelector(".usage svg path")`), press("Add one hour"), until(says("#say", "The time limit is now 2 h 7 min.")),
-		press("Cancel"), until(says(".head .phase", "cancelled")),
-		press("Run again"), until(`document.querySelector("textarea")?.value == "echo begun; sleep 600"`))
+		press("Cancel"), until(says(".head .phase", "cancelled")))
+}
+
+func TestRunAgainKeepsWhatTheFormHasNoFieldFor(t *testing.T) {
+	starling := func(args ...string) string {
+		typed := exec.Command(program, args...)
+		typed.Env = append(os.Environ(), "STARLING_NODE="+sites.Nodes[0].URL, "HOME="+t.TempDir())
+		out, err := typed.Output()
+		require.NoError(t, err)
+		return strings.TrimSpace(string(out))
+	}
+	site := sites.Nodes[1].Name
+	first := starling("run", "--detach", "--site", site, "--placement", "greenest", "--proposal", "again", "--env", "BAND=infrared", "printenv", "BAND")
+	tab := open(t, sites.Nodes[0].URL+"/#session/"+first)
+	tab.See(t, press("Run again"), until(fmt.Sprintf(`![undefined, %q].includes(document.querySelector(".id code")?.innerText)`, first)),
+		until(says(".head .phase", "done")), until(says(".out", "infrared")),
+		do(`void fetch(location.hash.replace("#session", "/sessions") + "/submission").then(r => r.json()).then(s => window.kept = s)`), until(`"kept" in window`))
+	assert.Equal(t, []string{first, "greenest", "again", site}, browser.Find[[]string](t, tab, `[kept.request.rerunOf, kept.placement, kept.proposal, ...kept.sites]`))
 }
 
 // What the page shows of a request is what it asks with: as a document for starling, and as a command.

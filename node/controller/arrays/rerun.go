@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"starling/api/ivoa"
+	"starling/api/wire"
 	"starling/federation/identity"
 	"starling/node/broker/offers"
 	asked "starling/node/broker/request"
@@ -27,14 +28,7 @@ type Again struct {
 	// Failed leaves out the runs that have completed.
 	Failed bool `json:"-"`
 	// Uploads replace those of the first time.
-	Uploads []Replacement `json:"uploads"`
-}
-
-// Replacement is a file or a directory that was uploaded again, by the locations of its parts.
-type Replacement struct {
-	Run  *int     `json:"run"` // the index of the run that alone reads it; nil: all do
-	From []string `json:"from"`
-	To   []string `json:"to"`
+	Uploads []wire.Replacement `json:"uploads"`
 }
 
 // Rerun submits a session again, with the request that its node has kept.
@@ -92,8 +86,8 @@ func (svc *Service) followReruns(ctx context.Context, caller identity.Caller, re
 	}
 	refs, _ := referencesIn(request) // Direct reports it
 	for _, ref := range refs {
-		ref.Session = svc.successorOf(ctx, caller, ref.Session)
-		ref.data.Location = ref.Location()
+		// Only the id changes: encoding the location again would escape placeholders such as {index}.
+		ref.data.Location = strings.Replace(ref.data.Location, ref.Session, svc.successorOf(ctx, caller, ref.Session), 1)
 	}
 }
 
@@ -119,7 +113,7 @@ func (svc *Service) successorOf(ctx context.Context, caller identity.Caller, tex
 }
 
 // replace puts a new upload in the place of an old one.
-func replace(request *ivoa.ExecutionRequest, r Replacement) error {
+func replace(request *ivoa.ExecutionRequest, r wire.Replacement) error {
 	for _, location := range slices.Concat(r.From, r.To) {
 		if _, sent, err := ivoa.ParseSent(location); !sent || err != nil || strings.Contains(location, " ") {
 			return fmt.Errorf("%.200q is not the location of an upload", location)

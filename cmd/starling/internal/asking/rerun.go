@@ -11,6 +11,7 @@ import (
 
 	"starling/api/client"
 	"starling/api/ivoa"
+	"starling/api/wire"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/display"
 	"starling/cmd/starling/internal/sending"
@@ -37,7 +38,7 @@ func remember(a *cli.App, session *ivoa.Session, sources []*sending.Source) {
 // that have completed are left out. The error is a *client.Refused where the answer is NO.
 func Rerun(ctx context.Context, a *cli.App, c *client.Client, before *ivoa.Session, failed bool) (*ivoa.Session, error) {
 	var sources []*sending.Source
-	var uploads []client.Replacement
+	var uploads []wire.Replacement
 	var err error
 	mayLackResults := before.Phase != ivoa.SessionCompleted || before.Array != nil || before.ResultsLost() != ""
 	if client.Terminal(before.Phase) && (!failed || mayLackResults) { // else the node says why not
@@ -45,6 +46,7 @@ func Rerun(ctx context.Context, a *cli.App, c *client.Client, before *ivoa.Sessi
 			return nil, err
 		}
 	}
+	c.Proposal = a.Proposal // the job's own proposal wins over STARLING_PROPOSAL, which is only a default
 	within, end := outlasting(ctx, hearing)
 	defer end()
 	var session *ivoa.Session
@@ -59,7 +61,7 @@ func Rerun(ctx context.Context, a *cli.App, c *client.Client, before *ivoa.Sessi
 }
 
 // uploadAgain uploads the sources of a job that the rerun needs, and returns all sources as they are then.
-func uploadAgain(ctx context.Context, a *cli.App, c *client.Client, before *ivoa.Session, failed bool) (sources []*sending.Source, uploads []client.Replacement, err error) {
+func uploadAgain(ctx context.Context, a *cli.App, c *client.Client, before *ivoa.Session, failed bool) (sources []*sending.Source, uploads []wire.Replacement, err error) {
 	id, err := identity.ParseUUID(before.UUID())
 	if kept, ok := sourcesOf(a); ok && err == nil {
 		sources, err = kept.Load(id)
@@ -90,7 +92,7 @@ func uploadAgain(ctx context.Context, a *cli.App, c *client.Client, before *ivoa
 			if !slices.EqualFunc(locations, source.Locations, sameContent) {
 				changed = append(changed, source.Label)
 			}
-			uploads = append(uploads, client.Replacement{Run: source.Run, From: source.Locations, To: locations})
+			uploads = append(uploads, wire.Replacement{Run: source.Run, From: source.Locations, To: locations})
 			source.Locations = locations
 		}
 	}
@@ -131,8 +133,8 @@ func hasUploads(s *ivoa.Session) bool {
 		if !is {
 			return false
 		}
-		_, sent, _ := ivoa.ParseSent(simple.Location)
-		return sent || simple.Location == "" // each run has its own
+		_, sent, err := ivoa.ParseSent(simple.Location)    // places in stores have the same scheme
+		return sent && err == nil || simple.Location == "" // each run has its own
 	})
 }
 
