@@ -34,6 +34,7 @@ var rooms = []struct {
 	may    []string
 }{
 	{"api/wire", []string{"accounting", "scheduling", "federation/digest"}},
+	{"api/submit", []string{"scheduling"}},
 	{"api/ivoa", nil},
 	{"api/despatch", nil},
 	{"api/shell", nil},
@@ -53,9 +54,9 @@ var rooms = []struct {
 	{"accounting", []string{"accounting", "scheduling"}},
 	{"consensus", []string{"consensus", "accounting", "api/wire"}},
 	{"federation/software", []string{"federation", "api/wire"}},
-	{"federation", []string{"federation", "scheduling"}},
+	{"federation", []string{"federation", "api/submit", "scheduling"}},
 	{"node/executor", []string{"node/executor"}},
-	{"node", []string{"node", "api/wire", "consensus", "accounting", "scheduling", "federation"}},
+	{"node", []string{"node", "api/wire", "api/submit", "consensus", "accounting", "scheduling", "federation"}},
 	{"api", []string{"api", "node", "node/policy", "consensus", "accounting", "scheduling", "federation"}},
 	{"cmd", []string{"*"}},
 	{"deploy", []string{"*"}},
@@ -146,7 +147,7 @@ func TestOnlyControllersAndTheNodeImportControllers(t *testing.T) {
 
 func TestTheClientDoesNotImportTheServer(t *testing.T) {
 	all := packages(t)
-	allowed := append([]string{"api/wire", "accounting", "scheduling", "scheduling/bandwidth", "federation/digest"}, leaves...)
+	allowed := append([]string{"api/wire", "api/submit", "accounting", "scheduling", "scheduling/bandwidth", "scheduling/placement", "federation/digest"}, leaves...)
 	reached := []string{"api/client"}
 	for i := 0; i < len(reached); i++ {
 		for _, imported := range all[reached[i]].Imports {
