@@ -34,6 +34,9 @@ func (s *Server) receive(next echo.HandlerFunc) echo.HandlerFunc {
 		}
 		v.Caller.Trace, v.Caller.Span = v.Trace, v.Span.ID()
 		handle := next
+		if answer := s.resolveRun(v); answer != nil {
+			handle = adapt(answer)
+		}
 		if v.Owner != "" {
 			handle = adapt(s.pass)
 		}

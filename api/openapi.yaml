@@ -315,7 +315,7 @@ paths:
             application/xml: {schema: {$ref: "#/components/schemas/OfferSet"}}
         default: {$ref: "#/components/responses/ProblemAnswer"}
   /sessions/{uuid}:
-    parameters: [{$ref: "#/components/parameters/PathUUID"}]
+    parameters: [{$ref: "#/components/parameters/PathJob"}]
     get:
       tags: [broker]
       operationId: getSession
@@ -425,7 +425,7 @@ paths:
             application/json: {schema: {$ref: "#/components/schemas/ShareList"}}
         default: {$ref: "#/components/responses/ProblemAnswer"}
   /sessions/{uuid}/events:
-    parameters: [{$ref: "#/components/parameters/PathUUID"}]
+    parameters: [{$ref: "#/components/parameters/PathJob"}]
     get:
       tags: [sessions]
       operationId: watchSession
@@ -445,7 +445,7 @@ paths:
         "204": {description: The session has ended and there is nothing after that id.}
         default: {$ref: "#/components/responses/ProblemAnswer"}
   /sessions/{uuid}/stdout:
-    parameters: [{$ref: "#/components/parameters/PathUUID"}]
+    parameters: [{$ref: "#/components/parameters/PathJob"}]
     get:
       tags: [sessions]
       operationId: getStdout
@@ -458,7 +458,7 @@ paths:
         "416": {description: There is no such range.}
         default: {$ref: "#/components/responses/ProblemAnswer"}
   /sessions/{uuid}/stderr:
-    parameters: [{$ref: "#/components/parameters/PathUUID"}]
+    parameters: [{$ref: "#/components/parameters/PathJob"}]
     get:
       tags: [sessions]
       operationId: getStderr
@@ -471,7 +471,7 @@ paths:
         "416": {description: There is no such range.}
         default: {$ref: "#/components/responses/ProblemAnswer"}
   /sessions/{uuid}/results:
-    parameters: [{$ref: "#/components/parameters/PathUUID"}]
+    parameters: [{$ref: "#/components/parameters/PathJob"}]
     post:
       tags: [sessions]
       operationId: sendResults
@@ -485,7 +485,7 @@ paths:
         "200": {$ref: "#/components/responses/SessionAnswer"}
         default: {$ref: "#/components/responses/ProblemAnswer"}
   /sessions/{uuid}/rerun:
-    parameters: [{$ref: "#/components/parameters/PathUUID"}]
+    parameters: [{$ref: "#/components/parameters/PathJob"}]
     post:
       tags: [sessions]
       operationId: rerunSession
@@ -524,7 +524,7 @@ paths:
             application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}
         default: {$ref: "#/components/responses/ProblemAnswer"}
   /sessions/{uuid}/submission:
-    parameters: [{$ref: "#/components/parameters/PathUUID"}]
+    parameters: [{$ref: "#/components/parameters/PathJob"}]
     get:
       tags: [sessions]
       operationId: getSubmission
@@ -552,7 +552,7 @@ paths:
                   uploadsAt: {type: string, description: "A node that has had a copy of the session's uploads."}
         default: {$ref: "#/components/responses/ProblemAnswer"}
   /sessions/{uuid}/explanation:
-    parameters: [{$ref: "#/components/parameters/PathUUID"}]
+    parameters: [{$ref: "#/components/parameters/PathJob"}]
     get:
       tags: [sessions]
       operationId: explainSession
@@ -570,7 +570,7 @@ paths:
             application/json: {schema: {$ref: "#/components/schemas/Explanation"}}
         default: {$ref: "#/components/responses/ProblemAnswer"}
   /sessions/{uuid}/usage:
-    parameters: [{$ref: "#/components/parameters/PathUUID"}]
+    parameters: [{$ref: "#/components/parameters/PathJob"}]
     get:
       tags: [sessions]
       operationId: getUsage
@@ -586,7 +586,7 @@ paths:
             application/json: {schema: {$ref: "#/components/schemas/SessionUsage"}}
         default: {$ref: "#/components/responses/ProblemAnswer"}
   /sessions/{uuid}/files:
-    parameters: [{$ref: "#/components/parameters/PathUUID"}]
+    parameters: [{$ref: "#/components/parameters/PathJob"}]
     get:
       tags: [sessions]
       operationId: listFiles
@@ -603,7 +603,7 @@ paths:
             application/json: {schema: {$ref: "#/components/schemas/FileList"}}
         default: {$ref: "#/components/responses/ProblemAnswer"}
   /sessions/{uuid}/manifest:
-    parameters: [{$ref: "#/components/parameters/PathUUID"}]
+    parameters: [{$ref: "#/components/parameters/PathJob"}]
     get:
       tags: [sessions]
       operationId: getManifest
@@ -618,7 +618,7 @@ paths:
         "416": {description: There is no such range.}
         default: {$ref: "#/components/responses/ProblemAnswer"}
   /sessions/{uuid}/pack:
-    parameters: [{$ref: "#/components/parameters/PathUUID"}]
+    parameters: [{$ref: "#/components/parameters/PathJob"}]
     get:
       tags: [sessions]
       operationId: getPack
@@ -634,7 +634,7 @@ paths:
         default: {$ref: "#/components/responses/ProblemAnswer"}
   /sessions/{uuid}/files/{name}:
     parameters:
-      - {$ref: "#/components/parameters/PathUUID"}
+      - {$ref: "#/components/parameters/PathJob"}
       - {name: name, in: path, required: true, description: "The file's name as it is listed; its slashes stay as they are.", schema: {type: string}}
     get:
       tags: [sessions]
@@ -821,7 +821,7 @@ paths:
         default: {$ref: "#/components/responses/ProblemAnswer"}
 
   /sessions/{uuid}/shell:
-    parameters: [{$ref: "#/components/parameters/PathUUID"}]
+    parameters: [{$ref: "#/components/parameters/PathJob"}]
     get:
       tags: [sessions]
       operationId: openShell
@@ -1139,7 +1139,7 @@ paths:
           in: query
           description: Whom it was done for, as user:NAME, group:ID, proposal:ID, programme:ID or tag:ID, or node:NAME; a bare name is a user's.
           schema: {type: string}
-        - {name: session, in: query, schema: {type: string, format: uuid}}
+        - {name: session, in: query, schema: {$ref: "#/components/schemas/JobID"}}
         - {name: user, in: query, schema: {type: string}}
         - {name: proposal, in: query, schema: {type: string}}
         - {name: node, in: query, schema: {type: string}}
@@ -2007,6 +2007,7 @@ components:
 
   parameters:
     PathUUID: {name: uuid, in: path, required: true, schema: {type: string, format: uuid}}
+    PathJob: {name: uuid, in: path, required: true, schema: {$ref: "#/components/schemas/JobID"}}
     PathConnector: {name: connector, in: path, required: true, description: "The connector's name, as the end of its location has it.", schema: {type: string}}
     Ref: {name: ref, in: path, required: true, description: "The historyRef of the attempt.", schema: {type: string, format: uuid}}
     Limit: {name: limit, in: query, description: "The length of the page; more than the node allows is cut.", schema: {type: integer, minimum: 1, default: 100}}
@@ -2283,6 +2284,12 @@ components:
         applied: {type: integer, description: "The log's last entry that was read."}
         ageSeconds: {type: number, description: "For how long this node's copy may have been behind the others."}
     UUID: {type: string, format: uuid}
+    JobID:
+      description: >-
+        A UUID, or UUID_INDEX for a run of an array. Until the array submits the run, its document has that id, and it can be
+        read, watched, held, released and cancelled. Afterwards the id leads to the run's session.
+      type: string
+      pattern: "^[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}(_[0-9]+)?$"
     Time: {type: string, format: date-time, description: "RFC 3339, UTC, milliseconds"}
 
     # The broker.
@@ -2365,7 +2372,7 @@ components:
                   events: {type: array, items: {type: string, enum: [start, end, fail]}}
                   disabled: {type: boolean, description: "The session's site doesn't send it. A message says why."}
             waiting: {$ref: "#/components/schemas/Waiting"}
-            after: {type: array, items: {$ref: "#/components/schemas/UUID"}, description: "The sessions that a job waits for, or has waited for. An array has them in its timing."}
+            after: {type: array, items: {$ref: "#/components/schemas/JobID"}, description: "The sessions that a job waits for, or has waited for. An array has them in its timing."}
             rerunOf: {allOf: [{$ref: "#/components/schemas/UUID"}], description: "As in its request."}
             repeats: {$ref: "#/components/schemas/Repeats"}
             started: {allOf: [{$ref: "#/components/schemas/Time"}], description: "When the program began, in its last attempt."}
@@ -2477,11 +2484,11 @@ components:
         after:
           type: array
           description: Begin when these sessions are COMPLETED. If one of them ends otherwise this has FAILED.
-          items: {$ref: "#/components/schemas/UUID"}
+          items: {$ref: "#/components/schemas/JobID"}
         afterAny:
           type: array
           description: Begin when these sessions have ended, in whatever phase.
-          items: {$ref: "#/components/schemas/UUID"}
+          items: {$ref: "#/components/schemas/JobID"}
         each: {$ref: "#/components/schemas/ArrayInput"}
         inputs: {type: array, items: {$ref: "#/components/schemas/ArrayInput"}}
         retries: {type: string, format: uuid, description: "An array with the same indices that has ended. Its completed runs count as this one's."}
@@ -2539,6 +2546,9 @@ components:
         sites: {type: array, items: {type: string}, description: "The sites that may run them. Absent: all."}
         single: {type: boolean, description: "It is one job that waits for others, kept as an array, as earlier releases keep all such jobs. Its run has no index, and has the output and the files."}
         earlier: {type: array, items: {$ref: "#/components/schemas/UUID"}, description: "The arrays whose completed runs count as this one's, after a rerun of the failed ones."}
+        pending: {type: string, description: "The indices of the runs that haven't been submitted, as 3,7-50."}
+        held: {type: string, description: "Those of them that were held one by one."}
+        givenUp: {type: string, description: "The indices of the runs that failed without being submitted; at most 500 ranges."}
         replaced: {type: array, items: {type: string}, description: "ARRAY@SITE: the runs of an earlier array that don't count, since their site was lost and they were run again."}
     QueueList:
       type: object
@@ -2661,7 +2671,7 @@ components:
     Metadata:
       type: object
       properties:
-        uuid: {$ref: "#/components/schemas/UUID"}
+        uuid: {$ref: "#/components/schemas/JobID"}
         name: {type: string}
         url: {type: string, format: uri, description: "Where it can be read again."}
         description: {type: string}

@@ -50,6 +50,8 @@ type Options struct {
 	Mapping    Mapping
 	// Locate finds sessions that have moved; nil: each is at the node that made its UUID.
 	Locate func(context.Context, identity.UUID) site.Location
+	// Runs resolves the ids of runs; nil: sessions have only their UUIDs.
+	Runs Runs
 	// RequestKeeper finds the other node that has a copy of a session's request; nil: none has.
 	RequestKeeper func(context.Context, identity.UUID) identity.NodeName
 	// BaseURL is what clients reach this node by, without a trailing slash:

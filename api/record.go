@@ -31,11 +31,15 @@ func (s *recordHandlers) History(v *web.Context) error {
 		return err
 	}
 	q := v.Query("owner", "session", "user", "proposal", "node", "executor", "phase", "trace", "since", "until", "limit", "cursor", web.Consistency)
+	session, err := s.sessionInHistory(v, q.Text("session"))
+	if err != nil {
+		return err
+	}
 	filter := accounting.HistoryFilter{
 		Owner:    owner(q),
 		User:     accounting.OwnerID(q.Text("user")),
 		Proposal: accounting.OwnerID(q.Text("proposal")),
-		Session:  accounting.SessionID(strings.ToLower(q.Text("session"))),
+		Session:  accounting.SessionID(session),
 		Node:     accounting.NodeName(q.Text("node")),
 		Executor: accounting.ExecutorID(q.Text("executor")),
 		Phase:    attemptPhase(q),
@@ -156,6 +160,7 @@ type recordHandlers struct {
 	}
 	Page  int // the longest of a list
 	Sites otherSites
+	Runs  Runs // may be nil
 }
 
 // RecordReader reads the history and the ledger, as the Look says, and fills in what was

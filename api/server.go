@@ -83,7 +83,7 @@ func New(o Options) (*Server, error) {
 		GoodGrants: proxy.NewGrants(),
 		Lasting:    web.NewStreams(o.Limits.Passages, peer.MostLasting, web.FullForNode),
 	}
-	s.records = &recordHandlers{Service: s.Service, Broker: o.Broker, Page: o.Limits.Page, Sites: otherSites{o.Peers, o.Authorizer}}
+	s.records = &recordHandlers{Runs: o.Runs, Service: s.Service, Broker: o.Broker, Page: o.Limits.Page, Sites: otherSites{o.Peers, o.Authorizer}}
 	s.federation = &nodeHandlers{
 		Service: s.Service, Node: o.Node, Broker: o.Broker, Members: o.Federation, Peers: o.Peers, Authorizer: o.Authorizer,
 		Pause: o.Limits.Nodes, Heartbeat: o.Limits.Heartbeat,

@@ -37,11 +37,17 @@ func theSession(do func(context.Context, identity.Caller, identity.UUID) (*ivoa.
 // update answers POST /sessions/{uuid}: the session as it is now, or, where the
 // update is not to be had, 409 with the session as it was and a message.
 func (s *Server) update(v *web.Context) error {
-	media, err := v.Negotiate()
+	id, err := v.Uuid("uuid")
 	if err != nil {
 		return err
 	}
-	id, err := v.Uuid("uuid")
+	return answerUpdate(v, func(change ivoa.Update, key string) (*ivoa.Session, error) {
+		return s.Broker.Update(v.Request().Context(), v.Caller, id, change, key)
+	})
+}
+
+func answerUpdate(v *web.Context, apply func(change ivoa.Update, key string) (*ivoa.Session, error)) error {
+	media, err := v.Negotiate()
 	if err != nil {
 		return err
 	}
@@ -53,7 +59,7 @@ func (s *Server) update(v *web.Context) error {
 	if _, err := v.Decode(&change); err != nil {
 		return err
 	}
-	session, err := s.Broker.Update(v.Request().Context(), v.Caller, id, change, key)
+	session, err := apply(change, key)
 	var conflict *problem.Problem
 	if errors.As(err, &conflict) && conflict.Code == problem.CodeConflict && conflict.Session != nil {
 		return v.Answer(http.StatusConflict, media, unchanged(v, conflict))

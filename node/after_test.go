@@ -10,6 +10,7 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
+	"starling/federation/identity"
 	"starling/node/site"
 )
 
@@ -70,5 +71,33 @@ func TestAWaitingJobThatNoSiteTakesIsGivenUp(t *testing.T) {
 		time.Sleep(3 * time.Minute)
 		assert.Equal(t, ivoa.SessionFailed, w.session(job).Phase)
 		assert.Contains(t, strings.Join(allSaid(w.session(job)), "\n"), "no executor")
+	})
+}
+
+func TestPromise13APendingRunChangesOnlyOnceTheUpgradeIsFinalised(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.version = 5
+		w.crash()
+		parent := w.submitted(alice, request(1, array("1-4%1")))
+		change := func(run string, update ivoa.Update) error {
+			_, err := w.Sessions.UpdateRun(t.Context(), alice, identity.JobID{Session: id(t, parent), Run: run}, update)
+			return err
+		}
+		require.ErrorContains(t, change("2", ivoa.ChangeQueue(ivoa.QueueHold)), "finalise")
+		w.version = 0
+		w.crash()
+		require.NoError(t, change("2", ivoa.ChangeQueue(ivoa.QueueHold)))
+		require.NoError(t, change("3", ivoa.SetPhase(ivoa.SessionCancelled)))
+		after := request(1, array("", parent))
+		after.Schedule.Timing.(*ivoa.ArrayTiming).After[0] += "_2"
+		follower := w.submitted(alice, after)
+		w.crash()
+
+		assert.Equal(t, []string{"1", "4"}, w.work(all(despatch.Completed)))
+		require.NoError(t, change("2", ivoa.ChangeQueue(ivoa.QueueRelease)))
+		assert.Equal(t, []string{"2", ""}, w.work(all(despatch.Completed)))
+		assert.Equal(t, ivoa.SessionFailed, w.session(parent).Phase)
+		assert.Equal(t, ivoa.SessionCompleted, w.session(follower).Phase)
 	})
 }

@@ -144,7 +144,7 @@ func assemble(node *site.Node) (*Broker, error) {
 	b.notify = notify.New(node)
 	b.Explain = explain.New(node, b.booking, b.Record, b.Offers, b.Sessions)
 	b.mobility = mobility.New(node, b.booking, b.Offers, b.Sessions, b.arrays)
-	b.arrays.Placer = b.mobility.PlaceDeferred
+	b.arrays.Placer, b.Sessions.Submitter = b.mobility.PlaceDeferred, b.arrays
 	node.Engine.OnChange(b.changed)
 	if node.Metrics != nil {
 		b.registerGauges(node.Metrics)

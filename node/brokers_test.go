@@ -396,6 +396,27 @@ func TestTheRunsOfAnArrayGoToABroker(t *testing.T) {
 	})
 }
 
+func TestAWaitingJobThatOnlyABrokerTakesIsAnArrayOfOne(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := newAbroad(t)
+		first, err := w.Direct(t.Context(), alice, request(1, pinnedImage), nil, "", onlyAbroad)
+		require.NoError(t, err)
+		second, err := w.Direct(t.Context(), alice, request(1, pinnedImage, array("", first)), nil, "", onlyAbroad)
+		require.NoError(t, err)
+		require.True(t, second.Array.Single)
+		for ended := range 2 {
+			time.Sleep(5 * time.Minute)
+			require.Len(t, w.runsOf(alice, second), ended)
+			for _, there := range w.broker.Accepted() {
+				w.broker.SetPhase(there, "COMPLETED", "")
+			}
+		}
+		time.Sleep(5 * time.Minute)
+		assert.Equal(t, ivoa.SessionCompleted, w.session(second).Phase)
+		assert.Len(t, w.settled(), 2)
+	})
+}
+
 func TestACancelWhileTheNodeIsDownReachesItsBrokerLater(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		broker := foreigntest.New("https://broker.example.net")

@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -32,6 +33,9 @@ func (c *Client) findPart(ctx context.Context, text string) (Found, error) {
 		return Found{}, err
 	}
 	list, err := c.someSessions(ctx, SessionFilter{PartOf: whole.ID, Part: text[at+1:], Phases: Names(Ran)})
+	if err == nil && len(list.Sessions) == 0 {
+		list.Sessions, err = c.pendingRun(ctx, whole.ID+text[at:])
+	}
 	if err != nil || len(list.Sessions) == 0 {
 		return Found{}, err
 	}
@@ -40,4 +44,13 @@ func (c *Client) findPart(ctx context.Context, text string) (Found, error) {
 		run.Name, run.Newest, run.Missing = text, whole.Newest, whole.Missing
 	}
 	return run, err
+}
+
+// pendingRun returns the run of an id that no list has, or none. Earlier releases refuse such an id.
+func (c *Client) pendingRun(ctx context.Context, id string) ([]*ivoa.Session, error) {
+	run, err := c.Session(ctx, id)
+	if hasStatus(err, http.StatusNotFound, http.StatusBadRequest) {
+		return nil, nil
+	}
+	return []*ivoa.Session{run}, err
 }

@@ -3,6 +3,7 @@ package ivoa
 import (
 	"errors"
 	"fmt"
+	"iter"
 	"strconv"
 	"strings"
 )
@@ -15,7 +16,7 @@ type ArrayTiming struct {
 	// Indices are those of the runs: see ParseIndices. Where they are absent there
 	// is one run, which has none.
 	Indices string `json:"indices,omitempty"`
-	// After are the UUIDs of sessions that must have completed before any run begins.
+	// After are the ids of jobs that must have completed before any run begins.
 	After []string `json:"after,omitempty"`
 
 	// What follows came with KindRunsTiming.
@@ -49,6 +50,11 @@ type Array struct {
 	Running   int64 `json:"running" wire:"always"`
 	Completed int64 `json:"completed" wire:"always"`
 	Failed    int64 `json:"failed" wire:"always"`
+	// Pending are the indices of the runs that haven't been submitted, Held those of them that were held one by one,
+	// and GivenUp those of the runs that failed without being submitted.
+	Pending string `json:"pending,omitempty"`
+	Held    string `json:"held,omitempty"`
+	GivenUp string `json:"givenUp,omitempty"`
 	// Sites are those that may run them; none: all.
 	Sites []string `json:"sites,omitempty"`
 	// Single says that this is one job which waits for others. Its run has no index.
@@ -203,6 +209,24 @@ func (i Indices) Without(drop func(index int) bool) Indices {
 		}
 	}
 	return left
+}
+
+// Select returns the indices at some half-open ranges of positions, which must ascend.
+func (i Indices) Select(positions iter.Seq2[int, int]) (some Indices) {
+	rest, before := i.ranges, 0
+	for from, to := range positions {
+		for from < to && len(rest) > 0 {
+			r := rest[0]
+			count := min(to, before+r.count) - from
+			if count <= 0 {
+				rest, before = rest[1:], before+r.count
+				continue
+			}
+			some.ranges = append(some.ranges, indexRange{r.first + (from-before)*r.step, r.step, count})
+			some.Count, from = some.Count+count, from+count
+		}
+	}
+	return some
 }
 
 // String writes the indices as they are parsed.

@@ -51,7 +51,7 @@ func (s *Session) Row() SessionRow {
 	}
 	if s.Array != nil {
 		array := *s.Array
-		array.Timing = nil
+		array.Timing, array.Pending, array.Held, array.GivenUp = nil, "", "", ""
 		row.Array = &array
 	}
 	if s.Meta == nil {

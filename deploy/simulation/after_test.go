@@ -54,6 +54,7 @@ func TestRunFollowsAWaitingJobToTheBestSite(t *testing.T) {
 		require.Less(t, o.took, time.Minute)
 		require.Equal(t, f.starts("plot")[0].result(), o.out)
 		require.Contains(t, o.err, "starts anyhow")
+		require.NotRegexp(t, "moving|moved|leaving", o.err)
 	})
 }
 
@@ -226,5 +227,41 @@ func TestARestoreStartsNoWaitingJobAgain(t *testing.T) {
 		for _, tag := range []string{"done", "moved", "running", "waiting"} {
 			require.Len(t, f.starts(tag), 1, tag)
 		}
+	})
+}
+
+func TestAWaitingJobKeepsItsExtension(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		first := f.a.submit(alice, "--site c -- sim fit 3m")
+		var ids []string
+		for _, site := range []string{"a", "b"} {
+			ids = append(ids, f.a.submit(alice, "--after %s --site %s --for 1m -- sim plot 3m", first, site))
+		}
+		f.a.afterBackup(func() {
+			for _, id := range ids {
+				require.Contains(t, f.c.try(alice, "extend %s 9000h", id).text(), "no site would run")
+				f.c.do(alice, "extend %s 3m", id)
+			}
+		})
+		for _, id := range ids {
+			f.c.await(alice, id, "COMPLETED")
+			require.Contains(t, f.c.do(alice, "sessions %s -o json", id), "PT4M")
+		}
+	})
+}
+
+func TestAWaitingJobKeepsItsPlaceAtTheFront(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		fillers := f.a.occupy(time.Hour)
+		first := f.a.submit(alice, "--site c -- sim fit 20s")
+		const queued = 10 // the first have reservations, which come before the queue
+		for range queued {
+			f.a.submit(alice, "--site a --cores %d -- sim earlier 5s", machineCores)
+		}
+		f.b.do(operator, "front %s", f.a.submit(alice, "--after %s --site a --cores %d -- sim later 1m", first, machineCores))
+		time.Sleep(time.Minute)
+		f.a.do(operator, "cancel %s", fillers[0])
+		f.awaitStart("later")
+		require.Less(t, len(f.starts("earlier")), queued)
 	})
 }

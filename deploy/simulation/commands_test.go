@@ -20,7 +20,7 @@ type jobCommand struct {
 	phase, line string
 	want        answer
 	lost        answer // in place of want, if the job's site is lost
-	unplaced    answer // in place of want, if the job waits for another
+	pending     answer // in place of want, if the job is a run before its turn
 	byOperator  bool
 	once        bool // it can't be repeated, so it isn't tried with the job's name too
 }
@@ -35,9 +35,9 @@ func prints(pattern string) answer  { return answer{0, pattern} }
 func refuses(pattern string) answer { return answer{1, pattern} }
 
 var (
-	resultsLost = refuses("results.* SITE")
-	noSiteYet   = refuses("no site until the jobs before it have ended")
-	siteLost    = refuses("SITE")
+	resultsLost  = refuses("results.* SITE")
+	notSubmitted = refuses("can only be held, released or cancelled")
+	siteLost     = refuses("SITE")
 )
 
 // jobCommands are typed in this order. The jobs that they submit are checked by their tags.
@@ -50,11 +50,11 @@ var jobCommands = []jobCommand{
 	{phase: "WAITING", line: "hold JOB", want: prints("held")},
 	{phase: "WAITING", line: "sessions JOB -o json", want: prints(`"reason": ?"held"`)},
 	{phase: "WAITING", line: "release JOB", want: prints("released")},
-	{phase: "WAITING", line: "front JOB", want: refuses("only operators")},
-	{phase: "WAITING", line: "front JOB", byOperator: true, want: prints("front"), unplaced: noSiteYet},
-	{phase: "WAITING", line: "extend JOB 1m", want: prints(""), unplaced: noSiteYet},
+	{phase: "WAITING", line: "front JOB", want: refuses("only operators"), pending: notSubmitted},
+	{phase: "WAITING", line: "front JOB", byOperator: true, want: prints("front"), pending: notSubmitted},
+	{phase: "WAITING", line: "extend JOB 1m", want: prints(""), pending: notSubmitted},
 	{phase: "WAITING", line: "reject JOB", want: refuses("WAITING")},
-	{phase: "WAITING", line: "share JOB", want: prints("P-1")},
+	{phase: "WAITING", line: "share JOB", want: prints("P-1"), pending: notSubmitted},
 	{phase: "WAITING", line: "run --detach --site c --after JOB -- sim follower 1s", want: prints("")},
 	{phase: "WAITING", line: "run --detach --site c --data session:JOB -- sim reader 1s", want: prints("")},
 	{phase: "WAITING", line: "cancel SPARE", once: true, want: prints("CANCELLED")},

@@ -62,11 +62,11 @@ func (sc *scenario) mayBeArchived(j *job) bool {
 }
 
 func (sc *scenario) checkPhase(j *job) {
-	cancelled := slices.ContainsFunc(j.cancels, func(o order) bool { return o.ok && !sc.split(o.typed, o.answered) && !sc.forgettable(o.answered) })
+	binds := func(o order) bool { return o.ok && !sc.split(o.typed, o.answered) && !sc.forgettable(o.answered) }
 	switch phase := j.final.Phase; {
 	case j.seen != "" && j.seen != phase && !sc.during(outage, j.seenAt, j.seenAt.Add(time.Second)):
 		sc.blame(j, "two ends", "it was %s, and is %s", j.seen, phase)
-	case cancelled && phase != "CANCELLED":
+	case slices.ContainsFunc(j.cancels, binds) && phase != "CANCELLED", slices.ContainsFunc(j.runCancels, binds) && phase == "COMPLETED":
 		sc.blame(j, "cancel ignored", "it is %s", phase)
 	case phase == "CANCELLED" && len(j.cancels) == 0:
 		sc.blame(j, "cancelled by nobody", "")
@@ -161,7 +161,7 @@ func (sc *scenario) checkExplanation(j *job, o outcome, typed time.Time) {
 // silentSiteOf returns the site with which the job's program was lost, if all have noticed and none has taken over yet.
 func (sc *scenario) silentSiteOf(j *job, at time.Time) string {
 	faults := sc.find(outage, at.Add(-takeover), time.Now())
-	if len(faults) != 1 || !faults[0].to.IsZero() || len(j.cancels) > 0 || sc.since(removed, j.asked) {
+	if len(faults) != 1 || !faults[0].to.IsZero() || len(j.cancels)+len(j.runCancels) > 0 || sc.since(removed, j.asked) {
 		return ""
 	}
 	for _, s := range sc.startsWhere(j.owns) {

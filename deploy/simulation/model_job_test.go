@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -24,9 +25,13 @@ type spec struct {
 
 type dependency struct {
 	*job
-	anyEnd bool // --after-any
-	reads  bool // session:
+	anyEnd bool   // --after-any
+	reads  bool   // session:
+	index  string // of the one run that it waits for; "": the whole job
 }
+
+// suffix turns the predecessor's id or name into what the user types.
+func (d dependency) suffix() string { return strings.TrimSuffix("_"+d.index, "_") }
 
 // job is what the model knows of a submission. Only its owner's goroutine changes it.
 type job struct {
@@ -36,6 +41,7 @@ type job struct {
 	original, rerun *job
 	failedOnly      bool
 	cancels         []order
+	runCancels      []order
 	holds           []hold
 	shared          *bool     // nil: unknown
 	sharedAt        time.Time // its last change
@@ -48,7 +54,10 @@ type job struct {
 type order struct {
 	typed, answered time.Time
 	ok              bool
+	index           string // of the one run that it is for; "": the whole job
 }
+
+func (o order) covers(s start) bool { return o.index == "" || o.index == s.index }
 
 type hold struct {
 	order
@@ -136,6 +145,9 @@ func (sc *scenario) mayFail(j *job) bool {
 		if !d.anyEnd && slices.ContainsFunc(j.meant(d), func(p *job) bool { return p.final.Phase != "COMPLETED" }) {
 			return true
 		}
+		if d.index != "" && sc.during(outage, d.asked, j.answered.Add(recordTime)) { // it may follow a session that was replaced
+			return true
+		}
 	}
 	end := j.final.end()
 	for _, index := range j.indices {
@@ -145,7 +157,7 @@ func (sc *scenario) mayFail(j *job) bool {
 		}
 	}
 	wasPreempted := slices.ContainsFunc(sc.startsWhere(j.owns), func(s start) bool { return s.end == preempted })
-	return len(j.failing) > 0 || sc.hopeless(j) || sc.during(sick, j.asked, end) ||
+	return len(j.failing)+len(j.runCancels) > 0 || sc.hopeless(j) || sc.during(sick, j.asked, end) ||
 		j.noRestart && (wasPreempted || sc.during(outage|drained, j.asked, end)) ||
 		len(j.sites) == 1 && sc.since(dataLoss, j.asked)
 }

@@ -28,7 +28,7 @@ func (sc *scenario) checkStarts(j *job) {
 				sc.blame(j, "predecessor ignored", "%s, with inputs %v, after %s, which is %s", s, s.inputs, d.job, d.final.Phase)
 			}
 		}
-		if j.atOnce > 0 && !sc.during(outage, j.asked, s.began) && len(sc.startsWhere(func(o start) bool { return j.owns(o) && o.runsAt(s.began) })) > j.atOnce {
+		if j.atOnce > 0 && len(j.runCancels) == 0 && !sc.during(outage, j.asked, s.began) && len(sc.startsWhere(func(o start) bool { return j.owns(o) && o.runsAt(s.began) })) > j.atOnce {
 			sc.blame(j, "too many at once", "%s", s)
 		}
 	}
@@ -69,9 +69,12 @@ func (sc *scenario) checkInputs(j *job, s start) {
 
 // precedes reports whether a predecessor had ended as it must before a start, and gave it its results.
 func (sc *scenario) precedes(p *job, s start, d dependency) bool {
+	if d.index != "" {
+		return len(sc.startsWhere(func(o start) bool { return p.yields(o) && o.index == d.index && !o.ended.After(s.began) })) > 0
+	}
 	if d.anyEnd {
 		later := sc.startsWhere(func(o start) bool { return p.owns(o) && o.ended.After(s.began) })
-		return len(later) == 0 || len(p.cancels) > 0 || sc.during(outage, p.asked, s.began)
+		return len(later) == 0 || len(p.cancels)+len(p.runCancels) > 0 || sc.during(outage, p.asked, s.began)
 	}
 	// A site that is cut off may act on an end which the record then overrules.
 	if ended(p.final.Phase) && p.final.Phase != "COMPLETED" && !sc.split(p.asked, s.began) {
@@ -94,7 +97,10 @@ func (sc *scenario) checkOrders(j *job, s start) {
 		return o.ok && !sc.split(o.typed, o.answered) && !sc.split(s.began, s.began) && !sc.forgettable(o.answered)
 	}
 	calm := func(o order) bool { return o.ok && !sc.during(outage, o.typed, o.answered.Add(orderTime+lingerTime)) }
-	for _, o := range j.cancels {
+	for _, o := range slices.Concat(j.cancels, j.runCancels) {
+		if !o.covers(s) {
+			continue
+		}
 		if binds(o) && s.began.Sub(o.answered) > orderTime && (calm(o) || !j.isArray()) {
 			sc.blame(j, "started after a cancel", "%s", s)
 		} else if calm(o) && s.runsAt(o.answered.Add(orderTime+lingerTime)) {
@@ -103,7 +109,7 @@ func (sc *scenario) checkOrders(j *job, s start) {
 	}
 	for _, h := range j.holds {
 		retried := j.isArray() && sc.startsOf(j, s.index)[0].number != s.number // runs that have started go on
-		if calm(h.order) && !retried && s.began.Sub(h.answered) > orderTime && s.began.Before(h.until) {
+		if h.covers(s) && calm(h.order) && !retried && s.began.Sub(h.answered) > orderTime && s.began.Before(h.until) {
 			sc.blame(j, "started while held", "%s", s)
 		}
 	}

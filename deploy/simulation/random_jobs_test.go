@@ -89,6 +89,9 @@ func (u *astronomer) afterAnother(s *submission) {
 		return
 	}
 	switch {
+	case d.isArray() && !d.failedOnly && u.chance(0.3):
+		d.index = pick(u.dice, d.indices...)
+		s.flag("--after %s", u.refer(d.job)+d.suffix())
 	case u.chance(0.5) && !d.workflow:
 		d.reads = true
 		s.flag("--data session:%s:/input/%s", u.refer(d.job), d.tag)
@@ -145,7 +148,10 @@ func warnsOfName(o outcome) bool { return strings.Contains(o.err, "may have a ne
 
 func (u *astronomer) mayBeRefused(j *job, o outcome) bool {
 	for _, d := range j.after {
-		if phase := u.anySite().phase(u.user, d.id); !d.anyEnd && (phase == "FAILED" || phase == "CANCELLED") {
+		if d.index != "" && (u.sc.since(dataLoss, d.asked) || j.original != nil && u.sc.since(outage, d.asked)) {
+			return true
+		}
+		if phase := u.anySite().phase(u.user, d.id+d.suffix()); !d.anyEnd && (phase == "FAILED" || phase == "CANCELLED") {
 			return true
 		}
 	}

@@ -24,6 +24,7 @@ func userActions() []userAction {
 	return []userAction{
 		(*astronomer).rerun, (*astronomer).rerun, onRecent((*astronomer).cancel), onRecent((*astronomer).hold), (*astronomer).releaseAll,
 		onRecent((*astronomer).share), onRecent((*astronomer).readLogs), (*astronomer).explain, (*astronomer).cancelAtTheEnd,
+		onRun((*astronomer).cancelRun), onRun((*astronomer).holdRun), (*astronomer).extendWaiting,
 	}
 }
 
@@ -109,7 +110,7 @@ func (u *astronomer) look(j *job) string {
 func (u *astronomer) change(command string, j *job, refusedIn ...string) order {
 	typed := time.Now()
 	o := u.anySite().try(u.user, "%s %s", command, j.id)
-	result := order{typed, time.Now(), o.status == 0}
+	result := order{typed: typed, answered: time.Now(), ok: o.status == 0}
 	starting := command != "cancel" && strings.Contains(o.err, "is with its executor") // its phase follows with the first report
 	homeless := command != "cancel" && u.sc.hopeless(j)                                // no site may take it
 	if result.ok || starting || homeless || slices.Contains(refusedIn, u.look(j)) {
@@ -150,6 +151,46 @@ func startedPhases(j *job) []string {
 func (u *astronomer) hold(j *job) {
 	if !u.sc.since(sick, time.Now()) { // or its phase may have changed again by the time that it is checked
 		j.holds = append(j.holds, hold{order: u.change("hold", j, startedPhases(j)...)})
+	}
+}
+
+// onRun picks any run of the newest array, whether or not its turn has come.
+func onRun(do func(u *astronomer, array, run *job, index string)) userAction {
+	return func(u *astronomer) {
+		for _, j := range slices.Backward(u.accepted()) {
+			if j.isArray() && !j.failedOnly && !u.sc.since(dataLoss, j.asked) {
+				index := pick(u.dice, j.indices...)
+				run := &job{spec: j.spec, id: j.id + "_" + index, asked: j.asked, answered: j.answered}
+				run.indices = []string{""}
+				do(u, j, run, index)
+				return
+			}
+		}
+	}
+}
+
+func (u *astronomer) cancelRun(array, run *job, index string) {
+	u.cancel(run)
+	run.cancels[0].index = index
+	array.runCancels = append(array.runCancels, run.cancels[0])
+}
+
+// holdRun sometimes releases the run itself. Otherwise releaseAll does, with its array.
+func (u *astronomer) holdRun(array, run *job, index string) {
+	u.hold(run)
+	for _, h := range run.holds {
+		if h.index = index; len(array.holds) == 0 && u.chance(0.5) {
+			time.Sleep(u.between(time.Second, 20*time.Second))
+			h.until = u.change("release", run, startedPhases(run)...).typed
+		}
+		array.holds = append(array.holds, h)
+	}
+}
+
+// extendWaiting may be refused. It must change nothing that the model checks.
+func (u *astronomer) extendWaiting() {
+	if j := u.recent(); j != nil && len(j.after) > 0 && len(u.sc.startsWhere(j.after[0].owns)) == 0 {
+		u.anySite().try(u.user, "extend %s 1m", j.id)
 	}
 }
 

@@ -17,6 +17,7 @@ import (
 // past is what has happened to a job.
 type past struct {
 	options string      // of starling run. FILLER is a job that ends when this one is to start
+	pending bool        // it has no session while it waits
 	waiting func(*cell) // happens while it waits at a
 	ended   func(*cell) // happens when it has ended
 }
@@ -25,6 +26,7 @@ var pasts = map[string]past{
 	"waits":             {},
 	"waits for another": {options: "--after-any FILLER"},
 	"is a run":          {options: "--array 1-2"},
+	"is a pending run":  {options: "--array 1-2 --after-any FILLER --share", pending: true},
 	"has moved": {waiting: func(c *cell) {
 		c.a.do(operator, "drain")
 		c.awaitAt(c.b)
@@ -112,7 +114,9 @@ func (c *cell) submit() {
 	submit := func(name string) string {
 		return c.a.submit(alice, "--name %s --site a,b --data %s %s -- sim %[1]s 8s", name, c.file("table", "1 2 3"), options)
 	}
-	if c.name, c.id = "fit", submit("fit"); strings.Contains(options, "--array") {
+	if c.name, c.id = "fit", submit("fit"); c.pending {
+		c.name, c.id, c.spare = "fit_1", c.id+"_1", c.id+"_2"
+	} else if strings.Contains(options, "--array") {
 		c.name, c.id, c.spare = "fit_1", c.a.runOf(c.id, 1), c.a.runOf(c.id, 2)
 	} else {
 		c.spare = submit("spare")
@@ -168,14 +172,18 @@ func (c *cell) typeOne(command jobCommand, job string, own, asked *site) {
 	if own.node == nil {
 		want = cmp.Or(command.lost, want)
 	}
-	if strings.Contains(c.options, "--after") {
-		want = cmp.Or(command.unplaced, want)
+	if c.pending {
+		want = cmp.Or(command.pending, want)
 	}
+	id := c.id
 	if starts := c.starts("fit"); len(starts) > 0 {
+		if c.pending {
+			id = starts[0].id
+		}
 		result = strings.ReplaceAll(starts[0].result(), "[", `\[`)
 	}
 	o := asked.try(u, "%s", strings.NewReplacer("JOB", job, "SPARE", c.spare, "DIR", c.path("copy-"+job)).Replace(command.line))
-	pattern := strings.NewReplacer("ID", c.id, "SITE", `\b`+own.name+`\b`, "RESULT", result).Replace(want.pattern)
+	pattern := strings.NewReplacer("ID", id, "SITE", `\b`+own.name+`\b`, "RESULT", result).Replace(want.pattern)
 	if said := o.text(); o.status != want.status || !matches(pattern, said) {
 		c.t.Errorf("`%s` of %s job %s: want exit %d and /%s/, got exit %d: %s", command.line, command.phase, job, want.status, pattern, o.status, said)
 	}

@@ -122,6 +122,9 @@ type Kept struct {
 	Moves     []accounting.Move
 }
 
+// FirstPlacement reports whether a deferred job is on its way to the site with the best offer. A takeover has no offer.
+func (k *Kept) FirstPlacement() bool { return k.Described.Deferred != nil && k.OfferSet != "" }
+
 // ReadKept reads a session in custody; nil if there is none.
 func ReadKept(view accounting.View, id identity.UUID) (*Kept, error) {
 	custody, err := ledger.FindCustody(view, id)

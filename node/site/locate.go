@@ -5,6 +5,7 @@ import (
 
 	"starling/accounting"
 	"starling/accounting/ledger"
+	"starling/api/ivoa"
 	"starling/federation/identity"
 )
 
@@ -75,4 +76,18 @@ func (n *Node) IsMember(node identity.NodeName) bool {
 	}
 	_, known := n.Network.Owner(node.Tag())
 	return known
+}
+
+// RecordedRun returns the session that the record counts for a run, and its phase if it has ended. The session is
+// zero if the record has none, or can't be read. It checks no access.
+func (n *Node) RecordedRun(ctx context.Context, id identity.JobID) (session identity.UUID, ended ivoa.SessionPhase) {
+	_ = n.Record.View(ctx, func(view accounting.View) error {
+		run, err := ledger.FindRun(view, accounting.SessionID(id.Session.String()), id.Run)
+		if run != nil {
+			ended = ivoa.SessionPhase(run.Phase)
+			session, err = identity.ParseUUID(string(run.Session))
+		}
+		return err
+	})
+	return session, ended
 }

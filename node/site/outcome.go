@@ -44,6 +44,9 @@ func finalState(s *store.Session) []byte {
 	described := store.Portable(s)
 	if a := described.Array; a != nil {
 		a.Made, a.Completed, a.Failed = s.Array.Made, s.Array.Completed, s.Array.Failed
+		if a.GivenUp = s.Array.GivenUp; !s.Array.Gaps.Full() {
+			a.Gaps = s.Array.Gaps
+		}
 	}
 	return encodeState(described)
 }

@@ -29,8 +29,16 @@ type Array struct {
 	Kept     int             `json:"kept,omitzero"`
 	Replaced []string        `json:"replaced,omitempty"` // as in ivoa.Array
 
-	Total     int   `json:"total"`
-	Made      int   `json:"made,omitzero"`     // so many were accepted, in the order of the indices
+	Total int `json:"total"`
+	// The runs from position Made on are pending, and so are those in Gaps.
+	Made int    `json:"made,omitzero"`
+	Gaps Ranges `json:"gaps,omitempty"`
+	// Held are the pending runs that were held one by one. HeldByOperator are among them.
+	Held           Ranges `json:"held,omitempty"`
+	HeldByOperator Ranges `json:"heldByOperator,omitempty"`
+	// GivenUp are the runs that failed without a session, up to MaxRanges.
+	GivenUp Ranges `json:"givenUp,omitempty"`
+
 	Running   []Run `json:"running,omitempty"` // accepted, and not at their end
 	Completed int   `json:"completed,omitzero"`
 	Failed    int   `json:"failed,omitzero"`

@@ -67,16 +67,22 @@ func Portable(s *Session) *Session {
 	if s.Array != nil {
 		a := *s.Array
 		a.After, a.Running, a.Made, a.Completed, a.Failed, a.Refused = slices.Clone(a.After), nil, 0, 0, 0, 0
-		p.Array = &a
+		a.Gaps, a.GivenUp, p.Array = nil, nil, &a
 	}
 	return p
 }
 
 // PortableChanged reports whether other nodes need to hear of a change.
 func PortableChanged(was, is *Session) bool {
-	return was.Held != is.Held || was.HeldByOperator != is.HeldByOperator || was.Checkpoint != is.Checkpoint || was.Plan.Duration != is.Plan.Duration || was.Times.Hold != is.Times.Hold ||
+	return HoldsDiffer(was, is) || was.Checkpoint != is.Checkpoint || was.Plan.Duration != is.Plan.Duration || was.Times.Hold != is.Times.Hold ||
 		was.Shared != is.Shared ||
 		(was.Deferred == nil) != (is.Deferred == nil) || DeferredOf(is) != nil && len(DeferredOf(was).After) != len(DeferredOf(is).After)
+}
+
+// HoldsDiffer reports whether two copies of a session differ in whether it, or any of its pending runs, is held.
+func HoldsDiffer(a, b *Session) bool {
+	return a.Held != b.Held || a.HeldByOperator != b.HeldByOperator ||
+		a.Array != nil && b.Array != nil && !(slices.Equal(a.Array.Held, b.Array.Held) && slices.Equal(a.Array.HeldByOperator, b.Array.HeldByOperator))
 }
 
 // SentFiles lists the uploads that a session needs: its inputs and its checkpoint.

@@ -6,17 +6,22 @@ import (
 	"starling/scheduling"
 )
 
+// DeferredSince is the version of the log's commands whose nodes all know deferred jobs, and the ids of pending runs.
+const DeferredSince = 6
+
 // Deferred is a request that the node submits later on its user's behalf: that of a job which waits for others, or
 // those of an array's runs.
 type Deferred struct {
-	After []identity.UUID `json:"after,omitempty"` // the predecessors that haven't been seen to end
+	After []identity.JobID `json:"after,omitempty"` // the predecessors that haven't been seen to end
 	// AfterAny are the predecessors that may end in any phase. None is taken out.
-	AfterAny []identity.UUID `json:"afterAny,omitempty"`
-	For      Subject         `json:"for"`
+	AfterAny []identity.JobID `json:"afterAny,omitempty"`
+	For      Subject          `json:"for"`
 	// ByOperator says that an operator submitted it, so it may be urgent. For has no such role.
 	ByOperator bool `json:"byOperator,omitzero"`
 	// Refused is since when all tries were refused; 0: the last was not.
 	Refused scheduling.Instant `json:"refused,omitzero"`
+	// Extended says that the job asks for the duration of its plan, and not that of its request.
+	Extended bool `json:"extended,omitzero"`
 	// Bid is the offer set of the node that has moved the job here, because this site's offer was the best.
 	Bid identity.UUID `json:"bid,omitzero"`
 }
@@ -39,9 +44,15 @@ func EditDeferred(s *Session) *Deferred {
 	return DeferredOf(s)
 }
 
+// ExtendDeferred sets the duration that a deferred job asks for.
+func ExtendDeferred(s *Session, length scheduling.Span) {
+	s.Plan.End = s.Plan.End.Add(length - s.Plan.Duration)
+	s.Plan.Duration, EditDeferred(s).Extended = length, true
+}
+
 // Predecessor is a session after which another starts.
 type Predecessor struct {
-	ID    identity.UUID      `json:"id"`
+	ID    identity.JobID     `json:"id"`
 	Phase ivoa.SessionPhase  `json:"phase,omitzero"` // in which it has ended
 	Ended scheduling.Instant `json:"ended,omitzero"` // when that was noticed
 }

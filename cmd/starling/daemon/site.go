@@ -365,7 +365,7 @@ func newServer(o Options, broker *node.Broker, engines *workflow.Site, shared *r
 			Sockets: c.Limits.Sockets, SocketsPerAddress: c.Limits.SocketsPerAddress,
 		},
 		Logger: o.Log, Tracer: tracer, Registerer: metrics, Gatherer: metrics, Now: o.Now,
-		Warnings: warnings,
+		Warnings: warnings, Runs: broker.Sessions,
 	}
 	if shared.cluster != nil {
 		options.Federation, options.Mapping, options.Locate = shared.cluster, known, broker.Locate

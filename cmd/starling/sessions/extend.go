@@ -53,6 +53,10 @@ Nobody else's job begins later for that. What the time costs is held in addition
 				return a.WriteIVOA(session)
 			}
 			f := factsOf(session)
+			if isDeferred(session.Waiting) || isHeld(session.Waiting) { // it has no start yet
+				cli.Say(a.Out, "%s can run for %s", session.UUID(), display.Duration(f.length))
+				return nil
+			}
 			cli.Say(a.Out, "%s can run for %s, until %s", session.UUID(), display.Duration(f.length), display.Instant(f.start.Add(f.length), a.Now()))
 			return nil
 		},

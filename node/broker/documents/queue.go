@@ -34,7 +34,7 @@ func queueOptions(s *store.Session, operator bool) []ivoa.Option {
 	case !s.Held && !s.TimeBound:
 		values = append(values, string(ivoa.QueueHold))
 	}
-	if operator && s.In(store.Waiting) && s.Plan.Queued && !s.Front {
+	if operator && (s.In(store.Waiting) && s.Plan.Queued || s.In(store.StageDeferred)) && !s.Front {
 		values = append(values, string(ivoa.QueueFront))
 	}
 	if values == nil {

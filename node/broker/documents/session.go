@@ -74,7 +74,7 @@ func ViewSession(s *store.Session, request *ivoa.ExecutionRequest) *ivoa.Session
 	meta.Created, meta.Modified = store.Instant(s.Created), store.Instant(s.Modified)
 	meta.Messages = s.Messages
 	meta.Options = optionsIn(s.Phase)
-	if s.In(store.Waiting) && !store.Repeats(s) {
+	if s.In(store.Waiting|store.StageDeferred) && !store.Repeats(s) {
 		meta.Options = append(meta.Options, &ivoa.StringValueOption{Target: ivoa.Target{Kind: ivoa.KindStringValueOption, Path: ivoa.PathDuration}})
 	}
 	meta.Options = append(meta.Options, queueOptions(s, false)...)
@@ -356,6 +356,8 @@ func viewArray(s *store.Session, timing ivoa.Timing) *ivoa.Array {
 		Timing: timing, Runs: int64(a.Total + a.Kept), Running: int64(len(a.Running)), Completed: int64(a.Completed + a.Kept), Failed: int64(a.Failed),
 		Single: a.Indices == "" && !a.Unlisted, Replaced: a.Replaced,
 	}
+	indices, _ := ivoa.ParseOwnIndices(a.Indices) // none if it has none yet
+	view.Pending, view.Held, view.GivenUp = indices.Select(a.Pending().All).String(), indices.Select(a.Held.All).String(), indices.Select(a.GivenUp.All).String()
 	for _, id := range a.Earlier {
 		view.Earlier = append(view.Earlier, id.String())
 	}

@@ -71,8 +71,12 @@ func (svc *Service) absent(view accounting.View, id identity.UUID) (*store.Sessi
 		return s, nil
 	case k.To == k.Node:
 		say(ivoa.LevelInfo, store.MessageAbsent, "{site} has lost it, and is taking it from the record again")
+	case k.FirstPlacement():
+		say(ivoa.LevelInfo, store.MessageAbsent, "it is being placed at {to}", "to", string(k.To))
 	case k.To != "":
 		say(ivoa.LevelInfo, store.MessageAbsent, "it is moving from {site} to {to}", "to", string(k.To))
+	case peer.Alive && s.Deferred != nil:
+		say(ivoa.LevelInfo, store.MessageAbsent, "it is being placed")
 	case peer.Alive:
 		say(ivoa.LevelInfo, store.MessageAbsent, "it is leaving {site}")
 	case peer.Since.IsZero():

@@ -3,6 +3,7 @@ package sessions
 import (
 	"context"
 	"fmt"
+	"strings"
 
 	"starling/accounting"
 	"starling/api/despatch"
@@ -29,6 +30,9 @@ import (
 //
 // The answer is durable. Errors are *Problem; of a conflict, with the session.
 func (svc *Service) Update(ctx context.Context, caller identity.Caller, id identity.UUID, update ivoa.Update, key string) (*ivoa.Session, error) {
+	if u, is := update.(*ivoa.EnumValueUpdate); is && strings.HasPrefix(u.Path, pathRuns) {
+		return svc.changePending(ctx, caller, id, u)
+	}
 	if extends(update) {
 		return extend(ctx, svc, caller, id, update)
 	}

@@ -312,13 +312,13 @@ func (svc *Service) whoseQueue(caller identity.Caller, asked string) (string, er
 func isOperator(caller identity.Caller) bool { return caller.Has(identity.RoleOperator) }
 
 // mayChangeQueue refuses a session's owner the changes that are for operators.
-func (svc *Service) mayChangeQueue(did audit.Event, change ivoa.QueueChange, s *store.Session) error {
+func (svc *Service) mayChangeQueue(did audit.Event, change ivoa.QueueChange, heldByOperator bool) error {
 	switch {
 	case isOperator(did.Caller):
 	case change == ivoa.QueueFront:
 		return svc.audit.Refuse(did, problem.New(problem.CodeForbidden, "only operators of %s can move a job to the front of its queue", svc.Name))
-	case change == ivoa.QueueRelease && s.HeldByOperator:
-		return svc.audit.Refuse(did, problem.New(problem.CodeForbidden, "an operator has held job %s, so only an operator of %s can release it", s.ID, svc.Name))
+	case change == ivoa.QueueRelease && heldByOperator:
+		return svc.audit.Refuse(did, problem.New(problem.CodeForbidden, "an operator has held the job, so only an operator of %s can release it", svc.Name))
 	}
 	return nil
 }

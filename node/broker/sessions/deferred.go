@@ -3,18 +3,21 @@ package sessions
 import (
 	"context"
 	"slices"
+	"time"
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
+	"starling/node/audit"
 	"starling/node/billing"
 	"starling/node/broker/offers"
 	"starling/node/engine"
 	"starling/node/problem"
 	"starling/node/store"
+	"starling/scheduling"
 )
 
 // Place asks this site for a deferred job, and books the best offer under the job's own id. It does nothing if the job
-// was held or has ended meanwhile. submitted is its request with the predecessors, and req is that without them.
+// was held or extended, or has ended meanwhile. submitted is its request with the predecessors, and req is that without them.
 func (svc *Service) Place(ctx context.Context, owner identity.Caller, s *store.Session, req *ivoa.ExecutionRequest, submitted []byte) error {
 	d := s.Deferred
 	how := offers.Asking{Options: s.Options, MayBeUrgent: d.ByOperator}
@@ -29,7 +32,7 @@ func (svc *Service) Place(ctx context.Context, owner identity.Caller, s *store.S
 	return svc.billing.Funded(ctx, q.Owners, func(f billing.Funds) error {
 		return svc.Engine.Do(ctx, func(tx *engine.Tx) error {
 			offer, was := tx.Session(offered[0].ID), tx.Session(s.ID)
-			if offer == nil || !store.Placeable(was) {
+			if offer == nil || !store.Placeable(was) || was.Plan.Duration != s.Plan.Duration {
 				return nil
 			}
 			paid, err := svc.takeOffer(tx, offer, f)
@@ -54,7 +57,7 @@ func (svc *Service) placed(offer, was *store.Session) *store.Session {
 	s := underIdentityOf(offer, was)
 	store.Resume(s, was)
 	s.OfferSet, s.Span, s.Times.Hold = was.OfferSet, was.Span, was.Times.Hold
-	s.Waited, s.Notify, s.TokensOf = was.Waited, was.Notify, was.TokensOf
+	s.Waited, s.Notify, s.TokensOf, s.Front = was.Waited, was.Notify, was.TokensOf, was.Front
 	s.Messages = slices.DeleteFunc(slices.Concat(offer.Messages, was.Messages), func(m ivoa.Message) bool { return m.Kind == store.MessageDeferred })
 	switch {
 	case !s.Custody.Kept || s.Custody.Fixed != "":
@@ -66,7 +69,41 @@ func (svc *Service) placed(offer, was *store.Session) *store.Session {
 	return s
 }
 
-// errNotPlaced refuses a change that needs a site.
-func errNotPlaced(verb string) error {
-	return problem.New(problem.CodeConflict, "the job has no site until the jobs before it have ended, and can be %s only then", verb)
+// frontDeferred has a job go to the front of this site's queue when it is placed. An operator has no say at other sites.
+func (svc *Service) frontDeferred(tx *engine.Tx, s *store.Session, by string) *store.Session {
+	if s.Front {
+		return s
+	}
+	return tx.Change(s, func(s *store.Session) {
+		s.Front = true
+		store.Tell(s, tx.Now(), ivoa.LevelInfo, "moved to the front of the queue by {user}, if it can run at {node}", "user", by, "node", string(svc.Name))
+	})
+}
+
+// extendDeferred gives a job more time if some site would take it with that time today.
+func (svc *Service) extendDeferred(ctx context.Context, did audit.Event, s *store.Session, length scheduling.Span) (extended *store.Session, err error) {
+	longer := *s
+	store.ExtendDeferred(&longer, length)
+	costs, err := svc.Submitter.Quote(ctx, did.Caller, &longer)
+	if err != nil {
+		return nil, err
+	}
+	err = svc.Engine.Do(ctx, func(tx *engine.Tx) error {
+		now := ownLive(tx, s.ID)
+		if !now.In(store.StageDeferred) || now.Plan.Duration != s.Plan.Duration {
+			return errJustChanged()
+		}
+		tx.Record(svc.audit.Allowed(did))
+		extended = tx.Change(now, func(s *store.Session) {
+			store.ExtendDeferred(s, length)
+			s.Costs = costs
+			store.Retell(s, tx.Now(), ivoa.LevelInfo, "it was given more time: {duration} in all", "duration", store.Duration(length))
+		})
+		return nil
+	})
+	return extended, err
+}
+
+func errJustChanged() error {
+	return &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: time.Second, Detail: "the job has just been placed or changed; try again"}
 }

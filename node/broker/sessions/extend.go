@@ -46,13 +46,17 @@ func extend(ctx context.Context, svc *Service, caller identity.Caller, id identi
 		return nil, err
 	}
 	var extended *store.Session
-	err = svc.billing.Funded(ctx, s.Owners, func(f billing.Funds) error {
-		return svc.decided(ctx, caller, toExtend, id, func(tx *engine.Tx, found *store.Session) (err error) {
-			did := audit.Event{Caller: caller, Action: toExtend.action, Object: audit.Object("session", id), Rule: audit.RuleOf(caller, string(found.Owners.User.ID), true)}
-			extended, err = lengthen(tx, svc, did, found, asked, length, f)
-			return err
+	did := audit.Event{Caller: caller, Action: toExtend.action, Object: audit.Object("session", id), Rule: audit.RuleOf(caller, string(s.Owners.User.ID), true)}
+	if span := scheduling.SpanOf(length); s.In(store.StageDeferred) && s.Absent == nil && span > s.Plan.Duration {
+		extended, err = svc.extendDeferred(ctx, did, s, span)
+	} else {
+		err = svc.billing.Funded(ctx, s.Owners, func(f billing.Funds) error {
+			return svc.decided(ctx, caller, toExtend, id, func(tx *engine.Tx, found *store.Session) (err error) {
+				extended, err = lengthen(tx, svc, did, found, asked, length, f)
+				return err
+			})
 		})
-	})
+	}
 	if err != nil {
 		return nil, svc.withSession(ctx, caller, id, err)
 	}
@@ -71,13 +75,11 @@ func mayGrow(tx *engine.Tx, s *store.Session, a *dispatch.Attempt) error {
 		return problem.New(problem.CodeConflict, "the job has ended, and can't be extended")
 	case s.In(store.StageRemote):
 		return problem.New(problem.CodeConflict, "the job runs at the broker %s, and the IVOA API can't extend it", s.Remote.Broker)
-	case s.In(store.StageDeferred):
-		return errNotPlaced("extended")
 	case s.Array != nil || store.Repeats(s):
 		return problem.New(problem.CodeConflict, "a job that is run several times can't be extended")
 	case len(s.Added) >= mostAdded:
 		return problem.New(problem.CodeConflict, "the job has been extended %d times, and can't be again", mostAdded)
-	case !s.In(store.Waiting):
+	case !s.In(store.Waiting | store.StageDeferred):
 		return a.MayLengthen(tx, s)
 	}
 	return nil
@@ -96,6 +98,9 @@ func lengthen(tx *engine.Tx, svc *Service, did audit.Event, s *store.Session, as
 	}
 	if by < 0 {
 		return nil, problem.New(problem.CodeConflict, "the job has %s, and can only get more", store.Duration(s.Plan.Duration))
+	}
+	if s.Deferred != nil { // it has arrived since extend looked
+		return nil, errJustChanged()
 	}
 	longer := *s
 	longer.Plan.Duration += by

@@ -30,6 +30,11 @@ type queueChange struct {
 	operator bool
 }
 
+// locks reports whether only an operator can undo the change, if it is a hold.
+func (c queueChange) locks(s *store.Session) bool {
+	return c.operator && c.user != string(s.Owners.User.ID)
+}
+
 // changeQueue applies such an update. The same update again changes nothing, but reaches the runs of an array that the
 // first has missed.
 func (svc *Service) changeQueue(ctx context.Context, caller identity.Caller, id identity.UUID, update ivoa.Update) (*ivoa.Session, error) {
@@ -51,7 +56,7 @@ func (svc *Service) changeQueue(ctx context.Context, caller identity.Caller, id 
 		if !tx.Session(found.ID).In(store.StageOffered | store.Active) {
 			return problem.New(problem.CodeConflict, "the job has ended")
 		}
-		if err := svc.mayChangeQueue(did, change.QueueChange, found); err != nil {
+		if err := svc.mayChangeQueue(did, change.QueueChange, found.HeldByOperator); err != nil {
 			return err
 		}
 		if s, err = svc.applyChange(tx, found, change); err == nil && s != found {
@@ -82,7 +87,7 @@ func (svc *Service) applyChange(tx *engine.Tx, s *store.Session, c queueChange) 
 	case s.Array != nil:
 		return svc.changeArray(tx, s, c)
 	case s.Deferred != nil && c.QueueChange == ivoa.QueueFront:
-		return nil, errNotPlaced("moved to the front")
+		return svc.frontDeferred(tx, s, c.user), nil
 	case s.Deferred != nil:
 		return holdDeferred(tx, s, c, "it doesn't start"), nil
 	case c.QueueChange == ivoa.QueueHold:
@@ -108,7 +113,7 @@ func (svc *Service) hold(tx *engine.Tx, s *store.Session, c queueChange) (*store
 
 // markHolder stores whether an operator has held another user's session.
 func markHolder(tx *engine.Tx, s *store.Session, c queueChange) *store.Session {
-	locked := s.Held && (s.HeldByOperator || c.operator && c.user != string(s.Owners.User.ID))
+	locked := s.Held && (s.HeldByOperator || c.locks(s))
 	if locked == s.HeldByOperator {
 		return s
 	}
@@ -136,10 +141,24 @@ func (svc *Service) changeArray(tx *engine.Tx, s *store.Session, c queueChange) 
 		return nil, problem.New(problem.CodeConflict, "an array has no place in the queue; move its runs to the front")
 	}
 	s = holdDeferred(tx, s, c, "no run starts")
+	if c.QueueChange == ivoa.QueueRelease && len(s.Array.Held) > 0 {
+		locked := s.Array.HeldByOperator
+		if c.operator {
+			locked = nil
+		}
+		s = setHeldRuns(tx, s, locked, locked)
+	}
 	for _, run := range s.Array.Running {
 		svc.changeRun(tx, run, c)
 	}
 	return s, nil
+}
+
+func setHeldRuns(tx *engine.Tx, s *store.Session, held, byOperator store.Ranges) *store.Session {
+	return tx.Change(s, func(s *store.Session) {
+		s.Array = new(*s.Array)
+		s.Array.Held, s.Array.HeldByOperator = held, byOperator
+	})
 }
 
 // changeRun holds or releases a run of this site along with its array. A run that an operator has held stays held
@@ -203,15 +222,15 @@ func (svc *Service) isChangedHere(run store.Run, change ivoa.QueueChange) (chang
 	return changed
 }
 
-// RestoreHold holds or releases a session as the record describes it. An array's runs have descriptions of their own.
+// RestoreHold holds or releases a session as the record describes it. Submitted runs have descriptions of their own.
 func (svc *Service) RestoreHold(tx *engine.Tx, s, described *store.Session) {
 	c := queueChange{QueueChange: ivoa.QueueRelease, user: "a request from before the restore"}
 	if described.Held {
 		c.QueueChange, c.operator = ivoa.QueueHold, described.HeldByOperator
 	}
 	s = tx.Change(s, func(s *store.Session) { s.HeldByOperator = s.Held && described.HeldByOperator })
-	if s.Array != nil {
-		holdDeferred(tx, s, c, "no run starts")
+	if a := described.Array; a != nil && s.Array != nil {
+		holdDeferred(tx, setHeldRuns(tx, s, a.Held, a.HeldByOperator), c, "no run starts")
 	} else if _, err := svc.applyChange(tx, s, c); err != nil && described.Held {
 		tx.Change(s, func(s *store.Session) {
 			store.Tell(s, tx.Now(), ivoa.LevelWarn, "it is no longer held: its site was restored from a backup in which it ran")

@@ -3,9 +3,11 @@
 package sessions
 
 import (
+	"context"
 	"sync"
 	"sync/atomic"
 
+	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/audit"
 	"starling/node/billing"
@@ -14,12 +16,16 @@ import (
 	"starling/node/broker/offers"
 	"starling/node/engine"
 	"starling/node/site"
+	"starling/node/store"
 	"starling/node/worker"
 )
 
 // Service looks after sessions on behalf of their users.
 type Service struct {
 	*site.Node
+	// Submitter must be set before the first call.
+	Submitter Submitter
+
 	audit    *audit.Service
 	billing  *billing.Service
 	booking  *booking.Service
@@ -31,6 +37,15 @@ type Service struct {
 	forgotten atomic.Pointer[[][16]byte]
 	leaving   sync.Map // session ids and their epochs; see NoteLeaving
 	extender  *worker.Worker[identity.UUID]
+}
+
+// Submitter is the controller that submits deferred jobs and the runs of arrays.
+type Submitter interface {
+	// ClaimRun returns the request of a run, and keeps the run from being submitted until release is called. If the
+	// array calls it pending after that, no site has it.
+	ClaimRun(ctx context.Context, array *store.Session, position int, name string) (request *ivoa.ExecutionRequest, release func(), err error)
+	// Quote returns what a deferred job would cost today. The error is a conflict if no site would take it.
+	Quote(ctx context.Context, caller identity.Caller, s *store.Session) ([]store.Amount, error)
 }
 
 type state struct {

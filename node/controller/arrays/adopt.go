@@ -2,6 +2,7 @@ package arrays
 
 import (
 	"context"
+	"slices"
 
 	"starling/accounting"
 	"starling/accounting/ledger"
@@ -15,7 +16,7 @@ import (
 	"starling/node/store"
 )
 
-// Adopt takes a deferred job or an array that has moved here. An array begins at the first run again, and finds those that were made in the record.
+// Adopt takes a deferred job or an array that has moved here. All runs of an array are pending until recount.
 func (svc *Service) Adopt(ctx context.Context, described *store.Session, request []byte, news string) error {
 	s := new(*described)
 	set := &store.OfferSet{User: string(s.Owners.User.ID), Offers: []identity.UUID{s.ID}, Request: request}
@@ -44,50 +45,73 @@ func (svc *Service) Adopt(ctx context.Context, described *store.Session, request
 	})
 }
 
-// countRecorded counts the next runs of an array as long as the record has them, and reports whether it had any. They
-// were made before the array was taken over or restored. A hold or a cancel must reach them, so no limit applies.
-func (svc *Service) countRecorded(ctx context.Context, id identity.UUID) (counted bool) {
-	for ; ; counted = true {
-		var s *store.Session
-		var name string
-		svc.Engine.Decide(func(tx *engine.Tx) {
-			if live := arrayOf(tx, id); live != nil && !live.Array.Unlisted && len(live.Array.After) == 0 && live.Array.Made < live.Array.Total {
-				s, name = live, svc.nameOf(tx, live, live.Array.Made)
-			}
-		})
-		if s == nil {
-			return counted
+// recount counts all runs that the record has, once after an array was read from the store or taken over.
+func (svc *Service) recount(ctx context.Context, id identity.UUID) {
+	var indices ivoa.Indices
+	var pending store.Ranges
+	svc.Engine.Decide(func(tx *engine.Tx) {
+		if s := arrayOf(tx, id); s != nil && s.Custody.Kept && !svc.stateOf(tx, s).recounted {
+			t := svc.stateOf(tx, s)
+			indices, pending, t.recounted = t.indices, s.Array.Pending(), true
 		}
-		run, phase, found := svc.madeBefore(ctx, s, name)
-		if !found {
-			return counted
-		}
-		svc.Engine.Decide(func(tx *engine.Tx) {
-			if now := arrayOf(tx, id); now != nil {
-				if svc.taken(tx, now, run, s.Array.Made); phase != "" {
-					svc.ended(tx, id, run.ID, phase, "")
-				}
+	})
+	if len(pending) == 0 || !svc.Speaks(store.DeferredSince) { // earlier releases can't read gaps
+		return
+	}
+	var positions []int
+	// A run that this misses is found when its turn comes.
+	_ = svc.Record.View(ctx, func(view accounting.View) error {
+		runs, err := ledger.Runs(view, accounting.SessionID(id.String()))
+		for name := range runs {
+			if position := store.PositionOf(indices, name); pending.Has(position) {
+				positions = append(positions, position)
 			}
-		})
+		}
+		return err
+	})
+	slices.Sort(positions)
+	for _, position := range positions {
+		svc.countRecorded(ctx, id, position)
 	}
 }
 
-// madeBefore returns the run of a name that the record has for an array; false if there is none.
+// countRecorded counts a pending run if the record has it, and reports whether it did. An earlier node of the array
+// has submitted such a run, or this one before it was restored.
+func (svc *Service) countRecorded(ctx context.Context, id identity.UUID, position int) (counted bool) {
+	var s *store.Session
+	var name string
+	svc.Engine.Decide(func(tx *engine.Tx) {
+		if live := arrayOf(tx, id); live != nil && !live.Array.Unlisted && live.Array.Pending().Has(position) {
+			s, name = live, svc.nameOf(tx, live, position)
+		}
+	})
+	if s == nil {
+		return false
+	}
+	run, phase, found := svc.madeBefore(ctx, s, name)
+	if !found {
+		return false
+	}
+	run.Queued = phase == ivoa.SessionCancelled // no sign that the array has started
+	svc.Engine.Decide(func(tx *engine.Tx) {
+		if now := arrayOf(tx, id); now != nil {
+			if svc.taken(tx, now, run, position); phase != "" {
+				svc.ended(tx, id, run.ID, phase, "")
+			}
+			svc.enqueue(tx, id)
+		}
+	})
+	return true
+}
+
+// madeBefore returns the run of a name that the record has for an array; false if there is none. Without the record a
+// run is made again, and the record then closes one of the two.
 func (svc *Service) madeBefore(ctx context.Context, s *store.Session, name string) (run store.Run, ended ivoa.SessionPhase, found bool) {
 	if !s.Custody.Kept {
 		return run, "", false
 	}
-	// Without the record the run is made again, and the record then closes one of the two.
-	_ = svc.Record.View(ctx, func(view accounting.View) error {
-		made, err := ledger.FindRun(view, accounting.SessionID(s.ID.String()), name)
-		if made != nil {
-			run, ended = store.Run{Name: name, Made: svc.Now()}, ivoa.SessionPhase(made.Phase)
-			run.ID, err = identity.ParseUUID(string(made.Session))
-			found = err == nil
-		}
-		return err
-	})
-	return run, ended, found
+	id, ended := svc.RecordedRun(ctx, identity.JobID{Session: s.ID, Run: name})
+	return store.Run{ID: id, Name: name, Made: svc.Now()}, ended, !id.IsZero()
 }
 
 // replaceDuplicate has an array follow the run that the record counts, if that isn't the one that it knows.

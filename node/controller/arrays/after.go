@@ -18,7 +18,7 @@ import (
 
 // readAfter notes which sessions an array waits for: those that its timing names, and those whose results it reads.
 // It returns those that haven't ended.
-func (svc *Service) readAfter(ctx context.Context, caller identity.Caller, request *ivoa.ExecutionRequest, a *store.Array) (unfinished []identity.UUID, err error) {
+func (svc *Service) readAfter(ctx context.Context, caller identity.Caller, request *ivoa.ExecutionRequest, a *store.Array) (unfinished []identity.JobID, err error) {
 	timing := Wanted(request)
 	refs, err := referencesIn(request)
 	if err != nil {
@@ -27,7 +27,7 @@ func (svc *Service) readAfter(ctx context.Context, caller identity.Caller, reque
 	all := slices.Concat(timing.After, timing.AfterAny)
 	for _, ref := range refs {
 		if timing.Each != nil && timing.Each.Data == ref.data.Name() { // which is listed only later
-			if s, err := svc.sessions.Anywhere(ctx, caller, ref.id); err == nil && listable(s) != nil {
+			if s, err := svc.sessions.Job(ctx, caller, ref.id); err == nil && listable(s) != nil {
 				return nil, listable(s)
 			}
 		}
@@ -39,7 +39,7 @@ func (svc *Service) readAfter(ctx context.Context, caller identity.Caller, reque
 		return nil, wrong("after", fmt.Errorf("a job waits for at most %d others", mostAfter))
 	}
 	for i, text := range all {
-		id, err := identity.ParseUUID(text)
+		id, err := identity.ParseJobID(text)
 		if err != nil {
 			return nil, wrong("after", err)
 		}
@@ -62,8 +62,13 @@ func (svc *Service) readAfter(ctx context.Context, caller identity.Caller, reque
 }
 
 // mayWaitFor checks on behalf of the caller that a session's end can be waited for.
-func (svc *Service) mayWaitFor(ctx context.Context, caller identity.Caller, id identity.UUID, anyhow bool) (ended bool, err error) {
-	before, err := svc.sessions.Anywhere(ctx, caller, id)
+func (svc *Service) mayWaitFor(ctx context.Context, caller identity.Caller, id identity.JobID, anyhow bool) (ended bool, err error) {
+	if id.Run != "" {
+		if err := svc.RequireVersion(store.DeferredSince, "waiting for a run before its array has submitted it"); err != nil {
+			return false, err
+		}
+	}
+	before, err := svc.sessions.Job(ctx, caller, id)
 	if err != nil {
 		return false, err
 	}
@@ -75,7 +80,7 @@ func (svc *Service) mayWaitFor(ctx context.Context, caller identity.Caller, id i
 			return false, wrong("after", errors.New(unsuccessful(before)))
 		}
 	}
-	if _, elsewhere := svc.nodeOf(id); elsewhere && before.Repeats != nil {
+	if _, elsewhere := svc.nodeOf(id.Session); elsewhere && before.Repeats != nil {
 		return false, wrong("after", errors.New(called(before)+" repeats at another site: only the node of that site can wait for all its executions"))
 	}
 	return store.Terminal(before.Phase), nil
@@ -88,7 +93,7 @@ func (svc *Service) mustWait(ctx context.Context, caller identity.Caller, reques
 		return false, err
 	}
 	for _, ref := range refs {
-		if s, err := svc.sessions.Anywhere(ctx, caller, ref.id); err != nil || !store.Terminal(s.Phase) {
+		if s, err := svc.sessions.Job(ctx, caller, ref.id); err != nil || !store.Terminal(s.Phase) {
 			return err == nil, err
 		}
 	}
@@ -96,7 +101,7 @@ func (svc *Service) mustWait(ctx context.Context, caller identity.Caller, reques
 }
 
 // dropUnwritten takes the data that unfinished sessions may yet write out of the request that tries a first run.
-func (svc *Service) dropUnwritten(ctx context.Context, caller identity.Caller, first *ivoa.ExecutionRequest, unfinished []identity.UUID) {
+func (svc *Service) dropUnwritten(ctx context.Context, caller identity.Caller, first *ivoa.ExecutionRequest, unfinished []identity.JobID) {
 	if len(unfinished) == 0 {
 		return
 	}

@@ -39,7 +39,7 @@ func (svc *Service) changed(tx *engine.Tx, was, is *store.Session) {
 	switch {
 	case was == nil:
 		tx.OnDurable(func() { svc.Engine.Decide(func(tx *engine.Tx) { svc.enqueue(tx, is.ID) }) })
-	case was.Held != is.Held:
+	case was.Phase == is.Phase && store.HoldsDiffer(was, is):
 		svc.enqueue(tx, is.ID)
 	case was.Phase != is.Phase:
 		if is.Array != nil && is.Phase == ivoa.SessionCancelled {
@@ -67,19 +67,25 @@ func arrayOf(tx *engine.Tx, id identity.UUID) *store.Session {
 	return nil
 }
 
-// begun counts a run that was accepted, if it is the next one of its array.
+// begun counts a pending run that was accepted here.
 func (svc *Service) begun(tx *engine.Tx, id identity.UUID, user string, run store.Run) {
 	s := arrayOf(tx, id)
-	if s == nil || string(s.Owners.User.ID) != user || s.Array.Made == s.Array.Total || run.Name != svc.nameOf(tx, s, s.Array.Made) {
+	if s == nil || string(s.Owners.User.ID) != user || s.Array.Unlisted {
 		return
 	}
-	change(tx, s, func(s *store.Session, _ *store.Array) { svc.add(s, run) })
+	// Runs are submitted in order, but a release may have put another first just now.
+	position := store.PositionOf(svc.stateOf(tx, s).indices, run.Name)
+	if next, _ := s.Array.Next(); s.Array.Pending().Has(position) && (position == next || svc.Speaks(store.DeferredSince)) {
+		change(tx, s, func(s *store.Session, _ *store.Array) { svc.add(s, position, run) })
+	}
 }
 
 // add counts a run that was accepted. Lists show the site of a single job's run as the job's.
-func (svc *Service) add(s *store.Session, run store.Run) {
-	a := s.Array
-	a.Made, a.Refused, a.Running = a.Made+1, 0, append(a.Running, run)
+func (svc *Service) add(s *store.Session, position int, run store.Run) {
+	if s.Array.Held.Has(position) {
+		store.Tell(s, run.Made, ivoa.LevelWarn, "run {run} is not held: a site that didn't know of the hold has submitted it", "run", run.Name)
+	}
+	s.Array.Submit(position, run)
 	if run.Name != "" {
 		return
 	}
@@ -173,14 +179,17 @@ func progress(s *store.Session, now scheduling.Instant) {
 }
 
 // skip fails the next run of an array without making it, so that it doesn't hold up the others.
-func (svc *Service) skip(tx *engine.Tx, s *store.Session, name, reason string) {
+func (svc *Service) skip(tx *engine.Tx, s *store.Session, position int, name, reason string) {
+	if !s.Array.Pending().Has(position) {
+		return
+	}
 	template, label := "run {run} can't start: {reason}", svc.stateOf(tx, s).label(name)
 	level := ivoa.LevelWarn
 	if name == "" {
 		template, level = "the job can't start: {reason}", ivoa.LevelError
 	}
 	change(tx, s, func(s *store.Session, a *store.Array) {
-		a.Made, a.Failed, a.Refused = a.Made+1, a.Failed+1, 0
+		a.GiveUp(store.Ranges{position, position + 1})
 		store.Tell(s, tx.Now(), level, template, "run", label, "reason", reason)
 		progress(s, tx.Now())
 	})
@@ -251,6 +260,9 @@ func (svc *Service) reconciled(tx *engine.Tx, id identity.UUID, more bool) {
 	due := t.pausedUntil
 	if due <= tx.Now() { // one more round follows the end of a pause, and no more
 		t.pausedUntil = 0
+	}
+	if due == 0 && s.Custody.Kept && s.Array != nil && len(s.Array.Held) > 0 { // see replaceAllLost
+		due = tx.Now().Add(lossEvery)
 	}
 	if len(store.DeferredOf(s).After) > 0 || s.Array != nil && slices.ContainsFunc(s.Array.Running, func(run store.Run) bool { return !isHere(tx, run) }) {
 		due = tx.Now().Add(observeEvery)

@@ -1,6 +1,7 @@
 package arrays
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -23,12 +24,9 @@ type Placer func(ctx context.Context, s *store.Session, here func() error) error
 // ErrNoMajority is a Placer's error for a job that this site refuses, and that can't move at present.
 var ErrNoMajority = errors.New("it can't move to another site until a majority of the sites can be reached")
 
-// deferredSince is the version of the log's commands whose nodes can all take a deferred job over.
-const deferredSince = 6
-
 // mayDefer reports whether a draft is a single job, and all nodes know deferred ones.
 func (svc *Service) mayDefer(a *store.Array) bool {
-	return a.Indices == "" && !a.Unlisted && svc.Speaks(deferredSince)
+	return a.Indices == "" && !a.Unlisted && svc.Speaks(store.DeferredSince)
 }
 
 // canReach reports whether a deferred job could get to a site that has made an offer for it. No job moves to a broker of
@@ -68,14 +66,53 @@ func (svc *Service) Runnable(ctx context.Context, owner identity.Caller, s *stor
 	if len(s.Predecessors) == 0 || Wanted(request) == nil {
 		return nil
 	}
-	var judged []identity.UUID
+	var judged []identity.JobID
 	for _, p := range s.Predecessors {
 		if p.Phase != ivoa.SessionCompleted {
 			judged = append(judged, p.ID)
 		}
 	}
 	request.Schedule.Timing, request.Membership = nil, ivoa.Membership{}
+	if s.Deferred != nil && s.Deferred.Extended {
+		request.Schedule.Requested = cmp.Or(request.Schedule.Requested, new(ivoa.RequestedSchedule))
+		request.Schedule.Requested.Duration = store.Duration(s.Plan.Duration)
+	}
 	return svc.Resolve(ctx, svc.reader(owner), request, judged...)
+}
+
+// Quote implements sessions.Submitter.
+func (svc *Service) Quote(ctx context.Context, caller identity.Caller, s *store.Session) (costs []store.Amount, err error) {
+	request, err := svc.RequestOf(s)
+	if err != nil {
+		return nil, err
+	}
+	owner, err := svc.ownerOf(ctx, s)
+	if err != nil {
+		return nil, err
+	}
+	if caller.User == owner.User { // she may have logged in again
+		owner.Subject.Expires = caller.Subject.Expires
+	}
+	svc.dropUnwritten(ctx, owner, request, s.Deferred.After)
+	if err := svc.Runnable(ctx, owner, s, request); err != nil {
+		return nil, err
+	}
+	request.Notify = nil
+	how := offers.Asking{Options: s.Options, InheritedSites: true, MayBeUrgent: s.Deferred.ByOperator}
+	if !s.Custody.Kept || s.Custody.Fixed != "" {
+		how.Sites = []identity.NodeName{svc.Name}
+	}
+	offered := false
+	_, why, err := svc.offers.BestBid(ctx, owner, request, how, func(bid offers.Bid) string {
+		if !offered {
+			offered, costs = true, bid.Costs
+		}
+		return "only the price is wanted" // so that no site holds its offer
+	})
+	if err == nil && !offered {
+		err = problem.New(problem.CodeConflict, "no site would run the job for %s: %s", store.Duration(s.Plan.Duration), why)
+	}
+	return costs, err
 }
 
 // placeIfDue places a deferred job that has nothing more to wait for.

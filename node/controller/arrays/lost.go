@@ -61,7 +61,7 @@ func (svc *Service) askSite(ctx context.Context, s *store.Session, run identity.
 		}
 		return &loss{reason: string(peer.Node) + " is unreachable"}
 	}
-	accepted := s.Array != nil && s.Array.RunAt(run) >= 0 || slices.Contains(store.DeferredOf(s).After, run) // else it is an offer
+	accepted := s.Array != nil && s.Array.RunAt(run) >= 0 || slices.ContainsFunc(store.DeferredOf(s).After, func(id identity.JobID) bool { return id.Session == run }) // else it is an offer
 	if !accepted || svc.Now().Sub(made) <= unheard {
 		return nil
 	}
@@ -76,14 +76,15 @@ func (svc *Service) askSite(ctx context.Context, s *store.Session, run identity.
 
 func isOffer(phase ivoa.SessionPhase) bool { return !store.Accepted(&store.Session{Phase: phase}) }
 
-func keyOfNextRun(s *store.Session) string {
-	return "run " + strconv.Itoa(s.Array.Made) + " of " + s.ID.String()
+func keyOfRun(s *store.Session, position int) string {
+	return "run " + strconv.Itoa(position) + " of " + s.ID.String()
 }
 
 func keyOfReplacement(run identity.UUID) string { return "run in place of " + run.String() }
 
-// usableKey replaces an idempotency key that is bound to an offer of a lost site, which would be asked for a day.
-func (svc *Service) usableKey(ctx context.Context, s *store.Session, key string) (string, error) {
+// usableKey replaces an idempotency key that is bound to an offer of a lost site, which would be asked for a day. It also
+// returns the offer to which the usable key is bound, if any.
+func (svc *Service) usableKey(ctx context.Context, s *store.Session, key string) (string, identity.UUID, error) {
 	for {
 		var offer, next identity.UUID
 		if err := svc.Store.View(func(tx *store.Tx) error {
@@ -91,14 +92,14 @@ func (svc *Service) usableKey(ctx context.Context, s *store.Session, key string)
 			next = tx.Key(s.Array.For.User, keyOfReplacement(offer))
 			return nil
 		}); err != nil || offer.IsZero() {
-			return key, err
+			return key, offer, err
 		}
 		if next.IsZero() {
 			switch lost := svc.lossOf(ctx, s, offer); {
 			case lost == nil || s.NoRestart && !lost.final:
-				return key, nil
+				return key, offer, nil
 			case s.NoRestart:
-				return "", unusable{problem.New(problem.CodeConflict, "%s, and it must not run twice", lost.reason)}
+				return "", offer, unusable{problem.New(problem.CodeConflict, "%s, and it must not run twice", lost.reason)}
 			}
 		}
 		key = keyOfReplacement(offer)
@@ -178,14 +179,21 @@ func (svc *Service) replace(tx *engine.Tx, id identity.UUID, was, is store.Run, 
 // lossEvery is how often an array looks for lost runs.
 const lossEvery = 10 * scheduling.Second
 
-// replaceAllLost calls replaceLost for the runs at other sites, if that is due.
+// replaceAllLost calls replaceLost for the runs at other sites, if that is due. It also looks for held runs in the
+// record, since their turn doesn't come: a site that was cut off may have submitted them.
 func (svc *Service) replaceAllLost(ctx context.Context, id identity.UUID) {
 	var runs []store.Run
+	var held store.Ranges
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		if s := arrayOf(tx, id); s != nil && svc.stateOf(tx, s).lossCheck <= tx.Now() {
-			svc.stateOf(tx, s).lossCheck, runs = tx.Now().Add(lossEvery), s.Array.Running
+			svc.stateOf(tx, s).lossCheck, runs, held = tx.Now().Add(lossEvery), s.Array.Running, s.Array.Held
 		}
 	})
+	for from, to := range held.All {
+		for position := from; position < to; position++ {
+			svc.countRecorded(ctx, id, position)
+		}
+	}
 	for _, run := range runs {
 		var s *store.Session
 		if svc.Engine.Decide(func(tx *engine.Tx) { s = arrayOf(tx, id) }); s != nil && s.Array.RunAt(run.ID) >= 0 {

@@ -7,6 +7,7 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/engine"
+	"starling/node/problem"
 	"starling/node/store"
 	"starling/scheduling"
 )
@@ -25,16 +26,12 @@ func (svc *Service) observePredecessors(ctx context.Context, id identity.UUID) (
 	if s == nil || len(store.DeferredOf(s).After) == 0 {
 		return s
 	}
-	var pending []store.Run
-	for _, before := range store.DeferredOf(s).After {
-		pending = append(pending, store.Run{ID: before}) // made long ago: its node is asked if the record is silent
-	}
-	ends, _ := svc.ends(ctx, s, pending)
-	svc.confirmCompleted(ctx, s, ends)
+	after := store.DeferredOf(s).After
+	ends := svc.endsOfJobs(ctx, s, after)
 	svc.Engine.Decide(func(tx *engine.Tx) {
-		for _, before := range pending {
-			if phase, over := ends[before.ID]; over {
-				preceded(tx, id, store.Predecessor{ID: before.ID, Phase: phase, Ended: tx.Now()})
+		for i, before := range after {
+			if ends[i] != "" {
+				preceded(tx, id, store.Predecessor{ID: before, Phase: ends[i], Ended: tx.Now()})
 			}
 		}
 		s = deferredOf(tx, id)
@@ -43,6 +40,45 @@ func (svc *Service) observePredecessors(ctx context.Context, id identity.UUID) (
 		svc.failLostPredecessors(ctx, s)
 	}
 	return s
+}
+
+// endsOfJobs returns the phase in which each predecessor has ended, or "".
+func (svc *Service) endsOfJobs(ctx context.Context, s *store.Session, jobs []identity.JobID) (phases []ivoa.SessionPhase) {
+	var sessions []store.Run
+	for _, job := range jobs {
+		sessions = append(sessions, store.Run{ID: job.Session}) // made long ago: its node is asked if the record is silent
+	}
+	ends, _ := svc.ends(ctx, s, sessions)
+	svc.confirmCompleted(ctx, s, ends)
+	lookUp := svc.Network == nil
+	svc.Engine.Decide(func(tx *engine.Tx) {
+		if t := svc.stateOf(tx, s); t.lookup <= tx.Now() {
+			t.lookup, lookUp = tx.Now().Add(lossEvery), true
+		}
+	})
+	for _, job := range jobs {
+		phase := ends[job.Session]
+		if job.Run != "" {
+			phase = svc.endOfRun(ctx, s, job, phase, lookUp)
+		}
+		phases = append(phases, phase)
+	}
+	return phases
+}
+
+// endOfRun reads a run's end from the record. With lookUp it also asks the nodes, which alone know of a run that was
+// given up, or has ended during a partition. A run that nobody has ends with its array.
+func (svc *Service) endOfRun(ctx context.Context, s *store.Session, id identity.JobID, endOfArray ivoa.SessionPhase, lookUp bool) ivoa.SessionPhase {
+	if session, phase := svc.RecordedRun(ctx, id); phase != "" || !lookUp || !session.IsZero() && svc.InSync() {
+		return phase
+	}
+	switch run, err := svc.sessions.Job(ctx, svc.reader(store.DeferredOf(s).For.Caller()), id); {
+	case problem.Is(err, problem.CodeNotFound):
+		return endOfArray
+	case err == nil && store.Terminal(run.Phase):
+		return run.Phase
+	}
+	return ""
 }
 
 // confirmCompleted asks the nodes of predecessors that have no outcome on record, as before an upgrade is finalised.
@@ -60,14 +96,14 @@ func (svc *Service) confirmCompleted(ctx context.Context, s *store.Session, ends
 
 // failLostPredecessors counts those as FAILED that never reached the record, and that their site will never report.
 func (svc *Service) failLostPredecessors(ctx context.Context, s *store.Session) {
-	var pending []identity.UUID
+	var pending []identity.JobID
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		if t := svc.stateOf(tx, s); t.lossCheck <= tx.Now() {
 			t.lossCheck, pending = tx.Now().Add(lossEvery), store.DeferredOf(s).After
 		}
 	})
 	for _, before := range pending {
-		lost := svc.lossOf(ctx, s, before)
+		lost := svc.lossOf(ctx, s, before.Session)
 		if lost == nil || !lost.final {
 			continue
 		}
@@ -90,7 +126,7 @@ func preceded(tx *engine.Tx, id identity.UUID, p store.Predecessor) {
 	}
 	tx.Change(s, func(s *store.Session) {
 		d := store.EditDeferred(s)
-		d.After = slices.DeleteFunc(slices.Clone(d.After), func(one identity.UUID) bool { return one == p.ID })
+		d.After = slices.DeleteFunc(slices.Clone(d.After), func(one identity.JobID) bool { return one == p.ID })
 		if i := slices.Index(s.Predecessors, store.Predecessor{ID: p.ID}); i >= 0 {
 			s.Predecessors = slices.Replace(slices.Clone(s.Predecessors), i, i+1, p)
 		}
@@ -111,7 +147,7 @@ func preceded(tx *engine.Tx, id identity.UUID, p store.Predecessor) {
 func failUnstarted(s *store.Session, now scheduling.Instant, template string, pairs ...string) {
 	store.Tell(s, now, ivoa.LevelError, template, pairs...)
 	if a := s.Array; a != nil {
-		a.Made, a.Failed = a.Total, a.Total
+		a.GiveUp(a.Pending())
 	}
 	store.Fire(s, store.EventFail, now)
 }

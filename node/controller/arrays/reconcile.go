@@ -55,29 +55,41 @@ func (svc *Service) advance(ctx context.Context, id identity.UUID) (more bool) {
 		svc.placeIfDue(ctx, id)
 		return false
 	}
-	svc.countRecorded(ctx, id)
+	svc.recount(ctx, id)
 	svc.replaceAllLost(ctx, id)
 	s := svc.observe(ctx, id)
 	if s == nil {
 		return false
 	}
+	position, found := s.Array.Next()
+	if found && svc.countRecorded(ctx, id, position) {
+		return true
+	}
 	if store.Terminal(s.Phase) {
 		svc.cancelRest(ctx, s)
 		return false
 	}
+	return found && svc.submitRun(ctx, s, position)
+}
+
+// submitRun submits the next run if it is time to, and reports whether another step can follow at once.
+func (svc *Service) submitRun(ctx context.Context, s *store.Session, position int) bool {
+	defer svc.claim(s, position)()
 	ask, name := false, ""
 	svc.Engine.Decide(func(tx *engine.Tx) {
-		if s = arrayOf(tx, id); s != nil && svc.mayAsk(tx, s) {
-			ask, name = true, svc.nameOf(tx, s, s.Array.Made)
+		if s = arrayOf(tx, s.ID); s != nil && svc.mayAsk(tx, s) {
+			ask, name = true, svc.nameOf(tx, s, position)
 		}
 	})
-	if ask && s.Array.Unlisted {
+	switch {
+	case !ask:
+		return false
+	case s.Array.Unlisted:
 		return svc.listLate(ctx, s)
-	}
-	if ask && svc.countRecorded(ctx, id) { // observe may have taken long
+	case s.Array.Held.Has(position) || !s.Array.Pending().Has(position): // its user came first
 		return true
 	}
-	return ask && svc.askFor(ctx, s, name)
+	return svc.askFor(ctx, s, position, name)
 }
 
 // isHere reports whether a session is live at this node.
@@ -98,17 +110,17 @@ func (svc *Service) mayAsk(tx *engine.Tx, s *store.Session) bool {
 		}
 	}
 	return !store.Terminal(s.Phase) && !s.Held && len(a.After) == 0 && t.pausedUntil <= tx.Now() &&
-		a.Made < a.Total && len(a.Running) < most && waiting < mostWaiting
+		len(a.Running) < most && waiting < mostWaiting
 }
 
 // askFor asks for an array's next run, and accepts the best offer; it reports whether that was
 // to be had. The key makes it harmless to do it again, after a crash.
-func (svc *Service) askFor(ctx context.Context, s *store.Session, name string) bool {
+func (svc *Service) askFor(ctx context.Context, s *store.Session, position int, name string) bool {
 	var made store.Run
 	request, err := svc.RequestOf(s)
 	if err == nil {
 		svc.noteFiles(s.ID, Wanted(request))
-		made, err = svc.accept(ctx, s, request, name, keyOfNextRun(s))
+		made, err = svc.accept(ctx, s, request, name, keyOfRun(s, position))
 	}
 	if ctx.Err() != nil {
 		return false
@@ -119,13 +131,13 @@ func (svc *Service) askFor(ctx context.Context, s *store.Session, name string) b
 		case now == nil:
 			orphan = err == nil
 		case err == nil:
-			svc.taken(tx, now, made, s.Array.Made)
+			svc.taken(tx, now, made, position)
 			if held = now.Held; held { // in the same instant
 				svc.sessions.HoldRun(tx, now, made)
 			}
 		case store.Terminal(now.Phase) || now.Held:
 		case never != "":
-			svc.skip(tx, now, name, never)
+			svc.skip(tx, now, position, name, never)
 		default:
 			svc.refused(tx, now, err)
 		}
@@ -167,7 +179,7 @@ func (svc *Service) noteFiles(id identity.UUID, timing *ivoa.ArrayTiming) {
 
 // accept makes a run of an array, as anybody makes a session in one step.
 func (svc *Service) accept(ctx context.Context, s *store.Session, request *ivoa.ExecutionRequest, name, key string) (run store.Run, err error) {
-	if key, err = svc.usableKey(ctx, s, key); err != nil {
+	if key, _, err = svc.usableKey(ctx, s, key); err != nil {
 		return run, err
 	}
 	if err := runOf(request, s.ID, name); err != nil {
@@ -194,14 +206,14 @@ func (svc *Service) accept(ctx context.Context, s *store.Session, request *ivoa.
 	return run, err
 }
 
-// taken counts a run that another node has accepted, when so many had been; one of this node's
+// taken counts a run that another node has accepted; one of this node's
 // was counted as it was accepted.
-func (svc *Service) taken(tx *engine.Tx, s *store.Session, run store.Run, before int) {
-	if s.Array.Made != before {
+func (svc *Service) taken(tx *engine.Tx, s *store.Session, run store.Run, position int) {
+	if !s.Array.Pending().Has(position) {
 		return
 	}
 	change(tx, s, func(s *store.Session, _ *store.Array) {
-		svc.add(s, run)
+		svc.add(s, position, run)
 		if !store.Terminal(s.Phase) && run.Start <= tx.Now() && !run.Queued {
 			store.Advance(s, ivoa.SessionRunning, tx.Now())
 		}
@@ -239,8 +251,8 @@ func (svc *Service) refused(tx *engine.Tx, s *store.Session, why error) {
 		}
 		if now.Sub(a.Refused) >= scheduling.SpanOf(svc.Sessions.Lapse) {
 			store.Tell(s, now, ivoa.LevelError, "no run could begin for {time}, and {left} are given up: {reason}",
-				"time", svc.Sessions.Lapse.String(), "left", strconv.Itoa(a.Total-a.Made), "reason", reason)
-			a.Failed, a.Made = a.Failed+a.Total-a.Made, a.Total
+				"time", svc.Sessions.Lapse.String(), "left", strconv.Itoa(a.Pending().Count()), "reason", reason)
+			a.GiveUp(a.Pending())
 			finish(s, now)
 		}
 	})

@@ -93,8 +93,12 @@ func (svc *Service) followReruns(ctx context.Context, caller identity.Caller, re
 
 // successorOf returns the caller's newest rerun of a job that has failed or whose results are lost, or else that job itself.
 func (svc *Service) successorOf(ctx context.Context, caller identity.Caller, text string) string {
-	id, _ := identity.ParseUUID(text) // no session has the zero UUID
-	s, err := svc.sessions.Anywhere(ctx, caller, id)
+	job, _ := identity.ParseJobID(text) // no session has the zero UUID
+	s, err := svc.sessions.Job(ctx, caller, job)
+	if err != nil {
+		return text
+	}
+	id, err := identity.ParseUUID(s.UUID()) // a run without a session has no rerun
 	if err != nil || !store.Terminal(s.Phase) || s.Phase == ivoa.SessionCompleted && !svc.hasLostResults(ctx, caller, id) {
 		return text
 	}

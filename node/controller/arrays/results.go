@@ -24,7 +24,7 @@ import (
 // reference is a data resource that names the results of a session.
 type reference struct {
 	ivoa.ResultsOf
-	id   identity.UUID
+	id   identity.JobID
 	data *ivoa.SimpleDataResource
 }
 
@@ -37,7 +37,7 @@ func referencesIn(request *ivoa.ExecutionRequest) (all []reference, err error) {
 		}
 		ref := reference{data: simple}
 		if ref.ResultsOf, _, err = ivoa.ParseResultsOf(simple.Location); err == nil {
-			ref.id, err = identity.ParseUUID(ref.Session)
+			ref.id, err = identity.ParseJobID(ref.Session)
 		}
 		if err != nil {
 			return nil, &problem.Problem{Code: problem.CodeInvalid, Field: "/data/" + strconv.Itoa(i) + "/location", Detail: "want session:UUID or session:UUID/PATH: " + err.Error()}
@@ -49,13 +49,13 @@ func referencesIn(request *ivoa.ExecutionRequest) (all []reference, err error) {
 
 // Resolve replaces the results that a request names by their places. All of their sessions must have completed, or
 // have ended if they are among anyhow.
-func (svc *Service) Resolve(ctx context.Context, caller identity.Caller, request *ivoa.ExecutionRequest, anyhow ...identity.UUID) error {
+func (svc *Service) Resolve(ctx context.Context, caller identity.Caller, request *ivoa.ExecutionRequest, anyhow ...identity.JobID) error {
 	refs, err := referencesIn(request)
 	if err != nil {
 		return err
 	}
 	for _, ref := range refs {
-		s, err := svc.sessions.Anywhere(ctx, caller, ref.id)
+		s, err := svc.sessions.Job(ctx, caller, ref.id)
 		switch {
 		case err != nil:
 			return err
@@ -87,7 +87,7 @@ func (svc *Service) resolveDirectory(ctx context.Context, caller identity.Caller
 	if i < 0 {
 		return nil
 	}
-	s, err := svc.sessions.Anywhere(ctx, caller, refs[i].id)
+	s, err := svc.sessions.Job(ctx, caller, refs[i].id)
 	if err != nil {
 		return err
 	}
@@ -193,8 +193,8 @@ func (svc *Service) placeOf(ctx context.Context, s *ivoa.Session, part ivoa.Sele
 // holderOf returns the node that has the results of a session.
 func (svc *Service) holderOf(ctx context.Context, s *ivoa.Session) (string, error) {
 	id, err := identity.ParseUUID(s.UUID())
-	if err != nil {
-		return "", err
+	if err != nil { // a run without a session
+		return "", problem.New(problem.CodeConflict, "%s has no results: it never started", called(s))
 	}
 	at := svc.Locate(ctx, id)
 	if at.Node == "" {

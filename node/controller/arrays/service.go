@@ -26,14 +26,15 @@ type Service struct {
 	// Placer must be set before Run.
 	Placer Placer
 
-	audit    *audit.Service
-	booking  *booking.Service
-	dispatch *dispatch.Service
-	offers   *offers.Service
-	sessions *sessions.Service
-	memory   engine.State[map[identity.UUID]*state]
-	queue    *engine.Queue
-	gate     site.Gate
+	audit      *audit.Service
+	booking    *booking.Service
+	dispatch   *dispatch.Service
+	offers     *offers.Service
+	sessions   *sessions.Service
+	memory     engine.State[map[identity.UUID]*state]
+	queue      *engine.Queue
+	gate       site.Gate
+	submitting site.Claims
 }
 
 // state is what is remembered of a live array or deferred job beside what is stored.
@@ -44,6 +45,8 @@ type state struct {
 	again       bool               // something has happened meanwhile
 	next        scheduling.Instant // when the next round is due; 0: when something happens
 	pausedUntil scheduling.Instant // until when no run is asked for, since none was to be had
+	lookup      scheduling.Instant // when it next asks other nodes for the runs that it waits for
+	recounted   bool               // it has read all its runs from the record
 	lossCheck   scheduling.Instant // when it next looks for lost runs
 }
 

@@ -217,8 +217,8 @@ func roughly(price float64) string {
 // draft is an array that hasn't been accepted yet.
 type draft struct {
 	session    *store.Session
-	unfinished []identity.UUID // of the sessions that it waits for
-	dataset    *ivoa.Found     // over whose files it runs, if any
+	unfinished []identity.JobID // of the sessions that it waits for
+	dataset    *ivoa.Found      // over whose files it runs, if any
 }
 
 // newArray reads what the timing of a request asks for. It writes the files that it finds into the timing.

@@ -139,7 +139,7 @@ func (r recorded) differs(s *store.Session) bool {
 		return r.archived
 	}
 	d := r.kept.Described
-	return r.started(s) || r.replanned(s) || d.Held != s.Held || d.HeldByOperator != s.HeldByOperator || d.Shared != s.Shared
+	return r.started(s) || r.replanned(s) || store.HoldsDiffer(d, s) || d.Shared != s.Shared
 }
 
 // started reports whether the session has an attempt that the store lacks.
@@ -180,9 +180,14 @@ func (svc *Service) updateInPlace(tx *engine.Tx, s *store.Session, r recorded) {
 	}
 	switch s.Shared = r.kept.Described.Shared; {
 	case !r.replanned(s):
+	case s.Deferred != nil && r.kept.Described.Deferred != nil:
+		store.ExtendDeferred(s, r.kept.Described.Plan.Duration)
 	case s.Deferred != nil: // it is placed again, perhaps at another price
 		tx.Record(accounting.VoidHold{Hold: r.kept.Hold, Time: accounting.Instant(tx.Now())})
 		s.Times.Hold = svc.Mint.New(tx.Now())
+		if length := r.kept.Described.Plan.Duration; length > s.Plan.Duration {
+			store.ExtendDeferred(s, length)
+		}
 	default:
 		store.Tell(s, tx.Now(), ivoa.LevelWarn, "its last checkpoint or extension is lost: {reason}", "reason", svc.storeLost())
 	}

@@ -29,6 +29,8 @@ func (svc *Service) PlaceDeferred(ctx context.Context, s *store.Session, here fu
 		return nil
 	case s.Custody.Fixed != "" || current && (k == nil || k.Origin == nil):
 		return here()
+	case s.Front && here() == nil: // its place in the queue counts only here
+		return nil
 	case !current || svc.Record.Status().Leader == "":
 		return arrays.RefusedEverywhere(here(), arrays.ErrNoMajority)
 	}

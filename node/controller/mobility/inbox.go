@@ -205,6 +205,9 @@ func (in *inbox) adopt(ctx context.Context, k *site.Kept) error {
 	if move.From == move.To {
 		news = "was queued again from the record: " + move.Reason
 	}
+	if k.FirstPlacement() {
+		news = "was placed at " + string(in.Name) + ", which made the best offer"
+	}
 	if k.Array {
 		if err := in.planNotifications(k); err != nil {
 			return err

@@ -1,0 +1,44 @@
+package documents
+
+import (
+	"starling/api/ivoa"
+	"starling/federation/identity"
+	"starling/node/store"
+)
+
+// ViewPendingRun shows a run that has no session, from the document of its array at a site. It returns nil for any other run.
+func ViewPendingRun(array *ivoa.Session, id identity.JobID, site identity.NodeName) *ivoa.Session {
+	among := func(text string) bool {
+		indices, err := ivoa.ParseOwnIndices(text)
+		return err == nil && store.PositionOf(indices, id.Run) >= 0
+	}
+	run := &ivoa.Session{Priority: array.Priority, NoRestart: array.NoRestart, SharedWith: array.SharedWith}
+	run.Kind, run.Compute, run.PartOf, run.Part = array.Kind, array.Compute, array.UUID(), id.Run
+	meta := run.NeedMeta()
+	meta.UUID, meta.URL, meta.Created = id.String(), "/sessions/"+id.String(), array.Meta.Created
+	if array.Name() != "" {
+		meta.Name = array.Name() + "_" + id.Run
+	}
+	level, state := ivoa.LevelInfo, "waits for its turn"
+	switch pending := among(array.Array.Pending); {
+	case !pending && !among(array.Array.GivenUp):
+		return nil
+	case pending && array.Phase == ivoa.SessionCancelled:
+		run.Phase, state = ivoa.SessionCancelled, "was cancelled with the array"
+	case !pending || store.Terminal(array.Phase):
+		run.Phase, level, state = ivoa.SessionFailed, ivoa.LevelError, "couldn't start; `starling explain {array}` says why"
+	case among(array.Array.Held) || array.Waiting != nil && array.Waiting.Reason == ivoa.ReasonHeld:
+		run.Phase, run.Waiting, state = ivoa.SessionWaiting, &ivoa.Waiting{Start: ivoa.StartEstimated, Reason: ivoa.ReasonHeld}, "is held"
+	default:
+		run.Phase, run.Waiting = ivoa.SessionWaiting, &ivoa.Waiting{Start: ivoa.StartEstimated, Reason: ivoa.ReasonDependency}
+	}
+	meta.Options = optionsIn(run.Phase)
+	run.AddMessages(ivoa.NewMessage(array.Meta.Modified.Time, level, store.MessageDeferred, "run {run} of array {array} at {site} "+state,
+		"run", id.Run, "array", array.UUID(), "site", string(site)))
+	for _, m := range array.Meta.Messages {
+		if m.Kind == store.MessageUser || m.Kind == store.MessageAbsent {
+			run.AddMessages(m)
+		}
+	}
+	return run
+}

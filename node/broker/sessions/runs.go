@@ -1,0 +1,129 @@
+package sessions
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"strings"
+	"time"
+
+	"starling/api/ivoa"
+	"starling/federation/fanout"
+	"starling/federation/identity"
+	"starling/node/broker/documents"
+	"starling/node/problem"
+	"starling/node/store"
+)
+
+// The node that is asked resolves the id of a run: to the run's session, or else to what its array says of it.
+
+// FindRun returns the session of a run. For a run without one, it returns a document instead.
+func (svc *Service) FindRun(ctx context.Context, caller identity.Caller, id identity.JobID) (session identity.UUID, pending *ivoa.Session, err error) {
+	array, err := svc.Anywhere(ctx, caller, id.Session)
+	if err != nil {
+		return session, nil, err
+	}
+	if err := checkIndex(array, id.Run); err != nil {
+		return session, nil, err
+	}
+	// The record comes first: an array that is lost, or was just taken over, calls all its runs pending.
+	if session, _ = svc.RecordedRun(ctx, id); !session.IsZero() {
+		return session, nil, nil
+	}
+	if pending = documents.ViewPendingRun(array, id, svc.Locate(ctx, id.Session).Node); pending != nil {
+		return session, pending, nil
+	}
+	session, err = svc.listRun(ctx, caller, array, id)
+	return session, nil, err
+}
+
+func checkIndex(array *ivoa.Session, run string) error {
+	if array.Array == nil || array.Array.Single {
+		return problem.New(problem.CodeNotFound, "job %s is not an array", array.UUID())
+	}
+	timing, known := array.Array.Timing.(*ivoa.ArrayTiming)
+	if !known {
+		return nil
+	}
+	if timing.Each != nil && array.Array.Pending == "" && array.Array.Running+array.Array.Completed+array.Array.Failed == 0 {
+		return problem.New(problem.CodeConflict, "array %s has no runs until its files are listed, when the jobs before it have ended", array.UUID())
+	}
+	if indices, _ := ivoa.ParseIndices(timing.Indices); store.PositionOf(indices, run) < 0 {
+		return problem.New(problem.CodeNotFound, "array %s has no run %s", array.UUID(), run)
+	}
+	return nil
+}
+
+// listRun asks all sites for a run that isn't on record, or that a rerun has kept of an earlier array.
+func (svc *Service) listRun(ctx context.Context, caller identity.Caller, array *ivoa.Session, id identity.JobID) (identity.UUID, error) {
+	filter, final := SessionFilter{Owner: array.Row().User, PartOf: id.Session, Part: id.Run, Brief: true}, store.Terminal(array.Phase)
+	if filter.Owner == "" {
+		filter.Owner = caller.User
+	} else {
+		filter.Proposal = array.SharedWith
+	}
+	for cursor, more := "", true; more; more = cursor != "" {
+		page, err := svc.Sessions(ctx, caller, filter, cursor, 0)
+		if err != nil {
+			return identity.UUID{}, err
+		}
+		for _, run := range page.Sessions {
+			if store.Accepted(&store.Session{Phase: run.Phase}) {
+				return identity.ParseUUID(run.UUID())
+			}
+		}
+		for _, m := range page.Messages {
+			final = final && m.Level != ivoa.LevelWarn
+		}
+		cursor = page.Cursor
+	}
+	if final {
+		return identity.UUID{}, problem.New(problem.CodeNotFound, "no site has job %s: it never started, was lost, or has expired", id)
+	}
+	return identity.UUID{}, problem.New(problem.CodeUnavailable, "no site that answers has job %s; `starling explain %s` shows its array", id, id.Session)
+}
+
+// Job is Anywhere for either form of id.
+func (svc *Service) Job(ctx context.Context, caller identity.Caller, id identity.JobID) (*ivoa.Session, error) {
+	if id.Run == "" {
+		return svc.Anywhere(ctx, caller, id.Session)
+	}
+	session, pending, err := svc.FindRun(ctx, caller, id)
+	if pending != nil || err != nil {
+		return pending, err
+	}
+	return svc.Anywhere(ctx, caller, session)
+}
+
+// UpdateRun holds, releases or cancels a run that FindRun has found pending.
+func (svc *Service) UpdateRun(ctx context.Context, caller identity.Caller, id identity.JobID, update ivoa.Update) (*ivoa.Session, error) {
+	if err := svc.RequireVersion(store.DeferredSince, "changing a run before its array has submitted it"); err != nil {
+		return nil, err
+	}
+	forArray := &ivoa.EnumValueUpdate{Target: ivoa.Target{Kind: ivoa.KindEnumValueUpdate, Path: pathRuns + id.Run + "/" + strings.TrimPrefix(update.UpdatePath(), "/")}}
+	switch u := update.(type) {
+	case *ivoa.EnumValueUpdate:
+		forArray.Value = u.Value
+	case *ivoa.StringValueUpdate:
+		forArray.Value = u.Value
+	}
+	err := svc.updateAnywhere(ctx, caller, id.Session, forArray)
+	if problem.Is(err, problem.CodeConflict) {
+		if session, _, _ := svc.FindRun(ctx, caller, id); !session.IsZero() { // it was submitted meanwhile
+			err = svc.updateAnywhere(ctx, caller, session, update)
+		}
+	}
+	switch fault, isPeers := errors.AsType[*fanout.Fault](err); {
+	case isPeers && (fault.Status == http.StatusForbidden || fault.Status == http.StatusNotFound):
+		return nil, problem.New(problem.CodeForbidden, "%v", err)
+	case isPeers:
+		return nil, &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: time.Minute, Detail: err.Error()}
+	case err != nil && !problem.Is(err, problem.CodeConflict):
+		return nil, err
+	}
+	run, readErr := svc.Job(ctx, caller, id)
+	if err != nil {
+		return nil, &problem.Problem{Code: problem.CodeConflict, Detail: problem.Reason(err), Session: run}
+	}
+	return run, readErr
+}
