@@ -98,7 +98,7 @@ func (svc *Service) countRecorded(ctx context.Context, id identity.UUID, positio
 			if svc.taken(tx, now, run, position); phase != "" {
 				svc.ended(tx, id, run.ID, phase, "")
 			}
-			svc.enqueue(tx, id)
+			svc.worker.Add(id)
 		}
 	})
 	return true

@@ -50,7 +50,7 @@ func (svc *Service) countUnconfirmed(ctx context.Context, array *store.Session, 
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		if s := arrayOf(tx, array.ID); s != nil {
 			svc.taken(tx, s, store.Run{ID: offer, Name: name, Made: tx.Now()}, position)
-			svc.enqueue(tx, s.ID)
+			svc.worker.Add(s.ID)
 		}
 	})
 	return nil

@@ -24,7 +24,9 @@ func (svc *Service) Changed(tx *engine.Tx, was, is *store.Session) {
 	switch {
 	case was == nil || is.Part.Of.IsZero():
 	case is.Custody.Gone: // it goes on at another node
-		svc.enqueue(tx, is.Part.Of)
+		if arrayOf(tx, is.Part.Of) != nil {
+			svc.worker.Add(is.Part.Of)
+		}
 	case was.Phase == ivoa.SessionOffered && store.Accepted(is):
 		svc.begun(tx, is.Part.Of, string(is.Owners.User.ID), store.Run{ID: is.ID, Name: is.Part.Name, Made: tx.Now()})
 	case was.Live() && !is.Live():
@@ -38,14 +40,14 @@ func (svc *Service) Changed(tx *engine.Tx, was, is *store.Session) {
 func (svc *Service) changed(tx *engine.Tx, was, is *store.Session) {
 	switch {
 	case was == nil:
-		tx.OnDurable(func() { svc.Engine.Decide(func(tx *engine.Tx) { svc.enqueue(tx, is.ID) }) })
+		tx.OnDurable(func() { svc.worker.Add(is.ID) })
 	case was.Phase == is.Phase && store.HoldsDiffer(was, is):
-		svc.enqueue(tx, is.ID)
+		svc.worker.Add(is.ID)
 	case was.Phase != is.Phase:
 		if is.Array != nil && is.Phase == ivoa.SessionCancelled {
 			svc.cancelRuns(tx, is)
 		}
-		svc.enqueue(tx, is.ID)
+		svc.worker.Add(is.ID)
 	}
 }
 
@@ -111,7 +113,7 @@ func (svc *Service) running(tx *engine.Tx, id, run identity.UUID) {
 		return
 	}
 	if store.Terminal(s.Phase) || s.Phase == ivoa.SessionRunning {
-		svc.enqueue(tx, id) // another may be asked for
+		svc.worker.Add(id) // another may be asked for
 		return
 	}
 	tx.Change(s, func(s *store.Session) { store.Advance(s, ivoa.SessionRunning, tx.Now()) })
@@ -135,7 +137,7 @@ func (svc *Service) ended(tx *engine.Tx, id, run identity.UUID, phase ivoa.Sessi
 		return
 	}
 	if (phase == ivoa.SessionCancelled || s.Custody.Epoch > 0) && svc.replaceDuplicate(tx, s, s.Array.RunAt(run)) {
-		svc.enqueue(tx, id)
+		svc.worker.Add(id)
 		return
 	}
 	now := tx.Now()
@@ -166,7 +168,7 @@ func (svc *Service) ended(tx *engine.Tx, id, run identity.UUID, phase ivoa.Sessi
 		svc.Hub.Pass(id, []engine.Event{{Time: now.Time(), Type: engine.EventProgress, Progress: s.Progress, Message: said}})
 	})
 	svc.stateOf(tx, s).pausedUntil = 0
-	svc.enqueue(tx, id)
+	svc.worker.Add(id)
 }
 
 // progress notes how far an array has come, and ends it with its last run.
@@ -218,21 +220,6 @@ func (svc *Service) cancelOwn(tx *engine.Tx, run store.Run) {
 	}
 }
 
-// enqueue has an array reconciled, unless that is under way: then it is done again.
-func (svc *Service) enqueue(tx *engine.Tx, id identity.UUID) {
-	s := deferredOf(tx, id)
-	if s == nil {
-		delete(*svc.memory.In(tx), id)
-		return
-	}
-	t := svc.stateOf(tx, s)
-	if t.again = t.busy; t.busy {
-		return
-	}
-	t.busy, t.next = true, 0
-	svc.queue.Add(id)
-}
-
 func (svc *Service) stateOf(tx *engine.Tx, s *store.Session) *state {
 	known := *svc.memory.In(tx)
 	if known[s.ID] == nil {
@@ -244,19 +231,14 @@ func (svc *Service) stateOf(tx *engine.Tx, s *store.Session) *state {
 	return known[s.ID]
 }
 
-// reconciled ends one round. The next is at once where something has happened meanwhile or more
-// is to be done, and otherwise when something happens, or it is time to ask other nodes.
-func (svc *Service) reconciled(tx *engine.Tx, id identity.UUID, more bool) {
-	s, t := deferredOf(tx, id), (*svc.memory.In(tx))[id]
-	if s == nil || t == nil {
-		svc.enqueue(tx, id)
+// scheduleNext asks for the next call that no change would cause: after a pause, or to look at other nodes.
+func (svc *Service) scheduleNext(tx *engine.Tx, id identity.UUID) {
+	s := deferredOf(tx, id)
+	if s == nil {
+		delete(*svc.memory.In(tx), id)
 		return
 	}
-	t.busy = false
-	if t.again || more {
-		svc.enqueue(tx, id)
-		return
-	}
+	t := svc.stateOf(tx, s)
 	due := t.pausedUntil
 	if due <= tx.Now() { // one more round follows the end of a pause, and no more
 		t.pausedUntil = 0
@@ -270,12 +252,7 @@ func (svc *Service) reconciled(tx *engine.Tx, id identity.UUID, more bool) {
 	if at := store.CancelledAt(s); at > 0 { // those that can't be reached aren't besieged
 		due = tx.Now().Add(min(max(tx.Now().Sub(at), observeEvery), longest))
 	}
-	if t.next = due; due == 0 {
-		return
+	if due != 0 {
+		svc.worker.AddAfter(id, due.Sub(tx.Now()).Duration())
 	}
-	tx.At(due, func(tx *engine.Tx) {
-		if t := (*svc.memory.In(tx))[id]; t != nil && t.next == due {
-			svc.enqueue(tx, id)
-		}
-	})
 }

@@ -42,11 +42,16 @@ const (
 )
 
 // reconcile finds out which runs of an array have ended elsewhere, and asks for the next.
-func (svc *Service) reconcile(ctx context.Context, id identity.UUID) {
-	more := svc.gate.Wait(ctx, svc.Node) == nil && svc.advance(ctx, id)
-	if ctx.Err() == nil {
-		svc.Engine.Decide(func(tx *engine.Tx) { svc.reconciled(tx, id, more) })
+func (svc *Service) reconcile(ctx context.Context, id identity.UUID) error {
+	if err := svc.gate.Wait(ctx, svc.Node); err != nil {
+		return err
 	}
+	if svc.advance(ctx, id) {
+		svc.worker.Add(id)
+	} else if ctx.Err() == nil {
+		svc.Engine.Decide(func(tx *engine.Tx) { svc.scheduleNext(tx, id) })
+	}
+	return nil
 }
 
 // advance takes one step; more says that another can follow at once.

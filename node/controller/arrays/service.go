@@ -5,7 +5,6 @@ package arrays
 
 import (
 	"context"
-	"sync"
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
@@ -17,6 +16,7 @@ import (
 	"starling/node/broker/sessions"
 	"starling/node/engine"
 	"starling/node/site"
+	"starling/node/worker"
 	"starling/scheduling"
 )
 
@@ -32,7 +32,7 @@ type Service struct {
 	offers     *offers.Service
 	sessions   *sessions.Service
 	memory     engine.State[map[identity.UUID]*state]
-	queue      *engine.Queue
+	worker     *worker.Worker[identity.UUID]
 	gate       site.Gate
 	submitting site.Claims
 }
@@ -41,9 +41,6 @@ type Service struct {
 type state struct {
 	indices     ivoa.Indices
 	timing      *ivoa.ArrayTiming  // with the files of its runs; nil until one is asked for
-	busy        bool               // it is being reconciled
-	again       bool               // something has happened meanwhile
-	next        scheduling.Instant // when the next round is due; 0: when something happens
 	pausedUntil scheduling.Instant // until when no run is asked for, since none was to be had
 	lookup      scheduling.Instant // when it next asks other nodes for the runs that it waits for
 	recounted   bool               // it has read all its runs from the record
@@ -63,24 +60,13 @@ const maxLabel = 200
 
 // New returns a service.
 func New(node *site.Node, audit *audit.Service, booking *booking.Service, dispatch *dispatch.Service, offers *offers.Service, sessions *sessions.Service) *Service {
-	return &Service{Node: node, audit: audit, booking: booking, dispatch: dispatch, offers: offers, sessions: sessions, queue: engine.NewQueue()}
+	svc := &Service{Node: node, audit: audit, booking: booking, dispatch: dispatch, offers: offers, sessions: sessions}
+	svc.worker = worker.New(svc.reconcile, worker.Options[identity.UUID]{Name: "arrays", Metrics: node.Metrics})
+	return svc
 }
 
 // Reset forgets all arrays, before they are read anew.
 func (svc *Service) Reset(tx *engine.Tx) { *svc.memory.In(tx) = map[identity.UUID]*state{} }
 
 // Run reconciles the arrays that are due, until ctx ends.
-func (svc *Service) Run(ctx context.Context) {
-	var under sync.WaitGroup
-	defer under.Wait()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-svc.queue.Wake:
-		}
-		for _, id := range svc.queue.Take() {
-			under.Go(func() { svc.reconcile(ctx, id) })
-		}
-	}
-}
+func (svc *Service) Run(ctx context.Context) { svc.worker.Run(ctx) }
