@@ -49,8 +49,9 @@ func (svc *Service) Adopt(ctx context.Context, described *store.Session, request
 func (svc *Service) recount(ctx context.Context, id identity.UUID) {
 	var indices ivoa.Indices
 	var pending store.Ranges
+	inSync := svc.InSync()
 	svc.Engine.Decide(func(tx *engine.Tx) {
-		if s := arrayOf(tx, id); s != nil && s.Custody.Kept && !svc.stateOf(tx, s).recounted {
+		if s := arrayOf(tx, id); s != nil && s.Custody.Kept && inSync && !svc.stateOf(tx, s).recounted {
 			t := svc.stateOf(tx, s)
 			indices, pending, t.recounted = t.indices, s.Array.Pending(), true
 		}

@@ -27,7 +27,7 @@ func (svc *Service) Changed(tx *engine.Tx, was, is *store.Session) {
 		if arrayOf(tx, is.Part.Of) != nil {
 			svc.worker.Add(is.Part.Of)
 		}
-	case was.Phase == ivoa.SessionOffered && store.Accepted(is):
+	case was.In(store.StageOffered) && store.Accepted(is):
 		svc.begun(tx, is.Part.Of, string(is.Owners.User.ID), store.Run{ID: is.ID, Name: is.Part.Name, Made: tx.Now()})
 	case was.Live() && !is.Live():
 		svc.ended(tx, is.Part.Of, is.ID, is.Phase, whyFailed(is))
@@ -40,6 +40,7 @@ func (svc *Service) Changed(tx *engine.Tx, was, is *store.Session) {
 func (svc *Service) changed(tx *engine.Tx, was, is *store.Session) {
 	switch {
 	case was == nil:
+		delete(*svc.memory.In(tx), is.ID) // of an earlier stay here
 		tx.OnDurable(func() { svc.worker.Add(is.ID) })
 	case was.Phase == is.Phase && store.HoldsDiffer(was, is):
 		svc.worker.Add(is.ID)
@@ -243,7 +244,7 @@ func (svc *Service) scheduleNext(tx *engine.Tx, id identity.UUID) {
 	if due <= tx.Now() { // one more round follows the end of a pause, and no more
 		t.pausedUntil = 0
 	}
-	if due == 0 && s.Custody.Kept && s.Array != nil && len(s.Array.Held) > 0 { // see replaceAllLost
+	if due == 0 && s.Custody.Kept && s.Array != nil && (!t.recounted || len(s.Array.Held) > 0) { // see recount and replaceAllLost
 		due = tx.Now().Add(lossEvery)
 	}
 	if len(store.DeferredOf(s).After) > 0 || s.Array != nil && slices.ContainsFunc(s.Array.Running, func(run store.Run) bool { return !isHere(tx, run) }) {
