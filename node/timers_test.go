@@ -13,7 +13,7 @@ import (
 
 // Each early end moves all that wait forward. The timers for their starts
 // before mustn't stay until then.
-func TestTheAgendaDoesNotGrowWithEachEarlyEnd(t *testing.T) {
+func TestTimersDoNotPileUpWithEachEarlyEnd(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := newWorld(t)
 		const booked = 40

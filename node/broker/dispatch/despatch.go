@@ -170,8 +170,7 @@ func (svc *Service) open(tx *engine.Tx, e *booking.Executor, s *store.Session) *
 // mostNamed is how much of a session's name is recorded, in bytes.
 const mostNamed = 200
 
-// Begin counts an attempt in, and puts the ends of its lease and of its slot on
-// the agenda.
+// Begin counts an attempt in, and sets timers for the ends of its lease and of its slot.
 func (svc *Service) Begin(tx *engine.Tx, p *booking.Pool, e *booking.Executor, s *store.Session, a *Attempt) {
 	svc.state(tx).attempts[a.Ref] = a
 	a.occupy(tx, s, s.Attempt.Queued == 0)
