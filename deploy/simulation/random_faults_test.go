@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"slices"
 	"time"
 )
 
@@ -9,7 +10,7 @@ type episode func(sc *scenario, s *site, meanwhile func())
 
 func episodes() []episode {
 	return []episode{
-		(*scenario).killNode, (*scenario).cutPower, (*scenario).pauseNode, (*scenario).partition, (*scenario).cutOneWay,
+		(*scenario).killNode, (*scenario).cutPower, (*scenario).cutPower, (*scenario).pauseNode, (*scenario).partition, (*scenario).cutOneWay,
 		(*scenario).slowLinks, (*scenario).delayOutbox, (*scenario).runOutOfSpace, (*scenario).skewClock, (*scenario).sicken,
 		(*scenario).runLowOnSpace, (*scenario).replaceDisk, (*scenario).replaceDisk, (*scenario).removeSite,
 		(*scenario).drainSite, (*scenario).runUrgentJob, (*scenario).closePeriod,
@@ -21,7 +22,7 @@ func (sc *scenario) playEpisode(from []episode) {
 	wait := func() {
 		time.Sleep(pick(sc.dice, sc.between(0, 20*time.Second), sc.between(takeover, 2*takeover)))
 	}
-	first := pick(sc.dice, sc.up()...)
+	first := sc.victim()
 	pick(sc.dice, from...)(sc, first, func() {
 		if second := pick(sc.dice, sc.up()...); second != first && sc.chance(0.25) {
 			time.Sleep(sc.between(0, takeover))
@@ -29,6 +30,16 @@ func (sc *scenario) playEpisode(from []episode) {
 		}
 		wait()
 	})
+}
+
+// victim picks the site of a fault. The more programs it runs, the likelier it is.
+func (sc *scenario) victim() *site {
+	var lots []*site
+	for _, s := range sc.up() {
+		running := sc.startsWhere(func(p start) bool { return p.site == s.name && p.end == "" })
+		lots = append(lots, slices.Repeat([]*site{s}, 1+len(running))...)
+	}
+	return pick(sc.dice, lots...)
 }
 
 // lastMoments sometimes keeps what a site does before a fault out of the record. The returned function ends that.

@@ -43,7 +43,7 @@ func jobOptions() []jobOption {
 			}
 		}},
 		{0.3, false, func(_ *astronomer, s *submission) { s.arguments = append(s.arguments, "linger") }},
-		{0.3, false, func(_ *astronomer, s *submission) { s.arguments = append(s.arguments, "slow-release") }},
+		{0.3, false, (*astronomer).releasingSlowly},
 		{0.15, false, func(u *astronomer, s *submission) {
 			s.failing = []string{pick(u.dice, s.indices...)}
 			s.arguments = append(s.arguments, "fail="+s.failing[0])
@@ -109,12 +109,16 @@ func (u *astronomer) atSites(s *submission) {
 	s.flag("--site %s", strings.Join(s.sites, ","))
 }
 
-func (u *astronomer) submit() {
+func (*astronomer) releasingSlowly(s *submission) { s.arguments = append(s.arguments, "slow-release") }
+
+func (u *astronomer) submit() { u.submitWith(u.options...) }
+
+func (u *astronomer) submitWith(options ...jobOption) *job {
 	s := &submission{job: &job{shared: new(false), spec: spec{
 		owner: u.user, name: pick(u.dice, "fit", "image", "merge"), tag: fmt.Sprintf("%s%d", u.User, len(u.jobs)+1),
 		indices: []string{""}, cores: 1, machines: 1,
 	}}}
-	for _, option := range u.options {
+	for _, option := range options {
 		if u.chance(option.probability) && (option.workflows || !s.workflow) {
 			option.apply(u, s)
 		}
@@ -127,6 +131,7 @@ func (u *astronomer) submit() {
 		s.flag("--name %s --for %s --output /output --env TAG=%s -- %s", s.name, pick(u.dice, "4m", "10m"), s.tag, strings.Join(command, " "))
 	}
 	u.create(s.job, "run --detach "+strings.Join(s.flags, " "))
+	return s.job
 }
 
 // create types a command that makes a job.

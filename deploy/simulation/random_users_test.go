@@ -23,7 +23,7 @@ type userAction func(*astronomer)
 func userActions() []userAction {
 	return []userAction{
 		(*astronomer).rerun, (*astronomer).rerun, onRecent((*astronomer).cancel), onRecent((*astronomer).hold), (*astronomer).releaseAll,
-		onRecent((*astronomer).share), onRecent((*astronomer).readLogs), (*astronomer).explain, (*astronomer).cancelAtTheEnd,
+		onRecent((*astronomer).share), onRecent((*astronomer).readLogs), onRecent((*astronomer).explain), (*astronomer).cancelAtTheEnd,
 		onRun((*astronomer).cancelRun), onRun((*astronomer).holdRun), (*astronomer).extendWaiting,
 	}
 }
@@ -39,6 +39,7 @@ func onRecent(do func(*astronomer, *job)) userAction {
 func (u *astronomer) work(until time.Time) {
 	for time.Now().Before(until) {
 		time.Sleep(u.between(100*time.Millisecond, pick(u.dice, 2*time.Second, u.pace)))
+		u.explainStranded()
 		pick(u.dice, u.actions...)(u)
 	}
 }
@@ -126,18 +127,20 @@ func (u *astronomer) cancel(j *job) {
 	j.cancels = append(j.cancels, u.change("cancel", j, "COMPLETED", "FAILED", "CANCELLED"))
 }
 
-// cancelAtTheEnd cancels a job that another waits for, just after its program has ended.
+// cancelAtTheEnd submits a chain of two jobs, and cancels the first just after its program has ended.
 func (u *astronomer) cancelAtTheEnd() {
-	runs := func(j *job) bool {
-		return slices.ContainsFunc(u.sc.startsWhere(j.owns), func(s start) bool { return s.end == "" })
+	first := u.submitWith(jobOption{1, false, (*astronomer).releasingSlowly})
+	if first.id == "" {
+		return
 	}
-	for _, j := range u.accepted() {
-		if len(j.after) > 0 && runs(j.after[0].job) {
-			within(time.Minute, func() bool { return !runs(j.after[0].job) })
-			u.cancel(j.after[0].job)
-			return
-		}
-	}
+	u.submitWith(jobOption{1, false, func(_ *astronomer, s *submission) {
+		s.after = []dependency{{job: first}}
+		s.flag("--after %s", first.id)
+	}})
+	within(35*time.Second, func() bool {
+		return slices.ContainsFunc(u.sc.startsWhere(first.owns), func(s start) bool { return s.end != "" })
+	})
+	u.cancel(first)
 }
 
 // startedPhases are those in which a job can't be held or released.
@@ -249,12 +252,17 @@ func (u *astronomer) readLogs(j *job) {
 	}
 }
 
-func (u *astronomer) explain() {
-	typed := time.Now()
-	j := u.preferring(func(j *job) bool { return u.sc.silentSiteOf(j, typed) != "" })
-	if j == nil {
-		return
+// explainStranded asks about every job that has gone silent with its site.
+func (u *astronomer) explainStranded() {
+	for _, j := range u.accepted() {
+		if u.sc.silentSiteOf(j, time.Now()) != "" {
+			u.explain(j)
+		}
 	}
+}
+
+func (u *astronomer) explain(j *job) {
+	typed := time.Now()
 	o := u.anySite().try(u.user, "explain %s", j.id)
 	u.sc.checkExplanation(j, o, typed)
 }
