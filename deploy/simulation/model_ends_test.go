@@ -2,7 +2,6 @@ package simulation
 
 import (
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -153,7 +152,7 @@ func (sc *scenario) checkExplanation(j *job, o outcome, typed time.Time) {
 	if slices.ContainsFunc(untrue, func(phrase string) bool { return strings.Contains(text, phrase) }) {
 		sc.violation("untrue explanation", "%s: %s", j, o.out)
 	}
-	if site := sc.silentSiteOf(j, typed); site != "" && o.status == 0 && !regexp.MustCompile(`\b`+site+`\b`).MatchString(text) {
+	if site := sc.silentSiteOf(j, typed); site != "" && o.status == 0 && !strings.Contains(text, site+" is unreachable") {
 		sc.violation("silent site not named", "%s waits for %s: %s", j, site, o.out)
 	}
 }
