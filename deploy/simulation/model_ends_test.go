@@ -164,7 +164,8 @@ func (sc *scenario) silentSiteOf(j *job, at time.Time) string {
 		return ""
 	}
 	for _, s := range sc.startsWhere(j.owns) {
-		if s.end == lost && s.ended.Sub(s.began) > recordTime && at.Sub(s.ended) > 15*time.Second && time.Since(s.ended) < takeover {
+		isBack := slices.ContainsFunc(sc.sites, func(at *site) bool { return at.name == s.site && at.lastStart.Load().After(s.ended) })
+		if s.end == lost && !isBack && s.ended.Sub(s.began) > recordTime && at.Sub(s.ended) > 15*time.Second && time.Since(s.ended) < takeover {
 			return s.site
 		}
 	}

@@ -40,6 +40,7 @@ type site struct {
 	node, worker *process // nil while it is down
 	stopping     sync.WaitGroup
 	issuer       atomic.Pointer[auth.Issuer]
+	lastStart    atomic.Pointer[time.Time]
 	faults
 }
 
@@ -72,6 +73,7 @@ func newSite(f *federation, i int, edits []func(*config.Config)) *site {
 
 // start starts what is down of the site. A node without a log needs a majority of the others.
 func (s *site) start() {
+	s.lastStart.Store(new(time.Now()))
 	s.f.t.Helper()
 	s.awaitStopped()
 	if s.node == nil {
