@@ -169,7 +169,7 @@ func TestTheNodesOwnProgramsAreNotCounted(t *testing.T) {
 	w, _ := throttledWorld(t)
 	client := http.Client{Transport: w.server.Local(identity.Caller{User: "kth", Roles: []identity.Role{identity.RoleBuiltIn}})}
 	for range 100 {
-		resp, err := client.Get("http://node/broker/sessions")
+		resp, err := client.Get("http://node/sessions")
 		require.NoError(t, err)
 		resp.Body.Close()
 		require.Equal(t, http.StatusOK, resp.StatusCode)
