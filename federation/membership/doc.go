@@ -21,7 +21,7 @@
 //
 // What a member says of itself (Self) is checked for form and bounds, not for
 // truth: whoever has the gossip key can say anything. Identity is proven where
-// nodes connect (package line), and who votes is decided by the log.
+// nodes connect (package peer), and who votes is decided by the log.
 //
 // A note is a few hundred bytes that mean nothing here. Of two notes of a node
 // the later one counts (by the node's start, then by number), however often and
