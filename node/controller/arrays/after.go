@@ -125,7 +125,7 @@ func (svc *Service) listLate(ctx context.Context, s *store.Session) bool {
 	}
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		switch s = arrayOf(tx, s.ID); {
-		case s == nil || store.Terminal(s.Phase):
+		case !s.In(store.StageParent):
 		case isFinal(err):
 			change(tx, s, func(s *store.Session, _ *store.Array) {
 				failUnstarted(s, tx.Now(), "no run can start: {reason}", "reason", problem.Reason(err))

@@ -121,7 +121,7 @@ func (svc *Service) failLostPredecessors(ctx context.Context, s *store.Session) 
 // preceded notes that a predecessor has ended. Unless it has completed, the session fails or was to start anyhow.
 func preceded(tx *engine.Tx, id identity.UUID, p store.Predecessor) {
 	s := deferredOf(tx, id)
-	if s == nil || !slices.Contains(store.DeferredOf(s).After, p.ID) || store.Terminal(s.Phase) {
+	if !s.In(store.Unplaced) || !slices.Contains(store.DeferredOf(s).After, p.ID) {
 		return
 	}
 	tx.Change(s, func(s *store.Session) {

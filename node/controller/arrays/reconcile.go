@@ -114,7 +114,7 @@ func (svc *Service) mayAsk(tx *engine.Tx, s *store.Session) bool {
 			waiting++
 		}
 	}
-	return !store.Terminal(s.Phase) && !s.Held && len(a.After) == 0 && t.pausedUntil <= tx.Now() &&
+	return s.In(store.StageParent) && !s.Held && len(a.After) == 0 && t.pausedUntil <= tx.Now() &&
 		len(a.Running) < most && waiting < mostWaiting
 }
 
@@ -293,7 +293,7 @@ func (svc *Service) observe(ctx context.Context, id identity.UUID) (s *store.Ses
 // begunElsewhere notes that a run which was queued at another site has begun, whenever it was estimated to.
 func begunElsewhere(tx *engine.Tx, id, run identity.UUID) {
 	s := arrayOf(tx, id)
-	if s == nil || s.Array.RunAt(run) < 0 || store.Terminal(s.Phase) {
+	if !s.In(store.StageParent) || s.Array.RunAt(run) < 0 {
 		return
 	}
 	change(tx, s, func(s *store.Session, a *store.Array) {
