@@ -42,8 +42,10 @@ func (svc *Service) changePending(ctx context.Context, caller identity.Caller, i
 	did := audit.Event{Caller: caller, Action: p.action, Object: audit.Object("session", array.ID) + "_" + name, Rule: audit.RuleOf(caller, string(array.Owners.User.ID), true)}
 	if err := svc.decided(ctx, caller, p, id, func(tx *engine.Tx, array *store.Session) error {
 		switch {
-		case !tx.Session(array.ID).In(store.StageParent) || !array.Array.Pending().Has(position):
-			return problem.New(problem.CodeConflict, "run %s has ended, or was just submitted", name)
+		case !tx.Session(array.ID).In(store.StageParent):
+			return problem.New(problem.CodeConflict, "the run has ended with its array")
+		case !array.Array.Pending().Has(position):
+			return problem.New(problem.CodeConflict, "run %s was given up, or has just been submitted", name)
 		case p == toCancel:
 			return svc.cancelPending(tx, did, array, position, request)
 		}
