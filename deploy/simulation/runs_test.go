@@ -54,11 +54,11 @@ func TestPromise18ARunIsHeldCancelledAndAwaitedBeforeItsTurn(t *testing.T) {
 func TestAHeldArrayFindsAllItsRunsAfterATakeover(t *testing.T) {
 	simulate(t, 3, func(t *testing.T, f *federation) {
 		first := f.a.submit(alice, "--site b -- sim first 20s")
-		array := f.a.submit(alice, "--after %s --site b --array 1-3 -- sim scan 50m", first)
+		array := f.a.submit(alice, "--after %s --site b --array 1-3%%2 -- sim scan 50m", first)
 		f.a.do(alice, "hold %s_1", array)
 		f.awaitStarts("scan", 2)
+		f.a.do(alice, "release %s_1", array) // so the record lacks the first run, and has later ones
 		f.a.do(alice, "hold %s", array)
-		f.a.do(alice, "cancel %s_2", array)
 		f.lose(f.a)
 		time.Sleep(pastTakeover(f.b))
 
