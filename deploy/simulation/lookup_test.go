@@ -85,6 +85,18 @@ func TestResultsAreReadAtAnotherSiteByAWholeID(t *testing.T) {
 	})
 }
 
+func TestTheRunsOfACancelledArrayOverFilesKeepTheirIDs(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.file("part1", "one")
+		f.file("part2", "two")
+		array := f.a.submit(alice, "--each %s -- sim scan 1m", f.path("part*"))
+		f.b.await(alice, array+"_2", "RUNNING")
+		f.a.do(alice, "cancel %s", array)
+		time.Sleep(10 * time.Second)
+		assert.Equal(t, "CANCELLED", f.b.phase(alice, array+"_2"))
+	})
+}
+
 func TestAJobWaitsForTheSiteThatHasItsInput(t *testing.T) {
 	simulate(t, 3, func(t *testing.T, f *federation) {
 		fit := f.a.submit(alice, "--site a -- sim fit 1s")

@@ -45,10 +45,10 @@ func checkIndex(array *ivoa.Session, run string) error {
 	if !known {
 		return nil
 	}
-	if timing.Each != nil && array.Array.Pending == "" && array.Array.Running+array.Array.Completed+array.Array.Failed == 0 {
+	switch indices, _ := ivoa.ParseIndices(timing.Indices); {
+	case timing.Each != nil && array.Array.Runs == 1 && array.Phase == ivoa.SessionWaiting && array.Array.Pending == "" && array.Array.Running == 0:
 		return problem.New(problem.CodeConflict, "array %s has no runs until its files are listed, when the jobs before it have ended", array.UUID())
-	}
-	if indices, _ := ivoa.ParseIndices(timing.Indices); store.PositionOf(indices, run) < 0 {
+	case store.PositionOf(indices, run) < 0:
 		return problem.New(problem.CodeNotFound, "array %s has no run %s", array.UUID(), run)
 	}
 	return nil
