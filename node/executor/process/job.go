@@ -87,9 +87,9 @@ func (j *job) launch(ctx context.Context, id string, r *despatch.Run) (<-chan *s
 				j.leads = append(j.leads, port.name())
 			}
 		}
-		for _, former := range j.former {
-			if former.runs(j.Dir) {
-				j.shim = former
+		for _, other := range j.others {
+			if other.runs(j.Dir) {
+				j.shim = other
 			}
 		}
 		exit, err := j.shim.find(j.Dir)

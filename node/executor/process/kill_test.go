@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -16,6 +17,7 @@ import (
 
 	"starling/api/despatch"
 	"starling/node/data/transfer"
+	"starling/node/executor/work"
 )
 
 // patient is a program that ends when it finds a file.
@@ -32,6 +34,7 @@ func live(root string) int {
 		fmt.Fprintln(os.Stderr, err)
 		return 1
 	}
+	b.supervisor.name = os.Getenv("SHIM")
 	b.Run(context.Background(), patient(), func(despatch.Update) {})
 	return 0
 }
@@ -39,11 +42,14 @@ func live(root string) int {
 // Promise 2: what was accepted survives kill -9 of the node. The work goes on
 // under the shim, and the next life reports how it ended.
 func TestPromise2WorkOutlivesAKilledBroker(t *testing.T) {
-	for _, ends := range []string{"after the next life has begun", "while nobody is there"} {
+	for ends, name := range map[string]string{
+		"after the next life has begun": shimName, "while nobody is there": shimName,
+		"after an upgrade": "shim", "after a rollback": "shim-99",
+	} {
 		t.Run(ends, func(t *testing.T) {
 			root := t.TempDir()
 			broker := exec.Command("/proc/self/exe", "life", root)
-			broker.Env = append(os.Environ(), "SANDBOX=off")
+			broker.Env = append(os.Environ(), "SANDBOX=off", "SHIM="+name)
 			broker.Stderr = os.Stderr
 			require.NoError(t, broker.Start())
 			pid := started(t, &Backend{Options: Options{Root: root}}, "main")
@@ -62,8 +68,8 @@ func TestPromise2WorkOutlivesAKilledBroker(t *testing.T) {
 			require.NoError(t, err)
 			require.Len(t, found, 1)
 			if ends != "while nobody is there" {
-				_, err = b.supervisor.find("elsewhere") // connects
-				require.NoError(t, err)
+				dir := work.Dir(filepath.Join(b.Options.Root, "session-of-a.1"))
+				require.True(t, slices.ContainsFunc(append(b.others, b.supervisor), func(s *supervisor) bool { return s.runs(dir) }))
 				let()
 			}
 			done := run(t, b, found[0])

@@ -5,6 +5,7 @@ package process
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"strconv"
 	"syscall"
@@ -24,7 +25,7 @@ type Backend struct {
 	cgroup     string // in which programs get cgroups of their own; "": they get CPU affinity
 	ports      ports
 	supervisor *supervisor
-	former     []*supervisor // of programs that earlier versions have started
+	others     []*supervisor // of programs that other versions have started
 }
 
 // New prepares the root, tries the sandbox and begins to remove what has been
@@ -61,8 +62,9 @@ func New(o Options) (*Backend, error) {
 	} else {
 		o.Logger.Info("cores are limited by cgroups", "cgroup", b.cgroup)
 	}
-	for _, name := range formerShims {
-		b.former = append(b.former, &supervisor{root: area.Root, name: name})
+	if b.others, err = otherShims(area.Root); err != nil {
+		area.Close()
+		return nil, fmt.Errorf("look for running programs: %w", err)
 	}
 	return b, nil
 }
@@ -72,8 +74,8 @@ func New(o Options) (*Backend, error) {
 func (b *Backend) Close() {
 	b.Area.Close()
 	b.supervisor.close()
-	for _, former := range b.former {
-		former.close()
+	for _, other := range b.others {
+		other.close()
 	}
 }
 

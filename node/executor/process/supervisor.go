@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -21,12 +22,23 @@ import (
 	"starling/node/executor/work"
 )
 
-// Shims by what they understand: a lock, a socket and a log within the root bear the
-// name. One that an earlier version has started lives until its programs have ended, and
-// would ignore what is new in a job or a request.
-const shimName = "shim-7"
+// shimName names the lock, socket and log of this version's shim. A shim outlives its executor, and would
+// ignore what is new in a job, so the name changes whenever the shim must understand more.
+//
+// After a rollback, the release with shim-6 finds running programs only under lower numbers and its own. So this is
+// one of those that no release has used. The next is shim-7.
+const shimName = "shim-4"
 
-var formerShims = []string{"shim-6", "shim-5", "shim-4", "shim-3", "shim-2", "shim"}
+// otherShims returns supervisors for the shims that earlier or later versions have started in a root.
+func otherShims(root string) (others []*supervisor, err error) {
+	entries, err := os.ReadDir(root)
+	for _, entry := range entries {
+		if name, isLock := strings.CutSuffix(entry.Name(), ".lock"); isLock && strings.HasPrefix(name, "shim") && name != shimName {
+			others = append(others, &supervisor{root: root, name: name})
+		}
+	}
+	return others, err
+}
 
 // connectPatience is how long a shim may take to come up, or to go away.
 const connectPatience = 10 * time.Second
