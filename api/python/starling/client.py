@@ -114,13 +114,18 @@ class Client:
         return Job(self._node, document)
 
     def job(self, id_or_name: str) -> Job:
-        """Find a job by its id, or the newest of a name."""
-        if re.fullmatch(r"[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}", id_or_name):
+        """Find a job by its id, or the newest of a name. Run 17 of an array is NAME_17 or ID_17."""
+        if re.fullmatch(r"[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}(_[0-9]+)?", id_or_name):
             return Job(self._node, self._node.get(f"/sessions/{id_or_name}"))
-        found = self.jobs(name=id_or_name, limit=1) if id_or_name else None
-        if not found:
-            raise NodeError(f"there is no job {id_or_name!r}", 404)
-        return found[0]
+        if id_or_name and (found := self.jobs(name=id_or_name, limit=1)):
+            return found[0]
+        if (run := re.fullmatch(r"(.+)_([0-9]+)", id_or_name)) and (arrays := self.jobs(name=run[1], limit=1)):
+            try:
+                return self.job(f"{arrays[0]}_{run[2]}")
+            except NodeError as error:
+                if error.status not in (400, 404):  # earlier releases refuse such an id
+                    raise
+        raise NodeError(f"there is no job {id_or_name!r}", 404)
 
     def jobs(self, *, name: str | None = None, phase: str | Iterable[str] = ACCEPTED, limit: int = 20) -> Table[Job]:
         """Return your jobs at all sites, the newest first."""

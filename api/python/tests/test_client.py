@@ -41,6 +41,19 @@ class Jobs(Case):
         self.assertEqual("CANCELLED", job.wait(TIMEOUT).phase)
         self.assertRaises(starling.NodeError, offers[0].accept)
 
+    def test_a_run_is_found_before_and_after_its_turn(self):
+        first = self.client.run("sleep 600")
+        self.addCleanup(first.cancel)
+        array = self.client.run("printenv STARLING_ARRAY_INDEX", name="my_fit", array=[3, 10], after_any=first)
+        run = self.client.job("my_fit_10")
+        self.assertEqual((f"{array}_10", "WAITING"), (run.id, run.phase))
+        later = self.client.run("true", after=run)
+        first.cancel()
+        later.wait(TIMEOUT, check=True)
+        self.assertEqual(("10\n", "10\n"), (run.logs(), self.client.job(run.id).logs()))
+        for name in ("my_fit_4", "nothing_3", "_3"):
+            self.assertRaisesRegex(starling.NodeError, f"no job '{name}'", self.client.job, name)
+
     def test_an_array_and_a_job_after_it(self):
         array = self.client.run("echo $STARLING_ARRAY_INDEX > /o/i", array=[3, 10], output="/o")
         with contextlib.redirect_stdout(io.StringIO()) as shown:
