@@ -68,6 +68,19 @@ func TestAHeldArrayFindsAllItsRunsAfterATakeover(t *testing.T) {
 	})
 }
 
+func TestAnArraySaysWhichRunsAreHeld(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.a.submit(alice, "--name scan --array 10-13%%1 -- sim scan 20s")
+		f.b.do(alice, "hold scan_11 scan_12")
+		f.b.do(alice, "wait scan_13")
+		assert.Contains(t, f.c.do(alice, "sessions scan"), "held: 11-12")
+		assert.Contains(t, f.c.do(alice, "explain scan"), "held runs: 11-12")
+		assert.NotContains(t, f.c.try(alice, "explain scan_11").out, "\n\n")
+		f.b.do(alice, "cancel scan")
+		assert.NotContains(t, f.c.do(alice, "sessions scan"), "held")
+	})
+}
+
 func TestFollowingARunFromBeforeItsTurn(t *testing.T) {
 	simulate(t, 3, func(t *testing.T, f *federation) {
 		f.a.submit(alice, "--name scan --site b --array 1-5%%1 -- sim scan 20s")
@@ -85,6 +98,10 @@ func TestARunThatIsGivenUpEndsThoseWhoWaitForIt(t *testing.T) {
 		assert.Contains(t, f.c.try(alice, "wait %s_2", array).out, "FAILED")
 		f.c.await(alice, strict, "FAILED")
 		f.c.await(alice, anyhow, "COMPLETED")
+
+		advice := "`starling rerun " + array + " --failed`"
+		assert.Contains(t, f.c.try(alice, "rerun %s_2", array).text(), advice)
+		assert.Contains(t, f.c.try(alice, "run --after %s_2 -- sim never 1s", array).text(), advice)
 	})
 }
 

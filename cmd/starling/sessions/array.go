@@ -9,6 +9,7 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"starling/accounting"
@@ -321,6 +322,9 @@ func arrayText(array *ivoa.Array) string {
 	}
 	if array.Failed > 0 {
 		text += fmt.Sprintf(", %d failed", array.Failed)
+	}
+	if array.Held != "" {
+		text += ", held: " + display.Some(strings.Split(display.Clean(array.Held), ","), 3)
 	}
 	return text
 }

@@ -50,9 +50,11 @@ func printExplanation(a *cli.App, told *wire.Explanation) error {
 	for _, line := range display.Wrap(display.Local(display.Clean(told.Summary), a.Now()), a.HelpWidth()) {
 		fmt.Fprintln(a.Out, line)
 	}
-	fmt.Fprintln(a.Out)
-	if err := a.WriteTable(chapterTable(told.Chapters, a.Now()), ""); err != nil {
-		return err
+	if len(told.Chapters) > 0 {
+		fmt.Fprintln(a.Out)
+		if err := a.WriteTable(chapterTable(told.Chapters, a.Now()), ""); err != nil {
+			return err
+		}
 	}
 	for _, m := range told.Unknown {
 		for _, line := range display.Wrap("unknown: "+display.Clean(m.Text), a.HelpWidth()) {

@@ -358,6 +358,9 @@ func viewArray(s *store.Session, timing ivoa.Timing) *ivoa.Array {
 	}
 	indices, _ := ivoa.ParseOwnIndices(a.Indices) // none if it has none yet
 	view.Pending, view.Held, view.GivenUp = indices.Select(a.Pending().All).String(), indices.Select(a.Held.All).String(), indices.Select(a.GivenUp.All).String()
+	if store.Terminal(s.Phase) {
+		view.Held = ""
+	}
 	for _, id := range a.Earlier {
 		view.Earlier = append(view.Earlier, id.String())
 	}

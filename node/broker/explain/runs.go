@@ -7,6 +7,7 @@ import (
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
+	"starling/federation/text"
 	"starling/node/store"
 	"starling/scheduling"
 )
@@ -60,6 +61,20 @@ func (svc *Service) whyStays(ctx context.Context, array *store.Session, run iden
 		return "", err
 	}
 	return cmp.Or(k.Note, k.Described.Custody.Fixed), nil
+}
+
+// maxHeldText bounds the list of held runs in a summary.
+const maxHeldText = 200
+
+// heldRuns adds the runs that were held before their turn to an array's summary. No list shows them.
+func (t *teller) heldRuns() {
+	if !t.Session.In(store.StageParent) {
+		return
+	}
+	indices, _ := ivoa.ParseOwnIndices(t.Session.Array.Indices) // none if it has none yet
+	if held := indices.Select(t.Session.Array.Held.All).String(); held != "" {
+		t.out.Summary += "; held runs: " + text.Line(held, maxHeldText)
+	}
 }
 
 // strandedRuns adds the unreachable sites of an array's runs to its summary and its last chapter.

@@ -31,6 +31,7 @@ func Tell(m Material) Explanation {
 	t.conclude()
 	t.whereabouts()
 	t.strandedRuns()
+	t.heldRuns()
 	return e
 }
 

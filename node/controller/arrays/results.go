@@ -126,7 +126,11 @@ func unsuccessful(s *ivoa.Session) string {
 	if s.Array != nil && !s.Array.Single {
 		how = fmt.Sprintf(", with %d of %d runs completed", s.Array.Completed, s.Array.Runs)
 	}
-	return fmt.Sprintf("%s is %s%s: `starling rerun %s --failed` tries again, and --after-any %[4]s goes on regardless", called(s), s.Phase, how, name)
+	again := name
+	if id, _ := identity.ParseJobID(s.UUID()); id.Run != "" { // it has no session to rerun
+		again = s.PartOf
+	}
+	return fmt.Sprintf("%s is %s%s: `starling rerun %s --failed` tries again, and --after-any %s goes on regardless", called(s), s.Phase, how, again, name)
 }
 
 // placesOf returns where the results of a session that has ended lie: for an array, one place at each site.

@@ -62,9 +62,9 @@ func Rerun(ctx context.Context, a *cli.App, c *client.Client, before *ivoa.Sessi
 
 // uploadAgain uploads the sources of a job that the rerun needs, and returns all sources as they are then.
 func uploadAgain(ctx context.Context, a *cli.App, c *client.Client, before *ivoa.Session, failed bool) (sources []*sending.Source, uploads []wire.Replacement, err error) {
-	id, err := identity.ParseUUID(before.UUID())
-	if kept, ok := sourcesOf(a); ok && err == nil {
-		sources, err = kept.Load(id)
+	id, err := identity.ParseJobID(before.UUID())
+	if kept, ok := sourcesOf(a); ok && err == nil && id.Run == "" {
+		sources, err = kept.Load(id.Session)
 	}
 	if err != nil {
 		return nil, nil, err
