@@ -17,6 +17,7 @@ const maxMoves = 16
 const (
 	cancelled = "CANCELLED"
 	completed = "COMPLETED"
+	failed    = "FAILED"
 )
 
 func sessionKey(tag byte, id accounting.SessionID) []byte {
@@ -251,6 +252,9 @@ func applyEndSession(c accounting.EndSession, s *state) (accounting.Result, erro
 		return s.updateOutcome(c)
 	}
 	if err != nil || was.Epoch != c.Epoch || was.Node != c.Node || was.To != "" && was.Closed == "" {
+		return late, err
+	}
+	if overruled, err := s.overruleCompletion(was, c); overruled || err != nil {
 		return late, err
 	}
 	if c.State != nil {

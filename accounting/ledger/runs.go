@@ -65,6 +65,26 @@ func (s *state) countEarlyRuns(array accounting.SessionID, at accounting.Instant
 	return nil
 }
 
+// overruleCompletion fails an array that its node reports as completed, if the record has cancelled one of its runs.
+// That node was cut off then, and has counted a result which is superseded.
+func (s *state) overruleCompletion(array *accounting.Custody, c accounting.EndSession) (bool, error) {
+	if !array.Array || array.Closed != "" || c.Phase != completed || !s.keepsOutcomes() {
+		return false, nil
+	}
+	prefix := sessionKey(tagArrayRun, array.Session)
+	for _, k := range s.keys(prefix) {
+		run, err := optionalRow[accounting.ArrayRun](s.get(k))
+		if err != nil {
+			return false, err
+		}
+		if run.Phase == cancelled {
+			reason := "run " + string(k[len(prefix):]) + " was cancelled while its site couldn't be reached"
+			return true, s.close(accounting.CloseSession{Session: array.Session, Phase: failed, Reason: reason, Time: c.Time})
+		}
+	}
+	return false, nil
+}
+
 func (s *state) deleteRuns(array accounting.SessionID) {
 	for _, k := range s.keys(sessionKey(tagArrayRun, array)) {
 		s.delete(k)

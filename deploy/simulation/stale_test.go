@@ -162,3 +162,21 @@ func TestAnArrayGivesUpTheOfferOfALostSite(t *testing.T) {
 		f.a.await(alice, array, "COMPLETED")
 	})
 }
+
+func TestAnArrayFailsIfARunWasCancelledWhileItsSiteWasCutOff(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		array := f.a.submit(alice, "--site a --array 1-2 -- sim scan 10s")
+		f.b.await(alice, array+"_2", "RUNNING")
+		f.settle()
+		f.isolate(f.a)
+		time.Sleep(25 * time.Second)
+		f.b.do(alice, "cancel %s_2", array)
+		f.a.await(alice, array, "COMPLETED")
+		f.mendLinks()
+		f.eventually("the record to win", func() bool { return f.a.phase(alice, array) == "FAILED" })
+		assert.Contains(t, f.a.do(alice, "sessions %s", array), "1 failed")
+
+		f.a.await(alice, f.a.do(alice, "rerun --detach --failed %s", array), "COMPLETED")
+		assert.Len(t, f.starts("scan"), 3)
+	})
+}

@@ -135,6 +135,10 @@ func (svc *Service) supersede(tx *engine.Tx, s *store.Session, live bool) {
 // close ends a session that the record has closed, and keeps it for those who ask later.
 func (in *inbox) close(ctx context.Context, k *site.Kept) error {
 	phase := ivoa.SessionPhase(k.Closed)
+	cancelled, err := in.cancelledRuns(ctx, k)
+	if err != nil {
+		return err
+	}
 	return in.ownCopy(ctx, k.Described.ID, func(tx *engine.Tx, s *store.Session, live bool) {
 		if k.Note == accounting.SurplusRun {
 			in.dropSurplus(tx, k, s, live)
@@ -152,6 +156,10 @@ func (in *inbox) close(ctx context.Context, k *site.Kept) error {
 		}
 		closed := func(s *store.Session) {
 			s.Custody.Gone, s.Custody.Epoch, s.ExitCode = false, k.Epoch, nil
+			if s.Array != nil && s.Phase == ivoa.SessionCompleted { // it has counted them as completed
+				s.Array = new(*s.Array)
+				s.Array.Completed, s.Array.Failed = s.Array.Completed-cancelled, cancelled
+			}
 			forgetSuperseded(s)
 			store.Tell(s, tx.Now(), ivoa.LevelInfo, "{reason}", "reason", k.Note)
 			store.Overrule(s, phase, tx.Now())
@@ -162,8 +170,24 @@ func (in *inbox) close(ctx context.Context, k *site.Kept) error {
 		} else {
 			s = tx.Rewrite(s, closed)
 		}
-		in.End(tx, s)
+		if in.End(tx, s); cancelled > 0 {
+			in.UpdateOutcome(tx, s)
+		}
 	})
+}
+
+// cancelledRuns counts the runs that the record has as cancelled.
+func (in *inbox) cancelledRuns(ctx context.Context, k *site.Kept) (count int, err error) {
+	err = in.Record.View(ctx, func(view accounting.View) error {
+		runs, err := ledger.Runs(view, k.Session)
+		for _, run := range runs {
+			if run.Phase == string(ivoa.SessionCancelled) {
+				count++
+			}
+		}
+		return err
+	})
+	return count, err
 }
 
 // forgetSuperseded removes an earlier end from a copy that the record has closed.
