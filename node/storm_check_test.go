@@ -240,14 +240,30 @@ func asJSON(t require.TestingT, record any) string {
 	return string(text)
 }
 
+// waitingForSilentExecutors returns the sessions without a slot, if an executor has fallen silent. After a
+// restart all executors are expected back, so these may get one.
+func (s *storm) waitingForSilentExecutors() map[identity.UUID]bool {
+	defer s.hold()()
+	silent, waiting := false, map[identity.UUID]bool{}
+	for _, e := range s.booking.Executors(s.tx) {
+		silent = silent || s.site.Now().Sub(e.Seen) >= booking.AliveFor
+	}
+	for id, x := range s.tx.Sessions() {
+		_, booked := s.booking.Pools(s.tx)[x.Plan.Pool].Timeline.Booking(store.EntryID(id))
+		waiting[id] = silent && x.In(store.Waiting) && !booked
+	}
+	return waiting
+}
+
 // promises is what a crash must leave as it is: offers, bookings, attempts.
-func (s *storm) promises() []string {
+func (s *storm) promises(mayStart map[identity.UUID]bool) []string {
 	defer s.hold()()
 	var list []string
 	for _, x := range s.tx.Sessions() {
 		p := s.booking.Pools(s.tx)[x.Plan.Pool]
 		line := fmt.Sprintf("%s %s fence %d", x.ID, x.Phase, x.Fence)
 		switch b, found := p.Timeline.Booking(store.EntryID(x.ID)); {
+		case mayStart[x.ID]:
 		case x.Phase == ivoa.SessionOffered:
 			slot, held := p.Timeline.Held(store.EntryID(x.ID))
 			slot.Start = max(slot.Start, s.site.Now()) // the past isn't held again

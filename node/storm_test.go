@@ -382,10 +382,11 @@ func (s *storm) registerExternal(r despatch.Registration) {
 // crashSometime loses what is in memory; what comes back is what was there.
 func (s *storm) crashSometime() {
 	synctest.Wait()
-	before := s.promises()
+	mayStart := s.waitingForSilentExecutors()
+	before := s.promises(mayStart)
 	s.crash()
 	synctest.Wait()
-	after := s.promises()
+	after := s.promises(mayStart)
 	// The node's own registration is of the process; it comes back with it.
 	require.Equal(s.t, before, after, "what a crash left")
 }

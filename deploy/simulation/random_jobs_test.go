@@ -174,7 +174,11 @@ func (u *astronomer) rerun() {
 	}
 	j := &job{spec: old.spec, original: old, shared: old.shared, sharedAt: old.sharedAt}
 	j.failedOnly = old.isArray() && old.seen == "FAILED" && u.chance(0.7)
-	line := "rerun --detach " + u.refer(old)
+	line := "rerun --detach " + old.id
+	// If a site fails just now, a name means an older job, with a warning. The model couldn't follow that.
+	if !slices.ContainsFunc(u.jobs, func(other *job) bool { return other != old && other.name == old.name }) {
+		line = "rerun --detach " + u.refer(old)
+	}
 	if j.failedOnly {
 		line += " --failed"
 	}
