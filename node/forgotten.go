@@ -30,6 +30,7 @@ import (
 func (b *Broker) endRecorded(ctx context.Context) (err error) {
 	b.site.Engine.Decide(func(tx *engine.Tx) {
 		ended, outcomes := map[identity.UUID]ivoa.SessionPhase{}, map[identity.UUID]*site.Ended{}
+		var unsettled []accounting.Command
 		err = b.site.Record.View(ctx, func(view accounting.View) error {
 			suspects, err := mayHaveEnded(tx, view)
 			if err != nil {
@@ -52,12 +53,20 @@ func (b *Broker) endRecorded(ctx context.Context) (err error) {
 				if phase != "" {
 					ended[s.ID] = phase
 				}
+				if outcome != nil {
+					commands, err := settleStopping(view, s, accounting.Instant(tx.Now()))
+					if err != nil {
+						return err
+					}
+					unsettled = append(unsettled, commands...)
+				}
 			}
 			return nil
 		})
 		if err != nil || len(ended) == 0 {
 			return
 		}
+		tx.Record(unsettled...)
 		for _, id := range slices.SortedFunc(maps.Keys(ended), store.CompareUUIDs) {
 			if s := tx.Session(id); s.In(store.Active) { // an array and its runs end each other
 				b.endAs(tx, s, ended[id], outcomes[id])
@@ -66,6 +75,28 @@ func (b *Broker) endRecorded(ctx context.Context) (err error) {
 		b.site.Log.Warn("sessions had ended that this node has forgotten the end of: its store was restored from a backup", "sessions", len(ended))
 	})
 	return err
+}
+
+// restored is why a node's attempts are lost, for the history.
+const restored = "its node was restored from a backup of before, or has lost its store"
+
+// settleStopping returns the commands that close what an ended session has left open on record. A cancel is recorded at
+// once, but its attempt and its holds end only when the executor has stopped, and the store may be lost in between.
+func settleStopping(view accounting.View, s *store.Session, now accounting.Instant) (commands []accounting.Command, err error) {
+	for _, id := range store.HoldsOf(s) {
+		hold, _, err := settledHold(view, id)
+		if err != nil {
+			return nil, err
+		}
+		if hold.State == accounting.Pending {
+			commands = append(commands, accounting.VoidHold{Hold: id, Time: now})
+		}
+	}
+	last, _, err := ledger.Histories(view, accounting.HistoryFilter{Caller: accounting.Everyone(), Session: accounting.SessionID(s.ID.String())}, "", 1)
+	if len(last) > 0 && string(last[0].HistoryRef) == s.Attempt.Ref.String() && !last[0].Phase.Terminal() && last[0].Phase != accounting.Stalled {
+		commands = append(commands, stallAttempt(last[0].HistoryRef, restored, now)...) // runComparison finds any later attempt
+	}
+	return commands, err
 }
 
 // readOutcome returns a session's outcome, or nil. That of an array lists the runs that haven't ended, since a
@@ -105,8 +136,8 @@ func (b *Broker) dropAccepted(tx *engine.Tx, sessions []*store.Session) []*store
 	return sessions
 }
 
-// mayHaveEnded returns the live sessions, without reading those that are paged out and whose
-// holds are pending.
+// mayHaveEnded returns the live sessions, without reading those that are paged out and have
+// a pending hold and no outcome.
 func mayHaveEnded(tx *engine.Tx, view accounting.View) (list []*store.Session, err error) {
 	for _, s := range tx.Resident() {
 		list = append(list, s)
@@ -116,7 +147,11 @@ func mayHaveEnded(tx *engine.Tx, view accounting.View) (list []*store.Session, e
 		if err != nil {
 			return nil, err
 		}
-		if !settled {
+		outcome, err := ledger.FindOutcome(view, id)
+		if err != nil {
+			return nil, err
+		}
+		if !settled && outcome == nil {
 			continue
 		}
 		if s := tx.Session(id); s != nil {
@@ -213,7 +248,7 @@ const compareAgain = 10 * time.Second
 // open there and forgotten here.
 func (b *Broker) runComparison(ctx context.Context, since scheduling.Instant) {
 	if !b.close(ctx, leftovers{
-		node: b.site.Name, since: since, why: "its node was restored from a backup of before, or has lost its store",
+		node: b.site.Name, since: since, why: restored,
 		ownAttempt: func(tx *store.Tx, ref identity.UUID) (bool, error) {
 			_, known, err := tx.Attempt(ref)
 			return known, err

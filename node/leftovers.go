@@ -140,10 +140,14 @@ func (l leftovers) stall(tx *store.Tx, e accounting.HistoryEntry, now accounting
 	if own, err := l.ownAttempt(tx, ref); own || err != nil {
 		return nil, err
 	}
+	return stallAttempt(e.HistoryRef, l.why, now), nil
+}
+
+func stallAttempt(ref accounting.Ref, why string, now accounting.Instant) []accounting.Command {
 	return []accounting.Command{
-		accounting.StallAttempt{Ref: e.HistoryRef, Time: now},
-		accounting.AddNote{Ref: e.HistoryRef, Key: "leftover", Time: now, Text: "is lost: " + l.why},
-	}, nil
+		accounting.StallAttempt{Ref: ref, Time: now},
+		accounting.AddNote{Ref: ref, Key: "leftover", Time: now, Text: "is lost: " + why},
+	}
 }
 
 // void is how a hold is given back.

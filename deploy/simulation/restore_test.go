@@ -204,3 +204,22 @@ func TestAnOutcomeExpiresWithItsJob(t *testing.T) {
 		assert.Empty(t, f.b.phase(alice, id))
 	}, func(c *config.Config) { c.Retention.Sessions = time.Minute })
 }
+
+// The record has the cancel, but not the end of the attempt, which settles the hold.
+func TestARestoreReleasesTheHoldOfAJobThatWasStillStopping(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		job := f.b.submit(alice, "--site b -- sim fit 10m linger")
+		f.b.await(alice, job, "RUNNING")
+		backup := f.b.backup()
+		f.b.do(alice, "cancel %s", job)
+		time.Sleep(lingerTime / 2)
+		f.b.loseDisk()
+		f.b.restore(backup)
+		f.b.start()
+		f.b.await(alice, job, "CANCELLED")
+		time.Sleep(recoveryTime)
+
+		assert.Contains(t, f.a.do(alice, "history %s", job), "STALLED")
+		(&scenario{federation: f}).checkRecord()
+	})
+}
