@@ -6,9 +6,11 @@ import "strings"
 func Summary(executable Executable) string {
 	switch e := executable.(type) {
 	case *Process:
-		return strings.Join(e.Command, " ")
+		_, command := CutLauncher(e.Command)
+		return strings.Join(command, " ")
 	case *DockerContainer:
-		return strings.TrimSpace(e.Entrypoint + " " + strings.Join(e.Command, " "))
+		_, command := CutLauncher(e.Command)
+		return strings.TrimSpace(e.Entrypoint + " " + strings.Join(command, " "))
 	case *Task:
 		var commands []string
 		for _, step := range e.Steps {

@@ -13,8 +13,11 @@ export const jobPhases = [...activePhases, "COMPLETED", "FAILED", "CANCELLED"];
 export const skew = 60000;
 export const instant = (milliseconds) => new Date(milliseconds).toISOString();
 
+// own is a command without the launcher of a Slurm script.
+const own = (command) => (command?.[1] === "-c" && command[3] === "sbatch" ? command.slice(4) : command);
+
 // program is what a job runs: its command as it was typed, or else its image.
-export const program = (session) => typed(session.executable?.command) ||
+export const program = (session) => typed(own(session.executable?.command)) ||
   session.executable?.image?.locations?.[0] ||
   (session.executable?.kind?.includes("jupyter") ? "Jupyter" : session.executable?.url ?? "");
 export const siteOf = (session) => (session.meta.messages ?? []).map((m) => m.values?.site).find(Boolean) ?? "";

@@ -27,6 +27,7 @@ func TestPromise14ASlurmScriptFindsItsVariables(t *testing.T) {
 
 func TestASlurmScriptRunsInAContainer(t *testing.T) {
 	typedAt(t, []*site{docker}, []line{
+		{typed: `echo "cat '$PWD/a'" >>job.sh; starling exec --image "$IMAGE" --workdir . job.sh`, files: job("#SBATCH -t5", "a", "a\n"), out: exactly("a\n")},
 		{typed: `starling run --image "$IMAGE" --download got job.sh && cat got/work/out`,
 			files: job("#SBATCH -c2 -o out\nsrun echo $SLURM_CPUS_PER_TASK $SLURM_SUBMIT_DIR"), out: with("2 /work\n", "\n2 /work\n")},
 	})
@@ -101,9 +102,23 @@ func TestPromise14FilesInArgumentsAreSentOrNamed(t *testing.T) {
 
 func TestPromise14APipeThatIsNotSentIsNamed(t *testing.T) {
 	typedAt(t, []*site{bare}, []line{
-		{typed: `seq 3 | starling run -- cat`, out: exactly(""), err: with("standard input is a pipe", "starling exec")},
+		{typed: `seq 3 | starling run -- cat`, out: exactly(""), err: with("standard input is a pipe", "--stdin")},
+		{typed: `seq 10 | starling run --stdin -- awk '{s += $1} END {print s}'`, out: exactly("55\n"), err: without("is a pipe")},
 		{typed: `seq 3 | starling run -- cat -`, out: exactly("1\n2\n3\n"), err: without("is a pipe")},
 		{typed: `seq 2 | while read n; do starling run -- echo $n; done`, out: exactly("1\n2\n")},
 		{typed: `seq 1 | { cat >/dev/null; starling run -- true; }`, err: without("is a pipe")},
+	})
+}
+
+func TestPromise14AbsolutePathsWorkOrAreNamed(t *testing.T) {
+	const fill = `sed -i "s|HERE|$PWD|g" job.sh config; `
+	writes := job("#SBATCH -o 'HERE/logs/out'\ncat 'HERE/a'; echo b >'HERE/b'; cat b", "a", "a\n", "config", "")
+	typedAt(t, processes, []line{
+		{typed: fill + `starling run --workdir . --download got job.sh >&2 && test ! -e b && cat got/work/logs/out`, files: writes, out: exactly("a\nb\n")},
+		{typed: fill + `starling exec --workdir . job.sh`, files: job("#SBATCH -t5\n. ./config; touch $vis; ls b", "config", "vis='HERE/b'"), out: exactly("b\n"), err: exactly("")},
+		{typed: fill + `starling exec --workdir . --data config:/work/in job.sh`, files: job("#SBATCH -t5\ntouch 'HERE/in/config'", "config", "x"), status: 1, err: with("Read-only")},
+		{typed: fill + `starling run --print-request job.sh`, files: writes, err: with("a path on this machine: --workdir .")},
+		{typed: fill + `starling run --print-request --workdir . job.sh`, files: job("HERE/step", "config", ""), err: with("write relative paths")},
+		{typed: fill + `starling run --print-request --workdir . job.sh`, files: job("# HERE\nls HERE-old /mntHERE", "config", ""), err: without("a path on")},
 	})
 }

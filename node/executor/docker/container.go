@@ -116,7 +116,7 @@ func (j *job) volumes() []mount.Mount {
 			BindOptions: &mount.BindOptions{Propagation: mount.PropagationRPrivate},
 		})
 	}
-	return all
+	return work.WithAlias(j.Attempt, all, func(m *mount.Mount) *string { return &m.Target })
 }
 
 // scratch are the volumes that the image itself declares. The engine would put

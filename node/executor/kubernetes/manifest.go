@@ -161,6 +161,7 @@ func (s *System) mount(spec *kube.PodSpec, c *kube.Container, order *batch.Job, 
 	if err := s.mountInPlace(spec, c, order.State.Placed); err != nil {
 		return err
 	}
+	c.Mounts = work.WithAlias(order.Attempt, c.Mounts, func(m *kube.Mount) *string { return &m.Path })
 	if checkpoint := order.CheckpointDir(); checkpoint != "" {
 		part, err := s.part(checkpoint)
 		if err != nil {

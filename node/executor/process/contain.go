@@ -76,6 +76,7 @@ func (e *errand) contain(a *work.Attempt, o Options, d *doors) (*shim.Exit, erro
 	if checkpoint := a.CheckpointDir(); checkpoint != "" {
 		c.Binds = append(c.Binds, rootless.Bind{From: checkpoint, To: work.CheckpointPath})
 	}
+	c.Binds = work.WithAlias(a, c.Binds, func(b *rootless.Bind) *string { return &b.To })
 	c.Environment = devices()
 	for _, variable := range a.Environment("/", nil, e.Executable.Environment) {
 		name, _, _ := strings.Cut(variable, "=")

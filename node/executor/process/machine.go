@@ -131,7 +131,7 @@ func (o Options) limits(a *work.Attempt) *shim.Job {
 // tmp is where a program with a view of its own finds a directory for temporary files: its own,
 // unless a volume hides that.
 func tmp(a *work.Attempt) string {
-	if a.InVolume(a.Dir.Tmp()) {
+	if _, alias := a.Alias(); a.InVolume(a.Dir.Tmp()) || alias != "" && strings.HasPrefix(a.Dir.Tmp(), alias+"/") {
 		return "/tmp"
 	}
 	return a.Dir.Tmp()

@@ -199,21 +199,17 @@ func visible(path string) bool {
 // arguments; all others are not, since everybody on the machine can read those. A directory
 // that isn't "" is made, where there is none.
 func (s *sandbox) wrap(a *work.Attempt, memory uint64, devices []string, made, cwd string, env, argv []string) (command, outer []string) {
-	dir, mounts := a.Dir, a.Mounts
-	args := s.with(memory, roomFor(mounts))
+	args := s.with(memory, roomFor(a.Mounts))
 	for _, device := range devices {
 		args = append(args, "--dev-bind-try", device, device)
 	}
-	args = append(args, "--bind", dir.Tmp(), "/tmp", "--bind", dir.Work(), home)
-	for _, m := range mounts {
-		from, option := filepath.Join(dir.Work(), m.Path), "--bind"
-		if !m.Writable {
+	args = append(args, "--bind", a.Dir.Tmp(), "/tmp")
+	for _, b := range viewOf(a, cwd).Binds {
+		option := "--bind"
+		if b.ReadOnly {
 			option = "--ro-bind"
 		}
-		args = append(args, option, from, filepath.Join(home, m.Path), option, from, "/"+m.Path)
-	}
-	if checkpoint := a.CheckpointDir(); checkpoint != "" {
-		args = append(args, "--bind", checkpoint, work.CheckpointPath)
+		args = append(args, option, b.From, b.To)
 	}
 	if made != "" {
 		args = append(args, "--dir", made)

@@ -31,7 +31,7 @@ func canView(shimCommand []string) error {
 	return nil
 }
 
-// viewOf shows a program its directories where a sandbox has them.
+// viewOf lists the directories of a program, with or without a sandbox.
 func viewOf(a *work.Attempt, cwd string) view.View {
 	dir, mounts := a.Dir, a.Mounts
 	v := view.View{Cwd: cwd, Binds: []view.Bind{{From: dir.Work(), To: home}}}
@@ -44,5 +44,6 @@ func viewOf(a *work.Attempt, cwd string) view.View {
 	if checkpoint := a.CheckpointDir(); checkpoint != "" {
 		v.Binds = append(v.Binds, view.Bind{From: checkpoint, To: work.CheckpointPath})
 	}
+	v.Binds = work.WithAlias(a, v.Binds, func(b *view.Bind) *string { return &b.To })
 	return v
 }

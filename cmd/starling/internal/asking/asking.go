@@ -47,6 +47,7 @@ type Request struct {
 	sites []string
 	// Input says when the program gets this one's standard input.
 	Input sending.Input
+	stdin bool // --stdin
 	Wish  request.Wish
 	// Warnings, if not nil, gets the messages about what the program may miss, in the place of the
 	// app's standard error.
@@ -88,6 +89,7 @@ func (q *Request) Flags(cmd *cobra.Command) {
 	f.StringVar(&q.Wish.Workdir, "workdir", "", "a local directory to upload, in which the command or the workflow starts: .")
 	f.StringArrayVar(&q.Wish.Outputs, "output", nil, "a directory for results, which are kept: /output, or results; PATH=URL also sends it, or a file, to a URL or to a place such as home:results/")
 	f.StringArrayVarP(&q.Wish.Env, "env", "e", nil, "an environment variable, NAME=VALUE")
+	f.BoolVar(&q.stdin, "stdin", false, "send the standard input to the program, also if it is a pipe")
 	f.Float64Var(&q.Wish.MaxCost, "max-cost", 0, "maximum cost")
 	q.notifyFlags(cmd)
 	_ = cmd.MarkFlagFilename("file", "yaml", "yml", "json", "xml", "cwl", "smk")
@@ -169,8 +171,11 @@ func (q *Request) document(a *cli.App, cmd *cobra.Command, command []string) (cl
 		}
 		sender := newSender(a)
 		q.Wish.Send, q.Wish.Stdin = sender.Send, q.Input.Of(a.In, command)
+		if q.stdin {
+			q.Wish.Stdin = a.In
+		}
 		if q.Wish.Stdin == nil && !q.Wish.Notebook && isUnreadPipe(a.In) {
-			q.warn(a, "the standard input is a pipe, and is not sent: `starling exec` passes it to the program; < /dev/null silences this message")
+			q.warn(a, "the standard input is a pipe, and is not sent: --stdin sends it to the program; < /dev/null silences this message")
 		}
 		q.Wish.FindJob = func(typed string) (string, error) { return findJob(a, cmd.Context(), typed) }
 		built, err := q.Wish.Build(cmd.Context())
@@ -198,7 +203,7 @@ func (q *Request) document(a *cli.App, cmd *cobra.Command, command []string) (cl
 			return client.Request{}, cli.Usage("--%s: %s is no workflow", name, q.file)
 		}
 	}
-	for _, name := range []string{"name", "image", "cores", "memory", "machines", "mpi", "dask", "ranks", "gpus", "gpu-model", "attribute", "storage", "for", "start", "data", "workdir", "output", "env", "max-cost", "notify", "notify-on", "array", "each", "after", "after-any", "notebook", "idle"} {
+	for _, name := range []string{"name", "image", "cores", "memory", "machines", "mpi", "dask", "ranks", "gpus", "gpu-model", "attribute", "storage", "for", "start", "data", "workdir", "output", "env", "max-cost", "notify", "notify-on", "array", "each", "after", "after-any", "notebook", "idle", "stdin"} {
 		if cmd.Flags().Changed(name) {
 			return client.Request{}, cli.Usage("--%s builds a request; it changes nothing in that of -f %s", name, q.file)
 		}

@@ -84,6 +84,7 @@ func (w Wish) Build(ctx context.Context) (client.Request, error) {
 	b := &builder{names: map[string]bool{w.Name: true}, directories: map[string]string{}, tell: w.Tell, warn: w.Warn, script: placeScript(w)}
 	var targets []target
 	w.Outputs, targets = splitOutputs(w.Outputs)
+	b.alias(&w)
 	b.run(w)
 	b.compute(w)
 	b.start(w)
@@ -129,6 +130,7 @@ type builder struct {
 	tell        func(string)
 	warn        func(string)
 	script      scriptPlace
+	aliased     bool // the job has Workdir under its local path, too
 	// readings are data by where they are to be found, deliveries those that are here.
 	readings   []reading
 	deliveries []delivery

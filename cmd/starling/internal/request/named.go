@@ -154,7 +154,7 @@ func (b *builder) foreign(w Wish) {
 			if w.Workdir != "" && !m.written && !filepath.IsLocal(m.name) {
 				b.hint("%s isn't uploaded, since it lies outside of --workdir: --data %[1]s puts it into /input", m.name)
 			}
-		case err != nil || name == ".":
+		case err != nil || name == "." || b.aliased && filepath.IsLocal(name):
 		case !filepath.IsLocal(name):
 			if !IsInstalled(m.name) && filepath.Dir(m.name) != "/" && !m.written { // only a note: the site may have it too
 				b.told(m.name)("this isn't uploaded; unless the site has it too, --data " + m.name + " puts it into /input")

@@ -287,6 +287,7 @@ func (j *job) container() {
 
 // directory honours --chdir for a directory that is sent.
 func (j *job) directory() {
+	j.launcher.workdir = j.wish.Workdir != ""
 	d, has := j.directives["chdir"]
 	if !has {
 		return
@@ -308,23 +309,41 @@ func (j *job) directory() {
 // streams honours --input, --output and --error for files in the working directory.
 func (j *job) streams() {
 	if d, has := j.directives["input"]; has && d.Value != os.DevNull {
-		if !filepath.IsLocal(d.Value) {
+		name, inside := j.sentFile(d.Value)
+		if !inside {
 			j.refuse(d, "the file lies outside the working directory; name it by a relative path")
 		}
-		j.launcher.input = d.Value
-		j.wish.Reads = append(j.wish.Reads, d.Value)
+		j.launcher.input = name
+		j.wish.Reads = append(j.wish.Reads, name)
 	}
-	file := func(name string) string {
-		d, has := j.directives[name]
-		if has && !filepath.IsLocal(d.Value) { // the text is still in the session's log
+	file := func(option string) string {
+		d, has := j.directives[option]
+		name, inside := j.sentFile(d.Value)
+		if has && !inside { // the text is still in the session's log
 			j.Ignored = append(j.Ignored, d)
 			return ""
 		}
-		return d.Value
+		return name
 	}
 	j.launcher.output, j.launcher.errors = file("output"), file("error")
 	if _, separate := j.directives["error"]; !separate {
 		j.launcher.errors = j.launcher.output
 	}
 	j.launcher.append = strings.HasPrefix(strings.ToLower(j.directives["open-mode"].Value), "a")
+}
+
+// sentFile returns the name by which the script finds a file, and whether that lies in the directory that is sent.
+// The file needn't exist.
+func (j *job) sentFile(path string) (name string, inside bool) {
+	if !filepath.IsAbs(path) {
+		return path, path != "" && filepath.IsLocal(filepath.Join(j.wish.Chdir, path))
+	}
+	logical, _ := filepath.Abs(j.wish.Workdir)
+	physical, _ := filepath.EvalSymlinks(logical)
+	for _, top := range []string{logical, physical} {
+		if name, err := filepath.Rel(filepath.Join(top, j.wish.Chdir), path); err == nil && top != "/" && filepath.IsLocal(filepath.Join(j.wish.Chdir, name)) {
+			return name, true
+		}
+	}
+	return "", false
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"starling/api/ivoa"
 	"starling/federation/text"
 )
 
@@ -21,6 +22,7 @@ type launcher struct {
 	id       int64
 	array    bool
 	gpus     bool
+	workdir  bool // a directory is sent
 	machines bool // the session may have several
 	// shareCores and bookedMemory say that flags replace the script's directives, so that
 	// the variables follow what was booked.
@@ -56,6 +58,9 @@ func (l launcher) command() []string {
 	}
 	if l.gpus {
 		line(`export SLURM_GPUS_ON_NODE="$STARLING_GPUS"`)
+	}
+	if l.workdir {
+		line(`[ -d "${%s:-.}" ] || { echo "this site can't provide $%[1]s: write relative paths, or choose another site" >&2; exit 1; }`, ivoa.AliasVariable)
 	}
 	if l.directory != "" {
 		line(`cd %s || exit`, quote("./"+l.directory))
