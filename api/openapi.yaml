@@ -2984,7 +2984,7 @@ components:
         - type: object
           properties:
             path: {type: string}
-            mode: {type: string, enum: [READONLY, READWRITE, WRITE], description: "WRITE, an extension of the schema, is for data: what the session writes there is sent to where the data resource says."}
+            mode: {type: string, enum: [READONLY, READWRITE, WRITE, COPY], description: "WRITE, an extension of the schema, is for data: what the session writes there is sent to where the data resource says. COPY, another, gives the session a writable copy of its inputs; those that it changes are results."}
             resource: {type: string, description: "The name or UUID of a data or storage resource; a UUID in answers."}
     Storage:
       description: |

@@ -134,7 +134,7 @@ type Stage struct {
 	Listing string `json:"listing,omitempty"`
 	// Replicas are tried in order if Location fails.
 	Replicas []Replica `json:"replicas,omitempty"`
-	// InPlace says that the file is to be mounted instead of fetched.
+	// InPlace says that the file is to be mounted instead of fetched; in a volume with Copy, that it may be cloned.
 	InPlace *InPlace `json:"inPlace,omitempty"`
 }
 
@@ -174,6 +174,9 @@ type Volume struct {
 	Storage string `json:"storage,omitempty"`
 	// Live is the directory that is mounted itself; nil where that is data, or storage.
 	Live *Live `json:"live,omitempty"`
+	// Copy says that a READWRITE volume holds copies of inputs. Each file or directory at its top is a result, whole,
+	// if the program has changed any of it. Only executors with KindChanges get such volumes.
+	Copy bool `json:"copy,omitzero"`
 }
 
 // Reasons counts why nothing was despatched, by reason.

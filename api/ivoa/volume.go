@@ -18,9 +18,12 @@ const (
 	// WriteOnly is our own, for data: what the session writes there is sent to where the data
 	// resource says, once its programs have ended well.
 	WriteOnly VolumeMode = "WRITE"
+	// Copy is our own, for inputs: the session gets a copy that it may change. Each file or directory at the top of
+	// the volume that it changes is a result, whole.
+	Copy VolumeMode = "COPY"
 )
 
-// Writable reports whether a session may write there.
+// Writable reports whether a session writes to the resource itself.
 func (m VolumeMode) Writable() bool { return m == ReadWrite || m == WriteOnly }
 
 // SimpleVolumeMount mounts a resource at a path.

@@ -50,7 +50,7 @@ func (m *machine) close() {
 func (m *machine) registration(addr netip.Addr) despatch.Registration {
 	return despatch.Registration{
 		Name: m.name, Capacity: despatch.Capacity(m.site.config.Capacity), Checkpoints: true, Images: []string{"sim"},
-		Kinds:   []string{ivoa.KindProcess, ivoa.KindTask, ivoa.KindSimpleData, despatch.KindChecksums, despatch.KindListing, despatch.KindGangProcess},
+		Kinds:   []string{ivoa.KindProcess, ivoa.KindTask, ivoa.KindSimpleData, despatch.KindChecksums, despatch.KindListing, despatch.KindChanges, despatch.KindGangProcess},
 		Schemes: []string{despatch.SchemeSent},
 		Fabric:  &despatch.Fabric{Network: m.site.name, Address: addr.String()},
 	}

@@ -80,7 +80,7 @@ func (u *astronomer) asArray(s *submission) {
 func (u *astronomer) withUpload(s *submission) {
 	content := pick(u.dice, s.tag, "common")
 	s.uploads = map[string]string{"table": content}
-	s.flag("--data %s", u.sc.file(s.tag+"/table", content))
+	s.flag("--data %s%s", u.sc.file(s.tag+"/table", content), pick(u.dice, "", "", ":rw"))
 }
 
 func (u *astronomer) afterAnother(s *submission) {

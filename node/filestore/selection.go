@@ -1,9 +1,11 @@
 package filestore
 
 import (
+	"cmp"
 	"errors"
 	"io"
 	"slices"
+	"strings"
 	"time"
 
 	"starling/api/ivoa"
@@ -92,7 +94,17 @@ func listRun(l *listing, results Results, run run, part string, sources map[stri
 			return err
 		}
 	}
-	found := part == ""
+	start, err := results.StartDir()
+	if err != nil {
+		return err
+	}
+	typed, found := part, part == ""
+	if part = truePath(results, start, typed); found && (start == "" || has(results, start)) && !has(results, startLink) {
+		link := tree.Entry{Path: tree.Join(run.Index, startLink), Kind: tree.Link, Mode: 0o777, Target: cmp.Or(start, "."), Modified: time.UnixMilli(run.ID.Milliseconds())}
+		if err := l.add(link, 0); err != nil {
+			return err
+		}
+	}
 	for e, err := range results.Entries(part) {
 		if err != nil {
 			return err
@@ -109,7 +121,7 @@ func listRun(l *listing, results Results, run run, part string, sources map[stri
 				e, listed = target, tree.Entry{Path: e.Path, Kind: tree.File, Mode: target.Mode, Modified: target.Modified, Size: target.Size}
 			}
 		}
-		if listed.Path, listed.Partial = tree.Join(run.Index, listed.Path), false; e.Kind == tree.File {
+		if listed.Path, listed.Partial = tree.Join(run.Index, typed+listed.Path[len(part):]), false; e.Kind == tree.File {
 			sources[listed.Path] = origin{run.ID, e}
 		}
 		if err := l.add(listed, 0); err != nil {
@@ -120,4 +132,27 @@ func listRun(l *listing, results Results, run run, part string, sources map[stri
 		return problem.New(problem.CodeNotFound, "%s has no result %s; `starling files` lists its results", called, quoted(part))
 	}
 	return nil
+}
+
+// startLink leads to where a job started, which is work/ only if it had uploads. It is hidden, since scripts read
+// results by * and **, and would meet each file again.
+const startLink = ".work"
+
+// truePath returns where a part of the results lies, whether its user has written work/ before it or not.
+func truePath(results Results, start, typed string) string {
+	other := tree.Join(start, typed)
+	if first, rest, _ := strings.Cut(typed, "/"); rest != "" && (first == startLink || first == "work" && start == "") {
+		other = tree.Join(start, rest)
+	}
+	if typed == "" || has(results, typed) || !has(results, other) {
+		return typed
+	}
+	return other
+}
+
+func has(results Results, path string) bool {
+	for e, err := range results.Entries(path) {
+		return err == nil && tree.Within(e.Path, path)
+	}
+	return false
 }

@@ -19,6 +19,8 @@ type Results interface {
 	// Entries yields the entries from a path on, in the order of tree.Compare.
 	Entries(from string) iter.Seq2[tree.Entry, error]
 	Open(tree.Entry) (io.ReadSeekCloser, error)
+	// StartDir is the directory of the tree in which the program started; "" is the top.
+	StartDir() (string, error)
 	io.Closer
 }
 

@@ -61,6 +61,8 @@ func NewRequest(r *ivoa.ExecutionRequest, demand scheduling.Demand) (*Request, e
 		switch {
 		case !simple || volume.Mode == ivoa.WriteOnly:
 			return nil, errors.New("the IVOA API can't send results anywhere")
+		case volume.Mode == ivoa.Copy:
+			return nil, errors.New("the IVOA API has no writable copies of inputs")
 		case volume.Mode.Writable():
 			reduced.Unreturned = append(reduced.Unreturned, volume.Path)
 		}

@@ -13,7 +13,7 @@ import (
 
 // registerStaging adds to a backend's registration how it stages data.
 func registerStaging(r *despatch.Registration, backend string, c config.Config, log *slog.Logger) {
-	r.Kinds = append(r.Kinds, despatch.KindListing)
+	r.Kinds = append(r.Kinds, despatch.KindListing, despatch.KindChanges)
 	if r.Simulated {
 		return
 	}

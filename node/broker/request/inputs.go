@@ -15,6 +15,7 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/catalogue"
 	"starling/federation/identity"
+	"starling/node/broker/documents"
 	"starling/node/store"
 	"starling/scheduling/bandwidth"
 )
@@ -35,12 +36,19 @@ type Inputs struct {
 	request     *ivoa.ExecutionRequest
 	directories Directories
 	stages      map[string]*despatch.Stage // by action
+	copies      map[string]bool            // the UUIDs of the data that are writable copies
 }
 
 // InputsOf returns the inputs of a session's present attempt.
 func InputsOf(s *store.Session, request *ivoa.ExecutionRequest, directories Directories) *Inputs {
-	in := &Inputs{s, request, directories, map[string]*despatch.Stage{}}
+	in := &Inputs{s, request, directories, map[string]*despatch.Stage{}, map[string]bool{}}
 	_, mounts := volumesOf(s, request)
+	for i, c := range documents.Walk(&request.Components) {
+		if d, is := c.(ivoa.DataResource); is {
+			v := cmp.Or(mounts[documents.PlaceRef(i)], mounts[d.Place().Storage])
+			in.copies[s.Components[i].String()] = v != nil && v.Mode == ivoa.Copy
+		}
+	}
 	for _, action := range stagingOf(s, request, mounts) {
 		in.stages[action.ID] = action.Stage
 	}
@@ -120,6 +128,9 @@ func (in *Inputs) single(action string, d ivoa.DataResource, s store.Staging) In
 	if len(s.InPlace) > 0 {
 		input.InPlace, input.Source = in.directories.Find(cmp.Or(heldLocation(d), input.Location)), ""
 	}
+	if in.copies[input.Data] {
+		input.InPlace = in.directories.Find(cmp.Or(heldLocation(d), input.Location))
+	}
 	if _, simple := d.(*ivoa.SimpleDataResource); !simple {
 		input.Replicas = replicas(copiesOf(d, in.directories.Elements), input.Location)
 	}
@@ -135,6 +146,9 @@ func (in *Inputs) file(whole despatch.Stage, id string, f catalogue.Listed, s st
 	}
 	if _, mounted := slices.BinarySearch(s.InPlace, f.Group); mounted {
 		input.InPlace, input.Source = in.directories.Find(input.Location), ""
+	}
+	if in.copies[whole.Data] {
+		input.InPlace = in.directories.Find(input.Location)
 	}
 	if whole.Path != "" {
 		input.Path = path.Join(whole.Path, path.Dir(f.Name))

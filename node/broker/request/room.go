@@ -36,6 +36,9 @@ func (r *reader) fitStorage(inPlace map[int][]local) {
 			}
 			continue
 		}
+		if held.changeable { // as much again may be written
+			held.copied *= 2
+		}
 		least := max(w.Least-wholeGiB(held.inPlace), wholeGiB(held.copied))
 		if held.copied == 0 && held.mounted == held.data {
 			least = 0
@@ -62,6 +65,7 @@ type holding struct {
 	data, mounted          int   // how many there are, and of how many nothing is copied
 	inPlace, copied, found int64 // bytes; found are those that catalogues have measured
 	written, uploadsOnly   bool
+	changeable             bool // some are writable copies
 }
 
 func (r *reader) heldBy(w *wanted, inPlace map[int][]local) holding {
@@ -73,6 +77,8 @@ func (r *reader) heldBy(w *wanted, inPlace map[int][]local) holding {
 		h.data++
 		if v := r.volumeOf(i); r.Staging[i].Live || v != nil && v.Mode.Writable() {
 			h.written = true
+		} else if v != nil && v.Mode == ivoa.Copy {
+			h.changeable = true
 		}
 		if _, sent, _ := ivoa.ParseSent(heldLocation(d)); !sent {
 			h.uploadsOnly = false

@@ -125,7 +125,7 @@ func volumesOf(s *store.Session, request *ivoa.ExecutionRequest) (volumes []desp
 				continue // data that share a place: one directory with all their files
 			}
 			taken[at] = true
-			volume := despatch.Volume{Path: v.Path, Mode: modeOf(v), Name: v.Name()}
+			volume := despatch.Volume{Path: v.Path, Mode: modeOf(v), Name: v.Name(), Copy: v.Mode == ivoa.Copy}
 			if id := documents.Resolve(v.Resource, s.Components); slices.ContainsFunc(s.Storage, func(st store.Storage) bool { return st.ID.String() == id }) {
 				volume.Storage = id
 			}
@@ -173,7 +173,7 @@ func stagingOf(s *store.Session, request *ivoa.ExecutionRequest, mounts map[stri
 			mount = mounts[d.Place().Storage]
 		}
 		if mount != nil {
-			stage.Path, stage.Mode = mount.Path, string(mount.Mode)
+			stage.Path, stage.Mode = mount.Path, modeOf(mount)
 		}
 		if len(filesOf(d)) > 0 && n <= len(s.Staging) {
 			*stage = fileStage(*stage, ivoa.FoundFile{Size: d.Place().Found.Bytes()})

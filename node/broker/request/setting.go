@@ -114,3 +114,14 @@ func (all volumes) String() string {
 	}
 	return "there are " + strings.Join(paths, ", ")
 }
+
+// Workdir is the directory in which a request has its program start; "" if it names none.
+func Workdir(req *ivoa.ExecutionRequest) string {
+	switch e := req.Executable.(type) {
+	case *ivoa.DockerContainer:
+		return e.Workdir
+	case *ivoa.Process:
+		return e.Workdir
+	}
+	return ""
+}

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/node/broker/documents"
 )
@@ -27,8 +28,10 @@ func (r *reader) volumes() {
 		if simple.Mode == "" {
 			simple.Mode = ivoa.ReadOnly
 		}
-		if simple.Mode != ivoa.ReadOnly && !simple.Mode.Writable() {
-			r.object(ivoa.MessageInvalidValue, "{path} is {value}: a volume is READONLY or READWRITE, or WRITE if its data are sent out afterwards", "path", path+"/mode", "value", strconv.Quote(string(simple.Mode)))
+		if simple.Mode == ivoa.Copy {
+			r.DataKinds = AddOnce(r.DataKinds, despatch.KindChanges)
+		} else if simple.Mode != ivoa.ReadOnly && !simple.Mode.Writable() {
+			r.object(ivoa.MessageInvalidValue, "{path} is {value}: a volume is READONLY or READWRITE, or WRITE if its data are sent out afterwards, or COPY for writable inputs", "path", path+"/mode", "value", strconv.Quote(string(simple.Mode)))
 		}
 		if simple.Resource == "" {
 			r.object(ivoa.MessageMissingRequiredValue, "{path} is missing: name the data or storage resource to mount", "path", path+"/resource")

@@ -12,6 +12,7 @@ import (
 
 	"starling/api/despatch"
 	"starling/federation/identity"
+	"starling/node/broker/request"
 	"starling/node/data/tree"
 	"starling/node/problem"
 	"starling/node/site"
@@ -137,6 +138,18 @@ func (r *Results) listed(from string) iter.Seq2[tree.Entry, error] {
 			}
 		}
 	}
+}
+
+// StartDir implements filestore.Results.
+func (r *Results) StartDir() (string, error) {
+	if !site.HasRequest(r.session) {
+		return "", nil
+	}
+	asked, err := r.svc.RequestOf(r.session)
+	if err != nil {
+		return "", err
+	}
+	return strings.Trim(request.Workdir(asked), "/"), nil
 }
 
 // Totals counts the entries.

@@ -2,6 +2,7 @@ package tree
 
 import (
 	"cmp"
+	"context"
 	"crypto/rand"
 	"errors"
 	"fmt"
@@ -51,6 +52,21 @@ func (w *Writer) Put(e Entry, content io.Reader) error {
 	return fmt.Errorf("%.200q is not a file, a directory or a link", e.Path)
 }
 
+// Clone is Put for a file whose content is all of another on this machine. It makes a reflink where the file system
+// can, as XFS and Btrfs do, and else a copy.
+func (w *Writer) Clone(ctx context.Context, e Entry, from *os.File) error {
+	if info, err := from.Stat(); err != nil || info.Size() != e.Size {
+		return cmp.Or(err, fmt.Errorf("%.200q %w", e.Path, ErrChanged))
+	}
+	return w.Put(e, wholeFile{cancellable{ctx, from}, from})
+}
+
+// wholeFile is content that may be reflinked instead of read.
+type wholeFile struct {
+	io.Reader
+	file *os.File
+}
+
 func (w *Writer) putDirectory(n *Node, e Entry) error {
 	err := unix.Mkdirat(n.dir, n.Name, 0o700)
 	if err == unix.EEXIST {
@@ -94,6 +110,9 @@ func (w *Writer) putFile(dir int, name string, e Entry, content io.Reader) error
 	}
 	file := os.NewFile(uintptr(fd), name)
 	out := SparseWriter{File: file}
+	if from, is := content.(wholeFile); is && reflink(fd, from.file) {
+		out.Offset = e.Size
+	}
 	for err == nil && out.Offset < e.Size {
 		chunk := w.buffer[:min(int64(len(w.buffer)), e.Size-out.Offset)]
 		if _, err = io.ReadFull(content, chunk); err == nil {

@@ -27,16 +27,18 @@ type Attempt struct {
 	Queued time.Duration
 	Steps  Steps // the runs that have ended
 
-	taken      map[string]bool      // paths of the inputs
-	linked     map[string]bool      // paths to which delivered links lead
-	announced  bool                 // what is printed can be read
-	failure    *despatch.Completion // the first; nil while all is well
-	files      []despatch.File
-	manifest   *despatch.Manifest // nil: there are no results
-	buffer     []byte             // for checksums
-	summed     int64              // bytes that were read for checksums
-	preemption *preemption        // nil: the attempt isn't known to be preempted
-	stopped    bool               // by the node, before it came to saving
+	taken         map[string]bool      // paths of the inputs
+	linked        map[string]bool      // paths to which delivered links lead
+	changedCopies map[string]bool      // the writable inputs that the program has changed
+	announced     bool                 // what is printed can be read
+	failure       *despatch.Completion // the first; nil while all is well
+	files         []despatch.File
+	manifest      *despatch.Manifest // nil: there are no results
+	buffer        []byte             // for checksums
+	cloned        int64              // bytes of inputs that took no transfer
+	summed        int64              // bytes that were read for checksums
+	preemption    *preemption        // nil: the attempt isn't known to be preempted
+	stopped       bool               // by the node, before it came to saving
 }
 
 // Run runs an attempt's program, or finds again one that an earlier life has
@@ -169,6 +171,9 @@ func (a *Attempt) Begin(id string, leftovers ...string) error {
 		if err := a.checkPlaces(); err != nil {
 			return err
 		}
+		if err := a.unlockCopies(); err != nil {
+			return fmt.Errorf("make the inputs writable: %w", err)
+		}
 		if err := a.grantAccess(); err != nil {
 			return fmt.Errorf("set the modes in the volumes: %w", err)
 		}
@@ -187,7 +192,7 @@ func (a *Attempt) Begin(id string, leftovers ...string) error {
 func (a *Attempt) Storage() int64 { return max(a.Despatch.Resources.Storage, a.Unbooked) << 30 }
 
 // room is how many of them are left for data.
-func (a *Attempt) room() int64 { return max(1, a.Storage()-a.State.BytesStaged) }
+func (a *Attempt) room() int64 { return max(1, a.Storage()-a.State.BytesStaged-a.cloned) }
 
 // release removes everything but the outputs. Empty directories stay until the
 // attempt is swept: on ext4, files that were just deleted make it slow to create

@@ -21,19 +21,27 @@ type Placed struct {
 	At string `json:"at"` // relative to the work directory
 }
 
-// place prepares the mount of an input, if its server would let the session's user read it.
-func (in *inputs) place(ctx context.Context, s *despatch.Stage, r transfer.Request, where string) error {
+// findLocal finds an input on the site's file system, if its server would let the session's user read it.
+func (in *inputs) findLocal(ctx context.Context, s *despatch.Stage, r transfer.Request) (transfer.Local, error) {
 	if err := in.Stager.Permits(ctx, r); err != nil {
-		return err
+		return transfer.Local{}, err
 	}
 	local, info, err := in.Stager.Directories.Resolve(s.InPlace.Root, s.InPlace.Path)
 	switch {
 	case err != nil:
-		return err
 	case s.Unpack != info.IsDir() || !info.IsDir() && !info.Mode().IsRegular():
-		return errors.New("the site's file system has something else under its name")
+		err = errors.New("the site's file system has something else under its name")
 	case !s.Unpack && s.Bytes > 0 && info.Size() != s.Bytes:
-		return fmt.Errorf("on the site's file system it has %d bytes, and should have %d", info.Size(), s.Bytes)
+		err = fmt.Errorf("on the site's file system it has %d bytes, and should have %d", info.Size(), s.Bytes)
+	}
+	return local, err
+}
+
+// place prepares the mount of an input.
+func (in *inputs) place(ctx context.Context, s *despatch.Stage, r transfer.Request, where string) error {
+	local, err := in.findLocal(ctx, s, r)
+	if err != nil {
+		return err
 	}
 	if err := os.MkdirAll(r.Dir, 0o755); err != nil {
 		return err

@@ -16,6 +16,7 @@ import (
 type Mount struct {
 	Path     string // below the work directory; with a slash before it, where the session sees it
 	Writable bool
+	Copy     bool   // it holds writable copies of inputs
 	Storage  string // the id of the storage that is mounted; "": data
 	// Live is the directory of this machine that is mounted there; nil: what lies there is
 	// the session's own.
@@ -49,7 +50,7 @@ func mounts(run *despatch.Run) (Mounts, error) {
 		if err != nil {
 			return nil, err
 		}
-		all = append(all, Mount{Path: where, Writable: v.Mode == despatch.ReadWrite, Storage: v.Storage, Live: v.Live})
+		all = append(all, Mount{Path: where, Writable: v.Mode == despatch.ReadWrite, Copy: v.Copy, Storage: v.Storage, Live: v.Live})
 	}
 	slices.SortStableFunc(all, func(a, b Mount) int { return strings.Compare(a.Path, b.Path) })
 	return all, nil
@@ -65,12 +66,12 @@ func makeMounts(work string, all []Mount) error {
 	return nil
 }
 
-func (all Mounts) hasWritable() bool {
-	return slices.ContainsFunc(all, func(m Mount) bool { return m.Writable })
+func (all Mounts) hasOutput() bool {
+	return slices.ContainsFunc(all, func(m Mount) bool { return m.Writable && !m.Copy })
 }
 
 // homeIsOutput reports whether the work directory itself is the session's output.
-func (a *Attempt) homeIsOutput() bool { return a.Home && !a.Mounts.hasWritable() }
+func (a *Attempt) homeIsOutput() bool { return a.Home && !a.Mounts.hasOutput() }
 
 // around finds the innermost volume that holds a path.
 func (all Mounts) around(name string) (inner Mount, found bool) {

@@ -40,6 +40,7 @@ func (a *Attempt) findResults() (*finder, error) {
 		f.staged[name] = true
 	}
 	f.findLinked()
+	a.findChangedCopies()
 	err := tree.Walk(a.Dir.Work(), tree.Visitor{Enter: f.enter, Leave: f.leave, Failed: f.failed})
 	if errors.Is(err, errTooMany) {
 		err = nil

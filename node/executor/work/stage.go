@@ -90,7 +90,8 @@ func (in *inputs) stageFile(ctx context.Context, s *despatch.Stage, progress fun
 	}
 	r := transfer.Request{Name: name, Dir: filepath.Join(in.Dir.Work(), where), SHA256: s.SHA256, Checksums: s.Checksums, Bytes: s.Bytes, Progress: progress}
 	var failures []error
-	if s.InPlace != nil {
+	writable := in.Mounts.inCopy(where)
+	if s.InPlace != nil && !writable {
 		if err = in.place(ctx, s, in.from(r, s, 0), where); err == nil {
 			return nil
 		}
@@ -99,6 +100,9 @@ func (in *inputs) stageFile(ctx context.Context, s *despatch.Stage, progress fun
 		}
 	}
 	defer in.reserve(&r)()
+	if s.InPlace != nil && writable && in.clone(ctx, s, in.from(r, s, 0)) == nil { // else it is fetched, which says what is wrong
+		return nil
+	}
 	for replica := 0; replica <= len(s.Replicas) && ctx.Err() == nil; replica++ {
 		got, err := in.fetch(ctx, s, in.from(r, s, replica), where)
 		if err == nil {

@@ -15,7 +15,7 @@ import (
 
 // seal notes the time from which on changes are the program's.
 func (a *Attempt) seal() error {
-	if len(a.State.Unpacked) == 0 {
+	if len(a.State.Unpacked) == 0 && len(a.Mounts.copies()) == 0 {
 		return nil
 	}
 	last, err := a.Dir.now()
@@ -50,6 +50,9 @@ func (d Dir) now() (time.Time, error) {
 
 // unchanged reports whether an entry is as it was sent, and isn't delivered either.
 func (a *Attempt) unchanged(path string, n *tree.Node) bool {
+	if input, is := a.Mounts.copyAt(path); is {
+		return !a.changedCopies[input] && !a.delivered(path)
+	}
 	sent := func(dir string) bool { return below(path, dir) }
 	return n.Changed().Before(a.State.Sealed) && slices.ContainsFunc(a.State.Unpacked, sent) && !a.delivered(path)
 }

@@ -100,6 +100,9 @@ func (a *Attempt) overfull(ctx context.Context, beside int64) error {
 func (a *Attempt) checkStorage(ctx context.Context, beside int64) (left int64, err error) {
 	storages := map[string]string{}
 	for _, m := range a.Mounts {
+		if m.Copy { // it may grow into all that is booked, so that --storage makes room for it
+			m.Storage = ""
+		}
 		storages[workPath(a.Dir, m)] = m.Storage
 	}
 	all, byStorage := measure(ctx, string(a.Dir), filepath.Base(a.Dir.Tmp()), storages)

@@ -67,6 +67,8 @@ type Wish struct {
 	// Notify are mailto: addresses and URLs, and NotifyOn their events. SlurmMail is what a script's --mail-type asks for.
 	Notify, NotifyOn []string
 	SlurmMail        *ivoa.NotifyTarget
+	// Writable are the paths at which the inputs are copies that the program may change.
+	Writable []string
 	// Sync, if not nil, receives what is sent of Workdir, so that results can be written back there.
 	Sync *sending.Tree
 	// Send sends what is here to the node, and returns its location.
@@ -96,7 +98,7 @@ func (w Wish) Build(ctx context.Context) (client.Request, error) {
 		}
 	}
 	b.sendImage(w.Image)
-	b.mountData()
+	b.mountData(w.Writable)
 	var first *ivoa.SimpleStorageResource
 	for i, out := range w.Outputs {
 		first = cmp.Or(first, b.output(out, targets[i]))

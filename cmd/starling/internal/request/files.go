@@ -10,6 +10,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -267,9 +268,12 @@ func (b *builder) read(name, at string) {
 }
 
 // mountData mounts data where they are wanted. Several at one path lie in one storage.
-func (b *builder) mountData() {
+func (b *builder) mountData(writable []string) {
 	for _, r := range b.readings {
-		if len(r.names) == 1 {
+		mode := ivoa.ReadOnly
+		if slices.Contains(writable, path.Clean(r.at)) {
+			mode = ivoa.Copy
+		} else if len(r.names) == 1 {
 			b.mount(r.names[0], r.at, ivoa.ReadOnly)
 			continue
 		}
@@ -285,7 +289,7 @@ func (b *builder) mountData() {
 		}
 		storage.Size = ivoa.Exactly((size-1)>>30 + 1)
 		b.request.Storage = append(b.request.Storage, storage)
-		b.mount(storage.Name(), r.at, ivoa.ReadOnly)
+		b.mount(storage.Name(), r.at, mode)
 	}
 }
 
