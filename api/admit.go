@@ -11,7 +11,6 @@ import (
 	"starling/api/internal/web"
 	"starling/api/wes"
 	"starling/federation/identity"
-	"starling/node/audit"
 )
 
 // admit is the one place in which a request's origin and caller are
@@ -55,11 +54,10 @@ func (s *Server) establish(v *web.Context) error {
 	}
 	v.Base = s.baseOf(r)
 	far := s.proxy.AcceptGrants(v)
-	if openToAll(v.Path()) {
+	// WES's service-info says how to get a token, and counts the runs of a caller who has one.
+	personal := v.Path() == wes.InfoPath && (len(r.Header["Authorization"]) > 0 || s.Dev)
+	if s.ruleOf(v).public && !personal {
 		return nil
-	}
-	if v.Path() == wes.InfoPath && len(r.Header["Authorization"]) == 0 && !s.Dev {
-		return nil // who has no token yet learns there how to get one
 	}
 	if granted, err := s.connectors.Granted(v); granted || err != nil {
 		return err
@@ -72,10 +70,6 @@ func (s *Server) establish(v *web.Context) error {
 		}
 		return err
 	}
-	if v.Path() == metricsPath {
-		v.Caller.Trace, v.Caller.Span = v.Trace, v.Span.ID()
-		return s.Broker.Permit(r.Context(), v.Caller, audit.ActionReadAll, "metrics:"+string(s.Node))
-	}
 	return nil
 }
 
@@ -84,7 +78,7 @@ func (s *Server) known(v *web.Context) error {
 	if err := s.identify(v); err != nil {
 		return err
 	}
-	return confine(v)
+	return s.confine(v)
 }
 
 // ownHost reports whether a Host header names this development node.

@@ -21,7 +21,7 @@ func TestWithoutATokenOnlyTheOpenPathsAnswer(t *testing.T) {
 			assert.Equal(t, http.StatusBadRequest, resp.StatusCode, r.path)
 			continue
 		}
-		if openToAll(r.path) {
+		if r.rule.public {
 			assert.Equal(t, http.StatusOK, resp.StatusCode, r.path)
 			continue
 		}

@@ -145,6 +145,8 @@ type Permitter interface {
 	// Permit says whether a caller may do what only operators may, or read what is for
 	// those who see everything, and puts it on record. Objects are "kind:name".
 	Permit(ctx context.Context, caller identity.Caller, action audit.Action, object string) error
+	// RefuseRole records that a caller has none of the roles that an action needs, and returns the refusal.
+	RefuseRole(caller identity.Caller, action audit.Action, object string, roles ...identity.Role) error
 }
 
 // Revoker records revocations.

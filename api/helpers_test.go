@@ -33,15 +33,19 @@ var errNobody = errors.New("who are you?")
 
 func (n names) Authenticate(r *http.Request) (identity.Caller, error) {
 	name, ok := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
+	role := identity.RoleUser
+	if r.Method == http.MethodPost && r.URL.Path == "/executors" { // the fake broker's executors are anybody's
+		role = identity.RoleExecutor
+	}
 	switch {
 	case name == "" && n.dev:
-		return identity.Caller{User: "dev", Roles: []identity.Role{identity.RoleUser, identity.RoleOperator}}, nil
+		return identity.Caller{User: "dev", Roles: []identity.Role{role, identity.RoleOperator}}, nil
 	case !ok || name == "bad":
 		return identity.Caller{}, errNobody
 	case name == "impostor":
 		return identity.Caller{User: name, Roles: []identity.Role{identity.RoleBuiltIn}}, nil
 	}
-	return identity.Caller{User: name, Roles: []identity.Role{identity.RoleUser}}, nil
+	return identity.Caller{User: name, Roles: []identity.Role{role}}, nil
 }
 
 // world is a server before a fake broker.

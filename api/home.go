@@ -42,8 +42,6 @@ func (s *Server) mayUseStores(v *web.Context) error {
 	case named != "" && named != s.Node: // else it would have been passed on
 		return &web.Fault{Status: http.StatusNotFound, Code: "not-found", Field: proxy.NodeParameter,
 			Detail: fmt.Sprintf("%.80q is no node of this federation; `starling nodes` lists them", string(named))}
-	case !v.Caller.Has(identity.RoleUser):
-		return &web.Fault{Status: http.StatusForbidden, Code: "forbidden", Detail: "only users have a home, and you don't have the role user here"}
 	case s.Stores == nil:
 		return &web.Fault{Status: http.StatusNotFound, Code: "not-found", Field: "store", Detail: "this node stores no user files"}
 	}

@@ -885,7 +885,7 @@ paths:
       summary: Talk to what runs in the session
       description: |
         Requests and WebSockets are led to the program that the session's executor has reported as a connector, for the
-        session's owner and the site's operators: by bearer token, or by the cookie of a one-time link. The program sees
+        session's owner alone: by bearer token, or by the cookie of a one-time link. The program sees
         neither. It is told how it is seen by X-Forwarded-Host, -Proto, -For and -Prefix. Location and Set-Cookie are
         translated. When the session has ended the answer is 410; while the program doesn't answer, 502. Any node leads to
         what runs at another.

@@ -79,7 +79,7 @@ func (s *Server) admitPeer(v *web.Context) error {
 			return err
 		}
 	}
-	return confine(v)
+	return s.confine(v)
 }
 
 // forBrowsers reports whether a request may be of a browser's, whose user its node

@@ -44,7 +44,7 @@ func TestPromise8AnExecutorsTokenIsForTheDespatchProtocolOnly(t *testing.T) {
 	w.broker.idle = true
 	tried := 0
 	for _, r := range w.server.routes() {
-		if openToAll(r.path) {
+		if r.rule.public {
 			continue
 		}
 		ask := func(token string) *http.Response {

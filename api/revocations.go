@@ -26,9 +26,6 @@ func (s *nodeHandlers) Revocations(v *web.Context) error {
 	if err := v.OnlyJSON(); err != nil {
 		return err
 	}
-	if err := s.Broker.Permit(v.Request().Context(), v.Caller, audit.ActionReadAll, "revocations:"+string(s.Node)); err != nil {
-		return err
-	}
 	if s.Members == nil {
 		return v.AnswerJSON(http.StatusOK, revocationList{Revocations: []accounting.RevokeCertificate{}})
 	}

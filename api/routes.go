@@ -6,154 +6,186 @@ import (
 	"starling/api/despatch"
 	"starling/api/internal/proxy"
 	"starling/api/internal/web"
+	"starling/api/tes"
 	"starling/api/wes"
 	"starling/federation/fanout"
+	"starling/node/audit"
 )
 
 // route is one operation. HEAD goes wherever GET does.
 type route struct {
 	method, path string
+	rule         rule
 	handle       handler
 }
 
 // routes is every path of this node but those of GA4GH's standards, which have documents of
-// their own. openapi.yaml describes the same, and a test compares them.
+// their own. openapi.yaml describes the same, docs/trust.md has the same rules, and tests compare them.
 func (s *Server) routes() []route {
 	const get, post, put = http.MethodGet, http.MethodPost, http.MethodPut
 	find := discoveryHandlers{Broker: s.Broker}
 	return []route{
 		// IVOA ExecutionBroker 1.0.
-		{post, "/requests", find.Ask},
-		{post, "/direct", find.Direct},
-		{get, "/offersets/:uuid", find.OfferSet},
-		{get, "/sessions/:uuid", theSession(s.Broker.Session)},
-		{post, "/sessions/:uuid", s.update},
+		{post, "/requests", forUsers, find.Ask},
+		{post, "/direct", forUsers, find.Direct},
+		{get, "/offersets/:uuid", forOwnerAndStaff, find.OfferSet},
+		{get, "/sessions/:uuid", forReaders, theSession(s.Broker.Session)},
+		{post, "/sessions/:uuid", forOwnerAndOperators, s.update},
 
 		// What users expect beyond it.
-		{post, "/policy/check", find.Policy},
-		{get, "/data", find.Data},
-		{get, "/software", find.Search},
-		{post, "/software", find.Register},
-		{get, "/sessions", s.sessions},
-		{get, "/queue", siteReport(s, s.Broker.Queue)},
-		{get, "/shares", siteReport(s, s.Broker.Shares)},
-		{get, proxy.ExplanationPath, s.explanation},
-		{get, proxy.UsagePath, s.usage},
-		{post, "/sessions/:uuid/results", theSession(s.Broker.SendResults)},
-		{get, proxy.SubmissionPath, s.submission},
-		{post, "/sessions/:uuid/rerun", s.rerun},
-		{get, "/sessions/:uuid/events", s.events},
-		{get, "/sessions/:uuid/stdout", s.stdout},
-		{get, "/sessions/:uuid/stderr", s.stderr},
-		{get, "/sessions/:uuid/files", s.files},
-		{get, resultPath, s.file},
-		{get, proxy.ManifestPath, s.treeFile(despatch.RoleManifest)},
-		{get, proxy.PackPath, s.treeFile(despatch.RolePack)},
+		{post, "/policy/check", forCallers, find.Policy},
+		{get, "/data", forCallers, find.Data},
+		{get, "/software", forCallers, find.Search},
+		{post, "/software", forUsers, find.Register},
+		{get, "/sessions", forCallers, s.sessions},
+		{get, "/queue", forCallers, siteReport(s, s.Broker.Queue)},
+		{get, "/shares", forCallers, siteReport(s, s.Broker.Shares)},
+		{get, proxy.ExplanationPath, forOwnerAndStaff, s.explanation},
+		{get, proxy.UsagePath, forReaders, s.usage},
+		{post, "/sessions/:uuid/results", forOwnerAndOperators, theSession(s.Broker.SendResults)},
+		{get, proxy.SubmissionPath, forOwner, s.submission},
+		{post, "/sessions/:uuid/rerun", forOwner, s.rerun},
+		{get, "/sessions/:uuid/events", forReaders, s.events},
+		{get, "/sessions/:uuid/stdout", forReaders, s.stdout},
+		{get, "/sessions/:uuid/stderr", forReaders, s.stderr},
+		{get, "/sessions/:uuid/files", forReaders, s.files},
+		{get, resultPath, forReaders.andEngines(), s.file},
+		{get, proxy.ManifestPath, forReaders, s.treeFile(despatch.RoleManifest)},
+		{get, proxy.PackPath, forReaders, s.treeFile(despatch.RolePack)},
 
 		// What users send for their sessions.
-		{get, "/uploads", s.uploadRoom},
-		{put, "/uploads/:sha256", s.receiveUpload},
-		{get, "/uploads/:sha256", s.readUpload},
-		{http.MethodDelete, "/uploads", s.deleteUploads},
-		{http.MethodDelete, "/uploads/:sha256", s.deleteUpload},
-		{get, proxy.StagedPath, s.staged},
+		{get, "/uploads", forCallers, s.uploadRoom},
+		{put, "/uploads/:sha256", forCallers, s.receiveUpload},
+		{get, "/uploads/:sha256", forCallers, s.readUpload},
+		{http.MethodDelete, "/uploads", forCallers, s.deleteUploads},
+		{http.MethodDelete, "/uploads/:sha256", forCallers, s.deleteUpload},
+		{get, proxy.StagedPath, forItsExecutor, s.staged},
 
 		// What users have by name.
-		{get, proxy.HomePath, s.readHome},
-		{get, proxy.HomeBare, (*web.Context).AddSlash},
-		{put, proxy.HomePath, s.writeHome},
-		{http.MethodDelete, proxy.HomePath, s.removeFromHome},
-		{get, proxy.StoresPath, s.listStores},
-		{get, proxy.StoreFilesPath, s.readStored},
-		{put, proxy.StoreFilesPath, s.writeHome},
-		{post, proxy.StoreFilesPath, s.uploadStored},
-		{http.MethodDelete, proxy.StoreFilesPath, s.removeFromHome},
-		{get, fanout.AccessRoute, s.storeAccess},
-		{get, fanout.SizeRoute, s.storedSize},
-		{get, fanout.MatchRoute, s.storedMatches},
+		{get, proxy.HomePath, forUsersStores.andEngines(), s.readHome},
+		{get, proxy.HomeBare, forCallers.andEngines(), (*web.Context).AddSlash},
+		{put, proxy.HomePath, forUsersStores.andEngines(), s.writeHome},
+		{http.MethodDelete, proxy.HomePath, forUsersStores.andEngines(), s.removeFromHome},
+		{get, proxy.StoresPath, forUsersStores, s.listStores},
+		{get, proxy.StoreFilesPath, forUsersStores, s.readStored},
+		{put, proxy.StoreFilesPath, forUsersStores, s.writeHome},
+		{post, proxy.StoreFilesPath, forUsersStores, s.uploadStored},
+		{http.MethodDelete, proxy.StoreFilesPath, forUsersStores, s.removeFromHome},
+		{get, fanout.AccessRoute, forCallers, s.storeAccess},
+		{get, fanout.SizeRoute, forCallers, s.storedSize},
+		{get, fanout.MatchRoute, forCallers, s.storedMatches},
 
 		// What runs in sessions.
-		{get, proxy.ConnectBare, s.connectors.AddSlash},
-		{get, proxy.ConnectInside, s.connectors.Forward},
-		{post, proxy.ConnectInside, s.connectors.Forward},
-		{http.MethodPut, proxy.ConnectInside, s.connectors.Forward},
-		{http.MethodPatch, proxy.ConnectInside, s.connectors.Forward},
-		{http.MethodDelete, proxy.ConnectInside, s.connectors.Forward},
-		{http.MethodOptions, proxy.ConnectInside, s.connectors.Forward},
-		{post, proxy.LinkPath, s.connectors.CreateLink},
-		{get, proxy.EnterPath, s.connectors.Enter},
-		{get, proxy.ShellPath, s.openShell},
+		{get, proxy.ConnectBare, forOwner, s.connectors.AddSlash},
+		{get, proxy.ConnectInside, forOwner, s.connectors.Forward},
+		{post, proxy.ConnectInside, forOwner, s.connectors.Forward},
+		{http.MethodPut, proxy.ConnectInside, forOwner, s.connectors.Forward},
+		{http.MethodPatch, proxy.ConnectInside, forOwner, s.connectors.Forward},
+		{http.MethodDelete, proxy.ConnectInside, forOwner, s.connectors.Forward},
+		{http.MethodOptions, proxy.ConnectInside, forOwner, s.connectors.Forward},
+		{post, proxy.LinkPath, forOwner, s.connectors.CreateLink},
+		{get, proxy.EnterPath, forAnybody, s.connectors.Enter},
+		{get, proxy.ShellPath, forOwner, s.openShell},
 
 		// The despatch protocol.
-		{post, "/executors", s.register},
-		{get, "/executors", s.executors},
-		{http.MethodDelete, "/executors/:uuid", s.signOff},
-		{post, "/executors/:uuid/despatch", s.despatch},
-		{post, "/executors/:uuid/estimates", s.estimates},
-		{post, "/history/:ref/updates", s.report},
-		{post, "/history/:ref/completion", s.complete},
-		{get, proxy.JoinShellPath, s.joinShell},
-		{put, "/history/:ref/files/*", s.receiveFile},
-		{put, "/history/:ref/files", s.receiveFile},
+		{post, "/executors", forExecutors, s.register},
+		{get, "/executors", forCallers.andExecutors(), s.executors},
+		{http.MethodDelete, "/executors/:uuid", forItsExecutor, s.signOff},
+		{post, "/executors/:uuid/despatch", forItsExecutor, s.despatch},
+		{post, "/executors/:uuid/estimates", forItsExecutor, s.estimates},
+		{post, "/history/:ref/updates", forItsExecutor, s.report},
+		{post, "/history/:ref/completion", forItsExecutor, s.complete},
+		{get, proxy.JoinShellPath, forItsExecutor, s.joinShell},
+		{put, "/history/:ref/files/*", forItsExecutor, s.receiveFile},
+		{put, "/history/:ref/files", forItsExecutor, s.receiveFile},
 
 		// The record.
-		{get, "/history", s.records.History},
-		{get, "/history/:ref", s.records.HistoryEntry},
-		{get, "/history/:ref/updates", s.records.Updates},
-		{get, "/charges", s.records.Charges},
-		{get, "/accounts", s.records.Accounts},
-		{get, "/accounts/:id/entries", s.records.Entries},
-		{get, "/statements", s.records.Statement},
-		{get, "/reports", s.records.Report},
-		{get, "/reports/apel", s.records.APELSummaries},
-		{post, "/pledges", s.records.Pledge},
-		{get, "/audit", s.records.Audit},
+		{get, "/history", forCallers, s.records.History},
+		{get, "/history/:ref", forOwnerAndStaff, s.records.HistoryEntry},
+		{get, "/history/:ref/updates", forOwnerAndStaff, s.records.Updates},
+		{get, "/charges", forCallers, s.records.Charges},
+		{get, "/accounts", forCallers, s.records.Accounts},
+		{get, "/accounts/:id/entries", forPayers, s.records.Entries},
+		{get, "/statements", forCallers, s.records.Statement},
+		{get, "/reports", forCallers, s.records.Report},
+		{get, "/reports/apel", forStaff, s.records.APELSummaries},
+		{post, "/pledges", forAccountants(audit.ActionPledge), s.records.Pledge},
+		{get, "/audit", forCallers, s.records.Audit},
 
 		// What is ordered of the ledger.
-		{get, "/budgets", s.records.Budgets},
-		{get, "/allocations", s.records.Allocations},
-		{post, "/allocations", s.records.Allocate},
-		{post, "/owners", s.records.Enrol},
-		{post, "/history/:ref/corrections", s.records.Correct},
-		{post, "/history/:ref/refunds", s.records.Refund},
-		{post, "/history/:ref/discounts", s.records.Discount},
-		{get, "/disputes", s.records.Disputes},
-		{post, "/history/:ref/dispute", s.records.Dispute},
-		{post, "/history/:ref/dispute/answer", s.records.AnswerDispute},
+		{get, "/budgets", forCallers, s.records.Budgets},
+		{get, "/allocations", forCallers, s.records.Allocations},
+		{post, "/allocations", forDecidingSite, s.records.Allocate},
+		{post, "/owners", forDecidingSite, s.records.Enrol},
+		{post, "/history/:ref/corrections", forDecidingSite, s.records.Correct},
+		{post, "/history/:ref/refunds", forDecidingSite, s.records.Refund},
+		{post, "/history/:ref/discounts", forDecidingSite, s.records.Discount},
+		{get, "/disputes", forCallers, s.records.Disputes},
+		{post, "/history/:ref/dispute", forPayers, s.records.Dispute},
+		{post, "/history/:ref/dispute/answer", forDecidingSite, s.records.AnswerDispute},
 
 		// Closed periods.
-		{get, "/archives", s.archives},
-		{post, "/archives", s.closePeriod},
-		{http.MethodDelete, "/archives/:period", s.cancelClosing},
-		{get, "/archives/:period/:part/:file", s.archiveFile},
+		{get, "/archives", forStaff, s.archives},
+		{post, "/archives", forAccountants(audit.ActionClose), s.closePeriod},
+		{http.MethodDelete, "/archives/:period", forAccountants(audit.ActionClose), s.cancelClosing},
+		{get, "/archives/:period/:part/:file", forStaff, s.archiveFile},
 
 		// The federation and its nodes.
-		{get, "/federation/nodes", s.federation.Nodes},
-		{get, "/federation/log", s.federation.LogStatus},
-		{get, "/federation/revocations", s.federation.Revocations},
-		{post, "/federation/revocations", s.federation.Revoke},
-		{post, "/federation/finalise", s.federation.Finalise},
-		{post, "/federation/names", s.federation.AssignName},
-		{get, "/federation/rules", s.federation.Rules},
-		{post, approvalsPath, s.federation.Approve},
-		{post, "/federation/leave", s.federation.LeaveFederation},
-		{http.MethodDelete, "/federation/nodes/:name", s.federation.RemoveNode},
+		{get, "/federation/nodes", forCallers, s.federation.Nodes},
+		{get, "/federation/log", forCallers, s.federation.LogStatus},
+		{get, "/federation/revocations", forStaff, s.federation.Revocations},
+		{post, "/federation/revocations", forOperators(audit.ActionRevoke), s.federation.Revoke},
+		{post, "/federation/finalise", forOperators(audit.ActionFinalise), s.federation.Finalise},
+		{post, "/federation/names", forOperators(audit.ActionAssign), s.federation.AssignName},
+		{get, "/federation/rules", forCallers, s.federation.Rules},
+		{post, approvalsPath, forAccountants(audit.ActionApprove), s.federation.Approve},
+		{post, "/federation/leave", forOperators(audit.ActionLeave), s.federation.LeaveFederation},
+		{http.MethodDelete, "/federation/nodes/:name", forOperators(audit.ActionExpel), s.federation.RemoveNode},
 
-		{get, "/maintenance", s.federation.Closures},
-		{post, "/maintenance", s.federation.Drain},
-		{http.MethodDelete, "/maintenance", s.federation.Resume},
-		{post, "/maintenance/capacity", s.federation.Resize},
+		{get, "/maintenance", forCallers, s.federation.Closures},
+		{post, "/maintenance", forOperators(audit.ActionDrain), s.federation.Drain},
+		{http.MethodDelete, "/maintenance", forOperators(audit.ActionDrain), s.federation.Resume},
+		{post, "/maintenance/capacity", forOperators(audit.ActionDrain), s.federation.Resize},
 
 		// VOSI 1.1, and what there is to know of the node.
-		{get, availabilityPath, s.availability},
-		{get, capabilitiesPath, s.capabilities},
-		{get, healthPath, s.healthy},
-		{get, readyPath, s.ready},
-		{get, metricsPath, s.showMetrics},
-		{get, documentPath, s.document},
-		{get, web.ResourcePath, s.resource},
-		{get, "/", s.index},
+		{get, availabilityPath, forAnybody, s.availability},
+		{get, capabilitiesPath, forAnybody, s.capabilities},
+		{get, healthPath, forAnybody, s.healthy},
+		{get, readyPath, forAnybody, s.ready},
+		{get, metricsPath, forStaff, s.showMetrics},
+		{get, documentPath, forAnybody, s.document},
+		{get, web.ResourcePath, forAnybody, s.resource},
+		{get, "/", forCallers.andExecutors(), s.index},
 	}
+}
+
+// facadeRules are the rules of the routes that TES, WES and SRCNet's jobs API bring.
+func facadeRules() map[endpoint]rule {
+	const get, post, run = http.MethodGet, http.MethodPost, wes.Base + "/runs/:run"
+	rules := map[endpoint]rule{
+		{get, wes.InfoPath}:         forAnybody,
+		{get, wes.LoginPath}:        forAnybody,
+		{get, wes.Base + "/runs"}:   forCallers,
+		{post, wes.Base + "/runs"}:  forUsers,
+		{get, run}:                  forReaders,
+		{get, run + "/status"}:      forReaders,
+		{post, run + "/cancel"}:     forOwnerAndOperators,
+		{get, run + "/tasks"}:       forReaders,
+		{get, run + "/tasks/:task"}: forReaders,
+
+		{post, "/v1/jobs"}:             forUsers,
+		{get, "/v1/jobs/:job"}:         forOwner,
+		{get, "/v1/jobs/:job/logs"}:    forOwner,
+		{post, "/v1/jobs/:job/cancel"}: forOwner,
+	}
+	for _, base := range tes.Bases {
+		rules[endpoint{get, base + "/service-info"}] = forCallers.andEngines()
+		rules[endpoint{get, base + "/tasks"}] = forCallers.andEngines()
+		rules[endpoint{post, base + "/tasks"}] = forUsers.andEngines()
+		rules[endpoint{get, base + proxy.TaskPath}] = forReaders.andEngines()
+		rules[endpoint{post, base + proxy.TaskPath}] = forOwnerAndOperators.andEngines()
+	}
+	return rules
 }
 
 // The paths that need no identity, and the metrics, which need a role.
@@ -165,13 +197,3 @@ const (
 	documentPath     = "/openapi.yaml"
 	metricsPath      = "/metrics"
 )
-
-// openToAll reports whether anybody may ask: whoever looks for a broker, or looks
-// after one, has no token yet; and a one-time link is its own.
-func openToAll(path string) bool {
-	switch path {
-	case availabilityPath, capabilitiesPath, healthPath, readyPath, documentPath, web.ResourcePath, proxy.EnterPath, wes.LoginPath:
-		return true
-	}
-	return false
-}

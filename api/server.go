@@ -22,6 +22,7 @@ type Server struct {
 	Options
 	*web.Service
 	echo       *echo.Echo
+	rules      map[endpoint]rule
 	metrics    *metrics
 	origins    *http.CrossOriginProtection
 	connectors *proxy.Connectors
@@ -89,7 +90,7 @@ func New(o Options) (*Server, error) {
 		Pause: o.Limits.Nodes, Heartbeat: o.Limits.Heartbeat,
 	}
 	s.tasks, s.workflows = taskService(s), workflowService(s)
-	s.echo = s.newEcho()
+	s.echo = s.newEcho(append(s.routes(), standards(s)...))
 	return s, nil
 }
 
@@ -115,16 +116,18 @@ func (s *Server) EndStreams() {
 	s.proxy.Requests.End()
 }
 
-func (s *Server) newEcho() *echo.Echo {
+func (s *Server) newEcho(routes []route) *echo.Echo {
 	e := echo.New()
 	e.HideBanner, e.HidePort = true, true
 	e.Logger.SetOutput(io.Discard) // it has nothing to say that receive does not
 	e.IPExtractor = web.ClientAddress(s.TrustedProxies)
 	e.Use(s.receive)
-	for _, r := range append(s.routes(), standards(s)...) {
-		e.Add(r.method, r.path, adapt(r.handle))
+	s.rules = map[endpoint]rule{}
+	for _, r := range routes {
+		s.rules[endpoint{r.method, r.path}] = r.rule
+		e.Add(r.method, r.path, adapt(s.guard(r)))
 		if r.method == http.MethodGet {
-			e.Add(http.MethodHead, r.path, adapt(r.handle))
+			e.Add(http.MethodHead, r.path, adapt(s.guard(r)))
 		}
 	}
 	return e

@@ -8,7 +8,6 @@ import (
 	"starling/api/internal/web"
 	"starling/api/ivoa/imagename"
 	"starling/api/wire"
-	"starling/federation/identity"
 	"starling/federation/software"
 	"starling/node/problem"
 )
@@ -59,9 +58,6 @@ func (h discoveryHandlers) Register(v *web.Context) error {
 	var r registration
 	if err := v.DecodeJSON(&r); err != nil {
 		return err
-	}
-	if !v.Caller.Has(identity.RoleUser) {
-		return &web.Fault{Status: http.StatusForbidden, Code: string(problem.CodeForbidden), Detail: "only users register software, and you don't have the role user here"}
 	}
 	if _, err := imagename.Parse(r.Image); err != nil {
 		return web.Invalid("/image", err.Error())

@@ -11,15 +11,16 @@ import (
 
 // standards are the paths of GA4GH's services and of SRCNet's jobs API, which their own documents describe.
 func standards(s *Server) (all []route) {
+	rules := facadeRules()
 	for _, r := range s.tasks.Routes() {
-		all = append(all, route{r.Method, r.Path, r.Handle})
+		all = append(all, route{r.Method, r.Path, rules[endpoint{r.Method, r.Path}], r.Handle})
 	}
 	for _, r := range s.workflows.Routes() {
-		all = append(all, route{r.Method, r.Path, r.Handle})
+		all = append(all, route{r.Method, r.Path, rules[endpoint{r.Method, r.Path}], r.Handle})
 	}
 	srcnet := &jobs.Handlers{Broker: anywhere{s.Broker, s}, Charge: chargeTo}
 	for _, r := range srcnet.Routes() {
-		all = append(all, route{r.Method, r.Path, r.Handle})
+		all = append(all, route{r.Method, r.Path, rules[endpoint{r.Method, r.Path}], r.Handle})
 	}
 	return all
 }

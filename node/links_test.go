@@ -36,23 +36,21 @@ func (w *world) grantFor(s identity.UUID) string {
 	return grant
 }
 
-func TestOnlyOwnersAndOperatorsConnect(t *testing.T) {
+func TestOnlyTheOwnerConnects(t *testing.T) {
 	w, s, _ := connecting(t)
 	ctx := context.Background()
-	for _, may := range []identity.Caller{alice, operator} {
-		target, err := w.Sessions.Connect(ctx, may, s, "notebook")
-		require.NoError(t, err)
-		assert.Equal(t, "172.18.0.2:8888", target.To.String())
-		assert.Equal(t, "http", target.Scheme)
-		assert.Equal(t, "/", target.Path)
-	}
-	for caller, code := range map[*identity.Caller]problem.Code{&bob: problem.CodeNotFound, &auditor: problem.CodeForbidden, &robot: problem.CodeNotFound, {}: problem.CodeNotFound} {
+	target, err := w.Sessions.Connect(ctx, alice, s, "notebook")
+	require.NoError(t, err)
+	assert.Equal(t, "172.18.0.2:8888", target.To.String())
+	assert.Equal(t, "http", target.Scheme)
+	assert.Equal(t, "/", target.Path)
+	for caller, code := range map[*identity.Caller]problem.Code{&bob: problem.CodeNotFound, &operator: problem.CodeForbidden, &auditor: problem.CodeForbidden, &robot: problem.CodeNotFound, {}: problem.CodeNotFound} {
 		_, err := w.Sessions.Connect(ctx, *caller, s, "notebook")
 		assert.Equal(t, code, codeOf(err), caller.User)
 		_, _, err = w.Sessions.Link(ctx, *caller, s, "notebook")
 		assert.Equal(t, code, codeOf(err), caller.User)
 	}
-	_, err := w.Sessions.Connect(ctx, alice, s, "nothing")
+	_, err = w.Sessions.Connect(ctx, alice, s, "nothing")
 	assert.ErrorContains(t, err, "it has notebook, other")
 }
 

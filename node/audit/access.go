@@ -35,10 +35,27 @@ func Drives(caller identity.Caller, owner string, builtIn bool) bool {
 	return caller.Has(identity.RoleExecutor) && caller.User != "" && caller.User == owner
 }
 
-// RefuseRole refuses what is for those who have a role.
-func (svc *Service) RefuseRole(caller identity.Caller, action Action, object string, role identity.Role, why string) error {
-	return svc.Refuse(Event{Caller: caller, Action: action, Object: object, Rule: RuleOfRole(role)},
-		problem.New(problem.CodeForbidden, "%s; the token has no role %q", why, role))
+// RequireRole returns the event of an action that needs one of some roles, or refuses a caller who has none.
+func (svc *Service) RequireRole(caller identity.Caller, action Action, object string, roles ...identity.Role) (Event, error) {
+	at := slices.IndexFunc(roles, caller.Has)
+	if at < 0 || caller.User == "" {
+		return Event{}, svc.RefuseRole(caller, action, object, roles...)
+	}
+	return Event{Caller: caller, Action: action, Object: object, Rule: RuleOfRole(roles[at])}, nil
+}
+
+// RefuseRole records that a caller has none of the roles that an action needs, and returns the refusal.
+func (svc *Service) RefuseRole(caller identity.Caller, action Action, object string, roles ...identity.Role) error {
+	who := string(roles[0]) + "s"
+	for i, role := range roles[1:] {
+		separator := ", "
+		if i == len(roles)-2 {
+			separator = " and "
+		}
+		who += separator + string(role) + "s"
+	}
+	return svc.Refuse(Event{Caller: caller, Action: action, Object: object, Rule: RuleOfRole(roles[0])},
+		problem.New(problem.CodeForbidden, "only %s may do this; the token has no role %q at %s", who, roles[0], svc.Name))
 }
 
 // Permit decides, for what this package has no part in, whether a caller may change
@@ -47,16 +64,15 @@ func (svc *Service) RefuseRole(caller identity.Caller, action Action, object str
 // its kind and name: "node:jpsrc".
 func (svc *Service) Permit(ctx context.Context, caller identity.Caller, action Action, object string) error {
 	if action == ActionReadAll {
-		if caller.SeesAll() {
-			return nil
-		}
-		return svc.RefuseRole(caller, action, object, identity.RoleOperator, "this is for operators and auditors")
+		_, err := svc.RequireRole(caller, action, object, identity.RoleOperator, identity.RoleAccountant, identity.RoleAuditor)
+		return err
 	}
-	if caller.User == "" || !caller.Has(identity.RoleOperator) {
-		return svc.RefuseRole(caller, action, object, identity.RoleOperator, "only operators may do this")
+	did, err := svc.RequireRole(caller, action, object, identity.RoleOperator)
+	if err != nil {
+		return err
 	}
 	return svc.Engine.Do(ctx, func(tx *engine.Tx) error {
-		tx.Record(svc.Allowed(Event{Caller: caller, Action: action, Object: object, Rule: RuleOfRole(identity.RoleOperator)}))
+		tx.Record(svc.Allowed(did))
 		return nil
 	})
 }

@@ -166,7 +166,7 @@ func TestOnlyMembersAreShownTheSlowPart(t *testing.T) {
 	assert.ErrorContains(t, err, "its hash is", "nothing else is taken for it")
 	newcomer := httptest.NewRequest("GET", slowPath, nil)
 	refused := httptest.NewRecorder()
-	a.cluster.describing.ServeHTTP(refused, newcomer.WithContext(peer.WithPeer(newcomer.Context(), peer.Peer{Node: "c", Newcomer: true})))
+	a.cluster.handler().ServeHTTP(refused, newcomer.WithContext(peer.WithPeer(newcomer.Context(), peer.Peer{Node: "c", Newcomer: true})))
 	assert.Equal(t, http.StatusForbidden, refused.Code)
 	answer, err := b.cluster.peers.Post("http://a"+slowPath, "text/plain", nil)
 	require.NoError(t, err)

@@ -170,7 +170,7 @@ func TestANewcomerGetsNothingOfTheAPI(t *testing.T) {
 	for _, sender := range []peer.Peer{{Node: "b", Newcomer: true}, {}} {
 		answer := httptest.NewRecorder()
 		r := httptest.NewRequest("GET", APIPath+"/x", nil)
-		c.guests.ServeHTTP(answer, r.WithContext(peer.WithPeer(r.Context(), sender)))
+		c.handler().ServeHTTP(answer, r.WithContext(peer.WithPeer(r.Context(), sender)))
 		assert.Equal(t, http.StatusForbidden, answer.Code)
 	}
 }

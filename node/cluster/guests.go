@@ -5,8 +5,6 @@ import (
 	"net/http"
 	"strings"
 	"sync"
-
-	"starling/federation/peer"
 )
 
 // guests are the requests that other nodes make to this one's API.
@@ -57,10 +55,6 @@ func (g *guests) stop(ctx context.Context) error {
 
 // ServeHTTP is described at http.Handler.
 func (g *guests) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if peer.PeerOf(r.Context()) == "" || peer.Newcomer(r.Context()) {
-		http.Error(w, "a node that belongs to no federation may only ask to join", http.StatusForbidden)
-		return
-	}
 	api := g.enter()
 	if api == nil {
 		w.Header().Set("Retry-After", "2")

@@ -17,35 +17,76 @@ import (
 // logPath is where nodes bring what they ask of each other's part of the log.
 const logPath = "/peer/log"
 
+// A peerRoute is a path at which nodes ask each other, and its rule. docs/trust.md has the same.
+type peerRoute struct {
+	rule    peerRule
+	handler http.Handler
+}
+
+// A peerRule says which nodes may use a route. The handler decides what each of them gets.
+type peerRule string
+
+const (
+	forMembers peerRule = "member nodes"
+	// forNewcomers also admits a node that has a certificate, and hasn't joined yet.
+	forNewcomers peerRule = "certified nodes"
+)
+
+// peerRoutes has every path of the port between nodes. All others are denied.
+func (c *Cluster) peerRoutes() map[string]peerRoute {
+	return map[string]peerRoute{
+		logPath:           {forNewcomers, only(http.MethodPost, c.answerLog)},
+		slowPath:          {forMembers, only(http.MethodGet, c.describing.ServeHTTP)},
+		APIPath + "/*":    {forMembers, &c.guests},
+		fanout.TellPath:   {forMembers, &c.guests},
+		fanout.SentPath:   {forMembers, &c.guests},
+		fanout.ResultPath: {forMembers, &c.guests},
+		fanout.BatchPath:  {forMembers, &c.guests},
+		fanout.LendPath:   {forMembers, &c.guests},
+	}
+}
+
+// only answers other methods with 405.
+func only(method string, handle http.HandlerFunc) http.Handler {
+	mux := http.NewServeMux()
+	mux.Handle(method+" /", handle)
+	return mux
+}
+
+const onlyToJoin = "a node that belongs to no federation may only ask to join"
+
 // handler answers other nodes. Who they are, the port has found out.
 func (c *Cluster) handler() http.Handler {
-	mux := http.NewServeMux()
-	mux.HandleFunc("POST "+logPath, func(w http.ResponseWriter, r *http.Request) {
-		request, err := io.ReadAll(http.MaxBytesReader(w, r.Body, consensus.RequestBytes))
-		if err != nil {
-			http.Error(w, "the request can't be read: "+err.Error(), http.StatusBadRequest)
-			return
-		}
-		if peer.Newcomer(r.Context()) && !consensus.ForNewcomers(request) {
-			http.Error(w, "a node that belongs to no federation may only ask to join", http.StatusForbidden)
-			return
-		}
-		w.Header().Set("Content-Type", "application/octet-stream")
-		_, _ = w.Write(c.log.Answer(r.Context(), peer.PeerOf(r.Context()), request)) // the asker will ask again
-	})
-	mux.Handle("GET "+slowPath, &c.describing)
+	routes := c.peerRoutes()
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case fanout.TellPath, fanout.SentPath, fanout.ResultPath, fanout.BatchPath, fanout.LendPath:
-			c.guests.ServeHTTP(w, r)
-			return
+		path := r.URL.Path
+		if strings.HasPrefix(path, APIPath+"/") {
+			path = APIPath + "/*"
 		}
-		if strings.HasPrefix(r.URL.Path, APIPath+"/") { // which has paths that a mux would tidy up
-			c.guests.ServeHTTP(w, r)
-			return
+		member := peer.PeerOf(r.Context()) != "" && !peer.Newcomer(r.Context())
+		switch route, known := routes[path]; {
+		case !known:
+			http.NotFound(w, r)
+		case route.rule == forNewcomers, route.rule == forMembers && member:
+			route.handler.ServeHTTP(w, r)
+		default:
+			http.Error(w, onlyToJoin, http.StatusForbidden)
 		}
-		mux.ServeHTTP(w, r)
 	})
+}
+
+func (c *Cluster) answerLog(w http.ResponseWriter, r *http.Request) {
+	request, err := io.ReadAll(http.MaxBytesReader(w, r.Body, consensus.RequestBytes))
+	if err != nil {
+		http.Error(w, "the request can't be read: "+err.Error(), http.StatusBadRequest)
+		return
+	}
+	if peer.Newcomer(r.Context()) && !consensus.ForNewcomers(request) {
+		http.Error(w, onlyToJoin, http.StatusForbidden)
+		return
+	}
+	w.Header().Set("Content-Type", "application/octet-stream")
+	_, _ = w.Write(c.log.Answer(r.Context(), peer.PeerOf(r.Context()), request)) // the asker will ask again
 }
 
 // find is where a node's port is: as gossip says, or else the log of one that

@@ -123,7 +123,7 @@ func (svc *Service) migrateOnce(ctx context.Context, name string) error {
 // AssignName says who owns the home, uploads and limits of a name, and the jobs of which the audit trail says nothing.
 func (svc *Service) AssignName(ctx context.Context, caller identity.Caller, order wire.AssignName) (wire.AssignedName, error) {
 	name := strings.TrimPrefix(order.User, svc.prefix)
-	did, err := svc.mayAssign(caller, name)
+	did, err := svc.audit.RequireRole(caller, audit.ActionAssign, "user:"+name, identity.RoleOperator)
 	if err != nil {
 		return wire.AssignedName{}, err
 	}

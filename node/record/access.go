@@ -15,12 +15,7 @@ import (
 // mayOrder: money is for operators and accountants. It returns what is to be recorded
 // of the order.
 func (svc *Service) mayOrder(caller identity.Caller, action audit.Action, object string) (audit.Event, error) {
-	for _, role := range []identity.Role{identity.RoleAccountant, identity.RoleOperator} {
-		if caller.User != "" && caller.Has(role) {
-			return audit.Event{Caller: caller, Action: action, Object: object, Rule: audit.RuleOfRole(role)}, nil
-		}
-	}
-	return audit.Event{}, svc.audit.RefuseRole(caller, action, object, identity.RoleAccountant, "only operators and accountants may change what is on an account")
+	return svc.audit.RequireRole(caller, action, object, identity.RoleAccountant, identity.RoleOperator)
 }
 
 // mayJudge is mayOrder for an order that may be another site's to judge: the error is an *Elsewhere then, whatever the
@@ -64,30 +59,9 @@ func payerOf(caller identity.Caller, owner accounting.Owner) accounting.Caller {
 	return asker
 }
 
-// mayRevoke: certificates are for operators.
-func (svc *Service) mayRevoke(caller identity.Caller, action audit.Action, object string) (audit.Event, error) {
-	if caller.User != "" && caller.Has(identity.RoleOperator) {
-		return audit.Event{Caller: caller, Action: action, Object: object, Rule: audit.RuleOfRole(identity.RoleOperator)}, nil
-	}
-	return audit.Event{}, svc.audit.RefuseRole(caller, action, object, identity.RoleOperator, "only operators revoke and reinstate certificates")
-}
-
-// mayErase: erasing is for operators. The audit record must not name the user.
-func (svc *Service) mayErase(caller identity.Caller) (audit.Event, error) {
-	const object = "user:erased"
-	if caller.User != "" && caller.Has(identity.RoleOperator) {
-		return audit.Event{Caller: caller, Action: audit.ActionErase, Object: object, Rule: audit.RuleOfRole(identity.RoleOperator)}, nil
-	}
-	return audit.Event{}, svc.audit.RefuseRole(caller, audit.ActionErase, object, identity.RoleOperator, "only operators erase users")
-}
-
-// mayFinalise: upgrades are for operators.
-func (svc *Service) mayFinalise(caller identity.Caller) (audit.Event, error) {
-	const object = "upgrade:federation"
-	if caller.User != "" && caller.Has(identity.RoleOperator) {
-		return audit.Event{Caller: caller, Action: audit.ActionFinalise, Object: object, Rule: audit.RuleOfRole(identity.RoleOperator)}, nil
-	}
-	return audit.Event{}, svc.audit.RefuseRole(caller, audit.ActionFinalise, object, identity.RoleOperator, "only operators finalise an upgrade")
+// mayOperate is mayOrder for what only operators may order.
+func (svc *Service) mayOperate(caller identity.Caller, action audit.Action, object string) (audit.Event, error) {
+	return svc.audit.RequireRole(caller, action, object, identity.RoleOperator)
 }
 
 // missed notes that a caller was told that there is no such attempt, where there is

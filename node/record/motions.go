@@ -107,11 +107,11 @@ func (svc *Service) canonical(m accounting.Motion) (_ accounting.Motion, err err
 func (svc *Service) mayApprove(caller identity.Caller, m accounting.Motion) (audit.Event, error) {
 	switch {
 	case m.Revoke != nil:
-		return svc.mayRevoke(caller, audit.ActionRevoke, m.Subject())
+		return svc.mayOperate(caller, audit.ActionRevoke, m.Subject())
 	case m.Reinstate != "":
-		return svc.mayRevoke(caller, audit.ActionReinstate, m.Subject())
+		return svc.mayOperate(caller, audit.ActionReinstate, m.Subject())
 	case m.Erase != "":
-		return svc.mayErase(caller)
+		return svc.mayOperate(caller, audit.ActionErase, "user:erased") // the audit record must not name her
 	}
 	return svc.mayOrder(caller, audit.ActionApprove, m.Subject())
 }

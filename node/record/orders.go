@@ -178,7 +178,7 @@ func (svc *Service) Enrol(ctx context.Context, caller identity.Caller, order acc
 // Revoke records that a node's certificate is good for nothing any more. The nodes'
 // cluster enforces it. It is for when TakesApprovals is false.
 func (svc *Service) Revoke(ctx context.Context, caller identity.Caller, order accounting.RevokeCertificate) error {
-	did, err := svc.mayRevoke(caller, audit.ActionRevoke, "certificate:"+string(order.Fingerprint))
+	did, err := svc.mayOperate(caller, audit.ActionRevoke, "certificate:"+string(order.Fingerprint))
 	if err != nil {
 		return err
 	}

@@ -7,12 +7,13 @@ import (
 	"starling/accounting"
 	"starling/api/wire"
 	"starling/federation/identity"
+	"starling/node/audit"
 	"starling/node/problem"
 )
 
 // Finalise lets the federation use the newest commands. No node can go back to an older program after that.
 func (svc *Service) Finalise(ctx context.Context, caller identity.Caller) (wire.Finalised, error) {
-	did, err := svc.mayFinalise(caller)
+	did, err := svc.mayOperate(caller, audit.ActionFinalise, "upgrade:federation")
 	if err != nil {
 		return wire.Finalised{}, err
 	}

@@ -34,7 +34,7 @@ type permission struct {
 var (
 	ToRead        = permission{word: "read", action: audit.ActionRead}
 	toOpen        = permission{word: "open", action: audit.ActionOpen, noted: true}
-	toUse         = permission{word: "use", action: audit.ActionConnect, changes: true, noted: true}
+	toUse         = permission{word: "connect to", action: audit.ActionConnect, changes: true}
 	toOpenShell   = permission{word: "open a shell in", action: audit.ActionShell, changes: true}
 	toAccept      = permission{word: "accept", action: audit.ActionAccept, changes: true}
 	toReject      = permission{word: "reject", action: audit.ActionReject, changes: true}
@@ -155,7 +155,8 @@ func (svc *Service) mine(caller identity.Caller, p permission, s *store.Session)
 	if err := svc.may(caller, p, "session", s.ID, owner); err != nil {
 		return nil, err
 	}
-	if (p == toShare || p == toUnshare) && caller.User != owner {
+	// A notebook runs code as its owner, with her tokens and her home.
+	if (p == toShare || p == toUnshare || p == toUse) && caller.User != owner {
 		return nil, svc.audit.Refuse(did, problem.New(problem.CodeForbidden, "only its owner, %s, can %s job %s", owner, p.word, s.ID))
 	}
 	return s, nil
@@ -248,7 +249,7 @@ func (svc *Service) granted(grant string, id identity.UUID, connector string) (*
 	}
 	hash := HashOf(grant)
 	at := slices.IndexFunc(s.Grants, func(g store.Grant) bool { return g.Connector == connector && g.Hash == hash })
-	if at < 0 {
+	if at < 0 || s.Grants[at].User != string(s.Owners.User.ID) { // older releases gave operators grants, too
 		return nil, store.Grant{}, refused
 	}
 	return s, s.Grants[at], nil

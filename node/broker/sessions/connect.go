@@ -40,8 +40,7 @@ type Target struct {
 	Done <-chan struct{}
 }
 
-// Connect returns where a connector leads, for the session's owner and the
-// site's operators.
+// Connect returns where a connector leads, for the session's owner alone.
 func (svc *Service) Connect(ctx context.Context, caller identity.Caller, id identity.UUID, name string) (Target, error) {
 	s, err := svc.Stored(caller, toUse, id)
 	if err != nil {

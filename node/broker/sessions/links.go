@@ -48,7 +48,7 @@ func (svc *Service) Link(ctx context.Context, caller identity.Caller, id identit
 	if _, err := svc.target(s, name, caller.User); err != nil {
 		return "", time.Time{}, err
 	}
-	did := audit.Event{Caller: caller, Action: audit.ActionLink, Object: audit.Object("session", s.ID), Rule: audit.RuleOf(caller, string(s.Owners.User.ID), true)}
+	did := audit.Event{Caller: caller, Action: audit.ActionLink, Object: audit.Object("session", s.ID), Rule: audit.RuleOwner}
 	secret = newSecret()
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		until := tx.Now().Add(linkLifetime)

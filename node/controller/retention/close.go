@@ -2,7 +2,6 @@ package retention
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"starling/accounting"
@@ -96,13 +95,10 @@ func (svc *Service) ClosePeriod(ctx context.Context, caller identity.Caller, ord
 
 // prepare checks an order about a period, and returns the period's last part as all sites know it.
 func (svc *Service) prepare(ctx context.Context, caller identity.Caller, period accounting.Period) (audit.Event, wire.Archive, error) {
-	did := audit.Event{Caller: caller, Action: audit.ActionClose, Object: "period:" + accounting.Clip(string(period))}
-	roles := []identity.Role{identity.RoleOperator, identity.RoleAccountant}
-	role := slices.IndexFunc(roles, caller.Has)
-	if role < 0 || caller.User == "" {
-		return did, wire.Archive{}, svc.audit.RefuseRole(caller, did.Action, did.Object, identity.RoleOperator, "only operators and accountants close periods")
+	did, err := svc.audit.RequireRole(caller, audit.ActionClose, "period:"+accounting.Clip(string(period)), identity.RoleOperator, identity.RoleAccountant)
+	if err != nil {
+		return did, wire.Archive{}, err
 	}
-	did.Rule = audit.RuleOfRole(roles[role])
 	if err := period.Validate(); err != nil {
 		return did, wire.Archive{}, &problem.Problem{Code: problem.CodeInvalid, Field: "/period", Detail: "want a period's name, such as 2026A"}
 	}
@@ -111,7 +107,7 @@ func (svc *Service) prepare(ctx context.Context, caller identity.Caller, period 
 	}
 	timeout, cancel := context.WithTimeout(ctx, site.RecordPatience)
 	defer cancel()
-	err := svc.Barrier(timeout)
+	err = svc.Barrier(timeout)
 	if err == nil {
 		err = svc.Strong(timeout)
 	}
