@@ -144,7 +144,8 @@ func (r *gridRun) check() {
 		}
 		assert.Equal(r.t, [2]int{1, 1}, [2]int{completed, charged}, "completions and charges of %s", job)
 		for _, s := range r.sites {
-			assert.Equal(r.t, ivoa.SessionCompleted, r.read(s, job).Phase, "%s at %s", job, s.name)
+			read := r.read(s, job)
+			assert.Equal(r.t, ivoa.SessionCompleted, read.Phase, "%s at %s: %q", job, s.name, textsOf(read))
 		}
 		if !r.faulty {
 			assert.Equal(r.t, 1, r.started(job), "starts of %s", job)

@@ -21,6 +21,7 @@ import (
 	"starling/node/broker/sessions"
 	"starling/node/engine"
 	"starling/node/problem"
+	"starling/node/store"
 )
 
 func conflictOf(t *testing.T, err error) *problem.Problem {
@@ -547,5 +548,25 @@ func TestIdempotencyKeysAreForgottenAfterADay(t *testing.T) {
 		synctest.Wait()
 		w.register()
 		assert.NotEqual(t, first, direct())
+	})
+}
+
+func TestPromise2AnOfferDoesNotExpireWhileItsAcceptIsWritten(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := newWorld(t)
+		s := w.offer(alice, request(8))
+		time.Sleep(w.options.Offers.HoldTime - time.Second)
+		slowDisk, accepted := make(chan struct{}), make(chan error)
+		w.site.Store.Submit(func(*store.Tx) error { return nil }, func() { <-slowDisk })
+		synctest.Wait()
+		go func() {
+			_, err := w.update(alice, s, ivoa.SessionAccepted)
+			accepted <- err
+		}()
+		time.Sleep(2 * time.Second)
+		assert.Equal(t, ivoa.SessionOffered, w.session(s).Phase)
+		close(slowDisk)
+		require.NoError(t, <-accepted)
+		assert.Equal(t, ivoa.SessionWaiting, w.session(s).Phase)
 	})
 }

@@ -68,10 +68,6 @@ func (f *SessionFilter) mayWant(l store.Listed) bool {
 		return false
 	case l.Part != !f.PartOf.IsZero() && !f.Parts:
 		return false
-	case l.Phase == ivoa.SessionOffered && len(f.Phases) > 0: // it may have expired
-		if !slices.Contains(f.Phases, ivoa.SessionOffered) && !slices.Contains(f.Phases, ivoa.SessionExpired) {
-			return false
-		}
 	case len(f.Phases) > 0 && !slices.Contains(f.Phases, l.Phase):
 		return false
 	}

@@ -37,14 +37,9 @@ func (svc *Service) Current(s *store.Session) *store.Session {
 	return one[0]
 }
 
-// AsOfNow shows an offer that has expired as EXPIRED, and storage whose time is up
-// as released, even before that is written.
+// AsOfNow shows storage whose time is up as released, even before that is written. An offer is EXPIRED
+// only once that is stored, since an accept may be on its way to the disk.
 func (svc *Service) AsOfNow(s *store.Session) *store.Session {
-	if now := svc.Now(); s.In(store.StageOffered) && now >= s.Expires {
-		expired := *s
-		store.Fire(&expired, store.EventExpire, s.Expires)
-		return &expired
-	}
 	return booking.Released(s, svc.Now())
 }
 
