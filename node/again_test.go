@@ -318,3 +318,17 @@ func TestALeaseIsWhatTheExecutorAsksForWithinBounds(t *testing.T) {
 		})
 	}
 }
+
+// A job that starts a moment late keeps its slot, and the time for release makes up for that.
+func TestAJobThatStartsAMomentLateHasItsWholeTime(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.accepted(alice, request(8, func(r *ivoa.ExecutionRequest) { r.Schedule.Requested.Duration = "PT8S" }))
+		time.Sleep(time.Second)
+		d := w.takeWork()
+		time.Sleep(7500 * time.Millisecond)
+		assert.Nil(t, w.stopOf(d))
+		time.Sleep(time.Second)
+		assert.NotNil(t, w.stopOf(d))
+	})
+}

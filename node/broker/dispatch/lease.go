@@ -187,8 +187,10 @@ func (a *Attempt) watchSlot(tx *engine.Tx, s *store.Session) {
 			a.keepBooked(tx)
 			s = tx.Session(s.ID)
 		}
-		if now < a.Grace {
-			tx.At(a.Grace, func(tx *engine.Tx) { a.watchSlot(tx, s) })
+		// A start that was a moment late has left the slot as it was.
+		due := min(s.Attempt.Started.Add(s.Plan.Duration), s.Plan.RunEnd().Add(scheduling.OnTimeWithin))
+		if due = max(due, a.Grace); now < due {
+			tx.At(due, func(tx *engine.Tx) { a.watchSlot(tx, s) })
 			return
 		}
 		if a.Stop == nil && !wasPreempted(s) {
