@@ -10,6 +10,7 @@ import (
 
 	"starling/api/internal/web"
 	"starling/api/ivoa"
+	"starling/federation/fanout"
 	"starling/federation/identity"
 	"starling/node/broker/sessions"
 	"starling/node/problem"
@@ -113,6 +114,9 @@ func (s *Server) sessions(v *web.Context) error {
 	page, err := s.Broker.Sessions(v.Request().Context(), v.Caller, filter, cursor, limit)
 	if err != nil {
 		return err
+	}
+	if v.Caller.Withheld != "" && filter.Owner == "" {
+		page.Messages = append(page.Messages, ivoa.NewMessage(v.Began, ivoa.LevelWarn, fanout.MessageWithheld, "{reason}", "reason", v.Caller.Withheld))
 	}
 	list := &ivoa.SessionList{Sessions: page.Sessions, Next: v.Next(q, page.Cursor), Messages: page.Messages}
 	if web.WantsRows(v) {

@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -145,6 +146,7 @@ func (m *Mapping) noRole(c identity.Caller, issuer config.Issuer) error {
 
 // Delegated is the caller on whose behalf another node asks. This node's own issuer and its
 // executors never are: nobody else takes their tokens, and whoever says so has made that up.
+// A subject that isn't verified gets no role but user.
 func (m *Mapping) Delegated(s identity.Subject) (identity.Caller, error) {
 	if _, executor := m.executors[s.Issuer]; executor || !m.dev && m.own != "" && s.Issuer == m.own {
 		return identity.Caller{}, fmt.Errorf("%w: users of this node's own issuer ask here themselves", ErrBadToken)
@@ -153,7 +155,32 @@ func (m *Mapping) Delegated(s identity.Subject) (identity.Caller, error) {
 	if c.Run = s.Run; !c.Run.IsZero() && c.Has(identity.RoleUser) {
 		c.Roles = []identity.Role{identity.RoleUser} // an engine has nothing of its user's other roles
 	}
-	return c, err
+	if err != nil || s.Verified || m.dev { // in development anybody has any role
+		return c, err
+	}
+	return userOnly(c)
+}
+
+// userOnly takes from a caller the roles that a peer's word can't give.
+func userOnly(c identity.Caller) (identity.Caller, error) {
+	if lost := privileges(c); len(lost) > 0 && c.Subject.Unproven != "" {
+		c.Withheld = fmt.Sprintf("your role %s doesn't count at that site, since %s. Ask its own node, or see auth.rolesFrom", lost[0], c.Subject.Unproven)
+	}
+	if !c.Has(identity.RoleUser) {
+		return identity.Caller{}, errors.New(cmp.Or(c.Withheld, "another node's word gives no role but user, which you don't have here"))
+	}
+	c.Roles = []identity.Role{identity.RoleUser}
+	return c, nil
+}
+
+// Privileges are the roles other than user that the rules give a subject.
+func (m *Mapping) Privileges(s identity.Subject) []identity.Role {
+	c, _ := m.Caller(s) // who is refused has none
+	return privileges(c)
+}
+
+func privileges(c identity.Caller) []identity.Role {
+	return slices.DeleteFunc(slices.Sorted(slices.Values(c.Roles)), func(r identity.Role) bool { return r == identity.RoleUser })
 }
 
 // developer is whom a development node takes for the sender of a request without

@@ -3,6 +3,7 @@ package auth
 import (
 	"context"
 	"crypto"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"strings"
@@ -11,8 +12,10 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 	"github.com/golang-jwt/jwt/v5"
+	lru "github.com/hashicorp/golang-lru/v2"
 
 	"starling/api/auth/oidc"
+	"starling/api/auth/possession"
 	"starling/federation/identity"
 	"starling/federation/text"
 )
@@ -52,6 +55,8 @@ type Trusted struct {
 	// UserInfo asks the issuer what it says of a user beside the token, as a JSON object; nil:
 	// it can't be asked.
 	UserInfo func(ctx context.Context, user, scope, token string) ([]byte, error)
+	// ExchangeClient is the client as which this node exchanges tokens; "": it doesn't.
+	ExchangeClient string
 	// Development issuers' tokens may claim roles and a proposal.
 	Development bool
 }
@@ -69,6 +74,7 @@ type Verifier struct {
 	issuers map[string]issuer
 	now     func() time.Time
 	seen    *seen
+	proofs  *lru.Cache[[sha256.Size]byte, string] // that this node has made, by hop and token
 }
 
 // issuer is one that is trusted, and what its tokens' times and audience are held
@@ -83,6 +89,7 @@ type issuer struct {
 // node may differ, at most a minute.
 func NewVerifier(now func() time.Time, leeway time.Duration, trusted ...Trusted) *Verifier {
 	v := &Verifier{issuers: make(map[string]issuer, len(trusted)), now: now, seen: newSeen()}
+	v.proofs, _ = lru.New[[sha256.Size]byte, string](maxSeen) // its only error is a size below 1
 	for _, t := range trusted {
 		options := []jwt.ParserOption{
 			jwt.WithIssuer(t.Name),
@@ -167,6 +174,7 @@ type token struct {
 	signed         string // what the signature is of
 	signature      []byte
 	claims         claims
+	provedIn       string // if set, signature is a proof of possession for this context
 }
 
 // header is what is read of a token's. Where it says to fetch a key from
@@ -239,7 +247,12 @@ func (t token) verify(ctx context.Context, keys Keys) error {
 	case err != nil:
 		return fmt.Errorf("%w: %w", ErrBadToken, err)
 	}
-	if err := method.Verify(t.signed, t.signature, key); err != nil {
+	if t.provedIn == "" {
+		err = method.Verify(t.signed, t.signature, key)
+	} else {
+		err = possession.Statement{Key: key, Message: []byte(t.signed), Context: t.provedIn}.Verify(t.signature)
+	}
+	if err != nil {
 		return fmt.Errorf("%w: its signature does not verify", ErrBadToken)
 	}
 	return nil

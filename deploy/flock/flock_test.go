@@ -14,7 +14,6 @@ import (
 
 	"starling/consensus/consensustest"
 	"starling/federation/identity"
-	"starling/federation/sockets"
 	"starling/node/config"
 )
 
@@ -59,7 +58,7 @@ func newFlock(t testing.TB, size int, edit func(i int, c *config.Config)) *flock
 // newLoopbackFlock is newFlock with real sockets and a real disk. Its nodes can't be killed or cut off.
 func newLoopbackFlock(t testing.TB, size int, edit func(i int, c *config.Config)) *flock {
 	t.Helper()
-	return startFlock(t, &network{users: sockets.System{}}, t.TempDir(), size, edit)
+	return startFlock(t, newLoopbackNetwork(), t.TempDir(), size, edit)
 }
 
 // newFive starts the federation of most tests: a, b and c run jobs, d and e have no executors, and three of the five vote.

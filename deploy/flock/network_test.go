@@ -24,7 +24,11 @@ type network struct {
 	memory *memnet.Network // nil with real sockets
 	users  sockets.Host    // no cut affects it
 	minds  sync.Map        // by node, the http.HandlerFunc that answers in its stead
+	// issue gets a token from the issuer that all nodes trust; nil: there is none.
+	issue func(u user, audience string) (string, error)
 }
+
+func newLoopbackNetwork() *network { return &network{users: sockets.System{}} }
 
 func addrOf(i int) netip.Addr { return netip.AddrFrom4([4]byte{127, 0, 1, byte(i + 1)}) }
 

@@ -18,8 +18,9 @@ import (
 
 // user is somebody who asks any node. The same name is the same user everywhere.
 type user struct {
-	name  string
-	roles []identity.Role
+	name   string
+	roles  []identity.Role
+	groups []string // where there is an issuer
 }
 
 var (
@@ -29,16 +30,20 @@ var (
 	operator = user{name: "olga", roles: []identity.Role{identity.RoleUser, identity.RoleOperator}}
 )
 
-// token is the node's own for a user.
+// token is a user's for this node: of the network's issuer, or else the node's own.
 func (n *node) token(u user) string {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if token := n.tokens[u.name]; token != "" {
+	key := u.name + " " + strings.Join(u.groups, " ")
+	if token := n.tokens[key]; token != "" {
 		return token
 	}
 	token, err := n.issuer.Issue(auth.Grant{User: u.name, Roles: u.roles}, time.Now(), 24*time.Hour)
+	if n.flock.issue != nil {
+		token, err = n.flock.issue(u, n.config.URL)
+	}
 	require.NoError(n.t, err)
-	n.tokens[u.name] = token
+	n.tokens[key] = token
 	return token
 }
 
@@ -57,23 +62,16 @@ func (a answer) into(t testing.TB, v any) {
 
 // try asks a node, which may be down or cut off meanwhile; redirects are not followed.
 func (n *node) try(ctx context.Context, u user, method, path string, body any, headers ...string) (answer, error) {
-	var content io.Reader
-	if body != nil {
-		text, err := json.Marshal(body)
-		require.NoError(n.t, err)
-		content = bytes.NewReader(text)
-	}
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	r, err := http.NewRequestWithContext(ctx, method, n.config.URL+path, content)
+	r, err := http.NewRequestWithContext(ctx, method, n.config.URL+path, bodyOf(n.t, body))
 	if err != nil {
 		return answer{}, err
 	}
-	r.Header.Set("Content-Type", "application/json")
-	r.Header.Set("Authorization", "Bearer "+n.token(u))
-	for i := 0; i+1 < len(headers); i += 2 {
-		r.Header.Set(headers[i], headers[i+1])
+	if u.name != "" {
+		r.Header.Set("Authorization", "Bearer "+n.token(u))
 	}
+	setHeaders(r, headers)
 	resp, err := n.flock.transport().RoundTrip(r)
 	if err != nil {
 		return answer{}, err
@@ -81,6 +79,27 @@ func (n *node) try(ctx context.Context, u user, method, path string, body any, h
 	defer resp.Body.Close()
 	text, err := io.ReadAll(resp.Body)
 	return answer{resp.StatusCode, resp.Header, text}, err
+}
+
+// bodyOf is a text as it is, and anything else as JSON.
+func bodyOf(t testing.TB, body any) io.Reader {
+	switch body := body.(type) {
+	case nil:
+		return nil
+	case string:
+		return strings.NewReader(body)
+	}
+	text, err := json.Marshal(body)
+	require.NoError(t, err)
+	return bytes.NewReader(text)
+}
+
+// setHeaders takes names and values in turn.
+func setHeaders(r *http.Request, headers []string) {
+	r.Header.Set("Content-Type", "application/json")
+	for i := 0; i+1 < len(headers); i += 2 {
+		r.Header.Set(headers[i], headers[i+1])
+	}
 }
 
 // do asks a node that must answer.

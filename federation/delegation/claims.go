@@ -48,6 +48,7 @@ type subject struct {
 	Roles        []identity.Role  `json:"roles,omitempty"`
 	Proposal     string           `json:"proposal,omitempty"`
 	Run          *run             `json:"run,omitempty"`
+	Verified     bool             `json:"verified,omitempty"`
 }
 
 // run is an identity.Run on its way. Nodes that don't know of it have no work for engines.
@@ -68,7 +69,7 @@ func onItsWay(s identity.Subject) subject {
 	}
 	return subject{
 		Issuer: s.Issuer, Name: s.Name, FullName: s.FullName, Email: s.Email, Groups: s.Groups, Capabilities: s.Capabilities,
-		Expires: jwt.NewNumericDate(s.Expires), Roles: s.Claims.Roles, Proposal: s.Claims.Proposal, Run: of,
+		Expires: jwt.NewNumericDate(s.Expires), Roles: s.Claims.Roles, Proposal: s.Claims.Proposal, Run: of, Verified: s.Verified,
 	}
 }
 
@@ -79,7 +80,7 @@ func (s subject) arrived() identity.Subject {
 	}
 	return identity.Subject{
 		Issuer: s.Issuer, Name: s.Name, FullName: s.FullName, Email: s.Email, Groups: s.Groups, Capabilities: s.Capabilities,
-		Expires: s.Expires.Time, Claims: identity.Claims{Roles: s.Roles, Proposal: s.Proposal}, Run: of,
+		Expires: s.Expires.Time, Claims: identity.Claims{Roles: s.Roles, Proposal: s.Proposal}, Run: of, Verified: s.Verified,
 	}
 }
 

@@ -45,8 +45,8 @@ func newStanding[T any]() *lru.Cache[digested, T] {
 // audience tells apart for whom a node asks whom, by way of which others.
 func audience(e Errand, federation string, to identity.NodeName) digested {
 	s := e.Subject
-	return sha256.Sum256(fmt.Appendf(nil, "%q %q %q %q %q %q %q %d %q %q %x %x", to, federation, e.Via,
-		s.Issuer, s.Name, s.Groups, s.Capabilities, s.Expires.Unix(), s.Claims.Roles, s.Claims.Proposal, s.Run.Session, s.Run.Attempt))
+	return sha256.Sum256(fmt.Appendf(nil, "%q %q %q %q %q %q %q %d %q %q %x %x %t", to, federation, e.Via,
+		s.Issuer, s.Name, s.Groups, s.Capabilities, s.Expires.Unix(), s.Claims.Roles, s.Claims.Proposal, s.Run.Session, s.Run.Attempt, s.Verified))
 }
 
 // sameKey reports whether two public keys are one.

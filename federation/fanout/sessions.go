@@ -20,6 +20,9 @@ const (
 	mostListing = 8
 )
 
+// MessageWithheld tells a peer that a list lacks other users' jobs, because the caller's role wasn't proved.
+const MessageWithheld = "urn:starling:message:withheld"
+
 // List is which sessions other nodes are asked for.
 type List struct {
 	Filter url.Values // as GET /sessions has it
@@ -38,6 +41,8 @@ type Listing struct {
 	IDs      []identity.UUID
 	// Rest is how far the list goes: older ones are still to come; zero: there are none.
 	Rest identity.UUID
+	// Withheld is the reason in a MessageWithheld.
+	Withheld string
 	// Err is why the node is left out: a *Fault.
 	Err error
 }
@@ -110,6 +115,11 @@ func (c *checker) listing(list List, body []byte) (Listing, error) {
 		return Listing{}, fault(Broken, "it lists %d jobs, where %d were asked for", len(page.Sessions), list.Limit)
 	}
 	l := Listing{Sessions: page.Sessions}
+	for _, m := range page.Messages {
+		if m.Kind == MessageWithheld {
+			l.Withheld = plain(m.Values["reason"])
+		}
+	}
 	last := list.Before
 	l.IDs = make([]identity.UUID, 0, len(page.Sessions))
 	for _, s := range page.Sessions {

@@ -44,6 +44,8 @@ type Caller struct {
 	Token Secret
 	// Loan stands in for Token where the node asks for a run of the user's array; nil otherwise.
 	Loan Loan
+	// Withheld tells her of a role that she lacks only because a peer asks for her without proof; "": none.
+	Withheld string
 	// Via are the nodes that the request has come through, the first one first.
 	Via []NodeName
 	// Trace is that of the request, for those who look into it later, and Span the part

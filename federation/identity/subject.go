@@ -19,6 +19,10 @@ type Subject struct {
 	// Claims are what the token asks for by itself; only development issuers are
 	// believed.
 	Claims Claims
+	// Verified says of a subject that travels that the node has more than a peer's word for its roles. It is never stored.
+	Verified bool
+	// Unproven says why not, where somebody waits for the answer.
+	Unproven string
 }
 
 // Run is one attempt at the run of a workflow.

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"unicode"
 
+	"starling/federation/identity"
 	"starling/node/config/unit"
 )
 
@@ -29,6 +30,9 @@ func (k checker) auth(c *Config) {
 	}
 	k.want(len(a.Issuers) == 0 || len(a.Roles) > 0 || k.misread("auth.roles"), "auth.roles",
 		`are needed with auth.issuers, or nobody may do anything; [{role: user, user: "*"}] lets in everybody`)
+	for _, node := range a.RolesFrom {
+		k.want(identity.NodeName(node).Validate() == nil, "auth.rolesFrom", "%q is no node's name; `starling nodes` lists them", node)
+	}
 	known := map[string]bool{}
 	for i, issuer := range a.Issuers {
 		key := fmt.Sprintf("auth.issuers[%d]", i)

@@ -154,6 +154,9 @@ func (v *Context) Fail(err error) {
 		return
 	}
 	document := v.document(f)
+	if v.Caller.Withheld != "" && (f.Status == http.StatusForbidden || f.Status == http.StatusNotFound) {
+		document.Detail += "; " + v.Caller.Withheld
+	}
 	contentType := ProblemType
 	if v.Also != nil {
 		document.Also = v.Also(f)

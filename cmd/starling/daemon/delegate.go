@@ -18,32 +18,37 @@ import (
 // otherNodes are the nodes of a federation, and how this one says to them on whose
 // behalf it asks (auth.delegation).
 func otherNodes(c config.Config, all *cluster.Cluster, known *trust) (api.Peers, api.Authorizer) {
+	var peers api.Peers = provingPeers{all, known}
+	if c.Dev { // where roles need no proof
+		peers = all
+	}
 	if c.Auth.Delegation == "assertion" || len(known.exchanges) == 0 {
-		return all, all
+		return peers, peers
 	}
 	d := &exchange.Delegator{
-		Issuers: known.exchanges, Otherwise: all,
+		Issuers: known.exchanges, Otherwise: peers,
 		Audience: func(node identity.NodeName) (string, bool) { return audienceOf(c, all.Members(), node) },
 	}
 	if c.Auth.Delegation == "auto" {
-		return all, d
+		return peers, d
 	}
 	d.Otherwise = nil
 	return tokensOnly{all}, d
 }
 
-// audienceOf is a node's audience: the URL that it gossips. It says that itself, so
-// that one which is another's, or some storage's, is none: a token for that would be
-// sent to this node.
+// audienceOf is the audience of the tokens that a node may be sent.
 func audienceOf(c config.Config, members []wire.Member, node identity.NodeName) (string, bool) {
+	url := ownURL(c, members, node)
+	return url, url != "" && (c.Dev || strings.HasPrefix(url, "https://"))
+}
+
+// ownURL is the URL that a node gossips. It says that itself, so the result is "" if the URL is another node's, or some storage's.
+func ownURL(c config.Config, members []wire.Member, node identity.NodeName) string {
 	var url string
 	for _, m := range members {
 		if m.Name == string(node) {
 			url = m.URL
 		}
-	}
-	if url == "" || !c.Dev && !strings.HasPrefix(url, "https://") {
-		return "", false
 	}
 	taken := append([]string{c.URL}, c.Auth.Audience...)
 	for _, d := range c.DataTokens {
@@ -54,9 +59,12 @@ func audienceOf(c config.Config, members []wire.Member, node identity.NodeName) 
 			taken = append(taken, m.URL)
 		}
 	}
-	return url, !slices.ContainsFunc(taken, func(other string) bool {
+	if slices.ContainsFunc(taken, func(other string) bool {
 		return strings.EqualFold(strings.TrimRight(other, "/"), strings.TrimRight(url, "/"))
-	})
+	}) {
+		return ""
+	}
+	return url
 }
 
 // tokensOnly are the other nodes for one that takes nobody's word but an issuer's.

@@ -41,3 +41,9 @@ func TestPromise8AWordIsNotTakenWhereTokensAre(t *testing.T) {
 	_, _, err := tokensOnly{}.Delegated(nil)
 	assert.ErrorIs(t, err, delegation.ErrRefused)
 }
+
+func TestAPeersWordGivesRolesOnlyUntilTheUpgradeIsFinalised(t *testing.T) {
+	for version, taken := range map[int]bool{0: false, 3: true, 5: true, 6: false, 7: false} {
+		assert.Equal(t, taken, takesWordForRoles(version), version)
+	}
+}

@@ -40,10 +40,11 @@ type trust struct {
 
 // belief is what one configuration says of whom to trust. It doesn't change.
 type belief struct {
-	bearer  auth.Bearer
-	issuers []api.Issuer
-	sources []source
-	ownKey  site.OwnKey
+	bearer    auth.Bearer
+	issuers   []api.Issuer
+	sources   []source
+	ownKey    site.OwnKey
+	rolesFrom []string // the peers whose word for roles counts
 }
 
 // source is an issuer, as it was configured when it was first asked.
@@ -102,7 +103,7 @@ func (t *trust) follow(c config.Config) error {
 		mapping.Executors[key.Issuer()] = name
 		trusted = append(trusted, auth.Executor(key, append(slices.Clone(c.Auth.Audience), c.URL)))
 	}
-	next := &belief{}
+	next := &belief{rolesFrom: c.Auth.RolesFrom}
 	if c.Dev || c.Auth.OwnKey { // the node's own key counts in development, or where configuration says so
 		own, err := auth.LoadIssuer(c.Data)
 		if err != nil {
@@ -131,7 +132,7 @@ func (t *trust) follow(c config.Config) error {
 		}
 		next.ownKey.OtherPrefixes = append(next.ownKey.OtherPrefixes, issuer.Prefix)
 		provider := next.sources[len(next.sources)-1].Provider
-		trusted = append(trusted, auth.Trusted{Name: issuer.URL, Audiences: c.Auth.Audience, Keys: provider, Groups: issuer.Groups, UserInfo: provider.UserInfo})
+		trusted = append(trusted, auth.Trusted{Name: issuer.URL, Audiences: c.Auth.Audience, Keys: provider, Groups: issuer.Groups, UserInfo: provider.UserInfo, ExchangeClient: issuer.Exchange.ClientID})
 		next.issuers = append(next.issuers, api.Issuer{
 			URL: issuer.URL, ClientID: issuer.Login.ClientID, Scopes: issuer.Login.Scopes,
 			Endpoints: func(ctx context.Context) (authorization, token string) {

@@ -1,9 +1,10 @@
 package documents
 
 import (
+	"slices"
+
 	"starling/api/despatch"
 	"starling/api/ivoa"
-	"starling/federation/identity"
 	"starling/node/site"
 	"starling/node/store"
 )
@@ -43,15 +44,6 @@ func endpoints(s *store.Session) []ivoa.Connector {
 }
 
 // hidePages keeps the URL of a notebook on another service from all but its owner: whoever has it can run code there.
-func hidePages(view *ivoa.Session, s *store.Session, caller identity.Caller) {
-	if !anothers(caller, string(s.Owners.User.ID)) {
-		return
-	}
-	for _, c := range s.Connectors {
-		for i, shown := range view.Connectors {
-			if shown.Kind == ivoa.KindPage && shown.Location == c.URL {
-				view.Connectors[i].Kind, view.Connectors[i].Location = KindConnector, connectPath(s, c.Name)
-			}
-		}
-	}
+func hidePages(view *ivoa.Session) {
+	view.Connectors = slices.DeleteFunc(view.Connectors, func(c ivoa.Connector) bool { return c.Kind == ivoa.KindPage })
 }

@@ -152,7 +152,6 @@ func optionsIn(phase ivoa.SessionPhase) []ivoa.Option {
 // TellUser says first whose a session is, where it isn't the caller's own, and adds an operator's options.
 func TellUser(view *ivoa.Session, s *store.Session, caller identity.Caller) {
 	addOperatorOptions(view, s, caller)
-	hidePages(view, s, caller)
 	if user := string(s.Owners.User.ID); anothers(caller, user) {
 		whose := ivoa.NewMessage(s.Created.Time(), ivoa.LevelInfo, store.MessageUser, "it is {user}'s", "user", user)
 		view.Meta.Messages = append([]ivoa.Message{whose}, view.Meta.Messages...)
@@ -176,6 +175,7 @@ func HideSignatures(view *ivoa.OfferSet, owner string, caller identity.Caller) {
 // hideSignatures cuts the queries off the URLs to which results are sent: whoever knows such a
 // signature can write there. The document by which the task was asked for has them, too.
 func hideSignatures(view *ivoa.Session) {
+	hidePages(view)
 	for _, d := range view.Data {
 		if simple, ok := d.(*ivoa.SimpleDataResource); ok && writes(view, simple) {
 			simple.Location, _, _ = strings.Cut(simple.Location, "?")

@@ -100,6 +100,10 @@ func (svc *Service) othersSessions(ctx context.Context, caller identity.Caller, 
 			svc.Log.InfoContext(ctx, "a node is left out of a list of sessions", "node", answer.Node, "reason", answer.Err, "cause", errors.Unwrap(answer.Err))
 			continue
 		}
+		if answer.Withheld != "" {
+			template := "other users' jobs at {site} are missing: {reason}"
+			messages = append(messages, ivoa.NewMessage(now, ivoa.LevelWarn, MessageMissing, template, "site", string(answer.Node), "reason", answer.Withheld))
+		}
 		one := Stretch{Rest: answer.Rest}
 		for i, s := range answer.Sessions {
 			one.Sessions = append(one.Sessions, Listed{answer.IDs[i], s})
