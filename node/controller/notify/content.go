@@ -32,12 +32,16 @@ func webhookBody(n *store.Notification, base string) ([]byte, error) {
 	if n.Reason != "" {
 		line += ": " + n.Reason
 	}
-	// Chat services read <…> as a link or a mention, and want these three characters escaped.
-	line = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;").Replace(line)
 	return json.Marshal(payload{
-		ID: n.ID, Event: n.Event, Text: line, Job: n.Session.String(), Name: n.Name, Site: n.Site, Time: n.At.Time().UTC().Format(time.RFC3339),
+		ID: n.ID, Event: n.Event, Text: chatText(line), Job: n.Session.String(), Name: n.Name, Site: n.Site, Time: n.At.Time().UTC().Format(time.RFC3339),
 		URL: base + site.SessionPath(n.Session), ExitCode: n.ExitCode, Reason: n.Reason, Runs: n.Runs,
 	})
+}
+
+// chatText keeps chat services from reading mentions and links into a line. They want &, < and > escaped. For
+// @channel, [text](URL) and a bare URL they share no escape, so a zero-width space breaks those.
+func chatText(line string) string {
+	return strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;", "@", "@\u200b", "](", "]\u200b(", "://", ":\u200b//").Replace(line)
 }
 
 // shortID is how much of an id a headline shows; commands take it for the whole.

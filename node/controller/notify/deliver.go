@@ -91,7 +91,22 @@ func (svc *Service) reportDelay(d *delivery, why error) {
 	if why.Error() != d.reported {
 		d.reported = why.Error()
 		svc.Engine.Decide(func(tx *engine.Tx) { report(tx, d.Notification, "is delayed", why) })
+		svc.queues.delay(d)
+		svc.backlog.Add(destination{d.User, d.To})
 	}
+}
+
+var errBehind = errors.New("an earlier one to the same address hasn't been delivered yet")
+
+// reportBacklog shows the notifications behind a delayed one as delayed. It reads the queue within the transaction, so
+// none of them can have been delivered.
+func (svc *Service) reportBacklog(_ context.Context, to destination) error {
+	svc.Engine.Decide(func(tx *engine.Tx) {
+		for _, n := range svc.queues.delayRest(to) {
+			report(tx, n, "is delayed", errBehind)
+		}
+	})
+	return nil
 }
 
 // isPending reports whether a notification is still in the store: its user may have been erased.

@@ -171,15 +171,31 @@ func TestRetriesKeepTheOrderAndTheJobSaysWhy(t *testing.T) {
 		id := w.job("alice", webhook("start", "end"), ivoa.SessionRunning, ivoa.SessionCompleted)
 		_, tries := w.after(time.Hour)
 		assert.InDelta(w.t, 20, tries, 8, "the pauses grow")
-		assert.Equal(w.t, []string{`the webhook notification "started" is delayed: the webhook can't be reached`}, w.says(id))
+		const behind = `the webhook notification "completed" is delayed: an earlier one to the same address hasn't been delivered yet`
+		assert.Equal(w.t, []string{`the webhook notification "started" is delayed: the webhook can't be reached`, behind}, w.says(id))
+		later := w.job("alice", webhook("end"), ivoa.SessionCompleted)
+		w.after(time.Second)
+		assert.Equal(w.t, []string{behind}, w.says(later), "at once, and not with the next try")
 		w.answer(http.StatusOK)
 		events, _ := w.after(lastRetry + time.Second)
-		assert.Equal(w.t, []string{"started", "completed"}, events)
+		assert.Equal(w.t, []string{"started", "completed", "completed"}, events)
+		assert.Empty(w.t, w.says(later))
 		assert.Empty(w.t, w.says(id))
 		assert.Empty(w.t, w.stored())
 		assert.Equal(w.t, "<!channel>", w.got[0].Name)
 		assert.Contains(w.t, w.got[0].Text, "Job &lt;!channel&gt; (")
 	})
+}
+
+func TestMentionsAndLinksStayText(t *testing.T) {
+	const name = "@channel [results](https://example.org)"
+	body, err := webhookBody(&store.Notification{Name: name, Event: failed, Reason: name}, "")
+	require.NoError(t, err)
+	var got payload
+	require.NoError(t, json.Unmarshal(body, &got))
+	assert.NotRegexp(t, `@\w|\]\(|://`, got.Text)
+	assert.Contains(t, strings.ReplaceAll(got.Text, "\u200b", ""), name, "it looks the same")
+	assert.Equal(t, name, got.Name)
 }
 
 func TestWhatCannotBeDeliveredIsSaidOnTheJob(t *testing.T) {

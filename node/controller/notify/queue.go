@@ -38,12 +38,13 @@ type user struct {
 // destination is the key of a queue.
 type destination struct{ user, to string }
 
-// delivery is a notification in a queue. Only the worker's call for that queue changes it.
+// delivery is a notification in a queue. Only the worker's call for that queue changes turn and reported.
 type delivery struct {
 	*store.Notification
 	mails    *rate.Limiter     // its user's
 	turn     *rate.Reservation // at that limiter
 	reported string            // the reason for a delay that its session shows
+	delayed  bool              // guarded by queues.mu
 }
 
 // add queues a notification, unless its user has too many.
@@ -71,6 +72,29 @@ func (all *queues) first(d destination) *delivery {
 		return u.queues[d.to][0]
 	}
 	return nil
+}
+
+// delay marks the head of a queue as delayed.
+func (all *queues) delay(head *delivery) {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	head.delayed = true
+}
+
+// delayRest marks all that wait behind a delayed head, and returns those that weren't marked before.
+func (all *queues) delayRest(to destination) (marked []*store.Notification) {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	u := all.users[to.user]
+	if u == nil || len(u.queues[to.to]) == 0 || !u.queues[to.to][0].delayed {
+		return nil
+	}
+	for _, d := range u.queues[to.to] {
+		if !d.delayed {
+			d.delayed, marked = true, append(marked, d.Notification)
+		}
+	}
+	return marked
 }
 
 // pop removes the head of a queue, and reports whether there are more. It forgets the users who have nothing to

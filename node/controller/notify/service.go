@@ -25,6 +25,7 @@ type Service struct {
 	client   *http.Client
 	worker   *worker.Worker[destination]
 	overflow *worker.Worker[*store.Notification] // drops those beyond maxPending
+	backlog  *worker.Worker[destination]         // runs while a queue's head backs off
 	queues   queues
 	outcomes *prometheus.CounterVec
 }
@@ -55,6 +56,7 @@ func New(node *site.Node) *Service {
 		svc.drop(ctx, n, errTooMany)
 		return nil
 	}, worker.Options[*store.Notification]{MaxCalls: 1})
+	svc.backlog = worker.New(svc.reportBacklog, worker.Options[destination]{MaxCalls: 1})
 	for _, n := range svc.stored() {
 		svc.enqueue(n)
 	}
@@ -65,6 +67,7 @@ func New(node *site.Node) *Service {
 func (svc *Service) enqueue(n *store.Notification) {
 	if svc.queues.add(n) {
 		svc.worker.Add(destination{n.User, n.To})
+		svc.backlog.Add(destination{n.User, n.To})
 	} else {
 		svc.overflow.Add(n)
 	}
@@ -73,9 +76,10 @@ func (svc *Service) enqueue(n *store.Notification) {
 // Run sends what was stored before the start, and then what comes, until ctx ends.
 func (svc *Service) Run(ctx context.Context) {
 	defer svc.client.CloseIdleConnections()
-	var dropping sync.WaitGroup
-	defer dropping.Wait()
-	dropping.Go(func() { svc.overflow.Run(ctx) })
+	var others sync.WaitGroup
+	defer others.Wait()
+	others.Go(func() { svc.backlog.Run(ctx) })
+	others.Go(func() { svc.overflow.Run(ctx) })
 	svc.worker.Run(ctx)
 }
 
