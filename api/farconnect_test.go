@@ -240,7 +240,7 @@ func TestAFarProgramsStreamEndsWithItsClient(t *testing.T) {
 	leave()
 	<-left
 	eventually(t, func() bool {
-		return f.owner.server.connectors.Connections.Open() == 0 && f.asked.server.proxy.Requests.Open() == 0
+		return f.owner.server.connectors.Connections.Open() == 0 && f.asked.server.proxy.Lasting.Open() == 0
 	})
 
 	for _, ends := range []func(far){func(f far) { f.asked.server.EndStreams() }, func(f far) { f.owner.server.EndStreams() }} {
@@ -252,7 +252,7 @@ func TestAFarProgramsStreamEndsWithItsClient(t *testing.T) {
 		_, err := from.ReadString('\n')
 		assert.Error(t, err)
 		eventually(t, func() bool {
-			return f.owner.server.connectors.Connections.Open() == 0 && f.asked.server.proxy.Requests.Open() == 0
+			return f.owner.server.connectors.Connections.Open() == 0 && f.asked.server.proxy.Lasting.Open() == 0
 		})
 	}
 }
@@ -415,16 +415,4 @@ func TestFarPagesAreCountedByTheirSession(t *testing.T) {
 	wantProblem(t, fetch(t, "GET", f.url+on("/connect/lab/x"), "", "Cookie", "starling-connect=guess"), http.StatusTooManyRequests)
 	echoes(t, conn, from, "still there")
 	assert.Equal(t, 200, fetch(t, "GET", f.url+on("/connect/lab/x"), "", "Authorization", byAlice).StatusCode, "alice's own are others")
-}
-
-// What lasts leaves room on the line for what doesn't.
-func TestWhatLastsIsBoundedToEachNode(t *testing.T) {
-	f := farAway(t)
-	f.asked.server.proxy.Lasting.PerUser = 1
-	conn, from, resp := socket(t, f.url, on("/connect/lab/ws"), "Cookie", withGrant)
-	require.Equal(t, 101, resp.StatusCode)
-	p := wantProblem(t, fetch(t, "GET", f.url+on("/connect/lab/x"), "", "Authorization", byAlice), http.StatusTooManyRequests)
-	assert.Contains(t, p["detail"], "from here 1 streams to the node that this belongs to are open")
-	assert.Equal(t, 200, fetch(t, "GET", f.url+on(""), "", "Authorization", byAlice).StatusCode)
-	echoes(t, conn, from, "still there")
 }

@@ -139,7 +139,7 @@ func TestEventsComeAsTheyHappen(t *testing.T) {
 			owner.server.EndStreams()
 		}
 		_, _ = io.Copy(io.Discard, in)
-		eventually(t, func() bool { return asked.server.proxy.Requests.Open() == 0 })
+		eventually(t, func() bool { return asked.server.proxy.Requests.Open()+asked.server.proxy.Lasting.Open() == 0 })
 	}
 }
 
@@ -418,7 +418,8 @@ func TestFewRequestsOfOneUserArePassedOnAtATime(t *testing.T) {
 	owner.broker.live = make(chan engine.Event)
 	_, in := asked.stream(asked.serve(), on("/events"), nil)
 	block(t, in)
-	wantProblem(t, asked.get(on("")), http.StatusTooManyRequests)
+	wantProblem(t, asked.get(on("/events")), http.StatusTooManyRequests)
+	assert.Equal(t, http.StatusOK, asked.get(on("")).StatusCode, "her streams leave her room for short requests")
 	assert.Equal(t, http.StatusOK, asked.do(call{path: on(""), header: map[string]string{"Authorization": "Bearer bob"}}).StatusCode)
 }
 

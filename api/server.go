@@ -13,7 +13,6 @@ import (
 	"starling/api/internal/web"
 	"starling/api/tes"
 	"starling/api/wes"
-	"starling/federation/peer"
 )
 
 // Server answers HTTP requests on behalf of one broker. It owns no port and
@@ -48,7 +47,7 @@ func New(o Options) (*Server, error) {
 		origins: http.NewCrossOriginProtection(),
 		Service: &web.Service{
 			Log: o.Logger, Bodies: o.Limits.Body, Proxies: o.TrustedProxies,
-			Streams: web.NewStreams(o.Limits.Streams, o.Limits.StreamsPerUser, web.FullForUser),
+			Streams: web.NewStreams(o.Limits.Streams, o.Limits.StreamsPerUser),
 		},
 		ids:  web.NewRequestIDs(),
 		vosi: vosi{since: o.Now()},
@@ -72,7 +71,7 @@ func New(o Options) (*Server, error) {
 	s.SetIssuers(o.Issuers)
 	s.connectors = &proxy.Connectors{
 		Service: s.Service, Broker: o.Broker, Dev: o.Dev, Pages: proxy.Pages{Trusted: o.TrustPages},
-		Connections: web.NewStreams(o.Limits.Connections, o.Limits.ConnectionsPerUser, web.FullForUser),
+		Connections: web.NewStreams(o.Limits.Connections, o.Limits.ConnectionsPerUser),
 	}
 	if o.PagesURL != "" {
 		s.connectors.Pages.Own, _ = url.Parse(o.PagesURL)
@@ -80,9 +79,9 @@ func New(o Options) (*Server, error) {
 	s.proxy = &proxy.Proxy{
 		Service: s.Service, Node: o.Node, Peers: o.Peers, Authorizer: o.Authorizer, Connectors: s.connectors, Locate: o.Locate, RequestKeeper: o.RequestKeeper,
 		Broker: o.Broker, Federation: o.Federation, Patience: o.ownerPatience, Wait: o.Limits.Wait,
-		Requests:   web.NewStreams(o.Limits.Passages, o.Limits.PassagesPerUser, web.FullForUser),
+		Requests:   web.NewStreams(o.Limits.Passages, o.Limits.PassagesPerUser),
 		GoodGrants: proxy.NewGrants(),
-		Lasting:    web.NewStreams(o.Limits.Passages, peer.MostLasting, web.FullForNode),
+		Lasting:    web.NewStreams(o.Limits.Passages, o.Limits.PassagesPerUser),
 	}
 	s.records = &recordHandlers{Runs: o.Runs, Service: s.Service, Broker: o.Broker, Page: o.Limits.Page, Sites: otherSites{o.Peers, o.Authorizer}}
 	s.federation = &nodeHandlers{

@@ -60,13 +60,12 @@ type Proxy struct {
 	Federation    memberList    // nil: this node is alone
 	Patience      time.Duration // for the beginning of an owner's answer
 	Wait          time.Duration // the longest that a request may ask for
-	// Requests are the requests that are being passed on to other nodes.
-	Requests *web.Streams
-	// Lasting are those of them that may last, by node: the line carries so many.
-	Lasting *web.Streams
+	// Lasting are the streams that are being passed on to other nodes, and Requests all else that is.
+	Requests, Lasting *web.Streams
 	// GoodGrants are the grants that were good at other nodes.
 	GoodGrants *lru.Cache[grantKey, struct{}]
 	pieces     pieces
+	links      links
 }
 
 // recordReader reads what the record has of sessions that belong to other nodes.
@@ -190,22 +189,6 @@ func (s *Proxy) Serve(v *web.Context) error {
 	return p.explain(p.failed)
 }
 
-// reserve takes a place for a request, or says why there is none.
-func (s *Proxy) reserve(p *proxiedRequest) (leave func(), err error) {
-	asker, owner := CountedAs(p.Context), string(p.Owner)
-	if err := s.Requests.Enter(asker); err != nil {
-		return nil, err
-	}
-	if !p.lasts() {
-		return func() { s.Requests.Leave(asker) }, nil
-	}
-	if err := s.Lasting.Enter(owner); err != nil {
-		s.Requests.Leave(asker)
-		return nil, err
-	}
-	return func() { s.Lasting.Leave(owner); s.Requests.Leave(asker) }, nil
-}
-
 // A form is how the answer to a request is passed on.
 type form int
 
@@ -231,11 +214,6 @@ func formOf(v *web.Context) form {
 		return asStream
 	}
 	return asDocument
-}
-
-// lasts reports whether a request may take long.
-func (p *proxiedRequest) lasts() bool {
-	return p.form == asProgram || p.form == asStream || p.form == asShell || forFiles(p.Path()) || strings.HasPrefix(p.Path(), "/history/:ref/files") || p.QueryParam("wait") != ""
 }
 
 // proxiedRequest is one request on its way to its owner.
@@ -271,7 +249,7 @@ func (p *proxiedRequest) begin() {
 	if web.SafeMethod(p.Request().Method) || web.IsPoll(p.Path()) || p.form == asProgram { // others end by themselves, and soon
 		ctx, done = s.Requests.Until(ctx)
 	}
-	if p.lasts() {
+	if p.lane() != briefLane {
 		ctx = peer.Lasting(ctx)
 	}
 	route, method := web.Labels(p.Context)

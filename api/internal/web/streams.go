@@ -12,7 +12,6 @@ import (
 // and those of one user, or of whatever else they are counted by.
 type Streams struct {
 	limit, PerUser int
-	full           string // what to say when one has them all, with the number for %d
 	ended          context.Context
 	End            context.CancelFunc
 
@@ -21,14 +20,8 @@ type Streams struct {
 	ofUser map[string]int
 }
 
-// What is said to whom there is no room for.
-const (
-	FullForUser = "you have %d streams open, which is all that one user may have; close some"
-	FullForNode = "from here %d streams to the node that this belongs to are open, which is all there may be; try again later, or ask that node itself"
-)
-
-func NewStreams(limit, perUser int, full string) *Streams {
-	s := &Streams{limit: limit, PerUser: perUser, full: full, ofUser: make(map[string]int)}
+func NewStreams(limit, perUser int) *Streams {
+	s := &Streams{limit: limit, PerUser: perUser, ofUser: make(map[string]int)}
 	s.ended, s.End = context.WithCancel(context.Background())
 	return s
 }
@@ -40,7 +33,7 @@ func (s *Streams) Enter(user string) error {
 	defer s.mu.Unlock()
 	if s.ofUser[user] >= s.PerUser {
 		return &Fault{Status: http.StatusTooManyRequests, Code: "limit", Retry: 10 * time.Second,
-			Detail: fmt.Sprintf(s.full, s.PerUser)}
+			Detail: fmt.Sprintf("you have %d streams open, which is all that one user may have; close some", s.PerUser)}
 	}
 	if s.total >= s.limit {
 		return &Fault{Status: http.StatusServiceUnavailable, Code: "unavailable", Retry: 10 * time.Second,
