@@ -71,3 +71,9 @@ func (e *Engine) read(id identity.UUID) (s *store.Session) {
 func (tx *Tx) PagedOut() []identity.UUID {
 	return slices.SortedFunc(maps.Keys(tx.engine.pagedOut), store.CompareUUIDs)
 }
+
+// IsActive reports whether a session is accepted here and hasn't ended, without reading it from the store.
+func (tx *Tx) IsActive(id identity.UUID) bool {
+	_, dormant := tx.engine.pagedOut[id]
+	return dormant || tx.Session(id).In(store.Active)
+}

@@ -1,6 +1,7 @@
 package arrays
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -20,6 +21,9 @@ import (
 func (svc *Service) Changed(tx *engine.Tx, was, is *store.Session) {
 	if store.DeferredOf(is) != nil {
 		svc.changed(tx, was, is)
+	}
+	if was.In(store.Active) && !is.In(store.Active) {
+		svc.watcher.Add(struct{}{})
 	}
 	switch {
 	case was == nil || is.Part.Of.IsZero():
@@ -247,11 +251,13 @@ func (svc *Service) scheduleNext(tx *engine.Tx, id identity.UUID) {
 	if due == 0 && s.Custody.Kept && s.Array != nil && (!t.recounted || len(s.Array.Held) > 0) { // see recount and replaceAllLost
 		due = tx.Now().Add(lossEvery)
 	}
-	if len(store.DeferredOf(s).After) > 0 || s.Array != nil && slices.ContainsFunc(s.Array.Running, func(run store.Run) bool { return !isHere(tx, run) }) {
-		due = tx.Now().Add(observeEvery)
+	var recheck scheduling.Instant
+	if t.awaits, recheck = awaitedBy(tx, s); len(t.awaits) > 0 {
+		due = min(cmp.Or(due, recheck), recheck)
+		svc.watcher.Add(struct{}{})
 	}
 	if at := store.CancelledAt(s); at > 0 { // those that can't be reached aren't besieged
-		due = tx.Now().Add(min(max(tx.Now().Sub(at), observeEvery), longest))
+		t.awaits, due = nil, tx.Now().Add(min(max(tx.Now().Sub(at), observeEvery), longest))
 	}
 	if due != 0 {
 		svc.worker.AddAfter(id, due.Sub(tx.Now()).Duration())

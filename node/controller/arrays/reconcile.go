@@ -370,8 +370,8 @@ func recorded(view accounting.View, id identity.UUID) (phase ivoa.SessionPhase, 
 	if moved, err := ledger.FindRelocation(view, id); moved != nil || err != nil { // its first hold says nothing
 		return ivoa.SessionPhase(cmp.Or(moved, new(accounting.Relocation)).Phase), true, err
 	}
-	if custody, err := ledger.FindCustody(view, id); custody != nil || err != nil {
-		return "", true, err
+	if ledger.InCustody(view, accounting.SessionID(id.String())) {
+		return "", true, nil
 	}
 	hold, err := ledger.FindHold(view, accounting.Everyone(), accounting.HoldID(id.String()))
 	switch {

@@ -5,6 +5,7 @@ package arrays
 
 import (
 	"context"
+	"sync"
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
@@ -33,6 +34,7 @@ type Service struct {
 	sessions   *sessions.Service
 	memory     engine.State[map[identity.UUID]*state]
 	worker     *worker.Worker[identity.UUID]
+	watcher    *worker.Worker[struct{}]
 	gate       site.Gate
 	submitting site.Claims
 }
@@ -43,6 +45,7 @@ type state struct {
 	timing      *ivoa.ArrayTiming  // with the files of its runs; nil until one is asked for
 	pausedUntil scheduling.Instant // until when no run is asked for, since none was to be had
 	lookup      scheduling.Instant // when it next asks other nodes for the runs that it waits for
+	awaits      []awaited          // what the watcher looks at for it
 	recounted   bool               // it has read all its runs from the record
 	lossCheck   scheduling.Instant // when it next looks for lost runs
 }
@@ -62,6 +65,7 @@ const maxLabel = 200
 func New(node *site.Node, audit *audit.Service, booking *booking.Service, dispatch *dispatch.Service, offers *offers.Service, sessions *sessions.Service) *Service {
 	svc := &Service{Node: node, audit: audit, booking: booking, dispatch: dispatch, offers: offers, sessions: sessions}
 	svc.worker = worker.New(svc.reconcile, worker.Options[identity.UUID]{Name: "arrays", Metrics: node.Metrics})
+	svc.watcher = worker.New(svc.watch, worker.Options[struct{}]{Name: "awaited", Metrics: node.Metrics, Pause: observeEvery.Duration()})
 	return svc
 }
 
@@ -69,4 +73,9 @@ func New(node *site.Node, audit *audit.Service, booking *booking.Service, dispat
 func (svc *Service) Reset(tx *engine.Tx) { *svc.memory.In(tx) = map[identity.UUID]*state{} }
 
 // Run reconciles the arrays that are due, until ctx ends.
-func (svc *Service) Run(ctx context.Context) { svc.worker.Run(ctx) }
+func (svc *Service) Run(ctx context.Context) {
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	watching.Go(func() { svc.FollowRecord(ctx, svc.watcher) })
+	svc.worker.Run(ctx)
+}
