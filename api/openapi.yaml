@@ -361,7 +361,8 @@ paths:
         The node that is asked asks the others on your behalf, and each lists what you may
         see there: an operator of one site is nobody in particular at another. What a site
         has that doesn't answer in time (placement.deadline) is missing, and a message
-        names the site.
+        names the site. A page of large sessions ends before its limit, at about 1 MiB plus
+        12 KiB for each session asked for; only a page without `next` is the last.
       parameters:
         - name: phase
           in: query
@@ -380,7 +381,7 @@ paths:
         - {name: parts, in: query, description: "The parts of all sessions, too. Without this and `partOf` they are left out.", schema: {type: boolean}}
         - {name: here, in: query, description: "Only those of the node that is asked.", schema: {type: boolean}}
         - {name: brief, in: query, description: "Of each session only its UUID, name, phase and exit code.", schema: {type: boolean}}
-        - {name: rows, in: query, description: "Of each session only what a table shows: also when it was created, where, by whom, and what it runs.", schema: {type: boolean}}
+        - {name: rows, in: query, description: "Of each session only what a table shows: also when it was created, where, by whom, and what it runs. Operators also get the size and start of those that have not ended.", schema: {type: boolean}}
         - {$ref: "#/components/parameters/Limit"}
         - {$ref: "#/components/parameters/Cursor"}
       responses:

@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"fmt"
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
@@ -11,12 +12,16 @@ import (
 	"starling/node/broker/sessions"
 	"starling/node/controller/arrays"
 	"starling/node/foreign"
+	"starling/node/problem"
 	"starling/node/workflow"
 )
 
 // Direct accepts the best offer for a request in one step. It routes the steps of workflows and
 // arrays to their services.
 func (b *Broker) Direct(ctx context.Context, caller identity.Caller, req *ivoa.ExecutionRequest, notices []ivoa.Notice, key string, how offers.Asking) (*ivoa.Session, error) {
+	if err := checkName(caller, req); err != nil {
+		return nil, err
+	}
 	if !caller.Run.IsZero() {
 		return b.steps.Direct(ctx, caller, req, notices, key, how)
 	}
@@ -25,10 +30,25 @@ func (b *Broker) Direct(ctx context.Context, caller identity.Caller, req *ivoa.E
 
 // Ask answers a request with offers, once the results of other sessions that it reads are located.
 func (b *Broker) Ask(ctx context.Context, caller identity.Caller, req *ivoa.ExecutionRequest, notices []ivoa.Notice, how offers.Asking) (*ivoa.OfferSet, error) {
+	if err := checkName(caller, req); err != nil {
+		return nil, err
+	}
 	if err := b.arrays.Resolve(ctx, caller, req); err != nil {
 		return nil, err
 	}
 	return b.Sessions.Ask(ctx, caller, req, notices, how)
+}
+
+// maxName bounds the name of a new job, in bytes: every list and the index repeat it.
+const maxName = 2000
+
+// checkName applies maxName at the node that the user asks, so older jobs can still move, and runs can add their index.
+func checkName(caller identity.Caller, req *ivoa.ExecutionRequest) error {
+	if req.Executable == nil || len(caller.Via) > 0 || len(req.Executable.Base().Name()) <= maxName {
+		return nil
+	}
+	return &problem.Problem{Code: problem.CodeInvalid, Field: "/executable/meta/name",
+		Detail: fmt.Sprintf("the job's name has %d bytes; shorten it to at most %d", len(req.Executable.Base().Name()), maxName)}
 }
 
 // OfferSet returns the answer to an earlier Ask.

@@ -147,6 +147,8 @@ type SessionFilter struct {
 	Here bool
 	// Limit is the length of a page; 0 leaves it to the node.
 	Limit int
+
+	rows bool // wants of each session only what a table shows
 }
 
 // mostOnPage is the length of the longest page that nodes give.
@@ -164,6 +166,9 @@ func (f SessionFilter) query() url.Values {
 		query.Set("parts", "true")
 	}
 	setSpan(query, f.Since, f.Until)
+	if f.rows {
+		query.Set("rows", "true")
+	}
 	if f.Here {
 		query.Set("here", "true")
 	}
@@ -189,6 +194,19 @@ func (c *Client) Sessions(ctx context.Context, filter SessionFilter, all bool) (
 			return nil, err
 		}
 	}
+}
+
+// SessionsWithPlaces is Sessions with rows that have each job's size and start. It falls back on whole documents for nodes
+// whose rows lack these, or that know no rows.
+func (c *Client) SessionsWithPlaces(ctx context.Context, filter SessionFilter, all bool) (*ivoa.SessionList, error) {
+	rows := filter
+	rows.rows = true
+	list, err := c.Sessions(ctx, rows, all)
+	refused, _ := errors.AsType[*Problem](err)
+	if refused != nil && refused.Status == http.StatusBadRequest || err == nil && slices.ContainsFunc(list.Sessions, func(s *ivoa.Session) bool { return s.Compute == nil }) {
+		return c.Sessions(ctx, filter, all)
+	}
+	return list, err
 }
 
 // withMessages adds the messages of a further page that none has said before.

@@ -16,6 +16,8 @@ import (
 // Bounds of lists of sessions.
 const (
 	mostListed = 16 << 10 // bytes of one session, on average
+	// maxLastListed is for the sessions that take a page over its bound: a document can be several times its request.
+	maxLastListed = 16 << 20
 	// mostListing is how many nodes are asked for a list at a time.
 	mostListing = 8
 )
@@ -86,7 +88,7 @@ func (p *Peers) list(ctx context.Context, caller identity.Caller, list List, nod
 			query.Set("cursor", list.Before.String())
 		}
 		status, body, err := p.call(ctx, caller, node, call{
-			method: http.MethodGet, path: "/sessions?" + query.Encode(), route: "/sessions", most: min(mostAnswer+list.Limit*mostListed, mostEver),
+			method: http.MethodGet, path: "/sessions?" + query.Encode(), route: "/sessions", most: min(maxLastListed+list.Limit*mostListed, mostEver),
 		})
 		switch {
 		case err != nil:

@@ -364,6 +364,8 @@ type Attempt struct {
 	Drained bool `json:"drained,omitzero"`
 	// Checkpoints says that its executor saves and restores checkpoints.
 	Checkpoints bool `json:"checkpoints,omitzero"`
+	// RemovesUploads says that a workflow's results lack its uploads if it succeeds. Earlier releases kept them.
+	RemovesUploads bool `json:"removesUploads,omitzero"`
 	// Steps are those of a task that have begun. The last has no end while it runs.
 	Steps []despatch.Step `json:"steps,omitempty"`
 	// Usage is set when it has ended, without samples. A reader's copy has that of an attempt in progress, with them.

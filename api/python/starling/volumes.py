@@ -94,7 +94,7 @@ class Volumes:
         elif data:
             name = (location.partition("#")[0] if "cutout" in data else location).partition(":")[2]
         elif "://" in location and not location.startswith("file://"):
-            data, name = {"kind": kinds.DATA, "location": location}, location.partition("#")[0]
+            data, name = {"kind": kinds.DATA, "location": location}, re.split("[?#]", location)[0]  # the query may be a credential
         else:
             self.add_local(location.removeprefix("file://"), at)
             return

@@ -76,13 +76,17 @@ names the site.`,
 			for i, phase := range filter.Phases {
 				filter.Phases[i] = strings.ToUpper(phase)
 			}
-			if queue || a.ForPrograms() {
+			if a.ForPrograms() {
 				list, err := c.Sessions(cmd.Context(), filter, all)
 				if err != nil {
 					return err
 				}
-				if a.ForPrograms() {
-					return a.WriteIVOA(list)
+				return a.WriteIVOA(list)
+			}
+			if queue {
+				list, err := c.SessionsWithPlaces(cmd.Context(), filter, all)
+				if err != nil {
+					return err
 				}
 				return printTable(a, cmd, queueTable(list.Sessions, a.Now()), list.Messages, list.Next)
 			}

@@ -1,6 +1,7 @@
 package documents
 
 import (
+	"path"
 	"reflect"
 	"slices"
 	"strings"
@@ -21,42 +22,92 @@ func redact(view *ivoa.Session) {
 	view.Connectors = slices.DeleteFunc(view.Connectors, func(c ivoa.Connector) bool {
 		return c.Kind != ivoa.KindDockerStdout && c.Kind != ivoa.KindDockerStderr
 	})
-	redactValue(reflect.ValueOf(view), "")
+	NewRedactor(view.Data).value(reflect.ValueOf(view), "")
 }
 
-// redactValue redacts a value in place. Field is the name of the struct field that holds it.
-func redactValue(v reflect.Value, field string) {
+// A Redactor hides credentials in the texts about one session.
+type Redactor struct{ names *strings.Replacer }
+
+// secretPrefix is by how many bytes a piece of a credential is recognised: messages cut long names.
+const secretPrefix = 8
+
+// NewRedactor takes the session's data. Earlier clients name data after the end of their URL, query and all, and
+// messages and other names repeat that.
+func NewRedactor(data []ivoa.DataResource) Redactor {
+	var pairs []string
+	for _, d := range data {
+		simple, is := d.(*ivoa.SimpleDataResource)
+		if !is {
+			continue
+		}
+		url, _, _ := strings.Cut(simple.Location, "#")
+		end := path.Base(url)
+		if strings.HasSuffix(strings.TrimRight(RedactURLs(url), "/"), end) || !strings.Contains(simple.Name(), end) {
+			continue
+		}
+		if at := strings.Index(end, "?"); at >= 0 && !strings.Contains(end[:at], "@") {
+			pairs = append(pairs, end[at:min(len(end), at+secretPrefix)], "?"+Hidden)
+		} else if len(end) >= secretPrefix {
+			pairs = append(pairs, end[:secretPrefix], Hidden)
+		}
+	}
+	if pairs == nil {
+		return Redactor{}
+	}
+	return Redactor{strings.NewReplacer(pairs...)}
+}
+
+// Text redacts a name or a message.
+func (r Redactor) Text(said string) string {
+	if r.names != nil {
+		said = hiddenWord().ReplaceAllLiteralString(r.names.Replace(said), Hidden)
+	}
+	return RedactURLs(said)
+}
+
+// field redacts the text of a struct field.
+func (r Redactor) field(name, value string) string {
+	switch name {
+	case "Environment", "EngineParameters":
+		return Hidden
+	case "Name", "Text", "Template", "Values":
+		return r.Text(value)
+	}
+	return RedactURLs(value)
+}
+
+// value redacts a value in place. Field is the name of the struct field that holds it.
+func (r Redactor) value(v reflect.Value, field string) {
 	switch {
 	case v.Type() == reflect.TypeFor[ivoa.Time]():
 	case v.Type() == reflect.TypeFor[ivoa.Raw](), field == "ParametersText": // free-form, so anything may be in it
 		v.SetZero()
 	case v.Kind() == reflect.String:
-		v.SetString(RedactURLs(v.String()))
+		v.SetString(r.field(field, v.String()))
 	case v.Kind() == reflect.Pointer || v.Kind() == reflect.Interface:
 		if !v.IsNil() {
-			redactValue(v.Elem(), field)
+			r.value(v.Elem(), field)
 		}
 	case v.Kind() == reflect.Slice:
 		for i := range v.Len() {
-			redactValue(v.Index(i), field)
+			r.value(v.Index(i), field)
 		}
 	case v.Kind() == reflect.Struct:
 		for i := range v.NumField() {
-			redactValue(v.Field(i), v.Type().Field(i).Name)
+			r.value(v.Field(i), v.Type().Field(i).Name)
 		}
 	case v.Kind() == reflect.Map:
 		values, _ := v.Interface().(map[string]string)
 		for name, value := range values {
-			if values[name] = RedactURLs(value); field == "Environment" || field == "EngineParameters" {
-				values[name] = Hidden
-			}
+			values[name] = r.field(field, value)
 		}
 	}
 }
 
 var (
-	urlUser  = text.Pattern(`://[^\s/?#]*@`)
-	urlQuery = text.Pattern(`(?i)\b(?:https?|davs?|ftps?|s3|gs|vos|x?roots?)://[^\s?]*\?[^\s"<>]+`)
+	hiddenWord = text.Pattern(`\(hidden\)[^\s"]*`)
+	urlUser    = text.Pattern(`://[^\s/?#]*@`)
+	urlQuery   = text.Pattern(`(?i)\b(?:https?|davs?|ftps?|s3|gs|vos|x?roots?)://[^\s?]*\?[^\s"<>]+`)
 )
 
 // RedactURLs hides the passwords and the queries of the URLs in a text: the query of a presigned URL is a

@@ -41,6 +41,16 @@ func ViewRow(l store.Listed, at identity.NodeName, caller identity.Caller) *ivoa
 	return view
 }
 
+// RowHasPlace reports whether a row has the size and the start of a session, for the table of all users' jobs.
+func RowHasPlace(phase ivoa.SessionPhase, caller identity.Caller) bool {
+	return caller.SeesAll() && !store.Terminal(phase)
+}
+
+// RowNeedsRequest reports whether ViewWholeRow needs the session's request. Otherwise an empty one will do.
+func RowNeedsRequest(s *store.Session, caller identity.Caller) bool {
+	return s.Summary == "" || s.Array != nil || store.Repeats(s) || !caller.MayRead(string(s.Owners.User.ID))
+}
+
 // ViewWholeRow is that of a session of which the index doesn't say enough.
 func ViewWholeRow(s *store.Session, request *ivoa.ExecutionRequest, caller identity.Caller) *ivoa.Session {
 	whole := ViewSession(s, ivoa.Clone(request))
@@ -52,6 +62,12 @@ func ViewWholeRow(s *store.Session, request *ivoa.ExecutionRequest, caller ident
 	}
 	if whole.PartOf != "" {
 		row.Membership, row.Started, row.Ended = whole.Membership, whole.Started, whole.Ended
+	}
+	if RowHasPlace(s.Phase, caller) {
+		size := s.Plan.PerMachine()
+		row.Schedule, row.Compute = whole.Schedule, &ivoa.SimpleComputeResource{
+			Component: ivoa.Component{Kind: ivoa.KindSimpleCompute}, Cores: ivoa.Exactly(size.Cores), Memory: ivoa.Exactly(size.Memory), Machines: int32(s.Plan.Machines),
+		}
 	}
 	row.Meta.Options = nil
 	return row

@@ -99,7 +99,7 @@ func (svc *Service) absent(view accounting.View, id identity.UUID) (*store.Sessi
 func (svc *Service) closeAbsent(ctx context.Context, caller identity.Caller, s *store.Session, phase ivoa.SessionPhase, key string) (*ivoa.Session, error) {
 	switch {
 	case phase == ivoa.SessionAccepted && key != "" && key == s.AcceptKey:
-		return svc.asDecided(s)
+		return svc.asDecided(caller, s)
 	case !store.MayRequest(s.Phase, phase):
 		return nil, svc.withSession(ctx, caller, s.ID, problem.New(problem.CodeConflict, "a job that is %s can't become %s", s.Phase, phase))
 	}
@@ -130,7 +130,7 @@ func (svc *Service) closeAbsent(ctx context.Context, caller identity.Caller, s *
 	if closed.Phase != phase && store.Terminal(closed.Phase) { // its own end reached the log first
 		return svc.closeAbsent(ctx, caller, closed, phase, key)
 	}
-	return svc.asDecided(closed)
+	return svc.asDecided(caller, closed)
 }
 
 // errAbsent refuses a change that only a session's node can make.
@@ -207,12 +207,12 @@ func (svc *Service) absentSessions(ctx context.Context, caller identity.Caller, 
 // recordedSessions lists those of some candidates that a filter wants, from the record. The newest candidate comes first.
 func (svc *Service) recordedSessions(ctx context.Context, caller identity.Caller, scope listScope, filter SessionFilter, limit int, candidates func(accounting.View) [][16]byte) (list Stretch, err error) {
 	err = svc.Record.View(ctx, func(view accounting.View) error {
-		ids := candidates(view)
+		ids, room := candidates(view), pageRoom{limit: limit}
 		for i, id := range ids {
 			if filter.tooOld(id) {
 				return nil
 			}
-			if len(list.Sessions) == limit || i == maxLooked-1 {
+			if room.full() || i == maxLooked-1 {
 				list.Rest = ids[i-1]
 				return nil
 			}
@@ -230,7 +230,8 @@ func (svc *Service) recordedSessions(ctx context.Context, caller identity.Caller
 			if err != nil {
 				return err
 			}
-			list.Sessions = append(list.Sessions, Listed{s.ID, viewAbsent(s, request, filter, caller)})
+			room.add(documents.Size(request))
+			list.Sessions = append(list.Sessions, listed(s.ID, viewInList(s, request, filter, caller)))
 		}
 		return nil
 	})
@@ -247,16 +248,4 @@ func (svc *Service) recordedAt(view accounting.View, node identity.NodeName, fil
 	}
 	slices.SortFunc(ids, func(a, b [16]byte) int { return bytes.Compare(b[:], a[:]) })
 	return slices.Compact(ids)
-}
-
-func viewAbsent(s *store.Session, request *ivoa.ExecutionRequest, filter SessionFilter, caller identity.Caller) *ivoa.Session {
-	switch {
-	case filter.Brief:
-		return documents.ViewListed(store.List(s))
-	case filter.Rows:
-		return documents.ViewWholeRow(s, request, caller)
-	}
-	view := documents.ViewSession(s, request)
-	documents.TellUser(view, s, caller)
-	return view
 }

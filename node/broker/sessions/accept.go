@@ -85,7 +85,7 @@ func (svc *Service) Update(ctx context.Context, caller identity.Caller, id ident
 	if s == nil { // nothing had to change
 		return svc.Session(ctx, caller, id)
 	}
-	return svc.asDecided(s)
+	return svc.asDecided(caller, s)
 }
 
 // permissionFor is what a caller wants who asks for a phase.
@@ -108,12 +108,14 @@ func (svc *Service) payersOf(caller identity.Caller, id identity.UUID, phase ivo
 
 // asDecided shows a session as a decision left it. An executor may have taken it further
 // since then.
-func (svc *Service) asDecided(s *store.Session) (*ivoa.Session, error) {
+func (svc *Service) asDecided(caller identity.Caller, s *store.Session) (*ivoa.Session, error) {
 	request, err := svc.RequestOf(s)
 	if err != nil {
 		return nil, err
 	}
-	return documents.ViewSession(s, request), nil
+	view := documents.ViewSession(s, request)
+	documents.TellUser(view, s, caller)
+	return view, nil
 }
 
 // phaseOf reads the phase that an update asks for.

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"starling/federation/identity"
+	"starling/node/broker/documents"
 	"starling/node/engine"
 	"starling/node/store"
 )
@@ -20,13 +21,17 @@ func (svc *Service) Events(ctx context.Context, caller identity.Caller, id ident
 	if !isColleague(caller, s) {
 		return svc.eventsOf(ctx, caller, s, after)
 	}
+	request, err := svc.RequestOf(s)
+	if err != nil {
+		return nil, err
+	}
 	reading, stop := context.WithCancel(ctx)
 	all, err := svc.eventsOf(reading, caller, s, after)
 	if err != nil {
 		stop()
 		return nil, err
 	}
-	return svc.sharedEvents(ctx, caller, s, all, stop), nil
+	return svc.sharedEvents(ctx, caller, s, documents.NewRedactor(request.Data), all, stop), nil
 }
 
 func (svc *Service) eventsOf(ctx context.Context, caller identity.Caller, s *store.Session, after uint64) (_ <-chan engine.Event, err error) {

@@ -60,7 +60,7 @@ func extend(ctx context.Context, svc *Service, caller identity.Caller, id identi
 	if err != nil {
 		return nil, svc.withSession(ctx, caller, id, err)
 	}
-	return svc.asDecided(extended)
+	return svc.asDecided(caller, extended)
 }
 
 // mostAdded bounds how often one session is extended: each time has a hold of its own.

@@ -67,6 +67,9 @@ func isOutput(f despatch.File) bool { return f.Role == "" || f.Role == despatch.
 // OpenFile opens a session's output file by its name or its path.
 func (svc *Service) OpenFile(_ context.Context, caller identity.Caller, id identity.UUID, name string, attempt ...identity.UUID) (io.ReadSeekCloser, File, error) {
 	return svc.openIn(caller, id, attempt, func(r *Results) (io.ReadSeekCloser, File, error) {
+		if !tree.Within(name, r.only) {
+			return nil, File{}, problem.New(problem.CodeForbidden, "of the files of job %s, only those in %s/ are shared", id, r.only)
+		}
 		if r.manifestFile == nil {
 			return r.openListed(despatch.File{Name: name})
 		}
@@ -87,7 +90,7 @@ func (svc *Service) OpenFile(_ context.Context, caller identity.Caller, id ident
 func (svc *Service) OpenOutput(_ context.Context, caller identity.Caller, id identity.UUID, role string, attempt ...identity.UUID) (io.ReadSeekCloser, File, error) {
 	if role == despatch.RoleManifest || role == despatch.RolePack {
 		return svc.openIn(caller, id, attempt, func(r *Results) (io.ReadSeekCloser, File, error) {
-			if r.manifestFile == nil {
+			if r.manifestFile == nil || r.only != "" {
 				return nil, File{}, problem.New(problem.CodeNotFound, "job %s has no manifest: list its files, and fetch them one by one", id)
 			}
 			if role == despatch.RoleManifest {
@@ -121,7 +124,7 @@ func (svc *Service) openIn(caller identity.Caller, id identity.UUID, attempt []i
 	if err != nil {
 		return nil, File{}, err
 	}
-	r, err := ResultsOf(svc, s, attempt...)
+	r, err := svc.resultsFor(caller, s, attempt...)
 	if err != nil {
 		return nil, File{}, err
 	}

@@ -12,6 +12,7 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/fanout"
 	"starling/federation/identity"
+	"starling/node/broker/documents"
 	"starling/node/site"
 )
 
@@ -25,6 +26,28 @@ const MessageMissing = "urn:starling:message:missing"
 type Listed struct {
 	ID   identity.UUID
 	view *ivoa.Session
+	size int // of the view, in bytes
+}
+
+func listed(id identity.UUID, view *ivoa.Session) Listed {
+	return Listed{id, view, documents.Size(view)}
+}
+
+// A page with a limit of n ends once it has pageBytes + n*entryBytes. Ordinary sessions never fill that, and nodes of
+// earlier releases refuse a page that is much larger.
+const (
+	pageBytes  = 1 << 20
+	entryBytes = 12 << 10
+)
+
+// pageRoom counts what a page has, so that it ends at its limit or at its bound in bytes.
+type pageRoom struct{ limit, sessions, bytes int }
+
+func (r *pageRoom) add(bytes int) { r.sessions, r.bytes = r.sessions+1, r.bytes+bytes }
+
+// full lets two sessions of any size in: clients ask for two to see whether a name is ambiguous.
+func (r *pageRoom) full() bool {
+	return r.sessions >= r.limit || r.sessions >= 2 && r.bytes >= pageBytes+r.limit*entryBytes
 }
 
 // Stretch is sessions, newest first, of which none is missing that is not older than
@@ -34,7 +57,7 @@ type Stretch struct {
 	Rest     identity.UUID
 }
 
-// Merge is the newest of some lists, as far as all of them go.
+// Merge is the newest of some lists, as far as all of them go and a page has room.
 func Merge(lists []Stretch, limit int) (all Stretch) {
 	for _, one := range lists {
 		all.Sessions = append(all.Sessions, one.Sessions...)
@@ -47,9 +70,12 @@ func Merge(lists []Stretch, limit int) (all Stretch) {
 	if older := slices.IndexFunc(all.Sessions, func(s Listed) bool { return bytes.Compare(s.ID[:], all.Rest[:]) < 0 }); older >= 0 {
 		all.Sessions = all.Sessions[:older]
 	}
-	if len(all.Sessions) > limit {
-		all.Sessions = all.Sessions[:limit]
-		all.Rest = all.Sessions[limit-1].ID
+	room := pageRoom{limit: limit}
+	for i, s := range all.Sessions {
+		if room.full() {
+			return Stretch{all.Sessions[:i], all.Sessions[i-1].ID}
+		}
+		room.add(s.size)
 	}
 	return all
 }
@@ -106,7 +132,7 @@ func (svc *Service) othersSessions(ctx context.Context, caller identity.Caller, 
 		}
 		one := Stretch{Rest: answer.Rest}
 		for i, s := range answer.Sessions {
-			one.Sessions = append(one.Sessions, Listed{answer.IDs[i], s})
+			one.Sessions = append(one.Sessions, listed(answer.IDs[i], s))
 		}
 		lists = append(lists, one)
 	}

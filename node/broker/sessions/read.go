@@ -150,21 +150,21 @@ type index func(tx *store.Tx, key string, before identity.UUID, visit func(store
 
 // indexedSessions lists what an index has under a key.
 func (svc *Service) indexedSessions(ctx context.Context, caller identity.Caller, each index, key string, filter SessionFilter, before identity.UUID, limit int) (Stretch, error) {
-	var brief []Listed
+	var fromIndex Stretch
 	var page []*store.Session
 	var requests []*ivoa.ExecutionRequest
-	var rest identity.UUID
 	before = filter.startOf(before)
-	view := documents.ViewListed
-	if filter.Rows && !filter.Brief {
-		view = func(l store.Listed) *ivoa.Session { return documents.ViewRow(l, svc.Name, caller) }
+	looked, room := 0, pageRoom{limit: limit}
+	addIndexed := func(l store.Listed) {
+		one := listed(l.ID, svc.viewIndexed(l, filter, caller))
+		fromIndex.Sessions = append(fromIndex.Sessions, one)
+		room.add(one.size)
 	}
-	looked := 0
 	if err := svc.Store.View(func(tx *store.Tx) error {
 		sets := map[identity.UUID]*ivoa.ExecutionRequest{}
 		return each(tx, key, before, func(l store.Listed) (bool, error) {
-			if looked++; looked > maxLooked || len(page)+len(brief) == limit {
-				rest = before
+			if looked++; looked > maxLooked || room.full() {
+				fromIndex.Rest = before
 				return false, ctx.Err()
 			}
 			if before = l.ID; filter.tooOld(l.ID) {
@@ -173,8 +173,8 @@ func (svc *Service) indexedSessions(ctx context.Context, caller identity.Caller,
 			if !filter.mayWant(l) {
 				return true, nil
 			}
-			if l.Phase != ivoa.SessionOffered && filter.PartOf.IsZero() && filter.Part == "" && filter.Proposal == "" && (filter.Brief && l.Told || filter.Rows && l.Row) {
-				brief = append(brief, Listed{l.ID, view(l)})
+			if indexSuffices(l, filter, caller) {
+				addIndexed(l)
 				return true, nil
 			}
 			s, err := tx.Session(l.ID)
@@ -185,36 +185,66 @@ func (svc *Service) indexedSessions(ctx context.Context, caller identity.Caller,
 				return true, nil
 			}
 			if filter.Brief {
-				brief = append(brief, Listed{l.ID, view(store.List(s))})
+				addIndexed(store.List(s))
 				return true, nil
 			}
-			request, err := requestIn(tx, s, sets)
-			if err != nil {
-				return false, err
-			}
-			if filter.Rows {
-				brief = append(brief, Listed{l.ID, documents.ViewWholeRow(s, request, caller)})
-				return true, nil
+			request := new(ivoa.ExecutionRequest)
+			if !filter.Rows || documents.RowNeedsRequest(s, caller) {
+				request, err = requestIn(tx, s, sets)
 			}
 			page, requests = append(page, s), append(requests, request)
-			return true, nil
+			room.add(documents.Size(request) + documents.Size(s.Messages))
+			return err == nil, err
 		})
 	}); err != nil {
 		return Stretch{}, err
 	}
-	if filter.Brief || filter.Rows {
-		return Stretch{Sessions: brief, Rest: rest}, nil
+	return Merge([]Stretch{fromIndex, svc.viewAll(page, requests, filter, caller)}, limit), nil
+}
+
+// indexSuffices reports whether a session can be listed without being read.
+func indexSuffices(l store.Listed, filter SessionFilter, caller identity.Caller) bool {
+	if l.Phase == ivoa.SessionOffered || !filter.PartOf.IsZero() || filter.Part != "" || filter.Proposal != "" {
+		return false
 	}
-	svc.booking.WithEstimates(page)
-	svc.dispatch.WithUsage(page)
-	own, names := Stretch{Sessions: make([]Listed, len(page)), Rest: rest}, executorNames(svc, caller)
+	return filter.Brief && l.Told || filter.Rows && l.Row && !documents.RowHasPlace(l.Phase, caller)
+}
+
+func (svc *Service) viewIndexed(l store.Listed, filter SessionFilter, caller identity.Caller) *ivoa.Session {
+	if filter.Brief {
+		return documents.ViewListed(l)
+	}
+	return documents.ViewRow(l, svc.Name, caller)
+}
+
+// viewAll shows sessions with their requests, whole or as rows.
+func (svc *Service) viewAll(page []*store.Session, requests []*ivoa.ExecutionRequest, filter SessionFilter, caller identity.Caller) (all Stretch) {
+	if len(page) == 0 {
+		return all
+	}
+	names := executorNames(svc, caller)
+	if !filter.Rows || names != nil { // tellPlace needs them
+		svc.booking.WithEstimates(page)
+		svc.dispatch.WithUsage(page)
+	}
 	for i, s := range page {
-		view := documents.ViewSession(s, ivoa.Clone(requests[i]))
-		documents.TellUser(view, s, caller)
+		view := viewInList(s, requests[i], filter, caller)
 		tellPlace(view, s, names, svc.Now())
-		own.Sessions[i] = Listed{s.ID, view}
+		all.Sessions = append(all.Sessions, listed(s.ID, view))
 	}
-	return own, nil
+	return all
+}
+
+func viewInList(s *store.Session, request *ivoa.ExecutionRequest, filter SessionFilter, caller identity.Caller) *ivoa.Session {
+	switch {
+	case filter.Brief:
+		return documents.ViewListed(store.List(s))
+	case filter.Rows:
+		return documents.ViewWholeRow(s, request, caller)
+	}
+	view := documents.ViewSession(s, ivoa.Clone(request))
+	documents.TellUser(view, s, caller)
+	return view
 }
 
 // requestIn reads a session's request once for all of its siblings.

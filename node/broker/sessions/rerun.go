@@ -130,7 +130,7 @@ func (svc *Service) withEarlierRuns(ctx context.Context, caller identity.Caller,
 		for _, s := range page.Sessions {
 			id, _ := identity.ParseUUID(s.UUID()) // it was listed by that
 			if len(replaced) == 0 || !slices.Contains(replaced, ivoa.RunsAt(filter.PartOf.String(), string(svc.Locate(ctx, id).Node))) {
-				one.Sessions = append(one.Sessions, Listed{ID: id, view: s})
+				one.Sessions = append(one.Sessions, listed(id, s))
 			}
 		}
 		for _, m := range page.Messages {

@@ -26,6 +26,7 @@ type Results struct {
 	written
 	manifest     tree.Manifest
 	manifestFile io.ReadSeekCloser // nil: there is none to be read
+	only         string            // the directory that the reader may see; "": all
 
 	mu    sync.Mutex
 	areas map[string]area // by the location of a place
@@ -44,7 +45,7 @@ func (svc *Service) Results(_ context.Context, caller identity.Caller, id identi
 	if err != nil {
 		return nil, err
 	}
-	return ResultsOf(svc, s, attempt...)
+	return svc.resultsFor(caller, s, attempt...)
 }
 
 // FinalResults opens the results of a session that has ended, for a reader of the store of sessions.
@@ -60,7 +61,7 @@ func (svc *Service) FinalResults(reader identity.Caller, id identity.UUID) (*Res
 	if !store.Terminal(s.Phase) {
 		return nil, problem.New(problem.CodeConflict, "job %s is %s: its results can be read when it has ended", id, s.Phase)
 	}
-	return ResultsOf(svc, s)
+	return svc.resultsFor(reader, s)
 }
 
 // ResultsOf is Results for the node itself.
@@ -105,7 +106,7 @@ func (r *Results) Entries(from string) iter.Seq2[tree.Entry, error] {
 	}
 	return func(yield func(tree.Entry, error) bool) {
 		for e, err := range r.manifest.From(from) {
-			if place, _ := r.results.Manifest.PlaceOf(e.Path); (err != nil || !r.gone(place)) && !yield(e, err) {
+			if place, _ := r.results.Manifest.PlaceOf(e.Path); (err != nil || !r.gone(place) && tree.Within(e.Path, r.only)) && !yield(e, err) {
 				return
 			}
 		}
@@ -118,7 +119,7 @@ func (r *Results) listed(from string) iter.Seq2[tree.Entry, error] {
 		var all []tree.Entry
 		if err := r.svc.Store.View(func(tx *store.Tx) error {
 			return r.files(tx, func(f despatch.File) bool {
-				if isOutput(f) && !r.gone(f) {
+				if isOutput(f) && !r.gone(f) && tree.Within(f.Name, r.only) {
 					all = append(all, tree.Entry{Path: f.Name, Kind: tree.File, Mode: 0o644, Size: f.Bytes, SHA256: f.SHA256})
 				}
 				return true
@@ -154,7 +155,7 @@ func (r *Results) StartDir() (string, error) {
 
 // Totals counts the entries.
 func (r *Results) Totals() (totals tree.Totals, err error) {
-	if r.manifestFile != nil && !slices.ContainsFunc(r.results.Manifest.Places, r.gone) {
+	if r.manifestFile != nil && r.only == "" && !slices.ContainsFunc(r.results.Manifest.Places, r.gone) {
 		return r.results.Totals, nil
 	}
 	for e, err := range r.Entries("") {

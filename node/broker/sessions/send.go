@@ -65,7 +65,7 @@ func (svc *Service) SendResults(ctx context.Context, caller identity.Caller, id 
 	if err != nil {
 		return nil, err
 	}
-	return svc.asDecided(sending)
+	return svc.asDecided(caller, sending)
 }
 
 // unsendable says why there is nothing to send of a session.

@@ -192,7 +192,7 @@ func (svc *Service) scopeToWhole(ctx context.Context, caller identity.Caller, fi
 }
 
 // sharedEvents passes a session's events on to a colleague without secrets, and ends when she may no longer read it.
-func (svc *Service) sharedEvents(ctx context.Context, caller identity.Caller, s *store.Session, in <-chan engine.Event, stop func()) <-chan engine.Event {
+func (svc *Service) sharedEvents(ctx context.Context, caller identity.Caller, s *store.Session, redactor documents.Redactor, in <-chan engine.Event, stop func()) <-chan engine.Event {
 	out := make(chan engine.Event, len(in)+1)
 	svc.Hub.Readers.Go(func() {
 		defer close(out)
@@ -203,7 +203,7 @@ func (svc *Service) sharedEvents(ctx context.Context, caller identity.Caller, s 
 					return
 				}
 			}
-			e.Message = documents.RedactURLs(e.Message)
+			e.Message = redactor.Text(e.Message)
 			select {
 			case out <- e:
 			case <-ctx.Done():
@@ -214,4 +214,20 @@ func (svc *Service) sharedEvents(ctx context.Context, caller identity.Caller, s 
 		}
 	})
 	return out
+}
+
+// workflowOutputs is where a workflow's declared outputs are among its results.
+const workflowOutputs = "workflow/outputs"
+
+// resultsFor opens the results that a caller may read. A workflow that hasn't succeeded leaves its engine's whole directory,
+// to be resumed, with the uploads and parameters in it. Colleagues get only its outputs.
+func (svc *Service) resultsFor(caller identity.Caller, s *store.Session, attempt ...identity.UUID) (*Results, error) {
+	r, err := ResultsOf(svc, s, attempt...)
+	if err != nil || s.Kind != ivoa.KindWorkflow || !isColleague(caller, s) {
+		return r, err
+	}
+	if tidy := r.last && s.Phase == ivoa.SessionCompleted && s.Attempt.RemovesUploads; !tidy {
+		r.only = workflowOutputs
+	}
+	return r, nil
 }

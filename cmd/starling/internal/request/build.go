@@ -258,6 +258,7 @@ func (b *builder) data(text string) {
 		return
 	}
 	file, _, _ := strings.Cut(location, "#")
+	file, _, _ = strings.Cut(file, "?") // the query may be a credential
 	name := b.unique(path.Base(file))
 	b.request.Data = append(b.request.Data, &ivoa.SimpleDataResource{
 		Component: ivoa.Component{Kind: ivoa.KindSimpleData, Meta: &ivoa.Metadata{Name: name}}, Location: location,
