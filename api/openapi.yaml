@@ -3309,6 +3309,7 @@ components:
                 sha256: {type: string}
                 here: {type: boolean}
                 unpack: {type: boolean}
+        tracked: {type: string, description: "A directory that later sessions may inherit: list its changes with the manifest."}
         delivered: {type: array, items: {type: string}, description: "Paths whose content the node sends on: what was staged there is a result, changed or not."}
         historyRef: {$ref: "#/components/schemas/UUID"}
         fence: {type: integer, description: "Goes into every report."}
@@ -3527,6 +3528,7 @@ components:
       required: [location, largestBytes, spaceBytes, usedBytes, retentionSeconds]
       properties:
         location: {type: string, format: uri, description: "What the location of every file begins with that is sent here."}
+        layers: {type: boolean, description: "Whether a session can inherit a working directory, by data at workdir:JOB."}
         largestBytes: {type: integer, description: "Of one file."}
         spaceBytes: {type: integer, description: "Of all your files here."}
         usedBytes: {type: integer}
@@ -3584,6 +3586,7 @@ components:
           required: [file]
           properties:
             file: {$ref: "#/components/schemas/File"}
+            changes: {$ref: "#/components/schemas/File"}
             pack: {$ref: "#/components/schemas/File"}
             places: {type: array, items: {$ref: "#/components/schemas/File"}}
             unlisted: {type: integer, description: "How many results are not among the completion's files."}

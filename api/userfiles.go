@@ -21,6 +21,7 @@ type roomAnswer struct {
 	SpaceBytes       int64   `json:"spaceBytes"`
 	UsedBytes        int64   `json:"usedBytes"`
 	RetentionSeconds float64 `json:"retentionSeconds"`
+	Layers           bool    `json:"layers,omitzero"`
 }
 
 // uploadRoom answers GET /uploads.
@@ -34,7 +35,7 @@ func (s *Server) uploadRoom(v *web.Context) error {
 	}
 	return v.AnswerJSON(http.StatusOK, roomAnswer{
 		Location:     ivoa.SchemeSent + "://" + string(r.Node) + "/uploads/",
-		LargestBytes: r.Largest, SpaceBytes: r.Space, UsedBytes: r.Used, RetentionSeconds: r.Retention.Seconds(),
+		LargestBytes: r.Largest, SpaceBytes: r.Space, UsedBytes: r.Used, RetentionSeconds: r.Retention.Seconds(), Layers: r.Layers,
 	})
 }
 

@@ -19,6 +19,8 @@ type Uploads struct {
 	LargestBytes int64  `json:"largestBytes"`
 	SpaceBytes   int64  `json:"spaceBytes"`
 	UsedBytes    int64  `json:"usedBytes"`
+	// Layers says that a job can inherit the working directory of others.
+	Layers bool `json:"layers,omitempty"`
 }
 
 // Uploads says how much the user may send.

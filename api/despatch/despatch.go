@@ -33,6 +33,8 @@ type Despatch struct {
 	// Delivered are paths of the session whose content the node sends on. What was staged there
 	// is a result, also where the program has not changed it.
 	Delivered []string `json:"delivered,omitempty"`
+	// Tracked is a directory of the session that later ones may inherit. Its changes go into Manifest.Changes.
+	Tracked string `json:"tracked,omitempty"`
 	// Gang is set for a session on several machines.
 	Gang *Gang `json:"gang,omitempty"`
 	// Checkpoint is set for executors that have registered Checkpoints.
@@ -119,6 +121,9 @@ type Stage struct {
 	// Unpack says that the file is a tar archive of a directory, whose content is to
 	// be put into Path, with modes, times and symbolic links.
 	Unpack bool `json:"unpack,omitzero"`
+	// Layer says that the archive has earlier jobs' changes to the Tracked directory. Layers are applied in their
+	// order, after all other data.
+	Layer bool `json:"layer,omitzero"`
 	// Path is where the data is to be mounted, Mode how; an absolute path
 	// within the session. A file is put below it under its own name.
 	Path string `json:"path"`

@@ -23,6 +23,8 @@ type Manifest struct {
 	File File `json:"file"`
 	// Pack is the content of the small files in one piece, sent with RolePack.
 	Pack *File `json:"pack,omitempty"`
+	// Changes lists what the program has changed in Despatch.Tracked. It is sent with RoleManifest too.
+	Changes *File `json:"changes,omitempty"`
 	// Places say where the files lie that are not sent: each Name is a directory of the tree, or
 	// "" for all of it, with its Location and Storage. The last one that holds a file counts.
 	Places []File `json:"places,omitempty"`

@@ -210,22 +210,29 @@ type Selection struct {
 	Runs int
 	// Path leaves out all results of a session but those at or below it.
 	Path string
+	// Layer selects what the sessions have changed in their working directory instead, as an archive for executors.
+	Layer bool
 }
 
 // At is the selection's place at a node.
 func (s Selection) At(node string) Stored {
-	return Stored{Node: node, Store: StoreSessions, Path: path.Join(s.Session+"."+s.Run+"."+strconv.Itoa(s.Runs), s.Path) + "/"}
+	name := s.Session + "." + s.Run + "." + strconv.Itoa(s.Runs)
+	if s.Layer {
+		name += layerSuffix
+	}
+	return Stored{Node: node, Store: StoreSessions, Path: path.Join(name, s.Path) + "/"}
 }
 
 // ParseSelection reads a path of the store StoreSessions; is says whether it is that of a selection.
 func ParseSelection(at string) (s Selection, is bool) {
 	first, rest, _ := strings.Cut(at, "/")
+	first, layer := strings.CutSuffix(first, layerSuffix)
 	parts := strings.Split(first, ".")
 	if len(parts) != 3 || digits(parts[1]) != len(parts[1]) {
 		return s, false
 	}
 	runs, err := wholeNumber(parts[2])
-	return Selection{Session: parts[0], Run: parts[1], Runs: runs, Path: strings.TrimSuffix(rest, "/")}, err == nil
+	return Selection{Session: parts[0], Run: parts[1], Runs: runs, Layer: layer, Path: strings.TrimSuffix(rest, "/")}, err == nil
 }
 
 // IsSelection reports whether a place is that of a Selection.

@@ -36,10 +36,10 @@ func run(a *cli.App, root *cobra.Command) {
 	os.Exit(commands.Execute(ctx, a, root, arguments(os.Args)))
 }
 
-// arguments are those of a command line. A program called cwl-runner is that command.
+// arguments are those of a command line. A program called cwl-runner or sbatch is that command.
 func arguments(line []string) []string {
-	if filepath.Base(line[0]) == sessions.CWLRunner {
-		return append([]string{sessions.CWLRunner}, line[1:]...)
+	if name := filepath.Base(line[0]); name == sessions.CWLRunner || name == sessions.Sbatch {
+		return append([]string{name}, line[1:]...)
 	}
 	return line[1:]
 }

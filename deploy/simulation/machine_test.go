@@ -26,6 +26,7 @@ import (
 //	sim TAG DURATION [fail | fail=INDEX] [linger] [slow-release]
 //
 // With linger, it takes lingerTime to stop, and with slow-release its job is RELEASING for as long.
+// With APPEND=NAME in its environment, it adds its tag to the file NAME, or NAME and its index, of its uploaded directory.
 // As under the shim, a program outlives the executor's process.
 type machine struct {
 	*work.Area
@@ -129,12 +130,20 @@ func (p *program) launch(ctx context.Context, action string) error {
 		cores: int(d.Resources.Cores), machines: d.Machines(), env: p.Environment,
 		inputs: readTree(filepath.Join(a.Dir.Work(), "input")), checkpoint: readTree(a.CheckpointDir())["state"],
 	}
+	if d.Tracked != "" {
+		s.workdir = readTree(filepath.Join(a.Dir.Work(), d.Tracked))
+	}
 	if d.Gang != nil {
 		s.rank = d.Gang.Rank
 	}
 	s = p.site.f.begin(s)
 	p.site.f.note("%s starts: %s, attempt %d, inputs %v", s, s.id, d.Attempt, s.inputs)
 	defer p.sendSteps(ctx, s)
+	if name := p.Environment["APPEND"]; name != "" {
+		if err := writeFile(filepath.Join(a.Dir.Work(), d.Tracked, name+s.index), s.workdir[name+s.index]+" "+s.tag); err != nil {
+			return err
+		}
+	}
 	return errors.Join(
 		writeFile(a.Dir.Join("stdout"), s.result()), writeFile(a.Dir.Join("stderr"), ""),
 		writeFile(filepath.Join(a.Dir.Work(), "output", "result"), s.result()),

@@ -18,6 +18,7 @@ type start struct {
 	rank, machines int
 	env            map[string]string
 	inputs         map[string]string // the files below /input, and their content
+	workdir        map[string]string // the files of its uploaded directory
 	checkpoint     string            // the result() of the start that saved the checkpoint which this one found
 	refusal        string            // of one of its steps, if it is a workflow's engine
 	began, ended   time.Time

@@ -36,12 +36,27 @@ func (e *errand) sendTree(ctx context.Context, m despatch.Manifest, from *places
 	if m.Pack, err = e.sendPack(ctx, manifest.Pack(totals.Packed, from.open)); err != nil {
 		return nil, err
 	}
+	if m.Changes != nil {
+		if m.Changes, err = e.sendChanges(ctx, *m.Changes); err != nil {
+			return nil, err
+		}
+	}
 	m.Places = slices.Clone(m.Places)
 	for i := range m.Places {
 		m.Places[i].Location = ""
 	}
 	m.File.Location = ""
 	return &m, e.send(ctx, m.File, file)
+}
+
+func (e *errand) sendChanges(ctx context.Context, list despatch.File) (*despatch.File, error) {
+	file, err := openLocal(list)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	list.Location = ""
+	return &list, e.send(ctx, list, file)
 }
 
 func (e *errand) sendEntry(ctx context.Context, entry tree.Entry, from *places) error {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/data/tree"
@@ -61,18 +62,25 @@ func (s *sessionStore) walkSelection(l *listing, sel ivoa.Selection) (tree.Opene
 	if err != nil {
 		return nil, err
 	}
-	sources := map[string]origin{}
+	sources, list := map[string]origin{}, listRun
+	if sel.Layer {
+		list = listLayer
+		defer func() { slices.SortFunc(l.entries, func(a, b tree.Entry) int { return tree.Compare(a.Path, b.Path) }) }() // the lists come first
+	}
 	for _, run := range runs {
 		results, err := s.open(s.reader, run.ID)
 		if err != nil {
 			return nil, err
 		}
-		if err := errors.Join(listRun(l, results, run, sel.Path, sources), results.Close()); err != nil {
+		if err := errors.Join(list(l, results, run, sel.Path, sources), results.Close()); err != nil {
 			return nil, err
 		}
 	}
 	return func(e tree.Entry) (io.ReadSeekCloser, error) {
 		from := sources[e.Path]
+		if sel.Layer && tree.Within(e.Path, despatch.LayerLists) {
+			return s.openChanges(from.session)
+		}
 		results, err := s.open(s.reader, from.session)
 		if err != nil {
 			return nil, err

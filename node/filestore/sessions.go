@@ -21,6 +21,8 @@ type Results interface {
 	Open(tree.Entry) (io.ReadSeekCloser, error)
 	// StartDir is the directory of the tree in which the program started; "" is the top.
 	StartDir() (string, error)
+	// Changes opens the list of what the program has changed there.
+	Changes() (Changes, error)
 	io.Closer
 }
 
@@ -104,6 +106,12 @@ func (s *sessionStore) Stat(_ context.Context, at string) (Info, error) {
 
 // Open implements Store.
 func (s *sessionStore) Open(_ context.Context, at string) (io.ReadSeekCloser, Info, error) {
+	if session, is := strings.CutSuffix(at, ivoa.ChangesSuffix); is {
+		if id, err := identity.ParseUUID(session); err == nil {
+			list, err := s.openChanges(id)
+			return list, Info{Name: at, Bytes: list.Bytes}, err
+		}
+	}
 	results, e, err := s.find(at)
 	if err != nil {
 		return nil, Info{}, err

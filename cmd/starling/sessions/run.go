@@ -183,7 +183,7 @@ func (r *run) follow(ctx context.Context, a *cli.App, session *ivoa.Session) err
 	cli.Say(a.Err, "accepted %s: starts %s%s", session.UUID(), startText(a, session), at(f.site))
 	results := destination{dir: r.dir}
 	if r.Wish.Sync != nil {
-		results.sync = &workdir{r.Wish.Workdir, r.Wish.Sync}
+		results.sync = &workdir{r.Wish.Workdir, r.Wish.Sync, len(r.Wish.Layers) > 0}
 	}
 	return watchSession(a, ctx, c, session, !r.quiet && !a.ForPrograms(), results)
 }

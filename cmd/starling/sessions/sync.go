@@ -36,6 +36,8 @@ func (d destination) fetch(a *cli.App, ctx context.Context, c *client.Client, se
 type workdir struct {
 	name string // as it was typed
 	sent *sending.Tree
+	// inherited says that the session began with the changes of others, which aren't here either.
+	inherited bool
 }
 
 // writeBack writes what a session has made or changed in its working directory into the original.
@@ -46,6 +48,9 @@ func (w *workdir) writeBack(a *cli.App, ctx context.Context, c *client.Client, s
 	if session.Phase != ivoa.SessionCompleted && !isNotebook(session) {
 		cli.Say(a.Err, "%s stays as it is, since the job is %s; %s", w.name, session.Phase, fetch)
 		return nil
+	}
+	if w.inherited {
+		return syncChain(a, ctx, c, session)
 	}
 	results, err := finalResults(a, ctx, c, id, "")
 	if err == nil {

@@ -255,6 +255,7 @@ func (svc *Service) handOver(ctx context.Context, h booking.Handover) (*despatch
 		Storage:         request.DespatchedStorage(s),
 		Sequence:        sequence,
 		Delivered:       delivered(asked),
+		Tracked:         request.Tracked(s, asked),
 		Checkpoint:      svc.checkpointOf(s),
 		Gang:            request.GangOf(asked),
 	}

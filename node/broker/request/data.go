@@ -158,6 +158,7 @@ func (r *reader) fetch() {
 			here[i].Bytes = 1 // nothing has to come; 0 would be unknown
 		}
 	}
+	r.keepChain(here)
 	r.Items, r.Transfer = itemsOf(read(data, r.written)), r.model.Estimate(here)
 	r.Demand.Preparing, r.Bytes = r.Transfer.Span, max(r.Bytes-r.InPlace.Bytes, 0)
 	for i, d := range data {
@@ -232,6 +233,9 @@ func (r *reader) stageSingle(d ivoa.DataResource, f bandwidth.Fetch, copies []co
 		r.Staging = append(r.Staging, s)
 	}
 	r.DataKinds = AddOnce(r.DataKinds, stagingNeeds(kind, s.Location))
+	if isLayer(d) {
+		r.DataKinds = AddOnce(r.DataKinds, despatch.KindChanges)
+	}
 	if isSimple {
 		if content, _ := ivoa.ParseContent(simple.Location); nameOfItsOwn(content) != "" {
 			r.DataKinds = AddOnce(r.DataKinds, despatch.KindTask)

@@ -30,6 +30,9 @@ func (r *reader) fitStorage(inPlace map[int][]local) {
 			if r.Request.PartOf != "" && r.Request.Part == "" && held.copied >= minAddedInputs {
 				r.resize(w, w.Least+wholeGiB(held.copied), w.most+wholeGiB(held.copied))
 			}
+			if held.inherited >= minAddedInputs {
+				r.resize(w, w.Least+wholeGiB(held.inherited), w.most+wholeGiB(held.inherited))
+			}
 			if held.found > w.most*Gib {
 				r.object(ivoa.MessageResourceLimit, "{path} has {size} GiB, and the data in it have {amount}: book more, or mount them READONLY",
 					"path", w.Path, "size", strconv.FormatInt(w.most, 10), "amount", text.Bytes(float64(held.found)))
@@ -64,6 +67,7 @@ func (r *reader) resize(w *wanted, least, most int64) {
 type holding struct {
 	data, mounted          int   // how many there are, and of how many nothing is copied
 	inPlace, copied, found int64 // bytes; found are those that catalogues have measured
+	inherited              int64 // bytes of layers
 	written, uploadsOnly   bool
 	changeable             bool // some are writable copies
 }
@@ -86,6 +90,9 @@ func (r *reader) heldBy(w *wanted, inPlace map[int][]local) holding {
 		bytes, files := max(min(dataBytes(d), MaxAmount*1024), 0), max(d.Place().Found.Count(), 1)
 		for _, l := range inPlace[i] {
 			bytes, files, h.inPlace = bytes-l.bytes, files-l.files, h.inPlace+l.bytes
+		}
+		if isLayer(d) {
+			h.inherited += bytes
 		}
 		if files == 0 {
 			h.mounted++

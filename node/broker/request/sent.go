@@ -62,6 +62,9 @@ func fromHere(stage *despatch.Stage, ref identity.UUID, action string) {
 	if f.Directory() && stage.File != "" {
 		name, stage.File = stage.File, ""
 	}
+	if stage.Layer {
+		name = ""
+	}
 	stage.Here, stage.SHA256, stage.Unpack = true, f.SHA256, f.Directory()
 	stage.Location = StagedPath(ref, action) + "/" + url.PathEscape(name)
 	if stage.Unpack {

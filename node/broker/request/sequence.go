@@ -180,6 +180,7 @@ func stagingOf(s *store.Session, request *ivoa.ExecutionRequest, mounts map[stri
 			stage.Files = d.Place().Found.Count()
 		}
 		id := StagePrefix + strconv.Itoa(n)
+		stage.Layer = isLayer(d)
 		fromHere(stage, s.Attempt.Ref, id)
 		staging = append(staging, despatch.Action{ID: id, Kind: despatch.ActionStageData, Stage: stage})
 	}

@@ -105,6 +105,9 @@ func (svc *Service) dropUnwritten(ctx context.Context, caller identity.Caller, f
 	if len(unfinished) == 0 {
 		return
 	}
+	for _, d := range layersIn(first) {
+		asked.DropData(first, d)
+	}
 	refs, _ := referencesIn(first) // readAfter has checked them
 	for _, ref := range refs {
 		if slices.Contains(unfinished, ref.id) {

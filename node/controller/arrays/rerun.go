@@ -84,6 +84,11 @@ func (svc *Service) followReruns(ctx context.Context, caller identity.Caller, re
 			list[i] = svc.successorOf(ctx, caller, id)
 		}
 	}
+	for _, d := range layersIn(request) {
+		job, _ := ivoa.LayerOf(d)
+		job = strings.TrimSuffix(job, "_{index}")
+		d.Location = strings.Replace(d.Location, job, svc.successorOf(ctx, caller, job), 1)
+	}
 	refs, _ := referencesIn(request) // Direct reports it
 	for _, ref := range refs {
 		// Only the id changes: encoding the location again would escape placeholders such as {index}.

@@ -76,7 +76,7 @@ func (svc *Service) Resolve(ctx context.Context, caller identity.Caller, request
 		}
 		asked.Relocate(request, ref.data, locations)
 	}
-	return nil
+	return svc.resolveLayers(ctx, caller, request)
 }
 
 // resolveDirectory gives data that name a directory among the results of one job their place in a store, where it can

@@ -58,6 +58,8 @@ type Room struct {
 	Used    int64
 	// Retention is how long a file is kept that no session uses.
 	Retention time.Duration
+	// Layers says that all nodes can pass a working directory on to a later session.
+	Layers bool
 }
 
 var errNoFiles = problem.New(problem.CodeTooLarge, "this node accepts no uploads (userFiles.space is 0)")
@@ -70,7 +72,7 @@ func (svc *Service) RoomFor(caller identity.Caller) (Room, error) {
 	}
 	used, err := svc.node.UserFiles.UsedBy(blob.Owner(user))
 	limits := svc.node.UserFileLimits
-	return Room{svc.node.Name, int64(limits.Largest), int64(limits.PerUser), used, limits.Retention}, err
+	return Room{svc.node.Name, int64(limits.Largest), int64(limits.PerUser), used, limits.Retention, svc.node.Speaks(store.DeferredSince)}, err
 }
 
 // staleAfter is how long after its last byte a broken upload gives way to others. A client that

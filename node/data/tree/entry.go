@@ -60,6 +60,8 @@ type Entry struct {
 	Alias string
 	// Partial marks a directory of which only the new and changed entries are in the tree.
 	Partial bool
+	// Was is, in a list of changes, the Version that the path had before.
+	Was string
 	// Offset is the number of bytes that the pack has before this entry.
 	Offset int64
 }

@@ -16,7 +16,7 @@ import (
 //	KIND MODE TIME SIZE SHA256 OFFSET PATH [KEY=VALUE …]
 //
 // TIME is seconds.nanoseconds since 1970. A TIME or SHA256 that is unknown is "-". The keys are
-// target, reason, alias and partial; others are ignored. In PATH and VALUE, bytes other than
+// target, reason, alias, was and partial; others are ignored. In PATH and VALUE, bytes other than
 // printable ASCII, spaces and % are written as %XX.
 
 func appendLine(line []byte, e Entry) []byte {
@@ -31,7 +31,7 @@ func appendLine(line []byte, e Entry) []byte {
 	line = append(append(line, cmp.Or(e.SHA256, "-")...), ' ')
 	line = append(strconv.AppendInt(line, e.Offset, 10), ' ')
 	line = appendEscaped(line, e.Path)
-	for _, field := range [][2]string{{" target=", e.Target}, {" reason=", e.Reason}, {" alias=", e.Alias}} {
+	for _, field := range [][2]string{{" target=", e.Target}, {" reason=", e.Reason}, {" alias=", e.Alias}, {" was=", e.Was}} {
 		if field[1] != "" {
 			line = appendEscaped(append(line, field[0]...), field[1])
 		}
@@ -97,6 +97,8 @@ func (e *Entry) set(field string) error {
 		e.Reason = value
 	case "alias":
 		e.Alias = value
+	case "was":
+		e.Was = value
 	case "partial":
 		e.Partial = value == "true"
 	}

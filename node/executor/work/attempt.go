@@ -27,15 +27,17 @@ type Attempt struct {
 	Queued time.Duration
 	Steps  Steps // the runs that have ended
 
-	taken         map[string]bool      // paths of the inputs
-	linked        map[string]bool      // paths to which delivered links lead
-	changedCopies map[string]bool      // the writable inputs that the program has changed
+	taken         map[string]bool // paths of the inputs
+	linked        map[string]bool // paths to which delivered links lead
+	changedCopies map[string]bool // the writable inputs that the program has changed
+	moved         map[string]bool // directories that weren't at their paths when the program started
+	inherited     inheritance
 	announced     bool                 // what is printed can be read
 	failure       *despatch.Completion // the first; nil while all is well
 	files         []despatch.File
 	manifest      *despatch.Manifest // nil: there are no results
 	buffer        []byte             // for checksums
-	cloned        int64              // bytes of inputs that took no transfer
+	cloned        int64              // bytes of inputs that no action has transferred
 	summed        int64              // bytes that were read for checksums
 	preemption    *preemption        // nil: the attempt isn't known to be preempted
 	stopped       bool               // by the node, before it came to saving

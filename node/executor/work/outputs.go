@@ -38,7 +38,7 @@ func (a *Attempt) save(ctx context.Context, id string) (*despatch.Completion, er
 	if len(f.hidden) > 0 {
 		a.Report.Log(id, "these directories are not kept, since their names begin with a dot: "+strings.Join(f.hidden[:min(len(f.hidden), 10)], ", "))
 	}
-	if err == nil && len(f.found) > 0 {
+	if err == nil && (len(f.found) > 0 || f.hasChanges()) {
 		giveAliases(f.found)
 		err = cmp.Or(a.restoreModes(modesFile, f.found), a.awaitSpace(ctx, id, func() error { return f.tryManifest(ctx) }))
 	}
@@ -91,6 +91,7 @@ func (f *finder) writeManifest(ctx context.Context) error {
 			if e, err = f.withChecksum(ctx, root, e, few); err != nil {
 				return err
 			}
+			f.found[i].Size, f.found[i].SHA256 = e.Size, e.SHA256
 		}
 		holdsMore := i+1 < len(f.found) && tree.Within(f.found[i+1].Path, e.Path)
 		if !f.list(e) && !holdsMore {
@@ -101,6 +102,9 @@ func (f *finder) writeManifest(ctx context.Context) error {
 		}
 	}
 	if err := out.Flush(); err != nil {
+		return err
+	}
+	if m.Changes, err = f.listChanges(); err != nil {
 		return err
 	}
 	size, err := file.Seek(0, io.SeekCurrent)

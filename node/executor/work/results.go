@@ -1,6 +1,7 @@
 package work
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -20,6 +21,8 @@ type finder struct {
 	parents []parent // of the entry that is being visited
 	hidden  []string // directories that were left out as private
 	lost    []tree.Entry
+	was     map[string]string // former versions, by paths in the tracked directory; nil: there is no baseline
+	deleted []tree.Entry
 	waited  bool // for disk space
 }
 
@@ -39,13 +42,14 @@ func (a *Attempt) findResults() (*finder, error) {
 	for _, name := range a.State.Staged {
 		f.staged[name] = true
 	}
+	a.findMoved()
 	f.findLinked()
 	a.findChangedCopies()
 	err := tree.Walk(a.Dir.Work(), tree.Visitor{Enter: f.enter, Leave: f.leave, Failed: f.failed})
 	if errors.Is(err, errTooMany) {
 		err = nil
 	}
-	return f, err
+	return f, cmp.Or(err, f.compareWithBaseline())
 }
 
 func (f *finder) enter(n *tree.Node) error {

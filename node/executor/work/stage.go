@@ -46,9 +46,12 @@ func (a *Attempt) stage(ctx context.Context, id string, s *despatch.Stage) (*des
 	}
 	in := &inputs{Attempt: a, action: id, began: time.Now()}
 	var err error
-	if s.Files > 0 {
+	switch {
+	case s.Layer:
+		err = in.addLayer(ctx, s)
+	case s.Files > 0:
 		err = in.stageDataset(ctx, s)
-	} else {
+	default:
 		err = in.stageFile(ctx, s, func(have, total int64) {
 			switch {
 			case !in.reportDue():
@@ -58,6 +61,9 @@ func (a *Attempt) stage(ctx context.Context, id string, s *despatch.Stage) (*des
 				a.Report.Progress(id, 0, fmt.Sprintf("%d bytes", have))
 			}
 		})
+	}
+	if err == nil && a.tracked() != "" && id == a.lastStage() {
+		err = a.completeWorkdir(ctx)
 	}
 	if ctx.Err() != nil {
 		return Stopped(ctx)

@@ -1,6 +1,7 @@
 package work
 
 import (
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -18,6 +19,11 @@ func (a *Attempt) seal() error {
 	if len(a.State.Unpacked) == 0 && len(a.Mounts.copies()) == 0 {
 		return nil
 	}
+	if inodes := a.directoryInodes(); len(inodes) > 0 {
+		if err := a.Dir.Write(inodesFile, inodes); err != nil {
+			return err
+		}
+	}
 	last, err := a.Dir.now()
 	for until := time.Now().Add(time.Second); err == nil && time.Now().Before(until); { // as coarse as the file system's clock is
 		var now time.Time
@@ -28,6 +34,41 @@ func (a *Attempt) seal() error {
 		time.Sleep(time.Millisecond)
 	}
 	return err
+}
+
+// inodesFile tells which directories the program has renamed: the files in those keep their times.
+const inodesFile = "inodes.json"
+
+// directoryInodes returns the inodes of the directories that the program could rename, by their printable paths.
+func (a *Attempt) directoryInodes() map[string]uint64 {
+	inodes := map[string]uint64{}
+	_ = tree.Walk(a.Dir.Work(), tree.Visitor{
+		Enter: func(n *tree.Node) error {
+			if n.Kind() != tree.Directory || n.PathLength() > tree.MaxPath {
+				return fs.SkipDir
+			}
+			switch m, mounted := a.Mounts.around(n.Path()); {
+			case mounted && !m.Writable && !a.Mounts.holdsWritable(n.Path()):
+				return fs.SkipDir
+			case m.Path != n.Path():
+				inodes[tree.Printable(n.Path())] = n.Stat.Ino
+			}
+			return nil
+		},
+		Failed: func(*tree.Node, error) error { return nil },
+	})
+	return inodes
+}
+
+func (a *Attempt) findMoved() {
+	var before map[string]uint64
+	if a.State.Sealed.IsZero() || a.Dir.Read(inodesFile, &before) != nil { // there were no directories
+		return
+	}
+	a.moved = map[string]bool{}
+	for path, inode := range a.directoryInodes() {
+		a.moved[path] = inode != before[path]
+	}
 }
 
 // now is the time that the file system gives to a change.
@@ -52,6 +93,9 @@ func (d Dir) now() (time.Time, error) {
 func (a *Attempt) unchanged(path string, n *tree.Node) bool {
 	if input, is := a.Mounts.copyAt(path); is {
 		return !a.changedCopies[input] && !a.delivered(path)
+	}
+	if dir, _ := tree.Split(path); a.moved[tree.Printable(dir)] {
+		return false
 	}
 	sent := func(dir string) bool { return below(path, dir) }
 	return n.Changed().Before(a.State.Sealed) && slices.ContainsFunc(a.State.Unpacked, sent) && !a.delivered(path)
@@ -100,6 +144,7 @@ func (a *Attempt) removeUnchanged() {
 	if a.State.Sealed.IsZero() {
 		return
 	}
+	_ = os.Remove(a.Dir.Join(baselineFile)) // or after a restart they would count as deleted by the program
 	_ = tree.Walk(a.Dir.Work(), tree.Visitor{
 		Enter: func(n *tree.Node) error {
 			if n.Kind() == tree.File && n.PathLength() <= tree.MaxPath && a.unchanged(n.Path(), n) {

@@ -1,6 +1,7 @@
 package work
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,12 +19,17 @@ func (a *Attempt) fetch(ctx context.Context, s *despatch.Stage, r transfer.Reque
 		return a.Stager.Fetch(ctx, r)
 	}
 	got, err := a.unpack(ctx, r, where)
-	for _, m := range a.Mounts { // which are made later
-		if link := a.Dir.link(m.Path); err == nil && link != "" {
-			return got, fmt.Errorf("volume /%s can't be made: the directory that you have sent has a link at /%s", m.Path, link)
+	return got, cmp.Or(err, a.checkMountPoints())
+}
+
+// checkMountPoints fails if what was staged has a link where a volume is to be made.
+func (a *Attempt) checkMountPoints() error {
+	for _, m := range a.Mounts {
+		if link := a.Dir.link(m.Path); link != "" {
+			return fmt.Errorf("volume /%s can't be made: the directory that you have sent has a link at /%s", m.Path, link)
 		}
 	}
-	return got, err
+	return nil
 }
 
 // unpack stages the archive of a directory.
@@ -37,28 +43,39 @@ func (a *Attempt) unpack(ctx context.Context, from transfer.Request, where strin
 
 // extract unpacks an archive while it arrives, so that it takes no storage of its own. Errors call the directory shown.
 func (a *Attempt) extract(ctx context.Context, from transfer.Request, to, shown string) (transfer.Result, error) {
-	archive, feed := io.Pipe()
 	var size int64
-	extracted := make(chan error, 1)
-	go func() {
-		var err error
-		if size, err = tree.Extract(ctx, archive, to, a.room()); err == nil {
-			_, err = io.Copy(io.Discard, archive) // the padding counts for the checksum
+	got, err := a.stream(ctx, from, func(archive io.Reader) (err error) {
+		if size, err = tree.Extract(ctx, archive, to, a.room()); err != nil {
+			return fmt.Errorf("the directory for %s can't be unpacked: %w", shown, err)
 		}
-		archive.CloseWithError(errExtraction)
-		extracted <- err
-	}()
-	from.Limit = 0 // Extract bounds the files, which may be smaller than their archive
-	got, err := a.Stager.Stream(ctx, from, &archiveFeed{to: feed})
-	feed.Close()
-	if failed := <-extracted; failed != nil && (err == nil || errors.Is(err, errExtraction)) {
-		err = fmt.Errorf("the directory for %s can't be unpacked: %w", shown, failed)
-	}
+		return nil
+	})
 	if err != nil {
 		return got, err
 	}
 	got.Path, got.Bytes = to, size
 	return got, nil
+}
+
+// stream passes an archive to read while it arrives. An error of read ends the transfer.
+func (a *Attempt) stream(ctx context.Context, from transfer.Request, read func(archive io.Reader) error) (transfer.Result, error) {
+	archive, feed := io.Pipe()
+	done := make(chan error, 1)
+	go func() {
+		err := read(archive)
+		if err == nil {
+			_, err = io.Copy(io.Discard, archive) // the padding counts for the checksum
+		}
+		archive.CloseWithError(errExtraction)
+		done <- err
+	}()
+	from.Limit = 0 // read bounds the files, which may be smaller than their archive
+	got, err := a.Stager.Stream(ctx, from, &archiveFeed{to: feed})
+	feed.Close()
+	if failed := <-done; failed != nil && (err == nil || errors.Is(err, errExtraction)) {
+		err = failed
+	}
+	return got, err
 }
 
 var (

@@ -21,6 +21,7 @@ import (
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/display"
 	"starling/cmd/starling/internal/request"
+	"starling/cmd/starling/internal/request/sbatch"
 	"starling/cmd/starling/internal/request/workflow"
 	"starling/cmd/starling/internal/sending"
 	"starling/scheduling/placement"
@@ -54,6 +55,10 @@ type Request struct {
 	Warnings io.Writer
 	// lines are those of a script that have set flags, by the flags' names.
 	lines map[string]string
+	// sbatch are the options of `starling sbatch`; nil for other commands.
+	sbatch []sbatch.Directive
+	// freshWorkdir says that the job inherits no directory.
+	freshWorkdir bool
 	// sources are the local files and directories that were uploaded for it.
 	sources []*sending.Source
 }
@@ -105,6 +110,7 @@ func (q *Request) ArrayFlags(cmd *cobra.Command) {
 	f.StringVar(&q.Wish.Each, "each", "", "run it once for each file of a pattern in quotes, a directory or a dataset; {file} in the command is that file")
 	f.StringSliceVar(&q.Wish.After, "after", nil, "begin when these jobs have been completed")
 	f.StringSliceVar(&q.Wish.AfterAny, "after-any", nil, "start when these jobs have ended, even if they have failed")
+	f.BoolVar(&q.freshWorkdir, "fresh-workdir", false, "start with --workdir as it is here, not as the jobs before have left it")
 }
 
 // Build reads or builds the request, and adds the options that are sent as headers.
@@ -168,6 +174,9 @@ func (q *Request) document(a *cli.App, cmd *cobra.Command, command []string) (cl
 		q.Wish.Tell = func(what string) { cli.Say(a.Err, "%s", what) }
 		q.Wish.Warn = func(what string) { q.warn(a, "%s", what) }
 		if err := q.findAfter(a, cmd.Context()); err != nil {
+			return client.Request{}, err
+		}
+		if err := q.inherit(cmd.Context(), a); err != nil {
 			return client.Request{}, err
 		}
 		sender := newSender(a)

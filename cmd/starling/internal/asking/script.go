@@ -69,7 +69,7 @@ func (q *Request) script(a *cli.App, cmd *cobra.Command, command []string) ([]st
 	if marked {
 		q.Wish.Marked = path
 	}
-	if !request.IsInstalled(path) || directiveLine().MatchString(text) {
+	if q.sbatch != nil || !request.IsInstalled(path) || directiveLine().MatchString(text) {
 		q.Wish.Script = path
 		if err := q.readHead(a, cmd, path, text); err != nil {
 			return nil, err
@@ -108,7 +108,7 @@ func (q *Request) readHead(a *cli.App, cmd *cobra.Command, path, text string) er
 			break
 		}
 	}
-	if !sbatch.IsJob(text) {
+	if !sbatch.IsJob(text) && q.sbatch == nil {
 		return nil
 	}
 	return q.slurmJob(a, cmd, path, text)
@@ -120,7 +120,7 @@ var directiveLine = text.Pattern(`(?m)^[ \t]*(#(?:SBATCH|STARLING|PBS|BSUB))[ \t
 // slurmJob applies the #SBATCH lines of a script.
 func (q *Request) slurmJob(a *cli.App, cmd *cobra.Command, path, text string) error {
 	q.Wish.Now = a.Now()
-	job, err := sbatch.Apply(text, &q.Wish, a.Environ())
+	job, err := sbatch.Apply(text, &q.Wish, a.Environ(), q.sbatch...)
 	if err != nil {
 		return cli.Usage("%s:%v", path, err)
 	}

@@ -69,6 +69,8 @@ type Wish struct {
 	SlurmMail        *ivoa.NotifyTarget
 	// Writable are the paths at which the inputs are copies that the program may change.
 	Writable []string
+	// Layers are the jobs whose changes to Workdir it inherits, the earlier first.
+	Layers []string
 	// Sync, if not nil, receives what is sent of Workdir, so that results can be written back there.
 	Sync *sending.Tree
 	// Send sends what is here to the node, and returns its location.

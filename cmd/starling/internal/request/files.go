@@ -122,6 +122,11 @@ func (b *builder) start(w Wish) {
 		bytes = tree.Bytes()
 	}
 	b.bringScript(w, storage.Name())
+	for _, job := range w.Layers {
+		d := &ivoa.SimpleDataResource{Component: ivoa.Component{Kind: ivoa.KindSimpleData, Meta: &ivoa.Metadata{Name: b.unique("inherited")}}, Location: ivoa.LayerPrefix + job}
+		d.Storage = storage.Name()
+		b.request.Data = append(b.request.Data, d)
+	}
 	storage.Size = ivoa.Exactly(1 + 2*bytes>>30) // as much again may be written
 	b.request.Storage = append(b.request.Storage, storage)
 	b.mount(storage.Name(), Workdir, ivoa.ReadWrite)

@@ -147,3 +147,29 @@ func (l Sources) Load(job identity.UUID) (sources []*Source, err error) {
 	err = json.Unmarshal(content, &sources)
 	return sources, err
 }
+
+// Workdir returns the directory that a job has uploaded as --workdir from this machine, or "".
+func (l Sources) Workdir(job identity.UUID) (string, error) {
+	sources, err := l.Load(job)
+	for _, s := range sources {
+		if s.Name == "" && s.Dir != "" {
+			return s.Dir, nil
+		}
+	}
+	return "", err
+}
+
+func (l Sources) markOf(job identity.JobID) string {
+	return filepath.Join(filepath.Dir(l.fileOf(job.Session)), job.String()+".synced")
+}
+
+// MarkSynced notes that a job's changes have been written into its directory here.
+func (l Sources) MarkSynced(job identity.JobID) error {
+	return errors.Join(os.MkdirAll(filepath.Dir(l.markOf(job)), 0o700), os.WriteFile(l.markOf(job), nil, 0o600))
+}
+
+// Synced reports whether a job has that mark, or its array.
+func (l Sources) Synced(job identity.JobID) bool {
+	_, err := os.Stat(l.markOf(job))
+	return err == nil || job.Run != "" && l.Synced(identity.JobID{Session: job.Session})
+}

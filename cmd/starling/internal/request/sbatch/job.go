@@ -50,11 +50,12 @@ func IsJob(script string) bool {
 
 // Apply fills in what a script's directives ask for. What the wish already has wins, as sbatch's
 // command line does; a directive that is overridden so is not refused. Errors are of type *Error.
-func Apply(script string, w *request.Wish, environ []string) (Result, error) {
+func Apply(script string, w *request.Wish, environ []string, commandLine ...Directive) (Result, error) {
 	directives, err := Read(script)
 	if err != nil {
 		return Result{}, err
 	}
+	directives = append(directives, commandLine...)
 	j := &job{
 		Result: Result{Origins: map[string]Directive{}}, script: script, wish: w, environ: environ,
 		directives: map[string]Directive{}, variables: map[string]string{},
@@ -289,19 +290,20 @@ func (j *job) container() {
 func (j *job) directory() {
 	j.launcher.workdir = j.wish.Workdir != ""
 	d, has := j.directives["chdir"]
+	j.launcher.submitted, j.launcher.directory = j.wish.Chdir, j.wish.Chdir
 	if !has {
 		return
 	}
 	top, dir := cmp.Or(j.wish.Workdir, "."), d.Value
 	if !filepath.IsAbs(dir) {
-		dir = filepath.Join(top, dir)
+		dir = filepath.Join(top, j.wish.Chdir, dir)
 	}
 	name, inside := request.Within(top, dir)
 	if info, err := os.Stat(dir); !inside || err != nil || !info.IsDir() || name != "." && j.wish.Workdir == "" {
 		j.refuse(d, "the job has no such directory; send it, or one above it, with --workdir")
 		return
 	}
-	if name != "." {
+	if name != "." || j.wish.Chdir != "" {
 		j.launcher.directory, j.wish.Chdir = name, name
 	}
 }

@@ -19,6 +19,8 @@ var (
 // launcher is the shell code that starts a script. It sets the variables whose values are known
 // only in the session.
 type launcher struct {
+	submitted string // the directory below the uploaded one in which sbatch was called, or ""
+
 	id       int64
 	array    bool
 	gpus     bool
@@ -43,6 +45,9 @@ func (l launcher) command() []string {
 		line(`export SLURM_JOB_ID=%d`, l.id)
 	}
 	line(`export SLURM_JOBID="$SLURM_JOB_ID" SLURM_JOB_USER="$USER" SLURM_SUBMIT_DIR="$PWD" SLURMD_NODENAME="$(uname -n)"`)
+	if l.submitted != "" {
+		line(`SLURM_SUBMIT_DIR="$PWD"/%s`, quote(l.submitted))
+	}
 	line(`export SLURM_JOB_NODELIST="$SLURMD_NODENAME" SLURM_NODELIST="$SLURMD_NODENAME" SLURM_SUBMIT_HOST="$SLURMD_NODENAME"`)
 	line(`export SLURM_CPUS_ON_NODE="$STARLING_CORES" SLURM_JOB_CPUS_PER_NODE="$STARLING_CORES"`)
 	if l.machines {

@@ -1,0 +1,36 @@
+package client
+
+import (
+	"context"
+	"io"
+	"net/http"
+
+	"starling/api/ivoa"
+	"starling/node/data/transfer"
+)
+
+// Layers returns the jobs whose changes to the working directory a session or an array inherits, the earlier first.
+func (c *Client) Layers(ctx context.Context, id string) (jobs []string, err error) {
+	var submission struct {
+		Request struct {
+			Data []struct {
+				Location string `json:"location"`
+			} `json:"data"`
+		} `json:"request"`
+	}
+	err = c.getJSON(ctx, sessionPath(id)+"/submission", nil, &submission)
+	for _, d := range submission.Request.Data {
+		if job, is := ivoa.LayerOf(&ivoa.SimpleDataResource{Location: d.Location}); is {
+			jobs = append(jobs, job)
+		}
+	}
+	return jobs, err
+}
+
+// Changes opens the list of what a session has changed in its working directory.
+func (c *Client) Changes(ctx context.Context, s *ivoa.Session) io.ReadCloser {
+	what := storeCall(http.MethodGet, ivoa.Stored{Node: s.Row().Site, Store: ivoa.StoreSessions, Path: s.UUID() + ivoa.ChangesSuffix})
+	return transfer.NewReader(ctx, c.retry(), c.idle(), 0, func(ctx context.Context, offset int64) (io.ReadCloser, error) {
+		return c.openFrom(ctx, what, offset)
+	})
+}

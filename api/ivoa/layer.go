@@ -1,0 +1,29 @@
+package ivoa
+
+import "strings"
+
+// LayerPrefix begins the location of a layer: what a job, or all runs of an array, have changed in their working directory.
+//
+//	workdir:JOB
+//
+// A session that inherits a directory has a layer for each job before it, the earlier first, in the storage of its own
+// working directory. The node that is asked replaces each by Selections.
+const LayerPrefix = "workdir:"
+
+// ChangesSuffix follows a session's UUID in the name of its list of changes, in the store StoreSessions.
+const ChangesSuffix = ".changes"
+
+const layerSuffix = ".layer"
+
+// LayerOf returns the job whose layer a data resource is, in either form.
+func LayerOf(d DataResource) (job string, is bool) {
+	simple, is := d.(*SimpleDataResource)
+	if !is {
+		return "", false
+	}
+	if at, _, _ := ParseStored(simple.Location); at.IsSelection() {
+		s, _ := ParseSelection(at.Path)
+		return s.Session, s.Layer
+	}
+	return strings.CutPrefix(simple.Location, LayerPrefix)
+}

@@ -1,0 +1,46 @@
+package typed
+
+import "testing"
+
+// steps defines step, which submits a line of the shell with the directory, and last, which also follows it.
+const steps = `last() { s=$1; shift; starling run --workdir . "$@" -- sh -c "$s"; }; step() { last "$@" --detach; }; `
+
+func TestAChainSharesItsDirectory(t *testing.T) {
+	set := map[string]string{"obs.ms/flags": "raw\n", "obs.ms/SUB/data": "D\n", "config": "1\n"}
+	const flag = steps + `a=$(step 'echo flagged > obs.ms/flags' --name flag$$); `
+	typedAt(t, []*site{sandboxed}, []line{
+		{typed: flag + `echo 2 > config; rm -r obs.ms/SUB; last 'grep -r . | sort' --after $a`,
+			files: set, out: exactly("config:2\nobs.ms/flags:flagged\n"), err: with("inherits the directory of flag")},
+		{typed: flag + `b=$(step 'mv obs.ms cal.ms; ln -s cal.ms obs.ms; rm config; mkdir config' --after $a)
+			last 'cat obs.ms/flags > config/seen' --after $b --sync && grep -r . | sort && readlink obs.ms`,
+			files: set, out: exactly("cal.ms/SUB/data:D\ncal.ms/flags:flagged\nconfig/seen:flagged\ncal.ms\n")},
+		{typed: steps + `a=$(step 'rm config'); last ls --after $(starling run --detach --after $a -- true)`, files: set, out: exactly("obs.ms\n")},
+		{typed: flag + `starling wait $a >&2; starling sync $a && echo mine >> obs.ms/flags && last 'cat obs.ms/flags' --after $a`, files: set, out: exactly("flagged\nmine\n")},
+		{typed: steps + `a=$(step 'i=$STARLING_ARRAY_INDEX; echo $i > f$i; echo same > config; [ $i != 2 ]' --array 1-3); b=$(step 'true' --after-any $a)
+			last 'cat f*' --after ${a}_3 && last 'cat f* config' --after-any $a,$b --sync && cat f*`, files: set, out: exactly("3\n1\n2\n3\nsame\n1\n2\n3\n")},
+		{typed: steps + `a=$(step 'echo $STARLING_ARRAY_INDEX > f' --array 1-2); last 'cat /input/*/*/work/f' --after $a --data session:$a`, files: set, out: exactly("1\n2\n")},
+		{typed: flag + `last 'cat obs.ms/flags' --after $a --fresh-workdir`, files: set, out: exactly("raw\n"), err: without("inherit")},
+		{typed: flag + `cd obs.ms; last 'cat flags' --after $a`, files: set, out: exactly("raw\n"), err: with("doesn't inherit the directory of flag")},
+
+		{typed: flag + `last 'echo ran' --after $a,$(step 'rm obs.ms/flags' --name other$$)`,
+			files: set, status: 1, out: exactly(""), err: with("two different ways: obs.ms/flags", "by job flag", "by job other")},
+		{typed: flag + `echo mine > obs.ms/flags; last 'echo ran' --after $a`, files: set, status: 1, out: exactly(""), err: with("obs.ms/flags", "on your machine")},
+		{typed: steps + `last 'rm -r config obs.ms' --name r$$; echo mine > config; ! starling sync r$$ && ls && cat config`,
+			files: set, out: exactly("config\nmine\n"), err: with("not up to date", "deleted: obs.ms")},
+		{typed: steps + `last 'echo half > config; false' --name h$$; ! starling sync h$$ && cat config && starling sync --failed h$$ && cat config`, files: set, out: exactly("1\nhalf\n")},
+	})
+}
+
+func TestADriverSubmitsItsChainWithSbatch(t *testing.T) {
+	scripts := map[string]string{
+		"split.sh":      "#!/bin/sh\n#SBATCH --array=0-1\n#STARLING --env WHAT=part\nmkdir -p spw$SLURM_ARRAY_TASK_ID; echo $WHAT > spw$SLURM_ARRAY_TASK_ID/vis\n",
+		"spw1/solve.sh": "#!/bin/sh\n#SBATCH -J overridden\ncat vis $SLURM_SUBMIT_DIR/vis; echo $SLURM_JOB_NAME $1\n",
+	}
+	typedAt(t, []*site{sandboxed}, []line{
+		{typed: `ln -s "$(command -v starling)" ../sbatch; a=$(../sbatch split.sh | cut -d ' ' -f4); cd spw1
+			starling sync $(starling sbatch --parsable -W -d afterok:${a}_1 --kill-on-invalid-dep=yes -J solve -o log solve.sh -x) && cat log`,
+			files: scripts, out: exactly("part\npart\nsolve -x\n")},
+		{typed: `starling sbatch --nonsense split.sh`, files: scripts, status: 2, err: with("--nonsense is not an option")},
+		{typed: `starling sbatch --wrap true`, status: 2, err: with("name a job script")},
+	})
+}

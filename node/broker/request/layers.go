@@ -1,0 +1,44 @@
+package request
+
+import (
+	"slices"
+
+	"starling/api/despatch"
+	"starling/api/ivoa"
+	"starling/federation/identity"
+	"starling/node/store"
+	"starling/scheduling/bandwidth"
+)
+
+func isLayer(d ivoa.DataResource) bool {
+	_, is := ivoa.LayerOf(d)
+	return is
+}
+
+// isWorkdirUpload reports whether data are an archive that is unpacked into its volume itself.
+func isWorkdirUpload(d ivoa.DataResource) bool {
+	f, sent, err := ivoa.ParseSent(heldLocation(d))
+	return sent && err == nil && f.Name == ""
+}
+
+// Tracked is the directory that later sessions may inherit from a session: the one in which it starts, if that was
+// uploaded or inherited. Storage that is kept is passed on by itself.
+func Tracked(s *store.Session, req *ivoa.ExecutionRequest) string {
+	if slices.ContainsFunc(req.Data, isLayer) || slices.ContainsFunc(req.Data, isWorkdirUpload) && !slices.ContainsFunc(DespatchedStorage(s), despatch.Storage.Kept) {
+		return Workdir(req)
+	}
+	return ""
+}
+
+// keepChain counts the uploaded directory as present at a site that has run one of the jobs before it, and so has
+// fetched it. Otherwise the node with the upload would draw each step away from its predecessor's results.
+func (r *reader) keepChain(items []bandwidth.Item) {
+	own := slices.IndexFunc(r.Request.Data, func(d ivoa.DataResource) bool {
+		return isLayer(d) && identity.NodeName(ivoa.HolderOf(heldLocation(d))).Tag() == r.ours
+	})
+	for i, d := range r.Request.Data {
+		if own >= 0 && isWorkdirUpload(d) {
+			items[i].Sources = items[own].Sources
+		}
+	}
+}
