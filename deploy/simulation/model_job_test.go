@@ -20,6 +20,7 @@ type spec struct {
 	workflow        bool
 	uploads         map[string]string // for all runs
 	each            bool              // each run gets a file that contains its tag and index
+	workdir         bool              // it has its owner's directory, and writes a file there that is named by its tag and index
 	after           []dependency
 }
 
@@ -130,7 +131,16 @@ func (sc *scenario) hopeless(j *job) bool {
 	if len(j.sites) > 0 && !slices.ContainsFunc(j.sites, func(site string) bool { return !sc.hit(removed, site, time.Time{}) }) {
 		return true
 	}
-	return (j.uploads != nil || j.each) && sc.uploadsLost(j)
+	return (j.uploads != nil || j.each || j.workdir) && sc.uploadsLost(j) || j.workdir && sc.directoryLost(j)
+}
+
+// directoryLost reports whether the changes of any job before this one may be gone.
+func (sc *scenario) directoryLost(j *job) bool {
+	return slices.ContainsFunc(j.after, func(d dependency) bool {
+		return slices.ContainsFunc(j.meant(d), func(p *job) bool {
+			return p.workdir && (sc.mayBeForgotten(p) || sc.resultsLost(p)) || sc.directoryLost(p)
+		})
+	})
 }
 
 // uploadsLost reports whether both copies of the job's uploads may be gone, or the first before the second was made.

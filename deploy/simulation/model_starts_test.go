@@ -24,6 +24,9 @@ func (sc *scenario) checkStarts(j *job) {
 		sc.checkOrders(j, s)
 		sc.checkSteps(j, s)
 		for _, d := range j.after {
+			if j.workdir && d.workdir && !d.reads && !d.anyEnd && !d.leftIn(s) {
+				sc.blame(j, "directory not inherited", "%s has %v after %s", s, s.workdir, d.job)
+			}
 			if !slices.ContainsFunc(j.meant(d), func(p *job) bool { return sc.precedes(p, s, d) }) {
 				sc.blame(j, "predecessor ignored", "%s, with inputs %v, after %s, which is %s", s, s.inputs, d.job, d.final.Phase)
 			}
@@ -65,6 +68,13 @@ func (sc *scenario) checkInputs(j *job, s start) {
 	if !j.workflow && !maps.Equal(got, want) {
 		sc.blame(j, "wrong inputs", "%s got %v, want %v", s, got, want)
 	}
+}
+
+// leftIn reports whether a start found what a predecessor wrote into their directory, exactly once.
+func (d dependency) leftIn(s start) bool {
+	return !slices.ContainsFunc(d.indices, func(index string) bool {
+		return (d.index == "" || d.index == index) && s.workdir[d.tag+"."+index] != d.tag
+	})
 }
 
 // precedes reports whether a predecessor had ended as it must before a start, and gave it its results.

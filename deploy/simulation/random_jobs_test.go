@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -30,6 +31,7 @@ func jobOptions() []jobOption {
 		{0.08, true, func(_ *astronomer, s *submission) { s.workflow = true }},
 		{0.35, false, (*astronomer).asArray},
 		{0.3, false, (*astronomer).withUpload},
+		{0.6, false, (*astronomer).inWorkdir},
 		{0.45, false, (*astronomer).afterAnother},
 		{0.1, false, (*astronomer).afterAnother},
 		{0.2, true, (*astronomer).atSites},
@@ -81,6 +83,11 @@ func (u *astronomer) withUpload(s *submission) {
 	content := pick(u.dice, s.tag, "common")
 	s.uploads = map[string]string{"table": content}
 	s.flag("--data %s%s", u.sc.file(s.tag+"/table", content), pick(u.dice, "", "", ":rw"))
+}
+
+func (u *astronomer) inWorkdir(s *submission) {
+	s.workdir = true
+	s.flag("--workdir %s --env APPEND=%s.", filepath.Dir(u.sc.file(u.User+"-project/script", "sim")), s.tag)
 }
 
 func (u *astronomer) afterAnother(s *submission) {

@@ -23,7 +23,7 @@ import (
 
 // Bounds of what a user may ask for.
 const (
-	mostAfter  = 100  // sessions for which one waits
+	mostAfter  = 200  // sessions for which one waits: processMeerKAT names 110, and all must fit into accounting.MaxStateBytes
 	mostArrays = 1000 // that one user has at a time
 )
 
