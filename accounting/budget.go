@@ -44,6 +44,9 @@ type Budget struct {
 	Held      Total // by pending holds
 	Entrusted Total // to nodes, as allowances not spent yet
 
+	// Overrun is what was due beyond a hard limit, and is unbilled; it is not part of the row.
+	Overrun Total
+
 	// Overdrafts say why a soft limit is below zero; they are not part of the row.
 	Overdrafts []Overdraft
 

@@ -1,6 +1,10 @@
 package accounting
 
-import "github.com/go-json-experiment/json/jsontext"
+import (
+	"cmp"
+
+	"github.com/go-json-experiment/json/jsontext"
+)
 
 // custodySince is the version of the commands that let sessions move between nodes.
 const custodySince = 5
@@ -37,12 +41,25 @@ type Custody struct {
 	Note string `json:"note,omitempty"`
 }
 
+// Custodian is the node that has the session, or is about to take it.
+func (c Custody) Custodian() NodeName { return cmp.Or(c.To, c.Node) }
+
 // Relocation says where a session went that was taken from its first node.
 type Relocation struct {
 	Node  NodeName `json:"node"` // which answers for it
 	Epoch int      `json:"epoch"`
 	Moves []Move   `json:"moves,omitempty"`
 	Phase string   `json:"phase,omitempty"` // once it has ended
+	// Paid says that another site closed it while its own wasn't silent. The attempts of that last site count.
+	Paid bool `json:"paid,omitzero"`
+}
+
+// Supersedes reports whether an attempt of an epoch goes unpaid.
+func (r Relocation) Supersedes(epoch int) bool {
+	if r.Paid {
+		return epoch < r.Epoch-1
+	}
+	return epoch < r.Epoch
 }
 
 // Move is one change of a session's node.

@@ -52,6 +52,7 @@ func (b Budget) MarshalJSONTo(to *jsontext.Encoder) error {
 		Held      Decimal `json:"held"`
 		Entrusted Decimal `json:"entrusted"`
 		Left      Decimal `json:"left,omitempty"`
+		Overrun   Decimal `json:"overrun,omitempty"`
 		Pending   bool    `json:"pending,omitzero"`
 
 		Overdrafts []Overdraft `json:"overdrafts,omitempty"`
@@ -66,6 +67,9 @@ func (b Budget) MarshalJSONTo(to *jsontext.Encoder) error {
 			return err
 		}
 		wire.Left = left.Format(b.Unit)
+	}
+	if !b.Overrun.IsZero() {
+		wire.Overrun = b.Overrun.Format(b.Unit)
 	}
 	return json.MarshalEncode(to, wire)
 }

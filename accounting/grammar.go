@@ -3,6 +3,8 @@ package accounting
 import (
 	"bytes"
 	"fmt"
+	"maps"
+	"slices"
 
 	"github.com/go-json-experiment/json/jsontext"
 )
@@ -64,7 +66,12 @@ var ours = grammar{newest: Version, types: map[string]commandType{
 	"expire-audit":       {closingSince, decodeAs[ExpireAudit]},
 	"expire-outcomes":    {OutcomesSince, decodeAs[ExpireOutcomes]},
 	"take-requests":      {OutcomesSince, decodeAs[TakeRequests]},
+	"report-silence":     {WitnessesSince, decodeAs[ReportSilence]},
+	"record-removal":     {WitnessesSince, decodeAs[RecordRemoval]},
 }}
+
+// CommandTypes lists the names of all commands, sorted.
+func CommandTypes() []string { return slices.Sorted(maps.Keys(ours.types)) }
 
 // An updated command has fields that came after its type.
 type updated interface {

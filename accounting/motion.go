@@ -1,6 +1,7 @@
 package accounting
 
 import (
+	"crypto/sha256"
 	"fmt"
 	"slices"
 	"strings"
@@ -28,6 +29,8 @@ type Motion struct {
 	Reinstate NodeName `json:"reinstate,omitempty"`
 	// Erase replaces a user by a pseudonym.
 	Erase OwnerID `json:"erase,omitempty"`
+	// Order describes an order about what a removed site has earned or granted. Only nodes write it; see WitnessesSince.
+	Order string `json:"order,omitempty"`
 }
 
 // Grantors are the sites that may allocate. Without any, all may.
@@ -73,6 +76,8 @@ func (m Motion) Subject() string {
 		return "node:" + string(m.Reinstate)
 	case m.Erase != "":
 		return User(m.Erase).String()
+	case m.Order != "":
+		return fmt.Sprintf("order:%x", sha256.Sum256([]byte(m.Order)))
 	}
 	return "federation:grantors"
 }
@@ -90,6 +95,8 @@ func (m Motion) String() string {
 		return fmt.Sprintf("let %s allocate", m.Grantors)
 	case m.Erase != "":
 		return "erase " + string(m.Erase)
+	case m.Order != "":
+		return m.Order
 	}
 	return "reinstate " + string(m.Reinstate)
 }
@@ -121,6 +128,9 @@ func (m Motion) Validate() error {
 	if m.Erase != "" {
 		problems = append(problems, validateErased(m.Erase))
 	}
+	if m.Order != "" {
+		problems = append(problems, validateText(subject, "order", m.Order))
+	}
 	return firstOf(check(len(problems) == 1, subject, "it must have exactly one of rate, grantors, revoke, reinstate and erase"), firstOf(problems...))
 }
 
@@ -141,6 +151,13 @@ type Approve struct {
 const ApprovalLifetime Instant = 7 * 24 * 3600 * 1000
 
 func (Approve) commandType() string { return "approve" }
+
+func (c Approve) needs() int {
+	if c.Motion.Order != "" {
+		return WitnessesSince
+	}
+	return sitesSince
+}
 
 // Validate is described at Command.
 func (c Approve) Validate() error {

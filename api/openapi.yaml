@@ -3908,6 +3908,7 @@ components:
         charged: {$ref: "#/components/schemas/Decimal"}
         held: {$ref: "#/components/schemas/Decimal"}
         entrusted: {description: "To nodes, to be spent without asking.", $ref: "#/components/schemas/Decimal"}
+        overrun: {description: "What was due beyond a hard limit, and is unbilled. Absent if there is none.", $ref: "#/components/schemas/Decimal"}
         left: {description: "Where there is a limit.", $ref: "#/components/schemas/Decimal"}
         pending: {type: boolean, description: "Some of it is known to this node and not in the log yet."}
         overdrafts:
@@ -4066,6 +4067,7 @@ components:
           properties:
             budget: {$ref: "#/components/schemas/Budget"}
             messages: {type: array, items: {type: string}, description: "Warnings, as of an owner that nobody has seen."}
+            unconfirmed: {type: array, items: {type: string}, description: "The sites where the limit may not bind yet. At all others it does."}
             duplicate: {type: boolean}
     AllocationList:
       type: object
@@ -4260,6 +4262,7 @@ components:
             node: {type: string}
             fingerprint: {type: string}
         reinstate: {type: string, description: The node whose revocations are taken back.}
+        order: {type: string, readOnly: true, description: "An order about what a removed site has earned or granted. A second site approves it by giving the same order."}
         erase: {type: string, description: "The user who is replaced by a pseudonym at all sites (operators). 404 if the record has nothing of her, 409 while she has work."}
     MotionDecision:
       allOf:

@@ -124,6 +124,12 @@ func (r *admission) admit(ctx context.Context, from string, c Candidate) error {
 		if slices.ContainsFunc(r.Servers(), func(s Server) bool { return s.ID == c.Server.ID }) {
 			return nil
 		}
+		alive := r.living()
+		for _, s := range r.Servers() { // the member that passed the request on may have made it up
+			if s.Node == from && alive(s) && r.responds(ctx, s.ID) {
+				return entries.Refuse("a node called %s is in the federation already, and alive: names must be unique", from)
+			}
+		}
 		r.log.Info("a node is let into the log", "server", c.Server.ID, "address", c.Server.Address)
 		return r.AddReplica(ctx, c.Server)
 	})

@@ -22,7 +22,8 @@ func (r *admission) Leave(ctx context.Context) error {
 }
 
 // Expel takes out a node that is gone, as its operator decides. ErrRefused tells
-// why not: it is alive, or the others would have no majority. Otherwise like Leave.
+// why not: it is alive, no second site finds it silent, or the others would have no majority.
+// Otherwise like Leave.
 func (r *admission) Expel(ctx context.Context, node string) error {
 	if node == r.node {
 		return r.Leave(ctx)
@@ -82,6 +83,9 @@ func (r *admission) release(ctx context.Context, from, node string) error {
 				return entries.Refuse("%s is alive; let it leave by itself, or stop it, and try again a minute later", node)
 			}
 			if err := checkRemoval(r.Servers(), s.ID, alive); err != nil {
+				return err
+			}
+			if err := r.checkSilence(ctx, from, s); err != nil {
 				return err
 			}
 			r.log.Info("a node is taken out of the log", "server", s.ID, "by", from)

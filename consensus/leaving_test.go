@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -176,4 +178,35 @@ func TestRemovalCountsTheLiving(t *testing.T) {
 		err := checkRemoval(list, list[test.leaves].ID, alive)
 		assert.Equal(t, test.refused, errors.Is(err, entries.ErrRefused), "%s without %d: %v", test.servers, test.leaves, err)
 	}
+}
+
+// Promise 17: gossip has a node as dead that still answers. Neither the leader nor a follower removes it on that.
+func TestPromise17ARemovalNeedsASecondNodesOwnObservation(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := emptyCluster(t, 1)
+		var slandered atomic.Bool
+		c.gossip = func() []Member {
+			return slices.DeleteFunc(c.hearsay(), func(m Member) bool { return m.Node == "n2" && slandered.Load() })
+		}
+		c.grow(3)
+		slandered.Store(true)
+		assert.ErrorContains(t, c.members[0].log.Expel(soon(t), "n2"), "no second site confirms")
+		assert.ErrorContains(t, c.members[1].log.Expel(soon(t), "n2"), "it answers n0")
+		c.members[2].kill()
+		require.NoError(t, c.members[0].log.Expel(soon(t), "n2"))
+	})
+}
+
+func TestPromise17NoMemberLeavesOrJoinsInAnothersName(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := gossiping(t, 3)
+		before := c.server("n2")
+		impostor := Candidate{Server: Server{ID: "n2.new", Address: before.Address}, Clock: time.Now(), CommandVersion: accounting.Version}
+		for _, request := range [][]byte{entries.AppendBytes([]byte{askLeave}, []byte("n2")), impostor.encode()} {
+			c.mustLead().log.Answer(t.Context(), "n1", append(entries.AppendBytes([]byte{askRelayed}, []byte("n2")), request...))
+			assert.Equal(t, before, c.server("n2"))
+		}
+	})
 }

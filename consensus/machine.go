@@ -167,6 +167,9 @@ func ApplyLog(c *statedb.Change, log *raft.Log, done *statedb.Outcome) (any, err
 		case errors.As(err, &gap): // of this group, whose sender will send what is missing
 			answer[i] = applyResult{gap.Expected - 1, err}
 			continue
+		case errors.Is(err, entries.ErrRefused):
+			answer[i] = applyResult{Err: err}
+			continue
 		case err != nil:
 			return nil, err
 		}

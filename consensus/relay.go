@@ -38,6 +38,9 @@ func (r *admission) answerRelayed(ctx context.Context, through string, request [
 	if data.Short || len(data.Data) == 0 {
 		return answer(answerBad, 0)
 	}
+	if data.Data[0] == askLeave { // or any member could leave in another's name; the sender tries again at the leader
+		return answer(answerNotLeader, 0)
+	}
 	return r.decide(ctx, string(from), data.Data)
 }
 

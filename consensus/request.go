@@ -18,8 +18,10 @@ const (
 	askIndex   = 2 // -> the index that a strong read waits for
 	askJoin    = 3 // a Candidate -> it is a member
 	askLeave   = 4 // a node -> it is none
-	askRelayed = 5 // for whom, and one of the two before
+	askRelayed = 5 // for whom, and an askJoin
 	askTerm    = 6 // a server's id -> its term
+	askSilent  = 7 // a server's id -> it doesn't answer this node either
+	askApplied = 8 // an index -> this node's state has it
 )
 
 // What the other answers: one of these and a number.
@@ -48,7 +50,7 @@ func ForNewcomers(request []byte) bool { return len(request) > 0 && request[0] =
 
 // Answer answers a request of another node. from is that node's name, of which the
 // caller has made sure. What this node can't answer as the leader it does not pass
-// on, but for those who ask to join or to leave: they may know no leader.
+// on, but for those who ask to join: they may know no leader.
 func (r *Raft) Answer(ctx context.Context, from string, request []byte) []byte {
 	ctx, cancel := context.WithTimeout(ctx, r.timing.Request)
 	defer cancel()
@@ -64,16 +66,21 @@ func (r *Raft) Answer(ctx context.Context, from string, request []byte) []byte {
 		if r.raft.State() != raft.Leader { // it may not know yet who the members are
 			return answer(answerNotLeader, 0)
 		}
-		if err := r.member(from); err != nil {
-			return answerOf(0, err)
-		}
+	case askTerm, askSilent, askApplied: // of any member, whoever leads
+	default:
+		return answer(answerBad, 0)
+	}
+	if err := r.member(from); err != nil {
+		return answerOf(0, err)
 	}
 	switch request[0] {
-	case askTerm: // of any voter, whoever leads
-		if err := r.member(from); err != nil {
-			return answerOf(0, err)
-		}
+	case askTerm:
 		return r.ownTerm(string(request[1:]))
+	case askSilent:
+		_ = r.Strong(ctx) // the server's certificate may just have been revoked
+		return answerOf(0, r.testify(ctx, string(request[1:])))
+	case askApplied:
+		return r.answerApplied(ctx, request[1:])
 	case askSubmit:
 		g, rest, err := entries.ReadGroup(request[1:])
 		if err != nil || len(rest) > 0 {

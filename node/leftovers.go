@@ -31,7 +31,6 @@ type leftovers struct {
 // whatever else is done: its attempts, what is held for its sessions, and what it alone
 // could spend of hard limits.
 func (b *Broker) CloseFor(node identity.NodeName) {
-	b.mobility.Removed(node)
 	closing := func(ctx context.Context) {
 		if !b.close(ctx, leftovers{
 			node: node, why: "its node was taken out of the federation",
@@ -46,6 +45,7 @@ func (b *Broker) CloseFor(node identity.NodeName) {
 	}
 	b.site.Engine.Decide(func(tx *engine.Tx) {
 		if !b.booking.Stopping(tx) {
+			b.mobility.Removed(tx, node)
 			b.aside(closing)
 		}
 	})

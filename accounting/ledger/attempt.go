@@ -147,7 +147,11 @@ func (s *state) charge(h *attemptHead, c accounting.CompleteAttempt) error {
 	if err != nil {
 		return err
 	}
-	h.Apart = held.Apart
+	missed, err := s.missedCharges(h, c, held)
+	if err != nil {
+		return err
+	}
+	h.Apart, c.Charges = held.Apart, append(slices.Clip(c.Charges), missed...)
 	if c.Hold != "" {
 		if err := s.release(c.Hold, c.Ref, h.Session, c.Recorded); err != nil {
 			return err

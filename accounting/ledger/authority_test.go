@@ -15,10 +15,14 @@ var threeSites = []NodeName{"a", "b", "c"}
 
 // send applies a command as it comes from a node of a federation.
 func (l *books) send(sender NodeName, members []NodeName, c Command) error {
+	return l.sendAt(Version, sender, members, c)
+}
+
+func (l *books) sendAt(version int, sender NodeName, members []NodeName, c Command) error {
 	data, err := Encode(c)
 	require.NoError(l.t, err)
 	batch := ledger.NewBatch(l.tx)
-	batch.From(ledger.Origin{Sender: sender, Members: func() ([]NodeName, error) { return members, nil }})
+	batch.From(ledger.Origin{Sender: sender, Version: version, Members: func() ([]NodeName, error) { return members, nil }})
 	if _, err := batch.ApplyEncoded(data); err != nil {
 		return err
 	}
@@ -61,7 +65,7 @@ func siteA(t *testing.T) *books {
 func TestPromise17TheLedgerRefusesCommandsAboutAnotherSite(t *testing.T) {
 	for _, tt := range []struct {
 		command      Command
-		afterRemoval bool // others may give it once a has left
+		afterRemoval bool // others may give it once a has left, in a log of version 5
 	}{
 		{open(3, "alice"), false},
 		{updates(2, Update{Type: LogWritten, Text: "x"}), false},
@@ -95,7 +99,7 @@ func TestPromise17TheLedgerRefusesCommandsAboutAnotherSite(t *testing.T) {
 			require.Equal(t, before, l.dump())
 			require.NoError(t, l.send("a", threeSites, tt.command))
 			l.audit()
-			assert.Equal(t, tt.afterRemoval, siteA(t).send("b", threeSites[1:], tt.command) == nil, "once a has left")
+			assert.Equal(t, tt.afterRemoval, siteA(t).sendAt(5, "b", threeSites[1:], tt.command) == nil, "once a has left")
 		})
 	}
 }

@@ -94,7 +94,7 @@ func applyKeepSession(c accounting.KeepSession, s *state) (accounting.Result, er
 		return accounting.Result{}, err
 	case was == nil && c.Epoch == 0 && !s.has(sessionKey(tagRelocation, c.Session)) && !s.has(sessionKey(tagOutcome, c.Session)):
 		return accounting.Result{}, s.keepNew(c)
-	case was == nil || was.Epoch != c.Epoch || was.Closed != "" || cmp.Or(was.To, was.Node) != c.Node:
+	case was == nil || was.Epoch != c.Epoch || was.Closed != "" || was.Custodian() != c.Node:
 		return late, nil
 	}
 	c.Array, c.RunOf, c.Run = was.Array, was.RunOf, was.Run
@@ -134,7 +134,7 @@ func applyMoveSession(c accounting.MoveSession, s *state) (accounting.Result, er
 	is.To, is.OfferSet, is.Note = c.To, c.OfferSet, ""
 	s.notify(c.To, is)
 	if err := s.relocate(c.Session, func(r *accounting.Relocation) {
-		r.Moves = append(r.Moves, accounting.Move{From: cmp.Or(was.To, was.Node), To: c.To, Time: c.Time, Reason: c.Reason})
+		r.Moves = append(r.Moves, accounting.Move{From: was.Custodian(), To: c.To, Time: c.Time, Reason: c.Reason})
 		r.Moves = r.Moves[max(0, len(r.Moves)-maxMoves):]
 	}); err != nil {
 		return accounting.Result{}, err
@@ -144,6 +144,8 @@ func applyMoveSession(c accounting.MoveSession, s *state) (accounting.Result, er
 
 // revoke takes a session from the nodes that have it, or may have: it begins the next epoch, notifies them, voids the
 // hold and supersedes the open attempts. It returns the next row, which the caller writes.
+//
+// A session can also be closed at a site that isn't silent: with its array, or by a late cancel. That site keeps its attempts.
 func (s *state) revoke(was *accounting.Custody, at accounting.Instant, reason string) (*accounting.Custody, error) {
 	is := *was
 	is.Epoch, is.Hold = was.Epoch+1, ""
@@ -154,7 +156,11 @@ func (s *state) revoke(was *accounting.Custody, at accounting.Instant, reason st
 		return nil, err
 	}
 	r = cmp.Or(r, &accounting.Relocation{Node: was.Node})
-	r.Epoch = is.Epoch
+	supersedes, err := s.mayActFor(was.Custodian())
+	if err != nil {
+		return nil, err
+	}
+	r.Epoch, r.Paid = is.Epoch, !supersedes && reason != accounting.SurplusRun
 	if err := s.putJSON(sessionKey(tagRelocation, was.Session), r); err != nil {
 		return nil, err
 	}
@@ -171,7 +177,7 @@ func (s *state) revoke(was *accounting.Custody, at accounting.Instant, reason st
 		if err != nil {
 			return nil, err
 		}
-		if a.Phase.Terminal() || a.Phase == accounting.Stalled {
+		if a.Phase.Terminal() || a.Phase == accounting.Stalled || r.Paid && !r.Supersedes(a.Epoch) {
 			continue
 		}
 		a.Phase, a.Stalled, a.Updated, a.Superseded = accounting.Stalled, at, at, true
@@ -289,7 +295,7 @@ func applyClearNotice(c accounting.ClearNotice, s *state) (accounting.Result, er
 // node before the completion reached the log.
 func (s *state) supersede(h *attemptHead, c *accounting.CompleteAttempt) error {
 	r, err := s.relocation(h.Session)
-	if err != nil || r == nil || r.Epoch <= h.Epoch {
+	if err != nil || r == nil || !r.Supersedes(h.Epoch) {
 		return err
 	}
 	h.Superseded = true

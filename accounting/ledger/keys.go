@@ -53,6 +53,7 @@ const (
 	tagNotice      = 'N' // node, session -> epoch
 	tagArrayRun    = 'A' // array, run -> ArrayRun
 	tagRelocation  = 'R' // session -> Relocation
+	tagSilence     = 'S' // site, witness -> nothing; without a witness: it was removed
 
 	tagOutcome      = 'E' // session -> Outcome
 	tagEndedAt      = 'D' // node, session -> nothing

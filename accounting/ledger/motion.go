@@ -20,6 +20,9 @@ func rateKey(a, b accounting.Unit) []byte {
 var grantorsKey = []byte{tagGrantors}
 
 func applyApprove(c accounting.Approve, s *state) (accounting.Result, error) {
+	if c.Motion.Order != "" { // it passes when a second site sends the order itself
+		return accounting.Result{}, s.putJSON(approvalKey(c), c)
+	}
 	if done, err := s.inEffect(c.Motion); done || err != nil {
 		return accounting.Result{Duplicate: done}, err
 	}

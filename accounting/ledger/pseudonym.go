@@ -52,7 +52,7 @@ func (r renamer) all(b belongings) error {
 		}
 		r.moveIfHers(k, nameKey(tagUsage, string(total.kind), string(total.month)))
 	}
-	for _, step := range []func() error{r.accounts, r.allocations, r.archived, r.custodies, r.outcomes, r.trail, r.mentions} {
+	for _, step := range []func() error{r.accounts, r.allocations, r.archived, r.custodies, r.outcomes, r.jointOrders, r.trail, r.mentions} {
 		if err := step(); err != nil {
 			return err
 		}

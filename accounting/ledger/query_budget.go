@@ -27,7 +27,7 @@ func wantsBudget(f accounting.BudgetFilter, b accounting.Budget) bool {
 // maxOverdrafts is how many reasons a budget is listed with.
 const maxOverdrafts = 20
 
-// Explain adds to budgets their owners' names, and to those that are below zero why they are.
+// Explain adds to budgets their owners' names and their overruns, and to those that are below zero why they are.
 func Explain(view accounting.View, budgets []accounting.Budget) error {
 	for i := range budgets {
 		b := &budgets[i]
@@ -35,6 +35,9 @@ func Explain(view accounting.View, budgets []accounting.Budget) error {
 			b.OwnerName = known.Name
 		}
 		left, err := b.Left()
+		if err == nil && b.Limit != accounting.Unlimited {
+			b.Overrun, err = overrun(view, b.BudgetID)
+		}
 		if err != nil {
 			return err
 		}

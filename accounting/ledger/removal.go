@@ -24,7 +24,7 @@ func applyAdvanceClosing(c accounting.AdvanceClosing, s *state) (accounting.Resu
 	case closing.State == accounting.Signing: // a site that was waited for may have left
 		err = s.checkSignatures(closing)
 	case !allCounted(s.get(countedKey())): // only the totals will say what the lines did
-		return applyCountLines(s)
+		return applyCountLines(accounting.CountLines{}, s)
 	default:
 		err = s.removeSome(p, closing)
 	}

@@ -124,84 +124,16 @@ type state struct {
 // apply carries out a command that is valid.
 func (s *state) apply(c accounting.Command) (accounting.Result, error) {
 	s.loaded = nil
-	if err := s.authorize(c); err != nil {
+	r, err := s.authorize(c)
+	if err != nil {
 		return accounting.Result{}, err
 	}
-	switch c := c.(type) {
-	case accounting.OpenAttempt:
-		return applyOpenAttempt(c, s)
-	case accounting.RecordUpdates:
-		return applyRecordUpdates(c, s)
-	case accounting.StallAttempt:
-		return applyStallAttempt(c, s)
-	case accounting.CompleteAttempt:
-		return applyCompleteAttempt(c, s)
-	case accounting.AddNote:
-		return applyAddNote(c, s)
-	case accounting.PlaceHold:
-		return applyPlaceHold(c, s)
-	case accounting.VoidHold:
-		return applyVoidHold(c, s)
-	case accounting.Allocate:
-		return applyAllocate(c, s)
-	case accounting.EnrolOwner:
-		return applyEnrolOwner(c, s)
-	case accounting.GrantAllowance:
-		return applyGrantAllowance(c, s)
-	case accounting.ReturnAllowance:
-		return applyReturnAllowance(c, s)
-	case accounting.Correct:
-		return applyCorrect(c, s)
-	case accounting.Credit:
-		return applyCredit(c, s)
-	case accounting.RevokeCertificate:
-		return applyRevokeCertificate(c, s)
-	case accounting.RecordAudit:
-		return applyRecordAudit(c, s)
-	case accounting.ConfirmErasure:
-		return applyConfirmErasure(c, s)
-	case accounting.Pledge:
-		return applyPledge(c, s)
-	case accounting.FinaliseUpgrade:
-		return accounting.Result{}, nil
-	case accounting.Approve:
-		return applyApprove(c, s)
-	case accounting.RecordTariff:
-		return applyRecordTariff(c, s)
-	case accounting.OpenDispute:
-		return applyOpenDispute(c, s)
-	case accounting.AnswerDispute:
-		return applyAnswerDispute(c, s)
-	case accounting.KeepSession:
-		return applyKeepSession(c, s)
-	case accounting.MoveSession:
-		return applyMoveSession(c, s)
-	case accounting.CloseSession:
-		return applyCloseSession(c, s)
-	case accounting.NoteSession:
-		return applyNoteSession(c, s)
-	case accounting.EndSession:
-		return applyEndSession(c, s)
-	case accounting.TakeRequests:
-		return applyTakeRequests(c, s)
-	case accounting.ExpireOutcomes:
-		return applyExpireOutcomes(c, s)
-	case accounting.ClearNotice:
-		return applyClearNotice(c, s)
-	case accounting.BeginClosing:
-		return applyBeginClosing(c, s)
-	case accounting.SignClosing:
-		return applySignClosing(c, s)
-	case accounting.CancelClosing:
-		return applyCancelClosing(c, s)
-	case accounting.AdvanceClosing:
-		return applyAdvanceClosing(c, s)
-	case accounting.CountLines:
-		return applyCountLines(s)
-	case accounting.ExpireAudit:
-		return applyExpireAudit(c, s)
-	}
-	return accounting.Result{}, fmt.Errorf("apply %T: it is no command of this package", c)
+	return r.apply(c, s)
+}
+
+// applyFinaliseUpgrade does nothing: the command's version is its effect.
+func applyFinaliseUpgrade(accounting.FinaliseUpgrade, *state) (accounting.Result, error) {
+	return accounting.Result{}, nil
 }
 
 func (s *state) get(key []byte) []byte {

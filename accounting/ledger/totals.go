@@ -38,7 +38,7 @@ func totalsKey(statement []byte) []byte { return append([]byte{tagTotals}, state
 // linesPerCount bounds the work of one CountLines.
 const linesPerCount = 5000
 
-func applyCountLines(s *state) (accounting.Result, error) {
+func applyCountLines(_ accounting.CountLines, s *state) (accounting.Result, error) {
 	span := accounting.Prefix([]byte{tagLine})
 	if before := s.get(countedKey()); allCounted(before) {
 		return accounting.Result{Duplicate: true}, nil

@@ -23,6 +23,7 @@ type Budget struct {
 	Held      accounting.Decimal `json:"held"`
 	Entrusted accounting.Decimal `json:"entrusted"`
 	Left      accounting.Decimal `json:"left,omitempty"`
+	Overrun   accounting.Decimal `json:"overrun,omitempty"`
 	Pending   bool               `json:"pending,omitzero"`
 
 	Overdrafts []accounting.Overdraft `json:"overdrafts,omitempty"`
@@ -108,9 +109,10 @@ func ofWhom(owner, period string) url.Values {
 // AllocationAnswer is an allocation as it was made, and where its budget stands.
 type AllocationAnswer struct {
 	accounting.Allocate
-	Budget    Budget   `json:"budget"`
-	Messages  []string `json:"messages,omitempty"`
-	Duplicate bool     `json:"duplicate,omitempty"`
+	Budget      Budget                `json:"budget"`
+	Unconfirmed []accounting.NodeName `json:"unconfirmed,omitempty"`
+	Messages    []string              `json:"messages,omitempty"`
+	Duplicate   bool                  `json:"duplicate,omitempty"`
 }
 
 // Allocate grants, raises or lowers what an owner may be charged. With a key it

@@ -30,12 +30,13 @@ func (f *File) Apply(store entries.StoreID, batch []entries.Record) (done Outcom
 func ApplyBatch(c *Change, store entries.StoreID, batch []entries.Record, origin ledger.Origin) (Outcome, error) {
 	meta, positions := c.Rows(MetaBucket), c.Rows(AppliedBucket)
 	state := ledger.NewBatch(c.Record())
+	origin.Version = appliedVersion(c.Tx)
 	state.From(origin)
 	done := Outcome{
 		Applied: entries.SequenceOf(positions.Get([]byte(store))),
 		Index:   uint64(entries.SequenceOf(meta.Get(IndexKey))),
 	}
-	version := appliedVersion(c.Tx)
+	version := origin.Version
 	if origin.Sender != "" { // older programs can't read the entry, so they must not join any more
 		version = max(version, accounting.SendersSince)
 	}
@@ -45,6 +46,11 @@ func ApplyBatch(c *Change, store entries.StoreID, batch []entries.Record, origin
 		}
 		if r.Sequence != done.Applied+1 {
 			return done, &entries.GapError{Store: store, Expected: done.Applied + 1, Got: r.Sequence}
+		}
+		if done.Records == 0 {
+			if err := claimStore(c, store, origin); err != nil {
+				return done, err
+			}
 		}
 		done.Applied++
 		done.Index++
@@ -80,4 +86,21 @@ func ApplyBatch(c *Change, store entries.StoreID, batch []entries.Record, origin
 		state.Flush(),
 		positions.Put([]byte(store), done.Applied.Bytes()),
 		meta.Put(IndexKey, entries.Sequence(done.Index).Bytes()))
+}
+
+// claimStore binds a store to the first node that sends its records. Another node could otherwise use up its sequence
+// numbers, and the true records would be skipped as repetitions.
+func claimStore(c *Change, store entries.StoreID, origin ledger.Origin) error {
+	if origin.Sender == "" || origin.Version < accounting.WitnessesSince {
+		return nil
+	}
+	meta, key := c.Rows(MetaBucket), []byte("sender/"+store)
+	switch owner := accounting.NodeName(meta.Get(key)); owner {
+	case "":
+		return meta.Put(key, []byte(origin.Sender))
+	case origin.Sender:
+		return nil
+	default:
+		return entries.Refuse("%s has sent records of store %s, which is the outbox of %s", origin.Sender, store, owner)
+	}
 }

@@ -30,7 +30,7 @@ func TestTheReadersOfTheRecordSleepUntilItChanges(t *testing.T) {
 		f.a.await(alice, f.a.submit(alice, "--site a -- sim fit 5s"), "COMPLETED")
 		time.Sleep(20 * time.Second)
 		after := f.b.workerCalls(t)
-		for _, name := range []string{"steps", "copies", "usage", "moves", "takeover", "retention"} {
+		for _, name := range []string{"steps", "copies", "usage", "moves", "silence", "takeover", "retention"} {
 			assert.Greater(t, after[name], before[name], name)
 		}
 

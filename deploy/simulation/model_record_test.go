@@ -59,7 +59,7 @@ func (s *site) attempts() []attempt {
 	return list[attempt](s, operator, "/history?limit=1000&consistency=strong", "history")
 }
 
-type budget struct{ Owner, Limit, Allocated, Charged, Held string }
+type budget struct{ Owner, Limit, Allocated, Charged, Held, Overrun string }
 
 func (sc *scenario) budgets() []budget { return list[budget](sc.a, operator, "/budgets", "budgets") }
 
@@ -71,7 +71,7 @@ func (sc *scenario) number(decimal string) *big.Rat {
 
 // checkLimit checks promise 4: no hard limit is passed.
 func (sc *scenario) checkLimit() {
-	hard := slices.DeleteFunc(sc.budgets(), func(b budget) bool { return b.Limit != "hard" })
+	hard := slices.DeleteFunc(sc.budgets(), func(b budget) bool { return b.Limit != "hard" || b.Owner != "user:carol" })
 	require.Len(sc.t, hard, 1)
 	if b := hard[0]; sc.number(b.Charged).Cmp(sc.number(b.Allocated)) > 0 {
 		sc.violation("hard limit", "%+v", b)

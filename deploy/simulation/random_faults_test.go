@@ -13,7 +13,7 @@ func episodes() []episode {
 		(*scenario).killNode, (*scenario).cutPower, (*scenario).cutPower, (*scenario).pauseNode, (*scenario).partition, (*scenario).cutOneWay,
 		(*scenario).slowLinks, (*scenario).delayOutbox, (*scenario).runOutOfSpace, (*scenario).skewClock, (*scenario).sicken,
 		(*scenario).runLowOnSpace, (*scenario).replaceDisk, (*scenario).replaceDisk, (*scenario).removeSite,
-		(*scenario).drainSite, (*scenario).runUrgentJob, (*scenario).closePeriod,
+		(*scenario).drainSite, (*scenario).runUrgentJob, (*scenario).closePeriod, (*scenario).setFreshLimit,
 	}
 }
 

@@ -41,6 +41,7 @@ type site struct {
 	stopping     sync.WaitGroup
 	issuer       atomic.Pointer[auth.Issuer]
 	lastStart    atomic.Pointer[time.Time]
+	forwarder    consensus.Forwarder // calls the logs of other nodes in its name
 	faults
 }
 
@@ -91,7 +92,10 @@ func (s *site) startNode() {
 	var backend *machine
 	node, err := daemon.Open(context.Background(), daemon.Options{
 		Config: s.config, Version: "test", Log: s.f.logger(p), Now: s.now, Disk: s.disk(),
-		Network: cluster.Network{Host: p.host, Forward: func(next consensus.Forwarder) consensus.Forwarder { return lateOutbox{s, next} }},
+		Network: cluster.Network{Host: p.host, Forward: func(next consensus.Forwarder) consensus.Forwarder {
+			s.forwarder = next
+			return lateOutbox{s, next}
+		}},
 		NewBackend: func(_ string, c config.Config, client *despatch.Client, _ *slog.Logger) (*daemon.Backend, error) {
 			client.HTTP.Transport = pausable{s, p, client.HTTP.Transport}
 			backend = newMachine(s, p, builtIn, filepath.Join(c.Data, "work"), client)

@@ -82,6 +82,9 @@ func (svc *Service) Decision(ctx context.Context, motion accounting.Motion) (Dec
 
 // canonical spells a motion as every site does, and checks it.
 func (svc *Service) canonical(m accounting.Motion) (_ accounting.Motion, err error) {
+	if m.Order != "" {
+		return m, accounting.Invalid("order", "to approve it, give the order itself at this site")
+	}
 	if m.Rate != nil {
 		upper := func(u accounting.Unit) accounting.Unit { return accounting.Unit(strings.ToUpper(string(u))) }
 		m.Rate = &accounting.ExchangeRate{Base: upper(m.Rate.Base), Quote: upper(m.Rate.Quote), Price: m.Rate.Price}

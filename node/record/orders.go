@@ -29,6 +29,8 @@ type AllocationAnswer struct {
 	accounting.Allocate
 	Budget    accounting.Budget `json:"budget"`
 	Duplicate bool              `json:"duplicate,omitempty"`
+	// Unconfirmed are the sites where it may not bind yet.
+	Unconfirmed []accounting.NodeName `json:"unconfirmed,omitempty"`
 	// Messages say why it may not do what was meant.
 	Messages []string `json:"messages,omitempty"`
 }
@@ -36,7 +38,7 @@ type AllocationAnswer struct {
 // Allocate grants, raises or lowers what an owner may be charged. Of the order
 // the broker fills in who, where, when and the id; where the start and end of
 // the period are left out, they are those that the budget has, or those of the
-// semester that the period is named for.
+// semester that the period is named for. It answers when every site that can be reached has the limit.
 func (svc *Service) Allocate(ctx context.Context, caller identity.Caller, order accounting.Allocate, key string) (AllocationAnswer, error) {
 	var answer AllocationAnswer
 	var invalid error
@@ -68,7 +70,11 @@ func (svc *Service) Allocate(ctx context.Context, caller identity.Caller, order 
 	if err != nil {
 		return answer, err
 	}
-	answer = AllocationAnswer{Allocate: order, Duplicate: duplicate, Messages: warnings}
+	answer = AllocationAnswer{Allocate: order, Duplicate: duplicate, Messages: warnings, Unconfirmed: svc.Record.Spread(ctx)}
+	if len(answer.Unconfirmed) > 0 {
+		answer.Messages = append(answer.Messages, fmt.Sprintf("not confirmed by %s (unreachable, or of an older release): the limit binds there once the record arrives",
+			accounting.JoinNames(answer.Unconfirmed)))
+	}
 	err = svc.Record.View(ctx, func(view accounting.View) (err error) {
 		answer.Budget, err = ledger.FindBudget(view, order.Budget())
 		if known, unknown := ledger.FindOwner(view, order.Owner); unknown == nil {
@@ -172,6 +178,7 @@ func (svc *Service) Enrol(ctx context.Context, caller identity.Caller, order acc
 	if err := svc.record(ctx, did, order, "give it again to learn what came of it"); err != nil {
 		return none, err
 	}
+	svc.Record.Spread(ctx) // the limits of its new parent bind from now on
 	return accounting.OwnerRecord{Owner: order.Owner, Name: order.Name, Parent: order.Parent}, nil
 }
 
@@ -290,6 +297,9 @@ func (svc *Service) record(ctx context.Context, did audit.Event, c accounting.Co
 		return &problem.Problem{Code: problem.CodeInvalid, Detail: err.Error()}
 	}
 	if err := svc.Engine.Writable(); err != nil {
+		return err
+	}
+	if err := svc.requireSecondSite(ctx, did, c); err != nil {
 		return err
 	}
 	if err := svc.Engine.Do(ctx, func(tx *engine.Tx) error {

@@ -47,6 +47,8 @@ type Record interface {
 	Strong(ctx context.Context) error
 	// Barrier waits until all that was committed before the call can be read.
 	Barrier(ctx context.Context) error
+	// Spread waits until the other sites can read all that this node can, and returns those that haven't confirmed it.
+	Spread(ctx context.Context) (unconfirmed []accounting.NodeName)
 	// Subscribe has notify called when there is more to read, or another leader. notify must not wait.
 	Subscribe(notify func()) (cancel func())
 	// Status is where the record stands.

@@ -2,6 +2,7 @@ package record
 
 import (
 	"cmp"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -21,9 +22,10 @@ func NewBudgets(a *cli.App) *cobra.Command {
 		Long: `List what was allocated to the owners that you may see: how much of it is
 charged, how much is held for jobs, and how much is left.
 
-A hard limit is never exceeded. A soft limit can be; the list then shows which
-jobs exceeded it, and why. Nodes keep a part of each allocation, so that
-they can accept jobs while they are cut off. That part counts as used.`,
+Nothing is charged beyond a hard limit: what jobs use beyond it is shown as
+overrun. A soft limit can be exceeded; the list then shows which jobs did, and
+why. Nodes keep a part of each allocation, so that they can accept jobs while
+they are cut off. That part counts as used.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			filter.Resource = cmp.Or(string(accounting.ResourceOfHours(filter.Resource)), filter.Resource)
@@ -95,8 +97,15 @@ func budgetTable(budgets []client.Budget, whose bool) *display.Table {
 			budget, amount = hours, func(d accounting.Decimal) string { return string(d.Hours()) }
 		}
 		t.Add(owner, period, budget, string(b.Limit), amount(b.Allocated), amount(b.Charged), amount(b.Held), amount(entrusted), amount(b.Left))
+		var notes []string
 		if whose && b.OwnerName != "" {
-			t.Below(b.OwnerName)
+			notes = append(notes, b.OwnerName)
+		}
+		if b.Overrun != "" {
+			notes = append(notes, "overrun: "+amount(b.Overrun)+" more were due, and are unbilled")
+		}
+		if len(notes) > 0 {
+			t.Below(strings.Join(notes, "; "))
 		}
 	}
 	return t

@@ -125,9 +125,10 @@ func NewApprovals(a *cli.App) *cobra.Command {
 		Use:   "approvals",
 		Short: "List the orders that wait for a second site",
 		Long: `List the orders that one site has approved in the last seven days, and that wait
-for a second: exchange rates, grantors, revoking or reinstating a node, and
-erasing a user. To approve one for your site, run the command below it at your
-own node. Erasures that some sites haven't finished are listed, too.`,
+for a second: exchange rates, grantors, revoking or reinstating a node, erasing
+a user, and changes to what a removed site has earned or granted. To approve
+one for your site, run the command below it at your own node. Erasures that
+some sites haven't finished are listed, too.`,
 	}, "pending", func(r *accounting.Rules) any { return r.Pending }, func(r *accounting.Rules) error {
 		if len(r.Pending) == 0 {
 			cli.Say(a.Err, "no order that you may see waits for a second site")
@@ -138,6 +139,10 @@ own node. Erasures that some sites haven't finished are listed, too.`,
 				text += " (" + p.Reason + ")"
 			}
 			cli.Say(a.Out, "%s", display.Clean(text))
+			if p.Motion.Order != "" {
+				fmt.Fprintln(a.Out, "  give the same order at another site")
+				continue
+			}
 			fmt.Fprintf(a.Out, "  starling %s\n", display.Clean(commandOf(p.Motion)))
 		}
 		for _, e := range r.Erasures {

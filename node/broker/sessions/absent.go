@@ -12,8 +12,6 @@ import (
 	"starling/federation/backoff"
 	"starling/federation/digest"
 	"starling/federation/identity"
-	"starling/federation/text"
-	"starling/node/audit"
 	"starling/node/broker/documents"
 	"starling/node/engine"
 	"starling/node/problem"
@@ -93,44 +91,6 @@ func (svc *Service) absent(view accounting.View, id identity.UUID) (*store.Sessi
 		store.Advance(s, ivoa.SessionRunning, s.Plan.Start)
 	}
 	return s, err
-}
-
-// closeAbsent cancels an absent session in the record. Its node stops it when it returns.
-func (svc *Service) closeAbsent(ctx context.Context, caller identity.Caller, s *store.Session, phase ivoa.SessionPhase, key string) (*ivoa.Session, error) {
-	switch {
-	case phase == ivoa.SessionAccepted && key != "" && key == s.AcceptKey:
-		return svc.asDecided(caller, s)
-	case !store.MayRequest(s.Phase, phase):
-		return nil, svc.withSession(ctx, caller, s.ID, problem.New(problem.CodeConflict, "a job that is %s can't become %s", s.Phase, phase))
-	}
-	if err := svc.Engine.Do(ctx, func(tx *engine.Tx) error {
-		tx.Record(accounting.CloseSession{
-			Session: accounting.SessionID(s.ID.String()), Phase: string(phase), Time: accounting.Instant(tx.Now()),
-			Reason: text.Line("cancelled by "+caller.User, accounting.MaxNoteBytes),
-		}, svc.audit.Allowed(audit.Event{
-			Caller: caller, Action: toCancel.action, Object: audit.Object("session", s.ID), Rule: audit.RuleOf(caller, string(s.Owners.User.ID), true),
-		}))
-		return nil
-	}); err != nil {
-		return nil, err
-	}
-	soon, cancel := context.WithTimeout(ctx, site.RecordPatience)
-	defer cancel()
-	if svc.Barrier(soon) != nil {
-		return nil, &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: 5 * time.Second,
-			Detail: "the cancel is stored at " + string(svc.Name) + ", and takes effect when a majority of the sites can be reached"}
-	}
-	closed, err := svc.find(s.ID)
-	if problem.Is(err, problem.CodeNotFound) { // its node has acted on it already, or it had just ended there
-		return nil, &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: time.Second, Detail: "the job has just ended; ask again to see how"}
-	}
-	if err != nil {
-		return nil, err
-	}
-	if closed.Phase != phase && store.Terminal(closed.Phase) { // its own end reached the log first
-		return svc.closeAbsent(ctx, caller, closed, phase, key)
-	}
-	return svc.asDecided(caller, closed)
 }
 
 // errAbsent refuses a change that only a session's node can make.

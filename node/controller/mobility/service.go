@@ -29,7 +29,7 @@ type Service struct {
 	arrays     *arrays.Service
 	waiting    engine.State[waiting]
 	placing    site.Claims
-	removed    sync.Map // the names of nodes that an operator has taken out here
+	removed    sync.Map // the names of nodes that an operator has taken out here, while the log can't record that
 	rebalancer *worker.Worker[struct{}]
 }
 
@@ -82,6 +82,7 @@ func (svc *Service) Run(ctx context.Context) {
 	tasks.Go(func() { svc.keepInSync(ctx) })
 	tasks.Go(func() { svc.rebalancer.Run(ctx) })
 	tasks.Go(func() { svc.FollowRecord(ctx, svc.newTask("moves", noticesPause, (&inbox{Service: svc}).read)) })
+	tasks.Go(func() { svc.FollowRecord(ctx, svc.newTask("silence", takeoverPause, svc.reportSilence)) })
 	tasks.Go(func() { svc.FollowRecord(ctx, svc.newTask("takeover", takeoverPause, (&takeover{Service: svc}).look)) })
 }
 

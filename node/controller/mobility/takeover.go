@@ -11,6 +11,7 @@ import (
 	"starling/accounting/ledger"
 	"starling/api/ivoa"
 	"starling/federation/identity"
+	"starling/node/engine"
 	"starling/node/site"
 	"starling/scheduling"
 )
@@ -30,17 +31,24 @@ type takeover struct {
 	*Service
 	connected scheduling.Instant                       // since when the log has a leader; 0: it has none
 	missing   map[identity.NodeName]scheduling.Instant // since when nodes are unreachable
+	removals  []accounting.NodeName                    // those on record
 	tried     retries
 }
 
 // Removed has the sessions of a node taken over at once, since an operator has taken it out for good.
-func (svc *Service) Removed(node identity.NodeName) { svc.removed.Store(node, true) }
+func (svc *Service) Removed(tx *engine.Tx, node identity.NodeName) {
+	if svc.Record.SharedVersion() < accounting.WitnessesSince {
+		svc.removed.Store(node, true)
+		return
+	}
+	tx.Record(accounting.RecordRemoval{Site: accounting.NodeName(node)})
+}
 
 // look goes on while other nodes have sessions, since no command says that one has fallen silent.
 func (t *takeover) look(ctx context.Context) (again bool, err error) {
 	var custodians []accounting.NodeName
 	if err := t.Record.View(ctx, func(view accounting.View) error {
-		custodians = ledger.Custodians(view)
+		custodians, t.removals = ledger.Custodians(view), ledger.Removed(view)
 		return nil
 	}); err != nil {
 		return false, err
@@ -89,6 +97,10 @@ func (t *takeover) lost(node identity.NodeName) bool {
 }
 
 func (t *takeover) isRemoved(node identity.NodeName) bool {
+	return slices.Contains(t.removals, accounting.NodeName(node)) || t.removedHere(node)
+}
+
+func (t *takeover) removedHere(node identity.NodeName) bool {
 	_, removed := t.removed.Load(node)
 	return removed
 }
@@ -106,7 +118,7 @@ func (t *takeover) takeFrom(ctx context.Context, custodian accounting.NodeName) 
 		after.After = ids[len(ids)-1]
 		living, confirmed := t.Living(), map[identity.NodeName]bool{}
 		for _, id := range ids {
-			if !t.isRemoved(identity.NodeName(custodian)) && site.Rendezvous(id[:], living) != t.Name || t.Now() < t.tried[id].at {
+			if !t.removedHere(identity.NodeName(custodian)) && site.Rendezvous(id[:], living) != t.Name || t.Now() < t.tried[id].at {
 				continue
 			}
 			if err := t.takeOver(ctx, id, confirmed); err != nil {
@@ -122,8 +134,8 @@ func (t *takeover) takeOver(ctx context.Context, id identity.UUID, confirmed map
 	if k == nil || k.Closed != "" {
 		return err
 	}
-	node := identity.NodeName(cmp.Or(k.To, k.Node))
-	if !t.lost(node) || !t.tried.due(id, k.Epoch, t.Now()) {
+	node := identity.NodeName(k.Custodian())
+	if !t.lost(node) || !t.witnessed(ctx, k) || !t.tried.due(id, k.Epoch, t.Now()) {
 		return nil
 	}
 	if _, known := confirmed[node]; !known {
@@ -144,12 +156,15 @@ func (t *takeover) takeOver(ctx context.Context, id identity.UUID, confirmed map
 	return t.place(ctx, k, node, reason, t.tried)
 }
 
+// witnessed reports whether the record has a second site's word that a session's node is silent, or needs none.
+func (t *takeover) witnessed(ctx context.Context, k *site.Kept) bool {
+	return t.MaySend(ctx, accounting.MoveSession{Session: k.Session, Epoch: k.Epoch}) == nil
+}
+
 // confirm checks that a node doesn't answer, whatever gossip says, and that this one is with the majority. A node of a
 // minority would otherwise store moves that take effect when it is back.
 func (t *takeover) confirm(ctx context.Context, node identity.NodeName) bool {
-	probe, cancel := context.WithTimeout(ctx, probeTimeout)
-	defer cancel()
-	if !t.isRemoved(node) && t.Network.Tell(probe, node, nil) == nil {
+	if !t.isRemoved(node) && t.responds(ctx, node) {
 		return false
 	}
 	majority, cancel := context.WithTimeout(ctx, probeTimeout)

@@ -1,0 +1,88 @@
+package ledger
+
+import (
+	"cmp"
+	"slices"
+
+	"starling/accounting"
+)
+
+// missedCharges returns the usage that a completion would have charged, had its node known all limits when it accepted
+// the session. A node that is cut off doesn't.
+func (s *state) missedCharges(h *attemptHead, c accounting.CompleteAttempt, hold accounting.Hold) (missed []accounting.Quantity, err error) {
+	if !s.strict() || c.Tariff == "" { // without a tariff, the attempt is waived
+		return nil, nil
+	}
+	accepted := cmp.Or(hold.Placed, h.Opened) // a limit may have refused the hold
+	for _, used := range c.Resources {
+		same := func(q accounting.Quantity) bool { return q.Name == used.Name }
+		if used.Amount <= 0 || slices.ContainsFunc(c.Charges, same) || slices.ContainsFunc(c.Estimate, same) {
+			continue
+		}
+		limited := false
+		if err := s.each(h.Owners, h.Period, used, func(b accounting.Budget) (err error) {
+			if !limited && b.Contains(h.Opened) {
+				limited, err = s.allocatedBy(b.BudgetID, accepted)
+			}
+			return err
+		}); err != nil {
+			return nil, err
+		}
+		if limited {
+			missed = append(missed, used)
+		}
+	}
+	return missed, nil
+}
+
+// allocatedBy reports whether a budget had an allocation at a time.
+func (s *state) allocatedBy(id accounting.BudgetID, at accounting.Instant) (bool, error) {
+	site, err := s.grantorOf(id.Owner, func(accounting.NodeName) bool { return true }, func(a accounting.Allocate) bool { return a.Budget() == id && a.Time <= at })
+	return site != "", err
+}
+
+// overrun adds up what hard limits have kept from being billed to a budget's payers.
+func overrun(view accounting.View, id accounting.BudgetID) (sum accounting.Total, err error) {
+	payers, err := payersIn(view, id.Owner)
+	if err != nil {
+		return sum, err
+	}
+	for _, payer := range payers {
+		account := accountHead{Owner: payer, Period: id.Period, Resource: id.Resource, Unit: id.Unit, Side: accounting.Unbilled}
+		row := view.Get(key(tagBalance, account.id()))
+		if row == nil {
+			continue
+		}
+		unbilled, err := readBalance(row)
+		if err == nil {
+			sum, err = sum.Plus(unbilled.total)
+		}
+		if err != nil {
+			return sum, err
+		}
+	}
+	return sum, nil
+}
+
+// payersIn lists the proposals of a programme or a TAG. Any other owner pays for itself.
+func payersIn(view accounting.View, owner accounting.Owner) (payers []accounting.Owner, err error) {
+	if owner.Kind != accounting.KindProgramme && owner.Kind != accounting.KindTAG {
+		return []accounting.Owner{owner}, nil
+	}
+	within := map[accounting.Owner]bool{owner: true}
+	for _, kind := range []accounting.OwnerKind{accounting.KindProgramme, accounting.KindProposal} {
+		for _, row := range view.Scan(accounting.Prefix(nameKey(tagOwner, string(kind)))) {
+			r, err := optionalRow[accounting.OwnerRecord](row)
+			switch {
+			case err != nil:
+				return nil, err
+			case !within[r.Parent]:
+			case kind == accounting.KindProposal:
+				payers = append(payers, r.Owner)
+			default:
+				within[r.Owner] = true
+			}
+		}
+	}
+	return payers, nil
+}

@@ -1,0 +1,63 @@
+package simulation
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+// missFreshLimit gives a new user a hard limit that no job fits, and at once sends a job to each site. It returns the
+// sites that accept one, except those that allocate has named.
+func (s *site) missFreshLimit() (missed, named []string) {
+	newcomer := user{User: fmt.Sprint("new", time.Now().UnixNano())}
+	o := s.try(operator, "allocate user:%s 0.001 core-hours --reason test -o json", newcomer.User)
+	if o.status != 0 {
+		return nil, []string{s.name}
+	}
+	var answer struct{ Unconfirmed []string }
+	require.NoError(s.f.t, json.Unmarshal([]byte(o.out), &answer))
+	for _, at := range s.f.up() {
+		if !slices.Contains(answer.Unconfirmed, at.name) && at.try(newcomer, "run --detach --site %s -- sim unpaid 1s", at.name).status == 0 {
+			missed = append(missed, at.name)
+		}
+	}
+	return missed, answer.Unconfirmed
+}
+
+func (sc *scenario) setFreshLimit(s *site, meanwhile func()) {
+	if missed, _ := s.missFreshLimit(); len(missed) > 0 {
+		sc.violation("fresh limit", "it doesn't bind at %v", missed)
+	}
+	meanwhile()
+}
+
+func TestPromise4AFreshLimitBindsAtEverySite(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.delay(f.c, 100*time.Millisecond)
+		for _, s := range slices.Repeat(f.sites, 3) {
+			missed, named := s.missFreshLimit()
+			assert.Empty(t, missed)
+			assert.Empty(t, named)
+		}
+	})
+}
+
+func TestPromise4WorkThatSlipsPastALimitIsOverrun(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.isolate(f.c)
+		assert.Contains(t, f.a.try(operator, "allocate user:carol 0.01 core-hours --reason test").err, "not confirmed by c")
+		f.c.await(carol, f.c.submit(carol, "--site c --cores 1 -- sim fit 100s"), "COMPLETED")
+		f.mendLinks()
+		f.settle()
+
+		b := list[budget](f.b, carol, "/budgets?limited=true", "budgets")[0]
+		assert.Equal(t, "36", b.Charged)
+		assert.Regexp(t, `^64(\.|$)`, b.Overrun)
+		assert.Contains(t, f.b.do(carol, "budgets"), "overrun: 0.01")
+	})
+}

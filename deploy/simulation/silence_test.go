@@ -1,0 +1,75 @@
+package simulation
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+func (s *site) remove(lost *site) {
+	s.f.eventually(lost.name+" to be removed", func() bool { return s.try(operator, "nodes remove %s", lost.name).status == 0 })
+}
+
+func TestPromise17ARemovedSitesMoneyChangesOnlyByTwo(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.a.do(operator, "allocate user:carol 10 core-hours --reason test")
+		f.a.await(carol, f.a.submit(carol, "--site a -- sim fit 30s"), "COMPLETED")
+		ref := f.a.attempts()[0].HistoryRef
+		f.a.pause()
+		f.b.remove(f.a)
+		standing := func() budget {
+			return list[budget](f.b, operator, "/budgets?limited=true&consistency=strong", "budgets")[0]
+		}
+		for _, order := range []string{"correct " + ref + " core-hours=0.005", "discount " + ref + " --all", "allocate user:carol 1000 core-hours"} {
+			before := standing()
+			for range 2 {
+				first := f.b.try(operator, "%s --reason mine", order)
+				assert.Equal(t, 1, first.status)
+				assert.Contains(t, first.err, "a has left the federation")
+			}
+			assert.Equal(t, before, standing())
+			assert.Contains(t, f.b.do(operator, "approvals"), "olga at b")
+			f.c.do(operator, "%s --reason agreed", order)
+			assert.NotEqual(t, before, standing())
+		}
+		f.a.resume()
+		f.settle()
+		f.b.do(operator, "allocate user:carol 1 core-hours --reason back")
+	})
+}
+
+func TestPromise17ATakeoverWaitsForASecondSite(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		leader, witness, lost := f.roles()
+		leader.occupy(20 * time.Second)
+		witness.occupy(20 * time.Second)
+		id := lost.submit(alice, "-- sim fit 30s")
+		require.Equal(t, lost.name, f.awaitStart("fit").site)
+		f.settle()
+		witness.holdOutbox(true)
+		lost.powerOff()
+		time.Sleep(2 * takeover)
+		assert.Len(t, f.starts("fit"), 1)
+		assert.Contains(t, leader.try(alice, "cancel %s", id).err, "not cancelled")
+
+		witness.holdOutbox(false)
+		leader.await(alice, id, "COMPLETED")
+	})
+}
+
+func TestARemovalOutlivesTheNodeWhereItWasTyped(t *testing.T) {
+	simulate(t, 4, func(t *testing.T, f *federation) {
+		lost := f.sites[3]
+		ids := lost.occupy(time.Minute)
+		f.settle()
+		lost.loseDisk()
+		f.b.remove(lost)
+		time.Sleep(100 * time.Millisecond)
+		f.b.kill()
+		for _, id := range ids {
+			f.c.await(operator, id, "FAILED")
+		}
+	})
+}

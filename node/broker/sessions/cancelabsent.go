@@ -1,0 +1,116 @@
+package sessions
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"starling/accounting"
+	"starling/api/ivoa"
+	"starling/federation/backoff"
+	"starling/federation/fanout"
+	"starling/federation/identity"
+	"starling/federation/text"
+	"starling/node/audit"
+	"starling/node/engine"
+	"starling/node/problem"
+	"starling/node/site"
+	"starling/node/store"
+)
+
+// closeAbsent cancels an absent session: at the node that it is moving to, or else in the record. A lost node stops it when it returns.
+func (svc *Service) closeAbsent(ctx context.Context, caller identity.Caller, s *store.Session, phase ivoa.SessionPhase, key string) (*ivoa.Session, error) {
+	switch {
+	case phase == ivoa.SessionAccepted && key != "" && key == s.AcceptKey:
+		return svc.asDecided(caller, s)
+	case !store.MayRequest(s.Phase, phase):
+		return nil, svc.withSession(ctx, caller, s.ID, problem.New(problem.CodeConflict, "a job that is %s can't become %s", s.Phase, phase))
+	}
+	if cancelled := svc.cancelAtCustodian(ctx, caller, s.ID); cancelled != nil {
+		return cancelled, nil
+	}
+	if err := svc.recordClose(ctx, caller, s, phase); err != nil {
+		return nil, err
+	}
+	switch closed, err := svc.find(s.ID); {
+	case problem.Is(err, problem.CodeNotFound): // its node has acted on it already, or it had just ended there
+		return nil, &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: time.Second, Detail: "the job has just ended; ask again to see how"}
+	case err != nil:
+		return nil, err
+	case closed.Phase != phase && store.Terminal(closed.Phase): // its own end reached the log first
+		return svc.closeAbsent(ctx, caller, closed, phase, key)
+	case closed.Phase != phase && closed.Absent != nil: // the log has refused it
+		return nil, &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: time.Second, Detail: "the job is not cancelled: it has just moved, or its site is back; try again"}
+	default:
+		return svc.asDecided(caller, closed)
+	}
+}
+
+// cancelAtCustodian asks the living node that a session was given to. It returns nil unless that has cancelled it.
+func (svc *Service) cancelAtCustodian(ctx context.Context, caller identity.Caller, id identity.UUID) *ivoa.Session {
+	k, _ := svc.Kept(ctx, id)            // recordClose reports the failure
+	if k == nil || len(caller.Via) > 1 { // nodes whose records differ would pass it back and forth
+		return nil
+	}
+	node := identity.NodeName(k.Custodian())
+	if node == svc.Name || !svc.Peer(node).Alive {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, fanout.Patience)
+	defer cancel()
+	cancelled, refused, err := svc.Network.Cancel(ctx, caller, node, id)
+	if err != nil || refused {
+		return nil
+	}
+	return cancelled
+}
+
+// recordClose sends a CloseSession, and waits until the log has judged it.
+func (svc *Service) recordClose(ctx context.Context, caller identity.Caller, s *store.Session, phase ivoa.SessionPhase) error {
+	soon, cancel := context.WithTimeout(ctx, site.RecordPatience)
+	defer cancel()
+	c := accounting.CloseSession{Session: accounting.SessionID(s.ID.String()), Phase: string(phase), Reason: text.Line("cancelled by "+caller.User, accounting.MaxNoteBytes)}
+	if err := svc.awaitWitness(ctx, s.ID, c); err != nil {
+		return err
+	}
+	if err := svc.Engine.Do(ctx, func(tx *engine.Tx) error {
+		c.Time = accounting.Instant(tx.Now())
+		tx.Record(c, svc.audit.Allowed(audit.Event{
+			Caller: caller, Action: toCancel.action, Object: audit.Object("session", s.ID), Rule: audit.RuleOf(caller, string(s.Owners.User.ID), true),
+		}))
+		return nil
+	}); err != nil {
+		return err
+	}
+	if svc.Barrier(soon) != nil {
+		return &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: 5 * time.Second,
+			Detail: "the cancel is stored at " + string(svc.Name) + ", which can't reach a majority of the sites; repeat it if the job's site is back first"}
+	}
+	return nil
+}
+
+// witnessTimeout is how long a cancel waits for a second site to find the job's site silent. That takes about 3 s.
+const witnessTimeout = 6 * time.Second
+
+// awaitWitness waits until this node may close a session.
+func (svc *Service) awaitWitness(ctx context.Context, id identity.UUID, c accounting.CloseSession) error {
+	soon, cancel := context.WithTimeout(ctx, witnessTimeout)
+	defer cancel()
+	for {
+		if err := svc.MaySend(ctx, c); !errors.Is(err, accounting.ErrForbidden) {
+			return err
+		}
+		k, err := svc.Kept(ctx, id)
+		if k == nil {
+			return err
+		}
+		node := string(k.Custodian())
+		if svc.Peer(identity.NodeName(node)).Alive {
+			return &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: time.Second, Detail: "the job is moving to " + node + ", which hasn't confirmed the cancel; try again"}
+		}
+		if !backoff.Sleep(soon, absentPoll) {
+			return &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: 5 * time.Second, Detail: "the job is not cancelled: " +
+				string(svc.Name) + " can't reach " + node + ", and no second site confirms that it is silent; try again, or at another node"}
+		}
+	}
+}
