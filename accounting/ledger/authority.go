@@ -29,7 +29,7 @@ func (s *state) strict() bool {
 func anySite[C accounting.Command](C, *state) error { return nil }
 
 func mayOpenAttempt(c accounting.OpenAttempt, s *state) error {
-	return cmp.Or(s.sentBy(c.Node, c), s.ofOwnSession(c.Session, c))
+	return cmp.Or(s.sentBy(c.Node, c), s.ofOwnSession(c.Session, c), s.ofOwnSession(accounting.SessionID(c.Ref), c))
 }
 
 func mayPlaceHold(c accounting.PlaceHold, s *state) error {
@@ -96,7 +96,7 @@ func mayApprove(c accounting.Approve, s *state) error {
 	return s.sentAlone(c)
 }
 
-// ofOwnSession refuses the id of a session or a hold that is another site's, and was never given to the sender.
+// ofOwnSession refuses the id of a session, a hold or an attempt that is another site's, and was never given to the sender.
 func (s *state) ofOwnSession(id accounting.SessionID, c accounting.Command) error {
 	raw, _ := accounting.UUIDBytes(string(id))
 	minted := func(site accounting.NodeName) bool {

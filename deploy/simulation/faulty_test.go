@@ -130,7 +130,8 @@ func TestPromise17AFaultyNodeChangesNothingOfAnotherSite(t *testing.T) {
 		history := list[accounting.HistoryEntry](victim, carol, "/history?consistency=strong", "history")
 		victim.do(carol, "dispute %s --reason slow", history[1].HistoryRef)
 		files := victim.do(carol, "files %s -o json", ended)
-		things := belongings{accounting.NodeName(victim.name), history[1], history[0], list[accounting.AuditRecord](victim, operator, "/audit", "records")[0]}
+		things := belongings{accounting.NodeName(victim.name), history[1], history[0], list[accounting.AuditRecord](victim, operator, "/audit?node="+victim.name, "audit")[0]}
+		require.True(t, victim.forge(leader, "honest", 1, accounting.CountLines{})) // any site may have the totals added up
 		time.Sleep(20 * time.Second)
 		before := victim.rows()
 

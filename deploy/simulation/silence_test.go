@@ -73,3 +73,14 @@ func TestARemovalOutlivesTheNodeWhereItWasTyped(t *testing.T) {
 		}
 	})
 }
+
+func TestAJobThatCannotMoveFailsSoonAfterALateRemoval(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		id := f.c.submit(alice, "--site c --no-restart -- sim fit 1m")
+		f.settle()
+		f.c.loseDisk()
+		time.Sleep(4 * time.Minute)
+		f.b.remove(f.c)
+		assert.True(t, within(5*time.Second, func() bool { return f.a.phase(alice, id) == "FAILED" }))
+	})
+}

@@ -32,6 +32,7 @@ type takeover struct {
 	connected scheduling.Instant                       // since when the log has a leader; 0: it has none
 	missing   map[identity.NodeName]scheduling.Instant // since when nodes are unreachable
 	removals  []accounting.NodeName                    // those on record
+	handled   []identity.NodeName                      // the removed nodes of the last round
 	tried     retries
 }
 
@@ -70,6 +71,10 @@ func (t *takeover) look(ctx context.Context) (again bool, err error) {
 	}
 	maps.DeleteFunc(t.tried, func(_ identity.UUID, r retry) bool { return now.Sub(r.at) > lastRetry })
 	maps.DeleteFunc(t.missing, func(node identity.NodeName, _ scheduling.Instant) bool { return t.Peer(node).Alive })
+	removed := slices.DeleteFunc(slices.Sorted(maps.Keys(t.missing)), func(node identity.NodeName) bool { return !t.isRemoved(node) })
+	if !slices.Equal(removed, t.handled) { // sessions that can't move fail now, not at their next try
+		t.handled, t.tried = removed, retries{}
+	}
 	for _, node := range custodians {
 		if node != "" && !t.lost(identity.NodeName(node)) {
 			continue
