@@ -214,8 +214,8 @@ func (f threeSites) removal() {
 	eventually(f.t, "its allowance to be returned", func() bool { return entrusted() == "0" })
 
 	path, correction := "/history/"+string(entry.HistoryRef)+"/corrections", object{"resources": list{object{"name": "core-seconds", "amount": 20, "unit": "s"}}, "reason": "a test"}
-	f.order(http.StatusForbidden, operatorOf(a), a, path, correction)
-	f.order(http.StatusCreated, operatorOf(b), a, path, correction).into(f.t, &entry)
+	f.order(http.StatusConflict, operatorOf(a), a, path, correction) // the first of two sites
+	f.order(http.StatusCreated, operatorOf(b), b, path, correction).into(f.t, &entry)
 	assert.Equal(f.t, []accounting.Quantity{{Name: accounting.Monetary, Amount: 100e6, Unit: "USD"}}, entry.Billed(), "by the tariff of c")
 }
 
