@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -52,7 +53,7 @@ func TestPromise17ATakeoverWaitsForASecondSite(t *testing.T) {
 		lost.powerOff()
 		time.Sleep(2 * takeover)
 		assert.Len(t, f.starts("fit"), 1)
-		assert.Contains(t, leader.try(alice, "cancel %s", id).err, "not cancelled")
+		assert.Contains(t, leader.try(alice, "cancel %s", id).err, "no second site")
 
 		witness.holdOutbox(false)
 		leader.await(alice, id, "COMPLETED")
@@ -82,5 +83,21 @@ func TestAJobThatCannotMoveFailsSoonAfterALateRemoval(t *testing.T) {
 		time.Sleep(4 * time.Minute)
 		f.b.remove(f.c)
 		assert.True(t, within(5*time.Second, func() bool { return f.a.phase(alice, id) == "FAILED" }))
+	})
+}
+
+func TestPromise7AThirdSiteCancelsAJobThatIsMoving(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		from, third, to := f.roles()
+		from.occupy(10 * time.Minute)
+		to.do(operator, "drain")
+		id := from.submit(alice, "--site %s,%s -- sim fit 10m", from.name, to.name)
+		f.settle()
+		to.holdOutbox(true)
+		to.do(operator, "resume")
+		f.eventually("the move", func() bool { return strings.Contains(third.quietly(alice, "explain "+id).out, "is moving") })
+		third.do(alice, "cancel %s", id)
+		to.holdOutbox(false)
+		from.await(alice, id, "CANCELLED")
 	})
 }

@@ -26,10 +26,11 @@ func (svc *Service) closeAbsent(ctx context.Context, caller identity.Caller, s *
 	case !store.MayRequest(s.Phase, phase):
 		return nil, svc.withSession(ctx, caller, s.ID, problem.New(problem.CodeConflict, "a job that is %s can't become %s", s.Phase, phase))
 	}
-	if cancelled := svc.cancelAtCustodian(ctx, caller, s.ID); cancelled != nil {
-		return cancelled, nil
+	c := accounting.CloseSession{Session: accounting.SessionID(s.ID.String()), Phase: string(phase), Reason: text.Line("cancelled by "+caller.User, accounting.MaxNoteBytes)}
+	if cancelled, err := svc.awaitCustodianOrWitness(ctx, caller, s.ID, c); cancelled != nil || err != nil {
+		return cancelled, err
 	}
-	if err := svc.recordClose(ctx, caller, s, phase); err != nil {
+	if err := svc.recordClose(ctx, caller, s, c); err != nil {
 		return nil, err
 	}
 	switch closed, err := svc.find(s.ID); {
@@ -46,14 +47,34 @@ func (svc *Service) closeAbsent(ctx context.Context, caller identity.Caller, s *
 	}
 }
 
-// cancelAtCustodian asks the living node that a session was given to. It returns nil unless that has cancelled it.
-func (svc *Service) cancelAtCustodian(ctx context.Context, caller identity.Caller, id identity.UUID) *ivoa.Session {
-	k, _ := svc.Kept(ctx, id)            // recordClose reports the failure
-	if k == nil || len(caller.Via) > 1 { // nodes whose records differ would pass it back and forth
-		return nil
+// witnessTimeout is how long a cancel waits for a second site to find the job's site silent. That takes about 3 s.
+const witnessTimeout = 6 * time.Second
+
+// awaitCustodianOrWitness returns the session once its node has cancelled it, or nil once this node may close it.
+func (svc *Service) awaitCustodianOrWitness(ctx context.Context, caller identity.Caller, id identity.UUID, c accounting.CloseSession) (*ivoa.Session, error) {
+	soon, cancel := context.WithTimeout(ctx, witnessTimeout)
+	defer cancel()
+	for {
+		k, err := svc.Kept(ctx, id)
+		if k == nil {
+			return nil, err
+		}
+		if cancelled := svc.cancelAt(soon, caller, identity.NodeName(k.Custodian()), id); cancelled != nil {
+			return cancelled, nil
+		}
+		if err := svc.MaySend(ctx, c); !errors.Is(err, accounting.ErrForbidden) {
+			return nil, err
+		}
+		if !backoff.Sleep(soon, absentPoll) {
+			return nil, &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: 5 * time.Second, Detail: string(k.Custodian()) +
+				" hasn't confirmed the cancel, and no second site has found it silent; try again, or at another node"}
+		}
 	}
-	node := identity.NodeName(k.Custodian())
-	if node == svc.Name || !svc.Peer(node).Alive {
+}
+
+// cancelAt returns nil unless another living node has cancelled a session.
+func (svc *Service) cancelAt(ctx context.Context, caller identity.Caller, node identity.NodeName, id identity.UUID) *ivoa.Session {
+	if node == svc.Name || !svc.Peer(node).Alive || len(caller.Via) > 1 { // nodes whose records differ would pass it back and forth
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, fanout.Patience)
@@ -66,13 +87,7 @@ func (svc *Service) cancelAtCustodian(ctx context.Context, caller identity.Calle
 }
 
 // recordClose sends a CloseSession, and waits until the log has judged it.
-func (svc *Service) recordClose(ctx context.Context, caller identity.Caller, s *store.Session, phase ivoa.SessionPhase) error {
-	soon, cancel := context.WithTimeout(ctx, site.RecordPatience)
-	defer cancel()
-	c := accounting.CloseSession{Session: accounting.SessionID(s.ID.String()), Phase: string(phase), Reason: text.Line("cancelled by "+caller.User, accounting.MaxNoteBytes)}
-	if err := svc.awaitWitness(ctx, s.ID, c); err != nil {
-		return err
-	}
+func (svc *Service) recordClose(ctx context.Context, caller identity.Caller, s *store.Session, c accounting.CloseSession) error {
 	if err := svc.Engine.Do(ctx, func(tx *engine.Tx) error {
 		c.Time = accounting.Instant(tx.Now())
 		tx.Record(c, svc.audit.Allowed(audit.Event{
@@ -82,35 +97,11 @@ func (svc *Service) recordClose(ctx context.Context, caller identity.Caller, s *
 	}); err != nil {
 		return err
 	}
+	soon, cancel := context.WithTimeout(ctx, site.RecordPatience)
+	defer cancel()
 	if svc.Barrier(soon) != nil {
 		return &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: 5 * time.Second,
 			Detail: "the cancel is stored at " + string(svc.Name) + ", which can't reach a majority of the sites; repeat it if the job's site is back first"}
 	}
 	return nil
-}
-
-// witnessTimeout is how long a cancel waits for a second site to find the job's site silent. That takes about 3 s.
-const witnessTimeout = 6 * time.Second
-
-// awaitWitness waits until this node may close a session.
-func (svc *Service) awaitWitness(ctx context.Context, id identity.UUID, c accounting.CloseSession) error {
-	soon, cancel := context.WithTimeout(ctx, witnessTimeout)
-	defer cancel()
-	for {
-		if err := svc.MaySend(ctx, c); !errors.Is(err, accounting.ErrForbidden) {
-			return err
-		}
-		k, err := svc.Kept(ctx, id)
-		if k == nil {
-			return err
-		}
-		node := string(k.Custodian())
-		if svc.Peer(identity.NodeName(node)).Alive {
-			return &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: time.Second, Detail: "the job is moving to " + node + ", which hasn't confirmed the cancel; try again"}
-		}
-		if !backoff.Sleep(soon, absentPoll) {
-			return &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: 5 * time.Second, Detail: "the job is not cancelled: " +
-				string(svc.Name) + " can't reach " + node + ", and no second site confirms that it is silent; try again, or at another node"}
-		}
-	}
 }
