@@ -50,7 +50,7 @@ paths:
         With Accept: text/event-stream come server-sent events: "answer" with a SiteAnswer for each other site, as soon
         as that has answered, and last "offers" with the OfferSet, or "problem" with a Problem. Offers can be accepted
         once the offer set is there.
-      parameters: [{$ref: "#/components/parameters/Prefer"}, {$ref: "#/components/parameters/Proposal"}, {$ref: "#/components/parameters/Placement"}, {$ref: "#/components/parameters/Priority"}, {$ref: "#/components/parameters/Sites"}, {$ref: "#/components/parameters/Restart"}, {$ref: "#/components/parameters/Share"}, {$ref: "#/components/parameters/Forwarded"}]
+      parameters: [{$ref: "#/components/parameters/Prefer"}, {$ref: "#/components/parameters/Proposal"}, {$ref: "#/components/parameters/Placement"}, {$ref: "#/components/parameters/Priority"}, {$ref: "#/components/parameters/Sites"}, {$ref: "#/components/parameters/Restart"}, {$ref: "#/components/parameters/Requeue"}, {$ref: "#/components/parameters/Share"}, {$ref: "#/components/parameters/Forwarded"}]
       requestBody: {$ref: "#/components/requestBodies/ExecutionRequestBody"}
       responses:
         "200": {$ref: "#/components/responses/OfferSetFollowed"}
@@ -69,7 +69,7 @@ paths:
 
         A request with an ArrayTiming makes a session whose runs are sessions of their own.
         It is accepted if its first run could be had now.
-      parameters: [{$ref: "#/components/parameters/Prefer"}, {$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/Proposal"}, {$ref: "#/components/parameters/Placement"}, {$ref: "#/components/parameters/Priority"}, {$ref: "#/components/parameters/Sites"}, {$ref: "#/components/parameters/Restart"}, {$ref: "#/components/parameters/Share"}, {$ref: "#/components/parameters/Forwarded"}]
+      parameters: [{$ref: "#/components/parameters/Prefer"}, {$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/Proposal"}, {$ref: "#/components/parameters/Placement"}, {$ref: "#/components/parameters/Priority"}, {$ref: "#/components/parameters/Sites"}, {$ref: "#/components/parameters/Restart"}, {$ref: "#/components/parameters/Requeue"}, {$ref: "#/components/parameters/Share"}, {$ref: "#/components/parameters/Forwarded"}]
       requestBody: {$ref: "#/components/requestBodies/ExecutionRequestBody"}
       responses:
         "200": {$ref: "#/components/responses/SessionAnswer"}
@@ -548,6 +548,7 @@ paths:
                   priority: {type: string}
                   placement: {type: string}
                   noRestart: {type: boolean}
+                  requeue: {type: boolean}
                   shared: {type: boolean}
                   proposal: {type: string}
                   uploadsAt: {type: string, description: "A node that has had a copy of the session's uploads."}
@@ -2077,6 +2078,12 @@ components:
         no, for a program that must not run twice. It then fails where it would get another attempt, and is not taken over from
         a site that is unreachable. The runs of an array and the steps of a workflow inherit it.
       schema: {type: string, enum: ["yes", "no"], default: "yes"}
+    Requeue:
+      name: Starling-Requeue
+      in: header
+      description: >-
+        yes, to queue the job again when it reaches its time limit with a new checkpoint, or exits with status 85. Each attempt is charged.
+      schema: {type: string, enum: ["yes", "no"], default: "no"}
     Forwarded:
       name: Starling-Forwarded
       in: header
@@ -2363,6 +2370,7 @@ components:
             priority: {type: string, enum: [low, urgent], description: "Absent if it is normal."}
             sharedWith: {type: string, description: "The proposal whose members may read it. They get no values of environment variables, and no queries or passwords of URLs."}
             noRestart: {type: boolean, description: "Its program is never started a second time."}
+            requeue: {type: boolean, description: "It goes on from its checkpoint after the time limit."}
             notify:
               type: array
               description: The notifications that were asked for, without their addresses.
@@ -3298,6 +3306,7 @@ components:
           required: [maxBytes]
           properties:
             maxBytes: {type: integer, minimum: 0, description: "The largest archive that the node accepts; 0: none."}
+            atLimit: {type: boolean, description: "Send it also when the walltime is over, or the program exits with status 85."}
             restore:
               type: object
               description: The tar archive to unpack there before the first action, in the form of an action's stage. If that fails, the attempt fails.
@@ -3575,6 +3584,7 @@ components:
         ids: {type: object, additionalProperties: {type: string}}
         outcome: {type: string, enum: [COMPLETED, PARTIAL, FAILED, ABANDONED]}
         failure: {$ref: "#/components/schemas/Failure"}
+        checkpointChanged: {type: boolean, description: "With atLimit: the program has changed its checkpoint, and that was sent."}
         checkpointError: {type: string, description: "Why the checkpoint of a preempted attempt was not saved. Its user is told."}
         resources: {type: array, items: {$ref: "#/components/schemas/UsedResource"}}
         quality: {type: array, items: {$ref: "#/components/schemas/Quality"}}

@@ -12,4 +12,12 @@ type Checkpoint struct {
 	// Restore is the archive to unpack into the directory before the first action; nil: the directory starts
 	// empty. If that fails, the attempt fails.
 	Restore *Stage `json:"restore,omitempty"`
+	// AtLimit asks for the content also when the walltime is over, or the program exits with ExitRequeue.
+	AtLimit bool `json:"atLimit,omitzero"`
 }
+
+// ExitRequeue is the exit status by which a program asks for another attempt. It is customary with HTCondor.
+const ExitRequeue = 85
+
+// CheckpointLogs is the directory of a checkpoint that carries log files over. A change in it is no progress.
+const CheckpointLogs = ".starling-logs"

@@ -174,6 +174,8 @@ type Completion struct {
 	Steps []Step `json:"steps,omitempty"`
 	// CheckpointError says why the checkpoint of a preempted attempt was not saved, for its user.
 	CheckpointError string `json:"checkpointError,omitempty"`
+	// CheckpointChanged says that the program has changed its checkpoint, which was sent. It is set with Checkpoint.AtLimit.
+	CheckpointChanged bool `json:"checkpointChanged,omitzero"`
 }
 
 // CodeWalltime is the code of a Failure whose program was stopped because its time was up.

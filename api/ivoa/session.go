@@ -33,6 +33,8 @@ type Session struct {
 	Priority string `json:"priority,omitempty"`
 	// NoRestart is our own: its program is never started a second time.
 	NoRestart bool `json:"noRestart,omitzero"`
+	// Requeue is our own: it goes on from its checkpoint after the time limit.
+	Requeue bool `json:"requeue,omitzero"`
 	// Notify is our own: the notifications that were asked for.
 	Notify []NotifyStatus `json:"notify,omitempty"`
 	// SharedWith is our own: the proposal whose members may read the session.

@@ -29,6 +29,8 @@ type Options struct {
 	Priority scheduling.Priority `json:"priority,omitzero"`
 	// NoRestart says that the program must not be started twice.
 	NoRestart bool `json:"noRestart,omitzero"`
+	// Requeue lets the job go on from its checkpoint after the time limit. NoRestart wins over it.
+	Requeue bool `json:"requeue,omitzero"`
 	// Shared lets the members of the paying proposal read the job.
 	Shared bool `json:"shared,omitzero"`
 }
@@ -39,6 +41,7 @@ const (
 	SiteHeader      = "Starling-Site"
 	PriorityHeader  = "Starling-Priority"
 	RestartHeader   = "Starling-Restart"
+	RequeueHeader   = "Starling-Requeue"
 	ShareHeader     = "Starling-Share"
 )
 
@@ -79,6 +82,14 @@ func table() []option {
 			return err
 		},
 		shownBy: func(_ Options, offer *ivoa.Session) bool { return offer.NoRestart },
+	}, {
+		flag: "--requeue", header: RequeueHeader,
+		format: func(o Options) string { return formatSwitch(o.Requeue, "yes") },
+		parse: func(o *Options, text string) (err error) {
+			o.Requeue, err = parseSwitch(text, "yes", "no")
+			return err
+		},
+		shownBy: func(_ Options, offer *ivoa.Session) bool { return offer.Requeue },
 	}, {
 		flag: "--share", header: ShareHeader,
 		format: func(o Options) string { return formatSwitch(o.Shared, "proposal") },

@@ -156,6 +156,9 @@ func (p *program) wait(ctx context.Context, s start) (end string, at time.Time) 
 	if s.isEngine() {
 		duration += sendTime
 	}
+	if slices.Contains(p.Command, "resumes") && s.checkpoint != "" {
+		duration = time.Second
+	}
 	due := s.began.Add(duration)
 	select {
 	case <-time.After(time.Until(due)):
@@ -164,6 +167,8 @@ func (p *program) wait(ctx context.Context, s start) (end string, at time.Time) 
 	switch {
 	case time.Now().Before(due):
 		return p.stop(ctx), time.Now()
+	case slices.Contains(p.Command, "yields") && s.checkpoint == "":
+		return yielded, due
 	case err != nil || slices.Contains(p.Command, "fail") || slices.Contains(p.Command, "fail="+s.index):
 		return failed, due
 	}
@@ -190,10 +195,14 @@ func (p *program) outcome(ctx context.Context, s start) (*despatch.Completion, e
 	case s.end == failed:
 		a.Ended.ExitCode = new(1)
 		return work.Failure(1, false, errors.New("exit status 1")), nil
+	case s.end == yielded:
+		a.Ended.ExitCode = new(despatch.ExitRequeue)
+		err := writeFile(filepath.Join(a.CheckpointDir(), "state"), s.result())
+		return work.Failure(despatch.ExitRequeue, false, errors.Join(err, errors.New("exit status 85"))), nil
 	case s.end == lost || ctx.Err() == nil:
 		a.Ended = nil
 		return work.Failure(executor.CodeLost, true, errors.New("the program is gone")), nil
-	case s.end == preempted && a.CheckpointDir() != "":
+	case s.end == preempted && a.CheckpointDir() != "", slices.Contains(p.Command, "saves"), slices.Contains(p.Command, "saves-once") && s.checkpoint == "":
 		if err := writeFile(filepath.Join(a.CheckpointDir(), "state"), s.result()); err != nil {
 			return work.Failure(executor.CodeInternal, true, err), nil
 		}

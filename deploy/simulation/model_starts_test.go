@@ -132,7 +132,7 @@ func (sc *scenario) checkRestart(j *job, last, s start) {
 		if !sc.forgettable(last.began) {
 			sc.blame(j, "restarted against --no-restart", "%s, then %s", last, s)
 		}
-	case last.end == preempted:
+	case last.end == preempted || last.end == yielded:
 		if s.checkpoint != last.result() && j.machines == 1 && !sc.during(outage, last.began, s.began) {
 			sc.blame(j, "checkpoint lost", "%s found %q after %s", s, s.checkpoint, last)
 		}

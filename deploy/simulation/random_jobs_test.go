@@ -46,6 +46,12 @@ func jobOptions() []jobOption {
 		}},
 		{0.3, false, func(_ *astronomer, s *submission) { s.arguments = append(s.arguments, "linger") }},
 		{0.3, false, (*astronomer).releasingSlowly},
+		{0.2, false, func(u *astronomer, s *submission) {
+			if !s.noRestart && s.machines == 1 && u.User != carol.User { // whose hard limit may end it
+				s.arguments = append(s.arguments, "yields")
+				s.flag("--requeue")
+			}
+		}},
 		{0.15, false, func(u *astronomer, s *submission) {
 			s.failing = []string{pick(u.dice, s.indices...)}
 			s.arguments = append(s.arguments, "fail="+s.failing[0])

@@ -30,6 +30,7 @@ const (
 	succeeded = "succeeded"
 	failed    = "failed"
 	stopped   = "is stopped"
+	yielded   = "asks to be requeued"
 	preempted = "is preempted"
 	lost      = "is lost"
 )

@@ -82,3 +82,8 @@ func (svc *Service) HoldMore(tx *engine.Tx, f Funds, s, longer *store.Session) (
 	tx.Record(placed)
 	return hold, v.Overdrawn, nil
 }
+
+// ShortOfRepeat returns the hard limit that has no room for a session's estimate beside its hold; nil if there is none.
+func (svc *Service) ShortOfRepeat(tx *engine.Tx, f Funds, s *store.Session) *Shortage {
+	return svc.weighPeriod(tx, f, svc.Period(s), svc.payable(tx, s, s.Billing), accounting.Instant(s.Plan.RunStart())).Short
+}

@@ -148,7 +148,8 @@ type Session struct {
 
 	// Checkpoint is the location of the last saved checkpoint, as ivoa.ParseSent reads it: an
 	// archive that the node named there keeps as an upload of the session's user.
-	Checkpoint string `json:"checkpoint,omitzero"`
+	Checkpoint string   `json:"checkpoint,omitzero"`
+	Requeued   Requeued `json:"requeued,omitzero"`
 
 	// Period is the one that an accepted session is charged in.
 	Period accounting.Period `json:"period,omitzero"`
@@ -189,6 +190,12 @@ type Session struct {
 	Grants []Grant `json:"grants,omitempty"`
 
 	unchecked []fired // see Fire
+}
+
+// Requeued sums up the attempts after which a session went on over one of its limits.
+type Requeued struct {
+	Count int      `json:"count"`
+	Costs []Amount `json:"costs,omitempty"` // the quoted costs, in proportion to the time that each ran
 }
 
 // Outlook is where a queued session stands.

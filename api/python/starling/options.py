@@ -48,6 +48,7 @@ class Options(TypedDict, total=False):
     placement: str
     priority: str
     no_restart: bool
+    requeue: bool
     share: bool
     site: str | Iterable[str]
     proposal: str
@@ -74,6 +75,7 @@ HEADERS = {
     "placement": ("Starling-Placement", None),
     "priority": ("Starling-Priority", None),
     "no_restart": ("Starling-Restart", "no"),
+    "requeue": ("Starling-Requeue", "yes"),
     "share": ("Starling-Share", "proposal"),
     "site": ("Starling-Site", None),
     "proposal": ("Starling-Proposal", None),

@@ -58,6 +58,7 @@ def ignored_by_node(session: Document, options: dict[str, Any]) -> str:
     sites = {name.strip() for name in ",".join(words(options.get("site"))).split(",")}
     ignored = {
         "priority": str(options.get("priority")).lower() != "normal" and not session.get("priority"),
+        "requeue": not session.get("requeue"),
         "no_restart": not session.get("noRestart"),
         "notify": not session.get("notify"),
         "share": not session.get("sharedWith"),

@@ -125,6 +125,9 @@ func (r *runs) attempts(ctx context.Context) (list []accounting.HistoryEntry) {
 	if len(filters) > fewRuns {
 		last := slices.MaxFunc(r.list, func(a, b *ivoa.Session) int { return a.Ended.Compare(b.Ended.Time) })
 		filters = []client.HistoryFilter{{Since: r.since, Until: last.Ended.Add(time.Second), Limit: 1000}}
+		if slices.ContainsFunc(r.list, func(run *ivoa.Session) bool { return !client.Terminal(run.Phase) }) {
+			filters[0].Until = time.Time{}
+		}
 	}
 	for _, filter := range filters {
 		page, err := r.client.History(ctx, filter, true)

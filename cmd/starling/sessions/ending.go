@@ -35,9 +35,21 @@ func tellEnd(a *cli.App, session *ivoa.Session, told *story, cost string) {
 func tellAttempts(a *cli.App, ctx context.Context, c *client.Client, id string) {
 	if last := lastAttempt(ctx, c, id); last != nil {
 		tellAttempt(a, last)
+		tellEarlierCharges(a, ctx, c, last)
 	}
 	if results, err := c.Results(ctx, id, ""); err == nil {
 		tellFiles(a, id, results)
+	}
+}
+
+// tellEarlierCharges adds the cost of all attempts, if the last was not the only one with a charge.
+func tellEarlierCharges(a *cli.App, ctx context.Context, c *client.Client, last *accounting.HistoryEntry) {
+	if last.Attempt <= 1 {
+		return
+	}
+	all, err := c.History(ctx, client.HistoryFilter{Session: string(last.Session)}, true)
+	if sum := money(total(all.History).Charges); err == nil && sum != money(last.Billed()) {
+		point(a, "in all", sum+" for "+display.Many(len(all.History), "attempt"))
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 	"starling/api/ivoa"
 	"starling/api/shell"
 	"starling/cmd/starling/internal/cli"
+	"starling/cmd/starling/internal/request/sbatch"
 )
 
 func NewShell(a *cli.App) *cobra.Command {
@@ -45,7 +46,11 @@ job or the connection ended first.`,
 			if err != nil {
 				return err
 			}
-			code, err := runShell(cmd.Context(), a, c, id, args[1:])
+			command := args[1:]
+			if session, err := c.Session(cmd.Context(), id); err == nil { // else opening the shell says what is wrong
+				command = sbatch.Beside(commandOf(session), command)
+			}
+			code, err := runShell(cmd.Context(), a, c, id, command)
 			if err == nil && code != 0 {
 				return cli.Ended(code)
 			}

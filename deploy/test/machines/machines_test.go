@@ -19,6 +19,8 @@ func TestOnSlurm(t *testing.T) {
 	t.Parallel()
 	s := onSlurm(t)
 	s.everywhere(t)
+	t.Run("scripts do what they do under Slurm", s.compareScripts)
+	t.Run("launchers", s.launchers)
 	t.Run("a small machine doesn't count", func(t *testing.T) {
 		_, said, status := s.typed(t, "", "starling exec --machines 3 --cores 2 -- true")
 		assert.NotZero(t, status)

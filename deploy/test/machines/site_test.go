@@ -29,8 +29,9 @@ const maxWait = 5 * time.Minute
 
 // site is a node whose executors a test adds.
 type site struct {
-	node *launch.Node
-	home string
+	node    *launch.Node
+	home    string
+	cluster *slurmtest.Cluster // nil at other sites
 	// idle reports whether the site's machines have nothing left of any session, but for processes.
 	idle func() bool
 }
@@ -88,6 +89,7 @@ func onSlurm(t *testing.T) *site {
 	}}
 	start(t, executor)
 	await(t, "the cluster is registered", func() bool { return strings.Contains(s.must(t, "", "executors"), "9c ") })
+	s.cluster = cluster
 	s.idle = func() bool { out, err := cluster.Try("squeue", "-h"); return err == nil && out == "" }
 	return s
 }

@@ -42,11 +42,58 @@ func TestASlurmScriptWritesItsOutputFiles(t *testing.T) {
 	})
 }
 
-func TestSrunRunsOneTaskOrFailsTheJob(t *testing.T) {
+func TestSrunRunsOrIsRefused(t *testing.T) {
 	typedAt(t, processes, []line{
 		{typed: `starling exec job.sh`, files: job("#SBATCH -c2\nsrun -c $SLURM_CPUS_PER_TASK --cpu-bind=cores echo -n one"), out: exactly("one"), err: exactly("")},
-		{typed: `starling exec job.sh`, files: job("#SBATCH -n2\nsrun -n 2 echo one\ntrue"), status: 1, out: exactly(""), err: with("2 tasks can't be started here")},
-		{typed: `starling run job.sh`, files: job("#SBATCH -n2\nsrun echo one"), status: 2, err: with("job.sh:3: srun: it would start 2 tasks")},
+		{typed: `starling exec job.sh`, files: job("#SBATCH -n2\nsrun -l echo one | sort"), out: exactly("0: one\n1: one\n"), err: exactly("")},
+		{typed: `starling exec job.sh`, files: job("#SBATCH -n2\nsrun sh -c 'touch $SLURM_PROCID; exec sleep 600' &\nuntil [ -e 0 -a -e 1 ]; do sleep 0.1; done; kill $!; wait; echo ended"), out: with("ended\n")},
+		{typed: `starling exec job.sh`, files: job("#SBATCH -n2\no=--pty; srun $o echo one\ntrue"), status: 1, out: exactly(""), err: with("--pty isn't supported")},
+		{typed: `starling run job.sh`, files: job("#SBATCH -n2\nsrun --pty echo one"), status: 2, err: with("job.sh:3: srun: --pty isn't supported")},
+	})
+}
+
+// started submits job.sh, and waits until it has printed "ready" so many times.
+func started(flags, times string) string {
+	return `id=$(starling run --detach --workdir . ` + flags + ` job.sh) || exit; until [ "$(starling logs $id | grep -c ready)" = ` + times + ` ]; do sleep 0.3; done; `
+}
+
+func TestAShellAndTheListShowTheScript(t *testing.T) {
+	typedAt(t, processes, []line{
+		{typed: started("--name banded", "1") + `starling shell $id -- sh -c 'test $(cat id) = $SLURM_JOB_ID && pwd'; starling sessions | grep banded; starling cancel $id`,
+			files: job("#SBATCH -D band\necho $SLURM_JOB_ID >id; echo ready; sleep 600", "band/a", ""), out: with("/work/band\n", "/bin/sh ../")},
+	})
+}
+
+// solve takes longer to save its state than anything waits before it passes a signal on.
+const solve = `trap 'echo term >>terms; sleep 3 && echo saved >>state; stop=1' TERM; (echo ready; exec sleep 600) & until [ $stop ]; do wait; done`
+
+func stopsGracefully(flags string) []line {
+	const cancel = `starling cancel $id >&2; until starling files $id 2>&1 | grep -q terms; do sleep 0.3; done; starling files $id --download got >&2; cat got/work/terms got/work/state`
+	var lines []line
+	for _, script := range []string{"exec sh solve", "#SBATCH -o log\nsh solve; sleep 600", "#SBATCH -t9\ntrap exit TERM; srun -l sh solve & wait"} {
+		lines = append(lines, line{typed: started(flags, "1") + cancel, files: job(script, "solve", solve), out: exactly("term\nsaved\n")})
+	}
+	return append(lines, line{typed: started(flags, "2") + cancel, files: job("#SBATCH -n2\nsrun sh solve", "solve", solve), out: exactly("term\nterm\nsaved\nsaved\n")})
+}
+
+func TestAScriptGetsOneSIGTERMAndItsGrace(t *testing.T) { typedAt(t, processes, stopsGracefully("")) }
+
+func TestAScriptInAContainerGetsOneSIGTERMAndItsGrace(t *testing.T) {
+	typedAt(t, []*site{docker}, stopsGracefully(`--image "$IMAGE"`))
+}
+
+func TestAScriptGoesOnOverItsTimeLimit(t *testing.T) {
+	const head = "#SBATCH -o log --open-mode=append\ncd $STARLING_CHECKPOINT; [ ! -e state ] || exec echo second $SLURM_RESTART_COUNT\n"
+	// The 10 s until the signal last until the script is ready, however busy the machine is.
+	const sleep = "#!/bin/sh\n[ $1 = 10 ] || exec /bin/sleep $1\nuntil [ -e /work/ready ]; do /bin/sleep 0.1; done"
+	const withSleep = " --workdir . --env PATH=/work:/usr/bin:/bin job.sh"
+	const run = `chmod +x sleep; id=$(starling run --detach` + withSleep + `) && starling wait $id >&2 && starling files $id --download got >&2 && cat got/work/log && starling logs $id && starling logs --all-attempts $id`
+	const both = "first\nsecond 1\nsecond 1\nfirst\nsecond 1\n"
+	typedAt(t, processes, []line{
+		{typed: run, files: job("#SBATCH -t10 --signal=B:USR1@590\n"+head+"trap 'scontrol requeue $SLURM_JOB_ID' USR1\n(trap 'sleep 1; touch state; echo first' TERM; (touch /work/ready; exec sleep 600) & wait) & wait", "sleep", sleep),
+			out: exactly(both), err: with("earlier attempts: 1")},
+		{typed: `chmod +x sleep; starling exec` + withSleep, files: job("#SBATCH -t10 --signal=USR2@590\nsrun sh -c 'trap \"echo warned; exit\" USR2; touch ready; sleep 600 & wait'; echo on", "sleep", sleep), out: exactly("warned\non\n")},
+		{typed: `starling run --detach -o json job.sh`, files: job("#SBATCH --no-requeue"), out: with(`"noRestart"`)},
 	})
 }
 

@@ -29,7 +29,7 @@ func EndExecution(s *store.Session, outcome ivoa.SessionPhase, now scheduling.In
 
 // CloseExecution counts an execution that has ended, and returns the session's next phase.
 func CloseExecution(s *store.Session, outcome ivoa.SessionPhase, now scheduling.Instant) ivoa.SessionPhase {
-	s.Checkpoint = "" // the next execution of a series starts afresh
+	s.Checkpoint, s.Requeued = "", store.Requeued{} // the next execution of a series starts afresh
 	if !store.Repeats(s) {
 		return outcome
 	}

@@ -54,6 +54,7 @@ type Attempt struct {
 
 	overflowed bool            // it has listed more than MaxFiles
 	results    *store.Results  // of its completion
+	limits     *limits         // set with a completion after which the session may be requeued
 	usage      *despatch.Usage // as last reported; never changed in place
 
 	// Of a session on the machines of several executors (gang.go).

@@ -21,7 +21,7 @@ func (svc *Service) checkpointOf(s *store.Session) *despatch.Checkpoint {
 	if !s.Attempt.Checkpoints {
 		return nil
 	}
-	c := &despatch.Checkpoint{}
+	c := &despatch.Checkpoint{AtLimit: mayRequeue(s)}
 	if svc.UserFiles != nil {
 		c.MaxBytes = int64(svc.UserFileLimits.Largest)
 	}

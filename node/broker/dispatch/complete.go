@@ -71,6 +71,10 @@ func (svc *Service) Complete(ctx context.Context, caller identity.Caller, ref id
 		inManifest := results != nil && cmp.Or(f.Role, despatch.RoleOutput) == despatch.RoleOutput
 		return inManifest || svc.sent(ctx, caller, ref, c.Fence, f)
 	})
+	limits, err := svc.limitsFor(ctx, caller, ref, c)
+	if err != nil {
+		return none, err
+	}
 	var answer accounting.HistoryEntry
 	var late error // it is no attempt in progress, or not the caller's
 	err = svc.Engine.Do(ctx, func(tx *engine.Tx) error {
@@ -82,7 +86,7 @@ func (svc *Service) Complete(ctx context.Context, caller identity.Caller, ref id
 		if err := audit.CheckIDs(c.IDs, tx.Session(a.Session)); err != nil {
 			return err
 		}
-		a.results = results
+		a.results, a.limits = results, limits
 		answer = a.Conclude(tx, c, command, files)
 		return nil
 	})
@@ -237,7 +241,8 @@ func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command account
 			"the history doesn't list %d of the results; `starling files` lists all", a.results.Manifest.Unlisted)})
 	}
 
-	again, hold := awaitsInput || a.mayTryAgain(s, c), store.HoldOf(s)
+	s, requeued := a.requeue(tx, s, c, until.Sub(began))
+	again, hold := awaitsInput || requeued != "" || a.mayTryAgain(s, c), store.HoldOf(s)
 	command.Draws = a.svc.billing.DrawExcess(tx, s, command.Charges, held(command.Estimate, again))
 	s = tx.Change(s, func(s *store.Session) {
 		dequeue(s, now)
@@ -272,6 +277,8 @@ func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command account
 	switch {
 	case awaitsInput:
 		a.svc.awaitInput(tx, s, reasonOf(c))
+	case requeued != "":
+		a.svc.tryAgain(tx, s, requeued, 0)
 	case again:
 		a.svc.tryAgain(tx, s, reasonOf(c), veto(s, c))
 	default:

@@ -13,7 +13,8 @@ import (
 
 // Whether an attempt that came to nothing is followed by another is decided in this file
 // alone: sessions.attempts says how many there may be, an executor that was lost asks for
-// another by being lost, and one that reports asks for it, or not.
+// another by being lost, and one that reports asks for it, or not. One that has reached a
+// limit of its job is the subject of requeue.go.
 
 // triesLeft reports whether a session may be despatched once more.
 func (svc *Service) triesLeft(s *store.Session) bool {

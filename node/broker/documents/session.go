@@ -60,7 +60,7 @@ func ViewSession(s *store.Session, request *ivoa.ExecutionRequest) *ivoa.Session
 		view.ExitCode = &code
 	}
 	view.Started, view.Ended = store.Instant(s.Attempt.Running), ended(s)
-	view.Priority, view.NoRestart, view.Waiting = string(s.Priority), s.NoRestart, waiting(s)
+	view.Priority, view.NoRestart, view.Requeue, view.Waiting = string(s.Priority), s.NoRestart, s.Requeue, waiting(s)
 	view.Steps, view.Usage = viewSteps(s.Attempt.Steps), viewUsage(s.Attempt.Usage)
 	view.Notify = viewNotify(s)
 	view.SharedWith = store.SharedWith(s)

@@ -22,6 +22,7 @@ import (
 func checkpoints() map[string]func(*testing.T, *world) {
 	return map[string]func(*testing.T, *world){
 		"CheckpointIsThereInTheNextAttempt":         testCheckpoint,
+		"CheckpointIsSavedAtTheLimitOnRequest":      testCheckpointAtLimit,
 		"CheckpointKeepsDirectoriesModesAndLinks":   testCheckpointTree,
 		"CheckpointIsNoResultAndNotSentAtTheEnd":    testCheckpointUnused,
 		"CheckpointThatIsTooLargeIsReported":        testCheckpointTooLarge,
@@ -78,6 +79,17 @@ func testCheckpoint(t *testing.T, w *world) {
 	assert.Empty(t, done.CheckpointError)
 	w.Enqueue(w.checkpointing(t, "b", w.Attempt("a").Files[checkpointFile], "read:"+checkpointPath+"/state"))
 	assert.Equal(t, "saved", printed(t, w.completed(t, "b")))
+}
+
+func testCheckpointAtLimit(t *testing.T, w *world) {
+	d := w.checkpointing(t, "a", "", "saves:"+checkpointPath+"/state")
+	d.Checkpoint.AtLimit = true
+	w.start(t)
+	w.Enqueue(d)
+	w.ready(t)
+	w.Stop("a", despatch.StopWalltime)
+	assert.True(t, w.completed(t, "a").CheckpointChanged)
+	assert.Contains(t, w.Attempt("a").Files, checkpointFile)
 }
 
 func testCheckpointTree(t *testing.T, w *world) {

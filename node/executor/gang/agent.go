@@ -12,9 +12,13 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
+
+	"starling/api/ivoa"
+	"starling/node/executor/srun"
 )
 
 // agent is the first process of the session on one machine.
@@ -22,6 +26,8 @@ type agent struct {
 	*Spec
 	argv   []string
 	inputs map[string]version // what the directories of results held at the start
+	// rankWrapper goes before the command of MPI's ranks.
+	rankWrapper []string
 
 	// running ends when this machine's programs are to end.
 	running   context.Context
@@ -68,10 +74,17 @@ func runAgent(s *Spec, file string, argv []string) (int, error) {
 		return 1, err
 	}
 	defer listener.Close()
-	if s.Rank == 0 {
-		return a.lead()
+	if s.Rank > 0 {
+		return 0, a.follow()
 	}
-	return 0, a.follow()
+	if s.Launcher == ivoa.LauncherMPI {
+		var end func()
+		if a.rankWrapper, end, err = s.collectRanks(true); err != nil {
+			return 1, err
+		}
+		defer end()
+	}
+	return a.lead()
 }
 
 // handle serves another agent, or rsh.
@@ -80,6 +93,8 @@ func (a *agent) handle(conn net.Conn) {
 	switch m, _ := l.receive(); {
 	case m.Kind == execute && len(m.Argv) > 0:
 		a.execute(l, m)
+	case m.Kind == relay:
+		relayRank(l, m)
 	case m.Kind == join && a.Rank == 0 && m.Number > 0 && m.Number < len(a.Hosts):
 		joining := &member{link: l, rank: m.Number, done: make(chan struct{})}
 		select {
@@ -151,9 +166,8 @@ func (a *agent) lead() (int, error) {
 			}
 		}
 	}
-	// Few scripts check the status of srun, and a job without one of its steps has not completed.
-	if why, err := os.ReadFile(filepath.Join(a.bin(), refusedFile)); err == nil {
-		return max(code, 1), errors.Join(failure, errors.New(string(why)))
+	if why, err := os.ReadFile(filepath.Join(a.bin(), srun.RefusedFile)); err == nil {
+		return max(code, 1), errors.Join(failure, errors.New(strings.TrimSpace(string(why))))
 	}
 	return code, failure
 }

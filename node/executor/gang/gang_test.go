@@ -88,11 +88,11 @@ func TestOneFailureEndsAllWithItsStatus(t *testing.T) {
 	assert.Contains(t, said, "machine 2: the command ended with exit status 7")
 }
 
-func TestSrunSpreadsTasksAndTakesTurns(t *testing.T) {
+func TestSrunSpreadsTasks(t *testing.T) {
 	const say = ` sh -c 'echo $WORD $SLURM_PROCID/$SLURM_LOCALID@$STARLING_RANK'; `
-	out, said, status := runAll(t, "script", `WORD=all srun --mpi=none -l -n4`+say+`WORD=a srun -n1`+say+`WORD=b srun -n1 --exclusive`+say)
+	out, said, status := runAll(t, "script", `WORD=all srun --mpi=none -l -n4`+say+`WORD=a srun -n1`+say+`WORD=b srun -n1 -w ${STARLING_HOSTS##*,}`+say)
 	require.Zero(t, status, said)
-	assert.Equal(t, []string{"[0] all 0/0@0", "[1] all 1/1@0", "[2] all 2/0@1", "[3] all 3/0@2", "a 0/0@0", "b 0/0@1"}, out)
+	assert.Equal(t, []string{"0: all 0/0@0", "1: all 1/1@0", "2: all 2/0@1", "3: all 3/0@2", "a 0/0@0", "b 0/0@2"}, out)
 }
 
 func TestAStepThatIsRefusedFailsTheJob(t *testing.T) {
@@ -149,28 +149,10 @@ func TestResultsAreMergedWithoutLoss(t *testing.T) {
 	assert.Equal(t, 1, strings.Count(notes.String(), "both.rank-1"))
 }
 
-func TestTheTagsOfOpenMPIBecomeLabels(t *testing.T) {
-	var out bytes.Buffer
-	_, _ = io.WriteString(relabelled(&out), "[1,12]<stdout>:a[1,12]<stdout>:b\nmpirun says\n")
-	assert.Equal(t, "[12] ab\nmpirun says\n", out.String())
-}
-
-// A step that is accepted places all its tasks, and at least one on each of its nodes.
-func FuzzParseStep(f *testing.F) {
-	for _, seed := range []string{"a", "-n5 -N2 a", "--ntasks-per-node=2 -n 7 -c1 a -n", "-lKn1 -- a", "-N9 a"} {
-		f.Add(seed)
+func TestTheProgramOfAPythonCommandIsFound(t *testing.T) {
+	for command, want := range map[string]int{
+		"python3 a.py -m": 1, "/usr/bin/env python -u -W ignore -m a": 5, "python3 -Wignore -c a": 2, "python3 -uc a": 0, "python3 - a": 0, "sh a.py": 0, "env": 0,
+	} {
+		assert.Equal(t, want, pythonProgram(strings.Fields(command)), command)
 	}
-	f.Fuzz(func(t *testing.T, line string) {
-		s, err := parseStep(strings.Fields(line), 4, 8)
-		if err != nil {
-			return
-		}
-		placed := 0
-		for n := range s.nodes {
-			require.Positive(t, s.tasksOn(n))
-			placed += s.tasksOn(n)
-		}
-		require.Equal(t, s.tasks, placed)
-		require.LessOrEqual(t, s.nodes, 4)
-	})
 }

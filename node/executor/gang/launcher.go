@@ -10,10 +10,12 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 
 	"starling/api/ivoa"
+	"starling/node/executor/srun"
 )
 
 // bin is the directory of srun, and of the other files that launchers need. It is the same on all machines, since
@@ -34,22 +36,23 @@ func (a *agent) prepare(file string) error {
 		return err
 	}
 	var slots, hydra strings.Builder
-	for _, host := range a.Hosts {
-		fmt.Fprintf(&slots, "%s slots=%d\n", host, a.mpiRanks())
-		fmt.Fprintf(&hydra, "%s:%d\n", host, a.mpiRanks())
+	for machine, host := range a.Hosts {
+		fmt.Fprintf(&slots, "%s slots=%d\n", host, a.slots(machine))
+		fmt.Fprintf(&hydra, "%s:%d\n", host, a.slots(machine))
 	}
 	script := func(role string) string {
 		return fmt.Sprintf("#!/bin/sh\nexec %s shim %s %s %s \"$@\"\n", quote(self), Command, role, quote(file))
 	}
 	for name, text := range map[string]string{
-		"starling-rsh": script(roleRsh), "srun": script(roleSrun),
+		"starling-rsh": script(roleRsh), "starling-tasks": script(roleTasks), "starling-rank": script(roleRank),
+		"srun":  "#!/bin/sh\n" + srun.Script(),
 		"hosts": slots.String(), "hosts.hydra": hydra.String(), "session.pem": string(credentials),
 	} {
 		if err := os.WriteFile(filepath.Join(a.bin(), name), []byte(text), 0o700); err != nil {
 			return err
 		}
 	}
-	setenv(a.environment(), true)
+	setenv(a.Environment(), true)
 	setenv([]string{"SHELL=/bin/sh"}, false) // else Open MPI warns of a user who can't log in
 	setenv([]string{"PATH=" + a.bin() + ":" + os.Getenv("PATH")}, true)
 	setenv(a.mpiEnvironment(), false)
@@ -95,6 +98,15 @@ func (a *agent) plan(stdout, stderr io.Writer) (daemons, steps []program) {
 
 func (s *Spec) mpiRanks() int { return cmp.Or(s.Ranks, max(1, s.Cores)) }
 
+// slots is how many ranks a plain mpirun starts on a machine. A job script's tasks needn't fill the last machines.
+func (s *Spec) slots(machine int) int {
+	tasks, _ := strconv.Atoi(os.Getenv("SLURM_NTASKS"))
+	if n := len(s.Hosts); tasks >= n && (tasks+n-1)/n == s.Ranks {
+		return (tasks + n - 1 - machine) / n
+	}
+	return s.mpiRanks()
+}
+
 // mpiEnvironment lets a plain mpirun of Open MPI, MPICH or Intel MPI find the machines and start ranks there.
 func (a *agent) mpiEnvironment() []string {
 	rsh, hosts := filepath.Join(a.bin(), "starling-rsh"), filepath.Join(a.bin(), "hosts")
@@ -120,12 +132,12 @@ func (a *agent) underMPI(command program) program {
 	if _, err := exec.LookPath(command.argv[0]); err != nil && !errors.Is(err, exec.ErrDot) {
 		return command // which fails more clearly than mpirun does
 	}
-	label := "-prepend-rank"
-	if isOpenMPI() {
-		label, command.stdout, command.stderr = "--tag-output", relabelled(command.stdout), relabelled(command.stderr)
+	ranks := 0
+	for machine := range a.Hosts {
+		ranks += a.slots(machine)
 	}
 	command.name, command.env = "mpirun", a.threads(a.mpiRanks())
-	command.argv = append([]string{"mpirun", label, "-n", strconv.Itoa(len(a.Hosts) * a.mpiRanks())}, command.argv...)
+	command.argv = slices.Concat([]string{"mpirun", "-n", strconv.Itoa(ranks)}, a.rankWrapper, abortOnException(command.argv))
 	return command
 }
 
@@ -155,11 +167,11 @@ func (a *agent) daskEnvironment() []string {
 // dask returns the scheduler and the workers of this machine, and the step that waits for all workers.
 func (a *agent) dask(stderr io.Writer) (daemons, steps []program) {
 	python := "python3"
-	if strings.HasPrefix(filepath.Base(a.argv[0]), "python") { // the workers need the modules that the command has
+	if isPython(a.argv[0]) { // the workers need the modules that the command has
 		python = a.argv[0]
 	}
 	part := func(name string, args ...string) program {
-		return program{name: name, argv: append([]string{python}, args...), stdout: labelled(stderr, a.Rank), stderr: labelled(stderr, a.Rank)}
+		return program{name: name, argv: append([]string{python}, args...), env: modulePath(a.argv), stdout: labelled(stderr, a.Rank), stderr: labelled(stderr, a.Rank)}
 	}
 	common := []string{"--protocol", "tls", "--host", a.Hosts[a.Rank], "--no-dashboard", "--dashboard-address", "127.0.0.1:0"}
 	workers := max(1, a.Ranks)
@@ -173,7 +185,7 @@ func (a *agent) dask(stderr io.Writer) (daemons, steps []program) {
 			"-m", "distributed.cli.dask_worker", "--no-nanny", "--name", fmt.Sprintf("%d.%d", a.Rank, i),
 			"--nthreads", strconv.Itoa(max(1, a.Cores/workers)), "--memory-limit", strconv.FormatInt(a.MemoryGiB<<30/int64(workers), 10),
 		}, common...)...)
-		worker.env = a.threads(max(1, a.Cores))
+		worker.env = append(worker.env, a.threads(max(1, a.Cores))...)
 		daemons = append(daemons, worker)
 	}
 	return daemons, steps

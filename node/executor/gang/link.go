@@ -14,6 +14,7 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
+	"io"
 	"math/big"
 	"net"
 	"strconv"
@@ -186,6 +187,7 @@ const (
 	stop                     // end your programs, and send your results; it is sent back at once
 	results                  // Data is a part of a tar archive
 	finished                 // that was all; Data says what is missing, if anything
+	relay                    // the output of rank Number follows, for the socket Dir
 )
 
 type message struct {
@@ -215,6 +217,22 @@ func (l *link) send(m message) error {
 func (l *link) receive() (m message, err error) {
 	err = l.in.Decode(&m)
 	return m, err
+}
+
+// copyOutput writes a program's output, and returns its exit status.
+func (l *link) copyOutput(out, errs io.Writer) (int, error) {
+	for {
+		switch m, err := l.receive(); {
+		case err != nil:
+			return 1, err
+		case m.Kind == stdout:
+			_, _ = out.Write(m.Data)
+		case m.Kind == stderr:
+			_, _ = errs.Write(m.Data)
+		case m.Kind == exited:
+			return m.Number, nil
+		}
+	}
 }
 
 // stream sends what is written to it as messages of one kind.

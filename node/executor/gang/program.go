@@ -11,7 +11,6 @@ import (
 	"io/fs"
 	"os"
 	"os/exec"
-	"regexp"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -27,6 +26,8 @@ type program struct {
 	dir            string
 	stdin          io.Reader
 	stdout, stderr io.Writer
+	// rank says that mpirun controls it: it stays in our process group, and prints to a terminal.
+	rank bool
 }
 
 // Exit statuses of a program that couldn't be started, as shells have them.
@@ -41,13 +42,17 @@ func (p program) run(ctx context.Context, grace time.Duration) int {
 	if errors.Is(cmd.Err, exec.ErrDot) { // the user's PATH says so
 		cmd.Err = nil
 	}
-	cmd.Env, cmd.Dir, cmd.Stdin, cmd.SysProcAttr = append(os.Environ(), p.env...), p.dir, p.stdin, &syscall.SysProcAttr{Setpgid: true}
-	out, endOut, err := pipeTo(p.stdout)
+	cmd.Env, cmd.Dir, cmd.Stdin, cmd.SysProcAttr = append(os.Environ(), p.env...), p.dir, p.stdin, &syscall.SysProcAttr{Setpgid: !p.rank}
+	open := os.Pipe
+	if p.rank {
+		open = openTerminal
+	}
+	out, endOut, err := pipeTo(p.stdout, open)
 	if err != nil {
 		return p.unstarted(err)
 	}
 	defer endOut()
-	errs, endErrs, err := pipeTo(p.stderr)
+	errs, endErrs, err := pipeTo(p.stderr, os.Pipe)
 	if err != nil {
 		return p.unstarted(err)
 	}
@@ -56,19 +61,30 @@ func (p program) run(ctx context.Context, grace time.Duration) int {
 	if err := cmd.Start(); err != nil {
 		return p.unstarted(err)
 	}
-	ended, group := make(chan struct{}), -cmd.Process.Pid
-	defer context.AfterFunc(ctx, func() {
-		_ = syscall.Kill(group, syscall.SIGTERM)
-		select {
-		case <-ended:
-		case <-time.After(grace):
-			_ = syscall.Kill(group, syscall.SIGKILL)
-		}
-	})()
+	group, stopped := -cmd.Process.Pid, make(chan struct{})
+	stop := context.AfterFunc(ctx, func() {
+		defer close(stopped)
+		terminate(group, grace)
+	})
 	_ = cmd.Wait() // its status says it all
-	close(ended)
-	_ = syscall.Kill(group, syscall.SIGKILL)
+	if stop() {
+		_ = syscall.Kill(group, syscall.SIGKILL)
+	} else {
+		<-stopped
+	}
 	return statusOf(cmd.ProcessState)
+}
+
+// terminate asks a process group to end, and kills it after the grace. It waits for all its processes: a script often
+// ends before its programs have saved their state.
+func terminate(group int, grace time.Duration) {
+	_ = syscall.Kill(group, syscall.SIGTERM)
+	for deadline := time.Now().Add(grace); time.Now().Before(deadline); time.Sleep(20 * time.Millisecond) {
+		if syscall.Kill(group, 0) != nil {
+			return
+		}
+	}
+	_ = syscall.Kill(group, syscall.SIGKILL)
 }
 
 func (p program) unstarted(err error) int {
@@ -88,10 +104,10 @@ func statusOf(state *os.ProcessState) int {
 
 // pipeTo returns a pipe that is copied to w. end copies the rest, however slow w is, but doesn't wait for a daemon
 // that keeps the pipe open.
-func pipeTo(w io.Writer) (pipe *os.File, end func(), err error) {
+func pipeTo(w io.Writer, open func() (r, w *os.File, err error)) (pipe *os.File, end func(), err error) {
 	const patience = 100 * time.Millisecond
 	const maxRest = 4 << 20 // more than a pipe holds
-	r, pipe, err := os.Pipe()
+	r, pipe, err := open()
 	if err != nil {
 		return nil, nil, err
 	}
@@ -138,9 +154,9 @@ func readable(pipe *os.File) (holds bool) {
 
 // lines passes on whole lines, so that those of different machines don't mix.
 type lines struct {
-	to   io.Writer
-	edit func(line []byte) []byte
-	open []byte
+	to    io.Writer
+	label string // goes before each
+	open  []byte
 }
 
 // maxLine is the length at which a line is broken, in bytes.
@@ -148,26 +164,14 @@ const maxLine = 1 << 20
 
 // labelled puts a rank before each line.
 func labelled(to io.Writer, rank int) *lines {
-	return &lines{to: to, edit: func(line []byte) []byte { return append(fmt.Appendf(nil, "[%d] ", rank), line...) }}
-}
-
-// relabelled turns the tags of Open MPI into our labels. It tags every write, also in the middle of a line.
-func relabelled(to io.Writer) *lines {
-	tag := regexp.MustCompile(`\[[^\[\],]+,(\d+)\]<std(?:out|err)>:`)
-	return &lines{to: to, edit: func(line []byte) []byte {
-		found := tag.FindSubmatchIndex(line)
-		if found == nil || found[0] != 0 {
-			return line
-		}
-		return append(fmt.Appendf(nil, "[%s] ", line[found[2]:found[3]]), bytes.ReplaceAll(line, line[:found[1]], nil)...)
-	}}
+	return &lines{to: to, label: fmt.Sprintf("[%d] ", rank)}
 }
 
 func (l *lines) Write(p []byte) (int, error) {
 	var whole []byte
 	for part := range bytes.Lines(p) {
 		if l.open = append(l.open, part...); bytes.HasSuffix(part, []byte("\n")) {
-			whole, l.open = append(whole, l.edit(l.open)...), l.open[:0]
+			whole, l.open = append(append(whole, l.label...), l.open...), l.open[:0]
 		}
 	}
 	if len(whole) > 0 {

@@ -12,7 +12,7 @@ import (
 	"strings"
 )
 
-// execute runs a command for another machine, until it ends or the caller hangs up.
+// execute runs a command for another machine, until it ends or the caller stops it or hangs up.
 func (a *agent) execute(caller *link, m message) {
 	a.executing.RLock()
 	defer a.executing.RUnlock()
@@ -42,30 +42,33 @@ func isLocal(variable string) bool {
 		strings.HasSuffix(name, "_VISIBLE_DEVICES")
 }
 
-// call runs a line of the shell on a machine, with this process's environment and directory. It returns the exit status.
-func (s *Spec) call(rank int, line string, out, errs io.Writer) (int, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), silence)
+// connect reaches the agent of a machine that has started.
+func (s *Spec) connect(ctx context.Context, rank int) (*link, error) {
+	ctx, cancel := context.WithTimeout(ctx, silence)
 	defer cancel()
 	conn, err := s.dial(ctx, rank, agentService)
 	if err != nil {
+		return nil, err
+	}
+	return newLink(conn), nil
+}
+
+// call runs a line of the shell on a machine, with this process's environment and directory. It returns the exit status.
+// When ctx is done, the command is asked to end.
+func (s *Spec) call(ctx context.Context, rank int, line string, out, errs io.Writer) (int, error) {
+	l, err := s.connect(ctx, rank)
+	if err != nil {
 		return 1, err
 	}
-	l := newLink(conn)
 	defer l.Close()
 	dir, _ := os.Getwd()
-	err = l.send(message{Kind: execute, Argv: []string{"/bin/sh", "-c", line}, Dir: dir, Env: os.Environ()})
-	for err == nil {
-		var m message
-		switch m, err = l.receive(); m.Kind {
-		case stdout:
-			_, _ = out.Write(m.Data)
-		case stderr:
-			_, _ = errs.Write(m.Data)
-		case exited:
-			return m.Number, nil
-		}
+	_ = l.send(message{Kind: execute, Argv: []string{"/bin/sh", "-c", line}, Dir: dir, Env: os.Environ()}) // copyOutput reports a lost link
+	defer context.AfterFunc(ctx, func() { _ = l.send(message{Kind: stop}) })()
+	code, err := l.copyOutput(out, errs)
+	if err != nil {
+		return 1, fmt.Errorf("the connection to machine %d is lost: %w", rank, err)
 	}
-	return 1, fmt.Errorf("the connection to machine %d is lost: %w", rank, err)
+	return code, nil
 }
 
 // rsh stands in for ssh: rsh [OPTION...] HOST WORD... It passes on no standard input.
@@ -81,5 +84,5 @@ func rsh(s *Spec, args []string) (int, error) {
 	if rank < 0 {
 		return 2, fmt.Errorf("%q is none of the job's machines: %s", args[0], strings.Join(s.Hosts, ", "))
 	}
-	return s.call(rank, strings.Join(args[1:], " "), os.Stdout, os.Stderr)
+	return s.call(context.Background(), rank, strings.Join(args[1:], " "), os.Stdout, os.Stderr)
 }

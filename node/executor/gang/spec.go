@@ -59,7 +59,8 @@ const (
 	roleNetwork = "network"
 	roleEnter   = "enter"
 	roleRsh     = "rsh"
-	roleSrun    = "srun"
+	roleTasks   = "tasks"
+	roleRank    = "rank"
 )
 
 // Agent is the command that runs argv as one machine of the session. Program is starling, and file has the Spec.
@@ -103,8 +104,10 @@ func run(args []string) (int, error) {
 		return 1, enterNetwork(&spec, argv)
 	case roleRsh:
 		return rsh(&spec, argv)
-	case roleSrun:
-		return srun(&spec, argv)
+	case roleTasks:
+		return startTasks(&spec, argv)
+	case roleRank:
+		return runRank(&spec, argv)
 	}
 	return 2, fmt.Errorf("%q is no role", role)
 }
@@ -121,8 +124,8 @@ func (s *Spec) Write(file string) error {
 	return os.WriteFile(file, text, 0o600)
 }
 
-// environment is what tells a program where it runs.
-func (s *Spec) environment() []string {
+// Environment is what tells a program where it runs.
+func (s *Spec) Environment() []string {
 	return []string{
 		"STARLING_RANK=" + strconv.Itoa(s.Rank),
 		"STARLING_HOSTNAME=" + s.Hosts[s.Rank],

@@ -81,6 +81,7 @@ func (m machine) joinGang(a *work.Attempt, order *shim.Job, n int) error {
 	// The private network takes the place of none at all.
 	first := slices.DeleteFunc(slices.Clone(sandbox[:at]), func(option string) bool { return option == "--unshare-net" })
 	order.Argv = slices.Concat(first, options, sandbox[at:], gang.Agent(agentProgram, agentSpec, command))
+	order.Forwards, order.Shell.Env = true, append(order.Shell.Env, spec.Environment()...)
 	if !m.options.Gang.Open {
 		order.Argv, order.Depth = gang.Connect(self, file, order.Argv), order.Depth+1
 	}

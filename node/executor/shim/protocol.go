@@ -29,6 +29,8 @@ type Job struct {
 	// sandbox, and are not asked to terminate: 0 without, 2 for bubblewrap. Where all of the
 	// tree belongs to one and the program has left it, StrayDepth and more.
 	Depth int `json:"depth,omitempty"`
+	// Forwards says that the first process below them passes SIGTERM on, so that only it is asked to terminate.
+	Forwards bool `json:"forwards,omitempty"`
 	// View says that Argv is the command of a view.View.
 	View bool `json:"view,omitempty"`
 	// Memory limits what all processes use together, in bytes; 0 is no limit.

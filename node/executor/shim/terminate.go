@@ -38,7 +38,8 @@ func (s *server) terminate(j *job, over <-chan time.Time) {
 		for pid, below := range waiting {
 			if !slices.ContainsFunc(below, lives) {
 				delete(waiting, pid)
-				syscall.Kill(pid, syscall.SIGTERM)
+				// A script may have started its next command by now.
+				descend(pid, 0, func(pid, _ int) { syscall.Kill(pid, syscall.SIGTERM) })
 			}
 		}
 	}
@@ -48,18 +49,23 @@ func (s *server) terminate(j *job, over <-chan time.Time) {
 // others, with their children. It reports whether there were any.
 func (s *server) ask(j *job) (waiting map[int][]int, found bool) {
 	waiting = map[int][]int{}
+	var asked []int // parents first, so that a shell has its signal when its child ends
 	s.visit(j, func(pid, depth int) {
-		if depth < j.Depth {
+		if depth < j.Depth || j.Forwards && depth > j.Depth && depth < StrayDepth {
 			return
 		}
-		found = true
 		if below := children(pid); !handles(pid, syscall.SIGTERM) && slices.ContainsFunc(below, lives) {
 			waiting[pid] = below
-			return
+		} else if !slices.Contains(asked, pid) {
+			asked = append(asked, pid)
 		}
-		syscall.Kill(pid, syscall.SIGTERM)
 	})
-	return waiting, found
+	// Nobody is asked during the walk: the children of a process that ended would be found again as strays, and with
+	// them what they have started to save their state.
+	for _, pid := range asked {
+		syscall.Kill(pid, syscall.SIGTERM)
+	}
+	return waiting, len(asked)+len(waiting) > 0
 }
 
 // handles reports whether a process has a handler for a signal.

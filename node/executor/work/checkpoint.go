@@ -3,6 +3,8 @@ package work
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
@@ -23,6 +25,7 @@ const CheckpointPath = "/starling-checkpoint"
 const (
 	checkpointDir       = "checkpoint"
 	checkpointModesFile = "checkpoint-modes"
+	restoredFile        = "checkpoint-restored.json"
 	preemptionFile      = "preempted.json"
 )
 
@@ -62,7 +65,41 @@ func (a *Attempt) restoreCheckpoint(ctx context.Context) (*despatch.Completion, 
 	}
 	a.State.BytesStaged += got.Bytes
 	a.Report.Log("", fmt.Sprintf("restored the checkpoint (%d bytes)", got.Bytes))
+	if a.Despatch.Checkpoint.AtLimit {
+		return Failure(executor.CodeInternal, true, a.Dir.Write(restoredFile, a.checkpointVersion())), nil
+	}
 	return nil, nil
+}
+
+// checkpointVersion is a digest of the names, sizes and times of the checkpoint's files; "" if it has none.
+func (a *Attempt) checkpointVersion() string {
+	sum, found := sha256.New(), false
+	_ = tree.Walk(a.CheckpointDir(), tree.Visitor{Enter: func(n *tree.Node) error { // sending it reports an error
+		e, err := n.Entry()
+		if err == nil && e.Kind == tree.File && !below(e.Path, despatch.CheckpointLogs) {
+			found = true
+			fmt.Fprintf(sum, "%q %d %d\n", e.Path, e.Size, e.Modified.UnixNano())
+		}
+		return err
+	}})
+	if !found {
+		return ""
+	}
+	return hex.EncodeToString(sum.Sum(nil))
+}
+
+// checkpointChanged reports whether the program has saved any state.
+func (a *Attempt) checkpointChanged() bool {
+	var restored string
+	_ = a.Dir.Read(restoredFile, &restored) // absent if the directory started empty
+	now := a.checkpointVersion()
+	return now != "" && now != restored
+}
+
+// atLimit reports whether a failed program is one that the node may let go on.
+func (a *Attempt) atLimit() bool {
+	f := a.failure.Failure
+	return a.Despatch.Checkpoint.AtLimit && f != nil && (f.Code == executor.CodeWalltime || f.Code == despatch.ExitRequeue)
 }
 
 // grantCheckpointAccess opens the checkpoint directory to a program that may run as another user.
@@ -91,8 +128,9 @@ func (a *Attempt) grantCheckpointAccess() error {
 
 // preemption is on disk from the order to stop on, so that a restarted executor saves the checkpoint exactly once.
 type preemption struct {
-	Done  bool   `json:"done,omitzero"`
-	Error string `json:"error,omitzero"` // why the checkpoint was not saved
+	Done    bool   `json:"done,omitzero"`
+	Error   string `json:"error,omitzero"` // why the checkpoint was not saved
+	Changed bool   `json:"changed,omitzero"`
 }
 
 // watchPreemption records an order to stop as soon as it comes. The returned function ends the watch.
@@ -126,7 +164,7 @@ func (a *Attempt) recordPreemption(p preemption) {
 	}
 }
 
-// checkpoint saves the checkpoint of a preempted program that has ended. The error is executor.ErrDetached or nil.
+// checkpoint saves the checkpoint of a program that was preempted or has reached its limit. The error is executor.ErrDetached or nil.
 func (a *Attempt) checkpoint(ctx context.Context) error {
 	switch {
 	case a.CheckpointDir() == "" || !a.State.Run:
@@ -135,7 +173,7 @@ func (a *Attempt) checkpoint(ctx context.Context) error {
 		// The stop was ordered before the executor restarted, so the backend takes exit status 0 for success.
 		stopped := executor.Stopped(&executor.StopError{Stop: despatch.Stop{Reason: despatch.StopPreempted}})
 		a.failure = &stopped
-	case a.preemption == nil && (a.failure == nil || !executor.Preempted(ctx)):
+	case a.preemption == nil && (a.failure == nil || !executor.Preempted(ctx) && !a.atLimit()):
 		return nil
 	}
 	if a.preemption != nil && a.preemption.Done {
@@ -145,7 +183,7 @@ func (a *Attempt) checkpoint(ctx context.Context) error {
 	if errors.Is(err, executor.ErrDetached) {
 		return executor.ErrDetached
 	}
-	a.preemption = &preemption{Done: true}
+	a.preemption = &preemption{Done: true, Changed: err == nil && a.atLimit() && a.checkpointChanged()}
 	if err != nil {
 		a.preemption.Error = despatch.Clip(err.Error(), despatch.MaxText)
 	}

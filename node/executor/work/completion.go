@@ -62,7 +62,7 @@ func (a *Attempt) completion(ctx context.Context) (despatch.Completion, error) {
 	}
 	done.Steps, done.Usage = a.told(), a.Steps.usage()
 	if a.preemption != nil {
-		done.CheckpointError = a.preemption.Error
+		done.CheckpointError, done.CheckpointChanged = a.preemption.Error, a.preemption.Changed
 	}
 	usage.Total = max(usage.Run, done.Time.Sub(a.State.Began)-a.Steps.queued()-a.Queued)
 	done.Resources, done.Quality = usage.Resources(), usage.Quality()

@@ -32,6 +32,9 @@ func (a *Attempt) Environment(volumes string, defaults map[string]string, own ma
 		"STARLING_STORAGE_GIB": strconv.FormatInt(d.Resources.Storage, 10),
 		"STARLING_GPUS":        strconv.FormatInt(d.Resources.GPUs, 10),
 	})
+	if d.WalltimeSeconds > 0 {
+		all["STARLING_WALLTIME_SECONDS"] = strconv.FormatInt(int64(d.WalltimeSeconds), 10)
+	}
 	for name, dir := range map[string]string{"STARLING_INPUT": "input", "STARLING_OUTPUT": "output"} {
 		delete(all, name)
 		if slices.ContainsFunc(a.Mounts, func(m Mount) bool { return below(m.Path, dir) }) {

@@ -74,6 +74,7 @@ func (q *Request) Flags(cmd *cobra.Command) {
 	f.StringVar(&q.options.Placement, "placement", "", "how offers are ranked: "+strings.Join(placement.Names(), ", ")+" (default: the node's choice)")
 	f.StringVar((*string)(&q.options.Priority), "priority", "", "low (may be preempted), normal or urgent (if the site allows it)")
 	f.BoolVar(&q.options.NoRestart, "no-restart", false, "never start the program a second time, whatever is lost")
+	f.BoolVar(&q.options.Requeue, "requeue", false, "at the time limit, queue it again if it has saved a new checkpoint")
 	f.BoolVar(&q.options.Shared, "share", false, "let the members of the paying proposal read the job, its logs and its files")
 	f.StringSliceVar(&q.sites, "site", nil, "run it only at these sites: NAME[,NAME]")
 	f.StringVar(&q.Wish.Name, "name", "", "name of the job")
@@ -131,6 +132,9 @@ func (q *Request) Build(a *cli.App, cmd *cobra.Command, command []string) (clien
 func (q *Request) checkOptions(cmd *cobra.Command) (err error) {
 	if err := cli.CheckSites(cmd, q.sites); err != nil {
 		return err
+	}
+	if q.options.Requeue && q.options.NoRestart {
+		return cli.Usage("--requeue starts the program again, and --no-restart forbids that; choose one")
 	}
 	header := submit.Header(q.options)
 	header[submit.SiteHeader] = q.sites

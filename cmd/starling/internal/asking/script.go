@@ -131,6 +131,9 @@ func (q *Request) slurmJob(a *cli.App, cmd *cobra.Command, path, text string) er
 			return cli.Usage("%s: `starling %s` can't honour this; use `starling run`", q.lines[flag], cmd.Name())
 		}
 	}
+	if !cmd.Flags().Changed("requeue") && !cmd.Flags().Changed("no-restart") {
+		q.options.Requeue, q.options.NoRestart = job.Requeue, job.NoRestart
+	}
 	var ignored []string
 	for _, d := range job.Ignored {
 		ignored = append(ignored, d.String())

@@ -54,7 +54,8 @@ func namedDirectory(w Wish) (dir, where string) {
 	top, _ := fs.Glob(os.DirFS(w.Workdir), "*")
 	below, _ := fs.Glob(os.DirFS(w.Workdir), "[^.]*/*")
 	for _, name := range append(top, below...)[:min(len(top)+len(below), maxSearchedFiles)] {
-		if find(smallText(filepath.Join(w.Workdir, name))) {
+		isLog := slices.Contains([]string{".out", ".err", ".log"}, path.Ext(name))
+		if !isLog && find(smallText(filepath.Join(w.Workdir, name))) {
 			return dir, name
 		}
 	}

@@ -5,38 +5,56 @@ import (
 	"strings"
 
 	"starling/federation/text"
+	"starling/node/executor/srun"
 )
 
 // The body of a script can't be understood without running it. These checks find the common
 // cases in which it needs more of Slurm than its directives say.
 
 var (
-	slurmCommand = text.Pattern("(?:^|[\\s;|&(`])(srun|sbatch|salloc|scontrol|squeue|sacct|scancel)\\s")
-	// srunLine is srun in the place of a command, and not a word in a message.
-	srunLine = text.Pattern(`^\s*(?:time\s+)?srun\s`)
-	srunSize = text.Pattern(`\s(?:-n|--ntasks[=\s])`)
+	slurmCommand = text.Pattern("(?:^|[\\s;|&(`'\"])(sbatch|salloc|scontrol|squeue|sacct|scancel)\\s+(requeue\\s|show\\s+hostname)?")
+	// srunCall is srun in the place of a command, and not a word in a message.
+	srunCall = text.Pattern(`^(?:(?:[^"'#]|"[^"]*"|'[^']*')*?[;|&({])??\s*(?:(?:time|exec|if|then|else|do|!|\w+=[^\s"']*)\s+)*srun\s`)
 )
 
-// commands looks for calls of Slurm's programs. The launcher has a stand-in for srun.
+// commands looks for calls of Slurm's programs. The launcher has stand-ins for some.
 func (j *job) commands() {
 	var missing []string
+	continued, here := "", !j.wish.Steps // several machines have their own srun, and settings for MPI
+	j.launcher.mpi = here && j.tasks > 1
 	for n, line := range numbered(j.script) {
 		if strings.HasPrefix(strings.TrimSpace(line), "#") {
 			continue
 		}
-		j.launcher.srun = j.launcher.srun || strings.Contains(line, "srun") && !j.wish.Steps // where the session has its own
+		if start, goesOn := strings.CutSuffix(line, `\`); goesOn {
+			continued += start
+			continue
+		}
+		line, continued = continued+line, ""
+		j.launcher.srun = j.launcher.srun || here && strings.Contains(line, "srun")
+		j.launcher.mpi = j.launcher.mpi || j.launcher.srun || here && (strings.Contains(line, "mpirun") || strings.Contains(line, "mpiexec"))
+		j.checkSteps(n, line)
 		for _, found := range slurmCommand().FindAllStringSubmatch(line, -1) {
-			if found[1] != "srun" && !slices.Contains(missing, found[1]) {
+			if found[1] == "scontrol" && found[2] != "" {
+				j.launcher.scontrol, j.Requeue = true, j.Requeue || strings.HasPrefix(found[2], "requeue")
+			} else if !slices.Contains(missing, found[1]) {
 				missing = append(missing, found[1])
 			}
-		}
-		continued := strings.HasSuffix(line, `\`) // the stand-in will see all options
-		if j.tasks > 1 && !j.wish.Steps && srunLine().MatchString(line) && !srunSize().MatchString(line) && !continued {
-			j.refuse(Directive{Written: "srun", Line: n}, "it would start %d tasks, and here it can start only one; add --machines 1, use mpirun for an MPI program, or srun -n1 for each task", j.tasks)
 		}
 	}
 	if len(missing) > 0 {
 		j.warn("calls %s, which a job doesn't have", strings.Join(missing, ", "))
+	}
+}
+
+// checkSteps refuses the calls of srun in a line that would fail the job.
+func (j *job) checkSteps(n int, line string) {
+	for call := srunCall().FindString(line); call != ""; call = srunCall().FindString(line) {
+		line = line[len(call):]
+		args, _ := split(line) // a quotation may go on in the next line
+		if err := srun.Check(args, int(j.nodes)); err != nil {
+			j.refuse(Directive{Written: "srun", Line: n}, "%v", err)
+		}
 	}
 }
 

@@ -119,7 +119,7 @@ func split(line string) (words []string, err error) {
 			}
 		}
 		if quote != 0 {
-			return nil, errors.New("a quotation mark is missing")
+			return words, errors.New("a quotation mark is missing")
 		}
 		if len(text) == 0 {
 			return words, nil

@@ -25,6 +25,8 @@ type Result struct {
 	Ignored []Directive
 	// Warnings name what the script may miss here.
 	Warnings []string
+	// Requeue and NoRestart are the options of submit.Options that it asks for.
+	Requeue, NoRestart bool
 }
 
 // job is a script while it is applied to a request.
@@ -81,6 +83,8 @@ func Apply(script string, w *request.Wish, environ []string, commandLine ...Dire
 	j.directory()
 	j.streams()
 	j.commands()
+	j.signal()
+	j.requeue(directives)
 	j.inherited()
 	var env []string
 	for _, name := range slices.Sorted(maps.Keys(j.variables)) {
@@ -281,6 +285,7 @@ func (j *job) getenv(name string) (string, bool) {
 }
 
 func (j *job) container() {
+	j.launcher.contained = j.wish.Image != ""
 	if d, has := j.directives["container"]; has && j.wish.Image == "" {
 		j.refuse(d, "a bundle on your cluster can't be used; name a container image with --image")
 	}

@@ -5,13 +5,15 @@ import (
 	"fmt"
 	"strings"
 
+	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/federation/text"
+	"starling/node/executor/srun"
 )
 
 var (
-	//go:embed srun.sh
-	srunScript string
+	//go:embed scontrol.sh
+	scontrolScript string
 	//go:embed supervise.sh
 	superviseScript string
 )
@@ -32,7 +34,10 @@ type launcher struct {
 	directory                string // to change to
 	input, output, errors    string // file name patterns
 	append                   bool
-	srun                     bool
+	srun, scontrol           bool // it needs stand-ins for these
+	mpi                      bool // it may call mpirun, on one machine
+	contained                bool // it runs in a container
+	signal                   signal
 }
 
 // command goes before the script's own command.
@@ -70,17 +75,65 @@ func (l launcher) command() []string {
 	if l.directory != "" {
 		line(`cd %s || exit`, quote("./"+l.directory))
 	}
+	if l.mpi {
+		line("%s", mpiDefaults)
+	}
+	b.WriteString(endOfSetting)
 	if l.input != "" {
 		line(`exec <%s`, l.fileName(l.input))
 	}
-	if l.output == "" && l.errors == "" && !l.srun {
-		return []string{"sh", "-c", b.String() + `exec "$@"`, "sbatch"}
+	if l.output == "" && l.errors == "" && !l.srun && !l.scontrol && l.signal.name == "" {
+		return []string{"sh", "-c", b.String() + `exec "$@"`, ivoa.ScriptLauncher}
 	}
-	line(`_out=%s _err=%s _append=%t _srun=`, l.fileName(l.output), l.fileName(l.errors), l.append)
+	return []string{"sh", "-c", b.String() + l.supervisor(), ivoa.ScriptLauncher}
+}
+
+// mpiDefaults let mpirun start a rank for each task, without Slurm, on some of a machine's cores, and in a sandbox.
+const mpiDefaults = `_hosts=$(mktemp) && echo "localhost slots=$SLURM_TASKS_PER_NODE" >"$_hosts"
+export OMPI_MCA_orte_default_hostfile="$_hosts" PRTE_MCA_prte_default_hostfile="$_hosts" OMPI_MCA_ras=^slurm PRTE_MCA_ras=^slurm
+export OMPI_MCA_plm=^slurm PRTE_MCA_plm=^slurm OMPI_MCA_plm_rsh_agent=false
+export HYDRA_LAUNCHER=fork I_MPI_HYDRA_BOOTSTRAP=fork OMPI_ALLOW_RUN_AS_ROOT=1 OMPI_ALLOW_RUN_AS_ROOT_CONFIRM=1
+export OMPI_MCA_hwloc_base_binding_policy="${OMPI_MCA_hwloc_base_binding_policy:-none}" OMPI_MCA_btl_vader_single_copy_mechanism=none`
+
+// supervisor is supervise.sh with its parameters.
+func (l launcher) supervisor() string {
+	var b strings.Builder
+	line := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
+	install := func(name, script string) {
+		line(`printf %%s %s >"$_bin/%s" && chmod +x "$_bin/%[2]s" || exit`, quote("#!/bin/sh\n"+withoutComments(script)), name)
+	}
+	line(`_out=%s _err=%s _append=%t _contained=%t _requeue_status=%d _kept= _bin= _notice=`,
+		l.fileName(l.output), l.fileName(l.errors), l.append, l.contained, despatch.ExitRequeue)
+	if l.append {
+		line(`_kept=${STARLING_CHECKPOINT:+$STARLING_CHECKPOINT/%s}`, despatch.CheckpointLogs)
+	}
+	if l.srun || l.scontrol {
+		line(`_bin=$(mktemp -d) && PATH=$_bin:$PATH || exit`)
+	}
 	if l.srun {
-		line(`_srun=%s`, quote("#!/bin/sh\n"+withoutComments(srunScript)))
+		install("srun", srun.Script())
 	}
-	return []string{"sh", "-c", b.String() + withoutComments(superviseScript), "sbatch"}
+	if l.scontrol {
+		install("scontrol", scontrolScript)
+	}
+	if l.signal.name != "" {
+		line("%s", l.signal.code(l.machines))
+	}
+	return b.String() + withoutComments(superviseScript)
+}
+
+// endOfSetting is a command that does nothing. It ends the part of a launcher that sets variables and the directory.
+const endOfSetting = ": start\n"
+
+// Beside returns a command that runs args with the variables and in the directory of a job's script, given the job's
+// command. No args mean a shell. For other jobs it returns args.
+func Beside(job, args []string) []string {
+	code, _ := ivoa.CutLauncher(job)
+	setting, _, found := strings.Cut(code, "\n"+endOfSetting)
+	if !found {
+		return args
+	}
+	return append([]string{"sh", "-c", setting + "\n" + `[ $# -gt 0 ] || set -- "$(command -v bash || echo sh)"; exec "$@"`, "sh"}, args...)
 }
 
 // withoutComments keeps requests small: each run of an array stores the launcher.

@@ -145,10 +145,17 @@ func (j *job) spread() {
 	}
 	nodes := strconv.FormatInt(j.nodes, 10)
 	j.variables["SLURM_JOB_NUM_NODES"], j.variables["SLURM_NNODES"] = nodes, nodes
-	if j.nodes > 1 {
-		j.variables["SLURM_TASKS_PER_NODE"] += "(x" + nodes + ")"
+	full := cmp.Or(j.count("ntasks")%j.nodes, j.nodes) // the other nodes have one task less
+	j.variables["SLURM_TASKS_PER_NODE"] = repeated(j.tasks, full)
+	if full < j.nodes {
+		j.variables["SLURM_TASKS_PER_NODE"] += "," + repeated(j.tasks-1, j.nodes-full)
 	}
 	j.wish.Ranks = cmp.Or(j.wish.Ranks, strconv.FormatInt(j.tasks, 10))
+}
+
+// repeated writes a number for some nodes as Slurm does: 2(x3).
+func repeated(n, nodes int64) string {
+	return strings.TrimSuffix(fmt.Sprintf("%d(x%d)", n, nodes), "(x1)")
 }
 
 func (j *job) cores(gpus int64) int64 {

@@ -26,17 +26,18 @@ func apply(w request.Wish, directives string) (request.Wish, error) {
 
 func TestDirectivesBecomeFlags(t *testing.T) {
 	for directives, want := range map[string]request.Wish{
-		"-n4 -c2 --mem-per-cpu=1500":                    {Cores: "8", Memory: "12000M"},
-		"-N1-4 --tasks-per-node 3 --mem=30gb":           {Cores: "3", Memory: "30"},
-		"-N2":                                           {Machines: "2", Ranks: "1", Steps: true},
-		"-n8 --ntasks-per-node=4 -c2":                   {Machines: "2", Ranks: "4", Steps: true, Cores: "8"},
-		"-N3-5 -n7 -G3 --mem-per-cpu=1G":                {Machines: "3", Ranks: "3", Steps: true, Cores: "3", GPUs: "1", Memory: "3"},
-		"-N2 -n1":                                       {Cores: "1"},
-		"--gres=gpu --cpus-per-gpu=4":                   {Cores: "4", GPUs: "1"},
-		"--gres=gpu:a100":                               {GPUs: "a100:1"},
-		"-n2 --gpus-per-task=a100:2 --mem-per-gpu=8G":   {Cores: "2", GPUs: "a100:4", Memory: "32"},
-		"-G2 --ntasks-per-gpu=3":                        {Cores: "6", GPUs: "2"},
-		"-t 10\n  # or rather\n\n#SBATCH\t-t 1:01 # ok": {For: "2m"},
+		"-n4 -c2 --mem-per-cpu=1500":                     {Cores: "8", Memory: "12000M"},
+		"-N1-4 --tasks-per-node 3 --mem=30gb":            {Cores: "3", Memory: "30"},
+		"-N2":                                            {Machines: "2", Ranks: "1", Steps: true},
+		"-n8 --ntasks-per-node=4 -c2":                    {Machines: "2", Ranks: "4", Steps: true, Cores: "8"},
+		"-N3-5 -n7 -G3 --mem-per-cpu=1G":                 {Machines: "3", Ranks: "3", Steps: true, Cores: "3", GPUs: "1", Memory: "3"},
+		"-N2 -n1":                                        {Cores: "1"},
+		"--gres=gpu --cpus-per-gpu=4":                    {Cores: "4", GPUs: "1"},
+		"--gres=gpu:a100":                                {GPUs: "a100:1"},
+		"-n2 --gpus-per-task=a100:2 --mem-per-gpu=8G":    {Cores: "2", GPUs: "a100:4", Memory: "32"},
+		"-G2 --ntasks-per-gpu=3":                         {Cores: "6", GPUs: "2"},
+		"-t 10\n  # or rather\n\n#SBATCH\t-t 1:01 # ok":  {For: "2m"},
+		"-Q\necho 'a; srun --x'; srun $o -x; srun a --x": {},
 		"-t 2h":                                 {For: "2h"},
 		"-c2\ntrue\n#SBATCH -c3":                {Cores: "2"},
 		"-d afterany:a:b,afterok:c":             {AfterAny: []string{"a", "b"}, After: []string{"c"}},
@@ -71,8 +72,13 @@ func TestWhatCannotBeHonouredIsRefused(t *testing.T) {
 		"--begin=teatime":             "--start",
 		"--cpus=2":                    "ambiguous",
 		"--container-image=casa.sqsh": "not an option of sbatch",
-		"-c two":                      "whole number",
-		"-t":                          "-t needs a value",
+		"--signal=USR3":               "B:USR1@120",
+		"-n2\nif a; then B=1 srun -lK1 \\\n--multi-prog x; fi": "4: srun: --multi-prog isn't supported",
+		"-n2\nsrun a && srun --export NONE b":                  "must begin with ALL",
+		"-N2\nsrun -m cyclic sh -c 'a":                         "in blocks",
+		"-N2\nsrun -n $n -N3 a":                                "needs 3 nodes",
+		"-c two":                                               "whole number",
+		"-t":                                                   "-t needs a value",
 	} {
 		_, err := apply(request.Wish{}, directives)
 		assert.ErrorContains(t, err, want, directives)
@@ -92,7 +98,7 @@ func TestFlagsOverrideDirectives(t *testing.T) {
 
 // Container engines signal only the first process, which is the launcher.
 func TestTheLauncherPassesSIGTERMOn(t *testing.T) {
-	command := append(launcher{output: "out"}.command(), "sh", "-c", "trap 'echo saved; exit 7' TERM; echo ready; read never")
+	command := append(launcher{output: "out", contained: true}.command(), "sh", "-c", "trap 'echo saved; exit 7' TERM; echo ready; read never")
 	cmd := exec.CommandContext(t.Context(), command[0], command[1:]...)
 	cmd.Dir = t.TempDir()
 	stdin, err := cmd.StdinPipe()
@@ -113,7 +119,7 @@ func TestTheLauncherPassesSIGTERMOn(t *testing.T) {
 
 // Whatever a head says, it is refused with a line number, or its launcher is valid shell code.
 func FuzzApply(f *testing.F) {
-	for _, seed := range []string{"-n2 -c 3 --mem=1.5G", `-o "it's %5j%x%%" -e a\\%j`, "-a 1-9:2%3 -t 1-2:3", "--gres=gpu:a:1 -Qi in\nsrun a", "-b now+9weeks --export=A=b"} {
+	for _, seed := range []string{"-n2 -c 3 --mem=1.5G", `-o "it's %5j%x%%" -e a\\%j`, "-a 1-9:2%3 -t 1-2:3", "--gres=gpu:a:1 -Qi in\nsrun a", "-b now+9weeks --export=A=b", "--signal=B:10@5 --open-mode=a\nsrun -lKn1 -N 1 --export=ALL a; scontrol requeue 1"} {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, directives string) {
@@ -130,4 +136,13 @@ func FuzzApply(f *testing.F) {
 			require.NoError(t, err, w.Launcher[2])
 		}
 	})
+}
+
+func TestTasksNeedNotFillTheLastNodes(t *testing.T) {
+	for directives, want := range map[string]string{"-N2 -n5": "3,2", "-N5 -n7": "2(x2),1(x3)", "-N3": "1(x3)"} {
+		var w request.Wish
+		_, err := Apply("#!/bin/sh\n#SBATCH "+directives, &w, nil)
+		require.NoError(t, err)
+		assert.Contains(t, w.Env, "SLURM_TASKS_PER_NODE="+want)
+	}
 }

@@ -1,62 +1,105 @@
-# Runs the job script "$@" when the launcher has work to do while it runs, or afterwards.
-# $_out and $_err name the files of --output and --error, and $_srun is the text of srun.sh.
-# Each may be empty.
-
-if [ -n "$_srun" ]; then
-	_bin=$(mktemp -d) && printf %s "$_srun" >"$_bin/srun" && chmod +x "$_bin/srun" || exit
-	PATH=$_bin:$PATH
-fi
+# Runs the job script "$@" when the launcher has work to do while it runs, or afterwards. Each of these may be empty:
+#   $_out, $_err   the files of --output and --error
+#   $_kept         the directory that carries their text to the next attempt
+#   $_bin          the directory of srun and scontrol
+#   $_notice       how many seconds before the time limit _warn is called
 
 # The script writes to the files itself, as under Slurm, and they are copied to the session's log
 # as they grow. With a pipe to tee, a process left in the background would keep the job from ending.
 _open() {
-	mkdir -p "${1%/*}" && true >>"$1" || exit
+	mkdir -p "${1%/*}" ${_kept:+"$_kept"} && true >>"$1" || exit
 	$_append || true >"$1"
+	[ -z "$_kept" ] || [ ! -e "$_kept/$2" ] || cat "$_kept/$2" >>"$1" || exit
 }
-exec 3>&1 4>&2 5</dev/null 6</dev/null 7<&0
+_copy() (
+	trap '' TERM
+	[ -z "$_out" ] || tee -a ${_kept:+"$_kept/out"} <&5
+	[ -z "$_err" ] || tee -a ${_kept:+"$_kept/err"} <&6 >&2
+)
+exec 3>&1 4>&2 5</dev/null 6</dev/null 7>/dev/null 8<&0
 if [ -n "$_out" ]; then
-	_open "$_out"
+	_open "$_out" out
 	exec 3>>"$_out" 5<"$_out"
 fi
 if [ -n "$_err" ] && [ "$_err" = "$_out" ]; then
+	_err=
 	exec 4>&3
 elif [ -n "$_err" ]; then
-	_open "$_err"
+	_open "$_err" err
 	exec 4>>"$_err" 6<"$_err"
 fi
-# What the files held before isn't this job's output.
+# What the files held before isn't this attempt's output.
 cat <&5 >/dev/null
 cat <&6 >/dev/null
+
+# The script's programs inherit a pipe, and $_all ends when the last of them has.
+_all=
+if _pipe=$(mktemp -d 2>/dev/null) && mkfifo "$_pipe/pipe" 2>/dev/null; then
+	(trap '' TERM; read -r _ <"$_pipe/pipe") >/dev/null 2>&1 3>&- 4>&- &
+	_all=$!
+	exec 7>"$_pipe/pipe"
+	rm -r "$_pipe"
+fi
+
+# Container engines signal only this process, and other back ends every process. The witness's exit status tells
+# which has happened, so that the script gets SIGTERM once in both cases.
+_witness=
+if $_contained; then
+	sleep 2000000000 >/dev/null 2>&1 3>&- 4>&- 7>&- &
+	_witness=$!
+fi
+_only_we_were_signalled() {
+	$_contained || return
+	sleep 1
+	kill -KILL $_witness
+	wait $_witness
+	[ $? = 137 ]
+}
+_tree() {
+	echo "$1"
+	for _child in $(cat /proc/"$1"/task/*/children); do _tree "$_child"; done
+}
+_wants_requeue() { [ -n "$_bin" ] && [ -e "$_bin/requeue" ]; }
 
 # A shell starts background jobs with these signals ignored.
 if env --default-signal=INT,QUIT true 2>/dev/null; then
 	set -- env --default-signal=INT,QUIT "$@"
 fi
-_stop=
-trap _stop=yes TERM
-"$@" <&7 >&3 2>&4 3>&- 4>&- 5<&- 6<&- 7<&- &
+_signalled=false _stopping=false _timer=
+trap _signalled=true TERM
+"$@" <&8 >&3 2>&4 3>&- 4>&- 5<&- 6<&- 8<&- &
 _job=$!
-while kill -0 $_job 2>/dev/null; do
-	# Some back ends signal every process, which ends the sleep; others signal only this one.
-	# The script must get SIGTERM once in both cases.
-	if { sleep 0.5; } 2>/dev/null && [ -n "$_stop" ]; then
-		kill $_job 2>/dev/null
-	elif [ -z "$_stop" ]; then
-		cat <&5
-		cat <&6 >&2
-		continue
+exec 7>&-
+if [ -n "$_notice" ]; then
+	(sleep $((_limit > _notice ? _limit - _notice : _limit / 2)) && _warn) >/dev/null 2>&1 3>&- 4>&- &
+	_timer=$!
+fi
+
+# A script that is stopped often ends before its programs have saved their state, so then all are waited for. After
+# scontrol requeue nobody else ends them: they have 60 rounds, which is Slurm's 30 seconds.
+_rounds=60
+while kill -0 $_job || { { $_signalled || $_stopping; } && kill -0 "$_all"; }; do
+	if $_stopping; then
+		$_signalled || [ $((_rounds -= 1)) -gt 0 ] || { kill -KILL $_job; break; }
+	elif $_signalled || _wants_requeue; then
+		_stopping=true
+		if ! $_signalled || _only_we_were_signalled; then kill $_timer $(_tree $_job); fi
+		[ -z "$_bin" ] || true >"$_bin/stopping"
 	fi
-	break
-done
+	sleep 0.5
+	_copy 2>&9
+done 9>&2 2>/dev/null
 trap '' TERM
 wait $_job
 _status=$?
-cat <&5
-cat <&6 >&2
+kill $_witness $_timer 2>/dev/null
+_copy
 
-# Few scripts check the status of srun, and a job without one of its steps has not completed.
-if [ -n "$_srun" ] && [ -e "$_bin/srun.refused" ]; then
+if [ -n "$_bin" ] && [ -e "$_bin/srun.refused" ]; then
 	cat "$_bin/srun.refused" >&2
 	exit 1
+fi
+if _wants_requeue; then
+	exit "$_requeue_status"
 fi
 exit $_status
