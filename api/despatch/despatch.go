@@ -196,3 +196,6 @@ const (
 	ReasonVetoed        = "vetoed"
 	ReasonSignedOff     = "signed-off" // it registers before it asks for work again
 )
+
+// KindAlias is what an executor registers among its kinds that honours ivoa.AliasVariable.
+const KindAlias = "urn:starling:data:alias-1.0"

@@ -186,3 +186,13 @@ func TestARerunDoesNotTakeResultsForUploads(t *testing.T) {
 		assert.NotContains(t, o.err, "upload")
 	})
 }
+
+func TestAnAliasThatNoExecutorProvidesIsRefused(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		for alias, why := range map[string]string{"/home/alice/night": "write relative paths", "/usr/lib": "system directories"} {
+			o := f.a.try(alice, "run --env STARLING_WORKDIR_ALIAS=%s -- sim fit 1s", alias)
+			assert.Equal(t, 1, o.status)
+			assert.Contains(t, strings.Join(strings.Fields(o.out+o.err), " "), why)
+		}
+	})
+}

@@ -17,6 +17,9 @@ func registerStaging(r *despatch.Registration, backend string, c config.Config, 
 	if r.Simulated {
 		return
 	}
+	if backend != "skaha" && !r.OtherPaths {
+		r.Kinds = append(r.Kinds, despatch.KindAlias)
+	}
 	r.MaxFileBytes, r.MaxFileSeconds = int64(c.Executor.Staging.MaxBytes), int64(c.Executor.Staging.Timeout.Seconds())
 	for _, dir := range directories(c).All() {
 		if why := whyCopied(dir, backend, *r, c); why != "" {

@@ -431,6 +431,8 @@ func (q *Inquiry) unrunnable(e *booking.Executor, need string) *ivoa.Message {
 		return no("has no executor that runs {program} and forwards ports")
 	case request.IsGangKind(need):
 		return no("can't run a {program} on several machines: {why}", "why", whyNoGang(e.Registration))
+	case need == despatch.KindAlias:
+		return no("can't give a {program} its directory under the absolute path that the script names: write relative paths")
 	case need == despatch.KindTask:
 		return no("has no executor that runs {program} and writes its output to files, or gives data names of their own")
 	}

@@ -18,9 +18,11 @@ func (r *reader) settings() {
 		switch e := p.Executable.(type) {
 		case *ivoa.DockerContainer:
 			r.setting(p.at, e.Setting, volumes, true)
+			r.alias(p.at, e.Environment, volumes, isTask)
 			r.later(p.at, e.Setting, isTask)
 		case *ivoa.Process:
 			r.setting(p.at, e.Setting, volumes, false)
+			r.alias(p.at, e.Environment, volumes, isTask)
 			r.later(p.at, e.Setting, isTask)
 		}
 	}
@@ -53,6 +55,18 @@ func (r *reader) setting(at string, s ivoa.Setting, volumes volumes, contained b
 		object("/workdir", workdir, "name a directory by its absolute path, without .., . or //")
 	case !contained && !volumes.hold(strings.TrimSuffix(workdir, "/")+"/"):
 		object("/workdir", workdir, "a process starts in one of its volumes; {volumes}")
+	}
+}
+
+// alias judges the second path that a program wants for its working directory.
+func (r *reader) alias(at string, environment map[string]string, volumes volumes, isTask bool) {
+	switch alias := environment[ivoa.AliasVariable]; {
+	case alias == "":
+	case isTask || !ivoa.ValidAlias(alias, slices.Collect(maps.Keys(volumes))):
+		r.object(ivoa.MessageInvalidValue, "{path} is {value}: it must be an absolute path apart from volumes and system directories, and a task can't have one",
+			"path", at+"/environment/"+ivoa.AliasVariable, "value", strconv.Quote(ivoa.Clip(alias)))
+	default:
+		r.DataKinds = AddOnce(r.DataKinds, despatch.KindAlias)
 	}
 }
 

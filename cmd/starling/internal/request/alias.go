@@ -75,7 +75,7 @@ func smallText(file string) string {
 }
 
 // alias lets a Slurm script find the directory that is sent under the path that it has here, and warns other scripts
-// that they won't. Only the former have a launcher, which notices an executor that ignores the alias.
+// that they won't. Only the former have a launcher, which notices an older node that ignores the alias.
 func (b *builder) alias(w *Wish) {
 	dir, where := namedDirectory(*w)
 	if dir == "" {
