@@ -162,6 +162,10 @@ func (sc *scenario) mayFail(j *job) bool {
 	end := j.final.end()
 	for _, index := range j.indices {
 		const maxAttempts = 3
+		if starts := sc.startsOf(j, index); slices.ContainsFunc(starts, func(s start) bool { return s.end == yielded }) &&
+			len(starts) >= maxAttempts && sc.during(noSpace, starts[0].began, end) { // for its checkpoints
+			return true
+		}
 		if starts := sc.startsOf(j, index); len(starts) > 0 && len(sc.find(outage, starts[0].began, end)) >= maxAttempts {
 			return true
 		}

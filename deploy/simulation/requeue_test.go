@@ -15,7 +15,7 @@ func TestAJobGoesOnOverItsTimeLimit(t *testing.T) {
 			f.a.await(alice, id, "COMPLETED")
 			f.settle()
 			if runs == 1 {
-				assert.Contains(t, f.c.try(alice, "sessions %s", id).err, "for 2 attempts")
+				assert.Contains(t, f.c.do(alice, "sessions %s", id), "for 2 attempts")
 			}
 			last := f.c.try(alice, "logs %s", id)
 			assert.Equal(t, runs, countLines(last.out))

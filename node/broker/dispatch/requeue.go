@@ -91,10 +91,10 @@ func (a *Attempt) requeue(tx *engine.Tx, s *store.Session, c despatch.Completion
 }
 
 // obstacle says why a session can't have another attempt after those so far; "" if it can. One that asks for it
-// without a new checkpoint has as many attempts as after a failure.
+// without a new checkpoint, or whose checkpoint the site couldn't save, has as many attempts as after a failure.
 func (a *Attempt) obstacle(tx *engine.Tx, s *store.Session, c despatch.Completion, soFar store.Requeued) string {
-	switch stuck := !c.CheckpointChanged && (a.timedOut(c) || !a.svc.triesLeft(s)); {
-	case c.CheckpointError != "":
+	switch stuck := !c.CheckpointChanged && (a.timedOut(c) && c.CheckpointError == "" || !a.svc.triesLeft(s)); {
+	case stuck && c.CheckpointError != "":
 		return "the checkpoint was not saved: " + text.Line(c.CheckpointError, 1000)
 	case stuck && !s.Attempt.Checkpoints:
 		return "its executor keeps no checkpoint for it"
