@@ -2483,8 +2483,8 @@ components:
       required: [kind]
       properties:
         kind:
-          enum: ["urn:starling:timing:array-1.0", "urn:starling:timing:runs-1.0"]
-          description: Use runs with afterAny, each, inputs, retries or placeholders, which nodes that know only array would ignore.
+          enum: ["urn:starling:timing:array-1.0", "urn:starling:timing:runs-1.0", "urn:starling:timing:pipeline-1.0"]
+          description: Use runs with afterAny, each, inputs, retries or placeholders, which nodes that know only array would ignore, and pipeline with afterEach, sources or ** in a pattern.
         indices:
           type: string
           description: >-
@@ -2498,7 +2498,21 @@ components:
           type: array
           description: Begin when these sessions have ended, in whatever phase.
           items: {$ref: "#/components/schemas/JobID"}
+        afterEach:
+          type: array
+          description: >-
+            Each run begins when the runs with its index in these arrays are COMPLETED, and fails if one ends otherwise.
+            `indices` default to those of the first. Without `each`, {name} and {stem} are those of its runs.
+          items: {type: string, format: uuid}
         each: {$ref: "#/components/schemas/ArrayInput"}
+        sources:
+          type: array
+          description: >-
+            Instead of `each`, for files from up to 100 data resources. The node joins their items or matches into `each`.
+            Only the first needs a volume.
+          items: {$ref: "#/components/schemas/ArrayInput"}
+        itemSources: {type: array, items: {type: string}, description: "Set by the node: the data resource of each item of `each`."}
+        inherited: {type: boolean, description: "Set by the node: the items of `each` are only names, taken from the first of `afterEach`."}
         inputs: {type: array, items: {$ref: "#/components/schemas/ArrayInput"}}
         retries: {type: string, format: uuid, description: "An array with the same indices that has ended. Its completed runs count as this one's."}
     ArrayInput:
@@ -2508,9 +2522,8 @@ components:
         and then also in the command and the environment, {index} and {index:03} are replaced, and with `each` {file}, {name}
         and {stem}. A session's document leaves the items out.
       type: object
-      required: [data]
       properties:
-        data: {type: string, description: "The name of the data resource."}
+        data: {type: string, description: "The name of the data resource. Absent only if the items are inherited."}
         match: {type: string, description: "For each without items: a shell pattern for paths within a directory of a store, or a dataset. Absent: all."}
         items:
           type: array
@@ -2557,6 +2570,7 @@ components:
         earlier: {type: array, items: {$ref: "#/components/schemas/UUID"}, description: "The arrays whose completed runs count as this one's, after a rerun of the failed ones."}
         pending: {type: string, description: "The indices of the runs that haven't been submitted, as 3,7-50."}
         held: {type: string, description: "Those of them that were held one by one."}
+        active: {type: string, description: "The indices of the runs that `running` counts."}
         givenUp: {type: string, description: "The indices of the runs that failed without being submitted; at most 500 ranges."}
         replaced: {type: array, items: {type: string}, description: "ARRAY@SITE: the runs of an earlier array that don't count, since their site was lost and they were run again."}
     QueueList:

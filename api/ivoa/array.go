@@ -29,6 +29,18 @@ type ArrayTiming struct {
 	Inputs []ArrayInput `json:"inputs,omitempty"`
 	// Retries is the UUID of an array with the same indices, whose completed runs count as this one's.
 	Retries string `json:"retries,omitempty"`
+
+	// What follows came with KindPipelineTiming.
+
+	// AfterEach are the UUIDs of arrays. Each run begins when their runs with its index have completed. Indices default to
+	// those of the first.
+	AfterEach []string `json:"afterEach,omitempty"`
+	// Inherited is set by the node. It says that the items of Each are only names, taken from the first of AfterEach.
+	Inherited bool `json:"inherited,omitzero"`
+	// Sources are given instead of Each. The node joins their files into the items of Each, and if there are several
+	// sources, it names the data resource of each item in ItemSources.
+	Sources     []ArrayInput `json:"sources,omitempty"`
+	ItemSources []string     `json:"itemSources,omitempty"`
 }
 
 // Membership says that a session is part of another one. It is ours.
@@ -55,6 +67,8 @@ type Array struct {
 	Pending string `json:"pending,omitempty"`
 	Held    string `json:"held,omitempty"`
 	GivenUp string `json:"givenUp,omitempty"`
+	// Active are the indices of the runs that Running counts.
+	Active string `json:"active,omitempty"`
 	// Sites are those that may run them; none: all.
 	Sites []string `json:"sites,omitempty"`
 	// Single says that this is one job which waits for others. Its run has no index.

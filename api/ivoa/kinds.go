@@ -46,6 +46,8 @@ const (
 	KindArrayTiming           = "urn:starling:timing:array-1.0"
 	// KindRunsTiming is an ArrayTiming with members or placeholders that a node which knows only KindArrayTiming would ignore.
 	KindRunsTiming = "urn:starling:timing:runs-1.0"
+	// KindPipelineTiming is the same for a node which knows only those two.
+	KindPipelineTiming = "urn:starling:timing:pipeline-1.0"
 )
 
 // Compute, storage and volumes.

@@ -52,6 +52,7 @@ func families() []Family {
 			KindMinimumIntervalTiming: typeOf[MinimumIntervalTiming](),
 			KindEphemerisTiming:       typeOf[EphemerisTiming](),
 			KindArrayTiming:           typeOf[ArrayTiming](),
+			KindPipelineTiming:        typeOf[ArrayTiming](),
 			KindRunsTiming:            typeOf[ArrayTiming](),
 		}, Unknown: typeOf[UnknownTiming]()},
 		{Iface: typeOf[Option](), Kinds: map[string]reflect.Type{

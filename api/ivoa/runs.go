@@ -28,6 +28,12 @@ type ArrayInput struct {
 // MaxItems is how many runs an array can have whose inputs are listed.
 const MaxItems = 10_000
 
+// MaxSources is how many sources the files of an array can have.
+const MaxSources = 100
+
+// AllSitesPrefix begins the location of a source that is the same directory at every site.
+const AllSitesPrefix = SchemeSent + "://*/"
+
 // AllInputs returns Each, if it is set, and Inputs.
 func (t *ArrayTiming) AllInputs() (all []*ArrayInput) {
 	if t.Each != nil {
@@ -37,6 +43,11 @@ func (t *ArrayTiming) AllInputs() (all []*ArrayInput) {
 		all = append(all, &t.Inputs[i])
 	}
 	return all
+}
+
+// NeedsPipelineKind reports whether a node that doesn't know KindPipelineTiming would misread the timing.
+func (t *ArrayTiming) NeedsPipelineKind() bool {
+	return len(t.AfterEach)+len(t.Sources) > 0 || t.Each != nil && strings.Contains(t.Each.Match, AnyDepth)
 }
 
 // WithoutItems returns a copy for documents, which would otherwise grow with the array.
@@ -49,12 +60,16 @@ func (t *ArrayTiming) WithoutItems() *ArrayTiming {
 	for _, in := range short.AllInputs() {
 		in.Items = nil
 	}
+	short.Sources, short.ItemSources = slices.Clone(t.Sources), nil
+	for i := range short.Sources {
+		short.Sources[i].Items = nil
+	}
 	return &short
 }
 
 // ChooseItems numbers files from 1, and picks those that indices name. Indices that are empty, or
 // only a limit such as %4, pick all; they are returned in full.
-func ChooseItems(items []string, indices string) (chosen []string, full string, err error) {
+func ChooseItems[T any](items []T, indices string) (chosen []T, full string, err error) {
 	full = strings.TrimSpace(indices)
 	if full == "" || full[0] == '%' {
 		chosen, full = items, "1-"+strconv.Itoa(len(items))+full
@@ -79,21 +94,13 @@ func ChooseItems(items []string, indices string) (chosen []string, full string, 
 	return chosen, full, nil
 }
 
-// MatchName reports whether one name matches one part of a pattern, as in a shell: wildcards don't
-// match a leading dot. The error is that of a malformed pattern.
-func MatchName(pattern, name string) (bool, error) {
-	matches, err := path.Match(strings.ReplaceAll(pattern, "[!", "[^"), name)
-	if err != nil {
-		return false, fmt.Errorf("%q is not a valid pattern", Clip(pattern))
-	}
-	return matches && (!strings.HasPrefix(name, ".") || strings.HasPrefix(pattern, ".")), nil
-}
-
 // RunValues are what the placeholders of one run stand for.
 type RunValues struct {
 	Index int
 	// File is the path of the run's file in the session; "" if the array isn't over files.
 	File string
+	// Name replaces the name of File in {name} and {stem}, if the run has inherited one.
+	Name string
 }
 
 // placeholder also matches ${name} and {{name}}, so that Fill can tell them from {name}.
@@ -105,11 +112,12 @@ var placeholder = sync.OnceValue(func() *regexp.Regexp {
 // Fill replaces {index}, {index:03}, {file}, {name} and {stem} in a text. A shell's ${name} stays as it
 // is, and {{name}} becomes {name}. Escape, unless it is nil, is applied to each value.
 func (v RunValues) Fill(text string, escape func(string) string) string {
+	name := cmp.Or(v.Name, v.File)
 	return placeholder().ReplaceAllStringFunc(text, func(found string) string {
 		word := strings.Trim(found, "{}")
 		isIndex := strings.HasPrefix(word, "index")
 		switch {
-		case found[0] == '$', !isIndex && v.File == "":
+		case found[0] == '$', !isIndex && name == "", word == "file" && v.File == "":
 			return found
 		case found[1] == '{':
 			return "{" + word + "}"
@@ -117,7 +125,7 @@ func (v RunValues) Fill(text string, escape func(string) string) string {
 			width, _ := strconv.Atoi(strings.Trim(word, "index:"))
 			return fmt.Sprintf("%0*d", width, v.Index)
 		}
-		value := map[string]string{"file": v.File, "name": path.Base(v.File), "stem": stem(path.Base(v.File))}[word]
+		value := map[string]string{"file": v.File, "name": path.Base(name), "stem": stem(path.Base(name))}[word]
 		if escape != nil {
 			return escape(value)
 		}

@@ -21,14 +21,25 @@ type spec struct {
 	uploads         map[string]string // for all runs
 	each            bool              // each run gets a file that contains its tag and index
 	workdir         bool              // it has its owner's directory, and writes a file there that is named by its tag and index
+	stored          bool              // those files lie in homes
+	named           bool              // $NAME is the name of such a file, its own or inherited
 	after           []dependency
 }
 
 type dependency struct {
 	*job
-	anyEnd bool   // --after-any
-	reads  bool   // session:
-	index  string // of the one run that it waits for; "": the whole job
+	anyEnd   bool   // --after-any
+	reads    bool   // session:
+	runByRun bool   // each run waits for the one with its index
+	index    string // of the one run that it waits for; "": the whole job
+}
+
+// of returns what the dependency means for one start.
+func (d dependency) of(s start) dependency {
+	if d.runByRun {
+		d.index = s.index
+	}
+	return d
 }
 
 // suffix turns the predecessor's id or name into what the user types.
@@ -90,6 +101,14 @@ func (j *job) yields(s start) bool {
 	return j.owns(s) && s.end == succeeded || j.failedOnly && j.original.yields(s)
 }
 
+// first returns the job that a rerun goes back to.
+func (j *job) first() *job {
+	for j.original != nil {
+		j = j.original
+	}
+	return j
+}
+
 // withReruns returns the job and its reruns.
 func (j *job) withReruns() (all []*job) {
 	for ; j != nil; j = j.rerun {
@@ -131,6 +150,9 @@ func (sc *scenario) hopeless(j *job) bool {
 	if len(j.sites) > 0 && !slices.ContainsFunc(j.sites, func(site string) bool { return !sc.hit(removed, site, time.Time{}) }) {
 		return true
 	}
+	if j.stored && sc.since(dataLoss, j.first().asked) {
+		return true
+	}
 	return (j.uploads != nil || j.each || j.workdir) && sc.uploadsLost(j) || j.workdir && sc.directoryLost(j)
 }
 
@@ -153,9 +175,6 @@ func (sc *scenario) uploadsLost(j *job) bool {
 func (sc *scenario) mayFail(j *job) bool {
 	for _, d := range j.after {
 		if !d.anyEnd && slices.ContainsFunc(j.meant(d), func(p *job) bool { return p.final.Phase != "COMPLETED" }) {
-			return true
-		}
-		if d.index != "" && sc.during(outage, d.asked, j.answered.Add(recordTime)) { // it may follow a session that was replaced
 			return true
 		}
 	}

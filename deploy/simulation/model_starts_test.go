@@ -24,6 +24,7 @@ func (sc *scenario) checkStarts(j *job) {
 		sc.checkOrders(j, s)
 		sc.checkSteps(j, s)
 		for _, d := range j.after {
+			d = d.of(s)
 			if j.workdir && d.workdir && !d.reads && !d.anyEnd && !d.leftIn(s) {
 				sc.blame(j, "directory not inherited", "%s has %v after %s", s, s.workdir, d.job)
 			}
@@ -63,6 +64,9 @@ func (sc *scenario) checkInputs(j *job, s start) {
 	if j.each {
 		want["part"+s.index] = j.tag + "." + s.index
 	}
+	if j.named && s.env["NAME"] != "part"+s.index {
+		sc.blame(j, "wrong name", "%s got %q", s, s.env["NAME"])
+	}
 	got := maps.Clone(s.inputs)
 	maps.DeleteFunc(got, func(path, _ string) bool { return strings.Contains(path, "/") }) // other jobs' results
 	if !j.workflow && !maps.Equal(got, want) {
@@ -80,7 +84,9 @@ func (d dependency) leftIn(s start) bool {
 // precedes reports whether a predecessor had ended as it must before a start, and gave it its results.
 func (sc *scenario) precedes(p *job, s start, d dependency) bool {
 	if d.index != "" {
-		return len(sc.startsWhere(func(o start) bool { return p.yields(o) && o.index == d.index && !o.ended.After(s.began) })) > 0
+		return len(sc.startsWhere(func(o start) bool {
+			return p.yields(o) && o.index == d.index && !o.ended.After(s.began) && (!d.reads || slices.Equal(resultsIn(s.inputs, p.tag+"/"), []string{o.result()}))
+		})) > 0
 	}
 	if d.anyEnd {
 		later := sc.startsWhere(func(o start) bool { return p.owns(o) && o.ended.After(s.began) })
@@ -149,7 +155,10 @@ func (sc *scenario) checkWait(j *job, s start) {
 		return
 	}
 	for _, d := range j.after {
-		if slices.ContainsFunc(j.meant(d), func(p *job) bool { return p.final.end().After(from) }) {
+		if slices.ContainsFunc(j.meant(d), func(p *job) bool {
+			doneEarlier := d.runByRun && !sc.since(outage, p.asked) && sc.precedes(p, start{index: s.index, inputs: s.inputs, began: from.Add(-lingerTime)}, d.of(s))
+			return p.final.end().After(from) && !doneEarlier
+		}) {
 			return
 		}
 	}

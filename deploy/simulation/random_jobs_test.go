@@ -13,6 +13,8 @@ import (
 type submission struct {
 	*job
 	flags, arguments []string
+	// listsFiles says that the node lists its files. After another job, it would have no runs to hold or cancel yet.
+	listsFiles bool
 }
 
 func (s *submission) flag(format string, args ...any) {
@@ -30,6 +32,7 @@ func jobOptions() []jobOption {
 	return []jobOption{
 		{0.08, true, func(_ *astronomer, s *submission) { s.workflow = true }},
 		{0.35, false, (*astronomer).asArray},
+		{0.3, false, (*astronomer).followingAnArray},
 		{0.3, false, (*astronomer).withUpload},
 		{0.6, false, (*astronomer).inWorkdir},
 		{0.45, false, (*astronomer).afterAnother},
@@ -74,7 +77,13 @@ func (u *astronomer) asArray(s *submission) {
 		for _, index := range s.indices {
 			u.sc.file(s.tag+"/part"+index, s.tag+"."+index)
 		}
-		s.flag("--each %s", u.sc.path(s.tag+"/part*"))
+		if s.named = true; u.chance(0.4) && u.storeParts(s) {
+			s.flag("--env NAME={name} --each %s", pick(u.dice, "home@*:"+s.tag+"-*/part*", "home@*:"+s.tag+"-1 --each home@*:"+s.tag+"-*/**"))
+			return
+		}
+		dir := u.sc.path(s.tag)
+		list := u.sc.file(s.tag+"/list", dir+"/part"+strings.Join(s.indices, "\n"+dir+"/part"))
+		s.flag("--env NAME={name} --each %s", pick(u.dice, dir+"/part*", dir+"/**/part*", dir+"/*1 --each "+dir+"/part*", "@"+list))
 		return
 	}
 	if s.atOnce = u.IntN(3); s.atOnce > 0 {
@@ -82,6 +91,43 @@ func (u *astronomer) asArray(s *submission) {
 		return
 	}
 	s.flag("--array 1-%d", len(s.indices))
+}
+
+// storeParts copies the files of an array to any sites, and reports whether that has worked.
+func (u *astronomer) storeParts(s *submission) bool {
+	began := time.Now()
+	for _, index := range s.indices {
+		if u.anySite().try(u.user, "cp %s home:%s-%s/", u.sc.path(s.tag+"/part"+index), s.tag, index).status != 0 {
+			return false
+		}
+	}
+	s.stored = !u.sc.since(outage|dataLoss, began)
+	s.listsFiles = s.stored
+	return s.stored
+}
+
+// followingAnArray makes an array with a run for each run of another.
+func (u *astronomer) followingAnArray(s *submission) {
+	d := dependency{job: u.preferring((*job).isArray), runByRun: true, reads: true}
+	if d.job == nil || !d.isArray() || s.isArray() {
+		return
+	}
+	s.indices, s.named = d.indices, d.named
+	switch name := u.refer(d.job); u.IntN(4) {
+	case 0:
+		d.reads = false
+		s.flag("--after-each %s", name)
+	case 1:
+		s.flag("--after-each %s --data session:%[1]s:/input/%s", name, d.tag)
+	default:
+		pattern := "output"
+		if d.seen == "COMPLETED" && u.chance(0.5) { // before that, it would have no runs to hold or cancel
+			pattern, s.named, s.listsFiles = "out*", false, true
+		}
+		s.flag("--each session:%s/%s:/input/%s", name, pattern, d.tag)
+	}
+	s.after = append(s.after, d)
+	s.flag("--env NAME={name}")
 }
 
 // withUpload sends a file of the job's own, or one that other jobs have too.
@@ -98,7 +144,7 @@ func (u *astronomer) inWorkdir(s *submission) {
 
 func (u *astronomer) afterAnother(s *submission) {
 	d := dependency{job: u.recent()}
-	if d.job == nil || slices.ContainsFunc(s.after, func(other dependency) bool { return other.tag == d.tag }) {
+	if d.job == nil || s.listsFiles || slices.ContainsFunc(s.after, func(other dependency) bool { return other.tag == d.tag }) {
 		return
 	}
 	switch {

@@ -114,4 +114,7 @@ func TestARunForEachFileOfABucketOrAVOSpace(t *testing.T) {
 		assert.ElementsMatch(t, []string{"1: one", "2: two"}, strings.Split(n.must("logs", id), "\n"), dir)
 		assert.Contains(t, n.starling("run", "--each", dir+"/*.none", "--", "true").err, `such as "50% é.fits"`)
 	}
+	both := n.submit("--each s3+"+service.URL+"/bucket/obs/**/c.fits --each vos://example.org~vospace/home/ada/obs/b*", "sh", "-c", `test "$(find /input -type f)" = {file} && echo {name}`)
+	n.must("wait", both)
+	assert.ElementsMatch(t, []string{"1: c.fits", "2: b.fits"}, strings.Split(n.must("logs", both), "\n"))
 }

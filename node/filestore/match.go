@@ -20,31 +20,21 @@ func Match(ctx context.Context, s Store, dir, pattern string) ([]string, error) 
 	if info, err := s.Stat(ctx, strings.TrimSuffix(dir, "/")); err == nil && !info.Directory {
 		return nil, problem.New(problem.CodeConflict, "%s is a file: name a directory, or a pattern", quoted(strings.TrimSuffix(dir, "/")))
 	}
-	pattern, onlyDirectories := strings.CutSuffix(cmp.Or(pattern, "*"), "/")
-	parts, found, left := strings.Split(pattern, "/"), []string{""}, maxSearched
-	for depth, part := range parts {
-		var deeper []string
-		for _, below := range found {
-			entries, err := s.List(ctx, tree.Join(strings.TrimSuffix(dir, "/"), strings.TrimSuffix(below, "/")), "", left+1)
-			if err != nil {
-				return nil, err
-			}
-			if left -= len(entries); left < 0 {
-				return nil, problem.New(problem.CodeTooLarge, "%s has more than %d entries to search: name a smaller directory", quoted(dir), maxSearched)
-			}
-			for _, e := range entries {
-				switch matches, err := ivoa.MatchName(part, e.Name); {
-				case err != nil:
-					return nil, problem.New(problem.CodeInvalid, "%v", err)
-				case matches && e.Directory:
-					deeper = append(deeper, below+e.Name+"/")
-				case matches && depth == len(parts)-1 && !onlyDirectories:
-					deeper = append(deeper, below+e.Name)
-				}
-			}
-		}
-		found = deeper
+	parsed, err := ivoa.ParsePattern(cmp.Or(pattern, "*"))
+	if err != nil {
+		return nil, problem.New(problem.CodeInvalid, "%v", err)
 	}
+	left := maxSearched
+	found, err := parsed.Find(func(below string) (entries []ivoa.DirEntry, err error) {
+		list, err := s.List(ctx, tree.Join(strings.TrimSuffix(dir, "/"), strings.TrimSuffix(below, "/")), "", left+1)
+		if left -= len(list); left < 0 {
+			return nil, problem.New(problem.CodeTooLarge, "%s has more than %d entries to search: name a smaller directory", quoted(dir), maxSearched)
+		}
+		for _, e := range list {
+			entries = append(entries, ivoa.DirEntry{Name: e.Name, Directory: e.Directory, Link: e.Link != ""})
+		}
+		return entries, err
+	})
 	slices.Sort(found)
-	return found, nil
+	return found, err
 }

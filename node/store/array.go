@@ -24,6 +24,8 @@ type Array struct {
 	Indices string `json:"indices,omitzero"` // of the runs that it makes itself
 	// Unlisted says that its files are found when After is empty. Until then it counts as one run.
 	Unlisted bool `json:"unlisted,omitzero"`
+	// AfterEach are the arrays that it follows run by run.
+	AfterEach []identity.UUID `json:"afterEach,omitempty"`
 	// Earlier are the arrays whose completed runs count as this one's, and Kept is how many those are.
 	Earlier  []identity.UUID `json:"earlier,omitempty"`
 	Kept     int             `json:"kept,omitzero"`

@@ -12,6 +12,16 @@ import (
 // Pending returns the positions of the pending runs.
 func (a *Array) Pending() Ranges { return a.Gaps.Set(a.Made, a.Total, true) }
 
+// Active returns the positions of the runs that were submitted and haven't ended.
+func (a *Array) Active(indices ivoa.Indices) (active Ranges) {
+	for _, run := range a.Running {
+		if position := PositionOf(indices, run.Name); position >= 0 {
+			active = active.Set(position, position+1, true)
+		}
+	}
+	return active
+}
+
 // Next returns the first pending run that isn't held; false if there is none.
 func (a *Array) Next() (position int, found bool) {
 	for from, to := range a.Pending().All {

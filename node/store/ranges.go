@@ -36,6 +36,30 @@ func (r Ranges) Set(from, to int, in bool) Ranges {
 	return slices.Concat(r[:r.boundsUpTo(from-1)], bounds, r[r.boundsUpTo(to):])
 }
 
+// Without returns the integers that aren't in another set.
+func (r Ranges) Without(other Ranges) Ranges {
+	for from, to := range other.All {
+		r = r.Set(from, to, false)
+	}
+	return r
+}
+
+// Filter returns the integers for which keep is true.
+func (r Ranges) Filter(keep func(int) bool) (kept Ranges) {
+	for from, to := range r.All {
+		for n := from; n < to; n++ {
+			switch last := len(kept) - 1; {
+			case !keep(n):
+			case last > 0 && kept[last] == n:
+				kept[last]++
+			default:
+				kept = append(kept, n, n+1)
+			}
+		}
+	}
+	return kept
+}
+
 // All yields the bounds of each range.
 func (r Ranges) All(yield func(from, to int) bool) {
 	for i := 1; i < len(r); i += 2 {

@@ -82,7 +82,7 @@ class Client:
 
     def offers(self, command: Command = None, **options: Unpack[Options]) -> Table[Offer]:
         """Return the offers of all sites, the best first. Raise Refused if there are none."""
-        only_for_run = (*AFTER_OFFERS, "array", "each", "after", "after_any", "resume", "notebook", "idle")
+        only_for_run = (*AFTER_OFFERS, "array", "each", "after", "after_any", "after_each", "resume", "notebook", "idle")
         given = self._prepare(options, "Client.offers", only_for_run)
         line = request.command_words(command)
         if program.needed_for(line, given):
@@ -140,7 +140,7 @@ class Client:
         given = checked(options, caller, unsupported)
         if self.proposal:
             given.setdefault("proposal", self.proposal)
-        for keyword in given.keys() & {"after", "after_any"}:
+        for keyword in given.keys() & {"after", "after_any", "after_each"}:
             given[keyword] = [self._id_of(name) for name in words(given[keyword])]
         return given
 

@@ -40,9 +40,10 @@ class Options(TypedDict, total=False):
     notify: str | Iterable[str]
     notify_on: str | Iterable[str]
     array: str | Iterable[int]
-    each: PathLike
+    each: PathLike | Iterable[PathLike]
     after: Job | str | Iterable[Job | str]
     after_any: Job | str | Iterable[Job | str]
+    after_each: Job | str | Iterable[Job | str]
 
     # These are sent as headers.
     placement: str
@@ -81,7 +82,7 @@ HEADERS = {
     "proposal": ("Starling-Proposal", None),
 }
 AFTER_OFFERS = ("pick", "detach", "quiet", "verbose", "download", "sync")
-FOR_THE_PROGRAM = ("each", "params", "engine", "resume", "notebook", "idle")
+FOR_THE_PROGRAM = ("each", "after_each", "params", "engine", "resume", "notebook", "idle")
 
 _SYNONYMS = {
     "duration": "for_", "time": "for_", "walltime": "for_", "timeout": "for_", "cpus": "cores",

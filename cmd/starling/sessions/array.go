@@ -72,7 +72,7 @@ type runs struct {
 	since  time.Time // when it was asked for
 	list   []*ivoa.Session
 	single bool // it is one job that waits for others
-	// missing says which runs have begun and are not in the list, and unfinished which have not ended.
+	// missing says which runs have begun and are not in the list, and unfinished which have not ended, or that none ran.
 	missing, unfinished error
 }
 
@@ -187,6 +187,9 @@ func runsOf(a *cli.App, ctx context.Context, c *client.Client, id string) (*runs
 	}
 	switch {
 	case client.Terminal(session.Phase):
+		if r.missing == nil && !slices.ContainsFunc(r.list, func(run *ivoa.Session) bool { return !neverRan(run) }) {
+			r.unfinished = errNeverRan(r.of, session.Phase)
+		}
 	case r.single:
 		r.unfinished = fmt.Errorf("the job has not ended; `starling wait %s` waits for it", r.of)
 	default:

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"starling/api/client"
+	"starling/api/ivoa"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/display"
 	"starling/federation/backoff"
@@ -40,6 +41,11 @@ func finalResults(a *cli.App, ctx context.Context, c *client.Client, id, attempt
 // download fetches all that a session has written.
 func download(a *cli.App, ctx context.Context, c *client.Client, id, attempt, dir string) error {
 	results, err := finalResults(a, ctx, c, id, attempt)
+	if err != nil || results.Empty() {
+		if s, unknown := c.Session(ctx, id); unknown == nil && neverRan(s) {
+			return errNeverRan(id, s.Phase)
+		}
+	}
 	switch {
 	case err != nil:
 		return err
@@ -52,6 +58,15 @@ func download(a *cli.App, ctx context.Context, c *client.Client, id, attempt, di
 		cli.Say(a.Err, "job %s has not ended: these are its files so far", id)
 	}
 	return (&downloader{app: a, dir: dir}).run(ctx, results)
+}
+
+// neverRan reports whether a job has ended without an attempt.
+func neverRan(s *ivoa.Session) bool {
+	return client.Terminal(s.Phase) && s.Phase != ivoa.SessionCompleted && s.Started.IsZero() && len(s.Connectors) == 0 && s.ResultsLost() == ""
+}
+
+func errNeverRan(id string, phase ivoa.SessionPhase) error {
+	return fmt.Errorf("job %s is %s and never ran, so it has no files; `starling explain %[1]s` says why", id, phase)
 }
 
 // downloader writes results into a directory, and reports on it. It goes on after an entry fails.

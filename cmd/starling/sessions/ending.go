@@ -178,20 +178,30 @@ const (
 	lastBytes = 4096
 )
 
+// tellLastLines shows the end of the first of a session's streams that has any text. Typed is how the user can name it.
+func tellLastLines(a *cli.App, ctx context.Context, c *client.Client, id, typed string, streams ...string) (shown bool) {
+	for _, stream := range streams {
+		end := &lastPart{}
+		if c.CopyOutput(ctx, id, stream, false, end) != nil || len(bytes.TrimSpace(end.kept)) == 0 {
+			continue
+		}
+		if stream == client.Stderr {
+			cli.Say(a.Err, "  last lines of standard error (`starling logs --stderr %s` has all):", typed)
+		} else {
+			cli.Say(a.Err, "  last lines of standard output (`starling logs %s` has all):", typed)
+		}
+		lines := bytes.Split(bytes.TrimSpace(end.kept), []byte("\n"))
+		for _, line := range lines[max(0, len(lines)-lastLines):] {
+			cli.Say(a.Err, "  | %s", display.Clean(string(line)))
+		}
+		return true
+	}
+	return false
+}
+
 // tellStderr shows the end of a session's standard error.
 func tellStderr(a *cli.App, ctx context.Context, c *client.Client, id string) {
-	end := &lastPart{}
-	if c.CopyOutput(ctx, id, client.Stderr, false, end) != nil {
-		return
-	}
-	lines := bytes.Split(bytes.TrimSpace(end.kept), []byte("\n"))
-	if len(lines[0]) == 0 {
-		return
-	}
-	cli.Say(a.Err, "  last lines of standard error (`starling logs --stderr %s` has all):", display.Ids([]string{id})[0])
-	for _, line := range lines[max(0, len(lines)-lastLines):] {
-		cli.Say(a.Err, "  | %s", display.Clean(string(line)))
-	}
+	tellLastLines(a, ctx, c, id, display.Ids([]string{id})[0], client.Stderr)
 }
 
 // lastPart keeps the end of what is written to it.

@@ -168,7 +168,11 @@ func (r *run) show(a *cli.App, set *ivoa.OfferSet) error {
 // follow follows the session to its end, or with --detach only says which it is.
 func (r *run) follow(ctx context.Context, a *cli.App, session *ivoa.Session) error {
 	if r.detach {
-		printMessages(a, notificationWarnings(session))
+		if session.Array != nil { // also those about its files
+			printMessages(a, warnings(messagesOf(&session.Component)))
+		} else {
+			printMessages(a, notificationWarnings(session))
+		}
 		if a.ForPrograms() {
 			return a.WriteIVOA(session)
 		}

@@ -132,7 +132,7 @@ func watchSingle(a *cli.App, ctx context.Context, c *client.Client, job *ivoa.Se
 func predecessorsOf(s *ivoa.Session) []string {
 	if s.Array != nil {
 		if timing, is := s.Array.Timing.(*ivoa.ArrayTiming); is {
-			return slices.Concat(timing.After, timing.AfterAny)
+			return slices.Concat(timing.After, timing.AfterAny, timing.AfterEach)
 		}
 	}
 	return s.After

@@ -2,6 +2,8 @@ package sessions
 
 import (
 	"context"
+	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -31,7 +33,7 @@ func summarise(a *cli.App, ctx context.Context, c *client.Client, session *ivoa.
 	}
 	tellEnd(a, session, told, cost)
 	if session.Phase == ivoa.SessionFailed && !outputShown {
-		tellStderr(a, ctx, c, id)
+		tellLastLines(a, ctx, c, id, display.Ids([]string{id})[0], client.Stderr, client.Stdout)
 	}
 	tellUsage(a, session.Phase, session)
 	tellResults(a, ctx, c, id, results)
@@ -94,6 +96,7 @@ func (r *runs) summarise(ctx context.Context, array *ivoa.Session, told *story, 
 	spent, complete := r.spent(ctx)
 	cli.Say(a.Err, "%s: %s%s", array.Phase, arrayText(array.Array), costText(spent, complete))
 	printMessages(a, told.unsaid(array))
+	r.tellFailure(ctx)
 	tellUsage(a, array.Phase, r.list...)
 	switch {
 	case len(r.list) == 0:
@@ -105,11 +108,21 @@ func (r *runs) summarise(ctx context.Context, array *ivoa.Session, told *story, 
 		point(a, "output", "`starling logs "+r.of+"` shows what they printed, `starling logs "+r.of+"_INDEX` that of one")
 		point(a, "files", "`starling files "+r.of+" --download DIR` fetches them, each run's into DIR/INDEX")
 	case array.Phase == ivoa.SessionFailed:
-		point(a, "next", "`starling logs --stderr "+r.of+"_INDEX`, `starling rerun "+r.of+" --failed`")
+		point(a, "next", "`starling logs "+r.of+"_INDEX [--stderr]`, `starling rerun "+r.of+" --failed`")
 	case results.dir != "":
 		point(a, "output", "`starling logs "+r.of+"`")
 	default:
 		point(a, "results", "`starling logs "+r.of+"`, `starling files "+r.of+"`")
+	}
+}
+
+// tellFailure shows the last lines of the first failed run that has printed any.
+func (r *runs) tellFailure(ctx context.Context) {
+	failed := slices.DeleteFunc(slices.Clone(r.list), func(run *ivoa.Session) bool { return run.Phase != ivoa.SessionFailed })
+	for _, run := range failed[:min(len(failed), fewRuns)] {
+		if tellLastLines(r.app, ctx, r.client, run.UUID(), strings.TrimSuffix(r.of+"_"+run.Part, "_"), client.Stderr, client.Stdout) {
+			return
+		}
 	}
 }
 

@@ -1,3 +1,3 @@
-// Package tutorial has no code. Its test types the commands of docs/astronomer.md at three sites
-// that have Debian's source-extractor.
+// Package tutorial has no code. Its tests type the commands of docs/astronomer.md and docs/imaging.md at sites
+// that have Debian's source-extractor, aoflagger and wsclean.
 package tutorial

@@ -27,19 +27,7 @@ func TestTheTutorialLeadsFromImagesToACatalogue(t *testing.T) {
 	if _, err := exec.LookPath("source-extractor"); err != nil {
 		t.Skip("source-extractor is not installed; .ci/run installs it")
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), timeout)
-	defer cancel()
-	home, dir := t.TempDir(), t.TempDir()
-	require.NoError(t, os.CopyFS(dir, os.DirFS(filepath.Join(root, "deploy/examples/catalogue"))))
-	env := []string{"HOME=" + home, "TMPDIR=" + home, "PATH=" + home + ":/usr/bin:/bin", "STARLING_NODE=" + startSites(ctx, t, home)}
-	run := func(line string) (printed string, status int) {
-		shell := exec.CommandContext(ctx, "sh", "-c", line)
-		shell.Dir, shell.Env, shell.WaitDelay = dir, env, time.Second
-		output, _ := shell.CombinedOutput()
-		t.Logf("$ %s\n%s", line, output)
-		return string(output), shell.ProcessState.ExitCode()
-	}
-
+	dir, run := newReader(t, "uksrc", "spsrc", "jpsrc")
 	examples := example.FindAllStringSubmatch(read(t, root, "docs/astronomer.md"), -1)
 	require.Greater(t, len(examples), 8)
 	var all string
@@ -65,12 +53,50 @@ func TestTheTutorialLeadsFromImagesToACatalogue(t *testing.T) {
 	assert.Equal(t, read(t, dir, "catalogue.csv"), merged)
 }
 
-// startSites builds the program into home, and returns the URL of the first of three sites.
-func startSites(ctx context.Context, t *testing.T, home string) string {
+func TestFourCommandsLeadFromMeasurementSetsToACatalogue(t *testing.T) {
+	dir, run := newReader(t, "uksrc", "spsrc")
+	must := func(line string) string {
+		printed, status := run(line)
+		require.Zero(t, status, line)
+		return printed
+	}
+	page, all := read(t, root, "docs/imaging.md"), ""
+	assert.Equal(t, 4, strings.Count(page, "$ starling run"))
+	for _, e := range example.FindAllStringSubmatch(page, -1) {
+		all += must(e[1])
+	}
+	assert.Contains(t, all, "8 sources in 4 images", "without flagging there are none")
+	must("starling cp -r home@spsrc:raw kept && diff -r south kept")
+
+	must(`set -e; export OPENBLAS_NUM_THREADS=1; mkdir local; for ms in north/* south/*; do
+		stem=local/$(basename $ms .ms)
+		aoflagger $ms; wsclean -size 128 128 -scale 10asec -name $stem $ms; sh extract.sh $stem-image.fits $stem.cat
+	done >by-hand.log; python3 merge.py local`)
+	assert.Equal(t, read(t, dir, "catalogue.csv"), read(t, dir, "work/catalogue.csv"))
+}
+
+// newReader starts sites, and returns a copy of the examples and a shell in it.
+func newReader(t *testing.T, sites ...string) (string, func(line string) (printed string, status int)) {
+	ctx, cancel := context.WithTimeout(t.Context(), timeout)
+	t.Cleanup(cancel)
+	home, dir := t.TempDir(), t.TempDir()
+	require.NoError(t, os.CopyFS(dir, os.DirFS(filepath.Join(root, "deploy/examples/catalogue"))))
+	env := []string{"HOME=" + home, "TMPDIR=" + home, "PATH=" + home + ":/usr/bin:/bin", "STARLING_NODE=" + startSites(ctx, t, home, sites)}
+	return dir, func(line string) (printed string, status int) {
+		shell := exec.CommandContext(ctx, "sh", "-c", line)
+		shell.Dir, shell.Env, shell.WaitDelay = dir, env, time.Second
+		output, _ := shell.CombinedOutput()
+		t.Logf("$ %s\n%s", line, output)
+		return string(output), shell.ProcessState.ExitCode()
+	}
+}
+
+// startSites builds the program into home, and returns the URL of the first site.
+func startSites(ctx context.Context, t *testing.T, home string, names []string) string {
 	program := filepath.Join(home, "starling")
 	require.NoError(t, launch.Build(ctx, program))
 	var sites launch.Federation
-	for _, name := range []string{"uksrc", "spsrc", "jpsrc"} {
+	for _, name := range names {
 		m, err := sites.AddNamed(name, program, home, "--executors", "process", "--capacity", "cores=4,memory=16,storage=100,gpus=0")
 		require.NoError(t, err)
 		require.NoError(t, m.Start())

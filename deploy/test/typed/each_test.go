@@ -21,6 +21,14 @@ func TestEachRunGetsItsOwnInput(t *testing.T) {
 
 		{typed: `starling run --each in/*.* -- true`, files: images, status: 2, err: with("in quotes")},
 		{typed: `starling run --each *.ms -- true`, files: sets, status: 2, err: with("in quotes")},
+		{typed: `starling run --data *.ms -- ls`, files: sets, status: 2, err: with("b.ms would be run as the program")},
+		{typed: `chmod +x in/* && starling run --data in/* --cores 1 -- ls`, files: images, status: 2, err: with("in quotes")},
+		{typed: `starling run --data *.fits ls`, files: numbered, status: 2, err: with("in quotes")},
+		{typed: `starling run --data a.sh b.sh a.sh`, files: map[string]string{"a.sh": "", "b.sh": "#!/bin/sh\nls /input\n"}, out: exactly("a.sh\n")},
+		{typed: `starling run --name d$$ --each 'i/**/*.fits' --each 'i/*.*' -- echo {file} && starling logs d$$ | sort`,
+			files: map[string]string{"i/a.fits": "", "i/n/b.fits": "", "i/n/m/c.fits": "", "i/d.txt": ""}, out: exactly("1: /input/a.fits\n2: /input/b.fits\n3: /input/c.fits\n4: /input/d.txt\n")},
+		{typed: `ls -d *.ms | iconv -t UTF-16 > l && starling run --name l$$ --each @l -- cat {file}/T/f && starling logs l$$ | sort`, files: sets, out: exactly("1: A\n2: B\n")},
+		{typed: `printf 'a.ms\n\nc.ms' > l && starling run --each @l -- true`, files: sets, status: 2, err: with("l:3", "c.ms")},
 		{typed: `starling run --each 'in/*.none' -- true`, files: images, status: 2, err: with("no file here matches")},
 		{typed: `starling run --each in --array 3 -- true`, files: images, status: 2, err: with("numbered from 1 to 2")},
 		{typed: `starling run --each in -- sh -c 'cat {file}'`, files: images, status: 1, err: with(`"b c.fits.gz"`, "$STARLING_FILE")},
@@ -52,6 +60,9 @@ func TestTheStepAfterAJob(t *testing.T) {
 		{typed: two + `starling run --data session:a$$/d --data session:a$$/2/x:/one -- sh -c 'cd /input/a*; find . -type f | sort; cat /one/a*/*/x'`,
 			out: exactly("./1/d/y\n./2/d/y\n2\n")},
 		{typed: two + `starling run --name b$$ --array 1-2 --data "session:a$$/{index}" -- sh -c 'cat /input/*/*/x' && starling logs b$$ | sort`, out: exactly("1: 1\n2: 2\n")},
+		{typed: `starling run --detach --name c$$ --each in --output out -- cp {file} out/{stem}.x >id &&
+			starling run --name d$$ --each "session:c$$/out/{stem}.x" -- echo {name} {file} && starling logs d$$`,
+			files: map[string]string{"in/a [1]%.fits": ""}, out: exactly("1: a [1]%.fits /input/a [1]%.x\n")},
 		{typed: two + `starling run --data session:a$$/none -- true`, status: 1, err: with(`has no result "none"`)},
 		{typed: `id=$(starling run --detach -- sh -c 'echo 1 > a.txt; echo 2 > b.txt; touch c') &&
 			starling run --name s$$ --each "session:$id/*.txt" -- cat {file} && starling logs s$$ | sort`, out: exactly("1: 1\n2: 2\n")},

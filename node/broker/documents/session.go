@@ -359,6 +359,7 @@ func viewArray(s *store.Session, timing ivoa.Timing) *ivoa.Array {
 	}
 	indices, _ := ivoa.ParseOwnIndices(a.Indices) // none if it has none yet
 	view.Pending, view.Held, view.GivenUp = indices.Select(a.Pending().All).String(), indices.Select(a.Held.All).String(), indices.Select(a.GivenUp.All).String()
+	view.Active = indices.Select(a.Active(indices).All).String()
 	if store.Terminal(s.Phase) {
 		view.Held = ""
 	}

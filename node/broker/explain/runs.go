@@ -77,6 +77,16 @@ func (t *teller) heldRuns() {
 	}
 }
 
+// followedArrays adds to an array's summary which others its pending runs wait for.
+func (t *teller) followedArrays() {
+	if !t.Session.In(store.StageParent) || len(t.Session.Array.Pending()) == 0 {
+		return
+	}
+	for _, id := range t.Session.Array.AfterEach {
+		t.out.Summary += "; each run waits for the same run of " + id.String()
+	}
+}
+
 // strandedRuns adds the unreachable sites of an array's runs to its summary and its last chapter.
 func (t *teller) strandedRuns() {
 	for _, g := range t.Stranded {

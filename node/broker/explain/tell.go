@@ -32,6 +32,7 @@ func Tell(m Material) Explanation {
 	t.whereabouts()
 	t.strandedRuns()
 	t.heldRuns()
+	t.followedArrays()
 	return e
 }
 

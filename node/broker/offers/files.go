@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"net/http"
 	"net/url"
 	"path"
 	"slices"
@@ -95,8 +97,13 @@ func (svc *Service) matchStored(ctx context.Context, caller identity.Caller, dir
 			return paths, nil
 		}
 		code := problem.CodeUnavailable
-		if isAbsent(err) {
+		switch fault, answered := errors.AsType[*fanout.Fault](err); {
+		case answered && fault.Status == http.StatusNotFound:
 			code = problem.CodeNotFound
+		case answered && fault.Status == http.StatusForbidden:
+			code = problem.CodeForbidden
+		case isAbsent(err):
+			code = problem.CodeConflict
 		}
 		return nil, problem.New(code, "%s can't list %s: %v", node, dir.Location(), err)
 	}
@@ -105,6 +112,23 @@ func (svc *Service) matchStored(ctx context.Context, caller identity.Caller, dir
 		return nil, err
 	}
 	return filestore.Match(ctx, s, dir.Path, pattern)
+}
+
+// SitesWithStores returns the sorted names of this site and of all others that may have users' files, reachable or not.
+func (svc *Service) SitesWithStores() []identity.NodeName {
+	sites := map[identity.NodeName]bool{}
+	if svc.Network != nil {
+		for _, site := range svc.Record.Sites() {
+			sites[identity.NodeName(site)] = true
+		}
+		for _, k := range svc.Network.Known() {
+			if sites[k.Node] = true; k.Slow != nil && !k.Slow.Stores || !svc.IsMember(k.Node) {
+				delete(sites, k.Node)
+			}
+		}
+	}
+	sites[svc.Name] = true
+	return slices.Sorted(maps.Keys(sites))
 }
 
 // containerOf returns what the names of a dataset's files begin with: a container that a vos:// location names keeps its name.
@@ -120,23 +144,22 @@ func containerOf(d ivoa.DataResource) string {
 
 // matchFound is filestore.Match for the files of a dataset, whose names may begin with dir. The empty pattern matches all files.
 func matchFound(files []ivoa.FoundFile, dir, pattern string) (paths []string, err error) {
-	pattern, onlyDirectories := strings.CutSuffix(pattern, "/")
-	parts := strings.Split(pattern, "/")
+	parsed, err := ivoa.ParsePattern(pattern)
+	if err != nil {
+		return nil, problem.New(problem.CodeInvalid, "%v", err)
+	}
 	for _, f := range files {
 		if pattern == "" {
 			paths = append(paths, f.Name)
 			continue
 		}
 		below := strings.TrimPrefix(f.Name, dir)
-		names := strings.Split(below, "/")
-		matches := len(names) > len(parts) || len(names) == len(parts) && !onlyDirectories
-		for i := 0; matches && i < len(parts); i++ {
-			if matches, err = ivoa.MatchName(parts[i], names[i]); err != nil {
-				return nil, problem.New(problem.CodeInvalid, "%v", err)
-			}
-		}
-		if matches {
-			paths = append(paths, strings.TrimSuffix(f.Name, below)+strings.Join(names[:len(parts)], "/")+strings.Repeat("/", min(len(names)-len(parts), 1)))
+		matches, _ := parsed.Find(func(parent string) ([]ivoa.DirEntry, error) { // in a tree of this one file
+			name, _, deeper := strings.Cut(below[len(parent):], "/")
+			return []ivoa.DirEntry{{Name: name, Directory: deeper}}, nil
+		})
+		for _, match := range matches {
+			paths = append(paths, strings.TrimSuffix(f.Name, below)+match)
 		}
 	}
 	if len(paths) == 0 {

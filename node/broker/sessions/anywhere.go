@@ -6,11 +6,15 @@ import (
 	"fmt"
 	"net/http"
 
+	"github.com/go-json-experiment/json"
+
 	"starling/api/ivoa"
 	"starling/federation/backoff"
 	"starling/federation/fanout"
 	"starling/federation/identity"
 	"starling/node/problem"
+	"starling/node/site"
+	"starling/node/store"
 )
 
 // updateTimeout bounds the change of a session at another node, including the wait for a move to end.
@@ -43,4 +47,28 @@ func (svc *Service) tryUpdate(ctx context.Context, caller identity.Caller, id id
 		return false, problem.New(problem.CodeConflict, "%s: %s", at.Node, lastWord(answer))
 	}
 	return false, nil
+}
+
+// RequestAnywhere returns the request of a session of the caller's, whichever node has it.
+func (svc *Service) RequestAnywhere(ctx context.Context, caller identity.Caller, id identity.UUID) (*ivoa.ExecutionRequest, error) {
+	sub, err := svc.submissionAnywhere(ctx, caller, id)
+	if err != nil {
+		return nil, err
+	}
+	return site.DecodeRequest(&store.OfferSet{ID: id, Request: sub.Request})
+}
+
+func (svc *Service) submissionAnywhere(ctx context.Context, caller identity.Caller, id identity.UUID) (*Submission, error) {
+	at := svc.Locate(ctx, id)
+	if at.Node == "" || at.Node == svc.Name || at.Lost {
+		return svc.Submission(ctx, caller, id)
+	}
+	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
+	defer cancel()
+	answer, err := svc.Network.Submission(ctx, caller, at.Node, id)
+	if err != nil {
+		return nil, problem.New(problem.CodeUnavailable, "%s can't show the request of job %s: %v", at.Node, id, err)
+	}
+	sub := new(Submission)
+	return sub, json.Unmarshal(answer, sub)
 }

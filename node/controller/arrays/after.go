@@ -26,12 +26,7 @@ func (svc *Service) readAfter(ctx context.Context, caller identity.Caller, reque
 	}
 	all := slices.Concat(timing.After, timing.AfterAny)
 	for _, ref := range refs {
-		if timing.Each != nil && timing.Each.Data == ref.data.Name() { // which is listed only later
-			if s, err := svc.sessions.Job(ctx, caller, ref.id); err == nil && listable(s) != nil {
-				return nil, listable(s)
-			}
-		}
-		if !slices.Contains(all, ref.Session) {
+		if !slices.Contains(all, ref.Session) && !readsOwnRun(timing, ref) {
 			all, timing.After = slices.Insert(all, 0, ref.Session), slices.Insert(timing.After, 0, ref.Session)
 		}
 	}
@@ -43,47 +38,77 @@ func (svc *Service) readAfter(ctx context.Context, caller identity.Caller, reque
 		if err != nil {
 			return nil, wrong("after", err)
 		}
-		if slices.Contains(a.After, id) {
-			continue
-		}
 		anyhow := i >= len(timing.After) && i < len(timing.After)+len(timing.AfterAny)
-		ended, err := svc.mayWaitFor(ctx, caller, id, anyhow)
+		before, err := svc.mayWaitFor(ctx, caller, id, anyhow)
 		if err != nil {
 			return nil, err
+		}
+		if id, err = svc.bindToIndex(ctx, caller, request, id, before); err != nil {
+			return nil, err
+		}
+		if slices.Contains(a.After, id) {
+			continue
 		}
 		if a.After = append(a.After, id); anyhow {
 			a.AfterAny = append(a.AfterAny, id)
 		}
-		if !ended {
+		if !store.Terminal(before.Phase) {
 			unfinished = append(unfinished, id)
 		}
 	}
 	return unfinished, nil
 }
 
-// mayWaitFor checks on behalf of the caller that a session's end can be waited for.
-func (svc *Service) mayWaitFor(ctx context.Context, caller identity.Caller, id identity.JobID, anyhow bool) (ended bool, err error) {
+// bindToIndex has a request name a predecessor that is a run by its array and index, and returns that id. Its UUID
+// wouldn't last: a run that is lost with its site is made again under another.
+func (svc *Service) bindToIndex(ctx context.Context, caller identity.Caller, request *ivoa.ExecutionRequest, id identity.JobID, before *ivoa.Session) (identity.JobID, error) {
+	run, err := identity.ParseJobID(before.PartOf + "_" + before.Part)
+	if err != nil || id.Run != "" || !svc.Speaks(store.DeferredSince) {
+		return id, nil
+	}
+	if array, err := svc.sessions.Anywhere(ctx, caller, run.Session); err != nil || !isArray(array) {
+		if recorded, _ := svc.RecordedRun(ctx, run); recorded == id.Session || problem.Is(err, problem.CodeNotFound) {
+			return id, nil // nobody makes it again
+		}
+		return id, err
+	}
+	for _, list := range [][]string{Wanted(request).After, Wanted(request).AfterAny} {
+		if i := slices.Index(list, id.String()); i >= 0 {
+			list[i] = run.String()
+		}
+	}
+	refs, _ := referencesIn(request) // readAfter has checked them
+	for _, ref := range refs {
+		if ref.id == id {
+			ref.pointAt(run)
+		}
+	}
+	return run, nil
+}
+
+// mayWaitFor checks on behalf of the caller that a session's end can be waited for, and returns it.
+func (svc *Service) mayWaitFor(ctx context.Context, caller identity.Caller, id identity.JobID, anyhow bool) (*ivoa.Session, error) {
 	if id.Run != "" {
 		if err := svc.RequireVersion(store.DeferredSince, "waiting for a run before its array has submitted it"); err != nil {
-			return false, err
+			return nil, err
 		}
 	}
 	before, err := svc.sessions.Job(ctx, caller, id)
 	if err != nil {
-		return false, err
+		return nil, err
 	}
 	switch before.Phase {
 	case ivoa.SessionOffered, ivoa.SessionRejected, ivoa.SessionExpired:
-		return false, wrong("after", errors.New(called(before)+" was not accepted, so nothing can start after it"))
+		return nil, wrong("after", errors.New(called(before)+" was not accepted, so nothing can start after it"))
 	case ivoa.SessionFailed, ivoa.SessionCancelled:
 		if !anyhow {
-			return false, wrong("after", errors.New(unsuccessful(before)))
+			return nil, wrong("after", errors.New(unsuccessful(before)))
 		}
 	}
 	if _, elsewhere := svc.nodeOf(id.Session); elsewhere && before.Repeats != nil {
-		return false, wrong("after", errors.New(called(before)+" repeats at another site: only the node of that site can wait for all its executions"))
+		return nil, wrong("after", errors.New(called(before)+" repeats at another site: only the node of that site can wait for all its executions"))
 	}
-	return store.Terminal(before.Phase), nil
+	return before, nil
 }
 
 // mustWait reports whether a request reads the results of a session that hasn't ended.
@@ -122,7 +147,7 @@ func (svc *Service) dropUnwritten(ctx context.Context, caller identity.Caller, f
 // listLate finds the files of an array whose predecessors have now ended, and so how many runs it has. It reports
 // whether the first can be asked for.
 func (svc *Service) listLate(ctx context.Context, s *store.Session) bool {
-	request, encoded, err := svc.listedRequest(ctx, s)
+	l, encoded, err := svc.listedRequest(ctx, s)
 	if ctx.Err() != nil {
 		return false
 	}
@@ -136,12 +161,13 @@ func (svc *Service) listLate(ctx context.Context, s *store.Session) bool {
 		case err != nil:
 			svc.refused(tx, s, err)
 		default:
-			timing, t := Wanted(request), svc.stateOf(tx, s)
+			timing, t := Wanted(l.request), svc.stateOf(tx, s)
 			t.indices, _ = ivoa.ParseIndices(timing.Indices)
 			set := &store.OfferSet{ID: s.OfferSet, User: string(s.Owners.User.ID), Offers: []identity.UUID{s.ID}, Request: encoded, Created: s.Created, Expires: s.Created}
 			tx.Store(func(disk *store.Tx) error { return disk.PutOfferSet(set) })
 			change(tx, s, func(s *store.Session, a *store.Array) {
 				a.Indices, a.Total, a.Unlisted, a.Refused = timing.Indices, t.indices.Count, false, 0
+				l.tell(s)
 				s.Costs = slices.Clone(s.Costs)
 				for i := range s.Costs {
 					s.Costs[i].Value *= float64(a.Total)
@@ -155,22 +181,24 @@ func (svc *Service) listLate(ctx context.Context, s *store.Session) bool {
 	return err == nil
 }
 
-// listedRequest returns the request of an array with its files, also as it is stored.
-func (svc *Service) listedRequest(ctx context.Context, s *store.Session) (request *ivoa.ExecutionRequest, encoded []byte, err error) {
-	if request, err = svc.RequestOf(s); err != nil {
+// listedRequest returns the listing of an array, and its request with the files as it is stored.
+func (svc *Service) listedRequest(ctx context.Context, s *store.Session) (l *listing, encoded []byte, err error) {
+	request, err := svc.RequestOf(s)
+	if err != nil {
 		return nil, nil, err
 	}
 	caller, err := svc.ownerOf(ctx, s)
 	if err != nil {
 		return nil, nil, err
 	}
-	if _, err := svc.list(ctx, svc.reader(caller), request); err != nil {
+	l = &listing{svc: svc, caller: svc.reader(caller), request: request}
+	if err := l.findRuns(ctx, s.Array.AfterEach); err != nil {
 		return nil, nil, err
 	}
-	indices, _ := ivoa.ParseIndices(Wanted(request).Indices) // list wrote them
+	indices, _ := ivoa.ParseIndices(Wanted(request).Indices) // findRuns wrote them
 	if err := checkInputs(request, indices); err != nil {
 		return nil, nil, err
 	}
 	encoded, err = ivoa.Encode(ivoa.JSON, request)
-	return request, encoded, err
+	return l, encoded, err
 }

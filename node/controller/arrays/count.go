@@ -256,6 +256,9 @@ func (svc *Service) scheduleNext(tx *engine.Tx, id identity.UUID) {
 		due = min(cmp.Or(due, recheck), recheck)
 		svc.watcher.Add(struct{}{})
 	}
+	if look := nextLook(s, tx.Now()); look != 0 {
+		due = min(cmp.Or(due, look), look)
+	}
 	if at := store.CancelledAt(s); at > 0 { // those that can't be reached aren't besieged
 		t.awaits, due = nil, tx.Now().Add(min(max(tx.Now().Sub(at), observeEvery), longest))
 	}

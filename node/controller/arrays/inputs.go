@@ -2,7 +2,6 @@ package arrays
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"net/url"
@@ -30,53 +29,34 @@ func wrong(member string, err error) error {
 	return &problem.Problem{Code: problem.CodeInvalid, Field: "/schedule/timing/" + member, Detail: err.Error()}
 }
 
-// dataOf returns the data resource that an input names.
-func dataOf(request *ivoa.ExecutionRequest, in *ivoa.ArrayInput) (ivoa.DataResource, error) {
-	i := slices.IndexFunc(request.Data, func(d ivoa.DataResource) bool { return d.Base().Name() == in.Data })
-	if i < 0 || in.Data == "" {
-		return nil, wrong("each", fmt.Errorf("the request has no data resource called %.80q", in.Data))
+// dataNamed returns a data resource that a request reads.
+func dataNamed(request *ivoa.ExecutionRequest, name string) (ivoa.DataResource, error) {
+	i := slices.IndexFunc(request.Data, func(d ivoa.DataResource) bool { return d.Base().Name() == name })
+	if i < 0 || name == "" {
+		return nil, wrong("each", fmt.Errorf("the request has no data resource called %.80q", name))
 	}
-	if asked.MountPath(request, request.Data[i]) == "" || asked.Written(request)[i] {
-		return nil, wrong("each", fmt.Errorf("no volume mounts the data resource %.80q to be read", in.Data))
+	if asked.Written(request)[i] {
+		return nil, errUnmounted(name)
 	}
 	return request.Data[i], nil
 }
 
-// unlisted reports whether the node has yet to find the files of an array.
-func unlisted(timing *ivoa.ArrayTiming) bool {
-	return timing.Each != nil && len(timing.Each.Items) == 0
+func errUnmounted(name string) error {
+	return wrong("each", fmt.Errorf("no volume mounts the data resource %.80q to be read", name))
 }
 
-// list finds the files of an array over a directory or a dataset, and writes them and their indices into the
-// request. Of a dataset it returns what the catalogue knows.
-func (svc *Service) list(ctx context.Context, caller identity.Caller, request *ivoa.ExecutionRequest) (*ivoa.Found, error) {
-	timing := Wanted(request)
-	d, err := dataOf(request, timing.Each)
-	if err != nil {
-		return nil, err
+// dataOf returns the data resource that an input names.
+func dataOf(request *ivoa.ExecutionRequest, in *ivoa.ArrayInput) (ivoa.DataResource, error) {
+	d, err := dataNamed(request, in.Data)
+	if err == nil && asked.MountPath(request, d) == "" {
+		return nil, errUnmounted(in.Data)
 	}
-	if err := svc.resolveDirectory(ctx, caller, request, d); err != nil {
-		return nil, err
-	}
-	paths, found, err := svc.offers.Matching(ctx, caller, d, timing.Each.Match)
-	if err != nil {
-		return nil, err
-	}
-	if len(paths) == 0 {
-		return nil, problem.New(problem.CodeNotFound, "no file in %s matches %q", timing.Each.Data, cmp.Or(timing.Each.Match, "*"))
-	}
-	if timing.Each.Items, timing.Indices, err = ivoa.ChooseItems(paths, timing.Indices); err != nil {
-		return nil, wrong("indices", err)
-	}
-	return found, nil
+	return d, err
 }
 
-// datasetOf returns what a catalogue knows of the dataset over whose files an array runs; nil if none does.
-func (svc *Service) datasetOf(ctx context.Context, caller identity.Caller, request *ivoa.ExecutionRequest) (found *ivoa.Found) {
-	if d, err := dataOf(request, Wanted(request).Each); err == nil && svc.Catalogues.Knows(d) {
-		_, found, _ = svc.offers.Matching(ctx, caller, d, "") // the first run meets the same error
-	}
-	return found
+// onlyNames reports whether an input gives the runs names, and no files.
+func onlyNames(timing *ivoa.ArrayTiming, in *ivoa.ArrayInput) bool {
+	return timing.Inherited && in == timing.Each && in.Data == ""
 }
 
 // checkInputs checks the items of all runs, so that none fails hours later for what is known now.
@@ -84,14 +64,19 @@ func checkInputs(request *ivoa.ExecutionRequest, indices ivoa.Indices) error {
 	timing := Wanted(request)
 	for _, in := range timing.AllInputs() {
 		d, err := dataOf(request, in)
-		if err != nil {
+		if err != nil && !onlyNames(timing, in) {
 			return err
 		}
 		if len(in.Items) != indices.Count || indices.Count == 0 {
 			return wrong("indices", fmt.Errorf("there are %d indices, and %d items of %s: give one item for each index", indices.Count, len(in.Items), in.Data))
 		}
-		_, simple := d.(*ivoa.SimpleDataResource)
-		for _, item := range in.Items {
+		for n, item := range in.Items {
+			if in == timing.Each && n < len(timing.ItemSources) && d.Base().Name() != timing.ItemSources[n] {
+				if d, err = dataNamed(request, timing.ItemSources[n]); err != nil {
+					return err
+				}
+			}
+			_, simple := d.(*ivoa.SimpleDataResource)
 			isLocation := strings.Contains(item, "://")
 			switch name := ivoa.ItemName(item); {
 			case isLocation && (!simple || !ivoa.IsFileName(name)) || name == "" || ivoa.CheckStoredPath(name) != nil:
@@ -206,7 +191,7 @@ func varies(d ivoa.DataResource, overFiles bool) bool {
 // have the same data keeps its command as it is: earlier releases passed {index} on to programs.
 func fillInputs(request *ivoa.ExecutionRequest, timing *ivoa.ArrayTiming, index int) error {
 	inputs := timing.AllInputs()
-	if len(inputs) == 0 && !slices.ContainsFunc(request.Data, func(d ivoa.DataResource) bool { return varies(d, false) }) {
+	if len(inputs)+len(timing.AfterEach) == 0 && !slices.ContainsFunc(request.Data, func(d ivoa.DataResource) bool { return varies(d, false) }) {
 		return nil
 	}
 	indices, err := ivoa.ParseIndices(timing.Indices)
@@ -214,14 +199,25 @@ func fillInputs(request *ivoa.ExecutionRequest, timing *ivoa.ArrayTiming, index 
 		return wrong("indices", err)
 	}
 	values, n := ivoa.RunValues{Index: index}, indices.Position(index)
+	if err := keepSource(request, timing, n); err != nil {
+		return err
+	}
+	if timing.Inherited {
+		values.Name = fileOfRun(timing, strconv.Itoa(index))
+	}
 	shared := slices.Clone(request.Data)
 	for _, in := range inputs {
 		d, err := dataOf(request, in)
-		if err != nil || n < 0 || n >= len(in.Items) {
+		switch {
+		case onlyNames(timing, in):
+		case err != nil || n < 0 || n >= len(in.Items):
 			return cmp.Or(err, wrong("each", errors.New("a run has no item")))
-		}
-		if name := takeItem(request, d, in.Items[n]); in == timing.Each {
-			values.File = path.Join(asked.MountPath(request, d), name)
+		case in != timing.Each:
+			takeItem(request, d, in.Items[n])
+		case timing.Inherited:
+			values.File = path.Join(asked.MountPath(request, d), nameOfResult(d))
+		default:
+			values.File = path.Join(asked.MountPath(request, d), takeItem(request, d, in.Items[n]))
 		}
 		shared = slices.DeleteFunc(shared, func(other ivoa.DataResource) bool { return other == d })
 	}
@@ -244,6 +240,40 @@ func fillInputs(request *ivoa.ExecutionRequest, timing *ivoa.ArrayTiming, index 
 	return nil
 }
 
+// keepSource puts the source of the nth item in the place of the first source, and drops all others.
+func keepSource(request *ivoa.ExecutionRequest, timing *ivoa.ArrayTiming, n int) error {
+	if n >= 0 && n < len(timing.ItemSources) {
+		first, err := dataOf(request, timing.Each)
+		if err != nil {
+			return err
+		}
+		own, err := dataNamed(request, timing.ItemSources[n])
+		if err != nil {
+			return err
+		}
+		own.Base().Meta, first.Base().Meta = first.Base().Meta, own.Base().Meta
+		*own.Place() = *first.Place()
+	}
+	for _, source := range timing.Sources {
+		if d, err := dataNamed(request, source.Data); err == nil && source.Data != timing.Each.Data {
+			asked.DropData(request, d)
+		}
+	}
+	return nil
+}
+
+// nameOfResult returns the name below the mount point of a job's results, or of one of them.
+func nameOfResult(d ivoa.DataResource) string {
+	simple, is := d.(*ivoa.SimpleDataResource)
+	if !is {
+		return ""
+	}
+	if all, is, _ := ivoa.ParseResultsOf(simple.Location); is {
+		return all.Name
+	}
+	return ivoa.ItemName(simple.Location)
+}
+
 // takeItem narrows a data resource to one item, and returns its path below the mount point.
 func takeItem(request *ivoa.ExecutionRequest, d ivoa.DataResource, item string) string {
 	name := ivoa.ItemName(item)
@@ -253,10 +283,7 @@ func takeItem(request *ivoa.ExecutionRequest, d ivoa.DataResource, item string) 
 			return name
 		}
 		if at, stored, _ := ivoa.ParseStored(simple.Location); stored {
-			if !at.Directory() {
-				at.Path += "/"
-			}
-			at.Path += item
+			at = below(at, item)
 			simple.Location = at.Location()
 			return at.Name()
 		}
@@ -285,6 +312,18 @@ func (svc *Service) uploadsOf(caller identity.Caller, timing *ivoa.ArrayTiming, 
 		}
 	}
 	return uploads, nil
+}
+
+// uploadsOfSources is uploadsOf for an array whose files aren't listed yet.
+func uploadsOfSources(timing *ivoa.ArrayTiming) (uploads []store.Staging) {
+	for _, source := range timing.Sources {
+		for location := range strings.FieldsSeq(strings.Join(source.Items, " ")) {
+			if f, sent, err := ivoa.ParseSent(location); sent && err == nil {
+				uploads = append(uploads, store.Staging{Location: f.Location()})
+			}
+		}
+	}
+	return uploads
 }
 
 func (svc *Service) hasUpload(caller identity.Caller, f ivoa.SentFile) (there bool) {

@@ -61,7 +61,8 @@ func (svc *Service) askSite(ctx context.Context, s *store.Session, run identity.
 		}
 		return &loss{reason: string(peer.Node) + " is unreachable"}
 	}
-	accepted := s.Array != nil && s.Array.RunAt(run) >= 0 || slices.ContainsFunc(store.DeferredOf(s).After, func(id identity.JobID) bool { return id.Session == run }) // else it is an offer
+	accepted := s.Array != nil && (s.Array.RunAt(run) >= 0 || slices.Contains(s.Array.AfterEach, run)) ||
+		slices.ContainsFunc(store.DeferredOf(s).After, func(id identity.JobID) bool { return id.Session == run }) // else it is an offer
 	if !accepted || svc.Now().Sub(made) <= unheard {
 		return nil
 	}

@@ -74,6 +74,9 @@ func (svc *Service) advance(ctx context.Context, id identity.UUID) (more bool) {
 		svc.cancelRest(ctx, s)
 		return false
 	}
+	if found && len(s.Array.AfterEach) > 0 && !s.Array.Unlisted {
+		return svc.submitDue(ctx, s)
+	}
 	return found && svc.submitRun(ctx, s, position)
 }
 
@@ -187,17 +190,18 @@ func (svc *Service) accept(ctx context.Context, s *store.Session, request *ivoa.
 	if key, _, err = svc.usableKey(ctx, s, key); err != nil {
 		return run, err
 	}
-	if err := runOf(request, s.ID, name); err != nil {
-		return run, err
-	}
 	caller, err := svc.ownerOf(ctx, s)
 	if err != nil {
 		return run, err
 	}
-	if err := svc.Resolve(ctx, svc.reader(caller), request, s.Array.AfterAny...); isFinal(err) {
-		return run, unusable{err}
-	} else if err != nil {
+	if err := svc.findOwnResult(ctx, svc.reader(caller), request, name); err != nil {
+		return run, unusableIfFinal(err)
+	}
+	if err := runOf(request, s.ID, name); err != nil {
 		return run, err
+	}
+	if err := svc.Resolve(ctx, svc.reader(caller), request, s.Array.AfterAny...); err != nil {
+		return run, unusableIfFinal(err)
 	}
 	how := offers.Asking{Options: s.Options, InheritedSites: true, MayBeUrgent: s.Array.ByOperator}
 	made, err := svc.sessions.Direct(ctx, caller, request, nil, key, how)
@@ -242,7 +246,7 @@ func startOf(s *ivoa.Session) scheduling.Instant {
 func (svc *Service) refused(tx *engine.Tx, s *store.Session, why error) {
 	now, reason := tx.Now(), reasonOf(why)
 	if problem.Is(why, problem.CodePending) { // no refusal: the look-up ends by itself
-		svc.stateOf(tx, s).pausedUntil = now.Add(shortest)
+		svc.stateOf(tx, s).pausedUntil = max(now.Add(shortest), nextLook(s, now))
 		return
 	}
 	if len(s.Array.Running) > 0 { // they may be in each other's way, as quotas have it: the next is asked for when one has ended
@@ -255,10 +259,14 @@ func (svc *Service) refused(tx *engine.Tx, s *store.Session, why error) {
 			store.Tell(s, now, ivoa.LevelWarn, "no run can begin at present: {reason}", "reason", reason)
 		}
 		if now.Sub(a.Refused) >= scheduling.SpanOf(svc.Sessions.Lapse) {
+			left := a.Pending()
+			if len(a.AfterEach) > 0 && !a.Unlisted { // the others haven't been tried
+				left = svc.stateOf(tx, s).turns.ready(a)
+			}
 			store.Tell(s, now, ivoa.LevelError, "no run could begin for {time}, and {left} are given up: {reason}",
-				"time", svc.Sessions.Lapse.String(), "left", strconv.Itoa(a.Pending().Count()), "reason", reason)
-			a.GiveUp(a.Pending())
-			finish(s, now)
+				"time", svc.Sessions.Lapse.String(), "left", strconv.Itoa(left.Count()), "reason", reason)
+			a.GiveUp(left)
+			progress(s, now)
 		}
 	})
 	svc.stateOf(tx, s).pausedUntil = now.Add(min(max(now.Sub(s.Array.Refused), shortest), longest))

@@ -43,6 +43,13 @@ func isFinal(err error) bool {
 	return slices.ContainsFunc(final, func(code problem.Code) bool { return problem.Is(err, code) })
 }
 
+func unusableIfFinal(err error) error {
+	if isFinal(err) {
+		return unusable{err}
+	}
+	return err
+}
+
 // whyNever says why a run can never start: an input doesn't exist, clashes with another, or needs a token that the
 // array doesn't have. It is "" if the run was refused for another reason, or not at all.
 func whyNever(array *store.Session, err error) string {

@@ -79,7 +79,7 @@ func (svc *Service) dropPastStart(request *ivoa.ExecutionRequest) {
 // one's results: the job after a failed one fails too, and both are run again.
 func (svc *Service) followReruns(ctx context.Context, caller identity.Caller, request *ivoa.ExecutionRequest) {
 	timing := Wanted(request)
-	for _, list := range [][]string{timing.After, timing.AfterAny} {
+	for _, list := range [][]string{timing.After, timing.AfterAny, timing.AfterEach} {
 		for i, id := range list {
 			list[i] = svc.successorOf(ctx, caller, id)
 		}
@@ -103,9 +103,20 @@ func (svc *Service) successorOf(ctx context.Context, caller identity.Caller, tex
 	if err != nil {
 		return text
 	}
+	if newer := svc.newestRerun(ctx, caller, s); newer != "" {
+		return newer
+	}
+	if job.Run != "" && (s.Phase != ivoa.SessionCompleted || s.ResultsLost() != "") {
+		return svc.successorOf(ctx, caller, job.Session.String()) + "_" + job.Run
+	}
+	return text
+}
+
+// newestRerun is "" unless a session needs a successor and has one.
+func (svc *Service) newestRerun(ctx context.Context, caller identity.Caller, s *ivoa.Session) string {
 	id, err := identity.ParseUUID(s.UUID()) // a run without a session has no rerun
 	if err != nil || !store.Terminal(s.Phase) || s.Phase == ivoa.SessionCompleted && !svc.hasLostResults(ctx, caller, id) {
-		return text
+		return ""
 	}
 	first := cmp.Or(s.RerunOf, s.UUID())
 	filter := sessions.SessionFilter{Owner: caller.User, Name: s.Name(), Since: store.MadeAt(id).Time()}
@@ -118,7 +129,7 @@ func (svc *Service) successorOf(ctx context.Context, caller identity.Caller, tex
 		}
 		cursor = page.Cursor
 	}
-	return text
+	return ""
 }
 
 // replace puts a new upload in the place of an old one.
@@ -134,10 +145,16 @@ func replace(request *ivoa.ExecutionRequest, r wire.Replacement) error {
 	found := false
 	if timing := Wanted(request); r.Run != nil && timing != nil {
 		indices, _ := ivoa.ParseIndices(timing.Indices)
-		for _, in := range timing.AllInputs() {
-			if n := indices.Position(*r.Run); n >= 0 && n < len(in.Items) && in.Items[n] == strings.Join(r.From, " ") {
-				in.Items[n], found = strings.Join(r.To, " "), true
+		replaceItem := func(items []string, n int) {
+			if n >= 0 && n < len(items) && items[n] == strings.Join(r.From, " ") {
+				items[n], found = strings.Join(r.To, " "), true
 			}
+		}
+		for _, in := range timing.AllInputs() {
+			replaceItem(in.Items, indices.Position(*r.Run))
+		}
+		if len(timing.Sources) > 0 { // uploads come first
+			replaceItem(timing.Sources[0].Items, *r.Run-1)
 		}
 	} else {
 		for i, from := range r.From {

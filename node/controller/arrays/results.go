@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -26,6 +25,7 @@ type reference struct {
 	ivoa.ResultsOf
 	id   identity.JobID
 	data *ivoa.SimpleDataResource
+	run  string // the directory below which the results of one run appear
 }
 
 // referencesIn returns those of a request.
@@ -47,6 +47,27 @@ func referencesIn(request *ivoa.ExecutionRequest) (all []reference, err error) {
 	return all, nil
 }
 
+// referenceNamed returns the reference that a data resource is, if it is one.
+func referenceNamed(request *ivoa.ExecutionRequest, name string) (reference, bool) {
+	refs, _ := referencesIn(request) // readAfter reports it
+	for _, ref := range refs {
+		if name != "" && ref.data.Name() == name {
+			return ref, true
+		}
+	}
+	return reference{}, false
+}
+
+// pointAt has the data name another job's results, which appear in the same directory.
+func (ref reference) pointAt(id identity.JobID) {
+	location := strings.Replace(ref.data.Location, ref.Session, id.String(), 1) // encoding it again would escape placeholders
+	if ref.Name == "" {
+		location, _, _ = strings.Cut(location, "#")
+		location += "#name=" + ref.Session
+	}
+	ref.data.Location = location
+}
+
 // Resolve replaces the results that a request names by their places. All of their sessions must have completed, or
 // have ended if they are among anyhow.
 func (svc *Service) Resolve(ctx context.Context, caller identity.Caller, request *ivoa.ExecutionRequest, anyhow ...identity.JobID) error {
@@ -56,6 +77,11 @@ func (svc *Service) Resolve(ctx context.Context, caller identity.Caller, request
 	}
 	for _, ref := range refs {
 		s, err := svc.sessions.Job(ctx, caller, ref.id)
+		if err == nil && isArray(s) && firstName(ref) == request.Part && hasRun(s, request.Part) { // its other runs don't matter
+			ref.id.Run, ref.run = request.Part, request.Part
+			_, ref.Path, _ = strings.Cut(ref.Path, "/")
+			s, err = svc.sessions.Job(ctx, caller, ref.id)
+		}
 		switch {
 		case err != nil:
 			return err
@@ -77,39 +103,6 @@ func (svc *Service) Resolve(ctx context.Context, caller identity.Caller, request
 		asked.Relocate(request, ref.data, locations)
 	}
 	return svc.resolveLayers(ctx, caller, request)
-}
-
-// resolveDirectory gives data that name a directory among the results of one job their place in a store, where it can
-// be listed. That job has ended. Other data stay as they are.
-func (svc *Service) resolveDirectory(ctx context.Context, caller identity.Caller, request *ivoa.ExecutionRequest, d ivoa.DataResource) error {
-	refs, _ := referencesIn(request) // readAfter has checked them
-	i := slices.IndexFunc(refs, func(ref reference) bool { return ivoa.DataResource(ref.data) == d })
-	if i < 0 {
-		return nil
-	}
-	s, err := svc.sessions.Job(ctx, caller, refs[i].id)
-	if err != nil {
-		return err
-	}
-	if err := listable(s); err != nil {
-		return err
-	}
-	places, err := svc.placesOf(ctx, caller, s, refs[i])
-	if err != nil {
-		return err
-	}
-	job, _ := ivoa.ParseSelection(places[0].Path)
-	places[0].Path = path.Join(job.Session, job.Path) + "/"
-	refs[i].data.Location = places[0].Location()
-	return nil
-}
-
-// listable refuses to list the results of an array, which lie at several sites.
-func listable(s *ivoa.Session) error {
-	if s.Array != nil && !s.Array.Single {
-		return problem.New(problem.CodeInvalid, "%s is an array, whose results --each can't list: for a run after each of its runs, use --array with --data 'session:%s/{index}'", called(s), cmp.Or(s.Name(), s.UUID()))
-	}
-	return nil
 }
 
 // called is how messages name a session.
@@ -136,7 +129,7 @@ func unsuccessful(s *ivoa.Session) string {
 // placesOf returns where the results of a session that has ended lie: for an array, one place at each site.
 func (svc *Service) placesOf(ctx context.Context, caller identity.Caller, s *ivoa.Session, ref reference) ([]ivoa.Stored, error) {
 	if s.Array == nil {
-		return svc.placeOf(ctx, s, ivoa.Selection{Path: ref.Path})
+		return svc.placeOf(ctx, s, ivoa.Selection{Run: ref.run, Path: ref.Path})
 	}
 	phases := []ivoa.SessionPhase{ivoa.SessionCompleted}
 	if s.Array.Single { // as of any other job, also what a failed one has left
@@ -156,8 +149,8 @@ func (svc *Service) placesOf(ctx context.Context, caller identity.Caller, s *ivo
 	if i := slices.IndexFunc(runs, func(run *ivoa.Session) bool { return run.Part == first }); i >= 0 {
 		return svc.placeOf(ctx, runs[i], ivoa.Selection{Run: first, Path: rest})
 	}
-	if index, err := strconv.Atoi(first); err == nil && hasRun(s, index) {
-		return nil, problem.New(problem.CodeConflict, "run %d of %s has not completed", index, called(s))
+	if hasRun(s, first) {
+		return nil, problem.New(problem.CodeConflict, "run %s of %s has not completed", first, called(s))
 	}
 	if first != "*" {
 		rest = ref.Path
@@ -179,10 +172,11 @@ func (svc *Service) placesOf(ctx context.Context, caller identity.Caller, s *ivo
 }
 
 // hasRun reports whether an array has a run of an index.
-func hasRun(array *ivoa.Session, index int) bool {
-	timing, _ := array.Array.Timing.(*ivoa.ArrayTiming)
-	if timing == nil {
-		return false
+func hasRun(array *ivoa.Session, name string) bool {
+	index, err := strconv.Atoi(name)
+	timing, known := array.Array.Timing.(*ivoa.ArrayTiming)
+	if err != nil || !known { // the record has no timing of an array that has ended
+		return err == nil
 	}
 	indices, _ := ivoa.ParseIndices(timing.Indices)
 	return indices.Position(index) >= 0

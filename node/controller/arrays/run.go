@@ -30,6 +30,7 @@ func runOf(request *ivoa.ExecutionRequest, array identity.UUID, index string) er
 	if err := asked.Apart(request, index, func(d ivoa.DataResource) bool { return varies(d, timing.Each != nil) }); err != nil {
 		return &problem.Problem{Code: problem.CodeInvalid, Field: "/data", Detail: err.Error()}
 	}
+	pointAtOwnRuns(request, timing, index)
 	number, _ := strconv.Atoi(index) // nameOf wrote it
 	if err := fillInputs(request, timing, number); err != nil {
 		return err

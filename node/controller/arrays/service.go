@@ -48,6 +48,7 @@ type state struct {
 	awaits      []awaited          // what the watcher looks at for it
 	recounted   bool               // it has read all its runs from the record
 	lossCheck   scheduling.Instant // when it next looks for lost runs
+	turns       turns
 }
 
 // label is how messages call a run: by its index, and its file if that is known.

@@ -103,7 +103,7 @@ func (svc *Service) accepted(ctx context.Context, caller identity.Caller, reques
 			s.Custody.Fixed = "its files are listed when it starts, and only " + string(svc.Name) + " has that list"
 		}
 	}
-	tokens, err := svc.acquire(ctx, caller, s, request, q, d.dataset)
+	tokens, err := svc.acquire(ctx, caller, s, request, q, d.datasets)
 	if err != nil {
 		return nil, err
 	}
@@ -123,8 +123,12 @@ func (svc *Service) trial(ctx context.Context, caller identity.Caller, request *
 		return nil, err
 	}
 	if a.Unlisted {
-		own, _ := dataOf(first, Wanted(request).Each) // runOf has found it
-		asked.DropData(first, own)
+		if own, err := dataOf(first, Wanted(request).Each); err == nil {
+			asked.DropData(first, own)
+		}
+	}
+	for _, array := range a.AfterEach {
+		d.unfinished = append(d.unfinished, identity.JobID{Session: array}, identity.JobID{Session: array, Run: index})
 	}
 	svc.dropUnwritten(ctx, caller, first, d.unfinished)
 	return first, svc.Resolve(ctx, caller, first, a.AfterAny...)
@@ -218,7 +222,7 @@ func roughly(price float64) string {
 type draft struct {
 	session    *store.Session
 	unfinished []identity.JobID // of the sessions that it waits for
-	dataset    *ivoa.Found      // over whose files it runs, if any
+	datasets   []*ivoa.Found    // over whose files it runs
 }
 
 // newArray reads what the timing of a request asks for. It writes the files that it finds into the timing.
@@ -229,6 +233,17 @@ func (svc *Service) newArray(ctx context.Context, caller identity.Caller, reques
 		ID: svc.Mint.New(now), Created: now, Asked: caller.Trace, Accepted: caller.Trace, Span: caller.Span, Array: a,
 		Options: how.Options, RerunOf: request.RerunOf,
 	}
+	if err := readSources(request); err != nil {
+		return d, err
+	}
+	if err := svc.readFollowed(ctx, caller, request, a); err != nil {
+		return d, err
+	}
+	if timing.NeedsPipelineKind() {
+		if err := svc.RequireVersion(store.DeferredSince, "following an array run by run, or --each with **, a list or several places,"); err != nil {
+			return d, err
+		}
+	}
 	if d.unfinished, err = svc.readAfter(ctx, caller, request, a); err != nil {
 		return d, err
 	}
@@ -237,26 +252,35 @@ func (svc *Service) newArray(ctx context.Context, caller identity.Caller, reques
 			return d, err
 		}
 	}
-	switch {
-	case unlisted(timing) && len(d.unfinished) > 0:
-		if a.Unlisted = true; len(timing.Inputs) > 0 || timing.Retries != "" {
-			return d, wrong("each", errors.New("files that are listed after other jobs have ended can't be combined with inputs or retries"))
-		}
-		return d, svc.mayHaveMore(caller)
-	case unlisted(timing):
-		d.dataset, err = svc.list(ctx, caller, request)
-	case timing.Each != nil && (timing.Indices == "" || timing.Indices[0] == '%'):
-		timing.Indices = "1-" + strconv.Itoa(len(timing.Each.Items)) + timing.Indices
-	case timing.Indices == "" && (len(a.After) == 0 || len(timing.Inputs) > 0 || timing.Retries != ""):
-		err = wrong("indices", errors.New("say which runs there are, or after which jobs this begins"))
+	l := &listing{svc: svc, caller: caller, request: request}
+	if a.Unlisted = unlisted(timing) && !timing.Inherited && len(d.unfinished) > 0; !a.Unlisted {
+		err = l.findRuns(ctx, a.AfterEach)
+		a.Unlisted = errors.Is(err, errUnlisted)
 	}
-	if err == nil && timing.Each != nil && d.dataset == nil { // its files were given, as in a rerun
-		d.dataset = svc.datasetOf(ctx, caller, request)
+	if a.Unlisted {
+		return d, cmp.Or(listLater(timing, d.session), svc.mayHaveMore(caller))
+	}
+	d.datasets = l.datasets
+	l.tell(d.session)
+	if err == nil && timing.Indices == "" && (len(a.After) == 0 || len(timing.Inputs) > 0 || timing.Retries != "") {
+		err = wrong("indices", errors.New("say which runs there are, or after which jobs this begins"))
 	}
 	if err == nil && timing.Indices != "" {
 		err = svc.readRuns(ctx, caller, request, d.session)
 	}
 	return d, cmp.Or(err, svc.mayHaveMore(caller))
+}
+
+// listLater prepares an array whose runs are known only when other jobs have ended.
+func listLater(timing *ivoa.ArrayTiming, s *store.Session) error {
+	if timing.Each == nil {
+		timing.Each, timing.Inherited = new(ivoa.ArrayInput), true
+	}
+	if !unlisted(timing) || len(timing.Inputs) > 0 || timing.Retries != "" {
+		return wrong("each", errors.New("files that are listed after other jobs have ended can't be combined with inputs or retries"))
+	}
+	s.Staging = uploadsOfSources(timing)
+	return nil
 }
 
 // readRuns notes which runs an array has to make, and the uploads that they need.

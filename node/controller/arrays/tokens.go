@@ -19,9 +19,9 @@ import (
 )
 
 // acquire gets the tokens that all runs of an array need, while their user is there; nil: they need none.
-// First is the inquiry for the first run, and dataset is that over whose files the array runs, if any. The directories
+// First is the inquiry for the first run, and datasets are those over whose files the array runs. The directories
 // for results in the array's request lie above those of each run.
-func (svc *Service) acquire(ctx context.Context, caller identity.Caller, s *store.Session, asked *ivoa.ExecutionRequest, first *offers.Inquiry, dataset *ivoa.Found) ([]byte, error) {
+func (svc *Service) acquire(ctx context.Context, caller identity.Caller, s *store.Session, asked *ivoa.ExecutionRequest, first *offers.Inquiry, datasets []*ivoa.Found) ([]byte, error) {
 	if svc.Credentials == nil || len(first.Objections) > 0 {
 		return nil, nil
 	}
@@ -35,7 +35,7 @@ func (svc *Service) acquire(ctx context.Context, caller identity.Caller, s *stor
 		}
 		needs = append(needs, toRead...)
 	}
-	more, err := svc.needsOfRuns(caller, append(locationsOfRuns(asked, dataset), svc.scopeDirectories(asked, first.Request)...))
+	more, err := svc.needsOfRuns(caller, append(locationsOfRuns(asked, datasets), svc.scopeDirectories(asked, first.Request)...))
 	if err != nil {
 		return nil, problem.New(problem.CodeConflict, "%v", err)
 	}
@@ -86,11 +86,14 @@ func (svc *Service) needsOfRuns(caller identity.Caller, locations []string) ([]c
 	return slices.DeleteFunc(needs, func(n credentials.Need) bool { return svc.Credentials.Missing(caller, n) != nil }), err
 }
 
-// locationsOfRuns returns the URLs that runs read, as far as they are known without a catalogue or from dataset.
-func locationsOfRuns(asked *ivoa.ExecutionRequest, dataset *ivoa.Found) (locations []string) {
+// locationsOfRuns returns the URLs that runs read, as far as they are known without a catalogue or from datasets.
+func locationsOfRuns(asked *ivoa.ExecutionRequest, datasets []*ivoa.Found) (locations []string) {
 	timing := Wanted(asked)
-	if dataset != nil {
-		locations = copiesOf(dataset, timing.Each.Items)
+	for _, dataset := range datasets {
+		locations = append(locations, copiesOf(dataset, timing.Each.Items)...)
+	}
+	for _, source := range timing.Sources {
+		locations = append(locations, source.Items...)
 	}
 	for _, in := range timing.AllInputs() {
 		locations = append(locations, in.Items...)

@@ -108,10 +108,11 @@ func (q *Request) Flags(cmd *cobra.Command) {
 func (q *Request) ArrayFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.StringVar(&q.Wish.Array, "array", "", "run it once for each index: 1-50, 0-100:10, 1,5,9; 1-50%4 is four at a time")
-	f.StringVar(&q.Wish.Each, "each", "", "run it once for each file of a pattern in quotes, a directory or a dataset; {file} in the command is that file")
+	f.StringArrayVar(&q.Wish.Each, "each", nil, "run it once for each file of a pattern in quotes, a directory, a dataset or a @LIST; {file} in the command is that file; repeat it for more")
 	f.StringSliceVar(&q.Wish.After, "after", nil, "begin when these jobs have been completed")
 	f.StringSliceVar(&q.Wish.AfterAny, "after-any", nil, "start when these jobs have ended, even if they have failed")
 	f.BoolVar(&q.freshWorkdir, "fresh-workdir", false, "start with --workdir as it is here, not as the jobs before have left it")
+	f.StringSliceVar(&q.Wish.AfterEach, "after-each", nil, "start each run when the run with its index in these arrays has completed")
 }
 
 // Build reads or builds the request, and adds the options that are sent as headers.
@@ -165,9 +166,6 @@ func (q *Request) document(a *cli.App, cmd *cobra.Command, command []string) (cl
 		if cmd.Flags().Changed("array") && strings.TrimSpace(q.Wish.Array) == "" {
 			return client.Request{}, cli.Usage("--array is empty: write the indices, as 1-50")
 		}
-		if cmd.Flags().Changed("each") && strings.TrimSpace(q.Wish.Each) == "" {
-			return client.Request{}, cli.Usage("--each is empty: write a pattern, as 'images/*.fits'")
-		}
 		if q.Wish.Image == "" && !q.Wish.Notebook && len(command) == 1 && isShellLine(command[0]) {
 			return client.Request{}, cli.Usage("%q is no program: for a line of a shell, write sh -c before it", command[0])
 		}
@@ -217,7 +215,7 @@ func (q *Request) document(a *cli.App, cmd *cobra.Command, command []string) (cl
 			return client.Request{}, cli.Usage("--%s: %s is no workflow", name, q.file)
 		}
 	}
-	for _, name := range []string{"name", "image", "cores", "memory", "machines", "mpi", "dask", "ranks", "gpus", "gpu-model", "attribute", "storage", "for", "start", "data", "workdir", "output", "env", "max-cost", "notify", "notify-on", "array", "each", "after", "after-any", "notebook", "idle", "stdin"} {
+	for _, name := range []string{"name", "image", "cores", "memory", "machines", "mpi", "dask", "ranks", "gpus", "gpu-model", "attribute", "storage", "for", "start", "data", "workdir", "output", "env", "max-cost", "notify", "notify-on", "array", "each", "after", "after-any", "after-each", "notebook", "idle", "stdin"} {
 		if cmd.Flags().Changed(name) {
 			return client.Request{}, cli.Usage("--%s builds a request; it changes nothing in that of -f %s", name, q.file)
 		}
@@ -239,9 +237,9 @@ func newSender(a *cli.App) *sending.Sender {
 	}
 }
 
-// findAfter finds the sessions that --after and --after-any name.
+// findAfter finds the sessions that --after, --after-any and --after-each name.
 func (q *Request) findAfter(a *cli.App, ctx context.Context) (err error) {
-	for flag, jobs := range map[string][]string{"--after": q.Wish.After, "--after-any": q.Wish.AfterAny} {
+	for flag, jobs := range map[string][]string{"--after": q.Wish.After, "--after-any": q.Wish.AfterAny, "--after-each": q.Wish.AfterEach} {
 		for i, typed := range jobs {
 			if jobs[i], err = findJob(a, ctx, typed); err != nil {
 				return fmt.Errorf("%s: %w", cmp.Or(q.lines[flag], flag), err)
@@ -277,6 +275,9 @@ func forgotten(command []string, meant bool) error {
 
 // prepare reads or builds the request. With --print-request it prints it, and returns nil.
 func (q *Request) prepare(a *cli.App, cmd *cobra.Command, command []string) (*client.Request, error) {
+	if err := q.checkQuoted(cmd, command); err != nil {
+		return nil, err
+	}
 	command, err := q.script(a, cmd, command)
 	if err != nil {
 		return nil, err
@@ -383,7 +384,9 @@ func (q *Request) Take(ctx context.Context, a *cli.App, cmd *cobra.Command, comm
 		return nil, fmt.Errorf("the node has not answered within %s of the interrupt, so that the job may run: `starling sessions` lists it", hearing)
 	case client.Unfit(err):
 		return nil, q.unfit(err)
-	case refusesRuns(err) && !a.ForPrograms():
+	case refusesKind(err, ivoa.KindPipelineTiming) && !a.ForPrograms():
+		return nil, errors.New("this node's release is too old for --after-each, and for --each with **, a list or several places: ask another node")
+	case refusesKind(err, ivoa.KindRunsTiming) && !a.ForPrograms():
 		return nil, errors.New("this node's release is too old for --each, --after-any and {index} in --data or --output: ask another node")
 	case err != nil:
 		return nil, err
@@ -401,11 +404,11 @@ func (q *Request) Take(ctx context.Context, a *cli.App, cmd *cobra.Command, comm
 	return session, nil
 }
 
-// refusesRuns reports whether an error is the NO of a node that doesn't know ivoa.KindRunsTiming.
-func refusesRuns(err error) bool {
+// refusesKind reports whether an error is the NO of a node that doesn't know a kind.
+func refusesKind(err error, kind string) bool {
 	no, is := errors.AsType[*client.Refused](err)
 	return is && no.Offers.Meta != nil && slices.ContainsFunc(no.Offers.Meta.Messages, func(m ivoa.Message) bool {
-		return m.Kind == ivoa.MessageUnknownType && m.Values["kind"] == ivoa.KindRunsTiming
+		return m.Kind == ivoa.MessageUnknownType && m.Values["kind"] == kind
 	})
 }
 

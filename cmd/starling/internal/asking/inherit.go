@@ -16,7 +16,7 @@ import (
 // inherit has a job begin with its directory as those of its predecessors leave it that were submitted from there.
 func (q *Request) inherit(ctx context.Context, a *cli.App) error {
 	w := &q.Wish
-	predecessors := slices.Concat(w.After, w.AfterAny)
+	predecessors := slices.Concat(w.After, w.AfterAny, ownRuns(w.AfterEach))
 	if w.Workdir == "" || q.freshWorkdir || len(predecessors) == 0 {
 		return nil
 	}
@@ -85,10 +85,10 @@ func (f *ancestry) visitOne(ctx context.Context, job string) error {
 		if hasUploads(s) && !f.reads(s) {
 			f.strangers = append(f.strangers, name)
 		}
-		return f.visit(ctx, predecessorsOf(s))
+		return f.visit(ctx, predecessorsOf(s, runByRun))
 	}
 	if s.Array != nil && !s.Array.Single && !runByRun && f.reads(s) { // its runs may all write the same names
-		return f.visit(ctx, predecessorsOf(s))
+		return f.visit(ctx, predecessorsOf(s, runByRun))
 	}
 	if f.parents = append(f.parents, name); runByRun {
 		return f.add(ctx, id, ownRun)
@@ -98,16 +98,25 @@ func (f *ancestry) visitOne(ctx context.Context, job string) error {
 
 // reads reports whether the new job has a job's results among its inputs.
 func (f *ancestry) reads(s *ivoa.Session) bool {
-	return slices.ContainsFunc(f.wish.Data, func(data string) bool {
+	return slices.ContainsFunc(slices.Concat(f.wish.Data, f.wish.Each), func(data string) bool {
 		job, is := strings.CutPrefix(data, ivoa.ResultsPrefix)
 		job = job[:strings.IndexAny(job+"/", "/:")]
 		return is && (job == s.Name() || strings.HasPrefix(s.UUID(), job))
 	})
 }
 
-func predecessorsOf(s *ivoa.Session) []string {
+func ownRuns(arrays []string) (runs []string) {
+	for _, id := range arrays {
+		runs = append(runs, id+ownRun)
+	}
+	return runs
+}
+
+func predecessorsOf(s *ivoa.Session, runByRun bool) []string {
 	if s.Array != nil {
-		if timing, is := s.Array.Timing.(*ivoa.ArrayTiming); is {
+		if timing, is := s.Array.Timing.(*ivoa.ArrayTiming); is && runByRun {
+			return slices.Concat(timing.After, timing.AfterAny, ownRuns(timing.AfterEach))
+		} else if is {
 			return slices.Concat(timing.After, timing.AfterAny)
 		}
 	}

@@ -27,17 +27,8 @@ func (q *Request) expandPlaces(ctx context.Context, a *cli.App) error {
 		}
 		q.Wish.Data[i] = location + mount
 	}
-	if _, err := os.Lstat(q.Wish.Each); err != nil && place.IsShort(q.Wish.Each) {
-		short, mount := cutMount(q.Wish.Each)
-		dir := short
-		if wildcard := strings.IndexAny(short, "*?["); wildcard >= 0 {
-			dir = short[:max(strings.LastIndexByte(short[:wildcard], '/'), strings.IndexByte(short, ':'))+1]
-		}
-		location, err := e.location(ctx, "--each", dir)
-		if err != nil {
-			return err
-		}
-		q.Wish.Each = location + short[len(dir):] + mount
+	if err := q.expandEach(ctx, &e); err != nil {
+		return err
 	}
 	for i, typed := range q.Wish.Outputs {
 		if place.IsShort(typed) {

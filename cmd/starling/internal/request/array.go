@@ -8,16 +8,19 @@ import (
 	"starling/api/ivoa"
 )
 
+// IsArray reports whether it asks for runs that have indices.
+func (w Wish) IsArray() bool { return w.Array != "" || len(w.Each)+len(w.AfterEach) > 0 }
+
 // array asks for many runs, or for one that begins after others.
 func (b *builder) array(w Wish, targets []target) {
 	t := &b.timing
-	if w.Array == "" && w.Each == "" && len(w.After)+len(w.AfterAny) == 0 {
+	if !w.IsArray() && len(w.After)+len(w.AfterAny) == 0 {
 		return
 	}
-	if w.Start != "" && len(w.After)+len(w.AfterAny) > 0 {
+	if w.Start != "" && len(w.After)+len(w.AfterAny)+len(w.AfterEach) > 0 {
 		b.wrong("--start", errors.New("this begins when the jobs of --after have been completed"))
 	}
-	ownData := len(t.AllInputs()) > 0 || slices.ContainsFunc(w.Data, func(data string) bool { return ivoa.Varies(data, false) }) ||
+	ownData := len(t.AllInputs())+len(t.Sources)+len(w.AfterEach) > 0 || slices.ContainsFunc(w.Data, func(data string) bool { return ivoa.Varies(data, false) }) ||
 		slices.ContainsFunc(targets, func(to target) bool { return ivoa.Varies(to.location, false) })
 	if !ownData && w.Array != "" && slices.ContainsFunc(w.Command, func(word string) bool { return ivoa.Varies(word, false) }) {
 		b.hint("{index} in the command is replaced only if --data has it too; the program finds its index in $STARLING_ARRAY_INDEX")
@@ -26,17 +29,23 @@ func (b *builder) array(w Wish, targets []target) {
 	if ownData || len(w.AfterAny) > 0 {
 		t.Kind = ivoa.KindRunsTiming
 	}
+	if t.AfterEach = w.AfterEach; t.NeedsPipelineKind() {
+		t.Kind = ivoa.KindPipelineTiming
+	}
+	if len(w.AfterEach) > 0 && len(w.Each) == 0 && slices.Contains(w.Command, "{file}") {
+		b.wrong("--after-each", errors.New("it gives a run no {file}: name one with --each 'session:JOB/PATH'"))
+	}
 	if b.request.Schedule == nil {
 		b.request.Schedule = &ivoa.RequestSchedule{}
 	}
 	b.request.Schedule.Timing = t
 }
 
-// indices checks --array. With --each it may be only a limit, such as %4.
+// indices checks --array. With --each or --after-each it may be only a limit, such as %4.
 func (b *builder) indices(w Wish) {
 	b.timing.Indices = strings.TrimSpace(w.Array)
 	if typed := w.Array; typed != "" {
-		if w.Each != "" && strings.HasPrefix(b.timing.Indices, "%") {
+		if len(w.Each)+len(w.AfterEach) > 0 && strings.HasPrefix(b.timing.Indices, "%") {
 			typed = "1" + b.timing.Indices
 		}
 		_, err := ivoa.ParseIndices(typed)
@@ -67,7 +76,7 @@ func (b *builder) resultsOf(w Wish, flag, named string) (d ivoa.DataResource, jo
 	b.wrong(flag, err)
 	b.wrong(flag, ivoa.CheckStoredPath(part))
 	location := KeepPlaceholders(ivoa.ResultsOf{Session: id, Path: strings.TrimSuffix(part, "/"), Name: job}.Location(), part)
-	return &ivoa.SimpleDataResource{Component: ivoa.Component{Kind: ivoa.KindSimpleData}, Location: location}, job
+	return simpleData(location), job
 }
 
 // KeepPlaceholders unescapes the placeholders of a typed path in its location: the node looks for them as they were typed.

@@ -60,7 +60,8 @@ type Wish struct {
 	Array      string   // indices, as ivoa.ParseIndices reads them
 	After      []string // UUIDs of sessions
 	AfterAny   []string // likewise, which may end in any phase
-	Each       string   // files, each of which gets a run: a pattern, a directory or a dataset
+	AfterEach  []string // likewise, of arrays that it follows run by run
+	Each       []string // files, each of which gets a run: patterns, directories, datasets, or @LIST
 	MaxCost    float64  // 0: whatever it costs
 	Now        time.Time
 	Stdin      io.Reader // what it is to read; nil: nothing
@@ -75,6 +76,8 @@ type Wish struct {
 	Sync *sending.Tree
 	// Send sends what is here to the node, and returns its location.
 	Send func(context.Context, sending.Parcel) (location string, err error)
+	// ReadList reads a list of files.
+	ReadList func(name string) ([]Line, error)
 	// FindJob returns the UUID of the job that a user means.
 	FindJob func(typed string) (string, error)
 	// Tell, if not nil, hears what is done otherwise than it was typed.

@@ -3,7 +3,6 @@ package request
 import (
 	"fmt"
 	"os"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -18,129 +17,55 @@ import (
 // maxOwnUploads is how many files can be uploaded for single runs: their locations have to fit into a request.
 const maxOwnUploads = 5000
 
-// each reads --each: a pattern or a directory here, a directory of a store or of a job's results, or a dataset.
+// each asks for a run for each file of --each.
 func (b *builder) each(w Wish) {
-	if w.Each == "" || b.err != nil {
+	if len(w.Each) == 0 || b.err != nil {
 		return
 	}
-	text, at := splitMount(w.Each)
-	if exists(w.Each) {
-		text, at = w.Each, defaultInput
+	all, err := b.readSources(w)
+	if b.wrong("--each", err); b.err != nil {
+		return
 	}
-	dir, pattern := splitPattern(text)
-	switch d, name, _ := catalogued(dir); {
-	case strings.HasPrefix(text, ivoa.ResultsPrefix) && !exists(dir):
-		if d, name := b.resultsOf(w, "--each", strings.TrimPrefix(dir, ivoa.ResultsPrefix)); d != nil {
-			b.eachRemote(d, name, pattern, at)
-		}
-	case d != nil:
-		if rucio, is := d.(*ivoa.RucioDataResource); is {
-			rucio.Rucio.Object = strings.TrimSuffix(rucio.Rucio.Object, "/")
-		}
-		b.eachRemote(d, name, pattern, at)
-	case strings.Contains(text, "://") && !strings.HasPrefix(text, "file://"):
-		dir = strings.TrimSuffix(dir, "/") + "/"
-		b.eachRemote(&ivoa.SimpleDataResource{Component: ivoa.Component{Kind: ivoa.KindSimpleData}, Location: dir}, path.Base(dir), pattern, at)
-	default:
-		b.wrong("--each", b.eachLocal(w, strings.TrimPrefix(text, "file://"), at))
+	if w.Workdir != "" && slices.ContainsFunc(all.local, func(file string) bool { _, inside := Within(w.Workdir, file); return inside }) {
+		b.hint("--workdir sends all of %s to every run, unless %s names them", strings.Join(w.Each, ", "), sending.IgnoreFile)
 	}
+	if len(all.remote) == 0 {
+		b.wrong("--each", b.eachLocal(all))
+		return
+	}
+	b.wrong("--each", b.eachRemote(all))
 }
 
-// splitPattern cuts a text before the first name that has a wildcard. In an ivo:// identifier, ? is none.
-func splitPattern(text string) (dir, pattern string) {
-	wildcards, start := "*?[", 0
-	if scheme, rest, found := strings.Cut(text, "://"); found {
-		host, _, _ := strings.Cut(rest, "/")
-		if start = len(scheme + "://" + host); strings.EqualFold(scheme, "ivo") {
-			wildcards = "*["
-		}
-	}
-	first := strings.IndexAny(text[start:], wildcards)
-	if first < 0 {
-		return text, ""
-	}
-	end := strings.LastIndexByte(text[:start+first], '/') + 1
-	if dir = text[:end]; strings.HasPrefix(strings.ToLower(dir), "ivo://") {
-		dir = strings.TrimSuffix(dir, "/")
-	}
-	return dir, text[end:]
-}
-
-// eachRemote leaves it to the node to list the files.
-func (b *builder) eachRemote(d ivoa.DataResource, name, pattern, at string) {
-	b.addRemote(d, name, at)
-	b.timing.Each = &ivoa.ArrayInput{Data: d.Base().Name(), Match: pattern}
-}
-
-func (b *builder) eachLocal(w Wish, pattern, at string) error {
-	info, err := os.Stat(pattern)
-	if err == nil && (!info.IsDir() || expandedByShell(pattern, w.Command)) {
-		return fmt.Errorf("it needs a pattern or a directory, and got %s: put a pattern in quotes, as in --each '%s'", pattern, filepath.Join(filepath.Dir(pattern), "*"+filepath.Ext(pattern)))
-	}
-	dir, rest := splitPattern(pattern)
-	if err == nil {
-		dir, rest = pattern, "*"
-	}
-	files, err := glob(dir, rest)
-	if err != nil {
+// eachLocal uploads only the files that --array picks.
+func (b *builder) eachLocal(all sources) (err error) {
+	if b.eachFiles, b.timing.Indices, err = ivoa.ChooseItems(all.local, b.timing.Indices); err != nil {
 		return err
-	}
-	if len(files) == 0 {
-		return fmt.Errorf("no file here matches %s", pattern)
-	}
-	if b.eachFiles, b.timing.Indices, err = ivoa.ChooseItems(files, b.timing.Indices); err != nil {
-		return err
-	}
-	if _, inside := Within(w.Workdir, b.eachFiles[0]); inside && w.Workdir != "" {
-		b.hint("--workdir sends all of %s to every run, unless %s names them", pattern, sending.IgnoreFile)
 	}
 	b.timing.Each = new(ivoa.ArrayInput)
-	return b.uploadItems(b.timing.Each, "files", b.eachFiles, at)
+	return b.uploadItems(b.timing.Each, "files", b.eachFiles, b.timing.Indices, all.at)
 }
 
-// expandedByShell reports whether a command begins with what seems to be the next match of a pattern without quotes.
-func expandedByShell(first string, command []string) bool {
-	if len(command) == 0 {
-		return false
-	}
-	info, err := os.Stat(command[0])
-	return err == nil && info.IsDir() && filepath.Dir(filepath.Clean(command[0])) == filepath.Dir(filepath.Clean(first))
-}
-
-// glob returns the sorted paths below a directory that match a pattern, as a shell finds them. Unlike filepath.Glob
-// it fails on a directory that it can't read.
-func glob(dir, pattern string) ([]string, error) {
-	if pattern == "" {
-		return nil, nil
-	}
-	pattern, onlyDirectories := strings.CutSuffix(pattern, "/")
-	parts, found := strings.Split(pattern, "/"), []string{filepath.Clean(dir)}
-	for depth, part := range parts {
-		var deeper []string
-		for _, below := range found {
-			entries, err := os.ReadDir(below)
-			if err != nil {
-				return nil, err
-			}
-			for _, e := range entries {
-				matches, err := ivoa.MatchName(part, e.Name())
-				if err != nil {
-					return nil, err
-				}
-				name := filepath.Join(below, e.Name())
-				if matches && (depth == len(parts)-1 && !onlyDirectories || isDirectory(name)) {
-					deeper = append(deeper, name)
-				}
-			}
+// eachRemote leaves it to the node to list the files. Local ones come first, so that a rerun knows their numbers.
+func (b *builder) eachRemote(all sources) error {
+	t := &b.timing
+	if len(all.local) > 0 {
+		t.Sources = make([]ivoa.ArrayInput, 1)
+		if err := b.uploadItems(&t.Sources[0], "files", all.local, fmt.Sprintf("1-%d", len(all.local)), all.at); err != nil {
+			return err
 		}
-		found = deeper
 	}
-	return found, nil
-}
-
-func isDirectory(name string) bool {
-	info, err := os.Stat(name)
-	return err == nil && info.IsDir()
+	for _, source := range all.remote {
+		source.Data = b.unique(source.name)
+		source.data.Base().NeedMeta().Name = source.Data
+		if b.request.Data = append(b.request.Data, source.data); len(t.Sources) == 0 {
+			b.read(source.Data, all.at)
+		}
+		t.Sources = append(t.Sources, source.ArrayInput)
+	}
+	if len(t.Sources) == 1 && t.Sources[0].Items == nil { // which earlier releases know
+		t.Each, t.Sources = &t.Sources[0], nil
+	}
+	return nil
 }
 
 // ownLocal adds local files whose names have placeholders, if the text of --data names such.
@@ -150,16 +75,16 @@ func (b *builder) ownLocal(w Wish, text string) bool {
 		return false
 	}
 	d, _, _ := catalogued(text)
-	remote := d != nil || strings.HasPrefix(text, ivoa.ResultsPrefix) || strings.Contains(text, "://") && !strings.HasPrefix(text, "file://")
+	remote := d != nil || strings.HasPrefix(text, ivoa.ResultsPrefix) || isURL(text)
 	indexed := ivoa.RunValues{}.Fill(template, nil)
 	switch {
-	case w.Each == "" && ivoa.Varies(indexed, true):
+	case len(w.Each)+len(w.AfterEach) == 0 && ivoa.Varies(indexed, true):
 		b.wrong("--data", fmt.Errorf("%s: {file}, {name} and {stem} need --each", template))
-	case w.Each == "" && w.Array == "":
+	case !w.IsArray():
 		b.wrong("--data", fmt.Errorf("%s: {index} needs --array", template))
 	case remote:
 		return false
-	case w.Each != "" && b.eachFiles == nil:
+	case b.eachFiles == nil && (len(w.Each) > 0 || ivoa.Varies(indexed, true) || w.Array == "" || w.Array[0] == '%'):
 		b.wrong("--data", fmt.Errorf("%s: local files can have placeholders only if those of --each are local too", template))
 	case b.err == nil:
 		indices, _ := ivoa.ParseIndices(b.timing.Indices)
@@ -172,23 +97,23 @@ func (b *builder) ownLocal(w Wish, text string) bool {
 			files[n] = values.Fill(strings.TrimPrefix(template, "file://"), nil)
 		}
 		b.timing.Inputs = append(b.timing.Inputs, ivoa.ArrayInput{})
-		b.wrong("--data", b.uploadItems(&b.timing.Inputs[len(b.timing.Inputs)-1], filepath.Base(template), files, at))
+		b.wrong("--data", b.uploadItems(&b.timing.Inputs[len(b.timing.Inputs)-1], filepath.Base(template), files, b.timing.Indices, at))
 	}
 	return true
 }
 
 // uploadItems adds a data resource that is another of some files or directories in each run.
-func (b *builder) uploadItems(in *ivoa.ArrayInput, name string, files []string, at string) error {
+func (b *builder) uploadItems(in *ivoa.ArrayInput, name string, files []string, numbers, at string) error {
 	if b.ownUploads += len(files); b.ownUploads > maxOwnUploads {
 		return fmt.Errorf("an array uploads at most %d files for single runs, and this has %d: copy them to a store, or make several arrays", maxOwnUploads, b.ownUploads)
 	}
-	d := &ivoa.SimpleDataResource{Component: ivoa.Component{Kind: ivoa.KindSimpleData}}
+	d := simpleData("")
 	b.addRemote(d, name, at)
 	in.Data, in.Items = d.Name(), make([]string, len(files))
 	if missing := slices.DeleteFunc(slices.Clone(files), exists); len(missing) > 0 {
 		return fmt.Errorf("%d of the runs' files aren't here: %s", len(missing), display.Some(missing, 5))
 	}
-	indices, _ := ivoa.ParseIndices(b.timing.Indices)
+	indices, _ := ivoa.ParseIndices(numbers)
 	for n, file := range files {
 		parcels, err := b.parcelsOf(file)
 		if err != nil {

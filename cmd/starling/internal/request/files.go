@@ -82,7 +82,7 @@ func (b *builder) start(w Wish) {
 	if w.Sync != nil && w.Workdir == "" {
 		b.wrong("--sync", errors.New("it writes back into the directory of --workdir: name one"))
 	}
-	if w.Sync != nil && w.Array+w.Each != "" {
+	if w.Sync != nil && w.IsArray() {
 		b.wrong("--sync", errors.New("the runs of an array would write over each other: use --download DIR"))
 	}
 	if w.Workdir != "" {
@@ -164,7 +164,7 @@ func markedProgram(command []string) string {
 // as output/sorted does beside --output /output.
 func inVolume(w Wish, word string) bool {
 	volumes := append([]string{}, w.Outputs...)
-	for _, data := range append([]string{w.Each}, w.Data...) {
+	for _, data := range slices.Concat(w.Each, w.Data) {
 		if data == "" {
 			continue
 		}

@@ -7,7 +7,9 @@ import (
 
 // CutWritable takes :rw off the inputs that have it, and notes where those are mounted.
 func (w *Wish) CutWritable() {
-	w.cutWritable(&w.Each)
+	for i := range w.Each {
+		w.cutWritable(&w.Each[i])
+	}
 	for i := range w.Data {
 		w.cutWritable(&w.Data[i])
 	}

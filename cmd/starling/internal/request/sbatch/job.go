@@ -207,7 +207,7 @@ func (j *job) array() {
 
 func (j *job) dependency() {
 	d, has := j.directives["dependency"]
-	if !has || d.Value == "" || len(j.wish.After)+len(j.wish.AfterAny) > 0 {
+	if !has || d.Value == "" || len(j.wish.After)+len(j.wish.AfterAny)+len(j.wish.AfterEach) > 0 {
 		return
 	}
 	for condition := range strings.SplitSeq(d.Value, ",") {
@@ -216,8 +216,11 @@ func (j *job) dependency() {
 		if kind == "afterany" {
 			flag, list = "--after-any", &j.wish.AfterAny
 		}
-		if kind != "afterok" && kind != "afterany" || jobs == "" || strings.Contains(condition, "?") {
-			j.refuse(d, "a job can only wait until all of some others have ended: write afterok:JOB or afterany:JOB")
+		if kind == "aftercorr" && j.wish.IsArray() { // a single job waits for the whole array
+			flag, list = "--after-each", &j.wish.AfterEach
+		}
+		if !slices.Contains([]string{"afterok", "afterany", "aftercorr"}, kind) || jobs == "" || strings.Contains(condition, "?") {
+			j.refuse(d, "a job can only wait until all of some others have ended: write afterok:JOB, afterany:JOB or aftercorr:JOB")
 			return
 		}
 		*list, j.Origins[flag] = append(*list, strings.Split(jobs, ":")...), d

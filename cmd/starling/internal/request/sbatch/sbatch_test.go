@@ -40,6 +40,8 @@ func TestDirectivesBecomeFlags(t *testing.T) {
 		"-Q\necho 'a; srun --x'; srun $o -x; srun a --x": {},
 		"-t 2h":                                 {For: "2h"},
 		"-c2\ntrue\n#SBATCH -c3":                {Cores: "2"},
+		"-a 1-2 -d aftercorr:a":                 {Array: "1-2", AfterEach: []string{"a"}},
+		"-d aftercorr:a":                        {After: []string{"a"}},
 		"-d afterany:a:b,afterok:c":             {AfterAny: []string{"a", "b"}, After: []string{"c"}},
 		"-a [1-5]%2 -d afterok:a:b,afterok:c":   {Array: "1-5%2", After: []string{"a", "b", "c"}},
 		"--begin=now+2hours":                    {Start: "2030-01-20T16:00:00Z/P7D"},

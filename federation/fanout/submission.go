@@ -1,0 +1,22 @@
+package fanout
+
+import (
+	"context"
+	"net/http"
+
+	"starling/federation/identity"
+)
+
+// maxSubmission bounds a request with the files of all its runs, in bytes.
+const maxSubmission = 16 << 20
+
+// Submission asks another node how a session of the caller's was submitted, and returns the answer in JSON.
+func (p *Peers) Submission(ctx context.Context, caller identity.Caller, node identity.NodeName, id identity.UUID) ([]byte, error) {
+	status, body, err := p.call(ctx, caller, node, call{
+		method: http.MethodGet, path: "/sessions/" + id.String() + "/submission", route: "/sessions/:uuid/submission", most: maxSubmission,
+	})
+	if err == nil && status != http.StatusOK {
+		return nil, refusal(status, body)
+	}
+	return body, err
+}

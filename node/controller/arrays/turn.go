@@ -1,0 +1,137 @@
+package arrays
+
+import (
+	"context"
+	"strconv"
+
+	"starling/api/ivoa"
+	"starling/federation/identity"
+	"starling/node/engine"
+	"starling/node/problem"
+	"starling/node/store"
+	"starling/scheduling"
+)
+
+// The runs of an array that follows others start in the order in which their predecessors end. Nothing is stored of
+// that: the documents of those arrays say it again after a restart or a takeover.
+
+// turns is what an array last saw of those that it follows.
+type turns struct {
+	due     store.Ranges // the pending runs whose predecessors are neither pending nor active
+	ends    map[identity.UUID]ivoa.SessionPhase
+	expires scheduling.Instant
+	// next is where the search goes on, so that a run which no site takes holds up no other.
+	next int
+}
+
+// nextLook returns when an array reads those that it follows again, or 0. Waiting adds about a tenth to its idle time.
+func nextLook(s *store.Session, now scheduling.Instant) scheduling.Instant {
+	if s.Array == nil || len(s.Array.AfterEach) == 0 || len(s.Array.Pending()) == 0 {
+		return 0
+	}
+	return now.Add(min(max(now.Sub(s.Modified)/10, shortest), maxLookPause))
+}
+
+const maxLookPause = 20 * scheduling.Second
+
+// submitDue submits or fails one run whose predecessors have ended, and reports whether another step can follow at once.
+func (svc *Service) submitDue(ctx context.Context, s *store.Session) bool {
+	var t state
+	mayAsk := false
+	svc.Engine.Decide(func(tx *engine.Tx) { t, mayAsk = *svc.stateOf(tx, s), svc.mayAsk(tx, s) })
+	if !mayAsk {
+		return false
+	}
+	if t.timing == nil && t.turns.expires == 0 {
+		if request, err := svc.RequestOf(s); err == nil { // else messages lack the names of files
+			svc.noteFiles(s.ID, Wanted(request))
+		}
+	}
+	if t.turns.expires <= svc.Now() {
+		t.turns.due, t.turns.ends = svc.observeFollowed(ctx, s, t.indices)
+		t.turns.expires = svc.Now().Add(shortest)
+	}
+	position, found := 0, false
+	svc.Engine.Decide(func(tx *engine.Tx) {
+		if s = arrayOf(tx, s.ID); s.In(store.StageParent) {
+			position, found = t.turns.take(s.Array)
+			svc.stateOf(tx, s).turns = t.turns
+		}
+	})
+	if !found || svc.countRecorded(ctx, s.ID, position) {
+		return found
+	}
+	name := strconv.Itoa(t.indices.At(position))
+	for _, array := range s.Array.AfterEach {
+		before := identity.JobID{Session: array, Run: name}
+		switch phase := svc.endOfRun(ctx, s, before, t.turns.ends[array], true); phase {
+		case ivoa.SessionCompleted:
+		case "":
+			return false
+		default:
+			svc.Engine.Decide(func(tx *engine.Tx) {
+				if s := arrayOf(tx, s.ID); s.In(store.StageParent) {
+					svc.skip(tx, s, position, name, "it follows job "+before.String()+", which is "+string(phase))
+				}
+			})
+			return true
+		}
+	}
+	return svc.submitRun(ctx, s, position)
+}
+
+// ready returns the runs that are due, still pending, and not held.
+func (t *turns) ready(a *store.Array) store.Ranges {
+	pending := a.Pending()
+	return pending.Without(pending.Without(t.due)).Without(a.Held)
+}
+
+// take returns the ready runs in turn.
+func (t *turns) take(a *store.Array) (position int, found bool) {
+	ready := t.ready(a)
+	if later := ready.Set(0, t.next, false); len(later) > 0 {
+		ready = later
+	}
+	if len(ready) == 0 {
+		return 0, false
+	}
+	t.next = ready[0] + 1
+	return ready[0], true
+}
+
+// observeFollowed returns the runs that are due, and the phases of the followed arrays that have ended.
+func (svc *Service) observeFollowed(ctx context.Context, s *store.Session, indices ivoa.Indices) (due store.Ranges, ends map[identity.UUID]ivoa.SessionPhase) {
+	due, ends = s.Array.Pending(), map[identity.UUID]ivoa.SessionPhase{}
+	for _, id := range s.Array.AfterEach {
+		array, err := svc.sessions.Anywhere(ctx, svc.reader(s.Array.For.Caller()), id)
+		if err != nil || array.Array == nil {
+			if ends[id] = svc.endOfMissing(ctx, s, id, err); ends[id] == "" {
+				return nil, ends
+			}
+			continue
+		}
+		if store.Terminal(array.Phase) {
+			ends[id] = array.Phase
+			continue
+		}
+		for _, text := range []string{array.Array.Pending, array.Array.Active} {
+			open, _ := ivoa.ParseOwnIndices(text) // none if it is empty
+			due = due.Filter(func(position int) bool { return open.Position(indices.At(position)) < 0 })
+		}
+	}
+	return due, ends
+}
+
+// endOfMissing returns how an array has ended whose document can't be read; "" if it may go on.
+func (svc *Service) endOfMissing(ctx context.Context, s *store.Session, id identity.UUID, why error) ivoa.SessionPhase {
+	if outcome, _ := svc.Ended(ctx, id); outcome != nil {
+		return ivoa.SessionPhase(outcome.Phase)
+	}
+	if !problem.Is(why, problem.CodeNotFound) {
+		return ""
+	}
+	if lost := svc.lossOf(ctx, s, id); lost != nil && lost.final || id.Owner() == svc.Name.Tag() && svc.InSync() && !svc.isRecorded(ctx, id) {
+		return ivoa.SessionFailed
+	}
+	return ""
+}
