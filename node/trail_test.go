@@ -215,7 +215,7 @@ func TestOthersFilesAreNotReadUnseen(t *testing.T) {
 	}
 	for _, caller := range []identity.Caller{alice, operator} {
 		_, err := w.Sessions.Connect(ctx, caller, u, "notebook")
-		require.NoError(t, err)
+		require.Equal(t, caller.User == alice.User, err == nil, err)
 	}
 	secret, _, err := w.Sessions.Link(ctx, alice, u, "notebook")
 	require.NoError(t, err)
@@ -223,7 +223,7 @@ func TestOthersFilesAreNotReadUnseen(t *testing.T) {
 	require.NoError(t, err)
 	want := []string{
 		"alice accept session: allowed by owner", "alice link session: allowed by owner", "eve open session: allowed by role auditor",
-		"oscar connect session: allowed by role operator", "oscar open session: allowed by role operator",
+		"oscar connect session: denied by owner", "oscar open session: allowed by role operator",
 	}
 	require.Eventually(t, func() bool { return len(w.told(auditor)) >= len(want) }, 20*time.Second, 5*time.Millisecond)
 	got := w.told(auditor)

@@ -12,19 +12,20 @@ import (
 
 func TestPromise17APeersWordGivesNoRoleButUser(t *testing.T) {
 	t.Parallel()
-	f := newCertified(t, 3, func(c *config.Config) {
+	f := newCertified(t, 4, func(c *config.Config) {
+		c.Auth.Proofs = c.Name != "d"
 		if c.Name == "c" {
 			c.Auth.RolesFrom = []string{"b"}
 			c.Auth.Audience = append(c.Auth.Audience, "only-c")
 		}
 	})
-	a, b, c := f.nodes[0], f.nodes[1], f.nodes[2]
+	a, b, c, d := f.nodes[0], f.nodes[1], f.nodes[2], f.nodes[3]
 	ada, ofA, ofB := inGroups("ada", "ska"), inGroups("anna", "ska", "operators/a"), inGroups("bert", "ska", "operators/b")
 	sites := threeSites{f.flock}
 	job := string(sites.run(ada, a).Session)
 
 	// An honest operator lists and orders at any node.
-	for _, at := range f.nodes {
+	for _, at := range f.but(d) {
 		assert.Contains(t, string(at.do(ofA, "GET", "/sessions", nil).body), job, at.name)
 		assert.NotContains(t, string(at.do(ofB, "GET", "/sessions", nil).body), job, at.name)
 		assert.Less(t, at.do(ofA, "POST", "/allocations", grant("proposal:P-7", "1", "EUR")).status, 300, at.name)
@@ -66,6 +67,11 @@ func TestPromise17APeersWordGivesNoRoleButUser(t *testing.T) {
 	assert.Equal(t, http.StatusOK, f.link(ada, b, c).withProof("").do(ofC, "GET", atC, nil).status)
 	assert.Equal(t, http.StatusNotFound, f.link(ada, a, c).withProof("").do(ofC, "GET", atC, nil).status)
 	assert.Equal(t, http.StatusNotFound, f.link(ada, a, b).withProof("").do(ofC, "GET", atC, nil).status)
+
+	// Site d neither sends nor accepts proofs.
+	ofD := inGroups("dora", "ska", "operators/d")
+	assert.Empty(t, f.link(ofA, d, a).proof)
+	assert.Contains(t, string(f.link(ofD, a, d).do(ofD, "GET", "/metrics", nil).body), "it accepts no proofs")
 
 	// Somebody whom two sites know as their operator still needs one command.
 	sites.order(http.StatusOK, inGroups("both", "operators/a", "operators/b"), b, "/federation/approvals", erase)

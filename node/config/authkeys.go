@@ -38,6 +38,10 @@ type Auth struct {
 	// the issuer does that, else the latter. With exchange it also takes no other
 	// node's word.
 	Delegation string `key:"delegation" oneof:"auto exchange assertion"`
+	// Whether this node sends and accepts proofs that a node has a user's token.
+	// Without them, a role other than user counts through another node only by
+	// token exchange, or by rolesFrom.
+	Proofs bool `key:"proofs"`
 	// The nodes whose word is enough for roles other than user. Others must prove
 	// that they have the user's token. Whoever controls a listed node can act as
 	// this site's operator.

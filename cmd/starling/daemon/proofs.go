@@ -24,11 +24,12 @@ type provingPeers struct {
 // Authorize sends a proof for every caller who has a token, since only the other site knows which roles she has there.
 func (p provingPeers) Authorize(ctx context.Context, r *http.Request, caller identity.Caller, to identity.NodeName) error {
 	r.Header.Del(auth.ProofHeader)
-	if !caller.Token.IsZero() {
-		caller.Subject.Verified = true
+	now, hasToken := p.known.now.Load(), !caller.Token.IsZero()
+	caller.Subject.Verified = caller.Subject.Verified || hasToken
+	if hasToken && now.proofs {
 		hop := auth.Hop{Federation: p.Federation(), From: p.name(), To: to}
 		// Without a proof she is still a user there, and is told if that isn't enough.
-		if proof, err := p.known.now.Load().bearer.Verifier.Prove(ctx, caller.Token, hop); err == nil {
+		if proof, err := now.bearer.Verifier.Prove(ctx, caller.Token, hop); err == nil {
 			r.Header.Set(auth.ProofHeader, proof)
 		}
 	}
@@ -46,7 +47,9 @@ func (p provingPeers) Delegated(r *http.Request) (identity.Subject, []identity.N
 	if subject.Verified || len(now.bearer.Mapping.Privileges(subject)) == 0 {
 		return subject, via, nil
 	}
-	err = p.checkProof(r, now.bearer, subject, from)
+	if err = errors.New("it accepts no proofs (auth.proofs)"); now.proofs {
+		err = p.checkProof(r, now.bearer, subject, from)
+	}
 	if subject.Verified = err == nil; err != nil && (claimed || len(via) > 1) { // background work expects no role
 		subject.Unproven = "it has only the word of " + string(from) + ": " + err.Error()
 	}

@@ -45,6 +45,7 @@ type belief struct {
 	sources   []source
 	ownKey    site.OwnKey
 	rolesFrom []string // the peers whose word for roles counts
+	proofs    bool     // are sent and accepted
 }
 
 // source is an issuer, as it was configured when it was first asked.
@@ -103,7 +104,7 @@ func (t *trust) follow(c config.Config) error {
 		mapping.Executors[key.Issuer()] = name
 		trusted = append(trusted, auth.Executor(key, append(slices.Clone(c.Auth.Audience), c.URL)))
 	}
-	next := &belief{rolesFrom: c.Auth.RolesFrom}
+	next := &belief{rolesFrom: c.Auth.RolesFrom, proofs: c.Auth.Proofs}
 	if c.Dev || c.Auth.OwnKey { // the node's own key counts in development, or where configuration says so
 		own, err := auth.LoadIssuer(c.Data)
 		if err != nil {

@@ -51,14 +51,12 @@ func (svc *Service) requestOf(k *site.Kept) (r moveRequest, err error) {
 	if !r.caller.Subject.Expires.IsZero() {
 		r.caller.Subject.Expires = svc.Now().Time().Add(vouchFor)
 	}
-	// This site has admitted the request itself, so her roles count here when the job is restored or comes back.
-	r.caller.Subject.Verified = s.ID.Owner() == svc.Name.Tag()
 	if own, err := svc.ownCaller(r.caller); err != nil {
 		r.unknown = err
 	} else {
 		r.caller = own
 	}
-	r.caller.Trace, r.caller.Subject.Verified = s.Accepted, false
+	r.caller.Trace = s.Accepted
 	return r, nil
 }
 
