@@ -16,6 +16,7 @@ import (
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
+	"starling/node/audit"
 	"starling/node/config"
 	"starling/node/filestore"
 	nodesite "starling/node/site"
@@ -23,9 +24,10 @@ import (
 
 // homesAt has homes at a node, of 100 bytes, and files of 50.
 func homesAt(t testing.TB, name identity.NodeName) *filestore.Service {
-	svc, err := filestore.New(&nodesite.Node{Options: nodesite.Options{
+	node := nodesite.New(nodesite.Options{
 		Name: name, URL: "https://" + string(name) + ".example", Home: t.TempDir(), UserFileLimits: config.UserFiles{Largest: 50, PerUser: 100},
-	}})
+	}, 0)
+	svc, err := filestore.New(node, audit.New(node))
 	require.NoError(t, err)
 	return svc
 }

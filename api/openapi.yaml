@@ -270,13 +270,57 @@ paths:
                   writable: {type: boolean}
                   reason: {type: string}
         default: {$ref: "#/components/responses/ProblemAnswer"}
+  /store-grants:
+    post:
+      tags: [broker]
+      operationId: grantStores
+      summary: Judge the places that a job names in this node's stores, and sign a grant for them
+      description: Other nodes ask this before they make offers. Only the node that has the job can use the grant.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [owner, places]
+              properties:
+                owner: {type: string, description: "The job's user, as the record names her."}
+                proposal: {type: string, description: The proposal that pays.}
+                job: {type: string, format: uuid, description: "Absent: the first job that uses the grant."}
+                runs: {type: boolean, description: The grant is for the runs of that job too.}
+                measure: {type: boolean, description: Look up the places that are read.}
+                places:
+                  type: array
+                  items:
+                    type: object
+                    required: [location, use]
+                    properties:
+                      location: {type: string}
+                      use: {type: string, enum: [read, write, mount]}
+                      prefix: {type: boolean, description: All locations that begin like this.}
+      responses:
+        "200":
+          description: A finding for each place, and a grant for those that weren't refused.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [findings]
+                properties:
+                  grant: {type: string}
+                  findings:
+                    type: array
+                    items:
+                      type: object
+                      properties: {refused: {type: boolean}, absent: {type: boolean}, reason: {type: string}, bytes: {type: integer, format: int64}}
+        default: {$ref: "#/components/responses/ProblemAnswer"}
   /stores/{store}/size:
     parameters: [{name: store, in: path, required: true, schema: {type: string}}]
     get:
       tags: [broker]
       operationId: getStoredSize
       summary: How large a file or directory in a store of this node is
-      description: Other nodes ask this to place a session beside its data. A directory counts as a tar archive of it.
+      description: Nodes of older releases ask this to place a session beside its data. A directory counts as a tar archive of it.
       parameters: [{name: path, in: query, schema: {type: string}, description: "That of a directory ends with a slash."}]
       responses:
         "200":

@@ -71,9 +71,10 @@ func (s *Server) routes() []route {
 		{put, proxy.StoreFilesPath, forUsersStores, s.writeHome},
 		{post, proxy.StoreFilesPath, forUsersStores, s.uploadStored},
 		{http.MethodDelete, proxy.StoreFilesPath, forUsersStores, s.removeFromHome},
-		{get, fanout.AccessRoute, forCallers, s.storeAccess},
-		{get, fanout.SizeRoute, forCallers, s.storedSize},
-		{get, fanout.MatchRoute, forCallers, s.storedMatches},
+		{post, fanout.GrantRoute, forUsers, s.grantStores},
+		{get, fanout.AccessRoute, forUsers, s.storeAccess},
+		{get, fanout.SizeRoute, forUsers, s.storedSize},
+		{get, fanout.MatchRoute, forUsers, s.storedMatches},
 
 		// What runs in sessions.
 		{get, proxy.ConnectBare, forOwner, s.connectors.AddSlash},

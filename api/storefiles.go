@@ -18,6 +18,7 @@ import (
 	"starling/api/internal/web"
 	"starling/api/ivoa"
 	"starling/api/tes"
+	"starling/federation/fanout"
 	"starling/federation/identity"
 	"starling/node/broker/sessions"
 	"starling/node/data/tree"
@@ -33,6 +34,7 @@ type Stores interface {
 	tes.Stores
 	// OpenDirectly is Open for a user who reads or writes a store herself, without a job.
 	OpenDirectly(caller identity.Caller, at ivoa.Stored, want filestore.Access) (filestore.Store, error)
+	Check(ctx context.Context, caller identity.Caller, r fanout.GrantRequest) (fanout.GrantAnswer, error)
 	Overview(caller identity.Caller) ([]filestore.Summary, error)
 }
 

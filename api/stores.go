@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"errors"
 	"net/http"
 
@@ -10,6 +11,22 @@ import (
 	"starling/node/filestore"
 	"starling/node/problem"
 )
+
+// grantStores answers POST /store-grants.
+func (s *Server) grantStores(v *web.Context) error {
+	if err := cmp.Or(v.OnlyJSON(), s.mayUseStores(v)); err != nil {
+		return err
+	}
+	var r fanout.GrantRequest
+	if err := v.DecodeJSON(&r); err != nil {
+		return err
+	}
+	answer, err := s.Stores.Check(v.Request().Context(), v.Caller, r)
+	if err != nil {
+		return err
+	}
+	return v.AnswerJSON(http.StatusOK, answer)
+}
 
 // storeAccess answers GET /stores/{store}/access. A no is a 200, too: other nodes take a 404 for
 // a release without this route.
@@ -43,8 +60,8 @@ func (s *Server) storedSize(v *web.Context) error {
 	if q.Err != nil {
 		return q.Err
 	}
-	if s.Stores == nil {
-		return problem.New(problem.CodeNotFound, "node %s has no stores", s.Node)
+	if err := s.mayUseStores(v); err != nil {
+		return err
 	}
 	store, err := s.Stores.Open(v.Caller, at, filestore.ToRead)
 	if err != nil {
@@ -70,8 +87,8 @@ func (s *Server) storedMatches(v *web.Context) error {
 	if q.Err != nil {
 		return q.Err
 	}
-	if s.Stores == nil {
-		return problem.New(problem.CodeNotFound, "node %s has no stores", s.Node)
+	if err := s.mayUseStores(v); err != nil {
+		return err
 	}
 	store, err := s.Stores.Open(v.Caller, at, filestore.ToRead)
 	if err != nil {

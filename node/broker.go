@@ -121,7 +121,7 @@ func assemble(node *site.Node) (*Broker, error) {
 	b.Record = record.New(node, b.Audit, b.Billing)
 	b.booking = booking.New(node, b.Billing)
 	var err error
-	if b.Stores, err = filestore.New(node); err != nil {
+	if b.Stores, err = filestore.New(node, b.Audit); err != nil {
 		return nil, err
 	}
 	b.Names = localnames.New(node, b.Audit, b.Billing, b.booking, b.Stores)
@@ -178,6 +178,7 @@ func (b *Broker) start(ctx context.Context, uncompared scheduling.Instant) {
 	b.aside(func(ctx context.Context) { b.runComparison(ctx, uncompared) })
 	if b.site.Network != nil {
 		b.aside(b.Offers.RunNotifier)
+		b.aside(b.Stores.AwaitFinalise)
 	}
 }
 

@@ -156,6 +156,12 @@ func (f *field) serve(at *Broker, from identity.NodeName, w http.ResponseWriter,
 		fanout.Listener(at.Offers).ServeHTTP(w, r)
 	case r.URL.Path == fanout.LendPath:
 		fanout.LendingStored(aliceLender{at}).ServeHTTP(w, r)
+	case path == fanout.GrantRoute:
+		var asked fanout.GrantRequest
+		require.NoError(f.t, json.Unmarshal(body, &asked))
+		answer, err := at.Stores.Check(r.Context(), caller, asked)
+		require.NoError(f.t, err)
+		require.NoError(f.t, json.NewEncoder(w).Encode(answer))
 	case path == "/requests":
 		var req ivoa.ExecutionRequest
 		notices, err := ivoa.Decode(ivoa.JSON, body, ivoa.Limits{}, &req)

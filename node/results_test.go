@@ -294,8 +294,8 @@ func (unreachable) Owner(identity.Tag) (identity.NodeName, bool) { return "b", t
 func (unreachable) Ask(context.Context, identity.Caller, fanout.Question, []identity.NodeName) []fanout.Answer {
 	return nil
 }
-func (unreachable) StoreAccess(context.Context, identity.Caller, identity.NodeName, string) (fanout.StoreAccess, error) {
-	return fanout.StoreAccess{}, errors.New("nobody answers")
+func (unreachable) CheckStores(context.Context, identity.Caller, identity.NodeName, fanout.GrantRequest) (fanout.GrantAnswer, error) {
+	return fanout.GrantAnswer{}, errors.New("nobody answers")
 }
 func (unreachable) StoreAbility(context.Context, identity.NodeName, fanout.Batch) (fanout.Ability, error) {
 	return fanout.Ability{}, nil // as a node of an older release

@@ -16,6 +16,7 @@ import (
 	"starling/api/ivoa"
 	"starling/api/submit"
 	"starling/consensus/consensustest"
+	"starling/federation/fanout"
 	"starling/federation/identity"
 	"starling/node/broker/offers"
 	"starling/node/config"
@@ -70,12 +71,12 @@ func reads(location string, mode ivoa.VolumeMode) func(*ivoa.ExecutionRequest) {
 // tell whose session it is.
 type aliceLender struct{ at *Broker }
 
-func (l aliceLender) LendStored(ctx context.Context, _ identity.NodeName, _ string, at ivoa.Stored) (io.ReadSeekCloser, string, error) {
-	place, err := l.at.Stores.Open(alice, at, filestore.ToRead)
+func (l aliceLender) LendStored(ctx context.Context, _ identity.NodeName, f fanout.StoredFile) (io.ReadSeekCloser, string, error) {
+	place, err := l.at.Stores.Open(alice, f.At, filestore.ToRead)
 	if err != nil {
 		return nil, "", err
 	}
-	content, err := filestore.Read(ctx, place, at.Path)
+	content, err := filestore.Read(ctx, place, f.At.Path)
 	if err != nil {
 		return nil, "", err
 	}
@@ -136,7 +137,7 @@ func TestWhatIsInAStoreIsLookedUpAtTheAsk(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		f := withHomes(t, "a", "b")
 		f.worlds["a"].keeps(alice, "x.csv", "hers")
-		for _, name := range []identity.NodeName{"a"} {
+		for _, name := range []identity.NodeName{"a", "b"} {
 			ask := func(caller identity.Caller, location string) string {
 				set := f.worlds[name].ask(caller, request(1, reads(location, ivoa.ReadOnly)))
 				if len(set.Offers) > 0 {

@@ -2,10 +2,13 @@ package fanout
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"net/url"
+	"slices"
 
 	"github.com/go-json-experiment/json"
+	"golang.org/x/sync/errgroup"
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
@@ -22,26 +25,52 @@ type StoredSize struct {
 	Bytes int64 `json:"bytes"`
 }
 
-// StoredSize asks another node how many bytes lie at a place of its stores, on behalf of the caller.
-func (p *Peers) StoredSize(ctx context.Context, caller identity.Caller, at ivoa.Stored) (int64, error) {
-	var size StoredSize
-	err := p.askStore(ctx, caller, identity.NodeName(at.Node), SizeRoute, url.PathEscape(at.Store)+"/size?path="+url.QueryEscape(at.Path), &size)
-	return size.Bytes, err
-}
-
 // StoreAccess says whether a user may write to a store, or why not.
 type StoreAccess struct {
 	Writable bool   `json:"writable"`
 	Reason   string `json:"reason,omitempty"`
 }
 
-// StoreAccess asks another node about one of its stores, on behalf of the caller. The error is a
-// *Fault.
-func (p *Peers) StoreAccess(ctx context.Context, caller identity.Caller, node identity.NodeName, store string) (StoreAccess, error) {
+// checkOlderStores is CheckStores for a node that knows no grants, and is asked about each place.
+func (p *Peers) checkOlderStores(ctx context.Context, caller identity.Caller, r GrantRequest) GrantAnswer {
+	const parallel = 32
+	findings := make([]Finding, len(r.Places))
+	var calls errgroup.Group
+	calls.SetLimit(parallel)
+	for i, place := range r.Places {
+		calls.Go(func() error {
+			if at := place.At(); place.Use == Write && at.Store != ivoa.StoreHome {
+				findings[i] = p.storeAccess(ctx, caller, at)
+			} else if place.Use == Read && r.Measure {
+				findings[i] = p.storedSize(ctx, caller, at)
+			}
+			return nil
+		})
+	}
+	_ = calls.Wait()
+	return GrantAnswer{Findings: findings}
+}
+
+func (p *Peers) storedSize(ctx context.Context, caller identity.Caller, at ivoa.Stored) Finding {
+	var size StoredSize
+	if err := p.askStore(ctx, caller, identity.NodeName(at.Node), SizeRoute, url.PathEscape(at.Store)+"/size?path="+url.QueryEscape(at.Path), &size); err != nil {
+		return Finding{Absent: IsAbsent(err), Reason: err.Error()}
+	}
+	return Finding{Bytes: size.Bytes}
+}
+
+func (p *Peers) storeAccess(ctx context.Context, caller identity.Caller, at ivoa.Stored) Finding {
 	var access StoreAccess
-	err := p.askStore(ctx, caller, node, AccessRoute, url.PathEscape(store)+"/access", &access)
-	access.Reason = plain(access.Reason)
-	return access, err
+	if err := p.askStore(ctx, caller, identity.NodeName(at.Node), AccessRoute, url.PathEscape(at.Store)+"/access", &access); err != nil {
+		return Finding{Reason: err.Error()}
+	}
+	return Finding{Refused: !access.Writable, Reason: plain(access.Reason)}
+}
+
+// IsAbsent reports whether a node's error is about the data, and not about their store.
+func IsAbsent(err error) bool {
+	f, is := errors.AsType[*Fault](err)
+	return is && slices.Contains([]int{400, 404, 409, 410, 413}, f.Status)
 }
 
 func (p *Peers) askStore(ctx context.Context, caller identity.Caller, node identity.NodeName, route, path string, answer any) error {

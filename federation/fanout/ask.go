@@ -55,6 +55,7 @@ type Question struct {
 	Request []byte        // as JSON of package ivoa
 	Set     identity.UUID // the asking node's, to which the offers will belong
 	Options submit.Options
+	Grants  Grants
 	// Auto and Moving set MoveHeader.
 	Auto, Moving bool
 	// Deadline is how long the answers may take.
@@ -146,6 +147,9 @@ func (p *Peers) ask(ctx context.Context, caller identity.Caller, q Question, wan
 	defer func() { p.crowd.leave(node, !IsFault(a.Err, Slow) && !IsFault(a.Err, Unreachable)) }()
 	header := submit.Header(q.Options)
 	header.Set(SetHeader, q.Set.String())
+	for signer, grant := range q.Grants {
+		header.Add(grantsHeader, string(signer)+" "+grant)
+	}
 	if q.Moving {
 		header.Set(MoveHeader, MoveNow)
 	} else if q.Auto {

@@ -19,6 +19,7 @@ const BatchPath = "/peer/batches"
 // Batch is an archive of results for a store of another node, and of which session it is.
 type Batch struct {
 	Hold  string // of the session's results, in the record
+	Grant string
 	Store string
 	Dir   string // in the store; all entries are within it
 	// File and SHA256 are set for an archive of one large file, whose transfer can resume: its path
@@ -50,6 +51,7 @@ func (p *Peers) StoreAbility(ctx context.Context, node identity.NodeName, b Batc
 	if err != nil {
 		return a, err
 	}
+	r.Header.Set(grantHeader, b.Grant)
 	answer, err := p.Transport.RoundTrip(r)
 	if err != nil {
 		return a, err
@@ -68,7 +70,7 @@ func (p *Peers) StoreAbility(ctx context.Context, node identity.NodeName, b Batc
 // SendBatch sends an archive of so many bytes to a store of a node. The error is an *Unstored where
 // that node has answered.
 func (p *Peers) SendBatch(ctx context.Context, node identity.NodeName, b Batch, archive io.Reader, bytes int64) error {
-	return p.put(ctx, node, BatchPath, b.query(), archive, bytes)
+	return p.put(ctx, node, BatchPath, b.query(), b.Grant, archive, bytes)
 }
 
 // BatchTaker takes archives that other nodes send to this one's stores. An *Unstored says why not.
@@ -88,6 +90,7 @@ func TakingBatches(t BatchTaker) http.Handler {
 		q := r.URL.Query()
 		offset, err := strconv.ParseUint(q.Get("offset"), 10, 60)
 		b := Batch{Hold: q.Get("hold"), Store: q.Get("store"), Dir: q.Get("dir"), File: q.Get("file"), SHA256: q.Get("sha256"), Offset: int64(offset)}
+		b.Grant = r.Header.Get(grantHeader)
 		switch {
 		case err != nil, r.Method != http.MethodGet && r.Method != http.MethodPut:
 			http.Error(w, "want GET or PUT, with an offset", http.StatusBadRequest)

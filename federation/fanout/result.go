@@ -41,14 +41,15 @@ func (u *Unstored) Error() string { return string(u.Node) + ": " + u.Said }
 // answered.
 func (p *Peers) SendResult(ctx context.Context, node identity.NodeName, f Result, body io.Reader) error {
 	query := url.Values{"hold": {f.Hold}, "store": {f.Store}, "path": {f.Path}}
-	return p.put(ctx, node, ResultPath, query, body, f.Bytes)
+	return p.put(ctx, node, ResultPath, query, "", body, f.Bytes)
 }
 
-func (p *Peers) put(ctx context.Context, node identity.NodeName, path string, query url.Values, body io.Reader, bytes int64) error {
+func (p *Peers) put(ctx context.Context, node identity.NodeName, path string, query url.Values, grant string, body io.Reader, bytes int64) error {
 	r, err := http.NewRequestWithContext(peer.Lasting(ctx), http.MethodPut, "http://"+string(node)+path+"?"+query.Encode(), io.NopCloser(body))
 	if err != nil {
 		return err
 	}
+	r.Header.Set(grantHeader, grant)
 	if r.ContentLength = bytes; bytes == 0 {
 		r.Body = http.NoBody
 	}
@@ -65,6 +66,9 @@ func (p *Peers) put(ctx context.Context, node identity.NodeName, path string, qu
 
 // unstored reads a node's refusal.
 func unstored(node identity.NodeName, answer *http.Response) error {
+	if refusesGrant(answer) {
+		return ErrNoGrant
+	}
 	said, err := io.ReadAll(io.LimitReader(answer.Body, mostText))
 	if err != nil {
 		return err
@@ -104,6 +108,7 @@ func answerSender(w http.ResponseWriter, err error) {
 	switch {
 	case err == nil:
 		w.WriteHeader(http.StatusNoContent)
+	case refuseGrant(w, err):
 	case errors.As(err, &refused):
 		status := http.StatusForbidden
 		if refused.Passing {

@@ -23,8 +23,9 @@ const LendPath = "/peer/stored"
 // StoredFile is what lies in a store of another node, and for which session it is wanted. A
 // directory comes as a tar archive.
 type StoredFile struct {
-	Hold string // of the session, in the record
-	At   ivoa.Stored
+	Hold  string // of the session, in the record
+	Grant string
+	At    ivoa.Stored
 	// Version is that of which the rest is wanted, from the byte From on.
 	Version string
 	From    int64
@@ -71,6 +72,9 @@ const finalHeader = "Starling-Final"
 
 // refuseLoan tells another node why it doesn't get a file.
 func refuseLoan(w http.ResponseWriter, err error) {
+	if refuseGrant(w, err) {
+		return
+	}
 	w.Header().Set(reasonHeader, url.PathEscape(err.Error()))
 	if errors.As(err, new(Final)) {
 		w.Header().Set(finalHeader, "true")
@@ -79,6 +83,9 @@ func refuseLoan(w http.ResponseWriter, err error) {
 }
 
 func refusedLoan(answer *http.Response, reason string) error {
+	if refusesGrant(answer) {
+		return ErrNoGrant
+	}
 	if reason, err := url.PathUnescape(reason); err == nil && reason != "" {
 		if answer.Header.Get(finalHeader) != "" {
 			return Final(plain(reason))
@@ -94,6 +101,7 @@ func (p *Peers) borrow(ctx context.Context, method string, f StoredFile) (*http.
 	if err != nil {
 		return nil, err
 	}
+	r.Header.Set(grantHeader, f.Grant)
 	if f.Version != "" {
 		r.Header.Set("If-Match", `"`+f.Version+`"`)
 		r.Header.Set("Range", "bytes="+strconv.FormatInt(f.From, 10)+"-")
@@ -118,7 +126,7 @@ func (p *Peers) requestFile(r *http.Request) (*http.Response, error) {
 // StoreLender opens what another node may have of this one's stores, and says which version it
 // is. The error is for users.
 type StoreLender interface {
-	LendStored(ctx context.Context, peer identity.NodeName, hold string, at ivoa.Stored) (file io.ReadSeekCloser, version string, err error)
+	LendStored(ctx context.Context, peer identity.NodeName, f StoredFile) (file io.ReadSeekCloser, version string, err error)
 }
 
 // LendingStored is the end of LendPath that has the stores, behind the line that says who asks.
@@ -135,7 +143,7 @@ func LendingStored(l StoreLender) http.Handler {
 			http.Error(w, "this is no place in a store", http.StatusBadRequest)
 			return
 		}
-		file, version, err := l.LendStored(r.Context(), sender, query.Get("hold"), at)
+		file, version, err := l.LendStored(r.Context(), sender, StoredFile{Hold: query.Get("hold"), Grant: r.Header.Get(grantHeader), At: at})
 		if err != nil {
 			refuseLoan(w, err)
 			return

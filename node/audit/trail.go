@@ -59,6 +59,9 @@ const (
 	ActionDrain    Action = "drain"    // and resume
 	ActionReadAll  Action = "read-all" // what only those may read who see everything
 
+	ActionStageIn  Action = "stage-in"  // another node reads a store for a job
+	ActionStageOut Action = "stage-out" // or writes to it
+
 	ActionDispute   Action = "dispute" // or answer one
 	ActionApprove   Action = "approve" // an exchange rate, or who may allocate
 	ActionReinstate Action = "reinstate"

@@ -4,16 +4,16 @@ import (
 	"context"
 	"os"
 
-	"starling/accounting"
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/node/problem"
+	"starling/node/store"
 )
 
 // Mount says where a directory lies that is to be mounted live, for a session on behalf of its
 // owners. One of a home is made, if need be.
-func (svc *Service) Mount(ctx context.Context, owners accounting.Owners, at ivoa.Stored) (despatch.Live, error) {
-	s, err := svc.OpenFor(owners, at, ToMount)
+func (svc *Service) Mount(ctx context.Context, session *store.Session, at ivoa.Stored) (despatch.Live, error) {
+	s, err := svc.OpenFor(session, at, ToMount)
 	if err != nil {
 		return despatch.Live{}, err
 	}

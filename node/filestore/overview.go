@@ -20,14 +20,14 @@ type Summary struct {
 // Overview lists the homes and the site's stores that a caller may use.
 func (svc *Service) Overview(caller identity.Caller) ([]Summary, error) {
 	list := []Summary{}
-	if h := svc.homes; h != nil {
+	if h := svc.homes; h != nil && svc.serves(caller, ivoa.StoreHome) {
 		used, err := h.usedIfAny(h.userDir(caller.User))
 		if err != nil {
 			return nil, err
 		}
 		list = append(list, Summary{Name: ivoa.StoreHome, UsedBytes: used, QuotaBytes: int64(h.limits.PerUser)})
 		for _, proposal := range slices.Sorted(slices.Values(caller.Proposals)) {
-			if svc.configured(ivoa.StoreProposal) {
+			if svc.configured(ivoa.StoreProposal) != nil {
 				break
 			}
 			if used, err = h.usedIfAny(h.proposalDir(proposal)); err != nil {
@@ -37,7 +37,7 @@ func (svc *Service) Overview(caller identity.Caller) ([]Summary, error) {
 		}
 	}
 	for _, n := range svc.named {
-		if n.serves.Admits(caller) && svc.servesDirectly(caller, n.Name) {
+		if svc.serves(caller, n.Name) {
 			list = append(list, Summary{Name: n.Name, ReadOnly: n.ReadOnly})
 		}
 	}

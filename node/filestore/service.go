@@ -4,11 +4,11 @@ import (
 	"context"
 	"fmt"
 	"net/url"
-	"slices"
 	"strings"
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
+	"starling/node/audit"
 	"starling/node/config"
 	"starling/node/policy"
 	"starling/node/problem"
@@ -24,6 +24,7 @@ type Service struct {
 	Runs func(reader identity.Caller, array identity.UUID) (map[identity.UUID]string, error)
 
 	node  *site.Node
+	audit *audit.Service
 	homes *homes  // nil: there are none
 	named []named // in the order of the configuration
 }
@@ -36,20 +37,9 @@ type named struct {
 	prefix string // of its URLs, as clients know them; with a slash at its end
 }
 
-// Access is what somebody wants of a store.
-type Access int
-
-// What may be wanted.
-const (
-	ToRead Access = iota
-	ToWrite
-	ToMount // live, and writable
-	ToRemove
-)
-
 // New opens the stores of a node. The error is for its operator.
-func New(node *site.Node) (*Service, error) {
-	svc := &Service{node: node}
+func New(node *site.Node, trail *audit.Service) (*Service, error) {
+	svc := &Service{node: node, audit: trail}
 	if node.Home != "" {
 		svc.homes = newHomes(node.Home, node.UserFileLimits)
 	}
@@ -73,44 +63,6 @@ func storeOf(c config.Store) (Store, error) {
 		return nil, fmt.Errorf("the directory %s can't be read: %w", c.Directory, err)
 	}
 	return t, nil
-}
-
-// Open returns the store of this node in which a place is, for a caller who may do there what
-// she wants.
-func (svc *Service) Open(caller identity.Caller, at ivoa.Stored, want Access) (Store, error) {
-	return svc.open(at, want, caller, func(n *named) bool { return svc.admits(n, caller) })
-}
-
-func (svc *Service) open(at ivoa.Stored, want Access, caller identity.Caller, admits func(*named) bool) (Store, error) {
-	if identity.NodeName(at.Node) != svc.node.Name {
-		return nil, problem.New(problem.CodeNotFound, "%s is at node %s, and this is %s", at.Location(), at.Node, svc.node.Name)
-	}
-	if at.Store == ivoa.StoreHome {
-		return svc.home(caller)
-	}
-	if at.Store == ivoa.StoreProposal && !svc.configured(at.Store) { // a site's own store of this name comes first
-		return svc.proposalHome(caller)
-	}
-	i := slices.IndexFunc(svc.named, func(n named) bool { return n.Name == at.Store })
-	if i < 0 && at.Store == ivoa.StoreSessions && svc.Results != nil { // a site's own store of this name comes first
-		if want != ToRead {
-			return nil, errReadOnly
-		}
-		return &sessionStore{reader: identity.Caller{User: caller.User, Proposal: caller.Proposal, Outsider: caller.Outsider}, open: svc.Results, runs: svc.Runs}, nil
-	}
-	if i < 0 || !admits(&svc.named[i]) {
-		return nil, svc.noStore(at.Store)
-	}
-	n := &svc.named[i]
-	switch {
-	case want != ToRead && n.ReadOnly:
-		return nil, problem.New(problem.CodeForbidden, "store %s of node %s is read-only", n.Name, svc.node.Name)
-	case want == ToMount && !n.Mount:
-		return nil, problem.New(problem.CodeForbidden, "store %s of node %s can't be mounted", n.Name, svc.node.Name)
-	case want == ToRemove && !n.Removable && !n.Mount: // a job that mounts it can remove files anyway
-		return nil, problem.New(problem.CodeForbidden, "store %s of node %s doesn't let users remove files; its operator can allow that (removable)", n.Name, svc.node.Name)
-	}
-	return n.Place, nil
 }
 
 func (svc *Service) noStore(name string) error {
@@ -200,7 +152,7 @@ func (svc *Service) prefixes(caller identity.Caller) func(yield func(string, ivo
 			}
 		}
 		for _, n := range svc.named {
-			if n.serves.Admits(caller) && !yield(n.prefix, ivoa.Stored{Node: string(svc.node.Name), Store: n.Name}) {
+			if svc.serves(caller, n.Name) && !yield(n.prefix, ivoa.Stored{Node: string(svc.node.Name), Store: n.Name}) {
 				return
 			}
 		}

@@ -15,6 +15,7 @@ import (
 	"starling/accounting"
 	"starling/api/ivoa"
 	"starling/federation/identity"
+	"starling/node/audit"
 	"starling/node/config"
 	"starling/node/policy"
 	"starling/node/problem"
@@ -28,11 +29,12 @@ func newService(t *testing.T, stores ...config.Store) *Service {
 	disk, err := store.Open(store.Options{Path: filepath.Join(t.TempDir(), "sessions.db"), Now: time.Now})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, disk.Close()) })
-	svc, err := New(site.New(site.Options{
+	node := site.New(site.Options{
 		Store: disk, Logger: slog.New(slog.DiscardHandler),
 		Name: "jodrell", URL: "https://broker.example.org", Home: t.TempDir(), Stores: stores,
 		UserFileLimits: config.UserFiles{Largest: 10, PerUser: 20},
-	}, 0))
+	}, 0)
+	svc, err := New(node, audit.New(node))
 	require.NoError(t, err)
 	return svc
 }
@@ -94,8 +96,8 @@ func TestAStoreIsForWhomItsConfigurationSays(t *testing.T) {
 	assert.Equal(t, "shared", get(t, s, at.Path))
 	_, err = svc.Open(alice, at, ToRead)
 	assert.Equal(t, problem.CodeNotFound, codeOf(t, err))
-	for user, admitted := range map[string]bool{"alice": false, "bob": true} { // whose sessions read it later
-		_, err = svc.OpenFor(accounting.Owners{User: accounting.Party{ID: accounting.OwnerID(user)}}, at, ToRead)
+	for user, admitted := range map[string]bool{"alice": false, "bob": true} { // whose sessions of an older release read it later
+		_, err = svc.OpenFor(&store.Session{Owners: accounting.Owners{User: accounting.Party{ID: accounting.OwnerID(user)}}}, at, ToRead)
 		assert.Equal(t, admitted, err == nil, user)
 	}
 	_, err = svc.Open(bob, at, ToWrite)

@@ -5,6 +5,8 @@ import (
 	"io"
 	"io/fs"
 	"time"
+
+	"starling/node/data/tree"
 )
 
 // Store is a place with files by name. Paths are those of ivoa.Stored: names with slashes
@@ -66,6 +68,8 @@ type Batch struct {
 	Dir string
 	// Resume is set for an archive with one large file, which is kept if the transfer breaks.
 	Resume Resume
+	// check may refuse an entry; nil: all within Dir are taken.
+	check func(tree.Entry) error
 }
 
 // Resume says where the transfer of a large file goes on.

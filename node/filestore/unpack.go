@@ -24,6 +24,11 @@ func readBatch(ctx context.Context, b Batch, archive io.Reader, put func(tree.En
 		if !tree.Within(e.Path, b.Dir) || e.Path == b.Dir && e.Kind != tree.Directory {
 			return problem.New(problem.CodeInvalid, "%s isn't in %s", quoted(e.Path), quoted(b.Dir))
 		}
+		if b.check != nil {
+			if err := b.check(e); err != nil {
+				return err
+			}
+		}
 		err := put(e, content)
 		if errors.Is(err, unix.EISDIR) {
 			return problem.New(problem.CodeConflict, "%s is a directory, which a file can't replace", quoted(e.Path))

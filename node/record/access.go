@@ -73,18 +73,17 @@ func (svc *Service) missed(view accounting.View, caller identity.Caller, ref acc
 	return err
 }
 
-// Holder is whose a session is that a node has accepted and that has not ended, by its hold.
-// Other nodes have nothing but that to show: a user's token would have ended long before.
-func (svc *Service) Holder(ctx context.Context, peer identity.NodeName, hold string) (accounting.Owners, error) {
+// PendingHold returns a hold, if it shows that a node has a session that has not ended.
+func (svc *Service) PendingHold(ctx context.Context, peer identity.NodeName, hold string) (accounting.Hold, error) {
 	var h accounting.Hold
 	if err := svc.Look(ctx, &Look{Strong: true}, func(view accounting.View) (err error) {
 		h, err = ledger.FindHold(view, accounting.Everyone(), accounting.HoldID(hold))
 		return err
 	}); err != nil {
-		return accounting.Owners{}, err
+		return accounting.Hold{}, err
 	}
 	if peer == "" || h.Node != accounting.NodeName(peer) || h.State != accounting.Pending {
-		return accounting.Owners{}, problem.New(problem.CodeForbidden, "node %s has no such job at present", peer)
+		return accounting.Hold{}, problem.New(problem.CodeForbidden, "node %s has no such job at present", peer)
 	}
-	return h.Owners, nil
+	return h, nil
 }

@@ -137,6 +137,7 @@ func ReadKept(view accounting.View, id identity.UUID) (*Kept, error) {
 		k.Origin = new(store.Origin)
 		err = json.Unmarshal(origin, k.Origin)
 		k.Origin.RestoreOptions(k.Described)
+		k.Described.StoreAccess.Grants = k.Origin.Grants
 	}
 	if err != nil {
 		return nil, fmt.Errorf("read what %s has recorded of job %s: %w", custody.Node, id, err)

@@ -128,6 +128,8 @@ type Options struct {
 	// the site has beside.
 	Home   string
 	Stores []config.Store
+	// GrantKey signs the grants with which other nodes reach them.
+	GrantKey [32]byte
 	// RunRetention is how long the files of a workflow's run are kept there that nobody uses.
 	RunRetention time.Duration
 
@@ -163,8 +165,7 @@ type Network interface {
 	Queue(ctx context.Context, caller identity.Caller, node identity.NodeName, q fanout.QueueQuery) (ivoa.SiteQueue, error)
 	Shares(ctx context.Context, caller identity.Caller, node identity.NodeName, q fanout.QueueQuery) (ivoa.SiteShares, error)
 	Session(ctx context.Context, caller identity.Caller, node identity.NodeName, id identity.UUID) (*ivoa.Session, error)
-	StoreAccess(ctx context.Context, caller identity.Caller, node identity.NodeName, store string) (fanout.StoreAccess, error)
-	StoredSize(ctx context.Context, caller identity.Caller, at ivoa.Stored) (int64, error)
+	CheckStores(ctx context.Context, caller identity.Caller, node identity.NodeName, r fanout.GrantRequest) (fanout.GrantAnswer, error)
 	StoredMatches(ctx context.Context, caller identity.Caller, dir ivoa.Stored, pattern string) ([]string, error)
 	// Submission returns how a session of another node was submitted, in JSON.
 	Submission(ctx context.Context, caller identity.Caller, node identity.NodeName, id identity.UUID) ([]byte, error)

@@ -33,6 +33,8 @@ type Origin struct {
 	submit.Options
 	// Email is the user's address, if the request asks for mail.
 	Email identity.Email `json:"email,omitzero"`
+	// Grants are those of StoreAccess. They serve only the node that has the job.
+	Grants map[identity.NodeName]string `json:"storeGrants,omitempty"`
 }
 
 // Absence marks a session that was read from the record, since its node can't answer for it.

@@ -136,6 +136,8 @@ type Session struct {
 	Delivery    *Delivery `json:"delivery,omitempty"` // of the results, while it is under way
 	Lent        bool      `json:"lent,omitzero"`      // there may be tokens of its user's with which they are sent
 	Unsent      *Delivery `json:"unsent,omitempty"`   // what has become of it, where not all have arrived
+	// StoreAccess is set if its request names places in stores.
+	StoreAccess StoreAccess `json:"storeAccess,omitzero"`
 	// TokensOf is the array whose tokens the session uses; zero: it has its own, or needs none.
 	TokensOf identity.UUID `json:"tokensOf,omitzero"`
 	// Bringing are the data that services of the site bring here; BringTokens is what package

@@ -324,6 +324,10 @@ func startBroker(o Options, sessions *store.Store, shared *record, known *trust,
 	if err != nil {
 		return nil, err
 	}
+	grantKey, err := credentials.Derive(c.Data, "store grants")
+	if err != nil {
+		return nil, err
+	}
 	home := ""
 	if own != nil {
 		home = filepath.Join(data, homeDir)
@@ -336,7 +340,7 @@ func startBroker(o Options, sessions *store.Store, shared *record, known *trust,
 		Network: networkOf(o, shared, known), Brokers: brokers, Delegated: delegatedBy(c, known), OwnKey: known.now.Load().ownKey, Placement: c.Placement, Scheduling: c.Scheduling,
 		Uploads: sent, UploadRetention: c.Uploads.Retention, Credentials: tokens, Cache: kept, Catalogues: catalogues, Workflows: engines, Notebooks: notebooks, UserFiles: own, UserFileLimits: c.UserFiles,
 		Results: c.Results, Rucio: rucioTargets(o), Outbound: outbound.Options{Allow: c.Outbound.Ranges(), AllowPrivate: c.Dev, Now: o.Now},
-		Home: home, Stores: c.Stores, Software: openSoftware(o, tokens, stops), RunRetention: c.Executor.Process.OutputRetention,
+		Home: home, Stores: c.Stores, GrantKey: grantKey, Software: openSoftware(o, tokens, stops), RunRetention: c.Executor.Process.OutputRetention,
 		Archive: archiveOf(c, data, shared), Relay: relay, Mail: c.Mail,
 		Store: sessions, Outbox: shared.outbox, Record: shared.log, Logger: o.Log, Tracer: tracer, Metrics: metrics, Now: site.SteadyClock(o.Now),
 	})

@@ -23,7 +23,7 @@ func (svc *Service) mount(ctx context.Context, s *store.Session, sequence []desp
 			}
 			at, _, err := ivoa.ParseStored(v.Live.Location)
 			if err == nil {
-				*v.Live, err = svc.stores.Mount(ctx, s.Owners, at)
+				*v.Live, err = svc.stores.Mount(ctx, s, at)
 			}
 			if err != nil {
 				svc.withhold(s.Attempt.Ref, "was not begun: "+cmp.Or(problem.Reason(err), "its directories can't be mounted"), false)

@@ -13,6 +13,7 @@ import (
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/api/submit"
+	"starling/federation/fanout"
 	"starling/federation/identity"
 	"starling/federation/text"
 	"starling/federation/tracing"
@@ -49,6 +50,8 @@ type Asking struct {
 	Moving bool
 	// Forwarded says that a broker passes the request on, so no further broker is asked.
 	Forwarded bool
+	// Grants are those of the peer that asks, or of the job or array for which the request is made again.
+	Grants fanout.Grants
 	// Heard, if not nil, is told what other sites say as each of them has, before the answer is
 	// put together; by several goroutines at once.
 	Heard func(SiteAnswer)
@@ -92,6 +95,7 @@ type Inquiry struct {
 	Others  others           // what other nodes say
 
 	notifications request.NotifyPlan
+	storeAccess   store.StoreAccess
 
 	forBrokers []byte // as plain, for brokers of other makes; nil: none is asked
 	brokers    []brokerAnswer
@@ -127,7 +131,8 @@ func (svc *Service) Inquire(ctx context.Context, caller identity.Caller, req *iv
 		return nil, err
 	}
 	notices = append(notices, svc.Install(ctx, caller, req)...)
-	missing := svc.lookUp(ctx, caller, req)
+	stores := svc.lookUp(ctx, caller, req, how.Grants)
+	missing := svc.applyToInputs(caller, req, stores)
 	unknown, untold, err := svc.locate(ctx, caller, req)
 	if err != nil && len(missing) == 0 {
 		return nil, err
@@ -150,6 +155,7 @@ func (svc *Service) Inquire(ctx context.Context, caller identity.Caller, req *iv
 		Parsed: *parsed, atOnce: how.AtOnce, set: svc.Mint.New(svc.Now()), policy: placed, Asked: asked, plain: plain, keeper: keeper, heard: how.Heard, trace: caller.Trace,
 		Options: how.Options,
 	}
+	q.keepAccess(caller, stores)
 	if svc.asksBrokers(caller, how) {
 		q.forBrokers = plain
 	}
@@ -165,7 +171,7 @@ func (svc *Service) Inquire(ctx context.Context, caller identity.Caller, req *iv
 	q.planNotifications(caller)
 	q.needTokens(caller)
 	q.needSent(ctx, caller)
-	q.needPlaces(ctx, caller)
+	q.needPlaces(ctx, caller, stores)
 	q.Remarks = append(q.Remarks, untold...)
 	if len(missing) > 0 {
 		q.Hopeless, q.Objections = true, append(q.Objections, missing...)
@@ -481,6 +487,7 @@ func (q *Inquiry) offer(set *store.OfferSet, p scheduling.Proposal) *store.Sessi
 		}
 	}
 	s.Pinned, s.Results, s.Lent, s.OpenEnd = q.Executor, q.Results, q.Lent, q.openEnd
+	s.StoreAccess = q.storeAccess
 	s.SendsAlways = request.SendsAlways(q.Request.Executable)
 	s.Storage = request.StoragesOf(&q.Parsed, s)
 	pairs := pairsOf(p.Reason.Values, "site", string(q.svc.Name), "label", string(p.Label))

@@ -100,7 +100,7 @@ func (q *Inquiry) prepareCustody(caller identity.Caller, encoded []byte, how Ask
 		return
 	}
 	q.origin, q.custody.Fixed = site.EncodeOrigin(store.Origin{
-		Request: encoded, Subject: store.SubjectOf(caller), Options: how.Options,
+		Request: encoded, Subject: store.SubjectOf(caller), Options: how.Options, Grants: q.storeAccess.Grants,
 		Email: request.EmailFor(q.Request.Notify, caller.Subject.Email),
 	}, q.svc.Name)
 }

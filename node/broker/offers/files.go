@@ -27,24 +27,22 @@ import (
 // absentValue marks the messages about data that aren't there, as opposed to data that can't be reached.
 const absentValue = "absent"
 
+// refusedValue marks the messages about places in stores that the user may not use.
+const refusedValue = "refused"
+
+// SaysRefused reports whether a message says that the user may not read a place in a store.
+func SaysRefused(m ivoa.Message) bool { return m.Values[refusedValue] == "true" }
+
 // SaysAbsent reports whether a message says that data of the request don't exist.
 func SaysAbsent(m ivoa.Message) bool {
 	return m.Kind == ivoa.MessageResourceNotFound && m.Values[absentValue] == "true"
-}
-
-// isAbsent reports whether an error of a store, here or at another node, is about the data and not the store.
-func isAbsent(err error) bool {
-	if fault, is := errors.AsType[*fanout.Fault](err); is {
-		return slices.Contains([]int{400, 404, 409, 410, 413}, fault.Status)
-	}
-	return slices.ContainsFunc([]problem.Code{problem.CodeNotFound, problem.CodeConflict, problem.CodeGone}, func(c problem.Code) bool { return problem.Is(err, c) })
 }
 
 // Absent returns the data of a request that don't exist at present.
 func (svc *Service) Absent(ctx context.Context, caller identity.Caller, req *ivoa.ExecutionRequest) (absent []ivoa.DataResource) {
 	looked := ivoa.Clone(req)
 	unknown, _, _ := svc.locate(ctx, caller, looked) // the inquiry meets an error again
-	messages := append(svc.lookUp(ctx, caller, looked), unknown...)
+	messages := append(svc.applyToInputs(caller, looked, svc.lookUp(ctx, caller, looked, nil)), unknown...)
 	for i, d := range req.Data {
 		if slices.ContainsFunc(messages, func(m ivoa.Message) bool {
 			return SaysAbsent(m) && tree.Within(m.Values["path"], "/data/"+strconv.Itoa(i))
@@ -102,7 +100,7 @@ func (svc *Service) matchStored(ctx context.Context, caller identity.Caller, dir
 			code = problem.CodeNotFound
 		case answered && fault.Status == http.StatusForbidden:
 			code = problem.CodeForbidden
-		case isAbsent(err):
+		case fanout.IsAbsent(err):
 			code = problem.CodeConflict
 		}
 		return nil, problem.New(code, "%s can't list %s: %v", node, dir.Location(), err)

@@ -5,12 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"net/url"
-	"slices"
 	"strings"
-
-	"golang.org/x/sync/errgroup"
 
 	"starling/api/ivoa"
 	"starling/federation/fanout"
@@ -22,8 +18,8 @@ import (
 )
 
 // needPlaces objects to results that can't be sent where the request wants them.
-func (q *Inquiry) needPlaces(ctx context.Context, caller identity.Caller) {
-	remote := map[ivoa.Stored]request.Sending{} // the first result for each store of another node
+func (q *Inquiry) needPlaces(ctx context.Context, caller identity.Caller, stores storeCheck) {
+	told := map[ivoa.Stored]bool{} // one message for each store
 	var forRucio []request.Sending
 	for _, sending := range request.Sendings(q.Request) {
 		switch err := q.svc.takes(caller, sending.Location); {
@@ -37,17 +33,21 @@ func (q *Inquiry) needPlaces(ctx context.Context, caller identity.Caller) {
 		if _, is := site.ParseRucio(sending.Location); is {
 			forRucio = append(forRucio, sending)
 		}
-		at, stored, _ := ivoa.ParseStored(sending.Location)
-		store := ivoa.Stored{Node: at.Node, Store: at.Store}
-		if _, seen := remote[store]; !seen && stored && identity.NodeName(at.Node) != q.svc.Name && at.Store != ivoa.StoreHome {
-			remote[store] = sending
+		place := fanout.Place{Location: sending.Location, Use: fanout.Write}
+		at, found := place.At(), stores.findings[place]
+		if at.Path = ""; found.Reason == "" || told[at] {
+			continue
 		}
+		if told[at] = true; found.objects {
+			q.objectTo(sending, found.Reason)
+			continue
+		}
+		q.Remarks = append(q.Remarks, ivoa.NewMessage(q.svc.Now().Time(), ivoa.LevelWarn, messageAsked,
+			"{node} could not confirm that you may write to its store {store} ({reason}); if you may not, the job fails when its results are sent",
+			"node", at.Node, "store", at.Store, "reason", found.Reason))
 	}
 	if len(forRucio) > 0 && len(q.Objections) == 0 {
 		q.checkRucio(ctx, caller, forRucio)
-	}
-	if len(remote) > 0 && q.svc.AsksOthers(caller) && !q.Hopeless { // a node that asks this one has done it
-		q.checkRemoteStores(ctx, caller, remote)
 	}
 }
 
@@ -62,34 +62,6 @@ func (q *Inquiry) objectHere(sending request.Sending, reason string) {
 		"path", sending.At, "place", sending.Called, "reason", reason))
 }
 
-// checkRemoteStores asks other nodes whether the caller may write to their stores. One that doesn't
-// answer gets a warning and no refusal: it may be back when the results are sent.
-func (q *Inquiry) checkRemoteStores(ctx context.Context, caller identity.Caller, first map[ivoa.Stored]request.Sending) {
-	ctx, cancel := context.WithTimeout(ctx, q.svc.Placement.Deadline)
-	defer cancel()
-	places := slices.SortedFunc(maps.Keys(first), func(a, b ivoa.Stored) int { return strings.Compare(a.Location(), b.Location()) })
-	answers, errs := make([]fanout.StoreAccess, len(places)), make([]error, len(places))
-	var calls errgroup.Group
-	calls.SetLimit(mostLookedUp)
-	for i, at := range places {
-		calls.Go(func() error {
-			answers[i], errs[i] = q.svc.Network.StoreAccess(ctx, caller, identity.NodeName(at.Node), at.Store)
-			return nil
-		})
-	}
-	_ = calls.Wait()
-	for i, at := range places {
-		switch {
-		case errs[i] != nil:
-			q.Remarks = append(q.Remarks, ivoa.NewMessage(q.svc.Now().Time(), ivoa.LevelWarn, messageAsked,
-				"{node} could not confirm that you may write to its store {store} ({reason}); if you may not, the job fails when its results are sent",
-				"node", at.Node, "store", at.Store, "reason", errs[i].Error()))
-		case !answers[i].Writable:
-			q.objectTo(first[at], answers[i].Reason)
-		}
-	}
-}
-
 // takes says why a location takes no results of a caller's, as far as this node knows.
 func (svc *Service) takes(caller identity.Caller, location string) error {
 	at, stored, err := ivoa.ParseStored(location)
@@ -101,7 +73,7 @@ func (svc *Service) takes(caller identity.Caller, location string) error {
 	}
 	if identity.NodeName(at.Node) != svc.Name {
 		err = svc.reachable(caller, at)
-	} else { // Open also records that the caller was admitted: her groups aren't known when the results come
+	} else {
 		_, err = svc.stores.Open(caller, at, filestore.ToWrite)
 	}
 	if err != nil {

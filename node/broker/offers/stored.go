@@ -4,16 +4,19 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
 	"time"
 
 	"starling/api/ivoa"
+	"starling/federation/fanout"
 	"starling/federation/identity"
 	"starling/node/broker/request"
 	"starling/node/filestore"
 	"starling/node/problem"
+	"starling/node/store"
 )
 
 const (
@@ -23,57 +26,151 @@ const (
 	lookUpPatience = 5 * time.Second
 )
 
-// lookUp finds out how large the data are that lie in stores, and says so in their locations:
-// those who place the session, here and at other nodes, read it there. What isn't there, or
-// isn't the caller's, is in what it returns. Whether another node has what is to be there, it says
-// when the data are fetched.
-func (svc *Service) lookUp(ctx context.Context, caller identity.Caller, req *ivoa.ExecutionRequest) (missing []ivoa.Message) {
-	ctx, cancel := context.WithTimeout(ctx, max(svc.Placement.Deadline, lookUpPatience))
-	defer cancel()
+// storeCheck is what the nodes that have the stores say about the places of a request.
+type storeCheck struct {
+	findings map[fanout.Place]finding
+	grants   fanout.Grants
+}
+
+type finding struct {
+	fanout.Finding
+	// objects says that the answer is NO. It isn't for a node that doesn't answer, and may be back when the job runs.
+	objects bool
+}
+
+// lookUp has each place that a request names in a store judged and measured by its node.
+func (svc *Service) lookUp(ctx context.Context, caller identity.Caller, req *ivoa.ExecutionRequest, held fanout.Grants) storeCheck {
 	byStores(svc, req)
-	_, live := request.Live(req)
-	written := request.Written(req)
-	errs := make([]error, len(req.Data))
-	places := make(chan struct{}, mostLookedUp)
-	var all sync.WaitGroup
-	for i, d := range req.Data {
-		simple, ok := d.(*ivoa.SimpleDataResource)
-		if !ok || written[i] {
+	return svc.checkStores(ctx, caller, fanout.GrantRequest{Measure: true, Places: filestore.PlacesOf(req)}, held)
+}
+
+// checkStores asks each node once. A grant that is held already stands in where a node gives no new one.
+func (svc *Service) checkStores(ctx context.Context, caller identity.Caller, all fanout.GrantRequest, held fanout.Grants) storeCheck {
+	c := storeCheck{map[fanout.Place]finding{}, fanout.Grants{}}
+	byNode := map[identity.NodeName][]fanout.Place{}
+	for _, p := range all.Places {
+		node := identity.NodeName(p.At().Node)
+		if node != svc.Name && p.Use == fanout.Mount { // only that node can make an offer, and judges then
 			continue
 		}
-		at, stored, err := ivoa.ParseStored(simple.Location)
-		here := identity.NodeName(at.Node) == svc.Name
-		if !stored || err != nil || !here && (live[i] || len(caller.Via) > 0) {
-			continue
-		}
-		places <- struct{}{}
-		all.Go(func() {
-			defer func() { <-places }()
-			var bytes int64
-			if here {
-				bytes, errs[i] = svc.measure(ctx, caller, at, live[i])
-			} else if errs[i] = svc.reachable(caller, at); errs[i] == nil {
-				var err error // without a size, placement guesses
-				bytes, err = svc.Network.StoredSize(ctx, caller, at)
-				// That node will give a job all results that are shared with its payer, so an outsider needs its yes now.
-				if at.IsSelection() && isAbsent(err) || err != nil && caller.Outsider && at.Store == ivoa.StoreSessions {
-					errs[i] = problem.New(problem.CodeNotFound, "%s can't provide the results: %v", at.Node, err)
-				}
+		if node != svc.Name && len(caller.Via) == 0 {
+			if err := svc.reachable(caller, p.At()); err != nil {
+				c.findings[p] = finding{fanout.Finding{Reason: cmp.Or(problem.Reason(err), err.Error())}, true}
+				continue
 			}
-			if errs[i] == nil && bytes > 0 && len(caller.Via) == 0 { // else it has been said
-				simple.Location = about(simple.Location, bytes)
+		}
+		byNode[node] = append(byNode[node], p)
+	}
+	var mu sync.Mutex
+	var calls sync.WaitGroup
+	room := fanout.MaxGrantBytes // a job that lacks a grant asks for it when it runs
+	for node, places := range byNode {
+		calls.Go(func() {
+			r := all
+			r.Places = places
+			grant, findings := svc.checkNode(ctx, caller, node, r, held[node])
+			mu.Lock()
+			defer mu.Unlock()
+			if grant != "" && len(grant) <= room && svc.Network != nil {
+				c.grants[node], room = grant, room-len(grant)
+			}
+			for i, f := range findings {
+				c.findings[places[i]] = f
 			}
 		})
 	}
-	all.Wait()
-	for i, err := range errs {
-		if err != nil {
+	calls.Wait()
+	return c
+}
+
+func (svc *Service) checkNode(ctx context.Context, caller identity.Caller, node identity.NodeName, r fanout.GrantRequest, held string) (grant string, findings []finding) {
+	if node != svc.Name && len(caller.Via) > 0 { // the peer that asks has done it
+		return held, nil
+	}
+	timeout := svc.Placement.Deadline
+	if r.Measure && slices.ContainsFunc(r.Places, func(p fanout.Place) bool { return p.Use == fanout.Read }) {
+		timeout = max(timeout, lookUpPatience)
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	answer, err := svc.stores.CheckAt(ctx, caller, node, r)
+	if err != nil && filestore.Covers(held, r.Places) {
+		return held, nil
+	}
+	for i, p := range r.Places {
+		switch {
+		case err == nil:
+			f := answer.Findings[i]
+			findings = append(findings, finding{f, f.Refused || f.Absent || f.Reason != "" && node == svc.Name})
+		case fanout.NeedsToken(err) && svc.Speaks(filestore.GrantsSince): // nor would the job get a grant later
+			findings = append(findings, finding{fanout.Finding{Reason: fmt.Sprintf("%s gives the job no access to its store %s: %v", node, p.At().Store, err)}, true})
+		default:
+			findings = append(findings, finding{Finding: fanout.Finding{Reason: err.Error()}})
+		}
+	}
+	return answer.Grant, findings
+}
+
+// applyToInputs writes the sizes of a request's data into their locations, where all nodes that place the session read
+// them. It returns an objection for each that isn't there, or isn't the caller's.
+func (svc *Service) applyToInputs(caller identity.Caller, req *ivoa.ExecutionRequest, stores storeCheck) (missing []ivoa.Message) {
+	for i, p := range filestore.InputsOf(req) {
+		f, at := stores.findings[p], p.At()
+		if remote := identity.NodeName(at.Node) != svc.Name; f.Reason != "" && remote && at.Store == ivoa.StoreSessions {
+			// An older node gives a job all results that are shared with its payer, so an outsider needs its yes now.
+			f.Reason, f.objects = at.Node+" can't provide the results: "+f.Reason, f.objects || caller.Outsider
+		} else if f.Absent && remote {
+			f.Reason = at.Node + ": " + f.Reason
+		}
+		if f.objects {
 			missing = append(missing, ivoa.NewMessage(svc.Now().Time(), ivoa.LevelError, ivoa.MessageResourceNotFound, "{path}: {reason}",
-				"path", "/data/"+strconv.Itoa(i)+"/location", "reason", cmp.Or(problem.Reason(err), err.Error()),
-				"data", req.Data[i].Base().Name(), absentValue, strconv.FormatBool(isAbsent(err))))
+				"path", "/data/"+strconv.Itoa(i)+"/location", "reason", f.Reason, "data", req.Data[i].Base().Name(),
+				absentValue, strconv.FormatBool(f.Absent), refusedValue, strconv.FormatBool(f.Refused)))
+		}
+		if simple, is := req.Data[i].(*ivoa.SimpleDataResource); is && f.Bytes > 0 && len(caller.Via) == 0 { // else it has been said
+			simple.Location = about(simple.Location, f.Bytes)
 		}
 	}
 	return missing
+}
+
+// keepAccess gives the sessions of a request what they need to use stores.
+func (q *Inquiry) keepAccess(caller identity.Caller, stores storeCheck) {
+	if len(filestore.PlacesOf(q.Request)) > 0 {
+		q.storeAccess = store.StoreAccess{For: new(store.SubjectOf(caller)), Grants: stores.grants}
+	}
+}
+
+// GrantsForRuns gets grants for all runs of an array, or for a job that waits, while their user is present: some sites
+// sign none without her token. The inquiry is that of the first run, and objects to a store that refuses a later one.
+func (q *Inquiry) GrantsForRuns(ctx context.Context, caller identity.Caller, job identity.UUID, req *ivoa.ExecutionRequest, timing *ivoa.ArrayTiming) fanout.Grants {
+	if q.Hopeless {
+		return nil
+	}
+	places := placesOfRuns(req, timing)
+	stores := q.svc.checkStores(ctx, caller, fanout.GrantRequest{Job: job, Runs: true, Places: places}, nil)
+	for _, p := range places {
+		if f := stores.findings[p]; f.Refused {
+			q.objectTo(request.Sending{At: "/data", Called: p.Location}, f.Reason)
+			break
+		}
+	}
+	return stores.grants
+}
+
+func placesOfRuns(req *ivoa.ExecutionRequest, timing *ivoa.ArrayTiming) []fanout.Place {
+	places := filestore.PlacesOf(req)
+	for i, p := range places {
+		if ivoa.Varies(p.Location, timing.Each != nil) {
+			places[i].Location, _, places[i].Prefix = strings.Cut(strings.ReplaceAll(p.Location, "%7B", "{"), "{")
+		}
+	}
+	for _, in := range timing.AllInputs() {
+		for _, item := range in.Items {
+			places = append(places, fanout.Place{Location: item, Use: fanout.Read})
+		}
+	}
+	return slices.DeleteFunc(places, func(p fanout.Place) bool { return p.At().Node == "" })
 }
 
 // about adds to a location how many bytes are there.
@@ -85,22 +182,8 @@ func about(location string, bytes int64) string {
 	return location + before + "about=" + strconv.FormatInt(bytes, 10)
 }
 
-// measure looks up data in a store of this node; of a directory that is to be mounted live it
-// only looks whether that may be.
-func (svc *Service) measure(ctx context.Context, caller identity.Caller, at ivoa.Stored, live bool) (int64, error) {
-	if live {
-		_, err := svc.stores.Open(caller, at, filestore.ToMount)
-		return 0, err
-	}
-	s, err := svc.stores.Open(caller, at, filestore.ToRead)
-	if err != nil {
-		return 0, err
-	}
-	return filestore.Size(ctx, s, at.Path)
-}
-
-// reachable says why a caller's job can't use a place at another node, as far as this node knows. That node
-// learns only who pays for the job, and not whether she is a member.
+// reachable says why a caller's job can't use a place at another node, as far as this node knows. A node
+// of an older release learns only who pays for the job, and not whether she is a member.
 func (svc *Service) reachable(caller identity.Caller, at ivoa.Stored) error {
 	if caller.Outsider && at.Store == ivoa.StoreProposal {
 		return filestore.NoMember(caller.Proposal)

@@ -20,7 +20,7 @@ import (
 // was held or extended, or has ended meanwhile. submitted is its request with the predecessors, and req is that without them.
 func (svc *Service) Place(ctx context.Context, owner identity.Caller, s *store.Session, req *ivoa.ExecutionRequest, submitted []byte) error {
 	d := s.Deferred
-	how := offers.Asking{Options: s.Options, MayBeUrgent: d.ByOperator}
+	how := offers.Asking{Options: s.Options, Grants: s.StoreAccess.Grants, MayBeUrgent: d.ByOperator}
 	q, set, offered, err := svc.askHere(ctx, owner, req, how, d.Bid)
 	if err != nil {
 		return err

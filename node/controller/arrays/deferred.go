@@ -98,7 +98,7 @@ func (svc *Service) Quote(ctx context.Context, caller identity.Caller, s *store.
 		return nil, err
 	}
 	request.Notify = nil
-	how := offers.Asking{Options: s.Options, InheritedSites: true, MayBeUrgent: s.Deferred.ByOperator}
+	how := offers.Asking{Options: s.Options, Grants: s.StoreAccess.Grants, InheritedSites: true, MayBeUrgent: s.Deferred.ByOperator}
 	if !s.Custody.Kept || s.Custody.Fixed != "" {
 		how.Sites = []identity.NodeName{svc.Name}
 	}

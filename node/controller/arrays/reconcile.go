@@ -203,7 +203,7 @@ func (svc *Service) accept(ctx context.Context, s *store.Session, request *ivoa.
 	if err := svc.Resolve(ctx, svc.reader(caller), request, s.Array.AfterAny...); err != nil {
 		return run, unusableIfFinal(err)
 	}
-	how := offers.Asking{Options: s.Options, InheritedSites: true, MayBeUrgent: s.Array.ByOperator}
+	how := offers.Asking{Options: s.Options, Grants: s.StoreAccess.Grants, InheritedSites: true, MayBeUrgent: s.Array.ByOperator}
 	made, err := svc.sessions.Direct(ctx, caller, request, nil, key, how)
 	if err != nil {
 		return run, err

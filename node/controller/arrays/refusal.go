@@ -60,7 +60,7 @@ func whyNever(array *store.Session, err error) string {
 		switch {
 		case offers.SaysAbsent(m) && m.Values["data"] != "" && m.Values["catalogue"] == "":
 			return "data " + m.Values["data"] + ": " + m.Values["reason"]
-		case offers.SaysAbsent(m), m.Kind == ivoa.MessageDuplicateResource:
+		case offers.SaysAbsent(m), offers.SaysRefused(m), m.Kind == ivoa.MessageDuplicateResource:
 			return m.Text
 		case m.Kind == offers.MessageToken && !array.TokensOf.IsZero(): // one without tokens relies on sites that need none
 			return m.Text

@@ -88,6 +88,7 @@ func (svc *Service) accepted(ctx context.Context, caller identity.Caller, reques
 	if err != nil {
 		return nil, err
 	}
+	s.StoreAccess.Grants = q.GrantsForRuns(ctx, caller, s.ID, request, Wanted(request))
 	if request.Executable != nil {
 		s.Name = request.Executable.Base().Name()
 	}
@@ -98,6 +99,7 @@ func (svc *Service) accepted(ctx context.Context, caller identity.Caller, reques
 	if s.Custody.Kept = svc.KeepsSessions(); s.Custody.Kept {
 		origin, s.Custody.Fixed = site.EncodeOrigin(store.Origin{
 			Request: set.Request, Subject: s.Array.For, Options: how.Options, Email: asked.EmailFor(request.Notify, caller.Subject.Email),
+			Grants: s.StoreAccess.Grants,
 		}, svc.Name)
 		if s.Array.Unlisted { // another node might number them differently
 			s.Custody.Fixed = "its files are listed when it starts, and only " + string(svc.Name) + " has that list"

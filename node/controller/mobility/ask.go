@@ -40,7 +40,7 @@ func (svc *Service) requestOf(k *site.Kept) (r moveRequest, err error) {
 	if r.body, err = site.DecodeRequest(&store.OfferSet{ID: s.ID, Request: k.Origin.Request}); err != nil {
 		return r, err
 	}
-	r.how.Options = s.Options
+	r.how.Options, r.how.Grants = s.Options, k.Origin.Grants
 	if s.Deferred != nil {
 		r.how.MayBeUrgent = s.Deferred.ByOperator && k.Node == accounting.NodeName(svc.Name)
 	} else {

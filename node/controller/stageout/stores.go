@@ -27,6 +27,7 @@ type target struct {
 	storeName
 	fanout.Ability
 	local   filestore.Store // nil: it is another node's
+	grant   string          // of that node
 	refusal error           // why it takes nothing
 }
 
@@ -72,8 +73,8 @@ func (s *sender) targetOf(ctx context.Context, at ivoa.Stored) (*target, error) 
 	t := &target{storeName: name}
 	switch {
 	case name.node == s.Name:
-		if t.local, t.refusal = s.stores.OpenFor(s.session.Owners, at, filestore.ToWrite); t.refusal == nil {
-			t.Ability = abilityOf(t.local, filestore.Resume{})
+		if t.local, t.refusal = s.stores.OpenFor(s.session, at, filestore.ToWrite); t.refusal == nil {
+			t.Ability = filestore.AbilityOf(t.local, filestore.Resume{})
 		}
 	case s.Network == nil:
 		t.refusal = problem.New(problem.CodeNotFound, "there is no node %s in this federation", at.Node)
@@ -81,7 +82,7 @@ func (s *sender) targetOf(ctx context.Context, at ivoa.Stored) (*target, error) 
 		if err := s.recorded(ctx); err != nil { // the other node looks the session up there
 			return nil, err
 		}
-		t.Ability, t.refusal = s.askAbility(ctx, t, s.batchFor(t, ""))
+		t.refusal = s.openRemote(ctx, t)
 	}
 	if t.refusal != nil && passing(t.refusal) {
 		return nil, t.refusal
@@ -90,8 +91,27 @@ func (s *sender) targetOf(ctx context.Context, at ivoa.Stored) (*target, error) 
 	return t, nil
 }
 
+// openRemote finds the grant for a store of another node, and what that store takes.
+func (s *sender) openRemote(ctx context.Context, t *target) error {
+	request, err := s.RequestOf(s.session)
+	if err != nil {
+		return err
+	}
+	places := slices.DeleteFunc(filestore.PlacesOf(request), func(p fanout.Place) bool {
+		at := p.At()
+		return p.Use != fanout.Write || t.storeName != storeName{identity.NodeName(at.Node), at.Store}
+	})
+	ctx, cancel := context.WithTimeout(ctx, stall)
+	defer cancel()
+	return peerError(ctx, t.node, s.stores.WithGrant(ctx, s.session, t.node, places, func(grant string) (err error) {
+		t.grant = grant
+		t.Ability, err = s.Network.StoreAbility(ctx, t.node, s.batchFor(t, ""))
+		return err
+	}))
+}
+
 func (s *sender) batchFor(t *target, dir string) fanout.Batch {
-	return fanout.Batch{Hold: string(store.HoldOf(s.session)), Store: t.store, Dir: dir}
+	return fanout.Batch{Hold: string(store.HoldOf(s.session)), Grant: t.grant, Store: t.store, Dir: dir}
 }
 
 func (s *sender) askAbility(ctx context.Context, t *target, b fanout.Batch) (fanout.Ability, error) {
@@ -157,6 +177,8 @@ func peerError(ctx context.Context, node identity.NodeName, err error) error {
 	switch {
 	case err == nil:
 		return nil
+	case errors.As(err, new(fanout.Final)):
+		return problem.New(problem.CodeForbidden, "%v", err)
 	case !errors.As(err, &refused):
 		return unsent(ctx, "node "+string(node), err)
 	case refused.Passing:

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"io"
 
-	"starling/api/ivoa"
 	"starling/federation/fanout"
 	"starling/federation/identity"
 	"starling/node/filestore"
@@ -15,16 +14,16 @@ import (
 // TakeResult writes a file that another node sends into a store of this one, for the owner of
 // the session whose result it is. Nodes of older releases send all results this way.
 func (svc *Service) TakeResult(ctx context.Context, peer identity.NodeName, f fanout.Result, body io.Reader) error {
-	place, err := svc.openForPeer(ctx, peer, f.Hold, f.Store)
+	place, err := svc.openForPeer(ctx, peer, fanout.Batch{Hold: f.Hold, Store: f.Store})
 	if err == nil {
-		_, err = place.Write(ctx, f.Path, body, f.Bytes)
+		err = place.Write(ctx, f.Path, body, f.Bytes)
 	}
 	return forPeer(err)
 }
 
 // TakeBatch is TakeResult for a tar archive of results.
 func (svc *Service) TakeBatch(ctx context.Context, peer identity.NodeName, b fanout.Batch, archive io.Reader) error {
-	place, err := svc.openForPeer(ctx, peer, b.Hold, b.Store)
+	place, err := svc.openForPeer(ctx, peer, b)
 	if err == nil {
 		err = place.Unpack(ctx, filestore.Batch{Dir: b.Dir, Resume: resumeOf(b)}, archive)
 	}
@@ -33,18 +32,11 @@ func (svc *Service) TakeBatch(ctx context.Context, peer identity.NodeName, b fan
 
 // StoreAbility tells another node what a store of this one takes.
 func (svc *Service) StoreAbility(ctx context.Context, peer identity.NodeName, b fanout.Batch) (fanout.Ability, error) {
-	place, err := svc.openForPeer(ctx, peer, b.Hold, b.Store)
+	place, err := svc.openForPeer(ctx, peer, b)
 	if err != nil {
 		return fanout.Ability{}, forPeer(err)
 	}
-	return abilityOf(place, resumeOf(b)), nil
-}
-
-func abilityOf(place filestore.Store, r filestore.Resume) fanout.Ability {
-	if t, ok := place.(*filestore.Tree); ok {
-		return fanout.Ability{Batches: true, Links: true, Received: t.Received(r)}
-	}
-	return fanout.Ability{Batches: true}
+	return place.Ability(resumeOf(b)), nil
 }
 
 // resumeOf names a transfer by its hold too, so that no session goes on with another's part.
@@ -55,13 +47,13 @@ func resumeOf(b fanout.Batch) filestore.Resume {
 	return filestore.Resume{Transfer: b.Hold + "\x00" + b.File, SHA256: b.SHA256, Offset: b.Offset}
 }
 
-// openForPeer opens a store for the owner of a session that another node has.
-func (svc *Service) openForPeer(ctx context.Context, peer identity.NodeName, hold, store string) (filestore.Store, error) {
-	owners, err := svc.record.Holder(ctx, peer, hold)
+// openForPeer opens the store of a batch for a session that another node has.
+func (svc *Service) openForPeer(ctx context.Context, peer identity.NodeName, b fanout.Batch) (*filestore.PeerStore, error) {
+	hold, err := svc.record.PendingHold(ctx, peer, b.Hold)
 	if err != nil {
 		return nil, err
 	}
-	return svc.stores.OpenFor(owners, ivoa.Stored{Node: string(svc.Name), Store: store}, filestore.ToWrite)
+	return svc.stores.OpenForPeer(ctx, filestore.Pass{Hold: hold, Grant: b.Grant}, b.Store, filestore.ToWrite)
 }
 
 func forPeer(err error) error {

@@ -27,6 +27,6 @@ func (svc *Service) borrower(ctx context.Context, peer identity.NodeName, hold s
 	if user := svc.keeperOf(ctx, peer, hold); user != "" {
 		return user, nil
 	}
-	owners, err := svc.record.Holder(ctx, peer, hold)
-	return string(owners.User.ID), err
+	h, err := svc.record.PendingHold(ctx, peer, hold)
+	return string(h.Owners.User.ID), err
 }

@@ -8,13 +8,11 @@ import (
 	"io"
 	"math"
 
-	"starling/accounting"
-	"starling/node/filestore"
-
 	"starling/api/ivoa"
 	"starling/federation/fanout"
 	"starling/federation/identity"
 	"starling/node/data/blob"
+	"starling/node/filestore"
 	"starling/node/problem"
 	"starling/node/store"
 )
@@ -28,7 +26,7 @@ const roleStored = "stored"
 // stored opens what a session reads from a store.
 func (svc *Service) stored(ctx context.Context, s *store.Session, at ivoa.Stored) (*File, error) {
 	if identity.NodeName(at.Node) == svc.node.Name {
-		return svc.openStored(ctx, s.Owners, at)
+		return svc.openStored(ctx, s, at)
 	}
 	if svc.node.UserFiles == nil {
 		return nil, errNoFiles
@@ -41,7 +39,13 @@ func (svc *Service) stored(ctx context.Context, s *store.Session, at ivoa.Stored
 	}
 	wanted := fanout.StoredFile{Hold: string(store.HoldOf(s)), At: at}
 	for range mostVersions {
-		version, bytes, err := svc.node.Network.StoredVersion(ctx, wanted)
+		var version string
+		var bytes int64
+		err := svc.stores.WithGrant(ctx, s, identity.NodeName(at.Node), []fanout.Place{{Location: at.Location(), Use: fanout.Read}}, func(grant string) (err error) {
+			wanted.Grant = grant
+			version, bytes, err = svc.node.Network.StoredVersion(ctx, wanted)
+			return err
+		})
 		if err != nil {
 			return nil, svc.away(at, err)
 		}
@@ -91,9 +95,9 @@ func (svc *Service) codeOf(node string, err error) problem.Code {
 	return problem.CodeUnavailable
 }
 
-// openStored opens what is in a store of this node, on behalf of a session's owners.
-func (svc *Service) openStored(ctx context.Context, owners accounting.Owners, at ivoa.Stored) (*File, error) {
-	place, err := svc.stores.OpenFor(owners, at, filestore.ToRead)
+// openStored opens what is in a store of this node, for one of its sessions.
+func (svc *Service) openStored(ctx context.Context, s *store.Session, at ivoa.Stored) (*File, error) {
+	place, err := svc.stores.OpenFor(s, at, filestore.ToRead)
 	if err != nil {
 		return nil, err
 	}
@@ -119,14 +123,20 @@ func (svc *Service) borrow(ctx context.Context, kept blob.File, of fanout.Stored
 	return err
 }
 
-// LendStored opens what is in a store for another node that has a session of somebody who may
-// read it. The error is for users.
-func (svc *Service) LendStored(ctx context.Context, peer identity.NodeName, hold string, at ivoa.Stored) (io.ReadSeekCloser, string, error) {
-	owners, err := svc.record.Holder(ctx, peer, hold)
+// LendStored opens what is in a store for another node that has a session which names it. The error is for users.
+func (svc *Service) LendStored(ctx context.Context, peer identity.NodeName, f fanout.StoredFile) (io.ReadSeekCloser, string, error) {
+	hold, err := svc.record.PendingHold(ctx, peer, f.Hold)
 	if err != nil {
 		return nil, "", errors.New(problem.Reason(err))
 	}
-	file, err := svc.openStored(ctx, owners, at)
+	var file *filestore.Content
+	place, err := svc.stores.OpenForPeer(ctx, filestore.Pass{Hold: hold, Grant: f.Grant}, f.At.Store, filestore.ToRead)
+	if err == nil {
+		file, err = place.Read(ctx, f.At.Path)
+	}
+	if errors.Is(err, fanout.ErrNoGrant) {
+		return nil, "", err
+	}
 	var told *problem.Problem
 	if errors.As(err, &told) && told.Code != problem.CodeUnavailable {
 		return nil, "", fanout.Final(told.Detail)
