@@ -17,3 +17,10 @@ type Live struct {
 	// any number.
 	Limit int64 `json:"limit,omitzero"`
 }
+
+// MaxEntries is how many files, directories and links fit into a home of so many bytes. Each takes a block of the disk,
+// however small it is.
+func MaxEntries(quota int64) int64 {
+	const blockBytes, minEntries = 4 << 10, 100
+	return max(quota/blockBytes, minEntries)
+}

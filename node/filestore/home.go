@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"starling/api/despatch"
 	"starling/node/config"
 	"starling/node/data/tree"
 	"starling/node/problem"
@@ -27,10 +28,13 @@ type homes struct {
 	reserve uint64 // bytes of the disk that homes leave
 }
 
+// usage is what counts against a quota.
+type usage struct{ bytes, entries int64 }
+
 // counted is how much a home had when it was last looked through. Programs write there, too.
 type counted struct {
-	bytes int64
-	at    time.Time
+	usage
+	at time.Time
 }
 
 // countAgain is how long a count is believed, corrected by what is written meanwhile by way of
@@ -83,7 +87,11 @@ func (h *homes) open(dir string, q quota) (*Tree, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, failure("", err)
 	}
-	return &Tree{Dir: dir, Quota: int64(q.room), Take: func(n, file int64) error { return h.take(dir, q, n, file) }}, nil
+	return &Tree{
+		Dir: dir, Quota: int64(q.room),
+		Take:        func(n, file int64) error { return h.take(dir, q, n, file) },
+		takeEntries: func(n int64) error { return h.takeEntries(dir, q, n) },
+	}, nil
 }
 
 // usedIfAny is usedBy for a home that may not have been made yet.
@@ -138,6 +146,23 @@ func (h *homes) take(dir string, q quota, n, file int64) error {
 	return nil
 }
 
+// takeEntries is take for files, directories and links.
+func (h *homes) takeEntries(dir string, q quota, n int64) error {
+	if _, err := h.usedBy(dir); err != nil {
+		return err
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	c, limit := h.used[dir], despatch.MaxEntries(int64(q.room))
+	if n > 0 && c.entries+n > limit {
+		return problem.New(problem.CodeTooLarge, "%s here would have more than %d files, directories and links, the most for its %s (%s); remove some, or pack them into an archive",
+			q.home, limit, q.room, q.key)
+	}
+	c.entries = max(c.entries+n, 0)
+	h.used[dir] = c
+	return nil
+}
+
 // usedBy counts the bytes of a home, unless that was done just now.
 func (h *homes) usedBy(dir string) (int64, error) {
 	h.mu.Lock()
@@ -151,7 +176,7 @@ func (h *homes) usedBy(dir string) (int64, error) {
 		return 0, failure("", err)
 	}
 	defer root.Close()
-	c.bytes, err = weigh(root, "")
+	c.usage, err = weigh(root, "")
 	if c.at = time.Now(); err != nil {
 		return 0, failure("", err)
 	}

@@ -31,6 +31,8 @@ type Tree struct {
 	// their file has then. Those that go, or have not been written after all, are given back as
 	// a negative number. nil: any may be.
 	Take func(bytes, file int64) error
+	// takeEntries does the same for files, directories and links.
+	takeEntries func(n int64) error
 	// Quota is the room in a home, in bytes; 0 for other trees.
 	Quota int64
 }
@@ -225,7 +227,7 @@ func (t *Tree) Remove(_ context.Context, at string) error {
 	})
 }
 
-// removeAll removes a path without links, and counts its bytes out.
+// removeAll removes a path without links, and counts it out.
 func (t *Tree) removeAll(name string) error {
 	if err := checkPath(name); err != nil {
 		return err
@@ -238,36 +240,37 @@ func (t *Tree) removeAll(name string) error {
 	if t.Take == nil {
 		return root.RemoveAll(name)
 	}
+	_ = t.takeEntries(0)           // a recount that is due must come first, or this would be subtracted twice
 	before, _ := weigh(root, name) // what can't be read now wasn't counted in, either
 	err = root.RemoveAll(name)
 	after, _ := weigh(root, name)
-	t.count(after - before)
+	t.count(after.bytes - before.bytes)
+	_ = t.takeEntries(after.entries - before.entries)
 	return err
 }
 
-// weigh is how many bytes the files have at a path or below it, without the scratch directory.
-func weigh(root *tree.Root, name string) (bytes int64, err error) {
+// weigh measures what is at a path or below it, without the scratch directory.
+func weigh(root *tree.Root, name string) (used usage, err error) {
 	add := func(n *tree.Node) error {
 		if name == "" && isScratch(n) {
 			return fs.SkipDir
 		}
-		if n.Kind() == tree.File {
-			bytes += min(n.Stat.Size, n.Stat.Blocks*512) // holes take no room
+		if used.entries++; n.Kind() == tree.File {
+			used.bytes += min(n.Stat.Size, n.Stat.Blocks*512) // holes take no room
 		}
 		return nil
 	}
 	if name != "" {
 		top, err := root.Lookup(name)
 		if err != nil {
-			return 0, err
+			return used, err
 		}
-		if top.Kind() != tree.Directory {
-			err = add(top)
-			return bytes, err
+		if err := add(top); top.Kind() != tree.Directory {
+			return used, err
 		}
 	}
 	err = root.Walk(name, tree.Visitor{Enter: add})
-	return bytes, err
+	return used, err
 }
 
 // MakeDirectory implements Store.
@@ -275,5 +278,36 @@ func (t *Tree) MakeDirectory(_ context.Context, at string) error {
 	if t.ReadOnly {
 		return errReadOnly
 	}
-	return t.in(at, func(root *os.Root, name string) error { return root.MkdirAll(name, 0o755) })
+	return t.in(at, func(root *os.Root, name string) error { return t.mkdirAll(root, name) })
+}
+
+func (t *Tree) mkdirAll(root *os.Root, name string) error {
+	return t.creating(root, name, func() error { return root.MkdirAll(name, 0o755) })
+}
+
+// creating calls create if the quota has room for an entry and for the directories above it.
+func (t *Tree) creating(root *os.Root, name string, create func() error) error {
+	if t.takeEntries == nil {
+		return create()
+	}
+	taken := missing(root, name)
+	if err := t.takeEntries(taken); err != nil {
+		return err
+	}
+	err := create()
+	if err != nil {
+		_ = t.takeEntries(-min(taken, missing(root, name)))
+	}
+	return err
+}
+
+// missing counts the names at the end of a path that don't exist.
+func missing(root *os.Root, name string) (count int64) {
+	for ; name != "."; name = path.Dir(name) {
+		if _, err := root.Lstat(name); err == nil {
+			break
+		}
+		count++
+	}
+	return count
 }

@@ -48,7 +48,7 @@ func (t *Tree) Unpack(ctx context.Context, b Batch, archive io.Reader) error {
 		return errReadOnly
 	}
 	return t.in(b.Dir, func(root *os.Root, dir string) error {
-		if err := root.MkdirAll(dir, 0o755); err != nil {
+		if err := t.mkdirAll(root, dir); err != nil {
 			return err
 		}
 		real, err := t.resolve(root, dir)
@@ -64,7 +64,7 @@ func (t *Tree) Unpack(ctx context.Context, b Batch, archive io.Reader) error {
 			if e.Path = tree.Join(real, strings.TrimPrefix(e.Path[len(b.Dir):], "/")); e.Path == "" {
 				return nil // the store itself keeps its mode
 			}
-			return u.put(e, content)
+			return t.creating(root, e.Path, func() error { return u.put(e, content) })
 		})
 		if err := cmp.Or(err, w.Close()); err != nil {
 			return err

@@ -164,7 +164,7 @@ func dig(t *testing.T, dir string, depth int) {
 
 func TestADeepHomeIsCountedRemovedAndSwept(t *testing.T) {
 	svc := newService(t)
-	svc.node.UserFileLimits.HomeRetention = time.Hour
+	svc.node.UserFileLimits.HomeRetention, svc.homes.limits.PerUser = time.Hour, 1<<30
 	s := home(t, svc, alice).(*Tree)
 	dig(t, s.Dir, 3000)
 	put(t, s, "a", "a")

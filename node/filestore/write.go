@@ -26,7 +26,8 @@ func (t *Tree) Write(_ context.Context, at string, body io.Reader, size int64) (
 		if name == "." || strings.HasSuffix(at, "/") {
 			return problem.New(problem.CodeInvalid, "%s names a directory; a file's name has no slash at its end", quoted(at))
 		}
-		if err := t.replace(root, name, func(part string) error { return t.fill(root, part, body, size) }); err != nil {
+		fill := func(part string) error { return t.fill(root, part, body, size) }
+		if err := t.creating(root, name, func() error { return t.replace(root, name, fill) }); err != nil {
 			return err
 		}
 		if err := syncPath(root, path.Dir(name)); err != nil {
