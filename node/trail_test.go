@@ -231,6 +231,33 @@ func TestOthersFilesAreNotReadUnseen(t *testing.T) {
 	assert.Equal(t, want, got)
 }
 
+func TestTheTrailNamesEachJobThatWasAskedFor(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := newWorld(t)
+		want := map[string]int{"session:others": 6}
+		for i := range audit.MaxNamed + 3 {
+			job := fmt.Sprintf("session:%d", i)
+			for range 2 {
+				w.Audit.Note(audit.Event{Caller: operator, Action: audit.ActionOpen, Object: job, Rule: "role operator"}, accounting.Allowed)
+			}
+			if i < audit.MaxNamed {
+				want[job] = 2
+			}
+		}
+		time.Sleep(2 * time.Minute)
+		w.Audit.Note(audit.Event{Caller: operator, Action: audit.ActionOpen, Object: "session:later", Rule: "role operator"}, accounting.Allowed)
+		want["session:later"] = 1
+		time.Sleep(time.Second)
+		records, _, err := w.Record.Audit(context.Background(), auditor, nil, accounting.AuditFilter{Action: "open"}, "", 1000)
+		require.NoError(t, err)
+		got := map[string]int{}
+		for _, r := range records {
+			got[r.Object] += max(r.Count, 1)
+		}
+		assert.Equal(t, want, got)
+	})
+}
+
 // However many different refusals there are, no more are kept at a time than there is
 // room for; the others are counted.
 func TestNotesAreBounded(t *testing.T) {

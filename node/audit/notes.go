@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"strings"
 	"sync"
 
 	"starling/accounting"
@@ -13,21 +14,24 @@ const (
 	noteFor = scheduling.Minute
 	// MaxNotes is how many different ones there may be at a time: more are only counted.
 	MaxNotes = 4096
+	// MaxNamed is how many notes of one user name their objects at a time. Further ones of a kind share a record.
+	MaxNamed = 256
 )
 
 // notes are what is gathered for the audit trail.
 type notes struct {
 	writer *worker.Worker[struct{}]
 
-	mu   sync.Mutex
-	open map[noteKey]*noted
+	mu      sync.Mutex
+	open    map[noteKey]*noted
+	perUser map[string]int // how many of them
 }
 
 // noteKey is what makes two notes the same.
 type noteKey struct {
-	user, issuer, kind, rule string
-	action                   Action
-	decision                 accounting.Verdict
+	user, issuer, object, rule string
+	action                     Action
+	decision                   accounting.Verdict
 }
 
 // noted becomes one record: on the first occasion, and again, with how many there
@@ -39,9 +43,13 @@ type noted struct {
 }
 
 // add notes something, and reports whether there was room for it.
-func (n *notes) add(key noteKey, now scheduling.Instant, first func() accounting.AuditRecord) bool {
+func (n *notes) add(key noteKey, now scheduling.Instant, first func(object string) accounting.AuditRecord) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	if n.open[key] == nil && n.isCrowded(key.user) {
+		kind, _, _ := strings.Cut(key.object, ":")
+		key.object = kind + ":others"
+	}
 	if same := n.open[key]; same != nil {
 		same.count++
 		same.Count, same.Until = same.count, accounting.Instant(now)
@@ -50,9 +58,15 @@ func (n *notes) add(key noteKey, now scheduling.Instant, first func() accounting
 	if len(n.open) >= MaxNotes {
 		return false
 	}
-	n.open[key] = &noted{AuditRecord: first(), count: 1, until: now.Add(noteFor)}
+	n.open[key] = &noted{AuditRecord: first(key.object), count: 1, until: now.Add(noteFor)}
+	n.perUser[key.user]++
 	n.writer.Add(struct{}{})
 	return true
+}
+
+// isCrowded reports whether a user may name no more objects. Half of the room is kept for users who have no note yet.
+func (n *notes) isCrowded(user string) bool {
+	return n.perUser[user] >= MaxNamed || n.perUser[user] > 0 && len(n.open) >= MaxNotes/2
 }
 
 // due is what is to be written now, or all that isn't written.
@@ -79,6 +93,9 @@ func (n *notes) settle(list []accounting.AuditRecord, now scheduling.Instant) {
 		same.written = max(same.written, written[same.ID])
 		if now >= same.until && same.count == same.written {
 			delete(n.open, key)
+			if n.perUser[key.user]--; n.perUser[key.user] == 0 {
+				delete(n.perUser, key.user)
+			}
 		} else {
 			n.writer.AddAfter(struct{}{}, same.until.Sub(now).Duration())
 		}

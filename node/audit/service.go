@@ -23,7 +23,7 @@ type Service struct {
 
 // New returns a service; Run writes what it gathers.
 func New(node *site.Node) *Service {
-	svc := &Service{Node: node, notes: notes{open: map[noteKey]*noted{}}}
+	svc := &Service{Node: node, notes: notes{open: map[noteKey]*noted{}, perUser: map[string]int{}}}
 	svc.notes.writer = worker.New(func(context.Context, struct{}) error { return svc.writeNotes(false) }, worker.Options[struct{}]{
 		Name: "audit", Metrics: node.Metrics, Retry: backoff.Backoff{Min: time.Second, Max: 5 * time.Second},
 	})

@@ -3,7 +3,6 @@ package audit
 import (
 	"context"
 	"slices"
-	"strings"
 
 	"starling/accounting"
 	"starling/federation/identity"
@@ -127,10 +126,15 @@ func (svc *Service) Note(d Event, decision accounting.Verdict) {
 	if d.Caller.User == "" || d.Caller.Has(identity.RoleBuiltIn) {
 		return
 	}
-	kind, _, _ := strings.Cut(d.Object, ":")
-	key := noteKey{user: d.Caller.User, issuer: d.Caller.Subject.Issuer, action: d.Action, kind: kind, rule: d.Rule, decision: decision}
+	key := noteKey{user: d.Caller.User, issuer: d.Caller.Subject.Issuer, action: d.Action, object: text.Line(d.Object, 256), rule: d.Rule, decision: decision}
 	now := svc.Now()
-	if !svc.notes.add(key, now, func() accounting.AuditRecord { return svc.audited(d, decision, now) }) {
+	first := func(object string) accounting.AuditRecord {
+		if object != key.object { // the reason is about one of them
+			d.Object, d.Reason = object, ""
+		}
+		return svc.audited(d, decision, now)
+	}
+	if !svc.notes.add(key, now, first) {
 		svc.Counts.Unnoted.Inc()
 	}
 }
