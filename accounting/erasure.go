@@ -5,6 +5,9 @@ import "strings"
 // erasuresSince is the version of commands that can erase a user.
 const erasuresSince = 5
 
+// FreeTextSince is the version from which an erasure can reach free text. Older ones must replay as they were applied.
+const FreeTextSince = 6
+
 // PseudonymPrefix begins the id that takes an erased user's place. The rest is random.
 const PseudonymPrefix = "erased-"
 
@@ -37,7 +40,7 @@ func validateErased(user OwnerID) error {
 
 func validatePseudonym(c Approve) error {
 	if c.Motion.Erase == "" {
-		return check(c.Pseudonym == "", "approval", "only an erasure has a pseudonym")
+		return check(c.Pseudonym == "" && !c.FreeText, "approval", "only an erasure has a pseudonym")
 	}
 	random, is := strings.CutPrefix(string(c.Pseudonym), PseudonymPrefix)
 	return check(is && len(random) == 16 && strings.Trim(random, "0123456789abcdef") == "", "approval", "a pseudonym is "+PseudonymPrefix+" and 16 hexadecimal digits")

@@ -140,6 +140,8 @@ type Approve struct {
 	Node   NodeName `json:"node"`
 	// Pseudonym is for an erasure: that of the approval with which it passes is taken.
 	Pseudonym OwnerID `json:"pseudonym,omitempty"`
+	// FreeText says that the erasure also clears the texts of audit records that mention the user; see FreeTextSince.
+	FreeText bool `json:"freeText,omitzero"`
 	// Alone says that the federation has no other site, so that this approval is enough.
 	Alone  bool    `json:"alone,omitzero"`
 	Reason string  `json:"reason,omitempty"`
@@ -155,6 +157,9 @@ func (Approve) commandType() string { return "approve" }
 func (c Approve) needs() int {
 	if c.Motion.Order != "" {
 		return WitnessesSince
+	}
+	if c.FreeText {
+		return FreeTextSince
 	}
 	return sitesSince
 }

@@ -182,7 +182,11 @@ func (s *state) erase(c accounting.Approve) error {
 	if err != nil {
 		return err
 	}
-	if err := (renamer{s, c.Motion.Erase, c.Pseudonym}).all(b); err != nil {
+	r := renamer{s, c.Motion.Erase, c.Pseudonym}
+	if err = r.all(b); err == nil && c.FreeText {
+		err = r.freeText()
+	}
+	if err != nil {
 		return err
 	}
 	e := accounting.Erasure{User: c.Motion.Erase, Time: c.Time, Waiting: []accounting.NodeName{c.Node}}

@@ -15,7 +15,7 @@ const pseudonym OwnerID = "erased-0123456789abcdef"
 
 func erasure(site NodeName, user OwnerID) Approve {
 	c := approval(site, Motion{Erase: user})
-	c.Pseudonym = pseudonym
+	c.Pseudonym, c.FreeText = pseudonym, true
 	return c
 }
 
@@ -46,7 +46,8 @@ func alicesPast(t *testing.T) []Command {
 	hers, forBob := correct(t, 20, 3, "1", "1"), allocate(t, 21, User("bob"), Soft, "1")
 	hers.By, forBob.By = "alice", "alice"
 	return append(past, hers, forBob, refusalOf(1, "alice", "file:private", "private"), refusalOf(2, "olga", "budget:user:alice, monetary of 2026B", "not for user:alice"),
-		refusalOf(3, "olga", "user:alice2", ""))
+		refusalOf(3, "olga", "user:alice2", "alice2 stays"), refusalOf(4, "bob", "sessions:alice", ""),
+		refusalOf(5, "bob", "session:"+uuid(1, 1), "only its owner, alice, can cancel it"), refusalOf(6, "bob", "request:new", `no "/data/alice_1"`))
 }
 
 func (l *books) totalsOf(owner Owner) []StatementLine {
@@ -86,6 +87,7 @@ func TestAnErasedUserIsInNoRowAndTheSumsStay(t *testing.T) {
 	assert.Equal(t, proposal, l.totalsOf(Proposal("P-7")))
 	assert.Equal(t, another, l.history(ref(4)))
 	assert.Contains(t, l.dump(), "user:alice2")
+	assert.Contains(t, l.dump(), "alice2 stays")
 	after := l.report(ReportFilter{})
 	assert.Equal(t, report.Sites, after.Sites)
 	assert.Equal(t, OwnerReport{ID: pseudonym, Attempts: 2, Used: report.Users[0].Used}, after.Users[0])
@@ -93,6 +95,16 @@ func TestAnErasedUserIsInNoRowAndTheSumsStay(t *testing.T) {
 
 	l.apply(correct(t, 30, 1, "1", "2"))
 	l.audit()
+}
+
+func TestAnErasureOfAnOlderReleaseReplaysAsItWasApplied(t *testing.T) {
+	old := erasure("a", "alice")
+	old.Alone, old.FreeText = true, false
+	l := newLedger(t)
+	for _, c := range append(alicesPast(t), old) {
+		l.apply(c)
+	}
+	assert.Contains(t, l.dump(), "only its owner, alice,")
 }
 
 // Nodes apply the same commands in batches of any size.

@@ -244,6 +244,25 @@ func (r renamer) trail() error {
 	return nil
 }
 
+// freeText clears the user out of others' audit records, however these word it. A reason goes whole: with the pseudonym
+// in its place, an id that is also a common word could be read from the sentence.
+func (r renamer) freeText() error {
+	word := regexp.MustCompile(`(^|[^A-Za-z0-9])` + regexp.QuoteMeta(string(r.user)) + `($|[^A-Za-z0-9])`)
+	for _, k := range r.keysMentioning(tagTrail, r.user) {
+		if err := editRow(r.state, k, func(a *accounting.AuditRecord) {
+			if word.MatchString(a.Reason) {
+				a.Reason = erasedText
+			}
+			if kind, name, _ := strings.Cut(a.Object, ":"); name == string(r.user) {
+				a.Object = kind + ":" + erasedText
+			}
+		}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 func isUUID(text string) bool {
 	_, is := accounting.UUIDBytes(text)
 	return is

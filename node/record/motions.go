@@ -54,7 +54,7 @@ func (svc *Service) Approve(ctx context.Context, caller identity.Caller, p Propo
 		Reason: p.Reason, By: accounting.OwnerID(caller.User), Time: accounting.Instant(svc.Now()),
 	}
 	if motion.Erase != "" {
-		approval.Pseudonym = newPseudonym()
+		approval.Pseudonym, approval.FreeText = newPseudonym(), svc.Speaks(accounting.FreeTextSince)
 	}
 	if err := svc.record(ctx, did, approval, "give it again to learn what came of it"); err != nil {
 		return Decision{}, err

@@ -1,6 +1,11 @@
 package store
 
-import "starling/scheduling"
+import (
+	"bytes"
+	"errors"
+
+	"starling/scheduling"
+)
 
 // Admitted is when a user was last admitted to a store of the node's with what she showed
 // then; 0: never.
@@ -14,4 +19,20 @@ func (tx *Tx) PutAdmitted(place, user string, at scheduling.Instant) error {
 	return tx.put(bucketMeta, admittedKey(place, user), at)
 }
 
-func admittedKey(place, user string) []byte { return []byte("admitted\x00" + place + "\x00" + user) }
+func (tx *Tx) eraseAdmitted(user string) (err error) {
+	var hers [][]byte
+	cursor := tx.Bucket(bucketMeta).Cursor()
+	for key, _ := cursor.Seek([]byte(admittedPrefix)); bytes.HasPrefix(key, []byte(admittedPrefix)); key, _ = cursor.Next() {
+		if bytes.HasSuffix(key, []byte("\x00"+user)) {
+			hers = append(hers, bytes.Clone(key))
+		}
+	}
+	for _, key := range hers {
+		err = errors.Join(err, tx.Bucket(bucketMeta).Delete(key))
+	}
+	return err
+}
+
+const admittedPrefix = "admitted\x00"
+
+func admittedKey(place, user string) []byte { return []byte(admittedPrefix + place + "\x00" + user) }

@@ -88,8 +88,8 @@ func (tx *Tx) EraseSession(id identity.UUID) error {
 // EraseOfferSet deletes an offer set, whatever became of its offers.
 func (tx *Tx) EraseOfferSet(id identity.UUID) error { return tx.Bucket(bucketOfferSets).Delete(id[:]) }
 
-// EraseKeys deletes the rows whose keys name a user: idempotency keys, allowances and unsent notifications.
+// EraseKeys deletes the rows whose keys name a user: idempotency keys, allowances, admissions to stores and unsent notifications.
 func (tx *Tx) EraseKeys(user string) error {
 	return errors.Join(tx.Bucket(bucketKeys).DeleteAll([]byte(user+"\x00")), tx.Bucket(bucketAllowances).DeleteAll([]byte("user\x00"+user+"\x00")),
-		tx.Bucket(bucketNotifications).DeleteAll([]byte(user+"\x00")))
+		tx.Bucket(bucketNotifications).DeleteAll([]byte(user+"\x00")), tx.eraseAdmitted(user))
 }
