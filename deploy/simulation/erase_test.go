@@ -23,7 +23,7 @@ func TestAnErasedUsersIDIsInNoDatabase(t *testing.T) {
 		id := f.a.do(her, "run --detach --share --site b --name %s-fit --data archive@a:%[1]s/table --output /output=home@c:%[1]s/ -- sim fit 30s", her.User)
 		f.a.await(her, id, "RUNNING")
 		for _, line := range []string{
-			"cancel JOB", "hold JOB", "unshare JOB", "share JOB", "explain JOB", "logs JOB", "rerun --detach JOB", "sessions --user HER",
+			"cancel JOB", "hold JOB", "unshare JOB", "share JOB", "explain JOB", "logs JOB", "rerun --detach JOB",
 			"cancel --user HER", "queue --user HER", "history --user HER", "audit --user HER", "enrol user:HER", "erase HER --yes",
 		} {
 			for _, u := range []user{bob, carol, operator} {
@@ -32,6 +32,7 @@ func TestAnErasedUsersIDIsInNoDatabase(t *testing.T) {
 				}
 			}
 		}
+		require.Error(t, f.c.get(bob, "/sessions?owner="+her.User, new(any)))
 		f.a.await(her, id, "COMPLETED")
 		f.settle()
 		require.Contains(t, f.a.do(operator, "audit --user bob -o json"), her.User)
@@ -40,10 +41,10 @@ func TestAnErasedUsersIDIsInNoDatabase(t *testing.T) {
 		f.eventually("all sites to have erased her", func() bool { return !strings.Contains(f.a.do(operator, "approvals -o json"), her.User) })
 		time.Sleep(2 * time.Minute) // audit records that count repeats are written again
 		for _, s := range f.sites {
-			for _, name := range []string{"state.db", "sessions.db"} {
-				assert.Empty(t, rowsWith(t, filepath.Join(s.backup(), name), her.User), "%s of %s", name, s.name)
-				time.Sleep(time.Second)
-			}
+			copied := filepath.Join(f.dir, "copy-"+s.name)
+			s.copyData(copied)
+			assert.Empty(t, rowsWith(t, filepath.Join(copied, "state.db"), her.User), s.name)
+			assert.Empty(t, rowsWith(t, filepath.Join(s.backup(), "sessions.db"), her.User), s.name) // with its journal applied
 			assert.NotContains(t, s.do(operator, "audit --limit 1000 -o json"), her.User)
 		}
 	}, func(c *config.Config) {
