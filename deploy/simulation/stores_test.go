@@ -147,3 +147,12 @@ func TestPromise18AnyJobReachesTheStoresThatItNames(t *testing.T) {
 		})
 	}
 }
+
+func TestAWorkflowsStepsReadAnotherSitesStore(t *testing.T) {
+	_, edit := withArchive(t)
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		request := workflowRequest("flow", []string{"sim", "flow", "20s", "starling://a/archive/table"})
+		f.b.do(alice, "run --detach --site b,c -f %s", f.file("request.json", request))
+		assert.Equal(t, "1 2 3", f.awaitStart("flow/step").inputs["table"])
+	}, edit, withEngine)
+}
