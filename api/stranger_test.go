@@ -87,6 +87,7 @@ var sent = map[string]string{
 	"PUT /history/{ref}/files/{name}":                     "hacked",
 	"PUT /history/{ref}/files":                            "hacked",
 	"PUT /uploads/{sha256}":                               "hacked",
+	"POST /store-grants":                                  `{"owner": "alice", "places": []}`,
 	"PUT /stores/{store}/files/{name}":                    "hacked",
 	"POST /stores/{store}/files/{name}":                   "hacked",
 	"PUT /home/{name}":                                    "hacked",
@@ -448,6 +449,7 @@ var mayDo = map[string][]string{
 		"PUT /stores/{store}/files/{name} 200", "PUT /stores/{store}/files/{name} 403", "PUT /stores/{store}/files/{name} 404", // 403: she has no proposal
 		"POST /stores/{store}/files/{name} 400", "POST /stores/{store}/files/{name} 403", "POST /stores/{store}/files/{name} 404",
 		"DELETE /stores/{store}/files/{name} 204", "DELETE /stores/{store}/files/{name} 403", "DELETE /stores/{store}/files/{name} 404",
+		"POST /store-grants 200", "POST /store-grants 404", // for her own files
 		"POST /requests 303", "POST /direct 303", "POST /executors 403", "POST /allocations 403", "POST /owners 403", "POST /pledges 403",
 		"POST /archives 403", "DELETE /archives/{period} 403",
 		"POST /federation/leave 403", "POST /federation/finalise 403", "POST /federation/revocations 403", "DELETE /federation/nodes/{name} 403", "POST /maintenance 403", "DELETE /maintenance 403", "POST /maintenance/capacity 403",
@@ -456,6 +458,7 @@ var mayDo = map[string][]string{
 	"drone": {
 		"POST /policy/check 403", "PUT /uploads/{sha256} 403", "DELETE /uploads 403", "DELETE /uploads/{sha256} 403", "POST /software 403", "PUT /home/{name} 403", "DELETE /home/{name} 403",
 		"PUT /stores/{store}/files/{name} 403", "POST /stores/{store}/files/{name} 403", "DELETE /stores/{store}/files/{name} 403",
+		"POST /store-grants 403",
 		"POST /requests 403", "POST /direct 403", "POST /executors 201", "POST /executors 200", "POST /allocations 403", "POST /owners 403", "POST /pledges 403",
 		"POST /archives 403", "DELETE /archives/{period} 403",
 		"POST /federation/leave 403", "POST /federation/finalise 403", "POST /federation/revocations 403", "DELETE /federation/nodes/{name} 403", "POST /maintenance 403", "DELETE /maintenance 403", "POST /maintenance/capacity 403",
@@ -463,6 +466,7 @@ var mayDo = map[string][]string{
 	},
 	"eve": {
 		"POST /policy/check 200", "DELETE /uploads 200", "POST /software 403",
+		"POST /store-grants 403",
 		"POST /requests 403", "POST /direct 403", "POST /executors 403", "POST /allocations 403", "POST /owners 403", "POST /pledges 403",
 		"POST /archives 403", "DELETE /archives/{period} 403",
 		"POST /federation/leave 403", "POST /federation/finalise 403", "POST /federation/revocations 403", "DELETE /federation/nodes/{name} 403", "POST /maintenance 403", "DELETE /maintenance 403", "POST /maintenance/capacity 403",

@@ -28,6 +28,8 @@ import (
 	"starling/node/data/tree/treetest"
 	"starling/node/problem"
 	"starling/node/site"
+	"starling/node/store"
+	"starling/scheduling"
 )
 
 // writesTree runs a task that sends /out/run to a location, and whose program is fill. It returns
@@ -90,6 +92,10 @@ func withPeerStore(t *testing.T, answer func(http.ResponseWriter, *http.Request)
 	a.runTasks()
 	f.lies["b"] = func(w http.ResponseWriter, r *http.Request) bool {
 		switch {
+		case strings.HasSuffix(r.URL.Path, fanout.GrantRoute):
+			body, _ := io.ReadAll(r.Body)
+			r.Body = io.NopCloser(strings.NewReader(strings.ReplaceAll(string(body), "://b/", "://a/")))
+			f.serve(a.Broker, "a", w, r)
 		case r.URL.Path != fanout.BatchPath && r.URL.Path != fanout.ResultPath:
 			return false
 		case answer(w, r):
@@ -147,6 +153,7 @@ func TestPromise14WhatATargetCannotHoldIsNamed(t *testing.T) {
 		}
 		return r.URL.Path == fanout.BatchPath
 	})
+	require.NoError(t, older.options.Store.Submit(func(tx *store.Tx) error { return tx.PutGrantsSince(scheduling.Forever) }, nil).Wait())
 	check(older, "starling://b/home/run")
 	assert.Equal(t, []string{"last", "last"}, []string{older.inHome("run/link"), older.inHome("run/z")})
 }

@@ -486,6 +486,13 @@ type awhile struct {
 	until time.Time
 }
 
+func (a awhile) CheckStores(ctx context.Context, caller identity.Caller, node identity.NodeName, r fanout.GrantRequest) (fanout.GrantAnswer, error) {
+	if time.Now().Before(a.until) {
+		return a.unreachable.CheckStores(ctx, caller, node, r)
+	}
+	return fanout.GrantAnswer{Findings: make([]fanout.Finding, len(r.Places))}, nil
+}
+
 func (a awhile) SendResult(_ context.Context, _ identity.NodeName, _ fanout.Result, body io.Reader) error {
 	if time.Now().Before(a.until) {
 		return errors.New("nobody answers")

@@ -33,7 +33,9 @@ auth:
 	home, run := "home@"+atA.name()+":", "starling run --site "+atB.name()
 	atB.does("echo hers > table; starling cp table " + home)
 
-	for _, line := range []string{"ls " + home, "run --data " + home + "table -- true", "run --output /output=" + home + " -- true"} {
+	namesake.isRefused("starling run --data "+home+"table -- true", "takes tokens for itself only")
+	homeAtB := "home@" + atB.name() + ":"
+	for _, line := range []string{"ls " + homeAtB, "run --data " + homeAtB + "table -- true", "run --output /output=" + homeAtB + " -- true"} {
 		namesake.isRefused("starling "+line, "issuer")
 	}
 
