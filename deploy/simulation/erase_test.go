@@ -58,6 +58,9 @@ func rowsWith(t *testing.T, file, text string) (rows []string) {
 	defer db.Close()
 	require.NoError(t, db.View(func(tx *bbolt.Tx) error {
 		return tx.ForEach(func(name []byte, bucket *bbolt.Bucket) error {
+			if string(name) == "outbox" { // like the log, it drops old commands as new ones come
+				return nil
+			}
 			return bucket.ForEach(func(key, value []byte) error {
 				if row := fmt.Sprintf("%s %q %q", name, key, value); strings.Contains(row, text) {
 					rows = append(rows, row)
