@@ -505,17 +505,15 @@ func auditors(t *testing.T, sc *scene) {
 				assert.Equal(t, http.StatusPermanentRedirect, resp.StatusCode, label)
 			case strings.Contains(o.path, "/connect/"), strings.Contains(o.path, "/links/"):
 				assert.Equal(t, http.StatusForbidden, resp.StatusCode, label)
-			case strings.HasPrefix(o.path, "/home/"), o.path == "/stores", strings.HasPrefix(o.path, "/stores/{store}/files"), strings.Contains(o.path, "/uploads/"), strings.Contains(o.path, "/data/"): // which users have sent for their sessions alone
+			case strings.HasPrefix(o.path, "/home/"), strings.HasPrefix(o.path, "/stores"), strings.Contains(o.path, "/uploads/"), strings.Contains(o.path, "/data/"): // which users have sent for their sessions alone
 				assert.Contains(t, []int{http.StatusBadRequest, http.StatusForbidden, http.StatusNotFound}, resp.StatusCode, label)
 			case strings.HasSuffix(o.path, "/submission"): // which may have signed URLs
 				assert.Equal(t, http.StatusForbidden, resp.StatusCode, label)
 			case strings.Contains(o.path, "/shell"): // shells_test.go asks with a WebSocket
 				assert.Contains(t, []int{http.StatusBadRequest, http.StatusNotFound}, resp.StatusCode, label)
-			case strings.HasSuffix(o.path, "/matches"): // there is no such store
-				assert.Equal(t, http.StatusNotFound, resp.StatusCode, label)
 			case strings.HasSuffix(o.path, "/manifest"), strings.HasSuffix(o.path, "/pack"):
 				assert.Contains(t, body, "has no manifest", label)
-			case strings.HasSuffix(o.path, "/{part}/{file}"), strings.HasSuffix(o.path, "/size"): // no period is closed, and there is no such store
+			case strings.HasSuffix(o.path, "/{part}/{file}"): // no period is closed
 				assert.Equal(t, http.StatusNotFound, resp.StatusCode, label)
 			case o.method != http.MethodGet && o.names():
 				assert.Contains(t, []int{http.StatusForbidden, http.StatusNotFound}, resp.StatusCode, label)

@@ -93,9 +93,7 @@ func withPeerStore(t *testing.T, answer func(http.ResponseWriter, *http.Request)
 	f.lies["b"] = func(w http.ResponseWriter, r *http.Request) bool {
 		switch {
 		case strings.HasSuffix(r.URL.Path, fanout.GrantRoute):
-			body, _ := io.ReadAll(r.Body)
-			r.Body = io.NopCloser(strings.NewReader(strings.ReplaceAll(string(body), "://b/", "://a/")))
-			f.serve(a.Broker, "a", w, r)
+			f.grantsItself("a", "b", w, r)
 		case r.URL.Path != fanout.BatchPath && r.URL.Path != fanout.ResultPath:
 			return false
 		case answer(w, r):
@@ -107,6 +105,13 @@ func withPeerStore(t *testing.T, answer func(http.ResponseWriter, *http.Request)
 		return true
 	}
 	return a
+}
+
+// grantsItself has a node answer the request for a grant that it has sent to another.
+func (f *field) grantsItself(node, other identity.NodeName, w http.ResponseWriter, r *http.Request) {
+	body, _ := io.ReadAll(r.Body)
+	r.Body = io.NopCloser(strings.NewReader(strings.ReplaceAll(string(body), "://"+string(other), "://"+string(node))))
+	f.serve(f.worlds[node].Broker, node, w, r)
 }
 
 // Any tree arrives in a home as it was written, at this node and at another, in a few requests.
@@ -179,14 +184,20 @@ func TestAnInputThatIsGoneAtAnotherNodeFailsAtOnce(t *testing.T) {
 	f := withHomes(t, "a", "b")
 	a, b := f.worlds["a"], f.worlds["b"]
 	a.keeps(alice, "x", "text")
+	b.acceptedHere(alice, request(1, reads(homeAt("a", "x").Location(), ivoa.ReadOnly)))
+	f.mu.Lock()
 	f.lies["a"] = func(w http.ResponseWriter, r *http.Request) bool {
+		if strings.HasSuffix(r.URL.Path, fanout.GrantRoute) {
+			f.grantsItself("b", "a", w, r)
+			return true
+		}
 		if r.URL.Path == fanout.LendPath { // b's record has the hold, and its home no such file
 			r.URL.RawQuery = strings.Replace(r.URL.RawQuery, "%2Fa%2F", "%2Fb%2F", 1)
 			fanout.LendingStored(b.Staging).ServeHTTP(w, r)
 		}
 		return r.URL.Path == fanout.LendPath
 	}
-	b.acceptedHere(alice, request(1, reads(homeAt("a", "x").Location(), ivoa.ReadOnly)))
+	f.mu.Unlock()
 	ref, err := identity.ParseUUID(b.takeWork().HistoryRef)
 	require.NoError(t, err)
 	_, err = b.Staging.Staged(t.Context(), builtIn, ref, "stage-1")
