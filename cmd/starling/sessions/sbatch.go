@@ -48,6 +48,8 @@ func submitBatch(a *cli.App, cmd *cobra.Command, args []string) error {
 		return len(options) < before
 	}
 	parsable, wait, ctx := take("parsable"), take("wait"), cmd.Context()
+	// That is what happens anyway.
+	options = slices.DeleteFunc(options, func(d sbatch.Directive) bool { return d.Name == "kill-on-invalid-dep" && d.Value == "yes" })
 	var q asking.Request
 	q.Flags(cmd) // for #STARLING lines
 	q.ArrayFlags(cmd)

@@ -131,6 +131,7 @@ func (a *Attempt) prepare() *despatch.Completion {
 	if failure := a.takeStorage(); failure != nil || a.State.Run {
 		return failure
 	}
+	a.discardHalfInherited()
 	for _, m := range a.Mounts { // data are fetched to there, and programs see what is there
 		if link := a.Dir.link(m.Path); link != "" {
 			return Failure(executor.CodeStaging, false, fmt.Errorf("volume /%s can't be made: an earlier job has left a link at /%s", m.Path, link))

@@ -11,6 +11,7 @@ import (
 	"maps"
 	"net/url"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -47,6 +48,15 @@ func (a *Attempt) readLayer(ctx context.Context, l layer, visit func(part, attem
 		return nil
 	}
 	return err
+}
+
+// discardHalfInherited empties the tracked directory after a restart, where a file that was cut short would pass for
+// a conflict. Storage that is kept has more in it than can be fetched again.
+func (a *Attempt) discardHalfInherited() {
+	kept := slices.ContainsFunc(a.Despatch.Storage, func(s despatch.Storage) bool { return s.Existing || s.Kept() })
+	if dir := a.tracked(); dir != "" && !kept && a.Dir.link(dir) == "" {
+		empty(filepath.Join(a.Dir.Work(), dir))
+	}
 }
 
 // addLayer reads the lists of a layer.

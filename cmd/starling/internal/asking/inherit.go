@@ -13,6 +13,8 @@ import (
 	"starling/cmd/starling/internal/request"
 )
 
+const needsUpgrade = "that needs a newer release at all sites, and a finalised upgrade"
+
 // inherit has a job begin with its directory as those of its predecessors leave it that were submitted from there.
 func (q *Request) inherit(ctx context.Context, a *cli.App) error {
 	w := &q.Wish
@@ -38,8 +40,10 @@ func (q *Request) inherit(ctx context.Context, a *cli.App) error {
 	switch room, err := chain.client.Uploads(ctx); {
 	case err != nil:
 		return err
-	case !room.Layers:
-		q.warn(a, "the job won't see what %s changes in the directory: that needs a newer release at all sites, and a finalised upgrade", display.Some(found.parents, 3))
+	case !room.Layers && q.sbatch != nil:
+		return fmt.Errorf("the job can't inherit the directory of %s: %s", display.Some(found.parents, 3), needsUpgrade)
+	case !room.Layers: // such a command ran in earlier releases
+		q.warn(a, "the job won't see what %s changes in the directory: %s", display.Some(found.parents, 3), needsUpgrade)
 	default:
 		w.Layers = layers
 		cli.Say(a.Err, "inherits the directory of %s", display.Some(found.parents, 3))
