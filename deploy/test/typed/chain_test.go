@@ -19,6 +19,8 @@ func TestAChainSharesItsDirectory(t *testing.T) {
 		{typed: steps + `a=$(step 'i=$STARLING_ARRAY_INDEX; echo $i > f$i; echo same > config; [ $i != 2 ]' --array 1-3); b=$(step 'true' --after-any $a)
 			last 'cat f*' --after ${a}_3 && last 'cat f* config' --after-any $a,$b --sync && cat f*`, files: set, out: exactly("3\n1\n2\n3\nsame\n1\n2\n3\n")},
 		{typed: steps + `a=$(step 'echo $STARLING_ARRAY_INDEX > f' --array 1-2); last 'cat /input/*/*/work/f' --after $a --data session:$a`, files: set, out: exactly("1\n2\n")},
+		{typed: steps + `a=$(step 'i=$STARLING_ARRAY_INDEX; echo a >> f$i; grep $i config' --array 1-2); b=$(step 'echo b >> $(ls f*)' --after-each $a); starling wait $a $b >&2
+			echo 2 > config; starling rerun $a --failed >&2 && last true --sync --after $(starling rerun $b --failed --detach) && cat f1 f2`, files: set, out: exactly("a\nb\na\nb\n")},
 		{typed: flag + `last 'cat obs.ms/flags' --after $a --fresh-workdir`, files: set, out: exactly("raw\n"), err: without("inherit")},
 		{typed: flag + `cd obs.ms; last 'cat flags' --after $a`, files: set, out: exactly("raw\n"), err: with("doesn't inherit the directory of flag")},
 
