@@ -15,17 +15,17 @@ from typing import TYPE_CHECKING, Any, Callable, Iterable, Iterator, TypeVar
 
 from . import pickling, worker
 from .client import Client
-from .errors import Error, JobFailed, NodeError
+from .errors import Error, JobFailed, NodeError, warn
 from .job import ENDED, MAX_OUTAGE, Job
 from .node import is_temporary, pauses, problems
-from .options import AFTER_OFFERS, FOR_THE_PROGRAM, Options, checked, words
+from .options import AFTER_OFFERS, FOR_THE_PROGRAM, Options, checked, word, words
+from .volumes import WORKDIR, split_output
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
 
 T = TypeVar("T")
 
-_CALLS = "/starling-calls"
 _MAX_RUNS = 100_000  # of an array
 
 
@@ -101,11 +101,17 @@ class Executor(concurrent.futures.Executor):
         options: dict[str, Any] = {"name": getattr(function, "__name__", "call").strip("<>"), **self._options}
         if len(runs) > 1:
             options["array"] = f"0-{len(runs) - 1}" + (f"%{self._max_workers}" if self._max_workers else "")
+        command, outputs = [self._python, f"{worker.CALLS}/{worker.PROGRAM}"], words(options.get("output"))
+        options["output"] = [*outputs, os.path.dirname(worker.RESULT)]
+        kept = [split_output(text)[0].rstrip("/") for text in outputs]
+        sends_python = os.path.isfile(self._python) and not os.path.isabs(self._python)
+        if not options.get("workdir") and not sends_python and all(path.startswith("/") for path in kept):  # else it starts in WORKDIR
+            command.append(WORKDIR)
+            options["output"] += [] if WORKDIR in kept else [WORKDIR]
         with tempfile.TemporaryDirectory() as directory:
-            pickling.pack(Path(directory, "calls.zip"), function, runs)
-            options["data"] = [*words(options.get("data")), f"{directory}/calls.zip:{_CALLS}"]
-            options["output"] = [*words(options.get("output")), os.path.dirname(worker.RESULT)]
-            job = self._client.run([self._python, f"{_CALLS}/calls.zip"], **options)
+            files = pickling.pack(Path(directory), function, runs, word(options.get("workdir", "")))
+            options["data"] = [*words(options.get("data")), *(f"{file}:{worker.CALLS}" for file in files)]
+            job = self._client.run(command, **options)
         batch = _Batch(job, [len(calls) for calls in runs])
         with self._lock:
             self.jobs.append(job)
@@ -136,6 +142,7 @@ class _Batch:
         self._runs: list[list[Future[Any]]] = [[Future() for _ in range(size)] for size in sizes]
         self.futures = [future for run in self._runs for future in run]
         self._collected: set[str] = set()  # ids of runs
+        self._differing: set[str] = set()  # the variables that were warned of
         self._delays, self._due, self._progress = pauses(), 0.0, time.monotonic()
 
     def poll(self) -> None:
@@ -178,7 +185,7 @@ class _Batch:
     def _collect_run(self, run_id: str) -> None:
         node = self._job._node
         try:
-            index, outcomes, common = pickle.loads(b"".join(node.stream(f"/sessions/{run_id}/files{worker.RESULT}")))
+            index, outcomes, common, differing = pickle.loads(b"".join(node.stream(f"/sessions/{run_id}/files{worker.RESULT}")))
         except (NodeError, EOFError, pickle.UnpicklingError) as error:
             if is_temporary(error):
                 raise
@@ -187,6 +194,10 @@ class _Batch:
             for future in self._runs[run.index or 0]:
                 _settle(future, None, failure)
         else:
+            if fresh := sorted(set(differing) - self._differing):
+                self._differing.update(fresh)
+                warn(f"the site has imported your modules anew, and has other values than you for {', '.join(fresh)}: "
+                     "if you have set them, pass them as arguments")
             for i, future in enumerate(self._runs[index]):
                 content, traceback = common or outcomes[i]
                 _settle(future, *_unpickle(content, traceback, run_id))
@@ -201,16 +212,14 @@ class _Batch:
 
 
 def _unpickle(content: bytes, traceback: str, run_id: str) -> tuple[Any, BaseException | None]:
+    if traceback:
+        raised = worker.rebuild(content, Error)
+        raised.__cause__ = RemoteTraceback(f"in job {run_id}:\n{traceback.rstrip()}")
+        return None, raised
     try:
-        value = pickle.loads(content)
+        return pickle.loads(content), None
     except Exception as error:
-        if not traceback:
-            return None, error
-        value = Error(traceback.strip().splitlines()[-1])  # an exception that can't be rebuilt here
-    if not traceback:
-        return value, None
-    value.__cause__ = RemoteTraceback(f"in job {run_id}:\n{traceback.rstrip()}")
-    return None, value
+        return None, error
 
 
 def _settle(future: Future[Any], value: Any, error: BaseException | None) -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import posixpath
 import secrets
 import time
 from contextlib import suppress
@@ -213,15 +214,23 @@ class Job(_Session):
         return [file["name"] for page in self._node.pages(f"/sessions/{self.id}/files", limit=1000) for file in page["files"]]
 
     def read(self, name: str) -> bytes:
-        """Return the content of one of `files()`."""
-        name = name.lstrip("/")
+        """Return the content of one of `files()`. As with `starling files --get`, work/ can be left out of its name."""
+        name = posixpath.normpath(name).lstrip("/")
         if "array" not in self.document:
-            return b"".join(self._node.stream(f"/sessions/{self.id}/files/{quote(name)}"))
+            try:
+                return self._read(name)
+            except NodeError as error:
+                if error.status != 404 or f"work/{name}" not in self.files():
+                    raise
+            return self._read(f"work/{name}")
         for run in self._each_run():
             prefix = "" if run.index is None else f"{run.index}/"
             if name.startswith(prefix):
                 return run.read(name.removeprefix(prefix))
         raise FileNotFoundError(f"{name} begins with the index of no run of this array")
+
+    def _read(self, name: str) -> bytes:
+        return b"".join(self._node.stream(f"/sessions/{self.id}/files/{quote(name)}"))
 
     def download(self, directory: PathLike) -> None:
         """Save all results, once the job has ended; those of an array in a directory for each run."""

@@ -10,14 +10,21 @@ import pickle
 import sys
 import types
 import zipfile
+from contextlib import ExitStack, suppress
+from functools import partial
 from pathlib import Path
-from typing import Any, Callable, Iterator, Sequence
+from typing import Any, Callable, Iterable, Iterator, Sequence
 
-from . import worker
+from . import modules, variables, worker
+from .errors import warn
 
 Call = tuple[tuple[Any, ...], dict[str, Any]]
 
 _PROTOCOL = 4  # every Python 3 that sites have reads it
+# Runs share a file of arguments up to so many bytes, which cost less to fetch than another upload does.
+_MAX_SHARED = 64 << 10
+# So many runs can have their own file: the locations must fit into a request.
+_MAX_OWN_FILES = 5000
 
 
 def _global_names(code: types.CodeType) -> Iterator[str]:
@@ -63,38 +70,51 @@ def _dumps(value: Any, cloudpickle: Any) -> bytes:
     return file.getvalue()
 
 
-def _sources(cloudpickle: Any) -> dict[str, Path]:
-    """Return the files of the modules that go along: the user's own that are loaded, cloudpickle, and this package."""
-    script = getattr(sys.modules.get("__main__"), "__file__", None)
-    roots = {Path.cwd(), Path(script).absolute().parent if script else Path.cwd()}
-    found = {}
-    for name, module in sys.modules.copy().items():
-        file = vars(module).get("__file__") if isinstance(module, types.ModuleType) else None
-        if isinstance(file, str) and file.endswith(".py") and name != "__main__":
-            path = name.replace(".", "/") + ("/__init__.py" if os.path.basename(file) == "__init__.py" else ".py")
-            ours = name.partition(".")[0] in (__package__, cloudpickle and "cloudpickle")
-            if ours or any(Path(file).absolute() == root / path for root in roots):
-                found[path] = Path(file)
-    return found
+def _add(archive: zipfile.ZipFile, name: str, content: bytes | str, mode: int = 0o644) -> None:
+    info = zipfile.ZipInfo(name)  # without a time, so that the same calls aren't uploaded twice
+    info.external_attr = (mode & 0o777) << 16
+    archive.writestr(info, content)
 
 
-def pack(path: Path, function: Callable[..., Any], runs: Sequence[Sequence[Call]]) -> None:
-    """Write the calls of each run of an array. A run reads only its own."""
+def pack(directory: Path, function: Callable[..., Any], runs: Sequence[Sequence[Call]], workdir: str) -> list[Path]:
+    """Write the program and the arguments, and return their paths. That of the arguments may have {index}."""
     try:
         import cloudpickle  # type: ignore[import]
     except ImportError:
         cloudpickle = None
-    with zipfile.ZipFile(path, "w") as archive:
-        def add(name: str, content: bytes | str) -> None:
-            archive.writestr(zipfile.ZipInfo(name), content)  # without a time, so that the same calls aren't uploaded twice
+    dumps, loaded = partial(_dumps, cloudpickle=cloudpickle), modules.loaded()
+    ours = {name: m for name, m in loaded.items() if name.partition(".")[0] in (__package__, "cloudpickle")}
+    own = {name: m for name, m in loaded.items() if name not in ours and modules.is_own(m)}
+    with zipfile.ZipFile(directory / worker.PROGRAM, "w") as archive:
+        for m in ours.values():
+            _add(archive, m.path, (m.root / m.path).read_bytes())
+        for name, file in sorted(modules.files(list(own.values()), workdir).items()):
+            _add(archive, worker.OWN + name, file.read_bytes(), file.stat().st_mode)
+        _add(archive, "__main__.py", Path(worker.__file__).read_bytes())
+        _add(archive, worker.VARIABLES + ".py", Path(variables.__file__).read_bytes())
+        _add(archive, "calls/python", "%d.%d" % sys.version_info[:2])
+        _add(archive, "calls/variables", pickle.dumps(variables.capture(own, dumps), _PROTOCOL))
+        _add(archive, "calls/function", dumps(function))
+    return [directory / worker.PROGRAM, _pack_arguments(directory, map(dumps, runs), len(runs) <= _MAX_OWN_FILES)]
 
-        sources = _sources(cloudpickle)
-        for directory in sorted({parent.as_posix() for name in sources for parent in Path(name).parents} - {"."}):
-            add(directory + "/", b"")  # packages without __init__.py need it
-        for name, file in sorted(sources.items()):
-            add(name, file.read_bytes())
-        add("__main__.py", Path(worker.__file__).read_bytes())
-        add("calls/python", "%d.%d" % sys.version_info[:2])
-        add("calls/function", _dumps(function, cloudpickle))
-        for index, calls in enumerate(runs):
-            add(f"calls/{index}", _dumps(calls, cloudpickle))
+
+def _pack_arguments(directory: Path, runs: Iterable[bytes], apart: bool) -> Path:
+    files: list[Path] = []  # of each run
+    size = 0
+    with ExitStack() as current:
+        for index, pickled in enumerate(runs):
+            size += len(pickled)
+            if not files or apart and size > _MAX_SHARED:
+                current.close()
+                file, size = directory / f"{index}{worker.ARGUMENTS}", len(pickled)
+                archive = current.enter_context(zipfile.ZipFile(file, "w"))
+            _add(archive, str(index), pickled)
+            files.append(file)
+    if not apart and size >> 20:
+        warn(f"each run fetches the arguments of all, {size >> 20} MiB: raise chunksize until there are at most {_MAX_OWN_FILES} runs")
+    if files[0] == files[-1]:
+        return files[0]
+    for index, file in enumerate(files):
+        with suppress(FileExistsError):
+            os.link(file, directory / f"{index}{worker.ARGUMENTS}")
+    return directory / ("{index}" + worker.ARGUMENTS)

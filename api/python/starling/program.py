@@ -16,6 +16,7 @@ from .node import Document, Node, problems
 from .options import FOR_THE_PROGRAM, word, words
 from .request import DIRECTIVE, script_text
 from .upload import is_local
+from .volumes import is_arguments
 
 REQUEST_TYPES = {".yaml": "application/yaml", ".yml": "application/yaml", ".json": "application/json", ".xml": "application/xml"}
 
@@ -26,7 +27,7 @@ def needed_for(command: list[str], options: dict[str, Any]) -> str:
         if options.get(name):
             return name
     for place in words(options.get("data")) + words(options.get("output")):
-        if "array" in options and "{index" in place:
+        if "array" in options and "{index" in place and not is_arguments(place):
             return f"the placeholder in {place}"
     if "file" in options:
         with open(options["file"], "rb") as file:

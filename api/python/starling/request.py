@@ -100,6 +100,8 @@ def build(node: Node, command: list[str], options: dict[str, Any], find: Callabl
         volumes.resize(values.amount("storage", options["storage"], values.GIBIBYTES), kept[0] if kept else None)
 
     volumes.send(node)
+    if volumes.per_run:
+        document["schedule"]["timing"].update(kind=kinds.RUNS, inputs=volumes.per_run)
     document.update(compute=_present({**document["compute"], "volumes": volumes.mounts}), storage=volumes.storage, data=volumes.data)
     return Request(_present(document), entries)
 

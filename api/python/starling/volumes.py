@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import itertools
 import os
 import posixpath
 import re
@@ -9,7 +10,7 @@ from functools import partial
 from typing import Callable
 from urllib.parse import quote, unquote, urlsplit
 
-from . import kinds, upload
+from . import kinds, upload, worker
 from .node import Document, Node
 
 WORKDIR = "/work"
@@ -23,6 +24,11 @@ def split_mount(text: str) -> tuple[str, str]:
     if not found or rest.startswith("/") or os.path.exists(text):
         return text, _INPUT
     return location, "/" + rest
+
+
+def is_arguments(text: str) -> bool:
+    """Report whether data are the arguments of Executor.map, with a file for each run."""
+    return text.endswith(f"{{index}}{worker.ARGUMENTS}:{worker.CALLS}")
 
 
 def split_output(text: str) -> tuple[str, str]:
@@ -64,6 +70,7 @@ class Volumes:
         self.data: list[Document] = []
         self.storage: list[Document] = []
         self.mounts: list[Document] = []
+        self.per_run: list[Document] = []  # the inputs of an array's timing; their items are local paths until they are sent
         self._names = {job_name}
         self._writable: dict[str, Document] = {}  # storage, by its path
         self._inputs: dict[str, list[tuple[Document, int]]] = {}  # data with their sizes, by their path
@@ -75,6 +82,10 @@ class Volumes:
         """Upload the local files. Call it last, when nothing else is wrong with the request."""
         for data, send in self._uploads:
             data["location"] = send(node)
+        for data in self.per_run:
+            inodes = [os.stat(path).st_ino for path in data["items"]]  # runs may share a file
+            sent = {inode: upload.send_file(node, path, data["data"]) for inode, path in dict(zip(inodes, data["items"])).items()}
+            data["items"] = [sent[inode] for inode in inodes]
 
     def add_workdir(self, entries: list[upload.Entry] | None, label: str) -> None:
         self._workdir_bytes = sum(e.size for e in entries or [])
@@ -87,6 +98,9 @@ class Volumes:
 
     def add_input(self, text: str, find: Callable[[str], str]) -> None:
         location, at = split_mount(text)
+        if is_arguments(text):
+            self._add_arguments(location, at)
+            return
         data = None if os.path.lexists(text) else _catalogued(location)
         if location.startswith("session:") and not os.path.lexists(text):
             name, slash, part = location.removeprefix("session:").rstrip("/").partition("/")
@@ -101,6 +115,12 @@ class Volumes:
         size = re.search(r"[#&]size=(\d+)", location)
         self._add_data(posixpath.basename(name.rstrip("/")), data)
         self._inputs.setdefault(at, []).append((data, int(size[1]) if size else _GIB))  # as nodes estimate it
+
+    def _add_arguments(self, template: str, at: str) -> None:
+        paths = list(itertools.takewhile(os.path.exists, (template.replace("{index}", str(i)) for i in itertools.count())))
+        data = self._add_data("run" + worker.ARGUMENTS, {"kind": kinds.DATA})
+        self.per_run.append({"data": _name(data), "items": paths})
+        self._inputs.setdefault(at, []).append((data, max(map(os.path.getsize, paths))))
 
     def add_local(self, path: str, at: str) -> None:
         name = os.path.basename(os.path.abspath(path))
@@ -160,7 +180,7 @@ class Volumes:
                 raise ValueError(f"storage: the files for the working directory alone need {needed} GiB")
             workdir["size"] = size | {"min": needed} if needed > size.get("min", 1) else size
         else:  # they share one storage, so that either can take all of it
-            base = workdir["size"]["min"]
+            base = workdir.get("size", {"min": 1})["min"]
             workdir["size"] = {"min": base + 1} | {key: base + n for key, n in size.items()}
             self.storage.remove(output)
             merged = _name(output)

@@ -2,6 +2,7 @@ import concurrent.futures
 import importlib
 import os
 import pickle
+import shutil
 import sys
 import time
 import xml.dom.minidom
@@ -67,3 +68,66 @@ class Executors(Case):
             results = pool.map(time.sleep, [600, 600], timeout=TIMEOUT)
             pool.jobs[0].cancel()
             self.assertRaisesRegex(starling.JobFailed, "CANCELLED", next, results)
+
+    def own_module(self, name, files):
+        write(files)
+        sys.path.append(os.getcwd())
+        self.addCleanup(sys.path.pop)
+        return importlib.import_module(name)
+
+    def test_files_that_a_function_writes_are_results(self):
+        write({"table": "1 2 3"})
+        with starling.Executor(data="table", storage=2) as pool:
+            pool.submit(shutil.copy, "input/table", "spectrum.txt").result(TIMEOUT)
+        [job] = pool.jobs
+        self.assertEqual([b"1 2 3"] * 2, [job.read("./spectrum.txt"), job.read("work/spectrum.txt")])
+        self.assertRaises(starling.NodeError, job.read, "absent")
+        job.download("got")
+        self.assertEqual(["spectrum.txt"], os.listdir("got/work"))
+
+    def test_each_run_gets_only_its_own_arguments(self):
+        def received(cutout):
+            return len(cutout), sum(entry.stat().st_size for entry in os.scandir("/starling-calls")) >> 20
+
+        with starling.Executor() as pool:
+            got = list(pool.map(received, map(os.urandom, [1 << 20, 1, 2, 2 << 20]), timeout=TIMEOUT))
+        self.assertEqual([(1 << 20, 1), (1, 0), (2, 0), (2 << 20, 2)], got)
+
+    def test_a_package_has_its_data_files_and_its_variables(self):
+        beams = self.own_module("beams", {"beams/tables/width": "7.5", "beams/.env": "", "beams/late.py": "N = 1", "beams/__init__.py": """
+import logging
+from pathlib import Path
+HERE, log = Path(__file__).parent, logging.getLogger()
+GAIN = 1.0
+BANDS = {"L": 1}
+SCALE = abs(-2)
+class Limits:
+    flux = 1
+def state():
+    from . import late
+    return (HERE / "tables/width").read_text(), GAIN, BANDS, ADDED, late.N
+"""})
+        beams.GAIN, beams.BANDS["S"], beams.ADDED, beams.SCALE, beams.Limits.flux = 2.5, 2, "new", 3, 4
+        importlib.import_module("beams.late").N = 5
+        self.assertEqual(beams.state(), starling.Executor().submit(beams.state).result(TIMEOUT))
+        self.assertRegex("\n".join(str(w.message) for w in self.warnings), r"(?s)beams/.env.* for beams.Limits, beams.SCALE: ")
+
+    def test_exceptions_keep_their_class_and_message(self):
+        faults = self.own_module("faults", {"faults.py": """
+import threading
+class TwoArguments(Exception):
+    def __init__(self, field, rms):
+        super().__init__(f"{field}:\\nrms {rms}")
+        self.rms, self.lock = rms, threading.Lock()
+class Prefixed(OSError):
+    def __init__(self, field):
+        super().__init__("bad field " + field)
+def make(i):
+    return [TwoArguments("M31", 3), Prefixed("M33"), FileNotFoundError(2, "gone", "a.ms")][i]
+def fail(i):
+    raise make(i)
+"""})
+        with starling.Executor() as pool:
+            raised = [future.exception(TIMEOUT) for future in [pool.submit(faults.fail, i) for i in range(3)]]
+        self.assertEqual([(type(e), str(e)) for e in map(faults.make, range(3))], [(type(e), str(e)) for e in raised])
+        self.assertEqual((3, "a.ms"), (raised[0].rms, raised[2].filename))
