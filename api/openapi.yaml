@@ -2977,6 +2977,7 @@ components:
             In a writable volume: a file (`/out/table.csv`), several files (`/out/*.fits`, with the wildcards `*`, `?` and
             `[a-z]`), or a directory with all that is in it (`/out/dir/`).
           type: string
+        extendedGlob: {type: boolean, description: "The path also has the wildcards `**` and `{a,b}`."}
         prefix: {type: string, description: "Is cut off the paths that wildcards match, before they are put after the location."}
         location: {type: string, format: uri, description: "Ends with a slash where it is that of a directory or of several files."}
     Workflow:
@@ -2995,6 +2996,13 @@ components:
             parametersAttached: {type: boolean, description: "The parameters are too large for a request. They are `.starling-parameters.json` and `.starling-parameters.yaml` in an attachment called `./`, which is an archive of the run's directory."}
             containers: {type: string, enum: [required, hinted], description: "Steps name containers. If they are required, only an engine that runs containers takes the workflow."}
             images: {type: array, items: {type: string}, description: "Those of the required containers. The workflow is refused if no site runs one of them."}
+            needs:
+              type: object
+              description: What else the client has found in the workflow and its parameters.
+              properties:
+                features: {type: array, items: {type: string}, description: "The classes of CWL requirements that not every engine meets."}
+                hintedImages: {type: array, items: {type: string}, description: "Those of the containers among the hints."}
+                data: {type: array, items: {type: string}, description: "The `starling://` locations among the parameters. That of a directory ends with a slash."}
             engineParameters: {type: object, additionalProperties: {type: string}, description: "Options of the engine. The value of `--` is a JSON array of words for its command line."}
             labels: {type: object, additionalProperties: {type: string}, description: "The user's own."}
             attachments:

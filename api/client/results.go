@@ -163,6 +163,23 @@ func (r *Results) Download(into *tree.Writer, progress func(bytes int64)) *trans
 	}
 }
 
+// Read returns the content of a small file.
+func (r *Results) Read(ctx context.Context, path string) ([]byte, error) {
+	body, err := r.fileOpener(path)(ctx, 0)
+	if err != nil {
+		return nil, err
+	}
+	defer body.Close()
+	content, err := io.ReadAll(http.MaxBytesReader(nil, body, maxRead))
+	if err != nil {
+		return nil, err
+	}
+	return content, nil
+}
+
+// maxRead bounds a file that is read into memory, in bytes.
+const maxRead = 256 << 20
+
 func (r *Results) fileOpener(path string) transfer.Opener {
 	names := strings.Split(path, "/")
 	for i := range names {

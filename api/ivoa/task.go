@@ -30,6 +30,8 @@ type TaskResult struct {
 	// Path is absolute: "/out/table.csv"; "/out/*.fits", with the wildcards *, ? and [a-z];
 	// "/out/dir/", a directory with all that is in it.
 	Path string `json:"path,omitempty"`
+	// ExtendedGlob says that Path also has the wildcards ** and {a,b}.
+	ExtendedGlob bool `json:"extendedGlob,omitzero"`
 	// Prefix is cut off the paths that wildcards match, before they are put after Location.
 	Prefix string `json:"prefix,omitempty"`
 	// Location is a URL. That of a directory, or of several files, ends with a slash.
@@ -78,11 +80,25 @@ type Workflow struct {
 	Containers string `json:"containers,omitempty"`
 	// Images are those of the containers that are required; "": one has to be built.
 	Images           []string          `json:"images,omitempty" xml:"images>image"`
+	Needs            WorkflowNeeds     `json:"needs,omitzero"`
 	EngineParameters map[string]string `json:"engineParameters,omitempty"`
 	Attachments      []Attachment      `json:"attachments,omitempty" xml:"attachments>attachment"`
 	// Labels are the user's own.
 	Labels map[string]string `json:"labels,omitempty"`
 }
+
+// WorkflowNeeds is what else a client has found in a workflow and its parameters.
+type WorkflowNeeds struct {
+	// Features are the classes of the requirements that not every engine meets.
+	Features []string `json:"features,omitempty" xml:"features>feature"`
+	// HintedImages are those of the containers among the hints.
+	HintedImages []string `json:"hintedImages,omitempty" xml:"hintedImages>image"`
+	// Data are the locations of inputs in the sites' stores. That of a directory ends with a slash.
+	Data []string `json:"data,omitempty" xml:"data>location"`
+}
+
+// UnchangedFile lists the uploads among the results of a workflow that has failed, separated by NUL.
+const UnchangedFile = ".starling-unchanged"
 
 // The files in which an engine finds a workflow's Parameters and ParametersText.
 const (

@@ -74,6 +74,7 @@ func (h *Handlers) accept(v *web.Context, task *Task, key string) (_ string, err
 			h.Broker.StepRefused(v.Caller.Run, task.Name, reasonFor(err))
 		}
 	}()
+	task.addPrefixes()
 	if err := task.check(); err != nil {
 		return "", err
 	}

@@ -4,19 +4,41 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"starling/api/ivoa"
+	"starling/federation/text"
 )
 
 // Files of a task lie at any absolute paths, inputs and outputs in the same directories. Each
 // directory that a task names is a volume of its session.
 
-const wildcards = "*?["
+// extendedGlob matches a path with ** or {a,b}, which Nextflow uses beyond the standard's wildcards.
+var extendedGlob = text.Pattern(`[^\\](\*\*|\{.*,.*\})`)
+
+// result is the output in a session's request, without its location.
+func (o Output) result() ivoa.TaskResult {
+	return ivoa.TaskResult{Path: o.Path, ExtendedGlob: o.PathPrefix != "" && extendedGlob().MatchString(o.Path)}
+}
 
 // several reports whether an output's path has wildcards.
-func (o Output) several() bool { return strings.ContainsAny(o.Path, wildcards) }
+func (o Output) several() bool { return o.result().Wildcard() >= 0 }
+
+// addPrefixes makes patterns of outputs that have {a,b} in both path and URL: their client has taken them for plain names.
+func (t *Task) addPrefixes() {
+	for i, out := range t.Outputs {
+		if out.PathPrefix != "" || out.several() || !extendedGlob().MatchString(out.Path) {
+			continue
+		}
+		prefix, _ := path.Split(out.Path[:strings.Index(out.Path, "{")])
+		if url, found := strings.CutSuffix(out.URL, "/"+out.Path[len(prefix):]); found {
+			t.Outputs[i].PathPrefix, t.Outputs[i].URL = prefix, url+"/"
+		}
+	}
+}
 
 // directory is the innermost one that has all of an output.
 func (o Output) directory() string {
-	if i := strings.IndexAny(o.Path, wildcards); i >= 0 {
+	if i := o.result().Wildcard(); i >= 0 {
 		return above(o.Path[:i] + "*")
 	}
 	if o.Type == Directory {

@@ -123,7 +123,8 @@ func (t *Task) program(outputs []string) *ivoa.Task {
 		task.Steps = append(task.Steps, step)
 	}
 	for i, out := range t.Outputs {
-		result := ivoa.TaskResult{Path: out.Path, Location: outputs[i]}
+		result := out.result()
+		result.Location = outputs[i]
 		switch {
 		case out.several():
 			result.Prefix = out.PathPrefix

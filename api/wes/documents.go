@@ -70,6 +70,8 @@ type RunLog struct {
 	Outputs  jsontext.Value `json:"outputs,omitempty"`
 	// OutputsIncomplete is ours: it says why Outputs lack values that the engine has reported.
 	OutputsIncomplete string `json:"outputs_incomplete,omitempty"`
+	// TotalCost is ours, too.
+	TotalCost *TotalCost `json:"total_cost,omitempty"`
 }
 
 // Log is what a program did.

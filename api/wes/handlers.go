@@ -7,6 +7,7 @@ import (
 	"os"
 	"strings"
 
+	"starling/accounting"
 	"starling/api/despatch"
 	"starling/api/internal/web"
 	"starling/api/ivoa"
@@ -14,6 +15,7 @@ import (
 	"starling/node/broker/offers"
 	"starling/node/broker/sessions"
 	"starling/node/controller/staging"
+	"starling/node/record"
 	"starling/node/workflow"
 )
 
@@ -38,6 +40,7 @@ type Broker interface {
 	Session(ctx context.Context, caller identity.Caller, id identity.UUID) (*ivoa.Session, error)
 	Update(ctx context.Context, caller identity.Caller, id identity.UUID, update ivoa.Update, key string) (*ivoa.Session, error)
 	Sessions(ctx context.Context, caller identity.Caller, filter sessions.SessionFilter, cursor string, limit int) (sessions.SessionPage, error)
+	History(ctx context.Context, caller identity.Caller, how *record.Look, filter accounting.HistoryFilter, cursor accounting.Cursor, limit int) ([]accounting.HistoryEntry, accounting.Cursor, error)
 	// Printed is the beginning of a session's standard output, of so many bytes at most.
 	Printed(ctx context.Context, caller identity.Caller, id identity.UUID, most int64) ([]byte, error)
 	// Listed are the files that a session has written.

@@ -35,7 +35,9 @@ func (h *Handlers) start(v *web.Context) (err error) {
 		return err
 	}
 	w := r.workflow(attachments)
-	h.noteContainers(v, w)
+	if err := h.inspect(v, w); err != nil {
+		return err
+	}
 	session, err := h.Broker.Direct(v.Request().Context(), v.Caller, &ivoa.ExecutionRequest{Components: ivoa.Components{Executable: w}}, nil, key, how)
 	if err != nil {
 		return refusal(err)
@@ -175,6 +177,7 @@ func (h *Handlers) log(v *web.Context) error {
 	return v.AnswerJSON(http.StatusOK, RunLog{
 		RunStatus: RunStatus{session.UUID(), stateOf(session)}, Request: requestOf(w), Log: logOf(v, session),
 		TasksURL: v.Absolute(Base + "/runs/" + session.UUID() + "/tasks"), Outputs: outputs, OutputsIncomplete: incomplete,
+		TotalCost: h.totalCost(v, session),
 	})
 }
 

@@ -26,6 +26,9 @@ func Choose(engines []Engine, w *ivoa.Workflow) (Engine, error) {
 		case w.ParametersAttached && e.mentions(wordSettings):
 			unfit = fmt.Errorf("its parameters are too large for the command line of %s", e.Name)
 		default:
+			if err := e.lacks(w); err != nil {
+				return Engine{}, err
+			}
 			return e, nil
 		}
 	}

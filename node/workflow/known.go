@@ -6,23 +6,30 @@ import (
 	"slices"
 )
 
+// The names of the known engines for CWL.
+const (
+	nameCWLTool    = "cwltool"
+	nameCWLToolTES = "cwltool-tes"
+	nameToil       = "toil-cwl-runner"
+)
+
 // Known are the engines that need no configuration where they are installed. Of those that
 // take one language the first is used, unless a run names another.
 func Known() []Engine {
 	return []Engine{
 		{
-			Name: "cwltool", Type: "CWL", Versions: []string{"v1.0", "v1.1", "v1.2"},
+			Name: nameCWLTool, Type: "CWL", Versions: []string{"v1.0", "v1.1", "v1.2"},
 			Command: cwltool("--no-container"), Environment: map[string]string{"CWL_CORES": wordCores, "CWL_MEMORY": wordMemory},
 			Version: []string{"cwltool", "--version"}, Outputs: OutputsStdout,
 		},
 		{
-			Name: "cwltool-tes", Type: "CWL", Versions: []string{"v1.0", "v1.1", "v1.2"},
+			Name: nameCWLToolTES, Type: "CWL", Versions: []string{"v1.0", "v1.1", "v1.2"},
 			Command:     cwltool(),
 			Environment: map[string]string{"CWL_CORES": wordCores, "CWL_MEMORY": wordMemory, "CWL_TES": wordTES, "CWL_TES_TOKEN": wordToken},
 			Needs:       []string{"sh", "-c", cwltoolPython + `[ -n "$python" ]`}, Version: []string{"cwltool", "--version"}, Outputs: OutputsStdout,
 		},
 		{
-			Name: "toil-cwl-runner", Type: "CWL", Versions: []string{"v1.0", "v1.1", "v1.2"},
+			Name: nameToil, Type: "CWL", Versions: []string{"v1.0", "v1.1", "v1.2"},
 			Command: []string{"sh", "-c", startToil, wordDirectory + "/.toil",
 				"--batchSystem", "tes", "--tesEndpoint", wordTES, "--clean", "onSuccess", "--no-container", "--outdir", wordOutputs, wordOptions, wordWorkflow, wordOriginal},
 			Environment: map[string]string{"TOIL_TES_BEARER_TOKEN": wordToken},

@@ -41,11 +41,13 @@ const (
 )
 
 // begin puts what was sent, and the parameters, into the engine's directory, once: an engine
-// that is started again finds what it has left.
+// that is started again finds what it has left. It then runs the engine, and takes the uploads out of the results.
 const begin = `
+uploads() { ! command -v python3 >/dev/null || python3 -IB ` + driverDirectory + `/uploads.py "$1"; }
 if [ ! -e ` + Reserved + `begun ]; then
   [ ! -d ` + Attachments + ` ] || cp -RP --preserve=timestamps ` + Attachments + `/. .
   chmod -R u+w .
+  [ -e ` + Reserved + `begun ] || uploads note
   [ -z "$WORKFLOW_PARAMETERS" ] || printf %s "$WORKFLOW_PARAMETERS" >` + parametersFile + `
   [ -z "$WORKFLOW_ORIGINAL" ] || printf %s "$WORKFLOW_ORIGINAL" >` + originalFile + `
   : >` + Reserved + `begun
@@ -55,6 +57,7 @@ unset WORKFLOW_PARAMETERS WORKFLOW_ORIGINAL
 set +e
 "$@"
 code=$?
+if [ $code = 0 ]; then uploads remove; else uploads list; fi
 `
 
 // tidy leaves only results. What an engine has put into the directory that it shares with its
@@ -93,11 +96,7 @@ func (e Engine) script() string {
 			last = moveShared + last
 		}
 	}
-	first := "set -e\ncd " + e.directory() + "\n"
-	if e.mentions(driverDirectory) {
-		first += writeDriver()
-	}
-	return first + begin + last + e.end()
+	return "set -e\ncd " + e.directory() + "\n" + writeDriver() + begin + last + e.end()
 }
 
 // end says what the engine's exit code means, as the last line of what it prints.

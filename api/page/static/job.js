@@ -73,6 +73,7 @@ export function estimate(session) {
 // once the history has every attempt. Runs that a rerun has kept were paid for by the earlier array.
 export async function charges(session, runs, who, signal) {
   if (!mayAudit(session, who)) return { final: true, text: "" };
+  if (session.executable?.kind?.includes(":workflow-")) return workflowCharges(session, signal);
   const ran = runs ? [...runs.byId.values()].filter((run) => run.partOf === session.meta.uuid)
     : [{ id: session.meta.uuid, started: session.started }],
     ids = new Set(ran.map((run) => run.id)),
@@ -94,7 +95,17 @@ export async function charges(session, runs, who, signal) {
   for (const { charged } of attempts)
     if (charged) sums.set(charged.unit, (sums.get(charged.unit) ?? 0) + Number(charged.amount));
   const whole = !runs || runs.warnings.length === 0 && runs.byId.size >= session.array.completed,
-    final = over.has(session.phase) && whole && ran.every((run) => !run.started || settled.has(run.id)),
-    text = [...sums].map(([unit, value]) => priced({ unit, value })).join(" + ");
+    final = over.has(session.phase) && whole && ran.every((run) => !run.started || settled.has(run.id));
+  return paid(final, [...sums].map(([unit, value]) => ({ unit, value })));
+}
+
+// workflowCharges are those of the engine and its steps, which the node adds up.
+async function workflowCharges(session, signal) {
+  const { total_cost: total } = await get(`/ga4gh/wes/v1/runs/${session.meta.uuid}`, { signal });
+  return paid(total?.final, (total?.charged ?? []).map(({ unit, amount }) => ({ unit, value: Number(amount) })));
+}
+
+function paid(final, prices) {
+  const text = prices.map((price) => priced(price)).join(" + ");
   return { final, text: final ? text || "no charge" : text && `≥ ${text}` };
 }

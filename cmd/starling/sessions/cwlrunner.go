@@ -61,7 +61,7 @@ site has. Ctrl-C cancels the run.`,
 func cwlNo(a *cli.App, set *ivoa.OfferSet) error {
 	printNo(a.WithTables(a.Err, a.ErrWidth), set)
 	for _, m := range messagesOf(&set.Component) {
-		if strings.Contains(m.Text, "DockerRequirement") {
+		if strings.Contains(m.Text, "DockerRequirement") || strings.Contains(m.Text, "has the requirement") {
 			return cli.Ended(exitUnsupported)
 		}
 	}

@@ -57,7 +57,7 @@ func download(a *cli.App, ctx context.Context, c *client.Client, id, attempt, di
 	case results.Open:
 		cli.Say(a.Err, "job %s has not ended: these are its files so far", id)
 	}
-	return (&downloader{app: a, dir: dir}).run(ctx, results)
+	return (&downloader{app: a, dir: dir, place: withoutUploads(ctx, results)}).run(ctx, results)
 }
 
 // neverRan reports whether a job has ended without an attempt.

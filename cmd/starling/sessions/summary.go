@@ -69,6 +69,11 @@ func tellResults(a *cli.App, ctx context.Context, c *client.Client, id string, t
 		tellAttempts(a, ctx, c, id)
 		return
 	}
+	tellWritten(a, ctx, c, id, to)
+}
+
+// tellWritten is the short form of that.
+func tellWritten(a *cli.App, ctx context.Context, c *client.Client, id string, to destination) {
 	results, err := c.Results(ctx, id, "")
 	if err != nil {
 		return
@@ -131,7 +136,9 @@ func tellDetails(a *cli.App, ctx context.Context, c *client.Client, session *ivo
 	ended := client.Terminal(session.Phase)
 	if session.Array == nil {
 		tellUsage(a, session.Phase, session)
-		if ended {
+		if _, isWorkflow := session.Executable.(*ivoa.Workflow); ended && isWorkflow {
+			tellWorkflowDetails(a, ctx, c, session)
+		} else if ended {
 			tellAttempts(a, ctx, c, session.UUID())
 		}
 		return nil

@@ -4,11 +4,17 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
+	"sync"
+	"time"
 
+	"starling/accounting"
 	"starling/api/client"
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/display"
+	"starling/cmd/starling/internal/request/workflow"
+	"starling/node/data/tree"
 )
 
 // watchWorkflow follows the run of a workflow, with a line for each of its steps as it begins
@@ -26,7 +32,11 @@ func watchWorkflow(a *cli.App, ctx context.Context, c *client.Client, session *i
 		err = a.WriteIVOA(session)
 	} else {
 		tellWorkflowEnd(a, ctx, c, session, told)
-		err = tellOutputs(a, ctx, c, id)
+		if w, is := session.Executable.(*ivoa.Workflow); is && strings.EqualFold(w.Type, workflow.SMK) { // its outputs are all its files
+			tellWritten(a, ctx, c, id, destination{dir: dir})
+		} else {
+			err = tellOutputs(a, ctx, c, id)
+		}
 	}
 	if dir != "" { // also if the outputs couldn't be shown
 		err = errors.Join(err, download(a, ctx, c, id, "", dir))
@@ -57,10 +67,58 @@ func followWorkflow(a *cli.App, ctx context.Context, c *client.Client, session *
 }
 
 func tellWorkflowEnd(a *cli.App, ctx context.Context, c *client.Client, session *ivoa.Session, told *story) {
-	tellEnd(a, session, told, "")
+	cost := ""
+	if !isColleagues(session) {
+		spent, steps, complete := workflowSpent(a, ctx, c, session)
+		if cost = costText(spent, complete); steps > 0 && money(spent.Charges) != "" {
+			cost += " with " + display.Many(steps, "step")
+		}
+	}
+	tellEnd(a, session, told, cost)
 	if id := session.UUID(); session.Phase == ivoa.SessionFailed {
 		tellStderr(a, ctx, c, id)
 		cli.Say(a.Err, "`starling run --resume %s` goes on after the finished steps", id)
+	}
+}
+
+// workflowSpent is what a workflow's engine and its steps have booked and cost, and whether all of that is recorded.
+func workflowSpent(a *cli.App, ctx context.Context, c *client.Client, session *ivoa.Session) (spent *accounting.HistoryEntry, steps int, complete bool) {
+	all := &runs{app: a, client: c, since: session.NeedMeta().Created.Add(-skew), list: []*ivoa.Session{session}}
+	parts, err := c.Parts(ctx, session.UUID(), time.Time{})
+	if err == nil {
+		all.list = append(all.list, parts.Sessions...)
+	}
+	spent, complete = all.spent(ctx)
+	return spent, len(all.list) - 1, complete && err == nil && len(parts.Messages) == 0
+}
+
+// tellWorkflowDetails is tellAttempts for a workflow with its steps.
+func tellWorkflowDetails(a *cli.App, ctx context.Context, c *client.Client, session *ivoa.Session) {
+	spent, steps, complete := workflowSpent(a, ctx, c, session)
+	if steps > 0 {
+		point(a, "steps", display.Many(steps, "job")+", included below: `starling sessions --part-of "+session.UUID()+"`")
+	}
+	tellSpent(a, spent, complete)
+	if results, err := c.Results(ctx, session.UUID(), ""); err == nil {
+		tellFiles(a, session.UUID(), results)
+	}
+}
+
+// withoutUploads places the results of a job, except the uploads that a failed workflow has kept for --resume.
+func withoutUploads(ctx context.Context, results *client.Results) func(*tree.Writer, *tree.Entry) string {
+	skipped := sync.OnceValue(func() map[string]bool {
+		list, _ := results.Read(ctx, engineDirectory+ivoa.UnchangedFile) // without it, all is downloaded
+		names := map[string]bool{}
+		for name := range strings.SplitSeq(string(list), "\x00") {
+			names[name] = true
+		}
+		return names
+	})
+	return func(_ *tree.Writer, e *tree.Entry) string {
+		if name, inside := strings.CutPrefix(e.Path, engineDirectory); inside && skipped()[name] {
+			return ""
+		}
+		return e.Path
 	}
 }
 

@@ -63,6 +63,7 @@ func TestAFailedRunNamesItsStepAndIsResumed(t *testing.T) {
 	failed := types(t, dir, "starling run -f trials.cwl --params in.yaml --download first", node)
 	require.Equal(t, 1, ends(t, failed), failed.Said())
 	assert.Contains(t, failed.Said(), "FAILED: step collect failed: exited with status: 3: no calibrator")
+	assert.NoFileExists(t, filepath.Join(dir, "first/workflow/3c48"))
 	drawn := read(t, dir, "first/workflow/outputs/all.txt")
 	numbers := strings.Fields(drawn)
 	require.Len(t, numbers, 2)
@@ -75,5 +76,6 @@ func TestAFailedRunNamesItsStepAndIsResumed(t *testing.T) {
 	save(t, dir, "3c48", "16 Jy")
 	well(t, types(t, dir, "starling run --resume "+acceptedID(t, again.Said())+" -f trials.cwl --params in.yaml --download last", node))
 	assert.Equal(t, drawn, read(t, dir, "last/workflow/outputs/all.txt"))
+	assert.NoFileExists(t, filepath.Join(dir, "last/workflow/3c48"))
 	assert.NoDirExists(t, filepath.Join(dir, "last/workflow/.steps"))
 }

@@ -62,3 +62,22 @@ func TestATaskThatFailsDeliversWhatItWrote(t *testing.T) {
 	assert.Len(t, done.Logs[0].Outputs, 2)
 	assert.Equal(t, 3, done.Logs[0].Logs[0].ExitCode)
 }
+
+func TestOutputsMatchAsInNextflowAndAMissingOneHoldsUpNoOther(t *testing.T) {
+	t.Parallel()
+	installed(t, "bwrap")
+	at := started(t)[0]
+	alice, dir := as(t, "alice", at), workplace(t, at, "scatter")
+	id := alice.send(fmt.Sprintf(`{"resources": {"zones": ["b"]}, "outputs": [{"url": "%[1]s/absent", "path": "/out/absent"},
+			{"url": "%[1]s", "path": "/out/**.fits", "path_prefix": "/out"}, {"url": "%[1]s", "path": "/out/**/*.{csv,reg}", "path_prefix": "/out"},
+			{"url": "%[1]s/{x,y}.log", "path": "/out/{x,y}.log"}],
+		"executors": [{"image": "snakemake/snakemake", "command": ["sh", "-c", "cd /out; mkdir -p a/b; touch 1.fits a/b/2.fits a/b/3.csv 4.reg a/5.txt x.log z.log"]}]}`, dir))
+	log := alice.await(id, tes.SystemError).Logs[0]
+	var delivered []string
+	for _, out := range log.Outputs {
+		assert.FileExists(t, out.URL)
+		delivered = append(delivered, out.URL[len(dir):])
+	}
+	assert.ElementsMatch(t, []string{"/1.fits", "/a/b/2.fits", "/a/b/3.csv", "/4.reg", "/x.log"}, delivered)
+	assert.Contains(t, fmt.Sprint(log.SystemLogs), `"/out/absent" was not written`)
+}

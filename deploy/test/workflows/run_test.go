@@ -74,6 +74,8 @@ func TestASnakefileIsRunFromTheCommandLine(t *testing.T) {
 	well(t, run)
 	well(t, types(t, dir, "snakemake --jobs 2 --configfile in.yaml"))
 	assert.Equal(t, read(t, dir, "K.txt"), read(t, dir, "made/workflow/K.txt"))
+	assert.NoFileExists(t, filepath.Join(dir, "made/workflow/table.csv"))
+	assert.NotContains(t, run.Said(), `"location"`)
 	assert.Regexp(t, `starts now at a`, run.Said())
 	assert.Regexp(t, `fit\.\d+\.sh at [bc]: COMPLETED`, run.Said())
 	assert.NotRegexp(t, `\.sh at a`, run.Said())

@@ -28,6 +28,7 @@ import (
 	"starling/node/problem"
 	"starling/node/site"
 	"starling/node/store"
+	"starling/node/workflow"
 	"starling/scheduling"
 	"starling/scheduling/placement"
 )
@@ -131,6 +132,7 @@ func (svc *Service) Inquire(ctx context.Context, caller identity.Caller, req *iv
 		return nil, err
 	}
 	notices = append(notices, svc.Install(ctx, caller, req)...)
+	workflow.PlaceData(req, svc.mayRunImage)
 	stores := svc.lookUp(ctx, caller, req, how.Grants)
 	missing := svc.applyToInputs(caller, req, stores)
 	unknown, untold, err := svc.locate(ctx, caller, req)

@@ -109,8 +109,25 @@ func (q *Inquiry) ignoredBy(offer *ivoa.Session) string {
 		return "notifications"
 	case q.Kind == ivoa.KindWorkflow && len(q.Sites) > 0 && offer.Waiting == nil: // both came with one release
 		return "workflows whose steps must stay at certain sites"
+	case newFeature(q.Request.Executable) != "" && newFeature(offer.Executable) == "":
+		return newFeature(q.Request.Executable)
 	}
 	return submit.Ignored(q.Options, offer)
+}
+
+// newFeature names a member of an executable that earlier releases drop, and must not run without.
+func newFeature(e ivoa.Executable) string {
+	switch e := e.(type) {
+	case *ivoa.Workflow:
+		if len(e.Needs.Data)+len(e.Needs.Features) > 0 {
+			return "this workflow's data or requirements"
+		}
+	case *ivoa.Task:
+		if slices.ContainsFunc(e.Results, func(r ivoa.TaskResult) bool { return r.ExtendedGlob }) {
+			return "** and {a,b} in outputs"
+		}
+	}
+	return ""
 }
 
 // CostsOfBest is what the best offer of an answer costs.

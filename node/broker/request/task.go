@@ -77,7 +77,7 @@ func (r *reader) task(t *ivoa.Task) {
 	}
 	patterns := 0
 	for _, result := range t.Results {
-		if strings.ContainsAny(result.Path, wildcards) {
+		if result.Wildcard() >= 0 {
 			patterns++
 		}
 	}
@@ -105,26 +105,30 @@ func (r *reader) results() {
 	}
 }
 
-const wildcards = "*?["
-
 // checkResult judges the path of a result. It reports whether that may be several files.
 func checkResult(result ivoa.TaskResult, volumes volumes) (several bool, err error) {
-	several = strings.HasSuffix(result.Path, "/") || strings.ContainsAny(result.Path, wildcards)
+	several = strings.HasSuffix(result.Path, "/") || result.Wildcard() >= 0
 	if !goodMountPath(result.Path) {
 		return several, fmt.Errorf("%.200q is no absolute path without .., . or //", result.Path)
 	}
 	if _, err := path.Match(result.Path, ""); err != nil {
 		return several, fmt.Errorf("the wildcards of %.200q can't be read: a [ has its ], or is written \\[", result.Path)
 	}
-	if !volumes.writable(plainPart(result.Path)) {
+	if result.ExtendedGlob {
+		if _, err := ivoa.ExtendedGlob(result.Path); err != nil {
+			return several, err
+		}
+	}
+	if !volumes.writable(plainPart(result)) {
 		return several, fmt.Errorf("%.200q lies in no volume that is READWRITE; %s", result.Path, volumes)
 	}
 	return several, nil
 }
 
 // plainPart is what of a path comes before the first name with a wildcard.
-func plainPart(at string) string {
-	if i := strings.IndexAny(at, wildcards); i >= 0 {
+func plainPart(result ivoa.TaskResult) string {
+	at := result.Path
+	if i := result.Wildcard(); i >= 0 {
 		return at[:strings.LastIndexByte(at[:i], '/')+1]
 	}
 	return at
@@ -134,9 +138,9 @@ func checkPrefix(result ivoa.TaskResult) error {
 	switch {
 	case result.Prefix == "":
 		return nil
-	case !strings.ContainsAny(result.Path, wildcards):
+	case result.Wildcard() < 0:
 		return errors.New("a prefix is removed only from names that wildcards match")
-	case !strings.HasPrefix(plainPart(result.Path), result.Prefix):
+	case !strings.HasPrefix(plainPart(result), result.Prefix):
 		return fmt.Errorf("%.200q doesn't begin with %.200q, or has a wildcard before its end", result.Path, result.Prefix)
 	}
 	return nil

@@ -78,16 +78,16 @@ func (r *reader) workflow(w *ivoa.Workflow) {
 	if engine.SendsSteps() {
 		r.DataKinds = AddOnce(r.DataKinds, despatch.KindLive)
 		r.stepImages(w.Images)
+		if engine.RunsContainers() && len(w.Images) == 0 { // a requirement may override the hints
+			r.stepImages(w.Needs.HintedImages)
+		}
 	}
 }
 
-// maxImages bounds the images that one workflow requires.
-const maxImages = 1000
-
 // stepImages refuses a workflow that would fail when it comes to a step's container.
 func (r *reader) stepImages(images []string) {
-	if len(images) > maxImages {
-		r.wrong("/executable/images", fmt.Errorf("a workflow can require at most %d", maxImages))
+	if len(images) > workflow.MaxImages {
+		r.wrong("/executable/images", fmt.Errorf("a workflow can require at most %d", workflow.MaxImages))
 		return
 	}
 	for _, image := range images {

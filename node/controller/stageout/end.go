@@ -47,6 +47,10 @@ func (svc *Service) end(tx *engine.Tx, s *store.Session, why string) {
 				"They are kept here: `starling files {session} --all -d DIR` fetches them", "reason", why, "session", s.ID.String())
 		case missing > 0:
 			store.Tell(s, now, ivoa.LevelError, but+notSent, pairs(s, d, why)...)
+		case why != "" && d.Lost.Count == 0:
+			s.Messages = store.AppendMessage(s.Messages, ivoa.NewMessage(now.Time(), ivoa.LevelInfo, store.MessageResults,
+				"the results that it wrote have arrived: {files} files", "files", strconv.Itoa(d.Files)))
+			store.Tell(s, now, ivoa.LevelError, but+"{reason}", "reason", why)
 		case d.Failed && d.Files > 0 && d.Lost.Count == 0:
 			s.Messages = store.AppendMessage(s.Messages, ivoa.NewMessage(now.Time(), ivoa.LevelInfo, store.MessageResults,
 				"what it wrote before it failed has arrived: {files} files", "files", strconv.Itoa(d.Files)))

@@ -91,8 +91,11 @@ func (p *plan) matching(s request.Sending) iter.Seq2[Parcel, error] {
 	if !absolute {
 		return only()
 	}
-	if hasWildcards(name) && !s.Literal {
+	if s.Wildcard() >= 0 && !s.Literal {
 		wanted, err := matcher(name, isDirectory, !p.legacy)
+		if s.ExtendedGlob {
+			wanted, err = extendedMatcher(name, isDirectory)
+		}
 		if err != nil {
 			return failed(unsendable("the wildcards of %q can't be read: %v", s.Path, err))
 		}
@@ -223,20 +226,33 @@ func matcher(wildcards string, directories, deep bool) (func(tree.Entry) bool, e
 	}, nil
 }
 
+// extendedMatcher is matcher for a pattern whose matches may lie at any depth.
+func extendedMatcher(wildcards string, directories bool) (func(tree.Entry) bool, error) {
+	glob, err := ivoa.ExtendedGlob(wildcards)
+	return func(e tree.Entry) bool {
+		name := e.Path
+		if directories && e.Kind != tree.Directory && e.Kind != tree.Omitted {
+			name, _ = tree.Split(name)
+		}
+		for name != "" && !glob.MatchString(name) {
+			name, _ = tree.Split(name)
+		}
+		return name != ""
+	}, err
+}
+
 var oneCharacter = regexp.MustCompile(`\[([A-Za-z0-9])]`)
 
 // fixedPart is the path within which all matches of a pattern lie. Engines write an optional
 // output as [n]ame, and a search of its whole directory for each would take quadratic time.
 func fixedPart(wildcards string) string {
-	const special = `*?[\`
+	const special = `*?[{\`
 	if plain := oneCharacter.ReplaceAllString(wildcards, "$1"); !strings.ContainsAny(plain, special) {
 		return plain
 	}
 	directory, _ := tree.Split(wildcards[:strings.IndexAny(wildcards, special)])
 	return directory
 }
-
-func hasWildcards(path string) bool { return strings.ContainsAny(path, "*?[") }
 
 // within is the location of a file in a directory. A query, such as a signature, stays behind
 // the path.

@@ -25,6 +25,8 @@ type plan struct {
 	legacy bool
 	// failed is set where a program has failed, and so may not have written all of them.
 	failed bool
+	// absent are the outputs of a TES task that the last reading has not found. The others are sent all the same.
+	absent []string
 }
 
 // maxParcels is how many entries are sent for one session. Each may be sent to several places.
@@ -92,6 +94,7 @@ func (p *plan) collision(second Parcel) error {
 // all yields the parcels of each sending. The error names a result that wasn't written.
 func (p *plan) all() iter.Seq2[Parcel, error] {
 	return func(yield func(Parcel, error) bool) {
+		p.absent = nil
 		for _, s := range p.sendings {
 			found := false
 			for parcel, err := range p.ordered(s) {
@@ -105,7 +108,11 @@ func (p *plan) all() iter.Seq2[Parcel, error] {
 					return
 				}
 			}
-			if !found && (p.results.incomplete != "" || !p.optional(s)) {
+			switch known := p.results.incomplete == ""; {
+			case found, known && p.optional(s):
+			case known && s.FromTES:
+				p.absent = append(p.absent, s.Path)
+			default:
 				yield(Parcel{}, p.missing(s.Path))
 				return
 			}
@@ -115,7 +122,7 @@ func (p *plan) all() iter.Seq2[Parcel, error] {
 
 // optional reports whether it is no error that nothing was written for a sending.
 func (p *plan) optional(s request.Sending) bool {
-	return p.failed || s.FromTES && hasWildcards(s.Path) || p.isVolume(s.Path)
+	return p.failed || s.FromTES && s.Wildcard() >= 0 || p.isVolume(s.Path)
 }
 
 func (p *plan) ordered(s request.Sending) iter.Seq2[Parcel, error] {

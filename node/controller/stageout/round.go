@@ -92,8 +92,13 @@ func (svc *Service) send(ctx context.Context, s *store.Session, r *round) error 
 		return problem.New(problem.CodeGone, "of the %d files that are to be sent, the site has %d left", d.Files, count)
 	}
 	b := &batcher{sender: svc.senderFor(s, results), delivery: d, save: func(d store.Delivery) { svc.progress(s.ID, r, d) }}
-	if err := b.sendAll(ctx, p); err != errGivenUp {
+	absent := p.absent
+	switch err := b.sendAll(ctx, p); {
+	case err == errGivenUp:
+	case err != nil:
 		return err
+	case len(absent) > 0 && b.delivery.Why == "":
+		return p.missing(listed(absent[:min(len(absent), mostNamed)], len(absent)))
 	}
 	return nil
 }

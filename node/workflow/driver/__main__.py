@@ -7,23 +7,22 @@ booked, that finished steps are kept, and that containers run as tasks of the no
 import logging
 import os
 import sys
-from typing import Any, Iterator, Optional
+from typing import Any, Iterator
 
 import cwltool.executors
 import cwltool.main
 from cwltool.argparser import arg_parser
-from cwltool.command_line_tool import CommandLineTool
+from cwltool.command_line_tool import CommandLineTool, ExpressionTool
 from cwltool.context import LoadingContext, RuntimeContext
-from cwltool.errors import UnsupportedRequirement
 from cwltool.job import CommandLineJob
 from cwltool.task_queue import TaskQueue
-from cwltool.utils import visit_class
 from cwltool.workflow import default_make_tool
 from schema_salad.ref_resolver import uri_file_path
 
 from checkpoints import Checkpoints
 from failures import Failures
-from images import check_accepted, check_none_required
+from images import check_accepted, check_none_required, containers
+from locations import data_in, use_mounted
 from placeholders import Placeholders
 from service import Service
 from steps import Booking, LocalStep, Run
@@ -42,11 +41,11 @@ class Tool(CommandLineTool):
         return self.run.service is not None and self.get_requirement("DockerRequirement")[0] is not None
 
     def job(self, job_order: Any, output_callbacks: Any, context: Any) -> Iterator[Any]:
-        context = context.copy()
-        if self.run.service and context.default_container and not self.is_task():
-            self.requirements.insert(0, {"class": "DockerRequirement", "dockerPull": context.default_container})
-        if self.is_task() and (self.get_requirement("InplaceUpdateRequirement")[0] or {}).get("inplaceUpdate"):
-            raise UnsupportedRequirement("a step in a container changes a copy of its inputs: remove its InplaceUpdateRequirement")
+        context, job_order = context.copy(), self.run.updates.apply(job_order)
+        at_sites = any(data["location"].startswith("starling://") for data in data_in(job_order))
+        image = context.default_container or at_sites and self.run.image
+        if self.run.service and image and not self.is_task():
+            self.requirements.insert(0, {"class": "DockerRequirement", "dockerPull": image})
         context.compute_checksum = context.compute_checksum and not self.is_task()  # those of the run's outputs are added at its end
         context.outdir = self.run.checkpoints.directory([self.tool, self.requirements, self.hints, job_order])
         for step in super().job(job_order, output_callbacks, context):
@@ -65,7 +64,15 @@ class Tool(CommandLineTool):
         return super().make_path_mapper(files, stagedir, context, separate)
 
 
-def make_executor(threads: int, service: Optional[Service], placeholders: Optional[Placeholders]) -> Any:
+class Expression(ExpressionTool):
+    run: Run
+
+    def job(self, job_order: Any, output_callbacks: Any, context: Any) -> Any:
+        return super().job(self.run.updates.apply(job_order), output_callbacks, context)
+
+
+def make_executor(threads: int, run: Run) -> Any:
+    service, placeholders = run.service, run.placeholders
     base: Any = cwltool.executors.MultithreadedJobExecutor if threads > 1 else cwltool.executors.SingleJobExecutor
 
     class Executor(base):
@@ -74,13 +81,14 @@ def make_executor(threads: int, service: Optional[Service], placeholders: Option
                 check_none_required(process)
             elif "WORKFLOW_IMAGES_CHECKED" not in os.environ:
                 check_accepted(process, service)
+            run.image = min((image for image, _ in containers(process)), default="")
+            use_mounted(job_order)
             super().run_jobs(process, job_order, logger, context)
+            self.final_output[:] = run.updates.apply(self.final_output)
             if self.final_status != ["success"]:  # leave the finished steps whole
                 context.move_outputs, context.rm_tmpdir = "copy", False
             if placeholders:
-                found: "list[Any]" = []
-                visit_class(self.final_output, ("File", "Directory"), found.append)
-                placeholders.fetch(uri_file_path(f["location"]) for f in found if f["location"].startswith("file://"))
+                placeholders.fetch(uri_file_path(f["location"]) for f in data_in(self.final_output) if f["location"].startswith("file://"))
 
     # cwltool would share out the whole machine. Steps wait for the booking instead.
     cwltool.executors.TaskQueue = lambda lock, _: TaskQueue(lock, threads)
@@ -103,14 +111,14 @@ def main(arguments: "list[str]") -> int:
     logging.getLogger("cwltool").addHandler(run.failures)
 
     def make_tool(document: Any, loading: Any) -> Any:
-        if not isinstance(document, dict) or document.get("class") != "CommandLineTool":
+        if not isinstance(document, dict) or document.get("class") not in ("CommandLineTool", "ExpressionTool"):
             return default_make_tool(document, loading)
-        tool = Tool(document, loading)
+        tool: Any = (Tool if document["class"] == "CommandLineTool" else Expression)(document, loading)
         tool.run = run
         return tool
 
     loading.construct_tool_object = make_tool
-    executor = make_executor(MAX_TASKS if service else cores, service, placeholders)
+    executor = make_executor(MAX_TASKS if service else cores, run)
     code: int = cwltool.main.run(arguments, executor=executor, loadingContext=loading, runtimeContext=context)
     if placeholders:
         placeholders.close()

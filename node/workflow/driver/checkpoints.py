@@ -5,6 +5,7 @@ random trials, and it misses changes within directories.
 """
 
 import collections
+import contextlib
 import hashlib
 import json
 import os
@@ -74,6 +75,11 @@ class Checkpoints:
         with open(directory + ".new", "w") as file:
             json.dump(outputs, file)
         os.replace(directory + ".new", directory + ".json")
+
+    def forget(self, path: str) -> None:
+        """Has a resumed run repeat the step that made a file."""
+        with contextlib.suppress(FileNotFoundError):
+            os.remove(os.path.join(self.top, os.path.relpath(path, self.top).partition("/")[0] + ".json"))
 
     def remove(self) -> None:
         shutil.rmtree(self.top, ignore_errors=True)

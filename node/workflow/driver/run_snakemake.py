@@ -34,7 +34,7 @@ def output(path: str) -> Any:
 
     So it may be missing, which Snakemake judges itself, and its directory is no mount, which rules couldn't remove.
     """
-    name = re.sub(r"([*?[\\])", r"\\\1", os.path.relpath(path, TOP))
+    name = re.sub(r"([*?[{\\])", r"\\\1", os.path.relpath(path, TOP))
     name = re.sub(r"[A-Za-z0-9]", r"[\g<0>]", name, count=1)
     if not re.search(r"[*?[]", name):
         return tes.Output(path=path, url=path)

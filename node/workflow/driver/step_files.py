@@ -6,6 +6,7 @@ import tarfile
 from typing import Any, Iterable, Iterator, List, Set
 
 from placeholders import is_placeholder
+from uploads import NOTED, UNCHANGED
 
 # The run's directory. Steps have it at the same path.
 TOP = os.getcwd()
@@ -54,7 +55,7 @@ def outputs_of(jobs: Iterable[Any]) -> Set[str]:
 
 def walk(directory: str, skipped: Set[str]) -> Iterator[str]:
     for entry in os.scandir(directory):
-        own = entry.name == ".snakemake" or entry.name.startswith((RESERVED + "driver", RESERVED + "archive"))
+        own = entry.name == ".snakemake" or entry.name.startswith((RESERVED + "driver", RESERVED + "archive", NOTED, UNCHANGED))
         if entry.path not in skipped and not own:
             yield entry.path
             if entry.is_dir(follow_symlinks=False):

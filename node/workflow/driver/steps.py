@@ -12,6 +12,7 @@ from cwltool.job import CommandLineJob
 
 from checkpoints import Checkpoints
 from failures import Failures
+from locations import Updates
 
 log = logging.getLogger("cwltool")
 
@@ -57,6 +58,8 @@ class Run:
     failures: Failures
     service: Any  # runs containers; None: there is none
     placeholders: Any  # None without a service
+    updates: Updates = dataclasses.field(default_factory=Updates)
+    image: str = ""  # for steps that have none, and read data at the sites
 
 
 class Step(CommandLineJob):
@@ -65,6 +68,23 @@ class Step(CommandLineJob):
     within: Run
     output_callback: Any
     environment: Any
+    inplace_update: bool
+
+    def can_change(self, path: str) -> bool:
+        return False
+
+    def plan_updates(self, context: Any) -> "dict[str, str]":
+        """Decides whether the step updates its inputs in place. If it gets copies instead, returns their paths by the originals."""
+        if not self.inplace_update:
+            return {}
+        mapper = self.make_path_mapper(self.generatefiles["listing"], self.builder.outdir, context, False)
+        writable = {location: e for location, e in mapper.items() if e.staged and e.type.startswith("Writable") and location[:2] != "_:"}
+        self.inplace_update = bool(writable) and all(self.can_change(e.resolved) for e in writable.values())
+        if not self.inplace_update:
+            return {location: self.outdir + e.target[len(self.builder.outdir):] for location, e in writable.items()}
+        for entry in writable.values():  # or a resumed run would apply the change twice
+            self.within.checkpoints.forget(os.path.realpath(entry.resolved))
+        return {}
 
     def execute(self, context: Any, lock: Any) -> str:
         """Runs the program, calls output_callback, and returns the end of its standard error."""
@@ -72,6 +92,7 @@ class Step(CommandLineJob):
 
     def run(self, context: Any, tmpdir_lock: Any = None) -> None:
         run, report, ended = self.within, self.output_callback, []
+        copies = self.plan_updates(context)
         kept = run.checkpoints.load(self.outdir)
         if kept is not None:
             log.info("[job %s] has finished in an earlier run", self.name)
@@ -87,9 +108,12 @@ class Step(CommandLineJob):
                 ended.append(({}, "permanentFail"))
             outputs, status = ended[-1]
             run.failures.end_step(self.name, status != "success", self.last_line(said))
-            if status == "success":
+            if status == "success" and not self.inplace_update:
                 run.checkpoints.save(self.outdir, outputs)
         with context.workflow_eval_lock:
+            if ended[-1][1] == "success":
+                for original, path in copies.items():
+                    run.updates.add(original, path)
             report(*ended[-1])
 
     def last_line(self, said: str) -> str:
@@ -101,6 +125,10 @@ class Step(CommandLineJob):
 
 
 class LocalStep(Step):
+    def can_change(self, path: str) -> bool:
+        """Only what a step has made: the run's inputs stay as they are."""
+        return os.path.realpath(path).startswith(self.within.checkpoints.top + "/")
+
     def execute(self, context: Any, lock: Any) -> str:
         if self.within.placeholders:
             self.within.placeholders.fetch(entry.resolved for _, entry in self.pathmapper.items() if not entry.type.startswith("Create"))

@@ -11,17 +11,15 @@ from cwltool.errors import WorkflowException
 from cwltool.pathmapper import MapperEnt, PathMapper
 
 from images import NO_IMAGE, image_of
+from locations import is_remote
 from placeholders import PARAMETERS
+from service import Refused
 from steps import Step
 
 log = logging.getLogger("cwltool")
 
 # Root in a container has no capabilities, so tar would fail to restore the owners of files.
 TAR_AS_ROOT = {"TAR_OPTIONS": "--no-same-owner"}
-
-
-def is_remote(location: str) -> bool:
-    return "://" in location and not location.startswith("file://")
 
 
 class RemotePaths(PathMapper):
@@ -32,7 +30,7 @@ class RemotePaths(PathMapper):
             super().visit(obj, stagedir, basedir, copy=copy, staged=staged)
             return
         stagedir = obj.get("dirname") or stagedir
-        entry = MapperEnt(obj["location"], os.path.join(stagedir, obj["basename"]), obj["class"], staged)
+        entry = MapperEnt(obj["location"], os.path.join(stagedir, obj["basename"]), ("Writable" if copy else "") + obj["class"], staged)
         self._pathmap.setdefault(obj["location"], entry)
         self.visitlisting(obj.get("secondaryFiles", []), stagedir, basedir, copy=copy, staged=staged)
 
@@ -47,7 +45,7 @@ class TaskStep(Step):
 
     def execute(self, context: Any, lock: Any) -> str:
         os.makedirs(self.outdir)
-        session = self.within.service.create(self.task(context))
+        session = self.submit(self.task(context))
         log.info("[job %s] is session %s", self.name, session)
         task = self.within.service.wait(session)
         attempt = (task.get("logs") or [{}])[-1]
@@ -63,6 +61,18 @@ class TaskStep(Step):
             log.warning("[job %s] exited with status: %d", self.name, code)
             self.output_callback({}, "temporaryFail" if code in self.temporaryFailCodes else "permanentFail")
         return said
+
+    def submit(self, task: Any) -> str:
+        """Creates the task. Cores that are only a hint are halved until a site has so many."""
+        while True:
+            try:
+                return str(self.within.service.create(task))
+            except Refused as reason:
+                cores = task["resources"]["cpu_cores"]
+                if self.get_requirement("ResourceRequirement")[1] or cores < 2 or not str(reason).startswith("no site runs"):
+                    raise
+                log.warning("[job %s] is refused with the %d cores of its hint, and asks for %d", self.name, cores, cores // 2)
+                task["resources"]["cpu_cores"] = cores // 2
 
     def is_success(self, code: int) -> bool:
         return code in self.successCodes or code == 0 and 0 not in [*self.temporaryFailCodes, *self.permanentFailCodes]

@@ -14,13 +14,13 @@ import (
 )
 
 // forCommands are the flags that say something of a command, and nothing of a workflow.
-var forCommands = []string{"stdin", "image", "storage", "data", "output", "env", "array", "each", "after", "after-any", "after-each"}
+var forCommands = []string{"stdin", "image", "data", "output", "env", "array", "each", "after", "after-any", "after-each"}
 
 // WorkflowFlags declares those flags of a request that make sense for a workflow named by NameCWL.
 func (q *Request) WorkflowFlags(cmd *cobra.Command) {
 	all := &cobra.Command{}
 	q.Flags(all)
-	for _, name := range []string{"engine", "workdir", "name", "cores", "memory", "for", "site", "priority", "max-cost"} {
+	for _, name := range []string{"engine", "workdir", "name", "cores", "memory", "storage", "for", "site", "priority", "max-cost"} {
 		cmd.Flags().AddFlag(all.Flags().Lookup(name))
 	}
 	cmd.Flags().StringVar(&q.defaultContainer, "default-container", "", "image for the steps that name none, so that every step is a job")

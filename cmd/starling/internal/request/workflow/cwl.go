@@ -1,7 +1,6 @@
 package workflow
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -12,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"starling/api/ivoa"
+	"starling/api/cwl"
 
 	"go.yaml.in/yaml/v3"
 )
@@ -50,27 +49,26 @@ func readFile(path string) ([]byte, error) {
 // Source.Workdir.
 type finder struct {
 	files
-	documents  map[string]bool
-	patterns   map[string]bool // of secondary files
-	data       []string        // the files that may have secondary files
-	containers string          // as in ivoa.Workflow
-	images     []string        // likewise
+	documents map[string]any  // by their paths
+	patterns  map[string]bool // of secondary files
+	data      []string        // the files that may have secondary files
 }
 
 func newFinder(f files) *finder {
-	return &finder{files: f, documents: map[string]bool{}, patterns: map[string]bool{}}
+	return &finder{files: f, documents: map[string]any{}, patterns: map[string]bool{}}
 }
 
 // document adds a CWL document with all that it names. Within are the members around its import.
 func (r *finder) document(path string, within []string) error {
-	if _, err := r.add(path); err != nil || r.documents[path] {
+	_, seen := r.documents[path]
+	if _, err := r.add(path); err != nil || seen {
 		return err
 	}
-	r.documents[path] = true
 	document, err := read(path)
 	if err != nil {
 		return err
 	}
+	r.documents[path] = document
 	findPatterns(document, r.patterns)
 	return r.value(document, path, within)
 }
@@ -85,7 +83,6 @@ func (r *finder) value(value any, path string, within []string) error {
 			}
 		}
 	case map[string]any:
-		r.noteContainer(value, within)
 		for member, one := range value {
 			if err := r.value(one, path, append(slices.Clip(within), member)); err != nil {
 				return err
@@ -140,26 +137,10 @@ func isStep(within []string) bool {
 	return n > 0 && within[n-1] == "steps" && (n == 1 || within[n-2] != "inputs" && within[n-2] != "in") || n > 1 && within[n-2] == "steps"
 }
 
-// noteContainer notes a DockerRequirement, in a list or by its name.
-func (r *finder) noteContainer(object map[string]any, within []string) {
-	container, named := object["DockerRequirement"].(map[string]any)
-	if !named {
-		container = object
-	}
-	if len(within) == 0 || !named && object["class"] != "DockerRequirement" {
-		return
-	}
-	switch within[len(within)-1] {
-	case "requirements", "cwl:requirements":
-		r.containers = ivoa.ContainersRequired
-		pull, _ := container["dockerPull"].(string)
-		id, _ := container["dockerImageId"].(string)
-		if container["$import"] == nil { // which is read by itself
-			r.images = append(r.images, cmp.Or(pull, id))
-		}
-	case "hints":
-		r.containers = cmp.Or(r.containers, ivoa.ContainersHinted)
-	}
+// load is a cwl.Loader of the documents that were found.
+func (r *finder) load(reference, from string) cwl.Part {
+	path := locate(reference, filepath.Dir(from))
+	return cwl.Part{Value: r.documents[path], File: path}
 }
 
 // addData adds a File or a Directory, unless it is elsewhere.

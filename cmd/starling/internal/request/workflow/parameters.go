@@ -14,6 +14,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"starling/api/cwl"
 	"starling/api/ivoa"
 	"starling/federation/text"
 )
@@ -21,8 +22,9 @@ import (
 // parameters are a file of a workflow's parameters. The engine gets its text, because YAML
 // readers disagree on values such as 0123. Only the paths of files that move are rewritten.
 type parameters struct {
-	text  string
-	paths []mention
+	text   string
+	paths  []mention
+	values cwl.Part
 }
 
 // mention is a file that parameters name.
@@ -48,6 +50,7 @@ func (r *finder) parameters(file, language, workdir string) (*parameters, error)
 	if root.Kind != yaml.MappingNode {
 		return nil, fmt.Errorf("%s has no parameters; write one a line, as `name: value`", file)
 	}
+	p.values = cwl.Part{Value: values, File: file}
 	if language == SMK {
 		return p, r.configured(values, workdir)
 	}

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 
+	"starling/api/cwl"
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/sending"
 )
@@ -25,7 +25,7 @@ type Source struct {
 	Earlier *Earlier
 	// Send sends what is here to the node, and returns its location.
 	Send func(context.Context, sending.Parcel) (location string, err error)
-	// Warn is told what is left out of a directory.
+	// Warn is told what is left out of a directory, or ignored.
 	Warn func(string)
 }
 
@@ -62,7 +62,9 @@ func (s Source) Read(ctx context.Context) (*ivoa.Workflow, error) {
 	if err := found.addSecondaries(); err != nil {
 		return nil, err
 	}
-	w.Containers, w.Images = found.containers, slices.Compact(slices.Sorted(slices.Values(found.images)))
+	if err := s.inspect(w, found, file, values); err != nil {
+		return nil, err
+	}
 	top, err := sent.root(w.Type, workdir, file)
 	if err != nil {
 		return nil, err
@@ -83,6 +85,21 @@ func (s Source) Read(ctx context.Context) (*ivoa.Workflow, error) {
 		}
 	}
 	return w, s.send(ctx, w, sent, below)
+}
+
+// inspect notes what a CWL workflow needs, and checks its parameters before anything is uploaded.
+func (s Source) inspect(w *ivoa.Workflow, found *finder, file string, p *parameters) error {
+	if w.Type != CWL {
+		return nil
+	}
+	ignored, err := cwl.Inspect(w, cwl.Part{Value: found.documents[file], File: file}, cmp.Or(p, &parameters{}).values, found.load)
+	if len(ignored) > 0 {
+		s.Warn(fmt.Sprintf("%s: the workflow has no such inputs, and ignores %s", s.Parameters, strings.Join(ignored, ", ")))
+	}
+	if err != nil {
+		return fmt.Errorf("%s: %w", cmp.Or(s.Parameters, "without --params"), err)
+	}
+	return nil
 }
 
 // send attaches files to a workflow, under the names that they have in the run.

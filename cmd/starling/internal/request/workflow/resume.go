@@ -24,7 +24,7 @@ func (s Source) again(ctx context.Context) (*ivoa.Workflow, error) {
 	w := &ivoa.Workflow{
 		Engine: old.Engine, Type: old.Type, TypeVersion: old.TypeVersion, URL: old.URL, Containers: old.Containers, Images: old.Images,
 		Parameters: old.Parameters, ParametersText: old.ParametersText, ParametersAttached: old.ParametersAttached,
-		EngineParameters: old.EngineParameters, Labels: old.Labels,
+		EngineParameters: old.EngineParameters, Labels: old.Labels, Needs: old.Needs,
 	}
 	w.Kind = ivoa.KindWorkflow
 	w.NeedMeta().Name = old.Name()

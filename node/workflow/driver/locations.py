@@ -1,0 +1,75 @@
+"""Where a step finds data that aren't at the location by which the workflow knows them."""
+
+import copy
+import hashlib
+import os
+import urllib.parse
+from typing import Any, Dict, List
+
+from cwltool.builder import content_limit_respected_read
+from cwltool.stdfsaccess import StdFsAccess
+from cwltool.utils import get_listing, visit_class
+from schema_salad.ref_resolver import file_uri, uri_file_path
+
+
+def is_remote(location: str) -> bool:
+    return "://" in location and not location.startswith("file://")
+
+
+def data_in(value: Any) -> List[Any]:
+    """Lists the File and Directory objects in a value that have a location."""
+    found: List[Any] = []
+    visit_class(value, ("File", "Directory"), found.append)
+    return [data for data in found if "location" in data]
+
+
+def use_mounted(parameters: Any) -> None:
+    """Points the parameters to those data of the sites' stores that are inputs of this session. See data.go."""
+    for data in data_in(parameters):
+        parent, slash, name = data["location"].rstrip("/").rpartition("/")
+        path = os.path.join("/stored-data", hashlib.sha256((parent + slash).encode()).hexdigest()[:16], urllib.parse.unquote(name))
+        if os.path.exists(path):
+            data["location"] = file_uri(path)
+
+
+def canonical(location: str) -> str:
+    return str(file_uri(os.path.realpath(uri_file_path(location)))) if location.startswith("file://") else location.rstrip("/")
+
+
+class Updates:
+    """InplaceUpdateRequirement for a step that can't change the original: it changes a copy, and later steps get that."""
+
+    def __init__(self) -> None:
+        self.copies: Dict[str, str] = {}  # locations, by those of the originals
+
+    def add(self, original: str, path: str) -> None:
+        if canonical(original) != canonical(file_uri(path)):
+            self.copies[canonical(original)] = canonical(file_uri(path))
+
+    def newest(self, location: str) -> str:
+        directory = location
+        while directory and directory not in self.copies:
+            directory = directory.rpartition("/")[0]
+        return self.newest(self.copies[directory] + location[len(directory):]) if directory else location
+
+    def apply(self, value: Any) -> Any:
+        """Returns inputs or outputs with the newest version of all their data."""
+        if not self.copies:
+            return value
+        value = copy.deepcopy(value)
+        for data in data_in(value):
+            before = canonical(data["location"])
+            if (location := self.newest(before)) != before:
+                relocate(data, location)
+        return value
+
+
+def relocate(data: Any, location: str) -> None:
+    data["location"] = location
+    for stale in ("path", "dirname", "size", "checksum", "http://commonwl.org/cwltool#generation"):
+        data.pop(stale, None)
+    if data.pop("listing", None) is not None:
+        get_listing(StdFsAccess(""), data, recursive=True)
+    if "contents" in data:
+        with open(uri_file_path(location), "rb") as file:
+            data["contents"] = content_limit_respected_read(file)
