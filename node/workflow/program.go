@@ -138,7 +138,7 @@ func (e *Start) Program(w *ivoa.Workflow) (p *ivoa.Process, secrets map[string]s
 	if w.ParametersAttached {
 		delete(p.Environment, "WORKFLOW_PARAMETERS")
 	}
-	if len(w.Images) > 0 { // the request was refused unless they can run
+	if len(w.Images)+len(w.Needs.HintedImages) > 0 { // the request was refused unless they can run
 		p.Environment["WORKFLOW_IMAGES_CHECKED"] = "yes"
 	}
 	if isYAML {

@@ -48,7 +48,10 @@ def _is_variable(name: str, value: Any) -> bool:
 
 def _changed(source: bytes, variables: dict[str, Any]) -> Iterator[str]:
     """Yield the variables that the source doesn't set, or sets to another literal."""
-    tree = ast.parse(source)
+    try:
+        tree = ast.parse(source)
+    except SyntaxError:  # it was edited after the import, and the call may not need it
+        return
     mentions = collections.Counter(_mentions(tree))
     if not mentions["*", True] and not mentions["globals", False]:
         yield from (name for name in variables if not mentions[name, True])

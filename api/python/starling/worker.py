@@ -131,7 +131,8 @@ def _unpack_modules(archive: zipfile.ZipFile) -> str:
 @contextmanager
 def _working_in(directory: str) -> Iterator[None]:
     """Change to the directory whose files are results. Links keep relative paths working, such as input/ or an image's files."""
-    links = {os.path.join(directory, name): os.path.abspath(name) for name in os.listdir() if os.path.isabs(directory)}
+    names = os.listdir() if directory != "." and os.access(".", os.R_OK) else []
+    links = {os.path.join(directory, name): os.path.abspath(name) for name in names}
     for link, target in links.items():
         if not os.path.lexists(link) and not (os.path.isdir(target) and os.path.samefile(target, directory)):
             os.symlink(target, link)

@@ -9,6 +9,9 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"starling/api/wes"
+	"starling/deploy/launch"
 )
 
 // LOFAR's pipelines have their containers among the hints, and update Measurement Sets in place.
@@ -31,5 +34,22 @@ func TestBothEnginesUpdateDataAtTheSitesAndLeaveTheOriginals(t *testing.T) {
 		downloaded, err := os.ReadDir(filepath.Join(got, "workflow"))
 		require.NoError(t, err)
 		assert.Len(t, downloaded, 1, "no upload comes back")
+		checkTotalCost(t, at, acceptedID(t, run.Said()))
 	}
+}
+
+// checkTotalCost compares two sums of a run and its steps: the node's and the command line's.
+func checkTotalCost(t *testing.T, at *launch.Member, id string) {
+	t.Helper()
+	var run struct {
+		Cost wes.TotalCost `json:"total_cost"`
+	}
+	eventually(t, "all charges", func() bool {
+		require.NoError(t, at.Get(t.Context(), wes.Base+"/runs/"+id, &run))
+		return run.Cost.Final
+	})
+	require.Len(t, run.Cost.Charged, 1)
+	shown := types(t, t.TempDir(), "starling sessions "+id, "STARLING_NODE="+at.URL)
+	well(t, shown)
+	assert.Regexp(t, `charged +`+strings.TrimRight(run.Cost.Charged[0].Amount, "0"), shown.Said())
 }

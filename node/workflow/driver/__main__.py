@@ -9,8 +9,11 @@ import os
 import sys
 from typing import Any, Iterator
 
+import cwltool.builder
 import cwltool.executors
 import cwltool.main
+import cwltool.process
+import cwltool.workflow_job
 from cwltool.argparser import arg_parser
 from cwltool.command_line_tool import CommandLineTool, ExpressionTool
 from cwltool.context import LoadingContext, RuntimeContext
@@ -22,7 +25,7 @@ from schema_salad.ref_resolver import uri_file_path
 from checkpoints import Checkpoints
 from failures import Failures
 from images import check_accepted, check_none_required, containers
-from locations import data_in, use_mounted
+from locations import at_sites, check_listing_unused, data_in, list_if_here, use_mounted
 from placeholders import Placeholders
 from service import Service
 from steps import Booking, LocalStep, Run
@@ -42,8 +45,8 @@ class Tool(CommandLineTool):
 
     def job(self, job_order: Any, output_callbacks: Any, context: Any) -> Iterator[Any]:
         context, job_order = context.copy(), self.run.updates.apply(job_order)
-        at_sites = any(data["location"].startswith("starling://") for data in data_in(job_order))
-        image = context.default_container or at_sites and self.run.image
+        check_listing_unused(self.tool, job_order)
+        image = context.default_container or at_sites(job_order) and self.run.image
         if self.run.service and image and not self.is_task():
             self.requirements.insert(0, {"class": "DockerRequirement", "dockerPull": image})
         context.compute_checksum = context.compute_checksum and not self.is_task()  # those of the run's outputs are added at its end
@@ -68,14 +71,23 @@ class Expression(ExpressionTool):
     run: Run
 
     def job(self, job_order: Any, output_callbacks: Any, context: Any) -> Any:
-        return super().job(self.run.updates.apply(job_order), output_callbacks, context)
+        job_order = self.run.updates.apply(job_order)
+        check_listing_unused(self.tool, job_order)
+        return super().job(job_order, output_callbacks, context)
 
 
 def make_executor(threads: int, run: Run) -> Any:
     service, placeholders = run.service, run.placeholders
     base: Any = cwltool.executors.MultithreadedJobExecutor if threads > 1 else cwltool.executors.SingleJobExecutor
+    passed_on: "list[tuple[Any, str]]" = []  # inputs among the outputs, which stay at their sites, with their classes
 
     class Executor(base):
+        def execute(self, *args: Any, **more: Any) -> Any:
+            outcome = super().execute(*args, **more)
+            for data, kind in passed_on:
+                data["class"] = kind
+            return outcome
+
         def run_jobs(self, process: Any, job_order: Any, logger: Any, context: Any) -> None:
             if not service:
                 check_none_required(process)
@@ -85,6 +97,8 @@ def make_executor(threads: int, run: Run) -> Any:
             use_mounted(job_order)
             super().run_jobs(process, job_order, logger, context)
             self.final_output[:] = run.updates.apply(self.final_output)
+            # Without a class, cwltool doesn't try to move them.
+            passed_on.extend((data, data.pop("class")) for data in at_sites(self.final_output) if "class" in data)
             if self.final_status != ["success"]:  # leave the finished steps whole
                 context.move_outputs, context.rm_tmpdir = "copy", False
             if placeholders:
@@ -106,9 +120,11 @@ def main(arguments: "list[str]") -> int:
         service = Service(os.environ["CWL_TES"], os.environ.pop("CWL_TES_TOKEN"))
         placeholders = Placeholders(service, os.path.abspath(".steps/left-at-sites.json"))
         context.docker_stagedir, context.docker_outdir = "/cwl-inputs", "/cwl-outputs"
+        cwltool.builder.get_listing = cwltool.process.get_listing = cwltool.workflow_job.get_listing = list_if_here
     checkpoints = Checkpoints(os.path.abspath(".steps"), placeholders.files if placeholders else {})
     run = Run(Booking(cores, gibibytes << 10), checkpoints, Failures(), service, placeholders)
     logging.getLogger("cwltool").addHandler(run.failures)
+    logging.getLogger("salad").addFilter(lambda record: "URI prefix 'starling'" not in record.getMessage())
 
     def make_tool(document: Any, loading: Any) -> Any:
         if not isinstance(document, dict) or document.get("class") not in ("CommandLineTool", "ExpressionTool"):

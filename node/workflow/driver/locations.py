@@ -3,10 +3,12 @@
 import copy
 import hashlib
 import os
+import re
 import urllib.parse
 from typing import Any, Dict, List
 
 from cwltool.builder import content_limit_respected_read
+from cwltool.errors import WorkflowException
 from cwltool.stdfsaccess import StdFsAccess
 from cwltool.utils import get_listing, visit_class
 from schema_salad.ref_resolver import file_uri, uri_file_path
@@ -30,6 +32,25 @@ def use_mounted(parameters: Any) -> None:
         path = os.path.join("/stored-data", hashlib.sha256((parent + slash).encode()).hexdigest()[:16], urllib.parse.unquote(name))
         if os.path.exists(path):
             data["location"] = file_uri(path)
+
+
+def at_sites(value: Any) -> List[Any]:
+    return [data for data in data_in(value) if data["location"].startswith("starling://")]
+
+
+def list_if_here(fs_access: Any, directory: Any, recursive: bool = True) -> None:
+    """Replaces cwltool's get_listing, which it calls unasked: for every valueFrom, and for all inputs in CWL 1.0."""
+    for data in [directory] if directory.get("class") == "Directory" else data_in(directory):
+        if data["class"] == "Directory" and not data.get("location", "").startswith("starling://"):
+            get_listing(fs_access, data, recursive)
+
+
+def check_listing_unused(tool: Any, inputs: Any) -> None:
+    """Fails a step that would take a directory at a site for an empty one."""
+    for data in at_sites(inputs):
+        if data["class"] == "Directory" and "listing" not in data and re.search(r"(?<!self\[0])\.listing\b", str(tool)):
+            raise WorkflowException(f"the engine cwltool-tes can't list {data['location']}: write its listing in the parameters, "
+                                    "or use the engine cwltool")
 
 
 def canonical(location: str) -> str:

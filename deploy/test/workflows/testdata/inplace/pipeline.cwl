@@ -1,11 +1,13 @@
 cwlVersion: v1.2
 class: Workflow
+requirements: {StepInputExpressionRequirement: {}}
 inputs: {set: Directory, model: File}
 outputs:
   clipped: {type: Directory, outputSource: second/clipped}
   seen: {type: File, outputSource: look/seen}
+  used: {type: File, outputSource: model}
 steps:
-  first: {run: clip.cwl, in: {set: set}, out: [clipped]}
+  first: {run: clip.cwl, in: {set: {source: set, valueFrom: $(self)}}, out: [clipped]}
   second: {run: clip.cwl, in: {set: first/clipped}, out: [clipped]}
   look: # has no container, and knows the set by its first location
     in: {set: set, model: model, after: second/clipped}
