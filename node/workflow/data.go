@@ -31,6 +31,15 @@ func PlaceData(req *ivoa.ExecutionRequest, mayRunImage func(string) bool) {
 	}
 }
 
+// StepData returns a request for the data that only a workflow's steps will read, so that they can be looked up beforehand.
+func StepData(req *ivoa.ExecutionRequest) *ivoa.ExecutionRequest {
+	steps := &ivoa.ExecutionRequest{}
+	if w, is := req.Executable.(*ivoa.Workflow); is && len(req.Data) == 0 {
+		mount(steps, w.Needs.Data)
+	}
+	return steps
+}
+
 // MaxImages bounds the images that one workflow names.
 const MaxImages = 1000
 
