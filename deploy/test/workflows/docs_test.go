@@ -50,7 +50,7 @@ func TestWhatAWorkflowLacksIsNamed(t *testing.T) {
 	at := started(t)[0]
 	dir := workplace(t, at, "scatter")
 	for parameters, says := range map[string]string{
-		"other: 1": "Missing required input parameter 'tables'",
+		"other: 1": "tables is missing (File[])",
 		"tables: [{class: File, path: none.csv}]": "none.csv, which isn't there",
 	} {
 		file := filepath.Join(t.TempDir(), "in.yaml")

@@ -20,8 +20,8 @@ func TestBothEnginesUpdateDataAtTheSitesAndLeaveTheOriginals(t *testing.T) {
 	installed(t, "cwltool", "bwrap")
 	at := started(t)[1]
 	dir, node := workplace(t, at, "inplace"), "STARLING_NODE="+at.URL
-	put(t, dir, map[string]string{"L1.ms/table": "raw\n", "sky model": "Cas A\n", "in.yaml": fmt.Sprintf(
-		"set: {class: Directory, location: '%[1]s/L1.ms'}\nmodel: {class: File, location: '%[1]s/sky%%20model'}", "starling://b/shared/"+filepath.Base(dir))})
+	put(t, dir, map[string]string{"L1.ms/table": "raw\n", "sky+model": "Cas A\n", "in.yaml": fmt.Sprintf(
+		"set: {class: Directory, location: '%[1]s/L1.ms'}\nmodel: {class: File, location: '%[1]s/sky%%2Bmodel'}", "starling://b/shared/"+filepath.Base(dir))})
 	const line = "starling run -f pipeline.cwl --params in.yaml "
 	for flags, stepsAreJobs := range map[string]bool{"": true, "--engine cwltool": false} {
 		got := t.TempDir()

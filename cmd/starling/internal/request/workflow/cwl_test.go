@@ -31,7 +31,7 @@ inputs:
 steps: {$import: steps.yaml}`,
 		"steps.yaml": "{one: {run: one.cwl, in: {run: run}}}", "one.cwl": "{}",
 		"EDAM.owl": "", "m31+m33.fits": "", "m31+m33.fits.idx": "", "int": "",
-		"d/in.yaml": `{a: {class: File, location: "item%20%231"}, b: {class: File, path: 50%}, c: {class: File, location: "_:x", contents: x}}`,
+		"d/in.yaml": `{a: {class: File, location: "item%20%231"}, b: {class: File, path: 50%}, c: {class: File, location: "_:x", contents: x}, run: 1, path: p, location: l}`,
 		"d/item #1": "", "d/50%": "",
 	})
 	w, names, err := readHere(t, "tool", "d/in.yaml")
@@ -43,7 +43,7 @@ steps: {$import: steps.yaml}`,
 
 func TestContainersAreDeclared(t *testing.T) {
 	for document, want := range map[string]string{
-		"{inputs: {DockerRequirement: int}}":    "",
+		"{inputs: {DockerRequirement: 'null'}}": "",
 		"{hints: [{class: DockerRequirement}]}": ivoa.ContainersHinted,
 		"{hints: {DockerRequirement: {}}, steps: [{requirements: {DockerRequirement: {dockerPull: linc}}}]}": ivoa.ContainersRequired,
 		"{requirements: [{$import: image.yaml}]}":                                                            ivoa.ContainersRequired,
