@@ -29,7 +29,7 @@ func TestBothEnginesUpdateDataAtTheSitesAndLeaveTheOriginals(t *testing.T) {
 		well(t, run)
 		assert.Equal(t, stepsAreJobs, strings.Contains(run.Said(), "with 3 steps"), run.Said())
 		assert.Equal(t, "raw\nclipped\nclipped\n", read(t, got, "workflow/outputs/L1.ms/table"))
-		assert.Equal(t, "raw\nclipped\nclipped\nCas A\n", read(t, got, "workflow/outputs/seen"))
+		assert.Equal(t, "raw\nclipped\nCas A\n", read(t, got, "workflow/outputs/seen"))
 		assert.Equal(t, "raw\n", read(t, dir, "L1.ms/table"))
 		downloaded, err := os.ReadDir(filepath.Join(got, "workflow"))
 		require.NoError(t, err)

@@ -8,6 +8,7 @@ import urllib.parse
 from typing import Any, Dict, List
 
 from cwltool.builder import content_limit_respected_read
+from cwltool.command_line_tool import check_valid_locations
 from cwltool.errors import WorkflowException
 from cwltool.stdfsaccess import StdFsAccess
 from cwltool.utils import get_listing, visit_class
@@ -43,6 +44,12 @@ def list_if_here(fs_access: Any, directory: Any, recursive: bool = True) -> None
     for data in [directory] if directory.get("class") == "Directory" else data_in(directory):
         if data["class"] == "Directory" and not data.get("location", "").startswith("starling://"):
             get_listing(fs_access, data, recursive)
+
+
+def check_if_here(fs_access: Any, data: Any) -> None:
+    """Replaces cwltool's check that an output exists: a step may pass on an input that lies at a site."""
+    if not data["location"].startswith("starling://"):
+        check_valid_locations(fs_access, data)
 
 
 def check_listing_unused(tool: Any, inputs: Any) -> None:

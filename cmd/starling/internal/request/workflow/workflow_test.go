@@ -26,7 +26,7 @@ func place(t *testing.T, contents map[string]string) {
 func readHere(t *testing.T, file, parameters string) (*ivoa.Workflow, []string, error) {
 	t.Helper()
 	send := func(_ context.Context, p sending.Parcel) (string, error) { return "starling://a/" + p.Name, nil }
-	w, err := Source{File: file, Parameters: parameters, Send: send}.Read(context.Background())
+	w, err := Source{File: file, Parameters: parameters, Send: send, Warn: func(string) {}}.Read(context.Background())
 	if err != nil {
 		return nil, nil, err
 	}
