@@ -135,6 +135,9 @@ func (svc *Service) Inquire(ctx context.Context, caller identity.Caller, req *iv
 	workflow.PlaceData(req, svc.mayRunImage)
 	stores := svc.lookUp(ctx, caller, req, how.Grants)
 	missing := svc.applyToInputs(caller, req, stores)
+	if steps := workflow.StepData(req); len(steps.Data) > 0 && !how.Moving {
+		missing = append(missing, svc.applyToInputs(caller, steps, svc.lookUp(ctx, caller, steps, nil))...)
+	}
 	unknown, untold, err := svc.locate(ctx, caller, req)
 	if err != nil && len(missing) == 0 {
 		return nil, err
