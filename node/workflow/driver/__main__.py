@@ -25,7 +25,7 @@ from schema_salad.ref_resolver import uri_file_path
 from checkpoints import Checkpoints
 from failures import Failures
 from images import check_accepted, check_none_required, containers
-from locations import at_sites, check_if_here, check_listing_unused, data_in, list_if_here, use_mounted
+from locations import Access, at_sites, check_listing_unused, data_in, list_if_here, use_mounted
 from placeholders import Placeholders
 from service import Service
 from steps import Booking, LocalStep, Run
@@ -121,7 +121,7 @@ def main(arguments: "list[str]") -> int:
         placeholders = Placeholders(service, os.path.abspath(".steps/left-at-sites.json"))
         context.docker_stagedir, context.docker_outdir = "/cwl-inputs", "/cwl-outputs"
         cwltool.builder.get_listing = cwltool.process.get_listing = cwltool.workflow_job.get_listing = list_if_here
-        cwltool.command_line_tool.check_valid_locations = check_if_here
+        context.make_fs_access = Access
     checkpoints = Checkpoints(os.path.abspath(".steps"), placeholders.files if placeholders else {})
     run = Run(Booking(cores, gibibytes << 10), checkpoints, Failures(), service, placeholders)
     logging.getLogger("cwltool").addHandler(run.failures)

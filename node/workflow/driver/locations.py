@@ -8,7 +8,6 @@ import urllib.parse
 from typing import Any, Dict, List
 
 from cwltool.builder import content_limit_respected_read
-from cwltool.command_line_tool import check_valid_locations
 from cwltool.errors import WorkflowException
 from cwltool.stdfsaccess import StdFsAccess
 from cwltool.utils import get_listing, visit_class
@@ -46,10 +45,17 @@ def list_if_here(fs_access: Any, directory: Any, recursive: bool = True) -> None
             get_listing(fs_access, data, recursive)
 
 
-def check_if_here(fs_access: Any, data: Any) -> None:
-    """Replaces cwltool's check that an output exists: a step may pass on an input that lies at a site."""
-    if not data["location"].startswith("starling://"):
-        check_valid_locations(fs_access, data)
+class Access(StdFsAccess):
+    """Lets a step pass on, as an output, an input that lies at a site."""
+
+    def join(self, path: str, *paths: str) -> Any:
+        return paths[-1] if paths and paths[-1].startswith("starling://") else super().join(path, *paths)
+
+    def isfile(self, location: str) -> Any:
+        return location.startswith("starling://") or super().isfile(location)
+
+    def isdir(self, location: str) -> Any:
+        return location.startswith("starling://") or super().isdir(location)
 
 
 def check_listing_unused(tool: Any, inputs: Any) -> None:
