@@ -202,7 +202,8 @@ func (l *listing) lookUp(ctx context.Context, items []string) ([]string, error) 
 	return items, nil
 }
 
-// atAllSites returns the matches in one directory of every site, sorted by their paths. It fails if a site doesn't answer.
+// atAllSites returns the matches in one directory of every site, sorted by their paths. It fails if a site doesn't
+// answer, or refuses the user.
 func (l *listing) atAllSites(ctx context.Context, location, pattern string) (items []string, err error) {
 	byPath := map[string][]string{}
 	for _, site := range l.svc.offers.SitesWithStores() {
@@ -211,12 +212,11 @@ func (l *listing) atAllSites(ctx context.Context, location, pattern string) (ite
 			return nil, wrong("each", err)
 		}
 		found, err := l.match(ctx, dir, pattern)
-		switch {
-		case problem.Is(err, problem.CodeForbidden):
-			l.warn("the files at %s are left out: %s", site, problem.Reason(err))
-		case problem.Is(err, problem.CodeUnavailable):
-			return nil, problem.New(problem.CodeUnavailable, "%s; to go on without %s, repeat --each for the other sites", problem.Reason(err), site)
-		case err != nil && !problem.Is(err, problem.CodeNotFound):
+		switch refused, is := errors.AsType[*problem.Problem](err); {
+		case err == nil, problem.Is(err, problem.CodeNotFound):
+		case is && (refused.Code == problem.CodeUnavailable || refused.Code == problem.CodeForbidden):
+			return nil, problem.New(refused.Code, "%s; to go on without %s, repeat --each for the other sites", problem.Reason(err), site)
+		default:
 			return nil, err
 		}
 		for _, item := range found {
