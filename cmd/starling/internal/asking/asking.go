@@ -172,6 +172,9 @@ func (q *Request) document(a *cli.App, cmd *cobra.Command, command []string) (cl
 		if err := forgotten(command, cmd.ArgsLenAtDash() == 0); err != nil {
 			return client.Request{}, err
 		}
+		if q.options.Requeue && q.Wish.MaxCost == 0 {
+			cli.Say(a.Err, "the job may be requeued up to 100 times, and each attempt is charged; --max-cost limits the total")
+		}
 		q.Wish.Command, q.Wish.Now = command, a.Now()
 		q.Wish.Tell = func(what string) { cli.Say(a.Err, "%s", what) }
 		q.Wish.Warn = func(what string) { q.warn(a, "%s", what) }
