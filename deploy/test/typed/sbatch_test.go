@@ -64,8 +64,8 @@ func TestAShellAndTheListShowTheScript(t *testing.T) {
 	})
 }
 
-// solve takes longer to save its state than anything waits before it passes a signal on.
-const solve = `trap 'echo term >>terms; sleep 3 && echo saved >>state; stop=1' TERM; (echo ready; exec sleep 600) & until [ $stop ]; do wait; done`
+// solve takes longer to save its state than anything waits before it passes a signal on. A second task ends at once.
+const solve = `trap 'echo term >>terms; sleep $((3 - 3 * ${SLURM_PROCID:-0})) && echo saved >>state; stop=1' TERM; (echo ready; exec sleep 600) & until [ $stop ]; do wait; done`
 
 func stopsGracefully(flags string) []line {
 	const cancel = `starling cancel $id >&2; until starling files $id 2>&1 | grep -q terms; do sleep 0.3; done; starling files $id --download got >&2; cat got/work/terms got/work/state`

@@ -241,6 +241,20 @@ together() {
 	exit $_worst
 }
 
+# rank runs a task under mpirun, which ends all when one fails. So after SIGTERM it stays until the others have saved
+# their state too.
+rank() {
+	trap _signalled=yes TERM
+	"$0" --as task "$@"
+	_status=$?
+	if [ -n "$_signalled" ] || [ -e "$_dir/aborted.$SLURM_STEP_ID" ]; then
+		while read -r _task _step; do
+			while [ "$_step" = "$SLURM_STEP_ID" ] && lives "$_task"; do sleep 0.2; done
+		done <"$_dir/tasks"
+	fi
+	exit $_status
+}
+
 # attend runs the command that starts the tasks, and exits with its status. It passes SIGTERM on to the tasks, unless
 # the witness shows that all processes of the job have had it.
 attend() {
@@ -315,7 +329,7 @@ exec 3<&0
 if [ "$_mpi" = none ]; then
 	attend together "$@"
 fi
-set -- mpirun -n "$_tasks" "$0" --as task "$@"
+set -- mpirun -n "$_tasks" "$0" --as rank "$@"
 # A second after SIGTERM, mpirun would kill the tasks.
 if env --block-signal=TERM true 2>/dev/null; then
 	set -- env --block-signal=TERM "$@"
