@@ -79,6 +79,7 @@ var jobCommands = []jobCommand{
 	{phase: "COMPLETED", line: "logs JOB", want: prints("RESULT"), lost: resultsLost},
 	{phase: "COMPLETED", line: "logs --follow JOB", want: prints("RESULT"), lost: resultsLost},
 	{phase: "COMPLETED", line: "files JOB", want: prints("result"), lost: resultsLost},
+	{phase: "COMPLETED", line: "sync JOB", want: prints("has the changes of 1 job"), lost: resultsLost},
 	{phase: "COMPLETED", line: "ls session:JOB/", want: prints("result|output"), lost: resultsLost},
 	{phase: "COMPLETED", line: "cp -r session:JOB/ DIR", want: prints(""), lost: resultsLost},
 	{phase: "COMPLETED", line: "send JOB", want: refuses("results"), lost: siteLost},

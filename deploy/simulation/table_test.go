@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"os/signal"
+	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -112,7 +113,8 @@ func (c *cell) submit() {
 		c.fillers[c.a], options = append(c.fillers[c.a], first), strings.ReplaceAll(options, "FILLER", first)
 	}
 	submit := func(name string) string {
-		return c.a.submit(alice, "--name %s --site a,b --data %s %s -- sim %[1]s 8s", name, c.file("table", "1 2 3"), options)
+		return c.a.submit(alice, "--name %s --site a,b --data %s --workdir %s %s -- sim %[1]s 8s",
+			name, c.file("table", "1 2 3"), filepath.Dir(c.file("project/script", "sim")), options)
 	}
 	if c.name, c.id = "fit", submit("fit"); c.pending {
 		c.name, c.id, c.spare = "fit_1", c.id+"_1", c.id+"_2"
