@@ -1,5 +1,7 @@
 """The node's Task Execution Service, and the results of its tasks."""
 
+import contextlib
+import itertools
 import time
 import uuid
 from typing import Any, BinaryIO, Iterator
@@ -11,10 +13,16 @@ TASKS = "/ga4gh/tes/v1/tasks"
 
 # For how many seconds the node may be away, as when it restarts.
 MAX_OUTAGE = 600
+# How often a task is sent again after a conflict.
+MAX_CONFLICTS = 10
 
 
 class Refused(Exception):
     """The node's reason."""
+
+
+class Conflict(Refused):
+    """The offer for a task was withdrawn before it was accepted, as when another step took the cores."""
 
 
 def pauses() -> Iterator[None]:
@@ -46,11 +54,14 @@ class Service:
             if answer.ok:
                 return answer
             if answer.status_code not in (429, 502, 503, 504) or time.monotonic() > deadline:
-                raise Refused(reason(answer))
+                raise (Conflict if answer.status_code == 409 else Refused)(reason(answer))
             if (delay := answer.headers.get("Retry-After", "")).isdecimal():
                 time.sleep(min(int(delay), 60))
 
     def create(self, task: Any) -> str:
+        for _ in itertools.islice(pauses(), MAX_CONFLICTS):
+            with contextlib.suppress(Conflict):
+                return str(self.call(TASKS, task).json()["id"])
         return str(self.call(TASKS, task).json()["id"])
 
     def cancel(self, session: str) -> None:
