@@ -376,6 +376,9 @@ paths:
         string-value update of `/schedule/available/duration`, as PT3H, says how much in all. The answer is 409 where
         others have booked what follows, and says until when the session could go on.
 
+        A string-value update of `/request` changes what a waiting session asks for; its value is a `Change` in JSON. The
+        session is placed again. The answer is 409, and nothing changes, if no site would take it. For the owner only.
+
         An enum-value update of `/queue` changes a waiting session's place. HOLD keeps it from starting, and gives up its
         reservation; RELEASE puts it back into the queue; FRONT (operators) puts it before all but urgent jobs. Only an
         operator releases what an operator has held. For an array, HOLD and RELEASE apply to its waiting and future runs.
@@ -550,6 +553,7 @@ paths:
             schema:
               type: object
               properties:
+                change: {$ref: "#/components/schemas/Change"}
                 uploads:
                   description: Files and directories that were uploaded again, each by the locations of its parts.
                   type: array
@@ -2769,6 +2773,15 @@ components:
         min: {type: integer}
         max: {type: integer}
         units: {type: string}
+    Change:
+      description: What a session asks for in place of what it was submitted with. Memory and storage are in GiB.
+      type: object
+      properties:
+        cores: {$ref: "#/components/schemas/Range"}
+        memory: {$ref: "#/components/schemas/Range"}
+        storage: {$ref: "#/components/schemas/Range"}
+        duration: {type: string, description: "As PT2H."}
+        sites: {type: array, items: {type: string}}
     Update:
       description: A change that is asked for; usually of /phase to ACCEPTED, REJECTED or CANCELLED, or of /schedule/available/duration.
       type: object

@@ -98,6 +98,9 @@ func applyKeepSession(c accounting.KeepSession, s *state) (accounting.Result, er
 		return late, nil
 	}
 	c.Array, c.RunOf, c.Run = was.Array, was.RunOf, was.Run
+	if origin := sessionKey(tagOrigin, c.Session); c.Origin != nil && s.keepsOutcomes() && !s.has(origin) { // it has become free to move
+		s.put(origin, c.Origin)
+	}
 	if err := s.relocate(c.Session, func(r *accounting.Relocation) { r.Node = c.Node }); err != nil {
 		return accounting.Result{}, err
 	}

@@ -12,10 +12,11 @@ import (
 )
 
 // Rerun has a session that has ended accepted again, like Direct; with failed, only its runs that have not completed.
-func (c *Client) Rerun(ctx context.Context, id string, failed bool, uploads []wire.Replacement) (*ivoa.Session, error) {
+func (c *Client) Rerun(ctx context.Context, id string, failed bool, uploads []wire.Replacement, change wire.Change) (*ivoa.Session, error) {
 	body, err := json.Marshal(struct {
 		Uploads []wire.Replacement `json:"uploads,omitempty"`
-	}{uploads})
+		Change  wire.Change        `json:"change,omitzero"`
+	}{uploads, change})
 	if err != nil {
 		return nil, err
 	}
@@ -27,7 +28,19 @@ func (c *Client) Rerun(ctx context.Context, id string, failed bool, uploads []wi
 	if problem, is := errors.AsType[*Problem](err); is && NotFound(err) && strings.HasPrefix(problem.Detail, "there is no such path") {
 		return nil, errors.New("this node's release is too old to rerun a job: submit it again with `starling run`")
 	}
+	if problem, is := errors.AsType[*Problem](err); is && problem.Field == "/change" && change.Check() == nil {
+		return nil, errors.New("this node's release is too old to rerun a job with changes: ask another node")
+	}
 	return session, err
+}
+
+// Change gives a job that waits another size, duration or site. If that is refused, it says why.
+func (c *Client) Change(ctx context.Context, id string, change wire.Change) (session *ivoa.Session, why string, err error) {
+	session, why, err = c.updateOrWhy(ctx, id, change.Update())
+	if problem, is := errors.AsType[*Problem](err); is && problem.Field == "/path" {
+		return nil, "", errors.New("the job's node runs a release that can't change jobs: cancel the job, and submit it again")
+	}
+	return session, why, err
 }
 
 // RunOf returns the run of a job that has waited for others; nil if it has none yet, or is no such job.

@@ -86,11 +86,15 @@ func (c *Client) SetPhase(ctx context.Context, id string, phase ivoa.SessionPhas
 // SetDuration gives a session that waits more time, so much in all, and returns it as it is
 // then. Why is what the node has against that; "": it was done.
 func (c *Client) SetDuration(ctx context.Context, id string, d time.Duration) (session *ivoa.Session, why string, err error) {
-	session, fits, err := c.update(ctx, id, ivoa.SetDuration(d))
+	return c.updateOrWhy(ctx, id, ivoa.SetDuration(d))
+}
+
+func (c *Client) updateOrWhy(ctx context.Context, id string, update ivoa.Update) (session *ivoa.Session, why string, err error) {
+	session, fits, err := c.update(ctx, id, update)
 	if err != nil || fits {
 		return session, "", err
 	}
-	why = "the job can't be extended"
+	why = "the job can't be changed"
 	if messages := session.NeedMeta().Messages; len(messages) > 0 {
 		why = messages[len(messages)-1].Text
 	}

@@ -54,6 +54,7 @@ type job struct {
 	failedOnly      bool
 	cancels         []order
 	runCancels      []order
+	resized         order // to 2 GiB
 	holds           []hold
 	shared          *bool     // nil: unknown
 	sharedAt        time.Time // its last change

@@ -123,6 +123,11 @@ func (sc *scenario) checkOrders(j *job, s start) {
 			sc.blame(j, "ran on after a cancel", "%s", s)
 		}
 	}
+	// A run that had been despatched is tried again as it was.
+	if o := j.resized; o.ok && s.booked.Memory < 2 && s.began.Sub(o.answered) > orderTime && !sc.during(outage|sick, j.asked, s.began) &&
+		(!j.isArray() || sc.startsOf(j, s.index)[0].number == s.number) {
+		sc.blame(j, "change ignored", "%s", s)
+	}
 	for _, h := range j.holds {
 		retried := j.isArray() && sc.startsOf(j, s.index)[0].number != s.number // runs that have started go on
 		if h.covers(s) && calm(h.order) && !retried && s.began.Sub(h.answered) > orderTime && s.began.Before(h.until) {

@@ -24,7 +24,7 @@ func userActions() []userAction {
 	return []userAction{
 		(*astronomer).rerun, (*astronomer).rerun, onRecent((*astronomer).cancel), onRecent((*astronomer).hold), (*astronomer).releaseAll,
 		onRecent((*astronomer).share), onRecent((*astronomer).readLogs), onRecent((*astronomer).explain), (*astronomer).cancelAtTheEnd,
-		onRun((*astronomer).cancelRun), onRun((*astronomer).holdRun), (*astronomer).extendWaiting,
+		onRun((*astronomer).cancelRun), onRun((*astronomer).holdRun), (*astronomer).extendWaiting, onRecent((*astronomer).resize),
 	}
 }
 
@@ -194,6 +194,14 @@ func (u *astronomer) holdRun(array, run *job, index string) {
 func (u *astronomer) extendWaiting() {
 	if j := u.recent(); j != nil && len(j.after) > 0 && len(u.sc.startsWhere(j.after[0].owns)) == 0 {
 		u.anySite().try(u.user, "extend %s 1m", j.id)
+	}
+}
+
+// resize may be refused. If it isn't, all later starts must have the memory.
+func (u *astronomer) resize(j *job) {
+	typed := time.Now()
+	if u.anySite().try(u.user, "change %s --memory 2", j.id).status == 0 && !j.resized.ok {
+		j.resized = order{typed: typed, answered: time.Now(), ok: true}
 	}
 }
 

@@ -4,10 +4,13 @@ import (
 	"fmt"
 	"sync"
 	"time"
+
+	"starling/api/despatch"
 )
 
 // start is an executor's evidence that it has started a program.
 type start struct {
+	booked         despatch.Capacity
 	number         int    // in the whole federation, from 1
 	tag            string // the program's first argument
 	index          string // of a run of an array

@@ -27,6 +27,7 @@ const (
 	ActionDirect   Action = "direct" // asked and accepted in one
 	ActionReject   Action = "reject" // another's offer
 	ActionCancel   Action = "cancel"
+	ActionChange   Action = "change"
 	ActionExtend   Action = "extend"
 	ActionHold     Action = "hold"
 	ActionRelease  Action = "release"

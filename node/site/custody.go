@@ -24,7 +24,7 @@ func (n *Node) KeepsSessions() bool {
 	return n.Network != nil && n.Delegated != nil && accounting.SpeaksCustody(n.Record.SharedVersion())
 }
 
-// Keep records that this node has a session. origin is for the first time only.
+// Keep records that this node has a session. origin is for the first time, or for when the session becomes free to move.
 func (n *Node) Keep(tx *engine.Tx, s *store.Session, origin []byte) {
 	c := accounting.KeepSession{Time: accounting.Instant(tx.Now()), Custody: accounting.Custody{
 		Session: accounting.SessionID(s.ID.String()), Node: accounting.NodeName(n.Name), Epoch: s.Custody.Epoch, Owners: s.Owners, Array: s.Array != nil,
@@ -58,10 +58,13 @@ func encode(record any) []byte {
 	return data
 }
 
+// OnlyAt is why a session that names only its own site can't move.
+func OnlyAt(here identity.NodeName) string { return "it may run only at " + string(here) }
+
 // EncodeOrigin writes what the record keeps of a request, or says why the session can't move.
 func EncodeOrigin(o store.Origin, here identity.NodeName) (origin []byte, fixed string) {
 	if slices.Equal(o.Sites, []identity.NodeName{here}) {
-		return nil, "it may run only at " + string(here)
+		return nil, OnlyAt(here)
 	}
 	if origin = encode(o); len(origin) > accounting.MaxOriginBytes {
 		return nil, fmt.Sprintf("its request has more than %d KiB", accounting.MaxOriginBytes>>10)

@@ -56,7 +56,7 @@ func Portable(s *Session) *Session {
 		Plan: Plan{Resources: s.Plan.Resources, Machines: s.Plan.Machines, Duration: s.Plan.Duration, Simulated: s.Plan.Simulated, Unreserved: true},
 	}
 	p.Notify = WithoutAddresses(s.Notify)
-	p.RerunOf, p.Requeued = s.RerunOf, s.Requeued
+	p.RerunOf, p.Requeued, p.Revision = s.RerunOf, s.Requeued, s.Revision
 	for _, staging := range s.Staging {
 		if _, sent, _ := ivoa.ParseSent(staging.Location); sent {
 			p.Staging = append(p.Staging, Staging{Location: staging.Location})
@@ -77,7 +77,7 @@ func Portable(s *Session) *Session {
 // PortableChanged reports whether other nodes need to hear of a change.
 func PortableChanged(was, is *Session) bool {
 	return HoldsDiffer(was, is) || was.Checkpoint != is.Checkpoint || was.Plan.Duration != is.Plan.Duration || was.Times.Hold != is.Times.Hold ||
-		was.Shared != is.Shared || was.Requeued.Count != is.Requeued.Count ||
+		was.Shared != is.Shared || was.Requeued.Count != is.Requeued.Count || was.Revision.Number != is.Revision.Number ||
 		(was.Deferred == nil) != (is.Deferred == nil) || DeferredOf(is) != nil && len(DeferredOf(was).After) != len(DeferredOf(is).After)
 }
 

@@ -20,6 +20,7 @@ const (
 	EventAdmit     Event = "admit" // it comes without an offer of its own: it is unplaced, or has moved here
 	EventWait      Event = "wait"  // a moment after its acceptance, or when another broker says so
 	EventPlace     Event = "place"
+	EventDefer     Event = "defer" // it asks for something else, and is placed again
 	EventHold      Event = "hold"
 	EventRelease   Event = "release"
 	EventRecalled  Event = "recalled"
@@ -62,6 +63,7 @@ var lifecycle = []transition{
 	{StageOffered, EventExpire, StageDeclined | StageMoved},
 	{StageOffered, EventAccept, startable | StageRemote},
 	{StageDeferred, EventPlace, startable},
+	{Waiting, EventDefer, StageDeferred},
 
 	{Waiting | StageRemote, EventWait, sameStage},
 	{startable, EventHold, StageHeld},
@@ -103,7 +105,7 @@ func (e Event) Phase() ivoa.SessionPhase {
 		return ivoa.SessionExpired
 	case EventAccept:
 		return ivoa.SessionAccepted
-	case EventAdmit, EventWait, EventDespatch, EventRetry, EventRepeat:
+	case EventAdmit, EventWait, EventDefer, EventDespatch, EventRetry, EventRepeat:
 		return ivoa.SessionWaiting
 	case EventStageOut:
 		return ivoa.SessionReleasing

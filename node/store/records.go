@@ -100,9 +100,10 @@ type Session struct {
 	// For is on whose behalf the engine of a workflow asks.
 	For   *Subject `json:"for,omitempty"`
 	Array *Array   `json:"array,omitempty"`
-	// Deferred is set until a job with Predecessors is placed. An array has its own.
+	// Deferred is set until a job with Predecessors, or one that was changed, is placed. An array has its own.
 	Deferred     *Deferred     `json:"deferred,omitempty"`
 	Predecessors []Predecessor `json:"predecessors,omitempty"`
+	Revision     Revision      `json:"revision,omitzero"`
 	// RerunOf is that of its request, which the record doesn't keep.
 	RerunOf string `json:"rerunOf,omitzero"`
 	// Remote says that a broker of another make runs it.

@@ -93,6 +93,7 @@ var light = []command{
 
 	{"watch", groupSession, sessions.NewWatch},
 	{"wait", groupSession, sessions.NewWait},
+	{"change", groupSession, sessions.NewChange},
 	{"extend", groupSession, sessions.NewExtend},
 	{"cancel", groupSession, sessions.NewCancel},
 	{"hold", groupSession, sessions.NewHold},

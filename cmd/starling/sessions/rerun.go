@@ -14,22 +14,29 @@ import (
 func NewRerun(a *cli.App) *cobra.Command {
 	r := &run{}
 	var failed bool
+	var flags asking.Request
 	cmd := &cobra.Command{
 		Use:   "rerun JOB",
 		Short: "Run a job again, or the failed runs of an array",
 		Long: `Run a job that has ended again, and follow it as starling run does. The new job has
 a new id, and the same name, options and proposal. Files that the job uploaded
-from this machine are uploaded again if you have changed them.
+from this machine are uploaded again if you have changed them. --memory, --cores,
+--for, --storage and --site replace what it asked for the first time.
 
 With --failed, only the runs of an array that have not completed run again. The new
 array also has the earlier completed runs, so that its logs, its files and
 --data session:NAME cover all of them.`,
 		Example: `  starling rerun fit
+  starling rerun fit --memory 16 --for 4h
   starling rerun extract --failed --download results`,
 		Args:              cli.One("a job"),
 		ValidArgsFunction: completeSessions(a, ivoa.SessionFailed, ivoa.SessionCancelled, ivoa.SessionCompleted),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx := cmd.Context()
+			change, err := flags.Change(a)
+			if err != nil {
+				return err
+			}
 			c, err := a.Connect()
 			if err != nil {
 				return err
@@ -42,7 +49,7 @@ array also has the earlier completed runs, so that its logs, its files and
 			if err != nil {
 				return err
 			}
-			session, err := asking.Rerun(ctx, a, c, before, failed)
+			session, err := asking.Rerun(ctx, a, c, before, failed, change)
 			if no, is := errors.AsType[*client.Refused](err); is {
 				return runNo(a, no.Offers)
 			}
@@ -52,6 +59,7 @@ array also has the earlier completed runs, so that its logs, its files and
 			return r.follow(ctx, a, session)
 		},
 	}
+	flags.ChangeFlags(cmd)
 	f := cmd.Flags()
 	f.BoolVar(&failed, "failed", false, "only the runs that failed, were cancelled, or ended at a lost site")
 	f.StringVar(&r.dir, "download", "", "download the job's files to this directory when it has ended")

@@ -24,10 +24,7 @@ const MessageQuota = "urn:starling:message:quota"
 
 // count notes in the tally what has become of a session. Of an array its runs count.
 func (svc *Service) count(tx *engine.Tx, s *store.Session) {
-	if store.DeferredOf(s) != nil {
-		return
-	}
-	if s.Live() && (s.Delivery == nil || store.Repeats(s)) {
+	if store.DeferredOf(s) == nil && s.Live() && (s.Delivery == nil || store.Repeats(s)) {
 		svc.state(tx).tally.Put(s.ID, bookingOf(s))
 		return
 	}

@@ -23,7 +23,7 @@ import (
 
 // Update changes a session as its owner asks. Of what the schema lets a client
 // update, this broker takes the phase: ACCEPTED or REJECTED of an offer,
-// CANCELLED afterwards; a longer duration; and a hold, a release or a move to the front of the queue.
+// CANCELLED afterwards; a longer duration; another size or site; and a hold, a release or a move to the front of the queue.
 // Key is the Idempotency-Key, or "": the same update with
 // the same key again is answered as the first was. Accepting an offer whose data
 // want a token asks the caller's issuer for one.
@@ -35,6 +35,9 @@ func (svc *Service) Update(ctx context.Context, caller identity.Caller, id ident
 	}
 	if extends(update) {
 		return extend(ctx, svc, caller, id, update)
+	}
+	if changesRequest(update) {
+		return svc.changeRequest(ctx, caller, id, update)
 	}
 	if changesSharing(update) {
 		return svc.changeSharing(ctx, caller, id, update)

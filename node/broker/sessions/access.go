@@ -40,6 +40,7 @@ var (
 	toReject      = permission{word: "reject", action: audit.ActionReject, changes: true}
 	toCancel      = permission{word: "cancel", action: audit.ActionCancel, changes: true}
 	toExtend      = permission{word: "extend", action: audit.ActionExtend, changes: true}
+	toChange      = permission{word: "change", action: audit.ActionChange, changes: true}
 	toHold        = permission{word: "hold", action: audit.ActionHold, changes: true}
 	toRelease     = permission{word: "release", action: audit.ActionRelease, changes: true}
 	toMoveToFront = permission{word: "move", action: audit.ActionFront, changes: true}
@@ -156,7 +157,7 @@ func (svc *Service) mine(caller identity.Caller, p permission, s *store.Session)
 		return nil, err
 	}
 	// A notebook runs code as its owner, with her tokens and her home.
-	if (p == toShare || p == toUnshare || p == toUse) && caller.User != owner {
+	if (p == toChange || p == toShare || p == toUnshare || p == toUse) && caller.User != owner {
 		return nil, svc.audit.Refuse(did, problem.New(problem.CodeForbidden, "only its owner, %s, can %s job %s", owner, p.word, s.ID))
 	}
 	return s, nil

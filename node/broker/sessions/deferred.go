@@ -12,12 +12,13 @@ import (
 	"starling/node/broker/offers"
 	"starling/node/engine"
 	"starling/node/problem"
+	"starling/node/site"
 	"starling/node/store"
 	"starling/scheduling"
 )
 
 // Place asks this site for a deferred job, and books the best offer under the job's own id. It does nothing if the job
-// was held or extended, or has ended meanwhile. submitted is its request with the predecessors, and req is that without them.
+// was held or changed, or has ended meanwhile. submitted is its request with the predecessors, and req is that without them.
 func (svc *Service) Place(ctx context.Context, owner identity.Caller, s *store.Session, req *ivoa.ExecutionRequest, submitted []byte) error {
 	d := s.Deferred
 	how := offers.Asking{Options: s.Options, Grants: s.StoreAccess.Grants, MayBeUrgent: d.ByOperator}
@@ -32,7 +33,7 @@ func (svc *Service) Place(ctx context.Context, owner identity.Caller, s *store.S
 	return svc.billing.Funded(ctx, q.Owners, func(f billing.Funds) error {
 		return svc.Engine.Do(ctx, func(tx *engine.Tx) error {
 			offer, was := tx.Session(offered[0].ID), tx.Session(s.ID)
-			if offer == nil || !store.Placeable(was) || was.Plan.Duration != s.Plan.Duration {
+			if offer == nil || !store.Placeable(was) || was.Plan.Duration != s.Plan.Duration || was.Revision.Number != s.Revision.Number {
 				return nil
 			}
 			paid, err := svc.takeOffer(tx, offer, f)
@@ -41,7 +42,12 @@ func (svc *Service) Place(ctx context.Context, owner identity.Caller, s *store.S
 			}
 			own := *set
 			own.ID, own.Offers, own.Submitted = was.OfferSet, []identity.UUID{was.ID}, submitted
-			tx.Store(func(disk *store.Tx) error { return disk.PutOfferSet(&own) })
+			tx.Store(func(disk *store.Tx) error {
+				if earlier, _ := disk.OfferSet(own.ID); earlier != nil { // a job that was placed before has siblings
+					own.Offers = earlier.Offers
+				}
+				return disk.PutOfferSet(&own)
+			})
 			svc.bookTaken(tx, tx.Change(was, func(s *store.Session) {
 				*s = *svc.placed(offer, was)
 				paid.apply(s, owner, tx.Now())
@@ -57,12 +63,13 @@ func (svc *Service) placed(offer, was *store.Session) *store.Session {
 	s := underIdentityOf(offer, was)
 	store.Resume(s, was)
 	s.OfferSet, s.Span, s.Times.Hold = was.OfferSet, was.Span, was.Times.Hold
+	s.Attempt, s.Fence, s.Tries, s.Grants = was.Attempt, was.Fence, was.Tries, was.Grants
 	s.Waited, s.Notify, s.TokensOf, s.Front = was.Waited, was.Notify, was.TokensOf, was.Front
 	s.Messages = slices.DeleteFunc(slices.Concat(offer.Messages, was.Messages), func(m ivoa.Message) bool { return m.Kind == store.MessageDeferred })
 	switch {
 	case !s.Custody.Kept || s.Custody.Fixed != "":
 	case slices.Equal(s.Sites, []identity.NodeName{svc.Name}):
-		s.Custody.Fixed = "it may run only at " + string(svc.Name)
+		s.Custody.Fixed = site.OnlyAt(svc.Name)
 	default:
 		s.Custody.Fixed = offer.Custody.Fixed
 	}

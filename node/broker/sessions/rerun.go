@@ -47,6 +47,7 @@ func (svc *Service) Submission(ctx context.Context, caller identity.Caller, id i
 		return nil, err
 	}
 	request.Unparse(req)
+	request.Resize(req, s.Revision.Change)
 	sub := &Submission{Phase: s.Phase, Options: s.Options, Proposal: string(s.Owners.Proposal.ID), UploadsAt: svc.uploadsAt(ctx, s)}
 	sub.Request, err = ivoa.Encode(ivoa.JSON, req)
 	return sub, err

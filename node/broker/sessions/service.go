@@ -44,7 +44,7 @@ type Submitter interface {
 	// ClaimRun returns the request of a run, and keeps the run from being submitted until release is called. If the
 	// array calls it pending after that, no site has it.
 	ClaimRun(ctx context.Context, array *store.Session, position int, name string) (request *ivoa.ExecutionRequest, release func(), err error)
-	// Quote returns what a deferred job would cost today. The error is a conflict if no site would take it.
+	// Quote returns what a deferred job, or one run of an array, would cost today. The error is a conflict if no site would take it.
 	Quote(ctx context.Context, caller identity.Caller, s *store.Session) ([]store.Amount, error)
 }
 

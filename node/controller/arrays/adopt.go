@@ -35,7 +35,7 @@ func (svc *Service) Adopt(ctx context.Context, described *store.Session, request
 			s.Components = append(s.Components, svc.Mint.New(now))
 		}
 		if s.Deferred != nil {
-			s.Messages = append(s.Messages, ivoa.NewMessage(now.Time(), ivoa.LevelInfo, store.MessageDeferred, notPlacedYet))
+			s.Messages = append(s.Messages, store.NotPlacedYet(s, now))
 		}
 		sessions.Arrive(s, news, tx)
 		tx.Store(func(disk *store.Tx) error { return disk.PutOfferSet(set) })

@@ -1,7 +1,6 @@
 package arrays
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -36,8 +35,6 @@ func canReach(s *store.Session, own []*store.Session, tried *store.OfferSet) boo
 		len(tried.Elsewhere) > 0 && s.Custody.Kept && s.Custody.Fixed == ""
 }
 
-const notPlacedYet = "it is placed when the jobs before it have ended"
-
 // deferJob turns the draft of a single job into a deferred one.
 func (svc *Service) deferJob(tx *engine.Tx, s *store.Session, q *offers.Inquiry, tried *store.OfferSet) {
 	s.Deferred, s.Array = &s.Array.Deferred, nil
@@ -46,7 +43,7 @@ func (svc *Service) deferJob(tx *engine.Tx, s *store.Session, q *offers.Inquiry,
 	}
 	s.Summary, s.Labels = store.Summary(q.Request.Executable), asked.Labels(q.Request.Executable)
 	s.Costs, s.Plan.Machines, s.Custody.Auto = q.CostsOfBest(tx, tried), q.Demand.Machines, true
-	template, pairs := notPlacedYet, []string(nil)
+	template, pairs := store.NotPlacedYet(s, tx.Now()).Template, []string(nil)
 	if len(s.Sites) > 0 { // clients check by this that the node has heeded them
 		best := svc.Name
 		if len(tried.Elsewhere) > 0 && tried.Elsewhere[0].Place == 0 {
@@ -60,9 +57,10 @@ func (svc *Service) deferJob(tx *engine.Tx, s *store.Session, q *offers.Inquiry,
 	s.Messages = slices.Insert(s.Messages, 0, ivoa.NewMessage(tx.Now().Time(), ivoa.LevelInfo, store.MessageDeferred, template, pairs...))
 }
 
-// Runnable turns the request of a job whose predecessors have ended into one that sites make offers for. It leaves the
-// request of a job without predecessors as it is.
+// Runnable turns the request that a job was submitted with into one that sites make offers for: with the changes since,
+// and with the results of its predecessors, which have ended.
 func (svc *Service) Runnable(ctx context.Context, owner identity.Caller, s *store.Session, request *ivoa.ExecutionRequest) error {
+	svc.applyRevision(s, request)
 	if len(s.Predecessors) == 0 || Wanted(request) == nil {
 		return nil
 	}
@@ -73,16 +71,12 @@ func (svc *Service) Runnable(ctx context.Context, owner identity.Caller, s *stor
 		}
 	}
 	request.Schedule.Timing, request.Membership = nil, ivoa.Membership{}
-	if s.Deferred != nil && s.Deferred.Extended {
-		request.Schedule.Requested = cmp.Or(request.Schedule.Requested, new(ivoa.RequestedSchedule))
-		request.Schedule.Requested.Duration = store.Duration(s.Plan.Duration)
-	}
 	return svc.Resolve(ctx, svc.reader(owner), request, judged...)
 }
 
 // Quote implements sessions.Submitter.
 func (svc *Service) Quote(ctx context.Context, caller identity.Caller, s *store.Session) (costs []store.Amount, err error) {
-	request, err := svc.RequestOf(s)
+	request, err := svc.submitted(s)
 	if err != nil {
 		return nil, err
 	}
@@ -93,13 +87,12 @@ func (svc *Service) Quote(ctx context.Context, caller identity.Caller, s *store.
 	if caller.User == owner.User { // she may have logged in again
 		owner.Subject.Expires = caller.Subject.Expires
 	}
-	svc.dropUnwritten(ctx, owner, request, s.Deferred.After)
-	if err := svc.Runnable(ctx, owner, s, request); err != nil {
+	if request, err = svc.sample(ctx, owner, s, request); err != nil {
 		return nil, err
 	}
 	request.Notify = nil
-	how := offers.Asking{Options: s.Options, Grants: s.StoreAccess.Grants, InheritedSites: true, MayBeUrgent: s.Deferred.ByOperator}
-	if !s.Custody.Kept || s.Custody.Fixed != "" {
+	how := offers.Asking{Options: s.Options, Grants: s.StoreAccess.Grants, InheritedSites: true, MayBeUrgent: store.DeferredOf(s).ByOperator}
+	if s.Array == nil && (!s.Custody.Kept || s.Custody.Fixed != "") {
 		how.Sites = []identity.NodeName{svc.Name}
 	}
 	offered := false
@@ -110,7 +103,7 @@ func (svc *Service) Quote(ctx context.Context, caller identity.Caller, s *store.
 		return "only the price is wanted" // so that no site holds its offer
 	})
 	if err == nil && !offered {
-		err = problem.New(problem.CodeConflict, "no site would run the job for %s: %s", store.Duration(s.Plan.Duration), why)
+		err = problem.New(problem.CodeConflict, "no site would run the job after this change: %s", why)
 	}
 	return costs, err
 }
@@ -138,7 +131,7 @@ func (svc *Service) placeIfDue(ctx context.Context, id identity.UUID) {
 }
 
 func (svc *Service) placeHere(ctx context.Context, s *store.Session) error {
-	request, err := svc.RequestOf(s)
+	request, err := svc.submitted(s)
 	if err != nil {
 		return err
 	}

@@ -15,6 +15,7 @@ import (
 	"starling/federation/fanout"
 	"starling/federation/identity"
 	"starling/node/broker/offers"
+	asked "starling/node/broker/request"
 	"starling/node/engine"
 	"starling/node/problem"
 	"starling/node/record"
@@ -150,6 +151,9 @@ func (svc *Service) askFor(ctx context.Context, s *store.Session, position int, 
 			svc.refused(tx, now, err)
 		}
 	})
+	if err == nil {
+		svc.passOnRevision(ctx, s, made.ID)
+	}
 	if held {
 		if err := svc.sessions.ChangeRunsElsewhere(ctx, s.Array.For.Caller(), []store.Run{made}, ivoa.QueueHold); err != nil {
 			svc.Log.WarnContext(site.ThreadOf(s), "a run of a held array is not held", "session", made.ID.String(), "error", err)
@@ -190,6 +194,7 @@ func (svc *Service) accept(ctx context.Context, s *store.Session, request *ivoa.
 	if key, _, err = svc.usableKey(ctx, s, key); err != nil {
 		return run, err
 	}
+	asked.Resize(request, s.Revision.Change)
 	caller, err := svc.ownerOf(ctx, s)
 	if err != nil {
 		return run, err

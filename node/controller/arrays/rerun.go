@@ -29,6 +29,7 @@ type Again struct {
 	Failed bool `json:"-"`
 	// Uploads replace those of the first time.
 	Uploads []wire.Replacement `json:"uploads"`
+	Change  wire.Change        `json:"change"`
 }
 
 // Rerun submits a session again, with the request that its node has kept.
@@ -36,6 +37,9 @@ func (svc *Service) Rerun(ctx context.Context, caller identity.Caller, id identi
 	request := new(ivoa.ExecutionRequest)
 	if _, err := ivoa.Decode(ivoa.JSON, sub.Request, site.StoredLimits, request); err != nil {
 		return nil, problem.New(problem.CodeUnavailable, "the request of job %s can't be read: %v", id, err)
+	}
+	if err := again.Change.Check(); err != nil {
+		return nil, &problem.Problem{Code: problem.CodeInvalid, Field: "/change", Detail: err.Error()}
 	}
 	_, isWorkflow := request.Executable.(*ivoa.Workflow)
 	switch {
@@ -47,7 +51,8 @@ func (svc *Service) Rerun(ctx context.Context, caller identity.Caller, id identi
 		return nil, problem.New(problem.CodeConflict, "job %s is a workflow: `starling run --resume %[1]s` goes on with it", id)
 	}
 	request.Membership, request.RerunOf = ivoa.Membership{}, cmp.Or(request.RerunOf, id.String())
-	svc.dropPastStart(request)
+	asked.DropPastStart(request, svc.Now().Time())
+	asked.Resize(request, again.Change)
 	if timing := Wanted(request); timing != nil {
 		if timing.Retries = ""; again.Failed && timing.Indices != "" && !unlisted(timing) {
 			timing.Kind, timing.Retries = ivoa.KindRunsTiming, id.String()
@@ -61,18 +66,11 @@ func (svc *Service) Rerun(ctx context.Context, caller identity.Caller, id identi
 	}
 	svc.redirectUploads(request, sub.UploadsAt)
 	how := offers.Asking{Options: sub.Options, InheritedSites: true}
+	if len(again.Change.Sites) > 0 {
+		how.Sites, how.InheritedSites = again.Change.Sites, false
+	}
 	how.Shared = sub.Shared && caller.Proposal == sub.Proposal // never with another proposal than before
 	return svc.Direct(ctx, caller, request, nil, key, how)
-}
-
-// dropPastStart lets a request start now if its time to start is over.
-func (svc *Service) dropPastStart(request *ivoa.ExecutionRequest) {
-	if request.Schedule == nil || request.Schedule.Requested == nil {
-		return
-	}
-	if start, err := ivoa.ParseInterval(request.Schedule.Requested.Start); err == nil && start.End.Before(svc.Now().Time()) {
-		request.Schedule.Requested.Start = ""
-	}
 }
 
 // followReruns has a request wait for the newest rerun of a predecessor that has failed, and read that

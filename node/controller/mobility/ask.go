@@ -14,6 +14,7 @@ import (
 	"starling/federation/text"
 	"starling/node/broker/booking"
 	"starling/node/broker/offers"
+	"starling/node/broker/request"
 	"starling/node/problem"
 	"starling/node/site"
 	"starling/node/store"
@@ -68,9 +69,7 @@ func (r *moveRequest) keepTerms(s *store.Session, now time.Time) {
 	if r.body.Schedule.Requested == nil {
 		r.body.Schedule.Requested = new(ivoa.RequestedSchedule)
 	}
-	if isOver(r.body.Schedule.Requested.Start, now) { // a late session still runs, as it would at its own site
-		r.body.Schedule.Requested.Start = ""
-	}
+	request.DropPastStart(r.body, now) // a late session still runs, as it would at its own site
 	// It may have been extended, and sites have different defaults. A workflow without a duration gets more as it needs it.
 	if s.Kind != ivoa.KindWorkflow || r.body.Schedule.Requested.Duration != "" {
 		r.body.Schedule.Requested.Duration = store.Duration(s.Plan.Duration)
@@ -80,15 +79,6 @@ func (r *moveRequest) keepTerms(s *store.Session, now time.Time) {
 		price.Value = max(price.Value, s.Custody.Accepted)
 		r.limit = &price
 	}
-}
-
-// isOver reports whether the time in which a session was to start has passed.
-func isOver(start string, now time.Time) bool {
-	if window, err := ivoa.ParseInterval(start); err == nil {
-		return window.End.Before(now)
-	}
-	at, err := ivoa.ParseInstant(start)
-	return err == nil && at.Before(now)
 }
 
 func limitsPrice(cost ivoa.CostItem) bool {

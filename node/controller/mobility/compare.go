@@ -147,10 +147,10 @@ func (r recorded) started(s *store.Session) bool {
 	return r.attempts > s.Attempt.Number && r.kept.Described.Deferred == nil && !store.Repeats(s)
 }
 
-// replanned reports whether the session has been placed or extended, or has saved a checkpoint.
+// replanned reports whether the session has been placed, changed or extended, or has saved a checkpoint.
 func (r recorded) replanned(s *store.Session) bool {
 	d := r.kept.Described
-	return s.Deferred != nil && d.Deferred == nil || d.Checkpoint != s.Checkpoint || d.Plan.Duration != s.Plan.Duration
+	return s.Deferred != nil && d.Deferred == nil || d.Checkpoint != s.Checkpoint || d.Plan.Duration != s.Plan.Duration || d.Revision.Number != s.Revision.Number
 }
 
 // update makes a session of a restored store agree with the record.
@@ -178,9 +178,12 @@ func (svc *Service) updateInPlace(tx *engine.Tx, s *store.Session, r recorded) {
 		store.Tell(s, tx.Now(), ivoa.LevelWarn, "it starts again: {reason}", "reason", svc.storeLost())
 		s.Attempt.Number = r.attempts
 	}
+	if d := r.kept.Described; store.DeferredOf(s) != nil && d.Revision.Number != s.Revision.Number {
+		s.Revision, s.Sites, s.Plan.Resources = d.Revision, d.Sites, d.Plan.Resources
+	}
 	switch s.Shared = r.kept.Described.Shared; {
 	case !r.replanned(s):
-	case s.Deferred != nil && r.kept.Described.Deferred != nil:
+	case store.DeferredOf(s) != nil && store.DeferredOf(r.kept.Described) != nil:
 		store.ExtendDeferred(s, r.kept.Described.Plan.Duration)
 	case s.Deferred != nil: // it is placed again, perhaps at another price
 		tx.Record(accounting.VoidHold{Hold: r.kept.Hold, Time: accounting.Instant(tx.Now())})
@@ -188,6 +191,8 @@ func (svc *Service) updateInPlace(tx *engine.Tx, s *store.Session, r recorded) {
 		if length := r.kept.Described.Plan.Duration; length > s.Plan.Duration {
 			store.ExtendDeferred(s, length)
 		}
+	case r.kept.Described.Revision.Number != s.Revision.Number:
+		store.Tell(s, tx.Now(), ivoa.LevelWarn, "its last change is lost: {reason}", "reason", svc.storeLost())
 	default:
 		store.Tell(s, tx.Now(), ivoa.LevelWarn, "its last checkpoint or extension is lost: {reason}", "reason", svc.storeLost())
 	}

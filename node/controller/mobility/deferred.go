@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"starling/accounting"
 	"starling/federation/identity"
 	"starling/node/broker/offers"
 	"starling/node/controller/arrays"
@@ -29,7 +30,7 @@ func (svc *Service) PlaceDeferred(ctx context.Context, s *store.Session, here fu
 		return nil
 	case s.Custody.Fixed != "" || current && (k == nil || k.Origin == nil):
 		return here()
-	case s.Front && here() == nil: // its place in the queue counts only here
+	case prefersItsSite(s) && here() == nil:
 		return nil
 	case !current || svc.Record.Status().Leader == "":
 		return arrays.RefusedEverywhere(here(), arrays.ErrNoMajority)
@@ -41,8 +42,18 @@ func (svc *Service) PlaceDeferred(ctx context.Context, s *store.Session, here fu
 	case bid == nil:
 		return arrays.RefusedEverywhere(here(), errors.New(why))
 	}
-	_, err = svc.letGo(ctx, k, bid, fmt.Sprintf("%s made the best offer when the jobs before it had ended", bid.Node), store.Placeable)
+	when := "the jobs before it had ended"
+	if s.Revision.Number > 0 && len(s.Predecessors) == 0 {
+		when = "it was changed"
+	}
+	_, err = svc.letGo(ctx, k, bid, fmt.Sprintf("%s made the best offer when %s", bid.Node, when), store.Placeable)
 	return err
+}
+
+// prefersItsSite reports whether a job stays if it can: it is at the front of this queue, its user has chosen this site's
+// offer, or the logs of an earlier attempt are here.
+func prefersItsSite(s *store.Session) bool {
+	return s.Front || !s.Custody.Auto || !s.Attempt.Ref.IsZero()
 }
 
 // catchUp reports whether this node's commands reach the log, and its record is up to date.
@@ -74,6 +85,13 @@ func (in *inbox) adoptDeferred(ctx context.Context, k *site.Kept, owner identity
 	s.Deferred.For, s.Deferred.ByOperator = store.SubjectOf(owner), owner.Has(identity.RoleOperator)
 	s.Deferred.Bid, _ = identity.ParseUUID(k.OfferSet) // zero if there is none
 	s.Times.Hold = in.Mint.New(in.Now())               // a node that is only cut off may use the first
+	if err := in.Record.View(ctx, func(view accounting.View) (err error) {
+		s.Attempt.Number, err = attemptsOf(view, k)
+		s.Fence = uint64(s.Attempt.Number)
+		return err
+	}); err != nil {
+		return err
+	}
 	if err := in.planNotifications(k); err != nil {
 		return err
 	}

@@ -231,6 +231,9 @@ func (in *inbox) adopt(ctx context.Context, k *site.Kept) error {
 	}
 	if k.FirstPlacement() {
 		news = "was placed at " + string(in.Name) + ", which made the best offer"
+		if k.Described.Revision.Number > 0 {
+			news += " for the changed job"
+		}
 	}
 	if k.Array {
 		if err := in.planNotifications(k); err != nil {
@@ -252,7 +255,7 @@ func (in *inbox) adopt(ctx context.Context, k *site.Kept) error {
 		return err
 	}
 	arrival := sessions.Arrival{Described: k.Described, News: news, Affordable: r.affordable}
-	if len(k.Described.Predecessors) > 0 {
+	if len(k.Described.Predecessors) > 0 || k.Described.Revision.Number > 0 {
 		arrival.Submitted = k.Origin.Request
 	}
 	arrival.Replaces, _ = identity.ParseUUID(k.OfferSet) // zero if there is none

@@ -50,7 +50,11 @@ func keyOf(s *store.Session) groupKey {
 }
 
 func (w waiting) update(was, is *store.Session) {
-	switch key := keyOf(is); {
+	key := keyOf(is)
+	if mayMove(was) { // a change of its size takes it out of the group that it was in
+		key = keyOf(was)
+	}
+	switch {
 	case mayMove(is) && !mayMove(was):
 		if w[key] == nil {
 			w[key] = &group{sessions: btree.NewG(16, func(a, b identity.UUID) bool { return bytes.Compare(a[:], b[:]) < 0 })}

@@ -36,7 +36,7 @@ func remember(a *cli.App, session *ivoa.Session, sources []*sending.Source) {
 
 // Rerun has a job that has ended accepted again, with its local files as they are now. With failed, the runs
 // that have completed are left out. The error is a *client.Refused where the answer is NO.
-func Rerun(ctx context.Context, a *cli.App, c *client.Client, before *ivoa.Session, failed bool) (*ivoa.Session, error) {
+func Rerun(ctx context.Context, a *cli.App, c *client.Client, before *ivoa.Session, failed bool, change wire.Change) (*ivoa.Session, error) {
 	var sources []*sending.Source
 	var uploads []wire.Replacement
 	var err error
@@ -51,7 +51,7 @@ func Rerun(ctx context.Context, a *cli.App, c *client.Client, before *ivoa.Sessi
 	defer end()
 	var session *ivoa.Session
 	err = a.AwaitLookUp(ctx, func() (pending string, err error) {
-		session, err = c.Rerun(within, before.UUID(), failed, uploads)
+		session, err = c.Rerun(within, before.UUID(), failed, uploads, change)
 		return client.Pending(err), err
 	})
 	if err == nil {

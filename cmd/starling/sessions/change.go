@@ -1,0 +1,60 @@
+package sessions
+
+import (
+	"errors"
+
+	"github.com/spf13/cobra"
+
+	"starling/api/ivoa"
+	"starling/cmd/starling/internal/asking"
+	"starling/cmd/starling/internal/cli"
+	"starling/cmd/starling/internal/display"
+)
+
+func NewChange(a *cli.App) *cobra.Command {
+	var flags asking.Request
+	cmd := &cobra.Command{
+		Use:   "change JOB",
+		Short: "Change the size, run time or site of a job that waits",
+		Long: `Change what a job that waits asks for. It keeps its id, and is placed and priced
+again, so it loses a reserved start. If no site would take the changed job, it
+stays as it is. For an array, this changes all runs that haven't started.`,
+		Example: `  starling change fit --memory 16 --for 4h
+  starling change extract --site uksrc,espsrc`,
+		Args:              cli.One("a job"),
+		ValidArgsFunction: completeSessions(a, ivoa.SessionAccepted, ivoa.SessionWaiting),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			change, err := flags.Change(a)
+			if err != nil {
+				return err
+			}
+			if change.IsZero() {
+				return cli.Usage("say what to change, with --cores, --memory, --storage, --for or --site")
+			}
+			c, err := a.Connect()
+			if err != nil {
+				return err
+			}
+			id, err := findStarted(a, cmd.Context(), c, args[0], active...)
+			if err != nil {
+				return err
+			}
+			session, why, err := c.Change(cmd.Context(), id, change)
+			switch {
+			case err != nil:
+				return err
+			case why != "":
+				return errors.New(display.Local(why, a.Now()))
+			case a.ForPrograms():
+				return a.WriteIVOA(session)
+			case session.Array != nil:
+				cli.Say(a.Out, "%s is changed, for the runs that haven't started: %s", session.UUID(), change)
+			default:
+				cli.Say(a.Out, "%s is changed: %s", session.UUID(), change)
+			}
+			return nil
+		},
+	}
+	flags.ChangeFlags(cmd)
+	return cmd
+}

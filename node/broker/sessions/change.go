@@ -1,0 +1,216 @@
+package sessions
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/go-json-experiment/json"
+	"golang.org/x/sync/errgroup"
+
+	"starling/api/ivoa"
+	"starling/api/wire"
+	"starling/federation/identity"
+	"starling/federation/text"
+	"starling/node/audit"
+	"starling/node/broker/request"
+	"starling/node/engine"
+	"starling/node/problem"
+	"starling/node/site"
+	"starling/node/store"
+	"starling/scheduling"
+)
+
+func changesRequest(update ivoa.Update) bool {
+	return "/"+strings.TrimPrefix(update.UpdatePath(), "/") == wire.PathChange
+}
+
+func changeOf(update ivoa.Update) (c wire.Change, err error) {
+	u, is := update.(*ivoa.StringValueUpdate)
+	if !is {
+		return c, &problem.Problem{Code: problem.CodeInvalid, Field: "/kind", Detail: wire.PathChange + " is changed by a " + ivoa.KindStringValueUpdate}
+	}
+	if json.Unmarshal([]byte(u.Value), &c, json.RejectUnknownMembers(true)) != nil || c.IsZero() {
+		err = errors.New(`want JSON with cores, memory, storage, duration or sites, as {"memory": {"min": 8, "max": 8}}`)
+	} else {
+		err = c.Check()
+	}
+	if err != nil {
+		return c, &problem.Problem{Code: problem.CodeInvalid, Field: "/value", Detail: err.Error()}
+	}
+	return c, nil
+}
+
+// changeRequest gives a job that waits another size, duration or site, if some site would take it so today. An array
+// passes the change on to its runs that haven't started.
+func (svc *Service) changeRequest(ctx context.Context, caller identity.Caller, id identity.UUID, update ivoa.Update) (*ivoa.Session, error) {
+	c, err := changeOf(update)
+	if err != nil {
+		return nil, err
+	}
+	if err := svc.Engine.Writable(); err != nil {
+		return nil, err
+	}
+	s, err := svc.latest(caller, toChange, id)
+	if err != nil {
+		return nil, err
+	}
+	did := audit.Event{Caller: caller, Action: toChange.action, Object: audit.Object("session", id), Rule: audit.RuleOwner}
+	caller.Via = nil // what follows are this node's own requests
+	r, err := svc.checkChange(ctx, caller, s, c)
+	if err == nil {
+		s, err = svc.commitChange(ctx, did, s, r)
+	}
+	if err == nil && s.Array != nil {
+		err = svc.changeRuns(ctx, caller, s.Array.Running, c)
+	}
+	if err != nil {
+		return nil, svc.withSession(ctx, caller, id, err)
+	}
+	return svc.asDecided(caller, s)
+}
+
+// revision is a change with all that follows from it.
+type revision struct {
+	wire.Change
+	owner  identity.Caller
+	hold   identity.UUID
+	costs  []store.Amount
+	origin []byte // for the record, if the job becomes free to move
+}
+
+func (r revision) apply(s *store.Session, now scheduling.Instant) {
+	if s.In(store.Waiting) {
+		store.Defer(s, store.SubjectOf(r.owner), r.hold, now)
+		s.Deferred.ByOperator = isOperator(r.owner)
+	}
+	store.Revise(s, r.Change, text.Line("it was changed: "+r.String(), maxNews), now)
+	store.DeferredOf(s).For = store.SubjectOf(r.owner) // she may have logged in again
+	if s.Costs = r.costs; r.origin != nil {
+		s.Custody.Fixed = ""
+	}
+}
+
+// maxNews bounds the message about a change, in bytes: the record keeps it.
+const maxNews = 300
+
+func (svc *Service) mayChange(s *store.Session) error {
+	switch why := store.WhyUnchangeable(s); {
+	case s.In(store.StageOffered | store.StageDeclined):
+		return problem.New(problem.CodeConflict, "an offer can't be changed; ask for new ones")
+	case store.Terminal(s.Phase):
+		return problem.New(problem.CodeConflict, "the job has ended; `starling rerun` takes the same options")
+	case s.Absent != nil:
+		return svc.errAbsent(s)
+	case why != "":
+		return problem.New(problem.CodeConflict, "the job can't be changed, since %s; cancel it, and give the options to `starling rerun`", why)
+	case !s.In(store.Waiting | store.Unplaced):
+		return problem.New(problem.CodeConflict, "the job has started, and only a job that waits can be changed; `starling extend` gives it more time")
+	}
+	return svc.RequireVersion(store.DeferredSince, "changing a job")
+}
+
+// checkChange asks the sites about a changed copy of the job.
+func (svc *Service) checkChange(ctx context.Context, owner identity.Caller, s *store.Session, c wire.Change) (r revision, err error) {
+	if err := cmp.Or(svc.mayChange(s), svc.offers.CheckSites(owner, c.Sites)); err != nil {
+		return r, err
+	}
+	proposal := string(s.Owners.Proposal.ID)
+	if proposal != "" && !owner.IsMember(proposal) && !isOperator(owner) {
+		return r, problem.New(problem.CodeForbidden, "proposal %s pays for the job, and you are no longer a member", proposal)
+	}
+	owner.Charge(proposal)
+	r = revision{Change: c, owner: owner, hold: svc.Mint.New(svc.Now())}
+	if r.origin, err = svc.originFor(owner, s, c.Sites); err != nil {
+		return r, err
+	}
+	changed := *s
+	changed.Trail = slices.Clone(s.Trail)
+	r.apply(&changed, svc.Now())
+	if r.costs, err = svc.Submitter.Quote(ctx, owner, &changed); s.Array != nil {
+		for i := range r.costs {
+			r.costs[i].Value *= float64(s.Array.Total)
+		}
+	}
+	return r, err
+}
+
+// originFor returns what the record needs to move a job that could so far run only here; nil if it needs nothing. The
+// error says why the job can't get to any of the sites.
+func (svc *Service) originFor(owner identity.Caller, s *store.Session, sites []identity.NodeName) (origin []byte, err error) {
+	if len(sites) == 0 {
+		return nil, nil
+	}
+	fixed := s.Custody.Fixed
+	switch {
+	case !s.Custody.Kept:
+		fixed = "the federation's record doesn't have it"
+	case store.WantsToken(s) || s.Lent || !s.TokensOf.IsZero():
+		fixed = "it needs a token that only this site has"
+	case fixed == site.OnlyAt(svc.Name):
+		req, err := svc.SubmittedRequestOf(s)
+		if err != nil {
+			return nil, err
+		}
+		request.Unparse(req)
+		o := store.Origin{Subject: store.SubjectOf(owner), Options: s.Options, Grants: s.StoreAccess.Grants, Email: request.EmailFor(req.Notify, owner.Subject.Email)}
+		if o.Request, err = ivoa.Encode(ivoa.JSON, req); err != nil {
+			return nil, err
+		}
+		o.Sites = sites
+		origin, fixed = site.EncodeOrigin(o, svc.Name)
+	}
+	if fixed != "" && s.Array == nil && !slices.Contains(sites, svc.Name) {
+		return nil, problem.New(problem.CodeConflict, "the job can't leave %s: %s; cancel it, and use `starling rerun --site`", svc.Name, fixed)
+	}
+	return origin, nil
+}
+
+// commitChange changes a job unless it has started meanwhile. One that was placed gives up its slot and its holds.
+func (svc *Service) commitChange(ctx context.Context, did audit.Event, checked *store.Session, r revision) (changed *store.Session, err error) {
+	err = svc.decided(ctx, did.Caller, toChange, checked.ID, func(tx *engine.Tx, s *store.Session) error {
+		if err := svc.mayChange(s); err != nil {
+			return err
+		}
+		if s.Revision.Number != checked.Revision.Number || s.Custody != checked.Custody {
+			return errJustChanged()
+		}
+		tx.Record(svc.audit.Allowed(did))
+		changed = tx.Change(s, func(s *store.Session) { r.apply(s, tx.Now()) })
+		if r.origin != nil {
+			svc.Keep(tx, changed, r.origin)
+		}
+		if s.In(store.Waiting) {
+			svc.booking.Release(tx, s)
+			tx.Record(svc.billing.VoidHold(s, tx.Now())...)
+		}
+		return nil
+	})
+	return changed, err
+}
+
+func (svc *Service) changeRuns(ctx context.Context, caller identity.Caller, runs []store.Run, c wire.Change) error {
+	var changing errgroup.Group
+	changing.SetLimit(maxChanging)
+	for _, run := range runs {
+		changing.Go(func() error { return svc.ChangeRun(ctx, caller, run.ID, c) })
+	}
+	if err := changing.Wait(); err != nil {
+		return problem.New(problem.CodeConflict, "the array was changed, but not all of its runs that wait; try again (%s)", cmp.Or(problem.Reason(err), err.Error()))
+	}
+	return nil
+}
+
+// ChangeRun changes a run at any site, unless it has started.
+func (svc *Service) ChangeRun(ctx context.Context, caller identity.Caller, id identity.UUID, c wire.Change) error {
+	err := svc.updateAnywhere(ctx, caller, id, c.Update())
+	if err == nil {
+		return nil
+	}
+	if run, unread := svc.Anywhere(ctx, caller, id); unread == nil && run.Waiting == nil {
+		return nil
+	}
+	return err
+}
