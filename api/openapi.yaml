@@ -50,7 +50,7 @@ paths:
         With Accept: text/event-stream come server-sent events: "answer" with a SiteAnswer for each other site, as soon
         as that has answered, and last "offers" with the OfferSet, or "problem" with a Problem. Offers can be accepted
         once the offer set is there.
-      parameters: [{$ref: "#/components/parameters/Prefer"}, {$ref: "#/components/parameters/Proposal"}, {$ref: "#/components/parameters/Placement"}, {$ref: "#/components/parameters/Priority"}, {$ref: "#/components/parameters/Sites"}, {$ref: "#/components/parameters/Restart"}, {$ref: "#/components/parameters/Requeue"}, {$ref: "#/components/parameters/Share"}, {$ref: "#/components/parameters/Forwarded"}]
+      parameters: [{$ref: "#/components/parameters/Prefer"}, {$ref: "#/components/parameters/Proposal"}, {$ref: "#/components/parameters/Placement"}, {$ref: "#/components/parameters/Priority"}, {$ref: "#/components/parameters/Sites"}, {$ref: "#/components/parameters/Restart"}, {$ref: "#/components/parameters/RetryWithMore"}, {$ref: "#/components/parameters/Requeue"}, {$ref: "#/components/parameters/Share"}, {$ref: "#/components/parameters/Forwarded"}]
       requestBody: {$ref: "#/components/requestBodies/ExecutionRequestBody"}
       responses:
         "200": {$ref: "#/components/responses/OfferSetFollowed"}
@@ -69,7 +69,7 @@ paths:
 
         A request with an ArrayTiming makes a session whose runs are sessions of their own.
         It is accepted if its first run could be had now.
-      parameters: [{$ref: "#/components/parameters/Prefer"}, {$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/Proposal"}, {$ref: "#/components/parameters/Placement"}, {$ref: "#/components/parameters/Priority"}, {$ref: "#/components/parameters/Sites"}, {$ref: "#/components/parameters/Restart"}, {$ref: "#/components/parameters/Requeue"}, {$ref: "#/components/parameters/Share"}, {$ref: "#/components/parameters/Forwarded"}]
+      parameters: [{$ref: "#/components/parameters/Prefer"}, {$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/Proposal"}, {$ref: "#/components/parameters/Placement"}, {$ref: "#/components/parameters/Priority"}, {$ref: "#/components/parameters/Sites"}, {$ref: "#/components/parameters/Restart"}, {$ref: "#/components/parameters/RetryWithMore"}, {$ref: "#/components/parameters/Requeue"}, {$ref: "#/components/parameters/Share"}, {$ref: "#/components/parameters/Forwarded"}]
       requestBody: {$ref: "#/components/requestBodies/ExecutionRequestBody"}
       responses:
         "200": {$ref: "#/components/responses/SessionAnswer"}
@@ -596,6 +596,7 @@ paths:
                   priority: {type: string}
                   placement: {type: string}
                   noRestart: {type: boolean}
+                  retryWithMore: {type: integer}
                   requeue: {type: boolean}
                   shared: {type: boolean}
                   proposal: {type: string}
@@ -2119,6 +2120,11 @@ components:
         the path /sharing, to PROPOSAL or NONE, changes that later, also for the runs of an array and the steps of a workflow;
         while there are more of those to change it is answered with the problem pending, and is to be repeated.
       schema: {type: string, enum: [proposal, none], default: none}
+    RetryWithMore:
+      name: Starling-Retry-With-More
+      in: header
+      description: How often a session that runs out of memory or time is tried again with twice as much. A maximum cost bounds all these attempts together.
+      schema: {type: integer, minimum: 0, maximum: 10}
     Restart:
       name: Starling-Restart
       in: header
@@ -2417,6 +2423,7 @@ components:
             schedule: {$ref: "#/components/schemas/Schedule"}
             priority: {type: string, enum: [low, urgent], description: "Absent if it is normal."}
             sharedWith: {type: string, description: "The proposal whose members may read it. They get no values of environment variables, and no queries or passwords of URLs."}
+            retryWithMore: {type: integer, description: "How often it is tried again with twice the memory or time that it ran out of."}
             noRestart: {type: boolean, description: "Its program is never started a second time."}
             requeue: {type: boolean, description: "It goes on from its checkpoint after the time limit."}
             notify:

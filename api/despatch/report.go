@@ -2,6 +2,7 @@ package despatch
 
 import (
 	"errors"
+	"strings"
 	"time"
 
 	"github.com/go-json-experiment/json"
@@ -176,6 +177,18 @@ type Completion struct {
 	CheckpointError string `json:"checkpointError,omitempty"`
 	// CheckpointChanged says that the program has changed its checkpoint, which was sent. It is set with Checkpoint.AtLimit.
 	CheckpointChanged bool `json:"checkpointChanged,omitzero"`
+}
+
+// CodeKilled is the code of a Failure whose program was killed, as shells have it.
+const CodeKilled = 128 + 9
+
+// OutOfMemory ends the message of such a Failure if the job had used more memory than it has booked. Executors of all
+// releases say it.
+const OutOfMemory = "GiB of memory; book more"
+
+// IsOutOfMemory reports whether a failure, which may be nil, is one of those.
+func (f *Failure) IsOutOfMemory() bool {
+	return f != nil && f.Code == CodeKilled && strings.Contains(f.Message, OutOfMemory)
 }
 
 // CodeWalltime is the code of a Failure whose program was stopped because its time was up.

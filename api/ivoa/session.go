@@ -31,6 +31,8 @@ type Session struct {
 	Schedule   *Schedule   `json:"schedule,omitempty"`
 	// Priority is our own: low or urgent; absent if it is normal.
 	Priority string `json:"priority,omitempty"`
+	// RetryWithMore is our own: how often it is tried again with twice the memory or time that it ran out of.
+	RetryWithMore int64 `json:"retryWithMore,omitzero"`
 	// NoRestart is our own: its program is never started a second time.
 	NoRestart bool `json:"noRestart,omitzero"`
 	// Requeue is our own: it goes on from its checkpoint after the time limit.

@@ -5,9 +5,11 @@
 package submit
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"starling/api/ivoa"
@@ -31,6 +33,8 @@ type Options struct {
 	NoRestart bool `json:"noRestart,omitzero"`
 	// Requeue lets the job go on from its checkpoint after the time limit. NoRestart wins over it.
 	Requeue bool `json:"requeue,omitzero"`
+	// RetryWithMore is how often a job that runs out of memory or time is tried again with twice as much. NoRestart wins over it.
+	RetryWithMore int `json:"retryWithMore,omitzero"`
 	// Shared lets the members of the paying proposal read the job.
 	Shared bool `json:"shared,omitzero"`
 }
@@ -42,6 +46,7 @@ const (
 	PriorityHeader  = "Starling-Priority"
 	RestartHeader   = "Starling-Restart"
 	RequeueHeader   = "Starling-Requeue"
+	RetryHeader     = "Starling-Retry-With-More"
 	ShareHeader     = "Starling-Share"
 )
 
@@ -91,6 +96,11 @@ func table() []option {
 		},
 		shownBy: func(_ Options, offer *ivoa.Session) bool { return offer.Requeue },
 	}, {
+		flag: "--retry-with-more", header: RetryHeader,
+		format:  func(o Options) string { return formatSwitch(o.RetryWithMore != 0, strconv.Itoa(o.RetryWithMore)) },
+		parse:   func(o *Options, text string) (err error) { o.RetryWithMore, err = parseRetries(text); return err },
+		shownBy: func(_ Options, offer *ivoa.Session) bool { return offer.RetryWithMore > 0 },
+	}, {
 		flag: "--share", header: ShareHeader,
 		format: func(o Options) string { return formatSwitch(o.Shared, "proposal") },
 		parse: func(o *Options, text string) (err error) {
@@ -106,6 +116,17 @@ const (
 	maxSites = 256
 	maxName  = 100 // bytes
 )
+
+// maxRetries lets a job grow a thousandfold.
+const maxRetries = 10
+
+func parseRetries(text string) (int, error) {
+	n, err := strconv.Atoi(cmp.Or(text, "0"))
+	if err != nil || n < 0 || n > maxRetries {
+		return 0, fmt.Errorf("want a number of retries from 0 to %d", maxRetries)
+	}
+	return n, nil
+}
 
 func parsePlacement(text string) (string, error) {
 	if len(text) > maxName {

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/assert"
+
+	"starling/node/config"
 )
 
 // bookings says where each start of a program was, and with how many cores, and GiB of memory and of storage.
@@ -62,7 +64,8 @@ func TestAJobThatWaitsCanBeChanged(t *testing.T) {
 func TestAChangeOutlivesItsSite(t *testing.T) {
 	simulate(t, 3, func(t *testing.T, f *federation) {
 		f.a.occupy(10 * time.Minute)
-		id := f.a.submit(alice, "--site a --data %s -- sim fit 5s", f.file("table", "M31"))
+		f.c.do(alice, "cp %s home:sky", f.file("sky", "M33"))
+		id := f.a.submit(alice, "--site a --data %s --data home@c:sky -- sim fit 5s", f.file("table", "M31"))
 		f.a.do(alice, "hold %s", id)
 		f.a.do(alice, "change %s --memory 2 --site a,b", id)
 		time.Sleep(20 * time.Second)
@@ -70,6 +73,42 @@ func TestAChangeOutlivesItsSite(t *testing.T) {
 		time.Sleep(2 * takeover)
 		f.c.do(alice, "release %s", id)
 		f.c.await(alice, id, "COMPLETED")
-		assert.Equal(t, []string{"b 1/2/2"}, f.bookings("fit"))
+		assert.Regexp(t, `^\[b 1/2/\d\]$`, f.bookings("fit"))
+	})
+}
+
+func TestAJobThatRunsOutIsTriedAgainWithMore(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		id := f.c.submit(alice, "--site a --retry-with-more 3 --for 20s -- sim both 30s needs=3")
+		f.c.do(alice, "run --data session:%s -- sim follower 1s", id)
+		assert.Equal(t, []string{"a 1/1/1", "a 1/1/1", "a 1/2/1", "a 1/4/1"}, f.bookings("both"))
+
+		f.c.do(alice, "run --array 1-2 --retry-with-more 1 -- sim runs 1s needs=2")
+		assert.Len(t, f.bookings("runs"), 4)
+
+		f.b.occupy(10 * time.Second)
+		followed := f.c.try(alice, "run --site a,b --output /output --retry-with-more 1 --memory 4 -- sim large 20s needs=5")
+		assert.Zero(t, followed.status)
+		assert.Contains(t, followed.err, "attempt 1 ran out of memory")
+		assert.Equal(t, []string{"a 1/4/1", "b 1/8/1"}, f.bookings("large"), "only b has that much")
+
+		for flags, why := range map[string]string{
+			"1 -- sim x 1s needs=3":            "--retry-with-more 1 is used up",
+			"2 --memory 8 -- sim x 1s needs=9": "ran out of memory, and no site takes it with more",
+			"2 -- sim broken 1s fail":          "exit",
+		} {
+			o := f.c.try(alice, "run --retry-with-more %s", flags)
+			assert.NotZero(t, o.status)
+			assert.Contains(t, o.err, why)
+		}
+		assert.Len(t, f.bookings("broken"), 1)
+
+		// A minute costs 0.00037. Four would fit by themselves, but not after the first three.
+		assert.NotZero(t, f.c.try(alice, "run --retry-with-more 5 --for 1m --max-cost 0.002 -- sim dear 1h").status)
+		assert.Len(t, f.bookings("dear"), 2)
+	}, func(c *config.Config) {
+		if c.Capacity.Memory = 4; c.Name == "b" {
+			c.Capacity.Memory = 8
+		}
 	})
 }

@@ -23,7 +23,7 @@ import (
 
 // machine is an executor's back end. It stages and saves files with the code of the real ones, and knows one program:
 //
-//	sim TAG DURATION [fail | fail=INDEX] [linger] [slow-release]
+//	sim TAG DURATION [fail | fail=INDEX] [needs=GIB] [linger] [slow-release]
 //
 // With linger, it takes lingerTime to stop, and with slow-release its job is RELEASING for as long.
 // With APPEND=NAME in its environment, it adds its tag to the file NAME, or NAME and its index, of its uploaded directory.
@@ -169,10 +169,18 @@ func (p *program) wait(ctx context.Context, s start) (end string, at time.Time) 
 		return p.stop(ctx), time.Now()
 	case slices.Contains(p.Command, "yields") && s.checkpoint == "":
 		return yielded, due
-	case err != nil || slices.Contains(p.Command, "fail") || slices.Contains(p.Command, "fail="+s.index):
+	case err != nil || p.lacksMemory() || slices.Contains(p.Command, "fail") || slices.Contains(p.Command, "fail="+s.index):
 		return failed, due
 	}
 	return succeeded, due
+}
+
+func (p *program) lacksMemory() bool {
+	return slices.ContainsFunc(p.Command, func(word string) bool {
+		var needs int64
+		_, err := fmt.Sscanf(word, "needs=%d", &needs)
+		return err == nil && needs > p.attempt.Despatch.Resources.Memory
+	})
 }
 
 func (p *program) stop(ctx context.Context) (end string) {
@@ -192,6 +200,8 @@ func (p *program) outcome(ctx context.Context, s start) (*despatch.Completion, e
 	case s.end == succeeded:
 		a.Ended.ExitCode = new(0)
 		return nil, nil
+	case s.end == failed && p.lacksMemory():
+		return a.OutOfMemory(), nil
 	case s.end == failed:
 		a.Ended.ExitCode = new(1)
 		return work.Failure(1, false, errors.New("exit status 1")), nil

@@ -17,6 +17,7 @@ type spec struct {
 	sites           []string
 	priority        string
 	noRestart       bool
+	grows           bool // it needs 2 GiB, and is tried again for that
 	workflow        bool
 	uploads         map[string]string // for all runs
 	each            bool              // each run gets a file that contains its tag and index

@@ -143,6 +143,7 @@ func (sc *scenario) checkRestart(j *job, last, s start) {
 		if !sc.forgettable(last.began) {
 			sc.blame(j, "restarted against --no-restart", "%s, then %s", last, s)
 		}
+	case j.grows && last.end == failed && s.booked.Memory == 2*last.booked.Memory:
 	case last.end == preempted || last.end == yielded:
 		if s.checkpoint != last.result() && j.machines == 1 && !sc.during(outage, last.began, s.began) {
 			sc.blame(j, "checkpoint lost", "%s found %q after %s", s, s.checkpoint, last)

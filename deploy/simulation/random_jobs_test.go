@@ -48,6 +48,12 @@ func jobOptions() []jobOption {
 			}
 		}},
 		{0.3, false, func(_ *astronomer, s *submission) { s.arguments = append(s.arguments, "linger") }},
+		{0.15, false, func(_ *astronomer, s *submission) {
+			if s.grows = !s.noRestart && s.machines == 1; s.grows {
+				s.arguments = append(s.arguments, "needs=2")
+				s.flag("--retry-with-more 1")
+			}
+		}},
 		{0.3, false, (*astronomer).releasingSlowly},
 		{0.2, false, func(u *astronomer, s *submission) {
 			if !s.noRestart && s.machines == 1 && u.User != carol.User { // whose hard limit may end it

@@ -149,7 +149,7 @@ func (svc *Service) addPrefix(s *store.Session) {
 		next.User, next.Proposal = string(s.Owners.User.ID), string(s.Owners.Proposal.ID)
 		return &next
 	}
-	s.For, s.OpenEnd = renamed(s.For), renamed(s.OpenEnd)
+	s.For, s.OpenEnd, s.RetryFor = renamed(s.For), renamed(s.OpenEnd), renamed(s.RetryFor)
 	if store.DeferredOf(s) != nil {
 		d := store.EditDeferred(s)
 		d.For = *renamed(&d.For)

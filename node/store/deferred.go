@@ -22,6 +22,8 @@ type Deferred struct {
 	Refused scheduling.Instant `json:"refused,omitzero"`
 	// Extended says that the job asks for the duration of its plan, and not that of its request.
 	Extended bool `json:"extended,omitzero"`
+	// RanOutOf is "memory" or "time" if the job is tried again with more of it. It then fails if no site takes it.
+	RanOutOf string `json:"ranOutOf,omitzero"`
 	// Bid is the offer set of the node that has moved the job here, because this site's offer was the best.
 	Bid identity.UUID `json:"bid,omitzero"`
 }

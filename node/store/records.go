@@ -168,6 +168,8 @@ type Session struct {
 	// OpenEnd is on whose behalf the node gives it more time when its time is nearly up; nil: it
 	// doesn't.
 	OpenEnd *Subject `json:"openEnd,omitempty"`
+	// RetryFor is on whose behalf it is tried again with more, if its options ask for that.
+	RetryFor *Subject `json:"retryFor,omitempty"`
 
 	AcceptKey string         `json:"acceptKey,omitzero"` // the Idempotency-Key it was accepted with
 	Messages  []ivoa.Message `json:"messages,omitempty"`

@@ -15,6 +15,8 @@ import (
 type Revision struct {
 	Number int         `json:"number,omitzero"` // of changes
 	Change wire.Change `json:"change,omitzero"` // all of them, without the sites
+	// Retries counts those that the node has made for the option RetryWithMore.
+	Retries int `json:"retries,omitzero"`
 	// News is the message about the last one, which the job repeats at each site.
 	News string `json:"news,omitzero"`
 }
@@ -54,7 +56,7 @@ func Revise(s *Session, c wire.Change, news string, now scheduling.Instant) {
 	s.Revision.Number++
 	s.Revision.Change, s.Revision.News = c.Over(s.Revision.Change), news
 	d := EditDeferred(s)
-	d.Refused, d.Bid = 0, identity.UUID{}
+	d.Refused, d.Bid, d.RanOutOf = 0, identity.UUID{}, ""
 	if len(c.Sites) > 0 {
 		s.Sites = c.Sites
 	}

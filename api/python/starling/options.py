@@ -50,6 +50,7 @@ class Options(TypedDict, total=False):
     priority: str
     no_restart: bool
     requeue: bool
+    retry_with_more: int
     share: bool
     site: str | Iterable[str]
     proposal: str
@@ -77,6 +78,7 @@ HEADERS = {
     "priority": ("Starling-Priority", None),
     "no_restart": ("Starling-Restart", "no"),
     "requeue": ("Starling-Requeue", "yes"),
+    "retry_with_more": ("Starling-Retry-With-More", None),
     "share": ("Starling-Share", "proposal"),
     "site": ("Starling-Site", None),
     "proposal": ("Starling-Proposal", None),

@@ -60,6 +60,7 @@ def ignored_by_node(session: Document, options: dict[str, Any]) -> str:
         "priority": str(options.get("priority")).lower() != "normal" and not session.get("priority"),
         "requeue": not session.get("requeue"),
         "no_restart": not session.get("noRestart"),
+        "retry_with_more": not session.get("retryWithMore"),
         "notify": not session.get("notify"),
         "share": not session.get("sharedWith"),
         "site": not session["array"].get("sites") if "array" in session else site_of(session) not in sites,

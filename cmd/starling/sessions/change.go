@@ -24,7 +24,7 @@ stays as it is. For an array, this changes all runs that haven't started.`,
 		Args:              cli.One("a job"),
 		ValidArgsFunction: completeSessions(a, ivoa.SessionAccepted, ivoa.SessionWaiting),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			change, err := flags.Change(a)
+			change, err := flags.Change(a, cmd)
 			if err != nil {
 				return err
 			}

@@ -33,7 +33,7 @@ array also has the earlier completed runs, so that its logs, its files and
 		ValidArgsFunction: completeSessions(a, ivoa.SessionFailed, ivoa.SessionCancelled, ivoa.SessionCompleted),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx := cmd.Context()
-			change, err := flags.Change(a)
+			change, err := flags.Change(a, cmd)
 			if err != nil {
 				return err
 			}

@@ -11,6 +11,7 @@ import (
 	"starling/accounting/ledger"
 	"starling/api/despatch"
 	"starling/api/ivoa"
+	"starling/api/wire"
 	"starling/federation/identity"
 	"starling/federation/text"
 	"starling/node/audit"
@@ -243,6 +244,11 @@ func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command account
 
 	s, requeued := a.requeue(tx, s, c, until.Sub(began))
 	again, hold := awaitsInput || requeued != "" || a.mayTryAgain(s, c), store.HoldOf(s)
+	var more wire.Change
+	if !again {
+		s, more = a.more(tx, s, c)
+		again = !more.IsZero()
+	}
 	command.Draws = a.svc.billing.DrawExcess(tx, s, command.Charges, held(command.Estimate, again))
 	s = tx.Change(s, func(s *store.Session) {
 		dequeue(s, now)
@@ -279,6 +285,8 @@ func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command account
 		a.svc.awaitInput(tx, s, reasonOf(c))
 	case requeued != "":
 		a.svc.tryAgain(tx, s, requeued, 0)
+	case !more.IsZero():
+		a.svc.tryWithMore(tx, s, more, until.Sub(began))
 	case again:
 		a.svc.tryAgain(tx, s, reasonOf(c), veto(s, c))
 	default:

@@ -45,7 +45,7 @@ func (svc *Service) limitsFor(ctx context.Context, caller identity.Caller, ref i
 	if s == nil || !mayRequeue(s) {
 		return nil, nil
 	}
-	asked, err := svc.RequestOf(s)
+	asked, err := svc.SubmittedRequestOf(s)
 	if err != nil {
 		return nil, err
 	}
@@ -72,11 +72,7 @@ func (a *Attempt) requeue(tx *engine.Tx, s *store.Session, c despatch.Completion
 	default:
 		return s, ""
 	}
-	soFar := store.Requeued{Count: s.Requeued.Count + 1}
-	for _, cost := range s.Costs {
-		cost.Value = valueOf(s.Requeued.Costs, cost.Type) + cost.Value*float64(ran)/float64(max(s.Plan.Duration, 1))
-		soFar.Costs = append(soFar.Costs, cost)
-	}
+	soFar := requeuedAfter(s, ran)
 	if obstacle := a.obstacle(tx, s, c, soFar); obstacle != "" {
 		return tx.Change(s, func(s *store.Session) {
 			store.Tell(s, tx.Now(), ivoa.LevelWarn, "it is not requeued: {reason}", "reason", obstacle)
@@ -88,6 +84,16 @@ func (a *Attempt) requeue(tx *engine.Tx, s *store.Session, c despatch.Completion
 			why += ", and saved a checkpoint"
 		}
 	}), why
+}
+
+// requeuedAfter adds an attempt that ran for so long to the earlier ones.
+func requeuedAfter(s *store.Session, ran scheduling.Span) store.Requeued {
+	soFar := store.Requeued{Count: s.Requeued.Count + 1}
+	for _, cost := range s.Costs {
+		cost.Value = valueOf(s.Requeued.Costs, cost.Type) + cost.Value*float64(ran)/float64(max(s.Plan.Duration, 1))
+		soFar.Costs = append(soFar.Costs, cost)
+	}
+	return soFar
 }
 
 // obstacle says why a session can't have another attempt after those so far; "" if it can. One that asks for it

@@ -14,7 +14,7 @@ import (
 // Whether an attempt that came to nothing is followed by another is decided in this file
 // alone: sessions.attempts says how many there may be, an executor that was lost asks for
 // another by being lost, and one that reports asks for it, or not. One that has reached a
-// limit of its job is the subject of requeue.go.
+// limit of its job is the subject of requeue.go and more.go.
 
 // triesLeft reports whether a session may be despatched once more.
 func (svc *Service) triesLeft(s *store.Session) bool {

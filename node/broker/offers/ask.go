@@ -75,6 +75,7 @@ type Inquiry struct {
 	Funds     billing.Funds    // what limits there are for the owners
 	Groups    []string         // of the caller's, by which quotas count
 	openEnd   *store.Subject   // on whose behalf the node gives more time; nil: it doesn't
+	retryFor  *store.Subject   // likewise, another attempt with more
 	decision  *policy.Decision // the site's; nil where there are objections already
 	tokenEnds time.Time        // when the user's token ends, where data want another in exchange
 	// Lent says that results can't be sent without a token of the user's.
@@ -121,6 +122,11 @@ func (svc *Service) Inquire(ctx context.Context, caller identity.Caller, req *iv
 	if how.Shared && caller.Proposal == "" {
 		return nil, &problem.Problem{Code: problem.CodeInvalid, Field: submit.ShareHeader,
 			Detail: "a job is shared with the proposal that pays for it, and none pays for this one: add --proposal NAME (`starling whoami` lists yours)"}
+	}
+	if how.RetryWithMore > 0 {
+		if err := svc.RequireVersion(store.DeferredSince, "--retry-with-more"); err != nil {
+			return nil, err
+		}
 	}
 	if how.InheritedSites || how.Moving {
 		how.Sites = svc.remainingSites(caller, how.Sites)
@@ -198,6 +204,9 @@ func (svc *Service) Inquire(ctx context.Context, caller identity.Caller, req *iv
 	}
 	q.judge(caller)
 	q.openEnd = openEnd(caller, parsed)
+	if how.RetryWithMore > 0 {
+		q.retryFor = new(store.SubjectOf(caller))
+	}
 	q.Owners = svc.audit.Lineage(ctx, audit.Owners(caller))
 	if q.Funds, err = svc.billing.FundsOf(ctx, q.Owners); err != nil {
 		return nil, err
@@ -492,7 +501,7 @@ func (q *Inquiry) offer(set *store.OfferSet, p scheduling.Proposal) *store.Sessi
 		}
 	}
 	s.Pinned, s.Results, s.Lent, s.OpenEnd = q.Executor, q.Results, q.Lent, q.openEnd
-	s.StoreAccess = q.storeAccess
+	s.StoreAccess, s.RetryFor = q.storeAccess, q.retryFor
 	s.SendsAlways = request.SendsAlways(q.Request.Executable)
 	s.Storage = request.StoragesOf(&q.Parsed, s)
 	pairs := pairsOf(p.Reason.Values, "site", string(q.svc.Name), "label", string(p.Label))

@@ -29,6 +29,18 @@ func (svc *Service) applyRevision(s *store.Session, request *ivoa.ExecutionReque
 	asked.Resize(request, c)
 	if s.Revision.Number > 0 {
 		asked.DropPastStart(request, svc.Now().Time())
+		deductSpent(request, s.Requeued.Costs)
+	}
+}
+
+// deductSpent lowers the maximum costs of a request by those of the job's earlier attempts.
+func deductSpent(request *ivoa.ExecutionRequest, spent []store.Amount) {
+	for _, cost := range request.Costs {
+		for _, amount := range spent {
+			if limit, is := cost.(*ivoa.FloatCost); is && limit.Max != nil && limit.Type == amount.Type {
+				limit.Min, limit.Max = nil, new(max(0, *limit.Max-amount.Value))
+			}
+		}
 	}
 }
 

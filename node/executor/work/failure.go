@@ -28,11 +28,8 @@ func Stopped(ctx context.Context) (*despatch.Completion, error) {
 	return &done, nil
 }
 
-// codeKilled is the exit status of a program that was killed, as shells have it.
-const codeKilled = 128 + 9
-
 // OutOfMemory is the failure of a session of which a program was killed since all of it
 // used more memory than is booked.
 func (a *Attempt) OutOfMemory() *despatch.Completion {
-	return Failure(codeKilled, false, fmt.Errorf("a program was killed: the job used more than its %d GiB of memory; book more", max(1, a.Despatch.Resources.Memory)))
+	return Failure(despatch.CodeKilled, false, fmt.Errorf("a program was killed: the job used more than its %d %s", max(1, a.Despatch.Resources.Memory), despatch.OutOfMemory))
 }

@@ -76,6 +76,7 @@ func (q *Request) Flags(cmd *cobra.Command) {
 	f.BoolVar(&q.options.NoRestart, "no-restart", false, "never start the program a second time, whatever is lost")
 	f.BoolVar(&q.options.Requeue, "requeue", false, "at the time limit, queue it again if it has saved a new checkpoint")
 	f.BoolVar(&q.options.Shared, "share", false, "let the members of the paying proposal read the job, its logs and its files")
+	f.IntVar(&q.options.RetryWithMore, "retry-with-more", 0, "if it runs out of memory or time, try again with twice as much, up to this many times")
 	f.StringSliceVar(&q.sites, "site", nil, "run it only at these sites: NAME[,NAME]")
 	f.StringVar(&q.Wish.Name, "name", "", "name of the job")
 	f.StringVar(&q.Wish.Image, "image", "", "container image or SIF file to run the command in (default: no container)")
@@ -136,6 +137,9 @@ func (q *Request) checkOptions(cmd *cobra.Command) (err error) {
 	}
 	if q.options.Requeue && q.options.NoRestart {
 		return cli.Usage("--requeue starts the program again, and --no-restart forbids that; choose one")
+	}
+	if q.options.RetryWithMore > 0 && q.options.NoRestart {
+		return cli.Usage("--retry-with-more starts the program again, and --no-restart forbids that; choose one")
 	}
 	header := submit.Header(q.options)
 	header[submit.SiteHeader] = q.sites

@@ -1,13 +1,11 @@
 package asking
 
 import (
-	"strings"
-
 	"github.com/spf13/cobra"
 
-	"starling/api/submit"
 	"starling/api/wire"
 	"starling/cmd/starling/internal/cli"
+	"starling/federation/identity"
 )
 
 // ChangeFlags declares those flags of a request that can be changed afterwards.
@@ -20,15 +18,14 @@ func (q *Request) ChangeFlags(cmd *cobra.Command) {
 }
 
 // Change reads those flags.
-func (q *Request) Change(a *cli.App) (wire.Change, error) {
+func (q *Request) Change(a *cli.App, cmd *cobra.Command) (wire.Change, error) {
 	c, err := q.Wish.Change(func(note string) { cli.Say(a.Err, "%s", note) })
 	if err != nil {
 		return c, cli.Usage("%v", err)
 	}
-	if len(q.sites) > 0 {
-		if c.Sites, err = submit.ParseSites(strings.Join(q.sites, ",")); err != nil {
-			return c, cli.Usage("--site: %v", err)
-		}
+	err = cli.CheckSites(cmd, q.sites)
+	for _, site := range q.sites {
+		c.Sites = append(c.Sites, identity.NodeName(site))
 	}
-	return c, nil
+	return c, err
 }
