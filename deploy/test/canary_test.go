@@ -60,8 +60,8 @@ func TestPromise8AColleagueCanFetchNoSecret(t *testing.T) {
 	n := startConfigured(t, `engines: [{name: sh, type: SMK, command: [sh, "{workflow}"], version: [echo, "1"], outputs: files}]`)
 	alice, bob := n.person("alice", "P-7"), n.person("bob", "P-7")
 	const files = `echo "key: CANARY" > config.yaml; echo CANARY > key.txt; `
-	workflow := func(status int) string {
-		return fmt.Sprintf(`echo ': "key.txt"; echo public > outputs/made; exit %d' > Snakefile; RUN -f Snakefile --engine sh --params config.yaml -- --key=CANARY`, status)
+	workflow := func(result string, status int) string {
+		return fmt.Sprintf(`echo ': "key.txt"; echo public > %s; exit %d' > Snakefile; RUN -f Snakefile --engine sh --params config.yaml -- --key=CANARY`, result, status)
 	}
 	namedAsEarlierClientsDo := func(url, name string) string {
 		return fmt.Sprintf(`echo '{"executable": {"kind": "process", "command": ["true"]},
@@ -77,8 +77,8 @@ func TestPromise8AColleagueCanFetchNoSecret(t *testing.T) {
 		{`RUN --notify WEB/broken.fits?CANARY --output 'out/made=WEB/broken.fits?sig=CANARY' -- sh -c 'echo public > out/made'`, true},
 		{namedAsEarlierClientsDo("WEB/broken.fits?sig=CANARY", "broken.fits?sig=CANARY"), false},
 		{namedAsEarlierClientsDo("WEB/a.fits?credential=a/b&sig=CANARY", "b&sig=CANARY"), false},
-		{workflow(0), true},
-		{workflow(1), true},
+		{workflow("made", 0), true},
+		{workflow("outputs/made", 1), true},
 	} {
 		id := alice.does(files + strings.NewReplacer("RUN", "starling run --share --detach", "WEB", web.URL).Replace(job.line))
 		alice.types(t.TempDir(), "starling wait "+id)

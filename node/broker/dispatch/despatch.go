@@ -139,7 +139,7 @@ func (svc *Service) open(tx *engine.Tx, e *booking.Executor, s *store.Session) *
 		s.Tries++
 		s.Avoid = identity.UUID{}
 		s.Attempt = store.Attempt{Ref: svc.Mint.New(now), Number: s.Attempt.Number + 1, Fence: s.Fence, Executor: e.ID, Started: now,
-			Protocol: e.Registration.Protocol, Checkpoints: e.Registration.Checkpoints}
+			Protocol: e.Registration.Protocol, Checkpoints: e.Registration.Checkpoints, RemovesUploads: s.Kind == ivoa.KindWorkflow}
 		if s.Attempt.Members = members; s.Plan.Machines > 0 {
 			s.Attempt.Checkpoints = false
 		}
