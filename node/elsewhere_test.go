@@ -373,6 +373,23 @@ func TestADirectRequestTakesTheBestWhereverItIs(t *testing.T) {
 			assert.EqualValues(t, "b", f.ownerOf(s).options.Name)
 		})
 	})
+	t.Run("asked again if another job has displaced the offer", func(t *testing.T) {
+		inTime(t, func(t *testing.T) {
+			f := newField(t, three, func(o *site.Options) { o.Offers.HoldGroupsPerUser = 1 })
+			f.lies["b"] = func(_ http.ResponseWriter, r *http.Request) bool {
+				if strings.Contains(r.URL.Path, "/sessions/") {
+					f.set(func() { delete(f.lies, "b") })
+					_, err := f.worlds["b"].Ask(t.Context(), alice, request(1), nil, only("b"))
+					assert.NoError(t, err)
+				}
+				return false
+			}
+			s, err := f.worlds["a"].Direct(t.Context(), alice, request(8), nil, "k", only("b"))
+			require.NoError(t, err)
+			assert.Equal(t, ivoa.SessionAccepted, s.Phase)
+			assert.Len(t, f.said("/requests"), 2)
+		})
+	})
 	t.Run("and where it never does, nobody knows yet", func(t *testing.T) {
 		inTime(t, func(t *testing.T) {
 			f := newField(t, three)

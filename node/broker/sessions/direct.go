@@ -19,7 +19,23 @@ import (
 // key, the same caller's same key again, at this node, is answered with the session
 // that the first made; where that was offered and never accepted, it is tried again. Where the answer is NO the error is a *problem.Problem that carries it.
 func (svc *Service) Direct(ctx context.Context, caller identity.Caller, req *ivoa.ExecutionRequest, notices []ivoa.Notice, key string, how offers.Asking) (*ivoa.Session, error) {
-	return svc.Once(ctx, caller, key, func() (*ivoa.Session, error) { return directly(ctx, svc, caller, req, notices, key, how) })
+	return svc.Once(ctx, caller, key, func() (*ivoa.Session, error) {
+		for round := 1; round < maxRounds && svc.Network != nil; round++ {
+			if s, err := directly(ctx, svc, caller, ivoa.Clone(req), notices, key, how); !wasWithdrawn(err) {
+				return s, err
+			}
+		}
+		return directly(ctx, svc, caller, req, notices, key, how)
+	})
+}
+
+// maxRounds is how often a direct request asks for offers. Another job of the same user can displace a peer's offer
+// before it is accepted.
+const maxRounds = 4
+
+func wasWithdrawn(err error) bool {
+	refused, is := errors.AsType[*problem.Problem](err)
+	return is && refused.Session != nil && refused.Session.Phase == ivoa.SessionExpired
 }
 
 // Once makes a session, unless the same caller's same key has made one before.
