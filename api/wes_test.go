@@ -353,14 +353,13 @@ func TestRunsOfOtherNodesAreToBeHad(t *testing.T) {
 	asked := s.node("jodrell")
 	run := wes.Base + "/runs/" + sessionID.String()
 	r.phase, r.output = ivoa.SessionCompleted, []byte(`{"a": {"class": "File", "location": "file:///workflow/outputs/a"}}`)
-	for _, path := range []string{run, run + "/status"} {
-		assert.Equal(t, "COMPLETE", object(t, asked.get(path))["state"])
-	}
+	assert.Equal(t, "COMPLETE", object(t, asked.get(run+"/status"))["state"])
+	assert.True(t, asked.untouched()) // the whole document has a cost, which comes from this node's record
+	assert.Equal(t, "COMPLETE", object(t, asked.get(run))["state"])
 	whole := plainText(t, asked.get(run))
 	assert.Contains(t, whole, `"stdout":"https://jodrell.example/sessions/`)
 	assert.Contains(t, whole, `"location":"https://jodrell.example/sessions/`)
 	assert.NotContains(t, whole, "kth.example")
-	assert.True(t, asked.untouched())
 	r.holder = "bob"
 	answer := asked.get(run)
 	assert.Equal(t, 404, answer.StatusCode)

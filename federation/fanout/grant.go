@@ -122,6 +122,9 @@ var ErrNoGrant = errors.New("the job has no valid grant for this place")
 
 // GrantsIn reads the grants that come with a peer's request for offers.
 func GrantsIn(header http.Header) Grants {
+	if header.Get(grantsHeader) == "" {
+		return nil
+	}
 	grants := Grants{}
 	for _, value := range header.Values(grantsHeader) {
 		if node, grant, _ := strings.Cut(value, " "); identity.NodeName(node).Validate() == nil && fitsHeader(grant) {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"strings"
 	"sync"
 	"time"
@@ -118,7 +119,7 @@ func withoutUploads(ctx context.Context, results *client.Results) func(*tree.Wri
 		if name, inside := strings.CutPrefix(e.Path, engineDirectory); inside && skipped()[name] {
 			return ""
 		}
-		return e.Path
+		return filepath.Clean(e.Path)
 	}
 }
 
