@@ -11,6 +11,9 @@ const (
 	// maxSlip is how long an owner's first job may be overtaken beyond the start that was first expected for it. Then it
 	// gets a reservation. Without that, a trickle of small jobs from a light user could keep a wide job out for weeks.
 	maxSlip = Day
+	// maxWideSlip is how far the expected start of a job that needs most of the site may slip. The site drains for such a
+	// job, and each job that overtakes it wastes the drain.
+	maxWideSlip = Hour
 	// handOverAhead is how early a batch system gets a job, to have it at hand when a machine is free.
 	handOverAhead = Minute
 	// maxHandedOver is how many jobs may wait for longer in a batch system that others use, too. Without any, their jobs
@@ -68,7 +71,7 @@ func (c *cycle) consider(j *Job) {
 		c.blocked++
 		c.draft.count(j, why)
 		if p != nil {
-			c.draft.take(p.Timeline, Slot{start.From(j.Duration), j.Need}, +1)
+			c.draft.takeFor(j, p, Slot{start.From(j.Duration), j.Need})
 		}
 	}
 }
@@ -104,7 +107,8 @@ func (c *cycle) bookQueued(j *Job, p *Pool, start Instant, cause Cause) {
 	c.book(j, p, start, cause)
 }
 
-// overtaken reports whether a job has waited maxSlip beyond the start that was first expected for it.
+// overtaken reports whether a job has waited maxSlip beyond the start that was first expected for it. A wide job
+// needn't wait for that, unless its owner is over her share: she would get the site again and again.
 func (c *cycle) overtaken(j *Job, start Instant) bool {
 	l := c.Site.accountOf(j).lanes[j.tier()]
 	if j.tier() == lowTier || l.at(0) != j {
@@ -114,7 +118,12 @@ func (c *cycle) overtaken(j *Job, start Instant) bool {
 		c.plan.expectations = append(c.plan.expectations, expectation{l, j.ID, start})
 		return false
 	}
-	return c.now.Sub(max(l.expected, j.NotBefore)) > maxSlip
+	expected := max(l.expected, j.NotBefore)
+	if c.now.Sub(expected) > maxSlip {
+		return true
+	}
+	wide := j.Need.Cores > 1 && j.Need.For(Second).dominant(c.draft.capacity) > 0.5
+	return wide && j.NotBefore <= c.now && start.Sub(expected) > maxWideSlip && c.draft.withinShare(c.Site.accountOf(j))
 }
 
 // expectation is the first tentative start of a lane's first job.

@@ -17,21 +17,31 @@ type tentative struct {
 	line *Timeline
 	slot Slot
 	sign int64
+	job  *Job // whose slot it is, or nil
 }
 
 func (s *Site) newDraft(now Instant) *draft { return &draft{order: s.newOrder(now)} }
 
 // take takes (sign +1) or frees (−1) a slot until the draft is erased.
 func (d *draft) take(line *Timeline, slot Slot, sign int64) {
-	d.slots = append(d.slots, tentative{line, slot, sign})
+	d.slots = append(d.slots, tentative{line: line, slot: slot, sign: sign})
 	line.take(slot, sign)
 }
 
-func (d *draft) erase() {
-	for _, t := range d.slots {
+// takeFor takes a job's tentative slot in one pool.
+func (d *draft) takeFor(j *Job, p *Pool, slot Slot) {
+	d.take(p.Timeline, slot, +1)
+	d.slots[len(d.slots)-1].job = j
+}
+
+func (d *draft) erase() { d.truncate(0) }
+
+// truncate erases all but the first n slots.
+func (d *draft) truncate(n int) {
+	for _, t := range d.slots[n:] {
 		t.line.take(t.slot, -t.sign)
 	}
-	d.slots = nil
+	d.slots = d.slots[:n]
 }
 
 // search returns where and when a queued job can start, given the slots before it. Without a pool, the reason says why
@@ -41,7 +51,14 @@ func (d *draft) search(j *Job) (*Pool, Instant, PendingReason) {
 	if d.site.takesKeptCores(j, d.longCores, d.capacity) {
 		return nil, 0, CoresKept
 	}
-	if p, start := d.site.earliest(j, from, d.now); p != nil {
+	p, start := d.site.earliest(j, from, d.now)
+	if n := len(d.slots); p != nil && start <= d.now && d.closeGaps(j) {
+		if other, later := d.site.earliest(j, from, d.now); other != nil {
+			p, start = other, later
+		}
+		d.truncate(n)
+	}
+	if p != nil {
 		return p, start, ""
 	}
 	if j.hasDeadline() && !d.site.allClosed(j, from, d.now) { // jobs before it may still end early
@@ -67,7 +84,7 @@ func (d *draft) plan(j *Job) (p *Pool, start Instant, why PendingReason) {
 	}
 	p, start, why = d.search(j)
 	if p != nil {
-		d.take(p.Timeline, Slot{start.From(j.Duration), j.Need}, +1)
+		d.takeFor(j, p, Slot{start.From(j.Duration), j.Need})
 	}
 	d.count(j, why)
 	return p, start, why

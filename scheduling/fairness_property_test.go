@@ -57,8 +57,8 @@ func TestPromise15TheQueueKeepsItsPromises(t *testing.T) {
 	})
 }
 
-// checkNothingIdles fails if a queued job fits now and would end before anything else could start. Such a job delays
-// nobody, wherever it is in the order.
+// checkNothingIdles fails if a queued job fits now and would end before anything else could start, even if padded. Such
+// a job delays nobody, wherever it is in the order.
 func (v *virtual) checkNothingIdles() {
 	quiet := Forever
 	for _, p := range v.site.pools {
@@ -72,39 +72,63 @@ func (v *virtual) checkNothingIdles() {
 	}
 	for _, j := range v.site.queued {
 		for _, p := range v.site.pools {
-			if j.NotBefore <= v.now && v.now.Add(j.Duration) <= quiet && j.Need.Fits(p.Timeline.Free(v.now)) {
+			if j.NotBefore <= v.now && v.now.Add(v.site.padded(j)) <= quiet && j.Need.Fits(p.Timeline.Free(v.now)) {
 				require.Fail(v.t, "a core idles", "job %s fits into pool %v at %s", j.ID, p.ID, v.now)
 			}
 		}
 	}
 }
 
+// flooder is an owner who always has work waiting.
+type flooder struct {
+	weight            float64
+	narrowest, widest int64
+	overbooks         Span
+}
+
+// checkShares floods 16 cores, and compares what each owner gets after the first day with her share.
+func checkShares(t require.TestingT, owners []flooder, seed uint64, measured Span, tolerance float64) {
+	weights, sum := map[string]float64{}, 0.0
+	for i, o := range owners {
+		weights[fmt.Sprint("owner", i)] = o.weight
+		sum += o.weight
+	}
+	v := newVirtual(t, Policy{Weights: weights, HalfLife: Day}, 16)
+	random := rand.New(rand.NewPCG(seed, 0))
+	for v.now < noon.Add(Day+measured) {
+		for i, o := range owners {
+			for name := fmt.Sprint("owner", i); v.site.Account(name).queued() < 10; {
+				runs := Span(60+random.IntN(90)) * Minute
+				v.submit(name, o.narrowest+random.Int64N(o.widest-o.narrowest+1), runs*o.overbooks, runsFor(runs))
+			}
+		}
+		v.run(Hour)
+	}
+	used, total := v.used(noon.Add(Day))
+	for name, weight := range weights {
+		require.InDelta(t, weight/sum, used[name]/total, tolerance, name)
+	}
+	require.Greater(t, total/Resources{Cores: 16}.For(measured).Cores, 0.85)
+}
+
 // Owners who always have work waiting get the site in proportion to their weights, whatever they send and book.
-// Five points is no hard bound: with -rapid.seed=3098488635798213061 a share of 7.7 % gets 13.7 %.
 func TestPromise15SharesConverge(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		owners, weights := drawWeights(t, 2)
-		v := newVirtual(t, Policy{Weights: weights, HalfLife: Day}, 16)
-		random := rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 0))
-		widest, overbooks, sum := map[string]int64{}, map[string]Span{}, 0.0
-		for _, owner := range owners {
-			widest[owner], overbooks[owner] = rapid.Int64Range(2, 4).Draw(t, "widest"), Span(rapid.IntRange(1, 10).Draw(t, "overbooks"))
-			sum += weights[owner]
+		names, weights := drawWeights(t, 2)
+		seed := rapid.Uint64().Draw(t, "seed")
+		var owners []flooder
+		for _, name := range names {
+			owners = append(owners, flooder{weights[name], 1, rapid.Int64Range(2, 4).Draw(t, "widest"), Span(rapid.IntRange(1, 10).Draw(t, "overbooks"))})
 		}
-		const warmUp, measured = Day, 3 * Day
-		for v.now < noon.Add(warmUp+measured) {
-			for _, owner := range owners {
-				for v.site.Account(owner).queued() < 10 {
-					runs := Span(60+random.IntN(90)) * Minute
-					v.submit(owner, 1+random.Int64N(widest[owner]), runs*overbooks[owner], runsFor(runs))
-				}
-			}
-			v.run(Hour)
-		}
-		used, total := v.used(noon.Add(warmUp))
-		for _, owner := range owners {
-			require.InDelta(t, weights[owner]/sum, used[owner]/total, 0.05, owner)
-		}
-		require.Greater(t, total/Resources{Cores: 16}.For(measured).Cores, 0.85)
+		checkShares(t, owners, seed, 3*Day, 0.03)
+	})
+}
+
+func TestPromise15TheShapeOfJobsGainsNoShare(t *testing.T) {
+	t.Run("narrow jobs that are booked exactly", func(t *testing.T) {
+		checkShares(t, []flooder{{4, 1, 4, 5}, {1, 1, 2, 1}, {4, 1, 4, 3}, {4, 1, 3, 6}}, 5, 30*Day, 0.01)
+	})
+	t.Run("jobs that need most of the site", func(t *testing.T) {
+		checkShares(t, []flooder{{4, 1, 4, 5}, {1, 12, 12, 5}, {4, 1, 4, 5}, {4, 1, 4, 5}}, 5, 10*Day, 0.02)
 	})
 }

@@ -136,7 +136,7 @@ func (d *draft) searchGang(j *Job) ([]*Pool, Instant, PendingReason) {
 // takeGang gives a gang tentative slots.
 func (d *draft) takeGang(j *Job, pools []*Pool, start Instant) {
 	for _, p := range pools {
-		d.take(p.Timeline, Slot{start.From(j.Duration), j.Need.Per(len(pools))}, +1)
+		d.takeFor(j, p, Slot{start.From(j.Duration), j.Need.Per(len(pools))})
 	}
 }
 

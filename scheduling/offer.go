@@ -102,6 +102,9 @@ func (o *offering) anyRoom() bool {
 // planned proposes slots behind the tentative ones of the jobs that go first.
 func (o *offering) planned() ([]Proposal, []Refusal) {
 	o.planAhead()
+	if o.demand.Start.Latest == 0 && o.demand.Starts == nil {
+		o.closeGaps(o.job)
+	}
 	proposals, refusals := o.proposeByOutlook()
 	for i := range proposals {
 		proposals[i].Commitment = o.commitment(proposals[i])

@@ -85,6 +85,39 @@ func (o *order) level(a *Account) float64 {
 	return o.site.usage(a, o.now).Add(o.charged[a]).dominant(o.capacity) / o.site.weight(a)
 }
 
+// used is an account's usage of its dominant resource, without the jobs passed.
+func (o *order) used(a *Account) float64 { return o.site.usage(a, o.now).dominant(o.capacity) }
+
+// heavier reports whether a has used more for its weight than b, where their paths in the tree of accounts part.
+func (o *order) heavier(a, b *Account) bool {
+	for x := range a.lineage {
+		for y := range b.lineage {
+			if x.parent == y.parent {
+				return o.used(x)/o.site.weight(x) > o.used(y)/o.site.weight(y)
+			}
+		}
+	}
+	return false
+}
+
+// withinShare reports whether an account with queued jobs, and each above it, has at most its part of what the active
+// accounts have used. Those without queued jobs have all they want, so their weights don't count.
+func (o *order) withinShare(a *Account) bool {
+	for ; a.parent != nil; a = a.parent {
+		var used, weights float64
+		for _, sibling := range a.parent.active {
+			used += o.used(sibling)
+			if sibling.queued() > 0 {
+				weights += o.site.weight(sibling)
+			}
+		}
+		if o.used(a)*weights > used*o.site.weight(a) {
+			return false
+		}
+	}
+	return true
+}
+
 // sorted returns accounts by their levels, the lowest first.
 func (o *order) sorted(accounts []*Account) []*Account {
 	levels := make(map[*Account]float64, len(accounts))

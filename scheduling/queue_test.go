@@ -176,16 +176,58 @@ func TestAGapIsFilledFromTheEndOfALongQueue(t *testing.T) {
 }
 
 func TestATrickleOfSmallJobsDoesNotStarveAWideOne(t *testing.T) {
-	v := newVirtual(t, Policy{}, 100)
-	v.site.Charge(v.site.Account("heavy"), Resources{Cores: 100}.For(30*Day), noon, noon)
-	v.flood(2, "light", 60, Hour)
-	wide := v.submit("heavy", 100, Hour)
-	for range 48 {
-		v.submit("light", 1, 3*Hour)
-		v.run(Hour)
+	for _, c := range []struct {
+		name       string
+		othersWait bool
+		from, to   Instant
+	}{
+		{"while others wait, fair share holds for a day", true, hours(24), hours(36)},
+		{"otherwise it gets a reservation once its start slips", false, hours(2), hours(8)},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			v := newVirtual(t, Policy{}, 100)
+			v.site.Charge(v.site.Account("heavy"), Resources{Cores: 100}.For(30*Day), noon, noon)
+			v.flood(2, "light", 60, Hour)
+			wide := v.submit("heavy", 100, Hour)
+			for range 48 {
+				v.submit("light", 1, 3*Hour)
+				if c.othersWait {
+					v.submit("light", 60, Hour)
+				}
+				v.run(Hour)
+			}
+			assert.Greater(t, wide.firstStart, c.from)
+			assert.Less(t, wide.firstStart, c.to)
+		})
 	}
-	require.NotZero(t, wide.firstStart)
-	assert.Greater(t, wide.firstStart, hours(24), "fair share holds for a day")
+}
+
+func TestAnExactBookingGainsNoGapOverALighterOwner(t *testing.T) {
+	for _, c := range []struct {
+		name         string
+		used, length Span // by bob, who books exactly
+		pools        []int64
+		starts       bool
+	}{
+		{"he is heavier", Day, 2 * Hour, []int64{4}, false},
+		{"he is lighter", 0, 2 * Hour, []int64{4}, true},
+		{"it fits even if overbooked", Day, 30 * Minute, []int64{4}, true},
+		{"another pool is free", Day, 2 * Hour, []int64{4, 2}, true},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			v := newVirtual(t, Policy{}, c.pools...)
+			v.site.Charge(v.site.Account("bob"), Resources{Cores: 4}.For(c.used), noon, noon)
+			v.submit("bob", 1, Minute)
+			v.flood(2, "alice", 3, 5*Hour, runsFor(Hour))
+			wide := v.submit("alice", 4, Hour)
+			v.run(Hour)
+			k := v.submit("bob", 1, c.length)
+			assert.Equal(t, c.starts, k.firstStart == v.now)
+			assert.Equal(t, c.starts, k.offered.Slot.Start == v.now, "the offer")
+			v.run(Day)
+			assert.Equal(t, c.used > 0, wide.firstStart == hours(2))
+		})
+	}
 }
 
 func TestLowWorkRunsOnWhatNobodyElseWants(t *testing.T) {

@@ -113,12 +113,12 @@ and 233 more; --limit lists up to 1000
 func TestSharesAreATree(t *testing.T) {
 	url, _ := answering(t, "/shares", `{"sites": [{"site": "uksrc", "halfLife": "P7D", "more": 0, "accounts": [
 		{"path": ["proposal:P-7"], "weight": 3, "share": 0.75, "used": 0.4, "coreHours": 1234.5, "rank": 1, "siblings": 2, "runningCores": 6, "queued": 12},
-		{"path": ["proposal:P-7", "user:dev"], "weight": 1, "share": 0.375, "used": 0.1, "coreHours": 300, "rank": 2, "siblings": 2, "runningCores": 2, "queued": 1}]}]}`)
+		{"path": ["proposal:P-7", "user:dev"], "weight": 1, "share": 0.005, "used": 0.1, "coreHours": 300, "rank": 2, "siblings": 2, "runningCores": 2, "queued": 1}]}]}`)
 	assert.Equal(t, `
 uksrc: usage at all sites, with a half-life of 7d
 ACCOUNT       WEIGHT  SHARE  USED  CORE-H  STANDING  CORES  QUEUED
 proposal:P-7       3   75 %  40 %    1235    1 of 2      6      12
-· user:dev         1   38 %  10 %     300    2 of 2      2       1
+· user:dev         1  0.5 %  10 %     300    2 of 2      2       1
 `[1:], starling(t, url, "shares").out)
 }
 

@@ -174,8 +174,17 @@ func printShares(a *cli.App, s ivoa.SiteShares, _ string) error {
 	return writeRows(a.Out, a.OutWidth, t, s.More)
 }
 
-// percent rounds to the nearest, so that shares add up. display.Percent, which is for progress, rounds down.
-func percent(part float64) string { return fmt.Sprintf("%.0f %%", 100*part) }
+// percent rounds to the nearest, so that shares add up. display.Percent, which is for progress, rounds down. Small parts
+// keep two significant digits, since all shares are small at a site with many users.
+func percent(part float64) string {
+	switch p := 100 * part; {
+	case p >= 10 || p <= 0:
+		return fmt.Sprintf("%.0f %%", p)
+	case p >= 0.01:
+		return fmt.Sprintf("%.2g %%", p)
+	}
+	return "<0.01 %"
+}
 
 // writeRows writes a table unless it is empty, and says how many rows are left out.
 func writeRows(w io.Writer, width int, t *display.Table, more int) error {

@@ -47,7 +47,7 @@ type wording struct {
 // wordings is what users read for each reason. A reason's usual row comes first. Users aren't notified of the
 // scheduler's other causes.
 var wordings = []wording{
-	{scheduling.Overtaken, Usual, "", "other jobs have overtaken this one for a day, so its start is now reserved: {start}"},
+	{scheduling.Overtaken, Usual, "", "other jobs have overtaken this one for too long, so its start is now reserved: {start}"},
 	{scheduling.ExecutorCame, Usual, "", "an executor that can run this has connected: the start is {start}"},
 	{scheduling.ExecutorCame, Requeued, "", "an executor that can run this has connected: it is back in the queue"},
 	{scheduling.ExecutorLeft, Usual, "", "another takes this over, and " + movesTo},
