@@ -49,7 +49,7 @@ func TestSessionsBelongToTheirUsers(t *testing.T) {
 	assert.True(t, refusal.Failure.Retry, "the next attempt has a new token")
 	require.NoError(t, s.Cancel(t.Context(), ada.Name, 0))
 	end := ended(t, s, ada)
-	require.NotNil(t, end.ExitCode)
-	assert.Equal(t, 143, *end.ExitCode)
+	require.NotNil(t, end.Failure)
+	assert.False(t, end.Failure.Failure.Retry, "it was not evicted")
 	assert.True(t, running(ben))
 }

@@ -29,7 +29,12 @@ func (s *System) End(ctx context.Context, job *batch.Job) (batch.End, error) {
 	told, whole := f.ended()
 	if whole {
 		end.Ended.End, end.CPU, end.ExitCode = written(f.join(endedFile)), told.cpu, &told.code
-		if told.killed {
+		switch { // a program that is told to stop may save its state and exit with 0
+		case told.expired:
+			end.ExitCode, end.Failure = nil, work.Failure(executor.CodeWalltime, false, fmt.Errorf("the walltime of %v is over", job.Walltime))
+		case told.stopped:
+			end.ExitCode, end.Failure = nil, evicted()
+		case told.killed:
 			end.Failure = job.OutOfMemory()
 		}
 		return end, nil
@@ -50,6 +55,10 @@ func (s *System) End(ctx context.Context, job *batch.Job) (batch.End, error) {
 	return end, nil
 }
 
+func evicted() *despatch.Completion {
+	return work.Failure(executor.CodeLost, true, errors.New("the platform stopped the program: its session was evicted or deleted"))
+}
+
 // misfortune explains a session that has ended without a word of the script's end.
 func (s *System) misfortune(ctx context.Context, job *batch.Job, r record, began bool) *despatch.Completion {
 	if events, err := s.events(ctx, r); err == nil {
@@ -59,6 +68,9 @@ func (s *System) misfortune(ctx context.Context, job *batch.Job, r record, began
 		if why, hopeless := whyWaiting(events); hopeless && !began {
 			return work.Failure(executor.CodeUnsupported, false, errors.New(why))
 		}
+	}
+	if told, _ := filesOf(job).ended(); told.stopped { // and killed after the grace period
+		return evicted()
 	}
 	if began {
 		return work.Failure(executor.CodeLost, false, fmt.Errorf("the platform has killed the program and doesn't say why; most often a session has used more than its %d GiB of memory", max(1, job.Despatch.Resources.Memory)))

@@ -112,8 +112,8 @@ type result struct {
 	code   int
 	cpu    *time.Duration // nil: not known
 	killed bool           // a process was, for want of memory
-	// stopped says that the session was asked to end.
-	stopped bool
+	// stopped says that the session was asked to end; expired that it ended the program when its time was over.
+	stopped, expired bool
 }
 
 // maxEnded bounds what a session says of its end, which its program may have written.
@@ -148,6 +148,8 @@ func resultOf(text string) (r result, whole bool) {
 			r.code, whole = number, true
 		case word == "stopped":
 			r.stopped = true
+		case word == "expired":
+			r.expired = true
 		case word == "killed" && err == nil:
 			r.killed = r.killed || number > 0
 		default:

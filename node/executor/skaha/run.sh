@@ -20,7 +20,7 @@ ration() {
 		sleep "$pace"
 		spent=$((spent + pace))
 	done
-	kill -TERM $$
+	kill -ALRM $$
 	sleep $((grace + 1))
 	kill -KILL "$child"
 }
@@ -30,8 +30,9 @@ pass() {
 	sleep 1
 	kill -TERM "$child" 2>/dev/null
 }
-code=126 child='' asked='' stopped=''
-trap 'asked=1 stopped=1; [ -z "$child" ] || pass' TERM
+code=126 child='' asked='' stopped='' expired=''
+trap 'asked=1 stopped=1; [ -z "$child" ] || { echo stopped >"$job/ended"; pass; }' TERM
+trap 'asked=1 expired=1; pass' ALRM
 
 # The platform tells nobody whether a lost request was heard, and may have been asked twice.
 if ! mkdir "$job/taken/by"; then
@@ -61,6 +62,7 @@ if cd "$start"; then
 		[ "$last" = 127 ] || code=$last # or it had ended
 	done
 fi
+trap '' TERM ALRM # a signal from now on hasn't cut the program short
 
 # The node may be another user here, and has to read what this one has made, and to remove it.
 me=$(id -u)
@@ -80,6 +82,7 @@ fi >/dev/null 2>&1
 		done <"$events"
 	done
 	[ -z "$stopped" ] || echo stopped
+	[ -z "$expired" ] || echo expired
 	echo "exit $code"
 } >"$job/ended"
 exit "$code"

@@ -151,8 +151,7 @@ func TestPlatformsOfBothVersionsAreUnderstood(t *testing.T) {
 			assert.Equal(t, int64(64), room.Expected[1].Free.Cores)
 			require.NoError(t, s.Cancel(t.Context(), job.Name, 0))
 			end := ended(t, s, job)
-			require.NotNil(t, end.ExitCode)
-			assert.Equal(t, 143, *end.ExitCode)
+			assert.NotNil(t, end.Failure)
 		})
 	}
 }
@@ -241,6 +240,27 @@ func TestSessionsThatWereKilledAreExplained(t *testing.T) {
 	assert.Nil(t, end.ExitCode)
 }
 
+func TestAnEvictedProgramIsALostAttempt(t *testing.T) {
+	t.Parallel()
+	for name, trap := range map[string]string{"it saves": "'exit 0'", "it dies": "-", "it is killed": "''"} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			p, s := platform(t, skahatest.Options{Switches: skahatest.Switches{Grace: 4 * time.Second}})
+			job := jobOf(t, s, executortest.Despatch("a", containing("sh", "-c", "trap "+trap+" TERM; echo ready; sleep 600 & wait")))
+			require.NoError(t, s.Submit(t.Context(), job))
+			require.Eventually(t, func() bool {
+				all, err := s.List(t.Context())
+				return err == nil && all[job.Name].Phase == batch.Running && printed(t, job) != ""
+			}, await, look)
+			p.Evict()
+			end := ended(t, s, job)
+			require.NotNil(t, end.Failure)
+			assert.True(t, end.Failure.Failure.Retry, end.Failure.Failure.Message)
+			assert.Nil(t, end.ExitCode)
+		})
+	}
+}
+
 func TestStorageThatSessionsDoNotSeeIsNamed(t *testing.T) {
 	t.Parallel()
 	_, s := platform(t, skahatest.Options{})
@@ -277,8 +297,8 @@ func TestAProgramEndsInTimeWithoutTheNode(t *testing.T) {
 	require.NoError(t, s.Extend(t.Context(), job))
 	require.NoError(t, filesOf(job).ration(2)) // sooner than that could
 	end := ended(t, s, job)
-	require.NotNil(t, end.ExitCode)
-	assert.Equal(t, 143, *end.ExitCode)
+	require.NotNil(t, end.Failure)
+	assert.Equal(t, despatch.CodeWalltime, end.Failure.Failure.Code)
 }
 
 // nowhere is a network that leads to nobody, whatever a guard lets through.

@@ -118,3 +118,13 @@ func instant(t time.Time) string {
 	}
 	return t.Format("2006-01-02T15:04:05Z")
 }
+
+// Evict ends all pods as a drain does: with SIGTERM, and SIGKILL after the grace period. Their
+// sessions stay listed, and the pods' events are gone with the pods.
+func (p *Platform) Evict() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, s := range p.sessions {
+		s.end(p.Grace)
+	}
+}
