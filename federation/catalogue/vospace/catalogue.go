@@ -56,7 +56,7 @@ func (c *Catalogue) Find(ctx context.Context, d ivoa.DataResource, as catalogue.
 	if !valid {
 		return nil, catalogue.Unknown("their location is no node of a VOSpace, as vos://example.org~vospace/home/ada/cube.fits is")
 	}
-	w := walk{Client: Client{URL: c.Service(authority), HTTP: c.HTTP}, authority: authority, as: as}
+	w := walk{Client: Client{URL: c.Service(authority), HTTP: c.HTTP}, authority: authority, as: as, readable: map[string]bool{}}
 	if w.URL == "" {
 		return nil, fmt.Errorf("this site doesn't know the VOSpace %s: its operator can add it (results.vospaces)", authority)
 	}
@@ -106,6 +106,8 @@ type walk struct {
 	files []ivoa.FoundFile
 	paths []string // of files, in the VOSpace
 	nodes int      // that were seen
+
+	readable map[string]bool // of containers, by their paths
 }
 
 // maxNodes bounds a walk, with containers and links.
@@ -134,6 +136,10 @@ func (w *walk) visit(ctx context.Context, at, name string, above []string) (err 
 	if !node.Container {
 		return w.add(node, at, name)
 	}
+	if node.Readable && len(children) == 0 {
+		return w.checkEmpty(ctx, at)
+	}
+	w.noteReadable(at, children)
 	for _, child := range children {
 		if !ivoa.IsFileName(child.Name) {
 			return catalogue.Unknown("%.200q has a node %.200q, which can't be a file of a directory", at, child.Name)
@@ -148,6 +154,30 @@ func (w *walk) visit(ctx context.Context, at, name string, above []string) (err 
 		}
 	}
 	return nil
+}
+
+// checkEmpty refuses a container that only looks empty. Cavern lists one that the user can't read
+// without children and without an error; only the list of its parent shows the difference.
+func (w *walk) checkEmpty(ctx context.Context, at string) error {
+	if _, known := w.readable[at]; !known {
+		_, siblings, err := w.List(ctx, path.Dir(at), maxNodes)
+		if err != nil {
+			return w.failure(path.Dir(at), err)
+		}
+		w.noteReadable(path.Dir(at), siblings)
+	}
+	if !w.readable[at] {
+		return w.failure(at, &Refusal{Status: http.StatusForbidden, Said: "you have no permission to read this directory"})
+	}
+	return nil
+}
+
+func (w *walk) noteReadable(parent string, children []Node) {
+	for _, child := range children {
+		if child.Container {
+			w.readable[path.Join(parent, child.Name)] = child.Readable
+		}
+	}
 }
 
 func (w *walk) add(node Node, at, name string) error {

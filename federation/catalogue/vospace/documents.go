@@ -16,6 +16,7 @@ const (
 	byHTTP    = "ivo://ivoa.net/vospace/core#httpput"
 	length    = "ivo://ivoa.net/vospace/core#length"
 	md5       = "ivo://ivoa.net/vospace/core#MD5"
+	readable  = "ivo://cadc.nrc.ca/vospace/core#readable"
 	withToken = "ivo://ivoa.net/sso#token"
 	container = "vos:ContainerNode"
 )

@@ -18,6 +18,9 @@ type Node struct {
 	Target    string // the URI that a link leads to; "": it is no link
 	Bytes     int64  // -1: the service doesn't say
 	MD5       string
+	// Readable is the mark that CANFAR's services put on the children that the caller may read. They
+	// always put it on the listed node itself, where it only shows that the service has such marks.
+	Readable bool
 }
 
 // listed is the document of a node.
@@ -41,6 +44,8 @@ func (l listed) node() Node {
 			if bytes, err := strconv.ParseInt(value, 10, 64); err == nil {
 				n.Bytes = bytes
 			}
+		case readable:
+			n.Readable = value == "true"
 		case md5:
 			n.MD5 = value
 		}
@@ -72,7 +77,7 @@ func (c *Client) List(ctx context.Context, at string, limit int) (n Node, childr
 			return n, children, nil
 		}
 		first := len(children) == len(page.Children)
-		page, err = c.page(ctx, at, "?uri="+url.QueryEscape(last))
+		page, err = c.page(ctx, at, "&uri="+url.QueryEscape(last))
 		if refusal := new(Refusal); first && errors.As(err, &refusal) && (refusal.Status == http.StatusBadRequest || refusal.Status == http.StatusNotImplemented) {
 			return n, children, nil // it has no pages
 		}
@@ -83,7 +88,7 @@ func (c *Client) List(ctx context.Context, at string, limit int) (n Node, childr
 }
 
 func (c *Client) page(ctx context.Context, at, query string) (page listed, err error) {
-	answer, err := c.send(ctx, http.MethodGet, c.at("nodes")+escaped(at)+query, nil)
+	answer, err := c.send(ctx, http.MethodGet, c.at("nodes")+escaped(at)+"?detail=max"+query, nil)
 	if err == nil && xml.Unmarshal(answer.body, &page) != nil {
 		err = &Refusal{Said: "its answer is no node document"}
 	}

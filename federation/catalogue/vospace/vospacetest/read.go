@@ -17,37 +17,53 @@ func (s *Space) Put(at, content string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.files[at] = content
+	s.addParents(at)
+}
+
+// Mkdir makes an empty container.
+func (s *Space) Mkdir(at string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.dirs[at] = true
+	s.addParents(at)
+}
+
+func (s *Space) addParents(at string) {
 	for at = parent(at); at != ""; at = parent(at) {
 		s.dirs[at] = true
 	}
 }
 
 // list writes a node, with the children from the one at a URI on.
-func (s *Space) list(w http.ResponseWriter, at, from string) {
+func (s *Space) list(w http.ResponseWriter, at, from string, marks bool) {
 	if from != "" && s.Page == 0 {
 		http.Error(w, "OptionNotSupported", http.StatusBadRequest)
 		return
 	}
 	all := slices.Concat(slices.Collect(maps.Keys(s.dirs)), slices.Collect(maps.Keys(s.files)), slices.Collect(maps.Keys(s.Links)))
-	all = slices.DeleteFunc(all, func(child string) bool { return child == "" || parent(child) != at || child < s.path(from) })
+	all = slices.DeleteFunc(all, func(child string) bool {
+		return s.Unreadable[at] || child == "" || parent(child) != at || child < s.path(from)
+	})
 	slices.Sort(all)
 	if s.Page > 0 {
 		all = all[:min(len(all), s.Page)]
 	}
 	children := ""
 	for _, child := range all {
-		children += s.document(child, "")
+		children += s.document(child, "", marks && !s.Unreadable[child])
 	}
-	fmt.Fprint(w, s.document(at, children))
+	fmt.Fprint(w, s.document(at, children, marks))
 }
 
-func (s *Space) document(at, children string) string {
+func (s *Space) document(at, children string, readable bool) string {
 	kind, inner := "Container", "<vos:nodes>"+children+"</vos:nodes>"
 	if content, is := s.files[at]; is {
 		kind, inner = "Data", fmt.Sprintf(`<vos:properties><vos:property uri="ivo://ivoa.net/vospace/core#length">%d</vos:property>`+
 			`<vos:property uri="ivo://ivoa.net/vospace/core#MD5">%x</vos:property></vos:properties>`, len(content), md5.Sum([]byte(content)))
 	} else if target := s.Links[at]; target != "" {
 		kind, inner = "Link", "<vos:target>"+html.EscapeString(target)+"</vos:target>"
+	} else if readable {
+		inner = `<vos:properties><vos:property uri="ivo://cadc.nrc.ca/vospace/core#readable">true</vos:property></vos:properties>` + inner
 	}
 	return fmt.Sprintf(`<vos:node xmlns:vos="http://www.ivoa.net/xml/VOSpace/v2.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" uri="vos://%s/%s" xsi:type="vos:%sNode">%s</vos:node>`,
 		s.Authority, html.EscapeString((&url.URL{Path: at}).EscapedPath()), kind, inner)

@@ -34,6 +34,8 @@ type Space struct {
 	Download string
 	// Links are the targets of link nodes, by their paths.
 	Links map[string]string
+	// Unreadable are the paths of containers that are listed without children, as Cavern does it.
+	Unreadable map[string]bool
 
 	mu    sync.Mutex
 	dirs  map[string]bool
@@ -108,7 +110,7 @@ func (s *Space) node(w http.ResponseWriter, r *http.Request, at string, body []b
 	case r.Method == http.MethodGet && !there:
 		http.Error(w, "NodeNotFound", http.StatusNotFound)
 	case r.Method == http.MethodGet:
-		s.list(w, at, r.FormValue("uri"))
+		s.list(w, at, r.FormValue("uri"), r.FormValue("detail") == "max")
 	case r.Method != http.MethodPut:
 		http.Error(w, "no", http.StatusMethodNotAllowed)
 	case there:
