@@ -249,6 +249,9 @@ func TestASessionEndsWithAReasonWhateverItsBrokerDoes(t *testing.T) {
 				serve(to, r)
 			})
 		}, "the output of abroad is missing or incomplete", 0.4},
+		"it truncates the output": {func(w abroad, there string) {
+			w.broker.SetPhase(there, "COMPLETED", strings.Repeat("row\n", 20000))
+		}, "keeps only the last 65,536 characters", 0.4},
 		"it is removed": {func(w abroad, _ string) {
 			w.options.Brokers = nil
 			w.crash()

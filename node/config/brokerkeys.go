@@ -18,6 +18,9 @@ type Broker struct {
 	Currency string `key:"currency" optional:"yes"`
 	// How long it may take to make offers. Default: placement.deadline.
 	Timeout time.Duration `key:"timeout" optional:"yes" min:"0s" max:"1m"`
+	// It honours a container's entrypoint, as Starling does and Calycopis doesn't.
+	// Otherwise it gets no request that has one.
+	Entrypoint bool `key:"entrypoint" optional:"yes"`
 	// A file of mode 0600 with this node's bearer token for it. It is read for every
 	// call, so that it can be replaced. The broker never gets a user's token.
 	TokenFile string `key:"tokenFile" optional:"yes"`

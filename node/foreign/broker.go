@@ -41,6 +41,8 @@ type Options struct {
 	URL      string
 	Currency accounting.Unit // of its prices, for which the schema has no field
 	Timeout  time.Duration   // for its offers
+	// Entrypoint says that it honours a container's. The reference repeats it in offers, and runs the image's own.
+	Entrypoint bool
 	// Token returns the node's own token for the broker; nil: it needs none.
 	Token func(context.Context) (identity.Secret, error)
 	HTTP  *http.Client

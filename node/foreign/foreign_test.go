@@ -95,6 +95,19 @@ func TestANoHasTheBrokersReason(t *testing.T) {
 	assert.Equal(t, Answer{No: "DockerContainer - image digest is required"}, answer)
 }
 
+func TestAnEntrypointGoesOnlyToABrokerThatHonoursIt(t *testing.T) {
+	yaml := strings.Replace(container, "command:", "entrypoint: /bin/time, command:", 1)
+	b, answer, err := ask(t, newReference(), yaml)
+	require.NoError(t, err)
+	assert.Contains(t, answer.No, "may ignore the entrypoint")
+	b.Entrypoint = true
+	r, err := reduce(t, yaml)
+	require.NoError(t, err)
+	answer, err = b.Ask(t.Context(), r)
+	require.NoError(t, err)
+	assert.NotEmpty(t, answer.Offers)
+}
+
 func TestWrongOffersAreRefused(t *testing.T) {
 	type object = foreigntest.Object
 	set := func(value any, path ...string) func(object) {

@@ -54,6 +54,9 @@ type Answer struct {
 // Ask asks for offers, and waits no longer than the broker's timeout. Offers that don't meet
 // the request are released; if that leaves none, the error says what was wrong with the first.
 func (b *Broker) Ask(ctx context.Context, r *Request) (Answer, error) {
+	if c, is := r.document.Executable.(*ivoa.DockerContainer); is && c.Entrypoint != "" && !b.Entrypoint {
+		return Answer{No: "it may ignore the entrypoint, and run another program; give only a command"}, nil
+	}
 	limited, cancel := context.WithTimeout(ctx, b.Timeout)
 	defer cancel()
 	set, err := b.offerSet(limited, r)

@@ -1,6 +1,7 @@
 package foreign
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -125,4 +126,21 @@ func (b *Broker) Output(ctx context.Context, location string, offset int64) (con
 		return http.NoBody, offset, nil
 	}
 	return nil, 0, &StatusError{Status: answer.StatusCode}
+}
+
+// The reference keeps the last keptOutput characters of a stream, behind truncationMark.
+const (
+	truncationMark = "...[truncated]...\n"
+	keptOutput     = 1 << 16
+)
+
+// ErrTruncated says that a broker has dropped the beginning of an output.
+var ErrTruncated = errors.New("the broker keeps only the last 65,536 characters; print less, or use another site")
+
+// Truncated reports whether an output, read from its start, is only the tail of what was printed.
+// The returned reader has all of the content.
+func Truncated(content io.Reader) (all io.Reader, truncated bool, err error) {
+	const least = len(truncationMark) + keptOutput
+	head, err := io.ReadAll(io.LimitReader(content, int64(least)))
+	return io.MultiReader(bytes.NewReader(head), content), len(head) == least && bytes.HasPrefix(head, []byte(truncationMark)), err
 }

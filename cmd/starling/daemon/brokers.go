@@ -48,7 +48,7 @@ func newForeignBroker(o Options, b config.Broker) (*foreign.Broker, error) {
 	reach.RootCAs = roots // the broker's authority doesn't vouch for the issuer
 	return foreign.New(foreign.Options{
 		Name: identity.NodeName(b.Name), URL: b.URL, Currency: accounting.Unit(cmp.Or(b.Currency, c.Tariff.Currency)),
-		Timeout: cmp.Or(b.Timeout, c.Placement.Deadline), Token: token, HTTP: outbound.New(reach), Now: now,
+		Timeout: cmp.Or(b.Timeout, c.Placement.Deadline), Entrypoint: b.Entrypoint, Token: token, HTTP: outbound.New(reach), Now: now,
 	}), nil
 }
 

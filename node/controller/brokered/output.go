@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"time"
 
 	"starling/api/despatch"
@@ -51,9 +52,21 @@ func (svc *Service) copyFile(ctx context.Context, b *foreign.Broker, location st
 		return err
 	}
 	defer content.Close()
-	_, err = svc.Uploads.Put(f, blob.Piece{Offset: from, Body: content, Limit: maxOutput})
+	body, truncated := io.Reader(content), false
+	if from == 0 {
+		if body, truncated, err = foreign.Truncated(content); err != nil {
+			return err
+		}
+	}
+	if truncated && svc.Uploads.Received(f) > 0 { // the tail doesn't continue the copy
+		return foreign.ErrTruncated
+	}
+	_, err = svc.Uploads.Put(f, blob.Piece{Offset: from, Body: body, Limit: maxOutput})
 	if errors.Is(err, blob.ErrTooLarge) {
 		return fmt.Errorf("only %s of output are copied", text.Bytes(maxOutput))
+	}
+	if err == nil && truncated {
+		return foreign.ErrTruncated
 	}
 	return err
 }

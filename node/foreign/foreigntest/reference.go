@@ -4,6 +4,7 @@
 //   - It offers twice the cores, memory and time that are asked for, whatever the maximum is, at
 //     four starts. Of a requested interval it reads only the beginning.
 //   - Its sessions are never RUNNING, have no options, and keep their expiry, which it doesn't check.
+//   - It keeps the last 65,536 characters of output.
 //   - It answers an update that it can't make with 200 and the unchanged session, and a missing
 //     session with an empty 404.
 //
@@ -116,6 +117,9 @@ func (b *Reference) serve(w http.ResponseWriter, r *http.Request) {
 		call.Status = http.StatusNotFound
 	case stdout:
 		call.Answer = []byte(b.stdout[id])
+		if all := []rune(b.stdout[id]); len(all) > 65536 {
+			call.Answer = []byte("...[truncated]...\n" + string(all[len(all)-65536:]))
+		}
 	default:
 		b.update(id, document["value"])
 		answer = b.sessions[id]
