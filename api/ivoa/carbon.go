@@ -55,10 +55,18 @@ func inGrams(items []CostItem) []CostItem {
 // inKilograms has the limits of a request say carbon as nodes do.
 func (r *ExecutionRequest) inKilograms() {
 	for i, item := range r.Costs {
-		if cost, is := item.(*FloatCost); is && cost.Type == CostCarbon && cost.Description != kilogram {
-			r.Costs[i] = cost.times(0.001, kilogram)
+		if cost, is := item.(*FloatCost); is {
+			r.Costs[i] = cost.ForNodes()
 		}
 	}
+}
+
+// ForNodes returns a cost of a client or of another broker with carbon in kilograms.
+func (c *FloatCost) ForNodes() *FloatCost {
+	if c.Type != CostCarbon || c.Description == kilogram {
+		return c
+	}
+	return c.times(0.001, kilogram)
 }
 
 // GramsIn is a number of kilograms, or a name with that unit, as clients are told it.

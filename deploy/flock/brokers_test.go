@@ -5,6 +5,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -12,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/api/conformance"
+	"starling/api/ivoa"
 	"starling/node/config"
 	"starling/node/foreign/foreigntest"
 )
@@ -53,7 +55,9 @@ func TestBrokersOfOtherMakes(t *testing.T) {
 	}))
 	t.Cleanup(issuer.Close)
 
-	outsider := newLoopbackFlock(t, 1, nil).nodes[0]
+	outsider := newLoopbackFlock(t, 1, func(_ int, c *config.Config) {
+		c.Tariff.Rates = map[string]config.Rate{"core-seconds": {Price: "1", Energy: "1", Carbon: "1"}}
+	}).nodes[0]
 	customer := user{name: "starling"}
 	f := newFlock(t, 2, func(i int, c *config.Config) {
 		if i == 0 {
@@ -92,6 +96,20 @@ func TestBrokersOfOtherMakes(t *testing.T) {
 		eventually(t, "the cancel", func() bool { return b.update(alice, s.id(), "CANCELLED").status == http.StatusOK })
 		eventually(t, "the cancel there", func() bool { return len(sessionsAtOutsider("CANCELLED")) == 1 })
 		assert.Equal(t, []struct{ Phase, Node, ExecutorName string }{{"ABANDONED", "a", "broker:outsider"}}, b.attemptsOf(alice, s.id()))
+	})
+
+	t.Run("its carbon is what it quotes itself", func(t *testing.T) {
+		carbon := func(n *node, u user, header ...string) float64 {
+			var set ivoa.OfferSet
+			_, err := ivoa.Decode(ivoa.JSON, n.do(u, "POST", "/requests", work{}.request(), header...).body, ivoa.DefaultLimits(), &set)
+			require.NoError(t, err)
+			require.NotEmpty(t, set.Offers)
+			costs := set.Offers[0].Costs
+			at := slices.IndexFunc(costs, func(c ivoa.CostItem) bool { return c.Cost().Type == ivoa.CostCarbon })
+			require.NotEqual(t, -1, at)
+			return *costs[at].(*ivoa.FloatCost).Max
+		}
+		assert.InEpsilon(t, carbon(outsider, customer), carbon(a, alice, "Starling-Site", "outsider"), 0.01)
 	})
 
 	t.Run("the nodes list them", func(t *testing.T) {

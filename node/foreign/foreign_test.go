@@ -108,6 +108,18 @@ func TestAnEntrypointGoesOnlyToABrokerThatHonoursIt(t *testing.T) {
 	assert.NotEmpty(t, answer.Offers)
 }
 
+func TestCarbonIsInGramsUnlessItSaysKilograms(t *testing.T) {
+	for description, quoted := range map[string]float64{"Estimated carbon": 250, "g": 250, "kg": 0.25} {
+		reference := newReference()
+		reference.Edit = func(o foreigntest.Object) {
+			o["costs"] = []any{foreigntest.Object{"kind": ivoa.KindFloatCost, "type": ivoa.CostCarbon, "description": description, "max": quoted}}
+		}
+		_, answer, err := ask(t, reference, container)
+		require.NoError(t, err)
+		assert.Equal(t, []accounting.Quantity{{Name: accounting.Carbon, Amount: 250_000, Unit: accounting.Kilograms}}, answer.Offers[0].Costs, description)
+	}
+}
+
 func TestWrongOffersAreRefused(t *testing.T) {
 	type object = foreigntest.Object
 	set := func(value any, path ...string) func(object) {

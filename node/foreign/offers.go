@@ -227,6 +227,7 @@ func readCosts(items []ivoa.CostItem, currency accounting.Unit) (costs []account
 		if !is || cost.Min == nil && cost.Max == nil {
 			return nil, errors.New("has a cost without an amount")
 		}
+		cost = cost.ForNodes()
 		value := *cmp.Or(cost.Max, cost.Min)
 		if !(value >= 0 && value <= maxCost) {
 			return nil, fmt.Errorf("costs %g", value)
