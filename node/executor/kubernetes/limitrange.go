@@ -45,6 +45,8 @@ func (s *System) readBounds(ctx context.Context) (*bounds, error) {
 	return b, nil
 }
 
+func (b *bounds) limitsDisk() bool { return b.minDisk > 0 || b.maxDisk > 0 || b.ratio > 0 }
+
 // disk is the request and the limit of ephemeral storage for a session that has booked some bytes. Its
 // files lie in the claim, so no machine must have that much free: the request is as small as it may be.
 func (b *bounds) disk(booked int64) (request, limit kube.Quantity) {

@@ -115,7 +115,11 @@ func (s *System) resources(order *batch.Job) kube.Requirements {
 		all[s.GPU] = kube.Count(booked.GPUs)
 	}
 	asked := maps.Clone(all)
-	asked[ephemeral], all[ephemeral] = cmp.Or(s.bounds.Load(), &bounds{}).disk(order.Storage() >> 30 << 30)
+	// Kueue before 0.16 admits no job that names a resource which its queue doesn't cover, even with a
+	// request of 0. A limit alone would count as the request.
+	if b := cmp.Or(s.bounds.Load(), &bounds{}); s.Queue == "" || b.limitsDisk() {
+		asked[ephemeral], all[ephemeral] = b.disk(order.Storage() >> 30 << 30)
+	}
 	return kube.Requirements{Requests: asked, Limits: all}
 }
 

@@ -143,3 +143,12 @@ func TestTheLogOfASilentProgramIsSeldomAskedFor(t *testing.T) {
 	require.NoError(t, s.Collect(t.Context(), order))
 	assert.Equal(t, 1, c.Requests()-before, "its pod is known")
 }
+
+func TestAJobForKueueNamesEphemeralStorageOnlyUnderALimitRange(t *testing.T) {
+	t.Parallel()
+	s := newSystem(t, kubernetestest.New(t, os.TempDir()), func(o *Options) { o.Queue = "astro" })
+	assert.NotContains(t, s.resources(order()).Requests, ephemeral)
+	assert.NotContains(t, s.resources(order()).Limits, ephemeral)
+	s.bounds.Store(&bounds{maxDisk: 1 << 40})
+	assert.Contains(t, s.resources(order()).Limits, ephemeral)
+}
