@@ -10,24 +10,31 @@ import (
 	"starling/federation/identity"
 )
 
-// groupsBeside are the groups that an issuer's UserInfo names of a user whose token has none.
-// Where it can't be asked there are none. It answers only tokens with the scope openid, which
-// INDIGO IAM's don't tell.
-func (v *Verifier) groupsBeside(ctx context.Context, token string, s identity.Subject) []string {
+// withUserInfo adds the groups and the mail address that a token lacks from its issuer's UserInfo,
+// if that answers. It does so only for the scope openid, and has an address only for the scope email.
+func (v *Verifier) withUserInfo(ctx context.Context, token string, s identity.Subject) identity.Subject {
+	// INDIGO IAM's tokens don't list their scopes.
+	mayHave := func(scope string) bool { return len(s.Capabilities) == 0 || slices.Contains(s.Capabilities, scope) }
+	needsGroups, needsEmail := len(s.Groups) == 0, s.Email.Address == "" && mayHave("email")
 	of := v.issuers[s.Issuer]
-	if of.UserInfo == nil || len(s.Capabilities) > 0 && !slices.Contains(s.Capabilities, "openid") {
-		return nil
+	if of.UserInfo == nil || !mayHave("openid") || !needsGroups && !needsEmail {
+		return s
 	}
 	body, err := of.UserInfo(ctx, s.Name, strings.Join(s.Capabilities, " "), token)
 	if err != nil {
-		return nil
+		return s
 	}
 	var said claims
 	if json.Unmarshal(body, &said) != nil || said.Subject != s.Name { // another's, as OpenID Connect Core has it, 5.3.2
-		return nil
+		return s
 	}
-	if s.Groups, err = said.groups(of.Trusted); err != nil || checkSubject(s) != nil {
-		return nil
+	if needsEmail {
+		s.Email = said.email()
 	}
-	return s.Groups
+	if needsGroups {
+		if s.Groups, err = said.groups(of.Trusted); err != nil || checkSubject(s) != nil {
+			s.Groups = nil
+		}
+	}
+	return s
 }

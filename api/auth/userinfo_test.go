@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/api/auth/oidc"
+	"starling/federation/identity"
 	"starling/node/config"
 )
 
@@ -34,7 +35,7 @@ func TestGroupsThatATokenLacksAreAskedForAtUserInfo(t *testing.T) {
 		groups []string
 	}{
 		"at UserInfo":          {nil, `{"sub": "alice", "eduperson_entitlement": ["urn:x:group:ska"], "email": "a@example.org"}`, nil, 1, []string{"urn:x:group:ska"}},
-		"in the token":         {[]any{"groups", []string{"ska"}}, "", nil, 0, []string{"ska"}},
+		"in the token":         {[]any{"groups", []string{"ska"}, "scope", "openid"}, "", nil, 0, []string{"ska"}},
 		"of somebody else":     {nil, `{"sub": "bob", "groups": ["ska"]}`, nil, 1, nil},
 		"nobody answers":       {nil, "", errors.New("down"), 1, nil},
 		"a login":              {[]any{"scope", "openid profile"}, `{"sub": "alice", "groups": ["ska"]}`, nil, 1, []string{"ska"}},
@@ -46,6 +47,24 @@ func TestGroupsThatATokenLacksAreAskedForAtUserInfo(t *testing.T) {
 		require.NoError(t, err, name)
 		assert.Equal(t, tt.groups, s.Groups, name)
 		assert.Equal(t, tt.asked, asked, name)
+	}
+}
+
+func TestAnAddressThatATokenLacksIsAskedForAtUserInfo(t *testing.T) {
+	i := newIAM(t, "https://iam.example.org/")
+	of := i.trusted()
+	of.UserInfo = func(context.Context, string, string, string) ([]byte, error) {
+		return []byte(`{"sub": "alice", "groups": ["other"], "email": "a@example.org", "email_verified": true}`), nil
+	}
+	for want, claims := range map[identity.Email][]any{
+		{Address: "a@example.org", Verified: identity.EmailVerified}: nil,
+		{Address: "token@example.org"}:                               {"email", "token@example.org"},
+		{}:                                                           {"sub", "bob"},
+	} {
+		s, err := NewVerifier(at(noon), leeway, of).Verify(t.Context(), i.sign(oidc.EdDSA, i.claimed(append(claims, "groups", []string{"ska"})...)))
+		require.NoError(t, err)
+		assert.Equal(t, want, s.Email)
+		assert.Equal(t, []string{"ska"}, s.Groups)
 	}
 }
 

@@ -107,11 +107,10 @@ func NewVerifier(now func() time.Time, leeway time.Duration, trusted ...Trusted)
 // ErrBadToken or ErrUnavailable.
 func (v *Verifier) Verify(ctx context.Context, text string) (identity.Subject, error) {
 	subject, err := v.verify(ctx, text)
-	if err != nil || len(subject.Groups) > 0 {
+	if err != nil {
 		return subject, err
 	}
-	subject.Groups = v.groupsBeside(ctx, text, subject)
-	return subject, nil
+	return v.withUserInfo(ctx, text, subject), nil
 }
 
 // VerifyUnaddressed also takes a token that is for nobody in particular. Whoever it was sent to
