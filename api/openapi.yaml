@@ -392,8 +392,11 @@ paths:
       responses:
         "200": {$ref: "#/components/responses/SessionAnswer"}
         "409":
-          description: The session, which the update does not fit; its messages say why.
+          description: >-
+            The session, which the update does not fit; its messages say why. A client whose Accept header also names
+            application/problem+json gets a problem document instead.
           content:
+            application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}
             application/json: {schema: {$ref: "#/components/schemas/Session"}}
             application/yaml: {schema: {$ref: "#/components/schemas/Session"}}
             application/xml: {schema: {$ref: "#/components/schemas/Session"}}

@@ -62,7 +62,7 @@ func answerUpdate(v *web.Context, apply func(change ivoa.Update, key string) (*i
 	}
 	session, err := apply(change, key)
 	var conflict *problem.Problem
-	if errors.As(err, &conflict) && conflict.Code == problem.CodeConflict && conflict.Session != nil {
+	if errors.As(err, &conflict) && conflict.Code == problem.CodeConflict && conflict.Session != nil && !v.WantsProblems() {
 		return v.Answer(http.StatusConflict, media, unchanged(v, conflict))
 	}
 	if err != nil {

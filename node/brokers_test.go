@@ -285,7 +285,7 @@ func TestAnAcceptanceThatABrokerRefusesCostsNothing(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := newAbroad(t)
 		w.broker.Break(func(out http.ResponseWriter, r *http.Request, broker http.HandlerFunc) {
-			if r.Method == http.MethodPost && r.URL.Path != "/requests" && len(w.broker.Calls()) < 4 {
+			if r.Method == http.MethodPost && strings.HasPrefix(r.URL.Path, "/sessions/ca1c") && len(w.broker.Calls()) < 4 {
 				http.Error(out, `{"detail": "no room"}`, http.StatusConflict)
 				return
 			}

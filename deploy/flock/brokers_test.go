@@ -85,6 +85,14 @@ func TestBrokersOfOtherMakes(t *testing.T) {
 		assert.Equal(t, http.StatusNotFound, b.do(bob, "GET", "/sessions/"+s.id(), nil).status)
 		assert.Equal(t, []struct{ Phase, Node, ExecutorName string }{{"COMPLETED", "a", "broker:outsider"}}, b.attemptsOf(alice, s.id()))
 		assert.Len(t, sessionsAtOutsider("COMPLETED"), 1)
+
+		// A refused update is a problem document only for clients that ask for one.
+		update := object{"kind": ivoa.KindEnumValueUpdate, "path": "phase", "value": "REJECTED"}
+		for accept, member := range map[string]string{"*/*": `"phase":"COMPLETED"`, "application/json, application/problem+json": `"status":409`} {
+			refused := b.do(alice, "POST", "/sessions/"+s.id(), update, "Accept", accept)
+			assert.Equal(t, http.StatusConflict, refused.status)
+			assert.Contains(t, string(refused.body), member)
+		}
 	})
 
 	t.Run("it outlives a kill, and is cancelled there", func(t *testing.T) {

@@ -24,6 +24,10 @@ type Broker struct {
 	// A file of mode 0600 with this node's bearer token for it. It is read for every
 	// call, so that it can be replaced. The broker never gets a user's token.
 	TokenFile string `key:"tokenFile" optional:"yes"`
+	// In place of tokenFile: this node's user name there, for HTTP Basic.
+	User string `key:"user" optional:"yes"`
+	// A file of mode 0600 with that user's password.
+	PasswordFile string `key:"passwordFile" optional:"yes"`
 	// In place of tokenFile: the token endpoint of an issuer at which this node is an
 	// OAuth client, and gets its tokens with the grant client_credentials.
 	TokenURL string `key:"tokenURL" optional:"yes"`
@@ -50,6 +54,8 @@ func (k checker) brokers(c *Config) {
 		k.want(!taken, key+".name", "%s is the name of this node or of another broker", b.Name)
 		k.want(storageURL(b.URL, c.Dev), key+".url", "%q is not the URL of a service, as https://broker.example.net is: https, without user, query and fragment%s", b.URL, httpAllowed(c.Dev))
 		k.want(b.Currency == "" || currency.MatchString(b.Currency), key+".currency", "%q is not three capital letters, as EUR is", b.Currency)
+		k.want((b.User == "") == (b.PasswordFile == ""), key+".user", "and passwordFile need each other")
+		k.want(b.User == "" || b.TokenFile+b.TokenURL == "", key+".user", "can't go with tokenFile or tokenURL: give one of them")
 		if b.TokenURL == "" {
 			k.want(b.ClientID+b.SecretFile+b.Audience == "" && len(b.Scope) == 0, key+".tokenURL", "is missing: clientID, secretFile, audience and scope need it")
 			continue

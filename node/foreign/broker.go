@@ -7,6 +7,7 @@ package foreign
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -45,8 +46,10 @@ type Options struct {
 	Entrypoint bool
 	// Token returns the node's own token for the broker; nil: it needs none.
 	Token func(context.Context) (identity.Secret, error)
-	HTTP  *http.Client
-	Now   func() time.Time
+	// User, if set, is the node's name for HTTP Basic. Token then returns its password.
+	User string
+	HTTP *http.Client
+	Now  func() time.Time
 }
 
 // Broker is the client of one broker. It is safe for concurrent use.
@@ -76,7 +79,7 @@ func (e *StatusError) Error() string {
 	said := fmt.Sprintf("it answers %d %s", e.Status, http.StatusText(e.Status))
 	switch {
 	case e.Status == http.StatusUnauthorized:
-		return said + ": this node has no token that it accepts"
+		return said + ": this node has no token or password that it accepts"
 	case e.Detail != "":
 		return said + ": " + e.Detail
 	}
@@ -102,7 +105,11 @@ func (b *Broker) send(ctx context.Context, method, url string, body []byte, head
 		if err != nil {
 			return nil, fmt.Errorf("this node has no token for it: %w", err)
 		}
-		r.Header.Set("Authorization", "Bearer "+token.Reveal())
+		if b.User != "" {
+			r.SetBasicAuth(b.User, token.Reveal())
+		} else {
+			r.Header.Set("Authorization", "Bearer "+token.Reveal())
+		}
 	}
 	answer, err := b.client.Do(r)
 	if err != nil {
@@ -113,9 +120,9 @@ func (b *Broker) send(ctx context.Context, method, url string, body []byte, head
 
 // call sends a document, or gets one if that is nil, and returns the body and the Location of a 200 or 303.
 func (b *Broker) call(ctx context.Context, path string, document any) (body []byte, location string, err error) {
-	method, header := http.MethodGet, http.Header{"Accept": {"application/json"}}
+	method, header := http.MethodGet, http.Header{"Accept": {"application/json, application/problem+json;q=0.9"}}
 	if document != nil {
-		method, header["Content-Type"] = http.MethodPost, header["Accept"]
+		method, header["Content-Type"] = http.MethodPost, []string{"application/json"}
 		if body, err = ivoa.Encode(ivoa.JSON, document); err != nil {
 			return nil, "", err
 		}
@@ -137,14 +144,15 @@ func (b *Broker) call(ctx context.Context, path string, document any) (body []by
 	return body, answer.Header.Get("Location"), nil
 }
 
-// detailOf finds the reason in the body of a refusal, for which the schema prescribes nothing: a
-// problem document, or a session with messages.
+// detailOf finds the reason in the body of a refusal: a problem document (RFC 9457),
+// or a session with messages.
 func detailOf(body []byte) string {
 	var problem struct {
 		Detail string `json:"detail"`
+		Title  string `json:"title"`
 	}
-	if json.Unmarshal(body, &problem) == nil && problem.Detail != "" {
-		return clean(problem.Detail)
+	if json.Unmarshal(body, &problem) == nil && problem.Detail+problem.Title != "" {
+		return clean(cmp.Or(problem.Detail, problem.Title))
 	}
 	var s ivoa.Session
 	if decode(body, &s) != nil {

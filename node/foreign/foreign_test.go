@@ -120,6 +120,20 @@ func TestCarbonIsInGramsUnlessItSaysKilograms(t *testing.T) {
 	}
 }
 
+func TestABrokerThatWantsAPasswordIsDownWithoutIt(t *testing.T) {
+	reference := newReference()
+	reference.User = "starling"
+	b, _, err := ask(t, reference, container)
+	assert.ErrorContains(t, err, "401")
+	assert.ErrorContains(t, b.probe(t.Context()), "no token or password")
+	b.User = "starling"
+	assert.NoError(t, b.probe(t.Context()))
+}
+
+func TestAProblemWithoutDetailIsKnownByItsTitle(t *testing.T) {
+	assert.Equal(t, "Invalid update", detailOf([]byte(`{"title": "Invalid update", "status": 400}`)))
+}
+
 func TestWrongOffersAreRefused(t *testing.T) {
 	type object = foreigntest.Object
 	set := func(value any, path ...string) func(object) {

@@ -74,11 +74,12 @@ func (h *health) probed(now time.Time, err error) {
 	}
 }
 
-// probe asks for a session that can't exist, since the API has no call for a broker's health.
+// probe rejects a session that can't exist, since the API has no call for a broker's health.
+// A GET wouldn't test the credentials: the reference wants them only for POSTs.
 func (b *Broker) probe(ctx context.Context) error {
 	limited, cancel := context.WithTimeout(ctx, b.Timeout)
 	defer cancel()
-	_, _, err := b.call(limited, "/sessions/00000000-0000-4000-8000-000000000000", nil)
+	_, _, err := b.call(limited, "/sessions/00000000-0000-4000-8000-000000000000", ivoa.SetPhase(ivoa.SessionRejected))
 	switch {
 	case HasStatus(err, http.StatusNotFound):
 		err = nil

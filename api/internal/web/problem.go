@@ -6,6 +6,7 @@ import (
 	"math"
 	"net/http"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/go-json-experiment/json"
@@ -35,6 +36,12 @@ type ProblemDocument struct {
 	Known any `json:"known,omitempty"`
 	// Also are the members by which clients of another standard know an error.
 	Also map[string]any `json:",embed"`
+}
+
+// WantsProblems reports whether the client's Accept header names problem documents; a wildcard doesn't.
+func (v *Context) WantsProblems() bool {
+	wanted, exactness := acceptance(strings.Join(v.Request().Header["Accept"], ","), ProblemType)
+	return wanted > 0 && exactness == 3
 }
 
 // ProblemPrefix begins the type of every problem; its code ends it.

@@ -48,13 +48,13 @@ func newForeignBroker(o Options, b config.Broker) (*foreign.Broker, error) {
 	reach.RootCAs = roots // the broker's authority doesn't vouch for the issuer
 	return foreign.New(foreign.Options{
 		Name: identity.NodeName(b.Name), URL: b.URL, Currency: accounting.Unit(cmp.Or(b.Currency, c.Tariff.Currency)),
-		Timeout: cmp.Or(b.Timeout, c.Placement.Deadline), Entrypoint: b.Entrypoint, Token: token, HTTP: outbound.New(reach), Now: now,
+		Timeout: cmp.Or(b.Timeout, c.Placement.Deadline), Entrypoint: b.Entrypoint, User: b.User, Token: token, HTTP: outbound.New(reach), Now: now,
 	}), nil
 }
 
-// brokerToken returns what gets this node's own token for a broker; nil where it needs none.
+// brokerToken returns what gets this node's own token or password for a broker; nil where it needs none.
 func brokerToken(b config.Broker, client *http.Client, now func() time.Time) (func(context.Context) (identity.Secret, error), error) {
-	file := cmp.Or(b.TokenFile, b.SecretFile)
+	file := cmp.Or(b.TokenFile, b.PasswordFile, b.SecretFile)
 	if file == "" {
 		return nil, nil
 	}
@@ -66,7 +66,7 @@ func brokerToken(b config.Broker, client *http.Client, now func() time.Time) (fu
 		return func(context.Context) (identity.Secret, error) {
 			token, err := secret()
 			if err != nil { // users see this, and the file's path is the operator's business
-				return token, errors.New("its tokenFile can't be read")
+				return token, errors.New("its tokenFile or passwordFile can't be read")
 			}
 			return token, nil
 		}, nil

@@ -42,7 +42,8 @@ type Call struct {
 // Reference is the broker. It runs nothing: a test moves its sessions on with SetPhase.
 type Reference struct {
 	URL   string
-	Token string  // that it requires; "": none
+	Token string  // that it requires for POSTs; "": none
+	User  string  // if set, it has no issuer, and wants Token as this user's password
 	Price float64 // of each offer; 0: it quotes none
 	// Edit, if not nil, changes each offer.
 	Edit func(offer Object)
@@ -107,7 +108,7 @@ func (b *Reference) serve(w http.ResponseWriter, r *http.Request) {
 	id, stdout := strings.CutSuffix(strings.TrimPrefix(call.Path, "/sessions/"), "/docker/stdout-get")
 	var answer Object
 	switch call.Status = http.StatusOK; {
-	case b.Token != "" && r.Header.Get("Authorization") != "Bearer "+b.Token:
+	case r.Method != http.MethodGet && !b.authenticated(r):
 		call.Status = http.StatusUnauthorized
 	case call.Path == "/requests":
 		answer = b.offerSet(document)
@@ -131,6 +132,13 @@ func (b *Reference) serve(w http.ResponseWriter, r *http.Request) {
 	b.calls = append(b.calls, call)
 	w.WriteHeader(call.Status)
 	_, _ = io.Copy(w, bytes.NewReader(call.Answer))
+}
+
+func (b *Reference) authenticated(r *http.Request) bool {
+	if user, password, _ := r.BasicAuth(); b.User != "" {
+		return user == b.User && password == b.Token
+	}
+	return b.Token == "" || r.Header.Get("Authorization") == "Bearer "+b.Token
 }
 
 func at(o Object, path ...string) Object {
