@@ -122,11 +122,15 @@ func (s *System) machines(nodes []kube.Node, pods []kube.Pod, b *bounds, whole a
 	return all
 }
 
-// allowed is what quotas allow; nothing where they don't limit both cores and memory.
+// allowed is what quotas allow our pods; nothing where they don't limit both cores and memory.
 // GPUs that they don't limit are those of the machines, or of the configuration.
 func (s *System) allowed(quotas []kube.Quota, nodes []kube.Node) amount {
 	least := kube.Resources{}
+	class := strings.Trim(string(s.Pod.More["priorityClassName"]), `"`) // a DNS name has no escapes
 	for _, q := range quotas {
+		if !q.Spec.Counts(class) {
+			continue
+		}
 		for name, hard := range q.Status.Hard {
 			name = strings.TrimPrefix(strings.TrimPrefix(name, "requests."), "limits.")
 			if before, has := least[name]; !has || hard.Value() < before.Value() {

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/api/despatch"
+	"starling/node/executor/kubernetes/kube"
 	"starling/node/executor/kubernetes/kubernetestest"
 )
 
@@ -79,4 +80,24 @@ func TestTheRoomIsWhatMachinesHaveAndOthersLeave(t *testing.T) {
 	all, free = capacities(t, s)
 	assert.Equal(t, despatch.Capacity{Cores: 4, Memory: 8}, all)
 	assert.Equal(t, []despatch.Capacity{all}, free, "nobody knows what others use")
+}
+
+func TestOnlyQuotasCountWhoseScopesHaveOurPods(t *testing.T) {
+	t.Parallel()
+	const class = `scopeSelector: {matchExpressions: [{scopeName: PriorityClass, operator: `
+	for spec, cores := range map[string]int64{
+		`scopes: [Terminating]`:                   48,
+		`scopes: [NotTerminating, NotBestEffort]`: 2,
+		class + `In, values: [high]}]}`:           48,
+		class + `In, values: [low]}]}`:            2,
+		class + `NotIn, values: [low]}]}`:         48,
+		class + `Exists}]}`:                       2,
+		class + `DoesNotExist}]}`:                 48,
+	} {
+		c := kubernetestest.New(t, os.TempDir())
+		c.Add(t, `{kind: ResourceQuota, metadata: {name: all}, status: {hard: {cpu: "48", memory: 96Gi}}}`)
+		c.Add(t, `{kind: ResourceQuota, metadata: {name: some}, spec: {`+spec+`}, status: {hard: {cpu: "2"}}}`)
+		all, _ := capacities(t, newSystem(t, c, func(o *Options) { o.Pod = read[kube.TemplateSpec](t, `{"priorityClassName":"low"}`) }))
+		assert.Equal(t, cores, all.Cores, spec)
+	}
 }

@@ -22,6 +22,8 @@ type known struct {
 	// start is when its program was first seen to have begun: that can write to the file which
 	// tells it. Zero: it wasn't.
 	start time.Time
+	// renewed is when the platform was last asked to keep its notebook.
+	renewed time.Time
 	// notebook says that it is one, which writes no files; closed that nobody can be asked for it any
 	// more, and it is to end.
 	notebook, closed bool
@@ -46,7 +48,8 @@ func (s *System) Follow(job *batch.Job) { s.remember(job) }
 func (s *System) remember(job *batch.Job) known {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	k := known{files: filesOf(job), start: s.jobs[job.Name].start, closed: s.jobs[job.Name].closed, notebook: isNotebook(job.Run.Executable)}
+	k := s.jobs[job.Name]
+	k.files, k.notebook = filesOf(job), isNotebook(job.Run.Executable)
 	if k.start.IsZero() {
 		k.start = k.began()
 	}

@@ -14,8 +14,11 @@ import (
 )
 
 // Collect implements batch.System. What a program prints is in the job's directory already.
-func (s *System) Collect(_ context.Context, job *batch.Job) error {
-	s.remember(job)
+// As it is called for as long as a job runs, it also keeps notebooks from expiring.
+func (s *System) Collect(ctx context.Context, job *batch.Job) error {
+	if s.remember(job).notebook && s.renewalDue(job.Name) {
+		return s.renew(ctx, job.Name)
+	}
 	return nil
 }
 

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/url"
 	"strconv"
+	"time"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
@@ -78,6 +79,22 @@ func (s *System) Connectors(ctx context.Context, job *batch.Job) (batch.Reach, e
 	return batch.Reach{}, errors.New("the platform has no such notebook yet")
 }
 
+// renewEvery leaves many tries before a notebook expires, also where a platform gives it only a day.
+const renewEvery = time.Hour
+
+// renewalDue reports whether a notebook is to be renewed now, and if so counts that as done.
+func (s *System) renewalDue(name string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	k, known := s.jobs[name]
+	if !known || s.Now().Sub(k.renewed) < renewEvery {
+		return false
+	}
+	k.renewed = s.Now()
+	s.jobs[name] = k
+	return true
+}
+
 // renew has the platform keep a notebook for four days from now on, or as many as it gives.
 func (s *System) renew(ctx context.Context, name string) error {
 	records, err := s.records(ctx)
@@ -85,7 +102,7 @@ func (s *System) renew(ctx context.Context, name string) error {
 		return err
 	}
 	for _, r := range records {
-		if r.Name != name {
+		if r.Name != name || r.phase() == batch.Ended {
 			continue
 		}
 		if _, err := s.ask(ctx, r.user, http.MethodPost, func(at *service) string { return at.session(r.ID, "") }, url.Values{"action": {"renew"}}); err != nil {

@@ -96,3 +96,19 @@ func TestANotebookOutlivesItsUsersToken(t *testing.T) {
 	require.NoError(t, s.Cancel(t.Context(), job.Name, 0))
 	assert.Equal(t, batch.Ended, phase())
 }
+
+func TestNoSessionOutlivesWhatThePlatformAllows(t *testing.T) {
+	t.Parallel()
+	now := time.Now()
+	p, s := platform(t, skahatest.Options{}, func(o *Options) { o.Notebook, o.Now = image, func() time.Time { return now } })
+	room, err := s.Room(t.Context())
+	require.NoError(t, err)
+	assert.Equal(t, 335*time.Hour, room.MaxWalltime)
+	job := jobOf(t, s, executortest.Despatch("a", notebookOf(t, map[string]any{})))
+	require.NoError(t, s.Submit(t.Context(), job))
+	for range 6 {
+		require.NoError(t, s.Collect(t.Context(), job))
+		now = now.Add(30 * time.Minute)
+	}
+	assert.Equal(t, 3, p.Renewals(), "a notebook is renewed once an hour")
+}

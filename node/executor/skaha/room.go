@@ -85,6 +85,10 @@ func loadOf(text string) (load, error) {
 // its sessions end.
 const turnover = time.Hour
 
+// maxWalltime is the 14 days after which the platform ends a headless session, less an hour for
+// scheduling its pod and pulling its image, which count too.
+const maxWalltime = 14*24*time.Hour - time.Hour
+
 // Room implements batch.System.
 func (s *System) Room(ctx context.Context) (batch.Room, error) {
 	about, err := s.offers(ctx)
@@ -135,7 +139,7 @@ func (s *System) Room(ctx context.Context) (batch.Room, error) {
 		listed = nil
 	}
 	return batch.Room{
-		Capacity: all, Machines: []despatch.Capacity{session}, Images: images, ListedImages: listed,
+		Capacity: all, Machines: []despatch.Capacity{session}, Images: images, ListedImages: listed, MaxWalltime: maxWalltime,
 		Expected: []despatch.Level{{From: at, Free: free}, {From: at.Add(turnover).Truncate(turnover / 4), Free: all}},
 	}, nil
 }

@@ -119,6 +119,7 @@ type LimitRange struct {
 // Quota limits what the pods of a namespace may have together.
 type Quota struct {
 	Object
+	Spec   QuotaSpec `json:"spec"`
 	Status struct {
 		Hard Resources `json:"hard"`
 		Used Resources `json:"used"`

@@ -72,6 +72,7 @@ type Platform struct {
 	life     context.Context     // of all containers
 	running  sync.WaitGroup
 	asked    map[string]int
+	renewals int
 }
 
 // New starts a platform, which ends with its test.
@@ -121,6 +122,13 @@ func (p *Platform) Asked(what string) int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.asked[what]
+}
+
+// Renewals is how often sessions were renewed.
+func (p *Platform) Renewals() int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.renewals
 }
 
 // Names are those of all sessions that it knows, in order, each as often as it is there.

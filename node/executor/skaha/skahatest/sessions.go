@@ -156,7 +156,9 @@ func (p *Platform) renew(w http.ResponseWriter, r *http.Request) {
 	s := p.sessions[r.PathValue("id")]
 	if s == nil || s.user != userOf(r) || s.kind == "headless" || s.over() || r.FormValue("action") != "renew" {
 		say(w, http.StatusBadRequest, "No active job for user %s", userOf(r))
+		return
 	}
+	p.renewals++
 }
 
 // page is an interactive session's, which answers a while after that runs. Its id is its password.
