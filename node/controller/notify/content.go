@@ -25,6 +25,9 @@ type payload struct {
 	ExitCode *int              `json:"exitCode,omitzero"`
 	Reason   string            `json:"reason,omitzero"`
 	Runs     *store.RunsCounts `json:"runs,omitzero"`
+	// Only for Teams.
+	Type        string   `json:"type,omitzero"`
+	Attachments []object `json:"attachments,omitzero"`
 }
 
 func webhookBody(n *store.Notification, base string) ([]byte, error) {
@@ -32,10 +35,14 @@ func webhookBody(n *store.Notification, base string) ([]byte, error) {
 	if n.Reason != "" {
 		line += ": " + n.Reason
 	}
-	return json.Marshal(payload{
+	p := payload{
 		ID: n.ID, Event: n.Event, Text: chatText(line), Job: n.Session.String(), Name: n.Name, Site: n.Site, Time: n.At.Time().UTC().Format(time.RFC3339),
 		URL: base + site.SessionPath(n.Session), ExitCode: n.ExitCode, Reason: n.Reason, Runs: n.Runs,
-	})
+	}
+	if isWorkflow(n.To) {
+		p.Type, p.Attachments = "message", []object{card(line)}
+	}
+	return json.Marshal(p)
 }
 
 // chatText keeps chat services from reading mentions and links into a line. They want &, < and > escaped. For

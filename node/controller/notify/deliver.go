@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"starling/api/ivoa"
+	"starling/federation/backoff"
 	"starling/node/broker/request"
 	"starling/node/engine"
 	"starling/node/store"
@@ -24,6 +25,12 @@ const (
 // permanent is a failure that another attempt wouldn't mend.
 type permanent struct{ error }
 
+// throttled is a failure whose answer has a Retry-After.
+type throttled struct {
+	error
+	wait time.Duration
+}
+
 // deliverNext tries the head of a queue once.
 func (svc *Service) deliverNext(ctx context.Context, to destination) error {
 	d := svc.queues.first(to)
@@ -31,6 +38,10 @@ func (svc *Service) deliverNext(ctx context.Context, to destination) error {
 		return nil
 	}
 	if svc.isPending(d.Notification) {
+		if wait := d.notBefore.Sub(svc.Now()); wait > 0 {
+			svc.worker.AddAfter(to, wait.Duration())
+			return nil
+		}
 		switch wait, limit := svc.reserveTurn(d); {
 		case limit == nil:
 			if err := svc.deliver(ctx, d); err != nil {
@@ -82,6 +93,12 @@ func (svc *Service) deliver(ctx context.Context, d *delivery) error {
 	default:
 		svc.outcomes.WithLabelValues(n.Via, "retried").Inc()
 		svc.reportDelay(d, err)
+		if pause := (throttled{}); errors.As(err, &pause) {
+			// Waiting resets the worker's back-off, and a short Retry-After must not keep pauses from growing.
+			wait := max(pause.wait, backoff.Delay(firstRetry, lastRetry, d.throttles))
+			d.notBefore = min(svc.Now().Add(scheduling.SpanOf(wait)), n.At.Add(giveUpAfter))
+			d.throttles++
+		}
 		return err
 	}
 	return nil

@@ -9,6 +9,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"starling/node/store"
+	"starling/scheduling"
 )
 
 // Limits for one user, so that nobody delays another's notifications or fills the store.
@@ -38,13 +39,15 @@ type user struct {
 // destination is the key of a queue.
 type destination struct{ user, to string }
 
-// delivery is a notification in a queue. Only the worker's call for that queue changes turn and reported.
+// delivery is a notification in a queue. Only the worker's call for that queue changes it, except for delayed.
 type delivery struct {
 	*store.Notification
-	mails    *rate.Limiter     // its user's
-	turn     *rate.Reservation // at that limiter
-	reported string            // the reason for a delay that its session shows
-	delayed  bool              // guarded by queues.mu
+	mails     *rate.Limiter      // its user's
+	turn      *rate.Reservation  // at that limiter
+	reported  string             // the reason for a delay that its session shows
+	throttles int                // how often its webhook has asked for a pause
+	notBefore scheduling.Instant // the end of the last one
+	delayed   bool               // guarded by queues.mu
 }
 
 // add queues a notification, unless its user has too many.

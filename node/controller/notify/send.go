@@ -26,7 +26,7 @@ func (svc *Service) post(ctx context.Context, n *store.Notification) error {
 	if err != nil {
 		return permanent{err}
 	}
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, n.To, bytes.NewReader(body))
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, endpoint(n.To), bytes.NewReader(body))
 	if err != nil {
 		return permanent{errors.New("the webhook's URL is malformed")}
 	}
@@ -45,6 +45,9 @@ func (svc *Service) post(ctx context.Context, n *store.Notification) error {
 	case code/100 == 3:
 		return permanent{fmt.Errorf("%w, and redirects aren't followed", status)}
 	case code >= 500 || code == http.StatusRequestTimeout || code == http.StatusTooManyRequests:
+		if wait, said := outbound.RetryAfter(answer.Header, svc.Now().Time()); said {
+			return throttled{status, wait}
+		}
 		return status
 	}
 	return permanent{status}
