@@ -44,7 +44,8 @@ sites, their own use, and that of their proposals.
                that states no speed count as they are
   STORAGE      what jobs had booked, as a mean over the period
 
-With -o csv, all tables are one. -o apel writes APEL summary records.`,
+With -o csv, all tables are one. -o apel writes APEL summary records. APEL
+counts a month twice if it is sent again with another --hepscore or --vo.`,
 		Example: `  starling report
   starling report --period 2026 --by proposal -o csv > 2026.csv
   starling report --period 2026-11 --site uksrc --hepscore 15.2 -o apel`,
