@@ -1,6 +1,7 @@
 package docker
 
 import (
+	"cmp"
 	"maps"
 	"path/filepath"
 	"slices"
@@ -88,6 +89,7 @@ func (j *job) environment(e *container.Executable, image *picture) []string {
 		}
 	}
 	maps.Copy(own, e.Environment)
+	own[gpu.RuntimeVariable] = work.Text(cmp.Or(strings.Join(gpu.IDs(j.gpus), ","), gpu.NoDevices))
 	return j.Environment("/", nil, own)
 }
 

@@ -17,8 +17,10 @@ import (
 
 	"starling/api/despatch"
 	"starling/node/executor"
+	"starling/node/executor/container"
 	"starling/node/executor/executortest"
 	"starling/node/executor/gpu"
+	"starling/node/executor/work"
 )
 
 // perform performs a despatch to its end.
@@ -170,7 +172,10 @@ func TestLimitsAreThoseThatAreBooked(t *testing.T) {
 	attempt.Despatch.Resources.Cores = 16
 	assert.Equal(t, int64(8e9), j.confinement(&picture{}).NanoCPUs, "the engine refuses more cores than the machine has")
 	assert.Empty(t, j.confinement(&picture{}).DeviceRequests)
+	greedy := &container.Executable{Environment: map[string]work.Text{"NVIDIA_VISIBLE_DEVICES": "all"}}
+	assert.Contains(t, j.environment(greedy, &picture{}), "NVIDIA_VISIBLE_DEVICES=void")
 	j.gpus = []gpu.GPU{{ID: "GPU-1"}, {ID: "GPU-2"}}
+	assert.Contains(t, j.environment(greedy, &picture{}), "NVIDIA_VISIBLE_DEVICES=GPU-1,GPU-2")
 	asked, err := json.Marshal(j.confinement(&picture{}).DeviceRequests)
 	require.NoError(t, err)
 	assert.JSONEq(t, `[{"Driver": "", "Count": 0, "DeviceIDs": ["GPU-1", "GPU-2"], "Capabilities": [["gpu"]], "Options": null}]`, string(asked), "as docker run --gpus does")

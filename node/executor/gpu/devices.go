@@ -27,6 +27,13 @@ func Devices(gpus []GPU) []string {
 // VisibleVariable is where CUDA looks for the GPUs that it may use.
 const VisibleVariable = "CUDA_VISIBLE_DEVICES"
 
+// RuntimeVariable tells NVIDIA's container runtime which GPUs a container gets, and NoDevices that
+// it gets none. CUDA images set it to "all", which counts wherever that runtime is the default.
+const (
+	RuntimeVariable = "NVIDIA_VISIBLE_DEVICES"
+	NoDevices       = "void"
+)
+
 // IDs are those of GPUs.
 func IDs(gpus []GPU) []string {
 	ids := make([]string, len(gpus))

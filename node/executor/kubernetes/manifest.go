@@ -15,6 +15,7 @@ import (
 	"starling/api/ivoa/imagename"
 	"starling/node/executor/batch"
 	"starling/node/executor/container"
+	"starling/node/executor/gpu"
 	"starling/node/executor/kubernetes/kube"
 	"starling/node/executor/work"
 )
@@ -95,7 +96,12 @@ func (s *System) pod(order *batch.Job, e *container.Executable, image string) (k
 	}
 	for _, variable := range order.Environment("/", nil, e.Environment) {
 		name, value, _ := strings.Cut(variable, "=")
-		c.Env = append(c.Env, kube.Variable{Name: name, Value: literal(value)})
+		if name != gpu.RuntimeVariable { // it would override the device plugin's
+			c.Env = append(c.Env, kube.Variable{Name: name, Value: literal(value)})
+		}
+	}
+	if order.Despatch.Resources.GPUs == 0 {
+		c.Env = append(c.Env, kube.Variable{Name: gpu.RuntimeVariable, Value: gpu.NoDevices})
 	}
 	if err := command(&c, order, e); err != nil {
 		return spec, err

@@ -152,3 +152,22 @@ func TestAJobForKueueNamesEphemeralStorageOnlyUnderALimitRange(t *testing.T) {
 	s.bounds.Store(&bounds{maxDisk: 1 << 40})
 	assert.Contains(t, s.resources(order()).Limits, ephemeral)
 }
+
+func TestAContainerCannotChooseItsGPUs(t *testing.T) {
+	t.Parallel()
+	s := newSystem(t, kubernetestest.New(t, os.TempDir()))
+	greedy := containing(map[string]any{"environment": map[string]string{"NVIDIA_VISIBLE_DEVICES": "all"}}, "x")
+	for gpus, want := range map[int64][]string{0: {"void"}, 1: nil} {
+		job := withRun(order(), greedy)
+		job.Despatch.Resources.GPUs = gpus
+		pod, err := s.pod(job, must(t, greedy), "image")
+		require.NoError(t, err)
+		var got []string
+		for _, v := range pod.Containers[0].Env {
+			if v.Name == "NVIDIA_VISIBLE_DEVICES" {
+				got = append(got, v.Value)
+			}
+		}
+		assert.Equal(t, want, got)
+	}
+}
