@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/assert"
+
+	"starling/api/despatch"
 )
 
 func TestTimesAreReadAsSlurmWritesThem(t *testing.T) {
@@ -58,4 +60,11 @@ func TestAJobDoesNotInheritTheTokenForSlurm(t *testing.T) {
 	out, _ := cmd.Output()
 	assert.Contains(t, string(out), "there")
 	assert.NotContains(t, string(out), "secret")
+}
+
+func TestSeveralMachinesGetTheirGPUsPerNode(t *testing.T) {
+	s := &System{Options: Options{GPUs: "--gpus={gpus}"}}
+	for machines, want := range map[int]string{1: "--gpus=2", 3: "--gpus-per-node=2"} {
+		assert.Contains(t, s.size(&cluster{}, machines, despatch.Capacity{GPUs: 2}, nil, time.Hour), want)
+	}
 }

@@ -99,14 +99,15 @@ func (s *System) size(c *cluster, machines int, d despatch.Capacity, attributes 
 		args = append(args, "--threads-per-core=1")
 	}
 	if d.GPUs > 0 {
-		if strings.HasPrefix(s.GPUs, "--gpus=") { // the others count for each node or task
-			d.GPUs *= int64(machines)
+		option := s.GPUs
+		if machines > 1 { // Slurm may spread a total unevenly, and srun would inherit it for one machine fewer
+			option = strings.Replace(option, "--gpus=", "--gpus-per-node=", 1)
 		}
 		amount := strconv.FormatInt(d.GPUs, 10)
 		if models := attributes[gpuModel]; len(models) > 0 {
 			amount = models[0] + ":" + amount
 		}
-		args = append(args, strings.ReplaceAll(s.GPUs, "{gpus}", amount))
+		args = append(args, strings.ReplaceAll(option, "{gpus}", amount))
 	}
 	return args
 }
