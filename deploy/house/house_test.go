@@ -22,7 +22,7 @@ const root = "../.."
 // The leaves import nothing of ours; any room may use them.
 var leaves = []string{
 	"accounting/expression", "api/auth/exchange", "api/despatch", "api/shell", "api/ivoa", "api/ivoa/imagename",
-	"federation/backoff", "federation/identity", "federation/outbound", "federation/text", "federation/tracing",
+	"federation/backoff", "federation/identity", "federation/outbound", "federation/secretfile", "federation/text", "federation/tracing",
 	"node/data/atomicfile", "node/data/tree", "node/data/transfer",
 }
 
@@ -42,6 +42,7 @@ var rooms = []struct {
 	{"federation/identity", nil},
 	{"federation/backoff", nil},
 	{"federation/outbound", nil},
+	{"federation/secretfile", nil},
 	{"api/cwl", nil},
 	{"federation/text", nil},
 	{"federation/tracing", nil},

@@ -131,6 +131,7 @@ func TestTheChartHasWhatASiteMayWant(t *testing.T) {
 	for _, m := range rendered(t, `
 ingress: {enabled: true, host: b.example.org}
 monitoring: {enabled: true}
+networkPolicy: {cilium: true}
 sessions: {enabled: false}
 secrets: {extra: starling-more, tls: "", federation: ""}
 site: {executors: [], tls: {proxied: true, certificate: null, key: null}, proxies: [10.0.0.1], federation: null}`) {
@@ -143,6 +144,7 @@ site: {executors: [], tls: {proxied: true, certificate: null, key: null}, proxie
 	require.NoError(t, yaml.UnmarshalStrict(kinds["Ingress"], &ingress))
 	assert.Equal(t, "b.example.org", ingress.Spec.Rules[0].Host)
 	assert.Equal(t, "starling-clients", ingress.Spec.Rules[0].HTTP.Paths[0].Backend.Service.Name)
+	assert.Contains(t, string(kinds["CiliumNetworkPolicy"]), "kube-apiserver")
 	assert.Contains(t, kinds, "ServiceMonitor")
 	assert.NotContains(t, kinds, "PersistentVolumeClaim", "its executors are elsewhere")
 	assert.NotContains(t, kinds, "Role")

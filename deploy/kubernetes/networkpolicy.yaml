@@ -21,3 +21,4 @@ spec:
     - to:
         - ipBlock: {cidr: 0.0.0.0/0, except: [169.254.0.0/16]}   # where clouds keep credentials
         - ipBlock: {cidr: "::/0", except: ["fe80::/10"]}
+        - namespaceSelector: {}   # all pods: Cilium matches none by an ipBlock

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"io"
 	"os"
+
+	"starling/federation/secretfile"
 )
 
 // largest is more than any file here has: a thousand certificates.
@@ -27,7 +29,7 @@ func readFile(path, what string, secret bool) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", what, err)
 	}
-	if mode := info.Mode().Perm(); secret && mode&0o077 != 0 && !lent(info) {
+	if mode := info.Mode().Perm(); secret && !secretfile.IsPrivate(info) {
 		return nil, fmt.Errorf("%s %s: others can read it (its mode is %#o): chmod 600 %s", what, path, mode, path)
 	}
 	text, err := io.ReadAll(io.LimitReader(f, largest+1))

@@ -7,12 +7,13 @@ import (
 	"strings"
 
 	"starling/federation/identity"
+	"starling/federation/secretfile"
 )
 
 // maxSecret is more than any client's secret, or header with one, has, in bytes.
 const maxSecret = 4 << 10
 
-// SecretFile returns what reads a secret from a file of mode 0600, the
+// SecretFile returns what reads a secret from a private file, the
 // first time and whenever it is needed, so that it can be replaced.
 func SecretFile(path string) func() (identity.Secret, error) {
 	return func() (identity.Secret, error) {
@@ -34,7 +35,7 @@ func readSecret(path string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if mode := info.Mode().Perm(); mode&0o077 != 0 {
+	if mode := info.Mode().Perm(); !secretfile.IsPrivate(info) {
 		return "", fmt.Errorf("%s can be read by others (mode %#o): chmod 600 it", path, mode)
 	}
 	text, err := io.ReadAll(io.LimitReader(f, maxSecret+1))

@@ -70,7 +70,9 @@ ingress:
   annotations: {nginx.ingress.kubernetes.io/ssl-passthrough: "true"}
   tls: []                       # [{secretName: starling-tls, hosts: [broker.uksrc.example.org]}]
 
-networkPolicy: {enabled: true}
+networkPolicy:
+  enabled: true
+  cilium: false                 # true under Cilium, or the node can't reach the API server
 
 monitoring:                     # for the Prometheus operator
   enabled: false

@@ -23,4 +23,18 @@ spec:
     - to:
         - ipBlock: {cidr: 0.0.0.0/0, except: [169.254.0.0/16]}   # where clouds keep credentials
         - ipBlock: {cidr: "::/0", except: ["fe80::/10"]}
+        - namespaceSelector: {}   # all pods: Cilium matches none by an ipBlock
+{{- if .Values.networkPolicy.cilium }}
+---
+# Under Cilium, an ipBlock doesn't match an API server on the cluster's machines either.
+apiVersion: cilium.io/v2
+kind: CiliumNetworkPolicy
+metadata:
+  name: {{ .Release.Name }}
+  labels: {{- include "starling.labels" . | nindent 4 }}
+spec:
+  endpointSelector: {matchLabels: {app.kubernetes.io/name: {{ .Release.Name }}}}
+  egress:
+    - toEntities: [kube-apiserver]
+{{- end }}
 {{- end }}
