@@ -21,13 +21,16 @@ func bookedReason(s *store.Session, now scheduling.Instant) string {
 	return documents.Brief(s.Waited[len(s.Waited)-1].Cause)
 }
 
-// tellPlace says where a session that hasn't ended is, and why it waits.
+// tellPlace says whose a session is and, until it has ended, where it is and why it waits.
 func tellPlace(view *ivoa.Session, s *store.Session, names map[identity.UUID]string, now scheduling.Instant) {
-	if names == nil || !s.In(store.Active) {
+	if names == nil {
 		return
 	}
 	executor, reason := names[s.Plan.Pool], ""
+	template := "{user} has it at {executor}; {reason}"
 	switch {
+	case !s.In(store.Active):
+		executor, template = "", "it belongs to {user}"
 	case s.In(store.StageRemote):
 		executor = s.Remote.Reporter()
 	case s.In(store.Unplaced): // the runs of an array wait each for reasons of its own
@@ -48,5 +51,5 @@ func tellPlace(view *ivoa.Session, s *store.Session, names map[identity.UUID]str
 	if s.Owners.User.Name != "" {
 		values = append(values, "userName", s.Owners.User.Name)
 	}
-	view.AddMessages(ivoa.NewMessage(now.Time(), ivoa.LevelDebug, store.MessageQueue, "{user} has it at {executor}; {reason}", values...))
+	view.AddMessages(ivoa.NewMessage(now.Time(), ivoa.LevelDebug, store.MessageQueue, template, values...))
 }
