@@ -89,6 +89,7 @@ func TestRerun(t *testing.T) {
 		{typed: `starling run --detach --name a$$ --array 1 -- sh s.sh >id && starling run --detach --name b$$ --data session:a$$ -- sh -c 'cat /input/*/1/work/f' >id &&
 			starling cancel a$$ >id && ! starling wait b$$ >id && echo 'echo 5 > f' > s.sh && starling rerun a$$ --failed --detach >id && starling rerun b$$`,
 			files: map[string]string{"s.sh": "sleep 60\n"}, out: exactly("5\n")},
+		{typed: `a=$(starling run --detach --name d$$ -- false); starling wait $a; starling run --after $a -- true 2>&1 | grep "rerun $a"`, out: with("tries again")},
 		{typed: `starling run --name c$$ -- true && starling rerun c$$ --failed`, status: 1, err: with("nothing of it has failed")},
 		{typed: `id=$(starling run --detach -- sleep 60); starling rerun $id; s=$?; starling cancel $id; exit $s`, status: 1, err: with("wait until it has ended")},
 	})

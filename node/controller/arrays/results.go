@@ -113,17 +113,17 @@ func called(s *ivoa.Session) string {
 	return "job " + s.UUID()
 }
 
-// unsuccessful says that a session has not completed, and what a job after it can do.
+// unsuccessful says that a session has not completed, and what a job after it can do. The advice has ids, since
+// the name may mean a newer job.
 func unsuccessful(s *ivoa.Session) string {
-	name, how := cmp.Or(s.Name(), s.UUID()), ""
+	again, how := s.UUID(), ""
 	if s.Array != nil && !s.Array.Single {
 		how = fmt.Sprintf(", with %d of %d runs completed", s.Array.Completed, s.Array.Runs)
 	}
-	again := name
 	if id, _ := identity.ParseJobID(s.UUID()); id.Run != "" { // it has no session to rerun
 		again = s.PartOf
 	}
-	return fmt.Sprintf("%s is %s%s: `starling rerun %s --failed` tries again, and --after-any %s goes on regardless", called(s), s.Phase, how, again, name)
+	return fmt.Sprintf("%s is %s%s: `starling rerun %s --failed` tries again, and --after-any goes on regardless", called(s), s.Phase, how, again)
 }
 
 // placesOf returns where the results of a session that has ended lie: for an array, one place at each site.

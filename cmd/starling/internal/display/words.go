@@ -241,6 +241,9 @@ func Ids(list []string) []string {
 			begin := list[i][:min(n, len(list[i]))]
 			if count[begin] == 1 {
 				short[i] = begin
+				if run := strings.IndexByte(list[i], '_'); run >= n { // without its index it would mean the array
+					short[i] += list[i][run:]
+				}
 			}
 			return count[begin] == 1
 		})

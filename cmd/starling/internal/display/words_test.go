@@ -64,6 +64,7 @@ func TestIdsAreShortWhereTheyDiffer(t *testing.T) {
 	assert.Equal(t, []string{"01a29896-9f3d", "01a29896-a320-8000-8000", "01a29896-a320-8000-8003", "x"}, Ids([]string{
 		"01a29896-9f3d-8000-8001-6e4425ba0cc2", "01a29896-a320-8000-8000-6e4425ba0cc2", "01a29896-a320-8000-8003-6e4425ba0cc2", "x",
 	}))
+	assert.Equal(t, []string{"01a29896-9f3d_17"}, Ids([]string{"01a29896-9f3d-8000-8001-6e4425ba0cc2_17"}))
 }
 
 func TestTextIsWrappedBetweenWords(t *testing.T) {
