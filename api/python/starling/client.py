@@ -152,6 +152,9 @@ class Client:
         if program.needed_for(line, options):
             picked = options if pick is None else {**options, "pick": pick}
             return Job(self._node, program.call(self._node, self._ca, ["run", "--detach"], line, picked)), []
+        if "workdir" in options and (options.get("after") or options.get("after_any")):
+            warn("the job gets workdir as it is here, without the changes of the jobs before it: "
+                 'read those with data=f"session:{job}", or submit all steps with `starling run`')
         if pick is None:
             document, sent = self._submit("/direct", line, options)
             if ignored := request.ignored_by_node(document, options):

@@ -102,6 +102,12 @@ class Jobs(Case):
             self.client.run("echo new | tee changed both sub/new", workdir=".", sync=True)
         self.assertEqual(["new\n", "mine", "new\n", "same"], [Path(n).read_text() for n in ["changed", "both", "sub/new", "sub/same"]])
 
+    def test_a_directory_that_is_not_inherited_gets_a_warning(self):
+        write({"table": "raw"})
+        first = self.client.run("true", workdir=".")
+        with self.assertWarnsRegex(starling.StarlingWarning, "without the changes of the jobs before"):
+            self.client.run("true", workdir=".", after=first).wait()
+
     def test_an_option_that_an_old_node_ignores_is_an_error(self):
         wishes = dict(site="b", priority="low", no_restart=True)
         self.client.run("true", gpus=0, **wishes).cancel()
