@@ -557,6 +557,10 @@ paths:
               type: object
               properties:
                 change: {$ref: "#/components/schemas/Change"}
+                synced:
+                  description: Jobs of `workdir:` locations that are no longer inherited, since the uploaded directory has their changes.
+                  type: array
+                  items: {type: string}
                 uploads:
                   description: Files and directories that were uploaded again, each by the locations of its parts.
                   type: array

@@ -12,11 +12,8 @@ import (
 )
 
 // Rerun has a session that has ended accepted again, like Direct; with failed, only its runs that have not completed.
-func (c *Client) Rerun(ctx context.Context, id string, failed bool, uploads []wire.Replacement, change wire.Change) (*ivoa.Session, error) {
-	body, err := json.Marshal(struct {
-		Uploads []wire.Replacement `json:"uploads,omitempty"`
-		Change  wire.Change        `json:"change,omitzero"`
-	}{uploads, change})
+func (c *Client) Rerun(ctx context.Context, id string, failed bool, with wire.Rerun) (*ivoa.Session, error) {
+	body, err := json.Marshal(with)
 	if err != nil {
 		return nil, err
 	}
@@ -28,7 +25,7 @@ func (c *Client) Rerun(ctx context.Context, id string, failed bool, uploads []wi
 	if problem, is := errors.AsType[*Problem](err); is && NotFound(err) && strings.HasPrefix(problem.Detail, "there is no such path") {
 		return nil, errors.New("this node's release is too old to rerun a job: submit it again with `starling run`")
 	}
-	if problem, is := errors.AsType[*Problem](err); is && problem.Field == "/change" && change.Check() == nil {
+	if problem, is := errors.AsType[*Problem](err); is && problem.Field == "/change" && with.Change.Check() == nil {
 		return nil, errors.New("this node's release is too old to rerun a job with changes: ask another node")
 	}
 	return session, err

@@ -9,6 +9,7 @@ import (
 
 	"starling/api/client"
 	"starling/api/ivoa"
+	"starling/cmd/starling/internal/asking"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/request"
 	"starling/cmd/starling/internal/sending"
@@ -59,7 +60,29 @@ func (w *workdir) writeBack(a *cli.App, ctx context.Context, c *client.Client, s
 	if err != nil && ctx.Err() == nil {
 		return fmt.Errorf("%s is not up to date: %w; %s", w.name, err, fetch)
 	}
+	if err == nil {
+		markSynced(a, ctx, c, session)
+	}
 	return err
+}
+
+// markSynced notes that later jobs needn't inherit from a job that was written back. If it has deleted files, which
+// are still here, or if that is unknown, they go on inheriting.
+func markSynced(a *cli.App, ctx context.Context, c *client.Client, session *ivoa.Session) {
+	if room, err := c.Uploads(ctx); err != nil || !room.Layers {
+		return
+	}
+	list := c.Changes(ctx, session)
+	defer list.Close()
+	for e, err := range tree.ReadChanges(list) {
+		if err != nil || e.Kind == tree.Omitted {
+			return
+		}
+	}
+	if chain, err := asking.NewChain(a); err == nil {
+		chain.Jobs = []string{session.UUID()}
+		_ = chain.MarkSynced()
+	}
 }
 
 // localPath is where a result belongs in the directory. It is empty for one that lies outside, or is unchanged.

@@ -22,6 +22,11 @@ func TestAChainSharesItsDirectory(t *testing.T) {
 		{typed: steps + `a=$(step 'i=$STARLING_ARRAY_INDEX; echo a >> f$i; grep $i config' --array 1-2); b=$(step 'echo b >> $(ls f*)' --after-each $a); starling wait $a $b >&2
 			echo 2 > config; starling rerun $a --failed >&2 && last true --sync --after $(starling rerun $b --failed --detach) && cat f1 f2`, files: set, out: exactly("a\nb\na\nb\n")},
 		{typed: flag + `last 'cat obs.ms/flags' --after $a --fresh-workdir`, files: set, out: exactly("raw\n"), err: without("inherit")},
+		{typed: flag + `last 'grep mine obs.ms/flags' --after $a --name b$$; starling sync $a && echo mine >> obs.ms/flags && starling rerun b$$`, files: set, out: exactly("mine\n")},
+		{typed: steps + `last true --after $(step true --data config:rw) --requeue`, files: set, err: with("doesn't inherit the :rw inputs", "keeps only $STARLING_CHECKPOINT")},
+		{typed: flag + `echo mine > obs.ms/flags; last true --after $a`, files: set, status: 1, err: without("next try")},
+		{typed: steps + `last 'echo 2 | tee config > new' --sync --name s$$; echo 3 > config; rm new; last 'ls; cat config' --after s$$`, files: set, out: exactly("config\nobs.ms\n3\n")},
+		{typed: steps + `last 'rm config' --sync --name d$$; last ls --after d$$`, files: set, out: exactly("obs.ms\n")},
 		{typed: flag + `cd obs.ms; last 'cat flags' --after $a`, files: set, out: exactly("raw\n"), err: with("doesn't inherit the directory of flag")},
 
 		{typed: flag + `last 'echo ran' --after $a,$(step 'rm obs.ms/flags' --name other$$)`,

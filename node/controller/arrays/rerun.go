@@ -27,9 +27,7 @@ import (
 type Again struct {
 	// Failed leaves out the runs that have completed.
 	Failed bool `json:"-"`
-	// Uploads replace those of the first time.
-	Uploads []wire.Replacement `json:"uploads"`
-	Change  wire.Change        `json:"change"`
+	wire.Rerun
 }
 
 // Rerun submits a session again, with the request that its node has kept.
@@ -58,6 +56,11 @@ func (svc *Service) Rerun(ctx context.Context, caller identity.Caller, id identi
 			timing.Kind, timing.Retries = ivoa.KindRunsTiming, id.String()
 		}
 		svc.followReruns(ctx, caller, request)
+	}
+	for _, d := range layersIn(request) { // after followReruns: a successor's changes are new
+		if job, _ := ivoa.LayerOf(d); slices.Contains(again.Synced, job) {
+			asked.DropData(request, d)
+		}
 	}
 	for _, r := range again.Uploads {
 		if err := replace(request, r); err != nil {

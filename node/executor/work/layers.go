@@ -89,9 +89,9 @@ func (a *Attempt) applyLayers(ctx context.Context) (written map[string]tree.Entr
 	case err != nil:
 		return nil, err
 	case update.Conflicts() != nil:
-		return nil, fmt.Errorf("the job can't inherit its directory: %w. Use different names, or start from your own files with --fresh-workdir", update.Conflicts())
+		return nil, transfer.Permanent(fmt.Errorf("the job can't inherit its directory: %w. Use different names, or start from your own files with --fresh-workdir", update.Conflicts()))
 	case update.Growth > a.room():
-		return nil, fmt.Errorf("the inherited directory doesn't fit into the job's storage: %s", bookAtLeast(a.Storage()-a.room()+update.Growth+margin))
+		return nil, transfer.Permanent(fmt.Errorf("the inherited directory doesn't fit into the job's storage: %s", bookAtLeast(a.Storage()-a.room()+update.Growth+margin)))
 	}
 	written = map[string]tree.Entry{}
 	for _, files := range update.Files {

@@ -176,6 +176,9 @@ func (q *Request) document(a *cli.App, cmd *cobra.Command, command []string) (cl
 		if err := forgotten(command, cmd.ArgsLenAtDash() == 0); err != nil {
 			return client.Request{}, err
 		}
+		if q.options.Requeue {
+			cli.Say(a.Err, "a requeued job keeps only $STARLING_CHECKPOINT: its other files start afresh")
+		}
 		if q.options.Requeue && q.Wish.MaxCost == 0 {
 			cli.Say(a.Err, "the job may be requeued up to 100 times, and each attempt is charged; --max-cost limits the total")
 		}

@@ -88,7 +88,7 @@ func (c *Chain) Synced(job string) bool {
 // MarkSynced notes that the changes of all jobs are in the directory.
 func (c *Chain) MarkSynced() (err error) {
 	for _, job := range c.Jobs {
-		if id, wrong := identity.ParseJobID(job); wrong == nil {
+		if id, wrong := identity.ParseJobID(job); wrong == nil && c.sources.Dir != "" {
 			err = errors.Join(err, c.sources.MarkSynced(id))
 		}
 	}

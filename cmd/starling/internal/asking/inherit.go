@@ -33,6 +33,9 @@ func (q *Request) inherit(ctx context.Context, a *cli.App) error {
 	if len(found.strangers) > 0 {
 		q.warn(a, "the job doesn't inherit the directory of %s: that was not submitted with this --workdir on this machine", display.Some(found.strangers, 3))
 	}
+	if len(found.writers) > 0 {
+		q.warn(a, "the job doesn't inherit the :rw inputs of %s: --data session:%s has the changed copies", display.Some(found.writers, 3), found.writers[0])
+	}
 	layers := slices.DeleteFunc(chain.Jobs, chain.Synced)
 	if len(layers) == 0 {
 		return nil
@@ -58,6 +61,8 @@ type ancestry struct {
 	seen map[string]bool
 	// parents are the names of those jobs, and strangers of others that have uploads.
 	parents, strangers []string
+	// writers are the parents with writable inputs that the new job doesn't read.
+	writers []string
 }
 
 // visit takes the newest job first: drivers name all earlier ones, which that has inherited already.
@@ -94,6 +99,9 @@ func (f *ancestry) visitOne(ctx context.Context, job string) error {
 	if s.Array != nil && !s.Array.Single && !runByRun && f.reads(s) { // its runs may all write the same names
 		return f.visit(ctx, predecessorsOf(s, runByRun))
 	}
+	if hasWritableInputs(s) && !f.reads(s) {
+		f.writers = append(f.writers, name)
+	}
 	if f.parents = append(f.parents, name); runByRun {
 		return f.add(ctx, id, ownRun)
 	}
@@ -106,6 +114,13 @@ func (f *ancestry) reads(s *ivoa.Session) bool {
 		job, is := strings.CutPrefix(data, ivoa.ResultsPrefix)
 		job = job[:strings.IndexAny(job+"/", "/:")]
 		return is && (job == s.Name() || strings.HasPrefix(s.UUID(), job))
+	})
+}
+
+func hasWritableInputs(s *ivoa.Session) bool {
+	return s.Compute != nil && slices.ContainsFunc(s.Compute.Mounted().Volumes, func(v ivoa.VolumeMount) bool {
+		simple, is := v.(*ivoa.SimpleVolumeMount)
+		return is && simple.Mode == ivoa.Copy
 	})
 }
 

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -38,11 +39,14 @@ func remember(a *cli.App, session *ivoa.Session, sources []*sending.Source) {
 // that have completed are left out. The error is a *client.Refused where the answer is NO.
 func Rerun(ctx context.Context, a *cli.App, c *client.Client, before *ivoa.Session, failed bool, change wire.Change) (*ivoa.Session, error) {
 	var sources []*sending.Source
-	var uploads []wire.Replacement
 	var err error
+	with := wire.Rerun{Change: change}
 	mayLackResults := before.Phase != ivoa.SessionCompleted || before.Array != nil || before.ResultsLost() != ""
 	if client.Terminal(before.Phase) && (!failed || mayLackResults) { // else the node says why not
-		if sources, uploads, err = uploadAgain(ctx, a, c, before, failed); err != nil {
+		if sources, with.Uploads, err = uploadAgain(ctx, a, c, before, failed); err != nil {
+			return nil, err
+		}
+		if with.Synced, err = syncedLayers(ctx, a, before, sources); err != nil {
 			return nil, err
 		}
 	}
@@ -51,13 +55,30 @@ func Rerun(ctx context.Context, a *cli.App, c *client.Client, before *ivoa.Sessi
 	defer end()
 	var session *ivoa.Session
 	err = a.AwaitLookUp(ctx, func() (pending string, err error) {
-		session, err = c.Rerun(within, before.UUID(), failed, uploads, change)
+		session, err = c.Rerun(within, before.UUID(), failed, with)
 		return client.Pending(err), err
 	})
 	if err == nil {
 		remember(a, session, sources)
 	}
 	return session, err
+}
+
+// syncedLayers returns the jobs whose changes a rerun gets with its upload. Inheriting them again would undo what the
+// user has done to their files since, or conflict with it.
+func syncedLayers(ctx context.Context, a *cli.App, before *ivoa.Session, sources []*sending.Source) ([]string, error) {
+	if _, err := os.Stat(sending.WorkdirOf(sources)); err != nil { // the rerun gets the earlier upload
+		return nil, nil
+	}
+	chain, err := NewChain(a)
+	if err != nil {
+		return nil, err
+	}
+	if chain.Synced(before.UUID()) {
+		cli.Say(a.Err, "the job was synced, so it starts from your directory with its own earlier changes")
+	}
+	layers, err := chain.client.Layers(ctx, before.UUID())
+	return slices.DeleteFunc(layers, func(job string) bool { return !chain.Synced(job) }), unlessNotFound(err)
 }
 
 // uploadAgain uploads the sources of a job that the rerun needs, and returns all sources as they are then.

@@ -151,12 +151,17 @@ func (l Sources) Load(job identity.UUID) (sources []*Source, err error) {
 // Workdir returns the directory that a job has uploaded as --workdir from this machine, or "".
 func (l Sources) Workdir(job identity.UUID) (string, error) {
 	sources, err := l.Load(job)
+	return WorkdirOf(sources), err
+}
+
+// WorkdirOf returns the directory of --workdir among a job's sources, or "".
+func WorkdirOf(sources []*Source) string {
 	for _, s := range sources {
 		if s.Name == "" && s.Dir != "" {
-			return s.Dir, nil
+			return s.Dir
 		}
 	}
-	return "", err
+	return ""
 }
 
 func (l Sources) markOf(job identity.JobID) string {
