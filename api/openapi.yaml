@@ -3361,6 +3361,7 @@ components:
               windows: {type: array, items: {$ref: "#/components/schemas/Window"}}
               simulated: {type: boolean}
               alive: {type: boolean}
+              sick: {type: string, description: Why it gets only trial jobs; absent if it is healthy.}
               signedOff: {type: boolean, description: It takes no more work.}
               lastSeen: {$ref: "#/components/schemas/Time"}
               running: {type: integer}
@@ -3714,6 +3715,7 @@ components:
         code: {type: integer}
         message: {type: string}
         retry: {type: boolean, description: "Try it again. Absent, it is true where there is a veto."}
+        doubtful: {type: boolean, description: "With code 607: the job may have caused it, for example by its image."}
         vetoSeconds: {type: integer, minimum: 0, description: "How long not to try it again."}
     Quality:
       type: object
@@ -4266,6 +4268,8 @@ components:
               running: {type: integer}
               executors: {type: integer, description: "Those that are alive."}
               closed: {type: boolean, description: It takes no work at present.}
+              trouble: {type: string, description: "Which executors are sick, or that jobs wait which none can run."}
+              sick: {type: boolean, description: All its executors are sick.}
               maintenance: {type: string, description: "When it takes no new work, by an operator's order; absent where there is none."}
               kinds: {type: array, items: {type: string}, description: "Of executables and data that some executor takes; empty while it isn't known."}
               simulated: {type: array, items: {type: string}, description: Those of kinds that are only simulated.}

@@ -22,7 +22,7 @@ func AvailabilityOf(fast digest.Fast, slow *digest.Slow) wire.Availability {
 		a.Kinds = append(a.Kinds, slow.Kinds...)
 		a.Simulated, a.Schemes, a.Elements, a.Links, a.Rates = slow.Simulated, slow.Schemes, slow.Elements, slow.Links, slow.Rates
 		a.ComputePerformance, a.MaxDurationSeconds = slow.ComputePerformance, slow.MaxDuration
-		a.Maintenance = slow.Maintenance
+		a.Maintenance, a.Trouble, a.Sick = slow.Maintenance, slow.Trouble, slow.Sick
 	}
 	return a
 }

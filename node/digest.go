@@ -52,18 +52,23 @@ func (b *Broker) Digest() (digest.Fast, digest.Slow) {
 				slow.Maintenance = text.Line(b.booking.ClosureMessage(c, "", now, ivoa.LevelInfo).Text, mostSaid)
 			}
 		}
+		slow.Trouble, slow.Sick = b.booking.Sickness(tx)
+		if slow.Trouble == "" && !fast.Closed && b.booking.WithoutExecutor(tx) > 0 { // no count: each change is gossiped
+			slow.Trouble = "jobs wait that no executor can run at present"
+		}
 		transfers = b.Dispatch.Transfers(tx)
 		fast.Running = len(b.Dispatch.Attempts(tx))
 		fast.Queue = b.booking.Scheduler(tx).QueueLength()
 		var best roomy
 		for _, p := range b.booking.Pools(tx) {
 			fast.Queue += len(p.Booked.Members)
-			alive, given := 0, scheduling.Resources{}
+			alive, given, shunned := 0, scheduling.Resources{}, true
 			for _, e := range p.Executors {
 				if !e.Alive(now) {
 					continue
 				}
 				alive++
+				shunned = shunned && e.Shunned(false, now)
 				r := e.Registration
 				given = given.Max(scheduling.Resources(r.Capacity))
 				for _, k := range r.Kinds {
@@ -101,6 +106,9 @@ func (b *Broker) Digest() (digest.Fast, digest.Slow) {
 			}
 			fast.Capacity = fast.Capacity.Add(capacity)
 			fast.Largest = fast.Largest.Max(capacity)
+			if shunned {
+				continue
+			}
 			free := p.Timeline.Free(now).Min(capacity).Max(scheduling.Resources{})
 			fast.Free = fast.Free.Add(free)
 			best.consider(p, free)

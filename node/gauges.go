@@ -55,6 +55,14 @@ func (b *Broker) registerGauges(registry prometheus.Registerer) {
 		}),
 		queued(scheduling.Low), queued(scheduling.Normal), queued(scheduling.Urgent),
 		gauge("starling_sessions_held", "Sessions that don't start until they are released.", func(tx *engine.Tx) float64 { return float64(b.booking.Scheduler(tx).HeldJobs()) }),
+		gauge("starling_executors_sick", "Executors that fail their jobs, and get only trial jobs.", func(tx *engine.Tx) (n float64) {
+			for _, e := range b.booking.Executors(tx) {
+				if e.Sick(tx.Now()) {
+					n++
+				}
+			}
+			return n
+		}),
 		newResourceGauges(b),
 		executors("alive", func(alive bool) bool { return alive }),
 		executors("lost", func(alive bool) bool { return !alive }),

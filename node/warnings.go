@@ -50,6 +50,9 @@ func idleness(tx *engine.Tx, pools *booking.Service) (list []string) {
 			continue
 		}
 		there++
+		if e.Sick(tx.Now()) {
+			list = append(list, fmt.Sprintf("executor %s is sick: %s (starling executors has the error)", text.Line(e.Registration.Name, maxTrouble), e.Fault.Cause))
+		}
 		if trouble := text.Line(e.Registration.Trouble, maxTrouble); trouble != "" {
 			list = append(list, fmt.Sprintf("executor %s: %s", text.Line(e.Registration.Name, maxTrouble), trouble))
 		}

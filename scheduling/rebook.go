@@ -40,7 +40,11 @@ func (c *cycle) rebookDeserted() {
 				break
 			}
 			if to, start := c.earliest(j, max(c.now, j.NotBefore)); to != nil {
-				c.move(j, to, start, ExecutorLeft)
+				if j.Unreserved && start > c.now { // a later slot would let it pass the queue
+					c.requeue(j, c.now, ExecutorLeft)
+				} else {
+					c.move(j, to, start, ExecutorLeft)
+				}
 				moves++
 			}
 		}

@@ -194,10 +194,19 @@ func (f *Failure) IsOutOfMemory() bool {
 // CodeWalltime is the code of a Failure whose program was stopped because its time was up.
 const CodeWalltime = 602
 
+// Codes of failures that count against an executor's health if they ask for a retry, as CodeLost does.
+const (
+	CodeStaging  = 603 // data could not be staged
+	CodeSpace    = 604 // a disk is full
+	CodeInternal = 607 // the executor itself failed
+)
+
 // Failure says why an attempt did not complete.
 type Failure struct {
 	Code    int    `json:"code"`
 	Message string `json:"message"`
+	// Doubtful says that the job may have caused a failure with CodeInternal, for example by its image.
+	Doubtful bool `json:"doubtful,omitzero"`
 	// Retry asks for another attempt.
 	Retry bool `json:"retry,omitzero"`
 	// VetoSeconds is how long not to try again. On the wire it asks for another attempt

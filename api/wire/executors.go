@@ -25,6 +25,8 @@ type Executor struct {
 	SignedOff bool      `json:"signedOff,omitempty"` // it takes no more work
 	LastSeen  time.Time `json:"lastSeen"`
 	Running   int       `json:"running"`
+	// Sick says why it gets only trial jobs; "": it is healthy.
+	Sick string `json:"sick,omitempty"`
 	// Closures are when it takes no new work, by an operator's order.
 	Closures []Closure `json:"closures,omitempty"`
 }

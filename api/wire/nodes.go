@@ -33,6 +33,9 @@ type Availability struct {
 	MaxDurationSeconds float64 `json:"maxDurationSeconds,omitempty"`
 	// Maintenance says when the node takes no new work, if that is ordered.
 	Maintenance string `json:"maintenance,omitempty"`
+	// Trouble says which executors are sick, or that jobs wait which none can run. Sick says that all executors are.
+	Trouble string `json:"trouble,omitempty"`
+	Sick    bool   `json:"sick,omitempty"`
 }
 
 // Level is what is free from a moment on, until the next level.

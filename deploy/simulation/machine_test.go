@@ -74,6 +74,9 @@ func (m *machine) Run(ctx context.Context, d *despatch.Despatch, report executor
 		if err := p.parse(r.Executable); err != nil || len(p.Command) < 3 {
 			return work.Failure(executor.CodeUnsupported, false, fmt.Errorf("%s is no simulated program", r.Executable)), nil
 		}
+		if slices.Contains(p.Command, "dead-url") {
+			return work.Failure(executor.CodeStaging, true, fmt.Errorf("the input of %s is unreachable", d.Session.UUID)), nil
+		}
 		if slices.Contains(p.Command, "slow-release") {
 			releasing = lingerTime
 		}

@@ -76,6 +76,9 @@ type Slow struct {
 	// Maintenance says, in words for people, when the whole node takes no new work, if that is
 	// ordered.
 	Maintenance string `json:"maintenance,omitempty"`
+	// Trouble says which executors are sick, or that jobs wait which none can run. Sick says that all executors are.
+	Trouble string `json:"trouble,omitempty"`
+	Sick    bool   `json:"sick,omitempty"`
 }
 
 // Sizes are those of the machines.

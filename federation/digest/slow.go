@@ -89,6 +89,9 @@ func (s Slow) sane() Slow {
 	if len(s.Machines) > mostMachines || !all(s.Machines, size) { // a part of them would say too little
 		s.Machines = nil
 	}
+	if !good(s.Trouble) {
+		s.Trouble = ""
+	}
 	if !good(s.Maintenance) {
 		s.Maintenance = ""
 	}
@@ -140,6 +143,7 @@ func (s *Slow) check() error {
 		{"rates", all(s.Rates, Rate.good), len(s.Rates), mostRates},
 		{"computePerformance", amount(s.ComputePerformance), 0, 0},
 		{"maxDuration", amount(s.MaxDuration), 0, 0},
+		{"trouble", good(s.Trouble), 0, 0},
 		{"maintenance", good(s.Maintenance), 0, 0},
 	} {
 		if list.has > list.most {

@@ -103,11 +103,11 @@ func Grace(cause error, standard time.Duration) time.Duration {
 const (
 	CodeCancelled   = 601                   // stopped on the node's order
 	CodeWalltime    = despatch.CodeWalltime // the walltime was over
-	CodeStaging     = 603                   // data could not be staged
-	CodeSpace       = 604                   // out of disk, or over the booked storage
+	CodeStaging     = despatch.CodeStaging  // data could not be staged
+	CodeSpace       = despatch.CodeSpace    // out of disk, or over the booked storage
 	CodeLost        = despatch.CodeLost     // the work vanished: the machine or the executor died
 	CodeUnsupported = 606                   // an action or an executable that this executor doesn't know
-	CodeInternal    = 607                   // the executor itself failed
+	CodeInternal    = despatch.CodeInternal // the executor itself failed
 	CodeResults     = despatch.CodeResults  // not all results could be kept, or sent to the node
 )
 

@@ -47,6 +47,16 @@ type Absence struct {
 // resumes at the new node misses nothing.
 const StepsPerEpoch = 1 << 30
 
+// SiteFailures describes the attempts of a session that may have failed for a site's reasons.
+type SiteFailures struct {
+	Site    identity.NodeName `json:"site,omitzero"`    // of the last one
+	Attempt int               `json:"attempt,omitzero"` // its number
+	AtSite  int               `json:"atSite,omitzero"`  // how many in a row were there
+	Excused int               `json:"excused,omitzero"` // how many didn't count against sessions.attempts
+	// Tries is Session.Tries after the last one. Without it, a job with a dead URL would tour the sites for ever.
+	Tries int `json:"tries,omitzero"`
+}
+
 // Portable returns the part of a session that other nodes get to know. It holds no secret, and nothing that changes often.
 func Portable(s *Session) *Session {
 	p := &Session{
@@ -56,7 +66,7 @@ func Portable(s *Session) *Session {
 		Plan: Plan{Resources: s.Plan.Resources, Machines: s.Plan.Machines, Duration: s.Plan.Duration, Simulated: s.Plan.Simulated, Unreserved: true},
 	}
 	p.Notify = WithoutAddresses(s.Notify)
-	p.RerunOf, p.Requeued, p.Revision = s.RerunOf, s.Requeued, s.Revision
+	p.RerunOf, p.Requeued, p.Revision, p.Failures = s.RerunOf, s.Requeued, s.Revision, s.Failures
 	for _, staging := range s.Staging {
 		if _, sent, _ := ivoa.ParseSent(staging.Location); sent {
 			p.Staging = append(p.Staging, Staging{Location: staging.Location})
@@ -77,7 +87,7 @@ func Portable(s *Session) *Session {
 // PortableChanged reports whether other nodes need to hear of a change.
 func PortableChanged(was, is *Session) bool {
 	return HoldsDiffer(was, is) || was.Checkpoint != is.Checkpoint || was.Plan.Duration != is.Plan.Duration || was.Times.Hold != is.Times.Hold ||
-		was.Shared != is.Shared || was.Requeued.Count != is.Requeued.Count || was.Revision.Number != is.Revision.Number ||
+		was.Shared != is.Shared || was.Requeued.Count != is.Requeued.Count || was.Revision.Number != is.Revision.Number || was.Failures != is.Failures ||
 		(was.Deferred == nil) != (is.Deferred == nil) || DeferredOf(is) != nil && len(DeferredOf(was).After) != len(DeferredOf(is).After)
 }
 

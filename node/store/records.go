@@ -183,6 +183,8 @@ type Session struct {
 	NotBefore scheduling.Instant `json:"notBefore,omitzero"` // a veto: no despatch before it
 	// Avoid is the executor at which the last attempt failed.
 	Avoid identity.UUID `json:"avoid,omitzero"`
+	// Failures go along when it moves.
+	Failures SiteFailures `json:"failures,omitzero"`
 	// OtherPools are the pools of its machines but the first, while it is booked with several executors.
 	OtherPools []identity.UUID `json:"otherPools,omitempty"`
 	// Rates is the pool by whose name its offer was priced, where it has moved since.

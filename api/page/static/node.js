@@ -103,7 +103,8 @@ export async function draw(signal, who) {
     renew(head, [its], () => 0,
       () => el("div", {}, el("h1", {}, who.node),
         el("p", { class: its.ready ? "lead" : "lead bad", role: "status" },
-          its.ready ? "The node is healthy and accepts jobs."
+          its.ready && all.some((e) => e.sick) ? "The node accepts jobs, but has sick executors."
+          : its.ready ? "The node is healthy and accepts jobs."
           : its.drained ? "The node is healthy, but drained: it accepts no new jobs."
           : "The node does not accept jobs."),
         its.alerts.length > 0 &&
@@ -115,6 +116,7 @@ export async function draw(signal, who) {
         name: e.name,
         alive: e.alive,
         off: e.signedOff,
+        sick: e.sick,
         running: e.running ?? 0,
         capacity: e.capacity,
         simulated: e.simulated,
@@ -123,14 +125,16 @@ export async function draw(signal, who) {
       })),
       (e) => e.name,
       (e) => el("li", {}, el("strong", {}, e.name),
-        el("span", { class: e.alive && !e.off ? "phase COMPLETED" : "phase FAILED" },
+        el("span", { class: e.alive && !e.off && !e.sick ? "phase COMPLETED" : "phase FAILED" },
           e.off ? "signed off"
           : !e.alive ? `not responding since ${at(e.seen)}`
           : e.closed ? "drained"
+          : e.sick ? "sick"
           : "active"),
         el("span", { class: "soft" },
           `${e.running} running · ${many(e.capacity?.cores ?? 0, "core")}, ${e.capacity?.memory ?? 0} GiB${
             e.capacity?.gpus ? `, ${many(e.capacity.gpus, "GPU")}` : ""}${e.simulated ? " · simulated" : ""}`),
+        e.sick && el("span", { class: "soft" }, e.sick),
         operates &&
         (e.closed ? act("Resume", resume(e.name))
           : act("Drain",

@@ -40,6 +40,8 @@ function view(node, now) {
     executors,
     longest,
     broker: node.broker,
+    sick: node.sick,
+    trouble: node.trouble,
     since: alive ? undefined : since,
     old: node.ageSeconds > 60 ? span(60 * Math.floor(node.ageSeconds / 60)) : undefined,
     points: (node.profile ?? [])
@@ -58,6 +60,7 @@ function state(n) {
   if (n.broker) return n.alive ? "another broker" : "another broker, unavailable";
   if (!n.alive) return `offline since ${at(n.since)}`;
   if (n.closed) return "not accepting new jobs";
+  if (n.sick) return n.trouble;
   if (!n.capacity) return "no status yet";
   return [!n.free.cores && "full", `${n.running} running`, n.queue && `${n.queue} queued`, n.old &&
       `updated ${n.old} ago`

@@ -69,6 +69,9 @@ func executorTable(executors []wire.Executor, now time.Time) *display.Table {
 	)
 	for _, e := range executors {
 		t.Add(e.Name, capacityText(e.Capacity), fmt.Sprint(e.Running), seenText(e, now), worksText(e, now))
+		if e.Sick != "" {
+			t.Below("sick, gets only trial jobs: " + display.Clean(e.Sick))
+		}
 		t.Below(kindsText(e.Kinds, e.Simulated))
 		if len(e.Machines) > 0 {
 			t.Below("a job gets at most " + machinesText(e.Machines))

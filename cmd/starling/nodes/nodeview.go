@@ -68,6 +68,9 @@ func (v nodeView) table(nodes []client.Node, now time.Time) *display.Table {
 		if n.Member != nil && n.Member.ClockSkewSeconds != 0 {
 			t.Below(fmt.Sprintf("its clock is %s", skewText(n.Member.ClockSkewSeconds)))
 		}
+		if n.Availability != nil && n.Availability.Trouble != "" {
+			t.Below(display.Clean(n.Availability.Trouble))
+		}
 		if n.Availability != nil && n.Maintenance != "" {
 			t.Below(display.Local(n.Maintenance, now))
 		}
@@ -102,6 +105,9 @@ func stateText(n client.Node) string {
 	}
 	if state == cluster.Alive && n.Availability != nil && n.Closed {
 		return "closed"
+	}
+	if state == cluster.Alive && n.Availability != nil && n.Sick {
+		return "sick"
 	}
 	return state
 }

@@ -258,6 +258,13 @@ groups:
         annotations:
           summary: "{{ $value }} executors of {{ $labels.instance }} are not heard of"
           runbook_url: docs/alerts.md#starlingexecutorlost
+      - alert: StarlingExecutorSick
+        expr: starling_executors_sick > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $value }} executors of {{ $labels.instance }} fail their jobs"
+          runbook_url: docs/alerts.md#starlingexecutorsick
       - alert: StarlingNoExecutor
         expr: starling_executors{state="alive"} == 0 and on (instance) starling_sessions_due > 0
         for: 10m

@@ -17,6 +17,20 @@ tests:
             exp_annotations:
               summary: "2 executors of bad are not heard of"
               runbook_url: docs/alerts.md#starlingexecutorlost
+  - name: StarlingExecutorSick
+    interval: 1m
+    input_series:
+      - {series: 'starling_executors_sick{instance="bad"}', values: '2x30'}
+      - {series: 'starling_executors_sick{instance="good"}', values: '0x30'}
+    alert_rule_test:
+      - {eval_time: 4m, alertname: StarlingExecutorSick}
+      - eval_time: 6m
+        alertname: StarlingExecutorSick
+        exp_alerts:
+          - exp_labels: {instance: bad, severity: ticket}
+            exp_annotations:
+              summary: "2 executors of bad fail their jobs"
+              runbook_url: docs/alerts.md#starlingexecutorsick
   - name: StarlingNoExecutor
     interval: 1m
     input_series:

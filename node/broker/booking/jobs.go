@@ -15,7 +15,7 @@ import (
 // ClassOf is the same for sessions that ask the same of an executor.
 func ClassOf(s *store.Session) string {
 	r := s.Plan.Resources
-	return fmt.Sprintf("%t %t %d %d %d %d %d %s %s\x00%s\x00%s", s.Plan.Simulated, s.Checkpoint != "", r.Cores, r.Memory, r.Storage, r.GPUs, s.Plan.Machines, s.Pinned, s.Kind,
+	return fmt.Sprintf("%t %t %t %d %d %d %d %d %s %s\x00%s\x00%s", s.Plan.Simulated, s.Checkpoint != "", s.NoRestart, r.Cores, r.Memory, r.Storage, r.GPUs, s.Plan.Machines, s.Pinned, s.Kind,
 		strings.Join(s.Data, " "), strings.Join(s.Schemes, " "))
 }
 
@@ -24,13 +24,14 @@ func ClassOf(s *store.Session) string {
 type spec struct {
 	simulated     bool
 	checkpoint    bool // it has one to restore
+	noRestart     bool // it is no trial for a sick executor
 	pinned        identity.UUID
 	kind          string
 	data, schemes []string
 }
 
 func specOf(s *store.Session) *spec {
-	return &spec{s.Plan.Simulated, s.Checkpoint != "", s.Pinned, s.Kind, s.Data, s.Schemes}
+	return &spec{s.Plan.Simulated, s.Checkpoint != "", s.NoRestart, s.Pinned, s.Kind, s.Data, s.Schemes}
 }
 
 // jobOf describes a session that waits or runs to the scheduler.
@@ -168,7 +169,9 @@ func (e *Executor) unable(s *spec, need scheduling.Resources) string {
 func (e *Executor) Key() scheduling.ExecutorID { return scheduling.ExecutorID(e.ID) }
 
 // CanRun implements [scheduling.Executor].
-func (e *Executor) CanRun(j *scheduling.Job) bool { return e.UnableToRun(j) == "" }
+func (e *Executor) CanRun(j *scheduling.Job) bool {
+	return e.UnableToRun(j) == "" && !e.leavesToOthers(j)
+}
 
 // Queues implements [scheduling.Executor].
 func (e *Executor) Queues(j *scheduling.Job) bool {

@@ -38,6 +38,11 @@ type Executor struct {
 	Running int
 	Closed  *store.Closure     // it takes no new work, though others of its pool do
 	HungUp  scheduling.Instant // when its poll was cut off, with no sign of life since; 0: it wasn't
+	// Health is in memory only: after a restart, three failures find a sick executor again.
+	Health scheduling.Health
+	Fault  Fault // the last that Health has counted
+
+	all map[identity.UUID]*Executor // those of the site
 }
 
 // RenewSeconds is how often an executor must register again.
@@ -297,7 +302,7 @@ func inOrder(pools map[identity.UUID]*Pool) []*Pool {
 
 // Enrol adds an executor to a pool.
 func (p *Pool) Enrol(tx *engine.Tx, e *store.Executor) *Executor {
-	enrolled := &Executor{Executor: e, Pool: p}
+	enrolled := &Executor{Executor: e, Pool: p, all: p.svc.state(tx).executors}
 	p.Executors[e.ID] = enrolled
 	p.AddExecutor(enrolled)
 	p.limitTime(enrolled)

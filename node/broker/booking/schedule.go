@@ -110,13 +110,15 @@ func (svc *Service) Assign(tx *engine.Tx, polls []*Executor, start func(poll int
 	if !svc.AnyDue(tx) {
 		return false
 	}
-	state := scheduling.State{Polls: make([]scheduling.Poll, len(polls))}
-	for i, e := range polls {
+	indices := admitted(polls, tx.Now())
+	state := scheduling.State{Polls: make([]scheduling.Poll, len(indices))}
+	for i, index := range indices {
+		e := polls[index]
 		state.Polls[i] = scheduling.Poll{Pool: e.Pool.Pool, Executor: e}
 	}
 	return svc.schedule(tx, state, func(d scheduling.Decision, _, s *store.Session) {
 		if d.Action == scheduling.Start {
-			start(d.Poll, s)
+			start(indices[d.Poll], s)
 		}
 	}).Unfinished
 }

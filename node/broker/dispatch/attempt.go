@@ -49,6 +49,7 @@ type Attempt struct {
 	Waiting  int           // reports that are being held back
 
 	shells []*PendingShell
+	trying []*booking.Executor // the sick ones whose trial it is
 
 	inputUnreachable bool // it has asked for a file at a node that is down
 

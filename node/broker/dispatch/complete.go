@@ -242,6 +242,7 @@ func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command account
 			"the history doesn't list %d of the results; `starling files` lists all", a.results.Manifest.Unlisted)})
 	}
 
+	s, excused := a.judge(tx, s, c.Failure, achieved(c) || c.ExitCode != nil)
 	s, requeued := a.requeue(tx, s, c, until.Sub(began))
 	again, hold := awaitsInput || requeued != "" || a.mayTryAgain(s, c), store.HoldOf(s)
 	var more wire.Change
@@ -287,6 +288,8 @@ func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command account
 		a.svc.tryAgain(tx, s, requeued, 0)
 	case !more.IsZero():
 		a.svc.tryWithMore(tx, s, more, until.Sub(began))
+	case again && excused:
+		a.svc.tryAgain(tx, s, reasonOf(c)+", which is the site's fault and isn't counted", a.svc.excusedPause(tx, s))
 	case again:
 		a.svc.tryAgain(tx, s, reasonOf(c), veto(s, c))
 	default:
@@ -381,6 +384,7 @@ func (a *Attempt) Finish(tx *engine.Tx, s *store.Session) {
 // dismiss forgets an attempt: its executor works on it no more.
 func (a *Attempt) dismiss(tx *engine.Tx, s *store.Session) {
 	delete(a.svc.state(tx).attempts, a.Ref)
+	a.endTrial(tx, s)
 	a.letGo()
 	for _, m := range a.members {
 		m.dismiss(tx)

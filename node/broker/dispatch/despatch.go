@@ -150,6 +150,7 @@ func (svc *Service) open(tx *engine.Tx, e *booking.Executor, s *store.Session) *
 	a := svc.NewAttempt(s, now, svc.LeaseOf(e))
 	svc.Begin(tx, p, e, s, a)
 	a.invite(tx)
+	a.beginTrial(tx, s)
 	ref, kept := s.Attempt.Ref, a.Kept(e)
 	tx.Store(func(disk *store.Tx) error {
 		if err := disk.DeleteFiles(kept.Session); err != nil { // of the attempt before

@@ -303,6 +303,9 @@ func (svc *Service) Executors(ctx context.Context, caller identity.Caller) ([]wi
 				Alive: e.Alive(tx.Now()), SignedOff: e.Left != 0, LastSeen: e.Seen.Time(), Running: e.Running,
 				Closures: booking.ClosuresOf(tx, svc.booking, e.ID),
 			})
+			if e.Sick(tx.Now()) {
+				list[len(list)-1].Sick = e.Fault.Cause + ": " + e.Fault.Detail
+			}
 		}
 	})
 	slices.SortFunc(list, func(x, y wire.Executor) int { return strings.Compare(x.UUID, y.UUID) })

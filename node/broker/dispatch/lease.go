@@ -32,6 +32,7 @@ func (a *Attempt) watchLease(tx *engine.Tx) {
 		if a.disowned {
 			why = "is lost: its executor said that it doesn't have it, and nobody reported for half a lease"
 		}
+		a.judge(tx, tx.Session(a.Session), &despatch.Failure{Code: despatch.CodeLost, Message: "an attempt " + why, Retry: true}, false)
 		a.lose(tx, why)
 	})
 }

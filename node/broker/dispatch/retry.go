@@ -84,6 +84,15 @@ func veto(s *store.Session, c despatch.Completion) scheduling.Span {
 	return backoff.Delay(firstPause, mostPause, 2*(max(s.Tries, 1)-1))
 }
 
+// excusedPause is the veto after an excused attempt: none if another executor is likely to do better. Otherwise it
+// leaves time to move the session to another site.
+func (svc *Service) excusedPause(tx *engine.Tx, s *store.Session) scheduling.Span {
+	if s.Failures.AtSite == 1 && svc.booking.AlternativesFor(tx, s).Untried > 0 {
+		return 0
+	}
+	return min(firstPause*scheduling.Span(s.Failures.AtSite), 30*scheduling.Second)
+}
+
 // tryAgain books a session anew, after a veto, and tells those who watch it why,
 // and when it is tried next. One that can't begin as late as that has failed.
 func (svc *Service) tryAgain(tx *engine.Tx, s *store.Session, why string, veto scheduling.Span) *store.Session {

@@ -25,6 +25,10 @@ type Bid struct {
 	Costs []store.Amount
 	// Silent says that the site wouldn't send all of the session's notifications.
 	Silent bool
+	// Sick says that its executor is sick, and Trial that it is ready for a trial job.
+	Sick, Trial bool
+
+	offer identity.UUID
 }
 
 // BestBid asks the sites of how.Sites, which may include this one, and returns the best offer that a function accepts.
@@ -41,10 +45,11 @@ func (svc *Service) BestBid(ctx context.Context, caller identity.Caller, req *iv
 		set := &store.OfferSet{ID: q.set, User: caller.User, Created: now, Expires: now.Add(scheduling.SpanOf(svc.Offers.HoldTime))}
 		var bids []Bid
 		var options []placement.Option
-		var offers []identity.UUID
 		var reasons []string
-		consider := func(node identity.NodeName, id identity.UUID, o placement.Option, reserved, silent bool) {
+		consider := func(node identity.NodeName, id identity.UUID, o placement.Option, reserved, silent bool, messages []ivoa.Message) {
 			bid := Bid{Node: node, Set: q.set, Silent: silent, Move: placement.Move{Slot: o.Start.Add(-o.Transfer), There: o.Start, Reserved: reserved}}
+			bid.offer, bid.Trial = id, hasMessage(messages, messageTrial)
+			bid.Sick = bid.Trial || hasMessage(messages, messageSick)
 			for _, c := range o.Quote.Costs {
 				bid.Costs = append(bid.Costs, store.Amount(c))
 			}
@@ -52,12 +57,12 @@ func (svc *Service) BestBid(ctx context.Context, caller identity.Caller, req *iv
 				reasons = append(reasons, why)
 				return
 			}
-			bids, options, offers = append(bids, bid), append(options, o), append(offers, id)
+			bids, options = append(bids, bid), append(options, o)
 		}
 		if q.mayOffer(svc.Name) || q.Hopeless {
 			own := svc.prospects(tx, caller, q, set)
 			for _, s := range own.sessions {
-				consider(svc.Name, s.ID, q.optionOf(s, now), !s.Plan.Unreserved, store.IsSilent(s.Notify))
+				consider(svc.Name, s.ID, q.optionOf(s, now), !s.Plan.Unreserved, store.IsSilent(s.Notify), s.Messages)
 			}
 			if len(own.sessions) == 0 {
 				reasons = append(reasons, FirstError(own.reasons))
@@ -66,7 +71,7 @@ func (svc *Service) BestBid(ctx context.Context, caller identity.Caller, req *iv
 		for _, a := range q.Others.answers {
 			for _, s := range a.Offers {
 				id, _ := identity.ParseUUID(s.UUID()) // package fanout has read it
-				consider(a.Node, id, foreignOption(q, a.Node, s, now), s.Waiting != nil && s.Waiting.Start == ivoa.StartReserved, !q.notifiesAll(s))
+				consider(a.Node, id, foreignOption(q, a.Node, s, now), s.Waiting != nil && s.Waiting.Start == ivoa.StartReserved, !q.notifiesAll(s), s.Meta.Messages)
 			}
 			if len(a.Offers) == 0 {
 				reasons = append(reasons, withoutOffers(a, ivoa.LevelError, now.Time()).Text)
@@ -78,8 +83,9 @@ func (svc *Service) BestBid(ctx context.Context, caller identity.Caller, req *iv
 			}
 		}
 		if why = strings.Join(slices.Compact(reasons), "; "); len(bids) > 0 {
+			bids, options = withoutSick(bids, options, func(b Bid) bool { return b.Sick })
 			i := placement.Rank(q.policy, options, rand.IntN)[0].Option
-			best, why, set.Elsewhere = &bids[i], "", []store.Foreign{{ID: offers[i], Node: bids[i].Node}}
+			best, why, set.Elsewhere = &bids[i], "", []store.Foreign{{ID: bids[i].offer, Node: bids[i].Node}}
 		}
 		svc.Notify(tx, q.Others.unwanted(set)...)
 	})

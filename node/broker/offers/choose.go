@@ -44,6 +44,7 @@ func (q *Inquiry) choose(tx *engine.Tx, set *store.OfferSet, own prospects) []*s
 	if len(choices) == 0 {
 		return nil
 	}
+	choices, options = withoutSick(choices, options, choice.sick)
 	ranked := placement.Rank(q.policy, options, rand.IntN)
 	ranked = ranked[:min(len(ranked), q.mostOffers())]
 	var mine []*store.Session

@@ -60,10 +60,10 @@ func (svc *Service) prospects(tx *engine.Tx, caller identity.Caller, q *Inquiry,
 		return own
 	}
 	at := search{Inquiry: q, tx: tx, caller: caller, set: set, candidates: candidates, pools: pools, able: able, offers: room.offers}
-	found := at.look(demand)
+	found := at.lookAtHealthy(demand)
 	if start, allowed := at.allowedLater(found, demand); allowed {
 		demand.Start.Earliest = start
-		later := at.look(demand)
+		later := at.lookAtHealthy(demand)
 		later.forbidden, later.unpaid = append(found.forbidden, later.forbidden...), append(found.unpaid, later.unpaid...)
 		found = later
 	}
@@ -164,6 +164,14 @@ func (at search) remarks(s *store.Session, e *booking.Executor, pool *booking.Po
 	svc, now := at.svc, at.set.Created
 	say := func(level ivoa.Level, kind, template string, pairs ...string) {
 		list = append(list, ivoa.NewMessage(now.Time(), level, kind, template, append(pairs, "site", string(svc.Name))...))
+	}
+	if e.Sick(now) {
+		kind := messageTrial
+		if e.Shunned(at.NoRestart, now) {
+			kind = messageSick
+		}
+		say(ivoa.LevelWarn, kind, "the executor at {site} is sick ({cause}): the job may start late, or elsewhere", "cause", e.Fault.Cause)
+		say(ivoa.LevelInfo, store.MessageExpected, "the start at {site} is an estimate")
 	}
 	if s.Plan.Simulated {
 		say(ivoa.LevelWarn, store.MessageSimulated, "{site} has no executor that runs {program}: this is only a simulation, and nothing really runs",

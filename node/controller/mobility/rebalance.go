@@ -2,6 +2,7 @@ package mobility
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -31,6 +32,7 @@ type groupKey struct {
 	need     scheduling.Resources
 	auto     bool
 	machines int
+	failed   bool // an attempt has, perhaps for a site's reasons
 }
 
 type group struct {
@@ -46,7 +48,7 @@ func mayMove(s *store.Session) bool {
 }
 
 func keyOf(s *store.Session) groupKey {
-	return groupKey{string(s.Owners.User.ID), s.Kind, s.Plan.Resources, s.Custody.Auto, s.Plan.Machines}
+	return groupKey{string(s.Owners.User.ID), s.Kind, s.Plan.Resources, s.Custody.Auto, s.Plan.Machines, s.Failures.AtSite > 0}
 }
 
 func (w waiting) update(was, is *store.Session) {
@@ -81,12 +83,14 @@ const (
 )
 
 // rebalance offers waiting sessions to the sites that have room, one session of each group in turn. A drained site
-// offers all of them.
+// offers all of them, and any site those that it fails (sick.go).
 func (svc *Service) rebalance(ctx context.Context) (again bool, err error) {
 	var keys []groupKey
 	var drained bool
+	var sickness string
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		keys, drained = slices.Collect(maps.Keys(*svc.waiting.In(tx))), svc.booking.NodeClosed(tx)
+		sickness, _ = svc.booking.Sickness(tx)
 	})
 	if len(keys) == 0 {
 		return false, nil
@@ -94,18 +98,18 @@ func (svc *Service) rebalance(ctx context.Context) (again bool, err error) {
 	peers := slices.DeleteFunc(svc.Network.Known(), func(k digest.Known) bool { return k.Self || !k.Alive || !k.Said || k.Fast.Closed })
 	keys = slices.DeleteFunc(keys, func(key groupKey) bool {
 		return !slices.ContainsFunc(peers, func(k digest.Known) bool {
-			return key.need.Per(key.machines).Fits(k.Fast.Largest) && (drained || key.auto && key.need.Fits(k.Fast.Free))
+			return key.need.Per(key.machines).Fits(k.Fast.Largest) && (drained || sickness != "" || key.failed || key.auto && key.need.Fits(k.Fast.Free))
 		})
 	})
 	misses, moved := map[groupKey]int{}, map[groupKey]bool{}
 	for until := time.Now().Add(maxRound); len(keys) > 0 && time.Now().Before(until); {
 		key := keys[0]
 		keys = keys[1:]
-		id, here, found := svc.next(key)
+		c, found := svc.next(key, drained)
 		if !found {
 			continue
 		}
-		gone, err := svc.handOver(ctx, id, here, drained)
+		gone, err := svc.handOver(ctx, c, drained)
 		if err != nil {
 			return false, err
 		}
@@ -129,30 +133,42 @@ func (svc *Service) rebalance(ctx context.Context) (again bool, err error) {
 	return true, nil
 }
 
-// next returns the next session of a group that would gain from an idle site, and its start here.
-func (svc *Service) next(key groupKey) (id identity.UUID, here scheduling.Instant, found bool) {
+// candidate is a session that would gain from a move.
+type candidate struct {
+	id   identity.UUID
+	here scheduling.Instant // its start at this site
+	// failing says how this site fails it; "": it doesn't.
+	failing string
+}
+
+// next returns the next candidate of a group.
+func (svc *Service) next(key groupKey, drained bool) (c candidate, found bool) {
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		g, now := (*svc.waiting.In(tx))[key], tx.Now()
 		if g == nil || now < g.resume {
 			return
 		}
 		forecast, looked := svc.booking.Scheduler(tx).Forecast(now), 0
+		sickness, _ := svc.booking.Sickness(tx)
 		g.sessions.AscendGreaterOrEqual(g.tried, func(one identity.UUID) bool {
 			if one == g.tried {
 				return true
 			}
 			s := tx.Session(one)
-			id, here = one, svc.startHere(tx, s, forecast)
-			atBest := placement.Move{Here: here, There: max(now, store.NotBefore(s)).Add(s.Plan.Preparing), Reserved: true}
-			found = s.NotBefore <= now && atBest.Worthwhile(now)
+			c = candidate{id: one, here: svc.startHere(tx, s, forecast)}
+			if sickness != "" || key.failed {
+				svc.weighFailures(tx, s, &c)
+			}
+			atBest := placement.Move{Here: c.here, There: max(now, store.NotBefore(s)).Add(s.Plan.Preparing), Reserved: true}
+			found = c.failing != "" || (key.auto || drained) && s.NotBefore <= now && atBest.Worthwhile(now)
 			looked++
 			return !found && looked < maxLooked
 		})
-		if g.tried = id; !found && looked < maxLooked { // at the end
+		if g.tried = c.id; !found && looked < maxLooked { // at the end
 			g.tried = identity.UUID{}
 		}
 	})
-	return id, here, found
+	return c, found
 }
 
 // startHere returns when a session's program is expected to start here: never, if no executor takes it at present.
@@ -169,19 +185,25 @@ func (svc *Service) startHere(tx *engine.Tx, s *store.Session, forecast *schedul
 }
 
 // handOver gives a waiting session to another site if that starts it much sooner.
-func (svc *Service) handOver(ctx context.Context, id identity.UUID, here scheduling.Instant, drained bool) (gone bool, err error) {
-	k, err := svc.Kept(ctx, id)
+func (svc *Service) handOver(ctx context.Context, c candidate, drained bool) (gone bool, err error) {
+	k, err := svc.Kept(ctx, c.id)
 	if k == nil || k.Origin == nil || k.Node != accounting.NodeName(svc.Name) || k.To != "" || k.Closed != "" {
 		return false, err
 	}
-	except := []identity.NodeName{svc.Name}
+	except, mustLeave := []identity.NodeName{svc.Name}, drained || c.failing != ""
+	if f := k.Described.Failures; f.Tries > 0 && !mustLeave && c.here < scheduling.Forever { // a broken site is always idle
+		except = append(except, f.Site)
+	}
 	for _, move := range k.Moves {
-		if !drained && svc.Now().Sub(scheduling.Instant(move.Time)) < returnAfter {
+		if !mustLeave && svc.Now().Sub(scheduling.Instant(move.Time)) < returnAfter {
 			except = append(except, identity.NodeName(move.From))
 		}
 	}
 	bid, _, err := svc.bestBid(ctx, k, except, func(bid offers.Bid) string {
-		bid.Move.Here, bid.Move.Reserved = here, bid.Move.Reserved || drained
+		bid.Move.Here, bid.Move.Reserved = c.here, bid.Move.Reserved || mustLeave
+		if bid.Sick && (!bid.Trial || c.failing != "") {
+			return "its executor is sick"
+		}
 		if !bid.Move.Worthwhile(svc.Now()) {
 			return "too little is gained"
 		}
@@ -193,7 +215,7 @@ func (svc *Service) handOver(ctx context.Context, id identity.UUID, here schedul
 	if bid == nil {
 		return false, err
 	}
-	return svc.letGo(ctx, k, bid, reasonToMove(svc.Name, here, bid.Move.There, drained), mayMove)
+	return svc.letGo(ctx, k, bid, cmp.Or(c.failing, reasonToMove(svc.Name, c.here, bid.Move.There, drained)), mayMove)
 }
 
 // letGo moves a session to the site of a bid, if it is still movable. The session ends here in the transaction that

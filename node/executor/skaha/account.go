@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"starling/federation/identity"
-	"starling/node/executor"
 	"starling/node/executor/batch"
+	"starling/node/executor/work"
 )
 
 // login is a token of a user's, which came with a despatch. It is kept in memory only.
@@ -107,7 +107,7 @@ func (s *System) logOut(user string) {
 
 // again has a job despatched anew, with a new token.
 func again() error {
-	return &batch.Refusal{Completion: executor.Failure(executor.CodeInternal, errLoggedOut.Error(), true)}
+	return &batch.Refusal{Completion: *work.Doubtful(errLoggedOut)}
 }
 
 // status is how a job is by what its session has written, where nobody can ask the platform.

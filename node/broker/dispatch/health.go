@@ -1,0 +1,144 @@
+package dispatch
+
+import (
+	"slices"
+
+	"starling/api/despatch"
+	"starling/api/ivoa"
+	"starling/federation/text"
+	"starling/node/broker/booking"
+	"starling/node/engine"
+	"starling/node/store"
+	"starling/scheduling"
+)
+
+const (
+	// provenAfter is how long a trial's program must run. Waiting for its end could idle an executor for days.
+	provenAfter = 5 * scheduling.Second
+	// maxExcused bounds a session's attempts that don't count: about an hour of them, if it can run nowhere else.
+	maxExcused = 100
+	// maxFaultDetail bounds an executor's message in lists, in bytes.
+	maxFaultDetail = 300
+)
+
+// causeOf describes a failure that may be the site's; "" for any other. An executor that names a pause, as a telescope
+// does under clouds, works as it should.
+func causeOf(f *despatch.Failure) string {
+	if f == nil || !f.Retry || f.VetoSeconds > 0 {
+		return ""
+	}
+	switch f.Code {
+	case despatch.CodeInternal:
+		return "jobs can't be started"
+	case despatch.CodeStaging:
+		return "data or images can't be fetched"
+	case despatch.CodeSpace:
+		return "a disk is full"
+	case despatch.CodeLost:
+		return "running jobs are lost"
+	}
+	return ""
+}
+
+// neverRan reports whether an attempt failed before its program started. The back end for processes reports the start
+// first and then sets the program up, so its own failure right after that report counts, too.
+func neverRan(s *store.Session, f *despatch.Failure, now scheduling.Instant) bool {
+	return s.Attempt.Running == 0 ||
+		f != nil && f.Code == despatch.CodeInternal && s.Kind == ivoa.KindProcess && now.Sub(s.Attempt.Running) < provenAfter
+}
+
+// judge tells the breakers how an attempt has ended, and notes a failure of the site in its session. It reports whether
+// the attempt is excused: it then doesn't count against sessions.attempts.
+func (a *Attempt) judge(tx *engine.Tx, s *store.Session, f *despatch.Failure, ran bool) (_ *store.Session, excused bool) {
+	svc, now, cause := a.svc, tx.Now(), causeOf(f)
+	e, unstarted := svc.booking.Executors(tx)[a.Executor], neverRan(s, f, now)
+	if m := s.Attempt.FailedMember(); m != nil {
+		e, unstarted = svc.booking.Executors(tx)[m.Executor], now.Sub(s.Attempt.Started) < provenAfter
+	} else if s.Attempt.Stop != "" {
+		return s, false
+	}
+	if cause == "" && ran {
+		a.succeeded(tx, s)
+	}
+	if cause == "" || e == nil || a.inputUnreachable || store.Terminal(s.Phase) {
+		return s, false
+	}
+	// A job can cause all other failures: with a dead URL, a broken image, a huge file, or by killing its supervisor.
+	certain, suspect := unstarted && f.Code == despatch.CodeInternal && !f.Doubtful, ""
+	if !certain {
+		suspect = string(s.Owners.User.ID)
+	}
+	wasSick := e.Health.Sick(now)
+	if e.Health.Failed(suspect, s.Attempt.Started, now) {
+		e.Fault = booking.Fault{Cause: cause, Detail: text.Line(f.Message, maxFaultDetail)}
+		svc.booking.HealthChanged(tx, e)
+	}
+	if !wasSick && e.Health.Sick(now) {
+		svc.Log.Warn("an executor is sick, and gets only trial jobs", "name", e.Registration.Name, "cause", cause, "error", e.Fault.Detail)
+	}
+	excused = (certain || unstarted && e.Health.Sick(now)) && !s.NoRestart && !store.Repeats(s) && s.Failures.Excused < maxExcused
+	return tx.Change(s, func(s *store.Session) {
+		if excused {
+			s.Tries--
+			s.Failures.Excused++
+		}
+		if s.Failures.Site != svc.Name {
+			s.Failures.Site, s.Failures.AtSite = svc.Name, 0
+		}
+		s.Failures.AtSite++
+		s.Failures.Attempt, s.Failures.Tries = s.Attempt.Number, s.Tries
+	}), excused
+}
+
+// executors returns those of all machines of an attempt.
+func (a *Attempt) executors(tx *engine.Tx, s *store.Session) (list []*booking.Executor) {
+	all := a.svc.booking.Executors(tx)
+	list = append(list, all[a.Executor])
+	for _, m := range s.Attempt.Members {
+		list = append(list, all[m.Executor])
+	}
+	return slices.DeleteFunc(list, func(e *booking.Executor) bool { return e == nil })
+}
+
+func (a *Attempt) succeeded(tx *engine.Tx, s *store.Session) {
+	for _, e := range a.executors(tx, s) {
+		wasSick := e.Health.Sick(tx.Now())
+		if e.Health.Succeeded(s.Attempt.Started, tx.Now()); wasSick && !e.Health.Sick(tx.Now()) {
+			e.Fault = booking.Fault{}
+			a.svc.Log.Info("an executor is healthy again", "name", e.Registration.Name)
+			a.svc.booking.HealthChanged(tx, e)
+		}
+	}
+}
+
+// beginTrial makes a new attempt the trial of those of its executors that are sick.
+func (a *Attempt) beginTrial(tx *engine.Tx, s *store.Session) {
+	for _, e := range a.executors(tx, s) {
+		if e.Health.Started(s.Attempt.Started) {
+			a.trying = append(a.trying, e)
+			a.svc.booking.HealthChanged(tx, e)
+		}
+	}
+	if len(a.trying) > 0 {
+		a.watchTrial(tx)
+	}
+}
+
+func (a *Attempt) watchTrial(tx *engine.Tx) {
+	tx.At(tx.Now().Add(scheduling.Second), func(tx *engine.Tx) {
+		switch s := tx.Session(a.Session); {
+		case a.svc.state(tx).attempts[a.Ref] != a || s.Attempt.Stop != "":
+		case s.Attempt.Running != 0 && tx.Now().Sub(s.Attempt.Running) >= provenAfter:
+			a.succeeded(tx, s)
+		default:
+			a.watchTrial(tx)
+		}
+	})
+}
+
+func (a *Attempt) endTrial(tx *engine.Tx, s *store.Session) {
+	for _, e := range a.trying {
+		e.Health.Ended(s.Attempt.Started)
+		a.svc.booking.HealthChanged(tx, e)
+	}
+}

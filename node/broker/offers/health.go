@@ -1,0 +1,64 @@
+package offers
+
+import (
+	"slices"
+
+	"starling/api/ivoa"
+	"starling/node/broker/booking"
+	"starling/scheduling"
+	"starling/scheduling/placement"
+)
+
+// The kinds of the warning on an offer of a sick executor. The ranking reads them there and not in the site's digest,
+// which is older and doesn't know the job.
+const (
+	messageSick  = "urn:starling:message:sick"       // the offer is a last resort
+	messageTrial = "urn:starling:message:sick-trial" // the executor is ready for a trial job
+)
+
+func hasMessage(messages []ivoa.Message, kind string) bool {
+	return slices.ContainsFunc(messages, func(m ivoa.Message) bool { return m.Kind == kind })
+}
+
+// lookAtHealthy looks for offers of healthy executors, and at the sick ones only if there is none.
+func (at search) lookAtHealthy(demand scheduling.Demand) found {
+	shunned := func(e *booking.Executor) bool { return e.Shunned(at.NoRestart, at.tx.Now()) }
+	if !slices.ContainsFunc(at.able, shunned) {
+		return at.look(demand)
+	}
+	healthy := at
+	healthy.candidates, healthy.pools, healthy.able = nil, nil, nil
+	for i, e := range at.able {
+		if !shunned(e) {
+			healthy.candidates = append(healthy.candidates, at.candidates[i])
+			healthy.pools, healthy.able = append(healthy.pools, at.pools[i]), append(healthy.able, e)
+		}
+	}
+	if len(healthy.able) > 0 {
+		if seen := healthy.look(demand); len(seen.sessions) > 0 {
+			seen.refusals = nil // their indices are those of the shorter list
+			return seen
+		}
+	}
+	return at.look(demand)
+}
+
+// withoutSick drops the choices of sick executors and their options, unless there is no other.
+func withoutSick[T any](choices []T, options []placement.Option, sick func(T) bool) (kept []T, keptOptions []placement.Option) {
+	for i, c := range choices {
+		if !sick(c) {
+			kept, keptOptions = append(kept, c), append(keptOptions, options[i])
+		}
+	}
+	if len(kept) == 0 {
+		return choices, options
+	}
+	return kept, keptOptions
+}
+
+func (c choice) sick() bool {
+	if c.own != nil {
+		return hasMessage(c.own.Messages, messageSick)
+	}
+	return hasMessage(c.foreign.Meta.Messages, messageSick)
+}
