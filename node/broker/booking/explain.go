@@ -46,6 +46,9 @@ func (svc *Service) explainParked(tx *engine.Tx, s *store.Session, since schedul
 			s.Plan.Queued = false
 			store.Fire(s, store.EventPark, now)
 			m := svc.ClosureMessage(c, svc.PoolName(tx, c.Executor), now, ivoa.LevelWarn)
+			if !s.Plan.Unreserved {
+				s.Messages = store.RestateMessage(s.Messages, ivoa.NewMessage(now.Time(), ivoa.LevelInfo, store.MessageExpected, "its start is no longer reserved"))
+			}
 			s.Messages = store.AppendMessage(s.Messages, m)
 			store.Note(s, store.Step{At: now, Message: m.Text})
 		})

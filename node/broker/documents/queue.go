@@ -6,6 +6,7 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/store"
+	"starling/scheduling"
 )
 
 // ViewWaiting is a session that no executor has yet, as a list of the queue shows it.
@@ -20,6 +21,9 @@ func ViewWaiting(s *store.Session, reason string) ivoa.WaitingJob {
 	job.Start, job.Reserved = store.Instant(s.Plan.RunStart()), waiting(s).Start == ivoa.StartReserved
 	if s.Outlook != nil {
 		job.Position = s.Outlook.Ahead + 1
+		if s.Outlook.Reason == scheduling.NoExecutor {
+			job.Start = ivoa.Time{}
+		}
 	}
 	return job
 }

@@ -61,7 +61,7 @@ var wordings = []wording{
 	{scheduling.BehindOthers, OneJob, "", "{count} job is ahead of yours" + estimate},
 	{scheduling.TooEarly, Usual, "", "its earliest start hasn't come" + estimate},
 	{scheduling.CoresKept, Usual, "", "the free cores are kept for short jobs" + estimate},
-	{scheduling.NoExecutor, Usual, "", "no executor that can run it is connected" + estimate},
+	{scheduling.NoExecutor, Usual, "", "no executor that can run it takes work at present, so its start is unknown"},
 	{scheduling.OnHold, Usual, "", "it is held; `starling release {session}` lets it start"}, // also ivoa.ReasonHeld
 
 	{ivoa.ReasonDependency, Usual, "", "it begins when job {session} is completed"},

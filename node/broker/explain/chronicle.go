@@ -48,6 +48,8 @@ type Present struct {
 	Away   int  // could run it and haven't been heard of for a while
 	Unable int  // never can
 	Closed bool // they don't work now
+	Sick   int  // could run it, and get only trial jobs
+	Parked bool // it has no slot, and so no start
 }
 
 // The kinds of reasons.

@@ -78,16 +78,20 @@ func (svc *Service) present(id identity.UUID) (present *Present) {
 		if !s.In(store.Waiting) {
 			return
 		}
-		present = &Present{}
+		present = &Present{Parked: svc.booking.Scheduler(tx).Unschedulable(store.EntryID(id))}
 		closed := 0
 		for _, e := range svc.booking.Executors(tx) { // it isn't bound to the one where it is booked
 			switch {
 			case e.Unable(s) != "":
 				present.Unable++
+			case e.Closed != nil && e.Alive(tx.Now()):
+				closed++
 			case !e.Available(tx.Now()):
 				present.Away++
 			case !e.Pool.Working(tx.Now()):
 				closed++
+			case e.Sick(tx.Now()):
+				present.Sick++
 			default:
 				present.Able++
 			}

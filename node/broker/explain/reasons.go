@@ -180,15 +180,20 @@ func (t *teller) present(c *Chapter) {
 		t.add(c, t.Now, kindWait, template, pairs...)
 	case s.Times.Unpaid:
 		t.add(c, t.Now, kindWait, documents.Sentence(store.Unpaid, documents.Ongoing))
-	case s.Plan.Start > t.Now:
+	case s.Plan.Start > t.Now && !p.Parked:
 		t.add(c, t.Now, kindEvent, "it is expected to begin at {start}, in {time}", "start", instant(start), "time", span(seconds(start.Sub(t.Now))))
 	default:
 		template, pairs := "it has been due since {due}; ", []string{"due", instant(s.Plan.Start)}
+		if p.Parked {
+			template = "its start is unknown; "
+		}
 		switch {
 		case p.Able > 0 && p.Closed:
 			template += "its executors take no work at present"
 		case p.Able > 0:
 			template += agreeing(p.Able, "{able} executor can run it, but has not asked for work", "{able} executors can run it, but none has asked for work")
+		case p.Sick > 0:
+			template += "its executors are sick, and try one job at a time"
 		default:
 			template += "no executor that can run it is connected"
 		}

@@ -109,8 +109,12 @@ func (svc *Service) ownQueue(tx *engine.Tx, user string, limit int) ivoa.SiteQue
 	}
 	var booked []*store.Session
 	for _, p := range svc.booking.Pools(tx) {
-		queue.Reserved += len(p.Booked.Members)
 		for _, m := range p.Booked.Members {
+			if scheduler.Unschedulable(m.Job.ID) {
+				queue.Queued++
+			} else {
+				queue.Reserved++
+			}
 			if s := tx.Session(identity.UUID(m.Job.ID)); s != nil && (user == "" || string(s.Owners.User.ID) == user) {
 				booked = append(booked, s)
 			}
@@ -128,7 +132,7 @@ func (svc *Service) ownQueue(tx *engine.Tx, user string, limit int) ivoa.SiteQue
 	}
 
 	var first []scheduling.Estimate
-	forecast, room, total := scheduler.Forecast(tx.Now()), limit-len(queue.Jobs), queue.Queued+queue.Held
+	forecast, room, total := scheduler.Forecast(tx.Now()), limit-len(queue.Jobs), scheduler.QueueLength()+queue.Held
 	if user == "" {
 		first = forecast.First(room)
 	} else {
