@@ -193,6 +193,7 @@ func (sc *scenario) mayFail(j *job) bool {
 	}
 	wasPreempted := slices.ContainsFunc(sc.startsWhere(j.owns), func(s start) bool { return s.end == preempted })
 	return len(j.failing)+len(j.runCancels) > 0 || sc.hopeless(j) ||
+		j.grows && j.owner.User == carol.User || // her hard limit may refuse the larger attempt
 		j.noRestart && (wasPreempted || sc.during(outage|drained|sick, j.asked, end)) ||
 		len(j.sites) == 1 && sc.since(dataLoss, j.asked)
 }
