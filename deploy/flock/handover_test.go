@@ -38,7 +38,7 @@ func TestPromise6ALeaderThatStopsHandsOverBeforeItWaitsForRequestsUnderWay(t *te
 		// A user whose question isn't all there yet: the node waits for the rest of it. The
 		// first half goes out once the node reads it.
 		rest, question := io.Pipe()
-		r, err := http.NewRequestWithContext(t.Context(), "POST", old.config.URL+"/executors", rest)
+		r, err := http.NewRequestWithContext(t.Context(), "POST", old.config.URL+"/maintenance", rest)
 		require.NoError(t, err)
 		r.Header.Set("Authorization", "Bearer "+old.token(operator))
 		r.Header.Set("Expect", "100-continue")
@@ -52,7 +52,7 @@ func TestPromise6ALeaderThatStopsHandsOverBeforeItWaitsForRequestsUnderWay(t *te
 				_ = answer.Body.Close()
 			}
 		})
-		_, err = question.Write([]byte(`{"name": "slow",`))
+		_, err = question.Write([]byte(`{"reason": "slow",`))
 		require.NoError(t, err)
 
 		others, stopped := f.but(old), make(chan struct{})
@@ -65,7 +65,7 @@ func TestPromise6ALeaderThatStopsHandsOverBeforeItWaitsForRequestsUnderWay(t *te
 			assert.Fail(t, "the old leader had ended before another led")
 		default:
 		}
-		_, err = question.Write([]byte(`"kinds": []}`))
+		_, err = question.Write([]byte(`"executor": "none"}`))
 		require.NoError(t, err)
 		require.NoError(t, question.Close())
 		assert.NotZero(t, <-answered, "who asked is answered")
