@@ -1,9 +1,10 @@
 """Writes four tiny Measurement Sets into north/ and south/. Each has two sources, noise and interference."""
 
 import os
+from typing import Any
 
 import numpy as np
-from casacore import tables
+from casacore import tables  # type: ignore[import]
 
 ANTENNAS, TIMES, CHANNELS = 12, 24, 16
 FREQUENCIES = 1.4e9 + 1e6 * np.arange(CHANNELS)
@@ -11,14 +12,14 @@ LIGHT = 299792458.0
 ARCSEC = np.radians(1 / 3600)
 
 
-def fill(name, **columns):
+def fill(name: str, **columns: Any) -> None:
     with tables.table(name, readonly=False, ack=False) as table:
         table.addrows(len(next(iter(columns.values()))))
         for column, values in columns.items():
             table.putcol(column, np.array(values))
 
 
-def observe(name, field):
+def observe(name: str, field: int) -> None:
     random = np.random.default_rng(field)
     first, second = (np.tile(antennas, TIMES) for antennas in np.triu_indices(ANTENNAS, 1))
     rows = len(first)
