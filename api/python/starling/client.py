@@ -82,7 +82,7 @@ class Client:
 
     def offers(self, command: Command = None, **options: Unpack[Options]) -> Table[Offer]:
         """Return the offers of all sites, the best first. Raise Refused if there are none."""
-        only_for_run = (*AFTER_OFFERS, "array", "each", "after", "after_any", "after_each", "resume", "notebook", "idle")
+        only_for_run = (*AFTER_OFFERS, "array", "each", "after", "after_any", "after_each", "fresh_workdir", "resume", "notebook", "idle")
         given = self._prepare(options, "Client.offers", only_for_run)
         line = request.command_words(command)
         if program.needed_for(line, given):
@@ -152,7 +152,7 @@ class Client:
         if program.needed_for(line, options):
             picked = options if pick is None else {**options, "pick": pick}
             return Job(self._node, program.call(self._node, self._ca, ["run", "--detach"], line, picked)), []
-        if "workdir" in options and (options.get("after") or options.get("after_any")):
+        if "workdir" in options and not options.get("fresh_workdir") and (options.get("after") or options.get("after_any")):
             warn("the job gets workdir as it is here, without the changes of the jobs before it: "
                  'read those with data=f"session:{job}", or submit all steps with `starling run`')
         if pick is None:

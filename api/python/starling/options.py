@@ -34,6 +34,8 @@ class Options(TypedDict, total=False):
     start: datetime | timedelta | str
     data: PathLike | Iterable[PathLike]
     workdir: PathLike
+    fresh_workdir: bool
+    stdin: bool
     output: PathLike | Iterable[PathLike]
     env: Mapping[str, object] | str | Iterable[str]
     max_cost: float
@@ -84,7 +86,7 @@ HEADERS = {
     "proposal": ("Starling-Proposal", None),
 }
 AFTER_OFFERS = ("pick", "detach", "quiet", "verbose", "download", "sync")
-FOR_THE_PROGRAM = ("each", "after_each", "params", "engine", "resume", "notebook", "idle")
+FOR_THE_PROGRAM = ("each", "after_each", "stdin", "params", "engine", "resume", "notebook", "idle")
 
 _SYNONYMS = {
     "duration": "for_", "time": "for_", "walltime": "for_", "timeout": "for_", "cpus": "cores",

@@ -29,6 +29,8 @@ def needed_for(command: list[str], options: dict[str, Any]) -> str:
     for place in words(options.get("data")) + words(options.get("output")):
         if "array" in options and "{index" in place and not is_arguments(place):
             return f"the placeholder in {place}"
+        if place.endswith(":rw") and not os.path.lexists(place):
+            return f"the writable input {place}"
     if "file" in options:
         with open(options["file"], "rb") as file:
             is_request = os.path.splitext(file.name)[1].lower() in REQUEST_TYPES and b"cwlVersion" not in file.read()
@@ -70,7 +72,8 @@ def call(node: Node, ca: str | None, arguments: list[str], command: list[str], o
     environment = {**os.environ, "STARLING_NODE": node.url, "STARLING_TOKEN": node.tokens(), "STARLING_CA": ca or ""}
     dashes = ["--"] if command and ("file" in options or "resume" in options) else []  # before the arguments of an engine
     line = [program, *arguments, "--format=json", *_flags(options), *dashes, *command]
-    done = subprocess.run(line, env=environment, stdin=subprocess.DEVNULL, capture_output=True, text=True)
+    stdin = None if options.get("stdin") else subprocess.DEVNULL
+    done = subprocess.run(line, env=environment, stdin=stdin, capture_output=True, text=True)
     document: Document = json.loads(done.stdout or "{}")
     if document.get("result") == "NO":
         raise Refused(problems(document))

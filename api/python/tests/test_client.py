@@ -107,6 +107,21 @@ class Jobs(Case):
         first = self.client.run("true", workdir=".")
         with self.assertWarnsRegex(starling.StarlingWarning, "without the changes of the jobs before"):
             self.client.run("true", workdir=".", after=first).wait()
+        with mock.patch("starling.client.warn") as warn:
+            self.client.run("true", workdir=".", after=first, fresh_workdir=True).wait()
+        warn.assert_not_called()
+
+    def test_a_writable_input_takes_the_standard_input(self):
+        write({"table": "raw", "more": " flagged"})
+        original = os.dup(0)
+        self.addCleanup(os.close, original)
+        self.addCleanup(os.dup2, original, 0)
+        with open("more") as more:
+            os.dup2(more.fileno(), 0)
+        with mock.patch.dict(os.environ, PATH=os.path.dirname(PROGRAM)):
+            job = self.client.run("cat >>/input/table", data="table:rw", stdin=True)
+        job.wait()
+        self.assertEqual(b"raw flagged", job.read("input/table"))
 
     def test_an_option_that_an_old_node_ignores_is_an_error(self):
         wishes = dict(site="b", priority="low", no_restart=True)
