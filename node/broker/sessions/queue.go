@@ -23,7 +23,7 @@ func bookedReason(s *store.Session, now scheduling.Instant) string {
 
 // tellPlace says whose a session is and, until it has ended, where it is and why it waits.
 func tellPlace(view *ivoa.Session, s *store.Session, names map[identity.UUID]string, now scheduling.Instant) {
-	if names == nil {
+	if names == nil || s.In(store.StageOffered|store.StageDeclined) {
 		return
 	}
 	executor, reason := names[s.Plan.Pool], ""
