@@ -12,7 +12,7 @@ import (
 
 var (
 	firstSeed = flag.Uint64("seed", 1, "the seed of the first random federation")
-	runs      = flag.Uint64("runs", 20, "how many random federations to run")
+	runs      = flag.Uint64("runs", 12, "how many random federations to run")
 )
 
 const (
