@@ -2,8 +2,10 @@ package client
 
 import (
 	"context"
+	"errors"
 	"io"
 	"net/http"
+	"net/url"
 
 	"starling/api/ivoa"
 	"starling/node/data/transfer"
@@ -19,6 +21,9 @@ func (c *Client) Layers(ctx context.Context, id string) (jobs []string, err erro
 		} `json:"request"`
 	}
 	err = c.getJSON(ctx, sessionPath(id)+"/submission", nil, &submission)
+	if gone, is := errors.AsType[*Problem](err); is && gone.Status == http.StatusGone { // its site has lost its disk
+		err = c.getJSON(ctx, sessionPath(id)+"/submission", url.Values{"copy": {"true"}}, &submission)
+	}
 	for _, d := range submission.Request.Data {
 		if job, is := ivoa.LayerOf(&ivoa.SimpleDataResource{Location: d.Location}); is {
 			jobs = append(jobs, job)

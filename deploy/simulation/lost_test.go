@@ -218,3 +218,22 @@ func TestWaitGetsTheRecordsAnswerAsSoonAsASiteIsMissed(t *testing.T) {
 		assert.Less(t, o.took, 20*time.Second)
 	})
 }
+
+func TestAnArrayWhoseSiteHasLostItCanStillBeFollowed(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.c.storeSets("x.ms", "y.ms")
+		dir := filepath.Dir(f.file("project/notes", "text"))
+		flag := f.b.submit(alice, "--site c --workdir %s --each home@c:raw -- sim flag 1s", dir)
+		f.b.await(alice, flag, "COMPLETED")
+		f.awaitRequestCopies(alice, 1)
+		f.b.loseDisk()
+		f.b.start()
+		f.settle()
+		time.Sleep(recoveryTime)
+		for _, s := range f.up() {
+			image := s.submit(alice, "--site c --workdir %s --after-each %s -- sim image 1s", dir, flag)
+			s.await(alice, image, "COMPLETED")
+		}
+		assert.Len(t, f.starts("image"), 6)
+	})
+}

@@ -11,9 +11,14 @@ import (
 const maxSubmission = 16 << 20
 
 // Submission asks another node how a session of the caller's was submitted, and returns the answer in JSON.
-func (p *Peers) Submission(ctx context.Context, caller identity.Caller, node identity.NodeName, id identity.UUID) ([]byte, error) {
+// With copied, it asks for the second copy that the node keeps.
+func (p *Peers) Submission(ctx context.Context, caller identity.Caller, node identity.NodeName, id identity.UUID, copied bool) ([]byte, error) {
+	path := "/sessions/" + id.String() + "/submission"
+	if copied {
+		path += "?copy=true"
+	}
 	status, body, err := p.call(ctx, caller, node, call{
-		method: http.MethodGet, path: "/sessions/" + id.String() + "/submission", route: "/sessions/:uuid/submission", most: maxSubmission,
+		method: http.MethodGet, path: path, route: "/sessions/:uuid/submission", most: maxSubmission,
 	})
 	if err == nil && status != http.StatusOK {
 		return nil, refusal(status, body)

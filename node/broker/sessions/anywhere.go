@@ -53,6 +53,11 @@ func (svc *Service) tryUpdate(ctx context.Context, caller identity.Caller, id id
 func (svc *Service) RequestAnywhere(ctx context.Context, caller identity.Caller, id identity.UUID) (*ivoa.ExecutionRequest, error) {
 	sub, err := svc.submissionAnywhere(ctx, caller, id)
 	if err != nil {
+		if copied, failed := svc.copyOfSubmission(ctx, caller, id); failed == nil {
+			sub, err = copied, nil
+		}
+	}
+	if err != nil {
 		return nil, err
 	}
 	return site.DecodeRequest(&store.OfferSet{ID: id, Request: sub.Request})
@@ -63,11 +68,23 @@ func (svc *Service) submissionAnywhere(ctx context.Context, caller identity.Call
 	if at.Node == "" || at.Node == svc.Name || at.Lost {
 		return svc.Submission(ctx, caller, id)
 	}
+	return svc.submissionAt(ctx, caller, at.Node, id, false)
+}
+
+// copyOfSubmission asks the node that keeps the second copy of an ended session's request, which may be this one.
+func (svc *Service) copyOfSubmission(ctx context.Context, caller identity.Caller, id identity.UUID) (*Submission, error) {
+	if keeper := svc.RequestKeeper(ctx, id); keeper != "" {
+		return svc.submissionAt(ctx, caller, keeper, id, true)
+	}
+	return svc.Submission(ctx, caller, id)
+}
+
+func (svc *Service) submissionAt(ctx context.Context, caller identity.Caller, node identity.NodeName, id identity.UUID, copied bool) (*Submission, error) {
 	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
 	defer cancel()
-	answer, err := svc.Network.Submission(ctx, caller, at.Node, id)
+	answer, err := svc.Network.Submission(ctx, caller, node, id, copied)
 	if err != nil {
-		return nil, problem.New(problem.CodeUnavailable, "%s can't show the request of job %s: %v", at.Node, id, err)
+		return nil, problem.New(problem.CodeUnavailable, "%s can't show the request of job %s: %v", node, id, err)
 	}
 	sub := new(Submission)
 	return sub, json.Unmarshal(answer, sub)
