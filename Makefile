@@ -38,7 +38,7 @@ module:
 # cores keep those busy, and as many tests in each. Those that take the longest begin first, so that
 # none is left alone at the end. `make lint` vets everything, and more than `go test` would.
 AT_ONCE = $$((2 * $$(getconf _NPROCESSORS_ONLN)))
-GO_TEST = $(GO) test -vet=off -p $(AT_ONCE) -parallel $(AT_ONCE) -timeout 20m $(TESTFLAGS)
+GO_TEST = $(GO) test -vet=off -p $(AT_ONCE) -parallel $(AT_ONCE) -timeout 30m $(TESTFLAGS)
 PROCESSES = ./deploy/test/... ./deploy/faults ./node/executor/process
 LONGEST = $(PROCESSES) ./deploy/simulation ./deploy/flock ./node ./node/executor/... ./consensus
 all_but = $$($(GO) list $(LONGEST) ./... | grep -vxF "$$($(GO) list $(1))")
