@@ -51,5 +51,9 @@ func checkTotalCost(t *testing.T, at *launch.Member, id string) {
 	require.Len(t, run.Cost.Charged, 1)
 	shown := types(t, t.TempDir(), "starling sessions "+id, "STARLING_NODE="+at.URL)
 	well(t, shown)
-	assert.Regexp(t, `charged +`+strings.TrimRight(run.Cost.Charged[0].Amount, "0"), shown.Said())
+	var exact, rounded float64
+	_, charged, _ := strings.Cut(shown.Said(), "  charged ")
+	_, err := fmt.Sscan(run.Cost.Charged[0].Amount+" "+charged, &exact, &rounded)
+	require.NoError(t, err, shown.Said())
+	assert.InEpsilon(t, exact, rounded, 0.01, shown.Said()) // people are shown three digits
 }
