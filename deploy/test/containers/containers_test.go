@@ -4,6 +4,7 @@ package containers
 
 import (
 	"io/fs"
+	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -165,6 +166,7 @@ func TestASiteRunsImages(t *testing.T) {
 // numbers. Their work is done again, and both attempts are on record.
 func TestPromise3WorkOfAKilledExecutorIsDoneAgain(t *testing.T) {
 	u := at(t, "jpsrc", "phoenix")
+	u.header = http.Header{"Starling-Site": {u.Name}} // or the next attempt goes to another site
 	data := filepath.Join(u.ExecutorDir(), "data")
 	id := accept(t, u, u, shell("echo try >> /var/lib/starling/tries; while [ ! -e /var/lib/starling/go-on ]; do sleep 0.1; done"))
 	eventually(t, "the first try", func() bool { _, err := os.Stat(filepath.Join(data, "tries")); return err == nil })

@@ -5,6 +5,7 @@ package containers
 import (
 	"bytes"
 	"encoding/json"
+	"net/http"
 	"os"
 	"os/exec"
 	"testing"
@@ -29,15 +30,16 @@ func eventually(t *testing.T, what string, holds func() bool) {
 // user is somebody with a token, at a site.
 type user struct {
 	*launch.Site
-	t     *testing.T
-	token string
+	t      *testing.T
+	token  string
+	header http.Header
 }
 
 func at(t *testing.T, site, name string, groups ...string) user {
 	t.Helper()
 	token, err := federation.Token(name, groups...)
 	require.NoError(t, err)
-	return user{federation.Site(site), t, token}
+	return user{Site: federation.Site(site), t: t, token: token}
 }
 
 // ask sends a request, and decodes the answer unless into is nil.
@@ -45,7 +47,7 @@ func (u user) ask(method, path string, body, into any) (status int) {
 	u.t.Helper()
 	text, err := json.Marshal(body)
 	require.NoError(u.t, err)
-	answer, err := u.API(u.token, 0).Do(u.t.Context(), method, path, nil, text)
+	answer, err := u.API(u.token, 0).Do(u.t.Context(), method, path, u.header, text)
 	require.NoError(u.t, err)
 	if into != nil {
 		require.NoError(u.t, json.Unmarshal(answer.Body, into), "%s: %s", path, answer.Body)
