@@ -6,15 +6,19 @@ import (
 	"iter"
 	"slices"
 	"sync"
+	"time"
 
 	"starling/accounting"
 	"starling/consensus/entries"
 )
 
+// spreadTimeout is short, since a member with a full disk is alive and never confirms, and every order waits for it.
+const spreadTimeout = 3 * time.Second
+
 // Spread waits until the other members have applied all that this node has, and returns those that haven't confirmed
 // it, sorted. It doesn't wait for members that gossip has as dead. Programs before version 6 of the commands never confirm.
 func (r *Raft) Spread(ctx context.Context) (unconfirmed []accounting.NodeName) {
-	ctx, cancel := context.WithTimeout(ctx, r.timing.RPC)
+	ctx, cancel := context.WithTimeout(ctx, spreadTimeout)
 	defer cancel()
 	alive, confirmed := r.living(), map[string]bool{r.node: true}
 	others := slices.DeleteFunc(r.Servers(), func(s Server) bool { return s.ID == r.id || !alive(s) })
