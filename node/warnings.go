@@ -62,7 +62,7 @@ func idleness(tx *engine.Tx, pools *booking.Service) (list []string) {
 		list = append(list, "no executor is connected, so nothing can run (starling executors lists the lost ones)")
 	}
 	if n := pools.WithoutExecutor(tx) + strandedInQueue(tx, pools); n > 0 {
-		list = append(list, number(n, "job waits for an executor that can run it", "jobs wait for an executor that can run them")+"; none takes work (starling sessions --all-users)")
+		list = append(list, number(n, "job waits for an executor that can run it", "jobs wait for an executor that can run them")+"; none takes work (starling jobs --all-users)")
 	}
 	return list
 }

@@ -139,7 +139,7 @@ func TestWhatNoSessionIsCalledIsAMistakeInTheCommandLine(t *testing.T) {
 		}
 		got := starling(t, n.URL, args...)
 		assert.Equal(t, 2, got.status, command)
-		assert.Contains(t, got.err, "starling: no job has the id or the name \"x\"; `starling sessions` lists yours\n", command)
+		assert.Contains(t, got.err, "starling: no job has the id or the name \"x\"; `starling jobs` lists yours\n", command)
 	}
 }
 
@@ -246,7 +246,7 @@ func TestListsAreMadeOfRows(t *testing.T) {
 	got := starling(t, node.URL, "sessions", "--all-pages")
 	assert.Equal(t, 0, got.status, got.err)
 	assert.Equal(t, `
-ID                                    NAME  COMMA…  PHASE      SITE              CREATED (UTC)  SERIES         USER
+ID                                    NAME  COMMA…  PHASE      SITE              CREATED (UTC)  RUNS           USER
 019a0000-0000-8000-8000-000000000002  fit   echo    RUNNING    beta (simulated)       11:00:00                 bob
 019a0000-0000-8000-8000-000000000001                COMPLETED                                   2/3, 1 failed
 `[1:], got.out)
@@ -410,9 +410,9 @@ func TestOneAttemptIsShownInFull(t *testing.T) {
 	}))
 	assert.Equal(t, `
 attempt   019a0000-0000-8000-8000-000000000001
-session   019a0000-0000-8000-8000-000000000002, attempt 2
+job       019a0000-0000-8000-8000-000000000002, attempt 2
 phase     FAILED
-node      dev
+site      dev
 executor  process
 user      alice
 paid by   proposal:p1, 2026B
@@ -439,9 +439,9 @@ func TestAnAttemptOfATelescopeIsShownInFull(t *testing.T) {
 	}))
 	assert.Equal(t, `
 attempt   019a0000-0000-8000-8000-000000000001
-session   019a0000-0000-8000-8000-000000000002, attempt 1
+job       019a0000-0000-8000-8000-000000000002, attempt 1
 phase     ABANDONED
-node      dev
+site      dev
 executor  lt-1
 user      alice
 paid by   user:alice, 2026B
@@ -460,7 +460,7 @@ func TestOneSessionIsShownInWords(t *testing.T) {
 	got := starling(t, n.URL, "sessions", nextID)
 	assert.Equal(t, 0, got.status, got.err)
 	assert.Equal(t, `
-session  019a0000-0000-8000-8000-000000000002
+job      019a0000-0000-8000-8000-000000000002
 phase    OFFERED
 expires  12:05:00 UTC (in 5m)
 site     dev

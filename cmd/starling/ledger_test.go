@@ -76,7 +76,7 @@ func TestAStatementAddsUpInEightyColumns(t *testing.T) {
 			"budgets": [` + budgetJSON + `], "totals": ` + linesJSON + `,
 			"sessions": [{"session": "` + nextID + `", "user": "alice", "attempts": 1, "phase": "COMPLETED", "ended": "2026-12-01T12:00:00.000Z", "lines": ` + linesJSON + `}]}`,
 	})
-	got := starling(t, n.URL, "statement", "--owner", "proposal:P-7", "--sessions")
+	got := starling(t, n.URL, "statement", "--owner", "proposal:P-7", "--jobs")
 	assert.Equal(t, 0, got.status, got.err)
 	lines := `RESOURCE          ESTIMATED  QUANTITY  CHARGED  HELD
 core-seconds (s)              3600.25
@@ -91,7 +91,7 @@ BUDGET          LIMIT  ALLOCATED  CHARGED  HELD  LEFT
 monetary (EUR)  hard         100     25.5     3  71.5
 
 `+lines+`
-session `+nextID+`  COMPLETED  12:00:00 UTC
+job `+nextID+`  COMPLETED  12:00:00 UTC
 `+lines, got.out)
 	for _, format := range []string{"json", "yaml"} {
 		got = starling(t, n.URL, "statement", "--owner", "proposal:P-7", "-o", format)

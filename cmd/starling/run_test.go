@@ -215,7 +215,7 @@ func TestRunSaysThatASessionMayHaveBeenAccepted(t *testing.T) {
 	}
 	got := starling(t, n.URL, "run", "--pick", "1", "--", "true")
 	assert.Equal(t, 1, got.status)
-	assert.Contains(t, got.err, "it may have been accepted all the same: `starling sessions "+firstID+"` tells\n")
+	assert.Contains(t, got.err, "it may have been accepted all the same: `starling jobs "+firstID+"` tells\n")
 }
 
 func TestRunDetachedPrintsTheSessionAlone(t *testing.T) {

@@ -49,3 +49,18 @@ func TestTheUsageOfARunningJobIsShown(t *testing.T) {
 	assert.True(t, strings.HasSuffix(got.out, "  used       "+used), got.out)
 	assert.Contains(t, starling(t, n.URL, "watch", firstID).err, "RUNNING at dev: "+used)
 }
+
+func TestWatchFirstSaysWhatTheJobIsDoing(t *testing.T) {
+	for want, job := range map[string]ivoa.Session{
+		"RUNNING at dev":                                           {Phase: ivoa.SessionRunning},
+		"PREPARING at dev: copying its inputs":                     {Phase: ivoa.SessionPreparing},
+		"WAITING at dev: starts in 12 s (estimated, 3 jobs ahead)": {Phase: ivoa.SessionWaiting, Waiting: &ivoa.Waiting{Start: "estimated", Ahead: new(int64(3))}},
+		"WAITING at dev: held until it is released":                {Phase: ivoa.SessionWaiting, Waiting: &ivoa.Waiting{Reason: ivoa.ReasonHeld}},
+	} {
+		n := newFakeNode(t).offering()
+		n.phases = wholeLife
+		n.sessions[firstID].Phase, n.sessions[firstID].Waiting = job.Phase, job.Waiting
+		first, _, _ := strings.Cut(starling(t, n.URL, "watch", firstID).err, "\n")
+		assert.Equal(t, want, first)
+	}
+}

@@ -42,13 +42,13 @@ var (
 
 // jobCommands are typed in this order. The jobs that they submit are checked by their tags.
 var jobCommands = []jobCommand{
-	{phase: "WAITING", line: "sessions JOB", want: prints("WAITING")},
+	{phase: "WAITING", line: "jobs JOB", want: prints("WAITING")},
 	{phase: "WAITING", line: "explain JOB", want: prints("job ID at SITE: WAITING")},
 	{phase: "WAITING", line: "logs JOB", want: prints("^(!.*)?$")},
 	{phase: "WAITING", line: "history JOB", want: refuses("no attempt at job ID")},
 	{phase: "WAITING", line: "rerun --detach JOB", want: refuses("ID is WAITING")},
 	{phase: "WAITING", line: "hold JOB", want: prints("held")},
-	{phase: "WAITING", line: "sessions JOB -o json", want: prints(`"reason": ?"held"`)},
+	{phase: "WAITING", line: "jobs JOB -o json", want: prints(`"reason": ?"held"`)},
 	{phase: "WAITING", line: "change SPARE --memory 2", once: true, want: prints("memory 2 GiB"), pending: notSubmitted},
 	{phase: "WAITING", line: "release JOB", want: prints("released")},
 	{phase: "WAITING", line: "front JOB", want: refuses("only operators"), pending: notSubmitted},
@@ -62,7 +62,7 @@ var jobCommands = []jobCommand{
 	{phase: "WAITING", line: "cancel SPARE", once: true, want: prints("CANCELLED")},
 	{phase: "WAITING", line: "wait SPARE", once: true, want: refuses("CANCELLED")},
 
-	{phase: "RUNNING", line: "sessions JOB -o json", want: prints(`"sharedWith": ?"P-1"`)},
+	{phase: "RUNNING", line: "jobs JOB -o json", want: prints(`"sharedWith": ?"P-1"`)},
 	{phase: "RUNNING", line: "unshare JOB", want: prints("")},
 	{phase: "RUNNING", line: "explain JOB", want: prints("job ID at SITE: RUNNING")},
 	{phase: "RUNNING", line: "extend JOB 1m", want: prints("")},
@@ -74,7 +74,7 @@ var jobCommands = []jobCommand{
 	{phase: "RUNNING", line: "wait JOB", want: prints("COMPLETED")},
 
 	{phase: "COMPLETED", line: "wait JOB -o json", want: prints(`"exitCode": ?0`)},
-	{phase: "COMPLETED", line: "sessions JOB", want: prints("COMPLETED"), lost: prints("COMPLETED.*results.* SITE")},
+	{phase: "COMPLETED", line: "jobs JOB", want: prints("COMPLETED"), lost: prints("COMPLETED.*results.* SITE")},
 	{phase: "COMPLETED", line: "watch JOB", want: prints("COMPLETED"), lost: prints("results.* SITE")},
 	{phase: "COMPLETED", line: "explain JOB", want: prints("job ID at SITE: COMPLETED")},
 	{phase: "COMPLETED", line: "history JOB", want: prints("ID")},

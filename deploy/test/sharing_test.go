@@ -81,10 +81,10 @@ func TestPromise8MembersReadWhatItsOwnerHasShared(t *testing.T) {
 	bob.findsNothingOf(id)
 	assert.Contains(t, alice.does("starling share fit"), "shared with proposal P-7")
 	carol.findsNothingOf(id)
-	carol.isRefused("starling sessions --proposal P-7", "not a member")
-	assert.Regexp(t, `fit +alice +yes`, bob.does("starling sessions --proposal P-7"))
-	assert.NotContains(t, bob.does("starling sessions"), "fit")
-	for _, line := range []string{"starling sessions -o json " + id, "starling sessions -o json --proposal P-7"} {
+	carol.isRefused("starling jobs --proposal P-7", "not a member")
+	assert.Regexp(t, `fit +alice +yes`, bob.does("starling jobs --proposal P-7"))
+	assert.NotContains(t, bob.does("starling jobs"), "fit")
+	for _, line := range []string{"starling jobs -o json " + id, "starling jobs -o json --proposal P-7"} {
 		assert.Contains(t, bob.does(line), `"TOKEN"`)
 		assert.NotContains(t, bob.does(line), "hush")
 	}
@@ -116,7 +116,7 @@ func TestPromise8MembersReadWhatItsOwnerHasShared(t *testing.T) {
 	g.Open()
 	bob.does("starling wait " + array)
 	assert.Equal(t, "1: run\n2: run\n3: run", bob.does("starling logs "+array))
-	runs := regexp.MustCompile(`"/sessions/([0-9a-f-]{36})"`).FindAllStringSubmatch(strings.ReplaceAll(bob.does("starling sessions -o json --part-of "+array), b.URL, ""), -1)
+	runs := regexp.MustCompile(`"/sessions/([0-9a-f-]{36})"`).FindAllStringSubmatch(strings.ReplaceAll(bob.does("starling jobs -o json --part-of "+array), b.URL, ""), -1)
 	require.Len(t, runs, 3)
 	assert.Equal(t, "1\n2\n3", bob.does("starling exec --data session:"+array+" -- sh -c 'cat /input/*/*/index' </dev/null"))
 	bob.isRefused("starling rerun "+array, "only its owner")
@@ -143,7 +143,7 @@ func TestPromise8MembersReadWhatItsOwnerHasShared(t *testing.T) {
 		said := who.types(dir, shared+strings.ReplaceAll(m[2], "proposal:", "proposal@"+c.name()+":"))
 		require.Zero(t, said.status, "%s: %s", m[0], said.err)
 		if shared == "" {
-			shared = alice.does(`starling sessions counts | awk '$1 == "site" {print "site=" $2 ";"} $2 ~ /^[0-9a-f-]+$/ && length($2) == 36 {print "id=" $2 ";"}'`)
+			shared = alice.does(`starling jobs counts | awk '$1 == "site" {print "site=" $2 ";"} $2 ~ /^[0-9a-f-]+$/ && length($2) == 36 {print "id=" $2 ";"}'`)
 		}
 	}
 	assert.Equal(t, "M31\nM33\n5", alice.does("cd "+dir+"; cat sorted/sources.csv; tail -1 counts/counts.txt"))
@@ -160,7 +160,7 @@ func TestPromise8MembersReadWhatItsOwnerHasShared(t *testing.T) {
 	before := olga.does(charged + " --detach -- sleep 600")
 	later := olga.does(charged + " --detach --after-any " + before + " --data " + result + " -- true")
 	olga.does("starling cancel " + before)
-	assert.Contains(t, oneLine(olga.does("starling wait "+later+"; starling sessions "+later+" 2>&1")), "can't provide the results", "nor in her absence")
+	assert.Contains(t, oneLine(olga.does("starling wait "+later+"; starling jobs "+later+" 2>&1")), "can't provide the results", "nor in her absence")
 
 	// Between stores of two other nodes.
 	bob.does("mkdir -p t/empty && head -c 3000000 /dev/urandom > t/large && echo small > t/small && ln -s small t/link && starling cp -r t home@" + a.name() + ": && " +

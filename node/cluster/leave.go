@@ -29,7 +29,7 @@ const departurePatience = 20 * time.Second
 // unless forced: what becomes of them is recorded when the node has joined again.
 func (c *Cluster) Leave(ctx context.Context, unfinished int, force bool) error {
 	if unfinished > 0 && !force {
-		return fmt.Errorf("%w: %d of this node's jobs have not ended; wait for them or cancel them (starling sessions), or leave with force", ErrRefused, unfinished)
+		return fmt.Errorf("%w: %d of this node's jobs have not ended; wait for them or cancel them (starling jobs), or leave with force", ErrRefused, unfinished)
 	}
 	patience, cancel := context.WithTimeout(ctx, departurePatience)
 	defer cancel()

@@ -31,10 +31,10 @@ func complete(a *cli.App, root *cobra.Command) {
 	})
 	values := map[string]cobra.CompletionFunc{
 		"starling --format":           oneOf("table", cli.JSON, cli.YAML, cli.CSV, cli.Lines),
-		"starling sessions --phase":   oneOf(client.Names(append(client.Ran, "OFFERED", "REJECTED", "EXPIRED"))...),
+		"starling jobs --phase":       oneOf(client.Names(append(client.Ran, "OFFERED", "REJECTED", "EXPIRED"))...),
 		"starling history --phase":    oneOf("DESPATCHED", "RUNNING", "STALLED", "COMPLETED", "PARTIAL", "FAILED", "ABANDONED"),
-		"starling history --session":  a.CompleteSessions(),
-		"starling history --at":       sites,
+		"starling history --job":      a.CompleteSessions(),
+		"starling history --site":     sites,
 		"starling audit --at":         sites,
 		"starling audit --decision":   oneOf("allowed", "denied"),
 		"starling accounts --side":    oneOf("used", "charged", "held"),

@@ -108,7 +108,7 @@ var light = []command{
 	{"uploads", groupSession, sessions.NewUploads},
 	{"shell", groupSession, sessions.NewShell},
 	{"connect", groupSession, sessions.NewConnect},
-	{"sessions", groupSession, sessions.NewSessions},
+	{"jobs", groupSession, sessions.NewJobs},
 	{"queue", groupSession, sessions.NewQueue},
 	{"shares", groupSession, sessions.NewShares},
 	{"explain", groupSession, sessions.NewExplain},

@@ -114,7 +114,7 @@ func resolveJob(ctx context.Context, a *cli.App, c *client.Client, p place.Place
 	name, _, _ := strings.Cut(p.Path, "/")
 	job, err := c.Find(ctx, name)
 	if err != nil || name == "" || job.ID == "" {
-		return p, cmp.Or(err, errors.New("there is no such job; `starling sessions` lists yours"))
+		return p, cmp.Or(err, errors.New("there is no such job; `starling jobs` lists yours"))
 	}
 	a.SayWhich(job)
 	session, err := c.Session(ctx, job.ID)

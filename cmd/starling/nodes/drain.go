@@ -135,7 +135,7 @@ func runningText(c wire.Closure, now time.Time) string {
 }
 
 func runningTable(list []wire.RunningSession, a *cli.App) *display.Table {
-	t := display.NewTable(display.Column{Name: "session"}, display.Column{Name: "user", Flexible: true}, display.Column{Name: "name", Flexible: true}, display.Column{Name: "ends"})
+	t := display.NewTable(display.Column{Name: "job"}, display.Column{Name: "user", Flexible: true}, display.Column{Name: "name", Flexible: true}, display.Column{Name: "ends"})
 	for _, r := range list {
 		t.Add(r.UUID, r.User, r.Name, display.Instant(r.Ends, a.Now()))
 	}

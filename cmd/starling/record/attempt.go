@@ -45,5 +45,5 @@ type several struct{ session string }
 
 // Error says where they are listed.
 func (s *several) Error() string {
-	return fmt.Sprintf("job %s has several attempts; `starling history --session %s` lists them: give the id of one", s.session, s.session)
+	return fmt.Sprintf("job %s has several attempts; `starling history --job %s` lists them: give the id of one", s.session, s.session)
 }

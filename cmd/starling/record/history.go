@@ -41,7 +41,7 @@ CSV and JSON lines contain all attempts that match, unless --limit is given.`,
 			if exported && len(args) > 0 {
 				return cli.Usage("--format: a single attempt is available as table, json or yaml")
 			}
-			filter.Phase = strings.ToUpper(filter.Phase)
+			filter.Phase = cli.Phase(filter.Phase)
 			return a.Read(&how, func(c *client.Client) (err error) {
 				if filter.Session != "" {
 					if filter.Session, err = a.Find(cmd.Context(), c, filter.Session); err != nil {
@@ -95,16 +95,17 @@ CSV and JSON lines contain all attempts that match, unless --limit is given.`,
 	}
 	f := cmd.Flags()
 	f.StringVar(&filter.Owner, "owner", "", "only this owner: user:NAME, group:ID, proposal:ID, programme:ID or tag:ID")
-	f.StringVar(&filter.Session, "session", "", "only attempts to run this job")
+	f.StringVar(&filter.Session, "job", "", "only attempts to run this job")
 	f.StringVar(&filter.Phase, "phase", "", "only attempts in this phase")
 	f.StringVar(&filter.User, "user", "", "only those of this user (for operators)")
-	f.StringVar(&filter.At, "at", "", "only attempts at this node")
+	f.StringVar(&filter.At, "site", "", "only attempts at this site")
 	f.StringVar(&filter.Trace, "trace", "", "only jobs that the request with this trace accepted")
 	f.Var(a.Time(&filter.Since, when.Back), "since", "only attempts started at or after this time: 2026-12-20, yesterday, 24h")
 	f.Var(a.Time(&filter.Until, when.Back), "until", "only attempts started before this time")
 	f.Var(cli.Positive(&filter.Limit), "limit", "number of entries on a page")
 	f.BoolVar(&updates, "updates", false, "list everything that the executor reported about the attempt")
 	f.BoolVar(&all, "all-pages", false, "list all pages, not only the first")
+	cli.FlagAliases(cmd, map[string]string{"session": "job", "at": "site"})
 	how.Flag(cmd)
 	return cmd
 }
@@ -154,11 +155,11 @@ func PrintEntry(a *cli.App, h *accounting.HistoryEntry) error {
 	now := a.Now()
 	row := func(name, value string) { cli.Label(a.Out, a.OutWidth, len("executor  "), name, value) }
 	row("attempt", string(h.HistoryRef))
-	row("session", string(h.Session)+", attempt "+display.Amount(float64(h.Attempt)))
+	row("job", string(h.Session)+", attempt "+display.Amount(float64(h.Attempt)))
 	row("name", h.Name)
 	row("phase", phaseOf(h.Row()))
 	row("on record", notYet(h.Pending))
-	row("node", string(h.Node))
+	row("site", string(h.Node))
 	row("executor", cmp.Or(h.ExecutorName, string(h.Executor)))
 	row("user", named(string(h.Owners.User.ID), h.Owners.User.Name))
 	row("paid by", h.Owners.Payer().String()+", "+string(h.Period))

@@ -27,7 +27,7 @@ table shows how they add up:
 
 Unbilled is the part that was not charged because of a hard limit.`,
 		Example: `  starling statement
-  starling statement --owner proposal:P-7 --period 2026B --sessions
+  starling statement --owner proposal:P-7 --period 2026B --jobs
   starling statement --owner proposal:P-7 -o csv > P-7.csv`,
 		Args:        cobra.NoArgs,
 		Annotations: map[string]string{cli.CSV: "yes"},
@@ -53,8 +53,9 @@ Unbilled is the part that was not charged because of a hard limit.`,
 	f := cmd.Flags()
 	f.StringVar(&owner, "owner", "", "the owner: user:NAME, proposal:ID, programme:ID or tag:ID (default: you)")
 	f.StringVar(&period, "period", "", "the semester, as 2026B, or a day in it (default: today)")
-	f.BoolVar(&sessions, "sessions", false, "also show each job")
+	f.BoolVar(&sessions, "jobs", false, "also show each job")
 	f.BoolVar(&all, "all-pages", false, "list all jobs, not only the first page")
+	cli.FlagAliases(cmd, map[string]string{"sessions": "jobs"})
 	how.Flag(cmd)
 	return cmd
 }
@@ -87,7 +88,7 @@ func printStatement(a *cli.App, s *client.Statement, sessions bool) error {
 		return nil
 	}
 	for _, one := range s.Sessions {
-		cli.Say(a.Out, "\nsession %s  %s%s", display.Clean(string(one.Session)), display.Clean(string(one.Phase)), endText(one, a.Now()))
+		cli.Say(a.Out, "\njob %s  %s%s", display.Clean(string(one.Session)), display.Clean(string(one.Phase)), endText(one, a.Now()))
 		if err := printLines(a, one.Lines, "nothing"); err != nil {
 			return err
 		}

@@ -67,7 +67,7 @@ func checkSelection(cmd *cobra.Command, args []string, filter *client.SessionFil
 		selects = selects || value != ""
 	}
 	for i, phase := range filter.Phases {
-		if filter.Phases[i] = strings.ToUpper(phase); !slices.Contains(active, ivoa.SessionPhase(filter.Phases[i])) {
+		if filter.Phases[i] = cli.Phase(phase); !slices.Contains(active, ivoa.SessionPhase(filter.Phases[i])) {
 			return false, cli.Usage("--phase: %q is not one of %s", phase, strings.ToLower(strings.Join(client.Names(active), ", ")))
 		}
 	}

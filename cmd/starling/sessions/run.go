@@ -21,33 +21,19 @@ func NewRun(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "run (-f FILE | [flags] -- COMMAND… | [flags] SCRIPT… | --notebook [flags] [NOTEBOOK])",
 		Short: "Run a command at the best site, and follow it",
-		Long: `Run a command at the best site, and follow it to its end. The output of the
-program appears on standard output and standard error. Starling's own messages
-appear on standard error. The exit status is 0 if the job was completed and
-its whole output was shown. At the end you see the cost, the memory and CPU that
-the job used, and where its files are. --verbose shows more.
+		Long: `Run a command at the best site, and follow it to its end. After Ctrl-C the job
+continues. Starling's own messages go to standard error. The exit status is 0 if the
+job completed and its whole output was shown. For scripts and pipes use starling exec,
+which prints nothing of its own and has the program's exit status.
 
-A script that begins with #! is uploaded. Comments at its beginning can contain
-flags, as in "#STARLING --cores 4 --for 2h". Flags on the command line override
-them.
-
-With -f and a workflow, in CWL or Snakemake's language, the files that it and its
-parameters name are sent along. Each step is reported as it begins and ends, and the
-outputs are printed as JSON. After a failure, --resume goes on where it stopped.
-
-With --notebook, a link is printed that opens Jupyter in your browser. The job
-ends when you quit Jupyter, or when no kernel has worked for the time of --idle. Your
-notebooks are among its files.
-
-After Ctrl-C the job continues. The command then prints how to follow it and
-how to cancel it.
-
-For scripts and pipes, use starling exec: it prints nothing of its own, and has the
-exit status of the program.`,
-		Example: `  starling run -f request.yaml --download results
-  starling run -f workflow.cwl --params in.yaml
-  starling run -- echo hello
+A script that begins with #! is uploaded. Its first comments can set flags, as in
+"#STARLING --cores 4 --for 2h"; the command line overrides them. A workflow (-f) is
+uploaded with the files that it names, and its outputs are printed as JSON.`,
+		Annotations: map[string]string{cli.CommonFlags: "name image cores memory gpus for data workdir output download each detach"},
+		Example: `  starling run -- echo hello
   starling run job.sh
+  starling run -f request.yaml --download results
+  starling run -f workflow.cwl --params in.yaml
   starling run --workdir . --sync calibrate.sh
   starling run --notebook --cores 4 --memory 16 --workdir .
   starling run --cores 2 --memory 4 --for 10m --output /output \
@@ -84,7 +70,7 @@ exit status of the program.`,
 	r.Flags(cmd)
 	r.ArrayFlags(cmd)
 	f := cmd.Flags()
-	f.BoolVar(&r.Wish.Notebook, "notebook", false, "open Jupyter in your browser, with the notebook that is named: a file here, or a URL")
+	f.BoolVar(&r.Wish.Notebook, "notebook", false, "open Jupyter in your browser, with the named notebook (a file or a URL); the job ends when you quit Jupyter, and keeps your notebooks")
 	f.StringVar(&r.Wish.Idle, "idle", "", "end the notebook when no kernel has worked for so long: 30m, 8h, never (default: the site's choice)")
 	f.StringVar(&r.pick, "pick", "", "the offer to accept: earliest, cheapest or its number (default: the best)")
 	f.StringVar(&r.dir, "download", "", "download the files of the job to this directory when it has ended")
@@ -226,7 +212,7 @@ func acceptOffer(ctx context.Context, c *client.Client, id string) (*ivoa.Sessio
 	if unknown == nil && !slices.Contains([]ivoa.SessionPhase{ivoa.SessionOffered, ivoa.SessionRejected, ivoa.SessionExpired}, session.Phase) {
 		return session, nil
 	}
-	return nil, fmt.Errorf("%w\nit may have been accepted all the same: `starling sessions %s` tells", err, id)
+	return nil, fmt.Errorf("%w\nit may have been accepted all the same: `starling jobs %s` tells", err, id)
 }
 
 func runNo(a *cli.App, set *ivoa.OfferSet) error {

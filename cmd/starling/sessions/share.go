@@ -29,7 +29,7 @@ passwords of URLs. They do see the command, and all that the program prints.
 "starling run --share" shares a job from the start, and "starling unshare" makes
 it private again. For a site's fair-share order, see "starling shares".`,
 		Example: `  starling share fit
-  starling sessions --proposal P-7`,
+  starling jobs --proposal P-7`,
 	})
 }
 
@@ -97,7 +97,7 @@ func proposalTable(now time.Time, self string) (t *display.Table, add func(ivoa.
 		display.Column{Name: "phase", Paint: display.ColourPhase},
 		display.Column{Name: "site", Optional: true},
 		display.Column{Name: "created", Right: true},
-		display.Column{Name: "series", Optional: true},
+		display.Column{Name: "runs", Optional: true},
 	)
 	return t, func(s ivoa.SessionRow) {
 		shared := "no"

@@ -54,7 +54,7 @@ func findStarted(a *cli.App, ctx context.Context, c *client.Client, typed string
 	return runOrSelf(ctx, c, id)
 }
 
-// asOneJob returns what `starling sessions JOB` shows of a job that has waited for others: its run, under its own id.
+// asOneJob returns what `starling jobs JOB` shows of a job that has waited for others: its run, under its own id.
 func asOneJob(job, run *ivoa.Session) *ivoa.Session {
 	shown, meta := *run, *run.NeedMeta()
 	meta.UUID, shown.Meta, shown.Notify = job.UUID(), &meta, job.Notify

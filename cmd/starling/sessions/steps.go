@@ -148,7 +148,7 @@ func (s *steps) remind(all []*ivoa.Session) {
 		s.line.Say(fmt.Sprintf("  %s: %s for %s, job %s", titleOf(step), step.Phase, display.Duration(now.Sub(sinceOf(step)).Truncate(time.Second)), step.UUID()))
 	}
 	if more := len(live) - mostNamed; more > 0 {
-		s.line.Say(fmt.Sprintf("  and %d more: `starling sessions --part-of %s --phase accepted,waiting,running` lists them", more, s.of))
+		s.line.Say(fmt.Sprintf("  and %d more: `starling jobs --part-of %s --phase accepted,waiting,running` lists them", more, s.of))
 	}
 }
 

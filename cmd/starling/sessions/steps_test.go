@@ -44,7 +44,7 @@ func TestAStepThatHangsIsNamed(t *testing.T) {
 	assert.Empty(t, after(31*time.Minute, hangs, ended, next))
 	assert.Contains(t, after(40*time.Minute, next, hangs, ended), "fit-1: RUNNING for 39m, job 1\n  fit-3: RUNNING for 10m, job 3\n")
 	many := []*ivoa.Session{hangs, next, next, next, next, next, next}
-	assert.Contains(t, after(2*time.Hour, many...), "and 2 more: `starling sessions --part-of run --phase accepted,waiting,running` lists them")
+	assert.Contains(t, after(2*time.Hour, many...), "and 2 more: `starling jobs --part-of run --phase accepted,waiting,running` lists them")
 	assert.Empty(t, after(9*time.Hour, ended), "the engine may compute by itself")
 }
 

@@ -109,7 +109,7 @@ func (r *runs) summarise(ctx context.Context, array *ivoa.Session, told *story, 
 		tellResults(a, ctx, r.client, r.list[0].UUID(), results)
 	case a.Verbose:
 		tellSpent(a, spent, complete)
-		point(a, "runs", "`starling sessions --part-of "+r.of+"` lists them")
+		point(a, "runs", "`starling jobs --part-of "+r.of+"` lists them")
 		point(a, "output", "`starling logs "+r.of+"` shows what they printed, `starling logs "+r.of+"_INDEX` that of one")
 		point(a, "files", "`starling files "+r.of+" --download DIR` fetches them, each run's into DIR/INDEX")
 	case array.Phase == ivoa.SessionFailed:
@@ -131,7 +131,7 @@ func (r *runs) tellFailure(ctx context.Context) {
 	}
 }
 
-// tellDetails is what `starling sessions ID` adds to the description of a job.
+// tellDetails is what `starling jobs ID` adds to the description of a job.
 func tellDetails(a *cli.App, ctx context.Context, c *client.Client, session *ivoa.Session) error {
 	ended := client.Terminal(session.Phase)
 	if session.Array == nil {

@@ -3,6 +3,7 @@ package sessions
 import (
 	"context"
 	"errors"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -35,8 +36,8 @@ couldn't show the whole output.`,
 			if err != nil {
 				return err
 			}
-			if session.Usage != nil && !client.Terminal(session.Phase) && a.ErrWidth == 0 && !a.ForPrograms() { // a terminal has it in the status line
-				cli.Say(a.Err, "%s%s: %s", session.Phase, at(factsOf(session).site), usageOf(session).text())
+			if !client.Terminal(session.Phase) && !a.ForPrograms() {
+				cli.Say(a.Err, "%s", statusText(session, a.Now()))
 			}
 			return watchSession(a, cmd.Context(), c, session, tail && !a.ForPrograms(), destination{})
 		},
@@ -44,6 +45,29 @@ couldn't show the whole output.`,
 	cmd.Flags().BoolVar(&tail, "tail", false, "also show the output of the program")
 	verboseFlag(a, cmd, "also show phases, usage every minute, charges in detail, and each file")
 	return cmd
+}
+
+// statusText says in one line what an unfinished job is doing.
+func statusText(s *ivoa.Session, now time.Time) string {
+	f := factsOf(s)
+	status := string(s.Phase) + at(f.site)
+	switch {
+	case isHeld(s.Waiting):
+		return status + ": held until it is released"
+	case isDeferred(s.Waiting), client.Single(s) && s.Phase == ivoa.SessionWaiting:
+		return string(s.Phase) + ": starts when the jobs before it have ended"
+	case s.Array != nil && !s.Array.Single:
+		return string(s.Phase) + ": " + arrayText(s.Array)
+	case s.Phase == ivoa.SessionPreparing:
+		return status + ": copying its inputs"
+	case s.Phase == ivoa.SessionReleasing:
+		return status + ": storing its results"
+	case s.Phase == ivoa.SessionRunning && s.Usage != nil:
+		return status + ": " + usageOf(s).text()
+	case s.Waiting != nil && !f.start.IsZero():
+		return status + ": starts " + display.Start(f.start, now) + startNote(s.Waiting, f.start, now)
+	}
+	return status
 }
 
 // watchSession follows a session, tells its end and fetches its files if they have a

@@ -97,7 +97,7 @@ func workflowSpent(a *cli.App, ctx context.Context, c *client.Client, session *i
 func tellWorkflowDetails(a *cli.App, ctx context.Context, c *client.Client, session *ivoa.Session) {
 	spent, steps, complete := workflowSpent(a, ctx, c, session)
 	if steps > 0 {
-		point(a, "steps", display.Many(steps, "job")+", included below: `starling sessions --part-of "+session.UUID()+"`")
+		point(a, "steps", display.Many(steps, "job")+", included below: `starling jobs --part-of "+session.UUID()+"`")
 	}
 	tellSpent(a, spent, complete)
 	if results, err := c.Results(ctx, session.UUID(), ""); err == nil {

@@ -6,7 +6,7 @@ func TestManyRunsAtOnce(t *testing.T) {
 	typedAt(t, []*site{bare}, []line{
 		{typed: `starling run --name f$$ --array 1-5%2 --output /output --download out -- sh -c 'echo $STARLING_ARRAY_INDEX | tee output/x' &&
 			cat out/1/output/x out/5/output/x && starling logs f$$_3 && starling logs f$$ | sort && starling files f$$ --download all && ls all &&
-			starling sessions | grep -c " f$$ " && starling sessions --part-of f$$ | grep -c f$$_ && starling run --after f$$ -- echo then`,
+			starling jobs | grep -c " f$$ " && starling jobs --part-of f$$ | grep -c f$$_ && starling run --after f$$ -- echo then`,
 			out: exactly("1\n5\n" + "3\n" + "1: 1\n2: 2\n3: 3\n4: 4\n5: 5\n" + "1\n2\n3\n4\n5\n" + "1\n5\n" + "then\n"),
 			err: with("5 runs", "COMPLETED: 5 of 5 runs completed")},
 		{typed: `starling run --array 1-3 -- sh -c 'exit $((STARLING_ARRAY_INDEX - 1))'`, status: 1, err: with("FAILED: 1 of 3 runs completed, 2 failed", "run 3 has FAILED")},
@@ -16,7 +16,7 @@ func TestManyRunsAtOnce(t *testing.T) {
 		{typed: `starling run --array 3-1 -- true`, status: 2, err: with("--array", "ends before it begins")},
 		{typed: `starling run --array 1-3 --cores 5000 -- true`, status: 1, err: with("NO: ", "5000 needed")},
 		{typed: `first=$(starling run --detach -- sleep 600) && next=$(starling run --detach --after $first -- true)
-			starling sessions --all-users --all-pages | grep "^$(echo $next | cut -c1-13)"; starling cancel $next $first > ids`, out: with("dependency")},
+			starling jobs --all-users --all-pages | grep "^$(echo $next | cut -c1-13)"; starling cancel $next $first > ids`, out: with("dependency")},
 		{typed: `starling run --after nothing -- true`, status: 2, err: with("--after", `"nothing"`)},
 		{typed: `starling offers -f many.yaml; starling run -f many.yaml`, files: map[string]string{"many.yaml": `
 executable: {kind: process, command: [sh, -c, "echo run $STARLING_ARRAY_INDEX"]}

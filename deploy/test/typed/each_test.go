@@ -72,7 +72,7 @@ func TestTheStepAfterAJob(t *testing.T) {
 
 		// One that waits is a job like any other.
 		{typed: `id=$(starling run --detach -- false) && starling run --detach --name j$$ --after-any $id -- sh -c 'echo said; echo kept > f; exit 3' > id
-			starling logs -f j$$; starling wait -o json j$$ | grep -c '"exitCode": *3'; starling files j$$ --get f && cat f && starling sessions j$$ | grep -c 'series\|site'`,
+			starling logs -f j$$; starling wait -o json j$$ | grep -c '"exitCode": *3'; starling files j$$ --get f && cat f && starling jobs j$$ | grep -c 'series\|site'`,
 			out: exactly("said\n1\nkept\n1\n"), err: without("_INDEX")},
 		{typed: `id=$(starling run --detach -- sleep 60) && starling run --detach --name w$$ --after $id -- echo never > id && starling cancel $id > id && starling watch --tail w$$`,
 			status: 1, out: exactly(""), err: with("FAILED before it started")},

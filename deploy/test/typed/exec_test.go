@@ -20,7 +20,7 @@ func TestExecIsAsIfTheProgramRanHere(t *testing.T) {
 		{typed: `starling exec -- seq 100000 | tail -n 1`, out: exactly("100000\n"), err: exactly("")},
 		{typed: `starling exec --name $$ -- yes | head -n 1; starling wait $$`, status: 1, out: with("y\n", "is CANCELLED"), err: exactly("")},
 		{typed: `timeout -s INT 2 starling exec --name stopped -- sleep 1000; echo $?; starling wait stopped`, status: 1, out: with("124\n", "is CANCELLED")},
-		{typed: `starling exec --name urged -- sleep 1000 & until starling sessions urged | grep -q RUNNING; do sleep 0.1; done
+		{typed: `starling exec --name urged -- sleep 1000 & until starling jobs urged | grep -q RUNNING; do sleep 0.1; done
 			for i in $(seq 20000); do kill $!; done; wait $!; echo $?; starling wait urged`, status: 1, out: with("143\n", "is CANCELLED")},
 		{typed: `timeout --preserve-status 2 starling exec -- sleep 1000`, status: 143, out: exactly(""), err: exactly("")},
 	})
@@ -38,7 +38,7 @@ func TestWaitForWhatWasLeftRunning(t *testing.T) {
 func TestExtendWhatRuns(t *testing.T) {
 	typedAt(t, []*site{bare}, []line{{
 		typed: `starling run --detach --name $$ --for 8s -- sleep 9 >/dev/null 2>&1
-			until starling sessions $$ | grep -q RUNNING; do sleep 0.1; done
+			until starling jobs $$ | grep -q RUNNING; do sleep 0.1; done
 			starling extend $$ 1m; starling wait $$`,
 		out: with(" can run for 1m08s, until ", "is COMPLETED"),
 	}})
@@ -47,7 +47,7 @@ func TestExtendWhatRuns(t *testing.T) {
 func TestExtendWhatWaits(t *testing.T) {
 	const later = `starling run --detach --name $$ --start now+2h --for 30m -- true >/dev/null 2>&1; `
 	typedAt(t, []*site{bare}, []line{
-		{typed: later + `starling extend $$ 1h; starling sessions $$; starling cancel $$`, out: with(" can run for 1h30m, until ", "is CANCELLED"), err: with("it was given more time")},
+		{typed: later + `starling extend $$ 1h; starling jobs $$; starling cancel $$`, out: with(" can run for 1h30m, until ", "is CANCELLED"), err: with("it was given more time")},
 		{typed: later + `starling extend $$ 300d; echo "$?"; starling cancel $$`, out: with("1\n", "is CANCELLED"), err: with("bare runs nothing for longer than")},
 		{typed: `starling extend`, status: 2, out: exactly(""), err: with("starling extend fit 1h")},
 		{typed: `starling extend fit soon`, status: 2, out: exactly("")},

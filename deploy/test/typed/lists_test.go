@@ -26,7 +26,7 @@ func TestSessionsGoByAnyOfTheirIdsAndByName(t *testing.T) {
 		{typed: session + `starling explain $(echo $S | cut -c-23)`, out: with("COMPLETED")},
 		{typed: session + `starling history $S`, out: with("COMPLETED")},
 		{typed: attempt + `starling explain $A`, out: with("COMPLETED")},
-		{typed: attempt + `starling sessions $(echo $A | cut -c-23)`, out: with("COMPLETED")},
+		{typed: attempt + `starling jobs $(echo $A | cut -c-23)`, out: with("COMPLETED")},
 		{typed: set + `starling explain $O`, out: with("asked by")},
 		{typed: `starling offers --name $$ -- true >/dev/null 2>&1; starling reject $$`, out: with("is REJECTED")},
 		{typed: `starling cancel 00000000`, status: 2, err: with(`no job has the id or the name "00000000"`)},
@@ -39,8 +39,8 @@ func TestTimesAreUTC(t *testing.T) {
 		{typed: `TZ=Australia/Perth starling offers --start "tomorrow 8:00" -- true`, out: with(" 08:00 UTC")},
 		{typed: `TZ=Australia/Perth starling offers --start now+2h -- true`, out: with(" UTC")},
 		{typed: `TZ=Australia/Perth ` + ran + `starling explain $$`, out: with("FROM (UTC)")},
-		{typed: ran + `starling sessions --name $$ --since yesterday --until now+1h`, out: with("CREATED (UTC)", "COMPLETED")},
-		{typed: `starling sessions --until 2026-01-01`, out: exactly(""), err: with("nothing found")},
+		{typed: ran + `starling jobs --name $$ --since yesterday --until now+1h`, out: with("CREATED (UTC)", "COMPLETED")},
+		{typed: `starling jobs --until 2026-01-01`, out: exactly(""), err: with("nothing found")},
 		{typed: ran + `starling history --since 24h`, out: with("OPENED (UTC)")},
 		{typed: `starling history --since 20/12/2026`, status: 2, err: with("is ambiguous", "write 2026-12-20")},
 		{typed: `starling audit --since 2h --until "10 min ago"`},
@@ -52,9 +52,9 @@ func TestTimesAreUTC(t *testing.T) {
 func TestSessionsAreWhatWasRun(t *testing.T) {
 	const chose = `starling run -q --cores 1:4 --name $$ -- echo hello 2>/dev/null; `
 	typedAt(t, []*site{bare}, []line{
-		{typed: chose + `starling sessions --name $$`, out: all(with("echo hello", "COMPLETED"), without("REJECTED"))},
-		{typed: chose + `starling sessions --name $$ --all`, out: with("COMPLETED", "REJECTED")},
-		{typed: chose + `starling sessions --name $$ -o json`, out: with("COMPLETED", "REJECTED")},
+		{typed: chose + `starling jobs --name $$`, out: all(with("echo hello", "COMPLETED"), without("REJECTED"))},
+		{typed: chose + `starling jobs --name $$ --all`, out: with("COMPLETED", "REJECTED")},
+		{typed: chose + `starling jobs --name $$ -o json`, out: with("COMPLETED", "REJECTED")},
 	})
 }
 

@@ -59,7 +59,7 @@ func started(flags, times string) string {
 
 func TestAShellAndTheListShowTheScript(t *testing.T) {
 	typedAt(t, processes, []line{
-		{typed: started("--name banded", "1") + `starling shell $id -- sh -c 'test $(cat id) = $SLURM_JOB_ID && pwd'; starling sessions | grep banded; starling cancel $id`,
+		{typed: started("--name banded", "1") + `starling shell $id -- sh -c 'test $(cat id) = $SLURM_JOB_ID && pwd'; starling jobs | grep banded; starling cancel $id`,
 			files: job("#SBATCH -D band\necho $SLURM_JOB_ID >id; echo ready; sleep 600", "band/a", ""), out: with("/work/band\n", "/bin/sh ../")},
 	})
 }

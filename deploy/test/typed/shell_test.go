@@ -108,7 +108,7 @@ func TestPromise8AShellDoesNotBringTheNodesProgramIntoTheSandbox(t *testing.T) {
 func TestAShellCountsAgainstItsJobsMemory(t *testing.T) {
 	typedAt(t, []*site{sandboxed}, []line{{
 		typed: inJob("--memory 1", idle, `starling shell $j -- sh -c 'fallocate -l 1024M /dev/shm/full; exec sleep 600' 2>/dev/null; echo $?
-starling wait $j; starling sessions $j -o json`),
+starling wait $j; starling jobs $j -o json`),
 		out: with("125\n", "is FAILED", "more than its 1 GiB of memory"),
 	}})
 }
@@ -164,7 +164,7 @@ func TestExecIsInteractiveAtATerminal(t *testing.T) {
 			t.Parallel()
 			s.open(t)
 			screen := s.atTerminal(t, `starling exec --name by-hand --for 10m --output /output ${IMAGE:+--image $IMAGE} -- sh; echo "status $?"
-starling files by-hand; starling sessions by-hand -o json | grep exitCode
+starling files by-hand; starling jobs by-hand -o json | grep exitCode
 starling exec --for 10m --tty ${IMAGE:+--image $IMAGE} -- sh -c 'echo "rea""dy"; exec sleep 600' </dev/tty &
 until [ -e go ]; do sleep 0.1; done; kill -9 $!; starling wait interactive; echo "ended $?"`)
 			screen.await("until you leave it")

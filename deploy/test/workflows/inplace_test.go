@@ -49,7 +49,7 @@ func checkTotalCost(t *testing.T, at *launch.Member, id string) {
 		return run.Cost.Final
 	})
 	require.Len(t, run.Cost.Charged, 1)
-	shown := types(t, t.TempDir(), "starling sessions "+id, "STARLING_NODE="+at.URL)
+	shown := types(t, t.TempDir(), "starling jobs "+id, "STARLING_NODE="+at.URL)
 	well(t, shown)
 	var exact, rounded float64
 	_, charged, _ := strings.Cut(shown.Said(), "  charged ")

@@ -84,7 +84,7 @@ func mailOf(n *store.Notification, base string) mail.Message {
 	if n.Reason != "" {
 		field("reason", n.Reason)
 	}
-	fmt.Fprintf(&b, "\nFor details, run\n\n    starling sessions %s --node %s\n\n", n.Session, base)
+	fmt.Fprintf(&b, "\nFor details, run\n\n    starling jobs %s --node %s\n\n", n.Session, base)
 	b.WriteString("You get this mail because the job was submitted with --notify or --mail-type.\n")
 	return mail.Message{ID: n.ID, To: n.To, Subject: "[Starling] " + headline(n), Body: b.String(), Date: n.At.Time().UTC()}
 }

@@ -42,7 +42,7 @@ var growths = []struct {
 	{name: "page of the history", do: func(n *node, ctx context.Context) error { return n.get(ctx, "/history") }},
 	{name: "statement", do: func(n *node, ctx context.Context) error { return n.get(ctx, "/statements?limit=1") }},
 	{name: "budgets", do: func(n *node, ctx context.Context) error { return n.get(ctx, "/budgets") }},
-	{name: "starling sessions --all-pages", do: (*node).list, few: true},
+	{name: "starling jobs --all-pages", do: (*node).list, few: true},
 }
 
 // Grow has a node run sessions, and measures it each time that it has ten times as many, until it

@@ -20,7 +20,7 @@ type kind struct {
 // for nobody; a page lists the latest tasks. Programs are tasks that the node itself runs, seen
 // through to their end; one program at a time tells how long each takes. Busy asks are for offers
 // while programs compute, and busy directs accept at once then; submissions are the programs that
-// run meanwhile. Commands are `starling accept`, lists `starling sessions --all-pages`, and
+// run meanwhile. Commands are `starling accept`, lists `starling jobs --all-pages`, and
 // history `starling history --all-pages`, both of 10,000 sessions, from the start of the process to
 // its end. Runs are `starling run`, and detached runs `starling run --detach`. Reads are of a session,
 // at its node and at another. Slurm is driven by its commands, so it stands beside commands alone.

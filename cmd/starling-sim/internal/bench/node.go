@@ -202,7 +202,7 @@ func (n *node) submitByCommand(ctx context.Context) error {
 }
 
 // list lists all sessions that there are.
-func (n *node) list(ctx context.Context) error { return n.run(ctx, "sessions", "--all-pages") }
+func (n *node) list(ctx context.Context) error { return n.run(ctx, "jobs", "--all-pages") }
 
 // listAttempts lists all attempts to run them.
 func (n *node) listAttempts(ctx context.Context) error { return n.run(ctx, "history", "--all-pages") }

@@ -28,7 +28,7 @@ func (a *App) FindWithAttempt(ctx context.Context, c *client.Client, typed strin
 		if offer := found.Declined; offer != nil {
 			return found, fmt.Errorf("no accepted job named %q was found, only offer %s, which is %s", typed, offer.UUID(), offer.Phase)
 		}
-		return found, Usage("no job has the id or the name %q; `starling sessions` lists yours", typed)
+		return found, Usage("no job has the id or the name %q; `starling jobs` lists yours", typed)
 	}
 	a.SayWhich(found)
 	return found, nil

@@ -13,14 +13,14 @@ import (
 	"starling/cmd/starling/internal/when"
 )
 
-func NewSessions(a *cli.App) *cobra.Command {
+func NewJobs(a *cli.App) *cobra.Command {
 	var filter client.SessionFilter
 	var everything, all, queue bool
 	cmd := &cobra.Command{
-		Use:   "sessions [JOB]",
-		Short: "List your jobs, or show one",
-		Long: `List your jobs at all sites, the newest first, or show one. The API calls a job
-a session.
+		Use:     "jobs [JOB]",
+		Aliases: []string{"sessions"},
+		Short:   "List your jobs, or show one",
+		Long: `List your jobs at all sites, the newest first, or show one.
 Offers that you didn't accept are listed with --all, and in JSON and YAML.
 
 JOB is the job's id, the beginning of its id, or its name. All commands
@@ -32,8 +32,8 @@ those that other members have shared.
 If a site doesn't answer, its jobs have their last known phase, and a warning
 names the site.`,
 		Args: cli.OneOrNone("a job"),
-		Example: `  starling sessions --phase running,waiting
-  starling sessions -o json --all-pages`,
+		Example: `  starling jobs --phase running,waiting
+  starling jobs -o json --all-pages`,
 		ValidArgsFunction: completeSessions(a),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c, err := a.Connect()
@@ -74,7 +74,7 @@ names the site.`,
 				filter.Phases = client.Names(client.Ran)
 			}
 			for i, phase := range filter.Phases {
-				filter.Phases[i] = strings.ToUpper(phase)
+				filter.Phases[i] = cli.Phase(phase)
 			}
 			if a.ForPrograms() {
 				list, err := c.Sessions(cmd.Context(), filter, all)
@@ -106,8 +106,8 @@ names the site.`,
 		},
 	}
 	f := cmd.Flags()
-	f.StringSliceVar(&filter.Phases, "phase", nil, "only jobs in these phases")
-	f.StringVar(&filter.Owner, "owner", "", "only those of this user (for operators)")
+	f.StringSliceVar(&filter.Phases, "phase", nil, "only jobs in these phases: "+strings.ToLower(strings.Join(client.Names(client.Ran), ", ")))
+	f.StringVar(&filter.Owner, "user", "", "only those of this user (for operators)")
 	f.StringVar(&filter.Name, "name", "", "only jobs with this name")
 	f.Var(a.Time(&filter.Since, when.Back), "since", "only jobs created at or after this time: 2026-12-20, yesterday, 24h")
 	f.Var(a.Time(&filter.Until, when.Back), "until", "only jobs created before this time")
@@ -117,6 +117,7 @@ names the site.`,
 	f.BoolVar(&everything, "all", false, "also list offers that were not accepted")
 	f.BoolVar(&queue, "all-users", false, "list the waiting and running jobs of all users (for operators)")
 	f.BoolVar(&all, "all-pages", false, "list all pages, not only the first")
+	cli.FlagAliases(cmd, map[string]string{"owner": "user"})
 	return cmd
 }
 
@@ -143,7 +144,7 @@ func sessionTable(now time.Time) (t *display.Table, add func(ivoa.SessionRow)) {
 		display.Column{Name: "phase", Paint: display.ColourPhase},
 		display.Column{Name: "site", Optional: true},
 		display.Column{Name: "created", Right: true},
-		display.Column{Name: "series", Optional: true},
+		display.Column{Name: "runs", Optional: true},
 		display.Column{Name: "user", Optional: true},
 	)
 	return t, func(s ivoa.SessionRow) {
@@ -206,15 +207,15 @@ func printSession(a *cli.App, s *ivoa.Session) error {
 		return a.WriteIVOA(s)
 	}
 	f, now := factsOf(s), a.Now()
-	row := func(name, value string) { cli.Label(a.Out, a.OutWidth, len("session  "), name, value) }
-	row("session", s.UUID())
+	row := func(name, value string) { cli.Label(a.Out, a.OutWidth, len("priority "), name, value) }
+	row("job", s.UUID())
 	row("name", s.Name())
 	row("owner", s.Row().User)
 	if s.SharedWith != "" {
 		row("shared", "with proposal "+s.SharedWith)
 	}
 	row("phase", string(s.Phase))
-	row("series", seriesText(s.Repeats, s.Array))
+	row("runs", seriesText(s.Repeats, s.Array))
 	if s.Phase == ivoa.SessionWaiting {
 		row("after", strings.Join(predecessorsOf(s), ", "))
 	}

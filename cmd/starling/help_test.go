@@ -1,0 +1,62 @@
+package main
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"regexp"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"starling/cmd/starling/commands"
+)
+
+func TestHelpFitsAScreenAndLeadsToAllCommands(t *testing.T) {
+	help := starling(t, "http://127.0.0.1:1", "--help").out
+	assert.LessOrEqual(t, strings.Count(help, "\n"), 24)
+	assert.Len(t, regexp.MustCompile(`(?m)^  [a-z]+  +[A-Z]`).FindAllString(help, -1), 12, help)
+	assert.Contains(t, help, "`starling commands`")
+
+	all := starling(t, "http://127.0.0.1:1", "commands").out
+	for _, cmd := range commands.Tree().Commands() {
+		assert.Equal(t, !cmd.Hidden, strings.Contains(all, "\n  "+cmd.Name()+" "), cmd.Name())
+	}
+}
+
+func TestTheHelpOfRunListsCommonFlagsFirst(t *testing.T) {
+	_, flags, _ := strings.Cut(starling(t, "http://127.0.0.1:1", "run", "--help").out, "\nFlags:\n")
+	common, more, _ := strings.Cut(flags, "\nMore Flags:\n")
+	assert.Len(t, regexp.MustCompile(`(?m)^  (-\w,|   ) --`).FindAllString(common, -1), 12, common)
+	assert.Contains(t, common, "--cores string")
+	assert.NotContains(t, more, "--cores string")
+	assert.Contains(t, more, "--placement string")
+}
+
+func TestSynonymsSendTheSameRequest(t *testing.T) {
+	requests := func(line string) (sent []string) {
+		var mu sync.Mutex
+		node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			mu.Lock()
+			defer mu.Unlock()
+			sent = append(sent, r.URL.String())
+			w.WriteHeader(http.StatusBadRequest)
+		}))
+		got := starling(t, node.URL, strings.Fields(line)...)
+		node.Close()
+		require.NotEmpty(t, sent, got.err)
+		return sent
+	}
+	for line, synonym := range map[string]string{
+		"jobs --user bob":                      "sessions --owner bob",
+		"jobs --phase COMPLETED,waiting":       "jobs --phase done,Queued",
+		"cancel --user bob --phase waiting":    "cancel --user bob --phase queued",
+		"history --site dev --phase completed": "history --at dev --phase done",
+		"history --job fit":                    "history --session fit",
+		"statement --jobs":                     "statement --sessions",
+	} {
+		assert.Equal(t, requests(line), requests(synonym), synonym)
+	}
+}
