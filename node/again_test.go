@@ -81,7 +81,7 @@ func TestARetryKeepsToTheUsersLatestStart(t *testing.T) {
 		require.NoError(t, err)
 		assert.Equal(t, ivoa.SessionFailed, w.session(s).Phase)
 		texts := w.messages(s)
-		assert.Contains(t, texts[len(texts)-2], "can't begin by ")
+		assert.Contains(t, texts[len(texts)-2], "missed the latest start in its request, ")
 		assert.Contains(t, texts[len(texts)-1], "attempt 2 ABANDONED: cloud (code 660)")
 		assert.EqualValues(t, 8, w.freeCores())
 	})
@@ -121,7 +121,7 @@ func TestAStartThatWasMissedIsNotMadeGoodHoursLater(t *testing.T) {
 		assert.Nil(t, none)
 		synctest.Wait()
 		assert.Equal(t, ivoa.SessionFailed, w.session(late).Phase)
-		assert.Contains(t, w.lastMessage(late), "can't begin by ")
+		assert.Contains(t, w.lastMessage(late), "missed the latest start in its request, ")
 	})
 }
 

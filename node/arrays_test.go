@@ -253,13 +253,13 @@ func TestWhatComesAfterAnotherSaysSo(t *testing.T) {
 		time.Sleep(5 * time.Second)
 		told, err := w.Explain.Explanation(t.Context(), alice, id(t, then))
 		require.NoError(t, err)
-		assert.Equal(t, "it waited 5s: it begins when job "+before.UUID()+" is completed", told.Summary)
+		assert.Equal(t, "it waited 5s: it starts when job "+before.UUID()+" has completed", told.Summary)
 		_, err = w.complete(d, completion(d, despatch.Completed))
 		require.NoError(t, err)
 		time.Sleep(5 * time.Second)
 		told, err = w.Explain.Explanation(t.Context(), alice, id(t, then))
 		require.NoError(t, err)
-		assert.Contains(t, told.Summary, "it was to begin after job "+before.UUID()+", which ended ")
+		assert.Contains(t, told.Summary, "it had to wait for job "+before.UUID()+", which ended ")
 	})
 }
 
@@ -281,7 +281,7 @@ func TestWhatComesAfterOthersBeginsWhenTheyAreCompleted(t *testing.T) {
 		assert.Equal(t, ivoa.SessionFailed, w.session(then).Phase)
 		s := w.session(never)
 		assert.Equal(t, ivoa.SessionFailed, s.Phase, "what was to use its results never begins")
-		assert.Contains(t, s.Meta.Messages[len(s.Meta.Messages)-1].Text, "this was to begin after job "+then.UUID()+", which has FAILED")
+		assert.Contains(t, s.Meta.Messages[len(s.Meta.Messages)-1].Text, "not run: job "+then.UUID()+" failed")
 		assert.Empty(t, w.runsOf(alice, never))
 
 		for why, req := range map[string]*ivoa.ExecutionRequest{

@@ -99,7 +99,7 @@ func TestANoSaysWhatMachinesThereAre(t *testing.T) {
 			says   string
 		}{
 			{wantingGPU("A100,H100"), "test has no machine for this with GPU A100 or H100; there is Tesla V100"},
-			{wantingGPU("", &ivoa.Attribute{Name: "filter", Value: "r"}), "test doesn't say which filter its machines have, and r is needed; it says their gpu-model, instrument"},
+			{wantingGPU("", &ivoa.Attribute{Name: "filter", Value: "r"}), "test doesn't say which filter its machines have, and r is needed; it lists only their gpu-model, instrument"},
 			{func(r *ivoa.ExecutionRequest) {
 				r.Compute.(*ivoa.SimpleComputeResource).Extras = []ivoa.Extra{&ivoa.GPUs{Count: ivoa.Exactly(3)}}
 			}, "gpus: 3 needed, but this site has 2"},

@@ -193,7 +193,7 @@ func TestDataThatDontComeAreGivenUpInTheWordsOfTheirService(t *testing.T) {
 		w.wait(time.Minute)
 		s := w.session(offer)
 		assert.Equal(t, ivoa.SessionFailed, s.Phase)
-		assert.Contains(t, allSaid(s), "its data can't be staged here, says ska: the tape is torn")
+		assert.Contains(t, allSaid(s), "ska can't stage its data here: the tape is torn")
 		assert.Equal(t, []string{"rule-1"}, l.gone())
 		w.audit()
 	})
@@ -221,7 +221,7 @@ func TestWhatLiesOnTapeIsANoWhereNobodyBringsIt(t *testing.T) {
 	set := w.ask(alice, request(1, inRucio("obs1")))
 	assert.Equal(t, ivoa.No, set.Result)
 	assert.True(t, slices.ContainsFunc(set.Meta.Messages, func(m ivoa.Message) bool {
-		return strings.Contains(m.Text, "lies on tape, and no service of this site")
+		return strings.Contains(m.Text, "is on tape, and no service of this site")
 	}), "%v", set.Meta.Messages)
 }
 

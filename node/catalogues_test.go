@@ -138,7 +138,7 @@ func TestPromise8NoFileOfADatasetLeavesItsDirectory(t *testing.T) {
 		w := newWorld(t, withCatalogue(t, table{"obs1": {{Name: name, Size: 5, Copies: []ivoa.FoundCopy{copyAt("", "https://storm.sp.example/2")}}}}))
 		set := w.ask(alice, request(1, inRucio("obs1")))
 		assert.Equal(t, ivoa.No, set.Result, name)
-		assert.Contains(t, set.Meta.Messages[0].Text, "which no directory can have", name)
+		assert.Contains(t, set.Meta.Messages[0].Text, "which is not a valid path", name)
 	}
 }
 

@@ -70,7 +70,7 @@ func TestADiscountIsSaidWithTheOfferAndALineOfItsOwnInTheEnd(t *testing.T) {
 		offered := w.offer(alice, request(1))
 		cost = offered.Costs[0].(*ivoa.FloatCost)
 		assert.InDelta(t, 3, *cost.Max, 0)
-		assert.Contains(t, textsOf(offered), "discount friends: 1 EUR off; the price says what is left")
+		assert.Contains(t, textsOf(offered), "discount friends: 1 EUR off, already included in the price")
 
 		_, err := w.update(alice, offered, ivoa.SessionAccepted)
 		require.NoError(t, err)
@@ -129,7 +129,7 @@ func TestBandsOfAModelMakeCheaperOffers(t *testing.T) {
 		assert.Contains(t, textsOf(set.Offers[1])[0], "T06:00:00.000Z, at a lower price")
 		assert.InDelta(t, 2, *set.Offers[1].Costs[0].(*ivoa.FloatCost).Max, 0)
 
-		assert.NotContains(t, strings.Join(textsOf(set.Offers[1]), "\n"), "accepted at once")
+		assert.NotContains(t, strings.Join(textsOf(set.Offers[1]), "\n"), "if accepted now")
 		accepted, err := w.update(alice, set.Offers[1], ivoa.SessionAccepted)
 		require.NoError(t, err)
 		assert.Equal(t, set.Offers[1].Schedule, accepted.Schedule, "it waits for what it was promised, though nothing else runs")

@@ -40,9 +40,9 @@ func TestPromise11ChecksumsAreComparedOrRefused(t *testing.T) {
 		}
 	}
 	for request, why := range map[string]string{
-		skao("{type: crc32, value: 1a2b3c4d}"): `"crc32" is no checksum that can be compared`,
+		skao("{type: crc32, value: 1a2b3c4d}"): `"crc32" is not a supported checksum`,
 		skao("{type: md5, value: 1a2b3c4d}"):   "the md5 checksum must be 32 hexadecimal digits",
-		skao("{value: 1a2b3c4d}"):              "is no checksum that can be compared",
+		skao("{value: 1a2b3c4d}"):              "is not a supported checksum",
 		simple("md5=1a2b"):                     "the md5 checksum must be 32 hexadecimal digits",
 	} {
 		q, err := read(t, request)

@@ -251,7 +251,7 @@ func TestDataThatNeedATokenAreRefusedToWhoHasNone(t *testing.T) {
 		stranger := withToken(alice)
 		stranger.Subject.Issuer = "https://else.example.org"
 		for why, caller := range map[string]identity.Caller{
-			"you sent none": alice, "kth asked on your behalf": relayed, "your token is another's": stranger,
+			"you sent none": alice, "kth asked on your behalf": relayed, "your token is from another": stranger,
 		} {
 			set := w.ask(caller, reading(fitsURL))
 			assert.Equal(t, ivoa.No, set.Result)
@@ -260,7 +260,7 @@ func TestDataThatNeedATokenAreRefusedToWhoHasNone(t *testing.T) {
 		}
 		set := w.ask(withToken(alice), reading(stormURL+"/a/../b"))
 		assert.Equal(t, ivoa.No, set.Result)
-		assert.Contains(t, set.Meta.Messages[0].Text, "no //, . or ..")
+		assert.Contains(t, set.Meta.Messages[0].Text, "must not contain //, . or ..")
 		assert.Equal(t, ivoa.Yes, w.ask(alice, reading("https://example.org/a")).Result)
 
 		w.lendTokens(testKinds)
@@ -340,7 +340,7 @@ func TestATokenThatCannotBeRenewedMustLast(t *testing.T) {
 		offer := w.offer(withToken(alice), req)
 		warned := offer.Meta.Messages[len(offer.Meta.Messages)-1]
 		assert.Equal(t, offers.MessageToken, warned.Kind)
-		assert.Contains(t, warned.Text, "yours ends at")
+		assert.Contains(t, warned.Text, "yours expires at")
 		_, err := w.update(withToken(alice), offer, ivoa.SessionAccepted)
 		assert.ErrorContains(t, err, "can't be renewed")
 		issuer.lasting = 4 * time.Hour
@@ -402,7 +402,7 @@ func TestASessionWhoseTokenIsRefusedHasFailed(t *testing.T) {
 			d := w.takeWork()
 			assert.Equal(t, other.UUID(), d.Session.UUID, "the poll goes on to what else there is")
 			assert.Equal(t, ivoa.SessionFailed, w.session(s).Phase)
-			assert.Contains(t, w.lastMessage(s), "attempt 1 was not begun: the data at "+stormURL+" need a token")
+			assert.Contains(t, w.lastMessage(s), "attempt 1 couldn't start: the data at "+stormURL+" need a token")
 			w.audit()
 		})
 	}

@@ -144,7 +144,7 @@ func TestPromise14WhatATargetCannotHoldIsNamed(t *testing.T) {
 		for _, said := range []string{"/out/run/dangling (a link to nothing)", "/out/run/empty (an empty directory)", "/out/run/pipe (it is a named pipe"} {
 			assert.Contains(t, w.lastMessage(s), said)
 		}
-		assert.Contains(t, w.allMessages(s), "links were sent as the files that they lead to: /out/run/link")
+		assert.Contains(t, w.allMessages(s), "links were replaced by their targets: /out/run/link")
 		assert.Equal(t, 1, strings.Count(w.allMessages(s), "doesn't keep the modes and times"))
 	}
 	there := newReceiver(t, nil)

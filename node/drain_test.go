@@ -31,7 +31,7 @@ func TestDrainingAnExecutorMovesWhatWaitsThere(t *testing.T) {
 		require.NoError(t, err)
 		require.Len(t, drained.Running, 1)
 		assert.Equal(t, runs.UUID(), drained.Running[0].UUID)
-		assert.Contains(t, w.lastMessage(runs), "while this is planned to run (new disks)")
+		assert.Contains(t, w.lastMessage(runs), "before this job is due to end (new disks)")
 		synctest.Wait()
 		none, _ := w.poll(first)
 		assert.Nil(t, none)

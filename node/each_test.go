@@ -104,7 +104,7 @@ func TestNoRunBeginsAtAnotherSiteAfterItsOwnersLoginHasEnded(t *testing.T) {
 		assert.Len(t, b.work(all(despatch.Completed)), 1)
 		time.Sleep(time.Minute)
 		assert.Empty(t, b.work(all(despatch.Completed)))
-		assert.Contains(t, strings.Join(allSaid(a.session(s)), "\n"), "no run can begin")
+		assert.Contains(t, strings.Join(allSaid(a.session(s)), "\n"), "no run can start")
 	})
 }
 

@@ -29,7 +29,7 @@ func (w *rucioSite) completes(s *ivoa.Session, runs int) (read []string) {
 			var err error
 			d, _, err = w.Dispatch.Despatch(w.t.Context(), builtIn, w.executor, time.Second)
 			require.NoError(w.t, err)
-			require.NotContains(w.t, strings.Join(allSaid(w.session(s)), "\n"), "no run can begin")
+			require.NotContains(w.t, strings.Join(allSaid(w.session(s)), "\n"), "no run can start")
 		}
 		require.NotNil(w.t, d, "%q", allSaid(w.session(s)))
 		if stage := d.Sequence[0].Stage; stage != nil {

@@ -157,7 +157,7 @@ func TestWhoDoesNotAnswerWellIsLeftOut(t *testing.T) {
 		"slow":     {func(f *field) { f.slow["b"] = time.Hour }, "b is left out: it has not answered within 2s"},
 		"dead":     {func(f *field) { f.cut["b"] = true }, "b is left out: it can't be reached at the moment"},
 		"broken":   {answers(http.StatusSeeOther, "<html>"), "b is left out: its answer can't be read"},
-		"refusing": {answers(http.StatusForbidden, `{"detail":"see https://b.example/why"}`), "b is left out: it answers 403: see (URL)"},
+		"refusing": {answers(http.StatusForbidden, `{"detail":"see https://b.example/why"}`), "b is left out: see (URL) (HTTP 403)"},
 		"stopping": {answers(http.StatusServiceUnavailable, ""), "b is left out: it answers 503 Service Unavailable"},
 		"endless":  {answers(http.StatusSeeOther, strings.Repeat(" ", 3<<20)), "b is left out: it answers with more than"},
 		"garbled": {func(f *field) {
@@ -251,7 +251,7 @@ func TestAnAnswerIsReadAgain(t *testing.T) {
 		f.set(func() { f.cut["b"] = true })
 		stale := f.from(read(), "b")
 		assert.Equal(t, ivoa.SessionOffered, stale.Phase)
-		assert.Contains(t, textsOf(stale)[len(textsOf(stale))-2], "b can't say how this offer stands: it can't be reached")
+		assert.Contains(t, textsOf(stale)[len(textsOf(stale))-2], "b can't report the state of this offer: it can't be reached")
 		_, err := f.worlds["c"].update(alice, f.from(set, "c"), ivoa.SessionAccepted)
 		require.NoError(t, err)
 		time.Sleep(time.Second)
@@ -397,7 +397,7 @@ func TestADirectRequestTakesTheBestWhereverItIs(t *testing.T) {
 			f.lies["b"] = acceptsNothing
 			_, err := direct(f, "k")
 			require.Equal(t, problem.CodeUnavailable, codeOf(err))
-			assert.ErrorContains(t, err, "it isn't known whether")
+			assert.ErrorContains(t, err, "it is unknown whether")
 			f.set(func() { delete(f.lies, "b") })
 			s, err := direct(f, "k")
 			require.NoError(t, err)

@@ -58,14 +58,14 @@ func TestAnExplanationTellsWhenTheExecutorWorks(t *testing.T) {
 		})
 		s := w.accepted(alice, request(2))
 		_, chapters := w.explained(s)
-		assert.Equal(t, "WAITING 0s: its start was booked for 2000-01-01T01:03:00.000Z: its executor doesn't work before; "+
-			"it is expected to begin at 2000-01-01T01:03:00.000Z, in 1h", chapters[1])
+		assert.Equal(t, "WAITING 0s: its start was booked for 2000-01-01T01:03:00.000Z: its executor is closed until then; "+
+			"it is expected to start at 2000-01-01T01:03:00.000Z, in 1h", chapters[1])
 		time.Sleep(time.Hour + time.Second) // at the very instant it may still be closed
 		d, _ := w.poll(e)
 		require.NotNil(t, d)
 		told, chapters := w.explained(s)
-		assert.Equal(t, "DESPATCHED 0s: attempt 1: given to lt-1 of test", chapters[2])
-		assert.Equal(t, "it waited 1h0m1s: its start was booked for 2000-01-01T01:03:00.000Z: its executor doesn't work before", told.Summary)
+		assert.Equal(t, "DESPATCHED 0s: attempt 1 started at test (executor: lt-1)", chapters[2])
+		assert.Equal(t, "it waited 1h0m1s: its start was booked for 2000-01-01T01:03:00.000Z: its executor is closed until then", told.Summary)
 	})
 }
 
@@ -82,7 +82,7 @@ func TestAnExplanationTellsHowLongDataTook(t *testing.T) {
 		_, err = w.report(d, despatch.ActionStarted, "run")
 		require.NoError(t, err)
 		_, chapters := w.explained(s)
-		assert.Equal(t, "PREPARING 20s: datum 1 from JPSRC_STORM took 20s: 9.3 GiB, 477 MiB/s", chapters[2])
+		assert.Equal(t, "PREPARING 20s: copied input 1 from JPSRC_STORM in 20s: 9.3 GiB, 477 MiB/s", chapters[2])
 	})
 }
 

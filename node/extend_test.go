@@ -123,7 +123,7 @@ func TestExtendWhatRunsTakesNobodysRoom(t *testing.T) {
 			r.Schedule.Requested.Start = ivoa.FormatInstant(time.Now().Add(30*time.Minute)) + "/PT1M"
 		}))
 		_, err := w.extend(alice, s, time.Hour)
-		assert.Contains(t, conflictOf(t, err).Detail, "for PT29M in all")
+		assert.Contains(t, conflictOf(t, err).Detail, "for 29m in all")
 		_, err = w.extend(alice, s, 29*time.Minute)
 		require.NoError(t, err)
 		assert.Equal(t, next.Schedule, w.session(next).Schedule)
@@ -142,7 +142,7 @@ func TestExtendNothingThatAnOldExecutorRuns(t *testing.T) {
 	w.takeWork()
 	w.register()
 	_, err = w.extend(alice, s, time.Hour)
-	assert.Contains(t, conflictOf(t, err).Detail, "executor process can't give more time to what runs")
+	assert.Contains(t, conflictOf(t, err).Detail, "executor process is too old to extend a running job")
 	assert.Equal(t, "PT1M", lengthOf(w.session(s)))
 }
 
@@ -205,7 +205,7 @@ func TestExtendIsRefused(t *testing.T) {
 		_, err = w.extend(alice, s, 3*time.Hour)
 		assert.Contains(t, conflictOf(t, err).Detail, "for longer than 2h")
 		_, err = w.extend(alice, s, time.Second)
-		assert.Contains(t, conflictOf(t, err).Detail, "can only get more")
+		assert.Contains(t, conflictOf(t, err).Detail, "can only be raised")
 		_, err = w.Sessions.Update(context.Background(), alice, id(t, s), &ivoa.StringValueUpdate{Target: ivoa.Target{Path: ivoa.PathDuration}, Value: "long"}, "")
 		assert.Equal(t, problem.CodeInvalid, codeOf(err))
 		_, err = w.update(alice, s, ivoa.SessionCancelled)

@@ -147,7 +147,7 @@ func TestWhoHasAHardLimitHasNothingOutsideOfItsPeriod(t *testing.T) {
 	w.allocate(order)
 	set := w.ask(alice, request(1))
 	assert.Equal(t, ivoa.No, set.Result)
-	assert.True(t, says(set.Meta.Messages, store.MessageFunds, "its allocation for test is good from"), "%v", set.Meta.Messages)
+	assert.True(t, says(set.Meta.Messages, store.MessageFunds, "its allocation for test is valid from"), "%v", set.Meta.Messages)
 }
 
 func TestADirectRequestIsPaidFromAnAllowanceToo(t *testing.T) {

@@ -34,7 +34,7 @@ func TestPromise10AnAcceptTellsTheStartThatComes(t *testing.T) {
 		w.offer(alice, request(4))
 		later := w.offer(bob, request(4))
 		assert.False(t, w.startsNow(later), "others hold as much as they may")
-		assert.Contains(t, w.lastMessage(later), "accepted at once, it begins at "+ivoa.FormatInstant(w.site.Now().Time()))
+		assert.Contains(t, w.lastMessage(later), "if accepted now, it starts at "+ivoa.FormatInstant(w.site.Now().Time()))
 		accepted, err := w.update(bob, later, ivoa.SessionAccepted)
 		require.NoError(t, err)
 		assert.True(t, w.startsNow(accepted))

@@ -72,7 +72,7 @@ func TestWhatCanNotBeginInTimeIsNotKeptWaiting(t *testing.T) {
 		time.Sleep(13 * time.Minute)
 		synctest.Wait()
 		assert.Equal(t, ivoa.SessionFailed, w.session(s).Phase)
-		assert.Contains(t, w.lastMessage(s), "can't begin by ")
+		assert.Contains(t, w.lastMessage(s), "missed the latest start in its request, ")
 	})
 }
 

@@ -46,7 +46,7 @@ func TestTheRunsOfAnArrayWaitForALookUp(t *testing.T) {
 			done += len(w.work(func(string) despatch.Outcome { return despatch.Completed }))
 		}
 		assert.Equal(t, 2, done)
-		assert.False(t, slices.ContainsFunc(w.session(s).Meta.Messages, func(m ivoa.Message) bool { return strings.Contains(m.Text, "no run can begin") }))
+		assert.False(t, slices.ContainsFunc(w.session(s).Meta.Messages, func(m ivoa.Message) bool { return strings.Contains(m.Text, "no run can start") }))
 	})
 }
 

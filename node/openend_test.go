@@ -66,9 +66,9 @@ func TestOpenEndATaskRunsForFiveHours(t *testing.T) {
 		synctest.Wait()
 		assert.Equal(t, ivoa.SessionCompleted, w.session(s).Phase)
 
-		assert.Equal(t, []string{"it was given more time: PT8H in all"}, w.about(s, "time"))
+		assert.Equal(t, []string{"time limit raised to 8h"}, w.about(s, "time"))
 		_, chapters := w.explained(s)
-		assert.Equal(t, 1, strings.Count(strings.Join(chapters, "\n"), "more time"), "%q", chapters)
+		assert.Equal(t, 1, strings.Count(strings.Join(chapters, "\n"), "time limit raised"), "%q", chapters)
 		var given []string
 		for _, line := range w.told(auditor) {
 			if strings.Contains(line, "extend") {
@@ -90,7 +90,7 @@ func TestOpenEndTakesNobodysRoom(t *testing.T) {
 		}))
 		w.works(d, began, 59*time.Minute)
 		assert.Equal(t, "PT1H", lengthOf(w.session(s)))
-		warnings := w.about(s, "its time is up at")
+		warnings := w.about(s, "it will be stopped at")
 		require.Len(t, warnings, 1)
 		assert.Contains(t, warnings[0], "since it can't be given more time: that much time isn't free")
 		assert.Equal(t, despatch.StopWalltime, w.untilStopped(d).Stop.Reason)

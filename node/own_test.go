@@ -55,7 +55,7 @@ func TestOffersGiveWayToTheOneThatWasAccepted(t *testing.T) {
 		require.NoError(t, err)
 		assert.Equal(t, ivoa.SessionExpired, w.session(soon).Phase)
 		assert.Contains(t, w.lastMessage(soon), "you have accepted another offer, and there is no room for both")
-		assert.Contains(t, w.lastMessage(older), "you have accepted another offer first: this one begins at ")
+		assert.Contains(t, w.lastMessage(older), "you have accepted another offer first: this one now starts at ")
 		assert.False(t, w.startsNow(w.session(older)))
 		d := w.takeWork()
 		_, err = w.update(alice, older, ivoa.SessionAccepted)
@@ -99,6 +99,6 @@ func TestTooManyOffersEndTheOldest(t *testing.T) {
 		w.offer(alice, request(1))
 		w.offer(alice, request(1))
 		assert.Equal(t, ivoa.SessionExpired, w.session(oldest).Phase)
-		assert.Contains(t, w.lastMessage(oldest), "these are the oldest")
+		assert.Contains(t, w.lastMessage(oldest), "the oldest were withdrawn")
 	})
 }

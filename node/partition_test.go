@@ -89,7 +89,7 @@ func TestPromise4InAMinorityAnAllowanceIsSpentAndThenTheAnswerIsNo(t *testing.T)
 		require.ErrorAs(t, err, &no)
 		t.Log(no.Detail)
 		assert.Equal(t, problem.CodeFunds, no.Code)
-		for _, said := range []string{"user:alice", "0.6 EUR", "12 EUR allocated", "the record can't be asked"} {
+		for _, said := range []string{"user:alice", "0.6 EUR", "12 EUR allocated", "the federation's record"} {
 			assert.Contains(t, no.Detail, said)
 		}
 		assert.Positive(t, no.RetryAfter)

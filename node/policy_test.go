@@ -79,7 +79,7 @@ func TestCapsShrinkOffersOrRefuse(t *testing.T) {
 	for _, o := range set.Offers {
 		assert.LessOrEqual(t, *o.Compute.(*ivoa.SimpleComputeResource).Cores.Max, int64(2))
 	}
-	assert.True(t, says(w.ask(alice, request(4)).Meta.Messages, offers.MessagePolicy, "cores: 4 is more than the 2 that are given here (rule small)"))
+	assert.True(t, says(w.ask(alice, request(4)).Meta.Messages, offers.MessagePolicy, "cores: 4 is more than this site's limit of 2 (rule small)"))
 
 	// A core for a minute is 0.60: bob gets one.
 	set = w.ask(bob, ranging(1, 8))

@@ -292,7 +292,7 @@ func TestWhatAnExecutorSaysItHasLostIsDoneAgain(t *testing.T) {
 		why   string
 	}{
 		"a": {0, "the executor doesn't have it; it was restarted, or the despatch never reached it"},
-		"":  {30 * time.Second, "its executor said that it doesn't have it, and nobody reported for half a lease"},
+		"":  {30 * time.Second, "its executor no longer has it, and no other has reported on it"},
 	} {
 		t.Run("instance "+instance, func(t *testing.T) {
 			inTime(t, func(t *testing.T) {

@@ -167,8 +167,8 @@ func TestPromise9RemarksAreCompleteAndNoObjections(t *testing.T) {
 	for request, text := range map[string]string{
 		program + "costs: [{kind: KIND/costs/simple-minmax-float-cost.yaml, type: 'urn:ivoa:calycopis:cost:monetary'}]":              "cost 1 has no max, so it has no effect",
 		program + "metrics: [{kind: KIND/metrics/simple-minmax-float-metric.yaml, type: 'urn:ivoa:calycopis:metric:io-throughput'}]": "metric 1 has no min, so it has no effect",
-		program + "costs: [{kind: simple-minmax-float-cost, type: monetary, min: 0}]":                                                "cost 1 has a min and no max, so it has no effect: a cost can be limited to at most so much, not to at least",
-		program + "metrics: [{kind: simple-minmax-float-metric, type: io-throughput, max: 2}]":                                       "metric 1 has a max and no min, so it has no effect: a metric can be asked to be at least so much, not at most",
+		program + "costs: [{kind: simple-minmax-float-cost, type: monetary, min: 0}]":                                                "cost 1 has a min and no max, so it has no effect: a cost takes only an upper limit",
+		program + "metrics: [{kind: simple-minmax-float-metric, type: io-throughput, max: 2}]":                                       "metric 1 has a max and no min, so it has no effect: a metric takes only a lower limit",
 	} {
 		q, err := read(t, request)
 		require.NoError(t, err)

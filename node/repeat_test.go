@@ -229,7 +229,7 @@ func TestASeriesOfWhichNothingBeganHasFailed(t *testing.T) {
 		time.Sleep(5 * time.Hour)
 		synctest.Wait()
 		assert.Equal(t, ivoa.SessionFailed, w.session(s).Phase)
-		assert.Contains(t, w.lastMessage(s), "no window is left")
+		assert.Contains(t, w.lastMessage(s), "no remaining window")
 		_, _, held := w.ledger(s)
 		assert.Empty(t, held)
 		assert.EqualValues(t, 8, w.freeCores())

@@ -362,8 +362,8 @@ func TestAPlaceThatTakesNoResultsIsRefusedAtTheAsk(t *testing.T) {
 		})
 		for location, want := range map[string]string{
 			"starling://test/archive/a": "store archive of node test is read-only",
-			"starling://test/nothing/a": "node test has no store nothing, or it isn't for you",
-			"starling://test/theirs/a":  "node test has no store theirs, or it isn't for you",
+			"starling://test/nothing/a": "node test has no store nothing, or you have no access to it",
+			"starling://test/theirs/a":  "node test has no store theirs, or you have no access to it",
 			"starling://nowhere/home/a": "there is no node nowhere in this federation",
 			"s3://bucket/a":             "test has none in this bucket",
 			"ftp://example.org/a":       "ftp",

@@ -288,7 +288,7 @@ func TestAUserIsWarnedOnceBeforeTheTimeIsUp(t *testing.T) {
 		require.NoError(t, err)
 		warnings := func() (texts []string) {
 			for _, m := range w.session(s).Meta.Messages {
-				if strings.Contains(m.Text, "its time is up at") {
+				if strings.Contains(m.Text, "it will be stopped at") {
 					texts = append(texts, m.Text)
 				}
 			}

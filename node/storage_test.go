@@ -109,10 +109,10 @@ func TestStorageThatCanNotBeKeptIsANo(t *testing.T) {
 	w.withKept()
 	no("available of storage results reaches P364DT23H59M beyond the job's end: this site keeps storage for P90D at most", storing(1, year))
 	no("duration of available of storage results is -PT1H: it must be more than 0", storing(1, ivoa.StartDuration{Duration: "-PT1H"}))
-	no("storage results is to be kept after the job's end, so that one volume must mount it; 0 do", storing(1, hour), func(r *ivoa.ExecutionRequest) {
+	no("storage results outlives the job, so exactly one volume must mount it; 0 do", storing(1, hour), func(r *ivoa.ExecutionRequest) {
 		r.Compute.Mounted().Volumes = nil
 	})
-	no("path of volume 2 lies around or within /keep", storing(1, hour), func(r *ivoa.ExecutionRequest) {
+	no("path of volume 2 overlaps /keep", storing(1, hour), func(r *ivoa.ExecutionRequest) {
 		s := &ivoa.SimpleStorageResource{}
 		s.Kind, s.NeedMeta().Name = ivoa.KindSimpleStorage, "scratch"
 		v := &ivoa.SimpleVolumeMount{Path: "/keep/scratch", Mode: ivoa.ReadWrite, Resource: "scratch"}

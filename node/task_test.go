@@ -47,10 +47,10 @@ func TestPromise11TasksAreJudgedStepByStep(t *testing.T) {
 		task("steps: [{kind: process, command: [a], stderr: /out/}]"):                                                            `stderr of step 1 is "/out/": name a file`,
 		task("steps: [" + strings.Repeat("{kind: process, command: [a]},", 101) + "]"):                                           "steps has 101 steps; a task takes at most 100",
 		"executable: {kind: process, command: [a], ignoreFailure: true}":                                                         "ignoreFailure: only a step of a task has others after it",
-		withResult("path: out/a, " + home + "a'"):                                                                                `path of result 1: "out/a" is no absolute path`,
-		withResult("path: /in/a, " + home + "a'"):                                                                                `path of result 1: "/in/a" lies in no volume that is READWRITE; there are /in, /out`,
-		withResult("path: '/*/a', " + home + "a/'"):                                                                              "lies in no volume that is READWRITE",
-		withResult("path: '/out/[a', " + home + "a/'"):                                                                           `the wildcards of "/out/[a" can't be read`,
+		withResult("path: out/a, " + home + "a'"):                                                                                `path of result 1: "out/a" must be an absolute path`,
+		withResult("path: /in/a, " + home + "a'"):                                                                                `path of result 1: "/in/a" is not in a READWRITE volume; there are /in, /out`,
+		withResult("path: '/*/a', " + home + "a/'"):                                                                              "is not in a READWRITE volume",
+		withResult("path: '/out/[a', " + home + "a/'"):                                                                           `the wildcards of "/out/[a" are invalid`,
 		withResult("path: '/out/*', " + home + "a'"):                                                                             "location of result 1: several files go there: end the URL with a slash",
 		withResult("path: /out/a, " + home + "a/'"):                                                                              "location of result 1: one file goes there: end the URL with its name",
 		withResult("path: /out/a, prefix: /out, " + home + "a'"):                                                                 "prefix of result 1: a prefix is removed only from names that wildcards match",
@@ -153,7 +153,7 @@ func TestPromise11OldExecutorsGetNothingOfWhatCameWithTasks(t *testing.T) {
 		}
 		no := ask()
 		require.Equal(t, ivoa.No, no.Result, wanted)
-		assert.Contains(t, no.Meta.Messages[0].Text, "test has no executor that runs process and writes its output to files, or gives data names of their own")
+		assert.Contains(t, no.Meta.Messages[0].Text, "test has no executor that runs process and can redirect its output to files or rename its inputs")
 		w.lend(func(r *despatch.Registration) { r.Kinds = append(slices.Clone(r.Kinds), ivoa.KindTask) })
 		assert.Equal(t, ivoa.Yes, ask().Result)
 	}
@@ -186,7 +186,7 @@ func TestASiteWithoutContainersAndImagesSaysSo(t *testing.T) {
 	steps, _ := written(t, "executable: {kind: task, steps: [{kind: docker-container, command: [a], image: {locations: [debian]}}]}")
 	no := w.ask(alice, steps)
 	require.Equal(t, ivoa.No, no.Result)
-	assert.Equal(t, "test runs no containers, and has no installed software in place of images: this task needs one or the other", no.Meta.Messages[0].Text)
+	assert.Equal(t, "test can't run the image debian: it runs no containers", no.Meta.Messages[0].Text)
 }
 
 // A machine stands for the images that it says, and for no container that needs more than
@@ -205,7 +205,7 @@ func TestAMachineStandsForImages(t *testing.T) {
 		r.Name, r.Kinds, r.Images = "machine", []string{ivoa.KindProcess, ivoa.KindTask, ivoa.KindSimpleData}, []string{"python:3.*", "snakemake/*"}
 	})
 	assert.Equal(t, "test doesn't run the image debian; it runs python:3.*, snakemake/*", says(w.ask(alice, container("debian", ""))))
-	assert.Contains(t, says(w.ask(alice, container("python:3.1", ", labels: {a: b}"))), "test has no container engine, as this docker-container needs one")
+	assert.Contains(t, says(w.ask(alice, container("python:3.1", ", labels: {a: b}"))), "test has no container engine, which is needed for an image with")
 	first := w.accepted(alice, container("python:3.1", ""))
 	d, _ := w.poll(stands)
 	require.NotNil(t, d)

@@ -23,8 +23,8 @@ func TestPromise9TimingsThatMakeNoSenseAreObjections(t *testing.T) {
 	for name, c := range map[string]struct{ request, text string }{
 		"unknown":                 {timedProgram(day1, "weekly-1.0'"), "urn:starling:timing:weekly-1.0 is not a known kind of timing"},
 		"fixed without instant":   {timedProgram(day1, "fixed-1.0'"), "at of timing is missing"},
-		"fixed and passed":        {timedProgram(day1, "fixed-1.0', at: 2026-12-01T11:00:00Z, slack: PT1M"), "timing allows no start from now on"},
-		"fixed, out of the start": {timedProgram(day1, "fixed-1.0', at: 2026-12-03T11:00:00Z"), "timing allows no start from now on, within the start that is requested"},
+		"fixed and passed":        {timedProgram(day1, "fixed-1.0', at: 2026-12-01T11:00:00Z, slack: PT1M"), "timing allows no future start"},
+		"fixed, out of the start": {timedProgram(day1, "fixed-1.0', at: 2026-12-03T11:00:00Z"), "timing allows no future start within the requested interval"},
 		"no period":               {timedProgram(day1, "monitor-1.0', window: PT1M"), "period of timing is missing"},
 		"period of nothing":       {timedProgram(day1, "monitor-1.0', period: PT0S, window: PT0S"), "period of timing is PT0S: it must be more than 0"},
 		"negative window":         {timedProgram(day1, "monitor-1.0', period: PT1H, window: -PT1M"), "window of timing is -PT1M: it must not be negative"},

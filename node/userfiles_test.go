@@ -103,7 +103,7 @@ func TestAFileThatWasNotSentIsMissedAtTheAsk(t *testing.T) {
 			return strings.Join(said, "\n")
 		}
 		assert.Contains(t, ask(string(w.options.Name), "hers"), "file fit.py is not at "+string(w.options.Name))
-		assert.Contains(t, ask("elsewhere", "hers"), "no node of this federation")
+		assert.Contains(t, ask("elsewhere", "hers"), "not in this federation")
 		require.NoError(t, w.sendOwn(alice, "hers"))
 		assert.NotContains(t, ask(string(w.options.Name), "hers"), "fit.py")
 	})

@@ -253,6 +253,6 @@ func (o *offering) tooFewMachines(pools []*Pool) *Refusal {
 			break
 		}
 	}
-	return refuse(CodeTooLarge, "machines: {needed} needed, each with {size}, but at most {capacity} such can work together here",
+	return refuse(CodeTooLarge, "machines: {needed} needed, each with {size}, but a job here gets at most {capacity} of that size",
 		"needed", strconv.Itoa(o.job.Machines), "size", o.job.PerMachine().String(), "capacity", strconv.Itoa(most))
 }

@@ -46,7 +46,7 @@ func (c *Client) accept(ctx context.Context, what call) (*ivoa.Session, error) {
 		session.OfferSet = p.offerSet
 		return nil, &Refused{c.offersOf(ctx, session, ivoa.No)}
 	case lost(err):
-		return nil, fmt.Errorf("%w\nit may run all the same: `starling jobs` tells", err)
+		return nil, fmt.Errorf("%w\nthe job may have been submitted anyway: check with `starling jobs`", err)
 	case err != nil:
 		return nil, err
 	}

@@ -119,7 +119,7 @@ func NewChecksum(algorithm, value string) (Checksum, error) {
 	c := Checksum{Type: plainAlgorithm(algorithm), Value: strings.ToLower(strings.TrimSpace(value))}
 	digits, known := checksumDigits[c.Type]
 	if !known {
-		return Checksum{}, fmt.Errorf("%.40q is no checksum that can be compared: there are %s", algorithm, strings.Join(slices.Sorted(maps.Keys(checksumDigits)), ", "))
+		return Checksum{}, fmt.Errorf("%.40q is not a supported checksum: use %s", algorithm, strings.Join(slices.Sorted(maps.Keys(checksumDigits)), ", "))
 	}
 	if c.Type == "adler32" && c.Value != "" && len(c.Value) < digits { // it is a number, and some leave out its zeros
 		c.Value = strings.Repeat("0", digits-len(c.Value)) + c.Value

@@ -34,8 +34,8 @@ func TestALocationSaysWhatIsThere(t *testing.T) {
 	for location, why := range map[string]string{
 		"https://h/x#sha256=beef":       "64 hexadecimal digits",
 		"https://h/x#sha256":            "64 hexadecimal digits",
-		"https://h/x#" + sum:            "is no checksum that can be compared: there are adler32, md5, sha1, sha256, sha512",
-		"https://h/x#crc32=12345678":    `"crc32" is no checksum that can be compared`,
+		"https://h/x#" + sum:            "is not a supported checksum: use adler32, md5, sha1, sha256, sha512",
+		"https://h/x#crc32=12345678":    `"crc32" is not a supported checksum`,
 		"https://h/x#adler32=123456789": "8 hexadecimal digits",
 		"https://h/x#sha1=" + sum[:40] + "&SHA-1=" + strings.Repeat("0", 40): "two sha1 checksums are given, and they differ",
 		"https://h/x#size=-1":                "a number of bytes",

@@ -23,7 +23,7 @@ func (i Interval) Reversed() bool { return i.End.Before(i.Start) }
 func ParseInterval(s string) (Interval, error) {
 	first, second, found := strings.Cut(s, "/")
 	if !found {
-		return Interval{}, fmt.Errorf("%w: %q is not an interval, as 2026-12-01T00:00:00Z/P1D is", ErrISO8601, Clip(s))
+		return Interval{}, fmt.Errorf("%w: %q is not an interval such as 2026-12-01T00:00:00Z/P1D", ErrISO8601, Clip(s))
 	}
 	i, err := parseEnds(first, second)
 	if err != nil {
@@ -125,7 +125,7 @@ func ParseInstant(s string) (time.Time, error) {
 func parseDate(s string) (time.Time, error) {
 	t, err := time.Parse(time.DateOnly, s)
 	if err != nil || t.Year() < 1 {
-		return time.Time{}, fmt.Errorf("%w: %q is not a date, as 2026-12-01 is", ErrISO8601, Clip(s))
+		return time.Time{}, fmt.Errorf("%w: %q is not a date such as 2026-12-01", ErrISO8601, Clip(s))
 	}
 	return t, nil
 }
@@ -163,7 +163,7 @@ func parseClock(s string) (time.Duration, error) {
 	whole, fraction, pointed := strings.Cut(s, ".")
 	parts := strings.Split(whole, ":")
 	if len(parts) < 2 || len(parts) > 3 || pointed && (len(parts) != 3 || fraction == "" || digits(fraction) != len(fraction)) {
-		return 0, fmt.Errorf("%w: %q is not a time of day, as 12:00:00 is", ErrISO8601, Clip(s))
+		return 0, fmt.Errorf("%w: %q is not a time of day such as 12:00:00", ErrISO8601, Clip(s))
 	}
 	units := [3]time.Duration{time.Hour, time.Minute, time.Second}
 	most := [3]int{23, 59, 59}

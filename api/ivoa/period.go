@@ -25,7 +25,7 @@ func ParsePeriod(s string) (Period, error) {
 	rest, negative := strings.CutPrefix(s, "-")
 	rest, ok := strings.CutPrefix(rest, "P")
 	if !ok {
-		return Period{}, fmt.Errorf("%w: %q is not a duration, as PT30M is", ErrISO8601, Clip(s))
+		return Period{}, fmt.Errorf("%w: %q is not a duration such as PT30M", ErrISO8601, Clip(s))
 	}
 	p := Period{Negative: negative}
 	date, clock, _ := strings.Cut(rest, "T")

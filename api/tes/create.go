@@ -117,8 +117,8 @@ func (h *Handlers) accept(v *web.Context, task *Task, key string) (_ string, err
 	return session.UUID(), nil
 }
 
-// dataLocation is what a session's request calls the URL of an input: both lists have one order.
-var dataLocation = regexp.MustCompile(`/data/(\d+)/location`)
+// dataLocation matches an input in a refusal: by its name, or in older releases by its place in the request.
+var dataLocation = regexp.MustCompile(`input inputs/(\d+)|/data/(\d+)/location`)
 
 // refusal says why nobody runs a task.
 func refusal(err error) error {
@@ -129,7 +129,7 @@ func refusal(err error) error {
 	var reasons []string
 	for _, m := range no.Offers.Meta.Messages {
 		if m.Level == ivoa.LevelError {
-			reasons = append(reasons, dataLocation.ReplaceAllString(m.Text, "/inputs/$1/url"))
+			reasons = append(reasons, dataLocation.ReplaceAllString(m.Text, "/inputs/$1$2/url"))
 		}
 	}
 	if len(reasons) == 0 {

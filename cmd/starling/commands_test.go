@@ -101,12 +101,12 @@ func TestMistakesInTheCommandLineAreExitStatusTwo(t *testing.T) {
 		forgotten + " is a request, not a program to run: -f " + forgotten + " submits it":                                      {"offers", forgotten},
 		"there is no file missing.yaml here; submit a request with -f FILE, or run a program of that name with -- missing.yaml": {"offers", "missing.yaml"},
 		"either -f a.yaml or a command, not both":                                                                               {"run", "-f", "a.yaml", "--", "true"},
-		"--cores builds a request; it changes nothing in that of -f a.yaml":                                                     {"offers", "-f", "a.yaml", "--cores", "1"},
+		"--cores can't be combined with -f a.yaml":                                                                              {"offers", "-f", "a.yaml", "--cores", "1"},
 		`--format: "csv" is not table, json or yaml`:                                                                            {"sessions", "-o", "csv"},
 		`--node: "nowhere" is not the URL of a node; write it as http://127.0.0.1:7733`:                                         {"sessions", "--node", "nowhere"},
 		`required flag(s) "user" not set`:                                                                                       {"token"},
 		"--user: the name is empty":                                                                                             {"token", "--user", ""},
-		"--max-cost: -1 is no cost; leave it out for no limit":                                                                  {"run", "--max-cost", "-1", "--", "true"},
+		"--max-cost: -1 is not a valid cost; leave it out for no limit":                                                         {"run", "--max-cost", "-1", "--", "true"},
 		`invalid argument "0" for "--limit" flag: it must be a whole number, 1 or more`:                                         {"history", "--limit", "0"},
 		`invalid argument "2,5" for "--max-cost" flag: it must be a number, as 2.5`:                                             {"run", "--max-cost", "2,5", "--", "true"},
 		`invalid argument "0.5EUR" for "--max-cost" flag: it must be a number, as 0.5`:                                          {"run", "--max-cost", "0.5EUR", "--", "true"},
@@ -356,7 +356,7 @@ func TestAFileWithAWrongChecksumIsNotKept(t *testing.T) {
 	dir := t.TempDir()
 	got := starling(t, n.URL, "files", firstID, "--all", "-d", dir)
 	assert.Equal(t, 1, got.status)
-	assert.Contains(t, got.err, "what came is not what was written")
+	assert.Contains(t, got.err, "the file was corrupted in transfer")
 	left, err := os.ReadDir(dir)
 	require.NoError(t, err)
 	assert.Empty(t, left)

@@ -215,7 +215,7 @@ func TestRunSaysThatASessionMayHaveBeenAccepted(t *testing.T) {
 	}
 	got := starling(t, n.URL, "run", "--pick", "1", "--", "true")
 	assert.Equal(t, 1, got.status)
-	assert.Contains(t, got.err, "it may have been accepted all the same: `starling jobs "+firstID+"` tells\n")
+	assert.Contains(t, got.err, "it may have been accepted anyway: check with `starling jobs "+firstID+"`\n")
 }
 
 func TestRunDetachedPrintsTheSessionAlone(t *testing.T) {
@@ -236,7 +236,7 @@ func TestRunFailsIfItCanNotWriteWhatTheSessionPrints(t *testing.T) {
 	a.Out, a.OutWidth = full{}, 0
 	assert.Equal(t, 1, execute(t.Context(), a, []string{"run", "--", "echo", "hello"}))
 	assert.Contains(t, errs.String(), "COMPLETED at dev")
-	assert.Contains(t, errs.String(), "not all that it printed was shown: no space left on device\n`starling logs "+firstID+"` shows it\n")
+	assert.Contains(t, errs.String(), "some of its output was not shown: no space left on device\n`starling logs "+firstID+"` shows it\n")
 }
 
 func TestWatchShowsProgressOnATerminal(t *testing.T) {

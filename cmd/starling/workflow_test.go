@@ -32,8 +32,8 @@ func TestFlagsOfWorkflowsAndCommandsAreKeptApart(t *testing.T) {
 		says string
 		line []string
 	}{
-		{"--params has the parameters of a workflow: name that with -f", []string{"run", "--params", "in.yaml", "--", "true"}},
-		{"--params: request.yaml is no workflow", []string{"run", "--params", "in.yaml", "-f", "request.yaml"}},
+		{"--params needs a workflow: name one with -f", []string{"run", "--params", "in.yaml", "--", "true"}},
+		{"--params: request.yaml is not a workflow", []string{"run", "--params", "in.yaml", "-f", "request.yaml"}},
 		{"--image is for commands", []string{"run", "--image", "debian", "-f", "a.cwl"}},
 		{"either -f a.cwl or a command, not both", []string{"run", "-f", "a.cwl", "true"}},
 	} {
@@ -61,7 +61,7 @@ func TestOnlyAFailedWorkflowIsResumed(t *testing.T) {
 	n := newFakeNode(t).offering()
 	got := starling(t, n.URL, "run", "--resume", firstID)
 	assert.Equal(t, 1, got.status, got.err)
-	assert.Contains(t, got.err, "is no workflow")
+	assert.Contains(t, got.err, "is not a workflow")
 	n.sessions[firstID].Executable = &ivoa.Workflow{Type: "CWL"}
 	got = starling(t, n.URL, "run", "--resume", firstID)
 	assert.Contains(t, got.err, "only one that has failed or was cancelled")

@@ -27,7 +27,7 @@ func TestPromise18AJobThatWaitsRunsUnderItsOwnId(t *testing.T) {
 			require.NoError(t, f.b.get(alice, "/sessions?partOf="+id, &runs))
 			require.Empty(t, runs.Sessions)
 			require.Contains(t, f.b.do(alice, "sessions %s", id), "when the jobs before it have ended")
-			require.Contains(t, f.b.do(alice, "explain %s", id), "it begins when job")
+			require.Contains(t, f.b.do(alice, "explain %s", id), "it starts when job")
 			printed := f.b.do(alice, "logs --follow %s", id)
 			f.b.await(alice, id, "COMPLETED")
 			f.settle()
@@ -37,7 +37,7 @@ func TestPromise18AJobThatWaitsRunsUnderItsOwnId(t *testing.T) {
 			require.Contains(t, f.b.do(alice, "history %s", id), "COMPLETED")
 			require.Equal(t, []string{id, at.name, printed}, []string{starts[0].id, starts[0].site, starts[0].result()})
 			require.ElementsMatch(t, []string{"bold", f.starts(fit)[0].result()}, slices.Collect(maps.Values(starts[0].inputs)))
-			require.Contains(t, f.b.do(alice, "explain %s", id), "it was to begin after job")
+			require.Contains(t, f.b.do(alice, "explain %s", id), "it had to wait for job")
 			require.NoError(t, f.b.get(alice, "/sessions?partOf="+id, &runs))
 			require.Len(t, runs.Sessions, 1, "released clients look for its run")
 			require.Equal(t, []string{id, id}, []string{runs.Sessions[0].Meta.UUID, runs.Sessions[0].PartOf})
@@ -53,8 +53,17 @@ func TestRunFollowsAWaitingJobToTheBestSite(t *testing.T) {
 		require.Zero(t, o.status)
 		require.Less(t, o.took, time.Minute)
 		require.Equal(t, f.starts("plot")[0].result(), o.out)
-		require.Contains(t, o.err, "starts anyhow")
+		require.Contains(t, o.err, "starts anyway")
 		require.NotRegexp(t, "moving|moved|leaving", o.err)
+	})
+}
+
+func TestAJobThatIsNotRunNamesTheJobThatFailed(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		first := f.a.submit(alice, "--name find --site %s -- sim fit 20s fail", f.b.name)
+		o := f.a.try(alice, "run --after %s -- sim plot 5s", first)
+		require.Equal(t, 1, o.status)
+		require.Contains(t, o.err, "not run: find failed")
 	})
 }
 

@@ -93,7 +93,7 @@ var jobCommands = []jobCommand{
 	{phase: "COMPLETED", line: "correct JOB core-seconds=1 --reason slow", want: refuses("operator")},
 	{phase: "COMPLETED", line: "refund JOB --all --reason slow", want: refuses("operator")},
 	{phase: "COMPLETED", line: "discount JOB --all --reason slow", want: refuses("operator")},
-	{phase: "COMPLETED", line: "run --resume JOB", want: refuses("ID is no workflow")},
+	{phase: "COMPLETED", line: "run --resume JOB", want: refuses("ID is not a workflow")},
 	{phase: "COMPLETED", line: "run --detach --site c --after JOB -- sim follower 1s", want: prints("")},
 	{phase: "COMPLETED", line: "run --detach --site c --after SPARE -- sim follower 1s", once: true, want: refuses("CANCELLED")},
 	{phase: "COMPLETED", line: "run --detach --site c --data session:JOB -- sim reader 1s", want: prints(""), lost: resultsLost},

@@ -37,7 +37,7 @@ func TestPromise17AUserWhomASiteRefusesReachesNoneOfItsStores(t *testing.T) {
 	simulate(t, 3, func(t *testing.T, f *federation) {
 		first := f.b.submit(bob, "--site b -- sim first 1h")
 		for _, s := range []*site{f.a, f.b} {
-			for place, why := range map[string]string{"archive@a:": "isn't for you", "home@a:": "doesn't serve you", "proposal@a:": "doesn't serve you"} {
+			for place, why := range map[string]string{"archive@a:": "no access to it", "home@a:": "doesn't serve you", "proposal@a:": "doesn't serve you"} {
 				s.refusesWith(bob, why, "ls %s", place)
 				s.refusesWith(bob, why, "cp %s %s", f.file("table", "his"), place)
 				for _, use := range []string{"--data %stable", "--output /output=%s", "--each %s*"} {

@@ -57,7 +57,7 @@ func TestAnArrayThatIsHeldAfterARefusalRests(t *testing.T) {
 		id := f.a.submit(alice, "--site b --array 1-2%%1 -- sim fit 5s")
 		f.awaitStart("fit")
 		f.b.do(operator, "drain")
-		f.eventually("a refusal", func() bool { return strings.Contains(f.a.quietly(alice, "explain "+id).out, "no run can begin") })
+		f.eventually("a refusal", func() bool { return strings.Contains(f.a.quietly(alice, "explain "+id).out, "no run can start") })
 		f.a.do(alice, "hold %s", id)
 		f.b.do(operator, "resume")
 		require.False(t, within(2*time.Minute, func() bool { return len(f.starts("fit")) > 1 }))

@@ -69,6 +69,6 @@ func TestPromise7CancelStopsTheWholeTreeOfProcesses(t *testing.T) {
 	// So is what runs for longer than was booked.
 	id = n.accept(work{command: sh("echo up > up.txt; exec sleep 3600"), duration: "PT10S"})
 	n.ranOnce(id, "FAILED")
-	assert.Contains(t, fmt.Sprint(n.session(id).Meta.Messages), "longer than the 10s that were booked")
+	assert.Contains(t, fmt.Sprint(n.session(id).Meta.Messages), "time limit of 10s; ask for more")
 	assert.Equal(t, "up\n", n.file(id, "up.txt"), "what it had written is kept")
 }

@@ -76,7 +76,7 @@ stores:
 	eventually(t, "a result to reach the open store", func() bool { return run(f.last(), "open").status == 0 })
 	assert.FileExists(t, filepath.Join(dir, "a"))
 	for _, at := range f.nodes {
-		for store, why := range map[string]string{"archive": "is read-only", "theirs": "isn't for you", "none": "has no store none"} {
+		for store, why := range map[string]string{"archive": "is read-only", "theirs": "no access to it", "none": "has no store none"} {
 			got := run(at, store, "--detach")
 			assert.Equal(t, 1, got.status, store)
 			assert.Contains(t, strings.Join(strings.Fields(got.err), " "), why)

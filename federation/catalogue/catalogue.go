@@ -26,7 +26,7 @@ const MostFiles = 100_000
 // What a catalogue says of data that nobody can run on, whichever site is asked.
 var (
 	ErrUnknown = errors.New("there are no such data")
-	ErrTooMany = fmt.Errorf("a session reads at most %d files of one dataset: name those that it needs", MostFiles)
+	ErrTooMany = fmt.Errorf("a job reads at most %d files of one dataset: name those that it needs", MostFiles)
 )
 
 // ErrBrokeOff says that a service stopped in the middle of its answer. It is asked again.

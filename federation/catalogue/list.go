@@ -41,7 +41,7 @@ const maxFileName = 1000
 // CheckFile checks what a catalogue, or another node, says of a file.
 func CheckFile(f ivoa.FoundFile) error {
 	if name := f.Name; name != "" && (!fs.ValidPath(name) || name == "." || len(name) > maxFileName || strings.ContainsFunc(name, unicode.IsControl)) {
-		return fmt.Errorf("a catalogue has a file %.80q, which no directory can have", name)
+		return fmt.Errorf("a catalogue has a file %.80q, which is not a valid path", name)
 	}
 	for _, bytes := range []int64{f.Size, f.About, f.Largest} {
 		if bytes < 0 || bytes > ivoa.LargestFile {

@@ -259,11 +259,10 @@ func refusal(status int, body []byte) *Fault {
 	if status >= http.StatusInternalServerError {
 		kind = Broken
 	}
-	said := ": " + detail
+	why := fault(kind, "%s (HTTP %d)", detail, status)
 	if detail == "" {
-		said = " " + http.StatusText(status)
+		why = fault(kind, "it answers %d %s", status, http.StatusText(status))
 	}
-	why := fault(kind, "it answers %d%s", status, said)
 	why.Status = status
 	return why
 }

@@ -102,7 +102,7 @@ func TestWhoCannotBeAskedIsLeftOut(t *testing.T) {
 	}{
 		"nobody there":        {asking(nodes{"kth": func(*http.Request) (int, string, error) { return 0, "", errors.New("dial 10.0.0.1") }}), Unreachable, "it can't be reached at the moment"},
 		"not on your behalf":  {&Peers{Transport: nodes{}, Authorizer: vouched{delegation.ErrExpired}, Now: time.Now}, Refused, "it can't be asked on your behalf"},
-		"not for you":         {asking(refused(403, `{"detail":"node kth does not take you"}`)), Refused, "it answers 403: node kth does not take you"},
+		"not for you":         {asking(refused(403, `{"detail":"node kth does not take you"}`)), Refused, "node kth does not take you (HTTP 403)"},
 		"not now":             {asking(refused(503, "")), Broken, "it answers 503 Service Unavailable"},
 		"200 is no offer set": {asking(refused(200, string(encoded(t, honest())))), Refused, "it answers 200 OK"},
 		"too much":            {asking(refused(303, strings.Repeat(" ", 4<<20))), Broken, "more than"},

@@ -135,8 +135,8 @@ func TestWhoIsLeftOutIsToldWhy(t *testing.T) {
 		want   string
 	}{
 		{Gone, func(k *digest.Known) { k.Alive = false }, "it can't be reached at present"},
-		{Unheard, func(k *digest.Known) { k.Said = false }, "it hasn't told yet what it has"},
-		{Outdated, func(k *digest.Known) { k.Age = time.Hour }, "what is known of it is 1h old"},
+		{Unheard, func(k *digest.Known) { k.Said = false }, "it hasn't reported its resources yet"},
+		{Outdated, func(k *digest.Known) { k.Age = time.Hour }, "its last report is 1h old"},
 		{Closed, func(k *digest.Known) { k.Fast.Closed = true }, "it takes no work at present"},
 		{TooLarge, func(k *digest.Known) { k.Fast.Largest = scheduling.Resources{Cores: 2, Memory: 8} },
 			"4 cores are needed, and it has 2 at most; 16 GiB of memory are needed, and it has 8 at most"},
@@ -147,11 +147,11 @@ func TestWhoIsLeftOutIsToldWhy(t *testing.T) {
 		{TooLarge, func(k *digest.Known) {
 			k.Slow.Machines = []despatch.Capacity{{Cores: 3, Memory: 64}, {Cores: 64, Memory: 8}}
 		},
-			"16 GiB of memory are needed, and no machine there with the rest has more than 8"},
+			"16 GiB of memory are needed, and no machine there that meets the other needs has more than 8"},
 		{WrongKind, func(k *digest.Known) { k.Slow.Kinds = []string{"rucio", "docker", despatch.KindPorts} }, "it doesn't run " + process},
 		{Simulates, func(k *digest.Known) { k.Slow.Simulated = []string{process} }, "it only simulates " + process + ", and other sites run it"},
 		{WrongData, func(k *digest.Known) { k.Slow.Kinds = []string{process} }, "it can't fetch data of kind rucio"},
-		{WrongData, func(k *digest.Known) { k.Slow.Kinds = []string{process, "rucio"} }, "it doesn't lead users to the ports of processes"},
+		{WrongData, func(k *digest.Known) { k.Slow.Kinds = []string{process, "rucio"} }, "it doesn't forward connections to the ports of processes"},
 		{WrongScheme, func(k *digest.Known) { k.Slow.Schemes = []string{"https"} }, "it can't fetch data from root URLs"},
 		{TooLong, func(k *digest.Known) { k.Slow.MaxDuration = 1800 }, "it runs nothing for longer than 30m"},
 		{TooSlow, func(k *digest.Known) { k.Slow.ComputePerformance = 9 }, "its cores are slower than the request allows"},

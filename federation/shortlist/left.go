@@ -115,9 +115,9 @@ func (l Left) Reason() scheduling.Reason {
 	case Gone:
 		return because("it can't be reached at present")
 	case Unheard:
-		return because("it hasn't told yet what it has")
+		return because("it hasn't reported its resources yet")
 	case Outdated:
-		return because("what is known of it is {age} old", "age", text.Duration(l.known.Age.Round(time.Second)))
+		return because("its last report is {age} old", "age", text.Duration(l.known.Age.Round(time.Second)))
 	case Closed:
 		return because("it takes no work at present")
 	case TooLarge:
@@ -129,7 +129,7 @@ func (l Left) Reason() scheduling.Reason {
 	case WrongData:
 		lacks := missing(l.request.Data, l.known.Slow.Kinds)
 		if lacks == despatch.KindPorts {
-			return because("it doesn't lead users to the ports of processes")
+			return because("it doesn't forward connections to the ports of processes")
 		}
 		if lacks == despatch.KindGangProcess || lacks == despatch.KindGangContainer {
 			return because("it runs no jobs on several machines, or none of this kind")
@@ -154,7 +154,7 @@ func (l Left) Reason() scheduling.Reason {
 	case TooDear:
 		return l.tooDear()
 	case NotDrawn:
-		return because("it looks as good as the sites that were asked, which were drawn by lot")
+		return because("it looks as good as the sites that were asked, which were chosen at random")
 	}
 	return l.worse()
 }
@@ -174,7 +174,7 @@ func (l Left) tooLarge() scheduling.Reason {
 	if len(lacks) == 0 {
 		var together bool
 		if lacks, together = l.known.Slow.Sizes().Lacking(l.request.Demand.Min); together {
-			has = "no machine there with the rest has more than {there}"
+			has = "no machine there that meets the other needs has more than {there}"
 		} else {
 			has = "no machine there has more than {there}"
 		}

@@ -207,7 +207,7 @@ func (svc *Service) FundedWithin(ctx context.Context, patience time.Duration, o 
 			fresh = true
 		case behind != nil:
 			return &problem.Problem{Code: problem.CodeFunds, RetryAfter: askAgain, Detail: fmt.Sprintf(
-				"%s. That is what this node knows, and there may be more by now: the record can't be asked: %s. Try again later, or at another node", refused.Detail, svc.WhyBehind(behind))}
+				"%s. This balance may be out of date, since the federation's record is unreachable: %s. Try again later, or at another node", refused.Detail, svc.WhyBehind(behind))}
 		default:
 			return err
 		}
@@ -269,7 +269,7 @@ func (svc *Service) ask(ctx context.Context, patience time.Duration, f Funds, mi
 func (svc *Service) unasked(f Funds, x share, err error) string {
 	i := slices.IndexFunc(f.Budgets, func(budget accounting.Budget) bool { return budget.BudgetID == x.id })
 	unit := x.id.Unit
-	return fmt.Sprintf("%s can't pay %s %s here: the limit for %s is a hard one (by what this node knows, %s); of that this node itself may spend %s %s, and the record can't be asked for more: %s. Try again later, or at another node",
+	return fmt.Sprintf("%s can't pay %s %s here: the limit for %s is hard (last known: %s). This site may spend %s %s of it, and can't reach the federation's record for more: %s. Try again later, or at another node",
 		x.id.Owner, (x.has + x.least).Format(unit), unit, x.id.Period, f.Budgets[i].Words(), x.has.Format(unit), unit, svc.WhyBehind(err))
 }
 

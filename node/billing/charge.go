@@ -51,7 +51,7 @@ func (svc *Service) PriceMessages(tx *engine.Tx, s *store.Session) []ivoa.Messag
 	bill, err := svc.bill(tx, s)
 	var said []ivoa.Message
 	for _, d := range bill.Discounts {
-		said = append(said, ivoa.NewMessage(now.Time(), ivoa.LevelInfo, store.MessagePrice, "discount {discount}: {amount} {unit} off; the price says what is left",
+		said = append(said, ivoa.NewMessage(now.Time(), ivoa.LevelInfo, store.MessagePrice, "discount {discount}: {amount} {unit} off, already included in the price",
 			"discount", d.Name, "amount", string(d.Off.Amount.Format(d.Off.Unit)), "unit", string(d.Off.Unit)))
 	}
 	if err != nil {

@@ -242,7 +242,7 @@ func (v *Verdict) note(x *Shortage) {
 // templates of a shortage, for people.
 const (
 	shortTemplate     = "{account} can't pay {asked}: of {allocated} allocated for {period}, {charged} are charged, {held} held and {entrusted} reserved by nodes, and the limit is hard"
-	outsideTemplate   = "{account} can't pay {asked}: its allocation for {period} is good from {start} to {end}, and this begins outside of that"
+	outsideTemplate   = "{account} can't pay {asked}: its allocation for {period} is valid from {start} to {end}, and the job starts outside that period"
 	overdrawnTemplate = "{account} would be overdrawn by {asked}: of {allocated} allocated for {period}, {charged} are charged and {held} held; the limit is soft"
 
 	noRateTemplate      = "{site} charges in {currency}, and the limit of {account} is in {unit}: there is no exchange rate between them. Accountants record one with starling rates set"

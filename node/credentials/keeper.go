@@ -100,14 +100,14 @@ func (k *Keeper) Missing(caller identity.Caller, n Need) error {
 	case k.Issuers[n.Issuer] == nil:
 		return fmt.Errorf("this site has no client at issuer %s to get one with; its operator should look at auth.issuers", n.Issuer)
 	case caller.Loan != nil && !caller.Loan.Covers(n.URL, n.Writes, n.Words):
-		return errors.New("those that were got for the array don't cover it; submit the runs that are left again")
+		return errors.New("the array's tokens don't cover it; submit the remaining runs again")
 	case caller.Loan != nil:
 	case caller.Token.IsZero() && len(caller.Via) > 0:
 		return fmt.Errorf("%s asked on your behalf, and has no token of yours to give; ask this site itself", caller.Via[len(caller.Via)-1])
 	case caller.Token.IsZero():
 		return fmt.Errorf("you sent none; log in at issuer %s", n.Issuer)
 	case caller.Subject.Issuer != n.Issuer:
-		return fmt.Errorf("issuer %s gives it, and your token is another's; log in there", n.Issuer)
+		return fmt.Errorf("issuer %s must issue it, and your token is from another; log in there", n.Issuer)
 	}
 	return nil
 }

@@ -157,7 +157,7 @@ func TestWhyThereIsNoToken(t *testing.T) {
 	for why, caller := range map[string]identity.Caller{
 		"you sent none":                with(func(c *identity.Caller) { c.Token = identity.Secret{} }),
 		"jodrell asked on your behalf": with(func(c *identity.Caller) { c.Token, c.Via = identity.Secret{}, []identity.NodeName{"kth", "jodrell"} }),
-		"your token is another's":      with(func(c *identity.Caller) { c.Subject.Issuer = "https://else.example.org" }),
+		"your token is from another":   with(func(c *identity.Caller) { c.Subject.Issuer = "https://else.example.org" }),
 	} {
 		_, _, err := k.Acquire(t.Context(), session, caller, need)
 		assert.ErrorContains(t, err, why)

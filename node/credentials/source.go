@@ -46,7 +46,7 @@ func match(sources []Source, location string) (*Source, string, error) {
 		return nil, "", nil
 	}
 	if u.User != nil {
-		return nil, "", errors.New("a location whose server wants a token has no user name in it")
+		return nil, "", errors.New("a location that needs a token must not contain a user name")
 	}
 	at, _ := url.Parse(best.URL)
 	path := strings.TrimPrefix(u.EscapedPath(), strings.TrimRight(at.EscapedPath(), "/"))
@@ -93,11 +93,11 @@ func below(path, above string) bool {
 func plain(path string) error {
 	decoded, err := url.PathUnescape(path)
 	if err != nil || decoded == "" || strings.HasSuffix(decoded, "/") {
-		return errors.New("a location whose server wants a token names a file, and no directory")
+		return errors.New("a location that needs a token must name a file, not a directory")
 	}
 	for _, part := range strings.Split(decoded, "/")[1:] {
 		if part == "" || part == "." || part == ".." {
-			return errors.New("the path of a location whose server wants a token has no //, . or .. in it")
+			return errors.New("the path of a location that needs a token must not contain //, . or ..")
 		}
 	}
 	encoded := strings.ToLower(path)

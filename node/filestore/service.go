@@ -66,7 +66,7 @@ func storeOf(c config.Store) (Store, error) {
 }
 
 func (svc *Service) noStore(name string) error {
-	return problem.New(problem.CodeNotFound, "node %s has no store %s, or it isn't for you", svc.node.Name, name)
+	return problem.New(problem.CodeNotFound, "node %s has no store %s, or you have no access to it", svc.node.Name, name)
 }
 
 // home is a caller's own store.

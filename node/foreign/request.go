@@ -47,7 +47,7 @@ func NewRequest(r *ivoa.ExecutionRequest, demand scheduling.Demand) (*Request, e
 	compute, simple := r.Compute.(*ivoa.SimpleComputeResource)
 	switch {
 	case !simple || compute.Machines > 0:
-		return nil, errors.New("the IVOA API has no sessions on several machines")
+		return nil, errors.New("the IVOA API has no jobs on several machines")
 	case len(compute.Extras) > 0:
 		return nil, errors.New("the IVOA API has no GPUs or other attributes of machines")
 	}
@@ -87,7 +87,7 @@ func reduceExecutable(e ivoa.Executable) error {
 	switch e := e.(type) {
 	case *ivoa.DockerContainer:
 		if e.Network != nil && len(e.Network.Ports) > 0 {
-			return errors.New("this node can't lead to the ports of a session there")
+			return errors.New("this node can't forward connections to a job there")
 		}
 		e.Labels, e.Network = nil, nil                           // labels stay with the session here
 		if len(e.Image.Locations) == 1 && e.Image.Digest == "" { // the reference requires the field
@@ -97,7 +97,7 @@ func reduceExecutable(e ivoa.Executable) error {
 	case *ivoa.SingularityContainer:
 		return reachableImage(e.Location)
 	case *ivoa.JupyterNotebook:
-		return errors.New("this node can't lead to a notebook there")
+		return errors.New("this node can't forward connections to a notebook there")
 	case *ivoa.Process:
 		return errors.New("the IVOA API runs only containers, and the request names no image")
 	}

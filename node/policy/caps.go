@@ -124,7 +124,7 @@ func (c Ceiling) show(value float64) string {
 
 // exceeded is the message that something is beyond a limit.
 func (c Ceiling) exceeded(value float64, in *scope) *Message {
-	return c.message("{what}: {asked} is more than the {most} that are given here", in, "what", c.What, "asked", c.show(value), "most", c.show(c.Most))
+	return c.message("{what}: {asked} is more than this site's limit of {most}", in, "what", c.What, "asked", c.show(value), "most", c.show(c.Most))
 }
 
 // lowered is the remark that a limit has cut something down.

@@ -115,7 +115,7 @@ func (p *Policy) judgeSize(r *Request) *Message {
 	if len(p.rules) == 0 || r.longest() <= maxText {
 		return nil
 	}
-	return &Message{"a text in the request has {bytes} bytes, and the rules of this site judge none of more than {limit}",
+	return &Message{"a text in the request has {bytes} bytes, and this site's policy accepts at most {limit}",
 		[]string{"bytes", strconv.Itoa(r.longest()), "limit", strconv.Itoa(maxText)}}
 }
 
@@ -124,7 +124,7 @@ func (p *Policy) judgeSize(r *Request) *Message {
 func (p *Policy) judgeImages(programs []Executable) *Message {
 	for _, e := range programs {
 		if e.Opaque != "" && (p.images.restricts() || len(p.rules) > 0) {
-			return &Message{"it can't be told which image would run: {reason}", []string{"reason", clean(e.Opaque)}}
+			return &Message{"the image can't be identified: {reason}", []string{"reason", clean(e.Opaque)}}
 		}
 		for _, image := range e.Images {
 			if why := p.images.judge(image); why != nil {

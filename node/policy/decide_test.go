@@ -128,9 +128,9 @@ func TestCapsCutDownOrRefuse(t *testing.T) {
 	limits := func(c Cap) RuleConfig { return RuleConfig{Name: "small", When: `true`, Then: Limit, Cap: c} }
 	hour := func(d time.Duration) Cap { return Cap{Duration: d} }
 	for want, c := range map[string]Cap{
-		"cores: 2 is more than the 1 that are given here (rule small)":          {Cores: amount(int64(1))},
-		"memory: 4 GiB is more than the 3 GiB that are given here (rule small)": {Memory: amount(int64(3))},
-		"duration: 1h is more than the 30m that are given here":                 hour(30 * time.Minute),
+		"cores: 2 is more than this site's limit of 1 (rule small)":          {Cores: amount(int64(1))},
+		"memory: 4 GiB is more than this site's limit of 3 GiB (rule small)": {Memory: amount(int64(3))},
+		"duration: 1h is more than this site's limit of 30m":                 hour(30 * time.Minute),
 	} {
 		d := compiled(t, Config{Rules: []RuleConfig{limits(c)}}).Decide(container("debian"))
 		require.False(t, d.Allowed, want)
@@ -147,7 +147,7 @@ func TestCapsCutDownOrRefuse(t *testing.T) {
 	assert.InDelta(t, 2.0, most, 0)
 	dear := d.Offer(monday())
 	assert.False(t, dear.Allowed)
-	assert.Contains(t, dear.Message.String(), "price: 2.5 is more than the 2")
+	assert.Contains(t, dear.Message.String(), "price: 2.5 is more than this site's limit of 2")
 	cheap := monday()
 	cheap.Price = map[string]float64{"monetary": 2}
 	assert.True(t, d.Offer(cheap).Allowed)

@@ -25,13 +25,13 @@ func (i Images) judge(name imagename.Name) *Message {
 	}
 	switch {
 	case slices.ContainsFunc(i.Deny, func(entry string) bool { return entry == name.Digest || within(name, entry) }):
-		return deny("the image {image} is one of those that are never run here")
+		return deny("the image {image} is blocked at this site")
 	case len(i.Registries) > 0 && !slices.ContainsFunc(i.Registries, func(entry string) bool { return within(name, entry) }):
-		return deny("the image {image} is from {registry}, and images are run from {registries}")
+		return deny("the image {image} is from {registry}, and this site allows only images from {registries}")
 	case name.Digest == "" && (i.RequireDigest || len(i.Digests) > 0):
-		return deny("the image {image} has no digest, and only images with one are run: write it as NAME@sha256:…, or set image.digest")
+		return deny("the image {image} has no digest, and this site requires one: write it as NAME@sha256:…, or set image.digest")
 	case len(i.Digests) > 0 && !slices.Contains(i.Digests, name.Digest):
-		return deny("the image {image} is {digest}, which is none of those that are run here")
+		return deny("the image {image} is {digest}, which this site doesn't allow")
 	}
 	return nil
 }

@@ -91,7 +91,7 @@ func describe(executable ivoa.Executable) (e Executable) {
 			e.Steps = append(e.Steps, describe(step))
 		}
 	case *ivoa.UnknownExecutable:
-		e.Kind, e.Opaque = x.Kind, "what it runs can't be told from an executable of a kind that is not known here"
+		e.Kind, e.Opaque = x.Kind, "this site doesn't know this kind of executable"
 	}
 	return e
 }

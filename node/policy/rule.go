@@ -98,6 +98,6 @@ func (r *rule) why(in *scope) *Message {
 
 // failed is the message of a rule that can't be evaluated.
 func (r *rule) failed(err error) *Message {
-	return &Message{"rule {rule} can't be evaluated, so that nothing is allowed: {reason}; the site's operator should mend it",
+	return &Message{"rule {rule} can't be evaluated, so all jobs are refused: {reason}; the site's operator must fix it",
 		[]string{"rule", r.name, "reason", clean(err.Error())}}
 }

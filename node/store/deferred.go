@@ -67,7 +67,7 @@ func (p Predecessor) Wait(s *Session) Wait {
 // Warning is for a session that starts although this predecessor hasn't completed.
 func (p Predecessor) Warning() ivoa.Message {
 	return ivoa.NewMessage(p.Ended.Time(), ivoa.LevelWarn, MessageAttempt,
-		"job {session} is {phase}, and this one starts anyhow; of an array it gets only the results of completed runs", "session", p.ID.String(), "phase", string(p.Phase))
+		"job {session} is {phase}, and this one starts anyway; from an array it gets only the results of completed runs", "session", p.ID.String(), "phase", string(p.Phase))
 }
 
 // RestoreWaits gives a session that has moved the waits and warnings of its predecessors again.

@@ -25,7 +25,7 @@ type Revision struct {
 func WhyUnchangeable(s *Session) string {
 	switch {
 	case s.Remote != nil:
-		return "it is at a broker of another make"
+		return "it is at a third-party broker"
 	case Repeats(s):
 		return "it is a series"
 	case len(s.Bringing) > 0:

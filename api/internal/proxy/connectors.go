@@ -158,7 +158,7 @@ func (p *proxiedRequest) rewriteLink(body []byte) ([]byte, error) {
 	return json.Marshal(link, web.JSONOptions)
 }
 
-var errNoGrant = badAnswer{"what it gives is no way into the job"}
+var errNoGrant = badAnswer{"its link doesn't lead to the job"}
 
 // NewGrants remembers which grants were good, those that were used last.
 func NewGrants() *lru.Cache[grantKey, struct{}] {

@@ -190,7 +190,7 @@ class Client:
                 return self._node.call("POST", path, body, headers)
             except Unreachable as error:
                 if path != "/requests" and not isinstance(getattr(error.__cause__, "reason", None), ConnectionRefusedError):
-                    raise Unreachable(f"{error}; the job may run all the same: Client.jobs() lists it") from error
+                    raise Unreachable(f"{error}; the job may have been submitted anyway: Client.jobs() lists it") from error
                 raise
             except NodeError as error:
                 if error.document.get("phase") == "FAILED":

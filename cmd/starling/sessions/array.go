@@ -217,7 +217,7 @@ func (r *runs) files(ctx context.Context, get []string, all bool, dir string) er
 	case len(get) > 0 && r.single:
 		return errors.New("the job has not started, so it has no files")
 	case len(get) > 0:
-		return cli.Usage("files are fetched of one run at a time: `starling files %s_INDEX --get %s`; or --all", r.of, get[0])
+		return cli.Usage("--get takes one run at a time: `starling files %s_INDEX --get %s`; or --all", r.of, get[0])
 	}
 	found := &client.FileList{Files: []client.File{}}
 	for _, run := range r.list {

@@ -20,8 +20,8 @@ func NewCancel(a *cli.App) *cobra.Command {
 	var all bool
 	cmd := &cobra.Command{
 		Use:   "cancel (JOB… | --all | [--user USER] [--phase PHASE] [--name NAME])",
-		Short: "Stop jobs and free what they hold",
-		Long: `Stop jobs and free what they hold. Name them, or select them at all sites
+		Short: "Stop jobs and free their resources",
+		Long: `Stop jobs and free their resources. Name them, or select them at all sites
 with flags. Flags select only your own jobs unless you give --user. An array
 or a workflow is selected as a whole.
 

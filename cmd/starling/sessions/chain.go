@@ -26,7 +26,7 @@ func NewSync(a *cli.App) *cobra.Command {
 	var failed bool
 	cmd := &cobra.Command{
 		Use:   "sync JOB…",
-		Short: "Update a job's --workdir here to how the job left it",
+		Short: "Copy a job's changes back into your local --workdir",
 		Long: `Update the directory that a job was submitted from with what the job, and all
 jobs whose directory it inherited, have written, changed and deleted there.
 

@@ -95,7 +95,7 @@ func (o *outputCopy) finish(patience time.Duration) error {
 			return o.err
 		case <-look:
 			if !o.moves() {
-				return errors.New("the node sends no more of it, and has not said that this is all")
+				return errors.New("the node stopped sending it before the end")
 			}
 		}
 	}

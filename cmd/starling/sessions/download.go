@@ -139,7 +139,7 @@ func (d *downloader) fetchAll(ctx context.Context, results *client.Results, fetc
 			unanswered++
 		}
 		if unanswered == maxUnanswered {
-			return errors.New("the download is incomplete; `starling files` with the same directory goes on where it broke off")
+			return errors.New("the download is incomplete; `starling files` with the same directory resumes it")
 		}
 	}
 	return nil

@@ -20,7 +20,7 @@ Nobody else's job begins later for that. What the time costs is held in addition
 		Example: `  starling extend fit 1h       an hour more`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 2 {
-				return cli.Usage("want a job and how much more time it is to have, as in: starling extend fit 1h")
+				return cli.Usage("name a job and the time to add, as in: starling extend fit 1h")
 			}
 			return nil
 		},

@@ -61,7 +61,7 @@ func showNotebook(ctx context.Context, c *client.Client, id string, say func(str
 			return // it has ended, which is told anyway
 		}
 		if page != "" {
-			say("the notebook is ready. Open this link, and keep it to yourself: it lets everybody in")
+			say("the notebook is ready. Open this link, and keep it private: anyone who has it can use the notebook")
 			say("  " + page)
 			return
 		}

@@ -36,7 +36,7 @@ func earlierRun(a *cli.App, ctx context.Context, typed, dir string) (*workflow.E
 	case isColleagues(session):
 		return nil, fmt.Errorf("job %s is shared with you for reading; only its owner, %s, can resume it", id, session.Row().User)
 	case !isWorkflow:
-		return nil, fmt.Errorf("job %s is no workflow, so it can't be resumed", id)
+		return nil, fmt.Errorf("job %s is not a workflow, so it can't be resumed", id)
 	case session.Phase != ivoa.SessionFailed && session.Phase != ivoa.SessionCancelled:
 		return nil, fmt.Errorf("run %s is %s: only one that has failed or was cancelled can be resumed", id, session.Phase)
 	}

@@ -212,7 +212,7 @@ func acceptOffer(ctx context.Context, c *client.Client, id string) (*ivoa.Sessio
 	if unknown == nil && !slices.Contains([]ivoa.SessionPhase{ivoa.SessionOffered, ivoa.SessionRejected, ivoa.SessionExpired}, session.Phase) {
 		return session, nil
 	}
-	return nil, fmt.Errorf("%w\nit may have been accepted all the same: `starling jobs %s` tells", err, id)
+	return nil, fmt.Errorf("%w\nit may have been accepted anyway: check with `starling jobs %s`", err, id)
 }
 
 func runNo(a *cli.App, set *ivoa.OfferSet) error {

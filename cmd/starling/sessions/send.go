@@ -62,7 +62,7 @@ func awaitResults(a *cli.App, ctx context.Context, c *client.Client, session *iv
 	poll := backoff.Backoff{Min: firstLook, Max: lastLook}
 	for {
 		if !poll.Wait(ctx) {
-			cli.Say(a.Err, "the results are still being sent; `starling jobs %s` shows what becomes of them", id)
+			cli.Say(a.Err, "the results are still being sent; `starling jobs %s` shows their progress", id)
 			return cli.ErrSaid
 		}
 		now, err := c.Session(ctx, id)

@@ -98,7 +98,7 @@ func newRegister(a *cli.App) *cobra.Command {
 	var r client.SoftwareRegistration
 	cmd := &cobra.Command{
 		Use:     "register IMAGE",
-		Short:   "Have an image listed, so that others find it",
+		Short:   "Register an image, so that others can find it",
 		Example: `  starling software register images.canfar.net/skaha/carta:5.0`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 1 {

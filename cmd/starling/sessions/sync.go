@@ -114,7 +114,7 @@ func (w *workdir) mayReplace(into *tree.Writer, path string) error {
 	}
 	switch sent, changed, wasSent := w.sent.Sent(path); {
 	case !wasSent:
-		return errors.New("there is one here that was not sent")
+		return errors.New("a local file of that name exists, and was not uploaded")
 	case sent.Kind == tree.File && here.Kind() == tree.Link:
 		return errors.New("here it is a link to a file outside of the directory")
 	case !here.Changed().Equal(changed):

@@ -126,9 +126,9 @@ func tellLost(a *cli.App, id string, why error) bool {
 	case why == nil:
 		return false
 	case client.NotFound(why):
-		cli.Say(a.Err, "what it prints can't be shown: %v", why)
+		cli.Say(a.Err, "its output can't be shown: %v", why)
 		return false
 	}
-	cli.Say(a.Err, "not all that it printed was shown: %v\n`starling logs %s` shows it", why, id)
+	cli.Say(a.Err, "some of its output was not shown: %v\n`starling logs %s` shows it", why, id)
 	return true
 }

@@ -51,7 +51,7 @@ with --ca.`,
 	f.StringVar(&s.key, "tls-key", "", "key of the TLS certificate, PEM")
 	f.BoolVar(&s.proxied, "proxied", false, "a proxy on this machine ends TLS, and passes requests on to 127.0.0.1:7733")
 	f.StringVar(&s.advertise, "advertise", "", "host by which other nodes reach this one (default: of the URL)")
-	f.StringVar(&s.capacity, "capacity", "", "resources for sessions: cores=8,memory=16,storage=100,gpus=0 (GiB; default: the whole machine)")
+	f.StringVar(&s.capacity, "capacity", "", "resources for jobs: cores=8,memory=16,storage=100,gpus=0 (GiB; default: the whole machine)")
 	f.StringVar(&join, "join", "", "file with the invitation to a federation, which starling invite has made there")
 	f.StringVar(&dir, "dir", usualDir, "directory for the configuration and the keys")
 	f.StringVar(&data, "data", usualData, "data directory of the node")

@@ -167,7 +167,7 @@ func (p *planned) executor(s answers, at place, node *site) error {
 		return err
 	}
 	node.ExecutorKey = key.Public().String()
-	settings := "# What starling-executor gives to sessions on this machine; memory and storage in GiB.\nexecutor: {process: {bubblewrap: always}}\n"
+	settings := "# What starling-executor gives to jobs on this machine; memory and storage in GiB.\nexecutor: {process: {bubblewrap: always}}\n"
 	if s.capacity != "" {
 		given, err := s.resources()
 		if err != nil {

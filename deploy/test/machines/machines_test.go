@@ -24,7 +24,7 @@ func TestOnSlurm(t *testing.T) {
 	t.Run("a small machine doesn't count", func(t *testing.T) {
 		_, said, status := s.typed(t, "", "starling exec --machines 3 --cores 2 -- true")
 		assert.NotZero(t, status)
-		assert.Contains(t, strings.Join(strings.Fields(said), " "), "at most 2 such can work together")
+		assert.Contains(t, strings.Join(strings.Fields(said), " "), "at most 2 of that size")
 	})
 }
 

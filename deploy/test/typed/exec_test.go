@@ -47,7 +47,7 @@ func TestExtendWhatRuns(t *testing.T) {
 func TestExtendWhatWaits(t *testing.T) {
 	const later = `starling run --detach --name $$ --start now+2h --for 30m -- true >/dev/null 2>&1; `
 	typedAt(t, []*site{bare}, []line{
-		{typed: later + `starling extend $$ 1h; starling jobs $$; starling cancel $$`, out: with(" can run for 1h30m, until ", "is CANCELLED"), err: with("it was given more time")},
+		{typed: later + `starling extend $$ 1h; starling jobs $$; starling cancel $$`, out: with(" can run for 1h30m, until ", "is CANCELLED"), err: with("time limit raised to 1h30m")},
 		{typed: later + `starling extend $$ 300d; echo "$?"; starling cancel $$`, out: with("1\n", "is CANCELLED"), err: with("bare runs nothing for longer than")},
 		{typed: `starling extend`, status: 2, out: exactly(""), err: with("starling extend fit 1h")},
 		{typed: `starling extend fit soon`, status: 2, out: exactly("")},

@@ -27,7 +27,7 @@ func TestSessionsGoByAnyOfTheirIdsAndByName(t *testing.T) {
 		{typed: session + `starling history $S`, out: with("COMPLETED")},
 		{typed: attempt + `starling explain $A`, out: with("COMPLETED")},
 		{typed: attempt + `starling jobs $(echo $A | cut -c-23)`, out: with("COMPLETED")},
-		{typed: set + `starling explain $O`, out: with("asked by")},
+		{typed: set + `starling explain $O`, out: with("submitted by")},
 		{typed: `starling offers --name $$ -- true >/dev/null 2>&1; starling reject $$`, out: with("is REJECTED")},
 		{typed: `starling cancel 00000000`, status: 2, err: with(`no job has the id or the name "00000000"`)},
 	})

@@ -42,7 +42,7 @@ func TestPromise14SyncWritesChangesBack(t *testing.T) {
 		{typed: `starling run --workdir . --download got -- ` + calibrate + ` && ls got/work/obs.ms`, files: table,
 			out: exactly("table.dat\ntable.f1\n"), err: with("partial: got/work/obs.ms.", "--sync")},
 		{typed: meanwhile, files: table, out: exactly("edited\nedited\ntheirs\ntheirs\n"),
-			err: with("work/notes is not saved: it was changed here meanwhile", "work/other is not saved: there is one here that was not sent", "is not up to date")},
+			err: with("work/notes is not saved: it was changed here meanwhile", "work/other is not saved: a local file of that name exists, and was not uploaded", "is not up to date")},
 		{typed: `starling run --workdir . --sync -- sh -c 'echo half > notes; exit 3'; cat notes`, files: table, out: exactly("mine\n"), err: with("stays as it is, since the job is FAILED")},
 		{typed: `starling run --sync -- true`, status: 2, err: with("--workdir")},
 		{typed: `starling run --workdir . --sync --array 1-2 -- true`, status: 2, err: with("--download")},

@@ -100,7 +100,7 @@ func TestWhatCantBeCutOutIsSaid(t *testing.T) {
 		archive http.Handler
 		cutout  ivoa.Cutout
 	}{
-		"cuts no parts out of these data":          {whole, ivoa.Cutout{Band: "0.2 0.21"}},
+		"offers no cutouts of these data":          {whole, ivoa.Cutout{Band: "0.2 0.21"}},
 		"by other parameters than time":            {linktest.New(), ivoa.Cutout{Time: "61000 61001"}},
 		"by other parameters than pol":             {linktest.New(), ivoa.Cutout{Pol: "I"}},
 		"nothing of this band: they cover 0.20125": {linktest.New(), ivoa.Cutout{Band: "0.5 0.6"}},
@@ -148,7 +148,7 @@ func TestErrorsOfArchivesAreTold(t *testing.T) {
 		"has no links for these data":  {answers(200, "", ""), true},
 		"gives no URL":                 {answers(200, cells("x", "file:///etc/passwd", "", "", "#this", "", ""), ""), false},
 		"begins with <html>":           {http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "<html>Log in</html>") }), false},
-		"lead to others again":         {answers(200, cells("x", "HOST/links", "", "", "#this", "application/x-votable+xml;content=datalink", ""), ""), false},
+		"are nested too deeply":        {answers(200, cells("x", "HOST/links", "", "", "#this", "application/x-votable+xml;content=datalink", ""), ""), false},
 		"has more than 2097152 bytes": {http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			_, err := fmt.Fprint(w, "<VOTABLE><RESOURCE><INFO>")
 			for err == nil {

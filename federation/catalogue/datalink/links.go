@@ -54,7 +54,7 @@ func (c *Catalogue) follow(ctx context.Context, at, id string, as catalogue.Toke
 		}
 		at, id = next, ""
 	}
-	return nil, fmt.Errorf("the tables of links at %s lead to others again and again", hostOf(at))
+	return nil, fmt.Errorf("the tables of links at %s are nested too deeply", hostOf(at))
 }
 
 func hostOf(at string) string {

@@ -69,7 +69,7 @@ func (c *Catalogue) cutouts(ctx context.Context, top *page, part ivoa.Part, as c
 			pages = append(pages, below)
 		}
 	}
-	why := catalogue.Unknown("%s cuts no parts out of these data: without cutout, all of them are read", top.host)
+	why := catalogue.Unknown("%s offers no cutouts of these data: leave out the cutout to read them whole", top.host)
 	for _, p := range pages {
 		if err := p.problem(); err != nil {
 			return nil, err

@@ -60,7 +60,7 @@ func (p *page) cutouts(part ivoa.Part) (all []cutout, err error) {
 	for _, service := range services {
 		at, err := url.Parse(service.Param("", "accessURL").Value)
 		if err != nil || at.Host == "" || at.User != nil {
-			return nil, catalogue.Unknown("%s gives no URL of the service that cuts parts out of these data", p.host)
+			return nil, catalogue.Unknown("%s gives no URL of a cutout service for these data", p.host)
 		}
 		at.Fragment = ""
 		wanted, err := p.parameters(service, part)

@@ -63,7 +63,7 @@ const emptyAdler32 = "00000001"
 // found tells of a file in the words of requests.
 func (c *Client) found(f file, asked did) (ivoa.FoundFile, error) {
 	if !f.Usable() {
-		return ivoa.FoundFile{}, fmt.Errorf("a file of %s is called %.200q in Rucio, and there can't be such a path", asked, f.did)
+		return ivoa.FoundFile{}, fmt.Errorf("a file of %s is called %.200q in Rucio, which is not a valid path", asked, f.did)
 	}
 	copies := c.copies(f)
 	found := ivoa.FoundFile{Name: f.NameIn(asked, copies), Size: max(0, f.Bytes), Checksums: service.Checksums(f.Adler32, f.MD5), Copies: copies}

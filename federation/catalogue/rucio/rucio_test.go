@@ -258,7 +258,7 @@ func TestWhatCantBeFoundIsSaidInWords(t *testing.T) {
 		{name: "none.fits", kind: catalogue.ErrUnknown, says: "doesn't know testing:none.fits"},
 		{name: "empty", kind: catalogue.ErrUnknown, says: "testing:empty has no files"},
 		{name: "../../etc/passwd", kind: catalogue.ErrUnknown, says: "can't be data in Rucio"},
-		{name: "bad", says: "there can't be such a path"},
+		{name: "bad", says: "is not a valid path"},
 		{name: "a.fits", as: nobody, says: "Token must be set"},
 		{name: "a.fits", as: stranger, says: "doesn't let you do that: Cannot authenticate"},
 		{name: "a.fits", as: none, says: "the issuer is down"},

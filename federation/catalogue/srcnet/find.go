@@ -96,7 +96,7 @@ func (c *Client) sort(asked service.DID, places []place) (files []*file, err err
 			switch {
 			case f != nil:
 			case !named.Usable():
-				return nil, catalogue.Unknown("a file of %s is called %.200q, and there can't be such a path", asked, named)
+				return nil, catalogue.Unknown("a file of %s is called %.200q, which is not a valid path", asked, named)
 			case len(files) == catalogue.MostFiles:
 				return nil, catalogue.ErrTooMany
 			default:

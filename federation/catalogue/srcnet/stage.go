@@ -94,7 +94,7 @@ func (c *Client) Look(ctx context.Context, name string, as catalogue.Tokens) (ca
 	var s state
 	err = c.api.Ask(ctx, as, service.Request{Method: http.MethodGet, Path: "data/stage/" + url.PathEscape(j.id)}, &s)
 	if service.Refused(err).Status == http.StatusNotFound {
-		return catalogue.Progress{Failed: true, Message: "the service has forgotten that it was to stage them"}, nil
+		return catalogue.Progress{Failed: true, Message: "the service has lost the staging request"}, nil
 	}
 	if err != nil {
 		return catalogue.Progress{}, err
@@ -130,7 +130,7 @@ func (c *Client) staged(ctx context.Context, j job, as catalogue.Tokens) (found 
 	for _, f := range files {
 		u, err := url.Parse(c.Staged)
 		if err != nil {
-			return nil, errors.New("the URL at which staged data appear is none")
+			return nil, errors.New("the URL for staged data is invalid")
 		}
 		u.Path = strings.NewReplacer("{namespace}", f.Scope, "{name}", f.Name, "{session}", j.session).Replace(u.Path)
 		u.RawPath = ""

@@ -51,5 +51,5 @@ func (svc *Service) DataProgress(tx *engine.Tx, s *store.Session, from string, p
 
 // DataLost ends a session whose data don't come.
 func (svc *Service) DataLost(tx *engine.Tx, s *store.Session, from, why string) {
-	svc.abandon(tx, s, "its data can't be staged here, says {catalogue}: {reason}", "catalogue", from, "reason", why)
+	svc.abandon(tx, s, "{catalogue} can't stage its data here: {reason}", "catalogue", from, "reason", why)
 }

@@ -154,7 +154,7 @@ func (svc *Service) RunningInto(tx *engine.Tx, c store.Closure) (list []*store.S
 	}
 	for i, s := range list {
 		list[i] = tx.Change(s, func(s *store.Session) {
-			template, at := "{site} does maintenance from {from} on, while this is planned to run{reason}: save by then what you need", c.From
+			template, at := "{site} starts maintenance at {from}, before this job is due to end{reason}: save your work by then", c.From
 			if c.StopAt != 0 {
 				template, at = "{site} does maintenance{reason}: if this job still runs at {from}, it is stopped and queued again", c.StopAt
 			}

@@ -44,7 +44,7 @@ func postponeOffer(p *Pool, tx *engine.Tx, s *store.Session) bool {
 		return false
 	}
 	_ = p.Timeline.DropAlternative(store.EntryID(s.ID))
-	return p.holdLater(tx, s, "others use the machines for longer than was expected: this one begins at {start} now")
+	return p.holdLater(tx, s, "the machines are busy for longer than expected: this job now starts at {start}")
 }
 
 // NoRoom is why most offers are withdrawn.

@@ -60,7 +60,7 @@ func (svc *Service) explainParked(tx *engine.Tx, s *store.Session, since schedul
 	return tx.Change(s, func(s *store.Session) {
 		s.Plan.Queued = false
 		store.Fire(s, store.EventPark, now)
-		store.Tell(s, now, ivoa.LevelWarn, "no executor of {site} has {resources} for this at present: it begins when one has, and fails at {until} if none comes",
+		store.Tell(s, now, ivoa.LevelWarn, "no executor of {site} has {resources} for this job at present: it waits for one until {until}, and then fails",
 			"site", string(svc.Name), "resources", s.Plan.Resources.String(), "until", ivoa.FormatInstant(until.Time()))
 	})
 }

@@ -94,7 +94,7 @@ func alternative(s *store.Session, now scheduling.Instant) scheduling.Alternativ
 }
 
 // tooMany is why a user's oldest offers are withdrawn.
-const tooMany = "you have asked for more offers than are held for one user, and these are the oldest"
+const tooMany = "you have too many open offers, so the oldest were withdrawn"
 
 // hold holds alternatives in a pool. Where there is no room beside other offers that their
 // user hasn't answered, they share the room of those, the oldest first: nobody is in her own
@@ -228,7 +228,7 @@ func (p *Pool) HoldRest(tx *engine.Tx, user string, accepted *store.OfferSet) {
 			continue
 		}
 		for _, s := range lost {
-			if !p.holdLater(tx, s, "you have accepted another offer first: this one begins at {start} now") {
+			if !p.holdLater(tx, s, "you have accepted another offer first: this one now starts at {start}") {
 				p.svc.withdraw(tx, s, "you have accepted another offer, and there is no room for both; ask again")
 			}
 		}

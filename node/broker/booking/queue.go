@@ -99,7 +99,7 @@ func (svc *Service) MoveToFront(tx *engine.Tx, s *store.Session, by string) (*st
 		return s, err
 	}
 	if !s.Plan.Queued {
-		return nil, problem.New(problem.CodeConflict, "the job has a slot already, which comes before the whole queue")
+		return nil, problem.New(problem.CodeConflict, "the job's start is already reserved, ahead of the whole queue")
 	}
 	s = tx.Change(s, func(s *store.Session) {
 		s.Front = true

@@ -119,7 +119,7 @@ func (svc *Service) bookNext(tx *engine.Tx, s *store.Session, from scheduling.In
 		NotAfter: scheduling.Forever.Add(-2 * length), Starts: t.Timing.Starts(t.Done).Earlier(preparing),
 	})
 	if !found {
-		return svc.endSeries(tx, s, so, "no window is left in which there is room for another")
+		return svc.endSeries(tx, s, so, "no remaining window has room for another run")
 	}
 	start := slot.Start.Add(preparing)
 	window, _ := t.Timing.Next(start, t.Done)

@@ -315,7 +315,7 @@ func (a *Attempt) endSession(s *store.Session, c despatch.Completion, now schedu
 		store.Fire(s, store.EventStopped, now)
 	case a.timedOut(c):
 		s.Messages = store.AppendMessage(s.Messages, ivoa.NewMessage(now.Time(), ivoa.LevelError, store.MessageAttempt,
-			"stopped: it ran for longer than the {booked} that were booked; ask for more",
+			"stopped at its time limit of {booked}; ask for more time",
 			"booked", text.Duration(s.Plan.Duration.Duration()), "duration", store.Duration(s.Plan.Duration)))
 		fail(s, now)
 	case outcome == despatch.Completed || outcome == despatch.Partial:

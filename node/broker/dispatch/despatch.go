@@ -208,27 +208,27 @@ func (svc *Service) handOver(ctx context.Context, h booking.Handover) (*despatch
 	}
 	asked, err := svc.RequestOf(s)
 	if err != nil {
-		svc.giveUp(s.Attempt.Ref, "can't be done: its request can't be read")
+		svc.giveUp(s.Attempt.Ref, "couldn't start: its request can't be read")
 		return nil, err
 	}
 	var start *workflow.Start
 	if w, is := asked.Executable.(*ivoa.Workflow); is {
 		if start, err = svc.Workflows.Start(ctx, w, s.ID, s.Attempt.Ref, s.Plan.Cores, s.Plan.Memory); err != nil {
-			svc.giveUp(s.Attempt.Ref, "can't be done: "+err.Error())
+			svc.giveUp(s.Attempt.Ref, "couldn't start: "+err.Error())
 			return nil, err
 		}
 	}
 	isNotebook := svc.startNotebook(s, asked)
 	sequence, err := request.SequenceOf(s, asked, start)
 	if err != nil {
-		svc.giveUp(s.Attempt.Ref, "can't be done: its request can't be put into a sequence")
+		svc.giveUp(s.Attempt.Ref, "couldn't start: its request can't be turned into actions for the executor")
 		return nil, err
 	}
 	if isNotebook {
 		request.KeepWork(sequence)
 	}
 	if sequence, err = svc.routeInputs(s, asked, sequence); err != nil {
-		svc.giveUp(s.Attempt.Ref, "was not begun: "+err.Error())
+		svc.giveUp(s.Attempt.Ref, "couldn't start: "+err.Error())
 		return nil, err
 	}
 	if err := svc.authorise(ctx, s, asked, sequence); err != nil {

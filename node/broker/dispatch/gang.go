@@ -150,7 +150,7 @@ func (m *member) watchLease(tx *engine.Tx) {
 		}
 		switch now := tx.Now(); {
 		case m.stop != nil && now > scheduling.InstantOf(m.stop.Deadline).Add(maxSilence):
-			m.lose(tx, "it was told to stop and didn't say that it has")
+			m.lose(tx, "it was told to stop and never confirmed it")
 		case now < m.lease:
 			m.watchLease(tx)
 		default:

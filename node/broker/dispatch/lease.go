@@ -30,7 +30,7 @@ func (a *Attempt) watchLease(tx *engine.Tx) {
 		}
 		why := "is lost: the executor sent no report before its lease expired"
 		if a.disowned {
-			why = "is lost: its executor said that it doesn't have it, and nobody reported for half a lease"
+			why = "is lost: its executor no longer has it, and no other has reported on it"
 		}
 		a.judge(tx, tx.Session(a.Session), &despatch.Failure{Code: despatch.CodeLost, Message: "an attempt " + why, Retry: true}, false)
 		a.lose(tx, why)
@@ -58,7 +58,7 @@ func (a *Attempt) watchStop(tx *engine.Tx) {
 			a.lose(tx, "is lost: its program has ended, but its results were not saved in time; a disk may be full")
 			return
 		}
-		a.stall(tx, "is lost: its executor was told to stop and didn't say that it has", false, 0)
+		a.stall(tx, "is lost: its executor was told to stop and never confirmed it", false, 0)
 	})
 }
 
@@ -239,7 +239,7 @@ func (a *Attempt) warn(tx *engine.Tx, s *store.Session) {
 // more; "": it hasn't tried.
 func (a *Attempt) Warn(tx *engine.Tx, s *store.Session, why string) {
 	tx.Change(s, func(s *store.Session) {
-		text, values := "its time is up at {end}: it is stopped then", []string{"end", ivoa.FormatInstant(s.Plan.RunEnd().Time())}
+		text, values := "it will be stopped at {end}, its time limit", []string{"end", ivoa.FormatInstant(s.Plan.RunEnd().Time())}
 		if why != "" {
 			text, values = text+", since it can't be given more time: {reason}", append(values, "reason", why)
 		} else if lengthens(s) && !store.Repeats(s) {

@@ -23,7 +23,7 @@ func (a *Attempt) MayLengthen(tx *engine.Tx, s *store.Session) error {
 				return problem.New(problem.CodeConflict, "the job was handed to a batch system, and %s can't give it more time there: ask before that", name)
 			}
 		}
-		return problem.New(problem.CodeConflict, "the job has begun, and %s can't give more time to what runs (it had version %d of the protocol, and needs %d): ask before the job begins",
+		return problem.New(problem.CodeConflict, "the job has started, and %s is too old to extend a running job (protocol version %d, needs %d): extend jobs there before they start",
 			name, max(s.Attempt.Protocol, 1), despatch.ProtocolLonger)
 	}
 	return nil

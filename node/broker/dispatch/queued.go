@@ -54,7 +54,7 @@ func (svc *Service) queue(s *store.Session, u despatch.Update, now scheduling.In
 		template, pairs = template+": {reason}", append(pairs, "reason", s.Attempt.Why)
 	}
 	if start != 0 {
-		template, pairs = template+"; it is expected to begin at {start}", append(pairs, "start", ivoa.FormatInstant(start.Time()))
+		template, pairs = template+"; it is expected to start at {start}", append(pairs, "start", ivoa.FormatInstant(start.Time()))
 	}
 	s.Messages = store.AppendMessage(withoutQueue(s.Messages), ivoa.NewMessage(now.Time(), ivoa.LevelInfo, store.MessageQueued, template, pairs...))
 }

@@ -30,7 +30,7 @@ func (svc *Service) authorise(ctx context.Context, s *store.Session, asked *ivoa
 	}
 	var failure *credentials.Error
 	if errors.As(err, &failure) {
-		why := "was not begun: " + failure.Error()
+		why := "couldn't start: " + failure.Error()
 		if !failure.Passing() && !renewed {
 			why += ". Log in and submit it again"
 		}
@@ -38,7 +38,7 @@ func (svc *Service) authorise(ctx context.Context, s *store.Session, asked *ivoa
 		return errWithheld
 	}
 	if err != nil {
-		svc.giveUp(s.Attempt.Ref, "was not begun: the tokens for its data couldn't be kept")
+		svc.giveUp(s.Attempt.Ref, "couldn't start: the tokens for its data couldn't be kept")
 		return err
 	}
 	for _, action := range sequence {

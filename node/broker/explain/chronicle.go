@@ -33,6 +33,8 @@ type Material struct {
 	// Session is nil where this node hasn't it, or no longer. Set is that which offered it.
 	Session *store.Session
 	Set     *store.OfferSet
+	// Inputs are the names of the request's data, in its order, if the request is still kept.
+	Inputs []string
 	// Attempts are those on record, the oldest first, with what was reported of them.
 	Attempts []accounting.HistoryEntry
 	Outages  []store.Outage

@@ -67,6 +67,11 @@ func (svc *Service) kept(m *Material) error {
 	}); err != nil {
 		return err
 	}
+	if asked, err := svc.RequestOf(m.Session); err == nil { // without it, inputs are told by their numbers
+		for _, d := range asked.Data {
+			m.Inputs = append(m.Inputs, d.Base().Name())
+		}
+	}
 	m.Present = svc.present(m.Session.ID)
 	return nil
 }

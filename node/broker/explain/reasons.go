@@ -53,7 +53,7 @@ func (t *teller) queued(c *Chapter, last bool) {
 	t.inQueue(seconds(t.Now.Sub(a.Queued)), a.Why)
 	template, pairs := said(documents.Sentence(store.Queued, documents.Ongoing), a.Why, "time", span(seconds(t.Now.Sub(a.Queued))))
 	if a.Begins > t.Now {
-		template, pairs = template+"; it is expected to begin at {start}", append(pairs, "start", instant(a.Begins))
+		template, pairs = template+"; it is expected to start at {start}", append(pairs, "start", instant(a.Begins))
 	}
 	t.add(c, t.Now, kindWait, template, pairs...)
 }
@@ -86,10 +86,10 @@ func (t *teller) offered(c *Chapter) {
 	}
 	s, at := t.Session, scheduling.Instant(c.From)
 	if t.Set != nil && t.Set.For.Node != "" {
-		t.add(c, at, kindEvent, "asked by {user} at {node}, which put this offer beside those of other sites; its offer set {set} says how it ranks there",
+		t.add(c, at, kindEvent, "submitted by {user} at {node}; offer set {set} compares this offer with those of other sites",
 			"user", string(s.Owners.User.ID), "node", string(t.Set.For.Node), "set", t.Set.For.Set.String())
 	} else {
-		t.add(c, at, kindEvent, "asked by {user} here", "user", string(s.Owners.User.ID))
+		t.add(c, at, kindEvent, "submitted by {user} at this site", "user", string(s.Owners.User.ID))
 	}
 	for _, m := range s.Messages {
 		if scheduling.InstantOf(m.Time.Time) == s.Created && (m.Level == ivoa.LevelInfo || m.Level == ivoa.LevelWarn) {
@@ -122,7 +122,7 @@ func (t *teller) waited(c *Chapter, last, began bool) {
 	}
 	begun := until.Add(t.preparing())
 	if plan > 0 && began && begun.Add(scheduling.Second) < plan {
-		t.add(c, until, kindEvent, "it began {time} sooner than it was booked: resources became free", "time", span(seconds(plan.Sub(begun))))
+		t.add(c, until, kindEvent, "it started {time} earlier than booked: resources became free", "time", span(seconds(plan.Sub(begun))))
 	}
 	if last && t.Session != nil && store.DeferredOf(t.Session) != nil {
 		d := store.DeferredOf(t.Session)
@@ -181,7 +181,7 @@ func (t *teller) present(c *Chapter) {
 	case s.Times.Unpaid:
 		t.add(c, t.Now, kindWait, documents.Sentence(store.Unpaid, documents.Ongoing))
 	case s.Plan.Start > t.Now && !p.Parked:
-		t.add(c, t.Now, kindEvent, "it is expected to begin at {start}, in {time}", "start", instant(start), "time", span(seconds(start.Sub(t.Now))))
+		t.add(c, t.Now, kindEvent, "it is expected to start at {start}, in {time}", "start", instant(start), "time", span(seconds(start.Sub(t.Now))))
 	default:
 		template, pairs := "it has been due since {due}; ", []string{"due", instant(s.Plan.Start)}
 		if p.Parked {
@@ -233,11 +233,11 @@ func (t *teller) despatched(c *Chapter) {
 	}
 	who := a.ExecutorName
 	if who == "" {
-		who = "an executor"
+		who = "unnamed"
 	}
-	t.add(c, scheduling.Instant(c.From), kindEvent, "attempt {attempt}: given to {executor} of {node}", "attempt", count(a.Attempt), "executor", who, "node", string(a.Node))
+	t.add(c, scheduling.Instant(c.From), kindEvent, "attempt {attempt} started at {node} (executor: {executor})", "attempt", count(a.Attempt), "executor", who, "node", string(a.Node))
 	if ran := a.Ended - a.Started; a.Started > 0 && ran > 0 && !t.wasQueued(a) {
-		t.add(c, scheduling.Instant(a.Started), kindEvent, "it ran for {time} by its executor's clock", "time", span(seconds(scheduling.Span(ran))))
+		t.add(c, scheduling.Instant(a.Started), kindEvent, "it ran for {time}, as measured by its executor", "time", span(seconds(scheduling.Span(ran))))
 	}
 	if a.Phase == accounting.Stalled {
 		why := "the lease was lost"

@@ -43,7 +43,7 @@ func (t *teller) prepared(c *Chapter) {
 	}
 	for i, d := range data {
 		if i == mostStaged {
-			t.add(c, scheduling.Instant(c.From), kindData, "and further data; the history of the attempt has them all")
+			t.add(c, scheduling.Instant(c.From), kindData, "and more inputs; `starling history` has them all")
 			return
 		}
 		t.staged(c, d)
@@ -95,23 +95,26 @@ func (t *teller) staged(c *Chapter, d *datum) {
 		}
 		bytes, files, mounts = s.Bytes, max(len(s.Files), s.Count, 1), s.Mounts
 	}
-	name, pairs := "datum {number}", []string{"number", count(d.number), "source", from}
+	name, pairs := "input {number}", []string{"number", count(d.number), "source", from}
+	if d.number <= len(t.Inputs) && t.Inputs[d.number-1] != "" {
+		name, pairs = "{name}", append(pairs, "name", t.Inputs[d.number-1])
+	}
 	if files = max(files, d.files); files > 1 {
 		name, pairs = name+" ({files} files)", append(pairs, "files", count(files))
 	}
 	at := scheduling.Instant(d.began)
 	switch {
 	case d.problem != "":
-		t.add(c, at, kindData, name+" from {source}: {problem}", append(pairs, "problem", d.problem)...)
+		t.add(c, at, kindData, "couldn't copy "+name+" from {source}: {problem}", append(pairs, "problem", d.problem)...)
 	case d.here == 0 || d.began == 0:
 		t.add(c, at, kindData, name+" from {source} isn't here yet", pairs...)
 	case mounts > 0 && mounts == files:
 		t.add(c, at, kindData, name+" from {source} is read in place", pairs...)
 	case d.here < files && !d.whole:
-		t.add(c, at, kindData, name+" from {source}: {here} are here", append(pairs, "here", count(d.here))...)
+		t.add(c, at, kindData, "copying "+name+" from {source}: {here} have arrived", append(pairs, "here", count(d.here))...)
 	default:
 		took := seconds(scheduling.Span(d.ended - d.began))
-		template := name + " from {source} took {time}"
+		template := "copied " + name + " from {source} in {time}"
 		pairs = append(pairs, "time", span(took))
 		if bytes > 0 {
 			template += ": {amount}"
@@ -152,7 +155,7 @@ func (t *teller) account() {
 			template, pairs := "attempt {attempt} is charged {amount} {unit}", []string{"attempt", count(a.Attempt), "amount", string(q.Amount.Format(q.Unit)), "unit", string(q.Unit)}
 			for _, e := range a.Estimate {
 				if e.Name == q.Name && e.Unit == q.Unit {
-					template, pairs = template+", of {held} that were held", append(pairs, "held", string(e.Amount.Format(e.Unit)))
+					template, pairs = template+"; {held} {unit} had been held", append(pairs, "held", string(e.Amount.Format(e.Unit)))
 				}
 			}
 			t.add(c, ended(a), kindAccount, template, pairs...)

@@ -147,8 +147,8 @@ func (t *teller) recount() {
 		}
 		t.out.Phase, t.out.Accepted = string(a.Phase), cmp.Or(t.out.Accepted, identity.Trace(a.Trace))
 	}
-	t.unknown("{node} doesn't keep the job any more, or can't be asked: what was offered, when it was accepted, and why it began no earlier isn't told; "+
-		"the rest is from the record of its attempts, which all nodes have", "node", string(t.Node))
+	t.unknown("{node} no longer has the job, or is unreachable, so its offers and its wait are unknown; "+
+		"the rest is from the federation's history", "node", string(t.Node))
 }
 
 // conclude says in one line how long the session waited, and for what most.

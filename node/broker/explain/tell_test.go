@@ -80,16 +80,16 @@ func TestWhyItBeganNoEarlier(t *testing.T) {
 		wait store.Wait
 		want string
 	}{
-		{store.Wait{Until: at(100), Cause: store.Wanted}, "its start was booked for " + start + ": the request, or the price that was offered, lets it begin no earlier"},
+		{store.Wait{Until: at(100), Cause: store.Wanted}, "its start was booked for " + start + ": the request or the offered price allows no earlier start"},
 		{store.Wait{Until: at(100), Cause: store.Brought}, "its start was booked for " + start + ": its data have to be copied to the site first"},
 		{store.Wait{Until: at(100), Cause: store.Chosen}, "its start was booked for " + start + ": the accepted offer starts later, at a lower price or with more resources"},
-		{store.Wait{Until: at(100), Cause: store.Closed}, "its start was booked for " + start + ": its executor doesn't work before"},
+		{store.Wait{Until: at(100), Cause: store.Closed}, "its start was booked for " + start + ": its executor is closed until then"},
 		{store.Wait{Until: at(100), Cause: store.Taken, Lacks: []string{"cores"}, Others: 1}, "its start was booked for " + start + ": another job or open offer was ahead of it, and had the cores"},
 		{store.Wait{Until: at(100), Cause: store.Taken, Lacks: []string{"cores", "memory", "gpus"}, Others: 12}, "its start was booked for " + start + ": 12 jobs and open offers were ahead of it, and had the cores, memory and gpus"},
 		{store.Wait{Until: at(100), Cause: store.Taken, Lacks: []string{"gpus"}, Others: 1000, More: true}, "its start was booked for " + start + ": more than 1000 jobs and open offers were ahead of it, and had the gpus"},
 		{store.Wait{Until: at(100), Cause: store.Taken, Lacks: []string{"gpus"}}, "its start was booked for " + start + ": until then the site was short of gpus"},
 		{store.Wait{Until: at(100), Cause: store.Offered}, "its start was booked for " + start + ": nothing earlier was free when it was offered"},
-		{store.Wait{Until: at(100), Cause: store.Gave}, "its start moved to " + start + ": a job that was to begin before it was late, and came first"},
+		{store.Wait{Until: at(100), Cause: store.Gave}, "its start moved to " + start + ": a job ahead of it was delayed"},
 		{store.Wait{Until: at(100), Cause: store.Moved}, "its start moved to " + start},
 	} {
 		s := session(0, offered, 1, accepted, 1, waiting, 100, running, 160, releasing, 161, completed)
@@ -107,7 +107,7 @@ func TestWhyItWasLate(t *testing.T) {
 	for cause, want := range map[store.Cause]string{
 		store.Nobody:  "for 1m30s no executor that can run it asked for work",
 		store.Crowded: "the job before it took 1m30s longer",
-		store.Unpaid:  "its cost was held 1m30s later",
+		store.Unpaid:  "reserving its funds took 1m30s",
 	} {
 		s := session(0, offered, 1, accepted, 100, running, 160, completed)
 		s.Waits(store.Wait{At: at(100), From: at(10), Until: at(100), Cause: cause})
@@ -130,9 +130,9 @@ func TestWhatItWaitsForNow(t *testing.T) {
 	}
 	s := session(0, offered, 1, accepted, 1, waiting)
 	s.Plan.Start, s.Plan.Preparing = at(100), 20_000
-	assert.Equal(t, "WAITING 59s: it is expected to begin at "+instant(at(120))+", in 1m", tell(Material{Now: at(60), Session: s, Present: &Present{Able: 1}})[1])
+	assert.Equal(t, "WAITING 59s: it is expected to start at "+instant(at(120))+", in 1m", tell(Material{Now: at(60), Session: s, Present: &Present{Able: 1}})[1])
 	s.Times.Unpaid = true
-	assert.Equal(t, "WAITING 59s: it waits until the cost of its next execution is held", tell(Material{Now: at(60), Session: s, Present: &Present{}})[1])
+	assert.Equal(t, "WAITING 59s: it waits for funds for its next run", tell(Material{Now: at(60), Session: s, Present: &Present{}})[1])
 }
 
 // From offer to charge, with data on the way.
@@ -152,14 +152,14 @@ func TestTheWholeStory(t *testing.T) {
 	require.NoError(t, err)
 	a.Charges, a.Estimate = []accounting.Quantity{price}, []accounting.Quantity{held}
 	assert.Equal(t, []string{
-		"OFFERED 5s: asked by alice here; kth: earliest start here; jpsrc: not asked: it is too small",
+		"OFFERED 5s: submitted by alice at this site; kth: earliest start here; jpsrc: not asked: it is too small",
 		"WAITING 25s",
-		"DESPATCHED 1s: attempt 1: given to lab-7 of kth",
-		"PREPARING 40s: datum 1 from UKSRC_RAL took 40s: 40 GiB, 1 GiB/s; datum 2 from an unknown place isn't here yet",
+		"DESPATCHED 1s: attempt 1 started at kth (executor: lab-7)",
+		"PREPARING 40s: copied input 1 from UKSRC_RAL in 40s: 40 GiB, 1 GiB/s; input 2 from an unknown place isn't here yet",
 		"AVAILABLE 1s",
 		"RUNNING 28s",
 		"RELEASING 1s: files kept: 2 (2 MiB)",
-		"COMPLETED 0s: attempt 1 is charged 0.25 EUR, of 2 that were held",
+		"COMPLETED 0s: attempt 1 is charged 0.25 EUR; 2 EUR had been held",
 	}, tell(Material{Now: at(1000), Session: s, Set: set, Attempts: []accounting.HistoryEntry{a}}))
 }
 
@@ -196,12 +196,12 @@ func TestWhatDidNotWaitForAMachineIsSummedUp(t *testing.T) {
 func TestAnAttemptThatCameToNothing(t *testing.T) {
 	s := session(0, offered, 1, accepted, 1, waiting, 11, running, 60, waiting, 60, "attempt 1 is lost: it kept silent; next try at 12:01", 91, running, 120, completed)
 	assert.Equal(t, []string{
-		"OFFERED 1s: asked by alice here",
+		"OFFERED 1s: submitted by alice at this site",
 		"WAITING 9s",
-		"DESPATCHED 1s: attempt 1: given to lab-7 of kth; it was STALLED at " + instant(at(60)) + ": the lease was lost",
+		"DESPATCHED 1s: attempt 1 started at kth (executor: lab-7); it was STALLED at " + instant(at(60)) + ": the lease was lost",
 		"RUNNING 49s",
 		"WAITING 30s: kth was down from " + instant(at(70)) + " to " + instant(at(80)) + "; attempt 1 is lost: it kept silent; next try at 12:01",
-		"DESPATCHED 1s: attempt 2: given to lab-7 of kth",
+		"DESPATCHED 1s: attempt 2 started at kth (executor: lab-7)",
 		"RUNNING 29s",
 		"COMPLETED 0s",
 	}, tell(Material{
@@ -213,8 +213,8 @@ func TestAnAttemptThatCameToNothing(t *testing.T) {
 // One that stalled before it reported anything falls into the waiting.
 func TestADespatchOfWhichNothingWasHeard(t *testing.T) {
 	s := session(0, offered, 1, accepted, 1, waiting, 60, "attempt 1 is lost", 90, failed)
-	assert.Equal(t, []string{"OFFERED 1s: asked by alice here", "WAITING 9s",
-		"DESPATCHED 50s: attempt 1: given to lab-7 of kth; it was STALLED at " + instant(at(60)) + ": the lease was lost",
+	assert.Equal(t, []string{"OFFERED 1s: submitted by alice at this site", "WAITING 9s",
+		"DESPATCHED 50s: attempt 1 started at kth (executor: lab-7); it was STALLED at " + instant(at(60)) + ": the lease was lost",
 		"WAITING 30s: attempt 1 is lost", "FAILED 0s",
 	}, tell(Material{Now: at(1000), Session: s, Attempts: []accounting.HistoryEntry{attempt(1, 10, 60, accounting.Stalled)}}))
 }
@@ -228,7 +228,7 @@ func TestWhatNeverRan(t *testing.T) {
 	}
 	s := session(0, offered, 1, accepted, 31, cancelled)
 	s.Messages = []ivoa.Message{ivoa.NewMessage(at(31).Time(), ivoa.LevelInfo, "k", "cancelled by alice")}
-	assert.Equal(t, []string{"OFFERED 1s: asked by alice here", "WAITING 30s", "CANCELLED 0s: cancelled by alice"}, tell(Material{Now: at(1000), Session: s}))
+	assert.Equal(t, []string{"OFFERED 1s: submitted by alice at this site", "WAITING 30s", "CANCELLED 0s: cancelled by alice"}, tell(Material{Now: at(1000), Session: s}))
 	assert.Equal(t, "it waited 30s; the reason is not on record", Tell(Material{Now: at(1000), Session: s}).Summary)
 }
 
@@ -241,16 +241,16 @@ func TestASessionThatIsNotKept(t *testing.T) {
 	last.Failure = &accounting.Failure{Code: 660, Message: "cloud"}
 	m := Material{Now: at(1000), Attempts: []accounting.HistoryEntry{lost, last}}
 	assert.Equal(t, []string{
-		"DESPATCHED 50s: attempt 1: given to lab-7 of kth; it was STALLED at " + instant(at(60)) + ": the lease was lost",
+		"DESPATCHED 50s: attempt 1 started at kth (executor: lab-7); it was STALLED at " + instant(at(60)) + ": the lease was lost",
 		"WAITING 30s",
-		"DESPATCHED 2s: attempt 2: given to lab-7 of kth",
+		"DESPATCHED 2s: attempt 2 started at kth (executor: lab-7)",
 		"RUNNING 28s",
 		"FAILED 0s: attempt 2: cloud (code 660)",
 	}, tell(m))
 	m.Node = "kth"
 	told := Tell(m)
 	require.Len(t, told.Unknown, 1)
-	assert.Contains(t, told.Unknown[0].Text, "kth doesn't keep the job any more")
+	assert.Contains(t, told.Unknown[0].Text, "kth no longer has the job")
 	assert.Equal(t, "FAILED", told.Phase)
 }
 
@@ -258,7 +258,7 @@ func TestASessionThatIsNotKept(t *testing.T) {
 func TestAnOfferForAnotherNode(t *testing.T) {
 	set := &store.OfferSet{For: store.For{Node: "jodrell", Set: identity.UUID{7}}}
 	assert.Contains(t, tell(Material{Now: at(9), Session: session(0, offered), Set: set})[0],
-		"asked by alice at jodrell, which put this offer beside those of other sites; its offer set "+identity.UUID{7}.String()+" says how it ranks there")
+		"submitted by alice at jodrell; offer set "+identity.UUID{7}.String()+" compares this offer with those of other sites")
 }
 
 // What is kept of one session is bounded, and the first and the last of it stay.

@@ -345,7 +345,7 @@ func (q *Inquiry) unable(tx *engine.Tx) ivoa.Message {
 	now := tx.Now()
 	if q.Executor != (identity.UUID{}) {
 		return ivoa.NewMessage(now.Time(), ivoa.LevelError, ivoa.MessageNotSupported,
-			"{site}: the executor that keeps the storage to be used again can't run this, or is offline", "site", string(q.svc.Name))
+			"{site}: the executor with the storage that you want to reuse can't run this job, or is offline", "site", string(q.svc.Name))
 	}
 	var kinds []string
 	var nearest *booking.Executor // that runs the kind, and lacks least
@@ -413,7 +413,7 @@ func (q *Inquiry) unstageable(tx *engine.Tx, e *booking.Executor) ivoa.Message {
 		}
 	}
 	return ivoa.NewMessage(q.svc.Now().Time(), ivoa.LevelError, ivoa.MessageNotSupported,
-		"{site} can't fetch data from {schemes}; it can from {known}", "site", string(q.svc.Name),
+		"{site} can't fetch data from {schemes}; it supports {known}", "site", string(q.svc.Name),
 		"schemes", strings.Join(q.Schemes, " "), "known", strings.Join(e.Registration.Schemes, " "))
 }
 
@@ -442,9 +442,11 @@ func (q *Inquiry) unrunnable(e *booking.Executor, need string) *ivoa.Message {
 		return no("doesn't run the image {image}; it runs {images}",
 			"image", strings.Join(locations, ", "), "images", strings.Join(e.Registration.Images, ", "))
 	case (isImage || need == ivoa.KindDockerContainer) && len(e.Registration.Images) > 0:
-		return no("has no container engine, as this {program} needs one: its images have a digest, a platform, ports, labels, or no command")
+		return no("has no container engine, which is needed for an image with a digest, a platform, ports, labels, or no command")
+	case isImage && len(locations) > 0:
+		return no("can't run the image {image}: it runs no containers", "image", strings.Join(locations, ", "))
 	case isImage || need == ivoa.KindDockerContainer:
-		return no("runs no containers, and has no installed software in place of images: this {program} needs one or the other")
+		return no("runs no containers")
 	case need == ivoa.KindProcess:
 		return no("has no executor that runs {program} with a {step} as a step", "step", ivoa.ShortKind(need))
 	case strings.HasPrefix(need, despatch.KindPorts):
@@ -454,7 +456,7 @@ func (q *Inquiry) unrunnable(e *booking.Executor, need string) *ivoa.Message {
 	case need == despatch.KindAlias:
 		return no("can't give a {program} its directory under the absolute path that the script names: write relative paths")
 	case need == despatch.KindTask:
-		return no("has no executor that runs {program} and writes its output to files, or gives data names of their own")
+		return no("has no executor that runs {program} and can redirect its output to files or rename its inputs")
 	}
 	return nil
 }

@@ -35,7 +35,7 @@ func (q *Inquiry) withoutAttribute(tx *engine.Tx, name, wanted string) ivoa.Mess
 	}
 	template, there := "{site} has no machine for this with {what} {wanted}; there is {there}", enumerated(values)
 	if len(values) == 0 {
-		template, there = "{site} doesn't say which {what} its machines have, and {wanted} is needed; it says their {there}", enumerated(names)
+		template, there = "{site} doesn't say which {what} its machines have, and {wanted} is needed; it lists only their {there}", enumerated(names)
 	}
 	if there == "" {
 		template = "{site} doesn't say which {what} its machines have, and {wanted} is needed"

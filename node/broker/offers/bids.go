@@ -117,7 +117,7 @@ func (q *Inquiry) custodyOf(s *store.Session) store.Custody {
 	switch {
 	case !c.Kept || c.Fixed != "":
 	case store.WantsToken(s) || s.Lent:
-		c.Fixed = "it needs a token of its user's, which only " + string(q.svc.Name) + " has"
+		c.Fixed = "it needs its user's token, which only " + string(q.svc.Name) + " has"
 	case !s.Pinned.IsZero() || q.keeper != identity.Tag{}:
 		c.Fixed = "it uses storage of " + string(q.svc.Name)
 	case store.Repeats(s):

@@ -55,7 +55,7 @@ func (q *Inquiry) askBrokers(ctx context.Context) {
 		case unfit != nil:
 			a.notAsked = unfit
 		case len(r.Unreturned) > 0 && !named:
-			a.notAsked = fmt.Errorf("files written to %s can't be fetched from it; name it as the site to run there all the same", r.Unreturned[0])
+			a.notAsked = fmt.Errorf("files written to %s can't be fetched from it; to run there anyway, name it with --site", r.Unreturned[0])
 		case trouble != nil && !named:
 			a.failed = trouble
 		default:
@@ -94,9 +94,9 @@ func (q *Inquiry) brokerRequest() (*foreign.Request, error) {
 	case q.NoRestart:
 		return nil, errors.New("the IVOA API can't promise that a program starts only once")
 	case q.Lent || slices.Contains(q.DataKinds, despatch.KindDataToken):
-		return nil, errors.New("the request needs a token of yours, which no broker of another make gets")
+		return nil, errors.New("the request needs a token of yours, which is never passed to a third-party broker")
 	case !q.Executor.IsZero() || q.keeper != identity.Tag{}:
-		return nil, errors.New("it doesn't have the storage that is to be used")
+		return nil, errors.New("it doesn't have the storage that you want to reuse")
 	}
 	document, err := site.DecodeRequest(&store.OfferSet{ID: q.set, Request: q.forBrokers})
 	if err != nil {

@@ -35,7 +35,7 @@ func (q *Inquiry) bringFirst(demand *scheduling.Demand, now scheduling.Instant) 
 	earliest := now.Add(q.Bringing + demand.Preparing)
 	if latest := demand.Start.Latest; latest != 0 && latest < earliest {
 		return append(q.bringMessages(now), ivoa.NewMessage(now.Time(), ivoa.LevelError, MessageBringing,
-			"{site}: the job can't begin before {earliest}, and has to by {latest}", "site", string(q.svc.Name),
+			"{site}: the job can't start before {earliest}, but must start by {latest}", "site", string(q.svc.Name),
 			"earliest", ivoa.FormatInstant(earliest.Time()), "latest", ivoa.FormatInstant(latest.Time())))
 	}
 	demand.Start.Earliest = max(demand.Start.Earliest, earliest)

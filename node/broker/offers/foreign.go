@@ -116,7 +116,7 @@ func (svc *Service) lastKnown(set *store.OfferSet, f store.Foreign, why error, r
 	if now >= f.Expires {
 		s.Phase, s.Expires = ivoa.SessionExpired, ivoa.Time{}
 	}
-	s.AddMessages(ivoa.NewMessage(now.Time(), ivoa.LevelWarn, messageStale, "{site} can't say how this offer stands: {reason}. It is shown as it was at {time}",
+	s.AddMessages(ivoa.NewMessage(now.Time(), ivoa.LevelWarn, messageStale, "{site} can't report the state of this offer: {reason}. It is shown as it was at {time}",
 		"site", string(f.Node), "reason", reason, "time", ivoa.FormatInstant(set.Created.Time())))
 	return s
 }

@@ -14,7 +14,7 @@ const maxNoFabric = 300
 func whyNoGang(r despatch.Registration) string {
 	switch {
 	case slices.Contains(r.Kinds, despatch.KindGangProcess):
-		return "it does that with the programs of its machines only; leave out the image"
+		return "it supports that only without a container; leave out the image"
 	case r.NoFabric != "":
 		return text.Line(r.NoFabric, maxNoFabric)
 	}

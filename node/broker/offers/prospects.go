@@ -32,7 +32,7 @@ func (svc *Service) prospects(tx *engine.Tx, caller identity.Caller, q *Inquiry,
 	}
 	if q.keeper != (identity.Tag{}) && q.keeper != svc.Name.Tag() && svc.AsksOthers(caller) {
 		own.reasons = []ivoa.Message{ivoa.NewMessage(now.Time(), ivoa.LevelError, ivoa.MessageNotSupported,
-			"{site} doesn't have the storage that is to be used again", "site", string(svc.Name))}
+			"{site} doesn't have the storage that you want to reuse", "site", string(svc.Name))}
 		return own
 	}
 	if !q.mayOffer(svc.Name) {
@@ -184,7 +184,7 @@ func (at search) remarks(s *store.Session, e *booking.Executor, pool *booking.Po
 		say(ivoa.LevelWarn, store.MessageExpected, "{site} shares these machines with others: the start is expected, not promised")
 	}
 	if start, sooner := svc.booking.Sooner(at.tx, s); sooner {
-		say(ivoa.LevelInfo, store.MessageOffer, "{site}: accepted at once, it begins at {sooner}", "sooner", ivoa.FormatInstant(start.Add(s.Plan.Preparing).Time()))
+		say(ivoa.LevelInfo, store.MessageOffer, "{site}: if accepted now, it starts at {sooner}", "sooner", ivoa.FormatInstant(start.Add(s.Plan.Preparing).Time()))
 	}
 	list = slices.Concat(list, at.inPlaceMessages(now), at.transferMessages(now), at.bringMessages(now))
 	list = append(list, svc.billing.PriceMessages(at.tx, s)...)

@@ -50,7 +50,7 @@ func lends(tokens *credentials.Keeper, caller identity.Caller, service string) e
 	return tokens.Missing(caller, needs[0])
 }
 
-var errNoSource = errors.New("this site doesn't know who gives it; its operator should look at dataTokens")
+var errNoSource = errors.New("this site doesn't know its issuer; its operator should check dataTokens")
 
 // unlent says that an executor wants a token which the user can't lend; nil: it doesn't.
 func (q *Inquiry) unlent(e *booking.Executor) *ivoa.Message {

@@ -35,7 +35,7 @@ func (q *Inquiry) needSent(ctx context.Context, caller identity.Caller) {
 				_, known = q.svc.Network.Owner(node.Tag())
 			}
 			if !known {
-				object("file {file} was sent to {node}, which is no node of this federation", f)
+				object("file {file} was sent to {node}, which is not in this federation", f)
 			}
 			continue
 		}

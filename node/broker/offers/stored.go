@@ -123,7 +123,8 @@ func (svc *Service) applyToInputs(caller identity.Caller, req *ivoa.ExecutionReq
 			f.Reason = at.Node + ": " + f.Reason
 		}
 		if f.objects {
-			missing = append(missing, ivoa.NewMessage(svc.Now().Time(), ivoa.LevelError, ivoa.MessageResourceNotFound, "{path}: {reason}",
+			missing = append(missing, ivoa.NewMessage(svc.Now().Time(), ivoa.LevelError, ivoa.MessageResourceNotFound, "input {input}: {reason}",
+				"input", cmp.Or(req.Data[i].Base().Name(), strconv.Itoa(i+1)),
 				"path", "/data/"+strconv.Itoa(i)+"/location", "reason", f.Reason, "data", req.Data[i].Base().Name(),
 				absentValue, strconv.FormatBool(f.Absent), refusedValue, strconv.FormatBool(f.Refused)))
 		}

@@ -59,7 +59,7 @@ func (q *Inquiry) needTokens(caller identity.Caller) {
 	}
 	for _, n := range needs {
 		if err := q.svc.Credentials.Missing(caller, n); err != nil {
-			q.Objections = append(q.Objections, say(ivoa.LevelError, "to send results to {target} takes a token; {reason}", "target", n.URL, "reason", err.Error()))
+			q.Objections = append(q.Objections, say(ivoa.LevelError, "sending results to {target} needs a token; {reason}", "target", n.URL, "reason", err.Error()))
 		}
 		q.Lent = true
 	}
@@ -122,6 +122,6 @@ func tokenMessages(q *Inquiry, s *store.Session, now scheduling.Instant) []ivoa.
 		return nil
 	}
 	return []ivoa.Message{ivoa.NewMessage(now.Time(), ivoa.LevelWarn, MessageToken,
-		"the data need a token until {reads}, and yours ends at {ends}: whether your issuer gives one that lasts shows when you accept",
+		"the data need a token until {reads}, and yours expires at {ends}: a longer one is requested from your issuer when you accept",
 		"reads", ivoa.FormatInstant(reads.Time()), "ends", ivoa.FormatInstant(q.tokenEnds))}
 }

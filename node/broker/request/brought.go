@@ -48,7 +48,7 @@ func (r *reader) bring(d ivoa.DataResource) (b brought, is bool) {
 	}
 	if b.by, is = r.catalogues.Bringer(d); !is {
 		if b.tape {
-			r.objectHere(ivoa.MessageNotSupported, "{data} lies on tape, and no service of this site can recall it (catalogues[].bringTo)", "data", dataName(d))
+			r.objectHere(ivoa.MessageNotSupported, "{data} is on tape, and no service of this site can recall it (catalogues[].bringTo)", "data", dataName(d))
 		}
 		return b, false
 	}

@@ -19,7 +19,7 @@ func TestPromise8WhatIsFoundNamesFilesOfADirectory(t *testing.T) {
 		assert.NoError(t, check(ivoa.FoundFile{Name: name, Size: 1 << 50}), name)
 	}
 	for _, name := range []string{".", "..", "a/..", "a/.", "./a", "a//b", "../a", "/a", "a/", "a\n"} {
-		assert.ErrorContains(t, check(ivoa.FoundFile{Name: name}), "which no directory can have", name)
+		assert.ErrorContains(t, check(ivoa.FoundFile{Name: name}), "which is not a valid path", name)
 	}
 	for _, f := range []ivoa.FoundFile{{Size: -1}, {About: -1}, {Size: 1 << 62}, {About: 1 << 62}} {
 		assert.ErrorContains(t, check(f), "bytes", "four of them would have no size at all")

@@ -194,8 +194,9 @@ func (r *reader) schedule() error {
 		r.object(ivoa.MessageInvalidValue, "{path} is {value}: it must be more than 0", "path", "/schedule/requested/duration", "value", ivoa.FormatDuration(duration))
 	}
 	if duration > r.offers.MaxDuration {
-		r.objectHere(ivoa.MessageResourceLimit, "{path} is {value}: this site runs nothing for longer than {limit}", "path", "/schedule/requested/duration",
-			"value", ivoa.FormatDuration(duration), "limit", ivoa.FormatDuration(r.offers.MaxDuration))
+		r.objectHere(ivoa.MessageResourceLimit, "{path} is {asked}: this site runs nothing for longer than {longest}", "path", "/schedule/requested/duration",
+			"value", ivoa.FormatDuration(duration), "limit", ivoa.FormatDuration(r.offers.MaxDuration),
+			"asked", text.Duration(duration), "longest", text.Duration(r.offers.MaxDuration))
 	}
 	r.Demand.Duration = scheduling.SpanOf(duration)
 	return nil
@@ -242,7 +243,7 @@ func (r *reader) wishes() {
 		case float.Max != nil:
 			r.Constraints.AtMost = append(r.Constraints.AtMost, scheduling.Amount{Type: float.Type, Value: *float.Max})
 		case float.Min != nil:
-			r.remark(ivoa.MessageMissingRequiredValue, "{path} has a min and no max, so it has no effect: a cost can be limited to at most so much, not to at least", "path", path)
+			r.remark(ivoa.MessageMissingRequiredValue, "{path} has a min and no max, so it has no effect: a cost takes only an upper limit", "path", path)
 		default:
 			r.remark(ivoa.MessageMissingRequiredValue, "{path} has no max, so it has no effect", "path", path)
 		}
@@ -260,7 +261,7 @@ func (r *reader) wishes() {
 		case float.Min != nil:
 			r.Constraints.AtLeast = append(r.Constraints.AtLeast, scheduling.Amount{Type: float.Type, Value: *float.Min})
 		case float.Max != nil:
-			r.remark(ivoa.MessageMissingRequiredValue, "{path} has a max and no min, so it has no effect: a metric can be asked to be at least so much, not at most", "path", path)
+			r.remark(ivoa.MessageMissingRequiredValue, "{path} has a max and no min, so it has no effect: a metric takes only a lower limit", "path", path)
 		default:
 			r.remark(ivoa.MessageMissingRequiredValue, "{path} has no min, so it has no effect", "path", path)
 		}

@@ -125,14 +125,14 @@ func (r *reader) keep(w *wanted) {
 		}
 	}
 	if len(mounted) != 1 {
-		r.object(ivoa.MessageInvalidValue, "{path} is to be kept after the job's end, so that one volume must mount it; {count} do",
+		r.object(ivoa.MessageInvalidValue, "{path} outlives the job, so exactly one volume must mount it; {count} do",
 			"path", w.Path, "count", strconv.Itoa(len(mounted)))
 		return
 	}
 	for i, v := range r.Request.Compute.Mounted().Volumes {
 		v, ok := v.(*ivoa.SimpleVolumeMount)
 		if ok && v.Resource != documents.PlaceRef(w.Place) && (strings.HasPrefix(v.Path, mounted[0]+"/") || strings.HasPrefix(mounted[0], strings.TrimRight(v.Path, "/")+"/")) {
-			r.object(ivoa.MessageInvalidValue, "{path} lies around or within {other}, where storage is mounted that is to be kept: mount it beside",
+			r.object(ivoa.MessageInvalidValue, "{path} overlaps {other}, which holds storage that outlives the job: mount it elsewhere",
 				"path", fmt.Sprintf("/compute/volumes/%d/path", i), "other", mounted[0])
 		}
 	}
@@ -219,7 +219,7 @@ func (r *reader) reuse(w *wanted, size *ivoa.Range) {
 	}
 	w.Least, w.most, w.Existing = k.Size, k.Size, k
 	if r.Executor != (identity.UUID{}) && r.Executor != k.Executor {
-		r.object(ivoa.MessageNotSupported, "{path}: storage {uuid} is kept by another executor than the other storage of this request", "path", w.Path, "uuid", id.String())
+		r.object(ivoa.MessageNotSupported, "{path}: storage {uuid} and the other storage of this request are at different executors", "path", w.Path, "uuid", id.String())
 	}
 	r.Executor = k.Executor
 }

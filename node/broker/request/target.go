@@ -37,7 +37,7 @@ func TargetURL(d ivoa.DataResource) (location, name string, err error) {
 		case endpoint.User != nil:
 			return "", "", ErrPassword
 		case d.Bucket == "" || strings.Contains(d.Bucket, "/"):
-			return "", "", errors.New("its bucket must be the name of one")
+			return "", "", errors.New("its bucket is not a valid bucket name")
 		}
 		return targetOf(SchemeS3+endpoint.Scheme+"://"+endpoint.Host+"/"+escaped(d.Bucket+"/"+d.Object), "")
 	case *ivoa.RucioDataResource:
@@ -89,9 +89,9 @@ func rucioTarget(host, scope, name string, kind ivoa.ObjectType) (string, string
 	plain := strings.TrimSuffix(name, "/")
 	switch {
 	case scope == "" || strings.Contains(scope, "/"):
-		return "", "", errors.New("its scope is missing, or no name")
+		return "", "", errors.New("its scope is missing or invalid")
 	case URLBelow("", plain) == "":
-		return "", "", errors.New("its name is missing, or one of its parts is empty, or . or .. stands there")
+		return "", "", errors.New("its name is missing, or has a part that is empty, . or ..")
 	case kind == ivoa.ObjectContainer:
 		return "", "", errors.New("files are put into a dataset, and not into a container: name one, with the type DATASET")
 	case kind == ivoa.ObjectDataset || plain != name:
@@ -126,7 +126,7 @@ func CheckTargetURL(location string, several bool) error {
 		return fmt.Errorf("results can't be sent to %s URLs, only to %s", u.Scheme, strings.Join(destinations, ", "))
 	}
 	if _, sent, err := ivoa.ParseSent(location); sent && err == nil {
-		return errors.New("it is a file that was sent to a node, and never changes")
+		return errors.New("it is an uploaded file, which can't be changed")
 	}
 	return isDirectory(u, several)
 }

@@ -109,10 +109,10 @@ func (r *reader) results() {
 func checkResult(result ivoa.TaskResult, volumes volumes) (several bool, err error) {
 	several = strings.HasSuffix(result.Path, "/") || result.Wildcard() >= 0
 	if !goodMountPath(result.Path) {
-		return several, fmt.Errorf("%.200q is no absolute path without .., . or //", result.Path)
+		return several, fmt.Errorf("%.200q must be an absolute path without .., . or //", result.Path)
 	}
 	if _, err := path.Match(result.Path, ""); err != nil {
-		return several, fmt.Errorf("the wildcards of %.200q can't be read: a [ has its ], or is written \\[", result.Path)
+		return several, fmt.Errorf("the wildcards of %.200q are invalid: close each [ with ], or write it as \\[", result.Path)
 	}
 	if result.ExtendedGlob {
 		if _, err := ivoa.ExtendedGlob(result.Path); err != nil {
@@ -120,7 +120,7 @@ func checkResult(result ivoa.TaskResult, volumes volumes) (several bool, err err
 		}
 	}
 	if !volumes.writable(plainPart(result)) {
-		return several, fmt.Errorf("%.200q lies in no volume that is READWRITE; %s", result.Path, volumes)
+		return several, fmt.Errorf("%.200q is not in a READWRITE volume; %s", result.Path, volumes)
 	}
 	return several, nil
 }

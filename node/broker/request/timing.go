@@ -31,7 +31,7 @@ func (r *reader) timing() error {
 	}
 	timed, possible := r.Demand.Timed(r.Times, scheduling.InstantOf(r.now))
 	if !possible {
-		r.object(ivoa.MessageInvalidValue, "{path} allows no start from now on, within the start that is requested", "path", timingPath)
+		r.object(ivoa.MessageInvalidValue, "{path} allows no future start within the requested interval", "path", timingPath)
 	}
 	r.Demand = timed
 	return nil

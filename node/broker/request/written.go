@@ -203,7 +203,7 @@ func writing(r *reader) {
 			continue
 		}
 		if s, ok := r.at(v.Resource).(ivoa.StorageResource); ok && len(s.Holds().Data) == 0 {
-			r.object(ivoa.MessageInvalidValue, "{path} is WRITE, and the storage doesn't say where to: put data into it that do, or mount it READWRITE",
+			r.object(ivoa.MessageInvalidValue, "{path} is WRITE, but the storage has no destination: add a data resource with one, or mount it READWRITE",
 				"path", fmt.Sprintf("/compute/volumes/%d/mode", i))
 		}
 	}

@@ -68,7 +68,7 @@ func (svc *Service) absent(view accounting.View, id identity.UUID) (*store.Sessi
 		store.Overrule(s, ivoa.SessionPhase(k.Closed), now)
 		return s, nil
 	case k.To == k.Node:
-		say(ivoa.LevelInfo, store.MessageAbsent, "{site} has lost it, and is taking it from the record again")
+		say(ivoa.LevelInfo, store.MessageAbsent, "{site} has lost it, and is restoring it from the federation's record")
 	case k.FirstPlacement():
 		say(ivoa.LevelInfo, store.MessageAbsent, "it is being placed at {to}", "to", string(k.To))
 	case k.To != "":

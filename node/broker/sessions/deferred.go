@@ -104,7 +104,7 @@ func (svc *Service) extendDeferred(ctx context.Context, did audit.Event, s *stor
 		extended = tx.Change(now, func(s *store.Session) {
 			store.ExtendDeferred(s, length)
 			s.Costs = costs
-			store.Retell(s, tx.Now(), ivoa.LevelInfo, "it was given more time: {duration} in all", "duration", store.Duration(length))
+			tellExtended(s, tx.Now(), length)
 		})
 		return nil
 	})

@@ -8,6 +8,7 @@ import (
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
+	"starling/federation/text"
 	"starling/node/audit"
 	"starling/node/billing"
 	"starling/node/broker/booking"
@@ -97,7 +98,7 @@ func lengthen(tx *engine.Tx, svc *Service, did audit.Event, s *store.Session, as
 		return nil, err
 	}
 	if by < 0 {
-		return nil, problem.New(problem.CodeConflict, "the job has %s, and can only get more", store.Duration(s.Plan.Duration))
+		return nil, problem.New(problem.CodeConflict, "the job's time limit is %s, and can only be raised", text.Duration(s.Plan.Duration.Duration()))
 	}
 	if s.Deferred != nil { // it has arrived since extend looked
 		return nil, errJustChanged()
@@ -116,7 +117,7 @@ func lengthen(tx *engine.Tx, svc *Service, did audit.Event, s *store.Session, as
 	if most, fits := booking.Lengthen(tx, p, s, by); !fits {
 		end := s.Plan.RunEnd().Add(most).Add(booking.Late(tx, s))
 		return nil, problem.New(problem.CodeConflict, "that much time isn't free: the job can run until %s, for %s in all",
-			ivoa.FormatInstant(end.Time()), store.Duration(s.Plan.Duration+most))
+			ivoa.FormatInstant(end.Time()), text.Duration((s.Plan.Duration + most).Duration()))
 	}
 	hold, overdrawn, err := svc.billing.HoldMore(tx, f, s, &longer)
 	if err != nil {
@@ -130,10 +131,15 @@ func lengthen(tx *engine.Tx, svc *Service, did audit.Event, s *store.Session, as
 		if overdrawn != nil {
 			s.Messages = store.RestateMessage(s.Messages, overdrawn.Message(now, ivoa.LevelWarn))
 		}
-		store.Retell(s, now, ivoa.LevelInfo, "it was given more time: {duration} in all", "duration", store.Duration(s.Plan.Duration))
+		tellExtended(s, now, s.Plan.Duration)
 	})
 	if attempt != nil {
 		attempt.Lengthen()
 	}
 	return s, nil
+}
+
+// tellExtended reports a job's new time limit. Programs read it in ISO 8601, as the value "duration".
+func tellExtended(s *store.Session, now scheduling.Instant, limit scheduling.Span) {
+	store.Retell(s, now, ivoa.LevelInfo, "time limit raised to {limit}", "limit", text.Duration(limit.Duration()), "duration", store.Duration(limit))
 }

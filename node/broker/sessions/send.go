@@ -52,7 +52,7 @@ func (svc *Service) SendResults(ctx context.Context, caller identity.Caller, id 
 				return
 			}
 			s.Delivery, s.Unsent = s.Unsent.Resume(svc.Mint.New(now), now), nil
-			store.Tell(s, now, ivoa.LevelInfo, "{user} has the results sent again", "user", caller.User)
+			store.Tell(s, now, ivoa.LevelInfo, "{user} asked to send the results again", "user", caller.User)
 		})
 		if again {
 			tx.Record(svc.billing.HoldResults(sending, now))

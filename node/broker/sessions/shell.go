@@ -53,7 +53,7 @@ func checkRunning(s *store.Session, a *dispatch.Attempt) error {
 	case s.Kind == ivoa.KindWorkflow:
 		return problem.New(problem.CodeConflict, "job %s is a workflow; name one of its running steps", s.ID)
 	case s.Remote != nil:
-		return problem.New(problem.CodeConflict, "job %s runs at a broker of another make, which can't open a shell", s.ID)
+		return problem.New(problem.CodeConflict, "job %s runs at a third-party broker, which can't open a shell", s.ID)
 	case s.In(store.StageOffered):
 		return problem.New(problem.CodeConflict, "%s is an offer; accept it first", s.ID)
 	case s.Phase == ivoa.SessionReleasing || a != nil && a.Stop != nil:

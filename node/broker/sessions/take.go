@@ -100,8 +100,8 @@ func (svc *Service) takeElsewhere(ctx context.Context, caller identity.Caller, f
 		svc.Log.InfoContext(ctx, "an offer of another node is not accepted yet", "node", f.Node, "session", f.ID.String(), "error", err)
 		select {
 		case <-ctx.Done():
-			return nil, &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: 5 * time.Second, Detail: "the best offer is of " + string(f.Node) +
-				", which doesn't answer, so that it isn't known whether job " + f.ID.String() + " is accepted: " + err.Error() +
+			return nil, &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: 5 * time.Second, Detail: "the best offer is from " + string(f.Node) +
+				", which doesn't answer, so it is unknown whether job " + f.ID.String() + " is accepted: " + err.Error() +
 				". Ask again, here and with the same Idempotency-Key if you gave one; or look at the job"}
 		case <-time.After(takePause):
 		}

@@ -82,7 +82,7 @@ func checkInputs(request *ivoa.ExecutionRequest, indices ivoa.Indices) error {
 			case isLocation && (!simple || !ivoa.IsFileName(name)) || name == "" || ivoa.CheckStoredPath(name) != nil:
 				return wrong("each", fmt.Errorf("%.200q is neither a path within %s nor the location of a file that can replace it", item, in.Data))
 			case !utf8.ValidString(name):
-				return problem.New(problem.CodeInvalid, "the file name %.200q is not UTF-8, so a run can't be told it: rename the file", name)
+				return problem.New(problem.CodeInvalid, "the file name %.200q is not UTF-8, so it can't be passed to a run: rename the file", name)
 			}
 		}
 	}

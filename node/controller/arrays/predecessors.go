@@ -1,8 +1,10 @@
 package arrays
 
 import (
+	"cmp"
 	"context"
 	"slices"
+	"time"
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
@@ -28,10 +30,17 @@ func (svc *Service) observePredecessors(ctx context.Context, id identity.UUID) (
 	}
 	after := store.DeferredOf(s).After
 	ends := svc.endsOfJobs(ctx, s, after)
+	names := make([]string, len(after))
+	for i, before := range after {
+		if ends[i] != "" && ends[i] != ivoa.SessionCompleted && !slices.Contains(store.DeferredOf(s).AfterAny, before) {
+			names[i] = svc.nameOfPredecessor(ctx, s, before)
+			break // the first failure ends the job
+		}
+	}
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		for i, before := range after {
 			if ends[i] != "" {
-				preceded(tx, id, store.Predecessor{ID: before, Phase: ends[i], Ended: tx.Now()})
+				preceded(tx, id, store.Predecessor{ID: before, Phase: ends[i], Ended: tx.Now()}, names[i])
 			}
 		}
 		s = deferredOf(tx, id)
@@ -40,6 +49,17 @@ func (svc *Service) observePredecessors(ctx context.Context, id identity.UUID) (
 		svc.failLostPredecessors(ctx, s)
 	}
 	return s
+}
+
+// nameOfPredecessor returns "" if the job has no name, or its site is slow to answer: a message can do with the id.
+func (svc *Service) nameOfPredecessor(ctx context.Context, s *store.Session, id identity.JobID) string {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	before, err := svc.sessions.Job(ctx, svc.reader(store.DeferredOf(s).For.Caller()), id)
+	if err != nil {
+		return ""
+	}
+	return before.Name()
 }
 
 // endsOfJobs returns the phase in which each predecessor has ended, or "".
@@ -112,14 +132,14 @@ func (svc *Service) failLostPredecessors(ctx context.Context, s *store.Session) 
 				tx.Change(s, func(s *store.Session) {
 					store.Tell(s, tx.Now(), ivoa.LevelWarn, "job {session} is lost: {reason}", "session", before.String(), "reason", lost.reason)
 				})
-				preceded(tx, s.ID, store.Predecessor{ID: before, Phase: ivoa.SessionFailed, Ended: tx.Now()})
+				preceded(tx, s.ID, store.Predecessor{ID: before, Phase: ivoa.SessionFailed, Ended: tx.Now()}, "")
 			}
 		})
 	}
 }
 
 // preceded notes that a predecessor has ended. Unless it has completed, the session fails or was to start anyhow.
-func preceded(tx *engine.Tx, id identity.UUID, p store.Predecessor) {
+func preceded(tx *engine.Tx, id identity.UUID, p store.Predecessor, name string) {
 	s := deferredOf(tx, id)
 	if !s.In(store.Unplaced) || !slices.Contains(store.DeferredOf(s).After, p.ID) {
 		return
@@ -138,7 +158,11 @@ func preceded(tx *engine.Tx, id identity.UUID, p store.Predecessor) {
 			s.Messages = store.AppendMessage(s.Messages, warning)
 			store.Note(s, store.Step{At: p.Ended, Message: warning.Text})
 		default:
-			failUnstarted(s, p.Ended, "this was to begin after job {session}, which has {phase}", "session", p.ID.String(), "phase", string(p.Phase))
+			template := "not run: {name} failed"
+			if p.Phase == ivoa.SessionCancelled {
+				template = "not run: {name} was cancelled"
+			}
+			failUnstarted(s, p.Ended, template, "name", cmp.Or(name, "job "+p.ID.String()), "session", p.ID.String(), "phase", string(p.Phase))
 		}
 	})
 }

@@ -261,14 +261,14 @@ func (svc *Service) refused(tx *engine.Tx, s *store.Session, why error) {
 	s = change(tx, s, func(s *store.Session, a *store.Array) {
 		if a.Refused == 0 {
 			a.Refused = now
-			store.Tell(s, now, ivoa.LevelWarn, "no run can begin at present: {reason}", "reason", reason)
+			store.Tell(s, now, ivoa.LevelWarn, "no run can start at present: {reason}", "reason", reason)
 		}
 		if now.Sub(a.Refused) >= scheduling.SpanOf(svc.Sessions.Lapse) {
 			left := a.Pending()
 			if len(a.AfterEach) > 0 && !a.Unlisted { // the others haven't been tried
 				left = svc.stateOf(tx, s).turns.ready(a)
 			}
-			store.Tell(s, now, ivoa.LevelError, "no run could begin for {time}, and {left} are given up: {reason}",
+			store.Tell(s, now, ivoa.LevelError, "no run could start for {time}, and {left} are given up: {reason}",
 				"time", svc.Sessions.Lapse.String(), "left", strconv.Itoa(left.Count()), "reason", reason)
 			a.GiveUp(left)
 			progress(s, now)

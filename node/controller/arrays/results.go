@@ -88,7 +88,7 @@ func (svc *Service) Resolve(ctx context.Context, caller identity.Caller, request
 		case s.Row().User != "" && s.SharedWith != "" && s.SharedWith != caller.Proposal:
 			return problem.New(problem.CodeForbidden, "%s is shared with proposal %s, so only jobs that it pays for can read its results: add --proposal %[2]s", called(s), s.SharedWith)
 		case !store.Terminal(s.Phase):
-			return problem.New(problem.CodeConflict, "%s has not ended, so there can be no offers beside its results yet: `starling run` without --pick (POST /direct) waits for it", called(s))
+			return problem.New(problem.CodeConflict, "%s has not ended, so sites can't make offers for a job that reads its results yet: `starling run` without --pick (POST /direct) waits for it", called(s))
 		case s.Phase != ivoa.SessionCompleted && !slices.Contains(anyhow, ref.id):
 			return problem.New(problem.CodeConflict, "%s", unsuccessful(s))
 		}

@@ -192,7 +192,7 @@ func fill(tx *engine.Tx, s *store.Session, q *offers.Inquiry) {
 
 // priceRuns says what the runs of an array cost.
 func priceRuns(tx *engine.Tx, s *store.Session, q *offers.Inquiry, tried *store.OfferSet) {
-	template, pairs := "{runs} runs, each of which is charged by itself", []string{"runs", strconv.Itoa(s.Array.Total)}
+	template, pairs := "{runs} runs, each charged separately", []string{"runs", strconv.Itoa(s.Array.Total)}
 	costs := ": about {price} {unit} for one, {total} {unit} for all"
 	switch a := s.Array; {
 	case a.Unlisted:
@@ -200,7 +200,7 @@ func priceRuns(tx *engine.Tx, s *store.Session, q *offers.Inquiry, tried *store.
 	case a.Kept > 0:
 		template, pairs = "{runs} of {all} runs again; the others have completed", append(pairs, "all", strconv.Itoa(a.Total+a.Kept))
 	case a.Total == 1:
-		template, pairs, costs = "one run, which is submitted when it can begin", nil, ": about {price} {unit} at today's prices"
+		template, pairs, costs = "one run, submitted when it can start", nil, ": about {price} {unit} at today's prices"
 	}
 	for _, c := range q.CostsOfBest(tx, tried) {
 		all := c.Value * float64(s.Array.Total)
@@ -315,7 +315,7 @@ func (svc *Service) mayHaveMore(caller identity.Caller) (err error) {
 			}
 		}
 		if n >= mostArrays {
-			err = problem.New(problem.CodeConflict, "you have %d arrays that haven't ended or jobs that wait for others, which is as many as one user may have here", n)
+			err = problem.New(problem.CodeConflict, "you have %d unfinished arrays or jobs that wait for others, which is this site's limit for one user", n)
 		}
 	})
 	return err

@@ -57,7 +57,7 @@ func (svc *Service) acquire(ctx context.Context, caller identity.Caller, s *stor
 	}
 	s.TokensOf = s.ID
 	if s.Custody.Kept && s.Custody.Fixed == "" {
-		s.Custody.Fixed = "it needs a token of its user's, which only " + string(svc.Name) + " has"
+		s.Custody.Fixed = "it needs its user's token, which only " + string(svc.Name) + " has"
 	}
 	svc.warnOfEnd(s, until)
 	return sealed, nil

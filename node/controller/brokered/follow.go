@@ -156,13 +156,13 @@ func (f *follower) failed(tx *engine.Tx, s *store.Session, why error) {
 	now := tx.Now()
 	switch {
 	case foreign.HasStatus(why, http.StatusNotFound) && f.doubtEnds(now):
-		f.close(tx, f.fail(tx, s, f.heard, "{site} no longer knows the session"))
+		f.close(tx, f.fail(tx, s, f.heard, "{site} no longer knows the job"))
 	case store.Terminal(s.Phase):
 		f.keepCancelling(tx, s)
 	case errors.As(why, new(errRefused)):
 		f.fail(tx, s, now, "{site} refused the acceptance of its offer: {reason}; ask again", "reason", why.Error())
 	case now > s.Plan.End && now.Sub(f.heard) > scheduling.SpanOf(f.Sessions.Lapse):
-		f.fail(tx, s, f.heard, "{site} hasn't answered for {time}, and the session's time is over: {reason}",
+		f.fail(tx, s, f.heard, "{site} hasn't answered for {time}, and the job's time limit has passed: {reason}",
 			"time", text.Duration(f.Sessions.Lapse), "reason", why.Error())
 	case !says(s, silenceTemplate):
 		f.Log.Warn("another broker gives no news of a session", "broker", s.Remote.Broker, "session", s.ID.String(), "error", why)

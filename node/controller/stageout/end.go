@@ -55,7 +55,7 @@ func (svc *Service) end(tx *engine.Tx, s *store.Session, why string) {
 			s.Messages = store.AppendMessage(s.Messages, ivoa.NewMessage(now.Time(), ivoa.LevelInfo, store.MessageResults,
 				"what it wrote before it failed has arrived: {files} files", "files", strconv.Itoa(d.Files)))
 		case phase == ivoa.SessionCompleted && d.Files == 0:
-			store.Tell(s, now, ivoa.LevelWarn, "no results were sent, since the program has written no file where they are taken from")
+			store.Tell(s, now, ivoa.LevelWarn, "no results were sent, since the program wrote no files to its output paths")
 		}
 		booking.EndExecution(s, phase, now)
 		if missing > 0 && store.Terminal(s.Phase) {
@@ -88,7 +88,7 @@ func tellChanges(s *store.Session, now scheduling.Instant, d *store.Delivery) {
 		store.Retell(s, now, ivoa.LevelInfo, "{place} doesn't keep the modes and times of files", "place", d.Plain)
 	}
 	if d.Followed.Count > 0 {
-		store.Retell(s, now, ivoa.LevelInfo, "links were sent as the files that they lead to: {names}", "names", listed(d.Followed.First, d.Followed.Count))
+		store.Retell(s, now, ivoa.LevelInfo, "links were replaced by their targets: {names}", "names", listed(d.Followed.First, d.Followed.Count))
 	}
 }
 

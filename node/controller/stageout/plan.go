@@ -99,7 +99,7 @@ func (p *plan) all() iter.Seq2[Parcel, error] {
 			found := false
 			for parcel, err := range p.ordered(s) {
 				if err == nil && parcel.root != "" && p.results.incomplete != "" {
-					err = unsendable("it isn't known what belongs to %q: %s", s.Path, p.results.incomplete)
+					err = unsendable("the files of %q can't be listed: %s", s.Path, p.results.incomplete)
 				}
 				if found = true; err == nil && parcel.stays(s.LeaveAbove) {
 					continue
@@ -146,7 +146,7 @@ const mostNamed = 5
 // missing says that a result wasn't written, and what was.
 func (p *plan) missing(path string) error {
 	if p.results.incomplete != "" {
-		return unsendable("the result %q isn't among those that are known: %s", path, p.results.incomplete)
+		return unsendable("the result %q isn't in the list of results: %s", path, p.results.incomplete)
 	}
 	var names []string
 	files := 0

@@ -146,7 +146,7 @@ func TestADirectoryIsRefusedIfNotAllResultsAreKnown(t *testing.T) {
 	for _, results := range []fakeResults{full, expired} {
 		for at, refused := range map[string]bool{"/out/": true, "/out": true, "/out/*": true, "/out/a": false} {
 			got := said(planOf(t, results, ivoa.TaskResult{Path: at, Location: "https://x/d"}))
-			assert.Equal(t, refused, strings.HasPrefix(got, "it isn't known"), at)
+			assert.Equal(t, refused, strings.HasPrefix(got, "the files of"), at)
 		}
 	}
 }

@@ -19,7 +19,7 @@ const negotiating = 2 * time.Minute
 func (s *sender) toSpace(ctx context.Context, location string, f source) error {
 	u, err := url.Parse(location)
 	if err != nil {
-		return problem.New(problem.CodeInvalid, "the location of a result is no URL")
+		return problem.New(problem.CodeInvalid, "the location of a result is not a URL")
 	}
 	service := s.Results.VOSpace(u.Host)
 	if service == "" {

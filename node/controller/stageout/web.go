@@ -84,7 +84,7 @@ func (w *web) store(ctx context.Context, location string, f source, token identi
 	return sent, w.look(ctx, location, f, token, sent)
 }
 
-var errNoURL = problem.New(problem.CodeInvalid, "the location of a result is no URL")
+var errNoURL = problem.New(problem.CodeInvalid, "the location of a result is not a URL")
 
 // upload makes one PUT, and returns its answer and the checksums of what was sent.
 func (w *web) upload(ctx context.Context, to *url.URL, f source, token identity.Secret) (*http.Response, sums, error) {
@@ -193,7 +193,7 @@ func (w *web) look(ctx context.Context, location string, f source, token identit
 	case isFile && answer.Header.Get("Content-Encoding") == "" && answer.ContentLength >= 0 && answer.ContentLength != f.Size:
 		return &damaged{fmt.Sprintf("%s has taken %d bytes, and kept %d", hostOf(location), f.Size, answer.ContentLength)}
 	case sent.contradicted(answer.Header) != "":
-		return &damaged{fmt.Sprintf("%s has stored other content than was sent: its %s checksum differs", hostOf(location), sent.contradicted(answer.Header))}
+		return &damaged{fmt.Sprintf("%s stored a file that differs from the one sent: its %s checksum differs", hostOf(location), sent.contradicted(answer.Header))}
 	}
 	return nil
 }

@@ -57,7 +57,7 @@ func (b Bearer) refused(answered error) error {
 	case !time.Now().Before(b.Expires):
 		return Permanent(ErrExpired)
 	}
-	return Permanent(because(answered, "it doesn't take the token that your issuer gave for this: may you read it? If so, the site's operator should look at dataTokens"))
+	return Permanent(because(answered, "it refuses your token. If you have access to the file, the site's operator should check dataTokens"))
 }
 
 func loopback(host string) bool {

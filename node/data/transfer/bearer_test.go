@@ -92,7 +92,7 @@ func TestATokenThatIsNotTakenIsExplained(t *testing.T) {
 	for _, status := range []int{http.StatusUnauthorized, http.StatusForbidden} {
 		refuse := func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(status) }
 		_, err := fetchOne(t, refuse, Request{URL: "/a", Bearer: hunter()})
-		assert.ErrorContains(t, err, "doesn't take the token")
+		assert.ErrorContains(t, err, "refuses your token")
 		assert.NotContains(t, err.Error(), "hunter2")
 		assert.NotErrorIs(t, err, ErrExpired)
 		_, err = fetchOne(t, refuse, Request{URL: "/a"})

@@ -184,7 +184,7 @@ func (d *Download) fill(ctx context.Context, e tree.Entry, partial *os.File, res
 	return resumed, verify(e, sum)
 }
 
-var errChecksum = errors.New("what came is not what was written")
+var errChecksum = errors.New("the file was corrupted in transfer")
 
 func verify(e tree.Entry, sum hash.Hash) error {
 	if got := hex.EncodeToString(sum.Sum(nil)); e.SHA256 != "" && got != e.SHA256 {

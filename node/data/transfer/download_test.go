@@ -104,7 +104,7 @@ func TestAFileWithAWrongChecksumReplacesNothing(t *testing.T) {
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "cube"), []byte("mine"), 0o600))
 	remote.content[7]++
 
-	assert.ErrorContains(t, remote.fetch(t, dir, e), "what came is not what was written")
+	assert.ErrorContains(t, remote.fetch(t, dir, e), "the file was corrupted in transfer")
 
 	got, err := os.ReadFile(filepath.Join(dir, "cube"))
 	require.NoError(t, err)

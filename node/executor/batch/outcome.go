@@ -50,7 +50,7 @@ func (w *watch) perform(ctx context.Context) (*ending, error) {
 			return nil, executor.ErrDetached
 		}
 		if err != nil {
-			w.Report.Log(w.id, "not all that the program has printed can be had: "+err.Error())
+			w.Report.Log(w.id, "the program's output is incomplete: "+err.Error())
 		}
 	}
 	found := w.outcome(end)

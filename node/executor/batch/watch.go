@@ -92,7 +92,7 @@ func (w *watch) wait(ctx context.Context) (refused *ending, err error) {
 		case <-now.next:
 		case <-timer.C:
 			if w.running && w.left() <= 0 {
-				w.stop(work.Failure(executor.CodeWalltime, false, fmt.Errorf("the walltime of %v is over", seconds(w.State.Walltime()))), w.Grace)
+				w.stop(work.Failure(executor.CodeWalltime, false, fmt.Errorf("stopped at its time limit of %v", seconds(w.State.Walltime()))), w.Grace)
 			}
 		case <-w.freed():
 			w.pauses.Reset()
@@ -216,7 +216,7 @@ func (w *watch) read(now *news) (over bool) {
 	case !w.note.Began.IsZero() && status.Vague && now.asked.Sub(cmp.Or(w.paused, now.asked)) < w.Timing.Stuck:
 		w.paused = cmp.Or(w.paused, now.asked)
 	case !w.note.Began.IsZero(): // else its program would run twice
-		w.stop(work.Failure(executor.CodeLost, true, errors.New("the batch system has ended the program, and would begin it anew")), 0)
+		w.stop(work.Failure(executor.CodeLost, true, errors.New("the batch system has stopped the program in order to restart it")), 0)
 	case status.Hopeless:
 		w.stop(work.Failure(executor.CodeUnsupported, false, errors.New(cmp.Or(status.Reason, "the batch system will never run it"))), 0)
 	default:
@@ -338,7 +338,7 @@ func (w *watch) lengthen(ctx context.Context, walltime float64) {
 	asking, cancel := context.WithTimeout(ctx, w.Timing.Answer)
 	defer cancel()
 	if err := system.Extend(asking, w.order); err != nil {
-		w.Report.Log(w.id, fmt.Sprintf("the batch system may end the program after %v: it gives it no more time: %v", seconds(before), err))
+		w.Report.Log(w.id, fmt.Sprintf("the batch system may end the program after %v: it refuses to extend it: %v", seconds(before), err))
 	}
 }
 

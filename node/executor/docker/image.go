@@ -71,7 +71,7 @@ func (j *job) find(ctx context.Context, id string, want container.Image) (*pictu
 		retry = retry || retryable(err)
 		reasons = append(reasons, fmt.Sprintf("%s: %v", location, err))
 	}
-	message := "the image can't be had: " + strings.Join(reasons, "; ")
+	message := "the image can't be pulled: " + strings.Join(reasons, "; ")
 	if mismatch {
 		message = errDigest.Error() + ": no location has the image " + want.Digest + ": " + strings.Join(reasons, "; ")
 	}

@@ -228,7 +228,7 @@ func (j *job) end(ctx context.Context, w *watch) (*ending, error) {
 	pouring, cancel := context.WithTimeout(context.WithoutCancel(ctx), outputTimeout)
 	defer cancel()
 	if err := j.pour(pouring, false); err != nil {
-		j.Report.Log(w.id, "not all that the program has printed can be had: "+err.Error())
+		j.Report.Log(w.id, "the program's output is incomplete: "+err.Error())
 	}
 	found := j.outcome(ctx, state, w.why) // last, for it tells the last line that was printed
 	found.Ended.Usage = w.meter.Usage()
@@ -247,7 +247,7 @@ func (j *job) state(ctx context.Context) (*containertypes.State, error) {
 		return nil, err
 	}
 	if got.Container.State == nil {
-		return nil, errors.New("the engine doesn't say how the container is")
+		return nil, errors.New("the engine doesn't report the container's state")
 	}
 	return got.Container.State, nil
 }

@@ -51,7 +51,7 @@ func (j *job) outcome(ctx context.Context, s *container.State, why reasons) *end
 		done := executor.Stopped(why.stopped)
 		end.Failure = &done
 	case why.walltime > 0:
-		end.Failure = work.Failure(executor.CodeWalltime, false, fmt.Errorf("the walltime of %v is over", why.walltime))
+		end.Failure = work.Failure(executor.CodeWalltime, false, fmt.Errorf("stopped at its time limit of %v", why.walltime))
 	case j.cutOff(ctx, s):
 		end.Failure = work.Failure(executor.CodeLost, true, errors.New("the container was cut off: its Docker engine or its machine was stopped, or somebody has stopped it"))
 	default:

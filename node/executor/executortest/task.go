@@ -151,7 +151,7 @@ func testTaskWalltime(t *testing.T, w *world) {
 	w.Enqueue(d)
 	done := w.completed(t, "a")
 	require.NotNil(t, done.Failure)
-	assert.Contains(t, done.Failure.Message, "the walltime of 2")
+	assert.Contains(t, done.Failure.Message, "its time limit of 2")
 }
 
 func testManySteps(t *testing.T, w *world) {
@@ -266,7 +266,7 @@ func testLinkedOutput(t *testing.T, w *world) {
 		w.Does(map[string]any{"stdout": "/output/log", "stderr": "/output/dir/log"}, "environment")), despatch.Volume{Path: "/output", Mode: despatch.ReadWrite}))
 	done := w.completed(t, "a")
 	require.NotNil(t, done.Failure)
-	assert.Contains(t, done.Failure.Message, "what the program has printed can't be written to /output/")
+	assert.Contains(t, done.Failure.Message, "the program's output can't be written to /output/")
 	entries, err := os.ReadDir(secret)
 	require.NoError(t, err)
 	assert.Empty(t, entries)

@@ -124,7 +124,7 @@ func (j judge) starting(pod *kube.Pod, reason, message string) batch.Status {
 	tried := j.now.Sub(pod.Status.Started)
 	switch reason {
 	case waitBadImage, waitNeverPull:
-		return batch.Status{Reason: "the image can't be had: " + message, Hopeless: nextImage(pod) == ""}
+		return batch.Status{Reason: "the image can't be pulled: " + message, Hopeless: nextImage(pod) == ""}
 	case waitPull, waitPullAgain:
 		if tried > j.pulling {
 			return batch.Status{Reason: fmt.Sprintf("the image can't be pulled, for %s by now: %s", text.Duration(j.pulling), message), Hopeless: true}

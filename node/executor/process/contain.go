@@ -53,7 +53,7 @@ func read(value jsontext.Value, o Options) (*Executable, *rootless.Container, er
 // contain runs the errand's container on this machine.
 func (e *errand) contain(a *work.Attempt, o Options, d *doors) (*shim.Exit, error) {
 	if len(a.Mounts.Live()) > 0 {
-		return nil, errors.New("directories that others have, too, can't be mounted in containers here")
+		return nil, errors.New("shared directories can't be mounted in containers here")
 	}
 	c := e.Container
 	if !a.InVolume("/tmp") {

@@ -54,7 +54,7 @@ func parse(value jsontext.Value, images []string) (*Executable, error) {
 	case !slices.ContainsFunc(images, func(pattern string) bool {
 		return slices.ContainsFunc(e.Image.Locations, func(l string) bool { return imagename.Matches(pattern, l) })
 	}):
-		return nil, fmt.Errorf("this machine doesn't stand for the image %s, only for %s", strings.Join(e.Image.Locations, ", "), strings.Join(images, ", "))
+		return nil, fmt.Errorf("this machine has no installed software for the image %s, only for %s", strings.Join(e.Image.Locations, ", "), strings.Join(images, ", "))
 	case e.Entrypoint != "":
 		e.Command = append([]work.Text{e.Entrypoint}, e.Command...)
 	}

@@ -46,7 +46,7 @@ func TestAContainerOfAnotherImageIsRefused(t *testing.T) {
 	done := run(t, b, inImage("python:2.7", map[string]any{"command": []string{"true"}}))
 	require.NotNil(t, done.Failure)
 	assert.Equal(t, executor.CodeUnsupported, done.Failure.Code)
-	assert.Contains(t, done.Failure.Message, "this machine doesn't stand for the image python:2.7, only for snakemake/*, python:3.*")
+	assert.Contains(t, done.Failure.Message, "this machine has no installed software for the image python:2.7, only for snakemake/*, python:3.*")
 }
 
 func TestWithoutASandboxAMachineStandsForNoImages(t *testing.T) {

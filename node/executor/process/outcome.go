@@ -43,7 +43,7 @@ func (j *job) outcome(ctx context.Context) *despatch.Completion {
 func Judge(a *work.Attempt, exit *shim.Exit) *despatch.Completion {
 	switch {
 	case exit.Reason == shim.ReasonWalltime:
-		return work.Failure(executor.CodeWalltime, false, fmt.Errorf("the walltime of %v s is over", a.State.Walltime()))
+		return work.Failure(executor.CodeWalltime, false, fmt.Errorf("stopped at its time limit of %v s", a.State.Walltime()))
 	case exit.Reason == shim.ReasonMemory:
 		return a.OutOfMemory()
 	case exit.Reason == shim.ReasonUnfit:

@@ -115,7 +115,7 @@ func (s *simulation) pause(ctx context.Context, d time.Duration) *despatch.Compl
 		if until == d {
 			return nil
 		}
-		failed := executor.Failure(executor.CodeWalltime, fmt.Sprintf("the walltime of %v is over", s.walltime), false)
+		failed := executor.Failure(executor.CodeWalltime, fmt.Sprintf("stopped at its time limit of %v", s.walltime), false)
 		return &failed
 	}
 	stopped := executor.Stopped(context.Cause(ctx))

@@ -64,7 +64,7 @@ func (s *System) remember(job *batch.Job) known {
 }
 
 // errLoggedOut says that there is no token of a user's, or none any more.
-var errLoggedOut = errors.New("the token with which the platform knows the user has ended, or the executor was restarted since")
+var errLoggedOut = errors.New("the user's token for the platform has expired, or the executor was restarted")
 
 // tokenOf is what the platform wants to see of a user, or of the site's own account.
 func (s *System) tokenOf(user string) (identity.Secret, error) {

@@ -34,7 +34,7 @@ func (s *System) End(ctx context.Context, job *batch.Job) (batch.End, error) {
 		end.Ended.End, end.CPU, end.ExitCode = written(f.join(endedFile)), told.cpu, &told.code
 		switch { // a program that is told to stop may save its state and exit with 0
 		case told.expired:
-			end.ExitCode, end.Failure = nil, work.Failure(executor.CodeWalltime, false, fmt.Errorf("the walltime of %v is over", job.Walltime))
+			end.ExitCode, end.Failure = nil, work.Failure(executor.CodeWalltime, false, fmt.Errorf("stopped at its time limit of %v", job.Walltime))
 		case told.stopped:
 			end.ExitCode, end.Failure = nil, evicted()
 		case told.killed:

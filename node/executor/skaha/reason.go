@@ -40,7 +40,7 @@ func whyWaiting(events []event) (reason string, hopeless bool) {
 		case strings.Contains(e.message, "pull") && e.kind != "Normal" || e.reason == "InspectFailed":
 			for _, sign := range noImage {
 				if strings.Contains(e.message, sign) {
-					return "its image can't be had: " + plain(e.message), true
+					return "its image can't be pulled: " + plain(e.message), true
 				}
 			}
 			return "its image can't be pulled at present: " + plain(e.message), false

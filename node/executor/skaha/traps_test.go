@@ -196,7 +196,7 @@ func TestUsersAreToldWhyASessionWaits(t *testing.T) {
 			Reason: "no machine of the platform can take it now: 0/3 nodes are available: 3 node(s) had untolerated taint."},
 		"Normal   Scheduled   Successfully assigned it   x   x\nNormal   Pulling   Pulling image \"images.example.org/a\"   x   x": {Reason: "its image is being pulled"},
 		"Normal   Pulling   Pulling image   x   x\nWarning   Failed   Failed to pull image \"images.example.org/a\": not found   x   x\nNormal   BackOff   Back-off pulling image   x   x": {
-			Reason: `its image can't be had: Failed to pull image "images.example.org/a": not found`, Hopeless: true},
+			Reason: `its image can't be pulled: Failed to pull image "images.example.org/a": not found`, Hopeless: true},
 		"Warning   Failed   Failed to pull image \"images.example.org/a\": dial tcp: i/o timeout   x   x": {
 			Reason: `its image can't be pulled at present: Failed to pull image "images.example.org/a": dial tcp: i/o timeout`},
 	} {

@@ -138,7 +138,7 @@ func testRuntime(t *testing.T, c *slurmtest.Cluster, runtime rootless.Runtime, h
 			printed: "/starling-checkpoint\n",
 		},
 		"NoSuchProgram": {members: here + `, "command": ["nothing"]`, exit: 127, message: "the program can't be started: "},
-		"NoImage":       {members: `"image": {"locations": ["` + nowhere + `"]}`, exit: 125, message: "the image can't be had: " + nowhere + ": "},
+		"NoImage":       {members: `"image": {"locations": ["` + nowhere + `"]}`, exit: 125, message: "the image can't be pulled: " + nowhere + ": "},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -126,7 +126,7 @@ func fate(job *batch.Job, j listed) *despatch.Completion {
 	case "TIMEOUT", "DEADLINE":
 		return work.Failure(executor.CodeWalltime, false, errors.New("the time limit of the job in the cluster is over"))
 	case "PREEMPTED":
-		return work.Failure(executor.CodeLost, true, errors.New("the cluster has stopped the program for a job that goes first"))
+		return work.Failure(executor.CodeLost, true, errors.New("the cluster has preempted the program for a job of higher priority"))
 	case "NODE_FAIL", "BOOT_FAIL":
 		return work.Failure(executor.CodeLost, true, fmt.Errorf("the machine%s of the cluster has failed", where))
 	}
@@ -136,7 +136,7 @@ func fate(job *batch.Job, j listed) *despatch.Completion {
 // lost is the failure of a job whose program has left no exit.
 func (s *System) lost(job *batch.Job, j listed) *despatch.Completion {
 	if process.HasBegun(job.Dir, job.State.Action) {
-		return work.Failure(executor.CodeLost, true, errors.New("the program was ended with all that watched it; nobody knows how it ended"))
+		return work.Failure(executor.CodeLost, true, errors.New("the program and its supervisor were killed; nobody knows how it ended"))
 	}
 	if j.state == "CANCELLED" {
 		done := executor.Stopped(errors.New("the cluster's administrator has cancelled the job"))
@@ -146,7 +146,7 @@ func (s *System) lost(job *batch.Job, j listed) *despatch.Completion {
 	if said == "" { // Slurm couldn't even make that file
 		s.Logger.Error("the cluster has ended a job before it began; do its machines have the directory executor.slurm.directory, at the same path, and may they write there?",
 			"job", j.id, "state", j.state, "machine", j.machine, "directory", s.Root)
-		said = fmt.Sprintf("the cluster ended the job in state %s. Tell the site's operator: perhaps the machine %s doesn't share the directory in which sessions run", j.state, j.machine)
+		said = fmt.Sprintf("the cluster ended the job in state %s. Tell the site's operator: perhaps the machine %s doesn't share the directory in which jobs run", j.state, j.machine)
 	}
 	return work.Doubtful(fmt.Errorf("the program wasn't started: %s", said))
 }

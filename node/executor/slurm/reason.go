@@ -15,7 +15,7 @@ var reasons = map[string]string{
 	"Reservation":                     "its reservation hasn't begun yet",
 	"Licenses":                        "the cluster's licences that it needs are in use",
 	"Prolog":                          "its machine is being prepared",
-	"BeginTime":                       "the cluster isn't to begin it yet",
+	"BeginTime":                       "it waits for its start time in the cluster",
 	"Dependency":                      "another job must end first",
 	"JobHeldUser":                     "the site holds it back",
 	"JobHeldAdmin":                    "the site's administrator holds it back",

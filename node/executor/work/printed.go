@@ -35,7 +35,7 @@ func (a *Attempt) copyPrinted(set Setting, step despatch.Step) error {
 		}
 		both := n == 1 && o.to == set.Stdout // the one behind the other
 		if err := a.copyPart(o.to, o.from, o.part, both); err != nil {
-			return fmt.Errorf("what the program has printed can't be written to %s: %w", o.to, reason(err))
+			return fmt.Errorf("the program's output can't be written to %s: %w", o.to, reason(err))
 		}
 	}
 	return nil

@@ -81,7 +81,7 @@ func (a *Attempt) InVolume(at string) bool {
 }
 
 // errLive says that only the program itself sees what is at a path.
-var errLive = errors.New("others have its directory, too: have a shell read it (< FILE)")
+var errLive = errors.New("its directory is shared: redirect it in a shell (< FILE)")
 
 // inVolume is where a path of the session's volumes lies on this machine.
 func (a *Attempt) inVolume(at string) (string, error) {

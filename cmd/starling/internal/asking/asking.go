@@ -110,7 +110,7 @@ func (q *Request) ArrayFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.StringVar(&q.Wish.Array, "array", "", "run it once for each index: 1-50, 0-100:10, 1,5,9; 1-50%4 is four at a time")
 	f.StringArrayVar(&q.Wish.Each, "each", nil, "run it once for each file of a pattern in quotes, a directory, a dataset or a @LIST; {file} in the command is that file; repeat it for more")
-	f.StringSliceVar(&q.Wish.After, "after", nil, "begin when these jobs have been completed")
+	f.StringSliceVar(&q.Wish.After, "after", nil, "start when these jobs have completed")
 	f.StringSliceVar(&q.Wish.AfterAny, "after-any", nil, "start when these jobs have ended, even if they have failed")
 	f.BoolVar(&q.freshWorkdir, "fresh-workdir", false, "start with --workdir as it is here, not as the jobs before have left it")
 	f.StringSliceVar(&q.Wish.AfterEach, "after-each", nil, "start each run when the run with its index in these arrays has completed")
@@ -156,13 +156,13 @@ func (q *Request) document(a *cli.App, cmd *cobra.Command, command []string) (cl
 	}
 	if q.file == "" && q.Earlier == nil {
 		if q.parameters != "" {
-			return client.Request{}, cli.Usage("--params has the parameters of a workflow: name that with -f")
+			return client.Request{}, cli.Usage("--params needs a workflow: name one with -f")
 		}
 		if q.engine != "" {
-			return client.Request{}, cli.Usage("--engine runs a workflow: name that with -f")
+			return client.Request{}, cli.Usage("--engine needs a workflow: name one with -f")
 		}
 		if cmd.Flags().Changed("max-cost") && q.Wish.MaxCost <= 0 {
-			return client.Request{}, cli.Usage("--max-cost: %v is no cost; leave it out for no limit", q.Wish.MaxCost)
+			return client.Request{}, cli.Usage("--max-cost: %v is not a valid cost; leave it out for no limit", q.Wish.MaxCost)
 		}
 		if q.Wish.Idle != "" && !q.Wish.Notebook {
 			return client.Request{}, cli.Usage("--idle is for notebooks: add --notebook")
@@ -171,7 +171,7 @@ func (q *Request) document(a *cli.App, cmd *cobra.Command, command []string) (cl
 			return client.Request{}, cli.Usage("--array is empty: write the indices, as 1-50")
 		}
 		if q.Wish.Image == "" && !q.Wish.Notebook && len(command) == 1 && isShellLine(command[0]) {
-			return client.Request{}, cli.Usage("%q is no program: for a line of a shell, write sh -c before it", command[0])
+			return client.Request{}, cli.Usage("%q is not a program: to run a shell command, write sh -c before it", command[0])
 		}
 		if err := forgotten(command, cmd.ArgsLenAtDash() == 0); err != nil {
 			return client.Request{}, err
@@ -222,12 +222,12 @@ func (q *Request) document(a *cli.App, cmd *cobra.Command, command []string) (cl
 	}
 	for name, value := range map[string]string{"params": q.parameters, "engine": q.engine} {
 		if value != "" {
-			return client.Request{}, cli.Usage("--%s: %s is no workflow", name, q.file)
+			return client.Request{}, cli.Usage("--%s: %s is not a workflow", name, q.file)
 		}
 	}
 	for _, name := range []string{"name", "image", "cores", "memory", "machines", "mpi", "dask", "ranks", "gpus", "gpu-model", "attribute", "storage", "for", "start", "data", "workdir", "output", "env", "max-cost", "notify", "notify-on", "array", "each", "after", "after-any", "after-each", "notebook", "idle", "stdin"} {
 		if cmd.Flags().Changed(name) {
-			return client.Request{}, cli.Usage("--%s builds a request; it changes nothing in that of -f %s", name, q.file)
+			return client.Request{}, cli.Usage("--%s can't be combined with -f %s", name, q.file)
 		}
 	}
 	if q.file != "-" && q.file != "/dev/stdin" && isUnreadPipe(a.In) {
@@ -391,7 +391,7 @@ func (q *Request) Take(ctx context.Context, a *cli.App, cmd *cobra.Command, comm
 	})
 	switch {
 	case within.Err() != nil && err != nil:
-		return nil, fmt.Errorf("the node has not answered within %s of the interrupt, so that the job may run: `starling jobs` lists it", hearing)
+		return nil, fmt.Errorf("the node has not answered within %s of the interrupt, so the job may still run: `starling jobs` lists it", hearing)
 	case client.Unfit(err):
 		return nil, q.unfit(err)
 	case refusesKind(err, ivoa.KindPipelineTiming) && !a.ForPrograms():

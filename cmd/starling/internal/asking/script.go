@@ -104,7 +104,7 @@ func (q *Request) readHead(a *cli.App, cmd *cobra.Command, path, text string) er
 	}
 	for i, line := range strings.Split(text, "\n") {
 		if found := directiveLine().FindStringSubmatch(line); found != nil && !read[i+1] {
-			cli.Say(a.Err, "%s:%d: this %s line is not read: only #SBATCH and #STARLING lines count that begin in the first column, above the first command", path, i+1, found[1])
+			cli.Say(a.Err, "%s:%d: this %s line is not read: only #SBATCH and #STARLING lines that start in column 1, above the first command, are read", path, i+1, found[1])
 			break
 		}
 	}

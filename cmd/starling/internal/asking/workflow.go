@@ -40,7 +40,7 @@ func (q *Request) isWorkflow() bool {
 func (q *Request) workflow(a *cli.App, cmd *cobra.Command) (client.Request, error) {
 	for _, name := range forCommands {
 		if cmd.Flags().Changed(name) {
-			return client.Request{}, cli.Usage("--%s is for commands; the steps of a workflow say themselves what they need", name)
+			return client.Request{}, cli.Usage("--%s is for commands; a workflow's steps declare their own needs", name)
 		}
 	}
 	if q.file == "" && (q.parameters != "" || q.Wish.Workdir != "") {

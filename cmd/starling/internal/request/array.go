@@ -18,7 +18,7 @@ func (b *builder) array(w Wish, targets []target) {
 		return
 	}
 	if w.Start != "" && len(w.After)+len(w.AfterAny)+len(w.AfterEach) > 0 {
-		b.wrong("--start", errors.New("this begins when the jobs of --after have been completed"))
+		b.wrong("--start", errors.New("the job starts when those of --after have completed"))
 	}
 	ownData := len(t.AllInputs())+len(t.Sources)+len(w.AfterEach) > 0 || slices.ContainsFunc(w.Data, func(data string) bool { return ivoa.Varies(data, false) }) ||
 		slices.ContainsFunc(targets, func(to target) bool { return ivoa.Varies(to.location, false) })

@@ -305,7 +305,7 @@ func splitMount(text string) (location, at string) {
 func (b *builder) output(at string, to target) *ivoa.SimpleStorageResource {
 	if !strings.HasPrefix(at, "/") { // beside the user's files
 		if at = path.Clean(at); !filepath.IsLocal(at) || at == "." && to.name == "" {
-			b.wrong("--output", fmt.Errorf("%q lies outside of where the program starts; name a directory, as results or /output", at))
+			b.wrong("--output", fmt.Errorf("%q is outside the working directory; name a directory such as results or /output", at))
 			return nil
 		}
 		at = path.Join(Workdir, at)

@@ -36,7 +36,7 @@ func Read(path string, stdin io.Reader) (client.Request, error) {
 		return client.Request{}, fmt.Errorf("read the request: %w", err)
 	}
 	if len(body) > maxFile {
-		return client.Request{}, fmt.Errorf("%s has more than %d MiB: that is no request", path, maxFile>>20)
+		return client.Request{}, fmt.Errorf("%s has more than %d MiB, too much for a request", path, maxFile>>20)
 	}
 	if len(bytes.TrimSpace(body)) == 0 {
 		return client.Request{}, fmt.Errorf("%s is empty", path)

@@ -46,7 +46,7 @@ func inWorkdir(w Wish, file string) (string, error) {
 		return "", fmt.Errorf("there is no notebook %s here", file)
 	}
 	if !info.Mode().IsRegular() {
-		return "", fmt.Errorf("%s is no notebook; --workdir %s sends a directory", file, file)
+		return "", fmt.Errorf("%s is not a notebook; --workdir %s sends a directory", file, file)
 	}
 	top := w.Workdir
 	if top == "" {

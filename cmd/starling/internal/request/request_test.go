@@ -119,18 +119,18 @@ func TestAWishForGPUsIsReadAsPeopleTypeIt(t *testing.T) {
 func TestABadWishNamesItsFlag(t *testing.T) {
 	run := []string{"true"}
 	for want, w := range map[string]Wish{
-		"nothing to run: give a command after --, or a request with -f FILE":                                   {},
-		`--cores: "two" is not an amount; write it as 4 or 2:8`:                                                {Command: run, Cores: "two"},
-		`--memory: ":" is not an amount; write it as 4, 4GB, 512M or 2:8`:                                      {Command: run, Memory: ":"},
-		`--storage: "-1" is not an amount; write it as 4, 4GB, 512M or 2:8`:                                    {Command: run, Storage: "-1", Outputs: []string{"/o"}},
-		`--for: "soon" is not a duration; write it as 10m, 1h30m, 2d or 1:30:00`:                               {Command: run, For: "soon"},
-		`--for: "0s" must be more than 0`:                                                                      {Command: run, For: "0s"},
-		`--gpus: "-1" is not an amount; write it as 1, 1:4 or a100:1`:                                          {Command: run, GPUs: "-1"},
-		`--gpus: 0 GPUs have no model`:                                                                         {Command: run, GPUs: "0", GPUModel: "A100"},
-		`--attribute: "instrument" is not NAME=VALUE, as in instrument=IO:O`:                                   {Command: run, Attributes: []string{"instrument"}},
-		`--env: "A" is not NAME=VALUE`:                                                                         {Command: run, Env: []string{"A"}},
-		`--output: "../out" lies outside of where the program starts; name a directory, as results or /output`: {Command: run, Outputs: []string{"../out"}},
-		`--data: ":/in" is not URL[#sha256=…][:/path]`:                                                         {Command: run, Data: []string{":/in"}},
+		"nothing to run: give a command after --, or a request with -f FILE":                               {},
+		`--cores: "two" is not an amount; write it as 4 or 2:8`:                                            {Command: run, Cores: "two"},
+		`--memory: ":" is not an amount; write it as 4, 4GB, 512M or 2:8`:                                  {Command: run, Memory: ":"},
+		`--storage: "-1" is not an amount; write it as 4, 4GB, 512M or 2:8`:                                {Command: run, Storage: "-1", Outputs: []string{"/o"}},
+		`--for: "soon" is not a duration; write it as 10m, 1h30m, 2d or 1:30:00`:                           {Command: run, For: "soon"},
+		`--for: "0s" must be more than 0`:                                                                  {Command: run, For: "0s"},
+		`--gpus: "-1" is not an amount; write it as 1, 1:4 or a100:1`:                                      {Command: run, GPUs: "-1"},
+		`--gpus: 0 GPUs have no model`:                                                                     {Command: run, GPUs: "0", GPUModel: "A100"},
+		`--attribute: "instrument" is not NAME=VALUE, as in instrument=IO:O`:                               {Command: run, Attributes: []string{"instrument"}},
+		`--env: "A" is not NAME=VALUE`:                                                                     {Command: run, Env: []string{"A"}},
+		`--output: "../out" is outside the working directory; name a directory such as results or /output`: {Command: run, Outputs: []string{"../out"}},
+		`--data: ":/in" is not URL[#sha256=…][:/path]`:                                                     {Command: run, Data: []string{":/in"}},
 	} {
 		_, err := w.Build(t.Context())
 		require.EqualError(t, err, want)

@@ -46,7 +46,7 @@ func splitOutputs(typed []string) (dirs []string, targets []target) {
 func (b *builder) send(at, storage string, to target) {
 	u, err := url.Parse(to.location)
 	if err != nil {
-		b.wrong("--output", fmt.Errorf("%s is sent to no URL", at))
+		b.wrong("--output", fmt.Errorf("%s has no URL after the =", at))
 		return
 	}
 	if to.name != "" && to.name != path.Base(u.Path) {

@@ -134,5 +134,5 @@ func (c *Container) obtain(r runtime) (image string, err error) {
 		}
 		reasons = append(reasons, fmt.Sprintf("%s: %v", location, err))
 	}
-	return "", fmt.Errorf("the image can't be had: %s", strings.Join(reasons, "; "))
+	return "", fmt.Errorf("the image can't be pulled: %s", strings.Join(reasons, "; "))
 }
