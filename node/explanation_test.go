@@ -72,7 +72,9 @@ func TestAnExplanationTellsWhenTheExecutorWorks(t *testing.T) {
 func TestAnExplanationTellsHowLongDataTook(t *testing.T) {
 	inTime(t, func(t *testing.T) {
 		w := newWorld(t, withSite(japan))
-		s := w.accepted(alice, request(1, lake(10e9, at("JPSRC_STORM", ""))))
+		asked := request(1, lake(10e9, at("JPSRC_STORM", "")))
+		asked.Data[0].Base().NeedMeta().Name = "L1.ms"
+		s := w.accepted(alice, asked)
 		d := w.takeWork()
 		_, err := w.report(d, despatch.ActionStarted, "stage-1")
 		require.NoError(t, err)
@@ -82,7 +84,7 @@ func TestAnExplanationTellsHowLongDataTook(t *testing.T) {
 		_, err = w.report(d, despatch.ActionStarted, "run")
 		require.NoError(t, err)
 		_, chapters := w.explained(s)
-		assert.Equal(t, "PREPARING 20s: copied input 1 from JPSRC_STORM in 20s: 9.3 GiB, 477 MiB/s", chapters[2])
+		assert.Equal(t, "PREPARING 20s: copied L1.ms from JPSRC_STORM in 20s: 9.3 GiB, 477 MiB/s", chapters[2])
 	})
 }
 

@@ -87,7 +87,7 @@ func reduceExecutable(e ivoa.Executable) error {
 	switch e := e.(type) {
 	case *ivoa.DockerContainer:
 		if e.Network != nil && len(e.Network.Ports) > 0 {
-			return errors.New("this node can't forward connections to a job there")
+			return errors.New("this node can't forward the ports of a job there")
 		}
 		e.Labels, e.Network = nil, nil                           // labels stay with the session here
 		if len(e.Image.Locations) == 1 && e.Image.Digest == "" { // the reference requires the field

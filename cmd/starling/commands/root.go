@@ -41,7 +41,7 @@ a program can run, and what that costs. You accept an offer, and it runs.
 
   starling run -- echo hello        run a command at the best site
   starling run -f request.yaml      run a request from a file
-  starling serve --dev              start a broker on this machine, to try it out`,
+  starling serve --dev              start a node on this machine, to try it out`,
 		Version:           cli.Version(),
 		SilenceErrors:     true,
 		SilenceUsage:      true,

@@ -353,6 +353,9 @@ func reasonOf(c despatch.Completion) string {
 	if c.Failure == nil {
 		return string(c.Outcome)
 	}
+	if strings.HasSuffix(c.Failure.Message, fmt.Sprintf("exit status %d", c.Failure.Code)) {
+		return fmt.Sprintf("%s: %s", c.Outcome, c.Failure.Message)
+	}
 	return fmt.Sprintf("%s: %s (code %d)", c.Outcome, c.Failure.Message, c.Failure.Code)
 }
 
