@@ -46,7 +46,7 @@ func TestContainersHaveTheGPUsThatTheEngineCanGiveThem(t *testing.T) {
 	}
 	assert.Zero(t, registered().Capacity.GPUs, "the machine has none")
 
-	smi := "#!/bin/sh\necho 'GPU-1, NVIDIA A100, 00000000:01:00.0'\necho 'GPU-2, NVIDIA A100, 00000000:02:00.0'\necho 'GPU-3, NVIDIA H100, 00000000:03:00.0'\n"
+	smi := "#!/bin/sh\n[ $1 = -q ] && echo '<nvidia_smi_log/>' && exit\necho 'GPU-1, NVIDIA A100, 00000000:01:00.0'\necho 'GPU-2, NVIDIA A100, 00000000:02:00.0'\necho 'GPU-3, NVIDIA H100, 00000000:03:00.0'\n"
 	require.NoError(t, os.WriteFile(filepath.Join(bin, "nvidia-smi"), []byte(smi), 0o700))
 	assert.Zero(t, registered().Capacity.GPUs, "the engine has no way to give them")
 

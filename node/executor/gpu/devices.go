@@ -20,8 +20,10 @@ func Devices(gpus []GPU) []string {
 	}
 	for _, g := range gpus {
 		all = append(all, "/dev/nvidia"+strconv.Itoa(g.Minor))
+		all = append(all, g.Capabilities...)
 	}
-	return all
+	slices.Sort(all)
+	return slices.Compact(all) // instances share their card's
 }
 
 // VisibleVariable is where CUDA looks for the GPUs that it may use.

@@ -17,21 +17,26 @@ import (
 	"time"
 )
 
-// GPU is one of the machine's.
+// GPU is a card of the machine, or a MIG instance of one.
 type GPU struct {
 	ID    string // its UUID, by which CUDA and container engines know it
 	Model string
 	Minor int // the number of its device file; -1 where it isn't known
+	// Capabilities are the device files that give access to a MIG instance.
+	Capabilities []string
 }
 
 // Machine says where a machine's GPUs are looked for.
 type Machine struct {
-	Command string // nvidia-smi
-	Proc    string // where the kernel says which there are
+	Command   string // nvidia-smi
+	Proc      string // where the kernel says which there are
+	MIGMinors string // where it lists the device files of MIG instances
 }
 
 // This is the machine on which the program runs.
-func This() Machine { return Machine{Command: "nvidia-smi", Proc: "/proc/driver/nvidia/gpus"} }
+func This() Machine {
+	return Machine{Command: "nvidia-smi", Proc: "/proc/driver/nvidia/gpus", MIGMinors: "/proc/driver/nvidia-caps/mig-minors"}
+}
 
 // findTimeout bounds a look for GPUs: the driver takes seconds for each that sleeps.
 const findTimeout = time.Minute
@@ -45,7 +50,7 @@ func (m Machine) Find(ctx context.Context) ([]GPU, error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, findTimeout)
 	defer cancel()
-	out, err := exec.CommandContext(ctx, m.Command, "--query-gpu=uuid,name,pci.bus_id", "--format=csv,noheader").Output()
+	out, err := m.query(ctx, "--query-gpu=uuid,name,pci.bus_id", "--format=csv,noheader")
 	switch {
 	case errors.Is(err, exec.ErrNotFound) || errors.Is(err, fs.ErrNotExist):
 		all := slices.Collect(maps.Values(known))
@@ -55,9 +60,21 @@ func (m Machine) Find(ctx context.Context) ([]GPU, error) {
 		slices.SortFunc(all, func(a, b GPU) int { return cmp.Compare(a.Minor, b.Minor) })
 		return all, nil
 	case err != nil:
-		return nil, fmt.Errorf("%s can't tell which GPUs there are: %w: %s", m.Command, err, strings.TrimSpace(string(out)))
+		return nil, err
 	}
-	return listed(string(out), known)
+	whole, err := listed(out, known)
+	if err != nil {
+		return nil, err
+	}
+	return m.divide(ctx, whole)
+}
+
+func (m Machine) query(ctx context.Context, args ...string) (string, error) {
+	out, err := exec.CommandContext(ctx, m.Command, args...).Output()
+	if err != nil {
+		return "", fmt.Errorf("%s can't tell which GPUs there are: %w: %s", m.Command, err, strings.TrimSpace(string(out)))
+	}
+	return string(out), nil
 }
 
 // listed reads the list of nvidia-smi.

@@ -36,12 +36,12 @@ func machine(t *testing.T, script string) Machine {
 }
 
 func TestGPUsAreThoseOfNvidiaSMIOrElseOfTheKernel(t *testing.T) {
-	a100, v100 := GPU{first, "NVIDIA A100-SXM4-40GB", 3}, GPU{second, "Tesla V100", 1}
+	a100, v100 := GPU{first, "NVIDIA A100-SXM4-40GB", 3, nil}, GPU{second, "Tesla V100", 1, nil}
 	found, err := machine(t, "").Find(t.Context())
 	require.NoError(t, err)
 	assert.Equal(t, []GPU{v100, a100}, found)
 
-	found, err = machine(t, `[ "$1" = --query-gpu=uuid,name,pci.bus_id ] && echo "`+first+`, NVIDIA A100-SXM4-40GB, 00000000:07:00.0"`).Find(t.Context())
+	found, err = machine(t, `[ "$1" = --query-gpu=uuid,name,pci.bus_id ] && echo "`+first+`, NVIDIA A100-SXM4-40GB, 00000000:07:00.0" || echo "<nvidia_smi_log/>"`).Find(t.Context())
 	require.NoError(t, err)
 	assert.Equal(t, []GPU{a100}, found, "it leaves out those that may not be used")
 
@@ -51,6 +51,42 @@ func TestGPUsAreThoseOfNvidiaSMIOrElseOfTheKernel(t *testing.T) {
 	found, err = Machine{Command: "/nowhere/nvidia-smi", Proc: "/nowhere"}.Find(t.Context())
 	require.NoError(t, err)
 	assert.Empty(t, found)
+}
+
+func TestACardInMIGModeIsSoldByItsInstances(t *testing.T) {
+	instance := func(index, id string) string {
+		return "<mig_device><index>" + index + "</index><gpu_instance_id>" + id + "</gpu_instance_id><compute_instance_id>0</compute_instance_id></mig_device>"
+	}
+	find := func(instances string) ([]GPU, error) {
+		m := machine(t, `case $1 in
+-L) echo "GPU 0: A100 (UUID: `+first+`)
+  MIG 3g.20gb     Device  0: (UUID: MIG-aa)
+  MIG 1g.5gb      Device  1: (UUID: MIG-bb)
+GPU 1: V100 (UUID: `+second+`)";;
+-q) echo '<?xml version="1.0" ?><!DOCTYPE nvidia_smi_log SYSTEM "nvsmi_device_v12.dtd"><nvidia_smi_log>
+<gpu><mig_mode><current_mig>Enabled</current_mig></mig_mode><mig_devices>`+instances+`</mig_devices><uuid>`+first+`</uuid></gpu>
+<gpu><mig_mode><current_mig>N/A</current_mig></mig_mode><mig_devices>None</mig_devices><uuid>`+second+`</uuid></gpu></nvidia_smi_log>';;
+*) echo "`+first+`, A100, 00000000:07:00.0
+`+second+`, V100, 00000000:3B:00.0";;
+esac`)
+		m.MIGMinors = filepath.Join(t.TempDir(), "mig-minors")
+		const minors = "config 1\ngpu0/gi2/access 21\ngpu3/gi2/access 426\ngpu3/gi2/ci0/access 427\ngpu3/gi7/access 471\ngpu3/gi7/ci0/access 472\n"
+		require.NoError(t, os.WriteFile(m.MIGMinors, []byte(minors), 0o600))
+		return m.Find(t.Context())
+	}
+	found, err := find(instance("0", "2") + instance("1", "7"))
+	require.NoError(t, err)
+	require.Equal(t, []string{"MIG-aa", "MIG-bb", second}, IDs(found))
+	assert.Equal(t, []string{"A100 MIG 3g.20gb", "A100 MIG 1g.5gb", "V100"}, NewPool("", found).Attributes()["gpu-model"])
+	assert.Subset(t, Devices(found[:1]), []string{"/dev/nvidia3", "/dev/nvidia-caps/nvidia-cap426", "/dev/nvidia-caps/nvidia-cap427"})
+	assert.NotContains(t, Devices(found[:1]), "/dev/nvidia-caps/nvidia-cap471", "that is another job's")
+
+	found, err = find("None")
+	require.NoError(t, err)
+	assert.Equal(t, []string{second}, IDs(found), "without instances the card is of no use")
+
+	_, err = find(instance("0", "9"))
+	assert.ErrorContains(t, err, "MIG instance 0 of "+first+" is missing")
 }
 
 func TestDevicesAreThoseOfTheGPUs(t *testing.T) {
@@ -67,6 +103,8 @@ func FuzzList(f *testing.F) {
 	f.Add(first + ", NVIDIA A100-SXM4-40GB, 00000000:07:00.0\n")
 	f.Add("GPU-1, \"Tesla, V100\", [N/A]\n, ,\n")
 	f.Fuzz(func(t *testing.T, text string) {
+		instanceNames(text)
+		capabilityDevices(text)
 		found, err := listed(text, map[string]GPU{"0000:07:00.0": {Minor: 3}})
 		if err == nil {
 			assert.NoError(t, despatch.CheckAttributes(NewPool("", found).Attributes()))
@@ -88,7 +126,7 @@ func attempt(t *testing.T, booked int64, models ...string) *work.Attempt {
 // Promise 1: no GPU is two sessions', whichever executors of the machine run them.
 func TestPromise1EachGPUIsOneAttemptsAtATime(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "gpus")
-	gpus := []GPU{{first, "A100", 0}, {second, "V100", 1}}
+	gpus := []GPU{{first, "A100", 0, nil}, {second, "V100", 1, nil}}
 	p, other := NewPool(dir, gpus), NewPool(dir, gpus)
 	assert.Equal(t, map[string][]string{"gpu-model": {"A100", "V100"}}, p.Attributes())
 

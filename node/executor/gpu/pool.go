@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
@@ -101,8 +102,8 @@ func (p *Pool) Release(a *work.Attempt) {
 	}
 }
 
-// note is the link that says whose a GPU is.
-func (p *Pool) note(g GPU) string { return filepath.Join(p.dir, filepath.Base(g.ID)) }
+// note is the link that says whose a GPU is. Drivers before 470 have slashes in the ids of MIG instances.
+func (p *Pool) note(g GPU) string { return filepath.Join(p.dir, url.PathEscape(g.ID)) }
 
 // holder is the attempt that has a GPU; "" where there is none any more.
 func (p *Pool) holder(g GPU) work.Dir {
