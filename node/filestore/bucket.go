@@ -41,6 +41,8 @@ const (
 	// partBytes is the size of the parts of a file whose own size isn't known: there can be
 	// 10,000 of them, and each is held in memory.
 	partBytes = 64 << 20
+	// maxSinglePut is the most that S3 takes in one request.
+	maxSinglePut = 5 << 30
 	// maxKey is the longest key that S3 takes, in bytes.
 	maxKey = 1024
 )
@@ -162,6 +164,14 @@ func (b *Bucket) Write(ctx context.Context, at string, body io.Reader, size int6
 		options.PartSize = partBytes
 	}
 	written, err := b.core.Client.PutObject(ctx, b.name, key, source, size, options)
+	if b.public != "" && size > 0 && source.read == 0 && minio.ToErrorResponse(err).Code == minio.AccessDenied {
+		// Most services refuse to begin a multipart upload without a key.
+		if size > maxSinglePut {
+			return Info{}, problem.New(problem.CodeForbidden, "%s takes no file over 5 GiB without a key: have the site's operator make it a store", b.called())
+		}
+		options.DisableMultipart, options.SendContentMd5 = true, false // a checksum would need the whole file in memory
+		written, err = b.core.Client.PutObject(ctx, b.name, key, source, size, options)
+	}
 	if source.failed != nil {
 		return Info{}, source.failed
 	}

@@ -4,6 +4,7 @@ import (
 	"encoding/pem"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -31,4 +32,21 @@ func newBucket(t *testing.T, edit ...func(*config.Store)) (*Bucket, *s3test.Serv
 	place, err := storeOf(c)
 	require.NoError(t, err)
 	return place.(*Bucket), s
+}
+
+func TestLargeFilesReachAPublicBucketInOnePiece(t *testing.T) {
+	s := s3test.New(t)
+	s.Open = true
+	b, err := OpenPublic(s.URL, s3test.Bucket, s.Client().Transport)
+	require.NoError(t, err)
+	cube := strings.Repeat("voxel", 4<<20)
+	_, err = b.Write(t.Context(), "cube.fits", strings.NewReader(cube), int64(len(cube)))
+	require.NoError(t, err)
+	require.Equal(t, s3test.ETag(cube), s3test.ETag(s.Objects["cube.fits"]))
+
+	_, err = b.Write(t.Context(), "short.fits", strings.NewReader(cube), int64(len(cube))+1)
+	require.ErrorContains(t, err, "bytes were announced")
+	_, err = b.Write(t.Context(), "huge.fits", strings.NewReader(cube), 6<<30)
+	require.ErrorContains(t, err, "no file over 5 GiB")
+	require.Equal(t, []string{"cube.fits"}, s.Keys())
 }

@@ -35,6 +35,8 @@ func (s *Service) refuses(r *http.Request) string {
 			return "AccessDenied"
 		}
 		return ""
+	case said == "" && query.Has("uploads"):
+		return "AccessDenied"
 	case said == "" && (s.Open || s.Public && reads):
 		return ""
 	}
