@@ -4,7 +4,7 @@ GO ?= go
 # The commit stands in the programs where git tells which it is.
 STAMP := $(shell git status >/dev/null 2>&1 && echo -buildvcs=true || echo -buildvcs=false)
 
-.PHONY: all build install dist module test test-slow test-interop demo cluster-up cluster-demo cluster-down test-docker bench soak explore faults fuzz format lint clean
+.PHONY: all build install dist module test test-slow test-interop demo cluster-up cluster-demo cluster-down test-docker test-vm bench soak explore faults fuzz format lint clean
 
 all: build
 
@@ -16,7 +16,7 @@ build:
 # As in the packages, starling is a small client that starts quickly, and starling-node the whole program.
 PREFIX ?= /usr/local
 install:
-	$(GO) build -trimpath $(STAMP) -o bin/install/starling-node ./cmd/starling
+	CGO_ENABLED=0 $(GO) build -trimpath $(STAMP) -o bin/install/starling-node ./cmd/starling
 	CGO_ENABLED=0 $(GO) build -trimpath $(STAMP) -tags client -ldflags "-s -w" -o bin/install/starling ./cmd/starling
 	sh deploy/package/install.sh "$(DESTDIR)" "$(PREFIX)" bin/install/starling
 
@@ -99,6 +99,10 @@ cluster-down:
 # The tests of the whole, through sites in containers. Without an engine they fail.
 test-docker:
 	$(GO) test -tags docker -count=1 -timeout 15m -p 1 $(TESTFLAGS) ./deploy/test/containers ./deploy/test/installation
+
+# Jobs under the systemd units with cgroups v2, in a virtual machine.
+test-vm: bin/static/starling
+	sh deploy/test/installation/vm.sh $<
 
 # The program as images want it.
 .PHONY: bin/static/starling

@@ -74,15 +74,19 @@ type machine struct {
 }
 
 // boot starts a machine that the others know by its name.
-func (s *site) boot(host string) *machine {
+func (s *site) boot(host string, changes ...func(*container.HostConfig)) *machine {
 	s.t.Helper()
+	hardware := &container.HostConfig{
+		CgroupnsMode: "private", Tmpfs: map[string]string{"/run": "", "/run/lock": "", "/tmp": "exec"},
+		// What systemd and bubblewrap need to mount things within the container.
+		CapAdd: []string{"SYS_ADMIN"}, SecurityOpt: []string{"seccomp=unconfined"}, MaskedPaths: []string{}, ReadonlyPaths: []string{},
+	}
+	for _, change := range changes {
+		change(hardware)
+	}
 	made, err := s.engine.ContainerCreate(s.t.Context(), client.ContainerCreateOptions{
-		Config: &container.Config{Image: s.image, Hostname: strings.Split(host, ".")[1], Cmd: []string{"/lib/systemd/systemd"}, Env: []string{"container=docker"}},
-		HostConfig: &container.HostConfig{
-			CgroupnsMode: "private", Tmpfs: map[string]string{"/run": "", "/run/lock": "", "/tmp": "exec"},
-			// What systemd and bubblewrap need to mount things within the container.
-			CapAdd: []string{"SYS_ADMIN"}, SecurityOpt: []string{"seccomp=unconfined"}, MaskedPaths: []string{}, ReadonlyPaths: []string{},
-		},
+		Config:           &container.Config{Image: s.image, Hostname: strings.Split(host, ".")[1], Cmd: []string{"/lib/systemd/systemd"}, Env: []string{"container=docker"}},
+		HostConfig:       hardware,
 		NetworkingConfig: &network.NetworkingConfig{EndpointsConfig: map[string]*network.EndpointSettings{s.network: {Aliases: []string{host}}}},
 	})
 	require.NoError(s.t, err)

@@ -35,6 +35,9 @@ func New(o Options) (*Backend, error) {
 	if len(o.Shim) == 0 {
 		return nil, errors.New("the process backend needs a shim")
 	}
+	if err := withholdCapabilities(); err != nil {
+		o.Logger.Warn("bubblewrap may refuse to start", "error", err)
+	}
 	machine, err := newMachine(o)
 	if err != nil {
 		return nil, err
