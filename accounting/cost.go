@@ -5,6 +5,7 @@ import (
 	"math"
 	"math/bits"
 	"slices"
+	"strconv"
 	"time"
 
 	"starling/scheduling"
@@ -144,4 +145,15 @@ func (f Footprint) Usage(d time.Duration) ([]Quantity, error) {
 		usage = append(usage, Quantity{BytesStaged, Amount(f.BytesStaged), Bytes})
 	}
 	return usage, nil
+}
+
+// KWhOf returns the energy among some charges, or 0.
+func KWhOf(charges []Quantity) float64 {
+	for _, q := range charges {
+		if q.Name == Energy && q.Unit == KilowattHours {
+			kWh, _ := strconv.ParseFloat(string(q.Amount.Format(q.Unit)), 64) // it is a decimal number
+			return kWh
+		}
+	}
+	return 0
 }

@@ -31,6 +31,7 @@ type Broker interface {
 	SessionControl
 	Rerunner
 	Explainer
+	ProvenanceReader
 	Outputs
 	UserFiles
 	proxy.Broker
@@ -119,7 +120,7 @@ func BrokerOf(b *node.Broker) Broker {
 		DataFinder: b.Offers, PolicyChecker: b.Explain, Explainer: b.Explain, UserFiles: b.Staging, Dispatcher: b.Dispatch,
 		RecordReader: b.Record, Ledger: b.Record, Revoker: b.Record, Finaliser: b.Record, Permitter: b.Audit, Allowances: b.Billing,
 		Disputer: b.Record, Approver: b.Record, NameAssigner: b.Names,
-		Archiver: b.Retention, ShellOpener: b.Sessions,
+		Archiver: b.Retention, ShellOpener: b.Sessions, ProvenanceReader: b.Provenance,
 	}
 }
 
@@ -132,6 +133,7 @@ type services struct {
 	PolicyChecker
 	SessionControl
 	Explainer
+	ProvenanceReader
 	Outputs
 	connectors
 	ShellOpener

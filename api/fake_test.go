@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"starling/accounting"
+	"starling/api/crate"
 	"starling/api/despatch"
 	"starling/api/ivoa"
 	"starling/api/submit"
@@ -256,6 +257,16 @@ func (f *fake) Submission(_ context.Context, caller identity.Caller, id identity
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return &sessions.Submission{Request: []byte("{}"), Phase: ivoa.SessionFailed, Options: submit.Options{Sites: []identity.NodeName{"kth"}}}, f.mine(caller, id)
+}
+
+func (f *fake) Provenance(_ context.Context, caller identity.Caller, id identity.UUID) (crate.Lineage, error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return crate.Lineage{Jobs: []*crate.Job{{ID: id.String(), Ended: noonUTC}}}, f.mine(caller, id)
+}
+
+func (f *fake) LocalProvenance(ctx context.Context, caller identity.Caller, id identity.UUID, _ int) (crate.Lineage, error) {
+	return f.Provenance(ctx, caller, id)
 }
 
 func (f *fake) Rerun(ctx context.Context, caller identity.Caller, _ identity.UUID, _ *sessions.Submission, _ arrays.Again, key string) (*ivoa.Session, error) {

@@ -50,7 +50,7 @@ paths:
         With Accept: text/event-stream come server-sent events: "answer" with a SiteAnswer for each other site, as soon
         as that has answered, and last "offers" with the OfferSet, or "problem" with a Problem. Offers can be accepted
         once the offer set is there.
-      parameters: [{$ref: "#/components/parameters/Prefer"}, {$ref: "#/components/parameters/Proposal"}, {$ref: "#/components/parameters/Placement"}, {$ref: "#/components/parameters/Priority"}, {$ref: "#/components/parameters/Sites"}, {$ref: "#/components/parameters/Restart"}, {$ref: "#/components/parameters/RetryWithMore"}, {$ref: "#/components/parameters/Requeue"}, {$ref: "#/components/parameters/Share"}, {$ref: "#/components/parameters/Forwarded"}]
+      parameters: [{$ref: "#/components/parameters/Prefer"}, {$ref: "#/components/parameters/Proposal"}, {$ref: "#/components/parameters/Placement"}, {$ref: "#/components/parameters/Priority"}, {$ref: "#/components/parameters/Sites"}, {$ref: "#/components/parameters/Restart"}, {$ref: "#/components/parameters/RetryWithMore"}, {$ref: "#/components/parameters/Requeue"}, {$ref: "#/components/parameters/Crate"}, {$ref: "#/components/parameters/Share"}, {$ref: "#/components/parameters/Forwarded"}]
       requestBody: {$ref: "#/components/requestBodies/ExecutionRequestBody"}
       responses:
         "200": {$ref: "#/components/responses/OfferSetFollowed"}
@@ -69,7 +69,7 @@ paths:
 
         A request with an ArrayTiming makes a session whose runs are sessions of their own.
         It is accepted if its first run could be had now.
-      parameters: [{$ref: "#/components/parameters/Prefer"}, {$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/Proposal"}, {$ref: "#/components/parameters/Placement"}, {$ref: "#/components/parameters/Priority"}, {$ref: "#/components/parameters/Sites"}, {$ref: "#/components/parameters/Restart"}, {$ref: "#/components/parameters/RetryWithMore"}, {$ref: "#/components/parameters/Requeue"}, {$ref: "#/components/parameters/Share"}, {$ref: "#/components/parameters/Forwarded"}]
+      parameters: [{$ref: "#/components/parameters/Prefer"}, {$ref: "#/components/parameters/IdempotencyKey"}, {$ref: "#/components/parameters/Proposal"}, {$ref: "#/components/parameters/Placement"}, {$ref: "#/components/parameters/Priority"}, {$ref: "#/components/parameters/Sites"}, {$ref: "#/components/parameters/Restart"}, {$ref: "#/components/parameters/RetryWithMore"}, {$ref: "#/components/parameters/Requeue"}, {$ref: "#/components/parameters/Crate"}, {$ref: "#/components/parameters/Share"}, {$ref: "#/components/parameters/Forwarded"}]
       requestBody: {$ref: "#/components/requestBodies/ExecutionRequestBody"}
       responses:
         "200": {$ref: "#/components/responses/SessionAnswer"}
@@ -579,6 +579,24 @@ paths:
             application/json: {schema: {$ref: "#/components/schemas/Session"}}
             application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}
         default: {$ref: "#/components/responses/ProblemAnswer"}
+  /sessions/{uuid}/provenance:
+    parameters: [{$ref: "#/components/parameters/PathJob"}]
+    get:
+      tags: [sessions]
+      operationId: getProvenance
+      summary: How a job's results were made
+      description: >-
+        The ro-crate-metadata.json of a Process Run Crate, without secrets. Entities whose ids begin with `#gap-` say what it
+        lacks. The status is 409 until the job has ended.
+      parameters:
+        - {name: local, in: query, schema: {type: integer}, description: "For other nodes: up to so many jobs that this node knows of, in an internal form."}
+      responses:
+        "200":
+          description: The crate's metadata.
+          content:
+            application/ld+json: {schema: {type: object, required: ["@context", "@graph"], additionalProperties: true}}
+            application/json: {schema: {type: object, required: [jobs], additionalProperties: true}}
+        default: {$ref: "#/components/responses/ProblemAnswer"}
   /sessions/{uuid}/submission:
     parameters: [{$ref: "#/components/parameters/PathJob"}]
     get:
@@ -605,6 +623,7 @@ paths:
                   noRestart: {type: boolean}
                   retryWithMore: {type: integer}
                   requeue: {type: boolean}
+                  crate: {type: boolean}
                   shared: {type: boolean}
                   proposal: {type: string}
                   uploadsAt: {type: string, description: "A node that has had a copy of the session's uploads."}
@@ -2145,6 +2164,11 @@ components:
       description: >-
         yes, to queue the job again when it reaches its time limit with a new checkpoint, or exits with status 85. Each attempt is charged.
       schema: {type: string, enum: ["yes", "no"], default: "no"}
+    Crate:
+      name: Starling-Crate
+      in: header
+      description: yes, to add ro-crate-metadata.json to each directory of results that the job sends.
+      schema: {type: string, enum: ["yes", "no"], default: "no"}
     Forwarded:
       name: Starling-Forwarded
       in: header
@@ -2391,6 +2415,18 @@ components:
               events: {type: array, description: "Default: all.", items: {type: string, enum: [start, end, fail]}}
               optional: {type: boolean, description: "Run the session even if the site can't notify."}
         rerunOf: {allOf: [{$ref: "#/components/schemas/UUID"}], description: "The session that this one repeats; after several reruns, the first. A rerun sets it."}
+        pins:
+          description: The content that inputs must have. The request in a crate has these.
+          type: array
+          items:
+            type: object
+            required: [input]
+            properties:
+              run: {type: string, description: "The index of a run, in an array."}
+              input: {type: integer, description: "Counts the data that the job reads, from 1."}
+              name: {type: string}
+              sha256: {type: string, description: "Of a file, or of a directory's archive."}
+              listing: {type: string, description: "A hash of the names, sizes and checksums in the catalogue."}
         partOf: {$ref: "#/components/schemas/PartOf"}
         part: {$ref: "#/components/schemas/Part"}
     OfferSet:
@@ -2433,6 +2469,7 @@ components:
             retryWithMore: {type: integer, description: "How often it is tried again with twice the memory or time that it ran out of."}
             noRestart: {type: boolean, description: "Its program is never started a second time."}
             requeue: {type: boolean, description: "It goes on from its checkpoint after the time limit."}
+            crate: {type: boolean, description: "The directories that it sends become RO-Crates."}
             notify:
               type: array
               description: The notifications that were asked for, without their addresses.
@@ -3679,6 +3716,11 @@ components:
         outcome: {type: string, enum: [COMPLETED, PARTIAL, FAILED, ABANDONED]}
         failure: {$ref: "#/components/schemas/Failure"}
         checkpointChanged: {type: boolean, description: "With atLimit: the program has changed its checkpoint, and that was sent."}
+        provenance:
+          type: object
+          properties:
+            inputs: {type: object, additionalProperties: {type: string}, description: "The SHA-256 of what each action has fetched, by its id."}
+            images: {type: object, additionalProperties: {type: string}, description: "The digest of the image that each action has run, as sha256:HEX."}
         checkpointError: {type: string, description: "Why the checkpoint of a preempted attempt was not saved. Its user is told."}
         resources: {type: array, items: {$ref: "#/components/schemas/UsedResource"}}
         quality: {type: array, items: {$ref: "#/components/schemas/Quality"}}

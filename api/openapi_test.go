@@ -268,6 +268,7 @@ var sampled = []struct {
 	{op: "GET /stores/{store}/size", path: "/stores/home/size"},
 	{op: "GET /stores/{store}/matches", path: "/stores/home/matches?pattern=*/*.bin"},
 	{op: "GET /sessions/{uuid}/submission", path: on("/submission")},
+	{op: "GET /sessions/{uuid}/provenance", path: on("/provenance")},
 	{op: "POST /sessions/{uuid}/rerun", path: on("/rerun?failed=true")},
 	{op: "POST /sessions/{uuid}/rerun", path: on("/rerun"), prepare: func(f *fake) { f.no = true }},
 	{op: "GET /stores", path: "/stores"},

@@ -452,7 +452,8 @@ func TestEveryRouteIsPassedOnOrAnsweredByAnyNode(t *testing.T) {
 		"GET /history/:ref", "GET /history/:ref/updates", // of the record
 		"POST /history/:ref/corrections", "POST /history/:ref/refunds", "POST /history/:ref/discounts", // into the record
 		"POST /history/:ref/dispute", "POST /history/:ref/dispute/answer",
-		"POST /sessions/:uuid/rerun", // a new request
+		"POST /sessions/:uuid/rerun",     // a new request
+		"GET /sessions/:uuid/provenance", // of jobs at many sites
 	}
 	w := newWorld(t)
 	for _, r := range w.server.routes() {

@@ -42,6 +42,7 @@ func (s *Server) routes() []route {
 		{get, "/shares", forCallers, siteReport(s, s.Broker.Shares)},
 		{get, proxy.ExplanationPath, forOwnerAndStaff, s.explanation},
 		{get, proxy.UsagePath, forReaders, s.usage},
+		{get, "/sessions/:uuid/provenance", forReaders, s.provenance},
 		{post, "/sessions/:uuid/results", forOwnerAndOperators, theSession(s.Broker.SendResults)},
 		{get, proxy.SubmissionPath, forOwner, s.submission},
 		{post, "/sessions/:uuid/rerun", forOwner, s.rerun},

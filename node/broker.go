@@ -19,6 +19,7 @@ import (
 	"starling/node/controller/brokered"
 	"starling/node/controller/mobility"
 	"starling/node/controller/notify"
+	"starling/node/controller/provenance"
 	"starling/node/controller/recall"
 	"starling/node/controller/retention"
 	"starling/node/controller/stageout"
@@ -52,8 +53,9 @@ type Broker struct {
 	Billing  *billing.Service
 	Audit    *audit.Service
 
-	Retention *retention.Service
-	Names     *localnames.Service
+	Retention  *retention.Service
+	Provenance *provenance.Service
+	Names      *localnames.Service
 
 	site     *site.Node
 	booking  *booking.Service
@@ -137,7 +139,8 @@ func assemble(node *site.Node) (*Broker, error) {
 	}
 	b.Stores.Runs = b.Sessions.CompletedRuns
 	b.arrays = arrays.New(node, b.Audit, b.booking, b.Dispatch, b.Offers, b.Sessions)
-	b.StageOut = stageout.New(node, b.Billing, b.booking, b.Dispatch, b.Record, b.Sessions, b.Stores)
+	b.Provenance = provenance.New(node, b.Sessions)
+	b.StageOut = stageout.New(node, b.Billing, b.booking, b.Dispatch, b.Record, b.Sessions, b.Stores, b.Provenance)
 	b.steps = steps.New(node, b.Sessions)
 	b.recall = recall.New(node, b.booking, b.Dispatch)
 	b.brokered = brokered.New(node, b.Billing)
@@ -166,6 +169,7 @@ func (b *Broker) start(ctx context.Context, uncompared scheduling.Instant) {
 	b.aside(b.Sessions.Run)
 	b.aside(b.arrays.Run)
 	b.aside(b.StageOut.Run)
+	b.aside(b.Provenance.Run)
 	b.aside(b.steps.Run)
 	b.aside(b.recall.Run)
 	b.aside(b.brokered.Run)
@@ -209,6 +213,7 @@ func (b *Broker) changed(tx *engine.Tx, was, is *store.Session) {
 	b.booking.Changed(tx, was, is)
 	b.arrays.Changed(tx, was, is)
 	b.StageOut.Changed(tx, was, is)
+	b.Provenance.Changed(tx, was, is)
 	b.steps.Changed(tx, was, is)
 	b.recall.Changed(tx, was, is)
 	b.mobility.Changed(tx, was, is)

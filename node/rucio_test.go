@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"slices"
@@ -16,13 +17,16 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/api/auth/exchange"
+	"starling/api/crate"
 	"starling/api/despatch"
 	"starling/api/ivoa"
+	"starling/api/submit"
 	"starling/consensus/consensustest"
 	"starling/federation/catalogue"
 	"starling/federation/catalogue/rucio"
 	"starling/federation/catalogue/ruciotest"
 	"starling/federation/identity"
+	"starling/node/broker/offers"
 	"starling/node/config"
 	"starling/node/credentials"
 	"starling/node/site"
@@ -161,6 +165,44 @@ func TestResultsBecomeADatasetThatARuleKeeps(t *testing.T) {
 		file, _ := w.lake.File(did("fits/a.csv"))
 		assert.Equal(t, []any{int64(9), "11000363", "5dd6950252721abf9f427cbd9d9fac8b"}, []any{file.Bytes, file.Adler32, file.MD5})
 	}
+}
+
+func TestADatasetTakesItsCrateAlongAndIsPinnedInTheNext(t *testing.T) {
+	w := newRucioSite(t)
+	made := w.submittedWith(withToken(alice), request(1, toRucio("run7/")), offers.Asking{Options: submit.Options{Crate: true}})
+	w.writes(w.takeWork(), "out/a.csv")
+	w.ends(made, ivoa.SessionCompleted)
+	assert.Equal(t, []ruciotest.ID{did("run7/a.csv"), did("run7/" + crate.FileName)}, w.lake.Members(did("run7")))
+
+	read := w.submitted(withToken(alice), request(1, writing(ivoa.ReadOnly,
+		&ivoa.RucioDataResource{Component: ivoa.Component{Kind: ivoa.KindRucioData}, Rucio: &ivoa.Rucio{Scope: "testing", Object: "run7"}})))
+	w.writes(w.takeWork())
+	w.ends(read, ivoa.SessionCompleted)
+	crateOf := func(s *ivoa.Session) (string, *ivoa.ExecutionRequest) {
+		id, _ := identity.ParseUUID(s.UUID())
+		lineage, err := w.Provenance.Provenance(t.Context(), alice, id)
+		require.NoError(t, err)
+		metadata, err := lineage.Encode(crate.Downloaded)
+		require.NoError(t, err)
+		summary, err := crate.Decode(metadata)
+		require.NoError(t, err)
+		again, err := crate.DecodeRequest(summary.Request)
+		require.NoError(t, err)
+		return string(metadata), again
+	}
+	metadata, again := crateOf(made)
+	assert.Contains(t, metadata, `"identifier": "rucio://127.0.0.1/testing/run7/a.csv"`)
+	assert.Empty(t, w.submitted(alice, again).Data, "a rerun sends nothing")
+	metadata, again = crateOf(read)
+	assert.Contains(t, metadata, `"identifier": "testing:run7"`)
+	assert.Contains(t, metadata, `"value": "11000363"`)
+	w.submitted(withToken(alice), ivoa.Clone(again))
+
+	again.Data[0].(*ivoa.RucioDataResource).Rucio.Object = "run7/a.csv"
+	set, err := w.Ask(t.Context(), withToken(alice), again, nil, offers.Asking{})
+	require.NoError(t, err)
+	assert.Empty(t, set.Offers)
+	assert.Contains(t, fmt.Sprint(set.Meta.Messages), "its catalogue now lists other files")
 }
 
 func TestManyResultsAreRegisteredInBatches(t *testing.T) {

@@ -176,7 +176,8 @@ type Completion struct {
 	// CheckpointError says why the checkpoint of a preempted attempt was not saved, for its user.
 	CheckpointError string `json:"checkpointError,omitempty"`
 	// CheckpointChanged says that the program has changed its checkpoint, which was sent. It is set with Checkpoint.AtLimit.
-	CheckpointChanged bool `json:"checkpointChanged,omitzero"`
+	CheckpointChanged bool       `json:"checkpointChanged,omitzero"`
+	Provenance        Provenance `json:"provenance,omitzero"`
 }
 
 // CodeKilled is the code of a Failure whose program was killed, as shells have it.

@@ -37,6 +37,8 @@ type Session struct {
 	NoRestart bool `json:"noRestart,omitzero"`
 	// Requeue is our own: it goes on from its checkpoint after the time limit.
 	Requeue bool `json:"requeue,omitzero"`
+	// Crate is our own: the directories that it sends get the metadata of an RO-Crate.
+	Crate bool `json:"crate,omitzero"`
 	// Notify is our own: the notifications that were asked for.
 	Notify []NotifyStatus `json:"notify,omitempty"`
 	// SharedWith is our own: the proposal whose members may read the session.

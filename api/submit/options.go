@@ -37,6 +37,8 @@ type Options struct {
 	RetryWithMore int `json:"retryWithMore,omitzero"`
 	// Shared lets the members of the paying proposal read the job.
 	Shared bool `json:"shared,omitzero"`
+	// Crate adds the metadata of an RO-Crate to each directory of results that the job sends.
+	Crate bool `json:"crate,omitzero"`
 }
 
 // The headers of the options.
@@ -48,6 +50,7 @@ const (
 	RequeueHeader   = "Starling-Requeue"
 	RetryHeader     = "Starling-Retry-With-More"
 	ShareHeader     = "Starling-Share"
+	CrateHeader     = "Starling-Crate"
 )
 
 // option describes one field of Options.
@@ -108,6 +111,14 @@ func table() []option {
 			return err
 		},
 		shownBy: func(_ Options, offer *ivoa.Session) bool { return offer.SharedWith != "" },
+	}, {
+		flag: "--crate", header: CrateHeader,
+		format: func(o Options) string { return formatSwitch(o.Crate, "yes") },
+		parse: func(o *Options, text string) (err error) {
+			o.Crate, err = parseSwitch(text, "yes", "no")
+			return err
+		},
+		shownBy: func(_ Options, offer *ivoa.Session) bool { return offer.Crate },
 	}}
 }
 

@@ -34,6 +34,7 @@ var rooms = []struct {
 	may    []string
 }{
 	{"api/wire", []string{"accounting", "scheduling", "federation/digest"}},
+	{"api/crate", nil},
 	{"api/submit", []string{"scheduling"}},
 	{"api/ivoa", nil},
 	{"api/despatch", nil},
@@ -58,7 +59,7 @@ var rooms = []struct {
 	{"federation/software", []string{"federation", "api/wire"}},
 	{"federation", []string{"federation", "api/submit", "scheduling"}},
 	{"node/executor", []string{"node/executor"}},
-	{"node", []string{"node", "api/wire", "api/cwl", "api/submit", "consensus", "accounting", "scheduling", "federation"}},
+	{"node", []string{"node", "api/wire", "api/cwl", "api/crate", "api/submit", "consensus", "accounting", "scheduling", "federation"}},
 	{"api", []string{"api", "node", "node/policy", "consensus", "accounting", "scheduling", "federation"}},
 	{"cmd", []string{"*"}},
 	{"deploy", []string{"*"}},

@@ -23,6 +23,8 @@ type jobCommand struct {
 	pending     answer // in place of want, if the job is a run before its turn
 	byOperator  bool
 	once        bool // it can't be repeated, so it isn't tried with the job's name too
+	// copied says that c can answer when the job's site is lost, since a job there has read its results.
+	copied bool
 }
 
 // answer is an exit status, and a pattern for the output.
@@ -45,6 +47,7 @@ var jobCommands = []jobCommand{
 	{phase: "WAITING", line: "jobs JOB", want: prints("WAITING")},
 	{phase: "WAITING", line: "explain JOB", want: prints("job ID at SITE: WAITING")},
 	{phase: "WAITING", line: "logs JOB", want: prints("^(!.*)?$")},
+	{phase: "WAITING", line: "provenance JOB", want: refuses("has not ended|has never started")},
 	{phase: "WAITING", line: "history JOB", want: refuses("no attempt at job ID")},
 	{phase: "WAITING", line: "rerun --detach JOB", want: refuses("ID is WAITING")},
 	{phase: "WAITING", line: "hold JOB", want: prints("held")},
@@ -82,6 +85,7 @@ var jobCommands = []jobCommand{
 	{phase: "COMPLETED", line: "logs JOB", want: prints("RESULT"), lost: resultsLost},
 	{phase: "COMPLETED", line: "logs --follow JOB", want: prints("RESULT"), lost: resultsLost},
 	{phase: "COMPLETED", line: "files JOB", want: prints("result"), lost: resultsLost},
+	{phase: "COMPLETED", line: "provenance JOB", want: prints("urn:uuid:ID"), lost: resultsLost, copied: true},
 	{phase: "COMPLETED", line: "sync JOB", want: prints("has the changes of 1 job"), lost: resultsLost},
 	{phase: "COMPLETED", line: "ls session:JOB/", want: prints("result|output"), lost: resultsLost},
 	{phase: "COMPLETED", line: "cp -r session:JOB/ DIR", want: prints(""), lost: resultsLost},

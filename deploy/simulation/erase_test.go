@@ -34,6 +34,7 @@ func TestAnErasedUsersIDIsInNoDatabase(t *testing.T) {
 		}
 		require.Error(t, f.c.get(bob, "/sessions?owner="+her.User, new(any)))
 		f.a.await(her, id, "COMPLETED")
+		f.a.do(her, "run --site c --data session:%s -- sim next 1s", id) // c keeps the provenance of both
 		f.settle()
 		require.Contains(t, f.a.do(operator, "audit --user bob -o json"), her.User)
 

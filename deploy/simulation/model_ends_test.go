@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"starling/api/crate"
 )
 
 // check compares what users were told, and what executors have seen, with the state at the end.
@@ -110,6 +112,24 @@ func (sc *scenario) checkResults(j *job, want []string) {
 	got := resultsIn(readTree(dir), "")
 	if o.status == 0 && !slices.Equal(got, want) || o.status != 0 && !sc.resultsLost(j) {
 		sc.blame(j, "wrong results", "got %v, want %v (exit %d) %s", got, want, o.status, o.err)
+	}
+	if o.status == 0 && !sc.resultsLost(j) {
+		sc.checkProvenance(j, dir)
+	}
+}
+
+// checkProvenance checks that a job's crate has the checksums of the results that were downloaded.
+func (sc *scenario) checkProvenance(j *job, dir string) {
+	o := sc.up()[0].quietly(j.owner, "provenance "+j.id)
+	s, err := crate.Decode([]byte(o.out))
+	if err != nil {
+		sc.blame(j, "no provenance", "%v: %s", err, o.err)
+		return
+	}
+	for path, line := range readTree(dir) {
+		if strings.HasSuffix(path, "output/result") && s.Results[path] != sha256Of(line+"\n") {
+			sc.blame(j, "wrong provenance", "%s has %q, and the crate %v %s", path, line, s.Results, o.err)
+		}
 	}
 }
 

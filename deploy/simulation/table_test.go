@@ -171,7 +171,7 @@ func (c *cell) typeOne(command jobCommand, job string, own, asked *site) {
 	if command.byOperator {
 		u = operator
 	}
-	if own.node == nil {
+	if own.node == nil && (!command.copied || asked != c.c) {
 		want = cmp.Or(command.lost, want)
 	}
 	if c.pending {

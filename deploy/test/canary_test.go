@@ -84,6 +84,8 @@ func TestPromise8AColleagueCanFetchNoSecret(t *testing.T) {
 		alice.types(t.TempDir(), "starling wait "+id)
 		assert.Contains(t, string(n.do("GET", "/sessions/"+id, nil, as(alice.own)).Body), canary, job.line)
 		fetched := bob.fetchesAllOf(id, alice)
+		fetched["her own crate"] = alice.does("starling provenance " + id) // which she may publish
+		assert.Contains(t, fetched["/sessions/"+id+"/provenance"], "urn:uuid:"+id, job.line)
 		for from, content := range fetched {
 			assert.Empty(t, regexp.MustCompile(".{0,100}"+canary).FindString(content), "%s of %s", from, job.line)
 		}

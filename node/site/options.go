@@ -169,6 +169,7 @@ type Network interface {
 	StoredMatches(ctx context.Context, caller identity.Caller, dir ivoa.Stored, pattern string) ([]string, error)
 	// Submission returns how a session of another node was submitted, in JSON.
 	Submission(ctx context.Context, caller identity.Caller, node identity.NodeName, id identity.UUID, copied bool) ([]byte, error)
+	Provenance(ctx context.Context, caller identity.Caller, node identity.NodeName, id identity.UUID, limit int) ([]byte, error)
 	Tell(ctx context.Context, node identity.NodeName, notices []fanout.OfferNotice) error
 	// StoredVersion and StoredFile get what a session reads from a store of another node.
 	StoredVersion(ctx context.Context, f fanout.StoredFile) (version string, bytes int64, err error)

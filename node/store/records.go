@@ -402,6 +402,10 @@ type AttemptRef struct {
 	Results *Results `json:"results,omitempty"`
 	// Samples are its usage over time.
 	Samples []despatch.Sample `json:"samples,omitempty"`
+	// Ended, KWh and Provenance are for its crate, which outlasts the history.
+	Ended      scheduling.Instant  `json:"ended,omitzero"`
+	KWh        float64             `json:"kWh,omitzero"`
+	Provenance despatch.Provenance `json:"provenance,omitzero"`
 }
 
 // Allowance is the node's own count of what it may spend of a budget with a

@@ -37,6 +37,8 @@ var (
 	// session: what package node/credentials has sealed for it, until its end
 	bucketCredentials = []byte("credentials")
 	bucketMeta        = []byte("meta")
+	bucketProvenance  = []byte("provenance") // user NUL session: Provenance
+	bucketUntraced    = []byte("untraced")   // session: none
 
 	bucketNotifications = []byte("notifications") // user NUL id: Notification
 	bucketRequests      = []byte("requests")      // end and session: RequestCopy
@@ -46,7 +48,7 @@ func createBuckets(tx *bbolt.Tx) error {
 	for _, name := range [][]byte{
 		bucketOfferSets, bucketSessions, bucketLive, bucketOwners, bucketAttempts,
 		bucketUpdates, bucketFiles, bucketExecutors, bucketKeys, bucketAllowances, bucketKept, bucketLearned, bucketNotices, bucketCredentials, bucketMeta,
-		bucketNotifications, bucketRequests,
+		bucketNotifications, bucketRequests, bucketProvenance, bucketUntraced,
 	} {
 		if _, err := tx.CreateBucketIfNotExists(name); err != nil {
 			return err

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import os
 import posixpath
 import secrets
@@ -23,6 +24,7 @@ ACCEPTED = ("ACCEPTED", "WAITING", "PREPARING", "AVAILABLE", "RUNNING", "RELEASI
 # Waiting for a job outlasts a restart of the node of so many seconds.
 MAX_OUTAGE = 600
 _RESULTS_LOST = "urn:starling:message:results-lost"
+_CRATE_FILE = "ro-crate-metadata.json"
 
 
 class _Session:
@@ -232,8 +234,32 @@ class Job(_Session):
     def _read(self, name: str) -> bytes:
         return b"".join(self._node.stream(f"/sessions/{self.id}/files/{quote(name)}"))
 
-    def download(self, directory: PathLike) -> None:
-        """Save all results, once the job has ended; those of an array in a directory for each run."""
+    def provenance(self) -> Document:
+        """Return how the results were made, once the job has ended: the metadata of an RO-Crate. Warn of what it lacks."""
+        metadata: Document = self._node.get(f"/sessions/{self.wait().id}/provenance")
+        for entity in metadata["@graph"]:
+            if entity["@id"].startswith("#gap-"):
+                warn(f"the crate is incomplete: {entity['text']}")
+        return metadata
+
+    def download(self, directory: PathLike, *, crate: bool = False) -> None:
+        """Save all results, once the job has ended; those of an array in a directory for each run.
+
+        With crate, the directory becomes an RO-Crate.
+        """
+        self._download(directory)
+        if crate:
+            metadata = self.provenance()
+            if any(entity.get("alternateName") == _CRATE_FILE and self.id in entity["@id"] for entity in metadata["@graph"]):
+                raise Error(f"the job has written its own {_CRATE_FILE}: save provenance() under another name")
+            os.makedirs(directory, exist_ok=True)
+            path = os.path.join(directory, _CRATE_FILE)
+            with suppress(FileNotFoundError):
+                os.remove(path)  # it may be a link among the results
+            with open(path, "x", encoding="utf-8") as file:
+                json.dump(metadata, file, indent=1)
+
+    def _download(self, directory: PathLike) -> None:
         if "array" not in self.wait().document:
             if results := self._results():
                 download(results, os.fspath(directory))

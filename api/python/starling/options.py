@@ -52,6 +52,7 @@ class Options(TypedDict, total=False):
     priority: str
     no_restart: bool
     requeue: bool
+    crate: bool
     retry_with_more: int
     share: bool
     site: str | Iterable[str]
@@ -80,6 +81,7 @@ HEADERS = {
     "priority": ("Starling-Priority", None),
     "no_restart": ("Starling-Restart", "no"),
     "requeue": ("Starling-Requeue", "yes"),
+    "crate": ("Starling-Crate", "yes"),
     "retry_with_more": ("Starling-Retry-With-More", None),
     "share": ("Starling-Share", "proposal"),
     "site": ("Starling-Site", None),

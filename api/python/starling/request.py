@@ -59,6 +59,7 @@ def ignored_by_node(session: Document, options: dict[str, Any]) -> str:
     ignored = {
         "priority": str(options.get("priority")).lower() != "normal" and not session.get("priority"),
         "requeue": not session.get("requeue"),
+        "crate": not session.get("crate"),
         "no_restart": not session.get("noRestart"),
         "retry_with_more": not session.get("retryWithMore"),
         "notify": not session.get("notify"),

@@ -103,6 +103,7 @@ var light = []command{
 	{"unshare", groupSession, sessions.NewUnshare},
 	{"logs", groupSession, sessions.NewLogs},
 	{"files", groupSession, sessions.NewFiles},
+	{"provenance", groupSession, sessions.NewProvenance},
 	{"sync", groupSession, sessions.NewSync},
 	{"send", groupSession, sessions.NewSend},
 	{"uploads", groupSession, sessions.NewUploads},

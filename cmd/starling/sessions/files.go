@@ -20,7 +20,7 @@ import (
 
 func NewFiles(a *cli.App) *cobra.Command {
 	var get []string
-	var all bool
+	var all, asCrate bool
 	var dir, into string
 	cmd := &cobra.Command{
 		Use:   "files JOB",
@@ -31,6 +31,9 @@ func NewFiles(a *cli.App) *cobra.Command {
 		Args:              cli.One("a job"),
 		ValidArgsFunction: completeSessions(a),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if asCrate && !all && into == "" {
+				return cli.Usage("--crate describes all results: add --all")
+			}
 			c, err := a.Connect()
 			if err != nil {
 				return err
@@ -46,11 +49,20 @@ func NewFiles(a *cli.App) *cobra.Command {
 			if found.ID, err = runOrSelf(ctx, c, found.ID); err != nil {
 				return err
 			}
+			if asCrate && found.AttemptID() != "" {
+				return cli.Usage("--crate describes a job, and %s is an attempt: name job %s", args[0], found.ID)
+			}
+			finish := func(err error) error {
+				if err != nil || !asCrate {
+					return err
+				}
+				return saveCrate(ctx, a, c, found.ID, dir)
+			}
 			if array, err := runsOf(a, ctx, c, found.ID); err != nil || array != nil {
-				return errors.Join(err, array.files(ctx, get, all, dir))
+				return finish(errors.Join(err, array.files(ctx, get, all, dir)))
 			}
 			if all {
-				return download(a, ctx, c, found.ID, found.AttemptID(), dir)
+				return finish(download(a, ctx, c, found.ID, found.AttemptID(), dir))
 			}
 			results, err := finalResults(a, ctx, c, found.ID, found.AttemptID())
 			if err != nil {
@@ -69,6 +81,7 @@ func NewFiles(a *cli.App) *cobra.Command {
 	f := cmd.Flags()
 	f.StringArrayVar(&get, "get", nil, "download this file or directory; repeat it for more")
 	f.BoolVar(&all, "all", false, "download all files")
+	f.BoolVar(&asCrate, "crate", false, "with --all, add the provenance, which makes the directory an RO-Crate")
 	f.StringVarP(&dir, "directory", "d", ".", "directory for the downloaded files")
 	f.StringVar(&into, "download", "", "download all files into this directory; an array's runs have one each in it")
 	cmd.MarkFlagsMutuallyExclusive("get", "all", "download")

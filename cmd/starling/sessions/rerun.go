@@ -7,6 +7,7 @@ import (
 
 	"starling/api/client"
 	"starling/api/ivoa"
+	"starling/api/wire"
 	"starling/cmd/starling/internal/asking"
 	"starling/cmd/starling/internal/cli"
 )
@@ -14,9 +15,10 @@ import (
 func NewRerun(a *cli.App) *cobra.Command {
 	r := &run{}
 	var failed bool
+	var secrets asking.Secrets
 	var flags asking.Request
 	cmd := &cobra.Command{
-		Use:   "rerun JOB",
+		Use:   "rerun JOB|CRATE",
 		Short: "Run a job again, or the failed runs of an array",
 		Long: `Run a job that has ended again, and follow it as starling run does. The new job has
 a new id, and the same name, options and proposal. Files that the job uploaded
@@ -25,10 +27,15 @@ from this machine are uploaded again if you have changed them. --memory, --cores
 
 With --failed, only the runs of an array that have not completed run again. The new
 array also has the earlier completed runs, so that its logs, its files and
---data session:NAME cover all of them.`,
+--data session:NAME cover all of them.
+
+CRATE is the path of an RO-Crate: a directory, written with a slash, or a .json
+file. Its job runs on the same image and inputs, or is refused if they have
+changed. The exit status is 0 only if all results are identical.`,
 		Example: `  starling rerun fit
   starling rerun fit --memory 16 --for 4h
-  starling rerun extract --failed --download results`,
+  starling rerun extract --failed --download results
+  starling rerun results/ --site spsrc`,
 		Args:              cli.One("a job"),
 		ValidArgsFunction: completeSessions(a, ivoa.SessionFailed, ivoa.SessionCancelled, ivoa.SessionCompleted),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -40,6 +47,15 @@ array also has the earlier completed runs, so that its logs, its files and
 			c, err := a.Connect()
 			if err != nil {
 				return err
+			}
+			if path, is := cratePath(args[0]); is {
+				if failed || !(wire.Change{Cores: change.Cores, Memory: change.Memory, Storage: change.Storage, Duration: change.Duration}).IsZero() {
+					return cli.Usage("a crate runs as it did before: leave out --failed, --cores, --memory, --storage and --for")
+				}
+				return r.rerunCrate(ctx, a, c, path, secrets, change.Sites)
+			}
+			if len(secrets.Variables)+len(secrets.URLs) > 0 {
+				return cli.Usage("--env and --url are for a crate, and %s is none: write a directory with a slash", args[0])
 			}
 			id, err := a.Find(ctx, c, args[0])
 			if err != nil {
@@ -62,6 +78,8 @@ array also has the earlier completed runs, so that its logs, its files and
 	flags.ChangeFlags(cmd)
 	f := cmd.Flags()
 	f.BoolVar(&failed, "failed", false, "only the runs that failed, were cancelled, or ended at a lost site")
+	f.StringArrayVarP(&secrets.Variables, "env", "e", nil, "NAME=VALUE of a variable that the crate hides; repeat it for more")
+	f.StringArrayVar(&secrets.URLs, "url", nil, "whole URL whose query or password the crate hides; repeat it for more")
 	f.StringVar(&r.dir, "download", "", "download the job's files to this directory when it has ended")
 	f.BoolVarP(&r.quiet, "quiet", "q", false, "don't show the output of the program")
 	f.BoolVar(&r.detach, "detach", false, "print the id of the new job, and don't wait for it")

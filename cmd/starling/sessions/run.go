@@ -175,7 +175,11 @@ func (r *run) follow(ctx context.Context, a *cli.App, session *ivoa.Session) err
 	if r.Wish.Sync != nil {
 		results.sync = &workdir{r.Wish.Workdir, r.Wish.Sync, len(r.Wish.Layers) > 0}
 	}
-	return watchSession(a, ctx, c, session, !r.quiet && !a.ForPrograms(), results)
+	err = watchSession(a, ctx, c, session, !r.quiet && !a.ForPrograms(), results)
+	if err == nil && session.Crate && r.dir != "" {
+		return saveCrate(ctx, a, c, session.UUID(), r.dir)
+	}
+	return err
 }
 
 // acceptPicked accepts one of the offers, and gives all back where that fails.

@@ -40,6 +40,9 @@ func (svc *Service) Complete(ctx context.Context, caller identity.Caller, ref id
 	if err := checkSteps(c.Steps); err != nil {
 		return none, err
 	}
+	if err := c.Provenance.Check(); err != nil {
+		return none, &problem.Problem{Code: problem.CodeInvalid, Field: "/provenance", Detail: err.Error()}
+	}
 	if err := checkUsage(c.Usage); err != nil {
 		return none, err
 	}
@@ -270,6 +273,7 @@ func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command account
 	entry := a.svc.entryOf(tx, s, a, command)
 	ref, kept := a.Ref, a.Kept(a.svc.booking.Executors(tx)[a.Executor])
 	kept.Completion, kept.Results, kept.Samples = digest, a.results, a.samples()
+	kept.Ended, kept.KWh, kept.Provenance = scheduling.Instant(command.Time), accounting.KWhOf(command.Charges), c.Provenance
 	tx.Store(func(disk *store.Tx) error {
 		if err := disk.DeleteUpdates(ref); err != nil {
 			return err

@@ -1,6 +1,7 @@
 package documents
 
 import (
+	"net/url"
 	"path"
 	"reflect"
 	"slices"
@@ -9,9 +10,6 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/text"
 )
-
-// Hidden stands in a colleague's view of a session for a value that may be a secret.
-const Hidden = "(hidden)"
 
 // redact removes from a view what the members of a proposal must not learn or use: credentials, and the
 // means to change the session or to connect to it. It looks at every field, so that one which is added
@@ -25,8 +23,36 @@ func redact(view *ivoa.Session) {
 	NewRedactor(view.Data).value(reflect.ValueOf(view), "")
 }
 
+// RedactRequest hides the same in a request, for a crate. The names of files and the variables that Starling
+// sets stay, since a rerun needs them.
+func RedactRequest(req *ivoa.ExecutionRequest) Redactor {
+	names := map[*ivoa.SimpleDataResource]string{}
+	for _, d := range req.Data {
+		if simple, is := d.(*ivoa.SimpleDataResource); is {
+			content, _ := ivoa.ParseContent(simple.Location)
+			names[simple] = content.Name
+		}
+	}
+	r := NewRedactor(req.Data)
+	r.showsOwnVariables, req.Notify = true, nil
+	r.value(reflect.ValueOf(req), "")
+	for d, name := range names {
+		if name != "" && !strings.Contains(d.Location, "#") {
+			d.Location += "#name=" + url.PathEscape(r.Text(name))
+		}
+	}
+	return r
+}
+
+func isOwnVariable(name string) bool {
+	return name == "STARLING_ARRAY_INDEX" || name == "STARLING_FILE" || strings.HasPrefix(name, "SLURM_") && name != "SLURM_JWT"
+}
+
 // A Redactor hides credentials in the texts about one session.
-type Redactor struct{ names *strings.Replacer }
+type Redactor struct {
+	names             *strings.Replacer
+	showsOwnVariables bool
+}
 
 // secretPrefix is by how many bytes a piece of a credential is recognised: messages cut long names.
 const secretPrefix = 8
@@ -46,21 +72,21 @@ func NewRedactor(data []ivoa.DataResource) Redactor {
 			continue
 		}
 		if at := strings.Index(end, "?"); at >= 0 && !strings.Contains(end[:at], "@") {
-			pairs = append(pairs, end[at:min(len(end), at+secretPrefix)], "?"+Hidden)
+			pairs = append(pairs, end[at:min(len(end), at+secretPrefix)], "?"+ivoa.Hidden)
 		} else if len(end) >= secretPrefix {
-			pairs = append(pairs, end[:secretPrefix], Hidden)
+			pairs = append(pairs, end[:secretPrefix], ivoa.Hidden)
 		}
 	}
 	if pairs == nil {
 		return Redactor{}
 	}
-	return Redactor{strings.NewReplacer(pairs...)}
+	return Redactor{names: strings.NewReplacer(pairs...)}
 }
 
 // Text redacts a name or a message.
 func (r Redactor) Text(said string) string {
 	if r.names != nil {
-		said = hiddenWord().ReplaceAllLiteralString(r.names.Replace(said), Hidden)
+		said = hiddenWord().ReplaceAllLiteralString(r.names.Replace(said), ivoa.Hidden)
 	}
 	return RedactURLs(said)
 }
@@ -69,7 +95,7 @@ func (r Redactor) Text(said string) string {
 func (r Redactor) field(name, value string) string {
 	switch name {
 	case "Environment", "EngineParameters":
-		return Hidden
+		return ivoa.Hidden
 	case "Name", "Text", "Template", "Values":
 		return r.Text(value)
 	}
@@ -99,7 +125,9 @@ func (r Redactor) value(v reflect.Value, field string) {
 	case v.Kind() == reflect.Map:
 		values, _ := v.Interface().(map[string]string)
 		for name, value := range values {
-			values[name] = r.field(field, value)
+			if values[name] = r.field(field, value); r.showsOwnVariables && isOwnVariable(name) {
+				values[name] = r.Text(value)
+			}
 		}
 	}
 }
@@ -116,9 +144,9 @@ func RedactURLs(said string) string {
 	if !strings.Contains(said, "://") {
 		return said
 	}
-	said = urlUser().ReplaceAllLiteralString(said, "://"+Hidden+"@")
+	said = urlUser().ReplaceAllLiteralString(said, "://"+ivoa.Hidden+"@")
 	return urlQuery().ReplaceAllStringFunc(said, func(url string) string {
 		plain, _, _ := strings.Cut(url, "?")
-		return plain + "?" + Hidden
+		return plain + "?" + ivoa.Hidden
 	})
 }

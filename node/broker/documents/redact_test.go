@@ -40,8 +40,8 @@ func TestPromise8AColleagueSeesNoSecretOfAnyKindOfJob(t *testing.T) {
 			return string(text)
 		}
 		assert.NotContains(t, shown("bob"), "SECRET")
-		assert.Contains(t, shown("bob"), "example.org/a.fits?"+Hidden)
-		assert.NotContains(t, shown("ada"), Hidden)
+		assert.Contains(t, shown("bob"), "example.org/a.fits?"+ivoa.Hidden)
+		assert.NotContains(t, shown("ada"), ivoa.Hidden)
 	}
 }
 

@@ -148,7 +148,9 @@ func (svc *Service) Inquire(ctx context.Context, caller identity.Caller, req *iv
 	if err != nil && len(missing) == 0 {
 		return nil, err
 	}
-	missing = append(missing, unknown...)
+	if missing = append(missing, unknown...); len(missing) == 0 {
+		missing = request.ApplyPins(req, svc.Now().Time())
+	}
 	var plain []byte
 	keeper := svc.keeperOf(req)
 	keeps := svc.KeepsSessions()

@@ -87,6 +87,8 @@ func (q *Inquiry) brokerRequest() (*foreign.Request, error) {
 		return nil, errors.New("the IVOA API has no priorities")
 	case slices.ContainsFunc(q.Request.Data, func(d ivoa.DataResource) bool { return d.Place().Only != "" }):
 		return nil, errors.New("the IVOA API can't name one file of a dataset")
+	case q.Crate:
+		return nil, errors.New("the IVOA API has no provenance")
 	case q.Requeue:
 		return nil, errors.New("the IVOA API has no checkpoints")
 	case q.RetryWithMore > 0:

@@ -137,8 +137,9 @@ func (svc *Service) applyToInputs(caller identity.Caller, req *ivoa.ExecutionReq
 
 // keepAccess gives the sessions of a request what they need to use stores.
 func (q *Inquiry) keepAccess(caller identity.Caller, stores storeCheck) {
-	if len(filestore.PlacesOf(q.Request)) > 0 {
+	if places := filestore.PlacesOf(q.Request); len(places) > 0 {
 		q.storeAccess = store.StoreAccess{For: new(store.SubjectOf(caller)), Grants: stores.grants}
+		q.storeAccess.ReadsResults = slices.ContainsFunc(places, func(p fanout.Place) bool { return p.At().Store == ivoa.StoreSessions })
 	}
 }
 

@@ -213,14 +213,21 @@ func runsOf(executable ivoa.Executable, volumes []despatch.Volume) ([]despatch.A
 		if err != nil {
 			return nil, err
 		}
-		id, step := runID, 0
+		id, step := RunAction(executable, i), 0
 		if Steps(executable) > 0 {
 			step = i + 1
-			id = runPrefix + strconv.Itoa(step)
 		}
 		actions = append(actions, despatch.Action{ID: id, Kind: despatch.ActionRun, Run: &despatch.Run{Executable: jsontext.Value(encoded), Volumes: volumes, Step: step}})
 	}
 	return actions, nil
+}
+
+// RunAction is the id of the action that runs one of an executable's programs, counted from 0.
+func RunAction(executable ivoa.Executable, i int) string {
+	if Steps(executable) == 0 {
+		return runID
+	}
+	return runPrefix + strconv.Itoa(i+1)
 }
 
 // IsMain reports whether an action is one that the session is there for, and

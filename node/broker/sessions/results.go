@@ -64,6 +64,19 @@ func (svc *Service) FinalResults(reader identity.Caller, id identity.UUID) (*Res
 	return svc.resultsFor(reader, s)
 }
 
+// EverWritten returns a session with the list of its results, including those whose storage has been released.
+func (svc *Service) EverWritten(caller identity.Caller, id identity.UUID) (*store.Session, *Results, error) {
+	s, err := svc.Stored(caller, ToRead, id)
+	if err != nil {
+		return nil, nil, err
+	}
+	r, err := svc.resultsFor(caller, s)
+	if err == nil {
+		r.storage = nil
+	}
+	return s, r, err
+}
+
 // ResultsOf is Results for the node itself.
 func ResultsOf(svc *Service, s *store.Session, attempt ...identity.UUID) (*Results, error) {
 	from, err := svc.writtenBy(s, attempt)

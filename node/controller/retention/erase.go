@@ -83,6 +83,9 @@ func (svc *Service) erase(ctx context.Context, user string, before scheduling.In
 	if err := svc.write(ctx, func(tx *store.Tx) error { return tx.EraseKeys(user) }); err != nil {
 		return false, err
 	}
+	if err := svc.deleteProvenance(ctx, func(tx *store.Tx) []string { return tx.ProvenanceOf(user) }); err != nil {
+		return false, err
+	}
 	return true, svc.trimOutbox(ctx)
 }
 

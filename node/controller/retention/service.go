@@ -33,10 +33,11 @@ type Service struct {
 	jobs map[accounting.Period]*job
 
 	// Of the worker alone.
-	manifests map[string]int     // signatures that each archive's directory is known to have
-	trimmed   bool               // the outbox keeps nothing any more
-	expireAt  scheduling.Instant // when sessions are looked at next
-	auditFrom accounting.Instant // before which this node has no audit records
+	manifests    map[string]int     // signatures that each archive's directory is known to have
+	trimmed      bool               // the outbox keeps nothing any more
+	expireAt     scheduling.Instant // when sessions are looked at next
+	provenanceAt scheduling.Instant // and provenance
+	auditFrom    accounting.Instant // before which this node has no audit records
 }
 
 // A task is a key of the worker. They run one at a time, since both write to the archives.
@@ -94,7 +95,7 @@ func (svc *Service) do(ctx context.Context, t task) error {
 	}
 	svc.compressIfFinal()
 	err := errors.Join(svc.followClosings(ctx), svc.followErasures(ctx), svc.countLines(ctx), svc.expireAudit(ctx), svc.expireSessions(ctx),
-		svc.takeRequests(ctx), svc.expireRequests(ctx), svc.Record.Tidy(ctx))
+		svc.takeRequests(ctx), svc.expireRequests(ctx), svc.expireProvenance(ctx), svc.Record.Tidy(ctx))
 	if err != nil && ctx.Err() == nil {
 		svc.Log.Warn("housekeeping is interrupted, and goes on in a minute", "error", err)
 	}

@@ -18,6 +18,7 @@ import (
 type plan struct {
 	results  *results
 	sendings []request.Sending
+	crates   []Parcel
 	// volumes are the paths at which the session could write: such a directory may be empty.
 	volumes []string
 	// legacy is set for a delivery that an older release has begun, and counts places in its order:
@@ -117,6 +118,7 @@ func (p *plan) all() iter.Seq2[Parcel, error] {
 				return
 			}
 		}
+		only(p.crates...)(yield)
 	}
 }
 

@@ -26,6 +26,8 @@ type results struct {
 	listed []tree.Entry
 	// incomplete says why the session may have written more than is known; "": it hasn't.
 	incomplete string
+	// crates are the metadata of RO-Crates that are sent with them, by their SHA-256.
+	crates map[string][]byte
 }
 
 // maxListed is how many files an executor without a manifest lists, beside what the program has

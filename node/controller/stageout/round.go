@@ -81,6 +81,11 @@ func (svc *Service) send(ctx context.Context, s *store.Session, r *round) error 
 	}
 	d := *s.Delivery
 	p := &plan{results: results, sendings: request.Sendings(asked), volumes: writable(asked), legacy: d.Files > 0 && !d.Trees, failed: d.Failed}
+	if s.Crate && s.Part.During.IsZero() { // an engine would take a crate for an output of its step
+		if err := svc.addCrates(ctx, s, r, p); err != nil {
+			return err
+		}
+	}
 	count, places, err := survey(ctx, p)
 	switch {
 	case err != nil:

@@ -10,6 +10,7 @@ import (
 	"starling/node/broker/booking"
 	"starling/node/broker/dispatch"
 	"starling/node/broker/sessions"
+	"starling/node/controller/provenance"
 	"starling/node/engine"
 	"starling/node/filestore"
 	"starling/node/record"
@@ -22,15 +23,16 @@ import (
 // its stores.
 type Service struct {
 	*site.Node
-	billing  *billing.Service
-	booking  *booking.Service
-	dispatch *dispatch.Service
-	record   *record.Service
-	sessions *sessions.Service
-	stores   *filestore.Service
-	client   *http.Client
-	worker   *worker.Worker[key]
-	memory   engine.State[map[identity.UUID]*round]
+	billing    *billing.Service
+	booking    *booking.Service
+	dispatch   *dispatch.Service
+	record     *record.Service
+	sessions   *sessions.Service
+	stores     *filestore.Service
+	provenance *provenance.Service
+	client     *http.Client
+	worker     *worker.Worker[key]
+	memory     engine.State[map[identity.UUID]*round]
 }
 
 // key is a session with results to send.
@@ -43,10 +45,10 @@ type key struct {
 type round struct{ stop context.CancelFunc }
 
 // New returns a service. Run does its work.
-func New(node *site.Node, billing *billing.Service, booking *booking.Service, dispatch *dispatch.Service, record *record.Service, sessions *sessions.Service, stores *filestore.Service) *Service {
+func New(node *site.Node, billing *billing.Service, booking *booking.Service, dispatch *dispatch.Service, record *record.Service, sessions *sessions.Service, stores *filestore.Service, provenance *provenance.Service) *Service {
 	svc := &Service{
 		Node: node, billing: billing, booking: booking, dispatch: dispatch, record: record, sessions: sessions, stores: stores,
-		client: client(node.Outbound),
+		provenance: provenance, client: client(node.Outbound),
 	}
 	svc.worker = worker.New(svc.try, worker.Options[key]{
 		Name: "stageout", Metrics: node.Metrics, MaxCalls: max(1, node.Results.AtOnce),

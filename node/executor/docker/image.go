@@ -26,6 +26,17 @@ type picture struct {
 	location string // by which it was found
 }
 
+// digest is the one by which other sites can pull the image, or else the image's own.
+func (p *picture) digest() string {
+	name, _ := imagename.Parse(p.location) // it was found by that
+	for _, text := range p.RepoDigests {
+		if known, err := imagename.Parse(text); err == nil && known.Name() == name.Name() {
+			return text
+		}
+	}
+	return p.ID
+}
+
 // errDigest means that an image is there and is another.
 var errDigest = errors.New("urn:image-digest-mismatch")
 

@@ -43,6 +43,13 @@ func TestImageThatIsThereIsTakenWithItsDigest(t *testing.T) {
 	found, failure := find(t, b, container.Image{Locations: []string{theImage()}, Digest: idOf(t, theImage())})
 	require.Nil(t, failure)
 	assert.Equal(t, idOf(t, theImage()), found.ID)
+
+	done := perform(t, b, does("print:hello"))
+	require.Len(t, done.Provenance.Images, 1)
+	for _, reported := range done.Provenance.Images {
+		_, failure = find(t, b, container.Image{Locations: []string{theImage()}, Digest: reported})
+		assert.Nil(t, failure, "a rerun finds the image by the digest that was reported")
+	}
 }
 
 func TestAttemptWithoutAnImageFailsBeforeItRuns(t *testing.T) {

@@ -34,6 +34,9 @@ func (s *System) End(ctx context.Context, order *batch.Job) (batch.End, error) {
 	}
 	pod := deciding(pods)
 	end := endOf(order, &job, pod)
+	if pod != nil && pod.Container(mainContainer).ImageID != "" {
+		order.Dir.NoteImage(pod.Container(mainContainer).ImageID)
+	}
 	if job.Spec.Mode != "" && pod != nil && !end.Start.IsZero() { // waiting for the last pod costs nothing
 		end.Start = startOf(startedLast(pods))
 	}

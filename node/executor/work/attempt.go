@@ -56,7 +56,7 @@ type Run func(ctx context.Context, id string, r *despatch.Run) (*despatch.Comple
 func (a *Attempt) Perform(ctx context.Context, run Run) (despatch.Completion, error) {
 	if !a.State.Run { // what an earlier life has fetched is fetched anew
 		a.State.Staged, a.State.Sums, a.State.Unpacked, a.State.BytesStaged = nil, nil, nil, 0
-		a.State.Placed, a.taken = nil, map[string]bool{}
+		a.State.Placed, a.State.Inputs, a.taken = nil, nil, map[string]bool{}
 	}
 	if a.failure = a.prepare(); a.failure == nil {
 		var err error

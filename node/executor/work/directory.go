@@ -44,6 +44,8 @@ type State struct {
 	Placed      []Placed `json:"placed,omitempty"`
 	// Sums are the SHA-256 that staged files had, by their names.
 	Sums map[string]string `json:"sums,omitempty"`
+	// Inputs are those of despatch.Provenance.
+	Inputs map[string]string `json:"inputs,omitempty"`
 	// Unpacked are directories that the user has sent, likewise. What was changed in them
 	// from Sealed on is the program's.
 	Unpacked []string  `json:"unpacked,omitempty"`

@@ -22,6 +22,7 @@ import (
 type inputs struct {
 	*Attempt
 	action          string
+	dataset         bool // it has several files
 	began, reported time.Time
 
 	mu        sync.Mutex // guards the attempt's state, and what follows
@@ -44,7 +45,7 @@ func (a *Attempt) stage(ctx context.Context, id string, s *despatch.Stage) (*des
 	if err := a.Keep(); err != nil {
 		return Failure(executor.CodeInternal, true, err), nil
 	}
-	in := &inputs{Attempt: a, action: id, began: time.Now()}
+	in := &inputs{Attempt: a, action: id, dataset: s.Files > 0, began: time.Now()}
 	var err error
 	switch {
 	case s.Layer:
@@ -209,6 +210,9 @@ func (in *inputs) arrived(s *despatch.Stage, got transfer.Result, failures []err
 		}
 	}
 	in.State.BytesStaged += got.Bytes
+	if !in.dataset && got.SHA256 != "" {
+		in.State.noteInput(in.action, got.SHA256)
+	}
 	if s.Unpack {
 		return nil
 	}

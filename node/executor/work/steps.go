@@ -23,6 +23,8 @@ type Step struct {
 	Usage *despatch.Usage `json:"usage,omitempty"`
 	// QueuedSeconds is how long it waited for a machine.
 	QueuedSeconds float64 `json:"queuedSeconds,omitempty"`
+	// Image is the digest of its image; "" if that is unknown.
+	Image string `json:"image,omitempty"`
 	// Failure is that of a program whose task goes on all the same.
 	Failure *despatch.Failure `json:"failure,omitempty"`
 }
@@ -187,7 +189,7 @@ func (a *Attempt) ended(id string) Step {
 	step := Step{MaxRSS: a.Ended.MaxRSS, Usage: a.Ended.Usage, QueuedSeconds: a.Queued.Seconds(), Step: despatch.Step{
 		Action: id, Start: a.Ended.Start, End: a.Ended.End, ExitCode: a.Ended.ExitCode, Stdout: part(StdoutFile), Stderr: part(StderrFile),
 	}}
-	a.Queued = 0
+	a.Queued, step.Image = 0, a.Dir.imageDigest()
 	if a.Ended.CPU != nil {
 		used := a.Ended.CPU.Seconds()
 		step.CPUSeconds = &used

@@ -75,6 +75,7 @@ func (q *Request) Flags(cmd *cobra.Command) {
 	f.StringVar((*string)(&q.options.Priority), "priority", "", "low (may be preempted), normal or urgent (if the site allows it)")
 	f.BoolVar(&q.options.NoRestart, "no-restart", false, "never start the program a second time, whatever is lost")
 	f.BoolVar(&q.options.Requeue, "requeue", false, "at the time limit, queue it again if it has saved a new checkpoint")
+	f.BoolVar(&q.options.Crate, "crate", false, "add provenance to each directory of results that is sent or downloaded")
 	f.BoolVar(&q.options.Shared, "share", false, "let the members of the paying proposal read the job, its logs and its files")
 	f.IntVar(&q.options.RetryWithMore, "retry-with-more", 0, "if it runs out of memory or time, try again with twice as much, up to this many times")
 	f.StringSliceVar(&q.sites, "site", nil, "run it only at these sites: NAME[,NAME]")

@@ -29,6 +29,20 @@ type Parcel struct {
 	Source *Source
 }
 
+// SHA256 reads a parcel for its checksum.
+func (p Parcel) SHA256(ctx context.Context) (string, error) {
+	content, err := p.Open()
+	if err != nil {
+		return "", err
+	}
+	defer content.Close()
+	size, err := content.Seek(0, io.SeekEnd)
+	if err != nil {
+		return "", err
+	}
+	return checksum(ctx, content, size, func(int64) {})
+}
+
 // A Sender sends parcels to the user's node.
 type Sender struct {
 	Connect func() (*client.Client, error)

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"starling/node/executor/shim"
+	"starling/node/executor/work"
 )
 
 // podman runs containers as children of a process of its own, conmon.
@@ -33,10 +34,12 @@ func (podman) obtain(c *Container, location string) (string, error) {
 }
 
 func (podman) command(c *Container, image string) (argv, environment []string, err error) {
-	own, err := say("podman", "image", "inspect", "--format={{range .Config.Env}}{{println .}}{{end}}", image)
+	own, err := say("podman", "image", "inspect", "--format={{println .Digest}}{{range .Config.Env}}{{println .}}{{end}}", image)
 	if err != nil {
 		return nil, nil, err
 	}
+	digest, own, _ := strings.Cut(own, "\n")
+	work.Dir(c.dir).NoteImage(digest)
 	variables, err := listed(c.variables(strings.Split(own, "\n")))
 	if err != nil {
 		return nil, nil, err

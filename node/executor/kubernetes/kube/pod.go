@@ -137,8 +137,9 @@ type PodStatus struct {
 
 // ContainerStatus says how a container is: one of its states is not nil.
 type ContainerStatus struct {
-	Name  string `json:"name"`
-	State struct {
+	Name    string `json:"name"`
+	ImageID string `json:"imageID,omitempty"`
+	State   struct {
 		Waiting *struct {
 			Reason  string `json:"reason"`
 			Message string `json:"message"`

@@ -1,0 +1,30 @@
+package client
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"strings"
+)
+
+// Provenance returns the metadata of a job's RO-Crate.
+func (c *Client) Provenance(ctx context.Context, id string) ([]byte, error) {
+	got, err := c.do(ctx, call{method: http.MethodGet, path: sessionPath(id) + "/provenance"})
+	if problem, is := errors.AsType[*Problem](err); is && NotFound(err) && strings.HasPrefix(problem.Detail, "there is no such path") {
+		return nil, errors.New("this node's release has no provenance: ask another node")
+	}
+	if err != nil {
+		return nil, err
+	}
+	return got.body, nil
+}
+
+// SubmittedRequest returns the request of the caller's job, in JSON and with its secrets.
+func (c *Client) SubmittedRequest(ctx context.Context, id string) ([]byte, error) {
+	var submission struct {
+		Request json.RawMessage `json:"request"`
+	}
+	err := c.getJSON(ctx, sessionPath(id)+"/submission", nil, &submission)
+	return submission.Request, err
+}

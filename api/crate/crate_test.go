@@ -1,0 +1,96 @@
+package crate
+
+import (
+	"net/url"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"starling/api/ivoa"
+)
+
+func sample(result string) Lineage {
+	request := `{"executable": {"kind": "` + ivoa.KindDockerContainer + `", "image": {"locations": ["ghcr.io/heron/tools:1"]}}}`
+	return Lineage{Gaps: []string{"job c: gone"}, Jobs: []*Job{{
+		ID: "a", Ended: time.UnixMilli(1800), Request: []byte(request), Results: []File{{Name: result, SHA256: "11"}},
+		Programs: []Program{{Command: []string{"sh", "-c", "echo 'a b'"}, Image: "ghcr.io/heron/tools:1", Digest: "sha256:22"}},
+		Attempts: []Attempt{{Site: "uksrc", KWh: 0.5}, {Site: "spsrc", KWh: 1}},
+		Inputs: []Input{
+			{Job: "b", Path: "maps", Directory: true},
+			{File: File{Name: "raw", SHA256: "33"}},
+			{File: File{Name: "in place"}},
+		},
+	}, {
+		ID: "b", Results: []File{{Name: "work/maps/1.fits"}, {Name: "work/maps2"}},
+	}}}
+}
+
+func graphOf(t testing.TB, metadata []byte) map[string]entity {
+	var document struct {
+		Graph []entity `json:"@graph"`
+	}
+	require.NoError(t, json.Unmarshal(metadata, &document))
+	graph := map[string]entity{}
+	for _, e := range document.Graph {
+		require.NotContains(t, graph, e.ID)
+		graph[e.ID] = e
+	}
+	return graph
+}
+
+func TestAnActionLinksItsImageEnergyAndTheResultsThatItRead(t *testing.T) {
+	metadata, err := sample("out").Encode(Downloaded)
+	require.NoError(t, err)
+	graph := graphOf(t, metadata)
+	action := graph["urn:uuid:a"]
+	assert.Equal(t, `sh -c 'echo '\''a b'\'''`, action.Description)
+	assert.Equal(t, "1970-01-01T00:00:01.800+00:00", action.EndTime)
+	image := graph[action.ContainerImage[0].ID]
+	assert.Equal(t, []string{"ghcr.io", "heron/tools", "1", "22"}, []string{image.Registry, image.Name, image.Tag, image.SHA256})
+	assert.Equal(t, 1.5, graph[action.ResourceUsage[0].ID].Value)
+	assert.Equal(t, graph["urn:uuid:b"].Result[:1], graph[action.Object[0].ID].HasPart)
+	assert.Equal(t, refs{{"out"}}, graph[rootID].HasPart, "earlier results aren't in the directory")
+}
+
+func TestTheRequestIsPinnedAndTheRestIsNamed(t *testing.T) {
+	metadata, err := sample("out").Encode(Downloaded)
+	require.NoError(t, err)
+	s, err := Decode(metadata)
+	require.NoError(t, err)
+	request, err := DecodeRequest(s.Request)
+	require.NoError(t, err)
+	assert.Equal(t, "sha256:22", request.Executable.(*ivoa.DockerContainer).Image.Digest)
+	assert.Equal(t, []ivoa.Pin{{Input: 2, Name: "raw", SHA256: "33"}}, request.Pins)
+	assert.Equal(t, []string{"the content of input in place, which has no checksum"}, s.Unpinned)
+	assert.Equal(t, []string{"job c: gone"}, s.Gaps)
+}
+
+func TestTheIDOfAResultIsItsPathAsAURI(t *testing.T) {
+	for _, name := range []string{"a b/c+d.fits", "12:30.ms/x", "#request", "@type", "50%?", "é\n"} {
+		metadata, err := sample(name).Encode(Downloaded)
+		require.NoError(t, err)
+		id, err := url.Parse(graphOf(t, metadata)[rootID].HasPart[0].ID)
+		require.NoError(t, err)
+		assert.Equal(t, name, id.Path)
+		s, err := Decode(metadata)
+		require.NoError(t, err)
+		assert.Equal(t, map[string]string{name: "11"}, s.Results)
+	}
+}
+
+func FuzzDecode(f *testing.F) {
+	metadata, err := sample("out").Encode(Downloaded)
+	require.NoError(f, err)
+	f.Add(string(metadata))
+	f.Add(strings.ReplaceAll(string(metadata), "alternateName", "other"))
+	f.Add(`{"@graph": [null, 1, {"@id": "./", "about": []}]}`)
+	f.Fuzz(func(t *testing.T, text string) {
+		if s, err := Decode([]byte(text)); err == nil {
+			assert.NotContains(t, s.Results, "")
+		}
+	})
+}

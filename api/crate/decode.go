@@ -1,0 +1,78 @@
+package crate
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"starling/api/ivoa"
+)
+
+// Summary is what a client reads of a crate.
+type Summary struct {
+	Job     string
+	Request []byte            // empty if the job can't be repeated
+	Results map[string]string // the SHA-256 of each, or "", by the name that `starling files` lists
+	// Gaps say what the crate lacks, and Unpinned what may differ in a rerun without being noticed.
+	Gaps, Unpinned []string
+}
+
+// Decode reads a crate's metadata. Other tools may have reordered it, and added to it.
+func Decode(metadata []byte) (*Summary, error) {
+	var document struct {
+		Graph []jsontext.Value `json:"@graph"`
+	}
+	if err := json.Unmarshal(bytes.TrimPrefix(metadata, []byte("\ufeff")), &document); err != nil {
+		return nil, fmt.Errorf("not an RO-Crate: %w", err)
+	}
+	if len(document.Graph) == 0 {
+		return nil, errors.New("not an RO-Crate: it has no @graph")
+	}
+	type node struct {
+		ID            string `json:"@id"`
+		Text          string `json:"text"`
+		AlternateName string `json:"alternateName"`
+		SHA256        string `json:"sha256"`
+		About         refs   `json:"about"`
+		Result        refs   `json:"result"`
+	}
+	s, nodes := &Summary{Results: map[string]string{}}, map[string]node{}
+	for _, value := range document.Graph {
+		var n node
+		if json.Unmarshal(value, &n) != nil { // another tool's entity
+			continue
+		}
+		switch nodes[n.ID] = n; {
+		case strings.HasPrefix(n.ID, gapPrefix):
+			s.Gaps = append(s.Gaps, n.Text)
+		case strings.HasPrefix(n.ID, unpinnedPrefix):
+			s.Unpinned = append(s.Unpinned, n.Text)
+		}
+	}
+	about := nodes[rootID].About
+	first := slices.IndexFunc(about, func(r ref) bool { return strings.HasPrefix(r.ID, jobPrefix) })
+	if first < 0 {
+		return nil, errors.New("this RO-Crate does not describe a job of Starling")
+	}
+	s.Job, s.Request = strings.TrimPrefix(about[first].ID, jobPrefix), []byte(nodes[requestID].Text)
+	for _, result := range nodes[about[first].ID].Result {
+		file := nodes[result.ID]
+		if file.AlternateName == "" {
+			return nil, fmt.Errorf("the crate names the result %.200q, but does not describe it", result.ID)
+		}
+		s.Results[file.AlternateName] = file.SHA256
+	}
+	return s, nil
+}
+
+// DecodeRequest reads the request of a Job or a Summary.
+func DecodeRequest(text []byte) (*ivoa.ExecutionRequest, error) {
+	request := new(ivoa.ExecutionRequest)
+	_, err := ivoa.Decode(ivoa.JSON, text, ivoa.Limits{Bytes: len(text), Entries: len(text), Values: len(text)}, request)
+	return request, err
+}

@@ -1,0 +1,38 @@
+package despatch
+
+import (
+	"errors"
+	"strings"
+)
+
+// Provenance is what only the executor knows about how results were made. Both maps are by the id of an action.
+type Provenance struct {
+	// Inputs are the SHA-256 of what was fetched: a file, or the archive of a directory.
+	Inputs map[string]string `json:"inputs,omitempty"`
+	// Images are the digests of the images that ran: "sha256:" and 64 hexadecimal digits.
+	Images map[string]string `json:"images,omitempty"`
+}
+
+// maxActionID is in bytes.
+const maxActionID = 100
+
+// Check says why a node would refuse it.
+func (p Provenance) Check() error {
+	for action, sum := range p.Inputs {
+		if len(action) > maxActionID || !IsDigest("sha256:"+sum) {
+			return errors.New("inputs must map the ids of actions to 64 hexadecimal digits")
+		}
+	}
+	for action, digest := range p.Images {
+		if len(action) > maxActionID || !IsDigest(digest) {
+			return errors.New(`images must map the ids of actions to "sha256:" and 64 hexadecimal digits`)
+		}
+	}
+	return nil
+}
+
+// IsDigest reports whether a text is the digest of an image.
+func IsDigest(text string) bool {
+	digits, found := strings.CutPrefix(text, "sha256:")
+	return found && len(digits) == 64 && strings.Trim(digits, "0123456789abcdef") == ""
+}

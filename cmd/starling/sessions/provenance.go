@@ -1,0 +1,99 @@
+package sessions
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/spf13/cobra"
+
+	"starling/api/client"
+	"starling/api/crate"
+	"starling/api/ivoa"
+	"starling/cmd/starling/internal/cli"
+	"starling/cmd/starling/internal/display"
+	"starling/node/data/atomicfile"
+)
+
+func NewProvenance(a *cli.App) *cobra.Command {
+	return &cobra.Command{
+		Use:   "provenance JOB",
+		Short: "Print how a job's results were made, as an RO-Crate",
+		Long: `Print the metadata of an RO-Crate for a job that has ended: its command, image,
+inputs and results with their checksums, sites, times and energy, and the same for
+the jobs that it derives from. Values of variables and credentials in URLs are
+hidden. If a part is missing, a message names it, and the exit status is 1.`,
+		Example: `  starling provenance merge > merge.json
+  starling rerun merge.json`,
+		Args:              cli.One("a job"),
+		ValidArgsFunction: completeSessions(a, ivoa.SessionCompleted, ivoa.SessionFailed, ivoa.SessionCancelled),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			c, err := a.Connect()
+			if err != nil {
+				return err
+			}
+			id, err := a.Find(cmd.Context(), c, args[0])
+			if err != nil {
+				return err
+			}
+			metadata, summary, err := fetchCrate(cmd.Context(), c, id)
+			if err != nil {
+				return err
+			}
+			if _, err := a.Out.Write(metadata); err != nil {
+				return err
+			}
+			return tellGaps(a, summary)
+		},
+	}
+}
+
+func fetchCrate(ctx context.Context, c *client.Client, id string) ([]byte, *crate.Summary, error) {
+	metadata, err := c.Provenance(ctx, id)
+	if err != nil {
+		return nil, nil, err
+	}
+	summary, err := crate.Decode(metadata)
+	return metadata, summary, err
+}
+
+// tellGaps fails if a crate is incomplete.
+func tellGaps(a *cli.App, s *crate.Summary) error {
+	if len(s.Gaps) == 0 {
+		return nil
+	}
+	sayEach(a, "the crate is incomplete", s.Gaps)
+	return cli.ErrSaid
+}
+
+// sayEach gives each of the first few texts a line.
+func sayEach(a *cli.App, heading string, texts []string) {
+	const maxLines = 10
+	for _, text := range texts[:min(len(texts), maxLines)] {
+		cli.Say(a.Err, "%s: %s", heading, display.Clean(text))
+	}
+	if len(texts) > maxLines {
+		cli.Say(a.Err, "… and %d more", len(texts)-maxLines)
+	}
+}
+
+// saveCrate makes the directory with a job's results an RO-Crate.
+func saveCrate(ctx context.Context, a *cli.App, c *client.Client, id, dir string) error {
+	metadata, summary, err := fetchCrate(ctx, c, id)
+	if err != nil {
+		return err
+	}
+	if _, taken := summary.Results[crate.FileName]; taken {
+		return fmt.Errorf("the job has written its own %s: save the output of `starling provenance %s` under another name", crate.FileName, id)
+	}
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return err
+	}
+	path := filepath.Join(dir, crate.FileName)
+	if err := atomicfile.Write(path, metadata, 0o644); err != nil {
+		return err
+	}
+	cli.Say(a.Err, "%s  %s, the provenance", path, display.Size(int64(len(metadata))))
+	return tellGaps(a, summary)
+}

@@ -1,0 +1,103 @@
+package provenance
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"net/url"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"starling/api/crate"
+	"starling/api/despatch"
+	"starling/api/ivoa"
+	"starling/node/broker/request"
+)
+
+// addInputs describes the data that a job has read, in the order in which pins count them.
+func addInputs(j *crate.Job, req *ivoa.ExecutionRequest, measured despatch.Provenance) {
+	for i, written := range request.Written(req) {
+		if written {
+			continue
+		}
+		d := req.Data[i]
+		in := inputOf(d)
+		in.Name, in.SHA256 = cmp.Or(in.Name, in.Identifier, d.Base().Name()), measured.Inputs[request.StagePrefix+strconv.Itoa(i+1)]
+		if found := d.Place().Found; found != nil {
+			addFound(&in, found)
+			if found.List != "" {
+				j.Gaps = append(j.Gaps, fmt.Sprintf("the %d files of input %s are too many to be listed", found.Count(), in.Name))
+			}
+		}
+		j.Inputs = append(j.Inputs, in)
+	}
+}
+
+func inputOf(d ivoa.DataResource) (in crate.Input) {
+	switch d := d.(type) {
+	case *ivoa.SimpleDataResource:
+		return inputAt(d.Location)
+	case *ivoa.S3DataResource:
+		in.Identifier = cmp.Or(strings.TrimSuffix(d.Endpoint, "/"), "s3:/") + "/" + d.Bucket + "/" + d.Object
+	case *ivoa.RucioDataResource:
+		if d.Rucio != nil {
+			in.Identifier = d.Rucio.Scope + ":" + d.Rucio.Object
+		}
+	case *ivoa.IvoaDataResource:
+		in.Identifier = identifierOf(d.Ivoa)
+	case *ivoa.SkaoDataResource:
+		if in.Identifier = identifierOf(d.Ivoa); d.Skao != nil {
+			if in.Identifier = d.Skao.Namespace + ":" + d.Skao.ObjectName; d.Skao.Checksum != nil {
+				in.Checksums = []ivoa.Checksum{*d.Skao.Checksum}
+			}
+		}
+	}
+	return in
+}
+
+func identifierOf(d *ivoa.Ivoa) string {
+	if d == nil {
+		return ""
+	}
+	core, link := cmp.Or(d.ObsCore, new(ivoa.ObsCore)), cmp.Or(d.DataLink, new(ivoa.DataLink))
+	return cmp.Or(d.Ivoid, core.ObsPublisherDID, link.ID, link.AccessURL, core.AccessURL)
+}
+
+func inputAt(location string) (in crate.Input) {
+	content, _ := ivoa.ParseContent(location) // the request was checked
+	in.Name, in.Identifier, in.Bytes = content.Name, content.Location, content.Bytes
+	if in.Directory = strings.HasSuffix(content.Location, "/"); !in.Directory {
+		in.Bytes = cmp.Or(in.Bytes, content.About)
+	}
+	for _, algorithm := range slices.Sorted(maps.Keys(content.Checksums)) {
+		in.Checksums = append(in.Checksums, ivoa.Checksum{Type: algorithm, Value: content.Checksums[algorithm]})
+	}
+	plain, _, _ := strings.Cut(content.Location, "?")
+	if upload, is, err := ivoa.ParseSent(plain); is && err == nil {
+		in.Name = cmp.Or(in.Name, upload.Name, "the working directory")
+	} else if in.Name == "" {
+		in.Name, _ = url.PathUnescape(path.Base(plain))
+	}
+	at, _, _ := ivoa.ParseStored(location)
+	if selection, _ := ivoa.ParseSelection(at.Path); at.IsSelection() {
+		in.Job, in.Path = selection.Session, selection.Path
+	} else if at.Store == ivoa.StoreSessions {
+		in.Job, in.Path, _ = strings.Cut(strings.TrimSuffix(at.Path, "/"), "/")
+	}
+	return in
+}
+
+// addFound adds what a catalogue knew of an input.
+func addFound(in *crate.Input, found *ivoa.Found) {
+	in.Listing, in.Bytes = found.Fingerprint(), cmp.Or(found.Bytes(), in.Bytes)
+	if len(found.Files) == 1 && found.Files[0].Name == "" {
+		in.Checksums = append(in.Checksums, found.Files[0].Checksums...)
+		return
+	}
+	in.Directory = true
+	for _, f := range found.Files {
+		in.Files = append(in.Files, crate.File{Name: f.Name, Bytes: f.Size, Checksums: f.Checksums})
+	}
+}
