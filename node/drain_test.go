@@ -321,3 +321,42 @@ func TestAStoppedSessionWhoseLatestStartHasPassedFails(t *testing.T) {
 		assert.Empty(t, held)
 	})
 }
+
+func TestManyClosuresEndWithoutMultiplyingTimers(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := onlyLent(t)
+		for i, name := range strings.Split("abcdefghijkl", "") {
+			w.lend(func(r *despatch.Registration) { r.Name = name })
+			_, err := w.Maintenance().Drain(t.Context(), operator, wire.Closure{Executor: name, To: time.Now().Add(time.Duration(i+1) * time.Second)})
+			require.NoError(t, err)
+		}
+		time.Sleep(10500 * time.Millisecond)
+		assert.Less(t, w.pendingTimers(), 20)
+	})
+}
+
+// A renewal that changes nothing runs no scheduling cycle, unless the executor was away.
+func TestOnlyARenewalWithNewsServesTheQueue(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := onlyLent(t)
+		serves := func(edit ...func(*despatch.Registration)) bool {
+			time.Sleep(1100 * time.Millisecond)
+			before := w.pendingTimers()
+			w.lend(edit...)
+			return w.pendingTimers() > before
+		}
+		executor := w.lend()
+		w.lend()
+		assert.False(t, serves())
+		time.Sleep(2 * time.Minute)
+		w.poll(executor)
+		assert.True(t, serves(), "it was away")
+		assert.False(t, serves())
+		assert.True(t, serves(func(r *despatch.Registration) { r.Capacity.Cores++ }))
+	})
+}
+
+func (w *world) pendingTimers() int {
+	defer w.hold()()
+	return w.tx.Timers()
+}

@@ -12,6 +12,7 @@ type Account struct {
 	parent   *Account
 	children map[string]*Account
 	active   []*Account // the children that have jobs here, in the order in which they got the first
+	listed   bool       // among the active children of its parent
 
 	at        Instant // to which past and elapsed are brought up
 	past      Usage   // of jobs that have ended, at any site; decays
@@ -145,15 +146,15 @@ func (a *Account) isActive() bool { return a.claims > 0 || a.queued() > 0 }
 
 // updateActive keeps the account's place among its parent's active children.
 func (a *Account) updateActive() {
-	if a.parent == nil {
+	if a.parent == nil || a.listed == a.isActive() {
 		return
 	}
-	switch i := slices.Index(a.parent.active, a); {
-	case i < 0 && a.isActive():
+	if a.listed = !a.listed; a.listed {
 		a.parent.active = append(a.parent.active, a)
-	case i >= 0 && !a.isActive():
-		a.parent.active = slices.Delete(a.parent.active, i, i+1)
+		return
 	}
+	i := slices.Index(a.parent.active, a)
+	a.parent.active = slices.Delete(a.parent.active, i, i+1)
 }
 
 // accuracy is the part of their booked time that the account's jobs have really run. Most users book far more than

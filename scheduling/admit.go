@@ -1,10 +1,5 @@
 package scheduling
 
-import (
-	"maps"
-	"slices"
-)
-
 const (
 	// maxAdmitted bounds the jobs that leave the queue in one cycle.
 	maxAdmitted = 512
@@ -36,7 +31,7 @@ func (c *cycle) admit(last tier) {
 		c.draft = c.Site.newDraft(c.now)
 	}
 	// On a full site most cycles end here after one job. The periodic one goes on, to find overtaken and stranded jobs.
-	for c.blocked < planDepth && c.admitted < maxAdmitted && (last == urgentTier || c.CheckTimeouts || c.ExecutorsChanged || c.anythingFits()) {
+	for c.blocked < planDepth && c.admitted < maxAdmitted && (last == urgentTier || c.CheckTimeouts || c.ExecutorsChanged || c.vacant().anyLeft()) {
 		j := c.draft.next(last)
 		if j == nil {
 			return
@@ -84,7 +79,7 @@ func (c *cycle) startsNow(j *Job, p *Pool, start Instant) bool {
 	case j.NotBefore > c.now: // a start window can be a single instant, which no timer hits
 		return start == j.NotBefore && start.Sub(c.now) <= Soon
 	}
-	return p.queues(j) && (start.Sub(c.now) <= handOverAhead || p.needsPlaceholder(c.now))
+	return p.queues() && (start.Sub(c.now) <= handOverAhead || p.needsPlaceholder(c.now))
 }
 
 // needsPlaceholder reports whether too few of the site's jobs wait in a batch system that others use, too.
@@ -131,65 +126,6 @@ type expectation struct {
 	lane  *lane
 	job   EntryID
 	start Instant
-}
-
-// anythingFits reports whether a pool has room now for any queued job, whatever its length.
-func (c *cycle) anythingFits() bool {
-	for _, p := range c.Site.pools {
-		free := p.Timeline.Free(c.now).Max(p.Timeline.Free(c.now.Add(Soon)))
-		for _, shape := range c.Site.shapes {
-			if shape.sample.PerMachine().Fits(free) || p.queues(shape.sample) {
-				return true
-			}
-		}
-	}
-	return false
-}
-
-// fillGaps starts jobs from behind the planned ones in the capacity that is left, one job of each owner in turn. Of
-// each class it tries the shortest job: if that doesn't fit, none does.
-func (c *cycle) fillGaps() {
-	if c.draft == nil || c.blocked < planDepth {
-		return
-	}
-	for t := range tiers {
-		for progress := true; progress && c.admitted < maxAdmitted && c.anythingFits(); {
-			progress = false
-			for _, l := range c.draft.lanes(c.Site.root, t) {
-				progress = c.fillFrom(l) || progress
-			}
-		}
-	}
-}
-
-// fillFrom starts one job of a lane, and reports whether it did.
-func (c *cycle) fillFrom(l *lane) bool {
-	for _, class := range slices.Sorted(maps.Keys(l.classes)) {
-		j := c.shortestReady(l, class)
-		if j == nil || j.isGang() {
-			continue
-		}
-		if p, start, _ := c.draft.search(j); p != nil && c.startsNow(j, p, start) {
-			c.draft.charge(j)
-			c.bookQueued(j, p, start, Backfilled)
-			return true
-		}
-	}
-	return false
-}
-
-// shortestReady returns the shortest job of a class that may start now and has no slot, or nil.
-func (c *cycle) shortestReady(l *lane, class string) (found *Job) {
-	budget := maxAdmitted + maxChunk
-	l.classes[class].Ascend(func(j *Job) bool {
-		_, decided := c.changed[j.ID]
-		if !decided && j.NotBefore <= c.now.Add(Soon) && !j.overdue(c.now) && !c.draft.hasPassed(j) {
-			found = j
-		}
-		budget--
-		return found == nil && budget > 0
-	})
-	return found
 }
 
 // closeDraft erases the tentative slots, and notes when the queue should be served again without a new event.

@@ -15,9 +15,10 @@ type cycle struct {
 	changed map[EntryID]*Job    // rebooked jobs; nil for those that this cycle is done with
 	started map[*Pool]Resources // taken by the jobs that start in this cycle
 
-	draft    *draft // nil until the queue is served
-	admitted int    // jobs that have left the queue
-	blocked  int    // queued jobs that were looked at and can't start
+	draft     *draft     // nil until the queue is served
+	vacancies *vacancies // nil until they are needed
+	admitted  int        // jobs that have left the queue
+	blocked   int        // queued jobs that were looked at and can't start
 }
 
 // job returns a job as this cycle has left it, or nil if it no longer waits for a decision.

@@ -85,8 +85,22 @@ func (s *Site) remove(id EntryID, now Instant) {
 
 // shape stands for all queued jobs of a class.
 type shape struct {
-	sample *Job
-	jobs   int
+	sample   *Job
+	jobs     int
+	shortest *btree.BTreeG[*Job] // of each lane that has any
+}
+
+// edit changes the jobs of the class in a lane.
+func (s *shape) edit(l *lane, change func(*Job), j *Job) {
+	was := l.shortest(j.Class)
+	change(j)
+	is := l.shortest(j.Class)
+	if was != is && was != nil {
+		s.shortest.Delete(was)
+	}
+	if was != is && is != nil {
+		s.shortest.ReplaceOrInsert(is)
+	}
 }
 
 // QueuedSample returns a job that stands for the queued jobs of a class, or nil if there are none.
@@ -120,17 +134,18 @@ func (s *Site) addQueued(j *Job) {
 	if *l == nil {
 		*l = &lane{classes: map[string]*btree.BTreeG[*Job]{}}
 	}
-	(*l).insert(j)
 	if s.shapes[j.Class] == nil {
-		s.shapes[j.Class] = &shape{sample: j}
+		s.shapes[j.Class] = &shape{sample: j, shortest: btree.NewG(32, shorter)}
 	}
+	s.shapes[j.Class].edit(*l, (*l).insert, j)
 	s.shapes[j.Class].jobs++
 }
 
 func (s *Site) removeQueued(j *Job) {
 	delete(s.queued, j.ID)
 	delete(s.retries, j.ID)
-	s.accountOf(j).lanes[j.tier()].remove(j)
+	l := s.accountOf(j).lanes[j.tier()]
+	s.shapes[j.Class].edit(l, l.remove, j)
 	if s.shapes[j.Class].jobs--; s.shapes[j.Class].jobs == 0 {
 		delete(s.shapes, j.Class)
 	}

@@ -76,6 +76,14 @@ func (l *lane) remove(j *Job) {
 	}
 }
 
+// shortest returns the shortest job of a class, or nil.
+func (l *lane) shortest(class string) (j *Job) {
+	if jobs := l.classes[class]; jobs != nil {
+		j, _ = jobs.Min()
+	}
+	return j
+}
+
 // at returns the job at an index, which must exist.
 func (l *lane) at(i int) *Job {
 	for _, c := range l.chunks {

@@ -94,9 +94,16 @@ func (o *offering) probeJob() *Job {
 	return j
 }
 
+// anyRoom reports whether the demand could start now if no job were queued.
 func (o *offering) anyRoom() bool {
-	return o.who.Priority == Urgent ||
-		slices.ContainsFunc(o.candidates, func(c Candidate) bool { return o.demand.Min.Fits(c.Timeline.Free(o.now)) })
+	q := Query{Need: o.demand.Min, Duration: o.job.Duration, NotBefore: o.now, NotAfter: o.now.Add(Soon)}
+	return o.who.Priority == Urgent || slices.ContainsFunc(o.candidates, func(c Candidate) bool {
+		if !q.Need.Fits(c.Timeline.Free(o.now)) {
+			return false
+		}
+		_, fits := c.Timeline.EarliestFit(q)
+		return fits || len(c.Timeline.groups) > 0 // her own offers may be in the way
+	})
 }
 
 // planned proposes slots behind the tentative ones of the jobs that go first.
@@ -167,10 +174,15 @@ func (o *offering) commitment(p Proposal) Commitment {
 // estimated proposes places in the queue that start at a time or later, as if the pools were idle by then.
 func (o *offering) estimated(start Instant) ([]Proposal, []Refusal) {
 	d, limits := o.demand, o.limits
-	idle := slices.Clone(o.candidates)
+	idle, lines := slices.Clone(o.candidates), map[Resources]*Timeline{}
 	for i, c := range idle {
-		idle[i].Timeline, _ = NewTimeline(c.Timeline.capacity, c.Timeline.windows...) // both were checked before
-		idle[i].Timeline.Machines = c.Timeline.Machines
+		busy := c.Timeline
+		line := lines[busy.capacity]
+		if line == nil || !slices.Equal(line.windows, busy.windows) || !slices.Equal(line.Machines, busy.Machines) {
+			line, _ = NewTimeline(busy.capacity, busy.windows...) // both were checked before
+			line.Machines, lines[busy.capacity] = busy.Machines, line
+		}
+		idle[i].Timeline = line
 	}
 	begins := start.Add(d.Preparing)
 	if d.Start.Latest != 0 && begins > d.Start.Latest {

@@ -1,9 +1,9 @@
 package scheduling
 
 import (
-	"cmp"
+	"container/heap"
 	"math"
-	"slices"
+	"sort"
 )
 
 // order walks through the queue in the order in which it is served:
@@ -19,12 +19,13 @@ type order struct {
 	now      Instant
 	capacity Resources
 	tier     tier
-	passed   map[*Account]int   // jobs of the tier
-	charged  map[*Account]Usage // for the jobs passed
+	passed   map[*Account]int     // jobs of the tier
+	charged  map[*Account]Usage   // for the jobs passed
+	rivals   map[*Account]*rivals // by their parent
 }
 
 func (s *Site) newOrder(now Instant) *order {
-	return &order{site: s, now: now, capacity: s.capacity(now), passed: map[*Account]int{}, charged: map[*Account]Usage{}}
+	return &order{site: s, now: now, capacity: s.capacity(now), passed: map[*Account]int{}, charged: map[*Account]Usage{}, rivals: map[*Account]*rivals{}}
 }
 
 // next returns the next job of a tier up to last, or nil.
@@ -33,6 +34,7 @@ func (o *order) next(last tier) *Job {
 		a := o.site.root
 		if !o.hasMore(a) {
 			clear(o.passed)
+			clear(o.rivals)
 			continue
 		}
 		for len(a.children) > 0 {
@@ -61,17 +63,49 @@ func (o *order) hasPassed(j *Job) bool {
 
 func (o *order) hasMore(a *Account) bool { return a.backlog[o.tier].jobs > o.passed[a] }
 
-func (o *order) firstChild(a *Account) (first *Account) {
-	least := math.Inf(1)
-	for _, child := range a.active {
-		if !o.hasMore(child) {
-			continue
+// firstChild returns the child whose turn it is. Since the last call, only the child that it returned has changed.
+func (o *order) firstChild(a *Account) *Account {
+	r := o.rivals[a]
+	switch {
+	case r == nil:
+		r = new(make(rivals, 0, len(a.active)))
+		for i, child := range a.active {
+			if o.hasMore(child) {
+				*r = append(*r, rival{o.level(child), i})
+			}
 		}
-		if level := o.level(child); first == nil || level < least {
-			first, least = child, level
-		}
+		heap.Init(r)
+		o.rivals[a] = r
+	case o.hasMore(r.first(a)):
+		(*r)[0].level = o.level(r.first(a))
+		heap.Fix(r, 0)
+	default:
+		heap.Pop(r)
 	}
-	return first
+	return r.first(a)
+}
+
+// rivals is a heap of the children of an account that have more jobs in a tier.
+type rivals []rival
+
+type rival struct {
+	level float64
+	index int // among the active children
+}
+
+func (r rivals) first(parent *Account) *Account { return parent.active[r[0].index] }
+
+func (r rivals) Less(i, j int) bool {
+	return r[i].level < r[j].level || r[i].level == r[j].level && r[i].index < r[j].index
+}
+
+func (r rivals) Len() int      { return len(r) }
+func (r rivals) Swap(i, j int) { r[i], r[j] = r[j], r[i] }
+func (r *rivals) Push(x any)   { *r = append(*r, x.(rival)) }
+func (r *rivals) Pop() any {
+	last := (*r)[len(*r)-1]
+	*r = (*r)[:len(*r)-1]
+	return last
 }
 
 func (o *order) charge(j *Job) {
@@ -120,25 +154,33 @@ func (o *order) withinShare(a *Account) bool {
 
 // sorted returns accounts by their levels, the lowest first.
 func (o *order) sorted(accounts []*Account) []*Account {
-	levels := make(map[*Account]float64, len(accounts))
-	for _, a := range accounts {
-		levels[a] = o.level(a)
+	ranks := make(rivals, len(accounts))
+	for i, a := range accounts {
+		ranks[i] = rival{o.level(a), i}
 	}
-	return slices.SortedStableFunc(slices.Values(accounts), func(a, b *Account) int { return cmp.Compare(levels[a], levels[b]) })
+	sort.Sort(ranks)
+	sorted := make([]*Account, len(accounts))
+	for i, r := range ranks {
+		sorted[i] = accounts[r.index]
+	}
+	return sorted
 }
 
-// lanes returns the lanes of a tier below an account, in order.
-func (o *order) lanes(a *Account, t tier) (lanes []*lane) {
-	if a.backlog[t].jobs == 0 {
-		return nil
-	}
+// leaves returns the leaves below an account in order, as far as they and the accounts above them are keys of a map.
+func (o *order) leaves(a *Account, among map[*Account][]*Job) (leaves []*Account) {
 	if len(a.children) == 0 {
-		return []*lane{a.lanes[t]}
+		return []*Account{a}
 	}
-	for _, child := range o.sorted(a.active) {
-		lanes = append(lanes, o.lanes(child, t)...)
+	var children []*Account
+	for _, child := range a.active {
+		if _, found := among[child]; found {
+			children = append(children, child)
+		}
 	}
-	return lanes
+	for _, child := range o.sorted(children) {
+		leaves = append(leaves, o.leaves(child, among)...)
+	}
+	return leaves
 }
 
 // ahead approximates the queued work that goes before a job, without walking through it. By the time the job's

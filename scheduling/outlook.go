@@ -42,14 +42,13 @@ func (p *prober) refusedByBatchSystem() *Refusal {
 // proposeByOutlook is Propose, where the outlook of a candidate replaces what its timeline has of others' jobs, which is
 // coarser. That holds only while the site's own queue is empty: the batch system knows nothing of it.
 func (o *offering) proposeByOutlook() ([]Proposal, []Refusal) {
-	lifted := o.site.newDraft(o.now)
-	defer lifted.erase()
+	defer o.truncate(len(o.slots))
 	for _, c := range o.candidates {
 		if c.Outlook.Start == 0 || o.site.QueueLength() > 0 {
 			continue
 		}
 		for _, slot := range c.Timeline.occupied {
-			lifted.take(c.Timeline, slot, -1)
+			o.take(c.Timeline, slot, -1)
 		}
 	}
 	return Propose(o.candidates, o.demand, o.constraints, o.limits)

@@ -17,8 +17,8 @@ type Executor interface {
 	Available(now Instant) bool
 	// Silence is the time since its last sign of life.
 	Silence(now Instant) Span
-	// Queues reports whether it would put the job into the queue of a batch system.
-	Queues(*Job) bool
+	// Queues reports whether it puts its jobs into the queue of a batch system.
+	Queues() bool
 }
 
 // Pool is capacity that is booked together, with the executors that share it and the jobs that wait for it.
@@ -52,15 +52,13 @@ func (p *Pool) CanRun(j *Job, now Instant) bool {
 // DueAt returns when a job may be given to an executor: at its booked start. A batch system gets it as early as the
 // user allows, since the job has to wait in that system's queue, too.
 func (p *Pool) DueAt(j *Job) Instant {
-	if p.queues(j) {
+	if p.queues() {
 		return min(j.Start, j.NotBefore)
 	}
 	return j.Start
 }
 
-func (p *Pool) queues(j *Job) bool {
-	return slices.ContainsFunc(p.executors, func(e Executor) bool { return e.Queues(j) })
-}
+func (p *Pool) queues() bool { return slices.ContainsFunc(p.executors, Executor.Queues) }
 
 // failed reports whether the job's previous attempt failed on the pool's only executor.
 func (p *Pool) failed(j *Job) bool {

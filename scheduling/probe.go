@@ -16,12 +16,12 @@ type prober struct {
 	broken      *Refusal // the first by the constraints
 }
 
-func newProber(candidates []Candidate, index int, d Demand, c Constraints, limits Limits) *prober {
+func newProber(candidates []Candidate, index int, d Demand, c Constraints, limits Limits) prober {
 	candidate := candidates[index]
 	if start := candidate.Outlook.Start; start > limits.Now { // however long a batch system's queue is, a job can join it
 		limits.Horizon += start.Sub(limits.Now)
 	}
-	return &prober{
+	return prober{
 		Timeline: candidate.Timeline, terms: candidate.Terms, maxDuration: candidate.MaxDuration, outlook: candidate.Outlook,
 		demand: d, constraints: c, limits: limits, index: index,
 	}

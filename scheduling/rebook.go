@@ -17,7 +17,7 @@ func (c *cycle) rebookDisplaced() {
 			c.unbook(j)
 		}
 		for _, j := range displaced {
-			if j.Unreserved && !p.queues(j) {
+			if j.Unreserved && !p.queues() {
 				c.placeOrQueue(j, max(c.now, j.NotBefore), PoolShrank)
 				continue
 			}

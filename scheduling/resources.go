@@ -82,6 +82,9 @@ type Lack struct {
 
 // Lacking lists every resource of which r needs more than is free; nothing if r fits.
 func (r Resources) Lacking(free Resources) []Lack {
+	if r.Fits(free) {
+		return nil
+	}
 	all := []Lack{
 		{"cores", r.Cores, free.Cores}, {"memory", r.Memory, free.Memory},
 		{"storage", r.Storage, free.Storage}, {"gpus", r.GPUs, free.GPUs},

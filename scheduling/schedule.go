@@ -64,7 +64,7 @@ func Schedule(state State, now Instant) Plan {
 	c.admit(urgentTier)
 	// 6. Move reservations forward into freed capacity (backfill.go).
 	c.backfill()
-	// 7. Start queued jobs in the order of fair share, then fill the gaps with any that fit (admit.go).
+	// 7. Start queued jobs in the order of fair share, then fill the gaps with any that fit (admit.go, fill.go).
 	c.admit(lowTier)
 	c.fillGaps()
 	c.closeDraft()

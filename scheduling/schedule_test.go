@@ -32,7 +32,7 @@ type fakeExecutor struct {
 func (e *fakeExecutor) Key() ExecutorID        { return named(e.name) }
 func (e *fakeExecutor) CanRun(j *Job) bool     { return nameOf(j.ID) != e.refuses }
 func (e *fakeExecutor) Available(Instant) bool { return !e.away }
-func (e *fakeExecutor) Queues(*Job) bool       { return e.batch }
+func (e *fakeExecutor) Queues() bool           { return e.batch }
 func (e *fakeExecutor) Silence(Instant) Span {
 	if e.away {
 		return Day

@@ -35,7 +35,7 @@ func shortlist(candidates []Candidate, d Demand, c Constraints, limits Limits) [
 	if len(candidates) <= maxProbed {
 		return all
 	}
-	glances := make([]glance, len(candidates))
+	glances, memory := make([]*glance, len(candidates)), make([]glance, len(candidates))
 	for i := range candidates {
 		p := newProber(candidates, i, d, Constraints{}, limits)
 		g := glance{candidate: i, size: p.most(), price: math.Inf(1)}
@@ -47,14 +47,16 @@ func shortlist(candidates []Candidate, d Demand, c Constraints, limits Limits) [
 				return g.start, g.free
 			})
 		}
-		glances[i] = g
+		memory[i], glances[i] = g, &memory[i]
 	}
-	slices.SortFunc(glances, func(a, b glance) int {
-		return cmp.Or(first(a.free, b.free), cmp.Compare(a.start, b.start), cmp.Compare(a.candidate, b.candidate))
+	slices.SortFunc(glances, func(a, b *glance) int {
+		if a.free != b.free {
+			return first(a.free, b.free)
+		}
+		return cmp.Or(cmp.Compare(a.start, b.start), a.candidate-b.candidate)
 	})
 	acceptable := false
-	for i := range glances {
-		g := &glances[i]
+	for i, g := range glances {
 		if !g.free || acceptable && i >= maxPriced {
 			break
 		}
@@ -70,25 +72,28 @@ func shortlist(candidates []Candidate, d Demand, c Constraints, limits Limits) [
 }
 
 // chosen picks from each order its share of the candidates.
-func chosen(glances []glance) []int {
-	useful := func(a, b glance) int {
+func chosen(glances []*glance) []int {
+	useful := func(a, b *glance) int {
 		return cmp.Or(first(a.acceptable, b.acceptable), first(a.free, b.free), first(a.possible, b.possible))
 	}
 	picked := map[int]bool{}
 	for _, order := range []struct {
 		share int
-		by    func(a, b glance) int
+		by    func(a, b *glance) int
 	}{
-		{maxProbed / 2, func(a, b glance) int { return cmp.Or(cmp.Compare(a.start, b.start), cmp.Compare(a.price, b.price)) }},
-		{maxProbed / 4, func(a, b glance) int { return cmp.Or(cmp.Compare(a.price, b.price), cmp.Compare(a.start, b.start)) }},
-		{maxProbed / 4, func(a, b glance) int {
+		{maxProbed / 2, func(a, b *glance) int { return cmp.Or(cmp.Compare(a.start, b.start), cmp.Compare(a.price, b.price)) }},
+		{maxProbed / 4, func(a, b *glance) int { return cmp.Or(cmp.Compare(a.price, b.price), cmp.Compare(a.start, b.start)) }},
+		{maxProbed / 4, func(a, b *glance) int {
 			return cmp.Or(cmp.Compare(b.size.Cores, a.size.Cores), cmp.Compare(b.size.Memory, a.size.Memory), cmp.Compare(a.start, b.start))
 		}},
 	} {
-		slices.SortFunc(glances, func(a, b glance) int {
-			return cmp.Or(useful(a, b), order.by(a, b), cmp.Compare(a.candidate, b.candidate))
-		})
-		for _, g := range glances[:order.share] {
+		better := func(a, b *glance) int {
+			if by := useful(a, b); by != 0 {
+				return by
+			}
+			return cmp.Or(order.by(a, b), a.candidate-b.candidate)
+		}
+		for _, g := range smallest(glances, order.share, better) {
 			picked[g.candidate] = true
 		}
 	}
@@ -98,6 +103,17 @@ func chosen(glances []glance) []int {
 	}
 	slices.Sort(list)
 	return list
+}
+
+// smallest returns the first few of a long list in some order.
+func smallest[T any](list []T, n int, compare func(a, b T) int) (few []T) {
+	for _, x := range list {
+		if len(few) < n || compare(x, few[n-1]) < 0 {
+			at, _ := slices.BinarySearchFunc(few, x, compare)
+			few = slices.Insert(few[:min(len(few), n-1)], at, x)
+		}
+	}
+	return few
 }
 
 // first puts what is so before what isn't.

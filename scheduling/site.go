@@ -16,6 +16,7 @@ type Site struct {
 	pools   []*Pool // in the order of their identifiers
 	byID    map[PoolID]*Pool
 	waiting *btree.BTreeG[waiting]
+	bounds  map[Resources][]bound
 
 	policy    Policy
 	root      *Account
@@ -43,7 +44,7 @@ func NewSite() *Site {
 		byID: map[PoolID]*Pool{}, waiting: btree.NewG(32, waiting.before),
 		jobs: map[EntryID]*Member{}, withDue: map[*Pool]struct{}{}, unschedulable: map[EntryID]Instant{},
 		root: &Account{}, queued: map[EntryID]*Job{}, held: map[EntryID]*Job{}, running: map[EntryID]*Job{}, shapes: map[string]*shape{},
-		retries: map[EntryID]*Job{},
+		retries: map[EntryID]*Job{}, bounds: map[Resources][]bound{},
 	}
 	s.anonymous = s.Account("")
 	return s
@@ -88,6 +89,7 @@ func (s *Site) Add(id PoolID, line *Timeline) *Pool {
 	i, _ := slices.BinarySearchFunc(s.pools, id, (*Pool).compare)
 	s.pools = slices.Insert(s.pools, i, p)
 	s.byID[id] = p
+	clear(s.bounds)
 	line.site, line.pool = s, p
 	for _, e := range line.movable.places {
 		if e != nil {
@@ -111,6 +113,7 @@ func (s *Site) Remove(id PoolID) {
 	}
 	line.site = nil
 	delete(s.byID, id)
+	clear(s.bounds)
 	s.pools = slices.Delete(s.pools, i, i+1)
 }
 
@@ -131,9 +134,9 @@ func (s *Site) unfollow(line *Timeline, e *entry) {
 // Earliest returns the pool in which a slot can begin first, of those that may have it (nil: all), and the slot. Of
 // several such pools it is the one with the fewest cores free at that time: large requests find room in the others.
 func (s *Site) Earliest(q Query, may func(PoolID) bool) (pool PoolID, first Slot, found bool) {
-	fewest := int64(0)
-	for _, p := range s.pools {
-		if !q.Need.Fits(p.Timeline.capacity) || may != nil && !may(p.ID) {
+	fewest, bounds := int64(0), s.boundsFor(q.Need)
+	for i, p := range s.pools {
+		if found && bounds.of(i, p.Timeline, q.NotBefore) > first.Start || !q.Need.Fits(p.Timeline.capacity) {
 			continue
 		}
 		slot, ok := p.Timeline.EarliestFit(q)
@@ -141,9 +144,10 @@ func (s *Site) Earliest(q Query, may func(PoolID) bool) (pool PoolID, first Slot
 			continue
 		}
 		free := p.Timeline.free.level(slot.Start).Cores
-		if !found || slot.Start < first.Start || free < fewest {
-			pool, first, found, fewest = p.ID, slot, true, free
+		if found && slot.Start == first.Start && free >= fewest || may != nil && !may(p.ID) {
+			continue
 		}
+		pool, first, found, fewest = p.ID, slot, true, free
 		if q.HeldUntil == 0 { // else the slot's length depends on the latest start
 			q.NotAfter = min(q.NotAfter, slot.Start)
 		}

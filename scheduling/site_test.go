@@ -19,7 +19,7 @@ type branch struct {
 	picky  func(EntryID, PoolID) bool // which booking may go to which pool
 }
 
-func poolID(i int) PoolID { return PoolID{byte(i)} }
+func poolID(i int) PoolID { return PoolID{byte(i), byte(i >> 8)} }
 
 // where finds a booking's timeline.
 func (b *branch) where(id EntryID) (int, Booking) {

@@ -18,8 +18,9 @@ type Timeline struct {
 	occupied []Slot   // by others
 	floor    Instant  // nothing is known of the time before
 
-	free profile // capacity within the windows, less every group's peak and every booking
-	held profile // the groups' peaks alone, negated: the search for room under the hold limit is then the same search
+	free  profile // capacity within the windows, less every group's peak and every booking
+	held  profile // the groups' peaks alone, negated: the search for room under the hold limit is then the same search
+	edits uint64  // counts the changes of free
 
 	entries map[EntryID]*entry
 	groups  map[EntryID]*group
@@ -117,6 +118,7 @@ func (t *Timeline) take(s Slot, sign int64) {
 	if s.Empty() {
 		return
 	}
+	t.edits++
 	if sign < 0 {
 		t.free.add(s.Window, s.Resources)
 		t.widen(s.Window)

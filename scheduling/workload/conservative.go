@@ -75,7 +75,7 @@ func (e executor) Key() scheduling.ExecutorID               { return scheduling.
 func (executor) CanRun(*scheduling.Job) bool                { return true }
 func (executor) Available(scheduling.Instant) bool          { return true }
 func (executor) Silence(scheduling.Instant) scheduling.Span { return 0 }
-func (executor) Queues(*scheduling.Job) bool                { return false }
+func (executor) Queues() bool                               { return false }
 
 func poolID(executor int) (id scheduling.PoolID) {
 	binary.BigEndian.PutUint64(id[8:], uint64(executor))

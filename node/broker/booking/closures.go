@@ -36,17 +36,12 @@ func (svc *Service) Closures(tx *engine.Tx) []store.Closure {
 // applyClosures has every pool work as the closures let it, and comes again when that changes.
 func (svc *Service) applyClosures(tx *engine.Tx) {
 	now := tx.Now()
-	for _, c := range svc.state(tx).closures {
-		for _, at := range []scheduling.Instant{c.From, c.To} {
-			if at > now {
-				tx.At(at, svc.applyClosures)
-			}
+	svc.watchClosures(tx)
+	for _, p := range svc.PoolsInOrder(tx) {
+		concerned := slices.ContainsFunc(svc.state(tx).closures, func(c store.Closure) bool { return c.Executor.IsZero() || p.Executors[c.Executor] != nil })
+		if !concerned && !p.ID.IsZero() && slices.Equal(p.Timeline.Windows(), p.windows) {
+			continue // it has no closure, and had none
 		}
-		if c.StopAt != 0 {
-			tx.At(max(c.StopAt, now), svc.stopDrained)
-		}
-	}
-	for _, p := range inOrder(svc.state(tx).pools) {
 		for _, e := range p.Executors {
 			e.Closed = nil
 			if i := slices.IndexFunc(svc.state(tx).closures, func(c store.Closure) bool { return c.Executor == e.ID && c.Covers(now) }); i >= 0 && len(p.Executors) > 1 {
@@ -59,6 +54,29 @@ func (svc *Service) applyClosures(tx *engine.Tx) {
 		svc.Vacate(tx, p, "its executor takes no new work")
 	}
 	svc.ExecutorsChanged(tx)
+}
+
+// watchClosures sets timers to stop sessions, and one for when the next closure begins or ends.
+func (svc *Service) watchClosures(tx *engine.Tx) {
+	now, next := tx.Now(), scheduling.Forever
+	for _, c := range svc.state(tx).closures {
+		for _, at := range []scheduling.Instant{c.From, c.To} {
+			if at > now {
+				next = min(next, at)
+			}
+		}
+		if c.StopAt != 0 {
+			tx.At(max(c.StopAt, now), svc.stopDrained)
+		}
+	}
+	if svc.state(tx).reclose = next; next == scheduling.Forever {
+		return
+	}
+	tx.At(next, func(tx *engine.Tx) {
+		if svc.state(tx).reclose == next {
+			svc.applyClosures(tx)
+		}
+	})
 }
 
 // stopDrained stops the sessions that run where a closure says so by now.

@@ -44,7 +44,7 @@ func (svc *Service) ReopenSet(tx *engine.Tx, set *store.OfferSet) (full []*Pool)
 			offered = append(offered, s)
 		}
 	}
-	for _, p := range inOrder(svc.state(tx).pools) {
+	for _, p := range svc.PoolsInOrder(tx) {
 		// The share that holds may take was checked when they were made.
 		alternatives := alternativesIn(p, offered, tx.Now())
 		if len(alternatives) == 0 || p.hold(tx, set, 0, alternatives) == nil {

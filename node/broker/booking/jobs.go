@@ -174,9 +174,7 @@ func (e *Executor) CanRun(j *scheduling.Job) bool {
 }
 
 // Queues implements [scheduling.Executor].
-func (e *Executor) Queues(j *scheduling.Job) bool {
-	return e.Registration.Elsewhere && len(e.Registration.Expected) > 0 && e.is(j.Spec.(*spec).pinned)
-}
+func (e *Executor) Queues() bool { return e.Registration.Elsewhere && len(e.Registration.Expected) > 0 }
 
 // Silence implements [scheduling.Executor]. An attempt in progress counts as a sign of life.
 func (e *Executor) Silence(now scheduling.Instant) scheduling.Span {

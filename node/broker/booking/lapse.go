@@ -16,7 +16,7 @@ const forgetAfter = scheduling.Day
 // Patrol has the scheduler check its timeouts, withdraws the offers of silent executors, and
 // sets a timer to run again.
 func (svc *Service) Patrol(tx *engine.Tx) {
-	now, pools := tx.Now(), inOrder(svc.state(tx).pools)
+	now, pools := tx.Now(), svc.PoolsInOrder(tx)
 	state := scheduling.State{CheckTimeouts: true, InMaintenance: svc.inMaintenance(tx)}
 	for _, p := range pools {
 		if p.silent(now, svc.executorTimeout()) {

@@ -38,6 +38,8 @@ type Executor struct {
 	Running int
 	Closed  *store.Closure     // it takes no new work, though others of its pool do
 	HungUp  scheduling.Instant // when its poll was cut off, with no sign of life since; 0: it wasn't
+	// Returned says that it is new to this process, or was unavailable for a time, since its last renewal.
+	Returned bool
 	// Health is in memory only: after a restart, three failures find a sick executor again.
 	Health scheduling.Health
 	Fault  Fault // the last that Health has counted
@@ -66,7 +68,10 @@ func (e *Executor) Available(now scheduling.Instant) bool {
 }
 
 // Heard notes a sign of life.
-func (e *Executor) Heard(now scheduling.Instant) { e.Seen, e.HungUp = now, 0 }
+func (e *Executor) Heard(now scheduling.Instant) {
+	e.Returned = e.Returned || !e.Available(now)
+	e.Seen, e.HungUp = now, 0
+}
 
 // is reports whether the executor is the one that is wanted; zero wants any.
 func (e *Executor) is(wanted identity.UUID) bool { return wanted.IsZero() || wanted == e.ID }
@@ -282,6 +287,7 @@ func (svc *Service) OpenPool(tx *engine.Tx, id identity.UUID, capacity schedulin
 	if err != nil {
 		return fmt.Errorf("open a timeline: %w", err)
 	}
+	svc.state(tx).ordered = nil
 	svc.state(tx).pools[id] = &Pool{
 		Pool: svc.state(tx).site.Add(scheduling.PoolID(id), timeline),
 		svc:  svc, ID: id, windows: windows, Executors: map[identity.UUID]*Executor{},
@@ -291,18 +297,23 @@ func (svc *Service) OpenPool(tx *engine.Tx, id identity.UUID, capacity schedulin
 
 // closePool forgets a pool.
 func (svc *Service) closePool(tx *engine.Tx, id identity.UUID) {
+	svc.state(tx).ordered = nil
 	delete(svc.state(tx).pools, id)
 	svc.state(tx).site.Remove(scheduling.PoolID(id))
 }
 
-// inOrder lists pools by their ids.
-func inOrder(pools map[identity.UUID]*Pool) []*Pool {
-	return slices.SortedFunc(maps.Values(pools), func(x, y *Pool) int { return store.CompareUUIDs(x.ID, y.ID) })
+// PoolsInOrder lists all pools by their ids. The caller must not change the list.
+func (svc *Service) PoolsInOrder(tx *engine.Tx) []*Pool {
+	state := svc.state(tx)
+	if state.ordered == nil {
+		state.ordered = slices.SortedFunc(maps.Values(state.pools), func(x, y *Pool) int { return store.CompareUUIDs(x.ID, y.ID) })
+	}
+	return state.ordered
 }
 
 // Enrol adds an executor to a pool.
 func (p *Pool) Enrol(tx *engine.Tx, e *store.Executor) *Executor {
-	enrolled := &Executor{Executor: e, Pool: p, all: p.svc.state(tx).executors}
+	enrolled := &Executor{Executor: e, Pool: p, Returned: true, all: p.svc.state(tx).executors}
 	p.Executors[e.ID] = enrolled
 	p.AddExecutor(enrolled)
 	p.limitTime(enrolled)

@@ -173,12 +173,23 @@ func (p *Pool) Free(tx *engine.Tx) {
 		return
 	}
 	p.freed = true
-	tx.At(tx.Now().Add(backfillDelay), func(tx *engine.Tx) {
-		p.freed = false
-		if p.svc.state(tx).pools[p.ID] == p {
-			p.svc.schedule(tx, scheduling.State{Freed: []*scheduling.Pool{p.Pool}}, nil)
+	state := p.svc.state(tx)
+	if state.freed = append(state.freed, p); len(state.freed) == 1 {
+		tx.At(tx.Now().Add(backfillDelay), p.svc.backfill)
+	}
+}
+
+// backfill runs one cycle for all pools that were freed.
+func (svc *Service) backfill(tx *engine.Tx) {
+	state := svc.state(tx)
+	var events scheduling.State
+	for _, p := range state.freed {
+		if p.freed = false; state.pools[p.ID] == p {
+			events.Freed = append(events.Freed, p.Pool)
 		}
-	})
+	}
+	state.freed = nil
+	svc.schedule(tx, events, nil)
 }
 
 // Book puts a session's stored slot on its timeline: after a restart, or when a despatch is taken back. A queued

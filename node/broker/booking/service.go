@@ -29,6 +29,8 @@ type Service struct {
 
 type state struct {
 	pools     map[identity.UUID]*Pool
+	ordered   []*Pool          // the same by their ids; nil: they have changed
+	freed     []*Pool          // that wait for the next backfill
 	site      *scheduling.Site // the scheduler's view of them, and of the sessions that wait
 	executors map[identity.UUID]*Executor
 	dueTimers map[identity.UUID]scheduling.Instant // when each waiting session is next checked for being due
@@ -38,6 +40,7 @@ type state struct {
 	kept      map[identity.UUID]*store.Kept        // storage that outlives its session
 	accepted  []identity.UUID                      // since WAITING was last written
 	closures  []store.Closure
+	reclose   scheduling.Instant // when a timer applies the closures next
 	tally     *policy.Tally      // what quotas count
 	began     scheduling.Instant // when this state was built
 	wake      scheduling.Instant // when a timer serves the queue next; 0: none is set

@@ -47,11 +47,10 @@ func (p *Pool) Scatter(*engine.Tx) {
 
 // Idle lists the pools in which polls wait.
 func (svc *Service) Idle(tx *engine.Tx) (pools []*Pool) {
-	for _, p := range svc.state(tx).pools {
+	for _, p := range svc.PoolsInOrder(tx) {
 		if len(p.Waiters) > 0 {
 			pools = append(pools, p)
 		}
 	}
-	slices.SortFunc(pools, func(x, y *Pool) int { return store.CompareUUIDs(x.ID, y.ID) })
 	return pools
 }

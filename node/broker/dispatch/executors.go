@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"path"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -222,9 +223,12 @@ func (svc *Service) known(tx *engine.Tx, caller identity.Caller, builtIn bool, r
 
 // renew takes a registration that has come again.
 func (svc *Service) renew(tx *engine.Tx, e *booking.Executor, r despatch.Registration) error {
+	// Most renewals change nothing, and a large site has dozens a second. What a batch system expects changes with time.
+	if e.Heard(tx.Now()); !e.Returned && len(r.Expected) == 0 && reflect.DeepEqual(e.Registration, r) {
+		return nil
+	}
 	changed := *e.Executor
-	changed.Registration, changed.Seen, changed.Left = r, tx.Now(), 0
-	e.HungUp = 0
+	changed.Registration, changed.Left = r, 0
 	before := e.Executor
 	e.Executor = &changed
 	if !e.Pool.ID.IsZero() {
@@ -233,6 +237,7 @@ func (svc *Service) renew(tx *engine.Tx, e *booking.Executor, r despatch.Registr
 			return &problem.Problem{Code: problem.CodeInvalid, Field: "/windows", Detail: err.Error()}
 		}
 	}
+	e.Returned = false
 	e.Pool.Renewed(e)
 	svc.booking.ExecutorsChanged(tx)
 	return nil

@@ -316,14 +316,15 @@ func (q *Inquiry) holdShare() float64 {
 func (svc *Service) candidates(tx *engine.Tx, caller identity.Caller, q *Inquiry) (candidates []scheduling.Candidate, pools []*booking.Pool, able []*booking.Executor) {
 	now := tx.Now()
 	taken := svc.taken(tx, q)
-	for _, id := range slices.SortedFunc(maps.Keys(svc.booking.Pools(tx)), store.CompareUUIDs) {
-		p := svc.booking.Pools(tx)[id]
+	all, terms := svc.booking.PoolsInOrder(tx), q.terms()
+	candidates = make([]scheduling.Candidate, 0, len(all))
+	for _, p := range all {
 		e := p.Able(&q.Parsed, now)
 		if e == nil || e.Registration.Simulated && taken {
 			continue
 		}
 		candidates = append(candidates, scheduling.Candidate{
-			Timeline: p.Timeline, Terms: q.terms(tx, e), Shared: p.Shared(), MaxDuration: p.MaxDuration, Outlook: q.outlooks[e.ID],
+			Timeline: p.Timeline, Terms: executorTerms{terms, e, max(1, q.Demand.Machines)}, Shared: p.Shared(), MaxDuration: p.MaxDuration, Outlook: q.outlooks[e.ID],
 		})
 		pools, able = append(pools, p), append(able, e)
 	}

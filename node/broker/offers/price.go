@@ -5,7 +5,6 @@ import (
 	"starling/api/ivoa"
 	"starling/node/billing"
 	"starling/node/broker/booking"
-	"starling/node/engine"
 	"starling/scheduling"
 )
 
@@ -16,15 +15,14 @@ type Terms struct {
 	site  siteMetrics
 	Work  accounting.Work // without its size and its time
 	Bytes int64           // to be staged
-	most  scheduling.Resources
 }
 
 type siteMetrics struct{ computePerformance, ioThroughput float64 }
 
-func (q *Inquiry) terms(tx *engine.Tx, e *booking.Executor) scheduling.Terms {
-	return Terms{
-		Costs: q.svc.Costs(), Bytes: q.Bytes, most: scheduling.Resources(e.Registration.Capacity).Times(max(1, q.Demand.Machines)),
-		Work: accounting.Work{Kind: q.Kind, Site: accounting.NodeName(q.svc.Name), Pool: q.svc.booking.PoolName(tx, e.Pool.ID), Owners: q.Owners, Priority: string(q.Priority)},
+func (q *Inquiry) terms() *Terms {
+	return &Terms{
+		Costs: q.svc.Costs(), Bytes: q.Bytes,
+		Work: accounting.Work{Kind: q.Kind, Site: accounting.NodeName(q.svc.Name), Owners: q.Owners, Priority: string(q.Priority)},
 		site: siteMetrics{q.svc.Site.ComputePerformance, q.svc.Site.IOThroughput},
 	}
 }
@@ -55,10 +53,6 @@ func (t Terms) Quote(p scheduling.Phases) scheduling.Quote {
 	return quote
 }
 
-// Most is what the executor has: those that share the node's own pool may each give less
-// than all of it.
-func (t Terms) Most() scheduling.Resources { return t.most }
-
 // Changes returns when prices change within a window.
 func (t Terms) Changes(w scheduling.Window, limit int) []scheduling.Instant {
 	var at []scheduling.Instant
@@ -69,4 +63,26 @@ func (t Terms) Changes(w scheduling.Window, limit int) []scheduling.Instant {
 		at = append(at, scheduling.InstantOf(change))
 	}
 	return at
+}
+
+// executorTerms are the site's terms at one of its executors.
+type executorTerms struct {
+	*Terms
+	executor *booking.Executor
+	machines int
+}
+
+// Quote prices a plan at the rates of the executor's pool.
+func (t executorTerms) Quote(p scheduling.Phases) scheduling.Quote {
+	terms := *t.Terms
+	if !t.executor.Pool.ID.IsZero() {
+		terms.Work.Pool = t.executor.Registration.Name
+	}
+	return terms.Quote(p)
+}
+
+// Most is what the executor has: those that share the node's own pool may each give less
+// than all of it.
+func (t executorTerms) Most() scheduling.Resources {
+	return scheduling.Resources(t.executor.Registration.Capacity).Times(t.machines)
 }

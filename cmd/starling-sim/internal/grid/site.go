@@ -188,4 +188,4 @@ func (executor) Key() scheduling.ExecutorID                 { return scheduling.
 func (executor) CanRun(*scheduling.Job) bool                { return true }
 func (executor) Available(scheduling.Instant) bool          { return true }
 func (executor) Silence(scheduling.Instant) scheduling.Span { return 0 }
-func (executor) Queues(*scheduling.Job) bool                { return false }
+func (executor) Queues() bool                               { return false }
