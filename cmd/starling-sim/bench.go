@@ -35,6 +35,10 @@ Queue compares two nodes of the first program, one with 1,000 queued sessions an
 completion lasts until the executor has its next job. Then the node with the long queue is
 restarted, and killed and restarted. A million sessions need 10 GB of disk.
 
+Scale compares busy sites of the sizes in --cores, one after the other. For each 1,024 cores a
+site has 8 executors, 20 users and 2,000 jobs. Submissions and completions come one at a time,
+so that each has a scheduling cycle of its own. 102,400 cores need 2 GB of disk.
+
 Where Debian's slurmctld, slurmd and slurm-client are installed, a Slurm of this machine does the
 same in turn, command for command: sbatch --hold for commands, srun for runs, and sbatch for
 detached runs. Requests over HTTP are not compared with it.
@@ -57,6 +61,7 @@ node looks at each of them for every request, and the work goes to the one that 
 	f.IntVar(&o.Clients, "clients", 16, "clients that send requests at the same time")
 	f.IntVar(&o.Executors, "executors", 0, "executors that are registered beside the one that gets the work")
 	f.IntVar(&o.Queued, "queued", 20_000, "sessions in the long queue")
+	f.IntSliceVar(&o.Cores, "cores", []int{1024, 10_240, 102_400}, "sizes of the sites that scale compares")
 	f.StringSliceVar(&o.Only, "only", nil, "measure these alone: "+strings.Join(bench.Kinds(), ", "))
 	f.StringVar(&o.Dir, "dir", "", "where data directories are made (default: the system's place for temporary files)")
 	return cmd

@@ -12,6 +12,7 @@ func TestBenchSaysWhatIsWrong(t *testing.T) {
 	for _, c := range []struct{ args, want string }{
 		{"", "accepts between 1 and 2 arg(s)"},
 		{"--times 9 /bin/false", "--times must be 100 or more, --clients 1 or more, and --executors 0 or more"},
+		{"--cores 1000 /bin/false", "--cores must be multiples of 128"},
 		{"/nowhere", "start /nowhere: "},
 		// It ends at once, since it knows no command serve.
 		{"/bin/false", "start /bin/false: the node has ended"},

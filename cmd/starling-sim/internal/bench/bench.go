@@ -24,6 +24,7 @@ type Options struct {
 	Clients   int
 	Executors int       // that are registered beside the one that gets the work
 	Queued    int       // sessions in the long queue
+	Cores     []int     // sizes of the sites that are compared
 	Only      []string  // kinds of requests; none is all
 	Dir       string    // where data directories are made; "": the system's place for temporary files
 	Progress  io.Writer // is told what is being done
@@ -39,6 +40,9 @@ func Run(ctx context.Context, o Options) (r Report, err error) {
 	}
 	if o.Queued < shortQueue {
 		return r, fmt.Errorf("--queued must be %d or more", shortQueue)
+	}
+	if slices.ContainsFunc(o.Cores, func(cores int) bool { return cores < executorCores || cores%executorCores != 0 }) {
+		return r, fmt.Errorf("--cores must be multiples of %d, the size of an executor", executorCores)
 	}
 	for _, name := range o.Only {
 		if !slices.Contains(Kinds(), name) {
@@ -79,6 +83,11 @@ func Run(ctx context.Context, o Options) (r Report, err error) {
 		fmt.Fprintf(o.Progress, "measuring %s\n", queueKind)
 		if r.queue, err = o.measureQueue(ctx); err != nil {
 			return r, fmt.Errorf("measure %s: %w", queueKind, err)
+		}
+	}
+	if len(o.Only) == 0 || slices.Contains(o.Only, scaleKind) {
+		if r.scale, err = o.measureScale(ctx); err != nil {
+			return r, fmt.Errorf("measure %s: %w", scaleKind, err)
 		}
 	}
 	return r, err

@@ -16,6 +16,7 @@ type Report struct {
 	samples [][]sample // by kind and program
 	moves   []timedMove
 	queue   *queueReport
+	scale   []scaleRow
 }
 
 // Write writes the report as tables.
@@ -29,6 +30,12 @@ func (r Report) Write(out io.Writer) error {
 	if len(r.moves) > 0 {
 		fmt.Fprintln(out)
 		if err := writeMoves(out, r.moves); err != nil {
+			return err
+		}
+	}
+	if len(r.scale) > 0 {
+		fmt.Fprintln(out)
+		if err := writeScale(out, r.scale); err != nil {
 			return err
 		}
 	}
