@@ -2583,7 +2583,7 @@ components:
       properties:
         kind:
           enum: ["urn:starling:timing:array-1.0", "urn:starling:timing:runs-1.0", "urn:starling:timing:pipeline-1.0"]
-          description: Use runs with afterAny, each, inputs, retries or placeholders, which nodes that know only array would ignore, and pipeline with afterEach, sources or ** in a pattern.
+          description: Use runs with afterAny, each, inputs, retries or placeholders, which nodes that know only array would ignore, and pipeline with afterEach, sources, maxFailures, itemList or ** in a pattern.
         indices:
           type: string
           description: >-
@@ -2610,6 +2610,12 @@ components:
             Instead of `each`, for files from up to 100 data resources. The node joins their items or matches into `each`.
             Only the first needs a volume.
           items: {$ref: "#/components/schemas/ArrayInput"}
+        maxFailures: {type: integer, minimum: 0, description: "When so many runs have failed, the array is FAILED and its other runs are cancelled. Absent or 0: no limit."}
+        itemList:
+          type: string
+          description: >-
+            For items that don't fit into a request: the location of an upload at this node that has all of them, as JSON
+            of the form {"each": [ITEM], "inputs": [[ITEM]], "sources": [[ITEM]]}. At most 64 MiB.
         itemSources: {type: array, items: {type: string}, description: "Set by the node: the data resource of each item of `each`."}
         inherited: {type: boolean, description: "Set by the node: the items of `each` are only names, taken from the first of `afterEach`."}
         inputs: {type: array, items: {$ref: "#/components/schemas/ArrayInput"}}
@@ -2669,7 +2675,7 @@ components:
         earlier: {type: array, items: {$ref: "#/components/schemas/UUID"}, description: "The arrays whose completed runs count as this one's, after a rerun of the failed ones."}
         pending: {type: string, description: "The indices of the runs that haven't been submitted, as 3,7-50."}
         held: {type: string, description: "Those of them that were held one by one."}
-        active: {type: string, description: "The indices of the runs that `running` counts."}
+        active: {type: string, description: "The indices of the runs that `running` counts. Only in the answer to GET /sessions/{uuid}."}
         givenUp: {type: string, description: "The indices of the runs that failed without being submitted; at most 500 ranges."}
         replaced: {type: array, items: {type: string}, description: "ARRAY@SITE: the runs of an earlier array that don't count, since their site was lost and they were run again."}
     QueueList:
@@ -2687,6 +2693,7 @@ components:
         reserved: {type: integer, description: "Jobs that have a slot."}
         queued: {type: integer}
         held: {type: integer}
+        pendingRuns: {type: integer, description: "The runs that this site's arrays have yet to submit, to whichever site."}
         jobs: {type: array, items: {$ref: "#/components/schemas/WaitingJob"}, description: "Those with a slot by their start, then the queue in order, then held ones."}
         more: {type: integer, description: "How many further jobs the caller may see."}
     WaitingJob:

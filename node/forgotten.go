@@ -109,7 +109,7 @@ func readOutcome(view accounting.View, s *store.Session) (*site.Ended, error) {
 	runs, err := ledger.Runs(view, outcome.Session)
 	a := outcome.Described.Array
 	for name, run := range runs {
-		if id, err := identity.ParseUUID(string(run.Session)); err == nil && run.Phase == "" && outcome.Described.Phase == ivoa.SessionCancelled {
+		if id, err := identity.ParseUUID(string(run.Session)); err == nil && run.Phase == "" && (outcome.Described.Phase == ivoa.SessionCancelled || a.TooManyFailed()) {
 			a.Running = append(a.Running, store.Run{ID: id, Name: name})
 		}
 	}
@@ -226,6 +226,7 @@ func (b *Broker) endAs(tx *engine.Tx, s *store.Session, phase ivoa.SessionPhase,
 		s.Attempt.Ended, s.Delivery = true, nil
 		store.Tell(s, now, ivoa.LevelWarn, "this had ended before {site} was restored from a backup; its history says how", "site", string(b.site.Name))
 		if outcome != nil {
+			b.arrays.ForgetRuns(tx, s)
 			s.Shared, s.Array = outcome.Described.Shared, outcome.Described.Array
 		}
 		if phase != ivoa.SessionCancelled && outcome == nil { // a series may go on

@@ -41,6 +41,10 @@ type ArrayTiming struct {
 	// sources, it names the data resource of each item in ItemSources.
 	Sources     []ArrayInput `json:"sources,omitempty"`
 	ItemSources []string     `json:"itemSources,omitempty"`
+	// ItemList is the location of an upload that has all items instead: an ItemList as JSON.
+	ItemList string `json:"itemList,omitempty"`
+	// MaxFailures stops the array when so many runs have failed; 0: never.
+	MaxFailures int64 `json:"maxFailures,omitzero"`
 }
 
 // Membership says that a session is part of another one. It is ours.
@@ -67,7 +71,7 @@ type Array struct {
 	Pending string `json:"pending,omitempty"`
 	Held    string `json:"held,omitempty"`
 	GivenUp string `json:"givenUp,omitempty"`
-	// Active are the indices of the runs that Running counts.
+	// Active are the indices of the runs that Running counts. Lists leave them out.
 	Active string `json:"active,omitempty"`
 	// Sites are those that may run them; none: all.
 	Sites []string `json:"sites,omitempty"`
@@ -84,7 +88,7 @@ func RunsAt(array, site string) string { return array + "@" + site }
 
 // Bounds of an array.
 const (
-	MaxRuns        = 100_000
+	MaxRuns        = 1_000_000
 	MaxEarlier     = 20 // each costs one more list of runs
 	maxIndexRanges = 1000
 	maxIndex       = 1<<31 - 1
@@ -99,6 +103,8 @@ type Indices struct {
 
 type indexRange struct{ first, step, count int }
 
+func (r indexRange) last() int { return r.first + (r.count-1)*r.step }
+
 var errIndices = errors.New("want indices as 1-50, 0-100:10 (every tenth) or 1,5,9, and %4 behind them for at most four at a time")
 
 // ParseIndices reads the indices of an array as batch systems have them: numbers
@@ -108,10 +114,18 @@ func ParseIndices(text string) (Indices, error) {
 	if strings.Count(text, ",") >= maxIndexRanges {
 		return Indices{}, fmt.Errorf("%q: an array has at most %d ranges of indices", Clip(text), maxIndexRanges)
 	}
-	return ParseOwnIndices(text)
+	i, err := ParseOwnIndices(text)
+	if err != nil {
+		return i, err
+	}
+	if index, found := i.duplicate(); found {
+		return i, fmt.Errorf("%q has index %d twice", Clip(text), index)
+	}
+	return i, nil
 }
 
-// ParseOwnIndices is ParseIndices for the text of Indices.String, which may have any number of ranges.
+// ParseOwnIndices is ParseIndices for a text that was checked before, or written by Indices.String. It may have any
+// number of ranges, and its cost doesn't depend on their length.
 func ParseOwnIndices(text string) (i Indices, err error) {
 	list, atOnce, limited := strings.Cut(text, "%")
 	if limited {
@@ -119,7 +133,6 @@ func ParseOwnIndices(text string) (i Indices, err error) {
 			return i, fmt.Errorf("%q: %w", Clip(text), errIndices)
 		}
 	}
-	ascending, last := true, -1
 	for part := range strings.SplitSeq(list, ",") {
 		r, err := parseRange(strings.TrimSpace(part))
 		if err != nil {
@@ -129,22 +142,29 @@ func ParseOwnIndices(text string) (i Indices, err error) {
 			return i, fmt.Errorf("%q: an array has at most %d runs", Clip(text), MaxRuns)
 		}
 		i.ranges = append(i.ranges, r)
-		ascending, last = ascending && r.first > last, r.first+(r.count-1)*r.step
 	}
-	if ascending { // so none is there twice. Each run reads them again, and must not take longer in a larger array
-		return i, nil
+	return i, nil
+}
+
+// duplicate finds an index that is there twice.
+func (i Indices) duplicate() (index int, found bool) {
+	ascending, last := true, -1
+	for _, r := range i.ranges {
+		ascending, last = ascending && r.first > last, r.last()
+	}
+	if ascending {
+		return 0, false
 	}
 	seen := make(map[int]bool, i.Count)
 	for _, r := range i.ranges {
-		for n := range r.count {
-			index := r.first + n*r.step
+		for index := r.first; index <= r.last(); index += r.step {
 			if seen[index] {
-				return i, fmt.Errorf("%q has index %d twice", Clip(text), index)
+				return index, true
 			}
 			seen[index] = true
 		}
 	}
-	return i, nil
+	return 0, false
 }
 
 func parseRange(text string) (r indexRange, err error) {
@@ -243,12 +263,37 @@ func (i Indices) Select(positions iter.Seq2[int, int]) (some Indices) {
 	return some
 }
 
+// PositionsOf returns the positions of the indices that others have too, as half-open ranges in any order.
+func (i Indices) PositionsOf(others Indices) (positions [][2]int) {
+	before := 0
+	for _, r := range i.ranges {
+		for _, o := range others.ranges {
+			low, high := max(r.first, o.first), min(r.last(), o.last())
+			if low > high {
+				continue
+			}
+			from, to := (low-r.first+r.step-1)/r.step, (high-r.first)/r.step+1
+			if from < to && r.step%o.step == 0 && (r.first-o.first)%o.step == 0 {
+				positions = append(positions, [2]int{before + from, before + to})
+				continue
+			}
+			for n := from; n < to; n++ {
+				if (r.first+n*r.step-o.first)%o.step == 0 {
+					positions = append(positions, [2]int{before + n, before + n + 1})
+				}
+			}
+		}
+		before += r.count
+	}
+	return positions
+}
+
 // String writes the indices as they are parsed.
 func (i Indices) String() string {
 	parts := make([]string, len(i.ranges))
 	for n, r := range i.ranges {
 		if parts[n] = strconv.Itoa(r.first); r.count > 1 {
-			parts[n] += "-" + strconv.Itoa(r.first+(r.count-1)*r.step)
+			parts[n] += "-" + strconv.Itoa(r.last())
 		}
 		if r.count > 1 && r.step > 1 {
 			parts[n] += ":" + strconv.Itoa(r.step)

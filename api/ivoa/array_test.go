@@ -29,7 +29,7 @@ func TestIndicesAreReadAsBatchSystemsHaveThem(t *testing.T) {
 		assert.Equal(t, want.indices, got, text)
 		assert.Equal(t, want.atOnce, i.AtOnce, text)
 	}
-	all, err := ParseIndices("0-99999")
+	all, err := ParseIndices("0-999999")
 	require.NoError(t, err)
 	assert.Equal(t, MaxRuns, all.Count)
 }
@@ -38,7 +38,7 @@ func TestIndicesThatAreNoneAreRefused(t *testing.T) {
 	for text, why := range map[string]string{
 		"": "want indices", "a": "want indices", "1-": "want indices", "-1": "want indices", "1-5:0": "want indices", "1%0": "want indices", "1%": "want indices",
 		"+1": "want indices", "1:2": "want indices", "1,,2": "want indices", "1-3000000000": "want indices", "5-1": "ends before it begins",
-		"1-3,2": "index 2 twice", "1-3,3": "index 3 twice", "0-100000": "at most 100000 runs", strings.Repeat("1,", 1000) + "1": "at most 1000 ranges", "0-2000000000,0-2000000000": "at most 100000 runs",
+		"1-3,2": "index 2 twice", "1-3,3": "index 3 twice", "0-1000000": "at most 1000000 runs", strings.Repeat("1,", 1000) + "1": "at most 1000 ranges", "0-2000000000,0-2000000000": "at most 1000000 runs",
 	} {
 		_, err := ParseIndices(text)
 		assert.ErrorContains(t, err, why, text)

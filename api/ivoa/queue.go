@@ -32,6 +32,8 @@ type SiteQueue struct {
 	Reserved int `json:"reserved"`
 	Queued   int `json:"queued"`
 	Held     int `json:"held"`
+	// PendingRuns counts the runs that this site's arrays have yet to submit, to whichever site.
+	PendingRuns int `json:"pendingRuns,omitzero"`
 	// Jobs are the first that the caller may see: those with a slot by their start, the queue in order, then held ones.
 	Jobs []WaitingJob `json:"jobs"`
 	// More counts the further jobs that the caller may see.

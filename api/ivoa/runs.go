@@ -26,7 +26,7 @@ type ArrayInput struct {
 }
 
 // MaxItems is how many runs an array can have whose inputs are listed.
-const MaxItems = 10_000
+const MaxItems = 100_000
 
 // MaxSources is how many sources the files of an array can have.
 const MaxSources = 100
@@ -47,7 +47,7 @@ func (t *ArrayTiming) AllInputs() (all []*ArrayInput) {
 
 // NeedsPipelineKind reports whether a node that doesn't know KindPipelineTiming would misread the timing.
 func (t *ArrayTiming) NeedsPipelineKind() bool {
-	return len(t.AfterEach)+len(t.Sources) > 0 || t.Each != nil && strings.Contains(t.Each.Match, AnyDepth)
+	return len(t.AfterEach)+len(t.Sources) > 0 || t.MaxFailures != 0 || t.Each != nil && strings.Contains(t.Each.Match, AnyDepth)
 }
 
 // WithoutItems returns a copy for documents, which would otherwise grow with the array.
@@ -60,7 +60,7 @@ func (t *ArrayTiming) WithoutItems() *ArrayTiming {
 	for _, in := range short.AllInputs() {
 		in.Items = nil
 	}
-	short.Sources, short.ItemSources = slices.Clone(t.Sources), nil
+	short.Sources, short.ItemSources, short.ItemList = slices.Clone(t.Sources), nil, ""
 	for i := range short.Sources {
 		short.Sources[i].Items = nil
 	}

@@ -24,6 +24,7 @@ func (sc *scenario) check() {
 			sc.checkStarts(j)
 			if ended(j.final.Phase) {
 				sc.checkPhase(j)
+				sc.checkMaxFailures(j)
 				sc.checkResults(j, sc.checkCharges(j, history))
 				sc.checkCommands(j)
 				sc.checkAccess(j)
@@ -77,6 +78,21 @@ func (sc *scenario) checkPhase(j *job) {
 		sc.blame(j, "failure hidden", "")
 	case j.final.Priority != j.priority || j.final.NoRestart != j.noRestart:
 		sc.blame(j, "options lost", "%+v", j.final)
+	}
+}
+
+// checkMaxFailures checks that no run starts long after the failure that reaches the limit.
+func (sc *scenario) checkMaxFailures(j *job) {
+	if j.maxFailures != 1 || len(j.failing) == 0 || len(j.runCancels) > 0 || sc.since(outage|noSpace|sick, j.asked) {
+		return
+	}
+	tries := sc.startsOf(j, j.failing[0])
+	if len(tries) == 0 || tries[len(tries)-1].end != failed || j.grows {
+		return
+	}
+	limit := tries[len(tries)-1].ended.Add(orderTime + lingerTime)
+	if late := sc.startsWhere(func(s start) bool { return j.owns(s) && s.began.After(limit) }); len(late) > 0 {
+		sc.blame(j, "too many failures", "%v", late)
 	}
 }
 

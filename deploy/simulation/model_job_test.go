@@ -14,6 +14,7 @@ type spec struct {
 	failing         []string // the indices whose programs fail
 	cores, machines int
 	atOnce          int
+	maxFailures     int
 	sites           []string
 	priority        string
 	noRestart       bool

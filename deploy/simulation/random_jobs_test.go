@@ -65,6 +65,12 @@ func jobOptions() []jobOption {
 			s.failing = []string{pick(u.dice, s.indices...)}
 			s.arguments = append(s.arguments, "fail="+s.failing[0])
 		}},
+		{0.4, false, func(u *astronomer, s *submission) {
+			if s.isArray() {
+				s.maxFailures = 1 + u.IntN(2)
+				s.flag("--max-failures %d", s.maxFailures)
+			}
+		}},
 		{0.2, true, func(u *astronomer, s *submission) {
 			if u.Proposal != "" {
 				s.shared = new(true)

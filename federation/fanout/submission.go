@@ -4,11 +4,12 @@ import (
 	"context"
 	"net/http"
 
+	"starling/api/ivoa"
 	"starling/federation/identity"
 )
 
 // maxSubmission bounds a request with the files of all its runs, in bytes.
-const maxSubmission = 16 << 20
+const maxSubmission = 16<<20 + ivoa.MaxItemListBytes
 
 // Submission asks another node how a session of the caller's was submitted, and returns the answer in JSON.
 // With copied, it asks for the second copy that the node keeps.

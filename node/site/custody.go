@@ -49,6 +49,9 @@ func encodeState(described *store.Session) []byte {
 		return state
 	}
 	described.Labels, described.Staging, described.Custody.Fixed = nil, nil, "it has too many labels or files"
+	if a := described.Array; a != nil && len(encode(described)) > accounting.MaxStateBytes {
+		a.Indices, a.Unlisted, described.Custody.Fixed = "", true, "it repeats too many scattered runs"
+	}
 	return encode(described)
 }
 

@@ -28,19 +28,31 @@ func (n *Node) Shorten(user string, found *ivoa.Found) (*ivoa.Found, error) {
 	if err != nil {
 		return nil, err
 	}
+	location, err := n.KeepList(user, listName, list)
+	if err != nil {
+		return nil, err
+	}
+	return &ivoa.Found{Catalogue: found.Catalogue, Asked: found.Asked, List: location, Groups: groups}, nil
+}
+
+// KeepList stores a list of files as an upload of a user's. It returns the location even if that fails.
+func (n *Node) KeepList(user, name string, list []byte) (location string, err error) {
 	digest := sha256.Sum256(list)
 	sum := hex.EncodeToString(digest[:])
+	location = ivoa.SentFile{Node: string(n.Name), SHA256: sum, Name: name}.Location()
+	if n.UserFiles == nil {
+		return location, errors.New("its node has no room for the list of its files (userFiles.space is 0)")
+	}
 	defer n.lists.Claim(user, sum)() // the runs of an array ask at the same time
 	file := blob.OfUser(user, sum)
 	if _, kept := n.UserFiles.Touch(file, sum); !kept {
 		_, err = n.UserFiles.Put(file, blob.Piece{Body: bytes.NewReader(list), Bytes: int64(len(list)), SHA256: sum, Limit: int64(n.UserFileLimits.PerUser)})
 	}
 	if errors.Is(err, blob.ErrTooLarge) {
-		return nil, errors.New("your uploads leave no room for the list of its files; `starling uploads --delete` frees some")
+		return location, errors.New("your uploads leave no room for the list of its files; `starling uploads --delete` frees some")
 	}
 	if err != nil {
-		return nil, fmt.Errorf("the list of its files can't be kept: %w", err)
+		return location, fmt.Errorf("the list of its files can't be kept: %w", err)
 	}
-	location := ivoa.SentFile{Node: string(n.Name), SHA256: sum, Name: listName}.Location()
-	return &ivoa.Found{Catalogue: found.Catalogue, Asked: found.Asked, List: location, Groups: groups}, nil
+	return location, nil
 }

@@ -43,7 +43,7 @@ func (n *Node) endOf(tx *engine.Tx, s *store.Session) accounting.EndSession {
 func finalState(s *store.Session) []byte {
 	described := store.Portable(s)
 	if a := described.Array; a != nil {
-		a.Made, a.Completed, a.Failed = s.Array.Made, s.Array.Completed, s.Array.Failed
+		a.Made, a.Completed, a.Failed, a.Cancelled = s.Array.Made, s.Array.Completed, s.Array.Failed, s.Array.Cancelled
 		if a.GivenUp = s.Array.GivenUp; !s.Array.Gaps.Full() {
 			a.Gaps = s.Array.Gaps
 		}

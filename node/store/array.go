@@ -1,8 +1,6 @@
 package store
 
 import (
-	"slices"
-
 	"starling/federation/identity"
 	"starling/scheduling"
 )
@@ -24,6 +22,8 @@ type Array struct {
 	Indices string `json:"indices,omitzero"` // of the runs that it makes itself
 	// Unlisted says that its files are found when After is empty. Until then it counts as one run.
 	Unlisted bool `json:"unlisted,omitzero"`
+	// ItemList is the location of its Items, if they are too many for its stored request.
+	ItemList string `json:"itemList,omitzero"`
 	// AfterEach are the arrays that it follows run by run.
 	AfterEach []identity.UUID `json:"afterEach,omitempty"`
 	// Earlier are the arrays whose completed runs count as this one's, and Kept is how many those are.
@@ -41,9 +41,24 @@ type Array struct {
 	// GivenUp are the runs that failed without a session, up to MaxRanges.
 	GivenUp Ranges `json:"givenUp,omitempty"`
 
-	Running   []Run `json:"running,omitempty"` // accepted, and not at their end
-	Completed int   `json:"completed,omitzero"`
-	Failed    int   `json:"failed,omitzero"`
+	// A run is active from its acceptance to its end. RunRows counts those that have rows of their own, so that the
+	// array's row doesn't grow with its width. Running has the others, where releases before DeferredSince look for them.
+	RunRows int   `json:"runRows,omitzero"`
+	Running []Run `json:"running,omitempty"`
+
+	Completed int `json:"completed,omitzero"`
+	Failed    int `json:"failed,omitzero"`
+	// Cancelled are among Failed, and don't count towards MaxFailures.
+	Cancelled   int `json:"cancelled,omitzero"`
+	MaxFailures int `json:"maxFailures,omitzero"`
+}
+
+// Active counts the active runs.
+func (a *Array) Active() int { return a.RunRows + len(a.Running) }
+
+// TooManyFailed reports whether MaxFailures is reached.
+func (a *Array) TooManyFailed() bool {
+	return a.MaxFailures > 0 && a.Failed-a.Cancelled >= a.MaxFailures
 }
 
 // Run is a run of an array that was accepted and hasn't ended.
@@ -56,6 +71,9 @@ type Run struct {
 	// Queued says that its start there was only estimated, and that it hasn't been seen to begin.
 	Queued bool `json:"queued,omitzero"`
 }
+
+// Waits reports whether a run at another site is yet to start.
+func (r Run) Waits(now scheduling.Instant) bool { return r.Queued || r.Start > now }
 
 // Subject is somebody on whose behalf something is done later: what her issuer said of her,
 // and what this node made of it, without any token.
@@ -97,9 +115,4 @@ func (s Subject) Caller() identity.Caller {
 		c.Subject.Expires = s.Expires.Time()
 	}
 	return c
-}
-
-// RunAt is where in Running a session is; -1: it isn't.
-func (a *Array) RunAt(id identity.UUID) int {
-	return slices.IndexFunc(a.Running, func(r Run) bool { return r.ID == id })
 }

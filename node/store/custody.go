@@ -79,7 +79,7 @@ func Portable(s *Session) *Session {
 	if s.Array != nil {
 		a := *s.Array
 		a.After, a.Running, a.Made, a.Completed, a.Failed, a.Refused = slices.Clone(a.After), nil, 0, 0, 0, 0
-		a.Gaps, a.GivenUp, p.Array = nil, nil, &a
+		a.RunRows, a.Cancelled, a.Gaps, a.GivenUp, p.Array = 0, 0, nil, nil, &a
 	}
 	return p
 }

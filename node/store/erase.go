@@ -86,7 +86,9 @@ func (tx *Tx) EraseSession(id identity.UUID) error {
 }
 
 // EraseOfferSet deletes an offer set, whatever became of its offers.
-func (tx *Tx) EraseOfferSet(id identity.UUID) error { return tx.Bucket(bucketOfferSets).Delete(id[:]) }
+func (tx sessionRows) EraseOfferSet(id identity.UUID) error {
+	return errors.Join(tx.Bucket(bucketOfferSets).Delete(id[:]), tx.Bucket(bucketItems).Delete(id[:]))
+}
 
 // EraseKeys deletes the rows whose keys name a user: idempotency keys, allowances, admissions to stores and unsent notifications.
 func (tx *Tx) EraseKeys(user string) error {

@@ -1,7 +1,6 @@
 package store
 
 import (
-	"slices"
 	"strconv"
 
 	"starling/api/ivoa"
@@ -12,34 +11,11 @@ import (
 // Pending returns the positions of the pending runs.
 func (a *Array) Pending() Ranges { return a.Gaps.Set(a.Made, a.Total, true) }
 
-// Active returns the positions of the runs that were submitted and haven't ended.
-func (a *Array) Active(indices ivoa.Indices) (active Ranges) {
-	for _, run := range a.Running {
-		if position := PositionOf(indices, run.Name); position >= 0 {
-			active = active.Set(position, position+1, true)
-		}
-	}
-	return active
-}
+// Ready returns the pending runs that aren't held.
+func (a *Array) Ready() Ranges { return a.Pending().Without(a.Held) }
 
-// Next returns the first pending run that isn't held; false if there is none.
-func (a *Array) Next() (position int, found bool) {
-	for from, to := range a.Pending().All {
-		if i := a.Held.boundsUpTo(from); i%2 == 1 && i < len(a.Held) {
-			from = a.Held[i]
-		}
-		if from < to {
-			return from, true
-		}
-	}
-	return 0, false
-}
-
-// Submit notes that a pending run has got a session.
-func (a *Array) Submit(position int, run Run) {
-	a.take(position, position+1)
-	a.Running = append(slices.Clip(a.Running), run)
-}
+// Submit notes that a run is no longer pending, since it has got a session.
+func (a *Array) Submit(position int) { a.take(position, position+1) }
 
 // GiveUp counts pending runs as failed.
 func (a *Array) GiveUp(runs Ranges) {

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 
@@ -25,7 +26,8 @@ func TestAnArrayKnowsWhichRunsArePending(t *testing.T) {
 			}
 			switch states[n] = rapid.SampledFrom([]string{"pending", "held", "submitted", "failed"}).Draw(t, "state"); states[n] {
 			case "submitted":
-				a.Submit(n, Run{})
+				a.Submit(n)
+				a.RunRows++
 			case "failed":
 				a.GiveUp(Ranges{n, n + 1})
 			default:
@@ -35,13 +37,11 @@ func TestAnArrayKnowsWhichRunsArePending(t *testing.T) {
 		pending := indices.Select(a.Pending().All)
 		for n, state := range states {
 			require.Equal(t, state == "pending" || state == "held", pending.Position(indices.At(n)) >= 0)
+			require.Equal(t, state == "pending", a.Ready().Has(n))
 			require.Equal(t, state == "held", a.Held.Has(n))
 			require.Equal(t, state == "failed", a.GivenUp.Has(n))
 		}
-		next, found := a.Next()
-		require.Equal(t, slices.Contains(states, "pending"), found)
-		require.Equal(t, max(0, slices.Index(states, "pending")), next)
-		require.Equal(t, a.Total, pending.Count+len(a.Running)+a.Failed)
+		require.Equal(t, a.Total, pending.Count+a.Active()+a.Failed)
 	})
 }
 
@@ -66,4 +66,21 @@ func TestAMillionPendingRunsTakeAFewBytes(t *testing.T) {
 	}
 	t.Logf("%d bytes untouched, %d with all sets full", untouched, size(a))
 	assert.Less(t, size(a), accounting.MaxStateBytes*2/3)
+}
+
+// The arithmetic on ranges gives what a look at each index would.
+func TestTheRunsThatAnotherArrayLacks(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		draw := func() ivoa.Indices {
+			n := rapid.SliceOfN(rapid.IntRange(1, 9), 6, 6).Draw(t, "numbers")
+			indices, err := ivoa.ParseIndices(fmt.Sprintf("%d-%d:%d,%d-%d:%d", 30+n[0], 40+n[1], n[2], n[3], 9+2*n[4], n[5]))
+			require.NoError(t, err)
+			return indices
+		}
+		own, other := draw(), draw()
+		lacking := Ranges{0, own.Count}.Without(Union(own.PositionsOf(other)))
+		for n := range own.Count {
+			require.Equal(t, other.Position(own.At(n)) < 0, lacking.Has(n))
+		}
+	})
 }

@@ -56,8 +56,13 @@ func CancelledAt(s *Session) scheduling.Instant {
 	if s.Phase != ivoa.SessionCancelled {
 		return 0
 	}
+	return PhaseSince(s)
+}
+
+// PhaseSince returns when a session entered its phase.
+func PhaseSince(s *Session) scheduling.Instant {
 	for _, step := range slices.Backward(s.Trail) {
-		if step.Phase == ivoa.SessionCancelled {
+		if step.Phase == s.Phase {
 			return step.At
 		}
 	}

@@ -37,27 +37,38 @@ func (r Ranges) Set(from, to int, in bool) Ranges {
 }
 
 // Without returns the integers that aren't in another set.
-func (r Ranges) Without(other Ranges) Ranges {
-	for from, to := range other.All {
-		r = r.Set(from, to, false)
-	}
-	return r
-}
-
-// Filter returns the integers for which keep is true.
-func (r Ranges) Filter(keep func(int) bool) (kept Ranges) {
-	for from, to := range r.All {
-		for n := from; n < to; n++ {
-			switch last := len(kept) - 1; {
-			case !keep(n):
-			case last > 0 && kept[last] == n:
-				kept[last]++
-			default:
-				kept = append(kept, n, n+1)
-			}
+func (r Ranges) Without(other Ranges) (left Ranges) {
+	bounds := slices.Concat(r, other)
+	slices.Sort(bounds)
+	for _, n := range bounds {
+		if (r.Has(n) && !other.Has(n)) != (len(left)%2 == 1) {
+			left = append(left, n)
 		}
 	}
-	return kept
+	return left
+}
+
+// Union joins half-open ranges that aren't empty. It sorts its argument.
+func Union(ranges [][2]int) (all Ranges) {
+	slices.SortFunc(ranges, func(a, b [2]int) int { return a[0] - b[0] })
+	for _, r := range ranges {
+		if last := len(all) - 1; last > 0 && all[last] >= r[0] {
+			all[last] = max(all[last], r[1])
+		} else {
+			all = append(all, r[0], r[1])
+		}
+	}
+	return all
+}
+
+// First returns the smallest integers of the set, up to a limit.
+func (r Ranges) First(limit int) (first []int) {
+	for from, to := range r.All {
+		for n := from; n < to && len(first) < limit; n++ {
+			first = append(first, n)
+		}
+	}
+	return first
 }
 
 // All yields the bounds of each range.

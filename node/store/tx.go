@@ -42,13 +42,15 @@ var (
 
 	bucketNotifications = []byte("notifications") // user NUL id: Notification
 	bucketRequests      = []byte("requests")      // end and session: RequestCopy
+	bucketRuns          = []byte("runs")          // array and run: Run
+	bucketItems         = []byte("items")         // offer set: Items
 )
 
 func createBuckets(tx *bbolt.Tx) error {
 	for _, name := range [][]byte{
 		bucketOfferSets, bucketSessions, bucketLive, bucketOwners, bucketAttempts,
 		bucketUpdates, bucketFiles, bucketExecutors, bucketKeys, bucketAllowances, bucketKept, bucketLearned, bucketNotices, bucketCredentials, bucketMeta,
-		bucketNotifications, bucketRequests, bucketProvenance, bucketUntraced,
+		bucketNotifications, bucketRequests, bucketProvenance, bucketUntraced, bucketRuns, bucketItems,
 	} {
 		if _, err := tx.CreateBucketIfNotExists(name); err != nil {
 			return err
@@ -205,7 +207,7 @@ func (tx sessionRows) index(s *Session) error {
 // at its end, or its work has not been seen to stop, nor that of an array's runs or at another broker, its results are
 // being sent again, or data that were brought for it are still to be released.
 func (s *Session) Live() bool {
-	return !Terminal(s.Phase) || s.Delivery != nil || !s.Attempt.Ref.IsZero() && !s.Attempt.Ended || s.Array != nil && len(s.Array.Running) > 0 || len(s.Bringing) > 0 || Followed(s)
+	return !Terminal(s.Phase) || s.Delivery != nil || !s.Attempt.Ref.IsZero() && !s.Attempt.Ended || s.Array != nil && s.Array.Active() > 0 || len(s.Bringing) > 0 || Followed(s)
 }
 
 // Terminal reports whether a phase is the last.
@@ -237,7 +239,7 @@ func (tx sessionRows) DeleteOfferSet(set *OfferSet) error {
 			return err
 		}
 	}
-	return tx.Bucket(bucketOfferSets).Delete(set.ID[:])
+	return tx.EraseOfferSet(set.ID)
 }
 
 // LiveSessions calls visit with every live session, oldest first.

@@ -44,7 +44,9 @@ const site = ({ queue, shares }, who, redraw) => el("section", { class: "card qu
   el("div", { class: "row" }, el("h2", {}, queue.site),
     el("span", { class: "soft" },
       `${queue.running} running, ${queue.reserved} reserved, ${queue.queued.toLocaleString()} queued, ${queue.held} held`
-    )),
+    ),
+    el("span", { class: "soft" },
+      queue.pendingRuns ? `and ${queue.pendingRuns.toLocaleString()} waiting in arrays` : "")),
   table(["#Position", "Job", "User", "#Cores", "Priority", "Start", "Reason", "Actions"],
     queue.jobs.map((job) => jobRow(job, who, redraw)), "You have no queued jobs here.", "records"),
   more(queue.more),

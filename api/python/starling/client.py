@@ -82,7 +82,8 @@ class Client:
 
     def offers(self, command: Command = None, **options: Unpack[Options]) -> Table[Offer]:
         """Return the offers of all sites, the best first. Raise Refused if there are none."""
-        only_for_run = (*AFTER_OFFERS, "array", "each", "after", "after_any", "after_each", "fresh_workdir", "resume", "notebook", "idle")
+        only_for_run = (*AFTER_OFFERS, "array", "each", "max_failures", "after", "after_any", "after_each",
+                        "fresh_workdir", "resume", "notebook", "idle")
         given = self._prepare(options, "Client.offers", only_for_run)
         line = request.command_words(command)
         if program.needed_for(line, given):

@@ -42,6 +42,7 @@ class Options(TypedDict, total=False):
     notify: str | Iterable[str]
     notify_on: str | Iterable[str]
     array: str | Iterable[int]
+    max_failures: int
     each: PathLike | Iterable[PathLike]
     after: Job | str | Iterable[Job | str]
     after_any: Job | str | Iterable[Job | str]

@@ -103,7 +103,8 @@ def build(node: Node, command: list[str], options: dict[str, Any], find: Callabl
 
     volumes.send(node)
     if volumes.per_run:
-        document["schedule"]["timing"].update(kind=kinds.RUNS, inputs=volumes.per_run)
+        kind = kinds.PIPELINE if "max_failures" in options else kinds.RUNS
+        document["schedule"]["timing"].update(kind=kind, inputs=volumes.per_run)
     document.update(compute=_present({**document["compute"], "volumes": volumes.mounts}), storage=volumes.storage, data=volumes.data)
     return Request(_present(document), entries)
 
@@ -185,6 +186,12 @@ def _schedule(options: dict[str, Any]) -> Document:
     indices = "array" in options and values.indices(options["array"])
     timing = _present({"indices": indices, "after": options.get("after"), "afterAny": options.get("after_any")})
     kind = kinds.RUNS if "afterAny" in timing else kinds.ARRAY
+    if "max_failures" in options:
+        if not indices:
+            raise ValueError("max_failures: it stops an array; add array or each")
+        if not re.fullmatch(r"[1-9][0-9]*", str(options["max_failures"])):
+            raise ValueError(f"max_failures: {options['max_failures']!r} is not a whole number of more than 0")
+        kind, timing["maxFailures"] = kinds.PIPELINE, int(options["max_failures"])
     return _present({"requested": requested, "timing": timing and {"kind": kind, **timing}})
 
 

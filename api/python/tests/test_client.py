@@ -45,7 +45,7 @@ class Jobs(Case):
     def test_a_run_is_found_before_and_after_its_turn(self):
         first = self.client.run("sleep 600")
         self.addCleanup(first.cancel)
-        array = self.client.run("printenv STARLING_ARRAY_INDEX", name="my_fit", array=[3, 10], after_any=first)
+        array = self.client.run("printenv STARLING_ARRAY_INDEX", name="my_fit", array=[3, 10], after_any=first, max_failures=1)
         run = self.client.job("my_fit_10")
         self.assertEqual((f"{array}_10", "WAITING"), (run.id, run.phase))
         later = self.client.run("true", after=run)

@@ -102,6 +102,9 @@ func printSites[T any](ctx context.Context, a *cli.App, c *client.Client, list *
 
 func printQueue(a *cli.App, q ivoa.SiteQueue, me string) error {
 	cli.Say(a.Out, "%s: %d running, %d reserved, %d queued, %d held", display.Clean(q.Site), q.Running, q.Reserved, q.Queued, q.Held)
+	if q.PendingRuns > 0 {
+		cli.Say(a.Out, "and %s waiting in arrays that were submitted here", display.Many(q.PendingRuns, "run"))
+	}
 	t := display.NewTable(
 		display.Column{Name: "pos", Right: true},
 		display.Column{Name: "id", Short: display.Ids},

@@ -356,12 +356,11 @@ func viewArray(s *store.Session, timing ivoa.Timing) *ivoa.Array {
 		timing = asked.WithoutItems()
 	}
 	view := &ivoa.Array{
-		Timing: timing, Runs: int64(a.Total + a.Kept), Running: int64(len(a.Running)), Completed: int64(a.Completed + a.Kept), Failed: int64(a.Failed),
+		Timing: timing, Runs: int64(a.Total + a.Kept), Running: int64(a.Active()), Completed: int64(a.Completed + a.Kept), Failed: int64(a.Failed),
 		Single: a.Indices == "" && !a.Unlisted, Replaced: a.Replaced,
 	}
 	indices, _ := ivoa.ParseOwnIndices(a.Indices) // none if it has none yet
 	view.Pending, view.Held, view.GivenUp = indices.Select(a.Pending().All).String(), indices.Select(a.Held.All).String(), indices.Select(a.GivenUp.All).String()
-	view.Active = indices.Select(a.Active(indices).All).String()
 	if store.Terminal(s.Phase) {
 		view.Held = ""
 	}

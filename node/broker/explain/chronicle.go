@@ -42,6 +42,8 @@ type Material struct {
 	Present *Present
 	// Stranded are the runs of an array that are at unreachable sites.
 	Stranded []Stranded
+	// StartedRuns and QueuedRuns count the active runs of an array.
+	StartedRuns, QueuedRuns int
 }
 
 // Present is for whom a session waits, of all executors that might run it.

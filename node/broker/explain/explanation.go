@@ -31,7 +31,9 @@ func (svc *Service) Explanation(ctx context.Context, caller identity.Caller, id 
 		if err := svc.kept(&m); err != nil {
 			return nil, err
 		}
-		if m.Stranded, err = svc.stranded(ctx, s); err != nil {
+		runs, queued := svc.sessions.ActiveRuns(s.ID)
+		m.StartedRuns, m.QueuedRuns = len(runs)-queued, queued
+		if m.Stranded, err = svc.stranded(ctx, s, runs); err != nil {
 			return nil, err
 		}
 	case errors.As(err, &missing) && missing.Code == problem.CodeNotFound:

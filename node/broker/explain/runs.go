@@ -22,11 +22,11 @@ type Stranded struct {
 }
 
 // stranded finds the runs of an array that are at unreachable sites.
-func (svc *Service) stranded(ctx context.Context, s *store.Session) (all []Stranded, err error) {
+func (svc *Service) stranded(ctx context.Context, s *store.Session, runs []store.Run) (all []Stranded, err error) {
 	if !s.In(store.StageParent) || svc.Network == nil {
 		return nil, nil
 	}
-	for _, run := range s.Array.Running {
+	for _, run := range runs {
 		peer := svc.Peer(svc.Locate(ctx, run.ID).Node)
 		if peer.Alive || peer.Node == "" {
 			continue
@@ -61,6 +61,19 @@ func (svc *Service) whyStays(ctx context.Context, array *store.Session, run iden
 		return "", err
 	}
 	return cmp.Or(k.Note, k.Described.Custody.Fixed), nil
+}
+
+// countRuns adds to an array's summary how many of its runs are running and waiting.
+func (t *teller) countRuns() {
+	if !t.Session.In(store.StageParent) || t.Session.Array.Indices == "" {
+		return
+	}
+	a := t.Session.Array
+	pending := a.Pending().Count()
+	t.out.Summary += "; runs: " + count(t.StartedRuns) + " running, " + count(t.QueuedRuns+pending) + " waiting"
+	if indices, _ := ivoa.ParseOwnIndices(a.Indices); indices.AtOnce > 0 && pending > 0 {
+		t.out.Summary += ", at most " + count(indices.AtOnce) + " at a time"
+	}
 }
 
 // maxHeldText bounds the list of held runs in a summary.

@@ -30,6 +30,7 @@ func Tell(m Material) Explanation {
 	t.account()
 	t.conclude()
 	t.whereabouts()
+	t.countRuns()
 	t.strandedRuns()
 	t.heldRuns()
 	t.followedArrays()

@@ -57,5 +57,6 @@ func (q *Inquiry) isKeptForArray(ctx context.Context, caller identity.Caller, f 
 	}
 	array, _ := q.svc.Kept(ctx, id) // without the record, the array asks again
 	return array != nil && len(array.Keepers) > 0 && string(array.Owners.User.ID) == caller.User &&
-		slices.ContainsFunc(store.SentFiles(array.Described), func(kept ivoa.SentFile) bool { return kept.SHA256 == f.SHA256 })
+		(store.HasItemList(array.Described) || // which only its keepers can read
+			slices.ContainsFunc(store.SentFiles(array.Described), func(kept ivoa.SentFile) bool { return kept.SHA256 == f.SHA256 }))
 }

@@ -160,6 +160,9 @@ func (q *Inquiry) GrantsForRuns(ctx context.Context, caller identity.Caller, job
 	return stores.grants
 }
 
+// maxGrantedItems is more than fit into a grant. Each run asks for a grant of its own anyway.
+const maxGrantedItems = 10_000
+
 func placesOfRuns(req *ivoa.ExecutionRequest, timing *ivoa.ArrayTiming) []fanout.Place {
 	places := filestore.PlacesOf(req)
 	for i, p := range places {
@@ -168,7 +171,7 @@ func placesOfRuns(req *ivoa.ExecutionRequest, timing *ivoa.ArrayTiming) []fanout
 		}
 	}
 	for _, in := range timing.AllInputs() {
-		for _, item := range in.Items {
+		for _, item := range in.Items[:min(len(in.Items), maxGrantedItems)] {
 			places = append(places, fanout.Place{Location: item, Use: fanout.Read})
 		}
 	}

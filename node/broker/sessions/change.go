@@ -64,7 +64,8 @@ func (svc *Service) changeRequest(ctx context.Context, caller identity.Caller, i
 		s, err = svc.commitChange(ctx, did, s, r)
 	}
 	if err == nil && s.Array != nil {
-		err = svc.changeRuns(ctx, caller, s.Array.Running, c)
+		runs, _ := svc.ActiveRuns(id)
+		err = svc.changeRuns(ctx, caller, runs, c)
 	}
 	if err != nil {
 		return nil, svc.withSession(ctx, caller, id, err)

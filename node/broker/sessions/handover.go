@@ -21,7 +21,8 @@ func (svc *Service) GiveUp(tx *engine.Tx, s *store.Session, why string) {
 		store.Fire(s, store.EventMove, tx.Now())
 		if s.Array != nil { // its runs go on
 			a := *s.Array
-			a.Running, s.Array = nil, &a
+			svc.Submitter.ForgetRuns(tx, s)
+			a.Running, a.RunRows, s.Array = nil, 0, &a
 		}
 	}, "{reason}", "reason", why)
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"time"
 
 	"starling/api/ivoa"
 	"starling/federation/identity"
@@ -65,7 +66,8 @@ func (svc *Service) changeQueue(ctx context.Context, caller identity.Caller, id 
 		return err
 	})
 	if err == nil && s.Array != nil {
-		err = svc.ChangeRunsElsewhere(ctx, caller, s.Array.Running, change.QueueChange)
+		runs, _ := svc.ActiveRuns(id)
+		err = svc.ChangeRunsElsewhere(ctx, caller, runs, change.QueueChange)
 	}
 	if err != nil {
 		return nil, svc.withSession(ctx, caller, id, err)
@@ -148,7 +150,8 @@ func (svc *Service) changeArray(tx *engine.Tx, s *store.Session, c queueChange) 
 		}
 		s = setHeldRuns(tx, s, locked, locked)
 	}
-	for _, run := range s.Array.Running {
+	runs, _ := svc.Submitter.ActiveRuns(tx, s.ID)
+	for _, run := range runs {
 		svc.changeRun(tx, run, c)
 	}
 	return s, nil
@@ -181,13 +184,16 @@ func (svc *Service) HoldRun(tx *engine.Tx, array *store.Session, run store.Run) 
 // maxChanging bounds the runs at other sites that are changed at a time.
 const maxChanging = 16
 
+// runsPerTimeout runs can be changed within updateTimeout, also between continents.
+const runsPerTimeout = 256
+
 // ChangeRunsElsewhere holds or releases the runs of an array that other sites have. Each judges the caller by its own
 // rules. Runs that have started are left alone.
 func (svc *Service) ChangeRunsElsewhere(ctx context.Context, caller identity.Caller, runs []store.Run, change ivoa.QueueChange) error {
 	if svc.Network == nil {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, updateTimeout)
+	ctx, cancel := context.WithTimeout(ctx, updateTimeout*time.Duration(1+len(runs)/runsPerTimeout))
 	defer cancel()
 	caller.Via = nil // the request is this node's own, and may go to the node through which the caller came
 	failures, places := make([]error, len(runs)), make(chan struct{}, maxChanging)

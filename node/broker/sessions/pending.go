@@ -108,7 +108,7 @@ func (svc *Service) cancelPending(tx *engine.Tx, did audit.Event, array *store.S
 	}
 	now, a := tx.Now(), *array.Array
 	run := svc.unplacedRun(tx, array, request)
-	if a.Submit(position, store.Run{ID: run.ID, Name: request.Part, Made: now}); a.Gaps.Full() || a.Held.Full() || a.HeldByOperator.Full() {
+	if a.Submit(position); a.Gaps.Full() || a.Held.Full() || a.HeldByOperator.Full() {
 		return errTooScattered()
 	}
 	set := &store.OfferSet{ID: run.OfferSet, User: string(run.Owners.User.ID), Offers: []identity.UUID{run.ID}, Request: encoded, Created: now, Expires: now}
@@ -116,7 +116,7 @@ func (svc *Service) cancelPending(tx *engine.Tx, did audit.Event, array *store.S
 	if tx.Add(run); run.Custody.Kept {
 		svc.Keep(tx, run, nil)
 	}
-	tx.Change(array, func(s *store.Session) { s.Array = &a })
+	svc.Submitter.AddRun(tx, array, position, store.Run{ID: run.ID, Name: request.Part, Made: now})
 	did.Object = audit.Object("session", run.ID)
 	svc.cancelSession(tx, did, run)
 	return nil

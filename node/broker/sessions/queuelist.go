@@ -107,6 +107,11 @@ func (svc *Service) ownQueue(tx *engine.Tx, user string, limit int) ivoa.SiteQue
 	queue := ivoa.SiteQueue{
 		Site: string(svc.Name), Running: len(svc.dispatch.Attempts(tx)), Queued: scheduler.QueueLength(), Held: scheduler.HeldJobs(), Jobs: []ivoa.WaitingJob{},
 	}
+	for _, s := range tx.Resident() {
+		if s.Array != nil && s.In(store.StageParent) {
+			queue.PendingRuns += s.Array.Pending().Count()
+		}
+	}
 	var booked []*store.Session
 	for _, p := range svc.booking.Pools(tx) {
 		for _, m := range p.Booked.Members {

@@ -25,6 +25,9 @@ func (svc *Service) Session(ctx context.Context, caller identity.Caller, id iden
 		return nil, err
 	}
 	view := documents.ViewSession(svc.Current(s), request)
+	if view.Array != nil {
+		view.Array.Active = svc.activeIndices(s)
+	}
 	documents.TellUser(view, s, caller)
 	return view, nil
 }

@@ -43,6 +43,9 @@ func (svc *Service) Submission(ctx context.Context, caller identity.Caller, id i
 		origin.RestoreOptions(s)
 	}
 	req, err := svc.SubmittedRequestOf(s)
+	if err == nil {
+		err = svc.RestoreItems(s, req)
+	}
 	if err != nil {
 		return nil, err
 	}

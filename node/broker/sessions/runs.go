@@ -11,6 +11,7 @@ import (
 	"starling/federation/fanout"
 	"starling/federation/identity"
 	"starling/node/broker/documents"
+	"starling/node/engine"
 	"starling/node/problem"
 	"starling/node/store"
 )
@@ -45,7 +46,7 @@ func checkIndex(array *ivoa.Session, run string) error {
 	if !known {
 		return nil
 	}
-	switch indices, _ := ivoa.ParseIndices(timing.Indices); {
+	switch indices, _ := ivoa.ParseOwnIndices(timing.Indices); {
 	case timing.Each != nil && array.Array.Runs == 1 && array.Phase == ivoa.SessionWaiting && array.Array.Pending == "" && array.Array.Running == 0:
 		return problem.New(problem.CodeConflict, "array %s has no runs until its files are listed, when the jobs before it have ended", array.UUID())
 	case store.PositionOf(indices, run) < 0:
@@ -96,11 +97,37 @@ func (svc *Service) Job(ctx context.Context, caller identity.Caller, id identity
 	if id.Run == "" {
 		return svc.Anywhere(ctx, caller, id.Session)
 	}
+	if session := svc.knownRun(ctx, id); !session.IsZero() {
+		if run, err := svc.Anywhere(ctx, caller, session); err == nil {
+			return run, nil
+		}
+	}
 	session, pending, err := svc.FindRun(ctx, caller, id)
 	if pending != nil || err != nil {
 		return pending, err
 	}
 	return svc.Anywhere(ctx, caller, session)
+}
+
+// knownRun finds most runs without their array's document or a list, which grow with the array. It returns zero for others.
+func (svc *Service) knownRun(ctx context.Context, id identity.JobID) (session identity.UUID) {
+	if svc.Network != nil {
+		session, _ = svc.RecordedRun(ctx, id)
+		return session
+	}
+	_ = svc.Store.View(func(tx *store.Tx) error { // FindRun meets the same error
+		array, err := tx.Session(id.Session)
+		if array == nil || array.Array == nil {
+			return err
+		}
+		indices, _ := ivoa.ParseOwnIndices(array.Array.Indices)
+		run, err := tx.Session(tx.Key(array.Array.For.User, store.RunKey(array, store.PositionOf(indices, id.Run))))
+		if run != nil && store.Accepted(run) && run.Part == (store.Part{Of: id.Session, Name: id.Run}) {
+			session = run.ID
+		}
+		return err
+	})
+	return session
 }
 
 // UpdateRun holds, releases or cancels a run that FindRun has found pending.
@@ -134,4 +161,23 @@ func (svc *Service) UpdateRun(ctx context.Context, caller identity.Caller, id id
 		return nil, &problem.Problem{Code: problem.CodeConflict, Detail: problem.Reason(err), Session: run}
 	}
 	return run, readErr
+}
+
+// ActiveRuns is that of the Submitter, outside of a transaction.
+func (svc *Service) ActiveRuns(array identity.UUID) (runs []store.Run, waiting int) {
+	svc.Engine.Decide(func(tx *engine.Tx) { runs, waiting = svc.Submitter.ActiveRuns(tx, array) })
+	return runs, waiting
+}
+
+// activeIndices returns ivoa.Array.Active.
+func (svc *Service) activeIndices(array *store.Session) string {
+	indices, _ := ivoa.ParseOwnIndices(array.Array.Indices) // none if it has none yet
+	runs, _ := svc.ActiveRuns(array.ID)
+	var positions [][2]int
+	for _, run := range runs {
+		if position := store.PositionOf(indices, run.Name); position >= 0 {
+			positions = append(positions, [2]int{position, position + 1})
+		}
+	}
+	return indices.Select(store.Union(positions).All).String()
 }

@@ -44,6 +44,12 @@ type Submitter interface {
 	// ClaimRun returns the request of a run, and keeps the run from being submitted until release is called. If the
 	// array calls it pending after that, no site has it.
 	ClaimRun(ctx context.Context, array *store.Session, position int, name string) (request *ivoa.ExecutionRequest, release func(), err error)
+	// AddRun notes that a pending run has got a session.
+	AddRun(tx *engine.Tx, array *store.Session, position int, run store.Run)
+	// ActiveRuns returns the runs that were accepted and haven't ended, and how many of them wait. Those come first.
+	ActiveRuns(tx *engine.Tx, array identity.UUID) (runs []store.Run, waiting int)
+	// ForgetRuns must precede a change that resets Array.RunRows. It does nothing for other sessions.
+	ForgetRuns(tx *engine.Tx, s *store.Session)
 	// Quote returns what a deferred job, or one run of an array, would cost today. The error is a conflict if no site would take it.
 	Quote(ctx context.Context, caller identity.Caller, s *store.Session) ([]store.Amount, error)
 }

@@ -71,8 +71,13 @@ func (svc *Service) recount(ctx context.Context, id identity.UUID) {
 		return err
 	})
 	slices.Sort(positions)
-	for _, position := range positions {
-		svc.countRecorded(ctx, id, position)
+	for some := range slices.Chunk(positions, maxCounted) {
+		for _, position := range some {
+			svc.countRecorded(ctx, id, position)
+		}
+		if ctx.Err() != nil || svc.Engine.Settle(ctx) != nil { // a million writes must not queue up in memory
+			return
+		}
 	}
 }
 
@@ -117,12 +122,11 @@ func (svc *Service) madeBefore(ctx context.Context, s *store.Session, name strin
 
 // replaceDuplicate has an array follow the run that the record counts, if that isn't the one that it knows.
 // It reports whether it did.
-func (svc *Service) replaceDuplicate(tx *engine.Tx, s *store.Session, at int) bool {
-	own := s.Array.Running[at]
+func (svc *Service) replaceDuplicate(tx *engine.Tx, s *store.Session, own store.Run) bool {
 	counted, _, found := svc.madeBefore(context.Background(), s, own.Name)
 	if !found || counted.ID == own.ID {
 		return false
 	}
-	change(tx, s, func(_ *store.Session, a *store.Array) { a.Running[at] = counted })
+	svc.replace(tx, s.ID, own, counted, "")
 	return true
 }

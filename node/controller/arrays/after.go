@@ -147,7 +147,7 @@ func (svc *Service) dropUnwritten(ctx context.Context, caller identity.Caller, f
 // listLate finds the files of an array whose predecessors have now ended, and so how many runs it has. It reports
 // whether the first can be asked for.
 func (svc *Service) listLate(ctx context.Context, s *store.Session) bool {
-	l, encoded, err := svc.listedRequest(ctx, s)
+	l, stored, err := svc.listedRequest(ctx, s)
 	if ctx.Err() != nil {
 		return false
 	}
@@ -163,10 +163,10 @@ func (svc *Service) listLate(ctx context.Context, s *store.Session) bool {
 		default:
 			timing, t := Wanted(l.request), svc.stateOf(tx, s)
 			t.indices, _ = ivoa.ParseIndices(timing.Indices)
-			set := &store.OfferSet{ID: s.OfferSet, User: string(s.Owners.User.ID), Offers: []identity.UUID{s.ID}, Request: encoded, Created: s.Created, Expires: s.Created}
-			tx.Store(func(disk *store.Tx) error { return disk.PutOfferSet(set) })
+			stored.save(tx, s)
 			change(tx, s, func(s *store.Session, a *store.Array) {
 				a.Indices, a.Total, a.Unlisted, a.Refused = timing.Indices, t.indices.Count, false, 0
+				a.ItemList, s.Staging = stored.location, slices.Concat(s.Staging, stored.uploads)
 				l.tell(s)
 				s.Costs = slices.Clone(s.Costs)
 				for i := range s.Costs {
@@ -182,23 +182,23 @@ func (svc *Service) listLate(ctx context.Context, s *store.Session) bool {
 }
 
 // listedRequest returns the listing of an array, and its request with the files as it is stored.
-func (svc *Service) listedRequest(ctx context.Context, s *store.Session) (l *listing, encoded []byte, err error) {
-	request, err := svc.RequestOf(s)
+func (svc *Service) listedRequest(ctx context.Context, s *store.Session) (l *listing, stored packed, err error) {
+	request, err := svc.requestWithItems(ctx, s)
 	if err != nil {
-		return nil, nil, err
+		return nil, stored, err
 	}
 	caller, err := svc.ownerOf(ctx, s)
 	if err != nil {
-		return nil, nil, err
+		return nil, stored, err
 	}
 	l = &listing{svc: svc, caller: svc.reader(caller), request: request}
 	if err := l.findRuns(ctx, s.Array.AfterEach); err != nil {
-		return nil, nil, err
+		return nil, stored, err
 	}
 	indices, _ := ivoa.ParseIndices(Wanted(request).Indices) // findRuns wrote them
 	if err := checkInputs(request, indices); err != nil {
-		return nil, nil, err
+		return nil, stored, err
 	}
-	encoded, err = ivoa.Encode(ivoa.JSON, request)
-	return l, encoded, err
+	stored, err = svc.pack(caller.User, request, uploadsOfSources(Wanted(request)))
+	return l, stored, err
 }

@@ -12,12 +12,12 @@ import (
 
 // claim excludes the submission of a run and a user's change to it from each other.
 func (svc *Service) claim(array *store.Session, position int) (release func()) {
-	return svc.submitting.Claim("", keyOfRun(array, position))
+	return svc.submitting.Claim("", store.RunKey(array, position))
 }
 
 // ClaimRun implements sessions.Submitter.
 func (svc *Service) ClaimRun(ctx context.Context, array *store.Session, position int, name string) (*ivoa.ExecutionRequest, func(), error) {
-	request, err := svc.RequestOf(array)
+	request, err := svc.requestWithItems(ctx, array)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -36,7 +36,7 @@ func (svc *Service) ClaimRun(ctx context.Context, array *store.Session, position
 
 // countUnconfirmed counts a run that a site has accepted, although its answer was lost or this node has crashed since.
 func (svc *Service) countUnconfirmed(ctx context.Context, array *store.Session, position int, name string) error {
-	_, offer, err := svc.usableKey(ctx, array, keyOfRun(array, position))
+	_, offer, err := svc.usableKey(ctx, array, store.RunKey(array, position))
 	if err != nil || offer.IsZero() {
 		return err
 	}

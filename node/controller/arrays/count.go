@@ -25,18 +25,28 @@ func (svc *Service) Changed(tx *engine.Tx, was, is *store.Session) {
 	if was.In(store.Active) && !is.In(store.Active) {
 		svc.watcher.Add(struct{}{})
 	}
-	switch {
-	case was == nil || is.Part.Of.IsZero():
-	case is.Custody.Gone: // it goes on at another node
-		if arrayOf(tx, is.Part.Of) != nil {
-			svc.worker.Add(is.Part.Of)
+	if !is.Part.Of.IsZero() {
+		svc.runChanged(tx, was, is)
+	}
+}
+
+func (svc *Service) runChanged(tx *engine.Tx, was, is *store.Session) {
+	s, run := svc.findRun(tx, is.Part.Of, is.ID)
+	if s == nil {
+		if was.In(store.StageOffered) && store.Accepted(is) && !is.Custody.Gone {
+			svc.begun(tx, is.Part.Of, string(is.Owners.User.ID), store.Run{ID: is.ID, Name: is.Part.Name, Made: tx.Now()})
 		}
-	case was.In(store.StageOffered) && store.Accepted(is):
-		svc.begun(tx, is.Part.Of, string(is.Owners.User.ID), store.Run{ID: is.ID, Name: is.Part.Name, Made: tx.Now()})
+		return
+	}
+	svc.active(tx, s).track(tx, run)
+	switch {
+	case was == nil:
+	case is.Custody.Gone: // it goes on at another node
+		svc.worker.Add(s.ID)
 	case was.Live() && !is.Live():
-		svc.ended(tx, is.Part.Of, is.ID, is.Phase, whyFailed(is))
-	case !store.InProgress(was) && store.InProgress(is):
-		svc.running(tx, is.Part.Of, is.ID)
+		svc.ended(tx, s.ID, is.ID, is.Phase, whyFailed(is))
+	case !isRunning(was) && isRunning(is):
+		svc.running(tx, s)
 	}
 }
 
@@ -52,7 +62,7 @@ func (svc *Service) changed(tx *engine.Tx, was, is *store.Session) {
 	case was.Phase == is.Phase && store.HoldsDiffer(was, is):
 		svc.worker.Add(is.ID)
 	case was.Phase != is.Phase:
-		if is.Array != nil && is.Phase == ivoa.SessionCancelled {
+		if is.Array != nil && store.Terminal(is.Phase) {
 			svc.cancelRuns(tx, is)
 		}
 		svc.worker.Add(is.ID)
@@ -83,19 +93,27 @@ func (svc *Service) begun(tx *engine.Tx, id identity.UUID, user string, run stor
 	if s == nil || string(s.Owners.User.ID) != user || s.Array.Unlisted {
 		return
 	}
-	// Runs are submitted in order, but a release may have put another first just now.
 	position := store.PositionOf(svc.stateOf(tx, s).indices, run.Name)
-	if next, _ := s.Array.Next(); s.Array.Pending().Has(position) && (position == next || svc.Speaks(store.DeferredSince)) {
-		change(tx, s, func(s *store.Session, _ *store.Array) { svc.add(s, position, run) })
+	if s.Array.Pending().Has(position) && (position == s.Array.Made || svc.Speaks(store.DeferredSince)) { // earlier releases can't read gaps
+		change(tx, s, func(s *store.Session, _ *store.Array) { svc.add(tx, s, position, run) })
 	}
 }
 
+// AddRun implements sessions.Submitter.
+func (svc *Service) AddRun(tx *engine.Tx, array *store.Session, position int, run store.Run) {
+	change(tx, array, func(s *store.Session, a *store.Array) {
+		a.Submit(position)
+		svc.putRun(tx, s, run)
+	})
+}
+
 // add counts a run that was accepted. Lists show the site of a single job's run as the job's.
-func (svc *Service) add(s *store.Session, position int, run store.Run) {
+func (svc *Service) add(tx *engine.Tx, s *store.Session, position int, run store.Run) {
 	if s.Array.Held.Has(position) {
 		store.Tell(s, run.Made, ivoa.LevelWarn, "run {run} is not held: a site that didn't know of the hold has submitted it", "run", run.Name)
 	}
-	s.Array.Submit(position, run)
+	s.Array.Submit(position)
+	svc.putRun(tx, s, run)
 	if run.Name != "" {
 		return
 	}
@@ -115,13 +133,9 @@ func (svc *Service) nameOf(tx *engine.Tx, s *store.Session, n int) string {
 }
 
 // running notes that a run is in progress, and so the array.
-func (svc *Service) running(tx *engine.Tx, id, run identity.UUID) {
-	s := arrayOf(tx, id)
-	if s == nil || s.Array.RunAt(run) < 0 {
-		return
-	}
+func (svc *Service) running(tx *engine.Tx, s *store.Session) {
 	if store.Terminal(s.Phase) || s.Phase == ivoa.SessionRunning {
-		svc.worker.Add(id) // another may be asked for
+		svc.worker.Add(s.ID) // another may be asked for
 		return
 	}
 	tx.Change(s, func(s *store.Session) { store.Advance(s, ivoa.SessionRunning, tx.Now()) })
@@ -140,19 +154,18 @@ func whyFailed(s *store.Session) string {
 // ended counts a run that has come to its end, and ends the array with the last. Why it has
 // failed is known of runs at this node.
 func (svc *Service) ended(tx *engine.Tx, id, run identity.UUID, phase ivoa.SessionPhase, why string) {
-	s := arrayOf(tx, id)
-	if s == nil || s.Array.RunAt(run) < 0 {
+	s, own := svc.findRun(tx, id, run)
+	if s == nil {
 		return
 	}
-	if (phase == ivoa.SessionCancelled || s.Custody.Epoch > 0) && svc.replaceDuplicate(tx, s, s.Array.RunAt(run)) {
+	if (phase == ivoa.SessionCancelled || s.Custody.Epoch > 0) && svc.replaceDuplicate(tx, s, own) {
 		svc.worker.Add(id)
 		return
 	}
 	now := tx.Now()
 	s = change(tx, s, func(s *store.Session, a *store.Array) {
-		at := a.RunAt(run)
-		name := svc.stateOf(tx, s).label(a.Running[at].Name)
-		a.Running = slices.Delete(a.Running, at, at+1)
+		name := svc.stateOf(tx, s).label(own.Name)
+		svc.dropRun(tx, s, run)
 		switch {
 		case phase == ivoa.SessionCompleted:
 			a.Completed++
@@ -161,6 +174,7 @@ func (svc *Service) ended(tx *engine.Tx, id, run identity.UUID, phase ivoa.Sessi
 			if a.Failed++; !store.Terminal(s.Phase) {
 				template := "run {run} has {phase}, job {session}{reason}"
 				if phase == ivoa.SessionCancelled {
+					a.Cancelled++
 					template = "run {run} was cancelled, job {session}"
 				}
 				if name == "" {
@@ -176,7 +190,9 @@ func (svc *Service) ended(tx *engine.Tx, id, run identity.UUID, phase ivoa.Sessi
 		svc.Hub.Pass(id, []engine.Event{{Time: now.Time(), Type: engine.EventProgress, Progress: s.Progress, Message: said}})
 	})
 	svc.stateOf(tx, s).pausedUntil = 0
-	svc.worker.Add(id)
+	if !store.Terminal(s.Phase) || !s.Live() { // cancelRest visits all runs, and has a timer of its own
+		svc.worker.Add(id)
+	}
 }
 
 // progress notes how far an array has come, and ends it with its last run.
@@ -214,20 +230,6 @@ func finish(s *store.Session, now scheduling.Instant) {
 	store.Fire(s, store.EventFail, now)
 }
 
-// cancelRuns cancels those runs of an array that this node has. The others are told when it is
-// reconciled.
-func (svc *Service) cancelRuns(tx *engine.Tx, s *store.Session) {
-	for _, run := range s.Array.Running {
-		svc.cancelOwn(tx, run)
-	}
-}
-
-func (svc *Service) cancelOwn(tx *engine.Tx, run store.Run) {
-	if own := tx.Session(run.ID); own.In(store.Active) {
-		svc.sessions.CancelPart(tx, own)
-	}
-}
-
 func (svc *Service) stateOf(tx *engine.Tx, s *store.Session) *state {
 	known := *svc.memory.In(tx)
 	if known[s.ID] == nil {
@@ -255,15 +257,15 @@ func (svc *Service) scheduleNext(tx *engine.Tx, id identity.UUID) {
 		due = tx.Now().Add(lossEvery)
 	}
 	var recheck scheduling.Instant
-	if t.awaits, recheck = awaitedBy(tx, s); len(t.awaits) > 0 {
+	if t.awaits, recheck = awaitedBy(tx, s); len(t.awaits) > 0 || s.Array != nil && len(svc.active(tx, s).remote) > 0 {
 		due = min(cmp.Or(due, recheck), recheck)
 		svc.watcher.Add(struct{}{})
 	}
 	if look := nextLook(s, tx.Now()); look != 0 {
 		due = min(cmp.Or(due, look), look)
 	}
-	if at := store.CancelledAt(s); at > 0 { // those that can't be reached aren't besieged
-		t.awaits, due = nil, tx.Now().Add(min(max(tx.Now().Sub(at), observeEvery), longest))
+	if store.Terminal(s.Phase) { // those that can't be reached aren't besieged
+		t.awaits, due = nil, tx.Now().Add(min(max(tx.Now().Sub(store.PhaseSince(s)), observeEvery), longest))
 	}
 	if due != 0 {
 		svc.worker.AddAfter(id, due.Sub(tx.Now()).Duration())

@@ -194,7 +194,7 @@ func fillInputs(request *ivoa.ExecutionRequest, timing *ivoa.ArrayTiming, index 
 	if len(inputs)+len(timing.AfterEach) == 0 && !slices.ContainsFunc(request.Data, func(d ivoa.DataResource) bool { return varies(d, false) }) {
 		return nil
 	}
-	indices, err := ivoa.ParseIndices(timing.Indices)
+	indices, err := ivoa.ParseOwnIndices(timing.Indices)
 	if err != nil {
 		return wrong("indices", err)
 	}
@@ -339,7 +339,7 @@ func fileOfRun(timing *ivoa.ArrayTiming, name string) string {
 	if err != nil || timing == nil || timing.Each == nil {
 		return ""
 	}
-	indices, _ := ivoa.ParseIndices(timing.Indices)
+	indices, _ := ivoa.ParseOwnIndices(timing.Indices)
 	if n := indices.Position(index); n >= 0 && n < len(timing.Each.Items) {
 		return ivoa.ItemName(timing.Each.Items[n])
 	}

@@ -3,7 +3,6 @@ package arrays
 import (
 	"context"
 	"slices"
-	"strconv"
 
 	"starling/accounting"
 	"starling/api/ivoa"
@@ -61,7 +60,7 @@ func (svc *Service) askSite(ctx context.Context, s *store.Session, run identity.
 		}
 		return &loss{reason: string(peer.Node) + " is unreachable"}
 	}
-	accepted := s.Array != nil && (s.Array.RunAt(run) >= 0 || slices.Contains(s.Array.AfterEach, run)) ||
+	accepted := s.Array != nil && (svc.hasRun(s.ID, run) || slices.Contains(s.Array.AfterEach, run)) ||
 		slices.ContainsFunc(store.DeferredOf(s).After, func(id identity.JobID) bool { return id.Session == run }) // else it is an offer
 	if !accepted || svc.Now().Sub(made) <= unheard {
 		return nil
@@ -76,10 +75,6 @@ func (svc *Service) askSite(ctx context.Context, s *store.Session, run identity.
 }
 
 func isOffer(phase ivoa.SessionPhase) bool { return !store.Accepted(&store.Session{Phase: phase}) }
-
-func keyOfRun(s *store.Session, position int) string {
-	return "run " + strconv.Itoa(position) + " of " + s.ID.String()
-}
 
 func keyOfReplacement(run identity.UUID) string { return "run in place of " + run.String() }
 
@@ -140,7 +135,7 @@ func (svc *Service) replaceLost(ctx context.Context, s *store.Session, run store
 // makeAgain returns a reason if the run can never be made, or all sites have refused it for sessions.lapse.
 func (svc *Service) makeAgain(ctx context.Context, s *store.Session, run store.Run, reason string) (hopeless string) {
 	var made store.Run
-	request, err := svc.RequestOf(s)
+	request, err := svc.requestWithItems(ctx, s)
 	if err == nil {
 		made, err = svc.accept(ctx, s, request, run.Name, keyOfReplacement(run.ID))
 	}
@@ -165,12 +160,14 @@ func (svc *Service) makeAgain(ctx context.Context, s *store.Session, run store.R
 
 // replace has an array follow another run for the same name, and says so if there is a reason.
 func (svc *Service) replace(tx *engine.Tx, id identity.UUID, was, is store.Run, reason string) {
-	s := arrayOf(tx, id)
-	if s == nil || s.Array.RunAt(was.ID) < 0 || was.ID == is.ID {
+	s, _ := svc.findRun(tx, id, was.ID)
+	if s == nil || was.ID == is.ID {
 		return
 	}
 	change(tx, s, func(s *store.Session, a *store.Array) {
-		if a.Running[a.RunAt(was.ID)], a.Refused = is, 0; reason != "" {
+		svc.dropRun(tx, s, was.ID)
+		svc.putRun(tx, s, is)
+		if a.Refused = 0; reason != "" {
 			store.Tell(s, tx.Now(), ivoa.LevelWarn, "job {lost} is made again as {session}: {reason}, and the record doesn't have it",
 				"lost", was.ID.String(), "session", is.ID.String(), "reason", reason)
 		}
@@ -187,7 +184,8 @@ func (svc *Service) replaceAllLost(ctx context.Context, id identity.UUID) {
 	var held store.Ranges
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		if s := arrayOf(tx, id); s != nil && svc.stateOf(tx, s).lossCheck <= tx.Now() {
-			svc.stateOf(tx, s).lossCheck, runs, held = tx.Now().Add(lossEvery), s.Array.Running, s.Array.Held
+			runs, held = svc.active(tx, s).remote.list(), s.Array.Held
+			svc.stateOf(tx, s).lossCheck = tx.Now().Add(lossEvery * scheduling.Span(1+len(runs)/sweptPerSecond))
 		}
 	})
 	for from, to := range held.All {
@@ -197,7 +195,7 @@ func (svc *Service) replaceAllLost(ctx context.Context, id identity.UUID) {
 	}
 	for _, run := range runs {
 		var s *store.Session
-		if svc.Engine.Decide(func(tx *engine.Tx) { s = arrayOf(tx, id) }); s != nil && s.Array.RunAt(run.ID) >= 0 {
+		if svc.Engine.Decide(func(tx *engine.Tx) { s, _ = svc.findRun(tx, id, run.ID) }); s != nil {
 			svc.replaceLost(ctx, s, run)
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"maps"
 	"slices"
 	"strconv"
 	"time"
@@ -12,7 +11,6 @@ import (
 	"starling/accounting"
 	"starling/accounting/ledger"
 	"starling/api/ivoa"
-	"starling/federation/fanout"
 	"starling/federation/identity"
 	"starling/node/broker/offers"
 	asked "starling/node/broker/request"
@@ -35,12 +33,8 @@ const (
 	longest  = scheduling.Minute
 )
 
-// How many runs there are at a time. Those that wait keep their place in a queue; more of
-// them would take places from others, and might turn out to be in the wrong queue.
-const (
-	mostRunning = 256
-	mostWaiting = 8
-)
+// maxAsked bounds the runs for which one reconciliation asks their nodes.
+const maxAsked = 8
 
 // reconcile finds out which runs of an array have ended elsewhere, and asks for the next.
 func (svc *Service) reconcile(ctx context.Context, id identity.UUID) error {
@@ -67,26 +61,33 @@ func (svc *Service) advance(ctx context.Context, id identity.UUID) (more bool) {
 	if s == nil {
 		return false
 	}
-	position, found := s.Array.Next()
-	if found && svc.countRecorded(ctx, id, position) {
+	ready := s.Array.Ready()
+	if len(ready) > 0 && svc.countRecorded(ctx, id, ready[0]) {
 		return true
 	}
 	if store.Terminal(s.Phase) {
 		svc.cancelRest(ctx, s)
 		return false
 	}
-	if found && len(s.Array.AfterEach) > 0 && !s.Array.Unlisted {
-		return svc.submitDue(ctx, s)
+	room, step := 0, svc.submitRun
+	svc.Engine.Decide(func(tx *engine.Tx) { room = svc.room(tx, arrayOf(tx, id)) })
+	positions := ready.First(room)
+	if len(positions) > 0 && len(s.Array.AfterEach) > 0 && !s.Array.Unlisted {
+		positions, step = svc.dueRuns(ctx, s, room), svc.submitFollower
 	}
-	return found && svc.submitRun(ctx, s, position)
+	more = concurrently(positions, func(position int) bool { return svc.countRecorded(ctx, id, position) || step(ctx, s, position) })
+	if more && len(positions) > 1 { // any that were refused may only have been in each other's way
+		svc.Engine.Decide(func(tx *engine.Tx) { svc.stateOf(tx, s).pausedUntil = 0 })
+	}
+	return more
 }
 
-// submitRun submits the next run if it is time to, and reports whether another step can follow at once.
+// submitRun submits a run if it is time to, and reports whether another step can follow at once.
 func (svc *Service) submitRun(ctx context.Context, s *store.Session, position int) bool {
 	defer svc.claim(s, position)()
 	ask, name := false, ""
 	svc.Engine.Decide(func(tx *engine.Tx) {
-		if s = arrayOf(tx, s.ID); s != nil && svc.mayAsk(tx, s) {
+		if s = arrayOf(tx, s.ID); svc.room(tx, s) > 0 {
 			ask, name = true, svc.nameOf(tx, s, position)
 		}
 	})
@@ -107,29 +108,13 @@ func isHere(tx *engine.Tx, run store.Run) bool {
 	return s != nil && !s.Custody.Gone
 }
 
-// mayAsk reports whether it is time to ask for another run.
-func (svc *Service) mayAsk(tx *engine.Tx, s *store.Session) bool {
-	a, t, waiting, most := s.Array, svc.stateOf(tx, s), 0, mostRunning
-	if t.indices.AtOnce > 0 {
-		most = min(most, t.indices.AtOnce)
-	}
-	for _, run := range a.Running {
-		if own := tx.Session(run.ID); own != nil && !store.InProgress(own) || run.Start > tx.Now() || run.Queued {
-			waiting++
-		}
-	}
-	return s.In(store.StageParent) && !s.Held && len(a.After) == 0 && t.pausedUntil <= tx.Now() &&
-		len(a.Running) < most && waiting < mostWaiting
-}
-
 // askFor asks for an array's next run, and accepts the best offer; it reports whether that was
 // to be had. The key makes it harmless to do it again, after a crash.
 func (svc *Service) askFor(ctx context.Context, s *store.Session, position int, name string) bool {
 	var made store.Run
-	request, err := svc.RequestOf(s)
+	request, err := svc.requestWithItems(ctx, s)
 	if err == nil {
-		svc.noteFiles(s.ID, Wanted(request))
-		made, err = svc.accept(ctx, s, request, name, keyOfRun(s, position))
+		made, err = svc.accept(ctx, s, request, name, store.RunKey(s, position))
 	}
 	if ctx.Err() != nil {
 		return false
@@ -177,18 +162,6 @@ func (svc *Service) wasCancelled(ctx context.Context, id identity.UUID) bool {
 	return err == nil && s.Phase == ivoa.SessionCancelled && !s.Custody.Gone
 }
 
-// noteFiles remembers which file each run of an array has, for messages.
-func (svc *Service) noteFiles(id identity.UUID, timing *ivoa.ArrayTiming) {
-	if timing == nil || timing.Each == nil {
-		return
-	}
-	svc.Engine.Decide(func(tx *engine.Tx) {
-		if s := arrayOf(tx, id); s != nil {
-			svc.stateOf(tx, s).timing = timing
-		}
-	})
-}
-
 // accept makes a run of an array, as anybody makes a session in one step.
 func (svc *Service) accept(ctx context.Context, s *store.Session, request *ivoa.ExecutionRequest, name, key string) (run store.Run, err error) {
 	if key, _, err = svc.usableKey(ctx, s, key); err != nil {
@@ -227,8 +200,8 @@ func (svc *Service) taken(tx *engine.Tx, s *store.Session, run store.Run, positi
 		return
 	}
 	change(tx, s, func(s *store.Session, _ *store.Array) {
-		svc.add(s, position, run)
-		if !store.Terminal(s.Phase) && run.Start <= tx.Now() && !run.Queued {
+		svc.add(tx, s, position, run)
+		if !store.Terminal(s.Phase) && !run.Waits(tx.Now()) {
 			store.Advance(s, ivoa.SessionRunning, tx.Now())
 		}
 	})
@@ -254,7 +227,7 @@ func (svc *Service) refused(tx *engine.Tx, s *store.Session, why error) {
 		svc.stateOf(tx, s).pausedUntil = max(now.Add(shortest), nextLook(s, now))
 		return
 	}
-	if len(s.Array.Running) > 0 { // they may be in each other's way, as quotas have it: the next is asked for when one has ended
+	if s.Array.Active() > 0 { // they may be in each other's way, as quotas have it: the next is asked for when one has ended
 		svc.stateOf(tx, s).pausedUntil = now.Add(longest)
 		return
 	}
@@ -281,37 +254,47 @@ func (svc *Service) refused(tx *engine.Tx, s *store.Session, why error) {
 func (svc *Service) observe(ctx context.Context, id identity.UUID) (s *store.Session) {
 	var runs []store.Run
 	svc.Engine.Decide(func(tx *engine.Tx) {
-		if s = arrayOf(tx, id); s != nil {
-			runs = slices.DeleteFunc(slices.Clone(s.Array.Running), func(run store.Run) bool { return isHere(tx, run) })
+		svc.stopIfFailing(tx, arrayOf(tx, id))
+		if s = arrayOf(tx, id); s == nil {
+			return
+		}
+		active := svc.active(tx, s)
+		if runs, active.news = active.news.list(), (runSet{}); store.Terminal(s.Phase) { // which isn't watched
+			runs = active.remote.list()
 		}
 	})
-	if s == nil || len(runs) == 0 {
+	if len(runs) == 0 {
 		return s
 	}
 	ends, begun := svc.ends(ctx, s, runs)
-	svc.Engine.Decide(func(tx *engine.Tx) {
-		for _, run := range runs {
-			if begun[run.ID] {
-				begunElsewhere(tx, id, run.ID)
+	for some := range slices.Chunk(runs, maxCounted) {
+		svc.Engine.Decide(func(tx *engine.Tx) {
+			for _, run := range some {
+				if begun[run.ID] {
+					svc.begunElsewhere(tx, id, run.ID)
+				}
+				if phase, over := ends[run.ID]; over {
+					svc.ended(tx, id, run.ID, phase, "")
+				}
 			}
-			if phase, over := ends[run.ID]; over {
-				svc.ended(tx, id, run.ID, phase, "")
-			}
-		}
-		s = arrayOf(tx, id)
-	})
+			s = arrayOf(tx, id)
+		})
+	}
 	return s
 }
 
-// begunElsewhere notes that a run which was queued at another site has begun, whenever it was estimated to.
-func begunElsewhere(tx *engine.Tx, id, run identity.UUID) {
-	s := arrayOf(tx, id)
-	if !s.In(store.StageParent) || s.Array.RunAt(run) < 0 {
+// maxCounted bounds the runs that one transaction counts.
+const maxCounted = 256
+
+// begunElsewhere notes that a run at another site has begun, whenever it was expected to.
+func (svc *Service) begunElsewhere(tx *engine.Tx, array, id identity.UUID) {
+	s, run := svc.findRun(tx, array, id)
+	if !s.In(store.StageParent) {
 		return
 	}
-	change(tx, s, func(s *store.Session, a *store.Array) {
-		begun := &a.Running[a.RunAt(run)]
-		begun.Start, begun.Queued = tx.Now(), false
+	change(tx, s, func(s *store.Session, _ *store.Array) {
+		run.Start, run.Queued = tx.Now(), false
+		svc.putRun(tx, s, run)
 		store.Advance(s, ivoa.SessionRunning, tx.Now())
 	})
 }
@@ -340,7 +323,7 @@ func (svc *Service) ends(ctx context.Context, s *store.Session, runs []store.Run
 			if phase != "" {
 				ends[run.ID] = phase
 			}
-			if phase == "" && run.Queued {
+			if phase == "" && run.Waits(svc.Now()) {
 				attempts, err := lastAttempt(view, run.ID)
 				if begun[run.ID] = len(attempts) > 0; err != nil {
 					return err
@@ -355,10 +338,10 @@ func (svc *Service) ends(ctx context.Context, s *store.Session, runs []store.Run
 	if err != nil {
 		svc.Log.WarnContext(site.ThreadOf(s), "the record can't tell how the runs of an array have ended", "session", s.ID.String(), "error", err)
 	}
-	for _, run := range silent[:min(len(silent), mostWaiting)] {
+	for _, run := range silent[:min(len(silent), maxAsked)] {
 		switch there := svc.ask(ctx, s, run.ID); {
 		case there == nil:
-		case isOffer(there.Phase) && s.Array != nil && s.Array.RunAt(run.ID) >= 0 && s.Custody.Kept && svc.Speaks(accounting.OutcomesSince): // see replaceLost
+		case isOffer(there.Phase) && svc.hasRun(s.ID, run.ID) && s.Custody.Kept && svc.Speaks(accounting.OutcomesSince): // see replaceLost
 		case store.Terminal(there.Phase):
 			ends[run.ID] = there.Phase
 		case there.Waiting == nil:
@@ -423,66 +406,4 @@ func (svc *Service) ask(ctx context.Context, s *store.Session, id identity.UUID)
 func (svc *Service) nodeOf(id identity.UUID) (identity.NodeName, bool) {
 	node := svc.Locate(context.Background(), id).Node
 	return node, node != "" && node != svc.Name
-}
-
-// cancelRest cancels the runs of an array that other nodes have, and one that was accepted here
-// just as the array was cancelled. A node that can't be reached is asked again, until it has
-// answered or the record says that the run has ended.
-func (svc *Service) cancelRest(ctx context.Context, s *store.Session) {
-	left, away := 0, map[identity.NodeName]error{}
-	for _, run := range s.Array.Running {
-		node, _ := svc.nodeOf(run.ID)
-		if away[node] != nil {
-			left++
-			continue
-		}
-		err := svc.cancel(ctx, s, run)
-		var fault *fanout.Fault
-		switch {
-		case err == nil:
-			svc.Engine.Decide(func(tx *engine.Tx) {
-				if !isHere(tx, run) { // else it is counted when it has stopped
-					svc.ended(tx, s.ID, run.ID, ivoa.SessionCancelled, "")
-				}
-			})
-		case errors.As(err, &fault) && fault.Status != 0: // it has answered, and may say yes to the next
-			left++
-		default:
-			left++
-			away[node] = err
-		}
-	}
-	if left > 0 && ctx.Err() == nil {
-		svc.Log.WarnContext(site.ThreadOf(s), "runs of a cancelled array are not cancelled yet: their nodes are asked again", "session", s.ID.String(), "runs", left, "away", slices.Sorted(maps.Keys(away)))
-	}
-}
-
-var errNoNode = errors.New("no node of the federation has it")
-
-// cancel cancels a run of an array that was cancelled.
-func (svc *Service) cancel(ctx context.Context, s *store.Session, run store.Run) error {
-	here := false
-	svc.Engine.Decide(func(tx *engine.Tx) {
-		if here = isHere(tx, run); here {
-			svc.cancelOwn(tx, run)
-		}
-	})
-	at := svc.Locate(ctx, run.ID)
-	switch {
-	case here:
-		return nil
-	case at.Node == "":
-		return errNoNode
-	case at.Node == svc.Name || at.Lost: // it has ended here, or is cancelled in the record
-		_, err := svc.sessions.Update(ctx, s.Array.For.Caller(), run.ID, ivoa.SetPhase(ivoa.SessionCancelled), "")
-		if problem.Is(err, problem.CodeConflict) {
-			return nil
-		}
-		return err
-	}
-	node := at.Node
-	ctx, stop := context.WithTimeout(ctx, patience)
-	defer stop()
-	_, _, err := svc.Network.Cancel(ctx, s.Array.For.Caller(), node, run.ID)
-	return err
 }

@@ -14,6 +14,9 @@ import (
 // submitted returns the request of an array or a deferred job, which may have been placed before.
 func (svc *Service) submitted(s *store.Session) (*ivoa.ExecutionRequest, error) {
 	request, err := svc.SubmittedRequestOf(s)
+	if err == nil {
+		err = svc.RestoreItems(s, request)
+	}
 	if err == nil && s.Revision.Number > 0 && s.Array == nil {
 		asked.Unparse(request)
 	}

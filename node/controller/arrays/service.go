@@ -1,5 +1,5 @@
 // Package arrays looks after sessions whose runs are sessions of their own. It asks for the
-// runs a few at a time, so that each finds its best site and none waits in vain, and counts
+// runs as the sites can take them, so that each finds its best site and none waits in vain, and counts
 // how they end. It also keeps jobs and arrays back until their predecessors have ended.
 package arrays
 
@@ -17,6 +17,7 @@ import (
 	"starling/node/broker/sessions"
 	"starling/node/engine"
 	"starling/node/site"
+	"starling/node/store"
 	"starling/node/worker"
 	"starling/scheduling"
 )
@@ -24,8 +25,9 @@ import (
 // Service looks after arrays.
 type Service struct {
 	*site.Node
-	// Placer must be set before Run.
-	Placer Placer
+	// Placer and FetchUpload must be set before Run.
+	Placer      Placer
+	FetchUpload func(context.Context, *store.Session, ivoa.SentFile) error
 
 	audit      *audit.Service
 	booking    *booking.Service
@@ -45,10 +47,12 @@ type state struct {
 	timing      *ivoa.ArrayTiming  // with the files of its runs; nil until one is asked for
 	pausedUntil scheduling.Instant // until when no run is asked for, since none was to be had
 	lookup      scheduling.Instant // when it next asks other nodes for the runs that it waits for
-	awaits      []awaited          // what the watcher looks at for it
+	awaits      []awaited          // its predecessors, for the watcher
 	recounted   bool               // it has read all its runs from the record
 	lossCheck   scheduling.Instant // when it next looks for lost runs
 	turns       turns
+	runs        *activeRuns        // nil until Service.active has read them
+	nextSweep   scheduling.Instant // when the watcher may look at its remote runs again
 }
 
 // label is how messages call a run: by its index, and its file if that is known.

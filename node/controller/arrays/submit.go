@@ -1,7 +1,6 @@
 package arrays
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -70,11 +69,11 @@ func (svc *Service) accepted(ctx context.Context, caller identity.Caller, reques
 		return nil, err
 	}
 	notices = append(notices, svc.offers.Install(ctx, caller, request)...) // the same for all runs
-	plain, err := ivoa.Encode(ivoa.JSON, request)
+	stored, err := svc.pack(caller.User, request, s.Staging)
 	if err != nil {
 		return nil, err
 	}
-	set := &store.OfferSet{User: caller.User, Offers: []identity.UUID{s.ID}, Request: bytes.Clone(plain)}
+	s.Array.ItemList, s.Staging = stored.location, stored.uploads
 	first, err := svc.trial(ctx, caller, request, d)
 	if err != nil {
 		return nil, err
@@ -98,9 +97,12 @@ func (svc *Service) accepted(ctx context.Context, caller identity.Caller, reques
 	var origin []byte
 	if s.Custody.Kept = svc.KeepsSessions(); s.Custody.Kept {
 		origin, s.Custody.Fixed = site.EncodeOrigin(store.Origin{
-			Request: set.Request, Subject: s.Array.For, Options: how.Options, Email: asked.EmailFor(request.Notify, caller.Subject.Email),
+			Request: stored.request, Subject: s.Array.For, Options: how.Options, Email: asked.EmailFor(request.Notify, caller.Subject.Email),
 			Grants: s.StoreAccess.Grants,
 		}, svc.Name)
+		if stored.uncopied != nil {
+			s.Custody.Fixed = stored.uncopied.Error()
+		}
 		if s.Array.Unlisted { // another node might number them differently
 			s.Custody.Fixed = "its files are listed when it starts, and only " + string(svc.Name) + " has that list"
 		}
@@ -109,7 +111,7 @@ func (svc *Service) accepted(ctx context.Context, caller identity.Caller, reques
 	if err != nil {
 		return nil, err
 	}
-	return svc.submit(ctx, caller, q, s, set, key, origin, tokens)
+	return svc.submit(ctx, caller, q, s, stored, key, origin, tokens)
 }
 
 // trial returns the request of an array's first run, without the data that don't exist yet.
@@ -137,7 +139,7 @@ func (svc *Service) trial(ctx context.Context, caller identity.Caller, request *
 }
 
 // submit asks for offers for the first run, and stores the array in the decision that makes them.
-func (svc *Service) submit(ctx context.Context, caller identity.Caller, q *offers.Inquiry, s *store.Session, set *store.OfferSet, key string, origin, tokens []byte) (*ivoa.Session, error) {
+func (svc *Service) submit(ctx context.Context, caller identity.Caller, q *offers.Inquiry, s *store.Session, stored packed, key string, origin, tokens []byte) (*ivoa.Session, error) {
 	svc.offers.AskOthers(ctx, caller, q)
 	tried, _, err := svc.offers.Answer(ctx, caller, q, func(tx *engine.Tx, tried *store.OfferSet, sessions []*store.Session) {
 		if !tried.Yes() {
@@ -148,9 +150,8 @@ func (svc *Service) submit(ctx context.Context, caller identity.Caller, q *offer
 		} else {
 			priceRuns(tx, s, q, tried)
 		}
-		set.ID, set.Created, set.Expires = svc.Mint.New(s.Created), s.Created, s.Created
-		s.OfferSet, s.AcceptKey = set.ID, key
-		tx.Store(func(disk *store.Tx) error { return disk.PutOfferSet(set) })
+		s.OfferSet, s.AcceptKey = svc.Mint.New(s.Created), key
+		stored.save(tx, s)
 		tx.Add(s)
 		if tokens != nil {
 			tx.Store(func(disk *store.Tx) error { return disk.PutCredentials(s.ID, tokens) })
@@ -170,11 +171,11 @@ func (svc *Service) submit(ctx context.Context, caller identity.Caller, q *offer
 	if !tried.Yes() {
 		return nil, sessions.SaysNo(tried, q.Request)
 	}
-	stored, err := site.DecodeRequest(set)
+	request, err := site.DecodeRequest(&store.OfferSet{ID: s.OfferSet, Request: stored.request})
 	if err != nil {
 		return nil, err
 	}
-	return documents.ViewSession(s, stored), nil
+	return documents.ViewSession(s, request), nil
 }
 
 // fill accepts a draft, and says whose it is and what one run takes.
@@ -235,6 +236,12 @@ func (svc *Service) newArray(ctx context.Context, caller identity.Caller, reques
 		ID: svc.Mint.New(now), Created: now, Asked: caller.Trace, Accepted: caller.Trace, Span: caller.Span, Array: a,
 		Options: how.Options, RerunOf: request.RerunOf,
 	}
+	if a.MaxFailures = int(timing.MaxFailures); a.MaxFailures < 0 {
+		return d, wrong("maxFailures", errors.New("want a number of runs, or 0 for no limit"))
+	}
+	if err := svc.readItemList(caller, timing); err != nil {
+		return d, err
+	}
 	if err := readSources(request); err != nil {
 		return d, err
 	}
@@ -242,7 +249,7 @@ func (svc *Service) newArray(ctx context.Context, caller identity.Caller, reques
 		return d, err
 	}
 	if timing.NeedsPipelineKind() {
-		if err := svc.RequireVersion(store.DeferredSince, "following an array run by run, or --each with **, a list or several places,"); err != nil {
+		if err := svc.RequireVersion(store.DeferredSince, "--max-failures, following an array run by run, or --each with **, a list or several places,"); err != nil {
 			return d, err
 		}
 	}
@@ -292,7 +299,7 @@ func (svc *Service) readRuns(ctx context.Context, caller identity.Caller, reques
 	if err != nil {
 		return wrong("indices", err)
 	}
-	if err := checkInputs(request, indices); err != nil {
+	if err := cmp.Or(svc.checkSize(s, indices), checkInputs(request, indices)); err != nil {
 		return err
 	}
 	s.Array.Indices, s.Array.Total = timing.Indices, indices.Count

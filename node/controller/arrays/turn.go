@@ -34,33 +34,26 @@ func nextLook(s *store.Session, now scheduling.Instant) scheduling.Instant {
 
 const maxLookPause = 20 * scheduling.Second
 
-// submitDue submits or fails one run whose predecessors have ended, and reports whether another step can follow at once.
-func (svc *Service) submitDue(ctx context.Context, s *store.Session) bool {
+// dueRuns returns the next runs whose predecessors have ended, up to a limit.
+func (svc *Service) dueRuns(ctx context.Context, s *store.Session, limit int) []int {
 	var t state
-	mayAsk := false
-	svc.Engine.Decide(func(tx *engine.Tx) { t, mayAsk = *svc.stateOf(tx, s), svc.mayAsk(tx, s) })
-	if !mayAsk {
-		return false
-	}
+	svc.Engine.Decide(func(tx *engine.Tx) { t = *svc.stateOf(tx, s) })
 	if t.timing == nil && t.turns.expires == 0 {
-		if request, err := svc.RequestOf(s); err == nil { // else messages lack the names of files
-			svc.noteFiles(s.ID, Wanted(request))
-		}
+		_, _ = svc.requestWithItems(ctx, s) // only for the names of files in messages
 	}
 	if t.turns.expires <= svc.Now() {
 		t.turns.due, t.turns.ends = svc.observeFollowed(ctx, s, t.indices)
 		t.turns.expires = svc.Now().Add(shortest)
 	}
-	position, found := 0, false
-	svc.Engine.Decide(func(tx *engine.Tx) {
-		if s = arrayOf(tx, s.ID); s.In(store.StageParent) {
-			position, found = t.turns.take(s.Array)
-			svc.stateOf(tx, s).turns = t.turns
-		}
-	})
-	if !found || svc.countRecorded(ctx, s.ID, position) {
-		return found
-	}
+	positions := t.turns.take(s.Array, limit)
+	svc.Engine.Decide(func(tx *engine.Tx) { svc.stateOf(tx, s).turns = t.turns })
+	return positions
+}
+
+// submitFollower submits or fails a run that is due, and reports whether another step can follow at once.
+func (svc *Service) submitFollower(ctx context.Context, s *store.Session, position int) bool {
+	var t state
+	svc.Engine.Decide(func(tx *engine.Tx) { t = *svc.stateOf(tx, s) })
 	name := strconv.Itoa(t.indices.At(position))
 	for _, array := range s.Array.AfterEach {
 		before := identity.JobID{Session: array, Run: name}
@@ -82,21 +75,20 @@ func (svc *Service) submitDue(ctx context.Context, s *store.Session) bool {
 
 // ready returns the runs that are due, still pending, and not held.
 func (t *turns) ready(a *store.Array) store.Ranges {
-	pending := a.Pending()
-	return pending.Without(pending.Without(t.due)).Without(a.Held)
+	return t.due.Without(t.due.Without(a.Ready()))
 }
 
 // take returns the ready runs in turn.
-func (t *turns) take(a *store.Array) (position int, found bool) {
+func (t *turns) take(a *store.Array, limit int) []int {
 	ready := t.ready(a)
 	if later := ready.Set(0, t.next, false); len(later) > 0 {
 		ready = later
 	}
-	if len(ready) == 0 {
-		return 0, false
+	positions := ready.First(limit)
+	if n := len(positions); n > 0 {
+		t.next = positions[n-1] + 1
 	}
-	t.next = ready[0] + 1
-	return ready[0], true
+	return positions
 }
 
 // observeFollowed returns the runs that are due, and the phases of the followed arrays that have ended.
@@ -116,7 +108,7 @@ func (svc *Service) observeFollowed(ctx context.Context, s *store.Session, indic
 		}
 		for _, text := range []string{array.Array.Pending, array.Array.Active} {
 			open, _ := ivoa.ParseOwnIndices(text) // none if it is empty
-			due = due.Filter(func(position int) bool { return open.Position(indices.At(position)) < 0 })
+			due = due.Without(store.Union(indices.PositionsOf(open)))
 		}
 	}
 	return due, ends

@@ -2,6 +2,7 @@ package arrays
 
 import (
 	"context"
+	"slices"
 
 	"starling/accounting"
 	"starling/federation/identity"
@@ -23,8 +24,7 @@ type awaited struct {
 	start bool
 }
 
-// awaitedBy returns the predecessors of a session and its runs at other sites, and when to reconcile it even
-// without news of them.
+// awaitedBy returns the predecessors of a session, and when to reconcile it even without news of them.
 func awaitedBy(tx *engine.Tx, s *store.Session) (all []awaited, due scheduling.Instant) {
 	due = tx.Now().Add(recheckEvery)
 	for _, job := range store.DeferredOf(s).After {
@@ -33,26 +33,18 @@ func awaitedBy(tx *engine.Tx, s *store.Session) (all []awaited, due scheduling.I
 			due = tx.Now().Add(lossEvery)
 		}
 	}
-	if s.Array == nil {
-		return all, due
-	}
-	for _, run := range s.Array.Running {
-		if isHere(tx, run) {
-			continue
-		}
-		all = append(all, awaited{id: run.ID, start: run.Queued})
-		if run.Start > tx.Now() { // see mayAsk
-			due = min(due, run.Start)
-		}
-	}
 	return all, due
 }
 
 // watch wakes the sessions that have news.
 func (svc *Service) watch(ctx context.Context, _ struct{}) error {
 	waiters := map[awaited][]identity.UUID{}
+	var arrays []identity.UUID
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		for id, t := range *svc.memory.In(tx) {
+			if t.runs != nil && len(t.runs.remote) > 0 {
+				arrays = append(arrays, id)
+			}
 			for _, a := range t.awaits {
 				if a.run != "" || !tx.IsActive(a.id) {
 					waiters[a] = append(waiters[a], id)
@@ -68,7 +60,56 @@ func (svc *Service) watch(ctx context.Context, _ struct{}) error {
 			svc.worker.Add(id)
 		}
 	}
+	for _, id := range arrays {
+		svc.sweep(ctx, id)
+	}
 	return nil
+}
+
+// sweptPerSecond bounds the look-ups in the record for one array. A wider one gets its news later, and its waiting
+// runs keep the sites busy meanwhile.
+const sweptPerSecond = 2000
+
+// sweep marks the remote runs of an array that have news.
+func (svc *Service) sweep(ctx context.Context, id identity.UUID) {
+	var runs []store.Run
+	svc.Engine.Decide(func(tx *engine.Tx) { runs = svc.runsToSweep(tx, arrayOf(tx, id)) })
+	runs = slices.DeleteFunc(runs, func(run store.Run) bool {
+		return !svc.hasNews(ctx, awaited{id: run.ID, start: run.Waits(svc.Now())})
+	})
+	svc.Engine.Decide(func(tx *engine.Tx) {
+		for _, run := range runs {
+			if s, run := svc.findRun(tx, id, run.ID); s != nil {
+				svc.active(tx, s).news[run.ID] = run
+				svc.worker.Add(id)
+			}
+		}
+	})
+}
+
+// runsToSweep returns the remote runs of an array if their turn has come. It also sees to reserved starts, which come
+// without a change to the record.
+func (svc *Service) runsToSweep(tx *engine.Tx, s *store.Session) []store.Run {
+	if !s.In(store.StageParent) {
+		return nil
+	}
+	t, active, now := svc.stateOf(tx, s), svc.active(tx, s), tx.Now()
+	if now < t.nextSweep {
+		svc.watcher.AddAfter(struct{}{}, t.nextSweep.Sub(now).Duration())
+		return nil
+	}
+	t.nextSweep = now.Add(scheduling.Second * scheduling.Span(len(active.remote)/sweptPerSecond))
+	for id, run := range active.remote {
+		switch {
+		case run.Queued || !active.waiting.has(id):
+		case run.Start > now:
+			svc.watcher.AddAfter(struct{}{}, run.Start.Sub(now).Duration())
+		default:
+			delete(active.waiting, id)
+			svc.worker.Add(s.ID)
+		}
+	}
+	return active.remote.list()
 }
 
 // hasNews is false only if the record says that the wait goes on. What it doesn't know is therefore polled: each

@@ -44,6 +44,9 @@ func (q *search) describe(ctx context.Context, id identity.UUID) (*crate.Job, er
 		return nil, errNotEnded(id)
 	}
 	req, err := q.RequestOf(s)
+	if err == nil {
+		err = q.RestoreItems(s, req)
+	}
 	if err != nil {
 		return nil, err
 	}

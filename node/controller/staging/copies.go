@@ -3,6 +3,7 @@ package staging
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"time"
 
@@ -33,45 +34,65 @@ func (svc *Service) RunCopier(ctx context.Context) {
 	svc.node.FollowRecord(ctx, svc.copier)
 }
 
+// copyNewest goes through an item list only once, since it is long. Sweep repeats the transfers that fail.
 func (svc *Service) copyNewest(ctx context.Context, key struct{}) error {
-	copies, _, err := svc.copies(ctx, ledger.Page{Limit: newestSessions, Reverse: true})
-	if err == nil && svc.fetchMissing(copies) {
-		svc.copier.Add(key) // a transfer may fail
+	sessions, err := svc.keptSessions(ctx, ledger.Page{Limit: newestSessions, Reverse: true})
+	copied := map[identity.UUID]bool{}
+	for _, s := range sessions {
+		switch {
+		case svc.fetchMissing(svc.transfersOf(s, store.SentFiles(s))):
+			svc.copier.Add(key) // a transfer may fail
+		case svc.copied[s.ID]:
+			copied[s.ID] = true
+		default:
+			files, unread := svc.listedFiles(s)
+			svc.fetchMissing(svc.transfersOf(s, files))
+			copied[s.ID] = unread == nil
+		}
 	}
+	svc.copied = copied
 	return err // Sweep logs it
 }
 
-// copies lists the uploads of a page of the sessions that this node is a keeper of, and where the page ends.
-func (svc *Service) copies(ctx context.Context, page ledger.Page) (copies map[blob.File]*borrowing, last identity.UUID, err error) {
-	copies = map[blob.File]*borrowing{}
+// keptSessions returns a page of the sessions that this node is a keeper of.
+func (svc *Service) keptSessions(ctx context.Context, page ledger.Page) (sessions []*store.Session, err error) {
 	err = svc.node.Record.View(ctx, func(view accounting.View) error {
 		for _, id := range ledger.KeptBy(view, accounting.NodeName(svc.node.Name), page) {
 			k, err := site.ReadKept(view, id)
 			if err != nil {
 				return err
 			}
-			for _, f := range store.SentFiles(k.Described) {
-				t := svc.transferOf(k.Described, f)
-				copies[t.file] = t
-			}
-			last = id
+			sessions = append(sessions, k.Described)
 		}
 		return nil
 	})
-	return copies, last, err
+	return sessions, err
+}
+
+func (svc *Service) transfersOf(s *store.Session, files []ivoa.SentFile) map[blob.File]*borrowing {
+	transfers := map[blob.File]*borrowing{}
+	for _, f := range files {
+		t := svc.transferOf(s, f)
+		transfers[t.file] = t
+	}
+	return transfers
 }
 
 // allCopies adds the uploads of all sessions that this node is a keeper of.
 func (svc *Service) allCopies(ctx context.Context, into map[blob.File]*borrowing) error {
 	for page := (ledger.Page{Limit: newestSessions}); svc.node.Network != nil; {
-		copies, last, err := svc.copies(ctx, page)
-		if err != nil || last.IsZero() {
+		sessions, err := svc.keptSessions(ctx, page)
+		if err != nil || len(sessions) == 0 {
 			return err
 		}
-		for file, t := range copies {
-			into[file] = t
+		for _, s := range sessions {
+			files, err := svc.listedFiles(s)
+			if err != nil {
+				return err
+			}
+			maps.Copy(into, svc.transfersOf(s, append(files, store.SentFiles(s)...)))
+			page.After = s.ID
 		}
-		page.After = last
 	}
 	return nil
 }

@@ -14,6 +14,7 @@ import (
 	"starling/node/data/blob"
 	"starling/node/engine"
 	"starling/node/problem"
+	"starling/node/store"
 )
 
 // DeleteUploads deletes the caller's uploads that no live session and no open offer needs, at any
@@ -78,6 +79,9 @@ func (svc *Service) needed(ctx context.Context, caller identity.Caller) (map[str
 			}
 		}
 	})
+	if err := svc.eachListedFile(caller.User, func(s *store.Session, f ivoa.SentFile) { needed[f.SHA256] = s.ID.String() }); err != nil {
+		return nil, err
+	}
 	if svc.node.Network == nil {
 		return needed, nil
 	}

@@ -30,6 +30,7 @@ type Service struct {
 	dispatch *dispatch.Service
 	stores   *filestore.Service
 	copier   *worker.Worker[struct{}]
+	copied   map[identity.UUID]bool // the arrays whose item lists the copier has gone through
 	transfers
 	plans
 	provisional
@@ -206,7 +207,7 @@ func (svc *Service) openSent(ctx context.Context, s *store.Session, f ivoa.SentF
 	if svc.node.UserFiles == nil {
 		return nil, errNoFiles
 	}
-	if err := svc.bring(ctx, s, f); err != nil {
+	if err := svc.FetchUpload(ctx, s, f); err != nil {
 		return nil, err
 	}
 	file, err := svc.open(string(s.Owners.User.ID), f.SHA256)

@@ -71,8 +71,8 @@ func sentFiles(s *store.Session) []ivoa.SentFile {
 
 func actionOf(i int) string { return request.StagePrefix + strconv.Itoa(i+1) }
 
-// bring makes sure that a session's file is here, and waits a while for it.
-func (svc *Service) bring(ctx context.Context, s *store.Session, f ivoa.SentFile) error {
+// FetchUpload makes sure that a session's file is here, and waits a while for it.
+func (svc *Service) FetchUpload(ctx context.Context, s *store.Session, f ivoa.SentFile) error {
 	file := blob.OfUser(string(s.Owners.User.ID), f.SHA256)
 	if _, found := svc.node.UserFiles.Touch(file, f.SHA256); found {
 		return nil
@@ -224,8 +224,9 @@ func (svc *Service) Sweep(ctx context.Context) {
 			}
 		}
 	})
-	if err := svc.allCopies(ctx, coming); err != nil {
-		svc.node.Log.Error("no uploads are removed: the record can't tell which this node keeps for others", "error", err)
+	keep := func(s *store.Session, f ivoa.SentFile) { kept[blob.OfUser(string(s.Owners.User.ID), f.SHA256)] = true }
+	if err := errors.Join(svc.eachListedFile("", keep), svc.allCopies(ctx, coming)); err != nil {
+		svc.node.Log.Error("no uploads are removed: it is unknown which of them jobs need", "error", err)
 		return
 	}
 	for file := range coming {

@@ -112,6 +112,7 @@ func (q *Request) ArrayFlags(cmd *cobra.Command) {
 	f.StringVar(&q.Wish.Array, "array", "", "run it once for each index: 1-50, 0-100:10, 1,5,9; 1-50%4 is four at a time")
 	f.StringArrayVar(&q.Wish.Each, "each", nil, "run it once for each file of a pattern in quotes, a directory, a dataset or a @LIST; {file} in the command is that file; repeat it for more")
 	f.StringSliceVar(&q.Wish.After, "after", nil, "start when these jobs have completed")
+	f.Var(cli.Positive(&q.Wish.MaxFailures), "max-failures", "stop the array when this many runs have failed")
 	f.StringSliceVar(&q.Wish.AfterAny, "after-any", nil, "start when these jobs have ended, even if they have failed")
 	f.BoolVar(&q.freshWorkdir, "fresh-workdir", false, "start with --workdir as it is here, not as the jobs before have left it")
 	f.StringSliceVar(&q.Wish.AfterEach, "after-each", nil, "start each run when the run with its index in these arrays has completed")
@@ -226,7 +227,7 @@ func (q *Request) document(a *cli.App, cmd *cobra.Command, command []string) (cl
 			return client.Request{}, cli.Usage("--%s: %s is not a workflow", name, q.file)
 		}
 	}
-	for _, name := range []string{"name", "image", "cores", "memory", "machines", "mpi", "dask", "ranks", "gpus", "gpu-model", "attribute", "storage", "for", "start", "data", "workdir", "output", "env", "max-cost", "notify", "notify-on", "array", "each", "after", "after-any", "after-each", "notebook", "idle", "stdin"} {
+	for _, name := range []string{"name", "image", "cores", "memory", "machines", "mpi", "dask", "ranks", "gpus", "gpu-model", "attribute", "storage", "for", "start", "data", "workdir", "output", "env", "max-cost", "notify", "notify-on", "array", "each", "max-failures", "after", "after-any", "after-each", "notebook", "idle", "stdin"} {
 		if cmd.Flags().Changed(name) {
 			return client.Request{}, cli.Usage("--%s can't be combined with -f %s", name, q.file)
 		}
@@ -396,7 +397,7 @@ func (q *Request) Take(ctx context.Context, a *cli.App, cmd *cobra.Command, comm
 	case client.Unfit(err):
 		return nil, q.unfit(err)
 	case refusesKind(err, ivoa.KindPipelineTiming) && !a.ForPrograms():
-		return nil, errors.New("this node's release is too old for --after-each, and for --each with **, a list or several places: ask another node")
+		return nil, errors.New("this node's release is too old for --max-failures, --after-each, and for --each with **, a list, thousands of files or several places: ask another node")
 	case refusesKind(err, ivoa.KindRunsTiming) && !a.ForPrograms():
 		return nil, errors.New("this node's release is too old for --each, --after-any and {index} in --data or --output: ask another node")
 	case err != nil:

@@ -14,6 +14,9 @@ func (w Wish) IsArray() bool { return w.Array != "" || len(w.Each)+len(w.AfterEa
 // array asks for many runs, or for one that begins after others.
 func (b *builder) array(w Wish, targets []target) {
 	t := &b.timing
+	if t.MaxFailures = int64(w.MaxFailures); t.MaxFailures > 0 && !w.IsArray() {
+		b.wrong("--max-failures", errors.New("it stops an array: add --array or --each"))
+	}
 	if !w.IsArray() && len(w.After)+len(w.AfterAny) == 0 {
 		return
 	}

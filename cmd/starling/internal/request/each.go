@@ -1,11 +1,14 @@
 package request
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/go-json-experiment/json"
 
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/display"
@@ -14,8 +17,8 @@ import (
 
 // Data of which each run of an array gets its own: those of --each, and of --data with placeholders.
 
-// maxOwnUploads is how many files can be uploaded for single runs: their locations have to fit into a request.
-const maxOwnUploads = 5000
+// maxOwnUploads is how many files can be uploaded for single runs: their locations have to fit into an item list.
+const maxOwnUploads = 3 * ivoa.MaxItems
 
 // each asks for a run for each file of --each.
 func (b *builder) each(w Wish) {
@@ -125,6 +128,24 @@ func (b *builder) uploadItems(in *ivoa.ArrayInput, name string, files []string, 
 		}
 	}
 	return nil
+}
+
+// needsItemList reports whether a request of some size is too large with the items of its array.
+func (b *builder) needsItemList(size int) bool {
+	limits, items := ivoa.DefaultLimits(), b.timing.Items().Count()
+	return items > limits.Entries || items > 0 && size > limits.Bytes
+}
+
+// uploadItemList moves the items out of the request, into an upload.
+func (b *builder) uploadItemList(ctx context.Context, w Wish) error {
+	list, err := json.Marshal(b.timing.Items())
+	if err != nil {
+		return fmt.Errorf("write the list of files: %w", err)
+	}
+	b.timing = *b.timing.WithoutItems()
+	b.timing.Kind = ivoa.KindPipelineTiming
+	b.timing.ItemList, err = w.Send(ctx, sending.InMemory("the list of files", ivoa.ItemListName, list))
+	return err
 }
 
 // parcelsOf returns the uploads of a file or a directory.

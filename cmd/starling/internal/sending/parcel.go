@@ -1,6 +1,7 @@
 package sending
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/sha256"
@@ -158,3 +159,13 @@ func File(path, name string, size int64) Parcel {
 		Source: &Source{Name: name, Label: path, File: absolute(path)},
 	}
 }
+
+// InMemory is a file that this program has made.
+func InMemory(label, name string, content []byte) Parcel {
+	open := func() (io.ReadSeekCloser, error) { return memoryFile{bytes.NewReader(content)}, nil }
+	return Parcel{Name: name, Label: label, Bytes: int64(len(content)), Open: open}
+}
+
+type memoryFile struct{ io.ReadSeeker }
+
+func (memoryFile) Close() error { return nil }

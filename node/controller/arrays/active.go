@@ -1,0 +1,143 @@
+package arrays
+
+import (
+	"maps"
+	"slices"
+
+	"starling/api/ivoa"
+	"starling/federation/identity"
+	"starling/node/engine"
+	"starling/node/store"
+)
+
+// activeRuns indexes the runs of an array that were accepted and haven't ended, so that no event has to visit them all.
+type activeRuns struct {
+	all     runSet
+	waiting runSet // not running
+	remote  runSet // not live at this node
+	news    runSet // remote, and to be looked up at the next reconciliation
+}
+
+type runSet map[identity.UUID]store.Run
+
+func (set runSet) has(id identity.UUID) bool {
+	_, found := set[id]
+	return found
+}
+
+func (set runSet) keepIf(in bool, run store.Run) {
+	if in {
+		set[run.ID] = run
+	} else {
+		delete(set, run.ID)
+	}
+}
+
+func (set runSet) list() []store.Run { return slices.Collect(maps.Values(set)) }
+
+// isRunning is false again while a run waits to send its results, so that an array doesn't outrun their destination.
+func isRunning(s *store.Session) bool {
+	return store.InProgress(s) || s.In(store.StageRemote) && s.Phase == ivoa.SessionRunning
+}
+
+// track enters a run, or brings its entries up to date.
+func (r *activeRuns) track(tx *engine.Tx, run store.Run) {
+	own := tx.Session(run.ID)
+	here := own != nil && !own.Custody.Gone
+	r.all[run.ID] = run
+	r.waiting.keepIf(here && !isRunning(own) || !here && run.Waits(tx.Now()), run)
+	r.remote.keepIf(!here, run)
+	r.news.keepIf(!here && r.news.has(run.ID), run)
+}
+
+// active returns the index of a live array. If the store can't be read, it is failed: nothing that is decided without
+// those runs may be committed.
+func (svc *Service) active(tx *engine.Tx, s *store.Session) *activeRuns {
+	t := svc.stateOf(tx, s)
+	if t.runs != nil {
+		return t.runs
+	}
+	var rows []store.Run
+	if s.Array.RunRows > 0 {
+		if err := svc.Store.View(func(disk *store.Tx) (err error) {
+			rows, err = disk.Runs(s.ID)
+			return err
+		}); err != nil {
+			svc.Store.Fail(err)
+		}
+	}
+	t.runs = &activeRuns{runSet{}, runSet{}, runSet{}, runSet{}}
+	for _, run := range slices.Concat(rows, s.Array.Running) {
+		t.runs.track(tx, run)
+	}
+	return t.runs
+}
+
+// findRun returns a live array and one of its active runs; nil if either is missing.
+func (svc *Service) findRun(tx *engine.Tx, array, id identity.UUID) (*store.Session, store.Run) {
+	if s := arrayOf(tx, array); s != nil {
+		if run, found := svc.active(tx, s).all[id]; found {
+			return s, run
+		}
+	}
+	return nil, store.Run{}
+}
+
+// hasRun is findRun outside of a transaction.
+func (svc *Service) hasRun(array, id identity.UUID) bool {
+	var s *store.Session
+	svc.Engine.Decide(func(tx *engine.Tx) { s, _ = svc.findRun(tx, array, id) })
+	return s != nil
+}
+
+// putRun adds or updates an active run. It must be called within change, and so must dropRun.
+func (svc *Service) putRun(tx *engine.Tx, s *store.Session, run store.Run) {
+	runs := svc.active(tx, s)
+	if runs.all.has(run.ID) {
+		svc.dropRun(tx, s, run.ID)
+	}
+	runs.track(tx, run)
+	if !svc.Speaks(store.DeferredSince) {
+		s.Array.Running = append(s.Array.Running, run)
+		return
+	}
+	s.Array.RunRows++
+	tx.Store(func(disk *store.Tx) error { return disk.PutRun(s.ID, run) })
+}
+
+func (svc *Service) dropRun(tx *engine.Tx, s *store.Session, id identity.UUID) {
+	runs, a := svc.active(tx, s), s.Array
+	for _, set := range []runSet{runs.all, runs.waiting, runs.remote, runs.news} {
+		delete(set, id)
+	}
+	if i := slices.IndexFunc(a.Running, func(run store.Run) bool { return run.ID == id }); i >= 0 {
+		a.Running = slices.Delete(a.Running, i, i+1)
+		return
+	}
+	a.RunRows--
+	tx.Store(func(disk *store.Tx) error { return disk.DeleteRun(s.ID, id) })
+}
+
+// ForgetRuns implements sessions.Submitter.
+func (svc *Service) ForgetRuns(tx *engine.Tx, s *store.Session) {
+	if s.Array != nil {
+		svc.stateOf(tx, s).runs = nil
+		tx.Store(func(disk *store.Tx) error { return disk.DeleteRuns(s.ID) })
+	}
+}
+
+// ActiveRuns implements sessions.Submitter.
+func (svc *Service) ActiveRuns(tx *engine.Tx, array identity.UUID) (runs []store.Run, waiting int) {
+	s := arrayOf(tx, array)
+	if s == nil {
+		return nil, 0
+	}
+	active := svc.active(tx, s)
+	runs = active.waiting.list()
+	for id, run := range active.all {
+		if !active.waiting.has(id) {
+			runs = append(runs, run)
+		}
+	}
+	return runs, len(active.waiting)
+}

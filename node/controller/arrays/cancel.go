@@ -1,0 +1,135 @@
+package arrays
+
+import (
+	"context"
+	"errors"
+	"strconv"
+	"sync"
+	"sync/atomic"
+
+	"golang.org/x/sync/errgroup"
+
+	"starling/api/ivoa"
+	"starling/federation/fanout"
+	"starling/federation/identity"
+	"starling/node/engine"
+	"starling/node/problem"
+	"starling/node/site"
+	"starling/node/store"
+)
+
+// An array that is cancelled, or has too many failures, cancels its runs. Those that wait go first, or they would start
+// on the cores that the others leave.
+
+const (
+	// maxCancelledAtOnce keeps the transaction that ends an array short.
+	maxCancelledAtOnce = 256
+	// maxCancelling bounds the concurrent requests to one node.
+	maxCancelling = 16
+)
+
+// stopIfFailing ends an array that has reached its limit of failures. One that was taken over must know all its runs first.
+func (svc *Service) stopIfFailing(tx *engine.Tx, s *store.Session) {
+	if !s.In(store.StageParent) || !s.Array.TooManyFailed() || s.Custody.Epoch > 0 && !svc.stateOf(tx, s).recounted {
+		return
+	}
+	change(tx, s, func(s *store.Session, a *store.Array) {
+		store.Tell(s, tx.Now(), ivoa.LevelError, "stopped by --max-failures {limit}, with {left} of its runs unfinished; `starling rerun {array} --failed` goes on",
+			"limit", strconv.Itoa(a.MaxFailures), "left", strconv.Itoa(a.Total-a.Completed-a.Failed), "array", s.ID.String())
+		store.Fire(s, store.EventFail, tx.Now())
+	})
+}
+
+// cancelRuns cancels the first runs of an array at this node, and leaves the others to cancelRest.
+func (svc *Service) cancelRuns(tx *engine.Tx, s *store.Session) {
+	runs, _ := svc.ActiveRuns(tx, s.ID)
+	for _, run := range runs[:min(len(runs), maxCancelledAtOnce)] {
+		svc.cancelOwn(tx, run)
+	}
+}
+
+func (svc *Service) cancelOwn(tx *engine.Tx, run store.Run) {
+	if own := tx.Session(run.ID); own.In(store.Active) {
+		svc.sessions.CancelPart(tx, own)
+	}
+}
+
+// cancelRest cancels the runs of an array at all nodes. One that can't be reached is asked again later, until it has
+// answered or the record says that its runs have ended.
+func (svc *Service) cancelRest(ctx context.Context, s *store.Session) {
+	runs, _ := svc.sessions.ActiveRuns(s.ID)
+	byNode := map[identity.NodeName][]store.Run{}
+	for _, run := range runs {
+		node, _ := svc.nodeOf(run.ID)
+		byNode[node] = append(byNode[node], run)
+	}
+	var nodes sync.WaitGroup
+	for node, runs := range byNode {
+		nodes.Go(func() {
+			if left := len(runs) - svc.cancelAtNode(ctx, s, runs); left > 0 && ctx.Err() == nil {
+				svc.Log.WarnContext(site.ThreadOf(s), "runs of a cancelled array are not cancelled yet: their nodes are asked again", "session", s.ID.String(), "runs", left, "node", node)
+			}
+		})
+	}
+	nodes.Wait()
+}
+
+// cancelAtNode cancels runs of one node until that fails to answer, and returns how many it has cancelled.
+func (svc *Service) cancelAtNode(ctx context.Context, s *store.Session, runs []store.Run) int {
+	var done atomic.Int64
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(min(1+len(runs)/maxCancelling, maxCancelling))
+	for _, run := range runs {
+		group.Go(func() error {
+			if ctx.Err() != nil {
+				return nil
+			}
+			err := svc.cancel(ctx, s, run)
+			if fault, is := errors.AsType[*fanout.Fault](err); is && fault.Status != 0 { // it may say yes to the next
+				return nil
+			}
+			if err != nil {
+				return err
+			}
+			done.Add(1)
+			svc.Engine.Decide(func(tx *engine.Tx) {
+				if !isHere(tx, run) { // else it is counted when it has stopped
+					svc.ended(tx, s.ID, run.ID, ivoa.SessionCancelled, "")
+				}
+			})
+			return nil
+		})
+	}
+	_ = group.Wait() // the count says it
+	return int(done.Load())
+}
+
+var errNoNode = errors.New("no node of the federation has it")
+
+// cancel cancels a run of an array that was cancelled.
+func (svc *Service) cancel(ctx context.Context, s *store.Session, run store.Run) error {
+	here := false
+	svc.Engine.Decide(func(tx *engine.Tx) {
+		if here = isHere(tx, run); here {
+			svc.cancelOwn(tx, run)
+		}
+	})
+	at := svc.Locate(ctx, run.ID)
+	switch {
+	case here:
+		return nil
+	case at.Node == "":
+		return errNoNode
+	case at.Node == svc.Name || at.Lost: // it has ended here, or is cancelled in the record
+		_, err := svc.sessions.Update(ctx, s.Array.For.Caller(), run.ID, ivoa.SetPhase(ivoa.SessionCancelled), "")
+		if problem.Is(err, problem.CodeConflict) {
+			return nil
+		}
+		return err
+	}
+	node := at.Node
+	ctx, stop := context.WithTimeout(ctx, patience)
+	defer stop()
+	_, _, err := svc.Network.Cancel(ctx, s.Array.For.Caller(), node, run.ID)
+	return err
+}
