@@ -34,6 +34,8 @@ type OpenAttempt struct {
 	Name         string     `json:"name,omitempty"`  // the session's; see namesSince
 	Size         Size       `json:"size,omitzero"`
 	Epoch        int        `json:"epoch,omitzero"` // of the session's Custody
+	// Eligible is since when the session has waited to start. Only its first attempt has it.
+	Eligible Instant `json:"eligible,omitzero"`
 }
 
 // RecordUpdates adds what the executor reported, in order.

@@ -1,5 +1,10 @@
 package accounting
 
+import (
+	"strings"
+	"time"
+)
+
 // A Breakdown is one table of a report.
 type Breakdown string
 
@@ -17,12 +22,46 @@ const ReferenceSpeed = 10.0
 // A ReportFilter says what a report is about.
 type ReportFilter struct {
 	Caller    Caller
-	Period    Period    // a calendar period
+	Period    Period // see ReportDates
+	Now       Instant
 	Site      NodeName  // "": all
 	By        Breakdown // "": site, proposal and user
 	Reference float64   // GFLOP/s
 	// Speeds are what the federation's sites state now, 0 for those that state none. The speed in a pledge wins.
 	Speeds map[NodeName]float64
+}
+
+// maxReportYears bounds a report, which reads each month.
+const maxReportYears = 100
+
+// ReportDates is Dates, and also reads a quarter (2026Q4) and a range that includes both ends (2026-04..2027-03).
+// Pledges can't have these: older programs would refuse them.
+func (p Period) ReportDates() (start, end time.Time, err error) {
+	first, last, isRange := strings.Cut(string(p), "..")
+	if !isRange {
+		last = first
+	}
+	start, _, badFirst := quarterOrDates(first)
+	_, end, badLast := quarterOrDates(last)
+	switch {
+	case badFirst != nil || badLast != nil:
+		err = Invalid("period", "%.40q is not a semester (2026B), year (2026), quarter (2026Q4), month (2026-12) or range (2026-04..2027-03)", string(p))
+	case !start.Before(end):
+		err = Invalid("period", "%s ends before it begins", p)
+	case end.After(start.AddDate(maxReportYears, 0, 0)):
+		err = Invalid("period", "%s is longer than %d years", p, maxReportYears)
+	}
+	return start, end, err
+}
+
+func quarterOrDates(name string) (start, end time.Time, err error) {
+	year, quarter, _ := strings.Cut(name, "Q")
+	if year = strings.TrimSuffix(year, "-"); len(year) != len("2026") || len(quarter) != 1 || quarter < "1" || quarter > "4" {
+		return Period(name).Dates()
+	}
+	start, _, err = Period(year).Dates()
+	start = start.AddDate(0, 3*int(quarter[0]-'1'), 0)
+	return start, start.AddDate(0, 3, 0), err
 }
 
 // A Report says what sites pledged and delivered, and who used it. Attempts count in the month in which they ended.
@@ -62,6 +101,8 @@ type SiteReport struct {
 	Delivered Capacity `json:"delivered"`
 	// Utilisation is delivered over pledged, of what was pledged.
 	Utilisation Utilisation `json:"utilisation"`
+	// Service is nil until the ledger keeps its totals.
+	Service *ServiceReport `json:"service,omitempty"`
 }
 
 // Utilisation holds fractions; nil where nothing was pledged.

@@ -9,6 +9,7 @@ const WitnessesSince = 6
 type ReportSilence struct {
 	Node   NodeName   `json:"node"`
 	Silent []NodeName `json:"silent,omitempty"`
+	Time   Instant    `json:"time,omitzero"`
 }
 
 func (ReportSilence) commandType() string { return "report-silence" }
@@ -17,6 +18,9 @@ func (ReportSilence) commandType() string { return "report-silence" }
 func (c ReportSilence) Validate() error {
 	const subject = "report of silence"
 	problems := []error{validateName(subject, "node", string(c.Node), maxShort), check(len(c.Silent) <= MaxLimit, subject, "too many sites")}
+	if c.Time != 0 {
+		problems = append(problems, validateTime(subject, "time", c.Time))
+	}
 	for _, site := range c.Silent {
 		problems = append(problems, validateName(subject, "site", string(site), maxShort), check(site != c.Node, subject, "it names its own node"))
 	}

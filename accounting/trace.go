@@ -24,6 +24,9 @@ func (t Trace) validate(subject string) error {
 const namesSince = exitCodesSince
 
 func (c OpenAttempt) needs() int {
+	if c.Eligible != 0 {
+		return serviceSince
+	}
 	if c.Size != (Size{}) || c.Epoch != 0 {
 		return sizesSince
 	}
@@ -37,6 +40,9 @@ func (c OpenAttempt) needs() int {
 }
 
 func (c OpenAttempt) without(version int) Command {
+	if version < serviceSince {
+		c.Eligible = 0
+	}
 	if version < sizesSince {
 		c.Size = Size{}
 	}

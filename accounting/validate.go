@@ -21,6 +21,7 @@ func (c OpenAttempt) Validate() error {
 		c.Owners.validate(subject),
 		c.Period.ValidateOf(subject),
 		check(c.Attempt >= 1, subject, "attempts count from 1"),
+		check(0 <= c.Eligible && c.Eligible <= c.Time, subject, "it was opened before it was eligible"),
 		c.Size.validate(subject),
 		c.Trace.validate(subject),
 	)

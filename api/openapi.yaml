@@ -1266,7 +1266,7 @@ paths:
       summary: What sites pledged and delivered in a period, and who used it
       description: Attempts count in the month (UTC) in which they ended. Everybody sees all sites; proposals and users are those that you may see, the largest first.
       parameters:
-        - {name: period, in: query, description: "A semester (2026B), a year (2026) or a month (2026-12); the current semester if absent.", schema: {type: string}}
+        - {name: period, in: query, description: "A semester (2026B), year (2026), quarter (2026Q4) or month (2026-12), or a range of them (2026-04..2027-03); the current semester if absent.", schema: {type: string}}
         - {name: site, in: query, description: Only this site., schema: {type: string}}
         - {name: by, in: query, description: Only this list., schema: {type: string, enum: [site, proposal, user]}}
         - {name: reference, in: query, description: GFLOP/s of a normalised core., schema: {type: number, default: 10}}
@@ -4553,6 +4553,24 @@ components:
                   cores: {type: number}
                   gpus: {type: number}
                   storage: {type: number}
+              service:
+                description: Absent until the federation's upgrade is finalised.
+                type: object
+                required: [attempts, energyKWh, carbonKg]
+                properties:
+                  attempts: {type: integer, description: "Those that these figures cover, with the lost and the superseded."}
+                  availability: {type: number, description: The fraction of the observed time in which other sites could reach it.}
+                  waits:
+                    description: How long jobs took to start. The percentiles are rounded up.
+                    type: object
+                    properties:
+                      jobs: {type: integer}
+                      meanSeconds: {type: number}
+                      medianSeconds: {type: number}
+                      p95Seconds: {type: number}
+                  failures: {type: object, additionalProperties: {type: integer}, description: "By cause: program, memory, time, inputs, results, disk, executor, lost, other."}
+                  energyKWh: {type: number}
+                  carbonKg: {type: number}
         proposals: {type: array, items: {$ref: "#/components/schemas/OwnerUse"}}
         users: {type: array, items: {$ref: "#/components/schemas/OwnerUse"}}
     OwnerUse:
@@ -4659,4 +4677,5 @@ components:
         groups: {type: array, items: {type: string}, description: As your issuer says.}
         proposal: {type: string, description: "The one that pays for what you ask; none is your personal account."}
         proposals: {type: array, items: {type: string}, description: Those that you can choose to pay.}
+        alternates: {type: array, items: {type: string, format: uri}, description: The nodes at which you may continue with your token when this one is unreachable.}
         links: {type: object, additionalProperties: {type: string, format: uri}}

@@ -2,6 +2,7 @@ package api
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"net/http"
 	"strconv"
@@ -88,8 +89,9 @@ func (s *recordHandlers) Pledge(v *web.Context) error {
 
 func reportFilter(v *web.Context, q *web.Query) accounting.ReportFilter {
 	filter := accounting.ReportFilter{Period: calendarPeriod(v, q.Text("period")), Site: accounting.NodeName(strings.ToLower(q.Text("site")))}
-	if _, _, err := filter.Period.Dates(); err != nil {
-		q.Wrong("period", "the period must be a semester (2026B), a year (2026) or a month (2026-12)")
+	_, _, err := filter.Period.ReportDates()
+	if refusal, is := errors.AsType[*accounting.Refusal](err); is {
+		q.Wrong("period", "the period "+refusal.Reason)
 	}
 	return filter
 }

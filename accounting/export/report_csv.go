@@ -15,6 +15,10 @@ func WriteReportCSV(to io.Writer, r accounting.Report) error {
 		"row", "period", "id", "name", "attempts", "core_hours", "normalised_core_hours", "gpu_hours", "storage_bytes",
 		"pledged_core_hours", "pledged_normalised_core_hours", "pledged_gpu_hours", "pledged_storage_bytes",
 		"core_utilisation", "gpu_utilisation", "storage_utilisation", "gflops_per_core",
+		"availability", "mean_wait_seconds", "median_wait_seconds", "p95_wait_seconds", "energy_kwh", "carbon_kg",
+	}
+	for _, cause := range accounting.Causes() {
+		columns = append(columns, "failed_"+string(cause))
 	}
 	rows := [][]string{columns}
 	begin := func(by accounting.Breakdown, id, name string, attempts int64, used accounting.Capacity) []string {
@@ -33,7 +37,8 @@ func WriteReportCSV(to io.Writer, r accounting.Report) error {
 			}
 			row = append(row, cell)
 		}
-		rows = append(rows, row)
+		row = append(row, serviceCells(s.Service)...)
+		rows = append(rows, append(row, make([]string, len(columns)-len(row))...))
 	}
 	addOwners := func(by accounting.Breakdown, owners []accounting.OwnerReport) {
 		for _, o := range owners {
@@ -47,6 +52,24 @@ func WriteReportCSV(to io.Writer, r accounting.Report) error {
 	w := csv.NewWriter(to)
 	w.UseCRLF = true
 	return w.WriteAll(rows)
+}
+
+func serviceCells(s *accounting.ServiceReport) []string {
+	if s == nil {
+		return nil
+	}
+	var availability, mean, median, p95 string
+	if s.Availability != nil {
+		availability = decimal(*s.Availability)
+	}
+	if w := s.Waits; w != nil {
+		mean, median, p95 = decimal(w.MeanSeconds), decimal(w.MedianSeconds), decimal(w.P95Seconds)
+	}
+	cells := []string{availability, mean, median, p95, decimal(s.EnergyKWh), decimal(s.CarbonKg)}
+	for _, cause := range accounting.Causes() {
+		cells = append(cells, strconv.FormatInt(s.Failures[cause], 10))
+	}
+	return cells
 }
 
 func capacityCells(c accounting.Capacity) []string {

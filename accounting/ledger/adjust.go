@@ -20,7 +20,7 @@ func applyCorrect(c accounting.Correct, s *state) (accounting.Result, error) {
 	if err != nil {
 		return accounting.Result{}, err
 	}
-	if err := errors.Join(s.countUsage(h, c.Resources, 1), s.countUsage(h, h.inForce(), -1)); err != nil {
+	if err := errors.Join(s.countUsage(h, c.Resources, 1), s.countUsage(h, h.inForce(), -1), s.countService(h, -1)); err != nil {
 		return accounting.Result{}, err
 	}
 	row := entryRow{Time: c.Time, Kind: accounting.EntryCorrection, Cause: string(c.ID), Tariff: c.Tariff}
@@ -35,10 +35,13 @@ func applyCorrect(c accounting.Correct, s *state) (accounting.Result, error) {
 	if err != nil {
 		return accounting.Result{}, err
 	}
-	return accounting.Result{}, s.putAdjustment(h, changes, accounting.Adjustment{
+	if err := s.putAdjustment(h, changes, accounting.Adjustment{
 		ID: c.ID, Kind: accounting.EntryCorrection, Time: c.Time, By: c.By, Reason: c.Reason,
 		Resources: c.Resources, Charges: c.Charges, Tariff: c.Tariff,
-	})
+	}); err != nil {
+		return accounting.Result{}, err
+	}
+	return accounting.Result{}, s.countService(h, 1)
 }
 
 func applyCredit(c accounting.Credit, s *state) (accounting.Result, error) {

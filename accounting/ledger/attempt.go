@@ -13,8 +13,9 @@ import (
 type attemptHead struct {
 	accounting.HistoryEntry
 
-	Size  accounting.Size `json:"size,omitzero"`
-	Epoch int             `json:"epoch,omitzero"`
+	Size     accounting.Size    `json:"size,omitzero"`
+	Epoch    int                `json:"epoch,omitzero"`
+	Eligible accounting.Instant `json:"eligible,omitzero"`
 	// Round is that of its period's closings when it ended; see periodRow.
 	Round int `json:"round,omitzero"`
 	// Digest is that of the completion, once there is one.
@@ -78,6 +79,11 @@ func applyOpenAttempt(c accounting.OpenAttempt, s *state) (accounting.Result, er
 	if err := s.meet(c.Owners); err != nil {
 		return accounting.Result{}, err
 	}
+	if c.Eligible != 0 && !s.has(nameKey(tagObserved, string(c.Node))) {
+		if err := s.observe(c.Node, c.Time); err != nil {
+			return accounting.Result{}, err
+		}
+	}
 	session, _ := accounting.UUIDBytes(string(c.Session))
 	s.put(timedKey([]byte{tagByTime}, c.Time, raw), present)
 	s.put(timedKey(key(tagBySession, session), c.Time, raw), present)
@@ -85,7 +91,7 @@ func applyOpenAttempt(c accounting.OpenAttempt, s *state) (accounting.Result, er
 	if proposal := c.Owners.Proposal.ID; proposal != "" {
 		s.put(timedKey(nameKey(tagByProposal, string(proposal)), c.Time, raw), present)
 	}
-	return accounting.Result{}, s.putAttempt(&attemptHead{Size: c.Size, Epoch: c.Epoch, HistoryEntry: accounting.HistoryEntry{
+	return accounting.Result{}, s.putAttempt(&attemptHead{Size: c.Size, Epoch: c.Epoch, Eligible: c.Eligible, HistoryEntry: accounting.HistoryEntry{
 		HistoryRef: c.Ref, Session: c.Session, Name: c.Name, Phase: accounting.Despatched, Attempt: c.Attempt, Node: c.Node,
 		Executor: c.Executor, ExecutorName: c.ExecutorName, Owners: c.Owners, Period: c.Period, Trace: c.Trace,
 		Opened: c.Time, Updated: c.Time,
@@ -104,6 +110,9 @@ func applyStallAttempt(c accounting.StallAttempt, s *state) (accounting.Result, 
 		return accounting.Result{Duplicate: true}, nil
 	}
 	h.Phase, h.Stalled, h.Updated = accounting.Stalled, c.Time, c.Time
+	if err := s.countService(h, 1); err != nil {
+		return accounting.Result{}, err
+	}
 	return accounting.Result{}, s.putAttempt(h)
 }
 
@@ -118,6 +127,9 @@ func applyCompleteAttempt(c accounting.CompleteAttempt, s *state) (accounting.Re
 			return accounting.Result{Duplicate: true}, nil
 		}
 		return accounting.Result{}, accounting.Conflict("attempt "+string(c.Ref), "it ended %s at %s with another report", h.Phase, h.Ended)
+	}
+	if err := s.countService(h, -1); err != nil { // if it had stalled
+		return accounting.Result{}, err
 	}
 	if err := s.supersede(h, &c); err != nil {
 		return accounting.Result{}, err
@@ -135,6 +147,9 @@ func applyCompleteAttempt(c accounting.CompleteAttempt, s *state) (accounting.Re
 		return accounting.Result{}, err
 	}
 	if err := s.charge(h, c); err != nil {
+		return accounting.Result{}, err
+	}
+	if err := s.countService(h, 1); err != nil {
 		return accounting.Result{}, err
 	}
 	return accounting.Result{}, s.putAttempt(h)

@@ -184,6 +184,9 @@ func (s *state) revoke(was *accounting.Custody, at accounting.Instant, reason st
 			continue
 		}
 		a.Phase, a.Stalled, a.Updated, a.Superseded = accounting.Stalled, at, at, true
+		if err := s.countService(a, 1); err != nil {
+			return nil, err
+		}
 		if err := s.putAttempt(a); err != nil {
 			return nil, err
 		}

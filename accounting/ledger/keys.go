@@ -39,6 +39,11 @@ const (
 	tagUsage    = '&' // kind, month, owner, node, cores -> usageRow
 	tagTotalled = '*' // nothing -> nothing; present once usage totals are kept
 
+	tagService     = '[' // month, node -> serviceRow
+	tagServiceKept = ']' // nothing -> nothing; present once those are kept
+	tagObserved    = '{' // node -> observedRow
+	tagOutage      = '}' // node, start -> outageRow
+
 	tagRate     = '$' // currency, currency -> RecordedRate
 	tagGrantors = '#' // nothing -> Grantors
 	tagApproval = '!' // subject, node -> Approve

@@ -25,7 +25,7 @@ type reporter struct {
 func MakeReport(view accounting.View, filter accounting.ReportFilter) (report accounting.Report, err error) {
 	r := reporter{ReportFilter: filter, state: &state{under: view, staged: map[string][]byte{}}, speeds: map[usageKey]float64{}}
 	r.Reference = cmp.Or(r.Reference, accounting.ReferenceSpeed)
-	if r.start, r.end, err = filter.Period.Dates(); err != nil {
+	if r.start, r.end, err = filter.Period.ReportDates(); err != nil {
 		return report, err
 	}
 	if err := r.state.beginTotals(); err != nil {
@@ -183,6 +183,13 @@ func (r *reporter) sites() (list []accounting.SiteReport, err error) {
 	for _, p := range r.pledges {
 		r.addPledge(&of(p.Node).Pledged, p)
 	}
+	service, err := r.serviceTotals()
+	if err != nil {
+		return nil, err
+	}
+	for site := range service {
+		of(site)
+	}
 	err = r.totals(accounting.KindNode, func(key usageKey, row usageRow) {
 		s := of(key.site)
 		s.Attempts += row.attempts
@@ -195,6 +202,10 @@ func (r *reporter) sites() (list []accounting.SiteReport, err error) {
 			Storage: fraction(s.Delivered.StorageBytes, s.Pledged.StorageBytes),
 		}
 		s.Pledged, s.Delivered = rounded(s.Pledged), rounded(s.Delivered)
+		if err == nil && r.state.has([]byte{tagServiceKept}) {
+			s.Service = service[site].report()
+			s.Service.Availability, err = r.availability(site)
+		}
 		list = append(list, *s)
 	}
 	return list, err

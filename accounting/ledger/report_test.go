@@ -183,12 +183,13 @@ func TestAReportAsCSVAndForAPEL(t *testing.T) {
 	l.deliver(2, work{site: "a", user: "=alice", proposal: "P%%7", cores: 4, hours: 1, ended: noon + 120_000})
 	l.apply(pledge(t, "a", "2026B", CoreSeconds, "48"))
 
+	noService := strings.Repeat(",", 15)
 	var out strings.Builder
 	require.NoError(t, export.WriteReportCSV(&out, l.report(ReportFilter{})))
 	assert.Equal(t, []string{
-		"site,2026B,a,,2,12,12,3,729444,48,48,0,0,0.25,,,",
-		"proposal,2026B,P%%7,,2,12,12,3,729444,,,,,,,,",
-		"user,2026B,'=alice,'=alice,2,12,12,3,729444,,,,,,,,", "",
+		"site,2026B,a,,2,12,12,3,729444,48,48,0,0,0.25,,," + noService,
+		"proposal,2026B,P%%7,,2,12,12,3,729444,,,,,,,," + noService,
+		"user,2026B,'=alice,'=alice,2,12,12,3,729444,,,,,,,," + noService, "",
 	}, strings.Split(out.String(), "\r\n")[1:])
 
 	out.Reset()

@@ -17,13 +17,20 @@ func readSilenceKey(k []byte) (site, witness accounting.NodeName) {
 }
 
 func applyReportSilence(c accounting.ReportSilence, s *state) (accounting.Result, error) {
+	concerned := append([]accounting.NodeName{c.Node}, c.Silent...)
 	for _, k := range s.keys([]byte{tagSilence}) {
 		if site, witness := readSilenceKey(k); site == c.Node || witness == c.Node {
 			s.delete(k)
+			concerned = append(concerned, site)
 		}
 	}
 	for _, site := range c.Silent {
 		s.put(silenceKey(site, c.Node), present)
+	}
+	for _, site := range concerned {
+		if err := s.observe(site, c.Time); err != nil {
+			return accounting.Result{}, err
+		}
 	}
 	return accounting.Result{}, nil
 }

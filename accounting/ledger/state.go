@@ -77,6 +77,11 @@ func (b *Batch) apply(c accounting.Command) (accounting.Result, error) {
 			return accounting.Result{}, err
 		}
 	}
+	if !b.tentative && accounting.KeepsServiceTotals(c) {
+		if err := b.state.beginService(); err != nil {
+			return accounting.Result{}, err
+		}
+	}
 	if accounting.KeepsOutcomes(c) && !b.state.keepsOutcomes() {
 		b.state.put([]byte{tagOutcomesKept}, present)
 	}

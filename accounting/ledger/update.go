@@ -12,7 +12,7 @@ func applyRecordUpdates(c accounting.RecordUpdates, s *state) (accounting.Result
 		return accounting.Result{}, err
 	}
 	result := accounting.Result{Late: h.Phase.Terminal()}
-	changed := false
+	changed, before := false, *h
 	for _, u := range c.Updates {
 		known, wrote, err := s.record(h, u)
 		if err != nil {
@@ -28,6 +28,11 @@ func applyRecordUpdates(c accounting.RecordUpdates, s *state) (accounting.Result
 	result.Duplicate = result.Accepted == 0 && result.Duplicates > 0
 	if !changed {
 		return result, nil
+	}
+	if h.Phase != before.Phase { // if it had stalled, it isn't lost after all
+		if err := s.countService(&before, -1); err != nil {
+			return accounting.Result{}, err
+		}
 	}
 	return result, s.putAttempt(h)
 }

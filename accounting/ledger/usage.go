@@ -120,11 +120,7 @@ func (s *state) countUsage(h *attemptHead, used []accounting.Quantity, sign acco
 	if wall := amountUsed(used, accounting.TotalTime); wall > 0 {
 		cores = max(1, int64((uint64(amountUsed(used, accounting.CoreSeconds))+uint64(wall)/2)/uint64(wall)))
 	}
-	month := accounting.Period(h.Ended.String()[:len(accounting.MonthLayout)])
-	site := h.Node
-	if accounting.IsBroker(string(h.Executor)) { // it counts towards no node's pledge
-		site = accounting.NodeName(h.Executor)
-	}
+	month, site := monthOf(h.Ended), h.site()
 	for _, key := range []usageKey{
 		{kind: accounting.KindNode},
 		{kind: accounting.KindProposal, owner: h.Owners.Proposal.ID, cores: cores},
@@ -138,13 +134,29 @@ func (s *state) countUsage(h *attemptHead, used []accounting.Quantity, sign acco
 	return nil
 }
 
+func monthOf(at accounting.Instant) accounting.Period {
+	return accounting.Period(at.String()[:len(accounting.MonthLayout)])
+}
+
+// site is where an attempt counts in reports.
+func (h *attemptHead) site() accounting.NodeName {
+	if accounting.IsBroker(string(h.Executor)) { // it counts towards no node's pledge
+		return accounting.NodeName(h.Executor)
+	}
+	return h.Node
+}
+
 // amountUsed is how much of a resource a list has, in its standard unit. The first release recorded any unit.
-func amountUsed(used []accounting.Quantity, name accounting.Resource) (sum accounting.Amount) {
+func amountUsed(used []accounting.Quantity, name accounting.Resource) accounting.Amount {
+	return amountIn(used, name, accounting.StandardUnit(name))
+}
+
+func amountIn(used []accounting.Quantity, name accounting.Resource, unit accounting.Unit) (sum accounting.Amount) {
 	for _, q := range used {
 		if q.Name != name {
 			continue
 		}
-		if q, err := accounting.ConvertUnit(q, accounting.StandardUnit(name)); err == nil {
+		if q, err := accounting.ConvertUnit(q, unit); err == nil {
 			if more, err := sum.Add(q.Amount); err == nil {
 				sum = more
 			}
@@ -159,15 +171,21 @@ func (s *state) beginTotals() error {
 		return nil
 	}
 	s.put([]byte{tagTotalled}, present)
+	return s.eachAttempt(func(h *attemptHead) error {
+		if !h.Phase.Terminal() {
+			return nil
+		}
+		return s.countUsage(h, h.inForce(), 1)
+	})
+}
+
+func (s *state) eachAttempt(visit func(*attemptHead) error) error {
 	for _, k := range s.keys([]byte{tagAttempt}) {
 		var h attemptHead
 		if _, err := readRow(s.get(k), &h); err != nil {
 			return err
 		}
-		if !h.Phase.Terminal() {
-			continue
-		}
-		if err := s.countUsage(&h, h.inForce(), 1); err != nil {
+		if err := visit(&h); err != nil {
 			return err
 		}
 	}

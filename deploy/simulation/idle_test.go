@@ -36,6 +36,7 @@ func TestTheReadersOfTheRecordSleepUntilItChanges(t *testing.T) {
 
 		time.Sleep(2 * time.Minute)
 		after["retention"] += 2 // for what expires
+		after["silence"] += 2   // for availability
 		assert.Equal(t, after, f.b.workerCalls(t))
 	})
 }

@@ -21,7 +21,7 @@ func (svc *Service) UsageReport(ctx context.Context, caller identity.Caller, how
 			return report, err
 		}
 	}
-	filter.Caller, filter.Speeds = audit.Asker(caller), svc.speeds()
+	filter.Caller, filter.Speeds, filter.Now = audit.Asker(caller), svc.speeds(), accounting.Instant(svc.Now())
 	err = svc.Look(ctx, how, func(view accounting.View) (err error) {
 		if err := knownSite(view, filter); err != nil {
 			return err

@@ -20,7 +20,7 @@ var reportFlags = []struct {
 	flag, parameter, usage string
 	apel, others           bool // the formats that it is for
 }{
-	{"period", "period", periodUsage, true, true},
+	{"period", "period", "2026B, 2026, 2026Q4, 2026-12, or a range: 2026-04..2027-03 (default: this semester)", true, true},
 	{"site", "site", "only this site", true, true},
 	{"by", "by", "only the table by site, proposal or user, with all its rows", false, true},
 	{"reference", "reference", "GFLOP/s of a normalised core (default 10)", false, true},
@@ -43,10 +43,14 @@ sites, their own use, and that of their proposals.
   NORMALISED   core-hours of a core with the reference speed. Those of a site
                that states no speed count as they are
   STORAGE      what jobs had booked, as a mean over the period
+  AVAILABLE    the part of the time in which other sites could reach the node
+  WAIT         from when a job could start until its program did
+  KWH, CO2E    energy and carbon, as the site's tariff estimates them
 
 With -o csv, all tables are one. -o apel writes APEL summary records. APEL
 counts a month twice if it is sent again with another --hepscore or --vo.`,
 		Example: `  starling report
+  starling report --period 2026Q4
   starling report --period 2026 --by proposal -o csv > 2026.csv
   starling report --period 2026-11 --site uksrc --hepscore 15.2 -o apel`,
 		Args:        cobra.NoArgs,
@@ -102,6 +106,9 @@ func printReport(a *cli.App, r *accounting.Report, allRows bool) error {
 	if len(r.Sites) > 0 {
 		cli.Say(a.Out, "")
 		if err := a.WriteTable(siteTable(r.Sites), ""); err != nil {
+			return err
+		}
+		if err := printService(a, r.Sites); err != nil {
 			return err
 		}
 	}

@@ -163,9 +163,17 @@ func (svc *Service) open(tx *engine.Tx, e *booking.Executor, s *store.Session) *
 		Node: accounting.NodeName(svc.Name), Executor: accounting.ExecutorID(e.ID.String()), ExecutorName: e.Registration.Name,
 		Owners: audit.OwnersOf(s), Period: svc.billing.Period(s), Time: accounting.Instant(tx.Now()), Trace: accounting.Trace(s.Accepted),
 		Name: text.Line(s.Name, mostNamed), Size: accounting.Size{Cores: s.Plan.Cores, Memory: s.Plan.Memory, GPUs: s.Plan.GPUs},
-		Epoch: s.Custody.Epoch,
+		Epoch: s.Custody.Epoch, Eligible: eligible(s, tx.Now()),
 	})
 	return s
+}
+
+// eligible is since when a session has waited for its first attempt; 0 for a later one.
+func eligible(s *store.Session, now scheduling.Instant) accounting.Instant {
+	if s.Attempt.Number > 1 {
+		return 0
+	}
+	return accounting.Instant(min(max(s.Created, s.Plan.Earliest), now))
 }
 
 // mostNamed is how much of a session's name is recorded, in bytes.

@@ -82,7 +82,7 @@ func (svc *Service) Run(ctx context.Context) {
 	tasks.Go(func() { svc.keepInSync(ctx) })
 	tasks.Go(func() { svc.rebalancer.Run(ctx) })
 	tasks.Go(func() { svc.FollowRecord(ctx, svc.newTask("moves", noticesPause, (&inbox{Service: svc}).read)) })
-	tasks.Go(func() { svc.FollowRecord(ctx, svc.newTask("silence", takeoverPause, svc.reportSilence)) })
+	tasks.Go(func() { svc.FollowRecord(ctx, svc.newSilenceTask()) })
 	tasks.Go(func() { svc.FollowRecord(ctx, svc.newTask("takeover", takeoverPause, (&takeover{Service: svc}).look)) })
 }
 

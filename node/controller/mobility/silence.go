@@ -4,11 +4,24 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"time"
 
 	"starling/accounting"
 	"starling/accounting/ledger"
 	"starling/federation/identity"
+	"starling/node/worker"
 )
+
+// idleSilencePause is how often silence is looked for while no other node has sessions, for the reports of availability.
+const idleSilencePause = time.Minute
+
+func (svc *Service) newSilenceTask() (w *worker.Worker[struct{}]) {
+	w = svc.newTask("silence", takeoverPause, func(ctx context.Context) (bool, error) {
+		w.AddAfter(struct{}{}, idleSilencePause)
+		return svc.reportSilence(ctx)
+	})
+	return w
+}
 
 // reportSilence keeps on record which sites don't answer this node, since no other site may take their sessions on its
 // own word. It also refutes reports about this node. It goes on while other nodes have sessions.
@@ -26,9 +39,7 @@ func (svc *Service) reportSilence(ctx context.Context) (again bool, err error) {
 	}); err != nil || svc.Record.Status().Leader == "" {
 		return again, err
 	}
-	if again {
-		report.Silent = svc.silentSites(ctx, reported)
-	}
+	report.Silent, report.Time = svc.silentSites(ctx, reported), accounting.Instant(svc.Now())
 	if !suspected && slices.Equal(report.Silent, reported) {
 		return again, nil
 	}
