@@ -108,9 +108,10 @@ type indexPage struct {
 	Roles   []identity.Role `json:"roles,omitempty"`
 	Groups  []string        `json:"groups,omitempty"`
 	// Proposal pays for what the caller asks; Proposals may.
-	Proposal  string            `json:"proposal,omitempty"`
-	Proposals []string          `json:"proposals,omitempty"`
-	Links     map[string]string `json:"links"`
+	Proposal   string            `json:"proposal,omitempty"`
+	Proposals  []string          `json:"proposals,omitempty"`
+	Links      map[string]string `json:"links"`
+	Alternates []string          `json:"alternates,omitempty"`
 }
 
 // index answers GET /.
@@ -127,9 +128,13 @@ func (s *Server) index(v *web.Context) error {
 	} {
 		links[name] = v.Absolute(path)
 	}
+	var alternates []string
+	if s.Alternates != nil {
+		alternates = s.Alternates(v.Caller)
+	}
 	return v.AnswerJSON(http.StatusOK, indexPage{
 		Service: "Starling, an IVOA execution broker", Node: string(s.Node), Version: s.Version,
 		User: v.Caller.User, Roles: v.Caller.Roles, Groups: v.Caller.Groups,
-		Proposal: v.Caller.Proposal, Proposals: v.Caller.Proposals, Links: links,
+		Proposal: v.Caller.Proposal, Proposals: v.Caller.Proposals, Links: links, Alternates: alternates,
 	})
 }

@@ -42,6 +42,8 @@ type Options struct {
 	Federation Federation
 	// Issuers are whose tokens the authenticator takes, for those who look for one.
 	Issuers []Issuer
+	// Alternates, if not nil, lists the nodes at which a caller may continue when this one is unreachable.
+	Alternates func(identity.Caller) []string
 	// Peers are the other nodes, nil for a node that is alone. Requests for what is
 	// theirs go to them in the name of whom the Authorizer (default: Peers) says, and
 	// Mapping, which is needed with Peers, makes callers of those for whom they ask.

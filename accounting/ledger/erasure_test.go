@@ -64,6 +64,7 @@ func TestAnErasedUserIsInNoRowAndTheSumsStay(t *testing.T) {
 	accounts, _, err := ledger.Accounts(l.tx, AccountFilter{Caller: Everyone(), Owner: User("alice")}, "", 100)
 	require.NoError(t, err)
 	require.NotEmpty(t, accounts)
+	l.apply(ReportSilence{Node: "a"}) // begins the totals of failures
 	own, proposal, report, another := l.totalsOf(User("alice")), l.totalsOf(Proposal("P-7")), l.report(ReportFilter{}), l.history(ref(4))
 
 	require.NoError(t, l.send("a", threeSites, erasure("a", "alice")))

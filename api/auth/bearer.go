@@ -31,6 +31,8 @@ type Bearer struct {
 	// Engine says on whose behalf the engine of a workflow asks; is false for tokens of
 	// another kind. nil: there are no engines.
 	Engine func(token string) (caller identity.Caller, is bool, err error)
+	// Peers, if not nil, lists the URLs of the nodes whose users may fail over to this one.
+	Peers func() []string
 }
 
 // Authenticate returns who sent the request. The error is ErrNoToken or ErrNoRole,
@@ -61,6 +63,9 @@ func (b Bearer) Authenticate(r *http.Request) (identity.Caller, error) {
 	}
 	subject, err := verify(r.Context(), token)
 	if err != nil {
+		if t, is := b.isForPeer(token); is {
+			return b.peersUser(r.Context(), token, t)
+		}
 		return identity.Caller{}, err
 	}
 	caller, err := b.Mapping.Caller(subject)

@@ -17,8 +17,10 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/http/httptrace"
 	"net/url"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"starling/federation/identity"
@@ -36,7 +38,7 @@ const maxAnswer = 64 << 20
 // busyPatience is how long a user waits without a word for a node that has too many requests.
 const busyPatience = 20 * time.Second
 
-// Client speaks to one node.
+// Client speaks to one node, and with FailOver to others when that one is down.
 type Client struct {
 	// Base is the node's URL, without a trailing slash.
 	Base string
@@ -61,6 +63,7 @@ type Client struct {
 	http      *http.Client
 	transport *http.Transport // of http
 	copy      Copy
+	failover  *failover // nil: there is only Base
 }
 
 // New returns a client of a node. The URL is checked here, so that a mistyped
@@ -110,6 +113,8 @@ type call struct {
 	// stream is sent in the place of body, and has length bytes.
 	stream io.Reader
 	length int64
+	// node, if not empty, is the URL of the only node that may get it.
+	node string
 }
 
 // reply is an answer that has been read.
@@ -133,13 +138,21 @@ func (c *Client) do(ctx context.Context, what call) (*reply, error) {
 }
 
 // exchange makes a call and reads its answer, whatever the status.
-func (c *Client) exchange(ctx context.Context, what call) (*http.Response, []byte, error) {
+func (c *Client) exchange(ctx context.Context, what call) (resp *http.Response, body []byte, err error) {
+	err = c.route(ctx, what, func(node string) (err error) {
+		resp, body, err = c.exchangeAt(ctx, node, what)
+		return err
+	})
+	return resp, body, err
+}
+
+func (c *Client) exchangeAt(ctx context.Context, node string, what call) (*http.Response, []byte, error) {
 	if c.Timeout > 0 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, c.Timeout)
 		defer cancel()
 	}
-	resp, err := c.send(ctx, what)
+	resp, err := c.send(ctx, node, what)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -147,7 +160,7 @@ func (c *Client) exchange(ctx context.Context, what call) (*http.Response, []byt
 	var read bytes.Buffer
 	read.Grow(int(max(0, min(resp.ContentLength, maxAnswer))) + bytes.MinRead)
 	if _, err := read.ReadFrom(io.LimitReader(resp.Body, maxAnswer+1)); err != nil {
-		return nil, nil, c.unreachable(err)
+		return nil, nil, unreachableAt(node, err, true)
 	}
 	body := read.Bytes()
 	if len(body) > maxAnswer {
@@ -168,12 +181,16 @@ func (c *Client) read(ctx context.Context, what call, into any) error {
 	return nil
 }
 
-// authorize adds the token to a request.
-func (c *Client) authorize(r *http.Request) error {
-	if c.Token == nil {
+// authorize adds the token for a node to a request.
+func (c *Client) authorize(r *http.Request, node string) error {
+	source := c.Token
+	if c.failover != nil && c.failover.Tokens[node] != nil {
+		source = c.failover.Tokens[node]
+	}
+	if source == nil {
 		return nil
 	}
-	token, err := c.Token(r.Context())
+	token, err := source(r.Context())
 	if err == nil && token != "" {
 		r.Header.Set("Authorization", "Bearer "+token)
 	}
@@ -183,7 +200,11 @@ func (c *Client) authorize(r *http.Request) error {
 // open makes a call whose answer is a stream; the caller closes it. Only ctx
 // bounds it.
 func (c *Client) open(ctx context.Context, what call) (*http.Response, error) {
-	resp, err := c.send(ctx, what)
+	var resp *http.Response
+	err := c.route(ctx, what, func(node string) (err error) {
+		resp, err = c.send(ctx, node, what)
+		return err
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -198,8 +219,8 @@ func (c *Client) open(ctx context.Context, what call) (*http.Response, error) {
 	return nil, c.problemOf(resp, body)
 }
 
-func (c *Client) send(ctx context.Context, what call) (*http.Response, error) {
-	address := c.Base + what.path
+func (c *Client) send(ctx context.Context, node string, what call) (*http.Response, error) {
+	address := node + what.path
 	if len(what.query) > 0 {
 		address += "?" + what.query.Encode()
 	}
@@ -218,15 +239,22 @@ func (c *Client) send(ctx context.Context, what call) (*http.Response, error) {
 	if what.media != "" {
 		req.Header.Set("Content-Type", what.media)
 	}
-	if err := c.authorize(req); err != nil {
+	if err := c.authorize(req, node); err != nil {
 		return nil, err
 	}
 	if c.Proposal != "" {
 		req.Header.Set(ProposalHeader, c.Proposal)
 	}
-	resp, err := c.http.Do(req)
+	// The error doesn't show whether the request was sent: when a connection breaks, the transport may dial again.
+	var connected atomic.Bool
+	trace := &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { connected.Store(true) }}
+	resp, err := c.http.Do(req.WithContext(httptrace.WithClientTrace(ctx, trace)))
 	if err != nil {
-		return nil, c.unreachable(err)
+		return nil, unreachableAt(node, err, connected.Load())
+	}
+	if c.failover != nil && fromGateway(resp) {
+		resp.Body.Close()
+		return nil, unreachableAt(node, fmt.Errorf("its proxy answers %d %s", resp.StatusCode, http.StatusText(resp.StatusCode)), true)
 	}
 	return resp, nil
 }

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"syscall"
 
 	"starling/api/ivoa"
 	"starling/federation/backoff"
@@ -29,6 +28,9 @@ func (c *Client) Direct(ctx context.Context, request Request) (*ivoa.Session, er
 func (c *Client) accept(ctx context.Context, what call) (*ivoa.Session, error) {
 	what.header.Set("Idempotency-Key", rand.Text())
 	got, err := c.do(ctx, what)
+	if down, is := errors.AsType[*Unreachable](err); is {
+		what.node = down.Base // only that node knows the key
+	}
 	retry := backoff.Backoff{Min: firstPause, Max: lastPause}
 	for lost(err) && !errors.Is(err, context.DeadlineExceeded) && retry.Peek() < lastPause {
 		if !retry.Wait(ctx) {
@@ -60,7 +62,8 @@ const offerSetHeader = "Starling-Offer-Set"
 
 // lost reports whether a node may have done what it was asked, and couldn't say so.
 func lost(err error) bool {
-	return isUnreachable(err) && !errors.Is(err, syscall.ECONNREFUSED)
+	down, is := errors.AsType[*Unreachable](err)
+	return is && down.sent
 }
 
 // OffersOf returns the offers of which a session was accepted.

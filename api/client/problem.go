@@ -126,11 +126,18 @@ func Unfit(err error) bool {
 type Unreachable struct {
 	Base string
 	Err  error
+
+	sent bool   // the request may have arrived
+	note string // why no other node has answered instead
 }
 
 // Error says which node, why, and what to do.
-func (u *Unreachable) Error() string {
+func (u *Unreachable) Error() string { return strings.TrimSpace(u.reason() + "\n" + u.note) }
+
+func (u *Unreachable) reason() string {
 	switch {
+	case errors.Is(u.Err, syscall.ECONNREFUSED) && u.note != "":
+		return "no node answers at " + u.Base
 	case errors.Is(u.Err, syscall.ECONNREFUSED):
 		return fmt.Sprintf("no node answers at %s — is `starling serve` running? Choose another node with --node", u.Base)
 	case errors.Is(u.Err, context.DeadlineExceeded):
@@ -146,8 +153,11 @@ func (u *Unreachable) Error() string {
 // Unwrap returns why there was no answer.
 func (u *Unreachable) Unwrap() error { return u.Err }
 
-// unreachable keeps a cancellation what it is: the user's own doing.
-func (c *Client) unreachable(err error) error {
+// unreachable is the error of an answer that broke off.
+func (c *Client) unreachable(err error) error { return unreachableAt(c.Current(), err, true) }
+
+// unreachableAt keeps a cancellation what it is: the user's own doing.
+func unreachableAt(node string, err error, sent bool) error {
 	var u *url.Error
 	if errors.As(err, &u) {
 		err = u.Err
@@ -155,7 +165,7 @@ func (c *Client) unreachable(err error) error {
 	if errors.Is(err, context.Canceled) {
 		return context.Canceled
 	}
-	return &Unreachable{c.Base, err}
+	return &Unreachable{Base: node, Err: err, sent: sent}
 }
 
 func isUnreachable(err error) bool {

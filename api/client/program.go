@@ -29,7 +29,8 @@ func (c *Client) Answers(ctx context.Context, session, connector, path string) (
 // Program leads requests to what runs in a session, with the rights of the client's user. Who may
 // send some, the caller sees to.
 func (c *Client) Program(session, connector string) (http.Handler, error) {
-	node, err := url.Parse(c.Base)
+	base := c.Current()
+	node, err := url.Parse(base)
 	if err != nil {
 		return nil, err
 	}
@@ -49,7 +50,7 @@ func (c *Client) Program(session, connector string) (http.Handler, error) {
 			}
 			r.Out.Header.Set(aloneHeader, "1")
 			r.Out.Header.Del("Authorization")
-			if err := c.authorize(r.Out); err != nil {
+			if err := c.authorize(r.Out, base); err != nil {
 				r.Out.Header.Del("Authorization") // the node says what is missing
 			}
 		},

@@ -226,7 +226,7 @@ func withMessages(messages, more []ivoa.Message) []ivoa.Message {
 // following turns the "next" of a page into the next call. Nodes give paths; a
 // URL counts only if it is this node's.
 func (c *Client) following(next string) (string, url.Values, error) {
-	u, err := url.Parse(strings.TrimPrefix(next, c.Base))
+	u, err := url.Parse(strings.TrimPrefix(next, c.Current()))
 	if err != nil || u.Host != "" || !strings.HasPrefix(u.Path, "/") {
 		return "", nil, fmt.Errorf("the next page lies at %q, which is not this node's", next)
 	}

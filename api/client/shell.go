@@ -20,12 +20,13 @@ func (c *Client) OpenShell(ctx context.Context, id string) (net.Conn, error) {
 		ctx, cancel = context.WithTimeout(ctx, c.Timeout)
 		defer cancel()
 	}
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, c.Base+sessionPath(id)+"/shell", nil)
+	node := c.Current()
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, node+sessionPath(id)+"/shell", nil)
 	if err != nil {
 		return nil, err
 	}
 	tracing.Send(tracing.Resume(ctx, c.Trace), req.Header)
-	if err := c.authorize(req); err != nil {
+	if err := c.authorize(req, node); err != nil {
 		return nil, err
 	}
 	conn, resp, err := shell.Dial(ctx, c.http, req.URL.String(), req.Header)
@@ -35,7 +36,7 @@ func (c *Client) OpenShell(ctx context.Context, id string) (net.Conn, error) {
 	case resp == nil:
 		return nil, c.unreachable(err)
 	case resp.StatusCode < http.StatusBadRequest:
-		return nil, fmt.Errorf("the node at %s doesn't open a WebSocket: %w", c.Base, err)
+		return nil, fmt.Errorf("the node at %s doesn't open a WebSocket: %w", node, err)
 	}
 	body, _ := io.ReadAll(resp.Body)
 	problem := c.problemOf(resp, body)

@@ -2,14 +2,12 @@ package client
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"io"
 	"net/http"
 	"net/url"
 	"strconv"
 
-	"starling/federation/tracing"
 	"starling/node/data/transfer"
 )
 
@@ -55,35 +53,5 @@ func (c *Client) Upload(ctx context.Context, sha256 string, content io.ReadSeeke
 // sendPiece sends a piece of a file, and returns how much of it the node has.
 func (c *Client) sendPiece(ctx context.Context, sha256 string, size, from int64, body io.Reader, n int64) (int64, error) {
 	query := url.Values{"bytes": {strconv.FormatInt(size, 10)}, "offset": {strconv.FormatInt(from, 10)}}
-	if n == 0 {
-		body = http.NoBody
-	}
-	r, err := http.NewRequestWithContext(ctx, http.MethodPut, c.Base+"/uploads/"+sha256+"?"+query.Encode(), body)
-	if err != nil {
-		return 0, err
-	}
-	r.ContentLength = n
-	r.Header.Set("Accept", "application/json")
-	r.Header.Set("Content-Type", "application/octet-stream")
-	tracing.Send(tracing.Resume(ctx, c.Trace), r.Header)
-	if err := c.authorize(r); err != nil {
-		return 0, err
-	}
-	resp, err := c.http.Do(r)
-	if err != nil {
-		return 0, c.unreachable(err)
-	}
-	defer resp.Body.Close()
-	answer, err := io.ReadAll(io.LimitReader(resp.Body, 1<<20))
-	if err != nil {
-		return 0, c.unreachable(err)
-	}
-	if resp.StatusCode >= 300 {
-		return 0, c.problemOf(resp, answer)
-	}
-	var received struct {
-		Bytes int64 `json:"bytes"`
-	}
-	err = json.Unmarshal(answer, &received)
-	return received.Bytes, err
+	return c.postBytes(ctx, call{method: http.MethodPut, path: "/uploads/" + sha256, query: query}, body, n)
 }

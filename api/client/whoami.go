@@ -10,6 +10,8 @@ type Who struct {
 	Groups    []string `json:"groups,omitempty"`
 	Proposal  string   `json:"proposal,omitempty"`  // that pays
 	Proposals []string `json:"proposals,omitempty"` // that may
+	// Alternates are the nodes at which the caller may continue when this one is unreachable.
+	Alternates []string `json:"alternates,omitempty"`
 }
 
 // Whoami asks the node whom it takes the caller for.

@@ -37,10 +37,11 @@ type portal struct {
 	other     *httptest.Server // another node, that nobody has logged in for
 	env       map[string]string
 
-	mu      sync.Mutex
-	clock   time.Time
-	sent    map[string]string // the last Authorization, by host
-	refuses string            // what the node says of every token
+	mu         sync.Mutex
+	clock      time.Time
+	sent       map[string]string // the last Authorization, by host
+	refuses    string            // what the node says of every token
+	alternates string            // the members of a list in JSON
 }
 
 func newPortal(t *testing.T) *portal {
@@ -99,7 +100,7 @@ func (p *portal) serve(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(http.StatusUnauthorized)
 		fmt.Fprintf(w, `{"title": "Unauthorized", "detail": %q}`, p.refuses)
 	default:
-		_, _ = w.Write([]byte(`{"service": "s", "node": "jodrell", "user": "ska:alice", "roles": ["user"], "groups": ["ska/pulsars"], "proposals": ["P-7"]}`))
+		fmt.Fprintf(w, `{"service": "s", "node": "jodrell", "user": "ska:alice", "roles": ["user"], "groups": ["ska/pulsars"], "proposals": ["P-7"], "alternates": [%s]}`, p.alternates)
 	}
 }
 
@@ -308,4 +309,27 @@ func TestALoginCanBeInterrupted(t *testing.T) {
 	require.NoError(t, err)
 	files, _ := filepath.Glob(store.Dir + "/*.json")
 	assert.Empty(t, files)
+}
+
+func TestALoginChoosesTheNodeAndFailsOverToItsAlternatesWithTLS(t *testing.T) {
+	p := newPortal(t)
+	plain := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("a node without TLS was asked") }))
+	defer plain.Close()
+	p.alternates = fmt.Sprintf("%q, %q", plain.URL, p.other.URL)
+	require.Zero(t, p.login("yes").status)
+	delete(p.env, "STARLING_NODE")
+	require.Zero(t, p.run("whoami").status)
+	assert.Empty(t, p.lastSent(p.other))
+
+	p.node.Close()
+	got := p.run("whoami")
+	assert.Zero(t, got.status, got.err)
+	assert.Equal(t, "starling: "+p.node.URL+" is unreachable; continuing at "+p.other.URL+"\n", got.err)
+	assert.Equal(t, p.lastSent(p.node), p.lastSent(p.other))
+
+	p.env["STARLING_TOKEN"] = "for another node"
+	assert.NotEqual(t, p.node.URL, p.NodeURL())
+	delete(p.env, "STARLING_TOKEN")
+	require.Zero(t, p.run("logout").status)
+	assert.NotEqual(t, p.node.URL, p.NodeURL())
 }

@@ -12,6 +12,7 @@ log: {format: json}
 
 auth:
   audience: ["{{.URL}}", "{{.Audience}}"]
+  failover: true
   issuers:
     - {url: "{{.Issuer}}", ca: /etc/starling/web.pem, allowPrivate: true, login: {clientID: starling}}
   roles:

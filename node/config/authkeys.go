@@ -42,6 +42,10 @@ type Auth struct {
 	// Without them, a role other than user counts through another node only by
 	// token exchange, or by rolesFrom.
 	Proofs bool `key:"proofs"`
+	// Whether users continue at other nodes when theirs is unreachable. This node
+	// then names the others to its users' clients, and accepts tokens that are for
+	// another member's url, with the role user only. `starling init` turns it on.
+	Failover bool `key:"failover"`
 	// The nodes whose word is enough for roles other than user. Others must prove
 	// that they have the user's token. Whoever controls a listed node can act as
 	// this site's operator.

@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Any, Iterable, Union
 
 from . import download, kinds, login, program, request
 from .errors import Error, JobFailed, NodeError, Refused, Unreachable, warn
+from .failover import Nodes
 from .job import ACCEPTED, Job, Offer
 from .node import Document, Node, pauses, problems
 from .options import AFTER_OFFERS, HEADERS, Options, PathLike, checked, word, words
@@ -34,18 +35,20 @@ class Client:
 
     The arguments are the global options of the command line, and have the same defaults: STARLING_NODE,
     STARLING_TOKEN or your login, STARLING_PROPOSAL and STARLING_CA. `timeout` is for each answer, in seconds.
+    If the node of your login is unreachable, or the first of several in `node`, it warns and continues at another.
     """
 
     def __init__(
         self, node: str | None = None, *, token: str | None = None, token_file: PathLike | None = None,
         proposal: str | None = None, ca: PathLike | None = None, timeout: float = 30,
     ) -> None:
-        url = node or os.environ.get("STARLING_NODE") or login.DEFAULT_NODE
-        login.origin(url)
+        nodes = Nodes(node, bool(token or token_file))
         self.proposal = proposal or os.environ.get("STARLING_PROPOSAL")
         self._ca = os.path.abspath(ca) if ca else os.environ.get("STARLING_CA")
         transport = Transport(self._ca, timeout)
-        self._node = Node(url, transport, login.find_tokens(url, token, Path(token_file).absolute() if token_file else None, transport))
+        file = Path(token_file).absolute() if token_file else None
+        named = [nodes.own] if nodes.of_login else [nodes.own, *nodes.alternates]
+        self._node = Node(nodes, transport, {url: login.find_tokens(url, token, file, transport) for url in named})
 
     def __repr__(self) -> str:
         return f"<Client of {self._node.url}>"
@@ -181,7 +184,10 @@ class Client:
             file = Path(options["file"])
             body, headers["Content-Type"] = file.read_bytes(), program.REQUEST_TYPES[file.suffix.lower()]
         else:
+            url = self._node.url
             body, sent = request.build(self._node, line, options, self._id_of)
+            if self._node.url != url:  # some uploads may be at the node that is down
+                body, sent = request.build(self._node, line, options, self._id_of)
         return self._post(path, body, headers), sent
 
     def _post(self, path: str, body: Document | bytes, headers: dict[str, str]) -> Document:
@@ -190,8 +196,8 @@ class Client:
             try:
                 return self._node.call("POST", path, body, headers)
             except Unreachable as error:
-                if path != "/requests" and not isinstance(getattr(error.__cause__, "reason", None), ConnectionRefusedError):
-                    raise Unreachable(f"{error}; the job may have been submitted anyway: Client.jobs() lists it") from error
+                if path != "/requests" and error.sent:
+                    raise Unreachable(f"{error}; the job may have been submitted anyway: Client.jobs() lists it", error.url) from error
                 raise
             except NodeError as error:
                 if error.document.get("phase") == "FAILED":

@@ -16,7 +16,11 @@ class Error(Exception):
 
 
 class Unreachable(Error):
-    """No answer came from the node."""
+    """No answer came from the node at `url`. `sent` says whether the request may have arrived."""
+
+    def __init__(self, reason: str, url: str = "", sent: bool = True) -> None:
+        super().__init__(reason)
+        self.url, self.sent = url, sent
 
 
 class LoginError(Error):

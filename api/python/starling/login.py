@@ -23,6 +23,11 @@ _AGAIN = "log in again: starling login"
 Tokens = Callable[[], str]
 
 
+def split_nodes(nodes: str | None) -> list[str]:
+    """Read URLs with commas between them. The first is the user's own node."""
+    return [url.strip().rstrip("/") for url in (nodes or DEFAULT_NODE).split(",")]
+
+
 def origin(node: str) -> str:
     url = urlsplit(node)
     if url.scheme not in ("http", "https") or not url.hostname:
@@ -43,11 +48,11 @@ def find_tokens(node: str, token: str | None, token_file: Path | None, transport
     if token_file:
         return _from_file(token_file)
     named = os.environ.get("STARLING_NODE")
-    usual = origin(node) == origin(named or DEFAULT_NODE)
+    usual = origin(node) == origin(split_nodes(named)[0])
     variable = os.environ.get("STARLING_TOKEN", "")
     if variable and (usual or not named):
         return lambda: variable
-    directory = _config_directory() / "starling"
+    directory = config_directory() / "starling"
     name = origin(node).replace("://", "_").replace(":", "_").replace("[", "").replace("]", "")
     login = _Login(directory / "logins" / f"{name}.json", origin(node), transport)
 
@@ -58,7 +63,7 @@ def find_tokens(node: str, token: str | None, token_file: Path | None, transport
     return current
 
 
-def _config_directory() -> Path:
+def config_directory() -> Path:
     if sys.platform == "darwin":
         return Path("~/Library/Application Support").expanduser()
     return Path(os.environ.get("XDG_CONFIG_HOME") or os.path.expanduser("~/.config"))

@@ -1,16 +1,19 @@
-"""Requests to one node: tokens, retries, and errors with the node's reasons."""
+"""Requests to a node: tokens, retries, failover, and errors with the node's reasons."""
 
 from __future__ import annotations
 
 import http.client
 import json
+import socket
 import ssl
+import threading
 import time
 from typing import Any, Iterator
 from urllib.error import URLError
 from urllib.parse import urlencode, urlsplit
 
 from .errors import Error, LoginError, NodeError, Unreachable, warn
+from .failover import Nodes, any_node
 from .login import Tokens
 from .transport import FAILURES, Transport
 
@@ -20,6 +23,8 @@ Document = dict[str, Any]
 TRIES = 6
 # For how many seconds an upload follows Retry-After. Another upload of the same file may have gigabytes to go.
 MAX_UPLOAD_WAIT = 3600
+# In seconds: how long a node may take to answer GET / before the next is tried, and for how long its answer counts.
+PROBE_TIMEOUT, PROBE_EVERY = 5, 10
 
 
 def pauses(longest: float = 2.0) -> Iterator[float]:
@@ -45,26 +50,89 @@ def site_of(session: Document) -> str | None:
 
 
 class Node:
-    def __init__(self, url: str, transport: Transport, tokens: Tokens) -> None:
-        self.url, self.transport, self.tokens = url.rstrip("/"), transport, tokens
+    def __init__(self, nodes: Nodes, transport: Transport, tokens: dict[str, Tokens]) -> None:
+        self.nodes, self.transport, self._tokens = nodes, transport, tokens
+        self.url = nodes.own
+        """The node in use."""
+        self._choosing = threading.Lock()
+        self._probed = float("-inf")
 
-    def open(self, method: str, path: str, body: bytes | None = None, headers: dict[str, str] | None = None) -> http.client.HTTPResponse:
+    def token(self, url: str) -> str:
+        """Return a node's own token, or else that for the user's own node."""
+        return (url in self._tokens and self._tokens[url]() or self._tokens[self.nodes.own]()).strip()
+
+    def open(
+        self, method: str, path: str, body: bytes | None = None, headers: dict[str, str] | None = None, only: str = "",
+    ) -> http.client.HTTPResponse:
+        """Send a request to the node in use, and to another if that is down; or to `only`."""
+        if only or not self.nodes.fail_over or not any_node(path):
+            return self._open_at(only or self.nodes.own, method, path, body, headers)
+        # A probe comes first, since a submission can't go elsewhere once a hung node or its proxy has it.
+        if time.monotonic() - self._probed > PROBE_EVERY:
+            self._choose(self.url)
+        url = self.url
+        try:
+            return self._open_at(url, method, path, body, headers)
+        except Unreachable as error:
+            if why := self._choose(url):
+                raise Unreachable(f"{error}; {why}", url, error.sent) from error.__cause__
+            # Another node doesn't know this one's idempotency keys.
+            if self.url == url or error.sent and method == "POST" and path != "/requests":
+                raise
+        return self._open_at(self.url, method, path, body, headers)
+
+    def _choose(self, url: str) -> str:
+        """Keep a node in use if it answers, and otherwise switch to the first that does. If none does, say why."""
+        with self._choosing:
+            if self.url != url:  # another thread has switched
+                return ""
+            self._probed, why = time.monotonic(), ""
+            for other in dict.fromkeys([url, self.nodes.own, *self.nodes.alternates]):
+                try:
+                    self._probe(other)
+                except Unreachable:
+                    why = why or ("" if other == url else "no other node answers either")
+                except Error as error:
+                    why = f"{other} can't stand in for it: {error}"
+                else:
+                    self.url = other
+                    if other != url:
+                        warn(f"{url} is unreachable; continuing at {other}")
+                    return ""
+            return why
+
+    def _probe(self, url: str) -> None:
+        """Check that a node serves the user. A refusal by her own node counts as an answer: she should see it."""
+        try:
+            with self._open_at(url, "GET", "/", None, {"Accept": "application/json"}, PROBE_TIMEOUT) as response:
+                index = dict(json.loads(self._read(response)))
+            if url == self.nodes.own:
+                self.nodes.learn(index.get("alternates", []))
+        except (NodeError, LoginError, ValueError, TypeError) as error:
+            if url != self.nodes.own:
+                raise Error(str(error)) from None
+
+    def _open_at(
+        self, url: str, method: str, path: str, body: bytes | None, headers: dict[str, str] | None, timeout: float | None = None,
+    ) -> http.client.HTTPResponse:
         """Send a request, again for as long as the node asks for that within the timeout. 303 is a success."""
         uploading, warned = method == "PUT" and path.startswith("/uploads/"), False
-        deadline = time.monotonic() + (MAX_UPLOAD_WAIT if uploading else self.transport.timeout)
+        deadline = time.monotonic() + (MAX_UPLOAD_WAIT if uploading else timeout or self.transport.timeout)
         while True:
-            token = self.tokens().strip()
+            token = self.token(url)
             if not token.isprintable():  # http.client's own error would show it
                 raise LoginError("the token has line breaks or control characters")
             sent = {"Accept": "*/*", **({"Authorization": "Bearer " + token} if token else {}), **(headers or {})}
             try:
-                response = self.transport.open(method, self.url + path, sent, body)
+                response = self.transport.open(method, url + path, sent, body, timeout)
                 if response.status < 300 or response.status == 303:
                     return response
                 with response:
                     error = _error(response)
             except FAILURES as failure:
-                raise self._unreachable(failure) from failure
+                raise _unreachable(url, failure) from failure
+            if self.nodes.fail_over and response.status in (502, 503, 504) and "json" not in response.headers.get("Content-Type", ""):
+                raise Unreachable(f"no answer from the node at {url}: its proxy answers {response.status}", url)
             delay = response.headers.get("Retry-After", "")
             if not is_temporary(error) or not delay.isdecimal() or time.monotonic() + int(delay) > deadline:
                 raise error
@@ -73,21 +141,26 @@ class Node:
                 warn(f"{error}; waiting")
             time.sleep(max(int(delay), 0.1))
 
-    def call(self, method: str, path: str, body: Document | bytes | None = None, headers: dict[str, str] | None = None) -> Document:
+    def call(
+        self, method: str, path: str, body: Document | bytes | None = None, headers: dict[str, str] | None = None, only: str = "",
+    ) -> Document:
         """Send and receive JSON. Requests that are safe to repeat are sent again if their connection breaks."""
         headers = {"Accept": "application/json", "Content-Type": "application/json", **(headers or {})}
         data = json.dumps(body).encode() if isinstance(body, dict) else body
         tries, delays = TRIES if method != "POST" or "Idempotency-Key" in headers else 1, pauses()
         while True:
             try:
-                with self.open(method, path, data, headers) as response:
+                with self.open(method, path, data, headers, only) as response:
                     return dict(json.loads(self._read(response)))
             except json.JSONDecodeError:
                 raise Error(f"{self.url} doesn't answer with JSON; is it a node of Starling?") from None
             except Unreachable as error:
                 tries -= 1
+                error.sent = error.sent or bool(only)
                 if not tries or not _broken_off(error):
                     raise
+                if method == "POST":
+                    only = error.url  # no other knows its key
             time.sleep(next(delays))
 
     def get(self, path: str, **query: Any) -> Document:
@@ -121,7 +194,7 @@ class Node:
                             offset, tries = offset + len(chunk), TRIES
                             yield chunk
                     if response.length:  # http.client doesn't report this of partial reads
-                        raise self._unreachable(ConnectionResetError("the answer was cut short"))
+                        raise _unreachable(self._node_of(response), ConnectionResetError("the answer was cut short"))
                     return
             except (Unreachable, NodeError) as error:
                 tries -= 1
@@ -129,22 +202,28 @@ class Node:
                     raise
             time.sleep(next(delays))
 
+    def _node_of(self, response: http.client.HTTPResponse) -> str:
+        """Return the node that has answered. Another thread may have switched since."""
+        asked = getattr(response, "url", "")
+        return next((url for url in self.nodes.alternates if asked.startswith(url + "/")), self.nodes.own)
+
     def _read(self, response: http.client.HTTPResponse, size: int | None = None) -> bytes:
         try:
             return response.read(size)
         except FAILURES as failure:
-            raise self._unreachable(failure) from failure
+            raise _unreachable(self._node_of(response), failure) from failure
 
-    def _unreachable(self, failure: BaseException) -> Unreachable:
-        reason = failure.reason if isinstance(failure, URLError) else failure
-        if isinstance(reason, ConnectionRefusedError):
-            return Unreachable(f"no node answers at {self.url}; choose one with Client(node=...) or STARLING_NODE")
-        if isinstance(reason, ssl.SSLCertVerificationError):
-            return Unreachable(f"the certificate of {self.url} isn't trusted ({reason.verify_message}); if your site has "
-                               "its own CA, name its file with Client(ca=...) or STARLING_CA")
-        if isinstance(reason, ssl.SSLError) and reason.reason in ("WRONG_VERSION_NUMBER", "RECORD_LAYER_FAILURE"):
-            return Unreachable(f"the node at {self.url} doesn't speak TLS: use http:// in its URL")
-        return Unreachable(f"no answer from the node at {self.url}: {reason}")
+
+def _unreachable(url: str, failure: BaseException) -> Unreachable:
+    reason = failure.reason if isinstance(failure, URLError) else failure
+    if isinstance(reason, ConnectionRefusedError):
+        return Unreachable(f"no node answers at {url}; choose one with Client(node=...) or STARLING_NODE", url, sent=False)
+    if isinstance(reason, ssl.SSLCertVerificationError):
+        return Unreachable(f"the certificate of {url} isn't trusted ({reason.verify_message}); if your site has "
+                           "its own CA, name its file with Client(ca=...) or STARLING_CA", url, sent=False)
+    if isinstance(reason, ssl.SSLError) and reason.reason in ("WRONG_VERSION_NUMBER", "RECORD_LAYER_FAILURE"):
+        return Unreachable(f"the node at {url} doesn't speak TLS: use http:// in its URL", url, sent=False)
+    return Unreachable(f"no answer from the node at {url}: {reason}", url, sent=not isinstance(reason, socket.gaierror))
 
 
 def _broken_off(error: Unreachable) -> bool:

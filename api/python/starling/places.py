@@ -6,6 +6,7 @@ import os
 import re
 from urllib.parse import quote
 
+from .errors import Unreachable
 from .node import Node
 
 # A site's store needs its node, since SCOPE:NAME is a dataset of a catalogue.
@@ -40,5 +41,12 @@ def _location(node: Node, text: str) -> str:
     path = "/".join(quote(os.fsencode(name), safe="$&+=@") for name in names if name not in ("", "."))
     if path and names[-1] in ("", "."):
         path += "/"
-    holder = (short[3] or node.get("/")["node"]).lower()
+    holder = (short[3] or _own_name(node, text)).lower()
     return f"starling://{holder}/{short[1] or short[2]}/" + re.sub(r"%7B(index|file|name|stem)%7D", r"{\1}", path)
+
+
+def _own_name(node: Node, place: str) -> str:
+    try:
+        return str(node.call("GET", "/", only=node.nodes.own)["node"])
+    except Unreachable as error:
+        raise Unreachable(f"{place} is at your own node: {error}", error.url) from error

@@ -69,7 +69,8 @@ def call(node: Node, ca: str | None, arguments: list[str], command: list[str], o
     if not program:
         feature = needed_for(command, options) or ("file" if "file" in options else arguments[0])
         raise Error(f"{feature}: this needs the program `starling`, which is not on the PATH; install it")
-    environment = {**os.environ, "STARLING_NODE": node.url, "STARLING_TOKEN": node.tokens(), "STARLING_CA": ca or ""}
+    nodes = ",".join([node.nodes.own, *node.nodes.alternates])
+    environment = {**os.environ, "STARLING_NODE": nodes, "STARLING_TOKEN": node.token(node.nodes.own), "STARLING_CA": ca or ""}
     dashes = ["--"] if command and ("file" in options or "resume" in options) else []  # before the arguments of an engine
     line = [program, *arguments, "--format=json", *_flags(options), *dashes, *command]
     stdin = None if options.get("stdin") else subprocess.DEVNULL
@@ -80,5 +81,6 @@ def call(node: Node, ca: str | None, arguments: list[str], command: list[str], o
     if done.returncode:
         raise Error(done.stderr.strip())
     for text in done.stderr.splitlines():
-        warn(text)
+        if not text.endswith(f"; continuing at {node.url}"):  # that was said
+            warn(text)
     return document

@@ -46,11 +46,14 @@ class Transport:
             except OSError as error:
                 raise ValueError(f"ca: {ca} is no PEM file of certificates: {error}") from None
 
-    def open(self, method: str, url: str, headers: dict[str, str], body: bytes | None = None) -> http.client.HTTPResponse:
+    def open(
+        self, method: str, url: str, headers: dict[str, str], body: bytes | None = None, timeout: float | None = None,
+    ) -> http.client.HTTPResponse:
         """Return the response, whatever its status."""
         opener = urllib.request.OpenerDirector()
         opener.add_handler(_Handler(context=self._context))
         if not is_loopback(urlsplit(url).hostname or ""):
             opener.add_handler(urllib.request.ProxyHandler())
-        response: http.client.HTTPResponse = opener.open(urllib.request.Request(url, body, headers, method=method), timeout=self.timeout)
+        request = urllib.request.Request(url, body, headers, method=method)
+        response: http.client.HTTPResponse = opener.open(request, timeout=timeout or self.timeout)
         return response

@@ -29,8 +29,9 @@ func NewLogin(a *cli.App) *cobra.Command {
 a code. Open the address in any browser, enter the code and confirm.
 
 The login is stored in your configuration directory, in starling/logins (mode
-0600), and renews itself. It is sent to this node only, so log in once for each
-node that you use directly. Nodes tell each other who you are.`,
+0600), and renews itself. Other commands then use this node without --node.
+When it is unreachable, they continue at another node that it has named, unless
+STARLING_FAILOVER is off.`,
 		Example: `  starling login --node https://broker.example.org
   starling login --issuer https://iam.example.org/`,
 		Args: cobra.NoArgs,
@@ -77,7 +78,7 @@ func logIn(a *cli.App, ctx context.Context, f loginFlags) error {
 	if errors.Is(err, login.ErrNoIssuers) && f.issuer == "" {
 		if who, refused := c.Whoami(ctx); refused == nil && who.User != "" {
 			cli.Say(a.Err, "you need no login at %s: you are %s there", display.Clean(cmp.Or(who.Node, origin)), display.Clean(who.User))
-			return nil
+			return logins.SetDefault(login.NewDefault(c.Base, who.Alternates))
 		}
 	}
 	if err != nil {
@@ -112,9 +113,12 @@ func logIn(a *cli.App, ctx context.Context, f loginFlags) error {
 	if err != nil {
 		return err
 	}
-	who, err := found.Whoami(ctx)
+	who, err := found.OwnNode().Whoami(ctx)
 	if err != nil {
 		return errors.Join(errors.New("the issuer accepted the login, but the node refuses its token"), err)
+	}
+	if err := logins.SetDefault(login.NewDefault(c.Base, who.Alternates)); err != nil {
+		return err
 	}
 	if a.ForPrograms() {
 		return a.WriteDocument(who)

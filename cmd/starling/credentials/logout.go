@@ -32,6 +32,9 @@ func logOut(a *cli.App, ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := logins.ForgetDefault(origin); err != nil {
+		return err
+	}
 	kept, err := logins.Find(origin)
 	if errors.Is(err, login.ErrNone) {
 		if a.ForPrograms() {

@@ -110,7 +110,7 @@ func issueToken(a *cli.App, ctx context.Context, f tokenFlags) (string, error) {
 	if f.issuer == "" {
 		return nodeToken(a, f)
 	}
-	audience := cmp.Or(f.audience, strings.TrimRight(a.NodeURL(), "/"))
+	audience := cmp.Or(f.audience, a.NamedNode())
 	if strings.HasPrefix(f.issuer, "http://") || strings.HasPrefix(f.issuer, "https://") {
 		return remoteToken(a, ctx, f, audience)
 	}
@@ -165,7 +165,7 @@ func remoteToken(a *cli.App, ctx context.Context, f tokenFlags, audience string)
 
 // saveToken keeps a token for the chosen node.
 func saveToken(a *cli.App, ctx context.Context, token string) error {
-	origin, err := login.Origin(a.NodeURL())
+	origin, err := login.Origin(a.NamedNode())
 	if err != nil {
 		return cli.Usage("--node: %v", err)
 	}

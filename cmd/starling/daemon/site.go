@@ -373,6 +373,7 @@ func newServer(o Options, broker *node.Broker, engines *workflow.Site, shared *r
 	}
 	if shared.cluster != nil {
 		options.Federation, options.Mapping, options.Locate = shared.cluster, known, broker.Locate
+		known.members, options.Alternates = shared.cluster.Members, known.alternates
 		options.RequestKeeper = broker.RequestKeeper
 		options.Peers, options.Authorizer = otherNodes(c, shared.cluster, known)
 	}

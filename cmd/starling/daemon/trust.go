@@ -17,6 +17,7 @@ import (
 	"starling/api/auth"
 	"starling/api/auth/exchange"
 	"starling/api/auth/oidc"
+	"starling/api/wire"
 	"starling/federation/identity"
 	"starling/federation/outbound"
 	"starling/node/config"
@@ -32,6 +33,8 @@ type trust struct {
 	now atomic.Pointer[belief]
 	// engine says on whose behalf the engine of a workflow asks.
 	engine func(token string) (caller identity.Caller, is bool, err error)
+	// members lists the federation's nodes; it is nil for a node that is alone.
+	members func() []wire.Member
 	// meet sees each caller before her request is served; it may be nil.
 	meet func(context.Context, identity.Caller)
 	// exchanges are the issuers that give tokens in exchange for those of their users, by their URLs.
@@ -46,6 +49,7 @@ type belief struct {
 	ownKey    site.OwnKey
 	rolesFrom []string // the peers whose word for roles counts
 	proofs    bool     // are sent and accepted
+	failover  bool
 }
 
 // source is an issuer, as it was configured when it was first asked.
@@ -104,7 +108,7 @@ func (t *trust) follow(c config.Config) error {
 		mapping.Executors[key.Issuer()] = name
 		trusted = append(trusted, auth.Executor(key, append(slices.Clone(c.Auth.Audience), c.URL)))
 	}
-	next := &belief{rolesFrom: c.Auth.RolesFrom, proofs: c.Auth.Proofs}
+	next := &belief{rolesFrom: c.Auth.RolesFrom, proofs: c.Auth.Proofs, failover: c.Auth.Failover}
 	if c.Dev || c.Auth.OwnKey { // the node's own key counts in development, or where configuration says so
 		own, err := auth.LoadIssuer(c.Data)
 		if err != nil {
@@ -163,8 +167,12 @@ func (t *trust) drop(sources []source) {
 
 // Authenticate is described at api.Authenticator.
 func (t *trust) Authenticate(r *http.Request) (identity.Caller, error) {
-	bearer := t.now.Load().bearer
+	now := t.now.Load()
+	bearer := now.bearer
 	bearer.Engine = t.engine
+	if now.failover && t.members != nil {
+		bearer.Peers = t.peers
+	}
 	caller, err := bearer.Authenticate(r)
 	if err == nil && t.meet != nil {
 		t.meet(r.Context(), caller)

@@ -36,7 +36,7 @@ func NewExecutors(a *cli.App) *cobra.Command {
 			}
 			nothing := ""
 			if len(list.Executors) == 0 {
-				who, err := c.Whoami(cmd.Context())
+				who, err := c.OwnNode().Whoami(cmd.Context())
 				if err != nil {
 					return err
 				}

@@ -42,7 +42,7 @@ Your home and the results of jobs stay as they are.`,
 }
 
 func showUploads(ctx context.Context, a *cli.App, c *client.Client) error {
-	room, err := c.Uploads(ctx)
+	room, err := c.OwnNode().Uploads(ctx)
 	if err != nil {
 		return err
 	}

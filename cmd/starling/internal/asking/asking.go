@@ -203,7 +203,7 @@ func (q *Request) document(a *cli.App, cmd *cobra.Command, command []string) (cl
 		}
 		q.Wish.FindJob = func(typed string) (string, error) { return findJob(a, cmd.Context(), typed) }
 		built, err := q.Wish.Build(cmd.Context())
-		q.sources = sender.Sent
+		built.Body, q.sources = []byte(sender.Relocate().Replace(string(built.Body))), sender.Sent
 		var unsent request.Unsent
 		switch {
 		case errors.As(err, &unsent):

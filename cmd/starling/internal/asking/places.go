@@ -3,6 +3,7 @@ package asking
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"os"
 	"strings"
 
@@ -57,6 +58,7 @@ func cutMount(typed string) (short, mount string) {
 type expander struct {
 	app *cli.App
 	who *client.Who
+	own string // the name of the user's own node, if that has answered
 }
 
 func (e *expander) location(ctx context.Context, flag, short string) (string, error) {
@@ -64,7 +66,7 @@ func (e *expander) location(ctx context.Context, flag, short string) (string, er
 	if err != nil {
 		return "", cli.Usage("%s %s: %v", flag, short, err)
 	}
-	if e.who == nil {
+	if e.who == nil || p.Node == "" && e.own == "" {
 		c, err := e.app.Connect()
 		if err != nil {
 			return "", err
@@ -72,11 +74,16 @@ func (e *expander) location(ctx context.Context, flag, short string) (string, er
 		if e.who, err = c.Whoami(ctx); err != nil {
 			return "", err
 		}
+		if c.Current() == c.Base {
+			e.own = e.who.Node
+		} else if p.Node == "" {
+			return "", fmt.Errorf("%s %s is at your own node, which is unreachable; for another site, write %s@SITE:PATH", flag, short, p.Store)
+		}
 	}
 	if p.Store == ivoa.StoreProposal && e.who.Proposal == "" {
 		return "", cli.Usage("%s %s: a job uses the home of the proposal that pays for it; add --proposal NAME", flag, short)
 	}
-	p.Node = cmp.Or(p.Node, e.who.Node)
+	p.Node = cmp.Or(p.Node, e.own)
 	scheme, rest, _ := strings.Cut(p.Location(), "://")
 	return scheme + "://" + strings.ReplaceAll(request.KeepPlaceholders(rest, short), ":/", "%3A/"), nil // nothing may look like a mount path
 }

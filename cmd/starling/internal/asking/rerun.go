@@ -99,17 +99,23 @@ func uploadAgain(ctx context.Context, a *cli.App, c *client.Client, before *ivoa
 	}
 	sender := newSender(a)
 	var changed, gone []string
-	for _, source := range sources {
+	sent := make([][]string, len(sources))
+	for i, source := range sources {
 		if source.Run != nil && completed[*source.Run] {
 			continue
 		}
-		locations, err := send(ctx, sender, source)
-		switch {
-		case errors.Is(err, fs.ErrNotExist):
+		if sent[i], err = send(ctx, sender, source); errors.Is(err, fs.ErrNotExist) {
 			gone = append(gone, source.Label)
-		case err != nil:
+		} else if err != nil {
 			return nil, nil, err
-		case !slices.Equal(locations, source.Locations):
+		}
+	}
+	moved := sender.Relocate()
+	for i, locations := range sent {
+		for j, location := range locations {
+			locations[j] = moved.Replace(location)
+		}
+		if source := sources[i]; locations != nil && !slices.Equal(locations, source.Locations) {
 			if !slices.EqualFunc(locations, source.Locations, sameContent) {
 				changed = append(changed, source.Label)
 			}

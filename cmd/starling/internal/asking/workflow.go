@@ -74,5 +74,6 @@ func (q *Request) workflow(a *cli.App, cmd *cobra.Command) (client.Request, erro
 	if err != nil {
 		return req, cli.Usage("%v", err)
 	}
+	req.Body = []byte(sender.Relocate().Replace(string(req.Body)))
 	return req, nil
 }

@@ -70,7 +70,7 @@ func sleep(ctx context.Context, d time.Duration) error {
 // Flags declares the flags that all commands have.
 func (a *App) Flags(root *cobra.Command) {
 	flags := root.PersistentFlags()
-	flags.StringVar(&a.Node, "node", "", "URL of the node to ask (STARLING_NODE; default "+defaultNode+")")
+	flags.StringVar(&a.Node, "node", "", "URL of the node to ask, or several with commas (STARLING_NODE; default: that of your login, or "+defaultNode+")")
 	flags.StringVar(&a.Token, "token", "", "bearer token (STARLING_TOKEN; default: your login)")
 	flags.StringVar(&a.tokenFile, "token-file", "", "file that contains the token, mode 0600; it may be renewed meanwhile")
 	flags.StringVar(&a.Proposal, "proposal", "", "the proposal that pays (STARLING_PROPOSAL; default: the one in your token)")
@@ -143,12 +143,6 @@ func (a *App) HelpWidth() int {
 	return min(a.OutWidth, 80)
 }
 
-// defaultNode is where `starling serve` listens unless it is told otherwise.
-const defaultNode = "http://127.0.0.1:7733"
-
-// NodeURL is the URL of the chosen node, as it was written.
-func (a *App) NodeURL() string { return cmp.Or(a.Node, a.Getenv("STARLING_NODE"), defaultNode) }
-
 // Connect returns the client of the chosen node.
 func (a *App) Connect() (*client.Client, error) {
 	if a.client != nil {
@@ -171,6 +165,9 @@ func (a *App) Connect() (*client.Client, error) {
 		c.DialWith(a.Dial)
 	}
 	if c.Token, err = a.FindToken(c.Base); err != nil {
+		return nil, err
+	}
+	if err := a.addFailover(c); err != nil {
 		return nil, err
 	}
 	c.Proposal = cmp.Or(a.Proposal, a.Getenv("STARLING_PROPOSAL"))

@@ -21,9 +21,9 @@ import (
 //   - one of a login, or of `starling token --save`, to the origin (scheme, host
 //     and port) of the node that it was got for;
 //   - one in the file starling/token, which says of none what it is for, to the
-//     node that is asked without --node.
+//     node of STARLING_NODE, or else that on this machine.
 //
-// The first that there is for a node is sent.
+// The first that there is for a node is sent. In a failover, a node that has none gets that of the user's own.
 
 // FindToken returns where tokens for a node are from, nil where there is none,
 // which a development node takes.
@@ -90,9 +90,9 @@ func fixed(token string) func(context.Context) (string, error) {
 	return func(context.Context) (string, error) { return token, nil }
 }
 
-// isUsual reports whether a node is the one that is asked without --node.
+// isUsual reports whether a node is that of STARLING_NODE, or else that on this machine.
 func (a *App) isUsual(origin string) bool {
-	usual, err := login.Origin(cmp.Or(a.Getenv("STARLING_NODE"), defaultNode))
+	usual, err := login.Origin(splitNodes(a.Getenv("STARLING_NODE"))[0])
 	return err == nil && usual == origin
 }
 

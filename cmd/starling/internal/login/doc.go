@@ -7,8 +7,9 @@
 // and types the code that she is shown.
 //
 // What comes of that is a [Login]: it is for one node, and it is kept in a file
-// named for it, mode 0600 ([Store]). Its token goes to the origin of that node and
-// to no other; [Tokens] refreshes it before it is over. A refresh token may work
+// named for it, mode 0600 ([Store]). Its token goes to the origin of that node, and in a
+// failover to the alternates that it has named ([Default]).
+// [Tokens] refreshes it before it is over. A refresh token may work
 // only once, so that a refresh is made under a lock that all processes of the user
 // share, isn't broken off half-way, and is written before it is used.
 //

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strings"
 	"sync"
 	"time"
 
@@ -53,7 +54,16 @@ type Sender struct {
 	Line *display.Progress
 	// Sent are the sources of what was sent, each with its locations.
 	Sent []*Source
-	room *client.Uploads
+
+	node    string          // the URL of the node that has the uploads
+	room    *client.Uploads // at that node
+	uploads []upload
+}
+
+// upload is a parcel that was sent.
+type upload struct {
+	Parcel
+	returned, location string // where Send said that it is, and where it is now
 }
 
 // worthTelling is from how many bytes on it is said that something is sent.
@@ -65,16 +75,64 @@ func (s *Sender) Send(ctx context.Context, p Parcel) (location string, err error
 	if err != nil {
 		return "", err
 	}
-	if s.room == nil {
-		room, err := c.Uploads(ctx)
-		if client.NotFound(err) {
-			return "", fmt.Errorf("%s can't be sent: the node is of an earlier release, and takes no files", p.Label)
-		}
-		if err != nil {
-			return "", err
-		}
-		s.room = room
+	s.uploads = append(s.uploads, upload{Parcel: p})
+	last := &s.uploads[len(s.uploads)-1]
+	if err := s.sendMissing(ctx, c); err != nil {
+		s.uploads = s.uploads[:len(s.uploads)-1]
+		return "", err
 	}
+	last.returned = last.location
+	if p.Source != nil {
+		if p.Source.Locations = append(p.Source.Locations, last.location); len(p.Source.Locations) == 1 {
+			s.Sent = append(s.Sent, p.Source)
+		}
+	}
+	return last.location, nil
+}
+
+// sendMissing sends the newest upload. After a failover it sends the others again, too: no job could read them.
+func (s *Sender) sendMissing(ctx context.Context, c *client.Client) (err error) {
+	for i := len(s.uploads) - 1; i < len(s.uploads) || s.node != c.Current(); i++ {
+		if s.node != c.Current() {
+			if s.room, err = c.Uploads(ctx); client.NotFound(err) {
+				return fmt.Errorf("%s can't be sent: the node is of an earlier release, and takes no files", s.uploads[0].Label)
+			} else if err != nil {
+				return err
+			}
+			s.node, i = c.Current(), 0
+		}
+		if s.uploads[i].location, err = s.send(ctx, c, s.uploads[i].Parcel); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Relocate returns what corrects the locations that Send returned before a failover. It corrects those of Sent itself.
+func (s *Sender) Relocate() *strings.Replacer {
+	var pairs []string
+	for _, u := range s.uploads {
+		if u.returned != u.location {
+			pairs = append(pairs, withoutName(u.returned), withoutName(u.location))
+		}
+	}
+	moved := strings.NewReplacer(pairs...)
+	for _, source := range s.Sent {
+		for i, location := range source.Locations {
+			source.Locations[i] = moved.Replace(location)
+		}
+	}
+	return moved
+}
+
+// withoutName is a location up to its checksum, which no encoding of a request escapes.
+func withoutName(location string) string {
+	sent, _, _ := ivoa.ParseSent(location)
+	prefix, _, _ := strings.Cut(location, sent.SHA256)
+	return prefix + sent.SHA256
+}
+
+func (s *Sender) send(ctx context.Context, c *client.Client, p Parcel) (location string, err error) {
 	content, err := p.Open()
 	if err != nil {
 		return "", fmt.Errorf("read %s: %w", p.Label, err)
@@ -103,13 +161,7 @@ func (s *Sender) Send(ctx context.Context, p Parcel) (location string, err error
 		}
 	}
 	location = s.room.Location + sum + "/" + ivoa.SentFile{Name: p.Name}.PathName()
-	location = fmt.Sprintf("%s#size=%d", location, size)
-	if p.Source != nil {
-		if p.Source.Locations = append(p.Source.Locations, location); len(p.Source.Locations) == 1 {
-			s.Sent = append(s.Sent, p.Source)
-		}
-	}
-	return location, nil
+	return fmt.Sprintf("%s#size=%d", location, size), nil
 }
 
 // TooLarge says that a file is too large to be sent.
