@@ -64,8 +64,11 @@ func chargeTo(v *web.Context, named string) error {
 			Detail: "only this site's own key vouches for you, so you can charge only proposals whose names begin with " + v.Caller.Namespace}
 	}
 	if !v.Caller.Has(identity.RoleOperator) && !slices.Contains(v.Caller.Proposals, named) {
-		return &web.Fault{Status: http.StatusForbidden, Code: "forbidden", Field: web.ProposalHeader,
-			Detail: "you can't charge this proposal; name one of your own, or leave the header out to charge your default"}
+		advice := "name one of your own, or leave the header out to charge your default"
+		if len(v.Caller.Proposals) == 0 {
+			advice = "this site's rules (auth.proposals) give your groups none. Ask its operator, or name no proposal"
+		}
+		return &web.Fault{Status: http.StatusForbidden, Code: "forbidden", Field: web.ProposalHeader, Detail: "you can't charge this proposal; " + advice}
 	}
 	if len(named) > 200 || strings.ContainsFunc(named, func(r rune) bool { return !unicode.IsPrint(r) }) {
 		return &web.Fault{Status: http.StatusBadRequest, Code: "invalid", Field: web.ProposalHeader,

@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -30,7 +31,7 @@ func made(t *testing.T, dir string) config.Config {
 func TestInitMakesANodeAndAnInvitationAnother(t *testing.T) {
 	first, second, file := filepath.Join(t.TempDir(), "uksrc"), filepath.Join(t.TempDir(), "jpsrc"), filepath.Join(t.TempDir(), "jpsrc.invitation")
 	got := starling(t, "", "init", "--dir", first, "--name", "uksrc", "--url", "https://broker.uksrc.example.org:8443/", "--issuer", nobodyThere,
-		"--users", "ska", "--operators", "user:olga", "--capacity", "cores=8,memory=16")
+		"--users", "ska", "--operators", "user:olga", "--capacity", "cores=8,memory=16", "--proposals", "ska/proposals/{proposal}")
 	require.Equal(t, 0, got.status, got.err)
 	assert.Contains(t, got.err, "the issuer wasn't checked")
 	c := made(t, first)
@@ -55,6 +56,8 @@ func TestInitMakesANodeAndAnInvitationAnother(t *testing.T) {
 	assert.Equal(t, []string{"broker.uksrc.example.org:7734"}, joins.Federation.Join)
 	assert.Equal(t, c.Auth.Issuers, joins.Auth.Issuers, "users are charged by the same names")
 	assert.Equal(t, []config.RoleRule{{Role: "user", Group: "ska"}}, joins.Auth.Roles)
+	assert.Equal(t, []config.ProposalRule{{Group: "ska/proposals/{proposal}"}}, joins.Auth.Proposals)
+	assert.True(t, joins.Auth.Failover)
 	assert.True(t, joins.TLS.Proxied)
 	assert.NotEqual(t, c.Auth.Executors, joins.Auth.Executors)
 }
@@ -71,6 +74,7 @@ func TestInitSaysWhatIsWrongAndWritesNothing(t *testing.T) {
 		"--capacity: want cores=8":              {"--url", "https://b.example.org", "--issuer", nobodyThere, "--capacity", "8"},
 		"--capacity: capacity.mem: unknown key": {"--url", "https://b.example.org", "--issuer", nobodyThere, "--capacity", "cores=4,mem=8"},
 		`capacity.cores: "four" is not a whole`: {"--url", "https://b.example.org", "--issuer", nobodyThere, "--capacity", "cores=four,memory=8GB"},
+		"must have {proposal} once":             {"--url", "https://b.example.org", "--issuer", nobodyThere, "--proposals", "ska"},
 		"is no invitation":                      {"--url", "https://b.example.org", "--join", dir + ".yaml"},
 		"--start: the units read /etc/starling": {"--url", "https://b.example.org", "--issuer", nobodyThere, "--start"},
 	} {
@@ -87,4 +91,18 @@ func TestInitSaysWhatIsWrongAndWritesNothing(t *testing.T) {
 	after, err := os.ReadFile(filepath.Join(dir, "site.yaml"))
 	require.NoError(t, err)
 	assert.Equal(t, before, after)
+}
+
+func TestACAThatIsKeptElsewhereInvitesAndRenewsForFiveYears(t *testing.T) {
+	dir, safe := t.TempDir(), filepath.Join(t.TempDir(), "ca")
+	until := "until " + atNoon().AddDate(0, 0, 5*365).Format(time.DateOnly)
+	got := starling(t, "", "init", "--dir", dir, "--name", "a", "--url", "https://b.example.org", "--issuer", nobodyThere)
+	assert.Contains(t, got.err, until)
+	assert.Contains(t, got.err, "add a rule to auth.proposals")
+	require.NoError(t, os.Rename(filepath.Join(dir, "ca"), safe))
+
+	invite := []string{"invite", "b", "--config", filepath.Join(dir, "site.yaml"), "--out", filepath.Join(dir, "b.invitation")}
+	assert.Contains(t, starling(t, "", invite...).err, "--authority")
+	assert.Contains(t, starling(t, "", append(invite, "--authority", safe)...).out, until)
+	assert.Contains(t, starling(t, "", "keygen", "node", "a", "--ca", safe, "--out", t.TempDir()).err, until)
 }

@@ -75,7 +75,7 @@ key can add nodes, so keep it on a machine where no node runs.`,
 	f := cmd.Flags()
 	f.StringVar(&out, "out", ".", "output directory; it is created if necessary")
 	f.StringVar(&name, "name", "starling", "name of the federation, for people to read")
-	f.IntVar(&days, "days", 3650, "how long the certificate is valid")
+	f.IntVar(&days, "days", int(certificate.AuthorityLifetime/perDay), "how long the certificate is valid")
 	_ = cmd.MarkFlagDirname("out")
 	return cmd
 }
@@ -88,10 +88,11 @@ func newKeygenNode(a *cli.App) *cobra.Command {
 		Short: "Make the certificate of a node",
 		Long: `Make the certificate and the key of a node. Before the certificate expires,
 make a new one in another directory, and replace both files of the node. The
-node reads them again without a restart.`,
-		Example: `  starling keygen node jodrell --ca ca --out jodrell --days 365`,
+node reads them again without a restart. Like that of starling init, it lasts
+five years, or until the CA expires.`,
+		Example: `  starling keygen node jodrell --ca ca --out jodrell`,
 		Args:    cobra.MaximumNArgs(1),
-		RunE: func(_ *cobra.Command, args []string) error {
+		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
 				return cli.Usage("the name of the node is missing")
 			}
@@ -106,12 +107,16 @@ node reads them again without a restart.`,
 			if err != nil {
 				return fmt.Errorf("%w\n--ca is the directory that `starling keygen ca` wrote to", err)
 			}
-			expires := a.Now().Add(time.Duration(days) * perDay)
-			pair, err := authority.Issue(name, a.Now(), time.Duration(days)*perDay)
+			now := a.Now()
+			lifetime := authority.DefaultLifetime(now)
+			if cmd.Flags().Changed("days") {
+				lifetime = time.Duration(days) * perDay
+			}
+			pair, err := authority.Issue(name, now, lifetime)
 			if err != nil {
 				return err
 			}
-			return writeKeys(a, out, expires,
+			return writeKeys(a, out, now.Add(lifetime),
 				keyFile{Path: name + ".pem", content: pair.Certificate, Key: "federation.certificate", Holds: "the certificate of " + name},
 				keyFile{Path: name + ".key", content: pair.Key, Key: "federation.key", Secret: true, Holds: "the key of " + name + ", for no other machine"})
 		},
@@ -119,7 +124,7 @@ node reads them again without a restart.`,
 	f := cmd.Flags()
 	f.StringVar(&ca, "ca", ".", "directory that contains the CA and its key")
 	f.StringVar(&out, "out", ".", "output directory; it is created if necessary")
-	f.IntVar(&days, "days", 365, "how long the certificate is valid")
+	f.IntVar(&days, "days", int(certificate.NodeLifetime/perDay), "how long the certificate is valid")
 	_ = cmd.MarkFlagDirname("ca")
 	_ = cmd.MarkFlagDirname("out")
 	return cmd

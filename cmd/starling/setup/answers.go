@@ -10,6 +10,7 @@ import (
 	"starling/cmd/starling/internal/cli"
 	"starling/federation/identity"
 	"starling/node/config"
+	"starling/node/config/unit"
 )
 
 // answers are what a site says of itself, by flags or when it is asked.
@@ -17,6 +18,7 @@ type answers struct {
 	name, url           string
 	issuer, client      string
 	users, operators    string
+	proposals           string
 	certificate, key    string
 	advertise, capacity string
 	proxied, start      bool
@@ -58,12 +60,19 @@ func checkIssuer(text string) error {
 	return nil
 }
 
+func checkProposals(text string) error {
+	if text != "" && strings.Count(text, unit.Placeholder) != 1 {
+		return fmt.Errorf("%q must have %s once, where the proposal's name is: ska/proposals/%[2]s", text, unit.Placeholder)
+	}
+	return nil
+}
+
 // check finds what is wrong with the answers, by the flag that gives each.
 func (a answers) check() error {
 	for _, one := range []struct {
 		flag, text string
 		check      func(string) error
-	}{{"--name", a.name, checkName}, {"--url", a.url, checkURL}, {"--issuer", a.issuer, checkIssuer}} {
+	}{{"--name", a.name, checkName}, {"--url", a.url, checkURL}, {"--issuer", a.issuer, checkIssuer}, {"--proposals", a.proposals, checkProposals}} {
 		if err := one.check(one.text); err != nil {
 			return cli.Usage("%s: %v", one.flag, err)
 		}

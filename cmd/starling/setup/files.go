@@ -34,10 +34,6 @@ const (
 	executorUser = "starling-executor"
 )
 
-// lifetime is how long the certificates are good that are made here: nobody wants to think of them
-// soon, and `starling nodes revoke` ends one at once.
-const lifetime = 5 * 365 * 24 * time.Hour
-
 // file is one that is written, and whose it is then; root's where owner is empty.
 type file struct {
 	certificate.File
@@ -93,7 +89,7 @@ func selfSigned(host string, now time.Time) (certificate.Pair, error) {
 	}
 	template := &x509.Certificate{
 		SerialNumber: serial, Subject: pkix.Name{CommonName: host}, DNSNames: []string{host},
-		NotBefore: now.Add(-time.Hour), NotAfter: now.Add(lifetime),
+		NotBefore: now.Add(-time.Hour), NotAfter: now.Add(certificate.NodeLifetime),
 		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
 	}
 	if ip := net.ParseIP(host); ip != nil {

@@ -28,7 +28,7 @@ says. Existing files are never overwritten.
 
 The node is the first of a federation, or joins one with --join. Where there is
 no certificate for the URL, one is made: until you replace it, users trust it
-with --ca.`,
+with --ca. Certificates that are made here last five years, and a new CA ten.`,
 		Example: `  starling init --start
   starling init --start --url https://broker.uksrc.example.org \
       --issuer https://iam.example.org/ --operators srcnet/uksrc/operators \
@@ -47,6 +47,7 @@ with --ca.`,
 	f.StringVar(&s.client, "client", "", "id of the public client there for starling login (default starling)")
 	f.StringVar(&s.users, "users", "", "group whose members may use the site (default: all users of the issuer)")
 	f.StringVar(&s.operators, "operators", "", "group of the site's operators, or user:NAME for one")
+	f.StringVar(&s.proposals, "proposals", "", "groups whose members may charge a proposal, as ska/proposals/{proposal} (default: as in the invitation)")
 	f.StringVar(&s.certificate, "tls-cert", "", "TLS certificate for the URL, PEM (default: one is made)")
 	f.StringVar(&s.key, "tls-key", "", "key of the TLS certificate, PEM")
 	f.BoolVar(&s.proxied, "proxied", false, "a proxy on this machine ends TLS, and passes requests on to 127.0.0.1:7733")
@@ -91,7 +92,7 @@ func initialize(a *cli.App, ctx context.Context, s answers, at place, join strin
 		}
 		s.name, s.issuer = invited.Name, invited.Issuers[0].URL
 	}
-	if err := ask(a, questions(&s, join != "")); err != nil {
+	if err := ask(a, questions(&s, invited)); err != nil {
 		return err
 	}
 	if err := s.check(); err != nil {
@@ -112,7 +113,7 @@ func initialize(a *cli.App, ctx context.Context, s answers, at place, join strin
 }
 
 // questions are what a node can't know by itself.
-func questions(s *answers, joins bool) []question {
+func questions(s *answers, invited invitation) []question {
 	host, _ := os.Hostname()
 	label, _, _ := strings.Cut(strings.ToLower(host), ".")
 	if checkName(label) != nil {
@@ -122,12 +123,15 @@ func questions(s *answers, joins bool) []question {
 		{flag: "name", text: "Name of this node", answer: &s.name, usual: label, check: checkName},
 		{flag: "url", text: "URL at which users reach it, as https://broker.example.org", answer: &s.url, check: checkURL},
 	}
-	if !joins {
+	if invited.Name == "" {
 		list = append(list,
 			question{flag: "issuer", text: "Issuer of your users' tokens, as https://iam.example.org/", answer: &s.issuer, check: checkIssuer},
 			question{flag: "client", text: "Public client of `starling login` at the issuer", answer: &s.client, usual: "starling"})
 	}
 	list = append(list, question{flag: "operators", text: "Group of the operators, or user:NAME (empty: nobody yet)", answer: &s.operators, optional: true})
+	if len(invited.Proposals) == 0 {
+		list = append(list, question{flag: "proposals", text: "Groups that may charge proposals, as ska/proposals/{proposal} (empty: none)", answer: &s.proposals, optional: true, check: checkProposals})
+	}
 	if !s.proxied {
 		list = append(list, question{flag: "tls-cert", text: "File with the TLS certificate for the URL (empty: make one)", answer: &s.certificate, optional: true, check: exists},
 			question{flag: "tls-key", text: "File with its key", answer: &s.key, check: exists, unless: func() bool { return s.certificate == "" }})

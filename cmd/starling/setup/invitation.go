@@ -13,15 +13,25 @@ import (
 
 // invitation is what another site needs to join: a secret, since whoever has it is that node.
 type invitation struct {
-	Name        string          `json:"name"`
-	Join        []string        `json:"join"`
-	Network     string          `json:"network"`
-	CA          string          `json:"ca"`
-	Certificate string          `json:"certificate"`
-	Key         string          `json:"key"`
-	GossipKeys  string          `json:"gossipKeys"`
-	Issuers     []invitedIssuer `json:"issuers"`
-	Users       []invitedRule   `json:"users"`
+	Name        string             `json:"name"`
+	Join        []string           `json:"join"`
+	Network     string             `json:"network"`
+	CA          string             `json:"ca"`
+	Certificate string             `json:"certificate"`
+	Key         string             `json:"key"`
+	GossipKeys  string             `json:"gossipKeys"`
+	Issuers     []invitedIssuer    `json:"issuers"`
+	Users       []invitedRule      `json:"users"`
+	Proposals   []invitedProposals `json:"proposals,omitempty"`
+	Payer       string             `json:"payer,omitempty"`
+	Failover    bool               `json:"failover,omitempty"`
+}
+
+// invitedProposals is a rule of auth.proposals, with the keys of the configuration.
+type invitedProposals struct {
+	Group    string `json:"group"`
+	Proposal string `json:"proposal,omitempty"`
+	Issuer   string `json:"issuer,omitempty"`
 }
 
 // invitedIssuer is one that all nodes believe.
@@ -85,6 +95,13 @@ func inviteTo(c config.Config) (i invitation, err error) {
 		}
 		i.Issuers = append(i.Issuers, invited)
 	}
+	for _, rule := range c.Auth.Proposals {
+		i.Proposals = append(i.Proposals, invitedProposals{string(rule.Group), rule.Proposal, rule.Issuer})
+	}
+	if c.Auth.Payer != "personal" { // older programs refuse an invitation with a key that they don't know
+		i.Payer = c.Auth.Payer
+	}
+	i.Failover = c.Auth.Failover
 	for _, rule := range c.Auth.Roles {
 		if rule.Role == "user" {
 			i.Users = append(i.Users, invitedRule{Group: rule.Group, Capability: rule.Capability, User: rule.User, Issuer: rule.Issuer})

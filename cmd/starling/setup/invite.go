@@ -21,8 +21,11 @@ func NewInvite(a *cli.App) *cobra.Command {
 		Short: "Make an invitation, with which another site joins the federation",
 		Long: `Make an invitation, with which another site joins the federation of this
 machine's node. It is a file with a new node's certificate and key, and with all
-that the nodes have in common: the gossip keys, the issuers and their users. All
-other roles, and which proposals users can charge, each site decides for itself.
+that the nodes have in common: the gossip keys, the issuers, their users, and
+who may charge proposals. All other roles each site decides for itself.
+
+This needs the federation's CA. If you keep that elsewhere, use --authority.
+The certificate lasts five years, or until the CA expires.
 
 Whoever has the file is that node. Send it over a line that nobody else reads.`,
 		Example: `  starling invite jpsrc
@@ -73,9 +76,10 @@ func invite(a *cli.App, name, file, authority, out string) error {
 	}
 	ca, err := certificate.LoadAuthority(filepath.Join(authority, "ca.pem"), filepath.Join(authority, "ca.key"))
 	if err != nil {
-		return fmt.Errorf("%w\n--authority is the directory of the federation's CA, which `starling init` or `starling keygen ca` has made", err)
+		return fmt.Errorf("%w\nan invitation needs the federation's CA: run this at the first node, or name a copy of the CA's directory with --authority", err)
 	}
-	pair, err := ca.Issue(name, a.Now(), min(lifetime, ca.Expires().Sub(a.Now())))
+	now := a.Now()
+	pair, err := ca.Issue(name, now, ca.DefaultLifetime(now))
 	if err != nil {
 		return err
 	}
@@ -95,6 +99,6 @@ func invite(a *cli.App, name, file, authority, out string) error {
 		return a.WriteDocument(map[string]any{"file": out, "name": name, "join": i.Join})
 	}
 	cli.Say(a.Out, "%s lets %s join until %s. On its machine: starling init --join %s",
-		out, name, a.Now().Add(min(lifetime, ca.Expires().Sub(a.Now()))).Format(time.DateOnly), filepath.Base(out))
+		out, name, now.Add(ca.DefaultLifetime(now)).Format(time.DateOnly), filepath.Base(out))
 	return nil
 }

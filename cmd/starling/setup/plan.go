@@ -2,9 +2,11 @@ package setup
 
 import (
 	"context"
+	"crypto/tls"
 	"fmt"
 	"os"
 	"path/filepath"
+	"time"
 
 	"starling/api/auth"
 	"starling/cmd/starling/internal/cli"
@@ -20,9 +22,11 @@ func (p place) path(name string) string { return filepath.Join(p.dir, name) }
 // planned is all that is going to be written.
 type planned struct {
 	files      []file
-	selfSigned bool   // the certificate for clients
-	trusted    string // file that clients need to trust the node; "" for none
-	authority  bool   // the CA is new
+	selfSigned bool      // the certificate for clients
+	trusted    string    // file that clients need to trust the node; "" for none
+	authority  bool      // the CA is new
+	expires    time.Time // the node's certificate
+	proposals  bool      // users can charge some
 	url        string
 }
 
@@ -37,7 +41,11 @@ func plan(a *cli.App, ctx context.Context, s answers, at place, invited invitati
 	if err := node.addresses(s); err != nil {
 		return p, err
 	}
-	p.url = node.URL
+	node.Proposals, node.Payer, node.Failover = invited.Proposals, invited.Payer, invited.Failover || invited.Name == ""
+	if s.proposals != "" {
+		node.Proposals = []invitedProposals{{Group: s.proposals}}
+	}
+	p.url, p.proposals = node.URL, len(node.Proposals) > 0
 	if err := p.federation(a, s.name, at, invited); err != nil {
 		return p, err
 	}
@@ -105,7 +113,7 @@ func (p *planned) federation(a *cli.App, name string, at place, invited invitati
 	pair := certificate.Pair{Certificate: []byte(invited.Certificate), Key: []byte(invited.Key)}
 	ca, gossip := []byte(invited.CA), []byte(invited.GossipKeys)
 	if invited.Name == "" {
-		authority, err := certificate.NewAuthority("starling", a.Now(), 2*lifetime)
+		authority, err := certificate.NewAuthority("starling", a.Now(), certificate.AuthorityLifetime)
 		if err != nil {
 			return err
 		}
@@ -113,13 +121,18 @@ func (p *planned) federation(a *cli.App, name string, at place, invited invitati
 		if err != nil {
 			return err
 		}
-		if pair, err = authority.Issue(name, a.Now(), lifetime); err != nil {
+		if pair, err = authority.Issue(name, a.Now(), certificate.NodeLifetime); err != nil {
 			return err
 		}
 		ca, gossip, p.authority = own.Certificate, certificate.NewGossipKeys(), true
 		p.add(filepath.Join(at.dir, authorityDir, "ca.pem"), own.Certificate, false, "")
 		p.add(filepath.Join(at.dir, authorityDir, "ca.key"), own.Key, true, "")
 	}
+	own, err := tls.X509KeyPair(pair.Certificate, pair.Key)
+	if err != nil {
+		return fmt.Errorf("the invitation is damaged: %w", err)
+	}
+	p.expires = own.Leaf.NotAfter
 	p.add(at.path("ca.pem"), ca, false, "")
 	p.add(at.path("node.pem"), pair.Certificate, false, "")
 	p.add(at.path("node.key"), pair.Key, true, nodeUser)

@@ -20,6 +20,9 @@ type site struct {
 	Proxied                        bool
 	Issuers                        []invitedIssuer // CA is a path here
 	Roles                          []string        // in YAML
+	Proposals                      []invitedProposals
+	Payer                          string
+	Failover                       bool
 	ExecutorKey                    string
 	GossipAdvertise, RaftAdvertise string
 	Join                           []string

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"starling/cmd/starling/internal/cli"
+	"starling/federation/certificate"
 )
 
 // tell says what was made, starts it where that is wanted, and says what comes next.
@@ -31,8 +32,13 @@ func tell(a *cli.App, ctx context.Context, s answers, at place, made planned, no
 	if s.operators == "" {
 		cli.Say(a.Err, "! nobody is an operator yet: add a rule to auth.roles")
 	}
+	if !made.proposals {
+		cli.Say(a.Err, "! users can charge no proposal yet: add a rule to auth.proposals")
+	}
+	cli.Say(a.Err, "the node's certificate is valid until %s; `starling keygen node` renews it", made.expires.Format(time.DateOnly))
 	if made.authority {
-		cli.Say(a.Err, "%s can let nodes join (`starling invite`): keep a copy of it in a safe place", filepath.Join(at.dir, authorityDir))
+		cli.Say(a.Err, "%s is the CA, valid until %s. `starling invite` and renewals need it: keep a copy in a safe place",
+			filepath.Join(at.dir, authorityDir), a.Now().Add(certificate.AuthorityLifetime).Format(time.DateOnly))
 	}
 	if s.start {
 		if err := start(a, ctx, at); err != nil {
