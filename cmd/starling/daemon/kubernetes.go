@@ -41,15 +41,20 @@ func openKubernetes(c config.Config, log *slog.Logger) (batch.Options, despatch.
 	if err != nil {
 		return batch.Options{}, none, fmt.Errorf("executor.kubernetes.pod: %w", err)
 	}
-	var program string
-	if k.Machines {
-		if program, err = slurm.Install(k.Directory); err != nil {
-			return batch.Options{}, none, err
-		}
+	program, err := slurm.Install(k.Directory)
+	if err == nil {
+		err = kubernetes.CheckProgram(program)
+	}
+	if err != nil && k.Machines {
+		return batch.Options{}, none, fmt.Errorf("executor.kubernetes.machines: %w", err)
+	}
+	if err != nil {
+		log.Warn("jobs on Kubernetes get no shell, measured usage or separate standard error", "error", err)
+		program = ""
 	}
 	system, err := kubernetes.New(kubernetes.Options{
-		Program: program,
-		Access:  access, Claim: k.Claim, DataClaims: dataClaims(c), Mounted: k.Directory, Queue: k.Queue, Capacity: despatch.Capacity(k.Capacity), Dedicated: k.Dedicated, Reachable: len(k.Networks) > 0,
+		Program: program, Machines: k.Machines,
+		Access: access, Claim: k.Claim, DataClaims: dataClaims(c), Mounted: k.Directory, Queue: k.Queue, Capacity: despatch.Capacity(k.Capacity), Dedicated: k.Dedicated, Reachable: len(k.Networks) > 0,
 		GPU: k.GPU, GPULabel: k.GPULabel, Pod: pod, Labels: k.Labels, Annotations: k.Annotations, Pulling: k.Pulling, Logger: log,
 	})
 	if err != nil {

@@ -56,6 +56,14 @@ type Follower interface {
 	Follow(job *Job)
 }
 
+// Observer is a System that keeps connections to running jobs, for their output or their usage.
+type Observer interface {
+	System
+	// Observe is called when a job's program has begun. ctx is done when the job has ended, or the executor
+	// stops. End isn't called before it has returned.
+	Observe(ctx context.Context, job *Job)
+}
+
 // Extender is a System that can give a job more time. Users of others ask for it before their
 // session begins.
 type Extender interface {

@@ -81,6 +81,9 @@ func (w *watch) wait(ctx context.Context) (refused *ending, err error) {
 			w.tasks.Go(func() { w.attend(watching, order) })
 			w.tasks.Go(func() { w.offerShell(watching, order) })
 			w.tasks.Go(func() { w.reach(watching, order, ways) })
+			if system, is := w.System.(Observer); is {
+				w.tasks.Go(func() { system.Observe(watching, order) })
+			}
 		}
 		if !ending && w.ending() {
 			ending = true

@@ -7,6 +7,6 @@
 // capabilities, the runtime's seccomp profile, no token of a service account.
 //
 // Kubernetes says in many places how a job is. status.go reads them while it waits and runs,
-// end.go when it has ended. What is printed is the pod's log, with both streams in one; streams.go
-// tells when they are kept apart.
+// end.go when it has ended. A program prints into files of the claim where it can (streams.go), and
+// otherwise into the pod's log, which follow.go copies.
 package kubernetes

@@ -14,12 +14,12 @@ import (
 	"starling/node/executor/batch"
 	"starling/node/executor/container"
 	"starling/node/executor/kubernetes/kube"
+	"starling/node/executor/meter"
 	"starling/node/executor/work"
 )
 
 // End implements batch.System.
 func (s *System) End(ctx context.Context, order *batch.Job) (batch.End, error) {
-	s.quiet.forget(order.Name)
 	var job kube.Job
 	err := s.api.Get(ctx, s.path(order.Name), nil, &job)
 	if kube.Is(err, http.StatusNotFound) {
@@ -42,6 +42,18 @@ func (s *System) End(ctx context.Context, order *batch.Job) (batch.End, error) {
 	}
 	if end.Failure == nil && end.ExitCode != nil && *end.ExitCode != 0 {
 		end.Failure = s.complaint(ctx, order, pod, *end.ExitCode)
+	}
+	end.Usage = meter.Read(string(order.Dir))
+	succeeded := end.Failure == nil && end.ExitCode != nil && *end.ExitCode == 0
+	switch {
+	case succeeded && pod == nil:
+		if e, err := container.Parse(order.Run.Executable); err == nil && !s.apart(order, e) {
+			end.Failure = work.Failure(executor.CodeResults, false, errors.New("the end of the output may be missing: "+deletedPod))
+		}
+	case succeeded:
+		end.Failure = work.Failure(executor.CodeResults, false, s.finishOutput(ctx, order, pod, logTimeout))
+	case pod != nil && startOf(*pod).Unix() > 0:
+		_ = s.finishOutput(ctx, order, pod, 0) // it has failed already
 	}
 	return end, nil
 }
@@ -127,13 +139,12 @@ func startCode(t *kube.Terminated) int {
 // maxLine bounds the line that becomes a failure's message.
 const maxLine = "1000"
 
-// complaint is the failure of a program by the last line that it has printed; nil where its
-// standard error has that, or nobody.
+// complaint is the failure of a program by the last line of its standard error, or else of its log; nil if there is none.
 func (s *System) complaint(ctx context.Context, order *batch.Job, pod *kube.Pod, code int) *despatch.Completion {
-	if e, err := container.Parse(order.Run.Executable); err != nil || apart(order, e) {
-		return nil
+	if line := order.LastLine(); line != "" && mounts(pod, stderrPath) {
+		return work.Failure(code, false, errors.New(line))
 	}
-	log, err := s.api.Read(ctx, s.logPath(pod), url.Values{"container": {mainContainer}, "tailLines": {"1"}, "limitBytes": {maxLine}})
+	log, err := s.api.Read(ctx, s.podPath(pod)+"/log", url.Values{"container": {mainContainer}, "tailLines": {"1"}, "limitBytes": {maxLine}})
 	if err != nil {
 		return nil
 	}

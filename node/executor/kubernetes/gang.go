@@ -30,9 +30,9 @@ const (
 	specFile = "spec.json"
 )
 
-// withAgent has the agent start the program, and leaves in the claim what it needs.
-func (s *System) withAgent(order *batch.Job, e *container.Executable) error {
-	if s.Program == "" {
+// withGangAgent has the agent start the program, and leaves in the claim what it needs.
+func (s *System) withGangAgent(order *batch.Job, e *container.Executable) error {
+	if !s.Machines {
 		return errors.New("this site runs no sessions on several machines")
 	}
 	if arch := e.Image.Platform.Complete().Architecture; arch != runtime.GOARCH {
@@ -55,7 +55,7 @@ func (s *System) withAgent(order *batch.Job, e *container.Executable) error {
 		argv = append([]string{string(e.Entrypoint)}, argv...)
 	}
 	e.Command = nil
-	for _, word := range gang.Agent(path.Join(streamsDir, "starling"), path.Join(shared, specFile), argv) {
+	for _, word := range gang.Agent(agentPath, path.Join(shared, specFile), argv) {
 		e.Command = append(e.Command, work.Text(word))
 	}
 	if e.Entrypoint != "" {
@@ -67,13 +67,11 @@ func (s *System) withAgent(order *batch.Job, e *container.Executable) error {
 // index makes a job one of several pods.
 func (s *System) index(job *kube.Job, order *batch.Job) error {
 	job.Spec.Mode, job.Spec.Completions, job.Spec.Parallelism = "Indexed", order.Despatch.Machines(), order.Despatch.Machines()
-	program, err := s.part(s.Program)
-	shared, other := s.part(order.Dir.Join(gangDir))
+	shared, err := s.part(order.Dir.Join(gangDir))
 	pod := &job.Spec.Template.Spec
 	pod.Containers[0].Mounts = append(pod.Containers[0].Mounts,
-		kube.Mount{Volume: pod.Volumes[0].Name, Path: path.Join(streamsDir, "starling"), Part: program, ReadOnly: true},
 		kube.Mount{Volume: pod.Volumes[0].Name, Path: path.Join(streamsDir, gangDir), Part: shared})
-	return errors.Join(err, other)
+	return err
 }
 
 func (s *System) policies() string {
@@ -103,7 +101,7 @@ func (s *System) isolate(ctx context.Context, job *kube.Job) error {
 
 // removePolicy removes that of a job, if it has one.
 func (s *System) removePolicy(ctx context.Context, name string) error {
-	if s.Program == "" {
+	if !s.Machines {
 		return nil
 	}
 	if err := s.api.Delete(ctx, s.policies()+"/"+url.PathEscape(name), nil); !kube.Is(err, http.StatusForbidden) { // then none was made

@@ -3,8 +3,6 @@ package kubernetes
 import (
 	"context"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"strconv"
 	"strings"
 	"testing"
@@ -25,13 +23,8 @@ import (
 func TestSeveralMachinesAreAnIndexedJob(t *testing.T) {
 	t.Parallel()
 	needEngine(t)
-	agent := filepath.Join(t.TempDir(), "starling")
-	build := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-o", agent, "./testdata/agent")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	said, err := build.CombinedOutput()
-	require.NoError(t, err, "%s", said)
 	c := kubernetestest.New(t, os.TempDir())
-	b := newBackend(t, newSystem(t, c, func(o *Options) { o.Program = agent }), t.TempDir())
+	b := newBackend(t, newSystem(t, c, withAgent, func(o *Options) { o.Machines = true }), t.TempDir())
 	defer b.Close()
 
 	run := func(ctx context.Context, name, script string) (despatch.Completion, string) {

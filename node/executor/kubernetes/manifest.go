@@ -103,7 +103,7 @@ func (s *System) pod(order *batch.Job, e *container.Executable, image string) (k
 	if order.Despatch.Resources.GPUs == 0 {
 		c.Env = append(c.Env, kube.Variable{Name: gpu.RuntimeVariable, Value: gpu.NoDevices})
 	}
-	if err := command(&c, order, e); err != nil {
+	if err := s.command(&c, order, e); err != nil {
 		return spec, err
 	}
 	if err := s.mount(&spec.PodSpec, &c, order, e); err != nil {
@@ -130,13 +130,13 @@ func (s *System) resources(order *batch.Job) kube.Requirements {
 }
 
 // command is what the container runs: instead of the image's entrypoint, or behind that.
-func command(c *kube.Container, order *batch.Job, e *container.Executable) error {
+func (s *System) command(c *kube.Container, order *batch.Job, e *container.Executable) error {
 	c.Args = work.Strings(e.Command)
 	if e.Entrypoint != "" {
 		c.Command = []string{string(e.Entrypoint)}
 	}
-	if apart(order, e) {
-		if err := redirect(c, e); err != nil {
+	if s.apart(order, e) {
+		if err := s.redirect(c, e); err != nil {
 			return err
 		}
 	}
@@ -179,7 +179,7 @@ func (s *System) mount(spec *kube.PodSpec, c *kube.Container, order *batch.Job, 
 		}
 		c.Mounts = append(c.Mounts, kube.Mount{Volume: claim, Path: work.CheckpointPath, Part: part})
 	}
-	if apart(order, e) {
+	if s.apart(order, e) {
 		for _, name := range []string{work.StdoutFile, work.StderrFile} {
 			part, err := s.part(order.Dir.Join(name))
 			if err != nil {
@@ -187,6 +187,13 @@ func (s *System) mount(spec *kube.PodSpec, c *kube.Container, order *batch.Job, 
 			}
 			c.Mounts = append(c.Mounts, kube.Mount{Volume: claim, Path: path.Join(streamsDir, name), Part: part})
 		}
+	}
+	if s.hasAgent(e) {
+		part, err := s.part(s.Program)
+		if err != nil {
+			return err
+		}
+		c.Mounts = append(c.Mounts, kube.Mount{Volume: claim, Path: agentPath, Part: part, ReadOnly: true})
 	}
 	const shared = "/dev/shm" // its pages count as the container's memory
 	if !slices.ContainsFunc(c.Mounts, func(m kube.Mount) bool { return m.Path == shared }) {

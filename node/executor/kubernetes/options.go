@@ -26,8 +26,10 @@ type Options struct {
 	Claim, Mounted string
 	// DataClaims are the claims with data that are read in place, by where this executor has them.
 	DataClaims map[string]string
-	// Program is a static starling below Mounted, for sessions on several machines; "": there are none.
+	// Program is a static starling below Mounted, the agent in containers; "": they have none.
 	Program string
+	// Machines says that sessions can have several machines. It needs Program.
+	Machines bool
 	// Queue is the one of Kueue in which jobs wait; "": the cluster has none.
 	Queue string
 	// Capacity is how much sessions may have together; what is 0 is as much as the cluster has.

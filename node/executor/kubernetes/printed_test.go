@@ -1,82 +1,115 @@
 package kubernetes
 
 import (
-	"bufio"
-	"bytes"
+	"context"
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
-	"pgregory.net/rapid"
+	"golang.org/x/sys/unix"
+
+	"starling/node/executor"
+	"starling/node/executor/batch"
+	"starling/node/executor/kubernetes/kubernetestest"
+	"starling/node/executor/work"
 )
 
-// logOf is a log as the cluster sends it, from a second on.
-func logOf(lines []string, times []time.Time, since time.Time) string {
-	var out strings.Builder
-	for n, line := range lines {
-		if !times[n].Before(since.Truncate(time.Second)) {
-			out.WriteString(times[n].Format(time.RFC3339Nano) + " " + line)
+func printed(order *batch.Job, file string) string {
+	text, _ := os.ReadFile(order.Dir.Join(file))
+	return string(text)
+}
+
+func awaitOutput(t *testing.T, order *batch.Job, want string) {
+	t.Helper()
+	require.Eventually(t, func() bool { return printed(order, work.StdoutFile) == want }, testPatience, 5*time.Millisecond)
+}
+
+// awaitLog reads a log, without following it, until it has a text.
+func awaitLog(t *testing.T, s *System, order *batch.Job, want string) {
+	t.Helper()
+	pod, err := s.podOf(t.Context(), order.Name)
+	require.NoError(t, err)
+	require.Eventually(t, func() bool {
+		_, err := s.logOf(order, pod).finish(t.Context(), 0)
+		return err == nil && printed(order, work.StdoutFile) == want
+	}, testPatience, 5*time.Millisecond)
+}
+
+func ended(t *testing.T, s *System, order *batch.Job) batch.End {
+	t.Helper()
+	becomes(t, s, order.Name, in(batch.Ended))
+	end, err := s.End(t.Context(), order)
+	require.NoError(t, err)
+	return end
+}
+
+// echoing starts a job that prints what is written to a pipe, until that is closed.
+func echoing(t *testing.T, s *System) (*batch.Job, *os.File) {
+	t.Helper()
+	fifo := filepath.Join(t.TempDir(), "fifo")
+	require.NoError(t, unix.Mkfifo(fifo, 0o600))
+	order := submitted(t, s, "a", scripted("exec cat "+fifo))
+	becomes(t, s, "a", in(batch.Running))
+	pipe, err := os.OpenFile(fifo, os.O_WRONLY, 0)
+	require.NoError(t, err)
+	t.Cleanup(func() { pipe.Close() })
+	return order, pipe
+}
+
+func TestALogIsFollowedAcrossARotation(t *testing.T) {
+	t.Parallel()
+	for _, old := range []bool{false, true} {
+		c := kubernetestest.New(t, os.TempDir())
+		if old {
+			c.OldKubelet()
 		}
+		s := newSystem(t, c)
+		order, pipe := echoing(t, s)
+		before, want := c.Requests(), ""
+		running, stop := context.WithCancel(t.Context())
+		var observing sync.WaitGroup
+		observing.Go(func() { s.Observe(running, order) })
+		say := func(line string) {
+			pipe.WriteString(line + "\n")
+			want += line + "\n"
+			awaitOutput(t, order, want)
+		}
+		for range 10 {
+			say("a line")
+		}
+		assert.Equal(t, 3, c.Requests()-before, "to find the pod, to catch up, and to follow")
+		say(strings.Repeat("x", minRotatedBytes))
+		c.Rotate()
+		say("in the next file")
+		pipe.Close()
+		stop()
+		observing.Wait()
+		assert.Nil(t, ended(t, s, order).Failure)
+		assert.Len(t, printed(order, work.StdoutFile), len(want))
+		assert.Contains(t, printed(order, work.StderrFile), "Kubernetes rotated this job's log")
 	}
-	return out.String()
 }
 
-// However often a log is copied while it grows, the file has each byte once.
-func TestALogIsCopiedWholeHoweverOften(t *testing.T) {
-	dir := t.TempDir()
-	rapid.Check(t, func(t *rapid.T) {
-		lines := rapid.SliceOfN(rapid.StringMatching(`[a-z ]{0,9}\n`), 1, 30).Draw(t, "lines")
-		at := time.Date(2026, 8, 14, 9, 0, 0, 0, time.UTC)
-		times := make([]time.Time, len(lines))
-		for n := range times { // several may bear the same time
-			at = at.Add(time.Duration(rapid.IntRange(0, 3).Draw(t, "pause")) * 300 * time.Millisecond)
-			times[n] = at
-		}
-		lines[len(lines)-1] = strings.TrimSuffix(lines[len(lines)-1], "\n")
-		file, err := os.Create(filepath.Join(dir, "stdout"))
-		require.NoError(t, err)
-		defer file.Close()
-		var c cursor
-		for seen := 0; seen < len(lines); {
-			seen = rapid.IntRange(seen+1, len(lines)).Draw(t, "seen")
-			_, err := file.Seek(c.Size, 0)
-			require.NoError(t, err)
-			require.NoError(t, c.copy(file, bufio.NewReader(strings.NewReader(logOf(lines[:seen], times, c.Last)))))
-		}
-		got, err := os.ReadFile(file.Name())
-		require.NoError(t, err)
-		assert.Equal(t, strings.Join(lines, ""), string(got))
-		assert.False(t, c.Gaps)
-	})
-}
-
-func TestItIsKnownWhenALogHasGaps(t *testing.T) {
-	at := time.Date(2026, 8, 14, 9, 0, 0, 0, time.UTC)
-	times := []time.Time{at, at.Add(time.Second), at.Add(2 * time.Second)}
-	lines := []string{"a\n", "b\n", "c\n"}
-	var c cursor
-	var out bytes.Buffer
-	require.NoError(t, c.copy(&out, bufio.NewReader(strings.NewReader(logOf(lines[:1], times, c.Last)))))
-	require.NoError(t, c.copy(&out, bufio.NewReader(strings.NewReader(logOf(lines[2:], times[2:], c.Last)))))
-	assert.Equal(t, "a\nc\n", out.String())
-	assert.True(t, c.Gaps)
-	assert.Error(t, c.copy(&out, bufio.NewReader(strings.NewReader("no time"))))
-}
-
-// Whatever a server sends for a log, no byte is counted that wasn't written.
-func FuzzLog(f *testing.F) {
-	f.Add([]byte("2026-08-14T09:12:33.000000001Z a line\n2026-08-14T09:12:34Z \n2026-08-14T09:12:34Z the rest"))
-	f.Fuzz(func(t *testing.T, text []byte) {
-		var c cursor
-		var out bytes.Buffer
-		err := c.copy(&out, bufio.NewReader(bytes.NewReader(text)))
-		assert.LessOrEqual(t, c.Size, int64(out.Len()))
-		if err == nil && bytes.HasSuffix(text, []byte("\n")) {
-			assert.EqualValues(t, out.Len(), c.Size)
-		}
-	})
+func TestAJobFailsWhoseLogWasRotatedUnread(t *testing.T) {
+	t.Parallel()
+	for _, later := range []string{"", "later\n"} {
+		c := kubernetestest.New(t, os.TempDir())
+		s := newSystem(t, c)
+		order, pipe := echoing(t, s)
+		pipe.WriteString("first\n")
+		awaitLog(t, s, order, "first\n")
+		c.Rotate()
+		pipe.WriteString(later)
+		pipe.Close()
+		end := ended(t, s, order)
+		require.NotNil(t, end.Failure)
+		assert.Equal(t, executor.CodeResults, end.Failure.Failure.Code)
+		assert.Equal(t, "first\n"+later, printed(order, work.StdoutFile))
+		assert.Contains(t, printed(order, work.StderrFile), "the output is incomplete")
+	}
 }

@@ -2,7 +2,6 @@ package kubernetes
 
 import (
 	"context"
-	"net/url"
 	"slices"
 	"time"
 
@@ -30,7 +29,7 @@ func (s *System) stopSidecars(ctx context.Context, pod *kube.Pod) {
 	if !lingers(pod, time.Now()) || pod.Spec.DeadlineSeconds == 1 {
 		return
 	}
-	err := absent(s.api.Patch(ctx, s.pods.Path+"/"+url.PathEscape(pod.Metadata.Name), map[string]any{
+	err := absent(s.api.Patch(ctx, s.podPath(pod), map[string]any{
 		"metadata": map[string]any{"annotations": map[string]any{noteLingered: "true"}},
 		"spec":     map[string]any{"activeDeadlineSeconds": 1},
 	}))

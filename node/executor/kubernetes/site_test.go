@@ -14,8 +14,8 @@ import (
 	"starling/node/executor/kubernetes/kubernetestest"
 )
 
-// shell is a container that runs a script.
-func shell(script string) []byte {
+// scripted is a container that runs a script.
+func scripted(script string) []byte {
 	return containing(map[string]any{"image": map[string]any{"locations": []string{kubernetestest.Processes}}}, "/bin/sh", "-c", script)
 }
 
@@ -54,7 +54,7 @@ func TestPodsKeepToALimitRange(t *testing.T) {
 		c := kubernetestest.New(t, os.TempDir())
 		c.Add(t, `{kind: LimitRange, metadata: {name: l}, spec: {limits: [{type: Container, `+limits+`}, {type: Pod, max: {cpu: "4"}}]}}`)
 		s := newSystem(t, c, func(o *Options) { o.Capacity = despatch.Capacity{Cores: 64, Memory: 64} })
-		submitted(t, s, "a", shell("true"))
+		submitted(t, s, "a", scripted("true"))
 		status := becomes(t, s, "a", func(s batch.Status) bool { return s.Phase == batch.Ended || s.Hopeless })
 		assert.Empty(t, status.Reason, limits)
 		room, err := s.Room(t.Context())
@@ -70,7 +70,7 @@ func TestASidecarKeepsNoSessionRunning(t *testing.T) {
 	c.Mesh()
 	s := newSystem(t, c)
 	watching(t, s)
-	order := submitted(t, s, "a", shell("true"))
+	order := submitted(t, s, "a", scripted("true"))
 	becomes(t, s, "a", in(batch.Ended))
 	require.Eventually(t, func() bool { return len(c.Job("a").Status.Conditions) > 0 }, testPatience, 5*time.Millisecond, "the sidecar is stopped")
 	end, err := s.End(t.Context(), order)
@@ -81,7 +81,7 @@ func TestASidecarKeepsNoSessionRunning(t *testing.T) {
 	without := newSystem(t, c, func(o *Options) {
 		o.Annotations, o.Labels = map[string]string{"sidecar.istio.io/inject": "false"}, map[string]string{"team": "astro"}
 	})
-	submitted(t, without, "b", shell("exit 3"))
+	submitted(t, without, "b", scripted("exit 3"))
 	becomes(t, without, "b", in(batch.Ended))
 	pod, err := without.podOf(t.Context(), "b")
 	require.NoError(t, err)
@@ -102,7 +102,7 @@ func TestWhatTheClusterNeverAdmitsFailsAtOnce(t *testing.T) {
 		reason, message string
 		hopeless        bool
 	}{"new": {"ExceedsMaxQuota", tooLarge, true}, "old": {"Pending", tooLarge, true}, "either": {"ExceedsMaxQuota", tooLarge + ", " + inUse, false}} {
-		order = submitted(t, s, name, shell("true"))
+		order = submitted(t, s, name, scripted("true"))
 		c.Add(t, `{kind: Workload, apiVersion: kueue.x-k8s.io/v1beta2, metadata: {name: `+name+`, namespace: starling, ownerReferences: [{kind: Job, uid: "`+string(c.Job(name).UID)+`"}]},`+
 			`status: {conditions: [{type: QuotaReserved, status: "False", reason: `+w.reason+`, message: "`+w.message+`"}]}}`)
 		assert.Equal(t, w.hopeless, becomes(t, s, name, says("maximum capacity")).Hopeless, name)
@@ -116,32 +116,8 @@ func TestWhatTheClusterNeverAdmitsFailsAtOnce(t *testing.T) {
 	c.Deny("")
 	c.Forbid(`admission webhook "policy.example.org" denied the request: no`)
 	direct := newSystem(t, c)
-	submitted(t, direct, "pod", shell("true"))
+	submitted(t, direct, "pod", scripted("true"))
 	assert.True(t, becomes(t, direct, "pod", says("denied the request")).Hopeless)
-}
-
-func TestTheLogOfASilentProgramIsSeldomAskedFor(t *testing.T) {
-	t.Parallel()
-	var q quiet
-	asked, now := 0, time.Now()
-	for second := 0; second < 3600; second += 3 {
-		at := now.Add(time.Duration(second) * time.Second)
-		if _, due := q.due("a", at); due {
-			asked++
-			q.note("a", nil, 0, at)
-		}
-	}
-	assert.InDelta(t, 3600/30, asked, 10)
-
-	c := kubernetestest.New(t, os.TempDir())
-	s := newSystem(t, c)
-	order := submitted(t, s, "a", shell("exec sleep 600"))
-	becomes(t, s, "a", in(batch.Running))
-	require.NoError(t, os.WriteFile(order.Dir.Join("stdout"), nil, 0o600))
-	require.NoError(t, s.Collect(t.Context(), order))
-	before := c.Requests()
-	require.NoError(t, s.Collect(t.Context(), order))
-	assert.Equal(t, 1, c.Requests()-before, "its pod is known")
 }
 
 func TestAJobForKueueNamesEphemeralStorageOnlyUnderALimitRange(t *testing.T) {

@@ -1,6 +1,7 @@
 package kubernetes
 
 import (
+	"cmp"
 	"errors"
 	"os"
 	"path"
@@ -8,39 +9,51 @@ import (
 	"starling/node/executor/batch"
 	"starling/node/executor/container"
 	"starling/node/executor/kubernetes/kube"
+	"starling/node/executor/podagent"
 	"starling/node/executor/work"
 )
 
-// Kubernetes gives containers nothing to read, and keeps all that they print as one text. Where
-// a user wants a file read, or what is printed in files of its own, a shell of the image leads
-// the program's streams there.
+// Kubernetes gives containers nothing to read, keeps all that they print as one text, and drops the older part
+// of that. So where it can, the agent starts the program with its streams in files of the claim.
 
-// streamsDir is where containers then have the files that the program prints into.
-const streamsDir = "/.starling"
+// Where containers have those files.
+const (
+	streamsDir = "/.starling"
+	stdoutPath = streamsDir + "/" + work.StdoutFile
+	stderrPath = streamsDir + "/" + work.StderrFile
+)
 
-// apart reports whether a program has a file for each of its streams.
-// Those of several machines have: the failure of one pod deletes the others, with their logs.
-func apart(order *batch.Job, e *container.Executable) bool {
-	return e.Stdin != "" || e.Stdout != "" || e.Stderr != "" || order.Despatch.Gang != nil
+// apart reports whether a program has a file for each of its streams. It must if the request names files, or has
+// several machines: the failure of one pod deletes the others, with their logs. Otherwise the program must be known.
+// A command alone may be arguments for the image's entrypoint, which only the cluster can see.
+func (s *System) apart(order *batch.Job, e *container.Executable) bool {
+	return e.Stdin != "" || e.Stdout != "" || e.Stderr != "" || order.Despatch.Gang != nil ||
+		s.hasAgent(e) && (e.Entrypoint != "" || len(e.Command) > 0 && isShell(string(e.Command[0])))
 }
 
-// redirect has a shell start the program.
-func redirect(c *kube.Container, e *container.Executable) error {
+func isShell(word string) bool {
+	dir, name := path.Split(word)
+	return (name == "sh" || name == "bash") && (dir == "" || dir == "/bin/" || dir == "/usr/bin/")
+}
+
+// redirect has the agent start the program, or else a shell of the image.
+func (s *System) redirect(c *kube.Container, e *container.Executable) error {
 	program := append(c.Command, c.Args...)
 	if len(program) == 0 {
 		return errors.New("this site can't lead the streams of a program that only its image names: give it in the command")
 	}
-	stdin := e.Stdin
-	if stdin == "" {
-		stdin = os.DevNull
+	stdin := cmp.Or(e.Stdin, os.DevNull)
+	starter := agentCommand(podagent.Run, stdin, stdoutPath, stderrPath)
+	switch {
+	case !s.hasAgent(e):
+		starter = []string{"/bin/sh", "-c", `from=$1; shift; exec "$@" <"$from" >>` + stdoutPath + ` 2>>` + stderrPath, "sh", stdin}
+	case len(c.Command) == 0 && isShell(program[0]): // entrypoints often decide by their first argument
+		starter = append([]string{program[0], "-c", `exec "$@"`, "sh"}, starter...)
 	}
-	script := `from=$1; shift; exec "$@" <"$from" >>` + path.Join(streamsDir, work.StdoutFile) + ` 2>>` + path.Join(streamsDir, work.StderrFile)
-	shell := append([]string{"/bin/sh", "-c", script, "sh", stdin}, program...)
+	c.Args = append(starter, program...) // for the image's entrypoint, if it has one
 	if len(c.Command) > 0 {
-		c.Command, c.Args = shell[:1], shell[1:]
-		return nil
+		c.Command, c.Args = c.Args[:1], c.Args[1:]
 	}
-	c.Args = shell // the image's entrypoint starts the shell, if it has one
 	return nil
 }
 

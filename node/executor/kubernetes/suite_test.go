@@ -35,6 +35,13 @@ const testPatience = time.Minute
 // theImage has a shell and the program of the Docker back end's tests.
 func theImage() string { return fmt.Sprintf("starling-kubernetes-test:%d", os.Getpid()) }
 
+// programs is the directory, in the claim, of the programs that needEngine builds.
+func programs() string {
+	return filepath.Join(os.TempDir(), fmt.Sprint("starling-kubernetes-", os.Getpid()))
+}
+
+func withAgent(o *Options) { o.Program = filepath.Join(programs(), "agent") }
+
 var (
 	imageOnce sync.Once
 	imageErr  error
@@ -43,6 +50,7 @@ var (
 func TestMain(m *testing.M) { os.Exit(run(m)) }
 
 func run(m *testing.M) int {
+	defer os.RemoveAll(programs())
 	status := m.Run()
 	if c, err := client.New(client.FromEnv); err == nil {
 		_, _ = c.ImageRemove(context.Background(), theImage(), client.ImageRemoveOptions{Force: true, PruneChildren: true})
@@ -72,12 +80,8 @@ func needEngine(t testing.TB) {
 }
 
 func makeImage(c *client.Client) error {
-	dir, err := os.MkdirTemp("", "starling-kubernetes-")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(dir)
-	build := exec.Command("go", "build", "-trimpath", "-ldflags=-s -w", "-o", filepath.Join(dir, "program"), "../docker/testdata/program")
+	dir := programs()
+	build := exec.Command("go", "build", "-trimpath", "-ldflags=-s -w", "-buildvcs=false", "-o", dir+"/", "../docker/testdata/program", "./testdata/agent")
 	build.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := build.CombinedOutput(); err != nil {
 		return fmt.Errorf("%w: %s", err, out)
@@ -161,16 +165,17 @@ func TestSuite(t *testing.T) {
 					lives[dir].Close()
 				})
 			}
-			lives[dir] = newBackend(t, newSystem(t, clusters[dir]), dir+"/work")
+			lives[dir] = newBackend(t, newSystem(t, clusters[dir], withAgent), dir+"/work")
 			return lives[dir]
 		},
 		Program: func(seconds float64, exit int) jsontext.Value {
 			image := map[string]any{"locations": []string{kubernetestest.Processes}}
-			return containing(map[string]any{"image": image}, "/bin/sh", "-c", fmt.Sprintf("sleep %v; exit %d", seconds, exit))
+			return containing(map[string]any{"image": image}, "env", "sh", "-c", fmt.Sprintf("sleep %v; exit %d", seconds, exit))
 		},
 		Does: func(own map[string]any, steps ...string) jsontext.Value {
 			return containing(own, append([]string{"/program"}, steps...)...)
 		},
+		Holds:       []string{"memory:64", "sleep:100"},
 		InPlace:     true,
 		Outlives:    true,
 		Apart:       true,

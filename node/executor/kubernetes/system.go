@@ -31,8 +31,7 @@ type System struct {
 	warnings    kube.Collection[kube.Event]
 	user, group *int64 // of containers; nil: the image says it
 	tolerations []kube.Toleration
-	bounds      atomic.Pointer[bounds] // nil until they are read
-	quiet       quiet
+	bounds      atomic.Pointer[bounds]    // nil until they are read
 	workloads   atomic.Pointer[workloads] // as Kueue has told them last
 }
 
@@ -91,7 +90,7 @@ func (s *System) Submit(ctx context.Context, order *batch.Job) error {
 		}
 	}
 	if order.Despatch.Gang != nil {
-		if err := s.withAgent(order, e); err != nil {
+		if err := s.withGangAgent(order, e); err != nil {
 			return refusal{err}
 		}
 	}
@@ -159,6 +158,10 @@ func (s *System) taken(ctx context.Context, job *kube.Job) error {
 // path is that of a job.
 func (s *System) path(name string) string { return s.jobs.Path + "/" + url.PathEscape(name) }
 
+func (s *System) podPath(pod *kube.Pod) string {
+	return s.pods.Path + "/" + url.PathEscape(pod.Metadata.Name)
+}
+
 // podsOf finds the pods of a job, as they are now.
 func (s *System) podsOf(ctx context.Context, name string) ([]kube.Pod, error) {
 	var found struct {
@@ -213,7 +216,7 @@ func (s *System) Cancel(ctx context.Context, name string, grace time.Duration) e
 		return err
 	}
 	if pod != nil && grace > 0 && pod.Container(mainContainer).State.Running != nil {
-		path := s.pods.Path + "/" + url.PathEscape(pod.Metadata.Name)
+		path := s.podPath(pod)
 		if seconds(grace) < pod.Spec.GraceSeconds {
 			return absent(s.api.Delete(ctx, path, url.Values{"gracePeriodSeconds": {strconv.FormatInt(seconds(grace), 10)}}))
 		}
@@ -222,7 +225,7 @@ func (s *System) Cancel(ctx context.Context, name string, grace time.Duration) e
 	if err := s.Remove(ctx, name); err != nil || pod == nil {
 		return err
 	}
-	return absent(s.api.Delete(ctx, s.pods.Path+"/"+url.PathEscape(pod.Metadata.Name), url.Values{"gracePeriodSeconds": {"1"}}))
+	return absent(s.api.Delete(ctx, s.podPath(pod), url.Values{"gracePeriodSeconds": {"1"}}))
 }
 
 // absent makes no error of something that isn't there any more.
@@ -235,7 +238,6 @@ func absent(err error) error {
 
 // Remove implements batch.System.
 func (s *System) Remove(ctx context.Context, name string) error {
-	s.quiet.forget(name)
 	if err := s.removePolicy(ctx, name); err != nil { // first: nobody would come back for it
 		return err
 	}

@@ -152,19 +152,12 @@ func TestACancelledProgramKeepsWhatItPrints(t *testing.T) {
 		deadline := time.Duration(*c.Job("a").Spec.ActiveDeadlineSeconds) * time.Second
 		return deadline > 5*time.Hour && deadline < 6*time.Hour
 	}, testPatience, time.Millisecond)
-	require.Eventually(t, func() bool {
-		require.NoError(t, s.Collect(t.Context(), order))
-		text, _ := os.ReadFile(order.Dir.Join(work.StdoutFile))
-		return string(text) == "ready\n"
-	}, testPatience, time.Millisecond)
+	awaitLog(t, s, order, "ready\n")
 	require.NoError(t, s.Cancel(t.Context(), "a", order.Grace))
 	becomes(t, s, "a", in(batch.Ended))
-	require.NoError(t, s.Collect(t.Context(), order))
-	text, err := os.ReadFile(order.Dir.Join(work.StdoutFile))
-	require.NoError(t, err)
-	assert.Equal(t, "ready\nsaved\n", string(text))
 	end, err := s.End(t.Context(), order)
 	require.NoError(t, err)
+	assert.Equal(t, "ready\nsaved\n", printed(order, work.StdoutFile))
 	assert.Equal(t, executor.CodeWalltime, end.Failure.Failure.Code, "the cluster knows no other reason")
 	require.NoError(t, s.Remove(t.Context(), "a"))
 	require.NoError(t, s.Remove(t.Context(), "a"))

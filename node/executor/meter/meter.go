@@ -47,7 +47,12 @@ func (m *Meter) Add(age, cpu time.Duration, memoryBytes int64) {
 		return
 	}
 	m.nextSave = age + min(max(age/3, minSaveInterval), m.maxInterval)
-	if text, err := json.Marshal(m.usage); err == nil {
+	m.Save()
+}
+
+// Save writes the file now, if anything was measured.
+func (m *Meter) Save() {
+	if text, err := json.Marshal(m.usage); err == nil && m.usage != nil {
 		_ = os.WriteFile(filepath.Join(m.dir, File), text, 0o600) // the next try, or the program's end, has it all
 	}
 }

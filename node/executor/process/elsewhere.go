@@ -16,6 +16,7 @@ import (
 	"starling/node/executor"
 	"starling/node/executor/container/rootless"
 	"starling/node/executor/gang"
+	"starling/node/executor/podagent"
 	"starling/node/executor/shim"
 	"starling/node/executor/work"
 )
@@ -115,6 +116,9 @@ func Main(args []string) int {
 	}
 	if len(args) > 0 && args[0] == gang.Command {
 		return gang.Main(args[1:])
+	}
+	if len(args) > 0 && args[0] == podagent.Command {
+		return podagent.Main(args[1:])
 	}
 	if len(args) == 2 && args[0] == containCommand {
 		return rootless.Enter(args[1])

@@ -17,6 +17,7 @@ rules:
   - {apiGroups: [batch], resources: [jobs], verbs: [create, get, list, watch, patch, delete]}
   - {apiGroups: [""], resources: [pods], verbs: [get, list, watch, patch, delete]}
   - {apiGroups: [""], resources: [pods/log], verbs: [get]}
+  - {apiGroups: [""], resources: [pods/exec], verbs: [get, create]}         # shells, and measured usage
   - {apiGroups: [""], resources: [events], verbs: [list, watch]}            # why a job gets no pod
   - {apiGroups: [""], resources: [resourcequotas], verbs: [list]}           # how much there is
   - {apiGroups: [""], resources: [limitranges], verbs: [list]}              # how much one pod may have

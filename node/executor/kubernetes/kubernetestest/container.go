@@ -15,6 +15,9 @@ import (
 	meta "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
+// containerPrefix and a pod's name are that of its container.
+const containerPrefix = "kubernetestest-"
+
 // engineContainer is a container of the Docker engine.
 type engineContainer struct {
 	engine         *client.Client
@@ -120,7 +123,7 @@ func (c *Cluster) make(ctx context.Context, pod *core.Pod) (id string, err error
 			host.ShmSize = its.Resources.Limits.Memory().Value()
 		}
 	}
-	made, err := c.engine.ContainerCreate(ctx, client.ContainerCreateOptions{Name: "kubernetestest-" + pod.Name, Config: config, HostConfig: host})
+	made, err := c.engine.ContainerCreate(ctx, client.ContainerCreateOptions{Name: containerPrefix + pod.Name, Config: config, HostConfig: host})
 	return made.ID, err
 }
 

@@ -2,7 +2,7 @@ package kubernetestest
 
 import (
 	"bytes"
-	"errors"
+	"cmp"
 	"net/http"
 	"strconv"
 	"sync"
@@ -13,9 +13,35 @@ import (
 
 // journal is what a container has printed, as its machine keeps it.
 type journal struct {
-	mu      sync.Mutex
+	mu     sync.Mutex
+	file   *logFile // the newest
+	closed bool
+	news   chan struct{} // closed at the next change
+}
+
+type logFile struct {
 	entries []entry
 	size    int
+}
+
+func newJournal() *journal { return &journal{file: &logFile{}, news: make(chan struct{})} }
+
+func (j *journal) change(do func()) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	do()
+	close(j.news)
+	j.news = make(chan struct{})
+}
+
+func (j *journal) close() { j.change(func() { j.closed = true }) }
+
+// Rotate begins a new file for the log of every pod.
+func (c *Cluster) Rotate() {
+	for _, found := range c.logs.Range {
+		j := found.(*journal)
+		j.change(func() { j.file = &logFile{} })
+	}
 }
 
 // entry is a line, or a part of one that is long.
@@ -34,12 +60,13 @@ func (j *journal) add(text []byte) {
 	if len(text) == 0 {
 		return
 	}
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	if j.size += len(text); j.size > longestLog {
-		j.entries, j.size = nil, len(text) // a new file
-	}
-	j.entries = append(j.entries, entry{time.Now(), bytes.Clone(text)})
+	at := time.Now() // before the lock, as in containerd: times needn't rise across the two streams
+	j.change(func() {
+		if j.file.size > longestLog {
+			j.file = &logFile{}
+		}
+		j.file.entries, j.file.size = append(j.file.entries, entry{at, bytes.Clone(text)}), j.file.size+len(text)
+	})
 }
 
 // stream is what a container prints to one of its streams.
@@ -86,25 +113,46 @@ func (c *Cluster) log(w http.ResponseWriter, r *http.Request, name string) {
 		fail(w, http.StatusBadRequest, meta.StatusReasonBadRequest, err.Error())
 		return
 	}
-	journal := found.(*journal)
-	journal.mu.Lock()
-	defer journal.mu.Unlock()
-	entries := journal.entries
-	if tail, err := strconv.Atoi(query.Get("tailLines")); err == nil {
-		entries = entries[max(0, len(entries)-tail):]
-	}
-	begins := true
-	for _, e := range entries {
-		if e.at.Before(since) {
+	old, begins := false, true
+	c.set(func() { old = c.old })
+	found.(*journal).serve(r, old, func(entries []entry) {
+		if tail, err := strconv.Atoi(query.Get("tailLines")); err == nil {
+			entries = entries[max(0, len(entries)-tail):]
+		}
+		for _, e := range entries {
+			if e.at.Before(since) {
+				continue
+			}
+			if (begins || old) && query.Get("timestamps") == "true" {
+				_, _ = w.Write([]byte(e.at.UTC().Format("2006-01-02T15:04:05.000000000Z07:00 ")))
+			}
+			_, _ = w.Write(e.text)
+			begins = bytes.HasSuffix(e.text, []byte("\n"))
+		}
+		_ = http.NewResponseController(w).Flush()
+	})
+}
+
+// serve sends the newest file, and to a follower what comes later. stay keeps the follower with that file.
+func (j *journal) serve(r *http.Request, stay bool, send func([]entry)) {
+	var file *logFile
+	for sent := 0; ; {
+		j.mu.Lock()
+		file = cmp.Or(file, j.file)
+		entries, newest, closed, news := file.entries[sent:], j.file, j.closed, j.news
+		j.mu.Unlock()
+		send(entries)
+		if sent += len(entries); file != newest && !stay {
+			file, sent = newest, 0
 			continue
 		}
-		if begins && query.Get("timestamps") == "true" {
-			_, err = w.Write([]byte(e.at.UTC().Format("2006-01-02T15:04:05.000000000Z07:00 ")))
-		}
-		_, more := w.Write(e.text)
-		if errors.Join(err, more) != nil {
+		if closed || r.URL.Query().Get("follow") != "true" {
 			return
 		}
-		begins = bytes.HasSuffix(e.text, []byte("\n"))
+		select {
+		case <-news:
+		case <-r.Context().Done():
+			return
+		}
 	}
 }

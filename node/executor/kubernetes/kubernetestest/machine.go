@@ -23,7 +23,8 @@ type program interface {
 func (c *Cluster) run(name string) {
 	started := meta.Now()
 	c.changePod(name, func(pod *core.Pod) { pod.Status.StartTime = &started })
-	log := &journal{}
+	log := newJournal()
+	defer log.close()
 	c.logs.Store(name, log)
 	if !c.pull(name) {
 		c.store.remove(pods, name)
@@ -47,6 +48,7 @@ func (c *Cluster) run(name string) {
 	late := ""
 	watching.Go(func() { late = c.limit(ctx, name, started.Time, runs) })
 	end := runs.wait(context.WithoutCancel(ctx))
+	log.close()
 	ended()
 	watching.Wait()
 	switch {

@@ -79,6 +79,8 @@ func (c *Cluster) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		fail(w, http.StatusNotFound, meta.StatusReasonNotFound, fmt.Sprintf("%s %q not found", kind, parts[1]))
 	case len(parts) == 3 && parts[2] == "log":
 		c.log(w, r, parts[1])
+	case len(parts) == 3 && parts[2] == "exec":
+		c.exec(w, r, parts[1])
 	case r.Method == http.MethodPatch:
 		c.patch(w, r, kind, parts[1])
 	case r.Method == http.MethodDelete:

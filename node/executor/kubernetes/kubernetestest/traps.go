@@ -19,6 +19,7 @@ type Traps struct {
 	token     string
 	denied    string
 	mesh      bool
+	old       bool
 	requests  int
 }
 
@@ -45,6 +46,10 @@ func (t *Traps) Crowd(message string) { t.set(func() { t.crowded = message }) }
 
 // Forbid keeps jobs from making their pods, with what is against it.
 func (t *Traps) Forbid(message string) { t.set(func() { t.forbidden = message }) }
+
+// OldKubelet serves logs as 1.20 does: a follower stays with a file that was rotated, and each entry of a long
+// line has a timestamp.
+func (t *Traps) OldKubelet() { t.set(func() { t.old = true }) }
 
 // Login lets in only who has a token.
 func (t *Traps) Login(token string) { t.set(func() { t.token = token }) }

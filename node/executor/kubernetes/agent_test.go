@@ -1,0 +1,62 @@
+package kubernetes
+
+import (
+	"bytes"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"starling/api/shell"
+	"starling/node/executor/batch"
+	"starling/node/executor/kubernetes/kubernetestest"
+	"starling/node/executor/work"
+)
+
+func TestTheAgentKeepsStreamsWholeAndApart(t *testing.T) {
+	t.Parallel()
+	needEngine(t)
+	s := newSystem(t, kubernetestest.New(t, os.TempDir()), withAgent)
+	require.NoError(t, CheckProgram(s.Program))
+	assert.ErrorContains(t, CheckProgram("/usr/bin/env"), "static")
+
+	order := submitted(t, s, "streams", containing(nil, "sh", "-c", "sleep 600 & echo one >&2; echo two >/dev/stderr; head -c 11000000 /dev/zero; exit 3"))
+	end := ended(t, s, order)
+	assert.Equal(t, new(3), end.ExitCode)
+	assert.Equal(t, "two", end.Failure.Failure.Message)
+	assert.Equal(t, "one\ntwo\n", printed(order, work.StderrFile))
+	assert.Equal(t, 11000000, len(printed(order, work.StdoutFile)))
+
+	order = submitted(t, s, "missing", containing(map[string]any{"entrypoint": "wsclean"}))
+	assert.Equal(t, new(127), ended(t, s, order).ExitCode)
+	assert.Contains(t, printed(order, work.StderrFile), "wsclean can't be started", "which the agent wrote to the log")
+}
+
+func TestWithoutTheAgentAShellRedirectsStreams(t *testing.T) {
+	t.Parallel()
+	needEngine(t)
+	s := newSystem(t, kubernetestest.New(t, os.TempDir()))
+	order := submitted(t, s, "bare", containing(map[string]any{"stdout": "/output/log"}, "/program", "print:out", "error:err"))
+	assert.Nil(t, ended(t, s, order).Failure)
+	assert.Equal(t, "err\n", printed(order, work.StderrFile))
+}
+
+func TestAShellRunsInTheJobsContainer(t *testing.T) {
+	t.Parallel()
+	needEngine(t)
+	s := newSystem(t, kubernetestest.New(t, os.TempDir()), withAgent)
+	order := submitted(t, s, "shell", containing(map[string]any{"environment": map[string]string{"FIELD": "M31"}}, "/program", "sleep:600"))
+	becomes(t, s, "shell", in(batch.Running))
+	run := func(r shell.Request, input string) []any {
+		var stdout, stderr bytes.Buffer
+		status, err := s.Shell(t.Context(), order, shell.Command{Request: r, Stdin: strings.NewReader(input), Stdout: &stdout, Stderr: &stderr})
+		require.NoError(t, err)
+		return []any{status, stdout.String(), stderr.String()}
+	}
+	long := strings.Repeat("\x00\xff\n", 100_000)
+	assert.Equal(t, []any{5, long, "M31\n"}, run(shell.Request{Args: []string{"sh", "-c", "cat; echo $FIELD >&2; exit 5"}}, long))
+	assert.Contains(t, run(shell.Request{Terminal: &shell.Terminal{Size: shell.Size{Rows: 31, Columns: 97}}}, "stty size; exit\n")[1], "31 97")
+	assert.Equal(t, 127, run(shell.Request{Args: []string{"nothing"}}, "")[0])
+}

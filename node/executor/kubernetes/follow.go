@@ -1,0 +1,191 @@
+package kubernetes
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"io"
+	"net/url"
+	"os"
+	"strconv"
+	"time"
+
+	"starling/federation/backoff"
+	"starling/node/executor"
+	"starling/node/executor/batch"
+	"starling/node/executor/kubernetes/kube"
+	"starling/node/executor/work"
+)
+
+const (
+	// cursorFile keeps the cursor in the attempt's directory.
+	cursorFile = "log.json"
+	// rotationPeriod is how often a kubelet looks for logs to rotate.
+	rotationPeriod = 10 * time.Second
+	// quietTimeout is how long a log is silent before it may be stuck. It must be noticed before the next rotation.
+	quietTimeout = 4 * time.Second
+	// minRotatedBytes is a tenth of the size at which kubelets rotate by default.
+	minRotatedBytes = 1 << 20
+	// maxDisorder is how much older than the anchor a later line may be.
+	maxDisorder = time.Minute
+)
+
+// errQuiet ends a request from which nothing more is expected.
+var errQuiet = errors.New("the log has gone quiet")
+
+// podLog copies a pod's log into a file of its attempt.
+type podLog struct {
+	api  *kube.Client
+	path string
+	dir  work.Dir
+	file string
+
+	at       cursor
+	saved    cursor
+	current  bool      // the last request has read all that there was, a moment ago
+	received time.Time // when the last line came
+}
+
+// logOf continues where the cursor was saved. If the program's streams are in the claim, the log has only what its
+// entrypoint and the agent have printed. That is appended to standard error, so read it only after the end.
+func (s *System) logOf(order *batch.Job, pod *kube.Pod) *podLog {
+	l := &podLog{api: s.api, path: s.podPath(pod) + "/log", dir: order.Dir, file: work.StdoutFile}
+	start := order.Steps.Printed(l.file)
+	if mounts(pod, stdoutPath) {
+		l.file = work.StderrFile
+		if info, err := os.Stat(l.dir.Join(l.file)); err == nil {
+			start = info.Size()
+		}
+	}
+	if err := l.dir.Read(cursorFile, &l.at); err != nil || l.at.Job != order.Name {
+		l.at = cursor{Job: order.Name, Size: start}
+	}
+	l.saved = l.at
+	return l
+}
+
+// follow copies the log until running is done and the kubelet has sent the rest, which may be in a rotated file
+// that no later request would reach.
+func (l *podLog) follow(running context.Context) {
+	ctx := executor.Life(running)
+	onQuiet := func() bool { return running.Err() != nil || l.stuck(ctx) }
+	catchUp := func() error { return l.read(ctx, false, func() bool { return running.Err() != nil }) }
+	for retry := (backoff.Backoff{Min: time.Second, Max: rotationPeriod}); running.Err() == nil; {
+		err := catchUp()
+		if err == nil {
+			retry.Reset()
+			err = l.read(ctx, true, onQuiet)
+		}
+		if errors.Is(err, errQuiet) && running.Err() == nil {
+			continue
+		}
+		if l.current { // the container has ended, perhaps just after a rotation
+			_ = catchUp() // End reports a failure that lasts
+		}
+		l.current = false
+		retry.Wait(running)
+	}
+}
+
+// stuck reports whether the file that is being followed may have been rotated away: older kubelets stay with it.
+// Only a large log that has grown lately costs a request.
+func (l *podLog) stuck(ctx context.Context) bool {
+	if l.at.Gone || l.at.Size+l.at.Lines*int64(len(stampShape)) < minRotatedBytes || time.Since(l.received) > 3*rotationPeriod {
+		return false
+	}
+	head, err := l.head(ctx)
+	return err == nil && l.at.rotatedBefore(head)
+}
+
+// head returns the first timestamp of the log's present file; zero if that is empty.
+func (l *podLog) head(ctx context.Context) (time.Time, error) {
+	ctx, cancel := context.WithTimeout(ctx, rotationPeriod)
+	defer cancel()
+	body, err := l.api.Read(ctx, l.path, url.Values{"container": {mainContainer}, "timestamps": {"true"}, "limitBytes": {maxLine}})
+	if err != nil {
+		return time.Time{}, err
+	}
+	defer body.Close()
+	when, err := readStamp(bufio.NewReader(body))
+	if err == io.EOF {
+		err = nil
+	}
+	return when, err
+}
+
+// read copies what is new with one request. While nothing comes, giveUp is asked whether to return errQuiet.
+func (l *podLog) read(ctx context.Context, follow bool, giveUp func() bool) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	current, behind := l.current, false
+	l.current = false
+	query := url.Values{"container": {mainContainer}, "timestamps": {"true"}, "follow": {strconv.FormatBool(follow)}}
+	if !l.at.Last.IsZero() {
+		query.Set("sinceTime", l.at.Last.Add(-maxDisorder).UTC().Format(time.RFC3339))
+	}
+	body, err := l.api.Read(ctx, l.path, query)
+	if err != nil {
+		return err
+	}
+	defer body.Close()
+	file, err := os.OpenFile(l.dir.Join(l.file), os.O_WRONLY, 0)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	out := bufio.NewWriterSize(io.NewOffsetWriter(file, l.at.Size), entryBytes)
+	ticker := time.NewTicker(quietTimeout)
+	defer ticker.Stop()
+	in := readerFunc(func(p []byte) (int, error) {
+		if err := out.Flush(); err != nil {
+			return 0, err
+		}
+		return l.await(ticker.C, giveUp, cancel, func() (int, error) { return body.Read(p) })
+	})
+	err = l.at.copy(out, in, current, func(when time.Time) {
+		// A kubelet whose reader is a whole period behind skips a file.
+		l.at.Gaps = l.at.Gaps || behind && when.Sub(l.at.Last) > rotationPeriod/2
+		l.received = time.Now()
+		behind = follow && l.received.Sub(when) > rotationPeriod
+	})
+	if err := out.Flush(); err != nil {
+		l.at = l.saved
+		return err
+	}
+	l.current = !behind && (err == nil || errors.Is(err, errQuiet))
+	return errors.Join(err, l.save())
+}
+
+// await waits for a read, which interrupt can end. At each tick it saves the cursor.
+func (l *podLog) await(ticks <-chan time.Time, giveUp func() bool, interrupt func(), read func() (int, error)) (n int, err error) {
+	done, began := make(chan struct{}), time.Now()
+	go func() { defer close(done); n, err = read() }()
+	for {
+		select {
+		case <-done:
+			return n, err
+		case <-ticks:
+			_ = l.save() // tried again at the next
+			if time.Since(began) > quietTimeout/2 && giveUp() {
+				interrupt()
+				<-done
+				return n, errQuiet
+			}
+		}
+	}
+}
+
+func (l *podLog) save() error {
+	if l.at == l.saved {
+		return nil
+	}
+	err := l.dir.Write(cursorFile, l.at)
+	if err == nil {
+		l.saved = l.at
+	}
+	return err
+}
+
+type readerFunc func([]byte) (int, error)
+
+func (f readerFunc) Read(p []byte) (int, error) { return f(p) }

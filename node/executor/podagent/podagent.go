@@ -1,0 +1,57 @@
+//go:build linux
+
+// Package podagent is the part of starling that runs inside a job's container on Kubernetes. It does what a kubelet
+// doesn't: it keeps the program's streams whole and apart, measures it, and serves shells. It has only the job's
+// own rights, and the executor trusts it no more than the job.
+package podagent
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"os/signal"
+	"syscall"
+
+	"starling/api/shell"
+	"starling/node/executor/shim/join"
+)
+
+// Command selects the agent: starling shim pod ROLE.
+const Command = "pod"
+
+// The roles. Pods outlive upgrades, so an executor may start Measure and Shell in an older agent.
+const (
+	Run     = "run"     // STDIN STDOUT STDERR PROGRAM [ARG...]
+	Measure = "measure" // answers each byte of its input with a line: nanoseconds of CPU time, and bytes of memory
+	Shell   = "shell"   // speaks package shell's protocol on its standard input and output
+)
+
+// Main plays a role, and returns the exit status.
+func Main(args []string) (status int) {
+	var err error
+	switch {
+	case len(args) > 4 && args[0] == Run:
+		status, err = run(args[1], [2]string(args[2:4]), args[4:])
+	case len(args) == 1 && args[0] == Measure:
+		err = measure(os.DirFS("/"), os.Stdin, os.Stdout)
+	case len(args) == 1 && args[0] == Shell:
+		serveShell()
+	default:
+		err = fmt.Errorf("the pod's agent has no role %q", args)
+	}
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "starling:", err)
+		return max(status, 1)
+	}
+	return status
+}
+
+func serveShell() {
+	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // outlive the client, to end its command
+	conn, stdio := net.Pipe()
+	go func() { _, _ = io.Copy(stdio, os.Stdin); stdio.Close() }() // both end with this process
+	go func() { _, _ = io.Copy(os.Stdout, stdio); stdio.Close() }()
+	shell.Serve(context.Background(), conn, join.Here)
+}
