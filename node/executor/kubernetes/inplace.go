@@ -11,7 +11,7 @@ import (
 // mountInPlace gives the container the inputs that it reads in place, each a part of its data's claim. The
 // kubelet follows no link that leads out of a claim.
 func (s *System) mountInPlace(spec *kube.PodSpec, c *kube.Container, inputs []work.Placed) error {
-	volumes := map[string]string{} // by claim
+	volumes := map[string]string{s.Claim: spec.Volumes[0].Name} // by claim: a pod that has one twice never starts
 	for _, p := range inputs {
 		claim, known := s.DataClaims[p.Root]
 		if !known {

@@ -2,6 +2,7 @@ package kubernetestest
 
 import (
 	"context"
+	"fmt"
 	"strconv"
 	"sync"
 	"time"
@@ -32,10 +33,12 @@ func (c *Cluster) run(name string) {
 	}
 	pod, ctx := c.store.get(pods, name).(*core.Pod), context.WithoutCancel(c.ctx)
 	var runs program
-	var err error
-	if pod.Spec.Containers[0].Image == Processes {
+	err := claimedTwice(pod)
+	switch {
+	case err != nil:
+	case pod.Spec.Containers[0].Image == Processes:
 		runs, err = startProcess(pod, log)
-	} else {
+	default:
 		runs, err = c.startContainer(ctx, pod, log)
 	}
 	if err != nil {
@@ -63,6 +66,20 @@ func (c *Cluster) run(name string) {
 		late = c.linger(name, started.Time)
 	}
 	c.terminated(name, end, late)
+}
+
+// claimedTwice refuses a pod with two volumes of one claim. A kubelet waits for ever for one of them.
+func claimedTwice(pod *core.Pod) error {
+	seen := map[string]bool{}
+	for _, v := range pod.Spec.Volumes {
+		if claim := v.PersistentVolumeClaim; claim != nil {
+			if seen[claim.ClaimName] {
+				return fmt.Errorf("unmounted volumes=[%s]: timed out waiting for the condition", v.Name)
+			}
+			seen[claim.ClaimName] = true
+		}
+	}
+	return nil
 }
 
 // linger waits, as a sidecar does, until a pod is deleted or has had its time: then it says so.
