@@ -18,11 +18,10 @@ type cursor struct {
 	Last    time.Time `json:"last"`             // the anchor's timestamp
 	Same    int       `json:"same"`             // how many lines in a row have it, up to the anchor
 	Partial int64     `json:"partial,omitzero"` // bytes copied of an anchor whose end hasn't come
-	Gone    bool      `json:"gone,omitzero"`    // the anchor is known to be rotated away
 
-	First  time.Time `json:"first,omitzero"`  // the first line's timestamp
-	Newest time.Time `json:"newest,omitzero"` // the highest one
-	Gaps   bool      `json:"gaps,omitempty"`  // the log was rotated while nobody kept up with it
+	First   time.Time `json:"first,omitzero"`  // the first line's timestamp
+	Newest  time.Time `json:"newest,omitzero"` // the highest one
+	Rotated bool      `json:"gaps,omitempty"`  // the anchor was missing once
 }
 
 const (
@@ -37,23 +36,20 @@ func (at *cursor) rotatedBefore(head time.Time) bool {
 	return head.IsZero() || head.After(at.Last) && head.After(at.Newest)
 }
 
-// copy writes what comes after the anchor. current says that the log was followed until a moment ago.
-// onLine is called with the timestamp of each new line.
-func (at *cursor) copy(to io.Writer, from io.Reader, current bool, onLine func(time.Time)) error {
+// copy writes what comes after the anchor.
+func (at *cursor) copy(to io.Writer, from io.Reader) error {
 	log := bufio.NewReaderSize(from, entryBytes)
 	when, err := readStamp(log)
 	switch {
 	case err != nil && err != io.EOF, at.Last.IsZero():
 	case at.rotatedBefore(when):
-		at.Gaps = at.Gaps || !at.Gone && (!current || at.Partial > 0)
-		at.Gone = true
+		at.Rotated = true
 	default:
 		if err = at.seek(to, log, when); err == nil {
 			when, err = readStamp(log)
 		}
 	}
 	for err == nil {
-		onLine(when)
 		if err = readLine(log, at.newLine(to, when)); err == nil {
 			when, err = readStamp(log)
 		}
@@ -106,7 +102,7 @@ func (at *cursor) newLine(to io.Writer, when time.Time) func([]byte) error {
 	if when.After(at.Newest) {
 		next.Newest = when
 	}
-	next.Same, next.Lines, next.Partial, next.Gone = next.Same+1, next.Lines+1, 0, false
+	next.Same, next.Lines, next.Partial = next.Same+1, next.Lines+1, 0
 	return func(part []byte) error {
 		err := next.write(to, part)
 		*at = next

@@ -13,8 +13,6 @@ import (
 	"pgregory.net/rapid"
 )
 
-func anyLine(time.Time) {}
-
 // Wherever connections break, and though timestamps repeat or fall, the file has each byte once.
 func TestALogIsCopiedWholeHoweverOften(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
@@ -38,11 +36,11 @@ func TestALogIsCopiedWholeHoweverOften(t *testing.T) {
 		var c cursor
 		var out bytes.Buffer
 		for _, cut := range rapid.SliceOfN(rapid.IntRange(0, len(log)), 0, 10).Draw(t, "cuts") {
-			require.Error(t, c.copy(&out, io.MultiReader(strings.NewReader(log[:cut]), iotest.ErrReader(io.ErrClosedPipe)), false, anyLine))
+			require.Error(t, c.copy(&out, io.MultiReader(strings.NewReader(log[:cut]), iotest.ErrReader(io.ErrClosedPipe))))
 		}
-		require.NoError(t, c.copy(&out, strings.NewReader(log), false, anyLine))
+		require.NoError(t, c.copy(&out, strings.NewReader(log)))
 		assert.Equal(t, want, out.String())
-		assert.False(t, c.Gaps)
+		assert.False(t, c.Rotated)
 	})
 }
 
@@ -54,7 +52,7 @@ func FuzzLog(f *testing.F) {
 		var c cursor
 		var out bytes.Buffer
 		for _, log := range [][]byte{text[:len(text)/2], text} {
-			_ = c.copy(&out, bytes.NewReader(log), false, anyLine)
+			_ = c.copy(&out, bytes.NewReader(log))
 			assert.EqualValues(t, out.Len(), c.Size)
 		}
 	})

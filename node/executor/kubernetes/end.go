@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"time"
 
 	"starling/api/despatch"
 	"starling/node/executor"
@@ -84,6 +85,10 @@ func endOf(order *batch.Job, job *kube.Job, pod *kube.Pod) (end batch.End) {
 	}
 	why := strings.TrimSpace(pod.Status.Reason + " " + pod.Status.Message)
 	t := pod.Container(mainContainer).State.Terminated
+	if t == nil && overLimit(pod) { // older kubelets drop the containers from the status of a pod that they evict
+		end.Failure = outOfStorage(order, pod)
+		return end
+	}
 	if t == nil {
 		end.Failure = lost(fmt.Sprintf("machine %s doesn't say how it ended: %s", pod.Spec.Node, why))
 		return end
@@ -96,15 +101,15 @@ func endOf(order *batch.Job, job *kube.Job, pod *kube.Pod) (end batch.End) {
 	switch {
 	case t.Reason == "OOMKilled": // also where it went on without a part of itself
 		end.Failure = order.OutOfMemory()
-	case pod.Status.Reason == "Evicted" && strings.Contains(why, "limit"): // its own; else the machine had no room
-		end.Failure = work.Failure(executor.CodeSpace, false, fmt.Errorf("the session used more than its %d GiB of storage; book more: %s", order.Storage()>>30, pod.Status.Message))
+	case overLimit(pod):
+		end.Failure = outOfStorage(order, pod)
 	case pod.Status.Reason == reasonDeadline:
 		end.Failure = late()
 	case disrupted.Status == "True":
 		end.Failure = lost(fmt.Sprintf("machine %s had to give it up: %s", pod.Spec.Node, disrupted.Message))
 	case pod.Status.Reason != "", t.Reason == "ContainerStatusUnknown":
 		end.Failure = lost(fmt.Sprintf("machine %s has ended it: %s", pod.Spec.Node, strings.TrimSpace(why+" "+t.Message)))
-	case !pod.Metadata.Deleted.IsZero() && t.ExitCode != 0:
+	case interrupted(pod, t):
 		end.Failure = lost(deletedPod)
 	case t.Reason == "StartError", t.Reason == "ContainerCannotRun":
 		code := startCode(t)
@@ -113,6 +118,21 @@ func endOf(order *batch.Job, job *kube.Job, pod *kube.Pod) (end batch.End) {
 		end.ExitCode = &t.ExitCode
 	}
 	return end
+}
+
+// overLimit reports whether a pod was evicted for its own use of storage, and not because its machine had no room.
+func overLimit(pod *kube.Pod) bool {
+	return pod.Status.Reason == "Evicted" && strings.Contains(pod.Status.Message, "limit")
+}
+
+func outOfStorage(order *batch.Job, pod *kube.Pod) *despatch.Completion {
+	return work.Failure(executor.CodeSpace, false, fmt.Errorf("the job used more than its %d GiB of storage; book more: %s", order.Storage()>>30, pod.Status.Message))
+}
+
+// interrupted reports whether a pod's deletion ended its program, which may have saved its state and exited with 0.
+func interrupted(pod *kube.Pod, t *kube.Terminated) bool {
+	m := pod.Metadata
+	return !m.Deleted.IsZero() && (t.ExitCode != 0 || !t.Finished.Before(m.Deleted.Add(-time.Duration(m.DeletionGrace)*time.Second)))
 }
 
 const deletedPod = "its pod was deleted from the cluster"

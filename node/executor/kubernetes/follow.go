@@ -27,7 +27,7 @@ const (
 	// minRotatedBytes is a tenth of the size at which kubelets rotate by default.
 	minRotatedBytes = 1 << 20
 	// maxDisorder is how much older than the anchor a later line may be.
-	maxDisorder = time.Minute
+	maxDisorder = 10 * time.Second
 )
 
 // errQuiet ends a request from which nothing more is expected.
@@ -40,10 +40,8 @@ type podLog struct {
 	dir  work.Dir
 	file string
 
-	at       cursor
-	saved    cursor
-	current  bool      // the last request has read all that there was, a moment ago
-	received time.Time // when the last line came
+	at, saved cursor
+	received  time.Time // when the kubelet last sent anything
 }
 
 // logOf continues where the cursor was saved. If the program's streams are in the claim, the log has only what its
@@ -68,29 +66,23 @@ func (s *System) logOf(order *batch.Job, pod *kube.Pod) *podLog {
 // that no later request would reach.
 func (l *podLog) follow(running context.Context) {
 	ctx := executor.Life(running)
-	onQuiet := func() bool { return running.Err() != nil || l.stuck(ctx) }
-	catchUp := func() error { return l.read(ctx, false, func() bool { return running.Err() != nil }) }
-	for retry := (backoff.Backoff{Min: time.Second, Max: rotationPeriod}); running.Err() == nil; {
-		err := catchUp()
-		if err == nil {
+	ended := func() bool { return running.Err() != nil }
+	for retry := (backoff.Backoff{Min: time.Second, Max: rotationPeriod}); !ended(); {
+		size := l.at.Size
+		err := l.read(ctx, true, func() bool { return ended() || l.stuck(ctx) })
+		if l.at.Size > size {
 			retry.Reset()
-			err = l.read(ctx, true, onQuiet)
 		}
-		if errors.Is(err, errQuiet) && running.Err() == nil {
-			continue
+		if !errors.Is(err, errQuiet) { // End reports a failure that lasts
+			retry.Wait(running)
 		}
-		if l.current { // the container has ended, perhaps just after a rotation
-			_ = catchUp() // End reports a failure that lasts
-		}
-		l.current = false
-		retry.Wait(running)
 	}
 }
 
 // stuck reports whether the file that is being followed may have been rotated away: older kubelets stay with it.
 // Only a large log that has grown lately costs a request.
 func (l *podLog) stuck(ctx context.Context) bool {
-	if l.at.Gone || l.at.Size+l.at.Lines*int64(len(stampShape)) < minRotatedBytes || time.Since(l.received) > 3*rotationPeriod {
+	if l.at.Size+l.at.Lines*int64(len(stampShape)) < minRotatedBytes || time.Since(l.received) > 3*rotationPeriod {
 		return false
 	}
 	head, err := l.head(ctx)
@@ -117,8 +109,6 @@ func (l *podLog) head(ctx context.Context) (time.Time, error) {
 func (l *podLog) read(ctx context.Context, follow bool, giveUp func() bool) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	current, behind := l.current, false
-	l.current = false
 	query := url.Values{"container": {mainContainer}, "timestamps": {"true"}, "follow": {strconv.FormatBool(follow)}}
 	if !l.at.Last.IsZero() {
 		query.Set("sinceTime", l.at.Last.Add(-maxDisorder).UTC().Format(time.RFC3339))
@@ -142,17 +132,11 @@ func (l *podLog) read(ctx context.Context, follow bool, giveUp func() bool) erro
 		}
 		return l.await(ticker.C, giveUp, cancel, func() (int, error) { return body.Read(p) })
 	})
-	err = l.at.copy(out, in, current, func(when time.Time) {
-		// A kubelet whose reader is a whole period behind skips a file.
-		l.at.Gaps = l.at.Gaps || behind && when.Sub(l.at.Last) > rotationPeriod/2
-		l.received = time.Now()
-		behind = follow && l.received.Sub(when) > rotationPeriod
-	})
+	err = l.at.copy(out, in)
 	if err := out.Flush(); err != nil {
 		l.at = l.saved
 		return err
 	}
-	l.current = !behind && (err == nil || errors.Is(err, errQuiet))
 	return errors.Join(err, l.save())
 }
 
@@ -163,6 +147,7 @@ func (l *podLog) await(ticks <-chan time.Time, giveUp func() bool, interrupt fun
 	for {
 		select {
 		case <-done:
+			l.received = time.Now()
 			return n, err
 		case <-ticks:
 			_ = l.save() // tried again at the next

@@ -56,10 +56,8 @@ func (s *System) finishOutput(ctx context.Context, order *batch.Job, pod *kube.P
 	switch {
 	case err != nil:
 		err = fmt.Errorf("the end of the output may be missing: the pod's log can't be read: %w", err)
-	case rotated && l.at.Gaps:
-		err = errors.New("the output is incomplete: Kubernetes rotated its log before all of it was read. " + advice)
-	case rotated:
-		return warn(order, "Kubernetes rotated this job's log, and may have dropped lines printed at that moment. "+advice)
+	case rotated: // even a follower can miss lines then, or a whole file, and nothing shows whether it has
+		err = errors.New("the output may be incomplete: the program printed more than Kubernetes keeps in a log. " + advice)
 	default:
 		return nil
 	}
@@ -71,7 +69,7 @@ func (l *podLog) finish(ctx context.Context, timeout time.Duration) (rotated boo
 	deadline := time.Now().Add(timeout)
 	for retry := (backoff.Backoff{Min: 100 * time.Millisecond, Max: quietTimeout}); ; {
 		err = l.read(ctx, false, func() bool { return false })
-		if rotated = l.at.Gaps; err == nil && !l.at.First.IsZero() {
+		if rotated = l.at.Rotated; err == nil && !l.at.First.IsZero() {
 			var head time.Time
 			head, err = l.head(ctx)
 			rotated = !head.Equal(l.at.First)

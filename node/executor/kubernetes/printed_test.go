@@ -82,16 +82,16 @@ func TestALogIsFollowedAcrossARotation(t *testing.T) {
 		for range 10 {
 			say("a line")
 		}
-		assert.Equal(t, 3, c.Requests()-before, "to find the pod, to catch up, and to follow")
+		assert.Equal(t, 2, c.Requests()-before, "to find the pod, and to follow")
 		say(strings.Repeat("x", minRotatedBytes))
 		c.Rotate()
 		say("in the next file")
 		pipe.Close()
 		stop()
 		observing.Wait()
-		assert.Nil(t, ended(t, s, order).Failure)
+		assert.NotNil(t, ended(t, s, order).Failure, "a kubelet may have dropped lines unseen")
 		assert.Len(t, printed(order, work.StdoutFile), len(want))
-		assert.Contains(t, printed(order, work.StderrFile), "Kubernetes rotated this job's log")
+		assert.Contains(t, printed(order, work.StderrFile), "the output may be incomplete")
 	}
 }
 
@@ -110,6 +110,6 @@ func TestAJobFailsWhoseLogWasRotatedUnread(t *testing.T) {
 		require.NotNil(t, end.Failure)
 		assert.Equal(t, executor.CodeResults, end.Failure.Failure.Code)
 		assert.Equal(t, "first\n"+later, printed(order, work.StdoutFile))
-		assert.Contains(t, printed(order, work.StderrFile), "the output is incomplete")
+		assert.Contains(t, printed(order, work.StderrFile), "the output may be incomplete")
 	}
 }

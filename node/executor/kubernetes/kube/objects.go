@@ -17,15 +17,16 @@ func (o Object) Meta() Metadata { return o.Metadata }
 
 // Metadata says which object it is.
 type Metadata struct {
-	Name        string            `json:"name,omitempty"`
-	Namespace   string            `json:"namespace,omitempty"`
-	UID         string            `json:"uid,omitempty"`
-	Version     string            `json:"resourceVersion,omitempty"`
-	Labels      map[string]string `json:"labels,omitempty"`
-	Annotations map[string]string `json:"annotations,omitempty"`
-	Created     time.Time         `json:"creationTimestamp,omitzero"`
-	Deleted     time.Time         `json:"deletionTimestamp,omitzero"` // when it is to be gone
-	Owners      []Owner           `json:"ownerReferences,omitempty"`
+	Name          string            `json:"name,omitempty"`
+	Namespace     string            `json:"namespace,omitempty"`
+	UID           string            `json:"uid,omitempty"`
+	Version       string            `json:"resourceVersion,omitempty"`
+	Labels        map[string]string `json:"labels,omitempty"`
+	Annotations   map[string]string `json:"annotations,omitempty"`
+	Created       time.Time         `json:"creationTimestamp,omitzero"`
+	Deleted       time.Time         `json:"deletionTimestamp,omitzero"`          // when it is to be gone
+	DeletionGrace int64             `json:"deletionGracePeriodSeconds,omitzero"` // how long before that it was deleted
+	Owners        []Owner           `json:"ownerReferences,omitempty"`
 }
 
 // Owner is the object for which another was made.
