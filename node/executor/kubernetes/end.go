@@ -141,7 +141,7 @@ const deletedPod = "its pod was deleted from the cluster"
 const reasonDeadline = "DeadlineExceeded"
 
 func late() *despatch.Completion {
-	return work.Failure(executor.CodeWalltime, false, errors.New("the walltime is over; the cluster has ended the program"))
+	return work.Failure(executor.CodeWalltime, false, errors.New("stopped at its time limit by the cluster"))
 }
 
 // startCode is the exit status that a shell gives a program that can't be started.
