@@ -28,7 +28,8 @@ type core struct {
 	namesSenders bool // see RaftOptions
 
 	state     *statedb.File
-	disk      LogDisk
+	disk      *logFile
+	guarded   *LogStore // the disk, as raft uses it
 	transport *patientTransport
 	raft      *raft.Raft
 	metrics   *metrics

@@ -7,12 +7,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"path/filepath"
 	"time"
 
 	"github.com/hashicorp/raft"
-	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
-	"go.etcd.io/bbolt"
 
 	"starling/consensus/boltfile"
 	"starling/consensus/entries"
@@ -44,32 +41,6 @@ var (
 	serverIDKey = []byte("starling-server")
 	openedKey   = []byte("starling-opened") // -> "1"
 )
-
-func openLogStore(dir string, noSync bool) (LogDisk, error) {
-	path := filepath.Join(dir, LogFile)
-	var store *raftboltdb.BoltStore
-	err := boltfile.Guard(func() (err error) {
-		if _, err := boltfile.ReadWhole(path, func(boltfile.Row) {}); err != nil { // which raft-boltdb does not
-			return err
-		}
-		store, err = raftboltdb.New(raftboltdb.Options{Path: path, BoltOptions: LogOptions(), NoSync: noSync})
-		return boltfile.Explain(err)
-	})
-	if err != nil {
-		return nil, fmt.Errorf("open %s: %w", path, err)
-	}
-	return store, nil
-}
-
-// LogOptions are bbolt's for the log. It is trimmed, so that it needs less room.
-func LogOptions() *bbolt.Options {
-	options := boltfile.BoltOptions()
-	options.InitialMmapSize = logMmapSize
-	return options
-}
-
-// logMmapSize is address space for a log that is trimmed.
-const logMmapSize = 64 << 20
 
 // VerifyLog reads the whole log after an entry: each must be there and readable.
 func VerifyLog(store LogDisk, after uint64) (first, last uint64, err error) {

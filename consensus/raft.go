@@ -112,7 +112,7 @@ func OpenRaft(options RaftOptions) (_ *Raft, err error) {
 			err = errors.Join(fmt.Errorf("open the log in %s: %w", options.Dir, err), r.abandon())
 		}
 	}()
-	if err = statedb.VerifyState(filepath.Join(options.Dir, statedb.FileName), options.Log); err != nil {
+	if err = statedb.VerifyForOpen(filepath.Join(options.Dir, statedb.FileName), options.Log); err != nil {
 		return nil, err
 	}
 	if !options.Bootstrap {
@@ -181,8 +181,8 @@ func (r *Raft) join(options RaftOptions) error {
 		return err
 	}
 	logger := raftLogger(r.log)
-	guarded := &LogStore{LogDisk: r.disk, Write: options.Write, Closing: r.closing, Settle: func(err error) { r.note(fromLog, err) }}
-	cached, err := raft.NewLogCache(cachedEntries, guarded)
+	r.guarded = &LogStore{LogDisk: r.disk, Write: options.Write, Closing: r.closing, Settle: func(err error) { r.note(fromLog, err) }}
+	cached, err := raft.NewLogCache(cachedEntries, r.guarded)
 	if err != nil {
 		return err
 	}
@@ -194,7 +194,7 @@ func (r *Raft) join(options RaftOptions) error {
 		State: r.state, Snapshots: snapshots, Log: r.log, Measure: r.metrics.batch, Closing: r.closing, Now: time.Now,
 		Settle: func(err error) { r.note(fromState, err) }, Own: r.ownApplied, Advance: r.advance,
 		Awaited: r.awaited, Linger: options.Linger, Hurry: r.impatient, Later: Postponed{Added: make(chan struct{}, 1)},
-		Applying: make(chan struct{}, 1), Restored: guarded.Probe,
+		Applying: make(chan struct{}, 1), Restored: r.guarded.Probe,
 		Show: func() {
 			if err := show(); err != nil && r.closing.Err() == nil {
 				r.log.Error("what was applied can't be read", "error", err)
@@ -202,7 +202,7 @@ func (r *Raft) join(options RaftOptions) error {
 		},
 	}
 	err = boltfile.Guard(func() (err error) {
-		r.raft, err = raft.NewRaft(r.config(logger), machine, cached, guarded, snapshots, r.transport)
+		r.raft, err = raft.NewRaft(r.config(logger), machine, cached, r.guarded, snapshots, r.transport)
 		return err
 	})
 	if err != nil {

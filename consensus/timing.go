@@ -27,6 +27,8 @@ type Timing struct {
 	// Trailing is how many entries are kept behind the state, for followers that
 	// were away: more are cheaper than sending them the whole state.
 	Trailing uint64
+	// Retain is how long they are kept if they take much space.
+	Retain time.Duration
 	// Compact is after how many more entries the log is trimmed, and CompactEvery
 	// how often that is looked at.
 	Compact      uint64
@@ -44,6 +46,7 @@ func LAN() Timing {
 		InFlight:     2,                      // more only queues: raft's own measurements (#541)
 		Request:      10 * time.Second,       // longer than any change of leader
 		Trailing:     4096,                   // minutes of a busy site; half a gigabyte at the very most
+		Retain:       10 * time.Minute,       // a reboot
 		Compact:      1024,                   // trimming is one transaction: often and little
 		CompactEvery: 30 * time.Second,
 	}
@@ -60,6 +63,7 @@ func WAN() Timing {
 		InFlight:     16,                     // 150 ms × 16 entries: 790/s became 3,000/s when measured
 		Request:      30 * time.Second,       // longer than any change of leader
 		Trailing:     16384,                  // sending the whole state across an ocean is dear
+		Retain:       time.Hour,
 		Compact:      4096,
 		CompactEvery: 2 * time.Minute,
 	}

@@ -229,8 +229,8 @@ func read(path string) (rows []string, err error) {
 		return nil, err
 	}
 	rows = []string{""}
-	transaction, err := Read(file, info.Size(), func(r Row) { rows = append(rows, text(r)) })
-	rows[0] = fmt.Sprint(transaction)
+	found, err := Read(file, info.Size(), func(r Row) { rows = append(rows, text(r)) })
+	rows[0] = fmt.Sprint(found.Transaction())
 	return rows, err
 }
 

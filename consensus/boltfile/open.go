@@ -67,18 +67,18 @@ func Look(path string, read func(*bbolt.Tx) error) error {
 func Missing(err error) bool { return errors.Is(err, fs.ErrNotExist) }
 
 // ReadWhole reads all of a bbolt file before bbolt does, which would be led astray by what
-// is wrong in it, and returns its last transaction. A file that isn't there is whole.
-func ReadWhole(path string, row func(Row)) (transaction int, err error) {
+// is wrong in it. A file that isn't there is whole.
+func ReadWhole(path string, row func(Row)) (found Survey, err error) {
 	file, err := os.Open(path)
 	if Missing(err) {
-		return 0, nil
+		return found, nil
 	} else if err != nil {
-		return 0, err
+		return found, err
 	}
 	defer file.Close()
 	info, err := file.Stat()
 	if err != nil || info.Size() == 0 {
-		return 0, err
+		return found, err
 	}
 	err = Guard(func() error {
 		// Nobody writes to it meanwhile.
@@ -87,14 +87,13 @@ func ReadWhole(path string, row func(Row)) (transaction int, err error) {
 			return Explain(err)
 		}
 		preload(file, info.Size())
-		last, err := Read(file, info.Size(), row)
+		found, err = Read(file, info.Size(), row)
 		if err != nil {
 			err = fmt.Errorf("%w: %w; restore it from a backup", ErrCorrupt, err)
 		}
-		transaction = int(last)
 		return errors.Join(err, db.Close())
 	})
-	return transaction, err
+	return found, err
 }
 
 // ReplaceFile renames a file, durably.
@@ -102,11 +101,27 @@ func ReplaceFile(from, to string) error {
 	if err := os.Rename(from, to); err != nil {
 		return err
 	}
-	dir, err := os.Open(filepath.Dir(to))
+	return FlushDirectory(filepath.Dir(to))
+}
+
+// FlushDirectory makes the names in a directory durable.
+func FlushDirectory(path string) error {
+	dir, err := os.Open(path)
 	if err != nil {
 		return err
 	}
 	return errors.Join(dir.Sync(), dir.Close())
+}
+
+// Size is the bytes of a file's pages, used and free. The file itself grows ahead of them.
+func Size(path string) (int64, error) {
+	file, err := os.Open(path)
+	if err != nil {
+		return 0, err
+	}
+	defer file.Close()
+	h, err := readHead(file)
+	return int64(h.end) * int64(h.pageSize), err
 }
 
 // WrittenAt is when a file was last written to: now, if there is none. A node that

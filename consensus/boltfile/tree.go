@@ -88,9 +88,9 @@ func (t *tree) free() error {
 	if p.kind() != listPage {
 		return fmt.Errorf("%w: page %d is no list of free pages", ErrBroken, t.head.free)
 	}
-	const idSize, long = 8, 0xFFFF
+	const idSize = 8
 	ids, count := p[pageHeader:], uint64(p.count())
-	if count == long { // the list's first number is its length
+	if count == longList {
 		count, ids = order.Uint64(ids), ids[idSize:]
 	}
 	if count > uint64(len(ids)/idSize) {

@@ -8,6 +8,8 @@
 // After a crash the file may hold any part of what was written since the last checkpoint. All of
 // that checkpoint is still there: a read transaction kept bbolt from using its pages again. So the
 // file is taken back to it, and what the journal has is done again, in one transaction.
+// A checkpoint stores bbolt's list of free pages, so that opening needs no walk through the file. The
+// transactions between two checkpoints don't: the list can be far larger than their changes.
 //
 // A program that knows nothing of journals reads the file as it is after a clean end, and also
 // after a crash of the process alone, unless that was killed while it did the journal's changes again.

@@ -64,14 +64,6 @@ func openFile(path string) (*file, error) {
 	return f, nil
 }
 
-func flushDirectory(path string) error {
-	dir, err := os.Open(path)
-	if err != nil {
-		return err
-	}
-	return errors.Join(dir.Sync(), dir.Close())
-}
-
 // read takes what is whole: a crash may have left a part of the last record.
 func (f *file) read(text []byte) {
 	if len(text) < headerSize || string(text[:8]) != magic || binary.BigEndian.Uint32(text[headerSize-4:]) != checksum(text[:headerSize-4]) {

@@ -38,12 +38,10 @@ type Journal struct {
 //
 // Whoever else writes to the database does so before the first of these, or after Rest.
 func (j *Journal) Commit(tx *bbolt.Tx, changes Changes, commit func(*bbolt.Tx) error) error {
-	if !j.active && j.db.NoSync { // a test doesn't care for what is durable
-		return commit(tx)
-	}
 	if err := j.prepare(tx); err != nil {
 		return errors.Join(err, tx.Rollback())
 	}
+	j.db.NoFreelistSync = true
 	if !j.active {
 		return commit(tx)
 	}
@@ -51,6 +49,7 @@ func (j *Journal) Commit(tx *bbolt.Tx, changes Changes, commit func(*bbolt.Tx) e
 	if err := j.files[0].add(uint64(id), changes); err != nil {
 		return errors.Join(fmt.Errorf("write the journal: %w", err), tx.Rollback())
 	}
+	j.db.NoFreelistSync = j.files[0].end <= j.full // otherwise this transaction is the next checkpoint
 	if err := commit(tx); err != nil {
 		return errors.Join(err, j.files[0].drop(before))
 	}
@@ -61,6 +60,8 @@ func (j *Journal) Commit(tx *bbolt.Tx, changes Changes, commit func(*bbolt.Tx) e
 // prepare sees to it that there is a journal for a transaction, or that none is needed.
 func (j *Journal) prepare(tx *bbolt.Tx) error {
 	switch {
+	case !j.active && j.db.NoSync: // a test doesn't care for what is durable
+		return nil
 	case j.failed != nil:
 		return j.failed
 	case tx.Size() > j.mapped-reserve: // to grow it waits for all readers, and one keeps the checkpoint
@@ -135,7 +136,7 @@ func (j *Journal) Rest() error {
 	if err := j.await(); err != nil {
 		return err
 	}
-	j.active, j.db.NoSync = false, false
+	j.active, j.db.NoSync, j.db.NoFreelistSync = false, false, false
 	return nil
 }
 

@@ -15,6 +15,8 @@ import (
 	"go.etcd.io/bbolt"
 	"golang.org/x/sys/unix"
 	"pgregory.net/rapid"
+
+	"starling/consensus/boltfile"
 )
 
 var bucket = []byte("rows")
@@ -412,4 +414,27 @@ func TestAJournalIsRepeatedOnce(t *testing.T) {
 	m = start(t, filepath.Dir(path), map[string]string{"a": "2"})
 	m.check()
 	m.stop()
+}
+
+// Without the list, bbolt walks through the whole file to open it.
+func TestEveryCheckpointListsItsFreePages(t *testing.T) {
+	t.Parallel()
+	m := start(t, t.TempDir(), nil)
+	defer m.stop()
+	listed := func(h boltfile.Head) bool { return int64(binary.NativeEndian.Uint64(h[48:])) != -1 }
+	checkpoints, lists := map[uint64]bool{}, 0
+	for i := range 10 {
+		m.write(func(b Bucket) { require.NoError(t, b.Put([]byte{byte(i)}, make([]byte, 1000))) })
+		m.settle()
+		base := m.journal.files[0].base
+		require.True(t, listed(base), "write %d", i)
+		checkpoints[base.Transaction()] = true
+		newest, err := boltfile.HeadOf(m.journal.opened, uint64(m.journal.last))
+		require.NoError(t, err)
+		if listed(newest) {
+			lists++
+		}
+	}
+	require.Len(t, checkpoints, 4)
+	require.Equal(t, 3, lists, "other transactions don't pay for a list")
 }

@@ -129,7 +129,9 @@ func (j *Journal) Serve(db *bbolt.DB, mapped int64) error {
 		return err
 	}
 	j.db, j.opened, j.sync, j.mapped = db, opened, opened.Sync, mapped
-	if err := flushDirectory(filepath.Dir(db.Path())); err != nil { // all three files may be new
+	// Any transaction before the first Commit may become the first checkpoint.
+	db.NoFreelistSync = false
+	if err := boltfile.FlushDirectory(filepath.Dir(db.Path())); err != nil { // all three files may be new
 		return err
 	}
 	left := j.left()

@@ -67,7 +67,7 @@ func checkFormat(found []byte) error {
 // OpenState opens a state, or makes one, after a look at all that is in it.
 func OpenState(options Options) (*File, error) {
 	options = options.defaults()
-	if err := VerifyState(filepath.Join(options.Dir, FileName), options.Log); err != nil {
+	if err := VerifyForOpen(filepath.Join(options.Dir, FileName), options.Log); err != nil {
 		return nil, err
 	}
 	return OpenVerified(options)
@@ -172,6 +172,9 @@ func (f *File) Update(do func(*Change) error) error {
 			return err
 		}
 		defer func() { _ = tx.Rollback() }() // does nothing after a commit
+		if err := boltfile.Reserve(tx); err != nil {
+			return err
+		}
 		if err := changed(tx, do); err != nil {
 			return err
 		}

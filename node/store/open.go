@@ -31,7 +31,7 @@ func open(path string) (db *bbolt.DB, mapped int, err error) {
 	for _, mapped = range []int{ampleSpace, leastSpace} {
 		db, err = bbolt.Open(path, 0o600, &bbolt.Options{
 			Timeout: time.Second,
-			// The free list is written at the end only, or rebuilt at the start: writing
+			// The free list is written at the journal's checkpoints and at the end: writing
 			// it with every commit costs more the more has been deleted.
 			NoFreelistSync:  true,
 			FreelistType:    bbolt.FreelistMapType,

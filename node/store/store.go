@@ -220,7 +220,7 @@ func (s *Store) Probe() error {
 		return err
 	}
 	for _, bytes := range []int{room, 0} {
-		tx, err := s.db.Begin(true)
+		tx, err := s.begin()
 		if err != nil {
 			return err
 		}
@@ -312,11 +312,23 @@ func (s *Store) next() []*Ticket {
 	return batch
 }
 
+// begin starts a transaction for which the disk has room.
+func (s *Store) begin() (*bbolt.Tx, error) {
+	tx, err := s.db.Begin(true)
+	if err != nil {
+		return nil, err
+	}
+	if err := boltfile.Reserve(tx); err != nil {
+		return nil, errors.Join(err, tx.Rollback())
+	}
+	return tx, nil
+}
+
 // commit writes a batch as one transaction.
 func (s *Store) commit(batch []*Ticket) error {
 	s.writing.Lock()
 	defer s.writing.Unlock()
-	tx, err := s.db.Begin(true)
+	tx, err := s.begin()
 	if err != nil {
 		return err
 	}

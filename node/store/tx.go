@@ -242,21 +242,6 @@ func (tx sessionRows) DeleteOfferSet(set *OfferSet) error {
 	return tx.EraseOfferSet(set.ID)
 }
 
-// LiveSessions calls visit with every live session, oldest first.
-func (tx sessionRows) LiveSessions(visit func(*Session) error) error {
-	defer boltfile.ReadAhead(tx.Tx)()
-	return tx.Bucket(bucketLive).ForEach(func(key, _ []byte) error {
-		s, err := tx.Session(identity.UUID(key))
-		if err != nil {
-			return err
-		}
-		if s == nil {
-			return fmt.Errorf("session %x is in the index of live ones, but not there", key)
-		}
-		return visit(s)
-	})
-}
-
 // OfferSetsAfter calls visit with the offer sets behind one (zero: all) that were
 // made before a time, oldest first, until visit returns false.
 func (tx sessionRows) OfferSetsAfter(after identity.UUID, before scheduling.Instant, visit func(*OfferSet) (more bool, err error)) error {
