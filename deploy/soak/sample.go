@@ -19,8 +19,8 @@ import (
 type sample struct {
 	Node  string
 	After time.Duration // since the load began
-	// Live is what the collector found in use when it last came, in bytes: half of
-	// the heap at which it comes again (GOGC is 100).
+	// Live is what the collector found in use when it last came, in bytes:
+	// the heap at which it comes again, less the growth that GOGC allows.
 	Live int64
 	// Anonymous is the resident memory of the process that is no file's. What bbolt
 	// maps of its files is the kernel's to give and take.
@@ -40,7 +40,7 @@ func take(ctx context.Context, m *launch.Member) (sample, error) {
 	if err != nil {
 		return s, err
 	}
-	s.Live = int64(metrics["go_memstats_next_gc_bytes"] / 2)
+	s.Live = int64(metrics["go_memstats_next_gc_bytes"] / (1 + metrics["go_gc_gogc_percent"]/100))
 	s.Goroutines = int64(metrics["go_goroutines"])
 	s.Leads = metrics["starling_log_leads"] == 1
 	if s.Goroutines == 0 || s.Live == 0 {

@@ -14,9 +14,9 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -94,17 +94,18 @@ type Node struct {
 	stops    stack
 }
 
-// ballast is memory that is never written to, and so never taken from the machine. Go collects
-// garbage when the heap has doubled: with it a small node does so after this much, and not a hundred
-// times a second.
-const ballast = 64 << 20
-
 // Run runs a node until ctx ends, or until it can't go on.
 func Run(ctx context.Context, o Options) error {
-	defer runtime.KeepAlive(make([]byte, ballast))
 	n, err := Open(ctx, o)
 	if err != nil {
 		return err
+	}
+	if os.Getenv("GOGC") == "" {
+		pacing, stop := context.WithCancel(ctx)
+		var pacer sync.WaitGroup
+		pacer.Go(func() { paceGC(pacing) })
+		defer pacer.Wait()
+		defer stop()
 	}
 	return errors.Join(n.Wait(ctx), n.Close())
 }
