@@ -33,7 +33,8 @@ of a session that runs true.
 Queue compares two nodes of the first program, one with 1,000 queued sessions and one with
 --queued, from 8 users. They take turns at asks, submissions, cancels and completions; a
 completion lasts until the executor has its next job. Then the node with the long queue is
-restarted, and killed and restarted. A million sessions need 10 GB of disk.
+restarted, and killed and restarted, with its files dropped from the page cache.
+A million sessions need 10 GB of disk.
 
 Scale compares busy sites of the sizes in --cores, one after the other. For each 1,024 cores a
 site has 8 executors, 20 users and 2,000 jobs. Submissions and completions come one at a time,

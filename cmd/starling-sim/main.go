@@ -32,6 +32,6 @@ func root() *cobra.Command {
 		SilenceErrors: true,
 		Args:          cobra.NoArgs,
 	}
-	cmd.AddCommand(replayCommand(), networkCommand(), gridCommand(), dataCommand(), benchCommand(), growthCommand())
+	cmd.AddCommand(replayCommand(), networkCommand(), gridCommand(), dataCommand(), benchCommand(), growthCommand(), federationCommand())
 	return cmd
 }

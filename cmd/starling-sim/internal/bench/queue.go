@@ -7,6 +7,7 @@ import (
 	"io"
 	"math/rand/v2"
 	"net/http"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -264,9 +265,12 @@ func (q *queue) startNext(ctx context.Context) error {
 	return nil
 }
 
-// restart starts the node again, and waits until it takes work.
+// restart starts the node again with a cold page cache, and waits until it takes work.
 func (q *queue) restart(ctx context.Context) (r restart, err error) {
 	q.http.CloseIdleConnections()
+	if err := errors.Join(evict(filepath.Join(q.Data, "sessions.db")), evict(filepath.Join(q.Data, "state.db"))); err != nil {
+		return r, err
+	}
 	began := time.Now()
 	if err := q.Start(); err != nil {
 		return r, err
