@@ -29,12 +29,14 @@ type proposer struct {
 	proposals chan *proposal
 	slots     chan struct{} // one token for each entry under way
 	sequencer sequencer
+	pace      entryPace
 }
 
-func newProposer(c *core) *proposer {
+func newProposer(c *core, linger time.Duration) *proposer {
 	return &proposer{
 		core: c, proposals: make(chan *proposal, waitingProposals), slots: make(chan struct{}, c.timing.InFlight),
 		sequencer: newSequencer(c.timing.Heartbeat),
+		pace:      entryPace{gap: linger / 2, sent: map[entries.StoreID]time.Time{}},
 	}
 }
 
@@ -140,17 +142,29 @@ func (r *proposer) makeEntries() {
 		waiting = r.gather(waiting)
 		groups, parts, rest := fillEntry(waiting)
 		waiting = rest
+		r.pace.note(time.Now(), groups)
 		r.appendEntry(groups, parts)
 	}
 }
 
-// gather takes all that waits.
+// gather takes all that waits, and what arrives until the next entry is due.
 func (r *proposer) gather(waiting []*proposal) []*proposal {
 	for {
 		select {
 		case p := <-r.proposals:
 			waiting = append(waiting, p)
+			continue
 		default:
+		}
+		delay := r.pace.delay(time.Now(), waiting)
+		if delay == 0 {
+			return waiting
+		}
+		select {
+		case p := <-r.proposals:
+			waiting = append(waiting, p)
+		case <-time.After(delay):
+		case <-r.closing.Done():
 			return waiting
 		}
 	}

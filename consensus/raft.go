@@ -102,7 +102,7 @@ func OpenRaft(options RaftOptions) (_ *Raft, err error) {
 		core:        shared,
 		admission:   &admission{core: shared, admits: options.Admit, changing: make(chan struct{}, 1)},
 		strongReads: newStrongReads(shared),
-		proposer:    newProposer(shared),
+		proposer:    newProposer(shared, options.Linger),
 	}
 	r.submitter = &submitter{core: shared, proposer: r.proposer, linger: options.Linger}
 	r.voting = &voting{core: shared, admission: r.admission, policy: options.Policy.Defaults(), leads: make(chan struct{}, 1)}

@@ -12,10 +12,12 @@ func federationCommand() *cobra.Command {
 	var o bench.FederationOptions
 	cmd := &cobra.Command{
 		Use:   "federation STARLING",
-		Short: "measure what a job costs a whole federation in processor time and disk writes",
+		Short: "measure what a job costs a whole federation in processor time and bytes written",
 		Long: `Start a federation on this machine, each node a process with an executor that completes jobs
 at once. Submit jobs at a steady rate, at all nodes in turn, and divide what the nodes have
 used by the number of jobs. That includes what they use when idle, which is also shown.
+Bytes are those written to files and connections. The disk gets fewer, since the kernel merges
+writes to the same page.
 
 Nodes write in batches, so a job costs less at a higher rate. Check the rate that was reached.`,
 		Example: "  starling-sim federation bin/starling --nodes 15 --rate 50",

@@ -19,11 +19,16 @@ const size = 16
 
 // Seal puts its checksum after a record.
 func Seal(record []byte) []byte {
-	value := append(make([]byte, 0, len(record)+size), record...)
-	for sum := crc32.Checksum(record, crc32.MakeTable(crc32.Castagnoli)); len(value) < cap(value); sum >>= 2 {
-		value = append(value, blanks[sum&3])
+	seal := sealOf(record)
+	return append(append(make([]byte, 0, len(record)+size), record...), seal[:]...)
+}
+
+func sealOf(record []byte) (seal [size]byte) {
+	sum := crc32.Checksum(record, crc32.MakeTable(crc32.Castagnoli))
+	for i := range seal {
+		seal[i] = blanks[sum>>(2*i)&3]
 	}
-	return value
+	return seal
 }
 
 // Unseal is the record in a value, and whether it is as it was written. What has no
@@ -38,5 +43,5 @@ func Unseal(value []byte) (record []byte, whole bool) {
 		return nil, false
 	}
 	record = value[:len(value)-size]
-	return record, bytes.Equal(Seal(record), value)
+	return record, sealOf(record) == [size]byte(value[len(record):])
 }

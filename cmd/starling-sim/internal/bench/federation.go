@@ -130,12 +130,13 @@ func (f federation) run(ctx context.Context, o FederationOptions) error {
 // usage is what the nodes have used since they started.
 type usage struct {
 	processor time.Duration
-	written   []float64 // bytes, by node
+	written   []float64 // bytes to files and connections, by node
 }
 
 func (f federation) usage() (u usage) {
 	for _, n := range f {
-		_, count, _ := strings.Cut(read(fmt.Sprintf("/proc/%d/io", n.Pid())), "\nwrite_bytes:")
+		// Not write_bytes, which counts a whole folio of the page cache, up to megabytes, for each page.
+		_, count, _ := strings.Cut(read(fmt.Sprintf("/proc/%d/io", n.Pid())), "wchar:")
 		var written float64
 		_, _ = fmt.Sscan(count, &written) // 0 where the system doesn't say
 		u.processor, u.written = u.processor+n.processorTime(), append(u.written, written)

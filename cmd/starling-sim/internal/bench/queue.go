@@ -31,7 +31,7 @@ const (
 	queueCores = 64
 	// fillClients are many, so that each commit takes many submissions. A job ends after each fillStep of them.
 	fillClients = 200
-	fillStep    = 5000
+	fillStep    = 1000
 	// restartTimeout is generous, so that a slow restart is reported as a figure.
 	restartTimeout = 10 * time.Minute
 
