@@ -6,6 +6,7 @@ import (
 	"os"
 	"runtime/debug"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -94,6 +95,9 @@ func watchForStall(test string, h *history, ticks *atomic.Int64) (stop func()) {
 }
 
 func (f *federation) shutDown() {
+	if strings.Contains(f.history.String(), "a timeline refused a booking") {
+		f.t.Error("VIOLATION: a job has no booking, since a timeline refused it")
+	}
 	if f.t.Failed() || os.Getenv("SIMULATION_HISTORY") != "" {
 		fmt.Fprint(f.t.Output(), f.history)
 	}
