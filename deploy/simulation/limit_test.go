@@ -61,3 +61,16 @@ func TestPromise4WorkThatSlipsPastALimitIsOverrun(t *testing.T) {
 		assert.Contains(t, f.b.do(carol, "budgets"), "overrun: 0.01")
 	})
 }
+
+func TestPromise10ASubmissionThatCannotBePaidHoldsNoCores(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.a.do(operator, "allocate user:carol 10 core-hours --reason test")
+		f.isolate(f.c) // it still makes offers, but gets no allowance to accept one
+		require.Contains(t, f.c.try(carol, "run --detach --site c -- sim fit 1s").err, "can't pay")
+		f.mendLinks()
+		f.settle()
+		offers := f.c.do(carol, "jobs --all")
+		assert.Contains(t, offers, "REJECTED")
+		assert.NotContains(t, offers, "OFFERED")
+	})
+}

@@ -23,6 +23,12 @@ func (svc *Service) Siblings(set *store.OfferSet, accepted identity.UUID) []*sto
 	return svc.notWanted(set, "")
 }
 
+// RejectAll rejects the open offers of a set, here and at other nodes.
+func (svc *Service) RejectAll(tx *engine.Tx, caller identity.Caller, set *store.OfferSet) {
+	svc.booking.CloseOffers(tx, set, identity.UUID{}, store.EventReject)
+	svc.Notify(tx, Traced(caller, svc.notWanted(set, ""))...)
+}
+
 // Traced has notices bear the thread of the request that they come of.
 func Traced(caller identity.Caller, notices []*store.OfferNotice) []*store.OfferNotice {
 	for _, t := range notices {

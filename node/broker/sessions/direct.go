@@ -48,7 +48,7 @@ func (svc *Service) Once(ctx context.Context, caller identity.Caller, key string
 	return make()
 }
 
-func directly(ctx context.Context, svc *Service, caller identity.Caller, req *ivoa.ExecutionRequest, notices []ivoa.Notice, key string, how offers.Asking) (*ivoa.Session, error) {
+func directly(ctx context.Context, svc *Service, caller identity.Caller, req *ivoa.ExecutionRequest, notices []ivoa.Notice, key string, how offers.Asking) (_ *ivoa.Session, err error) {
 	how.AtOnce = true
 	q, err := svc.offers.Inquire(ctx, caller, req, notices, how)
 	if err != nil {
@@ -76,6 +76,11 @@ func directly(ctx context.Context, svc *Service, caller identity.Caller, req *iv
 	if !set.Yes() {
 		return nil, SaysNo(set, q.Request)
 	}
+	defer func() {
+		if err != nil { // nobody chooses among these offers, and they would hold their cores until they expire
+			svc.Engine.Decide(func(tx *engine.Tx) { svc.offers.RejectAll(tx, caller, set) })
+		}
+	}()
 	var missing *billing.Lacking
 	switch {
 	case accepted != nil:

@@ -161,8 +161,7 @@ func (svc *Service) submit(ctx context.Context, caller identity.Caller, q *offer
 		}
 		svc.sessions.Remember(tx, caller, key, s.ID)
 		tx.Record(svc.audit.Allowed(audit.Event{Caller: caller, Action: audit.ActionDirect, Object: audit.Object("session", s.ID), Rule: audit.RuleOwner}))
-		svc.booking.CloseOffers(tx, tried, identity.UUID{}, store.EventReject)
-		svc.offers.Notify(tx, offers.Traced(caller, svc.offers.Siblings(tried, identity.UUID{}))...)
+		svc.offers.RejectAll(tx, caller, tried)
 	})
 	if err != nil {
 		return nil, err
