@@ -41,6 +41,7 @@ func (s *server) onForkThread(fork func() error) error {
 // process; and the child inherits this thread's cgroup and CPU affinity.
 func (s *server) fork() {
 	runtime.LockOSThread()
+	s.forkThread = unix.Gettid()
 	for b := range s.births {
 		b.done <- b.fork()
 	}

@@ -4,7 +4,6 @@ package shim
 
 import (
 	"fmt"
-	"os"
 	"strconv"
 	"strings"
 
@@ -51,7 +50,7 @@ func proportional(pid int) (private, shared uint64) {
 
 // readSizes reads two lines like "RssAnon: 12 kB" of a file in /proc, and returns bytes.
 func readSizes(file, first, second string) (a, b uint64, found bool) {
-	text, _ := os.ReadFile(file) // a process that is gone uses nothing
+	text, _ := readProc(file) // a process that is gone uses nothing
 	size := func(name string) uint64 {
 		_, rest, there := strings.Cut(string(text), "\n"+name)
 		kib, _, _ := strings.Cut(rest, "kB")

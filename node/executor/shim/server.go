@@ -30,7 +30,8 @@ type server struct {
 	foreground bool         // it has one job, and nobody connects: see Run
 	unfit      func() error // see Run; nil in the background
 
-	cpus cpuPool
+	cpus       cpuPool
+	forkThread int // the id of the thread that serves births; set before the first
 
 	mu      sync.Mutex
 	jobs    map[string]*job // by directory

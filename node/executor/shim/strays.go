@@ -5,6 +5,7 @@ package shim
 import (
 	"bytes"
 	"fmt"
+	"io"
 	"os"
 	"strconv"
 	"strings"
@@ -37,12 +38,27 @@ func (s *server) clearStrays(j *job, exit *Exit) {
 // straysOf lists a job's orphans.
 func (s *server) straysOf(j *job) []int {
 	var strays []int
-	for _, pid := range children(os.Getpid()) {
+	for _, pid := range s.children() {
 		if owner := s.owner(pid); owner == j || owner == nil && s.alone(j) {
 			strays = append(strays, pid)
 		}
 	}
 	return strays
+}
+
+// children lists the shim's children. Every job has a thread that waits for it, so reading all
+// threads for each job would be quadratic. Only two have children: the one that forks, and the
+// first, to which Linux gives orphans.
+func (s *server) children() []int {
+	self := os.Getpid()
+	if s.foreground { // the caller of Run may fork on any thread
+		return children(self)
+	}
+	pids := threadChildren(self, self)
+	if s.forkThread != self {
+		pids = append(pids, threadChildren(self, s.forkThread)...)
+	}
+	return pids
 }
 
 // owner is the job to which a process belongs, nil where nothing tells.
@@ -109,22 +125,21 @@ func descend(pid, depth int, visit func(pid, depth int)) {
 }
 
 // children lists the children of all of a process's threads.
-func children(pid int) []int {
-	var pids []int
-	tasks := fmt.Sprintf("/proc/%d/task", pid)
-	threads, err := os.ReadDir(tasks)
-	if err != nil {
-		return nil
-	}
+func children(pid int) (pids []int) {
+	threads, _ := os.ReadDir(fmt.Sprintf("/proc/%d/task", pid)) // it may have ended
 	for _, thread := range threads {
-		text, err := os.ReadFile(tasks + "/" + thread.Name() + "/children")
-		if err != nil {
-			continue
+		if id, err := strconv.Atoi(thread.Name()); err == nil {
+			pids = append(pids, threadChildren(pid, id)...)
 		}
-		for field := range strings.FieldsSeq(string(text)) {
-			if child, err := strconv.Atoi(field); err == nil {
-				pids = append(pids, child)
-			}
+	}
+	return pids
+}
+
+func threadChildren(pid, thread int) (pids []int) {
+	text, _ := readProc(fmt.Sprintf("/proc/%d/task/%d/children", pid, thread)) // it may have ended
+	for field := range strings.FieldsSeq(string(text)) {
+		if child, err := strconv.Atoi(field); err == nil {
+			pids = append(pids, child)
 		}
 	}
 	return pids
@@ -142,7 +157,7 @@ func sessionOf(pid int) int {
 
 // stat reads of a process its state, parent, group, session and so on; nil: it is gone.
 func stat(pid int) []string {
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
+	text, err := readProc(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {
 		return nil
 	}
@@ -152,7 +167,7 @@ func stat(pid int) []string {
 
 // tokenOf reads the job's token from a process's environment.
 func tokenOf(pid int) string {
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/environ", pid))
+	text, err := readProc(fmt.Sprintf("/proc/%d/environ", pid))
 	if err != nil {
 		return ""
 	}
@@ -162,4 +177,16 @@ func tokenOf(pid int) string {
 		}
 	}
 	return ""
+}
+
+// readProc is os.ReadFile for /proc, in half the system calls: it neither asks for the file's
+// size nor offers it to Go's poller. The shim reads a hundred such files a second for each job.
+func readProc(name string) ([]byte, error) {
+	fd, err := syscall.Open(name, syscall.O_RDONLY|syscall.O_CLOEXEC, 0)
+	if err != nil {
+		return nil, err
+	}
+	file := os.NewFile(uintptr(fd), name)
+	defer file.Close()
+	return io.ReadAll(file)
 }
