@@ -78,7 +78,7 @@ func restoreUploads(ctx context.Context, a *cli.App, request []byte, job, dir st
 		f.Node = ivoa.HolderOf(sent)
 		return []byte(f.Location())
 	})
-	return request, err
+	return []byte(sender.Relocate().Replace(string(request))), err
 }
 
 // localParcels returns the files and directories that may be a job's uploads, by their SHA-256: those that it was sent
