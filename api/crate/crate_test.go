@@ -17,7 +17,7 @@ func sample(result string) Lineage {
 	request := `{"executable": {"kind": "` + ivoa.KindDockerContainer + `", "image": {"locations": ["ghcr.io/heron/tools:1"]}}}`
 	return Lineage{Gaps: []string{"job c: gone"}, Jobs: []*Job{{
 		ID: "a", Ended: time.UnixMilli(1800), Request: []byte(request), Results: []File{{Name: result, SHA256: "11"}},
-		Programs: []Program{{Command: []string{"sh", "-c", "echo 'a b'"}, Image: "ghcr.io/heron/tools:1", Digest: "sha256:22"}},
+		Programs: []Program{{Command: []string{"sh", "-c", "echo 'a b'"}, Image: "ghcr.io/heron/tools:1", Registry: "ghcr.io", Repository: "heron/tools", Tag: "1", Digest: "sha256:22"}},
 		Attempts: []Attempt{{Site: "uksrc", KWh: 0.5}, {Site: "spsrc", KWh: 1}},
 		Inputs: []Input{
 			{Job: "b", Path: "maps", Directory: true},

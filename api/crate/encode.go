@@ -16,7 +16,6 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"starling/api/ivoa"
-	"starling/api/ivoa/imagename"
 )
 
 const (
@@ -210,14 +209,13 @@ func commandLine(command []string) string {
 }
 
 func (e *encoder) addImage(p Program) ref {
-	name, _ := imagename.Of(p.Image) // one that can't be parsed is named by its location
 	kind := "#DockerImage"
-	if imagename.IsSIF(p.Image) {
+	if p.SIF {
 		kind = "#SIFImage"
 	}
 	return e.add(&entity{
 		ID: localID("image", p.Image, p.Digest), Type: "ContainerImage", AdditionalType: refs{{terms + kind}},
-		Registry: name.Registry, Name: cmp.Or(name.Repository, p.Image), Tag: name.Tag, SHA256: strings.TrimPrefix(p.Digest, "sha256:"),
+		Registry: p.Registry, Name: cmp.Or(p.Repository, p.Image), Tag: p.Tag, SHA256: strings.TrimPrefix(p.Digest, "sha256:"),
 	})
 }
 

@@ -59,6 +59,11 @@ type Program struct {
 	Environment map[string]string `json:"environment,omitempty"`
 	Image       string            `json:"image,omitempty"`
 	Digest      string            `json:"digest,omitempty"`
+	// The parts of Image are parsed by the node, since the parser would slow the start of the client.
+	Registry   string `json:"registry,omitempty"`
+	Repository string `json:"repository,omitempty"`
+	Tag        string `json:"tag,omitempty"`
+	SIF        bool   `json:"sif,omitzero"`
 }
 
 // Attempt is one try to run a job.

@@ -144,5 +144,6 @@ func TestTheProvenanceOfAWorkflowHasItsSteps(t *testing.T) {
 		metadata := f.b.do(alice, "provenance %s", id)
 		assert.Equal(t, 3, jobsIn(metadata))
 		assert.Contains(t, metadata, "sim flow/step 70s")
+		assert.Contains(t, metadata, `"name": "library/sim"`)
 	}, withEngine)
 }

@@ -16,6 +16,7 @@ import (
 	"starling/api/crate"
 	"starling/api/despatch"
 	"starling/api/ivoa"
+	"starling/api/ivoa/imagename"
 	"starling/federation/identity"
 	"starling/node/broker/documents"
 	"starling/node/broker/request"
@@ -129,6 +130,8 @@ func programsOf(s *store.Session, executable ivoa.Executable, measured despatch.
 		if image != nil && len(image.Locations) > 0 {
 			p.Image, p.Digest = image.Locations[0], image.Digest
 		}
+		name, _ := imagename.Of(p.Image) // one that can't be parsed is named by its location
+		p.Registry, p.Repository, p.Tag, p.SIF = name.Registry, name.Repository, name.Tag, imagename.IsSIF(p.Image)
 		if _, named, found := strings.Cut(p.Image, "@"); found && despatch.IsDigest(named) {
 			p.Digest = named
 		}
