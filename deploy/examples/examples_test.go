@@ -53,10 +53,6 @@ func TestTheRequestsOfTheAstronomersPagesAreUnderstoodWhole(t *testing.T) {
 		requests := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindAllSubmatch(text, -1)
 		require.NotEmpty(t, requests, "%s has no request", page)
 		for _, request := range requests {
-			if bytes.HasPrefix(request[1], []byte("catalogues:")) || bytes.HasPrefix(request[1], []byte("storageElements:")) {
-				configured(t, request[1])
-				continue
-			}
 			if bytes.HasPrefix(request[1], []byte("data:")) {
 				request[1] = append([]byte("executable: {kind: process, command: [wc]}\n"), request[1]...)
 			}
@@ -99,7 +95,7 @@ func TestEveryExampleOfTheSitesManualLoads(t *testing.T) {
 func TestTheCommandsOfTheSitesManualAreThere(t *testing.T) {
 	program, typed := filepath.Join(t.TempDir(), "starling"), 0
 	require.NoError(t, launch.Build(t.Context(), program))
-	for _, page := range sitesManual(t, "install.md", "operate.md", "alerts.md", "executor.md") {
+	for _, page := range sitesManual(t, "install.md", "operate.md", "alerts.md", "telescope.md") {
 		text, err := os.ReadFile("../../docs/" + page)
 		require.NoError(t, err)
 		lines := strings.ReplaceAll(string(text), "\\\n", " ")
