@@ -75,7 +75,7 @@ class Client:
                 print(job.logs(), end="")
                 print(job.logs(stderr=True), end="", file=sys.stderr)
         if "download" in then:
-            job.download(then["download"])
+            job.download(then["download"], crate=bool(given.get("crate")))
         if then.get("sync"):
             if job.wait().phase != "COMPLETED":  # its files may be half written
                 raise JobFailed(f"{given['workdir']} stays as it is: {job._failure()}", job)

@@ -65,8 +65,7 @@ class Jobs(Case):
 
     @mock.patch.dict(os.environ, PATH=os.path.dirname(PROGRAM))
     def test_a_download_can_be_a_crate(self):
-        job = self.client.run("echo 1 > one", site="b")
-        job.download("made", crate=True)
+        job = self.client.run("echo 1 > one", site="b", download="made", crate=True)
         with open("made/ro-crate-metadata.json") as file:
             self.assertEqual(job.provenance(), json.load(file))
         root = next(entity for entity in job.provenance()["@graph"] if entity["@id"] == "./")
