@@ -2672,6 +2672,7 @@ components:
         failed: {type: integer, description: "Those that were cancelled, too."}
         sites: {type: array, items: {type: string}, description: "The sites that may run them. Absent: all."}
         single: {type: boolean, description: "It is one job that waits for others, kept as an array, as earlier releases keep all such jobs. Its run has no index, and has the output and the files."}
+        unlisted: {type: boolean, description: "Its runs are known only when the jobs before it have ended. `runs` is 1 until then."}
         earlier: {type: array, items: {$ref: "#/components/schemas/UUID"}, description: "The arrays whose completed runs count as this one's, after a rerun of the failed ones."}
         pending: {type: string, description: "The indices of the runs that haven't been submitted, as 3,7-50."}
         held: {type: string, description: "Those of them that were held one by one."}

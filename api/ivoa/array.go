@@ -77,6 +77,8 @@ type Array struct {
 	Sites []string `json:"sites,omitempty"`
 	// Single says that this is one job which waits for others. Its run has no index.
 	Single bool `json:"single,omitzero"`
+	// Unlisted says that its runs are known only when the jobs before it have ended. Runs is 1 until then.
+	Unlisted bool `json:"unlisted,omitzero"`
 	// Earlier are the arrays whose completed runs count as this one's, since it repeats only those that failed.
 	Earlier []string `json:"earlier,omitempty"`
 	// Replaced are the runs of earlier arrays that don't count, since their site was lost and they were run again: see RunsAt.

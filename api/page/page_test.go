@@ -11,7 +11,7 @@ import (
 )
 
 // most is how large the whole page may be, before compression, in bytes.
-const most = 200_000
+const most = 220_000
 
 // foreign is a URL of another host, where none is a name.
 var foreign = regexp.MustCompile(`https?://[\w.-]+`)

@@ -79,6 +79,13 @@ export async function ask(path, how) {
 
 export const get = async (path, how) => (await ask(path, how)).json();
 
+// pathBelow is the path at this node of a URL that a site gave. The token goes nowhere but below base.
+export function pathBelow(base, url) {
+  const { pathname, search } = new URL(url, location.origin);
+  if (!pathname.startsWith(base)) throw new Error("its site gave a wrong address");
+  return pathname + search;
+}
+
 // rowsType asks for the short form of a list.
 export const rowsType = "application/vnd.starling.rows+json";
 

@@ -10,6 +10,7 @@ const parts = {
   run: () => import("./run.js"),
   work: () => import("./work.js"),
   session: () => import("./session.js"),
+  files: () => import("./stores.js"),
   queue: () => import("./queue.js"),
   costs: () => import("./costs.js"),
   report: () => import("./report.js"),
@@ -18,7 +19,8 @@ const parts = {
 const names = {
   sites: "Sites",
   run: "Run",
-  work: "My work",
+  work: "Jobs",
+  files: "Files",
   session: "Job",
   queue: "Queue",
   costs: "Costs",

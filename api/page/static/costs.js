@@ -2,7 +2,7 @@
 
 import { ask, get } from "./api.js";
 import { act, bar, choice, el, fill, saveAs, show, table } from "./dom.js";
-import { amount, at, many, phases } from "./words.js";
+import { amount, at, many } from "./words.js";
 
 const money = (lines) => lines?.find((l) => (l.resource ?? l.name) === "monetary");
 
@@ -26,7 +26,7 @@ const bars = (title, all, unit) => {
       all.map((s) => el("div", {}, el("dt", {}, s.name),
         el("dd", {}, bar(most ? s.value / most : 0, `${amount(s.value)} ${unit}`),
           ` ${amount(s.value)} ${unit}`,
-          el("span", { class: "soft" }, ` ${many(s.attempts, "run")}`))))));
+          el("span", { class: "soft" }, ` ${many(s.attempts, "attempt")}`))))));
 };
 
 const month = (text) => new Intl.DateTimeFormat(undefined, { month: "long", year: "numeric", timeZone: "UTC" })
@@ -75,16 +75,16 @@ export async function draw(signal, who) {
       budgets.length > 0 && el("div", { class: "cards" }, budgets.map(budget)),
       el("div", { class: "cards" }, bars("By month", sums(charges, "month", month), unit),
         bars("By site", sums(charges, "node", (n) => n), unit),
-        bars("By proposal", sums(charges, "proposal", (p) => p ?? "paid by users"), unit)),
+        bars("By proposal", sums(charges, "proposal", (p) => p ?? "personal account"), unit)),
       el("div", { class: "row" }, el("h2", {}, statement.period ? `Jobs in ${statement.period}` : "Jobs"),
         act("Download CSV", () => save(`/history?${whose}`, "starling-costs.csv"))),
       statement.next && el("p", { class: "soft" }, "These are the first 200. The CSV file lists all jobs."),
       statement.sessions
       ? el("section", { class: "card" },
-        table(["Job", "Status", "Ended", `#${unit || "Cost"}`],
+        table(["Job", "Last attempt", "Ended", `#${unit || "Cost"}`],
           statement.sessions.toReversed().map(
             (s) => [el("a", { href: `#session/${s.session}` }, s.name || s.session.slice(0, 13)),
-              phases[s.phase] ?? "unfinished",
+              s.phase?.toLowerCase() ?? "active",
               at(s.ended),
               `${amount(money(s.lines)?.charged ?? 0)}${
                     s.ended ? "" : ` (${amount(money(s.lines)?.held ?? 0)} held)`}`,
@@ -95,6 +95,6 @@ export async function draw(signal, who) {
   const choose = owners.length > 1 &&
     choice("Whose costs", owners, owners[0][0],
       (owner) => read(owner).catch((wrong) => fill(its, el("p", { class: "bad" }, wrong.message))));
-  show(el("div", { class: "row" }, el("h1", {}, "What it cost"), choose), its);
+  show(el("div", { class: "row" }, el("h1", {}, "Costs"), choose), its);
   await read(owners[0][0]);
 }

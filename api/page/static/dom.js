@@ -122,7 +122,7 @@ export const confirmed = (question, details, yes, no) => new Promise((answer) =>
         dialog.remove();
         answer(dialog.returnValue === "yes");
       }
-    }, el("h2", {}, question), el("p", {}, details),
+    }, el("h2", {}, question), el("div", {}, details),
     el("p", { class: "actions" }, button(yes, "yes", { class: "first" }), button(no, "no", { autofocus: true })));
   document.body.append(dialog);
   dialog.showModal();
@@ -145,7 +145,7 @@ export const act = (name, does, attributes = {}) => el("button", {
         const said = await does();
         if (typeof said === "string") say(said);
       } catch (wrong) {
-        say(wrong.message);
+        if (wrong.name !== "AbortError") say(wrong.message); // as when a dialog for saving is closed
       }
       button.disabled = false;
     },

@@ -1,14 +1,17 @@
 // "Download all": the files of a job, or of all runs of an array, as one tar archive. The node passes
 // each request on to the site that has the file. What can't be fetched is named, also in the archive.
 
-import { ask, get, inParallel, Lost } from "./api.js";
+import { ask, get, inParallel, Lost, pathBelow } from "./api.js";
 import { act, bar, el, fill, saveAs } from "./dom.js";
 import { Runs } from "./runs.js";
 import { end, entry } from "./tar.js";
-import { many, over, phases, size, told } from "./words.js";
+import { decoded, many, over, size, told } from "./words.js";
 
 // maxBuffered is the largest archive, in bytes, for browsers that must hold it until it is complete.
 const maxBuffered = 2 * 2 ** 30;
+
+// maxRuns is the largest array that is downloaded: the list of its files is held in memory.
+const maxRuns = 100000;
 
 const panel = document.getElementById("download");
 let busy = false;
@@ -31,6 +34,18 @@ async function destination(name) {
   };
 }
 
+// saveFile downloads one file. A large one goes straight to disk where the browser allows that.
+export async function saveFile({ name, url, bytes, headers }) {
+  const content = () => ask(url, { accept: "*/*", headers });
+  if (!(bytes <= maxBuffered) && window.showSaveFilePicker) {
+    const file = await showSaveFilePicker({ suggestedName: name });
+    await (await content()).body.pipeTo(await file.createWritable());
+    return `Downloaded ${file.name}.`;
+  }
+  saveAs(await (await content()).blob(), name);
+  return `Downloaded ${name}.`;
+}
+
 // inside reports whether a path stays below its directory. Other sites are not trusted with that.
 const inside = (path) => !/^[/\\]|\0/.test(path) && !path.split(/[/\\]/).includes("..");
 
@@ -40,9 +55,9 @@ class Archive {
   others = [];
   missing = [];
 
-  constructor(root, signal) {
-    this.root = root;
-    this.signal = signal;
+  // folder is the escaped path of the results that are wanted; "" is all.
+  constructor(root, folder, signal) {
+    Object.assign(this, { root, folder, signal });
   }
 
   // attempt notes a failure and goes on, unless nothing else can succeed either.
@@ -55,16 +70,27 @@ class Archive {
     }
   }
 
+  // #inFolder names files from the folder on. It goes by their URLs, since a list may shorten a name.
+  #inFolder(files) {
+    if (!this.folder) return files;
+    const prefix = `${decoded(this.folder)}/`;
+    return files.flatMap((file) => {
+      const path = file.url ? decoded(/\/files\/(.*)/.exec(new URL(file.url).pathname)[1]) : file.name;
+      return path.startsWith(prefix) ? [{ ...file, name: path.slice(prefix.length) }] : [];
+    });
+  }
+
   async list({ id, index, phase }) {
     const what = index ? `run ${index}` : "the job",
       below = (name) => (index ? `${index}/${name}` : name);
     if (!id) return this.missing.push(`${what}: not started, or not listed by its site`);
     if (!over.has(phase)) return this.missing.push(`${what}: it has not ended yet`);
-    if (phase !== "COMPLETED") this.missing.push(`${what}: ${phases[phase]}, so its files may be incomplete`);
+    if (phase !== "COMPLETED") this.missing.push(`${what}: ${phase.toLowerCase()}, so its files may be incomplete`);
     await this.attempt(what, async () => {
-      for (let next = `/sessions/${id}/files?limit=1000`; next;) {
-        const page = await get(own(id, next), { signal: this.signal });
-        for (const file of [...page.files, ...page.others ?? []]) {
+      for (let next = `/sessions/${id}/files?limit=1000&after=${this.folder}`; next;) {
+        const page = await get(own(id, next), { signal: this.signal }),
+          wanted = this.#inFolder([...page.files, ...page.others ?? []]);
+        for (const file of wanted) {
           const name = below(file.name);
           if (file.kind === "omitted") this.missing.push(`${name}: ${file.reason}`);
           else if (!inside(file.name)) this.missing.push(`${name}: the name is not safe to unpack`);
@@ -72,7 +98,7 @@ class Archive {
             `${name}: a link to ${file.target} is left out`);
           else(file.kind ? this.others : this.files).push({ ...file, name, id });
         }
-        next = page.next;
+        next = wanted.length > 0 && page.next;
       }
     });
   }
@@ -87,19 +113,14 @@ class Archive {
   entry = (file) => entry({ ...file, name: `${this.root}/${file.name}` });
 }
 
-// own is the path of a URL at this node. The token goes to nothing but the job's files.
-function own(id, url) {
-  const { pathname, search } = new URL(url, location.origin);
-  if (!pathname.startsWith(`/sessions/${id}/files`)) throw new Error("its site gave a wrong address");
-  return pathname + search;
-}
+const own = (id, url) => pathBelow(`/sessions/${id}/files`, url);
 
 async function write(session, archive, to, progress) {
   let runs = [{ id: session.meta.uuid, phase: session.phase }],
     causes = [],
     listed = 0;
   if (session.array) {
-    const known = await new Runs(archive.signal).refresh(session);
+    const known = await new Runs(archive.signal, Infinity).refresh(session);
     runs = known.all(session.array);
     if (runs.some((run) => !run.id)) causes = known.warnings.map((text) => told(text));
   }
@@ -134,19 +155,17 @@ async function write(session, archive, to, progress) {
 }
 
 // downloadAll goes on while other parts of the page are shown.
-export async function downloadAll(session) {
+export async function downloadAll(session, folder = "") {
   if (busy) throw new Error("Another download is in progress. Wait for it, or stop it.");
-  const root = (session.meta.name ?? "").replace(/[^\p{L}\p{N}_.+-]+/gu, "_").replace(/^[._-]+/, "").slice(0, 60) ||
+  if (session.array?.runs > maxRuns)
+    throw new Error(
+      `The page downloads up to ${many(maxRuns, "run")}. Use “starling files ${session.meta.uuid} --download DIR”.`);
+  const root = decoded(folder).split(/[/\\]/).at(-1).replace(/^\.+$/, "") || (session.meta.name ?? "").replace(
+      /[^\p{L}\p{N}_.+-]+/gu, "_").replace(/^[._-]+/, "").slice(0, 60) ||
     session.meta.uuid;
-  let to;
-  try {
-    to = await destination(`${root}.tar`);
-  } catch (wrong) {
-    if (wrong.name === "AbortError") return; // the user closed the dialog
-    throw wrong;
-  }
+  const to = await destination(`${root}.tar`);
   const stop = new AbortController(),
-    archive = new Archive(root, stop.signal),
+    archive = new Archive(root, folder, stop.signal),
     state = el("p", { class: "gauge" }, `Downloading ${to.name}…`);
   const finish = (said, ...details) => fill(panel, el("div", { class: "row" }, said, act("Close", () => {
     panel.hidden = true;

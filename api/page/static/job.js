@@ -3,7 +3,7 @@
 import { get, inParallel, rowsType } from "./api.js";
 import { el } from "./dom.js";
 import { typed } from "./request.js";
-import { cost, many, over, phases, priced, size, span } from "./words.js";
+import { cost, many, over, priced, seconds, size, span, worded } from "./words.js";
 
 export const activePhases = ["ACCEPTED", "WAITING", "PREPARING", "AVAILABLE", "RUNNING", "RELEASING"];
 // jobPhases are those of sessions that were accepted: the others are offers.
@@ -16,16 +16,22 @@ export const instant = (milliseconds) => new Date(milliseconds).toISOString();
 // own is a command without the launcher of a Slurm script.
 const own = (command) => (command?.[1] === "-c" && command[3] === "sbatch" ? command.slice(4) : command);
 
+// programsOf are the programs of a job: a workflow's step may have several.
+const programsOf = ({ executable = {} }) => executable.steps ?? [executable];
+const commandOf = ({ entrypoint, command = [] }) => (entrypoint ? [entrypoint].concat(command) : command);
+export const imageOf = (session) => programsOf(session).at(-1)?.image?.locations?.[0];
+
 // program is what a job runs: its command as it was typed, or else its image.
-export const program = (session) => typed(own(session.executable?.command)) ||
-  session.executable?.image?.locations?.[0] ||
-  (session.executable?.kind?.includes("jupyter") ? "Jupyter" : session.executable?.url ?? "");
+export const program = (session) => programsOf(session).map((p) => typed(own(commandOf(p)))).filter(Boolean).join("\n")
+  ||
+  imageOf(session) || (session.executable?.kind?.includes("jupyter") ? "Jupyter" : session.executable?.url ?? "");
 export const siteOf = (session) => (session.meta.messages ?? []).map((m) => m.values?.site).find(Boolean) ?? "";
 
 // Earlier releases keep a job that waits for others as an array of one run. The page shows it as a job.
-export const isSingle = ({ array }) => Boolean(array) && (array.single ?? (!array.timing?.indices && !array.timing
-  ?.each));
+export const isSingle = ({ array }) => Boolean(array) &&
+  Boolean(array.single ?? (array.timing && !array.timing.indices && !array.timing.each));
 export const isArray = (session) => Boolean(session.array) && !isSingle(session);
+export const isWorkflow = (session) => Boolean(session.executable?.kind?.includes(":workflow-"));
 
 export const seesAll = (who) => who.roles?.some((role) => role === "operator" || role === "auditor");
 export const mayCancel = (session) =>
@@ -37,21 +43,56 @@ export const mayAudit = (session, who) => !ownerOf(session) || seesAll(who);
 // ownerOf is the user whose job it is, unless that is the reader.
 export const ownerOf = (session) => session.meta.messages?.find((m) => m.kind?.endsWith(":user"))?.values?.user;
 
-export const phase = (name, text) => el("span", { class: `phase ${name}` }, text ?? phases[name] ?? name);
+// rowOf is what a list says of a job.
+export function rowOf(session) {
+  const { meta: { uuid, name, created }, phase, array, partOf, part, started, ended, exitCode } = session;
+  return {
+    uuid,
+    name,
+    created,
+    phase,
+    array,
+    partOf,
+    part,
+    started,
+    ended,
+    exitCode,
+    site: siteOf(session),
+    user: ownerOf(session)
+  };
+}
+
+export const errorOf = (session) => worded(session.meta.messages?.findLast((m) => m.level === "ERROR"));
+export const timeLimit = (period) => period?.duration && span(seconds(period.duration));
+
+// underWay is progress that is worth showing. What has reached 100 % is over, though the job isn't.
+export const underWay = (share, message) => (share > 0 && share < 1 ? { share: Math.min(share, 0.99), message } :
+  undefined);
+
+// progressOf reads how far a job is in its phase. A report from before its program began is about copying its inputs.
+export async function progressOf({ meta, phase, started, array }, signal) {
+  if (array || !["PREPARING", "RUNNING"].includes(phase)) return undefined;
+  const { history: [{ progress } = {}] = [] } = await get(`/history?session=${meta.uuid}`, { signal }).catch(() =>
+    ({}));
+  return Date.parse(progress?.time) <= Date.parse(started) ? undefined : underWay(progress?.fraction, progress
+    ?.message);
+}
+
+export const phase = (name, text) => el("span", { class: `phase ${name}` }, text ?? name.toLowerCase());
 
 // status is a job's phase in words. An array of which only some runs failed has not simply "failed".
 export function status({ phase: its, array, waiting }) {
   if (its === "FAILED" && array?.completed > 0) return `${array.failed.toLocaleString()} failed`;
-  return waiting?.reason === "held" ? "on hold" : phases[its] ?? its;
+  return waiting?.reason === "held" ? "held" : its.toLowerCase();
 }
 
 // booked is the size of a job, or of each run of an array.
 export function booked({ compute }) {
-  if (!compute?.cores) return "";
+  if (!compute?.cores?.min) return "";
   const gpus = compute.extras?.find((x) => x.kind.includes("gpu"))?.count?.min;
   return [compute.machines > 1 ? `${compute.machines} machines × ${many(compute.cores.min, "core")}`
     : many(compute.cores.min, "core"),
-    compute.memory && size(2 ** 30 * compute.memory.min), gpus && many(gpus, "GPU")
+    compute.memory?.min && size(2 ** 30 * compute.memory.min), gpus && many(gpus, "GPU")
   ].filter(Boolean).map((text) => text.replace(/(\d) /g, "$1\u00a0")).join(", ");
 }
 
@@ -59,21 +100,23 @@ export function booked({ compute }) {
 export function elapsed(session) {
   const { phase: its, meta, started, ended, waiting } = session, from = isArray(session) ? meta.created : started;
   if (!from || waiting || !ended && !["RUNNING", "RELEASING"].includes(its)) return "";
-  const seconds = ((ended ? Date.parse(ended) : Date.now()) - Date.parse(from)) / 1000;
-  return span(ended || seconds < 60 ? seconds : 60 * Math.floor(seconds / 60));
+  const took = ((ended ? Date.parse(ended) : Date.now()) - Date.parse(from)) / 1000;
+  return span(ended || took < 60 ? took : 60 * Math.floor(took / 60));
 }
 
 // estimate is what a job costs if it uses all its time. An array's assumes the price of its first run.
 export function estimate(session) {
   const price = priced(cost(session.costs, "monetary"));
-  return price && `${session.array ? "≈" : "≤"} ${price}`;
+  const scope = session.array?.unlisted ? " a run" : isWorkflow(session) ? " + steps" : "";
+  return price && `${session.array ? "≈" : "≤"} ${price}${scope}`;
 }
 
 // charges adds up what was charged for a job that has ended, or for the runs of an array. It is final
 // once the history has every attempt. Runs that a rerun has kept were paid for by the earlier array.
 export async function charges(session, runs, who, signal) {
   if (!mayAudit(session, who)) return { final: true, text: "" };
-  if (session.executable?.kind?.includes(":workflow-")) return workflowCharges(session, signal);
+  if (runs?.onlyFailed) return { final: true, text: "too many runs to add up" };
+  if (isWorkflow(session)) return workflowCharges(session, signal);
   const ran = runs ? [...runs.byId.values()].filter((run) => run.partOf === session.meta.uuid)
     : [{ id: session.meta.uuid, started: session.started }],
     ids = new Set(ran.map((run) => run.id)),

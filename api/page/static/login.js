@@ -156,7 +156,7 @@ export async function login(then, wrong) {
   const typed = el("input", { type: "password", name: "token", autocomplete: "off", required: true });
   show(el("section", { class: "card narrow" },
     el("h1", {}, `Welcome${site.resource_name ? ` to ${site.resource_name}` : ""}`),
-    el("p", {}, "Run your programs where the data are, at any site of the network."),
+    el("p", {}, "Run your programs where the data are, at any site of the federation."),
     ended &&
     el("p", { class: "bad", role: "alert" },
       lapsed ? "Your login has expired. Log in again to continue."

@@ -1,8 +1,8 @@
 // The node, for its operators: is it well, what do its executors do, what was refused.
 
 import { ask, get, pause } from "./api.js";
-import { act, bar, el, fill, renew, say, show } from "./dom.js";
-import { at, many, span, told, zone } from "./words.js";
+import { act, el, fill, renew, say, show } from "./dom.js";
+import { at, capital, many, span, told, zone } from "./words.js";
 
 // health is what somebody should look at: errors first.
 async function health(signal) {
@@ -134,7 +134,7 @@ export async function draw(signal, who) {
         el("span", { class: "soft" },
           `${e.running} running · ${many(e.capacity?.cores ?? 0, "core")}, ${e.capacity?.memory ?? 0} GiB${
             e.capacity?.gpus ? `, ${many(e.capacity.gpus, "GPU")}` : ""}${e.simulated ? " · simulated" : ""}`),
-        e.sick && el("span", { class: "soft" }, e.sick),
+        e.sick && el("p", { class: "bad" }, capital(e.sick)),
         operates &&
         (e.closed ? act("Resume", resume(e.name))
           : act("Drain",

@@ -3,7 +3,7 @@
 import { ask, events, update } from "./api.js";
 import { scale } from "./charts.js";
 import { act, bar, el, fill, part, say } from "./dom.js";
-import { amount, at, cost, many, phases, priced, seconds, span, told } from "./words.js";
+import { amount, at, cost, many, priced, seconds, span, told } from "./words.js";
 
 const siteOf = (offer) => offer.meta.messages?.map((m) => m.values?.site).find(Boolean) ?? "";
 
@@ -65,9 +65,7 @@ function drawn(all, ready, accept) {
           "aria-label": `Accept the offer of ${o.site}`
         })
         : el("span", { class: "soft" }, "has answered"),
-        o.remarks.length > 0 &&
-        el(
-          "p", { class: "soft" }, o.remarks.map((r) => [el("span", { class: r.warns && "warns" }, r.text), " "])),
+        o.remarks.map((r) => el("p", { class: r.warns ? "soft warns" : "soft" }, r.text)),
       )),
     el("li", { class: "axis", "aria-hidden": "true" }, el("span"), scale(now, last)));
 }
@@ -109,7 +107,7 @@ export async function offers(place, wanted, signal) {
   const accept = async (offer) => {
     const session = await update(offer.id, "/phase", "ACCEPTED");
     if (["REJECTED", "EXPIRED"].includes(session.phase))
-      throw new Error(`This offer is ${phases[session.phase]}. Ask again.`);
+      throw new Error("This offer is no longer open. Ask again.");
     say(`Accepted: it starts ${when(offer, Date.now())} at ${offer.site}.`);
     location.hash = `#session/${offer.id}`;
   };

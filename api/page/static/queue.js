@@ -6,7 +6,7 @@ import { amount, at, many, percent, seconds, span } from "./words.js";
 
 // changes are the updates of /queue: the name of each one's button, and what is said when it is done.
 const changes = {
-  HOLD: ["Hold", "The job is on hold."],
+  HOLD: ["Hold", "The job is held."],
   RELEASE: ["Release", "The job is back in the queue."],
   FRONT: ["Move to front", "The job is at the front of the queue."]
 };
@@ -48,7 +48,7 @@ const site = ({ queue, shares }, who, redraw) => el("section", { class: "card qu
     el("span", { class: "soft" },
       queue.pendingRuns ? `and ${queue.pendingRuns.toLocaleString()} waiting in arrays` : "")),
   table(["#Position", "Job", "User", "#Cores", "Priority", "Start", "Reason", "Actions"],
-    queue.jobs.map((job) => jobRow(job, who, redraw)), "You have no queued jobs here.", "records"),
+    queue.jobs.map((job) => jobRow(job, who, redraw)), "You have no waiting jobs here.", "records"),
   more(queue.more),
   shares?.accounts.length > 0 && [
     el("h3", {}, "Fair shares"),
@@ -65,9 +65,11 @@ export async function draw(signal, who) {
   const redraw = async () => {
     const [queues, shares] = await Promise.all(["/queue", "/shares"].map((path) => get(
       `${path}?limit=25`, { signal })));
-    const waiting = queues.sites.reduce((sum, q) => sum + q.reserved + q.queued + q.held, 0);
+    const waiting = queues.sites.reduce((sum, q) => sum + q.reserved + q.queued + q.held, 0),
+      runs = queues.sites.reduce((sum, q) => sum + (q.pendingRuns ?? 0), 0);
     lead.textContent =
-      `${many(waiting, "job is waiting", "jobs are waiting")} at ${many(queues.sites.length, "site")}. ` +
+      `${many(waiting, "job is waiting", "jobs are waiting")}. ` +
+      (runs ? `Arrays have yet to submit ${many(runs, "run")}. ` : "") +
       "A reserved start is promised; an estimated one can move either way.";
     missing.textContent = (queues.messages ?? []).map((m) => `${m.message}.`).join(" ");
     const all = queues.sites.map((queue) => ({

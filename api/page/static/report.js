@@ -3,7 +3,7 @@
 import { get } from "./api.js";
 import { save } from "./costs.js";
 import { act, bar, el, show, table } from "./dom.js";
-import { many } from "./words.js";
+import { many, span } from "./words.js";
 
 const figure = (n) => (n > 0 && n < 0.0001 ? `< ${(0.0001).toLocaleString(undefined, { maximumFractionDigits: 4 })}` :
   n.toLocaleString(undefined, n < 100 ? { maximumSignificantDigits: 3 } : { maximumFractionDigits: 0 }));
@@ -28,6 +28,16 @@ function siteRows(s) {
     });
 }
 
+const service = (sites) => sites.length > 0 && el("section", { class: "card" }, el("h2", {}, "Service"),
+  table(["Site", "#Availability", "#Median wait", "#95 % start within", "Failures by cause", "#Energy, kWh",
+      "#CO₂, kg"
+    ],
+    sites.map(({ site, service: { availability, waits, failures = {}, energyKWh, carbonKg } }) => [
+      site, availability >= 0 && percent(availability), span(waits?.medianSeconds), span(waits?.p95Seconds),
+      Object.entries(failures).map(([cause, count]) => `${cause} ${count.toLocaleString()}`).join(", ") || "none",
+      figure(energyKWh), figure(carbonKg)
+    ]), "", "records"));
+
 // shown is how many proposals and users are listed. The file has all.
 const shown = 50;
 
@@ -43,7 +53,7 @@ export async function draw(signal, who, period = "") {
     report = await get(`/reports?${query}`, { signal });
   const [start, end] = [report.start, report.end].map(Date.parse),
     passed = (Date.now() - start) / (end - start);
-  const typed = el("input", { name: "period", value: report.period, size: 8, title: "2026B, 2026 or 2026-12" });
+  const typed = el("input", { name: "period", value: report.period, size: 16 });
   const everybody = who.roles?.some((role) => ["operator", "auditor", "accountant"].includes(role));
   show(el("div", { class: "row" }, el("h1", {}, `Report for ${report.period}`),
       el("form", {
@@ -52,7 +62,7 @@ export async function draw(signal, who, period = "") {
           event.preventDefault();
           location.hash = `report/${encodeURIComponent(typed.value.trim())}`;
         }
-      }, el("label", {}, "Semester, year or month", typed), el("button", {}, "Show"))),
+      }, el("label", {}, "Period, as 2026B, 2026Q4 or 2026-04..2027-03", typed), el("button", {}, "Show"))),
     el("p", { class: "lead" },
       new Intl.DateTimeFormat(undefined, { dateStyle: "long", timeZone: "UTC" }).formatRange(start, end - 1),
       " (UTC)",
@@ -64,6 +74,7 @@ export async function draw(signal, who, period = "") {
         el("p", { class: "soft" },
           `Normalised hours are those of a core of ${report.reference} GFLOP/s. Storage is the mean over the period.`
         )),
+      service((report.sites ?? []).filter((s) => s.service)),
       owners("Proposal", report.proposals), owners("User", report.users),
       el("p", {}, act("Download CSV", () => save(`/reports?${query}`, `report-${report.period}.csv`)), " ",
         everybody && act("Download for APEL", () => save(`/reports/apel?${query}`, `report-${report.period}.apel`)))

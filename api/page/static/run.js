@@ -231,7 +231,7 @@ export async function draw(signal, who) {
         field(
           "Command", "command", { required: true, rows: 2, placeholder: "python3 fit.py stars.csv" }, "textarea"),
         drop,
-        field("Input data, by catalogue name or URL", "data", { placeholder: "testing:obs1/cube.fits" })),
+        field("Inputs, by catalogue name or URL", "data", { placeholder: "testing:obs1/cube.fits" })),
       el("div", {}, slider("Cores", "cores", doubled(largest("cores")), learn),
         slider("Memory in GiB", "memory", doubled(largest("memory")), learn),
         nodes.some((n) => n.capacity?.gpus) &&

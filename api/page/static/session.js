@@ -3,15 +3,20 @@
 import { ask, follow, get, pause, update } from "./api.js";
 import { counts, grid, progressBar } from "./array.js";
 import { scale } from "./charts.js";
-import { act, bar, confirmed, el, facts, fill, part, renew, show } from "./dom.js";
+import { act, bar, confirmed, el, facts, fill, part, renew, saveAs, show } from "./dom.js";
 import { downloadAll } from "./download.js";
-import { files } from "./files.js";
-import { booked, charges, elapsed, estimate, isArray, mayAudit, mayCancel } from "./job.js";
-import { ownerOf, phase, program, siteOf, status } from "./job.js";
+import { tree } from "./folders.js";
+import { inputsOf } from "./inputs.js";
+import { booked, charges, elapsed, errorOf, estimate, imageOf, isArray, isWorkflow, mayAudit } from "./job.js";
+import { mayCancel, ownerOf, phase, program, progressOf, siteOf, status, timeLimit, underWay } from "./job.js";
+import { previewPane } from "./preview.js";
 import { changeButton } from "./queue.js";
+import { rerun } from "./rerun.js";
+import { results } from "./results.js";
 import { Runs } from "./runs.js";
+import { steps } from "./steps.js";
 import { usage } from "./usage.js";
-import { at, capital, many, over, percent, phases, seconds, size, span, told } from "./words.js";
+import { at, capital, over, percent, seconds, size, span, told, worded } from "./words.js";
 
 // openProgram leads to what runs in a session, by a link that is good once; or to where another
 // service shows it.
@@ -36,21 +41,28 @@ async function more(session, hours) {
   return `The time limit is now ${span(seconds(its.schedule.available.duration))}.`;
 }
 
+// isPending reports whether a job is a run that its array has not submitted: it has no ID of its own.
+const isPending = ({ meta }) => meta.uuid.includes("_");
+
+const glosses = { PREPARING: ": copying inputs", RELEASING: ": storing results" };
+
 // sentence gives a job's status in one line.
 function sentence(session, why) {
   const site = siteOf(session),
     { phase: its, started, ended } = session;
-  if (session.waiting?.reason === "held") return "The job is on hold, and won't start until it is released.";
+  if (session.waiting?.reason === "held") return "The job is held, and won't start until it is released.";
   if (isArray(session)) return `${counts(session)}.`;
+  if (session.waiting && isPending(session)) return "The run waits for its turn.";
   if (session.waiting?.reason === "dependency" || (session.array && !over.has(its)))
-    return "The job starts when the jobs that it depends on have ended.";
+    return "The job starts when the jobs before it have ended.";
   const until = started && new Date(Date.parse(started) + 1000 * seconds(session.schedule?.available?.duration));
-  if (its === "RUNNING" && started) return `Running at ${site} since ${at(started)}. It times out at ${at(until)}.`;
-  if (over.has(its)) return `${capital(phases[its])}${ended ? ` at ${at(ended)}` : ""}.`;
+  if (its === "RUNNING" && started)
+    return `Running at ${site} since ${at(started)}. Its time limit ends at ${at(until)}.`;
+  if (over.has(its)) return `${capital(its.toLowerCase())}${ended ? ` at ${at(ended)}` : ""}.`;
   const planned = session.schedule?.available?.start?.split("/")[0],
     reason = its === "WAITING" && why?.chapters?.at(-1)?.reasons?.find((r) => r.level !== "DEBUG")?.message;
-  if (reason) return `Queued at ${site}: ${told(reason)}.`;
-  return `${capital(phases[its] ?? its)}${site && ` at ${site}`}${
+  if (reason) return `Waiting at ${site}: ${told(reason)}.`;
+  return `${capital(its.toLowerCase())}${site && ` at ${site}`}${glosses[its] ?? ""}${
     Date.parse(planned) > Date.now() ? `. It starts at ${at(planned)}` : ""}.`;
 }
 
@@ -65,7 +77,7 @@ function history(why) {
   return [
     el("div", { class: "lane", "aria-hidden": "true" }, chapters.filter((c) => !over.has(c.phase)).map((c) => {
       const piece = part(c.phase, place(Date.parse(c.from)), place(Date.parse(c.until ?? new Date(last))));
-      piece.title = phases[c.phase] ?? c.phase;
+      piece.title = c.phase.toLowerCase();
       return piece;
     })),
     scale(first, last, at(first)),
@@ -77,7 +89,7 @@ function history(why) {
         el("span", { class: "soft" }, ` ${at(c.from)}${c.seconds >= 1 ? `, for ${span(c.seconds)}` : ""}`),
         (c.reasons ?? [])
         .filter((r) => r.level !== "DEBUG")
-        .map((r) => el("p", { class: r.level === "ERROR" ? "bad" : undefined }, told(r.message)))))),
+        .map((r) => el("p", { class: r.level === "ERROR" ? "bad" : undefined }, worded(r)))))),
   ];
 }
 
@@ -130,26 +142,30 @@ function summary(session, { why, progress, paid, sites }) {
     cancel = mayCancel(session),
     own = !ownerOf(session);
   return {
-    name: meta.name || program(session),
+    name: meta.name || program(session) || "unnamed",
     command: meta.name ? program(session) : "",
     phase: session.phase,
     status: status(session),
     says: sentence(session, why),
-    wrong: session.phase === "FAILED" && told(meta.messages?.filter((m) => m.level === "ERROR").at(-1)?.message),
+    wrong: session.phase === "FAILED" && errorOf(session),
+    setback: session.phase === "WAITING" && worded(meta.messages?.findLast((m) => m.level === "WARN" && m.kind.endsWith(
+      ":attempt"))),
     progress: !done && progress,
     array,
     done,
     pages: pages(session),
     own,
+    workflow: isWorkflow(session),
     cancel,
-    extend: !done && !session.array && (own || cancel), // a colleague may read a shared job, but not change it
+    extend: !done && !session.array && !isPending(session) && (own || cancel), // a colleague can only read a job
     changes: options.find((o) => o.path === "/queue")?.values ?? [],
     facts: [
       ["Owner", ownerOf(session)],
       ["Shared with", session.sharedWith],
       [array ? "Sites" : "Site", array ? sites?.join(", ") : siteOf(session)],
-      [array ? "Booked per run" : "Booked", booked(session)],
-      ["Time limit", session.schedule?.available && span(seconds(session.schedule.available.duration))],
+      [array ? "Size of each run" : "Size", booked(session)],
+      ["Time limit", timeLimit(session.schedule?.available)],
+      ["Image", imageOf(session)],
       ["Priority", session.priority],
       ["Submitted", at(meta.created)],
       ["Duration", elapsed(session)],
@@ -159,51 +175,50 @@ function summary(session, { why, progress, paid, sites }) {
   };
 }
 
-// jobOf is the ID that the user knows. The run of a job that has waited for others stands for that job.
-const jobOf = (session) => (session.partOf && !session.part ? session.partOf : session.meta.uuid);
-
-// rerun has the node submit a job again, or only its failed runs, and shows the new job. The key makes a retry harmless.
-async function rerun(id, failed) {
-  const key = crypto.getRandomValues(new Uint32Array(4)).join("-"),
-    headers = { "Idempotency-Key": key },
-    again = await get(`/sessions/${id}/rerun?failed=${failed}`, { method: "POST", headers });
-  location.hash = `#session/${again.meta.uuid}`;
-  if (!failed) return "Resubmitted as a new job.";
-  return `Resubmitted ${many(again.array.runs - again.array.completed, "run")} as a new array.`;
+async function saveProvenance(id) {
+  const crate = await ask(`/sessions/${id}/provenance`, { accept: "application/ld+json, application/json" });
+  saveAs(await crate.blob(), "ro-crate-metadata.json");
+  return "Downloaded ro-crate-metadata.json, which says how the results were made.";
 }
 
-async function cancel(session) {
+async function cancel(job, session) {
   if (isArray(session) && !await confirmed("Cancel this array?", "All its unfinished runs are cancelled.",
       "Cancel array",
       "Keep it")) return;
-  await update(jobOf(session), "/phase", "CANCELLED");
+  await update(job, "/phase", "CANCELLED");
   return "Cancelling the job.";
 }
 
-// actions are the buttons of a job; current returns its latest document.
-function actions(its, current) {
-  const id = current().meta.uuid;
+// actions are the buttons of a job; job is the ID that its user knows, and current returns its latest document.
+function actions(its, { job, current, who }) {
+  const id = current().meta.uuid,
+    hasResults = its.array ? its.array.completed + its.array.failed > 0 : its.done && current().started;
   return el("p", { class: "actions" },
     its.pages.map((c) => act(its.pages.length > 1 ? `Open ${c.location.split("/").filter(Boolean).at(-1)}` : "Open",
       () => openProgram(c), { class: "first" })),
-    (its.array ? its.array.completed + its.array.failed > 0 : its.done && current().started) &&
-    act("Download all", () => downloadAll(current())),
+    hasResults && act("Download all", () => downloadAll(current())),
+    hasResults && its.done && act("Provenance", () => saveProvenance(job)),
     its.own && its.array && its.done && its.phase !== "COMPLETED" &&
-    act(its.phase === "FAILED" ? "Rerun failed" : "Rerun unfinished", () => rerun(id, true), { class: "first" }),
+    act(its.phase === "FAILED" ? "Rerun failed" : "Rerun unfinished", () => rerun(id, current(), who,
+      true), { class: "first" }),
     its.extend && act("Add one hour", () => more(current(), 1)),
     its.changes.map((change) => changeButton(id, change)),
-    its.cancel && act("Cancel", () => cancel(current())),
-    its.own && !its.array && its.done && act("Run again", () => rerun(jobOf(current()), false)));
+    its.cancel && act("Cancel", () => cancel(job, current())),
+    its.own && !its.array && !its.workflow && its.done && !isPending(current()) &&
+    act("Run again", () => rerun(job, current(), who, false)),
+    its.own && its.workflow && its.done && its.phase !== "COMPLETED" &&
+    el("span", { class: "soft" }, "To resume it: ", el("code", {}, `starling run --resume ${id}`)));
 }
 
-const heading = (its, current) => el("div", { class: "head" },
+const heading = (its, context) => el("div", { class: "head" },
   el("div", { class: "row" }, el("h1", {}, its.name), phase(its.phase, its.status)),
   el("p", { class: "lead", role: "status" }, its.says), its.wrong && el("p", { class: "bad" }, its.wrong),
-  its.array ? el("p", { class: "progress" }, progressBar(its))
+  its.setback && el("p", { class: "warns" }, its.setback),
+  its.array ? !its.array.unlisted && el("p", { class: "progress" }, progressBar(its))
   : its.progress && el("p", { class: "progress" }, bar(its.progress.share, `${percent(its.progress.share)} done`),
     el("span", { class: "soft" }, ` ${percent(its.progress.share)}`, its.progress.message &&
       `, ${its.progress.message}`)),
-  actions(its, current));
+  actions(its, context));
 
 const identity = (id) => el("p", { class: "id" }, el("span", { class: "soft" }, "ID"), el("code", {}, id),
   navigator.clipboard && act("Copy", () => navigator.clipboard.writeText(id).then(() => "Copied the ID."), {
@@ -212,35 +227,65 @@ const identity = (id) => el("p", { class: "id" }, el("span", { class: "soft" }, 
   }));
 
 // back leads to the array of a run, the workflow of a step, or the list of jobs.
-function back({ partOf, part: name }) {
-  if (!name) return el("p", {}, el("a", { href: "#work" }, "← My work"));
-  const isRun = /^\d+$/.test(name);
-  return el("p", {}, el("a", { href: `#session/${partOf}` }, isRun ? "← All runs" : "← Workflow"),
-    el("span", { class: "soft" }, ` · ${isRun ? "run" : "step"} ${name}`));
+function back({ partOf, part: index }, isPart) {
+  if (!isPart) return el("p", {}, el("a", { href: "#work" }, "← Jobs"));
+  return el("p", {}, el("a", { href: `#session/${partOf}` }, index ? "← All runs" : "← Workflow"),
+    index && el("span", { class: "soft" }, ` · run ${index}`));
+}
+
+// maxNamed is how many of a job's predecessors are looked up.
+const maxNamed = 10;
+
+// predecessors are the jobs that one waits for, or has waited for. Those that had ended are not read again.
+function predecessors(session, before = [], signal) {
+  const { after = [], afterAny = [], afterEach = [] } = session.array?.timing ?? session;
+  return Promise.all([...new Set([...after, ...afterAny, ...afterEach])].map(async (id, i) => {
+    if (over.has(before[i]?.phase)) return before[i];
+    const its = i < maxNamed && await get(`/sessions/${id}`, { signal }).catch(() => false);
+    return { id, name: its.meta?.name || id.slice(0, 13), phase: its.phase };
+  }));
+}
+
+const links = (jobs = []) => jobs.length > 0 && el("span", { class: "actions" }, jobs.map((job) =>
+  el("span", {}, el("a", { href: `#session/${job.id}` }, job.name), " ", job.phase && phase(job.phase))));
+
+const card = (title, ...content) => el("section", { class: "card" }, el("h2", {}, title), content);
+
+function inputsCard(session, who, preview) {
+  const place = el("div");
+  tree(place, preview)(() => ({ entries: inputsOf(session, who) }), "The job has no inputs.");
+  return card("Inputs", place);
 }
 
 export async function draw(signal, who, id) {
   const head = el("div"),
     details = el("div"),
     story = el("div"),
+    { pane, preview } = previewPane(),
     known = {};
   let session = await get(`/sessions/${id}`, { signal });
-  const ended = () => over.has(session.phase),
+  id = session.meta.uuid; // a run may have been named by its array and index
+  const current = () => session,
+    ended = () => over.has(session.phase),
     runs = session.array && new Runs(signal);
-  const card = (title, ...content) => el("section", { class: "card" }, el("h2", {}, title), content);
-  const frame = (...content) => show(back(session), head,
-    el("section", { class: "card", "aria-label": "Details" }, identity(jobOf(session)), details), content,
+  // A part without an index is a workflow's step, or else the run of an array of one, which stands for that array.
+  const whole = session.partOf && !session.part && await get(`/sessions/${session.partOf}`, { signal }).catch(
+      () => {}),
+    job = whole?.array ? session.partOf : id;
+  const frame = (...content) => show(back(session, session.partOf && job === id), head,
+    el("section", { class: "card", "aria-label": "Details" }, identity(job), details), content,
     mayAudit(session, who) && card("Timeline", story));
   const paint = () => {
     const { facts: pairs, command, ...its } = summary(session, known);
-    renew(head, [its], () => 0, () => heading(its, () => session));
-    renew(details, [{ pairs, command }], () => 0,
+    renew(head, [its], () => 0, () => heading(its, { job, current, who }));
+    renew(details, [{ pairs, command, after: known.after }], () => 0,
       () => el("div", {}, command && el("pre", { class: "command", tabindex: 0, "aria-label": "The command" },
-        command), facts(pairs)));
+        command), facts([...pairs, ["After", links(known.after)]])));
   };
   const redraw = async () => {
     if (mayAudit(session, who))
       known.why = await get(`/sessions/${id}/explanation`, { signal }).catch(() => undefined);
+    known.after = await predecessors(session, known.after, signal);
     fill(story, history(known.why) ?? el("p", { class: "soft" }, "Nothing yet."));
     paint();
   };
@@ -254,23 +299,34 @@ export async function draw(signal, who, id) {
     }
   };
 
+  if (isPending(session)) {
+    show(back(session, true), head);
+    for (paint(); isPending(session); paint()) {
+      if (ended()) return;
+      await pause(2, signal);
+      session = await get(`/sessions/${id}`, { signal });
+    }
+    return draw(signal, who, id);
+  }
   if (runs) {
     const place = el("div", { class: "stack" }),
-      showRuns = isArray(session) && grid(place, id);
-    frame(showRuns && card("Runs", place));
+      showRuns = isArray(session) && grid(place, id, signal),
+      runsCard = card("Runs", place);
+    frame(showRuns && runsCard, session.data && inputsCard(session, who, preview), pane);
     await redraw();
     while (!signal.aborted) {
+      runsCard.hidden = Boolean(session.array.unlisted);
       await runs.refresh(session);
-      known.sites = runs.sites;
+      known.sites = runs.onlyFailed ? [] : runs.sites;
       if (showRuns) showRuns(session, runs);
       else if (runs.byId.size > 0) return draw(signal, who, runs.all(session.array)[0].id);
       paint();
       const complete = runs.warnings.length === 0;
-      if (ended() && [...runs.byId.values()].every((run) => over.has(run.phase))) {
+      if (ended() && runs.ended) {
         await settle();
         if (complete) return;
       }
-      await pause(complete ? 2 : 10, signal);
+      await pause(complete && !runs.onlyFailed ? 2 : 10, signal);
       session = await get(`/sessions/${id}`, { signal });
       await redraw();
     }
@@ -281,19 +337,15 @@ export async function draw(signal, who, id) {
     note = el("p", { class: "soft" }, ended() ? "Loading…" : "No output yet."),
     written = el("div"),
     used = el("div"),
-    looked = el("section", { class: "card look", hidden: true, "aria-label": "File preview" });
-  frame(el("div", { class: "two wide" }, card("Output", out, note), card("Files", written)), looked,
-    card("Usage", used));
-  if (!ended()) {
-    const { history: [last] = [] } = await get(`/history?session=${id}`, { signal }).catch(() => ({}));
-    if (last?.progress?.fraction) known.progress = { share: last.progress.fraction, message: last.progress.message };
-  }
+    stepped = isWorkflow(session) && el("div", { class: "stack" });
+  frame(stepped && card("Steps", stepped), card("Output", out, note),
+    el("div", { class: "two" }, inputsCard(session, who, preview), card("Results", written)), pane, card("Usage",
+      used));
+  known.progress = await progressOf(session, signal);
   await redraw();
-  let changed = () => {},
-    waiting;
-  files(written, looked, id, signal, ended, (call) => {
-    changed = call;
-  });
+  let waiting;
+  if (stepped) steps(stepped, current, signal);
+  results(written, preview, current, signal);
   usage(used, id, signal, ended);
   printed(id, out, note, signal, ended).then(() => {
     if (!out.textContent && !signal.aborted) note.textContent = "The job printed nothing.";
@@ -304,12 +356,14 @@ export async function draw(signal, who, id) {
     if (signal.aborted) return;
     session = await get(`/sessions/${id}`, { signal }).catch(() => session);
     await redraw();
-    changed();
     await settle();
   };
+  const loaded = Date.parse(session.meta.modified);
   const ticking = setInterval(paint, 1000); // for the duration
   await follow(`/sessions/${id}/events`, signal, (kind, event) => {
-    if (kind === "progress") known.progress = { share: event.progress ?? 0, message: event.message };
+    if (kind === "progress") known.progress = underWay(event.progress, event.message);
+    if (kind === "phase" && Date.parse(event.time) > loaded) known.progress =
+      undefined; // earlier ones are replayed
     waiting ??= setTimeout(reload, 150);
   });
   clearInterval(ticking);

@@ -60,9 +60,9 @@ function state(n) {
   if (n.broker) return n.alive ? "another broker" : "another broker, unavailable";
   if (!n.alive) return `offline since ${at(n.since)}`;
   if (n.closed) return "not accepting new jobs";
-  if (n.sick) return n.trouble;
+  if (n.sick) return el("span", { class: "bad" }, "sick: its jobs go to other sites");
   if (!n.capacity) return "no status yet";
-  return [!n.free.cores && "full", `${n.running} running`, n.queue && `${n.queue} queued`, n.old &&
+  return [n.trouble || !n.free.cores && "full", `${n.running} running`, n.queue && `${n.queue} waiting`, n.old &&
       `updated ${n.old} ago`
     ]
     .filter(Boolean)
@@ -72,11 +72,13 @@ function state(n) {
 const price = (n) => (
   n.price?.coreHour || n.price?.hour ? `${amount(n.price.coreHour || n.price.hour)} ${n.price.unit}` : "no charge");
 
+// A sick site says that nothing is free, which is not its load.
+const works = (n) => n.alive && !n.sick;
 const usedOf = (n, of) => n.capacity[of] - (n.free[of] ?? 0);
 const load = (n, of, unit) => `${usedOf(n, of).toLocaleString()} of ${n.capacity[of].toLocaleString()}${unit}`;
 
 // gauge is a bar that fills with what is in use.
-const gauge = (n, [of, name, unit]) => n.alive && n.capacity?.[of] > 0 && el("span", { class: "gauge" },
+const gauge = (n, [of, name, unit]) => works(n) && n.capacity?.[of] > 0 && el("span", { class: "gauge" },
   bar(usedOf(n, of) / n.capacity[of], `${name}: ${load(n, of, unit)} in use`), load(n, of, unit));
 
 const columns = ["Site", "Cores in use", "Memory in use", "GPUs in use", "Jobs", "#Per core-hour", "Storage"];
@@ -85,7 +87,7 @@ function detail(n) {
   const now = Date.now();
   const known = [
     [
-      "Runs",
+      "Can run",
       n.runs
       .map((k) => ({
         process: "programs",
@@ -104,14 +106,14 @@ function detail(n) {
       .join(", ")
     ],
     ["Reached through", n.broker && `${n.broker.via}, over the IVOA API. It doesn't publish its load.`],
-    ["Problem", n.broker?.trouble],
+    ["Problem", n.broker?.trouble ?? n.trouble],
     ["Time limit", n.longest && span(n.longest)],
     ["Updated", n.old && `${n.old} ago`],
   ];
   return [
     el("div", { class: "row" }, el("h2", {}, n.name),
       el("span", { class: n.alive ? "soft" : "soft bad" }, state(n))),
-    n.alive && n.capacity && [
+    works(n) && n.capacity && [
       el("p", { class: "soft" }, `Running and reserved jobs over the next ${hours} hours`),
       resources.filter(([of]) => n.capacity[of]).map(([of, name, unit]) => [
         el("div", { class: "row" }, el("strong", {}, name),
@@ -153,11 +155,13 @@ export async function draw(signal, who) {
       .map((n) => view(n, n.heard ?? now))
       .sort((a, b) => a.name.localeCompare(b.name, undefined, { numeric: true }));
     if (!nodes.has(chosen)) chosen = nodes.has(who.node) ? who.node : all[0]?.name;
-    const away = all.filter((n) => !n.alive);
+    const away = all.filter((n) => !n.alive),
+      sick = all.filter((n) => n.alive && n.sick);
     head.textContent = `${many(all.length, "site")}${
-      away.length ? `, ${away.length} of them offline` : ""}. Jobs run at any site that has free capacity.`;
+      away.length ? `, ${away.length} of them offline` : ""}${
+      sick.length ? `, ${sick.length} sick` : ""}. Jobs run at any site that has free capacity.`;
     sites.classList.toggle("no-gpus", !all.some((n) => n.capacity?.gpus));
-    const few = ({ name, alive, capacity, free, running }) => ({ name, alive, capacity, free, running });
+    const few = (n) => ({ name: n.name, alive: works(n), capacity: n.capacity, free: n.free, running: n.running });
     renew(flock, [{ chosen, all: all.map(few) }], () => 0, (its) => ring(its.all, its.chosen, choose));
     renew(one, all.filter((n) => n.name === chosen), (n) => n.name, (n) => el("div", {}, detail(n)));
     renew(list, all.map((n) => ({ ...n, points: undefined, chosen: n.name === chosen })), (n) => n.name, line);

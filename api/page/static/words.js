@@ -55,6 +55,24 @@ export const percent = (share) => `${Math.round(100 * share)}\u00a0%`;
 export const capital = (text) => text.charAt(0).toUpperCase() + text.slice(1);
 export const many = (count, one, more = `${one}s`) => `${count.toLocaleString()} ${count === 1 ? one : more}`;
 
+// worded is a message of the node as a sentence. A name at its start keeps its case.
+export function worded({ message = "", values = {} } = {}) {
+  const [, word] = /^([a-z]+):? /.exec(message) ?? [];
+  return told(word && !Object.values(values).includes(word) ? capital(message) : message);
+}
+
+// few names the first five of a list, and counts the rest.
+export const few = (names) => names.slice(0, 5).join(", ") + (names.length > 5 ? ` and ${names.length - 5} more` : "");
+
+// decoded is a path of a URL. A name in it that isn't UTF-8 stays escaped.
+export const decoded = (path) => path.replace(/[^/]+/g, (name) => {
+  try {
+    return decodeURIComponent(name);
+  } catch {
+    return name;
+  }
+});
+
 // seconds reads a duration of ISO 8601 with days at most: PT1H30M.
 export function seconds(text) {
   const [, d, h, m, s] = /^P(?:(\d+)D)?(?:T(?:(\d+)H)?(?:(\d+)M)?(?:([\d.]+)S)?)?$/.exec(text ?? "") ?? [];
@@ -80,23 +98,4 @@ export function cost(costs, type) {
 
 export const priced = (its) => (its ? `${amount(its.value)} ${its.unit}` : "");
 
-// phases are a session's, in words.
-export const phases = {
-  OFFERED: "offered",
-  ACCEPTED: "accepted",
-  WAITING: "queued",
-  PREPARING: "staging data",
-  AVAILABLE: "ready",
-  DESPATCHED: "starting",
-  RUNNING: "running",
-  RELEASING: "storing results",
-  COMPLETED: "done",
-  FAILED: "failed",
-  CANCELLED: "cancelled",
-  REJECTED: "rejected",
-  EXPIRED: "expired",
-  ABANDONED: "abandoned",
-  PARTIAL: "partly done",
-  STALLED: "not responding",
-};
 export const over = new Set(["COMPLETED", "FAILED", "CANCELLED", "ABANDONED", "REJECTED", "EXPIRED"]);

@@ -1,123 +1,61 @@
 // The table of one's jobs at all sites.
 
-import { get, inParallel, pause, update } from "./api.js";
+import { inParallel, pause, update } from "./api.js";
 import { progressBar } from "./array.js";
 import { act, bar, cells, choice, confirmed, el, fill, headings, renew, show } from "./dom.js";
-import { activePhases, booked, charges, elapsed, estimate, isArray, isSingle, jobPhases } from "./job.js";
-import { mayCancel, ownerOf, phase, program, seesAll, siteOf, status } from "./job.js";
-import { Runs } from "./runs.js";
-import { at, many, over, percent, told } from "./words.js";
+import { booked, elapsed, estimate, isArray, phase, program, seesAll, status } from "./job.js";
+import { Jobs, pageSize } from "./joblist.js";
+import { at, few, many, over, percent, told } from "./words.js";
 
 const filters = [
   ["", "All"],
   ["active", "Active"],
-  ["COMPLETED", "Done"],
+  ["COMPLETED", "Completed"],
   ["FAILED", "Failed"]
 ];
-const columns = ["Job", "ID", "Status", "Progress", "Size", "Site", "Submitted", "#Duration", "#Cost"];
+const columns = ["Job", "ID", "Phase", "Progress", "Size", "Site", "Submitted", "#Duration", "#Cost"];
 
-// The table grows by pageSize rows. A search loads up to searchDepth older jobs by itself.
-const pageSize = 100,
-  searchDepth = 2000;
+// A search loads up to searchDepth older jobs by itself.
+const searchDepth = 2000;
 
-// Jobs are those of a user, of a proposal or of everybody, as far as they are loaded.
-class Jobs {
-  byId = new Map();
-  next; // the path of older ones
-  warnings = "";
+const mayCancel = ({ row }, who) => !over.has(row.phase) && (!row.user || who.roles?.includes("operator"));
 
-  constructor(whose, who, signal) {
-    Object.assign(this, { who, signal, whose: `&${new URLSearchParams(whose)}` });
-  }
-
-  put(session) {
-    const { uuid: id, name } = session.meta;
-    if (!jobPhases.includes(session.phase)) return;
-    const text = [id, name, program(session), ownerOf(session), status(session)].join(" ").toLowerCase();
-    this.byId.set(id, Object.assign(this.byId.get(id) ?? { id }, { session, text },
-      !session.array && { site: siteOf(session) }));
-  }
-
-  async #read(path) {
-    const page = await get(path, { signal: this.signal });
-    page.sessions?.forEach((session) => this.put(session));
-    return page;
-  }
-
-  async older() {
-    this.next = (await this.#read(this.next.replace(/limit=\d+/, "limit=250"))).next;
-  }
-
-  // refresh reads the latest jobs, and the older ones that are active or have just ended.
-  async refresh() {
-    const first = this.byId.size === 0,
-      list = (phases, more) => `/sessions?phase=${phases.join()}${this.whose}&${more}`;
-    const page = await this.#read(list(jobPhases, `limit=${pageSize}`));
-    this.warnings = (page.messages ?? []).map((m) => `${told(m.message)}.`).join(" ");
-    if (first) this.next = page.next;
-    if (first && page.next) await this.#read(list(activePhases, "limit=1000"));
-    const latest = new Set(page.sessions?.map((s) => s.meta.uuid)),
-      older = [...this.byId.values()].filter((job) => !over.has(job.session.phase) && !latest.has(job.id));
-    if (first || older.length === 0) return;
-    const { sessions = [] } = await get(list(activePhases, "limit=1000&brief=true"), { signal: this.signal }),
-      now = new Map(sessions.map((s) => [s.meta.uuid, s.phase]));
-    await inParallel(older.filter((job) => job.session.array || now.get(job.id) !== job.session.phase),
-      (job) => get(`/sessions/${job.id}`, { signal: this.signal }).then((s) => this.put(s), () => {}));
-  }
-
-  // progress reads what running programs report.
-  async progress() {
-    if (![...this.byId.values()].some((job) => job.session.phase === "RUNNING")) return;
-    const { history } =
-    await get(`/history?phase=RUNNING${this.whose.replace("owner", "user")}&limit=1000`, { signal: this.signal });
-    for (const { session: id, progress } of history)
-      if (progress?.fraction && this.byId.has(id)) this.byId.get(id).share = progress.fraction;
-  }
-
-  // complete finds out what the list doesn't say: a job's cost, and the sites of an array's runs.
-  async complete(job) {
-    const { session } = job, ended = over.has(session.phase);
-    if (job.paid?.final || !ended && !session.array || job.phaseSeen === session.phase && job.due > Date.now())
-      return;
-    job.tries = job.phaseSeen === session.phase ? job.tries + 1 : 0;
-    Object.assign(job, { phaseSeen: session.phase, due: Date.now() + 1000 * Math.min(60, 2 ** job.tries) });
-    const runs = session.array && await (job.runs ??= new Runs(this.signal)).refresh(session);
-    if (runs) job.site = runs.sites.join(", ");
-    if (isSingle(session))[job.run] = runs.all(session.array);
-    if (!ended) return;
-    job.paid = await charges(session, runs, this.who, this.signal);
-    job.runs = undefined;
-  }
-}
-
-// view is what a row depends on.
-function view({ id, session, site, share, paid, run }, selected) {
-  const { meta, array, schedule, waiting } = session, ended = over.has(session.phase);
-  const planned = Date.parse(schedule?.available?.start?.split("/")[0]);
+// view is what a row of the table depends on. The job's document comes later than its row in the list.
+function view({ id, row, session = {}, site, share, paid, run }) {
+  const current = session.phase === row.phase,
+    { schedule, waiting } = current ? session : {},
+    planned = Date.parse(schedule?.available?.start?.split("/")[0]),
+    command = program(session).slice(0, 200) || row.summary?.replace(/^sh -c /, ""),
+    { runs, completed, failed, running, unlisted } = row.array ?? {};
   return {
     id,
-    name: meta.name || program(session).slice(0, 200) || "unnamed",
-    program: [ownerOf(session), meta.name && program(session).slice(0, 200)].filter(Boolean).join(": "),
-    phase: session.phase,
-    status: status(session),
-    array: isArray(session) && { ...array, timing: undefined },
-    share: ended ? undefined : share,
-    starts: waiting && waiting.reason !== "held" && planned > Date.now() &&
+    name: row.name || command || "unnamed",
+    program: [row.user, row.name && command].filter(Boolean).join(": "),
+    phase: row.phase,
+    status: status({ ...row, waiting }),
+    array: isArray(row) && !unlisted && { runs, completed, failed, running },
+    share: current && !over.has(row.phase) && share,
+    starts: waiting?.reason === "dependency" || unlisted && !over.has(row.phase) ? "after other jobs"
+      : waiting && waiting.reason !== "held" && planned > Date.now() &&
       `starts ${waiting.start === "estimated" ? "about " : ""}${at(planned)}`,
     size: booked(session),
     site,
-    created: meta.created,
-    duration: elapsed(run ?? session),
-    cost: ended ? paid?.text : estimate(session),
-    cancellable: mayCancel(session),
-    selected: selected.has(id)
+    created: row.created,
+    duration: current && elapsed(run ?? session),
+    cost: over.has(row.phase) ? paid?.text : estimate(session)
   };
+}
+
+// nearScreen reports whether a row is on the screen, or within half a screen of it.
+function nearScreen(node) {
+  const { top, bottom } = node.getBoundingClientRect();
+  return bottom > -innerHeight / 2 && top < 1.5 * innerHeight;
 }
 
 function progress(job) {
   if (job.array)
     return el("span", { class: "gauge" }, progressBar(job),
-      `${job.array.completed.toLocaleString()} of ${job.array.runs.toLocaleString()} done`);
+      `${job.array.completed.toLocaleString()} of ${job.array.runs.toLocaleString()} completed`);
   if (job.share) return el("span", { class: "gauge" }, bar(job.share, `${percent(job.share)} done`), percent(job
     .share));
   return job.starts && el("span", { class: "soft" }, job.starts);
@@ -141,14 +79,14 @@ const row = (job, select) => el("tr", {},
 // cancel cancels jobs, and returns a message for each that could not be cancelled.
 async function cancel(chosen, jobs) {
   const failures = [];
-  await inParallel(chosen, ({ id, session }) => update(id, "/phase", "CANCELLED").then((now) => jobs.put(now),
-    (wrong) => failures.push(`${session.meta.name || id} was not cancelled: ${told(wrong.message)}`)));
+  await inParallel(chosen, ({ id, row: { name } }) => update(id, "/phase", "CANCELLED").then((now) => jobs.put(now),
+    (wrong) => failures.push(`${name || id} was not cancelled: ${told(wrong.message)}`)));
   return failures;
 }
 
 // scopes are the lists that a user can choose from. That of a proposal has the jobs that colleagues share.
 const scopes = (who) => [
-  { key: "", label: "My jobs", title: "My work", query: { owner: who.user } },
+  { key: "", label: "My jobs", title: "My jobs", query: { owner: who.user } },
   ...(who.proposals ?? []).map((proposal) => ({
     key: `proposal:${proposal}`,
     label: `Proposal ${proposal}`,
@@ -175,10 +113,10 @@ export async function draw(signal, who, whose) {
     rows = pageSize,
     found = [],
     searching = false;
-  const fits = ({ session, text, site = "" }) =>
-    (!chosen || session.phase === chosen || chosen === "active" && !over.has(session.phase)) &&
+  const fits = ({ row: its, text, site = "" }) =>
+    (!chosen || its.phase === chosen || chosen === "active" && !over.has(its.phase)) &&
     words.every((word) => text.includes(word) || site.toLowerCase().includes(word));
-  const cancellable = () => found.filter((job) => mayCancel(job.session));
+  const cancellable = () => found.filter((job) => mayCancel(job, who));
   const select = (ids, on) => {
     for (const id of ids) on ? selected.add(id) : selected.delete(id);
     redraw();
@@ -199,9 +137,8 @@ export async function draw(signal, who, whose) {
     allLabel = el("span");
   const cancelButton = act("Cancel selected", async () => {
     const its = cancellable().filter((job) => selected.has(job.id)),
-      names = its.slice(0, 5).map((job) => view(job, selected).name.slice(0, 60)).join(", ");
-    if (!await confirmed(`Cancel ${many(its.length, "job")}?`,
-        `${names}${its.length > 5 ? ` and ${its.length - 5} more` : ""}`, "Cancel jobs", "Keep them")) return;
+      names = few(its.map((job) => view(job).name.slice(0, 60)));
+    if (!await confirmed(`Cancel ${many(its.length, "job")}?`, names, "Cancel jobs", "Keep them")) return;
     const failed = await cancel(its, jobs);
     fill(failures, failed.map((text) => el("li", {}, text)));
     select([...selected], false);
@@ -217,12 +154,15 @@ export async function draw(signal, who, whose) {
 
   function redraw() {
     const loaded = [...jobs.byId.values()],
-      active = loaded.filter((job) => !over.has(job.session.phase)).length;
-    found = loaded.filter(fits).sort((a, b) => (a.session.meta.created < b.session.meta.created ? 1 : -1));
+      active = jobs.active.length;
+    found = loaded.filter(fits).sort((a, b) => (a.id < b.id ? 1 : -1));
     count.textContent = loaded.length === 0 ? "There are no jobs yet."
-      : `${active ? many(active, "job is", "jobs are") : "No jobs are"} running or queued.`;
+      :
+      `${jobs.moreActive ? "At least " : ""}${active ? many(active, "job is", "jobs are") : "No jobs are"} running or waiting.`;
     missing.textContent = jobs.warnings;
-    renew(list, found.slice(0, rows).map((job) => view(job, selected)), (job) => job.id, (job) => row(job, select));
+    const shown = found.slice(0, rows)
+      .map((job) => ({ ...view(job), cancellable: mayCancel(job, who), selected: selected.has(job.id) }));
+    renew(list, shown, (job) => job.id, (job) => row(job, select));
     sheet.hidden = found.length === 0;
     const open = cancellable(),
       ticked = open.filter((job) => selected.has(job.id)).length;
@@ -262,7 +202,7 @@ export async function draw(signal, who, whose) {
     redraw();
     searchOlder();
   };
-  const filter = choice("Filter by status", filters, "", (value) => {
+  const filter = choice("Filter by phase", filters, "", (value) => {
     chosen = value;
     filtered();
   });
@@ -284,24 +224,20 @@ export async function draw(signal, who, whose) {
     el("div", { class: "row filters" }, filter, search), missing, failures, bulk, sheet,
     el("p", { class: "actions" }, more, note));
 
-  // Costs are read beside the list, so that a large array doesn't hold it up.
+  // Details are read beside the list, so that a large array doesn't hold it up.
+  redraw();
   (async () => {
-    for (; !signal.aborted; await pause(1, signal)) {
-      let drawn = Date.now();
-      for (const job of found.slice(0, rows)) {
-        if (signal.aborted) return;
-        await jobs.complete(job).catch(() => {}); // the cell stays empty until the next try
-        if (Date.now() - drawn < 500) continue;
-        redraw();
-        drawn = Date.now();
-      }
+    for (; !signal.aborted; await pause(0.5, signal)) {
+      const meanwhile = setInterval(redraw, 500);
+      await inParallel(found.slice(0, rows).filter((_, i) => nearScreen(list.children[i])),
+        (job) => jobs.complete(job).catch(() => {})); // its cells stay empty until the next try
+      clearInterval(meanwhile);
       redraw();
     }
   })();
   while (!signal.aborted) {
     redraw();
-    await jobs.progress();
-    await pause([...jobs.byId.values()].some((job) => !over.has(job.session.phase)) ? 3 : 10, signal);
+    await pause(jobs.active.length ? 3 : 10, signal);
     await jobs.refresh();
   }
 }

@@ -322,6 +322,9 @@ func (l *labelled) end() error {
 
 // arrayText says how far an array has come: "12 of 50 completed, 4 running".
 func arrayText(array *ivoa.Array) string {
+	if array.Unlisted {
+		return "its files have not been listed"
+	}
 	text := fmt.Sprintf("%d of %s completed", array.Completed, display.Many(int(array.Runs), "run"))
 	if array.Running > 0 {
 		text += fmt.Sprintf(", %d under way", array.Running)

@@ -35,6 +35,8 @@ func seriesText(r *ivoa.Repeats, array *ivoa.Array) string {
 func seriesCell(r *ivoa.Repeats, array *ivoa.Array) string {
 	completed, failed, most := int64(0), int64(0), (*int64)(nil)
 	switch {
+	case array != nil && array.Unlisted:
+		return "0/?"
 	case array != nil && !array.Single:
 		completed, failed, most = array.Completed, array.Failed, &array.Runs
 	case r != nil:

@@ -59,7 +59,7 @@ func TestAUserLogsInAtHerInstitute(t *testing.T) {
 
 			// The token is over after seconds, and the page goes on.
 			for i.refreshes() < 2 {
-				tab.See(t, do(`location.hash = "#work"`), until(says("h1", "My work")), do(`location.hash = "#costs"`), until(says("h1", "What it cost")))
+				tab.See(t, do(`location.hash = "#work"`), until(says("h1", "My jobs")), do(`location.hash = "#costs"`), until(says("h1", "What it cost")))
 			}
 			tab.See(t, browser.Reload(), until(says("#who", "alice at jodrell"))) // without a word, since the institute knows her
 

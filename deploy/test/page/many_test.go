@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"path"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -37,17 +38,15 @@ func (m many) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case "/":
 		fmt.Fprint(w, `{"service": "x", "node": "site 0", "user": "alice", "roles": ["user"], "links": {}}`)
 	case "/sessions":
-		sessions := make([]any, manySessions)
-		for i := range sessions {
-			sessions[i] = map[string]any{
-				"meta":       map[string]any{"uuid": fmt.Sprint("s", i), "name": fmt.Sprint("light curve ", i), "created": time.Unix(1_800_000_000-int64(i), 0).UTC()},
-				"phase":      "RUNNING",
-				"executable": map[string]any{"kind": "urn:starling:executable:process-1.0", "command": []string{"python3", "fit.py", fmt.Sprint(i)}},
-			}
+		rows := make([]any, manySessions)
+		for i := range rows {
+			rows[i] = map[string]any{"uuid": fmt.Sprint("s", i), "name": fmt.Sprint("light curve ", i), "phase": "RUNNING", "summary": fmt.Sprint("python3 fit.py ", i)}
 		}
-		_ = json.NewEncoder(w).Encode(map[string]any{"sessions": sessions})
+		_ = json.NewEncoder(w).Encode(map[string]any{"rows": rows})
 	case "/history":
-		fmt.Fprint(w, `{"history": []}`)
+		// s999 reports on its program. The last reports of the others were on copying their inputs.
+		minute := map[bool]int{true: 3, false: 1}[r.FormValue("session") == "s999"]
+		fmt.Fprintf(w, `{"history": [{"progress": {"time": "2026-01-01T00:0%d:00Z", "fraction": 0.999}}]}`, minute)
 	case "/federation/nodes":
 		all := make([]any, manySites)
 		for i := range all {
@@ -62,6 +61,8 @@ func (m many) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 				return
 			}
 		}
+	default:
+		fmt.Fprintf(w, `{"meta": {"uuid": %q}, "phase": "RUNNING", "started": "2026-01-01T00:02:00Z", "compute": {"cores": {"min": 2}}}`, path.Base(r.URL.Path))
 	}
 }
 
@@ -97,6 +98,15 @@ func TestAPageIsLoadedAgainOfWhichAPartGotLost(t *testing.T) {
 	defer tab.See(t, browser.Go("about:blank"))
 	tab.See(t, until(says(".sites tr", "site 7")))
 	assert.Greater(t, lost.Load(), int32(3))
+}
+
+func TestOnlyJobsOnTheScreenAreReadWhole(t *testing.T) {
+	server := httptest.NewServer(many{page.New(nil), nil})
+	defer server.Close()
+	tab := open(t, server.URL+"/#work")
+	tab.See(t, until(says(".work tr:first-child", "99\u00a0%")), do(`scrollTo(0, document.body.scrollHeight)`), until(says(".work tr:last-child", "cores")))
+	assert.Zero(t, fetched(t, tab, "/sessions/s955"), "it is in the middle of the table")
+	assert.Equal(t, 1, browser.Find[int](t, tab, `document.querySelectorAll(".work .gauge").length`))
 }
 
 // most is how long a redraw may keep the page busy. It is the time of its thread, which other programs

@@ -26,6 +26,6 @@ func TestAJobIsHeldAndReleasedInTheQueue(t *testing.T) {
 	require.Equal(t, http.StatusOK, answer.StatusCode)
 
 	tab.See(t, until(says(".queue td", "scavenger")), until(says(".queue td", "low")), until(says(".queue td", "estimated")), until(says(".queue td", "user:dev")),
-		press("Hold"), until(says(".queue td", "held")), click(".queue td a"), until(says(".lead", "The job is on hold")), until(says(".facts dd", "low")),
+		press("Hold"), until(says(".queue td", "held")), click(".queue td a"), until(says(".lead", "The job is held")), until(says(".facts dd", "low")),
 		press("Release"), until(says("#say", "The job is back in the queue.")), press("Cancel"), until(says(".head .phase", "cancelled")))
 }

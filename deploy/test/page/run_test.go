@@ -5,7 +5,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -54,12 +53,12 @@ func TestAProgramIsRunFromThePage(t *testing.T) {
 	assert.Equal(t, []any{"a", "b"}, browser.Find[[]any](t, tab, `[...document.querySelectorAll(".offers h3")].map(e => e.innerText).sort()`), "an offer of each site")
 	assert.Equal(t, 2.0, browser.Find[float64](t, tab, `document.querySelectorAll(".offers .lane i.run").length`), "on one time line")
 	accept(t, tab)
-	tab.See(t, until(says("h1", name)), until(says(".head .phase", "done")), until(says(".out", "out of the page")),
-		press("work/stars.csv"), until(says(".look td", "M 31")))
+	tab.See(t, until(says("h1", name)), until(says(".head .phase", "completed")), until(says(".out", "out of the page")),
+		press("stars.csv"), until(says(".look td", "M 31")))
 
 	hash := browser.Find[string](t, tab, `location.hash`)
 	other := open(t, sites.Nodes[1].URL+"/"+hash)
-	other.See(t, until(says("h1", name)), until(says(".out", "out of the page")), until(says(".files", "stars.csv")),
+	other.See(t, until(says("h1", name)), until(says(".out", "out of the page")), until(says(".tree", "stars.csv")),
 		do(`location.hash = "#work"`), until(says(".work a", name)), do(`location.hash = "#costs"`), until(says("td a", name)),
 		press("Download CSV"), until(says("#say", "Downloaded starling-costs.csv")))
 	for _, tab := range []browser.Tab{tab, other} {
@@ -80,18 +79,12 @@ func TestASessionIsWatchedExtendedAndCancelled(t *testing.T) {
 }
 
 func TestRunAgainKeepsWhatTheFormHasNoFieldFor(t *testing.T) {
-	starling := func(args ...string) string {
-		typed := exec.Command(program, args...)
-		typed.Env = append(os.Environ(), "STARLING_NODE="+sites.Nodes[0].URL, "HOME="+t.TempDir())
-		out, err := typed.Output()
-		require.NoError(t, err)
-		return strings.TrimSpace(string(out))
-	}
 	site := sites.Nodes[1].Name
-	first := starling("run", "--detach", "--site", site, "--placement", "greenest", "--proposal", "again", "--env", "BAND=infrared", "printenv", "BAND")
+	first := submit(t, "--site", site, "--placement", "greenest", "--proposal", "again", "--env", "BAND=infrared", "printenv", "BAND")
 	tab := open(t, sites.Nodes[0].URL+"/#session/"+first)
-	tab.See(t, press("Run again"), until(fmt.Sprintf(`![undefined, %q].includes(document.querySelector(".id code")?.innerText)`, first)),
-		until(says(".head .phase", "done")), until(says(".out", "infrared")),
+	tab.See(t, press("Run again"), until(says("dialog pre", "printenv BAND")), until(says("dialog dd", "again")), press("Run"),
+		until(fmt.Sprintf(`![undefined, %q].includes(document.querySelector(".id code")?.innerText)`, first)),
+		until(says(".head .phase", "completed")), until(says(".out", "infrared")),
 		do(`void fetch(location.hash.replace("#session", "/sessions") + "/submission").then(r => r.json()).then(s => window.kept = s)`), until(`"kept" in window`))
 	assert.Equal(t, []string{first, "greenest", "again", site}, browser.Find[[]string](t, tab, `[kept.request.rerunOf, kept.placement, kept.proposal, ...kept.sites]`))
 }
@@ -142,7 +135,7 @@ func TestThePageIsUsedByKeyboard(t *testing.T) {
 // Everything that can be operated has a name, for those who hear the page.
 func TestAllControlsHaveNames(t *testing.T) {
 	tab := open(t, sites.Nodes[0].URL+"/")
-	for part, ready := range map[string]string{"sites": ".ring", "run": "form textarea", "work": ".filters", "costs": ".bars", "node": ".executors li"} {
+	for part, ready := range map[string]string{"sites": ".ring", "run": "form textarea", "work": ".filters", "files": ".tree button", "costs": ".bars", "node": ".executors li"} {
 		tab.See(t, do(fmt.Sprintf(`location.hash = %q`, part)), until(fmt.Sprintf(`document.querySelector(%q)`, ready)))
 		assert.Empty(t, browser.Find[[]any](t, tab, `[...document.querySelectorAll("a, button, input, select, textarea, [role=img], [tabindex='0']")]
 			.filter(e => !e.closest("[hidden], .hidden") && !(e.getAttribute("aria-label") || e.textContent.trim() || e.labels?.[0]?.textContent.trim() || e.alt))
@@ -155,14 +148,14 @@ func TestASiteDiesWhileOneLooks(t *testing.T) {
 	tab := open(t, sites.Nodes[0].URL+"/")
 	tab.See(t, until(says(".sites tr", "b")), until(`document.querySelectorAll(".sites tbody tr").length == 2 && !document.querySelector("tr.away")`))
 	its := open(t, sites.Nodes[1].URL+"/#work")
-	its.See(t, until(says("h1", "My work")))
+	its.See(t, until(says("h1", "My jobs")))
 	sites.Nodes[1].Kill()
-	its.See(t, until(says("#lost", "The server is not responding")), until(says("h1", "My work")))
+	its.See(t, until(says("#lost", "The server is not responding")), until(says("h1", "My jobs")))
 	tab.See(t, until(says("tr.away", "offline since")), until(says(".lead", "1 of them offline")))
 	assert.NoError(t, sites.Nodes[1].Start())
 	tab.See(t, until(`!document.querySelector("tr.away")`))
 	assert.NoError(t, sites.Nodes[1].Ready(t.Context()))
-	its.See(t, until(`document.querySelector("#lost").hidden`), until(says("h1", "My work")))
+	its.See(t, until(`document.querySelector("#lost").hidden`), until(says("h1", "My jobs")))
 }
 
 // Operators drain an executor, and have it work again.

@@ -26,12 +26,18 @@ import (
 // submit starts a job at the first site's node, and returns its id.
 func submit(t *testing.T, arguments ...string) string {
 	t.Helper()
-	typed := exec.Command(program, append([]string{"run", "--detach"}, arguments...)...)
+	return starling(t, append([]string{"run", "--detach"}, arguments...)...)
+}
+
+// starling runs a command at the first site's node, and returns what it prints.
+func starling(t *testing.T, arguments ...string) string {
+	t.Helper()
+	typed := exec.Command(program, arguments...)
 	var said bytes.Buffer
 	typed.Env, typed.Stderr = append(os.Environ(), "STARLING_NODE="+sites.Nodes[0].URL, "HOME="+t.TempDir()), &said
-	id, err := typed.Output()
+	out, err := typed.Output()
 	require.NoError(t, err, "%s", &said)
-	return strings.TrimSpace(string(id))
+	return strings.TrimSpace(string(out))
 }
 
 // clickLink follows a link once it is there. It finds and clicks in one step, since lists are redrawn.
@@ -51,10 +57,10 @@ const (
 		HTMLAnchorElement.prototype.click = () => {}`
 )
 
-// download presses "Download all", and returns the content or the link target of each entry of the archive.
-func download(t *testing.T, tab browser.Tab, how string) map[string]string {
+// download presses a button, and returns the content or the link target of each entry of the archive.
+func download(t *testing.T, tab browser.Tab, how string, button browser.Action) map[string]string {
 	t.Helper()
-	tab.See(t, do(how), press("Download all"), until(says("#download", "Downloaded")),
+	tab.See(t, do(how), button, until(says("#download, #say", "Downloaded")),
 		do(`saved().then(blob => blob.arrayBuffer()).then(all => { window.archive = [...new Uint8Array(all)] })`), until(`window.archive`))
 	encoded := browser.Find[string](t, tab, `btoa(archive.map(b => String.fromCharCode(b)).join(""))`)
 	archive := tar.NewReader(base64.NewDecoder(base64.StdEncoding, strings.NewReader(encoded)))
@@ -77,20 +83,20 @@ func TestAnArrayIsCountedDownloadedAndRerun(t *testing.T) {
 	long := strings.Repeat("é", 80) + " #1.txt"
 	submit(t, "--name", "survey", "--array", "1-3", "--site", "b", "--output", "/output", "--", "sh", "-c",
 		`i=$STARLING_ARRAY_INDEX; echo this is $i; test $i != 2 || exit 7; cd /output; echo $i > "$0"; ln -s "$0" link`, long)
-	tab.See(t, until(says(".work tr", "1 failed")), until(says(".work tr", "2 of 3 done")), clickLink(".work a", "survey"),
-		until(says(".lead", "2 of 3 runs done, 1 failed.")), until(`document.querySelectorAll(".runs a.done").length == 2`),
-		until(`document.querySelector(".runs a.failed").title == "Run 2: failed at b, exit code 7"`))
+	tab.See(t, until(says(".work tr", "1 failed")), until(says(".work tr", "2 of 3 completed")), clickLink(".work a", "survey"),
+		until(says(".lead", "2 of 3 runs completed, 1 failed.")), until(`document.querySelectorAll(".runs a.completed").length == 2`),
+		until(`document.querySelector(".runs a.failed").title.match(/^Run 2: failed at b\n.*7/)`))
 	assert.Equal(t, map[string]string{
 		"survey/1/output/" + long: "1\n", "survey/1/output/link": long,
 		"survey/3/output/" + long: "3\n", "survey/3/output/link": long,
 		"survey.MISSING.txt": "run 2: failed, so its files may be incomplete\n",
-	}, download(t, tab, toFile))
+	}, download(t, tab, toFile, press("Download all")))
 
 	first := browser.Find[string](t, tab, `location.hash`)
 	tab.See(t, clickLink(".runs a", "2"), until(says(".out", "this is 2")), clickLink("main a", "← All runs"),
-		press("Rerun failed"), until(says("#say", "Resubmitted 1 run")),
+		press("Rerun failed"), until(says("dialog", "Repeat 1 run?")), press("Run"),
 		until(fmt.Sprintf(`location.hash != %q && location.hash.endsWith(document.querySelector(".id code").innerText)`, first)),
-		until(`document.querySelectorAll(".runs a.done").length == 2 && document.querySelector(".runs a.failed")`))
+		until(`document.querySelectorAll(".runs a.completed").length == 2 && document.querySelector(".runs a.failed")`))
 }
 
 // Jobs that the search hides are left alone. One that waits for another is shown as a job, not as an array.
@@ -103,7 +109,8 @@ func TestJobsAreFoundAndCancelledTogether(t *testing.T) {
 	status := func(name, status string) browser.Action {
 		return until(fmt.Sprintf(`[...document.querySelectorAll(".work tr")].some(r => r.querySelector("a")?.innerText == %q && r.querySelector(".phase").innerText == %q)`, name, status))
 	}
-	tab.See(t, status("keep", "running"), status("bulk two", "queued"))
+	tab.See(t, status("keep", "running"), status("bulk two", "waiting"),
+		until(fmt.Sprintf(`document.querySelector('a[href$=%q]').closest("tr").innerText.includes("GiB")`, kept)))
 	row := browser.Find[map[string]string](t, tab, fmt.Sprintf(
 		`Object.fromEntries([...document.querySelector('a[href$=%q]').closest("tr").cells].map(c => [c.dataset.name, c.innerText]))`, kept))
 	assert.Equal(t, kept[:13], row["ID"])
@@ -114,8 +121,8 @@ func TestJobsAreFoundAndCancelledTogether(t *testing.T) {
 		tab.See(t, do(`document.querySelector(".bulk input").click()`), press("Cancel selected"), until(says("dialog", "Cancel "+count+"?")),
 			press("Cancel jobs"), until(says("#say", "of "+count+".")))
 	}
-	tab.See(t, clickLink(".work a", "bulk one"), until(says(".lead", "The job starts when")), clickLink("main a", "← My work"),
-		status("bulk two", "queued"), fill("[type=search]", "BULK"))
+	tab.See(t, clickLink(".work a", "bulk one"), until(says(".lead", "The job starts when")), clickLink("main a", "← Jobs"),
+		status("bulk two", "waiting"), fill("[type=search]", "BULK"))
 	cancelAll("2 jobs")
 	tab.See(t, status("bulk one", "cancelled"), status("bulk two", "cancelled"), fill("[type=search]", kept), status("keep", "running"))
 	cancelAll("1 job")
@@ -141,6 +148,8 @@ func (runs largeArray) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			"meta":  object{"uuid": "large", "name": "large", "created": "2026-01-01T00:00:00Z", "modified": "2026-01-01T00:00:00Z", "messages": []object{whose}},
 			"phase": "FAILED", "array": object{"runs": runs, "completed": runs - 1, "failed": 1, "running": 0, "timing": object{"indices": fmt.Sprintf("1-%d%%8", runs)}},
 		})
+	case path == "/sessions" && !strings.Contains(r.FormValue("phase"), "COMPLETED"):
+		answer(object{"rows": []object{{"uuid": fmt.Sprint("r", runs-1), "partOf": "large", "part": fmt.Sprint(runs - 1), "phase": "FAILED", "site": "b"}}})
 	case path == "/sessions":
 		from, _ := strconv.Atoi(r.FormValue("cursor"))
 		list, rows := object{"messages": []object{{"level": "WARN", "message": "c is unreachable"}}}, []object{}
@@ -169,17 +178,20 @@ func (runs largeArray) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func (runs largeArray) open(t *testing.T) browser.Tab {
+func (runs largeArray) open(t *testing.T) browser.Tab { return openFake(t, runs, "session/large") }
+
+// openFake shows a part of the page in front of a stand-in for the API.
+func openFake(t *testing.T, node http.Handler, part string) browser.Tab {
 	shown := page.New(nil)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if shown.Serves(r) {
 			shown.ServeHTTP(w, r)
 			return
 		}
-		runs.ServeHTTP(w, r)
+		node.ServeHTTP(w, r)
 	}))
 	t.Cleanup(server.Close)
-	return open(t, server.URL+"/#session/large")
+	return open(t, server.URL+"/#"+part)
 }
 
 func TestOneFailedRunIsFoundAmongTenThousand(t *testing.T) {
@@ -187,9 +199,9 @@ func TestOneFailedRunIsFoundAmongTenThousand(t *testing.T) {
 	cells := func(texts string) browser.Action {
 		return until(fmt.Sprintf(`[...document.querySelector(".runs").children].map(c => c.innerText).join() == %q`, texts))
 	}
-	tab.See(t, until(says(".failures a", "Run 9999")), until(says(".warns", "is unreachable")), until(says(".choice label", "Not listed 1")))
+	tab.See(t, until(says(".failures a", "Run 9999")), until(says(".warns", "is unreachable")), until(says(".choice label", "Completed 9,999")))
 	assert.Equal(t, "9501 to 10000 (1 failed)", browser.Find[string](t, tab, `document.querySelector(".pager option:last-child").text`))
-	assert.Equal(t, "Download all", browser.Find[string](t, tab, `document.querySelector(".actions").innerText`), "a colleague can't rerun it")
+	assert.Equal(t, "Download all\nProvenance", browser.Find[string](t, tab, `document.querySelector(".actions").innerText`), "a colleague can't rerun it")
 
 	busy := tab.Busy(t)
 	const times = 5
@@ -203,6 +215,22 @@ func TestOneFailedRunIsFoundAmongTenThousand(t *testing.T) {
 	tab.See(t, do(`document.querySelector("input[value=failed]").click()`), cells("9999"))
 }
 
+// fetched counts the page's requests whose URL has a text.
+func fetched(t *testing.T, tab browser.Tab, text string) int {
+	t.Helper()
+	return browser.Find[int](t, tab, fmt.Sprintf(`performance.getEntriesByType("resource").filter(r => r.name.includes(%q)).length`, text))
+}
+
+func TestAMillionRunsAreShownWithoutListingThem(t *testing.T) {
+	tab := largeArray(1_000_000).open(t)
+	tab.See(t, until(says(".failures a", "Run 999999")), until(says(".choice label", "Completed 999,999")))
+	busy := tab.Busy(t)
+	tab.See(t, fill("[type=search]", "765432"), until(`document.querySelector(".runs a.completed").hash == "#session/large_765432"`))
+	t.Logf("%s to show the runs, %s to find one", busy, tab.Busy(t)-busy)
+	assert.Equal(t, 1, fetched(t, tab, "/sessions?"))
+	tab.See(t, press("Download all"), until(says("#say", "starling files large")))
+}
+
 func TestADownloadNamesWhatIsMissing(t *testing.T) {
 	tab := largeArray(5).open(t)
 	assert.Equal(t, map[string]string{
@@ -214,6 +242,6 @@ func TestADownloadNamesWhatIsMissing(t *testing.T) {
 3/short: received 2 of 5 bytes
 run 2: not started, or not listed by its site
 run 4: failed, so its files may be incomplete
-`}, download(t, tab, toBlob))
+`}, download(t, tab, toBlob, press("Download all")))
 	tab.See(t, until(says("#download", "3/gone: not found")), until(says("#download", "and 2 more")))
 }

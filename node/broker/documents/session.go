@@ -357,7 +357,7 @@ func viewArray(s *store.Session, timing ivoa.Timing) *ivoa.Array {
 	}
 	view := &ivoa.Array{
 		Timing: timing, Runs: int64(a.Total + a.Kept), Running: int64(a.Active()), Completed: int64(a.Completed + a.Kept), Failed: int64(a.Failed),
-		Single: a.Indices == "" && !a.Unlisted, Replaced: a.Replaced,
+		Single: a.Indices == "" && !a.Unlisted, Unlisted: a.Unlisted, Replaced: a.Replaced,
 	}
 	indices, _ := ivoa.ParseOwnIndices(a.Indices) // none if it has none yet
 	view.Pending, view.Held, view.GivenUp = indices.Select(a.Pending().All).String(), indices.Select(a.Held.All).String(), indices.Select(a.GivenUp.All).String()
