@@ -47,8 +47,10 @@ export class Jobs {
     return this.#read(`/sessions?${new URLSearchParams({ phase: phases.join(), ...this.whose, limit, ...more })}`);
   }
 
+  // older reads on until it finds a job. Pages are empty while a site looks through the runs of a large array.
   async older() {
-    this.next = (await this.#read(this.next.replace(/limit=\d+/, "limit=250"))).next;
+    for (const known = this.byId.size; this.next && this.byId.size === known;)
+      this.next = (await this.#read(this.next.replace(/limit=\d+/, "limit=250"))).next;
   }
 
   get active() {
@@ -61,11 +63,12 @@ export class Jobs {
       page = await this.#list(jobPhases, pageSize);
     this.warnings = (page.messages ?? []).map((m) => `${told(m.message)}.`).join(" ");
     if (known === 0 || this.byId.size - known >= pageSize) this.next = page.next;
+    while (known === 0 && this.next && this.byId.size < pageSize) await this.older();
     if (!page.next || this.#olderDue > Date.now()) return;
     const { rows, next } = await this.#list(activePhases, 1000),
       still = new Set(rows.map((row) => row.uuid)),
       times = this.active.filter((job) => !still.has(job.id)).map((job) => Date.parse(job.row.created));
-    this.moreActive = Boolean(next) && rows.length > 0;
+    this.moreActive = Boolean(next && this.next);
     this.#olderDue = Date.now() + olderEvery;
     if (times.length === 0) return;
     const [since, until] = [Math.min(...times) - 1000, Math.max(...times) + 1000].map((t) => new Date(t)

@@ -158,7 +158,7 @@ export async function draw(signal, who, whose) {
     found = loaded.filter(fits).sort((a, b) => (a.id < b.id ? 1 : -1));
     count.textContent = loaded.length === 0 ? "There are no jobs yet."
       :
-      `${jobs.moreActive ? "At least " : ""}${active ? many(active, "job is", "jobs are") : "No jobs are"} running or waiting.`;
+      `${active && jobs.moreActive ? "At least " : ""}${active ? many(active, "job is", "jobs are") : "No jobs are"} running or waiting.`;
     missing.textContent = jobs.warnings;
     const shown = found.slice(0, rows)
       .map((job) => ({ ...view(job), cancellable: mayCancel(job, who), selected: selected.has(job.id) }));

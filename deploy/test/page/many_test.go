@@ -109,6 +109,16 @@ func TestOnlyJobsOnTheScreenAreReadWhole(t *testing.T) {
 	assert.Equal(t, 1, browser.Find[int](t, tab, `document.querySelectorAll(".work .gauge").length`))
 }
 
+func TestJobsAreFoundBehindTheRunsOfALargeArray(t *testing.T) {
+	tab := openFake(t, documents{
+		"/":         `{"node": "a", "user": "alice"}`,
+		"/sessions": `{"rows": [], "next": "/second"}`,
+		"/second":   `{"rows": [], "next": "/third"}`,
+		"/third":    `{"rows": [{"uuid": "s", "name": "survey", "phase": "RUNNING"}]}`,
+	}, "work")
+	tab.See(t, texts(".work a", "survey"))
+}
+
 // most is how long a redraw may keep the page busy. It is the time of its thread, which other programs
 // on the machine don't lengthen.
 const most = 100 * time.Millisecond
