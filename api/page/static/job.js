@@ -45,21 +45,9 @@ export const ownerOf = (session) => session.meta.messages?.find((m) => m.kind?.e
 
 // rowOf is what a list says of a job.
 export function rowOf(session) {
-  const { meta: { uuid, name, created }, phase, array, partOf, part, started, ended, exitCode } = session;
-  return {
-    uuid,
-    name,
-    created,
-    phase,
-    array,
-    partOf,
-    part,
-    started,
-    ended,
-    exitCode,
-    site: siteOf(session),
-    user: ownerOf(session)
-  };
+  const { meta: { uuid, name, created }, phase, array, partOf, part, started, ended } = session;
+  const site = siteOf(session);
+  return { uuid, name, created, phase, array, partOf, part, started, ended, site, user: ownerOf(session) };
 }
 
 export const errorOf = (session) => worded(session.meta.messages?.findLast((m) => m.level === "ERROR"));
@@ -74,8 +62,8 @@ export async function progressOf({ meta, phase, started, array }, signal) {
   if (array || !["PREPARING", "RUNNING"].includes(phase)) return undefined;
   const { history: [{ progress } = {}] = [] } = await get(`/history?session=${meta.uuid}`, { signal }).catch(() =>
     ({}));
-  return Date.parse(progress?.time) <= Date.parse(started) ? undefined : underWay(progress?.fraction, progress
-    ?.message);
+  if (!progress || Date.parse(progress.time) <= Date.parse(started)) return undefined;
+  return underWay(progress.fraction, progress.message);
 }
 
 export const phase = (name, text) => el("span", { class: `phase ${name}` }, text ?? name.toLowerCase());

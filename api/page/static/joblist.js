@@ -81,11 +81,8 @@ export class Jobs {
     const { phase } = job.row, { signal } = this;
     if (job.phaseSeen === phase && (job.paid?.final || job.due > Date.now())) return;
     job.tries = job.phaseSeen === phase ? job.tries + 1 : 1;
-    Object.assign(job, {
-      phaseSeen: phase,
-      due: Date.now() + 1000 * Math.min(over.has(phase) ? 60 : 15, 2 ** job
-        .tries)
-    });
+    job.phaseSeen = phase;
+    job.due = Date.now() + 1000 * Math.min(over.has(phase) ? 60 : 15, 2 ** job.tries);
     if (!over.has(job.session?.phase)) this.put(await get(`/sessions/${job.id}`, { signal }));
     const { session } = job;
     job.share = (await progressOf(session, signal))?.share;

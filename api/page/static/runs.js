@@ -50,20 +50,8 @@ export class Runs {
         break;
       }
       const its = await page(next, this.signal);
-      for (const { uuid: id, name, partOf, part: index = "", phase, site, created, started, ended, exitCode } of its
-        .rows) {
-        this.byId.set(id, {
-          id,
-          name,
-          partOf,
-          index,
-          phase,
-          site,
-          created: Date.parse(created),
-          started,
-          ended,
-          exitCode
-        });
+      for (const { uuid: id, part: index = "", name, partOf, phase, site, created, started, ended } of its.rows) {
+        this.byId.set(id, { id, name, partOf, index, phase, site, created: Date.parse(created), started, ended });
         seen.add(id);
       }
       const said = (its.messages ?? []).filter((m) => m.level !== "INFO").map((m) => m.message);
@@ -75,8 +63,8 @@ export class Runs {
 
   // #readFailed stops when it has as many as the array counts: sites may have to look through a million jobs.
   async #readFailed({ meta, array }) {
-    const failed = array.runs - array.completed - array.running - expand(array.pending).length - expand(array.givenUp)
-      .length,
+    const submitted = array.runs - expand(array.pending).length - expand(array.givenUp).length,
+      failed = submitted - array.completed - array.running,
       wanted = Math.min(this.max, failed);
     if (failed === this.#failed && this.warnings.length === 0) return this;
     this.warnings = [];

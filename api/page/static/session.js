@@ -16,7 +16,7 @@ import { results } from "./results.js";
 import { Runs } from "./runs.js";
 import { steps } from "./steps.js";
 import { usage } from "./usage.js";
-import { at, capital, over, percent, seconds, size, span, told, worded } from "./words.js";
+import { at, capital, few, over, percent, seconds, size, span, told, worded } from "./words.js";
 
 // openProgram leads to what runs in a session, by a link that is good once; or to where another
 // service shows it.
@@ -176,9 +176,11 @@ function summary(session, { why, progress, paid, sites }) {
 }
 
 async function saveProvenance(id) {
-  const crate = await ask(`/sessions/${id}/provenance`, { accept: "application/ld+json, application/json" });
-  saveAs(await crate.blob(), "ro-crate-metadata.json");
-  return "Downloaded ro-crate-metadata.json, which says how the results were made.";
+  const crate = await (await ask(`/sessions/${id}/provenance`, { accept: "*/*" })).blob(),
+    gaps = JSON.parse(await crate.text())["@graph"].filter((entity) => entity["@id"].startsWith("#gap-"));
+  saveAs(crate, "ro-crate-metadata.json");
+  if (gaps.length === 0) return "Downloaded ro-crate-metadata.json, which says how the results were made.";
+  return `Downloaded ro-crate-metadata.json, but it is incomplete: ${few(gaps.map((gap) => gap.text))}.`;
 }
 
 async function cancel(job, session) {

@@ -44,6 +44,9 @@ func TestResultsAreInFoldersBesideTheInputs(t *testing.T) {
 	tab.See(t, do(`document.body.style.width = "390px"`), press("in.fits"), until(says(".look td", "TELESCOP")))
 	assert.Equal(t, 1, browser.Find[int](t, tab, `{ const keyword = new Range(); keyword.selectNodeContents(document.querySelector(".look tr + tr td")); keyword.getClientRects().length }`), "lines")
 	tab.See(t, press("L+1 é&%"), press("Show more"), until(`document.querySelectorAll(".tree ul ul li").length == 1100`))
+
+	tab.See(t, do(toBlob), press("Provenance"), until(says("#say", "how the results were made")),
+		do(`void saved().then(blob => blob.text()).then(text => { window.crate = text })`), until(`window.crate?.includes("in.fits")`))
 }
 
 func TestAHomeAtAnotherSiteIsBrowsed(t *testing.T) {

@@ -53,13 +53,13 @@ func TestAUserLogsInAtHerInstitute(t *testing.T) {
 			tab := open(t, node.URL+"/#costs")
 			in := `Log in at ` + i.server.Listener.Addr().String()
 			tab.See(t, press(in), click("#no"), until(says("#say", "You declined the login")), press(in), click("#yes"),
-				until(says("#who", "alice at jodrell")), until(says("h1", "What it cost")))
+				until(says("#who", "alice at jodrell")), until(says("h1", "Costs")))
 			assert.Equal(t, node.URL+"/#costs", browser.Find[string](t, tab, `location.href`), "where she wanted to be, without the code")
 			assert.NotContains(t, browser.Find[string](t, tab, `JSON.stringify([localStorage, sessionStorage, document.cookie])`), "ey", "tokens are in memory only")
 
 			// The token is over after seconds, and the page goes on.
 			for i.refreshes() < 2 {
-				tab.See(t, do(`location.hash = "#work"`), until(says("h1", "My jobs")), do(`location.hash = "#costs"`), until(says("h1", "What it cost")))
+				tab.See(t, do(`location.hash = "#work"`), until(says("h1", "My jobs")), do(`location.hash = "#costs"`), until(says("h1", "Costs")))
 			}
 			tab.See(t, browser.Reload(), until(says("#who", "alice at jodrell"))) // without a word, since the institute knows her
 

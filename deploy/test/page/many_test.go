@@ -114,7 +114,7 @@ func TestJobsAreFoundBehindTheRunsOfALargeArray(t *testing.T) {
 		"/":         `{"node": "a", "user": "alice"}`,
 		"/sessions": `{"rows": [], "next": "/second"}`,
 		"/second":   `{"rows": [], "next": "/third"}`,
-		"/third":    `{"rows": [{"uuid": "s", "name": "survey", "phase": "RUNNING"}]}`,
+		"/third":    `{"rows": [{"uuid": "s", "name": "survey", "phase": "RUNNING", "created": "2026-01-01T00:00:00Z"}]}`,
 	}, "work")
 	tab.See(t, texts(".work a", "survey"))
 }
