@@ -43,10 +43,8 @@ const accountRow = (a) => [
 const site = ({ queue, shares }, who, redraw) => el("section", { class: "card queue" },
   el("div", { class: "row" }, el("h2", {}, queue.site),
     el("span", { class: "soft" },
-      `${queue.running} running, ${queue.reserved} reserved, ${queue.queued.toLocaleString()} queued, ${queue.held} held`
-    ),
-    el("span", { class: "soft" },
-      queue.pendingRuns ? `and ${queue.pendingRuns.toLocaleString()} waiting in arrays` : "")),
+      `${queue.running} running, ${queue.reserved} reserved, ${queue.queued.toLocaleString()} queued, ${queue.held} held`,
+      queue.pendingRuns > 0 && `, ${queue.pendingRuns.toLocaleString()} waiting in arrays`)),
   table(["#Position", "Job", "User", "#Cores", "Priority", "Start", "Reason", "Actions"],
     queue.jobs.map((job) => jobRow(job, who, redraw)), "You have no waiting jobs here.", "records"),
   more(queue.more),
