@@ -31,6 +31,8 @@ type CostModel interface {
 	CountedIn(name Resource) Unit
 	// Knows reports whether prices can depend on how much of a resource was used.
 	Knows(usage Resource) bool
+	// ByPool reports whether prices can depend on Work.Pool.
+	ByPool() bool
 }
 
 // Work is what a cost model prices: what is used, from when to when, by whom.

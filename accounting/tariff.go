@@ -167,6 +167,9 @@ func (t *Tariff) Knows(usage Resource) bool {
 	return priced
 }
 
+// ByPool reports false: a tariff is the same at all executors.
+func (*Tariff) ByPool() bool { return false }
+
 // Charge prices each part of the usage at the factor of its time. It is exact:
 // rounded once, half to even, in the millionth of the unit. What costs nothing
 // is left out. Who uses it makes no difference.

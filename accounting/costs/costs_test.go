@@ -83,6 +83,7 @@ func TestAnExpressionIsWhatItCosts(t *testing.T) {
 		})
 		bill, err := m.Charge(work(t, clock(1, 12), clock(1, 13)))
 		require.NoError(t, err, expression)
+		assert.Equal(t, strings.Contains(expression, "session.pool"), m.ByPool(), expression)
 		assert.Equal(t, strings.TrimPrefix(want+", 0.08 kWh", ", "), text(bill.Charges), expression)
 	}
 }

@@ -151,6 +151,13 @@ func (m *Models) Knows(usage accounting.Resource) bool {
 	return m.rates.Knows(usage) || slices.Contains(m.language.usage, string(usage))
 }
 
+// ByPool is described at accounting.CostModel.
+func (m *Models) ByPool() bool {
+	uses := func(e *expression.Expression) bool { return e != nil && e.Uses("session.pool") }
+	return slices.ContainsFunc(m.models, func(one *model) bool { return slices.ContainsFunc(one.costs, uses) }) ||
+		slices.ContainsFunc(m.discounts, func(d *discount) bool { return uses(d.amount) })
+}
+
 // Changes is described at accounting.CostModel.
 func (m *Models) Changes(from, until time.Time) []time.Time {
 	times := m.rates.Changes(from, until)

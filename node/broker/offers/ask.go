@@ -324,7 +324,7 @@ func (svc *Service) candidates(tx *engine.Tx, caller identity.Caller, q *Inquiry
 			continue
 		}
 		candidates = append(candidates, scheduling.Candidate{
-			Timeline: p.Timeline, Terms: executorTerms{terms, e, max(1, q.Demand.Machines)}, Shared: p.Shared(), MaxDuration: p.MaxDuration, Outlook: q.outlooks[e.ID],
+			Timeline: p.Timeline, Terms: executorTerms{terms, e}, Shared: p.Shared(), MaxDuration: p.MaxDuration, Outlook: q.outlooks[e.ID],
 		})
 		pools, able = append(pools, p), append(able, e)
 	}

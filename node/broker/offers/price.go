@@ -19,12 +19,13 @@ type Terms struct {
 
 type siteMetrics struct{ computePerformance, ioThroughput float64 }
 
-func (q *Inquiry) terms() *Terms {
-	return &Terms{
+func (q *Inquiry) terms() *siteTerms {
+	terms := Terms{
 		Costs: q.svc.Costs(), Bytes: q.Bytes,
 		Work: accounting.Work{Kind: q.Kind, Site: accounting.NodeName(q.svc.Name), Owners: q.Owners, Priority: string(q.Priority)},
 		site: siteMetrics{q.svc.Site.ComputePerformance, q.svc.Site.IOThroughput},
 	}
+	return &siteTerms{terms, max(1, q.Demand.Machines), terms.Costs.ByPool(), map[pricedPlan]scheduling.Quote{}}
 }
 
 // Quote prices a plan as if it used all that it books for all of its time.
@@ -65,20 +66,39 @@ func (t Terms) Changes(w scheduling.Window, limit int) []scheduling.Instant {
 	return at
 }
 
+// siteTerms are the terms for one request. Hundreds of executors may offer the same plan, which is priced once.
+type siteTerms struct {
+	Terms
+	machines int
+	byPool   bool
+	quotes   map[pricedPlan]scheduling.Quote
+}
+
+type pricedPlan struct {
+	scheduling.Phases
+	pool string
+}
+
 // executorTerms are the site's terms at one of its executors.
 type executorTerms struct {
-	*Terms
+	*siteTerms
 	executor *booking.Executor
-	machines int
 }
 
 // Quote prices a plan at the rates of the executor's pool.
 func (t executorTerms) Quote(p scheduling.Phases) scheduling.Quote {
-	terms := *t.Terms
-	if !t.executor.Pool.ID.IsZero() {
-		terms.Work.Pool = t.executor.Registration.Name
+	plan := pricedPlan{Phases: p}
+	if t.byPool && !t.executor.Pool.ID.IsZero() {
+		plan.pool = t.executor.Registration.Name
 	}
-	return terms.Quote(p)
+	quote, known := t.quotes[plan]
+	if !known {
+		terms := t.Terms
+		terms.Work.Pool = plan.pool
+		quote = terms.Quote(p)
+		t.quotes[plan] = quote
+	}
+	return quote
 }
 
 // Most is what the executor has: those that share the node's own pool may each give less
