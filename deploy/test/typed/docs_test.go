@@ -85,6 +85,7 @@ var elsewhere = []string{
 var prerequisites = map[string]string{
 	"starling hold fit":                    "starling run --detach --name fit --array 1-2 -- sleep 600",
 	"starling run --name plot --after fit": "starling run --name fit -- true",
+	"starling files merge":                 "starling run --name merge -- python3 merge.py",
 	"starling send fit":                    "! starling run --name fit --output fit.csv=https://example.org/refused-once -- python3 fit.py",
 	"starling statement --owner":           "starling run --proposal P-7 -- true",
 	"starling dispute counts":              "starling run --name counts --cores 8 -- sleep 1 && starling history --consistency strong",
