@@ -112,3 +112,16 @@ func TestAJobThatRunsOutIsTriedAgainWithMore(t *testing.T) {
 		}
 	})
 }
+
+func TestARetryWithMoreWaitsForTheSiteOfItsInput(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		first := f.b.submit(alice, "--site c -- sim first 5s")
+		id := f.b.submit(alice, "--site b --data session:%s --retry-with-more 1 -- sim second 1m needs=2", first)
+		f.awaitStart("second")
+		f.lose(f.c)
+		time.Sleep(90 * time.Second)
+		assert.Equal(t, "WAITING", f.b.phase(alice, id))
+		f.c.start()
+		f.b.await(alice, id, "COMPLETED")
+	})
+}

@@ -43,6 +43,11 @@ func isFinal(err error) bool {
 	return slices.ContainsFunc(final, func(code problem.Code) bool { return problem.Is(err, code) })
 }
 
+// isOutage reports whether a job is refused only because a site doesn't answer.
+func isOutage(err error) bool {
+	return errors.Is(err, ErrNoMajority) || problem.Is(err, problem.CodeUnavailable) || problem.Is(err, problem.CodeUnreachable)
+}
+
 func unusableIfFinal(err error) error {
 	if isFinal(err) {
 		return unusable{err}
