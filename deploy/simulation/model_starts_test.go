@@ -89,7 +89,11 @@ func (sc *scenario) precedes(p *job, s start, d dependency) bool {
 		})) > 0
 	}
 	if d.anyEnd {
-		later := sc.startsWhere(func(o start) bool { return p.owns(o) && o.ended.After(s.began) })
+		limit := s.began
+		if p.maxFailures > 0 && p.final.Phase == "FAILED" { // it ends at once, as if cancelled, and then stops its runs
+			limit = limit.Add(orderTime + lingerTime)
+		}
+		later := sc.startsWhere(func(o start) bool { return p.owns(o) && o.ended.After(limit) })
 		return len(later) == 0 || len(p.cancels)+len(p.runCancels) > 0 || sc.during(outage, p.asked, s.began)
 	}
 	// A site that is cut off may act on an end which the record then overrules.
