@@ -77,6 +77,34 @@ func TestProvenanceIsCompletedWhenASiteReturns(t *testing.T) {
 	})
 }
 
+func TestProvenanceDescribesTheAttemptThatCounts(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		id := f.a.submit(alice, "--retry-with-more 1 -- sim twice 20s needs=2")
+		f.eventually("the second attempt", func() bool { return len(f.starts("twice")) == 2 })
+		f.settle()
+		require.Equal(t, "a", f.starts("twice")[1].site)
+		f.isolate(f.a)
+		f.a.await(alice, id, "COMPLETED")
+		f.b.await(alice, id, "COMPLETED")
+		f.mendLinks()
+		f.settle()
+		for _, s := range f.sites {
+			assert.Contains(t, s.do(alice, "provenance %s", id), sha256Of(f.starts("twice")[2].result()+"\n"), s.name)
+		}
+	})
+}
+
+func TestTheProvenanceOfRunsOutlastsTheSiteOfTheirArray(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		id := f.c.completes(alice, "--site b --array 1-2 --output /output -- sim runs 1s")
+		f.remove(f.c)
+		said := f.a.try(alice, "provenance %s", id)
+		assert.Equal(t, 3, jobsIn(said.out))
+		assert.Equal(t, 1, said.status)
+		assert.Contains(t, said.err, "was lost with c, so only its runs are described")
+	})
+}
+
 func TestProvenanceExpiresWithTheLastJobThatNeedsIt(t *testing.T) {
 	simulate(t, 1, func(t *testing.T, f *federation) {
 		first := f.a.completes(alice, "--output /output -- sim first 1s")

@@ -37,6 +37,9 @@ func errNotEnded(id identity.UUID) error {
 // describe makes the provenance of a job of this node from its rows.
 func (q *search) describe(ctx context.Context, id identity.UUID) (*crate.Job, error) {
 	s, results, err := q.sessions.EverWritten(q.caller, id)
+	if problem.Is(err, problem.CodeGone) && s != nil && s.Array != nil && s.Absent != nil {
+		return lostArray(s), nil
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -75,6 +78,15 @@ func (q *search) describe(ctx context.Context, id identity.UUID) (*crate.Job, er
 	}
 	j.Request, err = repeatable(s, req)
 	return j, err
+}
+
+// lostArray describes an array that only the record still knows. Its runs may have their results at other sites.
+func lostArray(s *store.Session) *crate.Job {
+	return &crate.Job{
+		ID: s.ID.String(), User: string(s.Owners.User.ID), Site: string(s.Absent.EndedAt), Error: errorOf(s), Ended: timeOf(endOf(s)),
+		Array: true, Completed: s.Array.Completed + s.Array.Kept, Programs: []crate.Program{{Name: ivoa.ShortKind(s.Kind)}},
+		Gaps: []string{fmt.Sprintf("the array's own description was lost with %s, so only its runs are described", s.Absent.EndedAt)},
+	}
 }
 
 func timeOf(at scheduling.Instant) time.Time {

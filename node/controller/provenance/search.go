@@ -19,6 +19,7 @@ import (
 	"starling/federation/identity"
 	"starling/node/broker/sessions"
 	"starling/node/problem"
+	"starling/node/site"
 	"starling/node/store"
 )
 
@@ -41,6 +42,7 @@ type search struct {
 	skipFinal  bool          // it doesn't go past rows that are final, so a job in a long chain costs one step
 	delivering identity.UUID // a job that counts as ended
 
+	first       identity.UUID
 	copies      map[string]*crate.Job // that came from the site of the first job
 	found       []*lookup
 	gaps        []string
@@ -58,6 +60,7 @@ type lookup struct {
 }
 
 func (q *search) run(ctx context.Context, id identity.UUID) (l crate.Lineage, err error) {
+	q.first = id
 	queue, seen, bytes := []*lookup{{id: id}}, map[identity.UUID]bool{id: true}, 0
 	for len(queue) > 0 && len(q.found) < q.limit && bytes < maxBytes && len(q.gaps) < maxGaps {
 		batch := queue[:min(len(queue), parallelJobs, q.limit-len(q.found))]
@@ -116,23 +119,48 @@ func (q *search) find(ctx context.Context, f *lookup) error {
 		f.Provenance, err = tx.Provenance(q.caller.User, f.id)
 		return err
 	})
-	at := q.Locate(ctx, f.id)
-	if f.stored = f.Job != nil; err != nil || f.stored {
-		f.from = at.Node
+	if err != nil {
 		return err
 	}
-	if f.Job = q.copies[f.id.String()]; f.Job != nil {
-		return nil
-	}
-	if q.localOnly || at.Node == "" || at.Node == q.Name || at.Lost {
-		f.Job, err = q.describe(ctx, f.id)
+	at := q.Locate(ctx, f.id)
+	if f.stored = f.Job != nil; f.stored {
+		f.from = at.Node
 	} else {
-		err = q.ask(ctx, at.Node, f)
+		f.Job = q.copies[f.id.String()]
 	}
+	if f.Job != nil {
+		return q.refresh(ctx, at, f)
+	}
+	err = q.fromItsSite(ctx, at, f)
 	if err != nil && !q.localOnly && f.from != "" && f.from != q.Name && q.ask(ctx, f.from, f) == nil {
 		return nil
 	}
 	return err
+}
+
+// refresh replaces the copy of an end that was superseded: a job runs again if its site ends it while cut off.
+// Only the first job and those that have moved are worth a request.
+func (q *search) refresh(ctx context.Context, at site.Location, f *lookup) error {
+	first, moved := f.id == q.first, at.Node != "" && string(at.Node) != f.Job.Site
+	if !first && !moved {
+		return nil
+	}
+	now := lookup{id: f.id}
+	switch err := q.fromItsSite(ctx, at, &now); {
+	case err == nil && (now.Job.Site != f.Job.Site || now.Job.Error != f.Job.Error || !now.Job.Started.Equal(f.Job.Started)):
+		*f = now
+	case first && !q.localOnly && (problem.Is(err, problem.CodeConflict) || moved && !problem.Is(err, problem.CodeNotFound)):
+		return err
+	}
+	return nil
+}
+
+func (q *search) fromItsSite(ctx context.Context, at site.Location, f *lookup) (err error) {
+	if q.localOnly || at.Node == "" || at.Node == q.Name || at.Lost {
+		f.Job, err = q.describe(ctx, f.id)
+		return err
+	}
+	return q.ask(ctx, at.Node, f)
 }
 
 // ask gets a job from another node. The first job comes with all that its node has of the lineage.
