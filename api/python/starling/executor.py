@@ -26,7 +26,7 @@ if TYPE_CHECKING:
 
 T = TypeVar("T")
 
-_MAX_RUNS = 100_000  # of an array
+_MAX_RUNS = 100_000  # of one map
 
 
 class RemoteTraceback(Exception):
@@ -65,7 +65,7 @@ class Executor(concurrent.futures.Executor):
         deadline = None if timeout is None else time.monotonic() + timeout
         calls: list[pickling.Call] = [(arguments, {}) for arguments in zip(*iterables)]
         if len(calls) > chunksize * _MAX_RUNS:
-            raise ValueError(f"an array has at most {_MAX_RUNS} runs; for {len(calls)} calls, raise chunksize")
+            raise ValueError(f"a map has at most {_MAX_RUNS} runs; for {len(calls)} calls, raise chunksize")
         futures = self._start(fn, [calls[i:i + chunksize] for i in range(0, len(calls), chunksize)]) if calls else []
 
         def results() -> Iterator[T]:

@@ -134,7 +134,7 @@ limit applies to everything below it.`,
 			if a.ForPrograms() {
 				return a.WriteDocument(answer)
 			}
-			text := display.Clean(answer.Owner.String() + " " + answer.Name)
+			text := display.Clean(strings.TrimSpace(answer.Owner.String() + " " + answer.Name))
 			if !answer.Parent.IsZero() {
 				text += ", part of " + display.Clean(answer.Parent.String())
 			}

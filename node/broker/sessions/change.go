@@ -64,7 +64,7 @@ func (svc *Service) changeRequest(ctx context.Context, caller identity.Caller, i
 		s, err = svc.commitChange(ctx, did, s, r)
 	}
 	if err == nil && s.Array != nil {
-		runs, _ := svc.ActiveRuns(id)
+		runs, _ := svc.ActiveRuns(s.ID)
 		err = svc.changeRuns(ctx, caller, runs, c)
 	}
 	if err != nil {

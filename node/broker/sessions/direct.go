@@ -79,6 +79,7 @@ func directly(ctx context.Context, svc *Service, caller identity.Caller, req *iv
 	defer func() {
 		if err != nil { // nobody chooses among these offers, and they would hold their cores until they expire
 			svc.Engine.Decide(func(tx *engine.Tx) { svc.offers.RejectAll(tx, caller, set) })
+			_ = svc.Engine.Settle(ctx) // a retry with the same key reads them from the store
 		}
 	}()
 	var missing *billing.Lacking
@@ -137,7 +138,7 @@ func (svc *Service) madeBefore(ctx context.Context, caller identity.Caller, key 
 		return nil, err
 	}
 	switch made.Phase {
-	case ivoa.SessionOffered: // it was refused, or broken off before it was answered
+	case ivoa.SessionOffered: // it was broken off before it was answered
 		return svc.Update(ctx, caller, id, ivoa.SetPhase(ivoa.SessionAccepted), key)
 	case ivoa.SessionExpired, ivoa.SessionRejected: // and can't be had any more
 		return nil, nil

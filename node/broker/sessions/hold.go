@@ -66,7 +66,7 @@ func (svc *Service) changeQueue(ctx context.Context, caller identity.Caller, id 
 		return err
 	})
 	if err == nil && s.Array != nil {
-		runs, _ := svc.ActiveRuns(id)
+		runs, _ := svc.ActiveRuns(s.ID)
 		err = svc.ChangeRunsElsewhere(ctx, caller, runs, change.QueueChange)
 	}
 	if err != nil {
