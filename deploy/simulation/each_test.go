@@ -75,7 +75,7 @@ func TestOneBadFieldHoldsUpNoOther(t *testing.T) {
 				const common = "--site b,c --env STEM={stem}"
 				f.b.submit(alice, "%s --name flag --each home:raw --array %%1 -- sim flag 20s", common)
 				f.b.do(alice, "hold flag_2")
-				image := f.a.submit(alice, "%s --name image --each session:flag/output/result -- sim image 1s", common)
+				f.a.submit(alice, "%s --name image --each session:flag/output/result -- sim image 1s", common)
 				find := f.c.submit(alice, "%s --name find --after-each image --data session:image --data session:flag/{index} -- sim find 1s", common)
 				last := f.c.submit(alice, "--site c --after find_3 -- sim last 1s")
 				f.b.do(alice, "cancel flag_3")
@@ -85,7 +85,7 @@ func TestOneBadFieldHoldsUpNoOther(t *testing.T) {
 				assert.Equal(t, []string{"1 w [result]", "4 z [result]"}, f.runsSeen("image"))
 				assert.Equal(t, "4 z [flag/4/output/result image/output/result]", f.runsSeen("find")[1])
 				assert.Contains(t, f.c.try(alice, "sessions image").text(), "run 3 (y.ms) can't start")
-				assert.Contains(t, f.c.try(alice, "explain find").text(), "each run waits for the same run of "+image)
+				assert.Contains(t, f.c.try(alice, "explain find").text(), "each run waits for the same run of image")
 
 				f.b.do(alice, "release flag_2")
 				f.c.await(alice, find, "FAILED")

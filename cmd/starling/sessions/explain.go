@@ -1,11 +1,14 @@
 package sessions
 
 import (
+	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"starling/api/client"
 	"starling/api/wire"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/display"
@@ -36,8 +39,41 @@ is no longer on record, the explanation says so.`,
 			if err != nil {
 				return err
 			}
+			if !a.ForPrograms() {
+				namePredecessors(cmd.Context(), c, told)
+			}
 			return printExplanation(a, told)
 		},
+	}
+}
+
+// namePredecessors replaces the ids of the jobs that one waits for by their names, which the job's own node may not be
+// able to ask for. An id stays if its site is slow to answer, or if the name would be ambiguous.
+func namePredecessors(ctx context.Context, c *client.Client, told *wire.Explanation) {
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
+	defer cancel()
+	job, err := c.Session(ctx, told.Session)
+	if err != nil {
+		return
+	}
+	idsByName := map[string][]string{}
+	for _, id := range predecessorsOf(job) {
+		if before, err := c.Session(ctx, id); err == nil && before.Name() != "" {
+			idsByName[before.Name()] = append(idsByName[before.Name()], id)
+		}
+	}
+	var pairs []string
+	for name, ids := range idsByName {
+		if len(ids) == 1 {
+			pairs = append(pairs, "job "+ids[0], "job "+name, "run of "+ids[0], "run of "+name) // commands keep their ids
+		}
+	}
+	names := strings.NewReplacer(pairs...)
+	told.Summary = names.Replace(told.Summary)
+	for _, chapter := range told.Chapters {
+		for i, m := range chapter.Reasons {
+			chapter.Reasons[i].Text = names.Replace(m.Text)
+		}
 	}
 }
 
