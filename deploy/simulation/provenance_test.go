@@ -56,23 +56,36 @@ func TestPromise20ProvenanceOutlastsTheSitesOfEarlierJobs(t *testing.T) {
 
 func sha256Of(text string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(text))) }
 
+func TestProvenanceOutlastsASiteThatIsLostWhileTheJobRuns(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		array := f.a.completes(alice, "--site c --array 1-2 --output /output -- sim find 1s")
+		merge := f.a.do(alice, "run --detach --site b --data session:%s -- sim merge 60s", array)
+		f.b.await(alice, merge, "RUNNING")
+		time.Sleep(10 * time.Second)
+		f.a.kill()
+		f.b.await(alice, merge, "COMPLETED")
+		assert.Equal(t, 4, jobsIn(f.c.do(alice, "provenance %s", merge)))
+		f.a.start()
+	})
+}
+
 func TestProvenanceIsCompletedWhenASiteReturns(t *testing.T) {
 	simulate(t, 3, func(t *testing.T, f *federation) {
 		first := f.b.completes(alice, "--site a --output /output -- sim first 1s")
-		second := f.b.do(alice, "run --detach --site b --data session:%s -- sim second 20s", first)
-		f.b.await(alice, second, "RUNNING")
+		array := f.b.do(alice, "run --detach --site b --array 1 --data session:%s --output /output -- sim run 90s", first)
+		f.eventually("the run to start", func() bool { return len(f.starts("run")) > 0 })
 		f.a.kill()
-		f.b.await(alice, second, "COMPLETED")
+		second := f.b.completes(alice, "--site b --data session:%s -- sim second 1s", array)
 		said := f.b.try(alice, "provenance %s", second)
 		assert.Equal(t, 1, said.status)
-		assert.Contains(t, said.err, "the crate is incomplete: job "+first)
+		assert.Contains(t, said.err, "the crate is incomplete: job "+first+": its site is unreachable; ask for the provenance again later")
 
 		f.b.kill()
 		f.a.start()
 		f.b.start()
 		f.eventually("b to have a copy", func() bool {
 			var kept crate.Lineage
-			return f.b.get(alice, "/sessions/"+second+"/provenance?local=9", &kept) == nil && len(kept.Jobs) == 2
+			return f.b.get(alice, "/sessions/"+second+"/provenance?local=9", &kept) == nil && len(kept.Jobs) == 4
 		})
 	})
 }

@@ -96,7 +96,14 @@ func (q *search) noteGap(f *lookup) {
 	err := cmp.Or(f.err, f.unlisted)
 	if err != nil && !q.localOnly {
 		q.interrupted = q.interrupted || mayPass(err)
-		q.gaps = append(q.gaps, fmt.Sprintf("job %s: %s", f.id, cmp.Or(problem.Reason(err), "it can't be read at present")))
+		reason := cmp.Or(problem.Reason(err), "it can't be read at present")
+		if problem.Is(err, problem.CodeUnreachable) { // that error is about results, and advises a rerun
+			reason = "its site is unreachable"
+		}
+		if problem.Is(err, problem.CodeUnreachable) || problem.Is(err, problem.CodeUnavailable) {
+			reason += "; ask for the provenance again later"
+		}
+		q.gaps = append(q.gaps, fmt.Sprintf("job %s: %s", f.id, reason))
 	}
 }
 
@@ -203,7 +210,7 @@ func peerError(node identity.NodeName, id identity.UUID, err error) error {
 			code = problem.CodeGone
 		}
 	}
-	return problem.New(code, "%s can't provide the provenance of job %s: %v", node, id, err)
+	return problem.New(code, "%s can't provide the provenance: %v", node, err)
 }
 
 // listParts finds the runs of an array or the steps of a workflow, at all sites.

@@ -1,7 +1,7 @@
 // Package provenance says how the results of a job were made, back to the raw data (promise 20).
 //
 // A job that derives from no other is described from the rows that its end has stored anyway. For any other, a worker
-// copies the descriptions of its sources when it ends, since those jobs may expire, and their sites may leave.
+// copies the descriptions of its sources when it starts and ends, since those jobs may expire, and their sites may leave.
 package provenance
 
 import (
@@ -9,6 +9,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync"
 	"time"
 
 	"starling/api/crate"
@@ -37,6 +38,7 @@ type Service struct {
 	*site.Node
 	sessions *sessions.Service
 	worker   *worker.Worker[identity.UUID]
+	early    *worker.Worker[identity.UUID] // for jobs that have started
 }
 
 // New returns a service. Run does its work.
@@ -44,6 +46,9 @@ func New(node *site.Node, sessions *sessions.Service) *Service {
 	svc := &Service{Node: node, sessions: sessions}
 	svc.worker = worker.New(svc.keep, worker.Options[identity.UUID]{
 		Name: "provenance", Metrics: node.Metrics, MaxCalls: 4, Retry: backoff.Backoff{Min: 10 * time.Second, Max: time.Hour},
+	})
+	svc.early = worker.New(svc.copySources, worker.Options[identity.UUID]{
+		Name: "provenance-sources", Metrics: node.Metrics, MaxCalls: 2, Retry: backoff.Backoff{Min: 10 * time.Second, Max: time.Hour},
 	})
 	return svc
 }
@@ -82,6 +87,9 @@ func (svc *Service) ownerOf(s *store.Session) identity.Caller {
 // Changed has the provenance of a job stored when it ends, if that depends on more than the job's own rows: on
 // other jobs, or on earlier attempts, which leave the history when their period is closed.
 func (svc *Service) Changed(tx *engine.Tx, was, is *store.Session) {
+	if startsOnResults(was, is) {
+		tx.OnDurable(func() { svc.early.Add(is.ID) })
+	}
 	if was == nil || !is.In(store.StageEnded) || was.In(store.StageEnded) || is.Attempt.Ref.IsZero() {
 		return
 	}
@@ -101,7 +109,10 @@ func (svc *Service) Run(ctx context.Context) {
 	}); err != nil {
 		svc.Log.Error("the jobs whose provenance is still to be stored can't be read", "error", err)
 	}
+	var early sync.WaitGroup
+	early.Go(func() { svc.early.Run(ctx) })
 	svc.worker.Run(ctx)
+	early.Wait()
 }
 
 var errInterrupted = errors.New("a part of the provenance is unavailable at present")
@@ -117,18 +128,8 @@ func (svc *Service) keep(ctx context.Context, id identity.UUID) error {
 		_, err = q.run(within, id)
 	}
 	final := !q.interrupted && !mayPass(err) || s == nil || svc.Now() >= s.Modified.Add(retryFor)
-	for batch := range slices.Chunk(q.toStore(final), rowsPerWrite) {
-		if err := svc.write(ctx, func(disk *store.Tx) (err error) {
-			if s, _ := disk.Session(id); s == nil { // it was erased meanwhile
-				return nil
-			}
-			for _, f := range batch {
-				err = errors.Join(err, disk.PutProvenance(q.caller.User, f.id, store.Provenance{Job: f.Job, Final: final}))
-			}
-			return err
-		}); err != nil {
-			return err
-		}
+	if err := q.save(ctx, id, final); err != nil {
+		return err
 	}
 	// A million runs must not each keep trying the same site. The job that reads their results does.
 	if !final && (s.Part.Name == "" || ctx.Err() != nil) {
@@ -142,6 +143,26 @@ func (svc *Service) keep(ctx context.Context, id identity.UUID) error {
 
 // rowsPerWrite bounds one write of the store, for which clients wait.
 const rowsPerWrite = 100
+
+// save stores what was found for a job.
+func (q *search) save(ctx context.Context, id identity.UUID, final bool) error {
+	for batch := range slices.Chunk(q.toStore(final), rowsPerWrite) {
+		if err := q.write(ctx, func(disk *store.Tx) (err error) {
+			if s, _ := disk.Session(id); s == nil { // it was erased meanwhile
+				return nil
+			}
+			for _, f := range batch {
+				if kept, _ := disk.Provenance(q.caller.User, f.id); final || !kept.Final { // another search may have been quicker
+					err = errors.Join(err, disk.PutProvenance(q.caller.User, f.id, store.Provenance{Job: f.Job, Final: final}))
+				}
+			}
+			return err
+		}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
 
 func (svc *Service) write(ctx context.Context, change func(*store.Tx) error) error {
 	return svc.Engine.Do(ctx, func(tx *engine.Tx) error {
