@@ -143,6 +143,17 @@ func TestWhatNoSessionIsCalledIsAMistakeInTheCommandLine(t *testing.T) {
 	}
 }
 
+func TestRerunOfACrateWithoutItsSlashSaysSo(t *testing.T) {
+	n, dir := newFakeNode(t), t.TempDir()
+	t.Chdir(filepath.Dir(dir))
+	name := filepath.Base(dir)
+	assert.NotContains(t, starling(t, n.URL, "rerun", name).err, "add a slash")
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "ro-crate-metadata.json"), nil, 0o600))
+	got := starling(t, n.URL, "rerun", name)
+	assert.Equal(t, 2, got.status)
+	assert.Contains(t, got.err, "add a slash: `starling rerun "+name+"/`")
+}
+
 func TestANodeThatIsDownIsSaidSo(t *testing.T) {
 	n := newFakeNode(t)
 	n.Close()

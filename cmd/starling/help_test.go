@@ -52,6 +52,7 @@ func TestSynonymsSendTheSameRequest(t *testing.T) {
 	for line, synonym := range map[string]string{
 		"jobs --user bob":                      "sessions --owner bob",
 		"jobs --phase COMPLETED,waiting":       "jobs --phase done,Queued",
+		"jobs --phase waiting":                 "jobs --phase despatched",
 		"cancel --user bob --phase waiting":    "cancel --user bob --phase queued",
 		"history --site dev --phase completed": "history --at dev --phase done",
 		"history --job fit":                    "history --session fit",

@@ -34,6 +34,7 @@ func TestInitMakesANodeAndAnInvitationAnother(t *testing.T) {
 		"--users", "ska", "--operators", "user:olga", "--capacity", "cores=8,memory=16", "--proposals", "ska/proposals/{proposal}")
 	require.Equal(t, 0, got.status, got.err)
 	assert.Contains(t, got.err, "the issuer wasn't checked")
+	assert.Contains(t, got.err, "starling executor --backend process --config "+filepath.Join(first, "executor.yaml"))
 	c := made(t, first)
 	_, err := certificate.LoadPublic(c.TLS.Certificate, c.TLS.Key, "broker.uksrc.example.org", atNoon)
 	require.NoError(t, err)

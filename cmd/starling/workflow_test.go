@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
+	"starling/api/client"
 	"starling/api/ivoa"
 )
 
@@ -13,6 +14,7 @@ import (
 func TestRunOfAWorkflowTellsOfItsSteps(t *testing.T) {
 	n := newFakeNode(t).offering()
 	n.phases, n.outputs = wholeLife, `{"count": 3}`
+	n.files = []client.File{{Name: "counts.txt", Bytes: 1200}}
 	n.sessions[firstID].Executable = &ivoa.Workflow{Type: "CWL", URL: "https://example.org/a.cwl"}
 	step := offer(nextID, "the only offer", 0, time.Minute, 1, 1, 0)
 	step.Phase, step.Started, step.Ended = ivoa.SessionFailed, ivoa.At(noon), ivoa.At(noon.Add(4*time.Second))
@@ -23,6 +25,7 @@ func TestRunOfAWorkflowTellsOfItsSteps(t *testing.T) {
 	assert.JSONEq(t, `{"count": 3}`, got.out)
 	assert.Contains(t, got.err, "sort at dev: begins\nsort at dev: FAILED after 4 s\n")
 	assert.Contains(t, got.err, "COMPLETED at dev")
+	assert.Contains(t, got.err, "  files      1 file, 1.2 KiB: `starling files "+firstID[:13]+" --all -d DIR`\n")
 	assert.Contains(t, n.asked[0], "type: CWL\n  url: https://example.org/a.cwl")
 	assert.Contains(t, n.asked[0], "duration: PT2H")
 }

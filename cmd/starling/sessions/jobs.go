@@ -75,7 +75,10 @@ names the site.`,
 				filter.Phases = client.Names(client.Ran)
 			}
 			for i, phase := range filter.Phases {
-				filter.Phases[i] = cli.Phase(phase)
+				if filter.Phases[i] = cli.Phase(phase); filter.Phases[i] == "DESPATCHED" { // an attempt's phase, which explain shows
+					filter.Phases[i] = string(ivoa.SessionWaiting)
+					cli.Say(a.Err, "despatched jobs are among the waiting ones; `starling history --phase despatched` lists only them")
+				}
 			}
 			if a.ForPrograms() {
 				list, err := c.Sessions(cmd.Context(), filter, all)

@@ -2,10 +2,12 @@ package sessions
 
 import (
 	"errors"
+	"fmt"
 
 	"github.com/spf13/cobra"
 
 	"starling/api/client"
+	"starling/api/crate"
 	"starling/api/ivoa"
 	"starling/api/wire"
 	"starling/cmd/starling/internal/asking"
@@ -59,6 +61,9 @@ changed. The exit status is 0 only if all results are identical.`,
 			}
 			id, err := a.Find(ctx, c, args[0])
 			if err != nil {
+				if _, is := cratePath(args[0] + "/" + crate.FileName); is {
+					return fmt.Errorf("%w\nfor the crate in that directory, add a slash: `starling rerun %s/`", err, args[0])
+				}
 				return err
 			}
 			before, err := c.Session(ctx, id)

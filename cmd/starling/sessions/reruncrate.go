@@ -130,7 +130,8 @@ func compareResults(a *cli.App, before, after *crate.Summary) error {
 		cli.Say(a.Err, "%-9s  %s", verdict, display.Clean(name))
 	}
 	cli.Say(a.Err, "identical: %d of %s", identical, display.Many(len(all), "result"))
-	if err := tellGaps(a, after); err != nil || identical < len(all) {
+	sayEach(a, "the new job's provenance is incomplete", after.Gaps)
+	if len(after.Gaps) > 0 || identical < len(all) {
 		return cli.ErrSaid
 	}
 	return nil

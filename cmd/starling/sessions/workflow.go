@@ -33,11 +33,10 @@ func watchWorkflow(a *cli.App, ctx context.Context, c *client.Client, session *i
 		err = a.WriteIVOA(session)
 	} else {
 		tellWorkflowEnd(a, ctx, c, session, told)
-		if w, is := session.Executable.(*ivoa.Workflow); is && strings.EqualFold(w.Type, workflow.SMK) { // its outputs are all its files
-			tellWritten(a, ctx, c, id, destination{dir: dir})
-		} else {
+		if w, is := session.Executable.(*ivoa.Workflow); !is || !strings.EqualFold(w.Type, workflow.SMK) { // Snakemake's outputs are all its files
 			err = tellOutputs(a, ctx, c, id)
 		}
+		tellWritten(a, ctx, c, id, destination{dir: dir})
 	}
 	if dir != "" { // also if the outputs couldn't be shown
 		err = errors.Join(err, download(a, ctx, c, id, "", dir))
@@ -127,12 +126,10 @@ func withoutUploads(ctx context.Context, results *client.Results) func(*tree.Wri
 func tellOutputs(a *cli.App, ctx context.Context, c *client.Client, id string) error {
 	outputs, err := c.WorkflowOutputs(ctx, id)
 	if client.NotFound(err) { // the node is of an earlier release, and the run was another's
-		cli.Say(a.Err, "`starling files %s --all -d DIR` fetches the files", id)
 		return nil
 	}
 	if err == nil && len(outputs.Values) > 0 {
 		err = a.WriteDocument(outputs.Values)
-		cli.Say(a.Err, "`starling files %s --all -d DIR` fetches the files", id)
 	}
 	if err == nil && outputs.Incomplete != "" {
 		return fmt.Errorf("%s; `starling logs %s` shows what the engine printed", outputs.Incomplete, id)

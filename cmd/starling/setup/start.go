@@ -49,6 +49,12 @@ func tell(a *cli.App, ctx context.Context, s answers, at place, made planned, no
 		cli.Say(a.Err, "to start it: systemctl enable --now starling starling-executor")
 	} else {
 		cli.Say(a.Err, "to start it: starling serve --config %s", at.path(siteFile))
+		node := made.url
+		if made.trusted != "" {
+			node += " --ca " + made.trusted
+		}
+		cli.Say(a.Err, "and its executor, which runs the jobs: starling executor --backend process --config %s --token-file %s --node %s",
+			at.path("executor.yaml"), at.path("executor.key"), node)
 	}
 	trust := ""
 	if made.trusted != "" {

@@ -6,6 +6,7 @@ import (
 
 	"starling/api/client"
 	"starling/api/ivoa"
+	"starling/cmd/starling/internal/display"
 )
 
 // Find returns the UUID of the session that a user means: see client.Find. It says which one
@@ -23,7 +24,7 @@ func (a *App) FindWithAttempt(ctx context.Context, c *client.Client, typed strin
 	}
 	if found.ID == "" {
 		for _, m := range found.Missing {
-			Say(a.Err, "! %s", m.Text)
+			Say(a.Err, "! %s", display.Local(m.Text, a.Now()))
 		}
 		if offer := found.Declined; offer != nil {
 			return found, fmt.Errorf("no accepted job named %q was found, only offer %s, which is %s", typed, offer.UUID(), offer.Phase)
