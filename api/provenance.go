@@ -42,5 +42,5 @@ func (s *Server) provenance(v *web.Context) error {
 	if err != nil {
 		return err
 	}
-	return v.Blob(http.StatusOK, crate.MediaType, metadata)
+	return v.Send(http.StatusOK, crate.MediaType, metadata)
 }

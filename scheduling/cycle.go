@@ -92,8 +92,16 @@ func (c *cycle) unbook(j *Job) {
 
 // book gives a job without a booking a slot that was found to be free.
 func (c *cycle) book(j *Job, p *Pool, start Instant, cause Cause) {
-	c.plan.Err = errors.Join(c.plan.Err, p.Timeline.Book(j.bookingAt(start)))
+	c.bookIn(p, j.bookingAt(start))
 	c.moved(j, p, start, cause)
+}
+
+// bookIn puts a booking on a timeline. That may still have the past slot of an earlier attempt, under the same id.
+func (c *cycle) bookIn(p *Pool, b Booking) {
+	if _, known := p.Timeline.entries[b.ID]; known {
+		_ = p.Timeline.End(b.ID, Beginning)
+	}
+	c.plan.Err = errors.Join(c.plan.Err, p.Timeline.Book(b))
 }
 
 // move books a job elsewhere and reports the capacity that it leaves behind.

@@ -2,7 +2,6 @@ package scheduling
 
 import (
 	"cmp"
-	"errors"
 	"maps"
 	"slices"
 	"strconv"
@@ -173,7 +172,7 @@ func (c *cycle) bookGang(j *Job, pools []*Pool, start Instant, cause Cause) {
 	}
 	for _, p := range pools {
 		b := Booking{ID: j.ID, Slot: Slot{start.From(j.Duration), placed.perPool()}, Machines: j.Machines / len(pools)}
-		c.plan.Err = errors.Join(c.plan.Err, p.Timeline.Book(b))
+		c.bookIn(p, b)
 	}
 	c.moved(&placed, pools[0], start, cause)
 }

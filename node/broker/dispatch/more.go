@@ -45,7 +45,6 @@ func (svc *Service) tryWithMore(tx *engine.Tx, s *store.Session, more wire.Chang
 	if more.Memory != nil {
 		lacked = "memory"
 	}
-	svc.booking.Unbook(tx, s) // else the slot of the last attempt keeps the session's id on the timeline
 	tx.Change(s, func(s *store.Session) {
 		s.Tries--
 		s.Revision.Retries++
