@@ -507,7 +507,7 @@ func auditors(t *testing.T, sc *scene) {
 				assert.Equal(t, http.StatusForbidden, resp.StatusCode, label)
 			case strings.HasPrefix(o.path, "/home/"), strings.HasPrefix(o.path, "/stores"), strings.Contains(o.path, "/uploads/"), strings.Contains(o.path, "/data/"): // which users have sent for their sessions alone
 				assert.Contains(t, []int{http.StatusBadRequest, http.StatusForbidden, http.StatusNotFound}, resp.StatusCode, label)
-			case strings.HasSuffix(o.path, "/provenance"): // of a job that is running
+			case strings.HasSuffix(o.path, "/provenance") && strings.Contains(place, sc.running):
 				assert.Equal(t, http.StatusConflict, resp.StatusCode, label)
 			case strings.HasSuffix(o.path, "/submission"): // which may have signed URLs
 				assert.Equal(t, http.StatusForbidden, resp.StatusCode, label)

@@ -36,8 +36,11 @@ func (a *App) NodeURL() string {
 
 // loginNode is the node of the latest login. It doesn't count if a node is named, or a token, which may be for another.
 func (a *App) loginNode() (login.Default, error) {
+	if cmp.Or(a.nodeList(), a.Token, a.tokenFile, a.Getenv("STARLING_TOKEN")) != "" {
+		return login.Default{}, nil
+	}
 	logins, err := a.Logins()
-	if err != nil || cmp.Or(a.nodeList(), a.Token, a.tokenFile, a.Getenv("STARLING_TOKEN")) != "" {
+	if err != nil { // without a home directory, nobody has logged in
 		return login.Default{}, nil
 	}
 	return logins.Default()
