@@ -97,7 +97,7 @@ func plain(path string) error {
 	}
 	for _, part := range strings.Split(decoded, "/")[1:] {
 		if part == "" || part == "." || part == ".." {
-			return errors.New("the path of a location that needs a token must not contain //, . or ..")
+			return errors.New("a location that needs a token must not contain //, . or .. in its path")
 		}
 	}
 	encoded := strings.ToLower(path)

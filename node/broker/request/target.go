@@ -91,7 +91,7 @@ func rucioTarget(host, scope, name string, kind ivoa.ObjectType) (string, string
 	case scope == "" || strings.Contains(scope, "/"):
 		return "", "", errors.New("its scope is missing or invalid")
 	case URLBelow("", plain) == "":
-		return "", "", errors.New("its name is missing, or has a part that is empty, . or ..")
+		return "", "", errors.New("its name is missing, or has . or .. or nothing between two slashes")
 	case kind == ivoa.ObjectContainer:
 		return "", "", errors.New("files are put into a dataset, and not into a container: name one, with the type DATASET")
 	case kind == ivoa.ObjectDataset || plain != name:
