@@ -27,7 +27,7 @@ func TestWhereDataAreWritten(t *testing.T) {
 		{data: rucio(ivoa.Rucio{Endpoint: "https://rucio.example.org", Scope: "testing", Object: "a/b.fits"}), location: "rucio://rucio.example.org/testing/a/b.fits", name: "b.fits"},
 		{data: rucio(ivoa.Rucio{Scope: "testing", Object: "run/7", Type: ivoa.ObjectDataset}), location: "rucio:///testing/run/7/?dataset=run%2F7"},
 		{data: rucio(ivoa.Rucio{Scope: "testing", Object: "all", Type: ivoa.ObjectContainer}), wrong: "and not into a container"},
-		{data: rucio(ivoa.Rucio{Scope: "testing", Object: "../x"}), wrong: "has a part that is empty"},
+		{data: rucio(ivoa.Rucio{Scope: "testing", Object: "../x"}), wrong: "has . or .."},
 		{data: &ivoa.IvoaDataResource{Ivoa: &ivoa.Ivoa{Ivoid: "vos://example.org~vospace/home/ada/"}}, location: "vos://example.org~vospace/home/ada/"},
 		{data: &ivoa.IvoaDataResource{Ivoa: &ivoa.Ivoa{Ivoid: "ivo://example.org/data"}}, wrong: "a place in a VOSpace"},
 	} {
