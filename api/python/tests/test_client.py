@@ -63,7 +63,6 @@ class Jobs(Case):
         array.download("r")
         self.assertEqual((["3/o/i", "10/o/i"], b"10\n", "3\n"), (array.files(), array.read("10/o/i"), Path("r/3/o/i").read_text()))
 
-    @mock.patch.dict(os.environ, PATH=os.path.dirname(PROGRAM))
     def test_a_download_can_be_a_crate(self):
         job = self.client.run("echo 1 > one", site="b", download="made", crate=True)
         with open("made/ro-crate-metadata.json") as file:
@@ -71,6 +70,7 @@ class Jobs(Case):
         root = next(entity for entity in job.provenance()["@graph"] if entity["@id"] == "./")
         self.assertTrue(os.path.isfile("made/" + root["hasPart"]["@id"]))
 
+    @mock.patch.dict(os.environ, PATH=os.path.dirname(PROGRAM))
     def test_a_run_for_each_file_a_rerun_and_a_job_that_reads_all(self):
         write({"in/a.txt": "ok a\n", "in/b.txt": "bad\n"})
         array = self.client.run(["sh", "-c", "grep ok {file} > {stem}.out"], each="in/*.txt")
