@@ -1,6 +1,7 @@
 package flock
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"flag"
@@ -263,6 +264,10 @@ func (s *storm) reads(choose *rand.Rand) {
 	var now session
 	a.into(s.t, &now)
 	assert.NotContains(s.t, []string{"OFFERED", "REJECTED", "EXPIRED"}, now.Phase, "job %s was accepted", id)
+	// A node that can't reach the job's site answers from its record, which may lack the end, and says so.
+	if !terminal(now.Phase) && bytes.Contains(a.body, []byte("last known state")) {
+		return
+	}
 	if before != "" {
 		assert.Equal(s.t, before, now.Phase, "session %s had ended", id)
 		s.happened(readAgain)
