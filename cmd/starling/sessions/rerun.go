@@ -25,7 +25,9 @@ func NewRerun(a *cli.App) *cobra.Command {
 		Long: `Run a job that has ended again, and follow it as starling run does. The new job has
 a new id, and the same name, options and proposal. Files that the job uploaded
 from this machine are uploaded again if you have changed them. --memory, --cores,
---for, --storage and --site replace what it asked for the first time.
+--for, --storage and --site replace what it asked for the first time. A rerun does
+not read a script's options again, and follows the same completed jobs as before.
+It warns if those have changed: starling run then takes the new ones.
 
 With --failed, only the runs of an array that have not completed run again. The new
 array also has the earlier completed runs, so that its logs, its files and

@@ -57,8 +57,8 @@ func (svc *Service) Rerun(ctx context.Context, caller identity.Caller, id identi
 		}
 		svc.followReruns(ctx, caller, request)
 	}
-	for _, d := range layersIn(request) { // after followReruns: a successor's changes are new
-		if job, _ := ivoa.LayerOf(d); slices.Contains(again.Synced, job) {
+	for _, d := range slices.Clone(request.Data) { // after followReruns: a successor's changes are new
+		if job, is := ivoa.LayerOf(d); is && slices.Contains(again.Synced, job) {
 			asked.DropData(request, d)
 		}
 	}

@@ -50,6 +50,7 @@ func Rerun(ctx context.Context, a *cli.App, c *client.Client, before *ivoa.Sessi
 			return nil, err
 		}
 	}
+	warnOfEditedDirectives(a, sources)
 	c.Proposal = a.Proposal // the job's own proposal wins over STARLING_PROPOSAL, which is only a default
 	within, end := outlasting(ctx, hearing)
 	defer end()
@@ -58,10 +59,14 @@ func Rerun(ctx context.Context, a *cli.App, c *client.Client, before *ivoa.Sessi
 		session, err = c.Rerun(within, before.UUID(), failed, with)
 		return client.Pending(err), err
 	})
-	if err == nil {
-		remember(a, session, sources)
+	if err != nil {
+		return nil, err
 	}
-	return session, err
+	remember(a, session, sources)
+	if err := warnOfOlderRuns(ctx, a, c, before, session); err != nil { // the job is accepted, and its user needs its id
+		cli.Say(a.Err, "can't check whether the jobs before this one have newer runs: %v", err)
+	}
+	return session, nil
 }
 
 // syncedLayers returns the jobs whose changes a rerun gets with its upload. Inheriting them again would undo what the
@@ -74,7 +79,7 @@ func syncedLayers(ctx context.Context, a *cli.App, before *ivoa.Session, sources
 	if err != nil {
 		return nil, err
 	}
-	if chain.Synced(before.UUID()) {
+	if chain.Synced(before.UUID()) || chain.Synced(before.PartOf+"_"+before.Part) {
 		cli.Say(a.Err, "the job was synced, so it starts from your directory with its own earlier changes")
 	}
 	layers, err := chain.client.Layers(ctx, before.UUID())
@@ -83,11 +88,7 @@ func syncedLayers(ctx context.Context, a *cli.App, before *ivoa.Session, sources
 
 // uploadAgain uploads the sources of a job that the rerun needs, and returns all sources as they are then.
 func uploadAgain(ctx context.Context, a *cli.App, c *client.Client, before *ivoa.Session, failed bool) (sources []*sending.Source, uploads []wire.Replacement, err error) {
-	id, err := identity.ParseJobID(before.UUID())
-	if kept, ok := sourcesOf(a); ok && err == nil && id.Run == "" {
-		sources, err = kept.Load(id.Session)
-	}
-	if err != nil {
+	if sources, err = loadSources(a, before); err != nil {
 		return nil, nil, err
 	}
 	if len(sources) == 0 && hasUploads(before) {
@@ -130,6 +131,27 @@ func uploadAgain(ctx context.Context, a *cli.App, c *client.Client, before *ivoa
 		cli.Say(a.Err, "no longer here, so the earlier upload is used: %s", display.Some(gone, 5))
 	}
 	return sources, uploads, nil
+}
+
+// loadSources returns what a job has uploaded from this machine. A run has its share of its array's uploads.
+func loadSources(a *cli.App, s *ivoa.Session) ([]*sending.Source, error) {
+	kept, ok := sourcesOf(a)
+	id, err := identity.ParseUUID(cmp.Or(s.PartOf, s.UUID()))
+	if !ok || err != nil {
+		return nil, err
+	}
+	sources, err := kept.Load(id)
+	if s.PartOf == "" {
+		return sources, err
+	}
+	var own []*sending.Source
+	for _, source := range sources {
+		isRead := slices.ContainsFunc(s.Data, func(d ivoa.DataResource) bool { return slices.Contains(source.Locations, locationOf(d)) })
+		if isRead && (source.Run == nil || strconv.Itoa(*source.Run) == s.Part) {
+			source.Run, own = nil, append(own, source)
+		}
+	}
+	return own, err
 }
 
 func send(ctx context.Context, sender *sending.Sender, source *sending.Source) (locations []string, err error) {

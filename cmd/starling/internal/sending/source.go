@@ -27,6 +27,9 @@ type Source struct {
 	Files map[string]string `json:"files,omitempty"`
 	// Marked are scripts that were sent without their byte order mark.
 	Marked []string `json:"marked,omitempty"`
+	// Script is the path of the job's script, and Directives a hash of the options that it had when it was submitted.
+	Script     string `json:"script,omitempty"`
+	Directives string `json:"directives,omitempty"`
 	// Run is the index of the run that alone reads it; nil: all do.
 	Run       *int     `json:"run,omitempty"`
 	Locations []string `json:"locations"`
