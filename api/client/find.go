@@ -41,7 +41,9 @@ var Ran = []ivoa.SessionPhase{
 // phases are given, sessions in these are preferred, and it is an error if several fit. Of an
 // array's runs each is meant by the array and its index: fit_17.
 func (c *Client) Find(ctx context.Context, text string, phases ...ivoa.SessionPhase) (Found, error) {
-	text = strings.TrimSpace(text)
+	if text = strings.TrimSpace(text); text == "" { // as a filter it would match every job
+		return Found{}, nil
+	}
 	found, err := c.find(ctx, text, phases)
 	if err != nil || found.ID != "" {
 		return found, err

@@ -3,6 +3,9 @@ package cli
 import (
 	"context"
 	"fmt"
+	"strings"
+
+	"github.com/spf13/pflag"
 
 	"starling/api/client"
 	"starling/api/ivoa"
@@ -18,6 +21,18 @@ func (a *App) Find(ctx context.Context, c *client.Client, typed string, phases .
 
 // FindWithAttempt is Find for commands that tell the attempts of a session apart.
 func (a *App) FindWithAttempt(ctx context.Context, c *client.Client, typed string, phases ...ivoa.SessionPhase) (client.Found, error) {
+	found, err := a.FindQuietly(ctx, c, typed, phases...)
+	if err == nil {
+		a.SayWhich(found)
+	}
+	return found, err
+}
+
+// FindQuietly leaves SayWhich to its caller.
+func (a *App) FindQuietly(ctx context.Context, c *client.Client, typed string, phases ...ivoa.SessionPhase) (client.Found, error) {
+	if strings.TrimSpace(typed) == "" {
+		return client.Found{}, Usage(emptyJob)
+	}
 	found, err := c.Find(ctx, typed, phases...)
 	if err != nil {
 		return found, err
@@ -31,7 +46,6 @@ func (a *App) FindWithAttempt(ctx context.Context, c *client.Client, typed strin
 		}
 		return found, Usage("no job has the id or the name %q; `starling jobs` lists yours", typed)
 	}
-	a.SayWhich(found)
 	return found, nil
 }
 
@@ -45,4 +59,28 @@ func (a *App) SayWhich(found client.Found) {
 			Say(a.Err, "! %s doesn't answer, and may have a newer job called %s; using %s", m.Values["site"], found.Name, found.ID)
 		}
 	}
+}
+
+const emptyJob = "a job's name or id is empty; is a variable unset?"
+
+// NeedJobs has flags that take lists of jobs refuse "", which pflag reads as no job at all.
+func NeedJobs(flags *pflag.FlagSet, names ...string) {
+	for _, name := range names {
+		f := flags.Lookup(name)
+		f.Value, f.DefValue = jobList{f.Value, f.Value.(pflag.SliceValue)}, ""
+	}
+}
+
+type jobList struct {
+	pflag.Value
+	pflag.SliceValue
+}
+
+func (l jobList) String() string { return strings.Join(l.GetSlice(), ",") }
+
+func (l jobList) Set(jobs string) error {
+	if jobs == "" {
+		return Usage(emptyJob)
+	}
+	return l.Value.Set(jobs)
 }
