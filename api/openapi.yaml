@@ -2415,6 +2415,7 @@ components:
               events: {type: array, description: "Default: all.", items: {type: string, enum: [start, end, fail]}}
               optional: {type: boolean, description: "Run the session even if the site can't notify."}
         rerunOf: {allOf: [{$ref: "#/components/schemas/UUID"}], description: "The session that this one repeats; after several reruns, the first. A rerun sets it."}
+        synced: {type: array, items: {$ref: "#/components/schemas/UUID"}, description: "The earlier jobs whose changes came with the uploaded working directory. The provenance includes them."}
         pins:
           description: The content that inputs must have. The request in a crate has these.
           type: array
@@ -3131,7 +3132,7 @@ components:
         - type: object
           properties:
             path: {type: string}
-            mode: {type: string, enum: [READONLY, READWRITE, WRITE, COPY], description: "WRITE, an extension of the schema, is for data: what the session writes there is sent to where the data resource says. COPY, another, gives the session a writable copy of its inputs; those that it changes are results."}
+            mode: {type: string, enum: [READONLY, READWRITE, WRITE, COPY, KEEP], description: "WRITE, an extension of the schema, is for data: what the session writes there is sent to where the data resource says. COPY, another, gives the session a writable copy of its inputs; those that it changes are results. With KEEP, the unchanged ones are too."}
             resource: {type: string, description: "The name or UUID of a data or storage resource; a UUID in answers."}
     Storage:
       description: |
@@ -3729,6 +3730,7 @@ components:
           properties:
             inputs: {type: object, additionalProperties: {type: string}, description: "The SHA-256 of what each action has fetched, by its id."}
             images: {type: object, additionalProperties: {type: string}, description: "The digest of the image that each action has run, as sha256:HEX."}
+        warnings: {type: array, items: {type: string}, description: "For the job's user, who gets the first five if the attempt has completed."}
         checkpointError: {type: string, description: "Why the checkpoint of a preempted attempt was not saved. Its user is told."}
         resources: {type: array, items: {$ref: "#/components/schemas/UsedResource"}}
         quality: {type: array, items: {$ref: "#/components/schemas/Quality"}}

@@ -173,12 +173,17 @@ type Completion struct {
 	ExitCode *int `json:"exitCode,omitempty"`
 	// Steps are the run actions of a task that have ended, in their order.
 	Steps []Step `json:"steps,omitempty"`
+	// Warnings are for the job's user, who gets the first five if the attempt has completed.
+	Warnings []string `json:"warnings,omitempty"`
 	// CheckpointError says why the checkpoint of a preempted attempt was not saved, for its user.
 	CheckpointError string `json:"checkpointError,omitempty"`
 	// CheckpointChanged says that the program has changed its checkpoint, which was sent. It is set with Checkpoint.AtLimit.
 	CheckpointChanged bool       `json:"checkpointChanged,omitzero"`
 	Provenance        Provenance `json:"provenance,omitzero"`
 }
+
+// UnchangedInputs begins the warning that names the writable inputs which are no results.
+const UnchangedInputs = "unchanged, and so not among the results: "
 
 // CodeKilled is the code of a Failure whose program was killed, as shells have it.
 const CodeKilled = 128 + 9

@@ -21,7 +21,12 @@ const (
 	// Copy is our own, for inputs: the session gets a copy that it may change. Each file or directory at the top of
 	// the volume that it changes is a result, whole.
 	Copy VolumeMode = "COPY"
+	// Keep is Copy, but the unchanged inputs are results too.
+	Keep VolumeMode = "KEEP"
 )
+
+// Copied reports whether a session gets a writable copy of the resource.
+func (m VolumeMode) Copied() bool { return m == Copy || m == Keep }
 
 // Writable reports whether a session writes to the resource itself.
 func (m VolumeMode) Writable() bool { return m == ReadWrite || m == WriteOnly }

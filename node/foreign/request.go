@@ -31,7 +31,7 @@ type Request struct {
 // Limits on costs and metrics aren't passed on: a seller needn't know them, and offers are
 // filtered here.
 func NewRequest(r *ivoa.ExecutionRequest, demand scheduling.Demand) (*Request, error) {
-	r.Costs, r.Metrics, r.Notify, r.RerunOf, r.Membership = nil, nil, nil, "", ivoa.Membership{} // this node's business
+	r.Costs, r.Metrics, r.Notify, r.Synced, r.RerunOf, r.Membership = nil, nil, nil, nil, "", ivoa.Membership{} // this node's business
 	if err := reduceExecutable(r.Executable); err != nil {
 		return nil, err
 	}
@@ -61,7 +61,7 @@ func NewRequest(r *ivoa.ExecutionRequest, demand scheduling.Demand) (*Request, e
 		switch {
 		case !simple || volume.Mode == ivoa.WriteOnly:
 			return nil, errors.New("the IVOA API can't send results anywhere")
-		case volume.Mode == ivoa.Copy:
+		case volume.Mode.Copied():
 			return nil, errors.New("the IVOA API has no writable copies of inputs")
 		case volume.Mode.Writable():
 			reduced.Unreturned = append(reduced.Unreturned, volume.Path)

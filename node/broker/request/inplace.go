@@ -180,7 +180,7 @@ func (r *reader) localParts(i int, d ivoa.DataResource, bringTo string) (all []l
 // a program's standard input themselves, and can't make a volume within a directory that isn't theirs.
 func (r *reader) mayMount(i int, d ivoa.DataResource) bool {
 	v := r.volumeOf(i)
-	if v == nil || v.Mode.Writable() || v.Mode == ivoa.Copy {
+	if v == nil || v.Mode.Writable() || v.Mode.Copied() {
 		return false
 	}
 	within := func(path string) bool { return strings.HasPrefix(path, strings.TrimSuffix(v.Path, "/")+"/") }

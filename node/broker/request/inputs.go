@@ -46,7 +46,7 @@ func InputsOf(s *store.Session, request *ivoa.ExecutionRequest, directories Dire
 	for i, c := range documents.Walk(&request.Components) {
 		if d, is := c.(ivoa.DataResource); is {
 			v := cmp.Or(mounts[documents.PlaceRef(i)], mounts[d.Place().Storage])
-			in.copies[s.Components[i].String()] = v != nil && v.Mode == ivoa.Copy
+			in.copies[s.Components[i].String()] = v != nil && v.Mode.Copied()
 		}
 	}
 	for _, action := range stagingOf(s, request, mounts) {

@@ -150,11 +150,17 @@ func Parse(req *ivoa.ExecutionRequest, notices []ivoa.Notice, now time.Time, off
 // maxPart bounds the name of a part, in bytes.
 const maxPart = 100
 
-// membership reads of which session this one is to be part, or a rerun.
+// membership reads of which session this one is to be part, a rerun or a successor.
 func (r *reader) membership() {
 	if first := r.Request.RerunOf; first != "" {
 		if _, err := identity.ParseUUID(first); err != nil {
 			r.object(ivoa.MessageInvalidValue, "{path}: {reason}", "path", "/rerunOf", "reason", err.Error())
+		}
+	}
+	for _, job := range r.Request.Synced {
+		if _, err := identity.ParseUUID(job); err != nil {
+			r.object(ivoa.MessageInvalidValue, "{path}: {reason}", "path", "/synced", "reason", err.Error())
+			break
 		}
 	}
 	if r.Request.PartOf == "" && r.Request.Part == "" {

@@ -81,7 +81,7 @@ func (r *reader) heldBy(w *wanted, inPlace map[int][]local) holding {
 		h.data++
 		if v := r.volumeOf(i); r.Staging[i].Live || v != nil && v.Mode.Writable() {
 			h.written = true
-		} else if v != nil && v.Mode == ivoa.Copy {
+		} else if v != nil && v.Mode.Copied() {
 			h.changeable = true
 		}
 		if _, sent, _ := ivoa.ParseSent(heldLocation(d)); !sent {

@@ -125,7 +125,7 @@ func volumesOf(s *store.Session, request *ivoa.ExecutionRequest) (volumes []desp
 				continue // data that share a place: one directory with all their files
 			}
 			taken[at] = true
-			volume := despatch.Volume{Path: v.Path, Mode: modeOf(v), Name: v.Name(), Copy: v.Mode == ivoa.Copy}
+			volume := despatch.Volume{Path: v.Path, Mode: modeOf(v), Name: v.Name(), Copy: v.Mode.Copied()}
 			if id := documents.Resolve(v.Resource, s.Components); slices.ContainsFunc(s.Storage, func(st store.Storage) bool { return st.ID.String() == id }) {
 				volume.Storage = id
 			}

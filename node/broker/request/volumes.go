@@ -28,10 +28,10 @@ func (r *reader) volumes() {
 		if simple.Mode == "" {
 			simple.Mode = ivoa.ReadOnly
 		}
-		if simple.Mode == ivoa.Copy {
+		if simple.Mode.Copied() {
 			r.DataKinds = AddOnce(r.DataKinds, despatch.KindChanges)
 		} else if simple.Mode != ivoa.ReadOnly && !simple.Mode.Writable() {
-			r.object(ivoa.MessageInvalidValue, "{path} is {value}: a volume is READONLY or READWRITE, or WRITE if its data are sent out afterwards, or COPY for writable inputs", "path", path+"/mode", "value", strconv.Quote(string(simple.Mode)))
+			r.object(ivoa.MessageInvalidValue, "{path} is {value}: a volume is READONLY or READWRITE, or WRITE if its data are sent out afterwards, or COPY or KEEP for writable inputs", "path", path+"/mode", "value", strconv.Quote(string(simple.Mode)))
 		}
 		if simple.Resource == "" {
 			r.object(ivoa.MessageMissingRequiredValue, "{path} is missing: name the data or storage resource to mount", "path", path+"/resource")
@@ -49,6 +49,19 @@ func (r *reader) volumes() {
 	}
 	r.files()
 	writing(r)
+}
+
+// KeptInputs returns the paths of the volumes whose inputs are results even if they are unchanged.
+func KeptInputs(req *ivoa.ExecutionRequest) (paths []string) {
+	if req.Compute == nil {
+		return nil
+	}
+	for _, v := range req.Compute.Mounted().Volumes {
+		if v, is := v.(*ivoa.SimpleVolumeMount); is && v.Mode == ivoa.Keep {
+			paths = append(paths, v.Path)
+		}
+	}
+	return paths
 }
 
 // shared reports whether two volumes can be at one path: data, each a file there; or data that are

@@ -169,7 +169,7 @@ func leaveUnfetched(r *reader) {
 
 // modeOf is a volume's mode as executors know it.
 func modeOf(v *ivoa.SimpleVolumeMount) string {
-	if v.Mode.Writable() || v.Mode == ivoa.Copy {
+	if v.Mode.Writable() || v.Mode.Copied() {
 		return despatch.ReadWrite
 	}
 	return string(v.Mode)

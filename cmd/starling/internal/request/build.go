@@ -71,8 +71,12 @@ type Wish struct {
 	SlurmMail        *ivoa.NotifyTarget
 	// Writable are the paths at which the inputs are copies that the program may change.
 	Writable []string
+	// Kept are those of them whose inputs are results even if they are unchanged.
+	Kept []string
 	// Layers are the jobs whose changes to Workdir it inherits, the earlier first.
 	Layers []string
+	// Synced are the UUIDs of the jobs before it whose changes are in Workdir.
+	Synced []string
 	// Sync, if not nil, receives what is sent of Workdir, so that results can be written back there.
 	Sync *sending.Tree
 	// Send sends what is here to the node, and returns its location.
@@ -104,7 +108,7 @@ func (w Wish) Build(ctx context.Context) (client.Request, error) {
 		}
 	}
 	b.sendImage(w.Image)
-	b.mountData(w.Writable)
+	b.mountData(w)
 	var first *ivoa.SimpleStorageResource
 	for i, out := range w.Outputs {
 		first = cmp.Or(first, b.output(out, targets[i]))

@@ -122,6 +122,7 @@ func (b *builder) start(w Wish) {
 		bytes = tree.Bytes()
 	}
 	b.bringScript(w, storage.Name())
+	b.request.Synced = w.Synced
 	for _, job := range w.Layers {
 		d := &ivoa.SimpleDataResource{Component: ivoa.Component{Kind: ivoa.KindSimpleData, Meta: &ivoa.Metadata{Name: b.unique("inherited")}}, Location: ivoa.LayerPrefix + job}
 		d.Storage = storage.Name()
@@ -273,10 +274,12 @@ func (b *builder) read(name, at string) {
 }
 
 // mountData mounts data where they are wanted. Several at one path lie in one storage.
-func (b *builder) mountData(writable []string) {
+func (b *builder) mountData(w Wish) {
 	for _, r := range b.readings {
 		mode := ivoa.ReadOnly
-		if slices.Contains(writable, path.Clean(r.at)) {
+		if slices.Contains(w.Kept, path.Clean(r.at)) {
+			mode = ivoa.Keep
+		} else if slices.Contains(w.Writable, path.Clean(r.at)) {
 			mode = ivoa.Copy
 		} else if len(r.names) == 1 {
 			b.mount(r.names[0], r.at, ivoa.ReadOnly)

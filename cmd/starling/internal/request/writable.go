@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// CutWritable takes :rw off the inputs that have it, and notes where those are mounted.
+// CutWritable takes :rw or :rw,keep off the inputs that have it, and notes where those are mounted.
 func (w *Wish) CutWritable() {
 	for i := range w.Each {
 		w.cutWritable(&w.Each[i])
@@ -16,7 +16,8 @@ func (w *Wish) CutWritable() {
 }
 
 func (w *Wish) cutWritable(typed *string) {
-	input, found := strings.CutSuffix(*typed, ":rw")
+	input, keep := strings.CutSuffix(*typed, ",keep")
+	input, found := strings.CutSuffix(input, ":rw")
 	if !found || exists(*typed) {
 		return
 	}
@@ -25,4 +26,7 @@ func (w *Wish) cutWritable(typed *string) {
 		at = defaultInput
 	}
 	*typed, w.Writable = input, append(w.Writable, path.Clean(at))
+	if keep {
+		w.Kept = append(w.Kept, path.Clean(at))
+	}
 }
