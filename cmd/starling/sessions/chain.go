@@ -3,12 +3,8 @@ package sessions
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -17,21 +13,21 @@ import (
 	"starling/cmd/starling/internal/asking"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/display"
-	"starling/cmd/starling/internal/request"
 	"starling/federation/identity"
-	"starling/node/data/tree"
 )
 
 func NewSync(a *cli.App) *cobra.Command {
-	var failed bool
+	var failed, dryRun bool
 	cmd := &cobra.Command{
 		Use:   "sync JOB…",
 		Short: "Copy a job's changes back into your local --workdir",
 		Long: `Update the directory that a job was submitted from with what the job, and all
 jobs whose directory it inherited, have written, changed and deleted there.
+Nothing changes until all files have arrived. After an interruption, repeat it.
 
-A file that you have changed too stays as it is, and the exit status is 1.`,
-		Example:           "  starling sync image",
+If you have changed one of those files too, nothing is deleted, the file and
+the subdirectory that holds it stay as they are, and the exit status is 1.`,
+		Example:           "  starling sync --dry-run image\n  starling sync image",
 		ValidArgsFunction: completeSessions(a),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
@@ -41,13 +37,13 @@ A file that you have changed too stays as it is, and the exit status is 1.`,
 			if err != nil {
 				return err
 			}
+			chain, err := asking.NewChain(a)
+			if err != nil {
+				return err
+			}
 			var jobs []*ivoa.Session
 			for _, typed := range args {
-				id, err := a.Find(cmd.Context(), c, typed)
-				if err != nil {
-					return err
-				}
-				s, err := c.Session(cmd.Context(), id)
+				s, err := chain.FindHere(cmd.Context(), a, typed)
 				if err != nil {
 					return err
 				}
@@ -56,27 +52,32 @@ A file that you have changed too stays as it is, and the exit status is 1.`,
 				}
 				jobs = append(jobs, s)
 			}
-			return syncChain(a, cmd.Context(), c, jobs...)
+			y := newSyncer(a, c)
+			y.failed, y.dryRun = failed, dryRun
+			return y.syncChain(cmd.Context(), jobs...)
 		},
 	}
-	cmd.Flags().BoolVar(&failed, "failed", false, "also if the job has failed or was cancelled")
+	cmd.Flags().BoolVar(&failed, "failed", false, "also if the job, or one before it, has failed or was cancelled")
+	cmd.Flags().BoolVarP(&dryRun, "dry-run", "n", false, "list what would be created, replaced and deleted, and change nothing")
 	return cmd
 }
 
 // syncChain writes the changes of some jobs, and of those before them, into their directory on this machine.
-func syncChain(a *cli.App, ctx context.Context, c *client.Client, last ...*ivoa.Session) error {
-	chain, err := asking.NewChain(a)
+func (y *syncer) syncChain(ctx context.Context, last ...*ivoa.Session) error {
+	chain, err := asking.NewChain(y.app)
 	if err != nil {
 		return err
 	}
-	y := &syncer{app: a, client: c, results: map[string]*client.Results{}, synced: chain.Synced}
+	var ids []string
 	for _, s := range last {
+		ids = append(ids, s.UUID())
 		dir, err := chain.Workdir(ctx, s)
 		switch y.dir = cmp.Or(y.dir, dir); {
 		case err != nil:
 			return err
 		case dir == "":
-			return fmt.Errorf("job %s was not submitted with --workdir on this machine; `starling files %[1]s --download DIR` fetches its files", s.UUID())
+			return fmt.Errorf("the directory of job %s is unknown: it was submitted from Python, from another machine, or without --workdir.\n"+
+				"`starling files %[1]s --download DIR` fetches what it has written, and so does job.download(DIR) in Python", s.UUID())
 		case dir != y.dir:
 			return fmt.Errorf("the jobs have different directories, %s and %s: sync them one by one", y.dir, dir)
 		}
@@ -84,28 +85,29 @@ func syncChain(a *cli.App, ctx context.Context, c *client.Client, last ...*ivoa.
 			return err
 		}
 	}
-	if !slices.ContainsFunc(chain.Jobs, func(job string) bool { return !chain.Synced(job) }) { // she wants it once more
-		y.synced = func(string) bool { return false }
+	if !chain.AllSynced(chain.Jobs) { // else she wants it once more
+		y.synced = chain.Synced
 	}
 	for _, job := range chain.Jobs {
 		if err := y.addJob(ctx, job); err != nil {
 			return err
 		}
 	}
-	if err := y.write(ctx); err != nil {
-		return fmt.Errorf("%s is not up to date: %w; `starling files JOB` has each job's versions", y.dir, err)
+	if s := y.unfinished; s != nil && !y.failed {
+		return fmt.Errorf("%s stays as it is: the earlier %s is %s, and may have left its data half written; `starling sync --failed %s` takes them all the same",
+			y.dir, calledInMerge(s), s.Phase, strings.Join(ids, " "))
 	}
-	cli.Say(a.Err, "%s has the changes of %s", y.dir, display.Many(len(y.results), "job"))
+	for _, warning := range y.merge.Warnings() {
+		printMessages(y.app, []ivoa.Message{{Level: ivoa.LevelWarn, Text: warning}})
+	}
+	if y.dryRun {
+		return y.printPlan(ctx)
+	}
+	if err := y.write(ctx, strings.Join(ids, " ")); err != nil {
+		return fmt.Errorf("%s is not up to date: %w", y.dir, err)
+	}
+	cli.Say(y.app.Err, "%s has the changes of %s", y.dir, display.Many(len(y.results), "job"))
 	return chain.MarkSynced()
-}
-
-type syncer struct {
-	app     *cli.App
-	client  *client.Client
-	dir     string
-	synced  func(job string) bool
-	merge   tree.Merge
-	results map[string]*client.Results // by what the merge calls their jobs
 }
 
 // addJob reads the changes of a job, or of all runs of an array.
@@ -138,81 +140,39 @@ func (y *syncer) addSession(ctx context.Context, s *ivoa.Session) (err error) {
 	if _, unstarted := identity.ParseUUID(s.UUID()); unstarted != nil || s.Part != "" && y.synced(s.PartOf+"_"+s.Part) {
 		return nil
 	}
-	job := "job " + s.UUID()
-	if s.Name() != "" {
-		job = fmt.Sprintf("job %s (%s)", s.Name(), s.UUID())
-	}
+	job := calledInMerge(s)
 	if y.results[job], err = finalResults(y.app, ctx, y.client, s.UUID(), ""); err != nil || y.results[job].Attempt == "" {
 		return err
 	}
 	list := y.client.Changes(ctx, s)
 	defer list.Close()
-	return y.merge.Add(job, list)
+	err = y.merge.Add(job, list)
+	if mayBeHalfWritten(s) && y.merge.HasChanges(job) {
+		y.unfinished = s
+	}
+	return err
 }
 
-func (y *syncer) write(ctx context.Context) (err error) {
-	dir, err := tree.NewWriter(y.dir)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, dir.Close()) }()
-	update, err := y.merge.Plan(ctx, dir)
-	if err != nil {
-		return err
-	}
-	untouched := watchPaths(dir, update)
-	err = update.Apply(dir, func() error {
-		for _, job := range slices.Sorted(maps.Keys(update.Files)) {
-			if err := y.fetch(ctx, job, update.Files[job], untouched); err != nil {
-				return err
-			}
-		}
-		for _, path := range update.Deleted {
-			if err := untouched(dir, path); err != nil {
-				return fmt.Errorf("%s is not deleted: %w", tree.Printable(path), err)
-			}
-		}
-		return nil
-	})
-	if err == nil && len(update.Deleted) > 0 {
-		cli.Say(y.app.Err, "deleted: %s", tree.Printable(display.Some(update.Deleted, 5)))
-	}
-	return errors.Join(err, update.Conflicts())
+// mayBeHalfWritten reports whether a job's program may have been interrupted. A notebook saves whole files.
+func mayBeHalfWritten(s *ivoa.Session) bool {
+	return s.Phase != ivoa.SessionCompleted && !isNotebook(s)
 }
 
-// watchPaths returns a function that fails for a file which the user has changed since: a download may take hours.
-func watchPaths(dir *tree.Writer, update *tree.Update) func(*tree.Writer, string) error {
-	modified := func(dir *tree.Writer, path string) (at time.Time) {
-		if n, err := dir.Lookup(path); err == nil && n.Kind() == tree.File {
-			e, _ := n.Entry() // only that of a link can fail
-			at = e.Modified
-		}
-		return at
+func calledInMerge(s *ivoa.Session) string {
+	if s.Name() != "" {
+		return fmt.Sprintf("job %s (%s)", s.Name(), s.UUID())
 	}
-	paths, before := slices.Clone(update.Deleted), map[string]time.Time{}
-	for _, files := range update.Files {
-		paths = slices.AppendSeq(paths, maps.Keys(files))
-	}
-	for _, path := range paths {
-		before[path] = modified(dir, path)
-	}
-	return func(dir *tree.Writer, path string) error {
-		if !modified(dir, path).Equal(before[path]) {
-			return errors.New("it was changed here meanwhile")
-		}
-		return nil
-	}
+	return "job " + s.UUID()
 }
 
-func (y *syncer) fetch(ctx context.Context, job string, files map[string]tree.Entry, mayReplace func(*tree.Writer, string) error) error {
-	d := &downloader{app: y.app, dir: y.dir, mayReplace: mayReplace, place: func(_ *tree.Writer, e *tree.Entry) string {
-		if path, inside := strings.CutPrefix("/"+e.Path, request.Workdir+"/"); inside {
-			return files[path].Path
-		}
-		return ""
-	}}
-	if err := d.run(ctx, y.results[job]); err != nil || d.done.Files == int64(len(files)) {
-		return err
+// tellUnsynced is for a driver that has waited for a job, and on a cluster would now find its changes.
+func tellUnsynced(a *cli.App, ctx context.Context, c *client.Client, id string) {
+	s, err := c.Session(ctx, id)
+	if err != nil || s.Phase != ivoa.SessionCompleted {
+		return
 	}
-	return fmt.Errorf("some files of %s are no longer kept", job)
+	if y := newSyncer(a, c); s.Array == nil && y.addSession(ctx, s) == nil && !y.merge.HasChanges(calledInMerge(s)) {
+		return
+	}
+	cli.Say(a.Err, "the job's changes are not in this directory, so the next job won't see them:\nfirst run `starling sync %s`,\nor submit that with --dependency=afterok:%[1]s", id)
 }

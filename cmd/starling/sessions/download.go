@@ -75,8 +75,8 @@ type downloader struct {
 	dir string
 	// place says where below dir an entry belongs; "": nowhere. Without it, all keep their paths.
 	place func(*tree.Writer, *tree.Entry) string
-	// mayReplace is that of transfer.Download.
-	mayReplace func(into *tree.Writer, path string) error
+	// staged says that the files are of use only if all arrive, and that its caller reports on them.
+	staged bool
 
 	line             *display.Progress
 	done             tree.Totals
@@ -100,13 +100,10 @@ func (d *downloader) run(ctx context.Context, results *client.Results) error {
 	}
 	d.line, d.total = display.NewProgress(d.app.Err, d.app.ErrWidth > 0, d.app.ErrWidth), results.TotalBytes
 	fetcher := results.Download(into, d.progress)
-	if d.mayReplace != nil {
-		fetcher.MayReplace = func(path string) error { return d.mayReplace(into, path) }
-	}
 	err = d.fetchAll(ctx, results, fetcher)
 	fetcher.Close()
 	d.line.Clear()
-	if err = errors.Join(err, into.Close()); err != nil {
+	if err = errors.Join(err, into.Close()); err != nil || d.staged {
 		return err
 	}
 	return d.report()
@@ -133,6 +130,9 @@ func (d *downloader) fetchAll(ctx context.Context, results *client.Results, fetc
 			d.fetched(e, path)
 			unanswered = 0
 			continue
+		}
+		if d.staged {
+			return fmt.Errorf("download %s: %w", tree.Printable(e.Name()), tree.Cause(err))
 		}
 		d.fail(e, err)
 		if errors.As(err, new(*client.Unreachable)) || errors.Is(err, transfer.ErrStalled) {
@@ -162,7 +162,7 @@ func (d *downloader) fetched(e tree.Entry, path string) {
 		d.partial = append(d.partial, here)
 	case e.Kind == tree.Link && !tree.StaysInside(tree.Entry{Path: path, Target: e.Target}):
 		d.outside = append(d.outside, here)
-	case e.Kind != tree.File || d.done.Files > maxSaid:
+	case d.staged || e.Kind != tree.File || d.done.Files > maxSaid:
 	case e.SHA256 == "":
 		d.line.Say(fmt.Sprintf("%s  %s, it has no checksum", here, display.Size(e.Size)))
 	default:
@@ -186,11 +186,15 @@ func (d *downloader) report() error {
 	if len(d.partial) > 0 {
 		cli.Say(d.app.Err, "partial: %s. What you sent there and the job left unchanged is not fetched; `starling run --workdir . --sync` writes the changes into the original", display.Some(d.partial, 5))
 	}
-	if len(d.outside) > 0 {
-		cli.Say(d.app.Err, "these links lead out of the results, and their targets are not fetched: %s", display.Some(d.outside, 5))
-	}
+	tellOutside(d.app, d.outside)
 	if d.failed > 0 {
 		return fmt.Errorf("%d of the results could not be saved", d.failed)
 	}
 	return nil
+}
+
+func tellOutside(a *cli.App, links []string) {
+	if len(links) > 0 {
+		cli.Say(a.Err, "these links lead out of the results, and their targets are not fetched: %s", display.Some(links, 5))
+	}
 }

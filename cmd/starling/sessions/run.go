@@ -70,6 +70,7 @@ uploaded with the files that it names, and its outputs are printed as JSON.`,
 	r.Flags(cmd)
 	r.ArrayFlags(cmd)
 	f := cmd.Flags()
+	cli.NeedJobs(f, "after", "after-any", "after-each")
 	f.BoolVar(&r.Wish.Notebook, "notebook", false, "open Jupyter in your browser, with the named notebook (a file or a URL); the job ends when you quit Jupyter, and keeps your notebooks")
 	f.StringVar(&r.Wish.Idle, "idle", "", "end the notebook when no kernel has worked for so long: 30m, 8h, never (default: the site's choice)")
 	f.StringVar(&r.pick, "pick", "", "the offer to accept: earliest, cheapest or its number (default: the best)")
@@ -173,7 +174,11 @@ func (r *run) follow(ctx context.Context, a *cli.App, session *ivoa.Session) err
 	cli.Say(a.Err, "accepted %s: starts %s%s", session.UUID(), startText(a, session), at(f.site))
 	results := destination{dir: r.dir}
 	if r.Wish.Sync != nil {
-		results.sync = &workdir{r.Wish.Workdir, r.Wish.Sync, len(r.Wish.Layers) > 0}
+		chain, err := asking.NewChain(a)
+		if err != nil {
+			return err
+		}
+		results.sync = &workdir{r.Wish.Workdir, r.Wish.Sync, !chain.AllSynced(r.Wish.Layers)}
 	}
 	err = watchSession(a, ctx, c, session, !r.quiet && !a.ForPrograms(), results)
 	if err == nil && session.Crate && r.dir != "" {

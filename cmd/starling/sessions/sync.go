@@ -1,6 +1,7 @@
 package sessions
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -43,46 +44,93 @@ type workdir struct {
 
 // writeBack writes what a session has made or changed in its working directory into the original.
 func (w *workdir) writeBack(a *cli.App, ctx context.Context, c *client.Client, session *ivoa.Session) error {
-	id := session.UUID()
-	fetch := "`starling files " + id + " --download DIR` fetches the job's files"
-	// A program that was interrupted may have left its data half written. A notebook saves whole files.
-	if session.Phase != ivoa.SessionCompleted && !isNotebook(session) {
-		cli.Say(a.Err, "%s stays as it is, since the job is %s; %s", w.name, session.Phase, fetch)
+	if mayBeHalfWritten(session) {
+		cli.Say(a.Err, "%s stays as it is, since the job is %s; `starling files %s --download DIR` fetches the job's files", w.name, session.Phase, session.UUID())
 		return nil
 	}
+	y := newSyncer(a, c)
 	if w.inherited {
-		return syncChain(a, ctx, c, session)
+		return y.syncChain(ctx, session)
 	}
-	results, err := finalResults(a, ctx, c, id, "")
-	if err == nil {
-		err = (&downloader{app: a, dir: w.name, place: w.localPath, mayReplace: w.mayReplace}).run(ctx, results)
-	}
+	y.dir, y.failed = w.name, session.Phase != ivoa.SessionCompleted
+	err := w.writeResults(ctx, y, session)
 	if err != nil && ctx.Err() == nil {
-		return fmt.Errorf("%s is not up to date: %w; %s", w.name, err, fetch)
-	}
-	if err == nil {
-		markSynced(a, ctx, c, session)
+		return fmt.Errorf("%s is not up to date: %w\nunlike --sync, `starling sync` also deletes what the job has deleted", w.name, err)
 	}
 	return err
 }
 
-// markSynced notes that later jobs needn't inherit from a job that was written back. If it has deleted files, which
-// are still here, or if that is unknown, they go on inheriting.
-func markSynced(a *cli.App, ctx context.Context, c *client.Client, session *ivoa.Session) {
-	if room, err := c.Uploads(ctx); err != nil || !room.Layers {
-		return
+// writeResults deletes nothing. It goes by the job's results, since not every executor lists changes.
+func (w *workdir) writeResults(ctx context.Context, y *syncer, session *ivoa.Session) (err error) {
+	job, omitted := calledInMerge(session), 0
+	if y.results[job], err = finalResults(y.app, ctx, y.client, session.UUID(), ""); err != nil {
+		return err
 	}
-	list := c.Changes(ctx, session)
-	defer list.Close()
-	for e, err := range tree.ReadChanges(list) {
-		if err != nil || e.Kind == tree.Omitted {
-			return
+	dir, err := tree.NewWriter(w.name)
+	if err != nil {
+		return err
+	}
+	defer dir.Close()
+	refused := 0
+	refuse := func(path string, why any) {
+		if refused++; refused <= maxSaid {
+			cli.Say(y.app.Err, "%s/%s is not saved: %v", request.Workdir[1:], tree.Printable(path), why)
 		}
 	}
-	if chain, err := asking.NewChain(a); err == nil {
+	for e, err := range y.results[job].Entries(ctx) {
+		if err != nil {
+			return err
+		}
+		switch e.Path = w.localPath(dir, &e); {
+		case e.Path == "":
+		case e.Kind == tree.Omitted:
+			omitted++
+			refuse(e.Path, e.Reason)
+		default:
+			y.merge.AddEntry(job, e)
+		}
+	}
+	originals, deletesNothing := originalsOf(ctx, y.client, session)
+	y.merge.MayReplace = func(here, change tree.Entry) bool {
+		err := w.mayReplace(dir, here.Path)
+		switch sent, _, _ := w.sent.Sent(here.Path); {
+		case here.Kind == tree.File && change.Kind == tree.File && originals[here.Path] == here.SHA256: // the job began with these bytes
+			return true
+		case err != nil || here.Kind == 0:
+		case (here.Kind == tree.Directory) != (change.Kind == tree.Directory):
+			err = fmt.Errorf("here it is a %s, and --sync deletes nothing", here.Kind)
+		case tree.IsChecksum(originals[here.Path]) && originals[here.Path] != here.SHA256 && sent.Size == here.Size: // times can miss a write
+			err = errChangedHere
+		}
+		if err != nil {
+			refuse(here.Path, tree.Cause(err))
+		}
+		return err == nil
+	}
+	if err := y.write(ctx, session.UUID()); err != nil || omitted > 0 {
+		return cmp.Or(err, fmt.Errorf("%d of the results could not be saved", omitted))
+	}
+	// Later jobs go on inheriting from one that has deleted files, which are still here.
+	if chain, err := asking.NewChain(y.app); err == nil && deletesNothing {
 		chain.Jobs = []string{session.UUID()}
 		_ = chain.MarkSynced()
 	}
+	return nil
+}
+
+// originalsOf returns the versions that a job has changed, as far as they are known, and whether it has certainly
+// deleted nothing.
+func originalsOf(ctx context.Context, c *client.Client, session *ivoa.Session) (originals map[string]string, deletesNothing bool) {
+	if room, err := c.Uploads(ctx); err != nil || !room.Layers {
+		return nil, false
+	}
+	list := c.Changes(ctx, session)
+	defer list.Close()
+	originals, deletesNothing = map[string]string{}, true
+	for e, err := range tree.ReadChanges(list) {
+		originals[e.Path], deletesNothing = e.Was, deletesNothing && err == nil && e.Kind != tree.Omitted
+	}
+	return originals, deletesNothing
 }
 
 // localPath is where a result belongs in the directory. It is empty for one that lies outside, or is unchanged.
@@ -91,7 +139,6 @@ func (w *workdir) localPath(into *tree.Writer, e *tree.Entry) string {
 	if !inside {
 		return ""
 	}
-	e.Partial = false // the rest is here
 	sent, _, wasSent := w.sent.Sent(path)
 	same := wasSent && sent.Kind == e.Kind && sent.Mode == e.Mode
 	if same && e.Kind != tree.Directory && sent.Size == e.Size && sent.Modified.Equal(e.Modified) && sent.Target == e.Target && w.mayReplace(into, path) != nil {
@@ -102,6 +149,8 @@ func (w *workdir) localPath(into *tree.Writer, e *tree.Entry) string {
 	}
 	return path
 }
+
+var errChangedHere = errors.New("it was changed here meanwhile")
 
 // mayReplace refuses to write over anything but what the session was given.
 func (w *workdir) mayReplace(into *tree.Writer, path string) error {
@@ -118,7 +167,7 @@ func (w *workdir) mayReplace(into *tree.Writer, path string) error {
 	case sent.Kind == tree.File && here.Kind() == tree.Link:
 		return errors.New("here it is a link to a file outside of the directory")
 	case !here.Changed().Equal(changed):
-		return errors.New("it was changed here meanwhile")
+		return errChangedHere
 	}
 	return nil
 }

@@ -17,7 +17,7 @@ func TestAChainSharesItsDirectory(t *testing.T) {
 		{typed: steps + `a=$(step 'rm config'); last ls --after $(starling run --detach --after $a -- true)`, files: set, out: exactly("obs.ms\n")},
 		{typed: flag + `starling wait $a >&2; starling sync $a && echo mine >> obs.ms/flags && last 'cat obs.ms/flags' --after $a`, files: set, out: exactly("flagged\nmine\n")},
 		{typed: steps + `a=$(step 'i=$STARLING_ARRAY_INDEX; echo $i > f$i; echo same > config; [ $i != 2 ]' --array 1-3); b=$(step 'true' --after-any $a)
-			last 'cat f*' --after ${a}_3 && last 'cat f* config' --after-any $a,$b --sync && cat f*`, files: set, out: exactly("3\n1\n2\n3\nsame\n1\n2\n3\n")},
+			last 'cat f*' --after ${a}_3 && last 'cat f* config' --after-any $a,$b --name c$$ && starling sync --failed c$$ && cat f*`, files: set, out: exactly("3\n1\n2\n3\nsame\n1\n2\n3\n")},
 		{typed: steps + `a=$(step 'echo $STARLING_ARRAY_INDEX > f' --array 1-2); last 'cat /input/*/*/work/f' --after $a --data session:$a`, files: set, out: exactly("1\n2\n")},
 		{typed: steps + `a=$(step 'i=$STARLING_ARRAY_INDEX; echo a >> f$i; grep $i config' --array 1-2); b=$(step 'echo b >> $(ls f*)' --after-each $a); starling wait $a $b >&2
 			echo 2 > config; starling rerun $a --failed >&2 && last true --sync --after $(starling rerun $b --failed --detach) && cat f1 f2`, files: set, out: exactly("a\nb\na\nb\n")},
@@ -33,7 +33,7 @@ func TestAChainSharesItsDirectory(t *testing.T) {
 			files: set, status: 1, out: exactly(""), err: with("two different ways: obs.ms/flags", "by job flag", "by job other")},
 		{typed: flag + `echo mine > obs.ms/flags; last 'echo ran' --after $a`, files: set, status: 1, out: exactly(""), err: with("obs.ms/flags", "on your machine")},
 		{typed: steps + `last 'rm -r config obs.ms' --name r$$; echo mine > config; ! starling sync r$$ && ls && cat config`,
-			files: set, out: exactly("config\nmine\n"), err: with("not up to date", "deleted: obs.ms")},
+			files: set, out: exactly("config\nobs.ms\nmine\n"), err: all(with("not up to date"), without("deleted:"))},
 		{typed: steps + `last 'echo half > config; false' --name h$$; ! starling sync h$$ && cat config && starling sync --failed h$$ && cat config`, files: set, out: exactly("1\nhalf\n")},
 	})
 }
@@ -48,6 +48,30 @@ func TestADriverSubmitsItsChainWithSbatch(t *testing.T) {
 			starling sync $(starling sbatch --parsable -W -d afterok:${a}_1 --kill-on-invalid-dep=yes -J solve -o log solve.sh -x) && cat log`,
 			files: scripts, out: exactly("part\npart\nsolve -x\n")},
 		{typed: `starling sbatch --nonsense split.sh`, files: scripts, status: 2, err: with("--nonsense is not an option")},
-		{typed: `starling sbatch --wrap true`, status: 2, err: with("name a job script")},
+	})
+}
+
+func TestAChainRemembersWhatWasSynced(t *testing.T) {
+	ignoring := map[string]string{".starlingignore": "*.fits\n"}
+	const first = steps + `last 'echo first | tee map.fits > notes' --sync --name a$$; `
+	typedAt(t, []*site{sandboxed}, []line{
+		{typed: first + `last 'echo second > notes' --after a$$ --sync --name b$$; last true --after b$$ --name c$$; starling provenance c$$`, out: with("echo first", "echo second")},
+		{typed: first + `last 'echo second > notes' --after a$$ --sync --name b$$; last 'cat map.fits notes' --after b$$ --name c$$; starling rerun c$$`,
+			files: ignoring, out: exactly("first\nsecond\nfirst\nsecond\n")},
+		{typed: first + `last 'echo second >> map.fits; rm notes' --after a$$ --sync && cat map.fits notes`, files: ignoring, out: exactly("first\nsecond\nfirst\n")},
+		{typed: first + `echo mine > notes; last 'cat *' --after a$$`, files: ignoring, out: exactly("mine\n"), err: with("the job won't get map.fits")},
+	})
+}
+
+func TestAChainSaysWhereItDiffersFromASharedDisk(t *testing.T) {
+	files := map[string]string{"count": "I\n", "job.sh": "#!/bin/sh\n$1 count\n"}
+	typedAt(t, []*site{sandboxed}, []line{
+		{typed: steps + `step true --array 1-2%1`, err: with("don't see each other's changes")},
+		{typed: steps + `last true --after $(step 'echo I >> count' --array 1-2)`, files: files, err: with("the same change to count")},
+		{typed: steps + `last 'echo I >> count' --array 1-2 --name a$$; starling sync a$$`, files: files, err: with("the same change to count")},
+		{typed: steps + `last 'sort *.log; echo end >> all.log' --sync --after $(step 'echo $STARLING_ARRAY_INDEX >> all.log' --array 1-3) && sort *.log`,
+			out: exactly("1\n2\n3\n1\n2\n3\nend\n"), err: with("side by side")},
+		{typed: `starling sbatch --wait job.sh rm`, files: files, err: with("changes are not in this directory")},
+		{typed: `starling sbatch --wait job.sh cat`, files: files, err: without("changes are not in this directory")},
 	})
 }

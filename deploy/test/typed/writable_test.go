@@ -24,3 +24,22 @@ func TestResultsAreFoundWhetherTheirJobHadUploadsOrNot(t *testing.T) {
 		{typed: both + `starling run --data session:a$$/work/x --data session:b$$/x -- sh -c 'cat /input/a*/work/x /input/b*/x'`, files: script, out: exactly("A\nB\n")},
 	})
 }
+
+func TestAnUnchangedWritableInputIsNamedOrKept(t *testing.T) {
+	sets := map[string]string{"a.ms/rfi": "", "a.ms/data": "A\n", "b.ms/data": "B\n"}
+	const flag, next = `starling run --name f$$ `, `; starling run --data session:f$$ -- sh -c 'cat /input/*/*/input/*/data'`
+	typedAt(t, []*site{sandboxed}, []line{
+		{typed: flag + `--data b.ms:rw -- true`, files: sets, err: with("not among the results: input/b.ms", ":rw,keep")},
+		{typed: flag + `--each '*.ms:rw' -- rm -f {file}/rfi`, files: sets, err: all(with("input/b.ms"), without("input/a.ms"))},
+		{typed: flag + `--each '*.ms:rw' -- rm -f {file}/rfi 2> log` + next, files: sets, out: exactly("A\n"), err: with("input/b.ms", ":rw,keep")},
+		{typed: flag + `--detach --start now+1h --data b.ms:rw -- true; starling run --detach --data session:f$$ -- true; starling cancel f$$`, files: sets, err: with("only the :rw inputs that it changes")},
+		{typed: flag + `--each '*.ms:rw,keep' -- rm -f {file}/rfi` + next, files: sets, out: exactly("A\nB\n"), err: without(":rw")},
+	})
+}
+
+func TestEachPassesOverARunWithoutFiles(t *testing.T) {
+	typedAt(t, []*site{sandboxed}, []line{
+		{typed: `starling run --name a$$ --array 0-1 -- sh -c 'test $STARLING_ARRAY_INDEX = 0 || echo found > x.cat'; starling run --name b$$ --each "session:a$$/*.cat" -- cat {file} && starling logs b$$`,
+			out: with("found"), err: with("in run 0")},
+	})
+}

@@ -26,9 +26,6 @@ type Download struct {
 	// File returns the opener of one file, and Pack that of the pack; nil where there is none.
 	File func(tree.Entry) Opener
 	Pack func() Opener
-	// MayReplace, if not nil, says why a file or a link may not be written at a path. It is asked
-	// again when a large file has arrived.
-	MayReplace func(path string) error
 	// Progress is told of every byte that arrives or is found to be here already.
 	Progress func(bytes int64)
 
@@ -56,9 +53,6 @@ func (d *Download) Fetch(ctx context.Context, e tree.Entry, path string) error {
 		}
 		return d.Into.Restore(local)
 	}
-	if err := d.mayReplace(path); err != nil {
-		return err
-	}
 	if e.Kind == tree.Link {
 		return d.Into.Put(local, nil)
 	}
@@ -67,13 +61,6 @@ func (d *Download) Fetch(ctx context.Context, e tree.Entry, path string) error {
 		return d.Into.Put(local, bytes.NewReader(content))
 	}
 	return d.fetchAlone(ctx, e, local)
-}
-
-func (d *Download) mayReplace(path string) error {
-	if d.MayReplace == nil {
-		return nil
-	}
-	return d.MayReplace(path)
 }
 
 // has reports whether what is at a path has an entry's content, or its target.
@@ -149,9 +136,6 @@ func (d *Download) fetchAlone(ctx context.Context, e, local tree.Entry) error {
 	}
 	whole := err == nil
 	if whole {
-		err = d.mayReplace(local.Path)
-	}
-	if err == nil {
 		err = d.Into.Commit(partial, local)
 	}
 	if info, unknown := partial.Stat(); err != nil && (whole || unknown != nil || info.Size() == 0 || e.SHA256 == "" || errors.Is(err, errChecksum)) {

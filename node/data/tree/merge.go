@@ -1,23 +1,22 @@
 package tree
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"path"
 	"slices"
 	"strings"
-
-	"golang.org/x/sys/unix"
 )
 
 // Merge combines the changes of several jobs to one directory. A change applies to the version that its job began
 // with, as a patch does, so nobody needs to know which job followed which.
 type Merge struct {
-	jobs  []string
-	paths map[string]*history
+	// MayReplace, if not nil, decides in the place of Entry.Was whether a change applies to what the directory has.
+	MayReplace func(here, change Entry) bool
+
+	jobs    []string
+	paths   map[string]*history
+	writers map[string]bool
 }
 
 // history is what has happened to one path.
@@ -27,6 +26,8 @@ type history struct {
 	source   string // the job that has last among its results
 	author   string // the job that made that version
 	rival    string // a job that made another; "": none
+	from     string // the path among the results of source, if that is another
+	repeated bool   // two jobs have made the same change
 }
 
 // Add reads a job's list of changes, after those of its predecessors. A job counts once.
@@ -34,36 +35,121 @@ func (m *Merge) Add(job string, list io.Reader) error {
 	if slices.Contains(m.jobs, job) {
 		return nil
 	}
-	if m.jobs = append(m.jobs, job); m.paths == nil {
-		m.paths = map[string]*history{}
-	}
+	m.jobs = append(m.jobs, job)
 	for e, err := range ReadChanges(list) {
 		if err != nil {
 			return fmt.Errorf("the changes of %s: %w", job, err)
 		}
-		if m.paths[e.Path] == nil {
-			m.paths[e.Path] = new(history)
-		}
-		if m.paths[e.Path].add(job, e); len(m.paths) > 2*MaxEntries { // all may have been renamed
+		if m.AddEntry(job, e); len(m.paths) > 2*MaxEntries { // all may have been renamed
 			return fmt.Errorf("the jobs have changed more than %d paths", 2*MaxEntries)
 		}
 	}
 	return nil
 }
 
-func (h *history) add(job string, e Entry) {
+// AddEntry adds one change.
+func (m *Merge) AddEntry(job string, e Entry) {
+	if Within(e.Path, StagingDir) {
+		return
+	}
+	if m.paths == nil {
+		m.paths, m.writers = map[string]*history{}, map[string]bool{}
+	}
+	if m.paths[e.Path] == nil {
+		m.paths[e.Path] = new(history)
+	}
+	h, version := m.paths[e.Path], e.Version()
 	if len(h.versions) < 2 { // so far it has at most got another time or mode
 		h.versions = []string{e.Was}
 	}
-	switch current, version := h.versions[len(h.versions)-1], e.Version(); {
+	if version != e.Was {
+		m.writers[job] = true
+	}
+	switch current := h.versions[len(h.versions)-1]; {
 	case version == current:
-		h.last, h.source = e, job
+		h.last, h.source, h.from, h.repeated = e, job, "", h.repeated || version != e.Was
 	case version == e.Was:
 	case e.Was == current || disposable(e.Path):
-		h.versions, h.last, h.source, h.author = append(h.versions, version), e, job, job
-	case !h.hasStep(e.Was, version) && h.rival == "":
+		h.advance(job, e)
+	case h.hasStep(e.Was, version):
+		h.repeated = true
+	case isLog(e) && isLog(h.last) && h.from == "":
+		m.keepBoth(h, job, e)
+	case h.rival == "":
 		h.rival = job
 	}
+}
+
+// HasChanges reports whether a job has changed more than times and modes.
+func (m *Merge) HasChanges(job string) bool { return m.writers[job] }
+
+func (h *history) advance(job string, e Entry) {
+	h.versions, h.last, h.source, h.author, h.from = append(h.versions, e.Version()), e, job, job, ""
+}
+
+func isLog(e Entry) bool { return e.Kind == File && IsChecksum(e.SHA256) && path.Ext(e.Path) == ".log" }
+
+// keepBoth gives one of two versions of a log a name of its own. Between runs of an array the checksum decides which,
+// since executors and clients list those in different orders.
+func (m *Merge) keepBoth(h *history, job string, e Entry) {
+	aside, source := e, job
+	if e.Was != h.last.Was || e.SHA256 > h.last.SHA256 {
+		aside, source = h.last, h.source
+		h.advance(job, e)
+	}
+	aside.Path = strings.TrimSuffix(e.Path, "log") + aside.SHA256[:12] + ".log"
+	if m.paths[aside.Path] == nil {
+		m.paths[aside.Path] = &history{versions: []string{"", aside.SHA256}, last: aside, source: source, author: source, from: e.Path}
+	}
+}
+
+// Warnings say where the result differs from that of the same jobs on a shared disk.
+func (m *Merge) Warnings() (warnings []string) {
+	var repeated, logs []string
+	for name, h := range m.paths {
+		if h.from != "" {
+			logs = append(logs, name)
+		} else if h.repeated && h.last.Size > 0 && !disposable(name) {
+			repeated = append(repeated, name)
+		}
+	}
+	if len(repeated) > 0 {
+		warnings = append(warnings, "several jobs or runs made the same change to "+Some(repeated)+", which counts once: they don't see each other's changes")
+	}
+	if len(logs) > 0 {
+		warnings = append(warnings, "several jobs or runs wrote one log, whose versions are kept side by side: see also "+Some(logs))
+	}
+	return warnings
+}
+
+// Written returns the files and links that the jobs have made or changed, each with the version that it first had.
+func (m *Merge) Written() map[string]string {
+	written := map[string]string{}
+	for name, h := range m.paths {
+		if h.author != "" && !disposable(name) && (h.last.Kind == File || h.last.Kind == Link) {
+			written[name] = h.versions[0]
+		}
+	}
+	return written
+}
+
+// maxNamed is how many paths a message names.
+const maxNamed = 3
+
+// Some names the first of some paths, and counts the others.
+func Some(paths []string) string {
+	named := Printable(strings.Join(slices.SortedFunc(slices.Values(paths), Compare)[:min(len(paths), maxNamed)], ", "))
+	if len(paths) > maxNamed {
+		return fmt.Sprintf("%s and %d more", named, len(paths)-maxNamed)
+	}
+	return named
+}
+
+// knows reports whether a version is the original or one of the jobs'. Where a file and a directory take each other's
+// place, an interrupted update leaves neither.
+func (h *history) knows(version string) bool {
+	isDirectory := func(v string) bool { return v == Entry{Kind: Directory}.Version() }
+	return slices.Contains(h.versions, version) || version == "" && len(h.versions) > 1 && slices.ContainsFunc(h.versions, isDirectory)
 }
 
 func (h *history) hasStep(from, to string) bool {
@@ -77,115 +163,3 @@ func (h *history) hasStep(from, to string) bool {
 
 // disposable reports whether any version of a file will do. Python and CASA write these in every job.
 func disposable(name string) bool { return path.Ext(name) == ".pyc" || path.Ext(name) == ".last" }
-
-// Update is what it takes to bring a directory up to date with a Merge.
-type Update struct {
-	// Files are those to be written, by the jobs whose results have them and by their paths.
-	Files map[string]map[string]Entry
-	// Growth is how many bytes the directory gains.
-	Growth int64
-	// Deleted are the paths to be removed, in order.
-	Deleted []string
-
-	others    []Entry  // directories and links
-	inTheWay  []string // a directory where a file is to be, with its content, or the reverse
-	conflicts []string
-}
-
-// Plan compares a directory with the changes. It leaves out the paths that have a conflict.
-func (m *Merge) Plan(ctx context.Context, dir *Writer) (*Update, error) {
-	u, replaced := &Update{Files: map[string]map[string]Entry{}}, ""
-	for _, name := range slices.SortedFunc(maps.Keys(m.paths), Compare) {
-		h, here := m.paths[name], Entry{}
-		n, err := dir.Lookup(name)
-		if err == nil {
-			here, err = n.Summed(ctx, dir.buffer)
-		}
-		switch known := slices.Contains(h.versions, here.Version()); {
-		case err != nil && !IsAbsent(err):
-			return nil, err
-		case h.rival != "":
-			u.conflicts = append(u.conflicts, fmt.Sprintf("%s, by %s and by %s", Printable(name), h.author, h.rival))
-		case !known && (h.author == "" || disposable(name)):
-		case !known:
-			u.conflicts = append(u.conflicts, fmt.Sprintf("%s, by %s and on your machine", Printable(name), h.author))
-		case here.Kind == 0:
-			u.put(h)
-		case h.last.Kind != Omitted:
-			if (here.Kind == Directory) != (h.last.Kind == Directory) {
-				u.inTheWay, replaced = append(u.inTheWay, name), name
-			}
-			u.put(h)
-			u.Growth -= here.Size
-		case replaced != "" && Within(name, replaced):
-			u.inTheWay = append(u.inTheWay, name)
-		default:
-			u.Deleted = append(u.Deleted, name)
-		}
-	}
-	return u, nil
-}
-
-func (u *Update) put(h *history) {
-	switch e := h.last; e.Kind {
-	case Directory, Link:
-		u.others = append(u.others, e)
-	case File:
-		if u.Files[h.source] == nil {
-			u.Files[h.source] = map[string]Entry{}
-		}
-		u.Files[h.source][e.Path], u.Growth = e, min(u.Growth+e.Size, maxSize)
-	}
-}
-
-// maxNamed is how many conflicts a message names.
-const maxNamed = 3
-
-// Conflicts returns an error that names the paths with two different changes, or nil.
-func (u *Update) Conflicts() error {
-	switch n := len(u.conflicts); n {
-	case 0:
-		return nil
-	case 1:
-		return errors.New("a file was changed in two different ways: " + u.conflicts[0])
-	default:
-		return fmt.Errorf("%d files were changed in two different ways, such as %s", n, strings.Join(u.conflicts[:min(n, maxNamed)], "; "))
-	}
-}
-
-// Apply changes the directory. It calls writeFiles for the Files, and deletes only after that has succeeded: what
-// was deleted may have been renamed.
-func (u *Update) Apply(dir *Writer, writeFiles func() error) error {
-	if err := dir.removeEach(u.inTheWay); err != nil {
-		return err
-	}
-	for _, e := range u.others {
-		if err := dir.Put(e, nil); err != nil {
-			return err
-		}
-	}
-	if err := writeFiles(); err != nil {
-		return err
-	}
-	return dir.removeEach(u.Deleted)
-}
-
-// removeEach removes sorted paths. A directory stays if somebody else has put files into it.
-func (r *Root) removeEach(paths []string) error {
-	for _, name := range paths {
-		if n, err := r.Lookup(name); err == nil && n.Kind() == Directory {
-			unlock(n)
-		}
-	}
-	for _, name := range slices.Backward(paths) {
-		n, err := r.Lookup(name)
-		if err == nil {
-			err = n.Remove()
-		}
-		if err != nil && !IsAbsent(err) && !errors.Is(err, unix.ENOTEMPTY) {
-			return err
-		}
-	}
-	r.forget()
-	return nil
-}

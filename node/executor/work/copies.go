@@ -68,12 +68,21 @@ func (a *Attempt) unlockCopies() error {
 func (a *Attempt) findChangedCopies() {
 	a.changedCopies = map[string]bool{}
 	_ = a.walkCopies(func(input string, n *tree.Node) error { // listing the results meets the same error
-		if a.changedCopies[input] || a.State.Run && !n.Changed().Before(a.State.Sealed) {
-			a.changedCopies[input] = true
+		a.changedCopies[input] = a.changedCopies[input] || a.State.Run && !n.Changed().Before(a.State.Sealed)
+		if a.changedCopies[input] {
 			return fs.SkipDir
 		}
 		return nil
 	})
+	var dropped []string
+	for input, changed := range a.changedCopies {
+		if !changed && !a.delivered(input) {
+			dropped = append(dropped, input)
+		}
+	}
+	if len(dropped) > 0 && a.State.Run {
+		a.warn(despatch.UnchangedInputs + tree.Some(dropped) + "; with :rw,keep the next step gets such inputs too")
+	}
 }
 
 var errNoClone = errors.New("the input can't be cloned")

@@ -90,16 +90,19 @@ func (a *Attempt) applyLayers(ctx context.Context) (written map[string]tree.Entr
 		return nil, err
 	case update.Conflicts() != nil:
 		return nil, transfer.Permanent(fmt.Errorf("the job can't inherit its directory: %w. Use different names, or start from your own files with --fresh-workdir", update.Conflicts()))
-	case update.Growth > a.room():
-		return nil, transfer.Permanent(fmt.Errorf("the inherited directory doesn't fit into the job's storage: %s", bookAtLeast(a.Storage()-a.room()+update.Growth+margin)))
+	case update.Growth() > a.room():
+		return nil, transfer.Permanent(fmt.Errorf("the inherited directory doesn't fit into the job's storage: %s", bookAtLeast(a.Storage()-a.room()+update.Growth()+margin)))
 	}
-	written = map[string]tree.Entry{}
-	for _, files := range update.Files {
-		maps.Copy(written, files)
+	a.warn(a.inherited.merge.Warnings()...)
+	written, wanted := map[string]tree.Entry{}, update.Files()
+	for _, files := range wanted {
+		for _, e := range files {
+			written[e.Path] = e
+		}
 	}
 	return written, update.Apply(dir, func() error {
 		for _, l := range a.inherited.layers {
-			if err := a.takeFiles(ctx, l, update.Files, dir); err != nil {
+			if err := a.takeFiles(ctx, l, wanted, dir); err != nil {
 				return err
 			}
 		}

@@ -12,7 +12,7 @@ import (
 )
 
 // What a program leaves unchanged of a directory that it was sent is no result. Such an entry
-// keeps the time of its last change of status, which no program can set.
+// keeps the time of its last change of status, which no program can set. See sums.go for the exception.
 
 // seal notes the time from which on changes are the program's.
 func (a *Attempt) seal() error {
@@ -23,6 +23,9 @@ func (a *Attempt) seal() error {
 		if err := a.Dir.Write(inodesFile, inodes); err != nil {
 			return err
 		}
+	}
+	if err := a.sumInputs(); err != nil {
+		return err
 	}
 	last, err := a.Dir.now()
 	for until := time.Now().Add(time.Second); err == nil && time.Now().Before(until); { // as coarse as the file system's clock is

@@ -85,6 +85,11 @@ func (c *Chain) Synced(job string) bool {
 	return err == nil && c.sources.Synced(id)
 }
 
+// AllSynced is Synced for several jobs.
+func (c *Chain) AllSynced(jobs []string) bool {
+	return !slices.ContainsFunc(jobs, func(job string) bool { return !c.Synced(job) })
+}
+
 // MarkSynced notes that the changes of all jobs are in the directory.
 func (c *Chain) MarkSynced() (err error) {
 	for _, job := range c.Jobs {

@@ -18,6 +18,8 @@ const needsUpgrade = "that needs a newer release at all sites, and a finalised u
 // inherit has a job begin with its directory as those of its predecessors leave it that were submitted from there.
 func (q *Request) inherit(ctx context.Context, a *cli.App) error {
 	w := &q.Wish
+	q.warnOfTurns(a)
+	q.warnOfUnchanged(ctx, a)
 	predecessors := slices.Concat(w.After, w.AfterAny, ownRuns(w.AfterEach))
 	if w.Workdir == "" || q.freshWorkdir || len(predecessors) == 0 {
 		return nil
@@ -36,7 +38,16 @@ func (q *Request) inherit(ctx context.Context, a *cli.App) error {
 	if len(found.writers) > 0 {
 		q.warn(a, "the job doesn't inherit the :rw inputs of %s: --data session:%s has the changed copies", display.Some(found.writers, 3), found.writers[0])
 	}
-	layers := slices.DeleteFunc(chain.Jobs, chain.Synced)
+	uploaded, warning := chain.InUpload(ctx, w.Workdir, chain.Jobs)
+	if warning != "" {
+		q.warn(a, "%s", warning)
+	}
+	for _, job := range uploaded {
+		if id, _, _ := strings.Cut(job, "_"); !slices.Contains(w.Synced, id) {
+			w.Synced = append(w.Synced, id)
+		}
+	}
+	layers := slices.DeleteFunc(chain.Jobs, func(job string) bool { return slices.Contains(uploaded, job) })
 	if len(layers) == 0 {
 		return nil
 	}
@@ -99,7 +110,7 @@ func (f *ancestry) visitOne(ctx context.Context, job string) error {
 	if s.Array != nil && !s.Array.Single && !runByRun && f.reads(s) { // its runs may all write the same names
 		return f.visit(ctx, predecessorsOf(s, runByRun))
 	}
-	if hasWritableInputs(s) && !f.reads(s) {
+	if hasVolume(s, ivoa.Copy, ivoa.Keep) && !f.reads(s) {
 		f.writers = append(f.writers, name)
 	}
 	if f.parents = append(f.parents, name); runByRun {
@@ -111,16 +122,21 @@ func (f *ancestry) visitOne(ctx context.Context, job string) error {
 // reads reports whether the new job has a job's results among its inputs.
 func (f *ancestry) reads(s *ivoa.Session) bool {
 	return slices.ContainsFunc(slices.Concat(f.wish.Data, f.wish.Each), func(data string) bool {
-		job, is := strings.CutPrefix(data, ivoa.ResultsPrefix)
-		job = job[:strings.IndexAny(job+"/", "/:")]
+		job, is := jobOf(data)
 		return is && (job == s.Name() || strings.HasPrefix(s.UUID(), job))
 	})
 }
 
-func hasWritableInputs(s *ivoa.Session) bool {
+// jobOf returns the job whose results an input names, as it was typed.
+func jobOf(data string) (job string, is bool) {
+	job, is = strings.CutPrefix(data, ivoa.ResultsPrefix)
+	return job[:strings.IndexAny(job+"/", "/:")], is
+}
+
+func hasVolume(s *ivoa.Session, modes ...ivoa.VolumeMode) bool {
 	return s.Compute != nil && slices.ContainsFunc(s.Compute.Mounted().Volumes, func(v ivoa.VolumeMount) bool {
 		simple, is := v.(*ivoa.SimpleVolumeMount)
-		return is && simple.Mode == ivoa.Copy
+		return is && slices.Contains(modes, simple.Mode)
 	})
 }
 

@@ -1,0 +1,170 @@
+package sessions
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"starling/api/client"
+	"starling/api/ivoa"
+	"starling/cmd/starling/internal/cli"
+	"starling/cmd/starling/internal/display"
+	"starling/cmd/starling/internal/request"
+	"starling/cmd/starling/internal/sending"
+	"starling/node/data/tree"
+)
+
+// syncer writes jobs' changes into a user's own directory. It plans, fetches everything, and only then changes it.
+type syncer struct {
+	app            *cli.App
+	client         *client.Client
+	dir            string
+	failed, dryRun bool // the flags
+	synced         func(job string) bool
+
+	merge      tree.Merge
+	results    map[string]*client.Results // by what the merge calls their jobs
+	unfinished *ivoa.Session              // a job with changes that may be half written
+}
+
+func newSyncer(a *cli.App, c *client.Client) *syncer {
+	return &syncer{app: a, client: c, results: map[string]*client.Results{}, synced: func(string) bool { return false }}
+}
+
+// plannedChange is a line of --dry-run.
+type plannedChange struct {
+	Action tree.Action `json:"action"`
+	Path   string      `json:"path"`
+}
+
+func (y *syncer) printPlan(ctx context.Context) error {
+	if _, err := os.Stat(y.dir); err != nil { // a writer would make it
+		return err
+	}
+	dir, err := tree.NewWriter(y.dir)
+	if err != nil {
+		return err
+	}
+	defer dir.Close()
+	update, err := y.merge.Plan(ctx, dir)
+	if err != nil {
+		return err
+	}
+	plan := []plannedChange{}
+	for _, c := range update.Changes {
+		if c.Action != tree.Touch {
+			plan = append(plan, plannedChange{c.Action, tree.Printable(c.Path)})
+		}
+	}
+	if y.app.ForPrograms() {
+		return errors.Join(y.app.WriteDocument(map[string]any{"directory": tree.Printable(y.dir), "changes": plan}), update.Conflicts())
+	}
+	for _, c := range plan {
+		fmt.Fprintf(y.app.Out, "%-9s %s\n", c.Action, display.Clean(c.Path))
+	}
+	cli.Say(y.app.Err, "a sync would make %s in %s", display.Many(len(update.Paths(tree.Create, tree.Replace, tree.Delete)), "change"), y.dir)
+	return update.Conflicts()
+}
+
+// write updates the directory. Its errors say how to go on with the jobs of some ids.
+func (y *syncer) write(ctx context.Context, ids string) (err error) {
+	dir, err := tree.NewWriter(y.dir)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, dir.Close()) }()
+	if err := y.lock(ctx, dir); err != nil {
+		return err
+	}
+	update, err := y.merge.Plan(ctx, dir)
+	if err != nil {
+		return err
+	}
+	staging, err := dir.Stage(sending.IgnoreFile)
+	if err == nil {
+		defer staging.Close()
+		err = y.fetch(ctx, update)
+	}
+	if err == nil {
+		err = staging.Prepare(ctx, update)
+	}
+	if y.failed {
+		ids = "--failed " + ids
+	}
+	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
+		err = errors.Join(fmt.Errorf("%w; the new files need room beside the old", err), dir.RemoveAll(tree.StagingDir))
+	}
+	if err != nil {
+		return fmt.Errorf("%w\nnothing was changed; `starling sync %s` tries again", err, ids)
+	}
+	if err := staging.Commit(update); err != nil {
+		return fmt.Errorf("%w\nit is partly updated; `starling sync %s` does the rest", err, ids)
+	}
+	return y.report(update, ids)
+}
+
+func (y *syncer) lock(ctx context.Context, dir *tree.Writer) error {
+	for told := false; !dir.TryLock(); told = true {
+		if !told {
+			cli.Say(y.app.Err, "waiting for another sync of %s", y.dir)
+		}
+		if err := y.app.Sleep(ctx, 200*time.Millisecond); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// fetch downloads the files of an update into the staging directory.
+func (y *syncer) fetch(ctx context.Context, update *tree.Update) error {
+	files := update.Files()
+	for _, job := range slices.Sorted(maps.Keys(files)) {
+		d := &downloader{app: y.app, dir: filepath.Join(y.dir, tree.StagingDir), staged: true, place: func(_ *tree.Writer, e *tree.Entry) string {
+			path, inside := strings.CutPrefix("/"+e.Path, request.Workdir+"/")
+			if wanted, is := files[job][path]; inside && is && e.Kind == tree.File && e.SHA256 == wanted.SHA256 {
+				e.Mode = 0o600
+				return tree.StagedName(wanted)
+			}
+			return ""
+		}}
+		if err := d.run(ctx, y.results[job]); err != nil {
+			return err
+		}
+		if d.done.Files != int64(len(files[job])) {
+			return fmt.Errorf("some files of %s are no longer kept", job)
+		}
+	}
+	return nil
+}
+
+// report says what was done, and fails if there was a conflict.
+func (y *syncer) report(update *tree.Update, ids string) error {
+	say := func(what string, paths []string) {
+		if len(paths) > 0 {
+			cli.Say(y.app.Err, "%s: %s", what, tree.Printable(display.Some(paths, 5)))
+		}
+	}
+	say("created", update.Paths(tree.Create))
+	say("replaced", update.Paths(tree.Replace))
+	say("deleted", update.Paths(tree.Delete))
+	var outside []string
+	for _, c := range update.Changes {
+		if c.Kind == tree.Link && (c.Action == tree.Create || c.Action == tree.Replace) && !tree.StaysInside(c.Entry) {
+			outside = append(outside, c.Path)
+		}
+	}
+	tellOutside(y.app, outside)
+	if update.Conflicts() == nil {
+		say("kept, since they hold other files", update.Paths(tree.Skip))
+		return nil
+	}
+	say("left unchanged", update.Skipped)
+	return fmt.Errorf("%w\nnothing was deleted; `starling sync --dry-run %s` lists what is left, and `starling files JOB` has each job's versions", update.Conflicts(), ids)
+}

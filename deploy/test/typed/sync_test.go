@@ -1,0 +1,39 @@
+package typed
+
+import "testing"
+
+func TestSyncCostsNoData(t *testing.T) {
+	set := map[string]string{"obs.ms/flags": "raw\n", "obs.ms/SUB/data": "D\n", "config": "1\n"}
+	fields := map[string]string{"north/vis": "N\n", "south/vis": "S\n"}
+	const show, untouched = `grep -r . | sort`, "config:1\nobs.ms/SUB/data:D\nobs.ms/flags:raw\n"
+	const inBoth = steps + `for f in north south; do (cd $f; last 'mv vis map' --name s$$ $more); done; `
+	typedAt(t, []*site{sandboxed}, []line{
+		{typed: steps + `last 'echo job | tee obs.ms/flags obs.ms/SUB/data > plot' --name s$$; echo mine > obs.ms/SUB/data; ! starling sync s$$ && ` + show,
+			files: set, out: exactly("config:1\nobs.ms/SUB/data:mine\nobs.ms/flags:raw\nplot:job\n"), err: with("left unchanged: obs.ms")},
+		{typed: steps + `echo data > .starlingignore; ! last 'echo job | tee obs.ms/flags > obs.ms/SUB/data' --sync && rm .starlingignore && ` + show,
+			files: set, out: exactly(untouched), err: with("left unchanged: obs.ms")},
+		{typed: steps + `last 'mv obs.ms/flags saved' --name s$$; echo mine > saved; ! starling sync s$$ && cat obs.ms/flags && mv saved ../ && starling sync s$$ && ` + show,
+			files: set, out: exactly("raw\nconfig:1\nobs.ms/SUB/data:D\nsaved:raw\n")},
+		{typed: steps + `last 'mv config new; echo job > obs.ms/flags' --name s$$; starling sync --dry-run s$$ && ` + show + ` && last ls --after s$$`,
+			files: set, out: exactly("delete    config\ncreate    new\nreplace   obs.ms/flags\n" + untouched + "new\nobs.ms\n")},
+		{typed: steps + `! last true --name s$$ --sync --after-any $(step 'echo half > config; false') && ! starling sync s$$ && cat config && starling sync --failed s$$ && cat config`,
+			files: set, out: exactly("1\nhalf\n"), err: with("half written")},
+		{typed: steps + `last 'echo 2 > config' --sync --after-any $(step false) && cat config && ls -A`, files: set, out: exactly("2\nconfig\nobs.ms\n")},
+
+		{typed: inBoth + `(cd north; starling sync s$$) && ` + show, files: fields, out: exactly("north/map:N\nsouth/vis:S\n")},
+		{typed: `more=--array=1; ` + inBoth + `(cd north; starling sync s$$_1) && ` + show, files: fields, out: exactly("north/map:N\nsouth/vis:S\n")},
+		{typed: inBoth + `! starling sync s$$ && ` + show, files: fields, out: exactly("north/vis:N\nsouth/vis:S\n"), err: with("not from this directory")},
+		{typed: steps + `cd south; last 'mv vis map' --name s$$; cd ../north; last true; ! starling sync s$$ && cd .. && ls south && starling sync s$$ && ls south`,
+			files: fields, out: exactly("vis\nmap\n")},
+		{typed: steps + `XDG_STATE_HOME=$PWD/../state starling run --name s$$ --workdir . -- touch map; starling sync s$$`, status: 1, err: with("Python", "--download")},
+	})
+}
+
+func TestAnEmptyNameIsNoJob(t *testing.T) {
+	var lines []line
+	for _, command := range []string{`sync ""`, `sync $a " "`, `run --after $a, -- true`, `run --after-any $a --after-any "" -- true`, `sbatch -d afterok:$a: job.sh`} {
+		lines = append(lines, line{typed: `a=$(starling run --detach -- true); starling ` + command,
+			files: map[string]string{"job.sh": "#!/bin/sh\n"}, status: 2, err: with("is empty")})
+	}
+	typedAt(t, []*site{sandboxed}, lines)
+}

@@ -1,7 +1,0 @@
-//go:build !linux
-
-package tree
-
-import "os"
-
-func reflink(int, *os.File) bool { return false }

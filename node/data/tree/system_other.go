@@ -1,0 +1,13 @@
+//go:build !linux
+
+package tree
+
+import (
+	"os"
+
+	"golang.org/x/sys/unix"
+)
+
+func reflink(int, *os.File) bool { return false }
+
+func syncFileSystem(int) error { return unix.Sync() }
