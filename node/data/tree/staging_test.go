@@ -336,3 +336,17 @@ func TestTheLogsOfRunsGetTheSameNamesInAnyOrder(t *testing.T) {
 	}
 	require.ElementsMatch(t, []string{"01", "02", "03"}, slices.Collect(maps.Values(first)))
 }
+
+func TestASyncThatIsKilledAtAnyStepCanBeRepeated(t *testing.T) {
+	before, after := parseLayout("file=1 dir/sub/a=2 link=>dir t/a=3 t/b=4"), parseLayout("file/file=1 dir=2 link/c=5 t=>u u/a=3 u/b=6")
+	for steps, killed := 0, true; killed; steps++ {
+		p, left := newProject(t, t.TempDir(), before), steps
+		p.addJob(before, after)
+		_, err := p.sync(t, mishap{beforeStep: func() bool { left--; return left >= 0 }})
+		killed = left < 0
+		require.Equal(t, killed, err != nil)
+		_, err = p.sync(t, mishap{})
+		require.NoError(t, err)
+		require.Equal(t, after, p.read(), "killed after %d steps", steps)
+	}
+}
