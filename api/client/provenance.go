@@ -4,8 +4,11 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"io"
 	"net/http"
 	"strings"
+
+	"starling/node/data/transfer"
 )
 
 // Provenance returns the metadata of a job's RO-Crate.
@@ -27,4 +30,11 @@ func (c *Client) SubmittedRequest(ctx context.Context, id string) ([]byte, error
 	}
 	err := c.getJSON(ctx, sessionPath(id)+"/submission", nil, &submission)
 	return submission.Request, err
+}
+
+// OpenUpload reads a file that the caller has uploaded to this node.
+func (c *Client) OpenUpload(ctx context.Context, sha256 string) io.ReadCloser {
+	return transfer.NewReader(ctx, c.retry(), c.idle(), 0, func(ctx context.Context, offset int64) (io.ReadCloser, error) {
+		return c.openFrom(ctx, call{method: http.MethodGet, path: "/uploads/" + sha256}, offset)
+	})
 }

@@ -11,6 +11,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"starling/api/ivoa"
+	"starling/api/submit"
+	"starling/federation/identity"
 )
 
 func sample(result string) Lineage {
@@ -82,8 +84,68 @@ func TestTheIDOfAResultIsItsPathAsAURI(t *testing.T) {
 	}
 }
 
+// withUpload has one archive under two names.
+func withUpload() Lineage {
+	l, sum, at := sample("out"), strings.Repeat("a", 64), time.Unix(1800, 123456789).UTC()
+	for _, name := range []string{"", "again/"} {
+		l.Jobs[0].Inputs = append(l.Jobs[0].Inputs, Input{File: File{Identifier: "starling://a/uploads/" + sum + "/" + name}, Directory: true})
+	}
+	l.Archives = map[string]*Archive{sum: {Members: []Member{
+		{Path: "a b", Mode: 0o750, Modified: at},
+		{Path: "a b/50%+\xe9", Mode: 0o600, Modified: at, Bytes: 3, SHA256: "44"},
+		{Path: "link", Mode: 0o777, Modified: at, Target: "../\xe9"},
+	}}}
+	return l
+}
+
+func TestTheFilesOfAnUploadSurviveTheWayThroughPeersAndACrate(t *testing.T) {
+	var received Lineage
+	sent, err := json.Marshal(withUpload())
+	require.NoError(t, err)
+	require.NoError(t, json.Unmarshal(sent, &received))
+	metadata, err := received.Encode(Downloaded)
+	require.NoError(t, err)
+	metadata, err = Include(metadata, []File{{Name: "uploads/a b"}})
+	require.NoError(t, err)
+	assert.Equal(t, refs{{"out"}, {"uploads/a%20b"}}, graphOf(t, metadata)[rootID].HasPart)
+	s, err := Decode(metadata)
+	require.NoError(t, err)
+	assert.Equal(t, withUpload().Archives, s.Archives)
+}
+
+func TestACrateGivesOnlyTheOptionsThatSayHowAJobRuns(t *testing.T) {
+	l := sample("out")
+	l.Jobs[0].Options = submit.Options{Requeue: true, RetryWithMore: 2, Shared: true, Crate: true, Priority: "urgent", Sites: []identity.NodeName{"a"}}
+	metadata, err := l.Encode(Downloaded)
+	require.NoError(t, err)
+	s, err := Decode(metadata)
+	require.NoError(t, err)
+	assert.Equal(t, submit.Options{Requeue: true, RetryWithMore: 2}, s.Options)
+}
+
+func TestACrateNotifiesNobodyAndJoinsNoOtherJob(t *testing.T) {
+	r := &ivoa.ExecutionRequest{Notify: make([]ivoa.NotifyTarget, 1), RerunOf: "a", Membership: ivoa.Membership{PartOf: "b"}}
+	assert.Equal(t, new(ivoa.ExecutionRequest), AllowedRequest(r))
+}
+
+func TestEveryWayOutOfAJobIsFound(t *testing.T) {
+	for mount, want := range map[string][]string{
+		"home READONLY": nil, "home COPY": nil, "scratch READWRITE": nil,
+		"home READWRITE": {"/out"}, "#3 READWRITE": {"/out"}, "home WRITE": {"/out"}, "scratch WRITE": {"/out"},
+	} {
+		resource, mode, _ := strings.Cut(mount, " ")
+		r := new(ivoa.ExecutionRequest)
+		r.Data = []ivoa.DataResource{&ivoa.SimpleDataResource{Component: ivoa.Component{Meta: &ivoa.Metadata{Name: "home"}}, Location: "starling://a/home/"}}
+		r.Compute = new(ivoa.SimpleComputeResource)
+		r.Compute.Mounted().Volumes = []ivoa.VolumeMount{&ivoa.SimpleVolumeMount{Path: "/out", Resource: resource, Mode: ivoa.VolumeMode(mode)}}
+		assert.Equal(t, want, Exported(r), mount)
+		r.Executable = &ivoa.Task{Results: []ivoa.TaskResult{{Path: "/sent"}}}
+		assert.Contains(t, Exported(r), "/sent")
+	}
+}
+
 func FuzzDecode(f *testing.F) {
-	metadata, err := sample("out").Encode(Downloaded)
+	metadata, err := withUpload().Encode(Downloaded)
 	require.NoError(f, err)
 	f.Add(string(metadata))
 	f.Add(strings.ReplaceAll(string(metadata), "alternateName", "other"))

@@ -2,6 +2,7 @@ package crate
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"starling/api/ivoa"
+	"starling/api/submit"
 )
 
 // Summary is what a client reads of a crate.
@@ -18,9 +20,35 @@ type Summary struct {
 	Job     string
 	Request []byte            // empty if the job can't be repeated
 	Results map[string]string // the SHA-256 of each, or "", by the name that `starling files` lists
+	// Links have their targets, and Printed the SHA-256 of standard outputs. They are nil if the crate doesn't record them.
+	Links, Printed map[string]string
+	Options        submit.Options      // only AllowedOptions
+	Archives       map[string]*Archive // by their SHA-256
 	// Gaps say what the crate lacks, and Unpinned what may differ in a rerun without being noticed.
 	Gaps, Unpinned []string
 }
+
+// node is what Decode reads of an entity.
+type node struct {
+	ID                 string `json:"@id"`
+	Identifier         any    `json:"identifier"`
+	Description        any    `json:"description"`
+	Text               string `json:"text"`
+	Value              any    `json:"value"`
+	AlternateName      string `json:"alternateName"`
+	SHA256             string `json:"sha256"`
+	ContentSize        any    `json:"contentSize"`
+	CollectionSize     *int   `json:"collectionSize"`
+	DateModified       string `json:"dateModified"`
+	AdditionalProperty refs   `json:"additionalProperty"`
+	About              refs   `json:"about"`
+	Result             refs   `json:"result"`
+	IsBasedOn          any    `json:"isBasedOn"`
+	HasPart            refs   `json:"hasPart"`
+}
+
+// graph has the nodes by their ids.
+type graph map[string]node
 
 // Decode reads a crate's metadata. Other tools may have reordered it, and added to it.
 func Decode(metadata []byte) (*Summary, error) {
@@ -33,15 +61,7 @@ func Decode(metadata []byte) (*Summary, error) {
 	if len(document.Graph) == 0 {
 		return nil, errors.New("not an RO-Crate: it has no @graph")
 	}
-	type node struct {
-		ID            string `json:"@id"`
-		Text          string `json:"text"`
-		AlternateName string `json:"alternateName"`
-		SHA256        string `json:"sha256"`
-		About         refs   `json:"about"`
-		Result        refs   `json:"result"`
-	}
-	s, nodes := &Summary{Results: map[string]string{}}, map[string]node{}
+	s, nodes := &Summary{Results: map[string]string{}, Archives: map[string]*Archive{}}, graph{}
 	for _, value := range document.Graph {
 		var n node
 		if json.Unmarshal(value, &n) != nil { // another tool's entity
@@ -66,6 +86,20 @@ func Decode(metadata []byte) (*Summary, error) {
 			return nil, fmt.Errorf("the crate names the result %.200q, but does not describe it", result.ID)
 		}
 		s.Results[file.AlternateName] = file.SHA256
+	}
+	if err := json.Unmarshal([]byte(cmp.Or(nodes[optionsID].Text, "{}")), &s.Options); err != nil {
+		return nil, fmt.Errorf("the crate's options can't be read: %w", err)
+	}
+	s.Options, s.Links, s.Printed = AllowedOptions(s.Options), nodes.outputs(linksID), nodes.outputs(printedID)
+	for _, n := range nodes {
+		location, _ := n.Identifier.(string)
+		if sum := ArchiveAt(location); sum != "" && n.IsBasedOn == nil {
+			archive, err := nodes.archive(n, sum)
+			if err != nil {
+				return nil, err
+			}
+			s.Archives[sum] = archive
+		}
 	}
 	return s, nil
 }

@@ -32,17 +32,19 @@ type Layout func(name string) string
 func Downloaded(name string) string { return name }
 
 type encoder struct {
-	graph   []*entity
-	root    *entity
-	added   map[string]bool
-	jobs    map[string]*Job
-	results map[string]refs // by job, in the order of its Results
+	graph    []*entity
+	root     *entity
+	added    map[string]bool
+	jobs     map[string]*Job
+	listedBy map[string]ref // the input that has the members of each archive
+	archives map[string]*Archive
+	results  map[string]refs // by job, in the order of its Results
 }
 
 // Encode writes the metadata of the first job's crate. The same lineage always gives the same bytes, so that a
 // delivery can be repeated.
 func (l Lineage) Encode(layout Layout) ([]byte, error) {
-	e, first := &encoder{added: map[string]bool{}, jobs: map[string]*Job{}, results: map[string]refs{}}, l.Jobs[0]
+	e, first := &encoder{archives: l.Archives, listedBy: map[string]ref{}, added: map[string]bool{}, jobs: map[string]*Job{}, results: map[string]refs{}}, l.Jobs[0]
 	for _, j := range l.Jobs {
 		e.jobs[j.ID] = j
 	}
@@ -57,6 +59,8 @@ func (l Lineage) Encode(layout Layout) ([]byte, error) {
 	for _, j := range l.Jobs {
 		e.addAction(j)
 	}
+	e.addLinks(first)
+	e.addPrinted(first)
 	if err := e.addRequest(first); err != nil {
 		return nil, err
 	}
@@ -142,11 +146,16 @@ func escape(name string) string {
 	return strings.ReplaceAll(strings.ReplaceAll(url.QueryEscape(name), "+", "%20"), "%2F", "/")
 }
 
-func (e *encoder) fileEntity(id string, f File) *entity {
+func plainFile(id string, f File) *entity {
 	file := &entity{ID: id, Type: "File", Name: f.Name, Identifier: f.Identifier, SHA256: f.SHA256, EncodingFormat: mediaType(f.Name)}
 	if f.Bytes > 0 {
 		file.ContentSize = strconv.FormatInt(f.Bytes, 10)
 	}
+	return file
+}
+
+func (e *encoder) fileEntity(id string, f File) *entity {
+	file := plainFile(id, f)
 	for _, sum := range f.Checksums {
 		if sum.Type == "sha256" {
 			file.SHA256 = cmp.Or(file.SHA256, sum.Value)
@@ -174,6 +183,9 @@ func (e *encoder) addAction(j *Job) {
 	}
 	for _, run := range e.runsOf(j) {
 		action.Result = append(action.Result, e.results[run.ID]...)
+	}
+	for _, id := range j.Synced {
+		action.IsBasedOn = append(action.IsBasedOn, ref{jobPrefix + id})
 	}
 	for _, id := range j.Parts {
 		action.HasPart = append(action.HasPart, ref{jobPrefix + id})
@@ -249,6 +261,9 @@ func (e *encoder) addInput(in Input) ref {
 	if e.add(input); in.Directory {
 		input.Type, input.EncodingFormat, input.HasPart = "Collection", "", selected
 		e.root.Mentions = append(e.root.Mentions, ref{id})
+	}
+	if sum := ArchiveAt(in.Identifier); sum != "" {
+		e.addMembers(input, sum)
 	}
 	for _, f := range in.Files {
 		input.HasPart = append(input.HasPart, e.add(e.fileEntity(id+"/"+escape(f.Name), f)))

@@ -13,6 +13,9 @@ import (
 const (
 	rootID    = "./"
 	requestID = "#request"
+	optionsID = "#options"
+	linksID   = "#links"
+	printedID = "#printed"
 	jobPrefix = "urn:uuid:"
 	gapPrefix = "#gap-"
 	// An unpinned input or image may differ in a rerun without being noticed.
@@ -31,6 +34,7 @@ type entity struct {
 	Identifier     string `json:"identifier,omitempty"`
 	Version        string `json:"version,omitempty"`
 	DatePublished  string `json:"datePublished,omitempty"`
+	DateModified   string `json:"dateModified,omitempty"`
 	License        refs   `json:"license,omitzero"`
 	Author         refs   `json:"author,omitzero"`
 	About          refs   `json:"about,omitzero"`
@@ -51,6 +55,7 @@ type entity struct {
 	Registry           string `json:"registry,omitempty"`
 	Tag                string `json:"tag,omitempty"`
 	ContentSize        string `json:"contentSize,omitempty"`
+	CollectionSize     *int   `json:"collectionSize,omitzero"`
 	SHA256             string `json:"sha256,omitempty"`
 	AdditionalProperty refs   `json:"additionalProperty,omitzero"`
 	EncodingFormat     string `json:"encodingFormat,omitempty"`

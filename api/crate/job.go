@@ -10,6 +10,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"starling/api/ivoa"
+	"starling/api/submit"
 )
 
 // The name and the media type of a crate's metadata.
@@ -21,6 +22,8 @@ const (
 // Lineage is a job, which comes first, and the jobs that its results derive from.
 type Lineage struct {
 	Jobs []*Job `json:"jobs"`
+	// Archives list the directories that were uploaded for them, by the SHA-256 of each upload.
+	Archives map[string]*Archive `json:"archives,omitempty"`
 	// Gaps say which jobs are missing, and why.
 	Gaps []string `json:"gaps,omitempty"`
 }
@@ -43,12 +46,19 @@ type Job struct {
 	Attempts []Attempt `json:"attempts,omitempty"`
 	Inputs   []Input   `json:"inputs,omitempty"`
 	Results  []File    `json:"results,omitempty"`
+	// Links are those among its results, if LinksListed. Printed is the SHA-256 of its standard output.
+	Links       []Member `json:"links,omitempty"`
+	LinksListed bool     `json:"linksListed,omitzero"`
+	Printed     string   `json:"printed,omitempty"`
+	// Synced are the ids of jobs whose changes came with its uploaded directory.
+	Synced []string `json:"synced,omitempty"`
 	// Parts are the ids of its runs or steps, once Listed. An array has Completed runs at least.
 	Parts     []string `json:"parts,omitempty"`
 	Listed    bool     `json:"listed,omitzero"`
 	Completed int      `json:"completed,omitzero"`
 	// Request runs it again. It is empty for the kinds of job that a crate can't repeat.
 	Request jsontext.Value `json:"request,omitzero"`
+	Options submit.Options `json:"options,omitzero"`
 	Gaps    []string       `json:"gaps,omitempty"`
 }
 
@@ -100,7 +110,7 @@ type Input struct {
 
 // Sources returns the ids of the jobs that a job's results directly derive from.
 func (j *Job) Sources() []string {
-	ids := slices.Clone(j.Parts)
+	ids := slices.Concat(j.Parts, j.Synced)
 	for _, in := range j.Inputs {
 		if in.Job != "" {
 			ids = append(ids, in.Job)

@@ -1,9 +1,12 @@
 package crate
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/go-json-experiment/json"
 
 	"starling/api/ivoa"
 )
@@ -28,6 +31,14 @@ func (e *encoder) addRequest(j *Job) error {
 	e.root.Mentions = append(e.root.Mentions, e.add(&entity{
 		ID: requestID, Type: "CreativeWork", Name: "The request that `starling rerun` submits", About: refs{{jobPrefix + j.ID}},
 		EncodingFormat: "application/json", Text: string(text),
+	}))
+	return errors.Join(err, e.addOptions(j))
+}
+
+func (e *encoder) addOptions(j *Job) error {
+	text, err := json.Marshal(j.Options)
+	e.root.Mentions = append(e.root.Mentions, e.add(&entity{
+		ID: optionsID, Type: "CreativeWork", Name: "The options of that request", About: refs{{requestID}}, EncodingFormat: "application/json", Text: string(text),
 	}))
 	return err
 }

@@ -188,3 +188,35 @@ func TestTheProvenanceOfAWorkflowHasItsSteps(t *testing.T) {
 		assert.Contains(t, metadata, `"name": "library/sim"`)
 	}, withEngine)
 }
+
+func TestTheListOfAnUploadOutlastsItAndItsSite(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		require.NoError(t, os.MkdirAll(f.path("obs"), 0o755))
+		f.file("obs/table", "visibilities")
+		array := f.a.completes(alice, "--site b --array 1-3 --data %s --output /output -- sim runs 1s", f.path("obs"))
+		merge := f.a.completes(alice, "--site c --data session:%s -- sim merge 1s", array)
+		f.settle()
+		lists := func(s *site, id string) int {
+			return strings.Count(s.do(alice, "provenance %s", id), sha256Of("visibilities\n"))
+		}
+		for _, s := range f.sites {
+			s.do(alice, "uploads --delete")
+		}
+		assert.Equal(t, 1, lists(f.a, array))
+		f.b.powerOff()
+		assert.Equal(t, 1, lists(f.a, merge))
+		f.b.start()
+	})
+}
+
+func TestProvenanceOutlastsTheSiteOfASyncedJob(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		first := f.a.completes(alice, "--site a -- sim first 1s")
+		request := strings.Replace(f.a.do(alice, "run -o json --print-request -- sim second 1s"), "{", `{"synced": ["`+first+`"],`, 1)
+		second := f.a.completes(alice, "--site b -f %s", f.file("request.json", request))
+		f.settle()
+		f.a.powerOff()
+		assert.Equal(t, 2, jobsIn(f.b.do(alice, "provenance %s", second)))
+		f.a.start()
+	})
+}

@@ -55,14 +55,14 @@ func (tx siteRows) eachProvenance(visit func(user string, id identity.UUID, job 
 	}
 }
 
-// ProvenanceOf returns the keys of a user's rows, and of her colleagues' rows about her jobs.
+// ProvenanceOf returns the keys of a user's rows and lists of archives, and of her colleagues' rows about her jobs.
 func (tx siteRows) ProvenanceOf(user string) (keys []string) {
 	tx.eachProvenance(func(holder string, id identity.UUID, job *crate.Job) {
 		if holder == user || job.User == user {
 			keys = append(keys, string(ownerKey(holder, id)))
 		}
 	})
-	return keys
+	return append(keys, tx.archivesOfUser(user)...)
 }
 
 // UnusedProvenance returns the keys of the rows that no stored session derives from.
@@ -87,11 +87,13 @@ func (tx *Tx) UnusedProvenance() []string {
 	return slices.Sorted(maps.Keys(unused))
 }
 
-// DeleteProvenance deletes rows by their keys.
+// DeleteProvenance deletes rows and lists of archives by their keys, which never coincide.
 func (tx siteRows) DeleteProvenance(keys []string) error {
 	for _, key := range keys {
-		if err := tx.Bucket(bucketProvenance).Delete([]byte(key)); err != nil {
-			return err
+		for _, bucket := range [][]byte{bucketProvenance, bucketArchives, bucketArchiveUse} {
+			if err := tx.Bucket(bucket).Delete([]byte(key)); err != nil {
+				return err
+			}
 		}
 	}
 	return nil

@@ -38,6 +38,8 @@ var (
 	bucketCredentials = []byte("credentials")
 	bucketMeta        = []byte("meta")
 	bucketProvenance  = []byte("provenance") // user NUL session: Provenance
+	bucketArchives    = []byte("archives")   // ArchiveKey: crate.Archive
+	bucketArchiveUse  = []byte("archiveuse") // ArchiveKey: an instant
 	bucketUntraced    = []byte("untraced")   // session: none
 
 	bucketNotifications = []byte("notifications") // user NUL id: Notification
@@ -50,7 +52,7 @@ func createBuckets(tx *bbolt.Tx) error {
 	for _, name := range [][]byte{
 		bucketOfferSets, bucketSessions, bucketLive, bucketOwners, bucketAttempts,
 		bucketUpdates, bucketFiles, bucketExecutors, bucketKeys, bucketAllowances, bucketKept, bucketLearned, bucketNotices, bucketCredentials, bucketMeta,
-		bucketNotifications, bucketRequests, bucketProvenance, bucketUntraced, bucketRuns, bucketItems,
+		bucketNotifications, bucketRequests, bucketProvenance, bucketUntraced, bucketRuns, bucketItems, bucketArchives, bucketArchiveUse,
 	} {
 		if _, err := tx.CreateBucketIfNotExists(name); err != nil {
 			return err
@@ -421,4 +423,11 @@ func ownerKey(user string, session identity.UUID) []byte {
 // Lists reports whether a session is in its user's list, without reading it. A hidden copy isn't.
 func (tx sessionRows) Lists(user string, id identity.UUID) bool {
 	return tx.Bucket(bucketOwners).Get(ownerKey(user, id)) != nil
+}
+
+// HasSessions reports whether a user's list has any session.
+func (tx sessionRows) HasSessions(user string) bool {
+	prefix := []byte(user + "\x00")
+	key, _ := tx.Bucket(bucketOwners).Cursor().Seek(prefix)
+	return bytes.HasPrefix(key, prefix)
 }

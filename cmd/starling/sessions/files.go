@@ -20,7 +20,7 @@ import (
 
 func NewFiles(a *cli.App) *cobra.Command {
 	var get []string
-	var all, asCrate bool
+	var all, asCrate, withUploads bool
 	var dir, into string
 	cmd := &cobra.Command{
 		Use:   "files JOB",
@@ -33,6 +33,9 @@ func NewFiles(a *cli.App) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if asCrate && !all && into == "" {
 				return cli.Usage("--crate describes all results: add --all")
+			}
+			if withUploads && !asCrate {
+				return cli.Usage("--with-uploads puts files into a crate: add --all --crate")
 			}
 			c, err := a.Connect()
 			if err != nil {
@@ -56,7 +59,7 @@ func NewFiles(a *cli.App) *cobra.Command {
 				if err != nil || !asCrate {
 					return err
 				}
-				return saveCrate(ctx, a, c, found.ID, dir)
+				return writeCrate(ctx, a, c, found.ID, dir, withUploads)
 			}
 			if array, err := runsOf(a, ctx, c, found.ID); err != nil || array != nil {
 				return finish(errors.Join(err, array.files(ctx, get, all, dir)))
@@ -82,6 +85,7 @@ func NewFiles(a *cli.App) *cobra.Command {
 	f.StringArrayVar(&get, "get", nil, "download this file or directory; repeat it for more")
 	f.BoolVar(&all, "all", false, "download all files")
 	f.BoolVar(&asCrate, "crate", false, "with --all, add the provenance, which makes the directory an RO-Crate")
+	f.BoolVar(&withUploads, "with-uploads", false, "with --crate, add the small files that you uploaded; they may hold secrets")
 	f.StringVarP(&dir, "directory", "d", ".", "directory for the downloaded files")
 	f.StringVar(&into, "download", "", "download all files into this directory; an array's runs have one each in it")
 	cmd.MarkFlagsMutuallyExclusive("get", "all", "download")

@@ -5,12 +5,14 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/spf13/cobra"
 
 	"starling/api/client"
 	"starling/api/crate"
 	"starling/api/ivoa"
+	"starling/cmd/starling/internal/asking"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/display"
 	"starling/node/data/atomicfile"
@@ -58,8 +60,16 @@ func fetchCrate(ctx context.Context, c *client.Client, id string) ([]byte, *crat
 	return metadata, summary, err
 }
 
-// tellGaps fails if a crate is incomplete.
+// tellGaps fails if a crate is incomplete. An archive without a list is no gap, since its checksum identifies it.
 func tellGaps(a *cli.App, s *crate.Summary) error {
+	var unlisted []string
+	for _, archive := range s.Archives {
+		if archive.Unlisted != "" && !slices.Contains(s.Gaps, archive.Unlisted) {
+			unlisted = append(unlisted, archive.Unlisted)
+		}
+	}
+	slices.Sort(unlisted)
+	sayEach(a, "note", slices.Compact(unlisted))
 	if len(s.Gaps) == 0 {
 		return nil
 	}
@@ -80,6 +90,10 @@ func sayEach(a *cli.App, heading string, texts []string) {
 
 // saveCrate makes the directory with a job's results an RO-Crate.
 func saveCrate(ctx context.Context, a *cli.App, c *client.Client, id, dir string) error {
+	return writeCrate(ctx, a, c, id, dir, false)
+}
+
+func writeCrate(ctx context.Context, a *cli.App, c *client.Client, id, dir string, withUploads bool) error {
 	metadata, summary, err := fetchCrate(ctx, c, id)
 	if err != nil {
 		return err
@@ -89,6 +103,16 @@ func saveCrate(ctx context.Context, a *cli.App, c *client.Client, id, dir string
 	}
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
+	}
+	if withUploads {
+		files, missing, err := asking.IncludeUploads(ctx, a, c, summary, dir)
+		if err != nil {
+			return err
+		}
+		if metadata, err = crate.Include(metadata, files); err != nil {
+			return err
+		}
+		summary.Gaps = append(summary.Gaps, missing...)
 	}
 	path := filepath.Join(dir, crate.FileName)
 	if err := atomicfile.Write(path, metadata, 0o644); err != nil {

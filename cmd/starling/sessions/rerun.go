@@ -35,7 +35,9 @@ array also has the earlier completed runs, so that its logs, its files and
 
 CRATE is the path of an RO-Crate: a directory, written with a slash, or a .json
 file. Its job runs on the same image and inputs, or is refused if they have
-changed. The exit status is 0 only if all results are identical.`,
+changed. Uploads are found by their checksums, in the crate's directory and the
+current one. The exit status is 0 only if all results are identical: files and
+links, and the standard output of a job without files.`,
 		Example: `  starling rerun fit
   starling rerun fit --memory 16 --for 4h
   starling rerun extract --failed --download results

@@ -105,13 +105,39 @@ func unverifiedInputs(before, after *crate.Summary) (names []string) {
 	return names
 }
 
+// addOutputs adds links or printed output to a comparison, if the crate records them. They stay unchecked if the new
+// job's site doesn't.
+func addOutputs(wanted, got, before, after map[string]string) {
+	if before == nil {
+		return
+	}
+	maps.Copy(wanted, before)
+	maps.Copy(got, after)
+	if after == nil {
+		for name := range before {
+			got[name] = ""
+		}
+	}
+}
+
 // compareResults fails unless all results are identical.
 func compareResults(a *cli.App, before, after *crate.Summary) error {
-	all, identical := maps.Clone(before.Results), 0
-	maps.Copy(all, after.Results)
+	wanted, got := maps.Clone(before.Results), maps.Clone(after.Results)
+	addOutputs(wanted, got, before.Links, after.Links)
+	addOutputs(wanted, got, before.Printed, after.Printed)
+	if before.Links == nil && len(after.Links) > 0 {
+		cli.Say(a.Err, "not verified: links, which the crate does not record")
+	}
+	if before.Printed == nil && len(after.Printed) > 0 {
+		cli.Say(a.Err, "not verified: the standard output, which the crate does not record")
+	}
+	all, identical := maps.Clone(wanted), 0
+	if maps.Copy(all, got); len(all) == 0 {
+		return errors.New("nothing was compared: the crate records no files, links or standard output")
+	}
 	for _, name := range slices.Sorted(maps.Keys(all)) {
-		old, was := before.Results[name]
-		sum, is := after.Results[name]
+		old, was := wanted[name]
+		sum, is := got[name]
 		verdict := "identical"
 		switch {
 		case !was:

@@ -60,6 +60,8 @@ func (svc *Service) Rerun(ctx context.Context, caller identity.Caller, id identi
 	for _, d := range slices.Clone(request.Data) { // after followReruns: a successor's changes are new
 		if job, is := ivoa.LayerOf(d); is && slices.Contains(again.Synced, job) {
 			asked.DropData(request, d)
+			whole, _, _ := strings.Cut(job, "_")
+			request.Synced = asked.AddOnce(request.Synced, whole)
 		}
 	}
 	for _, r := range again.Uploads {

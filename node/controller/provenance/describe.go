@@ -76,6 +76,7 @@ func (q *search) describe(ctx context.Context, id identity.UUID) (*crate.Job, er
 			return nil, err
 		}
 	}
+	j.Options, j.Synced = crate.AllowedOptions(s.Options), req.Synced
 	j.Request, err = repeatable(s, req)
 	return j, err
 }
@@ -185,13 +186,21 @@ func (q *search) addAttempts(ctx context.Context, j *crate.Job, s *store.Session
 	return err
 }
 
-func addResults(j *crate.Job, results *sessions.Results, sendings []request.Sending) error {
+func addResults(j *crate.Job, results *sessions.Results, sendings []request.Sending) (err error) {
+	if j.Printed, err = results.Printed(); err != nil {
+		return err
+	}
+	j.LinksListed = results.ListsLinks()
 	for e, err := range results.Entries("") {
 		switch {
 		case err != nil:
 			return err
 		case e.Kind == tree.Omitted && len(j.Gaps) < maxGaps:
 			j.Gaps = append(j.Gaps, "result "+e.Name()+": "+e.Reason)
+		case e.Kind == tree.Link && len(j.Links) == maxResults:
+			j.Links, j.LinksListed = nil, false
+		case e.Kind == tree.Link && j.LinksListed:
+			j.Links = append(j.Links, crate.Member{Path: crate.Path(e.Path), Target: crate.Path(e.Target)})
 		case e.Kind != tree.File:
 		case len(j.Results) == maxResults:
 			j.Gaps = append(j.Gaps, fmt.Sprintf("only its first %d results are described", maxResults))
@@ -227,24 +236,11 @@ func sentTo(sendings []request.Sending, e tree.Entry) string {
 // repeatable turns a job's request into one that runs it again, at once and by itself. That sends no results, since they
 // would replace the originals.
 func repeatable(s *store.Session, req *ivoa.ExecutionRequest) ([]byte, error) {
-	switch req.Executable.(type) {
-	case *ivoa.Process, *ivoa.DockerContainer, *ivoa.SingularityContainer, *ivoa.Task:
-	default:
+	if !crate.Repeatable(req.Executable) {
 		return nil, nil
 	}
 	request.Unparse(req)
 	request.Resize(req, s.Revision.Change)
 	request.DropSendings(req)
-	req.Membership, req.RerunOf = ivoa.Membership{}, ""
-	if schedule := req.Schedule; schedule != nil {
-		if schedule.Requested != nil {
-			schedule.Requested.Start = ""
-		}
-		if timing, is := schedule.Timing.(*ivoa.ArrayTiming); is {
-			timing.After, timing.Retries = nil, ""
-		} else {
-			schedule.Timing = nil
-		}
-	}
-	return ivoa.Encode(ivoa.JSON, req)
+	return ivoa.Encode(ivoa.JSON, crate.AllowedRequest(req))
 }

@@ -28,7 +28,7 @@ func (svc *Service) copySources(ctx context.Context, id identity.UUID) error {
 	if err != nil {
 		return nil
 	}
-	var j crate.Job
+	j := crate.Job{Synced: req.Synced}
 	addInputs(&j, req, despatch.Provenance{})
 	within, cancel := context.WithTimeout(ctx, keepTimeout)
 	defer cancel()

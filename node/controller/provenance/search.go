@@ -42,11 +42,13 @@ type search struct {
 	skipFinal  bool          // it doesn't go past rows that are final, so a job in a long chain costs one step
 	delivering identity.UUID // a job that counts as ended
 
-	first       identity.UUID
-	copies      map[string]*crate.Job // that came from the site of the first job
-	found       []*lookup
-	gaps        []string
-	interrupted bool // something is missing that may be found later
+	first          identity.UUID
+	copies         map[string]*crate.Job     // that came from the site of the first job
+	copiedArchives map[string]*crate.Archive // likewise
+	archives       map[store.ArchiveKey]*crate.Archive
+	found          []*lookup
+	gaps           []string
+	interrupted    bool // something is missing that may be found later
 }
 
 // lookup is the search for one job.
@@ -88,6 +90,9 @@ func (q *search) run(ctx context.Context, id identity.UUID) (l crate.Lineage, er
 	}
 	if l.Gaps = q.gaps; len(queue) > 0 {
 		l.Gaps = append(l.Gaps, fmt.Sprintf("the crate is at its limit, and lacks job %s, %d others, and their sources", queue[0].id, len(queue)-1))
+	}
+	if q.limit >= withArchives {
+		l.Archives = q.findArchives(ctx, maxBytes-bytes)
 	}
 	return l, nil
 }
@@ -176,21 +181,28 @@ func (q *search) ask(ctx context.Context, node identity.NodeName, f *lookup) err
 	if first {
 		limit = q.limit
 	}
-	answer, err := q.Network.Provenance(ctx, q.caller, node, f.id, limit)
+	l, err := q.fetch(ctx, node, f.id, limit)
 	if err != nil {
-		return peerError(node, f.id, err)
-	}
-	var l crate.Lineage
-	if json.Unmarshal(answer, &l) != nil || len(l.Jobs) == 0 || slices.Contains(l.Jobs, nil) || l.Jobs[0].ID != f.id.String() {
-		return problem.New(problem.CodeUnavailable, "%s sent a malformed provenance of job %s", node, f.id)
+		return err
 	}
 	if f.Job, f.from = l.Jobs[0], node; first {
-		q.copies = map[string]*crate.Job{}
+		q.copies, q.copiedArchives = map[string]*crate.Job{}, l.Archives
 		for _, j := range l.Jobs {
 			q.copies[j.ID] = j
 		}
 	}
 	return nil
+}
+
+func (q *search) fetch(ctx context.Context, node identity.NodeName, id identity.UUID, limit int) (l crate.Lineage, err error) {
+	answer, err := q.Network.Provenance(ctx, q.caller, node, id, limit)
+	if err != nil {
+		return l, peerError(node, id, err)
+	}
+	if json.Unmarshal(answer, &l) != nil || len(l.Jobs) == 0 || slices.Contains(l.Jobs, nil) || l.Jobs[0].ID != id.String() {
+		return crate.Lineage{}, problem.New(problem.CodeUnavailable, "%s sent a malformed provenance of job %s", node, id)
+	}
+	return l, nil
 }
 
 func peerError(node identity.NodeName, id identity.UUID, err error) error {

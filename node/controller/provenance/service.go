@@ -39,6 +39,7 @@ type Service struct {
 	sessions *sessions.Service
 	worker   *worker.Worker[identity.UUID]
 	early    *worker.Worker[identity.UUID] // for jobs that have started
+	lister   *worker.Worker[store.ArchiveKey]
 }
 
 // New returns a service. Run does its work.
@@ -49,6 +50,10 @@ func New(node *site.Node, sessions *sessions.Service) *Service {
 	})
 	svc.early = worker.New(svc.copySources, worker.Options[identity.UUID]{
 		Name: "provenance-sources", Metrics: node.Metrics, MaxCalls: 2, Retry: backoff.Backoff{Min: 10 * time.Second, Max: time.Hour},
+	})
+	svc.lister = worker.New(svc.keepList, worker.Options[store.ArchiveKey]{
+		Name: "provenance-uploads", Metrics: node.Metrics, MaxCalls: 4, Retry: backoff.Backoff{Min: 10 * time.Second, Max: time.Hour},
+		MaxPerGroup: 2, Group: func(k store.ArchiveKey) string { return k.User },
 	})
 	return svc
 }
@@ -87,6 +92,7 @@ func (svc *Service) ownerOf(s *store.Session) identity.Caller {
 // Changed has the provenance of a job stored when it ends, if that depends on more than the job's own rows: on
 // other jobs, or on earlier attempts, which leave the history when their period is closed.
 func (svc *Service) Changed(tx *engine.Tx, was, is *store.Session) {
+	svc.listUploads(tx, was, is)
 	if startsOnResults(was, is) {
 		tx.OnDurable(func() { svc.early.Add(is.ID) })
 	}
@@ -109,10 +115,11 @@ func (svc *Service) Run(ctx context.Context) {
 	}); err != nil {
 		svc.Log.Error("the jobs whose provenance is still to be stored can't be read", "error", err)
 	}
-	var early sync.WaitGroup
-	early.Go(func() { svc.early.Run(ctx) })
+	var others sync.WaitGroup
+	others.Go(func() { svc.lister.Run(ctx) })
+	others.Go(func() { svc.early.Run(ctx) })
 	svc.worker.Run(ctx)
-	early.Wait()
+	others.Wait()
 }
 
 var errInterrupted = errors.New("a part of the provenance is unavailable at present")
@@ -146,6 +153,9 @@ const rowsPerWrite = 100
 
 // save stores what was found for a job.
 func (q *search) save(ctx context.Context, id identity.UUID, final bool) error {
+	if err := q.saveArchives(ctx, id); err != nil {
+		return err
+	}
 	for batch := range slices.Chunk(q.toStore(final), rowsPerWrite) {
 		if err := q.write(ctx, func(disk *store.Tx) (err error) {
 			if s, _ := disk.Session(id); s == nil { // it was erased meanwhile

@@ -14,7 +14,8 @@ func (svc *Service) expireProvenance(ctx context.Context) error {
 		return nil
 	}
 	svc.provenanceAt = svc.Now().Add(min(scheduling.Day, scheduling.SpanOf(svc.Archive.Retention.Sessions)))
-	return svc.deleteProvenance(ctx, (*store.Tx).UnusedProvenance)
+	since := svc.Now().Add(-scheduling.SpanOf(svc.Archive.Retention.Sessions))
+	return svc.deleteProvenance(ctx, func(tx *store.Tx) []string { return append(tx.UnusedProvenance(), tx.UnusedArchives(since)...) })
 }
 
 func (svc *Service) deleteProvenance(ctx context.Context, find func(*store.Tx) []string) error {

@@ -3,10 +3,9 @@ package asking
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
-	"slices"
+	"reflect"
 	"strings"
 
 	"starling/api/client"
@@ -14,37 +13,69 @@ import (
 	"starling/api/ivoa"
 	"starling/api/submit"
 	"starling/cmd/starling/internal/cli"
-	"starling/cmd/starling/internal/sending"
+	"starling/cmd/starling/internal/display"
 	"starling/federation/identity"
-	"starling/federation/text"
 )
 
 // RerunCrate has the job of a crate in a directory accepted again. The error is a *client.Refused where the answer is NO.
 func RerunCrate(ctx context.Context, a *cli.App, c *client.Client, s *crate.Summary, dir string, secrets Secrets, sites []identity.NodeName) (*ivoa.Session, error) {
-	if _, err := crate.DecodeRequest(s.Request); err != nil {
-		return nil, fmt.Errorf("the crate's request can't be read: %w", err)
-	}
-	body, err := secrets.fill(s.Request, originalRequest(ctx, c, s))
+	body, err := crateRequest(ctx, a, c, s, secrets)
 	if err != nil {
 		return nil, err
 	}
-	if body, err = restoreUploads(ctx, a, body, s.Job, dir); err != nil {
+	if body, err = restoreUploads(ctx, a, c, body, s, dir); err != nil {
 		return nil, err
+	}
+	options := s.Options
+	options.Sites = sites
+	if flags := flagsOf(options); len(flags) > 0 {
+		cli.Say(a.Err, "options of the original job: %s", strings.Join(flags, " "))
 	}
 	within, end := outlasting(ctx, hearing)
 	defer end()
 	var session *ivoa.Session
 	err = a.AwaitLookUp(ctx, func() (pending string, err error) {
-		session, err = c.Direct(within, client.Request{Media: ivoa.JSON, Body: body, Options: submit.Options{Sites: sites}})
+		session, err = c.Direct(within, client.Request{Media: ivoa.JSON, Body: body, Options: options})
 		return client.Pending(err), err
 	})
 	return session, err
 }
 
+// crateRequest returns as much of a crate's request as a rerun may take, with its secrets.
+func crateRequest(ctx context.Context, a *cli.App, c *client.Client, s *crate.Summary, secrets Secrets) ([]byte, error) {
+	if _, err := crate.DecodeRequest(s.Request); err != nil {
+		return nil, fmt.Errorf("the crate's request can't be read: %w", err)
+	}
+	var original []byte
+	if bytes.Contains(s.Request, []byte(ivoa.Hidden)) {
+		original = originalRequest(ctx, c, s)
+	}
+	body, err := secrets.fill(s.Request, original)
+	if err != nil {
+		return nil, err
+	}
+	req, err := crate.DecodeRequest(body)
+	if err != nil {
+		return nil, err
+	}
+	if !crate.Repeatable(req.Executable) {
+		return nil, errors.New("a crate can run only a command, a container or a task")
+	}
+	// The user's own job may mount a store as it did before.
+	if paths := crate.Exported(req); len(paths) > 0 && originalRequest(ctx, c, s) == nil {
+		return nil, fmt.Errorf("the crate's job would write %s to a store or a server, which a crate may not ask for\nif you trust its request, submit that with `starling run -f`", display.Some(paths, 3))
+	}
+	allowed := crate.AllowedRequest(req)
+	if !reflect.DeepEqual(allowed, req) {
+		cli.Say(a.Err, "ignored in the crate: notifications, start times, and ties to other jobs")
+	}
+	return ivoa.Encode(ivoa.JSON, allowed)
+}
+
 // originalRequest returns the crate's request with its secrets, if the job is the user's and still there. A crate
 // that was edited gets none, since it could pass them to another program.
 func originalRequest(ctx context.Context, c *client.Client, s *crate.Summary) []byte {
-	if _, err := identity.ParseUUID(s.Job); err != nil || !bytes.Contains(s.Request, []byte(ivoa.Hidden)) {
+	if _, err := identity.ParseUUID(s.Job); err != nil {
 		return nil
 	}
 	metadata, _ := c.Provenance(ctx, s.Job) // without it, the user is asked for the secrets
@@ -55,59 +86,19 @@ func originalRequest(ctx context.Context, c *client.Client, s *crate.Summary) []
 	return original
 }
 
-var uploadLocation = text.Pattern(`starling://[a-z0-9-]+/uploads/[0-9a-f]{64}/[^\s"#\\]*`)
-
-// restoreUploads sends the uploads of a request again that this machine has unchanged, since nodes keep them only for a while.
-func restoreUploads(ctx context.Context, a *cli.App, request []byte, job, dir string) ([]byte, error) {
-	uploads := map[string]ivoa.SentFile{}
-	for _, location := range uploadLocation().FindAll(request, -1) {
-		if f, _, err := ivoa.ParseSent(string(location)); err == nil {
-			uploads[string(location)] = f
-		}
+// flagsOf writes the options that a crate may have.
+func flagsOf(o submit.Options) (flags []string) {
+	if o.Requeue {
+		flags = append(flags, "--requeue")
 	}
-	local, sender := localParcels(ctx, a, uploads, job, dir), newSender(a)
-	var err error
-	request = uploadLocation().ReplaceAllFunc(request, func(location []byte) []byte {
-		f := uploads[string(location)]
-		p, found := local[f.SHA256]
-		if !found || err != nil {
-			return location
-		}
-		var sent string
-		sent, err = sender.Send(ctx, p)
-		f.Node = ivoa.HolderOf(sent)
-		return []byte(f.Location())
-	})
-	return []byte(sender.Relocate().Replace(string(request))), err
-}
-
-// localParcels returns the files and directories that may be a job's uploads, by their SHA-256: those that it was sent
-// from, and those of the same names beside the crate and in the current directory.
-func localParcels(ctx context.Context, a *cli.App, uploads map[string]ivoa.SentFile, job, dir string) map[string]sending.Parcel {
-	var sources []*sending.Source
-	id, err := identity.ParseUUID(job)
-	if kept, ok := sourcesOf(a); ok && err == nil {
-		sources, _ = kept.Load(id) // the node says so if an upload is missing
+	if o.NoRestart {
+		flags = append(flags, "--no-restart")
 	}
-	for _, f := range uploads {
-		for _, path := range slices.Compact([]string{filepath.Join(dir, f.Name), strings.TrimSuffix(f.Name, "/")}) {
-			switch info, err := os.Stat(path); {
-			case err != nil || f.Name == "":
-			case info.IsDir() && f.Directory():
-				sources = append(sources, &sending.Source{Name: f.Name, Label: path, Dir: path})
-			case info.Mode().IsRegular():
-				sources = append(sources, &sending.Source{Name: f.Name, Label: path, File: path})
-			}
-		}
+	if o.RetryWithMore != 0 {
+		flags = append(flags, fmt.Sprint("--retry-with-more ", o.RetryWithMore))
 	}
-	local := map[string]sending.Parcel{}
-	for _, source := range sources {
-		parcels, _ := source.Parcels()
-		for _, p := range parcels {
-			if sum, err := p.SHA256(ctx); err == nil {
-				local[sum] = p
-			}
-		}
+	if o.Priority != "" {
+		flags = append(flags, "--priority "+string(o.Priority))
 	}
-	return local
+	return flags
 }

@@ -83,7 +83,11 @@ func syncedLayers(ctx context.Context, a *cli.App, before *ivoa.Session, sources
 		cli.Say(a.Err, "the job was synced, so it starts from your directory with its own earlier changes")
 	}
 	layers, err := chain.client.Layers(ctx, before.UUID())
-	return slices.DeleteFunc(layers, func(job string) bool { return !chain.Synced(job) }), unlessNotFound(err)
+	synced, warning := chain.InUpload(ctx, sending.WorkdirOf(sources), layers)
+	if warning != "" {
+		cli.Say(a.Err, "%s", warning)
+	}
+	return synced, unlessNotFound(err)
 }
 
 // uploadAgain uploads the sources of a job that the rerun needs, and returns all sources as they are then.
