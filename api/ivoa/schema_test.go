@@ -127,7 +127,7 @@ func (set schemaSet) compareFamily(t *testing.T, at string, n schemaNode, s *Sha
 // ours are the properties that a type has beyond the schema.
 var ours = map[reflect.Type][]string{
 	typeOf[DockerContainer](): {"labels", "stdin", "workdir", "stdout", "stderr", "ignoreFailure"}, typeOf[JupyterNotebook](): {"image", "environment", "idle"}, typeOf[RequestSchedule](): {"timing"},
-	typeOf[SimpleComputeResource](): {"extras", "machines", "launcher", "ranks"}, typeOf[ExecutionRequest](): {"notify", "rerunOf", "pins", "partOf", "part"}, typeOf[Session](): {"priority", "noRestart", "requeue", "crate", "retryWithMore", "notify", "usage", "sharedWith", "waiting", "after", "rerunOf", "repeats", "started", "ended", "exitCode", "steps", "array", "summary", "partOf", "part"},
+	typeOf[SimpleComputeResource](): {"extras", "machines", "launcher", "ranks"}, typeOf[ExecutionRequest](): {"notify", "rerunOf", "synced", "pins", "partOf", "part"}, typeOf[Session](): {"priority", "noRestart", "requeue", "crate", "retryWithMore", "notify", "usage", "sharedWith", "waiting", "after", "rerunOf", "repeats", "started", "ended", "exitCode", "steps", "array", "summary", "partOf", "part"},
 	typeOf[SimpleDataResource](): {"found", "only"}, typeOf[S3DataResource](): {"found", "only"}, typeOf[RucioDataResource](): {"found", "only"}, typeOf[IvoaDataResource](): {"found", "only", "cutout"}, typeOf[SkaoDataResource](): {"found", "only"},
 }
 
@@ -221,7 +221,7 @@ func TestWhatWeWriteConformsToTheSchema(t *testing.T) {
 		request.Schedule.Requested.Start = "2026-12-01T00:00:00Z/P1D"
 		add("ExecutionRequest", &request, false)
 		request.Schedule.Timing, request.Membership = nil, Membership{}
-		request.Notify, request.RerunOf, request.Pins = nil, "", nil
+		request.Notify, request.RerunOf, request.Synced, request.Pins = nil, "", nil, nil
 		standardOnly(request.Compute.(*SimpleComputeResource))
 		onlyTheSchemas(request.Data)
 		add("ExecutionRequest", &request, strict)

@@ -27,7 +27,7 @@ func TestAChainTakesItsDirectoryFromSiteToSiteAndHome(t *testing.T) {
 			want[fmt.Sprint("vis", i+1)] = "split"
 		}
 		require.Equal(t, want, f.starts("image")[0].workdir)
-		f.a.do(alice, "sync %s", image)
+		f.a.do(alice, "sync --failed %s", image)
 		want["vis"] += " image"
 		require.Equal(t, want, readTree(f.path("project")))
 	})
