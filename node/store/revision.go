@@ -78,8 +78,12 @@ func Revise(s *Session, c wire.Change, news string, now scheduling.Instant) {
 // NotPlacedYet is the message that marks a deferred job.
 func NotPlacedYet(s *Session, now scheduling.Instant) ivoa.Message {
 	template := "it is placed when the jobs before it have ended"
-	if s.Revision.Number > 0 && len(s.Deferred.After) == 0 {
+	switch {
+	case len(s.Deferred.After) > 0:
+	case s.Revision.Number > 0:
 		template = "it is placed again, since it was changed"
+	case len(s.Predecessors) == 0:
+		template = "it is placed when it is released"
 	}
 	return ivoa.NewMessage(now.Time(), ivoa.LevelInfo, MessageDeferred, template)
 }

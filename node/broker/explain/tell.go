@@ -173,6 +173,8 @@ func (t *teller) conclude() {
 		t.out.Summary = "how long it waited is not on record"
 	case longest == nil:
 		t.out.Summary = "it was never accepted"
+	case t.Session.In(store.Unplaced) && t.Session.Held:
+		t.out.Summary = "it has waited " + span(waited) + ": it is held; `starling release " + t.Session.ID.String() + "` lets it start"
 	case t.Present != nil && t.Session.Outlook != nil:
 		template, pairs := t.outlook()
 		t.out.Summary = "it has waited " + span(waited) + ": " + ivoa.NewMessage(t.Now.Time(), ivoa.LevelInfo, kindWait, template, pairs...).Text

@@ -70,6 +70,9 @@ func (svc *Service) accepted(ctx context.Context, caller identity.Caller, reques
 	}
 	notices = append(notices, svc.offers.Install(ctx, caller, request)...) // the same for all runs
 	stored, err := svc.pack(caller.User, request, s.Staging)
+	if err == nil && isOnlyHeld(s) {
+		stored.request, err = withoutTiming(request)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -141,8 +144,14 @@ func (svc *Service) trial(ctx context.Context, caller identity.Caller, request *
 // submit asks for offers for the first run, and stores the array in the decision that makes them.
 func (svc *Service) submit(ctx context.Context, caller identity.Caller, q *offers.Inquiry, s *store.Session, stored packed, key string, origin, tokens []byte) (*ivoa.Session, error) {
 	svc.offers.AskOthers(ctx, caller, q)
+	var refusal error
 	tried, _, err := svc.offers.Answer(ctx, caller, q, func(tx *engine.Tx, tried *store.OfferSet, sessions []*store.Session) {
 		if !tried.Yes() {
+			return
+		}
+		if isOnlyHeld(s) && !canReach(s, sessions, tried) {
+			refusal = errCannotHold()
+			svc.offers.RejectAll(tx, caller, tried)
 			return
 		}
 		if fill(tx, s, q); svc.mayDefer(s.Array) && canReach(s, sessions, tried) {
@@ -163,7 +172,7 @@ func (svc *Service) submit(ctx context.Context, caller identity.Caller, q *offer
 		tx.Record(svc.audit.Allowed(audit.Event{Caller: caller, Action: audit.ActionDirect, Object: audit.Object("session", s.ID), Rule: audit.RuleOwner}))
 		svc.offers.RejectAll(tx, caller, tried)
 	})
-	if err != nil {
+	if err := cmp.Or(err, refusal); err != nil {
 		return nil, err
 	}
 	svc.Counts.Asked(tried.Yes())
@@ -188,6 +197,9 @@ func fill(tx *engine.Tx, s *store.Session, q *offers.Inquiry) {
 	}
 	store.Note(s, store.Step{At: now, Phase: ivoa.SessionAccepted})
 	store.Fire(s, store.EventAdmit, now)
+	if s.Held {
+		store.Tell(s, now, ivoa.LevelInfo, "held by {user} at submission", "user", s.Array.For.User)
+	}
 }
 
 // priceRuns says what the runs of an array cost.
@@ -238,6 +250,9 @@ func (svc *Service) newArray(ctx context.Context, caller identity.Caller, reques
 	if a.MaxFailures = int(timing.MaxFailures); a.MaxFailures < 0 {
 		return d, wrong("maxFailures", errors.New("want a number of runs, or 0 for no limit"))
 	}
+	if err := svc.takeHold(timing, d.session); err != nil {
+		return d, err
+	}
 	if err := svc.readItemList(caller, timing); err != nil {
 		return d, err
 	}
@@ -270,7 +285,7 @@ func (svc *Service) newArray(ctx context.Context, caller identity.Caller, reques
 	}
 	d.datasets = l.datasets
 	l.tell(d.session)
-	if err == nil && timing.Indices == "" && (len(a.After) == 0 || len(timing.Inputs) > 0 || timing.Retries != "") {
+	if err == nil && timing.Indices == "" && (len(a.After) == 0 && !d.session.Held || len(timing.Inputs) > 0 || timing.Retries != "") {
 		err = wrong("indices", errors.New("say which runs there are, or after which jobs this begins"))
 	}
 	if err == nil && timing.Indices != "" {
