@@ -17,7 +17,7 @@ func (q *Request) expandEach(ctx context.Context, e *expander) (err error) {
 		if strings.TrimSpace(typed) == "" {
 			return cli.Usage("--each is empty: write a pattern, as 'images/*.fits'")
 		}
-		if q.Wish.Each[i], err = e.pattern(ctx, typed); err != nil {
+		if q.Wish.Each[i], err = e.pattern(ctx, expandHome(typed, e.app.Getenv("HOME"))); err != nil {
 			return err
 		}
 	}
@@ -46,25 +46,11 @@ func (e *expander) pattern(ctx context.Context, typed string) (string, error) {
 	return location + short[len(dir):], err
 }
 
-// readList returns the lines of a file that are neither empty nor comments.
-func (e *expander) readList(ctx context.Context, name string) (lines []request.Line, err error) {
-	body, err := os.ReadFile(name)
-	if err != nil {
-		return nil, err
+// readList returns the entries of a list, with their short spellings expanded.
+func (e *expander) readList(ctx context.Context, name string) ([]request.Line, error) {
+	lines, err := readList(name, e.app.Getenv("HOME"))
+	for i := 0; i < len(lines) && err == nil; i++ {
+		lines[i].Text, err = e.pattern(ctx, lines[i].Text)
 	}
-	if body, err = ivoa.UTF8(body); err != nil {
-		return nil, err
-	}
-	for i, text := range strings.Split(strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(string(body)), "\n") {
-		if _, err := os.Lstat(text); err != nil { // else the spaces or the # are part of a name
-			if text = strings.TrimSpace(text); text == "" || text[0] == '#' {
-				continue
-			}
-		}
-		if text, err = e.pattern(ctx, text); err != nil {
-			return nil, err
-		}
-		lines = append(lines, request.Line{Number: i + 1, Text: text})
-	}
-	return lines, nil
+	return lines, err
 }

@@ -60,12 +60,20 @@ func (b *builder) readSources(w Wish) (all sources, err error) {
 	if len(all.remote)+min(len(all.local), 1) > ivoa.MaxSources {
 		return all, fmt.Errorf("an array takes at most %d patterns, directories and datasets that aren't local: make several arrays", ivoa.MaxSources)
 	}
+	all.local = distinct(all.local)
+	return all, nil
+}
+
+// distinct keeps the first spelling of each file. A link to a file is a file of its own, since runs see its name.
+func distinct(files []string) []string {
 	seen := map[string]bool{}
-	all.local = slices.DeleteFunc(all.local, func(file string) (again bool) {
+	return slices.DeleteFunc(files, func(file string) (again bool) {
+		if dir, found := Within("/", filepath.Dir(file)); found {
+			file = filepath.Join("/", dir, filepath.Base(file))
+		}
 		again, seen[file] = seen[file], true
 		return again
 	})
-	return all, nil
 }
 
 // addSource adds a pattern or a directory here, a directory of a store or of a job's results, or a dataset.
