@@ -12,12 +12,12 @@ import time
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Iterable, Union
 
-from . import download, kinds, login, program, request
+from . import download, ids, kinds, login, places, program, request
 from .errors import Error, JobFailed, NodeError, Refused, Unreachable, warn
 from .failover import Nodes
 from .job import ACCEPTED, Job, Offer
 from .node import Document, Node, pauses, problems
-from .options import AFTER_OFFERS, HEADERS, Options, PathLike, checked, word, words
+from .options import AFTER_OFFERS, HEADERS, Change, Options, PathLike, checked, word, words
 from .tables import Table
 from .transport import Transport
 from .upload import Entry
@@ -101,40 +101,69 @@ class Client:
             return program.call(self._node, self._ca, ["run", "--print-request"], line, given)
         return request.build(self._node, line, given, self._id_of).document
 
-    def rerun(self, job: Job | str, *, failed: bool = False) -> Job:
+    def rerun(self, job: Job | str, *, failed: bool = False, **options: Unpack[Change]) -> Job:
         """Run a job again with all its options, or with `failed` the runs of an array that have not completed.
 
+        cores, memory, storage, for_ and site replace what it asked for.
         Files that the program `starling` uploaded for it are uploaded again if they have changed. Others stay as they were.
         """
+        given = request.checked_change(options, "Client.rerun")
         before = self.job(str(job))
         if _has_uploads(before.document):
             if shutil.which("starling"):  # it knows where its uploads came from
-                return Job(self._node, program.call(self._node, self._ca, ["rerun", "--detach"], [before.id], {"failed": failed}))
+                return Job(self._node, program.call(self._node, self._ca, ["rerun", "--detach"], [before.id], {"failed": failed, **given}))
             warn("the job gets its files as they were when they were uploaded; Client.run sends them as they are now")
         headers = {**request.headers({}), "Idempotency-Key": secrets.token_hex(16)}
-        document = self._post(f"/sessions/{before.id}/rerun" + ("?failed=true" if failed else ""), {}, headers)
+        body = {"change": request.change(given)} if given else {}
+        document = self._post(f"/sessions/{before.id}/rerun" + ("?failed=true" if failed else ""), body, headers)
         for problem in problems(document):
             warn(problem)
         return Job(self._node, document)
 
     def job(self, id_or_name: str) -> Job:
-        """Find a job by its id, or the newest of a name. Run 17 of an array is NAME_17 or ID_17."""
-        if re.fullmatch(r"[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}(_[0-9]+)?", id_or_name):
+        """Find a job by its id or the beginning of that, or the newest of a name. Run 17 of an array is NAME_17 or ID_17."""
+        if not id_or_name.strip():
+            raise NodeError("the id or name of the job is empty", 404)
+        if re.fullmatch(ids.UUID + "(_[0-9]+)?", id_or_name):
             return Job(self._node, self._node.get(f"/sessions/{id_or_name}"))
-        if id_or_name and (found := self.jobs(name=id_or_name, limit=1)):
-            return found[0]
-        if (run := re.fullmatch(r"(.+)_([0-9]+)", id_or_name)) and (arrays := self.jobs(name=run[1], limit=1)):
+        if found := self._find(id_or_name):
+            return found
+        if (run := re.fullmatch(r"(.+)_([0-9]+)", id_or_name)) and (array := self._find(run[1])):
             try:
-                return self.job(f"{arrays[0]}_{run[2]}")
+                return self.job(f"{array}_{run[2]}")
             except NodeError as error:
                 if error.status not in (400, 404):  # earlier releases refuse such an id
                     raise
         raise NodeError(f"there is no job {id_or_name!r}", 404)
 
+    def _find(self, text: str) -> Job | None:
+        if named := self.jobs(name=text, limit=1):
+            return named[0]
+        found = ids.find_by_prefix(self._node, text)
+        return Job(self._node, found) if found else None
+
     def jobs(self, *, name: str | None = None, phase: str | Iterable[str] = ACCEPTED, limit: int = 20) -> Table[Job]:
         """Return your jobs at all sites, the newest first."""
+        if name is not None and not name.strip():
+            raise ValueError("name: it is empty; leave it out for all jobs")
         found = self._node.sessions(name=name, phase=",".join(words(phase)).upper(), owner=self._user(), limit=min(limit, 1000))
         return Table(Job(self._node, document) for document in itertools.islice(found, limit))
+
+    def ls(self, place: str = "home:") -> list[str]:
+        """Return the places of the files in a directory of a home or a store, or of a pattern's matches. A directory's ends with /."""
+        listed = self._files("ls", places.operands(place), directory=bool(re.search(r"[*?[]", place)) and not place.endswith("/"))
+        return [places.short(file["location"]) for file in listed["files"]]
+
+    def cp(self, source: PathLike | Iterable[PathLike], target: PathLike, *, recursive: bool = False) -> None:
+        """Copy files to, from and between homes and stores, as `starling cp` does."""
+        self._files("cp", places.operands(source) + places.operands([target]), recursive=recursive)
+
+    def rm(self, place: str | Iterable[str], *, recursive: bool = False) -> None:
+        """Remove files from a home or a store, as `starling rm` does."""
+        self._files("rm", places.operands(place), recursive=recursive)
+
+    def _files(self, command: str, operands: list[str], **flags: bool) -> Document:
+        return program.call(self._node, self._ca, [command, *operands], [], {"proposal": self.proposal, **flags})
 
     def _user(self) -> str | None:
         """Operators would get everybody's jobs without it."""

@@ -5,6 +5,7 @@ from __future__ import annotations
 import hashlib
 import os
 import secrets
+import tempfile
 from contextlib import suppress
 from typing import Callable, Iterable, Iterator, NamedTuple
 from urllib.parse import quote, unquote_to_bytes
@@ -77,31 +78,53 @@ class Results:
 
 
 def download(results: Results, directory: str) -> None:
-    _save(results, results.entries, directory, lambda entry: entry.path)
+    failures = _save(results.entries, directory, lambda path, entry: _write(path, entry, results.content(entry)))
+    _fail(f"are not saved in {directory}", failures)
     if partial := [entry.path for entry in results.entries if entry.partial]:
         warn(f"{os.path.join(directory, partial[0])} lacks what you sent and the job left unchanged; sync=True writes into the original")
 
 
 def write_back(results: Results, directory: str, sent: list[Entry]) -> None:
-    """Write what a job has changed in its working directory into the original, but over nothing that has changed here."""
-    def version(info: os.stat_result) -> tuple[int, int]:
-        return info.st_size, info.st_ctime_ns
+    """Write what a job has changed in its working directory into the original, once all of it is fetched.
 
-    before = {entry.path: version(entry.info) for entry in sent}
+    A file that has changed here stays, and so does the whole top-level directory around it: half a table is worse than none.
+    """
+    entries = [entry._replace(path=entry.path.removeprefix("work/")) for entry in results.entries if entry.path.startswith("work/")]
+    before = {entry.path: _version(entry.info) for entry in sent}
+    with tempfile.TemporaryDirectory(prefix=".starling-", dir=directory) as staged:
+        def fetch(path: str, entry: Result) -> None:
+            _write(path, entry, results.content(entry._replace(path="work/" + entry.path)))
 
-    def place(entry: Result) -> str:
-        path = entry.path.removeprefix("work/")
-        here = os.path.join(directory, path)
-        if entry.kind == "d" and os.path.isdir(here):
-            return ""
-        if os.path.lexists(here) and version(os.lstat(here)) != before.get(path):
-            raise Error("it was changed here meanwhile, or wasn't sent")
-        return path
+        def move(path: str, entry: Result) -> None:
+            if entry.kind == "d":
+                _write(path, entry, ())
+            else:
+                os.replace(os.path.join(staged, entry.path), path)
 
-    _save(results, [entry for entry in results.entries if entry.path.startswith("work/")], directory, place)
+        _fail(f"can't be fetched, so {directory} stays as it is", _save([e for e in entries if e.kind in ("f", "l")], staged, fetch))
+        entries = [e for e in entries if e.kind != "d" or not os.path.isdir(os.path.join(directory, e.path))]
+        conflicts = {e.path: e.path.partition("/")[0] for e in entries if _conflicts(os.path.join(directory, e.path), before.get(e.path))}
+        kept = set(conflicts.values())
+        failures = [f"{path}: it was changed here meanwhile, or wasn't sent; {top} stays as it is" for path, top in conflicts.items()]
+        failures += _save([e for e in entries if e.path.partition("/")[0] not in kept], directory, move)
+    _fail(f"are not saved in {directory}", failures)
 
 
-def _save(results: Results, entries: list[Result], directory: str, place: Callable[[Result], str]) -> None:
+def _version(info: os.stat_result) -> tuple[int, int]:
+    return info.st_size, info.st_ctime_ns
+
+
+def _conflicts(path: str, sent: tuple[int, int] | None) -> bool:
+    return os.path.lexists(path) and _version(os.lstat(path)) != sent
+
+
+def _fail(what: str, failures: list[str]) -> None:
+    if failures:
+        raise Incomplete("\n  ".join([f"{len(failures)} of the results {what}:", *failures[:20]]))
+
+
+def _save(entries: list[Result], directory: str, write: Callable[[str, Result], None]) -> list[str]:
+    """Return the failures."""
     os.makedirs(directory, exist_ok=True)
     top, failures, directories = os.path.realpath(directory), [], []
     # Small files come first, so that the pack's connection is never idle.
@@ -109,17 +132,16 @@ def _save(results: Results, entries: list[Result], directory: str, place: Callab
         try:
             if entry.kind not in ("f", "d", "l"):
                 raise Error(entry.reason)
-            if relative := place(entry):
-                path = _inside(top, relative)
-                _write(path, entry, results.content(entry))
+            if entry.path:
+                path = _inside(top, entry.path)
+                write(path, entry)
                 if entry.kind == "d":
                     directories.append((path, entry))
         except (Error, OSError) as error:
             failures.append(f"{entry.path}: {error}")
     for path, entry in reversed(directories):
         _set_attributes(path, entry._replace(mode=entry.mode | 0o700))
-    if failures:
-        raise Incomplete("\n  ".join([f"{len(failures)} of the results are not saved in {directory}:", *failures[:20]]))
+    return failures
 
 
 def _inside(top: str, relative: str) -> str:

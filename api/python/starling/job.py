@@ -9,15 +9,18 @@ import secrets
 import time
 from contextlib import suppress
 from datetime import datetime, timedelta
-from typing import Iterator
+from typing import TYPE_CHECKING, Iterator
 from urllib.parse import quote
 
-from . import kinds, values
+from . import kinds, request, values
 from .download import Results, download
 from .errors import Error, Incomplete, JobFailed, NodeError, warn
 from .node import Document, Node, is_temporary, pauses, problems, site_of
-from .options import PathLike
+from .options import Change, PathLike
 from .tables import Table, as_html
+
+if TYPE_CHECKING:
+    from typing_extensions import Unpack
 
 ENDED = ("COMPLETED", "FAILED", "CANCELLED")
 ACCEPTED = ("ACCEPTED", "WAITING", "PREPARING", "AVAILABLE", "RUNNING", "RELEASING", *ENDED)
@@ -184,6 +187,20 @@ class Job(_Session):
         except NodeError as error:
             if error.status != 409 or not self.refresh()._ended():
                 raise
+
+    def change(self, **options: Unpack[Change]) -> Job:
+        """Give a job that waits other cores, memory, storage, for_ or site. If no site would take that, raise NodeError."""
+        change = request.change(request.checked_change(options, "Job.change"))
+        if not change:
+            raise ValueError("say what to change: cores, memory, storage, for_ or site")
+        update = {"kind": "uri:string-value-update", "path": "/request", "value": json.dumps(change)}
+        try:
+            self.document = self._node.call("POST", f"/sessions/{self.id}", update, {"Idempotency-Key": secrets.token_hex(16)})
+        except NodeError as error:
+            if error.document.get("field") == "/path":
+                raise Error("the job's node runs a release that can't change jobs: cancel the job, and submit it again") from error
+            raise
+        return self
 
     def runs(self) -> Table[Job]:
         """Return the runs of an array that have begun, by their indices, or the steps of a workflow."""

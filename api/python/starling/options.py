@@ -5,7 +5,9 @@ from __future__ import annotations
 import difflib
 import os
 from datetime import datetime, timedelta
-from typing import TYPE_CHECKING, Any, Iterable, Mapping, TypedDict, Union
+from typing import TYPE_CHECKING, AbstractSet, Any, Iterable, Iterator, Mapping, MappingView, TypedDict, Union
+
+from .errors import warn
 
 if TYPE_CHECKING:
     from .job import Job
@@ -13,6 +15,16 @@ if TYPE_CHECKING:
 PathLike = Union[str, "os.PathLike[str]"]
 # 4, "512M", "2:8" or (2, 8).
 Amount = Union[int, float, str, "tuple[int | str | None, int | str | None]"]
+
+
+class Change(TypedDict, total=False):
+    """The keywords that Job.change and Client.rerun can replace."""
+
+    cores: Amount
+    memory: Amount
+    storage: Amount
+    for_: timedelta | str
+    site: str | Iterable[str]
 
 
 class Options(TypedDict, total=False):
@@ -91,6 +103,10 @@ HEADERS = {
 AFTER_OFFERS = ("pick", "detach", "quiet", "verbose", "download", "sync")
 FOR_THE_PROGRAM = ("each", "after_each", "stdin", "params", "engine", "resume", "notebook", "idle")
 
+_REPEATABLE = ("attribute", "data", "output", "env", "notify", "notify_on", "array", "each", "after", "after_any", "after_each", "site")
+# Taken as absent, an empty value of these would run something else than was meant.
+_NEVER_EMPTY = {"each": "it names no file", "site": "name sites, or leave it out for all", "resume": "name a job"}
+
 _SYNONYMS = {
     "duration": "for_", "time": "for_", "walltime": "for_", "timeout": "for_", "cpus": "cores",
     "print_request": "Client.request()",
@@ -105,12 +121,24 @@ def checked(options: Mapping[str, Any], caller: str, unsupported: Iterable[str] 
             raise TypeError(f"{caller} has no keyword {name}" + (f"; did you mean {meant}?" if meant else ""))
         if name in unsupported and value is not None:
             raise TypeError(f"{name} is a keyword of Client.run, and not of {caller}")
-    return {name: value for name, value in options.items() if value is not None}
+    given = {name: value for name, value in options.items() if value is not None}
+    for name, value in given.items():
+        if name in _REPEATABLE and is_collection(value) and not isinstance(value, range):
+            given[name] = words(value)  # a generator can be read only once
+        if name in _NEVER_EMPTY and not "".join(words(given[name])).strip():
+            raise ValueError(f"{name}: it is empty; {_NEVER_EMPTY[name]}")
+        if isinstance(value, Iterator) and not given[name]:
+            warn(f"{name}: the iterator has yielded nothing; a pattern may have no match, or it was read before")
+    return given
+
+
+def is_collection(value: Any) -> bool:
+    return isinstance(value, Iterable) and not isinstance(value, (str, bytes, os.PathLike))
 
 
 def word(value: Any) -> str:
     """Return a value as it would be typed on a command line."""
-    if value is None or isinstance(value, (list, tuple, set, dict)):
+    if value is None or isinstance(value, (list, tuple, range, AbstractSet, Mapping, MappingView, Iterator)):
         raise TypeError(f"{value!r} is not a string, a path or a number")
     return os.fsdecode(value) if isinstance(value, (bytes, os.PathLike)) else str(value)
 
@@ -119,7 +147,9 @@ def words(value: Any) -> list[str]:
     """Return the values of an option that can be repeated. A mapping gives NAME=VALUE."""
     if isinstance(value, Mapping):
         return [f"{name}={word(each)}" for name, each in value.items()]
-    if isinstance(value, Iterable) and not isinstance(value, (str, bytes)):
+    if isinstance(value, (set, frozenset)):  # their order differs from one process to the next
+        return sorted(map(word, value), key=lambda text: text.zfill(20) if text.isdecimal() else text)
+    if is_collection(value):
         return [word(each) for each in value]
     return [] if value is None else [word(value)]
 

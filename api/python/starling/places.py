@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import os
 import re
-from urllib.parse import quote
+from typing import Any
+from urllib.parse import quote, unquote_to_bytes
 
 from .errors import Unreachable
 from .node import Node
+from .options import is_collection, word
 
 # A site's store needs its node, since SCOPE:NAME is a dataset of a catalogue.
 _SHORT = re.compile(r"(?s)(?:(home|proposal)|([a-z0-9][a-z0-9-]*)@([A-Za-z0-9][A-Za-z0-9-]*)):(?!//)(.*)")
@@ -29,6 +31,24 @@ def expand_output(node: Node, text: str) -> str:
         raise ValueError(f"output: say what to send there, as in 'results={text}'")
     path, equals, place = text.partition("=")
     return path + equals + _location(node, place)
+
+
+def short(location: str) -> str:
+    """Return the short spelling of a location in a store."""
+    node, store, path = location.removeprefix("starling://").split("/", 2)
+    return f"{store}@{node}:{os.fsdecode(unquote_to_bytes(path))}"
+
+
+def operands(names: Any) -> list[str]:
+    """Return arguments for `starling cp`, `ls` and `rm`. A path object is a local file, whatever its name."""
+    found = []
+    for name in names if is_collection(names) else [names]:
+        text = word(name)
+        text = text if os.path.lexists(text) else os.path.expanduser(text)
+        found.append(os.path.join(".", text) if isinstance(name, os.PathLike) or text.startswith("-") else text)
+    if not found:
+        raise ValueError("the list of files is empty")
+    return found
 
 
 def _location(node: Node, text: str) -> str:

@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import shutil
 import subprocess
+import tempfile
 from datetime import datetime, timezone
 from typing import Any
 
-from . import values
+from . import lists, values
 from .errors import Error, Refused, warn
 from .mentions import is_installed
 from .node import Document, Node, problems
@@ -29,7 +31,7 @@ def needed_for(command: list[str], options: dict[str, Any]) -> str:
     for place in words(options.get("data")) + words(options.get("output")):
         if "array" in options and "{index" in place and not is_arguments(place):
             return f"the placeholder in {place}"
-        if place.endswith(":rw") and not os.path.lexists(place):
+        if place.endswith((":rw", ":rw,keep")) and not os.path.lexists(place):
             return f"the writable input {place}"
     if "file" in options:
         with open(options["file"], "rb") as file:
@@ -47,7 +49,7 @@ def needed_for(command: list[str], options: dict[str, Any]) -> str:
     return ""
 
 
-def _flags(options: dict[str, Any]) -> list[str]:
+def _flags(options: dict[str, Any], directory: str) -> list[str]:
     flags = []
     for name, value in options.items():
         if name in ("cores", "memory", "storage", "gpus"):
@@ -58,6 +60,8 @@ def _flags(options: dict[str, Any]) -> list[str]:
             value = values.start(value, datetime.now(timezone.utc))
         elif name == "array":
             value = values.indices(value)
+        elif name == "each" and isinstance(value, list):
+            value = lists.each_flags(value, directory)
         if value is not False:
             flags += [f"--{name.rstrip('_').replace('_', '-')}={text}" for text in words(value)]
     return flags
@@ -72,15 +76,17 @@ def call(node: Node, ca: str | None, arguments: list[str], command: list[str], o
     nodes = ",".join([node.nodes.own, *node.nodes.alternates])
     environment = {**os.environ, "STARLING_NODE": nodes, "STARLING_TOKEN": node.token(node.nodes.own), "STARLING_CA": ca or ""}
     dashes = ["--"] if command and ("file" in options or "resume" in options) else []  # before the arguments of an engine
-    line = [program, *arguments, "--format=json", *_flags(options), *dashes, *command]
     stdin = None if options.get("stdin") else subprocess.DEVNULL
-    done = subprocess.run(line, env=environment, stdin=stdin, capture_output=True, text=True)
+    with tempfile.TemporaryDirectory() as directory:
+        line = [program, *arguments, "--format=json", *_flags(options, directory), *dashes, *command]
+        done = subprocess.run(line, env=environment, stdin=stdin, capture_output=True, text=True, errors="replace")
+    said = re.sub(rf"(the list |@)?{re.escape(directory)}/\.\d+", "the list", done.stderr).replace("; -r ", "; recursive=True ")
     document: Document = json.loads(done.stdout or "{}")
     if document.get("result") == "NO":
         raise Refused(problems(document))
     if done.returncode:
-        raise Error(done.stderr.strip())
-    for text in done.stderr.splitlines():
+        raise Error(said.strip())
+    for text in said.splitlines():
         if not text.endswith(f"; continuing at {node.url}"):  # that was said
             warn(text)
     return document

@@ -12,7 +12,7 @@ from urllib.parse import quote
 from . import kinds, mentions, places, upload, values
 from .errors import warn
 from .node import Document, Node, site_of
-from .options import HEADERS, pairs, word, words
+from .options import HEADERS, Change, Options, checked, pairs, word, words
 from .volumes import WORKDIR, Volumes, split_mount, split_output
 
 _IMAGE_DIRECTORY = "/starling-image"
@@ -44,13 +44,25 @@ def script_text(path: str) -> bytes:
 
 def headers(options: dict[str, Any]) -> dict[str, str]:
     sites = ",".join(words(options.get("site")))
-    if "site" in options and not sites.strip():
-        raise ValueError("site: it is empty; name sites, or leave it out for all")
     found = {"Prefer": "wait=0"}  # the client waits for catalogues itself
     for keyword, (header, switch) in HEADERS.items():
         if value := sites if keyword == "site" else options.get(keyword):
             found[header] = word(switch or value).encode().decode("latin-1")
     return found
+
+
+def checked_change(options: Any, caller: str) -> dict[str, Any]:
+    return checked(options, caller, Options.__annotations__.keys() - Change.__annotations__.keys())
+
+
+def change(options: dict[str, Any]) -> Document:
+    """Write the keywords of Change as a node takes them."""
+    sizes = {"cores": values.COUNT, "memory": values.GIBIBYTES, "storage": values.GIBIBYTES}
+    return _present({
+        **{name: values.amount(name, options[name], units) for name, units in sizes.items() if name in options},
+        "duration": "for_" in options and values.iso_duration(values.duration("for_", options["for_"])),
+        "sites": [name.strip() for text in words(options.get("site")) for name in text.split(",")],
+    })
 
 
 def ignored_by_node(session: Document, options: dict[str, Any]) -> str:

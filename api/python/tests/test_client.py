@@ -82,6 +82,26 @@ class Jobs(Case):
         self.assertEqual("ok a\nok b\n", self.client.run("cat /input/*/*/*.out", data=f"session:{array}").wait(TIMEOUT).logs())
 
     @mock.patch.dict(os.environ, PATH="")
+    def test_a_change_and_a_rerun_take_sizes(self) -> None:
+        gate = self.client.run("true", start="now+2h")
+        job = self.client.run("echo $STARLING_CORES $STARLING_MEMORY_GIB $STARLING_WALLTIME_SECONDS", after_any=gate)
+        self.assertRaisesRegex(starling.NodeError, "no site would run", job.change, cores=9999)
+        self.assertRaises(TypeError, job.change, image="debian")
+        self.assertRaises(ValueError, job.change)
+        job.change(cores=2, memory="3G", for_="5m", site=iter("b"))
+        gate.cancel()
+        self.assertEqual(("2 3 300\n", "b"), (job.wait(TIMEOUT, check=True).logs(), job.site))
+        self.assertRaises(starling.NodeError, job.change, cores=1)
+        self.assertEqual("2 4 600\n", self.client.rerun(job, memory=4, for_="10m").wait(TIMEOUT, check=True).logs())
+
+    def test_a_job_is_found_by_the_beginning_of_its_id(self) -> None:
+        array = self.client.run("true", array=[7]).wait(TIMEOUT)
+        run, job = array.runs()[0], self.client.run("true")
+        for text, meant in (job.id[:23].upper(), job), (array.id[:23] + "_7", run), (run.id[:23], run):
+            self.assertEqual(meant.id, self.client.job(text).id)
+        self.assertRaisesRegex(starling.NodeError, "several jobs", self.client.job, job.id[:4])
+        self.assertRaisesRegex(starling.NodeError, "there is no job", self.client.job, "ffff")
+
     def test_a_rerun_keeps_the_options_and_needs_no_program(self):
         first = self.client.run("printenv BAND", env={"BAND": "r"}, site="b", placement="greenest").wait(TIMEOUT)
         again = self.client.rerun(first).wait(TIMEOUT, check=True)
@@ -162,6 +182,19 @@ class Jobs(Case):
 
 
 class Downloads(Case):
+    def test_sync_leaves_no_table_half_written(self) -> None:
+        names = ["a.ms/ANTENNA/table.dat", "a.ms/table.dat", "a.ms/table.f0", "log"]
+        write(dict.fromkeys(names, "old"))
+        sent, entries = starling.upload.directory("."), [download.Result("f", "work/" + name) for name in names]
+        results = mock.Mock(content=lambda entry: [b"new"], entries=[*entries, download.Result("f", "work/damaged", 3, "0" * 64)])
+        self.assertRaisesRegex(starling.Incomplete, "wrong checksum", download.write_back, results, ".", sent)
+        self.assertEqual(["old"] * 4, [Path(name).read_text() for name in names])
+        write({names[0]: "mine"})
+        results.entries = entries
+        self.assertRaisesRegex(starling.Incomplete, "a.ms stays as it is", download.write_back, results, ".", sent)
+        self.assertEqual(["mine", "old", "old", "new"], [Path(name).read_text() for name in names])
+        self.assertEqual(["a.ms", "log"], sorted(os.listdir()))
+
     def test_nothing_is_saved_outside_the_directory_or_with_a_wrong_checksum(self):
         results = mock.Mock(content=lambda entry: [b"x"], entries=[
             download.Result("f", "../up"), download.Result("l", "link", target=".."), download.Result("f", "link/through"),

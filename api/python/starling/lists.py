@@ -1,0 +1,60 @@
+"""A Python list for `each` means what the lines of `--each @FILE` mean: a directory in it is one item."""
+
+from __future__ import annotations
+
+import itertools
+import os
+import re
+from pathlib import Path
+
+from .errors import warn
+
+
+def each_flags(items: list[str], directory: str) -> list[str]:
+    """Return the values of --each. The lists that they name are written into a directory."""
+    split = [_split(item) for item in items]
+    if len(split) == 1 and _is_folder(split[0][0]):
+        warn(f"each: {split[0][0]} is the only item, so there is a run for each entry in it: "
+             "if you mean that, pass it without a list; for one run, write a pattern that matches it")
+        return ["".join(split[0])]
+    flags: list[str] = []
+    for (listed, suffix), group in itertools.groupby(split, lambda item: (_is_one_file(item[0]), item[1])):
+        if listed:
+            file = Path(directory, f".{len(flags)}")
+            file.write_bytes(b"".join(_line(name) for name, _ in group))
+            flags.append(f"@{file}{suffix}")
+        else:
+            flags += [name + suffix for name, _ in group]
+    return flags
+
+
+def _split(item: str) -> tuple[str, str]:
+    """Cut :/path and :rw off an item, and the line end that iterating over a file leaves."""
+    if os.path.lexists(item):
+        return item, ""
+    match = re.fullmatch(r"(?s)((?:(?:home|proposal|[\w-]+@[\w*-]+):)?.*?)((?::/(?!/)[^:]*)?(?::rw(?:,keep)?)?)", item.rstrip("\r\n"))
+    if not match or not match[1].strip():
+        raise ValueError("each: one of its names is empty")
+    return match[1] if os.path.lexists(match[1]) else os.path.expanduser(match[1]), match[2]
+
+
+def _is_one_file(name: str) -> bool:
+    """Report whether a name is neither a pattern, a list nor a job's results. The program reports a missing local file."""
+    if os.path.lexists(name) or name.startswith(("http://", "https://")):
+        return True
+    return ":" in name and not re.search(r"^@|^session:|[*?[]", name)
+
+
+def _is_folder(name: str) -> bool:
+    """Tell a directory of files from one that is a dataset, such as a Measurement Set: a glob may have found just one."""
+    if os.path.splitext(name.rstrip("/"))[1] or os.path.exists(os.path.join(name, "table.dat")):
+        return False
+    return os.path.isdir(name) or _is_one_file(name) and bool(re.match(r"(home|proposal|starling|[\w-]+@[\w-]+):", name))
+
+
+def _line(name: str) -> bytes:
+    if re.search("[\r\n]", name):
+        raise ValueError(f"each: {name!r} has a line break in its name; rename it")
+    if not os.path.lexists(name):  # quotes keep a # and spaces
+        name = f"'{name}'" if '"' in name else f'"{name}"'
+    return os.fsencode(name) + b"\n"
