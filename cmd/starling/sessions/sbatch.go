@@ -1,12 +1,15 @@
 package sessions
 
 import (
+	"context"
 	"errors"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"starling/api/client"
+	"starling/api/ivoa"
 	"starling/cmd/starling/internal/asking"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/request/sbatch"
@@ -17,12 +20,15 @@ const Sbatch = "sbatch"
 
 func NewSbatch(a *cli.App) *cobra.Command {
 	return &cobra.Command{
-		Use:   Sbatch + " [OPTION…] SCRIPT [ARGUMENT…]",
+		Use:   Sbatch + " [OPTION…] [SCRIPT [ARGUMENT…] | --wrap COMMAND]",
 		Short: "Submit a script as Slurm's sbatch does, for drivers of pipelines",
 		Long: `Submit a script with the current directory, and print its id as sbatch does.
-The options are those of #SBATCH lines, and --parsable and --wait. Starling's
-own flags go into #STARLING lines of the script, or into variables such as
-STARLING_NODE and STARLING_PROPOSAL.
+Without a script or --wrap, the script is read from the standard input.
+The options are those of #SBATCH lines, and --parsable, --version and --wait,
+which exits with the job's status. Starling's own flags go into #STARLING lines
+of the script, or into variables such as STARLING_NODE and STARLING_PROPOSAL.
+
+Ids are UUIDs. Only the variables that --export names are sent.
 
 A link to starling that is called sbatch is this command.`,
 		Example: `  flag=$(starling sbatch --parsable flag.sh)
@@ -38,8 +44,14 @@ A link to starling that is called sbatch is this command.`,
 }
 
 func submitBatch(a *cli.App, cmd *cobra.Command, args []string) error {
+	var q asking.Request
+	q.Flags(cmd) // for #STARLING lines
+	q.ArrayFlags(cmd)
 	options, command, err := sbatch.CommandLine(args)
 	if err != nil {
+		if flag, _, unknown := strings.Cut(err.Error(), " is not an option"); unknown && cmd.LocalFlags().Lookup(strings.TrimPrefix(flag, "--")) != nil {
+			return cli.Usage("%s is not an option of sbatch: write #STARLING %[1]s in the script", flag)
+		}
 		return cli.Usage("%v", err)
 	}
 	take := func(name string) bool {
@@ -47,13 +59,15 @@ func submitBatch(a *cli.App, cmd *cobra.Command, args []string) error {
 		options = slices.DeleteFunc(options, func(d sbatch.Directive) bool { return d.Name == name })
 		return len(options) < before
 	}
+	if take("version") {
+		cli.Say(a.Out, "starling %s", cli.Version())
+		return nil
+	}
 	parsable, wait, ctx := take("parsable"), take("wait"), cmd.Context()
 	// That is what happens anyway.
 	options = slices.DeleteFunc(options, func(d sbatch.Directive) bool { return d.Name == "kill-on-invalid-dep" && d.Value == "yes" })
-	var q asking.Request
-	q.Flags(cmd) // for #STARLING lines
-	q.ArrayFlags(cmd)
-	if err := q.AsSbatch(ctx, a, command[0], options); err != nil {
+	defer q.Close()
+	if command, err = q.AsSbatch(ctx, a, command, options); err != nil {
 		return err
 	}
 	a.In = nil // it is the driver's
@@ -73,5 +87,33 @@ func submitBatch(a *cli.App, cmd *cobra.Command, args []string) error {
 	if err != nil || !wait {
 		return err
 	}
-	return watchSession(a, ctx, c, session, false, destination{})
+	err = watchSession(a, ctx, c, session, false, destination{})
+	tellUnsynced(a, ctx, c, session.UUID())
+	if errors.Is(err, cli.ErrSaid) {
+		return failureStatus(ctx, c, session.UUID())
+	}
+	return err
+}
+
+// failureStatus is the exit status of a job that hasn't completed, or the highest of an array's runs; 1 if there is none.
+func failureStatus(ctx context.Context, c *client.Client, id string) error {
+	job, err := c.Session(ctx, id)
+	if err != nil {
+		return err
+	}
+	jobs := []*ivoa.Session{job}
+	if job.Array != nil {
+		failed, err := c.Sessions(ctx, client.SessionFilter{PartOf: id, Phases: []string{string(ivoa.SessionFailed)}, Limit: 1000}, true)
+		if err != nil {
+			return err
+		}
+		jobs = failed.Sessions
+	}
+	status := cli.Ended(1)
+	for _, s := range jobs {
+		if s.Phase == ivoa.SessionFailed && s.ExitCode != nil {
+			status = max(status, cli.Ended(min(*s.ExitCode, 255))) // 256 would be 0
+		}
+	}
+	return status
 }

@@ -23,6 +23,27 @@ func TestPromise14AScriptMeansWhatItMeansToSlurm(t *testing.T) {
 	t.Run("head", s.compareHeads)
 	t.Run("options", s.compareOptions)
 	t.Run("variables", s.compareVariables)
+	t.Run("statuses", s.compareStatuses)
+}
+
+// One status differs: Slurm has 1 if a signal ends the script itself. The launcher is a shell, which can't tell that from exit 128+N.
+func (s *site) compareStatuses(t *testing.T) {
+	for _, args := range [][]string{
+		{"--wrap", `test $SLURM_JOB_NAME = wrap && exit 3`},
+		{"-a", "2,7,4", "--wrap", `exit $SLURM_ARRAY_TASK_ID`},
+		{"--wrap", `sh -c 'kill -USR1 $$'; exit $?`},
+		{"--wrap", "#SBATCH -J x\ntest $SLURM_JOB_NAME = wrap && exit 3"},
+		{}, // the standard input
+	} {
+		args = append([]string{"--wait", "-t5"}, args...)
+		theirs, ours := s.sbatch(args...), s.command(append([]string{"sbatch"}, args...)...)
+		var said string
+		for _, cmd := range []*exec.Cmd{theirs, ours} {
+			cmd.Stdin = strings.NewReader("#!/bin/sh\n#SBATCH -c2\nexit $((3 + SLURM_CPUS_PER_TASK))\n")
+			_, said, _ = runIn(t.TempDir(), cmd)
+		}
+		assert.Equal(t, theirs.ProcessState.ExitCode(), ours.ProcessState.ExitCode(), "%q: %s", args, said)
+	}
 }
 
 func writeScript(t *testing.T, text string) (dir string) {

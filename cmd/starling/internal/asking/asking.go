@@ -57,6 +57,10 @@ type Request struct {
 	lines map[string]string
 	// sbatch are the options of `starling sbatch`; nil for other commands.
 	sbatch []sbatch.Directive
+	// wrapped is the command of its --wrap.
+	wrapped string
+	// spooled is the temporary copy of a script that was read from the stream spooledFrom.
+	spooled, spooledFrom string
 	// freshWorkdir says that the job inherits no directory.
 	freshWorkdir bool
 	// sources are the local files and directories that were uploaded for it.
@@ -93,7 +97,7 @@ func (q *Request) Flags(cmd *cobra.Command) {
 	f.StringVar(&q.Wish.Storage, "storage", "", "disk space for the working directory and the first --output, N or MIN:MAX, in GiB or with a unit")
 	f.StringVar(&q.Wish.For, "for", "", "time limit: 10m, 2h, 1d, 1:30:00")
 	f.StringVar(&q.Wish.Start, "start", "", "when to start, in UTC: 18:00, \"tomorrow 8:00\", now+2h, or an interval: 2026-12-01/P1D")
-	f.StringArrayVar(&q.Wish.Data, "data", nil, "input data, in /input: a local file or directory, home:PATH, proposal:PATH, STORE@NODE:PATH, URL[#sha256=…&size=BYTES], ivo://…, vos://…, s3+https://HOST/BUCKET/KEY, SCOPE:NAME of a catalogue, or session:JOB for the results of a job; add :/path for another place, and :rw for a copy that the job may change")
+	f.StringArrayVar(&q.Wish.Data, "data", nil, "input data, in /input: a local file or directory, home:PATH, proposal:PATH, STORE@NODE:PATH, URL[#sha256=…&size=BYTES], ivo://…, vos://…, s3+https://HOST/BUCKET/KEY, SCOPE:NAME of a catalogue, or session:JOB for the results of a job; add :/path for another place, and :rw for a copy that the job may change; :rw,keep also keeps it if unchanged")
 	f.StringVar(&q.Wish.Workdir, "workdir", "", "a local directory to upload, in which the command or the workflow starts: .")
 	f.StringArrayVar(&q.Wish.Outputs, "output", nil, "a directory for results, which are kept: /output, or results; PATH=URL also sends it, or a file, to a URL or to a place such as home:results/")
 	f.StringArrayVarP(&q.Wish.Env, "env", "e", nil, "an environment variable, NAME=VALUE")
@@ -204,6 +208,7 @@ func (q *Request) document(a *cli.App, cmd *cobra.Command, command []string) (cl
 		q.Wish.FindJob = func(typed string) (string, error) { return findJob(a, cmd.Context(), typed) }
 		built, err := q.Wish.Build(cmd.Context())
 		built.Body, q.sources = []byte(sender.Relocate().Replace(string(built.Body))), sender.Sent
+		noteScript(q.sources, q.Wish.Script)
 		var unsent request.Unsent
 		switch {
 		case errors.As(err, &unsent):
@@ -254,6 +259,9 @@ func (q *Request) findAfter(a *cli.App, ctx context.Context) (err error) {
 	for flag, jobs := range map[string][]string{"--after": q.Wish.After, "--after-any": q.Wish.AfterAny, "--after-each": q.Wish.AfterEach} {
 		for i, typed := range jobs {
 			if jobs[i], err = findJob(a, ctx, typed); err != nil {
+				if q.lines[flag] != "" { // only --dependency leaves a line for these flags
+					err = explainNumber(a, typed, err)
+				}
 				return fmt.Errorf("%s: %w", cmp.Or(q.lines[flag], flag), err)
 			}
 		}
@@ -396,6 +404,8 @@ func (q *Request) Take(ctx context.Context, a *cli.App, cmd *cobra.Command, comm
 		return nil, fmt.Errorf("the node has not answered within %s of the interrupt, so the job may still run: `starling jobs` lists it", hearing)
 	case client.Unfit(err):
 		return nil, q.unfit(err)
+	case refusesKind(err, ivoa.KindHeldTiming):
+		return nil, errors.New("this node's release is too old for --hold: ask another node")
 	case refusesKind(err, ivoa.KindPipelineTiming) && !a.ForPrograms():
 		return nil, errors.New("this node's release is too old for --max-failures, --after-each, and for --each with **, a list, thousands of files or several places: ask another node")
 	case refusesKind(err, ivoa.KindRunsTiming) && !a.ForPrograms():

@@ -30,6 +30,9 @@ import (
 // script reads a job script's options, and returns the command that runs it. What is no script
 // is the command as it was typed.
 func (q *Request) script(a *cli.App, cmd *cobra.Command, command []string) ([]string, error) {
+	if q.wrapped != "" { // the empty command ends the head: --wrap has no directives
+		return command, q.readHead(a, cmd, "--wrap", ":;"+q.wrapped)
+	}
 	path := q.file
 	if path == "" && len(command) > 0 && cmd.ArgsLenAtDash() != 0 {
 		path = command[0]
@@ -63,7 +66,7 @@ func (q *Request) script(a *cli.App, cmd *cobra.Command, command []string) ([]st
 	if slices.ContainsFunc(interpreter, func(word string) bool { return filepath.Base(word) == "starling" }) {
 		return command, nil // a request that runs itself: #!/usr/bin/env -S starling run -f
 	}
-	if err := checkLineEnds(path, text, slices.ContainsFunc(interpreter, isShell)); err != nil {
+	if err := checkLineEnds(q.scriptName(path), text, slices.ContainsFunc(interpreter, isShell)); err != nil {
 		return nil, err
 	}
 	if marked {
@@ -71,7 +74,7 @@ func (q *Request) script(a *cli.App, cmd *cobra.Command, command []string) ([]st
 	}
 	if q.sbatch != nil || !request.IsInstalled(path) || directiveLine().MatchString(text) {
 		q.Wish.Script = path
-		if err := q.readHead(a, cmd, path, text); err != nil {
+		if err := q.readHead(a, cmd, q.scriptName(path), text); err != nil {
 			return nil, err
 		}
 	}
@@ -120,13 +123,22 @@ var directiveLine = text.Pattern(`(?m)^[ \t]*(#(?:SBATCH|STARLING|PBS|BSUB))[ \t
 // slurmJob applies the #SBATCH lines of a script.
 func (q *Request) slurmJob(a *cli.App, cmd *cobra.Command, path, text string) error {
 	q.Wish.Now = a.Now()
-	job, err := sbatch.Apply(text, &q.Wish, a.Environ(), q.sbatch...)
+	job, err := sbatch.Apply(text, &q.Wish, a.Environ(), q.sbatch)
+	where := func(line int) string {
+		if line == 0 { // the command line
+			return ""
+		}
+		return fmt.Sprintf("%s:%d: ", path, line)
+	}
+	if wrong, is := errors.AsType[*sbatch.Error](err); is {
+		return cli.Usage("%s%s", where(wrong.Line), wrong.Reason)
+	}
 	if err != nil {
-		return cli.Usage("%s:%v", path, err)
+		return err
 	}
 	for _, flag := range slices.Sorted(maps.Keys(job.Origins)) {
 		d := job.Origins[flag]
-		q.lines[flag] = fmt.Sprintf("%s:%d: %s", path, d.Line, d.Written)
+		q.lines[flag] = where(d.Line) + d.Written
 		if cmd.Flags().Lookup(strings.TrimPrefix(flag, "--")) == nil {
 			return cli.Usage("%s: `starling %s` can't honour this; use `starling run`", q.lines[flag], cmd.Name())
 		}
@@ -140,6 +152,9 @@ func (q *Request) slurmJob(a *cli.App, cmd *cobra.Command, path, text string) er
 	}
 	if len(ignored) > 0 {
 		cli.Say(a.Err, "%s: these #SBATCH options have no effect here: %s", path, strings.Join(ignored, ", "))
+	}
+	for _, note := range job.Notes {
+		cli.Say(a.Err, "%s", note)
 	}
 	for _, warning := range job.Warnings {
 		q.warn(a, "%s %s", path, warning)

@@ -17,10 +17,10 @@ func (b *builder) array(w Wish, targets []target) {
 	if t.MaxFailures = int64(w.MaxFailures); t.MaxFailures > 0 && !w.IsArray() {
 		b.wrong("--max-failures", errors.New("it stops an array: add --array or --each"))
 	}
-	if !w.IsArray() && len(w.After)+len(w.AfterAny) == 0 {
+	if !w.IsArray() && len(w.After)+len(w.AfterAny) == 0 && !w.Hold {
 		return
 	}
-	if w.Start != "" && len(w.After)+len(w.AfterAny)+len(w.AfterEach) > 0 {
+	if w.Start != "" && !w.NotBefore && len(w.After)+len(w.AfterAny)+len(w.AfterEach) > 0 {
 		b.wrong("--start", errors.New("the job starts when those of --after have completed"))
 	}
 	ownData := len(t.AllInputs())+len(t.Sources)+len(w.AfterEach) > 0 || slices.ContainsFunc(w.Data, func(data string) bool { return ivoa.Varies(data, false) }) ||
@@ -34,6 +34,9 @@ func (b *builder) array(w Wish, targets []target) {
 	}
 	if t.AfterEach = w.AfterEach; t.NeedsPipelineKind() {
 		t.Kind = ivoa.KindPipelineTiming
+	}
+	if w.Hold {
+		t.Kind = ivoa.KindHeldTiming
 	}
 	if len(w.AfterEach) > 0 && len(w.Each) == 0 && slices.Contains(w.Command, "{file}") {
 		b.wrong("--after-each", errors.New("it gives a run no {file}: name one with --each 'session:JOB/PATH'"))

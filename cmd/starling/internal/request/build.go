@@ -66,6 +66,8 @@ type Wish struct {
 	MaxCost     float64  // 0: whatever it costs
 	Now         time.Time
 	Stdin       io.Reader // what it is to read; nil: nothing
+	// Hold keeps it from starting until it is released. NotBefore says that Start is only the earliest time.
+	Hold, NotBefore bool
 	// Notify are mailto: addresses and URLs, and NotifyOn their events. SlurmMail is what a script's --mail-type asks for.
 	Notify, NotifyOn []string
 	SlurmMail        *ivoa.NotifyTarget

@@ -143,7 +143,9 @@ func (b *builder) uploadItemList(ctx context.Context, w Wish) error {
 		return fmt.Errorf("write the list of files: %w", err)
 	}
 	b.timing = *b.timing.WithoutItems()
-	b.timing.Kind = ivoa.KindPipelineTiming
+	if !w.Hold {
+		b.timing.Kind = ivoa.KindPipelineTiming
+	}
 	b.timing.ItemList, err = w.Send(ctx, sending.InMemory("the list of files", ivoa.ItemListName, list))
 	return err
 }

@@ -21,6 +21,10 @@ var (
 func (j *job) commands() {
 	var missing []string
 	continued, here := "", !j.wish.Steps // several machines have their own srun, and settings for MPI
+	// Any program of the script may call the stand-ins. Under --mpi the script is itself a rank, whose launcher's file
+	// descriptors the supervisor would close.
+	j.launcher.scontrol = !j.wish.MPI
+	j.launcher.srun = here && !j.wish.MPI
 	j.launcher.mpi = here && j.tasks > 1
 	for n, line := range numbered(j.script) {
 		if strings.HasPrefix(strings.TrimSpace(line), "#") {
@@ -75,13 +79,19 @@ func (j *job) inherited() {
 		name, _, _ := strings.Cut(entry, "=")
 		known[name] = true
 	}
-	for _, found := range assignment().FindAllStringSubmatch(j.script, -1) {
-		known[found[1]+found[2]] = true
+	assigned := map[string]int{} // where each is first set; a script that reads it earlier only gives it a default
+	for _, at := range slices.Backward(assignment().FindAllStringSubmatchIndex(j.script, -1)) {
+		assigned[j.script[max(at[2], at[4]):max(at[3], at[5])]] = at[0]
 	}
-	for _, found := range reference().FindAllStringSubmatch(j.script, -1) {
-		name := found[1]
+	for _, at := range reference().FindAllStringSubmatchIndex(j.script, -1) {
+		name := j.script[at[2]:at[3]]
 		_, exported := j.variables[name]
-		if _, isSet := j.getenv(name); isSet && !exported && !known[name] && !provided().MatchString(name) {
+		_, isSet := j.getenv(name)
+		switch first, own := assigned[name]; {
+		case !isSet || exported || known[name] || own && first < at[0] || provided().MatchString(name):
+		case j.bySbatch:
+			j.warn(`reads $%s, which is set here but isn't sent: add %[1]s to --export`, name)
+		default:
 			j.warn(`reads $%s, which is set here but isn't sent: add --env %[1]s="$%[1]s"`, name)
 		}
 		known[name] = true

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// CommandLine splits the arguments of sbatch into its options, whose line is 0, and the script with its own.
+// CommandLine splits the arguments of sbatch into its options, whose line is 0, and the script with its own, if any.
 func CommandLine(args []string) (given []Directive, command []string, err error) {
 	var words []word
 	for i, arg := range args {
@@ -14,11 +14,11 @@ func CommandLine(args []string) (given []Directive, command []string, err error)
 		}
 		words = append(words, word{text: arg})
 	}
-	_, err = parse(words)
+	given, err = parse(words)
 	if wrong, is := errors.AsType[*Error](err); is {
 		return nil, nil, errors.New(wrong.Reason)
 	}
-	return nil, nil, errors.New("name a job script; neither --wrap nor the standard input is read")
+	return given, nil, err
 }
 
 // Predecessors returns the jobs that the last --dependency of some directives names.

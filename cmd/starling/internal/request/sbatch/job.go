@@ -23,6 +23,8 @@ type Result struct {
 	Origins map[string]Directive
 	// Ignored are the directives that have no effect here, and don't change what is computed.
 	Ignored []Directive
+	// Notes name the parts of the environment that have no effect here.
+	Notes []string
 	// Warnings name what the script may miss here.
 	Warnings []string
 	// Requeue and NoRestart are the options of submit.Options that it asks for.
@@ -36,6 +38,7 @@ type job struct {
 	wish       *request.Wish
 	environ    []string             // of the submitting shell
 	directives map[string]Directive // by name; the last one counts
+	bySbatch   bool                 // it is submitted by `starling sbatch`, which has no flags of Starling's
 	nodes      int64
 	tasks      int64             // on each node
 	variables  map[string]string // known now
@@ -52,14 +55,15 @@ func IsJob(script string) bool {
 
 // Apply fills in what a script's directives ask for. What the wish already has wins, as sbatch's
 // command line does; a directive that is overridden so is not refused. Errors are of type *Error.
-func Apply(script string, w *request.Wish, environ []string, commandLine ...Directive) (Result, error) {
+// commandLine is nil unless the command is sbatch.
+func Apply(script string, w *request.Wish, environ []string, commandLine []Directive) (Result, error) {
 	directives, err := Read(script)
 	if err != nil {
 		return Result{}, err
 	}
 	directives = append(directives, commandLine...)
 	j := &job{
-		Result: Result{Origins: map[string]Directive{}}, script: script, wish: w, environ: environ,
+		Result: Result{Origins: map[string]Directive{}}, script: script, wish: w, environ: environ, bySbatch: commandLine != nil,
 		directives: map[string]Directive{}, variables: map[string]string{},
 	}
 	for _, d := range directives {
@@ -76,9 +80,11 @@ func Apply(script string, w *request.Wish, environ []string, commandLine ...Dire
 	j.timeLimit()
 	j.array()
 	j.dependency()
+	j.hold()
 	j.begin()
 	j.mail(directives)
 	j.export()
+	j.inputVariables()
 	j.container()
 	j.directory()
 	j.streams()
@@ -132,7 +138,7 @@ func (j *job) identity() {
 	}
 	j.launcher.id = firstJobID + rand.Int64N(jobIDs)
 	maps.Copy(j.variables, map[string]string{
-		"SLURM_JOB_NAME": cmp.Or(j.wish.Name, filepath.Base(j.wish.Script)), "SLURM_CLUSTER_NAME": "starling",
+		"SLURM_JOB_NAME": cmp.Or(j.wish.Name, filepath.Base(cmp.Or(j.wish.Script, "wrap"))), "SLURM_CLUSTER_NAME": "starling",
 		"SLURM_JOB_NUM_NODES": "1", "SLURM_NNODES": "1", "SLURM_NODEID": "0", "SLURM_PROCID": "0", "SLURM_LOCALID": "0",
 		"SLURM_JOB_PARTITION": "starling",
 	})
@@ -219,11 +225,22 @@ func (j *job) dependency() {
 		if kind == "aftercorr" && j.wish.IsArray() { // a single job waits for the whole array
 			flag, list = "--after-each", &j.wish.AfterEach
 		}
-		if !slices.Contains([]string{"afterok", "afterany", "aftercorr"}, kind) || jobs == "" || strings.Contains(condition, "?") {
+		if !slices.Contains([]string{"afterok", "afterany", "aftercorr"}, kind) || strings.Contains(condition, "?") {
 			j.refuse(d, "a job can only wait until all of some others have ended: write afterok:JOB, afterany:JOB or aftercorr:JOB")
 			return
 		}
+		if slices.ContainsFunc(strings.Split(jobs, ":"), func(id string) bool { return strings.TrimSpace(id) == "" }) {
+			j.refuse(d, "a job id is empty; check that the job before was submitted")
+			return
+		}
 		*list, j.Origins[flag] = append(*list, strings.Split(jobs, ":")...), d
+	}
+}
+
+func (j *job) hold() {
+	d, has := j.directives["hold"]
+	if j.wish.Hold = has; has && !j.bySbatch {
+		j.refuse(d, "only `starling sbatch` submits a held job")
 	}
 }
 
@@ -240,7 +257,11 @@ func (j *job) begin() {
 	case !ok:
 		j.refuse(d, "write the time as 16:00, 2030-01-20T12:00 or now+2hours, or use --start")
 	case at.After(j.wish.Now):
-		j.set("--start", &j.wish.Start, at.UTC().Format(time.RFC3339)+"/P7D", d)
+		window := "/P7D"
+		if w := j.wish; w.Hold || len(w.After)+len(w.AfterAny)+len(w.AfterEach) > 0 { // it may wait for weeks
+			window, w.NotBefore = "/P365D", true
+		}
+		j.set("--start", &j.wish.Start, at.UTC().Format(time.RFC3339)+window, d)
 	}
 }
 
@@ -268,6 +289,9 @@ func beginning(value string, now time.Time) (time.Time, bool) {
 // shell holds secrets, and paths that mean nothing at another site.
 func (j *job) export() {
 	for entry := range strings.SplitSeq(j.directives["export"].Value, ",") {
+		if strings.EqualFold(entry, "ALL") {
+			j.Notes = append(j.Notes, "--export=ALL sends no variables here: name them, as in --export=NAME,OTHER")
+		}
 		name, value, hasValue := strings.Cut(entry, "=")
 		if !hasValue {
 			value, hasValue = j.getenv(name)
@@ -275,6 +299,19 @@ func (j *job) export() {
 		if hasValue && !slices.Contains([]string{"", "ALL", "NONE", "NIL"}, strings.ToUpper(name)) {
 			j.variables[name] = value
 		}
+	}
+}
+
+// inputVariables names the variables from which sbatch would take options. They are mostly a login's defaults for one cluster.
+func (j *job) inputVariables() {
+	var names []string
+	for _, entry := range slices.Sorted(slices.Values(j.environ)) {
+		if name, _, _ := strings.Cut(entry, "="); strings.HasPrefix(name, "SBATCH_") {
+			names = append(names, name)
+		}
+	}
+	if len(names) > 0 {
+		j.Notes = append(j.Notes, "these variables have no effect here; write them as options: "+strings.Join(names, ", "))
 	}
 }
 

@@ -100,7 +100,7 @@ func (l launcher) supervisor() string {
 	var b strings.Builder
 	line := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
 	install := func(name, script string) {
-		line(`printf %%s %s >"$_bin/%s" && chmod +x "$_bin/%[2]s" || exit`, quote("#!/bin/sh\n"+withoutComments(script)), name)
+		line(`[ -z "$_bin" ] || { printf %%s %s >"$_bin/%s" && chmod +x "$_bin/%[2]s"; } || exit`, quote("#!/bin/sh\n"+withoutComments(script)), name)
 	}
 	line(`_out=%s _err=%s _append=%t _contained=%t _requeue_status=%d _kept= _bin= _notice=`,
 		l.fileName(l.output), l.fileName(l.errors), l.append, l.contained, despatch.ExitRequeue)
@@ -108,7 +108,7 @@ func (l launcher) supervisor() string {
 		line(`_kept=${STARLING_CHECKPOINT:+$STARLING_CHECKPOINT/%s}`, despatch.CheckpointLogs)
 	}
 	if l.srun || l.scontrol {
-		line(`_bin=$(mktemp -d) && PATH=$_bin:$PATH || exit`)
+		line(`_bin=$(mktemp -d) && PATH=$_bin:$PATH || echo "the job has no srun or scontrol: they need mktemp and a writable /tmp" >&2`)
 	}
 	if l.srun {
 		install("srun", srun.Script())

@@ -36,7 +36,6 @@ func (j *job) signal() {
 	s := signal{name: found[2] + found[3], notice: notice, batch: strings.Contains(found[1], "B"), limit: int(limit.Seconds())}
 	if !s.batch && !strings.Contains(j.script, "srun") {
 		j.warn("has no srun, and %s reaches only the tasks of srun: B:%s signals the script", d, s.name)
-		return
 	}
 	j.launcher.signal = s
 }

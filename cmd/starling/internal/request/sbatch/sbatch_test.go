@@ -19,7 +19,7 @@ import (
 
 func apply(w request.Wish, directives string) (request.Wish, error) {
 	w.Now = time.Date(2030, 1, 20, 15, 0, 0, 0, time.FixedZone("", 3600))
-	_, err := Apply("#!/bin/sh\n#SBATCH "+directives+"\n", &w, nil)
+	_, err := Apply("#!/bin/sh\n#SBATCH "+directives+"\n", &w, nil, nil)
 	w.Env, w.Launcher, w.Now = nil, nil, time.Time{}
 	return w, err
 }
@@ -45,6 +45,7 @@ func TestDirectivesBecomeFlags(t *testing.T) {
 		"-d afterany:a:b,afterok:c":             {AfterAny: []string{"a", "b"}, After: []string{"c"}},
 		"-a [1-5]%2 -d afterok:a:b,afterok:c":   {Array: "1-5%2", After: []string{"a", "b", "c"}},
 		"--begin=now+2hours":                    {Start: "2030-01-20T16:00:00Z/P7D"},
+		"-b 16:00 -d afterok:a":                 {Start: "2030-01-20T15:00:00Z/P365D", NotBefore: true, After: []string{"a"}},
 		"--begin=08:00":                         {Start: "2030-01-21T07:00:00Z/P7D"},
 		"--begin=2029-01-01 --exclusive -p big": {},
 	} {
@@ -67,7 +68,9 @@ func TestWhatCannotBeHonouredIsRefused(t *testing.T) {
 		"-t UNLIMITED":                "every job has a time limit",
 		"--gres=gpu:1,scratch:50":     "only GPUs",
 		"-c1\n#SBATCH hetjob":         "3: heterogeneous jobs",
-		"--hold":                      "can't be held",
+		"--hold":                      "only `starling sbatch`",
+		"-d afterok:a:":               "a job id is empty",
+		"-d afterok:":                 "a job id is empty",
 		"--container=/bundles/casa":   "--image",
 		"-D /":                        "--workdir",
 		"-i /data/list":               "outside the working directory",
@@ -126,7 +129,7 @@ func FuzzApply(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, directives string) {
 		var w request.Wish
-		_, err := Apply("#!/bin/sh\n#SBATCH "+directives, &w, []string{"A=1"})
+		_, err := Apply("#!/bin/sh\n#SBATCH "+directives, &w, []string{"A=1"}, nil)
 		if err != nil {
 			var located *Error
 			require.ErrorAs(t, err, &located)
@@ -143,7 +146,7 @@ func FuzzApply(f *testing.F) {
 func TestTasksNeedNotFillTheLastNodes(t *testing.T) {
 	for directives, want := range map[string]string{"-N2 -n5": "3,2", "-N5 -n7": "2(x2),1(x3)", "-N3": "1(x3)"} {
 		var w request.Wish
-		_, err := Apply("#!/bin/sh\n#SBATCH "+directives, &w, nil)
+		_, err := Apply("#!/bin/sh\n#SBATCH "+directives, &w, nil, nil)
 		require.NoError(t, err)
 		assert.Contains(t, w.Env, "SLURM_TASKS_PER_NODE="+want)
 	}
