@@ -13,7 +13,7 @@ type StoreAccess struct {
 	For *Subject `json:"for,omitempty"`
 	// Grants are signed by the nodes that have the files, and listed by their names.
 	Grants map[identity.NodeName]string `json:"grants,omitempty"`
-	// ReadsResults says that some of the places are results of other jobs.
+	// ReadsResults says that some of the places are results of other jobs, or that its upload has such results.
 	ReadsResults bool `json:"readsResults,omitzero"`
 }
 

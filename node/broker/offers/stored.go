@@ -137,9 +137,10 @@ func (svc *Service) applyToInputs(caller identity.Caller, req *ivoa.ExecutionReq
 
 // keepAccess gives the sessions of a request what they need to use stores.
 func (q *Inquiry) keepAccess(caller identity.Caller, stores storeCheck) {
-	if places := filestore.PlacesOf(q.Request); len(places) > 0 {
+	synced := len(q.Request.Synced) > 0 // their provenance is read as the caller
+	if places := filestore.PlacesOf(q.Request); len(places) > 0 || synced {
 		q.storeAccess = store.StoreAccess{For: new(store.SubjectOf(caller)), Grants: stores.grants}
-		q.storeAccess.ReadsResults = slices.ContainsFunc(places, func(p fanout.Place) bool { return p.At().Store == ivoa.StoreSessions })
+		q.storeAccess.ReadsResults = synced || slices.ContainsFunc(places, func(p fanout.Place) bool { return p.At().Store == ivoa.StoreSessions })
 	}
 }
 
