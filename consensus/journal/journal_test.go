@@ -388,6 +388,18 @@ func TestOpenWaitsForTheOneBefore(t *testing.T) {
 }
 
 // Who has moved the database away finds no new one in its place.
+func TestAChildProcessDoesNotKeepTheLock(t *testing.T) {
+	t.Parallel()
+	path := crashed(t)
+	database, err := lock(path, 0)
+	require.NoError(t, err)
+	inherited, err := unix.Dup(int(database.Fd()))
+	require.NoError(t, err)
+	defer unix.Close(inherited)
+	unlock(database)
+	require.NoError(t, settle(path))
+}
+
 func TestSettleMakesNoDatabase(t *testing.T) {
 	t.Parallel()
 	path := crashed(t)

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"go.etcd.io/bbolt"
-	bolterrors "go.etcd.io/bbolt/errors"
 	"golang.org/x/sys/unix"
 
 	"starling/consensus/boltfile"
@@ -36,7 +35,7 @@ func open(path string, patience time.Duration) (*Journal, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer database.Close()
+	defer unlock(database)
 	j := &Journal{full: full}
 	for i, path := range Paths(path) {
 		f, err := openFile(path)
@@ -51,7 +50,7 @@ func open(path string, patience time.Duration) (*Journal, error) {
 	return j, nil
 }
 
-// lock opens a database and locks it until it is closed, as bbolt does. It is nil if there is none.
+// lock opens a database and locks it, as bbolt does. It is nil if there is none.
 func lock(path string, patience time.Duration) (*os.File, error) {
 	database, err := os.OpenFile(path, os.O_RDWR, 0)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -69,6 +68,14 @@ func lock(path string, patience time.Duration) (*os.File, error) {
 		case time.Now().After(end):
 			return nil, errors.Join(fmt.Errorf("open %s: %w", path, errInUse), database.Close())
 		}
+	}
+}
+
+// unlock closes what lock has returned. Closing alone would leave the lock with a child process that is just starting.
+func unlock(database *os.File) {
+	if database != nil {
+		_ = unix.Flock(int(database.Fd()), unix.LOCK_UN)
+		database.Close()
 	}
 }
 
@@ -178,7 +185,7 @@ func Settle(database string) error {
 	if !left {
 		return nil
 	}
-	if err := settle(database); !errors.Is(err, errInUse) && !errors.Is(err, bolterrors.ErrTimeout) {
+	if err := settle(database); !errors.Is(err, errInUse) {
 		return err
 	}
 	return nil

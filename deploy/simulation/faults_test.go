@@ -5,7 +5,6 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"sync"
 	"sync/atomic"
@@ -26,6 +25,8 @@ type faults struct {
 	diskLow                      atomic.Bool  // the node finds no free space, but its commits succeed
 	skew                         atomic.Int64 // nanoseconds
 	broken                       sync.Map     // the names of executors that fail every attempt
+	unmounted                    sync.Map     // the names of executors at which every program fails at once
+	foreign                      atomic.Bool  // its executors have no probe, and a failure code of their own
 }
 
 // kill is kill -9 of the node. Its programs and the other executor go on.
@@ -42,8 +43,7 @@ func (s *site) kill() {
 // copyData copies the data directory at one instant: every other goroutine waits, and the clock stands still.
 func (s *site) copyData(to string) {
 	synctest.Wait()
-	out, err := exec.Command("cp", "-a", "--sparse=always", s.config.Data, to).CombinedOutput()
-	require.NoError(s.f.t, err, "%s", out)
+	require.NoError(s.f.t, copyTree(s.config.Data, to, map[uint64]string{}))
 }
 
 // powerOff ends the node, the executors and their programs. The disks stay.

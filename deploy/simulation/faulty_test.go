@@ -132,10 +132,12 @@ func TestPromise17AFaultyNodeChangesNothingOfAnotherSite(t *testing.T) {
 		files := victim.do(carol, "files %s -o json", ended)
 		things := belongings{accounting.NodeName(victim.name), history[1], history[0], list[accounting.AuditRecord](victim, operator, "/audit?node="+victim.name, "audit")[0]}
 		require.True(t, victim.forge(leader, "honest", 1, accounting.CountLines{})) // any site may have the totals added up
+		// The liar's own node may withdraw the forged report of silence, and a site's first report adds a row about itself.
+		liar := accounting.NodeName(faulty.name)
+		require.True(t, faulty.forge(leader, "first", 1, accounting.ReportSilence{Node: liar, Time: accounting.At(time.Now())}))
 		time.Sleep(20 * time.Second)
 		before := victim.rows()
 
-		liar := accounting.NodeName(faulty.name)
 		lies := slices.Concat(
 			[]accounting.Command{accounting.ReportSilence{Node: accounting.NodeName(leader.name), Silent: []accounting.NodeName{things.site}}},
 			things.lies(liar, liar), things.lies(liar, things.site))
