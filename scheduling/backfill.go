@@ -18,7 +18,7 @@ func (c *cycle) backfill() {
 func (c *cycle) pull(p *Pool) {
 	mayMove := func(id EntryID) bool {
 		j := c.job(id)
-		return j != nil && p.CanRun(j, c.now) && !p.failed(j)
+		return j != nil && p.CanRun(j, c.now) && !p.avoidedBy(j, c.now)
 	}
 	for _, m := range c.Site.Pull(p.ID, c.now, backfillBudget, mayMove) {
 		if j := c.job(m.ID); j != nil {

@@ -21,6 +21,18 @@ type Class struct {
 // Due returns how many of the class's jobs wait for an executor now.
 func (c *Class) Due() int { return c.due.Len() }
 
+// DueJobs lists the jobs that wait for an executor now, and match.
+func (q *BookedJobs) DueJobs(match func(*Job) bool) (jobs []*Job) {
+	for _, class := range q.sortedClasses() {
+		for e := class.due.Front(); e != nil; e = e.Next() {
+			if j := e.Value.(*Member).Job; match(j) {
+				jobs = append(jobs, j)
+			}
+		}
+	}
+	return jobs
+}
+
 // Member is a booked job's place in its pool.
 type Member struct {
 	Job        *Job

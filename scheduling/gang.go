@@ -77,7 +77,7 @@ func teamsFor(pools []*Pool, j *Job, now Instant) [][]*Pool {
 // earliestGang returns the pools in which a gang can start first, or nil.
 func earliestGang(teams [][]*Pool, j *Job, from Instant) (best []*Pool, first Instant) {
 	for _, team := range teams {
-		if spared := slices.DeleteFunc(slices.Clone(team), func(p *Pool) bool { return p.failed(j) }); len(spared) >= j.Machines {
+		if spared := slices.DeleteFunc(slices.Clone(team), func(p *Pool) bool { return p.avoidedBy(j, from) }); len(spared) >= j.Machines {
 			team = spared
 		}
 		if pools, start := commonStart(team, j, from); pools != nil && (best == nil || start < first) {

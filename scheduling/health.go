@@ -3,7 +3,7 @@ package scheduling
 import "slices"
 
 const (
-	// sickAfter is how many failures in a row open the breaker.
+	// sickAfter is how many unrelated failures in a row open the breaker without a probe.
 	sickAfter = 3
 	// maxRest bounds the pause between trials, and so the time that a repaired executor stays idle.
 	maxRest = 30 * Second
@@ -13,11 +13,11 @@ const (
 	ForgetFailuresAfter = 30 * Minute
 )
 
-// Health is the circuit breaker of one executor. After a failure it pauses for a moment. After several in a row it is
+// Health is the circuit breaker of one executor. After a failed probe, or several unrelated failures in a row, it is
 // sick: it gets one trial job at a time, with growing pauses, until one runs. The zero value is healthy.
 type Health struct {
 	failures int
-	users    []string // whose doubtful failures were counted
+	suspects []string // the other possible causes of the failures that were counted
 	failed   Instant  // when the last failure was counted
 	resume   Instant  // it gets no job before
 	trial    Instant  // when the trial in progress started; 0: there is none
@@ -54,33 +54,43 @@ func (h *Health) Ended(started Instant) {
 	}
 }
 
-// Succeeded notes that an attempt has run its program.
+// Succeeded notes that an attempt has run its program, or that the probe after it has passed.
 func (h *Health) Succeeded(started, now Instant) {
 	if !h.stale(started, now) {
 		*h = Health{}
 	}
 }
 
-// Failed notes a failure of the executor, and reports whether it counts. If the job may have caused it, suspect is its
-// user. Such failures count once for each user, so that nobody can open the breaker alone, or keep it open.
-func (h *Health) Failed(suspect string, started, now Instant) (counts bool) {
+// Evidence is what a failed attempt says about its executor.
+type Evidence struct {
+	// Proven says that the executor's probe has failed, too.
+	Proven bool
+	// Repeated says that the job has failed before. It would otherwise count against each executor that it visits.
+	Repeated bool
+	// Suspects are the other possible causes: the job's user, and the servers of its data. One failure counts for each,
+	// so that none of them can open the breaker alone, or keep it open.
+	Suspects []string
+}
+
+// Failed notes a failed attempt, and reports whether it counts against the executor.
+func (h *Health) Failed(e Evidence, started, now Instant) (counts bool) {
 	if now.Sub(h.failed) >= ForgetFailuresAfter {
 		*h = Health{}
 	}
-	if h.stale(started, now) {
+	switch {
+	case h.stale(started, now):
 		return false
-	}
-	if slices.Contains(h.users, suspect) {
+	case e.Proven:
+		h.failures = max(h.failures, sickAfter-1)
+	case e.Repeated || slices.ContainsFunc(e.Suspects, func(s string) bool { return slices.Contains(h.suspects, s) }):
 		if h.Sick(now) { // or it would fail its whole queue at full speed
 			h.resume = now.Add(sickAfter * Second)
 		}
 		return false
+	default:
+		h.suspects = append(h.suspects, e.Suspects...)
 	}
-	if suspect != "" {
-		h.users = append(h.users, suspect)
-	}
-	h.failures, h.failed = h.failures+1, now
-	if suspect == "" || h.Sick(now) {
+	if h.failures, h.failed = h.failures+1, now; h.Sick(now) {
 		h.resume = now.Add(min(Span(h.failures*h.failures)*Second/2, maxRest))
 	}
 	return true
@@ -88,3 +98,19 @@ func (h *Health) Failed(suspect string, started, now Instant) (counts bool) {
 
 // stale reports whether an attempt started before the breaker last opened, and so says nothing new.
 func (h *Health) stale(started, now Instant) bool { return h.Sick(now) && started <= h.failed }
+
+// HasTrialFor reports whether a job waits that hasn't failed, and that an executor could run. [Job.Class] must tell such
+// jobs from the others.
+func (s *Site) HasTrialFor(p *Pool, e Executor) bool {
+	for _, class := range p.Booked.Classes {
+		if !class.Sample.Failed && e.CanRun(class.Sample) {
+			return true
+		}
+	}
+	for _, class := range s.shapes {
+		if !class.sample.Failed && e.CanRun(class.sample) {
+			return true
+		}
+	}
+	return false
+}

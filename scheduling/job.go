@@ -50,6 +50,8 @@ type Job struct {
 
 	FailedOn    ExecutorID // where the previous attempt failed; zero: nowhere
 	LastAttempt bool       // there is no retry after this one
+	Failed      bool       // an attempt has failed, perhaps for a site's reasons
+	Array       ArrayKey   // of which it is a run
 
 	Unpaid     bool // it is never due until it is paid for
 	AwaitsData bool // its input is still being recalled

@@ -9,22 +9,29 @@ const (
 	// avoidFor is how much delay a retry accepts to stay away from the executor on which it failed. The last attempt
 	// accepts any: a broken executor is always free, and would otherwise get all attempts.
 	avoidFor = 10 * Minute
+	// AwaitOthersFor is how long a queued retry waits for another executor, whatever is booked there: most jobs end long
+	// before their bookings do.
+	AwaitOthersFor = 30 * Second
 	// Soon is a delay that nobody calls waiting.
 	Soon = Second
 )
 
 // earliest returns the pool in which a job can start first, among those with an executor for it, or nil.
 func (s *Site) earliest(j *Job, from, now Instant) (*Pool, Instant) {
-	avoided := false
+	failed, steered := false, false
 	id, slot, found := s.Earliest(j.query(from), func(id PoolID) bool {
 		p := s.Pool(id)
 		if !p.CanRun(j, now) {
 			return false
 		}
-		avoided = avoided || p.failed(j)
-		return !p.failed(j)
+		if !p.avoidedBy(j, now) {
+			return true
+		}
+		failed, steered = failed || p.failed(j), steered || p.Steering.Avoids(j.Array, now)
+		return false
 	})
-	if avoided && (!found || !j.LastAttempt && slot.Start > from.Add(avoidFor)) {
+	waits := failed && j.LastAttempt || j.Unreserved && (steered || j.Failed && now < j.BackOff.Add(AwaitOthersFor))
+	if (failed || steered) && (!found || !waits && slot.Start > from.Add(avoidFor)) {
 		id, slot, found = s.Earliest(j.query(from), func(id PoolID) bool { return s.Pool(id).CanRun(j, now) })
 	}
 	if !found {

@@ -31,6 +31,7 @@ type Pool struct {
 	Running Resources
 	// MaxDuration is the most time that a job can have, without its overhead; 0: any.
 	MaxDuration Span
+	Steering    Steering
 
 	executors []Executor
 	lastFull  Instant // when a due job last had to wait because of Running
@@ -60,9 +61,14 @@ func (p *Pool) DueAt(j *Job) Instant {
 
 func (p *Pool) queues() bool { return slices.ContainsFunc(p.executors, Executor.Queues) }
 
-// failed reports whether the job's previous attempt failed on the pool's only executor.
+// failed reports whether the job's previous attempt failed on the only executor of the pool that can run it.
 func (p *Pool) failed(j *Job) bool {
-	return len(p.executors) == 1 && p.executors[0].Key() == j.FailedOn
+	return j.FailedOn != ExecutorID{} && !slices.ContainsFunc(p.executors, func(e Executor) bool { return e.Key() != j.FailedOn && e.CanRun(j) })
+}
+
+// avoidedBy reports whether a job prefers any other pool, after a failure of its own or of its array.
+func (p *Pool) avoidedBy(j *Job, now Instant) bool {
+	return p.failed(j) || p.Steering.Avoids(j.Array, now)
 }
 
 func (p *Pool) compare(id PoolID) int { return slices.Compare(p.ID[:], id[:]) }

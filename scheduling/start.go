@@ -178,7 +178,7 @@ func (c *cycle) steal(poll Poll) *Job {
 // maySteal reports whether a job may start now on the polling executor, without delaying any booking there.
 func (c *cycle) maySteal(poll Poll, j *Job, dueSince Instant) bool {
 	avoids := j.FailedOn == poll.Executor.Key() && (j.LastAttempt || c.now.Sub(dueSince) < avoidFor)
-	if avoids || j.overdue(c.now) || !poll.Pool.hasTimeFor(j) {
+	if avoids || poll.Pool.Steering.Avoids(j.Array, c.now) || j.overdue(c.now) || !poll.Pool.hasTimeFor(j) {
 		return false
 	}
 	_, fits := poll.Pool.Timeline.EarliestFit(Query{Need: j.Need, Duration: j.Duration, NotBefore: c.now, NotAfter: c.now})

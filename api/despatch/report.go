@@ -200,19 +200,28 @@ func (f *Failure) IsOutOfMemory() bool {
 // CodeWalltime is the code of a Failure whose program was stopped because its time was up.
 const CodeWalltime = 602
 
-// Codes of failures that count against an executor's health if they ask for a retry, as CodeLost does.
+// Codes of failures for which the node can name a cause, as it can for CodeLost.
 const (
 	CodeStaging  = 603 // data could not be staged
 	CodeSpace    = 604 // a disk is full
 	CodeInternal = 607 // the executor itself failed
 )
 
+// The results of a probe: a job without anything of a user's, which an executor runs after a failure.
+const (
+	ProbePassed = "passed" // the executor works, so the attempt counts against its job
+	ProbeFailed = "failed" // the executor is sick
+)
+
 // Failure says why an attempt did not complete.
 type Failure struct {
 	Code    int    `json:"code"`
 	Message string `json:"message"`
-	// Doubtful says that the job may have caused a failure with CodeInternal, for example by its image.
+	// Doubtful says that the job may have caused a failure with CodeInternal, for example by its image. Nodes that
+	// know Probe assume that of every failure.
 	Doubtful bool `json:"doubtful,omitzero"`
+	// Probe is ProbePassed or ProbeFailed, for a probe that began after this failure; "": nothing is known.
+	Probe string `json:"probe,omitempty"`
 	// Retry asks for another attempt.
 	Retry bool `json:"retry,omitzero"`
 	// VetoSeconds is how long not to try again. On the wire it asks for another attempt

@@ -23,8 +23,9 @@ import (
 
 // machine is an executor's back end. It stages and saves files with the code of the real ones, and knows one program:
 //
-//	sim TAG DURATION [fail | fail=INDEX] [needs=GIB] [linger] [slow-release]
+//	sim TAG DURATION [fail | fail=INDEX] [needs=GIB] [linger] [slow-release] [dead-url | bad-setup]
 //
+// With dead-url or bad-setup, every attempt fails before the start, and asks for a retry.
 // With linger, it takes lingerTime to stop, and with slow-release its job is RELEASING for as long.
 // With APPEND=NAME in its environment, it adds its tag to the file NAME, or NAME and its index, of its uploaded directory.
 // As under the shim, a program outlives the executor's process.
@@ -65,7 +66,7 @@ func (m *machine) Run(ctx context.Context, d *despatch.Despatch, report executor
 	}
 	if _, broken := m.site.broken.Load(m.name); broken && !a.State.Run {
 		m.site.f.note("%s/%s fails attempt %d of %s", m.site.name, m.name, d.Attempt, d.Session.UUID)
-		return executor.Failure(executor.CodeInternal, "the executor is broken", true), nil
+		return m.failure(errBroken), nil
 	}
 	var releasing time.Duration
 	defer func() { time.Sleep(releasing) }()
@@ -77,11 +78,37 @@ func (m *machine) Run(ctx context.Context, d *despatch.Despatch, report executor
 		if slices.Contains(p.Command, "dead-url") {
 			return work.Failure(executor.CodeStaging, true, fmt.Errorf("the input of %s is unreachable", d.Session.UUID)), nil
 		}
+		if slices.Contains(p.Command, "bad-setup") {
+			return new(m.failure(fmt.Errorf("%s can't be set up", d.Session.UUID))), nil
+		}
+		if _, unmounted := m.site.unmounted.Load(m.name); unmounted {
+			p.Command = []string{"sim", p.Command[1], "0s", "fail"}
+		}
 		if slices.Contains(p.Command, "slow-release") {
 			releasing = lingerTime
 		}
 		return p.run(ctx, action)
 	})
+}
+
+var errBroken = errors.New("the executor is broken")
+
+func (m *machine) failure(err error) despatch.Completion {
+	if m.site.foreign.Load() {
+		return executor.Failure(4242, err.Error(), true)
+	}
+	return executor.Failure(executor.CodeInternal, err.Error(), true)
+}
+
+// Probe implements executor.Prober.
+func (m *machine) Probe(context.Context) (complete bool, err error) {
+	if m.site.foreign.Load() {
+		return false, nil
+	}
+	if _, broken := m.site.broken.Load(m.name); broken {
+		return false, errBroken
+	}
+	return true, nil
 }
 
 type program struct {

@@ -32,6 +32,9 @@ func (sc *scenario) check() {
 		}
 	}
 	sc.checkCapacity()
+	if !sc.since(sick, time.Time{}) {
+		sc.assertNeverSick()
+	}
 }
 
 // blame is a violation with the job's own story.

@@ -65,6 +65,10 @@ func jobOptions() []jobOption {
 			s.failing = []string{pick(u.dice, s.indices...)}
 			s.arguments = append(s.arguments, "fail="+s.failing[0])
 		}},
+		{0.08, false, func(u *astronomer, s *submission) {
+			s.failing = s.indices
+			s.arguments = append(s.arguments, pick(u.dice, "bad-setup", "dead-url"))
+		}},
 		{0.4, false, func(u *astronomer, s *submission) {
 			if s.isArray() {
 				s.maxFailures = 1 + u.IntN(2)

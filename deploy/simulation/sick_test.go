@@ -75,3 +75,145 @@ func TestAUsersBadInputMakesNoSiteSick(t *testing.T) {
 		assert.NotContains(t, f.a.do(operator, "executors"), "sick")
 	})
 }
+
+func (f *federation) assertNeverSick() {
+	f.t.Helper()
+	assert.False(f.t, strings.Contains(f.history.String(), "an executor is sick"), "an executor was sick")
+}
+
+// assertStartsWithin runs a sound job of a user who has no others.
+func (s *site) assertStartsWithin(limit time.Duration) {
+	s.f.t.Helper()
+	asked := time.Now()
+	s.submit(user{User: "dora", Roles: alice.Roles}, "-- sim sound 1s")
+	assert.Less(s.f.t, s.f.awaitStart("sound").began.Sub(asked), limit)
+}
+
+func TestPromise19MistakesMakeNoSiteSickAndStopNobodyElse(t *testing.T) {
+	for name, c := range map[string]struct {
+		mistake string
+		users   []user
+		foreign bool
+	}{
+		"three users, probes":         {"bad-setup", []user{alice, bob, carol}, false},
+		"two users, no probes":        {"bad-setup", []user{alice, bob}, true},
+		"a server is down, probes":    {"dead-url", []user{alice, bob, carol}, false},
+		"a server is down, no probes": {"dead-url", []user{alice, bob, carol}, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, 3, func(t *testing.T, f *federation) {
+				for _, s := range f.sites {
+					s.foreign.Store(c.foreign)
+				}
+				var arrays []string
+				began := time.Now()
+				for _, u := range c.users {
+					arrays = append(arrays, f.a.submit(u, "--array 1-8 -- sim wrong 1s %s", c.mistake))
+				}
+				f.eventually("retries", func() bool { return len(f.a.attempts()) > 8*len(arrays) })
+				f.a.assertStartsWithin(3 * time.Second)
+				for i, u := range c.users {
+					f.a.await(u, arrays[i], "FAILED")
+				}
+				assert.Less(t, time.Since(began), 2*time.Minute)
+				f.settle()
+				assert.Equal(t, 1+3*8*len(arrays), len(f.a.attempts()))
+				f.assertNeverSick()
+			})
+		})
+	}
+}
+
+func TestPromise15JobsThatWaitForARetryKeepNoCores(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.do(operator, "drain --executor %s", worker)
+		f.a.submit(alice, "--cores %d -- sim wrong 1s dead-url", machineCores)
+		f.eventually("the second attempt", func() bool { return len(f.a.attempts()) >= 2 })
+		f.a.assertStartsWithin(3 * time.Second)
+	})
+}
+
+func TestPromise19ARetryWithAnyCodeGoesToAnotherSite(t *testing.T) {
+	for name, broken := range map[string][]string{"one of two is broken": {"b"}, "two of three are broken": {"b", "c"}} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, 3, func(t *testing.T, f *federation) {
+				for _, name := range broken {
+					f.site(name).foreign.Store(true)
+					f.site(name).breakExecutors(builtIn)
+					f.site(name).do(operator, "drain --executor %s", worker)
+				}
+				f.b.await(alice, f.b.submit(alice, "--site a,%s --array 1-12 -- sim sweep 5s", strings.Join(broken, ",")), "COMPLETED")
+				f.assertNeverSick()
+			})
+		})
+	}
+}
+
+func TestARetryWithAnyCodeWaitsForAnotherExecutor(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.foreign.Store(true)
+		f.a.breakExecutors(worker)
+		began := time.Now()
+		for range 5 {
+			f.a.submit(alice, "--for 1h -- sim short 3s")
+		}
+		f.awaitStarts("short", 5)
+		assert.Less(t, time.Since(began), 15*time.Second)
+	})
+}
+
+func TestATrialGoesToAJobThatHasNotFailed(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.foreign.Store(true)
+		f.a.do(operator, "drain --executor %s", worker)
+		for _, u := range []user{alice, bob} {
+			for range 10 {
+				f.a.submit(u, "-- sim wrong 1s bad-setup")
+			}
+		}
+		last := f.a.submit(carol, "-- sim wrong 1s bad-setup")
+		f.eventually("three users' failures to count", func() bool { return strings.Contains(f.a.do(operator, "executors"), "sick") })
+		f.eventually("some trials", func() bool { return len(f.a.attempts()) > 25 })
+		asked := time.Now()
+		f.a.submit(alice, "-- sim sound 1s") // behind all her others
+		assert.Less(t, f.awaitStart("sound").began.Sub(asked), 10*time.Second)
+		f.a.await(carol, last, "FAILED")
+		assert.Less(t, time.Since(asked), 2*time.Minute)
+		assert.NotContains(t, f.a.do(operator, "executors"), "sick")
+	})
+}
+
+func TestAnArraySteersAwayFromAMachineWhereItsRunsFailAtOnce(t *testing.T) {
+	for name, c := range map[string]struct {
+		sites     int
+		unmounted []string
+	}{"to another executor": {1, []string{worker}}, "to another site": {3, []string{builtIn, worker}}} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, c.sites, func(t *testing.T, f *federation) {
+				for _, name := range c.unmounted {
+					f.a.unmounted.Store(name, true)
+				}
+				at := f.sites[c.sites-1]
+				at.await(alice, at.submit(alice, "--array 1-50 -- sim sweep 2s"), "FAILED")
+				assert.Equal(t, 50, len(f.starts("sweep")), "an exit status is never retried")
+				// Three failures show it, and one more run may have started by then.
+				assert.LessOrEqual(t, len(f.startsWhere(func(s start) bool { return s.end == failed })), 4*len(c.unmounted))
+				f.assertNeverSick()
+
+				f.a.unmounted.Clear()
+				asked := time.Now()
+				f.a.submit(alice, "--site a --array 1-4 -- sim other 1m")
+				f.awaitStarts("other", 4)
+				assert.Less(t, time.Since(asked), 5*time.Second, "another array uses all machines")
+			})
+		})
+	}
+}
+
+func TestAnArrayThatFailsEverywhereEndsSoon(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		began := time.Now()
+		f.a.await(alice, f.a.submit(alice, "--array 1-50 -- sim typo 0s fail"), "FAILED")
+		assert.Less(t, time.Since(began), 30*time.Second)
+	})
+}

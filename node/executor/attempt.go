@@ -103,6 +103,10 @@ func (a *attempt) run(ctx context.Context) bool {
 	work := context.WithValue(context.WithValue(a.work, lifeKey{}, ctx), walltimeKey{}, a.time.changes)
 	work = context.WithValue(work, attemptKey{}, a)
 	done, err := a.Backend.Run(work, a.despatch, a.steps(a.outbox.put))
+	if err != nil && !errors.Is(err, ErrDetached) {
+		done = Failure(CodeInternal, err.Error(), true)
+	}
+	a.diagnose(ctx, done.Failure) // while the heartbeats go on
 	end()
 	short := timer.Stop()
 	if !short {
@@ -119,8 +123,6 @@ func (a *attempt) run(ctx context.Context) bool {
 	case errors.Is(err, ErrDetached):
 		a.save()
 		return false
-	case err != nil:
-		done = Failure(CodeInternal, err.Error(), true)
 	}
 	a.complete(done)
 	if short && done.Outcome == despatch.Completed && len(done.Steps) < 2 {

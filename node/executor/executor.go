@@ -29,6 +29,8 @@ type Executor struct {
 	taking     sync.RWMutex  // held while work is asked for and taken up; whole for a recount
 	doubtful   atomic.Bool   // whether an answer to that got lost, and perhaps work with it
 
+	probes probes
+
 	asking context.Context // of the requests for work
 	noMore context.CancelFunc
 
@@ -49,6 +51,7 @@ func New(o Options) (*Executor, error) {
 	speaks := new(protocol)
 	surveyor, _ := o.Backend.(Surveyor)
 	estimator, _ := o.Backend.(Estimator)
+	prober, _ := o.Backend.(Prober)
 	if o.SendFiles {
 		o.Backend = &courier{Backend: o.Backend, client: o.Client, timing: o.Timing, log: o.Logger, speaks: speaks}
 	}
@@ -61,6 +64,7 @@ func New(o Options) (*Executor, error) {
 		changed:    make(chan struct{}, 1),
 		surveyor:   surveyor,
 		estimator:  estimator,
+		probes:     probes{backend: prober, lock: make(chan struct{}, 1)},
 		more:       make(chan struct{}),
 		attempts:   map[string]*attempt{},
 		speaks:     speaks,

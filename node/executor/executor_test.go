@@ -129,7 +129,7 @@ func TestBackendThatFailsMayBeTriedAgain(t *testing.T) {
 	node.Enqueue(executortest.Despatch("a", nil))
 	done := completed(t, node).Completion
 	assert.Equal(t, despatch.Failed, done.Outcome)
-	assert.Equal(t, &despatch.Failure{Code: executor.CodeInternal, Message: "out of luck", Retry: true}, done.Failure)
+	assert.Equal(t, &despatch.Failure{Code: executor.CodeInternal, Message: "out of luck", Doubtful: true, Retry: true}, done.Failure)
 }
 
 func TestFilesThatACompletionCannotHoldGoAheadOfIt(t *testing.T) {

@@ -50,12 +50,16 @@ const StepsPerEpoch = 1 << 30
 // SiteFailures describes the attempts of a session that may have failed for a site's reasons.
 type SiteFailures struct {
 	Site    identity.NodeName `json:"site,omitzero"`    // of the last one
-	Attempt int               `json:"attempt,omitzero"` // its number
+	Before  identity.NodeName `json:"before,omitzero"`  // the site at which it failed before that
+	Attempt int               `json:"attempt,omitzero"` // the number of the last one
 	AtSite  int               `json:"atSite,omitzero"`  // how many in a row were there
 	Excused int               `json:"excused,omitzero"` // how many didn't count against sessions.attempts
 	// Tries is Session.Tries after the last one. Without it, a job with a dead URL would tour the sites for ever.
 	Tries int `json:"tries,omitzero"`
 }
+
+// Any reports whether there was such an attempt.
+func (f SiteFailures) Any() bool { return f.AtSite > 0 }
 
 // Portable returns the part of a session that other nodes get to know. It holds no secret, and nothing that changes often.
 func Portable(s *Session) *Session {

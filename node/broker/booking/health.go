@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"starling/federation/identity"
 	"starling/node/engine"
 	"starling/node/store"
 	"starling/scheduling"
@@ -16,8 +17,8 @@ type Fault struct {
 }
 
 // Shunned reports whether a job should go elsewhere if it can: the executor is sick, and the job can't be its trial.
-func (e *Executor) Shunned(noRestart bool, now scheduling.Instant) bool {
-	return e.Health.Sick(now) && (noRestart || !e.Health.Admits(now))
+func (e *Executor) Shunned(noTrial bool, now scheduling.Instant) bool {
+	return e.Health.Sick(now) && (noTrial || !e.Health.Admits(now))
 }
 
 // leavesToOthers reports whether a sick executor leaves a job to a healthy one. Jobs that have none stay booked with
@@ -27,7 +28,7 @@ func (e *Executor) leavesToOthers(j *scheduling.Job) bool {
 		return false
 	}
 	now := e.Pool.svc.Now()
-	if !e.Shunned(j.Spec.(*spec).noRestart, now) {
+	if !e.Shunned(j.Spec.(*spec).noRestart || j.Failed, now) {
 		return false
 	}
 	for _, other := range e.all {
@@ -69,10 +70,37 @@ func admitted(polls []*Executor, now scheduling.Instant) (indices []int) {
 	return indices
 }
 
+// trialWait is how long a sick executor keeps its trial for a job that hasn't failed. That job may not be ready to start.
+const trialWait = 5 * scheduling.Second
+
+// keepTrialFree takes jobs that have failed out of the way of one that hasn't, whose trial would say more.
+func (svc *Service) keepTrialFree(tx *engine.Tx, e *Executor) {
+	until := e.Health.Resume().Add(trialWait)
+	if tx.Now() >= until || !e.Health.Sick(tx.Now()) || !svc.state(tx).site.HasTrialFor(e.Pool.Pool, e) {
+		return
+	}
+	for _, j := range e.Pool.Booked.DueJobs(func(j *scheduling.Job) bool { return j.Failed && e.CanRun(j) }) {
+		svc.postpone(tx, j, until)
+	}
+}
+
+// MayQueue reports whether a session can wait in the queue instead of a slot of its own.
+func MayQueue(s *store.Session) bool {
+	return !s.TimeBound && s.Plan.NotAfter == 0 && s.Times.Timing.Kind == ""
+}
+
+// postpone puts a booked job back into the queue, if it can wait there.
+func (svc *Service) postpone(tx *engine.Tx, j *scheduling.Job, until scheduling.Instant) {
+	if s := tx.Session(identity.UUID(j.ID)); s.In(store.StageBooked) && MayQueue(s) {
+		svc.Place(tx, tx.Change(s, func(s *store.Session) { s.NotBefore, s.Plan.Unreserved = until, true }), until)
+	}
+}
+
 // Alternatives counts the executors that could run a session.
 type Alternatives struct {
 	Sick, Healthy int
 	Untried       int // healthy ones at which its last attempt didn't fail
+	Avoided       int // healthy ones that its array avoids
 }
 
 // AlternativesFor counts them for a waiting session.
@@ -81,7 +109,9 @@ func (svc *Service) AlternativesFor(tx *engine.Tx, s *store.Session) (n Alternat
 	for _, e := range svc.state(tx).executors {
 		switch {
 		case e.healthyFor(j, now):
-			if n.Healthy++; e.ID != s.Attempt.Executor && e.ID != s.Avoid {
+			if n.Healthy++; e.Pool.Steering.Avoids(j.Array, now) {
+				n.Avoided++
+			} else if e.ID != s.Attempt.Executor && e.ID != s.Avoid {
 				n.Untried++
 			}
 		case e.Sick(now) && e.UnableToRun(j) == "":

@@ -15,7 +15,7 @@ import (
 // ClassOf is the same for sessions that ask the same of an executor.
 func ClassOf(s *store.Session) string {
 	r := s.Plan.Resources
-	return fmt.Sprintf("%t %t %t %d %d %d %d %d %s %s\x00%s\x00%s", s.Plan.Simulated, s.Checkpoint != "", s.NoRestart, r.Cores, r.Memory, r.Storage, r.GPUs, s.Plan.Machines, s.Pinned, s.Kind,
+	return fmt.Sprintf("%t %t %t %t %d %d %d %d %d %s %s\x00%s\x00%s", s.Plan.Simulated, s.Checkpoint != "", s.NoRestart, s.Failures.Any(), r.Cores, r.Memory, r.Storage, r.GPUs, s.Plan.Machines, s.Pinned, s.Kind,
 		strings.Join(s.Data, " "), strings.Join(s.Schemes, " "))
 }
 
@@ -41,6 +41,7 @@ func (svc *Service) jobOf(tx *engine.Tx, s *store.Session) *scheduling.Job {
 		Pool: scheduling.PoolID(s.Plan.Pool), Start: s.Plan.Start,
 		NotBefore: store.NotBefore(s), BackOff: s.NotBefore, NotAfter: s.Plan.NotAfter, Grace: svc.Lease(), Repeats: store.Repeats(s),
 		FailedOn: scheduling.ExecutorID(s.Avoid), LastAttempt: s.Tries+1 >= svc.Sessions.Attempts,
+		Failed: s.Failures.Any(), Array: ArrayKey(s.Owners, s.Part),
 		Unpaid: s.Times.Unpaid, AwaitsData: store.AwaitsData(s),
 		Overhead: s.Plan.Preparing + s.Plan.Releasing, Priority: s.Priority, Front: s.Front, Interactive: s.Interactive, Unreserved: s.Plan.Unreserved,
 	}
@@ -60,7 +61,7 @@ func (svc *Service) jobOf(tx *engine.Tx, s *store.Session) *scheduling.Job {
 	}
 	if known := svc.state(tx).site.Job(j.ID); known != nil {
 		j.Class, j.Spec, j.Account = known.Class, known.Spec, known.Account
-		if j.Spec.(*spec).checkpoint != (s.Checkpoint != "") {
+		if j.Spec.(*spec).checkpoint != (s.Checkpoint != "") || known.Failed != j.Failed {
 			j.Class, j.Spec = ClassOf(s), specOf(s)
 		}
 		return j

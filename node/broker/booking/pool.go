@@ -29,6 +29,7 @@ type Pool struct {
 	Serving   bool                  // a timer is set to answer them
 	freed     bool                  // a timer is set to backfill
 	tidied    bool                  // a timer is set to prune
+	steered   scheduling.Instant    // when an array last began to avoid it
 }
 
 // Executor is a registered executor.
@@ -40,7 +41,7 @@ type Executor struct {
 	HungUp  scheduling.Instant // when its poll was cut off, with no sign of life since; 0: it wasn't
 	// Returned says that it is new to this process, or was unavailable for a time, since its last renewal.
 	Returned bool
-	// Health is in memory only: after a restart, three failures find a sick executor again.
+	// Health is in memory only: after a restart, the next failures find a sick executor again.
 	Health scheduling.Health
 	Fault  Fault // the last that Health has counted
 

@@ -18,6 +18,9 @@ func (p *Pool) expectQueued(tx *engine.Tx, j *scheduling.Job) {
 	if early := j.NotBefore.Add(-scheduling.Soon / 2); early > now {
 		tx.At(early, svc.serveQueue)
 	}
+	if waited := j.BackOff.Add(scheduling.AwaitOthersFor); j.Failed && waited > now {
+		tx.At(waited, svc.serveQueue)
+	}
 	if j.NotAfter == 0 {
 		return
 	}

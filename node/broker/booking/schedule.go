@@ -114,6 +114,8 @@ func (svc *Service) Assign(tx *engine.Tx, polls []*Executor, start func(poll int
 	state := scheduling.State{Polls: make([]scheduling.Poll, len(indices))}
 	for i, index := range indices {
 		e := polls[index]
+		svc.keepTrialFree(tx, e)
+		e.Pool.turnAwayRuns(tx)
 		state.Polls[i] = scheduling.Poll{Pool: e.Pool.Pool, Executor: e}
 	}
 	return svc.schedule(tx, state, func(d scheduling.Decision, _, s *store.Session) {

@@ -28,6 +28,8 @@ type Service struct {
 }
 
 type state struct {
+	steeredUntil scheduling.Instant // no array avoids any pool after it
+
 	pools     map[identity.UUID]*Pool
 	ordered   []*Pool          // the same by their ids; nil: they have changed
 	freed     []*Pool          // that wait for the next backfill

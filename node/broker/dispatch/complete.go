@@ -246,6 +246,7 @@ func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command account
 	}
 
 	s, excused := a.judge(tx, s, c.Failure, achieved(c) || c.ExitCode != nil)
+	s = a.steer(tx, s, c)
 	s, requeued := a.requeue(tx, s, c, until.Sub(began))
 	again, hold := awaitsInput || requeued != "" || a.mayTryAgain(s, c), store.HoldOf(s)
 	var more wire.Change

@@ -28,8 +28,6 @@ func causeOf(f *despatch.Failure) string {
 		return ""
 	}
 	switch f.Code {
-	case despatch.CodeInternal:
-		return "jobs can't be started"
 	case despatch.CodeStaging:
 		return "data or images can't be fetched"
 	case despatch.CodeSpace:
@@ -37,23 +35,41 @@ func causeOf(f *despatch.Failure) string {
 	case despatch.CodeLost:
 		return "running jobs are lost"
 	}
-	return ""
+	return "jobs can't be started"
 }
 
-// neverRan reports whether an attempt failed before its program started. The back end for processes reports the start
-// first and then sets the program up, so its own failure right after that report counts, too.
+// neverRan reports whether an attempt without an exit status failed before its program started. Back ends report the start
+// first and then set the program up, so a failure right after that report counts, too.
 func neverRan(s *store.Session, f *despatch.Failure, now scheduling.Instant) bool {
-	return s.Attempt.Running == 0 ||
-		f != nil && f.Code == despatch.CodeInternal && s.Kind == ivoa.KindProcess && now.Sub(s.Attempt.Running) < provenAfter
+	if s.Attempt.FailedMember() != nil {
+		return now.Sub(s.Attempt.Started) < provenAfter
+	}
+	return s.Attempt.Running == 0 || f.Code != despatch.CodeLost && now.Sub(s.Attempt.Running) < provenAfter
 }
 
-// judge tells the breakers how an attempt has ended, and notes a failure of the site in its session. It reports whether
-// the attempt is excused: it then doesn't count against sessions.attempts.
+// evidenceOf says what else than the executor may have caused a failure.
+func evidenceOf(s *store.Session, f *despatch.Failure) scheduling.Evidence {
+	var servers []string
+	if f.Code != despatch.CodeInternal && f.Code != despatch.CodeSpace && f.Code != despatch.CodeLost {
+		for _, data := range s.Staging {
+			if data.Source != "" {
+				servers = append(servers, "server "+data.Source)
+			}
+		}
+	}
+	if f.Code == despatch.CodeStaging && (len(servers) == 0 || s.Kind != ivoa.KindProcess) {
+		servers = append(servers, "an unknown server, such as a registry")
+	}
+	return scheduling.Evidence{Proven: f.Probe == despatch.ProbeFailed, Repeated: s.Failures.Any(), Suspects: append(servers, "user "+string(s.Owners.User.ID))}
+}
+
+// judge tells the breakers how an attempt has ended, and notes in its session a failure that may be the site's. It reports
+// whether the attempt is excused: it then doesn't count against sessions.attempts.
 func (a *Attempt) judge(tx *engine.Tx, s *store.Session, f *despatch.Failure, ran bool) (_ *store.Session, excused bool) {
 	svc, now, cause := a.svc, tx.Now(), causeOf(f)
-	e, unstarted := svc.booking.Executors(tx)[a.Executor], neverRan(s, f, now)
+	e := svc.booking.Executors(tx)[a.Executor]
 	if m := s.Attempt.FailedMember(); m != nil {
-		e, unstarted = svc.booking.Executors(tx)[m.Executor], now.Sub(s.Attempt.Started) < provenAfter
+		e = svc.booking.Executors(tx)[m.Executor]
 	} else if s.Attempt.Stop != "" {
 		return s, false
 	}
@@ -63,31 +79,47 @@ func (a *Attempt) judge(tx *engine.Tx, s *store.Session, f *despatch.Failure, ra
 	if cause == "" || e == nil || a.inputUnreachable || store.Terminal(s.Phase) {
 		return s, false
 	}
-	// A job can cause all other failures: with a dead URL, a broken image, a huge file, or by killing its supervisor.
-	certain, suspect := unstarted && f.Code == despatch.CodeInternal && !f.Doubtful, ""
-	if !certain {
-		suspect = string(s.Owners.User.ID)
+	switch unstarted := !ran && neverRan(s, f, now); {
+	case f.Probe == despatch.ProbePassed:
+		svc.noteSuccess(tx, e, s)
+	case f.Probe == despatch.ProbeFailed || unstarted:
+		svc.noteFailure(tx, e, s, f)
+		excused = unstarted && e.Health.Sick(now) && !s.NoRestart && !store.Repeats(s) && s.Failures.Excused < maxExcused
 	}
-	wasSick := e.Health.Sick(now)
-	if e.Health.Failed(suspect, s.Attempt.Started, now) {
-		e.Fault = booking.Fault{Cause: cause, Detail: text.Line(f.Message, maxFaultDetail)}
-		svc.booking.HealthChanged(tx, e)
-	}
-	if !wasSick && e.Health.Sick(now) {
-		svc.Log.Warn("an executor is sick, and gets only trial jobs", "name", e.Registration.Name, "cause", cause, "error", e.Fault.Detail)
-	}
-	excused = (certain || unstarted && e.Health.Sick(now)) && !s.NoRestart && !store.Repeats(s) && s.Failures.Excused < maxExcused
 	return tx.Change(s, func(s *store.Session) {
 		if excused {
 			s.Tries--
 			s.Failures.Excused++
 		}
 		if s.Failures.Site != svc.Name {
-			s.Failures.Site, s.Failures.AtSite = svc.Name, 0
+			s.Failures.Before, s.Failures.Site, s.Failures.AtSite = s.Failures.Site, svc.Name, 0
 		}
 		s.Failures.AtSite++
 		s.Failures.Attempt, s.Failures.Tries = s.Attempt.Number, s.Tries
+		// A slot behind the pause would keep its cores from all others. A job whose machine is lost keeps its turn.
+		s.Plan.Unreserved = s.Plan.Unreserved || booking.MayQueue(s) && f.Code != despatch.CodeLost
 	}), excused
+}
+
+func (svc *Service) noteFailure(tx *engine.Tx, e *booking.Executor, s *store.Session, f *despatch.Failure) {
+	wasSick := e.Health.Sick(tx.Now())
+	if !e.Health.Failed(evidenceOf(s, f), s.Attempt.Started, tx.Now()) || !e.Health.Sick(tx.Now()) {
+		return
+	}
+	e.Fault = booking.Fault{Cause: causeOf(f), Detail: text.Line(f.Message, maxFaultDetail)}
+	svc.booking.HealthChanged(tx, e)
+	if !wasSick {
+		svc.Log.Warn("an executor is sick, and gets only trial jobs", "name", e.Registration.Name, "cause", e.Fault.Cause, "error", e.Fault.Detail)
+	}
+}
+
+func (svc *Service) noteSuccess(tx *engine.Tx, e *booking.Executor, s *store.Session) {
+	wasSick := e.Health.Sick(tx.Now())
+	if e.Health.Succeeded(s.Attempt.Started, tx.Now()); wasSick && !e.Health.Sick(tx.Now()) {
+		e.Fault = booking.Fault{}
+		svc.Log.Info("an executor is healthy again", "name", e.Registration.Name)
+		svc.booking.HealthChanged(tx, e)
+	}
 }
 
 // executors returns those of all machines of an attempt.
@@ -102,12 +134,7 @@ func (a *Attempt) executors(tx *engine.Tx, s *store.Session) (list []*booking.Ex
 
 func (a *Attempt) succeeded(tx *engine.Tx, s *store.Session) {
 	for _, e := range a.executors(tx, s) {
-		wasSick := e.Health.Sick(tx.Now())
-		if e.Health.Succeeded(s.Attempt.Started, tx.Now()); wasSick && !e.Health.Sick(tx.Now()) {
-			e.Fault = booking.Fault{}
-			a.svc.Log.Info("an executor is healthy again", "name", e.Registration.Name)
-			a.svc.booking.HealthChanged(tx, e)
-		}
+		a.svc.noteSuccess(tx, e, s)
 	}
 }
 

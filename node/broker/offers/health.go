@@ -12,7 +12,7 @@ import (
 // The kinds of the warning on an offer of a sick executor. The ranking reads them there and not in the site's digest,
 // which is older and doesn't know the job.
 const (
-	messageSick  = "urn:starling:message:sick"       // the offer is a last resort
+	messageSick  = "urn:starling:message:sick"       // the offer is a last resort, also if an array avoids it
 	messageTrial = "urn:starling:message:sick-trial" // the executor is ready for a trial job
 )
 
@@ -20,9 +20,14 @@ func hasMessage(messages []ivoa.Message, kind string) bool {
 	return slices.ContainsFunc(messages, func(m ivoa.Message) bool { return m.Kind == kind })
 }
 
-// lookAtHealthy looks for offers of healthy executors, and at the sick ones only if there is none.
+// avoids reports whether the request is for a run of an array that avoids an executor.
+func (at search) avoids(e *booking.Executor) bool {
+	return at.svc.booking.Steers(at.tx) && e.Pool.Steering.Avoids(booking.ArrayKey(at.Owners, at.Part), at.tx.Now())
+}
+
+// lookAtHealthy looks for offers of healthy executors, and at the sick or avoided ones only if there is none.
 func (at search) lookAtHealthy(demand scheduling.Demand) found {
-	shunned := func(e *booking.Executor) bool { return e.Shunned(at.NoRestart, at.tx.Now()) }
+	shunned := func(e *booking.Executor) bool { return e.Shunned(at.NoRestart, at.tx.Now()) || at.avoids(e) }
 	if !slices.ContainsFunc(at.able, shunned) {
 		return at.look(demand)
 	}

@@ -173,6 +173,9 @@ func (at search) remarks(s *store.Session, e *booking.Executor, pool *booking.Po
 		say(ivoa.LevelWarn, kind, "the executor at {site} is sick ({cause}): the job may start late, or elsewhere", "cause", e.Fault.Cause)
 		say(ivoa.LevelInfo, store.MessageExpected, "the start at {site} is an estimate")
 	}
+	if at.avoids(e) {
+		say(ivoa.LevelWarn, messageSick, "the last runs of this array have failed at once at {site}")
+	}
 	if s.Plan.Simulated {
 		say(ivoa.LevelWarn, store.MessageSimulated, "{site} has no executor that runs {program}: this is only a simulation, and nothing really runs",
 			"program", ivoa.ShortKind(at.Kind), "kind", at.Kind)

@@ -43,8 +43,12 @@ func (svc *Service) PlaceDeferred(ctx context.Context, s *store.Session, here fu
 		return arrays.RefusedEverywhere(here(), errors.New(why))
 	}
 	when := "the jobs before it had ended"
-	if s.Revision.Number > 0 && len(s.Predecessors) == 0 {
+	switch {
+	case len(s.Predecessors) > 0:
+	case s.Revision.Number > 0:
 		when = "it was changed"
+	default:
+		when = "it was released"
 	}
 	_, err = svc.letGo(ctx, k, bid, fmt.Sprintf("%s made the best offer when %s", bid.Node, when), store.Placeable)
 	return err

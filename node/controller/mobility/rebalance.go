@@ -48,7 +48,7 @@ func mayMove(s *store.Session) bool {
 }
 
 func keyOf(s *store.Session) groupKey {
-	return groupKey{string(s.Owners.User.ID), s.Kind, s.Plan.Resources, s.Custody.Auto, s.Plan.Machines, s.Failures.AtSite > 0}
+	return groupKey{string(s.Owners.User.ID), s.Kind, s.Plan.Resources, s.Custody.Auto, s.Plan.Machines, s.Failures.Any()}
 }
 
 func (w waiting) update(was, is *store.Session) {
@@ -86,11 +86,10 @@ const (
 // offers all of them, and any site those that it fails (sick.go).
 func (svc *Service) rebalance(ctx context.Context) (again bool, err error) {
 	var keys []groupKey
-	var drained bool
-	var sickness string
+	var drained, troubled bool
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		keys, drained = slices.Collect(maps.Keys(*svc.waiting.In(tx))), svc.booking.NodeClosed(tx)
-		sickness, _ = svc.booking.Sickness(tx)
+		troubled = svc.troubled(tx)
 	})
 	if len(keys) == 0 {
 		return false, nil
@@ -98,7 +97,7 @@ func (svc *Service) rebalance(ctx context.Context) (again bool, err error) {
 	peers := slices.DeleteFunc(svc.Network.Known(), func(k digest.Known) bool { return k.Self || !k.Alive || !k.Said || k.Fast.Closed })
 	keys = slices.DeleteFunc(keys, func(key groupKey) bool {
 		return !slices.ContainsFunc(peers, func(k digest.Known) bool {
-			return key.need.Per(key.machines).Fits(k.Fast.Largest) && (drained || sickness != "" || key.failed || key.auto && key.need.Fits(k.Fast.Free))
+			return key.need.Per(key.machines).Fits(k.Fast.Largest) && (drained || troubled || key.failed || key.auto && key.need.Fits(k.Fast.Free))
 		})
 	})
 	misses, moved := map[groupKey]int{}, map[groupKey]bool{}
@@ -149,14 +148,14 @@ func (svc *Service) next(key groupKey, drained bool) (c candidate, found bool) {
 			return
 		}
 		forecast, looked := svc.booking.Scheduler(tx).Forecast(now), 0
-		sickness, _ := svc.booking.Sickness(tx)
+		troubled := svc.troubled(tx)
 		g.sessions.AscendGreaterOrEqual(g.tried, func(one identity.UUID) bool {
 			if one == g.tried {
 				return true
 			}
 			s := tx.Session(one)
 			c = candidate{id: one, here: svc.startHere(tx, s, forecast)}
-			if sickness != "" || key.failed {
+			if troubled || key.failed {
 				svc.weighFailures(tx, s, &c)
 			}
 			atBest := placement.Move{Here: c.here, There: max(now, store.NotBefore(s)).Add(s.Plan.Preparing), Reserved: true}
@@ -191,17 +190,15 @@ func (svc *Service) handOver(ctx context.Context, c candidate, drained bool) (go
 		return false, err
 	}
 	except, mustLeave := []identity.NodeName{svc.Name}, drained || c.failing != ""
-	if f := k.Described.Failures; f.Tries > 0 && !mustLeave && c.here < scheduling.Forever { // a broken site is always idle
-		except = append(except, f.Site)
-	}
 	for _, move := range k.Moves {
 		if !mustLeave && svc.Now().Sub(scheduling.Instant(move.Time)) < returnAfter {
 			except = append(except, identity.NodeName(move.From))
 		}
 	}
-	bid, _, err := svc.bestBid(ctx, k, except, func(bid offers.Bid) string {
+	f := k.Described.Failures
+	refuse := func(bid offers.Bid) string {
 		bid.Move.Here, bid.Move.Reserved = c.here, bid.Move.Reserved || mustLeave
-		if bid.Sick && (!bid.Trial || c.failing != "") {
+		if bid.Sick && (!bid.Trial || c.failing != "" || f.Any()) {
 			return "its executor is sick"
 		}
 		if !bid.Move.Worthwhile(svc.Now()) {
@@ -211,7 +208,13 @@ func (svc *Service) handOver(ctx context.Context, c candidate, drained bool) (go
 			return "its notifications would be lost"
 		}
 		return ""
-	})
+	}
+	// A broken site is always idle, so a job returns to where it has failed only if it can't stay, or go anywhere else.
+	failedAt := slices.DeleteFunc([]identity.NodeName{f.Site, f.Before}, func(n identity.NodeName) bool { return f.Tries == 0 || n == "" || n == svc.Name })
+	bid, _, err := svc.bestBid(ctx, k, slices.Concat(except, failedAt), refuse)
+	if bid == nil && err == nil && len(failedAt) > 0 && (mustLeave || c.here >= scheduling.Forever) {
+		bid, _, err = svc.bestBid(ctx, k, except, refuse)
+	}
 	if bid == nil {
 		return false, err
 	}

@@ -43,13 +43,23 @@ func newFetch(s *Stager, r Request, part Part) (*fetch, error) {
 // run makes requests until the file is whole.
 func (t *fetch) run(ctx context.Context) error {
 	furthest := int64(0) // a transfer that starts anew makes no progress until it gets further
-	err := t.retry().Do(ctx, func() (bool, error) {
+	server, tries, retry := serverOf(t.URL), 0, t.retry()
+	retry.Temporary = func(err error) bool {
+		return Retryable(err) && (tries < triesInOutage || furthest > 0 || t.Here || !t.outages.has(server, time.Now()))
+	}
+	err := retry.Do(ctx, func() (bool, error) {
+		tries++
 		before := furthest
 		err := t.once(ctx)
 		furthest = max(furthest, t.have)
 		// Its own node has the file on its way, which takes as long as it takes.
 		return furthest > before || t.Here && errors.As(err, new(busyError)), err
 	})
+	if err == nil || furthest > 0 {
+		t.outages.end(server)
+	} else if tries >= t.Tries {
+		t.outages.begin(server, time.Now())
+	}
 	if err != nil {
 		return err
 	}

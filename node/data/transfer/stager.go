@@ -40,7 +40,8 @@ type Options struct {
 // Stager fetches files. It is safe for concurrent use.
 type Stager struct {
 	Options
-	http *http.Client
+	http    *http.Client
+	outages outages
 }
 
 // New makes a Stager; Close ends its idle connections.
@@ -51,7 +52,7 @@ func New(o Options) *Stager {
 	o.Tries = cmp.Or(o.Tries, 6)
 	o.MinBackoff = cmp.Or(o.MinBackoff, 500*time.Millisecond)
 	o.MaxBackoff = cmp.Or(o.MaxBackoff, 30*time.Second)
-	return &Stager{Options: o, http: client(o)}
+	return &Stager{Options: o, http: client(o), outages: outages{until: map[string]time.Time{}}}
 }
 
 // Close ends idle connections.

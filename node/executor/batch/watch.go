@@ -139,7 +139,7 @@ func (w *watch) ending() bool { return w.note.Failure != nil }
 func (w *watch) submit(ctx context.Context) *ending {
 	w.note.Asked = time.Now().UTC()
 	if err := w.Dir.WriteDurably(noteFile, w.note); err != nil {
-		return &ending{Failure: work.Doubtful(err)}
+		return &ending{Failure: work.Failure(executor.CodeInternal, true, err)}
 	}
 	asking, cancel := context.WithTimeout(executor.Life(ctx), w.Timing.Answer)
 	defer cancel()

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/moby/moby/client"
+
 	"starling/api/despatch"
 	"starling/node/executor"
 	"starling/node/executor/work"
@@ -96,4 +98,12 @@ func (b *Backend) Run(ctx context.Context, d *despatch.Despatch, report executor
 		b.GPUs.Release(attempt)
 	}
 	return done, err
+}
+
+// Probe implements executor.Prober. It starts no container, since no image is sure to be there.
+func (b *Backend) Probe(ctx context.Context) (complete bool, err error) {
+	if _, err := b.engine.Ping(ctx, client.PingOptions{}); err != nil {
+		return false, err
+	}
+	return b.Area.Probe(ctx)
 }

@@ -130,7 +130,7 @@ func failureOf(what string, err error) *despatch.Completion {
 	if errdefs.IsInvalidArgument(err) {
 		return work.Failure(executor.CodeUnsupported, false, fmt.Errorf("%s: %w", what, err))
 	}
-	return work.Doubtful(fmt.Errorf("%s: %w", what, err))
+	return work.Failure(executor.CodeInternal, true, fmt.Errorf("%s: %w", what, err))
 }
 
 // conflict reports whether a name is taken.

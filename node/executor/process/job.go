@@ -118,7 +118,7 @@ func (j *job) launch(ctx context.Context, id string, r *despatch.Run) (<-chan *s
 	}
 	connectors, err := j.lead(executable)
 	if err != nil {
-		return nil, work.Doubtful(err)
+		return nil, work.Failure(executor.CodeInternal, true, err)
 	}
 	order, err := j.machine.order(j.Attempt, executable, gpus)
 	if errors.As(err, new(unfitError)) {

@@ -47,7 +47,7 @@ func Judge(a *work.Attempt, exit *shim.Exit) *despatch.Completion {
 	case exit.Reason == shim.ReasonMemory:
 		return a.OutOfMemory()
 	case exit.Reason == shim.ReasonUnfit:
-		return work.Doubtful(errors.New(exit.Error))
+		return work.Failure(executor.CodeInternal, true, errors.New(exit.Error))
 	case exit.Error != "":
 		return work.Failure(exit.Code, false, fmt.Errorf("the program can't be started: %s", exit.Error))
 	case exit.Code == 0:

@@ -96,6 +96,11 @@ func (b *Backend) Run(ctx context.Context, d *despatch.Despatch, report executor
 	return done, err
 }
 
+// Probe implements executor.Prober.
+func (b *Backend) Probe(ctx context.Context) (complete bool, err error) {
+	return b.ProbeWith(ctx, b, []byte(`{"kind": "`+Kind+`", "command": ["/bin/sh", "-c", ":"]}`))
+}
+
 // closeInherited keeps programs from what this process has inherited, as an open lock:
 // what it opens itself they don't get anyway.
 func closeInherited() {

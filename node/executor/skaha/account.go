@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"starling/federation/identity"
+	"starling/node/executor"
 	"starling/node/executor/batch"
 	"starling/node/executor/work"
 )
@@ -107,7 +108,7 @@ func (s *System) logOut(user string) {
 
 // again has a job despatched anew, with a new token.
 func again() error {
-	return &batch.Refusal{Completion: *work.Doubtful(errLoggedOut)}
+	return &batch.Refusal{Completion: *work.Failure(executor.CodeInternal, true, errLoggedOut)}
 }
 
 // status is how a job is by what its session has written, where nobody can ask the platform.

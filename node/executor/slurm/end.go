@@ -148,7 +148,7 @@ func (s *System) lost(job *batch.Job, j listed) *despatch.Completion {
 			"job", j.id, "state", j.state, "machine", j.machine, "directory", s.Root)
 		said = fmt.Sprintf("the cluster ended the job in state %s. Tell the site's operator: perhaps the machine %s doesn't share the directory in which jobs run", j.state, j.machine)
 	}
-	return work.Doubtful(fmt.Errorf("the program wasn't started: %s", said))
+	return work.Failure(executor.CodeInternal, true, fmt.Errorf("the program wasn't started: %s", said))
 }
 
 // lastLine is the last line of a file that isn't empty.

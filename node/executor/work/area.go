@@ -102,6 +102,10 @@ func (a *Area) Adopt(context.Context) ([]*despatch.Despatch, error) {
 			dir.Remove()
 			continue
 		}
+		if s.Despatch.Session.UUID == probeSession { // no node knows it
+			dir.Remove()
+			continue
+		}
 		found = append(found, &s.Despatch)
 	}
 	return found, nil

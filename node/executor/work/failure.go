@@ -33,12 +33,3 @@ func Stopped(ctx context.Context) (*despatch.Completion, error) {
 func (a *Attempt) OutOfMemory() *despatch.Completion {
 	return Failure(despatch.CodeKilled, false, fmt.Errorf("a program was killed: the job used more than its %d %s", max(1, a.Despatch.Resources.Memory), despatch.OutOfMemory))
 }
-
-// Doubtful is a failure to start a program that may be the executor's or the job's.
-func Doubtful(err error) *despatch.Completion {
-	done := Failure(executor.CodeInternal, true, err)
-	if done != nil {
-		done.Failure.Doubtful = true
-	}
-	return done
-}

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -123,7 +125,7 @@ func (a *Attempt) run(ctx context.Context, action despatch.Action, run Run) (*de
 				return Stopped(ctx)
 			}
 		}
-		if err := a.misled(); err != nil {
+		if err := a.checkVolumes(); err != nil {
 			return Failure(executor.CodeStaging, false, err), nil
 		}
 	}
@@ -165,12 +167,17 @@ func (a *Attempt) run(ctx context.Context, action despatch.Action, run Run) (*de
 	return failure, nil
 }
 
-// misled says that an earlier step has put a link where a volume lies: backends would mount what
-// that leads to on this machine. Nil: none has.
-func (a *Attempt) misled() error {
+// checkVolumes returns an error if a file lies where a volume belongs, or a link: backends would mount what
+// that leads to on this machine.
+func (a *Attempt) checkVolumes() error {
 	for _, m := range a.Mounts {
 		if link := a.Dir.link(m.Path); link != "" {
 			return fmt.Errorf("volume /%s can't be mounted: an earlier step has left a link at /%s", m.Path, link)
+		}
+		for at := m.Path; at != "."; at = path.Dir(at) {
+			if info, err := os.Lstat(filepath.Join(a.Dir.Work(), at)); err == nil && !info.IsDir() {
+				return fmt.Errorf("/%s is a file, but the job asks for a directory there: --output and the places of inputs name directories", at)
+			}
 		}
 	}
 	return nil

@@ -1,0 +1,69 @@
+package scheduling
+
+import "maps"
+
+const (
+	// steerAfter is how many runs of an array must fail in a row before it avoids a pool.
+	steerAfter = 3
+	// The time for which it does grows from minSteering to maxSteering. It starts short, since a few bad inputs look
+	// just like a broken machine.
+	minSteering = Minute
+	maxSteering = Hour
+)
+
+// ArrayKey identifies an array; 0: none.
+type ArrayKey uint64
+
+// Steering remembers the arrays whose runs fail at once in a pool. A machine that has lost a mount is always free, and
+// would otherwise get, and fail, nearly all runs of an array. The zero value is ready to use.
+type Steering struct{ streaks map[ArrayKey]*streak }
+
+type streak struct {
+	failures int     // in a row
+	harmless int     // the longest row that a success has ended: the array fails so often by itself
+	last     Instant // failure
+	avoided  Window
+}
+
+// Failed notes a run that has failed at once, and reports whether its array now begins to avoid the pool.
+func (s *Steering) Failed(array ArrayKey, now Instant) bool {
+	if s.streaks == nil {
+		s.streaks = map[ArrayKey]*streak{}
+	}
+	if s.streaks[array] == nil {
+		maps.DeleteFunc(s.streaks, func(_ ArrayKey, old *streak) bool { return now.Sub(old.last) > 2*maxSteering })
+		s.streaks[array] = new(streak)
+	}
+	row := s.streaks[array]
+	if row.last = now; now < row.avoided.End {
+		return false
+	}
+	if row.failures++; row.failures < steerAfter+2*row.harmless {
+		return false
+	}
+	row.avoided = now.From(min(max(minSteering, 4*row.avoided.End.Sub(row.avoided.Start)), maxSteering))
+	return true
+}
+
+// Succeeded notes that a run works in the pool, and reports whether its array has avoided it until now.
+func (s *Steering) Succeeded(array ArrayKey, now Instant) (avoided bool) {
+	row, avoided := s.streaks[array], s.Avoids(array, now)
+	if row != nil {
+		*row = streak{harmless: max(row.harmless, row.failures), last: row.last}
+	}
+	return avoided
+}
+
+// Avoided returns the time in which an array last avoided the pool, or does so now.
+func (s *Steering) Avoided(array ArrayKey) Window {
+	if row := s.streaks[array]; row != nil {
+		return row.avoided
+	}
+	return Window{}
+}
+
+// Avoids reports whether an array's runs use the pool only if no other can run them.
+func (s *Steering) Avoids(array ArrayKey, now Instant) bool {
+	row := s.streaks[array]
+	return row != nil && now < row.avoided.End
+}
