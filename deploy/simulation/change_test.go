@@ -125,3 +125,15 @@ func TestARetryWithMoreWaitsForTheSiteOfItsInput(t *testing.T) {
 		f.b.await(alice, id, "COMPLETED")
 	})
 }
+
+func TestReleasingAnArrayReleasesARunThatWasChangedWhileHeld(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.a.occupy(time.Minute)
+		id := f.a.submit(alice, "--site a --array 1-2 -- sim fit 1s")
+		f.settle()
+		f.a.do(alice, "hold %s", id)
+		f.a.do(alice, "change %s --memory 2", id)
+		f.a.do(alice, "release %s", id)
+		f.a.await(alice, id, "COMPLETED")
+	})
+}

@@ -167,7 +167,7 @@ func setHeldRuns(tx *engine.Tx, s *store.Session, held, byOperator store.Ranges)
 // changeRun holds or releases a run of this site along with its array. A run that an operator has held stays held
 // unless an operator releases it, and one that can't be held goes on.
 func (svc *Service) changeRun(tx *engine.Tx, run store.Run, c queueChange) {
-	if s := tx.Session(run.ID); s.In(store.Waiting) && (c.operator || !s.HeldByOperator) {
+	if s := tx.Session(run.ID); s.In(store.Waiting|store.StageDeferred) && (c.operator || !s.HeldByOperator) {
 		_, _ = svc.applyChange(tx, s, c) // a refusal changes nothing
 	}
 }
@@ -223,7 +223,7 @@ func (svc *Service) ChangeRunsElsewhere(ctx context.Context, caller identity.Cal
 func (svc *Service) isChangedHere(run store.Run, change ivoa.QueueChange) (changed bool) {
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		s := ownLive(tx, run.ID)
-		changed = s != nil && (!s.In(store.Waiting) || s.HeldByOperator || s.Held == (change == ivoa.QueueHold))
+		changed = s != nil && (!s.In(store.Waiting|store.StageDeferred) || s.HeldByOperator || s.Held == (change == ivoa.QueueHold))
 	})
 	return changed
 }
