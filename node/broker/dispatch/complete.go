@@ -324,6 +324,7 @@ func (a *Attempt) endSession(s *store.Session, c despatch.Completion, now schedu
 			"booked", text.Duration(s.Plan.Duration.Duration()), "duration", store.Duration(s.Plan.Duration)))
 		fail(s, now)
 	case outcome == despatch.Completed || outcome == despatch.Partial:
+		passWarningsOn(s, c.Warnings, now)
 		if outcome == despatch.Partial {
 			s.Messages = store.AppendMessage(s.Messages, ivoa.NewMessage(now.Time(), ivoa.LevelWarn, store.MessageAttempt, "the executor completed only part of the work"))
 		}

@@ -263,7 +263,7 @@ func (svc *Service) handOver(ctx context.Context, h booking.Handover) (*despatch
 		Span:            span.ID(),
 		Storage:         request.DespatchedStorage(s),
 		Sequence:        sequence,
-		Delivered:       delivered(asked),
+		Delivered:       append(delivered(asked), request.KeptInputs(asked)...),
 		Tracked:         request.Tracked(s, asked),
 		Checkpoint:      svc.checkpointOf(s),
 		Gang:            request.GangOf(asked),

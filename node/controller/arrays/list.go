@@ -327,7 +327,10 @@ func (l *listing) inRun(ctx context.Context, run *ivoa.Session, pattern string) 
 		return nil, err
 	}
 	results := ivoa.Stored{Node: node, Store: ivoa.StoreSessions, Path: run.UUID() + "/"}
-	if found, err := l.match(ctx, results, pattern); len(found) > 0 || err != nil {
+	switch found, err := l.match(ctx, results, pattern); {
+	case problem.Is(err, problem.CodeNotFound): // the run has written no file
+		return nil, nil
+	case len(found) > 0 || err != nil:
 		return found, err
 	}
 	return l.match(ctx, results, otherSpelling(pattern))

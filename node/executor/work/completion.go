@@ -61,7 +61,7 @@ func (a *Attempt) completion(ctx context.Context) (despatch.Completion, error) {
 		done.Time, done.ExitCode = e.End, e.ExitCode
 	}
 	done.Steps, done.Usage = a.told(), a.Steps.usage()
-	done.Provenance = a.provenance()
+	done.Provenance, done.Warnings = a.provenance(), a.warnings()
 	if a.preemption != nil {
 		done.CheckpointError, done.CheckpointChanged = a.preemption.Error, a.preemption.Changed
 	}

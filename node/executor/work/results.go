@@ -42,6 +42,9 @@ func (a *Attempt) findResults() (*finder, error) {
 	for _, name := range a.State.Staged {
 		f.staged[name] = true
 	}
+	if err := a.touchChanged(); err != nil {
+		return f, err
+	}
 	a.findMoved()
 	f.findLinked()
 	a.findChangedCopies()
