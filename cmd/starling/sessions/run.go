@@ -70,7 +70,6 @@ uploaded with the files that it names, and its outputs are printed as JSON.`,
 	r.Flags(cmd)
 	r.ArrayFlags(cmd)
 	f := cmd.Flags()
-	cli.NeedJobs(f, "after", "after-any", "after-each")
 	f.BoolVar(&r.Wish.Notebook, "notebook", false, "open Jupyter in your browser, with the named notebook (a file or a URL); the job ends when you quit Jupyter, and keeps your notebooks")
 	f.StringVar(&r.Wish.Idle, "idle", "", "end the notebook when no kernel has worked for so long: 30m, 8h, never (default: the site's choice)")
 	f.StringVar(&r.pick, "pick", "", "the offer to accept: earliest, cheapest or its number (default: the best)")

@@ -30,8 +30,8 @@ func TestSyncCostsNoData(t *testing.T) {
 }
 
 func TestAnEmptyNameIsNoJob(t *testing.T) {
-	var lines []line
-	for _, command := range []string{`sync ""`, `sync $a " "`, `run --after $a, -- true`, `run --after-any $a --after-any "" -- true`, `sbatch -d afterok:$a: job.sh`} {
+	lines := []line{{typed: `starling run --after "" -- echo first`, out: exactly("first\n")}} // as a loop begins
+	for _, command := range []string{`sync ""`, `sync $a " "`, `run --after $a, -- true`, `sbatch -d afterok:$a: job.sh`} {
 		lines = append(lines, line{typed: `a=$(starling run --detach -- true); starling ` + command,
 			files: map[string]string{"job.sh": "#!/bin/sh\n"}, status: 2, err: with("is empty")})
 	}

@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/spf13/pflag"
-
 	"starling/api/client"
 	"starling/api/ivoa"
 	"starling/cmd/starling/internal/display"
@@ -31,7 +29,7 @@ func (a *App) FindWithAttempt(ctx context.Context, c *client.Client, typed strin
 // FindQuietly leaves SayWhich to its caller.
 func (a *App) FindQuietly(ctx context.Context, c *client.Client, typed string, phases ...ivoa.SessionPhase) (client.Found, error) {
 	if strings.TrimSpace(typed) == "" {
-		return client.Found{}, Usage(emptyJob)
+		return client.Found{}, Usage("a job's name or id is empty; is a variable unset?")
 	}
 	found, err := c.Find(ctx, typed, phases...)
 	if err != nil {
@@ -59,28 +57,4 @@ func (a *App) SayWhich(found client.Found) {
 			Say(a.Err, "! %s doesn't answer, and may have a newer job called %s; using %s", m.Values["site"], found.Name, found.ID)
 		}
 	}
-}
-
-const emptyJob = "a job's name or id is empty; is a variable unset?"
-
-// NeedJobs has flags that take lists of jobs refuse "", which pflag reads as no job at all.
-func NeedJobs(flags *pflag.FlagSet, names ...string) {
-	for _, name := range names {
-		f := flags.Lookup(name)
-		f.Value, f.DefValue = jobList{f.Value, f.Value.(pflag.SliceValue)}, ""
-	}
-}
-
-type jobList struct {
-	pflag.Value
-	pflag.SliceValue
-}
-
-func (l jobList) String() string { return strings.Join(l.GetSlice(), ",") }
-
-func (l jobList) Set(jobs string) error {
-	if jobs == "" {
-		return Usage(emptyJob)
-	}
-	return l.Value.Set(jobs)
 }
