@@ -10,6 +10,7 @@ func TestSbatchTakesACommandOrAScriptFromAnywhere(t *testing.T) {
 	typedAt(t, []*site{bare}, []line{
 		{typed: logsOf + `logs -c3 --wrap 'echo $SLURM_JOB_NAME $SLURM_CPUS_PER_TASK; srun cat band'`, files: files, out: exactly("wrap 3\nL\n")},
 		{typed: logsOf + `logs <job.sh && starling sync $id && ls`, files: files, out: exactly("sbatch 2 L\nband\njob.sh\n")},
+		{typed: `starling rerun $(starling sbatch --parsable -W <job.sh)`, files: files, out: exactly("sbatch 2 L\n"), err: without("no longer here")},
 		{typed: logsOf + `cat job.sh | logs -J piped /dev/stdin x`, files: files, out: exactly("piped 2 L x\n")},
 		{typed: logsOf + `logs -J opened /dev/fd/3 3<job.sh`, files: files, out: exactly("opened 2 L\n")},
 		{typed: `STARLING_NODE=http://127.0.0.1:1 starling sbatch -V`, out: with("starling ")},

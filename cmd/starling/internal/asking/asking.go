@@ -208,7 +208,11 @@ func (q *Request) document(a *cli.App, cmd *cobra.Command, command []string) (cl
 		q.Wish.FindJob = func(typed string) (string, error) { return findJob(a, cmd.Context(), typed) }
 		built, err := q.Wish.Build(cmd.Context())
 		built.Body, q.sources = []byte(sender.Relocate().Replace(string(built.Body))), sender.Sent
-		noteScript(q.sources, q.Wish.Script)
+		if q.spooled == "" {
+			noteScript(q.sources, q.Wish.Script)
+		} else {
+			q.forgetSpooled()
+		}
 		var unsent request.Unsent
 		switch {
 		case errors.As(err, &unsent):

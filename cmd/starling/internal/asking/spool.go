@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"io"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"golang.org/x/term"
 
 	"starling/cmd/starling/internal/cli"
+	"starling/cmd/starling/internal/sending"
 )
 
 // isStream reports whether a script can be read only once, or only by this process.
@@ -50,6 +52,14 @@ func (q *Request) spool(stdin io.Reader, path string) error {
 	}
 	q.spooled, q.spooledFrom = filepath.Join(dir, "sbatch"), path // Slurm's name for such a job
 	return os.WriteFile(q.spooled, body, 0o644)
+}
+
+// forgetSpooled keeps a rerun from reading the temporary file again: anybody may have made one of its name since.
+func (q *Request) forgetSpooled() {
+	path, _ := filepath.Abs(q.spooled) // the upload has done the same
+	q.sources = slices.DeleteFunc(q.sources, func(s *sending.Source) bool {
+		return slices.Contains(slices.Collect(maps.Values(s.Files)), path)
+	})
 }
 
 // scriptName is what messages call the job script.
