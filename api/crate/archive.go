@@ -21,13 +21,16 @@ type Archive struct {
 
 // Member is a file if it has a SHA256, a link if it has a Target, and otherwise a directory.
 type Member struct {
-	Path     Path      `json:"path"`
-	Mode     uint32    `json:"mode,omitzero"`
-	Modified time.Time `json:"modified,omitzero"`
-	Bytes    int64     `json:"bytes,omitzero"`
-	SHA256   string    `json:"sha256,omitempty"`
-	Target   Path      `json:"target,omitempty"`
+	Path     Path     `json:"path"`
+	Mode     uint32   `json:"mode,omitzero"`
+	Modified FileTime `json:"modified,omitzero"`
+	Bytes    int64    `json:"bytes,omitzero"`
+	SHA256   string   `json:"sha256,omitempty"`
+	Target   Path     `json:"target,omitempty"`
 }
+
+// FileTime keeps its nanoseconds between nodes, whose answers round a time.Time to milliseconds.
+type FileTime struct{ time.Time }
 
 // Path is escaped in JSON, since file names need not be UTF-8.
 type Path string
@@ -114,7 +117,7 @@ func (g graph) member(n node, archive string) (m Member, valid bool) {
 	mode, badMode := strconv.ParseUint(fmt.Sprint(g[n.AdditionalProperty[0].ID].Value), 8, 9)
 	size, badSize := strconv.ParseUint(fmt.Sprint(cmp.Or(n.ContentSize, any("0"))), 10, 60)
 	modified, badTime := time.Parse(time.RFC3339Nano, n.DateModified)
-	m = Member{Mode: uint32(mode), Modified: modified, Bytes: int64(size), SHA256: n.SHA256}
+	m = Member{Mode: uint32(mode), Modified: FileTime{modified}, Bytes: int64(size), SHA256: n.SHA256}
 	err := cmp.Or(badMode, badSize, badTime, m.Path.UnmarshalText([]byte(path)), m.Target.UnmarshalText([]byte(n.Text)))
 	return m, err == nil
 }

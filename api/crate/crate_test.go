@@ -86,7 +86,7 @@ func TestTheIDOfAResultIsItsPathAsAURI(t *testing.T) {
 
 // withUpload has one archive under two names.
 func withUpload() Lineage {
-	l, sum, at := sample("out"), strings.Repeat("a", 64), time.Unix(1800, 123456789).UTC()
+	l, sum, at := sample("out"), strings.Repeat("a", 64), FileTime{time.Unix(1800, 123456789).UTC()}
 	for _, name := range []string{"", "again/"} {
 		l.Jobs[0].Inputs = append(l.Jobs[0].Inputs, Input{File: File{Identifier: "starling://a/uploads/" + sum + "/" + name}, Directory: true})
 	}

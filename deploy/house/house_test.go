@@ -34,7 +34,7 @@ var rooms = []struct {
 	may    []string
 }{
 	{"api/wire", []string{"accounting", "scheduling", "federation/digest"}},
-	{"api/crate", nil},
+	{"api/crate", []string{"api/submit", "scheduling"}},
 	{"api/submit", []string{"scheduling"}},
 	{"api/ivoa", nil},
 	{"api/despatch", nil},

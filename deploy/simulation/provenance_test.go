@@ -192,7 +192,7 @@ func TestTheProvenanceOfAWorkflowHasItsSteps(t *testing.T) {
 func TestTheListOfAnUploadOutlastsItAndItsSite(t *testing.T) {
 	simulate(t, 3, func(t *testing.T, f *federation) {
 		require.NoError(t, os.MkdirAll(f.path("obs"), 0o755))
-		f.file("obs/table", "visibilities")
+		require.NoError(t, os.Chtimes(f.file("obs/table", "visibilities"), time.Time{}, time.Unix(1, 123456789)))
 		array := f.a.completes(alice, "--site b --array 1-3 --data %s --output /output -- sim runs 1s", f.path("obs"))
 		merge := f.a.completes(alice, "--site c --data session:%s -- sim merge 1s", array)
 		f.settle()
@@ -205,6 +205,7 @@ func TestTheListOfAnUploadOutlastsItAndItsSite(t *testing.T) {
 		assert.Equal(t, 1, lists(f.a, array))
 		f.b.powerOff()
 		assert.Equal(t, 1, lists(f.a, merge))
+		assert.True(t, strings.Contains(f.a.do(alice, "provenance %s", merge), "01.123456789Z"), "a file's time is exact")
 		f.b.start()
 	})
 }

@@ -87,7 +87,7 @@ func listArchive(ctx context.Context, file *os.File) (*crate.Archive, error) {
 	}
 	archive, size, left, buffer := new(crate.Archive), 0, info.Size(), make([]byte, 32<<10)
 	err = tree.ReadArchive(ctx, file, func(e tree.Entry, content io.Reader) error {
-		m := crate.Member{Path: crate.Path(e.Path), Mode: uint32(e.Mode), Modified: e.Modified.UTC(), Bytes: e.Size, Target: crate.Path(e.Target)}
+		m := crate.Member{Path: crate.Path(e.Path), Mode: uint32(e.Mode), Modified: crate.FileTime{Time: e.Modified.UTC()}, Bytes: e.Size, Target: crate.Path(e.Target)}
 		if size += m.Size(); size > maxListBytes || len(archive.Members) == maxMembers {
 			return errTooMany
 		}

@@ -62,7 +62,7 @@ func uploadsIn(request []byte, archives map[string]*crate.Archive) (uploads []cr
 
 func entriesOf(archive *crate.Archive) (entries []tree.Entry, err error) {
 	for _, m := range archive.Members {
-		e := tree.Entry{Path: string(m.Path), Kind: tree.Directory, Mode: fs.FileMode(m.Mode).Perm(), Modified: m.Modified}
+		e := tree.Entry{Path: string(m.Path), Kind: tree.Directory, Mode: fs.FileMode(m.Mode).Perm(), Modified: m.Modified.Time}
 		if err := tree.CheckPath(e.Path); err != nil {
 			return nil, fmt.Errorf("the crate lists the upload %.200q: %w", e.Path, err)
 		}
