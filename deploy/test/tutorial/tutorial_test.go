@@ -60,12 +60,18 @@ func TestFourCommandsLeadFromMeasurementSetsToACatalogue(t *testing.T) {
 		require.Zero(t, status, line)
 		return printed
 	}
+	const asBob = `export STARLING_TOKEN=$(starling token --user bob --data ~/uksrc); `
+	for _, site := range []string{"uksrc", "spsrc"} { // a second user's arrays fail at every site meanwhile
+		must(asBob + "starling run --detach --name " + site + " --site " + site + " --array 1-200 --workdir . --output merge.py -- true")
+	}
 	page, all := read(t, root, "docs/imaging.md"), ""
 	assert.Equal(t, 4, strings.Count(page, "$ starling run"))
 	for _, e := range example.FindAllStringSubmatch(page, -1) {
 		all += must(e[1])
 	}
 	assert.Contains(t, all, "8 sources in 4 images", "without flagging there are none")
+	assert.NotContains(t, must("starling nodes"), "sick")
+	assert.Equal(t, 2, strings.Count(must(asBob+"! starling wait uksrc spsrc"), " is FAILED"))
 	must("starling cp -r home@spsrc:raw kept && diff -r south kept")
 
 	must(`set -e; export OPENBLAS_NUM_THREADS=1; mkdir local; for ms in north/* south/*; do
