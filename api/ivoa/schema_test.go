@@ -294,7 +294,7 @@ func TestTheRegistryNamesEachKindOnce(t *testing.T) {
 	}
 	slices.Sort(kinds)
 	assert.Equal(t, slices.Compact(slices.Clone(kinds)), kinds)
-	assert.Len(t, kinds, 36)
+	assert.Len(t, kinds, 37)
 }
 
 // standardOnly removes what only the draft has, and what belongs to a kind of ours.

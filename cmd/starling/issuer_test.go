@@ -137,7 +137,7 @@ func TestFlagsOfATokenThatMakeNoSense(t *testing.T) {
 		"--roles: an issuer's tokens contain no roles": {"--issuer", dir, "--roles", "operator"},
 		"--audience works only together with --issuer": {"--data", dir, "--audience", "x"},
 		"--scope works only together with --issuer":    {"--data", dir, "--scope", "x"},
-		"none of the others can be":                    {"--data", dir, "--issuer", dir},
+		"can't be used together":                       {"--data", dir, "--issuer", dir},
 		"there is no directory " + dir + "/none":       {"--data", dir + "/none"},
 	} {
 		got := starling(t, "", append([]string{"token", "--user", "a"}, args...)...)

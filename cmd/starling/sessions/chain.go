@@ -3,7 +3,10 @@ package sessions
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"io/fs"
+	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -84,6 +87,9 @@ func (y *syncer) syncChain(ctx context.Context, last ...*ivoa.Session) error {
 		if err := chain.Add(ctx, s); err != nil {
 			return err
 		}
+	}
+	if _, err := os.Stat(y.dir); errors.Is(err, fs.ErrNotExist) { // the changes alone would look like all of it
+		return fmt.Errorf("the job's directory %s no longer exists: move it back,\nor fetch what the job has written with `starling files %s --download DIR`", y.dir, ids[0])
 	}
 	if !chain.AllSynced(chain.Jobs) { // else she wants it once more
 		y.synced = chain.Synced

@@ -49,7 +49,7 @@ uploaded with the files that it names, and its outputs are printed as JSON.`,
 					return cli.Usage("%v", cli.FlagError(err))
 				}
 				args = cmd.Flags().Args()
-				if err := cmd.ValidateFlagGroups(); err != nil {
+				if err := cli.CheckFlagGroups(cmd); err != nil {
 					return cli.Usage("%v", err)
 				}
 			}

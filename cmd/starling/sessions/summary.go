@@ -36,9 +36,14 @@ func summarise(a *cli.App, ctx context.Context, c *client.Client, session *ivoa.
 	if session.Phase == ivoa.SessionFailed && !outputShown {
 		tellLastLines(a, ctx, c, id, display.Ids([]string{id})[0], client.Stderr, client.Stdout)
 	}
+	if session.Phase == ivoa.SessionFailed && len(session.Data) > 0 && slices.ContainsFunc(session.NeedMeta().Messages, saysReadOnly) {
+		point(a, "hint", "to change a copy of an input, add :rw, as in --data obs.ms:rw")
+	}
 	tellUsage(a, session.Phase, session)
 	tellResults(a, ctx, c, id, results)
 }
+
+func saysReadOnly(m ivoa.Message) bool { return strings.Contains(m.Text, "Read-only file system") }
 
 // total adds up what attempts have booked and cost.
 func total(attempts []accounting.HistoryEntry) *accounting.HistoryEntry {

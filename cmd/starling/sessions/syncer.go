@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -45,9 +44,6 @@ type plannedChange struct {
 }
 
 func (y *syncer) printPlan(ctx context.Context) error {
-	if _, err := os.Stat(y.dir); err != nil { // a writer would make it
-		return err
-	}
 	dir, err := tree.NewWriter(y.dir)
 	if err != nil {
 		return err

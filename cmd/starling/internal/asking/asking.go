@@ -191,6 +191,9 @@ func (q *Request) document(a *cli.App, cmd *cobra.Command, command []string) (cl
 		q.Wish.Command, q.Wish.Now = command, a.Now()
 		q.Wish.Tell = func(what string) { cli.Say(a.Err, "%s", what) }
 		q.Wish.Warn = func(what string) { q.warn(a, "%s", what) }
+		for _, warning := range q.Wish.LikelyMistakes() {
+			q.Wish.Warn(warning)
+		}
 		if err := q.findAfter(a, cmd.Context()); err != nil {
 			return client.Request{}, err
 		}

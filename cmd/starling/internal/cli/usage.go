@@ -3,6 +3,7 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/spf13/cobra"
 )
@@ -35,7 +36,7 @@ func Usage(format string, args ...any) error { return &usageError{fmt.Sprintf(fo
 // Begin marks that the command line is understood and the work begins. Cobra
 // would check the flags a moment later.
 func (a *App) Begin(cmd *cobra.Command, _ []string) error {
-	if err := errors.Join(cmd.ValidateRequiredFlags(), cmd.ValidateFlagGroups(), a.checkFormat(cmd)); err != nil {
+	if err := errors.Join(cmd.ValidateRequiredFlags(), CheckFlagGroups(cmd), a.checkFormat(cmd)); err != nil {
 		return err
 	}
 	a.began = true
@@ -47,4 +48,17 @@ func (a *App) Begin(cmd *cobra.Command, _ []string) error {
 func (a *App) Misused(err error) bool {
 	var usage *usageError
 	return !a.began || errors.As(err, &usage)
+}
+
+// CheckFlagGroups is cobra's check, with plain words for flags that exclude each other.
+func CheckFlagGroups(cmd *cobra.Command) error {
+	err := cmd.ValidateFlagGroups()
+	if err == nil {
+		return nil
+	}
+	if _, given, exclusive := strings.Cut(err.Error(), "none of the others can be; ["); exclusive {
+		given, _, _ = strings.Cut(given, "]")
+		return errors.New("--" + strings.ReplaceAll(given, " ", " and --") + " can't be used together")
+	}
+	return err
 }

@@ -317,7 +317,11 @@ func splitMount(text string) (location, at string) {
 // output adds a directory that is kept, and returns its storage.
 func (b *builder) output(at string, to target) *ivoa.SimpleStorageResource {
 	if !strings.HasPrefix(at, "/") { // beside the user's files
-		if at = path.Clean(at); !filepath.IsLocal(at) || at == "." && to.name == "" {
+		if at = path.Clean(at); at == "." && to.name == "" {
+			b.wrong("--output", errors.New("leave it out to keep the working directory itself, or name a directory such as results or /output"))
+			return nil
+		}
+		if !filepath.IsLocal(at) {
 			b.wrong("--output", fmt.Errorf("%q is outside the working directory; name a directory such as results or /output", at))
 			return nil
 		}
