@@ -21,10 +21,7 @@ var (
 func (j *job) commands() {
 	var missing []string
 	continued, here := "", !j.wish.Steps // several machines have their own srun, and settings for MPI
-	// Any program of the script may call the stand-ins. Under --mpi the script is itself a rank, whose launcher's file
-	// descriptors the supervisor would close.
-	j.launcher.scontrol = !j.wish.MPI
-	j.launcher.srun = here && !j.wish.MPI
+	j.launcher.srun = here
 	j.launcher.mpi = here && j.tasks > 1
 	for n, line := range numbered(j.script) {
 		if strings.HasPrefix(strings.TrimSpace(line), "#") {
@@ -35,12 +32,13 @@ func (j *job) commands() {
 			continue
 		}
 		line, continued = continued+line, ""
-		j.launcher.srun = j.launcher.srun || here && strings.Contains(line, "srun")
-		j.launcher.mpi = j.launcher.mpi || j.launcher.srun || here && (strings.Contains(line, "mpirun") || strings.Contains(line, "mpiexec"))
+		steps := here && strings.Contains(line, "srun")
+		j.launcher.supervised = j.launcher.supervised || steps
+		j.launcher.mpi = j.launcher.mpi || steps || here && (strings.Contains(line, "mpirun") || strings.Contains(line, "mpiexec"))
 		j.checkSteps(n, line)
 		for _, found := range slurmCommand().FindAllStringSubmatch(line, -1) {
 			if found[1] == "scontrol" && found[2] != "" {
-				j.launcher.scontrol, j.Requeue = true, j.Requeue || strings.HasPrefix(found[2], "requeue")
+				j.launcher.supervised, j.Requeue = true, j.Requeue || strings.HasPrefix(found[2], "requeue")
 			} else if !slices.Contains(missing, found[1]) {
 				missing = append(missing, found[1])
 			}

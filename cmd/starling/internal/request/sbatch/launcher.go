@@ -34,7 +34,8 @@ type launcher struct {
 	directory                string // to change to
 	input, output, errors    string // file name patterns
 	append                   bool
-	srun, scontrol           bool // it needs stand-ins for these
+	srun                     bool // it needs a stand-in for srun
+	supervised               bool // the stand-ins can fail or requeue the job
 	mpi                      bool // it may call mpirun, on one machine
 	contained                bool // it runs in a container
 	signal                   signal
@@ -82,7 +83,8 @@ func (l launcher) command() []string {
 	if l.input != "" {
 		line(`exec <%s`, l.fileName(l.input))
 	}
-	if l.output == "" && l.errors == "" && !l.srun && !l.scontrol && l.signal.name == "" {
+	b.WriteString(l.standIns())
+	if l.output == "" && l.errors == "" && !l.supervised && l.signal.name == "" {
 		return []string{"sh", "-c", b.String() + `exec "$@"`, ivoa.ScriptLauncher}
 	}
 	return []string{"sh", "-c", b.String() + l.supervisor(), ivoa.ScriptLauncher}
@@ -95,26 +97,28 @@ export OMPI_MCA_plm=^slurm PRTE_MCA_plm=^slurm OMPI_MCA_plm_rsh_agent=false
 export HYDRA_LAUNCHER=fork I_MPI_HYDRA_BOOTSTRAP=fork OMPI_ALLOW_RUN_AS_ROOT=1 OMPI_ALLOW_RUN_AS_ROOT_CONFIRM=1
 export OMPI_MCA_hwloc_base_binding_policy="${OMPI_MCA_hwloc_base_binding_policy:-none}" OMPI_MCA_btl_vader_single_copy_mechanism=none`
 
+// standIns installs srun and scontrol in $_bin, since any program of the script may call them.
+func (l launcher) standIns() string {
+	install := func(name, script string) string {
+		return fmt.Sprintf(`printf %%s %s >"$_bin/%s" && `, quote("#!/bin/sh\n"+withoutComments(script)), name)
+	}
+	code := `_bin=$(mktemp -d) && ` + install("scontrol", scontrolScript)
+	if l.srun && l.mpi {
+		code += install("srun", srun.Script())
+	} else if l.srun { // only its steps get the settings for MPI
+		code += install("srun", `[ "$1" = --as ] || { `+mpiDefaults+"; }\n"+srun.Script())
+	}
+	return code + `chmod +x "$_bin"/* && PATH=$_bin:$PATH || echo "the job has no srun or scontrol: they need mktemp and a writable /tmp" >&2` + "\n"
+}
+
 // supervisor is supervise.sh with its parameters.
 func (l launcher) supervisor() string {
 	var b strings.Builder
 	line := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
-	install := func(name, script string) {
-		line(`[ -z "$_bin" ] || { printf %%s %s >"$_bin/%s" && chmod +x "$_bin/%[2]s"; } || exit`, quote("#!/bin/sh\n"+withoutComments(script)), name)
-	}
-	line(`_out=%s _err=%s _append=%t _contained=%t _requeue_status=%d _kept= _bin= _notice=`,
+	line(`_out=%s _err=%s _append=%t _contained=%t _requeue_status=%d _kept= _notice=`,
 		l.fileName(l.output), l.fileName(l.errors), l.append, l.contained, despatch.ExitRequeue)
 	if l.append {
 		line(`_kept=${STARLING_CHECKPOINT:+$STARLING_CHECKPOINT/%s}`, despatch.CheckpointLogs)
-	}
-	if l.srun || l.scontrol {
-		line(`_bin=$(mktemp -d) && PATH=$_bin:$PATH || echo "the job has no srun or scontrol: they need mktemp and a writable /tmp" >&2`)
-	}
-	if l.srun {
-		install("srun", srun.Script())
-	}
-	if l.scontrol {
-		install("scontrol", scontrolScript)
 	}
 	if l.signal.name != "" {
 		line("%s", l.signal.code(l.machines))

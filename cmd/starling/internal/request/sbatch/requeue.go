@@ -63,6 +63,8 @@ func (j *job) requeue(directives []Directive) {
 			j.Requeue, j.NoRestart = d.Name == "requeue", d.Name == "no-requeue"
 		}
 	}
+	// Under --mpi the script is itself a rank, whose launcher's file descriptors the supervisor would close.
+	j.launcher.supervised = j.launcher.supervised || j.Requeue && !j.wish.MPI
 	switch {
 	case !j.Requeue:
 	case j.wish.Steps:

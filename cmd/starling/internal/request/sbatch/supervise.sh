@@ -60,6 +60,16 @@ _tree() {
 	for _child in $(cat /proc/"$1"/task/*/children); do _tree "$_child"; done
 }
 _wants_requeue() { [ -n "$_bin" ] && [ -e "$_bin/requeue" ]; }
+[ -z "$_bin" ] || true >"$_bin/supervised"
+
+# _pause PID waits for half a second, or until that child has ended.
+_pause() {
+	sleep 0.5 >/dev/null 3>&- 4>&- 9>&- &
+	trap : CHLD
+	kill -0 "$1" && wait $! || kill -KILL $!
+	trap - CHLD
+	wait $!
+}
 
 # A shell starts background jobs with these signals ignored.
 if env --default-signal=INT,QUIT true 2>/dev/null; then
@@ -86,12 +96,14 @@ while kill -0 $_job || { { $_signalled || $_stopping; } && kill -0 "$_all"; }; d
 		if ! $_signalled || _only_we_were_signalled; then kill $_timer $(_tree $_job); fi
 		[ -z "$_bin" ] || true >"$_bin/stopping"
 	fi
-	sleep 0.5
+	if $_stopping; then sleep 0.5; else _pause $_job; fi
 	_copy 2>&9
 done 9>&2 2>/dev/null
 trap '' TERM
 wait $_job
 _status=$?
+# A tee that the script writes through may still have its last lines.
+_pause "$_all" 2>/dev/null
 kill $_witness $_timer 2>/dev/null
 _copy
 
