@@ -56,25 +56,28 @@ func (c *cycle) fillFrom(l *lane, shortest []*Job) bool {
 		if first.Duration > limit { // another owner has taken the vacancy
 			continue
 		}
-		j := c.shortestReady(l, first.Class)
-		if j == nil || j.Duration > limit {
-			continue
-		}
-		if p, start, _ := c.draft.search(j); p != nil && c.startsNow(j, p, start) {
-			c.draft.charge(j)
-			c.bookQueued(j, p, start, Backfilled)
-			return true
+		var steered []ArrayKey // whose runs mustn't hide the jobs behind them
+		for j := c.shortestReady(l, first.Class, nil); j != nil && j.Duration <= limit; j = c.shortestReady(l, first.Class, steered) {
+			if p, start, _ := c.draft.search(j); p != nil && c.startsNow(j, p, start) {
+				c.draft.charge(j)
+				c.bookQueued(j, p, start, Backfilled)
+				return true
+			}
+			if !slices.ContainsFunc(c.vacant().pools, func(p vacancy) bool { return p.Steering.Avoids(j.Array, c.now) }) {
+				break
+			}
+			steered = append(steered, j.Array)
 		}
 	}
 	return false
 }
 
 // shortestReady returns the shortest job of a class that may start now and has no slot, or nil.
-func (c *cycle) shortestReady(l *lane, class string) (found *Job) {
+func (c *cycle) shortestReady(l *lane, class string, except []ArrayKey) (found *Job) {
 	budget := maxAdmitted + maxChunk
 	l.classes[class].Ascend(func(j *Job) bool {
 		_, decided := c.changed[j.ID]
-		if !decided && j.NotBefore <= c.now.Add(Soon) && !j.overdue(c.now) && !c.draft.hasPassed(j) {
+		if !decided && !slices.Contains(except, j.Array) && j.NotBefore <= c.now.Add(Soon) && !j.overdue(c.now) && !c.draft.hasPassed(j) {
 			found = j
 		}
 		budget--

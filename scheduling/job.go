@@ -49,7 +49,7 @@ type Job struct {
 	Repeats   bool    // it is one execution of a series, which skips a window rather than wait
 
 	FailedOn    ExecutorID // where the previous attempt failed; zero: nowhere
-	LastAttempt bool       // there is no retry after this one
+	LastAttempt bool       // there is no retry after this one, and FailedOn may be broken
 	Failed      bool       // an attempt has failed, perhaps for a site's reasons
 	Array       ArrayKey   // of which it is a run
 

@@ -21,12 +21,13 @@ type Steering struct{ streaks map[ArrayKey]*streak }
 type streak struct {
 	failures int     // in a row
 	harmless int     // the longest row that a success has ended: the array fails so often by itself
+	first    Instant // when the first run of the row started
 	last     Instant // failure
 	avoided  Window
 }
 
 // Failed notes a run that has failed at once, and reports whether its array now begins to avoid the pool.
-func (s *Steering) Failed(array ArrayKey, now Instant) bool {
+func (s *Steering) Failed(array ArrayKey, started, now Instant) bool {
 	if s.streaks == nil {
 		s.streaks = map[ArrayKey]*streak{}
 	}
@@ -35,6 +36,9 @@ func (s *Steering) Failed(array ArrayKey, now Instant) bool {
 		s.streaks[array] = new(streak)
 	}
 	row := s.streaks[array]
+	if row.failures == 0 {
+		row.first = started
+	}
 	if row.last = now; now < row.avoided.End {
 		return false
 	}
@@ -45,12 +49,14 @@ func (s *Steering) Failed(array ArrayKey, now Instant) bool {
 	return true
 }
 
-// Succeeded notes that a run works in the pool, and reports whether its array has avoided it until now.
-func (s *Steering) Succeeded(array ArrayKey, now Instant) (avoided bool) {
+// Succeeded notes that a run works in the pool, and reports whether its array now stops avoiding it. A run that started
+// before the failed ones proves nothing: the machine may have lost its mount since.
+func (s *Steering) Succeeded(array ArrayKey, started, now Instant) bool {
 	row, avoided := s.streaks[array], s.Avoids(array, now)
-	if row != nil {
-		*row = streak{harmless: max(row.harmless, row.failures), last: row.last}
+	if row == nil || started.Add(Soon) < row.first {
+		return false
 	}
+	*row = streak{harmless: max(row.harmless, row.failures), last: row.last}
 	return avoided
 }
 

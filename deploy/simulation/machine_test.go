@@ -23,9 +23,9 @@ import (
 
 // machine is an executor's back end. It stages and saves files with the code of the real ones, and knows one program:
 //
-//	sim TAG DURATION [fail | fail=INDEX] [needs=GIB] [linger] [slow-release] [dead-url | bad-setup]
+//	sim TAG DURATION [fail | fail=INDEX] [needs=GIB] [linger] [slow-release] [dead-url | bad-setup | veto=INDEX]
 //
-// With dead-url or bad-setup, every attempt fails before the start, and asks for a retry.
+// With dead-url or bad-setup, every attempt fails before the start, and asks for a retry; with veto, in an hour.
 // With linger, it takes lingerTime to stop, and with slow-release its job is RELEASING for as long.
 // With APPEND=NAME in its environment, it adds its tag to the file NAME, or NAME and its index, of its uploaded directory.
 // As under the shim, a program outlives the executor's process.
@@ -80,6 +80,11 @@ func (m *machine) Run(ctx context.Context, d *despatch.Despatch, report executor
 		}
 		if slices.Contains(p.Command, "bad-setup") {
 			return new(m.failure(fmt.Errorf("%s can't be set up", d.Session.UUID))), nil
+		}
+		if slices.Contains(p.Command, "veto="+p.Environment["STARLING_ARRAY_INDEX"]) {
+			done := m.failure(errors.New("clouds"))
+			done.Failure.VetoSeconds = 3600
+			return &done, nil
 		}
 		if _, unmounted := m.site.unmounted.Load(m.name); unmounted {
 			p.Command = []string{"sim", p.Command[1], "0s", "fail"}

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/assert"
+
+	"starling/node/config"
 )
 
 func TestPromise19ASickSiteCostsNoJob(t *testing.T) {
@@ -130,6 +132,9 @@ func TestPromise15JobsThatWaitForARetryKeepNoCores(t *testing.T) {
 		f.a.submit(alice, "--cores %d -- sim wrong 1s dead-url", machineCores)
 		f.eventually("the second attempt", func() bool { return len(f.a.attempts()) >= 2 })
 		f.a.assertStartsWithin(3 * time.Second)
+		asked := time.Now()
+		f.a.submit(alice, "-- sim behind 1s")
+		assert.Less(t, f.awaitStart("behind").began.Sub(asked), 3*time.Second, "nor from the jobs behind them in the queue")
 	})
 }
 
@@ -215,5 +220,83 @@ func TestAnArrayThatFailsEverywhereEndsSoon(t *testing.T) {
 		began := time.Now()
 		f.a.await(alice, f.a.submit(alice, "--array 1-50 -- sim typo 0s fail"), "FAILED")
 		assert.Less(t, time.Since(began), 30*time.Second)
+	})
+}
+
+func TestARepairedExecutorGetsATrialIfOnlyFailedJobsWait(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.submit(bob, "--cores %d --for 2h -- sim filler 1h", machineCores)
+		f.awaitStart("filler")
+		f.a.breakExecutors(builtIn, worker)
+		f.a.submit(alice, "-- sim victim 1s")
+		f.eventually("a sick executor", func() bool { return strings.Contains(f.a.do(operator, "executors"), "sick") })
+		f.a.breakExecutors()
+		assert.True(t, within(recoveryTime, func() bool { return len(f.starts("victim")) > 0 }))
+	})
+}
+
+func TestRunsFromBeforeAMountWasLostDoNotVouchForTheMachine(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		for i := range 8 { // so that the runs end one by one
+			f.a.submit(bob, "-- sim filler %ds", 2+2*i)
+		}
+		id := f.a.submit(alice, "--array 1-40 -- sim sweep 20s")
+		f.awaitStarts("sweep", 8)
+		f.a.unmounted.Store(worker, true)
+		within(50*time.Second, func() bool { return len(f.starts("sweep")) == 40 })
+		assert.LessOrEqual(t, len(f.startsWhere(func(s start) bool { return s.end == failed })), 4)
+		f.a.try(alice, "cancel %s", id)
+	}, func(c *config.Config) { c.Capacity.Cores = 4 })
+}
+
+func TestAnArrayThatAvoidsAMachineLeavesItToItsOwnersOtherJobs(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.unmounted.Store(worker, true)
+		id := f.a.submit(alice, "--array 1-400 -- sim sweep 5m")
+		f.awaitStarts("sweep", 40+3)
+		f.settle()
+		f.a.unmounted.Clear()
+		f.a.submit(alice, "--array 1-60 -- sim other 1s")
+		assert.True(t, within(15*time.Second, func() bool { return len(f.starts("other")) == 60 }))
+		f.a.do(alice, "cancel %s", id)
+	}, func(c *config.Config) { c.Capacity = config.Capacity{Cores: 40, Memory: 100, Storage: 100} })
+}
+
+func TestAGangThatNeedsASickExecutorRunsAfterItsRepair(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.breakExecutors(worker)
+		id := f.a.submit(alice, "--machines 2 -- sim fit 10s")
+		f.eventually("a sick executor", func() bool { return strings.Contains(f.a.do(operator, "executors"), "sick") })
+		f.a.breakExecutors()
+		f.a.await(alice, id, "COMPLETED")
+	})
+}
+
+func TestAJobThatIsAtFaultEndsSoonBesideBusyMachines(t *testing.T) {
+	for name, busy := range map[string]string{"of its site": "a", "of other sites": "bbcc"} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, min(len(busy), 3), func(t *testing.T, f *federation) {
+				for _, site := range busy {
+					f.a.submit(bob, "--site %c --cores %d --for 5h -- sim filler 4h", site, machineCores)
+				}
+				f.awaitStarts("filler", len(busy))
+				began := time.Now()
+				f.a.await(alice, f.a.submit(alice, "-- sim wrong 1s bad-setup"), "FAILED")
+				assert.Less(t, time.Since(began), 2*time.Minute)
+			})
+		})
+	}
+}
+
+func TestARunKeepsItsVetoWhenItsArrayLeavesTheSite(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.b.do(operator, "drain")
+		f.settle()
+		f.a.do(operator, "drain --executor %s", worker)
+		f.a.unmounted.Store(builtIn, true)
+		f.a.submit(alice, "--site a,b --array 1-4 -- sim sweep 1s veto=1")
+		f.awaitStarts("sweep", 3)
+		f.b.do(operator, "resume")
+		assert.False(t, within(30*time.Second, func() bool { return len(f.a.attempts()) > 4 }))
 	})
 }

@@ -56,6 +56,8 @@ type SiteFailures struct {
 	Excused int               `json:"excused,omitzero"` // how many didn't count against sessions.attempts
 	// Tries is Session.Tries after the last one. Without it, a job with a dead URL would tour the sites for ever.
 	Tries int `json:"tries,omitzero"`
+	// Own says that a probe has shown the last one to be the job's own fault: no other machine is worth a long wait.
+	Own bool `json:"own,omitzero"`
 }
 
 // Any reports whether there was such an attempt.

@@ -17,8 +17,8 @@ type Fault struct {
 }
 
 // Shunned reports whether a job should go elsewhere if it can: the executor is sick, and the job can't be its trial.
-func (e *Executor) Shunned(noTrial bool, now scheduling.Instant) bool {
-	return e.Health.Sick(now) && (noTrial || !e.Health.Admits(now))
+func (e *Executor) Shunned(noRestart bool, now scheduling.Instant) bool {
+	return e.Health.Sick(now) && (noRestart || !e.Health.Admits(now))
 }
 
 // leavesToOthers reports whether a sick executor leaves a job to a healthy one. Jobs that have none stay booked with
@@ -28,7 +28,7 @@ func (e *Executor) leavesToOthers(j *scheduling.Job) bool {
 		return false
 	}
 	now := e.Pool.svc.Now()
-	if !e.Shunned(j.Spec.(*spec).noRestart || j.Failed, now) {
+	if !e.Shunned(j.Spec.(*spec).noRestart, now) {
 		return false
 	}
 	for _, other := range e.all {

@@ -20,8 +20,8 @@ func ArrayKey(owners accounting.Owners, part store.Part) scheduling.ArrayKey {
 }
 
 // RunFailed notes that a run has failed at once, and reports whether its array now begins to avoid the pool.
-func (p *Pool) RunFailed(tx *engine.Tx, array scheduling.ArrayKey) bool {
-	if !p.Steering.Failed(array, tx.Now()) {
+func (p *Pool) RunFailed(tx *engine.Tx, array scheduling.ArrayKey, started scheduling.Instant) bool {
+	if !p.Steering.Failed(array, started, tx.Now()) {
 		return false
 	}
 	state, until := p.svc.state(tx), p.Steering.Avoided(array).End
@@ -31,8 +31,8 @@ func (p *Pool) RunFailed(tx *engine.Tx, array scheduling.ArrayKey) bool {
 }
 
 // RunWorks notes that a run has completed in the pool, or keeps running.
-func (p *Pool) RunWorks(tx *engine.Tx, array scheduling.ArrayKey) {
-	if p.Steering.Succeeded(array, tx.Now()) {
+func (p *Pool) RunWorks(tx *engine.Tx, array scheduling.ArrayKey, started scheduling.Instant) {
+	if p.Steering.Succeeded(array, started, tx.Now()) {
 		p.Free(tx)
 	}
 }

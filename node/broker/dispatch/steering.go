@@ -18,12 +18,12 @@ func (a *Attempt) steer(tx *engine.Tx, s *store.Session, c despatch.Completion) 
 	switch f := c.Failure; {
 	case array == 0 || p == nil || s.Attempt.Stop != "" || a.inputUnreachable:
 	case achieved(c) || keepsRunning(s, now):
-		p.RunWorks(tx, array)
+		p.RunWorks(tx, array, s.Attempt.Started)
 	case f != nil && (f.VetoSeconds > 0 || f.Probe == despatch.ProbeFailed || f.IsOutOfMemory() || f.Code == despatch.ExitRequeue):
 		// These have their own remedies.
-	case p.RunFailed(tx, array):
+	case p.RunFailed(tx, array, s.Attempt.Started):
 		svc := a.svc
-		tx.At(now.Add(failsAtOnce), func(tx *engine.Tx) { svc.lookForWorkingRun(tx, p, array, now.Add(-failsAtOnce)) })
+		tx.At(now.Add(failsAtOnce), func(tx *engine.Tx) { svc.lookForWorkingRun(tx, p, array) })
 		return tx.Change(s, func(s *store.Session) {
 			store.Tell(s, now, ivoa.LevelWarn, "several runs in a row have failed at once on this machine of {site}; the array now prefers others", "site", string(svc.Name))
 		})
@@ -37,14 +37,13 @@ func keepsRunning(s *store.Session, now scheduling.Instant) bool {
 
 // lookForWorkingRun gives a pool back to an array if a run that has started there lately keeps running. Of runs that
 // start together, the bad ones end first.
-func (svc *Service) lookForWorkingRun(tx *engine.Tx, p *booking.Pool, array scheduling.ArrayKey, since scheduling.Instant) {
+func (svc *Service) lookForWorkingRun(tx *engine.Tx, p *booking.Pool, array scheduling.ArrayKey) {
 	for _, a := range svc.state(tx).attempts {
 		if p.Executors[a.Executor] == nil {
 			continue
 		}
-		if s := tx.Session(a.Session); s.Attempt.Running >= since && keepsRunning(s, tx.Now()) && booking.ArrayKey(s.Owners, s.Part) == array {
-			p.RunWorks(tx, array)
-			return
+		if s := tx.Session(a.Session); keepsRunning(s, tx.Now()) && booking.ArrayKey(s.Owners, s.Part) == array {
+			p.RunWorks(tx, array, s.Attempt.Started)
 		}
 	}
 }

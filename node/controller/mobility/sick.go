@@ -22,12 +22,13 @@ func (svc *Service) weighFailures(tx *engine.Tx, s *store.Session, c *candidate)
 	switch {
 	case executors.Sick > 0 && executors.Healthy < max(1, s.Plan.Machines):
 		c.here, c.failing = scheduling.Forever, name+" is sick"
+	case s.Failures.Attempt != s.Attempt.Number && s.NotBefore > tx.Now(): // a move would end its veto
 	case executors.Avoided > 0 && executors.Avoided == executors.Healthy:
 		c.here, c.failing = scheduling.Forever, "the runs of its array fail at "+name
 	case s.Failures.Site != svc.Name || s.Failures.Attempt != s.Attempt.Number:
-	case s.Failures.AtSite > 1 || executors.Untried == 0 && s.Tries+1 >= svc.Sessions.Attempts:
+	case !s.Failures.Own && (s.Failures.AtSite > 1 || executors.Untried == 0 && s.Tries+1 >= svc.Sessions.Attempts):
 		c.here, c.failing = scheduling.Forever, "its attempts at "+name+" have failed"
-	case executors.Untried == 0:
+	case s.Failures.AtSite > 1 || executors.Untried == 0:
 		c.here, c.failing = max(c.here, tx.Now().Add(retryPenalty)), "its attempt at "+name+" has failed"
 	}
 }
