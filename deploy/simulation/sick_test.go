@@ -300,3 +300,13 @@ func TestARunKeepsItsVetoWhenItsArrayLeavesTheSite(t *testing.T) {
 		assert.False(t, within(30*time.Second, func() bool { return len(f.a.attempts()) > 4 }))
 	})
 }
+
+func TestARetryKeepsItsPauseWhenItMoves(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		began := time.Now()
+		id := f.a.submit(alice, "-- sim tour 1s dead-url")
+		f.a.await(alice, id, "FAILED")
+		assert.InDelta(t, 5+20, time.Since(began).Seconds(), 2)
+		assert.Regexp(t, `moved\s+from`, f.a.do(alice, "explain %s", id))
+	})
+}

@@ -8,6 +8,7 @@ import (
 	"starling/api/ivoa"
 	"starling/api/submit"
 	"starling/federation/identity"
+	"starling/scheduling"
 )
 
 // Custody is how a session stands with the federation's record (accounting.Custody).
@@ -58,6 +59,8 @@ type SiteFailures struct {
 	Tries int `json:"tries,omitzero"`
 	// Own says that a probe has shown the last one to be the job's own fault: no other machine is worth a long wait.
 	Own bool `json:"own,omitzero"`
+	// Resume is the end of the pause after the last one, if it counted. A server that is down is so for all sites.
+	Resume scheduling.Instant `json:"resume,omitzero"`
 }
 
 // Any reports whether there was such an attempt.

@@ -27,3 +27,11 @@ func TestAFirstMistakeIsExplained(t *testing.T) {
 			files: files, out: exactly("map.fits\nmoved\n"), err: with("no longer exists")},
 	})
 }
+
+func TestAnInputBelowAFileFailsAtOnce(t *testing.T) {
+	files := map[string]string{"a.fits": "a", "b.fits": "b"}
+	said := all(with("a.fits is a file", "FAILED"), without("next try", "attempt 2"))
+	typedAt(t, processes, []line{
+		{typed: `timeout 60 starling run --data a.fits --data b.fits:/input/a.fits/x -- true`, files: files, status: 1, err: said},
+	})
+}

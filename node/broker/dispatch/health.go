@@ -90,6 +90,8 @@ func (a *Attempt) judge(tx *engine.Tx, s *store.Session, f *despatch.Failure, ra
 		if excused {
 			s.Tries--
 			s.Failures.Excused++
+		} else if f.Code != despatch.CodeLost {
+			s.Failures.Resume = now.Add(veto(s, despatch.Completion{Failure: f}))
 		}
 		if s.Failures.Site != svc.Name {
 			s.Failures.Before, s.Failures.Site, s.Failures.AtSite = s.Failures.Site, svc.Name, 0

@@ -8,6 +8,7 @@ import (
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/billing"
+	"starling/node/broker/booking"
 	"starling/node/broker/offers"
 	"starling/node/engine"
 	"starling/node/problem"
@@ -89,6 +90,9 @@ func (svc *Service) adopt(tx *engine.Tx, caller identity.Caller, offer *store.Se
 	Arrive(s, in.News, tx)
 	if s.Held, s.HeldByOperator = was.Held, was.HeldByOperator; s.Held {
 		s.Plan.Queued, s.Plan.Unreserved = true, true
+	}
+	if s.Failures.Resume > now && booking.MayQueue(s) {
+		s.NotBefore, s.Plan.Queued, s.Plan.Unreserved = s.Failures.Resume, true, true
 	}
 	set.Offers = append(slices.Clone(set.Offers), s.ID) // so that the request stays
 	set.Submitted = in.Submitted

@@ -135,6 +135,9 @@ func (in *inputs) destination(s *despatch.Stage) (where, name string, err error)
 	if link := in.Dir.link(where); link != "" { // of what was unpacked before
 		return "", "", fmt.Errorf("nothing can be put into /%s: /%s is a link", where, link)
 	}
+	if err := in.checkDirectory(where); err != nil {
+		return "", "", err
+	}
 	if name, err = transfer.NameOf(transfer.Request{URL: s.Location, Name: s.File}); err != nil || s.Unpack {
 		return where, name, err
 	}

@@ -174,10 +174,18 @@ func (a *Attempt) checkVolumes() error {
 		if link := a.Dir.link(m.Path); link != "" {
 			return fmt.Errorf("volume /%s can't be mounted: an earlier step has left a link at /%s", m.Path, link)
 		}
-		for at := m.Path; at != "."; at = path.Dir(at) {
-			if info, err := os.Lstat(filepath.Join(a.Dir.Work(), at)); err == nil && !info.IsDir() {
-				return fmt.Errorf("/%s is a file, but the job asks for a directory there: --output and the places of inputs name directories", at)
-			}
+		if err := a.checkDirectory(m.Path); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkDirectory returns an error if a file is in the way of a directory.
+func (a *Attempt) checkDirectory(dir string) error {
+	for at := dir; at != "."; at = path.Dir(at) {
+		if info, err := os.Lstat(filepath.Join(a.Dir.Work(), at)); err == nil && !info.IsDir() {
+			return fmt.Errorf("/%s is a file, but the job asks for a directory there: --output and the places of inputs name directories", at)
 		}
 	}
 	return nil
