@@ -88,8 +88,8 @@ func (y *syncer) syncChain(ctx context.Context, last ...*ivoa.Session) error {
 			return err
 		}
 	}
-	if _, err := os.Stat(y.dir); errors.Is(err, fs.ErrNotExist) { // the changes alone would look like all of it
-		return fmt.Errorf("the job's directory %s no longer exists: move it back,\nor fetch what the job has written with `starling files %s --download DIR`", y.dir, ids[0])
+	if err := checkExists(y.dir, ids[0]); err != nil {
+		return err
 	}
 	if !chain.AllSynced(chain.Jobs) { // else she wants it once more
 		y.synced = chain.Synced
@@ -114,6 +114,14 @@ func (y *syncer) syncChain(ctx context.Context, last ...*ivoa.Session) error {
 	}
 	cli.Say(y.app.Err, "%s has the changes of %s", y.dir, display.Many(len(y.results), "job"))
 	return chain.MarkSynced()
+}
+
+// checkExists refuses a directory that is gone: the changes alone would look like all of it.
+func checkExists(dir, job string) error {
+	if _, err := os.Stat(dir); errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("the job's directory %s no longer exists: move it back,\nor fetch what the job has written with `starling files %s --download DIR`", dir, job)
+	}
+	return nil
 }
 
 // addJob reads the changes of a job, or of all runs of an array.

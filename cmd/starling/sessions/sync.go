@@ -52,6 +52,9 @@ func (w *workdir) writeBack(a *cli.App, ctx context.Context, c *client.Client, s
 	if w.inherited {
 		return y.syncChain(ctx, session)
 	}
+	if err := checkExists(w.name, session.UUID()); err != nil {
+		return err
+	}
 	y.dir, y.failed = w.name, session.Phase != ivoa.SessionCompleted
 	err := w.writeResults(ctx, y, session)
 	if err != nil && ctx.Err() == nil {
@@ -93,9 +96,11 @@ func (w *workdir) writeResults(ctx context.Context, y *syncer, session *ivoa.Ses
 	originals, deletesNothing := originalsOf(ctx, y.client, session)
 	y.merge.MayReplace = func(here, change tree.Entry) bool {
 		err := w.mayReplace(dir, here.Path)
-		switch sent, _, _ := w.sent.Sent(here.Path); {
+		switch sent, _, wasSent := w.sent.Sent(here.Path); {
 		case here.Kind == tree.File && change.Kind == tree.File && originals[here.Path] == here.SHA256: // the job began with these bytes
 			return true
+		case here.Kind == 0 && wasSent && change.Partial: // the changes alone would be half a table
+			err = errors.New("it was moved or deleted here meanwhile")
 		case err != nil || here.Kind == 0:
 		case (here.Kind == tree.Directory) != (change.Kind == tree.Directory):
 			err = fmt.Errorf("here it is a %s, and --sync deletes nothing", here.Kind)

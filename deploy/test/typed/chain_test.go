@@ -59,6 +59,7 @@ func TestAChainRemembersWhatWasSynced(t *testing.T) {
 		{typed: first + `last 'echo second > notes' --after a$$ --sync --name b$$; last 'cat map.fits notes' --after b$$ --name c$$; starling rerun c$$`,
 			files: ignoring, out: exactly("first\nsecond\nfirst\nsecond\n")},
 		{typed: first + `last 'echo second >> map.fits; rm notes' --after a$$ --sync && cat map.fits notes`, files: ignoring, out: exactly("first\nsecond\nfirst\n")},
+		{typed: first + `chmod 750 notes; last 'stat -c %a notes' --after a$$`, files: ignoring, out: exactly("750\n"), err: with("the job won't get map.fits")},
 		{typed: first + `echo mine > notes; last 'cat *' --after a$$`, files: ignoring, out: exactly("mine\n"), err: with("the job won't get map.fits")},
 	})
 }

@@ -6,6 +6,8 @@ func TestSyncCostsNoData(t *testing.T) {
 	set := map[string]string{"obs.ms/flags": "raw\n", "obs.ms/SUB/data": "D\n", "config": "1\n"}
 	fields := map[string]string{"north/vis": "N\n", "south/vis": "S\n"}
 	const show, untouched = `grep -r . | sort`, "config:1\nobs.ms/SUB/data:D\nobs.ms/flags:raw\n"
+	// The client can't sync before it has printed more than a pipe holds.
+	const meanwhile = `meanwhile() { { starling run --workdir $1 --sync -- sh -c "$2; seq 100000"; echo $?; } | { read first; $3; tail -1; }; }; `
 	const inBoth = steps + `for f in north south; do (cd $f; last 'mv vis map' --name s$$ $more); done; `
 	typedAt(t, []*site{sandboxed}, []line{
 		{typed: steps + `last 'echo job | tee obs.ms/flags obs.ms/SUB/data > plot' --name s$$; echo mine > obs.ms/SUB/data; ! starling sync s$$ && ` + show,
@@ -19,6 +21,8 @@ func TestSyncCostsNoData(t *testing.T) {
 		{typed: steps + `! last true --name s$$ --sync --after-any $(step 'echo half > config; false') && ! starling sync s$$ && cat config && starling sync --failed s$$ && cat config`,
 			files: set, out: exactly("1\nhalf\n"), err: with("half written")},
 		{typed: steps + `last 'echo 2 > config' --sync --after-any $(step false) && cat config && ls -A`, files: set, out: exactly("2\nconfig\nobs.ms\n")},
+		{typed: meanwhile + `meanwhile . 'echo job > obs.ms/flags' 'mv obs.ms moved'; ls`, files: set, out: exactly("1\nconfig\nmoved\n"), err: with("moved or deleted")},
+		{typed: meanwhile + `meanwhile obs.ms 'echo job > flags' 'mv obs.ms moved'; ls`, files: set, out: exactly("1\nconfig\nmoved\n"), err: with("no longer exists")},
 
 		{typed: inBoth + `(cd north; starling sync s$$) && ` + show, files: fields, out: exactly("north/map:N\nsouth/vis:S\n")},
 		{typed: `more=--array=1; ` + inBoth + `(cd north; starling sync s$$_1) && ` + show, files: fields, out: exactly("north/map:N\nsouth/vis:S\n")},

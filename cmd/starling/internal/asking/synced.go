@@ -85,5 +85,8 @@ func isUpToDate(ctx context.Context, dir string, merge *tree.Merge) bool {
 	}
 	defer here.Close()
 	update, err := merge.Plan(ctx, here)
-	return err == nil && len(update.Paths(tree.Touch)) == len(update.Changes)
+	return err == nil && !slices.ContainsFunc(update.Changes, func(c *tree.Change) bool {
+		n, err := here.Lookup(c.Path)
+		return err != nil || c.Action != tree.Touch || c.Kind == tree.File && n.Mode() != c.Mode // inheriting would undo a chmod
+	})
 }
