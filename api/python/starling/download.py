@@ -2,16 +2,21 @@
 
 from __future__ import annotations
 
+import errno
 import hashlib
 import os
 import secrets
+import signal
+import stat
 import tempfile
-from contextlib import suppress
+import threading
+from contextlib import contextmanager, suppress
 from typing import Callable, Iterable, Iterator, NamedTuple
 from urllib.parse import quote, unquote_to_bytes
 
+from . import ignore
 from .errors import Error, Incomplete, NodeError, warn
-from .node import Node
+from .node import Node, site_of
 from .upload import Entry, is_local
 
 # Files up to this size are in the pack, which is one transfer for all of them.
@@ -31,6 +36,7 @@ class Result(NamedTuple):
     target: str = ""
     reason: str = ""
     partial: bool = False
+    was: str = ""  # in a list of changes
 
 
 def _parse(line: bytes) -> Result:
@@ -41,7 +47,7 @@ def _parse(line: bytes) -> Result:
     return Result(
         kind, path, int(size), sha256.strip("-"), int(mode, 8) & 0o777,
         None if modified == "-" else int(seconds) * 10 ** 9 + int(fraction.ljust(9, "0")[:9]), int(offset) if packed else None,
-        more.get("target", ""), more.get("reason", ""), more.get("partial") == "true",
+        more.get("target", ""), more.get("reason", ""), more.get("partial") == "true", more.get("was", ""),
     )
 
 
@@ -61,6 +67,15 @@ class Results:
             for page in node.pages(self._base + "/files", attempt=attempt, limit=1000):
                 self.entries += [Result("f", f["name"], f["bytes"], f.get("sha256", "")) for f in page["files"]]
                 self.entries += [Result("o", o["name"], reason=o.get("reason", "it is a " + o["kind"])) for o in page.get("others", [])]
+
+    def originals(self) -> dict[str, str]:
+        """Return the former checksums of the files that the job has changed in its directory, if its executor lists them."""
+        try:
+            job = self._node.get(self._base)
+            lines = b"".join(self._node.stream(f"/stores/sessions/files/{job['meta']['uuid']}.changes?node={quote(site_of(job) or '')}"))
+        except NodeError:
+            return {}
+        return {entry.path: entry.was for entry in map(_parse, lines.splitlines()) if len(entry.was) == 64 and entry.was.isalnum()}
 
     def content(self, entry: Result) -> Iterator[bytes]:
         """Yield a file's content. Small files must be read in the order of the entries."""
@@ -90,32 +105,91 @@ def write_back(results: Results, directory: str, sent: list[Entry]) -> None:
     A file that has changed here stays, and so does the whole top-level directory around it: half a table is worse than none.
     """
     entries = [entry._replace(path=entry.path.removeprefix("work/")) for entry in results.entries if entry.path.startswith("work/")]
-    before = {entry.path: _version(entry.info) for entry in sent}
-    with tempfile.TemporaryDirectory(prefix=".starling-", dir=directory) as staged:
+    before, originals = {entry.path: entry.info for entry in sent}, results.originals()
+    with tempfile.TemporaryDirectory(prefix=".starling-", dir=directory) as staging:
+        staged = os.path.join(staging, "files")
+        _write(os.path.join(staging, ignore.FILE), Result("f", ignore.FILE), [b"*\n"])  # for other jobs' uploads
+
         def fetch(path: str, entry: Result) -> None:
             _write(path, entry, results.content(entry._replace(path="work/" + entry.path)))
 
         def move(path: str, entry: Result) -> None:
-            if entry.kind == "d":
-                _write(path, entry, ())
-            else:
+            if entry.kind != "f":
+                return _write(path, entry, ())
+            try:
                 os.replace(os.path.join(staged, entry.path), path)
+            except OSError as error:
+                if error.errno != errno.EXDEV:
+                    raise
+                _write(path, entry, _read(os.path.join(staged, entry.path)))
 
-        _fail(f"can't be fetched, so {directory} stays as it is", _save([e for e in entries if e.kind in ("f", "l")], staged, fetch))
+        _fail(f"can't be fetched, so {directory} stays as it is", _save([e for e in entries if e.kind == "f"], staged, fetch))
+        conflicts = {e: why for e in entries if (why := _conflict(directory, e, before.get(e.path), originals.get(e.path)))}
         entries = [e for e in entries if e.kind != "d" or not os.path.isdir(os.path.join(directory, e.path))]
-        conflicts = {e.path: e.path.partition("/")[0] for e in entries if _conflicts(os.path.join(directory, e.path), before.get(e.path))}
-        kept = set(conflicts.values())
-        failures = [f"{path}: it was changed here meanwhile, or wasn't sent; {top} stays as it is" for path, top in conflicts.items()]
-        failures += _save([e for e in entries if e.path.partition("/")[0] not in kept], directory, move)
+        kept = {_top(e) for e in conflicts}
+        failures = [f"{e.path}: {why}; {_top(e)} stays as it is" for e, why in conflicts.items()]
+        if conflicts:
+            more = _at_risk(directory, entries) - kept
+            kept |= more
+            failures += [f"{top} stays as it is too" for top in sorted(more)]
+        with _ctrl_c_deferred():
+            failures += _save([e for e in entries if _top(e) not in kept], directory, move)
     _fail(f"are not saved in {directory}", failures)
 
 
-def _version(info: os.stat_result) -> tuple[int, int]:
-    return info.st_size, info.st_ctime_ns
+def _top(entry: Result) -> str:
+    return entry.path.partition("/")[0]
 
 
-def _conflicts(path: str, sent: tuple[int, int] | None) -> bool:
-    return os.path.lexists(path) and _version(os.lstat(path)) != sent
+def _conflict(directory: str, entry: Result, sent: os.stat_result | None, original: str | None) -> str:
+    """Return why a result must not be written, or ""."""
+    path = os.path.join(directory, entry.path)
+    if not os.path.lexists(path):
+        return "it was moved or deleted here meanwhile" if sent and entry.partial else ""
+    if sent and stat.S_ISDIR(sent.st_mode) != (entry.kind == "d"):
+        return "only one of the two versions is a directory, and sync deletes nothing"
+    if entry.kind == "d" and os.path.isdir(path):
+        return ""
+    here = os.lstat(path)  # its times can miss a write through a memory map
+    if not sent or (here.st_size, here.st_ctime_ns) != (sent.st_size, sent.st_ctime_ns) or original and original != _checksum(path):
+        return "it was changed here meanwhile, or wasn't sent"
+    return ""
+
+
+def _at_risk(directory: str, entries: list[Result]) -> set[str]:
+    """Return what else must stay beside a conflict: everything if the directory is a table, or else the sources of renames."""
+    is_table, targets = os.path.exists(os.path.join(directory, "table.dat")), {e.sha256 for e in entries}
+    return {_top(e) for e in entries if is_table or (here := _checksum(os.path.join(directory, e.path))) in targets and here != e.sha256}
+
+
+def _checksum(path: str) -> str | None:
+    if not os.path.isfile(path) or not os.access(path, os.R_OK):
+        return None
+    digest = hashlib.sha256()
+    for chunk in _read(path):
+        digest.update(chunk)
+    return digest.hexdigest()
+
+
+def _read(path: str) -> Iterator[bytes]:
+    with open(path, "rb") as file:
+        while chunk := file.read(1 << 20):
+            yield chunk
+
+
+@contextmanager
+def _ctrl_c_deferred() -> Iterator[None]:
+    if threading.current_thread() is not threading.main_thread() or signal.getsignal(signal.SIGINT) is None:
+        yield
+        return
+    caught: list[int] = []
+    handler = signal.signal(signal.SIGINT, lambda number, _: caught.append(number))
+    try:
+        yield
+    finally:
+        signal.signal(signal.SIGINT, handler)
+        if caught:
+            signal.raise_signal(signal.SIGINT)
 
 
 def _fail(what: str, failures: list[str]) -> None:

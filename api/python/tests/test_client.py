@@ -187,6 +187,7 @@ class Downloads(Case):
         write(dict.fromkeys(names, "old"))
         sent, entries = starling.upload.directory("."), [download.Result("f", "work/" + name) for name in names]
         results = mock.Mock(content=lambda entry: [b"new"], entries=[*entries, download.Result("f", "work/damaged", 3, "0" * 64)])
+        results.originals = dict
         self.assertRaisesRegex(starling.Incomplete, "wrong checksum", download.write_back, results, ".", sent)
         self.assertEqual(["old"] * 4, [Path(name).read_text() for name in names])
         write({names[0]: "mine"})

@@ -1,0 +1,77 @@
+import errno
+import mmap
+import os
+import signal
+import subprocess
+from pathlib import Path
+from unittest import mock
+
+import starling
+from starling import download, upload
+from support import Case, write
+
+
+def contents() -> dict[str, str]:
+    return {str(path): path.read_text() for path in Path().rglob("*") if path.is_file()}
+
+
+class Sync(Case):
+    def check_nothing_changes(self, before: str, job: str, meanwhile: str = "") -> None:
+        subprocess.run(before, shell=True, check=True)
+        sent = upload.directory(".")
+        results = self.client.run(job, workdir=".").wait()._results()
+        subprocess.run(meanwhile, shell=True, check=True)
+        mine = contents()
+        self.assertRaises(starling.Incomplete, download.write_back, results, ".", sent)
+        self.assertEqual(mine, contents())
+
+    def test_the_source_of_a_rename_stays_if_its_target_conflicts(self) -> None:
+        self.check_nothing_changes("echo raw > a", "mv a b; echo new > a", "echo mine > b")
+
+    def test_the_directory_itself_is_a_table(self) -> None:
+        self.check_nothing_changes("touch table.dat table.f0", "echo job | tee table.*", "echo mine > table.dat")
+
+    def test_a_table_was_moved_away(self) -> None:
+        self.check_nothing_changes("mkdir t; touch t/a t/b", "echo job > t/a", "mv t u")
+
+    def test_a_directory_becomes_a_file(self) -> None:
+        self.check_nothing_changes("mkdir -p t/d; touch t/a", "rmdir t/d; echo job | tee t/a t/d")
+
+    def test_a_link_becomes_a_directory(self) -> None:
+        self.check_nothing_changes("mkdir t; ln -s t link", "rm link; mkdir link; echo job > link/a")
+
+    def test_an_edit_that_leaves_the_times_as_they_were(self) -> None:
+        write({"map": "0"})
+        with open("map", "r+b") as file, mmap.mmap(file.fileno(), 0) as mapped:
+            mapped[:] = b"1"  # only the first write to a page changes the times
+            sent = upload.directory(".")
+            results = self.client.run("echo job > map", workdir=".", site="c").wait()._results()
+            mapped[:] = b"2"
+        self.assertRaises(starling.Incomplete, download.write_back, results, ".", sent)
+        self.assertEqual({"map": "2"}, contents())
+
+    def sync_table(self, before_move: mock.Mock) -> None:
+        names, replace = ["t/a", "t/b"], os.replace
+
+        def move(source: str, target: str) -> None:
+            if os.path.dirname(source) != os.path.dirname(target):
+                before_move()
+            replace(source, target)
+
+        write(dict.fromkeys(names, "old"))
+        results = mock.Mock(content=lambda _: [b"new"], originals=dict, entries=[download.Result("f", "work/" + name) for name in names])
+        try:
+            with mock.patch("os.replace", move):
+                download.write_back(results, ".", upload.directory("."))
+        finally:
+            self.assertEqual(dict.fromkeys(names, "new"), contents())
+
+    def test_a_subdirectory_is_on_another_disk(self) -> None:
+        self.sync_table(mock.Mock(side_effect=OSError(errno.EXDEV, "cross-device link")))
+
+    def test_ctrl_c_waits_until_the_table_is_whole(self) -> None:
+        self.addCleanup(signal.signal, signal.SIGINT, signal.signal(signal.SIGINT, signal.default_int_handler))
+        self.assertRaises(KeyboardInterrupt, self.sync_table, mock.Mock(side_effect=lambda: signal.raise_signal(signal.SIGINT)))
+
+    def test_another_job_does_not_upload_the_staged_files(self) -> None:
+        self.sync_table(mock.Mock(side_effect=lambda: self.assertEqual(["t/a", "t/b"], [e.path for e in upload.directory(".") if e.size])))
