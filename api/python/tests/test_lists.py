@@ -68,6 +68,8 @@ class Lists(Case):
         for each in "n1", Path("n1"), ["n1"]:
             self.assertEqual(["p.fits"], names(self.client.request("true", each=each)))
         self.assertEqual(1, sum("a run for each entry" in str(w.message) for w in self.warnings))
+        write({"1.4GHz/r.fits": "r"})
+        self.assertEqual(["r.fits"], names(self.client.request("true", each=["1.4GHz"])))
 
     def test_the_items_of_a_list_can_say_how_they_are_mounted(self) -> None:
         for suffix in ":/sky", ":rw", ":/sky:rw", ":rw,keep":
