@@ -33,9 +33,24 @@ func AllowedRequest(r *ivoa.ExecutionRequest) *ivoa.ExecutionRequest {
 	if timing, is := r.Schedule.Timing.(*ivoa.ArrayTiming); is {
 		own := *timing
 		own.After, own.Retries = nil, ""
+		// Otherwise these say which results, names or indices the runs get.
+		if own.Indices != "" && !own.Inherited && !slices.ContainsFunc(r.Data, isFromJob) {
+			own.AfterAny, own.AfterEach = nil, nil
+		}
 		allowed.Schedule.Timing = &own
 	}
 	return allowed
+}
+
+func isFromJob(d ivoa.DataResource) bool {
+	simple, is := d.(*ivoa.SimpleDataResource)
+	if !is {
+		return false
+	}
+	_, layer := ivoa.LayerOf(d)
+	_, results, _ := ivoa.ParseResultsOf(simple.Location)
+	at, _, _ := ivoa.ParseStored(simple.Location)
+	return layer || results || at.Store == ivoa.StoreSessions
 }
 
 // Repeatable reports whether a crate can run this kind of program.

@@ -30,3 +30,17 @@ func TestTheRerunOfOneRunGetsTheMendedFiles(t *testing.T) {
 			starling sync a$$ && echo mine > 2.txt && starling rerun b$$_1`, files: files, out: exactly("mine\n")},
 	})
 }
+
+func TestTheCrateOfAnArrayNeedsOnlyTheJobsThatItReads(t *testing.T) {
+	const first = `starling run --name a$$ --array 1-2 -- sh -c 'echo $STARLING_ARRAY_INDEX > f'; starling run --name b$$ `
+	const save = `; starling files b$$ --all --crate -d c; `
+	// As for a colleague, who has no such job.
+	const forget = `sed -i -E 's/(after(Any|Each)[\\n": []*)[0-9a-f]{8}/\101000000/' c/*.json && `
+	const rerun = `starling rerun c/ 2>&1`
+	identical := with("identical: 2 of 2")
+	typedAt(t, []*site{sandboxed}, []line{
+		{typed: first + `--array 1-2 --after-any a$$ -- echo x` + save + forget + rerun, out: identical},
+		{typed: first + `--after-each a$$ -- echo x` + save + forget + rerun, out: identical},
+		{typed: first + `--after-each a$$ --data session:a$$ -- find /input` + save + rerun, out: identical},
+	})
+}
