@@ -12,6 +12,7 @@ func TestAnArrayAvoidsAPoolForLongerEachTimeUntilARunWorksThere(t *testing.T) {
 	now := noon
 	assert.False(t, s.Failed(1, now, now))
 	assert.False(t, s.Failed(1, now, now))
+	s.WorksElsewhere(1)
 	for _, span := range []Span{Minute, 4 * Minute, 16 * Minute, Hour, Hour} {
 		assert.False(t, s.Avoids(1, now))
 		assert.True(t, s.Failed(1, now, now))

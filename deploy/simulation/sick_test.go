@@ -310,3 +310,28 @@ func TestARetryKeepsItsPauseWhenItMoves(t *testing.T) {
 		assert.Regexp(t, `moved\s+from`, f.a.do(alice, "explain %s", id))
 	})
 }
+
+func TestPromise10AnArrayThatWorksNowhereDoesNotWaitForBusyMachines(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.submit(bob, "--cores %d --for 5h -- sim filler 4h", machineCores)
+		f.awaitStart("filler")
+		began := time.Now()
+		f.a.await(alice, f.a.submit(alice, "--array 1-20 -- sim typo 0s fail"), "FAILED")
+		assert.Less(t, time.Since(began), 90*time.Second)
+	})
+}
+
+func TestAnArrayThatWorksAtAnotherSiteKeepsAvoidingAMachine(t *testing.T) {
+	for _, length := range []string{"20s", "30m"} {
+		t.Run(length, func(t *testing.T) {
+			simulate(t, 3, func(t *testing.T, f *federation) {
+				f.a.do(operator, "drain --executor %s", worker)
+				f.a.unmounted.Store(builtIn, true)
+				f.c.submit(alice, "--site a,b --array 1-60 -- sim sweep %s", length)
+				// Up to four runs show the fault, and as many that it is still there after a minute.
+				assert.False(t, within(3*time.Minute, func() bool { return len(f.startsWhere(func(s start) bool { return s.end == failed })) > 8 }))
+				assert.GreaterOrEqual(t, len(f.starts("sweep")), 4+3)
+			})
+		})
+	}
+}

@@ -24,6 +24,8 @@ const (
 	baseHeader = "Starling-Base"
 	// SetHeader names the asking node's offer set, to which the answer will belong.
 	SetHeader = "Starling-Offer-Set"
+	// ArrayWorksHeader says that the array of a run has others that haven't failed.
+	ArrayWorksHeader = "Starling-Array-Works"
 	// MoveHeader is MoveAuto or MoveNow, between nodes.
 	MoveHeader     = "Starling-Move"
 	MoveAuto       = "auto" // the node that asks chooses for its user, so the session may move later
@@ -58,6 +60,7 @@ type Question struct {
 	Grants  Grants
 	// Auto and Moving set MoveHeader.
 	Auto, Moving bool
+	ArrayWorks   bool
 	// Deadline is how long the answers may take.
 	Deadline time.Duration
 	Wanted   Wanted
@@ -149,6 +152,9 @@ func (p *Peers) ask(ctx context.Context, caller identity.Caller, q Question, wan
 	header.Set(SetHeader, q.Set.String())
 	for signer, grant := range q.Grants {
 		header.Add(grantsHeader, string(signer)+" "+grant)
+	}
+	if q.ArrayWorks {
+		header.Set(ArrayWorksHeader, "yes")
 	}
 	if q.Moving {
 		header.Set(MoveHeader, MoveNow)

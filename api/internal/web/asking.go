@@ -20,7 +20,7 @@ func (v *Context) Asking() (how offers.Asking, err error) {
 	how.Forwarded = header.Get(foreign.ForwardedHeader) != ""
 	if move := header.Get(fanout.MoveHeader); v.Peer != "" {
 		how.Auto, how.Moving = move == fanout.MoveAuto, move == fanout.MoveNow
-		how.Grants = fanout.GrantsIn(header)
+		how.Grants, how.ArrayWorks = fanout.GrantsIn(header), header.Get(fanout.ArrayWorksHeader) != ""
 	}
 	if set := header.Get(fanout.SetHeader); set != "" && v.Peer != "" {
 		if how.For, err = identity.ParseUUID(set); err != nil {

@@ -26,7 +26,12 @@ func (p *Pool) RunFailed(tx *engine.Tx, array scheduling.ArrayKey, started sched
 	}
 	state, until := p.svc.state(tx), p.Steering.Avoided(array).End
 	p.steered, state.steeredUntil = tx.Now(), max(state.steeredUntil, until)
-	tx.At(until, p.svc.serveQueue)
+	tx.At(until, func(tx *engine.Tx) {
+		if p.svc.Scheduler(tx).HasLastingRun(array, tx.Now()) {
+			p.Steering.WorksElsewhere(array)
+		}
+		p.svc.serveQueue(tx)
+	})
 	return true
 }
 

@@ -9,9 +9,6 @@ import (
 	"starling/scheduling"
 )
 
-// failsAtOnce is how soon a program fails that lacks a mount or a library. Python may need seconds to find out.
-const failsAtOnce = 10 * scheduling.Second
-
 // steer tells a run's pool how the attempt has ended, so that its array avoids a machine that fails all runs.
 func (a *Attempt) steer(tx *engine.Tx, s *store.Session, c despatch.Completion) *store.Session {
 	array, p, now := booking.ArrayKey(s.Owners, s.Part), a.svc.booking.Pools(tx)[s.Plan.Pool], tx.Now()
@@ -23,7 +20,7 @@ func (a *Attempt) steer(tx *engine.Tx, s *store.Session, c despatch.Completion) 
 		// These have their own remedies.
 	case p.RunFailed(tx, array, s.Attempt.Started):
 		svc := a.svc
-		tx.At(now.Add(failsAtOnce), func(tx *engine.Tx) { svc.lookForWorkingRun(tx, p, array) })
+		tx.At(now.Add(scheduling.FailsAtOnce), func(tx *engine.Tx) { svc.lookForWorkingRun(tx, p, array) })
 		return tx.Change(s, func(s *store.Session) {
 			store.Tell(s, now, ivoa.LevelWarn, "several runs in a row have failed at once on this machine of {site}; the array now prefers others", "site", string(svc.Name))
 		})
@@ -32,7 +29,7 @@ func (a *Attempt) steer(tx *engine.Tx, s *store.Session, c despatch.Completion) 
 }
 
 func keepsRunning(s *store.Session, now scheduling.Instant) bool {
-	return s.Attempt.Running != 0 && now.Sub(s.Attempt.Running) >= failsAtOnce
+	return s.Attempt.Running != 0 && now.Sub(s.Attempt.Running) >= scheduling.FailsAtOnce
 }
 
 // lookForWorkingRun gives a pool back to an array if a run that has started there lately keeps running. Of runs that

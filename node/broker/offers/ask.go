@@ -49,6 +49,8 @@ type Asking struct {
 	Auto bool
 	// Moving says that the request is for a session that waits elsewhere. It gets no room that the user's other offers hold.
 	Moving bool
+	// ArrayWorks says that the request is for a run of an array that has others which haven't failed.
+	ArrayWorks bool
 	// Forwarded says that a broker passes the request on, so no further broker is asked.
 	Forwarded bool
 	// Grants are those of the peer that asks, or of the job or array for which the request is made again.
@@ -84,17 +86,19 @@ type Inquiry struct {
 
 	submit.Options
 
-	atOnce  bool
-	moving  bool
-	custody store.Custody
-	origin  []byte
-	set     identity.UUID // of the answer
-	policy  placement.Policy
-	Asked   store.For        // by whom, where another node asks
-	plain   []byte           // the request as JSON, as it came; nil: no other node is asked
-	keeper  identity.Tag     // of the node with the storage that is to be used again; zero: none
-	heard   func(SiteAnswer) // is told of others' answers; nil: nobody is
-	Others  others           // what other nodes say
+	atOnce bool
+	moving bool
+
+	arrayWorks bool
+	custody    store.Custody
+	origin     []byte
+	set        identity.UUID // of the answer
+	policy     placement.Policy
+	Asked      store.For        // by whom, where another node asks
+	plain      []byte           // the request as JSON, as it came; nil: no other node is asked
+	keeper     identity.Tag     // of the node with the storage that is to be used again; zero: none
+	heard      func(SiteAnswer) // is told of others' answers; nil: nobody is
+	Others     others           // what other nodes say
 
 	notifications request.NotifyPlan
 	storeAccess   store.StoreAccess
@@ -166,7 +170,7 @@ func (svc *Service) Inquire(ctx context.Context, caller identity.Caller, req *iv
 	q := &Inquiry{
 		svc:    svc,
 		Parsed: *parsed, atOnce: how.AtOnce, set: svc.Mint.New(svc.Now()), policy: placed, Asked: asked, plain: plain, keeper: keeper, heard: how.Heard, trace: caller.Trace,
-		Options: how.Options,
+		Options: how.Options, arrayWorks: how.ArrayWorks,
 	}
 	q.keepAccess(caller, stores)
 	if svc.asksBrokers(caller, how) {

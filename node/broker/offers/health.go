@@ -22,11 +22,16 @@ func hasMessage(messages []ivoa.Message, kind string) bool {
 
 // avoids reports whether the request is for a run of an array that avoids an executor.
 func (at search) avoids(e *booking.Executor) bool {
-	return at.svc.booking.Steers(at.tx) && e.Pool.Steering.Avoids(booking.ArrayKey(at.Owners, at.Part), at.tx.Now())
+	return e.Pool.Steering.Avoids(at.array, at.tx.Now())
 }
 
 // lookAtHealthy looks for offers of healthy executors, and at the sick or avoided ones only if there is none.
 func (at search) lookAtHealthy(demand scheduling.Demand) found {
+	if at.arrayWorks {
+		for _, p := range at.pools {
+			p.Steering.WorksElsewhere(at.array)
+		}
+	}
 	shunned := func(e *booking.Executor) bool { return e.Shunned(at.NoRestart, at.tx.Now()) || at.avoids(e) }
 	if !slices.ContainsFunc(at.able, shunned) {
 		return at.look(demand)

@@ -63,7 +63,7 @@ func (svc *Service) AskOthers(ctx context.Context, caller identity.Caller, q *In
 	options.Placement = q.policy.Name() // a peer's default may differ
 	q.Others.answers = svc.Network.Ask(traced, caller, fanout.Question{
 		Request: q.plain, Set: q.set, Deadline: svc.Placement.Deadline, Wanted: q.wanted(), Heard: q.hear,
-		Grants: q.storeAccess.Grants, Options: options, Auto: q.custody.Auto, Moving: q.moving,
+		Grants: q.storeAccess.Grants, Options: options, Auto: q.custody.Auto, Moving: q.moving, ArrayWorks: q.arrayWorks,
 	}, nodes)
 	for i := range q.Others.answers {
 		q.leaveOld(&q.Others.answers[i])

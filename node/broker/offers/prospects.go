@@ -60,6 +60,7 @@ func (svc *Service) prospects(tx *engine.Tx, caller identity.Caller, q *Inquiry,
 		return own
 	}
 	at := search{Inquiry: q, tx: tx, caller: caller, set: set, candidates: candidates, pools: pools, able: able, offers: room.offers}
+	at.array = booking.ArrayKey(q.Owners, q.Part)
 	found := at.lookAtHealthy(demand)
 	if start, allowed := at.allowedLater(found, demand); allowed {
 		demand.Start.Earliest = start
@@ -100,6 +101,7 @@ type search struct {
 	pools      []*booking.Pool
 	able       []*booking.Executor
 	offers     int // at most
+	array      scheduling.ArrayKey
 }
 
 // found is what a search has found, and what it has left out.

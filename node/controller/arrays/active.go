@@ -8,6 +8,7 @@ import (
 	"starling/federation/identity"
 	"starling/node/engine"
 	"starling/node/store"
+	"starling/scheduling"
 )
 
 // activeRuns indexes the runs of an array that were accepted and haven't ended, so that no event has to visit them all.
@@ -88,6 +89,28 @@ func (svc *Service) hasRun(array, id identity.UUID) bool {
 	var s *store.Session
 	svc.Engine.Decide(func(tx *engine.Tx) { s, _ = svc.findRun(tx, array, id) })
 	return s != nil
+}
+
+// hasLastingRun reports whether a run of an array has got past its start. It looks at a sample, since it is called for each new run.
+func (svc *Service) hasLastingRun(array identity.UUID) (found bool) {
+	svc.Engine.Decide(func(tx *engine.Tx) {
+		s := arrayOf(tx, array)
+		if s == nil {
+			return
+		}
+		active, sample := svc.active(tx, s), 64
+		for id, run := range active.all {
+			started := max(run.Made, run.Start)
+			if isHere(tx, run) {
+				started = tx.Session(id).Attempt.Running
+			}
+			found = !active.waiting.has(id) && started != 0 && tx.Now().Sub(started) >= scheduling.FailsAtOnce
+			if sample--; found || sample == 0 {
+				return
+			}
+		}
+	})
+	return found
 }
 
 // putRun adds or updates an active run. It must be called within change, and so must dropRun.

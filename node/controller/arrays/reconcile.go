@@ -182,6 +182,7 @@ func (svc *Service) accept(ctx context.Context, s *store.Session, request *ivoa.
 		return run, unusableIfFinal(err)
 	}
 	how := offers.Asking{Options: s.Options, Grants: s.StoreAccess.Grants, InheritedSites: true, MayBeUrgent: s.Array.ByOperator}
+	how.ArrayWorks = s.Array.Failed > 0 && (s.Array.Completed > 0 || svc.hasLastingRun(s.ID))
 	made, err := svc.sessions.Direct(ctx, caller, request, nil, key, how)
 	if err != nil {
 		return run, err

@@ -15,6 +15,7 @@ import (
 	"starling/node/broker/booking"
 	"starling/node/broker/offers"
 	"starling/node/broker/request"
+	"starling/node/engine"
 	"starling/node/problem"
 	"starling/node/site"
 	"starling/node/store"
@@ -127,6 +128,9 @@ func (svc *Service) bestBid(ctx context.Context, k *site.Kept, except []identity
 	if len(r.how.Sites) == 0 {
 		return nil, "no other site that may run it can be reached", nil
 	}
+	svc.Engine.Decide(func(tx *engine.Tx) {
+		r.how.ArrayWorks = svc.booking.Scheduler(tx).HasLastingRun(booking.ArrayKey(k.Owners, k.Described.Part), tx.Now())
+	})
 	best, why, err = svc.offers.BestBid(ctx, r.caller, r.body, r.how, func(bid offers.Bid) string {
 		if price := store.Price(bid.Costs); !r.affordable(bid.Costs) {
 			return fmt.Sprintf("%s costs %s %s, and %s %s were accepted", bid.Node, booking.PriceOf(price.Value), price.Unit, booking.PriceOf(r.limit.Value), r.limit.Unit)
