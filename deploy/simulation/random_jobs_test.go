@@ -150,7 +150,7 @@ func (u *astronomer) followingAnArray(s *submission) {
 func (u *astronomer) withUpload(s *submission) {
 	content := pick(u.dice, s.tag, "common")
 	s.uploads = map[string]string{"table": content}
-	s.flag("--data %s%s", u.sc.file(s.tag+"/table", content), pick(u.dice, "", "", ":rw"))
+	s.flag("--data %s%s", u.sc.file(s.tag+"/table", content), pick(u.dice, "", "", ":rw", ":rw,keep"))
 }
 
 func (u *astronomer) inWorkdir(s *submission) {
