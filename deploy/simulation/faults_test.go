@@ -190,6 +190,15 @@ func (s *site) breakExecutors(names ...string) {
 	}
 }
 
+// unmount has every program fail at once at some executors, and mends all others.
+func (s *site) unmount(names ...string) {
+	s.f.note("FAULT executors without their mount at %s: %v", s.name, names)
+	s.unmounted.Clear()
+	for _, name := range names {
+		s.unmounted.Store(name, true)
+	}
+}
+
 // isolate cuts some sites off from all others. Their users and executors still reach them.
 func (f *federation) isolate(sites ...*site) {
 	for _, s := range sites {

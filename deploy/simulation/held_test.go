@@ -11,13 +11,17 @@ import (
 	"starling/api/ivoa"
 )
 
-// submitTimed submits what only sbatch asks for, whose launcher the simulated machines can't run.
-func (s *site) submitTimed(tag, schedule string) string {
-	request := fmt.Sprintf(`{"executable": {"kind": %q, "command": ["sim", %q, "5s"]}, "schedule": {%s},
+// timedRequest has what only sbatch asks for, whose launcher the simulated machines can't run.
+func timedRequest(name, tag, schedule string) string {
+	return fmt.Sprintf(`{"executable": {"meta": {"name": %q}, "kind": %q, "command": ["sim", %q, "5s"], "environment": {"TAG": %[3]q}},
+		"schedule": {%s},
 		"storage": [{"kind": %q, "meta": {"name": "output"}}],
 		"compute": {"kind": %q, "volumes": [{"kind": %q, "path": "/output", "mode": "READWRITE", "resource": "output"}]}}`,
-		ivoa.KindProcess, tag, schedule, ivoa.KindSimpleStorage, ivoa.KindSimpleCompute, ivoa.KindSimpleVolume)
-	return s.do(alice, "run --detach -f %s", s.f.file(tag+".json", request))
+		name, ivoa.KindProcess, tag, schedule, ivoa.KindSimpleStorage, ivoa.KindSimpleCompute, ivoa.KindSimpleVolume)
+}
+
+func (s *site) submitTimed(tag, schedule string) string {
+	return s.do(alice, "run --detach -f %s", s.f.file(tag+".json", timedRequest(tag, tag, schedule)))
 }
 
 func TestAJobThatIsSubmittedHeldStartsOnlyWhenReleased(t *testing.T) {

@@ -86,9 +86,6 @@ func (m *machine) Run(ctx context.Context, d *despatch.Despatch, report executor
 			done.Failure.VetoSeconds = 3600
 			return &done, nil
 		}
-		if _, unmounted := m.site.unmounted.Load(m.name); unmounted {
-			p.Command = []string{"sim", p.Command[1], "0s", "fail"}
-		}
 		if slices.Contains(p.Command, "slow-release") {
 			releasing = lingerTime
 		}
@@ -168,12 +165,15 @@ func (p *program) launch(ctx context.Context, action string) error {
 	if d.Tracked != "" {
 		s.workdir = readTree(filepath.Join(a.Dir.Work(), d.Tracked))
 	}
+	_, s.unmounted = p.site.unmounted.Load(p.name)
 	if d.Gang != nil {
 		s.rank = d.Gang.Rank
 	}
 	s = p.site.f.begin(s)
 	p.site.f.note("%s starts: %s, attempt %d, inputs %v", s, s.id, d.Attempt, s.inputs)
-	defer p.sendSteps(ctx, s)
+	if !s.unmounted {
+		defer p.sendSteps(ctx, s)
+	}
 	if name := p.Environment["APPEND"]; name != "" {
 		if err := writeFile(filepath.Join(a.Dir.Work(), d.Tracked, name+s.index), s.workdir[name+s.index]+" "+s.tag); err != nil {
 			return err
@@ -187,6 +187,9 @@ func (p *program) launch(ctx context.Context, action string) error {
 
 // wait returns how and when the program ends.
 func (p *program) wait(ctx context.Context, s start) (end string, at time.Time) {
+	if s.unmounted {
+		return failed, s.began
+	}
 	duration, err := time.ParseDuration(p.Command[2])
 	if s.isEngine() {
 		duration += sendTime
@@ -235,7 +238,7 @@ func (p *program) outcome(ctx context.Context, s start) (*despatch.Completion, e
 	case s.end == succeeded:
 		a.Ended.ExitCode = new(0)
 		return nil, nil
-	case s.end == failed && p.lacksMemory():
+	case s.end == failed && !s.unmounted && p.lacksMemory():
 		return a.OutOfMemory(), nil
 	case s.end == failed:
 		a.Ended.ExitCode = new(1)

@@ -25,6 +25,7 @@ type spec struct {
 	workdir         bool              // it has its owner's directory, and writes a file there that is named by its tag and index
 	stored          bool              // those files lie in homes
 	named           bool              // $NAME is the name of such a file, its own or inherited
+	fromCrate       bool              // its directory is a copy, which no job inherits
 	after           []dependency
 }
 
@@ -132,6 +133,11 @@ func (sc *scenario) startsOf(j *job, index string) []start {
 	return sc.startsWhere(func(s start) bool { return j.owns(s) && s.index == index })
 }
 
+// unmountedStarts returns the job's starts that a lost mount has failed, on any of their machines.
+func (sc *scenario) unmountedStarts(j *job) []start {
+	return sc.startsWhere(func(s start) bool { s.rank = 0; return s.unmounted && j.owns(s) })
+}
+
 // mayBeForgotten reports whether the job's site may have been lost before the record knew of the job.
 func (sc *scenario) mayBeForgotten(j *job) bool {
 	return sc.forgettable(j.asked) || sc.forgettable(j.answered)
@@ -193,7 +199,7 @@ func (sc *scenario) mayFail(j *job) bool {
 		}
 	}
 	wasPreempted := slices.ContainsFunc(sc.startsWhere(j.owns), func(s start) bool { return s.end == preempted })
-	return len(j.failing)+len(j.runCancels) > 0 || sc.hopeless(j) ||
+	return len(j.failing)+len(j.runCancels)+len(sc.unmountedStarts(j)) > 0 || sc.hopeless(j) ||
 		j.grows && j.owner.User == carol.User || // her hard limit may refuse the larger attempt
 		j.noRestart && (wasPreempted || sc.during(outage|drained|sick, j.asked, end)) ||
 		len(j.sites) == 1 && sc.since(dataLoss, j.asked)

@@ -25,7 +25,7 @@ func (sc *scenario) checkStarts(j *job) {
 		sc.checkSteps(j, s)
 		for _, d := range j.after {
 			d = d.of(s)
-			if j.workdir && d.workdir && !d.reads && !d.anyEnd && !d.leftIn(s) {
+			if j.workdir && d.workdir && !d.fromCrate && !d.reads && !d.anyEnd && !d.leftIn(s) {
 				sc.blame(j, "directory not inherited", "%s has %v after %s", s, s.workdir, d.job)
 			}
 			if !slices.ContainsFunc(j.meant(d), func(p *job) bool { return sc.precedes(p, s, d) }) {
@@ -177,7 +177,8 @@ func (sc *scenario) checkWait(j *job, s start) {
 		return
 	}
 	for _, site := range sc.up() {
-		if j.mayRunAt(site.name) && !slices.ContainsFunc(meanwhile, func(o start) bool { return o.site == site.name }) {
+		avoided := j.isArray() && slices.ContainsFunc(sc.unmountedStarts(j), func(o start) bool { return o.site == site.name })
+		if j.mayRunAt(site.name) && !avoided && !slices.ContainsFunc(meanwhile, func(o start) bool { return o.site == site.name }) {
 			sc.blame(j, "waited beside an idle site", "%s, while %s was idle", s, site.name)
 			return
 		}

@@ -12,7 +12,7 @@ func episodes() []episode {
 	return []episode{
 		(*scenario).killNode, (*scenario).cutPower, (*scenario).cutPower, (*scenario).pauseNode, (*scenario).partition, (*scenario).cutOneWay,
 		(*scenario).slowLinks, (*scenario).delayOutbox, (*scenario).runOutOfSpace, (*scenario).skewClock, (*scenario).sicken,
-		(*scenario).runLowOnSpace, (*scenario).replaceDisk, (*scenario).replaceDisk, (*scenario).removeSite,
+		(*scenario).loseMount, (*scenario).runLowOnSpace, (*scenario).replaceDisk, (*scenario).replaceDisk, (*scenario).removeSite,
 		(*scenario).drainSite, (*scenario).runUrgentJob, (*scenario).closePeriod, (*scenario).setFreshLimit,
 	}
 }
@@ -154,6 +154,13 @@ func (sc *scenario) sicken(s *site, meanwhile func()) {
 	s.breakExecutors(pick(sc.dice, []string{builtIn}, []string{worker}, []string{builtIn, worker})...)
 	meanwhile()
 	s.breakExecutors()
+}
+
+// loseMount needs no entry in the timeline: each start that it fails says so.
+func (sc *scenario) loseMount(s *site, meanwhile func()) {
+	s.unmount(pick(sc.dice, []string{builtIn}, []string{worker}, []string{builtIn, worker})...)
+	meanwhile()
+	s.unmount()
 }
 
 // maySpare reports whether the federation can do without a site's copy of the log, and waits until that is safe.

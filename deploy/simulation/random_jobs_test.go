@@ -2,11 +2,12 @@ package simulation
 
 import (
 	"fmt"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"starling/api/ivoa"
 )
 
 // submission is a command line in the making, with what it means.
@@ -155,7 +156,7 @@ func (u *astronomer) withUpload(s *submission) {
 
 func (u *astronomer) inWorkdir(s *submission) {
 	s.workdir = true
-	s.flag("--workdir %s --env APPEND=%s.", filepath.Dir(u.sc.file(u.User+"-project/script", "sim")), s.tag)
+	s.flag("--workdir %s --env APPEND=%s.", u.project(), s.tag)
 }
 
 func (u *astronomer) afterAnother(s *submission) {
@@ -188,11 +189,30 @@ func (*astronomer) releasingSlowly(s *submission) { s.arguments = append(s.argum
 
 func (u *astronomer) submit() { u.submitWith(u.options...) }
 
-func (u *astronomer) submitWith(options ...jobOption) *job {
-	s := &submission{job: &job{shared: new(false), spec: spec{
+func (u *astronomer) newJob() *job {
+	return &job{shared: new(false), spec: spec{
 		owner: u.user, name: pick(u.dice, "fit", "image", "merge"), tag: fmt.Sprintf("%s%d", u.User, len(u.jobs)+1),
 		indices: []string{""}, cores: 1, machines: 1,
-	}}}
+	}}
+}
+
+// submitHeld submits a job or an array as `sbatch --hold` does.
+func (u *astronomer) submitHeld() {
+	j, timing := u.newJob(), fmt.Sprintf(`"kind": %q`, ivoa.KindHeldTiming)
+	if u.chance(0.5) {
+		j.indices, timing = []string{"1", "2", "3"}, timing+`, "indices": "1-3"`
+	}
+	if before := u.recent(); before != nil && u.chance(0.5) {
+		j.after, timing = []dependency{{job: before}}, timing+fmt.Sprintf(`, "after": [%q]`, before.id)
+	}
+	request := timedRequest(j.name, j.tag, `"requested": {"duration": "PT4M"}, "timing": {`+timing+`}`)
+	if u.create(j, "run --detach -f "+u.sc.file(j.tag+"/request.json", request)); j.id != "" {
+		j.holds = []hold{{order: order{typed: j.asked, answered: j.asked.Add(-orderTime), ok: true}}} // it binds at once
+	}
+}
+
+func (u *astronomer) submitWith(options ...jobOption) *job {
+	s := &submission{job: u.newJob()}
 	for _, option := range options {
 		if u.chance(option.probability) && (option.workflows || !s.workflow) {
 			option.apply(u, s)
@@ -245,6 +265,9 @@ func (u *astronomer) rerun() {
 	old := u.preferring(func(j *job) bool { return j.rerun == nil && j.followsFailure() })
 	// During a fault, the old job could still start somewhere, and witnesses couldn't tell the two apart.
 	if old == nil || old.rerun != nil || old.workflow || !ended(u.look(old)) || u.sc.since(outage, time.Now()) {
+		return
+	}
+	if u.hasSynced(old) { // it would add to its own results
 		return
 	}
 	j := &job{spec: old.spec, original: old, shared: old.shared, sharedAt: old.sharedAt}

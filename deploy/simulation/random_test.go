@@ -53,6 +53,7 @@ func newScenario(f *federation, d dice) *scenario {
 	options, actions := some(d, 0.7, jobOptions()), append(some(d, 0.7, userActions()), slices.Repeat([]userAction{(*astronomer).submit}, 6)...)
 	pace := pick(d, 20*time.Second, 35*time.Second, 50*time.Second)
 	for _, u := range []user{alice, bob, carol} {
+		f.file(u.User+"-project/script", "sim")
 		sc.users = append(sc.users, &astronomer{sc: sc, dice: newDice(d.Uint64()), user: u, options: options, actions: actions, pace: pace})
 	}
 	return sc

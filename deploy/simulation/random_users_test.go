@@ -25,6 +25,7 @@ func userActions() []userAction {
 		(*astronomer).rerun, (*astronomer).rerun, onRecent((*astronomer).cancel), onRecent((*astronomer).hold), (*astronomer).releaseAll,
 		onRecent((*astronomer).share), onRecent((*astronomer).readLogs), onRecent((*astronomer).explain), (*astronomer).cancelAtTheEnd,
 		onRun((*astronomer).cancelRun), onRun((*astronomer).holdRun), (*astronomer).extendWaiting, onRecent((*astronomer).resize),
+		(*astronomer).submitHeld, (*astronomer).sync, (*astronomer).sync, (*astronomer).rerunCrate,
 	}
 }
 

@@ -24,6 +24,7 @@ type start struct {
 	workdir        map[string]string // the files of its uploaded directory
 	checkpoint     string            // the result() of the start that saved the checkpoint which this one found
 	refusal        string            // of one of its steps, if it is a workflow's engine
+	unmounted      bool              // its machine had lost a mount, so it failed at once
 	began, ended   time.Time
 	end            string // "" while it runs
 }
