@@ -63,3 +63,15 @@ func TestRunWaitsForALongUploadOfTheSameFile(t *testing.T) {
 		require.Equal(t, map[string]string{"table": line}, f.awaitStart("fit").inputs)
 	})
 }
+
+func TestASiteThatHasLostAnUploadGetsItBackForARun(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		id := f.a.submit(alice, "--site a,b --array 1-30 --cores 2 --data %s -- sim scan 30s", f.file("table", "1 2 3"))
+		f.awaitStarts("scan", 4)
+		f.settle()
+		f.a.loseDisk()
+		time.Sleep(pastTakeover(f.a))
+		f.a.start()
+		f.b.await(alice, id, "COMPLETED")
+	})
+}

@@ -77,7 +77,7 @@ func (svc *Service) FetchUpload(ctx context.Context, s *store.Session, f ivoa.Se
 	if _, found := svc.node.UserFiles.Touch(file, f.SHA256); found {
 		return nil
 	}
-	if identity.NodeName(f.Node) == svc.node.Name && s.Custody.Epoch == 0 || svc.node.Network == nil {
+	if identity.NodeName(f.Node) == svc.node.Name && !s.Custody.Kept || svc.node.Network == nil { // no other node has a copy
 		return problem.New(problem.CodeGone, "file %q is not at node %s any more: it was sent too long before the job was accepted", f.Name, f.Node)
 	}
 	return svc.await(ctx, svc.transferOf(s, f))
