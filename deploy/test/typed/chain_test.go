@@ -54,6 +54,7 @@ func TestADriverSubmitsItsChainWithSbatch(t *testing.T) {
 func TestAChainRemembersWhatWasSynced(t *testing.T) {
 	ignoring := map[string]string{".starlingignore": "*.fits\n"}
 	const first = steps + `last 'echo first | tee map.fits > notes' --sync --name a$$; `
+	const diverged = first + `last 'echo second >> map.fits' --after a$$ --name b$$; echo mine > notes; `
 	typedAt(t, []*site{sandboxed}, []line{
 		{typed: first + `last 'echo second > notes' --after a$$ --sync --name b$$; last true --after b$$ --name c$$; starling provenance c$$`, out: with("echo first", "echo second")},
 		{typed: first + `last 'echo second > notes' --after a$$ --sync --name b$$; last 'cat map.fits notes' --after b$$ --name c$$; starling rerun c$$`,
@@ -61,6 +62,9 @@ func TestAChainRemembersWhatWasSynced(t *testing.T) {
 		{typed: first + `last 'echo second >> map.fits; rm notes' --after a$$ --sync && cat map.fits notes`, files: ignoring, out: exactly("first\nsecond\nfirst\n")},
 		{typed: first + `chmod 750 notes; last 'stat -c %a notes' --after a$$`, files: ignoring, out: exactly("750\n"), err: with("the job won't get map.fits")},
 		{typed: first + `echo mine > notes; last 'cat *' --after a$$`, files: ignoring, out: exactly("mine\n"), err: with("the job won't get map.fits")},
+		{typed: diverged + `last 'cat *' --after b$$`, files: ignoring, status: 1, err: with("the job won't get map.fits", "two different ways: map.fits")},
+		{typed: diverged + `starling sync b$$ && cat map.fits && last 'cat *' --after b$$`, files: ignoring, out: exactly("first\nsecond\nmine\n"), err: with("the job won't get map.fits")},
+		{typed: diverged + `starling sync b$$ && rm .starlingignore && last 'cat *' --after b$$`, files: ignoring, out: exactly("first\nsecond\nmine\n")},
 	})
 }
 
