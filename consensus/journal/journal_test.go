@@ -387,19 +387,44 @@ func TestOpenWaitsForTheOneBefore(t *testing.T) {
 	m.stop()
 }
 
-// Who has moved the database away finds no new one in its place.
+// A child process that is just starting has a copy of each descriptor.
 func TestAChildProcessDoesNotKeepTheLock(t *testing.T) {
 	t.Parallel()
 	path := crashed(t)
-	database, err := lock(path, 0)
+	before, err := lock(path, 0)
 	require.NoError(t, err)
-	inherited, err := unix.Dup(int(database.Fd()))
+	opened := make(chan error, 1)
+	go func() {
+		j, err := open(path, time.Minute)
+		if err == nil {
+			err = j.closeFiles()
+		}
+		opened <- err
+	}()
+	var waiting int
+	require.Eventually(t, func() bool { waiting = otherDescriptor(before); return waiting >= 0 }, time.Minute, time.Millisecond)
+	inherited, err := unix.Dup(waiting)
 	require.NoError(t, err)
 	defer unix.Close(inherited)
-	unlock(database)
+	unlock(before)
+	require.NoError(t, <-opened)
 	require.NoError(t, settle(path))
 }
 
+// otherDescriptor returns another descriptor that this process has of a file, or -1.
+func otherDescriptor(f *os.File) int {
+	var want, got unix.Stat_t
+	own := int(f.Fd())
+	_ = unix.Fstat(own, &want)
+	for fd := range own + 1024 { // the lowest free number is given out
+		if fd != own && unix.Fstat(fd, &got) == nil && got.Dev == want.Dev && got.Ino == want.Ino {
+			return fd
+		}
+	}
+	return -1
+}
+
+// Who has moved the database away finds no new one in its place.
 func TestSettleMakesNoDatabase(t *testing.T) {
 	t.Parallel()
 	path := crashed(t)
