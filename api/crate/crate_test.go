@@ -113,6 +113,13 @@ func TestTheFilesOfAnUploadSurviveTheWayThroughPeersAndACrate(t *testing.T) {
 	assert.Equal(t, withUpload().Archives, s.Archives)
 }
 
+func TestACrateThatListsOnlyPartOfAnUploadIsRefused(t *testing.T) {
+	metadata, err := withUpload().Encode(Downloaded)
+	require.NoError(t, err)
+	_, err = Decode([]byte(strings.Replace(string(metadata), `"collectionSize": 3`, `"collectionSize": 4`, 1)))
+	assert.ErrorContains(t, err, "3 of the 4 files")
+}
+
 func TestACrateGivesOnlyTheOptionsThatSayHowAJobRuns(t *testing.T) {
 	l := sample("out")
 	l.Jobs[0].Options = submit.Options{Requeue: true, RetryWithMore: 2, Shared: true, Crate: true, Priority: "urgent", Sites: []identity.NodeName{"a"}}
@@ -121,11 +128,15 @@ func TestACrateGivesOnlyTheOptionsThatSayHowAJobRuns(t *testing.T) {
 	s, err := Decode(metadata)
 	require.NoError(t, err)
 	assert.Equal(t, submit.Options{Requeue: true, RetryWithMore: 2}, s.Options)
+	assert.Equal(t, submit.Options{Priority: "low"}, AllowedOptions(submit.Options{Priority: "low"}), "it displaces nobody")
 }
 
 func TestACrateNotifiesNobodyAndJoinsNoOtherJob(t *testing.T) {
 	r := &ivoa.ExecutionRequest{Notify: make([]ivoa.NotifyTarget, 1), RerunOf: "a", Membership: ivoa.Membership{PartOf: "b"}}
 	assert.Equal(t, new(ivoa.ExecutionRequest), AllowedRequest(r))
+
+	r.Schedule = &ivoa.RequestSchedule{Timing: &ivoa.ArrayTiming{Indices: "1-3", After: []string{"c"}, AfterAny: []string{"d"}, Retries: "e"}}
+	assert.Equal(t, &ivoa.ArrayTiming{Indices: "1-3"}, AllowedRequest(r).Schedule.Timing)
 }
 
 func TestEveryWayOutOfAJobIsFound(t *testing.T) {
@@ -142,6 +153,16 @@ func TestEveryWayOutOfAJobIsFound(t *testing.T) {
 		r.Executable = &ivoa.Task{Results: []ivoa.TaskResult{{Path: "/sent"}}}
 		assert.Contains(t, Exported(r), "/sent")
 	}
+}
+
+func TestWritableDataOfAnArrayAreAWayOutSinceEachRunMayGetAStore(t *testing.T) {
+	r := new(ivoa.ExecutionRequest)
+	r.Data = []ivoa.DataResource{&ivoa.SimpleDataResource{Component: ivoa.Component{Meta: &ivoa.Metadata{Name: "set"}}, Location: "https://example.org/set"}}
+	r.Compute = new(ivoa.SimpleComputeResource)
+	r.Compute.Mounted().Volumes = []ivoa.VolumeMount{&ivoa.SimpleVolumeMount{Path: "/set", Resource: "set", Mode: ivoa.ReadWrite}}
+	assert.Empty(t, Exported(r))
+	r.Schedule = &ivoa.RequestSchedule{Timing: new(ivoa.ArrayTiming)}
+	assert.Equal(t, []string{"/set"}, Exported(r))
 }
 
 func FuzzDecode(f *testing.F) {
