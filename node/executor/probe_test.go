@@ -48,6 +48,8 @@ func TestFailuresThatComeTogetherShareAProbe(t *testing.T) {
 			require.NoError(t, err)
 			e.diagnose(t.Context(), &despatch.Failure{Code: 1})
 			assert.Zero(t, c.prober.calls, "a program's own failure needs no probe")
+			e.diagnose(t.Context(), &despatch.Failure{Code: CodeInternal, Retry: true, VetoSeconds: 60})
+			assert.Zero(t, c.prober.calls, "nor does a veto")
 			var attempts sync.WaitGroup
 			for range 100 {
 				attempts.Go(func() {
@@ -61,4 +63,15 @@ func TestFailuresThatComeTogetherShareAProbe(t *testing.T) {
 			assert.LessOrEqual(t, c.prober.calls, 2, name)
 		})
 	}
+}
+
+func TestALaterFailureGetsAProbeOfItsOwn(t *testing.T) {
+	prober := &fakeProber{complete: true}
+	e, err := New(Options{Backend: prober, Logger: slog.New(slog.DiscardHandler)})
+	require.NoError(t, err)
+	assert.Equal(t, despatch.ProbePassed, e.probe(t.Context()))
+	prober.err = errors.New("read-only")
+	assert.Equal(t, despatch.ProbeFailed, e.probe(t.Context()))
+	prober.complete, prober.err = false, nil
+	assert.Empty(t, e.probe(t.Context()))
 }
