@@ -54,7 +54,7 @@ func TestAStaleArrayCancelsNoRun(t *testing.T) {
 		f.awaitStart("scan")
 		f.a.pause()
 		f.cut(f.a, f.b)
-		time.Sleep(19 * time.Second)
+		f.awaitStarts("scan", 2) // by the node that has taken the array over
 		f.a.resume()
 		time.Sleep(4 * time.Second)
 		f.mendLinks()
