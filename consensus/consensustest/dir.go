@@ -1,19 +1,14 @@
 package consensustest
 
 import (
+	"fmt"
+	"hash/crc32"
 	"os"
-	"sync"
 	"testing"
 )
 
 // memoryFiles is where files are kept in memory, on machines that have such a place.
 const memoryFiles = "/dev/shm"
-
-// roots has the parent of each running test's directories.
-var roots = struct {
-	sync.Mutex
-	byTest map[testing.TB]string
-}{byTest: map[testing.TB]string{}}
 
 // Dir is a new directory for the files of a test: in memory where there is room, since flushes to a busy disk take
 // longer than all else in a test. Benchmarks, which measure the disk, get one there.
@@ -22,36 +17,20 @@ var roots = struct {
 // registered after it can stop nodes whose directories are made later.
 func Dir(t testing.TB) string {
 	t.Helper()
-	roots.Lock()
-	defer roots.Unlock()
-	if roots.byTest[t] == "" {
-		roots.byTest[t] = newRoot(t)
-		t.Cleanup(func() {
-			roots.Lock()
-			defer roots.Unlock()
-			delete(roots.byTest, t)
-		})
-	}
-	dir, err := os.MkdirTemp(roots.byTest[t], "")
-	if err != nil {
-		t.Fatal(err)
-	}
-	return dir
-}
-
-func newRoot(t testing.TB) string {
-	t.Helper()
 	if _, measures := t.(*testing.B); measures || !roomy(memoryFiles) {
 		return t.TempDir()
 	}
-	dir, err := os.MkdirTemp(memoryFiles, "starling-test-")
+	parent := fmt.Sprintf("%s/starling-test-%d-%x", memoryFiles, os.Getpid(), crc32.ChecksumIEEE([]byte(t.Name())))
+	if os.Mkdir(parent, 0o700) == nil {
+		t.Cleanup(func() {
+			if err := os.RemoveAll(parent); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+	dir, err := os.MkdirTemp(parent, "")
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() {
-		if err := os.RemoveAll(dir); err != nil {
-			t.Error(err)
-		}
-	})
 	return dir
 }
