@@ -33,16 +33,10 @@ func TestPromise10AnArrayIsAsWideAsTheFederation(t *testing.T) {
 		assert.Regexp(t, `and 999,?\d{3} runs waiting in arrays`, f.b.do(alice, "queue --limit 1"))
 
 		f.b.do(alice, "cancel %s", id)
-		cancelled := time.Now()
 		f.eventually("no run is left", func() bool {
 			return strings.Count(f.b.quietly(alice, "queue --limit 1").out, ": 0 running, 0 reserved, 0 queued") == 3
 		})
-		// The cancel takes a moment to reach each run, in which a waiting one may get a core that another has left.
-		late := f.starts("wide")[all:]
-		assert.Less(t, len(late), all/2, "waiting runs are cancelled first")
-		for _, s := range late {
-			assert.Less(t, s.began.Sub(cancelled), orderTime, "%s has started after the cancel", s)
-		}
+		assert.Equal(t, all, len(f.starts("wide")), "a run has started after the cancel")
 	}, func(c *config.Config) { c.Capacity = config.Capacity{Cores: cores, Memory: 1000, Storage: 1000} })
 }
 

@@ -100,6 +100,9 @@ func (svc *Service) adopt(tx *engine.Tx, caller identity.Caller, offer *store.Se
 	tx.Add(s)
 	svc.Keep(tx, s, nil)
 	svc.bookTaken(tx, s, paid, f)
+	if array := tx.Session(s.Part.Of); array.In(store.StageEnded) && array.Array != nil { // it has come for the cores of the cancelled runs
+		svc.CancelPart(tx, tx.Session(s.ID))
+	}
 	return nil
 }
 
