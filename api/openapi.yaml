@@ -2471,6 +2471,7 @@ components:
             noRestart: {type: boolean, description: "Its program is never started a second time."}
             requeue: {type: boolean, description: "It goes on from its checkpoint after the time limit."}
             crate: {type: boolean, description: "The directories that it sends become RO-Crates."}
+            stopping: {type: boolean, description: "Its phase is final, but its program or some of its runs haven't stopped yet, and may write more results."}
             notify:
               type: array
               description: The notifications that were asked for, without their addresses.

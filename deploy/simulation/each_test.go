@@ -3,13 +3,18 @@ package simulation
 import (
 	"fmt"
 	"maps"
+	"os"
+	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"starling/node/config"
 )
 
 // storeSets puts directories into Alice's home, each with a file that has its path.
@@ -167,4 +172,24 @@ func TestFailuresShowTheirLastLinesOrThatNothingRan(t *testing.T) {
 			assert.Contains(t, o.text(), "never ran")
 		}
 	})
+}
+
+func TestPromise10AFileThatFitsNoSiteHoldsUpNoOther(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		const files, tooLarge = 24, 20
+		for i := range files {
+			f.file(fmt.Sprintf("raw/%02d", i+1), "small")
+		}
+		f.a.do(alice, "cp -r %s home:", f.path("raw"))
+		for path := range readTree(f.a.config.Data) {
+			if n, err := strconv.Atoi(filepath.Base(path)); err == nil && strings.Contains(path, "/raw/") && n > 1 && n <= 1+tooLarge {
+				require.NoError(t, os.Truncate(filepath.Join(f.a.config.Data, path), 1<<40))
+			}
+		}
+		id := f.a.submit(alice, "--each home:raw/* -- sim scan 1s")
+		require.True(t, within(20*time.Second, func() bool { return len(f.starts("scan")) == files-tooLarge }))
+		assert.Regexp(t, `run \d+ \(\d+\) can't start at present`, f.a.try(alice, "explain %s", id).text())
+		f.a.await(alice, id, "FAILED")
+		assert.Contains(t, f.a.try(alice, "explain %s", id).text(), fmt.Sprint(tooLarge, " are given up"))
+	}, func(c *config.Config) { c.Sessions.Lapse = 5 * time.Minute })
 }

@@ -129,3 +129,21 @@ func TestPromise8APendingRunIsItsOwners(t *testing.T) {
 		assert.Equal(t, []string{"2-3", "2"}, []string{shown.Array.Pending, shown.Array.Held})
 	})
 }
+
+func TestPromise10HeldRunsDoNotStopTheirArray(t *testing.T) {
+	for _, at := range []string{"a", "b"} {
+		t.Run(at, func(t *testing.T) {
+			simulate(t, 3, func(t *testing.T, f *federation) {
+				f.site(at).occupy(time.Minute)
+				id := f.a.submit(alice, "--site %s --array 1-14 -- sim scan 1s", at)
+				f.settle()
+				for i := range 8 {
+					f.a.do(alice, "hold %s_%d", id, i+1)
+				}
+				require.True(t, within(2*time.Minute, func() bool { return len(f.starts("scan")) == 6 }))
+				f.a.do(alice, "release %s", id)
+				f.a.await(alice, id, "COMPLETED")
+			})
+		})
+	}
+}

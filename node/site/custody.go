@@ -156,6 +156,15 @@ func ReadKept(view accounting.View, id identity.UUID) (*Kept, error) {
 	return k, err
 }
 
+// IsHeld reports whether the record has a session as held.
+func IsHeld(view accounting.View, id identity.UUID) bool {
+	var described struct {
+		Held bool `json:"held"`
+	}
+	custody, _ := ledger.FindCustody(view, id)
+	return custody != nil && json.Unmarshal(custody.State, &described) == nil && described.Held
+}
+
 // Kept is ReadKept with a view of its own.
 func (n *Node) Kept(ctx context.Context, id identity.UUID) (k *Kept, err error) {
 	err = n.Record.View(ctx, func(view accounting.View) (err error) {

@@ -92,6 +92,11 @@ func (s *Session) finalStage() Stage {
 // In reports whether the session is in one of the stages. A nil session is in none.
 func (s *Session) In(stages Stage) bool { return s != nil && s.Stage()&stages != 0 }
 
+// StillStopping reports whether a job has its final phase while its program, or a run of it, goes on.
+func StillStopping(s *Session) bool {
+	return s.In(StageAborting) || s.In(StageEnded) && s.Array != nil && s.Array.Active() > 0
+}
+
 // ChangedJob reports whether a change has accepted a job, or has changed or ended an active one that stays at this node.
 func ChangedJob(was, is *Session) bool {
 	return was.In(StageOffered|Active) && Accepted(is) && !is.Custody.Gone

@@ -61,7 +61,7 @@ func ViewSession(s *store.Session, request *ivoa.ExecutionRequest) *ivoa.Session
 	}
 	view.Started, view.Ended = store.Instant(s.Attempt.Running), ended(s)
 	view.Priority, view.NoRestart, view.Requeue, view.Waiting = string(s.Priority), s.NoRestart, s.Requeue, waiting(s)
-	view.Crate = s.Crate
+	view.Crate, view.Stopping = s.Crate, store.StillStopping(s)
 	view.Steps, view.Usage = viewSteps(s.Attempt.Steps), viewUsage(s.Attempt.Usage)
 	view.RetryWithMore = int64(s.RetryWithMore)
 	view.Notify = viewNotify(s)

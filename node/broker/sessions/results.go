@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"starling/api/despatch"
 	"starling/federation/identity"
@@ -60,6 +61,9 @@ func (svc *Service) FinalResults(reader identity.Caller, id identity.UUID) (*Res
 	}
 	if !store.Terminal(s.Phase) {
 		return nil, problem.New(problem.CodeConflict, "job %s is %s: its results can be read when it has ended", id, s.Phase)
+	}
+	if s.In(store.StageAborting) {
+		return nil, &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: time.Second, Detail: fmt.Sprintf("job %s is still saving its files", id)}
 	}
 	return svc.resultsFor(reader, s)
 }

@@ -15,6 +15,7 @@ import (
 type activeRuns struct {
 	all     runSet
 	waiting runSet // not running
+	held    runSet // waiting, and held
 	remote  runSet // not live at this node
 	news    runSet // remote, and to be looked up at the next reconciliation
 }
@@ -47,6 +48,7 @@ func (r *activeRuns) track(tx *engine.Tx, run store.Run) {
 	here := own != nil && !own.Custody.Gone
 	r.all[run.ID] = run
 	r.waiting.keepIf(here && !isRunning(own) || !here && run.Waits(tx.Now()), run)
+	r.held.keepIf(here && own.Held || !here && r.held.has(run.ID), run)
 	r.remote.keepIf(!here, run)
 	r.news.keepIf(!here && r.news.has(run.ID), run)
 }
@@ -67,7 +69,7 @@ func (svc *Service) active(tx *engine.Tx, s *store.Session) *activeRuns {
 			svc.Store.Fail(err)
 		}
 	}
-	t.runs = &activeRuns{runSet{}, runSet{}, runSet{}, runSet{}}
+	t.runs = &activeRuns{runSet{}, runSet{}, runSet{}, runSet{}, runSet{}}
 	for _, run := range slices.Concat(rows, s.Array.Running) {
 		t.runs.track(tx, run)
 	}
@@ -130,7 +132,7 @@ func (svc *Service) putRun(tx *engine.Tx, s *store.Session, run store.Run) {
 
 func (svc *Service) dropRun(tx *engine.Tx, s *store.Session, id identity.UUID) {
 	runs, a := svc.active(tx, s), s.Array
-	for _, set := range []runSet{runs.all, runs.waiting, runs.remote, runs.news} {
+	for _, set := range []runSet{runs.all, runs.waiting, runs.held, runs.remote, runs.news} {
 		delete(set, id)
 	}
 	if i := slices.IndexFunc(a.Running, func(run store.Run) bool { return run.ID == id }); i >= 0 {

@@ -52,7 +52,7 @@ func (svc *Service) readAfter(ctx context.Context, caller identity.Caller, reque
 		if a.After = append(a.After, id); anyhow {
 			a.AfterAny = append(a.AfterAny, id)
 		}
-		if !store.Terminal(before.Phase) {
+		if !hasStopped(before) {
 			unfinished = append(unfinished, id)
 		}
 	}
@@ -118,7 +118,7 @@ func (svc *Service) mustWait(ctx context.Context, caller identity.Caller, reques
 		return false, err
 	}
 	for _, ref := range refs {
-		if s, err := svc.sessions.Job(ctx, caller, ref.id); err != nil || !store.Terminal(s.Phase) {
+		if s, err := svc.sessions.Job(ctx, caller, ref.id); err != nil || !hasStopped(s) {
 			return err == nil, err
 		}
 	}

@@ -84,7 +84,7 @@ func (svc *Service) cancelAtNode(ctx context.Context, s *store.Session, runs []s
 			if ctx.Err() != nil {
 				return nil
 			}
-			err := svc.cancel(ctx, s, run)
+			stopping, err := svc.cancel(ctx, s, run)
 			if fault, is := errors.AsType[*fanout.Fault](err); is && fault.Status != 0 { // it may say yes to the next
 				return nil
 			}
@@ -93,7 +93,7 @@ func (svc *Service) cancelAtNode(ctx context.Context, s *store.Session, runs []s
 			}
 			done.Add(1)
 			svc.Engine.Decide(func(tx *engine.Tx) {
-				if !isHere(tx, run) { // else it is counted when it has stopped
+				if !isHere(tx, run) && !stopping { // else it is counted when it has stopped
 					svc.ended(tx, s.ID, run.ID, ivoa.SessionCancelled, "")
 				}
 			})
@@ -107,7 +107,7 @@ func (svc *Service) cancelAtNode(ctx context.Context, s *store.Session, runs []s
 var errNoNode = errors.New("no node of the federation has it")
 
 // cancel cancels a run of an array that was cancelled.
-func (svc *Service) cancel(ctx context.Context, s *store.Session, run store.Run) error {
+func (svc *Service) cancel(ctx context.Context, s *store.Session, run store.Run) (stopping bool, err error) {
 	here := false
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		if here = isHere(tx, run); here {
@@ -117,19 +117,19 @@ func (svc *Service) cancel(ctx context.Context, s *store.Session, run store.Run)
 	at := svc.Locate(ctx, run.ID)
 	switch {
 	case here:
-		return nil
+		return false, nil
 	case at.Node == "":
-		return errNoNode
+		return false, errNoNode
 	case at.Node == svc.Name || at.Lost: // it has ended here, or is cancelled in the record
 		_, err := svc.sessions.Update(ctx, s.Array.For.Caller(), run.ID, ivoa.SetPhase(ivoa.SessionCancelled), "")
 		if problem.Is(err, problem.CodeConflict) {
-			return nil
+			return false, nil
 		}
-		return err
+		return false, err
 	}
 	node := at.Node
 	ctx, stop := context.WithTimeout(ctx, patience)
 	defer stop()
-	_, _, err := svc.Network.Cancel(ctx, s.Array.For.Caller(), node, run.ID)
-	return err
+	there, _, err := svc.Network.Cancel(ctx, s.Array.For.Caller(), node, run.ID)
+	return err == nil && there != nil && there.Stopping, err
 }

@@ -47,6 +47,8 @@ func (svc *Service) runChanged(tx *engine.Tx, was, is *store.Session) {
 		svc.ended(tx, s.ID, is.ID, is.Phase, whyFailed(is))
 	case !isRunning(was) && isRunning(is):
 		svc.running(tx, s)
+	case is.Held && !was.Held: // another can wait in its place
+		svc.worker.Add(s.ID)
 	}
 }
 

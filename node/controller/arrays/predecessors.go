@@ -81,6 +81,9 @@ func (svc *Service) endsOfJobs(ctx context.Context, s *store.Session, jobs []ide
 		if job.Run != "" {
 			phase = svc.endOfRun(ctx, s, job, phase, lookUp)
 		}
+		if phase != "" && phase != ivoa.SessionCompleted && slices.Contains(store.DeferredOf(s).AfterAny, job) && !svc.predecessorHasStopped(ctx, s, job) {
+			phase = ""
+		}
 		phases = append(phases, phase)
 	}
 	return phases

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"strconv"
 	"time"
@@ -70,7 +71,11 @@ func (svc *Service) advance(ctx context.Context, id identity.UUID) (more bool) {
 		return false
 	}
 	room, step := 0, svc.submitRun
-	svc.Engine.Decide(func(tx *engine.Tx) { room = svc.room(tx, arrayOf(tx, id)) })
+	svc.Engine.Decide(func(tx *engine.Tx) {
+		if room = svc.room(tx, arrayOf(tx, id)); room > 0 {
+			ready = svc.stateOf(tx, s).oversized.next(ready)
+		}
+	})
 	positions := ready.First(room)
 	if len(positions) > 0 && len(s.Array.AfterEach) > 0 && !s.Array.Unlisted {
 		positions, step = svc.dueRuns(ctx, s, room), svc.submitFollower
@@ -119,13 +124,14 @@ func (svc *Service) askFor(ctx context.Context, s *store.Session, position int, 
 	if ctx.Err() != nil {
 		return false
 	}
-	orphan, held, never := false, false, whyNever(s, err)
+	orphan, held, putOff, never := false, false, false, whyNever(s, err)
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		switch now := arrayOf(tx, s.ID); {
 		case now == nil:
 			orphan = err == nil
 		case err == nil:
 			svc.taken(tx, now, made, position)
+			svc.stateOf(tx, now).oversized.streak = 0
 			if held = now.Held; held { // in the same instant
 				svc.sessions.HoldRun(tx, now, made)
 			}
@@ -133,7 +139,9 @@ func (svc *Service) askFor(ctx context.Context, s *store.Session, position int, 
 		case never != "":
 			svc.skip(tx, now, position, name, never)
 		default:
-			svc.refused(tx, now, err)
+			if putOff = svc.putOff(tx, now, position, err); !putOff {
+				svc.refused(tx, arrayOf(tx, s.ID), err)
+			}
 		}
 	})
 	if err == nil {
@@ -145,11 +153,11 @@ func (svc *Service) askFor(ctx context.Context, s *store.Session, position int, 
 		}
 	}
 	if orphan && svc.wasCancelled(ctx, s.ID) { // in the same instant, with no other run
-		if left := svc.cancel(ctx, s, made); left != nil {
+		if _, left := svc.cancel(ctx, s, made); left != nil {
 			svc.Log.WarnContext(site.ThreadOf(s), "a run of a cancelled array is not cancelled", "session", made.ID.String(), "error", left)
 		}
 	}
-	return err == nil || never != ""
+	return err == nil || never != "" || putOff
 }
 
 // wasCancelled reports whether an array that is no longer live here was cancelled. If another node has taken it over
@@ -268,6 +276,9 @@ func (svc *Service) observe(ctx context.Context, id identity.UUID) (s *store.Ses
 		return s
 	}
 	ends, begun := svc.ends(ctx, s, runs)
+	maps.DeleteFunc(ends, func(run identity.UUID, phase ivoa.SessionPhase) bool {
+		return phase != ivoa.SessionCompleted && !svc.runHasStopped(ctx, run)
+	})
 	for some := range slices.Chunk(runs, maxCounted) {
 		svc.Engine.Decide(func(tx *engine.Tx) {
 			for _, run := range some {

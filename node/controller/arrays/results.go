@@ -91,6 +91,8 @@ func (svc *Service) Resolve(ctx context.Context, caller identity.Caller, request
 			return problem.New(problem.CodeConflict, "%s has not ended, so sites can't make offers for a job that reads its results yet: `starling run` without --pick (POST /direct) waits for it", called(s))
 		case s.Phase != ivoa.SessionCompleted && !slices.Contains(anyhow, ref.id):
 			return problem.New(problem.CodeConflict, "%s", unsuccessful(s))
+		case s.Stopping:
+			return problem.New(problem.CodeUnavailable, "%s is still saving its files", called(s))
 		}
 		places, err := svc.placesOf(ctx, caller, s, ref)
 		if err != nil {

@@ -51,6 +51,7 @@ type state struct {
 	recounted   bool               // it has read all its runs from the record
 	lossCheck   scheduling.Instant // when it next looks for lost runs
 	turns       turns
+	oversized   oversized
 	runs        *activeRuns        // nil until Service.active has read them
 	nextSweep   scheduling.Instant // when the watcher may look at its remote runs again
 }

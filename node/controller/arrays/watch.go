@@ -7,6 +7,7 @@ import (
 	"starling/accounting"
 	"starling/federation/identity"
 	"starling/node/engine"
+	"starling/node/site"
 	"starling/node/store"
 	"starling/scheduling"
 )
@@ -74,6 +75,7 @@ const sweptPerSecond = 2000
 func (svc *Service) sweep(ctx context.Context, id identity.UUID) {
 	var runs []store.Run
 	svc.Engine.Decide(func(tx *engine.Tx) { runs = svc.runsToSweep(tx, arrayOf(tx, id)) })
+	svc.noteHeldRuns(ctx, id, runs)
 	runs = slices.DeleteFunc(runs, func(run store.Run) bool {
 		return !svc.hasNews(ctx, awaited{id: run.ID, start: run.Waits(svc.Now())})
 	})
@@ -82,6 +84,27 @@ func (svc *Service) sweep(ctx context.Context, id identity.UUID) {
 			if s, run := svc.findRun(tx, id, run.ID); s != nil {
 				svc.active(tx, s).news[run.ID] = run
 				svc.worker.Add(id)
+			}
+		}
+	})
+}
+
+// noteHeldRuns reads from the record which of an array's waiting runs are held at other sites.
+func (svc *Service) noteHeldRuns(ctx context.Context, array identity.UUID, runs []store.Run) {
+	held := map[identity.UUID]bool{}
+	_ = svc.Record.View(ctx, func(view accounting.View) error { // hasNews meets the same error
+		for _, run := range runs {
+			if run.Waits(svc.Now()) {
+				held[run.ID] = site.IsHeld(view, run.ID)
+			}
+		}
+		return nil
+	})
+	svc.Engine.Decide(func(tx *engine.Tx) {
+		for id, isHeld := range held {
+			if s, run := svc.findRun(tx, array, id); s != nil && svc.active(tx, s).held.has(id) != isHeld {
+				svc.active(tx, s).held.keepIf(isHeld, run)
+				svc.worker.Add(array)
 			}
 		}
 	})
@@ -106,6 +129,7 @@ func (svc *Service) runsToSweep(tx *engine.Tx, s *store.Session) []store.Run {
 			svc.watcher.AddAfter(struct{}{}, run.Start.Sub(now).Duration())
 		default:
 			delete(active.waiting, id)
+			delete(active.held, id)
 			svc.worker.Add(s.ID)
 		}
 	}

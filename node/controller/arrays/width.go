@@ -36,8 +36,8 @@ func (svc *Service) room(tx *engine.Tx, s *store.Session) int {
 	if s.Held || len(a.After) > 0 || t.pausedUntil > tx.Now() || a.TooManyFailed() {
 		return 0
 	}
-	waiting := len(svc.active(tx, s).waiting)
-	started := a.Active() - waiting
+	active := svc.active(tx, s)
+	started, waiting := a.Active()-len(active.waiting), max(0, len(active.waiting)-len(active.held))
 	maxSubmissions := max(1, svc.Offers.HoldGroupsPerUser/4) // more might push out its user's other open offers
 	room := min(cmp.Or(t.indices.AtOnce, a.Total)-a.Active(), max(minWaiting, started+started/2)-waiting, 1+started/runsPerSubmission, maxSubmissions)
 	if !svc.Speaks(store.DeferredSince) { // earlier releases can't read gaps, so runs are submitted in order
