@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"go.etcd.io/bbolt"
@@ -30,11 +31,17 @@ func BoltOptions() *bbolt.Options {
 	}
 }
 
-// Explain names bbolt's ways to say that a file is damaged.
+// Damaged reports whether an error is one of bbolt's ways to say that a file is damaged.
+func Damaged(err error) bool {
+	return errors.Is(err, bolterrors.ErrInvalid) || errors.Is(err, bolterrors.ErrChecksum) ||
+		errors.Is(err, bolterrors.ErrVersionMismatch) || errors.Is(err, io.ErrUnexpectedEOF) ||
+		err != nil && strings.HasPrefix(err.Error(), "file size too small") // for which bbolt has no value
+}
+
+// Explain adds advice to an error of bbolt.
 func Explain(err error) error {
 	switch {
-	case errors.Is(err, bolterrors.ErrInvalid), errors.Is(err, bolterrors.ErrChecksum),
-		errors.Is(err, bolterrors.ErrVersionMismatch), errors.Is(err, io.ErrUnexpectedEOF):
+	case Damaged(err):
 		return fmt.Errorf("%w: %w; restore it from a backup", ErrCorrupt, err)
 	case errors.Is(err, bolterrors.ErrTimeout):
 		return fmt.Errorf("another process has it open: %w", err)

@@ -11,6 +11,8 @@
 // A checkpoint stores bbolt's list of free pages, so that opening needs no walk through the file. The
 // transactions between two checkpoints don't: the list can be far larger than their changes.
 //
+// A torn last record is left out. A journal with any other fault is refused (ErrBroken).
+//
 // A program that knows nothing of journals reads the file as it is after a clean end, and also
 // after a crash of the process alone, unless that was killed while it did the journal's changes again.
 // What it writes then counts more than a journal that is left.

@@ -28,6 +28,9 @@ const (
 	magic        = "starling"
 	headerSize   = 8 + 8 + len(boltfile.Head{}) + 4
 	recordHeader = 4 + 8 + 4
+	// voided follows the zeroed header of a file that counts no more, to tell that from a lost sector. Releases up to
+	// format 4 don't write it.
+	voided = "obsolete"
 	// step is by how much a file grows: to write into what is there takes less than to append.
 	step = 256 << 10
 )
@@ -42,6 +45,10 @@ type file struct {
 	size    int64
 	records []record  // those that were there when it was opened
 	keeps   *bbolt.Tx // sees the checkpoint, so that bbolt leaves its pages alone; nil: none is needed
+
+	obsolete bool   // it says voided
+	damage   error  // found when it was opened
+	orphans  []byte // what followed a zeroed header then, unless it was obsolete
 }
 
 type record struct {
@@ -67,21 +74,20 @@ func openFile(path string) (*file, error) {
 // read takes what is whole: a crash may have left a part of the last record.
 func (f *file) read(text []byte) {
 	if len(text) < headerSize || string(text[:8]) != magic || binary.BigEndian.Uint32(text[headerSize-4:]) != checksum(text[:headerSize-4]) {
+		f.readHeadless(text)
 		return
 	}
 	f.valid, f.mark, f.end = true, text[8:16], int64(headerSize)
 	copy(f.base[:], text[16:])
-	for rest := text[headerSize:]; len(rest) >= recordHeader; {
-		length, transaction := int(binary.BigEndian.Uint32(rest)), binary.BigEndian.Uint64(rest[4:])
-		if length > len(rest)-recordHeader || transaction != f.last()+1 {
+	for {
+		rest := text[f.end:]
+		transaction, size := peek(rest)
+		if size == 0 || transaction != f.last()+1 || !f.isWhole(rest[:size]) {
+			f.damage = f.checkTail(rest)
 			return
 		}
-		changes := rest[recordHeader:][:length]
-		if binary.BigEndian.Uint32(rest[12:]) != checksum(f.mark, rest[:12], changes) {
-			return
-		}
-		f.records = append(f.records, record{transaction, Changes{changes}})
-		rest, f.end = rest[recordHeader+length:], f.end+int64(recordHeader+length)
+		f.records = append(f.records, record{transaction, Changes{rest[recordHeader:size]}})
+		f.end += int64(size)
 	}
 }
 
@@ -101,7 +107,7 @@ func (f *file) begin(base boltfile.Head) error {
 	if _, err := f.WriteAt(binary.BigEndian.AppendUint32(header, checksum(header)), 0); err != nil {
 		return err
 	}
-	f.valid, f.base, f.end, f.records = true, base, int64(headerSize), nil
+	f.valid, f.obsolete, f.base, f.end, f.records = true, false, base, int64(headerSize), nil
 	f.size = max(f.size, f.end)
 	return nil
 }
@@ -140,16 +146,16 @@ func (f *file) drop(from int64) error {
 
 // void has the file count no more, durably. Then nobody needs its checkpoint.
 func (f *file) void() error {
-	if !f.valid {
+	if f.obsolete {
 		return nil
 	}
-	if _, err := f.WriteAt(make([]byte, headerSize), 0); err != nil {
+	if _, err := f.WriteAt(append(make([]byte, headerSize), voided...), 0); err != nil {
 		return err
 	}
 	if err := f.flush(); err != nil {
 		return err
 	}
-	f.valid, f.records = false, nil
+	f.valid, f.obsolete, f.records, f.damage, f.orphans = false, true, nil, nil, nil
 	return f.release()
 }
 

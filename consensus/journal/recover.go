@@ -100,12 +100,15 @@ func (j *Journal) left() []*file {
 
 // rewind takes the database back to the checkpoint that the journal follows.
 func (j *Journal) rewind(database *os.File) error {
-	left := j.left()
-	if len(left) == 0 {
-		return nil
-	}
 	if database == nil {
 		return j.forget()
+	}
+	if err := checkDamage(j.files, database); err != nil {
+		return err
+	}
+	left := j.left()
+	if len(left) == 0 {
+		return j.forget() // which marks the files of older releases as obsolete
 	}
 	base, last := left[0].base, left[len(left)-1].last()
 	newest, err := boltfile.Newest(database)
@@ -169,20 +172,23 @@ func (j *Journal) Serve(db *bbolt.DB, mapped int64) error {
 // Settle makes a database whole that a crash has left, for those who read it without its journal. One
 // that is in use is left to who uses it.
 func Settle(database string) error {
-	if _, err := os.Stat(database); boltfile.Missing(err) {
+	opened, err := os.Open(database)
+	if boltfile.Missing(err) {
 		return nil
+	} else if err != nil {
+		return err
 	}
-	var left bool
-	for _, path := range Paths(database) {
+	defer opened.Close()
+	files := [2]*file{{}, {}}
+	for i, path := range Paths(database) {
 		text, err := os.ReadFile(path)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
-		var f file
-		f.read(text)
-		left = left || f.valid
+		files[i].read(text)
 	}
-	if !left {
+	// Files that are being written may look damaged, so only settle, which takes the lock, says that they are.
+	if !files[0].valid && !files[1].valid && checkDamage(files, opened) == nil {
 		return nil
 	}
 	if err := settle(database); !errors.Is(err, errInUse) {

@@ -159,6 +159,17 @@ func TestADamagedBlockIsFoundAtTheStart(t *testing.T) {
 	assert.ErrorContains(t, err, "it does not hold what was written to it")
 }
 
+func TestAVeryShortStateIsRefusedWithAdvice(t *testing.T) {
+	dir := consensustest.Dir(t)
+	f := openState(t, dir)
+	require.NoError(t, f.Close())
+	for _, size := range []int64{8192, 5000, 4096, 100, 1} {
+		require.NoError(t, os.Truncate(f.Path, size))
+		_, err := OpenState(Options{Dir: dir})
+		assert.ErrorContains(t, err, "restore it from a backup", "%d bytes", size)
+	}
+}
+
 func FuzzDecodeBlock(f *testing.F) {
 	f.Add(encodeBlock([]row{{[]byte("ha"), []byte("one")}, {[]byte("hb"), []byte{}}}))
 	f.Fuzz(func(t *testing.T, stored []byte) {

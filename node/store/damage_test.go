@@ -90,6 +90,11 @@ func TestAFileThatIsTornIsNotOpened(t *testing.T) {
 			require.NoError(t, db.Close())
 			require.NoError(t, os.Truncate(path, int64(end-1)))
 		},
+		"it ends in its second head": func(t *testing.T, path string, _ []byte) { require.NoError(t, os.Truncate(path, 5000)) },
+		"it ends in its first head":  func(t *testing.T, path string, _ []byte) { require.NoError(t, os.Truncate(path, 100)) },
+		"its journal is nonsense": func(t *testing.T, path string, _ []byte) {
+			require.NoError(t, os.WriteFile(path+".journal1", []byte("nonsense"), 0o600))
+		},
 		"both of its heads are nonsense": func(t *testing.T, path string, data []byte) {
 			random := rand.New(rand.NewPCG(1, 1))
 			for i := range 2 * 4096 {

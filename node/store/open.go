@@ -56,7 +56,7 @@ const (
 )
 
 // Settle makes a file whole that a crash has left, for those who read it without a store.
-func Settle(path string) error { return journal.Settle(path) }
+func Settle(path string) error { return explain(journal.Settle(path)) }
 
 // whole refuses a file that ends before its last page: what reads there is ended by the
 // operating system.
@@ -82,7 +82,7 @@ func explain(err error) error {
 	switch {
 	case errors.Is(err, bolterrors.ErrTimeout):
 		return errors.New("another process has it open")
-	case errors.Is(err, bolterrors.ErrInvalid), errors.Is(err, bolterrors.ErrChecksum), errors.Is(err, bolterrors.ErrVersionMismatch):
+	case boltfile.Damaged(err), errors.Is(err, journal.ErrBroken):
 		return fmt.Errorf("%w: %w", err, ErrDamaged)
 	}
 	return err

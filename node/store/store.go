@@ -134,7 +134,7 @@ func openAsItIs(options Options) (*Store, error) {
 	}
 	written, err := journal.Open(options.Path)
 	if err != nil {
-		return nil, fmt.Errorf("open the session store: %w", err)
+		return nil, fmt.Errorf("open the session store: %w", explain(err))
 	}
 	db, mapped, err := open(options.Path)
 	if err != nil {
