@@ -9,9 +9,6 @@ import (
 // custodySince is the version of the commands that let sessions move between nodes.
 const custodySince = 5
 
-// SpeaksCustody reports whether a log whose members all know a version of the commands can keep sessions.
-func SpeaksCustody(version int) bool { return version >= custodySince }
-
 // Custody says which node has a session that hasn't ended. It is deleted when the session ends.
 //
 // The epoch counts how often the session was taken from a node. Every command names the epoch that its sender knows,

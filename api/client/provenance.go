@@ -6,15 +6,15 @@ import (
 	"errors"
 	"io"
 	"net/http"
-	"strings"
 
+	"starling/api/wire"
 	"starling/node/data/transfer"
 )
 
 // Provenance returns the metadata of a job's RO-Crate.
 func (c *Client) Provenance(ctx context.Context, id string) ([]byte, error) {
 	got, err := c.do(ctx, call{method: http.MethodGet, path: sessionPath(id) + "/provenance"})
-	if problem, is := errors.AsType[*Problem](err); is && NotFound(err) && strings.HasPrefix(problem.Detail, "there is no such path") {
+	if problem, is := errors.AsType[*Problem](err); is && wire.LacksRoute(problem.Status, problem.Detail) {
 		return nil, errors.New("this node's release has no provenance: ask another node")
 	}
 	if err != nil {

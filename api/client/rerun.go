@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"net/url"
-	"strings"
 
 	"starling/api/ivoa"
 	"starling/api/wire"
@@ -22,7 +21,7 @@ func (c *Client) Rerun(ctx context.Context, id string, failed bool, with wire.Re
 		what.query = url.Values{"failed": {"true"}}
 	}
 	session, err := c.accept(ctx, what)
-	if problem, is := errors.AsType[*Problem](err); is && NotFound(err) && strings.HasPrefix(problem.Detail, "there is no such path") {
+	if problem, is := errors.AsType[*Problem](err); is && wire.LacksRoute(problem.Status, problem.Detail) {
 		return nil, errors.New("this node's release is too old to rerun a job: submit it again with `starling run`")
 	}
 	if problem, is := errors.AsType[*Problem](err); is && problem.Field == "/change" && with.Change.Check() == nil {

@@ -7,9 +7,9 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"strings"
 
 	"starling/api/shell"
+	"starling/api/wire"
 	"starling/federation/tracing"
 )
 
@@ -40,7 +40,7 @@ func (c *Client) OpenShell(ctx context.Context, id string) (net.Conn, error) {
 	}
 	body, _ := io.ReadAll(resp.Body)
 	problem := c.problemOf(resp, body)
-	if problem.Status == http.StatusNotFound && strings.HasPrefix(problem.Detail, "there is no such path") {
+	if wire.LacksRoute(problem.Status, problem.Detail) {
 		return nil, errors.New("this node, or the one that runs the job, is too old to open a shell")
 	}
 	return nil, problem

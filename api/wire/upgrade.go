@@ -37,3 +37,11 @@ type AssignedName struct {
 	// Left is the directory in the owner's home with the files whose paths were taken.
 	Left string `json:"left,omitempty"`
 }
+
+// NoSuchPath is how every release says that it lacks a route. Its code is that of any missing thing, so the words must stay.
+const NoSuchPath = "there is no such path"
+
+// LacksRoute reports whether a problem comes from a node that is too old for the request's route.
+func LacksRoute(status int, detail string) bool {
+	return status == 404 && strings.Contains(detail, NoSuchPath)
+}

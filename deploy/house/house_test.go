@@ -21,7 +21,7 @@ const root = "../.."
 
 // The leaves import nothing of ours; any room may use them.
 var leaves = []string{
-	"accounting/expression", "api/auth/exchange", "api/despatch", "api/shell", "api/ivoa", "api/ivoa/imagename",
+	"accounting/expression", "api/auth/exchange", "api/despatch", "api/feature", "api/shell", "api/ivoa", "api/ivoa/imagename",
 	"federation/backoff", "federation/identity", "federation/outbound", "federation/secretfile", "federation/text", "federation/tracing",
 	"node/data/atomicfile", "node/data/tree", "node/data/transfer",
 }
@@ -38,6 +38,7 @@ var rooms = []struct {
 	{"api/submit", []string{"scheduling"}},
 	{"api/ivoa", nil},
 	{"api/despatch", nil},
+	{"api/feature", nil},
 	{"api/shell", nil},
 	{"api/auth/exchange", nil},
 	{"federation/identity", nil},

@@ -6,6 +6,7 @@ import (
 	"starling/accounting"
 	"starling/accounting/costs"
 	"starling/accounting/ledger"
+	"starling/api/feature"
 	"starling/node/engine"
 	"starling/node/problem"
 )
@@ -13,7 +14,7 @@ import (
 // recordTariff puts the present tariff on record, once in a run of the node, so that corrections can be priced by it.
 func (svc *Service) recordTariff(tx *engine.Tx) {
 	models, has := svc.Costs().(*costs.Models)
-	if !has || svc.state(tx).tariff == models.Hash() || !svc.SpeaksSites() {
+	if !has || svc.state(tx).tariff == models.Hash() || !svc.Enabled(feature.SiteAccounts) {
 		return
 	}
 	svc.state(tx).tariff = models.Hash()
@@ -27,12 +28,6 @@ func (svc *Service) recordTariff(tx *engine.Tx) {
 		return
 	}
 	tx.Record(c)
-}
-
-// SpeaksSites reports whether the log takes approvals, tariffs and disputes.
-func (svc *Service) SpeaksSites() bool {
-	version := svc.Record.SharedVersion()
-	return version == 0 || accounting.SpeaksSites(version)
 }
 
 // Tariff returns a tariff that a site has charged by.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"starling/accounting"
+	"starling/api/feature"
 	"starling/api/ivoa"
 	"starling/federation/backoff"
 	"starling/federation/identity"
@@ -17,8 +18,6 @@ import (
 // rules: for a store that goes by groups or issuers, the node remembers whom it has admitted.
 
 const (
-	// GrantsSince is the version of the log's commands from which all nodes know grants.
-	GrantsSince = 6
 	// storesSince is the first version whose nodes had stores. A new federation begins below it, and skips it.
 	storesSince = 4
 	// notedAgain is after how long an admission is written again.
@@ -33,7 +32,7 @@ func (svc *Service) openForOlderJob(owners accounting.Owners, at ivoa.Stored, wa
 
 // mayLackGrant reports whether an older release may have accepted a job.
 func (svc *Service) mayLackGrant(job identity.UUID) (bool, error) {
-	if !svc.node.Speaks(GrantsSince) {
+	if !svc.node.Enabled(feature.Grants) {
 		return true, nil
 	}
 	since, err := svc.grantsSince()
@@ -63,7 +62,7 @@ func (svc *Service) AwaitFinalise(ctx context.Context) {
 
 func (svc *Service) noteVersion() (final bool, err error) {
 	version := svc.node.Record.SharedVersion()
-	final = version == 0 || version >= GrantsSince
+	final = version == 0 || feature.Grants.In(version)
 	since, err := svc.grantsSince()
 	switch {
 	case err != nil:

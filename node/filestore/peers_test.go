@@ -11,6 +11,7 @@ import (
 
 	"starling/accounting"
 	"starling/accounting/accountingtest"
+	"starling/api/feature"
 	"starling/api/ivoa"
 	"starling/federation/fanout"
 	"starling/node/audit"
@@ -42,7 +43,7 @@ type granting struct {
 }
 
 func newGranting(t *testing.T) *granting {
-	g := &granting{newService(t), t, &fakeRecord{version: GrantsSince, rows: accountingtest.NewMap()}, store.NewMint("kth", 0)}
+	g := &granting{newService(t), t, &fakeRecord{version: int(feature.Grants), rows: accountingtest.NewMap()}, store.NewMint("kth", 0)}
 	g.node.Record = g.record
 	for _, path := range []string{"in/a", "input", "secret", "out/old"} {
 		put(t, home(t, g.Service, alice), path, "x")
@@ -147,7 +148,7 @@ func TestPromise13OnlyJobsFromBeforeFinaliseNeedNoGrant(t *testing.T) {
 	now, old := g.node.Now(), g.job("")
 	old.Hold.Session = accounting.SessionID(store.NewMint("kth", 0).New(now.Add(-scheduling.Minute)).String())
 	assert.ErrorIs(t, g.read(old, "input"), fanout.ErrNoGrant, "this federation has never had an older node")
-	for _, g.record.version = range []int{GrantsSince - 1, GrantsSince} {
+	for _, g.record.version = range []int{int(feature.Grants) - 1, int(feature.Grants)} {
 		_, err := g.noteVersion()
 		require.NoError(t, err)
 		assert.NoError(t, g.read(old, "input"))

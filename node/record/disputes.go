@@ -5,6 +5,7 @@ import (
 
 	"starling/accounting"
 	"starling/accounting/ledger"
+	"starling/api/feature"
 	"starling/federation/identity"
 	"starling/node/audit"
 	"starling/node/problem"
@@ -36,7 +37,7 @@ func (svc *Service) remarkOf(caller identity.Caller, reason string) accounting.R
 
 // remark records a command about a dispute, and returns the dispute.
 func (svc *Service) remark(ctx context.Context, did audit.Event, ref accounting.Ref, c accounting.Command) (dispute accounting.Dispute, err error) {
-	if err := svc.RequireUpgrade("a dispute"); err != nil {
+	if err := svc.Require(feature.Disputes, "a dispute"); err != nil {
 		return dispute, err
 	}
 	var result accounting.Result

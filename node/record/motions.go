@@ -9,6 +9,7 @@ import (
 
 	"starling/accounting"
 	"starling/accounting/ledger"
+	"starling/api/feature"
 	"starling/federation/identity"
 	"starling/node/audit"
 	"starling/node/problem"
@@ -38,7 +39,7 @@ func (svc *Service) Approve(ctx context.Context, caller identity.Caller, p Propo
 	if invalid != nil {
 		return Decision{}, &problem.Problem{Code: problem.CodeInvalid, Detail: invalid.Error()}
 	}
-	if err := svc.RequireUpgrade("an approval by two sites"); err != nil {
+	if err := svc.Require(feature.Approvals, "an approval by two sites"); err != nil {
 		return Decision{}, err
 	}
 	decision, err := svc.Decision(ctx, motion)
@@ -54,7 +55,7 @@ func (svc *Service) Approve(ctx context.Context, caller identity.Caller, p Propo
 		Reason: p.Reason, By: accounting.OwnerID(caller.User), Time: accounting.Instant(svc.Now()),
 	}
 	if motion.Erase != "" {
-		approval.Pseudonym, approval.FreeText = newPseudonym(), svc.Speaks(accounting.FreeTextSince)
+		approval.Pseudonym, approval.FreeText = newPseudonym(), svc.Enabled(feature.FreeTextErasure)
 	}
 	if err := svc.record(ctx, did, approval, "give it again to learn what came of it"); err != nil {
 		return Decision{}, err
@@ -132,4 +133,4 @@ func (svc *Service) Rules(ctx context.Context, caller identity.Caller, how *Look
 }
 
 // TakesApprovals is false until the upgrade from an older release is finalised. One operator revokes a certificate then.
-func (svc *Service) TakesApprovals() bool { return svc.billing.SpeaksSites() }
+func (svc *Service) TakesApprovals() bool { return svc.Enabled(feature.Approvals) }

@@ -8,6 +8,7 @@ import (
 
 	"starling/accounting"
 	"starling/accounting/ledger"
+	"starling/api/feature"
 	"starling/federation/identity"
 	"starling/node/audit"
 	"starling/node/problem"
@@ -75,7 +76,7 @@ func (svc *Service) Pledge(ctx context.Context, caller identity.Caller, order ac
 	if order.Node != "" && order.Node != here {
 		return order, problem.New(problem.CodeForbidden, "a site pledges only for itself, and this is %s: ask the node of %.64s", here, order.Node)
 	}
-	if err := svc.RequireUpgrade("pledging"); err != nil {
+	if err := svc.Require(feature.Pledges, "pledging"); err != nil {
 		return order, err
 	}
 	order.Node, order.Speed, order.Time = here, svc.Site.ComputePerformance, accounting.Instant(svc.Now())

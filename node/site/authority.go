@@ -5,13 +5,14 @@ import (
 
 	"starling/accounting"
 	"starling/accounting/ledger"
+	"starling/api/feature"
 )
 
 // AsSender is what the log will know of this node when it judges its next command.
 func (n *Node) AsSender() ledger.Origin {
 	members := n.Record.Sites()
 	origin := ledger.Origin{Version: n.Record.SharedVersion(), Members: func() ([]accounting.NodeName, error) { return members, nil }}
-	if accounting.SpeaksSites(origin.Version) {
+	if feature.SiteAccounts.In(origin.Version) {
 		origin.Sender = accounting.NodeName(n.Name)
 	}
 	return origin

@@ -12,6 +12,7 @@ import (
 
 	"starling/accounting"
 	"starling/accounting/ledger"
+	"starling/api/feature"
 	"starling/federation/digest"
 	"starling/federation/identity"
 	"starling/node/engine"
@@ -21,7 +22,7 @@ import (
 // KeepsSessions reports whether new sessions go into the record's custody. That needs a shared log whose members all
 // know the commands, and a node that takes other nodes' word for users.
 func (n *Node) KeepsSessions() bool {
-	return n.Network != nil && n.Delegated != nil && accounting.SpeaksCustody(n.Record.SharedVersion())
+	return n.Network != nil && n.Delegated != nil && feature.Custody.In(n.Record.SharedVersion())
 }
 
 // Keep records that this node has a session. origin is for the first time, or for when the session becomes free to move.

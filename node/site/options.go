@@ -53,7 +53,7 @@ type Record interface {
 	Subscribe(notify func()) (cancel func())
 	// Status is where the record stands.
 	Status() consensus.Status
-	// SharedVersion is the newest version of commands that a shared log takes; 0: it isn't shared. See RequireUpgrade.
+	// SharedVersion is the newest version of commands that a shared log takes; 0: it isn't shared. See Node.Enabled.
 	SharedVersion() int
 	// Sites are the members of the log, sorted.
 	Sites() []accounting.NodeName

@@ -1,30 +1,25 @@
 package site
 
-import "starling/node/problem"
+import (
+	"starling/api/feature"
+	"starling/node/problem"
+)
 
-// firstFinalisedVersion is the first version of the commands that waits for starling nodes finalise.
-const firstFinalisedVersion = 5
-
-// Speaks reports whether the log takes commands of a version.
-func (n *Node) Speaks(version int) bool {
+// Enabled reports whether the federation uses a feature. A node by itself has them all.
+func (n *Node) Enabled(f feature.Feature) bool {
 	shared := n.Record.SharedVersion()
-	return shared == 0 || shared >= version
+	return shared == 0 || f.In(shared)
 }
 
-// RequireUpgrade is RequireVersion for the features of version 5.
-func (n *Node) RequireUpgrade(feature string) error {
-	return n.RequireVersion(firstFinalisedVersion, feature)
-}
-
-// RequireVersion refuses a feature that needs commands of a version while the federation doesn't use them.
-// Such a command must not reach the outbox: it would wait there, and so would all behind it.
-func (n *Node) RequireVersion(version int, feature string) error {
-	if n.Speaks(version) {
+// Require refuses what needs a feature while the federation doesn't use it.
+// Its commands must not reach the outbox: they would wait there, and so would all behind them.
+func (n *Node) Require(f feature.Feature, what string) error {
+	if n.Enabled(f) {
 		return nil
 	}
 	advice := "An operator must run: starling nodes finalise"
 	if upgrade := n.Record.Status().Upgrade; upgrade != nil {
 		advice = upgrade.Advice()
 	}
-	return problem.New(problem.CodeConflict, "%s is new in this version. %s", feature, advice)
+	return problem.New(problem.CodeConflict, "%s is new in this version. %s", what, advice)
 }

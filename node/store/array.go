@@ -42,7 +42,7 @@ type Array struct {
 	GivenUp Ranges `json:"givenUp,omitempty"`
 
 	// A run is active from its acceptance to its end. RunRows counts those that have rows of their own, so that the
-	// array's row doesn't grow with its width. Running has the others, where releases before DeferredSince look for them.
+	// array's row doesn't grow with its width. Running has the others, where releases before feature.PendingRuns look for them.
 	RunRows int   `json:"runRows,omitzero"`
 	Running []Run `json:"running,omitempty"`
 

@@ -6,9 +6,6 @@ import (
 	"starling/scheduling"
 )
 
-// DeferredSince is the version of the log's commands whose nodes all know deferred jobs, and the ids of pending runs.
-const DeferredSince = 6
-
 // Deferred is a request that the node submits later on its user's behalf: that of a job which waits for others, or
 // those of an array's runs.
 type Deferred struct {

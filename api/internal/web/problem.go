@@ -13,6 +13,7 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"starling/api/ivoa"
+	"starling/api/wire"
 	"starling/federation/identity"
 	"starling/node/problem"
 )
@@ -120,7 +121,7 @@ func routingFault(err *echo.HTTPError) *Fault {
 	if err.Code == http.StatusMethodNotAllowed {
 		return &Fault{Status: err.Code, Code: "method-not-allowed", Detail: "this resource doesn't support this method; the Allow header lists those that it does"}
 	}
-	return &Fault{Status: http.StatusNotFound, Code: "not-found", Detail: "there is no such path; GET /openapi.yaml lists all paths"}
+	return &Fault{Status: http.StatusNotFound, Code: "not-found", Detail: wire.NoSuchPath + "; GET /openapi.yaml lists all paths"}
 }
 
 // Problem is an error as a document, for an answer that has begun.

@@ -7,12 +7,10 @@ import (
 	"slices"
 
 	"starling/api/auth"
+	"starling/api/feature"
 	"starling/federation/identity"
 	"starling/node/cluster"
 )
-
-// proofsSince is the version of the log's commands from which all nodes send proofs.
-const proofsSince = 6
 
 // provingPeers are the other nodes, with a proof of the user's token beside each assertion. A peer's word alone gives
 // no role but user (promise 17).
@@ -57,7 +55,7 @@ func (p provingPeers) Delegated(r *http.Request) (identity.Subject, []identity.N
 }
 
 // takesWordForRoles reports whether the federation may still have nodes that send no proofs. Version 0 is unknown.
-func takesWordForRoles(version int) bool { return version > 0 && version < proofsSince }
+func takesWordForRoles(version int) bool { return version > 0 && !feature.Proofs.In(version) }
 
 // checkProof checks that the issuer's own words give a subject all the roles that the assertion would.
 func (p provingPeers) checkProof(r *http.Request, bearer auth.Bearer, asserted identity.Subject, from identity.NodeName) error {

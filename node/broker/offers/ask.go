@@ -11,6 +11,7 @@ import (
 
 	"starling/accounting"
 	"starling/api/despatch"
+	"starling/api/feature"
 	"starling/api/ivoa"
 	"starling/api/submit"
 	"starling/federation/fanout"
@@ -128,7 +129,7 @@ func (svc *Service) Inquire(ctx context.Context, caller identity.Caller, req *iv
 			Detail: "a job is shared with the proposal that pays for it, and none pays for this one: add --proposal NAME (`starling whoami` lists yours)"}
 	}
 	if how.RetryWithMore > 0 {
-		if err := svc.RequireVersion(store.DeferredSince, "--retry-with-more"); err != nil {
+		if err := svc.Require(feature.RetryWithMore, "--retry-with-more"); err != nil {
 			return nil, err
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"starling/api/despatch"
+	"starling/api/feature"
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/federation/text"
@@ -77,7 +78,7 @@ func (svc *Service) isNode(name identity.NodeName) bool {
 // brokerRequest is the request as brokers get it. The error says why none does.
 func (q *Inquiry) brokerRequest() (*foreign.Request, error) {
 	// A former program that found such a session in its store would run it a second time.
-	if refused := new(problem.Problem); errors.As(q.svc.RequireUpgrade("asking other brokers"), &refused) {
+	if refused := new(problem.Problem); errors.As(q.svc.Require(feature.Brokers, "asking other brokers"), &refused) {
 		return nil, errors.New(refused.Detail)
 	}
 	switch {

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"starling/api/feature"
 	"starling/api/ivoa"
 	"starling/federation/fanout"
 	"starling/federation/identity"
@@ -102,7 +103,7 @@ func (svc *Service) checkNode(ctx context.Context, caller identity.Caller, node 
 		case err == nil:
 			f := answer.Findings[i]
 			findings = append(findings, finding{f, f.Refused || f.Absent || f.Reason != "" && node == svc.Name})
-		case fanout.NeedsToken(err) && svc.Speaks(filestore.GrantsSince): // nor would the job get a grant later
+		case fanout.NeedsToken(err) && svc.Enabled(feature.Grants): // nor would the job get a grant later
 			findings = append(findings, finding{fanout.Finding{Reason: fmt.Sprintf("%s gives the job no access to its store %s: %v", node, p.At().Store, err)}, true})
 		default:
 			findings = append(findings, finding{Finding: fanout.Finding{Reason: err.Error()}})

@@ -10,6 +10,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"golang.org/x/sync/errgroup"
 
+	"starling/api/feature"
 	"starling/api/ivoa"
 	"starling/api/wire"
 	"starling/federation/identity"
@@ -110,7 +111,7 @@ func (svc *Service) mayChange(s *store.Session) error {
 	case !s.In(store.Waiting | store.Unplaced):
 		return problem.New(problem.CodeConflict, "the job has started, and only a job that waits can be changed; `starling extend` gives it more time")
 	}
-	return svc.RequireVersion(store.DeferredSince, "changing a job")
+	return svc.Require(feature.Changes, "changing a job")
 }
 
 // checkChange asks the sites about a changed copy of the job.

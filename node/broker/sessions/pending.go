@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"starling/api/feature"
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/audit"
@@ -58,7 +59,7 @@ func (svc *Service) changePending(ctx context.Context, caller identity.Caller, i
 
 // positionToChange returns the position of a run, if this node can change it now.
 func (svc *Service) positionToChange(array *store.Session, name string) (int, error) {
-	if err := svc.RequireVersion(store.DeferredSince, "changing a run before its array has submitted it"); err != nil {
+	if err := svc.Require(feature.PendingRuns, "changing a run before its array has submitted it"); err != nil {
 		return 0, err
 	}
 	switch {

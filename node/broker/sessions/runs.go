@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"starling/api/feature"
 	"starling/api/ivoa"
 	"starling/federation/fanout"
 	"starling/federation/identity"
@@ -132,7 +133,7 @@ func (svc *Service) knownRun(ctx context.Context, id identity.JobID) (session id
 
 // UpdateRun holds, releases or cancels a run that FindRun has found pending.
 func (svc *Service) UpdateRun(ctx context.Context, caller identity.Caller, id identity.JobID, update ivoa.Update) (*ivoa.Session, error) {
-	if err := svc.RequireVersion(store.DeferredSince, "changing a run before its array has submitted it"); err != nil {
+	if err := svc.Require(feature.PendingRuns, "changing a run before its array has submitted it"); err != nil {
 		return nil, err
 	}
 	forArray := &ivoa.EnumValueUpdate{Target: ivoa.Target{Kind: ivoa.KindEnumValueUpdate, Path: pathRuns + id.Run + "/" + strings.TrimPrefix(update.UpdatePath(), "/")}}

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"starling/api/feature"
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/engine"
@@ -122,7 +123,7 @@ func (svc *Service) putRun(tx *engine.Tx, s *store.Session, run store.Run) {
 		svc.dropRun(tx, s, run.ID)
 	}
 	runs.track(tx, run)
-	if !svc.Speaks(store.DeferredSince) {
+	if !svc.Enabled(feature.PendingRuns) {
 		s.Array.Running = append(s.Array.Running, run)
 		return
 	}

@@ -6,6 +6,7 @@ import (
 
 	"starling/accounting"
 	"starling/accounting/ledger"
+	"starling/api/feature"
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/broker/documents"
@@ -56,7 +57,7 @@ func (svc *Service) recount(ctx context.Context, id identity.UUID) {
 			indices, pending, t.recounted = t.indices, s.Array.Pending(), true
 		}
 	})
-	if len(pending) == 0 || !svc.Speaks(store.DeferredSince) { // earlier releases can't read gaps
+	if len(pending) == 0 || !svc.Enabled(feature.PendingRuns) { // earlier releases can't read gaps
 		return
 	}
 	var positions []int

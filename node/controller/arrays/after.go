@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"starling/api/feature"
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	asked "starling/node/broker/request"
@@ -63,7 +64,7 @@ func (svc *Service) readAfter(ctx context.Context, caller identity.Caller, reque
 // wouldn't last: a run that is lost with its site is made again under another.
 func (svc *Service) bindToIndex(ctx context.Context, caller identity.Caller, request *ivoa.ExecutionRequest, id identity.JobID, before *ivoa.Session) (identity.JobID, error) {
 	run, err := identity.ParseJobID(before.PartOf + "_" + before.Part)
-	if err != nil || id.Run != "" || !svc.Speaks(store.DeferredSince) {
+	if err != nil || id.Run != "" || !svc.Enabled(feature.PendingRuns) {
 		return id, nil
 	}
 	if array, err := svc.sessions.Anywhere(ctx, caller, run.Session); err != nil || !isArray(array) {
@@ -89,7 +90,7 @@ func (svc *Service) bindToIndex(ctx context.Context, caller identity.Caller, req
 // mayWaitFor checks on behalf of the caller that a session's end can be waited for, and returns it.
 func (svc *Service) mayWaitFor(ctx context.Context, caller identity.Caller, id identity.JobID, anyhow bool) (*ivoa.Session, error) {
 	if id.Run != "" {
-		if err := svc.RequireVersion(store.DeferredSince, "waiting for a run before its array has submitted it"); err != nil {
+		if err := svc.Require(feature.PendingRuns, "waiting for a run before its array has submitted it"); err != nil {
 			return nil, err
 		}
 	}

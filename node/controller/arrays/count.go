@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"starling/api/feature"
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/engine"
@@ -96,7 +97,7 @@ func (svc *Service) begun(tx *engine.Tx, id identity.UUID, user string, run stor
 		return
 	}
 	position := store.PositionOf(svc.stateOf(tx, s).indices, run.Name)
-	if s.Array.Pending().Has(position) && (position == s.Array.Made || svc.Speaks(store.DeferredSince)) { // earlier releases can't read gaps
+	if s.Array.Pending().Has(position) && (position == s.Array.Made || svc.Enabled(feature.PendingRuns)) { // earlier releases can't read gaps
 		change(tx, s, func(s *store.Session, _ *store.Array) { svc.add(tx, s, position, run) })
 	}
 }

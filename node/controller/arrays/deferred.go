@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"starling/api/feature"
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/broker/offers"
@@ -25,7 +26,7 @@ var ErrNoMajority = errors.New("it can't move to another site until a majority o
 
 // mayDefer reports whether a draft is a single job, and all nodes know deferred ones.
 func (svc *Service) mayDefer(a *store.Array) bool {
-	return a.Indices == "" && !a.Unlisted && svc.Speaks(store.DeferredSince)
+	return a.Indices == "" && !a.Unlisted && svc.Enabled(feature.DeferredJobs)
 }
 
 // canReach reports whether a deferred job could get to a site that has made an offer for it. No job moves to a broker of

@@ -1,6 +1,7 @@
 package arrays
 
 import (
+	"starling/api/feature"
 	"starling/api/ivoa"
 	"starling/node/problem"
 	"starling/node/store"
@@ -15,7 +16,7 @@ func (svc *Service) takeHold(timing *ivoa.ArrayTiming, s *store.Session) error {
 		return nil
 	}
 	timing.Kind = ivoa.KindPipelineTiming
-	return svc.RequireVersion(store.DeferredSince, "submitting a held job")
+	return svc.Require(feature.DeferredJobs, "submitting a held job")
 }
 
 // isOnlyHeld reports whether a draft is a single job that waits for nothing but its release.

@@ -7,6 +7,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"starling/accounting"
+	"starling/api/feature"
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/engine"
@@ -64,11 +65,11 @@ func (svc *Service) pack(user string, request *ivoa.ExecutionRequest, uploads []
 		items.Uploads[f.Node], size = append(items.Uploads[f.Node], f.SHA256), size+len(upload.Location)
 	}
 	if len(items.Each) > formerMaxItems {
-		if err := svc.RequireVersion(store.DeferredSince, "an array over so many files"); err != nil {
+		if err := svc.Require(feature.LargeArrays, "an array over so many files"); err != nil {
 			return p, err
 		}
 	}
-	if len(p.request) <= maxInlineRequest && size <= maxInlineUploads || items.Count() == 0 || !svc.Speaks(store.DeferredSince) {
+	if len(p.request) <= maxInlineRequest && size <= maxInlineUploads || items.Count() == 0 || !svc.Enabled(feature.LargeArrays) {
 		p.uploads = uploads
 		return p, nil
 	}

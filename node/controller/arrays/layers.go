@@ -4,11 +4,11 @@ import (
 	"context"
 	"strings"
 
+	"starling/api/feature"
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	asked "starling/node/broker/request"
 	"starling/node/problem"
-	"starling/node/store"
 )
 
 // A job inherits a directory as layers (ivoa.LayerPrefix). Unlike results, they are no condition for its start: its
@@ -59,7 +59,7 @@ func (svc *Service) jobOfLayer(ctx context.Context, caller identity.Caller, d *i
 	if err != nil {
 		return nil, problem.New(problem.CodeInvalid, "want %sUUID: %v", ivoa.LayerPrefix, err)
 	}
-	if err := svc.RequireVersion(store.DeferredSince, "inheriting a working directory"); err != nil {
+	if err := svc.Require(feature.Layers, "inheriting a working directory"); err != nil {
 		return nil, err
 	}
 	switch s, err := svc.sessions.Job(ctx, caller, id); {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"starling/accounting"
+	"starling/api/feature"
 	"starling/api/ivoa"
 	"starling/federation/fanout"
 	"starling/federation/identity"
@@ -25,7 +26,7 @@ type loss struct {
 
 // lossOf returns nil unless a run or a predecessor is lost. Only a node with a majority can tell.
 func (svc *Service) lossOf(ctx context.Context, s *store.Session, run identity.UUID) *loss {
-	if !s.Custody.Kept || svc.Network == nil || run.Owner() == svc.Name.Tag() || !svc.Speaks(accounting.OutcomesSince) ||
+	if !s.Custody.Kept || svc.Network == nil || run.Owner() == svc.Name.Tag() || !svc.Enabled(feature.Outcomes) ||
 		!svc.InSync() || svc.isRecorded(ctx, run) {
 		return nil
 	}

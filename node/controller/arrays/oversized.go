@@ -3,6 +3,7 @@ package arrays
 import (
 	"slices"
 
+	"starling/api/feature"
 	"starling/api/ivoa"
 	"starling/node/engine"
 	"starling/node/store"
@@ -42,7 +43,7 @@ func (svc *Service) putOff(tx *engine.Tx, s *store.Session, position int, why er
 	limit := slices.IndexFunc(objections, func(m ivoa.Message) bool { return m.Kind == ivoa.MessageResourceLimit })
 	hasOwnInputs := t.timing != nil && (t.timing.Each != nil || len(t.timing.Inputs) > 0)
 	if limit < 0 || !hasOwnInputs || len(s.Array.AfterEach) > 0 || // see turns
-		!svc.Speaks(store.DeferredSince) { // earlier releases can't read gaps
+		!svc.Enabled(feature.PendingRuns) { // earlier releases can't read gaps
 		return false
 	}
 	if len(t.oversized.runs) == 0 {

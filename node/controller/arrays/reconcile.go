@@ -11,6 +11,7 @@ import (
 
 	"starling/accounting"
 	"starling/accounting/ledger"
+	"starling/api/feature"
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/broker/offers"
@@ -353,7 +354,7 @@ func (svc *Service) ends(ctx context.Context, s *store.Session, runs []store.Run
 	for _, run := range silent[:min(len(silent), maxAsked)] {
 		switch there := svc.ask(ctx, s, run.ID); {
 		case there == nil:
-		case isOffer(there.Phase) && svc.hasRun(s.ID, run.ID) && s.Custody.Kept && svc.Speaks(accounting.OutcomesSince): // see replaceLost
+		case isOffer(there.Phase) && svc.hasRun(s.ID, run.ID) && s.Custody.Kept && svc.Enabled(feature.Outcomes): // see replaceLost
 		case store.Terminal(there.Phase):
 			ends[run.ID] = there.Phase
 		case there.Waiting == nil:

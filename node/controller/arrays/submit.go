@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 
+	"starling/api/feature"
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/audit"
@@ -263,7 +264,7 @@ func (svc *Service) newArray(ctx context.Context, caller identity.Caller, reques
 		return d, err
 	}
 	if timing.NeedsPipelineKind() {
-		if err := svc.RequireVersion(store.DeferredSince, "--max-failures, following an array run by run, or --each with **, a list or several places,"); err != nil {
+		if err := svc.Require(feature.ArrayRules, "--max-failures, following an array run by run, or --each with **, a list or several places,"); err != nil {
 			return d, err
 		}
 	}
@@ -271,7 +272,7 @@ func (svc *Service) newArray(ctx context.Context, caller identity.Caller, reques
 		return d, err
 	}
 	if refs, _ := referencesIn(request); len(refs)+len(timing.AllInputs()) > 0 || timing.Kind == ivoa.KindRunsTiming {
-		if err := svc.RequireUpgrade("giving runs inputs of their own, --after-any and rerun --failed"); err != nil { // a former program would ignore them
+		if err := svc.Require(feature.RunInputs, "giving runs inputs of their own, --after-any and rerun --failed"); err != nil { // a former program would ignore them
 			return d, err
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"starling/api/feature"
 	"starling/api/ivoa"
 	"starling/node/engine"
 	"starling/node/store"
@@ -40,7 +41,7 @@ func (svc *Service) room(tx *engine.Tx, s *store.Session) int {
 	started, waiting := a.Active()-len(active.waiting), max(0, len(active.waiting)-len(active.held))
 	maxSubmissions := max(1, svc.Offers.HoldGroupsPerUser/4) // more might push out its user's other open offers
 	room := min(cmp.Or(t.indices.AtOnce, a.Total)-a.Active(), max(minWaiting, started+started/2)-waiting, 1+started/runsPerSubmission, maxSubmissions)
-	if !svc.Speaks(store.DeferredSince) { // earlier releases can't read gaps, so runs are submitted in order
+	if !svc.Enabled(feature.PendingRuns) { // earlier releases can't read gaps, so runs are submitted in order
 		room = min(room, 1, formerMaxActive-a.Active(), minWaiting-waiting)
 	}
 	return max(room, 0)
@@ -64,9 +65,9 @@ func concurrently(positions []int, step func(position int) bool) bool {
 // checkSize refuses an array that is too large before an upgrade is finalised, and warns one that is too wide.
 func (svc *Service) checkSize(s *store.Session, indices ivoa.Indices) error {
 	if indices.Count > formerMaxRuns {
-		return svc.RequireVersion(store.DeferredSince, "an array of this size")
+		return svc.Require(feature.LargeArrays, "an array of this size")
 	}
-	if !svc.Speaks(store.DeferredSince) && min(indices.Count, cmp.Or(indices.AtOnce, indices.Count)) > formerMaxActive {
+	if !svc.Enabled(feature.PendingRuns) && min(indices.Count, cmp.Or(indices.AtOnce, indices.Count)) > formerMaxActive {
 		store.Tell(s, svc.Now(), ivoa.LevelWarn, "at most {runs} runs start at a time until an operator finalises the federation's upgrade", "runs", strconv.Itoa(formerMaxActive))
 	}
 	return nil

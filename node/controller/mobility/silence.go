@@ -8,6 +8,7 @@ import (
 
 	"starling/accounting"
 	"starling/accounting/ledger"
+	"starling/api/feature"
 	"starling/federation/identity"
 	"starling/node/worker"
 )
@@ -26,7 +27,7 @@ func (svc *Service) newSilenceTask() (w *worker.Worker[struct{}]) {
 // reportSilence keeps on record which sites don't answer this node, since no other site may take their sessions on its
 // own word. It also refutes reports about this node. It goes on while other nodes have sessions.
 func (svc *Service) reportSilence(ctx context.Context) (again bool, err error) {
-	if svc.Record.SharedVersion() < accounting.WitnessesSince {
+	if !feature.Witnesses.In(svc.Record.SharedVersion()) {
 		return false, nil
 	}
 	report := accounting.ReportSilence{Node: accounting.NodeName(svc.Name)}

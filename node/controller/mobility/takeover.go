@@ -9,6 +9,7 @@ import (
 
 	"starling/accounting"
 	"starling/accounting/ledger"
+	"starling/api/feature"
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/node/engine"
@@ -38,7 +39,7 @@ type takeover struct {
 
 // Removed has the sessions of a node taken over at once, since an operator has taken it out for good.
 func (svc *Service) Removed(tx *engine.Tx, node identity.NodeName) {
-	if svc.Record.SharedVersion() < accounting.WitnessesSince {
+	if !feature.Witnesses.In(svc.Record.SharedVersion()) {
 		svc.removed.Store(node, true)
 		return
 	}

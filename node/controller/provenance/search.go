@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"strings"
 	"sync"
 
 	"github.com/go-json-experiment/json"
@@ -15,6 +14,7 @@ import (
 
 	"starling/api/crate"
 	"starling/api/ivoa"
+	"starling/api/wire"
 	"starling/federation/fanout"
 	"starling/federation/identity"
 	"starling/node/broker/sessions"
@@ -210,7 +210,7 @@ func peerError(node identity.NodeName, id identity.UUID, err error) error {
 	if fault, is := errors.AsType[*fanout.Fault](err); is {
 		switch fault.Status {
 		case http.StatusNotFound:
-			if strings.Contains(fault.Detail, "no such path") {
+			if wire.LacksRoute(fault.Status, fault.Detail) {
 				return problem.New(problem.CodeConflict, "%s, which has job %s, runs a release without provenance", node, id)
 			}
 			return problem.Missing("session", id)

@@ -6,6 +6,7 @@ import (
 
 	"starling/accounting"
 	"starling/accounting/ledger"
+	"starling/api/feature"
 	"starling/api/wire"
 	"starling/federation/identity"
 	"starling/node/audit"
@@ -102,7 +103,7 @@ func (svc *Service) prepare(ctx context.Context, caller identity.Caller, period 
 	if err := period.Validate(); err != nil {
 		return did, wire.Archive{}, &problem.Problem{Code: problem.CodeInvalid, Field: "/period", Detail: "want a period's name, such as 2026A"}
 	}
-	if err := svc.RequireUpgrade("closing a period"); err != nil {
+	if err := svc.Require(feature.Closing, "closing a period"); err != nil {
 		return did, wire.Archive{}, err
 	}
 	timeout, cancel := context.WithTimeout(ctx, site.RecordPatience)

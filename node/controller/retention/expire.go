@@ -6,6 +6,7 @@ import (
 
 	"starling/accounting"
 	"starling/accounting/ledger"
+	"starling/api/feature"
 	"starling/federation/identity"
 	"starling/node/site"
 	"starling/node/store"
@@ -41,7 +42,7 @@ func (svc *Service) expireSessions(ctx context.Context) error {
 
 // expireOutcomes deletes, at all nodes, the outcomes of the sessions that this node has expired.
 func (svc *Service) expireOutcomes(ctx context.Context, before scheduling.Instant) error {
-	if may, _ := svc.mayWrite(); !may || !svc.Speaks(accounting.OutcomesSince) {
+	if may, _ := svc.mayWrite(); !may || !svc.Enabled(feature.Outcomes) {
 		return nil
 	}
 	for page, more := (ledger.Page{Limit: sessionsPerWrite}), true; more; {

@@ -8,6 +8,7 @@ import (
 
 	"starling/accounting"
 	"starling/accounting/ledger"
+	"starling/api/feature"
 	"starling/federation/identity"
 	"starling/node/site"
 	"starling/node/store"
@@ -16,7 +17,7 @@ import (
 
 // takeRequests moves the requests of ended sessions that this node is to keep from the record to its store.
 func (svc *Service) takeRequests(ctx context.Context) error {
-	if may, _ := svc.mayWrite(); !may || svc.Network == nil || !svc.Speaks(accounting.OutcomesSince) {
+	if may, _ := svc.mayWrite(); !may || svc.Network == nil || !svc.Enabled(feature.Outcomes) {
 		return nil
 	}
 	for page := (ledger.Page{Limit: sessionsPerWrite}); ; {

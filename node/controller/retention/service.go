@@ -10,6 +10,7 @@ import (
 
 	"starling/accounting"
 	"starling/accounting/ledger"
+	"starling/api/feature"
 	"starling/federation/backoff"
 	"starling/node/audit"
 	"starling/node/billing"
@@ -82,7 +83,7 @@ func (svc *Service) Run(ctx context.Context) {
 func (svc *Service) soon() { svc.worker.AddAfter(housekeeping, gatherFor) }
 
 func (svc *Service) compressIfFinal() {
-	if svc.RequireUpgrade("") == nil {
+	if svc.Enabled(feature.Closing) {
 		svc.Store.Compress()
 	}
 }
@@ -107,7 +108,7 @@ func (svc *Service) do(ctx context.Context, t task) error {
 // all behind it.
 func (svc *Service) mayWrite() (may, leads bool) {
 	status := svc.Record.Status()
-	may = status.Leader != "" && status.Error == "" && svc.RequireUpgrade("") == nil && svc.Engine.Writable() == nil
+	may = status.Leader != "" && status.Error == "" && svc.Enabled(feature.Closing) && svc.Engine.Writable() == nil
 	return may, may && status.Leader == status.Node
 }
 

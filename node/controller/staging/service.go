@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"starling/api/despatch"
+	"starling/api/feature"
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/federation/text"
@@ -73,7 +74,7 @@ func (svc *Service) RoomFor(caller identity.Caller) (Room, error) {
 	}
 	used, err := svc.node.UserFiles.UsedBy(blob.Owner(user))
 	limits := svc.node.UserFileLimits
-	return Room{svc.node.Name, int64(limits.Largest), int64(limits.PerUser), used, limits.Retention, svc.node.Speaks(store.DeferredSince)}, err
+	return Room{svc.node.Name, int64(limits.Largest), int64(limits.PerUser), used, limits.Retention, svc.node.Enabled(feature.Layers)}, err
 }
 
 // staleAfter is how long after its last byte a broken upload gives way to others. A client that

@@ -1,0 +1,44 @@
+// Package feature is the table of what a federation can use only after an upgrade is finalised. Until then a node of an
+// older release may read a job or a command, as a peer or after a rollback, and would drop what it doesn't know.
+//
+// Nodes ask with site.Node.Enabled and site.Node.Require. The versions of the commands themselves are in accounting.
+package feature
+
+// A Feature is the first version of the log's commands whose nodes all have it. A released value never changes.
+type Feature int
+
+// Always is what needs no finalised upgrade.
+const Always Feature = 1
+
+// Version 5.
+const (
+	Approvals    Feature = 5 // orders of two sites
+	Brokers      Feature = 5 // offers of brokers of other makes
+	Closing      Feature = 5 // closed periods, and the expiry of audit records
+	Custody      Feature = 5 // jobs in the record, which can move between sites
+	Disputes     Feature = 5
+	Pledges      Feature = 5
+	RunInputs    Feature = 5 // --each, --after-any and rerun --failed
+	SiteAccounts Feature = 5 // senders of commands, and tariffs in the record
+)
+
+// Version 6.
+const (
+	ArrayRules      Feature = 6 // --max-failures, run-by-run dependencies, and the newer forms of --each
+	Changes         Feature = 6 // changing a job that waits
+	Crate           Feature = 6
+	DeferredJobs    Feature = 6 // jobs that are placed later: waiting or held
+	FreeTextErasure Feature = 6
+	Grants          Feature = 6 // for the stores of other sites
+	LargeArrays     Feature = 6
+	Layers          Feature = 6 // inherited working directories
+	Outcomes        Feature = 6 // of ended jobs, in the record
+	PendingRuns     Feature = 6 // runs with ids before they are submitted, in any order
+	Proofs          Feature = 6 // of roles, through another node
+	Requeue         Feature = 6
+	RetryWithMore   Feature = 6
+	Witnesses       Feature = 6 // one site's word no longer makes another silent
+)
+
+// In reports whether a log of a version has the feature.
+func (f Feature) In(version int) bool { return version >= int(f) }
