@@ -112,7 +112,7 @@ func OpenRaft(options RaftOptions) (_ *Raft, err error) {
 			err = errors.Join(fmt.Errorf("open the log in %s: %w", options.Dir, err), r.abandon())
 		}
 	}()
-	if err = statedb.VerifyForOpen(filepath.Join(options.Dir, statedb.FileName), options.Log); err != nil {
+	if err = statedb.VerifyState(filepath.Join(options.Dir, statedb.FileName), options.Log); err != nil {
 		return nil, err
 	}
 	if !options.Bootstrap {

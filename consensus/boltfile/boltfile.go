@@ -25,22 +25,22 @@ type Row struct {
 	Key, Value []byte
 }
 
-// Read reads all rows of a file, in order, as of its last transaction.
+// Read reads all rows of a file, in order, as of its last transaction, which it returns.
 // The error is ErrBroken, or the reader's.
-func Read(file io.ReaderAt, size int64, row func(Row)) (Survey, error) {
+func Read(file io.ReaderAt, size int64, row func(Row)) (transaction int, err error) {
 	h, err := readHead(file)
 	if err != nil {
-		return Survey{}, err
+		return 0, err
 	}
 	if uint64(size)/uint64(h.pageSize) < h.end {
-		return Survey{}, fmt.Errorf("%w: it has %d of %d bytes", ErrBroken, size, h.end*uint64(h.pageSize))
+		return 0, fmt.Errorf("%w: it has %d of %d bytes", ErrBroken, size, h.end*uint64(h.pageSize))
 	}
 	t := &tree{file: file, head: h, used: make([]bool, h.end), row: row}
 	if err := t.free(); err != nil {
-		return Survey{}, err
+		return 0, err
 	}
 	if err := t.page(h.root, span{}, "", 0); err != nil {
-		return Survey{}, err
+		return 0, err
 	}
-	return Survey{h, t.used}, nil
+	return int(h.transaction), nil
 }

@@ -230,7 +230,7 @@ func read(path string) (rows []string, err error) {
 	}
 	rows = []string{""}
 	found, err := Read(file, info.Size(), func(r Row) { rows = append(rows, text(r)) })
-	rows[0] = fmt.Sprint(found.Transaction())
+	rows[0] = fmt.Sprint(found)
 	return rows, err
 }
 

@@ -75,17 +75,17 @@ func Missing(err error) bool { return errors.Is(err, fs.ErrNotExist) }
 
 // ReadWhole reads all of a bbolt file before bbolt does, which would be led astray by what
 // is wrong in it. A file that isn't there is whole.
-func ReadWhole(path string, row func(Row)) (found Survey, err error) {
+func ReadWhole(path string, row func(Row)) (transaction int, err error) {
 	file, err := os.Open(path)
 	if Missing(err) {
-		return found, nil
+		return transaction, nil
 	} else if err != nil {
-		return found, err
+		return transaction, err
 	}
 	defer file.Close()
 	info, err := file.Stat()
 	if err != nil || info.Size() == 0 {
-		return found, err
+		return transaction, err
 	}
 	err = Guard(func() error {
 		// Nobody writes to it meanwhile.
@@ -94,13 +94,13 @@ func ReadWhole(path string, row func(Row)) (found Survey, err error) {
 			return Explain(err)
 		}
 		preload(file, info.Size())
-		found, err = Read(file, info.Size(), row)
+		transaction, err = Read(file, info.Size(), row)
 		if err != nil {
 			err = fmt.Errorf("%w: %w; restore it from a backup", ErrCorrupt, err)
 		}
 		return errors.Join(err, db.Close())
 	})
-	return found, err
+	return transaction, err
 }
 
 // ReplaceFile renames a file, durably.

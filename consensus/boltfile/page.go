@@ -62,3 +62,6 @@ func (p page) part(from int, after, size uint32) ([]byte, error) {
 	}
 	return p[begin:end:end], nil
 }
+
+// longList, as a page's count, says that the first number of a list of free pages is its length.
+const longList = 0xFFFF

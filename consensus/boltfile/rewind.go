@@ -37,26 +37,10 @@ func HeadOf(file io.ReaderAt, transaction uint64) (h Head, err error) {
 // transaction: the last that the file may tell of, so that whatever follows is known to be newer.
 func Rewind(file *os.File, to Head, transaction uint64) error {
 	order.PutUint64(to[pageHeader+48:], transaction)
-	return to.write(file, transaction)
-}
-
-// write stores a head with a new checksum in a transaction's slot, durably.
-func (h Head) write(file syncFile, transaction uint64) error {
-	meta := h[pageHeader:]
-	order.PutUint64(h[:], transaction%2)
+	meta := to[pageHeader:]
+	order.PutUint64(to[:], transaction%2)
 	order.PutUint64(meta[56:], sumOf(meta))
-	return writeDurably(file, h[:], slotOf(transaction, order.Uint32(meta[8:])))
-}
-
-// syncFile is an os.File, or a test's.
-type syncFile interface {
-	io.ReaderAt
-	io.WriterAt
-	Sync() error
-}
-
-func writeDurably(file syncFile, data []byte, at int64) error {
-	_, err := file.WriteAt(data, at)
+	_, err := file.WriteAt(to[:], slotOf(transaction, order.Uint32(meta[8:])))
 	return errors.Join(err, file.Sync())
 }
 

@@ -67,7 +67,7 @@ func checkFormat(found []byte) error {
 // OpenState opens a state, or makes one, after a look at all that is in it.
 func OpenState(options Options) (*File, error) {
 	options = options.defaults()
-	if err := VerifyForOpen(filepath.Join(options.Dir, FileName), options.Log); err != nil {
+	if err := VerifyState(filepath.Join(options.Dir, FileName), options.Log); err != nil {
 		return nil, err
 	}
 	return OpenVerified(options)

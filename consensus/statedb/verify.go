@@ -15,43 +15,26 @@ const largeState = 1 << 30
 // VerifyState reads all of a state, before anything of it is served, and compares it with
 // its sum, where that is known: what an older program has written last can't be told.
 func VerifyState(path string, log *slog.Logger) error {
-	_, err := verify(path, log)
-	return err
-}
-
-// VerifyForOpen is VerifyState for a file that is opened next. It saves bbolt the search for free pages.
-func VerifyForOpen(path string, log *slog.Logger) error {
-	survey, err := verify(path, log)
-	if err != nil {
-		return err
-	}
-	if err := survey.StoreFreePages(path); err != nil {
-		log.Info("the free pages could not be listed, so the start takes longer", "file", path, "error", err)
-	}
-	return nil
-}
-
-func verify(path string, log *slog.Logger) (boltfile.Survey, error) {
 	if info, err := os.Stat(path); err == nil && info.Size() >= largeState {
 		log.Info("all of the state is read before any of it is served", "file", path, "bytes", info.Size())
 	}
 	var found sum
 	var stored []byte
-	survey, err := boltfile.ReadWhole(path, func(r boltfile.Row) {
+	transaction, err := boltfile.ReadWhole(path, func(r boltfile.Row) {
 		if r.Bucket == string(MetaBucket) && bytes.Equal(r.Key, SumKey) {
 			stored = bytes.Clone(r.Value)
 		}
 		found.add(r.Bucket, r.Key, r.Value)
 	})
 	if err != nil {
-		return survey, fmt.Errorf("open %s: %w", path, err)
+		return fmt.Errorf("open %s: %w", path, err)
 	}
-	want, known, err := ReadSum(stored, survey.Transaction())
+	want, known, err := ReadSum(stored, transaction)
 	if err == nil && known && found != want {
 		err = fmt.Errorf("%w: it does not hold what was written to it", boltfile.ErrCorrupt)
 	}
 	if err != nil {
-		return survey, fmt.Errorf("open %s: %w; restore it from a backup", path, err)
+		return fmt.Errorf("open %s: %w; restore it from a backup", path, err)
 	}
-	return survey, nil
+	return nil
 }
