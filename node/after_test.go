@@ -10,7 +10,9 @@ import (
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
+	"starling/api/submit"
 	"starling/federation/identity"
+	"starling/node/broker/offers"
 	"starling/node/site"
 )
 
@@ -99,5 +101,22 @@ func TestPromise13APendingRunChangesOnlyOnceTheUpgradeIsFinalised(t *testing.T) 
 		assert.Equal(t, []string{"2", ""}, w.work(all(despatch.Completed)))
 		assert.Equal(t, ivoa.SessionFailed, w.session(parent).Phase)
 		assert.Equal(t, ivoa.SessionCompleted, w.session(follower).Phase)
+	})
+}
+
+func TestPromise14AnOptionThatAnOlderNodeWouldDropIsRefused(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.version = 5
+		w.crash()
+		ask := func(how offers.Asking) error {
+			_, err := w.Offers.Inquire(t.Context(), alice, request(1), nil, how)
+			return err
+		}
+		for flag, options := range map[string]submit.Options{"--crate": {Crate: true}, "--requeue": {Requeue: true}, "--retry-with-more": {RetryWithMore: 1}} {
+			assert.ErrorContains(t, ask(offers.Asking{Options: options}), flag+" is new in this version")
+		}
+		assert.NoError(t, ask(offers.Asking{Options: submit.Options{NoRestart: true}}))
+		assert.NoError(t, ask(offers.Asking{Options: submit.Options{Requeue: true}, Moving: true}), "the last release may have accepted it")
 	})
 }

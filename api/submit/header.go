@@ -5,6 +5,7 @@ import (
 	"reflect"
 	"strings"
 
+	"starling/api/feature"
 	"starling/api/ivoa"
 )
 
@@ -47,6 +48,19 @@ func Ignored(o Options, offer *ivoa.Session) string {
 		}
 	}
 	return ""
+}
+
+// Require calls require with the feature and the flag of each option that is set, and returns its first error.
+func Require(o Options, require func(f feature.Feature, flag string) error) error {
+	for _, row := range table() {
+		if row.format(o) == "" {
+			continue
+		}
+		if err := require(row.feature, row.flag); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // WithDefaults takes each option that o doesn't set from defaults.

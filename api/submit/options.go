@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 
+	"starling/api/feature"
 	"starling/api/ivoa"
 	"starling/federation/identity"
 	"starling/scheduling"
@@ -56,6 +57,8 @@ const (
 // option describes one field of Options.
 type option struct {
 	flag, header string
+	// feature is what all nodes must have, or a rollback, a takeover or a rerun would drop the option.
+	feature feature.Feature
 	// format returns the value of the header, or "" for the default. parse is its inverse, and checks the value.
 	format func(o Options) string
 	parse  func(o *Options, text string) error
@@ -67,15 +70,15 @@ type option struct {
 // table has a row for each field of Options.
 func table() []option {
 	return []option{{
-		flag: "--placement", header: PlacementHeader,
+		flag: "--placement", header: PlacementHeader, feature: feature.Always,
 		format: func(o Options) string { return o.Placement },
 		parse:  func(o *Options, text string) (err error) { o.Placement, err = parsePlacement(text); return err },
 	}, {
-		flag: "--site", header: SiteHeader,
+		flag: "--site", header: SiteHeader, feature: feature.Always,
 		format: func(o Options) string { return formatSites(o.Sites) },
 		parse:  func(o *Options, text string) (err error) { o.Sites, err = ParseSites(text); return err },
 	}, {
-		flag: "--priority", header: PriorityHeader,
+		flag: "--priority", header: PriorityHeader, feature: feature.Always,
 		format: func(o Options) string { return string(o.Priority) },
 		parse: func(o *Options, text string) (err error) {
 			o.Priority, err = scheduling.ParsePriority(text)
@@ -83,7 +86,7 @@ func table() []option {
 		},
 		shownBy: func(o Options, offer *ivoa.Session) bool { return offer.Priority == string(o.Priority) },
 	}, {
-		flag: "--no-restart", header: RestartHeader,
+		flag: "--no-restart", header: RestartHeader, feature: feature.Always,
 		format: func(o Options) string { return formatSwitch(o.NoRestart, "no") },
 		parse: func(o *Options, text string) (err error) {
 			o.NoRestart, err = parseSwitch(text, "no", "yes")
@@ -91,7 +94,7 @@ func table() []option {
 		},
 		shownBy: func(_ Options, offer *ivoa.Session) bool { return offer.NoRestart },
 	}, {
-		flag: "--requeue", header: RequeueHeader,
+		flag: "--requeue", header: RequeueHeader, feature: feature.Requeue,
 		format: func(o Options) string { return formatSwitch(o.Requeue, "yes") },
 		parse: func(o *Options, text string) (err error) {
 			o.Requeue, err = parseSwitch(text, "yes", "no")
@@ -99,12 +102,12 @@ func table() []option {
 		},
 		shownBy: func(_ Options, offer *ivoa.Session) bool { return offer.Requeue },
 	}, {
-		flag: "--retry-with-more", header: RetryHeader,
+		flag: "--retry-with-more", header: RetryHeader, feature: feature.RetryWithMore,
 		format:  func(o Options) string { return formatSwitch(o.RetryWithMore != 0, strconv.Itoa(o.RetryWithMore)) },
 		parse:   func(o *Options, text string) (err error) { o.RetryWithMore, err = parseRetries(text); return err },
 		shownBy: func(_ Options, offer *ivoa.Session) bool { return offer.RetryWithMore > 0 },
 	}, {
-		flag: "--share", header: ShareHeader,
+		flag: "--share", header: ShareHeader, feature: feature.Always,
 		format: func(o Options) string { return formatSwitch(o.Shared, "proposal") },
 		parse: func(o *Options, text string) (err error) {
 			o.Shared, err = parseSwitch(text, "proposal", "none")
@@ -112,7 +115,7 @@ func table() []option {
 		},
 		shownBy: func(_ Options, offer *ivoa.Session) bool { return offer.SharedWith != "" },
 	}, {
-		flag: "--crate", header: CrateHeader,
+		flag: "--crate", header: CrateHeader, feature: feature.Crate,
 		format: func(o Options) string { return formatSwitch(o.Crate, "yes") },
 		parse: func(o *Options, text string) (err error) {
 			o.Crate, err = parseSwitch(text, "yes", "no")

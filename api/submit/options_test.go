@@ -16,6 +16,9 @@ import (
 
 func TestEveryOptionHasARow(t *testing.T) {
 	assert.Len(t, table(), reflect.TypeFor[Options]().NumField())
+	for _, row := range table() {
+		assert.NotZero(t, row.feature, "%s names no feature", row.flag)
+	}
 }
 
 func TestTheReleasedHeadersAreReadAndWritten(t *testing.T) {

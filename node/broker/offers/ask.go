@@ -11,7 +11,6 @@ import (
 
 	"starling/accounting"
 	"starling/api/despatch"
-	"starling/api/feature"
 	"starling/api/ivoa"
 	"starling/api/submit"
 	"starling/federation/fanout"
@@ -128,13 +127,10 @@ func (svc *Service) Inquire(ctx context.Context, caller identity.Caller, req *iv
 		return nil, &problem.Problem{Code: problem.CodeInvalid, Field: submit.ShareHeader,
 			Detail: "a job is shared with the proposal that pays for it, and none pays for this one: add --proposal NAME (`starling whoami` lists yours)"}
 	}
-	if how.RetryWithMore > 0 {
-		if err := svc.Require(feature.RetryWithMore, "--retry-with-more"); err != nil {
-			return nil, err
-		}
-	}
-	if how.InheritedSites || how.Moving {
+	if how.InheritedSites || how.Moving { // what was accepted goes on, even if a release without this check accepted it
 		how.Sites = svc.remainingSites(caller, how.Sites)
+	} else if err := submit.Require(how.Options, svc.Require); err != nil {
+		return nil, err
 	}
 	if err := svc.CheckSites(caller, how.Sites); err != nil {
 		return nil, err
