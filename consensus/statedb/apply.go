@@ -78,7 +78,7 @@ func ApplyBatch(c *Change, store entries.StoreID, batch []entries.Record, origin
 		return done, nil
 	}
 	if version > appliedVersion(c.Tx) {
-		if err := meta.Put(VersionKey, entries.Sequence(version).Bytes()); err != nil {
+		if err := useVersion(c, version); err != nil {
 			return done, err
 		}
 	}

@@ -54,12 +54,13 @@ var (
 	formatKey      = []byte("format")   // -> format
 	format         = []byte("1")
 	packedFormat   = []byte("2") // with PackedBucket
+	finalFormat    = []byte("3") // as 2, and closed to the programs before finalSince
 )
 
 // checkFormat refuses a file of a later program.
 func checkFormat(found []byte) error {
-	if string(found) != string(format) && string(found) != string(packedFormat) {
-		return fmt.Errorf("its format is %.20q, this program knows %q and %q", found, format, packedFormat)
+	if string(found) != string(format) && string(found) != string(packedFormat) && string(found) != string(finalFormat) {
+		return fmt.Errorf("its format is %.20q, and this program knows %q to %q: install the newer program again", found, format, finalFormat)
 	}
 	return nil
 }

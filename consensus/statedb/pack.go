@@ -74,7 +74,7 @@ func (c *Change) pack(from []byte) (next []byte, err error) {
 		if _, err := c.Tx.CreateBucket(PackedBucket); err != nil {
 			return nil, err
 		}
-		if err := c.Rows(MetaBucket).Put(formatKey, packedFormat); err != nil {
+		if err := raiseFormat(c, packedFormat); err != nil {
 			return nil, err
 		}
 	}

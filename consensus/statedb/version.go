@@ -18,8 +18,28 @@ func (f *File) Version() (n int) {
 }
 
 // UseNewestVersion is for a new federation, which has no older program to go back to.
-func UseNewestVersion(c *Change) error {
-	return c.Rows(MetaBucket).Put(VersionKey, entries.Sequence(accounting.Version).Bytes())
+func UseNewestVersion(c *Change) error { return useVersion(c, accounting.Version) }
+
+// finalSince is the version of commands that raises the file's format. An older program looks only at the format when it
+// starts, and would run jobs by rules that it doesn't know until it met a newer command.
+const finalSince = 7
+
+func useVersion(c *Change, version int) error {
+	if version >= finalSince {
+		if err := raiseFormat(c, finalFormat); err != nil {
+			return err
+		}
+	}
+	return c.Rows(MetaBucket).Put(VersionKey, entries.Sequence(version).Bytes())
+}
+
+// raiseFormat never lowers it.
+func raiseFormat(c *Change, to []byte) error {
+	meta := c.Rows(MetaBucket)
+	if string(meta.Get(formatKey)) >= string(to) {
+		return nil
+	}
+	return meta.Put(formatKey, to)
 }
 
 // appliedVersion is 1 before there was another.
