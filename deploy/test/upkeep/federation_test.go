@@ -35,9 +35,9 @@ type federation struct {
 	load     *load.Load
 }
 
-func begin(t *testing.T) *federation {
+func begin(t *testing.T, release string) *federation {
 	f := &federation{dir: t.TempDir()}
-	f.program, f.released = build(t, f.dir)
+	f.program, f.released = build(t, f.dir, release)
 	ctx, cancel := context.WithTimeout(t.Context(), longest)
 	t.Cleanup(cancel)
 	f.ctx = ctx
@@ -107,13 +107,11 @@ func (f *federation) issuer(t *testing.T) func(load.Person) (string, error) {
 }
 
 // build builds the program as it is, and as it was released.
-func build(t *testing.T, dir string) (now, released string) {
+func build(t *testing.T, dir, release string) (now, released string) {
+	require.NoError(t, exec.Command("git", "-C", repository, "cat-file", "-e", release+"^{commit}").Run(),
+		"commit %s isn't in the history here: run git fetch --unshallow", release)
 	now, released = filepath.Join(dir, "starling"), filepath.Join(dir, "starling-released")
 	require.NoError(t, launch.Build(t.Context(), now))
-	if exec.Command("git", "-C", repository, "cat-file", "-e", release+"^{commit}").Run() != nil {
-		t.Logf("commit %s isn't in the history here (git fetch --unshallow): the upgrade is from this program to itself", release)
-		return now, now
-	}
 	source := filepath.Join(dir, "source")
 	require.NoError(t, os.Mkdir(source, 0o700))
 	run(t, "sh", "-c", "git -C "+repository+" archive "+release+" | tar -x -C "+source)

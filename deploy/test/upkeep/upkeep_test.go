@@ -19,9 +19,12 @@ import (
 	"starling/deploy/launch"
 )
 
-// release is the first one. A program written against it runs against every later one, and
-// so do its nodes beside later ones until all have been upgraded.
-const release = "363c0b1"
+// A program written against a release runs against every later one, and so do its nodes beside
+// later ones until all have been upgraded.
+const (
+	firstRelease = "363c0b1"
+	lastRelease  = "6cc69aad" // also in ../released.sh
+)
 
 const repository = "../../.."
 
@@ -34,10 +37,8 @@ const (
 
 func TestAFederationIsLookedAfterWhileItIsUsed(t *testing.T) {
 	t.Parallel()
-	f := begin(t)
-	l, err := load.Start(f.ctx, load.Options{Sites: f.sites, Seed: 1, Rate: 15, Pace: 400 * time.Millisecond})
-	require.NoError(t, err)
-	f.load = l
+	f := begin(t, firstRelease)
+	f.startLoad(t)
 	for _, task := range []struct {
 		name string
 		do   func(t *testing.T)
@@ -51,6 +52,38 @@ func TestAFederationIsLookedAfterWhileItIsUsed(t *testing.T) {
 			t.FailNow()
 		}
 	}
+	f.checkLoad(t)
+	t.Run("a backup is put back", f.restore)
+}
+
+func TestPromise13TheLastReleaseIsUpgraded(t *testing.T) {
+	f := begin(t, lastRelease)
+	f.startLoad(t)
+	f.upgrade(t)
+	f.checkLoad(t)
+	f.lendExecutor(t)
+	f.recorded(t, f.work(t))
+
+	a := f.Nodes[0] // it has that job on record, and so the order to finalise
+	require.NoError(t, a.Stop(patience))
+	a.Program = f.released
+	require.NoError(t, a.Start())
+	f.eventually(t, "the last release to refuse the data", func() bool { return strings.Contains(a.Said(), `its format is "3"`) })
+	a.Kill()
+	a.Program = f.program
+	require.NoError(t, a.Start())
+	f.together(t)
+}
+
+func (f *federation) startLoad(t *testing.T) {
+	var err error
+	f.load, err = load.Start(f.ctx, load.Options{Sites: f.sites, Seed: 1, Rate: 15, Pace: 400 * time.Millisecond})
+	require.NoError(t, err)
+}
+
+// checkLoad stops the users, and checks that the promises to them were kept.
+func (f *federation) checkLoad(t *testing.T) {
+	l := f.load
 	f.load = nil
 	record, err := l.Stop(f.ctx)
 	require.NoError(t, err)
@@ -58,7 +91,6 @@ func TestAFederationIsLookedAfterWhileItIsUsed(t *testing.T) {
 	require.NoError(t, err)
 	assert.Empty(t, found.Broken)
 	t.Log(l.Figures())
-	t.Run("a backup is put back", f.restore)
 }
 
 // upgrade has one node after the other run the new program; one goes back when all have, before that is finalised.
