@@ -51,7 +51,10 @@ func (u *astronomer) sync() {
 
 // rerunCrate downloads a job's crate with its uploads, and runs that.
 func (u *astronomer) rerunCrate() {
-	standsAlone := func(j *job) bool { return j.rerun == nil && !j.workflow && !j.failedOnly && len(j.after) == 0 }
+	// Only the node that they were sent to can add the uploads of a job that came from a crate.
+	standsAlone := func(j *job) bool {
+		return j.rerun == nil && !j.workflow && !j.failedOnly && !j.fromCrate && len(j.after) == 0
+	}
 	old := u.preferring(func(j *job) bool { return standsAlone(j) && (j.uploads != nil || j.workdir || j.each) })
 	if old == nil || !standsAlone(old) || u.look(old) != "COMPLETED" || u.sc.since(outage, time.Now()) {
 		return
