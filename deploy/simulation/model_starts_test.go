@@ -32,7 +32,7 @@ func (sc *scenario) checkStarts(j *job) {
 				sc.blame(j, "predecessor ignored", "%s, with inputs %v, after %s, which is %s", s, s.inputs, d.job, d.final.Phase)
 			}
 		}
-		if j.atOnce > 0 && len(j.runCancels) == 0 && !sc.during(outage, j.asked, s.began) && len(sc.startsWhere(func(o start) bool { return j.owns(o) && o.runsAt(s.began) })) > j.atOnce {
+		if j.atOnce > 0 && !sc.during(outage, j.asked, s.began) && len(sc.startsWhere(func(o start) bool { return j.owns(o) && o.runsAt(s.began) })) > j.atOnce {
 			sc.blame(j, "too many at once", "%s", s)
 		}
 	}
@@ -89,12 +89,8 @@ func (sc *scenario) precedes(p *job, s start, d dependency) bool {
 		})) > 0
 	}
 	if d.anyEnd {
-		limit := s.began
-		if p.maxFailures > 0 && p.final.Phase == "FAILED" { // it ends at once, as if cancelled, and then stops its runs
-			limit = limit.Add(orderTime + lingerTime)
-		}
-		later := sc.startsWhere(func(o start) bool { return p.owns(o) && o.ended.After(limit) })
-		return len(later) == 0 || len(p.cancels)+len(p.runCancels) > 0 || sc.during(outage, p.asked, s.began)
+		later := sc.startsWhere(func(o start) bool { return p.owns(o) && o.ended.After(s.began) })
+		return len(later) == 0 || sc.during(outage, p.asked, s.began)
 	}
 	// A site that is cut off may act on an end which the record then overrules.
 	if ended(p.final.Phase) && p.final.Phase != "COMPLETED" && !sc.split(p.asked, s.began) {
