@@ -353,7 +353,12 @@ func TestAnArrayRunsAtAllSites(t *testing.T) {
 		answer, err := b.report(there, despatch.ActionStarted, "run")
 		require.NoError(t, err)
 		require.NotNil(t, answer.Stop, "a cancel reaches other sites")
+		assert.True(t, a.session(s).Stopping)
+		_, err = b.complete(there, completion(there, despatch.Abandoned))
+		require.NoError(t, err)
+		time.Sleep(5 * time.Second)
 		assert.Zero(t, a.session(s).Array.Running)
+		assert.False(t, a.session(s).Stopping)
 	})
 }
 
