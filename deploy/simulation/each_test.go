@@ -174,18 +174,34 @@ func TestFailuresShowTheirLastLinesOrThatNothingRan(t *testing.T) {
 	})
 }
 
+// storeOversized puts numbered files into Alice's home, of which those from first to last fit no site.
+func (s *site) storeOversized(files, first, last int) {
+	for i := range files {
+		s.f.file(fmt.Sprintf("raw/%02d", i+1), "small")
+	}
+	s.do(alice, "cp -r %s home:", s.f.path("raw"))
+	for path := range readTree(s.config.Data) {
+		if n, err := strconv.Atoi(filepath.Base(path)); err == nil && strings.Contains(path, "/raw/") && n >= first && n <= last {
+			require.NoError(s.f.t, os.Truncate(filepath.Join(s.config.Data, path), 1<<40))
+		}
+	}
+}
+
+func TestAWideArrayRestsWhileOnlyOversizedRunsAreLeft(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.a.storeOversized(22, 19, 22)
+		f.a.submit(alice, "--each home:raw/* -- sim scan 10m")
+		f.awaitStarts("scan", 18)
+		f.settle()
+		before := f.a.workerCalls(t)["arrays"]
+		assert.False(t, within(2*time.Minute, func() bool { return f.a.workerCalls(t)["arrays"]-before > 50 }))
+	}, func(c *config.Config) { c.Capacity.Cores = 4 })
+}
+
 func TestPromise10AFileThatFitsNoSiteHoldsUpNoOther(t *testing.T) {
 	simulate(t, 3, func(t *testing.T, f *federation) {
 		const files, tooLarge = 24, 20
-		for i := range files {
-			f.file(fmt.Sprintf("raw/%02d", i+1), "small")
-		}
-		f.a.do(alice, "cp -r %s home:", f.path("raw"))
-		for path := range readTree(f.a.config.Data) {
-			if n, err := strconv.Atoi(filepath.Base(path)); err == nil && strings.Contains(path, "/raw/") && n > 1 && n <= 1+tooLarge {
-				require.NoError(t, os.Truncate(filepath.Join(f.a.config.Data, path), 1<<40))
-			}
-		}
+		f.a.storeOversized(files, 2, 1+tooLarge)
 		id := f.a.submit(alice, "--each home:raw/* -- sim scan 1s")
 		require.True(t, within(20*time.Second, func() bool { return len(f.starts("scan")) == files-tooLarge }))
 		assert.Regexp(t, `run \d+ \(\d+\) can't start at present`, f.a.try(alice, "explain %s", id).text())

@@ -100,8 +100,8 @@ func (svc *Service) adopt(tx *engine.Tx, caller identity.Caller, offer *store.Se
 	tx.Add(s)
 	svc.Keep(tx, s, nil)
 	svc.bookTaken(tx, s, paid, f)
-	if array := tx.Session(s.Part.Of); array.In(store.StageEnded) && array.Array != nil { // it has come for the cores of the cancelled runs
-		svc.CancelPart(tx, tx.Session(s.ID))
+	if array, run := tx.Session(s.Part.Of), tx.Session(s.ID); array.In(store.StageEnded) && array.Array != nil && run.In(store.Active) {
+		svc.CancelPart(tx, run) // it has come for the cores of the cancelled runs
 	}
 	return nil
 }

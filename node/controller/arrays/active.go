@@ -49,7 +49,7 @@ func (r *activeRuns) track(tx *engine.Tx, run store.Run) {
 	here := own != nil && !own.Custody.Gone
 	r.all[run.ID] = run
 	r.waiting.keepIf(here && !isRunning(own) || !here && run.Waits(tx.Now()), run)
-	r.held.keepIf(here && own.Held || !here && r.held.has(run.ID), run)
+	r.held.keepIf(r.waiting.has(run.ID) && (here && own.Held || !here && r.held.has(run.ID)), run)
 	r.remote.keepIf(!here, run)
 	r.news.keepIf(!here && r.news.has(run.ID), run)
 }

@@ -125,7 +125,7 @@ func (svc *Service) askFor(ctx context.Context, s *store.Session, position int, 
 	if ctx.Err() != nil {
 		return false
 	}
-	orphan, held, putOff, never := false, false, false, whyNever(s, err)
+	orphan, held, never := false, false, whyNever(s, err)
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		switch now := arrayOf(tx, s.ID); {
 		case now == nil:
@@ -139,10 +139,10 @@ func (svc *Service) askFor(ctx context.Context, s *store.Session, position int, 
 		case store.Terminal(now.Phase) || now.Held:
 		case never != "":
 			svc.skip(tx, now, position, name, never)
+		case svc.putOff(tx, now, position, err): // no progress, which would end the pause of a run beside it
+			svc.worker.Add(s.ID)
 		default:
-			if putOff = svc.putOff(tx, now, position, err); !putOff {
-				svc.refused(tx, arrayOf(tx, s.ID), err)
-			}
+			svc.refused(tx, arrayOf(tx, s.ID), err)
 		}
 	})
 	if err == nil {
@@ -158,7 +158,7 @@ func (svc *Service) askFor(ctx context.Context, s *store.Session, position int, 
 			svc.Log.WarnContext(site.ThreadOf(s), "a run of a cancelled array is not cancelled", "session", made.ID.String(), "error", left)
 		}
 	}
-	return err == nil || never != "" || putOff
+	return err == nil || never != ""
 }
 
 // wasCancelled reports whether an array that is no longer live here was cancelled. If another node has taken it over

@@ -28,7 +28,7 @@ func (svc *Service) predecessorHasStopped(ctx context.Context, s *store.Session,
 
 func (svc *Service) isAtLivingSite(ctx context.Context, id identity.UUID) bool {
 	at := svc.Locate(ctx, id)
-	return at.Node != "" && !at.Lost
+	return at.Node == svc.Name || at.Node != "" && !at.Lost && svc.Network != nil && svc.Peer(at.Node).Alive
 }
 
 // runHasStopped reports whether a run that has ended has no open attempt.
