@@ -27,6 +27,8 @@ func TestEachRunGetsItsOwnInput(t *testing.T) {
 		{typed: `starling run --data a.sh b.sh a.sh`, files: map[string]string{"a.sh": "", "b.sh": "#!/bin/sh\nls /input\n"}, out: exactly("a.sh\n")},
 		{typed: `starling run --name d$$ --each 'i/**/*.fits' --each 'i/*.*' -- echo {file} && starling logs d$$ | sort`,
 			files: map[string]string{"i/a.fits": "", "i/n/b.fits": "", "i/n/m/c.fits": "", "i/d.txt": ""}, out: exactly("1: /input/a.fits\n2: /input/b.fits\n3: /input/c.fits\n4: /input/d.txt\n")},
+		{typed: `starling run --name o$$ --each few job.sh && starling logs o$$`,
+			files: map[string]string{"job.sh": "#!/bin/sh\n#STARLING --each all\necho $STARLING_FILE\n", "all/a": "", "few/b": ""}, out: exactly("1: /input/b\n")},
 		{typed: `ls -d *.ms | iconv -t UTF-16 > l && starling run --name l$$ --each @l -- cat {file}/T/f && starling logs l$$ | sort`, files: sets, out: exactly("1: A\n2: B\n")},
 		{typed: `printf 'a.ms\n\nc.ms' > l && starling run --each @l -- true`, files: sets, status: 2, err: with("l:3", "c.ms")},
 		{typed: `starling run --each 'in/*.none' -- true`, files: images, status: 2, err: with("no file here matches")},

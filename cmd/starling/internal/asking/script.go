@@ -217,7 +217,7 @@ func (o *options) parse(words []string) error {
 		switch {
 		case slices.Contains(o.refused, f):
 			return fmt.Errorf("--%s has no meaning in a script", f.Name)
-		case slices.Contains(o.typed, f) && !list:
+		case slices.Contains(o.typed, f) && (!list || f.Name == "each"): // to try a script on a few files
 			return nil
 		case !list: // whose values may be of several lines
 			o.lines["--"+f.Name] = o.line + ": --" + f.Name
