@@ -1,6 +1,7 @@
 package filestore
 
 import (
+	"os"
 	"slices"
 
 	"starling/api/ivoa"
@@ -35,11 +36,23 @@ func (svc *Service) OpenDirectly(caller identity.Caller, at ivoa.Stored, want Ac
 			return nil, err
 		}
 	}
+	if at.Store == ivoa.StoreHome && (want == ToRead || want == ToRemove) && svc.hasHome(caller) {
+		return svc.open(caller, at, want, true)
+	}
 	s, err = svc.Open(caller, at, want)
 	if results, ok := s.(*sessionStore); ok {
 		results.reader.Proposals = caller.Proposals
 	}
 	return s, err
+}
+
+// hasHome reports whether a user's home exists. She may fetch and delete its files even if the site no longer serves her.
+func (svc *Service) hasHome(caller identity.Caller) bool {
+	if svc.homes == nil || svc.configured(ivoa.StoreHome) != nil {
+		return false
+	}
+	_, err := os.Stat(svc.homes.userDir(caller.User))
+	return err == nil
 }
 
 // OpenFor is Open for a session of this node.
@@ -100,7 +113,7 @@ func (svc *Service) openBuiltIn(caller identity.Caller, name string, want Access
 	case name != ivoa.StoreHome && name != ivoa.StoreProposal:
 		return nil, svc.noStore(name)
 	case !served:
-		return nil, problem.New(problem.CodeForbidden, "%s doesn't serve you (policy.serves), so you have no home there: use another site, or ask its operator", svc.node.Name)
+		return nil, problem.New(problem.CodeForbidden, "%s doesn't serve you (policy.serves), so you can only fetch and delete what is already in your own home there: use another site, or ask its operator", svc.node.Name)
 	case name == ivoa.StoreHome:
 		return svc.home(caller)
 	}

@@ -20,14 +20,14 @@ type Summary struct {
 // Overview lists the homes and the site's stores that a caller may use.
 func (svc *Service) Overview(caller identity.Caller) ([]Summary, error) {
 	list := []Summary{}
-	if h := svc.homes; h != nil && svc.serves(caller, ivoa.StoreHome) {
+	if h, served := svc.homes, svc.serves(caller, ivoa.StoreHome); h != nil && (served || svc.hasHome(caller)) {
 		used, err := h.usedIfAny(h.userDir(caller.User))
 		if err != nil {
 			return nil, err
 		}
-		list = append(list, Summary{Name: ivoa.StoreHome, UsedBytes: used, QuotaBytes: int64(h.limits.PerUser)})
+		list = append(list, Summary{Name: ivoa.StoreHome, ReadOnly: !served, UsedBytes: used, QuotaBytes: int64(h.limits.PerUser)})
 		for _, proposal := range slices.Sorted(slices.Values(caller.Proposals)) {
-			if svc.configured(ivoa.StoreProposal) != nil {
+			if !served || svc.configured(ivoa.StoreProposal) != nil {
 				break
 			}
 			if used, err = h.usedIfAny(h.proposalDir(proposal)); err != nil {

@@ -160,3 +160,30 @@ func TestAStoreIsByDefaultForThoseWhomTheSiteServes(t *testing.T) {
 	assert.True(t, opens(bob, "default"))
 	assert.True(t, opens(identity.Caller{User: "carol", Proposals: []string{"P-6", "P-7"}}, "default"))
 }
+
+func TestPromise13AUserWhoIsNoLongerServedCanFetchAndDeleteHerFiles(t *testing.T) {
+	svc, at := newService(t), ivoa.Stored{Node: "jodrell", Store: ivoa.StoreHome}
+	put(t, home(t, svc, alice), "hers", "x")
+	rules, err := policy.New(policy.Config{Serves: policy.Serves{Users: []string{"carol"}}})
+	require.NoError(t, err)
+	svc.node.SetTerms(site.Terms{Policy: rules})
+
+	for want, allowed := range map[Access]bool{ToRead: true, ToRemove: true, ToWrite: false, ToMount: false} {
+		_, err := svc.OpenDirectly(alice, at, want)
+		assert.Equal(t, allowed, err == nil, "access %d", want)
+		_, err = svc.Open(alice, at, want)
+		assert.ErrorContains(t, err, "doesn't serve you", "her jobs")
+		_, err = svc.OpenDirectly(bob, at, want)
+		assert.ErrorContains(t, err, "doesn't serve you", "he never had a home")
+	}
+	stores, err := svc.Overview(alice)
+	require.NoError(t, err)
+	assert.Equal(t, []Summary{{Name: ivoa.StoreHome, ReadOnly: true, UsedBytes: 1, QuotaBytes: 20}}, stores)
+	stores, err = svc.Overview(bob)
+	require.NoError(t, err)
+	assert.Empty(t, stores)
+
+	hers, err := svc.OpenDirectly(alice, at, ToRemove)
+	require.NoError(t, err)
+	assert.NoError(t, hers.Remove(ctx, "hers"))
+}
