@@ -56,21 +56,27 @@ func (c OpenAttempt) without(version int) Command {
 }
 
 func (c RecordAudit) needs() int {
+	version := 2
 	for _, r := range c.Records {
+		if r.Route != "" {
+			return routesSince
+		}
 		if r.Trace != "" {
-			return tracesSince
+			version = tracesSince
 		}
 	}
-	return 2
+	return version
 }
 
 func (c RecordAudit) without(version int) Command {
-	if version >= tracesSince {
-		return c
-	}
 	records := make([]AuditRecord, len(c.Records))
 	for i, r := range c.Records {
-		r.Trace = ""
+		if version < routesSince {
+			r.Route = ""
+		}
+		if version < tracesSince {
+			r.Trace = ""
+		}
 		records[i] = r
 	}
 	return RecordAudit{records}

@@ -44,7 +44,12 @@ type AuditRecord struct {
 	Until Instant `json:"until,omitzero"`
 	// Trace is that of the request; of several, of the first.
 	Trace Trace `json:"trace,omitempty"`
+	// Route is the method and the pattern of the path, if the caller lacked the role for that.
+	Route string `json:"route,omitempty"`
 }
+
+// routesSince is the version of commands whose audit records have a route.
+const routesSince = 7
 
 // RecordAudit puts decisions into the audit trail. One that is there already, by its
 // time and id, is a duplicate, unless it stands for more decisions than it did: then
@@ -92,6 +97,7 @@ func (r AuditRecord) validate() error {
 		check(r.Count >= 0 && r.Count <= maxDecisions, subject, "it stands for too many decisions, or for less than none"),
 		optionalTime(subject, "until", r.Until),
 		r.Trace.validate(subject),
+		optionalName(subject, "route", r.Route, maxShort),
 	)
 	for i := 0; err == nil && i < len(r.Via); i++ {
 		err = validateName(subject, "node that it came through", string(r.Via[i]), maxShort)

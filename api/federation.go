@@ -146,7 +146,7 @@ type Permitter interface {
 	// those who see everything, and puts it on record. Objects are "kind:name".
 	Permit(ctx context.Context, caller identity.Caller, action audit.Action, object string) error
 	// RefuseRole records that a caller has none of the roles that an action needs, and returns the refusal.
-	RefuseRole(caller identity.Caller, action audit.Action, object string, roles ...identity.Role) error
+	RefuseRole(did audit.Event, roles ...identity.Role) error
 }
 
 // Revoker records revocations.

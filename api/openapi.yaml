@@ -3971,6 +3971,7 @@ components:
         roles: {type: array, items: {type: string}}
         action: {type: string, description: "accept, direct, reject, cancel, extend, hold, release, front, read, open, connect, link, shell, ask, list, register, drive, allocate, enrol, correct, credit, leave, expel and others."}
         object: {type: string, description: "Of what: its kind and name, as session:UUID."}
+        route: {type: string, description: "The method and the pattern of the path, as GET /metrics, if the user lacked the role for that."}
         decision: {$ref: "#/components/schemas/Verdict"}
         rule: {type: string, description: "What decided it: owner, a role, or a rule of the site's policy."}
         reason: {type: string, description: "What the user was told."}

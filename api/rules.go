@@ -83,7 +83,8 @@ func (s *Server) guard(r route) handler {
 		case r.rule.roles == nil, slices.ContainsFunc(r.rule.roles, v.Caller.Has), r.rule.executors && v.Caller.Has(identity.RoleBuiltIn):
 			return r.handle(v)
 		}
-		return s.Broker.RefuseRole(v.Caller, r.rule.action, "route:"+r.method+" "+r.path, r.rule.roles...)
+		action, object := s.audited(v, r)
+		return s.Broker.RefuseRole(audit.Event{Caller: v.Caller, Action: action, Object: object, Route: r.method + " " + r.path}, r.rule.roles...)
 	}
 }
 

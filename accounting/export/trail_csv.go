@@ -12,7 +12,7 @@ import (
 // the end.
 func AuditColumns() []string {
 	return []string{
-		"id", "time", "node", "via", "user", "issuer", "roles", "action", "object", "decision", "rule", "reason", "count", "until", "pending", "concealed", "trace",
+		"id", "time", "node", "via", "user", "issuer", "roles", "action", "object", "decision", "rule", "reason", "count", "until", "pending", "concealed", "trace", "route",
 	}
 }
 
@@ -28,7 +28,7 @@ func WriteAuditCSV(to io.Writer, page []accounting.AuditEntry) error {
 			string(e.ID), csvTime(e.Time), csvText(string(e.Node)), csvText(strings.Join(via, " ")),
 			csvText(string(e.User)), csvText(e.Issuer), csvText(strings.Join(e.Roles, " ")),
 			csvText(e.Action), csvText(e.Object), string(e.Decision), csvText(e.Rule), csvText(e.Reason),
-			strconv.Itoa(max(1, e.Count)), csvTime(e.Until), csvFlag(e.Pending), csvFlag(e.Concealed), string(e.Trace),
+			strconv.Itoa(max(1, e.Count)), csvTime(e.Until), csvFlag(e.Pending), csvFlag(e.Concealed), string(e.Trace), csvText(e.Route),
 		}
 	}
 	return writeCSV(to, rows)

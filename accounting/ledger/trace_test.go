@@ -30,6 +30,7 @@ func TestWithinAVersionACommandSaysWhatThatCanSay(t *testing.T) {
 	}{
 		{opened, open(1, "u"), 3, 1},
 		{noted, RecordAudit{Records: []AuditRecord{audited(1, "u"), audited(2, "u")}}, 3, 2},
+		{RecordAudit{Records: []AuditRecord{audited(1, "u", func(r *AuditRecord) { r.Trace, r.Route = someTrace, "GET /metrics" }), audited(2, "u")}}, noted, 7, 3},
 		{named, open(1, "u"), 4, 1},
 		{sized, open(1, "u"), 5, 1},
 		{ended, complete(t, 1, "1"), 4, 1},

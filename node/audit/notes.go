@@ -29,9 +29,9 @@ type notes struct {
 
 // noteKey is what makes two notes the same.
 type noteKey struct {
-	user, issuer, object, rule string
-	action                     Action
-	decision                   accounting.Verdict
+	user, issuer, object, route, rule string
+	action                            Action
+	decision                          accounting.Verdict
 }
 
 // noted becomes one record: on the first occasion, and again, with how many there

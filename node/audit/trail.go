@@ -82,6 +82,7 @@ type Event struct {
 	Caller identity.Caller
 	Action Action
 	Object string // "session:UUID"
+	Route  string // "GET /metrics", if its rule has refused the caller
 	Rule   string // what decided it
 	Reason string // what the caller was told
 	// Concealed: that is that there is no such thing.
@@ -98,7 +99,7 @@ func (svc *Service) audited(d Event, decision accounting.Verdict, now scheduling
 		User: accounting.OwnerID(text.Line(d.Caller.User, 256)), Issuer: text.Line(d.Caller.Subject.Issuer, 256),
 		Action: string(d.Action), Object: text.Line(d.Object, 256), Decision: decision, Rule: text.Line(d.Rule, 256),
 		Reason: text.Line(d.Reason, accounting.MaxAuditReason), Concealed: d.Concealed,
-		Trace: accounting.Trace(d.Caller.Trace),
+		Trace: accounting.Trace(d.Caller.Trace), Route: d.Route,
 	}
 	for _, n := range d.Caller.Via[:min(len(d.Caller.Via), 16)] {
 		r.Via = append(r.Via, accounting.NodeName(n))
@@ -127,7 +128,7 @@ func (svc *Service) Note(d Event, decision accounting.Verdict) {
 	if d.Caller.User == "" || d.Caller.Has(identity.RoleBuiltIn) {
 		return
 	}
-	key := noteKey{user: d.Caller.User, issuer: d.Caller.Subject.Issuer, action: d.Action, object: text.Line(d.Object, 256), rule: d.Rule, decision: decision}
+	key := noteKey{user: d.Caller.User, issuer: d.Caller.Subject.Issuer, action: d.Action, object: text.Line(d.Object, 256), route: d.Route, rule: d.Rule, decision: decision}
 	now := svc.Now()
 	first := func(object string) accounting.AuditRecord {
 		if object != key.object { // the reason is about one of them

@@ -109,15 +109,24 @@ func (svc *Service) canonical(m accounting.Motion) (_ accounting.Motion, err err
 
 // mayApprove: certificates are for operators, money also for accountants.
 func (svc *Service) mayApprove(caller identity.Caller, m accounting.Motion) (audit.Event, error) {
+	action, object := Audited(m)
+	if action == audit.ActionApprove {
+		return svc.mayOrder(caller, action, object)
+	}
+	return svc.mayOperate(caller, action, object)
+}
+
+// Audited returns what the audit trail calls the approval of a motion.
+func Audited(m accounting.Motion) (_ audit.Action, object string) {
 	switch {
 	case m.Revoke != nil:
-		return svc.mayOperate(caller, audit.ActionRevoke, m.Subject())
+		return audit.ActionRevoke, m.Subject()
 	case m.Reinstate != "":
-		return svc.mayOperate(caller, audit.ActionReinstate, m.Subject())
+		return audit.ActionReinstate, m.Subject()
 	case m.Erase != "":
-		return svc.mayOperate(caller, audit.ActionErase, "user:erased") // the audit record must not name her
+		return audit.ActionErase, "user:erased" // the audit record must not name her
 	}
-	return svc.mayOrder(caller, audit.ActionApprove, m.Subject())
+	return audit.ActionApprove, m.Subject()
 }
 
 // Rules returns what the sites have agreed on. Only those who see everything see what waits for a second site.

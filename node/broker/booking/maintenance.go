@@ -48,7 +48,7 @@ const (
 // Drain has an executor, or the whole node, take no new work for a time. The same again
 // replaces what was ordered before.
 func (svc *Maintenance) Drain(ctx context.Context, caller identity.Caller, order wire.Closure) (answer wire.Drained, err error) {
-	if err := svc.audit.Permit(ctx, caller, audit.ActionDrain, objectOf(svc.Name, order.Executor)); err != nil {
+	if err := svc.audit.Permit(ctx, caller, audit.ActionDrain, AuditObject(svc.Name, order.Executor)); err != nil {
 		return answer, err
 	}
 	if len(order.Reason) > maxReason {
@@ -109,7 +109,7 @@ func stopAt(order wire.Closure, c store.Closure) (scheduling.Instant, error) {
 
 // Resume has an executor, or the node, take work again.
 func (svc *Maintenance) Resume(ctx context.Context, caller identity.Caller, executor string) error {
-	if err := svc.audit.Permit(ctx, caller, audit.ActionDrain, objectOf(svc.Name, executor)); err != nil {
+	if err := svc.audit.Permit(ctx, caller, audit.ActionDrain, AuditObject(svc.Name, executor)); err != nil {
 		return err
 	}
 	return svc.Engine.Do(ctx, func(tx *engine.Tx) error {
@@ -199,7 +199,8 @@ func otherClosures(list []store.Closure, executor identity.UUID) []store.Closure
 	return slices.DeleteFunc(list, func(c store.Closure) bool { return c.Executor == executor })
 }
 
-func objectOf(node identity.NodeName, executor string) string {
+// AuditObject is what the audit trail calls an executor, or the whole node if that is "".
+func AuditObject(node identity.NodeName, executor string) string {
 	if executor == "" {
 		return "node:" + string(node)
 	}

@@ -16,7 +16,7 @@ import (
 
 // Resize changes what the built-in executors share, and returns what that is.
 func (svc *Maintenance) Resize(ctx context.Context, caller identity.Caller, order wire.Resize) (wire.Resized, error) {
-	if err := svc.audit.Permit(ctx, caller, audit.ActionDrain, objectOf(svc.Name, "")); err != nil {
+	if err := svc.audit.Permit(ctx, caller, audit.ActionDrain, AuditObject(svc.Name, "")); err != nil {
 		return wire.Resized{}, err
 	}
 	now, err := svc.resize(ctx, order)
