@@ -16,6 +16,7 @@ import (
 	"starling/cmd/starling/internal/asking"
 	"starling/cmd/starling/internal/cli"
 	"starling/cmd/starling/internal/display"
+	"starling/cmd/starling/internal/sending"
 	"starling/federation/identity"
 )
 
@@ -94,6 +95,7 @@ func (y *syncer) syncChain(ctx context.Context, last ...*ivoa.Session) error {
 	if !chain.AllSynced(chain.Jobs) { // else she wants it once more
 		y.synced = chain.Synced
 	}
+	y.addLeftovers(chain)
 	for _, job := range chain.Jobs {
 		if err := y.addJob(ctx, job); err != nil {
 			return err
@@ -109,11 +111,33 @@ func (y *syncer) syncChain(ctx context.Context, last ...*ivoa.Session) error {
 	if y.dryRun {
 		return y.printPlan(ctx)
 	}
-	if err := y.write(ctx, strings.Join(ids, " ")); err != nil {
+	update, err := y.write(ctx, strings.Join(ids, " "))
+	if err != nil {
 		return fmt.Errorf("%s is not up to date: %w", y.dir, err)
 	}
 	cli.Say(y.app.Err, "%s has the changes of %s", y.dir, display.Many(len(y.results), "job"))
-	return chain.MarkSynced()
+	kept := map[string][]sending.Leftover{}
+	for _, c := range update.Kept {
+		if l, err := sending.NewLeftover(y.dir, c.Entry); err == nil { // else it is gone
+			kept[y.inChain[c.Job]] = append(kept[y.inChain[c.Job]], l)
+		}
+	}
+	return chain.MarkSynced(kept)
+}
+
+// addLeftovers adds the deletions that an earlier `run --sync` has left undone. They come before all other changes.
+func (y *syncer) addLeftovers(chain *asking.Chain) {
+	seen := map[string]bool{}
+	for _, id := range chain.Jobs {
+		job := "job " + id + " or one before it"
+		y.inChain[job] = id
+		for _, l := range chain.Leftovers(y.dir, id, y.synced(id)) {
+			if e := l.Deletion(); !seen[e.Path] {
+				seen[e.Path] = true
+				y.merge.AddEntry(job, e)
+			}
+		}
+	}
 }
 
 // checkExists refuses a directory that is gone: the changes alone would look like all of it.
@@ -136,6 +160,7 @@ func (y *syncer) addJob(ctx context.Context, id string) error {
 	case !client.Terminal(s.Phase):
 		return fmt.Errorf("job %s has not ended; `starling wait %s` waits for it", cmp.Or(s.Name(), id), id)
 	case s.Array == nil:
+		y.inChain[calledInMerge(s)] = id
 		return y.addSession(ctx, s)
 	}
 	array, err := runsOf(y.app, ctx, y.client, id)
@@ -143,6 +168,7 @@ func (y *syncer) addJob(ctx context.Context, id string) error {
 		return cmp.Or(err, fmt.Errorf("the runs of %s can't be listed", id))
 	}
 	for _, run := range array.list {
+		y.inChain[calledInMerge(run)] = id
 		if err := y.addSession(ctx, run); err != nil {
 			return err
 		}

@@ -177,7 +177,7 @@ func (r *run) follow(ctx context.Context, a *cli.App, session *ivoa.Session) err
 		if err != nil {
 			return err
 		}
-		results.sync = &workdir{r.Wish.Workdir, r.Wish.Sync, !chain.AllSynced(r.Wish.Layers)}
+		results.sync = &workdir{r.Wish.Workdir, r.Wish.Sync, !chain.AllSynced(r.Wish.Layers) || len(r.Wish.Leftovers) > 0}
 	}
 	err = watchSession(a, ctx, c, session, !r.quiet && !a.ForPrograms(), results)
 	if err == nil && session.Crate && r.dir != "" {

@@ -49,6 +49,7 @@ func (w *workdir) writeBack(a *cli.App, ctx context.Context, c *client.Client, s
 		return nil
 	}
 	y := newSyncer(a, c)
+	y.merge.DeleteNothing = true
 	if w.inherited {
 		return y.syncChain(ctx, session)
 	}
@@ -93,7 +94,7 @@ func (w *workdir) writeResults(ctx context.Context, y *syncer, session *ivoa.Ses
 			y.merge.AddEntry(job, e)
 		}
 	}
-	originals, deletesNothing := originalsOf(ctx, y.client, session)
+	originals, deleted := originalsOf(ctx, y.client, session)
 	y.merge.MayReplace = func(here, change tree.Entry) bool {
 		err := w.mayReplace(dir, here.Path)
 		switch sent, _, wasSent := w.sent.Sent(here.Path); {
@@ -112,30 +113,35 @@ func (w *workdir) writeResults(ctx context.Context, y *syncer, session *ivoa.Ses
 		}
 		return err == nil
 	}
-	if err := y.write(ctx, session.UUID()); err != nil || omitted > 0 {
+	if _, err := y.write(ctx, session.UUID()); err != nil || omitted > 0 {
 		return cmp.Or(err, fmt.Errorf("%d of the results could not be saved", omitted))
 	}
+	y.tellKept(deleted, session.UUID())
 	// Later jobs go on inheriting from one that has deleted files, which are still here.
-	if chain, err := asking.NewChain(y.app); err == nil && deletesNothing {
+	if chain, err := asking.NewChain(y.app); err == nil && originals != nil && len(deleted) == 0 {
 		chain.Jobs = []string{session.UUID()}
-		_ = chain.MarkSynced()
+		_ = chain.MarkSynced(nil)
 	}
 	return nil
 }
 
-// originalsOf returns the versions that a job has changed, as far as they are known, and whether it has certainly
-// deleted nothing.
-func originalsOf(ctx context.Context, c *client.Client, session *ivoa.Session) (originals map[string]string, deletesNothing bool) {
+// originalsOf returns the versions that a job has changed, and the paths that it has deleted; nil if that is unknown.
+func originalsOf(ctx context.Context, c *client.Client, session *ivoa.Session) (originals map[string]string, deleted []string) {
 	if room, err := c.Uploads(ctx); err != nil || !room.Layers {
-		return nil, false
+		return nil, nil
 	}
 	list := c.Changes(ctx, session)
 	defer list.Close()
-	originals, deletesNothing = map[string]string{}, true
+	originals = map[string]string{}
 	for e, err := range tree.ReadChanges(list) {
-		originals[e.Path], deletesNothing = e.Was, deletesNothing && err == nil && e.Kind != tree.Omitted
+		if err != nil {
+			return nil, nil
+		}
+		if originals[e.Path] = e.Was; e.Kind == tree.Omitted {
+			deleted = append(deleted, e.Path)
+		}
 	}
-	return originals, deletesNothing
+	return originals, deleted
 }
 
 // localPath is where a result belongs in the directory. It is empty for one that lies outside, or is unchanged.

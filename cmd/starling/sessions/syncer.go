@@ -30,11 +30,12 @@ type syncer struct {
 
 	merge      tree.Merge
 	results    map[string]*client.Results // by what the merge calls their jobs
+	inChain    map[string]string          // what the chain calls those jobs, or their arrays
 	unfinished *ivoa.Session              // a job with changes that may be half written
 }
 
 func newSyncer(a *cli.App, c *client.Client) *syncer {
-	return &syncer{app: a, client: c, results: map[string]*client.Results{}, synced: func(string) bool { return false }}
+	return &syncer{app: a, client: c, results: map[string]*client.Results{}, inChain: map[string]string{}, synced: func(string) bool { return false }}
 }
 
 // plannedChange is a line of --dry-run.
@@ -70,18 +71,17 @@ func (y *syncer) printPlan(ctx context.Context) error {
 }
 
 // write updates the directory. Its errors say how to go on with the jobs of some ids.
-func (y *syncer) write(ctx context.Context, ids string) (err error) {
+func (y *syncer) write(ctx context.Context, ids string) (update *tree.Update, err error) {
 	dir, err := tree.NewWriter(y.dir)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer func() { err = errors.Join(err, dir.Close()) }()
 	if err := y.lock(ctx, dir); err != nil {
-		return err
+		return nil, err
 	}
-	update, err := y.merge.Plan(ctx, dir)
-	if err != nil {
-		return err
+	if update, err = y.merge.Plan(ctx, dir); err != nil {
+		return nil, err
 	}
 	staging, err := dir.Stage(sending.IgnoreFile)
 	if err == nil {
@@ -98,12 +98,12 @@ func (y *syncer) write(ctx context.Context, ids string) (err error) {
 		err = errors.Join(fmt.Errorf("%w; the new files need room beside the old", err), dir.RemoveAll(tree.StagingDir))
 	}
 	if err != nil {
-		return fmt.Errorf("%w\nnothing was changed; `starling sync %s` tries again", err, ids)
+		return nil, fmt.Errorf("%w\nnothing was changed; `starling sync %s` tries again", err, ids)
 	}
 	if err := staging.Commit(update); err != nil {
-		return fmt.Errorf("%w\nit is partly updated; `starling sync %s` does the rest", err, ids)
+		return nil, fmt.Errorf("%w\nit is partly updated; `starling sync %s` does the rest", err, ids)
 	}
-	return y.report(update, ids)
+	return update, y.report(update, ids)
 }
 
 func (y *syncer) lock(ctx context.Context, dir *tree.Writer) error {
@@ -159,8 +159,20 @@ func (y *syncer) report(update *tree.Update, ids string) error {
 	tellOutside(y.app, outside)
 	if update.Conflicts() == nil {
 		say("kept, since they hold other files", update.Paths(tree.Skip))
+		var kept []string
+		for _, c := range update.Kept {
+			kept = append(kept, c.Path)
+		}
+		y.tellKept(kept, ids)
 		return nil
 	}
 	say("left unchanged", update.Skipped)
 	return fmt.Errorf("%w\nnothing was deleted; `starling sync --dry-run %s` lists what is left, and `starling files JOB` has each job's versions", update.Conflicts(), ids)
+}
+
+// tellKept names the deletions that --sync leaves to `starling sync`.
+func (y *syncer) tellKept(paths []string, ids string) {
+	if len(paths) > 0 {
+		cli.Say(y.app.Err, "kept, though the jobs have deleted them: %s\n`starling sync %s` would delete them here", tree.Printable(display.Some(paths, 5)), ids)
+	}
 }

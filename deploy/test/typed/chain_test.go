@@ -12,7 +12,7 @@ func TestAChainSharesItsDirectory(t *testing.T) {
 		{typed: flag + `echo 2 > config; rm -r obs.ms/SUB; last 'grep -r . | sort' --after $a`,
 			files: set, out: exactly("config:2\nobs.ms/flags:flagged\n"), err: with("inherits the directory of flag")},
 		{typed: flag + `b=$(step 'mv obs.ms cal.ms; ln -s cal.ms obs.ms; rm config; mkdir config' --after $a)
-			last 'cat obs.ms/flags > config/seen' --after $b --sync && grep -r . | sort && readlink obs.ms`,
+			last 'cat obs.ms/flags > config/seen' --after $b --name c$$ && starling sync c$$ && grep -r . | sort && readlink obs.ms`,
 			files: set, out: exactly("cal.ms/SUB/data:D\ncal.ms/flags:flagged\nconfig/seen:flagged\ncal.ms\n")},
 		{typed: steps + `a=$(step 'rm config'); last ls --after $(starling run --detach --after $a -- true)`, files: set, out: exactly("obs.ms\n")},
 		{typed: flag + `starling wait $a >&2; starling sync $a && echo mine >> obs.ms/flags && last 'cat obs.ms/flags' --after $a`, files: set, out: exactly("flagged\nmine\n")},

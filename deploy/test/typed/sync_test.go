@@ -41,3 +41,24 @@ func TestAnEmptyNameIsNoJob(t *testing.T) {
 	}
 	typedAt(t, []*site{sandboxed}, lines)
 }
+
+func TestPromise13RunWithSyncDeletesNothing(t *testing.T) {
+	set := map[string]string{"raw/1": "R\n", "raw/2": "R\n", "config": "1\n"}
+	const synced = steps + `last 'rm -r raw; echo b > out' --after $(step 'rm config') --sync --name b$$ && `
+	const show = `grep -r . | sort`
+	typedAt(t, []*site{sandboxed}, []line{
+		{typed: synced + show, files: set, out: exactly("config:1\nout:b\nraw/1:R\nraw/2:R\n"), err: with("`starling sync ", "would delete", "config, raw")},
+		{typed: synced + `starling sync b$$ && ls`, files: set, out: exactly("out\n")},
+		{typed: synced + `echo mine > out; last 'ls; cat out' --after b$$ --name c$$; last ls --after c$$ --name d$$; starling rerun d$$; starling sync d$$; ls`,
+			files: set, out: exactly("out\nmine\nout\nout\nout\n")},
+		{typed: synced + `last 'echo 2 > config' --after b$$ --sync --name c$$; last '` + show + `' --after c$$; ls`, files: set, out: exactly("config:2\nout:b\nconfig\nout\nraw\n")},
+		{typed: synced + `echo mine > raw/2; last '` + show + `' --after b$$`, files: set, out: exactly("out:b\nraw/2:mine\n")},
+		{typed: synced + `last ls; last ls --after b$$ --fresh-workdir`, files: set, out: exactly("config\nout\nraw\nconfig\nout\nraw\n")},
+		{typed: synced + `starling rerun b$$`, files: set},
+		{typed: steps + `last ls --after $(step 'rm config') --sync --name b$$; starling rerun b$$`, files: set, out: exactly("raw\nraw\n")},
+		{typed: `echo out > .starlingignore; ` + synced + `last ls --after b$$`, files: set, out: exactly("out\n")},
+		{typed: steps + `! last 'rm config; mkdir config' --after $(step true) --sync --name b$$ && cat config && starling sync b$$ && ls -d */`,
+			files: set, out: exactly("1\nconfig/\nraw/\n"), err: all(with("would delete"), without("on your machine"))},
+		{typed: steps + `last 'rm config' --sync && cat config`, files: set, out: exactly("1\n"), err: with("would delete", "config")},
+	})
+}

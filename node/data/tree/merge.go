@@ -13,6 +13,8 @@ import (
 type Merge struct {
 	// MayReplace, if not nil, decides in the place of Entry.Was whether a change applies to what the directory has.
 	MayReplace func(here, change Entry) bool
+	// DeleteNothing moves a plan's deletions to Update.Kept. A file and a directory then can't take each other's place.
+	DeleteNothing bool
 
 	jobs    []string
 	paths   map[string]*history

@@ -48,7 +48,7 @@ func TestChangesApplyToTheVersionThatTheirJobBeganWith(t *testing.T) {
 		"partly here already":           {"za ab", "b", ""},
 		"two branches":                  {"ab ac", "a", "x, by 0 and by 1"},
 		"changed and deleted":           {"ab a-", "a", "x, by 0 and by 1"},
-		"edited here too":               {"zb", "a", "x, by 0 and on your machine"},
+		"edited here too":               {"zb", "a", "x, by 0, which began with another version than the one on your machine"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir, m := t.TempDir(), new(Merge)

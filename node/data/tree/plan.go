@@ -33,6 +33,7 @@ type Change struct {
 
 	here     local
 	inTheWay bool   // it must go before a file or a directory can take its place, or its parent's
+	blocked  bool   // it is a conflict only because nothing may be deleted
 	rivals   string // who has made a conflict
 }
 
@@ -48,6 +49,8 @@ type Update struct {
 	Changes []*Change // in the order of Compare
 	// Skipped are the files and directories at the top that stay as they are because of a conflict.
 	Skipped []string
+	// Kept are the entries of the directory that stay because of Merge.DeleteNothing, with the jobs that deleted them.
+	Kept []*Change
 }
 
 // Plan compares a directory with the changes, and alters nothing.
@@ -70,6 +73,9 @@ func (m *Merge) Plan(ctx context.Context, dir *Writer) (*Update, error) {
 		if h.rival != "" {
 			c.rivals = fmt.Sprintf("by %s and by %s", h.author, h.rival)
 		}
+		if m.DeleteNothing && c.Action == Replace && (c.here.Kind == Directory) != (c.Kind == Directory) {
+			c.Action, c.blocked = Conflict, true
+		}
 		u.Changes = append(u.Changes, c)
 	}
 	for _, c := range u.Changes {
@@ -79,7 +85,19 @@ func (m *Merge) Plan(ctx context.Context, dir *Writer) (*Update, error) {
 	}
 	u.checkCase()
 	u.confineConflicts(dir)
+	if m.DeleteNothing {
+		u.dropDeletions()
+	}
 	return u, nil
+}
+
+func (u *Update) dropDeletions() {
+	u.Changes = slices.DeleteFunc(u.Changes, func(c *Change) bool {
+		if c.Action == Delete {
+			u.Kept = append(u.Kept, &Change{Entry: c.here.Entry, Job: c.Job})
+		}
+		return c.Action == Delete
+	})
 }
 
 // action returns "" where there is nothing to do.
@@ -245,18 +263,21 @@ func (u *Update) Growth() (bytes int64) {
 
 // Conflicts returns an error that names the paths with two different changes, or nil.
 func (u *Update) Conflicts() error {
-	var all []string
+	var all, blocked []string
 	for _, c := range u.Changes {
-		if c.Action == Conflict {
-			all = append(all, Printable(c.Path)+", "+cmp.Or(c.rivals, "by "+c.Job+" and on your machine"))
+		if c.blocked {
+			blocked = append(blocked, c.Path)
+		} else if c.Action == Conflict { // the user may never have touched it: she may ignore it, or have synced another job
+			all = append(all, Printable(c.Path)+", "+cmp.Or(c.rivals, "by "+c.Job+", which began with another version than the one on your machine"))
 		}
 	}
-	switch n := len(all); n {
-	case 0:
-		return nil
-	case 1:
+	switch n := len(all); {
+	case n == 1:
 		return errors.New("a file was changed in two different ways: " + all[0])
-	default:
+	case n > 1:
 		return fmt.Errorf("%d files were changed in two different ways, such as %s", n, strings.Join(all[:min(n, maxNamed)], "; "))
+	case len(blocked) > 0:
+		return fmt.Errorf("a file and a directory have taken each other's place, so an update would delete %s; `starling sync` does that", Some(blocked))
 	}
+	return nil
 }

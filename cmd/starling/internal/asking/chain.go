@@ -90,11 +90,34 @@ func (c *Chain) AllSynced(jobs []string) bool {
 	return !slices.ContainsFunc(jobs, func(job string) bool { return !c.Synced(job) })
 }
 
-// MarkSynced notes that the changes of all jobs are in the directory.
-func (c *Chain) MarkSynced() (err error) {
+// Leftovers returns what `run --sync` has kept in a directory although a job lacks it. If the job is synced, that is
+// what it lacked at its end, and otherwise at its start.
+func (c *Chain) Leftovers(dir, job string, synced bool) (leftovers []sending.Leftover) {
+	id, err := identity.ParseJobID(strings.TrimSuffix(job, ownRun))
+	if err != nil || c.sources.Dir == "" {
+		return nil
+	}
+	if synced {
+		leftovers = c.sources.Kept(id)
+	} else if sources, err := c.sources.Load(id.Session); err == nil {
+		leftovers = sending.WorkdirSource(sources).Omitted
+	}
+	return slices.DeleteFunc(leftovers, func(l sending.Leftover) bool { return !l.IsIn(dir) })
+}
+
+// leftoversOf returns what a job that follows some others must not get with its upload.
+func (c *Chain) leftoversOf(dir string, jobs []string) (leftovers []sending.Leftover) {
+	for _, job := range jobs {
+		leftovers = append(leftovers, c.Leftovers(dir, job, c.Synced(job))...)
+	}
+	return leftovers
+}
+
+// MarkSynced notes that the changes of all jobs are in the directory, except for the deletions that are kept, by job.
+func (c *Chain) MarkSynced(kept map[string][]sending.Leftover) (err error) {
 	for _, job := range c.Jobs {
 		if id, wrong := identity.ParseJobID(job); wrong == nil && c.sources.Dir != "" {
-			err = errors.Join(err, c.sources.MarkSynced(id))
+			err = errors.Join(err, c.sources.MarkSynced(id, kept[job]))
 		}
 	}
 	return err

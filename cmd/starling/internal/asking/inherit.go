@@ -47,6 +47,7 @@ func (q *Request) inherit(ctx context.Context, a *cli.App) error {
 			w.Synced = append(w.Synced, id)
 		}
 	}
+	w.Leftovers = chain.leftoversOf(w.Workdir, chain.Jobs)
 	layers := slices.DeleteFunc(chain.Jobs, func(job string) bool { return slices.Contains(uploaded, job) })
 	if len(layers) == 0 {
 		return nil

@@ -43,10 +43,13 @@ func Rerun(ctx context.Context, a *cli.App, c *client.Client, before *ivoa.Sessi
 	with := wire.Rerun{Change: change}
 	mayLackResults := before.Phase != ivoa.SessionCompleted || before.Array != nil || before.ResultsLost() != ""
 	if client.Terminal(before.Phase) && (!failed || mayLackResults) { // else the node says why not
-		if sources, with.Uploads, err = uploadAgain(ctx, a, c, before, failed); err != nil {
+		if sources, err = loadSources(a, before); err != nil {
 			return nil, err
 		}
 		if with.Synced, err = syncedLayers(ctx, a, before, sources); err != nil {
+			return nil, err
+		}
+		if with.Uploads, err = uploadAgain(ctx, a, c, before, sources, failed); err != nil {
 			return nil, err
 		}
 	}
@@ -70,9 +73,10 @@ func Rerun(ctx context.Context, a *cli.App, c *client.Client, before *ivoa.Sessi
 }
 
 // syncedLayers returns the jobs whose changes a rerun gets with its upload. Inheriting them again would undo what the
-// user has done to their files since, or conflict with it.
+// user has done to their files since, or conflict with it. It notes in the sources what those jobs have deleted.
 func syncedLayers(ctx context.Context, a *cli.App, before *ivoa.Session, sources []*sending.Source) ([]string, error) {
-	if _, err := os.Stat(sending.WorkdirOf(sources)); err != nil { // the rerun gets the earlier upload
+	workdir := sending.WorkdirSource(sources)
+	if _, err := os.Stat(workdir.Dir); err != nil { // the rerun gets the earlier upload
 		return nil, nil
 	}
 	chain, err := NewChain(a)
@@ -83,24 +87,22 @@ func syncedLayers(ctx context.Context, a *cli.App, before *ivoa.Session, sources
 		cli.Say(a.Err, "the job was synced, so it starts from your directory with its own earlier changes")
 	}
 	layers, err := chain.client.Layers(ctx, before.UUID())
-	synced, warning := chain.InUpload(ctx, sending.WorkdirOf(sources), layers)
+	workdir.Omitted = append(workdir.Omitted, chain.leftoversOf(workdir.Dir, layers)...)
+	synced, warning := chain.InUpload(ctx, workdir.Dir, layers)
 	if warning != "" {
 		cli.Say(a.Err, "%s", warning)
 	}
 	return synced, unlessNotFound(err)
 }
 
-// uploadAgain uploads the sources of a job that the rerun needs, and returns all sources as they are then.
-func uploadAgain(ctx context.Context, a *cli.App, c *client.Client, before *ivoa.Session, failed bool) (sources []*sending.Source, uploads []wire.Replacement, err error) {
-	if sources, err = loadSources(a, before); err != nil {
-		return nil, nil, err
-	}
+// uploadAgain uploads the sources of a job that the rerun needs, and updates their locations.
+func uploadAgain(ctx context.Context, a *cli.App, c *client.Client, before *ivoa.Session, sources []*sending.Source, failed bool) (uploads []wire.Replacement, err error) {
 	if len(sources) == 0 && hasUploads(before) {
 		cli.Say(a.Err, "the job's files were not uploaded by this command on this machine, so it gets them as they were then")
 	}
 	completed, err := completedRuns(ctx, c, before, failed && len(sources) > 0)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	sender := newSender(a)
 	var changed, gone []string
@@ -112,7 +114,7 @@ func uploadAgain(ctx context.Context, a *cli.App, c *client.Client, before *ivoa
 		if sent[i], err = send(ctx, sender, source); errors.Is(err, fs.ErrNotExist) {
 			gone = append(gone, source.Label)
 		} else if err != nil {
-			return nil, nil, err
+			return nil, err
 		}
 	}
 	moved := sender.Relocate()
@@ -134,7 +136,7 @@ func uploadAgain(ctx context.Context, a *cli.App, c *client.Client, before *ivoa
 	if len(gone) > 0 {
 		cli.Say(a.Err, "no longer here, so the earlier upload is used: %s", display.Some(gone, 5))
 	}
-	return sources, uploads, nil
+	return uploads, nil
 }
 
 // loadSources returns what a job has uploaded from this machine. A run has its share of its array's uploads.

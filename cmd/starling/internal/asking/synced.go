@@ -48,7 +48,7 @@ func (c *Chain) InUpload(ctx context.Context, dir string, jobs []string) (synced
 	switch {
 	case len(ignored) == 0:
 		return synced, ""
-	case allNew && isUpToDate(ctx, dir, &merge):
+	case allNew && isUpToDate(ctx, dir, &merge, c.leftoversOf(dir, synced)):
 		return nil, ""
 	}
 	return synced, fmt.Sprintf("the job won't get %s, which earlier steps wrote: after a sync and your changes it starts from your files. Edit %s to upload those too",
@@ -78,14 +78,21 @@ func (c *Chain) readChanges(ctx context.Context, job string, to *tree.Merge) err
 	return nil
 }
 
-func isUpToDate(ctx context.Context, dir string, merge *tree.Merge) bool {
+func isUpToDate(ctx context.Context, dir string, merge *tree.Merge, leftovers []sending.Leftover) bool {
 	here, err := tree.NewWriter(dir)
 	if err != nil {
 		return false
 	}
 	defer here.Close()
+	omitted := map[string]bool{}
+	for _, l := range leftovers {
+		omitted[string(l.Path)] = true
+	}
 	update, err := merge.Plan(ctx, here)
 	return err == nil && !slices.ContainsFunc(update.Changes, func(c *tree.Change) bool {
+		if c.Action == tree.Delete && omitted[c.Path] {
+			return false
+		}
 		n, err := here.Lookup(c.Path)
 		return err != nil || c.Action != tree.Touch || c.Kind == tree.File && n.Mode() != c.Mode // inheriting would undo a chmod
 	})

@@ -79,6 +79,8 @@ type Wish struct {
 	Layers []string
 	// Synced are the UUIDs of the jobs before it whose changes are in Workdir.
 	Synced []string
+	// Leftovers are the parts of Workdir that the jobs before it have deleted.
+	Leftovers []sending.Leftover
 	// Sync, if not nil, receives what is sent of Workdir, so that results can be written back there.
 	Sync *sending.Tree
 	// Send sends what is here to the node, and returns its location.

@@ -112,6 +112,7 @@ func (b *builder) start(w Wish) {
 		if script := cmp.Or(w.Marked, markedProgram(w.Command)); script != "" {
 			tree.Skip(script, int64(len(ByteOrderMark)))
 		}
+		tree.Omit(w.Leftovers)
 		b.describe(tree, label)
 		if w.Sync != nil {
 			*w.Sync = *tree

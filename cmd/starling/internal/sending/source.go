@@ -27,6 +27,8 @@ type Source struct {
 	Files map[string]string `json:"files,omitempty"`
 	// Marked are scripts that were sent without their byte order mark.
 	Marked []string `json:"marked,omitempty"`
+	// Omitted are the parts of Dir that were not sent, since the jobs before have deleted them.
+	Omitted []Leftover `json:"omitted,omitempty"`
 	// Script is the path of the job's script, and Directives a hash of the options that it had when it was submitted.
 	Script     string `json:"script,omitempty"`
 	Directives string `json:"directives,omitempty"`
@@ -44,7 +46,7 @@ func absolute(path string) string {
 
 // source describes the tree.
 func (t *Tree) source(name, label string) *Source {
-	s := &Source{Name: name, Label: label, Dir: t.Dir}
+	s := &Source{Name: name, Label: label, Dir: t.Dir, Omitted: t.omitted}
 	if t.Dir == "" {
 		s.Files = map[string]string{}
 		for path, file := range t.sources {
@@ -76,6 +78,8 @@ func (s *Source) Parcels() ([]Parcel, error) {
 	if err != nil {
 		return nil, err
 	}
+	t.Omit(s.Omitted)
+	s.Omitted = t.omitted
 	for _, file := range s.Marked {
 		if startsWithMark(file) {
 			t.Skip(file, int64(len(byteOrderMark)))
@@ -158,22 +162,36 @@ func (l Sources) Workdir(job identity.UUID) (string, error) {
 }
 
 // WorkdirOf returns the directory of --workdir among a job's sources, or "".
-func WorkdirOf(sources []*Source) string {
+func WorkdirOf(sources []*Source) string { return WorkdirSource(sources).Dir }
+
+// WorkdirSource returns the source of --workdir among a job's, or an empty one.
+func WorkdirSource(sources []*Source) *Source {
 	for _, s := range sources {
 		if s.Name == "" && s.Dir != "" {
-			return s.Dir
+			return s
 		}
 	}
-	return ""
+	return new(Source)
 }
 
 func (l Sources) markOf(job identity.JobID) string {
 	return filepath.Join(filepath.Dir(l.fileOf(job.Session)), job.String()+".synced")
 }
 
-// MarkSynced notes that a job's changes have been written into its directory here.
-func (l Sources) MarkSynced(job identity.JobID) error {
-	return errors.Join(os.MkdirAll(filepath.Dir(l.markOf(job)), 0o700), os.WriteFile(l.markOf(job), nil, 0o600))
+// MarkSynced notes that a job's changes have been written into its directory here, except for some deletions.
+func (l Sources) MarkSynced(job identity.JobID, kept []Leftover) error {
+	content, err := json.Marshal(kept)
+	return errors.Join(err, os.MkdirAll(filepath.Dir(l.markOf(job)), 0o700), atomicfile.WriteUnsynced(l.markOf(job), content, 0o600))
+}
+
+// Kept returns the leftovers of a job's mark, or of its array's.
+func (l Sources) Kept(job identity.JobID) (kept []Leftover) {
+	content, err := os.ReadFile(l.markOf(job))
+	if err != nil && job.Run != "" {
+		return l.Kept(identity.JobID{Session: job.Session})
+	}
+	_ = json.Unmarshal(content, &kept) // the marks of earlier releases are empty
+	return kept
 }
 
 // Synced reports whether a job has that mark, or its array.

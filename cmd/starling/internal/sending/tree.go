@@ -27,6 +27,7 @@ type Tree struct {
 	// the beginning of a file aren't sent.
 	sources map[string]string
 	skipped map[string]int64
+	omitted []Leftover
 }
 
 func newTree(dir string) *Tree {
