@@ -3531,6 +3531,7 @@ components:
                 expires: {$ref: "#/components/schemas/Time"}
             files: {type: integer, description: "How many files a dataset has, if the action is for all of them. Only executors with urn:starling:data:listing-1.0 among their kinds get this, listing, replicas and inPlace."}
             listing: {type: string, description: "The URL of a page, {files, next}, that begins with this file or the dataset's first. Each of its files is a stage with fresh tokens."}
+            workLinks: {type: string, description: "A pattern, relative to path, of the links .work in an archive of results. Remove them unless the job names .work."}
             replicas: {type: array, items: {type: object, properties: {location: {type: string}, authorization: {type: object}}}, description: Other copies to try in order.}
             inPlace: {type: object, properties: {root: {type: string}, path: {type: string}}, description: "Where it lies on the site's file system. Mount it read-only if the server at location gives its first byte."}
             path: {type: string}

@@ -124,6 +124,9 @@ type Stage struct {
 	// Layer says that the archive has earlier jobs' changes to the Tracked directory. Layers are applied in their
 	// order, after all other data.
 	Layer bool `json:"layer,omitzero"`
+	// WorkLinks is a pattern, relative to Path, of the links (ivoa.WorkLink) in an archive of results. Remove them
+	// unless the job names them.
+	WorkLinks string `json:"workLinks,omitempty"`
 	// Path is where the data is to be mounted, Mode how; an absolute path
 	// within the session. A file is put below it under its own name.
 	Path string `json:"path"`

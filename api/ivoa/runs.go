@@ -222,6 +222,20 @@ type Selection struct {
 	Layer bool
 }
 
+// WorkLink is the link in a whole session's results that leads to where it started, which is work/ only if it had uploads.
+const WorkLink = ".work"
+
+// WorkLinks is a pattern for those links in the selection; "" if it has none.
+func (s Selection) WorkLinks() string {
+	switch {
+	case s.Layer || s.Path != "":
+		return ""
+	case s.Runs > 0:
+		return "*/" + WorkLink
+	}
+	return path.Join(s.Run, WorkLink)
+}
+
 // At is the selection's place at a node.
 func (s Selection) At(node string) Stored {
 	name := s.Session + "." + s.Run + "." + strconv.Itoa(s.Runs)

@@ -237,6 +237,9 @@ type Sessions struct {
 	Grace time.Duration `key:"grace" min:"1s" max:"10m"`
 	// How long offers that came to nothing can still be looked up.
 	OfferRetention time.Duration `key:"offerRetention" min:"0s" max:"87600h"`
+	// Whether all jobs find the link .work in the results that they read, and not only those that name it.
+	// Programs that follow links then meet each file twice.
+	WorkLinks bool `key:"workLinks"`
 }
 
 // Uploads is how much is kept of what executors of other machines send.

@@ -107,8 +107,8 @@ func listRun(l *listing, results Results, run run, part string, sources map[stri
 		return err
 	}
 	typed, found := part, part == ""
-	if part = truePath(results, start, typed); found && (start == "" || has(results, start)) && !has(results, startLink) {
-		link := tree.Entry{Path: tree.Join(run.Index, startLink), Kind: tree.Link, Mode: 0o777, Target: cmp.Or(start, "."), Modified: time.UnixMilli(run.ID.Milliseconds())}
+	if part = truePath(results, start, typed); found && (start == "" || has(results, start)) && !has(results, ivoa.WorkLink) {
+		link := tree.Entry{Path: tree.Join(run.Index, ivoa.WorkLink), Kind: tree.Link, Mode: 0o777, Target: cmp.Or(start, "."), Modified: time.UnixMilli(run.ID.Milliseconds())}
 		if err := l.add(link, 0); err != nil {
 			return err
 		}
@@ -142,14 +142,10 @@ func listRun(l *listing, results Results, run run, part string, sources map[stri
 	return nil
 }
 
-// startLink leads to where a job started, which is work/ only if it had uploads. It is hidden, since scripts read
-// results by * and **, and would meet each file again.
-const startLink = ".work"
-
 // truePath returns where a part of the results lies, whether its user has written work/ before it or not.
 func truePath(results Results, start, typed string) string {
 	other := tree.Join(start, typed)
-	if first, rest, _ := strings.Cut(typed, "/"); rest != "" && (first == startLink || first == "work" && start == "") {
+	if first, rest, _ := strings.Cut(typed, "/"); rest != "" && (first == ivoa.WorkLink || first == "work" && start == "") {
 		other = tree.Join(start, rest)
 	}
 	if typed == "" || has(results, typed) || !has(results, other) {

@@ -1,4 +1,5 @@
 import concurrent.futures
+import glob
 import importlib
 import os
 import pickle
@@ -84,6 +85,13 @@ class Executors(Case):
         self.assertRaises(starling.NodeError, job.read, "absent")
         job.download("got")
         self.assertEqual(["spectrum.txt"], os.listdir("got/work"))
+
+    def test_a_function_that_names_the_link_to_results_has_it(self):
+        first = starling.Client().run(["touch", "x"]).wait()
+        with starling.Executor(data=f"session:{first.id}:/in") as pool:
+            named = pool.submit(lambda: len(glob.glob(os.path.join("/in/*", ".work", "x"))))
+            other = pool.submit(lambda: os.listdir(glob.glob("/in/*")[0]))
+            self.assertEqual([1, ["x"]], [named.result(TIMEOUT), other.result(TIMEOUT)])
 
     def test_each_run_gets_only_its_own_arguments(self):
         def received(cutout):

@@ -178,6 +178,7 @@ var (
 	sandboxed = &site{name: "sandboxed", flags: []string{"--set", "executor.process.bubblewrap=always"}}
 	bare      = &site{name: "bare", flags: []string{"--set", "executor.process.bubblewrap=never"}}
 	docker    = &site{name: "docker", flags: []string{"--executors", "process,docker"}, image: fmt.Sprintf("starling-typed:%d", os.Getpid())}
+	linking   = &site{name: "linking", flags: []string{"--set", "sessions.workLinks=true"}}
 	// What a site simulates it was started for.
 	simulating = &site{name: "simulating", flags: []string{"--executors", "process,simulator"}}
 
@@ -219,7 +220,7 @@ func run(m *testing.M) (status int, err error) {
 		return 1, err
 	}
 	defer func() {
-		for _, s := range append(everywhere, simulating, userSandboxed, userBare) {
+		for _, s := range append(everywhere, linking, simulating, userSandboxed, userBare) {
 			err = errors.Join(err, s.close())
 		}
 	}()

@@ -25,6 +25,27 @@ func TestResultsAreFoundWhetherTheirJobHadUploadsOrNot(t *testing.T) {
 	})
 }
 
+func TestPromise13OnlyAJobThatNamesTheLinkToResultsHasIt(t *testing.T) {
+	const fit = `starling run --name a$$ -- sh -c 'echo A > x.cat' && starling run --name b$$ --array 1-2 -- sh b.sh && merge() { starling run --data session:a$$ --data session:b$$ "$@"; }; `
+	const all = "A\nB\nB\n"
+	files := map[string]string{
+		"b.sh": "echo B > x.cat", "lib/merge.sh": "cd /input; cat a*/.work/x.cat b*/*/.work/x.cat", "other/count.sh": "find /input -type l # self.work, .worker",
+	}
+	typedAt(t, []*site{bare}, []line{
+		{typed: fit + `merge -- sh -c 'grep -Rh . /input | sort; cp -rL /input copy'`, files: files, out: exactly(all)},
+		{typed: fit + `merge --data session:b$$/2:/one --workdir other -- sh -c 'sh count.sh; find /one -type l'`, files: files, out: exactly("")},
+		{typed: fit + `merge --workdir lib -- sh merge.sh`, files: files, out: exactly(all)},
+		{typed: fit + `merge --data lib/merge.sh:/bin2 -- sh /bin2/merge.sh`, files: files, out: exactly(all)},
+		{typed: fit + `merge --env LINK=.work -- sh -c 'cat /input/a*/$LINK/x.cat'`, files: files, out: exactly("A\n")},
+	})
+}
+
+func TestASiteCanKeepTheLinkToResultsForAllJobs(t *testing.T) {
+	typedAt(t, []*site{linking}, []line{
+		{typed: `starling run --name a$$ -- touch x && starling run --data session:a$$:/in -- sh -c 'ls -A /in/*'`, out: exactly(".work\nx\n")},
+	})
+}
+
 func TestAnUnchangedWritableInputIsNamedOrKept(t *testing.T) {
 	sets := map[string]string{"a.ms/rfi": "", "a.ms/data": "A\n", "b.ms/data": "B\n"}
 	const flag, next = `starling run --name f$$ `, `; starling run --data session:f$$ -- sh -c 'cat /input/*/*/input/*/data'`

@@ -51,7 +51,9 @@ func (svc *Service) RouteOf(s *store.Session) Route {
 // cache takes, and gets signed URLs, never keys, for what is read with the site's own keys.
 func (r Route) Stage(in request.Input) (stage despatch.Stage, err error) {
 	ref := r.session.Attempt.Ref
-	stage = in.Stage
+	if stage = in.Stage; r.svc.Sessions.WorkLinks {
+		stage.WorkLinks = ""
+	}
 	if r.relays && in.Source != "" && r.far(in.Source) && r.svc.Cache.Takes(cache.WantOf(stage)) {
 		request.ByNode(&stage, ref, in.ID)
 	}

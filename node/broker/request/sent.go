@@ -54,6 +54,9 @@ func fromHere(stage *despatch.Stage, ref identity.UUID, action string) {
 		if at.Directory() {
 			f.Name += "/"
 		}
+		if results, _ := ivoa.ParseSelection(at.Path); at.IsSelection() {
+			stage.WorkLinks = results.WorkLinks()
+		}
 	}
 	if !sent || err != nil {
 		return
