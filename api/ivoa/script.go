@@ -21,6 +21,10 @@ func CutLauncher(command []string) (code string, own []string) {
 // that the directory has on the user's machine.
 const AliasVariable = "STARLING_WORKDIR_ALIAS"
 
+// MirrorVariable, in the environment of a process, names a writable volume in which the other volumes are to appear too,
+// as they do in the directory where a process starts by default. Executors may ignore it.
+const MirrorVariable = "STARLING_VOLUMES_IN"
+
 // ValidAlias reports whether a path can be such an alias. It must hide neither the system nor one of the
 // volumes, and must not lie in them.
 func ValidAlias(alias string, volumes []string) bool {

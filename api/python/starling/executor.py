@@ -107,6 +107,7 @@ class Executor(concurrent.futures.Executor):
         sends_python = os.path.isfile(self._python) and not os.path.isabs(self._python)
         if not options.get("workdir") and not sends_python and all(path.startswith("/") for path in kept):  # else it starts in WORKDIR
             command.append(WORKDIR)
+            options["env"] = [*words(options.get("env")), f"STARLING_VOLUMES_IN={WORKDIR}"]  # os.walk follows no links
             options["output"] += [] if WORKDIR in kept else [WORKDIR]
         with tempfile.TemporaryDirectory() as directory:
             files = pickling.pack(Path(directory), function, runs, word(options.get("workdir", "")))

@@ -130,7 +130,7 @@ def _unpack_modules(archive: zipfile.ZipFile) -> str:
 
 @contextmanager
 def _working_in(directory: str) -> Iterator[None]:
-    """Change to the directory whose files are results. Links keep relative paths working, such as input/ or an image's files."""
+    """Change to the directory whose files are results. Links keep relative paths working, where the site has mounted nothing."""
     names = os.listdir() if directory != "." and os.access(".", os.R_OK) else []
     links = {os.path.join(directory, name): os.path.abspath(name) for name in names}
     for link, target in links.items():

@@ -86,6 +86,17 @@ class Executors(Case):
         job.download("got")
         self.assertEqual(["spectrum.txt"], os.listdir("got/work"))
 
+    def test_a_function_finds_its_data_by_walking_its_directory(self):
+        def walk():
+            return [os.path.join(top, name) for top, _, names in os.walk(".") for name in names if name.endswith(".vot")]
+
+        write({"table.vot": "1", "night/a.vot": "2"})
+        with starling.Executor(data=["table.vot", "night:/data/raw"]) as pool:
+            self.assertEqual(["./data/raw/night/a.vot", "./input/table.vot"], sorted(pool.submit(walk).result(TIMEOUT)))
+            self.assertRaises(OSError, pool.submit(os.remove, "data/raw/night/a.vot").result, TIMEOUT)
+        pool.jobs[0].download("got")
+        self.assertEqual([], glob.glob("got/work/*"))
+
     def test_a_function_that_names_the_link_to_results_has_it(self):
         first = starling.Client().run(["touch", "x"]).wait()
         with starling.Executor(data=f"session:{first.id}:/in") as pool:

@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"starling/node/data/tree"
 	"starling/node/executor/shim"
 	"starling/node/executor/shim/view"
 	"starling/node/executor/work"
@@ -40,6 +41,15 @@ func viewOf(a *work.Attempt, cwd string) view.View {
 		v.Binds = append(v.Binds,
 			view.Bind{From: from, To: filepath.Join(home, m.Path), ReadOnly: !m.Writable},
 			view.Bind{From: from, To: "/" + m.Path, ReadOnly: !m.Writable})
+	}
+	volume, names := a.MakeMirrors()
+	for _, name := range names {
+		v.Binds = append(v.Binds, view.Bind{From: filepath.Join(dir.Work(), name), To: filepath.Join("/", volume, name)})
+		for _, m := range mounts {
+			if tree.Within(m.Path, name) {
+				v.Binds = append(v.Binds, view.Bind{From: filepath.Join(dir.Work(), m.Path), To: filepath.Join("/", volume, m.Path), ReadOnly: !m.Writable})
+			}
+		}
 	}
 	if checkpoint := a.CheckpointDir(); checkpoint != "" {
 		v.Binds = append(v.Binds, view.Bind{From: checkpoint, To: work.CheckpointPath})

@@ -10,8 +10,22 @@ import (
 )
 
 // Alias returns the program's working directory and its second path (ivoa.AliasVariable); "" if it has none.
-// Tasks have none: an earlier step could leave a link where the mount point is made.
 func (a *Attempt) Alias() (workdir, alias string) {
+	workdir, environment := a.onlyProgram()
+	var volumes []string
+	for _, m := range a.Mounts {
+		volumes = append(volumes, "/"+m.Path)
+	}
+	alias = string(environment[ivoa.AliasVariable])
+	if alias == "" || !a.InVolume(workdir) || !ivoa.ValidAlias(alias, volumes) {
+		return "", ""
+	}
+	return workdir, alias
+}
+
+// onlyProgram returns the setting of a program that may ask for more mounts. A task may not: an earlier step could leave a
+// link where the mount point is made.
+func (a *Attempt) onlyProgram() (workdir string, environment map[string]Text) {
 	var runs []*despatch.Run
 	for _, action := range a.Despatch.Sequence {
 		if action.Run != nil {
@@ -23,17 +37,9 @@ func (a *Attempt) Alias() (workdir, alias string) {
 		Environment map[string]Text `json:"environment"`
 	}
 	if len(runs) != 1 || json.Unmarshal(runs[0].Executable, &program) != nil {
-		return "", ""
+		return "", nil
 	}
-	var volumes []string
-	for _, m := range a.Mounts {
-		volumes = append(volumes, "/"+m.Path)
-	}
-	alias = string(program.Environment[ivoa.AliasVariable])
-	if !a.InVolume(program.Workdir) || !ivoa.ValidAlias(alias, volumes) {
-		return "", ""
-	}
-	return program.Workdir, alias
+	return program.Workdir, program.Environment
 }
 
 // WithAlias repeats a backend's mounts of the working directory at its alias. Those within it are repeated too, so

@@ -42,6 +42,7 @@ func (a *Attempt) findResults() (*finder, error) {
 	for _, name := range a.State.Staged {
 		f.staged[name] = true
 	}
+	a.removeMirrors()
 	if err := a.touchChanged(); err != nil {
 		return f, err
 	}
