@@ -120,3 +120,17 @@ func TestPromise14AnOptionThatAnOlderNodeWouldDropIsRefused(t *testing.T) {
 		assert.NoError(t, ask(offers.Asking{Options: submit.Options{Requeue: true}, Moving: true}), "the last release may have accepted it")
 	})
 }
+
+func TestPromise9AnExecutorThatCannotPassOnADirectoryNamesTheWayOut(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		set := newWorld(t).ask(alice, request(1, func(r *ivoa.ExecutionRequest) {
+			storage := &ivoa.SimpleStorageResource{Size: ivoa.Exactly(1)}
+			storage.Kind, storage.Meta = ivoa.KindSimpleStorage, &ivoa.Metadata{Name: "copy"}
+			volume := &ivoa.SimpleVolumeMount{Resource: "copy", Path: "/input", Mode: ivoa.Copy} // it has the same need as a layer
+			volume.Kind = ivoa.KindSimpleVolume
+			r.Storage, r.Compute.Mounted().Volumes = append(r.Storage, storage), []ivoa.VolumeMount{volume}
+		}))
+		assert.Equal(t, ivoa.No, set.Result)
+		assert.Contains(t, textsOfSet(set)[0], "--fresh-workdir")
+	})
+}

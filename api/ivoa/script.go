@@ -21,6 +21,9 @@ func CutLauncher(command []string) (code string, own []string) {
 // that the directory has on the user's machine.
 const AliasVariable = "STARLING_WORKDIR_ALIAS"
 
+// OptionalAliasVariable is set beside it if the program may well do without that path. Only the client and its launcher read it.
+const OptionalAliasVariable = AliasVariable + "_OPTIONAL"
+
 // MirrorVariable, in the environment of a process, names a writable volume in which the other volumes are to appear too,
 // as they do in the directory where a process starts by default. Executors may ignore it.
 const MirrorVariable = "STARLING_VOLUMES_IN"

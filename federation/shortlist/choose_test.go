@@ -335,3 +335,11 @@ func TestWhatIsUnconfirmedIsBounded(t *testing.T) {
 	assert.Empty(t, u.at("late", noon, noon.Add(2*forgotten)))
 	assert.Zero(t, u.count)
 }
+
+func TestASiteThatCannotPassOnADirectoryNamesTheWayOut(t *testing.T) {
+	r := job(1)
+	r.Data = []string{despatch.KindChanges}
+	_, left := Choose(r, []digest.Known{site("old", 16)}, nil, steady(1))
+	require.Len(t, left, 1)
+	assert.Contains(t, left[0].Reason().String(), "--fresh-workdir")
+}

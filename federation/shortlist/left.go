@@ -134,6 +134,9 @@ func (l Left) Reason() scheduling.Reason {
 		if lacks == despatch.KindGangProcess || lacks == despatch.KindGangContainer {
 			return because("it runs no jobs on several machines, or none of this kind")
 		}
+		if lacks == despatch.KindChanges {
+			return because("it can't pass on a directory or copy a writable input: --fresh-workdir starts from your own files, and an input without :rw needs no copy")
+		}
 		if strings.Contains(lacks, "executable") { // of a task's steps, or of their setting
 			return because("it doesn't run {kind}", "kind", lacks)
 		}

@@ -44,6 +44,8 @@ type Request struct {
 	// arguments are those for a workflow's engine.
 	arguments []string
 	options   submit.Options
+	// scriptRequeues says that options.Requeue comes from #SBATCH or scontrol, and not from a flag.
+	scriptRequeues bool
 	// sites are options.Sites as they were typed.
 	sites []string
 	// Input says when the program gets this one's standard input.
@@ -351,9 +353,12 @@ func (q *Request) Ask(ctx context.Context, a *cli.App, cmd *cobra.Command, comma
 		return nil, err
 	}
 	var set *ivoa.OfferSet
-	err = a.AwaitLookUp(ctx, func() (pending string, err error) {
-		set, err = c.Ask(ctx, *req)
-		return client.Pending(err), err
+	err = q.askWithFallback(a, *req, func(req client.Request) (no bool, err error) {
+		err = a.AwaitLookUp(ctx, func() (pending string, err error) {
+			set, err = c.Ask(ctx, req)
+			return client.Pending(err), err
+		})
+		return err == nil && set.Result == ivoa.No, err
 	})
 	if client.Unfit(err) {
 		return nil, q.unfit(err)
@@ -362,7 +367,7 @@ func (q *Request) Ask(ctx context.Context, a *cli.App, cmd *cobra.Command, comma
 		return set, err
 	}
 	for _, offer := range set.Offers {
-		if err := q.heeded(offer); err != nil {
+		if err := q.heeded(a, offer); err != nil {
 			return set, err
 		}
 		remember(a, offer, q.sources)
@@ -371,7 +376,10 @@ func (q *Request) Ask(ctx context.Context, a *cli.App, cmd *cobra.Command, comma
 }
 
 // heeded reports an error if a node of an earlier release has ignored a part of the request.
-func (q *Request) heeded(s *ivoa.Session) error {
+func (q *Request) heeded(a *cli.App, s *ivoa.Session) error {
+	if !s.Requeue && q.dropScriptsRequeue() {
+		q.warn(a, notRequeued)
+	}
 	if flag := submit.Ignored(q.options, s); flag != "" {
 		return fmt.Errorf("this node's release is too old for %s: ask another node", flag)
 	}
@@ -402,9 +410,13 @@ func (q *Request) Take(ctx context.Context, a *cli.App, cmd *cobra.Command, comm
 	within, end := outlasting(ctx, hearing)
 	defer end()
 	var session *ivoa.Session
-	err = a.AwaitLookUp(ctx, func() (pending string, err error) {
-		session, err = c.Direct(within, *req)
-		return client.Pending(err), err
+	err = q.askWithFallback(a, *req, func(req client.Request) (no bool, err error) {
+		err = a.AwaitLookUp(ctx, func() (pending string, err error) {
+			session, err = c.Direct(within, req)
+			return client.Pending(err), err
+		})
+		_, no = errors.AsType[*client.Refused](err)
+		return no && ctx.Err() == nil, err
 	})
 	switch {
 	case within.Err() != nil && err != nil:
@@ -425,7 +437,7 @@ func (q *Request) Take(ctx context.Context, a *cli.App, cmd *cobra.Command, comm
 		_, err := c.SetPhase(within, session.UUID(), ivoa.SessionCancelled)
 		return nil, errors.Join(ctx.Err(), err)
 	}
-	if err := cmp.Or(q.heeded(session), q.checkNotified(a, req, session)); err != nil {
+	if err := cmp.Or(q.heeded(a, session), q.checkNotified(a, req, session)); err != nil {
 		_, failed := c.SetPhase(ctx, session.UUID(), ivoa.SessionCancelled)
 		return nil, errors.Join(err, failed)
 	}

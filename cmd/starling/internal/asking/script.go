@@ -145,6 +145,7 @@ func (q *Request) slurmJob(a *cli.App, cmd *cobra.Command, path, text string) er
 	}
 	if !cmd.Flags().Changed("requeue") && !cmd.Flags().Changed("no-restart") {
 		q.options.Requeue, q.options.NoRestart = job.Requeue, job.NoRestart && q.options.RetryWithMore == 0
+		q.scriptRequeues = job.Requeue
 	}
 	var ignored []string
 	for _, d := range job.Ignored {

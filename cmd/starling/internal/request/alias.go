@@ -19,19 +19,20 @@ const (
 )
 
 // namedDirectory returns the absolute path of the directory that is sent, if the job names it, and where it does.
-func namedDirectory(w Wish) (dir, where string) {
+// optional says that this is neither the script nor the command, but a file that may be a mere note.
+func namedDirectory(w Wish) (dir, where string, optional bool) {
 	logical, err := filepath.Abs(w.Workdir)
 	if err != nil || logical == "/" || logical == Workdir {
-		return "", ""
+		return "", "", false
 	}
 	physical, err := filepath.EvalSymlinks(logical)
 	if err != nil {
-		return "", ""
+		return "", "", false
 	}
 	pattern, err := regexp.Compile(`(?m)^[ \t]*(?:(?:[^#\s].*)?[^\w./#\s}-]|[^#\s].*[ \t])?(` +
 		regexp.QuoteMeta(logical) + `|` + regexp.QuoteMeta(physical) + `)(?:$|[^\w.-])`) // a whole path, outside comments
 	if err != nil { // the path isn't UTF-8
-		return "", ""
+		return "", "", false
 	}
 	find := func(text string) bool {
 		if !strings.Contains(text, logical) && !strings.Contains(text, physical) {
@@ -43,23 +44,23 @@ func namedDirectory(w Wish) (dir, where string) {
 		return dir != ""
 	}
 	if find(smallText(w.Script)) {
-		return dir, w.Script
+		return dir, w.Script, false
 	}
 	if w.Workdir == "" || w.Launcher == nil {
-		return "", ""
+		return "", "", false
 	}
 	if slices.ContainsFunc(slices.Concat(w.Command, w.Env), func(word string) bool { return word != w.Script && find(word) }) {
-		return dir, "the command"
+		return dir, "the command", false
 	}
 	top, _ := fs.Glob(os.DirFS(w.Workdir), "*")
 	below, _ := fs.Glob(os.DirFS(w.Workdir), "[^.]*/*")
 	for _, name := range append(top, below...)[:min(len(top)+len(below), maxSearchedFiles)] {
 		isLog := slices.Contains([]string{".out", ".err", ".log"}, path.Ext(name))
 		if !isLog && find(smallText(filepath.Join(w.Workdir, name))) {
-			return dir, name
+			return dir, name, true
 		}
 	}
-	return "", ""
+	return "", "", false
 }
 
 // smallText returns the content of a small text file, and "" for anything else.
@@ -77,7 +78,7 @@ func smallText(file string) string {
 // alias lets a Slurm script find the directory that is sent under the path that it has here, and warns other scripts
 // that they won't. Only the former have a launcher, which notices an older node that ignores the alias.
 func (b *builder) alias(w *Wish) {
-	dir, where := namedDirectory(*w)
+	dir, where, optional := namedDirectory(*w)
 	if dir == "" {
 		return
 	}
@@ -97,5 +98,8 @@ func (b *builder) alias(w *Wish) {
 		b.hint("%s names %s, a path on this machine: the job has that directory at %s, so write relative paths", where, dir, Workdir)
 	default:
 		w.Env, b.aliased = append(slices.Clone(w.Env), ivoa.AliasVariable+"="+dir), true
+		if optional {
+			w.Env = append(w.Env, ivoa.OptionalAliasVariable+"=1")
+		}
 	}
 }

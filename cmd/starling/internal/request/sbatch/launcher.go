@@ -71,7 +71,8 @@ func (l launcher) command() []string {
 		line(`export SLURM_GPUS_ON_NODE="$STARLING_GPUS"`)
 	}
 	if l.workdir {
-		line(`[ -d "${%s:-.}" ] || { echo "this site can't provide $%[1]s: write relative paths, or choose another site" >&2; exit 1; }`, ivoa.AliasVariable)
+		line(`[ -d "${%s:-.}" ] || { echo "this site can't provide $%[1]s: write relative paths, or choose another site" >&2; [ "$%s" ] || exit 1; }`,
+			ivoa.AliasVariable, ivoa.OptionalAliasVariable)
 	}
 	if l.directory != "" {
 		line(`cd %s || exit`, quote("./"+l.directory))

@@ -51,3 +51,16 @@ func TestASupervisedJobEndsWithItsScript(t *testing.T) {
 	}
 	assert.Less(t, fastest, round)
 }
+
+func TestAMissingAliasStopsOnlyAScriptThatNamesIt(t *testing.T) {
+	w := request.Wish{Workdir: "."}
+	_, err := Apply("#!/bin/sh\n#SBATCH -c2\ntrue\n", &w, nil, nil)
+	require.NoError(t, err)
+	for optional, runs := range map[string]bool{"": false, "1": true} {
+		cmd := exec.CommandContext(t.Context(), w.Launcher[0], append(w.Launcher[1:], "true")...)
+		cmd.Env = append(w.Env, "PATH=/usr/bin:/bin", "TMPDIR="+t.TempDir(), "STARLING_WORKDIR_ALIAS=/nowhere", "STARLING_WORKDIR_ALIAS_OPTIONAL="+optional)
+		out, err := cmd.CombinedOutput()
+		assert.Equal(t, runs, err == nil)
+		assert.Contains(t, string(out), "can't provide /nowhere")
+	}
+}
