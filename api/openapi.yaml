@@ -3460,6 +3460,7 @@ components:
                 here: {type: boolean}
                 unpack: {type: boolean}
         tracked: {type: string, description: "A directory that later sessions may inherit: list its changes with the manifest."}
+        joins: {type: boolean, description: "The job reads the results of several jobs of its layers: leave out the paths that conflict, instead of failing."}
         delivered: {type: array, items: {type: string}, description: "Paths whose content the node sends on: what was staged there is a result, changed or not."}
         historyRef: {$ref: "#/components/schemas/UUID"}
         fence: {type: integer, description: "Goes into every report."}

@@ -35,6 +35,8 @@ type Despatch struct {
 	Delivered []string `json:"delivered,omitempty"`
 	// Tracked is a directory of the session that later ones may inherit. Its changes go into Manifest.Changes.
 	Tracked string `json:"tracked,omitempty"`
+	// Joins says that the job reads the results of several jobs of its layers. Paths that conflict are then left out, and named.
+	Joins bool `json:"joins,omitzero"`
 	// Gang is set for a session on several machines.
 	Gang *Gang `json:"gang,omitempty"`
 	// Checkpoint is set for executors that have registered Checkpoints.

@@ -137,7 +137,7 @@ func originalsOf(ctx context.Context, c *client.Client, session *ivoa.Session) (
 		if err != nil {
 			return nil, nil
 		}
-		if originals[e.Path] = e.Was; e.Kind == tree.Omitted {
+		if originals[e.Path] = e.Was; e.Kind == tree.Omitted && e.Was != "" {
 			deleted = append(deleted, e.Path)
 		}
 	}

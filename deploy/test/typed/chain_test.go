@@ -38,6 +38,19 @@ func TestAChainSharesItsDirectory(t *testing.T) {
 	})
 }
 
+func TestPromise13AJoinThatReadsItsPredecessorsLeavesTheirConflictsOut(t *testing.T) {
+	const both = steps + `a=$(step 'echo A | tee out config > a; mkdir x; touch x/f' --name a$$); b=$(step 'echo B | tee out config x > b' --name b$$)
+		join() { last "$@" --after $a,$b --data session:a$$ --data session:b$$ --name j$$; }; `
+	set := map[string]string{"config": "1\n"}
+	typedAt(t, []*site{sandboxed}, []line{
+		{typed: both + `join 'grep -r . | sort; cat /input/*/work/out'`, files: set, out: exactly("a:A\nb:B\nconfig:1\nA\nB\n"), err: with("left out", "config, out, x")},
+		{typed: both + `join 'cat /input/*/work/out > out' && last 'cat out config' --after j$$ && starling sync j$$ && ls && cat out`,
+			files: set, out: exactly("A\nB\n1\na\nb\nconfig\nout\nA\nB\n")},
+		{typed: both + `starling wait $a $b >&2; starling sync $a && join 'cat out b'`, files: set, out: exactly("A\nB\n"), err: with("left out")},
+		{typed: both + `last true --after $a,$b --data session:$a`, files: set, status: 1, err: with("two different ways")},
+	})
+}
+
 func TestADriverSubmitsItsChainWithSbatch(t *testing.T) {
 	scripts := map[string]string{
 		"split.sh":      "#!/bin/sh\n#SBATCH --array=0-1\n#STARLING --env WHAT=part\nmkdir -p spw$SLURM_ARRAY_TASK_ID; echo $WHAT > spw$SLURM_ARRAY_TASK_ID/vis\n",

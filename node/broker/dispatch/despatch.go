@@ -265,6 +265,7 @@ func (svc *Service) handOver(ctx context.Context, h booking.Handover) (*despatch
 		Sequence:        sequence,
 		Delivered:       append(delivered(asked), request.KeptInputs(asked)...),
 		Tracked:         request.Tracked(s, asked),
+		Joins:           request.Joins(asked),
 		Checkpoint:      svc.checkpointOf(s),
 		Gang:            request.GangOf(asked),
 	}

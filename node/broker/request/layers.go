@@ -1,7 +1,9 @@
 package request
 
 import (
+	"maps"
 	"slices"
+	"strings"
 
 	"starling/api/despatch"
 	"starling/api/ivoa"
@@ -28,6 +30,24 @@ func Tracked(s *store.Session, req *ivoa.ExecutionRequest) string {
 		return Workdir(req)
 	}
 	return ""
+}
+
+// Joins reports whether a session reads the results of several jobs whose directory it has. It then has each one's
+// version of a file, and is likely to expect that they differ.
+func Joins(req *ivoa.ExecutionRequest) bool {
+	earlier, read := map[string]bool{}, map[string]bool{}
+	for _, job := range req.Synced {
+		earlier[job] = true
+	}
+	for _, d := range req.Data {
+		if job, is := ivoa.LayerOf(d); is {
+			earlier[job] = true
+		} else if at, _, _ := ivoa.ParseStored(heldLocation(d)); at.Store == ivoa.StoreSessions {
+			read[at.Path[:strings.IndexAny(at.Path+"/", "./")]] = true
+		}
+	}
+	maps.DeleteFunc(read, func(job string, _ bool) bool { return !earlier[job] })
+	return len(read) > 1
 }
 
 // keepChain counts the uploaded directory as present at a site that has run one of the jobs before it, and so has

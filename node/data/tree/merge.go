@@ -3,6 +3,7 @@ package tree
 import (
 	"fmt"
 	"io"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -19,6 +20,30 @@ type Merge struct {
 	jobs    []string
 	paths   map[string]*history
 	writers map[string]bool
+	leftOut map[string]bool
+}
+
+// reasonLeftOut marks a line of a list that is no change: its job began without the earlier changes of that path.
+// Earlier releases read it as the deletion of nothing.
+const reasonLeftOut = "left-out"
+
+// LeaveOut forgets the changes at and below some paths. It returns the lines with which the list of the job that
+// starts like this must begin, so that later merges forget them too.
+func (m *Merge) LeaveOut(paths []string) (lines []Entry) {
+	isTop := map[string]bool{}
+	for _, top := range paths {
+		isTop[top] = true
+	}
+	for _, name := range slices.SortedFunc(maps.Keys(m.paths), Compare) {
+		for above := name; above != ""; above, _ = Split(above) {
+			if isTop[above] {
+				lines = append(lines, Entry{Path: name, Kind: Omitted, Reason: reasonLeftOut})
+				m.AddEntry("", lines[len(lines)-1])
+				break
+			}
+		}
+	}
+	return lines
 }
 
 // history is what has happened to one path.
@@ -55,8 +80,14 @@ func (m *Merge) AddEntry(job string, e Entry) {
 		return
 	}
 	if m.paths == nil {
-		m.paths, m.writers = map[string]*history{}, map[string]bool{}
+		m.paths, m.writers, m.leftOut = map[string]*history{}, map[string]bool{}, map[string]bool{}
 	}
+	if e.Reason == reasonLeftOut {
+		delete(m.paths, e.Path)
+		m.leftOut[e.Path] = true
+		return
+	}
+	delete(m.leftOut, e.Path)
 	if m.paths[e.Path] == nil {
 		m.paths[e.Path] = new(history)
 	}
@@ -120,6 +151,9 @@ func (m *Merge) Warnings() (warnings []string) {
 	}
 	if len(logs) > 0 {
 		warnings = append(warnings, "several jobs or runs wrote one log, whose versions are kept side by side: see also "+Some(logs))
+	}
+	if len(m.leftOut) > 0 {
+		warnings = append(warnings, "changes to "+Some(slices.Collect(maps.Keys(m.leftOut)))+" conflict, and are left out of the directory: each job's results have its version")
 	}
 	return warnings
 }

@@ -130,8 +130,9 @@ func (f *finder) listChanges() (*despatch.File, error) {
 }
 
 func (f *finder) changes() []byte {
-	var list bytes.Buffer // to which no write fails
-	out, prefix := tree.NewManifestWriter(&list), f.tracked()+"/"
+	leftOut, _ := os.ReadFile(f.Dir.Join(leftOutFile)) // few attempts have one
+	list := bytes.NewBuffer(leftOut)                   // to which no write fails
+	out, prefix := tree.NewManifestWriter(list), f.tracked()+"/"
 	for _, e := range f.found {
 		if name, inside := strings.CutPrefix(e.Path, prefix); inside && f.State.Run && e.Kind != tree.Omitted && f.passesOn(e.Path) {
 			e.Path, e.Was, e.Alias, e.Partial = name, f.was[name], "", false

@@ -1,6 +1,7 @@
 package work
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/sha256"
@@ -16,6 +17,7 @@ import (
 	"strings"
 
 	"starling/api/despatch"
+	"starling/node/data/atomicfile"
 	"starling/node/data/transfer"
 	"starling/node/data/tree"
 )
@@ -84,7 +86,7 @@ func (a *Attempt) applyLayers(ctx context.Context) (written map[string]tree.Entr
 		return nil, err
 	}
 	defer func() { err = cmp.Or(err, dir.Close(), a.checkMountPoints()) }()
-	update, err := a.inherited.merge.Plan(ctx, dir)
+	update, err := a.planLayers(ctx, dir)
 	switch {
 	case err != nil:
 		return nil, err
@@ -108,6 +110,27 @@ func (a *Attempt) applyLayers(ctx context.Context) (written map[string]tree.Entr
 		}
 		return nil
 	})
+}
+
+// leftOutFile has the first lines of the job's own list of changes; see tree.Merge.LeaveOut.
+const leftOutFile = "left-out"
+
+// planLayers leaves the conflicts out for a job that joins its predecessors' results itself.
+func (a *Attempt) planLayers(ctx context.Context, dir *tree.Writer) (*tree.Update, error) {
+	update, err := a.inherited.merge.Plan(ctx, dir)
+	if err != nil || !a.Despatch.Joins || update.Conflicts() == nil {
+		return update, err
+	}
+	var list bytes.Buffer // to which no write fails
+	out := tree.NewManifestWriter(&list)
+	for _, line := range a.inherited.merge.LeaveOut(update.Paths(tree.Conflict)) {
+		_ = out.Add(line)
+	}
+	_ = out.Flush()
+	if err := atomicfile.Write(a.Dir.Join(leftOutFile), list.Bytes(), 0o600); err != nil {
+		return nil, err
+	}
+	return a.inherited.merge.Plan(ctx, dir)
 }
 
 // takeFiles writes the wanted files that a layer has, and deletes them from the map.
