@@ -28,6 +28,7 @@ type Service struct {
 }
 
 type state struct {
+	steered      scheduling.Instant // when an array last began to avoid a pool
 	steeredUntil scheduling.Instant // no array avoids any pool after it
 
 	pools     map[identity.UUID]*Pool

@@ -25,7 +25,7 @@ func (p *Pool) RunFailed(tx *engine.Tx, array scheduling.ArrayKey, started sched
 		return false
 	}
 	state, until := p.svc.state(tx), p.Steering.Avoided(array).End
-	p.steered, state.steeredUntil = tx.Now(), max(state.steeredUntil, until)
+	p.steered, state.steered, state.steeredUntil = tx.Now(), tx.Now(), max(state.steeredUntil, until)
 	tx.At(until, func(tx *engine.Tx) {
 		if p.svc.Scheduler(tx).HasLastingRun(array, tx.Now()) {
 			p.Steering.WorksElsewhere(array)
@@ -44,6 +44,11 @@ func (p *Pool) RunWorks(tx *engine.Tx, array scheduling.ArrayKey, started schedu
 
 // Steers reports whether any array may be avoiding a pool.
 func (svc *Service) Steers(tx *engine.Tx) bool { return tx.Now() < svc.state(tx).steeredUntil }
+
+// SteeredSince reports whether an array has begun to avoid a pool at a time or later.
+func (svc *Service) SteeredSince(tx *engine.Tx, at scheduling.Instant) bool {
+	return svc.state(tx).steered >= at
+}
 
 // leaveWithin is how long the runs that wait for a pool are kept from it, so that they can move to another site.
 const leaveWithin = 4 * scheduling.Second

@@ -40,7 +40,8 @@ type group struct {
 	// tried is the last session that didn't move. The next round goes on behind it, so that none hides the others.
 	tried    identity.UUID
 	refusals int // rounds in a row in which sites were asked in vain
-	resume   scheduling.Instant
+	// pause starts with such a round. It ends early if an array begins to avoid a pool: its runs have seconds to leave.
+	pause scheduling.Window
 }
 
 func mayMove(s *store.Session) bool {
@@ -100,7 +101,7 @@ func (svc *Service) rebalance(ctx context.Context) (again bool, err error) {
 			return key.need.Per(key.machines).Fits(k.Fast.Largest) && (drained || troubled || key.failed || key.auto && key.need.Fits(k.Fast.Free))
 		})
 	})
-	misses, moved := map[groupKey]int{}, map[groupKey]bool{}
+	misses, moved, began := map[groupKey]int{}, map[groupKey]bool{}, svc.Now()
 	for until := time.Now().Add(maxRound); len(keys) > 0 && time.Now().Before(until); {
 		key := keys[0]
 		keys = keys[1:]
@@ -124,7 +125,7 @@ func (svc *Service) rebalance(ctx context.Context) (again bool, err error) {
 			if g := (*svc.waiting.In(tx))[key]; g != nil && some {
 				g.tried, g.refusals = identity.UUID{}, 0
 			} else if g != nil {
-				g.resume = tx.Now().Add(backoff.Delay(scheduling.Second/2, maxPause, g.refusals))
+				g.pause = scheduling.Window{Start: began, End: tx.Now().Add(backoff.Delay(scheduling.Second/2, maxPause, g.refusals))}
 				g.refusals++
 			}
 		}
@@ -144,7 +145,7 @@ type candidate struct {
 func (svc *Service) next(key groupKey, drained bool) (c candidate, found bool) {
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		g, now := (*svc.waiting.In(tx))[key], tx.Now()
-		if g == nil || now < g.resume {
+		if g == nil || now < g.pause.End && !svc.booking.SteeredSince(tx, g.pause.Start) {
 			return
 		}
 		forecast, looked := svc.booking.Scheduler(tx).Forecast(now), 0
