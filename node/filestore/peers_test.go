@@ -11,6 +11,7 @@ import (
 
 	"starling/accounting"
 	"starling/accounting/accountingtest"
+	"starling/accounting/ledger"
 	"starling/api/feature"
 	"starling/api/ivoa"
 	"starling/federation/fanout"
@@ -129,11 +130,12 @@ func TestPromise17AGrantIsForOneJob(t *testing.T) {
 	assert.ErrorContains(t, g.read(job, "input"), "doesn't serve you", "she is judged at each use")
 }
 
-func TestAnArraysGrantIsForItsRuns(t *testing.T) {
+func TestPromise17AnArraysGrantIsForItsRunsUntilItEnds(t *testing.T) {
 	g := newGranting(t)
 	place := inHome(fanout.Write, "out/run-")
 	place.Prefix = true
-	signed := g.grant(fanout.GrantRequest{Job: g.mint.New(g.node.Now()), Runs: true}, place, inHome(fanout.Read, "in/"))
+	array := g.mint.New(g.node.Now())
+	signed := g.grant(fanout.GrantRequest{Job: array, Runs: true}, place, inHome(fanout.Read, "in/"))
 	for _, dir := range []string{"out/run-1", "out/run-2"} {
 		assert.NoError(t, g.write(g.job(signed), dir, dir+"/fit"))
 	}
@@ -141,6 +143,16 @@ func TestAnArraysGrantIsForItsRuns(t *testing.T) {
 	stranger := g.job(signed)
 	stranger.Hold.Node = "cambridge"
 	assert.ErrorIs(t, g.read(stranger, "in/a"), fanout.ErrNoGrant)
+
+	kept := accounting.Custody{Session: accounting.SessionID(array.String()), Node: "kth", Owners: audit.Owners(alice), Array: true, Period: "2026B", State: []byte("{}")}
+	for _, c := range []accounting.Command{
+		accounting.KeepSession{Custody: kept, Time: 1},
+		accounting.EndSession{Session: kept.Session, Node: "kth", Phase: "COMPLETED", Time: 2},
+	} {
+		_, err := ledger.Apply(g.record.rows, c)
+		require.NoError(t, err)
+	}
+	assert.ErrorIs(t, g.read(g.job(signed), "in/a"), fanout.ErrNoGrant, "the array has ended")
 }
 
 func TestPromise13OnlyJobsFromBeforeFinaliseNeedNoGrant(t *testing.T) {
