@@ -131,3 +131,17 @@ func TestDataMayTakeLongerThanWasBookedWhileTheyMove(t *testing.T) {
 		assert.Less(t, w.idles(d, 2*time.Hour), 2*time.Hour, "a transfer that stands still is stopped")
 	})
 }
+
+func TestPromise1AJobThatABatchSystemStartsLateDisplacesTheNext(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := onlyLent(t)
+		e := w.lend()
+		w.accepted(alice, request(4, lasting("PT10M")))
+		d := w.pollFor(e)
+		next := w.accepted(bob, request(4, lasting("PT10M")))
+		w.tells(d, despatch.Update{Type: despatch.Progressed, Action: "run", Message: "it waits for free machines"})
+		w.idles(d, 5*time.Minute)
+		w.tells(d, despatch.Update{Type: despatch.ActionStarted, Action: "run"})
+		assert.GreaterOrEqual(t, time.Until(startOf(t, w.session(next))), 10*time.Minute)
+	})
+}
