@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"starling/node/config"
 )
 
 // pastTakeover is long enough for the others to have taken over all that they will.
@@ -141,10 +143,11 @@ func TestPromise6WithoutAMajorityAWaitingJobRunsAtItsNodeOrWaits(t *testing.T) {
 		f.isolate(f.a)
 		f.a.await(alice, anywhere, "COMPLETED")
 		require.Contains(t, f.a.do(alice, "explain %s", there), "majority")
+		time.Sleep(2 * f.a.config.Sessions.Lapse)
 		f.mendLinks()
 		f.a.await(alice, there, "COMPLETED")
 		require.Equal(t, f.b.name, f.starts("there")[0].site)
-	})
+	}, func(c *config.Config) { c.Sessions.Lapse = 2 * time.Minute })
 }
 
 func TestARerunFollowsTheRerunsOfItsOwnPredecessor(t *testing.T) {
