@@ -4,7 +4,7 @@ GO ?= go
 # The commit stands in the programs where git tells which it is.
 STAMP := $(shell git status >/dev/null 2>&1 && echo -buildvcs=true || echo -buildvcs=false)
 
-.PHONY: all build install dist module test test-slow test-interop demo cluster-up cluster-demo cluster-down test-docker test-vm bench soak explore faults fuzz format lint clean
+.PHONY: all build install dist module test test-slow test-interop test-released demo cluster-up cluster-demo cluster-down test-docker test-vm bench soak explore faults fuzz format lint clean
 
 all: build
 
@@ -75,6 +75,12 @@ INTEROP = $(BROWSER) ./deploy/examples ./deploy/kubernetes ./deploy/package ./de
 test-interop:
 	$(GO_TEST) -race $(BROWSER)
 	$(GO_TEST) -race $(filter-out $(BROWSER),$(INTEROP))
+
+# The last release's own tests of the command line and of Python, against today's program. It is compiled as for `make test`.
+test-released: export GOFLAGS += -trimpath
+test-released: export CGO_ENABLED = 0
+test-released:
+	GO="$(GO)" sh deploy/test/released.sh -parallel $(AT_ONCE) -timeout 30m $(TESTFLAGS)
 
 # Three sites, real requests, where they go and why, what came out and what it cost.
 # One build, with the same flags for both programs: they share most of their packages.
