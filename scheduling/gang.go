@@ -69,6 +69,14 @@ func teams(pools []*Pool, j *Job) (all [][]*Pool) {
 	return all
 }
 
+// HaveMachinesFor reports whether some pools, each of which could run a part of a job, can run all of it.
+func HaveMachinesFor(pools []*Pool, j *Job) bool {
+	if j.isGang() {
+		return len(teams(pools, j)) > 0
+	}
+	return len(pools) > 0
+}
+
 // teamsFor returns the teams that have executors for a gang.
 func teamsFor(pools []*Pool, j *Job, now Instant) [][]*Pool {
 	return teams(slices.DeleteFunc(slices.Clone(pools), func(p *Pool) bool { return !p.CanRun(j, now) }), j)

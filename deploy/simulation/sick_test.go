@@ -272,6 +272,19 @@ func TestAGangThatNeedsASickExecutorRunsAfterItsRepair(t *testing.T) {
 	})
 }
 
+// Promise 10. One healthy machine is no other place for a job that needs two.
+func TestAGangWithoutRestartsIsTheTrialOfAnExecutorThatItNeeds(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.breakExecutors(worker)
+		first := f.a.submit(bob, "--machines 2 -- sim first 10s")
+		f.eventually("a sick executor", func() bool { return strings.Contains(f.a.do(operator, "executors"), "sick") })
+		f.a.do(bob, "cancel %s", first)
+		f.a.breakExecutors()
+		f.a.submit(alice, "--machines 2 --no-restart -- sim fit 10s")
+		assert.True(t, within(time.Minute, func() bool { return len(f.starts("fit")) > 0 }))
+	})
+}
+
 func TestAJobThatIsAtFaultEndsSoonBesideBusyMachines(t *testing.T) {
 	for name, busy := range map[string]string{"of its site": "a", "of other sites": "bbcc"} {
 		t.Run(name, func(t *testing.T) {

@@ -21,8 +21,8 @@ func (e *Executor) Shunned(noRestart bool, now scheduling.Instant) bool {
 	return e.Health.Sick(now) && (noRestart || !e.Health.Admits(now))
 }
 
-// leavesToOthers reports whether a sick executor leaves a job to a healthy one. Jobs that have none stay booked with
-// it, so they keep their order and don't time out.
+// leavesToOthers reports whether a sick executor leaves a job to healthy ones. Jobs that have too few stay booked
+// with it, so they keep their order and don't time out.
 func (e *Executor) leavesToOthers(j *scheduling.Job) bool {
 	if e.Fault == (Fault{}) { // the common case needs no clock
 		return false
@@ -31,12 +31,13 @@ func (e *Executor) leavesToOthers(j *scheduling.Job) bool {
 	if !e.Shunned(j.Spec.(*spec).noRestart, now) {
 		return false
 	}
+	var healthy []*scheduling.Pool
 	for _, other := range e.all {
-		if other.healthyFor(j, now) {
-			return true
+		if other.healthyFor(j, now) && !slices.Contains(healthy, other.Pool.Pool) {
+			healthy = append(healthy, other.Pool.Pool)
 		}
 	}
-	return false
+	return scheduling.HaveMachinesFor(healthy, j)
 }
 
 func (e *Executor) healthyFor(j *scheduling.Job, now scheduling.Instant) bool {
