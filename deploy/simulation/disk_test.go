@@ -40,3 +40,13 @@ func TestPromise2ResultsWaitForDiskSpaceBeyondTheJobsTime(t *testing.T) {
 		require.Len(t, f.starts("fit"), 2)
 	})
 }
+
+func TestPromise9ARefusalThatIsPassedOnNamesTheNodeThatMadeIt(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.b.occupy(time.Hour)
+		id := f.a.submit(alice, "--site b -- sim fit 1s")
+		f.b.fillDisk(true)
+		require.Contains(t, f.a.try(alice, "hold %s", id).err, "b can't accept anything")
+		require.Contains(t, f.b.try(alice, "hold %s", id).err, "this node can't accept anything")
+	})
+}

@@ -162,6 +162,9 @@ func (v *Context) Fail(err error) {
 		return
 	}
 	document := v.document(f)
+	if rest, is := strings.CutPrefix(f.Detail, "this node "); is && len(v.Caller.Via) > 0 { // the user has asked another
+		document.Detail = v.Service.NodeName + " " + rest
+	}
 	if v.Caller.Withheld != "" && (f.Status == http.StatusForbidden || f.Status == http.StatusNotFound) {
 		document.Detail += "; " + v.Caller.Withheld
 	}

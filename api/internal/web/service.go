@@ -9,10 +9,11 @@ import (
 
 // Service is what all requests of one server share.
 type Service struct {
-	Log     *slog.Logger
-	Bodies  ivoa.Limits    // of requests
-	Proxies []netip.Prefix // that are trusted to say where a request comes from
-	Streams *Streams
+	NodeName string
+	Log      *slog.Logger
+	Bodies   ivoa.Limits    // of requests
+	Proxies  []netip.Prefix // that are trusted to say where a request comes from
+	Streams  *Streams
 	// Received counts the bytes that were read of bodies.
 	Received func(bytes int)
 	Buffers  buffers
