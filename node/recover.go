@@ -225,8 +225,7 @@ func (b *Broker) resumeAttempt(tx *engine.Tx, s *store.Session, before reported)
 	now := tx.Now()
 	if s.Plan.End > now {
 		if err := b.booking.Book(tx, s); err != nil {
-			// The site has shrunk. It runs all the same; pool.running keeps others out.
-			b.site.Log.WarnContext(site.ThreadOf(s), "a running job has no room on its timeline", "session", s.ID.String(), "error", err)
+			b.site.Log.WarnContext(site.ThreadOf(s), "a running job can't be booked", "session", s.ID.String(), "error", err)
 		}
 	}
 	a := b.Dispatch.NewAttempt(s, now, b.Dispatch.LeaseOf(b.booking.Executors(tx)[s.Attempt.Executor]))

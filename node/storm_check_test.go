@@ -42,9 +42,8 @@ func (s *storm) check() {
 func (s *storm) slots(pool identity.UUID) (booked []store.Plan, held map[scheduling.EntryID][]store.Plan) {
 	held = map[scheduling.EntryID][]store.Plan{}
 	for _, x := range s.tx.Sessions() {
-		switch _, hasSlot := s.booking.Pools(s.tx)[pool].Timeline.Booking(store.EntryID(x.ID)); {
+		switch {
 		case x.Plan.Pool != pool || x.Plan.Queued || s.isParked(x):
-		case store.InProgress(x) && !hasSlot && !pool.IsZero(): // its executor has shrunk, and the node has restarted
 		case x.Phase == ivoa.SessionOffered:
 			group, _, _ := s.booking.Pools(s.tx)[pool].Timeline.Group(store.EntryID(x.ID))
 			held[group] = append(held[group], x.Plan)
@@ -361,7 +360,7 @@ func (s *storm) checkRecord() {
 	s.audit()
 }
 
-// wasCancelledAtOnce reports whether an attempt was cancelled before it had used anything that costs money.
+// wasCancelledAtOnce reports whether an attempt was cancelled at the instant of its start, so that it costs nothing.
 func (s *storm) wasCancelledAtOnce(attempt string) bool {
 	ref, err := identity.ParseUUID(attempt)
 	require.NoError(s.t, err)
@@ -371,5 +370,5 @@ func (s *storm) wasCancelledAtOnce(attempt string) bool {
 	require.NoError(s.t, err)
 	x, err := s.site.SessionOf(id)
 	require.NoError(s.t, err)
-	return x.Phase == ivoa.SessionCancelled && store.CancelledAt(x).Sub(scheduling.Instant(max(entry.Opened, entry.Started))) < scheduling.Second
+	return x.Phase == ivoa.SessionCancelled && store.CancelledAt(x) <= scheduling.Instant(max(entry.Opened, entry.Started))
 }

@@ -45,6 +45,11 @@ func TestARestartKeepsOffersBesideThoseThatShareRoom(t *testing.T) {
 	inTime(t, func(t *testing.T) { newStorm(t, 645552551).blow() })
 }
 
+// Promise 1. In this storm, the node restarts while a job runs at an executor that has shrunk.
+func TestARestartKeepsTheSlotOfAJobThatNoLongerFits(t *testing.T) {
+	inTime(t, func(t *testing.T) { newStorm(t, 163).blow() })
+}
+
 // storm does random things to a world.
 type storm struct {
 	*world

@@ -200,12 +200,13 @@ func (svc *Service) Book(tx *engine.Tx, s *store.Session) error {
 	if s.Plan.Queued {
 		return nil
 	}
-	if s.Attempt.Queued != 0 { // its batch system decides when it runs, whatever else is booked
-		return scheduling.ForceBook(svc.state(tx).pools[s.Plan.Pool].Timeline, scheduling.Booking{ID: store.EntryID(s.ID), Slot: store.SlotOf(s.Plan), Machines: s.Plan.Machines})
+	book := (*scheduling.Timeline).Book
+	if s.Attempt.Queued != 0 || store.InProgress(s) { // it has its machines, or will get them, whatever else is booked
+		book = scheduling.ForceBook
 	}
 	var err error
 	for _, p := range svc.PoolsOf(tx, s) {
-		err = errors.Join(err, p.Timeline.Book(store.BookingOf(s)))
+		err = errors.Join(err, book(p.Timeline, store.BookingOf(s)))
 	}
 	return err
 }
