@@ -34,6 +34,8 @@ const (
 
 // Kinds of ours that clients look for.
 const (
+	// MessageAbsent says why a session's node doesn't answer for it. As a warning, it says that the phase may be old.
+	MessageAbsent = "urn:starling:message:absent"
 	// MessageResultsLost says that a session has ended, and that its site can't serve its output and files.
 	MessageResultsLost = "urn:starling:message:results-lost"
 
@@ -70,6 +72,19 @@ func NewMessage(at time.Time, level Level, kind, template string, pairs ...strin
 	}
 	m.Text = strings.NewReplacer(replacements...).Replace(template)
 	return m
+}
+
+// Unreachable returns the warning that the session's phase is only the last that is known, or "".
+func (s *Session) Unreachable() string {
+	if s.Meta == nil {
+		return ""
+	}
+	for _, m := range s.Meta.Messages {
+		if m.Kind == MessageAbsent && m.Level == LevelWarn {
+			return m.Text
+		}
+	}
+	return ""
 }
 
 // ResultsLost returns the text of the session's MessageResultsLost, or "".

@@ -101,3 +101,18 @@ func TestPromise7AThirdSiteCancelsAJobThatIsMoving(t *testing.T) {
 		from.await(alice, id, "CANCELLED")
 	})
 }
+
+// Promise 9. The job may well have ended.
+func TestAJobAtAnUnreachableSiteIsNotCalledUnfinished(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.a.do(operator, "drain")
+		f.c.do(operator, "drain")
+		id, fixed := f.a.submit(alice, "%s -- sim fit 20s", f.inProject()), f.a.submit(alice, "%s --site b -- sim plot 20s", f.inProject())
+		f.a.await(alice, id, "RUNNING")
+		f.settle()
+		f.isolate(f.b)
+		f.b.await(alice, id, "COMPLETED")
+		require.Regexp(t, "it isn't known whether job .* has ended: b is unreachable", f.a.try(alice, "sync %s", id).err)
+		require.Regexp(t, "is at b, which is unreachable", f.a.try(alice, "sync %s", fixed).err)
+	})
+}

@@ -41,6 +41,7 @@ type Origin struct {
 // Absence marks a session that was read from the record, since its node can't answer for it.
 type Absence struct {
 	Request []byte            // may be empty
+	Node    identity.NodeName // had it last
 	EndedAt identity.NodeName // set if the session was built from its outcome
 }
 

@@ -40,7 +40,7 @@ const (
 	MessageSimulated = ivoa.MessageSimulated
 	MessageExpected  = "urn:starling:message:expected"
 	MessageQueued    = "urn:starling:message:queued"
-	MessageAbsent    = "urn:starling:message:absent" // why a session's node doesn't answer for it
+	MessageAbsent    = ivoa.MessageAbsent
 	MessageMoved     = "urn:starling:message:moved"
 	MessageDeferred  = "urn:starling:message:deferred" // true only until the job is placed
 	MessagePrice     = "urn:starling:message:price"

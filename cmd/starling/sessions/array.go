@@ -190,6 +190,8 @@ func runsOf(a *cli.App, ctx context.Context, c *client.Client, id string) (*runs
 		if r.missing == nil && !slices.ContainsFunc(r.list, func(run *ivoa.Session) bool { return !neverRan(run) }) {
 			r.unfinished = errNeverRan(r.of, session.Phase)
 		}
+	case session.Unreachable() != "":
+		r.unfinished = errUnknownEnd(session, r.of)
 	case r.single:
 		r.unfinished = fmt.Errorf("the job has not ended; `starling wait %s` waits for it", r.of)
 	default:

@@ -158,7 +158,8 @@ func (y *syncer) addJob(ctx context.Context, id string) error {
 	case err != nil:
 		return err
 	case !client.Terminal(s.Phase):
-		return fmt.Errorf("job %s has not ended; `starling wait %s` waits for it", cmp.Or(s.Name(), id), id)
+		name := cmp.Or(s.Name(), id)
+		return cmp.Or(errUnknownEnd(s, name), fmt.Errorf("job %s has not ended; `starling wait %s` waits for it", name, id))
 	case s.Array == nil:
 		y.inChain[calledInMerge(s)] = id
 		return y.addSession(ctx, s)

@@ -69,6 +69,14 @@ func errNeverRan(id string, phase ivoa.SessionPhase) error {
 	return fmt.Errorf("job %s is %s and never ran, so it has no files; `starling explain %[1]s` says why", id, phase)
 }
 
+// errUnknownEnd is nil unless the site of a job that was under way is unreachable.
+func errUnknownEnd(s *ivoa.Session, id string) error {
+	if why := s.Unreachable(); why != "" {
+		return fmt.Errorf("it isn't known whether job %s has ended: %s", id, why)
+	}
+	return nil
+}
+
 // downloader writes results into a directory, and reports on it. It goes on after an entry fails.
 type downloader struct {
 	app *cli.App

@@ -51,7 +51,7 @@ func (svc *Service) absent(view accounting.View, id identity.UUID) (*store.Sessi
 		return svc.ended(view, id)
 	}
 	s, now := k.Described, svc.Now()
-	s.Absent, s.Modified, s.Plan = new(store.Absence), now, s.Plan.StartingAt(now)
+	s.Absent, s.Modified, s.Plan = &store.Absence{Node: identity.NodeName(k.Node)}, now, s.Plan.StartingAt(now)
 	store.ShowAs(s, ivoa.SessionWaiting)
 	if k.Origin != nil {
 		s.Absent.Request = k.Origin.Request

@@ -3,6 +3,7 @@ package sessions
 import (
 	"cmp"
 	"context"
+	"fmt"
 
 	"github.com/go-json-experiment/json"
 
@@ -23,7 +24,7 @@ func (svc *Service) ended(view accounting.View, id identity.UUID) (*store.Sessio
 		return nil, err
 	}
 	s, node, end := e.Described, identity.NodeName(e.Node), max(scheduling.Instant(e.Time), e.Described.Created)
-	s.Absent, s.Held, s.Checkpoint, s.Plan = &store.Absence{EndedAt: node}, false, "", s.Plan.StartingAt(s.Created)
+	s.Absent, s.Held, s.Checkpoint, s.Plan = &store.Absence{Node: node, EndedAt: node}, false, "", s.Plan.StartingAt(s.Created)
 	store.Note(s, store.Step{At: s.Created, Phase: ivoa.SessionAccepted})
 	s.Trail[0].Seq = uint64(e.Epoch)*store.StepsPerEpoch + store.StepsPerEpoch/2 // after all that a reader had from its node
 	say := func(level ivoa.Level, kind, template string, pairs ...string) {
@@ -116,7 +117,10 @@ func (svc *Service) copiedOrigin(ctx context.Context, s *store.Session) (*store.
 			return err
 		})
 	}
-	const lost = "the request of job %s was lost with its site"
+	lost, advice := "the request of job %s was lost with its site", "submit it again"
+	if s.Absent != nil && svc.mayReturn(s.Absent.Node) {
+		lost, advice = fmt.Sprintf("the request of job %%s is at %s, which %s", s.Absent.Node, svc.stateOf(s.Absent.Node)), "try later, or "+advice
+	}
 	switch keeper := identity.NodeName(outcome.RequestAt); {
 	case err != nil:
 		return nil, err
@@ -124,11 +128,11 @@ func (svc *Service) copiedOrigin(ctx context.Context, s *store.Session) (*store.
 		origin := new(store.Origin)
 		return origin, json.Unmarshal(data, origin)
 	case keeper == svc.Name:
-		return nil, problem.New(problem.CodeGone, lost+", and the copy at %s has expired: submit it again", s.ID, keeper)
+		return nil, problem.New(problem.CodeGone, lost+", and the copy at %s has expired: %s", s.ID, keeper, advice)
 	case keeper != "":
-		return nil, problem.New(problem.CodeGone, lost+", and the copy is at %s, which %s: submit it again", s.ID, keeper, svc.stateOf(keeper))
+		return nil, problem.New(problem.CodeGone, lost+", and the copy is at %s, which %s: %s", s.ID, keeper, svc.stateOf(keeper), advice)
 	case s.Custody.Fixed != "":
-		return nil, problem.New(problem.CodeGone, lost+", and has no copy because %s: submit it again", s.ID, s.Custody.Fixed)
+		return nil, problem.New(problem.CodeGone, lost+", and has no copy because %s: %s", s.ID, s.Custody.Fixed, advice)
 	}
-	return nil, problem.New(problem.CodeGone, lost+": submit it again", s.ID)
+	return nil, problem.New(problem.CodeGone, lost+": %s", s.ID, advice)
 }
