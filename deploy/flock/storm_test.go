@@ -257,15 +257,17 @@ func (s *storm) reads(choose *rand.Rand) {
 	s.mu.Lock()
 	u, before := s.accepted[id], s.ended[id]
 	s.mu.Unlock()
-	a, err := s.at(one(choose, s.nodes), u, "GET", "/sessions/"+id, nil)
+	asked := one(choose, s.nodes)
+	a, err := s.at(asked, u, "GET", "/sessions/"+id, nil)
 	if !ok(a, err) {
 		return
 	}
 	var now session
 	a.into(s.t, &now)
 	assert.NotContains(s.t, []string{"OFFERED", "REJECTED", "EXPIRED"}, now.Phase, "job %s was accepted", id)
-	// A node that can't reach the job's site answers from its record, which may lack the end, and says so.
-	if !terminal(now.Phase) && bytes.Contains(a.body, []byte("last known state")) {
+	// A node that can't reach the job's site answers from its record, which may lack the end, and names that site. The
+	// simulation checks that only a fault keeps an end out of the record.
+	if owner := s.owner(id); !terminal(now.Phase) && owner != asked && bytes.Contains(a.body, []byte(`"`+owner.name+" is unreachable")) {
 		return
 	}
 	if before != "" {
