@@ -46,7 +46,7 @@ try() {
 interrupted='' property_runs=0 property_seconds=0 SECONDS=0
 trap 'interrupted=yes' INT TERM
 echo "exploring for $1"
-touch "$work/simulated"
+touch "$work/simulated" "$work/judged"
 while ((SECONDS < duration)) && [ -z "$interrupted" ]; do
 	seed=$((1 + (RANDOM << 15 | RANDOM))) began=$SECONDS
 	if ((4 * property_seconds < SECONDS)); then
@@ -56,9 +56,14 @@ while ((SECONDS < duration)) && [ -z "$interrupted" ]; do
 	else
 		try $simulation TestRandomFederations -test.v -seed $seed -runs $batch
 		grep -aoE 'simulated: [0-9.]+ seconds, [0-9]+ jobs, [0-9]+ faults$' "$work/output" >>"$work/simulated" || true
+		grep -aoE 'judged: [0-9]+ cases, .*' "$work/output" >>"$work/judged" || true
 	fi
 done
 
+echo "    cases  excusable  excused  check"
+awk '{ check = $0; sub(/.*excused: /, "", check); cases[check] += $2; excusable[check] += $4; excused[check] += $6 }
+	END { for (c in cases) printf "%9d  %7.1f %%  %5.1f %%  %s\n", cases[c], 100 * excusable[c] / cases[c], 100 * excused[c] / cases[c], c }' \
+	"$work/judged" | sort -k2,2nr -k6
 awk '{ seconds += $2; jobs += $4; faults += $6 }
 	END { printf "simulation: %d runs, %.2f virtual days, %d jobs, %d faults\n", NR, seconds / 86400, jobs, faults }' "$work/simulated"
 echo "properties: $property_runs runs, of ${#properties[@]} tests in turn"

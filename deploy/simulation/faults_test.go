@@ -231,7 +231,7 @@ func (f *federation) mendLinks() {
 	for _, s := range f.sites {
 		for _, other := range f.others(s) {
 			f.network.Mend(s.addr, other.addr)
-			f.network.Delay(s.addr, other.addr, latency)
+			f.network.Delay(s.addr, other.addr, f.latency)
 		}
 	}
 }

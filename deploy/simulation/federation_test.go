@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"starling/accounting"
 	"starling/consensus/consensustest"
 	"starling/federation/sockets/memnet"
 	"starling/node/config"
@@ -20,7 +21,6 @@ import (
 
 const (
 	takeover = time.Minute // sessions.takeover
-	latency  = 2 * time.Millisecond
 	// waitTimeout is how long a test waits for a condition, in virtual time.
 	waitTimeout = 15 * time.Minute
 	// stallTimeout is how long the virtual clock may stand still, in real time.
@@ -32,7 +32,8 @@ type federation struct {
 	t       *testing.T
 	dir     string
 	network *memnet.Network
-	laptop  *memnet.Host // of all users; no cut affects it
+	latency time.Duration // between two sites, one way
+	laptop  *memnet.Host  // of all users; no cut affects it
 	sites   []*site
 	a, b, c *site // the first three
 	*history
@@ -41,6 +42,11 @@ type federation struct {
 
 // simulate runs a test on a new federation of one site or at least three, which are called a, b, c…
 func simulate(t *testing.T, size int, test func(*testing.T, *federation), edits ...func(*config.Config)) {
+	simulateWithLog(t, accounting.Version, size, test, edits...)
+}
+
+// simulateWithLog is simulate for a federation whose log has an older version, as it has until an upgrade is finalised.
+func simulateWithLog(t *testing.T, version, size int, test func(*testing.T, *federation), edits ...func(*config.Config)) {
 	t.Parallel()
 	dir := consensustest.Dir(t)
 	var ticks atomic.Int64
@@ -48,7 +54,7 @@ func simulate(t *testing.T, size int, test func(*testing.T, *federation), edits 
 	defer watchForStall(t.Name(), h, &ticks)()
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(time.Date(2026, time.March, 2, 0, 0, 0, 0, time.UTC)))
-		f := &federation{t: t, dir: dir, network: memnet.New(), history: h, witness: &witness{}}
+		f := &federation{t: t, dir: dir, network: memnet.New(), latency: 2 * time.Millisecond, history: h, witness: &witness{failures: map[string]excuse{}}}
 		f.laptop = f.network.Host(netip.MustParseAddr("127.1.0.1"))
 		for i := range size {
 			f.sites = append(f.sites, newSite(f, i, edits))
@@ -65,6 +71,9 @@ func simulate(t *testing.T, size int, test func(*testing.T, *federation), edits 
 		t.Cleanup(clock.Wait)
 		defer f.shutDown()
 		f.mendLinks()
+		if version < accounting.Version {
+			f.a.foundWithLog(version)
+		}
 		for _, s := range f.sites {
 			s.start()
 		}

@@ -28,6 +28,7 @@ import (
 // With dead-url or bad-setup, every attempt fails before the start, and asks for a retry; with veto, in an hour.
 // With linger, it takes lingerTime to stop, and with slow-release its job is RELEASING for as long.
 // With APPEND=NAME in its environment, it adds its tag to the file NAME, or NAME and its index, of its uploaded directory.
+// With DELETE=NAME, it deletes that file.
 // As under the shim, a program outlives the executor's process.
 type machine struct {
 	*work.Area
@@ -66,6 +67,7 @@ func (m *machine) Run(ctx context.Context, d *despatch.Despatch, report executor
 	}
 	if _, broken := m.site.broken.Load(m.name); broken && !a.State.Run {
 		m.site.f.note("%s/%s fails attempt %d of %s", m.site.name, m.name, d.Attempt, d.Session.UUID)
+		m.site.f.failAttempt(d.Session.UUID, m.site.name+"/"+m.name)
 		return m.failure(errBroken), nil
 	}
 	var releasing time.Duration
@@ -176,6 +178,11 @@ func (p *program) launch(ctx context.Context, action string) error {
 	}
 	if name := p.Environment["APPEND"]; name != "" {
 		if err := writeFile(filepath.Join(a.Dir.Work(), d.Tracked, name+s.index), s.workdir[name+s.index]+" "+s.tag); err != nil {
+			return err
+		}
+	}
+	if name := p.Environment["DELETE"]; name != "" {
+		if err := os.RemoveAll(filepath.Join(a.Dir.Work(), d.Tracked, name)); err != nil {
 			return err
 		}
 	}

@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -28,6 +29,7 @@ func (sc *scenario) check() {
 				sc.checkResults(j, sc.checkCharges(j, history))
 				sc.checkCommands(j)
 				sc.checkAccess(j)
+				sc.checkChain(j)
 			}
 		}
 	}
@@ -37,65 +39,66 @@ func (sc *scenario) check() {
 	}
 }
 
-// blame is a violation with the job's own story.
-func (sc *scenario) blame(j *job, kind, format string, args ...any) {
-	sc.violation(kind, j.String()+": "+format, args...)
-	sc.note("%s", sc.a.quietly(j.owner, "explain "+j.id).out)
-}
-
 // readEnd checks promise 2: an accepted job has ended, in the same phase at every node.
 func (sc *scenario) readEnd(j *job) {
-	for i, s := range sc.up() {
+	var phases []string
+	var err error
+	for _, s := range sc.up() {
 		var d document
-		switch err := s.get(j.owner, "/sessions/"+j.id, &d); {
-		case err != nil:
-			if !sc.mayBeForgotten(j) && !sc.mayBeArchived(j) {
-				sc.blame(j, "vanished", "%v", err)
-			}
-			return
-		case !ended(d.Phase) || i > 0 && d.Phase != j.final.Phase:
-			sc.blame(j, "no single end", "it is %s at %s, and %q elsewhere", d.Phase, s.name, j.final.Phase)
-			return
+		if err = s.get(j.owner, "/sessions/"+j.id, &d); err != nil {
+			break
 		}
-		j.final = d
+		j.final, phases = d, append(phases, d.Phase)
+	}
+	sc.judge(j, "vanished", err != nil, sc.unknown(j), "%v", err)
+	if err == nil {
+		sc.judge(j, "no single end", !ended(phases[0]) || len(slices.Compact(phases)) > 1, "", "%v", phases)
 	}
 }
 
-// mayBeArchived reports whether only the archive of a closed period may still know the job.
-func (sc *scenario) mayBeArchived(j *job) bool {
-	return sc.since(closed, j.asked) && sc.since(dataLoss, j.asked)
+// orderExcuse returns why the record may lack an order that some sites had.
+func (sc *scenario) orderExcuse(o order, sites []string) excuse {
+	sites = append([]string{o.site}, sites...)
+	return cmp.Or(sc.noRecord(o.typed, o.answered, sites...), sc.forgettable(o.answered, sites...))
 }
 
 func (sc *scenario) checkPhase(j *job) {
-	binds := func(o order) bool { return o.ok && !sc.split(o.typed, o.answered) && !sc.forgettable(o.answered) }
-	switch phase := j.final.Phase; {
-	case j.seen != "" && j.seen != phase && !sc.during(outage, j.seenAt, j.seenAt.Add(time.Second)):
-		sc.blame(j, "two ends", "it was %s, and is %s", j.seen, phase)
-	case slices.ContainsFunc(j.cancels, binds) && phase != "CANCELLED", slices.ContainsFunc(j.runCancels, binds) && phase == "COMPLETED":
-		sc.blame(j, "cancel ignored", "it is %s", phase)
-	case phase == "CANCELLED" && len(j.cancels) == 0:
-		sc.blame(j, "cancelled by nobody", "")
-	case phase == "FAILED" && !sc.mayFail(j) && len(j.cancels) == 0:
-		sc.blame(j, "failed without a reason", "")
-	case phase == "COMPLETED" && len(j.failing) > 0:
-		sc.blame(j, "failure hidden", "")
-	case j.final.Priority != j.priority || j.final.NoRestart != j.noRestart:
-		sc.blame(j, "options lost", "%+v", j.final)
+	phase, keepers := j.final.Phase, sc.keepers(j.owner, j.id)
+	for _, s := range j.sightings {
+		why := sc.orderExcuse(order{typed: s.at, answered: s.at, site: s.site}, keepers)
+		if first := j.sightings[0].at; !ended(s.phase) { // the record may lack the end
+			why = cmp.Or(why, sc.delayed(first, first.Add(sc.recordTime()), s.at, keepers), sc.fault(down, s.at, s.at, s.site),
+				sc.fault(outage, s.at, s.at, keepers...).onlyIf(j.beforeFinalise))
+		}
+		sc.judge(j, "two ends", s.phase != phase, why, "it was %s at %s, and is %s", s.phase, s.at.UTC().Format(time.TimeOnly), phase)
 	}
+	for _, o := range slices.Concat(j.cancels, j.runCancels) {
+		if o.ok {
+			sc.judge(j, "cancel ignored", o.index == "" && phase != "CANCELLED" || phase == "COMPLETED", sc.orderExcuse(o, keepers), "it is %s", phase)
+		}
+	}
+	if !sc.mustFail(j) {
+		sc.judge(j, "failed without a reason", phase == "FAILED", sc.failureExcuse(j), "")
+	}
+	sc.judge(j, "cancelled by nobody", phase == "CANCELLED" && len(j.cancels) == 0, "", "")
+	sc.judge(j, "failure hidden", phase == "COMPLETED" && len(j.failing) > 0, "", "")
+	sc.judge(j, "options lost", j.final.Priority != j.priority || j.final.NoRestart != j.noRestart, "", "%+v", j.final)
 }
 
 // checkMaxFailures checks that no run starts long after the failure that reaches the limit.
 func (sc *scenario) checkMaxFailures(j *job) {
-	if j.maxFailures != 1 || len(j.failing) == 0 || len(j.runCancels) > 0 || sc.since(outage|noSpace|sick, j.asked) {
+	if j.maxFailures != 1 || len(j.failing) == 0 || j.grows || slices.ContainsFunc(j.runCancels, func(o order) bool { return o.index == j.failing[0] }) {
 		return
 	}
 	tries := sc.startsOf(j, j.failing[0])
-	if len(tries) == 0 || tries[len(tries)-1].end != failed || j.grows {
+	if len(tries) == 0 || tries[len(tries)-1].end != failed {
 		return
 	}
-	limit := tries[len(tries)-1].ended.Add(orderTime + lingerTime)
-	if late := sc.startsWhere(func(s start) bool { return j.owns(s) && s.began.After(limit) }); len(late) > 0 {
-		sc.blame(j, "too many failures", "%v", late)
+	failure := tries[len(tries)-1]
+	limit := failure.ended.Add(sc.orderTime() + lingerTime)
+	for _, s := range sc.startsWhere(j.owns) {
+		why := sc.delayed(failure.ended, limit, s.began, append(sc.route(j, s), failure.site))
+		sc.judge(j, "too many failures", s.began.After(limit), why, "%s after %s", s, failure)
 	}
 }
 
@@ -104,19 +107,15 @@ func (sc *scenario) checkCharges(j *job, history map[string]attempt) (results []
 	for _, index := range j.indices {
 		counted := sc.startsWhere(func(s start) bool { return j.yields(s) && s.index == index && history[s.attempt].counts() })
 		own := slices.DeleteFunc(slices.Clone(counted), func(s start) bool { return !j.owns(s) })
-		switch {
-		case len(own) > 1:
-			sc.blame(j, "counted twice", "%v", own)
-		case len(counted) == 0 && j.final.Phase == "COMPLETED":
-			sc.blame(j, "completed without an attempt", "index %q", index)
-		case len(counted) > 0:
+		sc.judge(j, "counted twice", len(own) > 1, sc.uncounted(j), "%v", own)
+		sc.judge(j, "completed without an attempt", len(counted) == 0 && j.final.Phase == "COMPLETED", "", "index %q", index)
+		if len(counted) > 0 {
 			results = append(results, counted[len(counted)-1].result())
 		}
 	}
 	for _, s := range sc.startsWhere(j.owns) {
-		if a := history[s.attempt]; a.Superseded && len(a.Charges) > 0 || a.counts() && (len(a.Charges) == 0 || s.end != succeeded) {
-			sc.blame(j, "wrong charge", "%s %s: %+v", s, s.end, a)
-		}
+		a := history[s.attempt]
+		sc.judge(j, "wrong charge", a.Superseded && len(a.Charges) > 0 || a.counts() && (len(a.Charges) == 0 || s.end != succeeded), "", "%s %s: %+v", s, s.end, a)
 	}
 	return results
 }
@@ -128,33 +127,33 @@ func (sc *scenario) checkResults(j *job, want []string) {
 	}
 	dir := sc.path("results/" + j.id)
 	o := pick(sc.dice, sc.up()...).quietly(j.owner, "files "+j.id+" --download "+dir)
+	sc.judge(j, "no results", o.status != 0, sc.resultsLost(j), "%s", o.err)
+	if o.status != 0 {
+		return
+	}
 	got := resultsIn(readTree(dir), "")
-	if o.status == 0 && !slices.Equal(got, want) || o.status != 0 && !sc.resultsLost(j) {
-		sc.blame(j, "wrong results", "got %v, want %v (exit %d) %s", got, want, o.status, o.err)
-	}
-	if o.status == 0 && !sc.resultsLost(j) {
-		sc.checkProvenance(j, dir)
-	}
+	sc.judge(j, "wrong results", !slices.Equal(got, want), "", "got %v, want %v", got, want)
+	sc.checkProvenance(j, dir)
 }
 
 // checkProvenance checks that a job's crate has the checksums of the results that were downloaded.
 func (sc *scenario) checkProvenance(j *job, dir string) {
 	o := sc.up()[0].quietly(j.owner, "provenance "+j.id)
 	s, err := crate.Decode([]byte(o.out))
-	if err != nil {
-		sc.blame(j, "no provenance", "%v: %s", err, o.err)
+	if sc.judge(j, "no provenance", err != nil, sc.resultsLost(j), "%v: %s", err, o.err); err != nil {
 		return
 	}
 	for path, line := range readTree(dir) {
-		if strings.HasSuffix(path, "output/result") && s.Results[path] != sha256Of(line+"\n") {
-			sc.blame(j, "wrong provenance", "%s has %q, and the crate %v %s", path, line, s.Results, o.err)
+		if strings.HasSuffix(path, "output/result") {
+			sc.judge(j, "wrong provenance", s.Results[path] != sha256Of(line+"\n"), "", "%s has %q, and the crate %v %s", path, line, s.Results, o.err)
 		}
 	}
 }
 
 // resultsIn returns the programs' results below a directory, in the order of their indices.
 func resultsIn(files map[string]string, dir string) (results []string) {
-	for _, path := range slices.Sorted(maps.Keys(files)) {
+	byNumber := func(a, b string) int { return cmp.Or(len(a)-len(b), strings.Compare(a, b)) }
+	for _, path := range slices.SortedFunc(maps.Keys(files), byNumber) {
 		if strings.HasPrefix(path, dir) && strings.HasSuffix(path, "output/result") {
 			results = append(results, files[path])
 		}
@@ -166,34 +165,33 @@ func resultsIn(files map[string]string, dir string) (results []string) {
 func (sc *scenario) checkCommands(j *job) {
 	at := pick(sc.dice, sc.up()...)
 	succeeds := map[string]bool{"sessions": true, "wait": j.final.Phase == "COMPLETED"}
-	if j.final.Phase == "COMPLETED" && !j.isArray() && !sc.since(closed, j.asked) {
+	isArrayOfOne := j.beforeFinalise && len(j.after) > 0
+	if j.final.Phase == "COMPLETED" && !j.isArray() && !isArrayOfOne && !sc.since(closed, j.asked) {
 		succeeds["history"] = true
 	}
 	for command, want := range succeeds {
-		if o := at.quietly(j.owner, command+" "+j.id); (o.status == 0) != want || o.took > 5*time.Second {
-			sc.blame(j, command+" fails", "at %s: exit %d after %s: %s", at.name, o.status, o.took, o.err)
-		}
+		o := at.quietly(j.owner, command+" "+j.id)
+		sc.judge(j, command+" fails", (o.status == 0) != want || o.took > 5*time.Second+sc.trips(10), "", "at %s: exit %d after %s: %s", at.name, o.status, o.took, o.err)
 	}
-	sc.checkExplanation(j, at.quietly(j.owner, "explain "+j.id), time.Now())
+	sc.checkExplanation(j, at.quietly(j.owner, "explain "+j.id))
 }
 
-func (sc *scenario) checkExplanation(j *job, o outcome, typed time.Time) {
-	if sc.mayBeForgotten(j) || sc.mayBeArchived(j) {
+func (sc *scenario) checkExplanation(j *job, o outcome) {
+	if sc.judge(j, "explain fails", o.status != 0, sc.jobCommandExcuse(j, o), "%s", o.err); o.status != 0 {
 		return
-	}
-	if o.status != 0 && !sc.since(outage, typed) {
-		sc.violation("explain fails", "%s: %s", j, o.err)
 	}
 	text, untrue := strings.Join(strings.Fields(o.out), " "), []string{"never accepted"}
 	for _, s := range sc.sites {
 		untrue = append(untrue, "moved from "+s.name+" to "+s.name)
 	}
-	if slices.ContainsFunc(untrue, func(phrase string) bool { return strings.Contains(text, phrase) }) {
-		sc.violation("untrue explanation", "%s: %s", j, o.out)
+	sc.judge(j, "untrue explanation", slices.ContainsFunc(untrue, func(phrase string) bool { return strings.Contains(text, phrase) }), sc.unknown(j), "%s", o.out)
+	if site := sc.silentSiteOf(j, o.typed); site != "" {
+		sc.judge(j, "silent site not named", !strings.Contains(text, site+" is unreachable"), sc.unknown(j), "it waits for %s: %s", site, o.out)
 	}
-	if site := sc.silentSiteOf(j, typed); site != "" && o.status == 0 && !strings.Contains(text, site+" is unreachable") {
-		sc.violation("silent site not named", "%s waits for %s: %s", j, site, o.out)
-	}
+}
+
+func (sc *scenario) jobCommandExcuse(j *job, o outcome) excuse {
+	return cmp.Or(sc.commandExcuse(o), sc.unknown(j))
 }
 
 // silentSiteOf returns the site with which the job's program was lost, if all have noticed and none has taken over yet.
@@ -204,7 +202,7 @@ func (sc *scenario) silentSiteOf(j *job, at time.Time) string {
 	}
 	for _, s := range sc.startsWhere(j.owns) {
 		isBack := slices.ContainsFunc(sc.sites, func(at *site) bool { return at.name == s.site && at.lastStart.Load().After(s.ended) })
-		if s.end == lost && !isBack && s.ended.Sub(s.began) > recordTime && at.Sub(s.ended) > 15*time.Second && time.Since(s.ended) < takeover {
+		if s.end == lost && !isBack && s.ended.Sub(s.began) > sc.recordTime() && at.Sub(s.ended) > sc.noticeTime && time.Since(s.ended) < takeover {
 			return s.site
 		}
 	}
@@ -215,12 +213,13 @@ func (sc *scenario) silentSiteOf(j *job, at time.Time) string {
 func (sc *scenario) checkAccess(j *job) {
 	for _, u := range sc.users {
 		colleague := u.Proposal == j.owner.Proposal
-		if u.User == j.owner.User || colleague && (j.shared == nil || sc.forgettable(j.sharedAt)) {
+		if u.User == j.owner.User || colleague && j.shared == nil {
 			continue
 		}
-		mustShareAgain := !j.sharedAt.IsZero() && sc.since(dataLoss, j.sharedAt) // if it had ended before the backup
-		if sees := u.anySite().phase(u.user, j.id) != ""; sees != (colleague && *j.shared) && (sees || !mustShareAgain) {
-			sc.blame(j, "access", "%s sees it: %t", u.User, sees)
+		sees, why := u.anySite().phase(u.user, j.id) != "", excuse("")
+		if keepers := sc.keepers(j.owner, j.id); colleague && j.sharing.ok { // it must be shared again if it had ended before the backup
+			why = cmp.Or(sc.orderExcuse(j.sharing, keepers), sc.fault(dataLoss, j.sharing.answered, time.Now(), keepers...).onlyIf(*j.shared))
 		}
+		sc.judge(j, "access", sees != (colleague && *j.shared), why, "%s sees it: %t", u.User, sees)
 	}
 }

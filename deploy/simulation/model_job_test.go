@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -23,10 +24,11 @@ type spec struct {
 	uploads         map[string]string // for all runs
 	each            bool              // each run gets a file that contains its tag and index
 	workdir         bool              // it has its owner's directory, and writes a file there that is named by its tag and index
-	stored          bool              // those files lie in homes
+	storedAt        []string          // the sites in whose homes those files lie
 	named           bool              // $NAME is the name of such a file, its own or inherited
 	fromCrate       bool              // its directory is a copy, which no job inherits
 	after           []dependency
+	step            *step // of a chain with a directory of its own
 }
 
 type dependency struct {
@@ -52,28 +54,36 @@ func (d dependency) suffix() string { return strings.TrimSuffix("_"+d.index, "_"
 type job struct {
 	spec
 	id              string // "": the command failed, and the job may or may not exist
+	askedAt         string // the site
 	asked, answered time.Time
 	original, rerun *job
 	failedOnly      bool
+	beforeFinalise  bool
 	cancels         []order
 	runCancels      []order
 	resized         order // to 2 GiB
 	holds           []hold
-	shared          *bool     // nil: unknown
-	sharedAt        time.Time // its last change
-	seen            string    // a terminal phase that a node has shown while all was well
-	seenAt          time.Time // when it first did
-	final           document  // at the end of the run
+	shared          *bool      // nil: unknown
+	sharing         order      // its last change
+	seen            string     // a terminal phase that a node has shown while all was well
+	sightings       []sighting // of its phase, since the first that was terminal
+	final           document   // at the end of the run
 }
 
 // order is a command that changes a job.
 type order struct {
 	typed, answered time.Time
+	site            string // at which it was typed
 	ok              bool
 	index           string // of the one run that it is for; "": the whole job
 }
 
 func (o order) covers(s start) bool { return o.index == "" || o.index == s.index }
+
+type sighting struct {
+	phase, site string
+	at          time.Time
+}
 
 type hold struct {
 	order
@@ -81,7 +91,15 @@ type hold struct {
 	released time.Time // a release that is sure to have worked
 }
 
+// partName is the name of the file that a run of --each gets.
+func partName(index string) string { return fmt.Sprintf("part%02s", index) }
+
 func (j *job) isArray() bool { return j.indices[0] != "" }
+
+// largeArray is the least size of an array that has many more runs than are under way at a time.
+const largeArray = 50
+
+func (j *job) isLarge() bool { return len(j.indices) >= largeArray }
 
 func (j *job) String() string {
 	if j.original != nil {
@@ -136,71 +154,4 @@ func (sc *scenario) startsOf(j *job, index string) []start {
 // unmountedStarts returns the job's starts that a lost mount has failed, on any of their machines.
 func (sc *scenario) unmountedStarts(j *job) []start {
 	return sc.startsWhere(func(s start) bool { s.rank = 0; return s.unmounted && j.owns(s) })
-}
-
-// mayBeForgotten reports whether the job's site may have been lost before the record knew of the job.
-func (sc *scenario) mayBeForgotten(j *job) bool {
-	return sc.forgettable(j.asked) || sc.forgettable(j.answered)
-}
-
-// resultsLost reports whether a site has lost its disk after it ran the job.
-func (sc *scenario) resultsLost(j *job) bool {
-	return j.failedOnly && sc.resultsLost(j.original) ||
-		slices.ContainsFunc(sc.startsWhere(j.owns), func(s start) bool { return sc.hit(dataLoss, s.site, s.began) })
-}
-
-// hopeless reports whether something that the job needs may be gone for good. Such a job fails, or waits and says why.
-func (sc *scenario) hopeless(j *job) bool {
-	for _, d := range j.after {
-		if slices.ContainsFunc(j.meant(d), func(p *job) bool { return sc.mayBeForgotten(p) || d.reads && sc.resultsLost(p) }) {
-			return true
-		}
-	}
-	if len(j.sites) > 0 && !slices.ContainsFunc(j.sites, func(site string) bool { return !sc.hit(removed, site, time.Time{}) }) {
-		return true
-	}
-	if j.stored && sc.since(dataLoss, j.first().asked) {
-		return true
-	}
-	return (j.uploads != nil || j.each || j.workdir) && sc.uploadsLost(j) || j.workdir && sc.directoryLost(j)
-}
-
-// directoryLost reports whether the changes of any job before this one may be gone.
-func (sc *scenario) directoryLost(j *job) bool {
-	return slices.ContainsFunc(j.after, func(d dependency) bool {
-		return slices.ContainsFunc(j.meant(d), func(p *job) bool {
-			return p.workdir && (sc.mayBeForgotten(p) || sc.resultsLost(p)) || sc.directoryLost(p)
-		})
-	})
-}
-
-// uploadsLost reports whether both copies of the job's uploads may be gone, or the first before the second was made.
-func (sc *scenario) uploadsLost(j *job) bool {
-	losses := sc.find(dataLoss, j.asked, time.Now())
-	return len(losses) > 1 || len(losses) == 1 && sc.during(outage, j.asked, j.answered.Add(5*time.Second))
-}
-
-// mayFail reports whether the manual gives a reason for the job to end as FAILED.
-func (sc *scenario) mayFail(j *job) bool {
-	for _, d := range j.after {
-		if !d.anyEnd && slices.ContainsFunc(j.meant(d), func(p *job) bool { return p.final.Phase != "COMPLETED" }) {
-			return true
-		}
-	}
-	end := j.final.end()
-	for _, index := range j.indices {
-		const maxAttempts = 3
-		if starts := sc.startsOf(j, index); slices.ContainsFunc(starts, func(s start) bool { return s.end == yielded }) &&
-			len(starts) >= maxAttempts && sc.during(noSpace, starts[0].began, end) { // for its checkpoints
-			return true
-		}
-		if starts := sc.startsOf(j, index); len(starts) > 0 && len(sc.find(outage, starts[0].began, end)) >= maxAttempts {
-			return true
-		}
-	}
-	wasPreempted := slices.ContainsFunc(sc.startsWhere(j.owns), func(s start) bool { return s.end == preempted })
-	return len(j.failing)+len(j.runCancels)+len(sc.unmountedStarts(j)) > 0 || sc.hopeless(j) ||
-		j.grows && j.owner.User == carol.User || // her hard limit may refuse the larger attempt
-		j.noRestart && (wasPreempted || sc.during(outage|drained|sick, j.asked, end)) ||
-		len(j.sites) == 1 && sc.since(dataLoss, j.asked)
 }

@@ -1,49 +1,36 @@
 package simulation
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
 	"time"
+
+	"starling/federation/identity"
 )
 
-const (
-	// orderTime is how long a cancel or a hold may take to reach every run while all is well.
-	orderTime = 3 * time.Second
-	// maxIdle is how long a job may wait beside an idle site. Retries pause for up to a minute.
-	maxIdle = 90 * time.Second
-)
+// maxIdle is how long a job may wait beside an idle site. It goes back to a site that it has left only after a minute.
+const maxIdle = 40 * time.Second
 
 // checkStarts checks how often, when, where and with what the job's programs have started.
 func (sc *scenario) checkStarts(j *job) {
 	for _, s := range sc.startsWhere(j.owns) {
-		if !slices.Contains(j.indices, s.index) || s.cores != j.cores || s.machines != j.machines || s.env["TAG"] != j.tag || !j.permits(s) {
-			sc.blame(j, "wrong options", "%#v", s)
-		}
+		asAsked := slices.Contains(j.indices, s.index) && s.cores == j.cores && s.machines == j.machines && s.env["TAG"] == j.tag && j.permits(s)
+		sc.judge(j, "wrong options", !asAsked, "", "%#v", s)
 		sc.checkInputs(j, s)
 		sc.checkOrders(j, s)
 		sc.checkSteps(j, s)
-		for _, d := range j.after {
-			d = d.of(s)
-			if j.workdir && d.workdir && !d.fromCrate && !d.reads && !d.anyEnd && !d.leftIn(s) {
-				sc.blame(j, "directory not inherited", "%s has %v after %s", s, s.workdir, d.job)
-			}
-			if !slices.ContainsFunc(j.meant(d), func(p *job) bool { return sc.precedes(p, s, d) }) {
-				sc.blame(j, "predecessor ignored", "%s, with inputs %v, after %s, which is %s", s, s.inputs, d.job, d.final.Phase)
-			}
-		}
-		if j.atOnce > 0 && !sc.during(outage, j.asked, s.began) && len(sc.startsWhere(func(o start) bool { return j.owns(o) && o.runsAt(s.began) })) > j.atOnce {
-			sc.blame(j, "too many at once", "%s", s)
-		}
+		sc.checkPredecessors(j, s)
+		sc.checkAtOnce(j, s)
 	}
 	for _, index := range j.indices {
 		starts := sc.startsOf(j, index)
 		for i, s := range starts {
 			if i == 0 {
 				sc.checkWait(j, s)
-			} else {
-				sc.checkRestart(j, starts[i-1], s)
 			}
+			sc.checkRestart(j, s, starts[i+1:])
 		}
 	}
 }
@@ -62,15 +49,54 @@ func (sc *scenario) checkInputs(j *job, s start) {
 	want := map[string]string{}
 	maps.Copy(want, j.uploads)
 	if j.each {
-		want["part"+s.index] = j.tag + "." + s.index
+		want[partName(s.index)] = j.tag + "." + s.index
 	}
-	if j.named && s.env["NAME"] != "part"+s.index {
-		sc.blame(j, "wrong name", "%s got %q", s, s.env["NAME"])
+	if j.named {
+		sc.judge(j, "wrong name", s.env["NAME"] != partName(s.index), "", "%s got %q", s, s.env["NAME"])
 	}
 	got := maps.Clone(s.inputs)
 	maps.DeleteFunc(got, func(path, _ string) bool { return strings.Contains(path, "/") }) // other jobs' results
-	if !j.workflow && !maps.Equal(got, want) {
-		sc.blame(j, "wrong inputs", "%s got %v, want %v", s, got, want)
+	sc.judge(j, "wrong inputs", !j.workflow && !maps.Equal(got, want), "", "%s got %v, want %v", s, got, want)
+	if j.step != nil {
+		sc.judge(j, "wrong directory", !maps.Equal(s.workdir, j.step.finds), "", "%s found %v, want %v", s, s.workdir, j.step.finds)
+	}
+}
+
+func (sc *scenario) checkPredecessors(j *job, s start) {
+	for _, d := range j.after {
+		if d = d.of(s); j.inherits(d) {
+			sc.judge(j, "directory not inherited", !d.leftIn(s), "", "%s has %v after %s", s, s.workdir, d.job)
+		}
+		why := anyExcuse(j.meant(d), func(p *job) excuse {
+			if d.anyEnd { // a program that was given up or cancelled may run on at a site that can't be told
+				return anyExcuse(sc.startsWhere(p.owns), func(o start) excuse { return sc.runsOn(p, o, s.began) })
+			}
+			return sc.noRecord(s.began, s.began, slices.Concat(sc.routes(p), sc.route(j, s))...).onlyIf(d.index == "" && len(p.cancels)+len(p.runCancels) > 0)
+		})
+		preceded := slices.ContainsFunc(j.meant(d), func(p *job) bool { return sc.precedes(p, s, d) })
+		sc.judge(j, "predecessor ignored", !preceded, why, "%s, with inputs %v, after %s, which is %s", s, s.inputs, d.job, d.final.Phase)
+	}
+}
+
+func (j *job) inherits(d dependency) bool {
+	return j.workdir && d.workdir && j.step == nil && !d.fromCrate && !d.reads && !d.anyEnd && !j.beforeFinalise && !d.beforeFinalise
+}
+
+// runsOn returns why a start may go on at a time, though the other sites have given it up or cancelled it.
+func (sc *scenario) runsOn(j *job, s start, at time.Time) excuse {
+	cancelled := slices.ContainsFunc(slices.Concat(j.cancels, j.runCancels), func(o order) bool { return o.covers(s) && o.typed.Before(at) })
+	return cmp.Or(
+		sc.takenOver(at, at, sc.route(j, s)...),
+		sc.fault(paused, at, at, s.site),
+		sc.fault(outage, at, at, sc.route(j, s)...).onlyIf(cancelled || j.maxFailures > 0 && len(j.failing) > 0),
+	)
+}
+
+func (sc *scenario) checkAtOnce(j *job, s start) {
+	if j.atOnce > 0 {
+		running := sc.startsWhere(func(o start) bool { return j.owns(o) && o.runsAt(s.began) })
+		why := anyExcuse(running, func(o start) excuse { return sc.runsOn(j, o, s.began) })
+		sc.judge(j, "too many at once", len(running) > j.atOnce, why, "%v", running)
 	}
 }
 
@@ -89,11 +115,9 @@ func (sc *scenario) precedes(p *job, s start, d dependency) bool {
 		})) > 0
 	}
 	if d.anyEnd {
-		later := sc.startsWhere(func(o start) bool { return p.owns(o) && o.ended.After(s.began) })
-		return len(later) == 0 || sc.during(outage, p.asked, s.began)
+		return len(sc.startsWhere(func(o start) bool { return p.owns(o) && o.ended.After(s.began) })) == 0
 	}
-	// A site that is cut off may act on an end which the record then overrules.
-	if ended(p.final.Phase) && p.final.Phase != "COMPLETED" && !sc.split(p.asked, s.began) {
+	if ended(p.final.Phase) && p.final.Phase != "COMPLETED" {
 		return false
 	}
 	got := resultsIn(s.inputs, p.tag+"/")
@@ -107,106 +131,172 @@ func (sc *scenario) precedes(p *job, s start, d dependency) bool {
 	return !d.reads || len(got) == len(p.indices)
 }
 
-// checkOrders checks promise 7, and the same for a hold.
+// checkOrders checks promise 7, and the same for a change and a hold.
 func (sc *scenario) checkOrders(j *job, s start) {
-	binds := func(o order) bool {
-		return o.ok && !sc.split(o.typed, o.answered) && !sc.split(s.began, s.began) && !sc.forgettable(o.answered)
+	route, isRetry := sc.route(j, s), j.isArray() && sc.startsOf(j, s.index)[0].number != s.number
+	due := func(o order) time.Time { return o.answered.Add(sc.orderTime()) }
+	missed := func(o order, at time.Time) excuse { // a takeover goes by the record, which may lack the order
+		unrecorded := sc.orderExcuse(o, route).onlyIf(sc.takenOver(o.typed, at, append(route, o.site)...) != "")
+		return cmp.Or(unrecorded, sc.delayed(o.typed, due(o).Add(lingerTime), at, append(route, o.site)), sc.noMajority(at, at))
 	}
-	calm := func(o order) bool { return o.ok && !sc.during(outage, o.typed, o.answered.Add(orderTime+lingerTime)) }
 	for _, o := range slices.Concat(j.cancels, j.runCancels) {
-		if !o.covers(s) {
+		if !o.ok || !o.covers(s) {
 			continue
 		}
-		if binds(o) && s.began.Sub(o.answered) > orderTime && (calm(o) || !j.isArray()) {
-			sc.blame(j, "started after a cancel", "%s", s)
-		} else if calm(o) && s.runsAt(o.answered.Add(orderTime+lingerTime)) {
-			sc.blame(j, "ran on after a cancel", "%s", s)
+		if sc.judge(j, "started after a cancel", s.began.After(due(o)), missed(o, s.began), "%s", s); !s.began.After(due(o)) {
+			stop := due(o).Add(lingerTime)
+			sc.judge(j, "ran on after a cancel", s.runsAt(stop), missed(o, s.ended.Add(-lingerTime)), "%s", s)
 		}
 	}
 	// A run that had been despatched is tried again as it was.
-	if o := j.resized; o.ok && s.booked.Memory < 2 && s.began.Sub(o.answered) > orderTime && !sc.during(outage|sick, j.asked, s.began) &&
-		(!j.isArray() || sc.startsOf(j, s.index)[0].number == s.number) {
-		sc.blame(j, "change ignored", "%s", s)
+	if o := j.resized; o.ok && s.began.After(due(o)) && !isRetry {
+		sc.judge(j, "change ignored", s.booked.Memory < 2, cmp.Or(missed(o, s.began), sc.failedAttempt(s.id).onlyIf(j.isArray())), "%s", s)
 	}
 	for _, h := range j.holds {
-		retried := j.isArray() && sc.startsOf(j, s.index)[0].number != s.number // runs that have started go on
-		if h.covers(s) && calm(h.order) && !retried && s.began.Sub(h.answered) > orderTime && s.began.Before(h.until) {
-			sc.blame(j, "started while held", "%s", s)
+		if h.ok && h.covers(s) && !isRetry { // runs that have started go on
+			sc.judge(j, "started while held", s.began.After(due(h.order)) && s.began.Before(h.until), missed(h.order, s.began), "%s", s)
 		}
 	}
+}
+
+// interruption returns the fault that may have made a start count for nothing.
+func (sc *scenario) interruption(j *job, s start) excuse {
+	reported := s.ended.Add(lingerTime + sc.recordTime())
+	replacedAt := func(site string) excuse {
+		unreported := sc.fault(outage, s.ended, reported, site) != ""
+		return cmp.Or(sc.takenOver(s.began, reported, site), sc.takenOver(reported, reported.Add(2*takeover), site).onlyIf(unreported))
+	}
+	why := cmp.Or(replacedAt(s.site), sc.lasting(powerCut|paused, s.began, reported, s.site))
+	switch {
+	case j.isArray():
+		return cmp.Or(why, anyExcuse(sc.keepers(j.owner, j.id), replacedAt))
+	case j.machines > 1:
+		return cmp.Or(why, sc.fault(sick|down, s.began, s.ended, s.site))
+	}
+	return why
 }
 
 // checkRestart checks that a program starts again only if its last start came to nothing, or the record couldn't know of it.
-func (sc *scenario) checkRestart(j *job, last, s start) {
-	switch interrupted := sc.during(outage, last.began, last.ended.Add(lingerTime+recordTime)); {
+func (sc *scenario) checkRestart(j *job, last start, later []start) {
+	again := len(later) > 0
+	superseded := anyExcuse(later[:min(1, len(later))], func(s start) excuse { return sc.takenOver(s.began, s.began, s.site) })
+	switch {
 	case j.noRestart:
-		if !sc.forgettable(last.began) {
-			sc.blame(j, "restarted against --no-restart", "%s, then %s", last, s)
-		}
-	case j.grows && last.end == failed && s.booked.Memory == 2*last.booked.Memory:
+		sc.judge(j, "restarted against --no-restart", again, sc.forgettable(last.began, sc.route(j, last)...), "%s, then %v", last, later)
+	case last.end == lost:
+	case j.grows && last.end == failed && again && later[0].booked.Memory == 2*last.booked.Memory:
 	case last.end == preempted || last.end == yielded:
-		if s.checkpoint != last.result() && j.machines == 1 && !sc.during(outage, last.began, s.began) {
-			sc.blame(j, "checkpoint lost", "%s found %q after %s", s, s.checkpoint, last)
+		if again && j.machines == 1 {
+			why := cmp.Or(sc.interruption(j, last), sc.fault(outage, last.ended, later[0].began, last.site))
+			sc.judge(j, "checkpoint lost", later[0].checkpoint != last.result(), why, "%s found %q after %s", later[0], later[0].checkpoint, last)
 		}
-	case !interrupted && (j.machines == 1 || !sc.during(sick, last.began, last.ended)):
-		sc.blame(j, "restarted without a reason", "%s %s, then %s", last, last.end, s)
+	default:
+		sc.judge(j, "restarted without a reason", again, cmp.Or(sc.interruption(j, last), superseded, sc.uncounted(j)), "%s %s, then %v", last, last.end, later)
 	}
 }
 
-// checkWait checks promise 10: a job that is ready doesn't wait beside an idle site.
+// checkWait checks promise 10: a job that is ready doesn't wait beside an idle site. Each part of its wait is a case.
 func (sc *scenario) checkWait(j *job, s start) {
-	from := s.began.Add(-maxIdle)
-	if j.owner.User == carol.User || j.answered.After(from) || sc.during(outage|sick|drained, from, s.began) ||
-		slices.ContainsFunc(j.holds, func(h hold) bool { return h.released.After(from) }) {
-		return
+	needed := slices.Concat(sc.keepers(j.owner, j.id), j.storedAt)
+	if j.uploads != nil || j.each || j.workdir {
+		needed = append(needed, j.askedAt, j.first().askedAt)
 	}
-	for _, d := range j.after {
-		if slices.ContainsFunc(j.meant(d), func(p *job) bool {
-			doneEarlier := d.runByRun && !sc.since(outage, p.asked) && sc.precedes(p, start{index: s.index, inputs: s.inputs, began: from.Add(-lingerTime)}, d.of(s))
-			return p.final.end().After(from) && !doneEarlier
-		}) {
-			return
+	if j.workdir || slices.ContainsFunc(j.after, func(d dependency) bool { return d.reads }) {
+		for _, p := range j.ancestors() {
+			needed = append(needed, sc.routes(p)...)
 		}
 	}
-	meanwhile := sc.startsWhere(func(o start) bool { return o.began.Before(s.began) && o.ended.After(from) })
-	if j.atOnce > 0 && slices.ContainsFunc(meanwhile, j.owns) {
-		return
+	id, _ := identity.ParseUUID(s.id)
+	for to := s.began; sc.wasReady(j, s, to) && !sc.isPoor(j.owner); to = to.Add(-maxIdle / 2) {
+		from, idle := to.Add(-maxIdle), ""
+		if sc.wasReady(j, s, from) {
+			idle = sc.idleSite(j, from, to)
+		}
+		why := cmp.Or(sc.fault(outage, from, to, needed...), sc.noMajority(from, to), sc.lateNews(j, from))
+		if to.Add(maxSkew).UnixMilli() > id.Milliseconds() { // its array had submitted it
+			why = cmp.Or(why, sc.fault(outage, from, to, sc.route(j, s)...), sc.failedAttempt(s.id))
+		}
+		sc.judge(j, "waited beside an idle site", idle != "", why, "%s, while %s was idle until %s", s, idle, to.UTC().Format(time.TimeOnly))
+	}
+}
+
+// lateNews returns why the end of a predecessor may not have been known at a time.
+func (sc *scenario) lateNews(j *job, at time.Time) excuse {
+	return anyExcuse(j.after, func(d dependency) excuse {
+		return anyExcuse(j.meant(d), func(p *job) excuse { return sc.delayed(p.asked, p.final.end(), at, sc.routes(p)) })
+	})
+}
+
+// idleSite returns a site that could have run the job between two times, and ran nothing.
+func (sc *scenario) idleSite(j *job, from, to time.Time) string {
+	meanwhile := sc.startsWhere(func(o start) bool { return o.began.Before(to) && o.ended.After(from) })
+	if j.atOnce > 0 && (slices.ContainsFunc(meanwhile, j.owns) || slices.ContainsFunc(j.holds, func(h hold) bool { return h.released.After(from) })) {
+		return "" // held runs can count against %N
 	}
 	for _, site := range sc.up() {
 		avoided := j.isArray() && slices.ContainsFunc(sc.unmountedStarts(j), func(o start) bool { return o.site == site.name })
-		if j.mayRunAt(site.name) && !avoided && !slices.ContainsFunc(meanwhile, func(o start) bool { return o.site == site.name }) {
-			sc.blame(j, "waited beside an idle site", "%s, while %s was idle", s, site.name)
-			return
+		if j.mayRunAt(site.name) && !avoided && sc.fault(outage|sick|drained, from, to, site.name) == "" &&
+			!slices.ContainsFunc(meanwhile, func(o start) bool { return o.site == site.name }) {
+			return site.name
 		}
 	}
+	return ""
+}
+
+// ancestors returns the jobs that a job may have waited for, directly or through others.
+func (j *job) ancestors() (all []*job) {
+	for _, d := range j.after {
+		for _, p := range j.meant(d) {
+			all = slices.Concat(all, []*job{p}, p.ancestors())
+		}
+	}
+	return all
+}
+
+// wasReady reports whether a start has waited for nothing but a machine since a time.
+func (sc *scenario) wasReady(j *job, s start, since time.Time) bool {
+	if j.answered.After(since) || slices.ContainsFunc(j.holds, func(h hold) bool { return h.covers(s) && h.released.After(since) }) {
+		return false
+	}
+	return !slices.ContainsFunc(j.after, func(d dependency) bool {
+		return slices.ContainsFunc(j.meant(d), func(p *job) bool {
+			d, tries := d.of(s), sc.startsOf(p, d.of(s).index)
+			if d.index != "" && len(tries) > 0 {
+				return tries[len(tries)-1].ended.After(since.Add(-lingerTime))
+			}
+			return p.final.end().After(since)
+		})
+	})
 }
 
 // checkSteps checks that a workflow's steps are accepted, have its owner and sites, and end with their engine.
 func (sc *scenario) checkSteps(j *job, engine start) {
-	if engine.refusal != "" && j.owner.User != carol.User && len(j.cancels) == 0 && engine.end != preempted && !sc.during(outage|drained, engine.began, engine.ended) {
-		sc.blame(j, "step refused", "%s: %s", engine, engine.refusal)
+	if !j.workflow {
+		return
+	}
+	if len(j.cancels) == 0 && engine.end != preempted && !(sc.isPoor(j.owner) && strings.Contains(engine.refusal, "core-hours")) {
+		why := sc.messageExcuse(engine.site, engine.refusal, engine.began, engine.ended)
+		sc.judge(j, "step refused", engine.refusal != "", why, "%s: %s", engine, engine.refusal)
 	}
 	seen := map[string]bool{}
 	for _, step := range sc.startsWhere(func(s start) bool { return s.env["ENGINE"] == engine.result() }) {
-		switch {
-		case !j.permits(step) || step.inputs["script"] != stepInput || j.noRestart && seen[step.id] && !sc.since(dataLoss, engine.began):
-			sc.blame(j, "wrong options", "%#v", step)
-		case step.ended.Sub(engine.ended) > orderTime && !sc.during(outage, engine.began, step.ended):
-			sc.blame(j, "step outlived its engine", "%s", step)
+		route := append(sc.keepers(j.owner, step.id), engine.site, step.site)
+		sc.judge(j, "wrong options", !j.permits(step) || step.inputs["script"] != stepInput, "", "%#v", step)
+		if j.noRestart {
+			sc.judge(j, "restarted against --no-restart", seen[step.id], sc.hit(dataLoss, engine.began, route...), "%s", step)
 		}
+		sc.judge(j, "step outlived its engine", step.ended.Sub(engine.ended) > sc.orderTime(), sc.fault(outage, engine.ended, step.ended, route...), "%s", step)
 		seen[step.id] = true
 	}
 }
 
-// checkCapacity checks promise 1. After an outage, a program that was given up may run on for a moment.
+// checkCapacity checks promise 1. A program that a paused node has given up may run on for a moment.
 func (sc *scenario) checkCapacity() {
-	for _, s := range sc.startsWhere(func(s start) bool { return !sc.during(outage, s.began, s.began) }) {
+	for _, s := range sc.startsWhere(func(start) bool { return true }) {
 		beside, cores := sc.startsWhere(func(o start) bool { return o.site == s.site && o.executor == s.executor && o.runsAt(s.began) }), 0
 		for _, o := range beside {
 			cores += o.cores
 		}
-		if cores > machineCores {
-			sc.violation("double booking", "%v", beside)
-		}
+		sc.judge(&job{spec: spec{tag: s.tag}}, "double booking", cores > machineCores, sc.fault(paused, s.began, s.began, s.site), "%v", beside)
 	}
 }

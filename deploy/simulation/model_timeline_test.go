@@ -1,6 +1,9 @@
 package simulation
 
 import (
+	"cmp"
+	"fmt"
+	"math/bits"
 	"slices"
 	"sync"
 	"time"
@@ -15,19 +18,27 @@ const (
 	noSpace
 	dataLoss
 	removed
+	powerCut
+	paused
 	sick
 	drained // a site takes no new work
 	wrongClock
-	closed // a period
+	closed      // a period
+	unfinalised // an upgrade
 
 	outage = down | unrecorded | noSpace
 )
 
-// recoveryTime is how long a fault may go on having effects after it has ended.
-const recoveryTime = 40 * time.Second
+// String names the first effect of a set.
+func (e effect) String() string {
+	return []string{
+		"was down", "was cut off", "had no space", "lost its disk", "was removed", "lost its power", "was paused", "was sick",
+		"was drained", "had a wrong clock", "closed a period", "waited for finalise",
+	}[bits.TrailingZeros(uint(e))]
+}
 
-// recordTime is how long a node may take to bring something into the record while all is well.
-const recordTime = time.Second
+// recoveryTime is how long a fault may go on having effects after it has ended. Nearby sites need half of that.
+const recoveryTime = 40 * time.Second
 
 type incident struct {
 	effect
@@ -35,14 +46,19 @@ type incident struct {
 	from, to time.Time // to is zero while it lasts
 }
 
-func (i incident) overlaps(from, to time.Time) bool {
-	return !i.from.After(to) && (i.to.IsZero() || !i.to.Add(recoveryTime).Before(from))
+func (t *timeline) overlaps(i incident, from, to time.Time) bool {
+	return !i.from.After(to) && (i.to.IsZero() || !i.to.Add(t.recovery).Before(from))
+}
+
+func (i incident) excuse() excuse {
+	return excuse(fmt.Sprintf("%s %s at %s", i.site, i.effect, i.from.UTC().Format(time.TimeOnly)))
 }
 
 // timeline has the faults of a run. They are the only excuses that the model accepts.
 type timeline struct {
 	mu        sync.Mutex
 	incidents []incident
+	recovery  time.Duration
 }
 
 func (t *timeline) open(e effect, s *site) (end func()) {
@@ -61,38 +77,85 @@ func (t *timeline) open(e effect, s *site) (end func()) {
 func (t *timeline) find(e effect, from, to time.Time) []incident {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return slices.DeleteFunc(slices.Clone(t.incidents), func(i incident) bool { return i.effect&e == 0 || !i.overlaps(from, to) })
+	return slices.DeleteFunc(slices.Clone(t.incidents), func(i incident) bool { return i.effect&e == 0 || !t.overlaps(i, from, to) })
 }
 
-func (t *timeline) during(e effect, from, to time.Time) bool { return len(t.find(e, from, to)) > 0 }
-
-func (t *timeline) since(e effect, from time.Time) bool { return t.during(e, from, time.Now()) }
+// since is for users and operators, who put some actions off after a fault at any site. It excuses nothing.
+func (t *timeline) since(e effect, from time.Time) bool { return len(t.find(e, from, time.Now())) > 0 }
 
 func (t *timeline) active(e effect) bool {
 	return slices.ContainsFunc(t.find(e, time.Now(), time.Now()), func(i incident) bool { return i.to.IsZero() })
 }
 
-// hit reports whether something has happened to one site since a time.
-func (t *timeline) hit(e effect, site string, since time.Time) bool {
-	return slices.ContainsFunc(t.find(e, since, time.Now()), func(i incident) bool { return i.site == site && !i.from.Before(since) })
+// first returns the first of some incidents that has a property.
+func first(incidents []incident, has func(incident) bool) excuse {
+	if at := slices.IndexFunc(incidents, has); at >= 0 {
+		return incidents[at].excuse()
+	}
+	return ""
 }
 
-// split reports whether a node may have worked without the record between two times: it was cut off, or too many
-// others were gone.
-func (t *timeline) split(from, to time.Time) bool {
+// fault returns a fault at one of some sites between two times, or so shortly before that it may still have had effects.
+func (t *timeline) fault(e effect, from, to time.Time, sites ...string) excuse {
+	return first(t.find(e, from, to), func(i incident) bool { return slices.Contains(sites, i.site) })
+}
+
+// lasting is fault without the time to recover.
+func (t *timeline) lasting(e effect, from, to time.Time, sites ...string) excuse {
+	return t.fault(e, from.Add(t.recovery), to, sites...) // overlaps adds it to the incident's end
+}
+
+// hit returns what has happened to one of some sites since a time.
+func (t *timeline) hit(e effect, since time.Time, sites ...string) excuse {
+	return first(t.find(e, since, time.Now()), func(i incident) bool { return slices.Contains(sites, i.site) && !i.from.Before(since) })
+}
+
+// takenOver returns why others may have had the jobs of one of some sites between two times: it was away for long,
+// or lost them.
+func (t *timeline) takenOver(from, to time.Time, sites ...string) excuse {
+	return cmp.Or(t.fault(dataLoss, from, to, sites...), first(t.find(outage, from, to), func(i incident) bool {
+		began := i.from
+		for _, earlier := range slices.Backward(t.find(outage, time.Time{}, began)) { // one fault may follow another
+			if earlier.site == i.site && t.overlaps(earlier, began, began) {
+				began = earlier.from
+			}
+		}
+		due := began.Add(takeover - maxSkew)
+		return slices.Contains(sites, i.site) && !due.After(to) && (i.to.IsZero() || !due.After(i.to))
+	}))
+}
+
+// delayed returns the fault that has kept news from one of some sites since it was due, until a later time.
+func (t *timeline) delayed(sent, due, until time.Time, sites []string) excuse {
+	return t.fault(outage, sent, due, sites...).onlyIf(t.fault(outage, until, until, sites...) != "")
+}
+
+// noMajority returns the fault that may have left too few nodes between two times.
+func (sc *scenario) noMajority(from, to time.Time) excuse {
 	absent := map[string]bool{}
-	for _, i := range t.find(down, from, to) {
+	return first(slices.Concat(sc.find(removed, time.Time{}, to), sc.find(down|unrecorded, from, to)), func(i incident) bool {
 		absent[i.site] = true
-	}
-	for _, i := range t.find(removed, time.Time{}, to) {
-		absent[i.site] = true
-	}
-	return len(absent) > 1 || t.during(unrecorded, from, to.Add(recordTime))
-}
-
-// forgettable reports whether a site may have lost what it did at a time, before the record had it.
-func (t *timeline) forgettable(at time.Time) bool {
-	return slices.ContainsFunc(t.find(dataLoss, at, at.Add(recoveryTime)), func(loss incident) bool {
-		return loss.from.Sub(at).Abs() < recordTime || t.during(unrecorded, at, at.Add(recordTime))
+		return len(absent) > 1
 	})
 }
+
+// noRecord returns why one of some sites may have worked without the record between two times.
+func (sc *scenario) noRecord(from, to time.Time, sites ...string) excuse {
+	return cmp.Or(sc.fault(unrecorded, from, to.Add(sc.recordTime()), sites...), sc.noMajority(from, to))
+}
+
+// forgettable returns why one of some sites may have lost what it did at a time, before the record had it.
+func (sc *scenario) forgettable(at time.Time, sites ...string) excuse {
+	return first(sc.find(dataLoss, at, at.Add(recoveryTime)), func(loss incident) bool {
+		return slices.Contains(sites, loss.site) && (loss.from.Sub(at).Abs() < sc.recordTime() || sc.noRecord(at, at, loss.site) != "")
+	})
+}
+
+// trips is the time of some round trips between two sites. Distance is no fault: it only adds to the model's limits.
+func (f *federation) trips(n int) time.Duration { return time.Duration(2*n) * f.latency }
+
+// recordTime is how long a node may take to bring something into the record while all is well.
+func (f *federation) recordTime() time.Duration { return time.Second + f.trips(4) }
+
+// orderTime is how long a cancel or a hold may take to reach every run while all is well.
+func (f *federation) orderTime() time.Duration { return 3*time.Second + f.trips(16) }

@@ -54,27 +54,27 @@ func (sc *scenario) lastMoments(s *site) (end func()) {
 }
 
 // goDown stops a site in some way, and returns the function that ends its outage in the timeline.
-func (sc *scenario) goDown(s *site, how func()) (end func()) {
+func (sc *scenario) goDown(s *site, also effect, how func()) (end func()) {
 	defer sc.lastMoments(s)()
-	end = sc.open(down, s)
+	end = sc.open(down|also, s)
 	how()
 	return end
 }
 
 func (sc *scenario) killNode(s *site, meanwhile func()) {
-	defer sc.goDown(s, s.kill)()
+	defer sc.goDown(s, 0, s.kill)()
 	meanwhile()
 	s.start()
 }
 
 func (sc *scenario) cutPower(s *site, meanwhile func()) {
-	defer sc.goDown(s, s.powerOff)()
+	defer sc.goDown(s, powerCut, s.powerOff)()
 	meanwhile()
 	s.start()
 }
 
 func (sc *scenario) pauseNode(s *site, meanwhile func()) {
-	defer sc.goDown(s, s.pause)()
+	defer sc.goDown(s, paused, s.pause)()
 	meanwhile()
 	s.resume()
 }
@@ -84,21 +84,30 @@ func (sc *scenario) partition(s *site, meanwhile func()) {
 	defer sc.open(unrecorded, s)()
 	sc.isolate(s)
 	if sc.chance(0.3) {
-		for _, other := range sc.others(s) {
-			sc.isolate(other)
-		}
-		time.Sleep(sc.between(10*time.Second, takeover))
-		sc.mendLinks()
+		sc.splitAll(sc.between(10*time.Second, takeover))
 		sc.isolate(s)
 	}
 	meanwhile()
 	sc.mendLinks()
 }
 
+func (sc *scenario) splitAll(d time.Duration) {
+	for _, s := range sc.sites {
+		defer sc.open(unrecorded, s)()
+		sc.isolate(s)
+	}
+	time.Sleep(d)
+	sc.mendLinks()
+}
+
 func (sc *scenario) cutOneWay(s *site, meanwhile func()) {
 	defer sc.open(unrecorded, s)()
-	outbound := sc.chance(0.5)
+	var log struct{ Leader string }
+	outbound, mayLead := sc.chance(0.5), s.get(operator, "/federation/log", &log) != nil || log.Leader == s.name || log.Leader == ""
 	for _, other := range some(sc.dice, 0.7, sc.others(s)) {
+		if mayLead {
+			defer sc.open(unrecorded, other)()
+		}
 		if outbound {
 			sc.cut(s, other)
 		} else {
@@ -111,9 +120,9 @@ func (sc *scenario) cutOneWay(s *site, meanwhile func()) {
 
 func (sc *scenario) slowLinks(s *site, meanwhile func()) {
 	defer sc.open(unrecorded, s)()
-	sc.delay(s, pick(sc.dice, 50*time.Millisecond, 300*time.Millisecond, 1500*time.Millisecond))
+	sc.delay(s, pick(sc.dice, 300*time.Millisecond, 1500*time.Millisecond))
 	meanwhile()
-	sc.delay(s, latency)
+	sc.delay(s, sc.latency)
 }
 
 func (sc *scenario) delayOutbox(s *site, meanwhile func()) {
@@ -181,7 +190,7 @@ func (sc *scenario) replaceDisk(s *site, meanwhile func()) {
 		sc.backups[s] = s.backup()
 		time.Sleep(sc.between(5*time.Second, 2*time.Minute))
 	}
-	defer sc.goDown(s, func() { sc.open(dataLoss, s)(); s.loseDisk() })()
+	defer sc.goDown(s, powerCut, func() { sc.open(dataLoss, s)(); s.loseDisk() })()
 	meanwhile()
 	if backup := sc.backups[s]; backup != "" {
 		s.restore(backup)
@@ -195,7 +204,7 @@ func (sc *scenario) removeSite(s *site, meanwhile func()) {
 	if s == sc.a || sc.active(sick|drained) || !sc.maySpare() {
 		return
 	}
-	defer sc.goDown(s, func() { sc.open(dataLoss|removed, s)(); s.loseDisk() })()
+	defer sc.goDown(s, powerCut, func() { sc.open(dataLoss|removed, s)(); s.loseDisk() })()
 	meanwhile()
 	sc.eventually(s.name+" to be removed", func() bool {
 		time.Sleep(5 * time.Second)
@@ -219,7 +228,7 @@ func (sc *scenario) runUrgentJob(s *site, meanwhile func()) {
 
 // closePeriod archives the attempts that have ended. As the manual says, older backups are no good after that.
 func (sc *scenario) closePeriod(*site, func()) {
-	if sc.during(outage, time.Now(), time.Now()) {
+	if sc.since(outage, time.Now()) {
 		return
 	}
 	for i, s := range sc.up() {

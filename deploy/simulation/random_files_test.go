@@ -1,6 +1,8 @@
 package simulation
 
 import (
+	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -19,33 +21,81 @@ func (u *astronomer) hasSynced(j *job) bool {
 // sync brings a job's directory home, whether or not the job has ended.
 func (u *astronomer) sync() {
 	j := u.preferring(func(j *job) bool { return j.workdir && len(u.sc.startsWhere(j.yields)) > 0 })
-	if j == nil || !j.workdir || j.fromCrate {
+	if j == nil || !j.workdir || j.fromCrate || j.step != nil {
 		return
 	}
-	flag, typed := pick(u.dice, "", "", "--failed", "--dry-run"), time.Now()
+	flag := pick(u.dice, "", "", "--failed", "--dry-run")
 	completed, before := u.look(j) == "COMPLETED", readTree(u.project())
 	o := u.anySite().try(u.user, "sync %s %s", flag, j.id)
 	after := readTree(u.project())
 	maps.DeleteFunc(after, func(path, _ string) bool { return strings.HasPrefix(path, ".starling-sync/") })
 
 	for path, content := range before {
-		if after[path] != content && !strings.HasPrefix(path, ".starling-sync/") { // no job changes another's file
-			u.sc.violation("sync lost a file", "%s: %s had %q, and has %q", j, path, content, after[path])
+		if !strings.HasPrefix(path, ".starling-sync/") { // no job changes another's file
+			u.sc.judge(j, "sync lost a file", after[path] != content, "", "%s had %q, and has %q", path, content, after[path])
 		}
 	}
 	switch {
 	case o.status != 0 || flag == "--dry-run":
-		if len(after) > len(before) {
-			u.sc.violation("sync changed the directory", "%s: %v, then %v", j, before, after)
-		}
-	case flag == "" && !completed && u.look(j) != "COMPLETED" && !u.sc.since(outage, typed):
-		u.sc.violation("sync of an unfinished job", "%s: %v", j, after)
-	case completed && !(dependency{job: j}).leftIn(start{workdir: after}):
-		u.sc.violation("sync is incomplete", "%s: %v", j, after)
+		u.sc.judge(j, "sync changed the directory", len(after) > len(before), "", "%v, then %v", before, after)
+	case completed:
+		u.sc.judge(j, "sync is incomplete", !(dependency{job: j}).leftIn(start{workdir: after}), "", "%v", after)
+	case flag == "":
+		phase := u.sc.site(o.site).phase(u.user, j.id)
+		u.sc.judge(j, "sync of an unfinished job", phase != "COMPLETED", u.sc.fault(outage, o.typed, time.Now(), o.site), "%v", after)
 	}
-	needsFailed := flag != "--failed" && strings.Contains(o.err, "--failed") && len(j.after) > 0
-	if o.status != 0 && completed && !needsFailed && !u.sc.since(outage, typed) && !u.sc.resultsLost(j) && !u.sc.directoryLost(j) {
-		u.sc.violation("sync fails", "%s: %s", j, o.err)
+	if needsFailed := flag != "--failed" && strings.Contains(o.err, "--failed") && len(j.after) > 0; completed && !needsFailed {
+		u.sc.judge(j, "sync fails", o.status != 0, u.sc.syncExcuse(j, o), "%s", o.err)
+	}
+}
+
+func (sc *scenario) syncExcuse(j *job, o outcome) excuse {
+	return cmp.Or(sc.jobCommandExcuse(j, o), sc.resultsLost(j), sc.directoryLost(j))
+}
+
+// A step is a job of a chain in which each changes one file, adds one and deletes one.
+type step struct {
+	dir           string
+	finds, leaves map[string]string
+	isLast        bool
+}
+
+// submitChain submits a chain of steps, each at any node.
+func (u *astronomer) submitChain() {
+	if u.sc.since(unfinalised, time.Now()) { // nothing is inherited then
+		return
+	}
+	name, files := fmt.Sprintf("%s-chain%d/", u.User, len(u.jobs)), map[string]string{"vis": "raw", "cal": "raw", "old/a": "raw", "old/b": "raw"}
+	for path, content := range files {
+		u.sc.file(name+path, content)
+	}
+	var last *job
+	for left := 2 + u.IntN(3); left > 0 && (last == nil || last.id != ""); left-- {
+		last = u.submitWith(jobOption{0.3, false, (*astronomer).atSites}, jobOption{1, false, func(u *astronomer, s *submission) {
+			s.workdir, s.step = true, &step{dir: u.sc.path(name), finds: files, isLast: left == 1}
+			changed, deleted := pick(u.dice, "vis", "vis", "cal", "old/a", "new"), pick(u.dice, "cal", "old/a", "old", "new")
+			files = maps.Clone(files)
+			files[changed] = strings.TrimSpace(files[changed] + " " + s.tag)
+			maps.DeleteFunc(files, func(path, _ string) bool { return path == deleted || strings.HasPrefix(path, deleted+"/") })
+			s.step.leaves = files
+			if s.flag("--workdir %s --env APPEND=%s --env DELETE=%s", s.step.dir, changed, deleted); last != nil {
+				s.after = []dependency{{job: last}}
+				s.flag("--after %s", last.id)
+			}
+		}})
+	}
+}
+
+// checkChain checks that a sync of a chain's last step leaves the user's directory as that step left its own.
+func (sc *scenario) checkChain(j *job) {
+	if j.step == nil || !j.step.isLast || j.original != nil || j.final.Phase != "COMPLETED" {
+		return
+	}
+	o := pick(sc.dice, sc.up()...).try(j.owner, "sync %s", j.id)
+	if sc.judge(j, "sync fails", o.status != 0, sc.syncExcuse(j, o), "%s", o.err); o.status == 0 {
+		got := readTree(j.step.dir)
+		maps.DeleteFunc(got, func(path, _ string) bool { return strings.HasPrefix(path, ".starling-sync/") })
+		sc.judge(j, "wrong directory", !maps.Equal(got, j.step.leaves), "", "it has %v after the sync, want %v", got, j.step.leaves)
 	}
 }
 
@@ -59,18 +109,15 @@ func (u *astronomer) rerunCrate() {
 	if old == nil || !standsAlone(old) || u.look(old) != "COMPLETED" || u.sc.since(outage, time.Now()) {
 		return
 	}
-	dir, typed := u.sc.path("crates/"+old.id), time.Now()
-	if o := u.anySite().try(u.user, "files %s --all --crate --with-uploads -d %s", old.id, dir); o.status != 0 {
-		if !u.sc.since(outage, typed) && !u.sc.since(dataLoss, old.asked) {
-			u.sc.violation("no crate", "%s: %s", old, o.err)
-		}
+	dir := u.sc.path("crates/" + old.id)
+	o := u.anySite().try(u.user, "files %s --all --crate --with-uploads -d %s", old.id, dir)
+	why := cmp.Or(u.sc.jobCommandExcuse(old, o), u.sc.resultsLost(old), u.sc.hit(dataLoss, old.first().asked, old.askedAt, old.first().askedAt))
+	if u.sc.judge(old, "no crate", o.status != 0, why, "%s", o.err); o.status != 0 {
 		return
 	}
 	copies := slices.Collect(maps.Values(readTree(dir + "/uploads")))
 	for name, content := range old.uploads {
-		if !slices.Contains(copies, content) {
-			u.sc.violation("crate lacks an upload", "%s: %s is not among %v", old, name, copies)
-		}
+		u.sc.judge(old, "crate lacks an upload", !slices.Contains(copies, content), "", "%s is not among %v", name, copies)
 	}
 	j := &job{spec: old.spec, original: old, shared: new(false)}
 	j.sites, j.fromCrate = nil, true

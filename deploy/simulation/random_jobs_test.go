@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -87,23 +88,28 @@ func jobOptions() []jobOption {
 
 func (u *astronomer) asArray(s *submission) {
 	s.indices, s.each = nil, u.chance(0.3)
-	for i := range 2 + u.IntN(5) {
+	size := 2 + u.IntN(5)
+	if u.chance(0.08) {
+		size = largeArray + u.IntN(20)
+	}
+	for i := range size {
 		s.indices = append(s.indices, strconv.Itoa(i+1))
 	}
 	if s.each {
+		var files []string
 		for _, index := range s.indices {
-			u.sc.file(s.tag+"/part"+index, s.tag+"."+index)
+			files = append(files, u.sc.file(s.tag+"/"+partName(index), s.tag+"."+index))
 		}
-		if s.named = true; u.chance(0.4) && u.storeParts(s) {
+		if s.named = true; u.chance(0.4) && !s.isLarge() && u.storeParts(s) {
 			s.flag("--env NAME={name} --each %s", pick(u.dice, "home@*:"+s.tag+"-*/part*", "home@*:"+s.tag+"-1 --each home@*:"+s.tag+"-*/**"))
 			return
 		}
 		dir := u.sc.path(s.tag)
-		list := u.sc.file(s.tag+"/list", dir+"/part"+strings.Join(s.indices, "\n"+dir+"/part"))
-		s.flag("--env NAME={name} --each %s", pick(u.dice, dir+"/part*", dir+"/**/part*", dir+"/*1 --each "+dir+"/part*", "@"+list))
+		list := u.sc.file(s.tag+"/list", strings.Join(files, "\n"))
+		s.flag("--env NAME={name} --each %s", pick(u.dice, dir+"/part*", dir+"/**/part*", dir+"/*01 --each "+dir+"/part*", "@"+list))
 		return
 	}
-	if s.atOnce = u.IntN(3); s.atOnce > 0 {
+	if s.atOnce = u.IntN(3) * (1 + size/10); s.atOnce > 0 {
 		s.flag("--array 1-%d%%%d", len(s.indices), s.atOnce)
 		return
 	}
@@ -112,15 +118,15 @@ func (u *astronomer) asArray(s *submission) {
 
 // storeParts copies the files of an array to any sites, and reports whether that has worked.
 func (u *astronomer) storeParts(s *submission) bool {
-	began := time.Now()
+	began, sites := time.Now(), []string(nil)
 	for _, index := range s.indices {
-		if u.anySite().try(u.user, "cp %s home:%s-%s/", u.sc.path(s.tag+"/part"+index), s.tag, index).status != 0 {
+		o := u.anySite().try(u.user, "cp %s home:%s-%s/", u.sc.path(s.tag+"/"+partName(index)), s.tag, index)
+		if sites = append(sites, o.site); o.status != 0 || u.sc.since(outage|dataLoss, began) {
 			return false
 		}
 	}
-	s.stored = !u.sc.since(outage|dataLoss, began)
-	s.listsFiles = s.stored
-	return s.stored
+	s.storedAt, s.listsFiles = sites, true
+	return true
 }
 
 // followingAnArray makes an array with a run for each run of another.
@@ -161,7 +167,7 @@ func (u *astronomer) inWorkdir(s *submission) {
 
 func (u *astronomer) afterAnother(s *submission) {
 	d := dependency{job: u.recent()}
-	if d.job == nil || s.listsFiles || slices.ContainsFunc(s.after, func(other dependency) bool { return other.tag == d.tag }) {
+	if d.job == nil || d.step != nil || s.listsFiles || slices.ContainsFunc(s.after, func(other dependency) bool { return other.tag == d.tag }) {
 		return
 	}
 	switch {
@@ -202,12 +208,12 @@ func (u *astronomer) submitHeld() {
 	if u.chance(0.5) {
 		j.indices, timing = []string{"1", "2", "3"}, timing+`, "indices": "1-3"`
 	}
-	if before := u.recent(); before != nil && u.chance(0.5) {
+	if before := u.recent(); before != nil && before.step == nil && u.chance(0.5) {
 		j.after, timing = []dependency{{job: before}}, timing+fmt.Sprintf(`, "after": [%q]`, before.id)
 	}
 	request := timedRequest(j.name, j.tag, `"requested": {"duration": "PT4M"}, "timing": {`+timing+`}`)
 	if u.create(j, "run --detach -f "+u.sc.file(j.tag+"/request.json", request)); j.id != "" {
-		j.holds = []hold{{order: order{typed: j.asked, answered: j.asked.Add(-orderTime), ok: true}}} // it binds at once
+		j.holds = []hold{{order: order{typed: j.asked, answered: j.asked.Add(-u.sc.orderTime()), site: j.askedAt, ok: true}}} // it binds at once
 	}
 }
 
@@ -218,7 +224,11 @@ func (u *astronomer) submitWith(options ...jobOption) *job {
 			option.apply(u, s)
 		}
 	}
-	command := append([]string{"sim", s.tag, pick(u.dice, "1s", "5s", "15s", "30s", "50s")}, s.arguments...)
+	durations := []string{"1s", "5s", "15s", "30s", "50s"}
+	if s.isLarge() {
+		durations = durations[:2]
+	}
+	command := append([]string{"sim", s.tag, pick(u.dice, durations...)}, s.arguments...)
 	if s.workflow {
 		defer u.anySite().uploadSlowly(u.user, stepInput)() // as another of her workflows would
 		s.flag("-f %s", u.sc.file(s.tag+"/request.json", workflowRequest(s.name, command)))
@@ -233,32 +243,44 @@ func (u *astronomer) submitWith(options ...jobOption) *job {
 func (u *astronomer) create(j *job, line string) {
 	u.jobs, j.asked = append(u.jobs, j), time.Now()
 	o := u.anySite().try(u.user, "%s", line)
-	j.answered = time.Now()
-	switch {
-	case u.sc.since(outage, j.asked) && warnsOfName(o): // the model can't tell what the job was meant to follow
-	case o.status == 0:
+	j.answered, j.askedAt, j.beforeFinalise = time.Now(), o.site, u.sc.since(unfinalised, j.asked)
+	if o.status == 0 || !u.mustBeRefused(j, o) {
+		u.sc.judge(j, "refused", o.status != 0, u.refusalExcuse(j, o), "%s", o.err)
+	}
+	if o.status == 0 && !warnsOfName(o) { // or the model can't tell what the job was meant to follow
 		j.id = o.out
 		u.sc.alias(j.id, "<"+j.String()+">")
-	case !u.mayBeRefused(j, o):
-		u.sc.violation("refused", "%s: %s", j, o.err)
 	}
 }
 
 func warnsOfName(o outcome) bool { return strings.Contains(o.err, "may have a newer job") }
 
-func (u *astronomer) mayBeRefused(j *job, o outcome) bool {
-	for _, d := range j.after {
-		if d.index != "" && (u.sc.since(dataLoss, d.asked) || j.original != nil && u.sc.since(outage, d.asked)) {
-			return true
-		}
-		if phase := u.anySite().phase(u.user, d.id+d.suffix()); !d.anyEnd && (phase == "FAILED" || phase == "CANCELLED") {
-			return true
-		}
-	}
-	if j.original != nil && (u.sc.mayBeForgotten(j.original) || u.sc.uploadsLost(j.original) || u.sc.mayBeArchived(j.original)) {
+// mustBeRefused reports whether the user has asked for something that she can't have.
+func (u *astronomer) mustBeRefused(j *job, o outcome) bool {
+	if strings.Contains(o.err, "core-hours") && u.sc.isPoor(u.user) || strings.Contains(o.err, "nodes finalise") && j.beforeFinalise {
 		return true
 	}
-	return u.sc.since(outage|drained, j.asked) || u.sc.hopeless(j) || u.User == carol.User && strings.Contains(o.err, "core-hours")
+	return slices.ContainsFunc(j.after, func(d dependency) bool {
+		phase := u.sc.site(o.site).phase(u.user, d.id+d.suffix())
+		return !d.anyEnd && (phase == "FAILED" || phase == "CANCELLED")
+	})
+}
+
+func (u *astronomer) refusalExcuse(j *job, o outcome) excuse {
+	// Another site's fault is no reason for a NO to a job that needs nothing of that site.
+	hasSite := slices.ContainsFunc(u.sc.sites, func(s *site) bool {
+		return j.mayRunAt(s.name) && u.sc.fault(outage|drained|sick, j.asked, j.answered, s.name, o.site) == "" && u.sc.hit(removed, time.Time{}, s.name) == ""
+	})
+	if hasSite && len(j.after) == 0 && j.original == nil && j.storedAt == nil && strings.Contains(o.err, "NO: ") {
+		return ""
+	}
+	why := cmp.Or(u.sc.commandExcuse(o), u.sc.hopeless(j), anyExcuse(j.after, func(d dependency) excuse {
+		return cmp.Or(u.sc.unknown(d.job), u.sc.resultsLost(d.job).onlyIf(d.index != ""))
+	}))
+	if j.original != nil {
+		return cmp.Or(why, u.sc.unknown(j.original))
+	}
+	return why
 }
 
 func (u *astronomer) rerun() {
@@ -270,7 +292,7 @@ func (u *astronomer) rerun() {
 	if u.hasSynced(old) { // it would add to its own results
 		return
 	}
-	j := &job{spec: old.spec, original: old, shared: old.shared, sharedAt: old.sharedAt}
+	j := &job{spec: old.spec, original: old, shared: old.shared, sharing: old.sharing}
 	j.failedOnly = old.isArray() && old.seen == "FAILED" && u.chance(0.7)
 	line := "rerun --detach " + old.id
 	// If a site fails just now, a name means an older job, with a warning. The model couldn't follow that.

@@ -5,9 +5,13 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
+
+	"starling/accounting"
+	"starling/node/config"
 )
 
 var (
@@ -17,9 +21,9 @@ var (
 
 const (
 	// busyTime is how long users work and faults come.
-	busyTime = 5 * time.Minute
+	busyTime = 6 * time.Minute
 	// drainTimeout is how long the jobs may take to end after that.
-	drainTimeout = 20 * time.Minute
+	drainTimeout = 30 * time.Minute
 )
 
 // Promise 18, with 1 to 8, 10 and 16: whatever users and operators do, and whatever fails, the model holds.
@@ -31,7 +35,15 @@ func TestRandomFederations(t *testing.T) {
 	for seed := *firstSeed; seed < *firstSeed+count; seed++ {
 		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
 			d := newDice(seed)
-			simulate(t, pick(d, 3, 3, 3, 4, 5), func(_ *testing.T, f *federation) { newScenario(f, d).play() }, withEngine)
+			latency := pick(d, 2*time.Millisecond, 2*time.Millisecond, 25*time.Millisecond, 175*time.Millisecond)
+			const lastButOne = 5 // the version of the log of the release before the last, which lacks the most
+			version := pick(d, lastButOne, accounting.Version, accounting.Version, accounting.Version)
+			simulateWithLog(t, version, pick(d, 3, 3, 3, 4, 5), func(_ *testing.T, f *federation) { newScenario(f, d, latency).play() }, withEngine, func(c *config.Config) {
+				c.Name += "src" // a message that names the site a can't be told from others
+				if latency > 25*time.Millisecond {
+					c.Federation.Network = "wan"
+				}
+			})
 		})
 	}
 }
@@ -41,17 +53,30 @@ type scenario struct {
 	*federation
 	dice
 	timeline
-	users    []*astronomer
-	backups  map[*site]string
-	archived []attempt // the history as it was before a period was closed
+	verdicts
+	noticeTime time.Duration       // until all nodes know that a site is unreachable
+	allocation string              // Carol's core-hours
+	kept       map[string][]string // see keepers
+	users      []*astronomer
+	backups    map[*site]string
+	archived   []attempt // the history as it was before a period was closed
 }
 
 // newScenario leaves out some features and faults, so that the others meet more often.
-func newScenario(f *federation, d dice) *scenario {
-	sc := &scenario{federation: f, dice: d, backups: map[*site]string{}}
+func newScenario(f *federation, d dice, latency time.Duration) *scenario {
+	sc := &scenario{
+		federation: f, dice: d, noticeTime: 15 * time.Second, allocation: pick(d, scarce, "100"),
+		timeline: timeline{recovery: recoveryTime / 2}, backups: map[*site]string{}, kept: map[string][]string{}, verdicts: verdicts{tallies: map[string]tally{}},
+	}
+	if f.a.config.Federation.Network == "wan" {
+		sc.noticeTime, sc.recovery = 45*time.Second, recoveryTime
+	}
+	f.latency = latency
+	f.mendLinks()
+	f.note("a round trip takes %s", f.trips(1))
 	f.alias(f.path("")+"/", "")
 	options, actions := some(d, 0.7, jobOptions()), append(some(d, 0.7, userActions()), slices.Repeat([]userAction{(*astronomer).submit}, 6)...)
-	pace := pick(d, 20*time.Second, 35*time.Second, 50*time.Second)
+	pace := pick(d, 10*time.Second, 20*time.Second, 30*time.Second)
 	for _, u := range []user{alice, bob, carol} {
 		f.file(u.User+"-project/script", "sim")
 		sc.users = append(sc.users, &astronomer{sc: sc, dice: newDice(d.Uint64()), user: u, options: options, actions: actions, pace: pace})
@@ -63,8 +88,9 @@ func (sc *scenario) play() {
 	began := time.Now()
 	defer func() {
 		sc.t.Logf("simulated: %.0f seconds, %d jobs, %d faults", time.Since(began).Seconds(), sc.countJobs(), len(sc.incidents))
+		sc.report()
 	}()
-	sc.allocate(pick(sc.dice, "0.3", "100"))
+	sc.allocate(sc.allocation)
 	sc.work(began.Add(busyTime))
 	sc.note("the users and the faults have stopped")
 	sc.settle()
@@ -76,17 +102,41 @@ func (sc *scenario) play() {
 }
 
 func (sc *scenario) work(until time.Time) {
+	finalise, upgraded := sc.beginUpgrade(), time.Now().Add(sc.between(0, busyTime))
 	var users sync.WaitGroup
 	defer users.Wait()
 	for _, u := range sc.users {
 		users.Go(func() { u.work(until) })
 	}
 	episodes := some(sc.dice, pick(sc.dice, 0.2, 0.4), episodes())
-	for len(episodes) > 0 && time.Now().Before(until) {
-		time.Sleep(sc.between(5*time.Second, 70*time.Second))
-		sc.playEpisode(episodes)
+	for time.Now().Before(until) {
+		if time.Sleep(sc.between(5*time.Second, 70*time.Second)); time.Now().After(upgraded) {
+			finalise()
+		}
+		if len(episodes) > 0 {
+			sc.playEpisode(episodes)
+		}
 	}
+	finalise()
 }
+
+// beginUpgrade returns the function that finalises the upgrade, if the log has an older version.
+func (sc *scenario) beginUpgrade() (finalise func()) {
+	if !strings.Contains(sc.a.try(operator, "nodes").text(), "finalise") {
+		return func() {}
+	}
+	end := sc.open(unfinalised, sc.a)
+	return sync.OnceFunc(func() {
+		sc.eventually("the upgrade to be finalised", func() bool { return pick(sc.dice, sc.up()...).try(operator, "nodes finalise").status == 0 })
+		end()
+	})
+}
+
+// scarce is an allocation that Carol uses up.
+const scarce = "0.3"
+
+// isPoor reports whether a user's hard limit may refuse or delay her jobs.
+func (sc *scenario) isPoor(u user) bool { return u.User == carol.User && sc.allocation == scarce }
 
 // allocate adds to Carol's hard limit.
 func (sc *scenario) allocate(coreHours string) {

@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"strings"
@@ -24,8 +25,9 @@ func userActions() []userAction {
 	return []userAction{
 		(*astronomer).rerun, (*astronomer).rerun, onRecent((*astronomer).cancel), onRecent((*astronomer).hold), (*astronomer).releaseAll,
 		onRecent((*astronomer).share), onRecent((*astronomer).readLogs), onRecent((*astronomer).explain), (*astronomer).cancelAtTheEnd,
-		onRun((*astronomer).cancelRun), onRun((*astronomer).holdRun), (*astronomer).extendWaiting, onRecent((*astronomer).resize),
+		onRun((*astronomer).cancelRun), onRun((*astronomer).holdOneRun), (*astronomer).extendWaiting, onRecent((*astronomer).resize),
 		(*astronomer).submitHeld, (*astronomer).sync, (*astronomer).sync, (*astronomer).rerunCrate,
+		(*astronomer).submitChain, (*astronomer).makeMistake, (*astronomer).meddle, (*astronomer).holdMany,
 	}
 }
 
@@ -49,8 +51,8 @@ func (u *astronomer) work(until time.Time) {
 func (u *astronomer) anySite() *site {
 	for {
 		s := pick(u.dice, u.sc.sites...)
-		isDown := slices.ContainsFunc(u.sc.find(down, time.Now(), time.Now()), func(i incident) bool { return i.site == s.name && i.to.IsZero() })
-		if !u.sc.hit(removed, s.name, time.Time{}) && (!isDown || u.chance(0.05)) {
+		isDown := u.sc.lasting(down, time.Now(), time.Now(), s.name) != ""
+		if u.sc.hit(removed, time.Time{}, s.name) == "" && (!isDown || u.chance(0.05)) {
 			return s
 		}
 	}
@@ -85,43 +87,51 @@ func (u *astronomer) refer(j *job) string {
 		if u.sc.since(wrongClock, time.Time{}) {
 			margin = 2 * maxSkew
 		}
-		if other.id == "" && u.sc.during(outage, other.asked, other.answered) { // a paused node may have accepted it later
+		if other.id == "" && len(u.sc.find(outage, other.asked, other.answered)) > 0 { // a paused node may have accepted it later
 			margin = busyTime
 		}
 		if other != j && other.name == j.name && other.answered.Add(margin).After(j.asked) {
 			return j.id
 		}
 	}
-	if u.sc.mayBeForgotten(j) || u.sc.mayBeArchived(j) {
+	if u.sc.unknown(j) != "" {
 		return j.id
 	}
 	return pick(u.dice, j.id, j.name)
 }
 
 // look returns a job's phase at some node.
-func (u *astronomer) look(j *job) string {
+func (u *astronomer) look(j *job) string { return u.lookAt(u.anySite(), j) }
+
+func (u *astronomer) lookAt(at *site, j *job) string {
 	asked := time.Now()
-	phase := u.anySite().phase(u.user, j.id)
-	if ended(phase) && j.seen == "" && !u.sc.since(outage, asked) {
-		j.seen, j.seenAt = phase, time.Now()
+	phase := at.phase(u.user, j.id)
+	if ended(phase) || phase != "" && len(j.sightings) > 0 && asked.Sub(j.sightings[0].at) > u.sc.recordTime() {
+		j.sightings = append(j.sightings, sighting{phase, at.name, time.Now()})
+	}
+	if ended(phase) && !u.sc.since(outage, asked) {
+		j.seen = phase
 	}
 	return phase
 }
 
 // change types a command that changes a job. While all is well, it may fail only in some phases.
 func (u *astronomer) change(command string, j *job, refusedIn ...string) order {
-	typed := time.Now()
 	o := u.anySite().try(u.user, "%s %s", command, j.id)
-	result := order{typed: typed, answered: time.Now(), ok: o.status == 0}
 	starting := command != "cancel" && strings.Contains(o.err, "is with its executor") // its phase follows with the first report
-	homeless := command != "cancel" && u.sc.hopeless(j)                                // no site may take it
-	if result.ok || starting || homeless || slices.Contains(refusedIn, u.look(j)) {
-		return result
+	homeless := u.sc.hopeless(j).onlyIf(command != "cancel")                           // no site may take it
+	tooLate := slices.ContainsFunc(refusedIn, func(phase string) bool { return strings.Contains(o.err, "is "+phase) })
+	if o.status != 0 && !tooLate { // this node may hear of it a moment after the job's own
+		tooLate = within(u.sc.recordTime(), func() bool { return slices.Contains(refusedIn, u.lookAt(u.sc.site(o.site), j)) })
 	}
-	if !u.sc.since(outage, typed) && !u.sc.mayBeForgotten(j) && !u.sc.mayBeArchived(j) {
-		u.sc.violation(command+" fails", "%s: %s", j, o.err)
+	if !starting && !tooLate {
+		u.sc.judge(j, "order refused", o.status != 0, cmp.Or(u.sc.jobCommandExcuse(j, o), homeless), "%s: %s", command, o.err)
 	}
-	return result
+	return o.order()
+}
+
+func (o outcome) order() order {
+	return order{typed: o.typed, answered: o.typed.Add(o.took), site: o.site, ok: o.status == 0}
 }
 
 func (u *astronomer) cancel(j *job) {
@@ -162,15 +172,22 @@ func (u *astronomer) hold(j *job) {
 func onRun(do func(u *astronomer, array, run *job, index string)) userAction {
 	return func(u *astronomer) {
 		for _, j := range slices.Backward(u.accepted()) {
-			if j.isArray() && !j.failedOnly && !u.sc.since(dataLoss, j.asked) {
-				index := pick(u.dice, j.indices...)
-				run := &job{spec: j.spec, id: j.id + "_" + index, asked: j.asked, answered: j.answered}
-				run.indices = []string{""}
-				do(u, j, run, index)
+			if j.isArray() {
+				u.withRun(j, do)
 				return
 			}
 		}
 	}
+}
+
+func (u *astronomer) withRun(j *job, do func(u *astronomer, array, run *job, index string)) {
+	if j.failedOnly || u.sc.since(dataLoss, j.asked) || j.beforeFinalise { // runs have no ids before their turn then
+		return
+	}
+	index := pick(u.dice, j.indices...)
+	run := &job{spec: j.spec, id: j.id + "_" + index, askedAt: j.askedAt, asked: j.asked, answered: j.answered}
+	run.indices = []string{""}
+	do(u, j, run, index)
 }
 
 func (u *astronomer) cancelRun(array, run *job, index string) {
@@ -179,15 +196,28 @@ func (u *astronomer) cancelRun(array, run *job, index string) {
 	array.runCancels = append(array.runCancels, run.cancels[0])
 }
 
-// holdRun sometimes releases the run itself. Otherwise releaseAll does, with its array.
-func (u *astronomer) holdRun(array, run *job, index string) {
+func (u *astronomer) holdOneRun(array, run *job, index string) {
+	u.holdRun(array, run, index, len(array.holds) == 0 && u.chance(0.5))
+}
+
+// holdRun can release the run itself. Otherwise releaseAll does, with its array.
+func (u *astronomer) holdRun(array, run *job, index string, release bool) {
 	u.hold(run)
 	for _, h := range run.holds {
-		if h.index = index; len(array.holds) == 0 && u.chance(0.5) {
+		if h.index = index; release {
 			time.Sleep(u.between(time.Second, 20*time.Second))
 			h.until = u.change("release", run, startedPhases(run)...).typed
 		}
 		array.holds = append(array.holds, h)
+	}
+}
+
+// holdMany holds more runs of an array than it has under way at a time.
+func (u *astronomer) holdMany() {
+	if j := u.preferring((*job).isLarge); j != nil && j.isLarge() {
+		for range 12 {
+			u.withRun(j, func(u *astronomer, array, run *job, index string) { u.holdRun(array, run, index, false) })
+		}
 	}
 }
 
@@ -200,16 +230,15 @@ func (u *astronomer) extendWaiting() {
 
 // resize may be refused. If it isn't, all later starts must have the memory.
 func (u *astronomer) resize(j *job) {
-	typed := time.Now()
-	if u.anySite().try(u.user, "change %s --memory 2", j.id).status == 0 && !j.resized.ok {
-		j.resized = order{typed: typed, answered: time.Now(), ok: true}
+	if o := u.anySite().try(u.user, "change %s --memory 2", j.id); !j.resized.ok {
+		j.resized = o.order()
 	}
 }
 
 func (u *astronomer) releaseAll() {
 	for _, j := range u.jobs {
 		if !slices.ContainsFunc(j.holds, func(h hold) bool {
-			return h.released.IsZero() || u.sc.during(outage, h.released, h.released.Add(time.Second))
+			return h.released.IsZero() || len(u.sc.find(outage, h.released, h.released.Add(time.Second))) > 0
 		}) {
 			continue
 		}
@@ -234,7 +263,7 @@ func (u *astronomer) cancelHopeless() {
 		}
 	}
 	for _, j := range u.accepted() {
-		if j.seen == "" && u.sc.hopeless(j) {
+		if j.seen == "" && u.sc.hopeless(j) != "" {
 			if phase := u.look(j); phase != "" && !ended(phase) {
 				u.cancel(j)
 			}
@@ -247,17 +276,16 @@ func (u *astronomer) share(j *job) {
 		return
 	}
 	command := pick(u.dice, "share", "unshare")
-	if j.shared = nil; u.change(command, j).ok && !u.sc.split(time.Now(), time.Now()) {
-		j.shared, j.sharedAt = new(command == "share"), time.Now()
+	if j.shared, j.sharing = nil, u.change(command, j); j.sharing.ok {
+		j.shared = new(command == "share")
 	}
 }
 
 func (u *astronomer) readLogs(j *job) {
 	o := u.anySite().try(u.user, "logs %s", u.refer(j))
 	for line := range strings.Lines(o.out) {
-		if !regexp.MustCompile(j.tag+`\b`).MatchString(line) && !warnsOfName(o) {
-			u.sc.violation("another job's output", "the logs of %s have %q", j, line)
-		}
+		isOwn := regexp.MustCompile(j.tag + `\b`).MatchString(line)
+		u.sc.judge(j, "another job's output", !isOwn, u.sc.commandExcuse(o).onlyIf(warnsOfName(o)), "%q", line)
 	}
 }
 
@@ -271,7 +299,5 @@ func (u *astronomer) explainStranded() {
 }
 
 func (u *astronomer) explain(j *job) {
-	typed := time.Now()
-	o := u.anySite().try(u.user, "explain %s", j.id)
-	u.sc.checkExplanation(j, o, typed)
+	u.sc.checkExplanation(j, u.anySite().try(u.user, "explain %s", j.id))
 }

@@ -12,11 +12,14 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"go.etcd.io/bbolt"
 
 	"starling/api/auth"
 	"starling/api/despatch"
 	"starling/cmd/starling/daemon"
 	"starling/consensus"
+	"starling/consensus/entries"
+	"starling/consensus/statedb"
 	"starling/federation/identity"
 	"starling/federation/sockets/memnet"
 	"starling/node/cluster"
@@ -69,6 +72,7 @@ func newSite(f *federation, i int, edits []func(*config.Config)) *site {
 	for _, edit := range edits {
 		edit(c)
 	}
+	s.name = c.Name
 	return s
 }
 
@@ -118,7 +122,20 @@ func (s *site) startNode() {
 	}
 }
 
-func (s *site) workerDir() string { return filepath.Join(s.f.dir, s.name, worker) }
+// foundWithLog begins a federation as an older release would have.
+func (s *site) foundWithLog(version int) {
+	s.startNode()
+	s.kill()
+	s.awaitStopped()
+	db, err := bbolt.Open(filepath.Join(s.config.Data, statedb.FileName), 0o600, nil)
+	require.NoError(s.f.t, err)
+	defer db.Close()
+	require.NoError(s.f.t, db.Update(func(tx *bbolt.Tx) error {
+		return tx.Bucket(statedb.MetaBucket).Put(statedb.VersionKey, entries.Sequence(version).Bytes())
+	}))
+}
+
+func (s *site) workerDir() string { return filepath.Join(filepath.Dir(s.config.Data), worker) }
 
 func (s *site) startWorker() {
 	p := &process{name: s.name + "/" + worker, host: s.f.network.Host(s.addr.Next())}

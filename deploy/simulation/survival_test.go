@@ -123,6 +123,6 @@ func TestPromise16TheStepsOfALostEngineEndWithIt(t *testing.T) {
 
 		engine := f.starts("flow")[1].result()
 		require.Len(t, f.startsWhere(func(s start) bool { return s.env["ENGINE"] == engine }), 2)
-		require.True(t, within(orderTime, func() bool { return len(f.startsWhere(func(s start) bool { return s.end == "" })) == 0 }))
+		require.True(t, within(f.orderTime(), func() bool { return len(f.startsWhere(func(s start) bool { return s.end == "" })) == 0 }))
 	}, withEngine)
 }

@@ -36,6 +36,8 @@ type outcome struct {
 	status   int
 	out, err string
 	took     time.Duration
+	typed    time.Time
+	site     string
 }
 
 // try types a command line, without the word starling, at the site's node. Its words are separated by spaces.
@@ -56,7 +58,7 @@ func (s *site) quietly(u user, line string) outcome {
 		Env:    map[string]string{"STARLING_NODE": s.config.URL, "STARLING_TOKEN": s.token(u), "HOME": s.f.path(u.User)},
 		Stdout: &stdout, Stderr: &stderr, Dial: s.f.laptop.DialContext,
 	}.Run(ctx, strings.Fields(line)...)
-	return outcome{status, strings.TrimSpace(stdout.text.String()), strings.TrimSpace(stderr.text.String()), time.Since(began)}
+	return outcome{status, strings.TrimSpace(stdout.text.String()), strings.TrimSpace(stderr.text.String()), time.Since(began), began, s.name}
 }
 
 type lockedBuffer struct {

@@ -51,8 +51,9 @@ func (s start) String() string { return s.result() + " at " + s.site + "/" + s.e
 
 // witness collects the starts of all sites.
 type witness struct {
-	mu  sync.Mutex
-	all []start
+	mu       sync.Mutex
+	all      []start
+	failures map[string]excuse // by the job's id
 }
 
 func (w *witness) begin(s start) start {
@@ -73,6 +74,19 @@ func (w *witness) stepRefused(engine start, err error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.all[engine.number-1].refusal = err.Error()
+}
+
+// failAttempt notes that a broken executor has failed an attempt before its start.
+func (w *witness) failAttempt(id, executor string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.failures[id] = excuse(executor + " was broken")
+}
+
+func (w *witness) failedAttempt(id string) excuse {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.failures[id]
 }
 
 func (w *witness) losePrograms(site string) {

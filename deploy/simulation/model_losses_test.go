@@ -1,0 +1,122 @@
+package simulation
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+)
+
+// forgotten returns why the job's first site may have been lost before the record knew of the job.
+func (sc *scenario) forgotten(j *job) excuse {
+	first := sc.issuer(j.id)
+	return cmp.Or(sc.forgettable(j.asked, first), sc.forgettable(j.answered, first))
+}
+
+// unknown returns why no node may know a job any more. Only the archive knows one of a closed period, and before an
+// upgrade is finalised, only its site knows one that has ended.
+func (sc *scenario) unknown(j *job) excuse {
+	sites := []string{sc.issuer(j.id)}
+	for _, s := range sc.startsWhere(j.owns) {
+		sites = append(sites, s.site)
+	}
+	return cmp.Or(sc.forgotten(j), sc.hit(dataLoss, j.asked, sites...).onlyIf(sc.since(closed|unfinalised, j.asked)))
+}
+
+// uncounted returns why an array may have repeated runs: before an upgrade is finalised, the record lacks its first ones.
+func (sc *scenario) uncounted(j *job) excuse {
+	return sc.takenOver(j.asked, j.final.end(), sc.keepers(j.owner, j.id)...).onlyIf(j.isArray() && j.beforeFinalise)
+}
+
+// resultsLost returns the loss of a disk at a site that had run the job.
+func (sc *scenario) resultsLost(j *job) excuse {
+	why := anyExcuse(sc.startsWhere(j.owns), func(s start) excuse { return sc.hit(dataLoss, s.began, s.site) })
+	if j.failedOnly {
+		return cmp.Or(why, sc.resultsLost(j.original))
+	}
+	return why
+}
+
+// hopeless returns why something that the job needs may be gone for good. Such a job fails, or waits and says why.
+func (sc *scenario) hopeless(j *job) excuse {
+	noSiteLeft := !slices.ContainsFunc(j.sites, func(site string) bool { return sc.hit(removed, time.Time{}, site) == "" })
+	return cmp.Or(
+		anyExcuse(j.after, func(d dependency) excuse {
+			return anyExcuse(j.meant(d), func(p *job) excuse { return cmp.Or(sc.forgotten(p), sc.resultsLost(p).onlyIf(d.reads)) })
+		}),
+		sc.hit(removed, time.Time{}, j.sites...).onlyIf(noSiteLeft),
+		sc.fault(dataLoss, j.first().asked, time.Now(), j.storedAt...),
+		sc.uploadsLost(j).onlyIf(j.uploads != nil || j.each || j.workdir),
+		sc.directoryLost(j).onlyIf(j.workdir),
+	)
+}
+
+// directoryLost returns why the changes of a job before this one may be gone.
+func (sc *scenario) directoryLost(j *job) excuse {
+	return anyExcuse(j.after, func(d dependency) excuse {
+		return anyExcuse(j.meant(d), func(p *job) excuse {
+			return cmp.Or(cmp.Or(sc.forgotten(p), sc.resultsLost(p)).onlyIf(p.workdir), sc.directoryLost(p))
+		})
+	})
+}
+
+// uploadsLost returns why both copies of the job's uploads may be gone, or the first before the second was made.
+func (sc *scenario) uploadsLost(j *job) excuse {
+	var sentTo []string
+	for o := j; o != nil; o = o.original {
+		sentTo = append(sentTo, o.askedAt)
+	}
+	asked := j.first().asked
+	noCopy := len(sc.find(dataLoss, asked, time.Now())) > 1 || len(sc.find(outage, asked, j.answered.Add(5*time.Second))) > 0
+	return sc.fault(dataLoss, asked, time.Now(), sentTo...).onlyIf(noCopy || j.original != nil)
+}
+
+// mustFail reports whether the job's owner has given it a reason to end as FAILED.
+func (sc *scenario) mustFail(j *job) bool {
+	for _, d := range j.after {
+		if !d.anyEnd && slices.ContainsFunc(j.meant(d), func(p *job) bool { return p.final.Phase != "COMPLETED" }) {
+			return true
+		}
+	}
+	wasPreempted := slices.ContainsFunc(sc.startsWhere(j.owns), func(s start) bool { return s.end == preempted })
+	return len(j.failing)+len(j.cancels)+len(j.runCancels) > 0 || j.noRestart && wasPreempted || j.grows && sc.lackedCredit(j)
+}
+
+// lackedCredit reports whether Carol's hard limit has refused a larger attempt of the job.
+func (sc *scenario) lackedCredit(j *job) bool {
+	return sc.isPoor(j.owner) && slices.ContainsFunc(sc.startsWhere(j.owns), func(s start) bool {
+		return strings.Contains(sc.a.quietly(j.owner, "explain "+s.id).out, "core-hours")
+	})
+}
+
+// lostOnlyAttempt returns the fault that may have ended an attempt of a job with --no-restart.
+func (sc *scenario) lostOnlyAttempt(j *job, end time.Time) excuse {
+	if !j.noRestart {
+		return ""
+	}
+	sites := sc.routes(j)
+	for _, index := range j.indices {
+		if j.isArray() && len(sc.startsOf(j, index)) == 0 {
+			sites = slices.Concat(sites, sc.keepers(j.owner, j.id+"_"+index))
+		}
+	}
+	return sc.fault(outage|drained|sick, j.asked, end, sites...)
+}
+
+// failureExcuse returns the fault for which the manual lets the job end as FAILED.
+func (sc *scenario) failureExcuse(j *job) excuse {
+	const maxAttempts = 3
+	end := j.final.end()
+	return cmp.Or(
+		sc.hopeless(j),
+		anyExcuse(sc.unmountedStarts(j), func(s start) excuse { return excuse(s.String() + " had no mount") }),
+		anyExcuse(j.indices, func(index string) excuse {
+			starts := sc.startsOf(j, index)
+			return anyExcuse(starts, func(s start) excuse {
+				return cmp.Or(sc.fault(noSpace, s.began, s.ended, s.site).onlyIf(s.end == yielded), sc.interruption(j, s))
+			}).onlyIf(len(starts) >= maxAttempts)
+		}),
+		sc.lostOnlyAttempt(j, end),
+		sc.hit(dataLoss, j.asked, sc.keepers(j.owner, j.id)...).onlyIf(len(j.sites) == 1),
+	)
+}
