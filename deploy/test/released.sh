@@ -27,7 +27,7 @@ edit deploy/launch/build.go '\[\]string{"run"}' 's/"run"/"run", "-C", os.Getenv(
 
 # Lines that expect what is now put right. The upgrade steps in docs/operate.md name each change.
 chains=deploy/test/typed/chain_test.go
-edit $chains 'mv obs.ms cal.ms' ,+1d          # run --sync deleted the user's files
+edit $chains 'mv obs.ms cal.ms' ,+2d          # run --sync deleted the user's files
 edit $chains 'rm -r config obs.ms' ,+1d       # sync deleted files beside a conflict
 edit $chains 'echo same > config' ,+1d        # run --sync took the half-written files of a failed run without a word
 edit $chains 'starling sbatch --wrap true' d  # it was refused, and now runs
