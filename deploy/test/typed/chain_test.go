@@ -47,6 +47,7 @@ func TestPromise13AJoinThatReadsItsPredecessorsLeavesTheirConflictsOut(t *testin
 		{typed: both + `join 'cat /input/*/work/out > out' && last 'cat out config' --after j$$ && starling sync j$$ && ls && cat out`,
 			files: set, out: exactly("A\nB\n1\na\nb\nconfig\nout\nA\nB\n")},
 		{typed: both + `starling wait $a $b >&2; starling sync $a && join 'cat out b'`, files: set, out: exactly("A\nB\n"), err: with("left out")},
+		{typed: both + `join true && last ls --after j$$ && starling sync j$$`, files: set, out: exactly("a\nb\nconfig\n")},
 		{typed: both + `last true --after $a,$b --data session:$a`, files: set, status: 1, err: with("two different ways")},
 	})
 }

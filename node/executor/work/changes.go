@@ -148,7 +148,7 @@ func (f *finder) changes() []byte {
 
 // hasChanges reports whether there is a list to report, though there may be no result.
 func (f *finder) hasChanges() bool {
-	return len(f.deleted) > 0 || f.tracked() != "" && fileExists(f.Dir.Join(changesFile))
+	return len(f.deleted) > 0 || f.tracked() != "" && (fileExists(f.Dir.Join(changesFile)) || fileExists(f.Dir.Join(leftOutFile)))
 }
 
 func fileExists(name string) bool {
