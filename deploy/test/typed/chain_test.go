@@ -48,6 +48,8 @@ func TestPromise13AJoinThatReadsItsPredecessorsLeavesTheirConflictsOut(t *testin
 			files: set, out: exactly("A\nB\n1\na\nb\nconfig\nout\nA\nB\n")},
 		{typed: both + `starling wait $a $b >&2; starling sync $a && join 'cat out b'`, files: set, out: exactly("A\nB\n"), err: with("left out")},
 		{typed: both + `join true && last ls --after j$$ && starling sync j$$`, files: set, out: exactly("a\nb\nconfig\n")},
+		{typed: both + `join 'test $STARLING_ARRAY_INDEX = 2 || echo J > out' --array 1-2 && starling sync j$$ && cat out`, files: set, out: exactly("J\n")},
+		{typed: both + `join 'echo $STARLING_ARRAY_INDEX > out' --array 1-3 && starling sync j$$`, files: set, status: 1, err: with("two different ways: out")},
 		{typed: both + `last true --after $a,$b --data session:$a`, files: set, status: 1, err: with("two different ways")},
 	})
 }

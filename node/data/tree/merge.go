@@ -6,6 +6,7 @@ import (
 	"maps"
 	"path"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -20,12 +21,19 @@ type Merge struct {
 	jobs    []string
 	paths   map[string]*history
 	writers map[string]bool
-	leftOut map[string]bool
+	leftOut map[string]omission
 }
 
 // reasonLeftOut marks a line of a list that is no change: its job began without the earlier changes of that path.
-// Earlier releases read it as the deletion of nothing.
-const reasonLeftOut = "left-out"
+// Earlier releases read it as the deletion of nothing. It is followed by the round, as in left-out-1.
+const reasonLeftOut = "left-out-"
+
+// omission says that joins have left a path out.
+type omission struct {
+	// round counts the joins that did so one after the other. Joins side by side, such as an array's runs, share a round.
+	round int
+	job   string // the latest of them
+}
 
 // LeaveOut forgets the changes at and below some paths. It returns the lines with which the list of the job that
 // starts like this must begin, so that later merges forget them too.
@@ -37,13 +45,22 @@ func (m *Merge) LeaveOut(paths []string) (lines []Entry) {
 	for _, name := range slices.SortedFunc(maps.Keys(m.paths), Compare) {
 		for above := name; above != ""; above, _ = Split(above) {
 			if isTop[above] {
-				lines = append(lines, Entry{Path: name, Kind: Omitted, Reason: reasonLeftOut})
+				lines = append(lines, Entry{Path: name, Kind: Omitted, Reason: reasonLeftOut + strconv.Itoa(m.leftOut[name].round+1)})
 				m.AddEntry("", lines[len(lines)-1])
 				break
 			}
 		}
 	}
 	return lines
+}
+
+// forget applies such a line. It keeps what a join of the same round, or a step after that, has written since.
+func (m *Merge) forget(job, name string, round int) {
+	known := m.leftOut[name].round
+	if h := m.paths[name]; h != nil && (round > known || h.rival != "" && !h.joined) {
+		delete(m.paths, name)
+	}
+	m.leftOut[name] = omission{max(round, known), job}
 }
 
 // history is what has happened to one path.
@@ -55,6 +72,7 @@ type history struct {
 	rival    string // a job that made another; "": none
 	from     string // the path among the results of source, if that is another
 	repeated bool   // two jobs have made the same change
+	joined   bool   // a job that left the path out has written it
 }
 
 // Add reads a job's list of changes, after those of its predecessors. A job counts once.
@@ -80,14 +98,13 @@ func (m *Merge) AddEntry(job string, e Entry) {
 		return
 	}
 	if m.paths == nil {
-		m.paths, m.writers, m.leftOut = map[string]*history{}, map[string]bool{}, map[string]bool{}
+		m.paths, m.writers, m.leftOut = map[string]*history{}, map[string]bool{}, map[string]omission{}
 	}
-	if e.Reason == reasonLeftOut {
-		delete(m.paths, e.Path)
-		m.leftOut[e.Path] = true
+	if number, is := strings.CutPrefix(e.Reason, reasonLeftOut); is {
+		round, _ := strconv.Atoi(number)
+		m.forget(job, e.Path, max(round, 1))
 		return
 	}
-	delete(m.leftOut, e.Path)
 	if m.paths[e.Path] == nil {
 		m.paths[e.Path] = new(history)
 	}
@@ -96,7 +113,7 @@ func (m *Merge) AddEntry(job string, e Entry) {
 		h.versions = []string{e.Was}
 	}
 	if version != e.Was {
-		m.writers[job] = true
+		m.writers[job], h.joined = true, h.joined || m.leftOut[e.Path].job == job
 	}
 	switch current := h.versions[len(h.versions)-1]; {
 	case version == current:
@@ -152,8 +169,8 @@ func (m *Merge) Warnings() (warnings []string) {
 	if len(logs) > 0 {
 		warnings = append(warnings, "several jobs or runs wrote one log, whose versions are kept side by side: see also "+Some(logs))
 	}
-	if len(m.leftOut) > 0 {
-		warnings = append(warnings, "changes to "+Some(slices.Collect(maps.Keys(m.leftOut)))+" conflict, and are left out of the directory: each job's results have its version")
+	if leftOut := slices.DeleteFunc(slices.Collect(maps.Keys(m.leftOut)), func(name string) bool { return m.paths[name] != nil }); len(leftOut) > 0 {
+		warnings = append(warnings, "changes to "+Some(leftOut)+" conflict, and are left out of the directory: each job's results have its version")
 	}
 	return warnings
 }

@@ -12,7 +12,14 @@ import (
 )
 
 // linkChange is the list of a job that has changed the target of the link "x" from one letter to another. A dash is no link.
-func linkChange(step string) []byte {
+// A digit before that is the round in which the job has left the link out.
+func linkChange(step string) (list []byte) {
+	if len(step)%2 == 1 {
+		list, step = appendLine(nil, Entry{Path: "x", Kind: Omitted, Reason: reasonLeftOut + step[:1]}), step[1:]
+	}
+	if step == "" {
+		return list
+	}
 	entry := func(target byte) Entry {
 		if target == '-' {
 			return Entry{Path: "x", Kind: Omitted}
@@ -21,7 +28,7 @@ func linkChange(step string) []byte {
 	}
 	e := entry(step[1])
 	e.Was = entry(step[0]).Version()
-	return appendLine(nil, e)
+	return appendLine(list, e)
 }
 
 func applyMerge(t *testing.T, m *Merge, dir string) (*Update, error) {
@@ -48,6 +55,12 @@ func TestChangesApplyToTheVersionThatTheirJobBeganWith(t *testing.T) {
 		"partly here already":           {"za ab", "b", ""},
 		"two branches":                  {"ab ac", "a", "x, by 0 and by 1"},
 		"changed and deleted":           {"ab a-", "a", "x, by 0 and by 1"},
+		"a join":                        {"ab ac 1ad", "d", ""},
+		"a join beside another":         {"ab ac 1ad 1", "d", ""},
+		"a step after one of two joins": {"ab ac 1 ad 1", "d", ""},
+		"joins that differ":             {"ab ac 1ad 1ae 1af", "a", "x, by 2 and by 3"},
+		"a join of joins":               {"ab ac 1ad 1ae 2af", "f", ""},
+		"joins of different jobs":       {"ab ac 1 ad ae 1", "a", ""},
 		"edited here too":               {"zb", "a", "x, by 0, which began with another version than the one on your machine"},
 	} {
 		t.Run(name, func(t *testing.T) {
