@@ -36,6 +36,9 @@ func TestPromise13OnlyAJobThatNamesTheLinkToResultsHasIt(t *testing.T) {
 		{typed: fit + `merge --data session:b$$/2:/one --workdir other -- sh -c 'sh count.sh; find /one -type l'`, files: files, out: exactly("")},
 		{typed: fit + `merge --workdir lib -- sh merge.sh`, files: files, out: exactly(all)},
 		{typed: fit + `merge --data lib/merge.sh:/bin2 -- sh /bin2/merge.sh`, files: files, out: exactly(all)},
+		{typed: fit + "merge -- sh -c 'cd /input/a*\n.work/x.cat 2>&1 | grep -o denied'", files: files, out: exactly("denied\n")},
+		{typed: fit + steps + `g=$(step 'printf "cat /input/a*/.%s/x.cat" work > made.sh'); merge --workdir . --after $g -- sh made.sh`,
+			files: map[string]string{"b.sh": files["b.sh"]}, out: exactly("A\n")},
 		{typed: fit + `merge --env LINK=.work -- sh -c 'cat /input/a*/$LINK/x.cat'`, files: files, out: exactly("A\n")},
 	})
 }

@@ -48,11 +48,17 @@ func (a *Attempt) lastStage() (id string) {
 	return id
 }
 
-// completeWorkdir applies the layers to the tracked directory, and writes its baseline.
-func (a *Attempt) completeWorkdir(ctx context.Context) error {
+// completeInputs applies the layers to the tracked directory, removes the links that no script names, and writes the baseline.
+func (a *Attempt) completeInputs(ctx context.Context) error {
 	dir := a.tracked()
+	if dir == "" {
+		return a.removeWorkLinks(ctx)
+	}
 	inherited, err := a.applyLayers(ctx)
 	if a.inherited = (inheritance{}); err != nil {
+		return err
+	}
+	if err := a.removeWorkLinks(ctx); err != nil {
 		return err
 	}
 	if len(inherited) > 0 {

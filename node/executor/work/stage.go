@@ -64,10 +64,7 @@ func (a *Attempt) stage(ctx context.Context, id string, s *despatch.Stage) (*des
 		})
 	}
 	if err == nil && id == a.lastStage() {
-		err = a.removeWorkLinks(ctx)
-	}
-	if err == nil && a.tracked() != "" && id == a.lastStage() {
-		err = a.completeWorkdir(ctx)
+		err = a.completeInputs(ctx)
 	}
 	if ctx.Err() != nil {
 		return Stopped(ctx)

@@ -22,10 +22,11 @@ import (
 // maxScript bounds a file that is searched for that name, in bytes. The archive of a Python function has its modules.
 const maxScript = 16 << 20
 
-// workLinkName matches the name, but not self.work or .worker. In a pickle, a length precedes it and any byte follows.
-var workLinkName = text.Pattern(`(?:^|[^\w)\].*])\.work\b|\x05\x00*\.work`)
+// workLinkName matches the name, but not self.work or .worker. In JSON, an escaped line end or tab may precede it.
+// In a pickle, a length precedes it and any byte follows.
+var workLinkName = text.Pattern(`(?:^|\\[nt]|[^\w)\].*])\.work\b|\x05\x00*\.work`)
 
-// removeWorkLinks is for when all data are staged.
+// removeWorkLinks is for when all data are staged, and the layers applied.
 func (a *Attempt) removeWorkLinks(ctx context.Context) error {
 	var results, links []string
 	for _, action := range a.Despatch.Sequence {
