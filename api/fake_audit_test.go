@@ -34,6 +34,6 @@ func (f *fake) Permit(_ context.Context, caller identity.Caller, action audit.Ac
 	return &problem.Problem{Code: problem.CodeForbidden, Detail: "only operators may do this"}
 }
 
-func (f *fake) RefuseRole(_ audit.Event, roles ...identity.Role) error {
+func (f *fake) RefuseRole(_ identity.Caller, _ audit.Event, roles ...identity.Role) error {
 	return problem.New(problem.CodeForbidden, "only %ss may do this", roles[0])
 }

@@ -146,7 +146,7 @@ type Permitter interface {
 	// those who see everything, and puts it on record. Objects are "kind:name".
 	Permit(ctx context.Context, caller identity.Caller, action audit.Action, object string) error
 	// RefuseRole records that a caller has none of the roles that an action needs, and returns the refusal.
-	RefuseRole(did audit.Event, roles ...identity.Role) error
+	RefuseRole(caller identity.Caller, did audit.Event, roles ...identity.Role) error
 }
 
 // Revoker records revocations.

@@ -84,7 +84,7 @@ func (s *Server) guard(r route) handler {
 			return r.handle(v)
 		}
 		action, object := s.audited(v, r)
-		return s.Broker.RefuseRole(audit.Event{Caller: v.Caller, Action: action, Object: object, Route: r.method + " " + r.path}, r.rule.roles...)
+		return s.Broker.RefuseRole(v.Caller, audit.Event{Action: action, Object: object, Route: r.method + " " + r.path}, r.rule.roles...)
 	}
 }
 

@@ -39,13 +39,13 @@ func Drives(caller identity.Caller, owner string, builtIn bool) bool {
 func (svc *Service) RequireRole(caller identity.Caller, action Action, object string, roles ...identity.Role) (Event, error) {
 	at := slices.IndexFunc(roles, caller.Has)
 	if at < 0 || caller.User == "" {
-		return Event{}, svc.RefuseRole(Event{Caller: caller, Action: action, Object: object}, roles...)
+		return Event{}, svc.RefuseRole(caller, Event{Action: action, Object: object}, roles...)
 	}
 	return Event{Caller: caller, Action: action, Object: object, Rule: RuleOfRole(roles[at])}, nil
 }
 
 // RefuseRole records that a caller has none of the roles that an action needs, and returns the refusal.
-func (svc *Service) RefuseRole(did Event, roles ...identity.Role) error {
+func (svc *Service) RefuseRole(caller identity.Caller, did Event, roles ...identity.Role) error {
 	who := string(roles[0]) + "s"
 	for i, role := range roles[1:] {
 		separator := ", "
@@ -54,7 +54,7 @@ func (svc *Service) RefuseRole(did Event, roles ...identity.Role) error {
 		}
 		who += separator + string(role) + "s"
 	}
-	did.Rule = RuleOfRole(roles[0])
+	did.Caller, did.Rule = caller, RuleOfRole(roles[0])
 	return svc.Refuse(did, problem.New(problem.CodeForbidden, "only %s may do this; the token has no role %q at %s", who, roles[0], svc.Name))
 }
 

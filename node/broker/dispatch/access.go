@@ -104,7 +104,7 @@ func (svc *Service) mayRegister(caller identity.Caller) (builtIn bool, err error
 	if builtIn = caller.Has(identity.RoleBuiltIn); builtIn || caller.Has(identity.RoleExecutor) {
 		return builtIn, nil
 	}
-	return false, svc.audit.RefuseRole(audit.Event{Caller: caller, Action: audit.ActionRegister, Object: "executor:new"}, identity.RoleExecutor)
+	return false, svc.audit.RefuseRole(caller, audit.Event{Action: audit.ActionRegister, Object: "executor:new"}, identity.RoleExecutor)
 }
 
 // lists reports whether a list shows the caller an executor.

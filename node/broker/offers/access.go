@@ -44,7 +44,7 @@ func (svc *Service) mayAsk(caller identity.Caller) error {
 	if caller.User != "" && caller.Has(identity.RoleUser) {
 		return nil
 	}
-	return svc.audit.RefuseRole(audit.Event{Caller: caller, Action: audit.ActionAsk, Object: "request:new"}, identity.RoleUser)
+	return svc.audit.RefuseRole(caller, audit.Event{Action: audit.ActionAsk, Object: "request:new"}, identity.RoleUser)
 }
 
 // AsWhom is on whose behalf a policy is checked: everybody's own, or for those who
