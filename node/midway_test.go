@@ -48,26 +48,32 @@ func TestPromise18ARunThatIsSubmittedDuringAChangeGetsIt(t *testing.T) {
 }
 
 func TestPromise7ARunThatMovesToItsCancelledArrayEnds(t *testing.T) {
-	for _, failsOnArrival := range []bool{false, true} {
-		inTime(t, func(t *testing.T) {
-			w := newWorld(t)
-			s := w.submitted(alice, request(1, array("1-2%1")))
-			w.takeWork() // the array stays until this run has stopped
-			_, err := w.update(alice, s, ivoa.SessionCancelled)
-			require.NoError(t, err)
-			run := &store.Session{ID: store.NewMint("other", 0).New(w.site.Now()), Part: store.Part{Of: id(t, s), Name: "2"}}
-			arrival := sessions.Arrival{Described: run, Affordable: func([]store.Amount) bool {
-				if failsOnArrival { // another offer takes its room at the last moment, so it misses its start
-					w.offer(alice, request(7))
-				}
-				return true
-			}}
-			require.NoError(t, w.Sessions.Adopt(t.Context(), alice, request(2, w.startingWithin(10*time.Second)), offers.Asking{}, arrival))
-			run, err = w.site.SessionOf(run.ID)
-			require.NoError(t, err)
-			assert.True(t, store.Terminal(run.Phase), run.Phase)
-		})
-	}
+	inTime(t, func(t *testing.T) {
+		w := newWorld(t)
+		s := w.submitted(alice, request(1, array("1-2%1")))
+		w.takeWork() // the array stays until this run has stopped
+		_, err := w.update(alice, s, ivoa.SessionCancelled)
+		require.NoError(t, err)
+		run := &store.Session{ID: store.NewMint("other", 0).New(w.site.Now()), Part: store.Part{Of: id(t, s), Name: "2"}}
+		arrival := sessions.Arrival{Described: run, Affordable: func([]store.Amount) bool { return true }}
+		require.NoError(t, w.Sessions.Adopt(t.Context(), alice, request(2), offers.Asking{}, arrival))
+		run, err = w.site.SessionOf(run.ID)
+		require.NoError(t, err)
+		assert.Equal(t, ivoa.SessionCancelled, run.Phase)
+	})
+}
+
+// One user's offers share their room, since she accepts only one.
+func TestPromise10AJobThatArrivesKeepsItsStartBesideItsOwnersNewerOffer(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := newWorld(t)
+		job, newer := &store.Session{ID: store.NewMint("other", 0).New(w.site.Now())}, (*ivoa.Session)(nil)
+		arrival := sessions.Arrival{Described: job, Affordable: func([]store.Amount) bool { newer = w.offer(alice, request(7)); return true }}
+		require.NoError(t, w.Sessions.Adopt(t.Context(), alice, request(2, w.startingWithin(10*time.Second)), offers.Asking{}, arrival))
+		assert.Equal(t, job.ID.String(), w.takeWork().Session.UUID)
+		_, err := w.update(alice, newer, ivoa.SessionAccepted)
+		assert.NoError(t, err, "the newer offer starts later")
+	})
 }
 
 // Before an upgrade is finalised the record has no outcomes, and so can't tell that the site of a job is lost.

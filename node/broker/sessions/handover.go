@@ -123,13 +123,25 @@ func (svc *Service) askHere(ctx context.Context, caller identity.Caller, req *iv
 	return q, set, offered, err
 }
 
+// takenOffer is the payment for an offer whose slot goes to a session that exists already.
+type takenOffer struct {
+	payment
+	shared bool // its owner's other offers had the same room, and must be held again
+}
+
 // takeOffer checks that an offer can be paid for, and frees its slot for bookTaken.
-func (svc *Service) takeOffer(tx *engine.Tx, offer *store.Session, f billing.Funds) (payment, error) {
+func (svc *Service) takeOffer(tx *engine.Tx, offer *store.Session, f billing.Funds) (takenOffer, error) {
 	paid, err := svc.pay(tx, offer, offer.Plan.StartingAt(max(offer.Plan.Start, tx.Now())), f)
-	if err == nil {
-		svc.booking.CloseOffers(tx, svc.booking.OpenSets(tx)[offer.OfferSet], identity.UUID{}, store.EventReject)
+	if err != nil {
+		return takenOffer{}, err
 	}
-	return paid, err
+	p, set := svc.booking.Pools(tx)[offer.Plan.Pool], svc.booking.OpenSets(tx)[offer.OfferSet]
+	shared := p.SharesRoom(set, offer) && p.Accept(tx, offer, offer.Plan) == nil
+	if shared {
+		svc.booking.Unbook(tx, offer)
+	}
+	svc.booking.CloseOffers(tx, set, identity.UUID{}, store.EventReject)
+	return takenOffer{paid, shared}, nil
 }
 
 // underIdentityOf returns a copy of an offer that continues an existing session.
@@ -143,12 +155,16 @@ func underIdentityOf(offer, was *store.Session) *store.Session {
 }
 
 // bookTaken places the hold of a session that has taken an offer, and books it.
-func (svc *Service) bookTaken(tx *engine.Tx, s *store.Session, paid payment, f billing.Funds) {
+func (svc *Service) bookTaken(tx *engine.Tx, s *store.Session, paid takenOffer, f billing.Funds) {
 	now := tx.Now()
 	svc.billing.KeepAllowances(tx, paid.spent...)
 	tx.Record(svc.billing.PlaceHold(s, paid.verdict.Estimate, paid.draws, f, now))
+	p := svc.booking.Pools(tx)[s.Plan.Pool]
 	if svc.booking.Book(tx, s) != nil {
 		s = svc.booking.Place(tx, s, now)
+	}
+	if paid.shared {
+		p.HoldRest(tx, string(s.Owners.User.ID), nil)
 	}
 	if s.Live() {
 		svc.booking.Accepted(tx, s)
