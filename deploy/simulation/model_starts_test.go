@@ -212,12 +212,19 @@ func (sc *scenario) checkWait(j *job, s start) {
 		if sc.wasReady(j, s, from) {
 			idle = sc.idleSite(j, from, to)
 		}
-		why := cmp.Or(sc.fault(outage, from, to, needed...), sc.noMajority(from, to), sc.lateNews(j, from))
+		why := cmp.Or(sc.fault(outage, from, to, needed...), sc.noMajority(from, to), sc.lateNews(j, from), sc.slowOffers(j, from, to))
 		if to.Add(maxSkew).UnixMilli() > id.Milliseconds() { // its array had submitted it
 			why = cmp.Or(why, sc.fault(outage, from, to, sc.route(j, s)...), sc.failedAttempt(s.id))
 		}
 		sc.judge(j, "waited beside an idle site", idle != "", why, "%s, while %s was idle until %s", s, idle, to.UTC().Format(time.TimeOnly))
 	}
+}
+
+// slowOffers returns the fault of a site whose offers an array has waited for, if its runs have kept starting at that pace.
+func (sc *scenario) slowOffers(j *job, from, to time.Time) excuse {
+	const pace = 3 * time.Second // placement.deadline, and an accept
+	starts := sc.startsWhere(func(s start) bool { return j.owns(s) && s.began.After(from) && !s.began.After(to) })
+	return first(sc.find(down|unrecorded, from, to), func(i incident) bool { return j.mayRunAt(i.site) && len(starts) >= int(to.Sub(from)/pace) })
 }
 
 // lateNews returns why the end of a predecessor may not have been known at a time.
