@@ -53,7 +53,7 @@ func TestANodeUnderLoadKeepsItsPromises(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 12*time.Minute) // for a test that hangs
 	defer cancel()
 	sites := []load.Site{open(t, []string{"process"}, nil)}
-	l, err := load.Start(ctx, load.Options{Sites: sites, Seed: 7, Rate: 50, Pace: 100 * time.Millisecond, ChainInterval: 3 * time.Second})
+	l, err := load.Start(ctx, load.Options{Sites: sites, Seed: 7, Rate: 400, Pace: 10 * time.Millisecond, ChainInterval: 500 * time.Millisecond})
 	require.NoError(t, err)
 	for _, kind := range []load.Kind{load.Accept, load.Direct, load.Cancel, load.Pry, load.ReadHistory, load.CompleteAgain, load.CompleteOtherwise, load.Send} {
 		require.Eventually(t, func() bool { return l.Figures().Answered[kind] > 1 }, 5*time.Minute, 50*time.Millisecond, kind)
