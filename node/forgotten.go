@@ -219,7 +219,7 @@ func (b *Broker) endAs(tx *engine.Tx, s *store.Session, phase ivoa.SessionPhase,
 	now := tx.Now()
 	a := b.Dispatch.Attempts(tx)[s.Attempt.Ref]
 	s = tx.Change(s, func(s *store.Session) {
-		if outcome != nil && s.Array == nil && s.Delivery == nil && phase != ivoa.SessionCancelled {
+		if (outcome != nil || !store.Repeats(s)) && s.Array == nil && s.Delivery == nil && phase != ivoa.SessionCancelled {
 			s.Messages = store.AppendMessage(s.Messages, ivoa.NewMessage(now.Time(), ivoa.LevelWarn, ivoa.MessageResultsLost, "its results {reason}",
 				"reason", "were lost when "+string(b.site.Name)+" was restored from a backup", "site", string(b.site.Name)))
 		}

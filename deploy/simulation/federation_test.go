@@ -21,6 +21,8 @@ import (
 
 const (
 	takeover = time.Minute // sessions.takeover
+	// olderLog is the version of the log of the release before the last. It lacks most of what `nodes finalise` turns on.
+	olderLog = 5
 	// waitTimeout is how long a test waits for a condition, in virtual time.
 	waitTimeout = 15 * time.Minute
 	// stallTimeout is how long the virtual clock may stand still, in real time.

@@ -36,8 +36,7 @@ func TestRandomFederations(t *testing.T) {
 		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
 			d := newDice(seed)
 			latency := pick(d, 2*time.Millisecond, 2*time.Millisecond, 25*time.Millisecond, 175*time.Millisecond)
-			const lastButOne = 5 // the version of the log of the release before the last, which lacks the most
-			version := pick(d, lastButOne, accounting.Version, accounting.Version, accounting.Version)
+			version := pick(d, olderLog, accounting.Version, accounting.Version, accounting.Version)
 			simulateWithLog(t, version, pick(d, 3, 3, 3, 4, 5), func(_ *testing.T, f *federation) { newScenario(f, d, latency).play() }, withEngine, func(c *config.Config) {
 				c.Name += "src" // a message that names the site a can't be told from others
 				if latency > 25*time.Millisecond {

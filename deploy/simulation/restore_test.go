@@ -223,3 +223,16 @@ func TestARestoreReleasesTheHoldOfAJobThatWasStillStopping(t *testing.T) {
 		(&scenario{federation: f}).checkRecord()
 	})
 }
+
+// Promise 14. Before an upgrade is finalised, the record has no outcome that would say so.
+func TestARestoredSiteSaysThatResultsAreLostBeforeAnUpgradeIsFinalised(t *testing.T) {
+	simulateWithLog(t, olderLog, 3, func(t *testing.T, f *federation) {
+		id := f.a.submit(alice, "--site b -- sim fit 30s")
+		f.a.await(alice, id, "RUNNING")
+		f.b.afterBackup(func() { f.a.await(alice, id, "COMPLETED") })
+		f.b.await(alice, id, "COMPLETED")
+		o := f.a.try(alice, "files %s --download %s", id, f.path("results"))
+		require.NotZero(t, o.status)
+		require.Contains(t, o.err, "were lost when b was restored")
+	})
+}
