@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -72,5 +73,17 @@ func TestPromise10ASubmissionThatCannotBePaidHoldsNoCores(t *testing.T) {
 		offers := f.c.do(carol, "jobs --all")
 		assert.Contains(t, offers, "REJECTED")
 		assert.NotContains(t, offers, "OFFERED")
+	})
+}
+
+func TestPromise9ASiteThatCannotGetAnAllowanceSaysSoThroughAnotherNode(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		leader, cutOff, _ := f.roles()
+		leader.do(operator, "allocate user:carol 100 core-hours --reason test")
+		f.settle()
+		cutOff.holdOutbox(true)
+		o := leader.try(carol, "run --detach --site %s -- sim fit 1s", cutOff.name)
+		cutOff.holdOutbox(false)
+		require.Contains(t, strings.Join(strings.Fields(o.err), " "), "can't reach the federation's record")
 	})
 }

@@ -83,8 +83,9 @@ func (svc *Service) takeElsewhere(ctx context.Context, caller identity.Caller, f
 	if key == "" {
 		key = "direct " + f.ID.String()
 	}
-	for {
-		once, cancel := context.WithTimeout(ctx, takeOnce)
+	// The first try may have met a dead connection. Later ones outlast the other node's wait for an allowance.
+	for timeout := takeOnce; ; timeout = takeOnce + site.RecordPatience {
+		once, cancel := context.WithTimeout(ctx, timeout)
 		s, refused, err := svc.Network.Accept(once, caller, f.Node, f.ID, key)
 		cancel()
 		switch {
