@@ -96,3 +96,15 @@ func TestPromise16NobodyWaitsForAProgramAtADeadSiteThatKeepsNoOutcomes(t *testin
 		assert.Equal(t, 1, g.started(id(t, next)))
 	})
 }
+
+func TestPromise14NoJobReadsTheResultsOfOneThatIsStillStopping(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := newWorld(t)
+		s := w.accepted(alice, request(1))
+		w.takeWork()
+		_, err := w.update(alice, s, ivoa.SessionCancelled)
+		require.NoError(t, err)
+		_, err = w.Sessions.FinalResults(alice, id(t, s))
+		assert.ErrorContains(t, err, "is still saving its files")
+	})
+}
