@@ -126,3 +126,16 @@ func TestPromise16TheStepsOfALostEngineEndWithIt(t *testing.T) {
 		require.True(t, within(f.orderTime(), func() bool { return len(f.startsWhere(func(s start) bool { return s.end == "" })) == 0 }))
 	}, withEngine)
 }
+
+func TestPromise7ACancelledAttemptIsRecordedThoughTheClockWasSetBackBeforeItsStart(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		id := f.b.submit(alice, "--site b -- sim fit 5m linger")
+		f.b.await(alice, id, "RUNNING")
+		f.b.kill()
+		f.b.awaitStopped()
+		f.b.setClock(-time.Since(f.awaitStart("fit").began) - lingerTime/2)
+		f.b.start()
+		f.b.do(alice, "cancel %s", id)
+		f.eventually("the attempt's end on record", func() bool { return f.a.attempts()[0].Phase == "ABANDONED" })
+	})
+}

@@ -20,7 +20,7 @@ import (
 // which give discounts.
 func (svc *Service) Charge(tx *engine.Tx, s *store.Session, c *accounting.CompleteAttempt, began, ended scheduling.Instant) (before, after []accounting.Command) {
 	work := svc.Work(tx, s)
-	work.Usage, work.Start, work.End = c.Resources, min(began, ended).Time(), ended.Time() // the node may have restarted with its clock set back
+	work.Usage, work.Start, work.End = c.Resources, began.Time(), ended.Time()
 	priced, unpriced := svc.costsOf(s).Charge(work)
 	bill, unconverted := s.Billing.Apply(priced, work.Usage)
 	c.Charges, c.Estimate, c.Tariff, c.Exchange = bill.Charges, svc.payable(tx, s, s.Billing), svc.costsOf(s).Hash(), s.Billing.Rate

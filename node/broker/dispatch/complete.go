@@ -207,6 +207,7 @@ func (a *Attempt) Conclude(tx *engine.Tx, c despatch.Completion, command account
 			}
 		}
 	}
+	until = max(until, began)  // the node may have restarted with its clock set back
 	digest := command.Digest() // of what was reported, before anything is changed
 	a.usage = a.finalUsage(s, c)
 	withMembers(s, &c, &command)
