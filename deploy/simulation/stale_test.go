@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"starling/node/config"
 )
@@ -178,5 +179,21 @@ func TestAnArrayFailsIfARunWasCancelledWhileItsSiteWasCutOff(t *testing.T) {
 
 		f.a.await(alice, f.a.do(alice, "rerun --detach --failed %s", array), "COMPLETED")
 		assert.Len(t, f.starts("scan"), 3)
+	})
+}
+
+// Promise 18. The record of the reader's node doesn't have the move.
+func TestAJobReadsTheResultsOfOneThatHasMovedThoughItsNodeIsBehind(t *testing.T) {
+	simulate(t, 5, func(t *testing.T, f *federation) {
+		leader, behind, first := f.roles()
+		second := f.others(leader, behind, first)[0]
+		f.cut(leader, behind)
+		fit := first.submit(alice, "--site %s --after %s -- sim fit 20s", second.name, first.submit(alice, "-- sim flag 20s"))
+		plot := behind.submit(alice, "--site %s --data session:%s:/input/fit -- sim plot 1s", second.name, fit)
+		first.await(alice, fit, "COMPLETED")
+		time.Sleep(30 * time.Second)
+		f.mendLinks()
+		behind.await(alice, plot, "COMPLETED")
+		require.Equal(t, []string{f.starts("fit")[0].result()}, resultsIn(f.starts("plot")[0].inputs, "fit/"))
 	})
 }

@@ -197,6 +197,9 @@ func (svc *Service) holderOf(ctx context.Context, s *ivoa.Session) (string, erro
 		return "", problem.New(problem.CodeConflict, "%s has no results: it never started", called(s))
 	}
 	at := svc.Locate(ctx, id)
+	if told := identity.NodeName(s.Row().Site); told != "" && svc.IsMember(told) { // this node's record may lack a move
+		at.Node = told
+	}
 	if at.Node == "" {
 		return "", problem.New(problem.CodeUnavailable, "the site of %s isn't known at present", called(s))
 	}
