@@ -66,3 +66,13 @@ func TestARerunInheritsFromTheRerunOfItsPredecessor(t *testing.T) {
 		require.Equal(t, "raw flag solve image plot", readTree(f.path("project"))["vis"])
 	})
 }
+
+func TestAStepAfterACancelledOneWaitsForTheStepBeforeThat(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		project := f.inProject()
+		solve := f.a.submit(alice, "%s --after %s -- sim solve 1s", project, f.a.submit(alice, "%s -- sim flag 1m", project))
+		f.a.do(alice, "cancel %s", solve)
+		f.b.await(alice, f.b.submit(alice, "%s --after-any %s -- sim report 1s", project, solve), "COMPLETED")
+		require.Equal(t, "raw flag", f.starts("report")[0].workdir["vis"])
+	})
+}

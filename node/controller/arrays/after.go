@@ -34,6 +34,7 @@ func (svc *Service) readAfter(ctx context.Context, caller identity.Caller, reque
 	if len(all) > mostAfter {
 		return nil, wrong("after", fmt.Errorf("a job waits for at most %d others", mostAfter))
 	}
+	cutShort := false
 	for i, text := range all {
 		id, err := identity.ParseJobID(text)
 		if err != nil {
@@ -56,8 +57,27 @@ func (svc *Service) readAfter(ctx context.Context, caller identity.Caller, reque
 		if !hasStopped(before) {
 			unfinished = append(unfinished, id)
 		}
+		cutShort = cutShort || store.Terminal(before.Phase) && before.Phase != ivoa.SessionCompleted
+	}
+	if cutShort && len(unfinished) == 0 {
+		return svc.awaitLayers(ctx, caller, request, a), nil
 	}
 	return unfinished, nil
+}
+
+// awaitLayers has a job wait for those whose directory it inherits, and returns them. They may outlast a predecessor
+// that was cancelled before its turn.
+func (svc *Service) awaitLayers(ctx context.Context, caller identity.Caller, request *ivoa.ExecutionRequest, a *store.Array) (unfinished []identity.JobID) {
+	layers := layersIn(request)
+	for _, d := range layers[:min(len(layers), maxLayers)] { // resolveLayers reports what is wrong with them
+		text, _ := ivoa.LayerOf(d)
+		if id, err := identity.ParseJobID(text); err == nil && !slices.Contains(a.After, id) && len(a.After) < mostAfter {
+			if s, err := svc.sessions.Job(ctx, caller, id); err == nil && !hasStopped(s) {
+				a.After, a.AfterAny, unfinished = append(a.After, id), append(a.AfterAny, id), append(unfinished, id)
+			}
+		}
+	}
+	return unfinished
 }
 
 // bindToIndex has a request name a predecessor that is a run by its array and index, and returns that id. Its UUID
