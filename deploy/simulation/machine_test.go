@@ -61,6 +61,7 @@ func (m *machine) registration(addr netip.Addr) despatch.Registration {
 
 // Run implements executor.Backend.
 func (m *machine) Run(ctx context.Context, d *despatch.Despatch, report executor.Reporter) (despatch.Completion, error) {
+	defer m.site.f.endAttempt(m.site.name, time.Now())
 	a, err := m.Attempt(d, report)
 	if err != nil {
 		return despatch.Completion{}, err

@@ -191,7 +191,8 @@ func (sc *scenario) checkExplanation(j *job, o outcome) {
 }
 
 func (sc *scenario) jobCommandExcuse(j *job, o outcome) excuse {
-	return cmp.Or(sc.commandExcuse(o), sc.unknown(j))
+	missesOthers := sc.fault(unrecorded, o.typed, time.Now(), sc.issuer(j.id)).onlyIf(strings.Contains(o.err, "are missing"))
+	return cmp.Or(sc.commandExcuse(o), sc.unknown(j), missesOthers)
 }
 
 // silentSiteOf returns the site with which the job's program was lost, if all have noticed and none has taken over yet.

@@ -207,14 +207,20 @@ func (sc *scenario) checkWait(j *job, s start) {
 		}
 	}
 	id, _ := identity.ParseUUID(s.id)
+	made := time.UnixMilli(id.Milliseconds())
 	for to := s.began; sc.wasReady(j, s, to) && !sc.isPoor(j.owner); to = to.Add(-maxIdle / 2) {
 		from, idle := to.Add(-maxIdle), ""
 		if sc.wasReady(j, s, from) {
 			idle = sc.idleSite(j, from, to)
 		}
 		why := cmp.Or(sc.fault(outage, from, to, needed...), sc.noMajority(from, to), sc.lateNews(j, from), sc.slowOffers(j, from, to))
-		if to.Add(maxSkew).UnixMilli() > id.Milliseconds() { // its array had submitted it
+		if to.Add(maxSkew).After(made) { // its array had submitted it
 			why = cmp.Or(why, sc.fault(outage, from, to, sc.route(j, s)...), sc.failedAttempt(s.id))
+		}
+		if j.isArray() && from.Before(made) { // it may replace a run that was lost with its site
+			why = cmp.Or(why, first(sc.find(dataLoss, time.Time{}, to), func(loss incident) bool {
+				return j.mayRunAt(loss.site) && loss.from.After(j.asked) && made.Sub(loss.from) > takeover-maxSkew && made.Sub(loss.from) < 2*takeover
+			}))
 		}
 		sc.judge(j, "waited beside an idle site", idle != "", why, "%s, while %s was idle until %s", s, idle, to.UTC().Format(time.TimeOnly))
 	}
@@ -234,7 +240,7 @@ func (sc *scenario) lateNews(j *job, at time.Time) excuse {
 	})
 }
 
-// idleSite returns a site that could have run the job between two times, and ran nothing.
+// idleSite returns a site that could have run the job between two times, and had nothing to do.
 func (sc *scenario) idleSite(j *job, from, to time.Time) string {
 	meanwhile := sc.startsWhere(func(o start) bool { return o.began.Before(to) && o.ended.After(from) })
 	if j.atOnce > 0 && (slices.ContainsFunc(meanwhile, j.owns) || slices.ContainsFunc(j.holds, func(h hold) bool { return h.released.After(from) })) {
@@ -243,7 +249,7 @@ func (sc *scenario) idleSite(j *job, from, to time.Time) string {
 	for _, site := range sc.up() {
 		avoided := j.isArray() && slices.ContainsFunc(sc.unmountedStarts(j), func(o start) bool { return o.site == site.name })
 		if j.mayRunAt(site.name) && !avoided && sc.fault(outage|sick|drained, from, to, site.name) == "" &&
-			!slices.ContainsFunc(meanwhile, func(o start) bool { return o.site == site.name }) {
+			!slices.ContainsFunc(meanwhile, func(o start) bool { return o.site == site.name }) && !sc.worked(site.name, from, to) {
 			return site.name
 		}
 	}
@@ -271,7 +277,8 @@ func (sc *scenario) wasReady(j *job, s start, since time.Time) bool {
 			if d.index != "" && len(tries) > 0 {
 				return tries[len(tries)-1].ended.After(since.Add(-lingerTime))
 			}
-			return p.final.end().After(since)
+			endsLater := func(p *job) bool { return p.final.end().After(since) }
+			return endsLater(p) || j.workdir && d.anyEnd && slices.ContainsFunc(p.ancestors(), endsLater)
 		})
 	})
 }

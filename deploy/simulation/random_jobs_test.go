@@ -262,6 +262,9 @@ func (u *astronomer) mustBeRefused(j *job, o outcome) bool {
 	}
 	return slices.ContainsFunc(j.after, func(d dependency) bool {
 		phase := u.sc.site(o.site).phase(u.user, d.id+d.suffix())
+		if phase == "" && len(d.cancels) > 0 && strings.Contains(o.err, d.id+") is CANCELLED") { // its site has just gone
+			return !d.anyEnd
+		}
 		return !d.anyEnd && (phase == "FAILED" || phase == "CANCELLED")
 	})
 }

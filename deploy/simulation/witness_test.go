@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -53,6 +54,7 @@ func (s start) String() string { return s.result() + " at " + s.site + "/" + s.e
 type witness struct {
 	mu       sync.Mutex
 	all      []start
+	times    []attemptTime
 	failures map[string]excuse // by the job's id
 }
 
@@ -74,6 +76,25 @@ func (w *witness) stepRefused(engine start, err error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.all[engine.number-1].refusal = err.Error()
+}
+
+// attemptTime is how long an executor had an attempt, with its staging and saving.
+type attemptTime struct {
+	site     string
+	from, to time.Time
+}
+
+func (w *witness) endAttempt(site string, began time.Time) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.times = append(w.times, attemptTime{site, began, time.Now()})
+}
+
+// worked reports whether a site had an attempt between two times.
+func (w *witness) worked(site string, from, to time.Time) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return slices.ContainsFunc(w.times, func(a attemptTime) bool { return a.site == site && a.from.Before(to) && a.to.After(from) })
 }
 
 // failAttempt notes that a broken executor has failed an attempt before its start.
