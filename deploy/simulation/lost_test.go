@@ -177,7 +177,7 @@ func TestTheCopyOfARequestIsErasedOrExpires(t *testing.T) {
 		require.Equal(t, 1, f.requestCopies(alice))
 
 		f.awaitRequestCopies(alice, 0)
-		assert.Contains(t, f.b.try(alice, "rerun %s", id).text(), "has expired: submit it again")
+		assert.Contains(t, f.b.try(alice, "rerun %s", id).text(), "has expired: try later, or submit it again")
 		f.b.do(alice, "wait %s", id)
 	}, func(c *config.Config) {
 		c.Uploads.Retention, c.Executor.Process.OutputRetention = time.Minute, time.Minute

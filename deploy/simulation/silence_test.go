@@ -116,3 +116,16 @@ func TestAJobAtAnUnreachableSiteIsNotCalledUnfinished(t *testing.T) {
 		require.Regexp(t, "is at b, which is unreachable", f.a.try(alice, "sync %s", fixed).err)
 	})
 }
+
+func TestPromise9ARunThatCannotBeFoundNamesTheSiteThatIsMissing(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.a.occupy(time.Hour)
+		f.c.occupy(time.Hour)
+		f.b.holdOutbox(true)
+		id := f.a.submit(alice, "--array 1 -- sim fit 5m")
+		f.awaitStart("fit")
+		f.cut(f.c, f.b)
+		require.Contains(t, f.c.try(alice, "hold %s_1", id).err, "the jobs of b are missing")
+		f.b.holdOutbox(false)
+	})
+}

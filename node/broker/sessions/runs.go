@@ -58,7 +58,7 @@ func checkIndex(array *ivoa.Session, run string) error {
 
 // listRun asks all sites for a run that isn't on record, or that a rerun has kept of an earlier array.
 func (svc *Service) listRun(ctx context.Context, caller identity.Caller, array *ivoa.Session, id identity.JobID) (identity.UUID, error) {
-	filter, allAnswered := SessionFilter{Owner: array.Row().User, PartOf: id.Session, Part: id.Run, Brief: true}, true
+	filter, missing := SessionFilter{Owner: array.Row().User, PartOf: id.Session, Part: id.Run, Brief: true}, ""
 	if filter.Owner == "" {
 		filter.Owner = caller.User
 	} else {
@@ -75,22 +75,24 @@ func (svc *Service) listRun(ctx context.Context, caller identity.Caller, array *
 			}
 		}
 		for _, m := range page.Messages {
-			allAnswered = allAnswered && m.Level != ivoa.LevelWarn
+			if m.Level == ivoa.LevelWarn {
+				missing = "; " + m.Text
+			}
 		}
 		cursor = page.Cursor
 	}
-	return identity.UUID{}, errNoRun(array, id, allAnswered)
+	return identity.UUID{}, errNoRun(array, id, missing)
 }
 
-// errNoRun says why no site has listed a run that its array doesn't call pending.
-func errNoRun(array *ivoa.Session, id identity.JobID, allAnswered bool) error {
-	switch a := array.Array; {
+// errNoRun says why no site has listed a run that its array doesn't call pending. missing names a site that didn't answer.
+func errNoRun(array *ivoa.Session, id identity.JobID, missing string) error {
+	switch a, allAnswered := array.Array, missing == ""; {
 	case allAnswered && store.Terminal(array.Phase):
 		return problem.New(problem.CodeNotFound, "no site has job %s: it never started, was lost, or has expired", id)
 	case allAnswered && a.Pending == "" && a.Runs > a.Running+a.Completed+a.Failed:
 		return problem.New(problem.CodeConflict, "array %s hasn't submitted run %s yet, and its node must be upgraded to show or change a run before that", id.Session, id.Run)
 	}
-	return problem.New(problem.CodeUnavailable, "no site that answers has job %s; `starling explain %s` shows its array", id, id.Session)
+	return problem.New(problem.CodeUnavailable, "no site that answers has job %s%s; `starling explain %s` shows its array", id, missing, id.Session)
 }
 
 // Job is Anywhere for either form of id.
