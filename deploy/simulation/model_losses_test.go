@@ -20,6 +20,13 @@ func (sc *scenario) unknown(j *job) excuse {
 	for _, s := range sc.startsWhere(j.owns) {
 		sites = append(sites, s.site)
 	}
+	if len(sites) == 1 { // it has never started, so nobody has seen where it ended
+		for _, s := range sc.sites {
+			if j.mayRunAt(s.name) {
+				sites = append(sites, s.name)
+			}
+		}
+	}
 	return cmp.Or(sc.forgotten(j), sc.hit(dataLoss, j.asked, sites...).onlyIf(sc.since(closed|unfinalised, j.asked)))
 }
 

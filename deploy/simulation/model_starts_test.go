@@ -206,6 +206,9 @@ func (sc *scenario) checkWait(j *job, s start) {
 			needed = append(needed, sc.routes(p)...)
 		}
 	}
+	if j.atOnce > 0 { // it may wait for its turn behind a run that is held up
+		needed = append(needed, sc.routes(j)...)
+	}
 	id, _ := identity.ParseUUID(s.id)
 	made := time.UnixMilli(id.Milliseconds())
 	for to := s.began; sc.wasReady(j, s, to) && !sc.isPoor(j.owner); to = to.Add(-maxIdle / 2) {
