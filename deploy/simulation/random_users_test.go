@@ -173,18 +173,17 @@ func onRun(do func(u *astronomer, array, run *job, index string)) userAction {
 	return func(u *astronomer) {
 		for _, j := range slices.Backward(u.accepted()) {
 			if j.isArray() {
-				u.withRun(j, do)
+				u.withRun(j, pick(u.dice, j.indices...), do)
 				return
 			}
 		}
 	}
 }
 
-func (u *astronomer) withRun(j *job, do func(u *astronomer, array, run *job, index string)) {
+func (u *astronomer) withRun(j *job, index string, do func(u *astronomer, array, run *job, index string)) {
 	if j.failedOnly || u.sc.since(dataLoss, j.asked) || j.beforeFinalise { // runs have no ids before their turn then
 		return
 	}
-	index := pick(u.dice, j.indices...)
 	run := &job{spec: j.spec, id: j.id + "_" + index, askedAt: j.askedAt, asked: j.asked, answered: j.answered}
 	run.indices = []string{""}
 	do(u, j, run, index)
@@ -212,11 +211,12 @@ func (u *astronomer) holdRun(array, run *job, index string, release bool) {
 	}
 }
 
-// holdMany holds more runs of an array than it has under way at a time.
+// holdMany holds the next runs of an array, more than it keeps in the queues.
 func (u *astronomer) holdMany() {
 	if j := u.preferring((*job).isLarge); j != nil && j.isLarge() {
-		for range 12 {
-			u.withRun(j, func(u *astronomer, array, run *job, index string) { u.holdRun(array, run, index, false) })
+		next := j.indices[min(len(u.sc.startsWhere(j.owns)), len(j.indices)):]
+		for _, index := range next[:min(len(next), 12)] {
+			u.withRun(j, index, func(u *astronomer, array, run *job, index string) { u.holdRun(array, run, index, false) })
 		}
 	}
 }
