@@ -158,7 +158,8 @@ func TestPromise14WhatATargetCannotHoldIsNamed(t *testing.T) {
 		}
 		return r.URL.Path == fanout.BatchPath
 	})
-	require.NoError(t, older.options.Store.Submit(func(tx *store.Tx) error { return tx.PutGrantsSince(scheduling.Forever) }, nil).Wait())
+	since := scheduling.InstantOf(time.Now().Add(time.Hour)) // not Forever, which the node replaces when it starts
+	require.NoError(t, older.options.Store.Submit(func(tx *store.Tx) error { return tx.PutGrantsSince(since) }, nil).Wait())
 	check(older, "starling://b/home/run")
 	assert.Equal(t, []string{"last", "last"}, []string{older.inHome("run/link"), older.inHome("run/z")})
 }
