@@ -76,3 +76,16 @@ func TestAStepAfterACancelledOneWaitsForTheStepBeforeThat(t *testing.T) {
 		require.Equal(t, "raw flag", f.starts("report")[0].workdir["vis"])
 	})
 }
+
+// The cancelled job names b as the site at which it would probably have run.
+func TestAStepFollowsACancelledOneThatWasMeantForAnotherSite(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		project := f.inProject()
+		flag := f.a.submit(alice, "%s -- sim flag 20s", project)
+		solve := f.a.submit(alice, "%s --site b --after %s -- sim solve 1s", project, flag)
+		f.a.do(alice, "cancel %s", solve)
+		f.a.await(alice, flag, "COMPLETED")
+		f.a.await(alice, f.a.submit(alice, "%s --after-any %s -- sim report 1s", project, solve), "COMPLETED")
+		require.Equal(t, "raw flag", f.starts("report")[0].workdir["vis"])
+	})
+}
