@@ -197,7 +197,7 @@ func (svc *Service) holderOf(ctx context.Context, s *ivoa.Session) (string, erro
 		return "", problem.New(problem.CodeConflict, "%s has no results: it never started", called(s))
 	}
 	at := svc.Locate(ctx, id)
-	if told := identity.NodeName(s.Row().Site); told != "" && svc.IsMember(told) { // this node's record may lack a move
+	if told := identity.NodeName(s.Row().Site); told != "" && svc.IsMember(told) && wasPlaced(s) { // this node's record may lack a move
 		at.Node = told
 	}
 	if at.Node == "" {
@@ -207,6 +207,11 @@ func (svc *Service) holderOf(ctx context.Context, s *ivoa.Session) (string, erro
 		return "", svc.errResultsLost(s, at.Node)
 	}
 	return string(at.Node), nil
+}
+
+// wasPlaced is false for a job that has ended before its turn. The site that such a job names is only a forecast.
+func wasPlaced(s *ivoa.Session) bool {
+	return s.Meta == nil || !slices.ContainsFunc(s.Meta.Messages, func(m ivoa.Message) bool { return m.Kind == store.MessageDeferred })
 }
 
 // runsPage is how many runs are listed at a time: few enough for a busy site to answer in time.
