@@ -68,7 +68,11 @@ func TestPromise10AJobThatArrivesKeepsItsStartBesideItsOwnersNewerOffer(t *testi
 	inTime(t, func(t *testing.T) {
 		w := newWorld(t)
 		job, newer := &store.Session{ID: store.NewMint("other", 0).New(w.site.Now())}, (*ivoa.Session)(nil)
-		arrival := sessions.Arrival{Described: job, Affordable: func([]store.Amount) bool { newer = w.offer(alice, request(7)); return true }}
+		arrival := sessions.Arrival{Described: job, Affordable: func([]store.Amount) bool {
+			time.Sleep(10 * time.Millisecond) // what has passed of the first offer isn't held again
+			newer = w.offer(alice, request(7))
+			return true
+		}}
 		require.NoError(t, w.Sessions.Adopt(t.Context(), alice, request(2, w.startingWithin(10*time.Second)), offers.Asking{}, arrival))
 		assert.Equal(t, job.ID.String(), w.takeWork().Session.UUID)
 		_, err := w.update(alice, newer, ivoa.SessionAccepted)
