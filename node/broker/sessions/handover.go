@@ -136,7 +136,7 @@ func (svc *Service) takeOffer(tx *engine.Tx, offer *store.Session, f billing.Fun
 		return takenOffer{}, err
 	}
 	p, set := svc.booking.Pools(tx)[offer.Plan.Pool], svc.booking.OpenSets(tx)[offer.OfferSet]
-	shared := p.SharesRoom(set, offer) && p.Accept(tx, offer, offer.Plan) == nil
+	shared := p.SharesRoom(set, offer) && p.Accept(tx, offer, paid.plan) == nil
 	if shared {
 		svc.booking.Unbook(tx, offer)
 	}
