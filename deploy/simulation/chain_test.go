@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"starling/node/config"
 )
 
 // inProject are the flags of a job that adds its tag to the file vis of a directory.
@@ -88,4 +90,19 @@ func TestAStepFollowsACancelledOneThatWasMeantForAnotherSite(t *testing.T) {
 		f.a.await(alice, f.a.submit(alice, "%s --after-any %s -- sim report 1s", project, solve), "COMPLETED")
 		require.Equal(t, "raw flag", f.starts("report")[0].workdir["vis"])
 	})
+}
+
+func TestAStepWaitsForALongStepBeforeOneThatIsCancelledLater(t *testing.T) {
+	for name, flags := range map[string]string{"a job": "", "an array": "--array 1"} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, 3, func(t *testing.T, f *federation) {
+				project := f.inProject()
+				solve := f.a.submit(alice, "%s --after %s -- sim solve 1s", project, f.a.submit(alice, "%s -- sim flag 5m", project))
+				report := f.a.submit(alice, "%s %s --after-any %s -- sim report 1s", project, flags, solve)
+				f.a.do(alice, "cancel %s", solve)
+				f.a.await(alice, report, "COMPLETED")
+				require.Equal(t, "raw flag", f.starts("report")[0].workdir["vis"])
+			}, func(c *config.Config) { c.Sessions.Lapse = 2 * time.Minute })
+		})
+	}
 }
