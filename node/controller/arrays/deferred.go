@@ -173,7 +173,7 @@ func (svc *Service) notPlaced(tx *engine.Tx, s *store.Session, why error) {
 			m := ivoa.NewMessage(now.Time(), ivoa.LevelWarn, store.MessageDeferred, "the job can't start at present: {reason}", "reason", reasonOf(why))
 			s.Messages = store.RestateMessage(s.Messages, m)
 			store.Note(s, store.Step{At: now, Message: m.Text})
-		case errors.Is(why, ErrNoMajority): // a partition fails no job, however long it lasts
+		case errors.Is(why, ErrNoMajority) || isTooEarly(why): // neither a partition nor an earlier step fails a job, however long it lasts
 			d.Refused = max(d.Refused, now.Add(-majorityPause))
 		case now.Sub(d.Refused) >= scheduling.SpanOf(svc.Sessions.Lapse):
 			failUnstarted(s, now, "the job couldn't start for {time}, and is given up: {reason}", "time", svc.Sessions.Lapse.String(), "reason", reasonOf(why))

@@ -66,7 +66,7 @@ func (svc *Service) jobOfLayer(ctx context.Context, caller identity.Caller, d *i
 	case problem.Is(err, problem.CodeNotFound):
 		return nil, problem.New(problem.CodeNotFound, "the directory of job %s can't be inherited: %s; --fresh-workdir starts without it", id, problem.Reason(err))
 	case err == nil && !hasStopped(s):
-		return nil, problem.New(problem.CodeUnavailable, "%s, whose directory this job inherits, has not ended", called(s))
+		return nil, tooEarly{problem.New(problem.CodeUnavailable, "%s, whose directory this job inherits, has not ended", called(s))}
 	default:
 		return s, err
 	}

@@ -246,6 +246,9 @@ func (svc *Service) refused(tx *engine.Tx, s *store.Session, why error) {
 			a.Refused = now
 			store.Tell(s, now, ivoa.LevelWarn, "no run can start at present: {reason}", "reason", reason)
 		}
+		if isTooEarly(why) {
+			a.Refused = max(a.Refused, now.Add(-majorityPause))
+		}
 		if now.Sub(a.Refused) >= scheduling.SpanOf(svc.Sessions.Lapse) {
 			left := a.Pending()
 			if len(a.AfterEach) > 0 && !a.Unlisted { // the others haven't been tried

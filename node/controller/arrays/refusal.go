@@ -17,6 +17,16 @@ import (
 // unusable is the error of a run whose inputs can't be had, however long it waits.
 type unusable struct{ error }
 
+// tooEarly is the error of a job that inherits the directory of one that hasn't ended. It waits however long that takes.
+type tooEarly struct{ error }
+
+func (e tooEarly) Unwrap() error { return e.error }
+
+func isTooEarly(err error) bool {
+	_, is := errors.AsType[tooEarly](err)
+	return is
+}
+
 // refusal is this site's error for a deferred job, and why no other site takes it.
 type refusal struct{ here, elsewhere error }
 
