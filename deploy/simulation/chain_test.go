@@ -106,3 +106,15 @@ func TestAStepWaitsForALongStepBeforeOneThatIsCancelledLater(t *testing.T) {
 		})
 	}
 }
+
+func TestAStepWaitsForItsDirectoryBehindAJobThatHasNone(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		project := f.inProject()
+		solve := f.a.submit(alice, "%s --after %s -- sim solve 1s", project, f.a.submit(alice, "%s -- sim flag 5m", project))
+		f.a.do(alice, "cancel %s", solve)
+		mail := f.a.submit(alice, "--after-any %s -- sim mail 1s", solve)
+		f.a.await(alice, mail, "COMPLETED")
+		f.a.await(alice, f.a.submit(alice, "%s --after %s -- sim report 1s", project, mail), "COMPLETED")
+		require.Equal(t, "raw flag", f.starts("report")[0].workdir["vis"])
+	})
+}
