@@ -34,7 +34,7 @@ func (svc *Service) readAfter(ctx context.Context, caller identity.Caller, reque
 	if len(all) > mostAfter {
 		return nil, wrong("after", fmt.Errorf("a job waits for at most %d others", mostAfter))
 	}
-	cutShort := false
+	mayBeOutlasted := false
 	for i, text := range all {
 		id, err := identity.ParseJobID(text)
 		if err != nil {
@@ -57,16 +57,16 @@ func (svc *Service) readAfter(ctx context.Context, caller identity.Caller, reque
 		if !hasStopped(before) {
 			unfinished = append(unfinished, id)
 		}
-		cutShort = cutShort || store.Terminal(before.Phase) && before.Phase != ivoa.SessionCompleted
+		mayBeOutlasted = mayBeOutlasted || before.Phase != ivoa.SessionCompleted || !hasLayerOf(request, text)
 	}
-	if cutShort && len(unfinished) == 0 {
+	if mayBeOutlasted && len(unfinished) == 0 {
 		return svc.awaitLayers(ctx, caller, request, a), nil
 	}
 	return unfinished, nil
 }
 
 // awaitLayers has a job wait for those whose directory it inherits, and returns them. They may outlast a predecessor
-// that was cancelled before its turn.
+// that was cancelled before its turn, or that doesn't have the directory.
 func (svc *Service) awaitLayers(ctx context.Context, caller identity.Caller, request *ivoa.ExecutionRequest, a *store.Array) (unfinished []identity.JobID) {
 	layers := layersIn(request)
 	for _, d := range layers[:min(len(layers), maxLayers)] { // resolveLayers reports what is wrong with them

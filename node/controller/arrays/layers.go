@@ -2,6 +2,7 @@ package arrays
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"starling/api/feature"
@@ -22,6 +23,10 @@ func layersIn(request *ivoa.ExecutionRequest) (all []*ivoa.SimpleDataResource) {
 		}
 	}
 	return all
+}
+
+func hasLayerOf(request *ivoa.ExecutionRequest, job string) bool {
+	return slices.ContainsFunc(layersIn(request), func(d *ivoa.SimpleDataResource) bool { return d.Location == ivoa.LayerPrefix+job })
 }
 
 // maxLayers bounds the look-ups for one request.
