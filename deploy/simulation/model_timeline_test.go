@@ -6,7 +6,10 @@ import (
 	"math/bits"
 	"slices"
 	"sync"
+	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 )
 
 // An effect is what the model knows of a fault. A set of them is their bitwise or.
@@ -159,3 +162,12 @@ func (f *federation) recordTime() time.Duration { return time.Second + f.trips(4
 
 // orderTime is how long a cancel or a hold may take to reach every run while all is well.
 func (f *federation) orderTime() time.Duration { return 3*time.Second + f.trips(16) }
+
+func TestTwoAbsentSitesOfFiveExcuseNothingElsewhere(t *testing.T) {
+	sc := &scenario{federation: &federation{sites: make([]*site, 5)}}
+	sc.open(down, &site{name: "a"})
+	sc.open(down, &site{name: "b"})
+	require.Empty(t, sc.noMajority(time.Now(), time.Now()))
+	sc.open(down, &site{name: "c"})
+	require.NotEmpty(t, sc.noMajority(time.Now(), time.Now()))
+}
