@@ -138,7 +138,7 @@ func (sc *scenario) noMajority(from, to time.Time) excuse {
 	absent := map[string]bool{}
 	return first(slices.Concat(sc.find(removed, time.Time{}, to), sc.find(down|unrecorded, from, to)), func(i incident) bool {
 		absent[i.site] = true
-		return len(absent) > 1
+		return 2*len(absent) >= len(sc.sites)
 	})
 }
 
