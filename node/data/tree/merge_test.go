@@ -82,6 +82,29 @@ func TestChangesApplyToTheVersionThatTheirJobBeganWith(t *testing.T) {
 	}
 }
 
+// One join compares the first job with the second, and another with the third.
+func TestJoinsThatShareAJobLeaveAllItsRivalsOut(t *testing.T) {
+	join := func(steps ...string) (list []byte) {
+		m := new(Merge)
+		for _, step := range steps {
+			require.NoError(t, m.Add(step, bytes.NewReader(linkChange(step))))
+		}
+		for _, line := range m.LeaveOut([]string{"x"}) {
+			list = appendLine(list, line)
+		}
+		return list
+	}
+	dir, m := t.TempDir(), new(Merge)
+	require.NoError(t, os.Symlink("a", filepath.Join(dir, "x")))
+	for job, list := range [][]byte{linkChange("ab"), linkChange("ac"), join("ab", "ac"), linkChange("ad"), join("ab", "ad")} {
+		require.NoError(t, m.Add(strconv.Itoa(job), bytes.NewReader(list)))
+	}
+	_, err := applyMerge(t, m, dir)
+	require.NoError(t, err)
+	target, _ := os.Readlink(filepath.Join(dir, "x"))
+	require.Equal(t, "a", target)
+}
+
 // No list of changes reaches out of its directory.
 func FuzzMerge(f *testing.F) {
 	f.Add("l 777 - 0 - 0 up target=..\nd 755 - 0 - 0 up/new\n")
