@@ -2,6 +2,7 @@ package tree
 
 import (
 	"fmt"
+	"hash/crc32"
 	"io"
 	"maps"
 	"path"
@@ -25,7 +26,7 @@ type Merge struct {
 }
 
 // reasonLeftOut marks a line of a list that is no change: its job began without the earlier changes of that path.
-// Earlier releases read it as the deletion of nothing. It is followed by the round, as in left-out-1.
+// Earlier releases read it as the deletion of nothing. It is followed by the round and the checksum, as in left-out-1-4711.
 const reasonLeftOut = "left-out-"
 
 // omission says that joins have left a path out.
@@ -33,6 +34,7 @@ type omission struct {
 	// round counts the joins that did so one after the other. Joins side by side, such as an array's runs, share a round.
 	round int
 	job   string // the latest of them
+	sum   string // of the changes that it left out
 }
 
 // LeaveOut forgets the changes at and below some paths. It returns the lines with which the list of the job that
@@ -45,7 +47,8 @@ func (m *Merge) LeaveOut(paths []string) (lines []Entry) {
 	for _, name := range slices.SortedFunc(maps.Keys(m.paths), Compare) {
 		for above := name; above != ""; above, _ = Split(above) {
 			if isTop[above] {
-				lines = append(lines, Entry{Path: name, Kind: Omitted, Reason: reasonLeftOut + strconv.Itoa(m.leftOut[name].round+1)})
+				reason := fmt.Sprintf("%s%d-%d", reasonLeftOut, m.leftOut[name].round+1, m.paths[name].sum)
+				lines = append(lines, Entry{Path: name, Kind: Omitted, Reason: reason})
 				m.AddEntry("", lines[len(lines)-1])
 				break
 			}
@@ -54,13 +57,14 @@ func (m *Merge) LeaveOut(paths []string) (lines []Entry) {
 	return lines
 }
 
-// forget applies such a line. It keeps what a join of the same round, or a step after that, has written since.
-func (m *Merge) forget(job, name string, round int) {
-	known := m.leftOut[name].round
-	if h := m.paths[name]; h != nil && (round > known || h.rival != "" && !h.joined) {
+// forget applies such a line. It keeps what a join of the same round has written since, or a step after a join of the same jobs.
+func (m *Merge) forget(name string, o omission) {
+	known := m.leftOut[name]
+	if h := m.paths[name]; h != nil && (o.round > known.round || !h.joined && (h.rival != "" || o.sum != known.sum)) {
 		delete(m.paths, name)
 	}
-	m.leftOut[name] = omission{max(round, known), job}
+	o.round = max(o.round, known.round)
+	m.leftOut[name] = o
 }
 
 // history is what has happened to one path.
@@ -73,6 +77,7 @@ type history struct {
 	from     string // the path among the results of source, if that is another
 	repeated bool   // two jobs have made the same change
 	joined   bool   // a job that left the path out has written it
+	sum      uint32 // of the checksums of all versions that were written
 }
 
 // Add reads a job's list of changes, after those of its predecessors. A job counts once.
@@ -100,9 +105,10 @@ func (m *Merge) AddEntry(job string, e Entry) {
 	if m.paths == nil {
 		m.paths, m.writers, m.leftOut = map[string]*history{}, map[string]bool{}, map[string]omission{}
 	}
-	if number, is := strings.CutPrefix(e.Reason, reasonLeftOut); is {
+	if rest, is := strings.CutPrefix(e.Reason, reasonLeftOut); is {
+		number, sum, _ := strings.Cut(rest, "-")
 		round, _ := strconv.Atoi(number)
-		m.forget(job, e.Path, max(round, 1))
+		m.forget(e.Path, omission{max(round, 1), job, sum})
 		return
 	}
 	if m.paths[e.Path] == nil {
@@ -114,6 +120,7 @@ func (m *Merge) AddEntry(job string, e Entry) {
 	}
 	if version != e.Was {
 		m.writers[job], h.joined = true, h.joined || m.leftOut[e.Path].job == job
+		h.sum += crc32.ChecksumIEEE([]byte(version))
 	}
 	switch current := h.versions[len(h.versions)-1]; {
 	case version == current:
