@@ -56,7 +56,7 @@ func simulateWithLog(t *testing.T, version, size int, test func(*testing.T, *fed
 	defer watchForStall(t.Name(), h, &ticks)()
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(time.Date(2026, time.March, 2, 0, 0, 0, 0, time.UTC)))
-		f := &federation{t: t, dir: dir, network: memnet.New(), latency: 2 * time.Millisecond, history: h, witness: &witness{failures: map[string]excuse{}}}
+		f := &federation{t: t, dir: dir, network: memnet.New(), latency: 2 * time.Millisecond, history: h, witness: &witness{failures: map[string][]failure{}}}
 		f.laptop = f.network.Host(netip.MustParseAddr("127.1.0.1"))
 		for i := range size {
 			f.sites = append(f.sites, newSite(f, i, edits))

@@ -107,7 +107,7 @@ func (sc *scenario) checkCharges(j *job, history map[string]attempt) (results []
 	for _, index := range j.indices {
 		counted := sc.startsWhere(func(s start) bool { return j.yields(s) && s.index == index && history[s.attempt].counts() })
 		own := slices.DeleteFunc(slices.Clone(counted), func(s start) bool { return !j.owns(s) })
-		sc.judge(j, "counted twice", len(own) > 1, sc.uncounted(j), "%v", own)
+		sc.judge(j, "counted twice", len(own) > 1, anyExcuse(own, func(s start) excuse { return sc.uncounted(j, s) }), "%v", own)
 		sc.judge(j, "completed without an attempt", len(counted) == 0 && j.final.Phase == "COMPLETED", "", "index %q", index)
 		if len(counted) > 0 {
 			results = append(results, counted[len(counted)-1].result())

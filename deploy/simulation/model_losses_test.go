@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"starling/federation/identity"
 )
 
 // forgotten returns why the job's first site may have been lost before the record knew of the job.
@@ -30,9 +32,10 @@ func (sc *scenario) unknown(j *job) excuse {
 	return cmp.Or(sc.forgotten(j), sc.hit(dataLoss, j.asked, sites...).onlyIf(sc.since(closed|unfinalised, j.asked)))
 }
 
-// uncounted returns why an array may have repeated runs: before an upgrade is finalised, the record lacks its first ones.
-func (sc *scenario) uncounted(j *job) excuse {
-	return sc.takenOver(j.asked, j.final.end(), sc.keepers(j.owner, j.id)...).onlyIf(j.isArray() && j.beforeFinalise)
+// uncounted returns why an array may have repeated a run: before an upgrade is finalised, the record lacks its first ones.
+func (sc *scenario) uncounted(j *job, s start) excuse {
+	id, _ := identity.ParseUUID(s.id)
+	return sc.takenOver(j.asked, j.final.end(), sc.keepers(j.owner, j.id)...).onlyIf(j.isArray() && sc.since(unfinalised, time.UnixMilli(id.Milliseconds())))
 }
 
 // resultsLost returns the loss of a disk at a site that had run the job.

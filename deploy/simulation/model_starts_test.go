@@ -137,7 +137,8 @@ func (sc *scenario) checkOrders(j *job, s start) {
 	due := func(o order) time.Time { return o.answered.Add(sc.orderTime()) }
 	missed := func(o order, at time.Time) excuse { // a takeover goes by the record, which may lack the order
 		unrecorded := sc.orderExcuse(o, route).onlyIf(sc.takenOver(o.typed, at, append(route, o.site)...) != "")
-		return cmp.Or(unrecorded, sc.delayed(o.typed, due(o).Add(lingerTime), at, append(route, o.site)), sc.noMajority(at, at))
+		arrival := due(o).Add(lingerTime)
+		return cmp.Or(unrecorded, sc.delayed(o.typed, arrival, at, append(route, o.site)), sc.noMajority(at, at).onlyIf(sc.noMajority(o.typed, arrival) != ""))
 	}
 	for _, o := range slices.Concat(j.cancels, j.runCancels) {
 		if !o.ok || !o.covers(s) {
@@ -150,7 +151,7 @@ func (sc *scenario) checkOrders(j *job, s start) {
 	}
 	// A run that had been despatched is tried again as it was.
 	if o := j.resized; o.ok && s.began.After(due(o)) && !isRetry {
-		sc.judge(j, "change ignored", s.booked.Memory < 2, cmp.Or(missed(o, s.began), sc.failedAttempt(s.id).onlyIf(j.isArray())), "%s", s)
+		sc.judge(j, "change ignored", s.booked.Memory < 2, cmp.Or(missed(o, s.began), sc.failedAttempt(s.id, j.asked, s.began).onlyIf(j.isArray())), "%s", s)
 	}
 	for _, h := range j.holds {
 		if h.ok && h.covers(s) && !isRetry { // runs that have started go on
@@ -191,7 +192,7 @@ func (sc *scenario) checkRestart(j *job, last start, later []start) {
 			sc.judge(j, "checkpoint lost", later[0].checkpoint != last.result(), why, "%s found %q after %s", later[0], later[0].checkpoint, last)
 		}
 	default:
-		sc.judge(j, "restarted without a reason", again, cmp.Or(sc.interruption(j, last), superseded, sc.uncounted(j)), "%s %s, then %v", last, last.end, later)
+		sc.judge(j, "restarted without a reason", again, cmp.Or(sc.interruption(j, last), superseded, sc.uncounted(j, last)), "%s %s, then %v", last, last.end, later)
 	}
 }
 
@@ -218,7 +219,7 @@ func (sc *scenario) checkWait(j *job, s start) {
 		}
 		why := cmp.Or(sc.fault(outage, from, to, needed...), sc.noMajority(from, to), sc.lateNews(j, from), sc.slowOffers(j, from, to))
 		if to.Add(maxSkew).After(made) { // its array had submitted it
-			why = cmp.Or(why, sc.fault(outage, from, to, sc.route(j, s)...), sc.failedAttempt(s.id))
+			why = cmp.Or(why, sc.fault(outage, from, to, sc.route(j, s)...), sc.failedAttempt(s.id, from.Add(-time.Minute), to))
 		}
 		if j.isArray() && from.Before(made) { // it may replace a run that was lost with its site
 			why = cmp.Or(why, first(sc.find(dataLoss, time.Time{}, to), func(loss incident) bool {

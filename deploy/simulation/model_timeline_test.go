@@ -130,7 +130,12 @@ func (t *timeline) takenOver(from, to time.Time, sites ...string) excuse {
 
 // delayed returns the fault that has kept news from one of some sites since it was due, until a later time.
 func (t *timeline) delayed(sent, due, until time.Time, sites []string) excuse {
-	return t.fault(outage, sent, due, sites...).onlyIf(t.fault(outage, until, until, sites...) != "")
+	for at := until; at.Equal(until) || at.After(due); at = at.Add(-time.Second) {
+		if t.fault(outage, at, at, sites...) == "" {
+			return ""
+		}
+	}
+	return t.fault(outage, sent, due, sites...)
 }
 
 // noMajority returns the fault that may have left too few nodes between two times.

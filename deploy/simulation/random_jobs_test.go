@@ -247,6 +247,9 @@ func (u *astronomer) create(j *job, line string) {
 	if o.status == 0 || !u.mustBeRefused(j, o) {
 		u.sc.judge(j, "refused", o.status != 0, u.refusalExcuse(j, o), "%s", o.err)
 	}
+	if o.status == 0 {
+		u.sc.judge(j, "name in doubt", warnsOfName(o), u.sc.commandExcuse(o), "%s", o.err)
+	}
 	if o.status == 0 && !warnsOfName(o) { // or the model can't tell what the job was meant to follow
 		j.id = o.out
 		u.sc.alias(j.id, "<"+j.String()+">")

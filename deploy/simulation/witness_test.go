@@ -55,7 +55,7 @@ type witness struct {
 	mu       sync.Mutex
 	all      []start
 	times    []attemptTime
-	failures map[string]excuse // by the job's id
+	failures map[string][]failure // by the job's id
 }
 
 func (w *witness) begin(s start) start {
@@ -97,17 +97,25 @@ func (w *witness) worked(site string, from, to time.Time) bool {
 	return slices.ContainsFunc(w.times, func(a attemptTime) bool { return a.site == site && a.from.Before(to) && a.to.After(from) })
 }
 
+type failure struct {
+	executor string
+	at       time.Time
+}
+
 // failAttempt notes that a broken executor has failed an attempt before its start.
 func (w *witness) failAttempt(id, executor string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.failures[id] = excuse(executor + " was broken")
+	w.failures[id] = append(w.failures[id], failure{executor, time.Now()})
 }
 
-func (w *witness) failedAttempt(id string) excuse {
+// failedAttempt returns the broken executor that has failed an attempt between two times.
+func (w *witness) failedAttempt(id string, from, to time.Time) excuse {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.failures[id]
+	return anyExcuse(w.failures[id], func(f failure) excuse {
+		return excuse(f.executor + " was broken").onlyIf(!f.at.Before(from) && !f.at.After(to))
+	})
 }
 
 func (w *witness) losePrograms(site string) {
