@@ -9,6 +9,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"starling/node/config"
 )
 
 // promptly is the longest that a command may take which waits for nothing.
@@ -153,4 +155,17 @@ func TestExplainNamesTheSilentSiteOfAnArraysRuns(t *testing.T) {
 		assert.Regexp(t, `b is unreachable since .* 2 of its runs, which will move to another site .*\d`, f.c.try(alice, "explain %s", movable).text())
 		assert.Regexp(t, `b is unreachable since .* 1 of its runs, which can't move: it must not run twice`, f.c.try(alice, "explain %s", fixed).text())
 	})
+}
+
+// Between far sites, gossip takes longer to give a site up than a node waits for its answer.
+func TestPromise9ACommandOutwaitsItsNodeToHearWhichSiteIsSilent(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		id := f.a.submit(alice, "--site b -- sim fit 1h")
+		f.a.await(alice, id, "RUNNING")
+		f.delay(f.b, 175*time.Millisecond)
+		f.a.do(alice, "sessions %s", id)
+		time.AfterFunc(400*time.Millisecond, f.b.pause) // with the last of its two requests on its way
+		defer f.b.resume()
+		assert.Contains(t, f.a.try(alice, "sessions %s", id).err, "belongs to b")
+	}, func(c *config.Config) { c.Federation.Network = "wan" })
 }

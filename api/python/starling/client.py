@@ -40,7 +40,7 @@ class Client:
 
     def __init__(
         self, node: str | None = None, *, token: str | None = None, token_file: PathLike | None = None,
-        proposal: str | None = None, ca: PathLike | None = None, timeout: float = 30,
+        proposal: str | None = None, ca: PathLike | None = None, timeout: float = 45,
     ) -> None:
         nodes = Nodes(node, bool(token or token_file))
         self.proposal = proposal or os.environ.get("STARLING_PROPOSAL")

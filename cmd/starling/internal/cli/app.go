@@ -20,6 +20,9 @@ import (
 	"starling/federation/outbound"
 )
 
+// defaultTimeout outlasts the 30 s that a node waits for another, so that the user hears which one is silent.
+const defaultTimeout = 45 * time.Second
+
 // App is the world that commands work in: where they read and write, what the
 // clock says, and the flags that all of them have. Tests build their own.
 type App struct {
@@ -75,7 +78,7 @@ func (a *App) Flags(root *cobra.Command) {
 	flags.StringVar(&a.tokenFile, "token-file", "", "file that contains the token, mode 0600; it may be renewed meanwhile")
 	flags.StringVar(&a.Proposal, "proposal", "", "the proposal that pays (STARLING_PROPOSAL; default: the one in your token)")
 	flags.StringVar(&a.ca, "ca", "", "PEM file of a further CA to trust, for nodes and issuers (STARLING_CA)")
-	flags.DurationVar(&a.Timeout, "timeout", 30*time.Second, "timeout for the node's answers")
+	flags.DurationVar(&a.Timeout, "timeout", defaultTimeout, "timeout for the node's answers")
 	flags.StringVarP(&a.Output, "format", "o", "", "table, json or yaml; also csv for statement, history and audit, and jsonl for history and audit")
 	_ = root.MarkPersistentFlagFilename("ca", "pem", "crt")
 	root.MarkFlagsMutuallyExclusive("token", "token-file")
