@@ -6,6 +6,9 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"starling/federation/identity"
+	nodesite "starling/node/site"
 )
 
 func TestPromise2ProgramsOutliveTheirNode(t *testing.T) {
@@ -137,5 +140,33 @@ func TestPromise7ACancelledAttemptIsRecordedThoughTheClockWasSetBackBeforeItsSta
 		f.b.start()
 		f.b.do(alice, "cancel %s", id)
 		f.eventually("the attempt's end on record", func() bool { return f.a.attempts()[0].Phase == "ABANDONED" })
+	})
+}
+
+// Each job has its own node to take it over. The array's can't reach the log, so the lost site is back before that acts.
+func TestPromise16AnArrayDoesNotEndBeforeARunThatWasTakenOver(t *testing.T) {
+	simulate(t, 5, func(t *testing.T, f *federation) {
+		for _, s := range f.others(f.b) {
+			s.do(operator, "drain")
+		}
+		array := f.b.submit(alice, "--array 1-4 -- sim scan 50s")
+		f.eventually("all runs to start", func() bool { return len(f.starts("scan")) == 4 })
+		for _, s := range f.others(f.b) {
+			s.do(operator, "resume")
+		}
+		f.settle()
+		id, err := identity.ParseUUID(array)
+		require.NoError(t, err)
+		taker := f.site(string(nodesite.Rendezvous(id[:], []identity.NodeName{"a", "c", "d", "e"})))
+		f.isolate(f.b)
+		time.Sleep(takeover / 2)
+		taker.holdOutbox(true)
+		time.Sleep(takeover)
+		f.mendLinks()
+		time.Sleep(5 * time.Second)
+		taker.holdOutbox(false)
+		f.settle()
+		f.a.await(alice, array, "COMPLETED")
+		require.Empty(t, f.startsWhere(func(s start) bool { return s.end == "" }))
 	})
 }

@@ -141,7 +141,7 @@ func (t *takeover) takeOver(ctx context.Context, id identity.UUID, confirmed map
 		return err
 	}
 	node := identity.NodeName(k.Custodian())
-	if !t.lost(node) || !t.witnessed(ctx, k) || !t.tried.due(id, k.Epoch, t.Now()) {
+	if !t.lost(node) || t.awaitsArray(ctx, k) || !t.witnessed(ctx, k) || !t.tried.due(id, k.Epoch, t.Now()) {
 		return nil
 	}
 	if _, known := confirmed[node]; !known {
@@ -160,6 +160,16 @@ func (t *takeover) takeOver(ctx context.Context, id identity.UUID, confirmed map
 		return t.note(ctx, k, why, t.tried)
 	}
 	return t.place(ctx, k, node, reason, t.tried)
+}
+
+// awaitsArray reports whether a run's array has yet to be taken from the same node. If that node returned in between, the
+// array would go on counting the run's superseded end.
+func (t *takeover) awaitsArray(ctx context.Context, run *site.Kept) bool {
+	if run.RunOf == "" {
+		return false
+	}
+	array, _ := t.Kept(ctx, run.Described.Part.Of)
+	return array != nil && array.Custodian() == run.Custodian() && array.Closed == "" && array.Note == "" // a note says why it stays
 }
 
 // witnessed reports whether the record has a second site's word that a session's node is silent, or needs none.
