@@ -40,3 +40,24 @@ func TestTheReadersOfTheRecordSleepUntilItChanges(t *testing.T) {
 		assert.Equal(t, after, f.b.workerCalls(t))
 	})
 }
+
+// The outage ends at two points between the tries of a job that has waited for minutes.
+func TestPromise10AJobStartsSoonAfterTheSiteOfItsInputsIsBack(t *testing.T) {
+	for _, outage := range []time.Duration{240 * time.Second, 270 * time.Second} {
+		t.Run(outage.String(), func(t *testing.T) {
+			simulate(t, 3, func(t *testing.T, f *federation) {
+				fit := f.a.submit(alice, "--site b -- sim fit 1s")
+				f.a.await(alice, fit, "COMPLETED")
+				gate := f.a.submit(alice, "--site a -- sim gate 40s")
+				for _, flags := range []string{"", "--array 1"} {
+					f.a.submit(alice, "%s --after %s --data session:%s -- sim plot 1s", flags, gate, fit)
+				}
+				f.isolate(f.b)
+				time.Sleep(outage)
+				f.mendLinks()
+				f.settle()
+				require.True(t, within(20*time.Second, func() bool { return len(f.starts("plot")) == 2 }))
+			})
+		})
+	}
+}

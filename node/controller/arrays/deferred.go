@@ -174,13 +174,10 @@ func (svc *Service) notPlaced(tx *engine.Tx, s *store.Session, why error) {
 			s.Messages = store.RestateMessage(s.Messages, m)
 			store.Note(s, store.Step{At: now, Message: m.Text})
 		case errors.Is(why, ErrNoMajority) || isTooEarly(why): // neither a partition nor an earlier step fails a job, however long it lasts
-			d.Refused = max(d.Refused, now.Add(-majorityPause))
+			d.Refused = max(d.Refused, now.Add(-outagePause))
 		case now.Sub(d.Refused) >= scheduling.SpanOf(svc.Sessions.Lapse):
 			failUnstarted(s, now, "the job couldn't start for {time}, and is given up: {reason}", "time", svc.Sessions.Lapse.String(), "reason", reasonOf(why))
 		}
 	})
-	t.pausedUntil = now.Add(min(max(now.Sub(s.Deferred.Refused), shortest), longest))
+	t.pausedUntil = now.Add(pauseAfter(why, now.Sub(s.Deferred.Refused)))
 }
-
-// majorityPause bounds the pause of a job that waits for a majority.
-const majorityPause = 15 * scheduling.Second

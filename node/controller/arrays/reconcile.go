@@ -247,7 +247,7 @@ func (svc *Service) refused(tx *engine.Tx, s *store.Session, why error) {
 			store.Tell(s, now, ivoa.LevelWarn, "no run can start at present: {reason}", "reason", reason)
 		}
 		if isTooEarly(why) {
-			a.Refused = max(a.Refused, now.Add(-majorityPause))
+			a.Refused = max(a.Refused, now.Add(-outagePause))
 		}
 		if now.Sub(a.Refused) >= scheduling.SpanOf(svc.Sessions.Lapse) {
 			left := a.Pending()
@@ -260,7 +260,7 @@ func (svc *Service) refused(tx *engine.Tx, s *store.Session, why error) {
 			progress(s, now)
 		}
 	})
-	svc.stateOf(tx, s).pausedUntil = now.Add(min(max(now.Sub(s.Array.Refused), shortest), longest))
+	svc.stateOf(tx, s).pausedUntil = now.Add(pauseAfter(why, now.Sub(s.Array.Refused)))
 }
 
 // observe finds out which runs elsewhere have ended. It returns the array as it is then.

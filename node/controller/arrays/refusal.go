@@ -10,6 +10,7 @@ import (
 	"starling/node/broker/offers"
 	"starling/node/problem"
 	"starling/node/store"
+	"starling/scheduling"
 )
 
 // Why a run is refused, and whether waiting can help.
@@ -56,6 +57,17 @@ func isFinal(err error) bool {
 // isOutage reports whether a job is refused only because a site doesn't answer.
 func isOutage(err error) bool {
 	return errors.Is(err, ErrNoMajority) || problem.Is(err, problem.CodeUnavailable) || problem.Is(err, problem.CodeUnreachable)
+}
+
+// outagePause bounds the pause of a job that waits for other sites, since nothing tells it of their return.
+const outagePause = 15 * scheduling.Second
+
+// pauseAfter is how long to wait before the next try, when tries have been refused for some time.
+func pauseAfter(why error, refused scheduling.Span) scheduling.Span {
+	if isOutage(why) {
+		refused = min(refused, outagePause)
+	}
+	return min(max(refused, shortest), longest)
 }
 
 func unusableIfFinal(err error) error {
