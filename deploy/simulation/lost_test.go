@@ -237,3 +237,21 @@ func TestAnArrayWhoseSiteHasLostItCanStillBeFollowed(t *testing.T) {
 		assert.Len(t, f.starts("image"), 6)
 	})
 }
+
+func TestPromise9AJobThatWasGivenSupersededResultsSaysSo(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.c.do(operator, "drain")
+		fit := f.b.submit(alice, "--site b,c -- sim fit 20s")
+		f.awaitStart("fit")
+		f.c.do(operator, "resume")
+		f.settle()
+		f.isolate(f.b)
+		f.b.await(alice, fit, "COMPLETED")
+		f.b.occupy(3 * takeover)
+		plot := f.b.submit(alice, "--site b --data session:%s -- sim plot 1s", fit)
+		f.eventually("the takeover", func() bool { return len(f.starts("fit")) == 2 })
+		f.mendLinks()
+		f.b.await(alice, plot, "FAILED")
+		assert.Regexp(t, `has\s+ended\s+at\s+c,\s+so`, f.b.do(alice, "explain %s", plot))
+	})
+}
