@@ -78,6 +78,18 @@ func TestAUsersBadInputMakesNoSiteSick(t *testing.T) {
 	})
 }
 
+// The first machine fails while the second still fetches from a far site, which is no sign that the site is down.
+func TestAGangWithABadInputEnds(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		fit := f.b.submit(alice, "--site b -- sim fit 1s")
+		f.a.await(alice, fit, "COMPLETED")
+		f.delay(f.b, 25*time.Millisecond)
+		f.a.await(alice, f.a.submit(alice, "--site a --machines 2 --data session:%s -- sim tour 1s dead-url", fit), "FAILED")
+		f.settle()
+		assert.Len(t, f.a.attempts(), 1+3)
+	})
+}
+
 func (f *federation) assertNeverSick() {
 	f.t.Helper()
 	assert.False(f.t, strings.Contains(f.history.String(), "an executor is sick"), "an executor was sick")
