@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"fmt"
 	"path/filepath"
 	"testing"
 	"testing/synctest"
@@ -284,6 +285,20 @@ func TestAStepWaitsForAFullSite(t *testing.T) {
 		assert.Equal(t, problem.CodeRefused, codeOf(err), "%+v", s)
 		_, err = w.direct(alice, request(8), "")
 		assert.NoError(t, err, "others can wait")
+	})
+}
+
+func TestPromise9AStepAtAFullSiteIsToldWhyItCannotWait(t *testing.T) {
+	inTime(t, func(t *testing.T) {
+		w := newWorld(t, withEngine)
+		_, _, asks := w.engine(alice)
+		w.accepted(bob, request(7, lasting("PT2H")))
+		w.takeWork()
+		w.allocate(allocated(t, accounting.User("alice"), accounting.Hard, "100"))
+		_, err := w.direct(asks, request(1, lasting("PT10H")), "")
+		var no *problem.Problem
+		require.ErrorAs(t, err, &no)
+		assert.Contains(t, fmt.Sprint(no.Offers.Meta.Messages), "the limit is hard")
 	})
 }
 

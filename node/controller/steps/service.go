@@ -125,10 +125,10 @@ func (svc *Service) submit(ctx context.Context, caller identity.Caller, request 
 				return nil, refusal
 			}
 		}
-		if made, err = svc.sessions.Direct(ctx, caller, request, notices, key, how); err != nil {
+		if made, err = svc.sessions.Direct(ctx, caller, request, notices, key, how); err != nil && !fits {
 			return nil, refusal
 		}
-		return made, nil
+		return made, err
 	}
 }
 
