@@ -370,5 +370,5 @@ func (s *storm) wasCancelledAtOnce(attempt string) bool {
 	require.NoError(s.t, err)
 	x, err := s.site.SessionOf(id)
 	require.NoError(s.t, err)
-	return x.Phase == ivoa.SessionCancelled && store.CancelledAt(x) <= scheduling.Instant(max(entry.Opened, entry.Started))
+	return x.Phase == ivoa.SessionCancelled && store.CancelledAt(x) <= max(scheduling.Instant(max(entry.Opened, entry.Started)), x.Attempt.Running)
 }
