@@ -143,8 +143,11 @@ type lateOutbox struct {
 }
 
 func (l lateOutbox) Forward(ctx context.Context, node string, request []byte) ([]byte, error) {
-	if err := waitWhile(ctx, &l.site.outboxHeld); err != nil {
-		return nil, err
+	const askTerm = 6 // a leader asks that for every node's strong reads
+	if request[0] != askTerm {
+		if err := waitWhile(ctx, &l.site.outboxHeld); err != nil {
+			return nil, err
+		}
 	}
 	return l.next.Forward(ctx, node, request)
 }

@@ -61,7 +61,8 @@ func (m *machine) registration(addr netip.Addr) despatch.Registration {
 
 // Run implements executor.Backend.
 func (m *machine) Run(ctx context.Context, d *despatch.Despatch, report executor.Reporter) (despatch.Completion, error) {
-	defer m.site.f.endAttempt(m.site.name, time.Now())
+	despatched := time.Now()
+	defer m.site.f.endAttempt(m.site.name, despatched)
 	a, err := m.Attempt(d, report)
 	if err != nil {
 		return despatch.Completion{}, err
@@ -72,9 +73,13 @@ func (m *machine) Run(ctx context.Context, d *despatch.Despatch, report executor
 		return m.failure(errBroken), nil
 	}
 	var releasing time.Duration
-	defer func() { time.Sleep(releasing) }()
+	defer func() {
+		if time.Sleep(releasing); executor.Preempted(ctx) {
+			m.site.f.noteStopOrder(d.HistoryRef)
+		}
+	}()
 	return a.Perform(ctx, func(ctx context.Context, action string, r *despatch.Run) (*despatch.Completion, error) {
-		p := &program{machine: m, attempt: a, secrets: r.Secrets}
+		p := &program{machine: m, attempt: a, secrets: r.Secrets, despatched: despatched}
 		if err := p.parse(r.Executable); err != nil || len(p.Command) < 3 {
 			return work.Failure(executor.CodeUnsupported, false, fmt.Errorf("%s is no simulated program", r.Executable)), nil
 		}
@@ -122,8 +127,9 @@ type program struct {
 	Environment map[string]string
 
 	*machine
-	attempt *work.Attempt
-	secrets map[string]despatch.Token
+	attempt    *work.Attempt
+	secrets    map[string]despatch.Token
+	despatched time.Time
 }
 
 func (p *program) run(ctx context.Context, action string) (*despatch.Completion, error) {
@@ -162,7 +168,7 @@ func (p *program) launch(ctx context.Context, action string) error {
 	s := start{
 		tag: p.Command[1], index: p.Environment["STARLING_ARRAY_INDEX"], id: d.Session.UUID, attempt: d.HistoryRef,
 		site: p.site.name, executor: p.name, user: d.Identification.User.ID, proposal: d.Identification.Proposal.ID,
-		cores: int(d.Resources.Cores), booked: d.Resources, machines: d.Machines(), env: p.Environment,
+		cores: int(d.Resources.Cores), booked: d.Resources, machines: d.Machines(), env: p.Environment, despatched: p.despatched,
 		inputs: readTree(filepath.Join(a.Dir.Work(), "input")), checkpoint: readTree(a.CheckpointDir())["state"],
 	}
 	if d.Tracked != "" {
@@ -173,7 +179,7 @@ func (p *program) launch(ctx context.Context, action string) error {
 		s.rank = d.Gang.Rank
 	}
 	s = p.site.f.begin(s)
-	p.site.f.note("%s starts: %s, attempt %d, inputs %v", s, s.id, d.Attempt, s.inputs)
+	p.site.f.note("%s starts: %s, attempt %d, staged for %s, inputs %v", s, s.id, d.Attempt, s.began.Sub(s.despatched), s.inputs)
 	if !s.unmounted {
 		defer p.sendSteps(ctx, s)
 	}

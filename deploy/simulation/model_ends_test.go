@@ -67,7 +67,7 @@ func (sc *scenario) checkPhase(j *job) {
 	for _, s := range j.sightings {
 		why := sc.orderExcuse(order{typed: s.at, answered: s.at, site: s.site}, keepers)
 		if first := j.sightings[0].at; !ended(s.phase) { // the record may lack the end
-			why = cmp.Or(why, sc.delayed(first, first.Add(sc.recordTime()), s.at, keepers), sc.fault(down, s.at, s.at, s.site),
+			why = cmp.Or(why, sc.forgettable(first, keepers...), sc.delayed(first, first.Add(sc.recordTime()), s.at, keepers), sc.fault(down, s.at, s.at, s.site),
 				sc.fault(outage, s.at, s.at, keepers...).onlyIf(j.beforeFinalise))
 		}
 		sc.judge(j, "two ends", s.phase != phase, why, "it was %s at %s, and is %s", s.phase, s.at.UTC().Format(time.TimeOnly), phase)
@@ -165,8 +165,7 @@ func resultsIn(files map[string]string, dir string) (results []string) {
 func (sc *scenario) checkCommands(j *job) {
 	at := pick(sc.dice, sc.up()...)
 	succeeds := map[string]bool{"sessions": true, "wait": j.final.Phase == "COMPLETED"}
-	isArrayOfOne := j.beforeFinalise && len(j.after) > 0
-	if j.final.Phase == "COMPLETED" && !j.isArray() && !isArrayOfOne && !sc.since(closed, j.asked) {
+	if j.final.Phase == "COMPLETED" && !j.isArray() && !j.isArrayOfOne() && !sc.since(closed, j.asked) {
 		succeeds["history"] = true
 	}
 	for command, want := range succeeds {
@@ -198,7 +197,8 @@ func (sc *scenario) jobCommandExcuse(j *job, o outcome) excuse {
 // silentSiteOf returns the site with which the job's program was lost, if all have noticed and none has taken over yet.
 func (sc *scenario) silentSiteOf(j *job, at time.Time) string {
 	faults := sc.find(outage, at.Add(-takeover), time.Now())
-	if len(faults) != 1 || !faults[0].to.IsZero() || len(j.cancels)+len(j.runCancels) > 0 || sc.since(removed, j.asked) {
+	mayBeStopped := len(j.cancels)+len(j.runCancels) > 0 || j.maxFailures > 0 && len(j.failing) > 0
+	if len(faults) != 1 || !faults[0].to.IsZero() || mayBeStopped || sc.since(removed, j.asked) {
 		return ""
 	}
 	for _, s := range sc.startsWhere(j.owns) {

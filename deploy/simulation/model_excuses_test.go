@@ -93,7 +93,7 @@ func (sc *scenario) keepers(owner user, id string) []string {
 		sites := []string{sc.issuer(id)}
 		if sc.since(outage|sick|drained, time.Time{}) { // or nothing has an excuse
 			text := strings.Join(strings.Fields(sc.a.quietly(owner, "explain "+id).out), " ")
-			for _, found := range regexp.MustCompile(`(?:^\S+ \S+ at|moved from (\w+) to) (\w+)`).FindAllStringSubmatch(text, -1) {
+			for _, found := range regexp.MustCompile(`(?:^\S+ \S+ at|it was accepted at|moved from (\w+) to) (\w+)`).FindAllStringSubmatch(text, -1) {
 				sites = append(sites, found[1:]...)
 			}
 		}
@@ -135,7 +135,7 @@ func (sc *scenario) messageExcuse(at, message string, from, to time.Time) excuse
 		sc.fault(outage|drained, from, to, named...),
 		sc.hit(removed, time.Time{}, named...),
 		sc.fault(down|unrecorded, from, to, at).onlyIf(len(named) > 0), // it is the others that seem to be gone
-		cmp.Or(sc.fault(down, from, to, at), sc.noRecord(from, to, at)).onlyIf(says(`majority|leader|record`)),
+		cmp.Or(sc.fault(down, from, to, at), sc.noRecord(from, to, at)).onlyIf(says(`majority|leader|record|finalise`)),
 		sc.fault(noSpace, from, to, at).onlyIf(says(`disk|space`)),
 		sc.fault(unfinalised, from, to, sc.a.name).onlyIf(says(`finalise`)),
 	)

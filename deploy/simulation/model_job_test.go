@@ -96,6 +96,9 @@ func partName(index string) string { return fmt.Sprintf("part%02s", index) }
 
 func (j *job) isArray() bool { return j.indices[0] != "" }
 
+// isArrayOfOne reports whether nodes keep a job that waits for others as an array, as they do before finalise.
+func (j *job) isArrayOfOne() bool { return j.beforeFinalise && len(j.after) > 0 }
+
 // largeArray is the least size of an array that has many more runs than are under way at a time.
 const largeArray = 50
 
@@ -106,6 +109,10 @@ func (j *job) String() string {
 		return j.original.String() + "'"
 	}
 	return j.tag
+}
+
+func (j *job) readsOthers() bool {
+	return j.workdir || slices.ContainsFunc(j.after, func(d dependency) bool { return d.reads })
 }
 
 // followsFailure reports whether a predecessor fails, or was cancelled.

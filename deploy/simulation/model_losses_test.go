@@ -18,6 +18,11 @@ func (sc *scenario) forgotten(j *job) excuse {
 // unknown returns why no node may know a job any more. Only the archive knows one of a closed period, and before an
 // upgrade is finalised, only its site knows one that has ended.
 func (sc *scenario) unknown(j *job) excuse {
+	return cmp.Or(sc.forgotten(j), sc.hit(dataLoss, j.asked, sc.whereabouts(j)...).onlyIf(sc.since(closed|unfinalised, j.asked)))
+}
+
+// whereabouts returns the sites that may have a job, without asking any.
+func (sc *scenario) whereabouts(j *job) []string {
 	sites := []string{sc.issuer(j.id)}
 	for _, s := range sc.startsWhere(j.owns) {
 		sites = append(sites, s.site)
@@ -29,13 +34,14 @@ func (sc *scenario) unknown(j *job) excuse {
 			}
 		}
 	}
-	return cmp.Or(sc.forgotten(j), sc.hit(dataLoss, j.asked, sites...).onlyIf(sc.since(closed|unfinalised, j.asked)))
+	return sites
 }
 
 // uncounted returns why an array may have repeated a run: before an upgrade is finalised, the record lacks its first ones.
 func (sc *scenario) uncounted(j *job, s start) excuse {
 	id, _ := identity.ParseUUID(s.id)
-	return sc.takenOver(j.asked, j.final.end(), sc.keepers(j.owner, j.id)...).onlyIf(j.isArray() && sc.since(unfinalised, time.UnixMilli(id.Milliseconds())))
+	isFirstRun := (j.isArray() || j.isArrayOfOne()) && sc.since(unfinalised, time.UnixMilli(id.Milliseconds()))
+	return sc.takenOver(j.asked, j.final.end(), sc.keepers(j.owner, j.id)...).onlyIf(isFirstRun)
 }
 
 // resultsLost returns the loss of a disk at a site that had run the job.
@@ -113,6 +119,15 @@ func (sc *scenario) lostOnlyAttempt(j *job, end time.Time) excuse {
 	return sc.fault(outage|drained|sick, j.asked, end, sites...)
 }
 
+// inputSuperseded returns the takeover that has repeated a job whose first results this one may have been given.
+func (sc *scenario) inputSuperseded(j *job) excuse {
+	return anyExcuse(j.ancestors(), func(p *job) excuse {
+		return anyExcuse(sc.startsWhere(p.yields), func(s start) excuse {
+			return sc.interruption(p, s).onlyIf(slices.ContainsFunc(sc.startsOf(p, s.index), func(o start) bool { return o.number > s.number }))
+		})
+	}).onlyIf(j.readsOthers())
+}
+
 // failureExcuse returns the fault for which the manual lets the job end as FAILED.
 func (sc *scenario) failureExcuse(j *job) excuse {
 	const maxAttempts = 3
@@ -127,6 +142,8 @@ func (sc *scenario) failureExcuse(j *job) excuse {
 			}).onlyIf(len(starts) >= maxAttempts)
 		}),
 		sc.lostOnlyAttempt(j, end),
+		sc.inputSuperseded(j),
+		sc.resultsLost(j).onlyIf(j.grows && sc.isPoor(j.owner)), // with the message that lackedCredit looks for
 		sc.hit(dataLoss, j.asked, sc.keepers(j.owner, j.id)...).onlyIf(len(j.sites) == 1),
 	)
 }

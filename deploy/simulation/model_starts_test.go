@@ -71,7 +71,9 @@ func (sc *scenario) checkPredecessors(j *job, s start) {
 			if d.anyEnd { // a program that was given up or cancelled may run on at a site that can't be told
 				return anyExcuse(sc.startsWhere(p.owns), func(o start) excuse { return sc.runsOn(p, o, s.began) })
 			}
-			return sc.noRecord(s.began, s.began, slices.Concat(sc.routes(p), sc.route(j, s))...).onlyIf(d.index == "" && len(p.cancels)+len(p.runCancels) > 0)
+			endForgotten := anyExcuse(sc.startsWhere(p.yields), func(o start) excuse { return sc.forgettable(o.ended, o.site).onlyIf(!o.ended.After(s.began)) })
+			cancelUnknown := sc.noRecord(s.began, s.began, slices.Concat(sc.routes(p), sc.route(j, s))...).onlyIf(len(p.cancels)+len(p.runCancels) > 0)
+			return cmp.Or(endForgotten.onlyIf(p.final.Phase != "COMPLETED"), cancelUnknown).onlyIf(d.index == "")
 		})
 		preceded := slices.ContainsFunc(j.meant(d), func(p *job) bool { return sc.precedes(p, s, d) })
 		sc.judge(j, "predecessor ignored", !preceded, why, "%s, with inputs %v, after %s, which is %s", s, s.inputs, d.job, d.final.Phase)
@@ -150,12 +152,12 @@ func (sc *scenario) checkOrders(j *job, s start) {
 		}
 	}
 	// A run that had been despatched is tried again as it was.
-	if o := j.resized; o.ok && s.began.After(due(o)) && !isRetry {
-		sc.judge(j, "change ignored", s.booked.Memory < 2, cmp.Or(missed(o, s.began), sc.failedAttempt(s.id, j.asked, s.began).onlyIf(j.isArray())), "%s", s)
+	if o := j.resized; o.ok && s.despatched.After(due(o)) && !isRetry {
+		sc.judge(j, "change ignored", s.booked.Memory < 2, cmp.Or(missed(o, s.despatched), sc.failedAttempt(s.id, j.asked, s.began).onlyIf(j.isArray())), "%s", s)
 	}
 	for _, h := range j.holds {
 		if h.ok && h.covers(s) && !isRetry { // runs that have started go on
-			sc.judge(j, "started while held", s.began.After(due(h.order)) && s.began.Before(h.until), missed(h.order, s.began), "%s", s)
+			sc.judge(j, "started while held", s.despatched.After(due(h.order)) && s.despatched.Before(h.until), missed(h.order, s.despatched), "%s", s)
 		}
 	}
 }
@@ -183,12 +185,15 @@ func (sc *scenario) checkRestart(j *job, last start, later []start) {
 	superseded := anyExcuse(later[:min(1, len(later))], func(s start) excuse { return sc.takenOver(s.began, s.began, s.site) })
 	switch {
 	case j.noRestart:
-		sc.judge(j, "restarted against --no-restart", again, sc.forgettable(last.began, sc.route(j, last)...), "%s, then %v", last, later)
+		restored := sc.hit(dataLoss, last.began, sc.keepers(j.owner, j.id)...) != ""
+		why := cmp.Or(sc.forgettable(last.began, sc.route(j, last)...), sc.uncounted(j, last).onlyIf(restored))
+		sc.judge(j, "restarted against --no-restart", again, why, "%s, then %v", last, later)
 	case last.end == lost:
+	case last.end == failed && last.toldToStop: // its node can't tell whether that has failed it
 	case j.grows && last.end == failed && again && later[0].booked.Memory == 2*last.booked.Memory:
 	case last.end == preempted || last.end == yielded:
 		if again && j.machines == 1 {
-			why := cmp.Or(sc.interruption(j, last), sc.fault(outage, last.ended, later[0].began, last.site))
+			why := cmp.Or(sc.interruption(j, last), superseded, sc.fault(outage, last.ended, later[0].began, last.site))
 			sc.judge(j, "checkpoint lost", later[0].checkpoint != last.result(), why, "%s found %q after %s", later[0], later[0].checkpoint, last)
 		}
 	default:
@@ -202,7 +207,7 @@ func (sc *scenario) checkWait(j *job, s start) {
 	if j.uploads != nil || j.each || j.workdir {
 		needed = append(needed, j.askedAt, j.first().askedAt)
 	}
-	if j.workdir || slices.ContainsFunc(j.after, func(d dependency) bool { return d.reads }) {
+	if j.readsOthers() {
 		for _, p := range j.ancestors() {
 			needed = append(needed, sc.routes(p)...)
 		}
@@ -303,7 +308,8 @@ func (sc *scenario) checkSteps(j *job, engine start) {
 		if j.noRestart {
 			sc.judge(j, "restarted against --no-restart", seen[step.id], sc.hit(dataLoss, engine.began, route...), "%s", step)
 		}
-		sc.judge(j, "step outlived its engine", step.ended.Sub(engine.ended) > sc.orderTime(), sc.fault(outage, engine.ended, step.ended, route...), "%s", step)
+		why := cmp.Or(sc.fault(outage, engine.ended, step.ended, route...), sc.noMajority(engine.ended, engine.ended).onlyIf(step.site != engine.site))
+		sc.judge(j, "step outlived its engine", step.ended.Sub(engine.ended) > sc.orderTime(), why, "%s", step)
 		seen[step.id] = true
 	}
 }

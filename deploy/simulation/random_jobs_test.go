@@ -283,6 +283,9 @@ func (u *astronomer) refusalExcuse(j *job, o outcome) excuse {
 	why := cmp.Or(u.sc.commandExcuse(o), u.sc.hopeless(j), anyExcuse(j.after, func(d dependency) excuse {
 		return cmp.Or(u.sc.unknown(d.job), u.sc.resultsLost(d.job).onlyIf(d.index != ""))
 	}))
+	if j.fromCrate && strings.Contains(o.err, "hides values") { // which only the original's site has
+		why = cmp.Or(why, u.sc.fault(outage, j.asked, j.answered, append(u.sc.whereabouts(j.original), o.site)...))
+	}
 	if j.original != nil {
 		return cmp.Or(why, u.sc.unknown(j.original))
 	}

@@ -26,6 +26,8 @@ type start struct {
 	checkpoint     string            // the result() of the start that saved the checkpoint which this one found
 	refusal        string            // of one of its steps, if it is a workflow's engine
 	unmounted      bool              // its machine had lost a mount, so it failed at once
+	toldToStop     bool              // for a drain or an urgent job, before its end was reported
+	despatched     time.Time         // before its inputs were staged
 	began, ended   time.Time
 	end            string // "" while it runs
 }
@@ -70,6 +72,14 @@ func (w *witness) finish(s start, end string, at time.Time) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.all[s.number-1].end, w.all[s.number-1].ended = end, at
+}
+
+func (w *witness) noteStopOrder(attempt string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for i, s := range w.all {
+		w.all[i].toldToStop = s.toldToStop || s.attempt == attempt
+	}
 }
 
 func (w *witness) stepRefused(engine start, err error) {
