@@ -86,6 +86,10 @@ func (p *Port) receive(bare net.Conn, greeted func()) {
 	}
 	_ = bare.SetDeadline(time.Time{})
 	greeted()
+	if said.protocol == protocolHTTP && taken.awaitRequest() != nil {
+		_ = taken.Close()
+		return
+	}
 	ctx, cancel := context.WithTimeout(p.ctx, p.patience)
 	defer cancel()
 	if err := p.queueOf(said.protocol).hand(ctx, taken); err != nil {

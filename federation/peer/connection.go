@@ -1,6 +1,7 @@
 package peer
 
 import (
+	"bufio"
 	"crypto/tls"
 	"fmt"
 	"net"
@@ -12,8 +13,9 @@ import (
 
 // connection is one that was greeted. Closing it tells the port.
 type connection struct {
-	net.Conn          // private, if there is TLS
-	bare     net.Conn // what lies below
+	net.Conn               // private, if there is TLS
+	bare     net.Conn      // what lies below
+	in       *bufio.Reader // of Conn, for awaitRequest
 	port     *Port
 	caller   string // "" if this node has called
 	peer     Peer
@@ -31,16 +33,24 @@ func (p *Port) newConnection(conn, bare net.Conn, protocol string, peer Peer, ca
 	if caller == "" {
 		direction = "out"
 	}
-	c := &connection{Conn: conn, bare: bare, port: p, peer: peer, caller: caller, gauge: p.metrics.open(protocol, direction)}
+	c := &connection{Conn: conn, bare: bare, in: bufio.NewReaderSize(conn, 1), port: p, peer: peer, caller: caller, gauge: p.metrics.open(protocol, direction)}
 	if private, ok := conn.(*tls.Conn); ok {
 		c.end = time.AfterFunc(p.credentials.Left(private.ConnectionState()), func() { _ = bare.Close() })
 	}
 	return c
 }
 
+// awaitRequest waits for the first byte. net/http would give it no longer than a header, but a client keeps a connection
+// that it has dialled in vain like any idle one.
+func (c *connection) awaitRequest() error {
+	_ = c.SetReadDeadline(time.Now().Add(idleTimeout))
+	_, err := c.in.Peek(1)
+	return err
+}
+
 // Read is described at net.Conn.
 func (c *connection) Read(b []byte) (int, error) {
-	n, err := c.Conn.Read(b)
+	n, err := c.in.Read(b)
 	if c.promised != "" && err == nil { // there is one reader only
 		if own := c.port.federation(); own == c.promised {
 			c.promised = ""
