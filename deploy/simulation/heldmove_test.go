@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -20,5 +21,22 @@ func TestPromise18AQueuedJobIsTakenOverWithItsHold(t *testing.T) {
 		require.Empty(t, f.starts("fit"))
 		f.c.do(alice, "release %s", id)
 		f.c.await(alice, id, "COMPLETED")
+	})
+}
+
+func TestPromise9AHoldSaysThatARunIsStuckBetweenSites(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.c.do(operator, "drain")
+		f.b.occupy(time.Hour)
+		array := f.a.submit(alice, "--site b,c --array 1 -- sim scan 1s")
+		f.settle()
+		f.delay(f.c, 700*time.Millisecond)
+		f.delay(f.b, 175*time.Millisecond)
+		f.c.do(operator, "resume")
+		f.eventually("the run to leave", func() bool { return strings.Contains(f.b.quietly(alice, "explain "+array+"_1").out, "moving") })
+		f.c.fillDisk(true)
+		for range 10 { // the last try and the timeout come at the same instant
+			require.Contains(t, f.a.try(alice, "hold %s", array).err, "it is moving from b to c")
+		}
 	})
 }

@@ -124,7 +124,8 @@ func (u *astronomer) change(command string, j *job, refusedIn ...string) order {
 	if o.status != 0 && !tooLate { // this node may hear of it a moment after the job's own
 		tooLate = within(u.sc.recordTime(), func() bool { return slices.Contains(refusedIn, u.lookAt(u.sc.site(o.site), j)) })
 	}
-	if !starting && !tooLate {
+	unpaid := command != "cancel" && u.sc.isPoor(u.user) && strings.Contains(o.err, "it is moving from") // it has given its hold back
+	if !starting && !tooLate && !unpaid {
 		u.sc.judge(j, "order refused", o.status != 0, cmp.Or(u.sc.jobCommandExcuse(j, o), homeless), "%s: %s", command, o.err)
 	}
 	return o.order()

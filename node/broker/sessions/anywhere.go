@@ -25,8 +25,13 @@ const updateTimeout = 5 * fanout.Patience
 func (svc *Service) updateAnywhere(ctx context.Context, caller identity.Caller, id identity.UUID, update ivoa.Update) error {
 	ctx, cancel := context.WithTimeout(ctx, updateTimeout)
 	defer cancel()
+	var last error
 	for {
-		if moving, err := svc.tryUpdate(ctx, caller, id, update); !moving || !backoff.Sleep(ctx, absentPoll) {
+		moving, err := svc.tryUpdate(ctx, caller, id, update)
+		if err != nil && last != nil && ctx.Err() != nil { // a try that was cut short knows less
+			return last
+		}
+		if last = err; !moving || !backoff.Sleep(ctx, absentPoll) {
 			return err
 		}
 	}
