@@ -87,3 +87,19 @@ func TestPromise9ASiteThatCannotGetAnAllowanceSaysSoThroughAnotherNode(t *testin
 		require.Contains(t, strings.Join(strings.Fields(o.err), " "), "can't reach the federation's record")
 	})
 }
+
+// The other site's refusal leaves too little time to hear this one's.
+func TestPromise9ASubmissionThatRunsOutOfTimeSaysWhatKeptIt(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		leader, asked, idle := f.roles()
+		leader.do(operator, "allocate user:carol 100 core-hours --reason test")
+		asked.occupy(time.Hour)
+		f.settle()
+		asked.holdOutbox(true)
+		idle.holdOutbox(true)
+		o := asked.try(carol, "run --detach --site %s,%s -- sim fit 1s", asked.name, idle.name)
+		asked.holdOutbox(false)
+		idle.holdOutbox(false)
+		require.Contains(t, strings.Join(strings.Fields(o.err), " "), "can't reach the federation's record")
+	})
+}

@@ -64,10 +64,15 @@ func (svc *Service) takeBest(ctx context.Context, caller identity.Caller, offers
 				return nil, err
 			}
 		}
+		before := err
 		if offer.elsewhere == nil {
 			s, err = svc.Update(ctx, caller, offer.id, ivoa.SetPhase(ivoa.SessionAccepted), key)
 		} else {
 			s, err = svc.takeElsewhere(ctx, caller, offer.elsewhere, key)
+		}
+		if before != nil && errors.Is(err, context.DeadlineExceeded) {
+			return nil, &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: 5 * time.Second, Detail: problem.Reason(before) +
+				"; nor was the next offer accepted in time. Ask again, or look at job " + offer.id.String()}
 		}
 		var refused *problem.Problem
 		if err == nil || !errors.As(err, &refused) || refused.Code != problem.CodeConflict {
