@@ -52,6 +52,7 @@ type Attempt struct {
 	trying []*booking.Executor // the sick ones whose trial it is
 
 	inputUnreachable bool // it has asked for a file at a node that is down
+	membersStopped   bool
 
 	overflowed bool            // it has listed more than MaxFiles
 	results    *store.Results  // of its completion

@@ -206,6 +206,7 @@ func (m *member) letGo() {
 }
 
 func (a *Attempt) stopMembers(stop despatch.Stop) {
+	a.membersStopped = true
 	for _, m := range a.members {
 		if m.stop == nil {
 			m.stop = &stop

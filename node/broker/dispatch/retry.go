@@ -31,10 +31,11 @@ func (a *Attempt) mayTryAgain(s *store.Session, c despatch.Completion) bool {
 		(a.Stop == nil || a.Stop.Reason == despatch.StopMachineFailed) && a.svc.triesLeft(s)
 }
 
-// NoteUnreachableInput notes that a session's attempt has asked for a file at a node that is down.
+// NoteUnreachableInput notes that a session's attempt has asked for a file at a node that is down. A request that an
+// order to stop has cut short shows nothing of that node.
 func (svc *Service) NoteUnreachableInput(s *store.Session) {
 	svc.Engine.Decide(func(tx *engine.Tx) {
-		if a := svc.state(tx).attempts[s.Attempt.Ref]; a != nil {
+		if a := svc.state(tx).attempts[s.Attempt.Ref]; a != nil && a.Stop == nil && !a.membersStopped {
 			a.inputUnreachable = true
 		}
 	})

@@ -177,7 +177,7 @@ func (svc *Service) Staged(ctx context.Context, caller identity.Caller, ref iden
 		return nil, err
 	}
 	file, err := svc.openInput(ctx, s, action)
-	if problem.Is(err, problem.CodeUnreachable) && ctx.Err() == nil { // an executor that is stopped doesn't wait for the answer
+	if p, ok := errors.AsType[*problem.Problem](err); ok && p.Code == problem.CodeUnreachable {
 		svc.dispatch.NoteUnreachableInput(s)
 	}
 	return file, err
