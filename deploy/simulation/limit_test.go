@@ -88,18 +88,20 @@ func TestPromise9ASiteThatCannotGetAnAllowanceSaysSoThroughAnotherNode(t *testin
 	})
 }
 
-// The other site's refusal leaves too little time to hear this one's.
+// The first site's refusal leaves too little time to hear the second's.
 func TestPromise9ASubmissionThatRunsOutOfTimeSaysWhatKeptIt(t *testing.T) {
 	simulate(t, 3, func(t *testing.T, f *federation) {
-		leader, asked, idle := f.roles()
+		leader, busy, idle := f.roles()
 		leader.do(operator, "allocate user:carol 100 core-hours --reason test")
-		asked.occupy(time.Hour)
+		busy.occupy(time.Hour)
 		f.settle()
-		asked.holdOutbox(true)
-		idle.holdOutbox(true)
-		o := asked.try(carol, "run --detach --site %s,%s -- sim fit 1s", asked.name, idle.name)
-		asked.holdOutbox(false)
-		idle.holdOutbox(false)
-		require.Contains(t, strings.Join(strings.Fields(o.err), " "), "can't reach the federation's record")
+		for _, s := range f.others(leader) {
+			s.holdOutbox(true)
+			defer s.holdOutbox(false)
+		}
+		for _, asked := range []*site{busy, leader} {
+			o := asked.try(carol, "run --detach --site %s,%s -- sim fit 1s", busy.name, idle.name)
+			require.Contains(t, strings.Join(strings.Fields(o.err), " "), "can't reach the federation's record")
+		}
 	})
 }

@@ -70,9 +70,9 @@ func (svc *Service) takeBest(ctx context.Context, caller identity.Caller, offers
 		} else {
 			s, err = svc.takeElsewhere(ctx, caller, offer.elsewhere, key)
 		}
-		if before != nil && errors.Is(err, context.DeadlineExceeded) {
+		if before != nil && err != nil && ctx.Err() != nil {
 			return nil, &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: 5 * time.Second, Detail: problem.Reason(before) +
-				"; nor was the next offer accepted in time. Ask again, or look at job " + offer.id.String()}
+				"; nor was the next offer accepted in time. Ask again, here and with the same Idempotency-Key if you gave one; or look at job " + offer.id.String()}
 		}
 		var refused *problem.Problem
 		if err == nil || !errors.As(err, &refused) || refused.Code != problem.CodeConflict {

@@ -125,7 +125,7 @@ func (svc *Service) submit(ctx context.Context, caller identity.Caller, request 
 				return nil, refusal
 			}
 		}
-		if made, err = svc.sessions.Direct(ctx, caller, request, notices, key, how); err != nil && !fits {
+		if made, err = svc.sessions.Direct(ctx, caller, request, notices, key, how); !fits && problem.Is(err, problem.CodeRefused) {
 			return nil, refusal
 		}
 		return made, err
