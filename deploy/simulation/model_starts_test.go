@@ -170,13 +170,10 @@ func (sc *scenario) interruption(j *job, s start) excuse {
 		return cmp.Or(sc.takenOver(s.began, reported, site), sc.takenOver(reported, reported.Add(2*takeover), site).onlyIf(unreported))
 	}
 	why := cmp.Or(replacedAt(s.site), sc.lasting(powerCut|paused, s.began, reported, s.site))
-	switch {
-	case j.isArray():
-		return cmp.Or(why, anyExcuse(sc.keepers(j.owner, j.id), replacedAt))
-	case j.machines > 1:
-		return cmp.Or(why, sc.fault(sick|down, s.began, s.ended, s.site))
+	if j.isArray() {
+		why = cmp.Or(why, anyExcuse(sc.keepers(j.owner, j.id), replacedAt))
 	}
-	return why
+	return cmp.Or(why, sc.fault(sick|down, s.began, s.ended, s.site).onlyIf(j.machines > 1))
 }
 
 // checkRestart checks that a program starts again only if its last start came to nothing, or the record couldn't know of it.

@@ -138,6 +138,13 @@ func (t *timeline) delayed(sent, due, until time.Time, sites []string) excuse {
 	return t.fault(outage, sent, due, sites...)
 }
 
+// awaitsFinalise reports whether a site may not have heard of `nodes finalise` at a time.
+func (t *timeline) awaitsFinalise(site string, at time.Time) bool {
+	return slices.ContainsFunc(t.find(unfinalised, time.Time{}, time.Now()), func(i incident) bool {
+		return t.overlaps(i, at, time.Now()) || t.delayed(i.to, i.to.Add(t.recovery), at, []string{site}) != ""
+	})
+}
+
 // noMajority returns the fault that may have left too few nodes between two times.
 func (sc *scenario) noMajority(from, to time.Time) excuse {
 	absent := map[string]bool{}
