@@ -86,7 +86,7 @@ func (p *Port) receive(bare net.Conn, greeted func()) {
 	}
 	_ = bare.SetDeadline(time.Time{})
 	greeted()
-	if said.protocol == protocolHTTP && taken.awaitRequest() != nil {
+	if said.protocol == protocolHTTP && !taken.peer.Newcomer && taken.awaitRequest() != nil {
 		_ = taken.Close()
 		return
 	}

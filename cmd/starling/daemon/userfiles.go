@@ -11,7 +11,7 @@ import (
 )
 
 // uploadBusyTimeout is how long an upload waits for another of the same file, before its client is told to try again.
-// Clients wait 30 s for an answer.
+// Clients may wait only 30 s for an answer.
 const uploadBusyTimeout = 10 * time.Second
 
 // openUserFiles opens the store of the files that users send; nil where none are taken.

@@ -136,3 +136,12 @@ func (svc *Service) copiedOrigin(ctx context.Context, s *store.Session) (*store.
 	}
 	return nil, problem.New(problem.CodeGone, lost+": %s", s.ID, advice)
 }
+
+// hasEndedElsewhere reports whether a session that this node once had has ended at another, which is alive.
+func (svc *Service) hasEndedElsewhere(s *store.Session) bool {
+	if s.Absent == nil || s.Absent.EndedAt == svc.Name || !svc.Peer(s.Absent.EndedAt).Alive {
+		return false
+	}
+	_, err := svc.SessionOf(s.ID)
+	return err == nil
+}

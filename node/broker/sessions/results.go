@@ -62,7 +62,7 @@ func (svc *Service) FinalResults(reader identity.Caller, id identity.UUID) (*Res
 	if !store.Terminal(s.Phase) {
 		return nil, problem.New(problem.CodeConflict, "job %s is %s: its results can be read when it has ended", id, s.Phase)
 	}
-	if s.Absent != nil && s.Absent.EndedAt != svc.Name && svc.Peer(s.Absent.EndedAt).Alive {
+	if svc.hasEndedElsewhere(s) {
 		return nil, problem.New(problem.CodeGone, "job %s has ended at %s, so its results at %s don't count; submit the job that reads them again", id, s.Absent.EndedAt, svc.Name)
 	}
 	if s.In(store.StageAborting) {
