@@ -1,7 +1,7 @@
 package simulation
 
 import (
-	"strings"
+	"regexp"
 	"testing"
 	"time"
 
@@ -30,11 +30,13 @@ func TestPromise9AHoldSaysThatARunIsStuckBetweenSites(t *testing.T) {
 		f.b.occupy(time.Hour)
 		array := f.a.submit(alice, "--site b,c --array 1 -- sim scan 1s")
 		f.settle()
+		run, leaves := f.b.documents(alice, "partOf="+array)[0].Meta.UUID, regexp.MustCompile(`leaving|moving`)
 		f.delay(f.c, 700*time.Millisecond)
 		f.delay(f.b, 175*time.Millisecond)
 		f.c.do(operator, "resume")
-		f.eventually("the run to leave", func() bool { return strings.Contains(f.b.quietly(alice, "explain "+array+"_1").out, "moving") })
+		f.eventually("the run to leave", func() bool { return leaves.MatchString(f.b.quietly(alice, "explain "+run).out) })
 		f.c.fillDisk(true)
+		time.Sleep(10 * time.Second)
 		for range 10 { // the last try and the timeout come at the same instant
 			require.Contains(t, f.a.try(alice, "hold %s", array).err, "it is moving from b to c")
 		}
