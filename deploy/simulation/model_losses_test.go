@@ -144,6 +144,6 @@ func (sc *scenario) failureExcuse(j *job) excuse {
 		sc.lostOnlyAttempt(j, end),
 		sc.inputSuperseded(j),
 		sc.resultsLost(j).onlyIf(j.grows && sc.isPoor(j.owner)), // with the message that lackedCredit looks for
-		sc.hit(dataLoss, j.asked, sc.keepers(j.owner, j.id)...).onlyIf(len(j.sites) == 1),
+		sc.hit(dataLoss, j.asked, slices.Concat(j.sites, sc.keepers(j.owner, j.id))...).onlyIf(len(j.sites) == 1),
 	)
 }
