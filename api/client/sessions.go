@@ -15,6 +15,7 @@ import (
 
 	"starling/api/ivoa"
 	"starling/api/submit"
+	"starling/federation/backoff"
 )
 
 // answerLimits bound the documents of a node, which are larger than requests.
@@ -77,10 +78,21 @@ func (c *Conflict) Error() string {
 // then. Where the session doesn't allow that the error is a *Conflict.
 func (c *Client) SetPhase(ctx context.Context, id string, phase ivoa.SessionPhase) (*ivoa.Session, error) {
 	session, fits, err := c.update(ctx, id, ivoa.SetPhase(phase))
+	for tries := 1; phase == ivoa.SessionCancelled && tries < cancelTries && isMomentary(err) && backoff.Sleep(ctx, time.Second); tries++ {
+		session, fits, err = c.update(ctx, id, ivoa.SetPhase(phase))
+	}
 	if err == nil && !fits {
 		return nil, &Conflict{phase, session}
 	}
 	return session, err
+}
+
+// cancelTries is enough for a job that is just moving between far sites.
+const cancelTries = 4
+
+func isMomentary(err error) bool {
+	p, is := errors.AsType[*Problem](err)
+	return is && p.Status == http.StatusServiceUnavailable && p.retryAfter == time.Second
 }
 
 // SetDuration gives a session that waits more time, so much in all, and returns it as it is

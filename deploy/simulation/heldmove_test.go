@@ -42,3 +42,17 @@ func TestPromise9AHoldSaysThatARunIsStuckBetweenSites(t *testing.T) {
 		}
 	})
 }
+
+// The site looks up the job's inputs far away before it takes the job. Some of these cancels come meanwhile.
+func TestPromise7AJobCanBeCancelledAtTheSiteThatIsTakingIt(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.delay(f.b, 175*time.Millisecond)
+		for wait := time.Duration(0); wait < 4*time.Second; wait += 200 * time.Millisecond {
+			tag := "flag" + wait.String()
+			id := f.a.submit(alice, "--site b --data session:%s -- sim solve 1h", f.a.submit(alice, "--site a -- sim %s 10s", tag))
+			time.Sleep(time.Until(f.awaitStart(tag).began.Add(10*time.Second + wait)))
+			f.b.do(alice, "cancel %s", id)
+			f.a.await(alice, id, "CANCELLED")
+		}
+	})
+}

@@ -3,6 +3,7 @@ package sessions
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"starling/accounting"
@@ -41,10 +42,14 @@ func (svc *Service) closeAbsent(ctx context.Context, caller identity.Caller, s *
 	case closed.Phase != phase && store.Terminal(closed.Phase): // its own end reached the log first
 		return svc.closeAbsent(ctx, caller, closed, phase, key)
 	case closed.Phase != phase && closed.Absent != nil: // the log has refused it
-		return nil, &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: time.Second, Detail: "the job is not cancelled: it has just moved, or its site is back; try again"}
+		return nil, errJustMoved()
 	default:
 		return svc.asDecided(caller, closed)
 	}
+}
+
+func errJustMoved() error {
+	return &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: time.Second, Detail: "the job is not cancelled: it has just moved, or its site is back; try again"}
 }
 
 // witnessTimeout is how long a cancel waits for a second site to find the job's site silent. That takes about 3 s.
@@ -59,6 +64,9 @@ func (svc *Service) awaitCustodianOrWitness(ctx context.Context, caller identity
 		if k == nil {
 			return nil, err
 		}
+		if slices.Contains(caller.Via, identity.NodeName(k.Custodian())) { // which hadn't heard of the move, and can't be called back
+			return nil, errJustMoved()
+		}
 		if cancelled := svc.cancelAt(soon, caller, identity.NodeName(k.Custodian()), id); cancelled != nil {
 			return cancelled, nil
 		}
@@ -72,8 +80,13 @@ func (svc *Service) awaitCustodianOrWitness(ctx context.Context, caller identity
 	}
 }
 
-// cancelAt returns nil unless another living node has cancelled a session.
+// cancelAt returns nil unless a living node has cancelled a session. It may have arrived at this one meanwhile.
 func (svc *Service) cancelAt(ctx context.Context, caller identity.Caller, node identity.NodeName, id identity.UUID) *ivoa.Session {
+	arrived := false
+	if svc.Engine.Decide(func(tx *engine.Tx) { arrived = ownLive(tx, id) != nil }); arrived {
+		cancelled, _ := svc.Update(ctx, caller, id, ivoa.SetPhase(ivoa.SessionCancelled), "")
+		return cancelled
+	}
 	if node == svc.Name || !svc.Peer(node).Alive || len(caller.Via) > 1 { // nodes whose records differ would pass it back and forth
 		return nil
 	}
