@@ -61,8 +61,8 @@ func (p *program) sendSteps(ctx context.Context, engine start) {
 	}
 	for _, duration := range []string{"3s", "70s"} {
 		var step struct{ ID string }
-		task := fmt.Sprintf(`{"inputs": [{"path": "/input/script", "content": %q}%s],
-			"executors": [{"image": "sim", "command": ["sim", "%s/step", %q], "env": {"ENGINE": %q}}]}`, stepInput, stored, engine.tag, duration, engine.result())
+		task := fmt.Sprintf(`{"inputs": [{"path": "/input/script", "content": %q}%s], "resources": {"cpu_cores": %d},
+			"executors": [{"image": "sim", "command": ["sim", "%s/step", %q], "env": {"ENGINE": %q}}]}`, stepInput, stored, engine.cores, engine.tag, duration, engine.result())
 		err := p.site.call(ctx, token.Reveal(), http.MethodPost, "/ga4gh/tes/v1/tasks", task, &step)
 		p.site.f.note("%s sends step %s (error: %.300v)", engine, step.ID, err)
 		if err != nil && ctx.Err() == nil {

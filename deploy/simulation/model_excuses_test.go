@@ -60,7 +60,7 @@ func (sc *scenario) judge(j *job, check string, violated bool, why excuse, forma
 		sc.violation(check, "%s: %s", j, fmt.Sprintf(format, args...))
 		if j.id != "" {
 			story := sc.a.quietly(j.owner, "explain "+j.id).text()
-			if run := regexp.MustCompile(`has FAILED,\s+job\s+(\S+)`).FindStringSubmatch(story); run != nil {
+			if run := regexp.MustCompile(`has FAILED,\s+job\s+([\w-]+)`).FindStringSubmatch(story); run != nil {
 				story += "\n" + sc.a.quietly(j.owner, "explain "+run[1]).text()
 			}
 			sc.note("%s", story)

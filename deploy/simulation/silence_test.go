@@ -129,3 +129,31 @@ func TestPromise9ARunThatCannotBeFoundNamesTheSiteThatIsMissing(t *testing.T) {
 		f.b.holdOutbox(false)
 	})
 }
+
+// Promise 9. An engine that is told NO may send its step again, and both would run.
+func TestAStepWhoseAcceptanceIsUnknownIsNotCalledRefused(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.c.do(operator, "drain")
+		f.b.occupy(time.Hour)
+		f.a.stopWorker()
+		f.a.config.Capacity.Cores = 1
+		f.a.start()
+		f.settle()
+		const oneWay = 300 * time.Millisecond
+		f.delay(f.b, oneWay)
+		request := `{"compute": {"kind": "simple-compute", "cores": {"min": 2}}, ` + workflowRequest("flow", []string{"sim", "flow", "30s"})[1:]
+		f.a.do(alice, "run --detach -f %s", f.file("flow.json", request))
+		f.awaitStart("flow") // on the only machine of a that has two cores, so its steps can only wait at b
+		offersAtB := func() int {
+			var offers struct{ Sessions []any }
+			require.NoError(t, f.b.get(alice, "/sessions?here=true&parts=true&phase=OFFERED,REJECTED", &offers))
+			return len(offers.Sessions)
+		}
+		before := offersAtB()
+		f.eventually("an offer for the step", func() bool { return offersAtB() > before })
+		time.Sleep(oneWay) // the offer arrives, but not its acceptance
+		f.isolate(f.b)
+		f.eventually("the step's answer", func() bool { return f.starts("flow")[0].refusal != "" })
+		require.Contains(t, f.history.String(), "so it is unknown whether job")
+	}, withEngine)
+}

@@ -141,7 +141,10 @@ func (s *site) startWorker() {
 	p := &process{name: s.name + "/" + worker, host: s.f.network.Host(s.addr.Next())}
 	client := &despatch.Client{
 		Base: s.config.URL, Token: s.token(user{User: worker, Roles: []identity.Role{identity.RoleExecutor}}),
-		HTTP: &http.Client{Transport: &http.Transport{DialContext: p.host.DialContext, MaxIdleConnsPerHost: 16}},
+		HTTP: &http.Client{Transport: &http.Transport{
+			DialContext: p.host.DialContext, MaxIdleConnsPerHost: 16,
+			ResponseHeaderTimeout: 2 * time.Minute, // as a proxy in front of the node may have
+		}},
 	}
 	backend := newMachine(s, p, worker, filepath.Join(s.workerDir(), "work"), client)
 	e, err := executor.New(executor.Options{
