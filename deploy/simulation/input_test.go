@@ -30,7 +30,6 @@ func TestPromise9ASiteThatNeverHadAJobSaysWhereItsResultsAre(t *testing.T) {
 		f.settle()
 		o := f.b.try(alice, "run --data starling://b/sessions/%s/ -- sim plot 1s", fit)
 		require.NotZero(t, o.status)
-		require.NotContains(t, o.text(), "don't count")
-		require.Contains(t, o.text(), "are at c")
+		require.Contains(t, o.text(), "are at c, not at b")
 	})
 }

@@ -137,11 +137,13 @@ func (svc *Service) copiedOrigin(ctx context.Context, s *store.Session) (*store.
 	return nil, problem.New(problem.CodeGone, lost+": %s", s.ID, advice)
 }
 
-// hasEndedElsewhere reports whether a session that this node once had has ended at another, which is alive.
-func (svc *Service) hasEndedElsewhere(s *store.Session) bool {
+// endedElsewhere refuses to read the results of a session that has ended at another node, which is alive; nil for any other.
+func (svc *Service) endedElsewhere(s *store.Session) error {
 	if s.Absent == nil || s.Absent.EndedAt == svc.Name || !svc.Peer(s.Absent.EndedAt).Alive {
-		return false
+		return nil
 	}
-	_, err := svc.SessionOf(s.ID)
-	return err == nil
+	if _, err := svc.SessionOf(s.ID); err != nil {
+		return problem.New(problem.CodeUnreachable, "the results of job %s are at %s, not at %s; session:%[1]s finds them", s.ID, s.Absent.EndedAt, svc.Name)
+	}
+	return problem.New(problem.CodeGone, "job %s has ended at %s, so its results at %s don't count; submit the job that reads them again", s.ID, s.Absent.EndedAt, svc.Name)
 }

@@ -62,8 +62,8 @@ func (svc *Service) FinalResults(reader identity.Caller, id identity.UUID) (*Res
 	if !store.Terminal(s.Phase) {
 		return nil, problem.New(problem.CodeConflict, "job %s is %s: its results can be read when it has ended", id, s.Phase)
 	}
-	if svc.hasEndedElsewhere(s) {
-		return nil, problem.New(problem.CodeGone, "job %s has ended at %s, so its results at %s don't count; submit the job that reads them again", id, s.Absent.EndedAt, svc.Name)
+	if err := svc.endedElsewhere(s); err != nil {
+		return nil, err
 	}
 	if s.In(store.StageAborting) {
 		return nil, &problem.Problem{Code: problem.CodeUnavailable, RetryAfter: time.Second, Detail: fmt.Sprintf("job %s is still saving its files", id)}
