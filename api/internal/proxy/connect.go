@@ -197,6 +197,7 @@ func (w *RelayWriter) Hijack() (net.Conn, *bufio.ReadWriter, error) {
 	conn, buffered, err := w.Response().Hijack()
 	if err == nil {
 		w.Response().Committed, w.Response().Status = true, http.StatusSwitchingProtocols
+		w.Lingers = false // a deadline at the handler's end would cut the connection, which may outlive it
 		conn = whole{conn}
 	}
 	return conn, buffered, err
