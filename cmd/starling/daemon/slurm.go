@@ -77,7 +77,6 @@ func openSlurm(c config.Config, log *slog.Logger) (batch.Options, despatch.Regis
 	}
 	registration := despatch.Registration{
 		Kinds:       kinds,
-		Images:      c.Executor.Process.Images,
 		Schemes:     []string{"http", "https", despatch.SchemeSent},
 		Origins:     origins,
 		Checkpoints: true,

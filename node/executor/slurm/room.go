@@ -33,7 +33,7 @@ func (s *System) Room(ctx context.Context) (room batch.Room, err error) {
 		room.Capacity, total.Storage = add(room.Capacity, total), s.Storage
 		room.Machines, models = append(room.Machines, total), append(models, m.models...)
 	}
-	room.Capacity.Storage = s.Storage
+	room.Capacity.Storage, room.Images = s.Storage, s.Process.Images
 	room.Capacity.Cores = tighter(room.Capacity.Cores, c.reservation.total*c.machines[0].coresPerPhysical)
 	if slices.Sort(models); len(models) > 0 {
 		room.Attributes = map[string][]string{gpuModel: slices.Compact(models)}
