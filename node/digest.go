@@ -60,6 +60,7 @@ func (b *Broker) Digest() (digest.Fast, digest.Slow) {
 		fast.Running = len(b.Dispatch.Attempts(tx))
 		fast.Queue = b.booking.Scheduler(tx).QueueLength()
 		var best roomy
+		var longest scheduling.Span // that a pool gives a job
 		for _, p := range b.booking.Pools(tx) {
 			fast.Queue += len(p.Booked.Members)
 			alive, given, shunned := 0, scheduling.Resources{}, true
@@ -104,6 +105,7 @@ func (b *Broker) Digest() (digest.Fast, digest.Slow) {
 			} else {
 				machines = append(machines, capacity)
 			}
+			longest = max(longest, cmp.Or(p.MaxDuration, scheduling.SpanOf(b.site.Offers.MaxDuration)))
 			fast.Capacity = fast.Capacity.Add(capacity)
 			fast.Largest = fast.Largest.Max(capacity)
 			if shunned {
@@ -112,6 +114,9 @@ func (b *Broker) Digest() (digest.Fast, digest.Slow) {
 			free := p.Timeline.Free(now).Min(capacity).Max(scheduling.Resources{})
 			fast.Free = fast.Free.Add(free)
 			best.consider(p, free)
+		}
+		if longest > 0 {
+			slow.MaxDuration = min(slow.MaxDuration, longest.Duration().Seconds())
 		}
 		window := now.From(outlook)
 		for _, l := range scheduling.Outline(best.lines(), window, digest.MaxPoints) {

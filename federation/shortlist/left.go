@@ -1,6 +1,7 @@
 package shortlist
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strconv"
@@ -123,9 +124,9 @@ func (l Left) Reason() scheduling.Reason {
 	case TooLarge:
 		return l.tooLarge()
 	case WrongKind:
-		return because("it doesn't run {kind}", "kind", l.request.Kind)
+		return because("it doesn't run {program}", "program", inWords(l.request.Kind), "kind", l.request.Kind)
 	case Simulates:
-		return because("it only simulates {kind}, and other sites run it", "kind", l.request.Kind)
+		return because("it only simulates {program}, which other sites run", "program", inWords(l.request.Kind), "kind", l.request.Kind)
 	case WrongData:
 		lacks := missing(l.request.Data, l.known.Slow.Kinds)
 		if lacks == despatch.KindPorts {
@@ -138,9 +139,9 @@ func (l Left) Reason() scheduling.Reason {
 			return because("it can't pass on a directory or copy a writable input: --fresh-workdir starts from your own files, and an input without :rw needs no copy")
 		}
 		if strings.Contains(lacks, "executable") { // of a task's steps, or of their setting
-			return because("it doesn't run {kind}", "kind", lacks)
+			return because("it doesn't run {program}", "program", inWords(lacks), "kind", lacks)
 		}
-		return because("it can't fetch data of kind {kind}", "kind", lacks)
+		return because("it doesn't support {data}", "data", inWords(lacks), "kind", lacks)
 	case WrongScheme:
 		return because("it can't fetch data from {scheme} URLs", "scheme", missing(l.request.Schemes, l.known.Slow.Schemes))
 	case WrongMachine:
@@ -160,6 +161,24 @@ func (l Left) Reason() scheduling.Reason {
 		return because("it looks as good as the sites that were asked, which were chosen at random")
 	}
 	return l.worse()
+}
+
+// inWords names a kind of executable or data for users.
+func inWords(kind string) string {
+	return cmp.Or(map[string]string{
+		ivoa.KindProcess:         "programs without an image",
+		ivoa.KindDockerContainer: "containers",
+		ivoa.KindJupyterNotebook: "notebooks without an image",
+		ivoa.KindWorkflow:        "workflows",
+		ivoa.KindTask:            "tasks",
+		despatch.KindSIF:         "SIF images",
+		despatch.KindKeptStorage: "storage that outlives its job",
+		despatch.KindLive:        "mounted stores",
+		despatch.KindDataToken:   "data that need a token",
+		despatch.KindChecksums:   "checksums other than SHA-256",
+		despatch.KindListing:     "datasets of that many files",
+		despatch.KindAlias:       "scripts that name their directory by its absolute path",
+	}[kind], "the kind "+ivoa.ShortKind(kind))
 }
 
 func because(template string, pairs ...string) scheduling.Reason {

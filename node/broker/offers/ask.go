@@ -293,6 +293,7 @@ func (svc *Service) propose(tx *engine.Tx, caller identity.Caller, q *Inquiry) (
 	}
 	set.Messages = append(set.Messages, q.messagesOfOthers(set, level)...)
 	set.Messages = append(set.Messages, q.messagesOfBrokers(set, own, sessions, level)...)
+	q.putWantedFirst(set)
 	if len(sessions) == 0 {
 		if len(set.Elsewhere) == 0 {
 			set.Expires = 0

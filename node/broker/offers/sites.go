@@ -4,9 +4,11 @@ import (
 	"slices"
 	"strings"
 
+	"starling/api/ivoa"
 	"starling/federation/digest"
 	"starling/federation/identity"
 	"starling/node/problem"
+	"starling/node/store"
 	"starling/scheduling"
 )
 
@@ -75,4 +77,26 @@ func (q *Inquiry) onlySites(known []digest.Known) (wanted []digest.Known, others
 		others = append(others, left{k.Node, scheduling.Reason{Template: "not asked: the request is for {sites}", Values: map[string]string{"sites": q.wantedSites()}}})
 	}
 	return wanted, others
+}
+
+// putWantedFirst has a NO begin with the reasons of the sites that the request is for. That the others weren't asked is no reason.
+func (q *Inquiry) putWantedFirst(set *store.OfferSet) {
+	if len(q.Sites) == 0 || set.Yes() {
+		return
+	}
+	var wanted, others []ivoa.Message
+	for _, m := range set.Messages {
+		switch {
+		case strings.HasSuffix(m.Template, "not asked: the request is for {sites}"):
+			m.Level = ivoa.LevelInfo
+			others = append(others, m)
+		case m.Kind == messageNotAsked:
+			wanted = append(wanted, ivoa.NewMessage(set.Created.Time(), ivoa.LevelError, m.Kind, strings.Replace(m.Template, "not asked: ", "", 1), pairsOf(m.Values)...))
+		default:
+			wanted = append(wanted, m)
+		}
+	}
+	if len(wanted) > 0 {
+		set.Messages = append(wanted, others...)
+	}
 }
