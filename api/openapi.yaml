@@ -3295,6 +3295,7 @@ components:
         maxWalltimeSeconds: {type: integer, minimum: 0, description: "The most time that a session can have. Absent: any."}
         simulated: {type: boolean, description: "It runs nothing, and every offer says so."}
         elsewhere: {type: boolean, description: "The work is done on other machines than the executor's own, such as a batch system's."}
+        confirmsWalltime: {type: boolean, description: "A job can have more time only if its batch system agrees: the node proposes each new limit first."}
         shells: {type: boolean, description: "It runs commands inside running jobs for their owners."}
         checkpoints: {type: boolean, description: "It saves and restores checkpoints. A session that has one goes to no other executor."}
         inPlace: {type: array, items: {type: string}, description: "The directories of the site's file system from which it mounts data read-only. It needs urn:starling:data:listing-1.0 among its kinds."}
@@ -3505,6 +3506,7 @@ components:
               keepUntil: {allOf: [{$ref: "#/components/schemas/Time"}], description: "Until when it is kept at least."}
               existing: {type: boolean, description: "An earlier session has left it: it is mounted with what it holds."}
         walltimeSeconds: {type: number, description: "How long the run action may take; then comes the order to stop."}
+        graceSeconds: {type: number, description: "How long the site lets a program go on after SIGTERM."}
         sequence: {type: array, items: {$ref: "#/components/schemas/Action"}}
     Action:
       type: object
@@ -3607,6 +3609,11 @@ components:
         file: {$ref: "#/components/schemas/File"}
         connector: {$ref: "#/components/schemas/Endpoint"}
         step: {$ref: "#/components/schemas/ReportedStep"}
+        consent:
+          description: Makes a log line the reply to `proposedSeconds`. The message of a refusal says why.
+          type: object
+          required: [seconds, given]
+          properties: {seconds: {type: number}, given: {type: boolean}}
     ReportedStep:
       description: How a run action of a task went.
       type: object
@@ -3708,6 +3715,7 @@ components:
         lease: {$ref: "#/components/schemas/Lease"}
         stop: {$ref: "#/components/schemas/Stop"}
         walltimeSeconds: {type: number, minimum: 0, description: "How long the run action may take in all, if the user has asked for more time since the despatch."}
+        proposedSeconds: {type: number, minimum: 0, description: "Asks an executor with `confirmsWalltime` whether the run action could take so long in all. It is repeated until a `consent` replies."}
         shells: {type: array, items: {type: string}, description: "The ids of shells that the owner of the job waits for. Each is repeated until the executor has connected to it."}
     Stop:
       description: "The order to stop the work, and then to complete the attempt as always."

@@ -146,7 +146,7 @@ func assemble(node *site.Node) (*Broker, error) {
 	b.brokered = brokered.New(node, b.Billing)
 	b.notify = notify.New(node)
 	b.Explain = explain.New(node, b.booking, b.Record, b.Offers, b.Sessions)
-	b.mobility = mobility.New(node, b.booking, b.Offers, b.Sessions, b.arrays)
+	b.mobility = mobility.New(node, b.booking, b.Dispatch, b.Offers, b.Sessions, b.arrays)
 	b.arrays.Placer, b.Sessions.Submitter = b.mobility.PlaceDeferred, b.arrays
 	b.arrays.FetchUpload = b.Staging.FetchUpload
 	node.Engine.OnChange(b.changed)

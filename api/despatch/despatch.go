@@ -26,6 +26,8 @@ type Despatch struct {
 	// WalltimeSeconds is how long the run action may take; the broker orders a
 	// stop when it has passed. The answer to a report may replace it.
 	WalltimeSeconds float64 `json:"walltimeSeconds"`
+	// GraceSeconds is how long the site lets a program go on after SIGTERM; 0: the node doesn't say.
+	GraceSeconds float64 `json:"graceSeconds,omitzero"`
 	// Storage are the session's storage resources; their sizes are part of
 	// Resources.Storage.
 	Storage  []Storage `json:"storage,omitempty"`

@@ -115,7 +115,8 @@
 //
 // Users may ask for more time while their work runs: the answer to the next report has the
 // new UpdatesAnswer.WalltimeSeconds, and one that is held back is answered at once. Only
-// executors that have registered version 3 when they got the work are given it.
+// executors that have registered version 3 when they got the work are given it. One that has
+// registered ConfirmsWalltime is asked first: see UpdatesAnswer.ProposedSeconds.
 //
 // Resources are counted in the units that prices are for; the usual other ones are
 // converted, and all others refused.

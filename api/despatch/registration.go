@@ -73,6 +73,8 @@ type Registration struct {
 	Checkpoints bool `json:"checkpoints,omitzero"`
 	// Shells says that it runs commands inside running jobs for their owners: see UpdatesAnswer.Shells.
 	Shells bool `json:"shells,omitzero"`
+	// ConfirmsWalltime says that a job can have more time only if its batch system agrees: see UpdatesAnswer.ProposedSeconds.
+	ConfirmsWalltime bool `json:"confirmsWalltime,omitzero"`
 	// Origins are all that its connectors may ever lead to: addresses or
 	// networks, with or without a port ("172.18.0.0/16", "172.18.0.2:8888",
 	// "[fd00::]/64:8888"). None means that it has no connectors. An executor that

@@ -54,6 +54,14 @@ type Update struct {
 	Connector *Connector `json:"connector,omitempty"`
 	// Step is how a run action of a task went that is completed, or has failed.
 	Step *Step `json:"step,omitempty"`
+	// Consent makes a log line the reply to UpdatesAnswer.ProposedSeconds. The Message of a refusal says why.
+	Consent *Consent `json:"consent,omitempty"`
+}
+
+// Consent says whether a job can have a proposed time limit.
+type Consent struct {
+	Seconds float64 `json:"seconds"`
+	Given   bool    `json:"given"`
 }
 
 // Exposure is one observation, or a part of one: several may share an id.
@@ -120,6 +128,9 @@ type UpdatesAnswer struct {
 	// WalltimeSeconds replaces that of the despatch, where the user has asked for more time
 	// since: how long the run action may take in all. 0: nothing has changed.
 	WalltimeSeconds float64 `json:"walltimeSeconds,omitzero"`
+	// ProposedSeconds asks an executor with ConfirmsWalltime whether the run action could take so long in all. It is
+	// repeated until a Consent replies. The limit changes only with WalltimeSeconds.
+	ProposedSeconds float64 `json:"proposedSeconds,omitzero"`
 	// Shells are the ids of shells that the job's owner waits for: see Client.Shell.
 	Shells []string `json:"shells,omitempty"`
 }

@@ -52,7 +52,7 @@ func (m *machine) close() {
 
 func (m *machine) registration(addr netip.Addr) despatch.Registration {
 	return despatch.Registration{
-		Name: m.name, Capacity: despatch.Capacity(m.site.config.Capacity), Checkpoints: true, Images: []string{"sim"},
+		Name: m.name, Capacity: despatch.Capacity(m.site.config.Capacity), Checkpoints: true, Images: []string{"sim"}, ConfirmsWalltime: m.name == worker,
 		Kinds:   []string{ivoa.KindProcess, ivoa.KindTask, ivoa.KindSimpleData, despatch.KindChecksums, despatch.KindListing, despatch.KindChanges, despatch.KindGangProcess},
 		Schemes: []string{despatch.SchemeSent},
 		Fabric:  &despatch.Fabric{Network: m.site.name, Address: addr.String()},
@@ -72,6 +72,7 @@ func (m *machine) Run(ctx context.Context, d *despatch.Despatch, report executor
 		m.site.f.failAttempt(d.Session.UUID, m.site.name+"/"+m.name)
 		return m.failure(errBroken), nil
 	}
+	defer m.replyToProposals(ctx, report)()
 	var releasing time.Duration
 	defer func() {
 		if time.Sleep(releasing); executor.Preempted(ctx) {
@@ -136,6 +137,9 @@ func (p *program) run(ctx context.Context, action string) (*despatch.Completion,
 	a, f := p.attempt, p.site.f
 	if p.process.killed.Load() {
 		return nil, executor.ErrDetached
+	}
+	if !a.State.Started(action) && !p.awaitBatchSystem(ctx, action) {
+		return work.Stopped(ctx)
 	}
 	a.Report.Started(action)
 	if !a.State.Started(action) {

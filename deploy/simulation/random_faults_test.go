@@ -13,7 +13,7 @@ func episodes() []episode {
 		(*scenario).killNode, (*scenario).cutPower, (*scenario).cutPower, (*scenario).pauseNode, (*scenario).partition, (*scenario).cutOneWay,
 		(*scenario).slowLinks, (*scenario).delayOutbox, (*scenario).runOutOfSpace, (*scenario).skewClock, (*scenario).sicken,
 		(*scenario).loseMount, (*scenario).runLowOnSpace, (*scenario).replaceDisk, (*scenario).replaceDisk, (*scenario).removeSite,
-		(*scenario).drainSite, (*scenario).runUrgentJob, (*scenario).closePeriod, (*scenario).setFreshLimit,
+		(*scenario).drainSite, (*scenario).fillBatchSystem, (*scenario).runUrgentJob, (*scenario).closePeriod, (*scenario).setFreshLimit,
 	}
 }
 
@@ -163,6 +163,13 @@ func (sc *scenario) sicken(s *site, meanwhile func()) {
 	s.breakExecutors(pick(sc.dice, []string{builtIn}, []string{worker}, []string{builtIn, worker})...)
 	meanwhile()
 	s.breakExecutors()
+}
+
+func (sc *scenario) fillBatchSystem(s *site, meanwhile func()) {
+	defer sc.open(drained, s)()
+	s.fillBatch(true)
+	meanwhile()
+	s.fillBatch(false)
 }
 
 // loseMount needs no entry in the timeline: each start that it fails says so.

@@ -12,16 +12,16 @@ func (o Options) judge(target string) error {
 	if err != nil {
 		return &Refusal{Address: target, Why: "is no address"}
 	}
-	ip := PlainAddress(to.Addr())
+	ip, key := PlainAddress(to.Addr()), cmp.Or(o.AllowKey, "outbound.allow")
 	switch {
 	case NeverAllowed(ip):
 		return &Refusal{Address: target, Why: "is link-local, multicast or reserved: clouds keep credentials in such places, and nothing is ever fetched from them"}
 	case o.Allow.Contain(to):
 		return nil
 	case IsPrivate(ip) && !o.AllowPrivate:
-		return &Refusal{Address: target, Why: "is of the node's own machine or network; its operator can open it (" + cmp.Or(o.PrivateKey, "outbound.allow") + ")"}
+		return &Refusal{Address: target, Why: "is of the node's own machine or network; its operator can open it (" + cmp.Or(o.PrivateKey, key) + ")"}
 	case foreign(to.Port()):
-		return &Refusal{Address: target, Why: "is a port of another protocol than HTTP; the node's operator can open it (outbound.allow)"}
+		return &Refusal{Address: target, Why: "is a port of another protocol than HTTP; the node's operator can open it (" + key + ")"}
 	}
 	return nil
 }

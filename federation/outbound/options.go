@@ -13,11 +13,13 @@ type Options struct {
 	// Allow are addresses of the node's own network, or ports of other protocols,
 	// that may be reached all the same (outbound.allow).
 	Allow Ranges
+	// AllowKey names that setting in messages. Default: outbound.allow.
+	AllowKey string
 	// AllowPrivate opens all of the node's own machine and network: for
 	// development.
 	AllowPrivate bool
 	// PrivateKey is the setting that does so for this client alone, for messages. Default:
-	// outbound.allow, which opens an address to the requests of all users.
+	// AllowKey, which opens an address to the requests of all users.
 	PrivateKey string
 	// HTTPS refuses everything else, http included.
 	HTTPS bool

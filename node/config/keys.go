@@ -233,7 +233,8 @@ type Sessions struct {
 	// How long a site may be unreachable before the others run its sessions.
 	Takeover time.Duration `key:"takeover" min:"10s" max:"8760h"`
 	// How long a program that is stopped, by a cancel or since its time is up, may
-	// go on after SIGTERM to save what it has: then it is killed.
+	// go on after SIGTERM to save what it has: then it is killed. It also counts at
+	// separate executors, unless their own configuration has this key.
 	Grace time.Duration `key:"grace" min:"1s" max:"10m"`
 	// How long offers that came to nothing can still be looked up.
 	OfferRetention time.Duration `key:"offerRetention" min:"0s" max:"87600h"`

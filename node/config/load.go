@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"reflect"
@@ -23,6 +24,8 @@ type Sources struct {
 	Serve bool
 	// Strict refuses what a node only does badly with.
 	Strict bool
+	// Executor says that it is for `starling executor`. A sessions.grace that isn't set is 0 then, so that the node's counts.
+	Executor bool
 	// Host is the host's name, from which a node without a name takes one.
 	Host string
 }
@@ -65,6 +68,12 @@ func Load(from Sources) (Config, error) {
 	}
 	if err := bad.Err(); err != nil {
 		return Config{}, err
+	}
+	if from.Executor {
+		c.Outbound.setIn = " in " + cmp.Or(from.File, "the executor's own configuration")
+		if k.sources["sessions.grace"] == "" {
+			c.Sessions.Grace = 0
+		}
 	}
 	return c, nil
 }

@@ -29,6 +29,9 @@ type Bounds struct {
 func schemaOf(t reflect.Type, above string) *Key {
 	root := &Key{Path: above}
 	for f := range t.Fields() {
+		if !f.IsExported() { // such fields come last, since keys are found by their index
+			continue
+		}
 		k := &Key{
 			Name:    f.Tag.Get("key"),
 			Kind:    f.Type,

@@ -100,7 +100,7 @@ func (a *attempt) run(ctx context.Context) bool {
 		defer close(reporting)
 		a.report(ended)
 	})
-	work := context.WithValue(context.WithValue(a.work, lifeKey{}, ctx), walltimeKey{}, a.time.changes)
+	work := context.WithValue(context.WithValue(a.work, lifeKey{}, ctx), walltimeKey{}, &a.time)
 	work = context.WithValue(work, attemptKey{}, a)
 	done, err := a.Backend.Run(work, a.despatch, a.steps(a.outbox.put))
 	if err != nil && !errors.Is(err, ErrDetached) {

@@ -1,6 +1,7 @@
 package executor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -82,6 +83,11 @@ func (s *StopError) Error() string {
 
 // DefaultGrace is how long a program has to save what it has, where nothing else is said.
 const DefaultGrace = 30 * time.Second
+
+// GraceOf is the grace period of an attempt: the executor's own, unless that is 0, or else the site's.
+func GraceOf(d *despatch.Despatch, own time.Duration) time.Duration {
+	return cmp.Or(own, time.Duration(max(0, d.GraceSeconds)*float64(time.Second)), DefaultGrace)
+}
 
 // Grace is how long a program that is stopped may go on to save what it has: as long as
 // its backend lets it, up to the node's deadline. Where nobody will ask for it, not at all.

@@ -61,3 +61,12 @@ func (r Reporter) Connector(action string, c despatch.Connector) {
 func (r Reporter) Disconnected(action, name string) {
 	r(despatch.Update{Type: despatch.ConnectorClosed, Action: action, Connector: &despatch.Connector{Name: name}})
 }
+
+// Consent replies to a proposed time limit. refusal is nil if the program can have it.
+func (r Reporter) Consent(action string, seconds float64, refusal error) {
+	u := despatch.Update{Type: despatch.LogLine, Action: action, Message: "the batch system agrees to more time", Consent: &despatch.Consent{Seconds: seconds, Given: refusal == nil}}
+	if refusal != nil {
+		u.Message = "the batch system refuses more time: " + refusal.Error()
+	}
+	r(u)
+}

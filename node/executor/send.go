@@ -39,7 +39,7 @@ func (a *attempt) report(ended context.Context) {
 		if err == nil {
 			lease = answer.Lease
 			a.obey(answer.Stop)
-			a.time.set(answer.WalltimeSeconds)
+			a.time.set(answer.WalltimeSeconds, answer.ProposedSeconds)
 			a.openShells(ended, answer.Shells)
 		}
 		if len(answer.Shells) > 0 { // that is why the answer came early

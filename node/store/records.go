@@ -376,6 +376,8 @@ type Attempt struct {
 	Protocol int `json:"protocol,omitzero"`
 	// Drained says that it was preempted for a drain, and not for an urgent job.
 	Drained bool `json:"drained,omitzero"`
+	// Withdrawn says that it was preempted while it waited in a batch system.
+	Withdrawn bool `json:"withdrawn,omitzero"`
 	// Checkpoints says that its executor saves and restores checkpoints.
 	Checkpoints bool `json:"checkpoints,omitzero"`
 	// RemovesUploads says that a workflow's results lack its uploads if it succeeds. Earlier releases kept them.

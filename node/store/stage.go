@@ -112,3 +112,10 @@ func (set Stage) String() string {
 	}
 	return strings.Join(names, ", ")
 }
+
+// Withdrawable reports whether a session waits in a batch system, and can be taken back to wait here. Its program may be
+// starting at that moment, so it must be allowed to run twice.
+func Withdrawable(s *Session) bool {
+	return s.In(StageRunning) && s.Attempt.Queued != 0 && s.Attempt.Running == 0 && !s.NoRestart && !s.TimeBound && !Repeats(s) &&
+		(s.Plan.NotAfter == 0 || s.Attempt.Begins < s.Plan.NotAfter)
+}

@@ -61,7 +61,7 @@ func newBatch(name string, system batchSystem, c config.Config, client *despatch
 	}
 	registration.Elsewhere = true
 	_, registration.Shells = o.System.(batch.ShellRunner)
-	if _, can := o.System.(batch.Extender); !can {
+	if _, registration.ConfirmsWalltime = o.System.(batch.Extender); !registration.ConfirmsWalltime {
 		registration.Protocol = despatch.ProtocolLonger - 1 // users are told to ask for more time before
 	}
 	o.Stager, o.Grace, o.Limit, o.Logger = newStager(c, client, stops), c.Sessions.Grace, despatch.Capacity(c.Capacity), log

@@ -57,7 +57,8 @@ and containers keep running in the meantime. With --finish, the executor waits
 for them before it stops. Another Ctrl-C, a second later, stops it at once.
 
 The keys executor.*, outbound.*, capacity.*, log.* and tracing.* of a node's
-configuration also apply here. starling config prints them.`,
+configuration also apply here. starling config prints them. sessions.grace is
+the node's, unless it is set here.`,
 		Example: `  starling token --user lab-7 --roles executor --data ./starling-data > token
   chmod 600 token
   starling executor --node https://broker.example.org --token-file token \
@@ -113,7 +114,7 @@ func executorConfig(a *cli.App, cmd *cobra.Command, r *remote) (config.Config, e
 	if r.lease < 0 || r.lease > 0 && r.lease < time.Second {
 		return none, cli.Usage("--lease: %s is too short; it must be 1s or more", r.lease)
 	}
-	c, err := loadConfig(a, cmd.Flags(), settings{keys: executorKeys, file: r.file, capacity: r.capacity, set: r.set, data: r.data, others: daemon.Elsewhere(r.backend)})
+	c, err := loadConfig(a, cmd.Flags(), settings{keys: executorKeys, executor: true, file: r.file, capacity: r.capacity, set: r.set, data: r.data, others: daemon.Elsewhere(r.backend)})
 	if err != nil {
 		return none, err
 	}

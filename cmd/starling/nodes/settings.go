@@ -20,6 +20,7 @@ type settings struct {
 	capacity string
 	set      []string // KEY=VALUE
 	serve    bool     // a node is going to serve with it
+	executor bool     // it is for `starling executor`
 	strict   bool     // what a node would put up with is wrong, too
 	data     string   // the directory, whatever file and environment say; "": as they say
 	// measured is what the machine has, once that was looked at: how much of its disk is free
@@ -40,7 +41,7 @@ func loadConfig(a *cli.App, flags *pflag.FlagSet, from settings) (config.Config,
 		return config.Config{}, fmt.Errorf("find the host's name: %w", err)
 	}
 	c, err := config.Load(config.Sources{
-		File: cmp.Or(from.file, a.Getenv("STARLING_CONFIG")), Environ: a.Environ(), Flags: given, Host: host, Serve: from.serve, Strict: from.strict,
+		File: cmp.Or(from.file, a.Getenv("STARLING_CONFIG")), Environ: a.Environ(), Flags: given, Host: host, Serve: from.serve, Strict: from.strict, Executor: from.executor,
 	})
 	if err != nil || from.others {
 		return c, err

@@ -65,6 +65,9 @@ func (svc *Service) watchClosures(tx *engine.Tx) {
 				next = min(next, at)
 			}
 		}
+		if c.Covers(now) {
+			tx.At(now, svc.stopDrained)
+		}
 		if c.StopAt != 0 {
 			tx.At(max(c.StopAt, now), svc.stopDrained)
 		}
@@ -79,10 +82,10 @@ func (svc *Service) watchClosures(tx *engine.Tx) {
 	})
 }
 
-// stopDrained stops the sessions that run where a closure says so by now.
+// stopDrained applies the closures that have begun to the sessions that executors have.
 func (svc *Service) stopDrained(tx *engine.Tx) {
 	for _, c := range svc.Closures(tx) {
-		if c.StopAt != 0 && c.StopAt <= tx.Now() {
+		if c.Covers(tx.Now()) || c.StopAt != 0 && c.StopAt <= tx.Now() {
 			svc.drain(tx, c)
 		}
 	}
@@ -159,7 +162,7 @@ func without(windows []scheduling.Window, c store.Closure) (rest []scheduling.Wi
 func (svc *Service) RunningInto(tx *engine.Tx, c store.Closure) (list []*store.Session) {
 	now := tx.Now()
 	for _, s := range tx.Resident() {
-		if !store.InProgress(s) || s.Plan.End <= c.From || !c.Executor.IsZero() && !s.Attempt.RunsOn(c.Executor) {
+		if !store.InProgress(s) || store.Withdrawable(s) && c.From <= now || s.Plan.End <= c.From || !c.Executor.IsZero() && !s.Attempt.RunsOn(c.Executor) {
 			continue
 		}
 		list = append(list, s)

@@ -48,6 +48,8 @@ type Attempt struct {
 	longer   chan struct{} // closed, and replaced, when it is given more time or a shell is wanted
 	Waiting  int           // reports that are being held back
 
+	proposal *proposal // the latest time limit that its executor was asked about
+
 	shells []*PendingShell
 	trying []*booking.Executor // the sick ones whose trial it is
 

@@ -259,6 +259,7 @@ func (svc *Service) handOver(ctx context.Context, h booking.Handover) (*despatch
 		Attributes:      attributes,
 		Queue:           s.Queue,
 		WalltimeSeconds: walltimeOf(s),
+		GraceSeconds:    svc.Sessions.Grace.Seconds(),
 		Trace:           s.Accepted,
 		Span:            span.ID(),
 		Storage:         request.DespatchedStorage(s),

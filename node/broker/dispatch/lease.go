@@ -171,6 +171,7 @@ func (a *Attempt) watchSlot(tx *engine.Tx, s *store.Session) {
 		s := tx.Session(a.Session)
 		if s.Attempt.Queued != 0 { // that costs none of its time
 			a.delay(tx, s)
+			svc.withdrawIfDrained(tx, tx.Session(s.ID)) // it was staging its data when the drain began
 			a.watchSlot(tx, tx.Session(s.ID))
 			return
 		}

@@ -23,7 +23,8 @@ func (svc *Service) preempt(tx *engine.Tx, s *store.Session, deadline scheduling
 	a.orderDurably(tx, despatch.Stop{Reason: despatch.StopPreempted, Message: "an urgent job needs the machine", Deadline: deadline.Time()})
 }
 
-// drain preempts the sessions that run where a closure applies. Those whose programs have ended may send their results.
+// drain takes back the sessions that wait in a batch system where a closure applies, and preempts those that run once the
+// closure says so. Those whose programs have ended may send their results.
 func (svc *Service) drain(tx *engine.Tx, c store.Closure) {
 	why := string(svc.Name) + " is drained for maintenance" + booking.Because(c)
 	if !c.Executor.IsZero() {
@@ -31,7 +32,10 @@ func (svc *Service) drain(tx *engine.Tx, c store.Closure) {
 	}
 	for _, a := range svc.state(tx).attempts {
 		s := tx.Session(a.Session)
-		if !c.Executor.IsZero() && !s.Attempt.RunsOn(c.Executor) || !s.In(store.StageRunning) || s.Phase == ivoa.SessionReleasing {
+		if !appliesTo(c, s) {
+			continue
+		}
+		if s = svc.withdraw(tx, s); c.StopAt == 0 || c.StopAt > tx.Now() || !s.In(store.StageRunning) || s.Phase == ivoa.SessionReleasing {
 			continue
 		}
 		tx.Change(s, func(s *store.Session) {
@@ -64,6 +68,9 @@ func (a *Attempt) orderDurably(tx *engine.Tx, stop despatch.Stop) {
 
 // preemptionOf says why a session's attempt was preempted.
 func preemptionOf(s *store.Session) string {
+	if s.Attempt.Withdrawn {
+		return "taken back from its batch system"
+	}
 	if s.Attempt.Drained {
 		return "stopped for a drain"
 	}

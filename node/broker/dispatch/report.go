@@ -68,7 +68,7 @@ func (svc *Service) Report(ctx context.Context, caller identity.Caller, ref iden
 		if may := changedWalltime(tx.Session(a.Session)); may > 0 && report.WalltimeSeconds > 0 && may != report.WalltimeSeconds {
 			patience = 0
 		}
-		if a.hasNewShell() {
+		if a.hasNewShell() || a.proposal.isNew() {
 			patience = 0
 		}
 	})
@@ -85,7 +85,7 @@ func (svc *Service) Report(ctx context.Context, caller identity.Caller, ref iden
 	a.awaitOrder(ctx, longer, patience)
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		answer.Stop, answer.Lease, answer.WalltimeSeconds = a.Stop, a.Renew(tx.Now()), changedWalltime(tx.Session(a.Session))
-		answer.Shells = a.announceShells()
+		answer.Shells, answer.ProposedSeconds = a.announceShells(), a.proposal.announce()
 	})
 	return answer, nil
 }
@@ -235,6 +235,7 @@ func (a *Attempt) take(tx *engine.Tx, fresh []despatch.Update, digests []uint64)
 		a.date(&r, accounting.Instant(s.Attempt.Started))
 		updates = append(updates, r)
 		files = append(files, filesOf(u)...)
+		a.proposal.take(u)
 		at := a.timeOf(&next, u, now)
 		learned = append(learned, a.learn(tx, s, u, at)...)
 		if e, ok := a.svc.applyUpdate(tx, &next, u, at); ok {

@@ -102,6 +102,9 @@ func (svc *Service) tryAgain(tx *engine.Tx, s *store.Session, why string, veto s
 	if preempted {
 		why, veto = "was "+preemptionOf(s)+", and is neither counted nor charged", 0
 	}
+	if preempted && s.Attempt.Withdrawn {
+		veto = withdrawnPause
+	}
 	s = tx.Change(s, func(s *store.Session) {
 		if s.NotBefore = now.Add(veto); preempted {
 			s.Tries--
@@ -118,7 +121,7 @@ func (svc *Service) tryAgain(tx *engine.Tx, s *store.Session, why string, veto s
 		})
 	}
 	next := "next try at {start}"
-	if s.Plan.Queued && veto == 0 || preempted && s.Plan.Start < now { // the latter: no executor takes work
+	if s.Plan.Queued && veto == 0 || preempted && (s.Plan.Start < now || s.Attempt.Withdrawn) { // a start in the past: no executor takes work
 		next = "it is back in the queue"
 	}
 	return tx.Change(s, func(s *store.Session) {

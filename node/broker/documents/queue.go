@@ -32,7 +32,7 @@ func ViewWaiting(s *store.Session, reason string) ivoa.WaitingJob {
 func queueOptions(s *store.Session, operator bool) []ivoa.Option {
 	var values []string
 	switch {
-	case !s.In(store.Waiting | store.Unplaced):
+	case !s.In(store.Waiting|store.Unplaced) && !store.Withdrawable(s):
 	case s.Held && (operator || !s.HeldByOperator):
 		values = append(values, string(ivoa.QueueRelease))
 	case !s.Held && !s.TimeBound:

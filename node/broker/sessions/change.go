@@ -62,6 +62,9 @@ func (svc *Service) changeRequest(ctx context.Context, caller identity.Caller, i
 	caller.Via = nil // what follows are this node's own requests
 	r, err := svc.checkChange(ctx, caller, s, c)
 	if err == nil {
+		err = svc.dispatch.Withdraw(ctx, id)
+	}
+	if err == nil {
 		s, err = svc.commitChange(ctx, did, s, r)
 	}
 	if err == nil && s.Array != nil {
@@ -108,6 +111,8 @@ func (svc *Service) mayChange(s *store.Session) error {
 		return svc.errAbsent(s)
 	case why != "":
 		return problem.New(problem.CodeConflict, "the job can't be changed, since %s; cancel it, and give the options to `starling rerun`", why)
+	case s.In(store.Executing) && s.Attempt.Running == 0:
+		return problem.New(problem.CodeConflict, "the job is with its executor, and can't be taken back at present; try again, or cancel it and give the options to `starling rerun`")
 	case !s.In(store.Waiting | store.Unplaced):
 		return problem.New(problem.CodeConflict, "the job has started, and only a job that waits can be changed; `starling extend` gives it more time")
 	}
@@ -116,6 +121,11 @@ func (svc *Service) mayChange(s *store.Session) error {
 
 // checkChange asks the sites about a changed copy of the job.
 func (svc *Service) checkChange(ctx context.Context, owner identity.Caller, s *store.Session, c wire.Change) (r revision, err error) {
+	if store.Withdrawable(s) { // as it will be
+		s = new(*s)
+		s.Attempt.Ended, s.Trail = true, slices.Clone(s.Trail)
+		store.Fire(s, store.EventRetry, svc.Now())
+	}
 	if err := cmp.Or(svc.mayChange(s), svc.offers.CheckSites(owner, c.Sites)); err != nil {
 		return r, err
 	}

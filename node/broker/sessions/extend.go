@@ -2,6 +2,7 @@ package sessions
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -51,7 +52,7 @@ func extend(ctx context.Context, svc *Service, caller identity.Caller, id identi
 	if span := scheduling.SpanOf(length); s.In(store.StageDeferred) && s.Absent == nil && span > s.Plan.Duration {
 		extended, err = svc.extendDeferred(ctx, did, s, span)
 	} else {
-		err = svc.billing.Funded(ctx, s.Owners, func(f billing.Funds) error {
+		err = svc.withConsent(ctx, s, func(f billing.Funds) error {
 			return svc.decided(ctx, caller, toExtend, id, func(tx *engine.Tx, found *store.Session) (err error) {
 				extended, err = lengthen(tx, svc, did, found, asked, length, f)
 				return err
@@ -62,6 +63,30 @@ func extend(ctx context.Context, svc *Service, caller identity.Caller, id identi
 		return nil, svc.withSession(ctx, caller, id, err)
 	}
 	return svc.asDecided(caller, extended)
+}
+
+// needsConsent is the error of lengthen for a limit to which the job's batch system has yet to agree.
+type needsConsent struct {
+	attempt *dispatch.Attempt
+	limit   time.Duration
+}
+
+func (needsConsent) Error() string { return "the batch system hasn't agreed yet" }
+
+// withConsent runs a transaction that calls lengthen, and again when the batch system has agreed.
+func (svc *Service) withConsent(ctx context.Context, s *store.Session, lengthen func(billing.Funds) error) error {
+	err := svc.billing.Funded(ctx, s.Owners, lengthen)
+	needs, is := errors.AsType[needsConsent](err)
+	if !is {
+		return err
+	}
+	if err := needs.attempt.AskConsent(ctx, s.Plan.Duration, needs.limit); err != nil {
+		return err
+	}
+	if err = svc.billing.Funded(ctx, s.Owners, lengthen); errors.As(err, &needs) {
+		return errJustChanged()
+	}
+	return err
 }
 
 // mostAdded bounds how often one session is extended: each time has a hold of its own.
@@ -112,6 +137,9 @@ func lengthen(tx *engine.Tx, svc *Service, did audit.Event, s *store.Session, as
 	}
 	if err := svc.booking.OverQuota(tx, s, longer.Plan); err != nil {
 		return nil, err
+	}
+	if attempt.NeedsConsent(tx, s, length) {
+		return nil, needsConsent{attempt, length}
 	}
 	p, now := svc.booking.Pools(tx)[s.Plan.Pool], tx.Now()
 	if most, fits := booking.Lengthen(tx, p, s, by); !fits {

@@ -51,6 +51,14 @@ func (svc *Service) changeQueue(ctx context.Context, caller identity.Caller, id 
 	if err := svc.Engine.Writable(); err != nil {
 		return nil, err
 	}
+	if change.QueueChange == ivoa.QueueHold {
+		if _, err := svc.latest(caller, p, id); err != nil {
+			return nil, err
+		}
+		if err := svc.dispatch.Withdraw(ctx, id); err != nil {
+			return nil, err
+		}
+	}
 	var s *store.Session
 	err := svc.decided(ctx, caller, p, id, func(tx *engine.Tx, found *store.Session) (err error) {
 		did := audit.Event{Caller: caller, Action: p.action, Object: audit.Object("session", found.ID), Rule: audit.RuleOf(caller, string(found.Owners.User.ID), true)}
@@ -187,12 +195,9 @@ const maxChanging = 16
 // runsPerTimeout runs can be changed within updateTimeout, also between continents.
 const runsPerTimeout = 256
 
-// ChangeRunsElsewhere holds or releases the runs of an array that other sites have. Each judges the caller by its own
+// ChangeRunsElsewhere holds or releases the runs of an array that other sites or batch systems have. Each site judges the caller by its own
 // rules. Runs that have started are left alone.
 func (svc *Service) ChangeRunsElsewhere(ctx context.Context, caller identity.Caller, runs []store.Run, change ivoa.QueueChange) error {
-	if svc.Network == nil {
-		return nil
-	}
 	ctx, cancel := context.WithTimeout(ctx, updateTimeout*time.Duration(1+len(runs)/runsPerTimeout))
 	defer cancel()
 	caller.Via = nil // the request is this node's own, and may go to the node through which the caller came
@@ -223,6 +228,9 @@ func (svc *Service) ChangeRunsElsewhere(ctx context.Context, caller identity.Cal
 func (svc *Service) isChangedHere(run store.Run, change ivoa.QueueChange) (changed bool) {
 	svc.Engine.Decide(func(tx *engine.Tx) {
 		s := ownLive(tx, run.ID)
+		if store.Withdrawable(s) && change == ivoa.QueueHold {
+			return
+		}
 		changed = s != nil && (!s.In(store.Waiting|store.StageDeferred) || s.HeldByOperator || s.Held == (change == ivoa.QueueHold))
 	})
 	return changed

@@ -92,7 +92,7 @@ func (svc *Service) double(ctx context.Context, id identity.UUID, find func(*eng
 	}
 	did := audit.Event{Caller: s.OpenEnd.Caller(), Action: toExtend.action, Object: audit.Object("session", id), Rule: audit.RuleNode}
 	did.Caller.Trace = s.Accepted
-	return svc.billing.Funded(ctx, s.Owners, func(f billing.Funds) error {
+	return svc.withConsent(ctx, s, func(f billing.Funds) error {
 		return svc.Engine.Do(ctx, func(tx *engine.Tx) error {
 			s := find(tx)
 			if s == nil {

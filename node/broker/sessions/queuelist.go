@@ -131,7 +131,7 @@ func (svc *Service) ownQueue(tx *engine.Tx, user string, limit int) ivoa.SiteQue
 	for _, s := range booked[:min(len(booked), limit)] {
 		job := documents.ViewWaiting(s, bookedReason(s, tx.Now()))
 		if scheduler.Unschedulable(store.EntryID(s.ID)) {
-			job.Start, job.Reserved, job.Reason = ivoa.Time{}, false, string(scheduling.NoExecutor)
+			job.Start, job.Reserved, job.Reason = ivoa.Time{}, false, svc.whyWaiting(tx, s, scheduling.NoExecutor)
 		}
 		queue.Jobs = append(queue.Jobs, job)
 	}
@@ -145,11 +145,21 @@ func (svc *Service) ownQueue(tx *engine.Tx, user string, limit int) ivoa.SiteQue
 	}
 	for _, e := range first {
 		if s := tx.Session(identity.UUID(e.Job.ID)); s != nil { // read from the store, if it is paged out
-			queue.Jobs = append(queue.Jobs, documents.ViewWaiting(booking.WithEstimate(s, e), string(e.Reason)))
+			queue.Jobs = append(queue.Jobs, documents.ViewWaiting(booking.WithEstimate(s, e), svc.whyWaiting(tx, s, e.Reason)))
 		}
 	}
 	queue.More = len(booked) + total - len(queue.Jobs)
 	return queue
+}
+
+// whyWaiting is the scheduler's reason, which doesn't tell a drained executor from a missing one.
+func (svc *Service) whyWaiting(tx *engine.Tx, s *store.Session, reason scheduling.PendingReason) string {
+	if p := svc.booking.Pools(tx)[s.Plan.Pool]; p != nil && reason == scheduling.NoExecutor {
+		if _, closed := svc.booking.ClosureOf(tx, p); closed {
+			return "drained"
+		}
+	}
+	return string(reason)
 }
 
 // accountOf is the name of a user's accounts in the tree of shares.

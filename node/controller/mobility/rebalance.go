@@ -45,8 +45,10 @@ type group struct {
 }
 
 func mayMove(s *store.Session) bool {
-	return s.In(store.StageQueued|store.StageBooked) && s.Custody.Fixed == "" && !s.Front && len(s.Bringing) == 0
+	return (s.In(store.StageQueued|store.StageBooked) || store.Withdrawable(s)) && s.Custody.Fixed == "" && !s.Front && len(s.Bringing) == 0
 }
+
+func mayMoveNow(s *store.Session) bool { return s.In(store.Waiting) && mayMove(s) }
 
 func keyOf(s *store.Session) groupKey {
 	return groupKey{string(s.Owners.User.ID), s.Kind, s.Plan.Resources, s.Custody.Auto, s.Plan.Machines, s.Failures.Any()}
@@ -138,7 +140,8 @@ type candidate struct {
 	id   identity.UUID
 	here scheduling.Instant // its start at this site
 	// failing says how this site fails it; "": it doesn't.
-	failing string
+	failing       string
+	inBatchSystem bool
 }
 
 // next returns the next candidate of a group.
@@ -155,7 +158,7 @@ func (svc *Service) next(key groupKey, drained bool) (c candidate, found bool) {
 				return true
 			}
 			s := tx.Session(one)
-			c = candidate{id: one, here: svc.startHere(tx, s, forecast)}
+			c = candidate{id: one, here: svc.startHere(tx, s, forecast), inBatchSystem: store.Withdrawable(s)}
 			if troubled || key.failed {
 				svc.weighFailures(tx, s, &c)
 			}
@@ -219,7 +222,10 @@ func (svc *Service) handOver(ctx context.Context, c candidate, drained bool) (go
 	if bid == nil {
 		return false, err
 	}
-	return svc.letGo(ctx, k, bid, cmp.Or(c.failing, reasonToMove(svc.Name, c.here, bid.Move.There, drained)), mayMove)
+	if c.inBatchSystem { // only now, since it loses its place there. If it isn't given back, letGo declines the bid
+		_ = svc.dispatch.Withdraw(ctx, c.id)
+	}
+	return svc.letGo(ctx, k, bid, cmp.Or(c.failing, reasonToMove(svc.Name, c.here, bid.Move.There, drained)), mayMoveNow)
 }
 
 // letGo moves a session to the site of a bid, if it is still movable. The session ends here in the transaction that

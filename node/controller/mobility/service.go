@@ -11,6 +11,7 @@ import (
 	"starling/federation/backoff"
 	"starling/federation/identity"
 	"starling/node/broker/booking"
+	"starling/node/broker/dispatch"
 	"starling/node/broker/offers"
 	"starling/node/broker/sessions"
 	"starling/node/controller/arrays"
@@ -24,6 +25,7 @@ import (
 type Service struct {
 	*site.Node
 	booking    *booking.Service
+	dispatch   *dispatch.Service
 	offers     *offers.Service
 	sessions   *sessions.Service
 	arrays     *arrays.Service
@@ -34,8 +36,8 @@ type Service struct {
 }
 
 // New returns a service. Run does its work.
-func New(node *site.Node, booking *booking.Service, offers *offers.Service, sessions *sessions.Service, arrays *arrays.Service) *Service {
-	svc := &Service{Node: node, booking: booking, offers: offers, sessions: sessions, arrays: arrays}
+func New(node *site.Node, booking *booking.Service, dispatch *dispatch.Service, offers *offers.Service, sessions *sessions.Service, arrays *arrays.Service) *Service {
+	svc := &Service{Node: node, booking: booking, dispatch: dispatch, offers: offers, sessions: sessions, arrays: arrays}
 	svc.rebalancer = svc.newTask("rebalance", rebalancePause, svc.rebalance)
 	return svc
 }

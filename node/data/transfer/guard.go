@@ -11,7 +11,7 @@ import (
 // back, is outbound's to know.
 func client(o Options) *http.Client {
 	return outbound.New(outbound.Options{
-		Allow: o.Allow, AllowPrivate: o.AllowPrivate,
+		Allow: o.Allow, AllowKey: o.AllowKey, AllowPrivate: o.AllowPrivate,
 		Redirects: 5,
 		Connect:   30 * time.Second, Headers: o.Headers,
 	})

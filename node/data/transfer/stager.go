@@ -21,6 +21,8 @@ type Options struct {
 	AllowPrivate bool
 	// Allow are addresses of the site's own that are open to it all the same.
 	Allow outbound.Ranges
+	// AllowKey names that setting in messages.
+	AllowKey string
 	// Node makes requests to the executor's own node, for files that users have sent
 	// there; nil: there are none.
 	Node func(*http.Request) (*http.Response, error)

@@ -7,7 +7,6 @@ import (
 
 	"starling/api/despatch"
 	"starling/node/data/transfer"
-	"starling/node/executor"
 )
 
 // Options says how a Backend works; each zero value but those of System, Root and Stager
@@ -27,7 +26,7 @@ type Options struct {
 	Home bool
 	// Limit is how much of what the system has is used at a time; 0: all there is.
 	Limit despatch.Capacity
-	// Grace is how long a program that is to end has to save what it has: 30 s.
+	// Grace is how long a program that is to end has to save what it has: the site's.
 	Grace time.Duration
 	// Unbooked and Retention are the work area's: 1 GiB and 7 days.
 	Unbooked  int64
@@ -63,7 +62,6 @@ type Timing struct {
 }
 
 func (o Options) withDefaults() Options {
-	o.Grace = cmp.Or(o.Grace, executor.DefaultGrace)
 	o.Logger = cmp.Or(o.Logger, slog.Default())
 	t := &o.Timing
 	t.Poll = cmp.Or(t.Poll, 5*time.Second)

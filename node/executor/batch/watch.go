@@ -40,7 +40,7 @@ type watch struct {
 // newWatch makes the watch of a run's job.
 func (j *job) newWatch(id, name string, r *despatch.Run) *watch {
 	w := &watch{
-		job: j, id: id, order: &Job{Name: name, Attempt: j.Attempt, Run: r, Grace: j.Grace},
+		job: j, id: id, order: &Job{Name: name, Attempt: j.Attempt, Run: r, Grace: executor.GraceOf(j.Despatch, j.Grace)},
 		missing: -1, pauses: backoff.Backoff{Min: j.Timing.Soon, Max: j.Timing.Away},
 	}
 	w.order.Walltime = w.walltime()
@@ -95,24 +95,26 @@ func (w *watch) wait(ctx context.Context) (refused *ending, err error) {
 		case <-now.next:
 		case <-timer.C:
 			if w.running && w.left() <= 0 {
-				w.stop(work.Failure(executor.CodeWalltime, false, fmt.Errorf("stopped at its time limit of %v", seconds(w.State.Walltime()))), w.Grace)
+				w.stop(work.Failure(executor.CodeWalltime, false, fmt.Errorf("stopped at its time limit of %v", seconds(w.State.Walltime()))), w.order.Grace)
 			}
 		case <-w.freed():
 			w.pauses.Reset()
 			w.retry = time.Time{}
 		case err := <-full:
-			w.stop(work.Failure(executor.CodeSpace, false, err), min(w.Grace, work.FullGrace))
+			w.stop(work.Failure(executor.CodeSpace, false, err), min(w.order.Grace, work.FullGrace))
 		case found := <-ways:
 			w.connect(found)
 		case longer := <-executor.Walltimes(ctx):
 			w.lengthen(ctx, longer)
+		case proposed := <-executor.Proposals(ctx):
+			w.Report.Consent(w.id, proposed, w.extend(ctx, seconds(min(proposed, maxWalltime))-w.Steps.Spent()))
 		case <-done:
 			cause := context.Cause(ctx)
 			if errors.Is(cause, executor.ErrDetached) {
 				return nil, executor.ErrDetached
 			}
 			ordered := executor.Stopped(cause)
-			w.stop(&ordered, executor.Grace(cause, w.Grace))
+			w.stop(&ordered, executor.Grace(cause, w.order.Grace))
 			done, detached = nil, executor.Life(ctx).Done() // the executor doesn't wait for a system that is away
 		case <-detached:
 			return nil, executor.ErrDetached
@@ -137,6 +139,11 @@ func (w *watch) ending() bool { return w.note.Failure != nil }
 // submit asks the system to take the job; that it is about to is on the disk before. It
 // returns how the attempt ends where the system refuses.
 func (w *watch) submit(ctx context.Context) *ending {
+	select {
+	case longer := <-executor.Walltimes(ctx): // it came with the staging, and a submitted job may not get it
+		w.lengthen(ctx, longer)
+	default:
+	}
 	w.note.Asked = time.Now().UTC()
 	if err := w.Dir.WriteDurably(noteFile, w.note); err != nil {
 		return &ending{Failure: work.Failure(executor.CodeInternal, true, err)}
@@ -331,18 +338,24 @@ func (w *watch) cancel(ctx context.Context, name string, grace time.Duration) {
 func (w *watch) lengthen(ctx context.Context, walltime float64) {
 	before := w.State.Walltime()
 	w.State.SetWalltime(w.Dir, walltime)
-	order := *w.order // others may be reading it
-	order.Walltime = w.walltime()
-	w.order = &order
-	system, can := w.System.(Extender)
-	if !can || w.note.Asked.IsZero() {
-		return
-	}
-	asking, cancel := context.WithTimeout(ctx, w.Timing.Answer)
-	defer cancel()
-	if err := system.Extend(asking, w.order); err != nil {
+	if err := w.extend(ctx, w.walltime()); err != nil {
 		w.Report.Log(w.id, fmt.Sprintf("the batch system may end the program after %v: it refuses to extend it: %v", seconds(before), err))
 	}
+}
+
+// extend has the system let the job run for a time in all. One that isn't submitted yet will ask for that.
+func (w *watch) extend(ctx context.Context, walltime time.Duration) error {
+	order := *w.order // others may be reading it
+	order.Walltime = walltime
+	if system, can := w.System.(Extender); can && !w.note.Asked.IsZero() && walltime != w.order.Walltime {
+		asking, cancel := context.WithTimeout(ctx, w.Timing.Answer)
+		defer cancel()
+		if err := system.Extend(asking, &order); err != nil {
+			return err
+		}
+	}
+	w.order = &order
+	return nil
 }
 
 // seconds is a time that the node gives as a number.

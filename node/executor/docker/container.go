@@ -54,7 +54,7 @@ func (j *job) confinement(image *picture) *containertypes.HostConfig {
 		IpcMode:      "private",
 		ShmSize:      memory, // its pages count as the container's memory
 		CgroupnsMode: "private",
-		Mounts:       append(j.volumes(), j.scratch(image)...),
+		Mounts:       slices.Concat(j.volumes(), j.scratch(image), j.home()),
 		StorageOpt:   j.engine.quota.option(j.Storage()),
 		// Its own files are where the output is served from; the engine's are
 		// whole, however much it is, until those are. The watch bounds both.
@@ -87,6 +87,9 @@ func (j *job) environment(e *container.Executable, image *picture) []string {
 			name, value, _ := strings.Cut(variable, "=")
 			own[name] = work.Text(value)
 		}
+	}
+	if j.lendsHome(image) {
+		own["HOME"] = homePath
 	}
 	maps.Copy(own, e.Environment)
 	own[gpu.RuntimeVariable] = work.Text(cmp.Or(strings.Join(gpu.IDs(j.gpus), ","), gpu.NoDevices))
@@ -137,6 +140,26 @@ func (j *job) scratch(image *picture) []mount.Mount {
 		all = append(all, j.bound(target, filepath.Join(j.Dir.Tmp(), strconv.Itoa(len(all))), j.owner != ""))
 	}
 	return all
+}
+
+// homePath is the HOME of a container that runs as the executor's user.
+const homePath = "/starling-home"
+
+// lendsHome reports whether the container gets a HOME in the attempt's directory. The executor's user has none in the
+// image. One that the image names stays, since programs may be installed there; but only root can read root's.
+func (j *job) lendsHome(image *picture) bool {
+	return j.owner != "" && j.owner != "0:0" && (image.Config == nil || !slices.ContainsFunc(image.Config.Env, func(variable string) bool {
+		home, is := strings.CutPrefix(variable, "HOME=")
+		return is && home != "/root" && home != "/"
+	}))
+}
+
+// home is mounted whatever the image says, so that a request can name it as its HOME.
+func (j *job) home() []mount.Mount {
+	if j.owner == "" {
+		return nil
+	}
+	return []mount.Mount{j.bound(homePath, filepath.Join(j.Dir.Tmp(), "home"), true)}
 }
 
 // bound is a volume that the engine makes of a directory, and forgets with the container. empty

@@ -162,7 +162,7 @@ func (j *job) create(ctx context.Context, e *container.Executable, image *pictur
 	for _, m := range plan.HostConfig.Mounts {
 		if m.VolumeOptions != nil {
 			dir := m.VolumeOptions.DriverConfig.Options["device"]
-			if err := os.Mkdir(dir, 0o777); err != nil && !strings.HasPrefix(dir, procDir) { // where others' are
+			if err := os.Mkdir(dir, 0o777); err != nil && !errors.Is(err, os.ErrExist) && !strings.HasPrefix(dir, procDir) { // where others' are
 				return err
 			}
 		}

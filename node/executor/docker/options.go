@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"starling/node/data/transfer"
-	"starling/node/executor"
 	"starling/node/executor/container"
 	"starling/node/executor/gpu"
 )
@@ -50,7 +49,7 @@ type Options struct {
 	// Processes limits how many processes and threads a container may have: 4096.
 	Processes int64
 	// Grace is how long a program has between SIGTERM and SIGKILL, in whole
-	// seconds: 30 s.
+	// seconds: the site's.
 	Grace time.Duration
 	// Unbooked and Retention are the work area's: 1 GiB and 7 days.
 	Unbooked  int64
@@ -64,7 +63,6 @@ type Options struct {
 func (o Options) withDefaults() Options {
 	o.Network = cmp.Or(o.Network, NetworkOpen)
 	o.Processes = cmp.Or(o.Processes, 4096)
-	o.Grace = cmp.Or(o.Grace, executor.DefaultGrace)
 	o.ImageRetention = cmp.Or(o.ImageRetention, 7*24*time.Hour)
 	o.Logger = cmp.Or(o.Logger, slog.Default())
 	return o

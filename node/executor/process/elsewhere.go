@@ -89,7 +89,7 @@ func Prepare(a *work.Attempt, r *despatch.Run, walltime time.Duration, o Options
 	}
 	return work.Failure(executor.CodeInternal, true, writeErrands(a, errand{
 		Action: a.State.Action, Executable: e, Container: container, Ports: ports, Networks: o.Networks, Sandbox: o.Sandbox, Hidden: o.Hidden, UnshareNetwork: o.UnshareNetwork,
-		Grace: o.Grace.Seconds(), Processes: o.Processes, Unbooked: a.Unbooked, Walltime: walltime.Seconds(), Visible: o.Visible, Environment: o.Environment,
+		Grace: executor.GraceOf(a.Despatch, o.Grace).Seconds(), Processes: o.Processes, Unbooked: a.Unbooked, Walltime: walltime.Seconds(), Visible: o.Visible, Environment: o.Environment,
 	}, o.Gang))
 }
 

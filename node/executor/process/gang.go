@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"starling/api/despatch"
+	"starling/node/executor"
 	"starling/node/executor/gang"
 	"starling/node/executor/shim"
 	"starling/node/executor/work"
@@ -58,7 +59,7 @@ func (m machine) joinGang(a *work.Attempt, order *shim.Job, n int) error {
 	case len(g.Hosts) != g.Machines || g.Rank >= g.Machines:
 		return errors.New("the node hasn't named the job's other machines")
 	}
-	spec := gang.SpecOf(g, a.Despatch.Resources, m.options.Grace)
+	spec := gang.SpecOf(g, a.Despatch.Resources, executor.GraceOf(a.Despatch, m.options.Grace))
 	if spec.Tmp = "/tmp"; !a.Elsewhere && g.Machines > 1 {
 		spec.Results = a.ResultDirs()
 	}

@@ -55,12 +55,12 @@ func (j *job) run(ctx context.Context, id string, r *despatch.Run) (*despatch.Co
 			j.shim.lengthen(j.Dir, left(j.Attempt, walltime)) // first: what is noted isn't told again
 			j.State.SetWalltime(j.Dir, walltime)
 		case j.full = <-full:
-			j.shim.stop(j.Dir, min(j.Grace, work.FullGrace))
+			j.shim.stop(j.Dir, min(executor.GraceOf(j.Despatch, j.Grace), work.FullGrace))
 		case <-done:
 			if errors.Is(context.Cause(ctx), executor.ErrDetached) {
 				return nil, executor.ErrDetached
 			}
-			grace := executor.Grace(context.Cause(ctx), j.Grace)
+			grace := executor.Grace(context.Cause(ctx), executor.GraceOf(j.Despatch, j.Grace))
 			j.shim.stop(j.Dir, grace)
 			done, patience = nil, time.After(grace+stuck)
 		case <-patience:

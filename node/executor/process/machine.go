@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"starling/node/executor"
 	"starling/node/executor/gpu"
 	"starling/node/executor/shim"
 	"starling/node/executor/work"
@@ -124,7 +125,7 @@ func (o Options) limits(a *work.Attempt) *shim.Job {
 		Memory:          uint64(max(0, a.Despatch.Resources.Memory)) << 30,
 		Processes:       o.Processes,
 		WalltimeSeconds: left(a, a.State.Walltime()),
-		GraceSeconds:    o.Grace.Seconds(),
+		GraceSeconds:    executor.GraceOf(a.Despatch, o.Grace).Seconds(),
 	}
 }
 

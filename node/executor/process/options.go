@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"starling/node/data/transfer"
-	"starling/node/executor"
 	"starling/node/executor/container/rootless"
 	"starling/node/executor/gpu"
 )
@@ -68,7 +67,7 @@ type Options struct {
 	UnshareNetwork bool
 	// LowerPriority runs programs at a lower CPU priority than this process.
 	LowerPriority bool
-	// Grace is how long a program has between SIGTERM and SIGKILL: 30 s.
+	// Grace is how long a program has between SIGTERM and SIGKILL: the site's.
 	Grace time.Duration
 	// Processes limits how many processes the node's user may have while a
 	// program of ours starts another: 4096. It doesn't bind root.
@@ -89,7 +88,6 @@ type GangOptions struct {
 
 func (o Options) withDefaults() Options {
 	o.Sandbox = cmp.Or(o.Sandbox, SandboxAuto)
-	o.Grace = cmp.Or(o.Grace, executor.DefaultGrace)
 	o.Processes = cmp.Or(o.Processes, 4096)
 	o.Logger = cmp.Or(o.Logger, slog.Default())
 	return o

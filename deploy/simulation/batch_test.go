@@ -1,0 +1,145 @@
+package simulation
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"starling/node/config"
+	"starling/node/executor"
+)
+
+// fillBatch has programs wait at the site's executors, as in a full batch system.
+func (s *site) fillBatch(full bool) {
+	s.f.note("FAULT the batch system of %s is full: %t", s.name, full)
+	s.batchFull.Store(full)
+}
+
+// awaitBatchSystem reports whether the program may start.
+func (p *program) awaitBatchSystem(ctx context.Context, action string) bool {
+	if p.site.batchFull.Load() && p.attempt.Despatch.Gang == nil {
+		p.attempt.Report.Waiting(action, "others have all machines", time.Now().Add(5*time.Hour))
+		return waitWhile(ctx, &p.site.batchFull) == nil
+	}
+	return true
+}
+
+func (m *machine) replyToProposals(ctx context.Context, report executor.Reporter) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var replying sync.WaitGroup
+	replying.Go(func() {
+		for {
+			select {
+			case seconds := <-executor.Proposals(ctx):
+				report.Consent("", seconds, map[bool]error{true: errors.New("only operators may")}[m.site.refusesTime.Load()])
+			case <-ctx.Done():
+				return
+			}
+		}
+	})
+	return func() { cancel(); replying.Wait() }
+}
+
+// submitToFullBatch returns a job that waits in the site's batch system.
+func (s *site) submitToFullBatch(flags string) string {
+	s.fillBatch(true)
+	id := s.submit(alice, "%s -- sim fit 1s", flags)
+	s.awaitBatchQueue(id)
+	return id
+}
+
+func (s *site) awaitBatchQueue(id string) {
+	s.f.t.Helper()
+	s.f.eventually(id+" to wait in the batch system", func() bool {
+		return strings.Contains(s.quietly(alice, "jobs "+id).text(), "it waits in the queue of a batch system")
+	})
+}
+
+func TestPromise10AJobLeavesAFullBatchSystemForAnIdleSite(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.b.do(operator, "drain")
+		f.c.do(operator, "drain")
+		id, once := f.a.submitToFullBatch(""), f.a.submitToFullBatch("--no-restart")
+		time.Sleep(10 * time.Minute)
+		require.Len(t, f.a.attempts(), 2, "neither loses its place while no site is better")
+		f.b.do(operator, "resume")
+		f.a.await(alice, id, "COMPLETED")
+		require.Equal(t, "b", f.starts("fit")[0].site)
+		require.Contains(t, f.a.try(alice, "change %s --cores 2", once).text(), "can't be taken back")
+		f.a.fillBatch(false)
+		f.a.await(alice, once, "COMPLETED")
+		require.Equal(t, "a", f.starts("fit")[1].site)
+		f.settle()
+		require.Empty(t, f.a.attempts()[2].Charges, "the attempt that was taken back")
+	})
+}
+
+func TestADrainTakesJobsBackFromItsBatchSystem(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		id := f.a.submitToFullBatch("--site a")
+		f.a.do(operator, "drain")
+		require.True(t, within(10*time.Second, func() bool { return strings.Contains(f.b.quietly(alice, "queue").out, "drained") }))
+		f.a.fillBatch(false)
+		time.Sleep(time.Minute)
+		require.Empty(t, f.starts("fit"))
+		f.a.do(operator, "resume")
+		f.a.await(alice, id, "COMPLETED")
+	})
+}
+
+func TestPromise18AJobInABatchSystemCanBeHeldAndChanged(t *testing.T) {
+	for name, size := range map[string]int{"alone": 1, "in a federation": 3} {
+		for kind, flags := range map[string]string{"a job": "--site a", "an array": "--site a --array 1"} {
+			t.Run(kind+" "+name, func(t *testing.T) {
+				simulate(t, size, func(t *testing.T, f *federation) {
+					f.a.fillBatch(true)
+					id := f.a.submit(alice, "%s -- sim fit 1s", flags)
+					waiting := id + map[string]string{"an array": "_1"}[kind]
+					f.a.awaitBatchQueue(waiting)
+					require.NotZero(t, f.a.try(carol, "hold %s", waiting).status)
+					require.Len(t, f.a.attempts(), 1)
+					f.a.do(alice, "change %s --cores 2", id)
+					f.a.awaitBatchQueue(waiting)
+					f.a.do(alice, "hold %s", id)
+					f.a.fillBatch(false)
+					time.Sleep(time.Minute)
+					require.Empty(t, f.starts("fit"))
+					f.a.do(alice, "release %s", id)
+					f.a.await(alice, id, "COMPLETED")
+					require.Equal(t, 2, f.starts("fit")[0].cores)
+				})
+			})
+		}
+	}
+}
+
+func TestPromise12AJobGetsMoreTimeOnlyIfItsBatchSystemAgrees(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, f *federation) {
+		f.b.do(operator, "drain --executor %s", builtIn)
+		id := f.a.submit(alice, "--site b --for 5m -- sim fit 8m")
+		f.a.await(alice, id, "RUNNING")
+		f.b.refusesTime.Store(true)
+		for range 2 {
+			require.Contains(t, f.a.try(alice, "extend %s 5m", id).text(), "time limit stays 5m: the batch system refuses more time: only operators may")
+		}
+		f.b.refusesTime.Store(false)
+		f.a.do(alice, "extend %s 5m", id)
+		f.a.await(alice, id, "COMPLETED")
+	})
+}
+
+func TestATaskWithoutADurationIsToldThatItsBatchSystemGivesNoMore(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, f *federation) {
+		f.a.do(operator, "drain --executor %s", builtIn)
+		f.a.refusesTime.Store(true)
+		var task struct{ ID string }
+		require.NoError(t, f.a.call(t.Context(), f.a.token(alice), "POST", "/ga4gh/tes/v1/tasks", `{"executors": [{"image": "sim", "command": ["sim", "fit", "8m"]}]}`, &task))
+		f.a.await(alice, task.ID, "FAILED")
+		require.Contains(t, f.a.try(alice, "explain %s", task.ID).text(), "can't be given more time: the job's time limit stays 5m")
+	}, func(c *config.Config) { c.Offers.DefaultDuration = 5 * time.Minute })
+}

@@ -1,0 +1,70 @@
+package dispatch
+
+import (
+	"context"
+	"time"
+
+	"starling/api/despatch"
+	"starling/federation/backoff"
+	"starling/federation/identity"
+	"starling/node/engine"
+	"starling/node/problem"
+	"starling/node/store"
+	"starling/scheduling"
+)
+
+// A job that waits in a batch system is taken back to be held, changed or moved, and for a drain. To its executor that is
+// a preemption, which executors of every release obey.
+
+const (
+	// withdrawTimeout allows the batch system to cancel a job and to list it once more.
+	withdrawTimeout = 8 * time.Second
+	// withdrawnPause is how long the job then waits here at least, so that whoever took it back can act.
+	withdrawnPause = 5 * scheduling.Second
+)
+
+// Withdraw takes a session back if it is [store.Withdrawable], and waits until its attempt has ended. Any other is left alone.
+func (svc *Service) Withdraw(ctx context.Context, id identity.UUID) error {
+	ctx, cancel := context.WithTimeout(ctx, withdrawTimeout)
+	defer cancel()
+	for {
+		var leaving bool
+		svc.Engine.Decide(func(tx *engine.Tx) {
+			s := svc.withdraw(tx, tx.Session(id))
+			leaving = s.In(store.StageStopping) && s.Attempt.Withdrawn
+		})
+		if !leaving {
+			return nil
+		}
+		if !backoff.Sleep(ctx, 100*time.Millisecond) {
+			return problem.New(problem.CodeUnavailable, "the job waits in a batch system, which hasn't given it back yet; try again")
+		}
+	}
+}
+
+// withdraw orders the stop of a session that is [store.Withdrawable], and returns it as it is then.
+func (svc *Service) withdraw(tx *engine.Tx, s *store.Session) *store.Session {
+	if !store.Withdrawable(s) {
+		return s
+	}
+	s = tx.Change(s, func(s *store.Session) {
+		s.Attempt.Stop, s.Attempt.Withdrawn = despatch.StopPreempted, true
+		store.Fire(s, store.EventStop, tx.Now())
+	})
+	a := svc.state(tx).attempts[s.Attempt.Ref]
+	a.orderDurably(tx, despatch.Stop{Reason: despatch.StopPreempted, Message: "the node takes the job back", Deadline: a.StopBy(s)})
+	return s
+}
+
+// withdrawIfDrained takes a session back whose executor takes no new work.
+func (svc *Service) withdrawIfDrained(tx *engine.Tx, s *store.Session) {
+	for _, c := range svc.booking.Closures(tx) {
+		if c.Covers(tx.Now()) && appliesTo(c, s) {
+			s = svc.withdraw(tx, s)
+		}
+	}
+}
+
+func appliesTo(c store.Closure, s *store.Session) bool {
+	return c.Executor.IsZero() || s.Attempt.RunsOn(c.Executor)
+}
