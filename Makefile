@@ -4,7 +4,7 @@ GO ?= go
 # The commit stands in the programs where git tells which it is.
 STAMP := $(shell git status >/dev/null 2>&1 && echo -buildvcs=true || echo -buildvcs=false)
 
-.PHONY: all build install dist module test test-slow test-interop test-released demo cluster-up cluster-demo cluster-down test-docker test-vm bench soak explore faults fuzz format lint clean
+.PHONY: all build install dist module test test-slow test-interop test-reference test-released demo cluster-up cluster-demo cluster-down test-docker test-vm bench soak explore faults fuzz format lint clean
 
 all: build
 
@@ -69,12 +69,18 @@ test-slow:
 # tests come first.
 BROWSER = ./deploy/test/notebook ./deploy/test/page
 INTEROP = $(BROWSER) ./deploy/examples ./deploy/kubernetes ./deploy/package ./deploy/prometheus ./deploy/systemd \
-	./deploy/test/dachs ./deploy/test/machines ./deploy/test/python ./deploy/test/slurm ./deploy/test/tutorial ./deploy/test/workflows \
+	./deploy/test/dachs ./deploy/test/machines ./deploy/test/python ./deploy/test/reference ./deploy/test/slurm ./deploy/test/tutorial ./deploy/test/workflows \
 	./deploy/test/xrootd ./federation/mail ./node/executor/docker ./node/executor/kubernetes ./node/executor/shim/join \
 	./node/executor/skaha ./node/executor/slurm/...
 test-interop:
 	$(GO_TEST) -race $(BROWSER)
-	$(GO_TEST) -race $(filter-out $(BROWSER),$(INTEROP))
+	$(GO_TEST) -race $(filter-out $(BROWSER) ./deploy/test/reference,$(INTEROP))
+
+# The manual on three sites as they are installed.
+test-reference: export GOFLAGS += -trimpath
+test-reference: export CGO_ENABLED = 0
+test-reference:
+	$(GO_TEST) ./deploy/test/reference
 
 # The last release's own tests of the command line and of Python, against today's program. It is compiled as for `make test`.
 test-released: export GOFLAGS += -trimpath

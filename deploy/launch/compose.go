@@ -38,7 +38,7 @@ func (c *Cluster) Down(ctx context.Context) error {
 	if err := c.compose(ctx, "down", "--volumes", "--remove-orphans", "--timeout", "5"); err != nil {
 		return err
 	}
-	return c.removeSessions(ctx)
+	return RemoveSessions(ctx, c.Dir)
 }
 
 // compose runs docker-compose in the cluster's directory.

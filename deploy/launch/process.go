@@ -19,6 +19,8 @@ type Process struct {
 	Env       []string // beside what we have ourselves
 	Dir       string   // where it runs; "": where we do
 	Log       string   // the file to which all that it says is added
+	// User is who runs it; nil: we do.
+	User *syscall.Credential
 
 	command *exec.Cmd
 	ended   chan struct{} // closed when it has ended
@@ -35,7 +37,7 @@ func (p *Process) Start() error {
 	command := exec.Command(p.Program, p.Arguments...)
 	command.Env, command.Dir = append(os.Environ(), p.Env...), p.Dir
 	command.Stdout, command.Stderr = log, log
-	command.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL, Setpgid: true}
+	command.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL, Setpgid: true, Credential: p.User}
 	if err := command.Start(); err != nil {
 		return fmt.Errorf("start %s: %w", p.Program, err)
 	}

@@ -47,29 +47,34 @@ func sessionNetworks() []string { return []string{"172.16.0.0/12", "192.168.0.0/
 // directory that they belong to.
 const labelRoot = "calycopis-broker-root"
 
-// removeSessions removes what sessions have left at the engine: their executors leave
+// RemoveSessions removes what the sessions of executors below a directory have left at the engine: executors leave
 // what runs to the next one.
-func (c *Cluster) removeSessions(ctx context.Context) error {
-	ours := func(labels map[string]string) bool { return strings.HasPrefix(labels[labelRoot], c.Dir+"/") }
+func RemoveSessions(ctx context.Context, dir string) error {
+	engine, err := openEngine(ctx)
+	if err != nil {
+		return err
+	}
+	defer engine.Close()
+	ours := func(labels map[string]string) bool { return strings.HasPrefix(labels[labelRoot], dir+"/") }
 	labelled := client.Filters{}.Add("label", labelRoot)
 	var errs []error
-	containers, err := c.engine.ContainerList(ctx, client.ContainerListOptions{All: true, Filters: labelled})
+	containers, err := engine.ContainerList(ctx, client.ContainerListOptions{All: true, Filters: labelled})
 	if err != nil {
 		return fmt.Errorf("list the sessions' containers: %w", err)
 	}
 	for _, found := range containers.Items {
 		if ours(found.Labels) {
-			_, err := c.engine.ContainerRemove(ctx, found.ID, client.ContainerRemoveOptions{Force: true, RemoveVolumes: true})
+			_, err := engine.ContainerRemove(ctx, found.ID, client.ContainerRemoveOptions{Force: true, RemoveVolumes: true})
 			errs = append(errs, err)
 		}
 	}
-	networks, err := c.engine.NetworkList(ctx, client.NetworkListOptions{Filters: labelled})
+	networks, err := engine.NetworkList(ctx, client.NetworkListOptions{Filters: labelled})
 	if err != nil {
 		return fmt.Errorf("list the sessions' networks: %w", err)
 	}
 	for _, found := range networks.Items {
 		if ours(found.Labels) {
-			_, err := c.engine.NetworkRemove(ctx, found.ID, client.NetworkRemoveOptions{})
+			_, err := engine.NetworkRemove(ctx, found.ID, client.NetworkRemoveOptions{})
 			errs = append(errs, err)
 		}
 	}

@@ -186,24 +186,6 @@ func TestPromise15SlurmGetsOnlyWhatCanStartSoon(t *testing.T) {
 	require.NoError(t, err, "%s", said)
 }
 
-func TestAJobAtSlurmGoesOnFromItsCheckpointAfterADrain(t *testing.T) {
-	s := start(t)
-	must := func(args ...string) string {
-		out, err := s.command(args...).Output()
-		require.NoError(t, err, args)
-		return string(out)
-	}
-	ready := filepath.Join(t.TempDir(), "ready")
-	id := strings.TrimSpace(must("run", "--detach", "--for", "1h", "--", "sh", "-c", `cat "$STARLING_CHECKPOINT/state" && exit
-		trap 'echo saved >"$STARLING_CHECKPOINT/state"; exit 0' TERM; touch `+ready+`; sleep 3600 & wait`))
-	s.Await("the program is ready", func() bool { _, err := os.Stat(ready); return err == nil })
-	must("drain", "--stop")
-	s.Await("it is stopped", func() bool { return strings.Contains(must("explain", id), "stopped for a drain") })
-	must("resume")
-	must("wait", id)
-	assert.Equal(t, "saved\n", must("logs", id))
-}
-
 // attempts counts all attempts on record, and for each session those that were completed.
 func (s *site) attempts() (all int, completed map[string]int) {
 	s.t.Helper()

@@ -53,34 +53,6 @@ func TestTheTutorialLeadsFromImagesToACatalogue(t *testing.T) {
 	assert.Equal(t, read(t, dir, "catalogue.csv"), merged)
 }
 
-func TestFourCommandsLeadFromMeasurementSetsToACatalogue(t *testing.T) {
-	dir, run := newReader(t, "uksrc", "spsrc")
-	must := func(line string) string {
-		printed, status := run(line)
-		require.Zero(t, status, line)
-		return printed
-	}
-	const asBob = `export STARLING_TOKEN=$(starling token --user bob --data ~/uksrc); `
-	for _, site := range []string{"uksrc", "spsrc"} { // a second user's arrays fail at every site meanwhile
-		must(asBob + "starling run --detach --name " + site + " --site " + site + " --array 1-200 --workdir . --output merge.py -- true")
-	}
-	page, all := read(t, root, "docs/imaging.md"), ""
-	assert.Equal(t, 4, strings.Count(page, "$ starling run"))
-	for _, e := range example.FindAllStringSubmatch(page, -1) {
-		all += must(e[1])
-	}
-	assert.Contains(t, all, "8 sources in 4 images", "without flagging there are none")
-	assert.NotContains(t, must("starling nodes"), "sick")
-	assert.Equal(t, 2, strings.Count(must(asBob+"! starling wait uksrc spsrc"), " is FAILED"))
-	must("starling cp -r home@spsrc:raw kept && diff -r south kept")
-
-	must(`set -e; export OPENBLAS_NUM_THREADS=1; mkdir local; for ms in north/* south/*; do
-		stem=local/$(basename $ms .ms)
-		aoflagger $ms; wsclean -size 128 128 -scale 10asec -name $stem $ms; sh extract.sh $stem-image.fits $stem.cat
-	done >by-hand.log; python3 merge.py local`)
-	assert.Equal(t, read(t, dir, "catalogue.csv"), read(t, dir, "work/catalogue.csv"))
-}
-
 // newReader starts sites, and returns a copy of the examples and a shell in it.
 func newReader(t *testing.T, sites ...string) (string, func(line string) (printed string, status int)) {
 	ctx, cancel := context.WithTimeout(t.Context(), timeout)

@@ -1,0 +1,286 @@
+package reference
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net"
+	"net/http"
+	"net/netip"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"starling/deploy/launch"
+	"starling/federation/certificate"
+	"starling/federation/certificate/certificatetest"
+	"starling/node/executor/slurm/slurmtest"
+)
+
+const (
+	root = "../../.."
+	// timeout bounds whatever a test waits for.
+	timeout = 7 * time.Minute
+	// Users that every Debian has. Slurm needs one with a name.
+	nodeUser, executorUser = 1, 65534
+	// nodeNiceness stands for the CPUWeight of the node's unit, which is five times that of other programs.
+	nodeNiceness = -7
+)
+
+// What the operators add to the files that `starling init` has written. Only the node may reach 127.0.0.3.
+const (
+	siteSettings = `
+sessions: {grace: 50s}
+outbound: {allow: [127.0.0.1, 127.0.0.3]}
+connect: {networks: [127.0.0.0/8, 172.16.0.0/12, 192.168.0.0/16]}
+`
+	executorSettings = `
+outbound: {allow: [127.0.0.1]}
+`
+)
+
+type federation struct {
+	dir, program string
+	trusted      string // a PEM file, which stands for the public CAs
+	issuer       string // its URL
+	https        *http.Client
+	image        string // of busybox
+	slurm        *slurmtest.Cluster
+	sites        []*site
+	logins       chan struct{} // has a token for each that is under way
+}
+
+type site struct {
+	name, backend, url string
+	etc                string
+	node, executor     *launch.Process
+}
+
+// start installs a federation whose nodes have that auth.delegation.
+func start(t *testing.T, delegation string) *federation {
+	// What is read here `go test` looks at before it repeats an old result.
+	for _, source := range []string{"api", "accounting", "cmd", "consensus", "federation", "node", "scheduling"} {
+		_ = filepath.WalkDir(filepath.Join(root, source), func(string, fs.DirEntry, error) error { return nil })
+	}
+	if exec.Command("docker", "version").Run() != nil {
+		t.Skip("no Docker engine")
+	}
+	dir, err := os.MkdirTemp("", "reference") // t.TempDir is too long for sockets, and closed to other users
+	require.NoError(t, err)
+	t.Cleanup(func() { assert.NoError(t, os.RemoveAll(dir)) })
+	require.NoError(t, errors.Join(os.Chmod(dir, 0o755), os.Mkdir(filepath.Join(dir, "bin"), 0o755)))
+	f := &federation{
+		dir: dir, program: filepath.Join(dir, "bin", "starling"), trusted: filepath.Join(dir, "trusted.pem"),
+		logins: make(chan struct{}, maxLogins),
+		sites:  []*site{{name: "uksrc", backend: "slurm"}, {name: "spsrc", backend: "process"}, {name: "jpsrc", backend: "docker"}},
+	}
+	require.NoError(t, launch.Install(t.Context(), f.program))
+	f.importImage(t)
+	f.slurm = slurmtest.Start(t, "PartitionName=astro Nodes=ALL Default=YES MaxTime=12:00:00")
+	f.startIssuer(t)
+	for _, s := range f.sites {
+		f.install(t, s, delegation)
+	}
+	for _, s := range f.sites {
+		f.run(t, s.node)
+		_ = syscall.Setpriority(syscall.PRIO_PGRP, s.node.Pid(), nodeNiceness) // only root may
+		eventually(t, s.name+" to be ready", func() bool { return f.answers(s.url + "/readyz") })
+		f.run(t, s.executor)
+	}
+	return f
+}
+
+func (f *federation) startIssuer(t *testing.T) {
+	address, dir := reserve(t), t.TempDir()
+	pem, key := certificatetest.Server(t, dir)
+	f.issuer = "https://" + address
+	f.trust(t, pem)
+	arguments := []string{"issuer", "--listen", address, "--data", filepath.Join(dir, "data"), "--tls-cert", pem, "--tls-key", key, "--for", "1m", "--imitate", "iam"}
+	for _, s := range f.sites {
+		s.etc = filepath.Join(f.dir, s.name)
+		require.NoError(t, os.WriteFile(s.etc+".secret", []byte("the-secret-of-the-client-"+s.name), 0o600))
+		arguments = append(arguments, "--client", s.name+":"+s.etc+".secret")
+	}
+	f.run(t, &launch.Process{Program: f.program, Arguments: arguments, Log: filepath.Join(f.dir, "issuer.log")})
+	eventually(t, "the issuer", func() bool { return f.answers(f.issuer + "/.well-known/openid-configuration") })
+}
+
+// install follows docs/install.md. Each site has an address of its own on loopback.
+func (f *federation) install(t *testing.T, s *site, delegation string) {
+	unique := netip.MustParseAddrPort(reserve(t)).Port()
+	host := fmt.Sprintf("127.%d.%d.1", unique>>8, unique&255)
+	s.url = "https://" + host + ":8443"
+	init := []string{"init", "--dir", s.etc, "--data", s.etc + "-node", "--url", s.url, "--operators", "operators/" + s.name}
+	if first := f.sites[0]; s == first {
+		f.asRoot(t, append(init, "--name", s.name, "--issuer", f.issuer, "--proposals", "proposals/{proposal}")...)
+	} else {
+		f.asRoot(t, "invite", s.name, "--config", filepath.Join(first.etc, "site.yaml"))
+		f.asRoot(t, append(init, "--join", s.name+".invitation")...)
+	}
+	f.trust(t, filepath.Join(s.etc, "tls.pem"))
+
+	config, edits := filepath.Join(s.etc, "site.yaml"), []string{"0.0.0.0", host}
+	if delegation == "exchange" {
+		edits = append(edits, "\nauth:\n", "\nauth:\n  delegation: exchange\n  proofs: false\n",
+			"      login:", fmt.Sprintf("      exchange: {clientID: %s, secretFile: %s.secret}\n      login:", s.name, s.etc))
+	}
+	write(t, config, strings.NewReplacer(edits...).Replace(read(t, config))+siteSettings)
+	s.node = f.unit(t, s.etc+"-node", nodeUser, "serve", "--config", config)
+	for _, secret := range []string{"/tls.key", "/node.key", "/gossip.keys", ".secret"} {
+		chown(t, s.etc+secret, nodeUser)
+	}
+
+	config = filepath.Join(s.etc, "executor.yaml")
+	write(t, config, read(t, config)+executorSettings)
+	key, data := filepath.Join(s.etc, "executor.key"), s.etc+"-executor"
+	s.executor = f.unit(t, data, executorUser, "executor", "--backend", s.backend, "--config", config, "--token-file", key, "--data", data)
+	s.executor.Env = append(s.executor.Env, strings.Fields(read(t, s.etc, "executor.env"))...)
+	chown(t, key, executorUser)
+	f.setUpBackend(t, s, data)
+}
+
+func (f *federation) setUpBackend(t *testing.T, s *site, data string) {
+	const capacity = "--capacity=cores=128,memory=256,storage=1000"
+	s.executor.Arguments = append(s.executor.Arguments, map[string][]string{
+		"process": {capacity},
+		"docker":  {capacity, "--connectors", "--set=executor.docker.pull=false"},
+		"slurm": {
+			"--set=executor.slurm.directory=" + data + "/shared", "--set=executor.slurm.config=" + f.slurm.Config, "--set=executor.slurm.callsPerMinute=1200",
+			"--set=executor.slurm.networks=127.0.0.0/8", "--set=executor.process.images=python:3.*",
+		},
+	}[s.backend]...)
+	if user := s.executor.User; user != nil && s.backend == "docker" {
+		socket, err := os.Stat("/var/run/docker.sock")
+		require.NoError(t, err)
+		user.Groups = []uint32{socket.Sys().(*syscall.Stat_t).Gid}
+	}
+}
+
+// unit stands for one of systemd: a user, and its directory. Who isn't root runs it herself.
+func (f *federation) unit(t *testing.T, dir string, user uint32, arguments ...string) *launch.Process {
+	require.NoError(t, os.Mkdir(dir, 0o700))
+	chown(t, dir, user)
+	p := &launch.Process{Program: f.program, Arguments: arguments, Env: f.environment(dir), Dir: dir, Log: dir + ".log"}
+	if os.Getuid() == 0 {
+		p.User = &syscall.Credential{Uid: user, Gid: user}
+	}
+	return p
+}
+
+func (f *federation) environment(home string) []string {
+	return []string{
+		"HOME=" + home, "SSL_CERT_FILE=" + f.trusted, "CURL_CA_BUNDLE=" + f.trusted, "PATH=" + filepath.Dir(f.program) + ":/usr/bin:/bin",
+		"XDG_CONFIG_HOME=", "XDG_CACHE_HOME=", "XDG_STATE_HOME=",
+	}
+}
+
+func (f *federation) asRoot(t *testing.T, arguments ...string) string {
+	command := exec.CommandContext(t.Context(), f.program, arguments...)
+	command.Dir, command.Env = f.dir, f.environment(f.dir)
+	said, err := command.CombinedOutput()
+	require.NoError(t, err, "starling %s: %s", arguments, said)
+	return string(said)
+}
+
+// run keeps a server until the test ends.
+func (f *federation) run(t *testing.T, p *launch.Process) {
+	require.NoError(t, p.Start())
+	t.Cleanup(func() {
+		assert.NoError(t, p.Stop(time.Minute))
+		said := p.Said()
+		assert.NotContains(t, said, "eyJ", "a token is in no log")
+		if t.Failed() {
+			t.Logf("%s:\n%s", p.Log, tail(complaints(said), 4000))
+		}
+	})
+}
+
+// trust has all programs trust a certificate.
+func (f *federation) trust(t *testing.T, pem string) {
+	before, _ := os.ReadFile(f.trusted)
+	write(t, f.trusted, string(before)+read(t, pem))
+	pool, err := certificate.Trust(f.trusted)
+	require.NoError(t, err)
+	transport := http.DefaultTransport.(*http.Transport).Clone()
+	transport.TLSClientConfig.RootCAs, transport.DisableKeepAlives = pool, true
+	f.https = &http.Client{Transport: transport, Timeout: time.Minute}
+}
+
+func (f *federation) answers(url string) bool {
+	answer, err := f.https.Get(url)
+	return err == nil && answer.Body.Close() == nil && answer.StatusCode == http.StatusOK
+}
+
+func (f *federation) importImage(t *testing.T) {
+	layer, err := launch.Busybox()
+	require.NoError(t, err)
+	f.image = "starling-" + filepath.Base(f.dir) + ":1"
+	command := exec.Command("docker", "import", "-", f.image)
+	command.Stdin = strings.NewReader(string(layer))
+	said, err := command.CombinedOutput()
+	require.NoError(t, err, "%s", said)
+	t.Cleanup(func() {
+		assert.NoError(t, launch.RemoveSessions(context.Background(), f.dir))
+		assert.NoError(t, exec.Command("docker", "rmi", "--force", f.image).Run())
+	})
+}
+
+// reserve returns a free address of loopback.
+func reserve(t *testing.T) string {
+	address, release, err := launch.Reserve()
+	require.NoError(t, err)
+	t.Cleanup(release)
+	return address
+}
+
+// serve starts a web server at an address of loopback, and returns its URL.
+func serve(t *testing.T, host string, handler http.HandlerFunc) string {
+	listener, err := net.Listen("tcp", host+":0")
+	require.NoError(t, err)
+	server := &http.Server{Handler: handler}
+	go server.Serve(listener)
+	t.Cleanup(func() { _ = server.Close() })
+	return "http://" + listener.Addr().String()
+}
+
+func eventually(t *testing.T, what string, holds func() bool) {
+	t.Helper()
+	require.Eventually(t, holds, 2*time.Minute, 100*time.Millisecond, "waited in vain for %s", what)
+}
+
+func chown(t *testing.T, path string, user uint32) {
+	if os.Getuid() == 0 {
+		require.NoError(t, os.Chown(path, int(user), int(user)))
+	}
+}
+
+func read(t *testing.T, path ...string) string {
+	text, err := os.ReadFile(filepath.Join(path...))
+	require.NoError(t, err)
+	return string(text)
+}
+
+func write(t *testing.T, path, text string) {
+	require.NoError(t, errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, []byte(text), 0o755)))
+}
+
+func tail(text string, bytes int) string { return text[max(0, len(text)-bytes):] }
+
+// complaints is a log without its routine lines.
+func complaints(log string) string {
+	var kept strings.Builder
+	for line := range strings.Lines(log) {
+		if !strings.Contains(line, "level=INFO") {
+			kept.WriteString(line)
+		}
+	}
+	return kept.String()
+}

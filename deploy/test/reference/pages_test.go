@@ -1,0 +1,153 @@
+package reference
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+// example finds a command of the manual, and what it is shown to print. Lines that end with a backslash go on.
+var example = regexp.MustCompile(`(?m)^    \$ ((?:.*\\\n)*.*)\n((?:    [^$\n].*\n)*)`)
+
+// notHere begin the commands that need what these sites lack, a browser, or a minute. Only their options are checked.
+var notHere = []string{
+	"make ", "bin/starling serve", "starling login", "export STARLING_NODE", "starling run --image ska:", "starling run --gpus", "starling run --notebook",
+	"starling run --attribute", "starling run -f workflow.cwl", "id=$(starling run --detach -- sleep 60)",
+}
+
+// prerequisites are what a reader has done before the commands that begin so.
+var prerequisites = map[string]string{
+	"starling hold fit":                    "starling run --detach --name fit --array 1-2 -- sleep 600",
+	"starling run --name plot --after fit": "starling run --name fit -- true",
+	"starling files merge":                 "starling run --name merge -- python3 merge.py",
+	"starling send fit":                    "! starling run --name fit --output fit.csv=https://example.org/refused-once -- python3 fit.py",
+	"starling statement --owner":           "starling run --proposal P-7 -- true",
+	"starling dispute counts":              "starling run --name counts --cores 8 -- sleep 1 && await says counts starling history",
+}
+
+// readersFiles makes the files that the examples name.
+const readersFiles = `
+	for f in job calibrate fit plot extract; do printf '#!/bin/sh\necho 5\n' >$f.sh; chmod +x $f.sh; done
+	for f in merge fit one two; do echo "print(5, file=open('fit.csv', 'w'))" >$f.py; done
+	mkdir images; for f in field0{1,2}.{fits,weight}; do echo $f >images/$f; done
+	printf 'name,flux\nM31,3.4\nM33,5.7\nM51,1.2\n' >sources.csv`
+
+// addPages adds the users' pages, and the examples of the help. Their programs are no containers, unless they name an image.
+func (f *federation) addPages(t *testing.T, tests table) {
+	pages, err := filepath.Glob(filepath.Join(root, "docs/use/*.md"))
+	require.NoError(t, err)
+	require.Greater(t, len(pages), 8)
+	texts := map[string]string{"help": f.examplesOfHelp(t)}
+	for _, page := range append(pages, filepath.Join(root, "README.md")) {
+		texts[filepath.Base(page)] = read(t, page)
+	}
+	delete(texts, "shell.md") // deploy/test/typed has a terminal for it
+	for name, text := range texts {
+		for _, s := range f.sites[:2] {
+			if examples := example.FindAllStringSubmatch(text, -1); len(examples) > 0 {
+				tests[name+"/"+s.backend] = func(t *testing.T) { f.tryExamples(t, s, examples) }
+			}
+		}
+	}
+}
+
+// examplesOfHelp returns them as a page would show them.
+func (f *federation) examplesOfHelp(t *testing.T) string {
+	var page strings.Builder
+	for _, command := range []string{"run", "offers", "files", "explain", "sessions", "history"} {
+		_, text, _ := strings.Cut(f.asRoot(t, command, "--help"), "Examples:\n")
+		text, _, _ = strings.Cut(text, "\n\n")
+		require.NotEmpty(t, text, command)
+		for typed := range strings.Lines(strings.ReplaceAll(text, "\\\n", "")) {
+			page.WriteString("    $ " + strings.TrimSpace(typed) + "\n")
+		}
+	}
+	return page.String()
+}
+
+var (
+	jobID  = regexp.MustCompile(`[0-9a-f]{8}-[0-9a-f]{4}-8[0-9a-f]{3}-[0-9a-f]{4}-[0-9a-f]{12}`)
+	someID = regexp.MustCompile(`\b[0-9a-f]{8}-[0-9a-f]{4}[0-9a-f-]*|\bUUID\b|\bREF\b`)
+)
+
+func (f *federation) tryExamples(t *testing.T, s *site, examples [][]string) {
+	u := f.astronomer(t, s)
+	write(t, filepath.Join(u.dir, "request.yaml"), regexp.MustCompile("(?s)```yaml\n(.*?)```").FindStringSubmatch(read(t, root, "docs/use/requests.md"))[1])
+	last := jobID.FindString(u.do(t, readersFiles+"\nstarling run --name counts -- sh -c 'echo 5 > counts.txt'"))
+	here := strings.NewReplacer("https://example.org", exampleOrg(t), "http://127.0.0.1:7733", s.url, "jodrell", s.name,
+		"--image debian:stable-slim", "--image "+f.image).Replace
+	for _, e := range examples {
+		typed, want := someID.ReplaceAllString(here(e[1]), last), 0
+		for begins, line := range prerequisites {
+			if strings.HasPrefix(e[1], begins) {
+				u.do(t, here(line))
+			}
+		}
+		switch {
+		case slices.ContainsFunc(notHere, func(begins string) bool { return strings.HasPrefix(e[1], begins) }):
+			if typed, _, _ = strings.Cut(typed, " -- "); !strings.HasPrefix(typed, "starling ") {
+				continue
+			}
+			typed += " --help"
+		case strings.Contains(e[2], "    NO: "):
+			want = 1
+		case strings.Contains(typed, "--image "):
+			typed = "SITE=jpsrc " + typed
+		}
+		printed, status := u.try(t, "[ ! -f .set ] || . ./.set\n"+typed+"\nstatus=$?; set | grep '^[a-z]=' >.set; exit $status") // as in one shell
+		assert.Equal(t, want, status, "$ %s\n%s", typed, printed)
+		if offer := jobID.FindString(printed); offer != "" && strings.HasPrefix(typed, "starling offers") {
+			last = offer
+		}
+	}
+}
+
+// exampleOrg returns the URL of a server that has a table at every path, and takes uploads.
+func exampleOrg(t *testing.T) string {
+	table := read(t, root, "deploy/examples/hubble/hubble1929.csv")
+	var refused atomic.Bool
+	return serve(t, "127.0.0.1", func(w http.ResponseWriter, r *http.Request) {
+		_, _ = io.Copy(io.Discard, r.Body)
+		if r.Method != http.MethodPut {
+			_, _ = io.WriteString(w, table)
+		} else if r.URL.Path == "/refused-once" && !refused.Swap(true) {
+			w.WriteHeader(http.StatusUnauthorized)
+		}
+	})
+}
+
+// tryImaging follows the tutorial at a node that has none of the data, while a colleague's arrays fail at both other sites.
+func (f *federation) tryImaging(t *testing.T) {
+	u := f.astronomer(t, f.sites[1])
+	require.NoError(t, os.CopyFS(u.dir, os.DirFS(filepath.Join(root, "deploy/examples/catalogue"))))
+	page, typed := read(t, root, "docs/imaging.md"), ""
+	require.Equal(t, 4, strings.Count(page, "$ starling run"))
+	for _, e := range example.FindAllStringSubmatch(page, -1) {
+		typed += e[1] + "\n"
+	}
+	printed := u.do(t, fmt.Sprintf(`[ $ASKED = jpsrc ]; SITE=
+		for site in uksrc spsrc; do as colleague run --detach --name $site --site $site --array 1-20 --workdir . --output merge.py -- true; done
+		cp extract.sh quick.sh; sed -i "1a sleep $LONG" extract.sh # the last step is due after the token has ended
+		%s
+		refused 'is FAILED.*is FAILED' as colleague wait uksrc spsrc
+		starling nodes >nodes; if grep sick nodes; then fail "a site is sick"; fi
+		starling cp -r home@spsrc:raw kept; diff -r south kept
+
+		export OPENBLAS_NUM_THREADS=1 TMPDIR=$HOME; mkdir local; mv work/catalogue.csv theirs.csv
+		for ms in north/* south/*; do
+			stem=local/$(basename $ms .ms)
+			aoflagger $ms; wsclean -size 128 128 -scale 10asec -name $stem $ms; sh quick.sh $stem-image.fits $stem.cat
+		done &>by-hand.log
+		python3 merge.py local; cmp catalogue.csv theirs.csv`, typed))
+	assert.Contains(t, printed, "8 sources in 4 images", "without flagging there are none")
+}

@@ -1,0 +1,125 @@
+package reference
+
+// rows are the features. In a script, $SITE runs the jobs, the user asks $ASKED, and $LONG seconds outlast her token.
+var rows = []row{
+	// The same at every site.
+	{name: "output and exit status", federated: true, script: `
+		status=0; starling exec -- sh -c 'echo out; echo err >&2; exit 3' </dev/null >out 2>err || status=$?
+		[ "$status $(cat out) $(cat err)" = "3 out err" ] || fail "$status $(cat out err)"
+		says '^2 3 starling C.UTF-8 $' starling exec --cores 2 --memory 3 -- sh -c 'echo $STARLING_CORES $STARLING_MEMORY_GIB $USER $LANG' </dev/null`},
+	{name: "uploads and results", federated: true, script: `
+		mkdir set; echo raw >set/vis; ln -s vis set/link; echo 3 >table
+		echo typed | starling run --stdin --data set --data table --output /output --download got -- sh -c 'cat /input/set/link /input/table - >/output/all'
+		says '^raw 3 typed $' cat got/output/all`},
+	{name: "homes at two sites", federated: true, script: `
+		echo 2 >here; echo 1 >there; starling cp here home:; starling cp there home@$SITE:
+		starling run --data home:here --data home@$SITE:there --output /output=home:sorted/ -- sort -o /output/both /input/here /input/there
+		says '^1 2 $' starling cp home:sorted/both -`},
+	{name: "a writable HOME", script: `
+		starling exec -- sh -c 'mkdir ~/.casa && echo 1 >~/.casa/config && cd && touch note' </dev/null
+		starling run --workdir . --download . -- sh -c 'mkdir -p ~/.casa; echo 5 >made'; says '^5 $' cat work/made`},
+	{name: "a chain", federated: true, script: `
+		echo raw >vis; submit --name flag --workdir . -- sh -c 'echo flagged >>vis'
+		starling run --workdir . --after flag --sync -- mv vis image; says '^raw flagged $' cat image`},
+	{name: "a shell", script: `
+		job=$(submit -- sh -c 'cat /proc/self/cgroup >~/own; exec sleep 900'); inside() { starling shell $job -- sh -c "$1" </dev/null; }
+		await inside 'test -s ~/own'; says "^$job \$" inside 'cmp /proc/self/cgroup ~/own && echo $STARLING_SESSION'
+		env starling shell $job -- sh -c 'echo $$ >~/pid; exec sleep 900' </dev/null & client=$!
+		await inside 'test -s ~/pid'; kill -KILL $client; await inside '! kill -0 $(cat ~/pid)'; starling cancel $job`},
+	{name: "a Slurm script", script: `
+		printf '#!/bin/sh\n#SBATCH -c 2 -o log\n#STARLING --site %s\necho $SLURM_CPUS_PER_TASK\n' "$SITE ${IMAGE:+--image $IMAGE}" >job.sh
+		starling sync $(starling sbatch --parsable --wait job.sh); says '^2 $' cat log`},
+	{name: "hold, change and release", federated: true, script: `
+		job=$(submit --start now+1h -- sh -c 'echo $STARLING_CORES'); starling hold $job; starling change $job --cores 3; starling release $job
+		says 'cores 3 ' starling jobs $job; starling cancel $job`},
+	{name: "sharing", federated: true, script: `
+		job=$(submit --proposal P-7 -- echo secret); starling wait $job
+		refused 'no (job|session)' as colleague logs $job
+		starling share $job; await says '^secret $' as colleague logs $job
+		await says $SITE starling charges`},
+	{name: "the site's grace period and checkpoints", script: `
+		starling run --requeue --for 5s -- sh -c 'cat $STARLING_CHECKPOINT/state && exit
+			trap "sleep 40; echo saved >$STARLING_CHECKPOINT/state; exit" TERM; sleep 600 & wait' >out
+		says '^saved $' cat out`},
+	{name: "an address that only the node may reach", script: `
+		refused "outbound.allow in $EXECUTOR_CONFIG" starling run --data $CLOSED/table -- true`},
+	{name: "a NO", federated: true, script: `
+		refused "^NO: [^:]*because [^ ]+ $SITE: 4000 cores" starling run --cores 4000 -- true`},
+	{name: "more time", only: "process docker", script: `
+		job=$(submit --for 40s -- sh -c 'echo begun; sleep 50'); prints $job begun; starling extend $job 5m; starling wait $job`},
+	{name: "no more time than Slurm gives", only: "slurm", script: `
+		job=$(submit --for 5m -- sh -c 'echo begun; sleep 600'); prints $job begun
+		refused "stays 5m: the batch system refuses" starling extend $job 1h; says '"duration": ?"PT5M"' starling jobs -o json $job; starling cancel $job`},
+	{name: "the limit of the partition", only: "slurm", script: `
+		says '12h' starling nodes $SITE; refused '12h' starling run --for 13h -- true`},
+	{name: "an image without an engine", only: "slurm", script: `
+		says '^5 $' starling exec --image python:3.11 -- python3 -c 'print(2+3)' </dev/null`},
+
+	// Connections that outlast the token and the servers' timeouts.
+	{name: "a long shell", federated: true, script: `
+		job=$(submit -- sleep 900); await starling shell $job -- true </dev/null
+		head -c 1000000 /dev/urandom >sent; status=0
+		starling shell $job -- sh -c "sleep $LONG; cat; exit 3" <sent >back || status=$?
+		[ $status = 3 ] || fail "status $status"; cmp sent back
+		refused 'only the owner' as $SITE shell $job -- true; starling cancel $job`},
+	{name: "a long silence", federated: true, script: `
+		job=$(submit -- sh -c "sleep $LONG; echo late")
+		starling logs --follow $job >followed & logs=$!
+		starling watch $job >watched 2>&1 & watch=$!
+		says '^late $' starling exec -- sh -c "sleep $LONG; echo late" </dev/null
+		wait $logs; wait $watch; says '^late $' cat followed; says COMPLETED cat watched`},
+	{name: "a slow upload and download", only: "process", federated: true, script: `
+		head -c 100000000 /dev/zero >large; starling cp large home@$SITE:
+		get() { curl -fsS -H "Authorization: Bearer $(token)" "$STARLING_NODE/home/$1?node=$SITE" "${@:2}"; }
+		get large | { for i in $(seq $LONG); do head -c 500000; sleep 1; done; cat; } | cmp - large & download=$!
+		for i in $(seq $LONG); do echo $i; sleep 1; done | get slow -T - -H "Content-Length: $(seq $LONG | wc -c)" -H Transfer-Encoding:
+		wait $download; starling cp home@$SITE:slow - | cmp - <(seq $LONG)`},
+	{name: "a long connection to a port", only: "slurm docker", script: `
+		mkdir cgi-bin; printf '#!/bin/sh\necho; for i in $(seq %s); do echo $i; sleep 1; done\n' $LONG >cgi-bin/count; chmod +x cgi-bin/count
+		starling run --print-request --workdir . -o json -- sh -c 'exec busybox httpd -f -p ${STARLING_PORT_8000:-8000}' >request.json
+		IMAGE= submit -f <(python3 -c 'import json; r = json.load(open("request.json"))
+r["executable"]["network"] = {"ports": [{"internal": {"port": 8000}, "protocol": "HTTP", "access": True}]}; print(json.dumps(r))') >id
+		get() { curl -fsS -H "Authorization: Bearer $(token)" $STARLING_NODE/sessions/$(cat id)/connect/8000/cgi-bin/count >counted; }
+		await get; seq $LONG | cmp - counted; starling cancel $(cat id)`},
+
+	// Work that outlasts the token with which it was submitted.
+	{name: "an array", federated: true, script: `
+		starling wait $(submit --array 1-2%1 -- sh -c "[ \$STARLING_ARRAY_INDEX = 2 ] || sleep $LONG")`},
+	{name: "a job after another", federated: true, script: `
+		first=$(submit --output /output -- sh -c "sleep $LONG; echo 5 >/output/n")
+		second=$(submit --data session:$first:/input/first -- sh -c 'cat /input/first/*/output/n'); starling wait $second; prints $second '^5 $'`},
+	{name: "an operator stops an array", federated: true, script: `
+		array=$(submit --array 1-2 -- sh -c "sleep $LONG; echo late; sleep 900"); prints ${array}_2 late
+		as $ASKED cancel $array; await phase ${array}_1 CANCELLED; await phase ${array}_2 CANCELLED`},
+	{name: "a failure stops an array", federated: true, script: `
+		array=$(submit --array 1-2 --max-failures 1 -- sh -c "[ \$STARLING_ARRAY_INDEX = 1 ] || sleep 900; sleep $LONG; false")
+		refused FAILED starling wait $array; await phase ${array}_2 CANCELLED`},
+	{name: "a map in Python", only: "slurm process", federated: true, script: `
+		python3 - <<END
+import starling, time
+def square(n):
+    time.sleep($LONG if n == 3 else 0)
+    return n * n
+with starling.Executor(site="$SITE") as pool:
+    assert list(pool.map(square, [1, 2, 3])) == [1, 4, 9]
+END`},
+
+	// A site that is full, or drained.
+	{name: "a job that waits in Slurm", only: "slurm", alone: true, script: `
+		pending() { says "^$1 \$" sh -c 'squeue -h -t PENDING -u nobody | wc -l'; }
+		other=$(sbatch --parsable --chdir=/ --output=/dev/null --exclusive --time=5:00:00 --wrap 'sleep 900'); trap "scancel $other; as spsrc resume; as uksrc resume" EXIT
+		await says RUNNING squeue -h -j $other -o %T
+		job=$(submit -- sh -c 'echo $STARLING_CORES'); await pending 1
+		starling hold $job; await pending 0; starling release $job; await pending 1
+		starling change $job --cores 3; await says '^3 $' squeue -h -t PENDING -u nobody -o %C
+		as spsrc drain; free=$(SITE=uksrc,spsrc submit -- true); await pending 2
+		as spsrc resume; await phase $free COMPLETED; says 'moved from uksrc to spsrc' starling explain $free
+		as uksrc drain; await pending 0; says 'drained' starling queue --site uksrc
+		scancel $other; as uksrc resume; starling wait $job; prints $job '^3 $'`},
+	{name: "a drain that stops jobs", alone: true, script: `
+		job=$(submit -- sh -c 'cat $STARLING_CHECKPOINT/state && exit
+			trap "echo saved >$STARLING_CHECKPOINT/state; exit" TERM; echo ready; sleep 900 & wait'); prints $job ready
+		trap "as $SITE resume" EXIT; as $SITE drain --stop; await says 'stopped for a drain' starling explain $job
+		says drained starling queue --site $SITE
+		as $SITE resume; starling wait $job; prints $job '^saved $'`},
+}

@@ -1,0 +1,81 @@
+package reference
+
+import (
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+)
+
+// row is a feature, as a script of an astronomer. It can use the functions of the prelude.
+type row struct {
+	name   string
+	only   string // the back ends that have it; "": all
+	script string
+	// federated rows depend on how nodes speak for users, and run in both modes.
+	federated bool
+	// alone rows fill or drain a site, so they run one by one after the others.
+	alone bool
+}
+
+func TestPromise12And21TheManualIsTrueAtEverySite(t *testing.T) {
+	t.Parallel()
+	for _, delegation := range []string{"auto", "exchange"} {
+		t.Run(delegation, func(t *testing.T) {
+			t.Parallel()
+			f := start(t, delegation)
+			f.logInStaff(t)
+			closed := serve(t, "127.0.0.3", func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "1 2 3\n") })
+			together, alone := table{}, table{}
+			for _, r := range rows {
+				for _, s := range f.sites {
+					if r.only != "" && !strings.Contains(r.only, s.backend) || delegation != "auto" && !r.federated {
+						continue
+					}
+					map[bool]table{false: together, true: alone}[r.alone][r.name+"/"+s.backend] = func(t *testing.T) {
+						f.astronomer(t, s).do(t, fmt.Sprintf("CLOSED=%s EXECUTOR_CONFIG=%s/executor.yaml\n%s", closed, s.etc, r.script))
+					}
+				}
+			}
+			together["imaging.md"] = f.tryImaging
+			if delegation == "auto" {
+				f.addPages(t, together)
+			}
+			together.runAtOnce(t)
+			for _, name := range slices.Sorted(maps.Keys(alone)) {
+				t.Run(name, alone[name])
+			}
+		})
+	}
+}
+
+// table has tests by their names.
+type table map[string]func(*testing.T)
+
+// runAtOnce doesn't use t.Parallel, whose limit is for tests that compute. These mostly wait.
+func (tests table) runAtOnce(t *testing.T) {
+	var running sync.WaitGroup
+	for name, test := range tests {
+		running.Go(func() { t.Run(name, test) })
+	}
+	running.Wait()
+}
+
+// logInStaff logs in a colleague and each site's operator, and waits until all sites can run jobs.
+func (f *federation) logInStaff(t *testing.T) {
+	var logins sync.WaitGroup
+	logins.Go(func() { f.logIn(t, "colleague", f.sites[0], "proposals/P-7") })
+	for _, s := range f.sites {
+		logins.Go(func() {
+			f.logIn(t, s.name, s, "operators/"+s.name).do(t, `for SITE in uksrc spsrc; do await starling offers -- true; done
+				SITE=jpsrc await starling offers --image `+f.image+` -- true`)
+		})
+	}
+	if logins.Wait(); t.Failed() {
+		t.FailNow()
+	}
+}
