@@ -102,7 +102,7 @@ func TestAWrongSecretIsRefusedAsAnUnknownClientIs(t *testing.T) {
 func TestWhatWaitsIsBounded(t *testing.T) {
 	w := newWorld(t)
 	for range maxDevices {
-		_, err := w.serves.devices.begin(Grant{Client: PublicClient})
+		_, err := w.serves.devices.begin(Grant{Client: PublicClient}, "")
 		require.NoError(t, err)
 	}
 	assert.Equal(t, http.StatusTooManyRequests, w.post("/devicecode").status)

@@ -43,11 +43,25 @@ func (s *Server) authorization(query url.Values) (*authorization, error) {
 	if query.Get("response_type") != "code" {
 		return a, invalid("unsupported_response_type", "response_type: want code")
 	}
-	if len(a.challenge) != base64.RawURLEncoding.EncodedLen(sha256.Size) || query.Get("code_challenge_method") != "S256" {
-		return a, invalid("invalid_request", "want a code_challenge, with code_challenge_method S256")
+	if err := checkChallenge(query); err != nil {
+		return a, err
 	}
 	a.grant, err = asked(client, query)
 	return a, err
+}
+
+// checkChallenge refuses a request without PKCE.
+func checkChallenge(request url.Values) error {
+	if len(request.Get("code_challenge")) != base64.RawURLEncoding.EncodedLen(sha256.Size) || request.Get("code_challenge_method") != "S256" {
+		return invalid("invalid_request", "want a code_challenge, with code_challenge_method S256")
+	}
+	return nil
+}
+
+// verifies reports whether a request for tokens has the verifier of a challenge.
+func verifies(form url.Values, challenge string) bool {
+	sum := sha256.Sum256([]byte(form.Get("code_verifier")))
+	return subtle.ConstantTimeCompare([]byte(base64.RawURLEncoding.EncodeToString(sum[:])), []byte(challenge)) == 1
 }
 
 // here reports whether a page is on this machine, as those of development nodes are.
@@ -194,9 +208,7 @@ var errCode = invalid("invalid_grant", "the code has expired, has been used, or 
 // byCode gives a page the tokens of its user.
 func (s *Server) byCode(c Client, form url.Values) (*tokenAnswer, error) {
 	w, found := s.codes.take(form.Get("code"))
-	sum := sha256.Sum256([]byte(form.Get("code_verifier")))
-	if !found || w.grant.Client != c.ID || w.redirect != form.Get("redirect_uri") ||
-		subtle.ConstantTimeCompare([]byte(base64.RawURLEncoding.EncodeToString(sum[:])), []byte(w.challenge)) != 1 {
+	if !found || w.grant.Client != c.ID || w.redirect != form.Get("redirect_uri") || !verifies(form, w.challenge) {
 		return nil, errCode
 	}
 	return s.begin(w.grant, s.Lifetime)

@@ -21,14 +21,15 @@ const maxDevices = 1000
 
 // device is a program that waits for its user to say yes.
 type device struct {
-	code     string // the program's
-	user     string // the one that the user types
-	grant    Grant
-	expires  time.Time
-	interval time.Duration
-	next     time.Time // when it may ask again
-	answered bool
-	allowed  bool
+	code      string // the program's
+	user      string // the one that the user types
+	grant     Grant
+	challenge string // of PKCE, where that is required
+	expires   time.Time
+	interval  time.Duration
+	next      time.Time // when it may ask again
+	answered  bool
+	allowed   bool
 }
 
 // devices are the logins that wait. They are kept in memory: who is in the middle of one
@@ -55,11 +56,11 @@ func (d *devices) find(fits func(*device) bool) *device {
 }
 
 // begin makes the two codes of a login.
-func (d *devices) begin(grant Grant) (*device, error) {
+func (d *devices) begin(grant Grant, challenge string) (*device, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	w := &device{
-		code: rand.Text(), user: newUserCode(), grant: grant,
+		code: rand.Text(), user: newUserCode(), grant: grant, challenge: challenge,
 		expires: d.now().Add(deviceLife), interval: deviceInterval, next: d.now().Add(deviceInterval),
 	}
 	d.expire()
@@ -90,13 +91,15 @@ var (
 )
 
 // ask answers a program that asks for its user's answer. A yes or no is told once.
-func (d *devices) ask(code, client string) (Grant, error) {
+func (d *devices) ask(form url.Values, client string) (Grant, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	w := d.find(func(w *device) bool { return w.code == code && w.grant.Client == client })
+	w := d.find(func(w *device) bool { return w.code == form.Get("device_code") && w.grant.Client == client })
 	switch {
 	case w == nil:
 		return Grant{}, errExpired
+	case w.challenge != "" && !verifies(form, w.challenge):
+		return Grant{}, invalid("invalid_grant", "the code_verifier is missing or wrong")
 	case w.answered:
 		w.expires = time.Time{}
 		if !w.allowed {
@@ -149,7 +152,14 @@ func (s *Server) deviceCode(w http.ResponseWriter, c Client, form url.Values) er
 	if err != nil {
 		return err
 	}
-	begun, err := s.devices.begin(grant)
+	challenge := ""
+	if s.Imitate == Keycloak {
+		if err := checkChallenge(form); err != nil {
+			return err
+		}
+		challenge = form.Get("code_challenge")
+	}
+	begun, err := s.devices.begin(grant, challenge)
 	if err != nil {
 		return err
 	}
@@ -163,7 +173,7 @@ func (s *Server) deviceCode(w http.ResponseWriter, c Client, form url.Values) er
 
 // byDevice gives a program the tokens of its user.
 func (s *Server) byDevice(c Client, form url.Values) (*tokenAnswer, error) {
-	grant, err := s.devices.ask(form.Get("device_code"), c.ID)
+	grant, err := s.devices.ask(form, c.ID)
 	if err != nil {
 		return nil, err
 	}

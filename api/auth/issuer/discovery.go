@@ -15,6 +15,7 @@ type discovery struct {
 	Device        string      `json:"device_authorization_endpoint"`
 	Introspection string      `json:"introspection_endpoint"`
 	Revocation    string      `json:"revocation_endpoint"`
+	UserInfo      string      `json:"userinfo_endpoint,omitempty"`
 	Grants        []string    `json:"grant_types_supported"`
 	Responses     []string    `json:"response_types_supported"`
 	Challenges    []string    `json:"code_challenge_methods_supported"`
@@ -36,9 +37,13 @@ func (s *Server) discover(w http.ResponseWriter, r *http.Request) {
 		groups = "wlcg.groups"
 	}
 	base := strings.TrimSuffix(now.URL, "/")
+	userInfo := ""
+	if s.Imitate == IAM {
+		userInfo = base + userInfoPath
+	}
 	write(w, http.StatusOK, discovery{
 		Issuer: now.URL, Authorization: base + authorizePath, Token: base + tokenPath, Keys: base + keysPath, Device: base + codePath,
-		Introspection: base + introspectPath, Revocation: base + revokePath,
+		Introspection: base + introspectPath, Revocation: base + revokePath, UserInfo: userInfo,
 		Grants:    []string{grantCode, grantDevice, grantRefresh, grantClient, grantExchange},
 		Responses: []string{"code"}, Challenges: []string{"S256"}, Subjects: []string{"public"}, Algorithms: Algorithms(), Scopes: scopes,
 		Methods: []string{"client_secret_basic", "client_secret_post", "none"},

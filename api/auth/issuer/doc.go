@@ -11,6 +11,8 @@
 // introspection (RFC 7662) and revocation (RFC 7009). Logins that wait for their user are
 // in memory, all else is in the directory.
 //
+// With [Options.Imitate] it has the habits of a [Product].
+//
 // It is our own since no library serves the device flow and token exchange without a
 // framework that is larger than this.
 package issuer

@@ -4,13 +4,15 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
+	"strings"
 	"time"
 )
 
-// The types of tokens that can be exchanged (RFC 8693 section 3).
+// The types of tokens in an exchange (RFC 8693 section 3).
 const (
-	tokenAccess = "urn:ietf:params:oauth:token-type:access_token"
-	tokenJWT    = "urn:ietf:params:oauth:token-type:jwt"
+	tokenAccess  = "urn:ietf:params:oauth:token-type:access_token"
+	tokenJWT     = "urn:ietf:params:oauth:token-type:jwt"
+	tokenRefresh = "urn:ietf:params:oauth:token-type:refresh_token"
 )
 
 // byExchange gives a confidential client a token in place of one that it was shown: for
@@ -19,6 +21,12 @@ const (
 func (s *Server) byExchange(c Client, form url.Values) (*tokenAnswer, error) {
 	if c.Secret == "" {
 		return nil, errPublic
+	}
+	switch s.Imitate {
+	case IAM:
+		return s.exchangeAsIAM(c, form)
+	case Keycloak:
+		return s.exchangeAsKeycloak(c, form)
 	}
 	if kind := form.Get("subject_token_type"); kind != tokenAccess && kind != tokenJWT {
 		return nil, invalid("invalid_request", "subject_token_type: want %s", tokenAccess)
@@ -92,7 +100,7 @@ func (s *Server) introspect(w http.ResponseWriter, c Client, form url.Values) er
 	case err == nil:
 		said = introspection{
 			Active: true, Issuer: shown.Issuer, Subject: shown.Subject, Audience: shown.Audience,
-			Scope: shown.Scope, Client: shown.Client, Expires: shown.ExpiresAt.Unix(),
+			Scope: strings.Join(shown.grant().Scope, " "), Client: shown.grant().Client, Expires: shown.ExpiresAt.Unix(),
 		}
 	case !errors.Is(err, errSubject):
 		return err
@@ -109,7 +117,7 @@ func (s *Server) revoke(w http.ResponseWriter, c Client, form url.Values) error 
 	if err := s.store.end(token, c.ID); err != nil {
 		return err
 	}
-	if shown, err := s.genuine(token); err == nil && shown.Client == c.ID {
+	if shown, err := s.genuine(token); err == nil && shown.grant().Client == c.ID {
 		if err := s.store.revoke(shown.ID, shown.ExpiresAt.Time); err != nil {
 			return err
 		}

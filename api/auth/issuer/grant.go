@@ -14,7 +14,8 @@ type Grant struct {
 	Groups   []string `json:"groups,omitempty"` // as ska/pulsars; a slash before it is the profile's affair
 	Audience []string `json:"audience,omitempty"`
 	Scope    []string `json:"scope,omitempty"`
-	Client   string   `json:"client"` // to whom
+	Client   string   `json:"client"`          // to whom
+	Actor    *Actor   `json:"actor,omitempty"` // who has exchanged it, where tokens say so
 }
 
 // maxName bounds a user's or a group's name, in bytes.

@@ -18,6 +18,8 @@ type Options struct {
 	Identity
 	// Algorithm is that of the first key; "" is ES256.
 	Algorithm Algorithm
+	// Imitate is the product whose habits it has; "": none.
+	Imitate Product
 	// Clients are the programs that may ask. None: the public client "starling".
 	Clients []Client
 	// Users are those that can log in. None: whoever types a name.
@@ -68,6 +70,9 @@ func New(o Options) (*Server, error) {
 	if o.Lifetime < time.Second || o.Lifetime > MaxLifetime {
 		return nil, fmt.Errorf("lifetime %s of tokens is not between a second and %s", o.Lifetime, MaxLifetime)
 	}
+	if err := o.Imitate.validate(); err != nil {
+		return nil, err
+	}
 	for _, u := range o.Users {
 		if err := u.validate(); err != nil {
 			return nil, fmt.Errorf("user %.40q: %w", u.Name, err)
@@ -112,6 +117,7 @@ const (
 	pagePath       = "/device"
 	introspectPath = "/introspect"
 	revokePath     = "/revoke"
+	userInfoPath   = "/userinfo"
 )
 
 func (s *Server) routes() {
@@ -126,6 +132,9 @@ func (s *Server) routes() {
 	s.mux.HandleFunc("POST "+codePath, s.form(s.deviceCode))
 	s.mux.HandleFunc("POST "+introspectPath, s.form(s.introspect))
 	s.mux.HandleFunc("POST "+revokePath, s.form(s.revoke))
+	if s.Imitate == IAM {
+		s.mux.HandleFunc("GET "+userInfoPath, s.userInfo)
+	}
 }
 
 // maxBody bounds what is posted, in bytes.

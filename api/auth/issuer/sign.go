@@ -1,6 +1,7 @@
 package issuer
 
 import (
+	"cmp"
 	"crypto/rand"
 	"errors"
 	"fmt"
@@ -27,11 +28,11 @@ func (d *Directory) Issue(grant Grant, lifetime time.Duration) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return s.access(grant, d.now(), lifetime)
+	return s.access(grant, d.now(), lifetime, "")
 }
 
-// access makes an access token as INDIGO IAM does.
-func (s *state) access(grant Grant, now time.Time, lifetime time.Duration) (string, error) {
+// access makes an access token that says all of its grant, or what a product's would say.
+func (s *state) access(grant Grant, now time.Time, lifetime time.Duration, as Product) (string, error) {
 	claims, err := s.claims(grant, now, lifetime)
 	if err != nil {
 		return "", err
@@ -51,6 +52,7 @@ func (s *state) access(grant Grant, now time.Time, lifetime time.Duration) (stri
 	if s.Profile == ProfileWLCG {
 		claims["wlcg.ver"] = "1.0"
 	}
+	as.rewrite(claims, grant)
 	return s.signing(now).sign(typeAccess, claims)
 }
 
@@ -97,12 +99,17 @@ type issued struct {
 	Scope      string   `json:"scope"`
 	Groups     []string `json:"groups"`
 	WLCGGroups []string `json:"wlcg.groups"`
+	Party      string   `json:"azp"`
+	Grant      *Grant   `json:"starling.grant"` // grantClaim
 }
 
 // grant is what the token was made of.
 func (i *issued) grant() Grant {
+	if i.Grant != nil {
+		return *i.Grant
+	}
 	return Grant{
-		User: i.Subject, Groups: append(i.Groups, i.WLCGGroups...), Audience: i.Audience, Scope: words(i.Scope), Client: i.Client,
+		User: i.Subject, Groups: append(i.Groups, i.WLCGGroups...), Audience: i.Audience, Scope: words(i.Scope), Client: cmp.Or(i.Client, i.Party),
 	}
 }
 

@@ -55,8 +55,9 @@ func (s *Server) answer(grant Grant, lifetime time.Duration, refresh string) (*t
 	if err != nil {
 		return nil, err
 	}
+	grant.Scope = s.Imitate.withDefaults(grant.Scope)
 	a := &tokenAnswer{Type: "Bearer", ExpiresIn: int64(lifetime.Seconds()), Scope: strings.Join(grant.Scope, " "), Refresh: refresh}
-	if a.Access, err = issuer.access(grant, s.Now(), lifetime); err != nil {
+	if a.Access, err = issuer.access(grant, s.Now(), lifetime, s.Imitate); err != nil {
 		return nil, err
 	}
 	if slices.Contains(grant.Scope, scopeOpenID) {
@@ -65,10 +66,10 @@ func (s *Server) answer(grant Grant, lifetime time.Duration, refresh string) (*t
 	return a, err
 }
 
-// begin makes the tokens of a grant, and a refresh token where its scope has one.
+// begin makes the tokens of a grant, and a refresh token where its scope has one. Keycloak always gives one.
 func (s *Server) begin(grant Grant, lifetime time.Duration) (*tokenAnswer, error) {
 	refresh := ""
-	if slices.Contains(grant.Scope, scopeOffline) {
+	if slices.Contains(grant.Scope, scopeOffline) || s.Imitate == Keycloak {
 		var err error
 		if refresh, err = s.store.begin(grant); err != nil {
 			return nil, err
@@ -83,6 +84,9 @@ func (s *Server) byRefresh(c Client, form url.Values) (*tokenAnswer, error) {
 	grant, next, err := s.store.next(form.Get("refresh_token"), func(g Grant) error {
 		if g.Client != c.ID {
 			return errStale
+		}
+		if s.Imitate == Keycloak { // it ignores what wasn't granted
+			scope = slices.DeleteFunc(scope, func(word string) bool { return !slices.Contains(g.Scope, word) })
 		}
 		return within(g.Scope, scope)
 	})

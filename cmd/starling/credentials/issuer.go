@@ -29,7 +29,7 @@ import (
 type issuerFlags struct {
 	listen, url, data, profile, algorithm string
 	certificate, key                      string
-	users                                 string
+	users, imitate                        string
 	clients                               []string
 	lifetime                              time.Duration
 	insecure                              bool
@@ -66,6 +66,7 @@ where users.yaml lists who can log in:
 	flags.StringVar(&f.listen, "listen", "127.0.0.1:7780", "address to listen on, HOST:PORT")
 	flags.StringVar(&f.url, "url", "", `URL of the issuer, also its name in tokens (iss) (default: from --listen)`)
 	flags.StringVar(&f.profile, "profile", string(issuer.ProfileWLCG), "how tokens contain groups: wlcg or iam")
+	flags.StringVar(&f.imitate, "imitate", "", "behave like a product in logins, tokens and exchanges: iam (INDIGO IAM) or keycloak")
 	flags.StringVar(&f.algorithm, "key", "es256", "algorithm of the first key: es256, rs256 or eddsa")
 	flags.StringVar(&f.certificate, "tls-cert", "", "TLS certificate, PEM")
 	flags.StringVar(&f.key, "tls-key", "", "key of the TLS certificate, PEM")
@@ -164,7 +165,7 @@ func (f issuerFlags) options(now func() time.Time) (issuer.Options, error) {
 	}
 	users, err := usersOf(f.users)
 	return issuer.Options{
-		Dir: f.data, Identity: issuer.Identity{Profile: issuer.Profile(f.profile)}, Algorithm: algorithm,
+		Dir: f.data, Identity: issuer.Identity{Profile: issuer.Profile(f.profile)}, Algorithm: algorithm, Imitate: issuer.Product(f.imitate),
 		Clients: clients, Users: users, Lifetime: f.lifetime, Now: now,
 	}, err
 }
@@ -183,6 +184,9 @@ func clientsOf(flags []string) ([]issuer.Client, error) {
 	list := []issuer.Client{{ID: issuer.PublicClient}}
 	for _, text := range flags {
 		id, file, confidential := strings.Cut(text, ":")
+		if at := strings.LastIndex(text, ":"); (id == "https" || id == "http") && strings.HasPrefix(file, "//") && at > len(id) {
+			id, file = text[:at], text[at+1:] // Keycloak knows a node by its URL
+		}
 		client := issuer.Client{ID: id}
 		if confidential {
 			secret, err := issuer.ReadSecret(file)
